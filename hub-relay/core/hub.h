@@ -58,7 +58,8 @@ struct hub {
 	struct ownership *ownership;
 	struct remotes *remotes; /* remote regions, or NULL if there are none */
 	struct links *links;
-	/* Callbacks for the events of every shard. */
+	/* Callbacks through which every shard reports its events to
+	 * cross-region replication. */
 	const struct shard_observer *observer;
 	/* Ledger rollover size in bytes; 0 means LOG_LEDGER_SIZE. */
 	size_t ledger_size;

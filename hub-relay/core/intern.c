@@ -27,7 +27,8 @@
 #include <uthash.h>
 
 #define UNIT 4
-#define CHUNK_UNITS 16384 /* 4-byte units per 64 KiB chunk */
+/* Size of one chunk of string storage (64 KiB), in units of 4 bytes. */
+#define CHUNK_UNITS 16384
 /* The hash table is split into this many parts, which are resized separately.
  * With 10^7 strings, one resize then moves only 10^4 of them. */
 #define PARTS 1024
@@ -183,8 +184,9 @@ add_chunk(struct intern_table *n)
 	return (0);
 }
 
-/* Allocate `nunits` * 4 bytes of storage for one string. Return the string's
- * number, or 0 when out of memory. */
+/* Allocate `nunits` * 4 bytes of storage for one string. Return the offset of
+ * that storage divided by 4, which is the number that identifies the string, or
+ * 0 when out of memory. */
 static uint32_t
 alloc_cell(struct intern_table *n, uint32_t nunits)
 {
@@ -290,8 +292,8 @@ find_overflow(const struct intern_table *n, uint32_t number)
 	return (m);
 }
 
-/* Record CARRY more references to a string whose one-byte count is full. Return
- * false when out of memory. */
+/* Add CARRY references to a string's entry in the overflow table, because its
+ * one-byte reference count is full. Return false when out of memory. */
 static bool
 carry(struct intern_table *n, uint32_t number)
 {

@@ -23,8 +23,8 @@ uint32_t intern_string(struct intern_table *n, struct bk_bytes text);
 /* Take or drop one reference to an interned string. */
 void intern_ref(struct intern_table *n, uint32_t number);
 void intern_unref(struct intern_table *n, uint32_t number);
-/* Return a string's number without taking a reference, or 0 if it is not
- * interned. */
+/* Return the number that identifies an interned string, without taking a
+ * reference. Return 0 if the string is not interned. */
 uint32_t intern_find(const struct intern_table *n, struct bk_bytes text);
 /* Return a string's bytes, which stay valid until its last reference is
  * dropped. */

@@ -10,7 +10,8 @@
 #include "daemon/start.h"
 
 struct options {
-	const char *advertise; /* HOST or HOST:PORT */
+	/* Address to advertise to clients, as HOST or HOST:PORT. */
+	const char *advertise;
 	/* Region name, or NULL to use the name that is stored in the
 	 * cluster. */
 	const char *region;
@@ -42,7 +43,9 @@ struct options {
 
 	const char *list;  /* the value of --list, or NULL */
 	const char *topic; /* the operand of --list or --delete, or NULL */
-	const char *hub;   /* address of the hub to query */
+	/* --hub: comma-separated addresses of the hubs that admin commands and
+	 * the inetd proxy use, or NULL for any hub of the cluster. */
+	const char *hub;
 	bool json, delete;
 
 	struct bk_daemon_options run;
