@@ -15,7 +15,9 @@ struct bookie_probe {
 	void *arg;
 	struct bk_timer *timer;
 	int nserving; /* bookies that accepted the latest probe */
-	bool warned;  /* the lack of bookies has been logged */
+	/* True once the hub has warned that too few bookies accept its
+	 * writes. */
+	bool warned;
 };
 
 /* Probe all bookies repeatedly until enough of them for an ack quorum accept

@@ -27,7 +27,7 @@
 #include <unistd.h>
 
 #define LEAVE_LIMIT (20 * BK_SECOND) /* time limit for releasing the shards */
-/* Time limit for sending the last responses. */
+/* Time limit for sending the queued responses during a shutdown. */
 #define STOP_LIMIT (2 * BK_SECOND)
 #define IDLE_CHECK_MAX BK_SECOND
 /* Time limit for freeing log space before an exit caused by --idle-exit. */

@@ -29,8 +29,10 @@ struct relay {
 	struct remotes remotes;
 	struct bookie_probe bookies;
 	struct bk_signal *signals[NSIGNALS];
-	struct bk_timer *idle;  /* timer for the --idle-exit check */
-	struct bk_timer *limit; /* timeout for releasing the shards */
+	struct bk_timer *idle; /* timer for the --idle-exit check */
+	/* Timer that limits how long a shutdown waits for the shards to be
+	 * released. */
+	struct bk_timer *limit;
 	struct bk_watchdog *watchdog;
 	/* When the hub began to free log space before exiting because of
 	 * --idle-exit, or 0. */
