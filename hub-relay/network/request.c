@@ -113,7 +113,9 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 	client_respond_code(c, r->txn_id, BK_HUB_REDIRECT, address);
 }
 
-/* Handle a request for a topic that another hub owns. */
+/* Handle a request for a topic that another hub owns, normally by redirecting
+ * the client. If the client would not follow the redirect, queue the request
+ * once and look up the owner again. */
 static void
 serve_foreign_topic(struct client *c, const struct bk_hub_request *r,
     uint32_t shard, const char *address, struct bk_bytes frame, bool was_queued)

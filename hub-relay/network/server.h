@@ -38,7 +38,8 @@ void server_notify_hubs(struct server *s);
  * close the connections of all clients with restricted permissions. The new
  * rules then apply when those clients reconnect. */
 void server_reload_peers(struct server *s);
-/* Close every connection that has a subscription or has watched a pattern. */
+/* Close every connection that has a subscription, or has asked to be told of
+ * new topics that match a pattern. */
 void server_end_subscribers(struct server *s, const char *why);
 
 /* Stop accepting connections and reading requests. stopped(arg) is called from

@@ -187,7 +187,8 @@ share_free(struct share *g, bool orderly)
 	free(g);
 }
 
-/* Remove a worker. If it was the last one, also free the struct share. */
+/* Remove a worker from its shared subscription. If it was the last worker, also
+ * free the subscription's struct share. */
 static void
 leave(struct worker *w, bool orderly)
 {

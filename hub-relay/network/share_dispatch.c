@@ -38,7 +38,9 @@
 
 struct shared_message {
 	TAILQ_ENTRY(shared_message) next;
-	struct worker *holder; /* NULL while in the `ready` queue */
+	/* The worker that has the message, or NULL while the message is
+	 * unassigned. */
+	struct worker *holder;
 	/*
 	 * How often the message was sent to a worker, not counting the times
 	 * that the worker gave it back unprocessed.
@@ -65,7 +67,8 @@ slot_at(const struct share *g, size_t i)
 	return (&g->ring[(g->first + i) & (g->size - 1)]);
 }
 
-/* Return the slot of an unacknowledged message, or NULL. */
+/* Return the element of g->ring for the message `id`, or NULL if that message
+ * is unknown or already acknowledged. */
 static struct share_slot *
 find_slot(const struct share *g, uint64_t id)
 {
@@ -102,7 +105,8 @@ enqueue(struct share *g, struct shared_message *m)
 	g->all->ready_bytes += size_of(m);
 }
 
-/* Remove a message from its worker or from the `ready` queue. */
+/* Unlink a message from the list that holds it: either its worker's
+ * unacknowledged messages, or the queue of unassigned messages (g->ready). */
 static void
 unlist(struct share *g, struct shared_message *m)
 {
@@ -185,8 +189,8 @@ dispatch_start(struct worker *w)
 	set_queue(w, &w->share->turns);
 }
 
-/* Send the first ready message to a worker. Return false if there is none, or if
- * the worker's connection cannot accept it. */
+/* Send the first unassigned message to a worker. Return false if there is no
+ * such message, or if the worker's connection cannot accept it. */
 static bool
 assign(struct worker *w)
 {

@@ -37,7 +37,8 @@ struct worker {
 	struct workers *queue;
 };
 
-/* A subscription that has workers. */
+/* A shared subscription, whose messages are divided among several clients (the
+ * workers). */
 struct share {
 	struct shares *all;
 	/* The internal client that consumes the subscription in the shard. */
@@ -72,9 +73,11 @@ struct shares {
 	struct server *server;
 	/* Every struct share, keyed by topic and subscriber name. */
 	struct bk_hub_table table;
-	TAILQ_HEAD(, share) due; /* the shares that have work to do */
+	/* The shared subscriptions that have pending work, which `timer`
+	 * runs. */
+	TAILQ_HEAD(, share) due;
 	struct bk_timer *timer;
-	/* Sum of ready_bytes over all shared subscriptions. */
+	/* Total bytes of unassigned messages in all shared subscriptions. */
 	size_t ready_bytes;
 	struct bk_buf scratch;
 };

@@ -63,8 +63,8 @@ arm(struct standbys *all, int64_t due)
 	bk_timer_set(all->wake, due - bk_clock_now());
 }
 
-/* If a deadline has passed, clear it and return true. Otherwise arm the timer
- * for it. */
+/* If the deadline *due has passed, set it to 0 and return true. Otherwise arm
+ * the timer for that deadline, if it is set, and return false. */
 static bool
 expire(struct standbys *all, int64_t *due, int64_t now)
 {
@@ -177,7 +177,8 @@ standby_client_closed(struct client *c, bool orderly)
 								  WAKE_LATER);
 }
 
-/* The functions below detect frozen consumers. */
+/* The functions below detect frozen consumers, whose connections are open but
+ * whose heartbeats have stopped. */
 
 /*
  * Return true if the client may have sent heartbeats that the hub has not read,
