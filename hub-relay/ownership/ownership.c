@@ -410,7 +410,9 @@ void
 ownership_drain(struct ownership *o, bool drain)
 {
 	o->is_drained = drain;
-	o->balanced = 0; /* rebalance at the next tick */
+	/* Clear the time of the last rebalancing, so that the next one is not
+	 * delayed by BALANCE_EVERY. */
+	o->balanced = 0;
 }
 
 void

@@ -64,7 +64,7 @@ enum ownership_state ownership_find(struct ownership *o, uint32_t shard,
  * reason as text for clients; otherwise NULL. */
 const char *ownership_error(const struct ownership *o, uint32_t shard);
 /* Read a shard's owner from the metadata store again. If another hub owns the
- * shard, the settled() callback follows. */
+ * shard, the settled() callback is then called to retry the queued requests. */
 void ownership_refresh(struct ownership *o, uint32_t shard);
 /* Append the encoded list of shard owners to `result`. If `outside` is true,
  * use the addresses that hubs advertise to remote regions. Return 0, or -1 when

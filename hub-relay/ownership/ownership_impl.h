@@ -54,14 +54,17 @@ struct slot {
 	/* When the shard was first seen without a live owner (monotonic ns), or
 	 * 0. */
 	int64_t free_since;
-	int64_t not_before; /* earliest retry after a failure */
+	/* Earliest time, in monotonic ns, at which to retry after a failure to
+	 * acquire the shard. */
+	int64_t not_before;
 	/* The earliest time at which this hub may take the shard back after
 	 * losing it to another hub. */
 	int64_t retake_after;
 	unsigned failures; /* consecutive failures to acquire the shard */
 	bool checked;    /* the hub's startup no longer waits for this shard */
 	char error[160]; /* why the last attempt to open the shard failed */
-	/* `error` is reported until this time, in monotonic ns. */
+	/* ownership_error() reports the text in `error` to clients until this
+	 * time, in monotonic ns. */
 	int64_t error_until;
 };
 
@@ -96,19 +99,23 @@ struct ownership {
 	size_t nunchecked;
 	/* When the list of hubs last changed, in monotonic ns. */
 	int64_t list_changed;
-	int64_t balanced; /* time of the last rebalancing */
-	/* Time of this hub's last failure to open a shard or to reach a shard's
-	 * bookies, or 0. */
+	/* When this hub last released shards to rebalance the load, in
+	 * monotonic ns, or 0. It limits how often that happens. */
+	int64_t balanced;
+	/* When this hub last failed to open a shard or to reach a shard's
+	 * bookies, in monotonic ns, or 0. The hub accepts no shards for a while
+	 * afterwards. */
 	int64_t unable_since;
 	int64_t leaving_since; /* start of the shutdown, in monotonic ns */
-	/* Seconds without a response from any other hub or from the metadata
-	 * store. */
+	/* Consecutive seconds in which neither the metadata store nor any other
+	 * hub responded. It stays 0 if there are no other hubs. */
 	unsigned silence;
 	/* Consecutive seconds in which some shard was read-only. */
 	unsigned read_only;
 	/* Seconds without a response from the metadata store. */
 	unsigned store_silence;
-	/* The metadata store responded in the current second. */
+	/* The metadata store has responded since the last connectivity check,
+	 * which runs once a second. */
 	bool store_responded;
 	bool list_known;
 	bool registering;
@@ -128,13 +135,17 @@ struct ownership {
 	/* A timer that checks the metadata store (ownership_probe()) without
 	 * waiting for the regular check, which runs once a second. */
 	struct bk_timer *probe_timer;
-	bool reclaiming; /* the hub is serving a request to reclaim space */
+	/* The hub is freeing log space at the request of "bk-ledger
+	 * compact". */
+	bool reclaiming;
 	struct orphan_scan orphans;
 	/* Rate limit for log messages about shard metadata that cannot be
 	 * decoded. */
 	struct bk_log_ratelimit unreadable;
 	struct bk_pins pins; /* pending calls to the metadata store */
-	/* The callback that was passed to ownership_leave(). */
+	/* The callback to call when the shutdown has released all shards and
+	 * unregistered the hub. It is NULL until ownership_leave() starts the
+	 * shutdown. */
 	bk_done_cb *left;
 	void *left_arg;
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
@@ -205,7 +216,7 @@ void slot_take(struct slot *s);
 void slot_set_error(struct slot *s, enum bk_status status, const char *text);
 /* Stop serving a shard that another hub has taken. */
 void slot_lose(struct slot *s);
-/* Start the orderly release of a shard. */
+/* Start giving up ownership of a shard, so that another hub can acquire it. */
 void slot_release(struct slot *s);
 /* Stop watching a shard's metadata node, and free the shard's state in memory.
  * This does not give up ownership in the metadata store. */

@@ -42,7 +42,8 @@ struct peer {
 	struct bk_log_ratelimit refused;
 	enum peer_state state;
 	unsigned unanswered; /* heartbeats since the peer's last response */
-	bool is_new;         /* no response on this connection yet */
+	/* True until the peer first responds on the current connection. */
+	bool is_new;
 };
 
 struct peers {
