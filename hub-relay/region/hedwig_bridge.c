@@ -68,7 +68,9 @@ struct stream {
 	/* The local shard's request to start replication (FOLLOW) has not been
 	 * answered yet. */
 	bool follow_pending;
-	bool is_due; /* flush_stream() is scheduled */
+	/* True if flush_stream() is scheduled to pass the pending response to
+	 * the local shard. */
+	bool is_due;
 	struct bk_buf items;
 };
 

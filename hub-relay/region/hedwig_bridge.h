@@ -20,8 +20,8 @@ struct hedwig_bridge *bridge_new(struct hub *hub, struct remote *remote);
 /* Free a bridge, which may be NULL. Its subscriptions in the remote region
  * remain, so that the next owners of this hub's shards can continue them. */
 void bridge_free(struct hedwig_bridge *j);
-/* Start replication for new shards and retry failures. Call this several times
- * a second. */
+/* Start replication for the shards that this hub has newly acquired, and retry
+ * failed streams and subscriptions. Call this several times a second. */
 void bridge_tick(struct hedwig_bridge *j);
 /* Return a description of the current connection problem, or "" if there is
  * none. */

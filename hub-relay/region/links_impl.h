@@ -45,10 +45,13 @@ struct stream {
 	struct link *link;      /* the connection that replication uses now */
 	struct repl_sink *sink; /* NULL while not replicating */
 	uint64_t txn_id;
-	int64_t due; /* earliest time to retry */
+	/* Earliest time to restart replication after an error, in monotonic
+	 * ns. */
+	int64_t due;
 };
 
-/* The links and streams of one remote region. */
+/* The connections to one remote region's hubs, and the replication streams from
+ * that region. */
 struct region_links {
 	LIST_ENTRY(region_links) next;
 	struct links *links;
@@ -73,7 +76,9 @@ struct links {
 	struct hub *hub;
 	LIST_HEAD(, region_links) regions;
 	struct bk_timer *timer;
-	uint64_t next_stream_id; /* makes transaction ids unique */
+	/* Id of the next replication stream. Each stream derives a unique
+	 * transaction id from it. */
+	uint64_t next_stream_id;
 };
 
 /* link.c */

@@ -36,8 +36,8 @@ struct repl_sink *repl_sink_new(struct shard *s, struct remote *remote,
 /* Free a sink whose connection has closed, without calling ended(). `f` may be
  * NULL. */
 void repl_sink_free(struct repl_sink *f);
-/* Handle a response with the sink's transaction id. Return false if the sink
- * has ended. */
+/* Handle a response from the remote hub that belongs to this sink's replication
+ * stream. Return false if replication has ended and the sink has been freed. */
 bool repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r);
 /* Return true if the remote hub has accepted the request to start
  * replication. */

@@ -179,8 +179,8 @@ report_gap(struct repl_source *f)
 	repl_source_send(f, &(struct region_msg){.more = true});
 }
 
-/* End the stream with the read error. The remote region logs it and retries
- * after a pause. */
+/* End the replication stream because the local log cannot be read, and send the
+ * error to the remote region. That region logs it and retries after a pause. */
 static void
 report_damage(struct repl_source *f)
 {

@@ -32,9 +32,11 @@ struct repl_source {
 	/* The remote region's first list of wanted topics has arrived in full,
 	 * so streaming has begun. */
 	bool is_started;
-	/* Sequence number of the last INTEREST request received. */
+	/* Sequence number of the last request to change the wanted topics
+	 * (INTEREST) that was received from the remote region. */
 	uint64_t number;
-	/* Sequence number of the last INTEREST request acknowledged. */
+	/* Sequence number of the last request to change the wanted topics
+	 * (INTEREST) that this hub has acknowledged. */
 	uint64_t acked_number;
 	/* Position of the last log entry that was checked for messages to
 	 * send. */

@@ -1,6 +1,6 @@
 /*
- * repl_state.c - stores, saves and loads a shard's state for each remote
- * region.
+ * repl_state.c - tracks a shard's replication progress with each remote region,
+ * saves it as log records and loads it again.
  */
 #include "hub-relay/region/repl_state.h"
 

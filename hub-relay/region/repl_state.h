@@ -65,7 +65,9 @@ struct region_state {
 	 * has, as after a restore from a backup. Replication to the region is
 	 * refused until the shard is reopened. */
 	bool is_ahead;
-	bool is_logged; /* the log has a REC_REGION for this region */
+	/* True if the shard's log has a record of this region's state
+	 * (REC_REGION). */
+	bool is_logged;
 	/* The state has changed since it was last appended to the shard's
 	 * log. */
 	bool is_dirty;
@@ -81,7 +83,8 @@ struct region_state *regions_find(const struct region_set *rs,
 /* Add a region with empty state. Return NULL when out of memory or if the name
  * is too long. */
 struct region_state *regions_add(struct region_set *rs, struct bk_bytes name);
-/* Return the region that has this producer id, or NULL. */
+/* Return the remote region whose messages carry this producer id in the local
+ * log, or NULL. */
 struct region_state *regions_by_producer(const struct region_set *rs,
     uint64_t producer);
 /* Return the region that a logged REC_MSG came from, or NULL if it was

@@ -1,4 +1,7 @@
-/* replication.c - routes a shard's events to the parts of its replication. */
+/*
+ * replication.c - passes a shard's events to the modules that send its log to
+ * remote regions, receive their messages, and retain the log for them.
+ */
 #include "hub-relay/region/replication_impl.h"
 
 #include <stdlib.h>

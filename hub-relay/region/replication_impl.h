@@ -42,7 +42,9 @@ struct replication {
 	/* Count of locally published messages, including those found by the
 	 * replay. */
 	uint64_t npublished;
-	unsigned ticks; /* calls of repl_retention_tick() */
+	/* Number of calls of repl_retention_tick(). Changed region state is
+	 * saved on every SAVE_TICKS-th call. */
+	unsigned ticks;
 	struct bk_buf scratch;
 };
 
