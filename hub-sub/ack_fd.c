@@ -47,7 +47,8 @@ struct ack_fd {
 
 /* The functions below maintain the table of topics by name. */
 
-/* Drop the table's reference to a topic, so that the topic can be freed. */
+/* Drop the reference to a topic that the table of topics by name holds, so that
+ * the topic can be freed. */
 static void
 release(struct topic *t)
 {

@@ -14,7 +14,8 @@
 
 struct ack_tracker; /* a NULL pointer is an empty tracker */
 
-/* Add an outstanding message. Return 0, or -1 if out of memory. */
+/* Start tracking a message that is not finished yet. Return 0, or -1 if out of
+ * memory. */
 int ack_tracker_add(struct ack_tracker **m, uint64_t id);
 /* Mark a message as finished. Return false if it was not outstanding. Set
  * *position to the highest id that can now be acknowledged, because that

@@ -33,7 +33,9 @@ struct commands {
 	struct bk_signal *child, *interrupt;
 	struct bk_fd *reports; /* watches the reaper's socket */
 	int terminal;          /* the controlling terminal, or -1 */
-	pid_t borrower;        /* the command in the foreground, or 0 */
+	/* The process id of the command that is in the foreground of the
+	 * terminal, or 0. */
+	pid_t borrower;
 	pid_t borrowing_group; /* the process group of `borrower` */
 	struct bk_timer *terminal_timer, *notice_timer;
 	bool interrupted; /* SIGINT has arrived */

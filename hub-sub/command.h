@@ -15,9 +15,11 @@ struct command {
 	int status; /* the result of waitpid() */
 	bool timed_out;
 	bool exited;
-	bool terminating;    /* the reaper is terminating the process group */
-	bool wants_terminal; /* stopped until it may use the terminal */
-	pid_t pid, group;    /* the command's process and process group ids */
+	bool terminating; /* the reaper is terminating the process group */
+	/* The command is stopped until hub-sub makes it the terminal's
+	 * foreground process group. */
+	bool wants_terminal;
+	pid_t pid, group; /* the command's process and process group ids */
 	struct commands *all;
 	struct bk_timer *timer; /* for --timeout, or NULL */
 	TAILQ_ENTRY(command) next;
@@ -27,7 +29,8 @@ struct command {
  * For a command that has timed out, it is called only when all of the command's
  * processes have exited. Return NULL with errno on failure. */
 struct commands *commands_new(struct run *r, void (*ended)(struct command *c));
-/* Stop supervising the commands. reaper_stop() then terminates them. */
+/* Free the set of commands without terminating them. A later call of
+ * reaper_stop() terminates any that are still running. */
 void commands_free(struct commands *all);
 /* Start the command. `c` must stay valid until ended() is called. Return 0, or
  * -1 with errno. */

@@ -44,18 +44,20 @@ struct job {
 	enum job_state state;
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
-	uint32_t tries;                /* the number of commands started */
+	/* How often a command was started for this message. */
+	uint32_t tries;
 	/* The number of earlier deliveries of the message. If the hub does not
 	 * store how often a command was tried, this number is used to compute
 	 * the delivery count that the command sees. --max-tries ignores it,
 	 * because a delivery may not have started a command. */
 	uint32_t deliveries;
-	/* the subscription's session number when hub-sub last had the right to
-	 * process the message; see claim_check() */
+	/* The subscription's session number, which changes on each resubscribe,
+	 * when the message was last known to be assigned to this process.
+	 * claim_check() uses it to detect a reconnect. */
 	uint32_t session;
 	struct bk_timer *timer; /* retry timer; created on first use */
-	/* the next retry delay after a failed command, and after any other
-	 * error */
+	/* The delays before the job's next retry, in ns. `delay` applies after
+	 * the command has failed, and `error_delay` after any other error. */
 	int64_t delay, error_delay;
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of rerunning the command */
@@ -199,7 +201,8 @@ check_finished(struct exec *e)
 	run_finished(e->sink.run);
 }
 
-/* Free a job, so that its topic can deliver the next message. */
+/* Free a finished job, and resume delivery from its topic if that was
+ * paused. */
 static void
 job_end(struct job *j)
 {
@@ -237,7 +240,8 @@ on_retry_timer(void *arg)
 	run_ready(j->e);
 }
 
-/* Pause a job for *delay, and double that delay up to `max`. */
+/* Schedule a job's retry in *delay ns. Then double *delay for the next retry,
+ * up to `max`. */
 static void
 pause_job(struct job *j, int64_t *delay, int64_t max)
 {
@@ -355,7 +359,8 @@ exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 	acknowledge(j);
 }
 
-/* The functions below count the tries of a message. */
+/* The functions below count how often a command was run for a message, for
+ * --max-tries. */
 
 /* Return whether a job's message belongs in the dead-letter topic. `rejected` is
  * true if its command has just exited with status 65. */

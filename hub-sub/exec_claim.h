@@ -12,7 +12,9 @@ enum claim {
 	/* hub-sub holds the message again after a reconnect, but another
 	 * process may have run a command for it in the meantime. */
 	CLAIM_RENEWED,
-	CLAIM_UNKNOWN,  /* unknown until hub-sub has reconnected */
+	/* hub-sub cannot tell until it has reconnected whether the message is
+	 * still assigned to it. */
+	CLAIM_UNKNOWN,
 	CLAIM_CONSUMED, /* the subscription has moved past the message */
 	CLAIM_LOST,     /* another process may have the message now */
 };
@@ -20,13 +22,15 @@ enum claim {
 /* Return the session number of the topic's subscription. The number changes
  * each time hub-sub resubscribes, for example after a lost connection. */
 uint32_t claim_session(const struct topic *t);
-/* Return whether claim_check() would return CLAIM_LOST. */
+/* Return true if the message `id` may now be assigned to another process, so
+ * that claim_check() would return CLAIM_LOST. */
 bool claim_is_lost(const struct topic *t, uint64_t id);
 /* Return whether hub-sub may still process the message `id`. *session is the
  * value that claim_session() had when the message was last known to be assigned
  * to this process. Update *session if the result is CLAIM_RENEWED. */
 enum claim claim_check(const struct topic *t, uint64_t id, uint32_t *session);
-/* Forget a message after CLAIM_LOST, without acknowledging it. */
+/* Forget a message that another process may have received (CLAIM_LOST), without
+ * acknowledging it. */
 void claim_forget(struct topic *t, uint64_t id);
 
 #endif

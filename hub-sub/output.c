@@ -50,7 +50,8 @@ struct output {
 	/* True if accept_bodies() may be used: each message is
 	 * printed as its body and one delimiter byte, and --ack is not fd:N. */
 	bool lines;
-	/* reads the acknowledged ids; NULL without --ack fd:N */
+	/* Reader of the message ids that the consumer acknowledges with --ack
+	 * fd:N, or NULL in the other modes. */
 	struct ack_fd *acks;
 	/* Ring buffer of the unacknowledged messages. With --ack fd:N, a
 	 * message leaves the ring as soon as it is written, because ack_fd.c
@@ -64,7 +65,9 @@ struct output {
 	 * they were written */
 	size_t withdrawn;
 	struct bk_timer *poll_timer;
-	int64_t pause;      /* delay until the next poll */
+	/* Delay in ns until on_poll() next checks which messages can be
+	 * acknowledged. */
+	int64_t pause;
 	struct topics full; /* topics paused until the output drains */
 	bool failed;        /* true after an error; output has stopped */
 	bool pipe_grown;
@@ -81,7 +84,8 @@ run_of(const struct output *o)
 
 /* The functions below track the unacknowledged messages. */
 
-/* Prepare for track_message(). Return 0, or -1 when out of memory. */
+/* Allocate the memory for tracking one more unacknowledged message, so that
+ * track_message() cannot fail. Return 0, or -1 when out of memory. */
 static int
 expect_message(struct output *o, struct topic *t, uint64_t id)
 {
@@ -112,7 +116,8 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 	t->busy++;
 }
 
-/* Tell the hub client how much output waits to be written. */
+/* Tell the hub client how many bytes of output are not written yet, so that it
+ * can apply backpressure. */
 static void
 report_queued(const struct output *o)
 {
@@ -246,7 +251,8 @@ put_message(struct sink *s, struct topic *t,
 		return (false);
 	}
 	track_message(o, t, delivery->message.id, bk_buf_len(out) - before);
-	/* If earlier output is still buffered, a write and a poll are already
+	/* Schedule a write of the buffer, and a check for messages to
+	 * acknowledge. If the buffer already held output, both are already
 	 * scheduled. */
 	if (before == 0) {
 		bk_async_stdout_schedule(o->stream);

@@ -1,6 +1,6 @@
 /*
- * run.c - the main loop of hub-sub: starts the topics, handles signals and
- * shuts down.
+ * run.c - the main loop of hub-sub. It sends the first request for each topic
+ * (subscribe, query or unsubscribe), handles signals and shuts down.
  */
 #include "hub-sub/run.h"
 
@@ -42,15 +42,17 @@ struct run_state {
 	struct topic_list *list;
 	bool listed; /* true once all topic names have been read */
 	struct matches *matches;
-	bool matching; /* true while start_matched() runs */
+	/* True while start_matched() runs, to keep it from being reentered. */
+	bool matching;
 	struct topics topics, again;
 	struct topic *unclosed; /* next topic to close during shutdown */
 	size_t ntopics; /* number of topics and patterns that have not ended */
 	/* number of topics awaiting a hub's first response */
 	size_t nbeginning;
 	size_t nclosing;
-	size_t nresident; /* length of `topics` */
-	/* Idle topics are freed at once when `nresident` reaches this value. */
+	size_t nresident; /* number of topic structs in the list `topics` */
+	/* When `nresident` reaches this value, the structs of idle topics are
+	 * freed at once to save memory. */
 	size_t sweep_at;
 	int64_t sweep_delay;
 	struct bk_timer *sweep; /* frees the idle topics */
@@ -58,8 +60,10 @@ struct run_state {
 	struct bk_progress *progress;
 	struct bk_timer *timer; /* retries topics for --wait */
 	struct bk_timer *limit; /* timeout for closing the subscriptions */
-	int64_t retry_due;      /* when `timer` fires, or BK_FOREVER */
-	int64_t wait_deadline;  /* end of --wait, in monotonic ns */
+	/* When `timer` next retries the subscriptions for --wait, in monotonic
+	 * ns, or BK_FOREVER. */
+	int64_t retry_due;
+	int64_t wait_deadline; /* end of --wait, in monotonic ns */
 	char self[33];
 	int signo; /* signal to raise at exit, or 0 */
 	bool signalled, closing, done;
@@ -271,7 +275,8 @@ on_signal(void *arg, int signo)
 	w->signalled = true;
 }
 
-/* The functions below start the topics and track their progress. */
+/* The functions below send each topic's first request to a hub (subscribe,
+ * query or unsubscribe), and track which topics have ended. */
 
 static void
 end_if_no_topics(struct run_state *w)
@@ -288,7 +293,8 @@ start_topic(struct run_state *w, struct topic *t)
 	topic_begin(t);
 }
 
-/* Start more topics from the list, up to the limit on pending requests. */
+/* Read more names from the topic list, and send each topic's first request to a
+ * hub. Stop while PENDING_MAX topics await a response. */
 static void
 start_topics(void *arg)
 {
@@ -314,8 +320,8 @@ start_topics(void *arg)
 	end_if_no_topics(w);
 }
 
-/* Start the topics that match a pattern, up to the limit on pending
- * requests. */
+/* Send the first hub request for each topic that --match has found. Stop while
+ * PENDING_MAX topics await a response. */
 static void
 start_matched(void *arg)
 {
@@ -375,7 +381,8 @@ retry_by(struct run_state *w, int64_t due)
 	bk_timer_set(w->timer, due - bk_clock_now());
 }
 
-/* The hub client calls this when a subscription may have become available. */
+/* Retry the subscriptions that --wait is waiting for. The hub client calls this
+ * when one of them may have become available. */
 static void
 retry_now(void *arg)
 {
@@ -451,7 +458,9 @@ get_progress(void *arg, struct bk_progress_state *now)
 		now->total = wanted;
 }
 
-/* Prepare to consume durable subscriptions. Return 0, or -1 with errno. */
+/* If hub-sub consumes durable subscriptions, register its roles with the hub
+ * client: standby with --wait, and worker with --shared. Return 0, or -1 with
+ * errno. */
 static int
 become_consumer(struct run_state *w)
 {

@@ -1,9 +1,9 @@
 /*
  * run.h - the state that the modules of hub-sub share.
  *
- * Topics are started as they are read from the topic list. Their messages go to
- * a sink, which writes them to standard output or runs a command, and which
- * decides when each is acknowledged.
+ * hub-sub subscribes to each topic as it reads the name from the topic list.
+ * The messages go to a sink, which writes them to standard output or runs a
+ * command, and which decides when each is acknowledged.
  *
  * The run ends when --count is reached, the consumer closes the output, a
  * signal arrives, a subscription fails or no topic is left. The sink then
@@ -47,7 +47,8 @@ struct topic {
 	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
 	bool beginning; /* true until a hub first responds for this topic */
 	uint8_t origin; /* enum topic_origin */
-	/* true if delivery must start after the id in `seen` */
+	/* True if a new subscription request must resume delivery after the
+	 * message id in `seen`. */
 	bool positioned;
 	/* Number of references that keep this struct from being freed. If
 	 * hub-sub runs a command for each message, this is the number of the
@@ -61,10 +62,13 @@ struct topic {
 	 * According to its last response, it has no such count for this message
 	 * id or any higher id. The field is 0 before the first query. */
 	uint64_t untried;
-	/* the first unacknowledged id before --since moved the subscription, or 0
-	 * if it is unknown */
+	/* The subscription's first unacknowledged message id before --since
+	 * moved its position, or 0 if unknown. It is used to warn about skipped
+	 * messages. */
 	uint64_t first_pending;
-	uint64_t last;   /* last id to print, for --peek */
+	/* The topic's newest message id when hub-sub subscribed. --peek stops
+	 * after this message. */
+	uint64_t last;
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
 	/* tracks the unfinished messages, which may finish in any order */
@@ -115,7 +119,9 @@ struct sink {
 	struct run *run;
 };
 
-/* Create a sink. Return NULL with errno on failure. */
+/* Create the destination of the messages: output_new() writes them to standard
+ * output, and exec_new() runs a command for each. Return NULL with errno on
+ * failure. */
 struct sink *output_new(struct run *r);
 struct sink *exec_new(struct run *r);
 
@@ -131,7 +137,8 @@ struct run {
 	/* number of messages left before --count is reached, or -1 */
 	int64_t left;
 	uint64_t taken;
-	/* number of messages that were waiting when hub-sub subscribed */
+	/* The backlog of all topics when hub-sub subscribed, in messages. The
+	 * progress display uses it as the total. */
 	uint64_t behind;
 	/* number of topics in which --since may miss messages that the hub no
 	 * longer retains */
@@ -141,8 +148,10 @@ struct run {
 	 * been printed */
 	bool hinted_match, hinted_waiting;
 	bool ending;
-	bool interrupted; /* true after a signal or a failed subscription */
-	int exit;         /* exit status */
+	/* True if a shutdown discards the waiting messages, as it does after a
+	 * signal or a failed subscription. */
+	bool interrupted;
+	int exit; /* exit status */
 };
 
 /* Read, peek at, query or unsubscribe from all topics, as the options request.
@@ -152,8 +161,10 @@ int run_topics(const struct options *o);
 /* Functions that output.c and exec.c call. */
 /* Acknowledge all messages of a topic up to and including id. */
 void topic_consume(struct topic *t, uint64_t id);
-/* Acknowledge one message that is in the topic's tracker. Return false if it is
- * not outstanding. */
+/* Mark the message `id` as finished in t->tracker, and acknowledge it to the
+ * hub. Without --shared, that acknowledgement waits until all earlier messages
+ * have finished. Return false if the message is not awaiting
+ * acknowledgement. */
 bool topic_acknowledge(struct topic *t, uint64_t id);
 void topic_resume(struct topic *t);
 /* Shut down hub-sub with this exit status, once the pending messages have been

@@ -405,7 +405,8 @@ decrypt(struct topic *t, struct bk_hub_message *m)
 	return (false);
 }
 
-/* End the topic and return true if --peek has reached its last message. */
+/* If --peek has reached the last message that it must print, stop reading the
+ * topic and return true. */
 static bool
 end_if_peek_complete(struct topic *t)
 {
@@ -550,7 +551,8 @@ static const struct bk_hub_sub_events position_events = {
     .ended = on_ended,
 };
 
-/* Functions that output.c and exec.c call. */
+/* The functions below let output.c and exec.c acknowledge messages and resume a
+ * paused topic. */
 
 void
 topic_consume(struct topic *t, uint64_t id)

@@ -19,7 +19,8 @@ bool topic_release(struct topic *t);
  * run_topic_started() when the first response arrives, and run_topic_ended()
  * when it has finished with the topic. */
 void topic_begin(struct topic *t);
-/* Pass a message to the sink. Return false if the topic must pause. */
+/* Print a delivered message or queue a command for it. Return false if delivery
+ * from the topic must pause. */
 bool topic_take(void *topic, const struct bk_hub_response *delivery);
 /* Stop delivery and have the hub store the acknowledgements. Return true if
  * run_closed() will be called with the result, or false if there is no
@@ -31,12 +32,13 @@ void topic_report(const struct run *r, struct bk_bytes name,
     enum bk_status status, const char *why);
 
 /* The functions below are defined in run.c and called by topic.c. */
-/* Create a topic and add it to the run. If out of memory, end the run and
- * return NULL. */
+/* Create a topic's struct and add it to the list of topics in `r`. If out of
+ * memory, shut down hub-sub and return NULL. */
 struct topic *run_add_topic(struct run *r, struct bk_bytes name);
 void run_out_of_memory(struct run *r);
 void run_topic_started(struct topic *t);
-/* Report that a topic has ended, with an exit status or 0. */
+/* Report that hub-sub has finished with a topic. `status` is 0 on success, and
+ * otherwise the exit status for the error. */
 void run_topic_ended(struct run *r, int status);
 /* Schedule a retry for a subscription that is in use or does not exist.
  * `refusal` is the hub's response, or NULL. Return false if --wait was not given

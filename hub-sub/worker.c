@@ -46,16 +46,23 @@ TAILQ_HEAD(items, item);
 
 struct worker {
 	struct run *run;
-	struct bk_hub_table table; /* all items, by topic and id */
-	struct items queued;       /* messages that wait for the sink */
-	struct items taken;        /* messages passed to the sink */
+	/* Hash table of all messages assigned to this worker, keyed by topic
+	 * and id. */
+	struct bk_hub_table table;
+	/* Messages not yet passed to the sink (output.c or exec.c). */
+	struct items queued;
+	/* Messages that the sink has received but not yet acknowledged. */
+	struct items taken;
 	uint32_t ntaken, capacity;
 	/* number of messages that the consumer read quickly, from which
 	 * `capacity` is computed; see PROMPT_STEP */
 	uint32_t prompt;
 	/* the earliest time to resume delivery from the next suspended hub */
 	int64_t resume_at;
-	struct topic *last; /* the topic that the sink received last */
+	/* The topic of the message that was last passed to the sink (output.c
+	 * or exec.c). No more messages are passed while that topic is
+	 * paused. */
+	struct topic *last;
 	/* the topic whose acknowledgements and returned messages are being
 	 * collected in `outcomes`, or NULL */
 	struct topic *reports;
@@ -72,7 +79,8 @@ worker_schedule(struct worker *w)
 	w->scheduled = true;
 }
 
-/* The functions below keep the table and the lists of items. */
+/* The functions below track the messages that are assigned to this worker, each
+ * in a struct item. */
 
 static uint64_t
 hash_of(const struct topic *t, uint64_t id)
@@ -230,9 +238,10 @@ report_for(struct worker *w, struct topic *t)
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge a message or return it to its hub, and free its item. If the
- * message is returned, suspend delivery from its hub. Also suspend that hub if
- * delivery from another hub is suspended, so that all hubs get a turn. */
+/* Acknowledge a message or return it to its hub, and free its item. After a
+ * return, suspend delivery from that hub. After an acknowledgement, do so only
+ * if some hub is already suspended, so that one hub cannot starve the
+ * others. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {
@@ -278,7 +287,8 @@ worker_acknowledge(struct topic *t, uint64_t id, bool earlier)
 	worker_schedule(w);
 }
 
-/* The functions below pass messages to the sink. */
+/* The functions below pass messages to the sink, which prints them or runs a
+ * command for each. */
 
 static bool
 has_capacity(const struct worker *w)

@@ -9,12 +9,14 @@
 
 #include "hub-sub/run.h"
 
-/* Create the worker of a run. Return NULL with errno on failure. */
+/* Create the state for consuming a shared subscription (--shared). Return NULL
+ * with errno on failure. */
 struct worker *worker_new(struct run *r);
 /* Free a worker. `w` may be NULL. */
 void worker_free(struct worker *w);
 
-/* The hub client's message() callback. `arg` is the topic. */
+/* Accept a message that a hub has assigned to this worker. This is the hub
+ * client's message() callback, and `arg` is the struct topic. */
 bool worker_receive(void *arg, const struct bk_hub_response *delivery);
 /* Acknowledge one message. If `earlier` is true, also acknowledge the topic's
  * messages that were passed to the sink before it. */

@@ -472,8 +472,8 @@ parse_patterns(struct options *o)
 			bk_usage("option --match: the pattern must be 1 to %d "
 				 "bytes long",
 			    BK_TOPIC_MAX);
-		/* Skip a repeated pattern, which the hub would report as being
-		 * in use. */
+		/* Skip a --match pattern that was given twice. The hub would
+		 * refuse the second subscription as being in use. */
 		while (k < o->npatterns && strcmp(o->patterns[k], pattern) != 0)
 			k++;
 		if (k == o->npatterns)

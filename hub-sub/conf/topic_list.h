@@ -15,7 +15,9 @@ enum list_result {
 	LIST_TOPIC,
 	LIST_WAIT, /* no input yet; ready() will be called */
 	LIST_END,
-	LIST_BAD, /* an error was reported; no more topics follow */
+	/* The topic list is invalid or unreadable. The error has been logged,
+	 * and no more topics follow. */
+	LIST_BAD,
 };
 
 /* Create the iterator. If topic_list_next() returns LIST_WAIT, ready() is

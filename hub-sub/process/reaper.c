@@ -89,8 +89,12 @@ struct state {
 	size_t ngroups, groups_size;
 	struct process *processes; /* the live processes, sorted by id */
 	size_t nprocesses, processes_size;
-	int64_t ended_at; /* when hub-sub ended */
-	int64_t due;      /* the time of the next check, or 0 */
+	/* When hub-sub exited, in monotonic ns. The grace period before SIGKILL
+	 * for orphaned processes starts then. */
+	int64_t ended_at;
+	/* When to check the process groups next, in monotonic ns, or 0 if no
+	 * check is scheduled. */
+	int64_t due;
 };
 
 /* The functions below keep the tables of groups and processes. */
@@ -112,8 +116,9 @@ find_group(const struct state *s, pid_t id)
 	    compare_ids));
 }
 
-/* Add a group, or replace the one with its id. If memory runs out, kill the
- * group, because it could otherwise outlive hub-sub, and return false. */
+/* Start tracking the process group `g`, replacing any entry with the same id.
+ * If memory runs out, kill the group, because it could otherwise outlive
+ * hub-sub, and return false. */
 static bool
 put_group(struct state *s, struct group g)
 {
@@ -189,7 +194,7 @@ list_processes(struct state *s)
 	return (ok);
 }
 
-/* The functions below terminate groups. */
+/* The functions below terminate the commands' process groups. */
 
 static void
 check_by(struct state *s, int64_t due)
@@ -544,7 +549,8 @@ run_relay(int fd, pid_t parent)
 	_exit(0);
 }
 
-/* The functions below run in hub-sub. */
+/* The functions below run in the hub-sub process itself, not in its helper
+ * processes. */
 
 /* Fork the helpers, which keep all signals blocked. `peer` is the reaper's end
  * of the socket. Return 0, or -1 with errno. */

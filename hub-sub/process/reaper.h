@@ -28,7 +28,9 @@ struct reaper {
 enum reaper_request {
 	/* A command has started in the group; sent by reaper_register(). */
 	REAPER_STARTED,
-	REAPER_EXITED, /* the command has exited, but other members may remain */
+	/* The command has exited, but its process group may still contain other
+	 * processes. */
+	REAPER_EXITED,
 	/* Terminate the group. reaper_receive() reports the completion. */
 	REAPER_TERMINATE,
 	/* Forward a signal to all commands. The relay process sends this
@@ -39,7 +41,8 @@ enum reaper_request {
 /* Start the two helper processes, the reaper and the signal relay. The calling
  * process must have only one thread. Return 0, or -1 with errno. */
 int reaper_start(struct reaper *r);
-/* Terminate all groups, and wait until the reaper has exited. */
+/* Terminate the process groups of all commands, and wait until the reaper
+ * process has exited. */
 void reaper_stop(struct reaper *r);
 /* Register the calling process, which is about to execute a command in `group`.
  * The function may be called after vfork(). */

@@ -29,7 +29,8 @@ struct command_input {
  */
 pid_t spawn(char *const *command, const struct command_input *e,
     const struct reaper *reaper, pid_t *group);
-/* Reap the leader of a group whose command has ended, and notify the reaper. */
+/* After a command has ended, reap the zombie child that leads its process group
+ * (see spawn()). Then tell the reaper process that the command has exited. */
 void spawn_release(pid_t group, const struct reaper *reaper);
 
 /* Search for a program as spawn() does. Return 0, or -1 with errno. */
