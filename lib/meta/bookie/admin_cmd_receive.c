@@ -26,8 +26,8 @@ struct received_cmd {
 	uint64_t id;
 	char name[32];
 	struct bk_admin_cmd command;
-	/* True if the command's node still existed when the nodes were last
-	 * listed. */
+	/* True if the latest listing of the bookie's command nodes included
+	 * this command. */
 	bool present;
 	/* True once the command has been passed to the bookie or skipped. */
 	bool dispatched;

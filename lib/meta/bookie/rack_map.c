@@ -1,4 +1,7 @@
-/* rack_map.c - decodes the rack map of Apache Pulsar. */
+/*
+ * rack_map.c - decodes the JSON in which Apache Pulsar records the rack of each
+ * bookie.
+ */
 #include "meta/bookie/rack_map.h"
 
 #include <jansson.h>

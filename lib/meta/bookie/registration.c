@@ -29,7 +29,8 @@ struct bk_registration {
 	size_t len;
 	bool readonly; /* True to register as read-only, false as writable. */
 	bool busy;     /* True while a registration attempt is in progress. */
-	/* True if another attempt must follow the current attempt. */
+	/* True if another registration attempt must follow the current one, for
+	 * example because a watch fired or a request must be retried. */
 	bool again;
 	/* True once a registration node has been created. Unregistering must
 	 * then delete the node. */

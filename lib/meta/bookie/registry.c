@@ -39,11 +39,14 @@ struct bk_registry {
 	struct list lists[2];
 	struct bookie **bookies; /* sorted by id */
 	size_t n;
-	/* Pulsar's rack map, or NULL if there is none. */
+	/* The map from bookies to racks that Apache Pulsar stores in ZooKeeper,
+	 * or NULL if there is none. */
 	struct bk_rack_map *racks;
 	char racks_path[BK_PATH_MAX + sizeof("/bookies")];
-	bool ready; /* True once on_ready has been called. */
-	/* True if on_changed has yet to be called for a change. */
+	/* True once the first read of the bookies has been reported through
+	 * on_ready. */
+	bool ready;
+	/* True if the bookies have changed since on_changed was last called. */
 	bool changed;
 	/* True once bk_registry_free() has been called. The memory is released
 	 * when the last pending request completes. */
@@ -279,8 +282,9 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	request_done(r, BK_OK);
 }
 
-/* Read and watch a bookie's service info. If the bookie is not in the writable
- * list, on_service() tries the read-only list. */
+/* Read and watch a bookie's registration node, which holds its addresses. If
+ * the node is not in the list of writable bookies, on_service() then tries the
+ * list of read-only bookies. */
 static void
 fetch_service(struct bk_registry *r, const char *id, bool readonly)
 {

@@ -28,9 +28,9 @@ struct bk_endpoint {
 struct bk_service_info {
 	struct bk_endpoint endpoints[BK_ENDPOINTS_MAX];
 	size_t nendpoints;
-	/* The following members are stored as key-value properties that Apache
-	 * BookKeeper does not define. Apache's clients ignore unknown
-	 * properties. */
+	/* The following members are this project's extensions. They are stored
+	 * as key-value properties of the registration, which Apache's clients
+	 * ignore. */
 	/* Property "pid": the bookie's process id, set only with the embedded
 	 * store. 0 if unknown. */
 	int64_t pid;

@@ -15,15 +15,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Return the index of the page that holds the chain's newest ledger id. The
- * chain must not be empty. */
+/* Return the index of the page (a metadata node with up to BK_CHAIN_PAGE ledger
+ * ids) that holds a named log's newest ledger. The log must not be empty. */
 static uint64_t
 last_page_of(const struct bk_chain *c)
 {
 	return ((c->count - 1) / BK_CHAIN_PAGE);
 }
 
-/* Return how many ledger ids the chain's last page holds. */
+/* Return how many ledger ids are in the last page of a named log. A page is a
+ * metadata node with up to BK_CHAIN_PAGE ids. */
 static size_t
 last_page_used(const struct bk_chain *c)
 {
@@ -33,8 +34,9 @@ last_page_used(const struct bk_chain *c)
 struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
-	/* True if the chain is being read again, because its last page held
-	 * fewer ledger ids than its record counted. */
+	/* True if the named log's metadata is being read a second time. The
+	 * first read was inconsistent: the last page had fewer ledger ids than
+	 * the log's ledger count requires. */
 	bool torn;
 	struct bk_chain_snapshot at;
 	bk_chain_cb *cb;

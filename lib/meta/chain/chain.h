@@ -168,7 +168,8 @@ void bk_named_log_lookup(const struct bk_tree *t, const char *name,
 void bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg);
 
-/* The maximum number of extra operations in bk_chain_commit(). */
+/* The maximum number of operations that a caller may add to the atomic request
+ * of bk_chain_commit(). */
 #define BK_CHAIN_EXTRA_OPS_MAX 4
 
 /*

@@ -1,6 +1,6 @@
 /*
- * chain_codec.c - the text format and paths of a chain's nodes, and the
- * validation of log names.
+ * chain_codec.c - encode and decode the metadata nodes of named logs, build
+ * their paths, and validate log names.
  */
 #include "meta/chain/chain.h"
 #include "meta/codec/lines.h"

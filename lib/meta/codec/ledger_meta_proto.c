@@ -267,8 +267,8 @@ borrowed_fini(struct borrowed *b)
 	free(b->custom_list);
 }
 
-/* Allocate the message's arrays. Each has one spare element, to avoid an
- * allocation of size zero. */
+/* Allocate the arrays of the protobuf message that will encode `m`. Each array
+ * has one spare element, to avoid an allocation of size zero. */
 static int
 borrowed_init(struct borrowed *b, const struct bk_ledger_meta *m)
 {

@@ -1,6 +1,6 @@
 /*
- * hub_codec.c - the text format of the region and hub nodes, their paths, and
- * the mapping from topics to shards.
+ * hub_codec.c - encode and decode the metadata nodes that describe a hub and a
+ * region (a cluster of hubs). Also build node paths, and map topics to shards.
  */
 #include "meta/codec/lines.h"
 #include "meta/hub/hub_tree.h"

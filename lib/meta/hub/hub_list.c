@@ -20,8 +20,11 @@ struct bk_hub_list {
 	size_t n;
 	struct bk_children *names;
 	size_t fetches; /* Number of pending reads of hub nodes. */
-	bool ready;     /* True once on_ready has been called. */
-	/* True if on_changed has yet to be called for a change. */
+	/* True once the first read of the hubs has been reported through
+	 * on_ready. */
+	bool ready;
+	/* True if the list of hubs has changed since on_changed was last
+	 * called. */
 	bool changed;
 	/* True once bk_hub_list_free() has been called. The memory is released
 	 * when the last pending read completes. */

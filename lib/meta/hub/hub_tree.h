@@ -113,7 +113,8 @@ struct bk_shard_term {
 	uint64_t epoch;
 	/* The id of the hub that owned the shard, parsed as a number. */
 	uint64_t owner;
-	/* the shard's last log entry before this term, if known */
+	/* The position of the last entry that was written to the shard's log
+	 * before this hub became its owner, if known. */
 	struct bk_shard_position before;
 };
 
@@ -126,7 +127,8 @@ struct bk_shard_term {
 
 struct bk_shard {
 	char owner[BK_HUB_ID + 1]; /* hub id, or "" if unowned */
-	uint64_t epoch;            /* incremented for each new owner */
+	/* Incremented each time a hub takes ownership of the shard. */
+	uint64_t epoch;
 	/* Where the latest snapshot of the shard's state starts in the shard's
 	 * log. */
 	struct bk_shard_position snapshot;
@@ -192,8 +194,8 @@ struct bk_hub_list *bk_hub_list_new(const struct bk_tree *t, bk_done_cb *ready,
     void (*changed)(void *arg), void *arg);
 void bk_hub_list_free(struct bk_hub_list *l);
 size_t bk_hub_list_count(const struct bk_hub_list *l);
-/* Hubs are sorted by id. The pointers are valid until control returns to the
- * event loop. */
+/* Return a running hub by index or by id. The list is sorted by id. The pointer
+ * is valid until control returns to the event loop. */
 const struct bk_hub_info *bk_hub_list_at(const struct bk_hub_list *l, size_t i);
 const struct bk_hub_info *bk_hub_list_find(const struct bk_hub_list *l,
     const char *id);

@@ -26,8 +26,9 @@
 struct counter {
 	const struct bk_tree *tree;
 	struct bk_retry retry;
-	int64_t target; /* advance the counter to at least this value */
-	int64_t high;   /* The high 32 bits of the ids now being generated. */
+	/* The ledger id counter must reach at least this value. */
+	int64_t target;
+	int64_t high; /* The high 32 bits of the ids now being generated. */
 	bk_id_cb *cb;
 	void *arg;
 };

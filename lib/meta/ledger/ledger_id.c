@@ -30,7 +30,9 @@ struct new_id {
 	int64_t id; /* The generated ledger id. */
 	/* True if ids have 63 bits and come from the node "idgen-long". */
 	bool long_ids;
-	int64_t high; /* high 32 bits of the id, or 0 */
+	/* The high 32 bits of the ledger id being generated. They are 0 while
+	 * the cluster uses 31-bit ids. */
+	int64_t high;
 	bk_id_cb *cb;
 	void *arg;
 };

@@ -1,6 +1,6 @@
 /*
- * ledger_path.c - map ledger ids to node paths, and encode and parse the LAYOUT
- * node.
+ * ledger_path.c - map ledger ids to node paths. Also encode and parse the node
+ * LAYOUT, which records the path scheme that a cluster uses.
  */
 #include "meta/ledger/tree_call.h"
 

@@ -16,7 +16,8 @@
 #include "meta/codec/ledger_meta.h"
 #include "meta/store/meta.h"
 
-/* Return whether status leaves the outcome of a write unknown. */
+/* Return whether `status` means that the metadata store's response was lost. A
+ * write may then have taken effect or not. */
 bool bk_response_lost(enum bk_status status);
 
 enum bk_layout {

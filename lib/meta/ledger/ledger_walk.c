@@ -32,8 +32,10 @@ struct level {
 	char **names;
 	size_t n;
 	size_t next;
-	size_t path_len; /* length of the parent directory's path */
-	/* The leading digits of the ledger ids in the parent directory. */
+	/* The length of the path of the directory that contains `names`. */
+	size_t path_len;
+	/* The leading digits, as a number, that all ledger ids share in the
+	 * directory that contains `names`. */
 	uint64_t prefix;
 };
 
@@ -46,7 +48,8 @@ struct walk {
 	const struct shape *then;
 	struct level levels[LEVELS_MAX];
 	int depth; /* depth of the directory being read */
-	/* The leading digits of the ledger ids in the directory being read. */
+	/* The leading digits that all ledger ids below the current directory
+	 * share, as a number. */
 	uint64_t prefix;
 	enum bk_status sync_status;
 	char path[BK_PATH_MAX + 1];

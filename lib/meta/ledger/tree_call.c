@@ -1,5 +1,7 @@
 /*
- * tree_call.c - paths, multi-step operations and retries in the metadata tree.
+ * tree_call.c - helpers for operations on a cluster's metadata. They build node
+ * paths, run the steps of an operation in order, and retry requests whose
+ * response was lost.
  */
 #include "meta/ledger/tree_call.h"
 

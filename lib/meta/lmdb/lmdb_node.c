@@ -125,8 +125,8 @@ bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
 	return (BK_OK);
 }
 
-/* Move large data into a separate record, or delete that record if the data has
- * become small. */
+/* Store a node's data in a separate record if it exceeds INLINE_MAX bytes. If
+ * the data now fits into the node's own record, delete the separate record. */
 static enum bk_status
 place_data(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
 {
@@ -212,7 +212,8 @@ void
 bk_lmdb_node_stat(const struct bk_lmdb_node *node, struct bk_node_stat *stat)
 {
 	stat->version = node->version;
-	/* As in ZooKeeper, cversion counts child creations and deletions. */
+	/* As in ZooKeeper, cversion counts child creations plus deletions. The
+	 * number of deletions is ncreated - nchildren. */
 	stat->cversion = (int32_t)(2 * node->ncreated - node->nchildren);
 	stat->created_ms = node->created_ms;
 	stat->modified_ms = node->modified_ms;

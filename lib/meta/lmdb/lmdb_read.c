@@ -114,8 +114,9 @@ bk_lmdb_run_reads(struct meta_lmdb *m)
 
 	dequeue_reads(m, &watches, &syncs);
 	if (watches)
-		/* One of the reads sets a watch. Start detecting changes before
-		 * reading, so that the watch misses none. */
+		/* A read in this batch sets a watch. Start monitoring the store
+		 * for changes before reading, so that the watch misses no
+		 * change. */
 		bk_lmdb_watch_begin(m);
 	if (syncs)
 		bk_lmdb_reveal_commit(m);

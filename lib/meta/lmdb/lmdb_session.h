@@ -20,7 +20,9 @@
 
 struct bk_lmdb_session {
 	uint64_t id; /* 0 if there is no session */
-	int fd;      /* the locked file, or -1 */
+	/* Descriptor of the session's file, or -1. The process keeps this file
+	 * locked to show that it is alive. */
+	int fd;
 	/* Name of the locked file in the directory "sessions". */
 	char name[40];
 	char label[64]; /* host name and pid, for diagnostics */

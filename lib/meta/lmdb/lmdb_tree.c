@@ -1,4 +1,7 @@
-/* lmdb_tree.c - creating, changing, deleting and listing nodes. */
+/*
+ * lmdb_tree.c - create, change, delete and list the nodes of the embedded
+ * metadata store.
+ */
 #include "meta/lmdb/lmdb_tree.h"
 
 #include "base/log.h"

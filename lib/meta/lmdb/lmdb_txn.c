@@ -1,6 +1,7 @@
 /*
- * lmdb_txn.c - transactions of the embedded metadata store, and its state
- * record, change log and session records.
+ * lmdb_txn.c - begin and commit transactions of the embedded metadata store.
+ * This file also maintains the store's counters and checksum, its log of
+ * changes, and its session records.
  */
 #include "meta/lmdb/lmdb_tree.h"
 

@@ -128,8 +128,8 @@ on_session_failed(struct meta_lmdb *m)
 		    batch_reason(m));
 }
 
-/* Report that the first session, or a replacement for a lost one, has
- * started. */
+/* Notify the state callback that a metadata session has started. It is either
+ * the first session or the replacement for a lost session. */
 static void
 on_session_started(struct meta_lmdb *m)
 {

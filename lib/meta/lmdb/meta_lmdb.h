@@ -26,7 +26,8 @@ struct meta_lmdb {
 	 * "connected". */
 	bool reported_connected;
 
-	/* Reads whose callbacks have not run yet. */
+	/* The batch of reads in progress. A read stays here until its callback
+	 * runs. */
 	struct bk_meta_calls reading;
 	struct bk_lmdb_batch batch;
 	struct bk_job job; /* runs the batch on the worker thread */
@@ -47,15 +48,16 @@ struct meta_lmdb {
 	bool reap;
 
 	struct bk_watches watches;
-	/* Sequence number of the last change to the store for which the
-	 * matching watches have been fired. */
+	/* The sequence number of the last change to the store that this client
+	 * has checked against its watches. */
 	uint64_t seen;
 	struct bk_lmdb_notify *notify;
 	bool no_inotify; /* True if inotify is unavailable. */
 	struct bk_timer *tick;
 	struct bk_timer *probe;
 	int64_t probe_delay;
-	/* The id of LMDB's latest transaction at the last poll. */
+	/* The id of LMDB's latest transaction at the last poll. A different id
+	 * at the next poll means that the store has changed. */
 	size_t last_txn;
 	/* How many consecutive polls found that the last commit was on disk but
 	 * not yet visible to LMDB's readers. */

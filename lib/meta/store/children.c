@@ -92,7 +92,8 @@ on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (!request_done(c))
 		return;
 	if (status == BK_OK)
-		read_children(c); /* the node was just created */
+		/* The missing node now exists, so list its children. */
+		read_children(c);
 	else
 		report_and_continue(c, status, &(struct bk_meta_reply){0});
 }

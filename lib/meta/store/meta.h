@@ -82,7 +82,8 @@ struct bk_node_stat {
 struct bk_meta_reply {
 	const char *path;     /* create(): the new node's path */
 	struct bk_bytes data; /* get(): the node's data */
-	/* Filled in by get(), exists(), set() and children(). */
+	/* The node's version, times and owner. The calls get(), exists(), set()
+	 * and children() return them. */
 	struct bk_node_stat stat;
 	/* children(): the names, sorted by strcmp(). */
 	const char *const *children;
@@ -129,10 +130,12 @@ typedef void bk_meta_state_cb(void *arg, enum bk_meta_state state,
 struct bk_meta_op {
 	enum { BK_OP_CREATE, BK_OP_SET, BK_OP_DELETE, BK_OP_CHECK } kind;
 	const char *path;
-	struct bk_bytes data;   /* for CREATE and SET */
-	int32_t version;        /* for SET, DELETE and CHECK */
-	enum bk_node_kind node; /* for CREATE; must not be sequential */
-	enum bk_node_acl acl;   /* for CREATE */
+	struct bk_bytes data; /* the node's new data, for CREATE and SET */
+	/* The version that the node must have, for SET, DELETE and CHECK. */
+	int32_t version;
+	/* The kind of node to CREATE. It must not be sequential. */
+	enum bk_node_kind node;
+	enum bk_node_acl acl; /* for CREATE */
 };
 
 struct bk_meta_ops {
@@ -182,8 +185,9 @@ struct bk_meta_ops {
  * struct. */
 struct bk_meta {
 	const struct bk_meta_ops *ops;
-	const char *kind;           /* "zookeeper", "embedded", "simulated" */
-	bk_meta_state_cb *on_state; /* may be NULL */
+	const char *kind; /* "zookeeper", "embedded", "simulated" */
+	/* Called when the connection state changes. May be NULL. */
+	bk_meta_state_cb *on_state;
 	void *state_arg;
 };
 

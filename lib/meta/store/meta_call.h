@@ -31,7 +31,8 @@ struct bk_meta_call {
 	 * struct, and are freed with it. */
 	const char *path;
 	struct bk_bytes data;
-	struct bk_meta_op *ops; /* the operations of a multi */
+	/* The operations of an atomic multi-operation request. */
+	struct bk_meta_op *ops;
 	size_t nops;
 	int32_t version;
 	enum bk_node_kind node;
@@ -103,7 +104,7 @@ LIST_HEAD(bk_pauses, bk_pause);
 /* Call cb after delay ns. Return 0, or -1 when out of memory. */
 int bk_pauses_add(struct bk_pauses *pauses, struct bk_loop *loop, int64_t delay,
     bk_meta_cb *cb, void *arg);
-/* Complete all pending delays with BK_ECANCELED. */
+/* Call the callback of every pending bk_meta_pause() now, with BK_ECANCELED. */
 void bk_pauses_cancel(struct bk_pauses *pauses);
 
 #endif

@@ -18,8 +18,10 @@ struct bk_meta_queue {
 	/* Calls that the backend has not started yet. */
 	struct bk_meta_calls calls;
 	struct bk_pauses pauses;
-	bool closed;    /* True once bk_meta_close() has been called. */
-	unsigned depth; /* nesting depth of bk_meta_enter() */
+	bool closed; /* True once bk_meta_close() has been called. */
+	/* The number of bk_meta_enter() calls without a matching
+	 * bk_meta_leave(). While it is nonzero, the store is not freed. */
+	unsigned depth;
 	/* Called after a call has been appended to the queue. */
 	void (*on_enqueued)(struct bk_meta_queue *q, struct bk_meta_call *call);
 	/* Frees the backend, once it is closed and no callback is running. */
@@ -38,7 +40,8 @@ void bk_meta_leave(struct bk_meta_queue *q);
 void bk_meta_report_state(struct bk_meta_queue *q, enum bk_meta_state state,
     enum bk_status status, const char *reason);
 
-/* Implementations for a backend's struct bk_meta_ops. */
+/* The functions below queue one request each. A backend puts them into its
+ * struct bk_meta_ops. */
 void bk_meta_queue_create(struct bk_meta *m, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, enum bk_node_acl acl,
     bk_meta_cb *cb, void *arg);

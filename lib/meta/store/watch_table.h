@@ -29,7 +29,8 @@ struct bk_watch_entry {
 	TAILQ_ENTRY(bk_watch_entry) next;
 	struct bk_watch watch;
 	enum bk_watch_kind kind;
-	enum bk_watch_event event; /* set when the watch fires */
+	/* The event that fired the watch, to be passed to its callback. */
+	enum bk_watch_event event;
 	struct bk_watch_seen seen;
 	char path[];
 };

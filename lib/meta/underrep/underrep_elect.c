@@ -21,11 +21,13 @@ struct bk_election {
 	char *who;
 	void (*chosen)(void *arg, bool auditor);
 	void *arg;
-	/* Path of this process's vote node, or "" if it has none. */
+	/* Path of this process's vote node, which makes it a candidate in the
+	 * election, or "" if it has none. */
 	char vote[BK_PATH_MAX + 1];
 	bool is_auditor;
 	bool busy, again;
-	/* True if the response to creating the vote node was lost. */
+	/* True if the response to creating this process's vote node was lost,
+	 * so that the node may or may not exist. */
 	bool lost;
 	/* How many vote nodes have been checked while searching for this
 	 * session's own vote. */

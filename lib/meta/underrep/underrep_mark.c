@@ -1,6 +1,6 @@
 /*
- * underrep_mark.c - create, read, delete and list the marks of under-replicated
- * ledgers.
+ * underrep_mark.c - create, read, delete and list the metadata nodes, called
+ * marks, that record which ledgers are under-replicated.
  */
 #include "base/array.h"
 #include "meta/codec/textproto.h"
@@ -341,8 +341,9 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		prune(op);
 		return;
 	}
-	/* The mark itself was deleted, so failing to delete a parent node is
-	 * not an error. */
+	/* The node that marked the ledger as under-replicated is already
+	 * deleted, so failing to delete an empty parent node is not an
+	 * error. */
 	bk_tree_call_finish(op, BK_OK);
 }
 

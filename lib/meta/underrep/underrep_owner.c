@@ -1,5 +1,6 @@
 /*
- * underrep_owner.c - encode the owner's name in repair locks and auditor votes.
+ * underrep_owner.c - encode and decode the process name that is stored in a
+ * ledger's repair lock, or in a candidate's node in the auditor election.
  */
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"

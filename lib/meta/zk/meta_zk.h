@@ -32,10 +32,12 @@ struct meta_zk {
 	zhandle_t *zh;
 	struct bk_zk_hosts *hosts;
 	char root[BK_PATH_MAX + 1]; /* the ledgers root path */
-	char *auth; /* The credentials as "user:password", or NULL. */
+	/* The ZooKeeper logins, each as "user:password", separated by newlines.
+	 * NULL if no credentials are configured. */
+	char *auth;
 	int64_t session_timeout;
-	/* The deadline for the first connection; BK_FOREVER once that has
-	 * succeeded. */
+	/* The time by which the first connection to ZooKeeper must succeed. It
+	 * is BK_FOREVER after the first connection. */
 	int64_t connect_deadline;
 	/* Extra time (ns) to wait for a connection or a call while ZooKeeper
 	 * may be electing a leader. It is granted only if most ZooKeeper
@@ -55,17 +57,19 @@ struct meta_zk {
 
 	/* The following members describe the session and its connection. */
 	bool connected; /* True if the last reported state is "connected". */
-	/* True once bk_zk_verify() has approved this connection for sending
-	 * calls. */
+	/* True once calls may be sent on this connection, because a test
+	 * request (see zk_verify.c) has shown that it leads to the right
+	 * cluster. */
 	bool serving;
 	bool expired;
-	/* True while a request of bk_zk_verify() awaits its response. */
+	/* True while the request that tests a new connection (see zk_verify.c)
+	 * awaits its response. */
 	bool verifying;
-	/* The reason why bk_zk_verify() found the open connection unusable, or
-	 * NULL. */
+	/* Why the open connection must not be used yet, or NULL. For example,
+	 * the cluster's metadata may still be being restored. */
 	const char *rejected;
-	/* When bk_zk_verify() may check a connection again after finding it
-	 * unusable. */
+	/* The earliest time at which bk_zk_verify() may test the connection
+	 * again, after a test found it unusable. */
 	int64_t verify_due;
 	char instance[64]; /* the cluster's instance id, or "" if unknown */
 	uint64_t session;  /* id of the last working session, or 0 */
@@ -76,7 +80,9 @@ struct meta_zk {
 	int64_t last_received; /* when data last arrived from the server */
 	int64_t lease;         /* negotiated session timeout, in ns */
 	bool lease_over;
-	int64_t log_due; /* when the cause of an outage may be logged again */
+	/* The earliest time at which the cause of a ZooKeeper outage may be
+	 * logged again. */
+	int64_t log_due;
 
 	/* The following members track the ZooKeeper client's socket and
 	 * timers. */
@@ -84,7 +90,9 @@ struct meta_zk {
 	int dup;
 	ino_t ino;
 	int64_t dialed; /* when the client opened the socket */
-	/* True if the socket was shut down because of a timeout. */
+	/* True if this program shut the socket down because the connection
+	 * attempt took too long. The failure then does not count as a refusal
+	 * by the server. */
 	bool abandoned;
 	/* How long (ns) a connection attempt may take before another server is
 	 * tried. */
@@ -132,7 +140,9 @@ void bk_zk_abandon(struct meta_zk *m);
 
 /* Start resolving the hosts and then connecting. Return BK_OK or BK_ENOMEM. */
 enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
-/* Update the connection state after the client library has returned. */
+/* Poll the ZooKeeper client's connection state. Start verifying a new
+ * connection, and report a connection that was gained or lost. Call this after
+ * running the client. */
 void bk_zk_update_state(struct meta_zk *m);
 /* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);

@@ -257,8 +257,9 @@ bk_zk_hosts_probe(struct bk_zk_hosts *h)
 	}
 }
 
-/* Set h->chosen to the next server, in round-robin order, whose probe result is
- * `least` or better. Return false if there is none. */
+/* Set h->chosen to the next server, in round-robin order, whose health
+ * according to its last probe is at least `least`. Return false if there is
+ * none. */
 static bool
 advance(struct bk_zk_hosts *h, enum bk_zk_health least)
 {
@@ -318,8 +319,8 @@ refusing_for(const struct server *s)
 	return (MIN(s->probed, s->last_refusal) - s->first_refusal);
 }
 
-/* Return the host's address with the best probe result, or NULL if the host has
- * no address. */
+/* Return the healthiest of the host's addresses, according to their last
+ * probes, or NULL if the host has no address. */
 static const struct server *
 best_server(const struct host *host)
 {

@@ -47,8 +47,8 @@ struct bk_zk_survey {
 	 * server serving requests, and the server to which the client is
 	 * connecting is not known to be serving. */
 	bool has_better;
-	/* True if there are several servers, and ZooKeeper is running on more
-	 * than half of them. */
+	/* True if the ZooKeeper ensemble has several servers, and probes found
+	 * ZooKeeper running on more than half of them. */
 	bool majority_runs;
 	/* True if a server requires TLS and no server is serving without it. */
 	bool needs_tls;
@@ -58,8 +58,8 @@ struct bk_zk_survey {
 	int64_t refusing_for;
 };
 struct bk_zk_survey bk_zk_hosts_survey(const struct bk_zk_hosts *h);
-/* Write what was observed of each host, as in "zk1:2181: Connection refused;
- * zk2: unknown host". */
+/* Describe the result of each ZooKeeper host's name lookup or probe in `text`,
+ * as in "zk1:2181: Connection refused; zk2: unknown host". */
 void bk_zk_hosts_explain(const struct bk_zk_hosts *h, char *text, size_t size);
 
 #endif

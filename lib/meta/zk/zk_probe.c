@@ -1,4 +1,7 @@
-/* zk_probe.c - find out the condition of one ZooKeeper server. */
+/*
+ * zk_probe.c - test whether one ZooKeeper server is reachable, serves requests
+ * or requires TLS.
+ */
 #include "meta/zk/zk_probe.h"
 
 #include "loop/core/addr.h"

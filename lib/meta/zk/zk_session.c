@@ -18,7 +18,8 @@
 #include <string.h>
 
 #define TICK (100 * BK_MS)
-/* If there is no connection after this time, the servers are probed. */
+/* If no connection is established within this time, send a status command (a
+ * probe) to each server, to find one that works. */
 #define PROBE_DELAY (200 * BK_MS)
 #define PROBE_INTERVAL (2 * BK_SECOND)
 /* Abandon a connection attempt after this time if a probe has found another
