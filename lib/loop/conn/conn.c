@@ -347,8 +347,9 @@ process_input(struct bk_conn *c, bool buffered_only)
 	return (c->finishing ? BK_INQ_OK : r);
 }
 
-/* Tell the owner that input has ended. Returns true if the owner keeps the
- * connection open to send more output. */
+/* Notify the connection's owner, through its input_over callback, that no more
+ * frames will arrive. Returns true if the owner keeps the connection open to
+ * send more output. */
 static bool
 owner_keeps_open(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {

@@ -36,7 +36,9 @@ enum bk_conn_end {
 
 struct bk_conn_config {
 	size_t max_frame; /* Frame size limit, including the length prefix. */
-	/* High-water mark for queued output, in bytes; see drained(). */
+	/* High-water mark for queued output, in bytes. After the queue has
+	 * exceeded it, drained() is called when the queue falls below half of
+	 * it. */
 	size_t out_high;
 	/* Time limit (ns) to complete a started frame, or 0 for none. */
 	int64_t frame_timeout;

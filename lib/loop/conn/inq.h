@@ -13,7 +13,8 @@
 #include <sys/types.h>
 
 struct bk_inq {
-	/* Undelivered input; starts at a length prefix. */
+	/* Input that has not been passed to the frame callback yet. It always
+	 * starts with the length prefix of a frame. */
 	struct bk_buf buffered;
 	size_t max_frame; /* Frame size limit, including the length prefix. */
 	uint64_t frames;  /* Total frames delivered. */

@@ -1,5 +1,6 @@
 /*
- * outq.c - queues copied and referenced output, and writes it with sendmsg(2).
+ * outq.c - queues a connection's output, either as a copy or as a pointer to
+ * the caller's data, and writes it with sendmsg(2).
  */
 #include "loop/conn/outq.h"
 #include "base/ring.h"

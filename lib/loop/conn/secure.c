@@ -23,7 +23,8 @@
 #include <unistd.h>
 
 #define BATCH (BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL)
-/* Maximum number of encrypted batches per send(2) call. */
+/* Maximum number of batches (encrypted blocks of up to 64 KiB) per send(2)
+ * call. */
 #define BATCHES 4
 #define FIRST_MAX 4096 /* Frame size limit before authentication. */
 #define TLS_READ_BYTES (sizeof(shared) / 2)
@@ -46,8 +47,9 @@ needs_channel(const struct bk_security *how)
 	return (how->strict || bk_trust_file(how->trust) != NULL);
 }
 
-/* Return whether a connection needs this layer. A server without a key file, a
- * peers file or a certificate accepts every client without encryption. */
+/* Return whether a connection may need the encryption layer. A server without a
+ * key file, a peers file or a certificate does not, because it accepts every
+ * client without encryption. */
 static bool
 may_use_encryption(const struct bk_security *how)
 {

@@ -6,10 +6,12 @@
 
 struct bk_secure {
 	const struct bk_security *how;
-	struct bk_channel *channel; /* NULL on a client that uses TLS. */
+	/* The state of public-key encryption (crypto/channel.h), the
+	 * alternative to TLS. NULL on a client that uses TLS. */
+	struct bk_channel *channel;
 	struct bk_tls_session *tls; /* NULL until START_TLS has succeeded. */
 	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
-	/* Input that the channel (crypto/channel.h) has yet to decrypt. */
+	/* Encrypted input that `channel` has not decrypted yet. */
 	struct bk_inq wire;
 	/* Handshake messages or encrypted data that are not yet sent. */
 	struct bk_buf unsent;
@@ -49,7 +51,8 @@ void bk_secure_tls_on_response(struct bk_secure *s, struct bk_bytes frame);
 /* Decrypt `input`, which may be empty, and deliver the complete frames. */
 enum bk_inq_result bk_secure_tls_feed(struct bk_secure *s,
     struct bk_bytes input);
-/* Encrypt the start of `out` into s->unsent. Returns 0, or -1 with errno. */
+/* Take data from the front of the output queue `out`, encrypt it with TLS, and
+ * append it to s->unsent. Returns 0, or -1 with errno. */
 int bk_secure_tls_encrypt(struct bk_secure *s, struct bk_outq *out);
 
 #endif

@@ -34,10 +34,13 @@ const char *bk_resolv_conf = "/etc/resolv.conf";
 /* The part of a lookup that uses one name server. */
 struct query {
 	struct bk_loop *loop;
-	struct bk_lookup *lookup; /* NULL if the query was canceled. */
-	int server;               /* Index of the name server. */
+	/* The lookup that receives the result, or NULL if the query was
+	 * canceled. */
+	struct bk_lookup *lookup;
+	int server; /* Index of the name server. */
 	struct evdns_base *dns;
-	/* NULL once evdns has responded. */
+	/* The pending evdns request, kept so that it can be canceled. NULL once
+	 * evdns has responded. */
 	struct evdns_getaddrinfo_request *request;
 	struct evutil_addrinfo *found;
 	int error;
@@ -48,7 +51,8 @@ struct bk_lookup {
 	/* Fires to start the next query, or at the deadline. */
 	struct bk_timer *timer;
 	int64_t deadline;
-	struct query *queries[SERVERS_MAX]; /* NULL unless running. */
+	/* The running query of each name server, or NULL. */
+	struct query *queries[SERVERS_MAX];
 	int nservers, nstarted;
 	/* Index of the first name server that reported that the name does not
 	 * exist, or SERVERS_MAX if none has. */
@@ -200,7 +204,9 @@ start_query(struct bk_lookup *l)
 	return (true);
 }
 
-/* Query the next name server, wait for the deadline, or time out. */
+/* Take the next step of a lookup. Fail it if its deadline has passed, and
+ * otherwise query the next name server. If all servers have been queried, set
+ * the timer for the deadline. */
 static void
 advance(void *arg)
 {

@@ -17,7 +17,10 @@
 struct bk_stall_timer {
 	struct bk_timer *timer;
 	int64_t timeout; /* In nanoseconds; 0 disables the timer. */
-	uint64_t mark; /* Bytes or frames transferred when the timer started. */
+	/* The number of bytes or frames that had been transferred when the
+	 * timer started. If the number is the same when the timer fires, the
+	 * transfer has stalled. */
+	uint64_t mark;
 	bool running;
 };
 

@@ -22,7 +22,8 @@ struct bk_inherited {
 	} how;
 	size_t n;
 	int fds[BK_LISTEN_MAX];
-	/* systemd's FileDescriptorName, or "". */
+	/* The name of each socket, from systemd's setting FileDescriptorName,
+	 * or "". */
 	char names[BK_LISTEN_MAX][64];
 };
 

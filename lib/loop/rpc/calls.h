@@ -28,9 +28,12 @@ struct bk_rpc_call {
 	int64_t ledger_id;
 	int64_t entry_id;
 	int64_t deadline;
-	/* The timeout queue that holds this request, or NULL. */
+	/* The queue of requests with the same timeout, in which this request
+	 * waits to expire, or NULL. */
 	struct bk_timeouts *timeouts;
-	/* The queue that holds this request, or NULL. */
+	/* The queue that in_queue links this struct into: a connection's
+	 * outstanding requests, the failed requests or the free list. NULL if
+	 * it is in none. */
 	struct bk_rpc_call_queue *queue;
 	/* The connection whose table of v2 requests holds this request, or
 	 * NULL. */

@@ -42,7 +42,9 @@ struct bk_rpc_config {
 	unsigned version;
 	int64_t connect_timeout; /* In nanoseconds. */
 	size_t max_frame; /* The frame limit; 0 selects BK_FRAME_DEFAULT. */
-	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
+	/* The keys of this program and of the peers that it trusts. NULL
+	 * disables encryption. */
+	struct bk_trust *trust;
 };
 
 /* Create a struct bk_env that connects to real bookies, or return NULL with

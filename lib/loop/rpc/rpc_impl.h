@@ -49,13 +49,20 @@ struct bk_link {
 	 * reconnect delay.
 	 */
 	unsigned failures;
-	bool got_response; /* This connection has delivered a response. */
+	/* True once the bookie has sent a response on this connection. If such
+	 * a connection is lost, the next request reconnects without a
+	 * backoff. */
+	bool got_response;
 	/* True if an invalid response arrived and the connection is about to be
 	 * closed. */
 	bool broken;
-	/* Size of the largest entry sent on this connection. */
+	/* Size of the largest entry sent on this connection. If the bookie
+	 * disconnects, it shows whether the bookie's frame limit may be the
+	 * cause. */
 	size_t largest_sent;
-	bool denial_logged; /* A denied request has been logged. */
+	/* True once a request that the bookie denied has been logged. Later
+	 * denials are not logged. */
+	bool denial_logged;
 };
 
 enum { BK_LINK_V3, BK_LINK_V2, BK_NLINKS };
@@ -63,7 +70,9 @@ enum { BK_LINK_V3, BK_LINK_V2, BK_NLINKS };
 struct bk_peer {
 	struct bk_rpc *rpc;
 	struct bk_link links[BK_NLINKS];
-	char refusal[512]; /* The text that bk_rpc_refusal() returns. */
+	/* The cause and remedy of the latest authentication or permission error
+	 * from this bookie; see bk_rpc_refusal(). */
+	char refusal[512];
 	UT_hash_handle hh;
 	char id[];
 };
