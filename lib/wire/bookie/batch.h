@@ -55,7 +55,9 @@ struct bk_batch_entry {
 	struct bk_entry_header header;
 	struct bk_bytes payload;
 	int64_t time_ms; /* Unix time, or BK_TIME_UNKNOWN. */
-	int digest;      /* The digest type of the batch. */
+	/* The digest type of the batch that holds the entry: an enum
+	 * bk_digest_type, or BK_BATCH_OPAQUE. */
+	int digest;
 };
 
 /* The working memory of zstd, which is allocated on first use. Zero the struct
@@ -101,7 +103,8 @@ struct bk_batch_builder {
 	struct bk_batch_header header;
 	struct bk_buf payloads, lengths, runs;
 	struct bk_batch_entry previous;
-	/* Number of entries in the current run (see batch_format.h). */
+	/* The number of entries in the current run, which is a series of
+	 * consecutive entries with the same last add confirmed and time. */
 	uint32_t run_count;
 };
 void bk_batch_builder_fini(struct bk_batch_builder *b);

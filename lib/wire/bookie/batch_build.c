@@ -51,7 +51,7 @@ put_change(struct bk_buf *buf, uint64_t from, uint64_t to)
 	put_varint(buf, change << 1 ^ (0 - (change >> 63)));
 }
 
-/* Return the ledger's length before the entry. */
+/* Return the ledger's length in bytes before the entry `e` was added. */
 static uint64_t
 length_before(const struct bk_batch_entry *e)
 {

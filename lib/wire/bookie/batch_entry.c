@@ -1,4 +1,7 @@
-/* batch_entry.c - converts between BookKeeper's entries and batch entries. */
+/*
+ * batch_entry.c - converts a ledger entry between BookKeeper's format and the
+ * form in which an entry batch stores it.
+ */
 #include "wire/bookie/batch.h"
 
 /* Offset in an entry just after its ledger id, entry id and LAC. A batch that

@@ -91,7 +91,8 @@ get_length(struct bk_cursor *c)
 	return (c->p < c->end && *c->p < 0x80 ? *c->p++ : bk_cursor_varint(c));
 }
 
-/* Read a signed difference, and return `from` plus that difference. */
+/* Decode a signed difference that is stored as a zigzag varint, and return
+ * `from` plus that difference. */
 static int64_t
 get_changed(struct bk_cursor *c, int64_t from)
 {
@@ -150,8 +151,9 @@ check_lengths(struct bk_batch_reader *r)
 }
 
 /*
- * Return whether the table of runs agrees with the header about the number of
- * entries, the first and last id, and the highest last add confirmed.
+ * Return whether a batch's table of runs (series of consecutive entries) agrees
+ * with the batch header. The two must give the same number of entries, first
+ * and last entry id, and highest last add confirmed.
  */
 static bool
 check_runs(struct bk_batch_reader *r)

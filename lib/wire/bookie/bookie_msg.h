@@ -39,13 +39,23 @@ enum bk_op {
 
 /* Request flags. */
 enum {
-	BK_REQ_FENCE = 1 << 0,         /* for READ and BATCH_READ */
-	BK_REQ_RECOVERY = 1 << 1,      /* for ADD */
-	BK_REQ_HIGH_PRIORITY = 1 << 2, /* for any operation */
-	BK_REQ_DEFERRED_SYNC = 1 << 3, /* for ADD in v3 */
-	BK_REQ_PIGGYBACK = 1 << 4,     /* v3 long poll: also return the entry */
-	BK_REQ_KEY = 1 << 5,           /* master_key is present */
-	/* previous_lac is present, which makes the read a long poll. */
+	/* For READ and BATCH_READ: fence the ledger, so that the bookie rejects
+	 * further adds from the ledger's writer. */
+	BK_REQ_FENCE = 1 << 0,
+	/* For ADD: the entry comes from recovery or repair, so the bookie
+	 * accepts it even if the ledger is fenced. */
+	BK_REQ_RECOVERY = 1 << 1,
+	/* For any operation: ask the bookie to give the request priority. */
+	BK_REQ_HIGH_PRIORITY = 1 << 2,
+	/* For a v3 ADD: the bookie may respond before it syncs the entry to
+	 * disk. */
+	BK_REQ_DEFERRED_SYNC = 1 << 3,
+	/* For a v3 read that waits for the last add confirmed to advance (a
+	 * long poll): also return the next entry. */
+	BK_REQ_PIGGYBACK = 1 << 4,
+	BK_REQ_KEY = 1 << 5, /* master_key is present */
+	/* The read is a long poll: the bookie waits until the ledger's last add
+	 * confirmed exceeds previous_lac. */
 	BK_REQ_PREVIOUS_LAC = 1 << 6,
 	BK_REQ_TIMEOUT = 1 << 7, /* timeout_ms is present */
 	/*
@@ -88,9 +98,11 @@ struct bk_request {
 	int64_t time_ms;
 	int64_t previous_lac;
 	int64_t timeout_ms;
-	int32_t max_count;      /* BATCH_READ: most entries to return */
-	int64_t max_size;       /* BATCH_READ: most bytes to return */
-	int64_t requested_info; /* BOOKIE_INFO: BK_INFO_* bits */
+	int32_t max_count; /* BATCH_READ: most entries to return */
+	int64_t max_size;  /* BATCH_READ: most bytes to return */
+	/* For BOOKIE_INFO: which disk space values to return, as BK_INFO_*
+	 * bits. */
+	int64_t requested_info;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
 	/* The encoded v3 header, which responses to AUTH and to unsupported
@@ -139,7 +151,8 @@ struct bk_response {
 	int64_t free_space;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
-	/* The request's encoded v3 header, which a server copies here. */
+	/* The encoded v3 header of the request. The server copies it here,
+	 * because some responses must echo it unchanged. */
 	struct bk_bytes raw_header;
 	int32_t raw_op;
 	/* When the connection that carried this response was established

@@ -17,8 +17,10 @@ enum { OP_ADD = 1, OP_READ = 2, OP_AUTH = 3, OP_BATCH_READ = 7 };
 enum { FLAG_FENCE = 1, FLAG_RECOVERY = 2, FLAG_HIGH_PRIORITY = 4 };
 
 #define VERSION_MAX 2
-#define ADD_BODY_MIN 16  /* an entry starts with its ledger and entry ids */
-#define RESPONSE_HEAD 24 /* bytes of header, status, ledger id and entry id */
+#define ADD_BODY_MIN 16 /* an entry starts with its ledger and entry ids */
+/* Total size of a response's header, status, ledger id and entry id, in
+ * bytes. */
+#define RESPONSE_HEAD 24
 
 static const struct {
 	int32_t code;

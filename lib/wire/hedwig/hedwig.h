@@ -47,9 +47,12 @@ enum bk_hub_code {
 	BK_HUB_NO_TOPIC = 402,
 	BK_HUB_SUBSCRIBED = 403, /* the subscription to create already exists */
 	BK_HUB_NOT_SUBSCRIBED = 404, /* no such subscription */
-	BK_HUB_BUSY = 406,     /* subscription in use on another connection */
-	BK_HUB_REDIRECT = 501, /* `text` has the topic owner's address */
-	BK_HUB_DOWN = 502,     /* temporarily unavailable */
+	BK_HUB_BUSY = 406, /* subscription in use on another connection */
+	/* Another hub owns the topic. The response's `text` holds that hub's
+	 * address. */
+	BK_HUB_REDIRECT = 501,
+	/* The hub cannot serve the request now. The client should retry. */
+	BK_HUB_DOWN = 502,
 	BK_HUB_BAD_FILTER = 504,
 	BK_HUB_UNEXPECTED = 600,
 };
@@ -63,8 +66,8 @@ struct bk_hub_message {
 	 * srcRegion). */
 	struct bk_bytes region;
 	bool has_id;
-	/* The message's sequence id in this region (Hedwig's
-	 * localComponent). */
+	/* The sequence id that the local cluster of hubs (region) gave the
+	 * message. Hedwig calls it localComponent. */
 	uint64_t id;
 	/* Sequence ids from other regions, as encoded RegionSpecificSeqId
 	 * fields. */
@@ -146,7 +149,8 @@ enum bk_hub_seek {
 	BK_SEEK_ID,    /* start at the message id in seek_to */
 	BK_SEEK_START, /* start at the oldest retained message */
 	BK_SEEK_END,
-	BK_SEEK_SKIP, /* skip seek_to messages */
+	/* Skip as many messages as seek_to specifies. */
+	BK_SEEK_SKIP,
 	/* Start at the first message that was stored at or after the Unix time
 	 * in seek_to, in ms. */
 	BK_SEEK_TIME,
@@ -206,9 +210,9 @@ enum bk_hub_query {
 	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
 	BK_QUERY_SET_RETENTION, /* set a topic's retention policy */
 	/* Tell a hub that it no longer owns `shard`, because the sending hub
-	 * has taken the shard over. `epoch` is the ownership counter of that
-	 * takeover. If `epoch` is 0, the query is only a heartbeat between
-	 * hubs. */
+	 * has taken the shard over. `epoch` is the shard's new epoch, a number
+	 * that increases with each change of owner. If `epoch` is 0, the query
+	 * is only a heartbeat between hubs. */
 	BK_QUERY_LOST,
 	/* Cross-region replication; see region_wire.h in hub-relay. */
 	BK_QUERY_FOLLOW,
@@ -250,7 +254,8 @@ struct bk_hub_request {
 	unsigned ntried;       /* how many hubs the client has already tried */
 	struct bk_bytes tried; /* the last hub that the client tried */
 	struct bk_bytes topic;
-	struct bk_bytes subscriber; /* for all operations but PUBLISH */
+	/* The subscriber's name. PUBLISH does not use it. */
+	struct bk_bytes subscriber;
 
 	/* Fields for PUBLISH. */
 	struct bk_hub_message message;
@@ -289,7 +294,8 @@ struct bk_hub_request {
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 	unsigned sub_flags; /* BK_SUB_* flags; CLOSE requests have them too */
-	/* Extension: the topics of a bulk SUBSCRIBE; see hedwig_resume.h. */
+	/* Extension: the list of topics, if one SUBSCRIBE resumes the
+	 * subscriptions to many topics at once; see hedwig_resume.h. */
 	struct bk_bytes resume;
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
@@ -313,10 +319,11 @@ struct bk_hub_request {
 
 	enum bk_hub_query query;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
-	/* The shard that a query is about, or at which BK_QUERY_TOPICS
-	 * continues. */
+	/* The shard (group of topics) that a query is about. For
+	 * BK_QUERY_TOPICS, it is the shard at which the listing continues. */
 	uint32_t shard;
-	uint64_t epoch; /* for BK_QUERY_LOST */
+	/* For BK_QUERY_LOST: the shard's epoch under its new owner. */
+	uint64_t epoch;
 	/*
 	 * How much the hub may deliver. For BK_QUERY_CREDIT, this is a number
 	 * of additional bytes. For BK_QUERY_HEARTBEAT, it is the limit on
@@ -366,7 +373,9 @@ struct bk_hub_response {
 	struct bk_bytes deliveries;
 
 	enum bk_hub_event event;
-	unsigned standby; /* extension: a BK_STANDBY_* value, or 0 */
+	/* Extension: tells a subscriber that waits for a busy subscription
+	 * whether to keep waiting or to retry. A BK_STANDBY_* value, or 0. */
+	unsigned standby;
 
 	/* Fields for PUBLISH. */
 	bool has_id;

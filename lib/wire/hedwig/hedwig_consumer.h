@@ -1,6 +1,7 @@
 /*
- * hedwig_consumer.h - the protocol extensions for heartbeats, standbys and
- * shared subscriptions; see bk-wire(7).
+ * hedwig_consumer.h - extensions of the hub protocol for subscribers:
+ * heartbeats, waiting as a standby for a subscription that is in use, and
+ * sharing a subscription among workers. See bk-wire(7).
  */
 #ifndef BK_HEDWIG_CONSUMER_H
 #define BK_HEDWIG_CONSUMER_H
@@ -20,7 +21,8 @@
  */
 #define BK_HUB_SILENCE_MAX 20
 
-/* Flags for bk_hub_request.role. */
+/* Flags for bk_hub_request.role, which say whether a subscriber waits for a
+ * subscription or shares it. */
 enum {
 	/*
 	 * In a SUBSCRIBE: the client wants to wait if the subscription is in
@@ -35,7 +37,8 @@ enum {
 	BK_ROLE_WORKER = 2,
 };
 
-/* Values of bk_hub_response.standby. */
+/* Values of bk_hub_response.standby, which the hub sends to a client that waits
+ * for a subscription to become available. */
 enum {
 	/*
 	 * In a BK_HUB_BUSY response: the hub will send BK_STANDBY_RETRY when

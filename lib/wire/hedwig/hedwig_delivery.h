@@ -1,10 +1,11 @@
 /*
- * hedwig_delivery.h - batched deliveries and delivery credit, which are
- * extensions; see bk-wire(7).
+ * hedwig_delivery.h - two extensions of the hub protocol: batched deliveries
+ * and flow control by credit. See bk-wire(7).
  *
- * A batch is one frame with several messages for one subscription. Credit
- * limits the bytes that a hub delivers on a connection, over all of its
- * subscriptions. A hub sends batches only to a client that has granted credit.
+ * A batch is one frame with several messages for one subscription. Credit is
+ * the number of bytes that a client allows the hub to deliver on a connection,
+ * over all of its subscriptions. A hub sends batches only to a client that has
+ * granted credit.
  */
 #ifndef BK_HEDWIG_DELIVERY_H
 #define BK_HEDWIG_DELIVERY_H

@@ -193,7 +193,7 @@ enum { /* a cross-region replication message */
 	F_RELAY_FEATURES = 14,
 };
 
-enum { /* the content of one F_RELAY_ITEM field */
+enum { /* fields of one item in a cross-region replication message */
 	F_ITEM_TOPIC = 1,
 	F_ITEM_MESSAGE = 2,
 	F_ITEM_LAST = 3,

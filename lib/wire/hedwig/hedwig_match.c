@@ -1,4 +1,7 @@
-/* hedwig_match.c - encodes and decodes the parts of BK_QUERY_MATCH. */
+/*
+ * hedwig_match.c - encodes and decodes the parameters and results of
+ * BK_QUERY_MATCH, which lists the topics that match a pattern.
+ */
 #include "wire/hedwig/hedwig_match.h"
 
 int

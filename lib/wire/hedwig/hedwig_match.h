@@ -45,7 +45,8 @@ enum {
 /* The parameters of BK_QUERY_MATCH, which are encoded in
  * bk_hub_request.relay. */
 struct bk_hub_match_request {
-	uint64_t id; /* identifies the requester across connections */
+	/* Identifies the requesting client, even after it reconnects. */
+	uint64_t id;
 	/*
 	 * Where to continue in the list of matching topics.
 	 *
@@ -70,7 +71,9 @@ enum bk_status bk_hub_match_request_decode(struct bk_bytes bytes,
 
 /* Flags in a page of matching topics (struct bk_hub_match_page). */
 enum {
-	BK_PAGE_MORE = 1, /* another page can be requested at once */
+	/* More matching topics follow. The client can request the next page
+	 * immediately. */
+	BK_PAGE_MORE = 1,
 	BK_PAGE_NEW = 2,  /* the topics were created after the watch began */
 	BK_PAGE_BUSY = 4, /* another client is watching the stored pattern */
 };

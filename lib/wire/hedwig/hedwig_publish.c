@@ -1,4 +1,7 @@
-/* hedwig_publish.c - encode and check the items of a batched PUBLISH. */
+/*
+ * hedwig_publish.c - encode and validate the additional messages (items) of a
+ * PUBLISH request that carries several messages.
+ */
 #include "wire/hedwig/hedwig_publish.h"
 
 #include "wire/hedwig/hedwig_codec.h"

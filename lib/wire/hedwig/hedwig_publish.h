@@ -11,7 +11,8 @@
 #include "wire/hedwig/hedwig.h"
 
 #define BK_HUB_PUBLISH_MAX 4096 /* most messages in one PUBLISH */
-/* bytes of the body length and header length that start each item */
+/* Each message (item) of a batched PUBLISH starts with its body length and its
+ * header length, which take this many bytes together. */
 #define BK_HUB_ITEM_HEAD 8
 
 /* Append one message to the items of a batched PUBLISH. Return 0, or -1 when

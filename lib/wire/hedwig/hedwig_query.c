@@ -7,7 +7,9 @@
 
 #include <string.h>
 
-#define OWNER_SIZE 2 /* bytes per shard in the owners table */
+/* Size of one entry in the result of BK_QUERY_OWNERS: the index of the hub that
+ * owns a shard. */
+#define OWNER_SIZE 2
 #define KEY_SIZE 16
 
 int

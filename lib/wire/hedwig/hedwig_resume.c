@@ -1,4 +1,7 @@
-/* hedwig_resume.c - encodes and decodes the topic list of a bulk SUBSCRIBE. */
+/*
+ * hedwig_resume.c - encodes and decodes the topic list of a SUBSCRIBE request
+ * that resumes many subscriptions at once.
+ */
 #include "wire/hedwig/hedwig_resume.h"
 
 #include <string.h>
