@@ -41,16 +41,19 @@ struct mark {
 
 struct checkpoint {
 	struct run *run;
-	struct bk_buf marks; /* Queue of struct mark, oldest first. */
+	/* Queue of cursor positions (struct mark) that cannot be saved until
+	 * their entries have been read from standard output, oldest first. */
+	struct bk_buf marks;
 	/* The positions to save next, at most one for each log or ledger being
 	 * read. */
 	struct cursor_update *updates;
 	size_t nupdates;
 	int status; /* Exit status of the first failure. */
-	/* Bytes of output that the consumer had read at the last poll, or
-	 * -1. */
+	/* Bytes of standard output that the receiving process had read at the
+	 * last check, or -1. Used to detect that it has stopped reading. */
 	int64_t stall_offset;
-	/* When the count of consumed bytes last changed. */
+	/* Monotonic time at which the receiving process was last seen to read
+	 * more of standard output. */
 	int64_t stall_since;
 	struct bk_timer *timer;
 	struct bk_signal *signals[NSIGNALS];
@@ -113,8 +116,8 @@ checkpoint_save(struct checkpoint *c)
 	return (c->status);
 }
 
-/* Returns whether all output has been written and the consumer has read none of
- * it for STALL_LIMIT. */
+/* Returns whether all output has been written, and the process that reads
+ * standard output has read nothing more for the time STALL_LIMIT. */
 static bool
 is_stalled(struct checkpoint *c)
 {

@@ -102,9 +102,9 @@ run_next_round(void *arg)
 	}
 }
 
-/* Adds an entry of `size` bytes to what this log has printed in the current
- * round (see TURN_BYTES). Returns false if the log must pause so that the other
- * logs can print. */
+/* Logs that are read at once take turns to print about TURN_BYTES each. Adds an
+ * entry of `size` bytes to this log's count for its current turn. Returns false
+ * if the log must pause so that the other logs can print. */
 static bool
 turn_continues(struct reading *r, int64_t size)
 {
@@ -225,8 +225,9 @@ read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 	return (status);
 }
 
-/* After a failed read, the ledger metadata is read again. If it now lists the
- * entry as lost, the entry is skipped and reading continues. */
+/* Reads the current ledger up to the entry `last`, skipping the entries that
+ * its metadata lists as lost. That list is checked again after a failed read,
+ * because the failed entry may have been declared lost in the meantime. */
 enum bk_status
 read_to(struct reading *r, int64_t last)
 {
@@ -251,7 +252,8 @@ read_to(struct reading *r, int64_t last)
 	return (status);
 }
 
-/* Reads the entries that are available now, up to limit. */
+/* Reads the entries of the current ledger that are readable now, up to the
+ * entry id `limit`. */
 static enum bk_status
 read_available(struct reading *r, int64_t limit)
 {

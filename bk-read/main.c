@@ -76,8 +76,9 @@ read_source(void *arg)
 	r->caught_up = true;
 }
 
-/* Reads the next operand or, with -f or -F, all operands. Then waits until the
- * output is consumed, and saves the cursor. */
+/* Reads the next log or ledger on the command line or, with -f or -F, all of
+ * them at once. Then waits until the output has been read from standard output,
+ * and saves the cursor file. */
 static void
 read_next_sources(struct run *run)
 {
@@ -151,7 +152,8 @@ read_sources(struct run *run)
 	return (run->status);
 }
 
-/* Allocates the state of each operand. Returns false when out of memory. */
+/* Allocates the reading state for each log or ledger on the command line.
+ * Returns false when out of memory. */
 static bool
 prepare(struct run *run)
 {

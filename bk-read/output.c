@@ -20,7 +20,8 @@
 struct output {
 	struct bk_printer printer;
 	struct bk_async_stdout *async_stdout;
-	struct bk_buf *buf; /* The buffer of async_stdout. */
+	/* Output that waits to be written; it belongs to `async_stdout`. */
+	struct bk_buf *buf;
 	void (*drained)(void *arg);
 	void (*failed)(void *arg);
 	void *arg;

@@ -44,7 +44,8 @@ struct options {
 	int nsources;
 };
 
-/* Exits on --help, --version and usage errors. */
+/* Parses the command line into *o. Exits after --help or --version, and on a
+ * usage error. */
 void options_parse(struct options *o, int argc, char **argv);
 
 /* A ledger to read. It either belongs to a named log or was given by id. */
@@ -60,7 +61,8 @@ struct source_ledger {
 struct output;
 struct output *output_open(struct bk_loop *loop, const struct options *o,
     void (*drained)(void *arg), void (*failed)(void *arg), void *arg);
-/* Queue an entry. Returns false if the caller must pause until drained(). */
+/* Queues an entry for standard output. Returns false if the caller must pause
+ * until the drained() callback reports free space in the buffer. */
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
 bool output_full(const struct output *out);
@@ -139,25 +141,35 @@ struct run {
 	/* How many more entries --count allows, or -1 for no limit. */
 	int64_t left;
 	int64_t nread, nbytes; /* Entries and payload bytes output. */
-	int64_t ntotal;        /* Expected entry count, or 0 if unknown. */
-	int status;            /* Exit status of the last failure. */
-	bool complete;         /* All operands have been read. */
-	bool restarting;       /* The local bookies are being restarted. */
-	/* The warning about entries without a timestamp was logged. */
+	/* Number of entries that this run expects to print, for the progress
+	 * display, or 0 if unknown. */
+	int64_t ntotal;
+	int status;      /* Exit status of the last failure. */
+	bool complete;   /* All operands have been read. */
+	bool restarting; /* The local bookies are being restarted. */
+	/* True once the warning about entries without a timestamp was logged,
+	 * so that it is not repeated. */
 	bool warned_untimed;
-	bool gap;  /* Entries were missing, so exit with status 1. */
-	bool stop; /* run_stop() was called. */
+	bool gap; /* Entries were missing, so exit with status 1. */
+	/* True once run_stop() has told all tasks to stop reading. */
+	bool stop;
 };
 
 /* The retry state of one operand while its bookies or the metadata store are
  * unavailable. It is all zeros if there is no outage. */
 struct outage {
-	/* When the first delay before a retry began, or 0. */
+	/* Monotonic time at which bk-read first paused to retry during this
+	 * outage, or 0. The outage's time limit counts from then. */
 	int64_t since;
-	bool retried;       /* A request timed out and was repeated at once. */
-	bool restarted;     /* A restart of the local bookies was tried. */
-	int64_t restart_at; /* When the restart may be repeated. */
-	bool logged;        /* The outage was reported. */
+	/* True once a timed-out request was retried without a pause. That is
+	 * done only once per outage. */
+	bool retried;
+	bool restarted; /* A restart of the local bookies was tried. */
+	/* Monotonic time from which bk-read may try again to restart the local
+	 * bookies. */
+	int64_t restart_at;
+	/* True once a warning about this outage was logged. */
+	bool logged;
 };
 
 /* The state of reading one operand, which is a named log or a ledger. */
@@ -175,9 +187,11 @@ struct reading {
 	/* Bytes that this log has printed since it last paused to let the other
 	 * logs print. The limit is TURN_BYTES. */
 	int64_t turn_bytes;
-	struct cursor at; /* Cursor position after the last queued entry. */
-	/* The position of this log or ledger that the next update of the cursor
-	 * file saves, or NULL. */
+	/* The position just after the last entry that was queued for standard
+	 * output. */
+	struct cursor at;
+	/* The record for this log or ledger in the list of positions that are
+	 * written to the cursor file next, or NULL if the list has none. */
 	struct cursor_update *update;
 	bool printed; /* At least one entry was queued for output. */
 	/* True if every entry that exists so far is queued for output. */
@@ -190,7 +204,8 @@ struct reading {
 	 * overrides that option. */
 	int64_t since;
 	int64_t skip; /* How many more entries -n +N has to skip. */
-	/* The current ledger has no more entries before --until. */
+	/* True if all remaining entries of the current ledger are too new for
+	 * --until. */
 	bool past_until;
 	/* True once the log's ledgers have been listed one last time, after the
 	 * time of --until has passed. */
@@ -198,7 +213,9 @@ struct reading {
 	/* Timestamp of the entry that reading_probe() read last. */
 	int64_t probed_time;
 	struct outage outage;
-	struct bk_await wait; /* The pending request. */
+	/* Receives the completion and status of the asynchronous request that
+	 * this task is waiting for. */
+	struct bk_await wait;
 };
 
 /* Stops reading, and skips any remaining operands. */
@@ -228,11 +245,12 @@ int walk_source(struct reading *r);
  * file is kept. Returns an exit status.
  */
 int save_unread_source(struct reading *r);
-/* Opens a ledger as r->reader, retrying as reading_retry() allows. */
+/* Opens a ledger for reading and stores its reader in r->reader. Retries during
+ * an outage for as long as reading_retry() returns true. */
 enum bk_status reading_open(struct reading *r, int64_t ledger_id);
 void reading_close(struct reading *r);
-/* Finds the first ledger of the named log at or after a position. Returns
- * BK_ENOENTRY if there is none. */
+/* Sets *ledger to the first ledger whose index in the named log is at least
+ * `position`. Returns BK_ENOENTRY if there is none. */
 enum bk_status reading_ledger_at(struct reading *r, uint64_t position,
     struct source_ledger *ledger);
 
@@ -268,15 +286,18 @@ struct ledger_list {
 	/* The caller of list_ledgers() frees `items`, even after an error. */
 	struct source_ledger *items;
 	size_t n;
-	/* Only the ledgers [first, end) can match --since and --until. */
+	/* The items with an index from `first` up to but excluding `end` may
+	 * have entries that match --since and --until. */
 	size_t first, end;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 };
 struct start {
-	size_t ledger;   /* Index of the first ledger to open. */
-	int64_t entry;   /* First entry to read in that ledger. */
-	int64_t counted; /* Number of entries in the preceding ledgers. */
-	int64_t from;    /* Number of entries to skip at the log's start. */
+	size_t ledger; /* Index of the first ledger to open. */
+	/* Id of the first entry to read in the ledger at index `ledger`. */
+	int64_t entry;
+	/* Total number of entries in the ledgers before index `ledger`. */
+	int64_t counted;
+	int64_t from; /* Number of entries to skip at the log's start. */
 };
 enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
 /* Sets *span to the entries of ledger `i` that may match --since and --until. */
@@ -302,14 +323,16 @@ int64_t count_remaining(struct reading *r, const struct ledger_list *p,
  * SIGINT and SIGTERM (checkpoint.c). */
 struct checkpoint *checkpoint_new(struct run *run);
 void checkpoint_free(struct checkpoint *c);
-/* Queues `cursor` to be saved once the consumer has read all output so far. Does
+/* Queues the position `cursor` for the cursor file. It is saved once the
+ * process that reads standard output has read everything printed so far. Does
  * nothing if no cursor file is being updated. */
 void checkpoint_advance(struct reading *r, struct cursor cursor);
-/* Saves the position of the last entry that the consumer has read from standard
- * output. Returns an exit status. */
+/* Writes to the cursor file the position of the last entry that the receiving
+ * process has read from bk-read's standard output. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);
-/* Like checkpoint_save(), but first waits for the output to be consumed.
- * Diagnostics name `source`. */
+/* Waits until the process that reads standard output has read all of it, then
+ * saves the cursor file as checkpoint_save() does. `source` is the log name or
+ * ledger id to show in error messages. */
 int checkpoint_finish(struct checkpoint *c, const char *source);
 
 /* Compares all replicas of the entries [first, last] and logs each fault.

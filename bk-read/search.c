@@ -26,7 +26,8 @@
  * times longer than the previous step. */
 #define STRIDE 8
 
-/* What the metadata says about the times of a ledger's entries. */
+/* A ledger's creation and closing times from its metadata, which bound the
+ * timestamps of its entries. */
 struct lifetime {
 	struct reading *r;
 	/* When the ledger was created, by the writer's clock if that was
@@ -94,7 +95,8 @@ read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
 struct scan {
 	struct reading *r;
 	const struct bk_runs *lost;
-	/* The entry id at the end of the range where the search starts. */
+	/* Id of the entry at which the search starts: the first entry of the
+	 * range in a forward search, and the last in a backward search. */
 	int64_t origin;
 	/* 1 to search forward from the start of the range, or -1 to search
 	 * backward from its end. */
@@ -130,13 +132,12 @@ classify(const struct scan *s, int64_t distance, enum side *side)
 	return (BK_OK);
 }
 
-/*
- * Like classify(), but copes with entries that have no timestamp. *distance and
- * `limit` count entries from s->origin. If the entry at *distance has no timestamp,
- * this function searches the later entries before `limit` for one that has, first
- * in growing steps and then by bisection. *distance and *side describe the last
- * entry that it examined. The search stops early at any entry that is OUTSIDE.
- */
+/* Like classify(), sets *side to whether an entry is inside or outside the time
+ * window. The entry is *distance entries away from s->origin. If it has no
+ * timestamp, this function looks farther from s->origin for an entry that has
+ * one, first in growing steps and then by bisection. It stays less than `limit`
+ * entries from s->origin, and stops at any entry outside the window. On return,
+ * *distance and *side describe the last entry examined. */
 static enum bk_status
 classify_near(const struct scan *s, int64_t *distance, int64_t limit,
     enum side *side)
@@ -164,8 +165,8 @@ classify_near(const struct scan *s, int64_t *distance, int64_t limit,
 /* Examines the `n` entries that start at s->origin, and sets *outside to the
  * number that are known to be outside the time window. `all_by_metadata` is
  * true if the ledger's creation and closing times place the whole ledger
- * outside the window. That flag decides only if the timestamps of the entries
- * are unknown. */
+ * outside the window. That flag is used only if the timestamp of the entry
+ * farthest from s->origin is unknown; all `n` entries then count as outside. */
 static enum bk_status
 count_outside(const struct scan *s, int64_t n, bool all_by_metadata,
     int64_t *outside)

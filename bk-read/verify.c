@@ -33,7 +33,8 @@ struct member {
 	struct bk_scan *scan;
 };
 
-/* A run of consecutive replicas on one bookie that have the same fault. */
+/* A range of entries whose replicas on one bookie all have the same fault, such
+ * as being missing. The range is reported in one line. */
 struct fault {
 	const char *bookie;
 	char why[WHY_SIZE];
@@ -114,8 +115,9 @@ same(const struct bk_batch_entry *a, const struct bk_batch_entry *b)
 	    memcmp(a->payload.data, b->payload.data, a->payload.len) == 0);
 }
 
-/* Returns the fault of a replica, or "" if it is valid. *good is the first valid
- * replica of the entry, or NULL if there is none yet. */
+/* Returns a text that describes what is wrong with one replica of an entry, or
+ * "" if it is valid. *good is the first valid replica of the entry, or NULL if
+ * there is none yet. */
 static const char *
 examine(const struct verify *v, const struct bk_scan_result *replica,
     const struct bk_batch_entry **good)

@@ -41,8 +41,9 @@ reading_wait(struct reading *r)
 	return (r->wait.status);
 }
 
-/* If run_stop() ends this wait, the request may still be pending. The caller
- * cancels the request by freeing its reader. */
+/* Waits until the pending request completes or run_stop() is called. In the
+ * second case the request is still pending, and the caller cancels it by
+ * freeing the reader that made it. */
 enum bk_status
 reading_wait_or_stop(struct reading *r)
 {
@@ -77,8 +78,8 @@ is_outage(enum bk_status status)
 
 /* Restarts the local cluster's bookies that have exited, if they are started on
  * demand. Returns whether the caller should retry its request. After one
- * attempt, this function does nothing until wait_out() allows another
- * attempt. */
+ * attempt, this function does nothing until wait_out() clears
+ * r->outage.restarted, which limits how often restarts are tried. */
 static bool
 restart_local_bookies(struct reading *r)
 {
@@ -111,8 +112,8 @@ outage_limit(const struct reading *r)
 }
 
 /* Sleeps before the next retry and returns true, or returns false if the outage
- * has lasted too long. An outage of the metadata store is not logged here,
- * because the session logs it. */
+ * has lasted too long. Logs a warning once per outage of the bookies. Outages
+ * of the metadata store are logged by tool/connect/session.c instead. */
 static bool
 wait_out(struct reading *r, enum bk_status status)
 {

@@ -10,19 +10,20 @@
 
 #include "bk-read/read.h"
 
-/* The entries of one ledger that may be in the window: [first, end). */
+/* The range of entry ids in one ledger that may match --since and --until. It
+ * includes `first` and excludes `end`. */
 struct span {
 	int64_t first, end;
 	/* True if the entry with id `end` exists and is too new for --until. */
 	bool cut;
 };
 
-/* Narrows p->first and p->end to the ledgers that may have entries in the
- * window. */
+/* Narrows the index range from p->first to p->end to the ledgers that may have
+ * entries matching --since and --until. */
 enum bk_status search_ledgers(struct reading *r, struct ledger_list *p);
-/* Sets *span to the entries of r->reader, from the entry `first` on, that may be
- * in the window. `i` is the index of the ledger in `p`, or at least p->n if the
- * ledger is newer than the list. */
+/* Sets *span to the entries of r->reader, from the entry `first` on, that may
+ * match --since and --until. `i` is the index of the ledger in the list `p`, or
+ * at least p->n if the ledger was added after the list was made. */
 enum bk_status search_entries(struct reading *r, const struct ledger_list *p,
     size_t i, int64_t first, struct span *span);
 
@@ -34,8 +35,9 @@ bool window_admits(struct reading *r, const struct bk_read_entry *e);
  * grace period have passed. */
 bool window_expired(const struct reading *r);
 /* Waits for a request that completes when new entries or ledgers appear. This
- * is like reading_wait_or_stop(), but also returns BK_ECANCELED once the window
- * has passed. The caller must then free the reader at once. */
+ * is like reading_wait_or_stop(), but also returns BK_ECANCELED once the time
+ * of --until has passed. The request is then still pending, so the caller must
+ * cancel it at once by freeing the reader. */
 enum bk_status window_wait(struct reading *r);
 
 #endif
