@@ -98,8 +98,9 @@ next_line(void *arg, struct bk_input_item *item)
 	return (follow_next(a->follow, item));
 }
 
-/* Return whether bk-add may have to report that unread input was not stored.
- * With -F, return false, because the next run reads the rest of the file. */
+/* Return whether input that is still unread at exit must be reported as not
+ * stored. That is not so if --resume has reached the end of the file, or with
+ * -F, whose next run reads the rest of the file. */
 static bool
 has_rest(void *arg)
 {

@@ -62,8 +62,11 @@ struct appender {
 	bool close_sent; /* True while sink_close() is in progress. */
 	bool stopping;
 
-	struct bk_timer *attempt; /* Starts the next attempt. */
-	struct bk_timer *limit;   /* Enforces the time limit of a wait. */
+	/* Timer that starts the next attempt to open the log. */
+	struct bk_timer *attempt;
+	/* Timer that enforces the time limit of --wait while the log is being
+	 * opened. */
+	struct bk_timer *limit;
 	struct lock_probe probe;
 	struct bk_recovery *recovery;
 	struct read_back read_back;
@@ -353,8 +356,9 @@ on_writable(void *arg)
 	bk_ingest_resume(a->feed);
 }
 
-/* Remove the pending entries up to an acknowledged one, including those of
- * earlier ledgers. The entries of one ledger have consecutive ids. */
+/* Remove from the pending queue all entries up to `entry_id` of `ledger_id`,
+ * which are now stored. That includes the entries of earlier ledgers. The
+ * entries of one ledger have consecutive ids, so they are removed together. */
 static void
 pop_stored(struct appender *a, int64_t ledger_id, int64_t entry_id)
 {
@@ -639,7 +643,7 @@ probe(void *arg)
 		    (struct bk_watch){on_lock_released, a}, on_probed, a);
 }
 
-/* The functions below start and end the run. */
+/* The functions below create, close and free the appender. */
 
 struct appender *
 appender_new(struct bk_session *s, const struct options *o,

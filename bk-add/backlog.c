@@ -390,8 +390,10 @@ backlog_check_previous(struct backlog *b)
 	rotation_fini(&r);
 }
 
-/* Close the queued files that stayed empty. Warn if the last finished file has
- * grown, and close it once it no longer needs watching. */
+/* Close the queued rotated files that have stayed empty. Also check b->done,
+ * the file last read to its end. If it has grown, warn about the unread lines
+ * and close it. Close it too if it was deleted or has been idle for
+ * WATCH_DONE. */
 static void
 prune(struct backlog *b)
 {

@@ -20,7 +20,8 @@ struct backlog_file {
 struct backlog {
 	const char *path;
 	struct backlog_file current; /* The file that is being read. */
-	struct backlog_file *queue;  /* The rotated files that follow it. */
+	/* The rotated files to read after `current`, oldest first. */
+	struct backlog_file *queue;
 	size_t n;
 	/* The live file, which is the one at `path` now. */
 	struct backlog_file live;
@@ -31,22 +32,30 @@ struct backlog {
 	 * the added lines are reported as missing. */
 	uint64_t previous_inode;
 	int64_t previous_size;
-	/* The newest modification time of the files that were read. */
+	/* The newest modification time (ns) of the files read or skipped so
+	 * far. It helps to tell which rotated files are still unread. */
 	int64_t mtime;
-	/* The newest modification time of the files reported as lost. */
+	/* The newest modification time (ns) of the files that were compressed
+	 * before they could be read. It prevents a repeated warning about those
+	 * files. */
 	int64_t reported;
 	/* The directory of the rotated files, and its modification time when it
 	 * was last listed. */
 	char dir[PATH_MAX];
 	int64_t dir_mtime;
-	int error; /* The errno of the last warning about `path`, or 0. */
-	bool lost; /* True after a warning about missing lines. */
+	/* The errno of the last failure to read the log file or its rotated
+	 * versions, or 0. It prevents repeating the same warning. */
+	int error;
+	/* True once a warning has said that some lines of the log file may not
+	 * be stored. */
+	bool lost;
 };
 
 void backlog_init(struct backlog *b, const char *path);
 /* Close all files. The backlog can be used again. */
 void backlog_clear(struct backlog *b);
-/* Skip the files that are already rotated. Return 0, or -1 with errno. */
+/* Treat the rotated files that exist now as already read, so that they are
+ * never queued. Return 0, or -1 with errno. */
 int backlog_skip_rotated(struct backlog *b);
 /* Make the open file `fd` the one that is being read. If `finished` is true,
  * treat it as already read to its end. The backlog closes the descriptor. */
@@ -55,8 +64,8 @@ void backlog_adopt(struct backlog *b, int fd, const struct stat *st,
 /* Finish reading the current file. A rotated file stays open for a while, so
  * that late writes to it can be reported. */
 void backlog_finish(struct backlog *b);
-/* Make the first queued file, or else the live file, the current one. Return 0,
- * or -1 with errno. */
+/* Move on to the next file to read: the oldest queued rotated file or, if the
+ * queue is empty, the file now at b->path. Return 0, or -1 with errno. */
 int backlog_advance(struct backlog *b);
 bool backlog_is_live(const struct backlog *b);
 

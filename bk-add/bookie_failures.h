@@ -25,9 +25,11 @@ struct bookie_failures {
 	char *known[BOOKIE_FAILURES_MAX]; /* Ids of the bookies that failed. */
 	size_t nknown;
 	struct bk_log_ratelimit repeats;
-	uint64_t nrepeats; /* Number of repeated failures. */
-	int64_t began;     /* Monotonic time of the first failure. */
-	int64_t latest;    /* Monotonic time of the latest failure. */
+	/* Number of failures in this series that counted as repeats, and so
+	 * were subject to the log rate limit. */
+	uint64_t nrepeats;
+	int64_t began;  /* Monotonic time of the first failure. */
+	int64_t latest; /* Monotonic time of the latest failure. */
 };
 
 /* Log that the bookie `failed` has failed with `why`. `spare` is the bookie that

@@ -34,17 +34,23 @@ struct follow {
 	/* Splits the bytes read from the current file into lines. It is NULL
 	 * after one file is finished and before the next is started. */
 	struct bk_splitter *splitter;
-	/* Samples of the current file: the start of its first line, the last
-	 * bytes that were read and the last bytes that were stored. */
+	/* Copies of three short ranges of the current file: the start of its
+	 * first line, the last bytes read and the last bytes stored. They serve
+	 * to recognize the file and to detect its truncation. */
 	struct sample head, read, stored;
-	uint64_t inode; /* The inode of the file that the samples come from. */
-	/* True if no application writes to the current file, because it is a
-	 * copy. */
+	/* The inode of the file that `head`, `read` and `stored` were copied
+	 * from. */
+	uint64_t inode;
+	/* True if the current file is a copy made by a rotation. No application
+	 * writes to such a copy, so there is no need to wait for late
+	 * writes. */
 	bool is_copy;
-	/* True if an earlier version of the file was read. */
+	/* True if this or an earlier run has already read some version of the
+	 * log file. Only then are NUL bytes at the start of a file skipped, as
+	 * left over from a truncation. */
 	bool has_predecessor;
-	/* True if the file that is now at the path had no line at the last
-	 * check. */
+	/* True if, at the last check, the new log file that a rotation created
+	 * had no line yet. */
 	bool live_was_empty;
 	/* True if the last entry that was returned had no delimiter. */
 	bool unterminated;
@@ -129,8 +135,8 @@ first_line(const struct follow *f, int fd)
 	return (at);
 }
 
-/* Sample the first line of a file. Return false if that line is unfinished and
- * too short to identify the file. */
+/* Copy the start of a file's first line into *head. Return false if that line
+ * is unfinished and too short to identify the file. */
 static bool
 read_head(const struct follow *f, int fd, struct sample *head)
 {
@@ -217,9 +223,10 @@ is_final_copy(const struct follow *f, uint64_t inode)
 	    !has_samples(f, b->live.fd));
 }
 
-/* Return whether a truncation of the current file could have gone unnoticed.
- * That is possible if the file was modified and repeats the same line, because
- * new content would then match the samples too. */
+/* Return whether the current file may have been truncated and written again
+ * without that being noticed. That is possible if the file was modified and
+ * consists of one repeated line, because the new content would then equal the
+ * bytes saved for comparison. */
 static bool
 may_be_rewritten(const struct follow *f, const struct stat *st)
 {
@@ -271,7 +278,8 @@ has_successor(const struct follow *f)
 	    (b->live.fd != -1 && read_head(f, b->live.fd, &head)));
 }
 
-/* Decide what to do at the end of the current file. */
+/* Handle the end of the current file: either keep waiting for it to grow, or
+ * move on to a newer version of the log file. */
 static enum progress
 at_end_of_file(struct follow *f, const struct stat *st)
 {

@@ -10,8 +10,9 @@
 
 struct follow;
 
-/* Prepare to read o->resume. bk_ingest_resume() is called on `feed` whenever
- * there may be more input. Return NULL if out of memory. */
+/* Create a reader for the file whose path is o->resume. The reader calls
+ * bk_ingest_resume(feed) whenever there may be more input. Return NULL if out
+ * of memory. */
 struct follow *follow_new(struct bk_loop *loop, const struct options *o,
     struct bk_ingest *feed);
 void follow_free(struct follow *f);
@@ -25,10 +26,10 @@ bool follow_seek(struct follow *f, const struct position *p);
 bool follow_end_if_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
-/* End the input early. */
+/* Ask the reader to end the input without waiting for the end of the file. */
 void follow_stop(struct follow *f);
-/* Advance the position past the `n` oldest pending entries, which are now
- * stored. */
+/* Record that the `n` oldest pending entries are now stored, by advancing the
+ * stored file offset past their lines. */
 void follow_stored(struct follow *f, size_t n);
 
 /* Return whether the next entry must start a new ledger. Each ledger holds one
@@ -41,7 +42,8 @@ void follow_position(struct follow *f, struct position *p);
 
 /* Return the exit status for an input error, or 0. */
 int follow_exit(const struct follow *f);
-/* Return whether lines were reported as missing. */
+/* Return whether a warning has said that some lines of the file may not be
+ * stored, for example because of a rotation. */
 bool follow_lost_lines(const struct follow *f);
 /* Return whether --resume has stored the file up to its end. */
 bool follow_is_complete(const struct follow *f);

@@ -5,7 +5,8 @@
 #include "tool/connect/session.h"
 
 struct lock_probe {
-	/* The results of the last probe. */
+	/* The members below describe the log and its writer lock, as
+	 * lock_probe() last found them. */
 	/* id of the log's metadata node, or -1 if the log does not exist */
 	int64_t chain_id;
 	enum {

@@ -15,7 +15,8 @@ struct options {
 	/* Time limit of each wait for the log or the cluster. It is 0 if the
 	 * program does not wait, and BK_FOREVER if there is no limit. */
 	int64_t wait;
-	/* The file that --resume or -F continues, or NULL. */
+	/* Path of the input file that --resume or -F reads from its saved
+	 * position, or NULL. */
 	const char *resume;
 	bool follow;
 

@@ -234,9 +234,9 @@ position_carry(const struct bk_ledger_meta *previous,
 		}
 		status = encode(next, key, &p);
 	}
-	/* Drop the position of the least recently modified file if there are
-	 * too many. Each ledger adds at most one position, so dropping one is
-	 * enough. */
+	/* If the new ledger has more than CARRIED_MAX file positions, drop that
+	 * of the least recently modified file. Each ledger adds at most one
+	 * position, so dropping one is enough. */
 	if (n > CARRIED_MAX)
 		bk_ledger_meta_remove_custom(next, oldest);
 	return (status);

@@ -40,12 +40,16 @@ struct fingerprint {
 };
 
 struct position {
-	uint64_t id; /* A random number that identifies this record. */
+	/* A random number by which a bk-add process recognizes a position that
+	 * it wrote itself. */
+	uint64_t id;
 	uint64_t inode;
 	/* The newest modification time (ns) of the files read so far. Rotated
 	 * files that are newer than this have not been read. */
 	int64_t mtime;
-	int64_t offset; /* The bytes before this offset are stored. */
+	/* Byte offset in the file up to which its content is stored in the
+	 * named log. */
+	int64_t offset;
 	/* True if `offset` is at the end of a line's text, so that the line's
 	 * delimiter must be skipped when reading resumes. */
 	bool before_delim;
@@ -70,18 +74,22 @@ struct position {
 	bool repeats_ledger;
 };
 
-/* Extend the sample with the next bytes of the file. Only the last SAMPLE_MAX
- * bytes are kept. */
+/* Append the next bytes of the file to `s`, a copy of a short range of that
+ * file. Only the last SAMPLE_MAX bytes are kept. */
 void sample_append(struct sample *s, struct bk_bytes bytes);
-/* Fill the sample from a file. Return false if the file is too short. */
+/* Read into `s` the `len` bytes of the file that precede the offset `end`.
+ * Return false if the file is too short. */
 bool sample_read(struct sample *s, int fd, int64_t end, size_t len);
-/* Return whether the file still contains the sample. */
+/* Return whether the file still has the bytes saved in `s` at the same
+ * offset. */
 bool sample_matches(const struct sample *s, int fd);
-/* Hash a sample. `key` is NULL for a log that is not encrypted. */
+/* Hash the file bytes saved in `s`, so that the file can be recognized later.
+ * `key` makes the hash keyed; it is NULL for a log that is not encrypted. */
 struct fingerprint sample_fingerprint(const struct sample *s,
     const struct bk_encrypt_key *key);
 
-/* Build the custom metadata key for a file on this host. */
+/* Build the name of the ledger metadata key under which the read position of
+ * the file `path` on this host is stored. */
 void position_key(const char *path, char key[POSITION_KEY_SIZE]);
 bool position_is_key(const char *key);
 /* Return whether the entries of a ledger come from the file with this key. */
@@ -92,7 +100,8 @@ bool position_is_source(const struct bk_ledger_meta *m, const char *key);
  * new. */
 enum bk_status position_get(const struct bk_ledger_meta *m, const char *key,
     struct position *p);
-/* Record that the entries of a new ledger start at a position. Return BK_OK or
+/* Record in the metadata `m` of a new ledger that its entries come from the
+ * file with this key, starting at the file position `p`. Return BK_OK or
  * BK_ENOMEM. */
 enum bk_status position_set_source(struct bk_ledger_meta *m, const char *key,
     const struct position *p);

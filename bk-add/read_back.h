@@ -18,7 +18,8 @@ struct read_back {
 	const struct options *o;
 	const struct bk_pending_items *pending;
 	int64_t ledger_id, last_entry;
-	/* Number of input items sent so far. The last one went to ledger_id. */
+	/* Number of input entries sent so far, to any ledger. The last of them
+	 * was sent to the ledger `ledger_id`. */
 	uint64_t sent;
 	bk_done_cb *cb;
 	void *arg;

@@ -29,7 +29,8 @@ struct resume {
 	struct bk_weakref *search;
 	struct bk_named_log_reader *log;
 	struct bk_reader *reader;
-	/* Index in the log of the ledger being searched. It counts down. */
+	/* Index of the ledger being searched, within the named log. The search
+	 * goes from the newest ledger to the oldest. */
 	uint64_t next;
 	/* True once the search has checked, with is_alias(), whether a position
 	 * stored under another path or host name refers to this file. */
@@ -45,7 +46,8 @@ struct resume {
 	bool valid;
 	char found_key[POSITION_KEY_SIZE];
 	struct position found;
-	/* True if the position was found in the log's last ledger. */
+	/* True if the file's saved read position was found in the newest ledger
+	 * of the named log. */
 	bool found_in_last;
 
 	/* `started` is true once follow_seek() has been called. `base` is the
@@ -103,7 +105,8 @@ finish(struct resume *r, enum bk_status status)
 	r->cb(r->arg, status);
 }
 
-/* The functions below read the last stored line. */
+/* The functions below read back from the log the file's last stored line, which
+ * helps to recognize the file. */
 
 static bool
 on_last_line(void *arg, const struct bk_read_entry *entry)

@@ -31,8 +31,9 @@ void resume_search(struct resume *r, bk_done_cb *cb, void *arg);
 bool resume_is_recorded(const struct resume *r);
 /* Cancel a search. Its callback does not run. */
 void resume_cancel(struct resume *r);
-/* Record the position in a new ledger. Return BK_EVERSION if the last search is
- * out of date; the caller must then search and open the log again. */
+/* Record in `next`, the metadata of a new ledger, how much of the file is
+ * stored. Return BK_EVERSION if the result of resume_search() is out of date;
+ * the caller must then search and open the log again. */
 enum bk_status resume_describe(struct resume *r,
     const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
 

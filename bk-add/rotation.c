@@ -48,7 +48,7 @@ open_regular(const char *path, struct stat *st)
 	return (-1);
 }
 
-/* The functions below list a directory. */
+/* The functions below list the rotated versions of a log file. */
 
 /* Return whether `name` is `base` with a number or date inserted at the offset
  * `at`. If so, set *number to the number, or to -1 for a date. */
@@ -235,9 +235,11 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
 	return (got ? size : -1);
 }
 
-/* The functions below find the file that contains a position. */
+/* The functions below find the version of the log file in which a saved read
+ * position was recorded. */
 
-/* How well a file matches a position, from worst to best. */
+/* How likely a file is to be the one in which a saved read position was
+ * recorded, from least to most likely. */
 enum rank {
 	RANK_NONE,
 	/* RANK_EARLY_COPY and RANK_SHORT_COPY are for a rotated copy that ends
@@ -251,17 +253,20 @@ enum rank {
 	RANK_OLD_CONTENT,
 	RANK_CONTENT,
 	RANK_INODE, /* The content and the inode match. */
-	/* The content matches, and the file is a copy which shows that the live
-	 * file was truncated later. See shows_truncation(). */
+	/* The content matches, and the file is a rotated copy that was made
+	 * after the position was recorded. It outranks the live file, which was
+	 * evidently truncated and written again; see shows_truncation(). */
 	RANK_NEW_COPY,
 };
 
 struct search {
 	const struct position *p;
 	const struct bk_encrypt_key *key;
-	/* The encryption key is missing, so hashes cannot be compared. */
+	/* True if the key that the position's content hashes were made with is
+	 * unavailable. Only a file with the recorded inode can then match. */
 	bool key_missing;
-	/* The live file has the inode recorded in the position. */
+	/* True if the file now at the log file's path has the inode recorded in
+	 * the saved read position. */
 	bool live_inode;
 	/* True if the live file matches the position by inode and content, but
 	 * consists of one repeated line. That match is unreliable, because the
@@ -353,9 +358,10 @@ shows_truncation(const struct search *s, int fd, const struct stat *st)
 		!sample_matches(&tail, s->at->fd)));
 }
 
-/* Keep the file if it is the best match so far, and close it otherwise. If two
- * files match equally well, prefer the file whose modification time is closer
- * to the one recorded in the position. */
+/* Rank a candidate file against the saved read position. Store it in s->at if
+ * it is the best match so far, and close it otherwise. If two files match
+ * equally well, prefer the file whose modification time is closer to the one
+ * recorded in the position. */
 static void
 consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 {

@@ -24,7 +24,9 @@ enum naming {
 struct rotated {
 	char name[NAME_MAX + 1];
 	enum naming naming;
-	long number;      /* The number in the name, or -1. */
+	/* The rotation number, such as 1 for "app.log.1", or -1 if the name has
+	 * none. */
+	long number;
 	size_t plain_len; /* Length of the name without a suffix like ".gz". */
 	bool compressed;
 	uint64_t inode;
@@ -33,7 +35,8 @@ struct rotated {
 
 struct rotation {
 	char dir[PATH_MAX];
-	/* Grouped by the form of the name, and oldest first in each group. */
+	/* The rotated files, grouped by the form of their names (enum naming).
+	 * Each group is sorted oldest first. */
 	struct rotated *files;
 	size_t n;
 };
@@ -55,25 +58,29 @@ int rotation_open(const struct rotation *r, const struct rotated *file,
 int64_t rotation_gzip_size(const struct rotation *r,
     const struct rotated *file);
 
-/* The result of rotation_locate(). */
+/* The file in which a saved read position was recorded, as found by
+ * rotation_locate(). */
 struct location {
 	enum {
 		FOUND_NOTHING,
-		FOUND_FILE, /* `fd` contains the position. */
-		/* `fd` is a copy that ends before the position, because the
-		 * file grew between the copy and the truncation. */
+		/* `fd` is the file in which the position was recorded. */
+		FOUND_FILE,
+		/* `fd` is a rotated copy that ends before the position's
+		 * offset, because the original grew after it was copied and
+		 * before it was truncated. */
 		FOUND_SHORT_COPY,
-		/* The file has been compressed, and it has no data after the
-		 * position. */
+		/* The file in which the position was recorded has been
+		 * compressed, but it has no data after the position's
+		 * offset. */
 		FOUND_COMPRESSED,
 	} found;
 	int fd; /* The caller closes it. It is -1 if there is no open file. */
 	struct stat st;
 	int64_t mtime;
-	/* True if the name and inode of the file found confirm the match by
-	 * content. The file must be `path` or be named like a rotated version
-	 * of `path`. In addition, the file or `path` must have the inode that
-	 * the position records. */
+	/* True if the file was identified by name and inode as well as by
+	 * content. Two conditions must hold. The file is the log file itself or
+	 * is named like a rotated version of it. Also, either this file or the
+	 * log file has the inode that the position records. */
 	bool same_file;
 };
 

@@ -15,7 +15,8 @@ struct sink;
 struct sink_events {
 	/* sink_open() has finished. With BK_OK, entries may now be added. */
 	void (*opened)(void *arg, enum bk_status status);
-	/* All entries up to and including this one are stored. */
+	/* Called when all entries up to and including `entry_id` of `ledger_id`
+	 * are stored. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
 	/* Called when there is room for entries again, after sink_add() has
 	 * failed with EAGAIN. */

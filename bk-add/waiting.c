@@ -1,4 +1,5 @@
-/* waiting.c - times and reports the waits of --wait. */
+/* waiting.c - enforces the time limit of --wait, and logs why bk-add is waiting
+ * for the log. */
 #include "bk-add/waiting.h"
 
 #include "base/log.h"
