@@ -23,7 +23,8 @@ struct addresses {
 };
 
 struct hubs {
-	/* The part that callers see. It must be the first member. */
+	/* The public part of this struct. It must be the first member, so that
+	 * a pointer to it can be cast to the whole struct. */
 	struct bk_hubs h;
 	struct bk_hubs_config config;
 	struct bk_hub_events events; /* The caller's callbacks. */
@@ -152,10 +153,11 @@ on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
 	done(h, status);
 }
 
-/* Return the time limit (ns) for retrying the program's first lookup of hubs,
- * or 0 for no retry. The limit depends on `status`, the result of the latest
- * attempt. `limit` is the limit that applied before that attempt, or 0. An
- * outage of the metadata store never shortens it. */
+/* Return how long (ns) the program's first lookup of hubs may be retried, or 0
+ * for no retry. `status` is the result of the latest attempt: either no hub was
+ * listed, or the metadata store failed. `limit` is the previous result of this
+ * function, or 0. After a temporary failure of the metadata store, the result
+ * is at least `limit`. */
 static int64_t
 retry_limit(const struct bk_hubs_config *c, enum bk_status status,
     int64_t limit)

@@ -26,8 +26,8 @@ struct bk_hubs_config {
 	const char *hub;       /* The value of --hub, or NULL. */
 	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
-	/* The next three members are passed to the hub client; see struct
-	 * bk_hub_config. */
+	/* The hub client's timeout, and its limits on unacknowledged messages
+	 * and bytes; see struct bk_hub_config. */
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;

@@ -50,8 +50,12 @@ struct bk_hubs_lookup {
 	void *arg;
 	enum { IDLE, QUEUED, READING, WATCHING, FINISHED } state;
 	struct bk_timer *timer;
-	int64_t pause;      /* The pause before the next lookup. */
-	int64_t idle_since; /* When the last lookup ended. */
+	/* Delay (ns) before the next lookup, which grows if lookups follow each
+	 * other closely. */
+	int64_t pause;
+	/* Monotonic time at which the last lookup ended. After a long idle
+	 * time, `pause` is reset. */
+	int64_t idle_since;
 	/* Only SLOTS lookups may run on a host at once, and each must hold one
 	 * of that many locks. While this lookup waits for a lock, `slot_pause`
 	 * is the delay before its next attempt. At `slot_deadline`, it stops

@@ -27,9 +27,10 @@
 
 struct bk_local {
 	char *dir;
-	bool hub;    /* Manage the hub instead of the bookies. */
-	int lock;    /* Descriptor of the lock file, or -1. */
-	bool is_new; /* bk_local_open() created the directory. */
+	bool hub; /* Manage the hub instead of the bookies. */
+	int lock; /* Descriptor of the lock file, or -1. */
+	/* True if bk_local_open() had to create the state directory. */
+	bool is_new;
 };
 
 /* Return the state directory, which the caller frees: $XDG_STATE_HOME/bk, or

@@ -17,9 +17,10 @@ struct bk_session_config {
 	bool bookies;          /* Read and watch the bookie registry. */
 	/* The three `need_` flags below select which local bookies are started
 	 * if no cluster is configured. */
-	/* For writers: start each bookie that is not running. */
+	/* For writers: start each local bookie that is not running. */
 	bool need_bookies;
-	bool need_any; /* For readers: start all bookies if none is running. */
+	/* For readers: start all local bookies, but only if none is running. */
+	bool need_any;
 	/* For repair: start each local bookie that is not running. Unlike
 	 * `need_bookies`, this does not create the metadata store. */
 	bool need_all;
@@ -67,8 +68,9 @@ struct bk_session {
 	void (*renewed)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
 	void *arg;
-	bool local;  /* The metadata store is embedded. */
-	bool demand; /* Bookies are started on demand. */
+	bool local; /* The metadata store is embedded. */
+	/* True if this program starts local bookies when it needs them. */
+	bool demand;
 };
 
 /*

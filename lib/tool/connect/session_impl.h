@@ -7,7 +7,8 @@
 #include "tool/connect/session.h"
 
 struct bk_session_impl {
-	/* The part that callers see. It must be the first member. */
+	/* The public part of this struct. It must be the first member, so that
+	 * a pointer to it can be cast to the whole struct. */
 	struct bk_session s;
 	struct bk_session_config config;
 	struct bk_cluster_uri uri;

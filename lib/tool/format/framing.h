@@ -7,7 +7,8 @@
 
 #include "tool/format/stdio_frame.h"
 
-/* The option values as given. A program may support only some of them. */
+/* The unparsed command-line options that select how a stream is divided into
+ * entries or messages. A program may support only some of them. */
 struct bk_framing_opts {
 	const char *delim; /* The delimiter from -d, or NULL. */
 	const char *raw;   /* The value of --raw[=SIZE], or NULL. */

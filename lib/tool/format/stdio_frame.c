@@ -20,7 +20,9 @@ struct bk_splitter {
 	 * delimiter. */
 	size_t scanned;
 	uint64_t number; /* Number of the current entry, starting at 1. */
-	bool begun;      /* Part of the current entry was already returned. */
+	/* True if part of the current entry was already returned, as happens
+	 * when an oversized entry is split. */
+	bool begun;
 	bool eof;
 	/* With BK_FRAME_WHOLE, true once the only entry has been returned. */
 	bool done;

@@ -42,7 +42,8 @@ int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
 
 /* One entry from the input stream. */
 struct bk_split_entry {
-	/* Valid until the next bk_splitter_reserve(). */
+	/* The entry's bytes in the splitter's buffer. They are valid until the
+	 * next bk_splitter_reserve(). */
 	struct bk_bytes payload;
 	uint64_t number; /* Line or frame number of the entry, starting at 1. */
 	/* False if no delimiter follows this data in the input. That is the

@@ -59,7 +59,7 @@ set_count(int *value, const char *text, bool again)
 
 /* One allocated array of values for an option that may be repeated. Like all
  * option values, the array is never freed. `next` links all these arrays, so
- * that they stay reachable. */
+ * that leak checkers do not report them. */
 struct kept {
 	struct kept *next;
 	const char *values[];

@@ -14,12 +14,17 @@
 #include <stdint.h>
 
 enum bk_opt_kind {
-	BK_OPT_FLAG,  /* bool */
-	BK_OPT_COUNT, /* int that counts repetitions, as in -v -v */
-	BK_OPT_TEXT,  /* const char * */
-	BK_OPT_INT,   /* int64_t within min..max */
-	BK_OPT_SIZE,  /* int64_t bytes: 64k 1M 2G */
-	BK_OPT_TIME,  /* int64_t ns: 100ms 5s 10m 30d; no unit means seconds */
+	BK_OPT_FLAG, /* bool */
+	/* int: how often the option was given, such as 2 for -v -v */
+	BK_OPT_COUNT,
+	BK_OPT_TEXT, /* const char * */
+	/* int64_t: an integer in the option's range from `min` to `max` */
+	BK_OPT_INT,
+	/* int64_t: a size in bytes, written like 64k, 1M or 2G */
+	BK_OPT_SIZE,
+	/* int64_t: a duration in ns, written like 100ms, 5s, 10m or 30d. A
+	 * number without a unit means seconds. */
+	BK_OPT_TIME,
 	/* const char *, for an option whose value is optional, such as
 	 * --raw[=SIZE]. The variable is set to "" if the option is given
 	 * without a value. Such an option has no short form. */

@@ -160,7 +160,7 @@ resolve_dir(const char *value, const char *literal, const char *marker,
 	return (*why == NULL ? dir : NULL);
 }
 
-/* Returns the DIR of "local:DIR", or NULL. */
+/* Returns the directory DIR if `uri` has the form "local:DIR", or else NULL. */
 static const char *
 local_dir(const char *uri)
 {

@@ -73,8 +73,8 @@ take_word(struct scanner *s, const char *word)
 	return (true);
 }
 
-/* Consume one of the names, which may be shortened to three letters. Returns
- * its index, or -1. */
+/* Consume a month or weekday name from the array `names`. The name may be
+ * abbreviated to three or more letters. Returns its index, or -1. */
 static int
 take_name(struct scanner *s, const char *const *names)
 {

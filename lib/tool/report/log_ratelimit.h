@@ -14,8 +14,10 @@
 
 /* The rate limit for one kind of event. Initialize it to zero. */
 struct bk_log_ratelimit {
-	int64_t last;        /* Monotonic time (ns) of the last line, or 0. */
-	uint64_t suppressed; /* Events suppressed since the last line. */
+	/* Monotonic time (ns) at which an event was last logged, or 0. */
+	int64_t last;
+	/* Number of events that were not logged since the last logged one. */
+	uint64_t suppressed;
 };
 
 /* Log a message, unless the rate limiter `k` has let one through during the

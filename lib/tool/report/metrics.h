@@ -29,7 +29,8 @@ int bk_metrics_text(bk_metrics_cb *list, void *arg, struct bk_buf *out);
  * out of memory. */
 char *bk_metrics_json(bk_metrics_cb *list, void *arg);
 
-/* Set the prefix for the following metrics. The string is not copied. */
+/* Set the name prefix, such as "bk_bookie", for the metrics that are reported
+ * next. The string is not copied. */
 void bk_metrics_prefix(struct bk_metrics *m, const char *prefix);
 
 /* Report a counter, which only increases, or a gauge, which can also

@@ -15,9 +15,10 @@
 
 /* The current progress. Unknown values are 0. */
 struct bk_progress_state {
-	/* Units processed (such as entries), and the total to process. */
+	/* Number of items (such as entries or ledgers) processed so far, and
+	 * the total to process. */
 	uint64_t n, total;
-	/* The progress of units that are only partly processed, which is added
+	/* The progress of items that are only partly processed, which is added
 	 * to `n`. For example, two half-processed ledgers count as 1.0. */
 	double part;
 	/* Bytes processed, and the total to process. If known, they are used to
@@ -34,7 +35,8 @@ void bk_progress_copy(void *arg, struct bk_progress_state *now);
 
 /* Describes the operation. The strings are not copied. */
 struct bk_progress_work {
-	/* The object of the operation, such as a named log. */
+	/* Name of what the operation works on, such as a named log, for
+	 * display. */
 	const char *target;
 	const char *what; /* What is counted, such as "entries stored". */
 	bk_progress_fn *look;

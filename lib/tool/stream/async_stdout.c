@@ -22,7 +22,9 @@
 struct bk_async_stdout {
 	struct bk_loop *loop;
 	int fd;
-	int own;     /* A private non-blocking descriptor for a pipe, or -1. */
+	/* The output pipe, reopened in non-blocking mode for this process
+	 * alone, or -1. */
+	int own;
 	mode_t mode; /* file type of fd */
 	/* An epoll descriptor that becomes readable when the process reading
 	 * our output closes its end of the pipe or socket. -1 if unused. */

@@ -372,7 +372,8 @@ static const struct bk_async_stdout_events stdout_events = {
     .failed = on_output_failed,
 };
 
-/* The functions below set up and run the main loop. */
+/* The functions below set up and run the loop that reads and stores the
+ * input. */
 
 static int
 system_error(const struct bk_ingest_spec *spec)

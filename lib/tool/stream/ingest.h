@@ -39,8 +39,10 @@ struct bk_ingest_spec {
 /* The option values from which a struct bk_ingest_spec is built. */
 struct bk_ingest_opts {
 	struct bk_framing_opts framing;
-	const char *message; /* -m, or NULL */
-	const char *format;  /* -o, or NULL */
+	/* The message text given with -m, or NULL. */
+	const char *message;
+	/* The output format given with -o, or NULL. */
+	const char *format;
 	const char *unacked;
 	bool tee;
 };

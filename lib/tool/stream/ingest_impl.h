@@ -14,7 +14,9 @@ struct bk_ingest {
 	struct bk_async_stdout *out; /* standard output, or NULL */
 	struct bk_progress *progress;
 	struct bk_fd *signals;
-	struct bk_timer *next_slice; /* Continues reading from ops.next(). */
+	/* Timer that continues reading from ops.next() after reading has paused
+	 * to let the event loop run. */
+	struct bk_timer *next_slice;
 	bool reads_pipe; /* True if an input source is a pipe or a socket. */
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	/* An entry or message that was read but not yet accepted by
@@ -42,7 +44,8 @@ struct bk_ingest {
 	int output_error; /* The errno of a failed write to standard output. */
 	int bad;          /* Exit status after invalid input, or 0. */
 	uint64_t nstored;
-	/* Payload bytes in flight, and payload bytes stored. */
+	/* Payload bytes that were sent but are not yet acknowledged, and
+	 * payload bytes that are stored. */
 	uint64_t bytes_waiting, bytes_stored;
 	/* The first error from storing the input, or BK_OK. */
 	enum bk_status failed;

@@ -25,7 +25,7 @@ struct bk_input_spec {
 /* Return whether `file` is one of the input files. Only regular files and FIFOs
  * can match. */
 bool bk_input_reads(const struct bk_input_spec *spec, const struct stat *file);
-/* Whether any source is a pipe or a socket. */
+/* Return whether any of the input files is a pipe or a socket. */
 bool bk_input_has_pipe(const struct bk_input_spec *spec);
 
 struct bk_input;
@@ -50,10 +50,9 @@ struct bk_input_item {
 /* Create an input reader. Returns NULL when out of memory. */
 struct bk_input *bk_input_new(const struct bk_input_spec *spec);
 void bk_input_free(struct bk_input *in);
-/*
- * Attach the input to a loop, before the first bk_input_next(). Returns 0, or
- * -1 when out of memory.
- */
+/* Attach the input to an event loop, which calls ready(arg) when more input may
+ * be available. Call this before the first bk_input_next(). Returns 0, or -1
+ * when out of memory. */
 int bk_input_start(struct bk_input *in, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
 /* Get the next entry or message from the input. Its payload is valid until the

@@ -8,14 +8,17 @@
 #include "tool/stream/input.h"
 
 struct bk_pending_item {
-	int64_t ledger_id; /* The ledger, if the item is an entry. */
+	/* Id of the ledger that the entry was sent to. Not meaningful for a hub
+	 * message. */
+	int64_t ledger_id;
 	/* Entry id or message id. A message id is known only after the
 	 * acknowledgement. */
 	int64_t id;
 	size_t source;
 	uint64_t number;
-	size_t len;      /* Length of the payload. */
-	uint64_t offset; /* Total length of all earlier payloads. */
+	size_t len; /* Length of the payload. */
+	/* Total payload bytes of all items that were queued before this one. */
+	uint64_t offset;
 	bool ended;
 	/* True once this entry or message is acknowledged. Earlier ones may
 	 * still be unacknowledged. */
