@@ -65,7 +65,8 @@ struct bk_conn_set {
 	void *stopped_arg;
 };
 
-/* Initialize the private state. Returns 0, or -1 when out of memory. */
+/* Initialize the members of the connection set that the daemon does not set
+ * itself. Returns 0, or -1 when out of memory. */
 int bk_conn_set_init(struct bk_conn_set *set);
 /* Free the listeners and the timer. The caller must already have freed all
  * connections. This is also safe after bk_conn_set_init() has failed. */

@@ -44,7 +44,9 @@ typedef struct page compose_fn(struct bk_web *web);
 
 struct probe {
 	struct bk_web *web;
-	struct bk_web_reply last; /* Protected by web->lock. */
+	/* The endpoint's latest reply, which is sent again while the daemon's
+	 * event loop is blocked. Protected by web->lock. */
+	struct bk_web_reply last;
 };
 
 struct bk_web {
