@@ -7,10 +7,10 @@
 
 #include <stddef.h>
 
-/* Double the capacity of a full ring. If *cap is 0, allocate min_cap items,
- * which must be a power of two. Frees the old array and returns the new one,
- * with the first item at index 0. On failure, returns NULL with errno ENOMEM
- * and changes nothing. */
+/* Double the capacity of a full ring buffer. If *cap is 0, allocate min_cap
+ * items, which must be a power of two. Frees the old array and returns the new
+ * one, with the first item at index 0. On failure, returns NULL with errno
+ * ENOMEM and changes nothing. */
 void *bk_ring_grow(void *ring, size_t item_size, size_t *first, size_t *cap,
     size_t min_cap);
 
