@@ -94,7 +94,8 @@ bk_channel_can_receive(const struct bk_channel *c)
 	return (c->can_receive);
 }
 
-/* Functions for the encrypted streams. */
+/* The functions below start the encrypted data stream of each direction, and
+ * encrypt and decrypt its blocks. */
 
 static size_t
 start_sending(struct bk_channel *c, const uint8_t key[BK_NOISE_KEY],
