@@ -5,9 +5,11 @@
 #include "base/buf.h"
 
 enum duplicate {
-	DUPLICATE_SAME,     /* The payloads are equal. */
+	/* The added entry has the same payload as the stored entry. */
+	DUPLICATE_SAME,
 	DUPLICATE_REPLACES, /* A recovery add may replace the stored entry. */
-	DUPLICATE_CONFLICT, /* The add must be refused. */
+	/* The entries differ, so the add must be refused. */
+	DUPLICATE_CONFLICT,
 };
 
 /* Decide how to handle an add whose entry id is already stored. Entries of

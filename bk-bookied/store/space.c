@@ -352,7 +352,7 @@ space_choose(struct space *sp)
 	return (best->dir);
 }
 
-/* Return the state of `dir`, which must be a data directory. */
+/* Return the disk usage record of `dir`, which must be a data directory. */
 static struct dir_state *
 find_dir(const struct space *sp, const char *dir)
 {

@@ -34,7 +34,8 @@ store_wall_clock(void)
 	return (ts.tv_sec);
 }
 
-/* Functions that handle and deliver events. */
+/* Functions that handle events from the journal and the disk monitor, and call
+ * the callbacks in struct store_events. */
 
 static void
 end_iteration(void *arg)

@@ -44,7 +44,8 @@ struct store_config {
 	bool limits_ballast;
 	double high_mark; /* Disk usage (0 to 1) that forces read-only mode. */
 	double low_mark;  /* Disk usage below which writing resumes. */
-	/* Start even if data was lost, and put all ledgers in limbo. */
+	/* Start even if data was lost. All ledgers are then put in limbo, that
+	 * is, marked as possibly missing entries. */
 	bool accept_damage;
 	/* The metadata store's copy of the manifest's generation counter, which
 	 * grows while the bookie runs. If the manifest has a lower value, the
@@ -88,8 +89,10 @@ struct store_events {
 struct store_replay { /* Summary of the journal replay. */
 	uint64_t batches;
 	uint64_t entries;
-	uint64_t torn_bytes;   /* Bytes discarded from a torn last write. */
-	const char *torn_file; /* NULL if no write was torn. */
+	uint64_t torn_bytes; /* Bytes discarded from a torn last write. */
+	/* The journal segment whose last write a crash left incomplete (torn),
+	 * or NULL if there is none. */
+	const char *torn_file;
 	uint64_t torn_offset;
 };
 
@@ -181,7 +184,9 @@ struct store_entry {
 	 * but this bookie may have lost it). */
 	enum bk_status status;
 	struct bk_bytes bytes;
-	void *owner; /* Keeps `bytes` valid; callers must not use it. */
+	/* The memory that `bytes` points into, which store_entry_release()
+	 * releases. Callers must not use this field. */
+	void *owner;
 };
 void store_entry_release(struct store_entry *e);
 typedef void store_read_cb(void *arg, struct store_entry *entry);
@@ -191,9 +196,12 @@ typedef void store_read_cb(void *arg, struct store_entry *entry);
  * loop. Urgent reads, used for fencing and recovery, run before other reads. */
 bool store_read(struct store *s, int64_t ledger_id, int64_t entry_id,
     bool urgent, struct store_entry *entry, store_read_cb *cb, void *arg);
-/* The limits of a read of entry batches. The first batch may exceed them. */
+/* Limits on how much store_read_batches() returns. The first entry batch is
+ * returned even if it exceeds them. */
 struct store_range {
-	int32_t max_count; /* The most entry ids to cover, or 0 for no limit. */
+	/* Maximum number of consecutive entry ids to read, or 0 for no
+	 * limit. */
+	int32_t max_count;
 	size_t max_size;
 };
 /*
@@ -221,7 +229,8 @@ void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,
 /* List the ids of all stored ledgers in ascending order. The caller frees *ids.
  * Return -1 if memory runs out. */
 int store_ledgers(struct store *s, int64_t **ids, size_t *n);
-/* Like store_ledgers(), but include removed ledgers that have a tombstone. */
+/* Like store_ledgers(), but also list the deleted ledgers of which the bookie
+ * still keeps a record (a tombstone). */
 int store_used_ids(struct store *s, int64_t **ids, size_t *n);
 /* Return the bytes that a ledger's entries occupy. This may block on the disk. */
 uint64_t store_ledger_bytes(struct store *s, int64_t ledger_id);
@@ -283,7 +292,8 @@ void store_compaction(const struct store *s, struct store_compaction *f);
 /* Verify all files once every `ns` nanoseconds, or never if `ns` is 0. Damage
  * is logged and puts the affected ledgers in limbo. */
 void store_scrub_every(struct store *s, int64_t ns);
-/* Start a scrub now and run it at full speed. */
+/* Start a scrub, which verifies the checksums of all entry logs and index
+ * files, and run it at full speed. */
 void store_scrub(struct store *s);
 struct store_scrubbing {
 	bool is_running;

@@ -47,7 +47,8 @@ rebuilt_size(const struct bk_batch_reader *r)
 	return (r->all_payloads.len + r->header.count * head);
 }
 
-/* Verify the batch of an add, and open it as s->added. */
+/* Verify the entry batch in an add request, and set up the reader s->added to
+ * iterate over its entries. */
 static enum bk_status
 open_batch(struct store *s, const struct store_add *add)
 {

@@ -27,12 +27,15 @@
 struct compacting {
 	struct task task; /* This member must be the first. */
 	struct compact_config config;
-	struct compact *compact; /* NULL before the first step. */
+	/* State of the copying work, or NULL until the first step has run. */
+	struct compact *compact;
 	struct compacted result;
 	uint32_t old[COMPACT_LOGS];
 	uint64_t bytes; /* Bytes of I/O in the current step. */
 	int64_t began;  /* Start time of the current step. */
-	int more;       /* The result of the last compact_step(). */
+	/* Result of the last compact_step(): 1 if work remains, 0 if the
+	 * compaction is finished, or -1 after an error. */
+	int more;
 };
 
 static void
@@ -63,8 +66,8 @@ static void
 reserve_number(struct store *s)
 {
 	if (s->frozen != NULL)
-		/* A flush is still running, so leave the reservation to a later
-		 * call. */
+		/* A flush is still running, so another cannot start. A later
+		 * call will reserve the log number. */
 		return;
 	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
@@ -332,7 +335,7 @@ task_compact_free(struct store_tasks *t)
 	free(t->bad_logs);
 }
 
-/* The public interface. */
+/* Functions that let an operator control and inspect compaction. */
 
 void
 store_compact(struct store *s)
@@ -355,7 +358,8 @@ void
 store_compact_pause(struct store *s, int64_t ns)
 {
 	s->tasks->paused_until = ns > 0 ? bk_clock_now() + ns : 0;
-	/* A running compaction notices the pause at its next step. */
+	/* If no compaction is running, check now whether one may start. A
+	 * running compaction checks `paused_until` before its next step. */
 	if (s->tasks->compacting == NULL)
 		task_start_next(s);
 }

@@ -120,7 +120,8 @@ is_small(const struct log_usage *l)
 	return (l->bytes < SMALL || is_fragmented(l));
 }
 
-/* Return whether the small logs should be combined. */
+/* Return whether there are enough small entry logs to justify a compaction that
+ * only combines them. */
 static bool
 has_many_small(const struct store_tasks *t)
 {
@@ -136,7 +137,9 @@ has_many_small(const struct store_tasks *t)
 	    (t->is_requested && t->merges_fragments && nfragmented > 1));
 }
 
-/* List the logs worth compacting, best first. The caller frees the array. */
+/* List the entry logs worth compacting, highest fraction of obsolete bytes
+ * first. If `small` is true, include small logs even if they hold no obsolete
+ * data. The caller frees the array. */
 static struct log_usage **
 list_candidates(const struct store *s, bool small, size_t *n)
 {
@@ -243,7 +246,7 @@ choose_logs(struct store *s, struct compact_config *c, uint32_t *old)
 	}
 	free(list);
 	qsort(old, c->nold, sizeof(old[0]), by_number);
-	/* Compacting a single fully live log gains nothing. */
+	/* Compact only if that frees space or combines several entry logs. */
 	return (gain > 0 || c->nold > 1);
 }
 

@@ -56,7 +56,8 @@ struct store_flush {
 	uint64_t removed_position;
 };
 
-/* Install the entry log and the index file that a flush has written. */
+/* Make the entry log and the index file that a flush has written visible to
+ * reads. */
 static int
 install_flushed(struct store *s, uint32_t number, const char *dir,
     struct flushed *flushed)

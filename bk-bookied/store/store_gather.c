@@ -22,7 +22,8 @@ struct gather {
 	size_t max_size;
 	struct bk_buf *out;
 	struct bk_batch_builder builder;
-	int64_t last; /* The highest id in the response, or -1. */
+	/* The highest entry id added to the response so far, or -1. */
+	int64_t last;
 	uint32_t npacked;
 	/* The memtable reference of the last batch that could not be sent
 	 * unchanged. Remembering it avoids checking the batch again for each of

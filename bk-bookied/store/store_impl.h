@@ -38,13 +38,15 @@ struct store_tasks;
 struct store_advance {
 	struct bk_job job; /* This member must be the first. */
 	struct store *s;
-	uint64_t position; /* The journal position when this job was started. */
+	/* The last durable journal position when this job was started. */
+	uint64_t position;
 	int64_t began;
 	int error;
 	bool is_busy;
 };
 
-/* The state of store_trim_if_due(). */
+/* Measures the load, so that store_trim_if_due() can free spare memory when the
+ * load is light. */
 struct store_trim {
 	uint64_t read_bytes; /* Bytes returned by reads since startup. */
 	/* The totals at the last store_trim_if_due(): `work` is the bytes added
@@ -70,7 +72,8 @@ struct store {
 	bool accept_damage;
 	bool has_loss; /* Startup found data loss that may affect any ledger. */
 	uint64_t generation;
-	/* Journal position at the last increment of `generation`. */
+	/* Journal position at the last increment of `generation`. The periodic
+	 * increment is skipped until more records are journaled. */
 	uint64_t generation_position;
 	struct store_advance advance;
 
@@ -81,10 +84,14 @@ struct store {
 	bool limbo_all;
 
 	/* Fields for the journal. */
-	struct journal *journal; /* NULL during replay. */
-	bool sync_scheduled;     /* journal_end_iteration() is scheduled. */
-	uint64_t last_position;  /* Position of the last appended record. */
-	/* Journal position at the last call of ledgers_age(). */
+	/* The open journal, or NULL during replay at startup. */
+	struct journal *journal;
+	/* A call of journal_end_iteration(), which submits new records for
+	 * writing, is scheduled for the end of this loop iteration. */
+	bool sync_scheduled;
+	uint64_t last_position; /* Position of the last appended record. */
+	/* Journal position at the last call of ledgers_age(). That call is
+	 * repeated each time the position has advanced by AGE_EVERY. */
 	uint64_t aged_position;
 
 	/* Fields for the memtables. */
@@ -122,10 +129,16 @@ struct store {
 	struct store_scrub *scrub;
 	/* Cache of decompressed extents and memtable batches. */
 	struct cache *cache;
-	struct store_reads *reads; /* NULL until the storage is open. */
+	/* The disk reads in progress and the reads queued behind them. NULL
+	 * until the storage is open. */
+	struct store_reads *reads;
 	bool is_readonly; /* The operator has made the bookie read-only. */
-	bool was_full;    /* The disks were full at the last mode() event. */
-	bool was_stalled; /* A stall of adds has been logged. */
+	/* The disks were full when they were last checked. This is kept so that
+	 * the mode() callback reports only changes. */
+	bool was_full;
+	/* The warning that adds are stalled has been logged, so it is not
+	 * repeated during this stall. */
+	bool was_stalled;
 	/* If adds have been blocked for so long that the bookie became
 	 * read-only, this message gives the cause. Otherwise it is NULL. */
 	const char *long_stall;
@@ -155,11 +168,13 @@ int store_prepare_state(struct store *s);
  * Call store_prepare_state() just before. */
 void store_save_state(struct store *s, const struct ledger *l);
 void store_put_state(struct store *s, const struct ledger_state *state);
-/* Set the ledger's explicit LAC, and then call store_save_state(). */
+/* Store `packet` as the ledger's explicit LAC (last add confirmed), and write
+ * the ledger's new state to the active memtable. */
 void store_save_packet(struct store *s, struct ledger *l,
     struct ledger_extra *extra, struct bk_bytes packet);
-/* Load a state from an index file. The ledger must not be in the table yet.
- * Return -1 if memory runs out. */
+/* Add a ledger to the in-memory ledger table, with the state (master key, flags
+ * and explicit LAC) that was read from an index file. The ledger must not be in
+ * the table yet. Return -1 if memory runs out. */
 int store_load_state(struct store *s, const struct ledger_state *state);
 /* Turn a tombstone (the record of a deleted ledger) back into an empty,
  * unfenced ledger. */
@@ -180,7 +195,8 @@ bool store_in_limbo(const struct store *s, const struct ledger *l);
  * change becomes durable through the journal or, during replay, with the next
  * flush. Return 0, or -1 with errno set. */
 int store_set_limbo(struct store *s, int64_t ledger_id, bool limbo);
-/* Put the stored ledgers with ids from low to high in limbo. */
+/* Put the stored ledgers with ids from `low` to `high` in limbo, that is, mark
+ * them as possibly missing entries. */
 void store_limbo_range(struct store *s, int64_t low, int64_t high);
 /* Call this after journal replay. Put each ledger that has no master key in
  * limbo (mark it as possibly missing entries). Then write all limbo flags to
@@ -216,8 +232,8 @@ void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
 
 /* Functions in store_add.c. */
 
-/* Copy an entry into the active memtable, at the slot `target` for which
- * memtable_prepare() returned `prepared`. */
+/* Copy an entry into the active memtable. Call memtable_prepare() first, and
+ * pass the slot that it chose as `target` and its result as `prepared`. */
 void store_insert(struct store *s, struct ledger *l,
     const struct memtable_slot *target, enum memtable_status prepared,
     struct bk_bytes entry, int64_t time_ms);
@@ -288,8 +304,8 @@ void store_flush_if_due(struct store *s);
 /* Return the monotonic time since which adds have had to wait for a flush, or 0
  * if they need not wait. */
 int64_t store_flush_blocked_since(const struct store *s);
-/* Return whether full disks block the flush, so that waiting for memtable space
- * is pointless. */
+/* Return whether the memtable flush keeps failing because the disks are full.
+ * Ordinary adds are then refused instead of waiting for the flush. */
 bool store_flush_is_stuck(const struct store *s);
 /* Record that a deleted ledger has entries in the memtable that is being
  * flushed. `ref` locates the ledger's newest entry in that memtable. If the
@@ -316,7 +332,8 @@ void store_tasks_free(struct store_tasks *t);
 /* Start the background task (index merge, count of live data or compaction)
  * that is due and has the highest priority. Do nothing if a task is running. */
 void task_start_next(struct store *s);
-/* Schedule a search for entry logs that deletions have left unused. */
+/* Schedule a background task that finds and removes the entry logs that hold no
+ * live data, for example after ledgers were deleted. */
 void store_reclaim(struct store *s);
 
 /* Functions in store_scrub.c. */
@@ -346,7 +363,8 @@ const struct memtable *store_frozen_for(const struct store *s,
  * they do not, or -1 if memory runs out. */
 int copy_find_unflushed(struct store *s, const struct ledger *l,
     int64_t entry_id, struct copy *copy);
-/* Fill in *copy for an entry of `x`, taking a reference to `x`. */
+/* Make *copy refer to entry `entry_id` of extent `x`. The copy takes a
+ * reference to `x`. */
 void copy_of_extent(struct copy *copy, struct loaded_extent *x,
     int64_t entry_id);
 /* Decode the entry that `copy` refers to into *e. The pointers in *e are valid
@@ -384,7 +402,8 @@ void store_reads_free(struct store_reads *r);
  * *copy to copy_release(). */
 enum bk_status store_find(struct store *s, const struct ledger *l,
     int64_t entry_id, struct copy *copy);
-/* Add an opened extent to the cache, if it is worth keeping. */
+/* Add a decompressed extent to the read cache, unless the extent consists of a
+ * single entry and uses more than EXTENT_MAX bytes. */
 void store_cache_extent(struct store *s, struct loaded_extent *x);
 /* Empty the extent cache, and free the reader thread's buffers. */
 void store_reads_trim(struct store *s);
@@ -407,9 +426,11 @@ void store_report_mode(struct store *s);
 /* After a change in the state of the disks, start a flush if one is due, and
  * deliver the mode() and capacity() events. */
 void store_update(struct store *s);
-/* Schedule journal_end_iteration() after an append to the journal. */
+/* Call this after appending to the journal. It has the new records submitted
+ * for writing at the end of the current event loop iteration. */
 void store_schedule_sync(struct store *s);
-/* Deliver the failed() event, at most once. */
+/* Report a fatal storage error, described by `what`, through the failed()
+ * callback. Only the first error is reported. */
 void store_failed(struct store *s, const char *what);
 /* Return the Unix time in seconds. */
 int64_t store_wall_clock(void);

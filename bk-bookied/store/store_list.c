@@ -29,7 +29,9 @@ struct list_job {
 	struct bk_buf sparse;
 	struct bk_zstd zstd;
 	bool is_damaged;
-	bool is_stale; /* Compaction replaced a log during the listing. */
+	/* Compaction replaced an entry log during the listing, so the listing
+	 * must be repeated. */
+	bool is_stale;
 	struct index_damage damage;
 	enum bk_status status;
 	store_list_cb *cb;
@@ -81,7 +83,9 @@ runs_normalize(struct runs *r)
 	r->n = kept + 1;
 }
 
-/* Add the ids of an entry or a batch in a memtable. */
+/* Add to the listing the entry ids of the entry or batch at `ref` in memtable
+ * `m`. If a batch has gaps in its ids, copy it to c->sparse for the reader
+ * thread to decode. */
 static int
 add_item(struct list_job *c, const struct memtable *m, uint32_t ref)
 {

@@ -31,7 +31,8 @@ store_why_full(const struct store *s)
 	return (NULL);
 }
 
-/* Return why adds have been blocked for at least `ns`, or NULL. */
+/* If a flush or the journal has blocked adds for at least `ns` nanoseconds,
+ * return a message that names the cause. Otherwise return NULL. */
 static const char *
 why_stalled(const struct store *s, int64_t ns)
 {

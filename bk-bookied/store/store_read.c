@@ -143,8 +143,9 @@ store_entry_release(struct store_entry *entry)
 	entry->owner = NULL;
 }
 
-/* The sources of an entry, in search order. Each from_*() function returns true
- * if it has filled in *entry. */
+/* The from_*() functions below each try to complete a read from one source, and
+ * appear in the order in which they are tried. Each returns true if it has
+ * stored the read's result in *entry. */
 
 /* Check a read against the ledger's in-memory state. If the ledger is unknown
  * or the entry id is out of range, store an error in *entry and return true. If

@@ -9,8 +9,8 @@
 #define ENTRY_HEAD 24
 #define PACKET_HEAD 16
 
-/* Return the ledger, creating or reviving it if necessary, or NULL on
- * ENOMEM. */
+/* Return the ledger with this id. Create it if it is unknown or was deleted.
+ * Return NULL if memory runs out. */
 static struct ledger *
 find_or_create_ledger(struct store *s, int64_t ledger_id)
 {
@@ -23,7 +23,8 @@ find_or_create_ledger(struct store *s, int64_t ledger_id)
 	return (l);
 }
 
-/* Like find_or_create_ledger(), but first reserve space to save its state. */
+/* Reserve memtable space for one ledger state, and then find or create the
+ * ledger. Return NULL if memory runs out. */
 static struct ledger *
 prepare_change(struct store *s, int64_t ledger_id)
 {

@@ -27,7 +27,9 @@ struct store_scrub {
 	struct bk_job job; /* This member must be the first. */
 	struct store *s;
 	struct bk_timer *timer;
-	struct fileset *set; /* Index files of the pass; NULL between passes. */
+	/* The index files that existed when the current scrub pass began, or
+	 * NULL if no pass is running. */
+	struct fileset *set;
 	/* Ledgers that were deleted before this scrub pass began. */
 	struct tombstones tombstones;
 	struct log_info *logs;
@@ -57,7 +59,7 @@ scrub_run(struct bk_job *job)
 	c->error = errno;
 }
 
-/* Functions that run a scrub pass. */
+/* Functions that run a scrub pass, which verifies every file once. */
 
 static void
 select_file(struct store_scrub *c)

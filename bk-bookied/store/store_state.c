@@ -28,7 +28,8 @@ store_was_removed(const struct store *s, const struct ledger *l,
 	return (l == NULL || l->deleted || store_min_log(s, l) > min_log);
 }
 
-/* Functions that save and load ledger states. */
+/* Functions that save and load a ledger's state: its master key, flags and
+ * explicit LAC. */
 
 static void
 state_of(const struct store *s, const struct ledger *l,

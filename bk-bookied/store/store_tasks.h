@@ -36,8 +36,12 @@ struct store_tasks {
 	struct usage usage;
 	uint64_t rate; /* Compaction limit in bytes/s; 0 is unlimited. */
 	int64_t paused_until;
-	int64_t retry_at;   /* Earliest retry after a failure. */
-	uint32_t number;    /* Number reserved for the output log, or 0. */
+	/* After a compaction fails, the next one does not start before this
+	 * monotonic time. */
+	int64_t retry_at;
+	/* Log number reserved for the entry log that the next compaction
+	 * writes, or 0 if none is reserved. */
+	uint32_t number;
 	uint32_t *bad_logs; /* Damaged logs that compaction skips. */
 	size_t nbad_logs;
 	bool is_requested; /* An operator requested compaction. */
@@ -80,8 +84,9 @@ int task_submit(struct task *c);
 /* Mark the task as finished, so that another one may start. */
 void task_end(struct task *c);
 
-/* Start a task of one kind if one is due, and return whether it was started. No
- * other task may be in progress. */
+/* Start an index merge, a count of the live data in the entry logs, or a
+ * compaction, respectively, if that task is due. Return whether it was started.
+ * No other task may be in progress. */
 bool task_start_merge(struct store *s);
 bool task_start_count(struct store *s);
 bool task_start_compact(struct store *s);
