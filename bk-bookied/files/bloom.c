@@ -1,4 +1,7 @@
-/* bloom.c - a blocked Bloom filter that sets six bits per ledger. */
+/*
+ * bloom.c - a Bloom filter of ledger ids. Each id sets six bits, all within one
+ * block of the size of a cache line.
+ */
 #include "bk-bookied/files/bloom.h"
 
 #include "bk-bookied/io/keyed_hash.h"

@@ -27,9 +27,10 @@ LIST_HEAD(loaded_list, loaded_extent);
 
 struct cache {
 	struct hash_key hash_key;
-	size_t size, used;          /* Capacity and current size, in bytes. */
-	unsigned ledger_max;        /* Limit on extents per ledger. */
-	struct loaded_queue by_use; /* Most recently used first. */
+	size_t size, used;   /* Capacity and current size, in bytes. */
+	unsigned ledger_max; /* Limit on extents per ledger. */
+	/* All cached extents, most recently used first. */
+	struct loaded_queue by_use;
 	size_t nchains;
 	struct loaded_list chains[]; /* Hash chains, each in LRU order. */
 };

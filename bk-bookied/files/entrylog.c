@@ -507,8 +507,8 @@ scan_block(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan,
 	return (0);
 }
 
-/* Scan until the offset reaches `stop` (return 1) or the log ends (return
- * 0). */
+/* Scan the entry log from scan->offset. Return 1 once that offset reaches
+ * `stop`, 0 at the end of the log, or -1 on error. */
 static int
 scan_to(struct window *v, struct entrylog_scan *scan, uint64_t stop)
 {

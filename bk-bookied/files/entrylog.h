@@ -16,7 +16,7 @@
 
 #define ENTRYLOG_VERSION 2
 #define ENTRYLOG_HEADER 24
-/* Offsets in a log are 32-bit numbers. */
+/* Maximum size of an entry log in bytes, because offsets are 32-bit numbers. */
 #define ENTRYLOG_MAX UINT32_MAX
 
 struct entrylog;
@@ -81,7 +81,8 @@ struct entrylog_scan {
 	bool (*replaced)(void *arg, uint32_t log);
 	void *arg;
 	uint64_t offset; /* End of the part that has been verified. */
-	/* Journal position in the trailer; 0 until it is read. */
+	/* The journal position that the log's trailer records, or 0 until the
+	 * scan reaches the trailer. */
 	uint64_t position;
 };
 /* Read a whole log and verify all checksums. Return 0, or -1 with errno set.

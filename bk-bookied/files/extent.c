@@ -24,7 +24,9 @@
 #define CHECKSUM_AT 4
 #define INDEX_ENTRY_AT 8
 #define HEAD (EXTENT_HEADER + BK_BATCH_HEADER)
-#define V1_SLOT 8 /* Table bytes per entry. */
+/* A version 1 extent has a table that locates its entries. Each row of that
+ * table has this many bytes. */
+#define V1_SLOT 8
 #define V1_TAIL 4
 /* The size of an entry's header: its ledger id, entry id and LAC. */
 #define ENTRY_HEAD 24

@@ -18,7 +18,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Read a page, and verify its checksum and kind. */
+/* Read a page of an index file. Verify its checksum, and that it holds items of
+ * the type `kind`. */
 static int
 read_page(const struct index *ix, uint32_t number, enum index_kind kind,
     bool may_wait, uint8_t page[INDEX_PAGE])

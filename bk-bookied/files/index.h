@@ -129,7 +129,8 @@ void index_page_ledgers(const struct index *ix, uint32_t page,
 /* An iterator over the index entries or the ledger states of one file. */
 struct index_cursor;
 enum index_kind { INDEX_ENTRIES = 1, INDEX_STATES = 2, INDEX_REPLACED = 3 };
-/* ix must outlive the cursor. Return NULL if memory runs out. */
+/* Create an iterator over the items of type `kind` in index file `ix`, which
+ * must outlive the iterator. Return NULL if memory runs out. */
 struct index_cursor *index_cursor_new(const struct index *ix,
     enum index_kind kind);
 void index_cursor_free(struct index_cursor *c);

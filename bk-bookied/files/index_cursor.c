@@ -16,7 +16,8 @@ struct index_cursor {
 	 * is the index of the first unread one. */
 	size_t next, n;
 	uint8_t *pages;
-	uint32_t first; /* Page number of pages[0]. */
+	/* Page number in the file of the first page in the buffer `pages`. */
+	uint32_t first;
 	/* `npages` pages are buffered, and `at` is the index of the next one to
 	 * decode. */
 	unsigned npages, at;
@@ -24,7 +25,8 @@ struct index_cursor {
 	unsigned nleft;
 };
 
-/* Return the page number of the i-th page of the cursor's kind. */
+/* Return the page number in the file of the i-th page that the cursor reads. A
+ * cursor reads only pages of index entries or only pages of ledger states. */
 static uint32_t
 page_number(const struct index_cursor *c, size_t i)
 {

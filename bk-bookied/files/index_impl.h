@@ -9,7 +9,9 @@
 
 #include <stdatomic.h>
 
-/* The first key of a page of index entries. */
+/* The ledger id and first entry id at which a page of index entries starts.
+ * These keys stay in memory, so that a search can choose which pages to
+ * read. */
 struct page_key {
 	int64_t ledger_id;
 	int64_t first;

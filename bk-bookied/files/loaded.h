@@ -22,7 +22,9 @@ struct loaded_extent {
 	 * copy. lookup_entry() sets this field.
 	 */
 	struct bk_runs superseded;
-	TAILQ_ENTRY(loaded_extent) by_use; /* Links that cache.c uses. */
+	/* `by_use` links the extent into the cache's LRU list, and `chain` into
+	 * one of the cache's hash chains. */
+	TAILQ_ENTRY(loaded_extent) by_use;
 	LIST_ENTRY(loaded_extent) chain;
 	bool is_open;
 	struct bk_batch_reader reader;
@@ -32,7 +34,8 @@ struct loaded_extent {
 	 */
 	int64_t sought;
 	const struct bk_batch_entry *current;
-	struct bk_bytes batch; /* Points into the data[] member below. */
+	/* The extent's encoded entry batch, which is stored in data[]. */
+	struct bk_bytes batch;
 	uint8_t data[];
 };
 
@@ -41,8 +44,8 @@ struct loaded_extent {
  * replaced) or another system error. */
 int loaded_extent_read(struct logs *logs, const struct index_entry *location,
     bool may_wait, struct loaded_extent **loaded);
-/* Read and verify only the head of an extent. The result is as for
- * loaded_extent_read(). */
+/* Read and verify the headers of an extent, but not its entries. The result is
+ * as for loaded_extent_read(). */
 int loaded_extent_check_head(struct logs *logs,
     const struct index_entry *location);
 /* Make a loaded extent from a copy of `batch`. Return NULL if memory runs out. */

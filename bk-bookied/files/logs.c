@@ -31,12 +31,14 @@ TAILQ_HEAD(log_list, log);
 
 struct logs {
 	pthread_mutex_t lock;
-	struct log **logs; /* Sorted by number. */
+	struct log **logs; /* All entry logs, sorted by log number. */
 	size_t n, cap;
 	uint64_t bytes;
-	uint32_t *replaced; /* Sorted numbers of the replaced logs. */
+	/* Sorted numbers of the entry logs that compaction has replaced. */
+	uint32_t *replaced;
 	size_t nreplaced, replaced_cap;
-	struct log_list open; /* Least recently used first. */
+	/* The logs with an open descriptor, least recently used first. */
+	struct log_list open;
 	size_t nopen, open_max;
 	struct report_limit *report_limit;
 	struct manifest *manifest;

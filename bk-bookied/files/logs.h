@@ -66,7 +66,8 @@ int logs_list(struct logs *logs, struct log_info **list, size_t *n);
 struct log_handle {
 	struct log *log;
 	int fd;
-	uint32_t seed; /* The log's checksum seed. */
+	/* Initial value for the checksums of this log's extents. */
+	uint32_t seed;
 };
 
 /*

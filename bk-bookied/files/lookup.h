@@ -29,7 +29,8 @@ struct lookup {
 	 * ids have gaps, to check that it contains the requested entry.
 	 */
 	bool is_raw;
-	struct bk_zstd *zstd; /* Belongs to the thread that runs the lookup. */
+	/* Decompression context of the thread that runs the lookup. */
+	struct bk_zstd *zstd;
 
 	/* True if the lookup met unreadable data; `damage` then holds the range
 	 * of affected ledgers. In that case, LOOKUP_ABSENT does not prove that

@@ -1,4 +1,6 @@
-/* walk.c - an n-way merge of index cursors. */
+/*
+ * walk.c - reads several index files at once and merges their sorted contents.
+ */
 #include "bk-bookied/files/walk.h"
 
 #include <errno.h>
@@ -7,7 +9,9 @@
 /* One input file and its next item. */
 struct source {
 	struct index_cursor *cursor;
-	bool is_read; /* The next item has been read from the cursor. */
+	/* The file's next index entry or ledger state has been read from the
+	 * cursor into this struct, but not yet returned to the caller. */
+	bool is_read;
 	bool at_end;
 	struct index_entry location;
 	struct ledger_state state;
@@ -17,7 +21,8 @@ struct source {
 struct walk {
 	enum index_kind kind;
 	size_t n;
-	struct source sources[]; /* Newest file first. */
+	/* One source for each index file, newest file first. */
+	struct source sources[];
 };
 
 struct walk *

@@ -9,7 +9,8 @@
 
 struct walk;
 
-/* files must be ordered newest first and must outlive the walk. Return NULL if
+/* Create an iterator over the items of type `kind` in `n` index files. `files`
+ * must be ordered newest first and must outlive the iterator. Return NULL if
  * memory runs out. */
 struct walk *walk_new(struct index *const *files, size_t n,
     enum index_kind kind);
