@@ -90,7 +90,8 @@ batch_length(const uint8_t *p, const struct batch_location *location)
 	return (sodium_memcmp(mac, p + MAC_OFFSET, sizeof(mac)) == 0 ? len : 0);
 }
 
-/* Return whether the magic, epoch and offset match, ignoring the MAC. */
+/* Return whether the batch header at `p` has the right magic number, and the
+ * epoch and offset given in `location`. The header's MAC is not checked. */
 static bool
 header_matches(const uint8_t *p, const struct batch_location *location)
 {

@@ -34,13 +34,16 @@ struct journal;
 struct manifest;
 
 enum journal_kind {
-	JOURNAL_ENTRY = 1,  /* An entry, as the client sent it. */
-	JOURNAL_KEY = 2,    /* Ledger id and master key. */
-	JOURNAL_FENCE = 3,  /* The id of the ledger that was fenced. */
-	JOURNAL_LAC = 4,    /* An explicit-LAC packet. */
+	JOURNAL_ENTRY = 1, /* An entry, as the client sent it. */
+	JOURNAL_KEY = 2,   /* Ledger id and master key. */
+	JOURNAL_FENCE = 3, /* The id of the ledger that was fenced. */
+	/* A last add confirmed (LAC) that a client sent on its own, as an
+	 * explicit-LAC packet. */
+	JOURNAL_LAC = 4,
 	JOURNAL_REMOVE = 5, /* Ledger id, then 1 if the ledger stays fenced. */
 	JOURNAL_LIMBO = 6,  /* Ledger id, then the limbo flag (1 or 0). */
-	JOURNAL_TIMED_ENTRY = 7, /* An entry, then its time as a u64. */
+	/* An entry, then its timestamp in ms since 1970 as a u64. */
+	JOURNAL_TIMED_ENTRY = 7,
 	JOURNAL_ENTRY_BATCH = 8, /* An entry batch, as the client sent it. */
 };
 
@@ -93,7 +96,9 @@ struct journal_replay_info { /* Summary of a replay. */
 	uint64_t first; /* Number of the first batch, or 0 if there is none. */
 	uint64_t last;  /* Number of the last batch, or 0. */
 	uint64_t torn_bytes;
-	char torn_file[256]; /* Segment with a torn tail, or "". */
+	/* The segment whose last write a crash left incomplete (torn), or
+	 * "". */
+	char torn_file[256];
 	uint64_t torn_offset;
 	/* The replay found damage, and continued because accept_damage is set.
 	 * journal_open() describes the last damage in *why. */
@@ -148,7 +153,7 @@ void journal_end_iteration(struct journal *j);
  * journal_end_iteration(), this delivers no events. */
 void journal_push(struct journal *j);
 
-/* Return the last durable position. */
+/* Return the number of the last journal batch that has been synced to disk. */
 uint64_t journal_synced(const struct journal *j);
 /* Return the number of the journal batch that is being filled, or of the next
  * batch if none is open. Existing records have this position or a lower one.

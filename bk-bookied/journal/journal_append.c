@@ -25,7 +25,8 @@
 
 /* Functions that manage the batch that is being filled. */
 
-/* Move the segment's end to the block after the open batch. */
+/* Advance the current segment's `end` offset past the batch being filled,
+ * including that batch's padding. */
 static void
 update_segment_end(struct journal *j)
 {
@@ -180,11 +181,12 @@ check_capacity(struct journal *j, size_t len, bool reserve)
 
 /* Functions that append records. */
 
-/* A read position in the pieces that make up a record. */
+/* A cursor over the byte ranges (`pieces`) that are concatenated to form one
+ * journal record. */
 struct source {
 	const struct bk_bytes *pieces;
-	size_t at;   /* Offset in the first piece. */
-	size_t left; /* Bytes left in all pieces. */
+	size_t at;   /* Bytes of pieces[0] already copied. */
+	size_t left; /* Bytes of the record not yet copied. */
 };
 
 static void

@@ -16,8 +16,11 @@ struct unflushed {
 	/* Number of new segments that were started for the unflushed
 	 * batches. */
 	size_t segments;
-	int64_t since; /* Time of the first batch. */
-	/* journal_tick() has found that the memtable should be flushed. */
+	/* Monotonic time at which the oldest unflushed batch was started. */
+	int64_t since;
+	/* The journal wants a memtable flush although it is below its size
+	 * limit, so that it can release old or oversized segments.
+	 * journal_tick() sets this flag. */
 	bool is_overdue;
 };
 
@@ -31,13 +34,15 @@ struct journal {
 	struct segment_list live; /* Segments in use, oldest first. */
 	struct segment *current;  /* Segment being appended to, or NULL. */
 	struct slot *filling;
-	size_t limit; /* Size limit of the open batch. */
+	size_t limit; /* Size limit in bytes of the batch being filled. */
 	/* The open batch was offered to the syncer thread, which may take it at
 	 * any time. */
 	bool offered;
 	uint64_t offered_number;
-	uint64_t next;     /* Number of the next batch. */
-	uint64_t reported; /* Last position passed to synced(). */
+	uint64_t next; /* Number of the next batch. */
+	/* The last journal position that the synced() callback has reported as
+	 * durable. */
+	uint64_t reported;
 	uint64_t checkpoint;
 	bool full;
 	/* An append was refused, so capacity() must be called once it can be
@@ -47,10 +52,14 @@ struct journal {
 
 	/* The remaining fields are for journal_space.c. */
 	uint64_t size_min, size_max; /* Bounds on the size of new segments. */
-	uint64_t flush_limit;        /* Limit on unflushed.bytes. */
+	/* The journal demands a memtable flush once unflushed.bytes reaches
+	 * this value. */
+	uint64_t flush_limit;
 	struct unflushed unflushed;
-	/* `busy_at` is the last time at which the journal counted as busy.
-	 * `recent_bytes` is how much it has written since then. */
+	/* These fields detect a light load. `recent_bytes` counts the bytes
+	 * written since the time `busy_at`. Whenever the count reaches the
+	 * minimum segment size, it restarts and `busy_at` is set to the current
+	 * time. */
 	int64_t busy_at;
 	uint64_t recent_bytes;
 	bool is_quiet;

@@ -198,7 +198,8 @@ journal_blocked_since(const struct journal *j)
 	return (j->blocked_since);
 }
 
-/* Functions that coordinate flushes. */
+/* Functions that decide when the journal needs a memtable flush, and that
+ * release journal segments after a flush. */
 
 enum journal_need
 journal_need(const struct journal *j)

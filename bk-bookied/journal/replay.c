@@ -33,7 +33,9 @@ struct replay {
 	uint8_t part_kind;
 	struct segment *part_begins;
 
-	/* The last valid batch. */
+	/* The segment and offset of the last valid batch found so far.
+	 * rewrite_tail() writes that batch again to make sure that it is
+	 * durable. */
 	struct segment *tail;
 	uint64_t tail_offset;
 	size_t tail_len; /* Length of the last valid batch, with padding. */

@@ -115,7 +115,8 @@ segment_list_free(struct segment_list *list)
 	}
 }
 
-/* Reset the in-memory state for a new epoch, and generate a new key. */
+/* Reset the in-memory segment for a new use under the number `epoch`, and
+ * generate a new random key for the MACs of its batches. */
 static void
 begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 {

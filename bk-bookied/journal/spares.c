@@ -37,8 +37,10 @@ struct spares {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
 	atomic_bool stop;
-	bool full;     /* Creating a segment failed and will be retried. */
-	bool is_stuck; /* Removing a segment from the manifest failed. */
+	bool full; /* Creating a segment failed and will be retried. */
+	/* A released segment cannot be recycled or removed for now, because
+	 * removing its manifest record failed. */
+	bool is_stuck;
 	/* The pool is being shrunk, as requested by spares_trim(). */
 	bool trims;
 	char error[256];
@@ -52,7 +54,9 @@ struct spares {
 	 * segments. */
 	uint64_t wanted;
 	uint64_t number;
-	int64_t taken; /* Time of the last spares_take(), or 0. */
+	/* Time at which the journal last took a segment, or 0. If it takes the
+	 * next one within SHORT_LIFE, the size of new segments doubles. */
+	int64_t taken;
 
 	/* The remaining fields belong to the background thread. */
 	uint64_t next_epoch;

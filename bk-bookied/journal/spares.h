@@ -21,7 +21,9 @@ struct spares_config {
 	uint64_t size; /* Size in bytes of the next segment to be created. */
 	/* Epoch for the next new segment; higher than all earlier epochs. */
 	uint64_t next_epoch;
-	uint64_t number; /* Number of the next batch. */
+	/* Number of the journal's next batch. New segments record it as a lower
+	 * bound on the numbers of their batches. */
+	uint64_t number;
 	/* Called on the background thread when a segment becomes ready or none
 	 * can be created. */
 	void (*changed)(void *arg);
@@ -32,7 +34,8 @@ struct spares_config {
  * use, so that fences and recovery still work on a full disk. */
 #define SPARES_RESERVE 2
 
-/* Return NULL with errno set on failure. */
+/* Create an empty pool; spares_start() begins to fill it. Return NULL with
+ * errno set on failure. */
 struct spares *spares_new(const struct spares_config *config);
 /* Update the manifest to match the segments that replay found. Call this before
  * spares_start(). Return 0, or -1 with errno set. */

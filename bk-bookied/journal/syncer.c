@@ -47,7 +47,8 @@ struct syncer {
 	bool waits_for_work; /* The thread is sleeping without a timeout. */
 	bool stop;
 	bool full;
-	char error[512]; /* The fatal error, or "". */
+	/* Description of the error that stopped all writing, or "". */
+	char error[512];
 	int64_t last_start;
 	int64_t sync_ns;        /* Moving average of the sync time. */
 	struct bk_hist latency; /* Histogram of the sync times. */
@@ -107,7 +108,8 @@ syncer_slot(struct syncer *y)
 	return (NULL);
 }
 
-/* Return a slot to the pool. The caller holds the lock. */
+/* Release a batch buffer that is no longer in use. The caller holds the
+ * lock. */
 static void
 release_slot(struct syncer *y, struct slot *slot)
 {
