@@ -41,7 +41,8 @@ struct compact {
 	struct entrylog *log;
 	struct packer packer;
 	struct index_entries written;
-	/* Newer extents that overlap the current one. */
+	/* The newer extents whose entry ids overlap those of the extent being
+	 * copied. */
 	struct index_entries newer;
 	struct compacted result;
 	uint64_t read; /* Bytes read in the current step. */
@@ -82,7 +83,7 @@ note_damage(struct compact *c, const struct index_damage *damage)
 
 /* Functions that read the input logs. */
 
-/* Read the header of the extent at the source's offset. */
+/* Read the header of the next extent of input log `s` into s->next. */
 static int
 source_peek(struct compact *c, struct source *s)
 {
@@ -105,7 +106,8 @@ source_open(struct compact *c, struct source *s, uint32_t number)
 	return (source_peek(c, s));
 }
 
-/* Return the source whose next extent sorts first, or NULL at the end. */
+/* Return the input log whose next extent has the lowest ledger id and first
+ * entry id, or NULL if no input log has an extent left. */
 static struct source *
 least_source(struct compact *c)
 {
@@ -340,7 +342,7 @@ finish(struct compact *c)
 	return (-1);
 }
 
-/* The public interface. */
+/* Functions that create, run and free a compaction. */
 
 struct compact *
 compact_new(const struct compact_config *config)

@@ -47,8 +47,10 @@ struct compact_config {
 
 /* The result of a compaction. */
 struct compacted {
-	struct index *index; /* NULL if no log was replaced. */
-	uint64_t log_bytes;  /* Size of the new log. */
+	/* The index file of the new entry log, or NULL if the compaction
+	 * replaced no log. */
+	struct index *index;
+	uint64_t log_bytes; /* Size of the new log. */
 	uint32_t replaced[COMPACT_LOGS];
 	size_t nreplaced;
 	uint32_t bad[COMPACT_LOGS]; /* Damaged logs that were kept. */
@@ -58,8 +60,8 @@ struct compacted {
 	struct index_damage damage;
 };
 
-/* Everything that config points to must outlive the compaction. Return NULL
- * with errno set on failure. */
+/* Create a compaction. Everything that `config` points to must outlive it.
+ * Return NULL with errno set on failure. */
 struct compact *compact_new(const struct compact_config *config);
 /* Continue the compaction for about *bytes bytes of I/O, and store the actual
  * amount in *bytes. Return 1 if more remains, 0 when finished, or -1 with errno

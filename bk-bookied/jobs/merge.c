@@ -1,4 +1,7 @@
-/* merge.c - copies the live items of several index files to a new one. */
+/*
+ * merge.c - copies the index entries and ledger states that are still needed
+ * from several index files to a new index file.
+ */
 #include "bk-bookied/jobs/merge.h"
 
 #include "bk-bookied/files/walk.h"

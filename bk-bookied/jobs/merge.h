@@ -14,7 +14,9 @@
 #include <stdbool.h>
 
 struct merge {
-	struct index *const *files; /* Adjacent files, newest first. */
+	/* The index files to merge, newest first. They must be adjacent in the
+	 * list of all index files. */
+	struct index *const *files;
 	size_t n;
 	const char *dir; /* Directory for the new file. */
 	struct logs *logs;

@@ -32,8 +32,8 @@ struct pace {
 	int64_t busy_until;
 };
 
-/* Prepare for a flush that begins at the monotonic time `now`, when the active
- * memtable has a size of `filled` bytes. */
+/* Start to pace a flush that begins at the monotonic time `now`. `filled` is
+ * the size in bytes of the active memtable at that time. */
 void pace_begin(struct pace *p, size_t filled, int64_t now);
 /* Report the size of the active memtable. Any thread may call this. */
 void pace_update(struct pace *p, size_t filled);

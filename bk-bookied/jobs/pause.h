@@ -11,9 +11,13 @@
 #define PAUSE_EVERY 4096
 
 struct pause {
-	bool (*yield)(void *arg); /* Returns false to cancel the job. */
+	/* Callback that runs more urgent jobs, if any are waiting. It returns
+	 * false if the calling job must stop. */
+	bool (*yield)(void *arg);
 	void *arg;
-	unsigned items; /* Items counted by pause_after_item(). */
+	/* Number of pause_after_item() calls so far. Every PAUSE_EVERY-th call
+	 * invokes yield(). */
+	unsigned items;
 };
 
 /* Let more urgent jobs run now. Return 0, or -1 with errno ECANCELED if the

@@ -1,6 +1,7 @@
 /*
- * rebuild.c - collects a log's extents and states, sorts them and writes an
- * index file.
+ * rebuild.c - recreates a missing or damaged index file. It scans an entry log
+ * for extents and ledger states, sorts them and writes them to a new index
+ * file.
  */
 #include "bk-bookied/jobs/rebuild.h"
 
@@ -21,7 +22,8 @@ struct state_ref {
 
 struct rebuild {
 	struct index_entries locations;
-	struct bk_buf states; /* The encoded states, concatenated. */
+	/* The encoded ledger states found in the entry log, concatenated. */
+	struct bk_buf states;
 	/* A struct state_ref for each ledger state found in the entry log. */
 	struct bk_buf refs;
 	uint32_t replaced[ENTRYLOG_REPLACED];
@@ -72,7 +74,8 @@ add_limbo_state(struct rebuild *r, uint32_t number)
 	return (on_state(r, (struct bk_bytes){encoded, sizeof(encoded)}));
 }
 
-/* Sort states as a flush does, by unsigned ledger id. */
+/* Order ledger states by unsigned ledger id, which is the order that an index
+ * file requires. */
 static int
 by_ledger(const void *a, const void *b)
 {

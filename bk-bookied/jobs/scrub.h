@@ -12,7 +12,8 @@
 
 #include <stdbool.h>
 
-/* The maximum number of damaged ledger ranges that one call reports. */
+/* The maximum number of ledger id ranges that one scrub_part() call reports as
+ * affected by damage. */
 #define SCRUB_FOUND 64
 
 struct scrub {
@@ -24,8 +25,9 @@ struct scrub {
 	/* The log is known to be damaged, so its index may be incomplete. */
 	bool is_preserved;
 	const struct index *file; /* The index file to check, or NULL. */
-	uint64_t offset;          /* Where to resume; updated by each call. */
-	/* Results of the last call. */
+	/* Position in the file at which the next scrub_part() resumes. */
+	uint64_t offset;
+	/* The remaining fields are the results of the last scrub_part(). */
 	uint64_t bytes; /* Bytes read. */
 	struct index_damage found[SCRUB_FOUND];
 	size_t nfound; /* Number of elements in `found`. */

@@ -19,7 +19,8 @@ struct counting {
 	struct usage *u;
 	const struct fileset *set;
 	const struct tombstones *tombstones;
-	/* Index into u->logs of the log that find() returned last. */
+	/* Index into u->logs of the last result of find(), which tries that log
+	 * first. */
 	size_t last;
 	/* `previous` is the live extent that was visited last. A small extent
 	 * counts toward its log's `fragments` only if a neighbouring extent is

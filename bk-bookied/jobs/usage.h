@@ -15,7 +15,9 @@ struct log_usage {
 	uint32_t number;
 	uint32_t extents; /* Number of live extents. */
 	uint64_t bytes;   /* Size of the file. */
-	uint64_t live;    /* Bytes of live extents and current states. */
+	/* Bytes that are still needed: the live extents, and the ledger states
+	 * that have no newer version. */
+	uint64_t live;
 	/* Total size of this log's small extents that have a small neighbour of
 	 * the same ledger in another log. Compaction could merge such
 	 * extents. */
@@ -23,11 +25,14 @@ struct log_usage {
 	/* The log holds the current state (master key, fence) of some ledger,
 	 * so it must be kept. */
 	bool is_pinned;
-	bool is_replaced; /* Compaction has copied its live data. */
+	/* The log is obsolete, because compaction has copied its live data to
+	 * another log. */
+	bool is_replaced;
 };
 
 struct usage {
-	struct log_usage *logs; /* Sorted by number. */
+	/* One element for each entry log, sorted by log number. */
+	struct log_usage *logs;
 	size_t n;
 	uint64_t live; /* Live bytes in all logs. */
 };
