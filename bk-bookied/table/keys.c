@@ -21,7 +21,7 @@ struct keys {
 	struct key *table;
 	/* The keys, indexed by key number. Element 0 is unused. */
 	struct key **by_number;
-	uint32_t n; /* Highest number issued, plus 1. */
+	uint32_t n; /* Highest key number assigned so far, plus 1. */
 	size_t cap, unused_cap;
 	uint32_t *unused; /* Numbers below n that are free for reuse. */
 	uint32_t nunused;

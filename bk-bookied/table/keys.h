@@ -17,14 +17,15 @@
 
 struct keys;
 
-/* Return NULL if memory runs out. */
+/* Create an empty set of master keys. Return NULL if memory runs out. */
 struct keys *keys_new(void);
 void keys_free(struct keys *k);
 
 /* Add a reference to the key, copying it if it is new. Return its number, which
  * is at least 1, or 0 if memory runs out. */
 uint32_t keys_ref(struct keys *k, struct bk_bytes key);
-/* Release a reference. The number 0 is ignored. */
+/* Release a reference to the key with this number. Do nothing if `number` is
+ * 0. */
 void keys_unref(struct keys *k, uint32_t number);
 /*
  * Return the key with this number. The bytes stay valid until the key's last

@@ -16,9 +16,11 @@
 #include <stdlib.h>
 
 #define SEGMENT_SLOTS 1024
-/* A segment is split when it holds this many ledgers. */
+/* The hash table consists of segments of SEGMENT_SLOTS slots. A segment is
+ * split in two when it holds this many ledgers. */
 #define SEGMENT_FULL 800
-/* The directory has at most 2^DEPTH_MAX elements. */
+/* The directory, an array of pointers to the hash table's segments, has at most
+ * 2^DEPTH_MAX elements. */
 #define DEPTH_MAX 26
 #define LAC_IN_EXTRA INT32_MIN
 #define CACHE_LINE 64
@@ -32,7 +34,9 @@ struct segment {
 
 struct ledgers {
 	struct segment **directory;
-	unsigned depth; /* The directory has 1 << depth elements. */
+	/* The array `directory` has 1 << depth elements, and is indexed by the
+	 * top `depth` bits of a ledger's hash. */
+	unsigned depth;
 	size_t n;
 	struct hash_key hash_key;
 	struct keys *keys;
@@ -164,7 +168,8 @@ directory_double(struct ledgers *t)
 	return (0);
 }
 
-/* Replace the segment at this directory index by two segments. */
+/* Split the hash table segment t->directory[index] in two, and distribute its
+ * ledgers by the next bit of their hashes. */
 static int
 split(struct ledgers *t, size_t index)
 {

@@ -23,7 +23,8 @@
  * tombstone also remains for at least 7 days.
  */
 struct ledger {
-	int64_t id;         /* -1 marks a free slot. */
+	/* The ledger id, or -1 if this hash table slot is free. */
+	int64_t id;
 	int64_t last_entry; /* Highest stored entry id, or -1. */
 	/* `last_entry` minus the last add confirmed (LAC). If the difference
 	 * does not fit in 32 bits, this is LAC_IN_EXTRA and struct ledger_extra
@@ -61,7 +62,7 @@ struct ledger_extra {
 
 struct ledgers;
 
-/* Return NULL if memory runs out. */
+/* Create an empty ledger table. Return NULL if memory runs out. */
 struct ledgers *ledgers_new(void);
 void ledgers_free(struct ledgers *t);
 
@@ -96,7 +97,7 @@ void ledgers_drop_key(struct ledgers *t, struct ledger *l);
 struct ledger_extra *ledgers_extra(const struct ledgers *t,
     const struct ledger *l);
 struct ledger_extra *ledgers_extra_create(struct ledgers *t, struct ledger *l);
-/* Free the ledger's extra state if none of its fields is in use. */
+/* Free the ledger's struct ledger_extra if none of its fields is in use. */
 void ledgers_extra_trim(struct ledgers *t, struct ledger *l);
 
 /* Return the highest LAC seen for the ledger, or -1. */

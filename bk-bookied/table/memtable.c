@@ -54,21 +54,28 @@
 struct cell {
 	/* Length of bytes[], ORed with the CELL_* flags. */
 	uint32_t len;
-	uint32_t previous; /* Reference of the ledger's previous entry. */
+	/* The location, for cell_at(), of the entry that was added to the same
+	 * ledger just before this one. */
+	uint32_t previous;
 	int64_t time_ms;
-	/* An entry and a batch both start with their ledger id and entry id. */
+	/* The stored entry, entry batch or encoded ledger state. Entries and
+	 * batches start with their ledger id and entry id. */
 	uint8_t bytes[];
 };
 
 struct chunk {
 	uint8_t *data;
-	size_t used; /* Bytes in use; may exceed CHUNK if is_big is true. */
+	/* Bytes of `data` in use. This may exceed CHUNK if `is_big` is true,
+	 * which means that the chunk was allocated for one large entry. */
+	size_t used;
 	bool is_big;
 };
 
 struct slot {
 	uint32_t tag;
-	uint32_t ref; /* 0 marks a free slot. */
+	/* The location of the entry, for cell_at(), or 0 if the slot is
+	 * free. */
+	uint32_t ref;
 };
 
 struct memtable {

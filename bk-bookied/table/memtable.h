@@ -130,7 +130,8 @@ void memtable_prefetch_item(const struct memtable *m, uint32_t ref);
 
 /* Return whether the item reference `ref` points into this memtable. */
 bool memtable_holds(const struct memtable *m, uint32_t ref);
-/* Return the item at ref. Its data is NULL if it was discarded. */
+/* Return the bytes of the entry or batch that the reference `ref` locates.
+ * Their `data` pointer is NULL if memtable_discard() has discarded the item. */
 struct bk_bytes memtable_at(const struct memtable *m, uint32_t ref);
 bool memtable_is_batch(const struct memtable *m, uint32_t ref);
 /*

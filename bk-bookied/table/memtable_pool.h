@@ -1,6 +1,6 @@
 /*
- * memtable_pool.h - the memory and the settings that one memtable passes on to
- * the next.
+ * memtable_pool.h - keeps the memory chunks and the hash table size of a freed
+ * memtable, so that the next memtable can reuse them.
  */
 #ifndef BOOKIE_MEMTABLE_POOL_H
 #define BOOKIE_MEMTABLE_POOL_H
@@ -15,7 +15,10 @@
 struct memtable_pool {
 	uint8_t **chunks; /* The chunks that are not in use. */
 	size_t n, cap;
-	uint32_t slots; /* Hash table size of the last freed memtable, or 0. */
+	/* Initial number of hash table slots for the next memtable, or 0 for
+	 * the minimum. It is copied from the memtable that was last freed or
+	 * trimmed. */
+	uint32_t slots;
 	struct hash_key hash_key;
 	/*
 	 * Bulk mode is on, which lets the memtable use huge pages. It is meant
@@ -33,7 +36,7 @@ struct memtable_pool {
 	size_t mapped_size;
 };
 
-/* Return NULL if memory runs out. */
+/* Create an empty pool. Return NULL if memory runs out. */
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
 /*

@@ -1,4 +1,7 @@
-/* memtable_sort.h - sorts memtable items into the order of an entry log. */
+/*
+ * memtable_sort.h - sorts memtable items by ledger id and entry id, the order
+ * in which a flush writes them.
+ */
 #ifndef BOOKIE_MEMTABLE_SORT_H
 #define BOOKIE_MEMTABLE_SORT_H
 

@@ -1,4 +1,7 @@
-/* spans.c - a sorted array of id ranges for each ledger. */
+/*
+ * spans.c - indexes the entry batches of a memtable. Each ledger has a sorted
+ * array of its batches' entry id ranges.
+ */
 #include "bk-bookied/table/spans.h"
 
 #include "base/array.h"

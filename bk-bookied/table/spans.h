@@ -17,7 +17,8 @@ struct span {
 	uint32_t ref;
 };
 
-/* Zero the struct to initialize it. */
+/* The entry id ranges of one memtable's batches, grouped by ledger. Zero the
+ * struct to initialize it. */
 struct spans {
 	struct ledger_spans *ledgers;
 	/* Bytes of memory allocated so far. */

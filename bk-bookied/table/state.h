@@ -45,7 +45,8 @@ void state_encode(const struct ledger_state *s, uint8_t *out);
 /* Decode one state from the cursor, or return false if it is malformed. The key
  * and packet point into the cursor's buffer. */
 bool state_decode(struct bk_cursor *r, struct ledger_state *s);
-/* Change the log number in an encoded state. */
+/* Overwrite the `log` field of an encoded ledger state, which names the entry
+ * log that holds the state. */
 void state_set_log(uint8_t *encoded, uint32_t log);
 
 #endif

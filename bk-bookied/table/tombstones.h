@@ -25,7 +25,7 @@ struct tombstones {
 	size_t n, cap;
 };
 
-/* Return -1 if memory runs out. */
+/* Add a deleted ledger to the snapshot. Return -1 if memory runs out. */
 int tombstones_add(struct tombstones *t, const struct tombstone *item);
 /* Call this after the last tombstones_add() and before any lookup. */
 void tombstones_sort(struct tombstones *t);
