@@ -1,4 +1,7 @@
-/* disk_hint.c - non-blocking reads and early write-back. */
+/*
+ * disk_hint.c - reads that use only the page cache, and a way to start writing
+ * dirty pages to disk before a sync.
+ */
 #include "bk-bookied/io/disk_hint.h"
 
 #include <errno.h>

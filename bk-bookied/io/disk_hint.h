@@ -1,6 +1,6 @@
 /*
- * disk_hint.h - non-blocking reads and early write-back. Any thread may call
- * these functions.
+ * disk_hint.h - reads that use only the page cache, and a way to start writing
+ * dirty pages to disk before a sync. Any thread may call these functions.
  */
 #ifndef BOOKIE_DISK_HINT_H
 #define BOOKIE_DISK_HINT_H

@@ -34,12 +34,19 @@ struct manifest_file {
 	 * number of an entry log. */
 	uint64_t number;
 	uint32_t size;
-	uint32_t seed;       /* The checksum seed of a log. */
-	uint32_t last_batch; /* The offset of a segment's last synced batch. */
+	/* For an entry log, the random initial value of its checksums. A
+	 * different seed reveals that the file was replaced. */
+	uint32_t seed;
+	/* For a journal segment, the offset of its last synced batch. Startup
+	 * checks that this batch still exists. */
+	uint32_t last_batch;
 	/* Index of this record in the manifest file, or 0 if it has none
 	 * yet. */
 	uint32_t slot;
-	uint32_t sequence; /* Number of writes to the manifest slot `slot`. */
+	/* Number of times this record was written. The slot has room for two
+	 * versions of the record, and this count selects the version that the
+	 * next write overwrites. */
+	uint32_t sequence;
 };
 
 /* Read dir's manifest. Return NULL with errno ENOENT, EBADMSG if it is

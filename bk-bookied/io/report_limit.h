@@ -10,7 +10,8 @@
 
 struct report_limit;
 
-/* Return NULL if memory runs out. */
+/* Create a rate limiter for corruption reports. Return NULL if memory runs
+ * out. */
 struct report_limit *report_limit_new(void);
 void report_limit_free(struct report_limit *n);
 /* Return whether corruption at a location should be logged now, and if so
