@@ -110,7 +110,8 @@ empty_disk() {
 	[[ $output == *"bk-ledger recover --lose-entries $id"* ]]
 	give_up
 	bk-ledger replicate --deep
-	bk-read --range 350:499 "$id" | cmp - <(numbered 351 500)
+	# The lost batch holds entry 249 and up to 128 more entries of this size.
+	bk-read --range 380:499 "$id" | cmp - <(numbered 381 500)
 }
 
 # bats test_tags=slow
