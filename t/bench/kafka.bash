@@ -62,28 +62,28 @@ kafka_best() {
 	done | sort -g | head -n 1
 }
 
-# hub_rounds FILE ROUNDS: appends the times of publishing the file to a durable
+# hub_round TOPIC FILE: appends the times of publishing the file to a durable
 # subscription, and of receiving it, to $dir/times/{pub,sub}.
-hub_rounds() {
-	local lines i
-	lines=$(wc -l <"$1")
-	start_hub hub --cluster "$BK_CLUSTER"
-	for ((i = 0; i < $2; i++)); do
-		"$bin/hub-sub" -s s -c 0 "t$i" || die "hub-sub cannot subscribe"
-		duration "$bin/hub-pub" "t$i" "$1" >>"$dir/times/pub"
-		duration prints "$1" "$bin/hub-sub" -s s -c "$lines" "t$i" \
-		    >>"$dir/times/sub"
-	done
-	kill -TERM "${pids[-1]}"
-	wait "${pids[-1]}"
+hub_round() {
+	local -x BK_CLUSTER=local:$dir/store-hub
+	local lines
+	lines=$(wc -l <"$2")
+	"$bin/hub-sub" -s s -c 0 "$1" || die "hub-sub cannot subscribe"
+	duration "$bin/hub-pub" "$1" "$2" >>"$dir/times/pub"
+	duration prints "$2" "$bin/hub-sub" -s s -c "$lines" "$1" >>"$dir/times/sub"
 }
 
-# hubs_versus NAME TEXT ROUNDS: prints the rows of hub-pub and hub-sub. It uses
-# Kafka's times from the preceding kafka_versus.
+# hubs_versus NAME TEXT ROUNDS CODEC...: like kafka_versus, but also prints the rows
+# of hub-pub and hub-sub. The speed of a virtual machine drifts, so the hub's rounds
+# alternate with Kafka's.
 hubs_versus() {
-	local -x BK_CLUSTER=local:$dir/store-hub-$1
-	store=store-hub-$1 start_bookie "hub-$1"
-	hub_rounds "$dir/$1.log" "$3"
+	local hub_pid
+	store=store-hub start_bookie hub-bookie
+	start_hub hub --cluster "local:$dir/store-hub"
+	hub_pid=${pids[-1]}
+	also=hub_round kafka_versus "$@"
+	kill -TERM "$hub_pid"
+	wait "$hub_pid"
 	compare "ms for Kafka to write $2" hub-pub \
 	    "$(kafka_best write)" "$(median <"$dir/times/pub")" ">= 1.3"
 	compare "ms for Kafka to read $2" hub-sub \
@@ -91,7 +91,8 @@ hubs_versus() {
 }
 
 # kafka_versus NAME TEXT ROUNDS CODEC...: prints the three rows for $dir/NAME.log.
-# The result is Kafka's, so that the ratio is our advantage.
+# The result is Kafka's, so that the ratio is our advantage. If $also is set, that
+# function runs after each of Kafka's runs, with a new topic and the file.
 kafka_versus() {
 	local name=$1 text=$2 rounds=$3 file=$dir/$1.log i codec
 	local -x BK_CLUSTER=local:$dir/store-$name
@@ -101,6 +102,7 @@ kafka_versus() {
 	for ((i = 0; i < rounds; i++)); do
 		for codec in "${@:4}"; do
 			kafka_round "$name-$codec-$i" "$file" "$codec"
+			"${also:-:}" "$name-$codec-$i" "$file"
 		done
 		duration one_copy bk-add "log$i" "$file" >>"$dir/times/add"
 		duration prints "$file" "$bin/bk-read" "log$i" >>"$dir/times/read"
@@ -120,8 +122,7 @@ measure_kafka() {
 	machine_log >"$dir/machine.log"
 	start_kafka
 	produce -t warm-up -l "$dir/access.log" || die "Kafka's first run"
-	kafka_versus access "an access log" 3 none lz4 zstd
-	hubs_versus access "an access log" 3
+	hubs_versus access "an access log" 3 none lz4 zstd
 	kafka_versus machine /var/log 3 none lz4 zstd
 	repeated 10 "$dir/access.log" >"$dir/large.log"
 	kafka_versus large "10 access logs" 1 lz4 zstd
