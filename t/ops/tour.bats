@@ -77,7 +77,7 @@ is_written() {
 
 	# Kill a bookie while the million lines are being written. The second half of the
 	# input waits for the kill, so the ledger is still open at that point.
-	{ declare -p idle_pipe && declare -f wait_until fail; } >script
+	{ declare -p idle_pipe; declare -f wait_until fail; } >script
 	cat >>script <<-'END'
 		seq() {
 			command seq "$1" $(($2 / 2))
