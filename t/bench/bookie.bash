@@ -155,7 +155,8 @@ measure_cold_read() {
 		    first)
 		a+=("$(awk -v r="$rate" 'BEGIN {print r * 164}')")
 		[ "$i" = 3 ] && break
-		log=$(find "$dir/b1" -type f -name '*.log' -size +48M | head -n 1)
+		log=$(find "$dir/b1" -name '*.log' -printf '%s %p\n' | sort -n |
+		    tail -n 1 | cut -d' ' -f2-)
 		b+=("$("$tools/raw_read" "$log" $((entries * 164)) | first)")
 	done
 	compare "bytes/s, cold sequential read" "raw pread" \
