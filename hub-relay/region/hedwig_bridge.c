@@ -49,7 +49,8 @@ struct remote_topic {
 struct unconfirmed {
 	STAILQ_ENTRY(unconfirmed) next;
 	uint64_t pos;
-	/* NULL if the remote subscription has ended */
+	/* The message's topic, or NULL if the remote subscription to that topic
+	 * has ended. */
 	struct remote_topic *topic;
 	uint64_t id;
 };
@@ -68,8 +69,8 @@ struct stream {
 	/* The local shard's request to start replication (FOLLOW) has not been
 	 * answered yet. */
 	bool follow_pending;
-	/* True if flush_stream() is scheduled to pass the pending response to
-	 * the local shard. */
+	/* True if a call of flush_stream() is scheduled. That call passes the
+	 * received messages, or the response to FOLLOW, to the local shard. */
 	bool is_due;
 	struct bk_buf items;
 };
@@ -86,10 +87,10 @@ struct hedwig_bridge {
 	struct bk_log_ratelimit misnamed;
 };
 
-/* Pass the pending response, with any received messages, to the sink, which is
- * the local shard's receiving end of replication. This function runs at the end
- * of the loop iteration. The sink is therefore never reentered while it is
- * sending a request to the bridge. */
+/* Pass one response to the local shard's replication sink: the response to its
+ * FOLLOW request if that is outstanding, and otherwise the messages received so
+ * far. This function runs at the end of the loop iteration, so that the sink is
+ * never reentered while it is sending a request to the bridge. */
 
 static void
 flush_stream(void *arg)
@@ -160,9 +161,10 @@ queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 	return (0);
 }
 
-/* Accept a message from the remote hub. On an error, drop the subscription and
- * leave the message unconsumed. The possible errors are lack of memory and a
- * region name that differs from the one in --peer. */
+/* Queue a message from the remote hub for the local shard. That fails if memory
+ * runs out, or if the message names a different region than --peer does. The
+ * subscription is then marked as failed, and the message stays unconsumed in
+ * the remote region. Return false to pause delivery. */
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {

@@ -223,8 +223,9 @@ check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 	return (NULL);
 }
 
-/* Return the link to the address on line `index` (from 0) of `hubs`, creating
- * the link if needed. Return NULL if there is no such line, or on an error. */
+/* `hubs` lists hub addresses, one per line. Return the link to the address on
+ * line `index` (from 0), creating the link if needed. Return NULL if there is
+ * no such line, or on an error. */
 static struct link *
 hub_at(struct region_links *rl, struct bk_bytes hubs, uint16_t index)
 {

@@ -186,8 +186,9 @@ put_wanted_pattern(void *arg, const struct pattern *p)
 	put_pattern(arg, p, true);
 }
 
-/* Send the first INTEREST request, which asks the remote hub for every topic
- * that has a local subscriber, and for every pattern. */
+/* Send the first INTEREST request. It asks the remote hub for every topic that
+ * has a local subscriber, and for the topics that match any local pattern
+ * subscription. */
 static void
 send_all_interest(struct repl_sink *f)
 {

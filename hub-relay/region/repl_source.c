@@ -59,9 +59,10 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 		.result = bk_buf_content(out)});
 }
 
-/* Send the batched messages. If `whole` is true, also report the log position
- * up to which all wanted messages have been sent. No position is reported while
- * the log is being read again for newly wanted topics. */
+/* Send the batched messages to the remote region. If `whole` is true, also
+ * report f->at, the log position up to which all wanted messages have been
+ * sent. Omit that position while the stream is rereading the log for newly
+ * requested topics. */
 static void
 flush_items(struct repl_source *f, bool whole)
 {
@@ -130,9 +131,11 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* Return true if a frame must be sent even though there are no messages. Such a
- * frame acknowledges an INTEREST request, or reports a log position that the
- * remote region has yet to confirm. */
+/* Return true if a frame must be sent even though there are no messages. That
+ * is the case if the remote region's last change to its wanted topics
+ * (INTEREST) is unacknowledged. It is also the case if that region counts as
+ * lagging and has not been sent the stream's current log position, which it
+ * needs to confirm. */
 static bool
 has_progress(const struct repl_source *f)
 {

@@ -41,8 +41,9 @@ struct repl_source {
 	/* Position of the last log entry that was checked for messages to
 	 * send. */
 	struct bk_shard_position at;
-	/* Log entries up to this position are being read a second time, to send
-	 * the messages of newly wanted topics. */
+	/* When the remote region requests more topics, the stream rewinds to
+	 * send their messages. This is the log position that it had reached
+	 * before rewinding. */
 	struct bk_shard_position rescan_end;
 	struct bk_shard_position reported;
 	/* The previous log read found lost entries, and the remote region has

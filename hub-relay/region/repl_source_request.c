@@ -21,11 +21,11 @@
 #define TOO_MANY_PATTERNS \
 	"more than 65536 patterns are requested for replication"
 #define MALFORMED "no region speaks like that"
-/* Limit on the patterns that a remote shard may request. It must be well above
- * PATTERNS_MAX, the limit on stored patterns, because the remote shard also
- * requests the patterns that its clients watch without storing them. Each of
- * those counts once for every subscribe permission of its client. If this value
- * changes, update the number in the text TOO_MANY_PATTERNS. */
+/* Limit on the topic patterns that a remote shard may request. It must be well
+ * above PATTERNS_MAX, the limit on stored pattern subscriptions, because the
+ * remote shard also requests the temporary patterns of its connected clients.
+ * Such a pattern is requested once for each access rule that lets its client
+ * subscribe. If this value changes, update the number in TOO_MANY_PATTERNS. */
 #define WANTED_PATTERNS_MAX (16 * PATTERNS_MAX)
 
 static struct repl_source *

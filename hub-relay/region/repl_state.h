@@ -118,8 +118,8 @@ int regions_vector(const struct region_set *rs, uint32_t topic,
  *
  * The body of a REC_REGION is the length-prefixed instance id and then these
  * varints: from.ledger, from.entry, confirmed.ledger, confirmed.entry,
- * behind_ms, newest_ms, former_ms, term and owner. The last two or the last
- * four may be missing.
+ * behind_ms, newest_ms, former_ms, term and owner. The decoder also accepts a
+ * body that ends after behind_ms or after former_ms.
  *
  * The body of a REC_VECTOR has two varints for each topic with messages from
  * the region: the topic's number minus that of the previous topic, and the

@@ -30,14 +30,15 @@ struct replication {
 	struct repl_source_list sources;
 	LIST_HEAD(, repl_sink) sinks;
 
-	/* Position of the last entry in the ledger that precedes the log's
-	 * current ledger. */
+	/* Position of the last entry of the log's previous ledger. A stream
+	 * that reaches this position skips to the next ledger without trying to
+	 * read another entry. */
 	struct bk_shard_position previous_end;
 	/* The last stored entry that may hold a locally published message. */
 	struct bk_shard_position published;
-	/* Log sequence numbers of the oldest and newest locally published
-	 * messages that are not stored yet. oldest_pending is 0 if all are
-	 * stored. */
+	/* Sequence numbers (see log_put()) of the oldest and newest log records
+	 * that hold a locally published message and are not stored on the
+	 * bookies yet. oldest_pending is 0 if there are no such records. */
 	uint64_t oldest_pending, newest_pending;
 	/* Count of locally published messages, including those found by the
 	 * replay. */
@@ -68,10 +69,10 @@ void repl_sources_end(struct replication *rp, const char *why);
 void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
 void repl_sinks_pattern_changed(void *arg, const struct pattern *p,
     bool wanted);
-/* Call this when the local log is stored up to sequence number `ticket`. Each
- * incoming stream records in the local log how far it has read the remote log.
- * If that record is now stored, send the remote region a CONFIRM for that
- * position. */
+/* Send a CONFIRM to each remote region whose messages are now safely stored. An
+ * incoming stream appends its position in the remote log to the local log as a
+ * record. Call this when all local records up to sequence number `ticket` are
+ * stored. If they include that record, its position is confirmed. */
 void repl_sinks_stored(struct replication *rp, uint64_t ticket);
 /* For each incoming stream that has read further in the remote log, append its
  * new read position to the local log. */
