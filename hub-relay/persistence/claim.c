@@ -27,7 +27,8 @@
 struct change {
 	STAILQ_ENTRY(change) entry;
 	claim_change_fn *change;
-	/* Receives the result of the change; NULL after claim_cancel(). */
+	/* Called with the result of writing this change to the shard's metadata
+	 * node. claim_cancel() sets it to NULL. */
 	bk_done_cb *cb;
 	void *arg;
 };
@@ -36,7 +37,9 @@ struct claim {
 	const struct bk_tree *tree;
 	uint32_t shard;
 	char path[BK_PATH_MAX + 1]; /* path of the shard's node */
-	int32_t version;            /* -1 if the node does not exist yet */
+	/* Version of the shard's metadata node, for compare-and-set; -1 if the
+	 * node does not exist yet. */
+	int32_t version;
 	struct bk_shard at;
 	struct bk_shard next; /* node content that is being written */
 	STAILQ_HEAD(, change) changes;
@@ -46,9 +49,11 @@ struct claim {
 	bk_done_cb *released; /* callback of claim_release(), or NULL */
 	void *released_arg;
 	int64_t release_until;
-	int64_t began_ms; /* local time when claim_take() was called */
-	/* Time of the last write, by the metadata store's clock; 0 if
-	 * unknown. */
+	/* Unix time in ms, by this machine's clock, at which claim_take() was
+	 * called. */
+	int64_t began_ms;
+	/* Unix time in ms, by the metadata store's clock, at which the shard's
+	 * node was last written; 0 if unknown. */
 	int64_t written_ms;
 	bool releasing; /* the write that gives up ownership is in progress */
 	/* A request to the metadata store or a callback is in progress. */

@@ -1,16 +1,18 @@
 /*
  * copy_table.h - the format of a copy ledger.
  *
- * Reclamation copies the live entries of several ledgers of a shard into one
- * copy ledger. Its first entry is a table of the original log positions in
- * ascending order, and entry i + 1 came from position i of the table. A log
- * position therefore stays valid after its original ledger is deleted.
+ * To free space, compaction copies the entries that are still needed from
+ * several ledgers of a shard into one copy ledger. Its first entry is a table
+ * of the original log positions in ascending order, and entry i + 1 came from
+ * position i of the table. A log position therefore stays valid after its
+ * original ledger is deleted.
  *
  * The table is: u8 version 1, u8 0, u16 0, u32 number of positions, and then a
  * u32 ledger and a u32 entry for each position.
  *
- * A copied entry without records was reclaimed. An entry of COPY_LOST_SIZE
- * bytes stands for an entry that was lost before the copy was made.
+ * An entry of COPY_LOST_SIZE bytes stands for an entry that was lost before the
+ * copy was made. Any other entry without records stands for an entry whose
+ * records were no longer needed.
  */
 #ifndef HUB_COPY_TABLE_H
 #define HUB_COPY_TABLE_H

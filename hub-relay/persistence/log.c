@@ -150,8 +150,9 @@ send_one(struct log *l, struct log_ledger *to)
 			log_fail(l, BK_ETOOBIG);
 		else if (errno == ENOMEM)
 			log_fail(l, BK_ENOMEM);
-		/* EPIPE needs no handling here, because the writer reports that
-		 * failure through its failed() callback. */
+		/* EPIPE means that the ledger writer has failed. It needs no
+		 * handling here, because the writer also calls its failed()
+		 * callback. */
 		return (false);
 	}
 	to->bytes += len;

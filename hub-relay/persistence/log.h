@@ -11,13 +11,16 @@
  * entries in flight, and more while all logs of the hub together have less than
  * LOG_IN_FLIGHT_BYTES in flight.
  *
- * A ledger is listed in the shard's node before its first entry is sent. The
- * log rolls over to a new ledger at LOG_LEDGER_SIZE bytes, or on request. While
- * the metadata store is unreachable, the current ledger keeps growing.
+ * A ledger is listed in the shard's metadata before its first entry is sent.
+ * The log rolls over to a new ledger at LOG_LEDGER_SIZE bytes, or on request.
+ * While the metadata store is unreachable, the current ledger keeps growing.
  *
  * Any write failure is final: unconfirmed records may or may not be stored, and
- * the shard must be acquired again. The caller records the position of its
- * snapshot in the node with claim_change().
+ * the shard must be acquired again.
+ *
+ * A replay starts at the latest snapshot of the shard's state. The caller
+ * writes the snapshots, and saves their position in the shard's metadata node
+ * with claim_change().
  */
 #ifndef HUB_LOG_H
 #define HUB_LOG_H
@@ -85,7 +88,8 @@ struct bk_env *log_env(const struct log *l);
 void log_roll_at(struct log *l, size_t bytes);
 /*
  * Switch the log to a new ledger, which the ledger client `c` writes. Appends
- * may continue meanwhile. Return false if a ledger is already being created.
+ * may continue meanwhile. Return false if a ledger is already being created, or
+ * if a creation failed recently and its retry is not due yet.
  *
  * `cb` gets BK_OK once all entries of the old ledger are stored and later ones
  * go to the new ledger. If no ledger can be created, `cb` gets the error. It is
@@ -93,8 +97,8 @@ void log_roll_at(struct log *l, size_t bytes);
  *
  * `c` may be hub.reserve, the client that can still write when the bookies are
  * read-only. All appended records must be stored before such a call. While the
- * log uses that client, log_is_writable() returns false. The use ends when the
- * creation fails or log_end_reserve() closes the new ledger.
+ * log uses that client, log_is_writable() returns false. The log stops using it
+ * if the ledger cannot be created, or when log_end_reserve() closes the ledger.
  */
 bool log_roll(struct log *l, struct bk_client *c, bk_done_cb *cb, void *arg);
 bool log_uses_reserve(const struct log *l);
@@ -136,9 +140,11 @@ uint64_t log_stored(const struct log *l);  /* number of records stored */
  * reading from publishers. */
 bool log_full(const struct log *l);
 /* Return true if a write would probably succeed, according to the bookie
- * registry. That is the case if enough bookies are writable to create a new
- * ledger, or if enough bookies of the open ledger are writable to form an ack
- * quorum. */
+ * registry. If the log has no ledger, enough bookies must be writable to form
+ * an ensemble. If it has a current ledger, the result is false only if one of
+ * that ledger's bookies is read-only and the cluster has too few writable
+ * bookies for an ack quorum. The result is always false while
+ * log_uses_reserve() is true. */
 bool log_is_writable(const struct log *l);
 
 /*
@@ -171,8 +177,8 @@ struct bk_shard_position log_next_pos(const struct log *l,
 /* Return a text that gives the ledger, the reason and the remedy for the last
  * failed read or replay. Return "" if none has failed. */
 const char *log_error(const struct log *l);
-/* Return true if a failed read or replay needs an operator rather than a
- * retry. */
+/* Return true if `status`, the result of a read or replay, means that the log
+ * is damaged. A retry will not help then, and an operator must intervene. */
 bool log_is_damage(enum bk_status status);
 
 /* Wait until all records are stored, then close the ledger. The caller must not

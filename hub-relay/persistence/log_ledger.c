@@ -254,7 +254,8 @@ is_among(const char *id, const char *const *ids, size_t n)
 }
 
 /* Return true if a bookie of the ledger's ensemble is registered as read-only.
- * An unregistered bookie does not count, because it may be back in a moment. */
+ * A bookie that is not registered at all is ignored, because it may only be
+ * restarting. */
 static bool
 has_readonly(const struct log_ledger *g, const char *const *writable, size_t n)
 {

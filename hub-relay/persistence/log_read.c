@@ -3,8 +3,8 @@
  *
  * An entry that is not cached is read from its ledger. All reads of one ledger
  * share a reader, which serves them in ascending order and fetches consecutive
- * entries together. Reclamation may replace a ledger with a copy during a read.
- * The read is then retried on the ledger that the shard's node now lists.
+ * entries together. Compaction may replace a ledger with a copy during a read.
+ * The read is then retried on the ledger that the shard's metadata now lists.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -32,7 +32,8 @@ struct log_read {
 	 * not open yet. */
 	bool sorted;
 	int64_t ledger_id; /* the ledger that is being read */
-	/* Entry id in the ledger `ledger_id`; valid if `sorted` is true. */
+	/* Id of the entry to read from ledger `ledger_id`. It is set once that
+	 * ledger is open. */
 	int64_t entry_id;
 	/* Sequence number of this read among all reads of the log, starting at
 	 * 1. */
@@ -102,8 +103,9 @@ complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
 	log_wake(r->log);
 }
 
-/* Fail a read, and tell the caller that all later entries of the same ledger
- * would fail in the same way. */
+/* Fail a read, and set its entry id to UINT32_MAX. That value tells the read's
+ * callback that all later entries of the same ledger would fail with the same
+ * status. */
 static void
 fail_rest_of_ledger(struct log_read *r, enum bk_status status)
 {
@@ -295,9 +297,10 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	return (false);
 }
 
-/* Return the status to report for a failed read. Callers take BK_ENOENTRY to
- * mean that the entry was deleted on purpose. If the entry was confirmed but no
- * bookie has it, the ledger is damaged, so return BK_EUNKNOWNSTATE instead. */
+/* Return the status to report for a failed read. Return LOG_LOST if an operator
+ * declared the entry lost. If the entry was acknowledged as written but no
+ * bookie has it, the ledger is damaged, so return BK_EUNKNOWNSTATE. Callers
+ * would take BK_ENOENTRY to mean that the entry was deleted on purpose. */
 static enum bk_status
 classify(const struct source *s, int64_t entry_id, enum bk_status status)
 {

@@ -28,11 +28,12 @@ struct replay {
 	bk_done_cb *done;
 	void *arg;
 	size_t i; /* index of the current ledger in the shard's ledger list */
-	/* The first position not yet passed to each(). */
+	/* The first log position that has not been passed to the callback
+	 * `each` yet. */
 	struct bk_shard_position next;
 	/* Id of the ledger entry that is being read. Normally it equals
-	 * next.entry. If it is greater, the entries from next.entry to `entry`
-	 * - 1 are lost. */
+	 * next.entry. If it is greater, the entries in between, including
+	 * next.entry, are lost. */
 	int64_t entry;
 	/* Bytes in the ledger up to and including the last entry read. */
 	int64_t length;
@@ -84,7 +85,8 @@ finish(struct replay *r, enum bk_status status)
 
 /*
  * Pass an entry to the replay's callback. Return false if the callback freed
- * the log. The report_lost_*() functions return the same result.
+ * the log. A false result from report_lost_ledgers() or report_lost_entries()
+ * also means that the log was freed.
  */
 static bool
 report(struct replay *r, const struct log_entry *entry)

@@ -23,7 +23,7 @@
 
 enum record_type {
 	/* A new topic. Fields: topic, name, id (the last message id assigned)
-	 * and keep_*. */
+	 * and the retention limits keep_age_ms, keep_bytes and keep_count. */
 	REC_TOPIC = 1,
 	REC_FORGET, /* A topic was removed. Field: topic. */
 	/* A new or changed subscription. Fields: topic, name, id (the consume
@@ -32,8 +32,9 @@ enum record_type {
 	REC_UNSUB, /* A subscription was removed. Fields: topic and name. */
 	/*
 	 * A subscriber attached to or closed its subscription. Fields: topic,
-	 * name, open and tries. The upper 24 bits of tries can record how often
-	 * the subscriber tried to process one message; see shard/tries.c.
+	 * name, open and tries. The upper 24 bits of `tries` may identify an
+	 * unacknowledged message and count the subscriber's attempts to process
+	 * it; see shard/tries.c.
 	 */
 	REC_OPEN,
 	/* A new consume position, which is lower than the old one after a
@@ -45,8 +46,9 @@ enum record_type {
 	REC_KEEP, /* A topic's retention policy. Fields: topic and keep_*. */
 	/* The index of one segment of the log. Field: body (see segment.h). */
 	REC_INDEX,
-	/* One piece of a snapshot. Fields: id (the piece number, from 0), last
-	 * and body (see snapshot.h). */
+	/* One piece of a snapshot of the shard's state. Fields: id (the piece
+	 * number, from 0), last (true for the final piece) and body (see
+	 * snapshot.h). */
 	REC_SNAP,
 	/* The replication state for a remote region. Fields: name and body (see
 	 * repl_state.h). */
@@ -68,7 +70,8 @@ struct record {
 	uint64_t id;
 	struct bk_bytes name; /* topic, subscriber or region name */
 	struct bk_bytes body;
-	/* Producer id (0 if none) and sequence number. */
+	/* The id of a message's publisher (0 if none), and the sequence number
+	 * that the publisher gave the message. */
 	uint64_t producer, number;
 	int64_t time_ms;
 	int64_t keep_age_ms, keep_bytes, keep_count;
