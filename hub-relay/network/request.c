@@ -114,8 +114,10 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 }
 
 /* Handle a request for a topic that another hub owns, normally by redirecting
- * the client. If the client would not follow the redirect, queue the request
- * once and look up the owner again. */
+ * the client. A client ignores a redirect to a hub that it has already tried,
+ * or after too many redirects. In that case, queue the request and look up the
+ * owner again. If that has been done once already (`was_queued`), fail the
+ * request. */
 static void
 serve_foreign_topic(struct client *c, const struct bk_hub_request *r,
     uint32_t shard, const char *address, struct bk_bytes frame, bool was_queued)
@@ -172,8 +174,9 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 	}
 }
 
-/* Return true if the peers file permits the request. Every client may ask which
- * hub owns each shard, and may grant delivery credit. */
+/* Return true if the peers file, which holds the access rules, permits the
+ * request. Every client may send heartbeats, ask which hub owns each shard, and
+ * send flow-control credit. */
 static bool
 is_permitted(struct client *c, const struct bk_hub_request *r)
 {

@@ -18,8 +18,9 @@ struct server;
 struct server *server_new(struct hub *hub, size_t max_connections);
 /* Close all connections at once and free the server, which may be NULL. */
 void server_free(struct server *s);
-/* Close a connection at once and detach its sessions. Pending responses are
- * discarded. Do not call this while serving one of its requests. */
+/* Close a connection at once and detach it from its subscriptions. Pending
+ * responses are discarded. Do not call this while serving a request from that
+ * connection. */
 void server_drop(struct client *c);
 
 /* Return the set of connections, which holds the listening sockets, the

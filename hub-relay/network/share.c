@@ -200,9 +200,10 @@ leave(struct worker *w, bool orderly)
 }
 
 /*
- * Refuse and remove a new worker whose position or filter conflicts with that
- * of the existing workers. A standby (`is_standby`) is a client that waits for
- * the subscription. It is notified when all existing workers have left.
+ * Refuse and remove a new worker that requests a seek, or a different filter
+ * from that of the existing workers. If `is_standby` is true, the worker's
+ * client waits for the subscription to become free, and is notified when all
+ * existing workers have left.
  */
 static void
 refuse(struct worker *w, bool is_standby)
@@ -525,9 +526,9 @@ share_serve(struct client *c, const struct bk_hub_request *r)
 	/*
 	 * Only an ordinary SUBSCRIBE from a worker joins a shared subscription.
 	 * Return false for every other request, so that the shard serves it. In
-	 * particular, a request with BK_SUB_CHECK must not join. It needs only
-	 * the permission to publish, so its client may not be allowed to read
-	 * messages.
+	 * particular, a SUBSCRIBE with BK_SUB_CHECK must not join. It only asks
+	 * whether the topic retains messages, and is also accepted from clients
+	 * that may publish but not read.
 	 */
 	if (!is_worker || r->op != BK_HUB_SUBSCRIBE ||
 	    (r->sub_flags & (BK_SUB_LIVE | BK_SUB_QUIET | BK_SUB_CHECK)) != 0)

@@ -149,10 +149,11 @@ dispatch_add(struct share *g, const struct bk_hub_response *delivery)
 }
 
 /*
- * Return true if the shard should pause delivery to a shared subscription. A
- * full queue keeps counting as full until half of it has drained. The shard can
- * then deliver many messages at once, which is cheaper because each read from
- * the log may need an index lookup.
+ * Return true if the shard should pause delivery to a shared subscription.
+ * Delivery pauses when the queued messages reach the size limit, and resumes
+ * only once they are down to half of it. The shard thus delivers in large
+ * batches. That is cheaper, because each read from the log may need an index
+ * lookup.
  */
 bool
 dispatch_is_full(void *arg)
@@ -262,7 +263,8 @@ advance(struct share *g)
 }
 
 /*
- * Apply a worker's acknowledgements and returns of messages. A worker that has
+ * For each message in `outcomes`, record the worker's acknowledgement, or
+ * requeue the message if the worker returned it unprocessed. A worker that has
  * reconnected may acknowledge a message that it received on its old connection.
  * Accept that acknowledgement unless the message is now assigned to another
  * worker.

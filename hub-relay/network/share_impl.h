@@ -56,7 +56,9 @@ struct share {
 	 * shares.due. */
 	bool scheduled;
 	TAILQ_ENTRY(share) due;
-	struct bk_buf filter; /* the options of the filter in use, as a Map */
+	/* The options of the workers' message filter, encoded as Hedwig's
+	 * protobuf type Map. */
+	struct bk_buf filter;
 
 	/* The messages from the oldest unacknowledged one onwards, as a ring
 	 * buffer in id order. */

@@ -95,9 +95,9 @@ on_wake(void *arg)
 }
 
 /* Schedule a notification that tells standbys to subscribe again. It goes to
- * the standbys whose subscriber name has the hash `name`. `how` has WAKE_*
- * flags. With WAKE_IF_MISSING, only standbys that cannot create the
- * subscription themselves are notified. */
+ * the standbys whose subscriber name has the hash `name`. The flags WAKE_SOON
+ * and WAKE_LATER in `how` select the delay. With WAKE_IF_MISSING, only standbys
+ * that cannot create the subscription themselves are notified. */
 static void
 wake(struct standbys *all, uint64_t name, unsigned how)
 {

@@ -23,8 +23,9 @@ void standbys_free(struct standbys *all);
 void standby_heartbeat(struct client *c);
 /*
  * Call this before a shard serves a request. It records whether the client is a
- * standby, and notifies the standbys if the request may make a subscription
- * available.
+ * standby, which waits for a subscription that another client is using. If the
+ * request may free or create a subscription, it also tells the standbys to
+ * subscribe again.
  */
 void standby_observe(struct client *c, const struct bk_hub_request *r);
 /* Report that a connection has ended. Unless it was closed in an orderly way,
