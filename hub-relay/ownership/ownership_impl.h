@@ -39,7 +39,8 @@ struct slot {
 	 * be read again. */
 	bool again;
 	bool watched;
-	/* The pending read of the shard's metadata node also sets a watch. */
+	/* True if the current read of the shard's metadata node also sets a
+	 * watch on the node. A read does that only if no watch is set yet. */
 	bool sets_watch;
 
 	/* This hub's attempt to record itself as the shard's owner in the
@@ -74,10 +75,10 @@ struct orphan_scan {
 	 * first. */
 	int64_t *ids;
 	size_t n;
-	/* Two earlier values of hub_counters.taken, the number of shards that
-	 * this hub has acquired. `scanned` is the value at the last scan for
-	 * orphaned ledgers, and `taken` is the value at the last call of
-	 * orphans_tick(). */
+	/* The number of shards that this hub had acquired (hub_counters.taken)
+	 * at the last scan for orphaned ledgers (`scanned`), and at the last
+	 * call of orphans_tick() (`taken`). Comparing them with the current
+	 * number shows whether the hub has acquired a shard since. */
 	uint64_t scanned, taken;
 	/* Seconds until the next scan for orphaned ledgers may start. */
 	unsigned wait;
@@ -91,8 +92,8 @@ struct ownership {
 	void *arg;
 	struct bk_hub_list *list;
 	struct peers *peers;
-	/* Seconds for which the hub will keep returning freed memory to the
-	 * system. */
+	/* Countdown in seconds. Until it reaches 0, the hub returns freed heap
+	 * memory to the system once a second. */
 	unsigned trim_ticks;
 	struct bk_timer *timer;
 	size_t ntaking; /* shards being claimed or opened */

@@ -135,9 +135,10 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	if (status == BK_OK) {
-		/* Set `watched` only if this read set a watch on the node.
-		 * Otherwise leave the flag alone, because an earlier watch may
-		 * have fired during the read. */
+		/* If this read set a watch on the node, record that in
+		 * `watched`. Otherwise do not set the flag: the existing watch
+		 * may have fired during the read, and a watch fires only
+		 * once. */
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
 	}
