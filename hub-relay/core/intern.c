@@ -66,8 +66,9 @@ struct intern_table {
 	/* Offset in `chunks` of the first space that has never been allocated,
 	 * in units of 4 bytes. */
 	uint32_t next;
-	/* For each allocation size, the head of the list of freed blocks, or 0
-	 * if that list is empty. */
+	/* The heads of the free lists, indexed by block size in units of 4
+	 * bytes. Each is the offset of a free block, or 0 if the list is
+	 * empty. */
 	uint32_t free[CELL_UNITS_MAX + 1];
 	LIST_HEAD(, long_text) long_texts;
 	size_t long_bytes;

@@ -72,8 +72,9 @@ enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 struct region_item {
 	struct bk_bytes topic;
 	struct bk_bytes message; /* in a stream frame: an encoded Message */
-	/* In an INTEREST request: the topic's last message that the requester
-	 * has stored, identified by its id in the source region. */
+	/* In an INTEREST request: the id of the newest message of this topic
+	 * that the requester has received from the source region. The id is the
+	 * one that the source region assigned. */
 	uint64_t last;
 	bool removed; /* in an INTEREST: stop sending this topic */
 	/* In an INTEREST request: the item is a pattern instead of a topic.
@@ -100,8 +101,8 @@ struct region_status {
 	uint64_t received; /* messages stored from the region */
 	uint64_t repeated; /* duplicate messages received from the region */
 	uint64_t sent;     /* messages sent to the region */
-	/* Replication lag in ms: how long the remote region has left messages
-	 * unconfirmed that were published in the local region. */
+	/* Replication lag in ms: how long the local region has been waiting for
+	 * the remote region to confirm locally published messages. */
 	int64_t lag_ms;
 	/* Upper bound on the messages that were never sent to the region
 	 * because it lagged by more than --peer-keep or --peer-keep-size. */
