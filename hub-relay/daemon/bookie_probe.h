@@ -20,10 +20,10 @@ struct bookie_probe {
 	bool warned;
 };
 
-/* Probe all bookies repeatedly until enough of them for an ack quorum accept
- * this hub's requests. Then call serve(arg) once from the event loop. `b` must
- * stay valid as long as the hub's session. Return 0, or -1 when out of
- * memory. */
+/* Probe all bookies repeatedly, until the number that accept this hub's
+ * requests reaches the ack quorum. Then call serve(arg) once from the event
+ * loop. `b` must stay valid as long as hub->session. Return 0, or -1 when out
+ * of memory. */
 int bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg);
 /* Stop probing. This is also safe on a zeroed struct. */

@@ -256,9 +256,9 @@ apply_options(struct relay *r, const struct options *fresh)
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
-/* Reload the configuration, and keep the old one if the new one is invalid. The
- * peers file is read last, so that permissions do not change when an option is
- * rejected. */
+/* Reload the configuration, and keep the old one if the new one is invalid.
+ * Read the peers file, which holds the access rules, only after the options
+ * were accepted, so that a failed reload does not change any permissions. */
 static void
 reload(struct relay *r)
 {
