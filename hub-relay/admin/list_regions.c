@@ -129,8 +129,9 @@ is_queried(const struct report *reports, size_t n, const char *address)
 	return (false);
 }
 
-/* Query the addresses on the lines of `hubs`, and wait for the responses. Query
- * each address once, because a restarted hub may be listed twice. */
+/* Send a status query to each address in `hubs`, which has one address per
+ * line, and wait for the responses. Skip duplicate addresses, which can occur
+ * after a hub has restarted. */
 static enum bk_status
 collect_reports(struct query *a, char *hubs, struct report *reports,
     struct region_totals *totals)
