@@ -14,8 +14,9 @@
 
 #define TOKENS "tisShR"   /* letters allowed after % in the -o format */
 #define LINE_TOKENS "tsh" /* letters allowed after % in the -i format */
-/* Maximum length of an input line with -i. It leaves room for the topic, the
- * headers and the expansion of encoded fields. */
+/* Maximum length of an input line with -i. It is twice the maximum size of a
+ * body and its headers, because the line may also hold a topic, and escaped or
+ * encoded fields are longer than their values. */
 #define LINE_MAX_BYTES (2 * (BK_HUB_BODY_MAX + BK_HUB_HEADER_MAX))
 #define WINDOW_MAX 16384
 /* A shorter --wait is raised to this value, because even a healthy hub may need

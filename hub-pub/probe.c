@@ -21,7 +21,8 @@ struct probe {
 	struct bk_hubs *hubs;
 	struct bk_bytes topic;
 	struct bk_buf header;
-	char text[48]; /* "probe " and 128 random bits */
+	/* Body of the test message: "probe " and 32 random hex digits. */
+	char text[48];
 	/* when the test message was sent and received, in monotonic ns, or 0 */
 	int64_t sent, received;
 	bool done;

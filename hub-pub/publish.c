@@ -27,8 +27,9 @@ struct publish {
 	bk_done_cb *done; /* called after the last response, or NULL */
 	void *done_arg;
 
-	/* The stored message that is being printed for the -o option. It is
-	 * rebuilt from the saved input. */
+	/* The message that -o is printing, and the buffers for building it.
+	 * Once the hub has stored a message, it is built again from its input
+	 * line for this purpose. */
 	struct builder printed_builder;
 	struct message printed;
 	/* The number of the input item from which `printed` was built, counted
