@@ -98,9 +98,9 @@ next_line(void *arg, struct bk_input_item *item)
 	return (follow_next(a->follow, item));
 }
 
-/* Return whether input that is still unread at exit must be reported as not
- * stored. That is not so if --resume has reached the end of the file, or with
- * -F, whose next run reads the rest of the file. */
+/* Return whether bk-add must report unread input as not stored when it exits.
+ * Return false if --resume has reached the end of the file. Also return false
+ * with -F, because the next run reads the rest of the file. */
 static bool
 has_rest(void *arg)
 {

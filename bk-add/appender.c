@@ -72,9 +72,9 @@ struct appender {
 	struct read_back read_back;
 	/* True once this attempt to open the log has run resume_search(). */
 	bool searched;
-	/* The id of the log's metadata node (its chain), or -1 until the log
-	 * has been opened. A different id later means that the log was deleted
-	 * and created again. */
+	/* The id of the named log, or -1 until the log has been opened. A
+	 * different id later means that the log was deleted and created
+	 * again. */
 	int64_t chain_id;
 	/* The id of the metadata store session in which this process had the
 	 * writer lock, or 0. If the lock disappears while that session is still
@@ -262,11 +262,11 @@ on_sink_failed(void *arg, enum bk_status status)
 {
 	struct appender *a = arg;
 
-	/* With --wait, a fenced or deleted ledger need not be fatal. This
-	 * writer's metadata store session may have expired, which lets the next
-	 * writer recover or remove the ledger. Check the log and its writer
-	 * lock again, to distinguish an expired session from a deliberate
-	 * takeover or deletion. */
+	/* With --wait, a fenced or deleted ledger need not be fatal. If this
+	 * writer lost its lock only because its metadata store session expired,
+	 * another writer may have fenced or removed the ledger, and writing can
+	 * resume later. Start a new attempt, which gives up if the log was
+	 * deliberately taken over or deleted. */
 	if (a->o->wait != 0 && !a->stopping &&
 	    (status == BK_EFENCED ||
 		(status == BK_ENOLEDGER &&
@@ -445,9 +445,9 @@ on_opened(void *arg, enum bk_status status)
 	a->lock_session = bk_meta_session(a->s->meta);
 	a->ledger_id = -1;
 	bk_timer_stop(a->limit);
-	/* With --wait, the outage counts as over only once an entry has been
-	 * stored, which on_acked() detects. If there is no entry to send, end
-	 * the wait now. */
+	/* Opening the log does not end the wait of --wait; on_acked() ends it
+	 * once an entry is stored. If there is no entry to send, no
+	 * acknowledgement will come, so end the wait now. */
 	if (bk_pending_first(a->pending) == NULL)
 		waiting_end(a->waiting);
 	if (a->chain_id == -1 && a->o->wait != 0)

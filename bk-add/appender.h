@@ -17,8 +17,8 @@ struct appender *appender_new(struct bk_session *s, const struct options *o,
     struct bk_ingest *feed, struct follow *follow, struct waiting *waiting);
 void appender_free(struct appender *a);
 
-/* These functions implement add(), extend(), close() and stop() of struct
- * bk_ingest_ops. */
+/* The input reader calls these functions, through struct bk_ingest_ops, to add
+ * one entry, add a batch, close the log, and stop early. */
 int appender_add(struct appender *a, struct bk_bytes payload,
     int64_t *ledger_id, int64_t *entry_id);
 void appender_extend(struct appender *a, struct bk_payloads *more);

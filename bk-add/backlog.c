@@ -372,9 +372,9 @@ backlog_check_previous(struct backlog *b)
 {
 	struct rotation r;
 
-	/* Do nothing if a file that is still open has the inode
-	 * b->previous_inode. The rotated file has then been deleted, and its
-	 * inode has been reused for a newer file. */
+	/* Skip the check if a file that bk-add has open has the inode
+	 * b->previous_inode. In that case the rotated file was deleted, and a
+	 * newer file has reused its inode. */
 	if (b->previous_inode == 0 || is_open(b, b->previous_inode) ||
 	    rotation_list(&r, b->path, 0) == -1)
 		return;
@@ -390,10 +390,10 @@ backlog_check_previous(struct backlog *b)
 	rotation_fini(&r);
 }
 
-/* Close the queued rotated files that have stayed empty. Also check b->done,
- * the file last read to its end. If it has grown, warn about the unread lines
- * and close it. Close it too if it was deleted or has been idle for
- * WATCH_DONE. */
+/* Close the files that are no longer needed. A queued rotated file is closed if
+ * it has stayed empty. The file last read to its end (b->done) is closed if it
+ * was deleted, has been idle for WATCH_DONE, or has grown. Growth is also
+ * reported, because the added lines are not read. */
 static void
 prune(struct backlog *b)
 {

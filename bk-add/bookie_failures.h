@@ -25,8 +25,8 @@ struct bookie_failures {
 	char *known[BOOKIE_FAILURES_MAX]; /* Ids of the bookies that failed. */
 	size_t nknown;
 	struct bk_log_ratelimit repeats;
-	/* Number of failures in this series that counted as repeats, and so
-	 * were subject to the log rate limit. */
+	/* Number of failures whose warnings were rate-limited, normally because
+	 * the same bookie had already failed. */
 	uint64_t nrepeats;
 	int64_t began;  /* Monotonic time of the first failure. */
 	int64_t latest; /* Monotonic time of the latest failure. */

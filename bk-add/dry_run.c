@@ -45,8 +45,8 @@ dry_run(const struct options *o)
 	if (opened == BK_OK)
 		show_bookies(s, o);
 	else if (opened == BK_ENONODE)
-		/* The local cluster does not exist yet, so the list is
-		 * empty. */
+		/* The local cluster does not exist yet, so print an empty list
+		 * of bookies. */
 		printf("bookies\n");
 	bk_session_close(s);
 	if (opened != BK_OK && opened != BK_ENONODE)

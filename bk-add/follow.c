@@ -20,7 +20,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* The file is polled often while it is busy, and less often while it is idle. */
+/* Bounds of the interval at which the file is polled for new lines. The
+ * interval grows while the file is idle. */
 #define POLL_MIN (5 * BK_MS)
 #define POLL_MAX (200 * BK_MS)
 
@@ -79,9 +80,9 @@ delimiter(const struct follow *f)
 	    f->framing->delim_len});
 }
 
-/* Give up on a file whose content after `offset` is no longer available, and
- * warn that lines may be missing. Omit the warning if `at` is a rotated copy or
- * a compressed version of the file that has no data after `offset`. */
+/* Give up on a file that was read up to `offset` and cannot be found any more,
+ * and warn that lines may be missing. Omit the warning if the search result
+ * `at` is a rotated or compressed copy with no data after `offset`. */
 static void
 skip_file(struct follow *f, const struct location *at, int64_t offset)
 {
@@ -168,11 +169,10 @@ start_next(struct follow *f)
 	if (b->n == 0) {
 		if (b->live.fd == -1 || !read_head(f, b->live.fd, &head))
 			return (AT_END);
-		/* A rotation may copy and truncate the live file at any moment.
-		 * List the rotated files again, now that `head` holds the start
-		 * of its first line. A copy that was made before `head` was
-		 * read is found by this listing. A later copy can be recognized
-		 * by comparing it with `head`. */
+		/* A rotation may have copied and truncated the live file just
+		 * before `head` was read. List the rotated files again, so that
+		 * such a copy is read first. A later truncation is detected
+		 * because the live file no longer matches `head`. */
 		if (!backlog_refresh(b, true) ||
 		    (b->n == 0 && !sample_matches(&head, b->live.fd)))
 			return (NOT_YET);
@@ -223,10 +223,10 @@ is_final_copy(const struct follow *f, uint64_t inode)
 	    !has_samples(f, b->live.fd));
 }
 
-/* Return whether the current file may have been truncated and written again
- * without that being noticed. That is possible if the file was modified and
- * consists of one repeated line, because the new content would then equal the
- * bytes saved for comparison. */
+/* Return whether the current file may have been truncated and refilled
+ * unnoticed. Truncation is normally detected by comparing the file with bytes
+ * saved earlier. That fails if the file only repeats one line, so return true
+ * if such a file was modified. */
 static bool
 may_be_rewritten(const struct follow *f, const struct stat *st)
 {

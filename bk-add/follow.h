@@ -21,8 +21,8 @@ void follow_free(struct follow *f);
  * `p`. If `p` is NULL, start at the beginning of the file. Return false after
  * logging an error. */
 bool follow_seek(struct follow *f, const struct position *p);
-/* Call this after follow_seek(). If --resume finds that the whole file is
- * already stored, end the input and return true. */
+/* If --resume has no new lines to store, end the input and return true. Always
+ * return false with -F. Call follow_seek() first. */
 bool follow_end_if_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);

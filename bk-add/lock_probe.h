@@ -7,7 +7,7 @@
 struct lock_probe {
 	/* The members below describe the log and its writer lock, as
 	 * lock_probe() last found them. */
-	/* id of the log's metadata node, or -1 if the log does not exist */
+	/* id of the named log, or -1 if the log does not exist */
 	int64_t chain_id;
 	enum {
 		LOCK_FREE, /* The lock has no owner, or its owner is dead. */

@@ -219,11 +219,11 @@ position_carry(const struct bk_ledger_meta *previous,
 	     i++) {
 		const char *key = previous->custom[i].key;
 
-		/* If the length of `previous` is unknown, the position points
-		 * to the start of that ledger, and --resume must warn that it
-		 * repeats lines. The flag for that warning, repeats_ledger,
-		 * cannot be stored, so do not copy such a position. --resume
-		 * then finds the position in `previous` itself. */
+		/* Skip a position that points to the start of `previous`
+		 * because that ledger's length is unknown. A copy would lose
+		 * the repeats_ledger flag, which is not saved in metadata.
+		 * Without a copy, --resume searches back to `previous` and
+		 * warns that it stores lines again. */
 		if (!position_is_key(key) ||
 		    position_get(previous, key, &p) != BK_OK ||
 		    p.repeats_ledger)

@@ -58,9 +58,9 @@ struct position {
 	 * `last`, or -1. Keyed hashes reveal nothing about the content of an
 	 * encrypted log. */
 	int64_t key_id;
-	/* These identify the file by its content: the start of its first line,
-	 * and the end of a recently stored line. If `head` is empty, no file
-	 * has been started. */
+	/* Hashes that identify the file by its content. `head` covers the start
+	 * of its first line, and `last` the end of a recently stored line.
+	 * `head` is empty if no file has been read yet. */
 	struct fingerprint head, last;
 	/* The inode of the rotated file that was most recently read to its end,
 	 * or 0. previous_size is the number of its bytes that are stored or
@@ -74,8 +74,8 @@ struct position {
 	bool repeats_ledger;
 };
 
-/* Append the next bytes of the file to `s`, a copy of a short range of that
- * file. Only the last SAMPLE_MAX bytes are kept. */
+/* Append the next bytes of a file to the sample `s`, which keeps a copy of only
+ * the last SAMPLE_MAX bytes. */
 void sample_append(struct sample *s, struct bk_bytes bytes);
 /* Read into `s` the `len` bytes of the file that precede the offset `end`.
  * Return false if the file is too short. */
@@ -92,17 +92,18 @@ struct fingerprint sample_fingerprint(const struct sample *s,
  * the file `path` on this host is stored. */
 void position_key(const char *path, char key[POSITION_KEY_SIZE]);
 bool position_is_key(const char *key);
-/* Return whether the entries of a ledger come from the file with this key. */
+/* Return whether the ledger `m` was filled from the file whose position is
+ * stored under the metadata key `key`. */
 bool position_is_source(const struct bk_ledger_meta *m, const char *key);
-/* Compute a file's position at the end of the closed ledger `m`, which may be
- * NULL. Return BK_OK, BK_ENOENTRY if the ledger has no position for the file,
- * BK_EBADMETA if the position is corrupt, or BK_ENEWER if its format is too
- * new. */
+/* Set *p to the position up to which a file is stored at the end of the closed
+ * ledger `m`, which may be NULL. `key` is the file's metadata key. Return
+ * BK_OK, BK_ENOENTRY if the ledger has no position for the file, BK_EBADMETA if
+ * the position is corrupt, or BK_ENEWER if its format is too new. */
 enum bk_status position_get(const struct bk_ledger_meta *m, const char *key,
     struct position *p);
-/* Record in the metadata `m` of a new ledger that its entries come from the
- * file with this key, starting at the file position `p`. Return BK_OK or
- * BK_ENOMEM. */
+/* Record in the metadata `m` of a new ledger that its entries come from one
+ * file, starting at the position `p`. `key` is that file's metadata key. Return
+ * BK_OK or BK_ENOMEM. */
 enum bk_status position_set_source(struct bk_ledger_meta *m, const char *key,
     const struct position *p);
 /* Copy the file positions from the ledger `previous`, which may be NULL, to the

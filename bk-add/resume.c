@@ -55,8 +55,10 @@ struct resume {
 	 * base.id is 0 if the log had no position for the file. */
 	bool started;
 	struct position base;
-	/* The id of the position that this process last put in a new ledger's
-	 * metadata. That ledger may or may not have been added to the log. */
+	/* The random id of the file position that this process last put in a
+	 * new ledger's metadata. The process uses it to recognize its own
+	 * position, because it may not know whether that ledger was added to
+	 * the log. */
 	uint64_t written;
 };
 
@@ -73,9 +75,9 @@ resume_cancel(struct resume *r)
 	r->reader = NULL;
 }
 
-/* `p` is the file position up to which the named log has stored the file.
- * Return whether reading can continue without seeking to `p`. No seek is needed
- * if this process recorded `p` or resumed from `p`. */
+/* Return whether reading can continue without a seek, given that the log has
+ * stored the file up to the position `p`. That is so if this process recorded
+ * `p` itself or has already resumed from `p`. */
 static bool
 continues(const struct resume *r, const struct position *p)
 {
@@ -128,9 +130,10 @@ on_last_line(void *arg, const struct bk_read_entry *entry)
 	return (true);
 }
 
-/* The last stored line only helps to identify the file. If it is lost or cannot
- * be decrypted, continue without it. If too few bookies are writable, the read
- * probably failed because of an outage, so report that outage instead. */
+/* Finish the search after reading the file's last stored line from the log.
+ * That line only helps to identify the file, so ignore a failed read. If too
+ * few bookies are writable, however, the cause is probably an outage, so fail
+ * the search. */
 static void
 on_last_line_read(void *arg, enum bk_status status)
 {

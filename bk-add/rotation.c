@@ -242,10 +242,9 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
  * recorded, from least to most likely. */
 enum rank {
 	RANK_NONE,
-	/* RANK_EARLY_COPY and RANK_SHORT_COPY are for a rotated copy that ends
-	 * before the position's offset. RANK_EARLY_COPY applies if the copy's
-	 * modification time is also earlier than the time recorded in the
-	 * position. */
+	/* A rotated copy that ends before the saved offset. It is
+	 * RANK_EARLY_COPY if it was last modified before the saved modification
+	 * time, and RANK_SHORT_COPY otherwise. */
 	RANK_EARLY_COPY,
 	RANK_SHORT_COPY,
 	/* The content matches, but the file's modification time is earlier than
@@ -262,8 +261,9 @@ enum rank {
 struct search {
 	const struct position *p;
 	const struct bk_encrypt_key *key;
-	/* True if the key that the position's content hashes were made with is
-	 * unavailable. Only a file with the recorded inode can then match. */
+	/* True if the encryption key is unavailable, so that the content hashes
+	 * in the saved position cannot be checked. Only a file with the saved
+	 * inode can then match. */
 	bool key_missing;
 	/* True if the file now at the log file's path has the inode recorded in
 	 * the saved read position. */
@@ -340,10 +340,10 @@ rank(const struct search *s, int fd, const struct stat *st)
 	return (stat_mtime(st) >= p->mtime ? RANK_CONTENT : RANK_OLD_CONTENT);
 }
 
-/* If the live file consists of one repeated line, it matches the position even
- * after it was truncated and written again. Return whether the rotated copy
- * `fd` is evidence of such a truncation, in which case the position belongs to
- * the copy. */
+/* Return whether the rotated copy `fd` shows that the live file was copied and
+ * truncated after the position was saved. The position then belongs to the
+ * copy. This check is for a live file that only repeats one line, because such
+ * a file matches the position even after it is truncated and refilled. */
 static bool
 shows_truncation(const struct search *s, int fd, const struct stat *st)
 {
@@ -425,9 +425,9 @@ search_once(struct search *s, const char *path)
 	struct stat st;
 	int error = 0, fd = open_regular(path, &st);
 
-	/* Examine the live file before listing the directory. In that order, if
-	 * a rotation has truncated the file, the listing is sure to include its
-	 * copy. */
+	/* Examine the live file before listing the directory. A rotation copies
+	 * the file before truncating it, so if the live file is found
+	 * truncated, the listing is sure to include the copy. */
 	if (fd == -1 && errno != ENOENT)
 		return (-1);
 	if (fd != -1) {

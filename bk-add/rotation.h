@@ -84,10 +84,10 @@ struct location {
 	bool same_file;
 };
 
-/* Return whether the file seems to repeat its first line up to the offset
- * `end`. That line is `head_len` bytes long and ends at `head_end`. Such
- * content cannot identify a file, because the file's next version may look the
- * same. */
+/* Return whether the file seems to consist of copies of its first line, up to
+ * the offset `end`. That line is `head_len` bytes long and ends at `head_end`.
+ * Such a file cannot be recognized by its content, because the file that
+ * replaces it after a rotation may look the same. */
 bool is_repetitive(int fd, int64_t head_end, int64_t head_len, int64_t end);
 
 /* Find the version of `path`, live or rotated, in which position `p` was

@@ -33,8 +33,9 @@ struct sink_events {
  * Start opening the log or ledger; events->opened reports the result. A failure
  * to open a single ledger is also logged. Return NULL if out of memory.
  *
- * Set `again` when reopening the log after a failure. --fence is then ignored,
- * and the new ledger and the previous one count as one for --keep-count.
+ * Set `again` when reopening the log after a failure. --fence is then ignored.
+ * Also, --keep-count does not count the new ledger separately, so that
+ * reopening does not make an old ledger expire.
  */
 struct sink *sink_open(struct bk_session *s, const struct options *o,
     bool again, const struct sink_events *events, void *arg);
@@ -48,8 +49,8 @@ void sink_roll(struct sink *k);
  * value is that of bk_writer_add(). */
 int sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
     int64_t *entry_id);
-/* Queue further entries directly after a successful sink_add(); see
- * bk_writer_extend(). */
+/* Fast path: right after a successful sink_add(), queue as many payloads of
+ * `more` as fit into the current batch; see bk_writer_extend(). */
 void sink_extend(struct sink *k, struct bk_payloads *more);
 /* Wait until the pending entries are stored, close the ledger and call cb. This
  * may also be called after the writer has failed. */
