@@ -132,10 +132,10 @@ is_stalled(struct checkpoint *c)
 	    now - c->stall_since >= STALL_LIMIT);
 }
 
-/* If standard output feeds a shell pipeline, this function waits indefinitely
- * for the output to be read. Otherwise the consumer may be a parent process
- * that reads the pipe only after bk-read has exited. To avoid that deadlock,
- * the function stops waiting once nothing has been read for STALL_LIMIT. */
+/* If standard output feeds a shell pipeline, waits indefinitely for the output
+ * to be read. Otherwise gives up once nothing has been read for STALL_LIMIT.
+ * That avoids a deadlock with a parent process that reads the pipe only after
+ * bk-read has exited. */
 int
 checkpoint_finish(struct checkpoint *c, const char *source)
 {
@@ -191,9 +191,8 @@ on_signal(void *arg, int signo)
 			break;
 		}
 	}
-	/* Stop reading entries before output_end_at() discards the queued
-	 * output. Otherwise later entries could be printed, and the discarded
-	 * entries would be missing before them. */
+	/* Stop reading first, because output_end_at() discards queued entries.
+	 * Printing later entries after that would leave a gap in the output. */
 	run_stop(c->run);
 	output_end_at(c->run->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);

@@ -9,8 +9,10 @@
  * - "SOURCE/start CHAIN POSITION" means that reading resumes at the start of a
  *   ledger. CHAIN is the id of the named log, and POSITION is the index of the
  *   ledger in that log.
- * - "SOURCE/origin CHAIN POSITION" means that the first entry to read does not
- *   exist yet. POSITION is then the index of the log's oldest ledger.
+ * - "SOURCE/origin CHAIN POSITION" means that reading has not begun, for
+ *   example because -n +N skips more entries than exist. The next run again
+ *   chooses its first entry by its options. POSITION is the index of the log's
+ *   oldest ledger, which lets that run detect truncation.
  * - " CHAIN POSITION" is a continuation line. It follows a position at the end
  *   of a closed ledger, and identifies the next ledger.
  *
@@ -104,9 +106,9 @@ by_source(const void *a, const void *b)
 	return (strcmp(x->source, y->source));
 }
 
-/* Searches the cursor file for the positions of the `n` logs or ledgers in the
- * sorted array `sources`, and sets *c to the last position found. If `out` is
- * not NULL, copies the lines of all other logs and ledgers to `out`. */
+/* Reads the cursor file `in`. For each line whose log or ledger is among the
+ * `n` sorted `sources`, stores the line's position in *c. Copies all other
+ * lines to `out`, unless `out` is NULL. */
 static int
 scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
     struct cursor *c, FILE *out)
@@ -130,9 +132,9 @@ scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
 			if (matches)
 				*c = l.cursor;
 		} else if (!after_source) {
-			/* A line that starts with a space belongs to the
-			 * position on the previous line. There is no such
-			 * position here, so drop the line. */
+			/* Drop a continuation line (a line that starts with a
+			 * space) that does not directly follow the position of
+			 * a log or ledger. */
 			continue;
 		} else if (matches) {
 			c->chain = l.cursor.id;

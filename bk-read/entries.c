@@ -9,8 +9,8 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-/* Keeps one busy log from starving the others. Logs with waiting entries print
- * in rounds, and each may print about this many bytes per round, even if
+/* Logs that are read at once take turns to print, so that a busy log cannot
+ * starve the others. Each may print about this many bytes per turn, even if
  * another log has already filled the output buffer. */
 #define TURN_BYTES (32 * 1024)
 /* Total bytes to read ahead, divided among the logs that are read at once. */
@@ -305,9 +305,9 @@ report_restored_end(struct reading *r)
 	    !bk_is_restored_open(bk_reader_meta(r->reader)))
 		return;
 	/*
-	 * Check whether the ledger has unconfirmed entries, which were not
-	 * printed. When following with -f or -F, skip this check, because those
-	 * entries are printed once the ledger is closed.
+	 * Report nothing if no entry follows the last confirmed one. With -f or
+	 * -F, skip this check and do not count entries as missing, because they
+	 * are printed once the ledger is closed.
 	 */
 	if (!r->o->follow) {
 		if (reading_probe(r, bk_reader_lac(r->reader) + 1) ==

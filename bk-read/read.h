@@ -161,8 +161,8 @@ struct outage {
 	/* Monotonic time at which bk-read first paused to retry during this
 	 * outage, or 0. The outage's time limit counts from then. */
 	int64_t since;
-	/* True once a timed-out request was retried without a pause. That is
-	 * done only once per outage. */
+	/* True once a timed-out request was retried immediately. Only one such
+	 * retry is allowed per outage. */
 	bool retried;
 	bool restarted; /* A restart of the local bookies was tried. */
 	/* Monotonic time from which bk-read may try again to restart the local
@@ -190,8 +190,8 @@ struct reading {
 	/* The position just after the last entry that was queued for standard
 	 * output. */
 	struct cursor at;
-	/* The record for this log or ledger in the list of positions that are
-	 * written to the cursor file next, or NULL if the list has none. */
+	/* This operand's slot in checkpoint.c's array of positions to save
+	 * next, or NULL if it has no position waiting to be saved. */
 	struct cursor_update *update;
 	bool printed; /* At least one entry was queued for output. */
 	/* True if every entry that exists so far is queued for output. */
@@ -306,8 +306,8 @@ enum bk_status find_span(struct reading *r, const struct ledger_list *p,
     size_t i, struct span *span);
 /* Sets *b to the ledger and entry at which reading starts, and sets
  * p->last_size. If the cursor `at` holds a position, reading resumes there.
- * Otherwise it starts `last` entries before the end. If `last` is -1, it starts
- * at the lower bounds of --range and --since. */
+ * Otherwise it starts `last` entries before the end of the log (-n N). If
+ * `last` is -1, it starts at the first entry that --range and --since allow. */
 enum bk_status find_start(struct reading *r, struct ledger_list *p,
     const struct cursor *at, int64_t last, struct start *b);
 /* Sets *at to the starting position that the options select. This is for a

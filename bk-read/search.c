@@ -36,10 +36,10 @@ struct lifetime {
 	/* An estimate of when the ledger was closed, by the same clock as
 	 * `created`, or INT64_MAX if it is open or the time is unknown. */
 	int64_t closed;
-	/* An upper bound on the timestamps of the entries. It is the later of
-	 * `closed` and the last modification time of the metadata. A later
-	 * repair or restore can only raise this bound, so the bound stays
-	 * valid. */
+	/* An upper bound on the timestamps of the entries: the later of
+	 * `closed` and the metadata's modification time. Repairing or restoring
+	 * the ledger can only make that time later, so it remains an upper
+	 * bound. */
 	int64_t latest;
 };
 
@@ -90,8 +90,8 @@ read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
 
 /* The functions below search the entries of r->reader. */
 
-/* The state of a search that counts the entries at one end of a range that are
- * outside the time window of --since and --until. */
+/* The state of a search for one boundary of the time window (--since or
+ * --until) within a range of entries. */
 struct scan {
 	struct reading *r;
 	const struct bk_runs *lost;
@@ -132,12 +132,11 @@ classify(const struct scan *s, int64_t distance, enum side *side)
 	return (BK_OK);
 }
 
-/* Like classify(), sets *side to whether an entry is inside or outside the time
- * window. The entry is *distance entries away from s->origin. If it has no
- * timestamp, this function looks farther from s->origin for an entry that has
- * one, first in growing steps and then by bisection. It stays less than `limit`
- * entries from s->origin, and stops at any entry outside the window. On return,
- * *distance and *side describe the last entry examined. */
+/* Like classify(), but skips entries whose timestamp is unknown. It starts at
+ * the entry that is *distance entries from s->origin, and moves away from
+ * s->origin, first in growing steps and then by bisection. It stops at any
+ * entry outside the time window, and before the distance reaches `limit`. On
+ * return, *distance and *side describe the last entry examined. */
 static enum bk_status
 classify_near(const struct scan *s, int64_t *distance, int64_t limit,
     enum side *side)
@@ -162,11 +161,11 @@ classify_near(const struct scan *s, int64_t *distance, int64_t limit,
 	return (status);
 }
 
-/* Examines the `n` entries that start at s->origin, and sets *outside to the
- * number that are known to be outside the time window. `all_by_metadata` is
- * true if the ledger's creation and closing times place the whole ledger
- * outside the window. That flag is used only if the timestamp of the entry
- * farthest from s->origin is unknown; all `n` entries then count as outside. */
+/* Sets *outside to how many of the `n` entries that start at s->origin are
+ * known to be outside the time window. `all_by_metadata` is true if the
+ * ledger's creation and closing times put the whole ledger outside the window.
+ * All `n` entries then count as outside if the last of them has no known
+ * timestamp. */
 static enum bk_status
 count_outside(const struct scan *s, int64_t n, bool all_by_metadata,
     int64_t *outside)
@@ -279,10 +278,10 @@ bisect_ledgers(struct reading *r, const struct ledger_list *p, size_t low,
 	return (BK_OK);
 }
 
-/* Returns whether ledger `i` has entries in the time window, by reading their
- * timestamps. The metadata can wrongly suggest that it has none if the writer's
- * clock jumped. After a read error, returns false, because the ledger is
- * probably not needed. */
+/* Returns whether ledger `i` has entries in the time window. It reads the
+ * entries' timestamps, because the times in the metadata are misleading if the
+ * writer's clock jumped. Returns false after a read error, because the metadata
+ * suggests that the ledger is outside the window. */
 static bool
 overlaps_window(struct reading *r, const struct ledger_list *p, size_t i)
 {

@@ -240,10 +240,10 @@ count_remaining(struct reading *r, const struct ledger_list *p,
 	return (MAX(r->run->left >= 0 ? MIN(n, r->run->left) : n, 0));
 }
 
-/* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. An earlier
- * run may have seen more confirmed entries than this run does. A cursor beyond
- * the last confirmed entry is therefore still valid if its entry can be
- * read. */
+/* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. A cursor
+ * beyond the last confirmed entry is accepted if a bookie has its entry,
+ * because an earlier run may have seen more confirmed entries than this run
+ * does. */
 static enum bk_status
 check_cursor(struct reading *r, const struct cursor *at)
 {
@@ -311,10 +311,10 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	return (BK_OK);
 }
 
-/* Returns whether to ignore the cursor and start at the entry that the
- * command-line options select. Two conditions must hold. The cursor must say
- * that reading has not begun (CURSOR_ORIGIN), and no ledgers may have been
- * removed from the named log since the cursor was saved. */
+/* Returns whether the command-line options, instead of the cursor, select the
+ * first entry. That is so if the cursor says that reading has not begun
+ * (CURSOR_ORIGIN), and the named log has lost no ledgers since the cursor was
+ * saved. */
 static bool
 is_intact_origin(const struct reading *r, const struct ledger_list *p,
     const struct cursor *at)

@@ -326,11 +326,12 @@ read_source_ledger(struct reading *r, const struct ledger_list *p,
 }
 
 /*
- * Returns whether --until ends reading before ledger `i`. Reading normally
- * continues after an entry that is newer than --until, because a later ledger
- * may still match if its writer's clock is behind. With --cursor, reading stops
- * there instead. Otherwise the cursor would move past the unprinted entry, and
- * the next run would skip it.
+ * Returns whether --until ends reading before ledger `i`.
+ *
+ * An entry that is newer than --until does not normally end reading, because a
+ * later ledger may still match if its writer's clock is behind. With --cursor,
+ * such an entry does end reading. The cursor would otherwise move past the
+ * unprinted entry, and the next run would skip it.
  */
 static bool
 is_after_window(const struct reading *r, const struct ledger_list *p, size_t i)
