@@ -47,8 +47,8 @@ struct ack_fd {
 
 /* The functions below maintain the table of topics by name. */
 
-/* Drop the reference to a topic that the table of topics by name holds, so that
- * the topic can be freed. */
+/* Drop the hash table's reference to the topic `t`, so that `t` can be
+ * freed. */
 static void
 release(struct topic *t)
 {
@@ -92,9 +92,9 @@ add_topic(struct ack_fd *a, struct topic *t)
 			return (-1);
 		}
 	}
-	/* The hub may remove a topic that --match selected and later recreate
-	 * it. k->topic is then the struct of the old topic, and `t` takes its
-	 * place in the table. */
+	/* Make `t` the table's topic for this name. k->topic is already set if
+	 * the hub has removed and recreated the topic. Keep that old struct in
+	 * t->replaced, because its messages may still await acknowledgement. */
 	a->only =
 	    before == 0 || (a->only != NULL && a->only == k->topic) ? t : NULL;
 	t->replaced = k->topic;
@@ -124,10 +124,10 @@ find(const struct ack_fd *a, struct bk_bytes name)
 	return (k == NULL ? NULL : k->topic);
 }
 
-/* Remove the table entry for this topic name, unless a current or earlier topic
- * of that name has unacknowledged messages. The table's first entry is never
- * removed, so that add_topic() can tell whether hub-sub reads more than one
- * topic. */
+/* Remove a topic name from the hash table if none of its messages await
+ * acknowledgement, including those from before the topic was recreated. Never
+ * remove the table's first entry, which add_topic() needs to tell whether
+ * hub-sub reads more than one topic. */
 static void
 remove_finished(struct ack_fd *a, struct bk_bytes name)
 {

@@ -2,8 +2,8 @@
  * ack_fd.h - explicit acknowledgements on a file descriptor (--ack fd:N).
  *
  * The consumer writes the id of each message that it has finished, one per line
- * and in any order. With several topics, a space and the topic follow the id,
- * or a colon and the topic in base64.
+ * and in any order. With several topics, a line also names the topic: it is "ID
+ * TOPIC", or "ID:BASE64" with the topic name in base64.
  */
 #ifndef SUB_ACK_FD_H
 #define SUB_ACK_FD_H

@@ -106,10 +106,10 @@ on_stopped(struct commands *all, struct command *c, int signo)
 	if (signo == SIGTSTP && reclaim_terminal(all, c)) {
 		(void)kill(0, SIGTSTP);
 	} else if (signo != SIGTTIN && signo != SIGTTOU) {
-		/* If a forwarded SIGTSTP has stopped the command although
-		 * hub-sub is still running, continue the command. This happens
-		 * if hub-sub's process group is orphaned, because the kernel
-		 * does not stop such a group on SIGTSTP. */
+		/* Continue a command that SIGTSTP has stopped while hub-sub
+		 * keeps running. That happens if the signal was forwarded from
+		 * hub-sub's process group and that group is orphaned, because
+		 * SIGTSTP does not stop an orphaned group. */
 		if (signo == SIGTSTP)
 			(void)kill(-c->group, SIGCONT);
 		return;
@@ -199,8 +199,9 @@ collect(struct command *c)
 	}
 	c->exited = true;
 	c->wants_terminal = false;
-	/* Ctrl-C reached only the command that had the terminal, so send SIGINT
-	 * to the process group of hub-sub too. */
+	/* If Ctrl-C killed a command that was in the terminal's foreground,
+	 * hub-sub did not get the signal. Send SIGINT to hub-sub's process
+	 * group too. */
 	if (reclaim_terminal(all, c) && WIFSIGNALED(c->status) &&
 	    WTERMSIG(c->status) == SIGINT)
 		(void)kill(0, SIGINT);

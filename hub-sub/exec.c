@@ -4,15 +4,15 @@
  * Each message becomes a job. The job is COUNTING while the hub is asked how
  * often the message has been tried, READY until fewer than --jobs commands are
  * running, and then RUNNING. If the command exits with status 0, the message is
- * acknowledged. With --dead-letter, status 65 or the last of --max-tries makes
- * the job DEAD_LETTER, and the message is acknowledged once the dead-letter
- * topic has stored it. After any other failure the job is PAUSED for a growing
- * delay and then retried.
+ * acknowledged. With --dead-letter, the job becomes DEAD_LETTER if the command
+ * exits with status 65 or has failed --max-tries times. The message is then
+ * acknowledged once the dead-letter topic has stored it. After any other
+ * failure the job is PAUSED for a growing delay and then retried.
  *
- * hub-sub starts a command or publishes a dead letter only while it still holds
- * the message (see exec_claim.h). It reports each try to the hub before the
- * command starts, so a try counts even if it kills hub-sub. Each topic has at
- * most --jobs jobs at a time, or one with --in-order.
+ * hub-sub starts a command or publishes a dead letter only while the message is
+ * still assigned to this process (see exec_claim.h). It reports each try to the
+ * hub before the command starts, so a try counts even if it kills hub-sub. Each
+ * topic has at most --jobs jobs at a time, or one with --in-order.
  */
 #include "base/log.h"
 #include "client/hub/hub_tries.h"
@@ -46,14 +46,14 @@ struct job {
 	struct bk_hub_message message; /* points into `content` */
 	/* How often a command was started for this message. */
 	uint32_t tries;
-	/* The number of earlier deliveries of the message. If the hub does not
-	 * store how often a command was tried, this number is used to compute
-	 * the delivery count that the command sees. --max-tries ignores it,
-	 * because a delivery may not have started a command. */
+	/* How often the hub delivered the message before, or 0 once the hub has
+	 * supplied `tries`. It is added to the delivery count that the command
+	 * sees. --max-tries ignores it, because a delivery may not have started
+	 * a command. */
 	uint32_t deliveries;
-	/* The subscription's session number, which changes on each resubscribe,
-	 * when the message was last known to be assigned to this process.
-	 * claim_check() uses it to detect a reconnect. */
+	/* The value of claim_session() when the message was last known to be
+	 * assigned to this process. A different value later means that hub-sub
+	 * has resubscribed, and may have lost the message meanwhile. */
 	uint32_t session;
 	struct bk_timer *timer; /* retry timer; created on first use */
 	/* The delays before the job's next retry, in ns. `delay` applies after
@@ -190,9 +190,9 @@ check_finished(struct exec *e)
 {
 	if (!e->finishing || e->finished)
 		return;
-	/* Return if any job remains. While jobs are being discarded, ignore the
-	 * COUNTING jobs, which only wait for the hub to report how often their
-	 * message was tried. */
+	/* The shutdown is not complete while any job remains. If jobs are being
+	 * discarded, however, do not wait for those that only await their try
+	 * count from the hub (COUNTING). */
 	for (int state = e->dropping ? READY : COUNTING; state < NSTATES;
 	     state++)
 		if (!TAILQ_EMPTY(&e->jobs[state]))
@@ -428,10 +428,10 @@ on_tries(void *arg, enum bk_status status,
 	check_finished(e);
 }
 
-/* Ask the hub how often a command was already tried for a job's message, or
- * make the job READY if the count is known to be 0. It is 0 for a first
- * delivery whose id is at least topic->untried. That shortcut is not valid with
- * --shared, because other processes then update the counts too. */
+/* Ask the hub how often a command was already tried for a job's message. Skip
+ * the query and make the job READY if the count must be 0, because this is the
+ * first delivery and the id is at least topic->untried. With --shared, that
+ * shortcut is not used, because other processes update the counts too. */
 static void
 count_tries(struct job *j)
 {

@@ -2,9 +2,9 @@
  * exec_claim.c - checks whether a received message is still assigned to this
  * process after a reconnect.
  *
- * An ordinary consumer gets back all messages after the subscription's
- * position. A --shared worker gets back only the messages that the hub assigns
- * to it again.
+ * Without --shared, a reconnect gives this process every message after the
+ * subscription's acknowledged position. With --shared, the process keeps only
+ * the messages that the hub assigns to it again.
  */
 #include "hub-sub/exec_claim.h"
 

@@ -1,6 +1,6 @@
 /*
- * exec_claim.h - decides whether hub-sub still holds a message that it has
- * received. While hub-sub is disconnected, another process may get the message.
+ * exec_claim.h - decides whether a received message is still assigned to this
+ * process. While hub-sub is disconnected, another process may get the message.
  */
 #ifndef SUB_EXEC_CLAIM_H
 #define SUB_EXEC_CLAIM_H
@@ -9,8 +9,8 @@
 
 enum claim {
 	CLAIM_HELD,
-	/* hub-sub holds the message again after a reconnect, but another
-	 * process may have run a command for it in the meantime. */
+	/* The message is assigned to this process again after a reconnect, but
+	 * another process may have run a command for it in the meantime. */
 	CLAIM_RENEWED,
 	/* hub-sub cannot tell until it has reconnected whether the message is
 	 * still assigned to it. */

@@ -19,9 +19,9 @@ bool matches_next(struct matches *all, struct bk_bytes *topic,
 /* Return true if a topic matches one of the patterns. */
 bool matches_include(const struct options *o, struct bk_bytes topic);
 /* Return true if a topic from an operand or --topics must be skipped, because a
- * --match pattern selects it too. Always return false if hub-sub is consuming
- * messages, because the hub client then rejects the duplicate subscription
- * itself. */
+ * --match pattern selects it too. Always return false if hub-sub consumes
+ * messages. Such a topic needs no check then, because the hub client refuses to
+ * subscribe to it twice. */
 bool matches_replace(const struct options *o, struct bk_bytes topic);
 
 #endif

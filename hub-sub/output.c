@@ -271,8 +271,8 @@ put_message(struct sink *s, struct topic *t,
 
 /* Fast path: append message bodies to the output as lines, and return how many
  * were appended. Stop at the first line that would fill the buffer or need more
- * memory. This function does not schedule a write, so it appends nothing to an
- * empty buffer. */
+ * memory. Append nothing to an empty buffer, because no write is scheduled then
+ * and this function does not schedule one. */
 static size_t
 accept_bodies(struct sink *s, struct topic *t, uint64_t first,
     const struct bk_bytes *bodies, size_t n)
@@ -363,10 +363,10 @@ on_drained(void *arg)
 }
 
 /* Enlarge the output pipe during a long backlog, so that hub-sub and the
- * consumer wake each other less often. The pipe must stay too small for all the
- * unacknowledged messages that --window allows. Otherwise hub-sub would have
- * nothing left to write, and only slow polling would tell it that the consumer
- * has read messages. */
+ * consumer wake each other less often. Do so only if more output is buffered
+ * than the larger pipe can hold. If all the output fit into the pipe, hub-sub
+ * would no longer be woken to write, and would have to poll to learn that the
+ * consumer has read messages. */
 static void
 grow_pipe(struct output *o)
 {

@@ -132,8 +132,8 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 	} else {
 		if (o->ntopics != 1 || o->list != NULL || o->npatterns > 0) {
 			/* Escape the topic name on a terminal or with --match.
-			 * Otherwise a script has supplied all the names, and
-			 * expects them back unchanged. */
+			 * In all other cases a script has presumably supplied
+			 * the name, so print it unchanged. */
 			if (o->npatterns > 0 || isatty(STDOUT_FILENO))
 				(void)bk_put_escaped(&out, topic_name(t));
 			else

@@ -458,9 +458,9 @@ get_progress(void *arg, struct bk_progress_state *now)
 		now->total = wanted;
 }
 
-/* If hub-sub consumes durable subscriptions, register its roles with the hub
- * client: standby with --wait, and worker with --shared. Return 0, or -1 with
- * errno. */
+/* If hub-sub reads durable subscriptions, tell the hub client whether to wait
+ * for an unavailable subscription (--wait) and whether to share subscriptions
+ * with other processes (--shared). Return 0, or -1 with errno. */
 static int
 become_consumer(struct run_state *w)
 {

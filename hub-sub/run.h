@@ -40,8 +40,8 @@ struct topic {
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
 	TAILQ_ENTRY(topic) next;
 	/*
-	 * entry in the queue of topics that wait for output space or for a
-	 * --wait retry
+	 * link in a queue of topics that wait for space in the output buffer or
+	 * for the next retry of --wait
 	 */
 	TAILQ_ENTRY(topic) waits;
 	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
@@ -58,9 +58,9 @@ struct topic {
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;
-	/* The hub stores how often a command was tried for each message.
-	 * According to its last response, it has no such count for this message
-	 * id or any higher id. The field is 0 before the first query. */
+	/* The hub has stored no try count (number of commands run) for this
+	 * message id or any higher id, so exec.c need not query those counts.
+	 * The value comes from the last such query, and is 0 if unknown. */
 	uint64_t untried;
 	/* The subscription's first unacknowledged message id before --since
 	 * moved its position, or 0 if unknown. It is used to warn about skipped
@@ -170,8 +170,8 @@ void topic_resume(struct topic *t);
 /* Shut down hub-sub with this exit status, once the pending messages have been
  * processed or discarded. */
 void run_end(struct run *r, int status);
-/* Like run_end(), but discard the waiting messages even if a shutdown is
- * already in progress. */
+/* Like run_end(), but discard the messages that have not been processed yet,
+ * even if a shutdown is already in progress. */
 void run_abort(struct run *r, int status);
 /* Call this when the consumer has closed the output. hub-sub sends its last
  * acknowledgements to the hubs and then terminates with SIGPIPE. */

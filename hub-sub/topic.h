@@ -10,9 +10,9 @@
 /* Create a topic without contacting a hub. Return NULL if out of memory. */
 struct topic *topic_new(struct run *r, struct bk_bytes name);
 void topic_free(struct topic *t);
-/* Return true if topic_free() may be called, because the topic has ended or is
- * idle. For an idle topic, this call frees the subscription object with
- * bk_hub_sub_park(), but hub-sub stays subscribed. */
+/* Prepare to free a topic that has ended or is idle, and return whether
+ * topic_free() may be called. An idle topic stays subscribed at the hub; only
+ * its subscription object is freed, by bk_hub_sub_park(). */
 bool topic_release(struct topic *t);
 
 /* Send the topic's first request to a hub. This module then calls

@@ -3,10 +3,10 @@
  *
  * The sink (output.c or exec.c) gets at most `capacity` unacknowledged messages
  * of all topics together. Each hub may assign that many messages (its credit),
- * so more can arrive. The excess waits in a queue for up to QUEUED_MAX, and is
- * then returned to its hub for other workers. That hub is suspended until the
- * sink has capacity again. Suspended hubs are resumed in turn, so that none
- * starves.
+ * so with several hubs more can arrive. An excess message is queued for up to
+ * QUEUED_MAX nanoseconds, and is then returned to its hub for other workers.
+ * Delivery from that hub is suspended until the sink has capacity again.
+ * Suspended hubs are resumed in turn, so that none starves.
  *
  * The outcome of a message is either its acknowledgement or its return.
  */
@@ -39,7 +39,7 @@ struct item {
 	/* The subscription's session number when the hub assigned the message.
 	 * The number changes each time hub-sub resubscribes. */
 	uint32_t session;
-	int64_t since;       /* when the item entered its list */
+	int64_t since;       /* when the item was added to `list` */
 	struct bk_buf frame; /* the encoded delivery of a queued message */
 };
 TAILQ_HEAD(items, item);
@@ -54,8 +54,8 @@ struct worker {
 	/* Messages that the sink has received but not yet acknowledged. */
 	struct items taken;
 	uint32_t ntaken, capacity;
-	/* number of messages that the consumer read quickly, from which
-	 * `capacity` is computed; see PROMPT_STEP */
+	/* Score from which `capacity` is computed. It grows as the consumer
+	 * reads messages quickly, and is halved after a slow read. */
 	uint32_t prompt;
 	/* the earliest time to resume delivery from the next suspended hub */
 	int64_t resume_at;
@@ -218,11 +218,11 @@ credit(const struct worker *w)
 	return (window);
 }
 
-/* Prepare to collect acknowledgements and returned messages for the topic `t`,
- * which may be NULL. If those collected so far are for another topic or fill a
- * request, send them to the hub first. Before sending them, update the number
- * of messages that the hub may assign to this worker, so that the hub does not
- * assign new messages under an outdated limit. */
+/* Make `t`, which may be NULL, the topic whose acknowledgements and returned
+ * messages are collected in w->outcomes. First send the buffer to the hub if it
+ * is full or belongs to another topic. Update the credit (the limit on assigned
+ * messages) before sending, because the hub reacts by assigning more
+ * messages. */
 static void
 report_for(struct worker *w, struct topic *t)
 {
@@ -238,10 +238,9 @@ report_for(struct worker *w, struct topic *t)
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge a message or return it to its hub, and free its item. After a
- * return, suspend delivery from that hub. After an acknowledgement, do so only
- * if some hub is already suspended, so that one hub cannot starve the
- * others. */
+/* Acknowledge a message or return it to its hub, and free its item. A return
+ * also suspends delivery from that hub. An acknowledgement does the same if any
+ * hub is waiting to be resumed, so that the hubs take turns to deliver. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {

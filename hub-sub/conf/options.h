@@ -53,8 +53,8 @@ struct options {
 	/* True if --shared adapts the limit on unacknowledged messages to the
 	 * speed at which the consumer reads the pipe. */
 	bool adaptive;
-	/* Subscription preferences. prefs.options points into the buffer
-	 * `where`. */
+	/* Settings that the hub stores with the subscription. prefs.options is
+	 * the header filter, and points into the buffer `where`. */
 	struct bk_hub_prefs prefs;
 	/* headers of --where, encoded as Hedwig's protobuf type Map */
 	struct bk_buf where;

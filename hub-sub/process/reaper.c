@@ -10,8 +10,8 @@
  * each command gets a mark that its descendants inherit. The mark is the soft
  * limit RLIMIT_LOCKS, which Linux does not enforce. Programs that start others
  * often clear the environment or close descriptors, but they keep this limit.
- * Adoption by a subreaper would not identify the command, and would end with
- * hub-sub.
+ * PR_SET_CHILD_SUBREAPER is no substitute: it does not show which command an
+ * orphan came from, and it has no effect once hub-sub has exited.
  */
 #include "hub-sub/process/reaper.h"
 
@@ -367,8 +367,9 @@ signal_group(const struct state *s, struct group *g, int64_t now)
 	}
 }
 
-/* If hub-sub has asked to terminate a group, report that the group has ended.
- * Return false if the report must be sent again later. */
+/* Tell hub-sub that a terminated group has ended. Send nothing if hub-sub has
+ * exited or `g` is not the group in which its command started. Return false if
+ * the report must be sent again later. */
 static bool
 report_end(const struct state *s, const struct group *g)
 {

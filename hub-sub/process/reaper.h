@@ -1,11 +1,11 @@
 /*
  * reaper.h - a helper process that terminates the commands of hub-sub.
  *
- * Each command has a process group. The reaper terminates a group on request,
- * and all groups when its socket to hub-sub closes, which happens even if
- * hub-sub is killed by SIGKILL. It also terminates the groups and sessions that
- * the children of a group's members have started, and the command's orphans that
- * are still in the session of hub-sub.
+ * Each command has a process group. The reaper terminates a group on request.
+ * It terminates all groups when its socket to hub-sub closes, which happens
+ * even if hub-sub is killed by SIGKILL. Along with a group, it terminates any
+ * process groups and sessions that the members' children have started. It also
+ * terminates the command's orphans that are still in the session of hub-sub.
  *
  * A second helper, the relay, stays in the process group of hub-sub. The reaper
  * passes each signal that the relay receives on to the commands' groups.
