@@ -76,7 +76,8 @@ size_t batch_finalize(struct batch *b, const struct batch_location *location);
 enum batch_verdict {
 	BATCH_VALID,
 	BATCH_TORN, /* A batch starts here, but it is incomplete or corrupt. */
-	BATCH_NONE, /* No batch of this epoch starts here. */
+	/* No batch header for this segment and offset is present. */
+	BATCH_NONE,
 };
 
 struct batch_info {

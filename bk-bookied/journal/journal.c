@@ -273,7 +273,8 @@ journal_release_replayed(struct journal *j, const char **why)
 	return (spares_drain(j->spares) == 0 ? BK_OK : startup_error(j));
 }
 
-/* Empty all segments, so that the next start has nothing to replay. */
+/* Recycle or remove all segments in use, so that the next startup has nothing
+ * to replay. */
 static int
 empty_segments(struct journal *j)
 {

@@ -37,11 +37,15 @@ enum journal_kind {
 	JOURNAL_ENTRY = 1, /* An entry, as the client sent it. */
 	JOURNAL_KEY = 2,   /* Ledger id and master key. */
 	JOURNAL_FENCE = 3, /* The id of the ledger that was fenced. */
-	/* A last add confirmed (LAC) that a client sent on its own, as an
-	 * explicit-LAC packet. */
+	/* An explicit LAC: a last add confirmed that the client sent in a
+	 * request of its own, without an entry. */
 	JOURNAL_LAC = 4,
-	JOURNAL_REMOVE = 5, /* Ledger id, then 1 if the ledger stays fenced. */
-	JOURNAL_LIMBO = 6,  /* Ledger id, then the limbo flag (1 or 0). */
+	/* A ledger was deleted. Holds the ledger id, then 1 if the ledger stays
+	 * fenced. */
+	JOURNAL_REMOVE = 5,
+	/* Ledger id, then 1 if the ledger is in limbo (may have lost entries),
+	 * or 0 if not. */
+	JOURNAL_LIMBO = 6,
 	/* An entry, then its timestamp in ms since 1970 as a u64. */
 	JOURNAL_TIMED_ENTRY = 7,
 	JOURNAL_ENTRY_BATCH = 8, /* An entry batch, as the client sent it. */
@@ -51,7 +55,7 @@ enum journal_kind {
 struct journal_record {
 	enum journal_kind kind;
 	struct bk_bytes bytes;
-	/* The ledger storage has already flushed this record. */
+	/* The record's contents have already been flushed to an entry log. */
 	bool is_flushed;
 };
 
@@ -149,8 +153,9 @@ uint64_t journal_append(struct journal *j, enum journal_kind kind,
 /* Submit the open batch for writing. Call this once at the end of each loop
  * iteration in which records were appended. */
 void journal_end_iteration(struct journal *j);
-/* Close the open batch, if any, and queue it for writing. Unlike
- * journal_end_iteration(), this delivers no events. */
+/* Close the batch being filled, if any, and queue it for writing. Unlike
+ * journal_end_iteration(), this never invokes the callbacks in struct
+ * journal_events. */
 void journal_push(struct journal *j);
 
 /* Return the number of the last journal batch that has been synced to disk. */
@@ -162,8 +167,8 @@ uint64_t journal_filling(const struct journal *j);
 
 enum journal_need {
 	JOURNAL_NEEDS_NOTHING,
-	/* A flush is useful, because it would free segments that are old or
-	 * whose space the journal needs. */
+	/* A memtable flush would let the journal release segments that are old,
+	 * oversized or needed for new records. */
 	JOURNAL_WANTS_FLUSH,
 	/* The caller should append no more entries until a flush has begun. */
 	JOURNAL_AT_LIMIT,
@@ -171,17 +176,19 @@ enum journal_need {
 /* Return how urgently the journal needs a flush of the records that were
  * appended since the last journal_begin_flush(). */
 enum journal_need journal_need(const struct journal *j);
-/* Close the open batch, because all records so far are about to be flushed.
- * Return the position to pass to journal_checkpoint() after the flush. */
+/* Prepare for a memtable flush of all records so far, by closing the batch
+ * being filled. Return the position to pass to journal_checkpoint() after the
+ * flush. */
 uint64_t journal_begin_flush(struct journal *j);
-/* Adapt the journal to the free disk space and to the recent load. Call this
- * every few seconds. It may deliver events. */
+/* Adjust the journal's size limits to the free disk space and the recent load.
+ * Call this every few seconds. It may invoke the callbacks in struct
+ * journal_events. */
 void journal_tick(struct journal *j);
 /* Free the buffers that are kept for future batches. */
 void journal_trim(struct journal *j);
-/* Declare that all records up to and including position have been flushed.
- * Segments that hold only such records are recycled in the background.
- * Replaying a flushed record is harmless. */
+/* Tell the journal that all records up to and including `position` have been
+ * flushed to entry logs. Segments that hold only such records are recycled in
+ * the background. It is harmless if a restart replays them first. */
 void journal_checkpoint(struct journal *j, uint64_t position);
 /* Recycle or remove all replayed segments, so that a restart does not read them
  * again. This waits for the work, unless a full disk postpones it. Call this
@@ -190,8 +197,8 @@ void journal_checkpoint(struct journal *j, uint64_t position);
 enum bk_status journal_release_replayed(struct journal *j, const char **why);
 /* Return the number of bytes that a restart would have to replay. */
 uint64_t journal_live_bytes(const struct journal *j);
-/* Return whether appends without the `reserve` flag are refused for lack of
- * disk space. */
+/* Return whether the journal refuses ordinary appends for lack of disk space.
+ * Appends with the `reserve` flag may still succeed. */
 bool journal_full(const struct journal *j);
 /* Return whether a full journal can get empty segments by reusing its existing
  * files. Those files become reusable after a flush, and need no additional disk

@@ -226,8 +226,9 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
 	batch_close_record(b, len, (uint8_t)kind, flags);
 }
 
-/* A record was split across segments. Keep all of those segments until a
- * checkpoint covers the record's last part. */
+/* Keep the segments of a split record until the whole record is flushed. To do
+ * so, set `last` in `first` and all later segments to the position of the
+ * record's last part. */
 static void
 retain_segments(struct journal *j, struct segment *first)
 {

@@ -35,8 +35,8 @@ struct journal {
 	struct segment *current;  /* Segment being appended to, or NULL. */
 	struct slot *filling;
 	size_t limit; /* Size limit in bytes of the batch being filled. */
-	/* The open batch was offered to the syncer thread, which may take it at
-	 * any time. */
+	/* The batch being filled (`filling`) was offered to the syncer thread,
+	 * which may write and free it at any time. */
 	bool offered;
 	uint64_t offered_number;
 	uint64_t next; /* Number of the next batch. */
@@ -50,7 +50,8 @@ struct journal {
 	bool refused;
 	bool failed;
 
-	/* The remaining fields are for journal_space.c. */
+	/* The remaining fields limit the journal's disk usage; see
+	 * journal_space.c. */
 	uint64_t size_min, size_max; /* Bounds on the size of new segments. */
 	/* The journal demands a memtable flush once unflushed.bytes reaches
 	 * this value. */
@@ -70,10 +71,12 @@ struct journal {
 	int64_t blocked_since;
 };
 
-/* Deliver the failed(), synced() and capacity() events that are due. */
+/* Call the failed(), synced() and capacity() callbacks of struct journal_events
+ * for any changes not yet reported. */
 void journal_deliver(struct journal *j);
-/* Return whether the current segment and the ready spares can hold a record of
- * len bytes. If not, request more spares. */
+/* Return whether a record of `len` bytes fits in the current segment and the
+ * empty spare segments. If not, ask the background thread to create more spare
+ * segments. */
 bool journal_can_hold(struct journal *j, size_t len, bool reserve);
 
 /* Functions in journal_space.c. */
@@ -88,9 +91,8 @@ void journal_count_written(struct journal *j, uint64_t bytes);
  * The segment being written is recycled too, but only if the journal is lightly
  * loaded or full. */
 void journal_release_segments(struct journal *j);
-/* Recompute whether the journal is full (j->full), whether a refused record
- * still lacks space (j->lacking), and since when appends have been blocked
- * (j->blocked_since). */
+/* Update the fields that describe a lack of journal space: j->full, j->lacking
+ * and j->blocked_since. */
 void journal_update_full(struct journal *j);
 
 #endif

@@ -23,8 +23,8 @@
 /* The journal needs a flush when this many segments are unflushed, because each
  * of them keeps a file descriptor open. */
 #define SEGMENTS_MAX 32
-/* The journal counts as quiet (lightly loaded) if, within this time, it writes
- * fewer bytes than a segment of the minimum size holds. */
+/* The journal counts as quiet (lightly loaded) if it needs longer than this to
+ * write the number of bytes in a minimum-size segment. */
 #define QUIET_AFTER (15 * BK_SECOND)
 /* The journal requests a memtable flush once its oldest unflushed record is
  * this old. */
@@ -145,9 +145,9 @@ journal_tick(struct journal *j)
 	    (now - j->unflushed.since >= FLUSH_AFTER ||
 		(j->is_quiet && live_size(j) > j->size_min));
 	journal_release_segments(j);
-	/* j->lacking is the size of a record that was refused for lack of
-	 * space. Clear it. Otherwise one large record would keep the journal
-	 * marked as full, although smaller records still fit. */
+	/* Under light load, stop waiting for space for the last refused record,
+	 * whose size is j->lacking. Otherwise one large record would keep the
+	 * journal marked as full, although smaller records still fit. */
 	if (j->is_quiet && j->full && !journal_can_recycle(j))
 		j->lacking = 0;
 	if (j->is_quiet && j->lacking == 0)
@@ -217,9 +217,10 @@ uint64_t
 journal_begin_flush(struct journal *j)
 {
 	journal_push(j);
-	/* Under light load, stop writing to a large segment, so that this flush
-	 * can release it. Otherwise a record that arrives during the flush
-	 * would keep the segment in use, and another flush would be needed. */
+	/* Under light load, stop appending to the current segment if it is
+	 * larger than the minimum size, so that it can be released after this
+	 * flush. A record appended during the flush would keep the segment in
+	 * use until another flush. */
 	if (j->is_quiet && !j->full && j->current != NULL &&
 	    j->current->size > j->size_min)
 		j->current = NULL;

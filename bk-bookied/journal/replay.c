@@ -41,10 +41,10 @@ struct replay {
 	size_t tail_len; /* Length of the last valid batch, with padding. */
 };
 
-/* Describe the damage to segment `s` in r->why. Return BK_EDAMAGE to stop the
- * replay, or BK_OK if accept_damage is set. Also make s->last nonzero, which
- * marks the segment as holding records, so that it is kept until the next
- * checkpoint. */
+/* Mark segment `s` as damaged, and describe the damage in r->why. Return
+ * BK_EDAMAGE to stop the replay, or BK_OK if accept_damage is set. A zero
+ * s->last is made nonzero, so that the segment is not taken for an empty one
+ * and released before the next checkpoint. */
 static enum bk_status __attribute__((format(printf, 4, 5)))
 damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
     ...)
@@ -99,8 +99,9 @@ deliver_record(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 	return (no_memory(r));
 }
 
-/* A record was split across segments. Keep all of those segments until a
- * checkpoint covers the record's last part. */
+/* Keep the segments of a split record until the whole record is flushed. To do
+ * so, set `last` to the record's `position` in the segments from `first` up to,
+ * but not including, `until`. */
 static void
 retain_segments(struct segment *first, struct segment *until, uint64_t position)
 {

@@ -10,8 +10,8 @@
 #include "bk-bookied/journal/segment.h"
 
 struct replay_config {
-	/* The records of the batches up to this number are already in entry
-	 * logs, so it is not damage if those batches are missing. */
+	/* The number of the last batch whose records were flushed to entry
+	 * logs. Replay tolerates missing batches up to this number. */
 	uint64_t checkpoint;
 	bool accept_damage;
 	bool (*each)(void *arg, const struct journal_record *record);

@@ -181,7 +181,8 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 	    disk_rename(dir, unfinished, name) == 0)
 		return (s);
 	error = errno;
-	/* If this fails, the next start removes the file. */
+	/* If this removal fails, the next startup removes the temporary
+	 * file. */
 	(void)disk_remove(dir, unfinished);
 	segment_free(s);
 	errno = error;
@@ -233,7 +234,9 @@ segment_remove(struct segment *s)
 
 /* Functions that open existing segments. */
 
-/* Extract the epoch from a file name. Set *unfinished for a temporary name. */
+/* Parse a segment's file name and store its sequence number in *epoch. Set
+ * *unfinished if the name is a temporary one. Return false if `name` is not a
+ * segment's name. */
 static bool
 parse_name(const char *name, uint64_t *epoch, bool *unfinished)
 {

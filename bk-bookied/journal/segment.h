@@ -29,10 +29,10 @@ enum {
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
 /*
- * Format versions of a segment. All versions have the same layout. A version of
- * SEGMENT_VERSION_LISTED or later shows that the bookie keeps a manifest.
- * SEGMENT_VERSION also shows that the segment may hold timestamped entries and
- * entry batches, which older programs would wrongly skip.
+ * Format versions of a segment, all with the same layout. Version 2 or later
+ * means that the bookie keeps a manifest. Version 3 means that the segment may
+ * also hold timestamped entries and entry batches; programs that would wrongly
+ * skip such records refuse this version.
  */
 enum {
 	SEGMENT_VERSION_UNLISTED = 1,
@@ -42,8 +42,9 @@ enum {
 
 enum segment_state {
 	SEGMENT_USED, /* The header has the same epoch as the file name. */
-	/* The header and the file name have different epochs, so any batches in
-	 * the file are ignored. */
+	/* The segment holds no valid batches. The epoch (sequence number) in
+	 * its header differs from the one in its file name, so its contents are
+	 * ignored. */
 	SEGMENT_EMPTY,
 	SEGMENT_DAMAGED, /* Neither copy of the header is valid. */
 };
@@ -51,9 +52,10 @@ enum segment_state {
 struct segment {
 	TAILQ_ENTRY(segment) link;
 	const char *dir; /* Not owned; must outlive the segment. */
-	uint64_t epoch;  /* The epoch in the file name. */
-	uint64_t size;   /* File size, a multiple of BATCH_BLOCK. */
-	uint64_t base;   /* No batch in this segment has a lower number. */
+	/* The segment's sequence number, which is part of its file name. */
+	uint64_t epoch;
+	uint64_t size; /* File size, a multiple of BATCH_BLOCK. */
+	uint64_t base; /* No batch in this segment has a lower number. */
 	uint8_t key[BATCH_KEY];
 	int fd;
 	uint32_t version;
@@ -61,8 +63,10 @@ struct segment {
 	/* The segment is damaged, so its file is kept for inspection and is
 	 * never recycled. */
 	bool is_damaged;
-	bool is_recycled; /* The file still holds records of earlier epochs. */
-	bool is_direct;   /* Writes to `fd` bypass the page cache. */
+	/* The file was reused, and still holds obsolete records from its
+	 * earlier use. */
+	bool is_recycled;
+	bool is_direct; /* Writes to `fd` bypass the page cache. */
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */
 	/* Journal position of the newest record that is wholly or partly in
@@ -92,8 +96,8 @@ int segment_remove(struct segment *s);
 void segment_free(struct segment *s);
 void segment_name(uint64_t epoch, char name[SEGMENT_NAME]);
 
-/* Open one segment read-only. The caller must free *s. The result is as for
- * segment_scan(). */
+/* Open one segment read-only. The caller must free *s. Errors are reported as
+ * by segment_scan(). */
 enum bk_status segment_open(const char *dir, uint64_t epoch, struct segment **s,
     char why[SEGMENT_WHY]);
 /* Return whether name is a segment's file name, and extract its epoch. */

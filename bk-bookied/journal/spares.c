@@ -50,8 +50,8 @@ struct spares {
 	struct segment_list ready;
 	size_t nready;
 	uint64_t size; /* Size in bytes of the next segment to be created. */
-	/* Bytes of empty segments to keep ready, besides the reserved
-	 * segments. */
+	/* Bytes of empty segments to keep ready, not counting the
+	 * SPARES_RESERVE segments that are set aside for a full disk. */
 	uint64_t wanted;
 	uint64_t number;
 	/* Time at which the journal last took a segment, or 0. If it takes the
@@ -251,8 +251,9 @@ create(struct spares *p, uint64_t size, uint64_t number)
 	return (s);
 }
 
-/* Remove a segment from the manifest. ENOSPC, which a copy-on-write file system
- * can return here, may be retried later. Any other error is fatal. */
+/* Remove a segment from the manifest. If that fails with ENOSPC, which is
+ * possible on a copy-on-write file system, the caller may retry later. Any
+ * other error is fatal. */
 static int
 unlist_segment(struct spares *p, const struct segment *s)
 {
@@ -302,10 +303,9 @@ has_enough(const struct spares *p, size_t count)
 	    ready_bytes(p, usable(p, false)) >= p->wanted);
 }
 
-/* While the pool is being trimmed, return a spare segment that should be
- * removed because it is oversized, holds old records or is not needed. Return
- * NULL if there is none. Also return NULL while fewer than READY_WANTED
- * segments are ready, so that trimming never uses up the reserve. */
+/* While spares_trim() is in effect, return a spare segment to remove: one that
+ * is oversized, holds old records or is in excess. Return NULL if there is
+ * none, or if fewer than READY_WANTED segments are ready. */
 static struct segment *
 find_surplus(const struct spares *p)
 {
@@ -325,9 +325,9 @@ is_worth_keeping(const struct spares *p, const struct segment *s)
 {
 	if (has_enough(p, READY_MAX))
 		return (false);
-	/* Keep the segment if the disk is full or fewer than SPARES_RESERVE
-	 * spare segments are ready, because creating a replacement might
-	 * fail. */
+	/* Keep the segment if creating segments is failing, for example on a
+	 * full disk. Also keep it if it is large enough and fewer than
+	 * SPARES_RESERVE spare segments are ready. */
 	if (p->full || (p->nready < SPARES_RESERVE && s->size >= p->size))
 		return (true);
 	return (
@@ -425,11 +425,10 @@ thread_main(void *arg)
 		bool made = work_once(p);
 
 		/*
-		 * Call changed() only if there is something to report, because
-		 * the call requires releasing the lock. If another thread
-		 * signalled the condition variable at that moment, the signal
-		 * would be lost, and wait_for_work() below would sleep although
-		 * there is work.
+		 * Do not call changed() needlessly, because the lock is
+		 * released during the call. A signal on the condition variable
+		 * in that interval would be lost, and wait_for_work() below
+		 * would sleep although there is work.
 		 */
 		if (made || p->full || p->error[0] != '\0') {
 			(void)pthread_mutex_unlock(&p->lock);

@@ -19,10 +19,11 @@ struct spares_config {
 	uint64_t size_min;
 	uint64_t size_max;
 	uint64_t size; /* Size in bytes of the next segment to be created. */
-	/* Epoch for the next new segment; higher than all earlier epochs. */
+	/* The epoch (sequence number) for the next new segment. It must exceed
+	 * that of every existing segment. */
 	uint64_t next_epoch;
-	/* Number of the journal's next batch. New segments record it as a lower
-	 * bound on the numbers of their batches. */
+	/* Number of the journal's next batch. It is stored in the headers of
+	 * new segments as the lowest batch number that they can hold. */
 	uint64_t number;
 	/* Called on the background thread when a segment becomes ready or none
 	 * can be created. */
@@ -91,8 +92,9 @@ bool spares_full(struct spares *p);
 /* Return a description of the thread's fatal error, or NULL. */
 const char *spares_error(struct spares *p);
 /*
- * Recycle or remove a segment on the calling thread, and free `s`. Return 0, or
- * -1 on failure.
+ * At shutdown, discard the records of segment `s` by recycling or removing its
+ * file, and free `s`. The work is done on the calling thread. Return 0, or -1
+ * on failure.
  */
 int spares_empty(struct spares *p, struct segment *s);
 

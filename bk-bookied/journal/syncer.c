@@ -21,8 +21,8 @@
 #include <time.h>
 
 #define MS INT64_C(1000000)
-/* A batch with at least this many records indicates heavy load. To collect more
- * records, such a batch is not written until the minimum interval between syncs
+/* A batch with at least this many records indicates heavy load. Such a batch is
+ * held open to collect more records until the minimum interval between syncs
  * (`gap`) has passed. */
 #define BUSY_RECORDS 16
 /* The event loop thread may write and sync a batch itself if the average sync
@@ -188,9 +188,9 @@ write_slot(struct syncer *y, struct slot *slot)
 		set_error(y, s, "sync");
 		return (FAILED);
 	}
-	/* Ignore a full disk here. The manifest then still records an earlier
-	 * batch as the last synced one. That is safe, because startup checks
-	 * only that the recorded batch exists. */
+	/* Record the synced batch in the manifest. A failure because of a full
+	 * disk is harmless: the manifest then names an earlier batch, and
+	 * startup checks only that the named batch exists. */
 	if (manifest_note_batch(y->manifest, &s->listed, slot->offset) == -1 &&
 	    !disk_is_full(errno)) {
 		set_error(y, s, "update the manifest");
