@@ -214,9 +214,9 @@ disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 		}
 		if (write_direct(fd, zeros, n, at) == -1)
 			return (-1);
-		/* Wait for the write-back, so that dirty pages do not pile up
-		 * where O_DIRECT is unsupported. The caller must still sync the
-		 * file. */
+		/* Write this chunk to disk now, so that dirty pages do not pile
+		 * up on file systems without O_DIRECT. This is not a sync; the
+		 * caller must still sync the file. */
 		(void)sync_file_range(fd, (off_t)at, (off_t)n,
 		    SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
 	}

@@ -55,7 +55,8 @@ keyed_hash2(const struct hash_key *key, uint64_t x, uint64_t y)
 	    fold_multiply(fold_multiply(x ^ key->a, key->b) ^ y, key->a | 1));
 }
 
-/* Continue a CRC32C from seed. len must fit in an int. */
+/* Return the CRC32C of the data, with `seed` as the initial value. `len` must
+ * fit in an int. */
 static inline uint32_t
 seeded_crc32c(uint32_t seed, const void *data, size_t len)
 {

@@ -43,9 +43,8 @@ struct manifest {
 	struct header header;
 	struct manifest_file *files; /* Indexed by slot. */
 	uint32_t nfiles;
-	/* Hints that avoid searching `files` when files are added in ascending
-	 * order. `first_free` is the lowest slot that may be free. `highest`
-	 * holds the highest file number for each kind of file. */
+	/* Hints that speed up searches of `files`. No slot below `first_free`
+	 * is free. No file of a given kind has a number above highest[kind]. */
 	uint32_t first_free;
 	uint64_t highest[MANIFEST_LOG + 1];
 };
@@ -399,10 +398,10 @@ manifest_remove(struct manifest *m, enum manifest_kind kind, uint64_t number)
 }
 
 /*
- * Each manifest slot holds two records, and f->sequence selects which record is
- * overwritten. This function does not advance f->sequence, so repeated calls
- * overwrite the same record without a sync. If such a write is torn, the slot's
- * other record, which is synced, remains valid.
+ * Skipping the sync is safe, because each manifest slot holds two versions of
+ * its record. This function does not advance f->sequence, so it always
+ * overwrites the same version. If the write is torn, the other version, which
+ * was synced, remains valid.
  */
 int
 manifest_note_batch(struct manifest *m, const struct manifest_file *f,

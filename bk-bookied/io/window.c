@@ -86,7 +86,8 @@ step_at(const struct window *w, uint64_t offset)
 	    w->size - offset < w->step ? (size_t)(w->size - offset) : w->step);
 }
 
-/* Read up to w->step bytes at `offset` into the spare buffer. */
+/* Read up to w->step bytes at `offset` into the second half of the spare
+ * buffer. Return false if the read fails or is short. */
 static bool
 read_step(const struct window *w, uint64_t offset)
 {
