@@ -23,13 +23,15 @@ struct batchread {
 	uint64_t position;
 	/* Next entry id to read; -1 selects the last stored entry. */
 	int64_t next;
-	int64_t left; /* Entries still allowed by the count limit. */
+	int64_t left; /* How many more entries the response may include. */
 	size_t size;  /* Size of the response so far. */
 	size_t limit;
 	struct bk_buf body;
 	/* Bytes of this response that are included in server.queued_bytes. */
 	size_t counted;
-	enum bk_status status; /* Status of reading the first entry. */
+	/* The result of reading the first entry, which becomes the status of
+	 * the response. */
+	enum bk_status status;
 };
 
 static void batchread_continue(struct batchread *b);

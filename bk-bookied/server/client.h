@@ -22,7 +22,8 @@ enum {
 	PAUSED_DEFERRED = 1 << 1, /* A request is waiting to be retried. */
 	PAUSED_READS = 1 << 2,    /* Too many disk reads are in progress. */
 	PAUSED_END = 1 << 3,      /* The connection is closing. */
-	/* Reads are throttled in favour of adds; see read_share.h. */
+	/* The client reads a backlog and is paused so that adds are not
+	 * delayed; see read_share.h. */
 	PAUSED_SHARE = 1 << 4,
 };
 
@@ -55,8 +56,8 @@ struct client {
 	int64_t progress_at;
 	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* Link in server.with_pending. */
-	/* Link in the list that `waits` points to, while this client has a
-	 * request that waits to be retried. */
+	/* Link in server.waiting or server.awaiting_name, while a request of
+	 * this client waits to be retried. */
 	TAILQ_ENTRY(client) waiting;
 	/* The list on which the client waits to retry its deferred request:
 	 * server.waiting (for storage capacity) or server.awaiting_name (for a
@@ -105,8 +106,8 @@ struct server {
  * this. */
 #define CLIENT_QUEUED_MAX (1024 * 1024)
 
-/* client_events holds the callbacks of a client connection. client_serve()
- * starts to serve a new connection. */
+/* The callbacks of a client connection, and the function that starts to serve a
+ * newly accepted socket. */
 extern const struct bk_conn_events client_events;
 int client_serve(void *server, int fd);
 /* Close and free a client immediately. It must have no disk read in

@@ -13,8 +13,9 @@ write_lac(struct client *c, const struct bk_request *req)
 	uint64_t position = 0;
 	enum bk_status status;
 
-	/* The packet must belong to the ledger for which the peer's permission was
-	 * checked. */
+	/* Check the packet's size, and that it names the same ledger as the
+	 * request, because the permission check used the request's ledger
+	 * id. */
 	if (req->body.len < PACKET_MIN || req->body.len > BK_LAC_PACKET_MAX ||
 	    (int64_t)bk_be64_get(req->body.data) != req->ledger_id)
 		status = BK_EBADREQ;

@@ -29,8 +29,9 @@ struct ledger_names {
 	const struct bk_tree *tree;
 	void (*known)(void *arg);
 	void *arg;
-	/* True while start_lookup() runs. A lookup that completes during that
-	 * call does not invoke the known() callback. */
+	/* True while start_lookup() runs. If the lookup completes during that
+	 * call, known() is not called, because ledger_name() returns the result
+	 * directly. */
 	bool in_lookup;
 	struct slot slots[SLOTS];
 };

@@ -51,9 +51,9 @@ start_fetch(struct fetch *f, struct store_entry *entry)
 	if ((req->flags & BK_REQ_BATCHES) == 0)
 		return (store_read(store, req->ledger_id, f->entry_id, urgent,
 		    entry, fetch_arrived, f));
-	/* If the server is overloaded, leave range.max_size at 0, so that the
-	 * read returns only the first batch. A short response is more useful to
-	 * the client than a refusal. */
+	/* Limit the response to the requested size, but at most BATCHES_MAX. If
+	 * the server is overloaded, leave range.max_size at 0, which returns
+	 * just one entry batch instead of refusing the read. */
 	if (req->max_size > 0 && !overload_refuses(f->client, BATCHES_MAX))
 		range.max_size =
 		    (size_t)(req->max_size < BATCHES_MAX ? req->max_size :

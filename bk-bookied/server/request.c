@@ -58,9 +58,8 @@ refuse_tls(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/* Handle an unsupported operation by closing the connection. No error response
- * is sent, because the clients that use such operations can recover only from a
- * closed connection. */
+/* Handle an unsupported operation by closing the connection. The protocol
+ * defines no response message for such an operation. */
 static enum served
 unsupported(struct client *c, const struct bk_request *req)
 {

@@ -35,8 +35,8 @@ enum served list_entries(struct client *c, const struct bk_request *req);
  * called if the client disconnects during the read. */
 struct fetch {
 	struct client *client;
-	/* The request. Its pointers into the frame are invalid by the time of
-	 * done(). */
+	/* A copy of the request. done() must not use its pointers, because the
+	 * receive buffer that they point into may have been reused. */
 	struct bk_request req;
 	int64_t entry_id; /* The entry to read. */
 	/* Journal position that must be durable before the response is sent. */

@@ -60,8 +60,8 @@ pending_mark(struct pending_responses *h, uint64_t position)
 }
 
 /* Return how many bytes of pending responses may be sent now that the journal
- * is durable up to `synced`. Remove the elements of h->marks that describe
- * those bytes. */
+ * is durable up to `synced`, and remove those responses' elements from
+ * h->marks. */
 static size_t
 pending_take_durable(struct pending_responses *h, uint64_t synced,
     struct latency *latency, int64_t now)
@@ -95,10 +95,10 @@ send_durable(struct client *c, int64_t now)
 			client_account(c);
 			return;
 		}
-		/* Write the responses to the socket now. If the event loop
-		 * thread performed this journal sync itself, the current loop
-		 * iteration is already ending, and a scheduled write would have
-		 * to wait for the next one. */
+		/* Write the responses to the socket now instead of scheduling
+		 * the write. If the event loop thread did the journal sync
+		 * itself, this code runs at the end of an iteration, and a
+		 * scheduled write would be delayed until the next iteration. */
 		bk_conn_push(c->peer.conn);
 	}
 	bk_buf_consume(&h->bytes, nready);

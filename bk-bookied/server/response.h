@@ -38,8 +38,9 @@ struct pending_responses {
 	} marks[PENDING_MARKS];
 	unsigned first;
 	unsigned n;
-	/* Total bytes ever moved from `bytes` to the connection's output. This
-	 * is the offset of the first byte that is still pending. */
+	/* Number of bytes that have left this queue so far. It equals the
+	 * offset, as counted in `marks`, of the first byte that is still
+	 * pending. */
 	uint64_t released;
 };
 
