@@ -41,7 +41,8 @@ struct compact_config {
 	 * memtable.
 	 */
 	uint32_t number;
-	bool compresses; /* Compress the extents that are merged. */
+	/* Compress the extents that are built by merging small ones. */
+	bool compresses;
 	struct pause pause;
 };
 
@@ -53,7 +54,9 @@ struct compacted {
 	uint64_t log_bytes; /* Size of the new log. */
 	uint32_t replaced[COMPACT_LOGS];
 	size_t nreplaced;
-	uint32_t bad[COMPACT_LOGS]; /* Damaged logs that were kept. */
+	/* Numbers of the input logs that were not replaced because they are
+	 * damaged. */
+	uint32_t bad[COMPACT_LOGS];
 	size_t nbad;
 	/* An index page is damaged; `damage` holds the affected ledgers. */
 	bool is_damaged;
@@ -67,7 +70,8 @@ struct compact *compact_new(const struct compact_config *config);
  * amount in *bytes. Return 1 if more remains, 0 when finished, or -1 with errno
  * set (for example ECANCELED or ENOSPC). */
 int compact_step(struct compact *c, uint64_t *bytes);
-/* Get the result after compact_step() returned 0. The caller owns its index. */
+/* Store the compaction's result in *result, after compact_step() has returned
+ * 0. The caller then owns result->index. */
 void compact_take(struct compact *c, struct compacted *result);
 /* Free c, which may be NULL, and remove its unfinished files. If the output log
  * is already complete, it stays on disk; it only duplicates entries of the

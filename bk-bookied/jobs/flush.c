@@ -21,9 +21,9 @@ struct flush {
 	struct index_writer *index;
 	struct packer packer;
 	struct pace *pace;
-	/* The next unwritten entry of the open batch, or NULL. A batch is
-	 * opened if separately added entries have ids within its range, so that
-	 * all entries can be written in id order. */
+	/* The next unwritten entry of the entry batch that is being unpacked,
+	 * or NULL. A batch is unpacked if individually added entries have ids
+	 * within its range, so that all entries can be written in id order. */
 	const struct bk_batch_entry *next;
 };
 
@@ -48,9 +48,9 @@ on_written(void *arg, const struct index_entry *location)
 	return (index_writer_entry(f->index, location));
 }
 
-/* Write the entries of the open batch (from f->next on) that sort before
- * `item`, or all of them if `item` is NULL. If the batch has an entry with the
- * same id as `item`, skip that entry. */
+/* Write the remaining entries of the batch being unpacked (from f->next on)
+ * that sort before `item`, or all of them if `item` is NULL. Skip an entry that
+ * has the same id as `item`, because `item` replaces it. */
 static int
 write_interleaved(struct flush *f, const struct memtable_item *item)
 {
@@ -69,9 +69,9 @@ write_interleaved(struct flush *f, const struct memtable_item *item)
 	return (0);
 }
 
-/* Write the entry batch items[i] unchanged. If separately added entries have
- * ids within its range, open the batch instead, so that write_interleaved() can
- * merge it with them. */
+/* Write the entry batch items[i]. If individually added entries have ids within
+ * its range, only start to unpack the batch, so that write_interleaved() can
+ * merge it with those entries. */
 static int
 write_batch(struct flush *f, const struct memtable_item *items, size_t i,
     size_t n)

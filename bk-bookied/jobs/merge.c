@@ -11,9 +11,9 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* `cover` is used to detect redundant extents. Among the gap-free
-	 * extents written so far, it has the highest last entry id. An older
-	 * extent whose ids lie within the range of `cover` is dropped. */
+	/* Of the current ledger's extents written so far that have no gaps in
+	 * their entry ids, the one that ends at the highest id. An older extent
+	 * within its id range is redundant and is dropped. */
 	struct index_entry cover;
 	struct pause pause;
 };
@@ -56,10 +56,10 @@ merge_entries(struct merging *g)
 	return (r);
 }
 
-/* Return whether `state` is the tombstone of a deleted ledger and can be
- * dropped. That requires that the ledger's fence, if any, has expired. The
- * merge must also include the oldest index file, because an older file could
- * still list the ledger's extents. */
+/* Return whether `state` is a deleted ledger's tombstone that can be dropped.
+ * The ledger's fence, if any, must have expired. The merge must also include
+ * the oldest index file, or else an unmerged file could still list the ledger's
+ * extents. */
 static bool
 is_expired(const struct merging *g, const struct ledger_state *state)
 {

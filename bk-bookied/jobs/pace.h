@@ -27,8 +27,8 @@ struct pace {
 	 * it was last checked (`seen`). */
 	size_t initial, seen;
 	int64_t began;
-	/* Unless the memtable grows again, the flush runs at full speed from
-	 * this time on. */
+	/* The monotonic time at which pacing ends and the flush runs at full
+	 * speed. It is postponed whenever the active memtable grows. */
 	int64_t busy_until;
 };
 

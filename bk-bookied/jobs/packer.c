@@ -123,9 +123,10 @@ packer_batch_entry(struct packer *p, const struct bk_batch_entry *e)
 {
 	if (e->digest == BK_DIGEST_CRC32C || e->digest == BK_DIGEST_CRC32)
 		return (add(p, e));
-	/* Rebuild the entry in BookKeeper's format, and add it like a single
-	 * entry. It can then share an extent with its neighbours, and its
-	 * digest need not be stored if that is a valid CRC. */
+	/* The entry's digest is not known to be a CRC. Convert the entry back
+	 * to BookKeeper's format and add it as a single entry, so that it can
+	 * share an extent with its neighbours. If the digest turns out to be a
+	 * valid CRC, it need not be stored. */
 	p->entry.end = 0;
 	if (bk_batch_entry_rebuild(e, &p->entry) == -1)
 		return (no_memory());

@@ -34,8 +34,9 @@ void packer_fini(struct packer *p);
 int packer_entry(struct packer *p, struct bk_bytes entry, int64_t time_ms);
 /* Add all entries of a valid batch. */
 int packer_batch(struct packer *p, struct bk_bytes batch);
-/* Open a batch as p->reader, so that the caller can add some of its entries with
- * packer_batch_entry(). packer_batch() also uses that reader. */
+/* Start to decode an entry batch with p->reader, so that the caller can add
+ * selected entries with packer_batch_entry(). A later packer_batch() may
+ * overwrite p->reader. */
 int packer_open(struct packer *p, struct bk_bytes batch);
 int packer_batch_entry(struct packer *p, const struct bk_batch_entry *e);
 /* Write the entries that are still buffered. */

@@ -122,11 +122,10 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	if (r != 0 || s->ndamaged != before)
 		return (r);
 	/*
-	 * Every live extent in the index is intact or has an intact, newer
-	 * copy. No data is lost, so a truncated entry log or a bad header is
-	 * not reported as damage. The exception is a log that was already known
-	 * to be damaged (s->is_preserved), because its index may omit some
-	 * extents.
+	 * Do not report a truncated log or a bad log header, because every live
+	 * extent in the index is intact or has an intact, newer copy. This does
+	 * not apply to a log already known to be damaged (s->is_preserved),
+	 * whose index may be incomplete.
 	 */
 	if (repairs.is_cut_off && !s->is_preserved)
 		return (0);

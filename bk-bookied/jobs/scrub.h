@@ -31,7 +31,8 @@ struct scrub {
 	uint64_t bytes; /* Bytes read. */
 	struct index_damage found[SCRUB_FOUND];
 	size_t nfound; /* Number of elements in `found`. */
-	/* Number of places found damaged, even if they affect no ledger. */
+	/* Number of damaged locations found, including those that affect no
+	 * ledger. */
 	uint64_t ndamaged;
 };
 

@@ -22,10 +22,10 @@ struct counting {
 	/* Index into u->logs of the last result of find(), which tries that log
 	 * first. */
 	size_t last;
-	/* `previous` is the live extent that was visited last. A small extent
-	 * counts toward its log's `fragments` only if a neighbouring extent is
-	 * small too. While `previous` is small and has not been counted,
-	 * `uncounted` points to its log; otherwise `uncounted` is NULL. */
+	/* `previous` is the live extent that was visited last. Two consecutive
+	 * small extents of a ledger in different logs both count toward their
+	 * logs' `fragments`. If `previous` is small and has not been counted
+	 * yet, `uncounted` points to its log; otherwise it is NULL. */
 	struct index_entry previous;
 	struct log_usage *uncounted;
 	struct pause pause;

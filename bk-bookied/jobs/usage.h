@@ -18,9 +18,9 @@ struct log_usage {
 	/* Bytes that are still needed: the live extents, and the ledger states
 	 * that have no newer version. */
 	uint64_t live;
-	/* Total size of this log's small extents that have a small neighbour of
-	 * the same ledger in another log. Compaction could merge such
-	 * extents. */
+	/* Bytes in small extents that compaction could merge, because the same
+	 * ledger's previous or next extent is also small and is in another
+	 * log. */
 	uint64_t fragments;
 	/* The log holds the current state (master key, fence) of some ledger,
 	 * so it must be kept. */

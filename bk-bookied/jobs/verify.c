@@ -46,9 +46,9 @@ read_failed(struct verify *v, const char *dir, const char *name)
 	return (error == ENOTSUP ? BK_ECONFIG : BK_ESYS);
 }
 
-/* Decide whether a missing manifest was lost or never existed. It was lost if a
- * journal segment in `dir` has SEGMENT_VERSION_LISTED or later. Only a bookie
- * with a manifest writes such segments. */
+/* Report a missing manifest as damage if a journal segment in `dir` shows that
+ * a manifest existed. Only a bookie with a manifest writes segments of version
+ * SEGMENT_VERSION_LISTED or later. */
 static enum bk_status
 check_unlisted(struct verify *v, const char *dir)
 {
