@@ -55,7 +55,9 @@ struct ledger_extra {
 	/* Ignore this ledger's extents in entry logs numbered below this. They
 	 * were written before the ledger was deleted. */
 	uint32_t min_log;
-	uint8_t packet_len; /* Length of the explicit-LAC packet, or 0. */
+	/* Length of `packet`, which holds the explicit LAC as the client sent
+	 * it, or 0 if there is none. */
+	uint8_t packet_len;
 	uint8_t packet[BK_LAC_PACKET_MAX];
 	bool add_failed; /* Set by uthash if memory ran out. */
 };

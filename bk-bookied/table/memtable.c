@@ -29,9 +29,9 @@
 /* This many consecutive entry ids hash to slots in the same cache line. */
 #define NEIGHBOURS 8
 /*
- * The distance in slots between two probes of the hash table. It exceeds
- * NEIGHBOURS because consecutive entry ids usually fill a whole run of that
- * many slots. It is odd, so that probing reaches every slot.
+ * The distance in slots between two probes of the hash table. Consecutive entry
+ * ids usually fill runs of NEIGHBOURS slots, so the distance is large enough to
+ * skip such a run. It is odd, so that probing reaches every slot.
  */
 #define STRIDE (NEIGHBOURS + 1)
 #define CACHE_LINE 64
@@ -43,7 +43,8 @@
 #define PREFETCH_PROBES 6
 #define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
-/* memtable_has_singles() searches ranges of at most this many ids. */
+/* The widest range of entry ids that memtable_has_singles() searches. For a
+ * wider range, it assumes a match. */
 #define PROBES_MAX 65536
 
 #define CELL_LEN 0x1fffffffU
@@ -241,10 +242,10 @@ reserve(struct memtable *m, size_t size)
 	return (0);
 }
 
-/* Add the buffer that reserve_big() allocated for a large entry to m->chunks,
- * and return the entry's reference. cell_at() converts a reference to an index
- * into m->chunks by assuming CHUNK bytes per element. A buffer larger than
- * CHUNK is therefore followed by empty placeholder elements. */
+/* Append the buffer of a large entry, allocated by reserve_big(), to m->chunks,
+ * and return the entry's reference (its arena offset). cell_at() assumes that
+ * each element of m->chunks covers CHUNK bytes, so a larger buffer is followed
+ * by empty placeholder elements. */
 static uint32_t
 place_big(struct memtable *m)
 {

@@ -84,17 +84,18 @@ uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
  * `entry` has a different length. */
 void memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, int64_t time_ms);
-/* Reserve memory for a batch. Return -1 on failure. */
+/* Reserve memory for the entry batch with header `h`, so that
+ * memtable_put_batch() cannot fail. Return -1 if memory runs out. */
 int memtable_prepare_batch(struct memtable *m, const struct bk_batch_header *h);
 /* Like memtable_put(), but store a batch. Call memtable_prepare_batch() just
  * before. */
 uint32_t memtable_put_batch(struct memtable *m, const struct bk_batch_header *h,
     struct bk_bytes batch, uint32_t previous);
 /*
- * A rewrite is an added entry whose id is not above its ledger's previous last
- * entry id. memtable_note_rewrite() records that the memtable has one, and
- * memtable_has_rewrites() tests for that. If a memtable has no rewrite, none of
- * its entries duplicates an older entry in memory or on disk.
+ * memtable_note_rewrite() records that an entry was added out of order, with an
+ * id not above its ledger's highest id so far. memtable_has_rewrites() returns
+ * whether that has happened. If not, no entry in the memtable duplicates an
+ * older entry in memory or on disk.
  */
 void memtable_note_rewrite(struct memtable *m);
 bool memtable_has_rewrites(const struct memtable *m);
@@ -139,8 +140,8 @@ bool memtable_is_batch(const struct memtable *m, uint32_t ref);
  * be BK_TIME_UNKNOWN.
  */
 int64_t memtable_time(const struct memtable *m, uint32_t ref);
-/* Return the reference of the entry that was added to the same ledger just
- * before the entry at `ref`. */
+/* Return the reference (arena offset) of the entry that was added to the same
+ * ledger just before the entry at `ref`. */
 uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
 /* Discard an entry or batch of a deleted ledger. The writer thread must not be
  * reading the memtable. */

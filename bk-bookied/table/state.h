@@ -18,8 +18,8 @@
 #include <stdint.h>
 
 struct ledger_state {
-	/* The ledger id. The special id STATE_ALL means that the `limbo` flag
-	 * applies to all ledgers. */
+	/* The ledger id. A state with the special id STATE_ALL can put all
+	 * ledgers in limbo, which marks them as possibly incomplete. */
 	int64_t ledger_id;
 	uint32_t log; /* The entry log that holds this state. */
 	/* Ignore this ledger's extents in entry logs numbered below this. They
@@ -32,7 +32,9 @@ struct ledger_state {
 	/* For a deleted ledger, the Unix time until which it stays fenced. */
 	int64_t fenced_until;
 	struct bk_bytes key;
-	struct bk_bytes packet; /* The explicit LAC, or empty. */
+	/* The ledger's explicit last add confirmed (LAC), as the client sent
+	 * it, or empty. */
+	struct bk_bytes packet;
 };
 
 #define STATE_ALL INT64_C(-1)
