@@ -66,9 +66,9 @@ on_server_stopped(void *arg)
 	store_close(b->store);
 	b->store = NULL;
 	bk_timer_set(b->deregister_timer, DEREGISTER_LIMIT);
-	/* store_close() sent the final value of the manifest's generation
-	 * counter to the metadata store. Wait for that write before
-	 * deregistering. */
+	/* store_close() started to write the manifest's generation (a counter
+	 * that detects restored backups) to the metadata store. Wait for that
+	 * write before deregistering. */
 	bk_meta_sync(tree->meta, tree->root, deregister, b);
 }
 

@@ -25,8 +25,9 @@ struct bookie {
 	struct session *session;
 	struct identity identity;
 	struct store *store;
-	/* The latest value of the manifest's generation counter, which reveals
-	 * restored backups; see generation.h. */
+	/* The latest value of a counter that is kept in both the manifest and
+	 * the metadata store, to detect directories restored from a backup; see
+	 * generation.h. */
 	uint64_t generation;
 	struct server *server;
 	struct admin_socket *admin;
@@ -40,7 +41,8 @@ struct bookie {
 	bool is_serving;
 	bool is_stopping;
 	bool operator_readonly;
-	/* The operator has set the admin flag that retires the bookie. */
+	/* The operator has flagged the bookie for retirement (removal from the
+	 * cluster), so it stays read-only. */
 	bool is_retired;
 	int exit_status;
 };
@@ -71,7 +73,7 @@ void bookie_exit_loop(void *arg);
 /* Apply the admin flags (read-only, retire) after they have changed in the
  * metadata store. */
 void bookie_set_admin_flags(void *arg, unsigned which);
-/* Shut down a bookie whose retirement is complete. */
+/* Shut down a retired bookie once no ledger needs its entries. */
 void bookie_retire(void *arg);
 
 #endif

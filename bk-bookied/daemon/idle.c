@@ -113,9 +113,9 @@ is_bookie(const struct idle *i, uint64_t session)
 {
 	size_t n;
 
-	/* Check for this bookie's own metadata session first, because `peers`
-	 * may omit it. `peers` holds the sessions that own ephemeral
-	 * registration nodes, and with --stay-listed the bookie's node is
+	/* Test for this bookie's own session separately, because i->peers may
+	 * lack it. The sessions in i->peers are the owners of ephemeral
+	 * registration nodes, but with --stay-listed a bookie's node is
 	 * persistent and has no owner. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
@@ -148,10 +148,10 @@ has_client_session(const struct idle *i)
 	return (found || r == -1);
 }
 
-/* Try to lock the file start.lock without blocking. New clients of the local
- * cluster wait while it is locked. Return true if the lock was taken. Also
- * return true if the file cannot be opened, because clients then cannot start
- * bookies either. */
+/* Try to lock the file start.lock, which makes new clients of the local cluster
+ * wait. Do not block. Return true if the lock was taken. Also return true if
+ * the file cannot be opened, because clients need the same file to start the
+ * cluster's bookies. */
 static bool
 take_lock(struct idle *i)
 {
@@ -180,9 +180,9 @@ check_sessions(struct idle *i)
 	    bk_clock_now() - i->used < i->config.time)
 		seen_unused(i);
 	else if (take_lock(i))
-		/* Repeat the idle check, because a client may have connected
-		 * just before start.lock was taken. The lock now keeps new
-		 * clients out. */
+		/* Check for clients once more, now that start.lock keeps new
+		 * ones out. A client may have connected just before the lock
+		 * was taken. */
 		list_bookies(i);
 	else
 		schedule_check(i);

@@ -19,8 +19,8 @@
 /* The longest pause between two checks of whether a compaction has finished.
  * The pause grows by 1 ms after each check. */
 #define POLL_MAX (200 * BK_MS)
-/* A running compaction is polled until it ends. On every PROGRESS_EVERY-th
- * poll, send a progress report for each waiting admin command. */
+/* While a compaction runs, each waiting admin command gets a progress report
+ * after every this many checks for completion. */
 #define PROGRESS_EVERY 25
 #define WAITING_MAX 32
 

@@ -406,8 +406,9 @@ start_admin_commands(struct bookie *b)
 	return (exit_status(status));
 }
 
-/* Make sure that the cluster's id counter cannot reissue a local ledger's id. A
- * failure does not stop the bookie, which can still serve reads. */
+/* Advance the cluster's ledger id counter if it could reissue the id of a
+ * ledger that this bookie stores. A failure does not stop the bookie, which can
+ * still serve reads. */
 static int
 check_ids(struct bookie *b)
 {
