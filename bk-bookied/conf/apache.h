@@ -12,8 +12,8 @@ struct paths;
  * name of one such file and return the exit status. Nothing is created or
  * changed. */
 int apache_check_dir(const char *dir);
-/* Check that no journal or data directory holds a file written by Apache's
- * bookie. The result is as for apache_check_dir(). */
+/* Run apache_check_dir() on every journal and data directory. Return 0, or the
+ * exit status of the first check that fails. */
 int apache_check(const struct paths *p);
 
 #endif

@@ -45,14 +45,16 @@ struct options {
 	int64_t max_connections;
 	int64_t session_timeout; /* Metadata session timeout, in ns. */
 
-	/* --keygen: generate a key for --key-file in this file, and exit. */
+	/* The file in which --keygen creates a new key, for later use with
+	 * --key-file. */
 	const char *keygen;
 	bool test;
 	/* Offline commands, which run instead of the server. At most one is
 	 * set. */
 	bool inspect, check, rebuild_index, wipe, init, upgrade;
 	const char *add_dir;
-	/* --json and --live, which change the output of --inspect. */
+	/* For --inspect: print JSON (--json), and print only the extents that
+	 * the index lists (--live). */
 	bool json, live;
 	bool yes, dry_run;
 	char **operands; /* Files to inspect. */

@@ -15,8 +15,8 @@ struct options;
 struct paths {
 	char *cluster; /* The cluster, in BK_CLUSTER syntax. */
 	bool is_local; /* The cluster uses the embedded store. */
-	/* The bookie id from --id, or NULL. A bookie that uses the default
-	 * directories has a default id. */
+	/* The bookie id from --id. Without that option, it is "b1" if the
+	 * default directories are used, and NULL otherwise. */
 	const char *id;
 	char *listen;           /* The default listen address. */
 	char **journal;         /* Journal directories as configured. */
