@@ -180,9 +180,10 @@ write_all(const struct adding *a, struct offline_meta *m)
 	if (bk_cookie_encode(&a->new, &b) == -1)
 		return (refuse("cookie", "out of memory", EX_OSERR));
 	text = (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)};
-	/* Update the metadata store first and the data directories last. After
-	 * an interruption, some directory then still has the old cookie, which
-	 * find_old() needs when the command is run again. */
+	/* Update the metadata store first and the data directories last. If the
+	 * command is interrupted, a data directory then still has the old
+	 * cookie, which find_old() needs to complete the change in a second
+	 * run. */
 	status = offline_meta_set_cookie(m, a->old.bookie_id, text);
 	if (status == EX_OK)
 		status = write_files(a, text);

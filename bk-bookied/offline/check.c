@@ -361,10 +361,9 @@ check_indexed(struct check *c, const char *dir, uint32_t log)
 	c->status = 1;
 }
 
-/* Return whether `f` is an entry log in which some damaged extents have been
- * repaired, meaning that intact, newer copies exist. If so, the caller does not
- * report the whole file as damaged. check_extents() has already reported the
- * extents that were not repaired. */
+/* Return whether `f` is an entry log with a damaged extent whose entries have
+ * intact, newer copies. The caller does not report such a file as a whole,
+ * because check_extents() has already reported each extent that has no copy. */
 static bool
 has_repairs(const struct check *c, const struct manifest_file *f)
 {

@@ -12,7 +12,8 @@
 #include <stdbool.h>
 
 struct inspect {
-	/* Directories in which --live looks for index files. */
+	/* The bookie's directories, which --inspect --live searches for index
+	 * files. */
 	const struct paths *paths;
 	struct row *row;
 	/* Print only the extents that an index file refers to. */
@@ -25,7 +26,7 @@ int inspect_all(const struct inspect *i);
 int inspect_file(const struct inspect *i, const char *path);
 
 /* Print the contents of one entry log, index file or journal segment in `dir`.
- * The result is as for inspect_file(). */
+ * Return the exit status, which is 1 if the file is damaged. */
 int inspect_log(const struct inspect *i, const char *dir, uint32_t number);
 int inspect_index(const struct inspect *i, const char *dir, uint32_t low,
     uint32_t high);
