@@ -57,10 +57,9 @@ write_snapshot(struct shard *s)
 	match_save(s);
 	tries_save(s);
 	cp->last = log_tickets(s->log);
-	/* End the current log entry, so that later records do not share it with
-	 * the snapshot. cp->logged measures the log's growth since the snapshot
-	 * in whole entries, and would not count records in the snapshot's last
-	 * entry. */
+	/* Start a new log entry for the records after the snapshot. cp->logged
+	 * counts only the entries after the snapshot's last one, so it would
+	 * miss any records that shared that entry. */
 	log_end_entry(s->log);
 	bk_buf_fini(&s->scratch2);
 }

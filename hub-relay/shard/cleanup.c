@@ -181,13 +181,14 @@ on_rolled(void *arg, enum bk_status status)
 }
 
 /*
- * Return true if the shard should not start a new ledger to free space, because
- * a remote region lags. The old ledgers must be kept for a region that lags far
- * behind, so a new ledger would free nothing.
+ * Return true if the shard should not roll over to a new ledger, because the
+ * old ledgers must be kept for a remote region and so cannot be freed. That is
+ * assumed if the region still needs entries that were stored before the
+ * second-to-last reclamation pass.
  *
- * With --peer-keep-size, return true even for a small lag. That limit counts
- * every kept ledger at its maximum size, so additional ledgers would make the
- * shard reach the limit too early.
+ * With --peer-keep-size, return true if a region needs any part of the log.
+ * That limit counts every kept ledger at its maximum size, so additional
+ * ledgers would make the shard reach the limit too early.
  */
 static bool
 is_kept_for_region(const struct shard *s)

@@ -36,9 +36,10 @@ struct deferred {
 	struct bk_buf frame; /* the encoded request */
 	struct deferral deferral;
 	bool for_first;
-	/* Two values from the time when the request arrived: `ticket` is the
-	 * sequence number of the newest log record, and `last` is the topic's
-	 * last message id. */
+	/* The newest log record's sequence number (`ticket`) and the topic's
+	 * last message id (`last`) when the search for the topic's oldest
+	 * message began. If the search finds nothing although record `ticket`
+	 * is stored, its result is `last` + 1. */
 	uint64_t ticket, last;
 	struct index_walk *walk;
 	void *job; /* see defer_for_job() */
@@ -157,9 +158,9 @@ defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		    "the subscription is in use by another connection");
 }
 
-/* Hash a subscription into a table key. The table requires keys that are unique
- * and not 0. They are unique because the hash is invertible, and not 0 because
- * no subscriber has the number 0. */
+/* Return a subscription's key in the table s->reservations, which requires
+ * unique, nonzero keys. The hash is invertible, so keys are unique. Subscriber
+ * numbers are never 0, so neither is the key. */
 static uint64_t
 reservation_key(uint32_t topic, uint32_t subscriber)
 {

@@ -16,15 +16,14 @@
 /* What a REC_PATTERN log record does. The value is stored in the record's field
  * `id`. */
 enum action {
-	/* The record changes nothing. It is written after each snapshot of a
-	 * shard that once had patterns but has none now. The record makes older
-	 * versions of the hub, which lack pattern support, refuse the shard.
-	 * Those versions could not read the earlier log entries that hold
-	 * patterns, because such entries use format version 2. */
+	/* A marker that makes older hubs, which lack pattern support, refuse to
+	 * open the shard. It is written after each snapshot if the shard has no
+	 * patterns but once had some. The earlier log entries with those
+	 * patterns use format version 2, which older hubs cannot read. */
 	PATTERN_NONE,
 	PATTERN_ADDED,
-	/* The record repeats a pattern after a snapshot, or changes its
-	 * preferences. The pattern's subscriptions exist already. */
+	/* The pattern and its subscriptions exist already. The record saves the
+	 * pattern again after a snapshot, or changes its preferences. */
 	PATTERN_KEPT,
 	PATTERN_REMOVED,
 };
@@ -352,9 +351,9 @@ match_release(struct shard *s, uint32_t topic)
 		return (false);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
 		end_session(s, topic, a, NULL);
-	/* Keep the topic if a session remains. A session whose subscription was
-	 * taken over by another client refers to the topic until its connection
-	 * closes. */
+	/* Keep the topic if a placeholder session still refers to it. A client
+	 * that lost its subscription to another client has such a placeholder
+	 * until its connection closes; see deliver_evict(). */
 	if (topics_at(s->topics, topic)->attached != 0)
 		return (false);
 	s->observer->interest_changed(s->observer_arg, topic, false);

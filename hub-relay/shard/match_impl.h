@@ -47,9 +47,9 @@ void match_serve(struct shard *s, struct client *c,
 
 /* match.c */
 
-/* Store a copy of the pattern `like` for a subscriber, with these encoded
- * preferences. If the pattern is stored already, update its preferences. Return
- * false when out of memory or if the shard has failed. */
+/* Store a pattern for `subscriber`, with the glob and grant of `like` and the
+ * encoded preferences `prefs`. If the pattern is stored already, update its
+ * preferences. Return false when out of memory or if the shard has failed. */
 bool match_store(struct shard *s, uint32_t subscriber,
     const struct pattern *like, struct bk_bytes prefs);
 /* Delete a stored pattern and its subscriptions. Keep a subscription if another
@@ -70,11 +70,14 @@ void match_prepare(struct shard *s, const struct bk_hub_request *r);
 /* Return true if a topic is idle although it has subscribers: all of them
  * subscribed through a pattern, and none has a message left to receive. */
 bool match_is_idle(const struct shard *s, uint32_t topic);
-/* Prepare the removal of an idle topic by ending its subscriber sessions.
- * Return false if the topic must not be removed, which has two possible
- * reasons. A connected subscriber does not watch a matching pattern, and so
- * would not learn when the topic is recreated. Or a session that cannot be
- * ended yet still refers to the topic. */
+/*
+ * End the subscriber sessions of an idle topic, so that the topic can be
+ * removed. Return false if the topic must be kept, because:
+ *
+ * - a connected subscriber watches no matching pattern, and so would not learn
+ *   when the topic is recreated; or
+ * - the placeholder session of an evicted client still refers to the topic.
+ */
 bool match_release(struct shard *s, uint32_t topic);
 enum bk_status match_replay(struct shard *s, const struct record *r);
 /* Append the stored patterns to the log, directly after a snapshot. */
@@ -97,8 +100,8 @@ bool watch_is_in_use(const struct match_query *q);
 /* Report a new topic to the clients that watch a matching pattern. Return 0, or
  * -1 when out of memory. */
 int watch_topic(struct shard *s, uint32_t topic);
-/* Return true if the client watches a pattern that selects the topic for this
- * subscriber. */
+/* Return true if client `c` watches, under the name `subscriber`, a pattern
+ * that matches the topic. */
 bool watch_covers(const struct shard *s, const struct client *c,
     uint32_t subscriber, struct bk_bytes topic);
 /* Return true if a connected client is using the stored pattern `p`. */

@@ -2,11 +2,13 @@
  * match_query.c - serves BK_QUERY_MATCH, which stores, removes or watches a
  * pattern in one shard.
  *
- * The shard stores one copy of the pattern for each of the client's subscribe
- * rights, so the pattern never retains a topic that the client may not read.
- * Any client may use any subscriber name. If a client with different rights
+ * A client's subscribe permissions are globs in the peers file. The shard
+ * stores one copy of the pattern per permission, restricted to that permission,
+ * so the pattern never retains a topic that the client may not read.
+ *
+ * Any client may use any subscriber name. If a client with other permissions
  * uses the same name and pattern, the shard stores additional copies. A client
- * can remove only the copies that its rights cover.
+ * can remove only the copies that its permissions cover.
  */
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/shard/shard_impl.h"

@@ -48,11 +48,10 @@ struct watcher {
 	/* Nonzero number that identifies this watcher among all watchers of the
 	 * shard. */
 	uint64_t serial;
-	/* While this watcher waits for a stored pattern that another watcher is
-	 * using, the shard probes that watcher's connection to see whether it
-	 * is still alive. This field is the `serial` of the watcher that was
-	 * probed last, or 0. It prevents repeated probes of the same
-	 * watcher. */
+	/* The `serial` of the last rival watcher whose connection was checked
+	 * for liveness, or 0. A rival uses the stored pattern that this watcher
+	 * waits for. The field avoids checking the same rival twice in a
+	 * row. */
 	uint64_t probed;
 	unsigned flags;      /* BK_MATCH_* */
 	uint32_t subscriber; /* interned name */
@@ -88,9 +87,9 @@ glob_of(const struct watcher *w)
 	return (LIST_FIRST(&w->allowed)->glob);
 }
 
-/* Ask the remote regions to start (`wanted` is true) or stop sending the topics
- * that match a watcher's patterns. This applies only to a watcher without a
- * stored pattern, because match.c reports stored patterns. */
+/* Ask the remote regions to start (`wanted` is true) or stop replicating the
+ * topics that match a watcher's patterns. Do nothing if the watcher uses a
+ * stored pattern, because match.c makes that request for stored patterns. */
 static void
 report_interest(struct shard *s, const struct watcher *w, bool wanted)
 {
@@ -152,9 +151,10 @@ watches_stored(const struct watcher *w, uint32_t subscriber,
 	    bk_bytes_equal(bk_text_bytes(glob_of(w)), glob));
 }
 
-/* Return another connected watcher that is using the stored pattern and cannot
- * share it with the requester, or NULL if there is none. `id` and `flags`
- * (BK_MATCH_*) are those of the requester. */
+/* Return a connected watcher that prevents a client from using the stored
+ * pattern with this subscriber and glob, or NULL if there is none. `id` and
+ * `flags` come from that client's query. Two watchers can use a pattern
+ * together only if both set BK_MATCH_SHARED. */
 static struct watcher *
 find_rival(const struct shard *s, uint32_t subscriber, struct bk_bytes glob,
     uint64_t id, unsigned flags)
@@ -276,10 +276,10 @@ list_existing(const struct shard *s, const struct pattern_list *allowed,
 	return (true);
 }
 
-/* Fill a page for a watcher. List the topics that were created during the watch
- * before continuing the scan of all topics. The scan may find such a topic too,
- * and the client must first learn that the topic is new, so that it reads the
- * topic from its first message. */
+/* Fill the next response page with topic names for a watching client. Newly
+ * created topics come first, on pages marked BK_PAGE_NEW, which tell the client
+ * to read them from their first message. Only then does the scan of all topics
+ * continue, because it could list a new topic without that mark. */
 static bool
 list_watched(const struct shard *s, struct watcher *w,
     struct bk_hub_match_page *page, struct bk_buf *names)
@@ -411,8 +411,8 @@ watch_removed(const struct match_query *q)
 		}
 }
 
-/* Functions that keep new topics until a client without a stored pattern has
- * subscribed to them. */
+/* Functions that keep a new topic and its messages for a limited time, so that
+ * a client that watches a pattern without storing it has time to subscribe. */
 
 static bool
 is_kept(const struct shard *s, const struct watcher *w,

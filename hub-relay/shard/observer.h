@@ -67,8 +67,8 @@ struct shard_observer {
 	 * remote region. */
 	void (*request)(void *arg, struct client *c,
 	    const struct bk_hub_request *r);
-	/* Return true if this producer id marks the messages of a remote
-	 * region, so that clients must not publish with it. */
+	/* Return true if this producer id is reserved for the messages from a
+	 * remote region. Clients must not publish with such an id. */
 	bool (*reserves_producer)(void *arg, uint64_t producer);
 	/* The shard is about to append a locally published message to the
 	 * log. */
@@ -97,8 +97,8 @@ struct shard_observer {
 	/* Append the observer's state to the log, directly after a snapshot.
 	 * Return 0, or -1 when out of memory. */
 	int (*save)(void *arg);
-	/* Return the position after which the observer still needs the log, or
-	 * RETAIN_NOTHING. */
+	/* Return the log position after which entries must be kept for
+	 * replication to remote regions, or RETAIN_NOTHING. */
 	struct bk_shard_position (*retention_floor)(void *arg);
 	/*
 	 * The shard is being released or has failed. `why` is the reason to

@@ -232,8 +232,8 @@ positions_stored(struct shard *s, uint64_t ticket)
 }
 
 /* Append the changed consume positions to the log. Throttle delivery if the
- * bookies have stored none of the pending positions for more than half of
- * UNSTORED_AGE. */
+ * bookies have stored none of the pending positions for more than UNSTORED_AGE
+ * / 2. The limit is halved because this check runs only once a second. */
 void
 positions_tick(struct shard *s)
 {

@@ -182,8 +182,9 @@ put_topics(struct page *p, uint64_t cursor)
 	}
 }
 
-/* Return true if an earlier stored pattern has the same subscriber and glob as
- * `p`, and so differs only in the permission that limits it (its grant). */
+/* Return true if `p` duplicates an earlier stored pattern with the same
+ * subscriber and glob. A pattern is stored once for each subscribe permission
+ * of its client, but is listed only once. */
 static bool
 is_repeated(const struct shard *s, const struct pattern *p)
 {

@@ -227,9 +227,10 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		return (BK_EBADMETA);
 	switch (r->type) {
 	case REC_FORGET:
-		/* The topic may have been deleted while it was in use. Block
-		 * the reuse of its number for two snapshots, as delete.c does
-		 * for a live deletion. */
+		/* Do not reuse the topic's number until two more snapshots have
+		 * been written. The record may come from the deletion of a
+		 * topic that was in use, which requires this delay; see
+		 * delete.c. */
 		watermarks_note_removal(s, r->topic);
 		shard_forget_topic(s, r->topic);
 		topics_hold(s->topics, r->topic);
@@ -278,10 +279,10 @@ replay_entry(void *arg, const struct log_entry *entry)
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);
 	}
-	/* The next snapshot is due once checkpoint.logged is large enough. Add
-	 * only entries that changed the shard's state. Do not add the snapshot
-	 * itself or the state saved directly after it, or every new owner would
-	 * write another snapshot of an unchanged shard. */
+	/* checkpoint.logged counts the log bytes that make the next snapshot
+	 * due. Do not count the snapshot itself or the state saved directly
+	 * after it. Otherwise every new owner of an unchanged shard would write
+	 * another snapshot. */
 	if (changed)
 		s->checkpoint.logged += entry->payload.len;
 	if (p->status == BK_ENOENTRY)

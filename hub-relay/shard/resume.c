@@ -16,9 +16,9 @@ struct resume {
 	struct shard *s;
 	const struct bk_hub_request *r;
 	struct session_params params;
-	/* `params` holds the session settings for one set of subscription
-	 * preferences. This field identifies that set (a value of sub.prefs),
-	 * or is -1 before the first subscription. */
+	/* The preferences (a value of sub.prefs) that use_prefs() examined
+	 * last, or -1. Consecutive subscriptions with the same preferences
+	 * reuse `params` and `same_prefs`. */
 	int32_t prefs;
 	/* True if the request would leave the preferences identified by `prefs`
 	 * unchanged. */
@@ -43,8 +43,8 @@ find_topic(struct resume *q, struct bk_bytes name)
 	return (topic);
 }
 
-/* Apply a subscription's preferences to q->params. Return false if the request
- * would change them. */
+/* Set the session settings in q->params from a subscription's stored
+ * preferences. Return false if the request asks for different preferences. */
 static bool
 use_prefs(struct resume *q, const struct sub *sub)
 {

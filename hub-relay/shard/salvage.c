@@ -36,9 +36,10 @@
 struct topic_history {
 	/* The topic's last message id before the first lost entry. */
 	uint64_t last_known;
-	/* The earliest offset in the replayed log at which this topic may have
-	 * had neither a subscription nor a retention policy. The topic cannot
-	 * have been removed before that offset. */
+	/* The earliest byte offset in the replayed log at which this topic may
+	 * have become unused, with no subscription or retention policy. Only
+	 * unused topics are removed automatically, so check_reuse() measures
+	 * from here. */
 	uint64_t idle_from;
 	/* No record has mentioned the topic since the last lost entry. */
 	bool unseen;
@@ -193,9 +194,9 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
 }
 
-/* Remove a topic that a later log record shows to be gone, if it still exists
- * in memory. The topic may still have subscriptions, because the records that
- * removed them may be lost. */
+/* Remove a topic from memory, if it is still there, because a replayed record
+ * shows that the topic no longer existed. The topic may still have
+ * subscriptions, if the records that removed them were lost. */
 static void
 forget_stale(struct shard *s, uint32_t topic)
 {

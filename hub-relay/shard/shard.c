@@ -109,8 +109,7 @@ shard_end_text(const struct shard *s)
 					  "the hub no longer owns the topic");
 }
 
-/* Return true if an error means that registered bookies do not respond to this
- * hub. */
+/* Return true if the error means that this hub cannot reach the bookies. */
 static bool
 is_out_of_reach(enum bk_status why)
 {

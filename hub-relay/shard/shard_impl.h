@@ -168,13 +168,14 @@ struct snapshot_search {
 };
 
 struct unused_topics {
-	/* The topics marked as idle were last used at or before this log
-	 * position. */
+	/* The topics that are marked as idle have no log records after this
+	 * position. They are removed only once the remote regions have received
+	 * the log up to here. */
 	struct bk_shard_position end;
-	/* `checked` is a log position that comes after every record appended
-	 * before the previous check for unused topics. It is known only once
-	 * those records are stored. Until then, `ticket` is the sequence number
-	 * of the last such record; afterwards `ticket` is 0. */
+	/* These two fields give the end of the log at the previous check for
+	 * unused topics. `ticket` is the sequence number of the newest record
+	 * at that check. Once that record is stored, `checked` is set to the
+	 * end of the log, and `ticket` is reset to 0. */
 	uint64_t ticket;
 	struct bk_shard_position checked;
 	/* Enough topics are idle to justify a snapshot that removes them. */
@@ -186,21 +187,20 @@ struct unused_topics {
 struct watermarks {
 	uint64_t *first;
 	uint32_t n;
-	/* The low watermark that applies to all topic numbers of `n` or more,
-	 * which the array `first` does not cover. */
+	/* The oldest message id to keep for a topic whose number is `n` or
+	 * higher, and so has no element in the array `first`. */
 	uint64_t others;
-	/* Hash of all topics' low watermarks, used to detect that any of them
-	 * has changed. */
+	/* Hash of every topic's oldest needed message id. If the hash changes,
+	 * more log space may be reclaimable. */
 	uint64_t hash;
 	/* removed[topic] is the last message id of the removed topic that most
 	 * recently had this number, or 0 if that is unknown. */
 	uint64_t *removed;
 	size_t nremoved;
-	/* The values of shard.ticks and cleanup.stored_bytes when all
-	 * subscribers without a stored subscription were last up to date. If
-	 * such a subscriber falls behind, its messages are kept only for a
-	 * limited time and a limited growth of the log. Both limits are
-	 * measured from these values. */
+	/* The time (shard.ticks) and the log size (cleanup.stored_bytes) at
+	 * which no transient subscriber, one without a stored subscription, was
+	 * lagging. A lagging one has its messages kept until a limited time has
+	 * passed, or the log has grown by a limited amount, since then. */
 	unsigned free_tick;
 	uint64_t free_bytes;
 };
@@ -219,11 +219,11 @@ struct cleanup {
 	/* Sequence number of the newest log record when the last reclamation
 	 * pass began. */
 	uint64_t ticket;
-	/* Hash of the state that decides what can be freed: the topics' low
-	 * watermarks, the length of the log and the needs of remote regions. It
-	 * is saved whenever a reclamation pass starts at the beginning of the
-	 * log. While the hash is unchanged, a new pass would free nothing and
-	 * is skipped. */
+	/* Hash of the state that decides which log space can be freed: each
+	 * topic's oldest needed message, the log's length, and the oldest
+	 * ledger that remote regions need. A new reclamation pass is skipped if
+	 * the hash has not changed since the last full search of the log
+	 * began. */
 	uint64_t seen;
 	bool due; /* the next pass must run even if nothing has changed */
 	/* The last reclamation pass examined only a part of the log, so another
@@ -241,8 +241,9 @@ struct cleanup {
 	/* Time of the last switch to a new ledger, in seconds since the shard
 	 * opened. */
 	unsigned roll_tick;
-	/* The end of the log when the last two reclamation passes began, newest
-	 * first. */
+	/* The log's end position at the start of the last reclamation pass
+	 * (heads[0]) and of the pass before it (heads[1]). A remote region that
+	 * has not got past heads[1] counts as lagging. */
 	struct bk_shard_position heads[2];
 	/* How many bytes could be freed by starting a new ledger with a
 	 * snapshot, as estimated by the last reclamation pass. */
@@ -269,8 +270,8 @@ struct shard {
 	/* Number of consecutive seconds in which the bookies have stored none
 	 * of the pending records. */
 	unsigned stalled;
-	/* Number of records that the log had stored at the previous one-second
-	 * tick. */
+	/* Number of stored log records at the previous health check, which
+	 * compares it to detect stalled writes. */
 	uint64_t stored;
 	/* The error that ended the shard; valid in SHARD_OVER. */
 	enum bk_status why;
@@ -291,8 +292,7 @@ struct shard {
 	/* The subscriptions that are held for a subscriber that may reconnect.
 	 * Each value is the time when that reservation expires. */
 	struct bk_hub_table reservations;
-	/* The time when the last of the subscription reservations in
-	 * `reservations` expires. */
+	/* When the last reservation in the table `reservations` expires. */
 	int64_t reserved_until;
 	struct bk_timer *retry_timer;
 	struct checkpoint checkpoint;
@@ -379,7 +379,8 @@ void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
 /*
  * responses.c
  *
- * Each of these responses is sent once all records appended so far are stored.
+ * The respond_*() functions queue a response. It is sent once the bookies have
+ * stored all log records that were appended before the call.
  */
 void respond_published(struct shard *s, struct client *c, uint64_t txn_id,
     uint64_t id);
@@ -413,8 +414,8 @@ void responses_fini(struct shard *s);
 struct deferral {
 	int64_t since; /* when the request arrived */
 	uint64_t txn_id;
-	/* Number of the request's topic, to which the search results below
-	 * apply. */
+	/* Number of the request's topic. The following fields hold the results
+	 * of searching the log for this topic's messages. */
 	uint32_t topic;
 	bool has_first;
 	/* The topic's oldest retained message id; valid if has_first is
@@ -480,8 +481,8 @@ void tries_prune(struct shard *s, uint32_t topic, struct sub *sub);
  * current consume position must be logged first, because the records identify
  * messages by their distance from that position. */
 void tries_log(struct shard *s, uint32_t topic, struct sub *sub);
-/* Append the delivery attempt counts of all messages to the log. Call this
- * after a snapshot, which does not contain them. */
+/* Append all per-message counts of delivery attempts to the log. Call this
+ * after each snapshot, because snapshots omit these counts. */
 void tries_save(struct shard *s);
 /* During a replay, restore how many times a consumer has tried to process one
  * message. Do nothing if the REC_OPEN record `r` has no such count. */
@@ -579,10 +580,10 @@ void checkpoint_request(struct shard *s);
 
 /* unused.c */
 
-/* Remove the topics that are marked as idle. Call this directly before a
- * snapshot. `regular` is false for a snapshot that checkpoint_request() caused.
- * If `regular` is true, also mark the other unused topics as idle, so that the
- * next snapshot can remove them. */
+/* Remove the topics that are marked as idle. Call this directly before writing
+ * a snapshot. `regular` is false if checkpoint_request() asked for that
+ * snapshot. If `regular` is true, also mark every remaining unused topic as
+ * idle, so that the following snapshot can remove it. */
 void unused_remove(struct shard *s, bool regular);
 /* Mark the topics that have been unused for a long time as idle, so that the
  * next snapshot removes them. Call this once a second. */
@@ -596,8 +597,9 @@ void cleanup_advance(struct shard *s);
 /* Report that the log is stored up to record `ticket`. This starts a
  * reclamation pass that was waiting for that record. */
 void cleanup_stored(struct shard *s, uint64_t ticket);
-/* Report that the shard's metadata now points to the snapshot that was
- * requested for a new ledger. The older ledgers can then be reclaimed. */
+/* Report that the snapshot from checkpoint_request() is stored, and that the
+ * shard's metadata points to it. The ledgers before the snapshot can now be
+ * reclaimed. */
 void cleanup_snapshot_saved(struct shard *s);
 
 /* watermark.c */
@@ -613,18 +615,23 @@ uint64_t watermark_first_needed(const struct shard *s, uint32_t topic);
 /* Compute each topic's low watermark, its oldest needed message id, from the
  * consume positions in memory. Return 0, or -1 when out of memory. */
 int watermarks_compute(struct shard *s);
-/* Record that a topic is about to be removed. The index identifies topics only by
- * number, so the retention policy of the next topic with this number would
- * otherwise keep the old messages too. Snapshots do not store this record, and
- * nothing is recorded if memory runs out. The old messages then take up space
- * until that policy expires a message of the new topic. */
+/*
+ * Remember the last message id of a topic that is about to be removed. A new
+ * topic may reuse the topic number, and the index would then list the old
+ * messages under the new topic. The remembered id stops the new topic's
+ * retention policy from keeping them.
+ *
+ * The id is not saved in snapshots, and is not remembered when out of memory.
+ * Without it, the old messages take up space until the policy expires a message
+ * of the new topic.
+ */
 void watermarks_note_removal(struct shard *s, uint32_t topic);
 /* Remove the messages that are no longer needed from the index in memory. */
 void watermarks_prune(struct shard *s);
-/* Return the oldest message id that is known to belong to this topic. Topic
- * numbers are reused, so older messages with this number may belong to a
- * removed topic. The result is the lowest of three ids: `limit`, the topic's
- * oldest unconsumed id, and the oldest id recorded for its retention policy. */
+/* Return the oldest message id that is known to belong to this topic, and not
+ * to a removed topic that had the same number. The result is the lowest of
+ * three ids: `limit`, the topic's oldest unconsumed id, and the oldest id
+ * recorded for its retention policy. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

@@ -102,8 +102,9 @@ on_lookup(struct lookup *l, enum bk_status status)
 		narrow(q);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
 		/* The message with id l->id cannot be read, so its time is
-		 * unknown. Treat it as new enough, so that the search does not
-		 * skip a message that the subscriber wants. */
+		 * unknown. Assume that it is not older than the requested time,
+		 * so that the search never skips a message that the subscriber
+		 * wants. */
 		q->high = l->id;
 	} else {
 		fail(q, status);

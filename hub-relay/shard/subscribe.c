@@ -481,9 +481,8 @@ apply_subscribe(struct request *q)
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
 			return (false);
-		/* The count of delivery attempts refers to the first unconsumed
-		 * message. If all messages are consumed, that message does not
-		 * exist yet, so reset the count. */
+		/* sub.tries counts the attempts to deliver the first unconsumed
+		 * message. Reset it if there is no such message. */
 		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
@@ -500,11 +499,11 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Serve the check that BK_SUB_CHECK requests: return true if some subscription
- * keeps every message of the topic until it is consumed. Such a subscription
- * must belong to a local subscriber, and have neither a filter nor a limit on
- * its backlog (message bound). If the requesting client is not permitted to
- * subscribe, also return true if the topic has a retention policy. */
+/* Return true if a message published to the topic would be kept; a client asks
+ * this with BK_SUB_CHECK. That requires a subscription from this region with
+ * neither a filter nor a backlog limit (message bound). For a client that is
+ * not permitted to subscribe, a retention policy on the topic is also
+ * enough. */
 static bool
 is_retained(const struct request *q)
 {

@@ -20,9 +20,9 @@
 #include "hub-relay/persistence/copy_table.h"
 
 #define CHECK_TICKS 60 /* seconds between checks for unused topics */
-/* Removing idle topics requires a new snapshot. If the last snapshot was larger
- * than SNAPSHOT_SMALL bytes, writing one is worthwhile only when at least one
- * topic in SHARE is idle. */
+/* Removing idle topics requires writing a snapshot. If the last snapshot was
+ * larger than SNAPSHOT_SMALL bytes, a new one is requested for this purpose
+ * only when at least 1/SHARE of the topics are idle. */
 #define SNAPSHOT_SMALL (64 << 10)
 #define SHARE 16
 
