@@ -11,9 +11,9 @@
 #include "hub-relay/subscriptions/topics.h"
 
 /* A subscription's message bound limits its backlog to the newest N messages.
- * Return the oldest message id within the largest bound of the topic's
- * subscriptions. Return 0 if a subscription has no bound, or if no message is
- * outside the largest bound. */
+ * Return the id of the oldest of the topic's newest N messages, where N is the
+ * largest bound of its subscriptions. Return 0 if any subscription has no
+ * bound, or if the topic has at most N messages. */
 uint64_t bound_first(const struct topics *t, uint32_t topic);
 
 /* Return a subscription's consume position after skipping the messages that the

@@ -1,9 +1,11 @@
 /*
- * pattern.h - shell patterns that select topics, limited by a peer's rights.
+ * pattern.h - shell patterns that select topics, limited by a client's
+ * permissions.
  *
- * A pattern selects the topics that match both its glob, which the subscriber
- * chose, and its grant, which is the pattern of one subscribe right in the
- * peers file. A peer with several such rights needs one pattern for each.
+ * A pattern consists of two globs, and selects the topics that match both. The
+ * subscriber chooses `glob`. The other, `grant`, is one of the client's
+ * subscribe permissions in the peers file. A client with several such
+ * permissions needs one pattern for each.
  */
 #ifndef HUB_PATTERN_H
 #define HUB_PATTERN_H
@@ -35,8 +37,8 @@ LIST_HEAD(pattern_list, pattern);
 /* Return true if `text` is valid as a pattern's `glob` or `grant`: it has at
  * most BK_TOPIC_MAX bytes and contains no NUL. */
 bool pattern_text_valid(struct bk_bytes text);
-/* Add a pattern, whose glob and grant must be valid. Return NULL when out of
- * memory. */
+/* Add a pattern to the list. `glob` and `grant` must pass pattern_text_valid().
+ * Return NULL when out of memory. */
 struct pattern *pattern_add(struct pattern_list *l, struct bk_bytes glob,
     struct bk_bytes grant);
 void pattern_free(struct pattern *p);

@@ -33,8 +33,8 @@ struct producer {
 	uint64_t id;
 	struct seq_map numbers;
 	uint32_t topic;
-	/* For each list that this producer is on, the index of the next
-	 * producer, or NONE. */
+	/* Index of the next producer of the same topic (next[BY_TOPIC]) and in
+	 * the same hash bucket (next[BY_HASH]), or NONE. */
 	uint32_t next[NCHAINS];
 	uint32_t seen_s;
 };

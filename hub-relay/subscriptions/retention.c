@@ -134,9 +134,9 @@ retention_record(struct retention *k, uint32_t topic, uint64_t id,
 	if (q == NULL && (q = add(k, topic)) == NULL)
 		return (-1);
 	q->bytes += bytes;
-	/* The clock went backwards. Add a sample with the time of the previous
-	 * message. Without that sample, the earlier messages would appear older
-	 * than they are and would expire too soon. */
+	/* If the clock went backwards, add a sample with the previous message's
+	 * timestamp. Otherwise the messages since the last sample would be
+	 * dated by the new, earlier time and would expire too soon. */
 	if (time_ms < q->newest_ms &&
 	    push_mark(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
 		return (-1);
@@ -158,10 +158,10 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/* Return the oldest id that the samples cover. A sample with 0 bytes
-	 * was taken when the retention policy was set, and has the id of the
-	 * last message before that. If the first sample is of that kind, the
-	 * history starts at the next id. */
+	/* The history starts at the first sample's id, unless that sample has 0
+	 * bytes. Such a sample was taken when the retention policy was set. Its
+	 * id belongs to the last message before the policy, so the history
+	 * starts at the next id. */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -237,12 +237,11 @@ retention_all_older(const struct retention *k, uint32_t topic, uint64_t first,
 	for (uint32_t i = 0; i < q->n; i++) {
 		const struct mark *m = &q->marks[i];
 
-		/* Look for a sample that covers all ids below `first` and is
-		 * older than time_ms. The sample taken when the policy was set,
-		 * which has 0 bytes, may have any time if the topic was still
-		 * empty then. Assume that the topic was empty if the sample's
-		 * id is at most topics_floor(), above which the ids of a new
-		 * topic start. */
+		/* A sample whose id is at least `first` - 1 proves the result
+		 * in two cases. Either it was taken before time_ms, or the
+		 * topic had no messages yet. Assume the latter if the sample
+		 * has 0 bytes and its id is at most topics_floor(), above which
+		 * a new topic's ids start. */
 		if (m->id + 1 >= first &&
 		    (m->time_ms < time_ms ||
 			(m->bytes == 0 && m->id <= topics_floor(k->topics))))

@@ -188,12 +188,13 @@ seq_map_add(struct seq_map *n, uint64_t number, uint64_t id, uint32_t count)
 }
 
 /*
- * Encode a run relative to the previous run *before, and then update *before. A
- * run is three varints:
+ * Encode `r`, a run of consecutive sequence numbers and message ids, relative
+ * to the previous run *before. Then set *before to `r`. The encoding is three
+ * varints:
  *
- * - its first sequence number minus the previous run's last one
- * - its first message id minus the id that would continue the previous run
- * - its length
+ * - the run's first sequence number minus the previous run's last one
+ * - the run's first message id minus the previous run's last one, minus 1
+ * - the run's length
  */
 
 static int

@@ -34,8 +34,9 @@ void seq_map_fini(struct seq_map *n);
 bool seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id);
 /* Return the highest sequence number in the map. */
 uint64_t seq_map_last(const struct seq_map *n);
-/* Add `count` consecutive numbers that are not in the map, with consecutive
- * ids. Return 0, or -1 when out of memory. */
+/* Map `count` consecutive sequence numbers, starting at `number`, to
+ * consecutive message ids, starting at `id`. None of the numbers may be in the
+ * map yet. Return 0, or -1 when out of memory. */
 int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id,
     uint32_t count);
 /* Forget the ranges of sequence numbers that are too old for deduplication. A

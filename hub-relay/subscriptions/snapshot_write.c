@@ -24,9 +24,9 @@ struct writer {
 	void *arg;
 	uint64_t npieces;
 	struct bk_buf out;
-	/* The subscriber name and the preferences last written for each slot
-	 * number, or 0. A string that is already in its slot is not written
-	 * again. */
+	/* Snapshot items refer to subscriber names and preferences by slot
+	 * number. These arrays hold the value last written for each slot, or 0,
+	 * so that a value is not written again while it occupies its slot. */
 	uint32_t names[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 };

@@ -162,8 +162,7 @@ int
 topics_reserve(struct topics *t, const struct topics_capacity *capacity)
 {
 	if (t->n > 0)
-		/* Skip the preallocation, because topics were added earlier and
-		 * the arrays exist. */
+		/* Only an empty set of topics is preallocated. */
 		return (0);
 	if (reserve_numbers(t, capacity->numbers + CAPACITY_MIN) == -1 ||
 	    table_reserve(&t->table, capacity->numbers) == -1)

@@ -119,10 +119,10 @@ int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 /* Remove a topic and its subscriptions, and raise topics_floor() to its last
  * id. */
 void topics_forget(struct topics *t, uint32_t number);
-/* Delay the reuse of a removed topic's number. After topics_hold(),
- * topics_add() does not reuse the number until topics_age_holds() has been
- * called twice. A call of topics_age_holds() does not count while a subscriber
- * session still refers to the number. */
+/* topics_hold() stops topics_add() from reusing a removed topic's number until
+ * topics_age_holds() has been called twice. The shard calls topics_age_holds()
+ * before a snapshot. Calls made while a subscriber session still refers to the
+ * number are not counted. */
 void topics_hold(struct topics *t, uint32_t number);
 void topics_age_holds(struct topics *t);
 struct topic *topics_at(const struct topics *t, uint32_t number);
@@ -187,18 +187,19 @@ struct id_range topics_skipped(const struct topics *t, uint32_t number);
  * Record that a topic skipped a range of message ids because log entries were
  * lost. Return 0, or -1 when out of memory.
  *
- * Only one range is kept per topic, so a second call extends the first range.
- * The existing messages between the two ranges then count as skipped too.
- * Skipped ids do not count toward a retention limit on the number of messages.
- * Such a limit may therefore keep too many messages, but never too few.
+ * A topic has only one such range. A second call extends it, so the real
+ * messages between the two losses count as skipped too. A limit on the number
+ * of retained messages ignores skipped ids, so it may then keep too many
+ * messages, but never too few.
  */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
-/* Shorten the range of message ids that the topic skipped after a loss of log
- * entries, so that the range ends before `from`. Call this when a message with
- * id `from` turns out to exist. */
+/* Call this when message `from` turns out to exist, although its id was skipped
+ * because log entries were lost. The ids from `from` onwards then no longer
+ * count as skipped. */
 void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
-/* Return the id of the oldest of the topic's newest `count` messages, not
- * counting skipped ids. Return 0 if the topic has at most `count` messages. */
+/* Count back `count` messages from the topic's end, and return the id of the
+ * message reached. Ids that were skipped because of lost log entries do not
+ * count. Return 0 if the topic has at most `count` messages. */
 uint64_t topics_count_back(const struct topics *t, uint32_t number,
     uint64_t count);
 

@@ -8,9 +8,9 @@
 #define PREFS_MAX 65536
 
 struct prefs_kind {
-	/* The number of the encoded preferences in the table of interned
-	 * strings. If this array element is unused, the field instead links the
-	 * free list: it holds the index of the next unused element, or 0. */
+	/* The encoded preferences, as the number of an interned string. In an
+	 * unused element, this is instead the index of the next element on the
+	 * free list, or 0. */
 	uint32_t name;
 	uint32_t uses;
 };
@@ -23,8 +23,8 @@ struct skipped_ids;
  * Topics are grouped into parts of PART_TOPICS consecutive numbers. Each part
  * has one array of names and one of subscriptions. When a topic's data grows,
  * it moves to the end of the array and leaves a hole. A full array is compacted
- * into a new one with an eighth of spare capacity. Additions are thus cheap on
- * average, and a single addition copies at most one part.
+ * into a new one with 1/8 spare capacity. Adding a topic or subscription is
+ * thus cheap on average, and never copies more than one part.
  */
 #define PART_TOPICS 4096
 
@@ -85,8 +85,8 @@ void topics_drop_subs(struct topics *t, uint32_t number);
 void topics_free_prefs(struct topics *t);
 int topics_init_prefs(struct topics *t, const uint8_t key[16]);
 
-/* If a subscription's consume position is stored in the hash table t->far, free
- * that entry. */
+/* If a subscription's consume position was too large an offset for
+ * sub.consumed, free the entry that holds it in the hash table t->far. */
 void topics_drop_position(struct topics *t, uint32_t number, struct sub *s);
 void topics_free_sparse(struct topics *t);
 size_t topics_sparse_bytes(const struct topics *t);
