@@ -29,17 +29,17 @@
 #define SHARE_MAX 64
 #define KEPT_MAX 4096
 /*
- * A session that must pause its catch-up normally keeps its read position
- * (struct catchup). To limit memory use, a large struct is kept only while the
- * hub has at most KEPT_FEW of these structs in total. A struct is large if it
- * has space for more than KEPT_HITS_MAX index results.
+ * A session that pauses while catching up from the log normally keeps its read
+ * state (struct catchup). To limit memory use, it frees that state if the state
+ * has space for more than KEPT_HITS_MAX index results and the hub has more than
+ * KEPT_FEW read states in total.
  */
 #define KEPT_HITS_MAX 128
 #define KEPT_FEW 16
 /*
- * The maximum number of log entries that are read ahead into the cache, for one
- * session and for the whole hub. The limit is lowered if that many entries of the
- * usual size would fill more than half of the cache.
+ * The maximum number of log entries to read ahead into the cache: AHEAD_MAX for
+ * one session, and AHEAD_TOTAL for all sessions of the hub. The total is
+ * lowered if the entries would fill more than half of the cache.
  */
 #define AHEAD_MAX 48
 #define AHEAD_TOTAL 128
@@ -307,9 +307,9 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 		reader->left = c->resume.left;
 	}
 	/*
-	 * Decode messages until this session has all of its own. If other
-	 * sessions are also behind, decode the rest of the entry too, so that
-	 * share_messages() can serve them.
+	 * Decode the entry up to the last message of this session's topic. If
+	 * other sessions are also behind, decode the rest of the entry too, so
+	 * that share_messages() can send them their messages.
 	 */
 	while ((wants_more = a->next <= c->hits[c->i].last) || d->nbehind > 1) {
 		c->resume.len = payload.len;
@@ -403,11 +403,11 @@ read_next(struct sub_session *a)
 }
 
 /*
- * End a session's catch-up, because the index lists no more of its messages. If
- * the topic has newer stored messages, they are lost, so report them now.
- * Otherwise the loss would go unnoticed until the next message is sent.
- * Messages that are still being written are not indexed yet and do not count as
- * lost.
+ * End a session's catch-up, because the index lists no more messages of its
+ * topic. If the topic's last id shows that more messages were stored, they are
+ * lost. Report the loss now, or it would go unnoticed until the next message is
+ * sent. Messages that are still being written are not indexed yet, and do not
+ * count as lost.
  */
 static void
 finish(struct sub_session *a)
@@ -448,10 +448,11 @@ use_entry(struct sub_session *a, enum bk_status status,
 		return (false);
 	} else {
 		c->entries++;
-		/* If the only lagging session is reading a long backlog, let
-		 * the cache evict this entry first. The backlog then does not
-		 * displace other entries. The next read also reuses this
-		 * entry's memory, which is still in the CPU cache. */
+		/* If this session is reading a long backlog and no other
+		 * session lags, make this entry the first that the cache
+		 * evicts. The backlog then does not displace other entries, and
+		 * the next read reuses memory that is still in the CPU
+		 * cache. */
 		if (c->entries > AHEAD_MAX && a->deliver->nbehind == 1)
 			log_demote(a->deliver->log, c->hits[c->i].pos);
 	}

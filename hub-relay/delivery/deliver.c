@@ -197,9 +197,10 @@ deliver_detach(struct sub_session *a)
 	session_free(a);
 }
 
-/* Allocate a placeholder session to remember that this connection lost the
- * subscription. The old session cannot serve as the placeholder, because it may
- * be in the catch-up queue and cannot be removed from there. */
+/* Detach the session, and leave a placeholder session which records that its
+ * connection lost the subscription. The placeholder is newly allocated, because
+ * the old session may be in the catch-up queue, which cannot remove it
+ * early. */
 void
 deliver_evict(struct sub_session *a)
 {

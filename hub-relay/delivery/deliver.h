@@ -192,10 +192,10 @@ size_t deliver_count(const struct deliver *d);
 /* Return the number of sessions that must catch up from the log. */
 size_t deliver_behind(const struct deliver *d);
 /*
- * Among a topic's transient sessions (those without a stored subscription),
- * return the lowest message id that has not been sent yet, or UINT64_MAX if
- * there is no such session. Sessions that flow control has blocked count only
- * if `blocked` is true.
+ * Return the lowest message id that a transient session of the topic has yet to
+ * be sent, or UINT64_MAX if there is no such session. A transient session has
+ * no stored subscription. Sessions that flow control has blocked are ignored
+ * unless `blocked` is true.
  */
 uint64_t deliver_first_unsent(const struct deliver *d, uint32_t topic,
     bool blocked);

@@ -58,9 +58,10 @@ struct sub_session {
 		/* Unique value that deliver_start() checks, because session
 		 * numbers are reused. Valid only in SESSION_WAITING. */
 		uint64_t generation;
-		/* The catch-up state, or NULL; valid in every state except
-		 * SESSION_WAITING. It always exists in SESSION_READING, and may
-		 * be kept in SESSION_BLOCKED and SESSION_QUEUED. */
+		/* The session's progress in reading missed messages from the
+		 * log, or NULL. It is always set in SESSION_READING, and may be
+		 * kept in SESSION_BLOCKED and SESSION_QUEUED. In
+		 * SESSION_WAITING, the union holds `generation` instead. */
 		struct catchup *catchup;
 	};
 	struct filter *filter; /* NULL if there is no filter */
@@ -110,8 +111,8 @@ struct sub_session {
 struct idle {
 	struct idle_group **groups; /* indexed by group number minus 1 */
 	uint32_t ngroups;
-	/* Number of the first element of `groups` that is free for reuse, or 0
-	 * if there is none. */
+	/* Head of the free list of `groups`, as a group number; 0 if the list
+	 * is empty. */
 	uint32_t unused;
 	/*
 	 * A hash table of the groups whose connection is open, keyed by
@@ -120,8 +121,8 @@ struct idle {
 	struct bk_hub_table open;
 	size_t count; /* subscriptions in the groups of open connections */
 	/*
-	 * A subscriber may have consumed all of its messages, so idle_tick()
-	 * must look for idle sessions and free them.
+	 * Set when a session may have become idle, so that the next idle_tick()
+	 * looks for idle sessions and frees them.
 	 */
 	bool sweep_due;
 };
@@ -265,17 +266,17 @@ void window_free(struct sub_session *a);
 
 /* deliver.c */
 
-/* Free a session. Unlike deliver_detach(), this never decrements the
- * subscription's count of delivery attempts. */
+/* Free a session. deliver_detach() also takes back the delivery attempt that
+ * was counted at attach time if no message was sent; this function does not. */
 void session_free(struct sub_session *a);
 /* Send messages of a session's topic until flow control stops the session. `m`
  * holds `n` messages in id order, and `n` is at most DELIVER_MAX. Skip those
  * that the session already has or that its filter rejects. Return true if no
  * message is left to send. */
 bool session_send(struct sub_session *a, const struct record *m, size_t n);
-/* Call this after skipping messages. If the subscriber has consumed everything
- * that it was sent, the function tells the shard that the consume position has
- * advanced. */
+/* Call this after skipping messages, for example because of a filter. If the
+ * subscriber has acknowledged every message sent to it, the skipped messages
+ * count as consumed, and the shard is told so through events.moved(). */
 void session_skipped(struct sub_session *a);
 /* Stop sending new messages to a session. The session later catches up by
  * reading them from the log. */

@@ -108,8 +108,8 @@ group_new(struct deliver *d, const struct session_params *p, uint64_t hash)
 	return (g);
 }
 
-/* Mark a group of idle subscriptions as closed, and remove it from its
- * connection. All subscriptions of the group then count as disconnected. */
+/* Disconnect all idle subscriptions of a group at once, by unlinking the group
+ * from its connection and setting g->client to NULL. */
 static void
 group_close(struct idle_group *g)
 {
@@ -369,9 +369,10 @@ idle_end_all(struct deliver *d, const char *why)
 		group_close(g);
 	}
 	/*
-	 * Attaching counted as a delivery attempt, but these subscribers were
-	 * sent no message. visit_all() takes those attempts off the count, so
-	 * that the shard's final snapshot does not store them.
+	 * Attaching counted as a delivery attempt, but these idle subscribers
+	 * were sent no message. Now that their groups are closed, visit_all()
+	 * undoes those attempts, so that the shard's final snapshot does not
+	 * store them.
 	 */
 	visit_all(d, NULL);
 }
