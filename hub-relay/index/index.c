@@ -1,9 +1,10 @@
 /*
- * index.c - maintains the open segment and the directory of finished segments.
+ * index.c - maintains the message index: the in-memory index of the newest
+ * (open) log segment, and the list of finished segments.
  *
- * In the open segment, the items of a topic form a list that starts at
- * topic.recent, newest first. Removing a topic discards the head of that list,
- * so a later topic with the same number does not see the old items.
+ * In the in-memory index, the items of a topic form a linked list that starts
+ * at topic.recent, newest first. Removing a topic discards that link, so a
+ * later topic with the same number does not see the old items.
  */
 #include "hub-relay/index/index_impl.h"
 
@@ -144,9 +145,9 @@ put_topic(const struct index *ix, struct segment_writer *w, struct head head,
 }
 
 /* Return the total size of the indexed messages of the topics in `heads`.
- * Unlike ix->bytes, the result excludes removed topics. If it included them,
- * the code that frees log space would count their bytes as belonging to the
- * remaining topics. */
+ * Unlike ix->bytes, the result excludes removed topics. Reclamation divides
+ * this size among the messages that the index lists, so including removed
+ * topics would make it overestimate the needed bytes. */
 static uint32_t
 bytes_of(const struct index *ix, const struct head *heads, size_t n)
 {
@@ -336,9 +337,10 @@ save_item(const struct item *item, struct bk_buf *out)
 	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
 }
 
-/* Save the in-memory index (ix->items), but omit the elements of removed
- * topics. Each existing topic links its elements from newest to oldest, so one
- * backward pass over the array finds all elements to keep. */
+/* Append the in-memory index (ix->items) to a snapshot, without the elements of
+ * removed topics. An element is kept if it can be reached from an existing
+ * topic's `recent` field through the `before` links. Those links point
+ * backwards, so one backward pass finds all such elements. */
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {

@@ -101,9 +101,9 @@ void index_walk_limit(struct index_walk *w, uint64_t id);
 /*
  * Remove unneeded messages from the in-memory index. keep() is called for each
  * hit (a topic's messages in one log entry) with its approximate size, and
- * returns false to remove the hit. keep() must not remove a hit while it keeps
- * an older hit of the same topic. After a removal, index walks also skip all
- * older messages of the topic, so that readers see no gap.
+ * returns false to remove the hit. It must remove a topic's hits oldest first.
+ * Removing a hit also hides the topic's finished segments from index walks, so
+ * that a reader never gets older messages followed by a gap.
  */
 typedef bool index_keep_fn(void *arg, uint32_t topic,
     const struct index_hit *hit, size_t bytes);

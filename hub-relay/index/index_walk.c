@@ -49,11 +49,13 @@ struct index_walk {
 	bool due;
 	uint32_t topic;
 	uint64_t from;
-	/* Lowest id to accept when scanning a segment whose index is lost. */
+	/* Set by index_walk_limit(). If a segment's index record is lost, the
+	 * walk reads its entries and ignores message ids below this value. */
 	uint64_t limit;
 	/* Last segment whose messages were passed to the callback. */
 	uint32_t done;
-	/* Next older segment to check while searching for id `from`, or 0. */
+	/* The next segment to read in the backward search for message id
+	 * `from`, or 0 if no such search is running. */
 	uint32_t back;
 	/* Stack of segments whose messages are yet to be returned, oldest on
 	 * top. */
@@ -71,23 +73,22 @@ struct index_walk {
 	 * walk has followed. At LINKS_BEFORE_PROBE, counting stops and the walk
 	 * may start to jump further back. */
 	unsigned links;
-	/* Consecutive jumps to an older segment that did not find the topic
-	 * there. */
+	/* How many jumps in a row missed the topic. Each miss halves the
+	 * distance of the next jump back. */
 	unsigned misses;
 	/*
-	 * The search can jump back over segments to `back`, which may have no
-	 * message of the topic. In that case the search continues at segment
-	 * `fallback`. The field is 0 if `back` was not reached by a jump.
+	 * If the backward search reached segment `back` by a jump, this is the
+	 * segment to continue with if `back` has no message of the topic.
+	 * Otherwise it is 0.
 	 */
 	uint32_t fallback;
 	struct log_read *read;
 	/* Number of the segment whose index record is being read. */
 	uint32_t reading;
 	struct index_scan scan;
-	/* Each index record names the previous segment that has messages of the
-	 * topic. This flag means that such a record was lost, so older segments
-	 * are being checked one by one. Segment `back` may then have no message
-	 * of the topic. */
+	/* True while older segments are checked one by one for the topic,
+	 * because the index record with the link to its previous segment is
+	 * lost. Segment `back` may then have no message of the topic. */
 	bool searching;
 	struct index_hit *hits;
 	size_t nhits, hits_size;
@@ -131,10 +132,11 @@ push_pending(struct index_walk *w, uint32_t before)
 }
 
 /*
- * Choose the next segment of the backward search. This is `before`, the topic's
- * previous segment, for the first few steps. After that, jump halfway to the
- * oldest segment that remains to be searched. Each jump that does not find the
- * topic halves the distance of the next one.
+ * Choose the next segment to read in the backward search. For the first
+ * LINKS_BEFORE_PROBE steps, this is `before`, the previous segment with
+ * messages of the topic. After that, jump from `before` halfway to the oldest
+ * unsearched segment. Each jump that does not find the topic halves the
+ * distance of the next jump.
  */
 static void
 step_back(struct index_walk *w, uint32_t before)

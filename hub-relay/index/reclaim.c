@@ -21,8 +21,8 @@
 /* The minimum number of small ledgers that are worth merging into one. */
 #define MANY 4
 #define RUN_MAX 64 /* maximum number of ledgers that one copy replaces */
-/* While the bookies are read-only, ledgers are copied only if that frees at
- * least this many times the bytes that the copy writes. */
+/* While the bookies are read-only, ledgers are compacted only if the bytes
+ * freed are at least RESERVE_GAIN times the bytes written. */
 #define RESERVE_GAIN 4
 
 /* A run of consecutive ledgers in the shard's list of ledgers. */
@@ -169,13 +169,13 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 /* Functions that choose the ledgers to copy. */
 
 /*
- * Return whether a sequence of consecutive ledgers should be replaced by one
- * copy of their needed data. That is worthwhile if it frees at least as many
- * bytes as it writes, or if it merges many small ledgers.
+ * Return true if a run of consecutive ledgers should be replaced by one copy of
+ * their needed data. That is worthwhile if it frees at least as many bytes as
+ * it writes, or if it merges at least MANY ledgers.
  *
- * A merge has one more condition: unless the merged ledger is tiny, it must
- * hold at least twice as much needed data as the largest ledger that it
- * replaces. Otherwise long-lived messages would be copied again in every merge.
+ * A merge must also copy at most RECLAIM_MIN bytes, or else no single ledger
+ * may hold more than half of the needed data. Otherwise long-lived messages
+ * would be copied again in every merge.
  */
 static bool
 is_worth_copying(const struct reclaim *r, const struct run *run)

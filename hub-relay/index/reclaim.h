@@ -27,9 +27,10 @@ struct reclaim;
 
 struct reclaim_mode {
 	bool delete_only; /* only delete unneeded ledgers; do not compact any */
-	/* The client that writes the copies while the bookies are read-only,
-	 * and otherwise NULL. With this client, a ledger is copied only if that
-	 * frees far more space than it uses. */
+	/* The BookKeeper client that may write to read-only bookies, or NULL
+	 * unless the bookies are read-only. If it is set, it writes the
+	 * compacted ledgers, and only those that free far more space than they
+	 * use. */
 	struct bk_client *reserve;
 };
 

@@ -73,7 +73,7 @@ struct reclaim {
 	struct copier *copier;
 	bool copied_loss; /* a lost entry was found while copying ledgers */
 
-	/* Ids of the ledgers to remove from the shard's node and then
+	/* Ids of the ledgers to remove from the shard's metadata and then
 	 * delete. */
 	int64_t *obsolete;
 	size_t nobsolete, obsolete_size;

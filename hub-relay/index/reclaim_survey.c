@@ -7,8 +7,9 @@
  * one stopped. The limit is much higher for segments without needed messages,
  * so that ledgers can be deleted as fast as they are filled.
  *
- * The index covers only messages. The survey finally looks up the lengths of
- * the ledgers, so that all other records count as unneeded bytes too.
+ * As its last step, the survey looks up each ledger's length. The unneeded
+ * bytes are that length minus the needed messages, and so include the records
+ * that are not messages, which the index does not list.
  */
 #include "hub-relay/index/reclaim_impl.h"
 
@@ -128,9 +129,9 @@ is_in_tail(const struct reclaim *r, const struct bk_shard_ledger *g)
 	    r->from == 0 && g->first >= claim_at(r->claim)->snapshot.ledger);
 }
 
-/* Scale `length` bytes by the fraction `now` / `before`. This estimates the
- * size that is left when only `now` of the original `before` items remain.
- * Return `length` if `before` is unknown (not positive). */
+/* Return `length` * `now` / `before`: the estimated bytes that remain when only
+ * `now` of a ledger's `before` messages or entries are kept. Return `length` if
+ * `before` is unknown (not positive). */
 static size_t
 remaining_share(int64_t length, uint64_t now, int64_t before)
 {
@@ -252,9 +253,10 @@ assign_positions(struct reclaim *r)
  * needed. */
 
 /*
- * Count a hit (a topic's messages in one log entry) from the in-memory index.
- * Return false, which removes the hit from the index, if its messages are
- * unneeded and its ledger is about to be reclaimed.
+ * Add a hit (a topic's messages in one log entry) from the in-memory index to
+ * its ledger's total of needed bytes, if the hit is needed. Return false, which
+ * removes the hit from the index, if it is unneeded and its ledger is about to
+ * be reclaimed.
  */
 static bool
 examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
@@ -408,10 +410,9 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
  *
  * - If that ledger may be reclaimed, stop once the search has reached one of
  *   its work limits.
- * - Otherwise continue, in order to measure how much of the remaining log is
- *   needed. The exception is when the caller of reclaim_run() keeps ledgers
- *   that are older than the snapshot, because replacing the newer ledgers would
- *   then free nothing.
+ * - Otherwise the search only measures how much space a new ledger and snapshot
+ *   would free. Stop if r->keep_from keeps a ledger from before the current
+ *   snapshot, because all later ledgers must then be kept anyway.
  */
 static bool
 stops_before(const struct reclaim *r, uint32_t ledger)
