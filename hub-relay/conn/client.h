@@ -3,8 +3,8 @@
  * client connection.
  *
  * A connection can close at any time, and its output buffer is limited. The
- * event loop reports when a connection has closed or its buffer has drained.
- * The functions here never report either event themselves.
+ * callbacks for a closed connection and for a drained buffer run only from the
+ * event loop, never during a call of the functions in this file.
  */
 #ifndef HUB_CLIENT_H
 #define HUB_CLIENT_H

@@ -25,8 +25,10 @@ enum {
 	PAUSED_HANDOVER = 1 << 2,
 };
 
-/* What the hub knows about a connection as a consumer of durable subscriptions;
- * see network/standby.c and network/share.c. */
+/* What the hub knows about a connection as a consumer of durable subscriptions.
+ * A standby is a connection that waits for a subscription that is in use
+ * (network/standby.c). A worker is one of the consumers among which a shared
+ * subscription divides its messages (network/share.c). */
 struct consumer {
 	/* Hash of the connection's subscriber name. It is 0 before the first
 	 * name is seen, and ANY_NAME if the connection has used several. */
@@ -43,28 +45,27 @@ struct consumer {
 	int unread;
 	bool is_standby;
 	/*
-	 * Every SUBSCRIBE that the client sent as a standby had the mode
-	 * BK_HUB_ATTACH. The client therefore cannot create a missing
-	 * subscription, and must wait for another client to do so.
+	 * True if the client, while waiting for a subscription, has only sent
+	 * SUBSCRIBE requests in mode BK_HUB_ATTACH. It therefore cannot create
+	 * a missing subscription, and must wait for another client to do so.
 	 */
 	bool attaches;
 	/*
-	 * Two deadlines, in monotonic time, at which to tell this standby to
-	 * subscribe again. One or both are set when a subscription may have
-	 * become available. `soon` has a short delay. `later` has a delay that
-	 * lets a disconnected consumer reconnect first. 0 means that the
-	 * deadline is not set.
+	 * When to tell this waiting client (a standby) to subscribe again
+	 * because a subscription may have become free, in monotonic time; 0 if
+	 * unset. `soon` is set with a short delay. `later` is set with a longer
+	 * one, which lets a disconnected consumer reconnect first.
 	 */
 	int64_t soon, later;
 	LIST_ENTRY(client) waiting;
 	LIST_HEAD(, worker) workers;
 	/*
-	 * The connection's workers that wait for a message because the
-	 * connection could not accept one when it was their turn.
+	 * This connection's consumers of shared subscriptions (workers) that
+	 * are passed over until the connection can accept messages again.
 	 */
 	struct workers stalled;
-	/* The size and number of the messages that the connection's workers
-	 * have not acknowledged. */
+	/* Total size and number of the unacknowledged messages that shared
+	 * subscriptions have sent to this connection. */
 	size_t held_bytes;
 	uint32_t nheld;
 	/* Limit on `nheld`, the number of messages that the connection's
