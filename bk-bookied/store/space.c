@@ -28,8 +28,8 @@
 #define CHECK_INTERVAL (2 * BK_SECOND)
 /* The ballast file reserves disk space for compaction, which must copy the live
  * part of an entry log before it can delete the log. On a disk with less than
- * ROOMY bytes free, the file is enlarged to 1/BALLAST_SHARE of the maximum size
- * of a memtable flush. */
+ * ROOMY bytes free, the ballast file's size is at least the maximum size of a
+ * memtable flush divided by BALLAST_SHARE. */
 #define ROOMY (UINT64_C(4) << 30)
 #define BALLAST_SHARE 3
 /* A disk counts as nearly full if this many more memtable flushes would raise
@@ -38,8 +38,9 @@
 
 struct dir_state {
 	const char *dir;
-	/* Descriptor of the directory's lock, or -1 if the directory appears
-	 * earlier in the list and is locked there. */
+	/* The descriptor that holds the lock on the directory. It is -1 if the
+	 * same directory is configured twice and an earlier element holds the
+	 * lock. */
 	int lock;
 	dev_t device;
 	bool is_full;

@@ -53,15 +53,17 @@ void space_full(struct space *sp, const char *dir);
 /* If `dir` is full, delete its ballast file to free the space that the file
  * reserves. */
 void space_release(struct space *sp, const char *dir);
-/* Check the disk usage immediately. Call this after deleting files. */
+/* Call this after deleting files. If a data directory is full or nearly full,
+ * it schedules an immediate check of the disk usage. */
 void space_freed(struct space *sp);
 
 /* Return whether all data directories are full; space_why() gives the
  * details. */
 bool space_readonly(const struct space *sp);
 const char *space_why(const struct space *sp);
-/* Return whether some data directory is full or nearly full, which means that
- * a few flushes would bring its disk usage to `low_mark`. */
+/* Return whether some data directory is full or nearly full. It is nearly full
+ * if a few more flushes would raise its disk usage to the --disk-resume
+ * threshold (`low_mark`). */
 bool space_is_tight(const struct space *sp);
 /* Return the free bytes in dir as of the last check. */
 uint64_t space_avail(const struct space *sp, const char *dir);

@@ -51,10 +51,11 @@ store_schedule_sync(struct store *s)
 {
 	if (s->sync_scheduled)
 		return;
-	/* Defer journal_end_iteration() to the end of the loop iteration. It
-	 * delivers journal events, which could freeze the memtable while the
-	 * caller is still changing it. If deferring fails, use journal_push(),
-	 * which delivers no events. */
+	/* Submit the records at the end of the loop iteration, not now.
+	 * journal_end_iteration() runs callbacks that could freeze the memtable
+	 * while our caller is still changing it. If the call cannot be
+	 * deferred, submit the records with journal_push(), which runs no
+	 * callbacks. */
 	if (bk_loop_later(s->loop, end_iteration, s) == 0)
 		s->sync_scheduled = true;
 	else
@@ -110,7 +111,8 @@ on_journal_capacity(void *arg)
 	store_update(arg);
 }
 
-/* Called after each periodic check of the disk usage. */
+/* Run the periodic housekeeping. This is called after each check of the disk
+ * usage. */
 static void
 on_space_checked(void *arg)
 {

@@ -36,8 +36,8 @@ struct store_config {
 	 * free space, or if a data disk is small. */
 	size_t memtable_bytes;
 	size_t journal_max; /* Maximum size of a journal segment. */
-	/* Size of each data directory's ballast file, which reserves disk
-	 * space. */
+	/* Size in bytes of each data directory's ballast file. That file
+	 * reserves disk space, and is deleted when the disk is full. */
 	size_t ballast_bytes;
 	/* If true, the ballast file (reserved disk space) is made smaller than
 	 * ballast_bytes when a data disk is small. */
@@ -47,8 +47,9 @@ struct store_config {
 	/* Start even if data was lost. All ledgers are then put in limbo, that
 	 * is, marked as possibly missing entries. */
 	bool accept_damage;
-	/* The metadata store's copy of the manifest's generation counter, which
-	 * grows while the bookie runs. If the manifest has a lower value, the
+	/* The generation counter that this bookie last saved in the metadata
+	 * store. The counter grows while the bookie runs and is also kept in
+	 * the manifest. A lower value in the manifest shows that the
 	 * directories were restored from an old backup. */
 	uint64_t generation;
 	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
@@ -63,7 +64,8 @@ struct store_events {
 	/* Every change up to and including journal position `position` is
 	 * durable. */
 	void (*synced)(void *arg, uint64_t position);
-	/* A change that failed with BK_ECANCELED may now be retried. */
+	/* Called when requests that were deferred for lack of memory or space
+	 * (BK_ECANCELED) may be retried. */
 	void (*capacity)(void *arg);
 	/* Called when a full or hung disk makes the bookie read-only, and again
 	 * when the bookie becomes writable. `why` describes the change. */
@@ -115,8 +117,8 @@ struct store_add {
 	struct bk_bytes entry;
 	/* The entry's timestamp in ms since 1970, or BK_TIME_UNKNOWN. */
 	int64_t time_ms;
-	/* `entry` is an entry batch (wire/bookie/batch.h), in which no entry may be longer
-	 * than `entry_max` bytes. */
+	/* True if `entry` is a batch of entries (wire/bookie/batch.h). No entry
+	 * in the batch may be longer than `entry_max` bytes. */
 	bool is_batch;
 	size_t entry_max;
 	/* A recovery add, which is accepted even if the ledger is fenced. */
@@ -168,8 +170,8 @@ struct store_ledger {
 	int64_t last_entry; /* Highest stored entry id, or -1. */
 	int64_t lac;        /* Highest LAC seen, or -1. */
 	bool has_explicit_lac;
-	/* Journal position of the last change, or 0 if that change is
-	 * durable. */
+	/* Journal position of the ledger's last change, or 0 if that change has
+	 * already been synced. */
 	uint64_t unsynced;
 };
 void store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *l);
@@ -239,15 +241,14 @@ uint64_t store_ledger_bytes(struct store *s, int64_t ledger_id);
  * a request is refused because of the fence. */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
 
-/* List the ledgers in limbo, which are those that may have lost entries. *all
- * is set if unknown ledgers are in limbo too. The caller frees *ids. Return -1
- * if memory runs out. */
+/* List the ledgers in limbo, which are those that may have lost entries. Set
+ * *all if every ledger is in limbo, even those that this bookie has no record
+ * of. The caller frees *ids. Return -1 if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/* Call this while all ledgers are in limbo (may have lost entries), including
- * ledgers that this bookie has no record of. Afterwards, only the ledgers
- * stored on this bookie and the ledgers in `ids` are in limbo. Return -1 if the
- * call must be retried. */
+/* End the state in which every ledger of the cluster is in limbo (may have lost
+ * entries). Only the ledgers stored on this bookie and the ledgers in `ids`
+ * stay in limbo. Return -1 if the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /* Take a closed ledger out of limbo. The caller must have verified that this
  * bookie has all the entries that it should have. Return -1 if the call must be
@@ -299,8 +300,8 @@ struct store_scrubbing {
 	bool is_running;
 	uint64_t passes;      /* Scrub passes completed since startup. */
 	uint64_t done, total; /* Progress of the current pass, in bytes. */
-	/* Number of damaged file locations that the current or last scrub pass
-	 * found. */
+	/* Number of damaged places in entry logs and index files that the
+	 * current or last scrub pass found. */
 	uint64_t damaged;
 	int64_t every; /* Scrub period in ns. */
 };

@@ -63,9 +63,10 @@ open_batch(struct store *s, const struct store_add *add)
 	return (BK_OK);
 }
 
-/* Check whether the storage can accept an add now. A high-priority add is
- * allowed even on a full disk, because the journal has segments in reserve.
- * Every add is refused if the memtables are full and cannot be flushed. */
+/* Check whether the storage can accept an add now. An ordinary add is refused
+ * in read-only mode. A high-priority add is refused only if the active memtable
+ * is full and cannot be flushed. Return BK_ECANCELED if the add must wait for a
+ * flush. */
 static enum bk_status
 check_mode(struct store *s, const struct store_add *add)
 {
@@ -102,9 +103,9 @@ struct incoming {
 	int64_t entry_id;
 	int64_t time_ms;
 	/* True if a memtable already holds an identical entry, so that nothing
-	 * needs to be written. An entry that matches a flushed entry is written
-	 * again: the comparison may have used a cached copy, while the copy on
-	 * disk is damaged. */
+	 * needs to be written. This stays false if the identical entry is in an
+	 * entry log. The comparison may have used a cached copy while the copy
+	 * on disk is damaged, so the entry is written again. */
 	bool is_stored;
 };
 
@@ -120,9 +121,9 @@ refuse_conflict(const struct store_add *add, const struct ledger *l,
 	    "been reused after the metadata was restored from a backup; "
 	    "see RESTORING METADATA in bk-operate(7)",
 	    l->id, entry_id);
-	/* Choose the status by its effect on the client: BK_EFENCED stops an
-	 * ordinary writer, and BK_EIO makes a recovering client use another
-	 * bookie. */
+	/* The protocol has no status for a conflict, so choose one with the
+	 * right effect: BK_EFENCED stops an ordinary writer, and BK_EIO makes a
+	 * recovering client use another bookie. */
 	return (add->recovery ? BK_EIO : BK_EFENCED);
 }
 

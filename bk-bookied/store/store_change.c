@@ -137,8 +137,9 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	}
 	if (l->deleted)
 		store_revive(s, l);
-	/* If the bookie lost data of unknown ledgers, this ledger may be one of
-	 * them, so it starts in limbo. */
+	/* The bookie lost data and does not know which ledgers were affected.
+	 * This ledger may be one of them, so mark it as possibly missing
+	 * entries. */
 	if (s->limbo_all)
 		l->limbo = 1;
 	l->key = number & KEYS_MAX;
@@ -153,9 +154,11 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 /*
  * Find the ledger that a request modifies, and check its master key. If the
  * ledger has no key yet, set it to `key`. If the bookie may have lost the
- * original key, only a recovery request may set a new one. Return BK_OK or an
- * error status. An error response must wait until the journal is durable up to
- * *position.
+ * original key, only a recovery request may set a new one.
+ *
+ * Return BK_OK or an error status, which is `tombstone_status` for a ledger
+ * that was fenced and then deleted. An error response must wait until the
+ * journal is durable up to *position.
  */
 static enum bk_status
 authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,

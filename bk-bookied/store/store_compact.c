@@ -59,9 +59,10 @@ is_number_usable(const struct store *s)
 	    (s->frozen == NULL || memtable_number(s->frozen) > number));
 }
 
-/* Reserve a log number for the compaction's output. Compaction may use that
- * number only after all memtables with lower log numbers have been flushed, so
- * flush the active memtable unless it is empty. */
+/* Reserve a log number for the compaction's output. The number becomes usable
+ * once all memtables with lower log numbers have been flushed, so start to
+ * flush the active memtable. If that memtable is empty, give it a higher number
+ * instead. */
 static void
 reserve_number(struct store *s)
 {
@@ -136,9 +137,9 @@ compact_failed(struct store *s, struct compacting *c)
 	if (disk_is_full(error)) {
 		space_full(s->space, c->config.dir);
 		delay = is_repeated ? RETRY_FULL_AGAIN : RETRY_FULL;
-		/* If compaction has failed repeatedly, give up the operator's
-		 * request for it, so that the operator's command does not wait
-		 * indefinitely for free space. */
+		/* If the disk was full twice in a row, cancel the operator's
+		 * compaction request. The operator's command would otherwise
+		 * wait indefinitely for free space. */
 		t->is_requested = t->is_requested && !is_repeated;
 	} else if (!disk_is_exhausted(error))
 		mark_bad(t, c->old, c->config.nold);

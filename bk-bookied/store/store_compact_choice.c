@@ -26,14 +26,16 @@
 #define GAIN_MIN_TIGHT (128 * UINT64_C(1024))
 #define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
 
-/* An entry log counts as small if it has fewer than SMALL bytes or consists
- * largely of small extents. Once there are SMALL_MANY small logs, they are
- * combined even if they hold no obsolete data. */
+/* An entry log counts as small if it has fewer than SMALL bytes, or if more
+ * than a quarter of its live data is in small extents that compaction could
+ * merge. Once there are SMALL_MANY small logs, they are combined even if they
+ * hold no obsolete data. */
 #define SMALL MIB
 #define SMALL_MANY 16
 
-/* A compaction blocks the other background tasks. Its input is therefore
- * limited to what it can copy in this many seconds at the configured rate. */
+/* A compaction blocks the other background tasks, so its size is limited. It
+ * copies at most as much as the configured rate allows in this many seconds.
+ * That limit is clamped to between TARGET_MIN and TARGET_MAX bytes. */
 #define TARGET_SECONDS 8
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
@@ -42,7 +44,8 @@
  * that it does not fill the disk and can later be compacted itself. The limit
  * does not apply if there is only one input log. */
 #define FREE_SHARE 16
-/* Allowance for the headers of the output log and its index. */
+/* Bytes added to the estimated output size of a compaction, for the headers of
+ * the output log and its index. */
 #define OUTPUT_OVERHEAD (32 * UINT64_C(1024))
 
 static bool
@@ -97,8 +100,8 @@ dead_threshold(const struct store *s)
 	    space_is_tight(s->space) ? DEAD_PERCENT_TIGHT : DEAD_PERCENT_AUTO);
 }
 
-/* Return whether log `l` can be compacted. mark_compacted() sets l->bytes to 0
- * for a log that was already compacted. */
+/* Return whether log `l` can be compacted. It cannot if it is damaged, is no
+ * longer used, or was already compacted (l->bytes is then 0). */
 static bool
 is_candidate(const struct store_tasks *t, const struct log_usage *l)
 {
@@ -163,9 +166,10 @@ list_candidates(const struct store *s, bool small, size_t *n)
 	return (list);
 }
 
-/* Return the minimum number of bytes that a compaction must free. The minimum
- * is lower on a nearly full disk, which may have space only for the output of a
- * small compaction. */
+/* Return the minimum number of bytes that a compaction must free. There is no
+ * minimum if an operator requested the compaction. The minimum is lower on a
+ * nearly full disk, which may have space only for the output of a small
+ * compaction. */
 static uint64_t
 minimum_gain(const struct store *s)
 {

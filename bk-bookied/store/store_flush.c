@@ -22,7 +22,8 @@
 #include <string.h>
 
 #define RETRY_AFTER BK_SECOND
-/* Allowance for the index file and the headers that a flush writes. */
+/* Bytes added to the estimated size of a flush, for the index file and the
+ * headers. */
 #define FLUSH_OVERHEAD (UINT64_C(256) * 1024)
 
 /* Call ledgers_age() whenever the journal position has advanced by this much.
@@ -48,8 +49,9 @@ struct store_flush {
 	/* Time since which adds have had to wait for a flush, or 0. */
 	int64_t blocked_since;
 
-	/* The ledgers that were deleted after the memtable was frozen. Each
-	 * element is the memtable reference of one ledger's newest entry. */
+	/* The ledgers that were deleted while the memtable was being flushed. A
+	 * retry of the flush omits their entries. Each element is the reference
+	 * (location) of one ledger's newest entry in that memtable. */
 	uint32_t *removed;
 	size_t nremoved, cap;
 	/* Journal position of the last ledger deletion in `removed`. */
@@ -81,10 +83,10 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
  * Flush a memtable, and add the new entry log to the manifest. After a failure,
  * *dir is the directory that could not be written.
  *
- * The manifest has a flag that puts all ledgers in limbo (marks them as
- * possibly missing entries) at the next start. The flush stores the ledgers'
- * limbo state itself, so this function clears that flag, except during journal
- * replay.
+ * After data loss, a flag in the manifest makes the next start put all ledgers
+ * in limbo (mark them as possibly missing entries). Once journal replay is
+ * over, a flush stores these marks with the ledgers. The flag is then no longer
+ * needed, so clear it.
  */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
@@ -97,8 +99,9 @@ write_files(struct store *s, const struct memtable *m, const char **dir,
 		*dir = s->dirs[0];
 		return (-1);
 	}
-	/* Ignore a failure to clear the flag. The next start then marks all
-	 * ledgers as possibly missing entries again, which is safe. */
+	/* Ignore a failure to clear the manifest's limbo flag. The next start
+	 * then marks all ledgers as possibly missing entries again, which is
+	 * safe. */
 	if (s->journal != NULL)
 		(void)manifest_set_limbo(s->manifest, false);
 	return (0);
@@ -257,13 +260,12 @@ clear_stale_ref(void *arg, struct ledger *l)
 /*
  * Create the memtable that follows the active one.
  *
- * Memtable entries are located by 32-bit references, which restart from the
- * beginning after REF_LIMIT. A ledger's `newest` field may still hold a
- * reference into a flushed memtable, and after the restart that reference could
- * point to an unrelated entry. At a restart, this function therefore clears
- * every `newest` field that points outside the active memtable. The next call
- * does the same, to clear the references into the last memtable from before the
- * restart.
+ * Memtable entries are located by 32-bit references, which wrap around at
+ * REF_LIMIT. A ledger's `newest` field may still hold a reference into a
+ * flushed memtable. After a wraparound, that stale reference could point to an
+ * unrelated entry. This function therefore clears the stale `newest` fields at
+ * each wraparound. It does so again on the next call, when the references into
+ * the last memtable before the wraparound have become stale too.
  */
 static struct memtable *
 next_memtable(struct store *s)

@@ -38,7 +38,8 @@ struct store_tasks;
 struct store_advance {
 	struct bk_job job; /* This member must be the first. */
 	struct store *s;
-	/* The last durable journal position when this job was started. */
+	/* The journal position that this increment covers. After a successful
+	 * increment, it is copied to s->generation_position. */
 	uint64_t position;
 	int64_t began;
 	int error;
@@ -52,8 +53,9 @@ struct store_trim {
 	/* The totals at the last store_trim_if_due(): `work` is the bytes added
 	 * and read, and `flushes` is the number of memtable flushes. */
 	uint64_t work, flushes;
-	/* Number of consecutive calls of store_trim_if_due() that found the
-	     * load light. */
+	/* Number of consecutive calls of store_trim_if_due() during which few
+	 * bytes were added or read. Memory is freed less often as this
+	 * grows. */
 	uint32_t light;
 };
 
@@ -72,8 +74,9 @@ struct store {
 	bool accept_damage;
 	bool has_loss; /* Startup found data loss that may affect any ledger. */
 	uint64_t generation;
-	/* Journal position at the last increment of `generation`. The periodic
-	 * increment is skipped until more records are journaled. */
+	/* Journal position at the last increment of the manifest's generation
+	 * counter. While the journal is still at this position, the bookie is
+	 * idle and skips the periodic increment. */
 	uint64_t generation_position;
 	struct store_advance advance;
 
@@ -90,8 +93,9 @@ struct store {
 	 * writing, is scheduled for the end of this loop iteration. */
 	bool sync_scheduled;
 	uint64_t last_position; /* Position of the last appended record. */
-	/* Journal position at the last call of ledgers_age(). That call is
-	 * repeated each time the position has advanced by AGE_EVERY. */
+	/* Journal position at the last call of ledgers_age(). Ledgers store
+	 * only the low 32 bits of a position, and that function must run
+	 * regularly so that old values are not mistaken for recent ones. */
 	uint64_t aged_position;
 
 	/* Fields for the memtables. */
@@ -102,8 +106,8 @@ struct store {
 	uint64_t frozen_position;
 	size_t memtable_bytes; /* Maximum size of `active`. */
 	size_t flush_bytes;    /* Size at which `active` is flushed. */
-	/* A change failed with BK_ECANCELED, so the capacity() callback must be
-	 * called once the change can be retried. */
+	/* A request was deferred (BK_ECANCELED) for lack of memory or space.
+	 * The capacity() callback must be called when it can be retried. */
 	bool wants_capacity;
 
 	bool compresses; /* Flushes and compactions compress entries. */
@@ -114,7 +118,8 @@ struct store {
 	struct bk_batch_reader added;
 	struct bk_buf added_entry;
 
-	/* The entry logs and index files, and the jobs that work on them. */
+	/* Fields for the entry logs, the index files and the background jobs
+	 * that work on them. */
 	uint32_t next_log;
 	struct fileset *set;
 	struct logs *logs;
@@ -133,8 +138,9 @@ struct store {
 	 * until the storage is open. */
 	struct store_reads *reads;
 	bool is_readonly; /* The operator has made the bookie read-only. */
-	/* The disks were full when they were last checked. This is kept so that
-	 * the mode() callback reports only changes. */
+	/* The data disks or the journal were full at the last check. The mode()
+	 * callback runs only when the state changes, so the last state is
+	 * kept. */
 	bool was_full;
 	/* The warning that adds are stalled has been logged, so it is not
 	 * repeated during this stall. */
@@ -154,8 +160,9 @@ struct store {
 
 /* Functions in store_state.c. */
 
-/* Return the lowest log number whose extents can belong to the ledger. Extents
- * in older logs belong to a deleted ledger with the same id. */
+/* Return the lowest entry log number that can hold valid extents of the ledger.
+ * In older logs, extents with this ledger id were written before the ledger was
+ * deleted, and must be ignored. */
 uint32_t store_min_log(const struct store *s, const struct ledger *l);
 /* Return whether the ledger has been deleted since store_min_log() returned
  * `min_log`, even if the ledger was recreated afterwards. `l` is NULL if the
@@ -207,7 +214,9 @@ bool store_save_limbo(struct store *s);
 /* Functions in store_change.c. */
 
 /* Append a journal record that consists of the ledger id followed by the bytes
- * `rest`. The result is as for journal_append(). */
+ * `rest`. If `reserve` is true, the record may use the journal segments that
+ * are reserved for a full disk. Return the record's position, or 0 with errno
+ * set as by journal_append(). */
 uint64_t store_append(struct store *s, enum journal_kind kind,
     int64_t ledger_id, struct bk_bytes rest, bool reserve);
 
@@ -232,8 +241,9 @@ void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
 
 /* Functions in store_add.c. */
 
-/* Copy an entry into the active memtable. Call memtable_prepare() first, and
- * pass the slot that it chose as `target` and its result as `prepared`. */
+/* Copy an entry into the active memtable. First reserve space with
+ * memtable_prepare(). `target` is the slot that it chose, and `prepared` is its
+ * return value. */
 void store_insert(struct store *s, struct ledger *l,
     const struct memtable_slot *target, enum memtable_status prepared,
     struct bk_bytes entry, int64_t time_ms);
@@ -268,10 +278,10 @@ int store_manifest_prepare(struct store *s);
 /* Write the manifest's path and the text of errno to `why`, and return
  * BK_ESYS. */
 enum bk_status store_manifest_error(const struct store *s, char why[STORE_WHY]);
-/* Handle a failed file check. `status` is the error, and s->verify.why
- * describes it. If data was lost and accept_damage is set, put all ledgers in
- * limbo and return BK_OK. Otherwise copy the description to `why` and return
- * `status`. */
+/* Decide whether startup continues after a file failed its check against the
+ * manifest. `status` is the error, and s->verify.why describes it. If data was
+ * lost and accept_damage is set, put all ledgers in limbo and return BK_OK.
+ * Otherwise copy the description to `why` and return `status`. */
 enum bk_status store_accept_loss(struct store *s, enum bk_status status,
     char why[STORE_WHY]);
 /* Add or update an entry log's record in the manifest, without syncing it. The
@@ -282,8 +292,8 @@ int store_stage_log(struct store *s, const char *dir, uint32_t number,
  * log's index file. Any thread may call this. On failure, release *index, set
  * it to NULL and return -1 with errno set. */
 int store_commit_log(struct store *s, struct index **index, uint64_t bytes);
-/* Increment the manifest's generation counter on the calling thread. This is
- * used when the storage is opened and closed. */
+/* Increment the manifest's generation counter, and block until it is written.
+ * This is used when the storage is opened and closed. */
 void store_advance_now(struct store *s);
 /* Increment the manifest's generation counter in the background. Do nothing if
  * the last increment was recent, or if nothing has been journaled since. */
@@ -316,13 +326,14 @@ void store_flush_exclude(struct store *s, uint32_t ref);
  * it, even if it is not full. No other flush may be in progress. Return false
  * if memory runs out. */
 bool store_freeze(struct store *s);
-/* Flush a memtable on the calling thread. See flush_memtable() for `position`.
- * Return 0 on success, 1 if the disks are full, or -1 after another error.
- * Failures are logged. */
+/* Flush a memtable on the calling thread. The new files record that the journal
+ * is flushed up to `position`. Return 0 on success, 1 if the disks are full, or
+ * -1 after another error. Failures are logged. */
 int store_flush_now(struct store *s, const struct memtable *m,
     uint64_t position);
-/* During startup, flush the active memtable with store_flush_now() and replace
- * it with an empty one. */
+/* During startup, flush the active memtable on the calling thread and replace
+ * it with an empty one. `position` and the result are as for
+ * store_flush_now(). */
 int store_flush_active(struct store *s, uint64_t position);
 
 /* Functions in store_tasks.c. */
@@ -347,8 +358,9 @@ void store_scrub_free(struct store_scrub *c);
  * storage is next modified. */
 struct copy {
 	int64_t entry_id;
-	/* The memtable item that has the entry; `memtable` is NULL if the entry
-	 * was flushed. */
+	/* The memtable that holds the entry, and the entry's reference
+	 * (location) in it. `memtable` is NULL if the entry is in an entry
+	 * log. */
 	const struct memtable *memtable;
 	uint32_t ref;
 	/* A reference to the extent or batch that has the entry, or NULL. */
@@ -382,9 +394,9 @@ void copy_release(struct copy *copy);
  * starts at `entry_id`. */
 int64_t store_range_end(const struct ledger *l, int64_t entry_id,
     const struct store_range *range);
-/* Build the result of store_read_batches() in `out`, starting with the entry
- * `first` and using only data that is in memory. Return -1 if memory runs
- * out. */
+/* Build the response of store_read_batches() in `out`. It consists of the entry
+ * `first` and the following entries that are in the memtables or the cache, up
+ * to the limits in `range`. Return -1 if memory runs out. */
 int store_gather(struct store *s, const struct ledger *l, struct copy *first,
     const struct store_range *range, struct bk_buf *out);
 /* `batches` holds entry batches that were read from disk. If a memtable may
@@ -423,11 +435,12 @@ void store_report_mode(struct store *s);
 
 /* Functions in store.c. */
 
-/* After a change in the state of the disks, start a flush if one is due, and
- * deliver the mode() and capacity() events. */
+/* Call this when disk or journal space may have changed. It starts a flush if
+ * one is due, reports a change of the read-only mode, and has deferred requests
+ * retried. */
 void store_update(struct store *s);
-/* Call this after appending to the journal. It has the new records submitted
- * for writing at the end of the current event loop iteration. */
+/* Schedule the journal's new records to be written at the end of the current
+ * event loop iteration. Call this after appending to the journal. */
 void store_schedule_sync(struct store *s);
 /* Report a fatal storage error, described by `what`, through the failed()
  * callback. Only the first error is reported. */

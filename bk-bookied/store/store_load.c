@@ -274,8 +274,8 @@ sort_logs(struct loader *st)
  * was not found.
  *
  * If the log is lost but its index file exists, only the ledgers in that index
- * are affected. The manifest then keeps the record until no ledger needs the
- * log. The loss can thus still be detected if the index file is lost later.
+ * are affected. In that case, keep the manifest record until no ledger needs
+ * the log. The record still reveals the loss if the index file is lost later.
  */
 static enum bk_status
 check_log(struct loader *st, const struct manifest_file *f,
@@ -388,7 +388,7 @@ rebuild(struct loader *st, struct found_file *log)
 /* Check for damage in the part of an entry log that follows its last indexed
  * extent. If the index was rebuilt from a damaged log, that part may hold
  * extents that the index omits. The manifest normally records such damage, so
- * the check is skipped if the log has a valid manifest record. */
+ * skip a log that the manifest lists, unless startup has found data loss. */
 static int
 check_unindexed(const struct store *s, struct found_file *log)
 {

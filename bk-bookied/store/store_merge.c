@@ -15,10 +15,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Number of index files that one merge combines. All must have the same tier
- * (merge level). */
+/* A merge combines this many index files of the same tier. A file's tier is 0
+ * when it is flushed, and grows by one with each merge. */
 #define TIER 8
-/* The minimum number of tombstones that justifies merging all index files. */
+/* The minimum number of tombstones (records of deleted ledgers) for which all
+ * index files are merged in order to drop those records. */
 #define TOMBSTONES_MIN 64
 
 struct merging {
@@ -174,9 +175,9 @@ find_run(const struct store *s)
  * tombstones, and ordinary merges rarely include that file once the index is
  * large.
  *
- * To bound the merge cost per deleted ledger, the expired tombstones must
- * number at least TOMBSTONES_MIN, at least one per entry log, and at least half
- * of the ledger table.
+ * Such a merge is expensive, so it must drop many tombstones. Their number must
+ * reach TOMBSTONES_MIN, the number of entry logs, and half the number of
+ * ledgers in the ledger table.
  */
 static bool
 has_many_tombstones(const struct store *s, const struct tombstones *tombstones)

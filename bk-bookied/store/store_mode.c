@@ -66,8 +66,8 @@ store_journal_disk(const struct store *s, int64_t *total, int64_t *free_bytes)
 }
 
 /* Return the message that explains why the bookie is writable again after a
- * full or hung disk. The journal's disk may still be nearly full, because the
- * journal can recover by recycling its segments. */
+ * full or hung disk. A full journal can become writable merely by reusing old
+ * segments, so the message warns if the journal's disk is still nearly full. */
 static const char *
 why_recovered(const struct store *s, bool was_full)
 {

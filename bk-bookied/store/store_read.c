@@ -21,8 +21,8 @@
 /* Limit on queued reads. Further reads fail with BK_ETOOMANY. */
 #define WAITING_MAX 16384
 
-/* A request to read an entry, which may have to wait in the queue of a
- * read_job. */
+/* A request to read an entry. If it needs the disk, it waits in its ledger's
+ * queue (struct read_job). */
 struct waiter {
 	int64_t entry_id;
 	bool is_urgent;
@@ -371,8 +371,8 @@ result_found(struct read_job *g, const struct ledger *l, const struct waiter *w,
 	result_extent(s, l, w, g->found, entry);
 }
 
-/* Deliver the result of the disk read to the first queued read, or leave that
- * read queued for a retry. */
+/* Complete the first queued request with the result of the disk read. If that
+ * result may be outdated, leave the request queued for a retry. */
 static void
 serve_first(struct read_job *g)
 {
@@ -404,8 +404,9 @@ serve_first(struct read_job *g)
 	waiter_complete(g, w, &entry);
 }
 
-/* Complete queued reads in order while they need no disk access. Start a disk
- * read for the first one that needs the disk. */
+/* Complete the queued requests in order, as long as their entries can be read
+ * without waiting for the disk. Start a disk read for the first request that
+ * must wait. */
 static void
 serve_others(struct read_job *g)
 {

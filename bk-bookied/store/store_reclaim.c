@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The pause between two counts of the live data in the entry logs includes
- * COUNT_SHARE times the duration of the last count. This limits the time spent
- * on counting. */
+/* After counting the live data in the entry logs, wait at least COUNT_SHARE
+ * times as long as the count took before counting again. This limits the time
+ * spent on counting. */
 #define COUNT_SHARE 20
 
 struct counting {
@@ -100,8 +100,9 @@ count_done(struct bk_job *job)
 		store_usage_result(s, c);
 	else if (job->was_run)
 		count_failed(t, c->task.error);
-	/* Pause before the next count of live data. Keep the pause short if an
-	 * operator is waiting for a requested compaction. */
+	/* Set the delay before the entry logs are next scanned for their amount
+	 * of live data. Compaction uses those amounts, so keep the delay short
+	 * while an operator is waiting for a compaction. */
 	t->count_pause =
 	    (t->is_requested ? 20 * BK_MS : BK_SECOND) + c->took * COUNT_SHARE;
 	if (t->count_requested && !s->is_closing)

@@ -33,8 +33,9 @@ struct store_scrub {
 	/* Ledgers that were deleted before this scrub pass began. */
 	struct tombstones tombstones;
 	struct log_info *logs;
-	/* `at` is the file being scrubbed. The `nlogs` entry logs come first,
-	 * and then the index files. */
+	/* `at` is the index of the file being scrubbed. Indexes below `nlogs`
+	 * select an entry log in `logs`, and higher ones an index file in
+	 * `set`. */
 	size_t nlogs, at;
 	struct scrub part;
 	uint64_t bytes; /* Bytes to verify in the current step. */
@@ -75,9 +76,10 @@ select_file(struct store_scrub *c)
 		c->part.file = c->set->files[c->at - c->nlogs];
 }
 
-/* Flush the memtables before a scrub pass, and return false until the flush has
- * finished. A scrub reads only files. It would report a damaged entry as lost
- * if the repaired copy were still in a memtable. */
+/* Flush the memtables before a scrub pass, and return whether the pass may
+ * start. A scrub reads only files, so it would report a damaged entry as lost
+ * if the repaired copy were still in a memtable. If the disks are full, the
+ * pass starts without a flush. */
 static bool
 flush_first(struct store_scrub *c)
 {

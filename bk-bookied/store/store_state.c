@@ -22,9 +22,10 @@ bool
 store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t min_log)
 {
-	/* Deleting a ledger raises its min_log, so a higher value reveals a
-	 * deletion. A lower value does not indicate one: it only means that an
-	 * index merge has reset min_log to 0. */
+	/* Deleting a ledger raises its min_log (the lowest entry log that can
+	 * hold its data), so a higher value than before reveals a deletion. Do
+	 * not test for inequality, because an index merge can reset min_log to
+	 * 0. */
 	return (l == NULL || l->deleted || store_min_log(s, l) > min_log);
 }
 
@@ -135,9 +136,9 @@ store_revive(struct store *s, struct ledger *l)
 
 /* Functions that delete a ledger. */
 
-/* Discard the ledger's entries in the active memtable. The frozen memtable may
- * be in use by a flush, so its entries are discarded only if that flush is
- * retried. */
+/* Discard the ledger's entries in the active memtable. Entries in the frozen
+ * memtable cannot be discarded now, because a flush may be reading them. They
+ * are discarded only if that flush fails and is retried. */
 static void
 discard_entries(struct store *s, const struct ledger *l)
 {

@@ -11,8 +11,8 @@ struct listing {
 	struct store *s;
 	struct tombstones *tombstones;
 	uint64_t synced;
-	/* Some tombstone was left out, because its deletion is not durable
-	 * yet. */
+	/* A deleted ledger was left out of the list, because its deletion has
+	 * not been synced to the journal yet. */
 	bool is_partial;
 	bool failed;
 };

@@ -46,11 +46,11 @@ struct store_tasks {
 	size_t nbad_logs;
 	bool is_requested; /* An operator requested compaction. */
 	/*
-	 * If true, the compaction that an operator requested also combines
-	 * entry logs that consist of small extents, even if there are only two
-	 * such logs. Only the request's first compaction does this. Each
-	 * compaction starts with a flush that can create another such log, so
-	 * the request might otherwise never finish.
+	 * If true, a compaction that an operator requested also combines
+	 * fragmented entry logs (logs with many small extents), even if there
+	 * are only two. This is true only for the first compaction of a
+	 * request. Each compaction starts with a flush, which can create
+	 * another fragmented log, so the request might otherwise never finish.
 	 */
 	bool merges_fragments;
 	struct compacting *compacting; /* The running compaction, or NULL. */

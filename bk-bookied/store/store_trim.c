@@ -12,8 +12,8 @@
 /* The load is light if fewer bytes than this are added and read between two
  * calls of store_trim_if_due(). */
 #define LIGHT_BYTES (UINT64_C(256) * 1024)
-/* The longest interval between two trims, counted in calls of
- * store_trim_if_due(). */
+/* While the load stays light, spare memory is freed at growing intervals. This
+ * is the longest interval, counted in calls of store_trim_if_due(). */
 #define INTERVAL_MAX 32
 
 static void
