@@ -12,8 +12,8 @@
  * reader needs only two cached extents. */
 #define LEDGER_MIN 8
 #define LEDGER_MAX 64
-/* One ledger may use 1/16 of the cache, but at least LEDGER_MIN and at most
- * LEDGER_MAX extents. */
+/* One ledger may use 1/LEDGER_SHARE of the cache. That share is converted to a
+ * number of extents, and clamped to between LEDGER_MIN and LEDGER_MAX. */
 #define LEDGER_SHARE 16
 
 /* Each extent counts as at least this many bytes toward the cache size, which

@@ -175,8 +175,9 @@ size_t
 extent_head_size(const struct index_entry *location)
 {
 	/*
-	 * The extent's format version is unknown until its head has been read,
-	 * so use the larger of the two possible head sizes.
+	 * The head (the headers before the entries) has a different size in
+	 * format version 1. The extent's version is unknown until the head has
+	 * been read, so use the larger of the two sizes.
 	 */
 	uint64_t size =
 	    v1_head_size(location) > HEAD ? v1_head_size(location) : HEAD;

@@ -1,15 +1,17 @@
 /*
- * index_format.h - the layout of an index file, with field sizes in bytes:
+ * index_format.h - the layout of an index file. Sizes in parentheses are bytes.
  *
- *  pages   4096 bytes each: checksum 4, kind 2, count 2, then index entries,
- *          ledger states or numbers of replaced logs; kinds are interleaved
- *  table   24 bytes per page: ledger id 8 and entry id 8 of its first item
- *          (entry id 0 for a state), the first page with an extent that
- *          overlaps this page's range 4, kind 4
- *  filter  see bloom.h
- *  footer  magic 8, version 4, low 4, high 4, tier 4, seed 4, pages 4,
- *          index entries 8, ledgers 8, journal position 8, filter size 4,
- *          checksum of table and filter 4, checksum of the footer 4
+ *  pages   4096 bytes each: checksum (4), kind (2), item count (2), and items.
+ *          Depending on the kind, the items are index entries, ledger states or
+ *          numbers of replaced logs. The kinds of pages are interleaved.
+ *  table   One row per page: ledger id (8) and entry id (8, or 0 for a state)
+ *          of the page's first item, number of the first page with an extent
+ *          that overlaps this page's id range (4), kind (4).
+ *  filter  A Bloom filter; see bloom.h.
+ *  footer  Magic (8), version (4), lowest and highest log number (4 each), tier
+ *          (4), checksum seed (4), numbers of pages (4), index entries (8) and
+ *          ledgers (8), journal position (8), filter size (4), checksum of the
+ *          table and filter (4), checksum of the footer (4).
  *
  * A page's checksum starts from the seed plus the page number. The checksum of
  * the table and filter starts from the seed.

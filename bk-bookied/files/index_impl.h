@@ -16,8 +16,9 @@ struct page_key {
 	int64_t ledger_id;
 	int64_t first;
 	/* The page at which to start searching for an entry id in this page's
-	 * range. Normally that is this page. It is an earlier page if that page
-	 * lists an extent whose ids reach into this page's range. */
+	 * range. Normally that is this page itself. Extents can overlap,
+	 * however, so an earlier page may also list an extent with ids in this
+	 * range. `from` is then the first such page. */
 	uint32_t from;
 	uint32_t page;
 };
@@ -34,7 +35,7 @@ struct index {
 	size_t npage_keys;
 	uint32_t *state_pages;
 	size_t nstate_pages;
-	uint32_t *replaced; /* Logs that compaction has replaced. */
+	uint32_t *replaced; /* Entry logs that compaction made obsolete. */
 	size_t nreplaced;
 	uint8_t *filter;
 	size_t filter_size;

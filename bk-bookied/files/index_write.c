@@ -17,14 +17,15 @@
 
 #define BUFFER_PAGES 64
 
-/* A page being filled. */
+/* The page of the index file to which items are being added. */
 struct page {
 	uint8_t bytes[INDEX_PAGE];
 	size_t used;
 	unsigned count;
 	int64_t ledger_id; /* Ledger of the page's first item. */
 	int64_t first;
-	/* Highest entry id that the page lists for its last ledger. */
+	/* Highest entry id in this page's extents of the last ledger on the
+	 * page. */
 	int64_t reach;
 };
 

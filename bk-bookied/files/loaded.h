@@ -29,8 +29,9 @@ struct loaded_extent {
 	bool is_open;
 	struct bk_batch_reader reader;
 	/*
-	 * `sought` is the entry id last passed to loaded_extent_find(), and
-	 * `current` is the first entry at or after that id.
+	 * The position of the last loaded_extent_find(), kept so that the next
+	 * call can avoid a seek. `sought` is the entry id that was requested,
+	 * and `current` is the first entry at or after that id.
 	 */
 	int64_t sought;
 	const struct bk_batch_entry *current;

@@ -240,10 +240,11 @@ lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 	if (r == -1 || end >= last || found->batch.len >= max_size)
 		return (r);
 	/*
-	 * List the following extents. The loop below stops where two extents
-	 * overlap, because one of them then holds outdated entries. An overlap
-	 * beyond entry id `last` may go unnoticed. That is harmless, because
-	 * the client ignores entries after `last`.
+	 * List the extents that follow `found`, up to entry id `last`. The loop
+	 * below appends their batches, but stops where two extents overlap,
+	 * because one of them then holds outdated entries. An overlap beyond
+	 * `last` may go unnoticed. That is harmless, because the client ignores
+	 * entries after `last`.
 	 */
 	list_range(l, end + 1, last, &list);
 	for (size_t i = 0; r == 0 && i < list.n; i++) {
@@ -273,8 +274,9 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	int64_t copies = 0;
 	int saved = errno;
 
-	/* Ignore failed searches and reads. At worst, some newer copies are
-	 * missed, and the extent then counts as not repaired. */
+	/* Collect the entry ids of the extents that are newer than `damaged`
+	 * and overlap it. Ignore errors: at worst, some newer copies are
+	 * missed, and the damaged extent counts as not repaired. */
 	(void)fileset_find(set, damaged->ledger_id, damaged->first,
 	    damaged->last, damaged->log, true, &found, &damage);
 	for (size_t i = 0; i < found.n; i++)
