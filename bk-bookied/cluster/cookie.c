@@ -1,9 +1,9 @@
 /*
  * cookie.c - validates cookies at startup, and creates those of a new bookie.
  *
- * A new bookie writes VERSION to every directory first, and the cookie in the
- * metadata store last. A crash in between leaves directories that contain only
- * VERSION, which still counts as a new bookie.
+ * A new bookie first writes its cookie to the file VERSION in every directory,
+ * and then to the metadata store. A crash in between leaves directories that
+ * contain only VERSION, and such a bookie still counts as new.
  *
  * A bookie that was renamed (see meta/bookie/renamed.h) finds its old id in its
  * directories and replaces it.
@@ -121,8 +121,8 @@ list_matches_dirs(const char *list, const char *separator,
 }
 
 /* Return whether cookie `c` matches the cookie that this bookie expects. A
- * directory name in `c` may still include the "=" of its configuration line: "=
- * /srv/bk" matches the directory /srv/bk. */
+ * directory name in `c` may have been copied from a configuration line without
+ * removing the "=". Such a name still matches the plain directory name. */
 static bool
 matches(const struct check *k, const struct bk_cookie *c, const char **why)
 {

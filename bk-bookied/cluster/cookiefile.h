@@ -10,18 +10,19 @@
 
 /* The state of a directory, as found by cookiefile_read(). */
 struct cookiefile {
-	bool exists;   /* The VERSION file was read into `cookie`. */
+	bool exists;   /* The cookie file VERSION exists; see `cookie`. */
 	bool has_data; /* The directory holds data besides VERSION. */
 	struct bk_cookie cookie;
 };
 
-/* Examine dir without changing it. Return BK_OK, BK_ECONFIG if VERSION is not a
- * valid cookie, or BK_ESYS with errno set. */
+/* Read the cookie file DIR/current/VERSION, and check whether the directory
+ * holds data. Return BK_OK, BK_ECONFIG if the file is not a valid cookie, or
+ * BK_ESYS with errno set. */
 enum bk_status cookiefile_read(const char *dir, struct cookiefile *f);
 void cookiefile_fini(struct cookiefile *f);
 /*
- * Create dir/current with its parents, and durably write VERSION. Return 0, or
- * -1 with errno set.
+ * Create DIR/current with its parents, and durably write `text` to the cookie
+ * file VERSION in it. Return 0, or -1 with errno set.
  */
 int cookiefile_write(const char *dir, struct bk_bytes text);
 

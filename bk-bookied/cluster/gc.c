@@ -7,7 +7,8 @@
  * - List the local ledgers, so that ledgers created later are ignored.
  * - Have the metadata store verify its own integrity.
  * - List the cluster's ledgers.
- * - Sync, and individually look up each local ledger that was not listed.
+ * - Sync with the metadata store, so that reads from it are up to date.
+ * - Individually look up each local ledger that was not listed.
  * - Find out whether a named log or a hub still uses an absent ledger.
  * - Check the metadata store again, because it may have changed meanwhile.
  *
@@ -53,9 +54,9 @@ struct gc {
 	int64_t interval;
 	bool may_hurry;
 	int64_t began, ended; /* The start and the end of the last pass. */
-	/* The ledger storage's total of added entry bytes when the last pass
-	 * began. must_hurry() subtracts it from the current total to see how
-	 * fast the disks are filling up. */
+	/* The total bytes that had been added to the ledger storage when the
+	 * last pass began. must_hurry() subtracts this from the current total
+	 * to see how fast the disks are filling up. */
 	uint64_t added;
 	/* Number of consecutive passes that have found no deleted ledger. The
 	 * higher it is, the less often a nearly full disk causes an early
@@ -183,8 +184,9 @@ pass_publish(struct gc *g)
 			"named logs or hubs still use these ledgers");
 }
 
-/* End a pass. If the pass ran to completion (`whole`), remember the ledgers
- * that it found deleted, so that the next pass can remove them. */
+/* End a garbage collection pass. `whole` is true if the pass ran to completion.
+ * In that case, remember the ledgers that it found deleted, so that the next
+ * pass can remove them. */
 static void
 pass_end(struct gc *g, bool whole)
 {
@@ -365,10 +367,9 @@ on_in_use_listed(void *arg, enum bk_status status)
 
 static void look_up_next(struct gc *g);
 
-/* Return whether the operator has allowed this pass to remove ledgers whose
- * metadata may have been lost by accident. The permission, given through
- * gc_confirm(), does not apply to a pass that was already running when gc_run()
- * was called. */
+/* Return whether this pass may remove ledgers whose metadata may have been lost
+ * by accident. The operator allows that through gc_confirm(). The permission
+ * applies only to passes that start after the call of gc_run(). */
 static bool
 is_confirmed(const struct gc *g)
 {
@@ -384,7 +385,8 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 
 	(void)m;
 	(void)version;
-	/* A ledger with invalid metadata exists, so keep it. */
+	/* BK_ENOLEDGER and BK_EBADMETA do not end the pass. A ledger whose
+	 * metadata is invalid has not been deleted, so it is kept. */
 	if (!pass_continues(g,
 		status == BK_ENOLEDGER || status == BK_EBADMETA ? BK_OK :
 								  status,
@@ -522,7 +524,7 @@ on_suspected(void *arg)
 	schedule(g);
 }
 
-/* The public interface. */
+/* Functions declared in gc.h. */
 
 struct gc *
 gc_open(struct bk_loop *loop, const struct history_config *config)

@@ -41,8 +41,8 @@ struct history *gc_history(struct gc *g);
 /* The result of the latest garbage collection pass. */
 struct gc_found {
 	size_t removed;
-	/* Ledgers that this pass first found missing from the metadata store.
-	 * The next pass removes them. */
+	/* Number of ledgers that this pass found deleted for the first time.
+	 * They are removed if the next pass also finds them deleted. */
 	size_t waiting;
 	/*
 	 * The number of ledgers that are kept because the metadata store may
@@ -64,8 +64,8 @@ const struct gc_found *gc_found(const struct gc *g);
  * such request may be outstanding. */
 void gc_run(struct gc *g, void (*done)(void *arg), void *arg);
 /*
- * Allow the outstanding or next gc_run() to remove even the ledgers whose
- * metadata may have been lost by accident. Such ledgers are normally kept.
+ * Let the current or next gc_run() also remove the ledgers that are normally
+ * kept because their metadata may have been lost by accident.
  */
 void gc_confirm(struct gc *g);
 

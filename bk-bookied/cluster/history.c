@@ -84,9 +84,10 @@ struct history {
 	/* The lowest acceptable sequence number in the history node. A lower
 	 * number means that the metadata store was restored from a backup. */
 	int64_t expected;
-	/* Id ranges of the new local ledgers that the history node does not
-	 * reflect yet. The update in progress covers the ledgers in `sent`. The
-	 * ledgers in `unsent` wait for the next update. */
+	/* Id ranges of the ledgers that were created on this bookie after the
+	 * last confirmed update of the history node. `sent` holds the ledgers
+	 * that the update in progress will cover. `unsent` holds the ledgers
+	 * that wait for the next update. */
 	struct range sent, unsent;
 	/* Metadata store version of the history node, or -1 if the node does
 	 * not exist. */
@@ -104,7 +105,8 @@ struct history {
 	 * history node since the bookie started. */
 	bool was_read;
 	/* The connection to the metadata store has not been interrupted since
-	 * the last check for a restore. */
+	 * the last successful check for a restore. The history node is updated
+	 * only while this is true. */
 	bool is_continuous;
 	bool is_dirty; /* `next` has yet to be written to the history node. */
 	bool is_busy;
@@ -360,10 +362,11 @@ has_jumped(int64_t counter, int64_t id)
 }
 
 /*
- * Receive the cluster's ledger id counter, for a bookie that has no history
- * node. Mark a local ledger as suspect (its metadata may have been lost) if the
- * counter has not issued the ledger's id yet. If the counter was advanced after
- * a restore, it proves nothing, so mark all local ledgers.
+ * Handle the value of the cluster's ledger id counter on a bookie that has no
+ * history node. A local ledger whose id the counter has not issued yet shows
+ * that metadata may have been lost, so mark such ledgers as suspect. If the
+ * counter was advanced after a restore, it no longer shows which ids were
+ * issued, so mark all local ledgers.
  */
 static void
 on_first_counter(void *arg, enum bk_status status, int64_t counter)
@@ -512,7 +515,7 @@ on_retry(void *arg)
 	advance(arg);
 }
 
-/* The public interface. */
+/* Functions declared in history.h. */
 
 struct history *
 history_new(struct bk_loop *loop, const struct history_config *config,
@@ -566,10 +569,11 @@ history_ledger_added(struct history *h, int64_t ledger_id)
 		h->next.highest = ledger_id;
 	else
 		/*
-		 * Save this ledger's id in the local file, so that the ledger
-		 * is still known to be new after a crash. A ledger with an id
-		 * above `highest` needs no such write, because its id alone
-		 * shows that it is newer than the history node.
+		 * Record in the local file HISTORY that this ledger is newer
+		 * than the last update of the history node, so that this is
+		 * still known after a crash. A ledger with the highest id so
+		 * far needs no such record, because its id exceeds the highest
+		 * id in the node.
 		 */
 		file_write(h);
 	h->is_dirty = true;

@@ -15,9 +15,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Limit on metadata lookups per check. Each local ledger with an id beyond the
- * cluster's id counter needs a lookup. If clients choose their own ids, there
- * can be enough such ledgers to delay the startup. */
+/* Limit on metadata lookups per check, so that the check does not delay the
+ * startup. Each local ledger with an id beyond the cluster's id counter needs a
+ * lookup, and there can be many if clients choose their own ids. */
 #define LOOKUPS_MAX 100
 
 struct check {
@@ -123,9 +123,9 @@ id_check(const struct bk_tree *tree, struct store *store, bk_done_cb *done,
 		return;
 	}
 	*k = (struct check){.tree = tree, .done = done, .arg = arg};
-	/* List the local ledgers before reading the id counter. A ledger
-	 * created in between would otherwise seem to be ahead of the
-	 * counter. */
+	/* List the local ledgers before reading the id counter. In the opposite
+	 * order, a ledger created between the two steps would seem to have an
+	 * id that the counter has not issued. */
 	if (store_used_ids(store, &k->ids, &k->n) == -1)
 		finish(k, BK_ENOMEM);
 	else

@@ -47,9 +47,9 @@ struct limbo_repair {
 	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	/* Used only while every ledger of the cluster is being checked. This
-	 * counts the ledgers found so far that have this bookie in an ensemble.
-	 * Their ids are at the start of `ids`. */
+	/* While all ledgers of the cluster are being checked, this counts those
+	 * that have this bookie in an ensemble. Their ids are collected in the
+	 * first `named` elements of `ids`. */
 	size_t named;
 
 	/* The ledger that is being checked. */
