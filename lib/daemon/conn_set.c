@@ -75,7 +75,7 @@ bk_conn_set_limit(struct bk_conn_set *set, size_t max)
 }
 
 /* Start serving an accepted connection. If the client may not connect or the
- * daemon is stopping, close the connection without logging an error. */
+ * daemon is stopping, close the connection and fail with EPERM. */
 int
 bk_conn_set_adopt(struct bk_conn_set *set, int fd)
 {

@@ -19,7 +19,7 @@ struct bk_trust;
 /* Limits how often rejected peers are logged. Each distinct reason for
  * rejection has its own instance of this struct. */
 struct bk_reject_log {
-	uint32_t hash; /* Hash of the text of the reason. */
+	uint32_t hash; /* Identifies the reason: a hash of its message. */
 	struct bk_log_ratelimit limit;
 };
 

@@ -90,7 +90,8 @@ bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
 	}
 }
 
-/* Return whether the peers file does not apply to this connection. */
+/* Return whether the peer is exempt from the check of its rights. That is the
+ * case on a Unix socket, or if there is no peers file. */
 static bool
 is_exempt(const struct bk_server_conn *c)
 {

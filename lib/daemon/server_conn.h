@@ -25,10 +25,10 @@ struct bk_server_conn {
 	struct bk_security security;
 	bool is_local; /* True if the connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/* The value of bk_trust_generation() when the peer's entry in the peers
-	 * file was looked up and cached in `line`, or 0 before the first
-	 * lookup. If the current value differs, the file has changed and `line`
-	 * must be looked up again. */
+	/* `line` caches the peer's entry in the peers file. `generation` is the
+	 * version of that file (bk_trust_generation()) from which the entry was
+	 * taken, or 0 before the first lookup. The entry is looked up again
+	 * when the version changes. */
 	uint64_t generation;
 };
 
@@ -38,8 +38,8 @@ struct bk_server_conn {
 int bk_server_conn_init(struct bk_server_conn *c, struct bk_conn_set *all,
     int fd, void *arg);
 
-/* Set or clear the bit `reason` in c->paused. The connection is read only while
- * no bit is set. */
+/* Pause or resume reading from the connection for one reason, which is a bit in
+ * c->paused. Reading resumes only when no reason remains. */
 void bk_server_conn_pause(struct bk_server_conn *c, unsigned reason,
     bool pause);
 /* Count and log a protocol error by the peer. The caller closes the
@@ -54,13 +54,15 @@ void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
  * `name` is empty, return whether it has `right` for all names. */
 bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name);
-/* Return whether the peers file grants the peer `right` for a pattern of topic
- * or log names, as in "read=logs-*". Call this only after finding that the peer
- * does not have `right` for all names. */
+/* Return whether the peers file grants the peer `right` for at least one
+ * pattern of topic or log names, as in "read=logs-*". This function does not
+ * handle peers that are exempt from the file, so call it only after
+ * bk_server_conn_has_right() has returned false for the empty name. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
-/* Return one of the name patterns for which the peer has `right`, or NULL if
- * `index` is beyond the last. The pattern "" stands for all names. */
+/* Return pattern number `index` (counting from 0) among the topic or log name
+ * patterns for which the peer has `right`, or NULL if there are no more. The
+ * pattern "" stands for all names. */
 const char *bk_server_conn_right_pattern(struct bk_server_conn *c,
     enum bk_right right, size_t index);
 /* Return whether the peer has all rights. That is the case if there is no peers

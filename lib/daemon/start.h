@@ -58,11 +58,14 @@ struct bk_daemon_options {
 	    .value = &(o)->syslog, .help = "log to syslog"}
 /* clang-format on */
 
-/* Find the inherited sockets, and exit with EX_CONFIG if they are invalid. If
- * inetd started the daemon in wait mode, also install an exit handler. If the
- * daemon exits before bk_daemon_init(), that handler accepts and closes the
- * waiting connections. Otherwise they would make inetd restart the daemon
- * immediately. */
+/*
+ * Find the inherited sockets, and exit with EX_CONFIG if they are invalid.
+ *
+ * If inetd started the daemon in wait mode, also install an exit handler that
+ * accepts and closes the pending connections. Without it, a usage error would
+ * leave them pending, and inetd would restart the daemon immediately. The
+ * handler acts only on an exit before bk_daemon_init().
+ */
 void bk_daemon_preinit(const char *program, struct bk_inherited *in);
 /* Set up logging according to the parsed options. */
 void bk_daemon_init(const struct bk_daemon_options *o,

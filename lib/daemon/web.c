@@ -127,9 +127,9 @@ compose_live(struct bk_web *web)
 	return (line_page(HTTP_OK, "live"));
 }
 
-/* Compose and cache the replies of all additional HTTP endpoints that the
- * daemon has registered (struct bk_web_probe). The returned page is empty and
- * unused, because the HTTP thread sends the cached replies. */
+/* Refresh the cached reply of each additional HTTP endpoint that the daemon has
+ * registered (struct bk_web_probe). The HTTP thread sends those cached replies
+ * and ignores the returned page, which is empty. */
 static struct page
 compose_probes(struct bk_web *web)
 {
