@@ -60,9 +60,9 @@ struct bk_pipeline_member {
 	 * Sending a request to an idle bookie also sets it, so that idle time
 	 * does not count as silence. */
 	uint32_t active;
-	/* When the state last became BK_MEMBER_UP, in units of
-	 * BK_PIPELINE_TICK. Time before this does not count towards a late
-	 * response. */
+	/* When the bookie joined the ensemble or last came back up, in units of
+	 * BK_PIPELINE_TICK. The wait for an add's response is measured from
+	 * this time at the earliest. */
 	uint32_t joined;
 	/* when overdue adds were last resent to the bookie, or when it joined
 	 * the ensemble, in units of BK_PIPELINE_TICK */
@@ -112,8 +112,8 @@ struct bk_unit {
 	 * is none or it has finished */
 	struct bk_pack_job *job;
 	bool batched; /* true if sent as batches, not as a single-entry add */
-	/* true if each bookie stores only some of the entries, and so gets a
-	 * batch of its own */
+	/* true if the ensemble is larger than the write quorum, so that each
+	 * bookie gets a separate batch with only its own entries */
 	bool striped;
 	bool ready; /* true once `parts` is encoded and can be sent */
 	/* true if the unit is acknowledged, but must still be sent to the
@@ -131,8 +131,8 @@ struct bk_unit {
 };
 
 struct bk_pipeline_events {
-	/* Called when more entries have been acknowledged, which advances
-	 * `head`. */
+	/* Called when more entries have been acknowledged. The pipeline's
+	 * `head` is then the first unacknowledged entry. */
 	void (*advanced)(void *arg);
 	/* Called when a bookie of the ensemble has failed. */
 	void (*lost)(void *arg);
@@ -191,7 +191,8 @@ struct bk_pipeline {
 	bool incompressible;
 	/* Compression is paused after a batch fails to shrink. `skip` is the
 	 * number of units (groups of entries) still to be sent uncompressed.
-	 * `last_skip` is the value of `skip` at the start of the pause. */
+	 * `last_skip` is the length of the latest pause, from which the next
+	 * one is calculated. */
 	unsigned skip, last_skip;
 
 	/* the bookies, indexed by ensemble position */
@@ -252,8 +253,9 @@ struct bk_pipeline_config {
 	unsigned flags;
 	const uint8_t *key;                 /* master key, BK_KEY_SIZE bytes */
 	const struct bk_digester *digester; /* copied */
-	/* If true, entries get the time at which they are added, which never
-	 * decreases. Otherwise they keep the time that they come with. */
+	/* If true, the pipeline sets each entry's timestamp to the current
+	 * time, and never lets timestamps decrease. If false, it keeps the
+	 * caller's timestamps. */
 	bool stamps;
 	int64_t first;        /* id of the first entry */
 	char *const *bookies; /* bookie ids of the ensemble; copied */
@@ -395,8 +397,8 @@ int bk_pipeline_append(struct bk_pipeline *p, struct bk_unit *u);
 /* Timer callback: encode and send the unit that is collecting new entries
  * (p->open), if there is one. */
 void bk_pipeline_flush(void *arg);
-/* Run the drained() callback if bk_pipeline_congested() has made the pipeline's
- * user wait. */
+/* Run the drained() callback if the pipeline was congested and no longer is;
+ * see bk_pipeline_congested(). */
 void bk_pipeline_report_drained(struct bk_pipeline *p);
 /* Acknowledge, in order, the pending units (groups of entries) that an ack
  * quorum of bookies has stored. */

@@ -265,10 +265,10 @@ is_behind(const struct bk_pipeline_member *m)
 	    m->inflight_bytes > p->c->peer_bytes / 4 * 3);
 }
 
-/* New entries wait for a bookie that is far behind but still responding. They
- * also wait while SLOW_WINDOW entries are pending, unless every working bookie
- * has accepted a batch. A bookie that does not support batches is many times
- * slower, and would respond too late if more entries were pending. */
+/* The pipeline is congested if a bookie is far behind but still responding. It
+ * is also congested if SLOW_WINDOW entries are pending and some working bookie
+ * is not known to support batches. Such a bookie may be many times slower, and
+ * would respond too late if more entries were pending. */
 bool
 bk_pipeline_congested(struct bk_pipeline *p)
 {

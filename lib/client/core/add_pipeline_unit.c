@@ -305,9 +305,9 @@ static bool
 fits(const struct bk_pipeline *p, const struct bk_unit *u,
     const struct bk_batch_entry *e)
 {
-	/* With HMAC digests, a batch stores each entry's digest and part of its
-	 * header as payload. Count the full size of each entry against
-	 * BK_BATCH_PAYLOAD_MAX in that case. */
+	/* Normally only the payloads count towards BK_BATCH_PAYLOAD_MAX. With
+	 * HMAC digests, a batch also stores each entry's digest and part of its
+	 * header as payload, so count the full size of each entry. */
 	size_t total = p->digester.type == BK_DIGEST_HMAC ?
 	    u->size + entry_size(p, e) :
 	    u->payload + e->payload.len;

@@ -50,8 +50,9 @@ struct bk_batch_call {
 	 * entries are stored or in flight. */
 	uint32_t cursor;
 	uint32_t stored;
-	/* The latest time at which any connection that carried one of the
-	 * responses was established; see bk_response.connected_at. */
+	/* The responses to the single-entry adds may arrive on several
+	 * connections. This is when the newest of them was established; see
+	 * bk_response.connected_at. */
 	int64_t connected_at;
 };
 

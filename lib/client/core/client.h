@@ -70,8 +70,8 @@ struct bk_client {
 	size_t window_bytes;
 	/* limit on bytes in flight per bookie; default 32 MiB */
 	size_t peer_bytes;
-	/* bookie protocol version, 2 or 3; 0 leaves the choice to the network
-	 * layer (`env`) */
+	/* bookie protocol version, 2 or 3; with 0, the network layer (`env`)
+	 * chooses the version */
 	unsigned wire_version;
 	/* If true, batches are not compressed. Set by "compression none". */
 	bool uncompressed;

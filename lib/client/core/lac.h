@@ -31,7 +31,9 @@ struct bk_lac_config {
 /* The result of a query. Only data with a valid digest contributes to it. */
 struct bk_lac_result {
 	int64_t lac; /* highest LAC found, or -1 */
-	/* id of the returned entry whose header has the highest LAC, or -1 */
+	/* Each bookie may return its last entry. This is the id of the returned
+	 * entry with the highest LAC in its header, or -1 if none was
+	 * returned. */
 	int64_t entry_id;
 	/* ledger length in the header of the entry `entry_id`, or 0 */
 	int64_t length;

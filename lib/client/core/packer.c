@@ -7,8 +7,9 @@
 /* Maximum number of compression threads. More would be idle, because the event
  * loop fills batches only about as fast as three threads compress them. */
 #define WORKERS_MAX 3
-/* A worker's queue holds this many jobs. It may hold more jobs as long as their
- * total size fits into QUEUE_BYTES. */
+/* A worker thread accepts up to JOBS_PER_WORKER jobs of any size. It accepts
+ * further jobs only while the estimated size of its queue stays within
+ * QUEUE_BYTES. */
 #define JOBS_PER_WORKER 4
 #define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
 /* The most finished jobs that are kept, with their buffers, for reuse. */
