@@ -90,7 +90,8 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 	link->hub->why_from = link;
 	/* BK_HUB_UNEXPECTED means that the hub cannot open the topic's shard.
 	 * The user should see this reason even if an outage was already
-	 * reported, so clear `troubled`, which suppresses further warnings. */
+	 * reported. Clear `troubled`, because no further outage is reported
+	 * while it is set. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;

@@ -35,14 +35,16 @@ struct bk_hub_config {
 	 * copied. The client learns further addresses from the hubs. */
 	const char *const *addresses;
 	size_t naddresses;
-	/* Keys of the trusted hubs by "HOST:PORT", or NULL for plaintext
-	 * only. */
+	/* The keys of the trusted hubs, looked up by "HOST:PORT". If NULL, all
+	 * connections are unencrypted. */
 	struct bk_trust *trust;
 	/* Nanoseconds without progress until requests fail; 0 selects 60 s. */
 	int64_t timeout;
-	/* Limit on unacknowledged messages; 0 selects the maximum, 16384. */
+	/* Limit on the published messages that no hub has acknowledged yet; 0
+	 * selects the maximum, 16384. */
 	size_t window_messages;
-	/* limit on unacknowledged bytes; 0 selects 16 MiB */
+	/* limit on the total bytes of unacknowledged published messages; 0
+	 * selects 16 MiB */
 	size_t window_bytes;
 };
 
@@ -59,8 +61,9 @@ struct bk_hub_events {
 	 */
 	void (*published)(void *arg, void *tag, enum bk_status status,
 	    uint64_t id);
-	/* Called at most once, when a hub reports that a message went to a topic
-	 * with neither a subscriber nor retention. May be NULL. */
+	/* Called when a hub reports that it will not keep a published message,
+	 * because the topic has neither a subscriber nor a retention policy.
+	 * Called at most once. May be NULL. */
 	void (*not_kept)(void *arg, struct bk_bytes topic);
 	/* Called when publishing may resume after bk_hub_publish() failed with
 	 * EAGAIN. */
@@ -96,8 +99,8 @@ void bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout);
 const char *bk_hub_error(const struct bk_hub *h);
 /* Return whether the client has a connection to at least one hub. */
 bool bk_hub_is_connected(const struct bk_hub *h);
-/* Return whether outage() has reported stalled requests, and not yet the end of
- * that outage. */
+/* Return whether an outage is in progress: the outage() callback has reported
+ * stalled requests, and has not yet reported a recovery. */
 bool bk_hub_is_stalled(const struct bk_hub *h);
 
 /* Publish a message. The messages of one event loop iteration are sent in
@@ -115,9 +118,10 @@ int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
 size_t bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies,
     size_t n, struct bk_bytes header, uintptr_t tag);
 /* Raise the limit on unacknowledged messages to 65535 once a hub has accepted a
- * batch, so that publishing continues during a slow disk sync. A hub still
- * detects every duplicate after a resend, but remembers the ids of only the
- * last 16384 messages. published() gets the id 0 for older duplicates. */
+ * batch, so that publishing continues during a slow disk sync. The drawback is
+ * that a hub remembers the ids of only the last 16384 messages. If an older
+ * message is resent, the hub still discards the duplicate, but published() gets
+ * the id 0 for it. */
 void bk_hub_allow_bulk_window(struct bk_hub *h);
 
 struct bk_hub_sub_params {
@@ -189,16 +193,15 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
 /*
- * Report how many bytes of delivered messages the application has queued and
- * not yet processed. While that is a few megabytes, the hubs deliver nothing
- * more to any subscription of this client. Java hubs and older hubs ignore this
- * limit.
+ * Tell the client how many bytes of delivered messages the application has yet
+ * to process. While that backlog is 2 MiB or more, the client makes the hubs
+ * stop delivering to all of its subscriptions. Java hubs and older hubs do not
+ * support this and keep delivering.
  */
 void bk_hub_set_queued(struct bk_hub *h, size_t bytes);
-/* Send the subscription's SUBSCRIBE again. To keep reconnecting, call this when
- * the ended() callback reports EUNREACHABLE. If bk_hub_sub_resume() was called
- * shortly before that error, call it again too, because the error may have
- * canceled its effect. */
+/* Send the subscription's SUBSCRIBE again. If the ended() callback reports
+ * EUNREACHABLE, call this to keep trying to reconnect. That error may have
+ * canceled a recent bk_hub_sub_resume(), so repeat any such call as well. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
 /* Acknowledge all messages up to and including id. The client sends one CONSUME
  * per loop iteration, and sends it again after a reconnect. */

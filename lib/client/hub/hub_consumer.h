@@ -29,20 +29,24 @@ int bk_hub_set_consumer(struct bk_hub *h, unsigned role,
 bool bk_hub_will_notify(const struct bk_hub_sub *s,
     const struct bk_hub_response *refusal);
 
-/* A session is the time from a successful SUBSCRIBE until the subscription is
- * detached. Between two sessions, other consumers may get its messages. */
+/* A session is the period from a successful SUBSCRIBE until the hub detaches
+ * the subscription, for example after a disconnect. Between two sessions, the
+ * hub may deliver the subscription's messages to other consumers. */
 struct bk_hub_session {
-	/* false if the hub may have detached the subscription */
+	/* true while the subscription is attached; false if the hub has
+	 * detached it or may have done so */
 	bool active;
-	/* changes each time the subscription is attached again */
+	/* Serial number of the session, incremented by each successful
+	 * SUBSCRIBE. A changed value tells the caller that the subscription was
+	 * detached in between. */
 	uint32_t number;
 	/* id of the last consumed message, as the hub reported it when the
 	 * subscription was attached */
 	uint64_t position;
 };
 
-/* Describe the subscription's current period of being attached to its hub (its
- * session), or the latest such period if it is detached. */
+/* Return the state of the subscription's current session (see struct
+ * bk_hub_session), or of its last session if it is detached. */
 struct bk_hub_session bk_hub_session(const struct bk_hub_sub *s);
 
 /* The functions below are for workers, the clients that share a
@@ -61,10 +65,10 @@ bool bk_hub_has_suspended(const struct bk_hub *h);
  * again. Choose the hub that has been suspended longest. Do nothing if no hub
  * is suspended. */
 void bk_hub_unsuspend_next(struct bk_hub *h);
-/* Report the outcome of delivered messages to the hub. Each message is either
- * acknowledged or handed back unprocessed. bk_hub_outcome_put() encodes
- * `outcomes`. Without a connection nothing is sent, and the messages will be
- * delivered again. Return 0, or -1 with errno. */
+/* Tell the hub which delivered messages are acknowledged and which are handed
+ * back unprocessed. `outcomes` is a list built with bk_hub_outcome_put().
+ * Without a connection nothing is sent, and the messages will be delivered
+ * again. Return 0, or -1 with errno. */
 int bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes);
 
 #endif

@@ -16,7 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* limit on the bytes buffered for one paused subscription */
+/* limit on the bytes buffered for one paused subscription if the hub has no
+ * flow control */
 #define BUFFERED_MAX ((size_t)1 << 20)
 /* Limit on the bytes buffered for one paused subscription if the hub supports
  * flow control (delivery credit). It is larger than BUFFERED_MAX, to leave
@@ -93,8 +94,9 @@ suspend(struct bk_hub_sub *s)
 	bk_hub_sub_set_state(s, BK_SUB_SUSPENDED);
 }
 
-/* Return the buffer for another message of a paused subscription, or NULL if it
- * is full or memory runs out. */
+/* Return the buffer in which a paused subscription holds its messages, creating
+ * it if necessary. Return NULL if a limit on buffered bytes has been reached or
+ * memory runs out. */
 static struct bk_buf *
 buffer_of(struct bk_hub_sub *s)
 {

@@ -28,9 +28,11 @@ enum record_state {
 struct __attribute__((packed)) record {
 	uint64_t seen; /* id of the last message received */
 	uint16_t topic_len;
-	unsigned state : 2, mode : 2; /* enum record_state and bk_hub_mode */
-	/* 1 if all messages up to the id `seen` were acknowledged, or 0 if the
-	 * application has acknowledged no message. */
+	/* `state` is an enum record_state, and `mode` an enum bk_hub_mode. */
+	unsigned state : 2, mode : 2;
+	/* The id of the last acknowledged message, reduced to one bit: 1 means
+	 * that it equals `seen`, and 0 that nothing has been acknowledged. A
+	 * subscription with any other value cannot be parked. */
 	unsigned consumed : 1;
 	uint8_t topic[];
 };
@@ -184,8 +186,9 @@ record_find(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes subscriber,
 /* The functions below convert an idle subscription to a compact record (park
  * it) and back to a struct bk_hub_sub (unpark it). */
 
-/* Return whether a subscription can be parked: it must be attached and idle,
- * with no state that a struct record cannot hold. */
+/* Return whether a subscription can be replaced by a compact record (parked).
+ * It must be attached to a hub-relay and have no pending work. The application
+ * must have acknowledged either all of its messages or none. */
 static bool
 can_park(const struct bk_hub_sub *s)
 {
@@ -455,8 +458,9 @@ bk_hub_idle_send(struct bk_hub_route *r)
 }
 
 /* Apply the response to a bulk SUBSCRIBE. Mark the subscriptions that the hub
- * attached, and queue an individual SUBSCRIBE for each remaining one. After an
- * error, `attached` is empty. */
+ * attached, and queue an individual SUBSCRIBE for each remaining one.
+ * `attached` has one byte per requested subscription, which is 1 if the hub
+ * attached it. After an error, `attached` is empty. */
 static void
 apply_result(const struct bk_hub_call *c, struct bk_bytes attached)
 {

@@ -63,18 +63,19 @@ struct bk_hub_call {
 	/* connection on which the request awaits its response, or NULL */
 	struct bk_hub_link *link;
 	TAILQ_ENTRY(bk_hub_call) next;
-	/* the topic, followed by the subscriber name or, for a PUBLISH, by the
-	 * messages in the item format of hedwig_publish.h */
+	/* The topic, followed by the subscriber name. In a PUBLISH request, the
+	 * topic is followed by the messages instead, each encoded by
+	 * bk_hub_item_put(). */
 	struct bk_buf content;
 	size_t topic_len;
 	size_t body_len;
 	union {
 		struct {
-			/* the value that published() gets for the request's
-			 * first message */
+			/* the caller's tag for the request's first message,
+			 * passed to published() */
 			void *tag;
-			/* the values that published() gets for the second and
-			 * later messages, as an array of void * */
+			/* the caller's tags for the remaining messages, as an
+			 * array of void * */
 			struct bk_buf tags;
 			uint64_t hash; /* keyed hash of the topic name */
 			/* sequence number of the first message; 0 with Java
@@ -103,7 +104,8 @@ enum bk_sub_state {
 	BK_SUB_ATTACHED,
 	BK_SUB_BUSY,      /* in use by another connection; will be retried */
 	BK_SUB_SUSPENDED, /* attached, with delivery paused at the hub */
-	/* ended; no longer in its route's `queued` or `active` list */
+	/* not subscribed, and in neither the `queued` nor the `active` list of
+	 * its route */
 	BK_SUB_ENDED,
 };
 
@@ -147,7 +149,8 @@ struct bk_hub_sub {
 	bool is_deferred : 1;
 	/* true if the hub reported that it may have lost the subscription */
 	bool lost : 1;
-	/* true if a CONSUME request must be sent to acknowledge messages */
+	/* true if the hub has yet to be sent the latest acknowledged position
+	 * (a CONSUME request) */
 	bool consume_due : 1;
 	/* true if a pause has ended and the messages buffered during it have
 	 * yet to be delivered */
@@ -202,7 +205,8 @@ struct bk_hub_route {
 	struct bk_hub_call *unsent; /* first request not yet sent, or NULL */
 	unsigned inflight;          /* number of requests awaiting a response */
 	enum { BK_ROUTE_ACTIVE, BK_ROUTE_DRAINING, BK_ROUTE_BACKOFF } state;
-	/* selects the delay before the next retry; see bk_hub_backoff() */
+	/* backoff level, which bk_hub_backoff() converts to the delay before
+	 * the next retry */
 	uint8_t level;
 	/* When the request timeout last restarted. It restarts when a request
 	 * completes, and when a request is added to an empty queue. */
@@ -243,7 +247,8 @@ struct bk_hub_link {
 	bool announced;
 	uint32_t features;
 	int64_t beat_at; /* when the last heartbeat was sent, or 0 */
-	/* the limit on assigned messages that the last heartbeat carried */
+	/* The last heartbeat allowed the hub to assign this many unacknowledged
+	 * messages to the client. */
 	uint32_t beat_credit;
 	/* Nonzero while bk_hub_suspend() has stopped this hub from assigning
 	 * messages to the client. The value is a serial number, so the hub with
@@ -288,8 +293,8 @@ struct bk_hub_consumer {
 	/* most unacknowledged messages that each hub may assign to this
 	 * client */
 	uint32_t credit;
-	/* counts the hubs that bk_hub_suspend() has suspended, to give each
-	 * suspension a serial number */
+	/* number of hub suspensions so far (bk_hub_suspend()); used to give
+	 * each suspension a serial number */
 	uint64_t suspensions;
 };
 
@@ -302,7 +307,8 @@ struct bk_hub {
 	size_t window_messages, window_bytes;
 	bool allows_bulk_window; /* see bk_hub_allow_bulk_window() */
 
-	/* Storage for pending requests. */
+	/* The slab of request structs: an array of `nchunks` blocks of struct
+	 * bk_hub_call. */
 	struct bk_hub_call **chunks;
 	size_t nchunks;
 	struct bk_hub_calls unused;
@@ -310,7 +316,8 @@ struct bk_hub {
 	struct bk_hub_calls failed;
 	bool report_scheduled;
 
-	/* State for publishing messages. */
+	/* The number and total size in bytes of the published messages that no
+	 * hub has acknowledged yet. */
 	size_t pending, pending_bytes;
 	/* true if a publish got EAGAIN and writable() has yet to be called */
 	bool starved;
@@ -401,8 +408,8 @@ struct bk_hub {
 	int64_t why_at; /* when the last error occurred */
 	/* the hub that sent the last error in a response, or NULL */
 	const struct bk_hub_link *why_from;
-	/* true once a hub has responded that it cannot open a shard; that
-	 * reason is shown to the user only once per outage */
+	/* True once a hub has responded that it cannot open a shard. The flag
+	 * prevents a second warning about that during the same outage. */
 	bool explained;
 	/* True if the last error was a failure to authenticate or authorize. */
 	bool refused;
@@ -470,8 +477,8 @@ void bk_hub_publish_notify_capacity(struct bk_hub *h);
 int bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out);
 void bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, const struct bk_hub_response *response);
-/* Queue a request on `route`. Return NULL if out of memory. A NULL `route`
- * counts as out of memory too. */
+/* Queue a request on `route`. Return NULL if out of memory or if `route` is
+ * NULL, so that the caller need not check for a failed route lookup. */
 struct bk_hub_call *bk_hub_request_route(struct bk_hub *h,
     struct bk_hub_route *route, const struct bk_hub_request *request,
     bk_hub_done_cb *cb, void *arg);
@@ -490,8 +497,9 @@ bool bk_hub_route_has_work(const struct bk_hub_route *r);
 void bk_hub_route_start_timeout(struct bk_hub_route *r);
 /* Append a request to a route's queue, and send it if the hub is ready. */
 void bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c);
-/* Like bk_hub_route_add(), but delay sending the request until the next request
- * is added or this event loop iteration ends. */
+/* Append a request to a route's queue, but do not send it yet, so that more
+ * messages can be added to it. It is sent when the next request is appended or
+ * this event loop iteration ends. */
 void bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c);
 /* Send the requests that bk_hub_route_collect() has delayed. `arg` is the
  * client. */
@@ -582,9 +590,9 @@ void bk_hub_consumer_update(struct bk_hub *h);
  * may have given its subscriptions to other consumers. The caller must then
  * close the connection without reading from it. */
 bool bk_hub_heartbeat_lapsed(const struct bk_hub_link *link);
-/* If the client is a standby, which waits for subscriptions that are in use or
- * missing, run its retry() callback. The application then requests those
- * subscriptions again. */
+/* If the client is a standby, run the application's retry() callback, so that
+ * it subscribes again. A standby is a client that waits for subscriptions that
+ * are in use or do not exist yet. */
 void bk_hub_standby_retry(struct bk_hub *h);
 /* Return whether the client uses shared subscriptions and this hub does not
  * support them. */
@@ -613,10 +621,10 @@ void bk_hub_redirect_annotate(const struct bk_hub_route *r,
 /* hub_link.c */
 /* Find or create the link to an address. Return NULL if out of memory. */
 struct bk_hub_link *bk_hub_link_get(struct bk_hub *h, struct bk_bytes address);
-/* Return the connection to use for `address`, which the hub at the other end of
- * `from` has reported as its own address. If there is no connection to
- * `address` yet, return `from`, which avoids a second connection to the same
- * hub. */
+/* Return the connection to use for a hub that has reported `address` as its own
+ * address on the connection `from`. If the client is connected to `address`,
+ * return that connection. Otherwise record `address` as an alias of `from` and
+ * return `from`, which avoids connecting to the hub twice. */
 struct bk_hub_link *bk_hub_link_self(struct bk_hub_link *from,
     struct bk_bytes address);
 void bk_hub_link_free(struct bk_hub_link *link);
@@ -638,8 +646,9 @@ struct bk_bytes bk_hub_sub_name(const struct bk_hub_sub *s);
  * compact form; see hub_idle.c), recreate its struct bk_hub_sub. */
 struct bk_hub_sub *bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
-/* Allocate a struct bk_hub_sub in state BK_SUB_ENDED, for a subscription that
- * has no such object yet. Return NULL if out of memory. */
+/* Allocate the struct bk_hub_sub for a subscription that has none yet. Its
+ * initial state is BK_SUB_ENDED, which means not subscribed. Return NULL if out
+ * of memory. */
 struct bk_hub_sub *bk_hub_sub_create(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);

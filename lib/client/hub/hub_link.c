@@ -173,9 +173,9 @@ link_down(struct bk_hub_link *link, const char *what)
 		    randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS;
 	}
 	link->responded = false;
-	/* A standby waits for the hub to announce that a subscription is free.
-	 * The hub forgets that wait when the connection closes, so request the
-	 * subscriptions again. */
+	/* A standby client relies on the hub to notify it when a subscription
+	 * becomes free. The hub forgets the waiting client when the connection
+	 * closes, so the client must subscribe again. */
 	if (link->beat_at != 0)
 		bk_hub_standby_retry(h);
 	link->beat_at = 0;
@@ -199,8 +199,8 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	if (why == BK_CONN_REFUSED)
 		link->hub->refused = true;
 	else if (link->hub->refused)
-		/* A hub refused this client earlier. Keep that error text,
-		 * which is more useful than this one. */
+		/* A hub rejected this client earlier. Do not overwrite that
+		 * error message with the less useful `what`. */
 		what = NULL;
 	link_down(link,
 	    why == BK_CONN_CLOSED ? "sent a malformed response" : what);

@@ -42,17 +42,19 @@ struct match_shard {
 	 * continues */
 	uint64_t cursor;
 	int64_t due; /* when to send a query, or BK_FOREVER */
-	/* true if `names` lists newly created topics */
+	/* true if the topics in `names` were created after the search began */
 	bool is_new;
 	/* true if the shard's hub is known to support patterns, or if that need
 	 * not be checked */
 	bool checked;
-	/* true once a query was sent that may have stored the pattern */
+	/* true once a query has been sent that may have made the hub store the
+	 * pattern */
 	bool sent;
-	bool stored; /* true once the hub has accepted the pattern */
-	bool busy;   /* the last response said that the pattern is in use */
-	/* true once the hub has accepted this client as a consumer of the
-	 * pattern, instead of making it wait */
+	/* true once the hub has confirmed that it has the pattern */
+	bool stored;
+	bool busy; /* the last response said that the pattern is in use */
+	/* True once the hub has let this client use the pattern. It stays false
+	 * while another client is using the pattern. */
 	bool granted;
 	/* true once the shard has listed all its existing matching topics */
 	bool listed;
@@ -80,11 +82,13 @@ struct bk_hub_match {
 	/* number of shards with topic names that the application has yet to
 	 * read */
 	size_t unread;
-	bool found; /* some shard had the pattern that is being removed */
+	/* when removing a pattern: true if at least one shard had it */
+	bool found;
 	bool ended;
 	enum bk_status status;
 	char why[200];
-	uint8_t name[BK_TOPIC_MAX]; /* the result of bk_hub_match_next() */
+	/* holds the topic name that bk_hub_match_next() returned last */
+	uint8_t name[BK_TOPIC_MAX];
 };
 
 static bool
@@ -93,7 +97,8 @@ is_watching(const struct bk_hub_match *m)
 	return ((m->params.flags & BK_MATCH_WATCH) != 0);
 }
 
-/* Schedule the end of the search with an error. `why` may be NULL. */
+/* Make the search fail with `status`, unless it has already failed. The timer
+ * calls ended() later. `why` is a message for the user, or NULL. */
 static void
 fail(struct bk_hub_match *m, enum bk_status status, const char *why)
 {
@@ -288,7 +293,9 @@ bk_hub_matches_lost(const struct bk_hub_route *route)
 	struct match_shard *s;
 
 	LIST_FOREACH(m, &h->matches, next) {
-		if (m->probe != NULL) /* recheck whether the shards are known */
+		/* The search is still waiting to learn the shards. Run its
+		 * timer, which checks whether they are known now. */
+		if (m->probe != NULL)
 			bk_timer_set(m->timer, 0);
 		if (m->nshards == 0)
 			continue;
@@ -306,7 +313,9 @@ bk_hub_matches_lost(const struct bk_hub_route *route)
 				continue;
 			if (s->call != NULL && s->call->link == NULL &&
 			    !s->call->tried)
-				continue; /* unsent, so no need to repeat it */
+				/* The query is still queued, so the new
+				 * connection will carry it. */
+				continue;
 			cancel(h, &s->call);
 			s->generation++;
 			schedule(s, 0);

@@ -13,7 +13,8 @@
 
 /* time to wait for a response before asking another hub */
 #define QUERY_TIMEOUT (1 * BK_SECOND)
-/* Highest backoff level between queries. bk_hub_backoff() maps it to 160 ms. */
+/* Limit on the backoff between queries for the shard owners. bk_hub_backoff()
+ * converts level 4 to a delay of 160 ms. */
 #define LEVEL_MAX 4
 
 /* The functions below apply a response that says which hub owns each shard. */

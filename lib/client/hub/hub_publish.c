@@ -5,8 +5,8 @@
  * sequence number per topic, so that hub-relay can discard duplicates.
  *
  * A message joins the last request of its route if that request has the same
- * topic and has not been sent. A hub without feature level 1 gets each message
- * of such a batch as a request of its own.
+ * topic and has not been sent. If the hub does not support such batches, each
+ * message is sent as a request of its own.
  *
  * A hash table has one 64-bit value for each topic hash. The high bits are the
  * last sequence number assigned, and the low 16 bits count the unacknowledged
@@ -22,8 +22,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* number of bits for a topic's count of unacknowledged messages; the count can
- * reach BULK_WINDOW */
+/* Width of the bit field that counts a topic's unacknowledged messages. It must
+ * be able to hold BULK_WINDOW. */
 #define PENDING_BITS 16
 #define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
 /* width of the random id that identifies this publisher; 56 bits fit into an
@@ -149,8 +149,9 @@ can_join(const struct bk_hub_call *c, struct bk_bytes topic, size_t size)
 		(struct bk_bytes){bk_buf_head(&c->content), c->topic_len}));
 }
 
-/* Append a message to a request. The caller must then call count_joined().
- * Return 0, or -1 if out of memory. */
+/* Append a message and its tag to the PUBLISH request `c`. The caller must then
+ * update the message count with count_joined(). Return 0, or -1 if out of
+ * memory. */
 static int
 put_message(struct bk_hub_call *c, struct bk_bytes body, struct bk_bytes header,
     void *tag)
@@ -164,8 +165,9 @@ put_message(struct bk_hub_call *c, struct bk_bytes body, struct bk_bytes header,
 	return (0);
 }
 
-/* Count `n` messages that were appended to a request, and give them their
- * sequence numbers. */
+/* Record that `n` messages were appended to the PUBLISH request `c`. Add them
+ * to its message count, and reserve the topic's next `n` sequence numbers for
+ * them. */
 static void
 count_joined(struct bk_hub *h, struct bk_hub_call *c, size_t n)
 {

@@ -153,10 +153,10 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* Ask the hub to keep the topic's messages. The first request is a SUBSCRIBE
- * with the flag BK_SUB_CHECK, which asks whether any subscription already
- * retains them. A hub that does not know the flag looks only for the
- * subscription named `subscriber`. */
+/* Start by sending a SUBSCRIBE with the flag BK_SUB_CHECK. It asks whether any
+ * subscription already makes the topic keep its messages. A hub that does not
+ * know the flag checks only for the subscription named `subscriber`.
+ * continue_retain() handles the response. */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)

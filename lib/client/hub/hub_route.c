@@ -102,8 +102,9 @@ send_calls(struct bk_hub_route *r)
 	struct bk_hub_call *c;
 
 	while ((c = r->unsent) != NULL) {
-		/* Fail the newer kinds of query locally if the hub is too old
-		 * to understand them. */
+		/* A hub without the protocol extensions does not understand
+		 * BK_QUERY_MATCH or higher query types. Fail such a query
+		 * without sending it. */
 		if (c->kind == BK_CALL_OTHER &&
 		    c->other.request->query >= BK_QUERY_MATCH &&
 		    !bk_hub_link_has_features(r->link)) {
@@ -235,8 +236,9 @@ bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c)
 		return;
 	}
 	bk_hub_route_set_queue(r, &h->collecting);
-	/* Schedule the write to the socket now, so that it happens in this
-	 * iteration, after bk_hub_route_send_collected(). */
+	/* bk_hub_link_out() schedules a flush of the connection. Call it now,
+	 * so that the flush runs in this event loop iteration, after
+	 * bk_hub_route_send_collected() has encoded the request. */
 	if (r->link != NULL && r->link->state == BK_LINK_IS_UP)
 		(void)bk_hub_link_out(r->link);
 }

@@ -25,9 +25,10 @@ set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 	r->seek = (enum bk_hub_seek)s->seek;
 	r->seek_to = s->seek_to;
 	if (!s->ready && s->seek == BK_SEEK_SKIP) {
-		/* To skip N messages, first query the subscription's position,
-		 * and later seek to an absolute id. A relative seek is not safe
-		 * to resend, because the hub would skip twice. */
+		/* The caller wants to skip N messages. A request to skip is not
+		 * safe to resend, because the hub would skip twice. Use this
+		 * SUBSCRIBE only to get the current position; resolve_skip()
+		 * then seeks to an absolute id. */
 		r->seek = BK_SEEK_NONE;
 		r->sub_flags |= BK_SUB_QUIET;
 	} else if (!s->ready && s->requested && s->mode == BK_HUB_CREATE &&
@@ -305,10 +306,10 @@ bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 	} else if (r->event == BK_HUB_FORCED_CLOSED) {
 		bk_hub_sub_end(s, BK_EFENCED, r);
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
-		/* The hub has removed the topic, which normally ends the
-		 * subscription. Ending it would discard its buffered messages,
-		 * and for a temporary subscription the hub cannot resend them.
-		 * In that case, subscribe again instead. */
+		/* The hub has removed the topic, so end the subscription. The
+		 * exception is a temporary subscription with buffered messages,
+		 * which subscribes again. Ending it would discard those
+		 * messages, and the hub cannot resend them. */
 		if ((s->flags & BK_SUB_LIVE) != 0 && s->buffered != NULL)
 			bk_hub_sub_retry(s);
 		else

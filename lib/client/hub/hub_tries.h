@@ -11,7 +11,8 @@
 /* The result of bk_hub_tries_query(). */
 struct bk_hub_tries {
 	uint32_t count;
-	/* No tries are recorded for any message whose id is `end` or higher. */
+	/* The hub has recorded no processing attempts for the messages with
+	 * this id or a higher one. */
 	uint64_t end;
 };
 
