@@ -54,9 +54,9 @@ send_request(struct bk_fetch_request *request)
 	return (request->ticket != 0);
 }
 
-/* Send the read to the next replica. If that is impossible now, the next timer
- * tick tries again. If all replicas have failed, the fetch fails, or waits if
- * one of them was overloaded. */
+/* Send the read to the next replica. If that bookie's send queue is full, the
+ * next timer tick tries again. If all replicas have failed, fail the fetch, or
+ * schedule a retry if one of them was overloaded. */
 static void
 try_next_replica(struct bk_fetch *f)
 {

@@ -27,8 +27,8 @@ struct bk_replica {
 	 * The bookie is tried last for a while afterwards. */
 	uint32_t failed;
 	/* When a read from this bookie last succeeded, in units of
-	 * BK_READER_TICK. Its pending requests do not count as stalled shortly
-	 * after a success. */
+	 * BK_READER_TICK. After a recent success, the bookie's pending requests
+	 * are not treated as stalled. */
 	uint32_t good;
 	bool batches; /* true once the bookie has returned a batch */
 	/* true once the reader has tested whether the bookie returns batches */
@@ -61,10 +61,9 @@ struct bk_fetch {
 		BK_FETCH_READY,
 		BK_FETCH_FAILED
 	} state;
-	/* The entries that this fetch is expected to supply, called its claim.
-	 * It covers each id from `entry_id` to `last` for which bit number (id
-	 * % nlanes) is set in `lanes`. `nlanes` is a field of struct bk_window;
-	 * see reader_window.c. */
+	/* The entries that this fetch is expected to supply (its claim): the
+	 * ids from `entry_id` to `last` that its bookie stores. `lanes` is a
+	 * bit mask that selects those ids; see bk_window_lane(). */
 	int64_t entry_id;
 	int64_t last;
 	uint64_t lanes;
@@ -101,10 +100,11 @@ struct bk_window {
 	 * time out on a slow link. */
 	size_t budget;
 	unsigned nlanes;
-	/* The state of the search for the next entry to fetch. Entry ids are
-	 * divided into lanes by (id % nlanes). unclaimed[lane] is the lane's
-	 * lowest id that none of the fetches examined so far is expected to
-	 * supply. `scan` is the next fetch to examine. */
+	/* The state of the search for the next entry to fetch. The search goes
+	 * through the fetches in order, and `scan` is the next one to examine.
+	 * It tracks each class of ids modulo `nlanes` (a lane) separately,
+	 * because different bookies store them. unclaimed[lane] is the lane's
+	 * lowest id that no examined fetch is expected to supply. */
 	uint64_t unclaimed[BK_LANES_MAX];
 	struct bk_fetch *scan;
 	/* true if the search for the next entry to fetch (`unclaimed` and
@@ -290,8 +290,10 @@ void bk_window_timed_out(struct bk_window *w, struct bk_replica *rep);
  * and free it. */
 void bk_window_drop(struct bk_fetch *f);
 
-/* Return the bit mask 1 << (entry_id % w->nlanes). A fetch is expected to
- * supply the entry only if this bit is set in its `lanes` field. */
+/* Return the bit that represents an entry in the `lanes` mask of a fetch.
+ * Entries whose ids are equal modulo w->nlanes are stored on the same bookies,
+ * and share a bit. A fetch is expected to supply only the entries whose bit is
+ * set. */
 static inline uint64_t
 bk_window_lane(const struct bk_window *w, int64_t entry_id)
 {

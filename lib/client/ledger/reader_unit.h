@@ -12,7 +12,8 @@
 #include "wire/bookie/bookie_msg.h"
 
 struct bk_read_unit {
-	struct bk_bytes bytes; /* the usable part of the response's body */
+	/* the response's body, up to the first invalid batch */
+	struct bk_bytes bytes;
 	/* the allocation that `bytes` points into, or NULL while `bytes` points
 	 * into the response */
 	uint8_t *copy;
@@ -23,7 +24,8 @@ struct bk_read_unit {
 	size_t nbatches;
 	/* the response's entry, if `nbatches` is 0 */
 	struct bk_batch_entry single;
-	/* decoder of the batch that was searched last, or NULL */
+	/* decoder for the batch in which bk_read_unit_find() last looked for an
+	 * entry, or NULL */
 	struct bk_batch_reader *batch;
 	/* offset in `bytes` of the batch that `batch` is decoding */
 	size_t offset;

@@ -46,11 +46,10 @@ fragment_end(const struct bk_ledger_meta *m, int64_t entry_id)
 				       INT64_MAX);
 }
 
-/* Set the range of entries that the fetch is expected to supply (its claim).
- * The range has the ids up to `last` that the metadata assigns to the bookie
- * `rep`, within the fragment of f->entry_id. The bookie may also store entries
- * that are not assigned to it. They are included only if the application asked
- * to read from this bookie alone. */
+/* Set the entries that the fetch is expected to supply (its claim). These are
+ * the ids from f->entry_id to `last` that the metadata assigns to the bookie
+ * `rep`, within one fragment. If the application reads only from `rep`, expect
+ * every id in that range, whether or not it is assigned to `rep`. */
 static void
 claim_assigned(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 {
@@ -188,9 +187,9 @@ new_fetch(struct bk_reader *r, int64_t entry_id)
 	return (f);
 }
 
-/* Return whether the fetch may get either a batch or a single entry. That is so
- * if its first replica is not known to return batches, and some replica has yet
- * to be tested for that. */
+/* Return whether it is still unknown if the fetch will get a batch or a single
+ * entry. That is the case if its first replica has returned no batch so far,
+ * and some replica has not yet been tested for support of batches. */
 static bool
 is_undecided(const struct bk_fetch *f)
 {
@@ -354,10 +353,10 @@ bk_window_arrived(struct bk_fetch *f)
 	bk_aimd_increase(&w->limit);
 	if (f->last > f->entry_id)
 		adapt_budget(w, f);
-	/* Size the next requests to the bookie that was tried first from this
-	 * response, even if another bookie sent it. Later fetches that try the
-	 * same bookie first will probably also end up at the other bookie, and
-	 * get similar responses. */
+	/* Use this response to adjust the request size for the bookie that was
+	 * tried first, even if another bookie sent it. Later fetches that start
+	 * at the same bookie will probably fall back to the same other bookie,
+	 * and get similar responses. */
 	adapt_requests(w, f->requests[0].replica, &f->unit);
 	if (f->from != f->requests[0].replica)
 		adapt_requests(w, f->from, &f->unit);
@@ -372,9 +371,10 @@ bk_window_arrived(struct bk_fetch *f)
 /* The functions below set up and clear the read-ahead window for one
  * bk_reader_read(). */
 
-/* Reuse a response that was kept from the previous bk_reader_read(): make its
- * fetch supply entries from the first id of the current read onwards. Return
- * false if the response has no usable entries there. */
+/* Try to reuse the fetch `f`, whose response was kept from the previous
+ * bk_reader_read(). Make it supply the entries from the first id of the current
+ * read onwards. Return false if its response does not cover that id or has no
+ * usable entries. */
 static bool
 reuse(struct bk_fetch *f)
 {

@@ -33,7 +33,8 @@ struct bk_recover_fetch {
 	int damaged; /* number of replicas whose copy is damaged or lost */
 	/* when the last request was sent, in units of BK_RECOVER_TICK */
 	uint32_t tick;
-	/* the entry, once it is found; `copy` holds its payload, from malloc() */
+	/* The entry, once a replica has returned it. Its payload points to
+	 * `copy`, which is from malloc(). */
 	struct bk_batch_entry entry;
 	uint8_t *copy;
 };
@@ -95,8 +96,8 @@ struct bk_recovery {
 	struct bk_peer **peers; /* bookies of the last fragment */
 	/* bit mask of failed or slow bookies, which are tried last */
 	uint64_t silent;
-	/* bit mask of the bookies that do not return batches; their entries
-	 * have no timestamps */
+	/* bit mask of the bookies that return only single entries, which have
+	 * no timestamps, instead of batches */
 	uint64_t plain;
 	/* array with the batches of entries that each bookie returned last */
 	struct bk_recover_batches *batches;
@@ -109,8 +110,9 @@ struct bk_recovery {
 	/* expected size of an entry in bytes, used to limit how many entries
 	 * are read ahead */
 	size_t estimate;
-	/* Id of an entry that enough replicas have reported missing, or -1. The
-	 * other replicas get a grace period to return it. */
+	/* Id of an entry that is about to be declared absent, or -1. Enough
+	 * replicas have reported it missing, but the remaining ones get a grace
+	 * period to return it. */
 	int64_t grace_for;
 	bool grace_over;
 	uint32_t tick;
@@ -125,8 +127,9 @@ struct bk_recovery {
 	struct bk_fragment *changed;
 	size_t nchanged;
 
-	/* The ledger length is read from the header of the last entry. This is
-	 * the number of replicas that have been asked for that entry so far. */
+	/* Number of replicas that have been asked for the ledger's last entry.
+	 * The recovery needs that entry because its header has the ledger
+	 * length. */
 	int length_tried;
 	uint64_t length_ticket;
 };

@@ -202,8 +202,8 @@ decode_entry(const struct bk_recover_request *request,
 	    bk_recover_batches_find(rec, b, entry_id, e) ? BK_OK : BK_EDIGEST);
 }
 
-/* Return a bit mask of the ensemble positions that store an entry and are
- * expected to respond with batches. */
+/* Return a bit mask, by ensemble position, of the bookies that should store the
+ * entry and may return it in a batch. Failed and slow bookies are left out. */
 static uint64_t
 batch_sources(const struct bk_recovery *rec, int64_t entry_id)
 {
@@ -394,9 +394,10 @@ read_ahead(struct bk_recovery *rec)
 			continue;
 		/* If a replica may return batches, make this a bulk read, which
 		 * also asks for the following entries. Only one bulk read may
-		 * be pending, so stop reading ahead while the previous one has
-		 * not returned its entry. The second condition disables bulk
-		 * reads after the recovery has skipped an entry. */
+		 * be pending, so stop reading ahead until the previous one has
+		 * returned its entry. Use no bulk reads just after an
+		 * unreadable entry was skipped, which leaves rec->head ahead of
+		 * the add pipeline. */
 		if (batch_sources(rec, rec->next) != 0 &&
 		    rec->head == rec->pipeline.next) {
 			if (rec->bulk_for >= rec->head &&

@@ -24,8 +24,8 @@
 #define RANGE_BYTES_MIN (INT64_C(64) * 1024)
 #define RANGE_BYTES_MAX (INT64_C(1024) * 1024)
 #define RANGE_ENTRIES (INT64_C(256) * 1024)
-/* After verifying this many bytes, the scan yields to the event loop. A read
- * counts as at least READ_COST bytes. */
+/* After processing WORK_BYTES bytes, the scan yields to the event loop. Each
+ * read counts as its size plus READ_COST bytes of overhead. */
 #define WORK_BYTES ((size_t)4 * 1024 * 1024)
 #define READ_COST 1024
 
@@ -77,8 +77,8 @@ struct bk_scan {
 	int refusals;
 	bool paused; /* No read is sent until the timer fires. */
 
-	/* True if the `reader` field has a batch open. That batch is the first
-	 * one left in the response to the oldest read in `queue`. */
+	/* True while `reader` is decoding a batch. That batch is the first
+	 * unconsumed one in the response to the oldest read in `queue`. */
 	bool open;
 	struct bk_batch_reader reader;
 	struct bk_zstd zstd;

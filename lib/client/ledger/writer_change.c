@@ -144,8 +144,9 @@ on_change_stored(void *arg, enum bk_status status,
 	}
 }
 
-/* Store the ensemble change in the ledger metadata. If `fresh` is true, start
- * from the writer's cached metadata instead of reading it first. */
+/* Store the ensemble change in the ledger metadata. If `fresh` is true, the
+ * writer's cached metadata is assumed to be current. Otherwise the metadata is
+ * read again first. */
 static void
 store_change(struct bk_writer *w, bool fresh)
 {

@@ -43,7 +43,9 @@ struct creation {
 	bk_writer_cb *cb;
 	void *cb_arg;
 	struct bk_timer *begin;
-	enum bk_status status; /* error that begin() reports, or BK_OK */
+	/* an error found by bk_writer_create(), which the `begin` timer
+	 * reports; otherwise BK_OK */
+	enum bk_status status;
 };
 
 enum bk_status

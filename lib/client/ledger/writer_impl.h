@@ -44,9 +44,9 @@ struct bk_writer {
 	/* true while the metadata is being read to confirm that the ledger is
 	 * still open */
 	bool verifying;
-	/* Start time of the metadata read that checks that the ledger is still
-	 * open. If it is open, the responses on older connections count towards
-	 * ack quorums. */
+	/* When the writer started the metadata read that checks that the ledger
+	 * is still open. If the ledger is open, the responses on connections
+	 * established before this time count towards ack quorums. */
 	int64_t verify_time;
 
 	struct bk_writer_events events;
@@ -62,9 +62,10 @@ struct bk_writer {
 	bool reported_failure;
 	bool wants_capacity;
 
-	/* Highest LAC sent in an entry's header, or stored by an ack quorum in
-	 * an explicit LAC request. An idle writer sends its LAC only if that is
-	 * higher. */
+	/* Highest LAC that the bookies have been told, either in an entry's
+	 * header or in an explicit LAC request that an ack quorum stored. An
+	 * idle writer sends an explicit LAC only if its LAC is above this
+	 * value. */
 	int64_t shared;
 	/* LAC that the idle writer is sending, or is about to send, to the
 	 * bookies */
