@@ -151,8 +151,8 @@ void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
  * of 0 means no limit. */
 struct bk_retention {
 	int64_t age_ms; /* drop ledgers whose newest entry is older than this */
-	/* keep only the newest ledgers that add up to this many bytes; -1 keeps
-	 * only the last ledger */
+	/* Keep the newest ledgers until their sizes add up to at least this
+	 * many bytes. With -1, keep only the last ledger. */
 	int64_t bytes;
 	/* Keep this many of the newest ledgers. A ledger that only continues
 	 * its predecessor, for example after an automatic rollover, is not

@@ -47,8 +47,9 @@ static void commit(struct change *c);
 static void
 finish(struct change *c, enum bk_status status)
 {
-	/* The last step of a truncation only records that its ledgers have been
-	 * deleted. Report success even if that step failed. */
+	/* In END_TRUNCATE, the ledgers are already deleted, and only the
+	 * metadata update that records this is left. Report success even if
+	 * that update failed. */
 	if (c->kind == END_TRUNCATE)
 		status = BK_OK;
 	c->done(c->arg, status == BK_ENONODE ? BK_ENONAME : status);
@@ -94,7 +95,8 @@ remove_page(struct change *c)
 {
 	char path[BK_PATH_MAX + 1];
 
-	/* An error leaves `path` empty, which makes bk_meta_remove() fail. */
+	/* If building the path fails, `path` is empty and bk_meta_remove()
+	 * reports an error. */
 	(void)bk_chain_page_path(c->client->tree, c->chain_id,
 	    (c->from - 1) / BK_CHAIN_PAGE, path);
 	bk_meta_remove(c->client->tree->meta, path, BK_ANY_VERSION,

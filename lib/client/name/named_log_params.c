@@ -4,8 +4,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The lowest and highest size and age at which a writer normally starts a new
- * ledger on its own. */
+/* Bounds on the ledger size (bytes) and age (ms) that trigger an automatic
+ * rollover. share_of() may exceed the upper bounds for a log that limits its
+ * number of ledgers. */
 #define ROLL_BYTES_MIN ((int64_t)64 << 10)
 #define ROLL_BYTES_MAX ((int64_t)1 << 30)
 #define ROLL_MS_MIN 1000

@@ -30,20 +30,24 @@
 struct summary {
 	struct retention_scan *scan;
 	int64_t ledger_id;
-	/* BK_ENONODE if the ledger was deleted manually, and BK_ENOENTRY if the
-	 * log no longer lists it. The fields below are 0 unless it is BK_OK. */
+	/* The result of reading the metadata: BK_ENONODE if the ledger was
+	 * deleted manually, or BK_ENOENTRY if the log no longer lists it. After
+	 * any error, the fields below are 0. */
 	enum bk_status status;
 	int64_t length;
-	/* if this ledger continues an earlier one, the position of the first
-	 * ledger in that series (BK_RUN_KEY); otherwise -1 */
+	/* The count limit counts a ledger and its continuations (ledgers added
+	 * by automatic rollover, for example) as one group. If this ledger is a
+	 * continuation, the field is the position in the log at which its group
+	 * starts, from the metadata key BK_RUN_KEY. Otherwise it is -1. */
 	int64_t run_position;
 	/* true if the ledger holds a later part of a byte stream
 	 * (BK_STREAM_KEY) */
 	bool in_stream;
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
-	/* created_ms minus the creation time that the writer recorded, or 0 if
-	 * the writer's time is not earlier; see begun_ms() */
+	/* Milliseconds by which the creation time that the writer recorded
+	 * precedes `created_ms`, or 0. begun_ms() uses it to date a ledger that
+	 * was restored from a dump. */
 	int64_t lag_ms;
 };
 
@@ -59,9 +63,9 @@ struct retention_scan {
 	enum { BY_COUNT, BY_AGE, BY_SIZE, BY_STREAM, DONE } by;
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
-	/* Totals so far, for the count limit and the size limit. `runs` counts
-	 * ledgers, except those that only continue their predecessor; see
-	 * BK_RUN_KEY. */
+	/* The number of ledgers counted so far for the count limit, and the
+	 * bytes added up so far for the size limit. A ledger that only
+	 * continues its predecessor (see BK_RUN_KEY) does not add to `runs`. */
 	int64_t runs, bytes;
 
 	/* true if the metadata store's clock must be read before a ledger may
@@ -70,19 +74,21 @@ struct retention_scan {
 	/* current time, by the metadata store's clock once that has been
 	 * read */
 	int64_t now_ms;
-	/* Start time of the ledger at position `keep`. The age limit ignores a
-	 * later ledger with an earlier start time, which must come from a wrong
-	 * clock. */
+	/* Start time of the ledger at position `keep`. If a later ledger seems
+	 * to have started before this time, its clock was wrong, and the age
+	 * limit ignores it. */
 	int64_t expired_ms;
-	/* the `lag_ms` field of the previous ledger's summary, which begun_ms()
-	 * compares with that of the current ledger */
+	/* How far the writer's recorded creation time lagged behind the
+	 * metadata store's, for the previously examined ledger; see
+	 * begun_ms(). */
 	int64_t lag_ms;
 
-	/* the summaries of batch_len ledgers, from position batch_first on */
+	/* The ledgers' metadata is read in batches. The current batch covers
+	 * `batch_len` ledgers, starting at the log position `batch_first`. */
 	struct summary batch[BATCH_MAX];
 	uint64_t batch_first;
 	size_t batch_len;
-	size_t next_len; /* maximum length of the next batch */
+	size_t next_len; /* most ledgers to read in the next batch */
 	/* The numbers of ledgers in `batch` whose metadata has been requested,
 	 * and whose metadata has arrived. */
 	size_t requested, read;
@@ -143,8 +149,9 @@ on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	summary_done(arg, status);
 }
 
-/* Complete the batch after a failed lookup: set `status` as the result for
- * every ledger of the batch that has not been requested yet. */
+/* Give up on the current batch of ledgers after a ledger id could not be looked
+ * up. Every ledger whose metadata has not been requested yet gets the error
+ * `status`. */
 static void
 abandon_batch(struct retention_scan *scan, enum bk_status status)
 {

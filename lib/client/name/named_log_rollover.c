@@ -173,8 +173,9 @@ count(struct bk_named_log_writer *w, size_t entries, size_t bytes)
 	w->run.bytes += (int64_t)bytes;
 }
 
-/* Reduce *bytes so that adding that many bytes stays below the size limit in
- * `m`. Do nothing if there is no limit or it has already been reached. */
+/* Cap *bytes, the amount that the caller may add, so that the total in `m`
+ * stays below its size limit. Do nothing if there is no limit or it has already
+ * been reached. */
 static void
 stay_below_limit(const struct bk_roll_meter *m, size_t *bytes)
 {

@@ -13,7 +13,8 @@
 enum bk_named_log_step {
 	OPENING, /* acquiring the lock and recovering the last ledger */
 	WRITING,
-	/* refusing adds while checking that a rollover can succeed */
+	/* adds are blocked while the writer checks that the metadata store
+	 * responds, before an automatic rollover */
 	PROBING,
 	ROLLING,  /* closing a full ledger, or creating and appending one */
 	RETRYING, /* waiting to repeat a step of a rollover */
@@ -26,7 +27,7 @@ enum bk_named_log_step {
 };
 
 enum bk_roll_cause {
-	ROLL_OPEN, /* the first ledger of this writer */
+	ROLL_OPEN, /* the writer opened the log and started its first ledger */
 	/* the roll-size or roll-time that the user set was reached */
 	ROLL_SETTING,
 	ROLL_AUTOMATIC, /* an automatic size or age limit was reached */
@@ -78,23 +79,23 @@ struct bk_named_log_writer {
 	 * outdated, so another ledger must be started. */
 	bool outdated;
 
-	/* Progress towards the next rollover. `ledger` measures only the
-	 * current ledger, and holds the automatic size and age limits. `run`
-	 * holds the limits that the user set. It keeps counting across
-	 * automatic rollovers, so it measures a series of ledgers; see
-	 * BK_RUN_KEY. */
+	/* Progress towards the next rollover. `ledger` measures the current
+	 * ledger against the automatic size and age limits. `run` measures
+	 * against the limits that the user set. An automatic rollover does not
+	 * reset `run`, so it may cover several ledgers. */
 	struct bk_roll_meter ledger, run;
-	/* Position in the log of the first ledger of the current series of
-	 * ledgers, which retention counts as one. The later ledgers of the
-	 * series store this value in BK_RUN_KEY. */
+	/* Retention counts a ledger and its continuations (ledgers added by
+	 * automatic rollover, for example) as one group. This is the position
+	 * in the log at which the current group starts. Each continuation
+	 * stores it under the metadata key BK_RUN_KEY. */
 	uint64_t run_position;
 	enum bk_roll_cause cause; /* why the newest ledger was started */
 	/* true while a check that the metadata store responds is pending */
 	bool probe_pending;
 	/* true if an automatic rollover is due, but could not be started */
 	bool postponed;
-	/* Timer for the time limit of the PROBING step, the delay of the
-	 * RETRYING step, and the age at which a new ledger is due. */
+	/* Timer that limits the PROBING step, ends the delay of the RETRYING
+	 * step, or fires when the ledger reaches its age limit. */
 	struct bk_timer *timer;
 	/* the step of the rollover to repeat after RETRYING or PAUSED */
 	void (*retry)(struct bk_named_log_writer *w);

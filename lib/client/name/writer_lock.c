@@ -53,9 +53,9 @@ bk_writer_lock_delete_node(struct bk_writer_lock *lock)
 
 /* Return whether the freshly read log metadata `at` shows that this process
  * still holds the writer lock. Truncating the log or changing its settings does
- * not affect the lock. Comparing the epoch, which counts lock acquisitions, is
- * not enough: after a restore from a backup, another writer can get the same
- * epoch. */
+ * not affect the lock. Compare the lock owner as well as the epoch (the count
+ * of lock acquisitions), because another writer can get the same epoch after a
+ * restore from a backup. */
 static bool
 still_owned(const struct bk_writer_lock *lock,
     const struct bk_chain_snapshot *at)
@@ -358,10 +358,10 @@ bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
 		bk_writer_lock_retry(lock);
 }
 
-/* Report the result of releasing the lock. A conflict or a lost response counts
- * as success, because the written entries are safe either way. If another
- * writer has taken the lock, it is now that writer's job to tell readers when
- * the named log has ended. */
+/* Report the result of releasing the lock. A version conflict or a lost
+ * response counts as success, because the written entries are safe either way.
+ * If another writer has taken the lock, marking the log as ended is left to
+ * that writer. */
 static void
 finish_release(struct bk_writer_lock *lock, enum bk_status status)
 {

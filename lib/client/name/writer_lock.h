@@ -28,8 +28,8 @@ typedef enum bk_status bk_writer_lock_may_cb(void *arg,
 
 /* Start acquiring the writer lock of a named log. If the log does not exist,
  * create it with a copy of `settings`. If `fence` is true, take the lock even
- * from a running writer. The callback `may` can be NULL. cb runs from the event
- * loop. Return NULL if out of memory. */
+ * from a running writer. The callback `may`, unless it is NULL, can veto the
+ * acquisition. cb runs from the event loop. Return NULL if out of memory. */
 struct bk_writer_lock *bk_writer_lock_open(struct bk_client *c,
     const char *name, const struct bk_chain *settings, bool fence,
     bk_writer_lock_may_cb *may, bk_writer_lock_cb *cb, void *arg);
