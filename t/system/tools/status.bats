@@ -140,7 +140,8 @@ run_fix() {
 @test "the printed command replaces a bookie that cannot compact a corrupt entry log" {
 	healthy_cluster 2
 	numbered 1 300 | bk-add kept
-	lines | head -n 2000 | bk-add deleted
+	# Compaction ignores a log with little dead data, so this must not compress.
+	head -c 200k /dev/urandom | bk-add --raw deleted
 	corrupt b1 "$(numbered 150 150 | cut -c 1-20)"
 	start_bookie b3
 	bk-ledger delete -y deleted
