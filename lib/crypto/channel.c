@@ -206,8 +206,8 @@ read_next(struct bk_channel *c, struct bk_bytes message)
 	return (verify_identity(c, len));
 }
 
-/* After the Noise handshake, derive the keys of both directions and start the
- * sending stream. */
+/* After the Noise handshake, derive the sending and receiving keys. Write the
+ * start of this side's encrypted stream to `out`, and return its length. */
 static size_t
 split(struct bk_channel *c, uint8_t out[START])
 {

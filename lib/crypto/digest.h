@@ -42,9 +42,9 @@ enum bk_digest_type {
  * request or a read response. Like Apache's bookie, our bookie accepts an entry
  * if its size plus this overhead is within the setting max-frame-size. */
 #define BK_V2_OVERHEAD 28
-/* A frame may exceed the setting max-frame-size by this many bytes. The limit
- * on an entry's size is computed for protocol version 2. Version 3 has larger
- * headers, and needs the extra bytes to carry an entry of that size. */
+/* Bytes by which a frame may exceed the setting max-frame-size. The largest
+ * allowed entry just fits into a frame of protocol version 2. Version 3 has
+ * larger headers, so it needs this margin to carry the same entry. */
 #define BK_FRAME_SLACK 1024
 /* The largest entry that the storage formats can hold. This limit does not
  * depend on max-frame-size, so that stored entries stay readable if that

@@ -21,8 +21,9 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
 	    TEXT_AT + crypto_aead_xchacha20poly1305_ietf_ABYTES,
     "the field sizes must match the cipher");
 
-/* The associated data starts with "bk.entry" for an entry and "bk.topic" for a
- * message, so that neither can be decrypted as the other. */
+/* The associated data (AD) is authenticated but not encrypted. It starts with
+ * "bk.entry" for an entry and "bk.topic" for a message, so that an encrypted
+ * entry is never accepted as a message, or vice versa. */
 
 #define ENTRY_AD_SIZE 24
 

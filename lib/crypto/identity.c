@@ -48,7 +48,8 @@ bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],
 	    BASE64);
 }
 
-/* Decode 32 bytes of base64 that end at a newline or at the end of the text. */
+/* Decode the first line of `text` from base64. Returns 0, or -1 unless it
+ * decodes to exactly 32 bytes. */
 static int
 parse(const char *text, uint8_t out[32])
 {

@@ -55,9 +55,10 @@ lines_fini(struct lines *l)
 	*l = (struct lines){.n = 0};
 }
 
-/* Parse the peer's name and its key, "plain" or "tls" at the start of *rest,
- * and advance *rest past them. Returns the name, or NULL if either field is
- * missing or invalid. */
+/* Parse the first two fields of a line of the peers file, and advance *rest
+ * past them. The first is the peer's name. The second is a public key or the
+ * word "plain" or "tls". Returns the name, or NULL if either field is missing
+ * or invalid. */
 static char *
 parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {

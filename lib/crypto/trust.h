@@ -54,10 +54,10 @@ int bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY]);
  * has changed, or 0 if t is NULL. Each increase invalidates all pointers to a
  * struct bk_peer_line. */
 uint64_t bk_trust_generation(const struct bk_trust *t);
-/* The registration of a callback that bk_trust_reload() calls when the peers
- * file has changed. The callback must not unregister other callbacks. The
- * caller owns the struct and zeroes it before use. bk_trust_unwatch() ignores a
- * struct that is not registered. */
+/* A registered callback, which bk_trust_reload() calls when the peers file has
+ * changed. The caller owns this struct, zeroes it and passes it to
+ * bk_trust_watch(). bk_trust_unwatch() is safe even if the struct is not
+ * registered. The callback must not unregister other callbacks. */
 struct bk_trust_watch {
 	LIST_ENTRY(bk_trust_watch) next;
 	void (*changed)(void *arg); /* NULL unless this watch is registered. */
