@@ -15,7 +15,7 @@
 
 struct query {
 	struct bk_hubs *hubs;
-	/* wait.data holds the body of the last response. */
+	/* Waits for a hub's response, and stores its body in wait.data. */
 	struct bk_await wait;
 };
 

@@ -39,7 +39,9 @@ struct hubs {
 	 * demand. */
 	struct bk_local local;
 	struct bk_starter *starter;
-	/* True once listing the hubs or starting the local hub has finished. */
+	/* The loop runs until this flag is true. It is set when a lookup of the
+	 * hubs or a start of the local hub ends; `status` is then the
+	 * result. */
 	bool waited;
 	enum bk_status status;
 };
@@ -153,11 +155,10 @@ on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
 	done(h, status);
 }
 
-/* Return how long (ns) the program's first lookup of hubs may be retried, or 0
- * for no retry. `status` is the result of the latest attempt: either no hub was
- * listed, or the metadata store failed. `limit` is the previous result of this
- * function, or 0. After a temporary failure of the metadata store, the result
- * is at least `limit`. */
+/* Return the time limit (ns) for retrying the initial lookup of hubs, or 0 for
+ * no retry. `status` is the result of the latest attempt; BK_EUNREACHABLE means
+ * that no hub is listed. `limit` is the time limit so far. A temporary failure
+ * of the metadata store never shortens that limit. */
 static int64_t
 retry_limit(const struct bk_hubs_config *c, enum bk_status status,
     int64_t limit)
@@ -172,7 +173,8 @@ retry_limit(const struct bk_hubs_config *c, enum bk_status status,
 	return (0);
 }
 
-/* Look up the hubs until one is listed or the wait has lasted too long. */
+/* Repeat the lookup until the metadata store lists a hub or the time limit from
+ * retry_limit() expires. */
 static enum bk_status
 await_listed_hub(struct hubs *h)
 {

@@ -31,13 +31,13 @@ struct bk_hubs_config {
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
-	/* Selects how long to wait for a hub to appear if the metadata store
-	 * lists none. If true, the limit is the member `timeout`. If false, it
-	 * is the member `wait`. */
+	/* If the metadata store lists no hub, bk_hubs_open() waits for a hub to
+	 * register. It waits up to `timeout` ns if this flag is true, and
+	 * otherwise up to `wait` ns. */
 	bool await_hub;
-	/* How long (ns) to wait for the metadata store to be reachable and to
-	 * list a hub. This is the value of --wait, or 0. If it is not 0, the
-	 * end of an outage is logged even without -v. */
+	/* The value of --wait in ns, or 0: how long to wait for the metadata
+	 * store to be reachable and to list a hub. If it is nonzero, recovery
+	 * from a hub outage is logged as a warning, which shows without -v. */
 	int64_t wait;
 	/* If true, bk_hubs_open() only looks up the addresses of the hubs. It
 	 * starts no local hub and creates no hub client. */

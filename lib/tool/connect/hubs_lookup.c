@@ -37,8 +37,8 @@
 /* Repeated lookups are delayed by a growing pause. The pause is reset to zero
  * once no lookup has run for this long. */
 #define IDLE_RESET (10 * BK_SECOND)
-/* Time limit for reading the list of hubs. It is added to the timeout for
- * connecting to the metadata store. */
+/* Time allowed for reading the list of hubs, in addition to the time allowed
+ * for connecting to the metadata store. */
 #define READ_TIMEOUT (BK_META_ELECTION_GRACE + BK_META_TIMEOUT)
 
 struct bk_hubs_lookup {
@@ -53,8 +53,8 @@ struct bk_hubs_lookup {
 	/* Delay (ns) before the next lookup, which grows if lookups follow each
 	 * other closely. */
 	int64_t pause;
-	/* Monotonic time at which the last lookup ended. After a long idle
-	 * time, `pause` is reset. */
+	/* Monotonic time at which the last lookup ended. A lookup that starts
+	 * more than IDLE_RESET later is not delayed. */
 	int64_t idle_since;
 	/* Only SLOTS lookups may run on a host at once, and each must hold one
 	 * of that many locks. While this lookup waits for a lock, `slot_pause`
@@ -184,9 +184,9 @@ on_tree(void *arg, enum bk_status status)
 		finish(l, BK_ENOMEM, NULL);
 }
 
-/* Handle the response to a sync request, which makes later reads see the latest
- * writes, and open the cluster's metadata. Ignore a failed sync, because the
- * next request then fails with the same error. */
+/* Open the cluster's metadata once the metadata store has completed a sync
+ * request. The sync ensures that the following reads see the latest writes. Its
+ * status is ignored, because after a failed sync the next request fails too. */
 static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -144,8 +144,8 @@ void
 bk_local_unlock(struct bk_local *l)
 {
 	if (l->lock != -1)
-		/* An error is harmless: closing the file also releases the
-		 * lock. */
+		/* Ignore a failure to unlock, because closing the file later
+		 * also releases the lock. */
 		(void)flock(l->lock, LOCK_UN);
 }
 

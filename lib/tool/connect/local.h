@@ -1,7 +1,8 @@
 /*
  * local.h - a user's local cluster, which is used when no cluster is
- * configured. Its bookies and hub start on demand and exit when idle. The hub
- * starts the bookies as any other writer does. The state directory contains:
+ * configured. Its bookies and hub start on demand and exit when idle. A program
+ * that needs the bookies, including the hub, starts them itself. The cluster's
+ * state directory contains:
  *
  *	store        the embedded metadata store
  *	b1, b2, b3   the data and socket of each bookie
@@ -21,8 +22,8 @@
 #include <sys/types.h>
 
 #define BK_LOCAL_BOOKIES 3
-/* Functions in this header identify a local daemon by a number. The hub has
- * this number, and the bookies are numbered from 1. */
+/* The `number` argument of the functions below selects a local daemon:
+ * BK_LOCAL_HUB for the hub, or 1 to BK_LOCAL_BOOKIES for a bookie. */
 #define BK_LOCAL_HUB 0
 
 struct bk_local {
@@ -57,8 +58,8 @@ char *bk_local_hub_address(const char *dir);
  */
 enum bk_status bk_local_open(struct bk_local *l, bool make);
 /* Release the lock that bk_local_open() took to keep idle daemons from exiting.
- * Call this once the metadata session is open, because an open session also
- * keeps the bookies running. */
+ * Call this once the metadata store is open, because the bookies also keep
+ * running while a client has that store open. */
 void bk_local_unlock(struct bk_local *l);
 /* Release the resources of *l. This is also safe if *l is zeroed or
  * bk_local_open() failed. */

@@ -66,8 +66,8 @@ bk_starter_free(struct bk_starter *st)
 	for (int i = 0; i < st->nlaunches; i++)
 		end_launch(&st->launches[i]);
 	if (st->locked)
-		/* An error is harmless: closing the file also releases the
-		 * lock. */
+		/* Ignore a failure to unlock, because closing the file later
+		 * also releases the lock. */
 		(void)flock(st->local->lock, LOCK_UN);
 	bk_timer_free(st->timer);
 	free(st);

@@ -28,10 +28,11 @@ struct bk_session_config {
 	 * configured, setting `need_bookies` also creates the store. */
 	bool create;
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
-	/* How long (ns) bk_session_open() keeps retrying while the metadata
-	 * store is unavailable. This is the value of --wait, or 0 for no
-	 * retries. If it is not 0, the end of each outage is logged even
-	 * without -v. Set it only in a program that logs to standard error. */
+	/* The value of --wait in ns, or 0: how long bk_session_open() retries
+	 * while the metadata store is unavailable. A nonzero value also logs
+	 * each reconnection as a warning, which shows without -v. Retrying
+	 * resets the log callback (bk_log_to()), so a program that has its own
+	 * callback must pass 0. */
 	int64_t wait;
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
 	int64_t session_timeout;
@@ -115,8 +116,8 @@ void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
  */
 const char *bk_session_status_text(const struct bk_session *s,
     enum bk_status status);
-/* Log the formatted object name followed by the status message, and return the
- * exit status for it. */
+/* Log the error "OBJECT: MESSAGE", where `fmt` produces OBJECT and MESSAGE
+ * describes `status`. Return the exit status that corresponds to `status`. */
 int bk_session_fail(enum bk_status status, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 /* Log that `object` was not found because the local metadata store does not

@@ -26,9 +26,9 @@ void bk_value_text(struct bk_value *v, const char *text);
 
 struct bk_format;
 
-/* Compile a format string. `tokens` lists the letters allowed after "%", such
- * as "seSRlncb". On failure, returns NULL with a thread-local message in
- * *why. */
+/* Compile a format string. `tokens` lists the letters allowed after "%"; for
+ * example, "se" allows %s and %e. On failure, returns NULL with a thread-local
+ * message in *why. */
 struct bk_format *bk_format_parse(const char *text, const char *tokens,
     const char **why);
 void bk_format_free(struct bk_format *f);

@@ -43,8 +43,9 @@ bk_format_is_scannable(const struct bk_format *f, const char **why)
 	return (true);
 }
 
-/* Decode *v into the space already reserved in scratch, and point *v at the
- * result. */
+/* Decode the hex or base64 text *v and point *v at the result, which is
+ * appended to `scratch`. The caller must have reserved the space. Returns -1 if
+ * the text is invalid. */
 static int
 decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 {

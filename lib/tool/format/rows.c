@@ -66,8 +66,8 @@ bk_rows_is_table(const struct bk_rows_style *style)
 	return (!style->json && style->format == NULL && isatty(STDOUT_FILENO));
 }
 
-/* gmtime_r() and strftime() cannot fail here, because struct tm can represent
- * the year of any 64-bit millisecond value. */
+/* The results of gmtime_r() and strftime() need no check, because struct tm can
+ * represent the year of any 64-bit millisecond value. */
 void
 bk_rows_time(int64_t ms, char text[BK_ROWS_TIME])
 {

@@ -142,8 +142,8 @@ is_skipped(const struct bk_splitter *c, size_t len)
 	return (c->spec.skip_empty && len == 0 && !c->begun);
 }
 
-/* Handle an entry that exceeds the size limit. If splitting is enabled, return
- * as much of the entry as the limit allows. Otherwise fail. */
+/* Handle an entry that exceeds the size limit. If spec.split is set, return its
+ * first spec.max bytes as a separate entry. Otherwise return BK_ETOOBIG. */
 static enum bk_status
 too_big(struct bk_splitter *c, struct bk_split_entry *cut)
 {

@@ -13,7 +13,7 @@
 #include <stddef.h>
 
 #define BK_DELIM_MAX 16
-#define BK_CHUNK 65536 /* Default size of a raw chunk. */
+#define BK_CHUNK 65536 /* Default size limit of an entry with --raw. */
 
 enum bk_framing {
 	BK_FRAME_DELIM,  /* delimiter of 1 to 16 bytes; "\n" by default */
@@ -96,7 +96,8 @@ enum bk_status bk_splitter_next(struct bk_splitter *c,
 size_t bk_splitter_peek(const struct bk_splitter *c, struct bk_bytes *lines,
     size_t max);
 void bk_splitter_skip(struct bk_splitter *c, size_t n, size_t bytes);
-/* Return the buffered input, starting at the incomplete or rejected entry. */
+/* Return the input that is buffered but was not returned as an entry. It starts
+ * with the next entry, which may be incomplete or invalid. */
 struct bk_bytes bk_splitter_rest(const struct bk_splitter *c);
 /* Return how many bytes can be read without passing the end of the current
  * entry, or 0 if no entry has started. A program uses this to stop at an entry

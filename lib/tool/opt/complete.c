@@ -32,9 +32,8 @@ static const char *prefix;
 static struct bk_buf output;
 
 /* Maps a placeholder in the help text, such as FILE, to the kind of shell
- * completions to offer for it. The placeholders NAME and LEDGER stand for a
- * named log and a ledger only as operands, so option values with those
- * placeholders are not completed. */
+ * completions to offer for it. A row with `operand_only` does not apply to
+ * option values, where NAME or LEDGER may mean something else. */
 static const struct {
 	const char *word;
 	bool operand_only;
@@ -58,7 +57,7 @@ void
 bk_complete_offer(const char *word, const char *help)
 {
 	/* Skip a name that contains a tab or newline, because candidates are
-	 * printed as "WORD<TAB>HELP" lines. */
+	 * printed as "CANDIDATE<TAB>HELP" lines. */
 	if (strncmp(word, prefix, strlen(prefix)) == 0 &&
 	    strpbrk(word, "\t\n") == NULL)
 		(void)bk_buf_printf(&output, "%s\t%s\n", word, help);

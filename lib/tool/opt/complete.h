@@ -3,10 +3,10 @@
  * option table and usage line, and the scripts in lib/tool/completion only
  * display them.
  *
- * "PROGRAM --complete" prints the option table as "WORD<TAB>VALUE" lines.
+ * "PROGRAM --complete" lists the options as "OPTION<TAB>PLACEHOLDER" lines.
  * "PROGRAM --complete -- WORD..." prints the candidates for the last word as
- * "WORD<TAB>HELP" lines. If WORD is empty and HELP is FILE, DIR or COMMAND, the
- * shell must itself complete file names, directory names or command names.
+ * "CANDIDATE<TAB>HELP" lines. A line "<TAB>FILE", "<TAB>DIR" or "<TAB>COMMAND"
+ * tells the shell to complete file, directory or command names itself.
  *
  * Completion writes nothing to the terminal, starts no daemon, and times out
  * after one second.

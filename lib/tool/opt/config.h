@@ -54,9 +54,9 @@ bool bk_config_variable(const char *variable, struct bk_config_line *line);
  * *why. */
 int bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
     enum bk_opt_origin origin, const char **why);
-/* Return whether a setting's value as written in a config file, such as "=
- * /srv/bk", denotes the directory `dir` after parsing has removed any "=" and
- * quotes. */
+/* Return whether `literal`, the unparsed value of a setting, names the
+ * directory `dir`. Parsing removes any "=" and quotes and expands "~", so that
+ * "= /srv/bk" names /srv/bk. */
 bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
 
 /* Get the path of the user's config file, or "" if there is no home
@@ -88,10 +88,10 @@ extern const struct bk_setting bk_settings[];
 /* Find a setting by name, ignoring letter case, "-" and "_". Returns NULL if
  * there is none. */
 const struct bk_setting *bk_setting_find(const char *name);
-/* Return the error text for an invalid `value` of the setting `s`, which may be
- * NULL. The result is normally `why`. However, "bk-ledger config" describes
- * some defaults in words, such as "never", which are not valid values. If the
- * user copied such a word, the result advises omitting the setting. */
+/* Return the error text for an invalid `value` of the setting `s`; `s` may be
+ * NULL. The text is normally `why`. The exception is a word such as "never",
+ * which "bk-ledger config" displays as the default but which is not a valid
+ * value. The text then advises omitting the setting. */
 const char *bk_setting_refusal(const struct bk_setting *s, const char *value,
     const char *why);
 

@@ -17,7 +17,7 @@ enum bk_opt_kind {
 	BK_OPT_FLAG, /* bool */
 	/* int: how often the option was given, such as 2 for -v -v */
 	BK_OPT_COUNT,
-	BK_OPT_TEXT, /* const char * */
+	BK_OPT_TEXT, /* const char *: a string */
 	/* int64_t: an integer in the option's range from `min` to `max` */
 	BK_OPT_INT,
 	/* int64_t: a size in bytes, written like 64k, 1M or 2G */
@@ -25,11 +25,11 @@ enum bk_opt_kind {
 	/* int64_t: a duration in ns, written like 100ms, 5s, 10m or 30d. A
 	 * number without a unit means seconds. */
 	BK_OPT_TIME,
-	/* const char *, for an option whose value is optional, such as
-	 * --raw[=SIZE]. The variable is set to "" if the option is given
-	 * without a value. Such an option has no short form. */
+	/* const char *: an optional value, as in --raw[=SIZE]. The variable is
+	 * set to "" if the option is given without a value. Such an option has
+	 * no short form. */
 	BK_OPT_OPTTEXT,
-	BK_OPT_LIST, /* struct bk_opt_list: may be repeated */
+	BK_OPT_LIST, /* struct bk_opt_list: all values of a repeated option */
 };
 
 struct bk_opt_list {
@@ -54,7 +54,7 @@ enum bk_opt_origin {
 	BK_FROM_DEFAULT,
 	BK_FROM_SYSTEM, /* /etc/bk/config */
 	BK_FROM_USER,   /* $XDG_CONFIG_HOME/bk/config */
-	BK_FROM_FILE,   /* -C FILE, BK_CONFIG */
+	BK_FROM_FILE,   /* the config file named by -C or BK_CONFIG */
 	BK_FROM_ENV,
 	BK_FROM_LINE,
 };
@@ -68,9 +68,9 @@ struct bk_opt {
 	const char *arg;  /* Placeholder such as "FILE"; NULL for flags. */
 	const char *help; /* Short description for --help. */
 	const char *env;  /* environment variable, or NULL */
-	/* The allowed range of an integer, size or time. If both are 0, the
-	 * range comes from settings.c. An option that is not listed there
-	 * accepts any value from 0 up. */
+	/* The allowed range of an integer, size or time. If min and max are
+	 * both 0, the range is taken from the table in settings.c; an option
+	 * that is not in that table accepts any non-negative value. */
 	int64_t min, max;
 	/* Where the value came from; set by the parser. */
 	enum bk_opt_origin origin;

@@ -80,10 +80,9 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	struct stat old, now;
 	char path[PATH_MAX];
 
-	/* There is nothing to check if the unparsed value, `literal`, equals
-	 * the parsed directory name, `dir`. The same holds if `literal` is
-	 * empty, which happens for a config line without blanks, such as
-	 * "data=DIR". */
+	/* Data cannot be misplaced if the setting's unparsed value, `literal`,
+	 * equals the parsed directory name, `dir`. An empty `literal`, which
+	 * results from a config line such as "data=DIR", names no directory. */
 	if (*literal == '\0' || strcmp(dir, literal) == 0)
 		return (NULL);
 	for (size_t i = 0; i < 2; i++) {
@@ -104,8 +103,8 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 }
 
 /* Return whether `dir` looks like a comma-separated list of directories rather
- * than one path. Return false if the last comma is part of the name of a
- * directory that exists. */
+ * than one path. A comma in the name of an existing directory does not
+ * count. */
 static bool
 has_new_comma(const char *dir)
 {

@@ -1,8 +1,8 @@
 /*
  * settings.c - the table of all settings that a config file may contain. With
  * one table, all programs can share a file and still reject a misspelled name.
- * Options that apply to a single run are not settings. bk-ledger config prints
- * these texts on standard output.
+ * Options that apply to a single run are not settings. The strings in the table
+ * are part of the output of "bk-ledger config".
  */
 #include "tool/opt/config.h"
 

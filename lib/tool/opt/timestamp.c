@@ -193,9 +193,10 @@ print_offset(char out[16], long offset)
 	    minutes / 60, minutes % 60);
 }
 
-/* Convert a local time to Unix time. `wall` is the local date and time, encoded
- * as timegm() would encode it. Unlike mktime(), this function detects a local
- * time that a clock change, such as for daylight saving, repeats or skips. */
+/* Convert a local time to Unix time. `wall` is the local date and time in
+ * seconds since the epoch, computed as if the time zone were UTC. Unlike
+ * mktime(), this function detects a time that occurs twice or never because of
+ * a clock change, such as for daylight saving. */
 static int
 from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
     const char **why)

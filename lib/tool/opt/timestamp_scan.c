@@ -284,9 +284,9 @@ scan_zone(struct scanner *s)
 		return (refuse(s,
 		    "has a zone name, which is not supported; set TZ to that "
 		    "name, or write an offset such as +01:00"));
-	/* Accept one time zone abbreviation of 3 to 5 letters that ends in "t"
-	 * or "k", such as "cet" or "msk". All abbreviations in common use have
-	 * this form. */
+	/* Accept a time zone abbreviation such as "cet" or "msk", unless one
+	 * was already given. Any word of 3 to 5 letters that ends in "t" or "k"
+	 * counts, because the common abbreviations have this form. */
 	if (n < 3 || n > 5 || strchr("tk", s->at[n - 1]) == NULL ||
 	    f->zone[0] != '\0')
 		return (false);

@@ -19,7 +19,8 @@
 
 struct bk_metrics;
 
-/* Reports all metrics to m, which is valid only during the call. */
+/* The program's callback that reports each of its metrics with the functions
+ * below. `m` is valid only during the call. */
 typedef void bk_metrics_cb(void *arg, struct bk_metrics *m);
 
 /* Append the metrics to `out` in the Prometheus text format, version 0.0.4.

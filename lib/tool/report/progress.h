@@ -18,8 +18,9 @@ struct bk_progress_state {
 	/* Number of items (such as entries or ledgers) processed so far, and
 	 * the total to process. */
 	uint64_t n, total;
-	/* The progress of items that are only partly processed, which is added
-	 * to `n`. For example, two half-processed ledgers count as 1.0. */
+	/* The sum of the completed fractions of unfinished items, such as 1.0
+	 * for two half-processed ledgers. It is added to `n` to compute the
+	 * percentage. */
 	double part;
 	/* Bytes processed, and the total to process. If known, they are used to
 	 * estimate the remaining time. */
@@ -29,14 +30,14 @@ struct bk_progress_state {
 /* Fills in the current progress before each display. *now starts zeroed. */
 typedef void bk_progress_fn(void *arg, struct bk_progress_state *now);
 
-/* A bk_progress_fn that copies the struct bk_progress_state that arg points
- * to. */
+/* A ready-made progress callback for callers that keep their own struct
+ * bk_progress_state up to date. It copies that struct from `arg` to *now. */
 void bk_progress_copy(void *arg, struct bk_progress_state *now);
 
 /* Describes the operation. The strings are not copied. */
 struct bk_progress_work {
-	/* Name of what the operation works on, such as a named log, for
-	 * display. */
+	/* Name to display for the object being processed, such as a named
+	 * log. */
 	const char *target;
 	const char *what; /* What is counted, such as "entries stored". */
 	bk_progress_fn *look;

@@ -219,10 +219,9 @@ write_buf(const struct bk_async_stdout *o)
 	return (-1);
 }
 
-/* Remove `n` written bytes from the buffer. bk_buf_consume() may free the
- * memory of a buffer that becomes empty, although this buffer is soon refilled.
- * Keep the memory instead, unless it has grown to more than twice the
- * high-water mark. */
+/* Remove `n` written bytes from the buffer. If that empties the buffer, keep
+ * its memory for the next output; bk_buf_consume() might free it. Do not keep
+ * memory that exceeds twice the high-water mark. */
 static void
 drop_written(struct bk_async_stdout *o, size_t n)
 {

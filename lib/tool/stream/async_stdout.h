@@ -20,8 +20,8 @@ struct bk_async_stdout_events {
 	/* Called when a full buffer has drained to less than half of its
 	 * high-water mark. */
 	void (*drained)(void *arg);
-	/* Called after a delayed write, that is, when output is written that
-	 * the pipe or socket could not accept earlier. May be NULL. */
+	/* Called after buffered output was written to a pipe or socket that had
+	 * been full. May be NULL. */
 	void (*progressed)(void *arg);
 	/* Called with the errno of a failed write, or with EPIPE if the reader
 	 * has exited (see bk_end_by_sigpipe()). Nothing is written afterwards.

@@ -81,10 +81,10 @@ queue_item(struct bk_ingest *f, int64_t ledger_id, int64_t id)
 	return (0);
 }
 
-/* Fast path for input lines. Offer the buffered lines that follow the item just
- * added to ops.extend(), which adds many lines in one call. If it accepts none,
- * skip the fast path for a while, because each attempt would search the same
- * buffer for line ends again. Return -1 if out of memory. */
+/* Fast path: after ops.add() has accepted a line, pass the following buffered
+ * lines to ops.extend() in one call. If ops.extend() accepts none, skip the
+ * fast path for the next lines, to avoid scanning the same buffer for
+ * delimiters repeatedly. Return -1 if out of memory. */
 static int
 extend(struct bk_ingest *f)
 {
@@ -255,8 +255,9 @@ bk_ingest_discard(struct bk_ingest *f)
 	f->has_next_item = false;
 }
 
-/* Report the progress. If all inputs are regular files, their total size is
- * known, so progress is measured in input bytes. */
+/* Fill *now with the counts for the progress line. If the total input size is
+ * known, count bytes of input rather than stored payload bytes, so that the
+ * count is comparable with that total. */
 static void
 look(void *arg, struct bk_progress_state *now)
 {

@@ -69,17 +69,17 @@ struct bk_ingest_ops {
 	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
-	/* Optional fast path, which may be NULL. It is called right after a
-	 * successful add(), and `more` holds the input lines that follow the
-	 * added item. Like bk_writer_extend(), it adds as many of the lines as
-	 * fit into the batch being built for sending. */
+	/* Optional fast path for adding many input lines in one call; may be
+	 * NULL. It is called after a successful add(), with the following lines
+	 * in `more`. It adds the lines that fit into the current outgoing
+	 * batch, and sets more->count and more->bytes to the amount added. */
 	void (*extend)(void *arg, struct bk_payloads *more);
-	/* Called when no more entries or messages will be added, even after a
-	 * failure. The implementation must call done() once none is in
-	 * flight. */
+	/* Close the named log or topic. This is called when no more entries or
+	 * messages will be added, even after a failure. It must call done()
+	 * once no entry or message is in flight. */
 	void (*close)(void *arg, bk_done_cb *done, void *done_arg);
-	/* Supplies the values for the -o format, for the stored entry or
-	 * message that is being printed. */
+	/* Supplies the value of each token in the -o format, such as %s, when a
+	 * stored entry or message is printed. */
 	bk_value_fn *value;
 	/* Called when a signal asks the program to stop, so that the program
 	 * can cut short any long wait for its named log or topic. The callback
@@ -91,9 +91,9 @@ struct bk_ingest_ops {
 	 * bk_ingest_resume() once more input is available. After the callback
 	 * stop() has been called, this function must end the input. */
 	enum bk_input_result (*next)(void *arg, struct bk_input_item *item);
-	/* Called at the end of the run, and only if the callback next()
-	 * supplies the input. Returns whether input remains that the program
-	 * should have stored but has not read. */
+	/* Return whether the callback next() still has input that this run
+	 * should have stored. Called at the end of the run, and only if next()
+	 * is set. */
 	bool (*has_rest)(void *arg);
 };
 
@@ -102,9 +102,9 @@ struct bk_ingest;
 /*
  * Create the state for reading and storing input, and start catching signals.
  * If a signal arrives before bk_ingest_start() or bk_ingest_opened() is called,
- * the program saves its input to the --unacked file and exits. *spec must stay
- * valid, and *ops is copied. Returns 0, or an exit status after logging an
- * error.
+ * a separate thread saves the input to the --unacked file and ends the process.
+ * *spec must stay valid, and *ops is copied. Returns 0, or an exit status after
+ * logging an error.
  */
 int bk_ingest_new(const struct bk_ingest_spec *spec,
     const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest);
@@ -137,17 +137,17 @@ int bk_ingest_reject(const struct bk_ingest *f,
 /* Return the queue of entries or messages that were passed to ops.add() and not
  * yet removed by bk_ingest_pop(). */
 struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
-/* Remove the oldest entry or message from the pending queue once it is
- * acknowledged, and print it if -o or -T was given. Removal is in input order.
- * If a newer one is acknowledged first, the caller sets its `stored` flag and
- * removes it later. */
+/* Remove the oldest entry or message, which must be acknowledged, from the
+ * pending queue. Print it if -o or -T was given. If an item is acknowledged out
+ * of order, the caller sets its `stored` flag and waits to remove it until it
+ * is the oldest. */
 void bk_ingest_pop(struct bk_ingest *f);
 /* Remove the `n` oldest entries or messages from the pending queue, as `n`
  * calls of bk_ingest_pop() would. */
 void bk_ingest_pop_many(struct bk_ingest *f, size_t n);
-/* Drop all entries or messages that were read but are not acknowledged. Call
- * this before the input callback ops.next() continues at a different position
- * of its input. */
+/* Drop all entries or messages that were read but are not acknowledged. A
+ * program that supplies its own input through ops.next() calls this before it
+ * seeks to another position in that input. */
 void bk_ingest_discard(struct bk_ingest *f);
 
 /* Run the event loop until ops.close() has completed, or until the grace period

@@ -101,8 +101,8 @@ report(const struct bk_ingest *f)
 	bool explained = bk_input_exit(f->input) != 0 || f->bad != 0 ||
 	    (!f->opened && f->failed != BK_OK) || f->ops.next != NULL;
 
-	/* Print no error if the reader of standard output has exited (EPIPE),
-	 * as is usual for Unix filters. */
+	/* Log where the unacknowledged input starts. Like other Unix filters,
+	 * stay silent if the reader of standard output has exited (EPIPE). */
 	if (f->has_rest && !explained && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "%s: unacknowledged input starts at %s",
 		    f->spec->target,
@@ -200,10 +200,9 @@ may_need_previous(const struct bk_ingest *f)
 	    (status == EX_NOINPUT || status == EX_IOERR ||
 		(f->reads_pipe && !f->has_rest)))
 		return (true);
-	/* A signal such as SIGINT may also have killed the process that writes
-	 * to the input pipe, before it had written everything. Make the backup
-	 * in that case. Also check for a signal that is queued but not handled
-	 * yet. */
+	/* Request a backup after a signal, even if the signal is still queued.
+	 * A signal such as SIGINT may also have killed the writer of the input
+	 * pipe before it had written everything. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
 }
 
@@ -247,10 +246,9 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->output_error != 0 && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "standard output: %s",
 		    strerror(f->output_error));
-	/* Call save_unread() again, because the call above is skipped if the
-	 * run appears successful. A failed write to standard output since then
-	 * makes the run a failure, so the unread input must go to the --unacked
-	 * file. The call does nothing if that file is already closed. */
+	/* A write error on standard output may just have turned a successful
+	 * run into a failure. The unread input must then be saved after all.
+	 * save_unread() does nothing if it has already run. */
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 

@@ -14,10 +14,11 @@ struct bk_ingest {
 	struct bk_async_stdout *out; /* standard output, or NULL */
 	struct bk_progress *progress;
 	struct bk_fd *signals;
-	/* Timer that continues reading from ops.next() after reading has paused
-	 * to let the event loop run. */
+	/* Timer that resumes reading from ops.next(). Reading pauses after
+	 * every SLICE_BYTES so that the event loop can send the data. */
 	struct bk_timer *next_slice;
-	bool reads_pipe; /* True if an input source is a pipe or a socket. */
+	/* True if --unacked was given and an input is a pipe or a socket. */
+	bool reads_pipe;
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	/* An entry or message that was read but not yet accepted by
 	 * ops.add(). */
@@ -29,8 +30,8 @@ struct bk_ingest {
 	bool opened;  /* True once the named log or topic is open. */
 	bool closing; /* True once ops.add() will not be called again. */
 	bool done;
-	/* True once a signal has asked the program to stop. SIGPIPE and SIGXFSZ
-	 * do not count, because failed writes cause them. */
+	/* True once a signal other than SIGPIPE or SIGXFSZ has arrived. Those
+	 * two result from failed writes and are not requests to stop. */
 	bool stop_requested;
 	int signo; /* the signal that ends the run, or 0 */
 	/* Monotonic time at which to stop waiting for acknowledgements and

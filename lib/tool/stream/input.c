@@ -34,7 +34,8 @@ struct bk_input {
 	struct bk_timer *timer;
 	/* Line or frame number of the last entry or message returned. */
 	uint64_t number;
-	/* Total input bytes (0 if unknown), and bytes read. */
+	/* Total size of the input in bytes (0 if unknown), and the number of
+	 * bytes read so far. */
 	uint64_t size, nread;
 	bool eof; /* The current input file has ended. */
 	bool stopping, aborted;
@@ -471,11 +472,11 @@ is_stdin(const struct stat *st)
 	    in.st_ino == st->st_ino);
 }
 
-/* Return whether the pipe `file` may hold unread input that would be lost when
- * this process exits. That is true of the pipe of a shell process substitution,
- * <(command). It is also true of a FIFO that still holds data after its writer
- * has exited. It is never true of standard input. `fd` is the pipe's
- * descriptor, or -1 if the pipe is not open yet. */
+/* Return whether the pipe `file` may hold input that would be lost when this
+ * process exits. Two kinds of pipe qualify: a shell process substitution,
+ * <(command), and a FIFO that still holds data after its writer has exited.
+ * Standard input never qualifies, because another process may read it. `fd` is
+ * the pipe's descriptor, or -1 if the pipe is not open yet. */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {

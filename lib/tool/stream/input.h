@@ -41,8 +41,8 @@ enum bk_input_result {
 struct bk_input_item {
 	struct bk_split_entry cut;
 	size_t source; /* Index of the input source. */
-	/* If not NULL, the buffer from which this item was split. For speed,
-	 * the caller may take the following lines directly from it with
+	/* The splitter whose buffer holds this item, or NULL. As a fast path,
+	 * the caller may take the following lines from that buffer with
 	 * bk_splitter_peek(). */
 	struct bk_splitter *splitter;
 };

@@ -10,7 +10,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-/* A fake signal number that tells the watcher thread to stop. */
+/* A fake signal number. Queuing it stops the thread that bk_interrupt_watch()
+ * started. */
 #define UNWATCH 255
 
 static int queue[2] = {-1, -1};

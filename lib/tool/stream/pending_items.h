@@ -17,7 +17,8 @@ struct bk_pending_item {
 	size_t source;
 	uint64_t number;
 	size_t len; /* Length of the payload. */
-	/* Total payload bytes of all items that were queued before this one. */
+	/* Position of the payload in the concatenation of all payloads that
+	 * were ever queued, in bytes. */
 	uint64_t offset;
 	bool ended;
 	/* True once this entry or message is acknowledged. Earlier ones may

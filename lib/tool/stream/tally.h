@@ -11,10 +11,10 @@
 typedef int bk_tally_fn(void *arg, const struct bk_input_item *item,
     const char **why);
 
-/* Read all input and print three lines: the label `what` with the number of
- * entries or messages, "bytes N" with their total size, and "largest N" with
- * the largest size. `check` validates each entry or message and may be NULL.
- * Returns the exit status, after logging any invalid input. */
+/* Read all input and print its item count, total bytes and largest item size,
+ * as the lines "WHAT N", "bytes N" and "largest N". WHAT is the text `what`.
+ * `check` validates each entry or message and may be NULL. Returns the exit
+ * status, after logging any invalid input. */
 int bk_tally(const struct bk_input_spec *spec, const char *what,
     bk_tally_fn *check, void *arg);
 

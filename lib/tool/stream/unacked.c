@@ -25,7 +25,8 @@ struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
-	/* Descriptor for reading what the file held before this run, or -1. */
+	/* Descriptor for reading the content that the --unacked file had before
+	 * this run, or -1. */
 	int old_fd;
 	struct stat old; /* The file's status when it was opened. */
 	/* The --unacked path with symbolic links resolved. */
@@ -42,8 +43,8 @@ struct bk_unacked {
 	int error; /* errno of the first failure */
 	/* Index of the input file whose data was written last. */
 	size_t source;
-	/* The last bytes written. They show whether the data from one input
-	 * file ended with a delimiter. */
+	/* The last bytes written. If they are not a delimiter, a delimiter is
+	 * inserted before the data of the next input file. */
 	char tail[BK_DELIM_MAX];
 	size_t tail_len; /* Bytes in `tail`, at most the delimiter's length. */
 };
@@ -114,10 +115,10 @@ open_in_tmpdir(char name[TEMPORARY_MAX])
 	    "/unacked.XXXXXX"));
 }
 
-/* Open the file to which the unacknowledged input is written. That is a
- * temporary file if the --unacked file is a regular file that holds data, and
- * otherwise the --unacked file itself. Its path is looked up again because the
- * file may have been moved or deleted during a long run. */
+/* Open the file to which the unacknowledged input is written. If the --unacked
+ * file is a non-empty regular file, open a temporary file; otherwise open the
+ * --unacked file itself. The path is resolved anew, because the --unacked file
+ * may have been moved or deleted since the program started. */
 static int
 open_output(struct bk_unacked *u)
 {
