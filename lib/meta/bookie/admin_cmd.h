@@ -110,9 +110,9 @@ struct bk_admin_inbox_events {
 	void (*command)(void *arg, uint64_t id, const char *verb,
 	    const char *cmd_arg);
 	/* Called when the bookie's admin flags change. `which` is the new mask
-	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. BK_ADMIN_FLAG_RETIRE
-	 * is also reported as set while the metadata store has no cookie
-	 * (identity record) for the bookie. */
+	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. If the bookie's
+	 * cookie (identity record) is missing from the metadata store, the mask
+	 * includes BK_ADMIN_FLAG_RETIRE, so that the bookie stays read-only. */
 	void (*flags)(void *arg, unsigned which);
 };
 

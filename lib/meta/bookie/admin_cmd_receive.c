@@ -29,7 +29,8 @@ struct received_cmd {
 	/* True if the latest listing of the bookie's command nodes included
 	 * this command. */
 	bool present;
-	/* True once the command has been passed to the bookie or skipped. */
+	/* True once the command has been passed to the bookie, or has been
+	 * found to be finished, deleted or invalid. */
 	bool dispatched;
 };
 
@@ -253,12 +254,15 @@ drop_withdrawn(struct bk_admin_inbox *o)
 	}
 }
 
-/* Handle the result of checking whether the bookie's cookie (its identity
+/*
+ * Handle the result of checking whether the bookie's cookie (its identity
  * record) exists. If the cookie is missing, report the retire flag as set,
- * which keeps the bookie read-only. Decommissioning ends by deleting the cookie
- * and then the retire flag, and the bookie may still be running at that point.
- * It must not accept new entries, because it cannot restart without a cookie,
- * and those entries would become unreadable. */
+ * which keeps the bookie read-only.
+ *
+ * This covers a bookie that is still running after decommissioning has deleted
+ * its cookie and its retire flag. The bookie cannot restart without a cookie,
+ * so any new entries that it accepted would be lost.
+ */
 static void
 on_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -235,10 +235,9 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK) {
 		(void)strlcpy(g->path, reply->path, sizeof(g->path));
 		g->began = g->seen = bk_meta_now(g->tree->meta);
-		/* Count one extra pending request until the two calls below
-		 * have returned. Either call can fail immediately and end the
-		 * command, and `g` would then be freed if no request were
-		 * pending. */
+		/* Increment g->pending to keep `g` alive during the two calls
+		 * below. Either call can fail immediately and end the command,
+		 * which frees `g` if g->pending is 0. */
 		g->pending++;
 		read_node(g);
 		if (!g->ended)

@@ -36,11 +36,11 @@ struct bk_registration {
 	 * then delete the node. */
 	bool created;
 	bool store_closed; /* True once the metadata store has been closed. */
-	/* True once the `state` callback has reported that an earlier session
-	 * still owns the bookie's node. */
+	/* True while waiting for an earlier session to release the bookie's
+	 * node. Ensures that the wait is reported only once. */
 	bool wait_reported;
-	/* True once the `state` callback has reported that the metadata store
-	 * is full or locked. */
+	/* True if registering has failed because the metadata store is full or
+	 * locked. Ensures that the error is reported only once. */
 	bool unwritable;
 	bk_done_cb *state;
 	void *arg;

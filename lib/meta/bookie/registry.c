@@ -97,10 +97,10 @@ destroy_unless_busy(struct bk_registry *r)
 		destroy(r);
 }
 
-/* Run the registry's callbacks if no read is pending. The first time, call
- * on_ready; after an error, do so even if reads are pending. From then on, call
- * on_changed if the bookies have changed. Either callback may free the
- * registry, so the caller must not use `r` afterwards. */
+/* Notify the registry's user once no read is pending. The first notification
+ * calls on_ready. Later ones call on_changed, if the bookies have changed. An
+ * error is passed to on_ready without waiting for pending reads. Either
+ * callback may free the registry, so the caller must not use `r` afterwards. */
 static void
 report_if_idle(struct bk_registry *r, enum bk_status status)
 {
@@ -118,8 +118,8 @@ report_if_idle(struct bk_registry *r, enum bk_status status)
 	}
 }
 
-/* Decrement the count of pending requests, and run the registry's callbacks if
- * they are due. This may free the registry. */
+/* Decrement the count of pending requests. If none remains, notify the
+ * registry's user of any changes. This may free the registry. */
 static void
 request_done(struct bk_registry *r, enum bk_status status)
 {
@@ -269,11 +269,11 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
 		fetch_service(r, f->id, true);
 	} else if (b != NULL && status != BK_ECANCELED) {
-		/* The read failed, so try again after a delay. Retry even if
-		 * the bookie's node was missing from both the writable and the
-		 * read-only list. The bookie may have registered between the
-		 * two reads, and a read of a missing node sets no watch that
-		 * would report this. */
+		/* Retry the failed read after a delay, even if the bookie's
+		 * node was in neither the writable nor the read-only list. The
+		 * bookie may have moved between the lists during the two reads.
+		 * No watch would report that, because reading a missing node
+		 * sets none. */
 		r->pauses++;
 		bk_meta_pause(r->tree->meta, RETRY_DELAY, on_fetch_again, f);
 		f = NULL;

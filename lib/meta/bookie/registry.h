@@ -149,7 +149,8 @@ const struct bk_bookie_info *bk_registry_find(const struct bk_registry *r,
 const char *bk_registry_rack(const struct bk_registry *r,
     const char *bookie_id);
 
-/* A bookie's own registration, which is renewed after a session expiry. */
+/* The ephemeral node by which a running bookie announces itself to clients, and
+ * the state needed to keep that node in place. */
 struct bk_registration;
 /*
  * Register a bookie, and register it again whenever its node is deleted. The
