@@ -34,9 +34,9 @@ last_page_used(const struct bk_chain *c)
 struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
-	/* True if the named log's metadata is being read a second time. The
-	 * first read was inconsistent: the last page had fewer ledger ids than
-	 * the log's ledger count requires. */
+	/* True if the named log's metadata is being read again, because its
+	 * last page of ledger ids was missing or too short. If the log's record
+	 * turns out to be unchanged, the metadata is corrupt. */
 	bool torn;
 	struct bk_chain_snapshot at;
 	bk_chain_cb *cb;
@@ -52,9 +52,9 @@ read_finish(struct chain_read *op, enum bk_status status)
 	free(op);
 }
 
-/* Read the chain again, because it changed between the read of its record and
- * the read of its last page of ledger ids. Set no new watch: the first read
- * already set the caller's watch, and the change has fired it. */
+/* Read a named log's metadata again. Its last page of ledger ids did not match
+ * its record, probably because a writer changed both between the two reads. Set
+ * no watch, because the first read already set the caller's watch. */
 static void
 read_again(struct chain_read *op)
 {

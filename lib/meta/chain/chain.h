@@ -62,12 +62,17 @@ struct bk_chain {
 	int32_t roll_requested;
 };
 
-/* Reasons for asking a named log's writer to close its ledger and start a new
- * one: so that the old ledger can be removed by truncation, or so that it can
- * be repaired. The writer ignores BK_ROLL_FOR_TRUNCATION while its ledger is
- * empty, or if the log has a limit on its number of ledgers. These exceptions
- * do not apply to BK_ROLL_FOR_REPAIR. A writer that stores its input as one
- * byte stream ignores both requests. */
+/*
+ * Reasons for asking a named log's writer to roll over, that is, to close its
+ * ledger and start a new one.
+ *
+ * - BK_ROLL_FOR_TRUNCATION: the current ledger is to be removed. The writer
+ *   ignores this request while the ledger is empty, or if the log has a limit
+ *   on its number of ledgers.
+ * - BK_ROLL_FOR_REPAIR: the current ledger is to be repaired.
+ *
+ * A writer that stores its input as one byte stream ignores both requests.
+ */
 enum { BK_ROLL_FOR_TRUNCATION = 1, BK_ROLL_FOR_REPAIR };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
@@ -110,18 +115,18 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
  * log to which the ledger belongs. */
 #define BK_CHAIN_KEY "bk.chain"
 /* The key in a ledger's custom metadata that holds the name of the log for
- * which the ledger was created. A peer's permissions can be restricted to
- * ledgers with certain log names. */
+ * which the ledger was created. Bookies use the name for access control,
+ * because a client's permissions can be limited to certain logs. */
 #define BK_NAME_KEY "bk.name"
 /*
  * The key in a ledger's custom metadata that marks the ledger as a continuation
  * of the previous ledger in its named log.
  *
- * A user can limit how many ledgers a log retains. A writer sometimes starts a
- * new ledger although the user configured no rollover, and that ledger must not
- * count towards the limit. It is therefore marked as a continuation. A ledger
- * and its continuations form a "run", which counts as one ledger. The key's
- * value is the position of the run's first ledger in the log's list of ledgers.
+ * A user can limit how many ledgers a log retains. The writer may start extra
+ * ledgers that the user's rollover settings do not call for. These must not
+ * count towards the limit, so they are marked as continuations. A ledger and
+ * its continuations form a "run", which counts as one ledger. The key's value
+ * is the position of the run's first ledger in the log's list of ledgers.
  */
 #define BK_RUN_KEY "bk.run"
 /* The key in a ledger's custom metadata that marks the ledger as a later part
