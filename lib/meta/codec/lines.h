@@ -1,7 +1,8 @@
 /*
- * lines.h - parse the line-based nodes that this project adds to Apache's tree.
- * The first line is "KIND VERSION", and most other lines are "key value". Each
- * function consumes one line of text. Private to lib/meta.
+ * lines.h - parse the text of the metadata nodes that are specific to this
+ * project, such as those of named logs and hubs. The first line is "KIND
+ * VERSION", and most other lines are "key value". Each function consumes one
+ * line of text. Private to lib/meta.
  */
 #ifndef BK_LINES_H
 #define BK_LINES_H
