@@ -49,10 +49,10 @@ destroy(struct bk_hub_list *l)
 	free(l);
 }
 
-/* Run the list's callbacks if no read is pending or `status` is an error. The
- * first time, call on_ready. From then on, call on_changed if the hubs have
- * changed. Either callback may free the list, so the caller must not use `l`
- * afterwards. */
+/* Notify the user of the hub list once no read is pending, or immediately if
+ * `status` is an error. The first notification calls on_ready. Later ones call
+ * on_changed, if the hubs have changed. Either callback may free the list, so
+ * the caller must not use `l` afterwards. */
 static void
 report_if_idle(struct bk_hub_list *l, enum bk_status status)
 {

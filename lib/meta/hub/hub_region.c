@@ -1,8 +1,8 @@
 /*
  * hub_region.c - read or create the region record, which holds the settings
- * that all hubs of a cluster share. Only the first attempt to create the node
- * takes effect. If the response to a create is lost, it is therefore enough to
- * read the node again.
+ * that all hubs of a cluster share. The record never changes once it exists. If
+ * the response to a create is lost, reading the node again therefore shows
+ * which settings apply.
  */
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree_call.h"

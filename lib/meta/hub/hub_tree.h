@@ -105,10 +105,10 @@ struct bk_shard_position {
 };
 
 /* A term is a period during which one hub owned a shard (a group of topics).
- * The shard's node lists its recent terms, so that a restore from a backup can
- * be detected. After a restore, the list contradicts a copy of the list that
- * was saved earlier. The first term that differs shows from where on the
- * shard's log has changed. */
+ * The shard's node lists its recent terms. A remote region that replicates the
+ * shard names the term in which it last connected. If that term contradicts the
+ * list, the shard's history has changed, for example through a restore from a
+ * backup. */
 struct bk_shard_term {
 	uint64_t epoch;
 	/* The id of the hub that owned the shard, parsed as a number. */
@@ -169,9 +169,9 @@ int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
-/* Build the path of the node that asks the hub `id` to free its unneeded log
- * space now. A client creates the node. The hub watches for it, and deletes it
- * when the work is done. */
+/* Build the path of the node that asks the hub `id` to free the disk space of
+ * messages that are no longer needed. A client creates the node. The hub
+ * watches for it, and deletes it when the work is done. */
 int bk_hub_request_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
 int bk_shard_path(const struct bk_tree *t, uint32_t shard,
