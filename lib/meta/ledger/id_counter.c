@@ -17,8 +17,8 @@
 /* How many extra ids to skip when a 31-bit id counter is advanced, in case
  * higher ids are already in use. */
 #define MARGIN 100000
-/* How many ledger ids one atomic request skips, by creating and deleting a
- * child of the id generator node that many times. */
+/* How many ledger ids are skipped per atomic request when the id counter is
+ * advanced. Skipping one id takes a create and a delete of a child node. */
 #define BATCH 500
 #define REACH_31 (INT64_C(1) << 24)
 #define REACH_63 (INT64_C(1) << 52)

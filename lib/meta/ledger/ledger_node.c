@@ -116,8 +116,9 @@ choose_id(struct create *op)
 	bk_ledger_new_id(op->call.tree, on_id, op);
 }
 
-/* Return a random token by which the creator of a ledger recognizes its own
- * node. The token is never 0, because updates of the metadata reset it to 0. */
+/* Return a random token to store in a new ledger's metadata, so that this
+ * client can later recognize the node as its own. The token is never 0, because
+ * 0 means "no token". */
 static int64_t
 random_token(void)
 {

@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* This ledger id, 2^31 - 1, is a boundary in the layouts of ledger nodes. The
- * hierarchical layout uses 10-digit paths for lower ids, and 19-digit paths
- * from this id on. The flat and legacy layouts support no higher id. */
+/* The lowest ledger id (2^31 - 1) whose path has 19 digits instead of 10 in the
+ * hierarchical layout. It is also the highest id that the flat and legacy
+ * layouts support. */
 #define FIRST_LONG INT64_C(2147483647)
 
 #define DIGITS_SIZE 24

@@ -96,11 +96,11 @@ void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
  * layout supports, cb gets BK_ETOOBIG before this function returns. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/* Return an upper limit for the ledger ids that the cluster can have generated
- * since a backup was made. `counter` is the value of the id counter in that
- * backup, and the limit is far above it. A ledger with an even higher id was
- * probably numbered by a user. When restoring, do not advance the counter past
- * such an id, because that could use up most of the remaining ids. */
+/* Return the highest ledger id that the cluster can plausibly have generated
+ * since its id counter had the value `counter`, for example in a backup. The
+ * result is `counter` plus a large margin. A higher id was probably chosen by a
+ * user. Do not advance the counter past such an id, because that could use up
+ * most of the remaining ids. */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
 /*
@@ -152,10 +152,10 @@ void bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 void bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 
-/* bk_ledger_mark_forced() creates a marker node, which records that the user is
- * forcing the deletion of a ledger that a named log or a hub still uses.
- * Without the marker, the bookies' garbage collection would keep the entries of
- * such a ledger. bk_ledger_was_forced() reports BK_OK if the marker exists, and
+/* Bookies normally keep the entries of a deleted ledger while a named log or a
+ * hub still refers to it. bk_ledger_mark_forced() creates a marker node to
+ * record that the user forced the deletion, which lets the bookies discard the
+ * entries. bk_ledger_was_forced() reports BK_OK if the marker exists, and
  * BK_ENONODE if it does not. */
 void bk_ledger_mark_forced(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);

@@ -26,16 +26,16 @@ static const struct shape flat_shape = {1, {10}};
 static const struct shape short_shape = {3, {2, 4, 4}};
 static const struct shape long_shape = {5, {3, 4, 4, 4, 4}};
 
-/* The directory nodes at one depth of the ledger tree that are still to be
- * read. */
+/* The subdirectories of one directory node in the ledger tree. The walk reads
+ * them in order, and `next` is the index of the next one. */
 struct level {
 	char **names;
 	size_t n;
 	size_t next;
 	/* The length of the path of the directory that contains `names`. */
 	size_t path_len;
-	/* The leading digits, as a number, that all ledger ids share in the
-	 * directory that contains `names`. */
+	/* The leading digits of a ledger id that the parent directory's path
+	 * spells out. For example, "/12/3456" gives 123456. */
 	uint64_t prefix;
 };
 
@@ -48,8 +48,8 @@ struct walk {
 	const struct shape *then;
 	struct level levels[LEVELS_MAX];
 	int depth; /* depth of the directory being read */
-	/* The leading digits that all ledger ids below the current directory
-	 * share, as a number. */
+	/* The leading digits of a ledger id that the current directory's path
+	 * spells out. For example, "/12/3456" gives 123456. */
 	uint64_t prefix;
 	enum bk_status sync_status;
 	char path[BK_PATH_MAX + 1];
@@ -162,10 +162,9 @@ save_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/* Return whether the directory being read is where the cluster's layout stores
- * the ledger `id`. If it is not, the node found there only has a name like a
- * ledger's, and must be ignored. This happens if the id is out of range or is
- * written with the wrong number of digits. */
+/* Return whether the cluster's layout stores ledger `id` in the directory being
+ * read. This filters out nodes that only look like ledgers, because their id is
+ * out of range or has the wrong number of digits. */
 static bool
 is_canonical_path(const struct walk *w, int64_t id)
 {
