@@ -189,10 +189,9 @@ small_map_fits(void)
  * Open the LMDB environment. After ENOMEM, retry with a smaller memory map,
  * because the address space may be limited.
  *
- * If LMDB fails even with the smallest map, although a map of that size fits
- * into the address space, report a corrupt store. LMDB never maps less than the
- * size recorded in the store's file, so that recorded size must be impossibly
- * large.
+ * LMDB enlarges the requested map to the size recorded in the store's file. If
+ * our smallest map fits into the address space and LMDB still fails, the
+ * recorded size must be impossibly large, so report a corrupt store.
  */
 static int
 open_env(struct bk_lmdb *s)

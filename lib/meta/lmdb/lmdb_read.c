@@ -88,7 +88,7 @@ run_read(struct meta_lmdb *m, struct bk_lmdb_txn *tx, struct bk_meta_call *call)
 }
 
 /* Move reads from the head of the queue to m->reading. Set *watches if any of
- * them sets a watch, and *syncs if any is a sync. */
+ * them sets a watch, and *syncs if any is a bk_meta_sync() call. */
 static void
 dequeue_reads(struct meta_lmdb *m, bool *watches, bool *syncs)
 {

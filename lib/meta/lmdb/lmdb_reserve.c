@@ -10,10 +10,10 @@
 #define KIB INT64_C(1024)
 #define RESERVE (2048 * KIB)
 #define REFILL_BELOW (1536 * KIB)
-/* If less disk space than this is left, the store refuses new data and keeps
- * the space for deleting nodes. Each deletion also appends to the store's
- * change log, so the amount includes space for that log at its maximum
- * length. */
+/* If fewer bytes than this are left on the disk, the store refuses new data, so
+ * that nodes can still be deleted. Deleting a node needs space too: it writes
+ * new LMDB pages and a change log record. The amount allows for a change log of
+ * maximum length. */
 #define SAVED (768 * KIB)
 
 /* Allocate disk blocks for the first `size` bytes of a file, without changing

@@ -35,9 +35,9 @@ file_name(char *name, size_t size, uint64_t id)
 	(void)snprintf(name, size, "%016" PRIx64, id);
 }
 
-/* Take an open file description lock. Unlike a POSIX record lock, it can be
- * tested through another descriptor in the same process without being
- * released. */
+/* Lock a session's file with an open file description (OFD) lock. A POSIX
+ * record lock would not work: is_dead() opens and closes the same file, which
+ * would release such a lock. */
 
 static int
 lock_file(int fd)
@@ -204,13 +204,13 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 }
 
 /*
- * Return whether a file in the directory "sessions" is a leftover, because its
- * session has no record in the store. The caller removes such a file if it is
- * also unlocked.
+ * Return whether a file in the directory "sessions" is orphaned: the store has
+ * no record of its session. The caller removes an orphaned file unless it is
+ * locked.
  *
- * A file that still has its temporary name counts as a leftover too. Removing
- * it is safe even if a process is just creating it, because that process
- * detects the removal and creates another file.
+ * A file that still has its temporary name counts as orphaned too. Removing it
+ * is safe even if a process is just creating it, because that process detects
+ * the removal and creates another file.
  */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)

@@ -41,8 +41,8 @@ struct bk_lmdb {
 	MDB_env *env;
 	/* True once LMDB has reported a fatal error (MDB_PANIC). */
 	atomic_bool panic;
-	/* True if the disk is nearly full, so that the remaining space is saved
-	 * for deletions. The writer lock protects this field. */
+	/* True if the disk is nearly full. The store then refuses new data, to
+	 * leave space for deleting nodes. Protected by the writer lock. */
 	bool is_short;
 	MDB_dbi dbi;
 	/* Excludes the other threads of this process while one thread holds the

@@ -105,7 +105,7 @@ bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
 	if (status != BK_OK)
 		return (status);
 	if (parent.owner != 0)
-		return (BK_EINVAL); /* ephemeral nodes have no children */
+		return (BK_EINVAL); /* an ephemeral node cannot be a parent */
 	if (is_sequential(kind))
 		(void)snprintf(made, BK_PATH_MAX + 1, "%.*s%010" PRId32,
 		    BK_PATH_MAX - 10, path, (int32_t)parent.ncreated);

@@ -131,8 +131,8 @@ enum bk_status bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
 /* Delete a session and its ephemeral nodes. */
 enum bk_status bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id);
 
-/* Fire the watches that match any change whose sequence number is greater than
- * `since`. Their callbacks are only queued, not run. */
+/* Read the store's changes after sequence number `since`, and queue the
+ * callbacks of the watches that these changes trigger. */
 enum bk_status bk_lmdb_fire(struct bk_lmdb_txn *tx, uint64_t since,
     struct bk_watches *watches);
 

@@ -158,7 +158,8 @@ report_batch_state(struct meta_lmdb *m)
 }
 
 /* Handle the loss of our session, which another process has ended. Discard the
- * session, so that a new session is started, and fire all watches. */
+ * session, so that a new one is started. Fire all watches with
+ * BK_WATCH_SESSION, which tells their users to set them again. */
 static void
 session_lost(struct meta_lmdb *m)
 {

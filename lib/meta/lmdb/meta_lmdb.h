@@ -88,8 +88,8 @@ void bk_lmdb_watch_end(struct meta_lmdb *m);
 /* Return whether this client needs a session, has none, and has waited long
  * enough since its last failed attempt to start one. */
 bool bk_lmdb_wants_session(const struct meta_lmdb *m);
-/* Fire the watches whose nodes have changed, as seen by the transaction `tx`.
- * Their callbacks are only queued. */
+/* Queue the callbacks of the watches whose nodes have changed since the last
+ * check, reading the changes through `tx`. */
 void bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
 /* Check for new changes in a fresh transaction, and run the callbacks of the
  * matching watches. */
