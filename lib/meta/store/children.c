@@ -65,8 +65,9 @@ on_retry_delay(void *arg, enum bk_status status,
 		read_children(c);
 }
 
-/* Report a result to the user's callback. Start the next read or retry delay
- * first, because the callback may free `c`. */
+/* Pass the result of listing the children to the user's callback. If another
+ * read or a retry is needed, start it first, because the callback may free
+ * `c`. */
 static void
 report_and_continue(struct bk_children *c, enum bk_status status,
     const struct bk_meta_reply *reply)

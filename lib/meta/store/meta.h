@@ -43,9 +43,9 @@
  * for calls. With their default settings, the servers take 10 s to notice that
  * the leader hangs, and only then start an election. */
 #define BK_META_ELECTION_GRACE (20 * BK_SECOND)
-/* While "bk-ledger load" restores a dump into an empty store, it keeps an
- * ephemeral marker node. The marker's path is the ledgers root path followed by
- * this suffix. */
+/* Appended to the ledgers root path, this gives the path of an ephemeral node
+ * that exists while "bk-ledger load" is restoring a dump. Clients that
+ * reconnect with a new session wait until the node is gone. */
 #define BK_META_LOADING "-bk/loading"
 
 struct bk_meta;

@@ -81,7 +81,7 @@ void bk_meta_call_reset(struct bk_meta_call *call);
 /* Run the call's callback with call->status and call->reply, and free the
  * call. */
 void bk_meta_call_finish(struct bk_meta_call *call);
-/* Finish all calls in a list, in order, each with its own result. */
+/* Run the callback of each call in the list, in order, and free the calls. */
 void bk_meta_calls_finish(struct bk_meta_calls *calls);
 /* Finish all calls in a list, in order, with the given error. */
 void bk_meta_calls_fail(struct bk_meta_calls *calls, enum bk_status status);

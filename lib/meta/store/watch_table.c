@@ -112,11 +112,14 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* Store a new watch in the entry of a disabled watch with the same path and
- * kind. Return that entry, or NULL if there is none. A disabled watch has no
- * callback, but stays in the table because the ZooKeeper server still holds it.
- * The server keeps only one watch per path and kind, so the table must not
- * count the new watch as a second one. */
+/*
+ * If a disabled watch of this kind exists on the path, reuse its entry for the
+ * new watch and return the entry. Otherwise return NULL.
+ *
+ * A disabled watch was canceled by its user, but the ZooKeeper server still
+ * holds it. The server keeps one watch per path and kind, so reusing the entry
+ * avoids counting that watch twice.
+ */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

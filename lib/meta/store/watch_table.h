@@ -60,8 +60,9 @@ int bk_watches_add(struct bk_watches *t, const char *path,
 /* Remove all watches with this fn and arg, including watches that have fired
  * but whose callback has not run yet. */
 void bk_watches_drop(struct bk_watches *t, bk_watch_cb *fn, void *arg);
-/* Disable all watches with this fn and arg. They still count towards t->n and
- * t->bytes until they fire, because the ZooKeeper server still holds them. */
+/* Disable all watches with this fn and arg, so that their callbacks never run.
+ * The ZooKeeper server holds a watch until it fires, so until then it still
+ * counts towards the totals t->n and t->bytes. */
 void bk_watches_retire(struct bk_watches *t, bk_watch_cb *fn, void *arg);
 
 /* bk_watches_fire() queues the callbacks of the watches that match an event at
