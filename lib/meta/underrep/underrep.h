@@ -72,13 +72,13 @@ void bk_underrep_lock_owner(const struct bk_tree *tree, int64_t ledger_id,
     bk_text_cb *cb, void *arg);
 
 /*
- * Whether repair is disabled for the cluster, and until when.
+ * Whether ledger repair is disabled for the cluster, and until when.
  *
- * Apache's "disable" node has no expiry time, so a second node holds the wall
- * clock time at which repair resumes. A process calls bk_underrep_switch() to
- * read this state before it repairs. If the expiry time has passed, that call
- * enables repair again. A wrong clock can cause extra repair work, but no data
- * loss.
+ * Apache BookKeeper disables repair while the node "disable" exists. This
+ * project adds a second node, with the wall clock time at which repair resumes.
+ * bk_underrep_switch() reads both nodes, and enables repair again if that time
+ * has passed. Call it before repairing. A wrong clock can cause extra repair
+ * work, but no data loss.
  */
 struct bk_underrep_switch {
 	bool off;
@@ -125,7 +125,7 @@ struct bk_election;
 struct bk_election *bk_election_new(const struct bk_tree *tree, const char *who,
     void (*chosen)(void *arg, bool auditor), void *arg);
 /* Enter the auditor election again. Call this after BK_META_NEW_SESSION,
- * because this process's vote node disappeared with the old session. */
+ * because the ephemeral node that made this process a candidate is gone. */
 void bk_election_renew(struct bk_election *e);
 void bk_election_free(struct bk_election *e);
 /* Read the name of the auditor. Report BK_ENONODE if there is none. */

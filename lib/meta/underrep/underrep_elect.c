@@ -29,8 +29,8 @@ struct bk_election {
 	/* True if the response to creating this process's vote node was lost,
 	 * so that the node may or may not exist. */
 	bool lost;
-	/* How many vote nodes have been checked while searching for this
-	 * session's own vote. */
+	/* If `lost` is set, the candidates' nodes are checked one by one for a
+	 * node that this session owns. This is the index of the next node. */
 	size_t nchecked;
 	bool closing, store_closed;
 };
@@ -135,9 +135,9 @@ on_announced(void *arg, enum bk_status status)
 {
 	struct bk_election *e = arg;
 
-	/* Become the auditor only if our vote node still exists. The node is
-	 * gone if the session expired while the auditor's name was being
-	 * stored. */
+	/* This process has won the election, but its session may have expired
+	 * since. Become the auditor only if its node in the election, e->vote,
+	 * still exists. */
 	if (status == BK_OK && e->vote[0] != '\0')
 		set_auditor(e, true);
 	end_round(e, status);
@@ -210,9 +210,9 @@ on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	char path[BK_PATH_MAX + 1];
 	const char *before;
 
-	/* An empty e->vote means that the session expired during the request,
-	 * which deleted our vote node. The next call of begin_round() creates a
-	 * new vote node. */
+	/* If e->vote is empty, the session expired during the request, and this
+	 * process is no longer a candidate. The next begin_round() enters it
+	 * into the election again. */
 	if (status != BK_OK || e->closing || e->vote[0] == '\0') {
 		end_round(e, status);
 		return;

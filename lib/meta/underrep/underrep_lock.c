@@ -45,8 +45,9 @@ bk_underrep_check_lock(const struct bk_tree *tree, int64_t ledger_id,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_held, call);
 }
 
-/* Report the result of checking who owns an existing lock. If the lock was
- * released meanwhile, still report BK_EHELD; the caller tries again later. */
+/* Finish an attempt to take a repair lock that already existed. Report BK_OK if
+ * this session owns the lock. If the lock was released meanwhile, still report
+ * BK_EHELD; the caller tries again later. */
 static void
 on_owner_checked(void *arg, enum bk_status status)
 {

@@ -181,12 +181,11 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
 }
 
-/* Do the last step of disabling or enabling ledger repair. Repair is disabled
- * while the node "disable" exists, and a second node holds the time at which
- * repair resumes. Disabling writes the time first and creates "disable" here.
- * Enabling deletes "disable" first and deletes the time here. In this order, a
- * crash cannot leave "disable" without a time, which would disable repair
- * forever. */
+/* Finish disabling or enabling ledger repair. Repair is disabled while the node
+ * DISABLE exists, and the node UNTIL holds the time at which it resumes. To
+ * disable repair, create DISABLE; UNTIL is already written. To enable repair,
+ * delete UNTIL; DISABLE is already deleted. With this order, a crash cannot
+ * leave DISABLE without UNTIL, which would disable repair forever. */
 static void
 write_second_node(void *arg, enum bk_status status)
 {
