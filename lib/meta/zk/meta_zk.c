@@ -26,10 +26,9 @@ bk_zk_deliver_events(struct meta_zk *m)
 	bk_meta_leave(&m->q);
 }
 
-/* Set the deadline until which a newly queued call may wait for a connection.
- * It is normally one session timeout from now. If the first connection is still
- * being made and may take longer than that, the call waits until one second
- * after that connection's deadline. */
+/* Set how long a newly queued call may wait for a connection: normally one
+ * session timeout. If the deadline for the first connection to ZooKeeper is
+ * later than that, let the call wait until one second after that deadline. */
 static void
 on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {

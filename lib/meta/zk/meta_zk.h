@@ -39,9 +39,8 @@ struct meta_zk {
 	/* The time by which the first connection to ZooKeeper must succeed. It
 	 * is BK_FOREVER after the first connection. */
 	int64_t connect_deadline;
-	/* Extra time (ns) to wait for a connection or a call while ZooKeeper
-	 * may be electing a leader. It is granted only if most ZooKeeper
-	 * servers were found running; see `majority_seen`. */
+	/* Time (ns) that is added to the connection and call timeouts while
+	 * ZooKeeper seems to be electing a leader (`majority_seen` is true). */
 	int64_t election_grace;
 	/* True if a probe during the current outage found ZooKeeper running on
 	 * most servers. They are then probably electing a leader, so timeouts
@@ -65,8 +64,8 @@ struct meta_zk {
 	/* True while the request that tests a new connection (see zk_verify.c)
 	 * awaits its response. */
 	bool verifying;
-	/* Why the open connection must not be used yet, or NULL. For example,
-	 * the cluster's metadata may still be being restored. */
+	/* Why the open connection must not be used yet, or NULL. One reason is
+	 * that "bk-ledger load" is still restoring the metadata. */
 	const char *rejected;
 	/* The earliest time at which bk_zk_verify() may test the connection
 	 * again, after a test found it unusable. */
@@ -91,8 +90,8 @@ struct meta_zk {
 	ino_t ino;
 	int64_t dialed; /* when the client opened the socket */
 	/* True if this program shut the socket down because the connection
-	 * attempt took too long. The failure then does not count as a refusal
-	 * by the server. */
+	 * attempt took too long. This distinguishes a timeout from a server
+	 * that refuses the session. */
 	bool abandoned;
 	/* How long (ns) a connection attempt may take before another server is
 	 * tried. */

@@ -4,11 +4,11 @@
 
 #include "base/status.h"
 
-/* Read "user:password" from the first non-blank line of a file. The file's mode
- * must give no permissions to "others". Return an allocated, newline-separated
- * list of logins: the trimmed line and, if it differs, the untrimmed first
- * line. On error, return NULL with *status set and a thread-local message in
- * *why. */
+/* Read "user:password" from the first non-blank line of a file. A regular file
+ * must give no permissions to "others". Return the trimmed line as an allocated
+ * string. If the file's untrimmed first line differs, append it after a newline
+ * as a second login, for nodes that version 0.1.0 created. On error, return
+ * NULL with *status set and a thread-local message in *why. */
 char *bk_zk_auth_read(const char *path, enum bk_status *status,
     const char **why);
 /* Erase and free the credentials. Accepts NULL. */

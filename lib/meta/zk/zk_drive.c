@@ -109,10 +109,10 @@ process(struct meta_zk *m, int events)
 		bk_zk_next_server(m, rc);
 }
 
-/* Return whether input is waiting on the socket of a ZooKeeper client that has
- * not run for a sixth of the session timeout. The client must then read that
- * input before it checks its timeouts. Otherwise it would conclude that the
- * server is silent, and drop a healthy connection. */
+/* Return whether the socket has unread input after a stall, during which the
+ * ZooKeeper client did not run for over a sixth of the session timeout. The
+ * client must read that input before it checks its timeouts. Otherwise it would
+ * conclude that the server is silent, and drop a healthy connection. */
 static bool
 has_input(const struct meta_zk *m)
 {
@@ -122,8 +122,8 @@ has_input(const struct meta_zk *m)
 	    bk_clock_now() - m->last_run > m->lease / 6 && poll(&p, 1, 0) > 0);
 }
 
-/* Ask the client which events and timeout to wait for. The outputs of
- * zookeeper_interest() are valid only if it succeeds. */
+/* Get the socket events and the timeout that the ZooKeeper client is waiting
+ * for, and register them with the event loop. */
 static void
 update_interest(struct meta_zk *m)
 {

@@ -33,9 +33,9 @@ struct server {
 	 * reached. The lowest count from consecutive probes is kept, so that
 	 * short-lived connection attempts do not inflate it. */
 	unsigned connections;
-	/* If `health` is BK_ZK_SERVING but the server keeps refusing our
-	 * connection attempts, the times of the first and the latest
-	 * consecutive refusal. Otherwise first_refusal is 0. */
+	/* When a server that probes report as working (BK_ZK_SERVING) first and
+	 * last refused our connection, in the current series of refusals.
+	 * first_refusal is 0 if there is no such series. */
 	int64_t first_refusal, last_refusal;
 };
 
@@ -308,9 +308,8 @@ bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused)
 }
 
 /* Return for how long (ns) a server has refused all our connection attempts
- * although probes found it serving requests. The period ends at the last
- * refusal or the last probe, whichever came first. Refusals after the last
- * probe do not count, because the server may have stopped serving since. */
+ * although probes found it working. Count only the time up to the last probe,
+ * because the server may have gone down since. */
 static int64_t
 refusing_for(const struct server *s)
 {
@@ -351,10 +350,9 @@ bk_zk_hosts_survey(const struct bk_zk_hosts *h)
 		s = best_server(host);
 		running += s != NULL && s->health >= BK_ZK_NOT_SERVING;
 	}
-	/* The check for a running majority normally counts one server per
-	 * configured host name. A single configured name, however, may resolve
-	 * to all servers of the ensemble, so count each of its addresses as a
-	 * server. */
+	/* To decide whether most servers are running, the loop above counts
+	 * each host name as one server. If only one name is configured, it may
+	 * resolve to the whole ensemble, so count its addresses instead. */
 	if (h->n == 1) {
 		members = survey.nservers;
 		running = count[BK_ZK_NOT_SERVING] + count[BK_ZK_SERVING];

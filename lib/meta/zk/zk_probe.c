@@ -219,9 +219,9 @@ count_in(const char *table, const uint32_t *words, size_t n, uint16_t port)
 unsigned
 bk_zk_count_connections(const char *address, uint16_t port)
 {
-	/* Start with the IPv4-mapped IPv6 prefix (::ffff:a.b.c.d). Java clients
-	 * reach an IPv4 server through such an address, so connections to it
-	 * must be counted too. */
+	/* The address in IPv6 form, initialized to the IPv4-mapped prefix
+	 * ::ffff:0:0. Java clients connect to IPv4 servers through IPv6
+	 * sockets, so an IPv4 address is also looked up in /proc/net/tcp6. */
 	uint32_t words[4] = {0, 0, htonl(0xffff), 0};
 	unsigned count = 0;
 

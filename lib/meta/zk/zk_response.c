@@ -220,8 +220,9 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* Complete a request for the children of a node. Decoding and sorting the names
- * in place is safe, because the ZooKeeper client only frees them afterwards. */
+/* Complete a request for the children of a node. The names belong to the
+ * ZooKeeper client. Decoding and sorting them in place is safe, because the
+ * client does not read them again. */
 void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data)

@@ -25,8 +25,8 @@
 /* Abandon a connection attempt after this time if a probe has found another
  * server that is serving requests. */
 #define HEAD_START (500 * BK_MS)
-/* The longest wait for a server that does not respond to a connection attempt.
- * A server that is starting may accept a connection and never serve it. */
+/* Abandon any connection attempt after this time. A ZooKeeper server that is
+ * starting up may accept a connection and never respond on it. */
 #define ATTEMPT_MAX (10 * BK_SECOND)
 /* Limits the rate of reconnection: one pass over all servers takes at least
  * this long. */

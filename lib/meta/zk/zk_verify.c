@@ -17,10 +17,10 @@
 
 #define RETRY_DELAY BK_SECOND
 
-/* Check the response to a request that bk_zk_verify() started. `data` is the
- * struct meta_zk. Return that struct if the server reported the node as
- * existing, missing or access-protected, all of which show that the connection
- * works. After any other result, return NULL to end the verification. */
+/* Check whether the response to a test request from bk_zk_verify() shows that
+ * the connection works. Success, "no such node" and "access denied" all do. If
+ * so, return `data` as a struct meta_zk. Otherwise return NULL, which ends the
+ * verification. */
 static struct meta_zk *
 check_response(int rc, const void *data)
 {
