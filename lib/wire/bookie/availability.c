@@ -67,8 +67,9 @@ put_group(struct bk_availability *a, int64_t first, int64_t count)
 	return (0);
 }
 
-/* Encode the pending range of entry ids, a->first to a->last. Each encoded
- * group covers at most INT32_MAX entries. */
+/* Append the pending range of entry ids, a->first to a->last, to the encoded
+ * list. Split a range of more than INT32_MAX ids, because the list stores the
+ * size of a range in 32 bits. */
 static int
 close_run(struct bk_availability *a)
 {

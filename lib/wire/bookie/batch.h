@@ -24,8 +24,9 @@
 /* A batch with several entries has at most this many payload bytes. */
 #define BK_BATCH_PAYLOAD_MAX ((size_t)128 * 1024)
 #define BK_BATCH_COUNT_MAX 4096
-/* A compressed batch expands to at most this size, which limits the memory that
- * untrusted input can claim. A larger entry is not compressed. */
+/* A compressed batch expands to at most this many bytes, which limits the
+ * memory needed to decompress untrusted input. A batch that is larger, because
+ * of one huge entry, is stored uncompressed. */
 #define BK_BATCH_DECODED_MAX ((size_t)2 * 1024 * 1024)
 /* An uncompressed batch of one entry is at most this much larger than the
  * entry. */
@@ -86,11 +87,15 @@ int bk_batch_entry_parse(struct bk_bytes entry, int64_t time_ms,
 /* Append the entry to `out` in BookKeeper's format. Return 0, or -1 if out of
  * memory. */
 int bk_batch_entry_rebuild(const struct bk_batch_entry *e, struct bk_buf *out);
-/* Verify an entry of an opened batch, using the digest type and key of its
- * ledger. Return BK_OK, BK_EDIGEST or BK_ENOMEM. On BK_OK, *e has the entry's
- * real header and payload, even if the batch stored the digest as part of the
- * payload. They may point into `scratch`. Do not add the resulting *e to
- * another batch. */
+/*
+ * Verify an entry of an opened batch with its ledger's digester `d`. Return
+ * BK_OK, BK_EDIGEST or BK_ENOMEM.
+ *
+ * If the batch stored the entry's digest inside the payload, a successful call
+ * rewrites *e to hold the full header and the payload without the digest. The
+ * payload may then point into `scratch`. Do not add a verified *e to another
+ * batch.
+ */
 enum bk_status bk_batch_entry_verify(const struct bk_digester *d,
     struct bk_batch_entry *e, struct bk_buf *scratch);
 
@@ -165,9 +170,10 @@ struct bk_batch_reader {
 };
 void bk_batch_reader_fini(struct bk_batch_reader *r);
 
-/* Verify all of the batch at the start of `bytes`, decompress it, and move to
- * its first entry. If the batch is not compressed, its entries point into
- * `bytes`. Return BK_OK, BK_ENOMEM, or BK_EDIGEST if it is malformed. */
+/* Verify the checksum and structure of the batch at the start of `bytes`,
+ * decompress it, and position `r` at its first entry. If the batch is not
+ * compressed, its entries point into `bytes`. Return BK_OK, BK_ENOMEM, or
+ * BK_EDIGEST if the batch is corrupt. */
 enum bk_status bk_batch_open(struct bk_batch_reader *r, struct bk_zstd *z,
     struct bk_bytes bytes);
 /* Return the next entry, or NULL after the last. The result is valid until the

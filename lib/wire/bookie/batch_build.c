@@ -203,8 +203,10 @@ compressor_new(bool fast)
 	return (c);
 }
 
-/* Compress `body` into `out`, which has space for all of it. Return the size,
- * or 0 if the body is to be stored as it is. */
+/*
+ * Compress `body` into `out`, which must have space for body.len bytes. Return
+ * the compressed size, or 0 if the caller should store the body uncompressed.
+ */
 static size_t
 compress(struct bk_zstd *z, struct bk_bytes body, uint8_t *out)
 {

@@ -35,9 +35,10 @@ enum { BATCH_CODEC_NONE, BATCH_CODEC_ZSTD };
 #define BATCH_TRAILER 8
 #define BATCH_VARINT_MAX 10
 /*
- * The maximum encoded size of a run, which has five varints: the gap in entry
- * ids since the previous run, the changes in last add confirmed, time and
- * ledger length, and the number of entries.
+ * The maximum size of one item in a batch's table of runs. A run is a series of
+ * consecutive entries with the same last add confirmed (LAC) and time. Its item
+ * has five varints: the gap in entry ids since the previous run, the changes in
+ * LAC, time and ledger length, and the number of entries.
  */
 #define BATCH_RUN_MAX (5 * BATCH_VARINT_MAX)
 
@@ -54,9 +55,9 @@ batch_checksum(const uint8_t *batch, size_t size)
 }
 
 /*
- * A batch encodes each run of consecutive entries as differences from the
- * preceding entry. The first run has no preceding entry, so return the made-up
- * entry that serves as its base.
+ * Return an imaginary entry that precedes the first entry of the batch. A batch
+ * stores entry ids, times and similar values as differences from the preceding
+ * entry, so the first entry needs such a base.
  */
 static inline struct bk_batch_entry
 batch_origin(const struct bk_batch_header *h)

@@ -49,9 +49,10 @@ wrap_response(struct bk_bytes frame, struct bk_bytes message,
 	bk_response_to(&req, message.len > 0 ? BK_OK : BK_EUA, &resp);
 	resp.auth_plugin = plugin;
 	resp.auth_payload = message;
-	/* An empty `message` means that the peer is being rejected. In v3, omit
-	 * the AUTH sub-message from the response. The peer would otherwise
-	 * report the rejection as a wrong password. */
+	/* An empty `message` means that the client is being rejected. In v3,
+	 * set the operation to BK_OP_UNSUPPORTED, which makes the encoder omit
+	 * the AUTH sub-message. With that sub-message, the client would report
+	 * the rejection as a wrong password. */
 	if (message.len == 0 && req.version == 3)
 		resp.op = BK_OP_UNSUPPORTED;
 	return (bk_response_encode(&resp, out));

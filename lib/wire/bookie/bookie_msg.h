@@ -29,7 +29,7 @@ enum bk_op {
 	BK_OP_FORCE,
 	BK_OP_LIST,
 	/* Adds the entry batch in `body`, whose first entry is `entry_id`; see
-	 * wire/bookie/batch.h. This is an extension of the protocol. A bookie without it
+	 * batch.h. This is an extension of the protocol. A bookie that lacks it
 	 * stores nothing, and the client gets BK_EBADVERSION. */
 	BK_OP_ADD_BATCH,
 	/* Stands for the v3 operation numbers 3, 4 and 12, for which the
@@ -65,9 +65,9 @@ enum {
 	 * entry.
 	 */
 	BK_REQ_BATCHES = 1 << 8,
-	/* A LIST also asks for the bytes that the ledger occupies on the bookie,
-	 * which arrive in total_space. This is an extension of the protocol. A
-	 * bookie without it does not set BK_RESP_TOTAL. */
+	/* For LIST: also report how many bytes the ledger occupies on the
+	 * bookie, in the response's total_space. This is an extension of the
+	 * protocol. A bookie that lacks it does not set BK_RESP_TOTAL. */
 	BK_REQ_USAGE = 1 << 9,
 };
 
@@ -178,9 +178,9 @@ enum bk_status bk_response_decode(const uint8_t *payload, size_t len,
     struct bk_response *resp);
 
 /* Append a complete frame, including its length, to out. Return 0, or -1 with
- * errno set to ENOMEM, EMSGSIZE (over every frame limit) or EINVAL (the
- * protocol version lacks this operation). Protocol v2 sends BK_EUNKNOWNSTATE as
- * BK_EIO. */
+ * errno set to ENOMEM, EMSGSIZE (larger than the highest configurable frame
+ * limit) or EINVAL (the protocol version lacks this operation). A v2 response
+ * with the status BK_EUNKNOWNSTATE is encoded as BK_EIO. */
 int bk_request_encode(const struct bk_request *req, struct bk_buf *out);
 int bk_response_encode(const struct bk_response *resp, struct bk_buf *out);
 

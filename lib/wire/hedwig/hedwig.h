@@ -57,9 +57,8 @@ enum bk_hub_code {
 	BK_HUB_UNEXPECTED = 600,
 };
 
-/* A Hedwig Message. `header` is an encoded MessageHeader. `vector` holds the
- * encoded remoteComponents of the message id. A field is absent if its `data`
- * pointer is NULL. */
+/* A decoded Hedwig Message. `header` is its MessageHeader, which is left
+ * encoded. A byte field is absent if its `data` pointer is NULL. */
 struct bk_hub_message {
 	struct bk_bytes body;
 	/* The region where the message was first published (Hedwig's
@@ -69,8 +68,8 @@ struct bk_hub_message {
 	/* The sequence id that the local cluster of hubs (region) gave the
 	 * message. Hedwig calls it localComponent. */
 	uint64_t id;
-	/* Sequence ids from other regions, as encoded RegionSpecificSeqId
-	 * fields. */
+	/* The part of the message id that holds sequence ids from other regions
+	 * (Hedwig's remoteComponents), still encoded. */
 	struct bk_bytes vector;
 	struct bk_bytes header;
 	int64_t time_ms; /* extension: publish time (Unix ms), or 0 */
@@ -86,8 +85,9 @@ enum bk_status bk_hub_message_decode(struct bk_bytes bytes,
 /* Return whether an encoded Message was first published in the named region. A
  * region is a cluster of hubs. */
 bool bk_hub_message_from_region(struct bk_bytes bytes, const char *region);
-/* Append one region's sequence id to `vector`, the encoded remoteComponents of
- * a message id. Return 0, or -1 when out of memory. */
+/* Append a region's name and its sequence id to `vector`, which is the encoded
+ * list of other regions' ids in a message id (Hedwig's remoteComponents).
+ * Return 0, or -1 when out of memory. */
 int bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region,
     uint64_t id);
 
@@ -149,7 +149,7 @@ enum bk_hub_seek {
 	BK_SEEK_ID,    /* start at the message id in seek_to */
 	BK_SEEK_START, /* start at the oldest retained message */
 	BK_SEEK_END,
-	/* Skip as many messages as seek_to specifies. */
+	/* Skip the next seek_to unconsumed messages. */
 	BK_SEEK_SKIP,
 	/* Start at the first message that was stored at or after the Unix time
 	 * in seek_to, in ms. */
@@ -179,16 +179,18 @@ enum {
 	BK_SUB_PAUSE = 8,
 	/* In a SUBSCRIBE request: the client is resuming after a pause or
 	 * reconnect. If another client has taken over the subscription
-	 * meanwhile, the resuming client gets a forced-close event. */
+	 * meanwhile, the hub refuses the request and sends the resuming client
+	 * the event BK_HUB_FORCED_CLOSED. */
 	BK_SUB_RESUME = 16,
 	/*
 	 * In a SUBSCRIBE request: do not subscribe, but ask whether the hub
-	 * will keep the messages that are published to the topic. A publisher
-	 * uses this flag, so the request needs only the permission to publish.
+	 * will keep the messages that are published to the topic. Publishers
+	 * ask this, so the request needs only the permission to publish.
 	 *
-	 * The hub reports that it keeps them if some subscription to the topic
-	 * retains every message. If the client lacks the permission to
-	 * subscribe, a retention policy on the topic is also enough.
+	 * The response is BK_HUB_OK if the topic has a subscription from this
+	 * region with no filter and no limit on retained messages. For a client
+	 * that may not subscribe, it is also BK_HUB_OK if the topic has a
+	 * retention policy. Otherwise it is BK_HUB_NOT_SUBSCRIBED.
 	 */
 	BK_SUB_CHECK = 32,
 	/*
@@ -203,8 +205,9 @@ enum {
  * without a message, which Apache's hubs reject as malformed. */
 enum bk_hub_query {
 	BK_QUERY_NONE,
-	/* List the hub that owns each shard. If the request's `relay` field is
-	 * set, list the addresses that other regions use. */
+	/* List the address of the hub that owns each shard (group of topics). A
+	 * hub of another region sets the request's `relay` field, and then gets
+	 * the addresses for cross-region replication. */
 	BK_QUERY_OWNERS,
 	BK_QUERY_TOPIC,         /* one topic's state and subscriptions */
 	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
@@ -330,9 +333,10 @@ struct bk_hub_request {
 	 * unacknowledged messages from shared subscriptions.
 	 */
 	uint64_t grant;
-	/* For a listing: the `next` field of the previous page, or 0 for the
-	 * first page. For BK_QUERY_TOPIC: 1 if the client does not need
-	 * bk_hub_topic_state.first, which can be slow to find. */
+	/* For a query with paged results: the `next` field of the previous
+	 * page, or 0 for the first page. For BK_QUERY_TOPIC: 1 if the client
+	 * does not need the id of the oldest retained message, which can be
+	 * slow to find. */
 	uint64_t cursor;
 	/* The encoded parameters of a query. A hub of another region sets this
 	 * field in the replication queries BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
@@ -401,10 +405,11 @@ struct bk_hub_response {
 	uint64_t consumed, last;
 
 	/*
-	 * Extension: the result of BK_QUERY_TRIES. `tries` is the number of
-	 * attempts to process the message. No attempts are recorded for any
-	 * message whose id is `tries_end` or higher. `tries_end` is never 0 in
-	 * such a result.
+	 * Extension: the result of BK_QUERY_TRIES. `tries` is how many times
+	 * the subscriber has tried to process the queried message. `tries_end`
+	 * tells the client which messages it need not query: those with that id
+	 * or a higher one have no recorded attempts. It is never 0 in such a
+	 * result.
 	 */
 	uint32_t tries;
 	uint64_t tries_end;

@@ -163,11 +163,12 @@ same_start(const uint8_t *a, const uint8_t *b, size_t n)
 }
 
 /*
- * Decode the first message in full. Check the following messages by comparing
- * their trailer, the encoded fields after the body, with the first message's
- * trailer. That is faster than decoding them. In a run, only the low byte of
- * the message id may differ. The comparison has three parts: the bytes before
- * the id, the 8 bytes that start at the id, and the last 8 bytes.
+ * For speed, only the first message is decoded in full. For each later message,
+ * the encoded fields after the body (its trailer) are compared with those of
+ * the first message. The trailers must be identical, except that the first byte
+ * of the varint message id increases by one per message. Three comparisons
+ * cover a trailer: the bytes before the id, the 8 bytes that start at the id,
+ * and the last 8 bytes.
  */
 void
 bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)

@@ -16,10 +16,9 @@
 #define BK_HUB_DELIVERY_BYTES ((size_t)64 << 10)
 
 /*
- * Return how much a frame with `payload` bytes counts against the bytes that a
- * hub may deliver on a connection (its credit). Each frame costs 512 extra
- * bytes, because the client may have to allocate the state of a subscription to
- * handle it.
+ * Return the flow-control credit, in bytes, that a delivery frame with
+ * `payload` bytes uses up. Each frame is charged 512 extra bytes, because the
+ * client may have to allocate the state of a subscription to handle it.
  */
 static inline size_t
 bk_hub_delivery_cost(size_t payload)

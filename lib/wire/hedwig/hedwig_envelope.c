@@ -11,7 +11,8 @@
 
 #define TEXT "only encrypted connections of known peers are served here"
 
-/* The placeholder topic for requests that concern no topic. */
+/* A dummy topic for the handshake request, because every Hedwig request must
+ * name a topic. */
 static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
 
 static int

@@ -22,8 +22,8 @@ enum { /* fields of PubSubRequest */
 	F_REQ_STOP_DELIVERY = 56,
 	F_REQ_START_DELIVERY = 57,
 	F_REQ_CLOSE = 58,
-	/* Extension fields. */
-	F_REQ_PRODUCER = 1000, /* wire type: varint */
+	/* Extension fields. Each is a varint unless it is marked as bytes. */
+	F_REQ_PRODUCER = 1000,
 	F_REQ_NUMBER = 1001,
 	F_REQ_QUERY = 1002, /* enum bk_hub_query */
 	F_REQ_SEEK = 1003,
@@ -36,17 +36,19 @@ enum { /* fields of PubSubRequest */
 	F_REQ_EPOCH = 1010,
 	F_REQ_CURSOR = 1011,
 	F_REQ_FOLLOWS = 1012,
-	F_REQ_MORE = 1020, /* wire type: bytes */
+	F_REQ_MORE = 1020, /* bytes: further messages of a batched PUBLISH */
 	F_REQ_ASKS_KEPT = 1021,
 	F_REQ_GRANT = 1030,
 	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
-	F_REQ_RELAY = 1013,   /* wire type: bytes */
-	F_REQ_RESUME = 1040,  /* wire type: bytes */
+	F_REQ_RELAY = 1013,   /* bytes: the encoded parameters of a query */
+	F_REQ_RESUME = 1040,  /* bytes: the topics of a bulk SUBSCRIBE */
 	F_REQ_ROLE = 1050,
-	F_REQ_OUTCOMES = 1052, /* wire type: bytes */
+	/* bytes: acknowledged and returned message ids */
+	F_REQ_OUTCOMES = 1052,
 	F_REQ_TRY_ID = 1070,
 	F_REQ_TRIES = 1071,
-	F_REQ_TRY_SUBSCRIBER = 1072, /* wire type: bytes */
+	/* bytes: the subscriber that BK_QUERY_TRIES asks about */
+	F_REQ_TRY_SUBSCRIBER = 1072,
 };
 
 enum { /* fields of PublishRequest */
@@ -77,14 +79,14 @@ enum { /* fields of PubSubResponse */
 	F_RES_TOPIC = 6,
 	F_RES_SUBSCRIBER = 7,
 	F_RES_BODY = 8,
-	/* Extension fields. */
-	F_RES_DELIVERY = 1000, /* wire type: varint */
+	/* Extension fields. Each is a varint unless it is marked as bytes. */
+	F_RES_DELIVERY = 1000,
 	F_RES_CONSUMED = 1001,
 	F_RES_LAST = 1002,
-	F_RES_IDS = 1020, /* wire type: bytes */
+	F_RES_IDS = 1020, /* bytes: the message ids of a batched PUBLISH */
 	F_RES_NOT_KEPT = 1021,
-	F_RES_RESULT = 1003,     /* wire type: bytes */
-	F_RES_DELIVERIES = 1030, /* wire type: bytes */
+	F_RES_RESULT = 1003,     /* bytes: the result of a query */
+	F_RES_DELIVERIES = 1030, /* bytes: a batch of messages */
 	F_RES_STANDBY = 1050,
 	F_RES_TRIES = 1070,
 	F_RES_TRIES_END = 1071,

@@ -32,10 +32,11 @@ enum {
 	BK_MATCH_FORCE = 8,   /* take the pattern over from other clients */
 	BK_MATCH_REMOVE = 16, /* delete the pattern and its subscriptions */
 	/*
-	 * The client is repeating its query, and so far has only been waiting
-	 * for another client to stop watching the pattern. A hub that has just
-	 * opened the shard keeps such a client waiting for a while, so that the
-	 * active client can reconnect first.
+	 * The client is a standby: it has been waiting for another client to
+	 * stop watching the pattern, and is now asking again. A hub that has
+	 * just taken over the shard reports the pattern as busy to a standby
+	 * for a short time, so that the previously active client can reconnect
+	 * first.
 	 */
 	BK_MATCH_STANDBY = 32,
 };

@@ -1,9 +1,10 @@
 /*
- * hedwig_publish.h - batched PUBLISH requests, an extension of feature level 1.
+ * hedwig_publish.h - PUBLISH requests with several messages, an extension that
+ * hubs support from BK_HUB_LEVEL_1 on.
  *
- * A PUBLISH carries its first message as in Hedwig, and further messages for the
- * same topic as items. An item is a u32 body length, a u32 header length, the
- * body and the encoded MessageHeader.
+ * The first message is encoded as in Hedwig. The further messages, all for the
+ * same topic, are called items. An item is a u32 body length, a u32 header
+ * length, the body and the encoded MessageHeader.
  */
 #ifndef BK_HEDWIG_PUBLISH_H
 #define BK_HEDWIG_PUBLISH_H

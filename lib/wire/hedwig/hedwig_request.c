@@ -193,8 +193,8 @@ subscribe_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
-/* Decode the sub-message of a request that holds only a subscriber id. For a
- * CONSUME, also decode the consumed message id. */
+/* Decode the sub-message of a request such as UNSUBSCRIBE, whose only field is
+ * the subscriber id. A CONSUME also has the id of the consumed message. */
 static enum bk_status
 subscriber_decode(struct bk_bytes part, struct bk_hub_request *r)
 {

@@ -1,9 +1,10 @@
 /*
- * hedwig_resume.h - the topic list of a bulk SUBSCRIBE.
+ * hedwig_resume.h - the topic list of a bulk SUBSCRIBE, which resumes a
+ * subscriber's subscriptions to many topics in one request.
  *
  * Each item is a varint length, the topic name, and a varint with the last
  * message id that the subscriber received. The `result` field of the response
- * has one byte per item, which is 1 if the subscription is now attached.
+ * has one byte per item, which is 1 if that subscription was resumed.
  */
 #ifndef BK_HEDWIG_RESUME_H
 #define BK_HEDWIG_RESUME_H
