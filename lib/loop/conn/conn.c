@@ -194,8 +194,9 @@ bk_conn_flush(struct bk_conn *c)
 	if (bk_loop_later(c->loop, on_iteration_end, c) == 0)
 		c->flush_scheduled = true;
 	else {
-		/* bk_loop_later() ran out of memory. Write the output when the
-		 * socket is next reported writable instead. */
+		/* bk_loop_later() ran out of memory. As a fallback, mark the
+		 * socket as blocked, so that the output is written when the
+		 * loop next reports the socket writable. */
 		c->write_blocked = true;
 		watch(c);
 	}

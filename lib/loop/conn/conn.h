@@ -44,9 +44,9 @@ struct bk_conn_config {
 	int64_t frame_timeout;
 	/* Time limit (ns) for queued output to make progress, or 0 for none. */
 	int64_t write_timeout;
-	/* The connection checks for progress only once per frame_timeout or
-	 * write_timeout, so detecting a stall can take up to twice the
-	 * timeout. */
+	/* Note on frame_timeout and write_timeout: progress is checked only
+	 * once per timeout period, so detecting a stall can take up to twice
+	 * the timeout. */
 };
 
 struct bk_conn_events {

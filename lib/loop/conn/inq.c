@@ -61,10 +61,12 @@ deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *keep_reading,
 	return (used);
 }
 
-/* Pass the complete frames to the callback, first those in the queue's buffer
+/*
+ * Pass the complete frames to the callback, first those in the queue's buffer
  * and then those in `data`. Buffer the remaining bytes. Return BK_INQ_OVERSIZE
- * if the next frame is too long. If the callback has stopped the delivery, that
- * check is left until delivery resumes. */
+ * if the next frame is too long. If the callback returned false to stop
+ * delivery, the length of the next frame is not checked until delivery resumes.
+ */
 static enum bk_inq_result
 deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg)

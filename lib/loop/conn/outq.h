@@ -19,7 +19,8 @@ struct bk_outq {
 	/* Buffer to which callers append output directly. */
 	struct bk_buf copied;
 	uint64_t sent; /* Total bytes sent from the `copied` buffer. */
-	/* Ring buffer of the output queued without copying. */
+	/* Ring buffer of pointers to the callers' data, for output that
+	 * bk_outq_ref() queued without copying it. */
 	struct bk_outq_ref *refs;
 	size_t head;
 	size_t nrefs;

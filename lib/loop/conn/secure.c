@@ -1,6 +1,6 @@
 /*
  * secure.c - runs the encryption handshake inside frames of the application
- * protocol, and then exchanges encrypted batches.
+ * protocol, and then exchanges data in encrypted blocks, called batches.
  *
  *	START --unencrypted frame, if allowed--> PLAIN
  *	  `--handshake frame--> HANDSHAKE --peer trusted--> OPEN
@@ -213,9 +213,9 @@ handshake_declined(struct bk_secure *s)
 	    bk_trust_transport(s->how->trust, s->how->name) ==
 		BK_TRANSPORT_ENCRYPTED) {
 		/* The peers file lists a key for this peer, which makes
-		 * encryption mandatory. Unlike the message below, this one does
-		 * not suggest adding a "plain" line to the peers file, because
-		 * such a line would have no effect. */
+		 * encryption mandatory. Do not suggest adding a "plain" line
+		 * (permission to connect unencrypted) to that file, because the
+		 * line would have no effect. */
 		(void)bk_secure_refuse(s,
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",

@@ -17,16 +17,18 @@
 struct bk_security {
 	struct bk_trust *trust;
 	const struct bk_envelope *envelope;
-	/* The name to look up in the peers file. A client stores the server's
-	 * name here, and a server stores the client's address. */
+	/* The name of the other side, which is looked up in the file of trusted
+	 * peers. On a client it is the server's name, and on a server it is the
+	 * client's address. */
 	const char *name;
 	/* For a client of a bookie: the host name or address that the bookie's
 	 * TLS certificate must list. */
 	const char *host;
 	bool accepts;
-	/* If true, an unencrypted connection is allowed only if the peers file
-	 * marks the peer as "plain". If false, it is also allowed when no peers
-	 * file is configured. */
+	/* Decides what happens if no peers file (the list of trusted peers) is
+	 * configured: true forbids unencrypted connections, and false allows
+	 * them. If there is a peers file, an unencrypted peer must be marked
+	 * "plain" in it. */
 	bool strict;
 };
 
@@ -63,7 +65,8 @@ const char *bk_secure_why(const struct bk_secure *s);
  * the decrypted frames. */
 enum bk_inq_result bk_secure_read(struct bk_secure *s, struct bk_inq *in,
     int fd, bk_inq_frame_fn *frame, void *arg);
-/* Return a non-zero value if encrypted input is buffered. */
+/* Return the number of received bytes that are not yet decrypted. With TLS,
+ * return 1 if part of a record is buffered, and otherwise 0. */
 size_t bk_secure_buffered(const struct bk_secure *s);
 
 /* Return whether the handshake has advanced far enough to send application

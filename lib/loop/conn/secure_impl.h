@@ -36,7 +36,8 @@ bool bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
 bool bk_secure_tls_applies(const struct bk_security *how);
 /* Return whether a server's TLS settings forbid unencrypted connections. */
 bool bk_secure_tls_is_required(const struct bk_security *how);
-/* Return whether the peers file, if there is one, lists the TLS peer. */
+/* Return whether the peers file lists the peer of this TLS connection. Without
+ * a peers file, return true. */
 bool bk_secure_tls_is_listed(const struct bk_secure *s);
 
 /* On a client, queue the START_TLS request. Returns 0, or -1 with errno. */

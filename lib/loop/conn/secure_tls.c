@@ -162,7 +162,8 @@ bk_secure_tls_feed(struct bk_secure *s, struct bk_bytes input)
 	}
 	if (s->stage == OPEN)
 		r = bk_inq_resume(s->in, s->frame, s->arg);
-	/* An idle connection keeps no input buffer. */
+	/* Free the input buffer if it is empty, so that an idle connection does
+	 * not use that memory. */
 	if (bk_buf_len(&s->in->buffered) == 0)
 		bk_inq_fini(s->in);
 	return (r);

@@ -50,9 +50,10 @@ bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port)
 	return (0);
 }
 
-/* The signature of bind() and connect(). The functions below use it to support
- * a path that is too long for sun_path: they open its directory and pass
- * /proc/self/fd/N/NAME instead. */
+/* Either bind() or connect(). The functions below take one of the two as an
+ * argument and call it on a Unix socket path. If the path is too long for
+ * sun_path, they open its directory and use the shorter path
+ * /proc/self/fd/N/NAME. */
 
 typedef int on_address(int fd, const struct sockaddr *sa, socklen_t len);
 

@@ -57,7 +57,8 @@ struct bk_lookup {
 	/* Index of the first name server that reported that the name does not
 	 * exist, or SERVERS_MAX if none has. */
 	int denied_by;
-	/* The error to report if no further name server responds. */
+	/* The error that the lookup reports if it ends without an address,
+	 * based on the responses received so far. */
 	int error;
 	bk_lookup_cb *cb;
 	void *arg;
@@ -145,8 +146,9 @@ on_result(int result, struct evutil_addrinfo *found, void *arg)
 	(void)bk_loop_later(q->loop, deliver, q);
 }
 
-/* Load the resolver configuration, but keep only one of its name servers.
- * Return the number of servers in the configuration. */
+/* Load the resolver configuration into `dns`, but keep only the name server
+ * with the index `server`. Return the number of configured name servers,
+ * limited to the range 1 to SERVERS_MAX. */
 static int
 configure(struct evdns_base *dns, int server)
 {
@@ -158,9 +160,9 @@ configure(struct evdns_base *dns, int server)
 	(void)evdns_base_resolv_conf_parse(dns, DNS_OPTIONS_ALL,
 	    bk_resolv_conf);
 	/* Make evdns resend its request every second, and keep trying for
-	 * longer than LOOKUP_TIMEOUT. If a name server never responds,
-	 * LOOKUP_TIMEOUT then expires first. Otherwise evdns would report the
-	 * silence in the same way as an error response. */
+	 * longer than LOOKUP_TIMEOUT. If evdns gave up first, it would report a
+	 * silent name server in the same way as an error response. Letting
+	 * LOOKUP_TIMEOUT expire first tells the two cases apart. */
 	(void)evdns_base_set_option(dns, "timeout", "1");
 	(void)evdns_base_set_option(dns, "attempts", "10");
 	(void)evdns_base_set_option(dns, "max-timeouts", "255");

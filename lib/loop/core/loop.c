@@ -171,8 +171,8 @@ bk_loop_free(struct bk_loop *loop)
 {
 	if (loop == NULL)
 		return;
-	/* Run the callbacks that libevent still has pending for canceled
-	 * operations. */
+	/* Run one last iteration, so that canceled operations such as DNS
+	 * queries get their pending callbacks and free their memory. */
 	loop->stop = true;
 	(void)iterate(loop);
 	event_base_free(loop->base);
@@ -423,7 +423,7 @@ wake_event(void *arg, int fd, int what)
 
 	(void)what;
 	if (read(fd, &count, sizeof(count)) == -1)
-		return; /* The eventfd is 0, so no wake-up is pending. */
+		return; /* The eventfd's counter is 0: no wake-up is due. */
 	atomic_exchange(&w->pending, false);
 	w->cb(w->arg);
 }

@@ -28,21 +28,22 @@ struct bk_rpc_call {
 	int64_t ledger_id;
 	int64_t entry_id;
 	int64_t deadline;
-	/* The queue of requests with the same timeout, in which this request
-	 * waits to expire, or NULL. */
+	/* The timeout queue that holds this request, or NULL. There is one such
+	 * queue for each timeout duration. */
 	struct bk_timeouts *timeouts;
 	/* The queue that in_queue links this struct into: a connection's
 	 * outstanding requests, the failed requests or the free list. NULL if
 	 * it is in none. */
 	struct bk_rpc_call_queue *queue;
-	/* The connection whose table of v2 requests holds this request, or
-	 * NULL. */
+	/* For a protocol v2 request: the connection in whose hash table it is
+	 * stored, so that its response can be matched. NULL if it is in no such
+	 * table. */
 	struct bk_link *index;
 	/*
-	 * The value of bk_rpc.round when this request failed. That counter
-	 * counts the runs of report_failed_calls(). A run uses the value to
-	 * recognize requests that failed during the run itself, and leaves them
-	 * for the next run.
+	 * How many times report_failed_calls() had been called (bk_rpc.round)
+	 * when this request failed. That function uses the value to recognize a
+	 * request that failed while it was running callbacks, and postpones
+	 * that request to its next call.
 	 */
 	unsigned round;
 	bool is_v2;

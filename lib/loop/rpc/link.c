@@ -68,8 +68,9 @@ set_refusal(struct bk_link *link, const char *what)
 	(void)strlcpy(link->peer->refusal, what, sizeof(link->peer->refusal));
 }
 
-/* Return the reconnect delay. It doubles with each failure and has 50% jitter,
- * so that clients do not all reconnect at once. */
+/* Return the reconnect delay in nanoseconds. It doubles with each failure, up
+ * to a limit. It is then varied randomly by up to 50% either way, so that
+ * clients do not all reconnect at once. */
 static int64_t
 backoff_delay(unsigned failures)
 {
@@ -137,10 +138,10 @@ match_response(const struct bk_link *link, const struct bk_response *resp)
 	return (call);
 }
 
-/* Return whether a BK_EUA (unauthorized) response means that the bookie refuses
- * this client. The same status is also used for a wrong ledger password. The
- * client is being refused if the request carried no password, or if a v3
- * response lacks the request's ledger id. */
+/* Return whether a response means that the bookie denies this client access.
+ * The bookie sends BK_EUA (unauthorized) both for that and for a wrong ledger
+ * password. The password cannot be the cause if the request carried none, or if
+ * a v3 response does not repeat the request's ledger id. */
 static bool
 is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
@@ -178,8 +179,8 @@ reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	/* Return false from the frame callback, which closes the connection.
-	 * That happens even if bk_loop_later() failed above. */
+	/* The frame callback passes this result on, which closes the connection
+	 * gracefully even if drop_broken() could not be scheduled. */
 	return (false);
 }
 

@@ -31,7 +31,7 @@ typedef int bk_resolve_fn(void *arg, const char *bookie_id,
  * - BK_ESASL: the bookie requires authentication.
  * - BK_EACCESS: one side does not trust the other's key, or this program's key
  *   lacks the permission for the request.
- * - BK_ETLS: the bookie uses TLS.
+ * - BK_ETLS: the bookie sent TLS data without a START_TLS exchange.
  * - BK_EPROTO: the bookie violated the protocol.
  */
 struct bk_trust;

@@ -25,11 +25,13 @@ struct bk_rpc_call_index {
 };
 
 /*
- * A connection to one bookie for one protocol version. The first request starts
- * connecting, and requests are buffered until the connection is up. When the
- * connection fails, all its requests fail. A backoff follows, which grows with
- * each consecutive failure. During the backoff, new requests fail immediately
- * with the same status.
+ * A connection to one bookie for one protocol version. The first request opens
+ * the connection, and requests are buffered until it is up.
+ *
+ * When the connection fails, all its requests fail. Reconnecting is then
+ * delayed, for longer after each consecutive failure. A request made during
+ * that delay fails at once with the connection's last error (`why`). There is
+ * no delay if a working connection was merely lost.
  */
 struct bk_link {
 	struct bk_peer *peer;
@@ -56,9 +58,9 @@ struct bk_link {
 	/* True if an invalid response arrived and the connection is about to be
 	 * closed. */
 	bool broken;
-	/* Size of the largest entry sent on this connection. If the bookie
-	 * disconnects, it shows whether the bookie's frame limit may be the
-	 * cause. */
+	/* Size in bytes of the largest entry sent on this connection. If the
+	 * bookie disconnects, this size is used to warn that the entry may have
+	 * exceeded the bookie's frame size limit. */
 	size_t largest_sent;
 	/* True once a request that the bookie denied has been logged. Later
 	 * denials are not logged. */
