@@ -19,8 +19,8 @@ struct rig {
 	struct bk_session *session;
 	struct hub hub;
 	/*
-	 * The hub's claim on the shard; NULL once shard_open() has taken
-	 * ownership of it.
+	 * The hub's exclusive right to serve the shard. NULL after this object
+	 * has been passed to shard_open(), which then owns it.
 	 */
 	struct claim *claim;
 	struct shard *shard;
@@ -40,8 +40,8 @@ struct rig {
 	 */
 	bool was_drained;
 	/*
-	 * Set by the test: the shard number. Each simulated region has one
-	 * shard.
+	 * Set by the test: the number of the shard that this hub serves. Each
+	 * simulated region has only one shard.
 	 */
 	uint32_t number;
 	/* Set by the test: the region name, or NULL for the name "here". */
@@ -79,7 +79,8 @@ struct rig_frame {
 	uint8_t bytes[];
 };
 
-/* A simulated connection, which implements the interface in client.h. */
+/* A simulated connection from a client to the hub. It replaces the real one
+ * that hub-relay/conn/client.h declares. */
 struct client {
 	struct rig *rig;
 	unsigned refs;
@@ -107,8 +108,9 @@ struct client *rig_connect(struct rig *r);
 void rig_close(struct client *c);
 /* Send a request with a new transaction id, and return that id. */
 uint64_t rig_send(struct client *c, struct bk_hub_request r);
-/* Decode the frames in the output buffer, and notify the hub if the buffer was
- * full. */
+/* Receive everything that the hub has written to this connection, and queue the
+ * frames for rig_next(). If the hub had paused because the connection's buffer
+ * was full, let it resume. */
 void rig_read(struct client *c);
 /*
  * Return the next received frame, which the caller must free. Return NULL if

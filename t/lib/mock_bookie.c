@@ -53,10 +53,10 @@ entry_of(const struct mock *m, int64_t ledger_id, int64_t id)
 		payload = (struct bk_bytes){encrypted, sizeof(encrypted)};
 	}
 	/*
-	 * Corrupt the payload if it should be wrong. With a CRC digest, do so
-	 * before encoding, so that the digest matches. With an HMAC, do so
-	 * afterwards, because a bookie lacks the key to compute a matching
-	 * digest.
+	 * If `wrong` is set, flip a bit of the payload, as a malicious bookie
+	 * might. With a CRC, flip it before the digest is computed, so that the
+	 * digest matches. With an HMAC, flip it afterwards, because a bookie
+	 * lacks the key to compute a matching digest.
 	 */
 	plain[0] ^= wrong && m->ledger->digester.type != BK_DIGEST_HMAC;
 	n = bk_entry_encode(&m->ledger->digester, &h, payload, out);

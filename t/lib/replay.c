@@ -147,8 +147,8 @@ send_step(struct run *run, const struct step *s)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1)
-			/* The next step that expects a response reports the
-			 * failed send. */
+			/* Ignore the error here. The next step that expects a
+			 * response will fail. */
 			break;
 		done += (size_t)n;
 	}
@@ -270,9 +270,9 @@ is_frame_step(const struct step *s)
 }
 
 /*
- * Return whether the frame answers the same request as the response that step
- * `s` expects, even if their contents differ. Protocol v3 responses are matched
- * by transaction id; other responses must match in content.
+ * Return whether `f` is the response that step `s` waits for. That is so if it
+ * has the expected nonzero transaction id, even if its contents differ, or if
+ * it has the expected contents.
  */
 static bool
 answers_step(const struct replay *r, const struct frame *f,
