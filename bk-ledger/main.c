@@ -58,7 +58,8 @@ static const char *const examples[] = {
     NULL,
 };
 
-/* Return the help line of command i. */
+/* Return the --help description of commands[i]. A command without one shares
+ * the description of the preceding command. */
 static const char *
 help_of(size_t i)
 {

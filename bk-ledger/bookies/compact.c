@@ -69,9 +69,9 @@ put_row(struct bk_rows *o, const char *bookie, const char *text)
 	bk_rows_emit(o);
 }
 
-/* Log the problems in a bookie's reply to a "compact" command: ledgers that
- * garbage collection had to keep, and corrupt entry logs. Return exit status 1
- * if there are any. */
+/* Log the problems in a bookie's reply to a "compact" command: corrupt entry
+ * logs, and ledgers that garbage collection kept because their metadata may
+ * have been lost. Return exit status 1 if there are any. */
 static int
 report_problems(const char *bookie, const char *text)
 {
@@ -122,7 +122,8 @@ format_command_arg(char *arg, size_t size)
 				      "now");
 }
 
-/* Send the requested admin commands to one bookie. Return an exit status. */
+/* Send one bookie the "compact" admin command that the options select, preceded
+ * by a rate change if one was requested. Return an exit status. */
 static int
 compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
 {

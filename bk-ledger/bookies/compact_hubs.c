@@ -25,8 +25,8 @@ find_node(struct bk_session *s, const char *path)
 	return (bk_await(&w, s->loop));
 }
 
-/* Start the local hub if it has ever run, because its messages may have expired
- * while it was down and only the hub can delete them. */
+/* Start the local cluster's hub if it is stopped and has run before. Messages
+ * may have expired while it was down, and only the hub can delete them. */
 static void
 start_local_hub(struct bk_session *s)
 {

@@ -80,8 +80,9 @@ copy_cookie(struct renaming *r)
 	return (status);
 }
 
-/* Record the new id in the metadata store, create the cookie for the new id,
- * and delete the old cookie. */
+/* Store the record that maps the old bookie id to the new id, unless an
+ * interrupted rename has already done so (`resumed`). Then create the cookie
+ * for the new id and delete the old cookie. */
 static enum bk_status
 move_cookie(struct renaming *r, bool resumed)
 {

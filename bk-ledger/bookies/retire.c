@@ -36,9 +36,9 @@ struct retirement {
 	/* When the bookie's retire flag was set. If the stored time changes,
 	 * another process has cleared the flag and set it again. */
 	int64_t flag_set_ms;
-	/* True if the bookie's files may be erased, because the bookie has
-	 * reported that it keeps no ledger whose metadata may have been lost.
-	 * It is used only for a bookie of the local cluster. */
+	/* True if the files of a local bookie may be erased instead of moved
+	 * aside. That is safe only if the bookie has reported that it stores no
+	 * ledger whose metadata may have been lost. */
 	bool may_erase;
 	bool flag_cleared; /* Another process has cancelled the retirement. */
 };
@@ -239,10 +239,10 @@ stop_and_remove(struct retirement *r)
 {
 	int code = stop_bookie(r, NULL);
 
-	/* Check the ledgers and the retire flag once more, now that the bookie
-	 * can accept no entries. Another process may have cancelled the
-	 * retirement in the meantime, which would have let the bookie store new
-	 * entries. */
+	/* Now that the bookie has stopped, check once more that no ledger uses
+	 * it and that its retire flag is still set. Another process may have
+	 * cancelled the retirement meanwhile, which would have let the bookie
+	 * store new entries. */
 	if (code == EX_OK)
 		code = move_ledgers(r);
 	return (code == EX_OK ? remove_identity(r->session, r->bookie) : code);

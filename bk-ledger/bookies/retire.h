@@ -5,10 +5,11 @@
 #include "tool/connect/session.h"
 
 struct retire_options {
-	/* Move the ledgers in this process, then stop the bookie and delete its
-	 * cookie. */
+	/* If true, complete the retirement before returning: copy the ledgers
+	 * to other bookies, stop the bookie and delete its cookie. */
 	bool wait;
-	/* Skip most safety checks; see `force` in struct retire_check. */
+	/* If true, skip the checks of disk space, of ensemble sizes and of
+	 * ledgers whose metadata may have been lost. */
 	bool force;
 	bool dry_run; /* Only print the ledgers that depend on the bookie. */
 };

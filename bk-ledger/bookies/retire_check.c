@@ -44,8 +44,9 @@ struct scan {
 	 * to the front. */
 	int64_t *ids;
 	size_t n;
-	/* The highest ledger id in the cluster, or -1. That ledger's ensemble
-	 * size is the fallback for the size that writers need. */
+	/* The highest ledger id in the cluster, or -1. If no setting, named log
+	 * or hub shows how many bookies writers need, that ledger's ensemble
+	 * size is assumed. */
 	int64_t newest;
 
 	/* The members below serve to check that the remaining bookies can take
@@ -57,11 +58,12 @@ struct scan {
 	/* Estimated uncompressed size of the data to be copied off the retiring
 	 * bookie. */
 	double bytes;
-	/* The closed ledgers that are to be copied. Their disk usage gives the
-	 * compression ratio for the check of free space. */
+	/* The disk usage of the closed ledgers that must be copied. It is used
+	 * to estimate how well the copied data will compress. */
 	struct disk_usage disk;
-	/* The first ledger that lacks a spare bookie, and the first that lacks
-	 * a running bookie to copy from. Each is -1 if there is none. */
+	/* Ids of the first ledgers found that prevent the retirement, or -1.
+	 * no_spare has no replacement bookie, and no_source has no running
+	 * bookie to copy from. */
 	int64_t no_spare, no_source;
 };
 
@@ -248,12 +250,12 @@ report_no_space(const struct retire_check *c, double bytes, int64_t room)
 }
 
 /*
- * Check whether the replacement bookies have enough disk space, and return 0 if
- * they do. First check, for each bookie, the data that no other bookie can
- * take. Then compare all the data to be copied with the total free space. At
- * the first check that fails, return the uncompressed size of its data and set
- * *room to the space available. `factor` is the ratio of stored size to
- * uncompressed size.
+ * Return 0 if the replacement bookies have enough disk space, or if the free
+ * space of one is unknown. Otherwise return the uncompressed size of the data
+ * that needs more space, and set *room to the bytes available for that data.
+ * Each bookie must have space for the data that only it can take, and all
+ * together must have space for all data. `factor` is the ratio of stored size
+ * to uncompressed size.
  */
 static double
 find_excess(const struct scan *scan, double factor, int64_t *room)
@@ -361,9 +363,9 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cannot list the bookies"));
-	/* The command has just tried to start the local bookies, so assume that
-	 * any that are still down cannot start. Do not assume that in a dry run
-	 * (c->severity is not BK_LOG_ERROR), which starts no bookies. */
+	/* Do not count on stopped local bookies: the command has just tried to
+	 * start them and failed. A dry run starts no bookies, so it still
+	 * counts on them. Only a real run logs with BK_LOG_ERROR. */
 	for (size_t i = 0; i < scan.bookies.n; i++)
 		scan.bookies.item[i].cannot_start |=
 		    c->severity == BK_LOG_ERROR;
@@ -394,10 +396,10 @@ retire_check_held(struct bk_session *s, const struct retire_check *c,
 	int64_t held;
 
 	*holds_none = false;
-	/* A bookie's garbage collector keeps the ledgers whose metadata may
-	 * have been lost, and reports their number. Run the collector now,
-	 * because a bookie that has just started reports 0 until its first
-	 * collection. */
+	/* Make the bookie run garbage collection now. Its reply gives the
+	 * number of ledgers that it kept because their metadata may have been
+	 * lost. A status query is not enough, because that number is 0 until
+	 * the first collection after a start. */
 	if (bk_registry_find(s->registry, c->bookie) == NULL ||
 	    admin_command_send(s, c->bookie, "compact", "now", text,
 		sizeof(text)) != BK_OK)

@@ -7,9 +7,10 @@
 
 struct retire_check {
 	const char *bookie;
-	/* Check only that each ledger can be moved. Skip the checks of the disk
-	 * space, of the ensemble sizes that writers need, and of ledgers whose
-	 * metadata may have been lost. */
+	/* If true, check only that each ledger can be copied to another bookie.
+	 * Do not check the free disk space, that enough bookies remain for
+	 * writers, or whether the bookie stores ledgers that have lost their
+	 * metadata. */
 	bool force;
 	enum bk_severity severity; /* The log level for a failed check. */
 };

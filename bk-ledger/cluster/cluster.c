@@ -122,8 +122,8 @@ show(struct bk_session *s)
 	return (bk_rows_close(o, EX_OK));
 }
 
-/* "cluster init" opens the metadata store directly, because bk_session_open()
- * requires a cluster that already exists. */
+/* The connection to the metadata store for "cluster init". That command cannot
+ * use bk_session_open(), which requires an existing cluster. */
 struct store {
 	struct bk_await wait;
 	struct bk_loop *loop;

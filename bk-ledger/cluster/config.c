@@ -167,9 +167,9 @@ read_file(const char *path)
 	}
 }
 
-/* Return the value of a setting on the command line, or NULL. The settings that
- * this command accepts as options are strings or sizes. The result is valid
- * until the next call. */
+/* Return the command-line value of the setting `name` as text, or NULL if it
+ * was not given there. Only string and size options are supported. The result
+ * is valid until the next call. */
 static const char *
 command_line_value(const struct bk_program *p, const char *name)
 {
@@ -247,8 +247,8 @@ command_config(int argc, char **argv)
 	const struct bk_setting *s;
 	struct bk_rows *o;
 
-	/* bk_opt_parse() exits at the first invalid value, so do not let it
-	 * read configuration files for the options that it validates. collect()
+	/* Keep bk_opt_parse() from reading these options from configuration
+	 * files, because it would exit at the first invalid value. collect()
 	 * reads the files instead and reports every invalid value. */
 	for (struct bk_opt *own = opts; own->name != NULL; own++)
 		if (own->kind != BK_OPT_TEXT ||

@@ -32,10 +32,11 @@
 
 static bool damaged;
 
-/* The output is buffered because its first line contains the line count. */
+/* The dump is collected here and printed at the end, because its first line
+ * must state the total number of lines. */
 static struct {
-	/* The text of the dump so far. It lacks the first two fields of the
-	 * first line; print_output() adds them. */
+	/* The text of the dump so far, without the leading word "instance" and
+	 * the line count, which print_output() adds. */
 	struct bk_buf text;
 	uint64_t lines;
 	bool has_instance;

@@ -7,13 +7,13 @@
 
 #include <sysexits.h>
 
-/* After a restore from a backup, the ledger id counter skips N blocks of 2^32
- * ids each. N is the wall-clock time in milliseconds modulo BLOCKS, so it
- * differs between restores. */
+/* After a restore from a backup, the ledger id counter skips 0 to BLOCKS - 1
+ * blocks of 2^32 ids. The clock selects the number of blocks, so two restores
+ * of one backup are unlikely to issue the same ids. */
 #define BLOCKS 16384
-/* The ledger id counter skips blocks of ids (see BLOCKS) only while it is below
- * this value. The limit keeps ids under 2^53, above which many JSON parsers
- * lose precision. */
+/* Once the ledger id counter reaches this value, a restore no longer makes it
+ * skip blocks of 2^32 ids. This keeps ids under 2^53, above which many JSON
+ * parsers lose precision. */
 #define SPREAD_END (INT64_C(1) << 51)
 
 static int

@@ -9,8 +9,8 @@
 #include "tool/connect/session.h"
 
 int id_counter_read(struct bk_session *s, int64_t *counter);
-/* Advance the counter well past `id`, so that a restored cluster does not reuse
- * the ledger ids that were issued after its backup. */
+/* Advance the ledger id counter well past `id`, so that a cluster restored from
+ * a backup does not reuse ids that were issued after the backup was taken. */
 int id_counter_advance(struct bk_session *s, int64_t id);
 
 #endif

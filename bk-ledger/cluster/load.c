@@ -67,8 +67,10 @@ struct loading {
 	/* Number of hub shards whose stored metadata differs from the dump and
 	 * was kept. */
 	uint64_t kept_shards;
-	bool checking; /* True in the first pass, which changes nothing. */
-	bool stopped;  /* The remaining lines must not be loaded. */
+	/* True in the first pass over the dump, which only looks for conflicts
+	 * and changes nothing. */
+	bool checking;
+	bool stopped; /* The remaining lines must not be loaded. */
 };
 
 struct node {
@@ -80,8 +82,8 @@ struct node {
 	 * have the same id but different creation times. They are then
 	 * unrelated ledgers. */
 	bool other_ledger;
-	/* If the stored node holds a named log's metadata, this is the decoded
-	 * value. Otherwise it is all zeros. */
+	/* The decoded contents of the node in the metadata store, if the node
+	 * holds a named log's metadata. Otherwise all zeros. */
 	struct bk_chain old;
 	int32_t version;
 };
@@ -261,8 +263,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		l->stopped = true;
 		return (EX_CANTCREAT);
 	}
-	/* Stop if the checking pass cannot read a stored node, because the node
-	 * might conflict with the dump. */
+	/* In the first pass, which only looks for conflicts, stop if a node
+	 * cannot be read from the metadata store. That node might conflict with
+	 * the dump. */
 	if (l->checking && status != BK_OK && status != BK_ENONODE &&
 	    status != BK_EBADMETA) {
 		l->stopped = true;
@@ -273,8 +276,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		corrupt_metadata_replace(s, kind, path,
 		    (struct bk_bytes){data, len}, opt.dry_run) == BK_OK))
 		return (EX_OK);
-	/* Running hubs update their shard nodes constantly, so a shard that
-	 * differs from the dump is not a conflict. */
+	/* Keep the stored metadata of a hub shard even if it differs from the
+	 * dump. Running hubs update it constantly, so the difference is not a
+	 * conflict. */
 	if (status == BK_OK && strcmp(kind, "shard") == 0) {
 		l->kept_shards++;
 		return (EX_OK);
@@ -500,10 +504,10 @@ read_input(struct bk_session *s, struct loading *l)
 }
 
 /*
- * Check that the dump has all its lines, and return an exit status. If the
- * cluster has no bookies yet, an incomplete dump is an error, because the
- * omitted ledgers would be lost. If the cluster already has bookies, loading
- * only adds ledgers, so a warning is enough.
+ * Check that the dump has all its lines, and return an exit status. An
+ * incomplete dump is an error if no bookie has joined the cluster. The dump is
+ * then a full restore, and the ledgers that it omits would be lost. Otherwise
+ * the dump only adds to existing metadata, so a warning is enough.
  */
 static int
 check_complete(struct bk_session *s, const struct loading *l)

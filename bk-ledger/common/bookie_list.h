@@ -28,7 +28,7 @@ struct bookie_item {
 	 * bookie_list_read(). */
 	unsigned flags; /* The admin flags, a mask of BK_ADMIN_FLAG_* bits. */
 	bool on_demand; /* A writer starts this bookie if it is stopped. */
-	/* True if a writer could not start this bookie on demand, for example
+	/* True if starting this bookie on demand would fail, for example
 	 * because the bookie's directory or cookie is missing. */
 	bool cannot_start;
 };

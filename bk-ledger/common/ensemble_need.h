@@ -18,7 +18,8 @@ struct quorum_settings {
 
 extern struct quorum_settings ensemble_settings;
 
-/* The entries of an option table that fill ensemble_settings. */
+/* Option table entries that read the configuration settings "ensemble",
+ * "write-quorum" and "ack-quorum" into ensemble_settings. */
 /* clang-format off */
 #define ENSEMBLE_SETTING(name, member) \
 	{0, name, BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
@@ -32,10 +33,10 @@ extern struct quorum_settings ensemble_settings;
 
 struct ensemble_need {
 	int size; /* The largest ensemble size in use. */
-	/* The named log that uses this ensemble size, or "". */
+	/* The name of the named log whose ensemble size is `size`, or "" if
+	 * that size does not come from a named log. */
 	char log[BK_NAME_MAX + 1];
-	/* A description of what uses this ensemble size, such as "log app", for
-	 * messages. */
+	/* Where `size` comes from, such as "log app". Used in messages. */
 	char user[BK_NAME_MAX + 32];
 	/* The name of an object, such as "log app", whose ensemble size is
 	 * unknown because its metadata is corrupt, or "". */

@@ -24,8 +24,8 @@ struct chain_name {
  * filled on first use. */
 static struct {
 	bool read;
-	/* True if the id of some named log could not be read. A chain id that
-	 * is missing from this cache may then still be in use. */
+	/* True if the id of some named log could not be read. An id that is
+	 * missing from this cache may then still belong to a log. */
 	bool unsure;
 	struct chain_name *all;
 	size_t n;

@@ -33,9 +33,8 @@ const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
  * exits. */
 const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
 
-/* A chain is a named log's list of ledgers. Return true if it is certain that
- * no named log uses the chain with this id. If the chain id of any named log
- * cannot be read, return false. */
+/* Return true only if it is certain that no named log has the numeric id
+ * `chain_id`. Return false if the id of any named log cannot be read. */
 bool ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id);
 
 #endif

@@ -24,9 +24,9 @@ struct repair_state {
 	int64_t checked_ms;
 };
 
-/* Read the state of automatic repair. now_ms is the current wall-clock time. If
- * repair was switched off for a period that has now ended, also switch it on
- * again; pass 0 as now_ms to prevent that. Return BK_OK or the error of the
+/* Read the state of automatic repair into *r. If repair was switched off until
+ * a time that has passed by the wall-clock time now_ms, also switch it on
+ * again. With now_ms = 0, nothing is changed. Return BK_OK or the error of the
  * metadata store. */
 enum bk_status repair_state_read(struct bk_session *s, int64_t now_ms,
     struct repair_state *r);

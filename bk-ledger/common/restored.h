@@ -11,17 +11,22 @@
 
 #include "tool/connect/session.h"
 
-/* `data` is encoded ledger metadata. Return it with the "restored from a
- * backup" mark added if `marked` is true, and removed otherwise. Data that is
- * not the metadata of an open ledger is returned unchanged. This function
- * initializes `buf`, which the caller must free. */
+/* Return the encoded ledger metadata `data` with the custom key BK_RESTORED_KEY
+ * added if `marked` is true, or removed if it is false. The key shows that the
+ * metadata comes from a backup. Anything but the metadata of an open ledger is
+ * returned unchanged. The result may point into `buf`, which this function
+ * initializes and the caller must free. */
 struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);
-/* Mark all open ledgers as restored from a backup. Return an exit status. */
+/* Add the custom key BK_RESTORED_KEY to the metadata of every open ledger. Call
+ * this after the metadata store was restored from a backup. With the key, a
+ * ledger that turns out to be empty is treated as possible data loss instead of
+ * as new. Return an exit status. */
 int restored_mark_all(struct bk_session *s);
-/* If a ledger was restored from a backup and turned out to be empty when it was
- * closed, assume that the bookies have deleted its entries. Record that loss in
- * the ledger's metadata, and print it. */
+/* If the ledger's metadata was restored from a backup and the ledger is now
+ * closed and empty, assume that the bookies have deleted its entries. Record
+ * all entries as lost in the metadata, and print that on standard output.
+ * Otherwise do nothing. */
 enum bk_status restored_give_up(struct bk_session *s, int64_t ledger_id);
 
 #endif

@@ -127,11 +127,10 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	if (code != EX_OK)
 		return (code);
 	/*
-	 * If a ledger that was restored from a backup is closed and empty,
-	 * close_with_loss() records its entries as lost. However, the user may
-	 * have deliberately closed a ledger that was never written. Therefore
-	 * call close_with_loss() for a closed ledger only if the user gave that
-	 * ledger's id instead of a log name.
+	 * Do not call close_with_loss() for a closed ledger if the user gave a
+	 * log name instead of the ledger's id. If the ledger is empty and was
+	 * restored from a backup, that call would record its entries as lost.
+	 * The user may have closed it on purpose, because it was never written.
 	 */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);

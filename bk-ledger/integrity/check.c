@@ -218,8 +218,9 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 		    "otherwise accept the loss with 'bk-ledger recover "
 		    "--lose-entries %" PRId64 "'",
 		    id, id, id);
-	/* Do not list an empty ledger that belongs to no named log or hub.
-	 * Users often create such a ledger long before they write to it. */
+	/* The warning above is enough for an empty ledger that belongs to no
+	 * named log or hub, so print no row for it. Users often create such a
+	 * ledger long before they write to it. */
 	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
 	    bk_ledger_meta_number(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);

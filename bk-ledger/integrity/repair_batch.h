@@ -12,7 +12,8 @@
 #include <stddef.h>
 
 struct repair_batch_options {
-	/* Options for each repair. The caller need not set the `who` member. */
+	/* Options for each repair. repair_batch_run() sets replicate.who, the
+	 * process name in the repair lock, itself. */
 	struct ledger_repair_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
 	const char *target; /* Label for the progress display. */

@@ -122,10 +122,9 @@ query(struct bk_client *c, struct disk_share *share)
 	struct bk_peer *peer;
 
 	/* Skip a bookie that has already failed to respond, to avoid another
-	 * timeout. Also skip a bookie that cannot report sizes
-	 * (BK_EBADVERSION). The query is a LIST request with an extra flag, so
-	 * such a bookie would ignore the flag and needlessly list the ledger's
-	 * entries. */
+	 * timeout. Also skip a bookie that does not support size queries
+	 * (BK_EBADVERSION). It would take the query for an ordinary LIST
+	 * request, and waste time listing the ledger's entries. */
 	share->responded = b->problem == BK_EBADVERSION;
 	if (share->responded || is_silent(b->problem))
 		return;

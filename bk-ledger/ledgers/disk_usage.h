@@ -51,8 +51,8 @@ struct disk_usage {
 /* Add a ledger to `u`, as one struct disk_share for each of its bookies. */
 void disk_usage_add(struct disk_usage *u, int64_t ledger_id,
     const struct bk_ledger_meta *m, size_t tag);
-/* Ask the bookies for their disk usage, and set `bytes` in each element of
- * u->shares. Return BK_OK, BK_ENOMEM or BK_ECANCELED. */
+/* Ask the bookies how much disk space each ledger in `u` takes, and store the
+ * results in u->shares[i].bytes. Return BK_OK, BK_ENOMEM or BK_ECANCELED. */
 enum bk_status disk_usage_measure(struct disk_usage *u, struct bk_session *s);
 void disk_usage_fini(struct disk_usage *u);
 

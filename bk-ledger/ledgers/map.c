@@ -34,8 +34,8 @@
 #define CELL_STORED '#'
 #define CELL_MISSING '!'
 
-/* The result of checking one ledger. `before` is the total number of entries in
- * the preceding ledgers. */
+/* One ledger of the map: the result of its replica check, and the total number
+ * of entries in the ledgers before it. */
 struct part {
 	struct check_result *checked;
 	int64_t before;
@@ -214,8 +214,9 @@ lacks_range(const struct member_check *k, int64_t first, int64_t last)
 	return (k->all || k->missing.n == 0 || (next != -1 && next <= last));
 }
 
-/* Fill in one column of the map for the entries `first` to `last` of a
- * fragment. */
+/* Draw the entries `first` to `last` of a fragment in one column of the map.
+ * Each bookie's cell shows whether it has or lacks its replicas of those
+ * entries. */
 static void
 draw_cell(struct map *m, const struct check_result *c, size_t fragment_index,
     int column, int64_t first, int64_t last)

@@ -49,7 +49,8 @@ struct log_settings {
 	    .min = 1, .max = BK_ENSEMBLE_MAX}
 /* clang-format on */
 
-/* Copy the limits that were given into the metadata of a named log. */
+/* Copy the rollover and retention limits that were given on the command line
+ * from `s` into the named log's metadata `c`. */
 void log_settings_apply(const struct log_settings *s, struct bk_chain *c);
 
 #endif

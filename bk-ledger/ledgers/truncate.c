@@ -66,8 +66,9 @@ count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 	return (0);
 }
 
-/* Return how many of a log's `n` ledgers come before the index `position` in
- * the log. The last ledger is not counted, because it is never deleted. */
+/* Return how many of a named log's `n` ledgers have a position (a sequence
+ * number within the log) below `position`. The last ledger is never counted,
+ * because it is never deleted. */
 static size_t
 count_expired(const struct bk_named_log_ledger *ledgers, size_t n,
     uint64_t position)
@@ -88,9 +89,9 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 	return (bk_await(&w, s->loop));
 }
 
-/* Warn if --size or --older cannot be satisfied because the log's last ledger,
- * which is closed, is never deleted. Omit the warning about --older if the log
- * has been ended. Such a log gets no further ledger, so a periodic job would
+/* The last ledger of a named log is never deleted. Warn if that ledger, which
+ * is closed, exceeds --size or --older. Do not warn about --older if the log
+ * has been ended. An ended log gets no further ledger, so a periodic job would
  * repeat the warning forever. */
 static void
 check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
@@ -111,11 +112,11 @@ check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
 }
 
 /*
- * The last ledger of a named log cannot be deleted. If that ledger is open and
- * holds entries that --older, --size, --count or --before should remove, return
- * the name of that option. Otherwise return NULL. If this function gets the
- * open ledger's length from the bookies, it stores the ledger's id and length
- * in `keep`.
+ * Return the name of the option (--older, --size, --count or --before) that
+ * cannot be met because it selects entries of the log's open last ledger, which
+ * is never deleted. Return NULL if there is no such option or the ledger is
+ * closed. If the bookies report the open ledger's length, store its id and
+ * length in `keep`.
  */
 static const char *
 check_last_ledger(struct bk_session *s, const char *name, int64_t id,
@@ -223,7 +224,8 @@ truncate_log(struct bk_session *s, const char *name)
 	return (code);
 }
 
-/* Print the log's name and the id of each ledger before `position`. */
+/* Print the log name and ledger id of each ledger whose position (its sequence
+ * number within the named log) is below `position`. */
 static enum bk_status
 print_expired(struct bk_session *s, const char *name, uint64_t position)
 {

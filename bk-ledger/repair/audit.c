@@ -200,9 +200,9 @@ scan_more(struct audit *a)
 {
 	struct ledger_scan *l;
 
-	/* Increment the count of pending scans while this loop runs. Otherwise
-	 * a read that completes synchronously could bring the count to zero and
-	 * free the audit. */
+	/* Count this loop itself as a pending ledger scan. The audit ends and
+	 * is freed when the count reaches zero, which could otherwise happen
+	 * inside the loop if a read completes synchronously. */
 	a->scanning++;
 	while (a->failure == BK_OK && a->next < a->nledgers &&
 	    a->scanning <= WINDOW) {

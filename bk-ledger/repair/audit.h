@@ -37,8 +37,9 @@ struct audit_result {
 typedef void audit_cb(void *arg, enum bk_status status,
     const struct audit_result *result);
 
-/* Start an audit. Call bk_underrep_open() first. Return a handle that is valid
- * until the callback is called, or NULL if out of memory. */
+/* Start an audit. The under-replication tree must already exist;
+ * bk_underrep_open() creates it. Return a handle that is valid until the
+ * callback is called, or NULL if out of memory. */
 struct audit;
 struct audit *audit_start(struct bk_client *c,
     const struct audit_options *options, audit_cb *cb, void *arg);

@@ -33,8 +33,9 @@ struct auditor {
 	 * again how many bookies are down. */
 	bool recount;
 
-	/* Nanoseconds before a down bookie counts as lost. This is delay_s if
-	 * that is set and valid, and options->delay otherwise. */
+	/* Nanoseconds that a bookie may be down before it counts as lost. The
+	 * value comes from the cluster's setting (delay_s) if that is valid,
+	 * and otherwise from options->delay. */
 	int64_t delay;
 	/* The cluster's setting for how many seconds a bookie may be down
 	 * before it counts as lost, or -1. */
@@ -59,8 +60,9 @@ struct auditor {
 
 static void run_next(struct auditor *a);
 
-/* Finish an operation. Start the next one now, or after a delay if it
- * failed. */
+/* Finish the auditor's current operation, such as an audit or a read of a
+ * setting. Start the next operation now, or after a delay if `status` is an
+ * error. */
 static void
 operation_done(struct auditor *a, enum bk_status status)
 {
@@ -156,9 +158,9 @@ start_full_check(struct auditor *a)
 		operation_done(a, BK_ENOMEM);
 }
 
-/* Schedule the next full check, given the wall-clock time of the previous one.
- * That time may come from another host's clock, but any skew merely makes the
- * check earlier or later. */
+/* Schedule the next replica check of all ledgers. then_ms is the wall-clock
+ * time of the previous check. It may come from another host's clock, but skew
+ * only makes the next check earlier or later. */
 static void
 got_checked(void *arg, enum bk_status status, int64_t then_ms)
 {
@@ -208,11 +210,10 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 	a->recount = false;
 	/*
-	 * Report the number of down bookies at once only if a bookie has
-	 * unregistered or that number has fallen. A new bookie also counts as
-	 * down for a moment, between writing its cookie and registering. To
-	 * avoid a false alarm, any other increase is reported only when the
-	 * audit is due.
+	 * Report the number of down bookies now if a bookie has unregistered or
+	 * the number has fallen. Report any other increase only when the audit
+	 * is due. It may be a false alarm, because a new bookie counts as down
+	 * between writing its cookie and registering.
 	 */
 	if (up < a->bookies_up || down < a->reported_down)
 		report_down(a, down);
@@ -284,10 +285,10 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 	struct auditor *a = arg;
 
 	(void)path;
-	/* A client requests an audit by rewriting the lost-delay setting with
-	 * the same value. The auditor also reads an unchanged value when its
-	 * metadata store session changes. Forget the old value in that case, so
-	 * that the read is not mistaken for an audit request. */
+	/* After a session event, the auditor reads the lost-delay setting
+	 * again, although nobody may have written it. Forget the previous
+	 * value, because reading the same value twice counts as a client's
+	 * request for an audit. */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;

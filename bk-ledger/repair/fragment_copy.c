@@ -11,8 +11,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* If the copy falls behind its rate limit, it may catch up by at most this much
- * time. The resulting short burst compensates for timers that fire late. */
+/* If the copy has been slower than its rate limit, it may briefly exceed the
+ * limit to make up at most this much lost time. This compensates for timers
+ * that fire late. */
 #define RATE_CREDIT (10 * BK_MS)
 
 void

@@ -25,9 +25,9 @@ struct fragment_copy_config {
 	 * ensemble position i, or NULL. */
 	const char *const *targets;
 	bool lose;
-	/* If true, the copy skips an unreadable entry and reports the error
-	 * only at the end. It also writes with normal priority, so a read-only
-	 * target bookie rejects the writes. */
+	/* If true, the copy skips unreadable entries and reports the error only
+	 * at the end. It also never uses high-priority writes, which would make
+	 * a read-only bookie accept the entries. */
 	bool best_effort;
 	/* Bytes to write per second, before compression; 0 for no limit. */
 	int64_t rate;

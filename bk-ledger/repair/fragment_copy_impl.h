@@ -21,9 +21,9 @@ struct copy_source {
 	enum { SOURCE_GOOD, SOURCE_NO_TIME, SOURCE_ERROR, SOURCE_DOWN } state;
 };
 
-/* The number of entries and bytes in a batch, which are added to the copy's
- * totals once the batch is stored. An entry that is written to several bookies
- * is counted only in the batch for the first bookie. */
+/* The number of entries and bytes in a batch. They are added to the copy's
+ * result once the batch is stored. An entry that is written to several bookies
+ * is counted only once, in the first bookie's batch. */
 struct copy_count {
 	int64_t entries, bytes;
 };
@@ -60,12 +60,12 @@ struct fragment_copy {
 	struct fragment_copy_result result;
 
 	struct copy_source sources[BK_ENSEMBLE_MAX];
-	/* When the copy reaches this entry id, it tries again the source
-	 * bookies that returned an error or an entry without a timestamp. */
+	/* Source bookies that returned an error or an entry without a timestamp
+	 * are avoided until the copy reaches this entry id. */
 	int64_t reconsider_at;
 	int retries; /* Number of retries since the last successful read. */
-	/* With config.best_effort, the error of the first unreadable entry that
-	 * the copy skipped (result.entry), or BK_OK. */
+	/* The read error of the first entry that a best-effort copy skipped, or
+	 * BK_OK. It is reported when the copy ends. */
 	enum bk_status skipped;
 	/* Number of entries that were skipped, since the last successful read,
 	 * because a bookie did not respond. */
@@ -105,10 +105,10 @@ void copy_step(void *arg);
  * memory. */
 int copy_sources_init(struct fragment_copy *p);
 void copy_sources_fini(struct fragment_copy *p);
-/* Read entry p->next from the best source bookie. Return false if the result is
- * not available yet. Otherwise return true, and set *from to the reader (scan)
- * of a bookie that has an intact replica. If no bookie has one, set *from to
- * NULL; the entry has then been skipped, or the copy has failed. */
+/* Read entry p->next from the best source bookie. Return false if the read is
+ * still pending or will be retried. Otherwise return true, and set *from to the
+ * reader that holds the intact entry. *from is NULL if no bookie returned the
+ * entry; the copy has then skipped the entry or failed. */
 bool copy_read(struct fragment_copy *p, struct bk_scan **from);
 
 /* The functions below are in fragment_copy_write.c. */

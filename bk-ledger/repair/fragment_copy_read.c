@@ -13,13 +13,13 @@
  * tried again after this many entries, because the problem may affect only a
  * part of the fragment. */
 #define RECONSIDER_ENTRIES 4096
-/* predict() searches for the next entry that the copy will probably read from a
- * given bookie, so that the entry can be read ahead. The search examines at
- * most this many entries. */
+/* To read ahead from a bookie, predict() searches for the next entry that the
+ * copy will probably need from it. The search gives up after this many
+ * entries. */
 #define PREDICT_MAX 256
-/* A best-effort copy, which skips unreadable entries, stops once it has skipped
- * this many in a row because a bookie did not respond. Each further entry could
- * otherwise cost a timeout. */
+/* A best-effort copy skips unreadable entries. It fails once an unresponsive
+ * bookie has made it skip this many in a row, because each further entry could
+ * cost a timeout. */
 #define UNANSWERED_MAX 64
 
 /* The reasons why an entry could not be read. */
@@ -73,9 +73,10 @@ best_source(const struct fragment_copy *p, uint64_t positions, int64_t entry)
 	return (best % p->quorum->ensemble_size);
 }
 
-/* Return whether the entry will probably be read from the source bookie `s`.
- * That is the case if `s` should store the entry, and every bookie that
- * best_source() prefers to `s` failed its latest read. */
+/* Return whether the copy will probably read the entry from bookie `s`, so that
+ * reading it ahead is worthwhile. `s` must be in the entry's write set, and
+ * must be the preferred source once the bookies whose latest read failed are
+ * ruled out. */
 static bool
 is_expected(const struct copy_source *s, int64_t entry)
 {
@@ -161,9 +162,9 @@ give_up(struct fragment_copy *p, const struct read_errors *e)
 		if (e->unanswered && ++p->unanswered >= UNANSWERED_MAX)
 			copy_fail(p, p->skipped);
 	} else {
-		/* Fail the copy. If every bookie that did not respond is no
-		 * longer registered, report the entry as missing instead of
-		 * unreachable. */
+		/* Fail the copy. If the only bookies that did not respond are
+		 * unregistered, assume that their replicas are gone, and report
+		 * BK_ENOENTRY instead of a temporary error. */
 		p->result.entry = p->next;
 		copy_fail(p,
 		    !e->may_exist && copy_is_transient(e->status) ?
@@ -181,8 +182,9 @@ reconsider_sources(struct fragment_copy *p)
 	p->reconsider_at = p->next + RECONSIDER_ENTRIES;
 }
 
-/* Entry p->next was read without a timestamp. Return whether the bookie at this
- * ensemble position may have a replica that has the timestamp. */
+/* Return whether the bookie at this ensemble position may have entry p->next
+ * together with its timestamp. The caller has already read a replica that lacks
+ * the timestamp, and is looking for a better one. */
 static bool
 may_have_time(const struct fragment_copy *p, int position)
 {

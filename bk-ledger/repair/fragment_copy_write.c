@@ -19,7 +19,8 @@
  * may be written per second. */
 #define RATE_DIVISOR 10
 
-/* A batch or a large entry that is being stored on one target. */
+/* A pending write of one batch, or of one entry that is too large for a batch,
+ * to a target bookie. */
 struct copy_write {
 	LIST_ENTRY(copy_write) link;
 	struct fragment_copy *copy;
@@ -189,10 +190,10 @@ copy_batch_limit(const struct fragment_copy *p)
 	return (p->config.rate > 0 ? p->config.rate / RATE_DIVISOR : INT64_MAX);
 }
 
-/* Add an entry to the next batch for a target bookie, or send the entry alone
- * if it is too large for a batch. Start a new batch if the copy has skipped
- * entries, which the target already stores, since the last entry in the
- * batch. */
+/* Add an entry to the batch for a target bookie, or send the entry alone if it
+ * is too large for a batch. Send the current batch first if it is full, or if
+ * the gap between its last entry id and this one is wider than striping alone
+ * can cause. */
 static void
 add_entry(struct fragment_copy *p, int position, const struct bk_batch_entry *e,
     int64_t size, struct copy_count count)

@@ -290,8 +290,8 @@ checked(void *arg, enum bk_status status, struct check_result *found)
 		finish(r, status == BK_ENOLEDGER ? BK_OK : status);
 }
 
-/* Start the check after a sync, so that it does not read stale metadata from a
- * ZooKeeper follower. */
+/* Start the replica check. This is called once the ZooKeeper server has caught
+ * up with its leader, so the check cannot read stale ledger metadata. */
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -429,8 +429,9 @@ start_recovery(struct ledger_repair *r)
 		finish(r, BK_ENOMEM);
 }
 
-/* Check the ledger again after RECHECK_INTERVAL, or after `left` nanoseconds if
- * that is sooner. */
+/* Tell the caller that the repair is waiting for the reason `why`. Check the
+ * ledger again after RECHECK_INTERVAL, or after `left` nanoseconds if that is
+ * sooner. */
 static void
 recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 {
@@ -440,9 +441,9 @@ recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);
 }
 
-/* If the repair failed for lack of a replacement bookie, request that another
- * bookie be started, and schedule a new check of the ledger. Return false if
- * the failure had another cause or the time limit has passed. */
+/* If the repair lacks a replacement bookie, request that another bookie be
+ * started, schedule a new check of the ledger, and return true. Return false if
+ * the repair has another problem, or began more than replace_timeout ago. */
 static bool
 wait_for_spare(struct ledger_repair *r)
 {

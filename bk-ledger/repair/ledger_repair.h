@@ -90,9 +90,10 @@ struct ledger_repair_result {
 typedef void ledger_repair_cb(void *arg, enum bk_status status,
     const struct ledger_repair_result *result);
 
-/* Start a repair. Call bk_underrep_open() first. `events` must outlive the
- * repair, and any of its members may be NULL. Return a handle that is valid
- * until the callback is called, or NULL if out of memory. */
+/* Start repairing a ledger. The under-replication tree must already exist;
+ * bk_underrep_open() creates it. `events` must outlive the repair, and any of
+ * its members may be NULL. Return a handle that is valid until the callback is
+ * called, or NULL if out of memory. */
 struct ledger_repair;
 struct ledger_repair *ledger_repair_start(struct bk_client *c,
     int64_t ledger_id, const struct ledger_repair_options *options,

@@ -76,11 +76,10 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	bool any = false;
 	int i;
 
-	/* Tell the placement policy that the bookies to be replaced have
-	 * failed, even if they are only retiring. The policy avoids the racks
-	 * of the ensemble's bookies, but not the rack of a failed bookie. A
-	 * replacement may therefore come from the same rack as the bookie that
-	 * it replaces. */
+	/* Mark the bookies to be replaced as failed, even if they are only
+	 * retiring, so that a replacement may come from the same rack. The
+	 * placement policy otherwise avoids the racks of all bookies in the
+	 * ensemble. */
 	for (i = 0; (size_t)i < e; i++)
 		if ((replace >> i & 1) != 0)
 			bk_placement_mark_failed(r->c, s->bookies[i]);
@@ -146,9 +145,9 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/* With options.lose, the copy records unreadable entries as permanently
-	 * lost. Do not start the copy if the repair will fail anyway for lack
-	 * of a spare bookie. */
+	/* Do not start a copy with options.lose if the repair will fail anyway
+	 * for lack of a spare bookie. Such a copy would permanently record
+	 * unreadable entries as lost. */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -63,8 +63,9 @@ end_pass(struct refill *r)
 	    r->options.interval + (pause < PAUSE_MAX ? pause : PAUSE_MAX));
 }
 
-/* Schedule the next step of the pass over all ledgers. End the pass instead if
- * `status` shows that the metadata store or its session has failed. */
+/* Schedule step(), which continues with the next fragment or ledger. If
+ * `status` shows that the metadata store or its session has failed, end the
+ * current pass over the ledgers instead. */
 static void
 proceed(struct refill *r, enum bk_status status)
 {

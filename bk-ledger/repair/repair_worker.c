@@ -40,19 +40,23 @@ struct repair_worker {
 	const struct repair_worker_events *events;
 	void *arg;
 	struct bk_timer *timer;
-	bool scanning; /* A scan is in progress. */
+	/* True while the worker lists the under-replicated ledgers and starts
+	 * their repair jobs. */
+	bool scanning;
 	/* The running scan has finished listing the under-replicated ledgers,
 	 * so their repair jobs may start. */
 	bool walked;
-	/* The worker was woken during a scan for under-replicated ledgers, so
-	 * the next scan starts without a pause. */
+	/* True if repair_worker_wake() was called during a scan for
+	 * under-replicated ledgers. The next scan then starts without a
+	 * pause. */
 	bool again;
 	bool off;
 	struct job jobs[REPAIR_WORKER_JOBS_MAX];
 	int busy;
 
-	/* The under-replicated ledgers and the retiring bookies that the
-	 * current scan found. */
+	/* Results of the current scan. `marks` holds the ids of the
+	 * under-replicated ledgers, and `avoid` those of the retiring
+	 * bookies. */
 	int64_t *marks;
 	size_t nmarks, cap, next;
 	const char **avoid;

@@ -18,9 +18,13 @@ struct replica_check_bookie {
 	bool unresponsive; /* A request got no usable response. */
 	/* True once the bookie's list of entry ids is stored in `have`. */
 	bool listed;
-	bool in_limbo; /* The bookie may have lost entries. */
+	/* True if the bookie reports that it may have lost entries of the
+	 * ledger. The check then reads all its entries, not just a sample. */
+	bool in_limbo;
 	struct bk_runs have;
-	uint64_t ticket; /* Handle of the pending entry list request, or 0. */
+	/* Id of the pending request for the bookie's list of entry ids, or
+	 * 0. */
+	uint64_t ticket;
 	struct bk_scan *scan;
 	/* The id of the first entry that the check may still have to read from
 	 * this bookie. */
@@ -46,7 +50,8 @@ struct replica_check {
 	/* bookie_index[f * ensemble_size + p] is the index in `bookies` of the
 	 * bookie at ensemble position p of fragment f. */
 	size_t *bookie_index;
-	size_t listing; /* Number of pending entry list requests. */
+	/* Number of bookies whose list of entry ids is still awaited. */
+	size_t listing;
 	/* A bookie's list of entry ids was too large or malformed, which broke
 	 * the connection. Reads must wait for a new connection. */
 	bool reconnecting;
@@ -76,8 +81,8 @@ void replica_check_record_refusal(const struct replica_check_bookie *b,
 void replica_check_list(struct replica_check *k);
 void replica_check_list_stop(struct replica_check *k);
 
-/* Record the results of the reads so far, and finish the check when nothing is
- * left to read. */
+/* Start or continue reading entries from all bookies, and record each entry
+ * that is missing or corrupt. Finish the check when nothing is left to read. */
 void replica_check_read(struct replica_check *k);
 
 #endif

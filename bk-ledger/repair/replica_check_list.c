@@ -11,10 +11,11 @@
  * frame size limit, which breaks the connection. The check then waits this long
  * for a new connection before it reads entries. */
 #define RECONNECT_DELAY (500 * BK_MS)
-/* If the write quorum is smaller than the ensemble, each bookie stores only
- * some of a ledger's entries. It must then read those entries to list their
- * ids, which is slow. The list request therefore gets one extra request timeout
- * for every ENTRIES_PER_TIMEOUT entries, up to TIMEOUTS_MAX extra timeouts. */
+/* Listing a ledger's entry ids is slow if the write quorum is smaller than the
+ * ensemble. A bookie then stores only some of the entries, and must read them
+ * to learn their ids. The timeout of the list request therefore grows by one
+ * normal request timeout per ENTRIES_PER_TIMEOUT entries, at most TIMEOUTS_MAX
+ * times. */
 #define ENTRIES_PER_TIMEOUT 200000
 #define TIMEOUTS_MAX 100
 
@@ -31,10 +32,10 @@ is_stripe_gap(const struct replica_check_bookie *b, int64_t first, int64_t last)
 	    bk_quorum_first_on(&r->quorum, position, first, last) < 0);
 }
 
-/* Add `count` consecutive entry ids from the bookie's list to the set b->have.
- * If the bookie is not supposed to store any entry between the previous range
- * and this range, add those ids too. The two ranges then merge, which keeps the
- * set small. */
+/* Add `count` consecutive entry ids, starting at `first`, to b->have, the set
+ * of ids that the bookie has listed. Striping leaves gaps of ids that belong to
+ * other bookies. Fill such a gap before `first` too, so that neighbouring
+ * ranges merge and the set stays small. */
 static void
 add_run(void *arg, int64_t first, int64_t count)
 {

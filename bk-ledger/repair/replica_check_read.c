@@ -131,8 +131,9 @@ new_scan(struct replica_check_bookie *b)
 	return (bk_scan_new(&config));
 }
 
-/* Record the results that the bookie has returned so far. Return whether nothing
- * is left to read from it. */
+/* Read entries from one bookie, and record each one that is missing or corrupt.
+ * Return true if nothing is left to read, or false if a read is still
+ * pending. */
 static bool
 read_bookie(struct replica_check_bookie *b)
 {

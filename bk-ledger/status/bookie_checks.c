@@ -96,8 +96,9 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 		health_fix_ledger(h, "bookie --writable", b->id, "cancels it");
 		return;
 	}
-	/* Report a bookie that is down, unless it is an on-demand bookie that
-	 * does not exist yet and that a writer can create when needed. */
+	/* Report a bookie that is down. The exception is a local bookie that
+	 * has never run (it has no cookie) and that a writer can start on
+	 * demand. */
 	if (is_down && (b->has_cookie || !b->on_demand || b->cannot_start))
 		report_down(h, b);
 	else if (b->denied)
@@ -347,8 +348,9 @@ check_collection(struct survey *v)
 		if (!l->item[i].responded)
 			continue;
 		status = bk_await_until(&q->wait, v->session->loop, deadline);
-		/* Sending the query writes to the metadata store, so these
-		 * errors mean that the store is full or locked. */
+		/* The query is sent by writing a node to the metadata store.
+		 * These two errors therefore mean that the store, not the
+		 * bookie, is full or locked. */
 		if (status == BK_ENOSPACE || status == BK_EHELD)
 			failure = status;
 		report_readonly(h, &l->item[i], q->reply);

@@ -274,10 +274,10 @@ is_first_of_kind(const struct health *h, size_t index)
 	return (true);
 }
 
-/* Choose which problems to show so that the report fits on one screen. The
- * first problem of each kind has priority, and further problems fill the
- * remaining lines. The very first problem is shown even if it does not fit.
- * Return the number of problems omitted. */
+/* Choose which problems to show so that the report fits on one screen. First
+ * choose one problem of each kind (each message format), then fill the
+ * remaining lines with other problems. Always show at least one problem. Return
+ * the number of problems omitted. */
 static size_t
 choose_problems(struct health *h)
 {

@@ -43,14 +43,15 @@ void health_summary(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 void health_unknown(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
-/* Add a member to the JSON object of a check. */
+/* Add "key": value to the results of `check` in the JSON output. */
 void health_number(struct health *h, enum health_check check, const char *key,
     int64_t value);
 /* Format a number of bytes in the style of the report, and return `text`. */
 const char *health_size(const struct health *h, int64_t bytes, char text[32]);
 
-/* Record a problem. Problems with the same format string are of one kind, and
- * a report that is too long shows one problem of each kind first. */
+/* Record a problem that `check` found. Problems with the same `fmt` count as
+ * one kind. If not all problems fit on the screen, the first of each kind has
+ * priority. */
 void health_problem(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 /*

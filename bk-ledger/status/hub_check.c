@@ -96,7 +96,8 @@ probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
 	return (started ? BK_OK : BK_ENOMEM);
 }
 
-/* Report on a cluster in which no hub is running. */
+/* No hub is running. Report that as a problem, unless the cluster has never had
+ * a hub or starts one on demand. */
 static enum bk_status
 report_no_hub(const struct survey *v)
 {

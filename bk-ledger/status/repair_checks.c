@@ -22,9 +22,9 @@
 
 #define CHECK_TIMEOUT (5 * BK_SECOND)
 #define SLOTS 8 /* Ledgers checked concurrently. */
-/* Automatic repair can be switched off for a limited time. After that time, a
- * running repair service has this many milliseconds to switch repair on
- * again. */
+/* Automatic repair can be switched off until a given time. If a repair service
+ * is running but repair is still off this many milliseconds after that time,
+ * that is reported as a problem. */
 #define RESUME_MS 60000
 
 /* The result of checking the replicas of one ledger. */
@@ -187,10 +187,10 @@ check_repair(struct survey *v)
 
 	if (status != BK_OK)
 		return (status);
-	/* If repair was switched off for a limited time and that time has
-	 * passed, report repair as on. However, report it as off if a repair
-	 * service, such as Apache's, is running and has not switched it on
-	 * within RESUME_MS. */
+	/* Repair may have been switched off until a time that has passed.
+	 * Report it as on, because a repair service will switch it on when it
+	 * next checks. Still report it as off if a running service, such as
+	 * Apache's, has not done so within RESUME_MS. */
 	if (r.until_ms > 0 && r.until_ms <= bk_wall_ms() &&
 	    (!runs || bk_wall_ms() - r.until_ms < RESUME_MS))
 		r.off = false;
