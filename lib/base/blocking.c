@@ -26,8 +26,8 @@ static _Thread_local struct bk_blocking_task *current;
 
 /* The helper thread's main loop. Once per interval, run the task if the lock is
  * free, which means that the owning thread is in a blocking call. The helper
- * never waits for the lock. A waiter would have to be woken by a system call
- * each time bk_blocking_begin() releases the lock. */
+ * only tries the lock and never waits for it. Otherwise every
+ * bk_blocking_begin() would need a system call to wake the helper. */
 static void *
 run_helper(void *arg)
 {

@@ -9,9 +9,9 @@
 
 /* Return the milliseconds since the Unix epoch. */
 int64_t bk_wall_ms(void);
-/* Like bk_wall_ms(), but reads the time with a raw system call instead of
- * through the C library. All processes of a host then get the same time, even
- * if one of them runs with a preloaded library that fakes the clock. */
+/* Like bk_wall_ms(), but read the time with a raw system call, which bypasses
+ * preloaded libraries that fake the clock. All processes of a host therefore
+ * get the same time. */
 int64_t bk_host_ms(void);
 
 #endif

@@ -64,8 +64,10 @@ enum bk_status {
 	BK_ENEWER,   /* The metadata has a newer format version. */
 
 	/* Local errors. */
-	BK_ENONAME,  /* The named log does not exist. */
-	BK_EHELD,    /* Another writer has locked the named log. */
+	BK_ENONAME, /* The named log does not exist. */
+	/* Another process holds the lock: that of a named log, of a ledger's
+	 * repair, or of the embedded metadata store. */
+	BK_EHELD,
 	BK_EINVAL,   /* An argument is invalid. */
 	BK_ETOOBIG,  /* A size limit is exceeded. */
 	BK_ENOMEM,   /* A memory allocation failed. */
@@ -87,10 +89,10 @@ const char *bk_status_name(enum bk_status status);
  * without a full stop. An invalid status also has a message. */
 const char *bk_status_text(enum bk_status status);
 
-/* Return the message without the explanation in parentheses that some messages
- * end with. Use it for text that can reach the standard output of
- * `bk-ledger status` or `hub-relay --list regions`, which scripts may compare.
- * The result is valid until the next call in the same thread. */
+/* Like bk_status_text(), but without the explanation in parentheses that ends
+ * some messages. Use it for the standard output of `bk-ledger status` and
+ * `hub-relay --list regions`, which scripts may compare with fixed text. The
+ * result is valid until the next call in the same thread. */
 const char *bk_status_brief(enum bk_status status);
 
 /* Return the exit status for this result: 0 for BK_OK, and otherwise one of the
