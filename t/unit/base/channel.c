@@ -11,8 +11,8 @@
 
 #define TEXT "a ledger entry nobody else reads"
 
-/* A deterministic random source: it returns the bytes in given, and then a
- * counter. */
+/* State of the deterministic random source. It returns the `given_len` bytes at
+ * `given` first, and then the values of a counter. */
 
 static const uint8_t *given;
 static size_t given_len;
@@ -102,8 +102,8 @@ check_message(char **lines, size_t nth, struct bk_noise *from,
 	free(fresh);
 }
 
-/* Check a derived key by encrypting a transport message of the vector as Noise
- * specifies. */
+/* Check a key that the handshake derived: encrypting the nth payload of the
+ * Noise test vector with it must yield the vector's nth message. */
 static void
 check_key(char **lines, size_t nth, const uint8_t key[BK_NOISE_KEY])
 {

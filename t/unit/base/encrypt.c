@@ -1,6 +1,7 @@
 /*
  * encrypt.c - tests end-to-end encryption. Data must decrypt only if it is
- * unmodified, at its own position and with the right key.
+ * unmodified, the key is right, and it is read at the position (such as the
+ * ledger and entry id) for which it was encrypted.
  */
 #include "crypto/encrypt.h"
 #include "t/lib/golden.h"

@@ -1,6 +1,7 @@
 /*
- * quorum.c - tests the quorum arithmetic. Coverage and striping are compared
- * with a brute-force search for all ensemble sizes up to 6.
+ * quorum.c - tests the quorum arithmetic: whether fencing a set of bookies
+ * stops the writer, and which entries each bookie stores. The results are
+ * compared with a brute-force search for all ensemble sizes up to 6.
  */
 #include "quorum/quorum.h"
 #include "t/lib/tap.h"

@@ -88,8 +88,8 @@ test_field_order(void)
 {
 	struct bk_request a, b;
 	size_t na, nb;
-	/* A fencing read with ascending field numbers, and in Apache 4.18's
-	 * order. */
+	/* Two encodings of one fencing read: `pa` has its protobuf fields in
+	 * ascending order, and `pb` in the order that BookKeeper 4.18 uses. */
 	uint8_t *pa = golden_bytes(
 	    "0a06080310011805a20626080110ffffffffffffff"
 	    "ffff011a14e793cbc379107648537183605cd361d3bb789a39a00601",
@@ -230,7 +230,8 @@ test_availability(void)
 	is_int(bk_availability_read((struct bk_bytes){want, len}, add_run, sum),
 	    -1, "a group count that is too high is rejected");
 	want[7] = 2;
-	memset(want + 88, 0, 16); /* the second group begins at 0, too */
+	/* Make the second group of entry ids start at 0, like the first. */
+	memset(want + 88, 0, 16);
 	is_int(bk_availability_read((struct bk_bytes){want, len}, add_run, sum),
 	    -1, "descending ids are rejected");
 	memset(want + 88, 0xff, 16);

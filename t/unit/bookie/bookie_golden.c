@@ -48,9 +48,9 @@ field_is(const char **line, const char *want)
 	return (true);
 }
 
-/* Look up a case in the list of intended differences. Return the end of its
- * line, "OUR RESULT | REASON", or NULL. Several cases may have the same title,
- * so each line is returned only once. */
+/* Look up a case in the list of intended differences. Return the last two
+ * fields of its line, "OUR RESULT | REASON", or NULL. Several cases may have
+ * the same title, so each line is returned only once. */
 static const char *
 listed(const struct place *p)
 {
@@ -75,8 +75,9 @@ all_equal(const char *verdict)
 	return (true);
 }
 
-/* Check the verdict of one replayed case, and count it as identical or as an
- * intended difference. */
+/* Check `verdict`, which is replay_case()'s comparison of one case with the
+ * capture. Increment counts[0] if the responses are identical, or counts[1] if
+ * they differ as intended. Otherwise fail the test. */
 static void
 judge(const struct place *p, const char *verdict, int counts[2])
 {
@@ -270,7 +271,7 @@ replay_file(const char *name, int bookies, bool keep_open)
 	    name, counts[0], counts[1]);
 }
 
-/* Every listed difference must have occurred. */
+/* Check that every entry in the list of intended differences has occurred. */
 static void
 check_list(void)
 {

@@ -274,8 +274,8 @@ add_large(int64_t ledger_id)
 	sync_all();
 }
 
-/* Send many reads before any completes. The limit on queued responses is 1
- * MB. */
+/* Send 20 large reads before any completes, and check that the bookie stops
+ * returning data soon after its queued responses exceed the limit of 1 MB. */
 static void
 test_overload(const char *request, const char *claim)
 {

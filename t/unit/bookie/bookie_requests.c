@@ -201,7 +201,8 @@ test_lac_alone(void)
 	hang_up(fd);
 }
 
-/* Send an ADD_BATCH with these ids for entry 0 of ledger 40, and expect `status`. */
+/* Send an ADD_BATCH request that names `ledger_id` and `entry_id`, and expect
+ * `status`. The batch itself always contains entry 0 of ledger 40. */
 static void
 add_batch_as(int fd, int64_t ledger_id, int64_t entry_id, enum bk_status status,
     const char *what)

@@ -147,8 +147,8 @@ test_many_readers(void)
 	cache_free(c);
 }
 
-/* Emptying the cache blocks the event loop, so its item count must be
- * bounded. */
+/* Check that the cache limits its number of extents even if they are tiny.
+ * Emptying a cache with very many items would block the event loop. */
 static void
 test_tiny_extents(void)
 {

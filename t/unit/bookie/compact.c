@@ -15,7 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Base number of entries that the tests add to a ledger at a time. */
+/* The tests add entries to a ledger in runs of about this many, or of a
+ * multiple of it. */
 #define RUN 400
 
 static int
@@ -223,7 +224,8 @@ test_damaged_log(struct store_fixture *f)
 	st_add_run(f, 30, RUN * 5, RUN * 9);
 	st_add_run(f, 32, 0, RUN);
 	st_close(f);
-	/* The second newest log ends with entries of ledger 31. */
+	/* Damage the end of the second newest entry log, which holds entries of
+	 * ledger 31. */
 	ok(st_damage(f, ".log", st_files(f, ".log") - 2, -3000),
 	    "a log is damaged");
 	st_reopen(f);

@@ -1,13 +1,13 @@
 /*
  * damage.c - corrupts each of a bookie's files at regular offsets.
  *
- * The storage must open, if necessary with accept_damage. Each acknowledged
- * entry must then read correctly or fail with an error; it must never be wrong
- * or reported as absent. Fenced ledgers must refuse adds, and any loss must be
- * logged. The same must hold after another restart.
+ * The storage must open, if necessary with the accept_damage setting. Each
+ * acknowledged entry must then read correctly or fail with an error; it must
+ * never be wrong or reported as absent. Fenced ledgers must refuse adds, and
+ * any loss must be logged. The same must hold after another restart.
  *
- * Damage in the last journal batch looks like a torn write, so that batch holds
- * an entry that is never checked.
+ * Replay cannot tell damage in the last journal batch from a torn write, and
+ * drops that batch. The test therefore never checks the entry in that batch.
  *
  * limit: 300 s
  */

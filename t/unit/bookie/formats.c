@@ -33,8 +33,8 @@ needs(bool good, const char *what)
 		err(1, "%s", what);
 }
 
-/* Check that the first 64 KiB of a file in dir have the known hash of format
- * `name`, using format_is(). Then remove the file. */
+/* Check that t/upgrade has a sample of the format `name`, by looking up the
+ * hash of the first 64 KiB of `file`. Then remove the file. */
 static void
 file_is(const char *name, const char *file)
 {

@@ -61,8 +61,8 @@ is_final(struct journal_fixture *f, uint64_t durable, const char *what)
 	    what);
 }
 
-/* Check that the durable record is replayed. The failed batch may or may not
- * be. */
+/* Reopen the journal, and check that it replays the record that was durable
+ * before the fault. The batch that failed may or may not be replayed. */
 static void
 is_replayed(struct journal_fixture *f, const char *what)
 {

@@ -53,8 +53,9 @@ pthread_mutex_unlock(pthread_mutex_t *mutex)
 }
 
 /* Replace pthread_cond_wait(), which also releases the lock. If take_at_unlock
- * is set, take a segment during the wait. That signals the condition, so return
- * at once. Otherwise wait normally. */
+ * is set, unlocking the mutex calls take(). Taking a segment signals the
+ * condition variable, so return at once in that case. Otherwise wait
+ * normally. */
 int
 pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
 {

@@ -26,8 +26,7 @@ struct what {
 	/* Entry N gets the timestamp time_ms + N. 0 means no timestamps. */
 	int64_t time_ms;
 	bool recovery, is_raw;
-	/* If not 0, the id of an entry that gets a different payload than
-	 * usual. */
+	/* If not 0, the entry with this id gets an altered payload. */
 	int64_t other;
 };
 
@@ -84,7 +83,8 @@ make_entry(const struct what *w, int64_t id)
 	return (out);
 }
 
-/* Add the bytes, and free them. This does not wait for the sync. */
+/* Pass `bytes` to store_add() as the body of `add`, and then free them. This
+ * does not wait for the journal sync. */
 static enum bk_status
 submit(struct store_add *add, struct bk_buf *bytes)
 {
@@ -515,8 +515,9 @@ test_damage(void)
 	ok(reads_back(1, 1000) && reads_back(1, 1999), "the repair is read");
 }
 
-/* Write `lines` entries to each of `ledgers` ledgers, with a flush after every
- * `per_flush` of them. Return the payload bytes. */
+/* Write `lines` entries to each of `ledgers` ledgers, and flush whenever every
+ * ledger has received another `per_flush` entries. Return the total size of the
+ * payloads in bytes. */
 static uint64_t
 write_slowly(int64_t ledgers, int64_t lines, int64_t per_flush)
 {

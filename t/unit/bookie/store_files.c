@@ -164,10 +164,10 @@ test_merge_retry(void)
 	st_fini(&f);
 }
 
-/* Each round deletes 20 ledgers and flushes. Only a merge of all index files
- * drops the tombstones of deleted ledgers. The regular merges include all files
- * only in rounds 8 and 64, so the storage must start extra merges in
- * between. */
+/* Check that the tombstones of deleted ledgers do not accumulate. Each of 40
+ * rounds deletes 20 ledgers and flushes. Only a merge of all index files drops
+ * tombstones. The regular merge schedule includes all files only at the 8th and
+ * the 64th flush, so the storage must start extra merges in between. */
 static void
 test_tombstones_level_off(void)
 {
@@ -220,9 +220,10 @@ on_list(void *arg, enum bk_status status, const struct store_run *runs,
 	*(struct listing *)arg = (struct listing){status, n, true};
 }
 
-/* A recreated ledger has a min_log, which hides the entry logs of its deleted
- * predecessor. An index merge clears min_log. A listing of the ledger's entries
- * that was queued before the merge must still succeed. */
+/* A recreated ledger has a minimum entry log number (min_log), which hides the
+ * entries of the deleted ledger that had the same id. An index merge resets
+ * min_log to 0. A request to list the ledger's entries that was queued before
+ * the merge must still succeed. */
 static void
 test_list_during_merge(void)
 {
@@ -323,8 +324,8 @@ remove_one(struct store_fixture *f, int64_t ledger_id)
 		st_run_for(f, BK_MS);
 }
 
-/* The extents on a damaged index page may be live, so their logs must be
- * kept. */
+/* A damaged index page may refer to live data in any entry log, so the storage
+ * must not remove entry logs while it cannot read that page. */
 static void
 test_damaged_index_page(void)
 {

@@ -61,8 +61,10 @@ not_reached(struct store_fixture *f)
 	return (false);
 }
 
-/* This disk hook exits once the limbo state is flushed, while the journal still
- * has its old segments. */
+/* This disk hook simulates a crash after a flush has stored that the ledgers
+ * are in limbo (may lack entries), but before the old journal segments are
+ * removed. The flush clears the manifest's limbo flag, so exit at the first
+ * sync that finds the flag clear. */
 static int
 exit_after_flush(void *arg, const struct disk_call *call)
 {
@@ -123,8 +125,9 @@ has_batch(const char *segment)
 	return (magic != 0);
 }
 
-/* Shorten a journal segment. The index counts only segments with batches,
- * because a crash leaves a varying number of spare ones between them. */
+/* Truncate the journal segment at position `index` to `size` bytes. Only
+ * segments that contain batches are counted, because a crash leaves a varying
+ * number of empty spare segments between them. */
 static void
 truncate_segment(const struct store_fixture *f, size_t index, off_t size)
 {
@@ -290,8 +293,8 @@ test_full_manifest_disk(void)
 	st_reopen(&f);
 	st_add_run(&f, 1, 0, 9);
 	fill_manifest(f.store->manifest);
-	/* Directories are used in rotation; make the flush use the second
-	 * one. */
+	/* space_choose() returns the ledger directories in rotation. Call it
+	 * until it returns the first, so that the flush uses the second. */
 	while (space_choose(f.store->space) != space_dir(f.store->space, 0))
 		;
 	st_close(&f);

@@ -22,7 +22,7 @@ wall(void)
 	return (INT64_C(1700000000000) + sim_now(the_sim) / BK_MS);
 }
 
-/* A process with an auditor and a worker. */
+/* A simulated process that runs an auditor and a repair worker. */
 struct service {
 	struct sim_process *process;
 	struct auditor *auditor;
@@ -403,7 +403,8 @@ test_repair_switch(void)
 	teardown(&w, "the switch");
 }
 
-/* Apache's shell requests an audit by rewriting the lost-delay setting. */
+/* BookKeeper's shell requests an audit by writing the current value of the
+ * lost-bookie recovery delay to its metadata node again. */
 static void
 test_audit_request(void)
 {

@@ -23,7 +23,9 @@
 #define LEDGER 7
 #define RULE_MAX 32
 
-/* Intended differences: the start of the case's line, the result and why. */
+/* Intended differences from the Java client. `start` is the beginning of the
+ * case's line in client-faults.txt, `ours` is this client's result, and `why`
+ * is the reason for the difference. */
 static const struct {
 	const char *start;
 	const char *ours;
@@ -290,7 +292,8 @@ listen_somewhere(struct world *w)
 	w->listener = bk_listener_new(w->loop, w->fd, on_accepted, w);
 }
 
-/* Build two entries with CRC32 digests, whose upper four bytes are zero. */
+/* Build the fake bookie's two entries. They use the CRC32 digest type, whose
+ * 8-byte digest begins with four zero bytes. */
 static void
 make_entries(struct world *w)
 {
@@ -398,9 +401,9 @@ close_world(struct world *w)
 }
 
 /* Return the name of the Java exception that corresponds to a status, without
- * "BK" and "Exception". After most add errors, Java's writer looks for a
- * replacement bookie. The recorded cluster had none, so Java reported that
- * instead. */
+ * "BK" and "Exception". Most add errors map to NotEnoughBookies, because Java's
+ * writer then looks for a replacement bookie and the recorded cluster had
+ * none. */
 static const char *
 java_name(enum bk_op op, enum bk_status status)
 {

@@ -52,8 +52,8 @@ test_resend(void)
 	end();
 }
 
-/* Return whether the hubs have received at least *arg + 2 queries for the
- * owners of the shards. */
+/* Return whether the hubs have received at least two more queries for the shard
+ * owners since their total was *arg. */
 static bool
 was_queried(const void *arg)
 {

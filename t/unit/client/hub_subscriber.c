@@ -122,8 +122,10 @@ is_served(const void *arg)
 	return (fake_sub(&topics[0], text("r"))->peer != NULL);
 }
 
-/* With Java hubs, a publish on a dead connection is not resent and would leave
- * a gap. The test therefore waits for the client to reconnect first. */
+/* Drop hub connections repeatedly while messages are published. If `java` is
+ * true, the hubs behave like Apache Hedwig's, to which the client does not
+ * resend a publish after a disconnect. To avoid a gap, the test then waits for
+ * the client to reconnect before it publishes again. */
 static void
 test_reconnect(bool java)
 {

@@ -48,7 +48,8 @@ test_roll(void)
 	sim_cluster_free(c);
 }
 
-/* Add one entry and return the label of the ledger that received it. */
+/* Add one entry, and return the custom metadata value "label" of the ledger
+ * that received it. */
 static char
 label_of_next_entry(struct log_writer *a)
 {
@@ -306,8 +307,9 @@ test_retention(void)
 	memset(&limits, -1, sizeof(limits));
 	limits.keep_bytes = 120;
 	write_limited(&f, &limits);
-	/* The policy may be applied before or after the last ledger is
-	 * closed. */
+	/* Each entry has 5 bytes. Beyond the limit, allow one full ledger (50
+	 * bytes) and the last ledger (25 bytes), because the policy may be
+	 * applied before or after the last ledger is closed. */
 	ok(f.entries * 5 >= 120 && f.entries * 5 <= 120 + 50 + 25,
 	    "120 bytes remain, rounded up to whole ledgers (%d entries)",
 	    (int)f.entries);

@@ -259,8 +259,9 @@ test_postponed(void)
 	sim_cluster_free(c);
 }
 
-/* A metadata store that fails every request from the one numbered `from` on.
- * That first request takes effect if `applies` is true. */
+/* A simulated outage of the metadata store. Requests are numbered from 0, and
+ * all requests from number `from` on fail. If `applies` is true, request `from`
+ * takes effect and only its response is lost. */
 struct outage {
 	int requests, from;
 	bool applies;
@@ -281,9 +282,9 @@ plan_outage(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/* Fail the metadata store for 50 s, starting at the request of a rollover that
- * `o` selects. Return whether the writer still stores every entry once, in two
- * ledgers. */
+/* Make the metadata store fail for up to 50 s in the middle of a rollover. `o`
+ * selects the first request that fails. Return whether the writer still stores
+ * every entry once, in two ledgers. */
 static bool
 survives_outage(struct outage o)
 {
@@ -468,8 +469,9 @@ test_reopened_stream(void)
 
 	tap_case("retention keeps the start of a stream that was reopened");
 	for (int i = 0; i < 5; i++) {
-		/* Write three byte streams: ledger 0, ledgers 1 to 3, and
-		 * ledger 4. Ledgers 2 and 3 continue the stream before them. */
+		/* Each iteration writes one ledger. Ledgers 2 and 3 continue
+		 * the byte stream of ledger 1, so the log holds three streams:
+		 * ledger 0, ledgers 1 to 3, and ledger 4. */
 		a.params.continues = i == 2 || i == 3;
 		(void)writer_open(&a, c, "log");
 		(void)writer_add(&a, 1);

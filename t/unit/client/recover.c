@@ -74,7 +74,7 @@ state(const struct world *w)
 	return (s);
 }
 
-/* Count the entries that have fewer than copies replicas on the bookies that
+/* Count the entries that have fewer than `copies` replicas on the bookies that
  * the metadata lists for them. */
 static int
 count_under_replicated(const struct world *w, int copies)
@@ -178,8 +178,8 @@ test_password(void)
 	end(&w, "password");
 }
 
-/* Kill some bookies before the recovery. If may is true, the recovery must
- * succeed. */
+/* Kill `dead` bookies and then recover the ledger. If `may` is true, the
+ * recovery must succeed. Otherwise it must fail until the bookies restart. */
 static void
 test_dead_bookies(int e, int qw, int qa, int dead, bool may)
 {

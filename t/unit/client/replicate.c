@@ -10,7 +10,8 @@
 #define MINUTE (60 * BK_SECOND)
 #define KEY 7
 #define SIZE 300
-/* At this rate, copying 3000 entries takes about 100 ms. */
+/* A repair rate limit in bytes per second, at which copying 3000 entries takes
+ * about 100 ms. */
 #define SLOW_RATE 5000000
 #define MARK \
 	"/ledgers/underreplication/ledgers/0000/0000/0000/0000/" \

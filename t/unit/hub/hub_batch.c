@@ -185,8 +185,9 @@ decodes_to(const struct bk_buf *encoded, const struct record *r)
 	    bk_bytes_equal(got.body, r->body));
 }
 
-/* Return whether the fast and the general encoder agree. The bits of `fields`
- * select the optional fields of the message. */
+/* Return whether message_record_put(), the fast encoder of message records,
+ * produces the same bytes as record_put(). The bits of `fields` select the
+ * optional fields of the message. */
 static bool
 encoders_agree(size_t len, uint64_t number, unsigned fields)
 {

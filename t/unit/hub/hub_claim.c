@@ -1,7 +1,8 @@
 /*
- * hub_claim.c - tests the claim, through which a shard's owner updates the
- * shard's metadata node. Updates must apply one at a time, even if responses of
- * the metadata store are lost, and must stop once another hub takes the shard.
+ * hub_claim.c - tests struct claim, the handle through which the hub that owns
+ * a shard updates the shard's metadata node. Updates must apply one at a time,
+ * even if responses of the metadata store are lost, and must stop once another
+ * hub takes the shard.
  */
 #include "t/lib/fixtures/hub_owner.h"
 

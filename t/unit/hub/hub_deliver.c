@@ -258,8 +258,8 @@ test_catch_up(void)
 	world_end(&w);
 }
 
-/* Read and consume for steps periods of step ns. Return the number of messages
- * received. */
+/* Repeat `steps` times: let `step` ns pass, then read and acknowledge all
+ * delivered messages. Return the number of messages received. */
 static int
 work(struct client *c, int64_t step, int steps)
 {

@@ -1,6 +1,7 @@
 /*
- * hub_exclusive.c - tests that a subscription stays with its consumer across
- * pauses and reconnects. Time is simulated.
+ * hub_exclusive.c - tests that a consumer keeps its exclusive subscription when
+ * it pauses or reconnects, even if a standby consumer is waiting for it. Time
+ * is simulated.
  */
 #include "t/lib/fixtures/hub_world.h"
 

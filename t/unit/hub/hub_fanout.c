@@ -51,8 +51,8 @@ receive(struct client *c, struct tally *t)
 	}
 }
 
-/* Subscribe to topic "t". The connection grants `credit` bytes unless that is
- * 0. */
+/* Open a connection and subscribe to topic "t". If `credit` is not 0, turn on
+ * flow control and allow the hub to send that many bytes. */
 static struct client *
 attach(struct world *w, const char *name, uint32_t window, uint64_t credit)
 {

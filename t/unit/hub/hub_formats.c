@@ -1,6 +1,6 @@
 /*
- * hub_formats.c - checks that t/upgrade has a sample of each format in a
- * shard's log.
+ * hub_formats.c - checks that t/upgrade, the upgrade test's data, has a sample
+ * of each format that the hub writes to a shard's log.
  */
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/region/repl_state.h"

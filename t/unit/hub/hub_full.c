@@ -72,8 +72,9 @@ test_backlog(void)
 	r.sub_flags = BK_SUB_QUIET;
 	is_int(request_code(pub, r), BK_HUB_OK, "the subscription is created");
 	publish_many(pub, "t", BACKLOG);
-	/* Let the hub store the index record that follows the messages. A write in
-	 * flight would fail the shard; see test_writes_in_flight(). */
+	/* Let the hub store the index record that follows the messages. If a
+	 * write were in flight when the bookies become read-only, the shard
+	 * would fail; see test_writes_in_flight(). */
 	rig_advance(&hub, BK_SECOND);
 	set_readonly(c, true);
 	rig_advance(&hub, 3 * BK_SECOND);

@@ -30,7 +30,8 @@
 
 #define BOOKIES 3
 #define HUBS 2
-/* In place of a number of hubs, this value selects a setup with two regions. */
+/* A section of the capture whose hub count is REGIONS is replayed with two
+ * regions. */
 #define REGIONS 0
 #define FIRST_PORT 4080 /* port of the first hub in the captures */
 /* Port of the first hub in the captures of two regions. */
@@ -43,15 +44,16 @@
 #define DIFFERENCES 256 /* maximum lines in the list of differences */
 #define PERHAPS "perhaps "
 
-/* One line of a capture: "CASE DIRECTION CONNECTION HEX READING". With several
- * hubs, the connection includes the port, as in "4081/c2". */
+/* One line of a capture: "CASE DIRECTION CONNECTION HEX DESCRIPTION". With
+ * several hubs, the connection includes the port, as in "4081/c2". */
 struct step {
 	char name[64], sign, hex[4096];
 	int conn; /* hub index * CONNS + connection number */
 	bool is_end, seen;
 };
 
-/* The outcome of one section, in memory that its process shares with main(). */
+/* The result of replaying one section of the capture. A child process writes it
+ * to memory that is shared with the parent. */
 struct result {
 	int same, intended; /* cases that match, and that differ as listed */
 	bool linked;        /* the two regions replicate from each other */
@@ -96,7 +98,7 @@ start_hubs(int nhubs)
 		(void)snprintf(id, sizeof(id), "h%d", i + 1);
 		bookie_process_init(&t.hubs[i], t.dir, id);
 		hub_process_start(&t.hubs[i], none);
-		/* Drain this hub so that it never acquires a shard. */
+		/* Drain all but the last hub, so that they acquire no shard. */
 		if (i < nhubs - 1)
 			(void)kill(t.hubs[i].pid, SIGUSR2);
 	}
@@ -292,8 +294,9 @@ note_hub(const char *line)
 		t.of_hubs[s.conn] = true;
 }
 
-/* Match a response against the remaining steps of its connection, in any
- * order. */
+/* Return whether the response `got` equals a captured response on the
+ * connection of steps[from], and mark that step as seen. Any step from `from`
+ * on that has not been seen can match, so responses may arrive in any order. */
 static bool
 was_expected(struct step *steps, size_t from, size_t n, const char *got)
 {
@@ -351,8 +354,9 @@ await(struct step *steps, size_t i, size_t n, int timeout,
 	}
 }
 
-/* Expect the hub to close the connection, unless the captured client closed it
- * too. */
+/* Expect the hub to close the connection of steps[i], and record a difference
+ * if it does not. Skip the check if the client also closes that connection in
+ * the capture. */
 static void
 await_end(const struct step *steps, size_t i, size_t n, int timeout,
     struct bk_buf *differences)
@@ -369,8 +373,9 @@ await_end(const struct step *steps, size_t i, size_t n, int timeout,
 	free(got);
 }
 
-/* Return a case's entry in the list of differences, or NULL. An entry is "OURS
- * | REASON", or "perhaps OURS | REASON" if the difference does not always
+/* Look up a case in the list of intended differences, and return the rest of
+ * its line or NULL. That text has this project's result and the reason for it,
+ * separated by "|". It starts with "perhaps" if the difference does not always
  * occur. */
 static const char *
 listed(const char *section, const char *name, size_t *at)

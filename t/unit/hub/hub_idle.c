@@ -1,7 +1,8 @@
 /*
- * hub_idle.c - tests idle subscriptions, which stay connected while the hub
- * frees their delivery state (session). It also tests the bulk SUBSCRIBE
- * request, which reattaches many idle subscriptions at once. Time is simulated.
+ * hub_idle.c - tests idle subscriptions, whose subscribers stay connected while
+ * the hub frees their delivery state to save memory. It also tests the bulk
+ * SUBSCRIBE request, which reattaches many idle subscriptions at once. Time is
+ * simulated.
  */
 #include "t/lib/fixtures/hub_world.h"
 #include "wire/hedwig/hedwig_resume.h"

@@ -3,8 +3,8 @@
  *
  * Every acknowledged message must reach every existing subscription in order,
  * whatever happens to hubs, bookies and connections. "hub_promise SEED" runs
- * the single random simulation (history) that SEED selects. Any second argument
- * turns on the event trace.
+ * the single random simulation that SEED selects. Any second argument turns on
+ * the event trace.
  *
  * limit: 600 s
  */
@@ -80,8 +80,8 @@ struct run {
 	unsigned repeats, takeovers;
 };
 
-/* Record a message's id, and check that ids and messages correspond one to
- * one. */
+/* Record the id that the hub gave to a publisher's message. Check that no id is
+ * given to two messages, and that no message gets two ids. */
 static void
 learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
 {

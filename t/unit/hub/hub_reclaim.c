@@ -20,8 +20,9 @@ wanted(void *arg, uint32_t topic)
 	return (topic < TOPICS ? s->begin[topic] : UINT64_MAX);
 }
 
-/* Consume part of each topic: all of the first 20 topics, a random amount of
- * the others, and nothing of every seventh. */
+/* Mark messages as consumed. Every seventh topic is skipped. Of the remaining
+ * topics, those numbered below 20 are consumed completely, and the others up to
+ * a random message. */
 static void
 consume(struct indexed_log *s)
 {
@@ -183,7 +184,8 @@ test_failed_deletion(void)
 	free(s);
 }
 
-/* State for losing the response to the n-th change of the shard's node. */
+/* The state of a fault that drops the response to the n-th update of the
+ * shard's metadata node. */
 struct loss {
 	int n;
 	bool is_lost;

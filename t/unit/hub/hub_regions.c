@@ -6,8 +6,8 @@
  * source must arrive once and in order, whatever happens to the hubs and the
  * connection. A restore of the source from a backup must be detected.
  *
- * "hub_regions SEED" runs the single random simulation (history) that SEED
- * selects. Any second argument turns on the event trace.
+ * "hub_regions SEED" runs the single random simulation that SEED selects. Any
+ * second argument turns on the event trace.
  *
  * limit: 600 s
  */
@@ -35,7 +35,8 @@ static const char *const topics[TOPICS] = {"a", "b", "c", "d"};
 
 /* A region and its successive hubs. */
 struct side {
-	struct rig hubs[HUBS + 1]; /* one extra for a retried open */
+	/* The extra element is for a hub that retries opening the shard. */
+	struct rig hubs[HUBS + 1];
 	int n;
 	struct remotes remotes;
 	struct client *c; /* connection that publishes and subscribes */
@@ -279,7 +280,7 @@ subscribe_here(struct run *run, int topic)
 	t->before = t->n;
 }
 
-/* Remove the only local subscription of a topic. */
+/* Remove the sink region's only subscription to a topic, if it has one. */
 static void
 unsubscribe_here(struct run *run, int topic)
 {

@@ -358,7 +358,10 @@ test_deduplication_after_outage(void)
 	world_begin(&w);
 	is_int(request_code(w.pub, r), BK_HUB_OK, "a message is stored");
 	take_over(&w);
-	w.hub.shard->epoch_ms += 3600 * 1000; /* The outage took an hour. */
+	/*
+	 * Advance the shard's wall clock, as if the takeover had taken an hour.
+	 */
+	w.hub.shard->epoch_ms += 3600 * 1000;
 	rig_advance(&w.hub, 5 * BK_SECOND);
 	for (other.producer = 1; other.producer <= 20; other.producer++)
 		stored += request_code(w.pub, other) == BK_HUB_OK;

@@ -22,7 +22,11 @@ struct state {
 struct pieces {
 	struct record *items;
 	size_t n;
-	size_t fail_at; /* number of the piece that fails, from 1; 0 for none */
+	/*
+	 * Storing the snapshot record with this number, counted from 1, fails.
+	 * 0 means that none fails.
+	 */
+	size_t fail_at;
 };
 
 static struct bk_bytes
@@ -287,7 +291,8 @@ static void
 test_format(void)
 {
 	static const char want[] =
-	    /* Header: removed topics had ids up to 42, and one topic exists. */
+	    /* Header: the highest message id of any removed topic is 42, and
+	     * one topic exists. */
 	    "\x01\x2a\x01\x01\x05"
 	    /* Topic 0 is named "news", and its last message id is 300. */
 	    "\x04\x00\xac\x02\x03\x04news"

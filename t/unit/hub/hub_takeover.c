@@ -234,10 +234,10 @@ topic_number(const struct world *w, const char *name)
 	return (topics_find(w->hub.shard->topics, rig_text(name)));
 }
 
-/* Log records refer to topics by number. Suppose that a new topic reused a
- * deleted topic's number, and the log then lost the records of both the
- * deletion and the creation. Replay would assign the new messages to the
- * deleted topic. */
+/* Check that a deleted topic's number is not reused after a takeover. Log
+ * records refer to topics by number. If a new topic reused the number, and the
+ * log then lost the records of both the deletion and the creation, replay would
+ * assign the new messages to the deleted topic. */
 static void
 test_deleted_number(void)
 {

@@ -264,8 +264,8 @@ draw(struct run *r, unsigned below)
 	return ((unsigned)((r->state >> 33) % below));
 }
 
-/* Return a random id that is usually near the others and sometimes far from
- * them. */
+/* Return a random message id. It is usually below 1000, but one in 20 is
+ * multiplied by 2^40. */
 static uint64_t
 draw_id(struct run *r)
 {

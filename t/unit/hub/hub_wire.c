@@ -81,7 +81,8 @@ is_raw(const char *name)
 	    strncmp(name, "raw-", 4) == 0 || strncmp(name, "proxy-", 6) == 0);
 }
 
-/* Parse a line of the form "case > c1 HEX reading". */
+/* Parse a capture line of the form "CASE DIRECTION CONNECTION HEX DESCRIPTION".
+ * DIRECTION is ">" for a request and "<" for a response. */
 static bool
 parse_line(char *line, char **name, bool *request, char **hex)
 {

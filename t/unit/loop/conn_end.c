@@ -96,7 +96,8 @@ test_half_close(struct bk_loop *loop)
 	bk_buf_fini(&frames);
 }
 
-/* The input_over callback keeps the connection open for a late response. */
+/* Check that a response can still be sent after the input has ended, if the
+ * input_over callback returns true to keep the connection open. */
 static void
 test_output_after_input(struct bk_loop *loop, const char *input, size_t len,
     bool close_half, enum bk_conn_end why)

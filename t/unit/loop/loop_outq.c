@@ -19,7 +19,9 @@ release(void *arg)
 	released++;
 }
 
-/* Queue the source in pieces of all sizes, some by reference. */
+/* Queue the `source` array in pieces of varying size. Every third piece is
+ * queued by reference instead of being copied. Return the number of such
+ * pieces, or -1 on failure. */
 static int
 queue_all(struct bk_outq *q)
 {

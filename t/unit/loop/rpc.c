@@ -20,7 +20,11 @@
 
 /* How the mock bookie handles a request. */
 enum behavior {
-	RESPOND,   /* Respond OK, with the version and entry in the body. */
+	/*
+	 * Respond OK, with the request's protocol version and entry id as the
+	 * body.
+	 */
+	RESPOND,
 	HOLD,      /* Keep the request without responding. */
 	BACKWARDS, /* Respond to four requests in reverse order. */
 	REFUSE,    /* Respond with the configured error status. */

@@ -257,8 +257,9 @@ test_key_files(void)
 	(void)chmod(path("b"), 0600);
 }
 
-/* Write a peers file that allows unencrypted connections from the name `line`.
- * Return whether that entry matches the client address `address`. */
+/* Write a peers file with one entry, which allows unencrypted connections from
+ * the peer named `line`. Return whether that entry matches the client address
+ * `address`. */
 static bool
 line_matches(const char *line, const char *address)
 {
@@ -315,8 +316,8 @@ test_peers_file(void)
 	    "a NUL byte cannot cut off the rights of a line: %s", why);
 }
 
-/* Check that the connection is rejected and that the client's message contains
- * why. */
+/* Check that the connection is rejected, and that the client's error message
+ * contains the text `why`. */
 static void
 check_rejected(const char *key, const char *peers, const char *other_key,
     const char *other_peers, const char *why, const char *claim)
@@ -350,8 +351,8 @@ test_untrusted_peers(void)
 	    "add");
 }
 
-/* Reload the peers file of one end. Returns whether the connection still
- * delivers frames. */
+/* Make the end `reads` reload its peers file. Return whether the connection
+ * still delivers frames from `a` to `b`. */
 static bool
 survives_reload(struct end *a, struct end *b, struct end *reads)
 {

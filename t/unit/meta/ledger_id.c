@@ -212,7 +212,8 @@ test_advance_counter(enum bk_layout layout, int64_t at_least)
 
 	tap_case("the id counter can be advanced in layout %d", layout);
 	fixture_init(&f);
-	/* Tracing 100,000 skipped ids would take minutes under sanitizers. */
+	/* Turn off the store's trace of changes. Tracing 100,000 skipped ids
+	 * would take minutes under sanitizers. */
 	mem_store_trace(f.store, NULL, NULL);
 	f.tree.layout = layout;
 	mem_put(f.store, "/ledgers/LAYOUT", "");

@@ -83,9 +83,10 @@ test_stopped_writer(const struct bk_meta_config *how)
 	meta_client_close(&c);
 }
 
-/* The retry timer can fire while the worker thread has the batch, because
- * bk_lmdb_schedule() sets that timer when memory runs out. The test sets the
- * timer directly. */
+/* Check that the retry timer does not run a batch of writes that the worker
+ * thread is already running. The timer can fire at that point because
+ * bk_lmdb_schedule() sets it when memory runs out. The test sets it
+ * directly. */
 static void
 test_retry_during_worker_batch(void)
 {

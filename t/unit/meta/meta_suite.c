@@ -15,7 +15,8 @@ static struct bk_loop *loop;
 static const char *cluster;
 static const char *kind;
 
-/* The session must outlast the start of a child process on a busy machine. */
+/* The session timeout is long, so that the session does not expire while the
+ * test starts a child process on a busy machine. */
 static const struct bk_meta_config config = {
     .session_timeout = 20 * BK_SECOND,
     .connect_timeout = META_LIMIT,

@@ -78,8 +78,8 @@ test_one_server_silent(void)
 	    "start a silent server");
 	(void)snprintf(hosts, sizeof(hosts), "127.0.0.1:%u,%s",
 	    (unsigned)ntohs(sin.sin_port), zk.address);
-	/* The client starts at a random server. Repeat until the silent server
-	 * has a pending connection. */
+	/* The client tries the servers in random order. Reconnect until it has
+	 * tried the silent server, which then has a pending connection. */
 	do {
 		open_at(&c, hosts, &lasting);
 		is_int(meta_sync(&c), BK_OK, "the working server is found");
@@ -348,9 +348,9 @@ test_other_cluster(void)
 	meta_client_close(&d);
 }
 
-/* The sleep exceeds two thirds of the session timeout, after which ZooKeeper's
- * client considers the server dead unless it reads the waiting response
- * first. */
+/* Block the event loop for over two thirds of the session timeout. ZooKeeper's
+ * client considers a server dead after that much silence, so the connection
+ * survives only if the waiting response is read first. */
 static void
 test_slow_loop(void)
 {

@@ -75,8 +75,9 @@ view_fini(struct view *v)
 	fixture_fini(&v->f);
 }
 
-/* Describe each bookie as "ID:", w and/or r for its lists, and its port or
- * -1. */
+/* Describe each known bookie as "ID:FLAGS" followed by its port, or by -1 if it
+ * has no address. FLAGS has "w" if the bookie is registered as writable, and
+ * "r" if it is registered as read-only. */
 static const char *
 summary(struct view *v)
 {
@@ -154,8 +155,9 @@ test_watch(void)
 	view_fini(&v);
 }
 
-/* A restarted bookie registers as soon as its old node expires, which can be
- * between any two of the reads that the deletion causes. */
+/* When a bookie's registration node is deleted, the client makes several reads
+ * to update its view. A restarted bookie can register again between any two of
+ * those reads, and the client must still learn its address. */
 static void
 test_reregistration(void)
 {

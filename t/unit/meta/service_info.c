@@ -127,7 +127,8 @@ test_unusual_payloads(void)
 	    /* port 70000, and a NUL in the host: both are skipped */
 	    {"32 0d 0a0161 10f0a204 1a0162 220163", "b", BK_OK, 0},
 	    {"32 0b 0a0161 1001 1a0100 220163", "b", BK_OK, 0},
-	    /* with auth, an extension and an unknown property */
+	    /* an endpoint with the optional auth and extensions fields,
+	     * followed by an unknown property */
 	    {"32 11 0a0161 1001 1a0162 220163 2a0164 320165 3a06 0a0161 120162",
 		"b", BK_OK, 1},
 	    {"0a0161", "b", BK_OK, 0},

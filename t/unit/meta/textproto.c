@@ -27,7 +27,8 @@ encodes_to(const ProtobufCMessage *m, struct bk_bytes want, const char *what)
 	bk_buf_fini(&out);
 }
 
-/* Return the message type of an under-replication node, or NULL if not text. */
+/* Return the protobuf message type of the under-replication node at `path`, or
+ * NULL if that node does not hold a message in text format. */
 static const ProtobufCMessageDescriptor *
 type_of(const char *path)
 {
@@ -132,7 +133,11 @@ test_syntax(void)
 {
 	static const struct {
 		const char *text;
-		size_t n; /* expected replicas; 9 means invalid */
+		/*
+		 * The number of replicas that `text` lists, or 9 if `text` must
+		 * be rejected.
+		 */
+		size_t n;
 	} cases[] = {
 	    {"", 0},
 	    {"replica: []", 0},

@@ -346,7 +346,9 @@ test_election(void)
 	ok(fixture_wait(&f) == BK_OK &&
 		strcmp(seen_text, "127.0.0.1:3281") == 0,
 	    "the auditor's name can be read");
-	/* Renew the election while a read of the votes is still pending. */
+	/* Expire the second candidate's session. Delay the next listing of the
+	 * vote nodes, so that the candidate re-enters the election while that
+	 * listing is pending. */
 	loss = (struct fixture_loss){"children", "auditorelection", 1,
 	    {.response_delay = BK_SECOND}};
 	fixture_lose(&f, &loss);

@@ -23,8 +23,11 @@ static struct fake {
 	struct bk_fd *listener;
 	struct bk_fd *peers[PEERS];
 	int fds[PEERS];
-	size_t npeers;        /* connections accepted so far */
-	const char *response; /* NULL stays silent; "" disconnects */
+	size_t npeers; /* connections accepted so far */
+	/*
+	 * The server's reply. If NULL, it never replies; if "", it disconnects.
+	 */
+	const char *response;
 	size_t len;
 	char address[40];
 	int fd;
@@ -165,8 +168,9 @@ test_unusable_servers(void)
 	test_failure(at, &impatient, BK_ESTORE, at,
 	    "the server closed the connection without responding");
 	fake_stop();
-	/* ZooKeeper's client reads the start of these texts as a length above 1 GB.
-	 * With sanitizers, allocating that much can take seconds. */
+	/* ZooKeeper's client reads the first four bytes of the replies below as
+	 * a frame length above 1 GB. With sanitizers, allocating that much can
+	 * take seconds, so these cases use a longer timeout. */
 	at = fake_start(http, sizeof(http) - 1);
 	test_failure(at, &some, BK_ESTORE, at, "not a ZooKeeper server");
 	fake_stop();

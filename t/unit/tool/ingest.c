@@ -1,4 +1,7 @@
-/* ingest.c - tests a signal that arrives after the ingest loop has ended. */
+/*
+ * ingest.c - tests a signal that arrives after the input loop of a writing tool
+ * (tool/stream/ingest.h) has ended.
+ */
 #include "tool/stream/ingest.h"
 
 #include "t/lib/tap.h"
@@ -19,7 +22,8 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	(void)item;
 	(void)ledger_id;
 	(void)id;
-	abort(); /* The target was never opened. */
+	/* Not reached: opening the destination fails in this test. */
+	abort();
 }
 
 static void

@@ -11,13 +11,18 @@
 #define EPOCH INT64_C(1000000)
 #define SMALL 64
 
-/* Entry `e` of ledger `l` is added at the time EPOCH + (l * size + e) * 2. */
+/* A named log of `n` ledgers with `size` entries each. Entry e of ledger l is
+ * added at the time EPOCH + (l * size + e) * 2, in ms. */
 static struct model {
 	size_t n;
 	int64_t size;
 	/* Entry e has no timestamp if untimed[e % SMALL] is true. */
 	bool untimed[SMALL];
-	size_t wrong_first, wrong_end; /* The ledgers with a wrong clock. */
+	/*
+	 * The timestamps in ledgers wrong_first to wrong_end - 1 are off by
+	 * `skew` ms.
+	 */
+	size_t wrong_first, wrong_end;
 	int64_t skew;
 	int64_t requests;
 } model;

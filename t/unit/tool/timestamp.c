@@ -9,7 +9,8 @@
 /* Saturday, 2026-12-26T23:30:00.250Z. In central Europe, it is already Sunday. */
 #define NOW INT64_C(1798327800250)
 #define EUROPE "CET-1CEST,M3.5.0,M10.5.0/3"
-/* In this zone, the clock changes skip and repeat midnight. */
+/* A time zone in which midnight is skipped when daylight saving time begins,
+ * and occurs twice when it ends. */
 #define CUBA "CST5CDT,M3.2.0/0,M11.1.0/1"
 
 static void
@@ -39,7 +40,7 @@ refuses(const char *text, const char *reason)
 		ok(strstr(why, reason) != NULL, "'%s' %s", text, why);
 }
 
-/* Apply parses() or refuses() to each text, with the same expectation. */
+/* Call check(text, want) for each of the texts that follow `want`. */
 #define EACH(check, want, ...) \
 	do { \
 		const char *const texts[] = {__VA_ARGS__, NULL}; \

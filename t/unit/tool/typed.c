@@ -1,6 +1,6 @@
 /*
- * typed.c - tests the reader for hand-written text and the parsers of sizes,
- * times and rights.
+ * typed.c - tests the line reader for manually edited files (base/text.h), and
+ * the parsers of sizes, times and access rights.
  */
 #include "base/text.h"
 #include "crypto/rights.h"
@@ -11,7 +11,7 @@
 #define BYTES(s) ((struct bk_bytes){(const uint8_t *)(s), sizeof(s) - 1})
 
 /* Read the input in chunks of 1 to 5 bytes, and compare the lines with `want`.
- * It has "NUMBER:TEXT|" for each line, and ends with "!" if reading must
+ * `want` has "NUMBER:TEXT|" for each line, and ends with "!" if reading must
  * fail. */
 static void
 reads(struct bk_bytes in, const char *want)
