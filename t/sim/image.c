@@ -288,7 +288,8 @@ has_parent(const struct image *d, const struct dir *dir)
 	return (false);
 }
 
-/* A directory whose parent was not synced may be lost with all its contents. */
+/* Apply a power failure to the directories. A new directory may be lost, with
+ * all its contents, if its parent has not been synced since its creation. */
 static void
 cut_dirs(struct image *d, enum image_loss loss)
 {

@@ -30,8 +30,9 @@ ssize_t image_read(struct file *f, void *data, size_t len, uint64_t offset);
 ssize_t image_write(struct image *d, struct file *f, const void *data,
     size_t len, uint64_t offset);
 int image_allocate(struct image *d, struct file *f, uint64_t size);
-/* Return a mark for the current moment. A sync that is given this mark covers
- * all earlier changes. */
+/* image_mark() returns the current value of the disk's change counter.
+ * image_sync() makes durable the file's changes from before that mark was
+ * taken. */
 uint64_t image_mark(const struct image *d);
 void image_sync(struct file *f, uint64_t mark);
 /* Make only the latest write to the file durable, as O_DSYNC does. */

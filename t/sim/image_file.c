@@ -257,8 +257,8 @@ keep_some(struct image *d, struct file *f, const struct change *c)
 	size_t most = how == 2 ? (size_t)sim_random(d->sim, sectors) : sectors;
 
 	if (how == 0 || c->len == 0)
-		/* Reapply nothing. An empty change only extended the file, so
-		 * its effect on the size is lost. */
+		/* Lose the whole change. A change of length 0 only extended the
+		 * file, and such a change is always lost. */
 		return;
 	for (i = 0; i < most; i++) {
 		size_t at = i * SECTOR;

@@ -24,7 +24,7 @@ enum mutant {
 	MUTANT_LOST_SET,           /* Some metadata updates are dropped. */
 	MUTANT_BATCH_CUT,          /* A bookie drops a batch's last entry. */
 	MUTANT_BATCH_UNFENCED,     /* A fenced bookie accepts batches. */
-	MUTANT_BATCH_IGNORED,      /* An unsupported batch yields success. */
+	MUTANT_BATCH_IGNORED,      /* A batch is acked but not stored. */
 	MUTANT_TIME_CHANGED,       /* A bookie changes the time of an add. */
 	MUTANTS,
 };

@@ -12,8 +12,8 @@
 #include "t/sim/sim_cluster.h"
 
 #define SIM_PAYLOAD_MAX 4096
-/* Whether sim_payload() generates compressible payloads for this writer key.
- * That is true for half of all keys. */
+/* Whether sim_payload() generates compressible payloads from `key`, which is a
+ * writer's payload seed. That is true for half of all keys. */
 #define SIM_COMPRESSIBLE(key) (((key)&8) != 0)
 
 /* Generate the payload of an entry from the writer's key and the entry ID.
@@ -38,8 +38,8 @@ struct sim_writer {
 	 * accept a missing timestamp unless `keeps_times` is set. */
 	int64_t *times;
 	bool keeps_times;
-	/* Called when entries first to w->acked are acknowledged. May be
-	 * NULL. */
+	/* Called when the entries with ids `first` to w->acked are
+	 * acknowledged. May be NULL. */
 	void (*on_acked)(void *arg, const struct sim_writer *w, int64_t first);
 	void *on_acked_arg;
 
@@ -56,15 +56,15 @@ struct sim_writer {
 	bool closed; /* The close callback has run. */
 	enum bk_status close_status;
 	bool ended; /* The writer has finished. */
-	/* Numbers of failed bookies that the writer replaced, and that it
-	 * continued without. */
+	/* `replaced` counts the failed bookies that the writer replaced.
+	 * `without` counts the failed bookies for which it had no spare. */
 	unsigned replaced, without;
 	int64_t replaced_at;
 	char lost[64], spare[64];
 };
 
-/* Create the ledger and start writing. All fields but the parameters must be
- * 0. */
+/* Create the ledger and start writing. The caller sets the parameter fields of
+ * `a` and zeroes all other fields. */
 void sim_writer_start(struct sim_writer *a);
 /* Raise the total number of entries to write, and continue writing. */
 void sim_writer_more(struct sim_writer *a, int64_t entries);

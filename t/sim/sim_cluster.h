@@ -70,12 +70,12 @@ void sim_cluster_free(struct sim_cluster *c);
 
 /* Create a client process that uses the given wire protocol version. */
 struct sim_process *sim_process_new(struct sim_cluster *c, unsigned version);
-/* Suspend a process for ns, as SIGSTOP would. It reconnects to the metadata
- * store cut_ns after it resumes. */
+/* Suspend a process for `ns`, as SIGSTOP would, and disconnect it from the
+ * metadata store. It reconnects `cut_ns` nanoseconds after it resumes. */
 void sim_process_pause(struct sim_process *p, int64_t ns, int64_t cut_ns);
 
-/* Kill (see sim_bookie_kill()) or start a bookie. Its registration follows
- * after registration_lag. */
+/* Kill (see sim_bookie_kill()) or start a bookie. Its registration in the
+ * metadata store is removed or added c->registration_lag ns later. */
 void sim_cluster_kill(struct sim_cluster *c, int bookie, bool lose,
     bool silent);
 void sim_cluster_start(struct sim_cluster *c, int bookie);

@@ -22,7 +22,8 @@ struct log_writer {
 	bool opened, closed, failed;
 	int64_t acked_ledger, acked_entry, acked;
 	int rooms;
-	/* Stored under the custom metadata key "label" of each new ledger. */
+	/* The value to store under the custom metadata key "label" of each new
+	 * ledger. */
 	char label;
 	/* Last entry id of the previous ledger at the time when the newest
 	 * ledger was created, or -2 if there was no previous ledger. */
@@ -40,7 +41,8 @@ struct found {
 	enum bk_chain_state state;
 };
 
-/* Open a named log with a->params. The default quorum sizes are 2. */
+/* Open a named log for writing with a->params. The ensemble size and both
+ * quorums default to 2. */
 enum bk_status writer_open(struct log_writer *a, struct sim_cluster *c,
     const char *name);
 /* Add n entries, waiting up to 10 s after EAGAIN. Return the number added. */

@@ -170,8 +170,8 @@ poll_over(void *arg)
 	parked_free(p);
 }
 
-/* Complete each long poll on the ledger whose known LAC is now out of date. If
- * `all` is set, complete every long poll on the ledger. */
+/* Complete each long poll on the ledger that waits for a LAC that has now been
+ * reached. If `all` is set, complete every long poll on the ledger. */
 static void
 wake(struct sim_bookie *b, const struct sim_ledger *l, bool all)
 {

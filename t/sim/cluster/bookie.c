@@ -303,8 +303,9 @@ report_violation(struct sim_bookie *b, const char *what, int64_t ledger_id,
 	b->watch.broke(b->watch.arg, b, text);
 }
 
-/* A pending disk read. If the process is killed first, the waiting code
- * abandons it and the read callback frees it. */
+/* The state of a disk read that read_one() waits for. If the process is killed
+ * before the read completes, read_one() sets `abandoned` and returns, and the
+ * read's callback frees this structure. */
 struct waiter {
 	struct store_entry entry;
 	bool done;

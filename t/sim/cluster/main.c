@@ -26,8 +26,8 @@
 #include <malloc.h>
 #include <stdlib.h>
 
-/* Seeds within which each mutant must be detected. The hardest one needs
- * several hundred. */
+/* Maximum number of seeds to try until a deliberate bug (mutant) is detected.
+ * The hardest mutant to detect needs several hundred. */
 #define MUTANT_SEEDS 10000
 
 void __wrap_heap_trim(void);

@@ -17,7 +17,8 @@
 
 #define STACK ((size_t)256 * 1024)
 #define WAKE_MAX 20000 /* Maximum ns until a woken thread runs. */
-/* Maximum number of fiber switches that a killed node may need to finish. */
+/* Abort the test if the fibers of a killed node have not ended after this many
+ * context switches. */
 #define SWITCHES_MAX 1000000
 
 struct fiber {

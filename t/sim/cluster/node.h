@@ -37,7 +37,8 @@ struct node {
 struct node *node_new(struct sim *s, struct image *d);
 /* Free a node. All of its fibers must have ended. */
 void node_free(struct node *n);
-/* Suspend the node until the given time, or resume it if that has passed. */
+/* Suspend the node until the given time. A time that has already passed resumes
+ * the node. */
 void node_pause(struct node *n, int64_t until);
 /* Kill a node and run its fibers to completion. Must not be called from a
  * fiber. */
@@ -49,14 +50,16 @@ struct fiber *fiber_current(void);
 
 /* Create a fiber that runs fn(arg) after a short random delay. */
 struct fiber *fiber_new(struct node *n, void (*fn)(void *arg), void *arg);
-/* Sleep while other fibers run. A killed node does not wait for the time. */
+/* Sleep for `ns` while other fibers run. If the node is killed, the sleep ends
+ * at once. */
 void fiber_sleep(int64_t ns);
 /* Wait for fiber_wake() or until the given time (INT64_MAX for no timeout).
- * Return true if the fiber was woken. fiber_waiting() finds the fiber by the
- * address in what. */
+ * Return true if the fiber was woken. `what` is the address of the awaited
+ * object, such as a mutex; fiber_waiting() looks up waiting fibers by it. */
 bool fiber_wait(const void *what, int64_t until);
 void fiber_wake(struct fiber *f);
-/* Return the fiber of n that has waited longest on what, or NULL. */
+/* Return the fiber of `n` that has waited longest on the object `what`, or
+ * NULL. */
 struct fiber *fiber_waiting(const struct node *n, const void *what);
 /* Wait for a fiber to end, and free it. */
 void fiber_join(struct fiber *f);

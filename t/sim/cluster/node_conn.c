@@ -2,8 +2,9 @@
  * node_conn.c - implements lib/loop/conn/conn.h for connections between a node
  * and simulated client processes.
  *
- * The first frame from a process creates a link, which lasts as long as the
- * node. If the link's connection is closed, the next frame opens a new one.
+ * A node is a simulated bookie process. It has one struct link for each client
+ * process, created by that client's first frame and kept until the node ends.
+ * If the link's connection is closed, the next frame opens a new one.
  */
 #include "t/sim/cluster/node_conn.h"
 #include "loop/conn/conn.h"

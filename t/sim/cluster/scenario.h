@@ -23,9 +23,10 @@ enum {
 	SCENARIO_BOOKIE_FAULTS = 1 << 5,
 	/* Other clients recover a ledger while its writer is still running. */
 	SCENARIO_RIVALS = 1 << 6,
-	SCENARIO_FREEZES = 1 << 7,    /* Client processes are suspended. */
-	SCENARIO_CRASHES = 1 << 8,    /* Client processes crash. */
-	SCENARIO_STORE_CUTS = 1 << 9, /* One client loses the metadata store. */
+	SCENARIO_FREEZES = 1 << 7, /* Client processes are suspended. */
+	SCENARIO_CRASHES = 1 << 8, /* Client processes crash. */
+	/* One client is disconnected from the metadata store. */
+	SCENARIO_STORE_CUTS = 1 << 9,
 	SCENARIO_REPAIRING = 1 << 10,
 	SCENARIO_ALL = (1 << 11) - 1,
 };

@@ -174,7 +174,7 @@ __wrap_close(int fd)
 	struct descriptor *e;
 
 	if (fd < FIRST || fd >= FIRST + DESCRIPTORS)
-		return (0); /* The descriptor belongs to a connection. */
+		return (0); /* A simulated connection, not a file. */
 	e = &table[fd - FIRST];
 	if (e->file != NULL)
 		image_close(e->disk, e->file);

@@ -1,7 +1,8 @@
 /*
- * threads.c - implements the pthread and clock calls of a node with fibers.
- * Fibers switch only when they wait or access the disk. A mutex is therefore
- * just an owner field, and is contended only if its owner does disk I/O.
+ * threads.c - implements the pthread and clock calls of a simulated bookie
+ * process (node), using coroutines (fibers) as threads. Fibers switch only when
+ * they wait or access the disk. A mutex is therefore just an owner field, and
+ * is contended only if its owner does disk I/O.
  */
 #include "t/sim/cluster/node.h"
 

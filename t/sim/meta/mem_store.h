@@ -30,7 +30,10 @@ struct event {
 	struct client *client;
 	enum call_kind kind;
 	int64_t due;
-	bool responded; /* Executed; the response is in transit. */
+	/*
+	 * The server has executed the request, and the response is in transit.
+	 */
+	bool responded;
 	struct mem_plan plan;
 
 	/* The request. */

@@ -239,7 +239,7 @@ notify_removed(struct mem_tree *t, const struct node *n, const char *prefix)
 	parent_changed(t, n);
 }
 
-/* Operations. Each stores in *u how to roll it back. */
+/* Functions that apply one operation and store its rollback state in *u. */
 
 static enum bk_status
 do_create(struct mem_tree *t, const struct bk_meta_op *op, uint64_t session,

@@ -27,8 +27,9 @@ void mem_store_free(struct mem_store *s);
 struct bk_meta *mem_client_new(struct mem_store *s, bk_meta_state_cb *on_state,
     void *arg);
 
-/* Run a store that has its own clock until no event remains, until *done (whose
- * value is returned), or for ns nanoseconds. */
+/* Run the events of a store that has its own clock. mem_store_run() stops when
+ * no event remains. mem_store_run_until() also stops when *done is true, and
+ * returns *done. mem_store_run_for() runs for `ns` nanoseconds. */
 void mem_store_run(struct mem_store *s);
 bool mem_store_run_until(struct mem_store *s, const bool *done);
 void mem_store_run_for(struct mem_store *s, int64_t ns);
