@@ -61,8 +61,9 @@ start(const struct workspace *s, bool recorded)
 }
 
 /* Wait until the idle bookie's journal has had only IDLE_SEGMENTS segments for
- * a second. After SHRINK_DUE polls, also accept one extra segment: if all
- * unflushed records fit into one segment, the bookie keeps it for minutes. */
+ * a second. If all unflushed records fit into one segment, the bookie keeps
+ * that segment for minutes. After SHRINK_DUE polls, one extra segment is
+ * therefore accepted. */
 static void
 await_shrink(const struct workspace *s, const struct paths *p)
 {
@@ -86,8 +87,8 @@ await_shrink(const struct workspace *s, const struct paths *p)
 	}
 }
 
-/* Kill the bookie at a moment when its recording is complete; see shim.c. Return
- * its wait status. */
+/* Kill the bookie and return its wait status. Lock the recording file first, so
+ * that the bookie cannot die between making a change and recording it. */
 static int
 kill_recorded(const struct workspace *s, pid_t pid)
 {

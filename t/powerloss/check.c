@@ -186,8 +186,8 @@ have_read(void *arg, struct store_entry *entry)
 	r->done = true;
 }
 
-/* Check that an entry is intact if it exists, and that it exists if must is
- * set. */
+/* Read an entry and check its contents. A failed read is an error only if
+ * `must` is true. */
 static void
 check_entry(struct opened *o, int64_t ledger_id, int64_t entry_id, bool must)
 {

@@ -23,10 +23,10 @@ struct bookie_dirs {
 	const char *journal, *ledgers;
 };
 
-/* Open ledger storage in this process. Check that it has everything
- * acknowledged within the first size bytes of the recording, returns no wrong
- * data, accepts new entries, and still has all of them after reopening. Exits
- * the process. */
+/* Open the ledger storage in this process, check it, and exit. The storage must
+ * have everything that was acknowledged before the recording exceeded `size`
+ * bytes, and must return no wrong data. It must also accept new entries, and
+ * still have all entries after it is reopened. */
 void check_store(const struct bookie_dirs *dirs, const struct acks *p,
     size_t size);
 /* Check the acknowledged entries and fences through a bookie's Unix socket. */

@@ -103,8 +103,8 @@ struct load {
 	int64_t ledgers[LEDGERS]; /* IDs of the ledgers being written. */
 	int64_t next_entry[LEDGERS];
 	int64_t next_ledger;
-	/* Indexed by transaction id, counted from first_txn_id: the LAC that a
-	 * WRITE_LAC request sent, or the last entry id of a batch. */
+	/* ids[txn_id - first_txn_id] is the LAC that a WRITE_LAC request sent,
+	 * or the last entry id of a batch add. */
 	int64_t *ids;
 	uint64_t first_txn_id;
 	struct bk_zstd zstd;

@@ -194,7 +194,8 @@ struct check_args {
 	size_t size;
 };
 
-/* Return a node that differs from its state after n changes, or -1 if none. */
+/* Compare the store with the state expected after the first `n` changes. Return
+ * the index of the first node that differs, or -1 if none does. */
 static int
 differs(struct meta_client *m, int n)
 {

@@ -14,7 +14,8 @@ struct recording;
 /* Read a recording; ends the program if it cannot be read. */
 struct recording *recording_read(const char *path);
 void recording_free(struct recording *r);
-/* Return the number of records, or the size in bytes of the first n. */
+/* recording_count() returns the number of records. recording_bytes() returns
+ * the size in bytes of the first `n` records. */
 size_t recording_count(const struct recording *r);
 size_t recording_bytes(const struct recording *r, size_t n);
 

@@ -70,8 +70,9 @@ resolve(int at, const char *path, char full[PATH_MAX])
 	return (full);
 }
 
-/* Keep other threads from recording, and the test from killing this process. The
- * test takes the file lock before it sends SIGKILL. */
+/* Lock the recording. The mutex excludes other threads. The file lock keeps the
+ * test from killing this process during a change, because the test takes that
+ * lock before it sends SIGKILL. */
 static void
 lock_recording(void)
 {
