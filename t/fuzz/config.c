@@ -29,9 +29,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char why[256];
 
 	/*
-	 * Skip an input that might include a file from another directory. Such
-	 * an input has a "/" or "~", and the word "include". Testing for the
-	 * letter U finds that word in any letter case and encoding.
+	 * Skip an input that might include a file from another directory. That
+	 * needs the word "include" and a "/" or "~". The word may be in any
+	 * letter case, and in UTF-8 or UTF-16, so look only for its letter "u".
 	 */
 	if ((memchr(data, 'u', size) != NULL ||
 		memchr(data, 'U', size) != NULL) &&

@@ -21,7 +21,7 @@ require(bool holds)
 		abort();
 }
 
-/* Check that the first and the second encoding are identical. */
+/* Abort unless the two buffers have the same contents. */
 static void
 same(const struct bk_buf *a, const struct bk_buf *b)
 {
