@@ -15,6 +15,8 @@
  * 	register ID     register a bookie until the process is killed
  * 	follow N        print the bookies as ID:w, ID:r or ID:wr,
  * 	                and again after each of N changes
+ *
+ * ROOT is the path of the cluster's root node, taken from the URI CLUSTER.
  */
 #include "loop/core/loop.h"
 #include "meta/bookie/registry.h"
