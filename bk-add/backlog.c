@@ -361,9 +361,9 @@ report_late_write(struct backlog *b, uint64_t inode, int64_t old_size,
 		b->previous_size = new_size;
 	b->lost = true;
 	bk_log(BK_LOG_WARNING,
-	    "%s: lines are missing from the log: the application still "
-	    "writes to the rotated file, after byte %" PRId64
-	    "; make it reopen its log file at each rotation",
+	    "%s: new lines were not stored, because an application still "
+	    "writes to the rotated file, after byte %" PRId64 "; make the "
+	    "application reopen the file after rotation",
 	    b->path, old_size);
 }
 

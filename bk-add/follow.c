@@ -93,10 +93,10 @@ skip_file(struct follow *f, const struct location *at, int64_t offset)
 	} else {
 		f->files.lost = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log or repeated: the "
-		    "file that was read up to byte %" PRId64 " was edited, "
-		    "truncated, compressed or deleted; storing its newer "
-		    "versions from the beginning",
+		    "%s: lines may be missing from the log or repeated: "
+		    "cannot resume at byte %" PRId64 " of the input file, "
+		    "which was edited, truncated, compressed or deleted; "
+		    "storing its newer versions from the beginning",
 		    f->o->resume, offset);
 	}
 }

@@ -155,8 +155,8 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 			    source);
 		} else if (stalled) {
 			bk_log(BK_LOG_ERROR,
-			    "%s: standard output is not being read; "
-			    "moving cursor %s past the unread entries, "
+			    "%s: standard output is not being read; moving "
+			    "cursor %s past the entries still buffered there, "
 			    "so the next run will skip them",
 			    source, run->o->cursor);
 			prune(c, output_written(run->out));

@@ -19,9 +19,10 @@ dead_letter_allowed(struct dead_letter_log *log, const struct topic *t)
 		return (true);
 	if (!log->loop_reported)
 		bk_log(BK_LOG_WARNING,
-		    "%s: messages of the dead-letter topic itself are retried "
-		    "without limit; to move them, give --dead-letter another "
-		    "topic",
+		    "%s: failed messages from the dead-letter topic itself "
+		    "are retried indefinitely; to avoid this, set "
+		    "--dead-letter to a topic that this process does not "
+		    "consume",
 		    dead);
 	log->loop_reported = true;
 	return (false);

@@ -445,8 +445,8 @@ on_acks(void *arg)
 
 	if (ack_fd_ended(o->acks) && awaits_ids(o)) {
 		bk_log(BK_LOG_ERROR,
-		    "--ack descriptor %d: closed before all message ids "
-		    "were returned; messages not acknowledged: %zu",
+		    "--ack descriptor %d: closed before the consumer had "
+		    "acknowledged all messages; unacknowledged messages: %zu",
 		    run_of(o)->o->ack_fd, ack_fd_pending(o->acks));
 		o->failed = true;
 		run_end(run_of(o), EX_TEMPFAIL);

@@ -318,8 +318,8 @@ forget_renamed(struct check *k)
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);
 	bk_log(BK_LOG_ERROR,
-	    "bookie %s: cannot remove the metadata left by an earlier "
-	    "bookie with this id, if any: %s",
+	    "bookie %s: cannot clear old rename records for this id from the "
+	    "metadata store: %s",
 	    k->subject->bookie_id, bk_status_text(status));
 	return (status);
 }

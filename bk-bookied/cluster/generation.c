@@ -38,9 +38,9 @@ finish(const char *bookie_id, enum bk_status status)
 		return (BK_OK);
 	if (status != BK_ECANCELED)
 		bk_log(BK_LOG_WARNING,
-		    "bookie %s: cannot read or write the counter in the "
-		    "metadata store that detects data directories "
-		    "restored from an old backup: %s",
+		    "bookie %s: cannot access its generation counter in the "
+		    "metadata store (used to detect outdated data "
+		    "directories): %s",
 		    bookie_id, bk_status_text(status));
 	return (status);
 }

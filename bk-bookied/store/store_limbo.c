@@ -104,10 +104,9 @@ store_limbo_range(struct store *s, int64_t low, int64_t high)
 		s->events.entered_limbo(s->arg, low, high);
 	if (r.n > 0)
 		bk_log(BK_LOG_ERROR,
-		    "ledgers %" PRId64 " to %" PRId64 ": %zu of these "
-		    "ledgers are now in limbo, because this bookie may "
-		    "have lost some of their entries; run 'bk-ledger "
-		    "replicate'",
+		    "ledgers %" PRId64 " to %" PRId64 ": %zu of these ledgers "
+		    "may have lost entries on this bookie and are now in "
+		    "limbo; repair them with 'bk-ledger replicate'",
 		    low, high, r.n);
 }
 

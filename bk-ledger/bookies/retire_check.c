@@ -217,8 +217,8 @@ check_ledgers(const struct scan *scan, const struct retire_check *c)
 	if (scan->no_spare >= 0) {
 		bk_log(c->severity,
 		    "bookie %s: cannot be retired: ledger %" PRId64 " has no "
-		    "spare bookie to move to; start another writable bookie "
-		    "first",
+		    "spare bookie to take over its replicas; start another "
+		    "writable bookie first",
 		    c->bookie, scan->no_spare);
 		return (EX_UNAVAILABLE);
 	}

@@ -88,7 +88,8 @@ restored_mark_all(struct bk_session *s)
 	return (status == BK_OK ?
 		EX_OK :
 		bk_session_fail(status,
-		    "cannot mark the open ledgers as restored"));
+		    "cannot flag the metadata of open ledgers as coming "
+		    "from a backup"));
 }
 
 static enum bk_update

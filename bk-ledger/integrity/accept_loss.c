@@ -139,9 +139,9 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	code = repair_batch_run(s, &ledger_id, 1, &o);
 	if (code != EX_OK && gave_up)
 		bk_log(BK_LOG_ERROR,
-		    "ledger %" PRId64 ": the lost entries were recorded in "
-		    "its metadata, but the repair is incomplete; fix the "
-		    "error above and run this command again",
+		    "ledger %" PRId64 ": entries were marked as lost, but the "
+		    "repair of the ledger did not finish; fix the error above "
+		    "and run this command again",
 		    ledger_id);
 	return (code);
 }

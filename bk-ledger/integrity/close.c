@@ -149,10 +149,10 @@ accept_loss_in_ledger(struct bk_session *s, const char *operand)
 		return (bk_session_fail(status, "ledger %s", operand));
 	if (ownership_find_shard(s, t.ledger_id, &m) != NULL)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %s: belongs to a hub and may store "
-		    "subscriptions, which would be lost with its "
-		    "entries; before publishing resumes, recreate each "
-		    "subscription with 'hub-sub -s NAME -c 0 TOPIC'",
+		    "ledger %s: belongs to a hub, so losing its entries may "
+		    "delete subscriptions; before publishing resumes, "
+		    "recreate each subscription with 'hub-sub -s NAME -c 0 "
+		    "TOPIC'",
 		    operand);
 	bk_ledger_meta_fini(&m);
 	bk_confirm(opt.yes,

@@ -200,8 +200,9 @@ truncate_ledgers(struct bk_session *s, const char *name,
 	if (unmet == NULL)
 		return (EX_OK);
 	bk_log(BK_LOG_WARNING,
-	    "%s: cannot meet --%s, because ledger %lld is still open; "
-	    "try again later, or store the limit with 'bk-ledger set'",
+	    "%s: cannot meet --%s, because ledger %lld is still open and "
+	    "cannot be deleted; try again later, or set automatic retention "
+	    "with 'bk-ledger set'",
 	    name, unmet, (long long)ledgers[n - 1].ledger_id);
 	if (!opt.dry_run &&
 	    (strcmp(unmet, "older") == 0 || strcmp(unmet, "size") == 0))

@@ -187,9 +187,9 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 	    start_history(&s->replay, topic, consumed) != BK_OK)
 		return (BK_ENOMEM);
 	bk_log(BK_LOG_WARNING,
-	    "shard %" PRIu32 ": a topic's name was in a lost ledger entry, "
-	    "so the topic was renamed; read its messages with 'hub-sub "
-	    "-s lost+found %s'",
+	    "shard %" PRIu32 ": the ledger entry that stored a topic's name "
+	    "is lost, so the topic was renamed; read its messages with "
+	    "'hub-sub -s lost+found %s'",
 	    shard, text);
 	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
 }

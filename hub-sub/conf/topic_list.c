@@ -108,8 +108,8 @@ end_list(struct topic_list *l)
 {
 	if (l->suspects > SUSPECTS_NAMED)
 		bk_log(BK_LOG_WARNING,
-		    "%s: %zu lines that look like comments were read as topics; "
-		    "only the first %d are shown",
+		    "%s: %zu lines that look like comments were read as topic "
+		    "names; only the first %d were reported",
 		    file_name(l), l->suspects, SUSPECTS_NAMED);
 	l->suspects = 0;
 	return (LIST_END);

@@ -129,8 +129,8 @@ bk_format_scan(const struct bk_format *f, struct bk_bytes line,
 	if (line.len < begin.len ||
 	    (begin.len > 0 && memcmp(line.data, begin.data, begin.len) != 0)) {
 		(void)snprintf(problem, sizeof(problem),
-		    "input does not match the format: it does not start "
-		    "with the literal text that begins the format");
+		    "input does not match the format: missing the literal "
+		    "text before the format's first token");
 		return (-1);
 	}
 	line.data += begin.len;

@@ -549,9 +549,9 @@ copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
 	while (r == 0 && !in->eof) {
 		if (stream && !ops->wait(arg, in->fd)) {
 			bk_log(BK_LOG_ERROR,
-			    "%s: stopped waiting for the end of this "
-			    "input; the data not yet read is missing "
-			    "from the --unacked file",
+			    "%s: stopped waiting for the end of the input, so "
+			    "the --unacked file is incomplete; resend that "
+			    "file, then the unread input",
 			    source_name(in, in->source));
 			break;
 		}
@@ -595,16 +595,16 @@ try_hand_over(const struct bk_input *in)
 		return (true);
 	if (is_stdin(&st) && bk_is_sole_reader()) {
 		bk_log(BK_LOG_WARNING,
-		    "%s: no other process reads this pipe, so its unread "
-		    "data would be lost at exit; saving the rest in the "
-		    "--unacked file for a retry",
+		    "%s: stopping before the end of the input; saving the "
+		    "rest in the --unacked file, because data left in this "
+		    "pipe would be lost",
 		    name);
 		return (false);
 	}
 	bk_log(BK_LOG_ERROR,
-	    "%s: the unread input is not in the --unacked file and "
-	    "remains in the pipe or socket; to store it, start another "
-	    "writer on that pipe or socket",
+	    "%s: stopping before the end of the input; the rest stays in the "
+	    "pipe or socket, not in the --unacked file; to store it, start "
+	    "another writer on the same input",
 	    name);
 	return (true);
 }
