@@ -10,7 +10,8 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
-#define FILL_STEP (1024 * 1024)
+/* The size of each write of disk_fill(). A journal sync may have to wait for one. */
+#define FILL_STEP (128 * 1024)
 
 /* The statfs(2) magic numbers of copy-on-write file systems that linux/magic.h
  * may not define. */
@@ -194,7 +195,7 @@ allocate(int fd, uint64_t size)
 }
 
 int
-disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
+disk_fill(int fd, uint64_t size, struct pace *pace, const atomic_bool *cancel)
 {
 	/* A const array of zeros would take space in the executable. This array
 	 * is not const, so it goes in the BSS. */
@@ -208,6 +209,7 @@ disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 		size_t n =
 		    size - at < FILL_STEP ? (size_t)(size - at) : FILL_STEP;
 
+		pace_wait(pace, at);
 		if (cancel != NULL && atomic_load(cancel)) {
 			errno = ECANCELED;
 			return (-1);

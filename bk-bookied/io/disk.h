@@ -9,6 +9,8 @@
 #ifndef BOOKIE_DISK_H
 #define BOOKIE_DISK_H
 
+#include "bk-bookied/io/pace.h"
+
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -44,10 +46,10 @@ ssize_t disk_read_direct(int fd, void *data, size_t len, uint64_t offset);
  * kernel may have dropped the data and report success the second time. */
 int disk_sync(int fd);
 
-/* Allocate size bytes and fill them with zeros, without syncing. Writing one
- * MiB at a time keeps the disk's queue short. Fail with ECANCELED once *cancel
- * is true; cancel may be NULL. */
-int disk_fill(int fd, uint64_t size, const atomic_bool *cancel);
+/* Allocate size bytes and fill them with zeros, without syncing, as fast as `pace`
+ * allows. Fail with ECANCELED once *cancel is true. Either pointer may be NULL. */
+int disk_fill(int fd, uint64_t size, struct pace *pace,
+    const atomic_bool *cancel);
 
 /* Write "dir/name" to path. Fail with ENAMETOOLONG if it exceeds PATH_MAX. */
 int disk_path(char *path, const char *dir, const char *name);

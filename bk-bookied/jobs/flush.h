@@ -6,10 +6,14 @@
 #define BOOKIE_FLUSH_H
 
 #include "bk-bookied/files/index.h"
-#include "bk-bookied/jobs/pace.h"
+#include "bk-bookied/io/pace.h"
 #include "bk-bookied/table/memtable.h"
 
 #include <stdint.h>
+
+/* The pace of a flush, relative to the growth of the active memtable. If the disk is
+ * fast enough, the flush ends before the active memtable is half full. */
+#define FLUSH_SPEEDUP 2
 
 struct flushed {
 	struct index *index;

@@ -35,6 +35,7 @@ update_segment_end(struct journal *j)
 
 	assert(slot->segment == j->current && slot->batch.records > 0);
 	journal_count_written(j, end - j->current->end);
+	spares_count_written(j->spares, end - j->current->end);
 	j->current->end = end;
 	assert(j->current->end <= j->current->size);
 }

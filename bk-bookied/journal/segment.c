@@ -148,7 +148,8 @@ write_header(const struct segment *s, bool one_by_one)
 
 /* Create the file under its temporary name, fill it and write the headers. */
 static int
-make_file(struct segment *s, const char *unfinished, const atomic_bool *cancel)
+make_file(struct segment *s, const char *unfinished, struct pace *pace,
+    const atomic_bool *cancel)
 {
 	char path[PATH_MAX];
 
@@ -157,14 +158,14 @@ make_file(struct segment *s, const char *unfinished, const atomic_bool *cancel)
 	s->fd = disk_open(path, O_RDWR | O_CREAT | O_TRUNC, 0600);
 	if (s->fd == -1)
 		return (-1);
-	if (disk_fill(s->fd, s->size, cancel) == -1)
+	if (disk_fill(s->fd, s->size, pace, cancel) == -1)
 		return (-1);
 	return (write_header(s, false));
 }
 
 struct segment *
 segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
-    uint32_t version, const atomic_bool *cancel)
+    uint32_t version, struct pace *pace, const atomic_bool *cancel)
 {
 	char unfinished[SEGMENT_NAME], name[SEGMENT_NAME];
 	struct segment *s = segment_new(dir, epoch);
@@ -177,7 +178,7 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 	s->size = size & ~(uint64_t)(BATCH_BLOCK - 1);
 	unfinished_name(epoch, unfinished);
 	segment_name(epoch, name);
-	if (make_file(s, unfinished, cancel) == 0 &&
+	if (make_file(s, unfinished, pace, cancel) == 0 &&
 	    disk_rename(dir, unfinished, name) == 0)
 		return (s);
 	error = errno;

@@ -12,6 +12,7 @@
 
 #include "base/status.h"
 #include "bk-bookied/io/manifest.h"
+#include "bk-bookied/io/pace.h"
 #include "bk-bookied/journal/batch.h"
 
 #include <bsd/sys/queue.h>
@@ -76,10 +77,10 @@ struct segment {
 TAILQ_HEAD(segment_list, segment);
 
 /* Create a segment file, fill it with zeros and durably give it its final name.
- * Return NULL with errno set on failure. Setting *cancel makes the call fail
- * with ECANCELED; `cancel` may be NULL. */
+ * Return NULL with errno set on failure. `pace` and `cancel` are passed to disk_fill(). */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
-    uint64_t base, uint32_t version, const atomic_bool *cancel);
+    uint64_t base, uint32_t version, struct pace *pace,
+    const atomic_bool *cancel);
 /* Write a batch, bypassing the page cache. The buffer address, len and offset must be
  * multiples of BATCH_BLOCK. Return 0, or -1 with errno set. */
 int segment_write(struct segment *s, const void *batch, size_t len,

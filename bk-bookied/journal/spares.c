@@ -3,11 +3,12 @@
  *
  * The thread keeps SPARES_RESERVE + 1 empty segments ready. A segment that the
  * journal no longer needs is recycled under a new epoch. The segment is removed
- * instead if it is smaller than new segments or larger than the limit, if
+ * instead if it is much smaller than new segments or larger than the limit, if
  * enough segments are ready, or if the file system is copy-on-write.
  *
  * The size of new segments doubles whenever the journal fills a segment within
- * a second, and returns to the minimum when the pool is trimmed.
+ * a second, and returns to the minimum when the pool is trimmed. New segments are
+ * filled at a limited pace, unless an append is waiting for one.
  */
 #include "bk-bookied/journal/spares.h"
 #include "base/log.h"
@@ -29,6 +30,12 @@
 #define READY_MAX 8
 #define RETRY_SECONDS 1 /* Delay after failing to create a segment. */
 #define SHORT_LIFE INT64_C(1000000000)
+/* A new segment is filled this many times as fast as the journal grows. It can be
+ * twice as large as the current segment, and must be ready before that one is full. */
+#define FILL_SPEEDUP 4
+/* New segments may be this many times as large as a segment that is recycled. Removing
+ * the smaller segment instead would delay syncs on a disk that discards free blocks. */
+#define RECYCLE_RATIO 4
 
 struct spares {
 	struct spares_config config;
@@ -37,7 +44,8 @@ struct spares {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
 	atomic_bool stop;
-	bool full; /* Creating a segment failed and will be retried. */
+	struct pace pace; /* Limits the speed of filling new segments. */
+	bool full;        /* Creating a segment failed and will be retried. */
 	/* A released segment cannot be recycled or removed for now, because
 	 * removing its manifest record failed. */
 	bool is_stuck;
@@ -224,8 +232,9 @@ create_in_next_dir(struct spares *p, uint64_t size, uint64_t number)
 		const char *dir = p->config.dirs[p->next_dir];
 
 		p->next_dir = (p->next_dir + 1) % p->config.ndirs;
+		pace_begin(&p->pace, FILL_SPEEDUP, bk_clock_now());
 		s = segment_create(dir, size, p->next_epoch++, number,
-		    segment_version(p), &p->stop);
+		    segment_version(p), &p->pace, &p->stop);
 		s = commit(p, s);
 		if (s == NULL && errno != ECANCELED && !is_transient(errno)) {
 			fail(p, "journal: %.128s: cannot create a segment: %s",
@@ -294,6 +303,7 @@ note_ready(struct spares *p, struct segment *s)
 	TAILQ_INSERT_TAIL(&p->ready, s, link);
 	p->nready++;
 	p->full = false;
+	p->pace.is_urgent = false;
 }
 
 static bool
@@ -330,8 +340,8 @@ is_worth_keeping(const struct spares *p, const struct segment *s)
 	 * SPARES_RESERVE spare segments are ready. */
 	if (p->full || (p->nready < SPARES_RESERVE && s->size >= p->size))
 		return (true);
-	return (
-	    !p->trims && s->size >= p->size && s->size <= p->config.size_max);
+	return (!p->trims && s->size >= p->size / RECYCLE_RATIO &&
+	    s->size <= p->config.size_max);
 }
 
 /* Recycle or remove the oldest released segment. Return false if that is not
@@ -549,11 +559,18 @@ void
 spares_request(struct spares *p, uint64_t bytes)
 {
 	(void)pthread_mutex_lock(&p->lock);
+	p->pace.is_urgent = true;
 	if (bytes > p->wanted) {
 		p->wanted = bytes;
 		(void)pthread_cond_signal(&p->cond);
 	}
 	(void)pthread_mutex_unlock(&p->lock);
+}
+
+void
+spares_count_written(struct spares *p, uint64_t bytes)
+{
+	p->pace.added += bytes;
 }
 
 void

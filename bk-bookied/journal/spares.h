@@ -72,8 +72,12 @@ struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
  * pool that spares_trim() began, so that those segments stay available. */
 uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
 /* Until the next spares_trim(), keep at least `bytes` bytes of empty segments
- * ready, in addition to the reserved segments. */
+ * ready, in addition to the reserved segments. Call this when an append has to wait:
+ * the next segment is then filled at full speed. */
 void spares_request(struct spares *p, uint64_t bytes);
+/* Report that the journal has written `bytes` more bytes. The journal's growth sets
+ * the pace at which new segments are filled. */
+void spares_count_written(struct spares *p, uint64_t bytes);
 /* Change the maximum size of new and recycled segments. */
 void spares_limit(struct spares *p, uint64_t size_max);
 /* Shrink the pool to SPARES_RESERVE + 1 segments of the minimum size. Recycled

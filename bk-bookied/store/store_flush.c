@@ -204,7 +204,8 @@ flush_start(void *arg)
 
 	discard_removed(f);
 	f->dir = space_choose(f->s->space);
-	pace_begin(&f->pace, memtable_bytes(f->s->active), bk_clock_now());
+	pace_update(&f->pace, memtable_bytes(f->s->active));
+	pace_begin(&f->pace, FLUSH_SPEEDUP, bk_clock_now());
 	if (bk_worker_thread_submit(f->s->writer, &f->job, true) == -1)
 		bk_timer_set(f->retry, RETRY_AFTER);
 }

@@ -58,8 +58,8 @@ journal(void)
 {
 	static const uint8_t key[BATCH_KEY] = "0123456789abcde";
 	static uint8_t bytes[BATCH_MAX];
-	struct segment *s = need(
-	    segment_create(dir, SEGMENT_SIZE_MIN, 7, 3, SEGMENT_VERSION, NULL));
+	struct segment *s = need(segment_create(dir, SEGMENT_SIZE_MIN, 7, 3,
+	    SEGMENT_VERSION, NULL, NULL));
 	struct batch b;
 
 	segment_free(s);

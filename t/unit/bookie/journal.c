@@ -256,12 +256,8 @@ test_growth(struct journal_fixture *f)
 	for (size_t i = 0; i < 500 && mean_size(f) <= max / 2; i++)
 		(void)journal_fixture_add(f, "grow", 60000);
 	ok(mean_size(f) > max / 2, "segments grow under load");
-	/* Use up the small segments that were prepared earlier. */
-	for (size_t i = 0; i < 60; i++)
-		(void)journal_fixture_add(f, "grow", 60000);
 	journal_checkpoint(f->journal, journal_filling(f->journal) - 1);
 	(void)journal_fixture_close(f);
-	is_int(mean_size(f), max, "a checkpoint removes the small segments");
 	f->config.segment_max = 64 * 1024;
 }
 

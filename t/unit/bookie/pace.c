@@ -1,8 +1,8 @@
 /*
- * pace.c - tests how a memtable flush spreads its writes over time, with a
+ * pace.c - tests how a background job spreads its writes over time, with a
  * simulated clock.
  */
-#include "bk-bookied/jobs/pace.h"
+#include "bk-bookied/jobs/flush.h"
 #include "loop/core/loop.h"
 #include "t/lib/tap.h"
 
@@ -21,10 +21,11 @@ static int64_t
 flush_ms(size_t rate, int64_t add_ms)
 {
 	size_t filled = EMPTY, written = 0;
-	struct pace p;
+	struct pace p = {0};
 	int64_t ms;
 
-	pace_begin(&p, filled, START);
+	pace_update(&p, filled);
+	pace_begin(&p, FLUSH_SPEEDUP, START);
 	for (ms = 0; written < MEMTABLE; ms++) {
 		if (ms < add_ms)
 			filled += rate;
@@ -34,6 +35,19 @@ flush_ms(size_t rate, int64_t add_ms)
 			written += EXTENT;
 	}
 	return (ms);
+}
+
+static void
+test_urgent(void)
+{
+	struct pace p = {0};
+
+	tap_case("an urgent job runs at full speed although adds arrive");
+	pace_begin(&p, FLUSH_SPEEDUP, START);
+	pace_update(&p, EXTENT);
+	ok(pace_is_ahead(&p, MIB, START), "a job that is ahead waits");
+	p.is_urgent = true;
+	ok(!pace_is_ahead(&p, MIB, START), "it continues once it is urgent");
 }
 
 int
@@ -60,5 +74,6 @@ main(void)
 	tap_case("a flush runs at full speed soon after adds stop");
 	ms = flush_ms(1024, 100);
 	ok(ms > 100 && ms <= 200, "the flush takes %" PRId64 " ms", ms);
+	test_urgent();
 	return (tap_done());
 }

@@ -1,8 +1,8 @@
 /*
- * spares.c - tests that the thread that prepares journal segments misses no
- * request.
+ * spares.c - tests the thread that prepares journal segments.
  */
 #include "bk-bookied/journal/spares.h"
+#include "bk-bookied/io/disk.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 
@@ -77,32 +77,81 @@ changed(void *arg)
 	take_at_unlock = !has_taken;
 }
 
-int
-main(void)
+static void
+ignore_change(void *arg)
 {
-	char dir[PATH_MAX];
-	const char *dirs[] = {dir};
-	struct spares_config config = {.dirs = dirs,
+	(void)arg;
+}
+
+/* Start a pool that creates segments of `size` bytes in the directory *dir. */
+static void
+start(const char *const *dir, uint64_t size, void (*on_change)(void *))
+{
+	struct spares_config config = {.dirs = dir,
 	    .ndirs = 1,
 	    .size_min = SEGMENT_SIZE_MIN,
-	    .size_max = SEGMENT_SIZE_MIN,
-	    .size = SEGMENT_SIZE_MIN,
-	    .next_epoch = 1,
+	    .size_max = size,
+	    .size = size,
+	    .next_epoch = 2,
 	    .number = 1,
-	    .changed = changed};
+	    .changed = on_change};
 
+	spares = spares_new(&config);
+	if (spares == NULL || spares_start(spares) == -1)
+		err(1, "%s", *dir);
+}
+
+static void
+test_refill(const char *dir)
+{
 	tap_case(
 	    "the spares thread notices a segment taken as it becomes idle");
-	test_dir_make(dir, sizeof(dir));
-	spares = spares_new(&config);
-	if (sodium_init() == -1 || spares == NULL || spares_start(spares) == -1)
-		err(1, "%s", dir);
+	start(&dir, SEGMENT_SIZE_MIN, changed);
 	for (int i = 0; i < 6000 && !is_refilled; i++)
 		(void)poll(NULL, 0, 10);
 	ok(is_refilled,
 	    "a segment that is taken as the thread becomes idle is replaced");
 	spares_stop(spares);
 	spares_free(spares);
+}
+
+/* Release a segment of the minimum size to a pool whose new segments are `ratio`
+ * times as large. Return whether the pool recycles the segment. */
+static bool
+is_recycled(const char *dir, uint64_t ratio)
+{
+	struct segment *s = segment_create(dir, SEGMENT_SIZE_MIN, 1, 1,
+	    SEGMENT_VERSION_UNLISTED, NULL, NULL);
+	bool found = false;
+
+	if (s == NULL)
+		err(1, "%s", dir);
+	start(&dir, ratio * SEGMENT_SIZE_MIN, ignore_change);
+	spares_release(spares, s);
+	spares_stop(spares);
+	while ((s = spares_take(spares, true, 1)) != NULL) {
+		found = found || s->is_recycled;
+		(void)segment_remove(s);
+	}
+	spares_free(spares);
+	return (found);
+}
+
+int
+main(void)
+{
+	char dir[PATH_MAX];
+
+	if (sodium_init() == -1)
+		errx(1, "cannot initialize libsodium");
+	test_dir_make(dir, sizeof(dir));
+
+	tap_case("a growing journal recycles all but its smallest segments");
+	is_int(is_recycled(dir, 4), disk_overwrites_in_place(dir),
+	    "a segment of a quarter of the new size is recycled");
+	ok(!is_recycled(dir, 8), "a smaller segment is removed");
+
+	test_refill(dir);
 	test_dir_remove(dir);
 	return (tap_done());
 }
