@@ -49,14 +49,16 @@ uncache_and_settle() {
 }
 
 # Adds run while four readers read an uncached backlog. The reference is a raw commit
-# loop beside a raw read of the same files, because the disk delays that too.
+# loop beside a raw read of the same files, because the disk delays that too. The raw
+# read bypasses the page cache: filling the cache can stall a virtual disk for 0.3 s,
+# which would make the reference too easy to beat.
 measure_backlog() {
 	local a=() b=() read=() i rate readers first
 	reset_servers
 	start_bookie b1
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(($(half_speed) / 2))
-	for i in 1 2 3; do
+	for i in 1 2 3 4 5; do
 		uncache_and_settle b1
 		readers=()
 		for first in 2000 2100 2200 2300; do
@@ -68,9 +70,9 @@ measure_backlog() {
 		    -o 1000000 "$address" | third)")
 		read+=($(($(received "${readers[@]}") / 10)))
 		stop "${readers[@]}"
-		[ "$i" != 3 ] || break
 		uncache_and_settle b1
-		find "$dir/b1" -name '*.log' -exec cat {} + >/dev/null &
+		find "$dir/b1" -name '*.log' -exec dd if={} of=/dev/null bs=1M \
+		    iflag=direct status=none \; &
 		readers=($!)
 		b+=("$("$tools/journal_raw" "$dir/raw" 128 $((rate * 10)) "$rate" |
 		    third)")
