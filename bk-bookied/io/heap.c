@@ -26,6 +26,22 @@ heap_trim(void)
 #endif
 }
 
+void *
+heap_map(size_t size)
+{
+	void *data = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	return (data != MAP_FAILED ? data : NULL);
+}
+
+void
+heap_unmap(void *data, size_t size)
+{
+	if (data != NULL)
+		(void)munmap(data, size);
+}
+
 void
 heap_prefer_huge(void *data, size_t size)
 {
@@ -41,14 +57,11 @@ void
 heap_populate(void *data, size_t size)
 {
 #ifdef MADV_POPULATE_WRITE
-	while (size > 0) {
-		size_t from = (size - 1) / HEAP_HUGE_PAGE * HEAP_HUGE_PAGE;
-
-		if (madvise((uint8_t *)data + from, size - from,
-			MADV_POPULATE_WRITE) == -1)
-			return;
-		size = from;
-	}
+	/* The kernel blocks mmap() in other threads during each call, so keep them short. */
+	for (size_t at = 0; at < size; at += HEAP_HUGE_PAGE)
+		(void)madvise((uint8_t *)data + at,
+		    size - at < HEAP_HUGE_PAGE ? size - at : HEAP_HUGE_PAGE,
+		    MADV_POPULATE_WRITE);
 #else
 	(void)data;
 	(void)size;

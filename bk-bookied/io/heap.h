@@ -11,14 +11,16 @@
 void heap_init(void);
 /* Return the free pages of the heap to the system. */
 void heap_trim(void);
+/* Allocate page-aligned memory directly from the kernel. Return NULL on failure. */
+void *heap_map(size_t size);
+/* Free all or part of the memory from heap_map(). `data` may be NULL. */
+void heap_unmap(void *data, size_t size);
 
 /* Ask the kernel to back as much of an allocation as possible with huge pages.
  * Huge pages need far fewer page faults, but one such fault can take
  * milliseconds. */
 void heap_prefer_huge(void *data, size_t size);
-/* Fault in page-aligned memory without changing it, if the system supports
- * that. The function works backwards from the end, so that it does not compete
- * for pages with a thread that fills the memory from the start. */
+/* Fault in page-aligned memory without changing it, if the system supports that. */
 void heap_populate(void *data, size_t size);
 
 #endif

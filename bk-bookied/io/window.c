@@ -2,8 +2,8 @@
 #include "bk-bookied/io/window.h"
 #include "base/thread.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/heap.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define BLOCK 4096
@@ -12,13 +12,23 @@ int
 window_init(struct window *w, size_t step)
 {
 	*w = (struct window){.fd = -1, .step = step};
-	w->buffer = aligned_alloc(BLOCK, 2 * step);
-	w->spare = aligned_alloc(BLOCK, 2 * step);
+	w->buffer = heap_map(2 * step);
+	w->spare = heap_map(2 * step);
 	w->bytes = w->buffer;
 	if (w->buffer != NULL && w->spare != NULL)
 		return (0);
 	window_fini(w);
 	return (-1);
+}
+
+void
+window_read_ahead(struct window *w)
+{
+	w->reads_ahead = true;
+	/* A direct read into huge pages needs far fewer I/O segments, which can double
+	 * its speed. */
+	heap_prefer_huge(w->buffer, 2 * w->step);
+	heap_prefer_huge(w->spare, 2 * w->step);
 }
 
 /* Wait for the read-ahead thread, if there is one. Return whether it has read
@@ -37,8 +47,8 @@ void
 window_fini(struct window *w)
 {
 	(void)take_ahead(w);
-	free(w->buffer);
-	free(w->spare);
+	heap_unmap(w->buffer, 2 * w->step);
+	heap_unmap(w->spare, 2 * w->step);
 	w->buffer = w->spare = NULL;
 }
 

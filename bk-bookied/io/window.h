@@ -24,13 +24,7 @@ struct window {
 	bool unreadable;     /* Some block could not be read. */
 	uint64_t bad_offset; /* Offset of the first unreadable block. */
 
-	/*
-	 * The caller may set this to have a thread read the next `step` bytes
-	 * into `spare` while the caller processes the current buffer. The reads
-	 * then bypass the page cache, and the caller must not use the file
-	 * itself.
-	 */
-	bool reads_ahead;
+	bool reads_ahead; /* window_read_ahead() was called. */
 	bool has_thread;
 	bool has_ahead; /* The read-ahead thread has filled `spare`. */
 	pthread_t thread;
@@ -40,6 +34,10 @@ struct window {
  * runs out. */
 int window_init(struct window *w, size_t step);
 void window_fini(struct window *w);
+/* Speed up the reading of large files. From now on, a thread reads the next `step`
+ * bytes while the caller processes the current ones. The reads bypass the page cache,
+ * and the caller must not use the file itself. */
+void window_read_ahead(struct window *w);
 /* Switch the window to a file of the given size. The file must stay open until
  * the next call of this function or window_fini(). */
 void window_open(struct window *w, int fd, uint64_t size);

@@ -369,7 +369,7 @@ replay_run(struct segment_list *segments, const struct replay_config *config,
 		r.expected = config->checkpoint + 1;
 	if (window_init(&r.window, BATCH_MAX) == -1)
 		return (no_memory(&r));
-	r.window.reads_ahead = true;
+	window_read_ahead(&r.window);
 	TAILQ_FOREACH(s, segments, link) {
 		status = replay_segment(&r, s);
 		if (status != BK_OK)

@@ -11,11 +11,10 @@
 
 #include <sodium.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 
-/* In bulk mode, which is used for journal replay, pool_take() maps several
- * chunks at once. It maps as many as the memtable already has, but at most
- * BULK_CHUNKS. */
+/* In bulk mode, which is used for journal replay, pool_take() maps a block of chunks
+ * before they are needed. A block has as many chunks as the memtable already has, but
+ * at most BULK_CHUNKS. */
 #define BULK_CHUNKS 32
 
 struct memtable_pool *
@@ -33,43 +32,59 @@ populate(void *arg)
 {
 	const struct memtable_pool *pool = arg;
 
-	heap_populate(pool->mapped, pool->mapped_size);
+	heap_populate(pool->block, pool->block_chunks * POOL_CHUNK);
 	return (NULL);
 }
 
+static uint8_t *
+map_chunks(size_t n)
+{
+	uint8_t *data = heap_map(n * POOL_CHUNK);
+
+	if (data != NULL)
+		heap_prefer_huge(data, n * POOL_CHUNK);
+	return (data);
+}
+
+/* Map a block of n chunks, and fault it in on another thread, because the page faults
+ * can cost more than filling the chunks. If no thread can be started, the pages are
+ * faulted in on first use. */
 static void
-join_thread(struct memtable_pool *pool)
+begin_block(struct memtable_pool *pool, size_t n)
+{
+	pool->block = map_chunks(n);
+	if (pool->block == NULL)
+		return;
+	pool->block_chunks = n;
+	pool->has_thread = bk_thread_start(&pool->thread, populate, pool) == 0;
+}
+
+/* Wait until the block from begin_block(), if any, is faulted in, and add its chunks
+ * to the pool. */
+static void
+finish_block(struct memtable_pool *pool)
 {
 	if (pool->has_thread)
 		(void)pthread_join(pool->thread, NULL);
 	pool->has_thread = false;
-}
-
-/* Fault in new chunks on another thread, because the page faults can cost as
- * much as filling the chunks. If no thread can be started, the pages are
- * faulted in on first use. */
-static void
-populate_in_background(struct memtable_pool *pool, uint8_t *data, size_t size)
-{
-	join_thread(pool);
-	pool->mapped = data;
-	pool->mapped_size = size;
-	pool->has_thread = bk_thread_start(&pool->thread, populate, pool) == 0;
+	while (pool->block_chunks > 0)
+		pool_give(pool,
+		    pool->block + --pool->block_chunks * POOL_CHUNK);
 }
 
 void
 pool_set_bulk(struct memtable_pool *pool, bool is_bulk)
 {
-	join_thread(pool);
+	finish_block(pool);
 	pool->is_bulk = is_bulk;
 }
 
 void
 pool_empty(struct memtable_pool *pool)
 {
-	join_thread(pool);
+	finish_block(pool);
 	while (pool->n > 0)
-		(void)munmap(pool->chunks[--pool->n], POOL_CHUNK);
+		heap_unmap(pool->chunks[--pool->n], POOL_CHUNK);
 }
 
 void
@@ -86,7 +101,7 @@ void
 pool_give(struct memtable_pool *pool, uint8_t *chunk)
 {
 	if (BK_ARRAY_RESERVE(pool->chunks, pool->cap, pool->n + 1) == -1)
-		(void)munmap(chunk, POOL_CHUNK);
+		heap_unmap(chunk, POOL_CHUNK);
 	else
 		pool->chunks[pool->n++] = chunk;
 }
@@ -94,21 +109,10 @@ pool_give(struct memtable_pool *pool, uint8_t *chunk)
 uint8_t *
 pool_take(struct memtable_pool *pool, size_t nchunks)
 {
-	size_t n = 1;
-	uint8_t *data;
-
-	if (pool->n > 0)
-		return (pool->chunks[--pool->n]);
-	if (pool->is_bulk && nchunks > 0)
-		n = nchunks < BULK_CHUNKS ? nchunks : BULK_CHUNKS;
-	data = mmap(NULL, n * POOL_CHUNK, PROT_READ | PROT_WRITE,
-	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	if (data == MAP_FAILED)
-		return (NULL);
-	heap_prefer_huge(data, n * POOL_CHUNK);
-	if (n * POOL_CHUNK > HEAP_HUGE_PAGE)
-		populate_in_background(pool, data, n * POOL_CHUNK);
-	while (--n > 0)
-		pool_give(pool, data + n * POOL_CHUNK);
-	return (data);
+	if (pool->n == 0 && pool->is_bulk && nchunks > 1) {
+		finish_block(pool);
+		begin_block(pool,
+		    nchunks < BULK_CHUNKS ? nchunks : BULK_CHUNKS);
+	}
+	return (pool->n > 0 ? pool->chunks[--pool->n] : map_chunks(1));
 }

@@ -26,14 +26,12 @@ struct memtable_pool {
 	 * faults do no harm. See pool_set_bulk().
 	 */
 	bool is_bulk;
-	/*
-	 * In bulk mode, `thread` pre-faults the most recently mapped memory,
-	 * which is `mapped_size` bytes at `mapped`.
-	 */
+	/* In bulk mode, `thread` faults in the `block_chunks` chunks at `block`, which
+	 * the pool hands out when its other chunks are used up. */
 	bool has_thread;
 	pthread_t thread;
-	uint8_t *mapped;
-	size_t mapped_size;
+	uint8_t *block;
+	size_t block_chunks;
 };
 
 /* Create an empty pool. Return NULL if memory runs out. */

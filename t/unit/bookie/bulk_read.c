@@ -48,7 +48,7 @@ test_window(const char *dir)
 	is_int(disk_write(fd, data, FILE_SIZE, 0), 0, "the file is written");
 	if (!ok(window_init(&w, STEP) == 0, "the window is allocated"))
 		return;
-	w.reads_ahead = true;
+	window_read_ahead(&w);
 	window_open(&w, fd, FILE_SIZE);
 	ok(window_shows(&w, data, 0), "the file is read from its start");
 	window_open(&w, fd, FILE_SIZE);
