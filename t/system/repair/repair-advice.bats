@@ -93,6 +93,8 @@ repair_clears_after() {
 }
 
 @test "a repair clears --scrub and --check after an entry log was shortened" {
+	# The cut must fall into the first ledger.
+	uncompressed
 	repair_clears_after '*the file is truncated' truncate -s 5000
 }
 
