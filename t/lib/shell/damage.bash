@@ -39,6 +39,24 @@ corrupt() {
 	start_bookie "$1"
 }
 
+# kill_local ID: kills a bookie that was started on demand, and waits until it is
+# down.
+kill_local() {
+	local process
+	process=$(bk-ledger bookies -o '%p\n' "$1")
+	kill -KILL "$process"
+	wait_until 60 bookie_is_down "$process"
+}
+
+# bookie_is_down PID: the bookie has exited and is not registered. Its locks and
+# sockets stay open until its last thread has exited, which may be long after the
+# main thread has become a zombie.
+bookie_is_down() {
+	local pids
+	! grep -qs '^State:.[^ZX]' "/proc/$1"/task/*/status || return
+	pids=$(bk-ledger bookies -o ' %p ') && [[ $pids != *" $1 "* ]]
+}
+
 # uncompressed: turns compression off, for a test that depends on the size or the
 # text of files.
 uncompressed() {

@@ -124,23 +124,13 @@ repair_clears_after() {
 	run -1 check_files
 }
 
-# bookie_is_down PID: all its threads have exited, and it is not registered. A
-# dying bookie can lose its registration while its socket is still open.
-bookie_is_down() {
-	local pids
-	! grep -qs '^State:.[^ZX]' "/proc/$1"/task/*/status || return
-	pids=$(bk-ledger bookies -o ' %p ') && [[ $pids != *" $1 "* ]]
-}
-
 @test "the repair commands start stopped local bookies" {
 	seq 100 | bk-add log
 	id=$(bk-ledger list -o '%l\n')
 	members=$(bk-ledger list -o '%b\n')
 	for command in check replicate 'recover -y --lose-entries'; do
-		for p in $(bk-ledger bookies -o '%i %p\n' |
-		    awk -v members="$members" 'index(members, $1) { print $2 }'); do
-			kill -KILL "$p"
-			wait_until 60 bookie_is_down "$p"
+		for b in ${members//,/ }; do
+			kill_local "$b"
 		done
 		# shellcheck disable=SC2086 # the command includes its options
 		run -0 --separate-stderr bk-ledger $command "$id"

@@ -3,17 +3,11 @@
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/damage
 
 setup() {
 	enter_own_folder
 	seq 10 | bk-add -q app
-}
-
-kill_local() {
-	local process
-	process=$(bk-ledger bookies -o '%p\n' "$1")
-	kill -9 "$process"
-	wait_until 60 has_ended "$process"
 }
 
 # is_whole: all three bookies work, and the log has lost nothing.

@@ -5,6 +5,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/damage
 
 # count_bookies: prints the number of running bookies.
 count_bookies() {
@@ -78,10 +79,7 @@ count_bookies() {
 
 @test "a writer restarts a missing bookie, and bk-ledger list does not" {
 	bk-add -m one t
-	victim=$(bk-ledger bookies -o '%p\n' b2)
-	kill -KILL "$victim"
-	wait_until 60 has_ended "$victim"
-	wait_until 60 eval '[ "$(count_bookies)" -eq 2 ]'
+	kill_local b2
 	bk-ledger list >/dev/null
 	[ "$(count_bookies)" -eq 2 ]
 	bk-add -m two t

@@ -155,10 +155,7 @@ run_fix() {
 # bats test_tags=store:local
 @test "the printed commands restart a local bookie and fit a log to the cluster" {
 	seq 10 | bk-add -q app
-	local process
-	process=$(bk-ledger bookies -o '%p\n' b2)
-	kill -9 "$process"
-	wait_until 60 has_ended "$process"
+	kill_local b2
 	has_problem bookies 'b2 is down'
 	jq -e '.bookies | .up == 2 and .writable == 2' json
 	sh -c "$fix"
