@@ -65,8 +65,9 @@ start_recorder() {
 	    --peers-file client.peers words <<<strange
 	echo "$stderr" | grep -qF \
 	    "rejected this program's key; add this public key to the peers file on the peer's host: ${key[stranger]}"
-	grep -qF "and add this line to server.peers: NAME ${key[stranger]}" \
-	    b1.log
+	# The bookie logs the refusal after it has sent it.
+	wait_until 60 grep -qF \
+	    "and add this line to server.peers: NAME ${key[stranger]}" b1.log
 	run --separate-stderr -78 bk-add words <<<plain
 	echo "$stderr" | grep -q 'serves only authenticated peers'
 	echo "other ${key[stranger]} # let in" >>server.peers

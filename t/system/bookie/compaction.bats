@@ -34,8 +34,9 @@ is_below() {
 	head -c 15M /dev/urandom | base64 | bk-add -E 1 -W 1 -A 1 gone &
 	seq 1 50000 | bk-add -E 1 -W 1 -A 1 kept
 	wait $!
+	# The last flush may still be running.
+	wait_until 60 eval '! is_below 9000000 log_bytes b1'
 	before=$(log_bytes b1)
-	[ "$before" -gt 9000000 ]
 	bk-ledger delete -y gone
 	bk-ledger compact
 	wait_until 60 is_below $((before / 2)) log_bytes b1

@@ -221,6 +221,7 @@ launch_on_demand() {
 	mkdir -p state
 	# A starting client holds this lock, which keeps all bookies running.
 	start lock flock -s -o state/start.lock sleep infinity
+	wait_until 60 grep -q "FLOCK .* ${pid[lock]} " /proc/locks
 	for b in b1 b2 b3; do
 		launch_on_demand $b
 	done
