@@ -123,7 +123,10 @@ shows_progress() {
 	shows_progress 'u: [0-9]+ entries stored, .* of 1.2M, .*/s' bk-add u numbers
 	shows_progress 't: [0-9]+ of 200000 entries read' sh -c '{bk-read t >got}'
 	cmp got numbers
-	shows_progress 't: [0-9]+ of 1 ledgers checked' bk-ledger check t
+	# check gives up on a bookie half a second after its first progress line. The
+	# slow clock leaves enough time to resume the bookies.
+	shows_progress 't: [0-9]+ of 1 ledgers checked' \
+	    env "{LD_PRELOAD=$(clock_preload)}" '{FAKETIME=+0 x0.1}' bk-ledger check t
 	shows_progress 'replicate: 0 of 2 ledgers repaired' bk-ledger replicate
 	id=$(bk-ledger create -E 2 -W 2 -A 2)
 	shows_progress 'recover: 0 of 1 ledgers closed' \
