@@ -329,6 +329,8 @@ find_victim() {
 
 @test "a killed bookie is replaced with one warning, and no entry is lost" {
 	cluster
+	# On a slow disk, the writer may already have used one spare.
+	start_bookie b4
 	mkfifo pipe
 	bk-add -o '%e\n' million <pipe >acked 2>log 3>&- &
 	pid[add]=$!
@@ -336,7 +338,7 @@ find_victim() {
 	seq 1 1000 >&7
 	wait_until 60 grep -qx 999 acked
 	wait_until 60 find_victim
-	for b in b1 b2 b3; do
+	for b in b1 b2 b3 b4; do
 		[[ $victim != *":${port[$b]}" ]] || stop $b KILL
 	done
 	seq 1001 20000 >&7
