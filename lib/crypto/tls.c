@@ -163,8 +163,8 @@ explain_key_failure(const char *path, char why[BK_TLS_WHY])
 		    "certificate's key file",
 		    path));
 	return (fail(why,
-	    "%s: cannot load the certificate's PEM key, without a "
-	    "passphrase, for --tls-key: %s",
+	    "%s: cannot load the key for --tls-key, which must be in PEM "
+	    "format, match the certificate and have no passphrase: %s",
 	    path, reason()));
 }
 
