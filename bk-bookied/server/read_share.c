@@ -6,9 +6,9 @@
 
 /* A client counts as a backlog reader if this many of its reads arrive at once. */
 #define BULK_READS 16
-/* Clients that read a backlog may together use 1/COST of the event loop's
+/* Clients that read a backlog may together use 1/LOOP_SHARE of the event loop's
  * time. */
-#define COST 8
+#define LOOP_SHARE 8
 /* Bounds on how long a backlog reader is paused. A pause shorter than PAUSE_MIN
  * is skipped. */
 #define PAUSE_MIN (2 * BK_MS)
@@ -40,7 +40,7 @@ read_share_charge(struct read_share *r, unsigned reads, uint64_t adds,
 		return (0);
 	if (r->spent_until < began)
 		r->spent_until = began;
-	r->spent_until += (now - began) * COST;
+	r->spent_until += (now - began) * LOOP_SHARE;
 	if (r->spent_until > now + PAUSE_MAX)
 		r->spent_until = now + PAUSE_MAX;
 	return (r->spent_until - now >= PAUSE_MIN ? r->spent_until - now : 0);

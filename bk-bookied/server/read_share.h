@@ -4,7 +4,7 @@
  * A client that pipelines reads of single entries can keep the event loop busy,
  * which delays adds. All such clients therefore share a fixed fraction of the
  * loop's time, and a client that finds the budget spent must pause. Clients that
- * read entry batches send few requests, so they are not affected.
+ * read entry batches send few requests, so they rarely have to pause.
  */
 #ifndef BOOKIE_READ_SHARE_H
 #define BOOKIE_READ_SHARE_H

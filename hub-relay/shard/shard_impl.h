@@ -196,7 +196,7 @@ struct watermarks {
 	/* removed[topic] is the last message id of the removed topic that most
 	 * recently had this number, or 0 if that is unknown. */
 	uint64_t *removed;
-	size_t nremoved;
+	size_t removed_cap;
 	/* The time (shard.ticks) and the log size (cleanup.stored_bytes) at
 	 * which no transient subscriber, one without a stored subscription, was
 	 * lagging. A lagging one has its messages kept until a limited time has

@@ -61,7 +61,9 @@ watermark_first_needed(const struct shard *s, uint32_t topic)
 		 * message is removed only if it has expired by both clocks. */
 		id = retention_first_id(s->retention, topic,
 		    shard_clock_ms(s) - s->ahead_ms);
-		if (topic < w->nremoved && id <= w->removed[topic])
+		/* A new topic's ids start above topics_floor(), so this skips
+		 * only the messages of a removed topic with the same number. */
+		if (topic < w->removed_cap && id <= w->removed[topic])
 			id = w->removed[topic] + 1;
 		if (id < first)
 			first = id;
@@ -73,12 +75,13 @@ void
 watermarks_note_removal(struct shard *s, uint32_t topic)
 {
 	struct watermarks *w = &s->watermarks;
-	size_t before = w->nremoved;
+	size_t before = w->removed_cap;
 
-	if (BK_ARRAY_RESERVE(w->removed, w->nremoved, (size_t)topic + 1) == -1)
+	if (BK_ARRAY_RESERVE(w->removed, w->removed_cap, (size_t)topic + 1) ==
+	    -1)
 		return;
 	memset(w->removed + before, 0,
-	    (w->nremoved - before) * sizeof(*w->removed));
+	    (w->removed_cap - before) * sizeof(*w->removed));
 	w->removed[topic] = topics_at(s->topics, topic)->last;
 }
 
