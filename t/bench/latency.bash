@@ -71,12 +71,11 @@ measure_backlog() {
 		read+=($(($(received "${readers[@]}") / 10)))
 		stop "${readers[@]}"
 		uncache_and_settle b1
-		find "$dir/b1" -name '*.log' -exec dd if={} of=/dev/null bs=1M \
-		    iflag=direct status=none \; &
-		readers=($!)
+		find "$dir/b1" -name '*.log' -print0 | xargs -0 -I{} \
+		    dd if={} of=/dev/null bs=1M iflag=direct status=none &
 		b+=("$("$tools/journal_raw" "$dir/raw" 128 $((rate * 10)) "$rate" |
 		    third)")
-		stop "${readers[@]}"
+		wait $! || die 'cannot read the entry logs'
 	done
 	compare "p99 us, adds with 4 backlog readers" "raw group commit" \
 	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 2"
@@ -114,7 +113,7 @@ measure_replay() {
 		    'BEGIN {printf "%d", n / (b - a)}')")
 		bookie_options=()
 		kill_bookies
-		[ "$i" = 3 ] || b+=("$(find "$dir/b1" -name 'journal.*' \
+		b+=("$(find "$dir/b1" -name 'journal.*' \
 		    -exec cat {} + >"$dir/all" &&
 		    "$tools/raw_read" "$dir/all" "$size" | first)")
 	done
