@@ -1,6 +1,6 @@
 /*
- * heap.c - makes glibc's allocator return freed memory to the system. Other C
- * libraries do that without being asked.
+ * heap.c - maps memory, and makes glibc's allocator return freed memory to the
+ * system. Other C libraries return it without being asked.
  */
 #include "bk-bookied/io/heap.h"
 
@@ -57,7 +57,8 @@ void
 heap_populate(void *data, size_t size)
 {
 #ifdef MADV_POPULATE_WRITE
-	/* The kernel blocks mmap() in other threads during each call, so keep them short. */
+	/* Each call blocks mmap() in other threads, so populate only one huge
+	 * page per call. */
 	for (size_t at = 0; at < size; at += HEAP_HUGE_PAGE)
 		(void)madvise((uint8_t *)data + at,
 		    size - at < HEAP_HUGE_PAGE ? size - at : HEAP_HUGE_PAGE,

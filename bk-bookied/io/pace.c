@@ -19,12 +19,6 @@ pace_begin(struct pace *p, unsigned speedup, int64_t now)
 	p->began = p->busy_until = now;
 }
 
-void
-pace_update(struct pace *p, uint64_t added)
-{
-	atomic_store_explicit(&p->added, added, memory_order_relaxed);
-}
-
 bool
 pace_is_ahead(struct pace *p, uint64_t written, int64_t now)
 {

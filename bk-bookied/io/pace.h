@@ -17,8 +17,6 @@
 #include <stdint.h>
 
 struct pace {
-	/* The job may write this many bytes for each byte that clients add. */
-	unsigned speedup;
 	/* A count of added bytes, which must not decrease during a job. Any thread
 	 * may update it. */
 	atomic_uint_fast64_t added;
@@ -26,6 +24,8 @@ struct pace {
 	atomic_bool is_urgent;
 
 	/* After pace_begin(), only the job's thread uses the fields below. */
+	/* The job may write this many bytes for each byte that clients add. */
+	unsigned speedup;
 	/* The value of `added` when the job began (`initial`) and when it was last
 	 * checked (`seen`). */
 	uint64_t initial, seen;
@@ -37,8 +37,6 @@ struct pace {
 
 /* Start to pace a job that begins at the monotonic time `now`. */
 void pace_begin(struct pace *p, unsigned speedup, int64_t now);
-/* Set the count of added bytes. Any thread may call this. */
-void pace_update(struct pace *p, uint64_t added);
 /* Return whether a job that has written `written` bytes should wait. */
 bool pace_is_ahead(struct pace *p, uint64_t written, int64_t now);
 /* Sleep while pace_is_ahead() is true. Return at once if p is NULL. */

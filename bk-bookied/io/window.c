@@ -12,6 +12,8 @@ int
 window_init(struct window *w, size_t step)
 {
 	*w = (struct window){.fd = -1, .step = step};
+	/* Avoid malloc(), whose heap would keep the huge page setting of
+	 * window_read_ahead() after the buffers are freed. */
 	w->buffer = heap_map(2 * step);
 	w->spare = heap_map(2 * step);
 	w->bytes = w->buffer;

@@ -7,8 +7,8 @@
  * enough segments are ready, or if the file system is copy-on-write.
  *
  * The size of new segments doubles whenever the journal fills a segment within
- * a second, and returns to the minimum when the pool is trimmed. New segments are
- * filled at a limited pace, unless an append is waiting for one.
+ * a second, and returns to the minimum when the pool is trimmed. New
+ * segments are zero-filled at a limited pace, unless an append is waiting.
  */
 #include "bk-bookied/journal/spares.h"
 #include "base/log.h"
@@ -30,11 +30,8 @@
 #define READY_MAX 8
 #define RETRY_SECONDS 1 /* Delay after failing to create a segment. */
 #define SHORT_LIFE INT64_C(1000000000)
-/* A new segment is filled this many times as fast as the journal grows. It can be
- * twice as large as the current segment, and must be ready before that one is full. */
-#define FILL_SPEEDUP 4
-/* New segments may be this many times as large as a segment that is recycled. Removing
- * the smaller segment instead would delay syncs on a disk that discards free blocks. */
+/* A segment is recycled if it has at least 1/RECYCLE_RATIO of the size of new
+ * segments. Removing it would delay syncs on a disk that discards free blocks. */
 #define RECYCLE_RATIO 4
 
 struct spares {
@@ -65,6 +62,7 @@ struct spares {
 	/* Time at which the journal last took a segment, or 0. If it takes the
 	 * next one within SHORT_LIFE, the size of new segments doubles. */
 	int64_t taken;
+	uint64_t taken_size; /* Size of the segment that it took last. */
 
 	/* The remaining fields belong to the background thread. */
 	uint64_t next_epoch;
@@ -79,7 +77,7 @@ spares_new(const struct spares_config *config)
 	if (p == NULL)
 		return (NULL);
 	p->config = *config;
-	p->size = config->size;
+	p->size = p->taken_size = config->size;
 	p->number = config->number;
 	p->next_epoch = config->next_epoch;
 	TAILQ_INIT(&p->released);
@@ -232,7 +230,6 @@ create_in_next_dir(struct spares *p, uint64_t size, uint64_t number)
 		const char *dir = p->config.dirs[p->next_dir];
 
 		p->next_dir = (p->next_dir + 1) % p->config.ndirs;
-		pace_begin(&p->pace, FILL_SPEEDUP, bk_clock_now());
 		s = segment_create(dir, size, p->next_epoch++, number,
 		    segment_version(p), &p->pace, &p->stop);
 		s = commit(p, s);
@@ -391,6 +388,10 @@ work_once(struct spares *p)
 		p->full = false;
 		return (false);
 	}
+	/* Finish the new segment before the journal has used half of its current
+	 * one. */
+	pace_begin(&p->pace, (unsigned)(2 * size / p->taken_size) + 1,
+	    bk_clock_now());
 	(void)pthread_mutex_unlock(&p->lock);
 	s = create(p, size, number);
 	error = errno;
@@ -515,6 +516,7 @@ note_taken(struct spares *p, const struct segment *s, uint64_t number)
 	if (p->size > p->config.size_max)
 		p->size = p->config.size_max;
 	p->taken = now;
+	p->taken_size = s->size;
 	p->number = number;
 	assert(p->nready > 0);
 	p->nready--;

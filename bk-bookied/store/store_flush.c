@@ -204,7 +204,7 @@ flush_start(void *arg)
 
 	discard_removed(f);
 	f->dir = space_choose(f->s->space);
-	pace_update(&f->pace, memtable_bytes(f->s->active));
+	f->pace.added = memtable_bytes(f->s->active);
 	pace_begin(&f->pace, FLUSH_SPEEDUP, bk_clock_now());
 	if (bk_worker_thread_submit(f->s->writer, &f->job, true) == -1)
 		bk_timer_set(f->retry, RETRY_AFTER);
@@ -431,7 +431,8 @@ store_flush_if_due(struct store *s)
 {
 	if (s->is_closing || s->has_failed)
 		return;
-	pace_update(&s->flush->pace, memtable_bytes(s->active));
+	atomic_store_explicit(&s->flush->pace.added, memtable_bytes(s->active),
+	    memory_order_relaxed);
 	if (store_ensure_capacity(s) && s->frozen == NULL &&
 	    memtable_count(s->active) > 0 && is_worth_flushing(s))
 		(void)store_freeze(s);

@@ -12,10 +12,12 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* In bulk mode, which is used for journal replay, pool_take() maps a block of chunks
- * before they are needed. A block has as many chunks as the memtable already has, but
- * at most BULK_CHUNKS. */
-#define BULK_CHUNKS 32
+/* In bulk mode, which is used for journal replay, pool_take() maps a block of
+ * chunks before they are needed. A block has at most BLOCK_CHUNKS_MAX chunks,
+ * and at most 1/BLOCK_SHARE of the chunks that the memtable already has. */
+#define BLOCK_CHUNKS_MAX 32
+#define BLOCK_SHARE 8
+#define HUGE_PAGE_CHUNKS (HEAP_HUGE_PAGE / POOL_CHUNK)
 
 struct memtable_pool *
 memtable_pool_new(void)
@@ -109,10 +111,11 @@ pool_give(struct memtable_pool *pool, uint8_t *chunk)
 uint8_t *
 pool_take(struct memtable_pool *pool, size_t nchunks)
 {
-	if (pool->n == 0 && pool->is_bulk && nchunks > 1) {
+	size_t n = nchunks / BLOCK_SHARE / HUGE_PAGE_CHUNKS * HUGE_PAGE_CHUNKS;
+
+	if (pool->n == 0 && pool->is_bulk && n > 0) {
 		finish_block(pool);
-		begin_block(pool,
-		    nchunks < BULK_CHUNKS ? nchunks : BULK_CHUNKS);
+		begin_block(pool, n < BLOCK_CHUNKS_MAX ? n : BLOCK_CHUNKS_MAX);
 	}
 	return (pool->n > 0 ? pool->chunks[--pool->n] : map_chunks(1));
 }

@@ -14,7 +14,7 @@
 
 #define STEP ((size_t)4 * DISK_BLOCK)
 #define FILE_SIZE (5 * STEP + 100)
-#define CHUNKS 20
+#define CHUNKS 56
 
 /*
  * Return whether reading through the read-ahead buffer `w`, from offset `from`
@@ -77,7 +77,8 @@ test_pool(void)
 		memset(chunks[n], (int)n + 1, POOL_CHUNK);
 	pool_set_bulk(pool, false);
 	is_int(n, CHUNKS, "all chunks are allocated");
-	ok(pool->n < CHUNKS, "fewer chunks are spare than in use");
+	ok(pool->n > 0 && pool->n <= CHUNKS / 4,
+	    "some chunks are mapped in advance, but at most a quarter more");
 	for (size_t i = 0; i < n; i++) {
 		ok(chunks[i][0] == i + 1 &&
 			memcmp(chunks[i], chunks[i] + 1, POOL_CHUNK - 1) == 0,

@@ -256,6 +256,7 @@ test_growth(struct journal_fixture *f)
 	for (size_t i = 0; i < 500 && mean_size(f) <= max / 2; i++)
 		(void)journal_fixture_add(f, "grow", 60000);
 	ok(mean_size(f) > max / 2, "segments grow under load");
+	/* Leave an empty journal for the next case. */
 	journal_checkpoint(f->journal, journal_filling(f->journal) - 1);
 	(void)journal_fixture_close(f);
 	f->config.segment_max = 64 * 1024;

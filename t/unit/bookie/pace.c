@@ -24,12 +24,12 @@ flush_ms(size_t rate, int64_t add_ms)
 	struct pace p = {0};
 	int64_t ms;
 
-	pace_update(&p, filled);
+	p.added = filled;
 	pace_begin(&p, FLUSH_SPEEDUP, START);
 	for (ms = 0; written < MEMTABLE; ms++) {
 		if (ms < add_ms)
 			filled += rate;
-		pace_update(&p, filled);
+		p.added = filled;
 		while (written < MEMTABLE &&
 		    !pace_is_ahead(&p, written, START + ms * BK_MS))
 			written += EXTENT;
@@ -44,7 +44,7 @@ test_urgent(void)
 
 	tap_case("an urgent job runs at full speed although adds arrive");
 	pace_begin(&p, FLUSH_SPEEDUP, START);
-	pace_update(&p, EXTENT);
+	p.added = EXTENT;
 	ok(pace_is_ahead(&p, MIB, START), "a job that is ahead waits");
 	p.is_urgent = true;
 	ok(!pace_is_ahead(&p, MIB, START), "it continues once it is urgent");

@@ -8,12 +8,17 @@
 
 #include <dlfcn.h>
 #include <err.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sodium.h>
 
+#define PAUSES_MAX 1000
+
 static struct spares *spares;
+static atomic_bool is_growing;
+static atomic_int pauses;
 static atomic_bool is_refilled;
 /* Only the thread that prepares segments sets these flags. take_at_unlock makes
  * it call take() when it next releases a mutex. */
@@ -77,6 +82,40 @@ changed(void *arg)
 	take_at_unlock = !has_taken;
 }
 
+/* Stop the clock, so that the pace does not depend on the speed of the disk. */
+int
+clock_gettime(clockid_t clock, struct timespec *now)
+{
+	(void)clock;
+	*now = (struct timespec){.tv_sec = 1};
+	return (0);
+}
+
+/* disk_fill() calls this after each write. Simulate a journal that grows slowly. */
+int
+sync_file_range(int fd, off_t offset, off_t len, unsigned flags)
+{
+	(void)fd;
+	(void)offset;
+	(void)len;
+	(void)flags;
+	if (is_growing)
+		spares_count_written(spares, 1);
+	return (0);
+}
+
+/* pace_wait() calls this to pause. Simulate an append that has to wait. */
+int
+nanosleep(const struct timespec *duration, struct timespec *left)
+{
+	(void)duration;
+	(void)left;
+	if (++pauses > PAUSES_MAX)
+		errx(1, "the pause does not end although an append waits");
+	spares_request(spares, 0);
+	return (0);
+}
+
 static void
 ignore_change(void *arg)
 {
@@ -112,6 +151,25 @@ test_refill(const char *dir)
 	ok(is_refilled,
 	    "a segment that is taken as the thread becomes idle is replaced");
 	spares_stop(spares);
+	spares_free(spares);
+}
+
+static void
+test_pace(const char *dir)
+{
+	struct segment *s;
+
+	tap_case(
+	    "a segment is zero-filled slowly until an append waits for it");
+	is_growing = true;
+	start(&dir, UINT64_C(1) << 20, ignore_change);
+	for (int i = 0; i < 6000 && !has_spare(); i++)
+		(void)poll(NULL, 0, 10);
+	spares_stop(spares);
+	is_growing = false;
+	is_int(pauses, SPARES_RESERVE + 1, "each new segment pauses once");
+	while ((s = spares_take(spares, true, 1)) != NULL)
+		(void)segment_remove(s);
 	spares_free(spares);
 }
 
@@ -151,6 +209,7 @@ main(void)
 	    "a segment of a quarter of the new size is recycled");
 	ok(!is_recycled(dir, 8), "a smaller segment is removed");
 
+	test_pace(dir);
 	test_refill(dir);
 	test_dir_remove(dir);
 	return (tap_done());
