@@ -136,7 +136,7 @@ test_archives = $(call archives,bk-bookied bk-ledger)
 .PHONY: all tests benches html demo check check-all check-rest check-unit \
 	check-bats check-ops check-recipes check-interop check-deep check-long \
 	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
-	fuzzers lint format install dist deb clean FORCE
+	fuzzers lint print-warnings format install dist deb clean FORCE
 .SUFFIXES:
 .SECONDARY:
 .DELETE_ON_ERROR:
@@ -346,6 +346,10 @@ lint:
 	@.ci/install build lint
 	@$(parallel) all
 	.ci/lint
+
+# .ci/lint passes these options to clang.
+print-warnings:
+	@echo $(warnings)
 
 format:
 	clang-format -i $$(git ls-files '*.[ch]')
