@@ -94,7 +94,9 @@ link = $(CC) $(sanitize) $(sanitize_ldflags) $(CFLAGS) $(LDFLAGS) -pthread
 # Sources and the files that are built from them.
 
 sources = $(wildcard $(1)/*.c $(1)/*/*.c)
-object = $(patsubst %.c,$(BUILD)/obj/%.o,$(1))
+# "make fuzz" sets this variable to patterns for the sources that it needs.
+selected = %
+object = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter $(selected),$(1)))
 protos = $(wildcard lib/*/*.proto)
 messages = $(protos:lib/%.proto=$(gen)/%.pb-c.c)
 programs = $(foreach p,$(PROGRAMS),$(if $(wildcard $p/main.c),$p))
@@ -176,7 +178,8 @@ $(gen)/version.h: FORCE
 # a deleted source does not stay in an archive.
 
 $(BUILD)/sources: FORCE
-	$(call update,$(sort $(foreach d,$(PROGRAMS) lib/* t/*,$(call sources,$d))))
+	$(call update,$(sort $(filter $(selected), \
+	    $(foreach d,$(PROGRAMS) lib/* t/*,$(call sources,$d)))))
 
 parts = $(filter %.o %.a %.so,$^)
 
@@ -252,13 +255,23 @@ $(helpers): $(BUILD)/%: $(BUILD)/obj/%.o $(test_archives)
 $(foreach t,$(benches),$(eval \
     $(call test_program,$t,$(t:$(BUILD)/%=$(BUILD)/obj/%.o))))
 
-# Fuzz targets are built by clang, into build/fuzz.
+# Fuzz targets are built by clang, into build/fuzz. They need only a third of the
+# sources. To find those, each target is first linked with the ordinary archives,
+# and the linker lists the objects that it uses.
 
 fuzz_sanitize = -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=all
-fuzz:
-	$(MAKE) fuzzers BUILD=build/fuzz CC=clang \
-	    CFLAGS='$(sanitize_cflags)' sanitize='$(fuzz_sanitize)'
+fuzz_traces = $(patsubst %.c,$(BUILD)/%.trace,$(wildcard t/fuzz/*.c))
+
+$(fuzz_traces): $(BUILD)/%.trace: $(BUILD)/obj/%.o \
+    $(call archives,bk-bookied hub-relay)
+	@mkdir -p $(@D)
+	$(call step,TRACE) $(LD) -r -t -t -o $@.o $< $(call archives_of,$*) >$@
+
+fuzz: $(fuzz_traces)
+	@$(MAKE) fuzzers BUILD=build/fuzz CC=clang CFLAGS='$(sanitize_cflags)' \
+	    sanitize='$(fuzz_sanitize)' selected='$(patsubst %.o,\%/%.c, \
+	    $(sort $(shell grep -ho '[^/()]*\.o\>' $^)))'
 
 fuzzers: $(fuzzers)
 
