@@ -117,6 +117,7 @@ start_java_bookie() {
 		httpServerEnabled=false
 	END
 	start java java -Xmx256m -XX:MaxDirectMemorySize=256m -cp "$classpath" \
+	    -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
 	    org.apache.bookkeeper.server.Main --conf "$dir/java.conf"
 	wait_until 180 eval 'bk-ledger bookies | grep -q writable'
 }

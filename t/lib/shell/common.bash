@@ -333,13 +333,17 @@ write_zookeeper() {
 	END
 }
 
-# run_zookeeper FOLDER: execs the server that is configured in FOLDER. Without worker
-# threads for its sockets, the server needs a third less CPU time.
+# run_zookeeper FOLDER: execs the server that is configured in FOLDER. To save CPU time,
+# the server has no worker threads for its sockets, does not verify its bytecode and
+# does not log a stack trace for each client that disconnects.
 run_zookeeper() {
 	local jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
-	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+	local log=-Dorg.slf4j.simpleLogger
+	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
+	    -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
 	    -Dzookeeper.forceSync=no -Dzookeeper.nio.numWorkerThreads=0 -cp "$jars" \
-	    -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+	    $log.defaultLogLevel=warn \
+	    $log.log.org.apache.zookeeper.server.NIOServerCnxn=error \
 	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 }
 

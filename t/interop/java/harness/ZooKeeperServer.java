@@ -34,11 +34,12 @@ public final class ZooKeeperServer {
             + "4lw.commands.whitelist=*\n"
             + "maxClientCnxns=0\n"
             + "maxSessionTimeout=60000\n");
-        String jars = "/usr/share/java/zookeeper.jar:/etc/zookeeper/conf"
-            + ":/usr/share/java/*";
+        String jars = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
         Processes.Child server = Processes.start("zookeeper", folder, null,
             "java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-            "-Dzookeeper.forceSync=no", "-cp", jars,
+            "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+            "-Dzookeeper.forceSync=no", "-Dzookeeper.nio.numWorkerThreads=0",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", jars,
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
             file.toString());
         Wait.until(180, "ZooKeeper answers", () -> {

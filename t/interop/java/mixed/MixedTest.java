@@ -155,7 +155,9 @@ public class MixedTest {
         cluster().run(null, "bk-read", "--verify", id).ok();
         for (int i = 0; i < javas.size(); i++) {
             String log = javas.get(i).process().messages().substring(before.get(i));
-            assertTrue(log, log.lines().count() < 20);
+            // The frames of a stack trace begin with a tab.
+            assertTrue(log,
+                log.lines().filter(line -> !line.startsWith("\t")).count() < 20);
         }
     }
 
