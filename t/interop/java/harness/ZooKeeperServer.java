@@ -6,6 +6,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 
 /** The ZooKeeper server (Debian's package) that all tests of a run share. */
 public final class ZooKeeperServer {
@@ -48,17 +49,23 @@ public final class ZooKeeperServer {
                     + new String(server.output(), StandardCharsets.UTF_8)
                     + server.messages());
             }
-            return command(wanted, "ruok").equals("imok");
+            return isServing(wanted);
         });
         port = wanted;
     }
 
-    private static String command(int port, String word) throws IOException {
+    /**
+     * A starting server responds to "ruok" before it accepts sessions, so this method
+     * sends "srvr". It reads only a prefix, because that server may leave the
+     * connection open.
+     */
+    private static boolean isServing(int port) throws IOException {
+        byte[] expected = "Zookeeper version:".getBytes(StandardCharsets.US_ASCII);
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(5000);
-            socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
-            return new String(socket.getInputStream().readAllBytes(),
-                StandardCharsets.US_ASCII);
+            socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
+            return Arrays.equals(expected,
+                socket.getInputStream().readNBytes(expected.length));
         }
     }
 }
