@@ -21,6 +21,8 @@
 #define LIMIT (60 * BK_SECOND)
 #define JARS "/usr/share/java"
 
+/* Return whether the server accepts sessions. Only then does it respond to
+ * "srvr" with its version; it responds to "ruok" earlier. */
 static bool
 responds(const struct zookeeper *z)
 {
@@ -37,9 +39,9 @@ responds(const struct zookeeper *z)
 		return (false);
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 	yes = connect(fd, (struct sockaddr *)&sin, sizeof(sin)) == 0 &&
-	    send(fd, "ruok", 4, MSG_NOSIGNAL) == 4 &&
+	    send(fd, "srvr", 4, MSG_NOSIGNAL) == 4 &&
 	    recv(fd, response, 4, MSG_WAITALL) == 4 &&
-	    memcmp(response, "imok", 4) == 0;
+	    memcmp(response, "Zook", 4) == 0;
 	(void)close(fd);
 	return (yes);
 }
