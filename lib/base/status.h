@@ -91,8 +91,7 @@ const char *bk_status_text(enum bk_status status);
 
 /* Like bk_status_text(), but without the explanation in parentheses that ends
  * some messages. Use it for the standard output of `bk-ledger status` and
- * `hub-relay --list regions`, which scripts may compare with fixed text. The
- * result is valid until the next call in the same thread. */
+ * `hub-relay --list regions`, which scripts may compare with fixed text. */
 const char *bk_status_brief(enum bk_status status);
 
 /* Return the exit status for this result: 0 for BK_OK, and otherwise one of the
