@@ -45,15 +45,6 @@ finish(const char *bookie_id, enum bk_status status)
 	return (status);
 }
 
-static void
-ignore_reply(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
-{
-	(void)arg;
-	(void)status;
-	(void)reply;
-}
-
 enum bk_status
 generation_read(struct bk_loop *loop, const struct bk_tree *tree,
     const char *bookie_id, uint64_t *generation)
@@ -64,7 +55,7 @@ generation_read(struct bk_loop *loop, const struct bk_tree *tree,
 
 	node_init(&n, tree, bookie_id, 0);
 	bk_await_fini(&response);
-	bk_meta_sync(tree->meta, tree->root, ignore_reply, NULL);
+	bk_meta_sync(tree->meta, tree->root, bk_meta_ignore, NULL);
 	bk_meta_get(tree->meta, n.path, BK_NO_WATCH, bk_await_copy_reply,
 	    &response);
 	status = bk_await(&response, loop);
@@ -108,5 +99,5 @@ generation_update(const struct bk_tree *tree, const char *bookie_id,
 
 	node_init(&n, tree, bookie_id, generation);
 	bk_meta_set(tree->meta, n.path, bk_text_bytes(n.text), BK_ANY_VERSION,
-	    ignore_reply, NULL);
+	    bk_meta_ignore, NULL);
 }

@@ -91,14 +91,6 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	(void)arg;
-	(void)status;
-	(void)reply;
-}
-
-static void
 start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id)
 {
 	s->state = PENDING;
@@ -106,7 +98,7 @@ start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id)
 	s->names = n;
 	s->len = 0;
 	n->in_lookup = true;
-	bk_meta_sync(n->tree->meta, n->tree->root, ignore, NULL);
+	bk_meta_sync(n->tree->meta, n->tree->root, bk_meta_ignore, NULL);
 	bk_ledger_read(n->tree, ledger_id, BK_NO_WATCH, on_metadata, s);
 	n->in_lookup = false;
 }

@@ -83,11 +83,10 @@ on_lost(void *arg, int64_t first, int64_t last)
 }
 
 static void
-on_waiting(void *arg, enum bk_status why, const char *who)
+on_waiting(void *arg, enum bk_status why)
 {
 	const struct job *j = arg;
 
-	(void)who;
 	if (bk_common.verbose > 0)
 		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": repair postponed: %s",
 		    j->ledger_id,

@@ -157,10 +157,10 @@ ledger_repair_abort(struct ledger_repair *r)
 }
 
 static void
-notify_waiting(struct ledger_repair *r, enum bk_status why, const char *who)
+notify_waiting(struct ledger_repair *r, enum bk_status why)
 {
 	if ((r->reported_waits >> why & 1) == 0 && r->events->waiting != NULL)
-		r->events->waiting(r->arg, why, who);
+		r->events->waiting(r->arg, why);
 	r->reported_waits |= UINT64_C(1) << why;
 }
 
@@ -202,7 +202,7 @@ locked(void *arg, enum bk_status status)
 		finish(r, status);
 		return;
 	}
-	notify_waiting(r, BK_EHELD, "");
+	notify_waiting(r, BK_EHELD);
 	r->phase = PHASE_MARK;
 	r->c->env->ops->timer_set(r->step,
 	    left < RECHECK_INTERVAL / 4 ? left : RECHECK_INTERVAL / 4);
@@ -435,7 +435,7 @@ start_recovery(struct ledger_repair *r)
 static void
 recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 {
-	notify_waiting(r, why, "");
+	notify_waiting(r, why);
 	r->phase = PHASE_WAIT;
 	r->c->env->ops->timer_set(r->step,
 	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);

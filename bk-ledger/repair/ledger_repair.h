@@ -59,7 +59,7 @@ struct ledger_repair_events {
 	 * - BK_EUNREACHABLE: a bookie does not respond
 	 * - BK_ENOTENOUGH: no spare bookie is available
 	 */
-	void (*waiting)(void *arg, enum bk_status why, const char *who);
+	void (*waiting)(void *arg, enum bk_status why);
 };
 
 struct ledger_repair_result {

@@ -362,15 +362,6 @@ update_list(struct list *l, const struct bk_meta_reply *reply)
 	drop_absent(r);
 }
 
-static void
-ignore_reply(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
-{
-	(void)arg;
-	(void)status;
-	(void)reply;
-}
-
 void
 bk_registry_create_lists(const struct bk_tree *tree, bk_meta_cb *cb, void *arg)
 {
@@ -378,7 +369,7 @@ bk_registry_create_lists(const struct bk_tree *tree, bk_meta_cb *cb, void *arg)
 
 	bk_tree_path(tree, path, "/available");
 	bk_meta_create(tree->meta, path, (struct bk_bytes){NULL, 0},
-	    BK_NODE_PERSISTENT, BK_ACL_CONF, ignore_reply, NULL);
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, bk_meta_ignore, NULL);
 	bk_tree_path(tree, path, "/available/readonly");
 	bk_meta_create(tree->meta, path, (struct bk_bytes){NULL, 0},
 	    BK_NODE_PERSISTENT, BK_ACL_CONF, cb, arg);

@@ -41,14 +41,6 @@ static void list_high(struct new_id *op);
 static bk_step_fn create_sequence_node;
 
 static void
-ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	(void)arg;
-	(void)status;
-	(void)reply;
-}
-
-static void
 report_id(void *arg, enum bk_status status)
 {
 	struct new_id *op = arg;
@@ -141,7 +133,7 @@ delete_old_highs(const struct bk_tree *tree, const struct bk_meta_reply *reply)
 		if (high_of(reply->children[i]) < 0)
 			continue;
 		bk_tree_path(tree, path, "/idgen-long/%s", reply->children[i]);
-		bk_meta_remove(tree->meta, path, 0, ignore, NULL);
+		bk_meta_remove(tree->meta, path, 0, bk_meta_ignore, NULL);
 	}
 }
 
@@ -233,8 +225,8 @@ on_sequence_node(void *arg, enum bk_status status,
 		return;
 	}
 	low = sequence_number(reply->path);
-	bk_meta_remove(op->call.tree->meta, reply->path, BK_ANY_VERSION, ignore,
-	    NULL);
+	bk_meta_remove(op->call.tree->meta, reply->path, BK_ANY_VERSION,
+	    bk_meta_ignore, NULL);
 	if (low < 0 || low >= LOW_END) {
 		overflow(op);
 		return;

@@ -115,14 +115,6 @@ on_children(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	    on_exists, c);
 }
 
-static void
-ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	(void)arg;
-	(void)status;
-	(void)reply;
-}
-
 /* List the children and set a watch. Send a ZooKeeper sync request first,
  * because a new session may be connected to a server that has not yet seen the
  * latest writes. */
@@ -131,7 +123,7 @@ read_children(struct bk_children *c)
 {
 	c->reading = true;
 	c->again = false;
-	bk_meta_sync(c->meta, c->path, ignore, NULL);
+	bk_meta_sync(c->meta, c->path, bk_meta_ignore, NULL);
 	bk_meta_children(c->meta, c->path, (struct bk_watch){on_event, c},
 	    on_children, c);
 }

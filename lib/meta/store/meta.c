@@ -143,6 +143,15 @@ check_op(const struct bk_meta_op *op)
 	return (BK_EINVAL);
 }
 
+void
+bk_meta_ignore(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	(void)arg;
+	(void)status;
+	(void)reply;
+}
+
 /* A validation error, waiting to be passed to its callback from the loop. */
 
 struct deferred_error {

@@ -94,6 +94,9 @@ struct bk_meta_reply {
 typedef void bk_meta_cb(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
+/* The callback for a request whose result is not needed. It does nothing. */
+bk_meta_cb bk_meta_ignore;
+
 enum bk_watch_event {
 	BK_WATCH_CREATED,
 	BK_WATCH_CHANGED,

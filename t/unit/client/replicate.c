@@ -58,12 +58,11 @@ lost(void *arg, int64_t first, int64_t last)
 }
 
 static void
-waiting(void *arg, enum bk_status why, const char *who)
+waiting(void *arg, enum bk_status why)
 {
 	struct repair *r = arg;
 
 	(void)why;
-	(void)who;
 	r->waiting++;
 }
 
