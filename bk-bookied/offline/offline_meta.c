@@ -108,22 +108,6 @@ offline_meta_remove_cookie(struct offline_meta *m, const char *id)
 
 /* Functions that find the ledgers that use a bookie. */
 
-struct ids {
-	struct bk_await await;
-	int64_t *items;
-	size_t n;
-};
-
-static void
-on_ids(void *arg, enum bk_status status, int64_t *items, size_t n)
-{
-	struct ids *ids = arg;
-
-	ids->items = items;
-	ids->n = n;
-	bk_await_done(&ids->await, status);
-}
-
 struct reading {
 	struct bk_await await;
 	const char *bookie_id;
@@ -146,18 +130,18 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static int
-count(struct offline_meta *m, const struct ids *ids, const char *bookie_id,
-    size_t *n, int64_t *one)
+count(struct offline_meta *m, const struct bk_ledgers_await *all,
+    const char *bookie_id, size_t *n, int64_t *one)
 {
 	struct reading r = {.bookie_id = bookie_id};
 	enum bk_status status = BK_OK;
 
-	for (size_t i = 0; status == BK_OK && i < ids->n; i++) {
-		bk_ledger_read(session_tree(m->session), ids->items[i],
+	for (size_t i = 0; status == BK_OK && i < all->n; i++) {
+		bk_ledger_read(session_tree(m->session), all->ids[i],
 		    BK_NO_WATCH, on_ledger, &r);
 		status = bk_await(&r.await, m->loop);
 		if (status == BK_OK && r.is_named) {
-			*one = ids->items[i];
+			*one = all->ids[i];
 			(*n)++;
 		}
 	}
@@ -170,16 +154,16 @@ int
 offline_meta_count(struct offline_meta *m, const char *bookie_id, size_t *n,
     int64_t *one)
 {
-	struct ids ids = {.items = NULL};
+	struct bk_ledgers_await all = {0};
 	enum bk_status status;
 	int code;
 
 	*n = 0;
-	bk_all_ledgers(session_tree(m->session), on_ids, &ids);
-	status = bk_await(&ids.await, m->loop);
+	bk_all_ledgers(session_tree(m->session), bk_await_ledgers, &all);
+	status = bk_await(&all.wait, m->loop);
 	code = status == BK_OK ?
-	    count(m, &ids, bookie_id, n, one) :
+	    count(m, &all, bookie_id, n, one) :
 	    report_error("cannot read the cluster's ledgers", status);
-	free(ids.items);
+	free(all.ids);
 	return (code);
 }

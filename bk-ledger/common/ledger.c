@@ -12,29 +12,13 @@
 
 #define BATCH 256 /* Maximum number of concurrent metadata reads. */
 
-struct ids_wait {
-	struct bk_await wait;
-	int64_t *ids;
-	size_t n;
-};
-
-static void
-got_ids(void *arg, enum bk_status status, int64_t *ids, size_t n)
-{
-	struct ids_wait *w = arg;
-
-	w->ids = ids;
-	w->n = n;
-	bk_await_done(&w->wait, status);
-}
-
 enum bk_status
 ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n)
 {
-	struct ids_wait w = {0};
+	struct bk_ledgers_await w = {0};
 	enum bk_status status;
 
-	bk_all_ledgers(&s->tree, got_ids, &w);
+	bk_all_ledgers(&s->tree, bk_await_ledgers, &w);
 	status = bk_await(&w.wait, s->loop);
 	*ids = w.ids;
 	*n = w.n;

@@ -93,3 +93,13 @@ bk_await_region(void *arg, enum bk_status status,
 		w->region = *region;
 	bk_await_done(&w->wait, status);
 }
+
+void
+bk_await_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
+{
+	struct bk_ledgers_await *w = arg;
+
+	w->ids = ids;
+	w->n = n;
+	bk_await_done(&w->wait, status);
+}

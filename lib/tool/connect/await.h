@@ -73,4 +73,14 @@ struct bk_region_await {
 void bk_await_region(void *arg, enum bk_status status,
     const struct bk_region *region);
 
+/* The state for waiting on bk_all_ledgers(). Pass it as the argument of the
+ * callback bk_await_ledgers(). The caller must free `ids`. */
+struct bk_ledgers_await {
+	struct bk_await wait;
+	int64_t *ids;
+	size_t n;
+};
+
+void bk_await_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n);
+
 #endif
