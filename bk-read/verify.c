@@ -23,7 +23,9 @@
 #include <sysexits.h>
 
 #define DIFFERENCE 1
-#define WHY_SIZE 80
+/* Must hold the longest status text. record_fault() would not recognize a
+ * truncated text as the same fault. */
+#define WHY_SIZE 160
 
 /* A bookie of the fragment that is being verified. */
 struct member {
@@ -132,6 +134,9 @@ examine(const struct verify *v, const struct bk_scan_result *replica,
 		status = bk_decrypt_entry(keyring, v->r->ledger_id,
 		    replica->entry->header.entry_id, replica->entry->payload,
 		    &opened);
+	/* The full text of BK_EIO also names the metadata store as a cause. */
+	if (status == BK_EIO)
+		return (bk_status_brief(status));
 	if (status != BK_OK)
 		return (bk_decrypt_status_text(keyring, status));
 	if (*good != NULL)

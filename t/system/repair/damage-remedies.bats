@@ -28,6 +28,13 @@ one_bad_copy() {
 	bk-read --bookie "$b1" log | cmp - <(numbered 1 500)
 }
 
+@test "--verify reports the entries of a corrupt block in one complete line" {
+	one_bad_copy
+	run -1 bk-read --verify log
+	[ "${#lines[@]}" -eq 1 ]
+	[[ $output = "bk-read: ledger $id entr"*": bookie $b1: storage error" ]]
+}
+
 @test "replicate --deep repairs a copy that --check and --scrub report" {
 	one_bad_copy
 	stop b1
