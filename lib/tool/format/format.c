@@ -13,7 +13,7 @@
 
 static const char *const encodings[] = {"", "hex", "b64", "json", "iso"};
 
-static _Thread_local char problem[128];
+static _Thread_local char problem[256];
 
 void
 bk_value_int(struct bk_value *v, int64_t number)
@@ -69,6 +69,19 @@ parse_encoding(const char **text, enum bk_encoding *encoding)
 	return (-1);
 }
 
+/* Set `problem` to a message that lists the valid tokens. */
+static void
+describe_unknown_token(char letter, const char *tokens)
+{
+	char list[200] = "%%";
+
+	for (size_t n = 2; *tokens != '\0' && n < sizeof(list); tokens++)
+		n += (size_t)snprintf(list + n, sizeof(list) - n, ", %%%c",
+		    *tokens);
+	(void)snprintf(problem, sizeof(problem),
+	    "unknown token %%%c; expected one of %s", letter, list);
+}
+
 /* Parse a format token such as "%s" or "%s{hex}". *text points just after the
  * "%". */
 static int
@@ -83,10 +96,7 @@ parse_token(const char **text, const char *tokens, struct bk_piece *p)
 		return (-1);
 	}
 	if (strchr(tokens, letter) == NULL) {
-		(void)snprintf(problem, sizeof(problem),
-		    "unknown token %%%c; expected %%%% or %% followed by "
-		    "one of the letters %s",
-		    letter, tokens);
+		describe_unknown_token(letter, tokens);
 		return (-1);
 	}
 	p->letter = letter;

@@ -82,6 +82,11 @@ round_trips() {
 	run -64 bk-add --window 0 t </dev/null
 }
 
+@test "-o with an unknown token lists the valid tokens" {
+	run -64 bk-add -o '%T\n' -m hello t
+	[[ $output = *'unknown token %T; expected one of %%, %l, %e, %s, %S, %R, %n'* ]]
+}
+
 @test "-o prints an acknowledgement before the input ends" {
 	cluster
 	mkfifo pipe
