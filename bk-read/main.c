@@ -126,11 +126,16 @@ read_sources(struct run *run)
 		read_next_sources(run);
 	if (run->status == EX_OK && run->gap)
 		run->status = EXIT_GAP;
+	if (run->status == EX_NOINPUT)
+		options_suggest_quotes();
 	if (run->status == EX_OK && run->nread == 0 && !o->verify &&
 	    !o->follow && o->since > bk_wall_ms())
-		bk_log(BK_LOG_WARNING,
-		    "no entries match, because the time of --since is in the "
-		    "future; for an earlier day, add a date or 'yesterday'");
+		bk_log(BK_LOG_WARNING, "%s",
+		    o->since_is_time_of_day ?
+			"no entries match, because the time of --since is in the "
+			"future; for an earlier day, add a date or 'yesterday'" :
+			"no entries match, because the time of --since is in the "
+			"future");
 	bk_timer_stop(run->round);
 	checkpoint_free(run->checkpoint);
 	run->checkpoint = NULL;

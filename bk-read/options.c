@@ -2,12 +2,14 @@
 #include "bk-read/read.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "tool/keys/keyring_file.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
 #include "tool/opt/opt.h"
 #include "tool/opt/timestamp.h"
 
+#include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,6 +22,13 @@ static struct {
 	bool raw, follow, follow_name, verify, recover, unconfirmed;
 	int64_t count;
 } given = {.count = -1};
+
+/* A time that the shell split into several arguments. `option` is NULL if the
+ * command line has no such time. */
+static struct {
+	const char *option;
+	char time[128];
+} unquoted;
 
 static struct bk_opt table[] = {
     {'f', "follow", BK_OPT_FLAG, .value = &given.follow,
@@ -109,13 +118,52 @@ parse_range(struct options *o)
 		    given.range);
 }
 
+/* If args[0] is `option`, joins its value with the following arguments, and
+ * stores the longest result that is a valid time in `unquoted`. */
+static void
+find_unquoted_time(const char *option, char *const *args)
+{
+	char text[sizeof(unquoted.time)];
+	size_t len = strlen(option);
+	const char *value, *why;
+	int64_t ms;
+
+	if (unquoted.option != NULL || strncmp(*args, option, len) != 0)
+		return;
+	value = (*args)[len] == '=' ? *args + len + 1 : *++args;
+	if (value == NULL)
+		return;
+	(void)strlcpy(text, value, sizeof(text));
+	while (*++args != NULL && **args != '-') {
+		(void)strlcat(text, " ", sizeof(text));
+		if (strlcat(text, *args, sizeof(text)) >= sizeof(text))
+			return;
+		if (bk_parse_timestamp(text, bk_wall_ms(), &ms, &why) == 0) {
+			unquoted.option = option;
+			(void)strlcpy(unquoted.time, text,
+			    sizeof(unquoted.time));
+		}
+	}
+}
+
+void
+options_suggest_quotes(void)
+{
+	if (unquoted.option != NULL)
+		bk_log(BK_LOG_ERROR,
+		    "a time that contains spaces needs quotes, as in %s '%s'",
+		    unquoted.option, unquoted.time);
+}
+
 static void
 parse_when(const char *option, const char *text, int64_t now_ms, int64_t *ms)
 {
 	const char *why;
 
-	if (text != NULL && bk_parse_timestamp(text, now_ms, ms, &why) != 0)
-		bk_opt_invalid(option, text, why);
+	if (text == NULL || bk_parse_timestamp(text, now_ms, ms, &why) == 0)
+		return;
+	options_suggest_quotes();
+	bk_opt_invalid(option, text, why);
 }
 
 static void
@@ -128,9 +176,13 @@ parse_window(struct options *o)
 	o->until = INT64_MAX;
 	parse_when("since", given.since, now_ms, &o->since);
 	parse_when("until", given.until, now_ms, &o->until);
-	if (o->since > o->until)
+	o->since_is_time_of_day =
+	    given.since != NULL && bk_timestamp_is_time_of_day(given.since);
+	if (o->since > o->until) {
+		options_suggest_quotes();
 		bk_usage("--since '%s' is later than --until '%s'", given.since,
 		    given.until);
+	}
 }
 
 static void
@@ -183,8 +235,14 @@ drop_repeated_sources(struct options *o)
 void
 options_parse(struct options *o, int argc, char **argv)
 {
-	int first = bk_opt_parse(&program, argc, argv);
+	int first;
 
+	/* Search before bk_opt_parse() moves the operands to the end. */
+	for (int i = 1; i < argc; i++) {
+		find_unquoted_time("--since", &argv[i]);
+		find_unquoted_time("--until", &argv[i]);
+	}
+	first = bk_opt_parse(&program, argc, argv);
 	memset(o, 0, sizeof(*o));
 	if (first == argc)
 		bk_usage("missing ledger id or log name");

@@ -32,6 +32,7 @@ struct options {
 	/* The values of --since and --until in milliseconds since the epoch;
 	 * INT64_MIN and INT64_MAX by default. */
 	int64_t since, until;
+	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
 	/* With --since or --until, the number of matching entries that -n +N
 	 * skips. Without those options, -n +N sets `from` instead. */
 	int64_t skip;
@@ -47,6 +48,11 @@ struct options {
 /* Parses the command line into *o. Exits after --help or --version, and on a
  * usage error. */
 void options_parse(struct options *o, int argc, char **argv);
+
+/* If the words after the value of --since or --until continue that time, logs
+ * the advice to quote it. Call this only when an argument is rejected or names
+ * no log, because a word such as "noon" is also a valid log name. */
+void options_suggest_quotes(void);
 
 /* A ledger to read. It either belongs to a named log or was given by id. */
 struct source_ledger {

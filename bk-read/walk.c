@@ -421,10 +421,12 @@ parse_source(struct reading *r)
 	if (isdigit((unsigned char)source[0]) &&
 	    bk_parse_int(source, 0, INT64_MAX, &r->ledger_id) == 0)
 		return;
-	if (!bk_named_log_valid(source))
+	if (!bk_named_log_valid(source)) {
+		options_suggest_quotes();
 		bk_usage("'%s' is not a valid ledger id or log name; a name "
 			 "has at most %d bytes, and bk(7) lists its characters",
 		    source, BK_NAME_MAX);
+	}
 	r->name = source;
 }
 

@@ -264,6 +264,15 @@ from_fields(const struct bk_date_fields *f, int64_t now_ms, int64_t *ms,
 	return (0);
 }
 
+/* Convert the text to lower case in place, and split it into fields. */
+static int
+scan_date(char *text, struct bk_date_fields *f, const char **why)
+{
+	for (char *c = text; *c != '\0'; c++)
+		*c = (char)tolower((unsigned char)*c);
+	return (bk_date_scan(text, f, why));
+}
+
 int
 bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
     const char **why)
@@ -280,9 +289,7 @@ bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
 		return (parse_epoch(text, ms, why));
 	if ((result = parse_relative(text, now_ms, ms, why)) != 1)
 		return (result);
-	for (char *c = text; *c != '\0'; c++)
-		*c = (char)tolower((unsigned char)*c);
-	if (bk_date_scan(text, &fields, &date_why) == 0)
+	if (scan_date(text, &fields, &date_why) == 0)
 		return (from_fields(&fields, now_ms, ms, why));
 	/* The text is neither a relative time nor a date. Report the date
 	 * parser's error if it is specific; otherwise keep the error of the
@@ -290,4 +297,16 @@ bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
 	if (strcmp(date_why, BK_NOT_A_TIMESTAMP) != 0)
 		*why = date_why;
 	return (-1);
+}
+
+bool
+bk_timestamp_is_time_of_day(const char *typed)
+{
+	char copy[TEXT_MAX], *text = normalize(typed, copy);
+	struct bk_date_fields f;
+	const char *why;
+
+	return (text != NULL &&
+	    scan_date(strip_brackets(text), &f, &why) == 0 && f.day == -1 &&
+	    !f.has_day_word);
 }

@@ -5,6 +5,7 @@
 #ifndef BK_TIMESTAMP_H
 #define BK_TIMESTAMP_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Set *ms to the Unix time that `text` specifies, rounded down to milliseconds.
@@ -12,5 +13,8 @@
  * 0, or -1 with a thread-local reason in *why, to print after the value. */
 int bk_parse_timestamp(const char *text, int64_t now_ms, int64_t *ms,
     const char **why);
+
+/* Return whether `text` is a time of day without a day, such as "03:00". */
+bool bk_timestamp_is_time_of_day(const char *text);
 
 #endif

@@ -108,6 +108,38 @@ ledger_ids() {
 	[ "$(bk-read --complete -- --since y)" = $'yesterday\t' ]
 }
 
+@test "an error that is due to an unquoted time suggests quotes" {
+	bk-add -m hello app
+	run -64 bk-read --since 2 hours ago app
+	[[ $output = *"needs quotes, as in --since '2 hours ago'"* ]]
+	run -64 bk-read --since today --until=2020-06-15 03:00 app
+	[[ $output = *"needs quotes, as in --until '2020-06-15 03:00'"* ]]
+	run -64 bk-read --since 2020-06-15 03:00 app
+	[[ $output = *"needs quotes, as in --since '2020-06-15 03:00'"* ]]
+	run -66 --separate-stderr bk-read app --since 2h ago
+	[ "$output" = hello ]
+	[[ $stderr = *"needs quotes, as in --since '2h ago'" ]]
+	run -64 bk-read --since 2 app
+	[[ $output != *quotes* ]]
+	run -66 bk-read --since 2h absent
+	[[ $output != *quotes* ]]
+	bk-add -m lunch noon
+	run -0 bk-read --since yesterday noon
+	[ "$output" = lunch ]
+}
+
+@test "only a future time of day without a date gets the advice to add one" {
+	at 11:00 bk-add -m hello app
+	for when in 23:00 11PM '23:00 UTC'; do
+		run -0 at 12:00 bk-read --since "$when" app
+		[[ $output = *"in the future; for an earlier day, add a date"* ]]
+	done
+	for when in tomorrow +30s 9999-12-31 'today 23:00' @9999999999; do
+		run -0 at 12:00 bk-read --since "$when" app
+		[[ $output = *'--since is in the future' ]]
+	done
+}
+
 @test "-n and -c count the matching entries, and --range counts all" {
 	three_ledgers
 	prints '06:00 07:00' --until 08:00 -n 2 app
