@@ -50,7 +50,8 @@ bookie_failures_report(struct bookie_failures *l, int64_t now,
 		(void)snprintf(what, sizeof(what), "replaced by %s", spare);
 	else
 		(void)snprintf(what, sizeof(what),
-		    "continuing with the remaining bookies");
+		    "continuing with the remaining bookies, or waiting if "
+		    "too few remain");
 	if (l->nknown == 0)
 		l->began = now;
 	l->latest = now;

@@ -93,6 +93,22 @@ warnings() {
 	[ "$(bk-read t)" = $'one\ntwo' ]
 }
 
+@test "a writer that loses all bookies says that it may wait, and restarts them" {
+	mkfifo pipe
+	bk-add -o '%s\n' t <pipe >acked 2>log 3>&- &
+	pid[add]=$!
+	exec 7>pipe
+	echo one >&7
+	wait_until 60 grep -qx one acked
+	bk-ledger bookies -o '%p\n' | xargs kill -KILL
+	echo two >&7
+	exec 7>&-
+	await add
+	[ "$status" -eq 0 ]
+	grep -q 'remaining bookies, or waiting if too few remain$' log
+	[ "$(bk-read t)" = $'one\ntwo' ]
+}
+
 @test "a lookup before the first write exits 66 and names the state directory" {
 	run --separate-stderr -66 bk-read t
 	[ "$stderr" = "bk-read: t: not found: no cluster is configured, and nothing is stored under $XDG_STATE_HOME/bk yet" ]
