@@ -267,6 +267,12 @@ bool store_replay_record(void *arg, const struct journal_record *record);
  * state and last entry id. The result is as for store_open(). */
 enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
+/* store_redundant.c: return true only if the journal certainly holds all the
+ * contents of an unindexed entry log. `checkpoint` is the highest journal
+ * position in the index files. Call this before the journal is opened. */
+bool store_log_is_redundant(const struct store *s, const char *dir,
+    uint32_t number, uint64_t checkpoint);
+
 /* Functions in store_manifest.c. */
 
 /* Open the manifest, and check it against the journal segments and against the

@@ -3,9 +3,10 @@
  *
  * The logs found in the directories are checked against the manifest. Leftovers
  * of a crash are removed: temporary files, and index files whose logs another
- * index also covers. A log without a readable index gets a new one. Then all
- * index files are read, first for the ledger states (newest file first), and
- * then for each ledger's last entry id and LAC.
+ * index also covers. A log without a readable index gets a new one; if the
+ * disk is too full for that and the journal holds the log's contents, the log
+ * is deleted instead. Then all index files are read, first for the ledger
+ * states (newest file first), and then for each ledger's last entry id and LAC.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -38,6 +39,7 @@ struct found_file {
 	bool is_lost;
 	/* Part of the log is unreadable, so its index may be incomplete. */
 	bool is_damaged;
+	bool is_dropped; /* The log was redundant and has been deleted. */
 };
 
 struct found_files {
@@ -362,9 +364,28 @@ rebuild_damaged(void *arg)
 	return (manifest_sync(s->manifest));
 }
 
+/* Delete an unindexed log if journal replay will restore all its contents, as
+ * it does after a crash during a flush. Set log->is_dropped on success. errno is
+ * preserved. */
+static void
+drop_if_redundant(struct loader *st, struct found_file *log, const char *name)
+{
+	uint64_t checkpoint = 0;
+	int error = errno;
+
+	for (size_t i = 0; i < st->nfiles; i++)
+		if (index_position(st->files[i]) > checkpoint)
+			checkpoint = index_position(st->files[i]);
+	log->is_dropped =
+	    store_log_is_redundant(st->s, log->dir, log->low, checkpoint) &&
+	    disk_remove(log->dir, name) == 0;
+	errno = error;
+}
+
 static enum bk_status
 rebuild(struct loader *st, struct found_file *log)
 {
+	bool was_listed = log->is_listed;
 	struct index *ix;
 	char name[FILENAME_SIZE];
 
@@ -379,7 +400,10 @@ rebuild(struct loader *st, struct found_file *log)
 	}
 	if (ix == NULL) {
 		filename_log(name, log->low);
-		return (fail_file(st, log->dir, name));
+		if (disk_is_full(errno) && !was_listed)
+			drop_if_redundant(st, log, name);
+		return (
+		    log->is_dropped ? BK_OK : fail_file(st, log->dir, name));
 	}
 	st->files[st->nfiles++] = ix;
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
@@ -457,15 +481,20 @@ register_logs(struct loader *st)
 {
 	enum bk_status status = BK_OK;
 	struct found_file *log;
+	size_t kept = 0;
 
 	for (size_t i = 0; status == BK_OK && i < st->logs.n; i++) {
 		log = &st->logs.items[i];
-		if (logs_add(st->s->logs, log->dir, log->low, log->bytes) == -1)
-			return (fail_errno(st, log->dir));
 		if (!is_covered(st, log) &&
 		    !logs_is_replaced(st->s->logs, log->low))
 			status = rebuild(st, log);
+		if (log->is_dropped)
+			continue;
+		if (logs_add(st->s->logs, log->dir, log->low, log->bytes) == -1)
+			return (fail_errno(st, log->dir));
+		st->logs.items[kept++] = *log;
 	}
+	st->logs.n = kept;
 	index_sort(st->files, st->nfiles);
 	return (status);
 }

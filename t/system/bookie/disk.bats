@@ -211,6 +211,42 @@ has_acked() {
 	run ! grep 'error:' b1.log
 }
 
+@test "a bookie starts on a full disk after a crash between a log and its index" {
+	small_disk 48m
+	small_bookie
+	one_copy
+	start strace strace -f -p "${pid[b1]}" -e trace=/^rename \
+	    -P "$dir/b1/data/current/00000001-00000001.index.new" \
+	    -e inject=/^rename:error=EIO:signal=KILL
+	wait_until 60 grep -qs attached strace.log
+	seq 1 1000 | bk-add a
+	stop b1 # The final flush triggers the crash.
+	await strace
+	[ -e "$disk/data/current/00000001.log" ]
+	rm "$disk"/data/current/{*.index.new,ballast}
+	fill_disk
+	small_bookie
+	mode_is read-only
+	bk-read a | cmp - <(seq 1 1000)
+}
+
+@test "a bookie on a full disk keeps a log whose index was lost" {
+	small_disk 48m
+	small_bookie
+	one_copy
+	seq 1 1000 | bk-add a
+	stop b1
+	rm "$disk"/data/current/{*.index,ballast}
+	fill_disk
+	launch_bookie b1
+	await b1
+	[ "$status" -ne 0 ]
+	grep -q 'error: .*00000001.log: No space left on device' b1.log
+	rm "$disk/fill"
+	small_bookie
+	bk-read a | cmp - <(seq 1 1000)
+}
+
 # By default the metadata store is on the same disk as the bookie.
 # bats test_tags=slow
 @test "a bookie serves and restarts on a full disk that holds the embedded store" {

@@ -306,6 +306,141 @@ test_full_manifest_disk(void)
 	st_fini(&f);
 }
 
+/* This disk hook fails the creation of index files with ENOSPC. */
+static int
+refuse_indexes(void *arg, const struct disk_call *call)
+{
+	(void)arg;
+	if (call->op != DISK_OPEN || strstr(call->path, ".index.") == NULL)
+		return (0);
+	return (ENOSPC);
+}
+
+/* This disk hook simulates a crash just before an index gets its final name. */
+static int
+exit_before_index(void *arg, const struct disk_call *call)
+{
+	(void)arg;
+	if (call->op == DISK_RENAME && strstr(call->path, ".index") != NULL)
+		_exit(0);
+	return (0);
+}
+
+static bool
+interrupt_flush(struct store_fixture *f)
+{
+	if (add_entry(f) && st_fence(f, 1) == BK_OK) {
+		disk_set_hook(exit_before_index, NULL);
+		st_close(f);
+	}
+	return (false);
+}
+
+/* Create ledger storage with `nlogs` entry logs of one entry each. */
+static void
+init_with_logs(struct store_fixture *f, size_t nlogs)
+{
+	st_init(f, 1);
+	for (size_t i = 0; i < nlogs; i++) {
+		st_reopen(f);
+		if (!add_entry(f))
+			errx(1, "cannot add entry %zu", i);
+		st_close(f);
+	}
+}
+
+static void
+test_interrupted_flush(size_t nlogs)
+{
+	struct store_fixture f;
+	struct store_ledger ledger;
+
+	tap_case("the storage opens on a full disk after a crash in flush %zu",
+	    nlogs + 1);
+	init_with_logs(&f, nlogs);
+	ok(crash_after(&f, interrupt_flush), "the flush is interrupted");
+	is_int(st_files(&f, ".log"), nlogs + 1, "the flush left its log");
+	disk_set_hook(refuse_indexes, NULL);
+	if (is_int(st_open(&f), BK_OK, "the storage opens"))
+		is_int(st_check_run(&f, 1, 0, (int64_t)nlogs), nlogs + 1,
+		    "all entries are readable");
+	st_close(&f);
+	disk_set_hook(NULL, NULL);
+	is_int(st_files(&f, ".log"), nlogs, "only the unindexed log is gone");
+	st_reopen(&f);
+	is_int(st_check_run(&f, 1, 0, (int64_t)nlogs), nlogs + 1,
+	    "all entries are readable once there is space");
+	store_ledger(f.store, 1, &ledger);
+	ok(ledger.fenced && !ledger.in_limbo,
+	    "the ledger is fenced and not in limbo");
+	st_fini(&f);
+}
+
+/* Check that the storage refuses to open on a full disk, and that it has all
+ * `nlogs` entries once there is space. */
+static void
+check_log_is_kept(struct store_fixture *f, size_t nlogs)
+{
+	disk_set_hook(refuse_indexes, NULL);
+	if (is_int(st_open(f), BK_ESYS, "the storage does not open"))
+		ok(strstr(f->why, strerror(ENOSPC)) != NULL,
+		    "the error gives the reason");
+	st_close(f);
+	disk_set_hook(NULL, NULL);
+	is_int(st_files(f, ".log"), nlogs, "the log is kept");
+	st_reopen(f);
+	is_int(st_check_run(f, 1, 0, (int64_t)nlogs - 1), nlogs,
+	    "all entries are readable once there is space");
+}
+
+/* Remove a log from the manifest. A log stays unlisted if an older version
+ * wrote it, or if the manifest had no space for its record. */
+static void
+unlist_log(const struct store_fixture *f, uint64_t number)
+{
+	struct manifest *m = manifest_open(f->ledger_dirs[0]);
+	struct manifest_file log = {0};
+
+	while (manifest_next(m, &log))
+		if (log.kind == MANIFEST_LOG && log.number == number &&
+		    manifest_remove(m, log.kind, log.number) == 0) {
+			manifest_close(m);
+			return;
+		}
+	errx(1, "cannot remove a log from the manifest");
+}
+
+static void
+test_lost_index(size_t lost, bool is_listed, size_t journaled)
+{
+	struct store_fixture f;
+
+	tap_case("%s log %zu of 2 is kept on a full disk if its index is lost "
+		 "(%zu newer entries in the journal)",
+	    is_listed ? "listed" : "unlisted", lost + 1, journaled);
+	init_with_logs(&f, 2);
+	fill_segments(&f, journaled);
+	ok(st_remove(&f, ".index", lost), "the index is deleted");
+	if (!is_listed)
+		unlist_log(&f, lost + 1);
+	check_log_is_kept(&f, 2);
+	st_fini(&f);
+}
+
+static void
+test_interrupted_flush_without_journal(void)
+{
+	struct store_fixture f;
+
+	tap_case("an unindexed log is kept if the journal is damaged");
+	init_with_logs(&f, 0);
+	ok(crash_after(&f, interrupt_flush), "the flush is interrupted");
+	truncate_segment(&f, 0, SEGMENT_BEGIN);
+	f.config.accept_damage = true;
+	check_log_is_kept(&f, 1);
+	st_fini(&f);
+}
+
 int
 main(void)
 {
@@ -319,5 +454,12 @@ main(void)
 	test_accepting_without_flush(EIO, BK_ESYS);
 	test_last_entry();
 	test_full_manifest_disk();
+	for (size_t i = 0; i < 2; i++) {
+		test_interrupted_flush(i);
+		test_lost_index(i, true, 0);
+		test_lost_index(i, false, 0);
+		test_lost_index(i, false, 1);
+	}
+	test_interrupted_flush_without_journal();
 	return (tap_done());
 }
