@@ -12,6 +12,17 @@ use_zookeeper() {
 	export BK_CLUSTER=zk://$ZK/ledgers
 }
 
+# kill_zookeeper: kills the server and waits until its last thread has exited. The
+# port stays open until then, even if the main thread is already a zombie.
+kill_zookeeper() {
+	kill -KILL "$ZK_PID"
+	wait_until 60 threads_have_ended "$ZK_PID"
+}
+
+threads_have_ended() {
+	! grep -qs '^State:.[^ZX]' "/proc/$1"/task/*/status
+}
+
 # Every command waits 10 s for a connection, so they all run concurrently.
 # bats test_tags=slow
 @test "every program exits 69 with one line if ZooKeeper is unreachable" {
@@ -87,8 +98,7 @@ use_zookeeper() {
 	exec 6>in
 	seq 1 1000 >&6
 	wait_until 60 grep -qx 1000 acked # the writer has connected to ZooKeeper
-	kill -KILL "$ZK_PID"
-	wait_until 60 has_ended "$ZK_PID"
+	kill_zookeeper
 	seq 1001 2000 >&6
 	restart_zookeeper 6>&-
 	seq 2001 3000 >&6
@@ -110,8 +120,7 @@ use_zookeeper() {
 	exec 6>in
 	seq 1 1000 >&6
 	wait_until 60 grep -qx 1000 acked
-	kill -KILL "$ZK_PID"
-	wait_until 60 has_ended "$ZK_PID"
+	kill_zookeeper
 	exec 6>&-
 	wait_until 170 has_ended "${pid[writer]}"
 	await writer
@@ -135,8 +144,7 @@ use_zookeeper() {
 	exec 6>in
 	seq 1 100 >&6
 	wait_until 60 grep -qx 100 acked
-	kill -KILL "$ZK_PID"
-	wait_until 60 has_ended "$ZK_PID"
+	kill_zookeeper
 	for b in b1 b2 b3; do
 		stop $b KILL
 	done
