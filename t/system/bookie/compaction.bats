@@ -136,7 +136,8 @@ left_limbo() { grep -q "no longer in limbo" "$1.log"; }
 	log=$(find b1/data/current -name '*.log' | head -n 1)
 	damage_middle "$log"
 	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
-	wait_until 60 left_limbo b1
+	# The bookie checks the ledger about 5, 15, 35 and 75 s after the damage.
+	wait_until 120 left_limbo b1
 	run -0 bk-ledger check --deep numbers
 	bk-read --bookie "127.0.0.1:${port[b1]}" numbers | cmp - <(seq 1 20000)
 	stop repair
