@@ -3,7 +3,7 @@
 # directory.
 # limit: 180 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+# shellcheck disable=SC2030,SC2031,SC2034,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 load ../../lib/shell/damage
 
