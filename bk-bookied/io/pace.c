@@ -22,14 +22,14 @@ pace_begin(struct pace *p, unsigned speedup, int64_t now)
 bool
 pace_is_ahead(struct pace *p, uint64_t written, int64_t now)
 {
-	uint64_t added = p->added;
+	size_t added = p->added;
 
-	if (added > p->seen) {
+	if (added != p->seen) {
 		p->seen = added;
 		p->busy_until = now + IDLE_AFTER;
 	}
 	return (!p->is_urgent && now < p->busy_until &&
-	    written > p->speedup * (p->seen - p->initial) +
+	    written > p->speedup * (uint64_t)(p->seen - p->initial) +
 		    MIN_RATE * (uint64_t)((now - p->began) / BK_MS));
 }
 

@@ -17,9 +17,9 @@
 #include <stdint.h>
 
 struct pace {
-	/* A count of added bytes, which must not decrease during a job. Any thread
-	 * may update it. */
-	atomic_uint_fast64_t added;
+	/* A running count of added bytes, which may wrap around. Any thread may
+	 * increase it. */
+	atomic_size_t added;
 	/* While any thread keeps this true, the job runs at full speed. */
 	atomic_bool is_urgent;
 
@@ -28,7 +28,7 @@ struct pace {
 	unsigned speedup;
 	/* The value of `added` when the job began (`initial`) and when it was last
 	 * checked (`seen`). */
-	uint64_t initial, seen;
+	size_t initial, seen;
 	int64_t began;
 	/* The monotonic time at which pacing ends and the job runs at full speed. It
 	 * is postponed whenever `added` grows. */

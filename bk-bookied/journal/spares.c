@@ -572,7 +572,7 @@ spares_request(struct spares *p, uint64_t bytes)
 void
 spares_count_written(struct spares *p, uint64_t bytes)
 {
-	p->pace.added += bytes;
+	p->pace.added += (size_t)bytes;
 }
 
 void
