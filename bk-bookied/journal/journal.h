@@ -99,6 +99,9 @@ struct journal_replay_info { /* Summary of a replay. */
 	uint64_t records;
 	uint64_t first; /* Number of the first batch, or 0 if there is none. */
 	uint64_t last;  /* Number of the last batch, or 0. */
+	/* The last batch that continues a record whose beginning is no longer in
+	 * the journal, or 0. Replay skips such a record. */
+	uint64_t last_skipped;
 	uint64_t torn_bytes;
 	/* The segment whose last write a crash left incomplete (torn), or
 	 * "". */

@@ -126,8 +126,10 @@ replay_part(struct replay *r, struct segment *s, uint64_t number,
 	}
 	/* Ignore this part of a split record. The record's first part was in a
 	 * segment that has since been recycled. */
-	if (!r->has_part)
+	if (!r->has_part) {
+		r->found->last_skipped = number;
 		return (BK_OK);
+	}
 	if (bk_buf_len(&r->part) + payload.len > JOURNAL_RECORD_MAX ||
 	    bk_buf_put(&r->part, payload.data, payload.len) == -1)
 		return (no_memory(r));

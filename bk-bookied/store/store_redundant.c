@@ -39,7 +39,7 @@ journal_holds(const struct store *s, uint64_t checkpoint, uint64_t position)
 		status = replay_run(&segments, &config, &found, why);
 	segment_list_free(&segments);
 	return (status == BK_OK && found.first <= checkpoint + 1 &&
-	    found.last >= position);
+	    found.last_skipped <= checkpoint && found.last >= position);
 }
 
 bool

@@ -163,7 +163,7 @@ static void
 test_large(struct journal_fixture *f)
 {
 	struct bk_bytes big = {(const uint8_t *)"", JOURNAL_RECORD_MAX + 1};
-	uint64_t first;
+	uint64_t first, end;
 
 	tap_case("a large record is split across segments and reassembled");
 	(void)journal_fixture_open(f);
@@ -171,8 +171,8 @@ test_large(struct journal_fixture *f)
 	    "a record over the limit is refused");
 	is_int(errno, EMSGSIZE, "the error is EMSGSIZE");
 	first = journal_fixture_add(f, "before", 6);
-	ok(journal_fixture_add(f, "large", 5 << 20) > first + 50,
-	    "a 5 MB record spans many segments");
+	end = journal_fixture_add(f, "large", 5 << 20);
+	ok(end > first + 50, "a 5 MB record spans many segments");
 	(void)journal_fixture_add(f, "after", 5);
 	journal_checkpoint(f->journal, first + 1);
 	(void)journal_fixture_close(f);
@@ -182,6 +182,12 @@ test_large(struct journal_fixture *f)
 	    "parts");
 	is_int(strncmp(f->replayed[1], "1:largeeee", 10), 0,
 	    "the large record is reassembled");
+	is_int(f->found.last_skipped, 0, "no record is skipped");
+	journal_checkpoint(f->journal, end);
+	(void)journal_fixture_close(f);
+	is_int(journal_fixture_open(f), BK_OK, "the journal reopens again");
+	is_int(f->found.last_skipped, end,
+	    "replay reports the end of a record whose beginning was released");
 	journal_checkpoint(f->journal, journal_filling(f->journal) - 1);
 	(void)journal_fixture_close(f);
 }
