@@ -198,11 +198,14 @@ holds_store() {
 	    grep -q " $1 [^ ]*:$(stat -c %i "$lock") " /proc/locks
 }
 
-# has_ended PID: the process does not exist or is a zombie.
+# has_ended PID: the process does not exist, or all its threads have exited. Its locks
+# and sockets stay open until then, even if its main thread is already a zombie.
 has_ended() {
-	local stat
-	{ read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
-	[[ ${stat##*) } = Z* ]]
+	local file stat
+	for file in "/proc/$1"/task/*/stat; do
+		{ read -r stat <"$file"; } 2>/dev/null || continue
+		[[ ${stat##*) } = [ZX]* ]] || return 1
+	done
 }
 
 # free_port: prints a TCP port that no other test uses.

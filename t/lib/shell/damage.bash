@@ -48,12 +48,10 @@ kill_local() {
 	wait_until 60 bookie_is_down "$process"
 }
 
-# bookie_is_down PID: the bookie has exited and is not registered. Its locks and
-# sockets stay open until its last thread has exited, which may be long after the
-# main thread has become a zombie.
+# bookie_is_down PID: the bookie has exited and is not registered.
 bookie_is_down() {
 	local pids
-	! grep -qs '^State:.[^ZX]' "/proc/$1"/task/*/status || return
+	has_ended "$1" || return
 	pids=$(bk-ledger bookies -o ' %p ') && [[ $pids != *" $1 "* ]]
 }
 

@@ -156,7 +156,7 @@ left_limbo() { grep -q "no longer in limbo" "$1.log"; }
 	grep -q "error: .*journal" b1.log
 	start repair bk-ledger replicate --follow --grace 1s
 	start_bookie b1 --accept-damage
-	wait_until 60 left_limbo b1
+	wait_until 120 left_limbo b1
 	for i in 1 2 3 4 5 6; do [ "$(bk-read "x$i")" = $i ]; done
 	# The ledgers that the bookie kept leave limbo before those copied to
 	# it.

@@ -12,15 +12,10 @@ use_zookeeper() {
 	export BK_CLUSTER=zk://$ZK/ledgers
 }
 
-# kill_zookeeper: kills the server and waits until its last thread has exited. The
-# port stays open until then, even if the main thread is already a zombie.
+# kill_zookeeper: kills the server and waits until it has exited.
 kill_zookeeper() {
 	kill -KILL "$ZK_PID"
-	wait_until 60 threads_have_ended "$ZK_PID"
-}
-
-threads_have_ended() {
-	! grep -qs '^State:.[^ZX]' "/proc/$1"/task/*/status
+	wait_until 60 has_ended "$ZK_PID"
 }
 
 # Every command waits 10 s for a connection, so they all run concurrently.
