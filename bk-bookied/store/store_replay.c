@@ -116,6 +116,10 @@ replay_key(struct store *s, int64_t ledger_id, struct bk_bytes key)
 		return (true);
 	if (ledgers_set_key(s->ledgers, l, key) == -1)
 		return (false);
+	/* adopt_key() put the ledger in limbo without a journal record, so repeat
+	 * its decision. */
+	if (s->limbo_all)
+		l->limbo = 1;
 	store_save_state(s, l);
 	return (true);
 }

@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define LOST_LEDGER 98
 #define UNKNOWN_LEDGER 99
 
 /* Open ledger storage in a child process, run step and exit without closing it.
@@ -101,6 +102,35 @@ test_replayed_limbo(void)
 	ok(f.replay.batches > 0, "the old records are replayed after a crash");
 	is_int(st_check(&f, UNKNOWN_LEDGER, 0), BK_EUNKNOWNSTATE,
 	    "the flushed limbo survives that replay");
+	st_fini(&f);
+}
+
+static bool
+fence_and_end_limbo(struct store_fixture *f)
+{
+	return (st_fence(f, LOST_LEDGER) == BK_OK && end_limbo(f));
+}
+
+static void
+test_ledger_fenced_in_limbo(void)
+{
+	struct store_fixture f;
+	struct store_ledger ledger;
+
+	tap_case(
+	    "a lost ledger that is fenced in limbo stays there after a crash");
+	st_init(&f, 1);
+	st_reopen(&f);
+	st_close(&f);
+	f.config.accept_damage = true;
+	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, fence_and_end_limbo),
+	    "the ledger is fenced, and the limbo of unknown ledgers ends");
+	f.config.accept_damage = false;
+	st_reopen(&f);
+	store_ledger(f.store, LOST_LEDGER, &ledger);
+	ok(ledger.fenced && ledger.in_limbo, "the ledger is still in limbo");
+	is_int(st_check(&f, LOST_LEDGER, 0), BK_EUNKNOWNSTATE,
+	    "its entries are not reported as absent");
 	st_fini(&f);
 }
 
@@ -445,6 +475,7 @@ int
 main(void)
 {
 	test_replayed_limbo();
+	test_ledger_fenced_in_limbo();
 	test_crash_after_accepting(1, 0, 0);
 	for (size_t lost = 0; lost < 3; lost++) {
 		test_crash_after_accepting(3, lost, 0);
