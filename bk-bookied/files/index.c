@@ -314,6 +314,17 @@ newest_first(const void *a, const void *b)
 	return ((*x)->high > (*y)->high ? -1 : (*x)->high < (*y)->high);
 }
 
+uint64_t
+index_max_position(struct index *const *files, size_t n)
+{
+	uint64_t position = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (index_position(files[i]) > position)
+			position = index_position(files[i]);
+	return (position);
+}
+
 void
 index_sort(struct index **files, size_t n)
 {

@@ -233,19 +233,6 @@ create_components(struct store *s, size_t open_logs)
 		-1);
 }
 
-/* Return the journal position up to which all records have been flushed. Each
- * index file records such a position, and the highest one applies. */
-static uint64_t
-flushed_position(const struct store *s)
-{
-	uint64_t position = 0;
-
-	for (size_t i = 0; i < s->set->n; i++)
-		if (index_position(s->set->files[i]) > position)
-			position = index_position(s->set->files[i]);
-	return (position);
-}
-
 /* Return how many bytes the journal may write before it needs a memtable flush.
  * The limit is normally two segments of the maximum size. It is higher if the
  * memtable is larger than the default, because the journal would otherwise
@@ -272,7 +259,7 @@ open_journal(struct store *s, const struct store_config *c,
 	    .segment_min = JOURNAL_MIN,
 	    .segment_max = c->journal_max,
 	    .flush_bytes = journal_limit(s, c),
-	    .checkpoint = flushed_position(s),
+	    .checkpoint = index_max_position(s->set->files, s->set->n),
 	    .accept_damage = c->accept_damage,
 	    .manifest = s->manifest,
 	};

@@ -269,7 +269,8 @@ enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
 /* store_redundant.c: return true only if the journal certainly holds all the
  * contents of an unindexed entry log. `checkpoint` is the highest journal
- * position in the index files. Call this before the journal is opened. */
+ * position in the index files. Call this before the journal is opened. Like
+ * any replay, the check erases a torn write at the end of the journal. */
 bool store_log_is_redundant(const struct store *s, const char *dir,
     uint32_t number, uint64_t checkpoint);
 

@@ -364,22 +364,30 @@ rebuild_damaged(void *arg)
 	return (manifest_sync(s->manifest));
 }
 
-/* Delete an unindexed log if journal replay will restore all its contents, as
- * it does after a crash during a flush. Set log->is_dropped on success. errno is
- * preserved. */
-static void
-drop_if_redundant(struct loader *st, struct found_file *log, const char *name)
+/* Handle a log whose index does not fit on the disk. After a crash during a
+ * flush, the journal still holds the log's contents; in that case, delete the
+ * log and set log->is_dropped. Otherwise fail. */
+static enum bk_status
+drop_or_fail(struct loader *st, struct found_file *log, const char *name,
+    bool was_listed)
 {
-	uint64_t checkpoint = 0;
-	int error = errno;
-
-	for (size_t i = 0; i < st->nfiles; i++)
-		if (index_position(st->files[i]) > checkpoint)
-			checkpoint = index_position(st->files[i]);
-	log->is_dropped =
-	    store_log_is_redundant(st->s, log->dir, log->low, checkpoint) &&
-	    disk_remove(log->dir, name) == 0;
-	errno = error;
+	if (was_listed ||
+	    !store_log_is_redundant(st->s, log->dir, log->low,
+		index_max_position(st->files, st->nfiles))) {
+		(void)snprintf(st->why, STORE_WHY,
+		    "%.256s/%s: cannot rebuild the index of this entry log: %s; "
+		    "keep the log, free some space and restart the bookie",
+		    log->dir, name, strerror(ENOSPC));
+		return (BK_ESYS);
+	}
+	if (disk_remove(log->dir, name) == -1)
+		return (fail_file(st, log->dir, name));
+	bk_log(BK_LOG_WARNING,
+	    "%s/%s: no space to rebuild the index; deleted this entry log, "
+	    "because the journal still holds its entries",
+	    log->dir, name);
+	log->is_dropped = true;
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -400,10 +408,9 @@ rebuild(struct loader *st, struct found_file *log)
 	}
 	if (ix == NULL) {
 		filename_log(name, log->low);
-		if (disk_is_full(errno) && !was_listed)
-			drop_if_redundant(st, log, name);
-		return (
-		    log->is_dropped ? BK_OK : fail_file(st, log->dir, name));
+		return (disk_is_full(errno) ?
+			drop_or_fail(st, log, name, was_listed) :
+			fail_file(st, log->dir, name));
 	}
 	st->files[st->nfiles++] = ix;
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));

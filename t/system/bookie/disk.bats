@@ -226,6 +226,7 @@ has_acked() {
 	rm "$disk"/data/current/{*.index.new,ballast}
 	fill_disk
 	small_bookie
+	grep -q '00000001.log: no space to rebuild the index; deleted' b1.log
 	mode_is read-only
 	bk-read a | cmp - <(seq 1 1000)
 }
@@ -241,7 +242,7 @@ has_acked() {
 	launch_bookie b1
 	await b1
 	[ "$status" -ne 0 ]
-	grep -q 'error: .*00000001.log: No space left on device' b1.log
+	grep -q 'error: .*00000001.log: cannot rebuild the index.*keep the log' b1.log
 	rm "$disk/fill"
 	small_bookie
 	bk-read a | cmp - <(seq 1 1000)
