@@ -203,6 +203,10 @@ send_out(void *arg)
 		    bk_buf_head(&c->out), len);
 		bk_buf_consume(&c->out, len);
 	}
+	/* The server stops reading while much output is queued, and resumes on
+	 * this event. */
+	if (!c->finishing)
+		c->events->drained(c->arg);
 }
 
 void
