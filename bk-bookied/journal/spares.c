@@ -478,7 +478,7 @@ spares_stop(struct spares *p)
 	if (p == NULL || !p->running)
 		return;
 	(void)pthread_mutex_lock(&p->lock);
-	p->stop = true;
+	p->stop = p->pace.is_urgent = true;
 	(void)pthread_cond_signal(&p->cond);
 	(void)pthread_mutex_unlock(&p->lock);
 	(void)pthread_join(p->thread, NULL);
