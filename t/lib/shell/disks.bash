@@ -48,7 +48,8 @@ mode_is() {
 	[ "$(bk-ledger bookies -o '%m\n')" = "$1" ]
 }
 
-# fill_disk: fills the remaining space with the file $disk/fill.
+# fill_disk: fills the remaining space with the file $disk/fill. A running bookie can
+# free space at any time afterwards, so a test must not assume that none is left.
 fill_disk() {
 	dd if=/dev/zero of="$disk/fill" bs=4k 2>dd.log || :
 	grep -q 'No space left' dd.log

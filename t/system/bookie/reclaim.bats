@@ -60,8 +60,7 @@ write_mixed() {
 		write_mixed gone kept$round 8000
 		echo last | bk-add gone
 		[ $round = 2 ] || stop_local_bookies
-		dd if=/dev/zero of="$disk/fill" bs=64k 2>dd.log || :
-		has_free_mb 1 && fail "the disk is not full"
+		fill_disk
 		case $round in
 		1) bk-ledger delete -y gone ;;
 		2) bk-ledger truncate -y --count 1 gone ;;
