@@ -27,6 +27,12 @@ write_in_two_halves() {
 	await add
 	[ "$status" -eq 0 ]
 	bk-read n | cmp - <(seq 1 1000000)
-	bk-ledger check n >missing || bk-ledger replicate n
-	bk-ledger check n
+	if ! bk-ledger check n >missing; then
+		# The repair waits until the session of b2 expires. The old session of b1
+		# expires at about the same time, which unlists b1 briefly.
+		! grep -q 'still registered by an earlier session' b1.log ||
+		    wait_until 60 grep -q 'registered in the metadata store' b1.log
+		bk-ledger replicate n
+		bk-ledger check n
+	fi
 }

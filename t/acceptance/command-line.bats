@@ -76,7 +76,7 @@ prepare_failures() {
 	echo 'no-such-setting 1' >bad.config
 	mkdir foreign
 	chown nobody foreign
-	wait_until 60 eval 'bk-ledger list --names | grep -q busy'
+	wait_until 60 eval 'bk-ledger list busy | grep -q OPEN'
 	wait_until 60 eval 'hub-relay --list topic t | grep -q yes'
 }
 

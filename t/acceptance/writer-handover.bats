@@ -13,7 +13,9 @@ load ../lib/shell/acceptance
 	exec 7<>pipe
 	bk-add -v -o '%s\n' t <&7 >acked 2>log 3>&- &
 	pid[add]=$!
-	printf 'one\ntwo\nthr' >&7
+	# The shell's printf writes each line separately. After a single write, the
+	# acknowledgement of "two" shows that bk-add has read "thr".
+	env printf 'one\ntwo\nthr' >&7
 	wait_until 60 grep -qx two acked
 	kill -TERM "${pid[add]}"
 	wait_until 60 grep -q 'received a signal; stopping' log
