@@ -11,7 +11,7 @@ setup() {
 	enter_own_folder
 	new_cluster
 	start_bookies 4 --session-timeout 5s
-	for n in a b c; do seq 1 500 | bk-add -E 3 -W 3 -A 2 $n; done
+	for n in a b c; do seq 1 500 | bk-add -E 3 -W 3 -A 3 $n; done
 }
 
 # start_service NAME [OPTION...]: starts a repair service and waits until it is

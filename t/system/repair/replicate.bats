@@ -65,7 +65,7 @@ each_has_entries() {
 @test "replicate restores the replicas of a lost bookie byte for byte" {
 	start_cluster 4
 	seq 1 20000 >lines
-	bk-add -E 3 -W 3 -A 2 lines-of-log <lines
+	bk-add -E 3 -W 3 -A 3 lines-of-log <lines
 	id=$(bk-ledger list -o '%l\n')
 	mapfile -t original < <(members lines-of-log)
 	lose "${original[0]}"
@@ -92,8 +92,8 @@ each_has_entries() {
 @test "replicate without operands repairs striped ledgers that lost two replicas" {
 	start_cluster 6
 	seq 1 3000 >lines
-	bk-add -E 4 -W 3 -A 2 a <lines
-	bk-add -E 4 -W 3 -A 2 b <lines
+	bk-add -E 4 -W 3 -A 3 a <lines
+	bk-add -E 4 -W 3 -A 3 b <lines
 	mapfile -t original < <(members a)
 	lose "${original[1]}"
 	lose "${original[2]}"
