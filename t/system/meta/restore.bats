@@ -358,6 +358,8 @@ add_during_outage() {
 	add -m kept before
 	cp -a "$files" copy
 	add -m lost after
+	# b1 records the new ledger in the background. A collection waits for that.
+	bk-ledger compact
 	suspend_process b1
 	replace_files copy
 	tree-check "$BK_CLUSTER" create 100 | bk-ledger delete -y --force -
