@@ -73,13 +73,27 @@ counts() {
 	[ "$(counts)" = "1 passed, 1 failed" ]
 }
 
-@test "a program that exceeds its time limit fails, and its processes are killed" {
-	program one 'echo "ok 1 - a"' 'setsid sleep 1000 &' 'echo $! >daemon' \
-	    'sleep 1000'
-	echo '/* limit: 3 s */' >tree/t/unit/one.c
-	[ "$(LIMIT_SCALE=1 counts)" = "1 passed, 1 failed" ]
+@test "a program that exceeds its time limit fails" {
+	program one 'sleep 1000'
+	echo '/* limit: 1 s */' >tree/t/unit/one.c
+	LIMIT_SCALE=1 run -1 tree/t/run unit
+	[[ $output = *'timed out after 1 s'* ]]
+	[ "${lines[-1]}" = "0 passed, 1 failed" ]
+}
+
+@test "the processes of a program that timed out are killed, even in another session" {
+	# The program's parent is timeout(1). Once it waits for the program, SIGALRM
+	# tells it that the limit has passed.
+	program one 'echo "ok 1 - a"' 'mkfifo started' \
+	    "setsid sh -c 'echo \$\$ >started; sleep 1000; :' &" \
+	    'cat started >daemon' \
+	    'until grep -q "^State:.S" /proc/$PPID/status; do :; done' \
+	    'kill -ALRM $PPID' 'sleep 1000'
+	run -1 tree/t/run unit
+	[[ $output = *'timed out after'* ]]
+	[ "${lines[-1]}" = "1 passed, 1 failed" ]
 	[ -s tree/daemon ]
-	has_ended "$(cat tree/daemon)"
+	wait_until 60 has_ended "$(cat tree/daemon)"
 	run -1 pgrep -f "$dir/tree"
 }
 
