@@ -292,6 +292,13 @@ said() {
 	grep -v ': no hub is responding$' <<<"$stderr"
 }
 
+# without_slow_bookies: copies standard input without the warnings that bk-add prints
+# if a bookie responds a second later than another one, as it may on a busy machine.
+without_slow_bookies() {
+	local warning='bookie \S+ failed (again )?at entry|writes are stable again'
+	sed -zE "s/bk-add: \S+: ($warning) [^\n]*\n//g"
+}
+
 # listens PORT: a process listens on the TCP port.
 listens() {
 	local hex

@@ -86,6 +86,6 @@ disk_use() {
 	bk-add --roll-size 300k --resume log in
 	log_lines 20001 30000 >>in
 	run --separate-stderr -0 bk-add --resume log in
-	[ -z "$stderr" ]
+	prints_nothing without_slow_bookies <<<"$stderr"
 	bk-read log | cmp - in
 }

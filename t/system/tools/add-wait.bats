@@ -64,7 +64,7 @@ finishes_with() {
 	stop w KILL
 	await second
 	[ "$status" -eq 0 ]
-	[ "$(wc -l <second.log)" -eq 2 ]
+	[ "$(without_slow_bookies <second.log | wc -l)" -eq 2 ]
 	grep -q 'log: continuing after a wait of' second.log
 	bk-read log | cmp - <(seq 2)
 }
@@ -165,7 +165,7 @@ finishes_with() {
 	fill_disk
 	wait_until 60 mode_is read-only
 	seq 2 5000 >&7
-	says w waiting
+	says w "failed at entry [0-9]* (read-only; run 'bk-ledger status')"
 	rm "$disk/fill"
 	finishes_with 5000
 }

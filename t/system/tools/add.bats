@@ -140,7 +140,8 @@ tee_copies() {
 		echo four
 	} >in
 	run --separate-stderr -65 bk-add --unacked rest t <in
-	[ "$stderr" = "bk-add: line 3: exceeds the size limit of 5242748 bytes" ]
+	[ "$(without_slow_bookies <<<"$stderr")" = \
+	    "bk-add: line 3: exceeds the size limit of 5242748 bytes" ]
 	[ "$(bk-read t)" = $'one\ntwo' ]
 	tail -n +3 in | cmp - rest
 }
@@ -355,7 +356,7 @@ find_victim() {
 replaced by " log
 	[ "$(grep -cF "bookie $victim failed" log)" -eq 1 ]
 	# On a slow disk the writer may also replace another bookie.
-	run ! grep -v "^bk-add: million: bookie .* failed at entry " log
+	prints_nothing without_slow_bookies <log
 	bk-read million | cmp - <(seq 1 20000)
 }
 
@@ -433,11 +434,12 @@ reports_recovery() {
 		echo $f >$f
 	done
 	run --separate-stderr -66 bk-add --unacked rest t one nowhere two three
-	[ "$stderr" = "bk-add: nowhere: No such file or directory" ]
+	[ "$(without_slow_bookies <<<"$stderr")" = \
+	    "bk-add: nowhere: No such file or directory" ]
 	[ "$(bk-read t)" = one ]
 	[ "$(cat rest)" = $'two\nthree' ]
 	run --separate-stderr -74 bk-add --unacked rest t one folder two
-	[ "$stderr" = "bk-add: folder: Is a directory" ]
+	[ "$(without_slow_bookies <<<"$stderr")" = "bk-add: folder: Is a directory" ]
 	[ "$(cat rest)" = two ]
 }
 

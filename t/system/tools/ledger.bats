@@ -481,7 +481,7 @@ older_than() {
 dies_of_sigpipe() {
 	run --separate-stderr -141 bash -c "$1"' | sed q >/dev/null
 	    exit ${PIPESTATUS[0]}'
-	[ -z "$stderr" ]
+	prints_nothing without_slow_bookies <<<"$stderr"
 }
 
 @test "the tools die silently of SIGPIPE when their reader exits" {

@@ -12,21 +12,16 @@ count_bookies() {
 	bk-ledger bookies -o '%p\n' | grep -cx '[1-9][0-9]*' || :
 }
 
-# warnings: prints $stderr without the warning about a bookie that took more than
-# a second to sync, which a busy disk can cause.
-warnings() {
-	sed '/^bk-add: t: bookie .* failed at entry /d' <<<"$stderr"
-}
-
 @test "the first command starts three bookies and warns once" {
 	echo hi >in
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$output" ]
-	[ "$(warnings | wc -l)" -eq 1 ]
-	[[ $(warnings) = *"on one disk (in the directory $XDG_STATE_HOME/bk)" ]]
+	warning=$(without_slow_bookies <<<"$stderr")
+	[ "$(wc -l <<<"$warning")" -eq 1 ]
+	[[ $warning = *"on one disk (in the directory $XDG_STATE_HOME/bk)" ]]
 	[ "$(count_bookies)" -eq 3 ]
 	run --separate-stderr -0 bk-add t <in
-	prints_nothing warnings
+	prints_nothing without_slow_bookies <<<"$stderr"
 	[ "$(bk-read t)" = $'hi\nhi' ]
 }
 

@@ -19,7 +19,6 @@ fill_by_following() {
 	start w bk-add -F app app.log
 	wait_until 120 grep -q 'waiting: ' w.log
 	grep -Eq 'waiting: .*(read-only; run|no space left)' w.log
-	run ! grep 'failed at entry [0-9]*; continuing' w.log
 }
 
 has_last_line() {

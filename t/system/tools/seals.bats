@@ -189,7 +189,7 @@ forge() {
 	[ "$(tail -n 1 acked)" = "100 hidden 100" ]
 	hub-sub -s x --seal key -c 100 news | cmp - in
 	run --separate-stderr -77 hub-sub -s y -c 1 news
-	[ "$stderr" = "hub-sub: news: message 1: $needs_key" ]
+	[ "$(said)" = "hub-sub: news: message 1: $needs_key" ]
 	# The failed run acknowledged nothing. A command receives the plaintext.
 	[ "$(hub-sub -s y --lag news)" = 100 ]
 	# shellcheck disable=SC2016 # for the inner shell
@@ -221,7 +221,7 @@ forge() {
 	hub-pub --seal key -m two news
 	run --separate-stderr -77 hub-sub -s x --seal key news
 	[ "$output" = one ]
-	[ "$stderr" = "hub-sub: news: message 2: $needs_no_key" ]
+	[ "$(said)" = "hub-sub: news: message 2: $needs_no_key" ]
 	hub-sub -s x --seek +1 -c 0 news
 	[ "$(hub-sub -s x --seal key -c 1 news | cat)" = two ]
 }

@@ -88,7 +88,7 @@ on_terminal() {
 	run -0 on_terminal 'expect {entries stored}; exec touch enough' \
 	    bk-add t lines
 	[[ $output == *"t: "*" entries stored"* ]]
-	[[ $output == *$'\r\e[K' ]]
+	[[ $(without_slow_bookies <<<"$output") == *$'\r\e[K' ]]
 	await feeder
 	rm enough
 	start feeder feed
@@ -112,7 +112,7 @@ shows_progress() {
 	suspend_process "${!pid[@]}"
 	run -0 on_terminal "expect -re {$pattern}
 	    exec kill -CONT ${pid[*]}" "$@"
-	[[ $output == *$'\r\e[K' ]]
+	[[ $(without_slow_bookies <<<"$output") == *$'\r\e[K' ]]
 }
 
 # bats test_tags=slow

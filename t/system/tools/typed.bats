@@ -331,9 +331,10 @@ serve() {
 	start_hub h
 	seq -f '#t%g' 12 >list
 	run --separate-stderr -0 hub-sub -s s -c 0 --topics list
-	[ "${#stderr_lines[@]}" -eq 6 ]
-	[[ ${stderr_lines[4]} = *"list:5: '#t5' is read as a topic"* ]]
-	[[ ${stderr_lines[5]} = *'list: 12 lines that look like comments'* ]]
+	mapfile -t warnings < <(said)
+	[ "${#warnings[@]}" -eq 6 ]
+	[[ ${warnings[4]} = *"list:5: '#t5' is read as a topic"* ]]
+	[[ ${warnings[5]} = *'list: 12 lines that look like comments'* ]]
 }
 
 @test "a refused range or window names the actual fault" {

@@ -230,8 +230,7 @@ signal_again() {
 	make_input
 	run -141 bash -c 'bk-add -T --window 1 --unacked rest t input 2>w.log |
 	    head -1 >first; exit ${PIPESTATUS[0]}'
-	# The only message allowed is the warning about a slow bookie.
-	run -1 grep -v '^bk-add: t: bookie .* failed \(again \)\?at entry ' w.log
+	prints_nothing without_slow_bookies <w.log
 	bk-read t | cat - rest | uniq | cmp - input
 }
 
