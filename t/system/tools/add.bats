@@ -485,10 +485,14 @@ interrupt_saving() {
 @test "a third SIGTERM exits without waiting for acknowledgements" {
 	cluster
 	mkfifo pipe
-	start yes sh -c 'exec yes >pipe'
-	start add sh -c 'exec bk-add -v -o "%e\n" t <pipe'
-	wait_until 60 grep -qx 100 add.out
+	exec 7<>pipe
+	start add sh -c 'exec bk-add -v -T --window 1 t <pipe'
+	echo one >&7
+	wait_until 60 grep -qx one add.out
 	suspend_process b1 b2 b3
+	# One line stays in flight, and the others wait in the writer's buffer.
+	cat <<<$'two\nthree\nfour' >&7
+	wait_until 60 eval '! read -r -t 0 <&7'
 	for n in 1 2; do
 		kill -TERM "${pid[add]}"
 		wait_until 60 has_seen_signals $n
@@ -496,7 +500,7 @@ interrupt_saving() {
 	stop add
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
 	[ "$status" -eq 75 ]
-	grep -q "^bk-add: t: unacknowledged input starts at line [0-9]*$" add.log
+	grep -q "^bk-add: t: unacknowledged input starts at line 2$" add.log
 }
 
 has_seen_signals() {

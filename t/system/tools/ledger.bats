@@ -383,13 +383,15 @@ older_than() {
 }
 
 @test "check exits 0 for intact ledgers and 1 for under-replicated ones" {
-	cluster_with_numbers
+	new_cluster
+	start_bookies 2
+	seq 1 100 | bk-add -E 2 -W 2 -A 2 numbers
+	# The spare starts late, so that the writer cannot replace a slow bookie.
+	start_bookie b3
 	bk-ledger check
 	bk-ledger check --deep numbers
-	b=$(bk-ledger list numbers -o '%b\n' | cut -d, -f1)
-	for i in 1 2 3; do
-		[[ $b != *":${port[b$i]}" ]] || stop "b$i"
-	done
+	b=127.0.0.1:${port[b1]}
+	stop b1
 	run -1 bk-ledger check numbers
 	[[ $output == numbers$'\t'*$'\t'0-99$'\t'"1 of 2 copies"$'\t'* ]]
 	[[ $output == *$'\t'"$b"$'\t'"mend: bk-ledger replicate numbers" ]]

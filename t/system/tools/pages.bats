@@ -61,10 +61,13 @@ run_block() {
 	has_blocks bk-ledger.1 4
 	for name in killed alive; do
 		mkfifo "$name"
-		start "$name" sh -c "exec bk-add -q $name <$name"
+		start "$name" sh -c "exec bk-add -q -T $name <$name"
 	done
 	exec 7>killed 8>alive
-	wait_until 60 eval '[ "$(bk-ledger list --names | grep -c process)" -eq 2 ]'
+	echo first >&7
+	echo first >&8
+	wait_until 60 test -s killed.out
+	wait_until 60 test -s alive.out
 	stop killed KILL
 	run_block bk-ledger.1 1
 	[ "$(bk-ledger list --names -o '%n %S\n')" = $'alive writing\nkilled ended' ]
@@ -72,7 +75,7 @@ run_block() {
 	exec 7>&- 8>&-
 	await alive
 	[ "$status" -eq 0 ]
-	[ "$(bk-read alive)" = more ]
+	[ "$(bk-read alive)" = $'first\nmore' ]
 }
 
 @test "bk-ledger(1) example: truncate deletes only ledgers older than 30 days" {

@@ -183,11 +183,12 @@ add() {
 }
 
 @test "a reader uses the other replica when a bookie is down" {
-	cluster_of 3
+	# Without a spare, the writer cannot replace a slow bookie.
+	cluster_of 2
 	seq 1 20000 | add f
 	b=$(bk-ledger list f -o '%b\n' | cut -d, -f1)
 	local i
-	for i in 1 2 3; do
+	for i in 1 2; do
 		[[ $b != *":${port[b$i]}" ]] || stop "b$i" KILL
 	done
 	bk-read f | cmp - <(seq 1 20000)
@@ -207,20 +208,14 @@ add() {
 }
 
 @test "--bookie reads from one bookie and reports an entry that it lacks" {
-	cluster_of 3
+	cluster_of 2
 	seq 1 9 | add f
-	local i id had=0
-	for i in 1 2 3; do
-		id=127.0.0.1:${port[b$i]}
-		if [[ $(bk-ledger list f -o '%b\n') = *$id* ]]; then
-			[ "$(bk-read --bookie "$id" f)" = "$(seq 1 9)" ]
-			had=$((had + 1))
-		else
-			run --separate-stderr -66 bk-read --bookie "$id" f
-			[[ $stderr = "bk-read: f: ledger "*" entry 0: no such entry" ]]
-		fi
+	start_bookie b3
+	for b in b1 b2; do
+		[ "$(bk-read --bookie "127.0.0.1:${port[$b]}" f)" = "$(seq 1 9)" ]
 	done
-	[ "$had" -eq 2 ]
+	run --separate-stderr -66 bk-read --bookie "127.0.0.1:${port[b3]}" f
+	[[ $stderr = "bk-read: f: ledger "*" entry 0: no such entry" ]]
 }
 
 @test "--verify exits 0 if all replicas agree" {

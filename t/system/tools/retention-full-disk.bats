@@ -44,7 +44,7 @@ recovers() {
 # bats test_tags=slow
 @test "truncate --older frees a disk that bk-add -F has filled" {
 	fill_by_following
-	[ -n "$(bk-ledger truncate -y --older 1s app)" ]
+	[ -n "$(bk-ledger truncate -y --older 1ms app)" ]
 	recovers
 }
 

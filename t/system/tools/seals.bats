@@ -197,6 +197,9 @@ forge() {
 	    sh -c 'echo "$HUB_HEADER_kind $(cat)" >got'
 	[ "$(cat got)" = "apparent hidden 1" ]
 	run -0 hub-pub --probe --seal key news
+	# A running bookie may rename a file while grep is searching the directory.
+	stop b1
+	stop b2
 	grep -raq apparent b1
 	run -1 grep -raq hidden b1 b2
 }

@@ -372,7 +372,7 @@ terminate_piped() {
 
 @test "SIGTERM saves the rest of an unnamed pipe only if it has no other reader" {
 	region
-	seq -f %01000g 20000 >input
+	make_input
 	for program in bk-add hub-pub; do
 		terminate_piped $program '"$@"'
 		[ "$status" -eq 75 ]
