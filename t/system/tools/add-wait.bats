@@ -117,29 +117,28 @@ finishes_with() {
 }
 
 # bats test_tags=slow
-@test "entries in flight during an outage of the bookies are stored once" {
+@test "entries in flight during an outage are stored once, or saved after SIGTERM" {
 	cluster
-	start_writer --wait --window 100
+	# Two writers share the outage, because it must last 10 seconds.
+	mkfifo input
+	exec 8<>input
+	start second bk-add -T --wait --unacked rest other input 8>&-
+	echo 1 >&8
+	wait_until 60 test -s second.out
+	start_writer --wait --window 100 8>&-
 	# The first bookie stores these entries, so the recovery keeps them.
 	stop b2 KILL
 	seq 2 1000 >&7
-	says w waiting
+	seq 2 9 >&8
+	exec 8>&-
+	says w 'log: waiting: '
+	says second 'other: waiting: '
+	stop second
+	[ "$status" -eq 75 ]
+	cat second.out rest | cmp - <(seq 9)
 	start_bookie b2 7>&-
 	finishes_with 1000
-	[ "$(grep -c waiting w.log)" -eq 1 ]
-}
-
-# bats test_tags=slow
-@test "SIGTERM during an outage saves the unacknowledged input" {
-	cluster
-	start_writer --wait --unacked rest
-	stop b2 KILL
-	seq 2 9 >&7
-	exec 7>&-
-	says w waiting
-	stop w
-	[ "$status" -eq 75 ]
-	cat w.out rest | cmp - <(seq 9)
+	[ "$(grep -c 'log: waiting: ' w.log)" -eq 1 ]
 }
 
 @test "retention keeps the start of a --raw stream that --wait continued" {
