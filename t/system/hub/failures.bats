@@ -329,7 +329,9 @@ replace_consumer() {
 	publish_backlog 1
 	start sub hub-sub -s x t -- sh -c 'echo $$ >pids; exec sleep 1000'
 	wait_until 60 test -s pids
-	kill -KILL "$(pgrep -P "${pid[sub]}" -x bk-reap)"
+	# The helper process sets its own name, possibly after the command has started.
+	wait_until 60 pgrep -P "${pid[sub]}" -x bk-reap >helper
+	kill -KILL "$(cat helper)"
 	await sub
 	[ "$status" -eq 71 ]
 	all_ended

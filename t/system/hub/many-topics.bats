@@ -74,6 +74,8 @@ received_once() {
 	one_hub
 	start x consume x -s x
 	wait_until 60 is_connected h1 $TOPICS
+	# The metric counts subscriptions before they are stored. A listing waits for that.
+	hub-relay --list topics >/dev/null
 	suspend_process x
 	stop h1 KILL
 	start_hub h2 --memory 1M

@@ -42,6 +42,10 @@ has_processed() {
 		w?) begin_worker "$victim" ;;
 		esac
 	done
+	# A worker that has only just started does not handle SIGTERM yet.
+	for name in w1 w2 w3; do
+		wait_until 60 test -s "$name.${generation[$name]}.got"
+	done
 	touch enough
 	await a
 	[ "$status" -eq 0 ]

@@ -43,6 +43,8 @@ feed_until_each_has_output() {
 	start reader cat pipe
 	start c sh -c 'exec hub-sub -s x --shared t >pipe'
 	wait_until 60 feed_until_each_has_output a b reader
+	# A worker with an unacknowledged ping may have no credit for the numbers.
+	wait_until 60 lag_is 0
 	seq 30000 | hub-pub t
 	wait_until 60 lag_is 0
 	stop c
