@@ -297,14 +297,27 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	run -1 grep secret live.out live.log
 }
 
+# with_own_clock NAME COMMAND...: runs the command with a clock that speed_up can change.
+with_own_clock() {
+	echo +0 >"$1.clock"
+	LD_PRELOAD=$(clock_preload) FAKETIME_TIMESTAMP_FILE=$dir/$1.clock \
+	    FAKETIME_NO_CACHE=1 "${@:2}"
+}
+
+# speed_up NAME: makes the clock run 20 times too fast. Call this only after the
+# program has started, because a timeout during its start is fatal.
+speed_up() {
+	echo '+0 x20' >clock.new
+	mv clock.new "$1.clock"
+}
+
 # bats test_tags=slow,store:local
 @test "idle matching topics are removed, and are matched again when they return" {
 	region 1 --shards 1
 	sub -s p -c 0 --match 'a.*'
 	sub -s slow -c 0 --match 'a.unread'
 	start stored hub-sub -s p --match 'a.*'
-	# The worker must send its heartbeats by the fast clock that the hub gets below.
-	with_clock '+0 x20' start worker hub-sub -s workers --shared --match 'a.*'
+	with_own_clock worker start worker hub-sub -s workers --shared --match 'a.*'
 	start live hub-sub --match 'a.*'
 	await_watching worker a
 	await_watching live a
@@ -312,8 +325,11 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	# A publisher would keep the topic for ten more minutes.
 	sub -c 0 a.idle
 	has_topic a.idle
+	# The worker must send its heartbeats by the fast clock that the hub gets below.
+	speed_up worker
 	stop h1
-	with_clock '+0 x20' start_hub h1
+	with_own_clock h1 start_hub h1
+	speed_up h1
 	wait_until 120 lacks_topic a.idle
 	publish a.idle
 	wait_until 60 has_line stored a.idle

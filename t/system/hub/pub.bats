@@ -166,11 +166,17 @@ missing separator after %t" ]
 	hub-pub --keep none t
 }
 
+# offers PROGRAM WORD COMPLETION: the word has exactly this completion. A program
+# abandons completion after one second, so callers must wait for this condition.
+offers() {
+	[ "$("$1" --complete -- "$2" | cut -f 1)" = "$3" ]
+}
+
 @test "--complete offers topic names" {
 	region
 	hub-pub --keep 1 some-topic
-	[ "$(hub-pub --complete -- some | cut -f 1)" = some-topic ]
-	[ "$(hub-sub --complete -- some | cut -f 1)" = some-topic ]
+	wait_until 60 offers hub-pub some some-topic
+	wait_until 60 offers hub-sub some some-topic
 }
 
 @test "HUB selects the hubs when no cluster is configured" {
