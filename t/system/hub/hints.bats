@@ -16,22 +16,25 @@ one_hub() {
 }
 
 # on_terminal ARGUMENT...: runs hub-sub on a pseudo-terminal. If $until is set,
-# it terminates hub-sub when that text appears.
+# it terminates hub-sub when that text appears. The output omits the warnings about
+# slow hubs, which a busy machine can cause.
 on_terminal() {
 	TERM=dumb expect -c "set timeout 60; spawn -noecho hub-sub $*
 	    expect_after timeout { exit 99 }
 	    ${until:+expect -ex \"$until\"; exec kill [exp_pid]}
-	    expect eof; exit [lindex [wait] 3]"
+	    expect eof; exit [lindex [wait] 3]" |
+	    sed '/: no hub is responding/d; /: hubs are responding again/d'
+	return "${PIPESTATUS[0]}"
 }
 
 is_connected() { hub-relay --list topic "$1" | grep -q 'yes$'; }
 
 @test "--peek creates no topic, and says when it can find nothing" {
 	one_hub
-	run -0 sub --peek --since 1h typo
-	[ "$output" = 'hub-sub: typo: no such topic' ]
-	run -0 sub --peek typo
-	[ -z "$output" ]
+	run -0 --separate-stderr sub --peek --since 1h typo
+	[ "$output$(said)" = 'hub-sub: typo: no such topic' ]
+	run -0 --separate-stderr sub --peek typo
+	[ -z "$output$(said)" ]
 	run -0 on_terminal --peek typo
 	[[ $output = *'typo: no such topic'* ]]
 	prints_nothing hub-relay --list topics
@@ -83,8 +86,8 @@ is_connected() { hub-relay --list topic "$1" | grep -q 'yes$'; }
 	hub-pub -m hi 'a.*'
 	[ "$(on_terminal -s x -c 1 'a.*')" = $'hi\r' ]
 	until='use --match' run -0 on_terminal 'c.*'
-	run -0 sub -s y -c 0 'a.*'
-	[ -z "$output" ]
+	run -0 --separate-stderr sub -s y -c 0 'a.*'
+	[ -z "$output$(said)" ]
 }
 
 @test "unsubscribing one topic of a pattern is a usage error" {

@@ -27,7 +27,7 @@ one_hub() {
 	# shellcheck disable=SC2094 # The file is a FIFO.
 	sub -s x -c 5 -J --ack=fd:0 --match 'p*' <>acks 2>warned |
 	    jq --unbuffered -r .ack >acks
-	[ ! -s warned ]
+	[ -z "$(stderr=$(cat warned) said)" ]
 	[ "$(sub -s x --lag -J --match 'p*' | jq .lag | xargs)" = '0 0 0 0 0' ]
 }
 

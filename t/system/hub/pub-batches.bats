@@ -15,10 +15,12 @@ setup() {
 
 has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
 
-# on_terminal COMMAND...: prints the output of the command on a pseudo-terminal.
+# on_terminal COMMAND...: prints the output of the command on a pseudo-terminal,
+# without the warning about slow hubs, which a busy machine can cause.
 on_terminal() {
 	TERM=dumb expect -c "set timeout 60; spawn -noecho $*
-	    expect eof; exit [lindex [wait] 3]"
+	    expect eof; exit [lindex [wait] 3]" | sed '/: no hub is responding/d'
+	return "${PIPESTATUS[0]}"
 }
 
 @test "batched messages keep their own topics, headers, sizes and ids" {
@@ -107,8 +109,8 @@ on_terminal() {
 	run -0 on_terminal hub-pub t in
 	[[ $output = 'hub-pub: t: the topic has no subscriber and no retention rule'* ]]
 	[ "${#lines[@]}" -eq 1 ]
-	run -0 hub-pub t in
-	[ -z "$output" ]
+	run -0 --separate-stderr hub-pub t in
+	[ -z "$output$(said)" ]
 	run -0 on_terminal hub-pub -q -m x t
 	[ -z "$output" ]
 

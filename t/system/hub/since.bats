@@ -49,7 +49,7 @@ tick() {
 		for ms in "$ms" $((ms + 1)); do
 			sub --peek --since "$(iso "$ms")" -c 1 -o '%i\n' t >got 2>warned
 			awk -v ms="$ms" '$2 >= ms { print $1; exit }' stamps | cmp - got
-			[ ! -s warned ]
+			[ -z "$(stderr=$(cat warned) said)" ]
 		done
 	done
 
@@ -101,13 +101,15 @@ tick() {
 	[ "${lines[0]}" -gt 1 ]
 	[ "${lines[-1]}" -eq 2001 ]
 	[[ $stderr = *"t: no message before id ${lines[0]} is retained"* ]]
-	run -0 sub --peek --since "$when" t
+	run -0 --separate-stderr sub --peek --since "$when" t
 	[ "$output" = last ]
+	[ -z "$(said)" ]
 
 	# The ids of a new topic do not start at 1 after another one was deleted.
 	hub-relay --delete t -y
 	hub-pub new --keep 1d
 	hub-pub new -m first
-	run -0 sub --peek --since 1h -o '%i %s' new
+	run -0 --separate-stderr sub --peek --since 1h -o '%i %s' new
 	[ "$output" = '2002 first' ]
+	[ -z "$(said)" ]
 }
