@@ -17,10 +17,25 @@ teardown() {
 	leave_own_folder
 }
 
+# drain_h2 N: drains h2, which could otherwise take over a shard at any moment, and
+# waits until h1 owns all N shards.
+drain_h2() {
+	kill -USR2 "${pid[h2]}"
+	wait_until 60 grep -q 'accepts no shards' h1.log
+	wait_until 60 h1_owns_shards "$1"
+}
+
+h1_owns_shards() {
+	[ "$(metric h1 shards)" -eq "$1" ]
+}
+
+# region [COMMAND...]: starts three bookies and two hubs, runs the command, and then
+# publishes one message to each of four topics.
 region() {
 	start_bookies 3
 	start_hub h1 --shards 8
 	start_hub h2
+	"$@"
 	hubs=tcp://127.0.0.1:${port[h1]},tcp://127.0.0.1:${port[h2]}
 	hub-sub -s x -c 0 a b c d
 	publish_to_all one
@@ -47,12 +62,14 @@ expect_messages() {
 
 # bats test_tags=slow
 @test "topics are served while ZooKeeper is down for longer than a session" {
-	region
+	# A shard that has just moved cannot create its ledger without ZooKeeper.
+	region drain_h2 8
 	kill -KILL "$ZK_PID"
 	publish_to_all two
 	wait_until 60 store_silent_for 8
 	publish_to_all three
 	expect_messages one two three
+	kill -USR2 "${pid[h2]}" # h2 accepts shards again.
 	restart_zookeeper
 	publish_to_all four
 	expect_messages four
@@ -97,10 +114,7 @@ both_listed() {
 	start_bookies 3
 	start_hub h1 --shards 1
 	start_hub h2
-	# Drain h2, or it could take over the shard at any moment.
-	kill -USR2 "${pid[h2]}"
-	wait_until 60 grep -q 'accepts no shards' h1.log
-	wait_until 60 h1_owns_the_shard
+	drain_h2 1
 	kill -STOP "$ZK_PID" "${pid[h2]}"
 	wait_until 60 h1_is_cut_off
 	start held frame "127.0.0.1:${port[h1]}" send "$publish" recv 1
@@ -116,9 +130,7 @@ both_listed() {
 	start_bookies 3
 	start_hub h1 --shards 1 -vv
 	start_hub h2
-	kill -USR2 "${pid[h2]}"
-	wait_until 60 grep -q 'accepts no shards' h1.log
-	wait_until 60 h1_owns_the_shard
+	drain_h2 1
 	start p hub-sub -s p --match 'a.*'
 	wait_until 60 hub-sub -s p --lag --match 'a.*'
 	kill -STOP "$ZK_PID" "${pid[h2]}"
@@ -126,10 +138,6 @@ both_listed() {
 	kill -CONT "$ZK_PID" "${pid[h2]}"
 	hub-pub a.1 -m first
 	wait_until 60 grep -qx first p.out
-}
-
-h1_owns_the_shard() {
-	[ "$(metric h1 shards)" -eq 1 ]
 }
 
 h1_defers_one_request() {
