@@ -28,6 +28,16 @@ begin_load_with_spares() {
 	wait_until 60 has_bookies $((3 + $1))
 }
 
+# await_registration NAME...: waits until each restarted bookie has replaced the
+# registration of its killed predecessor. The bookie is briefly unlisted at that time.
+await_registration() {
+	local name
+	for name; do
+		! grep -q 'still registered by an earlier session' "$name.log" ||
+		    wait_until 60 grep -q 'registered in the metadata store' "$name.log"
+	done
+}
+
 @test "a killed bookie is replaced by a spare, and no add fails" {
 	begin_load_with_spares 1 one -E 3 -W 3 -A 2
 	stop b1 KILL
@@ -60,6 +70,7 @@ begin_load_with_spares() {
 	[ "$status" -eq 75 ]
 	start_bookie b2
 	start_bookie b1
+	await_registration b1 b2
 	wait_until 60 has_bookies 3
 	bk-ledger close left
 	check_log left
@@ -105,6 +116,7 @@ begin_load_with_spares() {
 	bk-ledger close --fence stood
 	bk-read stood >before
 	kill -CONT "${pid[add]}"
+	wait_until 60 has_ended "${pid[add]}"
 	end_load
 	[ "$status" -eq 77 ]
 	check_log stood
@@ -130,11 +142,9 @@ begin_load_with_spares() {
 	stop b1 KILL
 	run -75 bk-ledger close single
 	start_bookie b1
+	await_registration b1
 	wait_until 60 has_bookies 2
 	bk-ledger close single
-	# The killed bookie's session expires about now, which unlists it briefly.
-	! grep -q 'still registered by an earlier session' b1.log ||
-	    wait_until 60 grep -q 'registered in the metadata store' b1.log
 	status=1
 	check_log single
 }
@@ -178,7 +188,9 @@ begin_load_with_spares() {
 	wait_until 60 has_bookies 3
 	LD_PRELOAD=$lib begin_load clock -E 3 -W 3 -A 3
 	for jump in +3600 -3600 +0; do
-		echo $jump >clock
+		# The programs read the file at any time, so it must never be empty.
+		echo $jump >clock.new
+		mv clock.new clock
 		await_progress
 	done
 	end_load

@@ -79,6 +79,7 @@ begin_load_with_spare() {
 	ip netns exec "$router" sysctl -qw net.ipv4.ip_forward=1
 	ip -n "bk$$-other" route replace blackhole 10.77.1.0/24
 	(in_netns "bk$$-other" bk-ledger close --fence split)
+	wait_until 60 has_ended "${pid[add]}"
 	end_load
 	[ "$status" -eq 77 ]
 	check_log split

@@ -57,15 +57,20 @@ has_lines() {
 }
 
 @test "a client that gives up names the cause, even with -q" {
-	local address
-	run -69 hub-pub -q --wait=2s -m one t
-	[[ $output = *': no hub is running; '* ]]
-	run -69 timeout 50 hub-sub -q --wait=1s -s x t
-	[[ $output = *': no hub is running; '* ]]
+	local address name
 	address=tcp://127.0.0.1:$(free_port)
+	# The --wait of hub-pub also limits its connection to ZooKeeper, so it is not short.
+	start pub hub-pub -q --wait=5s -m one t
+	start sub hub-sub -q --wait=5s -s x t
+	start refused hub-pub -q --wait=5s --hub "$address" -m one t
 	run -69 with_clock '+0 x60' hub-sub -q --hub "$address" t
-	run -69 hub-pub -q --wait=2s --hub "$address" -m one t
-	[[ ${output,,} = *"hub $address: connection refused"* ]]
+	for name in pub sub refused; do
+		await $name
+		[ "$status" -eq 69 ]
+	done
+	grep ': no hub is running; ' pub.log
+	grep ': no hub is running; ' sub.log
+	grep -iF "hub $address: connection refused" refused.log
 }
 
 @test "hub-pub --wait outlasts an outage of an hour and stores each message once" {
