@@ -127,7 +127,7 @@ hub-pub: weather: permission denied" ]
 	run --separate-stderr -77 hub-sub -s y -c 0 news.x
 	[ "$(said | sed -n 1p)" = "hub-sub: $hub: not permitted" ]
 	run --separate-stderr -77 hub-relay --list topics
-	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: not permitted" ]
+	[ "$(said | sed -n 1p)" = "hub-relay: warning: $hub: not permitted" ]
 	# A forbidden dead-letter topic is reported once, not at every attempt.
 	hub-sub "${as_client[@]}" -s x -c 0 news.z
 	seq 3 | hub-pub news.z
@@ -137,6 +137,7 @@ hub-pub: weather: permission denied" ]
 		[ "$(wc -l <tried)" -ge 3 ]
 	}
 	wait_until 60 has_tried_three
+	wait_until 60 grep -q 'dead: permission denied' dead.log
 	stop dead
 	[ "$(grep -c 'dead: permission denied' dead.log)" -eq 1 ]
 	start x hub-sub "${as_client[@]}" -s x -c 2 news.x

@@ -93,14 +93,16 @@ has_acked() {
 	    "$(got2 "$late" 0 "$(entry "$late" 0 late)")"
 
 	# The bookie restarts without any free space, after a crash and after a
-	# clean stop.
-	fill_disk
+	# clean stop. A running bookie may free space, so the disk is filled only
+	# while the bookie is down.
 	stop b1 KILL
+	fill_disk
 	small_bookie
 	mode_is read-only
 	has_acked "$n"
 	stop b1
 	[ "$status" -eq 0 ]
+	fill_disk
 	small_bookie
 	mode_is read-only
 	[ "$(grep -c 'read-only:' b1.log)" -eq 1 ]
