@@ -10,9 +10,22 @@ setup_file() {
 	export root=$BATS_FILE_TMPDIR/root state=$BATS_FILE_TMPDIR/state
 	env -u MAKEFLAGS make -s -C "$top" -o all install BUILD="$build" \
 	    PREFIX="$root" INSTALL_PROGRAM=install
+	lift_time_limit
 	export XDG_STATE_HOME=$state
 	echo hi | bk-add -q numbers
 	echo hi | bk-add nuts
+}
+
+# A program abandons a completion after one second, which a busy machine can
+# exceed. The scripts in $root/unlimited block the signal that enforces this limit.
+lift_time_limit() {
+	local program
+	mkdir "$root/unlimited"
+	for program in "$root"/{bin,sbin}/*; do
+		printf '#!/bin/sh\nexec env --block-signal=ALRM "%s" "$@"\n' "$program" \
+		    >"$root/unlimited/${program##*/}"
+	done
+	chmod +x "$root"/unlimited/*
 }
 
 teardown_file() {
@@ -28,6 +41,7 @@ setup() {
 	# This starts the local hub again if it has exited for lack of clients.
 	hub-pub -q -m hi orders
 	hub-pub -q -m hi 'risky;date'
+	PATH=$root/unlimited:$PATH
 }
 
 # check_completions SHELL: for each line "TEXT|REST" of standard input, the
