@@ -169,8 +169,10 @@ run_recipe() {
 		head -n 1 lines
 	} >cron.tab
 	start_cron cron.tab
-	[ "$(timeout 60 hub-sub -s x -c 1 errors | cat)" = \
-	    "$(bk-read app | grep -c ERROR)" ]
+	# Jobs can overlap on cron's fast clock, so a later job may publish its 0 first.
+	start counts hub-sub -s x errors
+	wait_until 60 grep -qvx 0 counts.out
+	[ "$(grep -vx -m 1 0 counts.out)" = "$(bk-read app | grep -c ERROR)" ]
 	stop cron
 }
 
@@ -301,7 +303,7 @@ arrives_by_tls() {
 	done
 	sed -n '/hub-relay/d; s/^\(...\)\$ \(.*\)/BK_CLUSTER=$\1 \2/p' printed |
 	    sed 's/| hub-pub/| BK_CLUSTER=$ams hub-pub/' >script
-	ams=${cluster[ams]} fra=${cluster[fra]} run -0 bash -e script
+	ams=${cluster[ams]} fra=${cluster[fra]} run -0 --separate-stderr bash -e script
 	[ "$output" = "$(tail -n 1 printed)" ]
 }
 

@@ -23,11 +23,21 @@ columns() {
 	tr -s '\t ' ' '
 }
 
+# kill_and_wait SIGNAL PID: a killed process needs time to exit, and a script reaches
+# its next command sooner than a reader of the page does.
+kill_and_wait() {
+	kill "$1" "$2" && wait_until 60 has_ended "$2"
+}
+
 # output_matches_page: runs the commands in the file "printed", and checks that they
-# print exactly the output shown there.
+# print exactly the output shown there. A busy machine can add a warning about slow hubs.
 output_matches_page() {
-	commands <printed >script
-	bash script 2>&1 | columns >got
+	{
+		declare -p idle_pipe
+		declare -f wait_until fail has_ended kill_and_wait
+		commands <printed | sed 's/^kill /kill_and_wait /'
+	} >script
+	bash script 2>&1 | grep -v ': no hub is responding$' | columns >got
 	grep -v '^\$ ' printed | columns | sed "s,~/.local/state,$XDG_STATE_HOME,
 	    s,^10\.0\.0\..:3181,ADDRESS," >want
 	sed -i -E 's,^[0-9.]+:[0-9]+ (up|down)$,ADDRESS \1,' got
