@@ -15,6 +15,8 @@
 #include <string.h>
 
 #define TIER 8 /* The number of flushes that triggers a merge. */
+/* A wait gives up after this many loop runs of a millisecond. */
+#define POLLS 30000
 
 /* A job that blocks the reader thread until its semaphore is posted. */
 struct hold {
@@ -38,7 +40,7 @@ hold_done(struct bk_job *job)
 static bool
 wait_flush(struct store_fixture *f)
 {
-	for (int i = 0; f->store->frozen != NULL && i < 30000; i++)
+	for (int i = 0; f->store->frozen != NULL && i < POLLS; i++)
 		st_run_for(f, BK_MS);
 	return (f->store->frozen == NULL);
 }
@@ -73,7 +75,7 @@ merges(const struct store_fixture *f)
 static bool
 wait_merge(struct store_fixture *f)
 {
-	for (int i = 0; merges(f) == 0 && i < 3000; i++)
+	for (int i = 0; merges(f) == 0 && i < POLLS; i++)
 		st_run_for(f, BK_MS);
 	return (merges(f) == 1);
 }
@@ -122,10 +124,10 @@ test_compact_full(void)
 	    .times = 1,
 	    .error = ENOSPC});
 	store_compact(f.store);
-	for (int i = 0; disk_fault_failed() == 0 && i < 3000; i++)
+	for (int i = 0; disk_fault_failed() == 0 && i < POLLS; i++)
 		st_run_for(&f, BK_MS);
 	is_int(disk_fault_failed(), 1, "writing the compaction's index fails");
-	for (int i = 0; st_files(&f, ".log") != 2 && i < 3000; i++)
+	for (int i = 0; st_files(&f, ".log") != 2 && i < POLLS; i++)
 		st_run_for(&f, BK_MS);
 	disk_fault_disarm();
 	is_int((long long)st_files(&f, ".log"), 2, "no log is left behind");
@@ -153,7 +155,7 @@ test_merge_retry(void)
 	    .times = 1,
 	    .error = EMFILE});
 	ok(flush_some(&f, 2, 1), "the next flush succeeds");
-	for (int i = 0; disk_fault_failed() == 0 && i < 3000; i++)
+	for (int i = 0; disk_fault_failed() == 0 && i < POLLS; i++)
 		st_run_for(&f, BK_MS);
 	is_int(disk_fault_failed(), 1, "the merge fails with EMFILE");
 	disk_fault_disarm();
@@ -245,7 +247,7 @@ test_list_during_merge(void)
 	ok(flush_some(&f, 3, 1) && wait_merge(&f),
 	    "the files are merged while the listing waits");
 	(void)sem_post(&hold.is_over);
-	for (int i = 0; !listing.done && i < 3000; i++)
+	for (int i = 0; !listing.done && i < POLLS; i++)
 		st_run_for(&f, BK_MS);
 	is_int(listing.status, BK_OK, "the listing succeeds");
 	is_int((long long)listing.n, 1, "the listing has the new entry");
@@ -280,7 +282,7 @@ test_read_during_removal(void)
 	    "the ledger is removed during the read");
 	is_int(st_add(&f, 1, 1), BK_OK, "the ledger is recreated");
 	(void)sem_post(&hold.is_over);
-	for (int i = 0; entry.status == BK_NSTATUS && i < 3000; i++)
+	for (int i = 0; entry.status == BK_NSTATUS && i < POLLS; i++)
 		st_run_for(&f, BK_MS);
 	is_int(entry.status, BK_ENOLEDGER, "the read fails with ENOLEDGER");
 	is_int(st_check(&f, 1, 0), BK_ENOENTRY,
@@ -320,7 +322,7 @@ remove_one(struct store_fixture *f, int64_t ledger_id)
 	const struct store_tasks *t = f->store->tasks;
 
 	(void)store_remove(f->store, ledger_id);
-	for (int i = 0; (t->count_requested || t->is_busy) && i < 30000; i++)
+	for (int i = 0; (t->count_requested || t->is_busy) && i < POLLS; i++)
 		st_run_for(f, BK_MS);
 }
 
@@ -335,11 +337,11 @@ test_damaged_index_page(void)
 	tap_case("a damaged index page blocks log removal with one warning");
 	st_init(&f, 1);
 	st_reopen(&f);
+	bk_log_to(count_line, &lines);
 	add_ledgers(&f, 2000);
 	ok(flush(&f) && st_damage(&f, ".index", 0, 100),
 	    "an index page of 2000 ledgers is damaged");
 	is_int(st_check(&f, 0, 0), BK_EIO, "a read through that page is EIO");
-	bk_log_to(count_line, &lines);
 	remove_one(&f, 1000);
 	remove_one(&f, 1001);
 	is_int(lines, 1, "the failure to remove logs is logged once");

@@ -248,7 +248,8 @@ test_stopped_server(void)
 	is_int(meta_exists(&c, "/x", BK_NO_WATCH), BK_ESTORE,
 	    "a read times out");
 	(void)kill(zk.pid, SIGCONT);
-	is_int(meta_exists(&c, "/x", BK_NO_WATCH), BK_ENONODE,
+	/* Each read waits only a second, and a new session can take longer. */
+	ok(meta_await_node(&c, "/x", false),
 	    "reads work after the server resumes");
 	meta_client_close(&c);
 }
@@ -263,7 +264,8 @@ steal_session(struct meta_client *c)
 	struct timeval tv;
 	zhandle_t *zh;
 
-	zh = zookeeper_init(zk.address, NULL, 1000, zoo_client_id(m->zh), NULL,
+	zh = zookeeper_init(zk.address, NULL,
+	    (int)(config.session_timeout / BK_MS), zoo_client_id(m->zh), NULL,
 	    0);
 	for (int i = 0; i < 30000 && zoo_state(zh) != ZOO_CONNECTED_STATE &&
 	     !is_unrecoverable(zh);
