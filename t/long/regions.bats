@@ -83,6 +83,11 @@ resident() {
 	awk '/^VmRSS/ { print int($2 / 1024) }' "/proc/${pid[$1]}/status"
 }
 
+# shards_are_shared REGION: both hubs of the region own shards.
+shards_are_shared() {
+	[ "$(in_region "$1" hub-relay --list hubs | awk '$5 > 0' | wc -l)" -eq 2 ]
+}
+
 # Kills a hub, a bookie or ZooKeeper, or cuts a link, and then undoes the fault.
 inject_random_fault() {
 	local region=${regions[RANDOM % 3]} other=${regions[RANDOM % 3]}
@@ -119,7 +124,12 @@ inject_random_fault() {
 			await_messages_from "$region" "$other"
 		done
 	done
-	sleep 20
+	# A hub's memory is a baseline only once it serves and replicates its shards.
+	wait_until 90 shards_are_shared lhr
+	for other in ams fra; do
+		wait_until 60 is_linked lhr $other
+		await_messages_from lhr $other
+	done
 	before=$(resident lhr-h2)
 	while [ $SECONDS -lt $((began + 300)) ]; do
 		inject_random_fault
