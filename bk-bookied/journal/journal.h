@@ -154,8 +154,9 @@ int journal_close(struct journal *j);
 uint64_t journal_append(struct journal *j, enum journal_kind kind,
     const struct bk_bytes *pieces, size_t npieces, bool reserve);
 /* Submit the open batch for writing. Call this once at the end of each loop
- * iteration in which records were appended. */
-void journal_end_iteration(struct journal *j);
+ * iteration in which records were appended. Return true if the calling thread
+ * wrote the batch itself, which it does only under light load. */
+bool journal_end_iteration(struct journal *j);
 /* Close the batch being filled, if any, and queue it for writing. Unlike
  * journal_end_iteration(), this never invokes the callbacks in struct
  * journal_events. */

@@ -282,23 +282,24 @@ journal_append(struct journal *j, enum journal_kind kind,
 	return (j->filling->number);
 }
 
-void
+bool
 journal_end_iteration(struct journal *j)
 {
 	struct slot *slot = j->filling;
 
 	if (slot == NULL || j->offered || j->failed)
-		return;
+		return (false);
 	update_segment_end(j);
 	if (slot->batch.records <= INLINE_RECORDS &&
 	    syncer_write_now(j->syncer, slot)) {
 		j->filling = NULL;
 		journal_deliver(j);
-		return;
+		return (true);
 	}
 	j->offered = true;
 	j->offered_number = slot->number;
 	syncer_offer(j->syncer, slot);
+	return (false);
 }
 
 uint64_t

@@ -22,6 +22,11 @@
 /* On a small data disk, the memtable and the default ballast file are each
  * reduced to 1/FLUSH_SHARE of the disk, but not below MEMTABLE_MIN. */
 #define FLUSH_SHARE 16
+/* How long the event loop polls for the next add, and how many adds in a row
+ * must first have arrived within that time. Polling after only one would slow
+ * down several bookies that share a machine. */
+#define POLL_TIME (BK_MS / 10)
+#define POLL_AFTER 8
 
 static _Thread_local char why_text[STORE_WHY];
 
@@ -37,13 +42,22 @@ store_wall_clock(void)
 /* Functions that handle events from the journal and the disk monitor, and call
  * the callbacks in struct store_events. */
 
+/* Submit the records of this loop iteration. If adds keep arriving right after
+ * the previous sync, a client is sending one add at a time. Poll for its next
+ * add, because waking the thread would be a noticeable part of the latency. */
 static void
 end_iteration(void *arg)
 {
 	struct store *s = arg;
+	bool is_prompt = bk_clock_now() - s->last_inline_sync < POLL_TIME;
 
 	s->sync_scheduled = false;
-	journal_end_iteration(s->journal);
+	if (!journal_end_iteration(s->journal))
+		return;
+	s->last_inline_sync = bk_clock_now();
+	s->prompt_syncs = is_prompt ? s->prompt_syncs + 1 : 0;
+	if (s->prompt_syncs >= POLL_AFTER)
+		bk_loop_poll(s->loop, POLL_TIME);
 }
 
 void

@@ -92,6 +92,11 @@ struct store {
 	/* A call of journal_end_iteration(), which submits new records for
 	 * writing, is scheduled for the end of this loop iteration. */
 	bool sync_scheduled;
+	/* When the event loop thread last finished writing a journal batch
+	 * itself, and the number of such batches in a row that began within
+	 * POLL_TIME of the previous one. */
+	int64_t last_inline_sync;
+	uint64_t prompt_syncs;
 	uint64_t last_position; /* Position of the last appended record. */
 	/* Journal position at the last call of ledgers_age(). Ledgers store
 	 * only the low 32 bits of a position, and that function must run

@@ -40,6 +40,7 @@ struct bk_loop {
 	struct event_base *base;
 	struct later_queue deferred;
 	struct later_queue running;
+	int64_t poll_until; /* The end of bk_loop_poll()'s period, or 0. */
 	bool stop;
 };
 
@@ -158,7 +159,9 @@ iterate(struct bk_loop *loop)
 {
 	int flags = EVLOOP_ONCE | EVLOOP_NO_EXIT_ON_EMPTY;
 
-	if (loop->stop || loop->deferred.n > 0)
+	if (loop->poll_until != 0 && bk_clock_now() >= loop->poll_until)
+		loop->poll_until = 0;
+	if (loop->stop || loop->deferred.n > 0 || loop->poll_until != 0)
 		flags |= EVLOOP_NONBLOCK;
 	if (event_base_loop(loop->base, flags) == -1)
 		return (-1);
@@ -222,6 +225,12 @@ void
 bk_loop_stop(struct bk_loop *loop)
 {
 	loop->stop = true;
+}
+
+void
+bk_loop_poll(struct bk_loop *loop, int64_t duration)
+{
+	loop->poll_until = bk_clock_now() + duration;
 }
 
 /* The functions below defer callbacks to the end of a loop iteration. */

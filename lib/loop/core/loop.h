@@ -41,6 +41,9 @@ bool bk_loop_run_until(struct bk_loop *loop, const bool *done,
 /* Make bk_loop_run() or bk_loop_run_until() return after the current iteration.
  * If the loop is not running, its next run returns after one iteration. */
 void bk_loop_stop(struct bk_loop *loop);
+/* Poll for events instead of sleeping during the next `duration` nanoseconds.
+ * This spends processor time to save the delay of waking the thread. */
+void bk_loop_poll(struct bk_loop *loop, int64_t duration);
 /* Return the monotonic time in nanoseconds. */
 int64_t bk_clock_now(void);
 /* A cheaper bk_clock_now() that lags by a few milliseconds, which is accurate

@@ -190,6 +190,14 @@ bk_timer_free(struct bk_timer *t)
 	free(t);
 }
 
+/* A simulated loop wakes without delay, so polling changes nothing. */
+void
+bk_loop_poll(struct bk_loop *l, int64_t duration)
+{
+	(void)l;
+	(void)duration;
+}
+
 int
 bk_loop_later(struct bk_loop *l, bk_timer_cb *cb, void *arg)
 {

@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #define LIMIT (20 * BK_SECOND)
@@ -269,6 +270,43 @@ test_descriptors(struct bk_loop *loop)
 	(void)close(file);
 }
 
+static void
+on_cpu_used(void *arg, int signo)
+{
+	(void)signo;
+	set_true(arg);
+}
+
+/* Send SIGPROF after the process has used this much more processor time, or
+ * cancel the signal if `ms` is 0. */
+static void
+set_cpu_alarm(int ms)
+{
+	struct itimerval when = {.it_value.tv_usec = (suseconds_t)ms * 1000};
+
+	if (setitimer(ITIMER_PROF, &when, NULL) == -1)
+		abort();
+}
+
+static void
+test_poll(struct bk_loop *loop)
+{
+	bool busy = false;
+	struct bk_signal *s = bk_signal_new(loop, SIGPROF, on_cpu_used, &busy);
+
+	tap_case("the loop polls for the requested time and then sleeps");
+	bk_loop_poll(loop, LIMIT);
+	set_cpu_alarm(20);
+	ok(wait_for(loop, &busy), "a polling loop runs and delivers events");
+	busy = false;
+	bk_loop_poll(loop, BK_MS);
+	set_cpu_alarm(200);
+	ok(!bk_loop_run_until(loop, &busy, bk_clock_now() + 400 * BK_MS),
+	    "the loop uses no processor time afterwards");
+	set_cpu_alarm(0);
+	bk_signal_free(s);
+}
+
 int
 main(void)
 {
@@ -280,6 +318,7 @@ main(void)
 	test_wake(loop);
 	test_signals(loop);
 	test_descriptors(loop);
+	test_poll(loop);
 	bk_loop_free(loop);
 	bk_loop_free(NULL);
 	return (tap_done());
