@@ -412,7 +412,7 @@ head_hash() {
 	wait_until 60 has 1
 	stop b1 KILL
 	echo 2 >>"$file"
-	wait_until 120 grep -q waiting w.log
+	wait_until 120 grep -q 'waiting: ' w.log
 	echo 3 >>"$file"
 	rotate create compress
 	echo 4 >>"$file"

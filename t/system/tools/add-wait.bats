@@ -111,7 +111,7 @@ finishes_with() {
 	start_writer --wait --roll-size 1
 	stop b2
 	seq 2 5 >&7
-	says w waiting
+	says w 'waiting: '
 	start_bookie b2 7>&-
 	finishes_with 5
 }
@@ -165,6 +165,7 @@ finishes_with() {
 	wait_until 60 mode_is read-only
 	seq 2 5000 >&7
 	says w "failed at entry [0-9]* (read-only; run 'bk-ledger status')"
+	says w 'waiting: '
 	rm "$disk/fill"
 	finishes_with 5000
 }
