@@ -51,9 +51,12 @@ measure_compression() {
 	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
 	start_bookie b1
-	head -c 200000000 /dev/urandom >"$dir/random"
+	head -c 50000000 /dev/urandom >"$dir/random"
 	echo 'compression = none' >"$dir/none.conf"
-	for i in 1 2 3; do
+	# A new bookie is slower, because it is still creating its journal segments.
+	one_copy bk-add warm-up "$dir/random" "$dir/random" "$dir/random" ||
+	    die "bk-add"
+	for i in $(seq 25); do
 		a+=("$(duration one_copy bk-add "zstd$i" "$dir/random")")
 		b+=("$(BK_CONFIG=$dir/none.conf duration one_copy bk-add "none$i" \
 		    "$dir/random")")
