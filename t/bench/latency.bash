@@ -21,6 +21,8 @@ half_speed() {
 }
 
 # Adds run while compaction deletes half of 10 million entries and copies the rest.
+# On a file system that is mounted with "discard", deleting an entry log can block the
+# disk for tens of milliseconds. The reference deletes nothing.
 measure_compaction() {
 	local rate ours raw
 	reset_servers
@@ -29,11 +31,10 @@ measure_compaction() {
 	create_ledgers 2000 200
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(half_speed)
-	compact
-	compact --confirm &
+	compact &
 	ours=$("$tools/adds" -r "$rate" -n $((rate * 60)) -o 1000000 "$address") ||
 	    die adds
-	wait $!
+	wait $! || die compact
 	reset_servers
 	raw=$("$tools/journal_raw" "$dir/raw" 128 $((rate * 30)) "$rate")
 	compare "p99.9 us, adds during compaction" "raw group commit" \
