@@ -8,6 +8,7 @@
  * dump has ids that the store has not issued yet, the id counter is advanced
  * past them.
  */
+#include "bk-ledger/cluster/dump_input.h"
 #include "bk-ledger/cluster/id_counter.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -17,45 +18,22 @@
 #include "bk-ledger/common/restored.h"
 
 #include "base/log.h"
-#include "base/text.h"
 #include "meta/chain/chain.h"
-#include "meta/hub/hub_tree.h"
 #include "tool/opt/common.h"
 
-#include <bsd/sys/queue.h>
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 
-/* Report at most this many malformed lines, so that a file that is not a dump
- * does not flood the terminal. */
-#define BAD_LINES_REPORTED 3
-
 static struct {
 	bool dry_run;
 } opt;
 
-/* A well-formed line of the input. */
-struct line {
-	STAILQ_ENTRY(line) link;
-	uint64_t number;
-	char *kind, *key; /* Both strings are stored after data[]. */
-	size_t len;
-	uint8_t data[];
-};
-
 struct loading {
-	STAILQ_HEAD(, line) lines;
-	uint64_t complete; /* Number of well-formed, untruncated lines. */
-	/* The total number of lines in the dump according to its first line, or
-	 * 0 if it is unknown. It reveals a truncated dump. */
-	int64_t expected;
-	uint64_t number;    /* Number of the line being loaded. */
-	uint64_t read, bad; /* Lines read, and how many were malformed. */
-	int64_t counter;    /* The store's next ledger id before loading. */
+	uint64_t number; /* Number of the line being loaded. */
+	int64_t counter; /* The store's next ledger id before loading. */
 	/* The highest ledger id or named log id that is in the dump or was
 	 * issued by the metadata store. */
 	int64_t highest;
@@ -87,44 +65,6 @@ struct node {
 	struct bk_chain old;
 	int32_t version;
 };
-
-/* Build the node path for a line's kind and key. Return -1 if they are
- * invalid. */
-static int
-node_path(const struct bk_session *s, const char *kind, const char *key,
-    char path[BK_PATH_MAX + 1])
-{
-	int64_t id;
-	uint64_t page;
-	char rest;
-
-	if (strcmp(kind, "name") == 0)
-		return (bk_named_log_valid(key) ?
-			bk_named_log_path(&s->tree, key, path) :
-			-1);
-	if (strcmp(kind, "cookie") == 0 && bk_bookie_id_valid(key))
-		return (snprintf(path, BK_PATH_MAX + 1, "%s/cookies/%s",
-			    s->tree.root, key) > BK_PATH_MAX ?
-			-1 :
-			0);
-	if (strcmp(kind, "region") == 0)
-		return (bk_region_path(&s->tree, path));
-	if (strcmp(kind, "page") == 0) {
-		if (sscanf(key, "%" SCNd64 "/%" SCNu64 "%c", &id, &page,
-			&rest) != 2)
-			return (-1);
-		return (bk_chain_page_path(&s->tree, id, page, path));
-	}
-	if (bk_parse_int(key, 0, INT64_MAX, &id) != 0)
-		return (-1);
-	if (strcmp(kind, "ledger") == 0)
-		return (bk_ledger_path(&s->tree, id, path));
-	if (strcmp(kind, "chain") == 0)
-		return (bk_chain_path(&s->tree, id, path));
-	if (strcmp(kind, "shard") == 0 && id < BK_SHARDS_MAX)
-		return (bk_shard_path(&s->tree, (uint32_t)id, path));
-	return (-1);
-}
 
 /* Return the creation time in encoded ledger metadata, or -1 if it has none. */
 static int64_t
@@ -397,112 +337,6 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
-/* Return whether the data of the last input line is certainly complete,
- * although the line lacks a newline and may have been cut off. The data is
- * complete if its base64 text ends in padding. It is also complete if it is
- * valid ledger metadata of format version 3, which includes its own length. */
-static bool
-is_complete(const char *kind, struct bk_bytes data)
-{
-	struct bk_ledger_meta m;
-	bool complete = data.len % 3 != 0;
-
-	if (!complete && strcmp(kind, "ledger") == 0) {
-		complete = bk_ledger_meta_decode(data, &m, NULL) == BK_OK &&
-		    m.format == 3;
-		bk_ledger_meta_fini(&m);
-	}
-	return (complete);
-}
-
-static int
-parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
-{
-	char path[BK_PATH_MAX + 1];
-	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
-	bool ended = strchr(line, '\n') != NULL;
-	bool binary = line[0] == '\0';
-	struct line *p;
-	int64_t count;
-	size_t len;
-
-	line[strcspn(line, "\n")] = '\0';
-	/* Tolerate a byte order mark, blank lines and carriage returns, which
-	 * an editor may have added. */
-	if (!binary && line[bk_text_blanks(line)] == '\0')
-		return (EX_OK);
-	if (key != NULL) {
-		*key++ = '\0';
-		if ((base64 = strchr(key, '\t')) != NULL)
-			*base64++ = '\0';
-	}
-	kind = bk_text_trim(kind);
-	if (base64 == NULL ||
-	    (strcmp(kind, "instance") != 0 &&
-		node_path(s, kind, key, path) != 0) ||
-	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), "\r",
-		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
-		if (++l->bad <= BAD_LINES_REPORTED)
-			bk_log(BK_LOG_ERROR,
-			    "line %" PRIu64 ": not in the format that "
-			    "'bk-ledger dump' writes",
-			    l->read);
-		return (EX_DATAERR);
-	}
-	if (!ended && !is_complete(kind, (struct bk_bytes){data, len})) {
-		bk_log(BK_LOG_ERROR,
-		    "line %" PRIu64
-		    ": not loaded, because it may be truncated; "
-		    "if it is complete, add a line ending",
-		    l->read);
-		return (EX_DATAERR);
-	}
-	if ((p = malloc(sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) ==
-	    NULL) {
-		l->stopped = true;
-		return (bk_session_fail(BK_ENOMEM, "standard input"));
-	}
-	p->number = l->read;
-	p->len = len;
-	p->kind = mempcpy(p->data, data, len);
-	p->key = mempcpy(p->kind, kind, strlen(kind) + 1);
-	memcpy(p->key, key, strlen(key) + 1);
-	STAILQ_INSERT_TAIL(&l->lines, p, link);
-	l->complete++;
-	if (strcmp(kind, "instance") == 0 &&
-	    bk_parse_int(key, 1, INT64_MAX, &count) == 0)
-		l->expected = count;
-	return (EX_OK);
-}
-
-static int
-read_input(struct bk_session *s, struct loading *l)
-{
-	uint8_t *data = malloc(BK_NODE_MAX);
-	char *line = NULL;
-	size_t cap = 0;
-	int status = EX_OK, code;
-
-	while (data != NULL && !l->stopped && getline(&line, &cap, stdin) > 0) {
-		l->read++;
-		code = parse_line(s, line, l, data);
-		status = code != EX_OK ? code : status;
-	}
-	if (l->bad > BAD_LINES_REPORTED)
-		bk_log(BK_LOG_ERROR,
-		    "%" PRIu64 " of %" PRIu64 " input lines are not in the "
-		    "dump format",
-		    l->bad, l->read);
-	if (data == NULL || (!l->stopped && !feof(stdin))) {
-		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
-		    "standard input");
-		l->stopped = true;
-	}
-	free(line);
-	free(data);
-	return (status);
-}
-
 /*
  * Check that the dump has all its lines, and return an exit status. An
  * incomplete dump is an error if no bookie has joined the cluster. The dump is
@@ -510,14 +344,14 @@ read_input(struct bk_session *s, struct loading *l)
  * the dump only adds to existing metadata, so a warning is enough.
  */
 static int
-check_complete(struct bk_session *s, const struct loading *l)
+check_complete(struct bk_session *s, const struct dump_input *in)
 {
 	enum bk_status status;
 	bool has_bookies;
 
-	if (l->read == 0)
+	if (in->read == 0)
 		bk_log(BK_LOG_WARNING, "the dump is empty; nothing was loaded");
-	if (l->complete >= (uint64_t)l->expected)
+	if (in->complete >= (uint64_t)in->expected)
 		return (EX_OK);
 	if ((status = has_cookies(s, &has_bookies)) != BK_OK)
 		return (bk_session_fail(status, "cluster"));
@@ -525,14 +359,14 @@ check_complete(struct bk_session *s, const struct loading *l)
 		bk_log(BK_LOG_WARNING,
 		    "the dump has only %" PRIu64 " of %" PRId64 " lines; "
 		    "unless you filtered it, load a complete dump",
-		    l->complete, l->expected);
+		    in->complete, in->expected);
 		return (EX_OK);
 	}
 	bk_log(BK_LOG_ERROR,
 	    "the dump has only %" PRIu64 " of %" PRId64 " lines; nothing was "
 	    "loaded, because the omitted ledgers would be lost; "
 	    "load a complete dump",
-	    l->complete, l->expected);
+	    in->complete, in->expected);
 	return (EX_DATAERR);
 }
 
@@ -541,7 +375,8 @@ check_complete(struct bk_session *s, const struct loading *l)
  * conflict and return true. This can happen when a log that was created after a
  * restore reuses the id of a lost log. */
 static bool
-has_foreign_chain(struct bk_session *s, struct loading *l, const struct line *p)
+has_foreign_chain(struct bk_session *s, struct loading *l,
+    const struct dump_line *p)
 {
 	char text[24];
 	const char *owner;
@@ -563,7 +398,7 @@ has_foreign_chain(struct bk_session *s, struct loading *l, const struct line *p)
 }
 
 static int
-load_line(struct bk_session *s, struct loading *l, const struct line *p)
+load_line(struct bk_session *s, struct loading *l, const struct dump_line *p)
 {
 	struct bk_bytes data = {p->data, p->len};
 	char path[BK_PATH_MAX + 1];
@@ -590,7 +425,7 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 	    strtoll(p->key, NULL, 10) == l->foreign_chain)
 		return (EX_OK);
 	note_id(s, l, p->kind, p->key);
-	(void)node_path(s, p->kind, p->key, path);
+	(void)dump_node_path(s, p->kind, p->key, path);
 	data = restored_recode(data, true, &buf);
 	code = load_node(s, l, p->kind, p->key, path, data.data, data.len);
 	bk_buf_fini(&buf);
@@ -600,25 +435,25 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 static int
 load(struct bk_session *s)
 {
-	struct loading l = {.lines = STAILQ_HEAD_INITIALIZER(l.lines),
-	    .foreign_chain = -1,
-	    .checking = true};
-	struct line *p;
-	int status = read_input(s, &l), code;
+	struct loading l = {.foreign_chain = -1, .checking = true};
+	struct dump_input in;
+	struct dump_line *p;
+	int status = dump_input_read(s, &in), code;
 
+	l.stopped = in.stopped;
 	if (!l.stopped &&
-	    ((code = check_complete(s, &l)) != EX_OK ||
+	    ((code = check_complete(s, &in)) != EX_OK ||
 		(code = id_counter_read(s, &l.counter)) != EX_OK)) {
 		status = code;
 		l.stopped = true;
 	}
 	l.highest = l.counter - 1;
-	STAILQ_FOREACH(p, &l.lines, link)
+	STAILQ_FOREACH(p, &in.lines, link)
 		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
 			status = code;
 	l.checking = false;
-	while ((p = STAILQ_FIRST(&l.lines)) != NULL) {
-		STAILQ_REMOVE_HEAD(&l.lines, link);
+	while ((p = STAILQ_FIRST(&in.lines)) != NULL) {
+		STAILQ_REMOVE_HEAD(&in.lines, link);
 		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
 			status = code;
 		free(p);

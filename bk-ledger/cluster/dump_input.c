@@ -1,0 +1,164 @@
+/* dump_input.c - parses and validates the lines of a metadata dump. */
+#include "bk-ledger/cluster/dump_input.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "meta/chain/chain.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/opt/opt.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* Report at most this many malformed lines, so that a file that is not a dump
+ * does not flood the terminal. */
+#define BAD_LINES_REPORTED 3
+
+int
+dump_node_path(const struct bk_session *s, const char *kind, const char *key,
+    char path[BK_PATH_MAX + 1])
+{
+	int64_t id;
+	uint64_t page;
+	char rest;
+
+	if (strcmp(kind, "name") == 0)
+		return (bk_named_log_valid(key) ?
+			bk_named_log_path(&s->tree, key, path) :
+			-1);
+	if (strcmp(kind, "cookie") == 0 && bk_bookie_id_valid(key))
+		return (snprintf(path, BK_PATH_MAX + 1, "%s/cookies/%s",
+			    s->tree.root, key) > BK_PATH_MAX ?
+			-1 :
+			0);
+	if (strcmp(kind, "region") == 0)
+		return (bk_region_path(&s->tree, path));
+	if (strcmp(kind, "page") == 0) {
+		if (sscanf(key, "%" SCNd64 "/%" SCNu64 "%c", &id, &page,
+			&rest) != 2)
+			return (-1);
+		return (bk_chain_page_path(&s->tree, id, page, path));
+	}
+	if (bk_parse_int(key, 0, INT64_MAX, &id) != 0)
+		return (-1);
+	if (strcmp(kind, "ledger") == 0)
+		return (bk_ledger_path(&s->tree, id, path));
+	if (strcmp(kind, "chain") == 0)
+		return (bk_chain_path(&s->tree, id, path));
+	if (strcmp(kind, "shard") == 0 && id < BK_SHARDS_MAX)
+		return (bk_shard_path(&s->tree, (uint32_t)id, path));
+	return (-1);
+}
+
+/* Return whether the data of the last input line is certainly complete,
+ * although the line lacks a newline and may have been cut off. The data is
+ * complete if its base64 text ends in padding. It is also complete if it is
+ * valid ledger metadata of format version 3, which includes its own length. */
+static bool
+is_complete(const char *kind, struct bk_bytes data)
+{
+	struct bk_ledger_meta m;
+	bool complete = data.len % 3 != 0;
+
+	if (!complete && strcmp(kind, "ledger") == 0) {
+		complete = bk_ledger_meta_decode(data, &m, NULL) == BK_OK &&
+		    m.format == 3;
+		bk_ledger_meta_fini(&m);
+	}
+	return (complete);
+}
+
+static int
+parse_line(struct bk_session *s, char *line, struct dump_input *in,
+    uint8_t *data)
+{
+	char path[BK_PATH_MAX + 1];
+	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
+	bool ended = strchr(line, '\n') != NULL;
+	bool binary = line[0] == '\0';
+	struct dump_line *p;
+	int64_t count;
+	size_t len;
+
+	line[strcspn(line, "\n")] = '\0';
+	/* Tolerate a byte order mark, blank lines and carriage returns, which
+	 * an editor may have added. */
+	if (!binary && line[bk_text_blanks(line)] == '\0')
+		return (EX_OK);
+	if (key != NULL) {
+		*key++ = '\0';
+		if ((base64 = strchr(key, '\t')) != NULL)
+			*base64++ = '\0';
+	}
+	kind = bk_text_trim(kind);
+	if (base64 == NULL ||
+	    (strcmp(kind, "instance") != 0 &&
+		dump_node_path(s, kind, key, path) != 0) ||
+	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), "\r",
+		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
+		if (++in->bad <= BAD_LINES_REPORTED)
+			bk_log(BK_LOG_ERROR,
+			    "line %" PRIu64 ": not in the format that "
+			    "'bk-ledger dump' writes",
+			    in->read);
+		return (EX_DATAERR);
+	}
+	if (!ended && !is_complete(kind, (struct bk_bytes){data, len})) {
+		bk_log(BK_LOG_ERROR,
+		    "line %" PRIu64
+		    ": not loaded, because it may be truncated; "
+		    "if it is complete, add a line ending",
+		    in->read);
+		return (EX_DATAERR);
+	}
+	if ((p = malloc(sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) ==
+	    NULL) {
+		in->stopped = true;
+		return (bk_session_fail(BK_ENOMEM, "standard input"));
+	}
+	p->number = in->read;
+	p->len = len;
+	p->kind = mempcpy(p->data, data, len);
+	p->key = mempcpy(p->kind, kind, strlen(kind) + 1);
+	memcpy(p->key, key, strlen(key) + 1);
+	STAILQ_INSERT_TAIL(&in->lines, p, link);
+	in->complete++;
+	if (strcmp(kind, "instance") == 0 &&
+	    bk_parse_int(key, 1, INT64_MAX, &count) == 0)
+		in->expected = count;
+	return (EX_OK);
+}
+
+int
+dump_input_read(struct bk_session *s, struct dump_input *in)
+{
+	uint8_t *data = malloc(BK_NODE_MAX);
+	char *line = NULL;
+	size_t cap = 0;
+	int status = EX_OK, code;
+
+	*in = (struct dump_input){.lines = STAILQ_HEAD_INITIALIZER(in->lines)};
+	while (
+	    data != NULL && !in->stopped && getline(&line, &cap, stdin) > 0) {
+		in->read++;
+		code = parse_line(s, line, in, data);
+		status = code != EX_OK ? code : status;
+	}
+	if (in->bad > BAD_LINES_REPORTED)
+		bk_log(BK_LOG_ERROR,
+		    "%" PRIu64 " of %" PRIu64 " input lines are not in the "
+		    "dump format",
+		    in->bad, in->read);
+	if (data == NULL || (!in->stopped && !feof(stdin))) {
+		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
+		    "standard input");
+		in->stopped = true;
+	}
+	free(line);
+	free(data);
+	return (status);
+}
