@@ -18,59 +18,19 @@
  */
 #include "bk-bookied/cluster/history.h"
 
-#include "base/log.h"
+#include "bk-bookied/cluster/history_format.h"
 #include "bk-bookied/store/store.h"
 #include "meta/ledger/tree_call.h"
 #include "tool/connect/await.h"
-#include "tool/opt/opt.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
-#define FILE_NAME "HISTORY"
 #define NODE_PATH "-bk/history/%s"
 #define RETRY_AFTER (2 * BK_SECOND)
-/*
- * The maximum number of id ranges that record the ledgers whose metadata may
- * have been lost. Further ids are recorded by widening the last range.
- */
-#define RANGES_MAX 64
-/* Space for one decimal number and its separator. */
-#define NUMBER_SIZE 22
-#define TEXT_SIZE ((3 + 2 * RANGES_MAX) * NUMBER_SIZE)
 
-/* An inclusive range of ledger ids. It is empty if low > high. */
-struct range {
-	int64_t low, high;
-};
 static const struct range no_ids = {INT64_MAX, -1};
-
-struct suspects {
-	struct range ranges[RANGES_MAX];
-	size_t n;
-};
-
-/* The content of the history node, which the bookie keeps in the metadata store
- * to detect a restore from a backup. */
-struct node {
-	/* Incremented by each update of the history node; 0 if that node does
-	 * not exist. */
-	int64_t sequence;
-	/* The creation time of the cluster's INSTANCEID node in the metadata
-	 * store. A changed time shows that the cluster's metadata was deleted
-	 * and reloaded from a dump. This detects a reload even if the dump
-	 * included the latest history node. */
-	int64_t created_ms;
-	int64_t highest; /* The highest local ledger id, or -1. */
-	struct suspects suspects;
-};
 
 struct history {
 	struct history_config config;
@@ -80,7 +40,7 @@ struct history {
 	char path[BK_PATH_MAX + 1];
 	/* The content that the next update will write to the history node.
 	 * next.sequence is incremented just before the write. */
-	struct node next;
+	struct history_node next;
 	/* The lowest acceptable sequence number in the history node. A lower
 	 * number means that the metadata store was restored from a backup. */
 	int64_t expected;
@@ -115,129 +75,13 @@ struct history {
 
 static void advance(struct history *h);
 
-static struct range
-join(struct range a, struct range b)
-{
-	return ((struct range){MIN(a.low, b.low), MAX(a.high, b.high)});
-}
-
-static void
-suspects_add(struct suspects *s, struct range r)
-{
-	if (s->n == RANGES_MAX)
-		r = join(r, s->ranges[--s->n]);
-	s->ranges[s->n++] = r;
-}
-
-/* Functions that encode and decode the history node and the local file
- * HISTORY. */
-
-static void
-node_encode(const struct node *n, char text[TEXT_SIZE])
-{
-	char *end = text + TEXT_SIZE;
-
-	text += snprintf(text, TEXT_SIZE, "%" PRId64 " %" PRId64 " %" PRId64,
-	    n->sequence, n->created_ms, n->highest);
-	for (size_t i = 0; i < n->suspects.n; i++)
-		text += snprintf(text, (size_t)(end - text),
-		    " %" PRId64 " %" PRId64, n->suspects.ranges[i].low,
-		    n->suspects.ranges[i].high);
-}
-
-/* Parse one number at *text, and advance *text past the number and its
- * separator. Return false if there is no valid number. */
-static bool
-take_number(char **text, int64_t *value)
-{
-	const char *word = strsep(text, " \n");
-
-	return (word != NULL && bk_parse_int(word, -1, INT64_MAX, value) == 0);
-}
-
-static bool
-take_range(char **text, struct range *r)
-{
-	return (take_number(text, &r->low) && take_number(text, &r->high));
-}
-
-static bool
-node_decode(struct bk_bytes data, struct node *n)
-{
-	char copy[TEXT_SIZE], *text = copy;
-	struct range r;
-
-	if (data.len == 0 || data.len >= sizeof(copy))
-		return (false);
-	*(char *)mempcpy(copy, data.data, data.len) = '\0';
-	if (!take_number(&text, &n->sequence) ||
-	    !take_number(&text, &n->created_ms) ||
-	    !take_number(&text, &n->highest))
-		return (false);
-	while (text != NULL) {
-		if (!take_range(&text, &r))
-			return (false);
-		suspects_add(&n->suspects, r);
-	}
-	return (n->sequence > 0 && n->sequence < INT64_MAX / 2);
-}
-
-static int
-file_open(const struct history *h, int flags)
-{
-	char path[PATH_MAX];
-	int n = snprintf(path, sizeof(path), "%s/" FILE_NAME, h->config.dir);
-
-	if (n < 0 || (size_t)n >= sizeof(path))
-		return (-1);
-	return (open(path, flags | O_CLOEXEC, 0600));
-}
-
-/* Read the local file HISTORY. If it is valid, load the history node's last
- * confirmed sequence number into h->expected, and the id range of the newer
- * ledgers into h->unsent. */
-static void
-file_read(struct history *h)
-{
-	char copy[3 * NUMBER_SIZE] = "", *text = copy;
-	int fd = file_open(h, O_RDONLY);
-	int64_t sequence;
-	struct range r;
-
-	if (fd == -1)
-		return;
-	if (pread(fd, copy, sizeof(copy) - 1, 0) != -1 &&
-	    take_number(&text, &sequence) && take_range(&text, &r) &&
-	    sequence >= 0 && sequence < INT64_MAX / 2) {
-		h->expected = sequence;
-		h->unsent = r;
-	}
-	(void)close(fd);
-}
-
-/*
- * Write the local file HISTORY. It holds the last confirmed sequence number of
- * the history node, and the id range of the ledgers created since that update.
- * The file is overwritten in place, which works on a full disk. Errors are
- * ignored, because a restore can also be detected from the highest ledger id in
- * the history node.
- */
+/* Record the last confirmed update, and the ledgers that are newer, in the local
+ * file HISTORY. */
 static void
 file_write(const struct history *h)
 {
-	struct range r = join(h->sent, h->unsent);
-	char text[3 * NUMBER_SIZE];
-	int fd = file_open(h, O_WRONLY | O_CREAT);
-
-	(void)snprintf(text, sizeof(text),
-	    "%019" PRId64 " %019" PRId64 " %019" PRId64 "\n", h->expected,
-	    r.low, r.high);
-	if (fd == -1)
-		return;
-	if (pwrite(fd, text, strlen(text), 0) == -1)
-		bk_log(BK_LOG_DEBUG, "%s/" FILE_NAME ": %s", h->config.dir,
-		    strerror(errno));
-	(void)close(fd);
+	history_file_write(h->config.dir, h->expected,
+	    range_join(h->sent, h->unsent));
 }
 
 /* Functions that update the history node in the metadata store. */
@@ -250,7 +94,7 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 	h->is_busy = false;
 	if (status != BK_OK)
-		h->unsent = join(h->sent, h->unsent);
+		h->unsent = range_join(h->sent, h->unsent);
 	h->sent = no_ids;
 	if (status == BK_ECANCELED)
 		return;
@@ -272,14 +116,14 @@ static void
 write_node(struct history *h)
 {
 	struct bk_meta *meta = h->config.tree->meta;
-	char text[TEXT_SIZE];
+	char text[HISTORY_TEXT_SIZE];
 
 	h->is_busy = true;
 	h->is_dirty = false;
 	h->next.sequence++;
 	h->sent = h->unsent;
 	h->unsent = no_ids;
-	node_encode(&h->next, text);
+	history_node_encode(&h->next, text);
 	if (h->version == -1)
 		bk_meta_create_path(meta, h->path, bk_text_bytes(text),
 		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_written, h);
@@ -312,8 +156,8 @@ static void
 unsent_add_above(struct history *h, int64_t known)
 {
 	if (h->next.highest > known)
-		h->unsent =
-		    join(h->unsent, (struct range){known + 1, h->next.highest});
+		h->unsent = range_join(h->unsent,
+		    (struct range){known + 1, h->next.highest});
 }
 
 /*
@@ -409,14 +253,14 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct history *h = arg;
 	bool exists = status == BK_OK, is_first = !h->was_read, is_restored;
-	struct node stored = {0};
+	struct history_node stored = {0};
 
 	if (h->status != BK_OK || (!exists && status != BK_ENONODE)) {
 		check_end(h, h->status != BK_OK ? h->status : status);
 		return;
 	}
-	if (!exists || !node_decode(reply->data, &stored)) {
-		stored = (struct node){0};
+	if (!exists || !history_node_decode(reply->data, &stored)) {
+		stored = (struct history_node){0};
 		is_restored = h->expected > 0 || (exists && is_first);
 	} else
 		is_restored = stored.sequence < h->expected ||
@@ -531,7 +375,7 @@ history_new(struct bk_loop *loop, const struct history_config *config,
 	h->suspected = suspected;
 	h->arg = arg;
 	h->sent = h->unsent = no_ids;
-	file_read(h);
+	history_file_read(config->dir, &h->expected, &h->unsent);
 	h->next.sequence = h->expected;
 	bk_tree_path(config->tree, h->path, NODE_PATH, config->bookie_id);
 	return (h);
@@ -564,7 +408,7 @@ history_check(struct history *h, bk_done_cb *cb, void *arg)
 void
 history_ledger_added(struct history *h, int64_t ledger_id)
 {
-	h->unsent = join(h->unsent, (struct range){ledger_id, ledger_id});
+	h->unsent = range_join(h->unsent, (struct range){ledger_id, ledger_id});
 	if (ledger_id > h->next.highest)
 		h->next.highest = ledger_id;
 	else
