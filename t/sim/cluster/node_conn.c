@@ -49,6 +49,7 @@ struct bk_conn {
 	const struct bk_conn_events *events;
 	void *arg;
 	struct bk_buf out;
+	size_t out_high;
 	bool paused;
 	bool finishing;
 	/*
@@ -178,9 +179,9 @@ bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,
 
 	(void)loop;
 	(void)fd;
-	(void)config;
 	c->link = accepting;
 	c->link->conn = c;
+	c->out_high = config->out_high;
 	c->events = events;
 	c->arg = arg;
 	bk_buf_init(&c->out);
@@ -194,6 +195,7 @@ send_out(void *arg)
 {
 	struct bk_conn *c = arg;
 	struct links *ls = c->link->links;
+	bool was_full = bk_buf_len(&c->out) > c->out_high;
 	size_t len;
 
 	c->is_due = false;
@@ -205,7 +207,7 @@ send_out(void *arg)
 	}
 	/* The server stops reading while much output is queued, and resumes on
 	 * this event. */
-	if (!c->finishing)
+	if (was_full && !c->finishing)
 		c->events->drained(c->arg);
 }
 
