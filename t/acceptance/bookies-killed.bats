@@ -30,8 +30,7 @@ write_in_two_halves() {
 	if ! bk-ledger check n >missing; then
 		# The repair waits until the session of b2 expires. The old session of b1
 		# expires at about the same time, which unlists b1 briefly.
-		! grep -q 'still registered by an earlier session' b1.log ||
-		    wait_until 60 grep -q 'registered in the metadata store' b1.log
+		await_registration b1
 		bk-ledger replicate n
 		bk-ledger check n
 	fi

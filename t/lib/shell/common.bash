@@ -292,8 +292,19 @@ said() {
 	grep -v ': no hub is responding$' <<<"$stderr"
 }
 
-# without_slow_bookies: copies standard input without the warnings that bk-add prints
-# if a bookie responds a second later than another one, as it may on a busy machine.
+# await_registration NAME...: waits until each restarted bookie has replaced the
+# registration of its killed predecessor. The bookie is briefly unlisted at that time.
+await_registration() {
+	local name
+	for name; do
+		! grep -q 'still registered by an earlier session' "$name.log" ||
+		    wait_until 60 grep -q 'registered in the metadata store' "$name.log"
+	done
+}
+
+# without_slow_bookies: copies standard input without bk-add's warnings about failed
+# bookies. On a busy machine, a bookie that responds a second later than another one
+# causes such a warning.
 without_slow_bookies() {
 	local warning='bookie \S+ failed (again )?at entry|writes are stable again'
 	sed -zE "s/bk-add: \S+: ($warning) [^\n]*\n//g"

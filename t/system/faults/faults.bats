@@ -28,16 +28,6 @@ begin_load_with_spares() {
 	wait_until 60 has_bookies $((3 + $1))
 }
 
-# await_registration NAME...: waits until each restarted bookie has replaced the
-# registration of its killed predecessor. The bookie is briefly unlisted at that time.
-await_registration() {
-	local name
-	for name; do
-		! grep -q 'still registered by an earlier session' "$name.log" ||
-		    wait_until 60 grep -q 'registered in the metadata store' "$name.log"
-	done
-}
-
 @test "a killed bookie is replaced by a spare, and no add fails" {
 	begin_load_with_spares 1 one -E 3 -W 3 -A 2
 	stop b1 KILL

@@ -59,7 +59,7 @@ has_lines() {
 @test "a client that gives up names the cause, even with -q" {
 	local address name
 	address=tcp://127.0.0.1:$(free_port)
-	# The --wait of hub-pub also limits its connection to ZooKeeper, so it is not short.
+	# --wait also limits the time that hub-pub has to connect to ZooKeeper, so allow 5 s.
 	start pub hub-pub -q --wait=5s -m one t
 	start sub hub-sub -q --wait=5s -s x t
 	start refused hub-pub -q --wait=5s --hub "$address" -m one t

@@ -232,7 +232,7 @@ has_no_lock() {
 	kill -KILL "$ZK_PID"
 	seq 2 9 >&7
 	start second bk-add --wait -m other log 7>&-
-	says w waiting
+	says w 'log: waiting: '
 	says second waiting
 	restart_zookeeper 7>&-
 	finishes_with 9
@@ -248,7 +248,7 @@ has_no_lock() {
 	start_writer --wait
 	kill -KILL "$ZK_PID"
 	exec 7>&-
-	says w waiting
+	says w 'log: waiting: '
 	restart_zookeeper
 	finishes_with 1
 }
