@@ -90,8 +90,9 @@ int index_entries_of_log(const struct index *ix, uint32_t log,
 /* Sort the index entries in `entries`, and add them to the file being
  * written. */
 int index_writer_entries(struct index_writer *w, struct index_entries *entries);
-/* Return the highest journal position that the index files record, or 0. For all
- * of a bookie's files, every journal record up to that position is flushed. */
+/* Return the highest journal position that the index files record, or 0. If
+ * `files` holds all of a bookie's index files, every journal record up to that
+ * position has been flushed. */
 uint64_t index_max_position(struct index *const *files, size_t n);
 /* Sort index files by their highest log number, newest first. */
 void index_sort(struct index **files, size_t n);

@@ -116,8 +116,9 @@ replay_key(struct store *s, int64_t ledger_id, struct bk_bytes key)
 		return (true);
 	if (ledgers_set_key(s->ledgers, l, key) == -1)
 		return (false);
-	/* adopt_key() put the ledger in limbo without a journal record, so repeat
-	 * its decision. */
+	/* While all ledgers are in limbo, adopt_key() also sets the ledger's own
+	 * flag, but does not journal it. Set it again, because a later record may
+	 * clear limbo_all. */
 	if (s->limbo_all)
 		l->limbo = 1;
 	store_save_state(s, l);

@@ -118,7 +118,7 @@ test_ledger_fenced_in_limbo(void)
 	struct store_ledger ledger;
 
 	tap_case(
-	    "a lost ledger that is fenced in limbo stays there after a crash");
+	    "a lost ledger fenced during limbo stays in limbo after a crash");
 	st_init(&f, 1);
 	st_reopen(&f);
 	st_close(&f);
