@@ -478,7 +478,8 @@ spares_stop(struct spares *p)
 	if (p == NULL || !p->running)
 		return;
 	(void)pthread_mutex_lock(&p->lock);
-	p->stop = p->pace.is_urgent = true;
+	p->stop = true;
+	p->pace.is_urgent = true; /* End any pause in filling a segment. */
 	(void)pthread_cond_signal(&p->cond);
 	(void)pthread_mutex_unlock(&p->lock);
 	(void)pthread_join(p->thread, NULL);

@@ -371,13 +371,15 @@ static enum bk_status
 drop_or_fail(struct loader *st, struct found_file *log, const char *name,
     bool was_listed)
 {
+	int error = errno;
+
 	if (was_listed ||
 	    !store_log_is_redundant(st->s, log->dir, log->low,
 		index_max_position(st->files, st->nfiles))) {
 		(void)snprintf(st->why, STORE_WHY,
 		    "%.256s/%s: cannot rebuild the index of this entry log: %s; "
 		    "keep the log, free some space and restart the bookie",
-		    log->dir, name, strerror(ENOSPC));
+		    log->dir, name, strerror(error));
 		return (BK_ESYS);
 	}
 	if (disk_remove(log->dir, name) == -1)

@@ -336,14 +336,14 @@ test_full_manifest_disk(void)
 	st_fini(&f);
 }
 
-/* This disk hook fails the creation of index files with ENOSPC. */
+/* This disk hook fails the creation of index files with the errno value at
+ * `arg`. */
 static int
 refuse_indexes(void *arg, const struct disk_call *call)
 {
-	(void)arg;
 	if (call->op != DISK_OPEN || strstr(call->path, ".index.") == NULL)
 		return (0);
-	return (ENOSPC);
+	return (*(const int *)arg);
 }
 
 /* This disk hook simulates a crash just before an index gets its final name. */
@@ -390,7 +390,7 @@ test_interrupted_flush(size_t nlogs)
 	init_with_logs(&f, nlogs);
 	ok(crash_after(&f, interrupt_flush), "the flush is interrupted");
 	is_int(st_files(&f, ".log"), nlogs + 1, "the flush left its log");
-	disk_set_hook(refuse_indexes, NULL);
+	disk_set_hook(refuse_indexes, &(int){ENOSPC});
 	if (is_int(st_open(&f), BK_OK, "the storage opens"))
 		is_int(st_check_run(&f, 1, 0, (int64_t)nlogs), nlogs + 1,
 		    "all entries are readable");
@@ -406,14 +406,14 @@ test_interrupted_flush(size_t nlogs)
 	st_fini(&f);
 }
 
-/* Check that the storage refuses to open on a full disk, and that it has all
- * `nlogs` entries once there is space. */
+/* Check that the storage refuses to open if its quota is used up, and that it
+ * has all `nlogs` entries once there is space. */
 static void
 check_log_is_kept(struct store_fixture *f, size_t nlogs)
 {
-	disk_set_hook(refuse_indexes, NULL);
+	disk_set_hook(refuse_indexes, &(int){EDQUOT});
 	if (is_int(st_open(f), BK_ESYS, "the storage does not open"))
-		ok(strstr(f->why, strerror(ENOSPC)) != NULL,
+		ok(strstr(f->why, strerror(EDQUOT)) != NULL,
 		    "the error gives the reason");
 	st_close(f);
 	disk_set_hook(NULL, NULL);
