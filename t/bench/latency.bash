@@ -11,8 +11,6 @@ create_ledgers() {
 	done
 }
 
-compact() { "$bin/bk-ledger" compact --cluster "local:$dir/store" "$@"; }
-
 # Prints half of the bookie's highest rate of adds.
 half_speed() {
 	local rate
@@ -31,7 +29,7 @@ measure_compaction() {
 	create_ledgers 2000 200
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(half_speed)
-	compact &
+	"$bin/bk-ledger" compact --cluster "local:$dir/store" &
 	ours=$("$tools/adds" -r "$rate" -n $((rate * 60)) -o 1000000 "$address") ||
 	    die adds
 	wait $! || die compact
