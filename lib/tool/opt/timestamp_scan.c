@@ -3,6 +3,8 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
+#include <time.h>
 
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyz"
@@ -268,6 +270,19 @@ scan_offset(struct scanner *s)
 	return (true);
 }
 
+/* Return whether the `n` letters at `word` can be a time zone abbreviation. The
+ * common ones end in "t" or "k", as "cet" and "msk" do. The abbreviation of the
+ * local time zone may have any ending. */
+static bool
+is_abbreviation(const char *word, size_t n)
+{
+	tzset();
+	return (n >= 3 && n <= 5 &&
+	    (strchr("tk", word[n - 1]) != NULL ||
+		(strlen(tzname[0]) == n &&
+		    strncasecmp(word, tzname[0], n) == 0)));
+}
+
 static bool
 scan_zone(struct scanner *s)
 {
@@ -284,11 +299,7 @@ scan_zone(struct scanner *s)
 		return (refuse(s,
 		    "has a zone name, which is not supported; set TZ to that "
 		    "name, or write an offset such as +01:00"));
-	/* Accept a time zone abbreviation such as "cet" or "msk", unless one
-	 * was already given. Any word of 3 to 5 letters that ends in "t" or "k"
-	 * counts, because the common abbreviations have this form. */
-	if (n < 3 || n > 5 || strchr("tk", s->at[n - 1]) == NULL ||
-	    f->zone[0] != '\0')
+	if (!is_abbreviation(s->at, n) || f->zone[0] != '\0')
 		return (false);
 	memcpy(f->zone, s->at, n);
 	s->at += n;
@@ -361,7 +372,8 @@ bk_date_scan(const char *text, struct bk_date_fields *f, const char **why)
 	    .day = -1,
 	    .weekday = -1,
 	    .hour = -1};
-	while (valid && *(s.at += strspn(s.at, " ,")) != '\0')
+	/* Mail headers put the name of the time zone in parentheses. */
+	while (valid && *(s.at += strspn(s.at, " ,()")) != '\0')
 		valid = scan_part(&s);
 	valid = valid && is_complete(&s);
 	*why = s.why;
