@@ -179,6 +179,16 @@ check_format(void)
 		bk_usage("format '%s': %%d needs --disk", text);
 }
 
+/* Return whether names[k] repeats an earlier name. */
+static bool
+is_repeated(char **names, int k)
+{
+	for (int i = 0; i < k; i++)
+		if (strcmp(names[i], names[k]) == 0)
+			return (true);
+	return (false);
+}
+
 int
 command_du(int argc, char **argv)
 {
@@ -208,6 +218,8 @@ command_du(int argc, char **argv)
 	if (i == argc)
 		status = gather(&sh, NULL);
 	for (k = i; k < argc; k++) {
+		if (is_repeated(argv + i, k - i))
+			continue;
 		code = gather(&sh, argv[k]);
 		status = code != EX_OK ? code : status;
 	}

@@ -293,8 +293,8 @@ command_truncate(int argc, char **argv)
 		bk_usage("missing log name");
 	if (opt.before == NULL && opt.older == 0 && opt.size < 0 &&
 	    opt.count < 0)
-		bk_usage("missing limit; give --before, --older, --size or "
-			 "--count");
+		bk_usage("missing limit; give --before, --size, --count, or "
+			 "--older with a time above 0");
 	if (opt.before != NULL)
 		parse_before();
 	operand_require_names(argv + i, argc - i);

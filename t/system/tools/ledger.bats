@@ -221,6 +221,7 @@ lock_owner() {
 	run -0 bk-ledger du
 	[ "$output" = $'numbers\t392\t2\n\t5\t1' ]
 	[ "$(bk-ledger du -o '%n %L\n' numbers)" = "numbers 196" ]
+	[ "$(bk-ledger du numbers numbers)" = $'numbers\t392\t2' ]
 	run -66 bk-ledger du nobody
 	run -64 bk-ledger du -o '%d\n' numbers
 	[[ $output = *'%d needs --disk'* ]]
