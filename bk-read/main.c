@@ -126,7 +126,7 @@ read_sources(struct run *run)
 		read_next_sources(run);
 	if (run->status == EX_OK && run->gap)
 		run->status = EXIT_GAP;
-	if (run->status == EX_NOINPUT)
+	if (run->status == EX_NOINPUT || run->started < run->n)
 		options_suggest_quotes();
 	if (run->status == EX_OK && run->nread == 0 && !o->verify &&
 	    !o->follow && o->since > bk_wall_ms())
@@ -207,6 +207,7 @@ main(int argc, char **argv)
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
 	    .need_any = true,
+	    .need_all = o.verify,
 	    .create = o.wait && bk_common.cluster == NULL,
 	    .wait = o.follow ? o.wait_for : 0,
 	};

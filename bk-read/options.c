@@ -10,6 +10,7 @@
 #include "tool/opt/timestamp.h"
 
 #include <bsd/string.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,6 +156,21 @@ options_suggest_quotes(void)
 		    unquoted.option, unquoted.time);
 }
 
+bool
+options_parse_source(const char *source, int64_t *ledger_id)
+{
+	if (isdigit((unsigned char)source[0]) &&
+	    bk_parse_int(source, 0, INT64_MAX, ledger_id) == 0)
+		return (true);
+	if (!bk_named_log_valid(source)) {
+		options_suggest_quotes();
+		bk_usage("'%s' is not a valid ledger id or log name; a name "
+			 "has at most %d bytes, and bk(7) lists its characters",
+		    source, BK_NAME_MAX);
+	}
+	return (false);
+}
+
 static void
 parse_when(const char *option, const char *text, int64_t now_ms, int64_t *ms)
 {
@@ -235,6 +251,7 @@ drop_repeated_sources(struct options *o)
 void
 options_parse(struct options *o, int argc, char **argv)
 {
+	int64_t ledger_id;
 	int first;
 
 	/* Search before bk_opt_parse() moves the operands to the end. */
@@ -248,6 +265,10 @@ options_parse(struct options *o, int argc, char **argv)
 		bk_usage("missing ledger id or log name");
 	o->sources = argv + first;
 	o->nsources = argc - first;
+	/* If the shell has split a time, the wrong entries would be printed. Check
+	 * all operands first in that case. */
+	for (int i = 0; unquoted.option != NULL && i < o->nsources; i++)
+		(void)options_parse_source(o->sources[i], &ledger_id);
 	if (given.raw)
 		given.print.framing.raw = "";
 	bk_printer_configure(&given.print, TOKENS, &o->printer);

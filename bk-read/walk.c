@@ -11,7 +11,6 @@
 #include "tool/keys/keyring_file.h"
 #include "tool/opt/opt.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -413,23 +412,6 @@ report_error(const struct reading *r, enum bk_status status)
 		bk_session_fail(status, "ledger %s", r->source));
 }
 
-static void
-parse_source(struct reading *r)
-{
-	const char *source = r->source;
-
-	if (isdigit((unsigned char)source[0]) &&
-	    bk_parse_int(source, 0, INT64_MAX, &r->ledger_id) == 0)
-		return;
-	if (!bk_named_log_valid(source)) {
-		options_suggest_quotes();
-		bk_usage("'%s' is not a valid ledger id or log name; a name "
-			 "has at most %d bytes, and bk(7) lists its characters",
-		    source, BK_NAME_MAX);
-	}
-	r->name = source;
-}
-
 static enum bk_status
 walk(struct reading *r, const struct cursor *at)
 {
@@ -475,7 +457,8 @@ walk_source(struct reading *r)
 	enum bk_status status;
 	int code;
 
-	parse_source(r);
+	if (!options_parse_source(r->source, &r->ledger_id))
+		r->name = r->source;
 	if (r->o->cursor != NULL &&
 	    (code = cursor_read(r->o->cursor, r->source, &at)) != EX_OK)
 		return (code);
@@ -503,7 +486,8 @@ save_unread_source(struct reading *r)
 	enum bk_status status;
 	int code;
 
-	parse_source(r);
+	if (!options_parse_source(r->source, &r->ledger_id))
+		r->name = r->source;
 	/* Clear the completion flag, which an earlier, canceled request may
 	 * have set. */
 	r->wait.done = false;

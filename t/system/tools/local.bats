@@ -104,6 +104,15 @@ count_bookies() {
 	[ "$(bk-read t)" = $'one\ntwo' ]
 }
 
+@test "bk-read --verify starts a stopped bookie" {
+	local victim
+	seq 9 | bk-add -E 3 -W 3 -A 3 t
+	victim=$(bk-ledger bookies -o '%p\n' b1)
+	kill -KILL "$victim"
+	wait_until 60 has_ended "$victim"
+	bk-read --verify t
+}
+
 @test "a lookup before the first write exits 66 and names the state directory" {
 	run --separate-stderr -66 bk-read t
 	[ "$stderr" = "bk-read: t: not found: no cluster is configured, and nothing is stored under $XDG_STATE_HOME/bk yet" ]

@@ -119,6 +119,11 @@ ledger_ids() {
 	run -66 --separate-stderr bk-read app --since 2h ago
 	[ "$output" = hello ]
 	[[ $stderr = *"needs quotes, as in --since '2h ago'" ]]
+	run -64 --separate-stderr bk-read app -c 1 --since yesterday 23:00
+	[ -z "$output" ]
+	[[ $stderr = *"needs quotes, as in --since 'yesterday 23:00'"* ]]
+	run -0 --separate-stderr bk-read app -c 1 --since 2h ago
+	[[ $stderr = *"needs quotes, as in --since '2h ago'" ]]
 	run -64 bk-read --since 2 app
 	[[ $output != *quotes* ]]
 	run -66 bk-read --since 2h absent
