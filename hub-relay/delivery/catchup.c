@@ -77,11 +77,12 @@ struct catchup {
 	 */
 	bool awaits_hits;
 	/* Where to continue decoding the log entry at hits[i] after the session
-	 * was blocked. `len` is the size that the entry had then. If compaction
-	 * has shortened the entry since, `offset` is invalid. */
+	 * was blocked. `len` and `is_packed` describe the entry as it was then.
+	 * If it has since been shortened by compaction or unpacked, `offset` is invalid. */
 	struct {
 		size_t len, offset;
 		uint32_t left;
+		bool is_packed;
 	} resume;
 	/* Id of the last message whose log entry turned out to be lost or
 	 * deleted. */
@@ -323,14 +324,14 @@ share_messages(const struct deliver *d, const struct record *m, size_t n)
 	i = topics_at(d->topics, m->topic)->attached;
 	for (unsigned k = 0; i != 0 && k < SHARE_MAX; k++, i = a->topic_next) {
 		a = session_at(d, i);
-		if (a->next >= m->id && a->next <= m[n - 1].id &&
+		if (a->next >= m->id && a->next <= record_last_id(&m[n - 1]) &&
 		    session_is_behind(a))
 			(void)session_send(a, m, n);
 	}
 }
 
 /* Send a session its messages from one entry. Return false if it becomes
- * blocked. */
+ * blocked. Stop at a malformed record. */
 static bool
 send_entry(struct sub_session *a, struct entry_reader *reader,
     struct bk_bytes payload)
@@ -338,11 +339,13 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 	struct deliver *d = a->deliver;
 	struct catchup *c = a->catchup;
 	struct record m[DELIVER_MAX];
+	struct stored_run run;
 	size_t n;
 	bool sent, wants_more;
 
 	d->now_ms = d->events.clock(d->arg);
-	if (c->resume.len == payload.len) {
+	if (c->resume.len == payload.len &&
+	    c->resume.is_packed == reader->is_packed) {
 		reader->at.p = payload.data + c->resume.offset;
 		reader->left = c->resume.left;
 	}
@@ -353,20 +356,34 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 	 */
 	while ((wants_more = a->next <= c->hits[c->i].last) || d->nbehind > 1) {
 		c->resume.len = payload.len;
+		c->resume.is_packed = reader->is_packed;
 		c->resume.offset = (size_t)(reader->at.p - payload.data);
 		c->resume.left = reader->left;
 		if (wants_more && !window_open(a))
 			return (false);
-		n = entry_next_run(reader, m,
+		n = entry_next_messages(reader, m,
 		    wants_more ? window_capacity(a, DELIVER_MAX) : DELIVER_MAX);
 		if (n == 0)
 			break;
+		(void)entry_take_run(reader, &m[n - 1], &run);
 		sent = m->topic != a->topic || session_send(a, m, n);
 		share_messages(d, m, n);
+		record_drop_run(&m[n - 1]);
 		if (!sent)
 			return (false);
 	}
 	return (true);
+}
+
+/* Read a log entry in the form from which the session is served fastest. */
+static struct log_read *
+read_entry(const struct sub_session *a, struct bk_shard_position pos,
+    log_read_cb *cb, void *arg)
+{
+	struct log *log = a->deliver->log;
+
+	return (session_accepts_runs(a) ? log_read_stored(log, pos, cb, arg) :
+					  log_read(log, pos, cb, arg));
 }
 
 static void
@@ -405,8 +422,7 @@ read_ahead(struct sub_session *a)
 	if (c->ahead > c->i + 1 + distance / 2)
 		return;
 	for (; c->ahead < c->n && c->ahead <= c->i + distance; c->ahead++)
-		(void)log_read(d->log, c->hits[c->ahead].pos, on_read_ahead,
-		    NULL);
+		(void)read_entry(a, c->hits[c->ahead].pos, on_read_ahead, NULL);
 }
 
 static void
@@ -424,8 +440,7 @@ read_next(struct sub_session *a)
 	while (c->i < c->n && c->hits[c->i].last < a->next)
 		next_hit(c);
 	if (c->i < c->n) {
-		c->read =
-		    log_read(a->deliver->log, c->hits[c->i].pos, on_entry, a);
+		c->read = read_entry(a, c->hits[c->i].pos, on_entry, a);
 		if (c->read == NULL)
 			failed(a, BK_ENOMEM);
 		else
@@ -477,7 +492,7 @@ use_entry(struct sub_session *a, enum bk_status status,
 	struct entry_reader reader;
 
 	if (status == BK_OK)
-		status = entry_open(&reader, entry->payload);
+		status = entry_open_stored(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
 		/* The session already got this entry's messages when another
 		 * session read them; see share_messages(). */
@@ -489,6 +504,9 @@ use_entry(struct sub_session *a, enum bk_status status,
 	} else if (!send_entry(a, &reader, entry->payload)) {
 		suspend(a);
 		session_block(a);
+		return (false);
+	} else if (reader.left > 0 && c->hits[c->i].last >= a->next) {
+		failed(a, BK_EBADMETA);
 		return (false);
 	} else {
 		c->entries++;

@@ -205,7 +205,7 @@ void deliver_waive_limit(struct deliver *d, bool limit_waived);
 
 /* Deliver newly stored and indexed messages to the sessions that are up to
  * date. `m` holds `n` REC_MSG records in log order, and `n` is at most
- * DELIVER_MAX. */
+ * DELIVER_MAX. Only the last record may have a run. */
 #define DELIVER_MAX 256
 void deliver_messages(struct deliver *d, const struct record *m, size_t n);
 /* Report that a connection's output buffer has drained, or that the connection

@@ -1,6 +1,7 @@
 /*
  * deliver_impl.h - the private state of delivery, shared by these files:
  *   deliver.c         sessions, and delivery of newly stored messages
+ *   send.c            encoding of messages as frames
  *   deliver_client.c  the sessions of one connection
  *   session_table.c   allocation and lookup of sessions
  *   idle.c            connected subscriptions without a session
@@ -20,6 +21,7 @@
 #include "client/hub/hub_table.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/delivery/filter.h"
+#include "hub-relay/persistence/packed_entry.h"
 #include "tool/report/log_ratelimit.h"
 
 enum session_state {
@@ -265,16 +267,24 @@ int window_jump(struct sub_session *a, uint64_t id);
 void window_consumed(struct sub_session *a, uint64_t id);
 void window_free(struct sub_session *a);
 
+/* send.c */
+
+/* Send messages of a session's topic until flow control stops the session. `m`
+ * holds from 1 to DELIVER_MAX records in id order, of which only the last may have
+ * a run. Skip the messages that the session already has or that its filter rejects.
+ * Return true if no message is left to send. */
+bool session_send(struct sub_session *a, const struct record *m, size_t n);
+/* Return true if the session can be sent the runs of packed entries as they are. */
+bool session_accepts_runs(const struct sub_session *a);
+/* Send one delivery that needs more fields than a batch has. */
+void session_send_response(struct sub_session *a,
+    const struct bk_hub_response *r);
+
 /* deliver.c */
 
 /* Free a session. deliver_detach() also takes back the delivery attempt that
  * was counted at attach time if no message was sent; this function does not. */
 void session_free(struct sub_session *a);
-/* Send messages of a session's topic until flow control stops the session. `m`
- * holds `n` messages in id order, and `n` is at most DELIVER_MAX. Skip those
- * that the session already has or that its filter rejects. Return true if no
- * message is left to send. */
-bool session_send(struct sub_session *a, const struct record *m, size_t n);
 /* Call this after skipping messages, for example because of a filter. If the
  * subscriber has acknowledged every message sent to it, the skipped messages
  * count as consumed, and the shard is told so through events.moved(). */
@@ -286,9 +296,6 @@ void session_block(struct sub_session *a);
  * connection's output buffer is full or its credit is used up, add the session
  * to the connection's waiting queue. */
 void session_unblock(struct sub_session *a);
-/* Send one delivery that needs more fields than a batch has. */
-void session_send_response(struct sub_session *a,
-    const struct bk_hub_response *r);
 /* Resume delivery to a session. If it has missed messages, queue it to read
  * them from the log first. */
 void session_resume(struct sub_session *a);

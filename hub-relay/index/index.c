@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
+#include "hub-relay/persistence/packed_entry.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -70,17 +71,21 @@ index_add_messages(struct index *ix, const struct record *m, size_t n,
     struct bk_shard_position pos)
 {
 	for (size_t i = 0, end; i < n; i = end) {
+		const struct stored_run *run;
 		size_t rest = 0;
 
 		for (end = i + 1; end < n && m[end].topic == m[i].topic; end++)
 			rest += m[end].body.len + MESSAGE_COST;
+		if ((run = m[end - 1].run) != NULL)
+			rest += run->bytes - m[end - 1].body.len +
+			    (run->n - 1) * MESSAGE_COST;
 		/* The index keeps only the range of ids and the total size, so
 		 * the rest of a topic's run is added as one message. */
 		if (index_add(ix, m[i].topic, m[i].id, pos, m[i].body.len) ==
 			-1 ||
 		    (rest > 0 &&
-			index_add(ix, m[i].topic, m[end - 1].id, pos,
-			    rest - MESSAGE_COST) == -1))
+			index_add(ix, m[i].topic, record_last_id(&m[end - 1]),
+			    pos, rest - MESSAGE_COST) == -1))
 			return (-1);
 	}
 	return (0);

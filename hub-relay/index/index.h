@@ -26,7 +26,8 @@ void index_free(struct index *ix);
  * the message ids within each topic. Return 0, or -1 when out of memory. */
 int index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_position pos, size_t bytes);
-/* Like index_add(), for `n` messages of the entry at `pos`. */
+/* Like index_add(), for `n` records of the entry at `pos`. Only the last may have a
+ * run. */
 int index_add_messages(struct index *ix, const struct record *m, size_t n,
     struct bk_shard_position pos);
 /*

@@ -1,6 +1,8 @@
 /* cache.c - implements the entry cache as a hash table and an LRU list. */
 #include "hub-relay/persistence/cache.h"
 
+#include "hub-relay/persistence/packed_entry.h"
+
 #include <stdlib.h>
 
 #define BUCKETS_MIN 1024
@@ -68,6 +70,20 @@ cached_unref(struct cached_entry *k)
 		return;
 	free(k->data);
 	free(k);
+}
+
+bool
+cached_unpack(struct cached_entry *k)
+{
+	uint8_t *copy;
+
+	if (!entry_unpack(&k->entry.payload, &copy))
+		return (false);
+	if (copy != NULL) {
+		free(k->data);
+		k->data = copy;
+	}
+	return (true);
 }
 
 static size_t

@@ -50,6 +50,9 @@ struct cached_entry *cached_new(uint32_t key, uint8_t *data, size_t len);
 struct cached_entry *cached_ref(struct cached_entry *k);
 /* Drop a reference. k may be NULL. */
 void cached_unref(struct cached_entry *k);
+/* Replace a packed payload with its unpacked form, which invalidates pointers into it.
+ * Return false when out of memory. */
+bool cached_unpack(struct cached_entry *k);
 
 /* Add an entry, unless its position is already cached or the entry exceeds a
  * quarter of the cache size. */

@@ -3,8 +3,8 @@
  *
  * Records accumulate in one buffer. The buffer becomes an entry when it is
  * large enough, or at the end of a loop iteration if no entry is in flight. The
- * ledger writer then copies the entry. The stored() callback and the cache both
- * use the original buffer, or its unpacked form.
+ * ledger writer then copies the entry. The stored() callback and the cache share
+ * the entry's buffer.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -71,24 +71,6 @@ entry_size(const struct log *l)
 	return (bk_buf_len(&l->out) + l->padding);
 }
 
-/* Replace a packed entry with its unpacked form. Fail the log and return false
- * when out of memory. */
-static bool
-unpack(struct log *l, struct cached_entry *k)
-{
-	uint8_t *data;
-
-	if (!entry_is_packed(k->entry.payload))
-		return (true);
-	if ((data = entry_unpack(k->entry.payload)) == NULL) {
-		log_fail(l, BK_ENOMEM);
-		return (false);
-	}
-	free(k->data);
-	k->entry.payload.data = k->data = data;
-	return (true);
-}
-
 void
 log_end_entry(struct log *l)
 {
@@ -118,8 +100,8 @@ log_end_entry(struct log *l)
 		bk_buf_fini(&l->out);
 	}
 	k->entry.payload.data = k->data;
-	if (!l->is_packed)
-		(void)unpack(l, k);
+	if (!l->is_packed && !cached_unpack(k))
+		log_fail(l, BK_ENOMEM);
 	k->entry.since = l->since;
 	k->ticket = l->tickets;
 	STAILQ_INSERT_TAIL(&l->waiting, k, queue);
@@ -284,7 +266,7 @@ log_acked(struct log *l, int64_t last_entry)
 	struct cached_entry *k;
 
 	while ((k = STAILQ_FIRST(&l->sent)) != NULL &&
-	    (int64_t)k->entry.pos.entry <= last_entry && unpack(l, k)) {
+	    (int64_t)k->entry.pos.entry <= last_entry) {
 		STAILQ_REMOVE_HEAD(&l->sent, queue);
 		l->nsent--;
 		l->load->in_flight -= k->entry.payload.len;

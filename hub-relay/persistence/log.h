@@ -67,7 +67,7 @@ struct log_entry {
 struct log_events {
 	/* Called once for each stored entry, in order. All records with
 	 * sequence numbers up to and including `ticket` are stored, and `e`
-	 * holds the last of them. */
+	 * holds the last of them. The entry may be packed. */
 	void (*stored)(void *arg, uint64_t ticket, const struct log_entry *e);
 	/* Called when backpressure ends, after log_full() was true. */
 	void (*drained)(void *arg);
@@ -171,12 +171,15 @@ typedef void log_read_cb(void *arg, enum bk_status status,
     const struct log_entry *entry);
 struct log_read *log_read(struct log *l, struct bk_shard_position pos,
     log_read_cb *cb, void *arg);
+/* Like log_read(), but do not unpack a packed entry. */
+struct log_read *log_read_stored(struct log *l, struct bk_shard_position pos,
+    log_read_cb *cb, void *arg);
 /* Like log_read(), but block. Call this only in a fiber. *entry is valid until
  * the fiber's next wait. */
 enum bk_status log_fetch(struct log *l, struct bk_shard_position pos,
     const struct log_entry **entry);
-/* Return an entry if it is cached, or else NULL. The entry is valid until control
- * returns to the event loop. */
+/* Return an entry if it is cached, or else NULL. The entry may be packed, and is
+ * valid until control returns to the event loop. */
 const struct log_entry *log_cached(struct log *l, struct bk_shard_position pos);
 /* Note that an entry will probably not be read again, so that the cache evicts it
  * before any other. */

@@ -9,10 +9,12 @@
 #include "hub-relay/persistence/log_impl.h"
 
 #include "hub-relay/persistence/copy_table.h"
-#include "hub-relay/persistence/packed_entry.h"
+#include "hub-relay/persistence/record.h"
 
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #define RUN_MAX 64     /* maximum entries fetched together */
 #define SOURCES_IDLE 2 /* idle readers kept open per log */
@@ -22,6 +24,7 @@ struct log_read {
 	struct bk_shard_position pos;
 	log_read_cb *cb;
 	void *arg;
+	bool as_stored; /* the callback accepts a packed entry */
 	/* The open ledger that serves this read; NULL once the read is
 	 * complete. */
 	struct source *source;
@@ -120,6 +123,8 @@ call_back(struct log_read *r)
 	void *arg = r->arg;
 	struct log_entry missing = {.pos = r->pos};
 
+	if (k != NULL && !r->as_stored && !cached_unpack(k))
+		status = BK_ENOMEM;
 	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST)
 		log_set_error(r->log, r->ledger_id, status);
 	free(r);
@@ -245,11 +250,13 @@ static struct cached_entry *
 cache_payload(struct source *s, struct bk_shard_position pos,
     struct bk_bytes payload)
 {
-	uint8_t *data = entry_unpack(payload);
+	uint8_t *data = malloc(MAX(payload.len, 1));
 	struct cached_entry *k;
 
 	if (data == NULL)
 		return (NULL);
+	if (payload.len > 0)
+		memcpy(data, payload.data, payload.len);
 	if ((k = cached_new(s->log->cache_key, data, payload.len)) == NULL) {
 		free(data);
 		return (NULL);
@@ -530,6 +537,17 @@ log_read(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
 		complete_read(r, BK_OK, k);
 	else
 		submit(r, -1);
+	return (r);
+}
+
+struct log_read *
+log_read_stored(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
+    void *arg)
+{
+	struct log_read *r = log_read(l, pos, cb, arg);
+
+	if (r != NULL)
+		r->as_stored = true;
 	return (r);
 }
 

@@ -87,12 +87,10 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	    .pos = {r->ledger.first, (uint32_t)e->entry_id},
 	    .payload = e->payload,
 	};
-	uint8_t *unpacked = NULL;
+	uint8_t *unpacked;
 
 	assert(e->entry_id == r->entry);
-	if (entry_is_packed(e->payload) &&
-	    (entry.payload.data = unpacked = entry_unpack(e->payload)) ==
-		NULL) {
+	if (!entry_unpack(&entry.payload, &unpacked)) {
 		bk_event_complete(&r->ended, BK_ENOMEM);
 		return (false);
 	}

@@ -148,11 +148,24 @@ message_record_put(const struct record *r, const struct bk_hub_message *m,
 	return (message);
 }
 
+const uint8_t *
+message_find_id(const uint8_t *trailer, const uint8_t *end)
+{
+	struct bk_bytes field;
+	const uint8_t *p = bk_pb_get_bytes(trailer, end, F_MSG_REGION, &field);
+
+	if (bk_pb_get_bytes(p != NULL ? p : trailer, end, F_MSG_ID, &field) ==
+		NULL ||
+	    field.len < 2 || field.data[0] != (F_ID_LOCAL << 3 | BK_PB_VARINT))
+		return (NULL);
+	return (field.data + 1);
+}
+
 void
 message_template_init(struct message_template *t, struct bk_bytes record)
 {
 	const uint8_t *end = record.data + record.len;
-	const uint8_t *head, *id, *number, *message, *tail, *region_end;
+	const uint8_t *head, *id, *number, *message, *tail, *tail_id;
 	struct bk_bytes field;
 	uint64_t value;
 
@@ -165,11 +178,7 @@ message_template_init(struct message_template *t, struct bk_bytes record)
 	message =
 	    bk_varint_get(bk_varint_get(number, end, &value), end, &value);
 	tail = bk_pb_get_bytes(message, end, F_MSG_BODY, &field);
-	region_end = bk_pb_get_bytes(tail, end, F_MSG_REGION, &field);
-	if (bk_pb_get_bytes(region_end != NULL ? region_end : tail, end,
-		F_MSG_ID, &field) == NULL ||
-	    field.len < 2 ||
-	    field.data[0] != (F_ID_LOCAL << 3 | BK_PB_VARINT) ||
+	if ((tail_id = message_find_id(tail, end)) == NULL ||
 	    (size_t)(message - head) >= sizeof(t->head) ||
 	    (size_t)(end - tail) > sizeof(t->tail))
 		return;
@@ -177,12 +186,11 @@ message_template_init(struct message_template *t, struct bk_bytes record)
 	t->tail_len = (size_t)(end - tail);
 	t->id_at = (size_t)(id - head);
 	t->number_at = (size_t)(number - head);
-	t->tail_id_at = (size_t)(field.data + 1 - tail);
+	t->tail_id_at = (size_t)(tail_id - tail);
 	memcpy(t->head, head, t->head_len);
 	memcpy(t->tail, tail, t->tail_len);
 	t->left = 0x7f -
-	    (uint32_t)MAX(MAX(*id & 0x7f, *number & 0x7f),
-		field.data[1] & 0x7f);
+	    (uint32_t)MAX(MAX(*id & 0x7f, *number & 0x7f), *tail_id & 0x7f);
 }
 
 void

@@ -14,6 +14,10 @@
 size_t message_record_put(const struct record *r,
     const struct bk_hub_message *m, struct bk_buf *out);
 
+/* Return the first byte of the local id among the fields that follow the body of a
+ * stored Message. Return NULL if they have another layout, or if `trailer` is NULL. */
+const uint8_t *message_find_id(const uint8_t *trailer, const uint8_t *end);
+
 /*
  * The encoded fields before and after the body of a message record. Consecutive
  * messages of one request differ only in their bodies and in the lowest bits of

@@ -137,15 +137,14 @@ entry_set_version_2(uint8_t *p)
 }
 
 enum bk_status
-entry_open(struct entry_reader *e, struct bk_bytes payload)
+entry_open_stored(struct entry_reader *e, struct bk_bytes payload)
 {
 	uint8_t version;
 
 	bk_cursor_init(&e->at, payload.data, payload.len);
 	version = bk_cursor_u8(&e->at);
-	if (version == ENTRY_VERSION_PACKED)
-		return (BK_EBADMETA); /* entry_unpack() has rejected it */
-	if (!e->at.failed && version != ENTRY_VERSION_PLAIN &&
+	e->is_packed = version == ENTRY_VERSION_PACKED;
+	if (!e->at.failed && !e->is_packed && version != ENTRY_VERSION_PLAIN &&
 	    version != ENTRY_VERSION_PATTERNS)
 		return (BK_ENEWER);
 	if (bk_cursor_u8(&e->at) != 0 || bk_cursor_u16(&e->at) != 0)
@@ -153,6 +152,15 @@ entry_open(struct entry_reader *e, struct bk_bytes payload)
 	e->left = bk_cursor_u32(&e->at);
 	e->epoch = bk_cursor_u64(&e->at);
 	return (e->at.failed ? BK_EBADMETA : BK_OK);
+}
+
+enum bk_status
+entry_open(struct entry_reader *e, struct bk_bytes payload)
+{
+	enum bk_status status = entry_open_stored(e, payload);
+
+	/* An entry is still packed here only if entry_unpack() rejected it. */
+	return (e->is_packed ? BK_EBADMETA : status);
 }
 
 /* Decode a varint. Fail the cursor if the value exceeds max. */
@@ -244,6 +252,7 @@ get_message(const uint8_t *p, const uint8_t *limit, bool numbered,
 	}
 	r->time_ms = (int64_t)time_ms;
 	r->body = (struct bk_bytes){p, (size_t)(end - p)};
+	r->run = NULL;
 	return (end);
 }
 
@@ -256,7 +265,8 @@ entry_next(struct entry_reader *e, struct record *r)
 	uint8_t type;
 
 	if (e->left == 0)
-		return (bk_cursor_done(&e->at) ? BK_ENOENTRY : BK_EBADMETA);
+		return (e->is_packed || bk_cursor_done(&e->at) ? BK_ENOENTRY :
+								 BK_EBADMETA);
 	memcpy(r, &empty, sizeof(*r));
 	if ((next = get_message(e->at.p, e->at.end, true, r)) != NULL) {
 		e->at.p = next;
@@ -335,6 +345,7 @@ entry_next_similar(struct entry_reader *e, const uint8_t *previous,
 		m[n].id = id_high | (next[id_at] & 0x7f);
 		m[n].time_ms = time_ms;
 		m[n].body = (struct bk_bytes){next + size, (size_t)len - size};
+		m[n].run = NULL;
 		p = next + len;
 	}
 	e->at.p = p;
@@ -343,7 +354,7 @@ entry_next_similar(struct entry_reader *e, const uint8_t *previous,
 }
 
 size_t
-entry_next_run(struct entry_reader *e, struct record *m, size_t max)
+entry_next_messages(struct entry_reader *e, struct record *m, size_t max)
 {
 	struct entry_reader after;
 	const uint8_t *start, *next;

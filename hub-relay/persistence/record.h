@@ -66,6 +66,8 @@ enum record_type {
 	REC_PATTERN,
 };
 
+struct stored_run;
+
 /* A decoded record. Fields that its type does not have are zero. */
 struct record {
 	enum record_type type;
@@ -73,6 +75,9 @@ struct record {
 	uint64_t id;
 	struct bk_bytes name; /* topic, subscriber or region name */
 	struct bk_bytes body;
+	/* REC_MSG: set by entry_take_run() if the record stands for a whole run
+	 * of messages; see packed_entry.h. */
+	struct stored_run *run;
 	/* The id of a message's publisher (0 if none), and the sequence number
 	 * that the publisher gave the message. */
 	uint64_t producer, number;
@@ -95,18 +100,24 @@ void entry_set_version_2(uint8_t *p);
 struct entry_reader {
 	struct bk_cursor at;
 	uint32_t left;
+	bool is_packed;
 	uint64_t epoch;
 };
 enum bk_status entry_open(struct entry_reader *e, struct bk_bytes payload);
+/* Like entry_open(), but accept a packed entry too. The caller must then call
+ * entry_take_run() after decoding messages. */
+enum bk_status entry_open_stored(struct entry_reader *e,
+    struct bk_bytes payload);
 /* Decode the next record, whose name and body point into the payload. Return
  * BK_OK, BK_ENOENTRY after the last record, or BK_EBADMETA. */
 enum bk_status entry_next(struct entry_reader *e, struct record *r);
 /* Decode up to `max` consecutive messages of one topic into `m`, and skip the
  * records of other types. Return the number of messages, which is 0 at the end of
  * the entry and at a malformed record. Only the fields that delivery needs are
- * set: type, topic, id, time_ms and body. */
-size_t entry_next_run(struct entry_reader *e, struct record *m, size_t max);
-/* Decode up to `max` further messages into `m`, as entry_next_run() does, as long
+ * set: type, topic, id, time_ms, body and run, which is NULL. */
+size_t entry_next_messages(struct entry_reader *e, struct record *m,
+    size_t max);
+/* Decode up to `max` further messages into `m`, as entry_next_messages() does, as long
  * as they have the same topic, time and field sizes as the message m[-1]. That
  * message was decoded last, from the record at `previous`. Return how many were
  * decoded. */

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
+#include "hub-relay/persistence/packed_entry.h"
 #include "hub-relay/region/interest.h"
 
 #include <stdlib.h>
@@ -131,8 +132,8 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	size_t n;
 
 	while (status == BK_OK) {
-		/* No run follows at the end and at a malformed record. */
-		if ((n = entry_next_run(&reader, m, RUN_MAX)) == 0)
+		/* No message is decoded at the end of the entry or at a malformed record. */
+		if ((n = entry_next_messages(&reader, m, RUN_MAX)) == 0)
 			status = entry_next(&reader, m);
 		else if (add_messages(f, m, n) == -1)
 			return (BK_ENOMEM);
@@ -240,18 +241,22 @@ void
 repl_sources_stored(struct replication *rp, struct bk_shard_position before,
     const struct log_entry *entry)
 {
+	struct log_entry plain = *entry;
 	struct repl_source *f, *next;
+	uint8_t *copy = NULL;
 
 	LIST_FOREACH_SAFE(f, &rp->sources, of_shard, next) {
 		if (!f->is_started || f->is_partial || f->read != NULL ||
 		    pos_compare(f->at, before) != 0 || client_full(f->client))
 			continue;
-		if (scan_entry(f, entry) != BK_OK)
+		if ((copy == NULL && !entry_unpack(&plain.payload, &copy)) ||
+		    scan_entry(f, &plain) != BK_OK)
 			repl_source_end(f, BK_HUB_DOWN,
 			    "the hub is out of memory");
 		else if (bk_buf_len(&f->items) > 0)
 			flush_items(f, true);
 	}
+	free(copy);
 }
 
 void

@@ -15,6 +15,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/clock.h"
+#include "hub-relay/persistence/packed_entry.h"
 
 #include <bsd/string.h>
 #include <stdlib.h>
@@ -202,8 +203,9 @@ static enum bk_status
 dispatch_entry(struct shard *s, const struct log_entry *entry)
 {
 	struct record r[DELIVER_MAX];
+	struct stored_run run;
 	struct entry_reader reader;
-	enum bk_status status = entry_open(&reader, entry->payload);
+	enum bk_status status = entry_open_stored(&reader, entry->payload);
 	size_t n = 0;
 
 	while (status == BK_OK) {
@@ -217,9 +219,11 @@ dispatch_entry(struct shard *s, const struct log_entry *entry)
 			    r[n - 1].time_ms == r[n - 2].time_ms)
 				n += entry_next_similar(&reader, start, r + n,
 				    DELIVER_MAX - n);
-			if (n < DELIVER_MAX)
+			if (!entry_take_run(&reader, &r[n - 1], &run) &&
+			    n < DELIVER_MAX)
 				continue;
 			status = index_and_deliver(s, entry, r, n);
+			record_drop_run(&r[n - 1]);
 			n = 0;
 		} else if (r[n].type == REC_INDEX) {
 			status = index_and_deliver(s, entry, r, n);

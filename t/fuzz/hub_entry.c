@@ -1,8 +1,11 @@
 /*
  * hub_entry.c - decodes arbitrary bytes as an entry of a shard's log. Every
- * record that decodes must survive encoding and decoding unchanged.
+ * record that decodes must survive encoding and decoding unchanged, and the
+ * messages of a packed run must have the bodies that the run lists.
  */
 #include "hub-relay/persistence/packed_entry.h"
+#include "wire/core/pb_inline.h"
+#include "wire/hedwig/hedwig_fields.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,17 +36,37 @@ check(const struct record *r)
 	bk_buf_fini(&out);
 }
 
+static void
+check_run(const struct record *r)
+{
+	const struct record *records = stored_run_records(r);
+	struct bk_bytes body;
+
+	for (size_t i = 0; records != NULL && i < r->run->n; i++)
+		if (bk_pb_get_bytes(records[i].body.data,
+			records[i].body.data + records[i].body.len, F_MSG_BODY,
+			&body) == NULL ||
+		    !bk_bytes_equal(body, r->run->bodies[i]))
+			abort();
+	record_drop_run(r);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	uint8_t *plain = entry_unpack((struct bk_bytes){data, size});
+	struct bk_bytes payload = {data, size};
+	uint8_t *copy;
 	struct entry_reader e;
+	struct stored_run run;
 	struct record r;
 
-	if (plain != NULL &&
-	    entry_open(&e, (struct bk_bytes){plain, size}) == BK_OK)
+	if (entry_open_stored(&e, payload) == BK_OK)
+		while (entry_next(&e, &r) == BK_OK)
+			if (r.type == REC_MSG && entry_take_run(&e, &r, &run))
+				check_run(&r);
+	if (entry_unpack(&payload, &copy) && entry_open(&e, payload) == BK_OK)
 		while (entry_next(&e, &r) == BK_OK)
 			check(&r);
-	free(plain);
+	free(copy);
 	return (0);
 }

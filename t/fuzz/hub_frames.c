@@ -111,7 +111,7 @@ run_of_deliveries(struct bk_bytes bytes)
 static void
 batches(struct bk_bytes bytes)
 {
-	struct bk_bytes items = bytes, part;
+	struct bk_bytes items = bytes, part, bodies[BK_HUB_RUN_MAX];
 	struct bk_hub_message m;
 	struct bk_cursor c;
 	uint32_t count;
@@ -125,6 +125,11 @@ batches(struct bk_bytes bytes)
 	bk_cursor_init(&c, bytes.data, bytes.len);
 	while (bk_hub_deliveries_next(&c, &part, &m))
 		require(m.body.len <= part.len);
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	for (size_t n = bk_hub_bodies_take(&c, bodies, BK_HUB_RUN_MAX); n > 0;
+	     n--)
+		require(bodies[n - 1].data + bodies[n - 1].len <= c.p &&
+		    c.p <= c.end);
 	bk_cursor_init(&c, bytes.data, bytes.len);
 	while (bk_hub_resume_next(&c, &part, &seen))
 		require(part.len < bytes.len);

@@ -127,7 +127,8 @@ put_frame(struct bk_bytes frame, struct bk_buf *out)
 
 /* Append a message to the buffer of a paused subscription, as a separate frame.
  * `encoded` is the whole frame or, for a message of a batch, the encoded
- * Message. Return false if the buffer is full or memory runs out. */
+ * Message. It is not used for a message of a run. Return false if the buffer is
+ * full or memory runs out. */
 static bool
 buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
     struct bk_bytes encoded)
@@ -139,7 +140,9 @@ buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
 	if (out == NULL)
 		return (false);
 	before = bk_buf_len(out);
-	if (r->deliveries.data == NULL)
+	if (r->run.data != NULL)
+		result = bk_hub_response_encode(r, out);
+	else if (r->deliveries.data == NULL)
 		result = put_frame(encoded, out);
 	else
 		result = bk_hub_delivery_put(encoded, r->topic, r->subscriber,
@@ -184,10 +187,9 @@ bk_hub_sub_rewind(struct bk_hub_sub *s)
 	bk_hub_sub_drop_buffered(s);
 }
 
-/* Deliver or buffer one message, unless it is a duplicate. `encoded` is the
- * whole frame or, for a message of a batch, the encoded Message. Return false if
- * the subscription is no longer attached, in which case it may have been
- * freed. */
+/* Deliver or buffer one message, unless it is a duplicate. `encoded` is passed to
+ * buffer_message(). Return false if the subscription is no longer attached, in
+ * which case it may have been freed. */
 static bool
 receive(struct bk_hub_sub *s, const struct bk_hub_response *r,
     struct bk_bytes encoded)
@@ -206,23 +208,33 @@ receive(struct bk_hub_sub *s, const struct bk_hub_response *r,
 	return (s->state == BK_SUB_ATTACHED);
 }
 
+/* Offer the bodies of `n` messages, whose ids start at `first`, to the bodies()
+ * callback. Return how many it accepted. */
+static size_t
+offer_bodies(struct bk_hub_sub *s, uint64_t first,
+    const struct bk_bytes *bodies, size_t n)
+{
+	if (n == 0 || s->events->bodies == NULL || s->paused ||
+	    s->buffered != NULL || first <= s->seen)
+		return (0);
+	if ((n = s->events->bodies(s->arg, first, bodies, n)) > 0)
+		s->seen = first + n - 1;
+	return (n);
+}
+
 /* Offer the next messages of a batch to the bodies() callback, and advance
  * `batch` past the messages that it accepts. Return true if it accepted all
  * that were offered. */
 static bool
-receive_run(struct bk_hub_sub *s, struct bk_cursor *batch)
+offer_batch(struct bk_hub_sub *s, struct bk_cursor *batch)
 {
 	struct bk_hub_run run;
 	size_t n;
 
-	if (s->paused || s->buffered != NULL)
-		return (false);
 	bk_hub_run_peek(*batch, &run);
-	if (run.n == 0 || run.first <= s->seen)
+	if (run.n == 0)
 		return (false);
-	n = s->events->bodies(s->arg, run.first, run.bodies, run.n);
-	if (n > 0)
-		s->seen = run.first + n - 1;
+	n = offer_bodies(s, run.first, run.bodies, run.n);
 	bk_hub_run_skip(batch, &run, n);
 	return (n == run.n);
 }
@@ -247,7 +259,34 @@ receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 		if (!receive(s, &r, encoded))
 			break;
 		while (in_runs && batch.p < batch.end)
-			in_runs = receive_run(s, &batch);
+			in_runs = offer_batch(s, &batch);
+	}
+	return (true);
+}
+
+/* Like receive_batch(), but for a message and the run that follows it. */
+static bool
+receive_run(struct bk_hub_sub *s, const struct bk_hub_response *frame)
+{
+	const struct bk_bytes unused = {0};
+	struct bk_bytes bodies[BK_HUB_RUN_MAX - 1];
+	struct bk_hub_response r = *frame;
+	struct bk_cursor c;
+	size_t i = 0, n;
+
+	bk_cursor_init(&c, r.run.data, r.run.len);
+	n = bk_hub_bodies_take(&c, bodies, BK_HUB_RUN_MAX - 1);
+	if (n == 0 || !bk_cursor_done(&c) || !r.message.has_id)
+		return (false);
+	if (!receive(s, &r, unused))
+		return (true);
+	if (r.message.header.data == NULL && r.message.vector.len == 0)
+		i = offer_bodies(s, r.message.id + 1, bodies, n);
+	for (r.delivery = 0; i < n; i++) {
+		r.message.id = frame->message.id + 1 + i;
+		r.message.body = bodies[i];
+		if (!receive(s, &r, unused))
+			break;
 	}
 	return (true);
 }
@@ -259,10 +298,13 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 
-	bk_hub_credit_use(link, frame.len);
+	bk_hub_credit_use(link,
+	    frame.len + bk_hub_run_cost(r->run.len > 0 ? r->run.data[0] : 0));
 	/* Drop the messages of a subscription that is not attached. */
 	if (s == NULL || s->state != BK_SUB_ATTACHED || s->route->link != link)
 		return (true);
+	if (r->run.data != NULL)
+		return (receive_run(s, r));
 	if (r->deliveries.data != NULL)
 		return (receive_batch(s, r));
 	(void)receive(s, r, frame);

@@ -221,7 +221,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	link->responded = true;
 	if (r.standby == BK_STANDBY_RETRY)
 		bk_hub_standby_retry(link->hub);
-	else if (r.has_message &&
+	else if (r.has_message && r.run.data == NULL &&
 	    (link->hub->consumer.role & BK_ROLE_WORKER) != 0)
 		bk_hub_deliver_shared(link, &r);
 	else if (r.has_message || r.deliveries.data != NULL)

@@ -380,6 +380,10 @@ struct bk_hub_response {
 	/* Extension: a batch of messages, which replaces `message`; see
 	 * hedwig_delivery.h. */
 	struct bk_bytes deliveries;
+	/* Extension: the packed bodies of the messages that follow `message`
+	 * and differ from it only in their bodies and ids.
+	 * bk_hub_response_encode() omits this field. */
+	struct bk_bytes run;
 
 	enum bk_hub_event event;
 	/* Extension: 1 plus the number of a shard, or 0. With
@@ -450,12 +454,14 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 #define BK_HUB_LEVEL_1 1
 /* Level 2 adds the queries from 20 on, and events that move a whole shard. */
 #define BK_HUB_LEVEL_2 2
+/* Level 3 adds the field `run` of a delivery. */
+#define BK_HUB_LEVEL_3 3
 /*
  * The feature level that this release of hub-relay announces. To test whether a
  * peer has a feature, compare the peer's level with that feature's
  * BK_HUB_LEVEL_* constant, not with BK_HUB_FEATURES.
  */
-#define BK_HUB_FEATURES BK_HUB_LEVEL_2
+#define BK_HUB_FEATURES BK_HUB_LEVEL_3
 
 /*
  * The result of BK_QUERY_OWNERS: which hub owns each shard.

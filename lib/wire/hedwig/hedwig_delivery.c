@@ -31,6 +31,16 @@ batch_write(const struct bk_bytes *messages, size_t n, size_t bytes, uint8_t *p)
 	return (bk_pb_end(&batch, p));
 }
 
+/* Write the fields that follow the message of a delivery. */
+static uint8_t *
+recipient_write(struct bk_bytes topic, struct bk_bytes subscriber,
+    uint32_t delivery, uint8_t *p)
+{
+	p += bk_pb_put_bytes(p, F_RES_TOPIC, topic);
+	p += bk_pb_put_bytes(p, F_RES_SUBSCRIBER, subscriber);
+	return (bk_hub_put_nonzero(p, F_RES_DELIVERY, delivery));
+}
+
 int
 bk_hub_deliveries_put(const struct bk_bytes *messages, size_t n,
     struct bk_bytes topic, struct bk_bytes subscriber, uint32_t delivery,
@@ -52,9 +62,7 @@ bk_hub_deliveries_put(const struct bk_bytes *messages, size_t n,
 	p += sizeof(delivery_head);
 	if (n == 1)
 		p += bk_pb_put_bytes(p, F_RES_MESSAGE, messages[0]);
-	p += bk_pb_put_bytes(p, F_RES_TOPIC, topic);
-	p += bk_pb_put_bytes(p, F_RES_SUBSCRIBER, subscriber);
-	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, delivery);
+	p = recipient_write(topic, subscriber, delivery, p);
 	if (n > 1)
 		p = batch_write(messages, n, bytes, p);
 	return (bk_hub_frame_end(out, payload, p));
@@ -66,6 +74,78 @@ bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 {
 	return (bk_hub_deliveries_put(&message, 1, topic, subscriber, delivery,
 	    out));
+}
+
+uint8_t *
+bk_hub_bodies_pack(const struct bk_bytes *bodies, size_t n, uint8_t *p)
+{
+	*p++ = (uint8_t)n;
+	for (size_t i = 0; i < n; i++)
+		p += bk_varint_put(p, bodies[i].len);
+	for (size_t i = 0; i < n;) {
+		struct bk_bytes span = bodies[i++];
+
+		if (span.len == 0)
+			continue;
+		/* Bodies that are adjacent in memory need only one copy. */
+		while (i < n && bodies[i].data == span.data + span.len)
+			span.len += bodies[i++].len;
+		p = mempcpy(p, span.data, span.len);
+	}
+	return (p);
+}
+
+int
+bk_hub_run_put(const struct bk_hub_message *first,
+    const struct bk_bytes *bodies, size_t n, struct bk_bytes topic,
+    struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out)
+{
+	struct bk_pb_part part;
+	size_t bytes = 0;
+	uint8_t *payload;
+	uint8_t *p;
+
+	for (size_t i = 0; i < n; i++)
+		bytes += bodies[i].len;
+	p = bk_buf_reserve(out,
+	    bk_hub_message_max_size(first) + bytes + n * BK_VARINT_MAX +
+		topic.len + subscriber.len + BK_HUB_SMALL);
+	if (p == NULL)
+		return (-1);
+	payload = p += 4;
+	p = mempcpy(p, delivery_head, sizeof(delivery_head));
+	p = bk_pb_begin(&part, p, F_RES_MESSAGE, first->body.len + 20);
+	p = bk_pb_end(&part, bk_hub_message_write(first, p));
+	p = recipient_write(topic, subscriber, delivery, p);
+	if (n > 0) {
+		p = bk_pb_begin(&part, p, F_RES_RUN, 1 + n + bytes);
+		p = bk_pb_end(&part, bk_hub_bodies_pack(bodies, n, p));
+	}
+	return (bk_hub_frame_end(out, payload, p));
+}
+
+size_t
+bk_hub_bodies_take(struct bk_cursor *c, struct bk_bytes *bodies, size_t max)
+{
+	const uint8_t *p = c->p, *end = c->end;
+	uint64_t len;
+	size_t n;
+
+	if (p == end || (n = *p++) == 0 || n > max)
+		return (0);
+	for (size_t i = 0; i < n; i++) {
+		if ((p = bk_varint_get(p, end, &len)) == NULL ||
+		    len > (uint64_t)(end - p))
+			return (0);
+		bodies[i].len = (size_t)len;
+	}
+	for (size_t i = 0; i < n; p += bodies[i++].len) {
+		if (bodies[i].len > (size_t)(end - p))
+			return (0);
+		bodies[i].data = p;
+	}
+	c->p = p;
+	return (n);
 }
 
 /* The functions below decode a batch. They take and return a position in the

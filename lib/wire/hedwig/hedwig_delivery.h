@@ -1,6 +1,6 @@
 /*
- * hedwig_delivery.h - two extensions of the hub protocol: batched deliveries
- * and flow control by credit. See bk-wire(7).
+ * hedwig_delivery.h - extensions of the hub protocol: deliveries of batches and
+ * runs, and flow control by credit. See bk-wire(7).
  *
  * A batch is one frame with several messages for one subscription. Credit is
  * the number of bytes that a client allows the hub to deliver on a connection,
@@ -26,6 +26,14 @@ bk_hub_delivery_cost(size_t payload)
 	return (payload + 512);
 }
 
+/* Return the further credit that the `n` bodies in a frame's `run` field use up. A
+ * paused client buffers each of them as a whole message. */
+static inline size_t
+bk_hub_run_cost(size_t n)
+{
+	return (32 * n);
+}
+
 /*
  * Append a frame that delivers the `n` encoded Messages in `messages`. A single
  * message gets an ordinary Hedwig frame. `delivery` is 1 if the first message
@@ -47,8 +55,8 @@ bool bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
     struct bk_hub_message *m);
 
 /*
- * A run is a sequence of at most BK_HUB_RUN_MAX consecutive messages in a batch
- * that differ only in their bodies and ids.
+ * A run is a sequence of at most BK_HUB_RUN_MAX consecutive messages that differ
+ * only in their bodies and ids. It is either part of a batch, or a frame of its own.
  */
 #define BK_HUB_RUN_MAX 128
 struct bk_hub_run {
@@ -74,5 +82,26 @@ void bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run);
  */
 void bk_hub_run_skip(struct bk_cursor *batch, const struct bk_hub_run *run,
     size_t n);
+
+/*
+ * Packed bodies are their count in one byte, their lengths as varints, and then
+ * the bodies. Write `n` bodies in that form at `p`, and return the end. `n` must be
+ * from 1 to BK_HUB_RUN_MAX - 1.
+ */
+uint8_t *bk_hub_bodies_pack(const struct bk_bytes *bodies, size_t n,
+    uint8_t *p);
+/* Take at most `max` packed bodies from `c`, and return their count. Return 0 and
+ * leave `c` unchanged if they are malformed. */
+size_t bk_hub_bodies_take(struct bk_cursor *c, struct bk_bytes *bodies,
+    size_t max);
+
+/*
+ * Append a frame that delivers the message `first`, and after it `n` messages that
+ * have the given bodies and the next ids. The client must have BK_HUB_LEVEL_3 unless
+ * `n` is 0. The other arguments and the result are those of bk_hub_deliveries_put().
+ */
+int bk_hub_run_put(const struct bk_hub_message *first,
+    const struct bk_bytes *bodies, size_t n, struct bk_bytes topic,
+    struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out);
 
 #endif

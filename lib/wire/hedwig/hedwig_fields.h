@@ -88,6 +88,7 @@ enum { /* fields of PubSubResponse */
 	F_RES_NOT_KEPT = 1021,
 	F_RES_RESULT = 1003,     /* bytes: the result of a query */
 	F_RES_DELIVERIES = 1030, /* bytes: a batch of messages */
+	F_RES_RUN = 1031, /* bytes: the bodies of the messages that follow */
 	F_RES_STANDBY = 1050,
 	F_RES_SHARD = 1051,
 	F_RES_FINISHED = 1052,

@@ -86,6 +86,9 @@ set_bytes_field(struct bk_hub_response *r, uint32_t number,
 	case F_RES_DELIVERIES:
 		r->deliveries = bytes;
 		return (true);
+	case F_RES_RUN:
+		r->run = bytes;
+		return (true);
 	case F_RES_JOBS:
 		r->jobs = bytes;
 		return (true);

@@ -37,3 +37,28 @@ subscribed_hub() {
 	cat long short short long >input
 	hub-sub -s s -c "$(wc -l <input)" t | cmp - input
 }
+
+@test "a slow reader that pauses hub-sub inside runs gets every id and body" {
+	subscribed_hub
+	seq -f '%0400g' 12000 >input
+	hub-pub t input
+	hub-sub -s s -c 12000 -o '%i %s\n' t | dd bs=16 status=none >got
+	seq 12000 | paste -d ' ' - input | cmp - got
+}
+
+@test "runs that a restarted hub delivers again are printed once" {
+	subscribed_hub
+	seq 300000 >input
+	hub-pub t input
+	hub-sub -s s -c 300000 t | {
+		dd bs=1000 count=500 iflag=fullblock status=none
+		touch stalled
+		wait_until 60 test -e restarted
+		cat
+	} >got &
+	wait_until 60 test -e stalled
+	stop h1 KILL
+	start_hub h1
+	touch restarted
+	wait_until 60 cmp -s got input
+}

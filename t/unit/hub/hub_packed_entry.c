@@ -32,6 +32,20 @@ any_bytes(size_t max)
 	return ((struct bk_bytes){noise + below(100), (size_t)below(max + 1)});
 }
 
+/* Return a vector clock with one remote region, which is valid until the next call. */
+static struct bk_bytes
+any_vector(void)
+{
+	static uint8_t vector[128] = {0x12, 0, 0x0a};
+	size_t len = (size_t)below(sizeof(vector) - 6);
+
+	vector[1] = (uint8_t)(len + 4);
+	vector[3] = (uint8_t)len;
+	vector[4 + len] = 0x10;
+	vector[5 + len] = 1;
+	return ((struct bk_bytes){vector, len + 6});
+}
+
 /* Append up to 300 consecutive messages to `plain` one by one, and to `packed`
  * as runs where possible. Return how many are in runs. */
 static size_t
@@ -44,7 +58,7 @@ put_request(struct bk_buf *plain, struct bk_buf *packed)
 	    .time_ms = (int64_t)any_number()};
 	struct bk_hub_message m = {.has_id = true,
 	    .region = any_bytes(12),
-	    .vector = any_bytes(below(4) == 0 ? 130 : 0),
+	    .vector = below(4) == 0 ? any_vector() : any_bytes(0),
 	    .time_ms = r.time_ms};
 	struct message_template t = {.left = 0};
 	struct message_run run = {.n = 0};
@@ -78,15 +92,51 @@ put_request(struct bk_buf *plain, struct bk_buf *packed)
 static bool
 unpacks_to(const uint8_t *stored, const uint8_t *want, size_t len)
 {
-	uint8_t *got = entry_unpack((struct bk_bytes){stored, len});
-	bool is_equal = got != NULL && memcmp(got, want, len) == 0;
+	struct bk_bytes got = {stored, len};
+	uint8_t *copy;
+	bool is_equal =
+	    entry_unpack(&got, &copy) && memcmp(got.data, want, len) == 0;
 
-	free(got);
+	free(copy);
 	return (is_equal);
 }
 
-/* Fill two entries with the same random records. Unpacking ignores the count of
- * records in the header. Return how many messages are in runs. */
+/* Return true if the next message of `plain` equals `m`. */
+static bool
+is_next(struct entry_reader *plain, const struct record *m)
+{
+	struct record want;
+
+	return (entry_next_messages(plain, &want, 1) == 1 && want.id == m->id &&
+	    want.topic == m->topic && want.time_ms == m->time_ms &&
+	    bk_bytes_equal(want.body, m->body));
+}
+
+/* Return true if reading the packed entry in place gives the same messages as
+ * reading the plain one. */
+static bool
+reads_equally(struct bk_bytes packed, struct bk_bytes plain)
+{
+	struct entry_reader got, want;
+	struct stored_run run;
+	struct record m;
+	bool is_equal = entry_open_stored(&got, packed) == BK_OK &&
+	    entry_open(&want, plain) == BK_OK;
+
+	got.left = want.left = UINT32_MAX;
+	while (is_equal && entry_next_messages(&got, &m, 1) == 1) {
+		size_t n = entry_take_run(&got, &m, &run) ? run.n : 1;
+		const struct record *each = n > 1 ? stored_run_records(&m) : &m;
+
+		for (size_t i = 0; i < n; i++)
+			is_equal &= is_next(&want, &each[i]);
+		record_drop_run(&m);
+	}
+	return (is_equal && bk_cursor_done(&want.at));
+}
+
+/* Fill two entries with the same random records. The count of records in their
+ * headers is not set. Return how many messages are in runs. */
 static size_t
 fill(struct bk_buf *plain, struct bk_buf *packed)
 {
@@ -131,6 +181,9 @@ test_unpack(void)
 		ok(packed.end == plain.end &&
 			unpacks_to(packed.data, plain.data, plain.end),
 		    "seed %ld: the packed entry", seed);
+		ok(reads_equally(bk_buf_content(&packed),
+		       bk_buf_content(&plain)),
+		    "seed %ld: the packed entry is read in place", seed);
 		bk_buf_fini(&plain);
 		bk_buf_fini(&packed);
 	}

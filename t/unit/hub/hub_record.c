@@ -166,19 +166,22 @@ test_runs(void)
 			abort();
 	is_int(entry_open(&e, entry(&whole, 6, bk_buf_content(&records))),
 	    BK_OK, "an entry that lacks its last record opens");
-	ok(entry_next_run(&e, m, 4) == 2 && m[0].id == 1 && m[1].id == 2 &&
+	ok(entry_next_messages(&e, m, 4) == 2 && m[0].id == 1 && m[1].id == 2 &&
 		bk_bytes_equal(m[1].body, list[2].body),
 	    "a run skips other records and ends before another topic");
-	ok(entry_next_run(&e, m, 1) == 1 && m[0].topic == 2 && m[0].id == 3,
+	ok(entry_next_messages(&e, m, 1) == 1 && m[0].topic == 2 &&
+		m[0].id == 3,
 	    "a run ends at its limit");
-	ok(entry_next_run(&e, m, 4) == 1 && m[0].id == 4 && m[0].time_ms == 5,
+	ok(entry_next_messages(&e, m, 4) == 1 && m[0].id == 4 &&
+		m[0].time_ms == 5,
 	    "the next run continues there");
-	is_int(entry_next_run(&e, m, 4), 0, "the missing record yields no run");
+	is_int(entry_next_messages(&e, m, 4), 0,
+	    "the missing record yields no run");
 	bk_buf_fini(&records);
 	bk_buf_fini(&whole);
 }
 
-/* Decode an entry with entry_next_run(), up to `max` messages per call. Return
+/* Decode an entry with entry_next_messages(), up to `max` messages per call. Return
  * the number of messages, or -1 if entry_next() decodes the entry
  * differently. */
 static int
@@ -194,7 +197,7 @@ checked_runs(struct bk_bytes payload, size_t max)
 		return (0);
 	general = fast;
 	do {
-		n = entry_next_run(&fast, m, max);
+		n = entry_next_messages(&fast, m, max);
 		for (size_t i = 0; i < n; i++, total++) {
 			do
 				status = entry_next(&general, &r);

@@ -1,0 +1,265 @@
+/*
+ * send.c - selects the messages that a session may get next, and encodes them as
+ * delivery frames.
+ */
+#include "hub-relay/delivery/deliver_impl.h"
+
+#include "wire/hedwig/hedwig_delivery.h"
+
+#include <sys/param.h>
+
+static bool
+is_wanted(const struct sub_session *a, const struct record *m)
+{
+	return ((a->filter == NULL || filter_passes(a->filter, m->body)) &&
+	    (!a->is_remote ||
+		bk_hub_message_from_region(m->body,
+		    a->deliver->hub->region.name)));
+}
+
+/* Send the frame that was appended to the output buffer at offset `before`.
+ * `encoded` is -1 if appending it failed. */
+static void
+flush_frame(struct sub_session *a, size_t before, int encoded)
+{
+	struct client_streams *streams = client_streams(a->client);
+
+	if (encoded == -1) {
+		client_end(a->client, "out of memory");
+		return;
+	}
+	if (streams->has_credit)
+		streams->credit -= (int64_t)bk_hub_delivery_cost(
+		    bk_buf_len(client_out(a->client)) - before - 4);
+	a->delivery = 0;
+	client_flush(a->client);
+}
+
+/* Send one frame with the `n` encoded messages in `bodies`. */
+static void
+send_frame(struct sub_session *a, const struct bk_bytes *bodies, size_t n)
+{
+	struct bk_buf *out = client_out(a->client);
+	struct deliver *d = a->deliver;
+	size_t before = bk_buf_len(out);
+
+	flush_frame(a, before,
+	    bk_hub_deliveries_put(bodies, n, topics_name(d->topics, a->topic),
+		intern_text(d->hub->names, a->subscriber), a->delivery, out));
+}
+
+void
+session_send_response(struct sub_session *a, const struct bk_hub_response *r)
+{
+	struct bk_buf *out = client_out(a->client);
+	size_t before = bk_buf_len(out);
+
+	flush_frame(a, before, bk_hub_response_encode(r, out));
+}
+
+/*
+ * Record in the lag histogram that `n` messages, which were published at
+ * `time_ms`, are being delivered now.
+ */
+static void
+count_lag(const struct deliver *d, int64_t time_ms, size_t n)
+{
+	if (n > 0 && d->now_ms >= time_ms)
+		bk_hist_add_many(&d->hub->latency.lag,
+		    (uint64_t)(d->now_ms - time_ms) * BK_MS, n);
+}
+
+/* Return true if the session needs no decision or state for single messages. */
+static bool
+is_plain(const struct sub_session *a, const struct job_list *l)
+{
+	return (l == NULL && a->filter == NULL && a->sparse == NULL &&
+	    !a->is_remote && !a->individual);
+}
+
+/* Record that a plain session has been sent its next `n` messages. */
+static void
+count_sent(struct sub_session *a, size_t n)
+{
+	a->outstanding += (uint32_t)n;
+	a->next += n;
+	a->sent = a->next - 1;
+}
+
+/* The fast path of send_batch() for a plain session. Take the first of the `n`
+ * messages, as long as they are consecutive, have the same time and fit into a
+ * frame. Return how many were taken, and set *bytes to their size. */
+static size_t
+take_consecutive(struct sub_session *a, const struct record *m, size_t n,
+    struct bk_bytes *bodies, size_t *bytes)
+{
+	size_t i, sum = 0;
+
+	for (i = 0;
+	     i < n && m[i].id == a->next + i && m[i].time_ms == m->time_ms &&
+	     sum + m[i].body.len <= BK_HUB_DELIVERY_BYTES;
+	     i++) {
+		bodies[i] = m[i].body;
+		sum += m[i].body.len;
+	}
+	if (i > 0)
+		count_sent(a, i);
+	*bytes = sum;
+	return (i);
+}
+
+/*
+ * Send the first of the `n` messages in `m`, and as many more as fit into the
+ * same frame. Flow control must allow sending; see window_open(). Return the
+ * number of messages that were sent or skipped.
+ */
+static size_t
+send_batch(struct sub_session *a, const struct record *m, size_t n)
+{
+	struct bk_bytes bodies[DELIVER_MAX];
+	struct deliver *d = a->deliver;
+	size_t max = window_capacity(a,
+	    client_streams(a->client)->has_credit ? DELIVER_MAX : 1);
+	size_t i, count = 0, nbodies = 0, bytes = 0, timed = 0;
+	int64_t time_ms = m->time_ms;
+	const struct job_list *l = session_jobs(a);
+	const struct job *j;
+	uint64_t next = jobs_next_unfinished(l, a->next);
+
+	a->failures = 0;
+	if (next > a->next) {
+		if (window_jump(a, next) == -1) {
+			client_end(a->client, "out of memory");
+			return (n);
+		}
+		session_skipped(a);
+		return (0);
+	}
+	if (m->id > a->next) {
+		notice_gap(a, m->id - 1);
+		if (m->id == a->next)
+			return (0); /* the message may be finished */
+	}
+	if (client_out(a->client) == NULL)
+		return (n);
+	if (is_plain(a, l))
+		count = nbodies =
+		    take_consecutive(a, m, MIN(n, max), bodies, &bytes);
+	for (i = count; i < n && count < max && m[i].id == a->next; i++) {
+		if (count > 0 && bytes + m[i].body.len > BK_HUB_DELIVERY_BYTES)
+			break;
+		/* A message that the job list knows begins a batch. */
+		if (l != NULL && i > 0 &&
+		    (m[i].id <= l->frontier || jobs_find(l, m[i].id) != NULL))
+			break;
+		if (!is_wanted(a, &m[i])) {
+			session_skip_jobs(a, a->next + 1);
+			a->next++;
+			session_skipped(a);
+			continue;
+		}
+		if (!a->individual && window_sent(a, m[i].id) == -1) {
+			client_end(a->client, "out of memory");
+			return (n);
+		}
+		if (m[i].time_ms != time_ms) {
+			count_lag(d, time_ms, count - timed);
+			time_ms = m[i].time_ms;
+			timed = count;
+		}
+		if (l != NULL && !a->individual &&
+		    (j = jobs_find(l, m[i].id)) != NULL &&
+		    j->deliveries >= a->delivery)
+			a->delivery =
+			    (uint16_t)MIN(j->deliveries + 1, UINT16_MAX);
+		count++;
+		bytes += m[i].body.len;
+		if (!a->individual || !session_send_job(a, &m[i]))
+			bodies[nbodies++] = m[i].body;
+		else
+			max = 0;
+	}
+	if (nbodies > 0)
+		send_frame(a, bodies, nbodies);
+	count_lag(d, time_ms, count - timed);
+	d->hub->counters.delivered += count;
+	d->hub->counters.delivered_bytes += bytes;
+	return (i);
+}
+
+static bool
+send_records(struct sub_session *a, const struct record *m, size_t n)
+{
+	size_t i = 0;
+
+	while (i < n)
+		if (m[i].id < a->next)
+			i++;
+		else if (window_open(a))
+			i += send_batch(a, m + i, n - i);
+		else
+			return (false);
+	return (true);
+}
+
+bool
+session_accepts_runs(const struct sub_session *a)
+{
+	return (client_streams(a->client)->level >= BK_HUB_LEVEL_3 &&
+	    is_plain(a, session_jobs(a)));
+}
+
+/* Send one frame with as much of the rest of the run `m` as the window allows. */
+static void
+send_packed(struct sub_session *a, const struct record *m)
+{
+	const struct stored_run *run = m->run;
+	const size_t at = (size_t)(a->next - m->id);
+	const size_t n = window_capacity(a, run->n - at);
+	struct deliver *d = a->deliver;
+	struct bk_hub_message first = run->first;
+	struct bk_buf *out = client_out(a->client);
+	size_t before = bk_buf_len(out);
+
+	first.id = a->next;
+	first.body = run->bodies[at];
+	a->failures = 0;
+	count_sent(a, n);
+	client_streams(a->client)->credit -= (int64_t)bk_hub_run_cost(n - 1);
+	flush_frame(a, before,
+	    bk_hub_run_put(&first, run->bodies + at + 1, n - 1,
+		topics_name(d->topics, a->topic),
+		intern_text(d->hub->names, a->subscriber), a->delivery, out));
+	count_lag(d, m->time_ms, n);
+	d->hub->counters.delivered += n;
+	d->hub->counters.delivered_bytes += stored_run_bytes(run, at, n);
+}
+
+static bool
+send_run(struct sub_session *a, const struct record *m)
+{
+	const struct record *records;
+
+	if (a->next > record_last_id(m))
+		return (true);
+	if (!window_open(a))
+		return (false);
+	if (session_accepts_runs(a) && a->next >= m->id &&
+	    m->run->bytes <= BK_HUB_DELIVERY_BYTES &&
+	    client_out(a->client) != NULL) {
+		send_packed(a, m);
+		return (a->next > record_last_id(m));
+	}
+	if ((records = stored_run_records(m)) != NULL)
+		return (send_records(a, records, m->run->n));
+	client_end(a->client, "out of memory");
+	return (true);
+}
+
+bool
+session_send(struct sub_session *a, const struct record *m, size_t n)
+{
+	if (m[n - 1].run == NULL)
+		return (send_records(a, m, n));
+	return (send_records(a, m, n - 1) && send_run(a, &m[n - 1]));
+}
