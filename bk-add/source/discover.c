@@ -109,7 +109,8 @@ is_foreign(const struct source *s, const struct candidate *c)
 	    (other_owner || (renames && out_of_order)));
 }
 
-/* Return whether `c` is being made by compressing a file that still exists. */
+/* Return whether `c` is being made by compressing a file that still exists. The
+ * former name of a deleted file proves nothing, because rotators reuse names. */
 static bool
 has_original(const struct scan *scan, const struct candidate *c)
 {
@@ -118,8 +119,11 @@ has_original(const struct scan *scan, const struct candidate *c)
 
 	for (size_t i = 0; i < scan->n && name[len] != '\0'; i++) {
 		const struct content *other = scan->files[i].file;
-		const char *original = path_name(other->path);
+		const char *original;
 
+		if (!scan->files[i].named)
+			continue;
+		original = path_name(other->path);
 		if (other != c->file && strncmp(original, name, len) == 0 &&
 		    (original[len] == '\0' ||
 			strcmp(original + len, ".u") == 0) &&

@@ -25,6 +25,10 @@ has() {
 	bk-read log 2>/dev/null | cmp -s - <(seq "$1")
 }
 
+ends_with() {
+	bk-read log | grep -qx "$1"
+}
+
 is_newer_than() {
 	touch now
 	[ now -nt "$1" ]
@@ -260,6 +264,41 @@ rotate_to() {
 	[ ! -s w.log ]
 }
 
+# has_open NAME FILE: the process has the file open.
+has_open() {
+	local fd
+	for fd in "/proc/${pid[$1]}"/fd/*; do
+		[ ! "$fd" -ef "$2" ] || return 0
+	done
+	return 1
+}
+
+@test "a deleted file that is open hides no later compressed file of its name" {
+	echo 1 >"$file"
+	resume
+	stop b1
+	start w bk-add -F log "$file"
+	wait_until 60 grep -q waiting w.log
+	echo 2 >>"$file"
+	rotate_to app.log.1 3
+	wait_until 60 has_open w "$file"
+	suspend_process w
+	gzip "$file.1"
+	mv "$file".{1,2}.gz
+	rotate_to app.log.1 4
+	gzip "$file.1"
+	mv "$file".{2,3}.gz
+	mv "$file".{1,2}.gz
+	# Only the compressed file has line 4, because bk-add never opened the original.
+	rotate_to app.log.1 5
+	gzip "$file.1"
+	start_bookie b1
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with 5
+	has 5
+	run ! grep missing w.log
+}
+
 @test "rotated files are stored even if the last known file has expired" {
 	echo 1 >"$file"
 	resume
@@ -326,10 +365,6 @@ rotate_to() {
 
 has_sorted() {
 	bk-read log | sort -n | cmp -s - <(seq "$1")
-}
-
-ends_with() {
-	bk-read log | grep -qx "$1"
 }
 
 # bats test_tags=slow
