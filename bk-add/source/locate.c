@@ -125,6 +125,10 @@ keep_file(struct scan *scan, struct generation *g)
 		g->lost = g->replaced = true;
 	}
 	set_place(scan->s, g, c);
+	/* Copies are recognized by the marks, so those must cover what was
+	 * written just before the rotation. */
+	if (g->file != NULL && !g->live)
+		(void)generation_update(scan->s, g);
 }
 
 /* Return whether a file without a rotated name can be a copy of `p`. It must be

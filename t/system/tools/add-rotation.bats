@@ -299,6 +299,56 @@ has_open() {
 	run ! grep missing w.log
 }
 
+@test "-F stores a file once if it was filled and compressed between two checks" {
+	echo 1 >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 has 1
+	mv "$file" "$file.2"
+	tick
+	: >"$file"
+	wait_until 60 has_open w "$file"
+	suspend_process w
+	seq 2 3 >>"$file"
+	rotate_to app.log.1 4
+	gzip "$file.1"
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with 4
+	has 4
+	stop w
+	[ ! -s w.log ]
+	resume
+	has 4
+}
+
+@test "-F takes no later file with the same header for the copy of an open file" {
+	echo header >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 ends_with header
+	suspend_process w
+	echo 1 >>"$file"
+	rotate_to app.log.1 $'header\n2'
+	rm "$file.1"
+	rotate_to app.log.1 $'header\n3'
+	gzip "$file.1"
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with 3
+	[ "$(bk-read log | xargs)" = 'header 1 header 2 header 3' ]
+}
+
+@test "-F warns of deleted files even if it last saw an empty file" {
+	: >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 bk-read log
+	suspend_process w
+	echo 1 >>"$file"
+	rotate_to app.log.1 lost
+	rotate_to app.log.1 2
+	rotate_to app.log.1 3
+	kill -CONT "${pid[w]}"
+	wait_until 60 has 3
+	grep -q 'may be missing.*the last known rotated file is deleted' w.log
+}
+
 @test "rotated files are stored even if the last known file has expired" {
 	echo 1 >"$file"
 	resume
