@@ -373,6 +373,25 @@ next_suspect(struct scan *scan, const struct generation *g)
 		NULL);
 }
 
+/* Return the length of the header that the rotated file `c` shares with the next
+ * one, or 0. A file that never differs from `c` may be a copy, and is passed over. */
+static int64_t
+shared_header(const struct scan *scan, const struct candidate *c)
+{
+	int64_t end = -1;
+
+	for (const struct candidate *next = c + 1;
+	     next < scan->files + scan->n && end == -1; next++) {
+		if (next->taken || next->live ||
+		    !has_likely_name(scan->s, next))
+			continue;
+		end = mark_first_difference(c->file, next->file);
+		if (next->named)
+			content_close(next->file);
+	}
+	return (MAX(end, 0));
+}
+
 /* Return whether lines may have passed through a file that was empty when it
  * was last seen, and of which there is no trace. */
 static bool
@@ -417,6 +436,8 @@ end_search(struct scan *scan, struct generation *g, bool may_retry)
 		is_rotator_active(scan)))
 		return (false);
 	if ((c = next_suspect(scan, g)) != NULL) {
+		if (!c->live && !is_same_file(g, c))
+			g->header = MAX(g->header, shared_header(scan, c));
 		c->given = true;
 		s->suspect = c->file;
 		s->suspect_is_live = c->live;

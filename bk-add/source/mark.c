@@ -114,3 +114,18 @@ mark_differs(struct content *a, struct content *b, int64_t size)
 	return (differs_at(a, b, 0, len) ||
 	    differs_at(a, b, size - (int64_t)len, len));
 }
+
+int64_t
+mark_first_difference(struct content *a, struct content *b)
+{
+	uint8_t x[SAMPLE_MAX], y[SAMPLE_MAX];
+	int64_t offset = 0;
+	ssize_t n;
+
+	while ((n = content_read(a, x, sizeof(x), offset)) > 0 &&
+	    (n = content_read(b, y, (size_t)n, offset)) > 0)
+		for (ssize_t i = 0; i < n; i++, offset++)
+			if (x[i] != y[i])
+				return (offset);
+	return (-1);
+}

@@ -349,6 +349,23 @@ has_open() {
 	grep -q 'may be missing.*the last known rotated file is deleted' w.log
 }
 
+@test "a later file with the same long header is not taken for a shortened file" {
+	seq -f 'column %g' 120 >header
+	(cat header && echo 1) >"$file"
+	resume
+	echo lost >>"$file"
+	rotate_to app.log.1 "$(cat header && echo 2)"
+	rotate_to app.log.2 "$(cat header && echo 3)"
+	mv "$file" "$file.1"
+	gzip "$file".[12]
+	tick
+	: >"$file"
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'may be missing'* && $output != *shortened* ]]
+	resume
+	bk-read log | cmp - <(for n in 1 2 3; do cat header - <<<"$n"; done)
+}
+
 @test "rotated files are stored even if the last known file has expired" {
 	echo 1 >"$file"
 	resume
