@@ -182,8 +182,14 @@ is_known(struct scan *scan, struct candidate *c)
 			if (!g->busy || content_is_compressed(g->file))
 				continue;
 		}
-		if (is_copy_of(s, g, c))
+		if (is_copy_of(s, g, c)) {
+			/* Only its copy shows check_gaps() that a new and
+			 * already deleted file was rotated. */
+			if (g->fresh && !g->named && c->named)
+				g->shape = source_learn_shape(s,
+				    path_name(c->file->path));
 			return (true);
+		}
 		/* A rotation during the comparison invalidates it. */
 		if (g->live ? !source_verify(s, g) :
 			      content_stat(g->file) == -1)

@@ -366,6 +366,27 @@ has_open() {
 	bk-read log | cmp - <(for n in 1 2 3; do cat header - <<<"$n"; done)
 }
 
+@test "-F warns of deleted files even if it has opened all the remaining ones" {
+	echo 1 >"$file"
+	resume
+	stop b1
+	start w bk-add -F log "$file"
+	wait_until 60 grep -q waiting w.log
+	suspend_process w
+	rotate_to app.log.1 lost
+	rotate_to app.log.1 2
+	rotate_to app.log.1 3
+	kill -CONT "${pid[w]}"
+	wait_until 60 has_open w "$file.1"
+	suspend_process w
+	rotate_to app.log.1 4
+	gzip "$file.1"
+	start_bookie b1
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with 4
+	grep -q 'may be missing.*the last known rotated file is deleted' w.log
+}
+
 @test "rotated files are stored even if the last known file has expired" {
 	echo 1 >"$file"
 	resume
