@@ -248,6 +248,9 @@ write_some(struct bk_async_stdout *o)
 			return;
 		else if (errno != EINTR)
 			fail(o, errno);
+		/* A short write to a non-blocking pipe has filled it. */
+		if (n > 0 && o->own != -1)
+			return;
 	}
 }
 
