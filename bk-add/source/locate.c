@@ -71,6 +71,18 @@ set_place(struct source *s, struct generation *g, const struct candidate *c)
 		g->p.rotated = !live;
 }
 
+/* If this scan gave the generation its file, make the scan the owner again. The
+ * list of candidates still points to the file, so it must not be freed yet. */
+static void
+take_back_file(struct scan *scan, struct generation *g)
+{
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (c->file == g->file) {
+			c->given = false;
+			g->file = NULL;
+		}
+}
+
 void
 scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 {
@@ -91,6 +103,7 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 	c->taken = c->given = true;
 	g->lost = false;
 	set_place(s, g, c);
+	take_back_file(scan, g);
 	generation_attach(s, g, c->file);
 }
 

@@ -473,3 +473,20 @@ has_sorted() {
 	resume
 	has_sorted 39
 }
+
+@test "a partial and a complete copy that appear together are stored once" {
+	seq 2000 >"$file"
+	resume
+	mv "$file" "$file.4"
+	tick
+	seq 2001 4000 >"$file.3"
+	tick
+	seq 2001 6000 >"$file.2"
+	tick
+	seq 6001 7000 | gzip >"$file.1.gz"
+	tick
+	seq 7001 7010 >"$file"
+	# The complete copy replaces the partial one while the scan still lists it.
+	GLIBC_TUNABLES=glibc.malloc.tcache_count=0 MALLOC_PERTURB_=165 resume
+	has 7010
+}
