@@ -143,6 +143,8 @@ is_copy_of(const struct source *s, const struct generation *g,
 	const struct file_info *info = &g->file->info;
 	int64_t size;
 
+	if (generation_has_outgrown(g, c))
+		return (true);
 	if (!mark_is_prefix(g->file, g->p.head.end, c))
 		return (false);
 	/* A mirror can deliver the rotated file before the new live file. */
@@ -183,8 +185,7 @@ is_known(struct scan *scan, struct candidate *c)
 				continue;
 		}
 		if (is_copy_of(s, g, c)) {
-			/* Only its copy shows check_gaps() that a new and
-			 * already deleted file was rotated. */
+			/* The new file is already deleted, so record the shape of its copy. check_gaps() needs it to detect the rotation. */
 			if (g->fresh && !g->named && c->named)
 				g->shape = source_learn_shape(s,
 				    path_name(c->file->path));

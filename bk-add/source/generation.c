@@ -218,6 +218,20 @@ generation_update(struct source *s, struct generation *g)
 	return (had_head || !g->live);
 }
 
+bool
+generation_has_outgrown(const struct generation *g, struct content *c)
+{
+	const struct content *own = g->file;
+	int64_t size;
+
+	if (own == NULL || own->info.nlinks != 0 ||
+	    c->info.mtime < own->info.birth || c->info.mtime >= own->info.mtime)
+		return (false);
+	size = content_size(c);
+	return (size > 0 && size < own->info.size &&
+	    mark_is_prefix(c, size, g->file));
+}
+
 void
 generation_attach(struct source *s, struct generation *g, struct content *c)
 {

@@ -138,8 +138,8 @@ keep_file(struct scan *scan, struct generation *g)
 		g->lost = g->replaced = true;
 	}
 	set_place(scan->s, g, c);
-	/* Copies are recognized by the marks, so those must cover what was
-	 * written just before the rotation. */
+	/* Update the marks to cover the last writes before the rotation, because
+	 * copies are recognized by them. */
 	if (g->file != NULL && !g->live)
 		(void)generation_update(scan->s, g);
 }
@@ -224,6 +224,9 @@ score_file(const struct scan *scan, const struct generation *g,
 
 	if (c->taken)
 		return (0);
+	if (!c->live && has_likely_name(scan->s, c) &&
+	    generation_has_outgrown(g, c->file))
+		return (1);
 	/* Without content, only the inode identifies the file. It may have been
 	 * reused, unless the birth time confirms it. */
 	if (p->head.len == 0 &&
@@ -323,9 +326,7 @@ check_live(struct scan *scan, struct generation *g, struct progress before)
 		if (!shows_truncation(scan, &old, c))
 			continue;
 		if (!(g->lost = g->busy)) {
-			scan->live->taken = scan->live->given = false;
-			if (scan->live->file == g->file)
-				g->file = NULL;
+			scan->live->taken = false;
 			scan_assign(scan, g, c);
 		}
 		return;
@@ -387,7 +388,7 @@ next_suspect(struct scan *scan, const struct generation *g)
 }
 
 /* Return the length of the header that the rotated file `c` shares with the next
- * one, or 0. A file that never differs from `c` may be a copy, and is passed over. */
+ * one, or 0. Skip files that never differ from `c`, because they may be copies. */
 static int64_t
 shared_header(const struct scan *scan, const struct candidate *c)
 {
@@ -398,7 +399,9 @@ shared_header(const struct scan *scan, const struct candidate *c)
 		if (next->taken || next->live ||
 		    !has_likely_name(scan->s, next))
 			continue;
-		end = mark_first_difference(c->file, next->file);
+		if (content_open(next->file) == 0 &&
+		    next->file->encoding != ENCODING_UNSUPPORTED)
+			end = mark_first_difference(c->file, next->file);
 		if (next->named)
 			content_close(next->file);
 	}

@@ -122,7 +122,8 @@ mark_first_difference(struct content *a, struct content *b)
 	int64_t offset = 0;
 	ssize_t n;
 
-	while ((n = content_read(a, x, sizeof(x), offset)) > 0 &&
+	while (offset < HEADER_MAX &&
+	    (n = content_read(a, x, sizeof(x), offset)) > 0 &&
 	    (n = content_read(b, y, (size_t)n, offset)) > 0)
 		for (ssize_t i = 0; i < n; i++, offset++)
 			if (x[i] != y[i])

@@ -31,8 +31,8 @@ struct generation {
 	 * counts the files that were compared with the log in vain. */
 	bool lost;
 	size_t suspects;
-	/* The end of the start that those files share with the generation or with
-	 * a later rotated file. */
+	/* The length of the longest known header: a prefix that a compared file
+	 * shares with the generation or with a later rotated file. */
 	int64_t header;
 	/* True if its file was deleted without having been rotated. */
 	bool replaced;

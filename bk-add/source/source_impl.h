@@ -57,6 +57,9 @@ bool generation_matches(const struct source *s, const struct progress *p,
     struct content *c);
 /* Return whether `p` consists of one line or of copies of it in `c`. */
 bool generation_is_uniform(const struct progress *p, struct content *c);
+/* Return whether `c` is a copy of the generation's open file, which was then deleted
+ * and written again. */
+bool generation_has_outgrown(const struct generation *g, struct content *c);
 /* Make `g` continue in `c`, which it then owns. */
 void generation_attach(struct source *s, struct generation *g,
     struct content *c);

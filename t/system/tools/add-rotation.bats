@@ -273,7 +273,7 @@ has_open() {
 	return 1
 }
 
-@test "a deleted file that is open hides no later compressed file of its name" {
+@test "a deleted open file does not hide a later compressed file with the same name" {
 	echo 1 >"$file"
 	resume
 	stop b1
@@ -320,7 +320,32 @@ has_open() {
 	has 4
 }
 
-@test "-F takes no later file with the same header for the copy of an open file" {
+@test "-F stores a late write to a file that was compressed between two checks" {
+	local stored=0 unread
+	exec 7>>"$file"
+	start w bk-add -F log "$file"
+	for unread in 0 1 3000; do
+		echo $((++stored)) >&7
+		wait_until 60 has $stored
+		suspend_process w
+		seq $((stored + 1)) $((stored += unread)) >&7
+		mv "$file" "$file.$stored"
+		gzip "$file.$stored"
+		tick
+		echo $((++stored)) >&7
+		exec 7>>"$file"
+		kill -CONT "${pid[w]}"
+		wait_until 60 has $stored
+	done
+	echo $((++stored)) >&7
+	wait_until 60 has $stored
+	stop w
+	[ ! -s w.log ]
+	resume
+	has $stored
+}
+
+@test "-F does not mistake a later file with the same header for a copy" {
 	echo header >"$file"
 	start w bk-add -F log "$file"
 	wait_until 60 ends_with header
@@ -384,6 +409,7 @@ has_open() {
 	start_bookie b1
 	kill -CONT "${pid[w]}"
 	wait_until 60 ends_with 4
+	has 4
 	grep -q 'may be missing.*the last known rotated file is deleted' w.log
 }
 
