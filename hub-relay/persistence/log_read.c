@@ -123,10 +123,10 @@ call_back(struct log_read *r)
 	void *arg = r->arg;
 	struct log_entry missing = {.pos = r->pos};
 
-	if (k != NULL && !r->as_stored && !cached_unpack(k))
-		status = BK_ENOMEM;
 	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST)
 		log_set_error(r->log, r->ledger_id, status);
+	if (k != NULL && !r->as_stored && !cached_unpack(k))
+		status = BK_ENOMEM;
 	free(r);
 	cb(arg, status, k != NULL ? &k->entry : &missing);
 	cached_unref(k);

@@ -248,7 +248,7 @@ write_some(struct bk_async_stdout *o)
 			return;
 		else if (errno != EINTR)
 			fail(o, errno);
-		/* A short write to a non-blocking pipe has filled it. */
+		/* After a write to the non-blocking pipe, either the buffer is empty or the pipe is full. */
 		if (n > 0 && o->own != -1)
 			return;
 	}

@@ -26,8 +26,8 @@ bk_hub_delivery_cost(size_t payload)
 	return (payload + 512);
 }
 
-/* Return the further credit that the `n` bodies in a frame's `run` field use up. A
- * paused client buffers each of them as a whole message. */
+/* Return the further credit that the `n` bodies in a frame's `run` field use up. It
+ * estimates the other fields, which a paused client buffers with each body. */
 static inline size_t
 bk_hub_run_cost(size_t n)
 {
