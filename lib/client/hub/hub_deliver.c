@@ -297,9 +297,12 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 {
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
+	struct bk_cursor run;
 
+	/* A run starts with its count. An empty cursor yields 0. */
+	bk_cursor_init(&run, r->run.data, r->run.len);
 	bk_hub_credit_use(link,
-	    frame.len + bk_hub_run_cost(r->run.len > 0 ? r->run.data[0] : 0));
+	    frame.len + bk_hub_run_cost(bk_cursor_u8(&run)));
 	/* Drop the messages of a subscription that is not attached. */
 	if (s == NULL || s->state != BK_SUB_ATTACHED || s->route->link != link)
 		return (true);
