@@ -185,7 +185,9 @@ is_known(struct scan *scan, struct candidate *c)
 				continue;
 		}
 		if (is_copy_of(s, g, c)) {
-			/* The new file is already deleted, so record the shape of its copy. check_gaps() needs it to detect the rotation. */
+			/* The new file is already deleted, so record the shape of
+			 * its copy. check_gaps() needs it to detect the
+			 * rotation. */
 			if (g->fresh && !g->named && c->named)
 				g->shape = source_learn_shape(s,
 				    path_name(c->file->path));

@@ -48,9 +48,10 @@ bool mark_is_prefix(struct content *prefix, int64_t size, struct content *c);
  * file that is unreadable or ends early proves nothing, because a rotator may
  * just have truncated it. */
 bool mark_differs(struct content *a, struct content *b, int64_t size);
+
+#define HEADER_MAX (1 << 20) /* the longest header that is recognized */
 /* Return the offset of the first byte in which `a` and `b` differ, or -1 if one of
  * them ends or is unreadable before that. Compare at most HEADER_MAX bytes. */
-#define HEADER_MAX (1 << 20)
 int64_t mark_first_difference(struct content *a, struct content *b);
 
 #endif

@@ -78,7 +78,8 @@ struct catchup {
 	bool awaits_hits;
 	/* Where to continue decoding the log entry at hits[i] after the session
 	 * was blocked. `len` and `is_packed` describe the entry as it was then.
-	 * If it has since been shortened by compaction or unpacked, `offset` is invalid. */
+	 * If it has since been shortened by compaction or unpacked, `offset` is
+	 * invalid. */
 	struct {
 		size_t len, offset;
 		uint32_t left;

@@ -132,7 +132,8 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	size_t n;
 
 	while (status == BK_OK) {
-		/* No message is decoded at the end of the entry or at a malformed record. */
+		/* No message is decoded at the end of the entry or at a
+		 * malformed record. */
 		if ((n = entry_next_messages(&reader, m, RUN_MAX)) == 0)
 			status = entry_next(&reader, m);
 		else if (add_messages(f, m, n) == -1)

@@ -248,7 +248,8 @@ write_some(struct bk_async_stdout *o)
 			return;
 		else if (errno != EINTR)
 			fail(o, errno);
-		/* After a write to the non-blocking pipe, either the buffer is empty or the pipe is full. */
+		/* After a write to the non-blocking pipe, either the buffer is
+		 * empty or the pipe is full. */
 		if (n > 0 && o->own != -1)
 			return;
 	}
