@@ -202,12 +202,7 @@ on_response(void *arg, const struct bk_response *resp)
 void
 bk_fetch_start(struct bk_fetch *f)
 {
-	for (int i = 0; i < f->nrequests; i++) {
-		f->requests[i].fetch = f;
-		f->requests[i].ticket = 0;
-		f->requests[i].failed = false;
-	}
-	f->outstanding = 0;
+	f->outstanding = f->absent = 0;
 	f->state = BK_FETCH_PENDING;
 	f->busy = false;
 	f->started = f->last > f->entry_id ? bk_now(f->reader->c->env) : 0;
@@ -221,7 +216,6 @@ bk_fetch_restart(struct bk_fetch *f)
 {
 	if (f->state == BK_FETCH_BACKOFF)
 		f->reader->window.nbackoff--;
-	f->absent = 0;
 	f->status = bk_replicas_order(f) == 0 ? BK_OK : BK_ENOMEM;
 	bk_fetch_start(f);
 }

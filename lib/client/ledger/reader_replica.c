@@ -112,6 +112,13 @@ rank_of(const struct bk_reader *r, const struct bk_replica *rep)
 	return (rep->batches ? RANK_BATCHES : RANK_ORDINARY);
 }
 
+static void
+add_request(struct bk_fetch *f, struct bk_replica *rep)
+{
+	f->requests[f->nrequests++] =
+	    (struct bk_fetch_request){.fetch = f, .replica = rep};
+}
+
 /*
  * Bookies that return batches come first, and suspect bookies last.
  *
@@ -130,7 +137,7 @@ bk_replicas_order(struct bk_fetch *f)
 
 	f->nrequests = 0;
 	if (r->range.only != NULL) {
-		f->requests[f->nrequests++].replica = r->range.only;
+		add_request(f, r->range.only);
 		return (0);
 	}
 	if ((ensemble = ensemble_of(r, f->entry_id)) == NULL)
@@ -145,7 +152,7 @@ bk_replicas_order(struct bk_fetch *f)
 	for (enum rank rank = RANK_BATCHES; rank < NRANKS; rank++)
 		for (int i = 0; i < q->write_quorum; i++)
 			if (ranks[i] == rank)
-				f->requests[f->nrequests++].replica = reps[i];
+				add_request(f, reps[i]);
 	return (0);
 }
 

@@ -33,8 +33,7 @@ enum bk_status
 bk_read_unit_init(struct bk_read_unit *u, const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id, int64_t entry_id)
 {
-	bk_read_unit_clear(u);
-	u->first = u->last = entry_id;
+	*u = (struct bk_read_unit){.first = entry_id, .last = entry_id};
 	if ((resp->present & BK_RESP_BATCHES) != 0) {
 		take_batches(u, resp->body, ledger_id);
 		return (u->first <= entry_id && entry_id <= u->last ?
@@ -68,7 +67,7 @@ bk_read_unit_fini(struct bk_read_unit *u)
 	if (u->batch != NULL)
 		bk_batch_reader_fini(u->batch);
 	free(u->batch);
-	bk_read_unit_clear(u);
+	*u = (struct bk_read_unit){0};
 }
 
 /* Open the first batch that ends at or after `entry_id`. */

@@ -41,14 +41,6 @@ enum bk_status bk_read_unit_init(struct bk_read_unit *u,
  * response. Call this before bk_read_unit_find(). Return 0, or -1 if out of
  * memory. */
 int bk_read_unit_copy(struct bk_read_unit *u);
-/* Initialize *u as empty: it holds no entries and owns no memory. */
-static inline void
-bk_read_unit_clear(struct bk_read_unit *u)
-{
-	u->copy = NULL;
-	u->batch = NULL;
-	u->nbatches = 0;
-}
 
 /* Free the response data that *u owns, and leave *u empty. */
 void bk_read_unit_fini(struct bk_read_unit *u);

@@ -164,8 +164,7 @@ plan(struct bk_fetch *f)
 }
 
 /* Allocate a fetch, and choose its replicas and its range of entries. Return
- * NULL if out of memory. The struct is not zeroed, for speed: a bookie that
- * does not support batches needs one fetch per entry. */
+ * NULL if out of memory. */
 static struct bk_fetch *
 new_fetch(struct bk_reader *r, int64_t entry_id)
 {
@@ -174,11 +173,7 @@ new_fetch(struct bk_reader *r, int64_t entry_id)
 
 	if (f == NULL)
 		return (NULL);
-	f->reader = r;
-	f->entry_id = entry_id;
-	f->status = BK_OK;
-	f->from = NULL;
-	bk_read_unit_clear(&f->unit);
+	*f = (struct bk_fetch){.reader = r, .entry_id = entry_id};
 	if (bk_replicas_order(f) != 0) {
 		free(f);
 		return (NULL);
