@@ -57,7 +57,7 @@ add_source(struct run *run, const char *source)
 	struct reading *r;
 
 	if (BK_ARRAY_GROW(run->readings, run->n) != 0 ||
-	    (r = malloc(sizeof(*r) + size)) == NULL)
+	    (r = calloc(1, sizeof(*r) + size)) == NULL)
 		return (NULL);
 	init_reading(r, run, memcpy(r + 1, source, size));
 	r->index = run->n;
@@ -272,7 +272,7 @@ sources_list(struct run *run)
 			return (bk_session_fail(BK_ENOMEM, "%s", o->target));
 	if (o->npatterns == 0)
 		return (EX_OK);
-	if ((run->finder = malloc(sizeof(*run->finder))) == NULL)
+	if ((run->finder = calloc(1, sizeof(*run->finder))) == NULL)
 		return (bk_session_fail(BK_ENOMEM, "%s", o->target));
 	init_reading(run->finder, run, o->patterns[0]);
 	return (add_matches(run));

@@ -105,8 +105,7 @@ record_fault(struct verify *v, const char *bookie, int64_t entry,
 		if (v->nfaults == BK_ENSEMBLE_MAX)
 			report_fault(v, &v->faults[0]);
 		f = &v->faults[v->nfaults++];
-		f->bookie = bookie;
-		f->first = entry;
+		*f = (struct fault){.bookie = bookie, .first = entry};
 		(void)strlcpy(f->why, why, sizeof(f->why));
 	}
 	f->last = entry;

@@ -76,7 +76,7 @@ remember(const char *dir, int fd)
 
 	if (l == NULL)
 		return (-1);
-	l->fd = fd;
+	*l = (struct dirlock){.fd = fd};
 	memcpy(l->dir, dir, size);
 	(void)pthread_mutex_lock(&mutex);
 	LIST_INSERT_HEAD(&locks, l, next);

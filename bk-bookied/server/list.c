@@ -89,8 +89,7 @@ list_entries(struct client *c, const struct bk_request *req)
 		client_break(c, "out of memory");
 		return (SERVED);
 	}
-	l->client = c;
-	l->req = *req;
+	*l = (struct list){.client = c, .req = *req};
 	c->server->counts.reads++;
 	client_read_started(c);
 	store_list(c->server->store, req->ledger_id, list_arrived, l);

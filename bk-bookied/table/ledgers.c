@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define SEGMENT_SLOTS 1024
 /* The hash table consists of segments of SEGMENT_SLOTS slots. A segment is
@@ -55,8 +56,8 @@ segment_new(unsigned depth)
 	s = aligned_alloc(CACHE_LINE, sizeof(*s));
 	if (s == NULL)
 		return (NULL);
+	memset(s, 0, sizeof(*s));
 	s->depth = depth;
-	s->n = 0;
 	for (unsigned i = 0; i < SEGMENT_SLOTS; i++)
 		s->slots[i].id = -1;
 	return (s);

@@ -115,8 +115,8 @@ parse_line(const struct bk_tree *t, char *line, struct dump_input *in,
 		    in->read);
 		return (EX_DATAERR);
 	}
-	if ((p = malloc(sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) ==
-	    NULL) {
+	if ((p = calloc(1,
+		 sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) == NULL) {
 		in->stopped = true;
 		return (bk_session_fail(BK_ENOMEM, "standard input"));
 	}

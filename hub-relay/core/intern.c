@@ -212,7 +212,7 @@ put_long_text(struct intern_table *n, uint8_t *cell, struct bk_bytes text)
 
 	if (l == NULL)
 		return (-1);
-	l->len = text.len;
+	*l = (struct long_text){.len = text.len};
 	memcpy(l->text, text.data, text.len);
 	LIST_INSERT_HEAD(&n->long_texts, l, entry);
 	n->long_bytes += sizeof(*l) + l->len;

@@ -24,9 +24,9 @@ filter_new(struct bk_bytes wanted)
 
 	if (f == NULL)
 		return (NULL);
+	*f = (struct filter){.wanted = {f->map, wanted.len}};
 	if (wanted.len != 0)
 		memcpy(f->map, wanted.data, wanted.len);
-	f->wanted = (struct bk_bytes){f->map, wanted.len};
 	return (f);
 }
 

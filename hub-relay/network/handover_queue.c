@@ -161,12 +161,12 @@ handover_enqueue(struct handover_queue *m, uint32_t shard, struct client *c,
 			    "that are changing owner; try again later");
 		return;
 	}
-	h->client = c;
-	h->txn_id = r->txn_id;
-	h->shard = shard;
-	h->wants_response = wants_response;
-	h->until = bk_clock_now() + QUEUE_TIMEOUT;
-	h->len = frame.len;
+	*h = (struct queued_request){.client = c,
+	    .txn_id = r->txn_id,
+	    .shard = shard,
+	    .wants_response = wants_response,
+	    .until = bk_clock_now() + QUEUE_TIMEOUT,
+	    .len = frame.len};
 	memcpy(h->payload, frame.data, frame.len);
 	client_ref(c);
 	if (TAILQ_EMPTY(&m->all))

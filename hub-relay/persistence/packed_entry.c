@@ -167,12 +167,11 @@ stored_run_records(const struct record *m)
 	for (size_t i = 0; i < run->n; i++) {
 		struct record *r = &run->records[i];
 
-		r->type = REC_MSG;
-		r->topic = m->topic;
-		r->id = m->id + i;
-		r->time_ms = m->time_ms;
-		r->body = (struct bk_bytes){p, stored_run_bytes(run, i, 1)};
-		r->run = NULL;
+		*r = (struct record){.type = REC_MSG,
+		    .topic = m->topic,
+		    .id = m->id + i,
+		    .time_ms = m->time_ms,
+		    .body = {p, stored_run_bytes(run, i, 1)}};
 		p += bk_pb_put_bytes(p, F_MSG_BODY, run->bodies[i]);
 		memcpy(p, trailer, run->trailer);
 		p[run->id_at] = (uint8_t)(trailer[run->id_at] + i);

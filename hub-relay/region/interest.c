@@ -91,7 +91,7 @@ interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 	    (BK_ARRAY_GROW(in->topics, in->n) == -1 ||
 		BK_ARRAY_GROW(in->unused, in->n) == -1))
 		return (-1);
-	if ((w = malloc(offsetof(struct wanted_topic, name) + topic.len)) ==
+	if ((w = calloc(1, offsetof(struct wanted_topic, name) + topic.len)) ==
 	    NULL)
 		return (-1);
 	w->sent = sent;

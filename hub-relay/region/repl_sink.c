@@ -341,11 +341,11 @@ store(struct repl_sink *f, struct arrival *a, const struct region_item *item)
 	if (a->topic == TOPIC_NONE &&
 	    (a->topic = shard_topic(rp->shard, item->topic)) == TOPIC_NONE)
 		return (-1);
-	r.type = REC_MSG;
-	r.topic = a->topic;
-	r.producer = f->region->id;
-	r.time_ms = a->time_ms;
-	r.number = m.id;
+	r = (struct record){.type = REC_MSG,
+	    .topic = a->topic,
+	    .producer = f->region->id,
+	    .time_ms = a->time_ms,
+	    .number = m.id};
 	if (f->region->newest_ms < m.time_ms)
 		f->region->newest_ms = m.time_ms;
 	f->remote->received++;

@@ -132,8 +132,7 @@ load(struct queue *q, struct messages *list, struct job *j,
 		expect(q, session_clock(q->session) + READ_RETRY_MS);
 		return;
 	}
-	m->id = j->id;
-	m->len = body.len;
+	*m = (struct message){.id = j->id, .len = body.len};
 	memcpy(m->encoded, body.data, body.len);
 	STAILQ_INSERT_TAIL(list, m, next);
 	*bytes_of(q, list) += sizeof(*m) + m->len;

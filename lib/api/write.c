@@ -260,7 +260,7 @@ free_log(struct bk_appender *a)
 	struct abandoned *log;
 
 	bk_named_log_writer_free(a->log);
-	if (!a->may_hold_lock || (log = malloc(sizeof(*log))) == NULL)
+	if (!a->may_hold_lock || (log = calloc(1, sizeof(*log))) == NULL)
 		return;
 	log->c = a->c;
 	(void)strlcpy(log->name, a->name, sizeof(log->name));

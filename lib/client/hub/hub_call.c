@@ -50,11 +50,9 @@ bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind)
 		return (NULL);
 	c = TAILQ_FIRST(&h->unused);
 	TAILQ_REMOVE(&h->unused, c, next);
-	c->txn += INDEX_MASK + 1;
-	c->kind = kind;
-	c->tried = false;
-	c->route = NULL;
-	c->link = NULL;
+	*c = (struct bk_hub_call){.txn = c->txn + INDEX_MASK + 1,
+	    .kind = kind,
+	    .content = c->content};
 	return (c);
 }
 

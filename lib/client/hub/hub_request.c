@@ -18,7 +18,7 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 		return (NULL);
 	c->other.cb = cb;
 	c->other.arg = arg;
-	c->other.request = malloc(sizeof(*request));
+	c->other.request = calloc(1, sizeof(*request));
 	if (c->other.request == NULL ||
 	    bk_buf_put(&c->content, request->topic.data, request->topic.len) ==
 		-1 ||

@@ -5,8 +5,8 @@ int
 bk_stall_timer_init(struct bk_stall_timer *stall, struct bk_loop *loop,
     int64_t timeout, bk_timer_cb *due, void *arg)
 {
-	stall->timeout = timeout;
-	stall->timer = bk_timer_new(loop, due, arg);
+	*stall = (struct bk_stall_timer){.timeout = timeout,
+	    .timer = bk_timer_new(loop, due, arg)};
 	return (stall->timer != NULL ? 0 : -1);
 }
 

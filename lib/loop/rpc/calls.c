@@ -84,7 +84,7 @@ bk_calls_alloc(struct bk_calls *calls)
 		return (NULL);
 	call = TAILQ_FIRST(&calls->unused);
 	bk_rpc_call_dequeue(call);
-	call->ticket += SLOTS;
+	*call = (struct bk_rpc_call){.ticket = call->ticket + SLOTS};
 	return (call);
 }
 
@@ -151,7 +151,7 @@ timeouts_of(struct bk_calls *calls, int64_t timeout)
 		if (t->timeout == timeout)
 			return (t);
 	}
-	t = malloc(sizeof(*t));
+	t = calloc(1, sizeof(*t));
 	if (t == NULL)
 		return (NULL);
 	t->timeout = timeout;

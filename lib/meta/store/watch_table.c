@@ -80,7 +80,7 @@ add_path(struct bk_watches *t, const char *path)
 	size_t len = strlen(path) + 1;
 	struct bk_watch_path *p;
 
-	p = malloc(sizeof(*p) + len);
+	p = calloc(1, sizeof(*p) + len);
 	if (p == NULL)
 		return (NULL);
 	memcpy(p->path, path, len);
@@ -151,7 +151,7 @@ bk_watches_add(struct bk_watches *t, const char *path, enum bk_watch_kind kind,
 	if (entry == NULL)
 		entry = reuse_disabled(p, kind, &watch);
 	if (entry == NULL) {
-		entry = malloc(sizeof(*entry) + len + 1);
+		entry = calloc(1, sizeof(*entry) + len + 1);
 		if (entry == NULL) {
 			if (TAILQ_EMPTY(&p->list))
 				drop_path(t, p);

@@ -51,7 +51,7 @@ bk_zk_ephemerals_add(struct bk_zk_ephemerals *e, const char *path)
 
 	if (find(e, path) != NULL)
 		return;
-	node = malloc(sizeof(*node) + len + 1);
+	node = calloc(1, sizeof(*node) + len + 1);
 	if (node == NULL)
 		return;
 	memcpy(node->path, path, len + 1);

@@ -31,7 +31,7 @@ bk_opt_allocate(size_t size)
 {
 	struct bk_profile *p = bk_profile();
 	struct bk_profile_block *block =
-	    p->lacks_memory ? NULL : malloc(sizeof(*block) + size);
+	    p->lacks_memory ? NULL : calloc(1, sizeof(*block) + size);
 
 	if ((p->lacks_memory = block == NULL))
 		return (NULL);
