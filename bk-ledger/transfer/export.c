@@ -89,7 +89,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	x->progress.bytes += e->payload.len;
 	if (bk_export_put_entry(&x->encoder, e->entry_id, e->time_ms,
 		e->payload) != 0) {
-		x->status = BK_ENOMEM;
+		x->status = errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM;
 		bk_event_signal(&x->changed);
 		return (false);
 	}

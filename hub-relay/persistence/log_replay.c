@@ -89,6 +89,11 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	};
 	uint8_t *unpacked;
 
+	/* A position has 32 bits for the entry, so no hub wrote this ledger. */
+	if (e->entry_id >= UINT32_MAX) {
+		bk_event_complete(&r->ended, BK_EBADMETA);
+		return (false);
+	}
 	assert(e->entry_id == r->entry);
 	if (!entry_unpack(&entry.payload, &unpacked)) {
 		bk_event_complete(&r->ended, BK_ENOMEM);

@@ -52,7 +52,8 @@ bk_lac_of(const struct bk_response *resp, const struct bk_digester *digester,
 	*status = BK_EDIGEST;
 	if ((resp->present & BK_RESP_BODY) != 0 &&
 	    bk_entry_verify(digester, resp->body, ledger_id, -1, &h,
-		&payload) == BK_OK) {
+		&payload) == BK_OK &&
+	    h.entry_id <= BK_ENTRY_ID_MAX && h.lac <= BK_ENTRY_ID_MAX) {
 		*status = BK_OK;
 		lac = h.lac;
 		if (result != NULL &&
@@ -65,7 +66,8 @@ bk_lac_of(const struct bk_response *resp, const struct bk_digester *digester,
 	}
 	if ((resp->present & BK_RESP_LAC_BODY) != 0 &&
 	    bk_lac_verify(digester, resp->lac_body, ledger_id, &explicit_lac) ==
-		BK_OK) {
+		BK_OK &&
+	    explicit_lac <= BK_ENTRY_ID_MAX) {
 		*status = BK_OK;
 		if (explicit_lac > lac)
 			lac = explicit_lac;

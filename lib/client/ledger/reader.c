@@ -67,34 +67,38 @@ timers_new(struct bk_reader *r)
 	return (r->notify == NULL || r->ticker == NULL ? -1 : 0);
 }
 
-int
+enum bk_status
 bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_ledger_meta copy;
 
+	/* These sizes never change, so this is another ledger with the same id. */
+	if (m->ensemble_size != r->quorum.ensemble_size ||
+	    m->write_quorum != r->quorum.write_quorum)
+		return (BK_ENOLEDGER);
 	if (version < r->version)
-		return (0);
+		return (BK_OK);
 	if (version > r->version) {
 		if (bk_ledger_meta_copy(&copy, m) != 0)
-			return (-1);
+			return (BK_ENOMEM);
 		bk_ledger_meta_fini(&r->meta);
 		r->meta = copy;
 		r->version = version;
 		r->ensemble_of = SIZE_MAX;
 	}
 	if (r->closed)
-		return (0);
+		return (BK_OK);
 	if (m->state == BK_LEDGER_CLOSED) {
 		r->closed = true;
 		r->lac = m->last_entry;
-		return (0);
+		return (BK_OK);
 	}
 	/* Raise the LAC to the entry before the last fragment. All entries up
 	 * to there are confirmed, because a writer starts each new fragment
 	 * just after its last confirmed entry. */
 	bk_reader_raise_lac(r, m->fragments[m->nfragments - 1].first_entry - 1);
-	return (0);
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -135,8 +139,7 @@ load_metadata(struct bk_reader *r, const struct bk_password *password)
 		r->quorum = keys.quorum;
 		r->digester = keys.digester;
 		sodium_memzero(keys.key, sizeof(keys.key));
-		if (bk_reader_adopt_meta(r, &m, version) != 0)
-			status = BK_ENOMEM;
+		status = bk_reader_adopt_meta(r, &m, version);
 		r->preferred = (unsigned)bk_random_below(r->c->env,
 		    (uint64_t)m.ensemble_size);
 	}

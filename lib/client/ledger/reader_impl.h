@@ -222,9 +222,10 @@ struct bk_reader {
 
 /* reader.c */
 /* Update the reader's fragments, closed state and LAC from metadata that was
- * just read. An older version is ignored. Return 0, or -1 if out of memory. */
-int bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
-    int32_t version);
+ * just read. An older version is ignored. Return BK_OK, BK_ENOMEM, or
+ * BK_ENOLEDGER if the metadata describes another ledger. */
+enum bk_status bk_reader_adopt_meta(struct bk_reader *r,
+    const struct bk_ledger_meta *m, int32_t version);
 /* Schedule the application's callbacks to run from the event loop. */
 void bk_reader_notify(struct bk_reader *r);
 

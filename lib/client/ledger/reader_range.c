@@ -361,8 +361,8 @@ reread_metadata(void *arg)
 	enum bk_status status =
 	    bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, &m, &version);
 
-	if (status == BK_OK && bk_reader_adopt_meta(r, &m, version) != 0)
-		status = BK_ENOMEM;
+	if (status == BK_OK)
+		status = bk_reader_adopt_meta(r, &m, version);
 	bk_ledger_meta_fini(&m);
 	if (bk_fiber_cancelled() || !range->refreshing)
 		return;

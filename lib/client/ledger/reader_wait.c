@@ -300,10 +300,10 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 {
 	struct bk_reader *r = arg;
 
+	if (status == BK_OK)
+		status = bk_reader_adopt_meta(r, m, version);
 	if (status == BK_ENOLEDGER)
 		r->follow.deleted = true;
-	else if (status == BK_OK && bk_reader_adopt_meta(r, m, version) != 0)
-		return; /* out of memory; ignore this metadata update */
 	wake_if_satisfied(r);
 	poll_all(r);
 }

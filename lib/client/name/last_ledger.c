@@ -56,7 +56,8 @@ bk_placeholder_create(const struct bk_tree *tree,
 	enum bk_status status;
 	int failed;
 
-	assert(previous->state == BK_LEDGER_CLOSED && previous->nfragments > 0);
+	if (previous->state != BK_LEDGER_CLOSED)
+		return (BK_ENOTCLOSED);
 	bk_ledger_meta_init(&m);
 	m.state = BK_LEDGER_CLOSED;
 	m.ensemble_size = previous->ensemble_size;

@@ -16,6 +16,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The highest entry id that is accepted from metadata or as a ledger's end. No
+ * ledger gets this long, and arithmetic on such ids cannot overflow. */
+#define BK_ENTRY_ID_MAX (INT64_C(1) << 62)
 #define BK_ENSEMBLE_MAX 64 /* largest supported ensemble */
 #define BK_PASSWORD_MAX 4096
 /* Maximum number of custom metadata keys in a ledger. */

@@ -58,7 +58,9 @@ validate_fragments(const struct bk_ledger_meta *m)
 		if (m->fragments[i].first_entry <= before)
 			return ("the fragments of the ledger are not in "
 				"ascending order");
-		before = m->fragments[i].first_entry;
+		if ((before = m->fragments[i].first_entry) > BK_ENTRY_ID_MAX)
+			return (
+			    "the first entry id of a fragment is out of range");
 		for (int32_t j = 0; j < m->ensemble_size; j++)
 			if (!bk_bookie_id_valid(m->fragments[i].bookies[j]))
 				return (
@@ -79,7 +81,8 @@ validate(const struct bk_ledger_meta *m)
 	    m->ensemble_size < m->write_quorum)
 		return ("invalid quorums: expected ensemble size >= write "
 			"quorum >= ack quorum >= 1");
-	if (m->last_entry < -1 || m->length < 0)
+	if (m->last_entry < -1 || m->last_entry > BK_ENTRY_ID_MAX ||
+	    m->length < 0)
 		return ("the last entry id or the length of the ledger is "
 			"out of range");
 	return (validate_fragments(m));

@@ -90,8 +90,8 @@ add(struct bk_hub_list *l, const struct bk_hub_info *info)
 	size_t at = lower_bound(l, info->id);
 	struct bk_hub_info *h;
 
-	assert(bk_hub_list_find(l, info->id) == NULL);
-	if (BK_ARRAY_GROW(l->hubs, l->n) != 0)
+	if (bk_hub_list_find(l, info->id) != NULL ||
+	    BK_ARRAY_GROW(l->hubs, l->n) != 0)
 		/* Out of memory: leave this hub out. Its node is read again
 		 * when the list of hubs next changes. */
 		return;

@@ -4,6 +4,7 @@
 #include "client/core/lost.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <sys/param.h>
 
 #define MAGIC "bkexport"
@@ -34,7 +35,10 @@ put_record(struct bk_export_encoder *e, uint8_t type)
 
 	if (at == NULL)
 		return (-1);
-	assert(len <= BODY_MAX);
+	if (len > BODY_MAX) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
 	at[0] = type;
 	bk_be32_put(at + 1, (uint32_t)len);
 	if (len > 0)
@@ -84,6 +88,11 @@ bk_export_put_entry(struct bk_export_encoder *e, int64_t entry_id,
 	struct bk_buf *b = &e->body;
 	uint8_t *at;
 
+	/* Apache's bookies can be configured to store larger entries. */
+	if (payload.len > BODY_MAX - BODY_FILL - ENTRY_OVERHEAD) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
 	if ((b->end >= BODY_FILL || entry_id != e->next_entry) &&
 	    end_entries(e) != 0)
 		return (-1);

@@ -134,8 +134,8 @@ bk_batch_fits(const struct bk_batch_builder *b, const struct bk_batch_entry *e)
 }
 
 /*
- * Copy `e` into the batch. bk_batch_fits() must be true for it. Return 0, or -1
- * if out of memory, which leaves the batch unchanged.
+ * Copy `e` into the batch. Return 0, or -1 with the batch unchanged: errno is
+ * EINVAL if the entry's id is negative or bk_batch_fits() is false, or ENOMEM.
  */
 int bk_batch_add(struct bk_batch_builder *b, const struct bk_batch_entry *e);
 /*

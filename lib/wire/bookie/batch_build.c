@@ -2,6 +2,7 @@
 #include "wire/bookie/batch_format.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <zstd.h>
 
 /*
@@ -119,7 +120,10 @@ bk_batch_add(struct bk_batch_builder *b, const struct bk_batch_entry *e)
 {
 	struct bk_buf *payloads = &b->payloads;
 
-	assert(e->header.entry_id >= 0 && bk_batch_fits(b, e));
+	if (e->header.entry_id < 0 || !bk_batch_fits(b, e)) {
+		errno = EINVAL;
+		return (-1);
+	}
 	if (!has_space(payloads, e->payload.len) ||
 	    !has_space(&b->lengths, BATCH_VARINT_MAX))
 		return (-1);
