@@ -6,11 +6,12 @@
  * timestamps ascend (ledger_times.h). With good clocks, that is the whole log.
  * A ledger that has no such summary is judged by its entries.
  *
- * Within a ledger, the search reads single entries for their timestamps,
- * without decrypting them. Timestamps never decrease within a ledger of a named
- * log. If an entry is before the window, so are all earlier entries, even those
- * without a timestamp; the same holds for the entries after the window. Any
- * other ledger is read whole, unless its summary gives the same guarantee.
+ * Within a ledger, the search reads single entries for their timestamps, and
+ * decrypts them to get the authenticated ones. Timestamps never decrease within
+ * a ledger of a named log. If an entry is before the window, so are all earlier
+ * entries, even those without a timestamp; the same holds for the entries after
+ * the window. Any other ledger is read whole, unless its summary gives the same
+ * guarantee.
  */
 #include "bk-read/window.h"
 
@@ -19,6 +20,7 @@
 #include "base/log.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "crypto/encrypt.h"
 #include "meta/ledger/ledger_tree.h"
 
 #include <sys/param.h>
@@ -268,17 +270,29 @@ survey_entry(void *arg, const struct bk_read_entry *e)
 }
 
 /* Narrows *span, in a ledger whose timestamps may decrease. After a read error,
- * the span includes the unread entries, so that printing reports the error. */
+ * the span includes the unread entries, so that printing reports the error. If a
+ * key is missing, the stored timestamps decide. */
 static void
 survey_entries(struct reading *r, struct span *span)
 {
 	struct bk_read_options options = {.unconfirmed = true,
 	    .bookie = r->o->bookie};
 	struct survey s = {r, {span->first, span->first, false}};
+	enum bk_status status;
 
+	if (bk_ledger_meta_custom(bk_reader_meta(r->walk.reader),
+		BK_ENCRYPT_MARK) != NULL)
+		options.keyring = r->o->keyring;
 	merge_read_begin(r);
-	if (bk_reader_scan(r->walk.reader, span->first, span->end - 1, &options,
-		survey_entry, &s) != BK_OK)
+	status = bk_reader_scan(r->walk.reader, span->first, span->end - 1,
+	    &options, survey_entry, &s);
+	if (status == BK_ENOKEY) {
+		options.keyring = NULL;
+		s.found = (struct span){span->first, span->first, false};
+		status = bk_reader_scan(r->walk.reader, span->first,
+		    span->end - 1, &options, survey_entry, &s);
+	}
+	if (status != BK_OK)
 		s.found.end = span->end;
 	merge_read_end(r);
 	s.found.cut = s.found.end < span->end;

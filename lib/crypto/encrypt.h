@@ -1,8 +1,8 @@
 /*
  * encrypt.h - end-to-end encryption of entries and messages (the --seal
- * option). Bookies and hubs cannot read encrypted data, and readers detect data
- * that was modified or substituted. bk-wire(7) specifies the format, whose
- * fields start at these offsets:
+ * option). Bookies and hubs cannot read encrypted data, and readers detect a
+ * payload that was modified or moved; bk(7) lists what is not protected.
+ * bk-wire(7) specifies the format, whose fields start at these offsets:
  *
  *   0 version (1)   1 key id   5 nonce   29 ciphertext, then a 16-byte tag
  *

@@ -213,6 +213,7 @@ bk_decryptor_open(struct bk_decryptor *d, struct bk_keyring *keyring,
 	if (plain == NULL || plain->header.entry_id != id)
 		return (BK_ESEAL);
 	e->payload = plain->payload;
+	e->time_ms = plain->time_ms;
 	e->header.length = bk_length_with_overhead(&plain->header);
 	return (BK_OK);
 }

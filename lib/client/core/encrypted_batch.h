@@ -105,8 +105,9 @@ bk_decryptor_matches(const struct bk_decryptor *d, struct bk_bytes stored)
 
 /*
  * Decrypt an entry of any format that was encrypted for `ledger_id`. Replace its
- * payload and, if it is part of a batch, its ledger length. The payload is valid
- * until `d` or `keyring` is used again. The errors are those of
+ * payload and, if it is part of a batch, its ledger length and its time, which
+ * the batch authenticates. The payload is valid until `d` or `keyring` is used
+ * again. The errors are those of
  * bk_decrypt_entry(), and BK_ENOENTRY if the entry is a reference and its
  * carrier has to be decrypted first.
  */

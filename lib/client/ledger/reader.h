@@ -51,7 +51,8 @@ struct bk_read_entry {
 	int64_t entry_id;
 	struct bk_bytes payload;
 	struct bk_entry_header header;
-	/* when the entry was added, in Unix milliseconds, or BK_TIME_UNKNOWN */
+	/* When the entry was added, in Unix milliseconds, or BK_TIME_UNKNOWN. For
+	 * an entry of a decrypted batch, this is the authenticated time. */
 	int64_t time_ms;
 	const char *bookie;
 };

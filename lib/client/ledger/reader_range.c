@@ -167,6 +167,7 @@ resolve_next(struct bk_decryptor *d, const struct bk_batch_entry *stored,
 	/* This is e->payload, whose copy in one piece would stall the CPU. */
 	entry->payload.data = d->batch.payload - e->payload.len;
 	entry->payload.len = e->payload.len;
+	entry->time_ms = e->time_ms;
 	entry->header.length = bk_length_with_overhead(&e->header);
 	return (true);
 }

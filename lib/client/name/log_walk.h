@@ -104,7 +104,7 @@ enum bk_status bk_walk_locate(struct bk_walk *w, struct bk_entry_position at,
 /* The functions below need an open ledger. */
 
 /* Return BK_OK if a bookie has this entry, confirmed or not, and set
- * w->probed_time. */
+ * w->probed_time, to the authenticated time if the entry has one. */
 enum bk_status bk_walk_probe(struct bk_walk *w, int64_t entry);
 /* Check that entry 0 exists and can be decrypted. */
 enum bk_status bk_walk_check_key(struct bk_walk *w);

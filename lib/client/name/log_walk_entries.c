@@ -19,11 +19,19 @@ got_probed(void *arg, const struct bk_read_entry *e)
 	return (true);
 }
 
-enum bk_status
-bk_walk_probe(struct bk_walk *w, int64_t entry)
+static bool
+is_encrypted(const struct bk_walk *w)
+{
+	return (bk_ledger_meta_custom(bk_reader_meta(w->reader),
+		    BK_ENCRYPT_MARK) != NULL);
+}
+
+static enum bk_status
+probe(struct bk_walk *w, int64_t entry, struct bk_keyring *keyring)
 {
 	struct bk_read_options options = {.unconfirmed = true,
-	    .bookie = w->bookie};
+	    .bookie = w->bookie,
+	    .keyring = keyring};
 	enum bk_status status;
 
 	do {
@@ -39,6 +47,23 @@ bk_walk_probe(struct bk_walk *w, int64_t entry)
 	return (status);
 }
 
+/* An entry that cannot be decrypted must not fail a search that only passes it.
+ * Its stored time counts only if the key is missing, as old keys may be. */
+enum bk_status
+bk_walk_probe(struct bk_walk *w, int64_t entry)
+{
+	enum bk_status status = probe(w, entry, NULL);
+
+	if (status != BK_OK || w->keyring == NULL || !is_encrypted(w))
+		return (status);
+	status = probe(w, entry, w->keyring);
+	if (status == BK_ECANCELED || status == BK_ENOMEM)
+		return (status);
+	if (status != BK_OK && status != BK_ENOKEY)
+		w->probed_time = BK_TIME_UNKNOWN;
+	return (BK_OK);
+}
+
 /* Unconfirmed entries are found by reading single entries. The distance between
  * these reads doubles until an entry is missing, and then halves. The search
  * therefore ends even if the writer keeps adding entries. */
@@ -51,7 +76,7 @@ bk_walk_last(struct bk_walk *w, int64_t *last)
 	*last = bk_reader_lac(w->reader);
 	for (int64_t step = 1; w->unconfirmed && step > 0;
 	     step = overshot ? step / 2 : step * 2) {
-		if ((status = bk_walk_probe(w, *last + step)) == BK_OK)
+		if ((status = probe(w, *last + step, NULL)) == BK_OK)
 			*last += step;
 		else if (status == BK_ENOENTRY)
 			overshot = true;
@@ -139,8 +164,7 @@ bk_walk_end_is_lost(const struct bk_walk *w)
 static enum bk_status
 check_encryption(const struct bk_walk *w)
 {
-	bool encrypted = bk_ledger_meta_custom(bk_reader_meta(w->reader),
-			     BK_ENCRYPT_MARK) != NULL;
+	bool encrypted = is_encrypted(w);
 
 	if (w->keyring != NULL)
 		return (encrypted ? BK_OK : BK_EPLAIN);
@@ -152,7 +176,7 @@ bk_walk_check_key(struct bk_walk *w)
 {
 	struct bk_read_options options = {.unconfirmed = true,
 	    .keyring = w->keyring};
-	enum bk_status status = bk_walk_probe(w, 0);
+	enum bk_status status = probe(w, 0, NULL);
 
 	if (status != BK_OK || (status = check_encryption(w)) != BK_OK ||
 	    options.keyring == NULL)

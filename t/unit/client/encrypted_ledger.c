@@ -17,6 +17,7 @@
 #define SEEDS 24
 #define ROUNDS 25
 #define BOOKIES 3
+#define FORGED_TIME 1234
 #define TAIL 20 /* The number of entries in a writer's last batch. */
 
 static struct bk_keyring keyring;
@@ -194,6 +195,7 @@ store(struct world *w, const struct bk_entry_header *h, struct bk_bytes payload,
 	    .flags = BK_REQ_KEY | BK_REQ_RECOVERY,
 	    .ledger_id = h->ledger_id,
 	    .entry_id = h->entry_id,
+	    .time_ms = FORGED_TIME,
 	    .master_key = {key, sizeof(key)},
 	    .body = {entry, head + payload.len}};
 	struct bk_env *env = w->p->env;
@@ -390,6 +392,54 @@ test_incomplete_batches(void)
 	end(&w, "incomplete batches");
 }
 
+static bool
+note_time(void *times, const struct bk_read_entry *e)
+{
+	((int64_t *)times)[e->entry_id] = e->time_ms;
+	return (true);
+}
+
+static void
+read_times(struct world *w, struct bk_keyring *keys, int64_t times[TAIL])
+{
+	const struct bk_read_options options = {.keyring = keys};
+	struct bk_reader *reader = open_reader(w);
+
+	is_int(bk_reader_scan(reader, 0, TAIL - 1, &options, note_time, times),
+	    BK_OK, "the entries are read");
+	bk_reader_free(reader);
+}
+
+static void
+test_forged_times(void)
+{
+	int64_t written[TAIL], stored[TAIL], decrypted[TAIL];
+	struct world w;
+
+	tap_case("readers use the time that a batch authenticates");
+	begin(&w, BOOKIES, 3, 3, 3);
+	w.a.params.keyring = &keyring;
+	sim_writer_start(&w.a);
+	sim_cluster_advance(w.c, BK_SECOND);
+	write_more(&w, TAIL);
+	sim_writer_stop(&w.a);
+	is_int(bk_recover(&w.p->client, w.a.ledger_id, NULL, NULL, NULL), BK_OK,
+	    "the ledger is closed");
+	read_times(&w, NULL, written);
+	for (int64_t id = 0; id < TAIL; id++) {
+		struct stored s = load(&w, w.a.ledger_id, id);
+
+		store(&w, &s.header, bk_buf_content(&s.payload), s.holders);
+		bk_buf_fini(&s.payload);
+	}
+	read_times(&w, NULL, stored);
+	ok(stored[0] != written[0], "the stored times have changed");
+	read_times(&w, &keyring, decrypted);
+	ok(memcmp(decrypted, written, sizeof(written)) == 0,
+	    "a reader with the key gets the writer's times");
+	end(&w, "forged times");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -407,6 +457,7 @@ main(int argc, char **argv)
 	for (int seed = 1; seed <= seeds; seed++)
 		test_random(seed);
 	test_incomplete_batches();
+	test_forged_times();
 	bk_keyring_fini(&keyring);
 	return (tap_done());
 }
