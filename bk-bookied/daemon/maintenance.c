@@ -63,9 +63,11 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	struct store_compaction c;
 	const char *why = "";
 	int64_t total, free_bytes;
+	size_t unrestored, overwritten;
 
 	store_compaction(u->store, &c);
 	store_journal_disk(u->store, &total, &free_bytes);
+	store_file_faults(u->store, &unrestored, &overwritten);
 	(void)store_readonly(u->store, &why);
 	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
@@ -73,11 +75,13 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu"
 	    " held_bytes=%" PRIu64 " held_why=%s journal_total=%" PRId64
 	    " journal_free=%" PRId64 " cert_left=%" PRId64
-	    " cert_lifetime=%" PRId64 " cert_is_ca=%d readonly_why=%s",
+	    " cert_lifetime=%" PRId64 " cert_is_ca=%d unrestored=%zu"
+	    " overwritten=%zu readonly_why=%s",
 	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
 	    c.set_aside, c.rate, c.pause / BK_SECOND, found->removed,
 	    found->waiting, found->held, found->held_bytes, found->held_why,
-	    total, free_bytes, cert.left, cert.lifetime, cert.is_ca, why);
+	    total, free_bytes, cert.left, cert.lifetime, cert.is_ca, unrestored,
+	    overwritten, why);
 }
 
 static void

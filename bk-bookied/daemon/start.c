@@ -355,6 +355,16 @@ check_cookies(struct bookie *b)
 	return (exit_status(status));
 }
 
+static int
+watch_files(struct bookie *b)
+{
+	if (store_watch_files(b->store) == 0)
+		return (0);
+	bk_log(BK_LOG_ERROR, "cannot start to check the bookie's files: %s",
+	    strerror(errno));
+	return (EX_OSERR);
+}
+
 /* Call this after open_store(), which records any loss in the manifest. The
  * operator's acceptance must not cover a later loss, so it is then withdrawn. */
 static int
@@ -724,8 +734,8 @@ bookie_start(struct bookie *b)
 	    bind_sockets, open_web, check_guards, find_identity,
 	    watch_stop_signals, check_dirs, check_ports_file, join_cluster,
 	    await_address, read_acceptance, check_cookies, read_generation,
-	    open_store, settle_damage, claim_id, start_collection, start_server,
-	    check_ids, start_limbo_repair, start_admin_commands,
+	    open_store, settle_damage, watch_files, claim_id, start_collection,
+	    start_server, check_ids, start_limbo_repair, start_admin_commands,
 	    publish_restriction, start_expiry, register_bookie,
 	    start_idle_timer, report_ready};
 	size_t i;

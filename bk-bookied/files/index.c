@@ -161,6 +161,7 @@ read_footer(struct index *ix)
 	if (bk_be32_get(footer + 12) != ix->low ||
 	    bk_be32_get(footer + 16) != ix->high)
 		return (disk_damaged());
+	ix->size = (uint64_t)st.st_size;
 	ix->tier = bk_be32_get(footer + 20);
 	ix->seed = bk_be32_get(footer + 24);
 	ix->npages = bk_be32_get(footer + 28);

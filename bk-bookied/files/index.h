@@ -58,6 +58,18 @@ struct index *index_ref(struct index *ix);
  */
 void index_unref(struct index *ix);
 
+/* Functions in index_file.c. Only one thread may use them. */
+
+/* Delete the file. It stays readable until the last reference is released.
+ * Return 0, or -1 with errno set. */
+int index_remove(struct index *ix);
+/* Return whether another program has truncated or overwritten the open file. */
+bool index_is_overwritten(const struct index *ix);
+/* Return whether another program has deleted or replaced the file. If so,
+ * index_restore() copies the open file back. It returns 0, or -1 with errno. */
+bool index_is_lost(const struct index *ix);
+int index_restore(const struct index *ix);
+
 const char *index_dir(const struct index *ix);
 uint32_t index_low(const struct index *ix);
 uint32_t index_high(const struct index *ix);

@@ -28,6 +28,8 @@ struct index {
 	const char *dir;
 	uint32_t low, high, tier, seed;
 	int fd;
+	uint64_t size;
+	bool is_removed; /* index_remove() was called. */
 	uint32_t npages;
 	uint64_t nledgers;
 	uint64_t position;

@@ -327,6 +327,19 @@ logs_is_replaced(struct logs *logs, uint32_t number)
 	return (is);
 }
 
+const char *
+logs_dir(struct logs *logs, uint32_t number)
+{
+	const struct log *log;
+	const char *dir = NULL;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	if ((log = find(logs, number)) != NULL && !is_replaced(logs, number))
+		dir = log->dir;
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (dir);
+}
+
 int
 logs_list(struct logs *logs, struct log_info **list, size_t *n)
 {
@@ -402,22 +415,14 @@ find_and_open(struct logs *logs, uint32_t number, bool may_open,
 	return (-1);
 }
 
-int
-logs_acquire(struct logs *logs, uint32_t number, bool may_open,
+/* Get a handle on a log, and release the lock, which the caller holds. */
+static int
+acquire_and_unlock(struct logs *logs, uint32_t number, bool may_open,
     struct log_handle *use)
 {
 	struct log *log;
-	int r;
+	int r = find_and_open(logs, number, may_open, &log);
 
-	/* If the caller must not block, use trylock, because another thread may
-	 * hold the lock during a slow open(2). */
-	if (may_open)
-		(void)pthread_mutex_lock(&logs->lock);
-	else if (pthread_mutex_trylock(&logs->lock) != 0) {
-		errno = EAGAIN;
-		return (-1);
-	}
-	r = find_and_open(logs, number, may_open, &log);
 	if (r == 0) {
 		log->refs++;
 		TAILQ_REMOVE(&logs->open, log, by_use);
@@ -426,6 +431,28 @@ logs_acquire(struct logs *logs, uint32_t number, bool may_open,
 	}
 	(void)pthread_mutex_unlock(&logs->lock);
 	return (r);
+}
+
+int
+logs_acquire(struct logs *logs, uint32_t number, bool may_open,
+    struct log_handle *use)
+{
+	/* If the caller must not block, use trylock, because another thread may
+	 * hold the lock during a slow open(2). */
+	if (may_open)
+		(void)pthread_mutex_lock(&logs->lock);
+	else if (pthread_mutex_trylock(&logs->lock) != 0) {
+		errno = EAGAIN;
+		return (-1);
+	}
+	return (acquire_and_unlock(logs, number, may_open, use));
+}
+
+bool
+logs_acquire_open(struct logs *logs, uint32_t number, struct log_handle *use)
+{
+	(void)pthread_mutex_lock(&logs->lock);
+	return (acquire_and_unlock(logs, number, false, use) == 0);
 }
 
 void

@@ -37,6 +37,8 @@ int logs_add(struct logs *logs, const char *dir, uint32_t number,
  * of the deleted file, or -1. The file's space is in use until it is closed. */
 int logs_remove(struct logs *logs, uint32_t number, int *fd);
 bool logs_has(struct logs *logs, uint32_t number);
+/* Return the directory of a log, or NULL if the log is unknown or replaced. */
+const char *logs_dir(struct logs *logs, uint32_t number);
 /* Mark a log as replaced by compaction. The log is then obsolete, and it is not
  * an error if its file is missing. Return -1 if memory runs out. */
 int logs_mark_replaced(struct logs *logs, uint32_t number);
@@ -76,6 +78,9 @@ struct log_handle {
  * - EBADMSG if its header is damaged
  */
 int logs_acquire(struct logs *logs, uint32_t number, bool may_open,
+    struct log_handle *use);
+/* Get a handle on a log only if it is already open. Return whether it is. */
+bool logs_acquire_open(struct logs *logs, uint32_t number,
     struct log_handle *use);
 void logs_release(struct logs *logs, const struct log_handle *use);
 

@@ -14,6 +14,7 @@
 #define FILENAME_LOCK "LOCK"
 #define FILENAME_BALLAST "ballast"
 #define FILENAME_MANIFEST "MANIFEST"
+#define FILENAME_COOKIE "VERSION"
 #define FILENAME_BAD ".bad"
 #define FILENAME_TEMPORARY ".new"
 

@@ -11,6 +11,7 @@
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/io/keyed_hash.h"
+#include "bk-bookied/io/presence.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -183,16 +184,23 @@ write_record(const struct manifest *m, struct manifest_file *f)
 	return (write_next(m, record, f->slot, f->sequence++));
 }
 
+/* Encode the header into `record`, which must be zeroed. */
+static void
+encode_header(const struct header *h, uint8_t *record)
+{
+	bk_be32_put(record, MAGIC);
+	bk_be32_put(record + 4, VERSION);
+	bk_be64_put(record + 8, h->generation);
+	bk_be32_put(record + 16, h->nslots);
+	record[20] = h->limbo;
+}
+
 static int
 write_header(struct manifest *m, struct header h)
 {
 	uint8_t record[RECORD] = {0};
 
-	bk_be32_put(record, MAGIC);
-	bk_be32_put(record + 4, VERSION);
-	bk_be64_put(record + 8, h.generation);
-	bk_be32_put(record + 16, h.nslots);
-	record[20] = h.limbo;
+	encode_header(&h, record);
 	if (write_next(m, record, 0, h.sequence++) == -1 || sync_file(m) == -1)
 		return (-1);
 	m->header = h;
@@ -453,4 +461,67 @@ manifest_set_limbo(struct manifest *m, bool limbo)
 	h = m->header;
 	h.limbo = limbo;
 	return (unlock(m, m->header.limbo == limbo ? 0 : write_header(m, h)));
+}
+
+/* Functions that replace a lost manifest. */
+
+static uint32_t
+sequence_of(const struct manifest *m, uint32_t slot)
+{
+	return (slot == 0 ? m->header.sequence : m->files[slot].sequence);
+}
+
+/* Return whether the file's first block lacks a change that was written. That
+ * block has the header and usually the journal segments, which change most. */
+static bool
+is_outdated(const struct manifest *m)
+{
+	uint8_t block[DISK_BLOCK];
+
+	if (disk_read(m->fd, block, sizeof(block), 0) != DISK_BLOCK)
+		return (false);
+	for (uint32_t slot = 0; slot < BLOCK_SLOTS; slot++) {
+		const uint8_t *record = current_record(block, slot);
+
+		if (record == NULL ||
+		    bk_be32_get(record + SEQUENCE_AT) < sequence_of(m, slot))
+			return (true);
+	}
+	return (false);
+}
+
+bool
+manifest_is_lost(struct manifest *m, const char *dir)
+{
+	return (lock(m) &&
+	    unlock(m,
+		presence_is_lost(m->fd, dir, FILENAME_MANIFEST,
+		    m->header.nslots * SLOT) ||
+		    is_outdated(m)));
+}
+
+int
+manifest_restore(struct manifest *m, const char *dir)
+{
+	uint8_t *table;
+	int r;
+
+	if (!lock(m))
+		return (0);
+	if ((table = calloc(m->header.nslots, SLOT)) == NULL)
+		return (unlock(m, -1));
+	for (uint32_t slot = 0; slot < m->header.nslots; slot++) {
+		uint32_t sequence = sequence_of(m, slot);
+		uint8_t *record = table + slot * SLOT + sequence % 2 * RECORD;
+
+		if (slot == 0)
+			encode_header(&m->header, record);
+		else
+			encode(&m->files[slot], record);
+		finalize(record, slot, sequence);
+	}
+	r = presence_write(m->fd, dir, FILENAME_MANIFEST,
+	    (struct bk_bytes){table, m->header.nslots * SLOT});
+	free(table);
+	return (unlock(m, r));
 }

@@ -56,6 +56,12 @@ struct manifest *manifest_open(const char *dir);
 struct manifest *manifest_create(const char *dir, bool limbo);
 void manifest_close(struct manifest *m);
 
+/* Return whether the manifest's file in `dir` has been deleted, replaced,
+ * truncated or overwritten by an older copy. manifest_restore() then writes it
+ * again from memory. */
+bool manifest_is_lost(struct manifest *m, const char *dir);
+int manifest_restore(struct manifest *m, const char *dir);
+
 /* Advance *f, which is zeroed at first, to the next listed file. Return false
  * at the end of the list. */
 bool manifest_next(struct manifest *m, struct manifest_file *f);

@@ -44,6 +44,8 @@ journal_deliver(struct journal *j)
 		j->events.failed(j->arg, what);
 		return;
 	}
+	if (syncer_awaits_flush(j->syncer))
+		journal_abandon_lost(j);
 	journal_update_full(j);
 	if (synced > j->reported) {
 		j->reported = synced;

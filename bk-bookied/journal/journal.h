@@ -89,8 +89,8 @@ struct journal_events {
 	/* A write or sync failed. No further request may be acknowledged. */
 	void (*failed)(void *arg, const char *what);
 	/* An append that failed with EAGAIN or ENOSPC may now succeed, or
-	 * the result of journal_full() or journal_can_recycle() may have
-	 * changed. */
+	 * the result of journal_full(), journal_can_recycle() or journal_need()
+	 * may have changed. */
 	void (*capacity)(void *arg);
 };
 
@@ -172,7 +172,7 @@ uint64_t journal_filling(const struct journal *j);
 enum journal_need {
 	JOURNAL_NEEDS_NOTHING,
 	/* A memtable flush would let the journal release segments that are old,
-	 * oversized or needed for new records. */
+	 * oversized, lost or needed for new records. */
 	JOURNAL_WANTS_FLUSH,
 	/* The caller should append no more entries until a flush has begun. */
 	JOURNAL_AT_LIMIT,
@@ -185,7 +185,7 @@ enum journal_need journal_need(const struct journal *j);
  * flush. */
 uint64_t journal_begin_flush(struct journal *j);
 /* Adjust the journal's size limits to the free disk space and the recent load.
- * Call this every few seconds. It may invoke the callbacks in struct
+ * Replace the segments whose files are lost. Call this every few seconds. It may invoke the callbacks in struct
  * journal_events. */
 void journal_tick(struct journal *j);
 /* Free the buffers that are kept for future batches. */

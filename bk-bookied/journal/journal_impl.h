@@ -22,6 +22,8 @@ struct unflushed {
 	 * limit, so that it can release old or oversized segments.
 	 * journal_tick() sets this flag. */
 	bool is_overdue;
+	/* A segment is lost, so its records may exist only in memory. */
+	bool is_exposed;
 };
 
 struct journal {
@@ -78,6 +80,10 @@ void journal_deliver(struct journal *j);
  * empty spare segments. If not, ask the background thread to create more spare
  * segments. */
 bool journal_can_hold(struct journal *j, size_t len, bool reserve);
+
+/* journal_lost.c: stop using the segments whose files are lost, and request a
+ * flush of their records. */
+void journal_abandon_lost(struct journal *j);
 
 /* Functions in journal_space.c. */
 

@@ -138,6 +138,7 @@ journal_tick(struct journal *j)
 {
 	int64_t now = bk_clock_now();
 
+	journal_abandon_lost(j);
 	update_limits(j);
 	spares_limit(j->spares, j->size_max);
 	j->is_quiet = now - j->busy_at >= QUIET_AFTER;
@@ -208,7 +209,7 @@ journal_need(const struct journal *j)
 
 	if (u->bytes >= j->flush_limit || u->segments >= SEGMENTS_MAX)
 		return (JOURNAL_AT_LIMIT);
-	if (u->bytes > 0 && (u->is_overdue || j->full))
+	if (u->bytes > 0 && (u->is_overdue || u->is_exposed || j->full))
 		return (JOURNAL_WANTS_FLUSH);
 	return (JOURNAL_NEEDS_NOTHING);
 }
@@ -233,6 +234,7 @@ journal_checkpoint(struct journal *j, uint64_t position)
 {
 	if (position > j->checkpoint)
 		j->checkpoint = position;
+	syncer_set_flushed(j->syncer, j->checkpoint);
 	journal_release_segments(j);
 }
 

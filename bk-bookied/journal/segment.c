@@ -14,6 +14,7 @@
 #include "base/dir.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
+#include "bk-bookied/io/presence.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -125,6 +126,7 @@ begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 	s->state = SEGMENT_USED;
 	s->end = SEGMENT_BEGIN;
 	s->last = 0;
+	s->is_abandoned = false;
 	randombytes_buf(s->key, sizeof(s->key));
 }
 
@@ -217,6 +219,15 @@ segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 	return (disk_rename(s->dir, old, new));
 }
 
+bool
+segment_is_lost(const struct segment *s)
+{
+	char name[SEGMENT_NAME];
+
+	segment_name(s->epoch, name);
+	return (presence_is_lost(s->fd, s->dir, name, s->size));
+}
+
 int
 segment_remove(struct segment *s)
 {
@@ -230,7 +241,7 @@ segment_remove(struct segment *s)
 	error = errno;
 	segment_free(s);
 	errno = error;
-	return (rc);
+	return (rc == -1 && error == ENOENT ? 0 : rc);
 }
 
 /* Functions that open existing segments. */

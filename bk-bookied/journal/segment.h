@@ -67,6 +67,8 @@ struct segment {
 	/* The file was reused, and still holds obsolete records from its
 	 * earlier use. */
 	bool is_recycled;
+	/* The journal has noticed that segment_is_lost() is true. */
+	bool is_abandoned;
 	bool is_direct; /* Writes to `fd` bypass the page cache. */
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */
@@ -90,8 +92,10 @@ int segment_write(struct segment *s, const void *batch, size_t len,
  * empty. Return 0, or -1 with errno set, after which the segment must not be
  * used. */
 int segment_recycle(struct segment *s, uint64_t epoch, uint64_t base);
+/* Return whether the file has been deleted, renamed, replaced or truncated. */
+bool segment_is_lost(const struct segment *s);
 /* Remove the file, durably, and free the segment. A damaged file is renamed to
- * end in ".bad" instead. */
+ * end in ".bad" instead. It is not an error if the file is already gone. */
 int segment_remove(struct segment *s);
 /* Close and free s, which may be NULL. The file is not removed. */
 void segment_free(struct segment *s);

@@ -280,7 +280,7 @@ recycle_or_remove(struct spares *p, struct segment *s, uint64_t number,
 	const char *dir = s->dir;
 	int overwrites = disk_overwrites_in_place(dir);
 
-	if (keep && !s->is_damaged && overwrites == 1) {
+	if (keep && !s->is_damaged && overwrites == 1 && !segment_is_lost(s)) {
 		s->version = segment_version(p);
 		if (segment_recycle(s, p->next_epoch++, number) == 0)
 			return (commit(p, s));
@@ -503,6 +503,23 @@ spares_release(struct spares *p, struct segment *s)
 	TAILQ_INSERT_TAIL(&p->released, s, link);
 	(void)pthread_cond_signal(&p->cond);
 	(void)pthread_mutex_unlock(&p->lock);
+}
+
+struct segment *
+spares_take_lost(struct spares *p)
+{
+	struct segment *s;
+
+	(void)pthread_mutex_lock(&p->lock);
+	TAILQ_FOREACH(s, &p->ready, link)
+		if (segment_is_lost(s))
+			break;
+	if (s != NULL) {
+		TAILQ_REMOVE(&p->ready, s, link);
+		p->nready--;
+	}
+	(void)pthread_mutex_unlock(&p->lock);
+	return (s);
 }
 
 /* Record that a spare segment was taken. If the previous segment filled up

@@ -67,6 +67,9 @@ void spares_release(struct spares *p, struct segment *s);
  * - EIO after a fatal error; see spares_error()
  */
 struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
+/* Take ownership of an empty segment whose file is lost, or return NULL if there
+ * is none. The caller passes it to spares_release(). */
+struct segment *spares_take_lost(struct spares *p);
 /* Return the total capacity in bytes of the segments that spares_take() could
  * return now, and store their count in *n. This also stops any shrinking of the
  * pool that spares_trim() began, so that those segments stay available. */

@@ -4,6 +4,9 @@
  * A batch is written only after its predecessor is synced, so a crash can tear
  * at most one batch. A write that finds the disk full is retried. Any other
  * write error, and every sync error, is fatal.
+ *
+ * A batch in a segment whose file is lost would not survive a crash. It counts
+ * as durable only once a flush has stored its records.
  */
 #include "bk-bookied/journal/syncer.h"
 #include "base/thread.h"
@@ -28,7 +31,7 @@
 /* The event loop thread may write and sync a batch itself if the average sync
  * takes less than this. */
 #define FAST_SYNC (1 * MS)
-#define RETRY_FULL (200 * MS)
+#define RETRY_AFTER (200 * MS)
 #define SLOTS_KEPT 3
 
 struct syncer {
@@ -47,12 +50,15 @@ struct syncer {
 	bool waits_for_work; /* The thread is sleeping without a timeout. */
 	bool stop;
 	bool full;
+	/* The next batch waits for a flush, because its segment is lost. */
+	bool awaits_flush;
 	/* Description of the error that stopped all writing, or "". */
 	char error[512];
 	int64_t last_start;
 	int64_t sync_ns;        /* Moving average of the sync time. */
 	struct bk_hist latency; /* Histogram of the sync times. */
 	atomic_uint_fast64_t synced;
+	atomic_uint_fast64_t flushed; /* See syncer_set_flushed(). */
 	STAILQ_HEAD(, slot) pool;
 	size_t npool;
 	size_t nused;
@@ -163,7 +169,7 @@ set_error(struct syncer *y, const struct segment *s, const char *doing)
 	(void)pthread_mutex_unlock(&y->lock);
 }
 
-enum outcome { WRITTEN, NO_SPACE, FAILED };
+enum outcome { WRITTEN, NO_SPACE, LOST, FAILED };
 
 static enum outcome
 write_slot(struct syncer *y, struct slot *slot)
@@ -188,6 +194,8 @@ write_slot(struct syncer *y, struct slot *slot)
 		set_error(y, s, "sync");
 		return (FAILED);
 	}
+	if (segment_is_lost(s))
+		return (slot->number <= y->flushed ? WRITTEN : LOST);
 	/* Record the synced batch in the manifest. A failure because of a full
 	 * disk is harmless: the manifest then names an earlier batch, and
 	 * startup checks only that the named batch exists. */
@@ -257,12 +265,14 @@ next_slot(struct syncer *y, int64_t *when)
 	return (slot);
 }
 
-/* Write one batch, or requeue it and pause if the disk is full. The lock is
- * held on entry and on return, but not during the I/O. */
-static void
+/* Write one batch, or requeue it and pause if the disk is full or the segment is
+ * lost. Return false if the thread is stopping and must give up on the batch.
+ * The lock is held on entry and on return, but not during the I/O. */
+static bool
 write_or_requeue(struct syncer *y, struct slot *slot)
 {
 	int64_t began = bk_clock_now();
+	bool was_stopping = y->stop;
 	enum outcome outcome;
 
 	y->writing_since = began;
@@ -270,25 +280,30 @@ write_or_requeue(struct syncer *y, struct slot *slot)
 	outcome = write_slot(y, slot);
 	(void)pthread_mutex_lock(&y->lock);
 	y->writing_since = 0;
+	y->awaits_flush = outcome == LOST;
 	if (outcome == WRITTEN) {
 		note_written(y, slot, began);
-		return;
+		return (true);
 	}
 	STAILQ_INSERT_HEAD(&y->queue, slot, link);
 	y->full = outcome == NO_SPACE;
-	if (y->full && !y->stop)
-		sleep_until(y, bk_clock_now() + RETRY_FULL);
+	if (outcome != FAILED && !y->stop)
+		sleep_until(y, bk_clock_now() + RETRY_AFTER);
+	/* The last flush precedes the request to stop, so a lost batch gets one
+	 * attempt after that request. */
+	return (y->full ? !y->stop : !was_stopping);
 }
 
 static void *
 thread_main(void *arg)
 {
 	struct syncer *y = arg;
+	bool continues = true;
 	struct slot *slot;
 	int64_t when;
 
 	(void)pthread_mutex_lock(&y->lock);
-	while (y->error[0] == '\0' && !(y->stop && y->full)) {
+	while (y->error[0] == '\0' && continues) {
 		slot = next_slot(y, &when);
 		if (slot == NULL) {
 			if (y->stop)
@@ -296,7 +311,7 @@ thread_main(void *arg)
 			sleep_until(y, when);
 			continue;
 		}
-		write_or_requeue(y, slot);
+		continues = write_or_requeue(y, slot);
 		(void)pthread_mutex_unlock(&y->lock);
 		y->done(y->arg);
 		(void)pthread_mutex_lock(&y->lock);
@@ -366,7 +381,7 @@ syncer_write_now(struct syncer *y, struct slot *slot)
 	if (!may_write_now(y))
 		return (false);
 	outcome = write_slot(y, slot);
-	if (outcome == NO_SPACE)
+	if (outcome == NO_SPACE || outcome == LOST)
 		return (false);
 	(void)pthread_mutex_lock(&y->lock);
 	if (outcome == WRITTEN)
@@ -405,6 +420,23 @@ syncer_full(struct syncer *y)
 	return (full);
 }
 
+bool
+syncer_awaits_flush(struct syncer *y)
+{
+	bool awaits;
+
+	(void)pthread_mutex_lock(&y->lock);
+	awaits = y->awaits_flush;
+	(void)pthread_mutex_unlock(&y->lock);
+	return (awaits);
+}
+
+void
+syncer_set_flushed(struct syncer *y, uint64_t position)
+{
+	y->flushed = position;
+}
+
 int64_t
 syncer_writing_since(struct syncer *y)
 {
@@ -438,6 +470,7 @@ syncer_new(struct manifest *manifest, int64_t gap, uint64_t synced,
 	y->gap = gap;
 	y->manifest = manifest;
 	atomic_init(&y->synced, synced);
+	atomic_init(&y->flushed, 0);
 	y->done = done;
 	y->arg = arg;
 	STAILQ_INIT(&y->queue);

@@ -72,6 +72,10 @@ uint64_t syncer_synced(const struct syncer *y);
 const char *syncer_error(struct syncer *y);
 /* Return whether a write is waiting for disk space. */
 bool syncer_full(struct syncer *y);
+/* Return whether a batch is waiting for a flush, because its segment is lost. */
+bool syncer_awaits_flush(struct syncer *y);
+/* Report that the records up to `position` are durable in entry logs. */
+void syncer_set_flushed(struct syncer *y, uint64_t position);
 /* Return the monotonic time at which the thread began to write the current
  * batch, or 0 if it is not writing. */
 int64_t syncer_writing_since(struct syncer *y);

@@ -92,6 +92,6 @@ list_entries(struct client *c, const struct bk_request *req)
 	*l = (struct list){.client = c, .req = *req};
 	c->server->counts.reads++;
 	client_read_started(c);
-	store_list(c->server->store, req->ledger_id, list_arrived, l);
+	store_list_checked(c->server->store, req->ledger_id, list_arrived, l);
 	return (SERVED);
 }

@@ -411,6 +411,7 @@ store_free(struct store *s)
 	store_flush_free(s->flush);
 	store_tasks_free(s->tasks);
 	store_scrub_free(s->scrub);
+	store_inventory_free(s->inventory);
 	store_reads_free(s->reads);
 	cache_free(s->cache);
 	bk_zstd_fini(&s->zstd);

@@ -309,6 +309,20 @@ struct store_compaction {
 };
 void store_compaction(const struct store *s, struct store_compaction *f);
 
+/* From now on, check every few seconds that the cookies, the manifest, the index
+ * files and the entry logs are still in place. A missing file is restored if
+ * possible; otherwise its ledgers enter limbo. Call this once the cookies exist.
+ * Return 0, or -1 with errno set, after which the storage must be closed. */
+int store_watch_files(struct store *s);
+/* Like store_list(), but first repeat that check unless it has just run. The
+ * list then does not vouch for entries whose files are gone. */
+void store_list_checked(struct store *s, int64_t ledger_id, store_list_cb *cb,
+    void *arg);
+/* Get the number of missing files that cannot be restored at present, and the
+ * number of overwritten index files, which only a restart rebuilds. */
+void store_file_faults(const struct store *s, size_t *unrestored,
+    size_t *overwritten);
+
 /* Verify all files once every `ns` nanoseconds, or never if `ns` is 0. Damage
  * is logged and puts the affected ledgers in limbo. */
 void store_scrub_every(struct store *s, int64_t ns);

@@ -31,6 +31,7 @@
 #define STORE_WHY 1024
 
 struct store_flush;
+struct store_inventory;
 struct store_reads;
 struct store_scrub;
 struct store_tasks;
@@ -127,6 +128,7 @@ struct store {
 	struct store_flush *flush;
 	struct store_tasks *tasks;
 	struct store_scrub *scrub;
+	struct store_inventory *inventory; /* NULL until store_watch_files(). */
 	/* Cache of decompressed extents and memtable batches. */
 	struct cache *cache;
 	/* The disk reads in progress and the reads queued behind them. NULL
@@ -351,6 +353,10 @@ void store_reclaim(struct store *s);
 
 struct store_scrub *store_scrub_new(struct store *s);
 void store_scrub_free(struct store_scrub *c);
+
+/* Functions in store_inventory.c. */
+
+void store_inventory_free(struct store_inventory *c);
 
 /* Functions in store_copy.c. */
 

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/merge.h"
 
 #include <errno.h>
@@ -39,14 +38,9 @@ merging_free(struct merging *m)
 static void
 remove_inputs(const struct merge *m)
 {
-	char name[FILENAME_SIZE];
-
-	for (size_t i = 0; i < m->n; i++) {
-		filename_index(name, index_low(m->files[i]),
-		    index_high(m->files[i]));
-		/* If this fails, the next start removes the file. */
-		(void)disk_remove(index_dir(m->files[i]), name);
-	}
+	/* If a removal fails, the next start removes the file. */
+	for (size_t i = 0; i < m->n; i++)
+		(void)index_remove(m->files[i]);
 }
 
 static void

@@ -71,11 +71,10 @@ report_down(const struct survey *v, const struct bookie_item *b)
 }
 
 static void
-report_silent(struct health *h, const struct bookie_item *b)
+fix_restart(struct health *h, const struct bookie_item *b)
 {
 	char command[64];
 
-	health_problem(h, HEALTH_BOOKIES, "bookie %s does not respond", b->id);
 	if (!b->on_demand || b->pid <= 0) {
 		health_fix(h, "systemctl restart bk-bookied", "on its machine");
 		return;
@@ -83,6 +82,13 @@ report_silent(struct health *h, const struct bookie_item *b)
 	(void)snprintf(command, sizeof(command),
 	    "kill -9 %" PRId64 "; bk-ledger replicate", b->pid);
 	health_fix(h, command, "restarts it");
+}
+
+static void
+report_silent(struct health *h, const struct bookie_item *b)
+{
+	health_problem(h, HEALTH_BOOKIES, "bookie %s does not respond", b->id);
+	fix_restart(h, b);
 }
 
 static void
@@ -174,6 +180,29 @@ report_journal(struct health *h, const struct bookie_item *b, const char *reply)
 	    health_size(h, avail, left), health_size(h, size, total));
 	health_fix(h, "df -h",
 	    "on its machine; remove other files from that disk");
+}
+
+/* Report the files that were deleted or altered under a running bookie, and that
+ * it has not restored. Lost entry logs show as missing replicas instead. */
+static void
+report_files(struct health *h, const struct bookie_item *b, const char *reply)
+{
+	int64_t unrestored = reply_field_number(reply, "unrestored");
+
+	if (unrestored > 0) {
+		health_problem(h, HEALTH_DISK,
+		    "bookie %s cannot restore %" PRId64 " deleted file(s); do "
+		    "not restart it",
+		    b->id, unrestored);
+		health_fix(h, "df -h",
+		    "on its machine; free space there, or see its log for the "
+		    "cause");
+	} else if (reply_field_number(reply, "overwritten") > 0) {
+		health_problem(h, HEALTH_DISK,
+		    "an index file of bookie %s was truncated or overwritten",
+		    b->id);
+		fix_restart(h, b);
+	}
 }
 
 /* Report that the cluster has fewer bookies than a new ledger needs, even
@@ -408,6 +437,7 @@ check_collection(struct survey *v)
 		if (status != BK_OK)
 			continue;
 		report_journal(h, &l->item[i], q->reply);
+		report_files(h, &l->item[i], q->reply);
 		check_bookie_certificate(h, l->item[i].id, q->reply);
 		replies++;
 		holding += reply_field_number(q->reply, "held") > 0;
