@@ -115,7 +115,7 @@ count_ledger(void *arg, struct bk_visit *v)
 
 	/* Assume that a ledger with unparsable metadata uses the bookie. */
 	if (v->status != BK_OK ||
-	    bk_ledger_meta_has_bookie(&v->meta, c->bookie_id)) {
+	    bk_ledger_meta_needs_bookie(&v->meta, c->bookie_id)) {
 		*c->one = v->id;
 		(*c->n)++;
 	}

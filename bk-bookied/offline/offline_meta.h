@@ -32,8 +32,8 @@ int offline_meta_cookie(struct offline_meta *m, const char *bookie_id,
 int offline_meta_set_cookie(struct offline_meta *m, const char *bookie_id,
     struct bk_bytes text);
 int offline_meta_remove_cookie(struct offline_meta *m, const char *bookie_id);
-/* Store in *n the number of ledgers that have the bookie in an ensemble. If
- * there are any, store the id of one of them in *one. */
+/* Store in *n the number of ledgers that need the bookie. If there are any,
+ * store the id of one of them in *one. */
 int offline_meta_count(struct offline_meta *m, const char *bookie_id, size_t *n,
     int64_t *one);
 

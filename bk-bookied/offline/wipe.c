@@ -1,9 +1,9 @@
 /*
  * wipe.c - implements --wipe, which deletes all data of a bookie.
  *
- * The command is refused while any ledger has the bookie in an ensemble. A
- * wiped bookie would report the ledger's entries as absent, which could make
- * recovery truncate the ledger.
+ * The command is refused while any ledger needs the bookie, by the same rule as
+ * a retirement. A wiped bookie would report the ledger's entries as absent,
+ * which could make recovery truncate the ledger.
  *
  * The cookie in the metadata store is removed first. If the wipe is
  * interrupted, the missing cookie keeps the bookie from starting until the wipe

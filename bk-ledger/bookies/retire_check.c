@@ -156,20 +156,18 @@ static void
 visit_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 {
 	struct scan *scan = arg;
-	bool depends = false;
 
 	scan->progress.n++;
-	for (size_t i = 0; i < m->nfragments; i++) {
-		if (!bk_fragment_needed(m, i) ||
-		    !bk_fragment_has_bookie(m, &m->fragments[i], scan->bookie))
-			continue;
-		depends = true;
-		if (scan->loads != NULL)
+	if (!bk_ledger_meta_needs_bookie(m, scan->bookie))
+		return;
+	scan->ids[scan->n++] = id;
+	if (scan->loads == NULL)
+		return;
+	for (size_t i = 0; i < m->nfragments; i++)
+		if (bk_fragment_needed(m, i) &&
+		    bk_fragment_has_bookie(m, &m->fragments[i], scan->bookie))
 			assess_fragment(scan, id, m, i);
-	}
-	if (depends)
-		scan->ids[scan->n++] = id;
-	if (depends && scan->loads != NULL && m->state == BK_LEDGER_CLOSED)
+	if (m->state == BK_LEDGER_CLOSED)
 		disk_usage_add(&scan->disk, id, m, 0);
 }
 

@@ -174,6 +174,16 @@ bk_fragment_has_bookie(const struct bk_ledger_meta *m,
 }
 
 bool
+bk_ledger_meta_needs_bookie(const struct bk_ledger_meta *m, const char *bookie)
+{
+	for (size_t i = 0; i < m->nfragments; i++)
+		if (bk_fragment_needed(m, i) &&
+		    bk_fragment_has_bookie(m, &m->fragments[i], bookie))
+			return (true);
+	return (false);
+}
+
+bool
 bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m, const char *bookie)
 {
 	for (size_t i = 0; i < m->nfragments; i++)

@@ -111,6 +111,10 @@ size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,
  * empty last fragment of a closed ledger. Such a fragment holds no data, so
  * losing its bookies does not harm the ledger. */
 bool bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment);
+/* Return whether the bookie is in the ensemble of a fragment that can hold
+ * entries. A bookie that no ledger needs may be retired and wiped. */
+bool bk_ledger_meta_needs_bookie(const struct bk_ledger_meta *m,
+    const char *bookie);
 /* Return whether `bookie` is in the ensemble of the fragment `s`.
  * bk_ledger_meta_has_bookie() checks all fragments of the ledger. */
 bool bk_fragment_has_bookie(const struct bk_ledger_meta *m,
