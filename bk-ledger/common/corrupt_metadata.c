@@ -1,10 +1,13 @@
 /* corrupt_metadata.c - detects and replaces undecodable metadata nodes. */
 #include "bk-ledger/common/corrupt_metadata.h"
 
+#include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 
+#include "base/log.h"
 #include "meta/hub/hub_tree.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
@@ -65,24 +68,92 @@ corrupt_metadata_replace(struct bk_session *s, const char *kind,
 	return (status);
 }
 
+/* Return BK_OK if the named log lists the ledger, and BK_ENOLEDGER if not. */
+static enum bk_status
+find_in_log(struct bk_session *s, const char *name, int64_t id)
+{
+	int64_t *ids;
+	size_t n, i = 0;
+	enum bk_status status = named_log_ledger_ids(s, name, &ids, &n);
+
+	if (status != BK_OK)
+		return (status == BK_ENONAME ? BK_ENOLEDGER : status);
+	while (i < n && ids[i] != id)
+		i++;
+	free(ids);
+	return (i < n ? BK_OK : BK_ENOLEDGER);
+}
+
+/* A ledger leaves its log before it is deleted, so the log is read again after
+ * the ledger was found to be absent. */
+int
+corrupt_metadata_report_absent(struct bk_session *s, const char *name,
+    int64_t id)
+{
+	enum bk_status status = bk_ledger_was_forced(&s->tree, id);
+
+	if (status == BK_OK)
+		return (EX_OK);
+	if (status == BK_ENONODE)
+		status = find_in_log(s, name, id);
+	if (status == BK_ENOLEDGER)
+		return (EX_OK);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	bk_log(BK_LOG_ERROR,
+	    "%s: ledger %" PRId64 " belongs to this log but has no metadata, "
+	    "so its entries cannot be checked or read; load a dump that has it "
+	    "with 'bk-ledger load', or truncate the log past it",
+	    name, id);
+	return (bk_status_exit(BK_ENOLEDGER));
+}
+
+/* Check that the named log can be read, and that each of its ledgers exists.
+ * Those among the `nknown` sorted ids in `known` do. */
 static int
-check_names(struct bk_session *s)
+check_log(struct bk_session *s, const char *name, const int64_t *known,
+    size_t nknown)
+{
+	struct bk_ledger_meta m;
+	int code = EX_OK, one;
+	int64_t *ids;
+	size_t n;
+	enum bk_status status = named_log_ledger_ids(s, name, &ids, &n);
+
+	if (status != BK_OK)
+		return (status == BK_ENONAME ?
+			EX_OK :
+			bk_session_fail(status, "%s", name));
+	for (size_t i = 0; i < n; i++) {
+		if (nknown > 0 &&
+		    bsearch(&ids[i], known, nknown, sizeof(*known),
+			ledger_id_compare) != NULL)
+			continue;
+		status = ledger_read(s, ids[i], &m, NULL);
+		if (status == BK_OK)
+			bk_ledger_meta_fini(&m);
+		else if (status == BK_ENOLEDGER &&
+		    (one = corrupt_metadata_report_absent(s, name, ids[i])) !=
+			EX_OK)
+			code = one;
+	}
+	free(ids);
+	return (code);
+}
+
+static int
+check_names(struct bk_session *s, const int64_t *known, size_t nknown)
 {
 	struct bk_node names;
-	size_t nids;
-	int64_t *ids;
 	enum bk_status status = bk_named_logs_list(&s->client, &names);
 	int code = status == BK_OK ?
 	    EX_OK :
 	    bk_session_fail(status, "cannot list the named logs");
 
 	for (size_t i = 0; i < names.nchildren; i++) {
-		status =
-		    named_log_ledger_ids(s, names.children[i], &ids, &nids);
-		if (status == BK_OK)
-			free(ids);
-		else if (status == BK_EBADMETA)
-			code = bk_session_fail(status, "%s", names.children[i]);
+		int one = check_log(s, names.children[i], known, nknown);
+
+		code = one != EX_OK ? one : code;
 	}
 	bk_node_fini(&names);
 	return (code);
@@ -107,9 +178,9 @@ check_shards(struct bk_session *s)
 		    (uint32_t)strtoul(shards.children[i], NULL, 10);
 		struct bk_shard shard;
 
-		if (bk_shard_read(&s->tree, number, &shard, NULL) ==
-		    BK_EBADMETA)
-			code = bk_session_fail(BK_EBADMETA, "shard %u", number);
+		status = bk_shard_read(&s->tree, number, &shard, NULL);
+		if (status != BK_OK && status != BK_ENONODE)
+			code = bk_session_fail(status, "shard %u", number);
 		bk_shard_fini(&shard);
 	}
 	bk_node_fini(&shards);
@@ -117,9 +188,9 @@ check_shards(struct bk_session *s)
 }
 
 int
-corrupt_metadata_report(struct bk_session *s)
+corrupt_metadata_report(struct bk_session *s, const int64_t *ledgers, size_t n)
 {
-	int names = check_names(s), shards = check_shards(s);
+	int names = check_names(s, ledgers, n), shards = check_shards(s);
 
 	return (names != EX_OK ? names : shards);
 }

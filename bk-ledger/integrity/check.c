@@ -267,6 +267,9 @@ report_ledger(struct checking *k, const struct slot *slot,
 {
 	size_t i;
 
+	if (status == BK_ENOLEDGER && k->name != NULL)
+		return (corrupt_metadata_report_absent(k->session, k->name,
+		    slot->ledger_id));
 	if (status == BK_ENOLEDGER && !k->must_exist)
 		/* The ledger was deleted after it was listed. */
 		return (EX_OK);
@@ -388,14 +391,15 @@ check_all(const struct checking *defaults)
 	struct checking k = *defaults;
 	int64_t *ids;
 	enum bk_status status = ledger_list_all(k.session, &ids, &k.n);
-	int code;
+	int code, metadata;
 
+	if (status != BK_OK)
+		return (bk_session_fail(status, "cannot list the ledgers"));
 	k.ids = ids;
-	code = status == BK_OK ?
-	    check_ledgers(&k) :
-	    bk_session_fail(status, "cannot list the ledgers");
+	code = check_ledgers(&k);
+	metadata = corrupt_metadata_report(k.session, ids, k.n);
 	free(ids);
-	return (code);
+	return (metadata != EX_OK ? metadata : code);
 }
 
 int
@@ -407,11 +411,8 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 
 	k.out =
 	    bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
-	if (n == 0) {
+	if (n == 0)
 		status = check_all(&k);
-		if ((code = corrupt_metadata_report(s)) != EX_OK)
-			status = code;
-	}
 	for (i = 0; i < n; i++) {
 		code = check_one(&k, operands[i]);
 		status = code != EX_OK ? code : status;

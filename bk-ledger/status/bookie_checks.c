@@ -249,7 +249,9 @@ effect_on_writes(const struct survey *v, char text[EFFECT_SIZE])
 	if (v->bookies.n < (size_t)v->need.size)
 		return (": writes fail");
 	if (usable >= v->need.writable)
-		return (": writes continue with fewer copies");
+		return (v->need.skipped_logs > 0 || v->need.corrupt[0] != '\0' ?
+			": writes to the unchecked logs may fail" :
+			": writes continue with fewer copies");
 	if (usable < v->need.by_default)
 		return (": writes fail");
 	(void)snprintf(text, EFFECT_SIZE, " by %s: such writes fail",
@@ -296,12 +298,16 @@ check_disk(struct survey *v)
 	const struct bookie_item *fullest = NULL;
 	struct health *h = v->health;
 	char left[32], total[32];
+	size_t unchecked = 0;
 
 	for (size_t i = 0; i < v->bookies.n; i++) {
 		const struct bookie_item *b = &v->bookies.item[i];
 
-		if (b->total <= 0 || b->free < 0)
+		if (b->total <= 0 || b->free < 0) {
+			/* A local bookie that has never run has no disk yet. */
+			unchecked += b->has_cookie || b->registered;
 			continue;
+		}
 		if (fullest == NULL ||
 		    free_percent(b->free, b->total) <
 			free_percent(fullest->free, fullest->total))
@@ -323,6 +329,9 @@ check_disk(struct survey *v)
 	    "%s of %s free on %s (lowest percentage)",
 	    health_size(h, fullest->free, left),
 	    health_size(h, fullest->total, total), fullest->id);
+	if (unchecked > 0)
+		health_unknown(h, HEALTH_DISK, "; %zu bookie(s) not checked",
+		    unchecked);
 	health_number(h, HEALTH_DISK, "free", fullest->free);
 	health_number(h, HEALTH_DISK, "total", fullest->total);
 	return (BK_OK);
@@ -418,7 +427,7 @@ check_collection(struct survey *v)
 	int64_t held = 0, bytes = 0;
 	struct collection_query *queries = query_collections(v);
 	enum bk_status failure = BK_OK;
-	size_t replies = 0, stalled = 0, holding = 0;
+	size_t replies = 0, silent = 0, stalled = 0, holding = 0;
 
 	if (queries == NULL)
 		return (BK_ENOMEM);
@@ -434,6 +443,8 @@ check_collection(struct survey *v)
 		if (status == BK_ENOSPACE || status == BK_EHELD)
 			failure = status;
 		report_readonly(h, &l->item[i], q->reply);
+		/* Apache's bookies take no admin commands and are exempt. */
+		silent += status != BK_OK && status != BK_ENONODE;
 		if (status != BK_OK)
 			continue;
 		report_journal(h, &l->item[i], q->reply);
@@ -448,6 +459,9 @@ check_collection(struct survey *v)
 		report_collection(h, l->item[i].id, q->reply);
 	}
 	free(queries);
+	if (silent > 0)
+		health_unknown(h, HEALTH_DISK,
+		    "; %zu journal disk(s) not checked", silent);
 	if (stalled > 0)
 		health_summary(h, HEALTH_COLLECTION,
 		    "compaction is paused or fails on %zu bookie(s)", stalled);

@@ -141,6 +141,7 @@ health_unknown(struct health *h, enum health_check check, const char *fmt, ...)
 {
 	va_list ap;
 
+	h->findings[check].is_known = false;
 	va_start(ap, fmt);
 	put_line(&h->findings[check].summary, fmt, ap);
 	va_end(ap);

@@ -37,9 +37,9 @@ struct health *health_new(const struct health_style *style);
  * command that the report suggests. */
 void health_option(struct health *h, const char *name, const char *value);
 
-/* Append text to the one-line summary of a check. health_summary() also changes
- * the check's state from "unknown" to "ok". health_unknown() leaves the state
- * unchanged, and is for a check that could not be completed. */
+/* Append text to the one-line summary of a check. health_summary() also sets the
+ * state of a check without problems to "ok". health_unknown() sets it to
+ * "unknown", and is for a check that could not be completed. */
 void health_summary(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 void health_unknown(struct health *h, enum health_check check, const char *fmt,
