@@ -1,6 +1,7 @@
 /* presence.c - compares open files with their names, and recreates them. */
 #include "bk-bookied/io/presence.h"
 
+#include "base/optional.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 
@@ -9,10 +10,29 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define COPY_STEP ((size_t)1024 * 1024)
 #define SUFFIXED_SIZE (FILENAME_SIZE + 8)
+
+/* Like fstatat(2), but set only the device, the inode and the size. Once a file's
+ * timestamps have been read, Linux updates them precisely on the next write,
+ * which would slow down every journal batch. */
+static int
+identify(int at, const char *path, int flags, struct stat *st)
+{
+	struct statx x;
+
+	if (statx(at, path, flags, STATX_INO | STATX_SIZE, &x) == -1)
+		return (bk_is_unsupported(errno) ?
+			fstatat(at, path, st, flags) :
+			-1);
+	*st = (struct stat){.st_dev = makedev(x.stx_dev_major, x.stx_dev_minor),
+	    .st_ino = x.stx_ino,
+	    .st_size = (off_t)x.stx_size};
+	return (0);
+}
 
 bool
 presence_is_lost(int fd, const char *dir, const char *name, uint64_t size)
@@ -20,9 +40,10 @@ presence_is_lost(int fd, const char *dir, const char *name, uint64_t size)
 	struct stat opened, named;
 	char path[PATH_MAX];
 
-	if (disk_path(path, dir, name) == -1 || fstat(fd, &opened) == -1)
+	if (disk_path(path, dir, name) == -1 ||
+	    identify(fd, "", AT_EMPTY_PATH, &opened) == -1)
 		return (false);
-	if (stat(path, &named) == -1)
+	if (identify(AT_FDCWD, path, 0, &named) == -1)
 		return (errno == ENOENT || errno == ENOTDIR);
 	return (named.st_dev != opened.st_dev ||
 	    named.st_ino != opened.st_ino || (uint64_t)opened.st_size < size);
