@@ -74,6 +74,7 @@ add_entry(struct client *c, const struct bk_request *req)
 	    .entry_max = s->max_frame - BK_V2_OVERHEAD,
 	    .recovery = (req->flags & BK_REQ_RECOVERY) != 0,
 	    .high_priority = (req->flags & BK_REQ_HIGH_PRIORITY) != 0,
+	    .verifies = (req->flags & BK_REQ_VERIFIES) != 0,
 	};
 	uint64_t position = 0;
 	uint32_t count = 1;

@@ -33,6 +33,11 @@ bookie_info(struct client *c, const struct bk_request *req)
 		resp.present |= BK_RESP_TOTAL;
 	if (resp.status == BK_OK && (req->requested_info & BK_INFO_FREE))
 		resp.present |= BK_RESP_FREE;
+	if (resp.status == BK_OK && (req->requested_info & BK_INFO_REPAIR)) {
+		resp.spare_space = store_repair_space(c->server->store, true);
+		resp.refill_space = store_repair_space(c->server->store, false);
+		resp.present |= BK_RESP_REPAIR;
+	}
 	respond(c, &resp, 0);
 	return (SERVED);
 }

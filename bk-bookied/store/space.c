@@ -426,18 +426,40 @@ space_measure(struct space *sp, const char *dir)
 	return (space_avail(sp, dir));
 }
 
+/* Return whether an earlier data directory is on the same file system. */
+static bool
+shares_disk(const struct space *sp, size_t i)
+{
+	for (size_t j = 0; j < i; j++)
+		if (sp->dirs[j].device == sp->dirs[i].device)
+			return (true);
+	return (false);
+}
+
+uint64_t
+space_below(const struct space *sp, double share)
+{
+	double limit = sp->high_mark * share, bytes = 0;
+
+	for (size_t i = 0; i < sp->ndata; i++) {
+		struct dir_state p = sp->dirs[i];
+
+		if (!p.is_full && !shares_disk(sp, i) && read_usage(&p) == 0 &&
+		    p.usage < limit)
+			bytes +=
+			    (double)p.avail * (limit - p.usage) / (1 - p.usage);
+	}
+	return ((uint64_t)bytes);
+}
+
 int
 space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
 {
 	struct dir_state p;
-	bool seen;
 
 	*total = *free_bytes = 0;
 	for (size_t i = 0; i < sp->ndata; i++) {
-		seen = false;
-		for (size_t j = 0; j < i; j++)
-			seen = seen || sp->dirs[j].device == sp->dirs[i].device;
-		if (seen)
+		if (shares_disk(sp, i))
 			continue;
 		p = sp->dirs[i];
 		if (read_usage(&p) == -1)

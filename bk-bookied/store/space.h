@@ -72,6 +72,9 @@ uint64_t space_measure(struct space *sp, const char *dir);
 /* Get the total and free bytes of the data directories, counting each file
  * system once. Return 0, or -1 with errno set. */
 int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);
+/* Return how many bytes can be written before the data disks reach the fraction
+ * `share` of the usage that makes them full. */
+uint64_t space_below(const struct space *sp, double share);
 /* Get the total and free bytes of the journal directory that has the most free
  * space. Both are 0 if no journal directory can be measured. */
 void space_journal_usage(const struct space *sp, int64_t *total,

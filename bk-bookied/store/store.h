@@ -132,6 +132,9 @@ struct store_add {
 	/* A recovery add, which is accepted even if the ledger is fenced. */
 	bool recovery;
 	bool high_priority; /* Accept the add even in read-only mode. */
+	/* The writer checks for a lost fence itself, so the add is accepted even if
+	 * the ledger is in limbo; see BK_REQ_VERIFIES. */
+	bool verifies;
 };
 
 /*
@@ -140,7 +143,7 @@ struct store_add {
  * until the journal is durable up to *position, unless that is 0. The status
  * is:
  *
- * - BK_OK, or BK_EREADONLY
+ * - BK_OK, or BK_EREADONLY, which a repair also gets on a nearly full disk
  * - BK_EUA if the master key is wrong
  * - BK_EFENCED if the ledger is fenced, or has a different entry with this id
  * - BK_EIO if the ledger is in limbo, or if a recovery add finds a different
@@ -289,6 +292,9 @@ void store_journal_disk(const struct store *s, int64_t *total,
 const char *store_why_unready(const struct store *s);
 /* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
+/* Return the bytes that a repair may copy to this bookie: in place of another
+ * bookie if `as_spare` is true, and otherwise to restore its own entries. */
+int64_t store_repair_space(const struct store *s, bool as_spare);
 
 /* Start compaction now. Unlike automatic compaction, this also compacts logs
  * that hold only a little obsolete data. */

@@ -63,6 +63,16 @@ open_batch(struct store *s, const struct store_add *add)
 	return (BK_OK);
 }
 
+/* Return whether the add comes from a repair, and would take space that is left
+ * to writers. The adds of a ledger's recovery have high priority, whereas those
+ * of a repair, including Apache's, do not. */
+static bool
+exceeds_repair_space(const struct store *s, const struct store_add *add)
+{
+	return (add->recovery && !add->high_priority &&
+	    (int64_t)add->entry.len > store_repair_space(s, false));
+}
+
 /* Check whether the storage can accept an add now. An ordinary add is refused
  * in read-only mode. A high-priority add is refused only if the active memtable
  * is full and cannot be flushed. Return BK_ECANCELED if the add must wait for a
@@ -73,6 +83,8 @@ check_mode(struct store *s, const struct store_add *add)
 	if ((s->is_readonly || space_readonly(s->space) ||
 		store_flush_is_stuck(s)) &&
 	    !add->high_priority)
+		return (BK_EREADONLY);
+	if (exceeds_repair_space(s, add))
 		return (BK_EREADONLY);
 	if (store_ensure_capacity(s))
 		return (BK_OK);
@@ -85,7 +97,7 @@ check_mode(struct store *s, const struct store_add *add)
 }
 
 /* Refuse an add to a ledger that is fenced or in limbo. Recovery adds are
- * exempt. */
+ * exempt. So is, from the limbo, a writer that checks for a lost fence. */
 static enum bk_status
 check_ledger(struct store *s, const struct store_add *add,
     const struct ledger *l)
@@ -94,7 +106,7 @@ check_ledger(struct store *s, const struct store_add *add,
 		return (BK_OK);
 	if (l->fenced)
 		return (BK_EFENCED);
-	return (store_in_limbo(s, l) ? BK_EIO : BK_OK);
+	return (store_in_limbo(s, l) && !add->verifies ? BK_EIO : BK_OK);
 }
 
 /* An entry that is being added, and how it relates to the stored copy. */

@@ -154,7 +154,8 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 /*
  * Find the ledger that a request modifies, and check its master key. If the
  * ledger has no key yet, set it to `key`. If the bookie may have lost the
- * original key, only a recovery request may set a new one.
+ * original key, only a recovery request may set a new one. A writer that is
+ * exempt from the limbo counts as one.
  *
  * Return BK_OK or an error status, which is `tombstone_status` for a ledger
  * that was fenced and then deleted. An error response must wait until the
@@ -191,7 +192,10 @@ store_authorize_add(struct store *s, const struct store_add *add,
 
 	if (add->recovery)
 		s->recovery_times[id % STORE_RECOVERY_SLOTS] = bk_clock_now();
-	return (authorize_ledger(s, (int64_t)id, add->master_key, add->recovery,
+	return (authorize_ledger(s, (int64_t)id, add->master_key,
+	    add->recovery ||
+		(add->verifies &&
+		    store_in_limbo(s, ledgers_find(s->ledgers, (int64_t)id))),
 	    BK_EFENCED, found, position));
 }
 

@@ -14,6 +14,11 @@
  * slow disk does not trigger it, because the cluster may have no other bookie
  * to use. */
 #define READONLY_AFTER (15 * BK_SECOND)
+/* A repair may fill the disks to these fractions of --disk-full, which by default
+ * is 88% and 92% of their size. The rest is left to writers. The second limit is
+ * higher, so that a new disk can take all that the old one held. */
+#define SPARE_SHARE 0.93
+#define REFILL_SHARE 0.97
 
 const char *
 store_why_full(const struct store *s)
@@ -127,6 +132,25 @@ bool
 store_takes_high_priority(const struct store *s)
 {
 	return (!store_flush_is_stuck(s));
+}
+
+static uint64_t
+unflushed_bytes(const struct memtable *m)
+{
+	return (m != NULL ? memtable_bytes(m) - memtable_discarded(m) : 0);
+}
+
+int64_t
+store_repair_space(const struct store *s, bool as_spare)
+{
+	uint64_t unflushed =
+	    unflushed_bytes(s->active) + unflushed_bytes(s->frozen);
+	uint64_t bytes =
+	    space_below(s->space, as_spare ? SPARE_SHARE : REFILL_SHARE);
+
+	if (store_why_full(s) != NULL || bytes < unflushed)
+		return (0);
+	return ((int64_t)(bytes - unflushed));
 }
 
 const char *

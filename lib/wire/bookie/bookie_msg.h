@@ -75,10 +75,16 @@ enum {
 	/* For a long poll: wait even if the bookie does not have the ledger yet.
 	 * This is an extension of the protocol. */
 	BK_REQ_AWAIT_LEDGER = 1 << 11,
+	/* For a v3 ADD: the writer ignores the responses on a connection until it
+	 * has seen that the ledger is still open. The bookie may therefore accept
+	 * the add even if it may have lost an earlier fence. This is an extension
+	 * of the protocol. */
+	BK_REQ_VERIFIES = 1 << 12,
 };
 
-/* Bits of requested_info in a BOOKIE_INFO request. */
-enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2 };
+/* Bits of requested_info in a BOOKIE_INFO request. BK_INFO_REPAIR is an
+ * extension of the protocol, which other bookies ignore. */
+enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2, BK_INFO_REPAIR = 1 << 16 };
 
 /* What a client is about to do, and the rights that a bookie requires for it.
  * The numbers are those on the wire. */
@@ -147,6 +153,7 @@ enum {
 	/* For an add: a long poll is waiting for the ledger's LAC to advance. This
 	 * is an extension of the protocol, and implies BK_REQ_VOLATILE support. */
 	BK_RESP_FOLLOWED = 1 << 7,
+	BK_RESP_REPAIR = 1 << 8, /* spare_space and refill_space */
 };
 
 struct bk_response {
@@ -173,6 +180,9 @@ struct bk_response {
 	struct bk_bytes lac_body;
 	int64_t total_space;
 	int64_t free_space;
+	/* The bytes that a repair may copy to the bookie in place of another
+	 * bookie, and to restore the bookie's own entries. */
+	int64_t spare_space, refill_space;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
 	/* The encoded v3 header of the request. The server copies it here,

@@ -108,6 +108,8 @@ decode_add(struct bk_bytes bytes, uint32_t base, struct bk_request *req)
 				req->flags |= BK_REQ_RECOVERY;
 		} else if (bk_pb_is(&f, BK_V3_EXTENSION, BK_PB_VARINT)) {
 			req->time_ms = (int64_t)f.varint;
+		} else if (bk_pb_is(&f, BK_V3_EXTENSION + 1, BK_PB_VARINT)) {
+			req->flags |= BK_REQ_VERIFIES;
 		} else if (f.number < 8) {
 			/* A field with the wrong wire type counts as absent. */
 			seen &= ~SEEN(f.number);
@@ -311,6 +313,8 @@ encode_add(const struct bk_request *req, uint32_t base, struct bk_v3_parts *m)
 		bk_v3_put_int(m, base + 100, BK_V3_FLAG_RECOVERY);
 	if (req->time_ms != 0)
 		bk_v3_put_int(m, base + BK_V3_EXTENSION, req->time_ms);
+	if ((req->flags & BK_REQ_VERIFIES) != 0)
+		bk_v3_put_int(m, base + BK_V3_EXTENSION + 1, 1);
 }
 
 static void

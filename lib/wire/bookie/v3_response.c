@@ -6,6 +6,8 @@
 #include <string.h>
 
 #define F_FOLLOWED (BK_V3_EXTENSION + 4) /* in the response to any add */
+#define F_SPARE_SPACE (BK_V3_EXTENSION + 5)
+#define F_REFILL_SPACE (BK_V3_EXTENSION + 6)
 
 /* Decode a response field whose meaning depends on the operation. The caller
  * handles the fields that all operations share: 1 (status), 2 (ledger id) and 3
@@ -54,6 +56,11 @@ decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 		resp->ledger_id = (int64_t)f->varint;
 	} else if (bk_pb_is(f, BK_V3_EXTENSION + 3, BK_PB_VARINT)) {
 		resp->entry_id = (int64_t)f->varint;
+	} else if (bk_pb_is(f, F_SPARE_SPACE, BK_PB_VARINT)) {
+		resp->spare_space = (int64_t)f->varint;
+		resp->present |= BK_RESP_REPAIR;
+	} else if (bk_pb_is(f, F_REFILL_SPACE, BK_PB_VARINT)) {
+		resp->refill_space = (int64_t)f->varint;
 	} else if (f->number == 2) {
 		resp->total_space = (int64_t)f->varint;
 		resp->present |= BK_RESP_TOTAL;
@@ -151,6 +158,10 @@ encode_info(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_int(m, 2, resp->total_space);
 	if ((resp->present & BK_RESP_FREE) != 0)
 		bk_v3_put_int(m, 3, resp->free_space);
+	if ((resp->present & BK_RESP_REPAIR) != 0) {
+		bk_v3_put_int(m, F_SPARE_SPACE, resp->spare_space);
+		bk_v3_put_int(m, F_REFILL_SPACE, resp->refill_space);
+	}
 }
 
 static void
