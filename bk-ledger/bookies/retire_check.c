@@ -22,10 +22,10 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* A bookie becomes read-only when only 1/20 of its disk is free. That reserve,
+/* A repair leaves about 1/8 of a bookie's disk free. That reserve,
  * the disk size divided by RESERVE_DIVISOR, therefore does not count as space
  * for the copied ledgers. */
-#define RESERVE_DIVISOR 20
+#define RESERVE_DIVISOR 8
 
 /* The data that one of the remaining bookies would have to take over from the
  * retiring bookie. */

@@ -147,6 +147,14 @@ report_failure(struct bk_session *s, const struct job *j)
 		    "missing bookie, or another",
 		    j->ledger_id);
 		return (EX_UNAVAILABLE);
+	case BK_ENOSPACE:
+		if (!r->lacks_space)
+			break;
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": no bookie has disk space for the "
+		    "missing replicas; free space or start another bookie",
+		    j->ledger_id);
+		return (EX_UNAVAILABLE);
 	case BK_ENOENTRY:
 	case BK_ENOLEDGER:
 	case BK_EDIGEST:

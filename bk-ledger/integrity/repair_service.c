@@ -129,6 +129,12 @@ on_repair_done(void *arg, int64_t ledger_id, enum bk_status status,
 		    "ledger %" PRId64 " entry %" PRId64 ": cannot read any "
 		    "replica: %s; trying again later",
 		    ledger_id, result->entry, bk_status_text(status));
+	else if (status == BK_ENOSPACE && result->lacks_space)
+		bk_log_ratelimited(&s->waiting_log, bk_clock_now(),
+		    BK_LOG_WARNING,
+		    "ledger %" PRId64 ": no bookie has disk space for the "
+		    "missing replicas; free space or start another bookie",
+		    ledger_id);
 	else if (status == BK_EUNREACHABLE || status == BK_ENOTENOUGH)
 		/* One outage fails the repair of many ledgers in this way. */
 		bk_log_ratelimited(&s->waiting_log, bk_clock_now(),

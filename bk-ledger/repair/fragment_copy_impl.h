@@ -34,7 +34,8 @@ struct copy_target {
 	/* The target bookie, or NULL if no entries must be copied for this
 	 * ensemble position. */
 	struct bk_peer *peer;
-	bool replacement; /* The bookie is not yet in the ensemble. */
+	bool replacement;   /* The bookie is not yet in the ensemble. */
+	bool high_priority; /* The bookie is read-only, but has space. */
 	struct bk_batch_builder builder; /* Entries that are not yet sent. */
 	/* The entries and bytes to add to the copy's totals once the batch in
 	 * `builder` is stored. */

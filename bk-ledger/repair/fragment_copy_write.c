@@ -7,7 +7,10 @@
  */
 #include "bk-ledger/repair/fragment_copy_impl.h"
 
+#include "bk-ledger/repair/repair_space.h"
+
 #include "client/core/batch_add.h"
+#include "client/core/placement.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,9 +142,7 @@ start_write(struct fragment_copy *p, struct copy_write *draft, int built)
 	w->req.ledger_id = p->config.ledger_id;
 	w->req.master_key = (struct bk_bytes){keys->key, sizeof(keys->key)};
 	w->req.body = bk_buf_content(&w->body);
-	/* When restoring an entry to its original bookie, use high priority.
-	 * That bookie may be read-only, and would then reject a normal add. */
-	if (!p->targets[w->position].replacement && !p->config.background)
+	if (p->targets[w->position].high_priority)
 		w->req.flags |= BK_REQ_HIGH_PRIORITY;
 	LIST_INSERT_HEAD(&p->writes, w, link);
 	p->nwrites++;
@@ -296,6 +297,22 @@ copy_may_write(const struct fragment_copy *p)
 	return (p->nwrites < p->limit.now && p->write_bytes < WINDOW_BYTES);
 }
 
+/* A read-only bookie gets its own entries back only through high-priority adds.
+ * Those are exempt from the bookie's limit on repairs, and could use up the space
+ * that recoveries need, so the bookie must have ample space. */
+static bool
+needs_priority(const struct fragment_copy *p, int position)
+{
+	const struct fragment_copy_config *c = &p->config;
+	const char *id = c->targets[position];
+
+	return (!p->targets[position].replacement && !c->background &&
+	    !bk_placement_is_writable(c->c, id) &&
+	    repair_space_query(c->c, id).spare > repair_space_needed(c->c,
+						     c->ledger_id, c->checked,
+						     c->fragment));
+}
+
 int
 copy_targets_init(struct fragment_copy *p)
 {
@@ -313,6 +330,7 @@ copy_targets_init(struct fragment_copy *p)
 		if (p->targets[i].peer == NULL)
 			return (-1);
 		p->targets[i].replacement = strcmp(id, f->bookies[i]) != 0;
+		p->targets[i].high_priority = needs_priority(p, i);
 		p->replaces |= p->targets[i].replacement;
 		p->target_mask |= UINT64_C(1) << i;
 	}

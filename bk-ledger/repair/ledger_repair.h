@@ -76,6 +76,8 @@ struct ledger_repair_result {
 	/* A recovery failed, and too many bookies are in limbo to find the end
 	 * of the ledger. */
 	bool end_is_unknown;
+	/* The status BK_ENOSPACE refers to the bookies, not to the metadata store. */
+	bool lacks_space;
 	/* A bookie that the latest replica check was not permitted to access,
 	 * if any. */
 	struct refusal refusal;
@@ -90,6 +92,7 @@ struct ledger_repair_result {
  * - BK_OK: the ledger is fully replicated or deleted, and its mark is removed
  * - BK_EHELD: another process is repairing it
  * - BK_ENOTENOUGH: there is no spare bookie
+ * - BK_ENOSPACE: no bookie has space for the missing replicas
  * - BK_ENOENTRY, BK_EDIGEST: result->entry has no intact replica
  * - BK_EUNREACHABLE, BK_ETIMEOUT, BK_EIO: replicas cannot be read now
  * - BK_ENOTCLOSED: a bookie misses or refuses the entries of a running writer

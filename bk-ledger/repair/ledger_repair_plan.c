@@ -9,10 +9,14 @@
  * - it is still faulty after entries were copied back to it; or
  * - all replicas are in the same rack as this bookie.
  *
+ * A replacement must have space for the whole fragment; see repair_space.h.
+ *
  * No bookie is replaced in an open fragment, because its writer could add
  * entries that the copy would miss. The ledger is closed first.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
+
+#include "bk-ledger/repair/repair_space.h"
 
 #include "client/core/error_rank.h"
 #include "client/core/placement.h"
@@ -30,6 +34,7 @@ ledger_repair_clear_plan(struct ledger_repair *r)
 	int i;
 
 	for (i = 0; i < BK_ENSEMBLE_MAX; i++) {
+		repair_space_release(&r->targets[i]);
 		free(r->targets[i]);
 		r->targets[i] = NULL;
 	}
@@ -127,37 +132,91 @@ set_target(struct ledger_repair *r, int position, const char *id)
 	return (true);
 }
 
+/* Make the bookie `id` the target for this position if it has space for the
+ * fragment, and return whether it has. Otherwise *rejected gets a copy of its id, which the caller frees. */
+static bool
+try_spare(struct ledger_repair *r, int position, const char *id,
+    char **rejected)
+{
+	char **target = &r->targets[position];
+
+	*rejected = NULL;
+	if (!set_target(r, position, id))
+		return (false);
+	if (repair_space_reserve(r->c, *target,
+		repair_space_needed(r->c, r->ledger_id, r->found,
+		    ledger_repair_fragment(r)),
+		target))
+		return (true);
+	*rejected = *target;
+	*target = NULL;
+	return (false);
+}
+
+/* List the members of the fragment and the chosen targets that replace some of
+ * them, and return their number. */
+static size_t
+list_taken(const struct ledger_repair *r,
+    const char *taken[2 * BK_ENSEMBLE_MAX])
+{
+	size_t n = 0;
+
+	for (int i = 0; i < r->found->quorum.ensemble_size; i++)
+		taken[n++] = ledger_repair_member(r, i);
+	for (int i = 0; i < r->found->quorum.ensemble_size; i++)
+		if (r->targets[i] != NULL &&
+		    strcmp(r->targets[i], taken[i]) != 0)
+			taken[n++] = r->targets[i];
+	return (n);
+}
+
+/* Return whether the bookie at this position lacks entries and has no space for
+ * them. */
+static bool
+member_is_full(struct ledger_repair *r, int position)
+{
+	const char *id = ledger_repair_member(r, position);
+
+	return (strcmp(r->result->bookie, id) == 0 &&
+	    repair_space_query(r->c, id).refill < REPAIR_SPACE_MIN);
+}
+
+static bool
+find_spare(struct ledger_repair *r, int position)
+{
+	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
+	size_t n = list_taken(r, taken), nfull = 0;
+	char *full[BK_ENSEMBLE_MAX];
+
+	while (bk_placement_choose(r->c, taken, n, 1, true, &spare) == 1 &&
+	    !try_spare(r, position, spare, &full[nfull]) && full[nfull] != NULL)
+		taken[n++] = full[nfull++];
+	for (size_t i = 0; i < nfull; i++)
+		free(full[i]);
+	if (r->targets[position] != NULL)
+		return (true);
+	r->result->lacks_space = nfull > 0 || member_is_full(r, position);
+	r->failure = r->result->lacks_space ? BK_ENOSPACE : BK_ENOTENOUGH;
+	return (false);
+}
+
 /* Choose a replacement bookie for as many as possible of the ensemble positions
  * in the bit mask `replace`. */
 static bool
 find_spares(struct ledger_repair *r, uint64_t replace)
 {
-	const struct bk_fragment *s =
-	    &r->found->meta
-		 .fragments[ledger_repair_fragment(r)->fragment_index];
-	size_t e = (size_t)r->found->quorum.ensemble_size, n, used = 0;
-	const char *spares[BK_ENSEMBLE_MAX];
 	bool any = false;
-	int i;
 
 	/* Mark the bookies to be replaced as failed, even if they are only
 	 * retiring, so that a replacement may come from the same rack. The
 	 * placement policy otherwise avoids the racks of all bookies in the
 	 * ensemble. */
-	for (i = 0; (size_t)i < e; i++)
-		if ((replace >> i & 1) != 0)
-			bk_placement_mark_failed(r->c, s->bookies[i]);
-	n = bk_placement_choose(r->c, (const char *const *)s->bookies, e,
-	    (size_t)__builtin_popcountll(replace), true, spares);
-	for (i = 0; (size_t)i < e; i++) {
-		if ((replace >> i & 1) == 0)
-			continue;
-		if (used == n) {
-			r->failure = BK_ENOTENOUGH;
-			break;
-		}
-		any = set_target(r, i, spares[used++]) || any;
-	}
+	for (uint64_t m = replace; m != 0; m &= m - 1)
+		bk_placement_mark_failed(r->c,
+		    ledger_repair_member(r, __builtin_ctzll(m)));
+	for (uint64_t m = replace; m != 0 && find_spare(r, __builtin_ctzll(m));
+	     m &= m - 1)
+		any = true;
 	return (any);
 }
 
@@ -166,20 +225,14 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 static bool
 find_spare_in_other_rack(struct ledger_repair *r, int position)
 {
-	const struct bk_fragment *s =
-	    &r->found->meta
-		 .fragments[ledger_repair_fragment(r)->fragment_index];
-	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
-	size_t n = 0;
-	int i;
+	const char *taken[2 * BK_ENSEMBLE_MAX];
+	const char *spare = bk_placement_other_rack(r->c,
+	    ledger_repair_member(r, position), taken, list_taken(r, taken));
+	char *full = NULL;
+	bool found = spare != NULL && try_spare(r, position, spare, &full);
 
-	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
-		taken[n++] = s->bookies[i];
-		if (r->targets[i] != NULL)
-			taken[n++] = r->targets[i];
-	}
-	spare = bk_placement_other_rack(r->c, s->bookies[position], taken, n);
-	return (spare != NULL && set_target(r, position, spare));
+	free(full);
+	return (found);
 }
 
 bool
@@ -213,7 +266,8 @@ ledger_repair_plan(struct ledger_repair *r)
 	/* Do not start a copy with options.lose if the repair will fail anyway
 	 * for lack of a spare bookie. Such a copy would permanently record
 	 * unreadable entries as lost. */
-	if (r->options.lose && r->failure == BK_ENOTENOUGH)
+	if (r->options.lose &&
+	    (r->failure == BK_ENOTENOUGH || r->failure == BK_ENOSPACE))
 		return (false);
 	return (any);
 }

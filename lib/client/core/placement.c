@@ -240,6 +240,16 @@ bk_placement_check_writable(struct bk_client *c, int n)
 	return (BK_ENOTENOUGH);
 }
 
+bool
+bk_placement_is_writable(struct bk_client *c, const char *id)
+{
+	const char *all[CANDIDATES_MAX];
+	size_t n =
+	    c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+
+	return (bk_is_among(id, all, n < CANDIDATES_MAX ? n : CANDIDATES_MAX));
+}
+
 /* The functions below check the rack placement of an existing ensemble. */
 
 const char *

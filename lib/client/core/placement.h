@@ -30,6 +30,9 @@ size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
  * the error message. */
 enum bk_status bk_placement_check_writable(struct bk_client *c, int n);
 
+/* Return whether the bookie is registered as writable. */
+bool bk_placement_is_writable(struct bk_client *c, const char *id);
+
 /* Return a writable bookie that is not in `members` and is in a different rack
  * from the bookie `member`. Return NULL if there is none or the racks are
  * unknown. */
