@@ -12,6 +12,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/repair/replica_check.h"
+#include "bk-ledger/status/repair_cause.h"
 
 #include "base/clock.h"
 #include "env/fiber.h"
@@ -34,6 +35,7 @@ enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, NO_COPY, CORRUPT_METADATA };
 struct checking {
 	const struct survey *survey;
 	enum verdict *verdicts;
+	struct repair_causes *causes;
 	bool has_problem; /* The cluster is known to have a problem. */
 	struct bk_fiber *fiber;
 	struct bk_event progress;
@@ -83,8 +85,10 @@ check_ledger(void *arg, size_t i)
 		k->verdicts[at] = CORRUPT_METADATA;
 	else if (status == BK_ENOLEDGER)
 		k->verdicts[at] = INTACT;
-	check_result_free(c);
 	k->has_problem |= k->verdicts[at] != INTACT;
+	if (status == BK_OK && k->verdicts[at] == UNDER_REPLICATED)
+		repair_causes_add(k->causes, k->survey->ledgers[at], c);
+	check_result_free(c);
 	bk_event_signal(&k->progress);
 	return (BK_OK);
 }
@@ -100,13 +104,15 @@ check_all(void *arg)
 }
 
 /* Check the replicas of the ledgers, newest first, and store the results in
- * `verdicts`. */
+ * `verdicts` and `causes`. */
 static void
-check_ledgers(const struct survey *v, enum verdict *verdicts)
+check_ledgers(const struct survey *v, enum verdict *verdicts,
+    struct repair_causes *causes)
 {
 	struct bk_env *env = v->session->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
 	struct checking k = {.survey = v,
+	    .causes = causes,
 	    .has_problem = health_has_problem(v->health)};
 	enum bk_status status = bk_fiber_start(env, &k.fiber, check_all, &k);
 
@@ -146,11 +152,15 @@ check_replicas(struct survey *v)
 	struct health *h = v->health;
 	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
 	size_t checked = 0, n = 0, lost = 0;
+	struct repair_causes causes;
 	enum bk_status status;
 
-	if (verdicts == NULL)
+	if (verdicts == NULL || repair_causes_init(&causes, v) != 0) {
+		free(verdicts);
 		return (BK_ENOMEM);
-	check_ledgers(v, verdicts);
+	}
+	check_ledgers(v, verdicts, &causes);
+	repair_causes_fini(&causes);
 	status = add_marks(v, verdicts);
 	for (size_t i = 0; i < v->nledgers; i++) {
 		lost += verdicts[i] == NO_COPY;
@@ -180,15 +190,8 @@ check_replicas(struct survey *v)
 		health_fix_ledger(h, "check", NULL,
 		    "prints the remedy for each ledger");
 	}
-	if (n > lost) {
-		health_problem(h, HEALTH_REPLICAS,
-		    "%s%zu ledger(s) have too few copies",
-		    checked < v->nledgers ? "at least " : "", n - lost);
-		health_fix_ledger(h, "replicate", NULL,
-		    bookie_list_count_usable(&v->bookies) < v->need.size ?
-			"once enough bookies are writable" :
-			"");
-	}
+	if (n > lost)
+		repair_causes_report(&causes, n - lost, checked < v->nledgers);
 	if (checked < v->nledgers && !health_has_problem(h) &&
 	    v->need.corrupt[0] == '\0') {
 		health_problem(h, HEALTH_REPLICAS,
