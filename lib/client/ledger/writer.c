@@ -22,7 +22,7 @@ has_capacity(struct bk_writer *w)
 {
 	size_t pending = bk_pipeline_pending(&w->pipeline);
 
-	if (bk_pipeline_congested(&w->pipeline))
+	if (w->pipeline.stopped || bk_pipeline_congested(&w->pipeline))
 		return (false);
 	return (pending == 0 ||
 	    (pending <= w->c->window_entries / 4 * 3 &&
@@ -378,7 +378,8 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 		errno = EMSGSIZE;
 		return (-1);
 	}
-	if (is_window_full(w, len)) {
+	/* A writer that is giving up reports its failure shortly. */
+	if (w->pipeline.stopped || is_window_full(w, len)) {
 		w->wants_capacity = true;
 		errno = EAGAIN;
 		return (-1);
@@ -417,8 +418,8 @@ bk_writer_extend(struct bk_writer *w, struct bk_payloads *more)
 	struct bk_pipeline *p = &w->pipeline;
 	size_t pending = bk_pipeline_pending(p);
 
-	if (w->status != BK_OK || w->closing ||
-	    pending >= w->c->window_entries || p->bytes >= w->c->window_bytes) {
+	if (p->stopped || w->closing || pending >= w->c->window_entries ||
+	    p->bytes >= w->c->window_bytes) {
 		more->count = more->bytes = 0;
 		return;
 	}

@@ -60,7 +60,8 @@ struct bk_writer_events {
 	 * - EFENCED, ECLOSED, ENOLEDGER: another client fenced, closed or
 	 *   deleted the ledger.
 	 * - EOUTCOME: too few bookies remained for an ack quorum, and no
-	 *   replacement appeared in time.
+	 *   replacement appeared in time. The writer has tried to close the ledger
+	 *   at the last acknowledged entry.
 	 * - ETIMEOUT: an add took longer than add_timeout.
 	 * - EUA, ETLS, ESASL, EACCESS: bookies rejected this client.
 	 */

@@ -15,7 +15,7 @@
  *
  * If there is no spare, the writer warns once and continues without the bookie.
  * If there is no ack quorum either, it waits up to replace_timeout for a spare
- * or for the bookie to return.
+ * or for the bookie to return, and then gives up (writer_close.c).
  */
 #include "client/ledger/writer_impl.h"
 
@@ -224,6 +224,20 @@ permanent_error(const struct bk_writer *w)
 	return (BK_OK);
 }
 
+/* A bookie with a new disk has the ledger in limbo, and refuses adds because it
+ * may have lost a fence. If the writer cannot do without that bookie, tell the
+ * bookies that writer_verify.c covers this case. */
+static void
+use_bookies_in_limbo(struct bk_writer *w)
+{
+	for (int i = 0; i < w->meta.ensemble_size; i++) {
+		const struct bk_pipeline_member *m = &w->pipeline.members[i];
+
+		if (m->state == BK_MEMBER_DOWN && m->why == BK_EIO)
+			w->pipeline.flags |= BK_REQ_VERIFIES;
+	}
+}
+
 /* Fail the writer if too few bookies have been up for an ack quorum for
  * replace_timeout. Do not wait that long if a bookie is down because of a TLS,
  * SASL or permission error. */
@@ -235,10 +249,11 @@ check_quorum(struct bk_writer *w)
 	if (w->change.running || w->change.unknown ||
 	    !bk_pipeline_blocked(&w->pipeline))
 		return;
+	use_bookies_in_limbo(w);
 	if ((why = permanent_error(w)) != BK_OK)
 		bk_writer_fail(w, why);
 	else if (bk_pipeline_starved(&w->pipeline))
-		bk_writer_fail(w, BK_EOUTCOME);
+		bk_writer_give_up(w);
 }
 
 static void

@@ -6,6 +6,11 @@
  * callback is delayed until the slower bookies have caught up or have stopped
  * responding. Otherwise a program that exits right after the close would leave
  * the last entries under-replicated.
+ *
+ * A writer that has lost its ack quorum closes the ledger too, at the last
+ * acknowledged entry. Only the writer knows that entry for certain. A recovery
+ * could not find it while one bookie is down and another has a new disk, so no
+ * writer could continue the log.
  */
 #include "client/ledger/writer_impl.h"
 
@@ -54,12 +59,14 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		return (BK_UPDATE_DONE);
 	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
-	assert(bk_pipeline_pending(&w->pipeline) == 0);
+	assert(bk_pipeline_pending(&w->pipeline) == 0 || w->pipeline.stopped);
 	m->state = BK_LEDGER_CLOSED;
 	m->last_entry = bk_writer_lac(w);
 	m->length = bk_writer_length(w);
 	m->ctoken = 0;
-	summarize_times(w, m);
+	/* The summary would include the times of abandoned entries. */
+	if (bk_pipeline_pending(&w->pipeline) == 0)
+		summarize_times(w, m);
 	return (BK_UPDATE_WRITE);
 }
 
@@ -117,6 +124,33 @@ store_close(void *arg)
 		bk_writer_close_step(w);
 	else
 		bk_writer_fail(w, status);
+}
+
+static void
+close_and_fail(void *arg)
+{
+	struct bk_writer *w = arg;
+	int64_t outer = bk_fiber_limit(w->c->env, w->c->request_timeout);
+	struct bk_ledger_meta m;
+	int32_t version;
+
+	/* After a failure, the ledger stays open until it is recovered. */
+	(void)bk_writer_update(w, mark_closed, &m, &version);
+	bk_ledger_meta_fini(&m);
+	bk_fiber_unlimit(outer);
+	if (!bk_fiber_cancelled())
+		bk_writer_fail(w, BK_EOUTCOME);
+}
+
+void
+bk_writer_give_up(struct bk_writer *w)
+{
+	assert(!w->close_running && !w->change.running && !w->change.unknown);
+	/* No entry is acknowledged from now on, so the LAC is final. */
+	bk_pipeline_stop(&w->pipeline);
+	w->close_running = true;
+	if (bk_fiber_start(w->c->env, &w->closer, close_and_fail, w) != BK_OK)
+		bk_writer_fail(w, BK_EOUTCOME);
 }
 
 static void

@@ -136,5 +136,8 @@ void bk_writer_schedule_lac(struct bk_writer *w);
  * before bk_writer_close() has been called, or while adds or a metadata update
  * are pending. */
 void bk_writer_close_step(struct bk_writer *w);
+/* Abandon the pending adds, try to close the ledger at the last acknowledged
+ * entry, and then fail with EOUTCOME. No metadata update may be pending. */
+void bk_writer_give_up(struct bk_writer *w);
 
 #endif

@@ -7,7 +7,8 @@
  * accepts entries past the end of a closed ledger. The writer therefore reads
  * the metadata after connecting. If the ledger is still open, no recovery has
  * begun yet, and any later recovery will fence the bookie that is now
- * connected.
+ * connected. The same holds for a bookie that has restarted with a new disk, so
+ * the writer may ask it to accept adds for a ledger in limbo (BK_REQ_VERIFIES).
  *
  * A read that fails is repeated at the next tick, until the add times out.
  */
