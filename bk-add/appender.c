@@ -57,6 +57,10 @@ struct appender {
 	 * in `pending` of the next item to send. */
 	uint64_t sent;
 	int64_t ledger_id; /* The ledger of the last entry sent, or -1. */
+	/* True while the entries that a fenced ledger lacks are being sent
+	 * again. A new ledger that the input needs for its next entry is
+	 * deferred until then. */
+	bool rewound, roll_deferred;
 
 	bk_done_cb *closed; /* The callback of appender_close(), or NULL. */
 	void *closed_arg;
@@ -113,6 +117,7 @@ drop_sink(struct appender *a)
 {
 	sink_free(a->sink);
 	a->sink = NULL;
+	a->rewound = false;
 	bk_ingest_stall(a->feed, true);
 }
 
@@ -153,14 +158,14 @@ on_sink_closed(void *arg, enum bk_status status)
 	}
 }
 
-/* Close the sink if appender_close() has been called. With --wait, delay that
- * until all entries are acknowledged, because a failure before then requires
- * sending them again. */
+/* Close the sink if appender_close() has been called. For a named log, delay
+ * that until all entries are acknowledged, because they may have to be sent
+ * again. */
 static void
 close_if_due(struct appender *a)
 {
 	if (a->closed == NULL || a->close_sent || a->state == OPENING ||
-	    (a->state == WRITING && a->o->wait != 0 && !is_all_stored(a)))
+	    (a->state == WRITING && a->o->is_name && !is_all_stored(a)))
 		return;
 	if (a->sink == NULL) {
 		report_closed(a, a->status);
@@ -317,13 +322,22 @@ appender_store_failed(void *arg, enum bk_status status)
 
 /* The functions below send entries and receive the events of the sink. */
 
+static bool
+needs_ledger(const struct appender *a)
+{
+	return (a->tracker != NULL && a->tracker->needs_ledger(a->input));
+}
+
 static int
 send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
     int64_t *entry_id)
 {
 	assert(a->state == WRITING && a->sink != NULL);
-	if (a->tracker != NULL && a->tracker->needs_ledger(a->input))
+	a->rewound &= a->sent < bk_pending_pushed(a->pending);
+	if (!a->rewound && (a->roll_deferred || needs_ledger(a))) {
+		a->roll_deferred = false;
 		sink_roll(a->sink);
+	}
 	if (sink_add(a->sink, payload, ledger_id, entry_id) == -1)
 		return (-1);
 	/* A new ledger id means that the log has rolled over. A rollover
@@ -353,7 +367,7 @@ appender_extend(struct appender *a, struct bk_payloads *more)
 	a->sent += more->count;
 }
 
-/* Resend the entries that were not stored before the log was reopened, and then
+/* Resend the entries that were not stored in the previous ledger, and then
  * continue reading the input. */
 static void
 on_writable(void *arg)
@@ -405,6 +419,15 @@ on_acked(void *arg, int64_t ledger_id, int64_t entry_id)
 	close_if_due(a);
 }
 
+static void
+on_rewind(void *arg)
+{
+	struct appender *a = arg;
+
+	a->sent = bk_pending_popped(a->pending);
+	a->rewound = true;
+}
+
 static enum bk_status
 describe(void *arg, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
@@ -415,6 +438,7 @@ describe(void *arg, const struct bk_ledger_meta *previous,
 	if (status != BK_OK || a->tracker == NULL ||
 	    (a->state == OPENING && is_all_stored(a)))
 		return (status);
+	a->roll_deferred |= a->rewound && needs_ledger(a);
 	return (a->tracker->describe(a->input, previous, next));
 }
 
@@ -475,6 +499,7 @@ open_sink(struct appender *a)
 	    .acked = on_acked,
 	    .writable = on_writable,
 	    .failed = on_sink_failed,
+	    .rewind = on_rewind,
 	    .describe = describe,
 	};
 	char lock_owner[BK_LOCK_OWNER_SIZE];

@@ -371,7 +371,8 @@ options_parse(struct options *o, int argc, char **argv)
 	o->wait = given.follow && given.wait == NULL ? BK_FOREVER :
 						       bk_opt_wait(given.wait);
 	parse_resume(o);
-	o->feed.keep |= o->wait != 0 || given.resume || given.follow;
+	/* The entries in flight may have to be sent to the log's next ledger. */
+	o->feed.keep |= o->is_name;
 	o->fence = given.fence;
 	o->dry_run = given.dry_run;
 	o->roll_size = given.roll_size;

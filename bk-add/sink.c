@@ -75,6 +75,14 @@ on_replaced(void *arg, const char *lost, enum bk_status why, const char *spare,
 	    why, spare, entry);
 }
 
+static void
+on_rewind(void *arg)
+{
+	struct sink *k = arg;
+
+	k->events.rewind(k->arg);
+}
+
 static enum bk_status
 describe(void *arg, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
@@ -86,6 +94,7 @@ describe(void *arg, const struct bk_ledger_meta *previous,
 
 static const struct bk_named_log_events name_events = {
     .describe = describe,
+    .rewind = on_rewind,
     .acked = on_ledger_acked,
     .writable = on_writable,
     .failed = on_failed,

@@ -22,6 +22,9 @@ struct sink_events {
 	void (*writable)(void *arg);
 	/* The writer has failed and stores no more entries. */
 	void (*failed)(void *arg, enum bk_status status);
+	/* The unacknowledged entries must be added again; see struct
+	 * bk_named_log_events. */
+	void (*rewind)(void *arg);
 	/* Sets the custom metadata of each new ledger of a named log; see
 	 * struct bk_named_log_events. */
 	enum bk_status (*describe)(void *arg,

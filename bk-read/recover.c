@@ -18,8 +18,8 @@ recover_last(struct reading *r, const struct ledger_list *p)
 	if (!r->o->recover || p->n == 0)
 		return (BK_OK);
 	do
-		status = bk_recover(&r->s->client, p->items[p->n - 1].ledger_id,
-		    r->walk.password, NULL, NULL);
+		status = bk_recover_and_stop(&r->s->client,
+		    p->items[p->n - 1].ledger_id, r->walk.password, NULL, NULL);
 	while (reading_retry(r, status));
 	return (status);
 }

@@ -55,7 +55,7 @@ close_ledger(struct bk_session *s, int64_t id)
 		bk_ledger_meta_fini(&m);
 		return (EX_OK);
 	}
-	status = bk_recover(&s->client, id,
+	status = bk_recover_and_stop(&s->client, id,
 	    opt.has_password ? &opt.password : NULL, &last, &length);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));

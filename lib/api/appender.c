@@ -41,6 +41,19 @@ linger(struct bk_appender *a)
 		send_queue(a);
 }
 
+/* Drop the copies of the `n` oldest entries in flight. */
+static void
+drop_copies(struct bk_appender *a, uint64_t n)
+{
+	const uint8_t *head = bk_buf_head(&a->in_flight);
+	size_t len = 0;
+	uint32_t size;
+
+	for (; n > 0; n--, len += sizeof(size) + size)
+		memcpy(&size, head + len, sizeof(size));
+	bk_buf_consume(&a->in_flight, len);
+}
+
 void
 bk_api_appender_durable(struct bk_appender *a, uint64_t ticket)
 {
@@ -49,13 +62,17 @@ bk_api_appender_durable(struct bk_appender *a, uint64_t ticket)
 	if (a->failure != BK_OK)
 		return;
 	assert(ticket >= a->durable && ticket <= a->sent);
+	if (a->log != NULL)
+		drop_copies(a, ticket - a->durable);
 	(void)pthread_mutex_lock(&a->c->lock);
 	a->durable = ticket;
 	lingers = a->is_prompt && a->nspans > 0 && ticket == a->submitted;
 	a->is_expected = lingers;
 	unlock_and_notify(a);
-	if (ticket == a->sent)
+	if (ticket == a->sent) {
 		a->idle_since = bk_clock_now();
+		bk_event_signal(&a->progress);
+	}
 	if (lingers)
 		linger(a);
 }
@@ -74,6 +91,34 @@ bk_api_appender_fail(struct bk_appender *a, int outcome, const char *why)
 		    bk_api_fail(a->why, outcome, "%s: %s", a->name, why);
 	unlock_and_notify(a);
 	bk_event_signal(&a->progress);
+}
+
+void
+bk_api_appender_rewind(void *appender)
+{
+	struct bk_appender *a = appender;
+
+	if (bk_buf_put(&a->in_flight, bk_buf_head(&a->sending),
+		bk_buf_len(&a->sending)) == -1) {
+		bk_api_appender_fail(a, BK_UNKNOWN, strerror(errno));
+		return;
+	}
+	bk_buf_fini(&a->sending);
+	a->sending = a->in_flight;
+	bk_buf_init(&a->in_flight);
+	a->is_blocked = true;
+	(void)pthread_mutex_lock(&a->c->lock);
+	if (a->failure == BK_OK)
+		a->sent = a->durable;
+	(void)pthread_mutex_unlock(&a->c->lock);
+}
+
+/* Return the number of bytes that `n` consecutive entries occupy in a queue. */
+static size_t
+queued_size(const struct bk_bytes *items, size_t n)
+{
+	return ((size_t)(items[n - 1].data - items[0].data) + sizeof(uint32_t) +
+	    items[n - 1].len);
 }
 
 /* Make room for a span first, because an added entry cannot be taken back. */
@@ -97,7 +142,10 @@ offer(struct bk_appender *a, const struct bk_bytes *items, size_t n)
 	struct bk_payloads more = {items, n, SIZE_MAX};
 	int64_t ledger = -1;
 
-	if (reserve_span(a) == -1 || a->sink->add(a, &more, &ledger) == -1) {
+	if (reserve_span(a) == -1 ||
+	    (a->log != NULL &&
+		bk_buf_reserve(&a->in_flight, queued_size(items, n)) == NULL) ||
+	    a->sink->add(a, &more, &ledger) == -1) {
 		/* After EPIPE, the sink reports its own failure. */
 		a->is_blocked = true;
 		if (errno != EAGAIN && errno != EPIPE)
@@ -111,6 +159,11 @@ offer(struct bk_appender *a, const struct bk_bytes *items, size_t n)
 		    (struct bk_api_span){ledger, a->sent + 1};
 		(void)pthread_mutex_unlock(&a->c->lock);
 	}
+	/* The space for the copy is reserved. */
+	if (a->log != NULL)
+		(void)bk_buf_put(&a->in_flight,
+		    items[0].data - sizeof(uint32_t),
+		    queued_size(items, more.count));
 	a->sent += more.count;
 	return (more.count);
 }
@@ -223,7 +276,9 @@ close_sink(struct bk_api_call *call)
 	enum bk_status status = BK_OK;
 	int result;
 
-	while (status == BK_OK && a->failure == BK_OK && a->sent < a->submitted)
+	/* A named log may need its entries again until they are durable. */
+	while (status == BK_OK && a->failure == BK_OK &&
+	    (a->log != NULL ? a->durable : a->sent) < a->submitted)
 		status = bk_event_wait(bk_loop_env(a->c->loop), &a->progress,
 		    BK_FOREVER);
 	status = a->sink->close(a);
@@ -253,6 +308,7 @@ free_appender(struct bk_appender *a)
 	bk_notifier_fini(&a->notifier);
 	bk_buf_fini(&a->queue);
 	bk_buf_fini(&a->sending);
+	bk_buf_fini(&a->in_flight);
 	free(a->spans);
 	free(a);
 }

@@ -58,6 +58,8 @@ struct bk_appender {
 	/* The other members belong to the connection's thread. */
 	uint64_t sent; /* The last ticket passed on; final after a failure. */
 	struct bk_buf sending;
+	/* For a named log, a copy of the entries that are sent but not durable. */
+	struct bk_buf in_flight;
 	int64_t idle_since;       /* When all entries last became durable. */
 	bool is_prompt;           /* The last entry came directly after that. */
 	bool is_blocked;          /* The sink has no room. */
@@ -81,6 +83,8 @@ int bk_api_appender_open(struct bk_api_call *call,
 /* The sink reports its events through these functions. */
 void bk_api_appender_writable(void *appender);
 void bk_api_appender_durable(struct bk_appender *a, uint64_t ticket);
+/* The entries in flight are not stored, and must be passed on again. */
+void bk_api_appender_rewind(void *appender);
 /* `outcome` is that of the entries in flight. Only the first failure counts. */
 void bk_api_appender_fail(struct bk_appender *a, int outcome, const char *why);
 

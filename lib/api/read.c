@@ -42,8 +42,8 @@ prepare(struct bk_api_call *call, unsigned flags, bool is_log,
 	if (result != BK_OK || (call->flags & BK_RECOVER) == 0)
 		return (result);
 	return (bk_api_report(call,
-	    bk_recover(&call->c->session->client, call->ledger, password_of(s),
-		NULL, NULL)));
+	    bk_recover_and_stop(&call->c->session->client, call->ledger,
+		password_of(s), NULL, NULL)));
 }
 
 /* Pass on an event other than an entry. All but a loss end the stream. */

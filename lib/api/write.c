@@ -214,6 +214,7 @@ open_log(struct bk_api_call *call, struct bk_appender *a)
 	    .writable = bk_api_appender_writable,
 	    .failed = on_failed,
 	    .replaced = on_replaced,
+	    .rewind = bk_api_appender_rewind,
 	};
 	struct bk_named_log_params p = {
 	    .name = a->name,

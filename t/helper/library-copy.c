@@ -5,6 +5,7 @@
  *	library-copy create [SETTINGS]	write a new ledger, and print its id
  *	library-copy abandon [SETTINGS]	the same, but leave the ledger open
  *	library-copy recover ID [SETTINGS]	recover a ledger, and print it
+ *	library-copy write NAME	append to a named log
  *	library-copy publish TOPIC
  *	library-copy receive TOPIC SUBSCRIBER COUNT
  *
@@ -82,6 +83,16 @@ recover(int64_t ledger, const char *settings)
 }
 
 static void
+write_log(const char *name)
+{
+	struct bk_appender *appender;
+
+	check(bk_write_log(cluster, name, 0, NULL, &appender));
+	append_lines(appender);
+	check(bk_appender_close(appender));
+}
+
+static void
 publish(const char *topic)
 {
 	struct bk_appender *appender;
@@ -116,6 +127,8 @@ main(int argc, char **argv)
 		create(argv[2], strcmp(command, "abandon") == 0);
 	else if (strcmp(command, "recover") == 0 && argc >= 3)
 		recover(atoll(argv[2]), argv[3]);
+	else if (strcmp(command, "write") == 0 && argc == 3)
+		write_log(argv[2]);
 	else if (strcmp(command, "publish") == 0 && argc == 3)
 		publish(argv[2]);
 	else if (strcmp(command, "receive") == 0 && argc == 5)

@@ -20,6 +20,7 @@
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/permission.h"
+#include "meta/chain/chain.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -58,7 +59,15 @@ reset(struct bk_recovery *rec)
 	rec->failure = BK_OK;
 }
 
-/* Check the password, then change an open ledger to IN_RECOVERY. */
+static bool
+lacks_stop_key(const struct bk_recovery *rec, const struct bk_ledger_meta *m)
+{
+	return (rec->stop && bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL &&
+	    bk_ledger_meta_custom(m, BK_STOP_KEY) == NULL);
+}
+
+/* Check the password, then change an open ledger to IN_RECOVERY. The request to
+ * stop its writer is recorded even if a repair has begun the recovery. */
 static enum bk_update
 mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
@@ -67,8 +76,15 @@ mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	*status = bk_ledger_keys_derive(m, rec->password, &rec->ledger);
 	if (*status != BK_OK)
 		return (BK_UPDATE_STOP);
-	if (m->state != BK_LEDGER_OPEN || !rec->permitted || rec->check_only)
+	if (m->state == BK_LEDGER_CLOSED || !rec->permitted ||
+	    rec->check_only ||
+	    (m->state != BK_LEDGER_OPEN && !lacks_stop_key(rec, m)))
 		return (BK_UPDATE_DONE);
+	if (lacks_stop_key(rec, m) &&
+	    bk_ledger_meta_set_custom(m, BK_STOP_KEY, "1", 1) != 0) {
+		*status = BK_ENOMEM;
+		return (BK_UPDATE_STOP);
+	}
 	m->state = BK_LEDGER_IN_RECOVERY;
 	return (BK_UPDATE_WRITE);
 }
@@ -246,10 +262,25 @@ bk_recover(struct bk_client *c, int64_t ledger_id,
 }
 
 enum bk_status
+bk_recover_and_stop(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, int64_t *last_entry, int64_t *length)
+{
+	struct bk_recovery rec = {.c = c,
+	    .ledger_id = ledger_id,
+	    .password = password,
+	    .stop = true};
+
+	return (recover(&rec, last_entry, length));
+}
+
+enum bk_status
 bk_recover_lossy(struct bk_client *c, int64_t ledger_id, int64_t *last_entry,
     int64_t *length)
 {
-	struct bk_recovery rec = {.c = c, .ledger_id = ledger_id, .lose = true};
+	struct bk_recovery rec = {.c = c,
+	    .ledger_id = ledger_id,
+	    .lose = true,
+	    .stop = true};
 
 	return (recover(&rec, last_entry, length));
 }

@@ -27,8 +27,14 @@
  */
 enum bk_status bk_recover(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, int64_t *last_entry, int64_t *length);
+/* Like bk_recover(), for a user's request to close the ledger. The writer of a
+ * named log continues in a new ledger after bk_recover(), but fails after this
+ * call, which adds BK_STOP_KEY to the ledger's custom metadata. */
+#define BK_STOP_KEY "bk.stop"
+enum bk_status bk_recover_and_stop(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, int64_t *last_entry, int64_t *length);
 /*
- * Like bk_recover(), but accept data loss in two cases. A bookie that is
+ * Like bk_recover_and_stop(), but accept data loss in two cases. A bookie that is
  * unregistered and does not respond counts as empty, so entries that only it
  * had are lost. An entry that is damaged in every replica is skipped. The
  * ledger is closed at the last readable entry. If either case occurred, that

@@ -53,6 +53,7 @@ struct bk_recovery {
 	int64_t ledger_id;
 	const struct bk_password *password;
 	bool lose;       /* accept data loss; see bk_recover_lossy() */
+	bool stop;       /* see bk_recover_and_stop() */
 	bool check_only; /* see bk_recover_check() */
 	/* true once the bookies have agreed to the recovery, or need not be
 	 * asked */

@@ -58,6 +58,12 @@ struct bk_named_log_events {
 	void (*failed)(void *arg, enum bk_status status);
 	void (*replaced)(void *arg, const char *lost, enum bk_status why,
 	    const char *spare, int64_t entry);
+	/* Reports that a repair has closed the ledger, and that none of the
+	 * entries that are still unacknowledged is stored. The caller adds them
+	 * again after writable(), so it must not close the writer while any
+	 * entry is unacknowledged. The callback must not call the writer's
+	 * functions. If it is NULL, the writer fails with EFENCED instead. */
+	void (*rewind)(void *arg);
 	/*
 	 * Supplies custom metadata for a ledger that is about to be created, by
 	 * calling bk_ledger_meta_set_custom() on `next`. May be NULL.

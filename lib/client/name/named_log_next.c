@@ -28,7 +28,8 @@
 
 /*
  * Return whether to retry a failed step of a rollover. Only automatic rollovers
- * are retried, and only after errors that an outage can cause.
+ * and those that a repair has forced are retried, and only after errors that an
+ * outage can cause.
  *
  * Retrying ends once an add has been blocked for add_timeout. If too few
  * bookies are writable for an ack quorum, the limit is replace_timeout instead,
@@ -41,19 +42,17 @@ may_retry(const struct bk_named_log_writer *w, enum bk_status status)
 	bool no_quorum = status == BK_ENOTENOUGH &&
 	    c->writable < w->ledger_params.ack_quorum;
 
-	if (w->cause != ROLL_AUTOMATIC || w->closing)
+	if ((w->cause != ROLL_AUTOMATIC && !w->was_fenced) || w->closing)
 		return (false);
 	if (w->add_waits &&
 	    bk_now(c->env) - w->waits_since >=
 		(no_quorum ? c->replace_timeout : c->add_timeout))
 		return (false);
-	return (bk_response_lost(status) || status == BK_ENOTENOUGH ||
-	    status == BK_EUNDECIDED);
+	return (bk_named_log_is_outage(status));
 }
 
-/* If the step that gave *status is to be repeated, wait and return true. */
-static bool
-retry(const struct bk_named_log_writer *w, enum bk_status *status)
+bool
+bk_named_log_retry(const struct bk_named_log_writer *w, enum bk_status *status)
 {
 	return (may_retry(w, *status) &&
 	    (*status = bk_sleep(w->client->env, RETRY_DELAY)) == BK_OK);
@@ -79,16 +78,20 @@ writer_writable(void *arg)
 }
 
 /* Handle the failure of the current ledger's writer. If that ledger is
- * accepting entries, fail the named log's writer too. If the ledger is being
- * closed or appended to the log, only record the error, because
- * that operation reports it. */
+ * accepting entries, fail the named log's writer too, unless a repair may have
+ * fenced the ledger. If the ledger is being closed or appended to the log, only
+ * record the error, because that operation reports it. */
 static void
 writer_failed(void *arg, enum bk_status status)
 {
 	struct bk_named_log_writer *w = arg;
 
 	w->writer_status = status;
-	if (bk_named_log_has_ledger(w))
+	if (!bk_named_log_has_ledger(w))
+		return;
+	if (bk_named_log_is_fence(status))
+		bk_named_log_next_ledger(w, ROLL_AUTOMATIC);
+	else
 		bk_named_log_fail(w, status);
 }
 
@@ -171,6 +174,9 @@ create_ledger(struct bk_named_log_writer *w)
 	(void)bk_named_log_choose_quorum(w);
 	p = w->ledger_params;
 	p.query_space = true;
+	/* The writer would have continued without the missing bookies if the
+	 * repair had left its ledger open. */
+	p.allow_degraded |= w->was_fenced;
 	if (w->step != OPENING && w->has_previous)
 		p.previous = &w->previous;
 	w->writer_status = BK_OK;
@@ -200,13 +206,13 @@ append_ledger(struct bk_named_log_writer *w)
 		(void)bk_writer_meta(w->writer, &version);
 		status = bk_writer_lock_append(w->lock,
 		    bk_writer_ledger(w->writer), version);
-	} while (retry(w, &status));
+	} while (bk_named_log_retry(w, &status));
 	if (status != BK_OK || (status = w->writer_status) != BK_OK)
 		return (status);
 	bk_named_log_use_settings(w, &bk_writer_lock_chain(w->lock)->chain);
 	bk_named_log_reset_meters(w);
 	w->step = WRITING;
-	w->add_waits = false;
+	w->add_waits = w->was_fenced = false;
 	bk_named_log_trim(w);
 	return (BK_OK);
 }
@@ -273,12 +279,15 @@ retire_ledger(struct bk_named_log_writer *w)
 		w->has_previous = bk_ledger_meta_copy(&w->previous,
 				      bk_writer_meta(w->writer, NULL)) == 0;
 		status = w->has_previous ? BK_OK : BK_ENOMEM;
+	} else if (bk_named_log_is_fence(status)) {
+		if ((status = bk_named_log_settle_fenced(w, status)) != BK_OK)
+			return (status);
 	} else if (bk_writer_lac(w->writer) != bk_writer_pushed(w->writer)) {
 		return (status);
 	}
 	bk_writer_free(w->writer);
 	w->writer = NULL;
-	while (retry(w, &status))
+	while (bk_named_log_retry(w, &status))
 		status = recover_last(w);
 	return (status);
 }
@@ -305,7 +314,7 @@ append_placeholder(struct bk_named_log_writer *w)
 		return (status);
 	do
 		status = bk_writer_lock_append(w->lock, id, 0);
-	while (retry(w, &status));
+	while (bk_named_log_retry(w, &status));
 	return (status == BK_OK ? recover_last(w) : status);
 }
 
@@ -319,6 +328,8 @@ roll_once(struct bk_named_log_writer *w)
 	assert(w->step == ROLLING);
 	if (w->writer != NULL && (status = retire_ledger(w)) != BK_OK)
 		return (status);
+	if (w->was_fenced && w->closing && !w->outdated)
+		return (BK_OK);
 	do {
 		status = create_ledger(w);
 		if (status == BK_ENOTENOUGH && !w->add_waits &&
@@ -330,7 +341,7 @@ roll_once(struct bk_named_log_writer *w)
 			}
 			status = create_ledger(w);
 		}
-	} while (retry(w, &status));
+	} while (bk_named_log_retry(w, &status));
 	return (status == BK_OK ? append_ledger(w) : status);
 }
 

@@ -233,13 +233,19 @@ bk_named_log_writer_chain_id(const struct bk_named_log_writer *w)
 	return (bk_writer_lock_chain_id(w->lock));
 }
 
-/* Return the errno for an add that arrives while no ledger accepts entries. */
-static int
-refuse_add(struct bk_named_log_writer *w)
+void
+bk_named_log_note_waiting_add(struct bk_named_log_writer *w)
 {
 	if (!w->add_waits)
 		w->waits_since = bk_now(w->client->env);
 	w->add_waits = true;
+}
+
+/* Return the errno for an add that arrives while no ledger accepts entries. */
+static int
+refuse_add(struct bk_named_log_writer *w)
+{
+	bk_named_log_note_waiting_add(w);
 	if (w->step == PAUSED)
 		bk_named_log_next_ledger(w, w->cause);
 	return (w->step == PROBING || w->step == ROLLING ? EAGAIN : EPIPE);
@@ -254,8 +260,12 @@ bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
 		errno = refuse_add(w);
 		return (-1);
 	}
-	if (bk_writer_add(w->writer, payload, len, entry_id) != 0)
+	if (bk_writer_add(w->writer, payload, len, entry_id) != 0) {
+		/* The ledger's writer has failed, but the log may continue. */
+		if (errno == EPIPE)
+			errno = EAGAIN;
 		return (-1);
+	}
 	*ledger_id = bk_writer_ledger(w->writer);
 	bk_named_log_count_entry(w, len);
 	return (0);
@@ -283,6 +293,16 @@ await_job(struct bk_named_log_writer *w, struct bk_fiber *const *job)
 	return (status);
 }
 
+static enum bk_status
+close_last_ledger(struct bk_named_log_writer *w)
+{
+	enum bk_status status = bk_writer_finish(w->writer);
+
+	if (bk_named_log_is_fence(status))
+		status = bk_named_log_settle_fenced(w, status);
+	return (status);
+}
+
 /* If the writer has failed, leave its ledger open and only release the writer
  * lock. The next writer then need not wait for this process to exit. */
 enum bk_status
@@ -300,7 +320,7 @@ bk_named_log_writer_close(struct bk_named_log_writer *w)
 	/* If the metadata store times out, releasing the lock would time out
 	 * too. The lock then ends with the metadata store session. */
 	if (status == BK_OK && w->writer != NULL &&
-	    bk_response_lost(status = bk_writer_finish(w->writer)))
+	    bk_response_lost(status = close_last_ledger(w)))
 		return (status);
 	released = bk_writer_lock_release(w->lock, status == BK_OK);
 	if (status == BK_OK)

@@ -1,6 +1,7 @@
 /*
  * named_log_writer_impl.h - the state of a named log's writer, shared by
- * named_log_writer.c, named_log_rollover.c and named_log_next.c.
+ * named_log_writer.c, named_log_rollover.c, named_log_next.c and
+ * named_log_fenced.c.
  */
 #ifndef BK_NAMED_LOG_WRITER_IMPL_H
 #define BK_NAMED_LOG_WRITER_IMPL_H
@@ -69,6 +70,8 @@ struct bk_named_log_writer {
 	struct bk_writer *writer; /* writer of the current ledger */
 	/* the error that `writer` has reported, or BK_OK */
 	enum bk_status writer_status;
+	/* true from when a repair has fenced a ledger until the next one exists */
+	bool was_fenced;
 	/* Metadata of the log's last closed ledger, for the describe()
 	 * callback. Valid only if has_previous is true. */
 	struct bk_ledger_meta previous;
@@ -109,6 +112,8 @@ struct bk_named_log_writer {
 /* Stop the writer with an error, and report that unless the writer is being
  * closed. The report may free the writer. */
 void bk_named_log_fail(struct bk_named_log_writer *w, enum bk_status status);
+/* Record that an entry is waiting for the next ledger. */
+void bk_named_log_note_waiting_add(struct bk_named_log_writer *w);
 /* Apply the log's retention policy in the background. */
 void bk_named_log_trim(struct bk_named_log_writer *w);
 
@@ -139,6 +144,32 @@ void bk_named_log_next_ledger(struct bk_named_log_writer *w,
 /* Select the quorum sizes of the next ledger, and return whether enough bookies
  * are writable for it. */
 bool bk_named_log_choose_quorum(struct bk_named_log_writer *w);
+/* If the step that gave *status is to be repeated, wait and return true. */
+bool bk_named_log_retry(const struct bk_named_log_writer *w,
+    enum bk_status *status);
+
+/* The function below is in named_log_fenced.c. */
+
+/* Handle the failure of w->writer with `why`, a status for which
+ * bk_named_log_is_fence() is true. If a repair was the cause, close the ledger,
+ * report the outcome of every entry and return BK_OK. This blocks. */
+enum bk_status bk_named_log_settle_fenced(struct bk_named_log_writer *w,
+    enum bk_status why);
+
+/* Return whether a ledger's writer fails with this status after a recovery. */
+static inline bool
+bk_named_log_is_fence(enum bk_status status)
+{
+	return (status == BK_EFENCED || status == BK_ECLOSED);
+}
+
+/* Return whether an outage can make a step of a rollover fail in this way. */
+static inline bool
+bk_named_log_is_outage(enum bk_status status)
+{
+	return (bk_response_lost(status) || status == BK_ENOTENOUGH ||
+	    status == BK_EUNDECIDED);
+}
 
 static inline void
 bk_named_log_set_timer(struct bk_named_log_writer *w, int64_t delay)

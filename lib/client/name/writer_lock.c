@@ -328,7 +328,21 @@ bk_writer_lock_acquire(struct bk_client *c,
 	return (BK_OK);
 }
 
-/* The functions below append a ledger to the log and release the lock. */
+/* The functions below confirm the lock, append a ledger and release the lock. */
+
+enum bk_status
+bk_writer_lock_confirm(const struct bk_writer_lock *lock)
+{
+	struct bk_chain_snapshot at;
+	enum bk_status status =
+	    bk_node_sync(lock->tree->meta, lock->tree->root);
+
+	if (status == BK_OK)
+		status = bk_chain_read(lock->tree, lock->at.chain.id,
+		    BK_NO_WATCH, &at);
+	return (
+	    status == BK_OK && !still_owned(lock, &at) ? BK_EFENCED : status);
+}
 
 /* Try once to append a ledger. `next` is scratch space. */
 static enum bk_status

@@ -56,6 +56,9 @@ typedef void bk_writer_lock_settings_cb(void *arg,
 void bk_writer_lock_watch_settings(struct bk_writer_lock *lock,
     bk_writer_lock_settings_cb *cb, void *arg);
 
+/* Read the log's current metadata, blocking. Return BK_OK if the lock has not
+ * been taken away, and EFENCED if it has. */
+enum bk_status bk_writer_lock_confirm(const struct bk_writer_lock *lock);
 /* Append a ledger to the log's list of ledgers, blocking. The transaction fails
  * unless the ledger's metadata still has this version. Return EFENCED if
  * another writer has taken the lock. After ESTORE or ESESSION the outcome is

@@ -1,0 +1,31 @@
+/*
+ * fence-for-repair.c - usage: fence-for-repair LEDGER
+ *
+ * Recovers a ledger of $BK_CLUSTER as Apache's replication worker does, without
+ * notice to its writer and without a record of the reason.
+ */
+#include "client/ledger/recover.h"
+#include "tool/connect/session.h"
+
+#include <err.h>
+#include <stdlib.h>
+
+int
+main(int argc, char **argv)
+{
+	const struct bk_session_config config = {
+	    .cluster = getenv("BK_CLUSTER"),
+	    .bookies = true,
+	};
+	enum bk_status status;
+	struct bk_session *s;
+
+	if (argc != 2)
+		errx(1, "usage: fence-for-repair LEDGER");
+	if ((status = bk_session_open(&config, &s)) != BK_OK ||
+	    (status = bk_recover(&s->client, atoll(argv[1]), NULL, NULL,
+		 NULL)) != BK_OK)
+		errx(1, "%s", bk_status_text(status));
+	bk_session_close(s);
+	return (0);
+}
