@@ -56,7 +56,8 @@ repair_process_name(void)
 	char host[HOST_NAME_MAX + 1] = "";
 
 	(void)gethostname(host, sizeof(host));
-	(void)snprintf(text, sizeof(text), "%s pid %ld", host, (long)getpid());
+	(void)snprintf(text, sizeof(text), "%s" LEDGER_REPAIR_PID "%ld", host,
+	    (long)getpid());
 	return (text);
 }
 

@@ -6,7 +6,8 @@
  * - mark: Read the version of the ledger's under-replication mark. At the end,
  *   the mark is removed only if its version is unchanged, so a ledger that was
  *   marked again during the repair stays marked.
- * - lock: Take the ephemeral repair lock, waiting up to lock_wait for it.
+ * - lock: Take the ephemeral repair lock, waiting up to lock_wait for it. If
+ *   Apache's worker has it, wait only when a bookie must be replaced.
  * - check: Check all fragments against fresh metadata (replica_check.c).
  * - plan: Choose the bookies that receive the missing replicas of the next
  *   faulty fragment (ledger_repair_plan.c).
@@ -30,6 +31,8 @@
 
 #include <assert.h>
 #include <bsd/string.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define RECHECK_INTERVAL BK_SECOND
@@ -67,6 +70,25 @@ wait_for(struct ledger_repair *r, enum bk_status why, int64_t interval,
 	return (bk_sleep(r->c->env, MAX(MIN(interval, left), 0)));
 }
 
+static int64_t
+lock_wait_left(const struct ledger_repair *r)
+{
+	return (r->began + r->options.lock_wait - bk_now(r->c->env));
+}
+
+/* Return whether the repair may refill bookies although another process has the
+ * lock. Apache's worker never refills a bookie, and it holds the lock nearly all
+ * the time while it has no spare one. */
+static bool
+may_bypass_lock(const struct ledger_repair *r)
+{
+	char owner[BK_OWNER_MAX];
+
+	return (!r->options.lose &&
+	    bk_underrep_lock_owner(r->c->tree, r->ledger_id, owner) == BK_OK &&
+	    strstr(owner, LEDGER_REPAIR_PID) == NULL);
+}
+
 static enum bk_status
 take_lock(struct ledger_repair *r)
 {
@@ -83,7 +105,10 @@ take_lock(struct ledger_repair *r)
 		if (status != BK_OK && status != BK_ENONODE)
 			return (status);
 		status = bk_underrep_lock(tree, r->ledger_id, r->options.who);
-		left = r->began + r->options.lock_wait - bk_now(r->c->env);
+		r->locked = status == BK_OK;
+		if (status == BK_EHELD && may_bypass_lock(r))
+			return (BK_OK);
+		left = lock_wait_left(r);
 	} while (status == BK_EHELD && left > 0 &&
 	    (status = wait_for(r, BK_EHELD, RECHECK_INTERVAL / 4, left)) ==
 		BK_OK);
@@ -109,7 +134,7 @@ start_round(struct ledger_repair *r)
 	end_round(r);
 	r->at = 0;
 	r->copied = r->must_close = r->unresponsive = r->retry_spare = false;
-	r->open_member_lost = false;
+	r->open_member_lost = r->needs_lock = false;
 	r->failure = BK_OK;
 	(void)bk_ledger_path(r->c->tree, r->ledger_id, path);
 	if ((status = bk_node_sync(r->c->tree->meta, path)) != BK_OK ||
@@ -162,6 +187,25 @@ copy_fragment(struct ledger_repair *r)
 	return (false);
 }
 
+/* Without the lock, keep only the part of the plan that changes no metadata.
+ * Return whether anything is left to copy. */
+static bool
+restrict_plan(struct ledger_repair *r)
+{
+	bool any = false;
+
+	for (int i = 0; i < r->found->quorum.ensemble_size; i++) {
+		if (r->targets[i] != NULL && !r->locked &&
+		    strcmp(r->targets[i], ledger_repair_member(r, i)) != 0) {
+			free(r->targets[i]);
+			r->targets[i] = NULL;
+			r->needs_lock = true;
+		}
+		any = any || r->targets[i] != NULL;
+	}
+	return (any);
+}
+
 /* Repair each faulty fragment. Only an error that ends the whole repair is
  * returned; others are stored in r->failure. */
 static enum bk_status
@@ -170,9 +214,11 @@ repair_fragments(struct ledger_repair *r)
 	enum bk_status status = BK_OK;
 
 	for (; status == BK_OK && r->at < r->found->nfragments; r->at++) {
-		if (ledger_repair_plan(r) && copy_fragment(r) &&
-		    (status = bk_underrep_check_lock(r->c->tree,
-			 r->ledger_id)) == BK_OK)
+		if (ledger_repair_plan(r) && restrict_plan(r) &&
+		    copy_fragment(r) &&
+		    (!r->locked ||
+			(status = bk_underrep_check_lock(r->c->tree,
+			     r->ledger_id)) == BK_OK))
 			ledger_repair_write(r);
 		bk_runs_fini(&r->copy.lost);
 		if (status == BK_OK)
@@ -253,6 +299,10 @@ conclude_round(struct ledger_repair *r)
 	if (closing || (r->unresponsive && left > 0))
 		return (wait_for(r, closing ? BK_ENOTCLOSED : BK_EUNREACHABLE,
 		    RECHECK_INTERVAL, left));
+	if (r->needs_lock)
+		return ((left = lock_wait_left(r)) > 0 ?
+			wait_for(r, BK_EHELD, RECHECK_INTERVAL, left) :
+			BK_EHELD);
 	return (wait_for_spare(r));
 }
 
@@ -265,14 +315,15 @@ run_rounds(struct ledger_repair *r)
 		if (r->rounds > ROUNDS_MAX)
 			return (BK_EIO);
 		if ((status = repair_fragments(r)) != BK_OK ||
-		    (status = conclude_round(r)) != BK_OK)
+		    (status = conclude_round(r)) != BK_OK ||
+		    (!r->locked && (status = take_lock(r)) != BK_OK))
 			return (status);
 	}
 	return (status == BK_ENOLEDGER ? BK_OK : status);
 }
 
 static enum bk_status
-repair_locked(struct ledger_repair *r)
+repair_and_unmark(struct ledger_repair *r)
 {
 	enum bk_status status = run_rounds(r);
 
@@ -303,11 +354,11 @@ ledger_repair_run(struct bk_client *c, int64_t ledger_id,
 
 	bk_client_defaults(c);
 	*result = (struct ledger_repair_result){.entry = -1, .running = &r};
-	if ((status = take_lock(&r)) == BK_OK) {
-		status = repair_locked(&r);
-		/* After a failure, the lock ends with the session. */
+	if ((status = take_lock(&r)) == BK_OK)
+		status = repair_and_unmark(&r);
+	/* After a failure, the lock ends with the session. */
+	if (r.locked)
 		(void)bk_underrep_unlock(c->tree, ledger_id);
-	}
 	/* Even a cancelled request for the lock may have been granted. */
 	if (bk_fiber_cancelled())
 		bk_underrep_abandon(c->tree, ledger_id);

@@ -4,13 +4,15 @@
  * It is safe to repeat a repair, to start two at once, to run one beside
  * Apache's replication workers, and to kill one at any moment.
  *
- * A repair holds the ledger's repair lock throughout. For each fragment
+ * A repair holds the ledger's repair lock. For each fragment
  * with faulty ensemble members (bookies), it reads every missing entry from an
  * intact replica and verifies its digest. It writes the entry unchanged to the
  * member that lacks it, or to a spare bookie if the member is lost. Once all
  * entries are durable, the repair confirms that it still holds the lock. It
  * then puts the spare bookies into the ensemble with a compare-and-set. The
- * ledger is then checked again.
+ * ledger is then checked again. While Apache's worker has the lock, the repair
+ * still copies entries to the members that lack them, because that changes no
+ * metadata.
  *
  * The bookies of an open ledger's last fragment get their missing entries in the
  * same way, which does not disturb the writer. The ledger must be closed,
@@ -25,6 +27,9 @@
 #include "bk-ledger/repair/replica_check.h"
 
 #define LEDGER_REPAIR_GRACE (30 * BK_SECOND)
+/* Separates the host from the process id in the name of a lock owner. Apache's
+ * workers store only the host. */
+#define LEDGER_REPAIR_PID " pid "
 
 struct ledger_repair_options {
 	struct replica_check_options check;
@@ -37,7 +42,8 @@ struct ledger_repair_options {
 	/* If true, an unresponsive bookie is not replaced even after `grace`. */
 	bool keep_unresponsive;
 	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
-	/* The name of this process, stored in the repair lock. */
+	/* The name of this process, stored in the repair lock. It must contain
+	 * LEDGER_REPAIR_PID. */
 	const char *who;
 	/* If true, entries without any replica are recorded as lost and
 	 * skipped. */

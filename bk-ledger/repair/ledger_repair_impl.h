@@ -24,6 +24,7 @@ struct ledger_repair {
 	/* Missing entries up to this id have been copied once. A bookie that
 	 * still lacks one of them is replaced. */
 	int64_t refilled;
+	bool locked; /* This repair has taken the repair lock. */
 	bool marked;
 	int32_t mark_version;
 	/* One bit for each reason already passed to events->waiting, so that no
@@ -47,6 +48,8 @@ struct ledger_repair {
 	/* A bookie of the open fragment is lost, which justifies fencing even a
 	 * writer that is adding entries. */
 	bool open_member_lost;
+	/* A bookie was not replaced, because that requires the repair lock. */
+	bool needs_lock;
 	bool unresponsive; /* A registered bookie does not respond. */
 	/* A write to a target bookie failed, so the repair tries again with
 	 * another spare bookie. */

@@ -146,14 +146,14 @@ static void
 start_service(struct world *w, struct service *s)
 {
 	static const struct auditor_options options = {
-	    .who = "test",
+	    .who = "test pid 1",
 	    .delay = 20 * BK_SECOND,
 	    .audit_interval = 86400 * BK_SECOND,
 	    .check_interval = 7 * 86400 * BK_SECOND,
 	    .wall = wall,
 	};
 	struct repair_worker_options work = {
-	    .replicate = {.grace = 5 * BK_SECOND, .who = "test"},
+	    .replicate = {.grace = 5 * BK_SECOND, .who = "test pid 1"},
 	    .jobs = 2,
 	    .interval = 5 * BK_SECOND,
 	    .wall = wall,

@@ -112,7 +112,7 @@ setup(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries,
 	w->options = (struct ledger_repair_options){
 	    .grace = 5 * BK_SECOND,
 	    .lock_wait = MINUTE,
-	    .who = "test",
+	    .who = "test pid 1",
 	};
 }
 
@@ -417,12 +417,51 @@ test_concurrent_repairs(void)
 	ok(w.one.fragment_repaired == 0 || w.two.fragment_repaired == 0,
 	    "only one of them copies entries");
 	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
-	w.options.lock_wait = 0;
-	mem_put(w.c->store, LOCK, "bookieId: \"java\"\n");
-	is_int(run(&w, &w.one), BK_EHELD,
-	    "a lock held by a Java worker is respected");
-	mem_remove(w.c->store, LOCK);
 	teardown(&w, "two at once");
+}
+
+static void
+drop_entries(struct world *w, int bookie, int64_t first, int64_t last)
+{
+	for (int64_t e = first; e <= last; e++)
+		(void)sim_bookie_drop(w->c->bookies[bookie], w->a.ledger_id, e);
+}
+
+static void
+test_apache_lock(void)
+{
+	struct world w;
+	int dead;
+
+	tap_case("Apache's repair lock prevents a replacement, but no refill");
+	setup(&w, 4, 3, 3, 2, 200, true);
+	is_int(run(&w, &w.one), BK_OK, "the ledger is healthy");
+	w.options.lock_wait = 0;
+	drop_entries(&w, sim_writer_member(&w.a, 0), 50, 149);
+	mark(&w);
+	mem_put(w.c->store, LOCK, "bookieId: \"other pid 2\"\n");
+	is_int(run(&w, &w.one), BK_EHELD,
+	    "another bk-ledger is left to refill");
+	mem_remove(w.c->store, LOCK);
+	mem_put(w.c->store, LOCK, "bookieId: \"java\"\n");
+	is_int(run(&w, &w.one), BK_OK, "the refill does not wait for Apache");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	ok(!is_marked(&w), "the mark is gone");
+
+	dead = sim_writer_member(&w.a, 1);
+	sim_cluster_kill(w.c, dead, false, true);
+	sim_cluster_advance(w.c, BK_SECOND);
+	is_int(run(&w, &w.one), BK_EHELD, "a replacement needs the lock");
+	ok(is_member(&w, dead) && w.one.result.copied == 0,
+	    "nothing is copied to a spare bookie without the lock");
+	w.options.lock_wait = MINUTE;
+	start(&w, &w.one);
+	sim_cluster_advance(w.c, 5 * BK_SECOND);
+	mem_remove(w.c->store, LOCK);
+	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
+	ok(w.one.ended && w.one.status == BK_OK && !is_member(&w, dead),
+	    "the bookie is replaced once the lock is free");
+	teardown(&w, "Apache's lock");
 }
 
 static void
@@ -750,6 +789,7 @@ main(void)
 	test_open_ledger(true);
 	test_open_ledger(false);
 	test_concurrent_repairs();
+	test_apache_lock();
 	test_killed_repair();
 	test_lost_lock();
 	test_no_spare();
