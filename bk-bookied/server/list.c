@@ -25,14 +25,16 @@ encode(struct bk_availability *a, const struct store_run *runs, size_t n)
 	return (0);
 }
 
+/* The list of a ledger in limbo is sent with an error status, so that no client
+ * concludes that the other entries never existed. */
 static void
 respond_list(struct client *c, const struct bk_request *req,
-    const struct store_run *runs, size_t n)
+    enum bk_status status, const struct store_run *runs, size_t n)
 {
 	struct bk_availability entries;
 	struct bk_response resp;
 
-	bk_response_to(req, BK_OK, &resp);
+	bk_response_to(req, status == BK_OK ? BK_OK : BK_EIO, &resp);
 	if (encode(&entries, runs, n) == 0)
 		resp.body = bk_availability_finish(&entries);
 	if (resp.body.data != NULL) {
@@ -53,8 +55,8 @@ list_arrived(void *arg, enum bk_status status, const struct store_run *runs,
 	client_read_finished(c);
 	if (!client_can_respond(c))
 		;
-	else if (status == BK_OK)
-		respond_list(c, &l->req, runs, n);
+	else if (status == BK_OK || status == BK_EUNKNOWNSTATE)
+		respond_list(c, &l->req, status, runs, n);
 	else if (status == BK_ENOMEM)
 		respond_status(c, &l->req, BK_EIO, 0);
 	else

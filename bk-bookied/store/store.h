@@ -236,8 +236,8 @@ struct store_run {
 	int64_t first, last;
 };
 /* List a ledger's stored entries as ascending, disjoint ranges, which are valid
- * only during the callback. The status is BK_OK, BK_ENOLEDGER, BK_EIO (also for
- * a ledger in limbo) or BK_ENOMEM. cb is called later from the event loop, or
+ * only during the callback. The status is BK_OK, BK_ENOLEDGER, BK_EIO or
+ * BK_ENOMEM. For a ledger in limbo, BK_EUNKNOWNSTATE takes the place of BK_OK. cb is called later from the event loop, or
  * immediately if memory runs out. */
 typedef void store_list_cb(void *arg, enum bk_status status,
     const struct store_run *runs, size_t n);

@@ -29,6 +29,7 @@ struct list_job {
 	struct bk_buf sparse;
 	struct bk_zstd zstd;
 	bool is_damaged;
+	bool in_limbo; /* The ledger was in limbo when the listing began. */
 	/* Compaction replaced an entry log during the listing, so the listing
 	 * must be repeated. */
 	bool is_stale;
@@ -205,9 +206,11 @@ static void
 list_job_complete(void *arg)
 {
 	struct list_job *c = arg;
+	size_t n = c->status == BK_OK ? c->runs.n : 0;
 
-	c->cb(c->arg, c->status, c->runs.items,
-	    c->status == BK_OK ? c->runs.n : 0);
+	if (c->status == BK_OK && c->in_limbo)
+		c->status = BK_EUNKNOWNSTATE;
+	c->cb(c->arg, c->status, c->runs.items, n);
 	fileset_unref(c->set);
 	free(c->runs.items);
 	bk_buf_fini(&c->sparse);
@@ -254,10 +257,9 @@ begin(struct list_job *c)
 	const struct ledger *l = ledgers_find(s->ledgers, c->ledger_id);
 	uint32_t ref;
 
-	if (store_in_limbo(s, l))
-		return (BK_EIO);
+	c->in_limbo = store_in_limbo(s, l);
 	if (l == NULL || l->deleted)
-		return (BK_ENOLEDGER);
+		return (c->in_limbo ? BK_EUNKNOWNSTATE : BK_ENOLEDGER);
 	c->min_log = store_min_log(s, l);
 	ref = l->newest;
 	if (add_memtable(c, s->active, &ref) == -1)

@@ -49,12 +49,16 @@ static int64_t
 next_needed_at(const struct fragment_copy *p, int position, int64_t from)
 {
 	const struct bk_runs *missing = missing_at(p, position);
-	int64_t entry = missing != NULL ?
-	    bk_runs_next(missing, from) :
-	    bk_quorum_first_on(p->quorum, position, from,
-		p->config.fragment->last);
+	int64_t entry;
 
-	return (entry >= 0 ? entry : INT64_MAX);
+	do {
+		if (missing != NULL && (from = bk_runs_next(missing, from)) < 0)
+			return (INT64_MAX);
+		entry = from;
+		from = bk_quorum_first_on(p->quorum, position, entry,
+		    p->config.fragment->last);
+	} while (from > entry);
+	return (from >= 0 ? from : INT64_MAX);
 }
 
 int64_t

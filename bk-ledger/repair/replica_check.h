@@ -45,7 +45,9 @@ struct member_check {
 	/* True if the bookie lacks every entry that it should store in this
 	 * fragment. */
 	bool all;
-	struct bk_runs missing; /* The missing entries, unless `all` is set. */
+	/* The missing entries, unless `all` is set. If the ledger is striped, a
+	 * range also spans entries that belong on other bookies. */
+	struct bk_runs missing;
 	/* True if the fragment is open and the bookie reports that it may have
 	 * lost entries of the ledger. Until the ledger is closed, that bookie
 	 * accepts no new entries and cannot help a recovery to find the end. */

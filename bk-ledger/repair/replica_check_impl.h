@@ -8,6 +8,15 @@
 #include "client/ledger/replica_scan.h"
 #include "env/fiber.h"
 
+/* The search for the end of a run of absent entries; see replica_check_gap.c. */
+struct replica_check_gap {
+	int misses; /* Number of consecutive entries that were absent. */
+	bool searching;
+	size_t fragment_index;
+	int64_t step; /* The greatest distance to the next probe. */
+	int64_t end;  /* The gap ends before this entry. */
+};
+
 /* A bookie that appears in at least one ensemble of the ledger. */
 struct replica_check_bookie {
 	const char *id; /* Points into the ledger metadata. */
@@ -20,6 +29,9 @@ struct replica_check_bookie {
 	/* True if the bookie reports that it may have lost entries of the
 	 * ledger. */
 	bool in_limbo;
+	/* True if the bookie is in limbo and `have` holds the ids that it still
+	 * knows. The others are missing, but may have been acknowledged. */
+	bool listed_in_limbo;
 	/* True if the check reads all entries from this bookie, not just a
 	 * sample. */
 	bool reads_all;
@@ -31,6 +43,7 @@ struct replica_check_bookie {
 	/* The id of the first entry that the check may still have to read from
 	 * this bookie. */
 	int64_t next;
+	struct replica_check_gap gap;
 };
 
 struct replica_check {
@@ -100,6 +113,19 @@ int64_t replica_check_restart_delay(struct replica_check *k);
 /* Ask each bookie for the list of entries that it stores, and record the missing
  * entries. The call blocks. */
 enum bk_status replica_check_list(struct replica_check *k);
+
+/* The bookie at this ensemble position has no entry from `first` to `last`.
+ * Record those that it should store as missing. */
+void replica_check_record_gap(struct replica_check *k, size_t fragment_index,
+    int position, int64_t first, int64_t last);
+
+/* Count the result of a read, and set b->gap.searching if the following entries
+ * should be searched instead of being read one by one. */
+void replica_check_gap_note(struct replica_check_bookie *b, int64_t entry,
+    enum bk_status status);
+/* Advance b->next over the absent entries, and record them as missing. Return
+ * false if a read is pending. */
+bool replica_check_gap_search(struct replica_check_bookie *b);
 
 /* Read entries from all bookies, and record each entry that is missing or
  * corrupt. The call blocks. */

@@ -59,26 +59,25 @@ store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 	    bk_availability_read(resp->body, add_run, b) == 0);
 }
 
-/* The bookie's entry list omits the range [first, last]. Record as missing the
- * entries in that range that the bookie should store. */
-static void
-record_gap(struct replica_check *k, size_t fragment_index, int position,
-    int64_t first, int64_t last)
+void
+replica_check_record_gap(struct replica_check *k, size_t fragment_index,
+    int position, int64_t first, int64_t last)
 {
 	const struct check_result *r = k->result;
-	int64_t e;
 
-	if (r->quorum.write_quorum == r->quorum.ensemble_size &&
-	    r->lost.n == 0 && first <= last) {
-		replica_check_record_missing(k, fragment_index, position, first,
-		    last, FAULT_MISSING_ENTRIES);
-		return;
-	}
-	for (e = first; e <= last; e++)
-		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
-		    !bk_runs_contain(&r->lost, e))
+	while ((first = bk_runs_skip(&r->lost, first)) <= last) {
+		int64_t lost = bk_runs_next(&r->lost, first);
+		int64_t end = lost >= 0 ? MIN(lost - 1, last) : last;
+		int64_t own =
+		    bk_quorum_first_on(&r->quorum, position, first, end);
+
+		if (own >= 0)
 			replica_check_record_missing(k, fragment_index,
-			    position, e, e, FAULT_MISSING_ENTRIES);
+			    position, own,
+			    bk_quorum_last_on(&r->quorum, position, own, end),
+			    FAULT_MISSING_ENTRIES);
+		first = end + 1;
+	}
 }
 
 static void
@@ -93,13 +92,13 @@ compare(struct replica_check *k, size_t fragment_index, int position)
 	for (i = 0; i < have->n && have->run[i].first <= f->last; i++) {
 		if (have->run[i].last < at)
 			continue;
-		record_gap(k, fragment_index, position, at,
+		replica_check_record_gap(k, fragment_index, position, at,
 		    have->run[i].first - 1);
 		if (have->run[i].last >= f->last)
 			return;
 		at = have->run[i].last + 1;
 	}
-	record_gap(k, fragment_index, position, at, f->last);
+	replica_check_record_gap(k, fragment_index, position, at, f->last);
 }
 
 static void
@@ -115,10 +114,10 @@ compare_all(struct replica_check *k)
 			    replica_check_bookie_at(k, s, p);
 			struct member_check *m = &r->fragments[s].members[p];
 
-			if (b->listed)
+			if (b->listed || b->listed_in_limbo)
 				compare(k, s, p);
 			m->in_limbo = b->in_limbo && !r->fragments[s].closed;
-			if (m->in_limbo)
+			if (m->in_limbo && m->fault == FAULT_NONE)
 				m->fault = FAULT_LIMBO;
 		}
 	}
@@ -134,6 +133,9 @@ got_list(void *arg, const struct bk_response *resp)
 	b->unresponsive = resp->status == BK_EUNREACHABLE;
 	b->listed = !b->unresponsive && store_list(b, resp);
 	b->in_limbo = bk_lost_is_damage(resp->status);
+	b->listed_in_limbo = b->in_limbo &&
+	    (resp->present & BK_RESP_BODY) != 0 &&
+	    bk_availability_read(resp->body, add_run, b) == 0;
 	b->reads_all |= b->in_limbo || (!b->listed && k->options.exhaustive);
 	k->reconnecting |= resp->status == BK_EPROTO;
 }

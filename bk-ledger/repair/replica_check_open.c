@@ -109,6 +109,7 @@ replica_check_restart_delay(struct replica_check *k)
 	    k->restarts == RESTARTS_MAX)
 		return (0);
 	for (int p = 0; p < k->result->quorum.ensemble_size; p++)
-		missing = missing || f->members[p].missing.n > 0;
+		missing = missing ||
+		    (f->members[p].missing.n > 0 && !f->members[p].in_limbo);
 	return (missing ? RESTART_DELAY << k->restarts++ : 0);
 }

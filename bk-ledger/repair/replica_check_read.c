@@ -4,7 +4,8 @@
  * Normally, only the first and last entry that each bookie stores in a fragment
  * are read. A deep check reads all entries. All entries are also read from any
  * bookie that reports that it may have lost some, or that returns no entry list
- * and fails the sample. The bookies are read concurrently, each through its own
+ * and fails the sample, except those that its list or a search
+ * (replica_check_gap.c) shows to be missing. The bookies are read concurrently, each through its own
  * sequential reader (struct bk_scan).
  */
 #include "bk-ledger/repair/replica_check_impl.h"
@@ -56,6 +57,15 @@ next_entry(void *arg, int64_t from)
 	     i < r->nfragments && entry < 0; i++)
 		entry = next_in_fragment(b, &r->fragments[i], from);
 	return (entry);
+}
+
+/* Tell the scan which entry to read ahead. A search reads no entry ahead. */
+static int64_t
+predict(void *arg, int64_t from)
+{
+	const struct replica_check_bookie *b = arg;
+
+	return (b->gap.searching ? -1 : next_entry(arg, from));
 }
 
 static void
@@ -117,12 +127,29 @@ new_scan(struct replica_check_bookie *b)
 	    .bookie = b->id,
 	    .last = last_entry(k->result),
 	    .sample = !b->reads_all,
-	    .predict = next_entry,
+	    .predict = predict,
 	    .ready = scan_ready,
 	    .arg = b,
 	};
 
 	return (bk_scan_new(&config));
+}
+
+/* Count an intact entry, and return the id of the last entry that is now
+ * verified. A batch's checksum covers all its entries, unless they have digests
+ * that only a client can verify. */
+static int64_t
+accept_entry(struct replica_check_bookie *b, const struct bk_scan_result *r)
+{
+	struct check_result *c = b->check->result;
+	const struct bk_batch_header *h = r->batch;
+	int64_t first = r->entry->header.entry_id, last = first;
+
+	if (h != NULL && r->entry == r->stored && !b->check->options.deep &&
+	    h->last - h->first == h->count - 1)
+		last = MIN(h->last, last_entry(c));
+	c->entries += last - first + 1;
+	return (last);
 }
 
 /* Read entries from one bookie, and record each one that is missing or corrupt.
@@ -141,13 +168,20 @@ read_bookie(struct replica_check_bookie *b)
 			k->failure = BK_ENOMEM;
 			break;
 		}
+		if (b->gap.searching) {
+			if (!replica_check_gap_search(b))
+				return (false);
+			continue;
+		}
 		if ((r = bk_scan_get(b->scan, entry)) == NULL)
 			return (false);
 		if (r->status == BK_OK)
-			k->result->entries++;
+			entry = accept_entry(b, r);
 		else
 			record_error(b, entry, r->status);
 		b->next = entry + 1;
+		if (!b->listed && !b->listed_in_limbo)
+			replica_check_gap_note(b, entry, r->status);
 		if (r->status != BK_OK && !b->listed && !b->reads_all) {
 			/* Only reading can show which other entries this bookie
 			 * lacks. */

@@ -42,22 +42,31 @@ count_range(const struct bk_quorum *q, const struct fragment *f, int64_t first,
 	}
 }
 
+static void
+count_around(const struct bk_quorum *q, const struct fragment *f, int64_t entry,
+    struct count *count)
+{
+	count_range(q, f, entry - q->ensemble_size, entry + q->ensemble_size,
+	    count);
+}
+
 /* Entries are assigned to bookies round-robin, so the pattern repeats every
- * ensemble_size entries. It is therefore enough to examine that many entries at
- * both ends of the fragment, and each entry that is listed as missing. */
+ * ensemble_size entries. It is therefore enough to examine that many entries
+ * around both ends of the fragment and of each range of missing entries. */
 static struct count
 count_fragment(const struct bk_quorum *q, const struct fragment *f)
 {
 	struct count count = {q->write_quorum, {INT64_MAX, -1}};
 
-	count_range(q, f, f->first, f->first + q->ensemble_size - 1, &count);
-	count_range(q, f, f->last - q->ensemble_size + 1, f->last, &count);
+	count_around(q, f, f->first, &count);
+	count_around(q, f, f->last, &count);
 	for (int p = 0; p < q->ensemble_size; p++) {
 		const struct bk_runs *r = &f->members[p].missing;
 
-		for (size_t i = 0; i < r->n; i++)
-			count_range(q, f, r->run[i].first, r->run[i].last,
-			    &count);
+		for (size_t i = 0; i < r->n; i++) {
+			count_around(q, f, r->run[i].first, &count);
+			count_around(q, f, r->run[i].last, &count);
+		}
 	}
 	return (count);
 }

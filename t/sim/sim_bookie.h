@@ -58,6 +58,9 @@ struct sim_bookie_faults {
 	/* Behave like an Apache bookie, which supports neither entry batches
 	 * nor entry timestamps. */
 	bool no_extensions;
+	/* If not BK_OK, the error with which a request for a ledger's entry list
+	 * is answered. In-memory model only. */
+	enum bk_status list_error;
 	unsigned busy;          /* ETOOMANY responses per 1000 requests. */
 	unsigned broken;        /* EIO responses per 1000 requests. */
 	unsigned drop_response; /* Dropped responses per 1000 requests. */

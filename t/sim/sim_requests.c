@@ -385,6 +385,10 @@ list(struct sim_bookie *b, const struct sim_origin *from,
 	struct bk_response resp;
 	size_t i;
 
+	if (b->faults.list_error != BK_OK) {
+		respond_status(b, from, req, b->faults.list_error);
+		return;
+	}
 	if (l == NULL) {
 		respond_status(b, from, req, BK_ENOLEDGER);
 		return;

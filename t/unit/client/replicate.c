@@ -465,6 +465,29 @@ test_apache_lock(void)
 }
 
 static void
+test_gap_without_list(enum bk_status list_error, int e, int64_t first,
+    int64_t last)
+{
+	struct sim_bookie *b;
+	struct world w;
+
+	tap_case("entries %d to %d of %d bookies are found missing after %s",
+	    (int)first, (int)last, e, bk_status_name(list_error));
+	setup(&w, e, e, 3, 2, 4000, true);
+	b = w.c->bookies[sim_writer_member(&w.a, 0)];
+	sim_bookie_faults(b)->list_error = list_error;
+	drop_entries(&w, sim_writer_member(&w.a, 0), first, last);
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	is_int(w.one.result.copied, (last - first + 1) * 3 / e,
+	    "only the missing entries are copied");
+	ok(sim_bookie_requests(b, BK_OP_READ) < 300,
+	    "the bookie gets few reads: %zu",
+	    sim_bookie_requests(b, BK_OP_READ));
+	teardown(&w, "no entry list");
+}
+
+static void
 test_killed_repair(void)
 {
 	struct world w;
@@ -790,6 +813,12 @@ main(void)
 	test_open_ledger(false);
 	test_concurrent_repairs();
 	test_apache_lock();
+	/* Apache's bookies have no entry list, and those of older releases send
+	 * none for a ledger in limbo. */
+	test_gap_without_list(BK_EBADREQ, 3, 0, 3999);
+	test_gap_without_list(BK_EBADREQ, 3, 1000, 3999);
+	test_gap_without_list(BK_EIO, 3, 100, 3899);
+	test_gap_without_list(BK_EIO, 4, 0, 3799);
 	test_killed_repair();
 	test_lost_lock();
 	test_no_spare();
