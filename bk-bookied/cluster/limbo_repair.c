@@ -25,6 +25,7 @@
 #include "meta/ledger/tree.h"
 #include "meta/underrep/underrep.h"
 #include "quorum/quorum.h"
+#include "wire/bookie/batch.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -34,6 +35,7 @@
 #define FIRST_PAUSE (5 * BK_SECOND)
 #define PAUSE_MAX (600 * BK_SECOND)
 #define READS_PER_ITERATION 64
+#define READ_BYTES ((size_t)256 * 1024)
 
 struct limbo_repair {
 	struct limbo_repair_config config;
@@ -45,9 +47,31 @@ struct limbo_repair {
 	bool can_mark;
 	size_t repaired; /* Ledgers that left limbo in this pass. */
 	unsigned nreads; /* Reads since the fiber last waited. */
+	bool reads_batches;
+	/* The entry to read. A read of batches advances it to the last of the
+	 * consecutive entries that were found intact. */
+	int64_t entry_id;
 };
 
 /* Functions that read the entries that this bookie should have. */
+
+static enum bk_status
+skip_batches(struct limbo_repair *s, struct bk_bytes rest)
+{
+	enum bk_status status = BK_EDIGEST;
+	struct bk_batch_header h;
+
+	while (bk_batch_intact(rest, &h) && h.first <= s->entry_id + 1) {
+		status = BK_OK;
+		if (h.last - h.first != h.count - 1)
+			break;
+		if (h.last > s->entry_id)
+			s->entry_id = h.last;
+		rest.data += h.size;
+		rest.len -= h.size;
+	}
+	return (status);
+}
 
 static void
 on_entry(void *arg, struct store_entry *entry)
@@ -55,6 +79,8 @@ on_entry(void *arg, struct store_entry *entry)
 	struct limbo_repair *s = arg;
 	enum bk_status status = entry->status;
 
+	if (status == BK_OK && s->reads_batches)
+		status = skip_batches(s, entry->bytes);
 	store_entry_release(entry);
 	bk_event_complete(&s->read, status);
 }
@@ -62,17 +88,22 @@ on_entry(void *arg, struct store_entry *entry)
 static enum bk_status
 read_entry(struct limbo_repair *s, int64_t ledger_id, int64_t entry_id)
 {
+	static const struct store_range range = {.max_size = READ_BYTES};
 	struct store_entry entry;
 	enum bk_status status;
 
+	s->entry_id = entry_id;
 	do {
 		if (++s->nreads == READS_PER_ITERATION) {
 			s->nreads = 0;
 			if ((status = bk_sleep(s->env, BK_MS)) != BK_OK)
 				return (status);
 		}
-		if (store_read(s->config.store, ledger_id, entry_id, false,
-			&entry, on_entry, s))
+		if (s->reads_batches ?
+			store_read_batches(s->config.store, ledger_id, entry_id,
+			    &range, false, &entry, on_entry, s) :
+			store_read(s->config.store, ledger_id, entry_id, false,
+			    &entry, on_entry, s))
 			on_entry(s, &entry);
 		else
 			s->nreads = 0;
@@ -93,11 +124,14 @@ check_fragment(struct limbo_repair *s, int64_t id,
 	    index + 1 < m->nfragments ? f[1].first_entry - 1 : m->last_entry;
 	enum bk_status status;
 
+	/* The batches of a striped ledger have gaps. */
+	s->reads_batches = m->write_quorum == m->ensemble_size;
 	for (int i = 0; i < m->ensemble_size; i++) {
 		if (strcmp(f->bookies[i], s->config.bookie_id) != 0)
 			continue;
 		for (int64_t e = f->first_entry;
-		     (e = bk_quorum_first_on(&q, i, e, last)) >= 0; e++) {
+		     (e = bk_quorum_first_on(&q, i, e, last)) >= 0;
+		     e = s->entry_id + 1) {
 			if ((status = read_entry(s, id, e)) == BK_ECANCELED)
 				return (status);
 			if (status != BK_OK && !bk_runs_contain(lost, e))
