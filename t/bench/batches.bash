@@ -102,4 +102,28 @@ measure_repair() {
 	    "$(per_second "$(middle "${b[@]}")")" ">= 0.5"
 }
 
+# Refills a bookie that has a new disk, and then copies the same log to a spare bookie.
+measure_refill() {
+	local a=() b=() i
+	local -x BK_CLUSTER=local:$dir/store
+	for i in 1 2 3; do
+		reset_servers
+		access_log "$access_lines" >"$dir/input"
+		start_bookie b1
+		start_bookie b2
+		"$bin/bk-add" -E 2 -W 2 -A 2 two "$dir/input" || die "bk-add"
+		stop "${pids[-1]}"
+		rm -r "$dir/b2"
+		"$bin/bk-ledger" bookie --accept-damage b2 >/dev/null || die "bk-ledger"
+		start_bookie b2
+		a+=("$(duration "$bin/bk-ledger" replicate -q two)")
+		stop "${pids[0]}"
+		start_bookie b3
+		b+=("$(duration "$bin/bk-ledger" replicate -q two)")
+		prints "$dir/input" "$bin/bk-read" --bookie b3 two || die "read-back"
+	done
+	compare "ms, refill of a new disk" "copy to a spare" \
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 2"
+}
+
 per_second() { awk -v n="$access_lines" -v ms="$1" 'BEGIN {print n * 1000 / ms}'; }
