@@ -216,8 +216,9 @@ store_watch_files(struct store *s)
 {
 	struct store_inventory *c = calloc(1, sizeof(*c));
 
-	if ((s->inventory = c) == NULL)
+	if (c == NULL)
 		return (-1);
+	s->inventory = c;
 	c->task.s = s;
 	STAILQ_INIT(&c->waiters);
 	c->next_pass = bk_timer_new(s->loop, begin_pass, c);
