@@ -3,6 +3,7 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
+#include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"
 #include "meta/ledger/tree.h"
 #include "tool/connect/hub_alarm.h"
@@ -39,11 +40,13 @@ struct expiry {
 	int64_t connected;
 	int64_t quiet, quiet_until;
 	bool reported_sealed;
+	bool reported_jump;
 
 	/* The state of the running pass. `session` is opened when needed. */
 	struct bk_session *session;
 	enum bk_expire_level level;
 	bool failed;
+	int64_t delay_ms; /* the longest delay that a clock jump causes */
 };
 
 /* Return whether the log has a limit or an unfinished truncation. */
@@ -84,6 +87,7 @@ expire_log(struct expiry *e, const char *name)
 		return (status);
 	c = &e->session->client;
 	status = bk_named_log_find_expired(c, name, NULL, false, &expiry);
+	e->delay_ms = MAX(e->delay_ms, expiry.delay_ms);
 	if (status == BK_OK && expiry.needs_truncation &&
 	    (status = bk_named_log_expire(c, name, &expiry)) == BK_OK)
 		bk_log(BK_LOG_INFO, "%s: deleted expired ledgers", name);
@@ -161,8 +165,13 @@ run_pass(struct expiry *e, bool is_first)
 		e->level = now - e->connected < LOCK_GRACE ? BK_EXPIRE_RECOVER :
 							     BK_EXPIRE_FENCE;
 	e->failed = false;
+	e->delay_ms = 0;
 	if (expire_all(e) != BK_OK)
 		e->connected = 0;
+	if (e->delay_ms > 0 && !e->reported_jump)
+		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
+		    (long long)(e->delay_ms / 1000));
+	e->reported_jump = e->delay_ms > 0;
 	if (e->failed)
 		e->quiet_until = bk_meta_now(meta) +
 		    bk_backoff(&e->quiet, QUIET_MIN, QUIET_MAX);

@@ -29,6 +29,29 @@ set_mark(struct bk_ledger_meta *m, bool marked)
 	return (true);
 }
 
+/* Like set_mark(), for BK_COPIED_KEY in any ledger of a named log. */
+static bool
+set_copied(struct bk_ledger_meta *m, bool marked)
+{
+	if (bk_ledger_meta_custom(m, BK_CHAIN_KEY) == NULL ||
+	    marked == (bk_ledger_meta_custom(m, BK_COPIED_KEY) != NULL))
+		return (false);
+	if (marked)
+		return (
+		    bk_ledger_meta_set_custom(m, BK_COPIED_KEY, "1", 1) == 0);
+	bk_ledger_meta_remove_custom(m, BK_COPIED_KEY);
+	return (true);
+}
+
+/* Return whether `m` was changed. */
+static bool
+set_marks(struct bk_ledger_meta *m, bool marked)
+{
+	bool changed = set_mark(m, marked);
+
+	return (set_copied(m, marked) || changed);
+}
+
 /* Like set_mark(), for the record of a named log with retention. */
 static bool
 set_chain_mark(struct bk_chain *c, bool marked)
@@ -48,7 +71,7 @@ restored_recode(struct bk_bytes data, bool marked, struct bk_buf *buf)
 
 	bk_buf_init(buf);
 	if (bk_ledger_meta_decode(data, &m, NULL) == BK_OK &&
-	    set_mark(&m, marked) && bk_ledger_meta_encode(&m, buf) == 0)
+	    set_marks(&m, marked) && bk_ledger_meta_encode(&m, buf) == 0)
 		data = bk_buf_content(buf);
 	else if (bk_chain_decode(data, &c) == BK_OK &&
 	    set_chain_mark(&c, marked) && bk_chain_encode(&c, buf) == 0)

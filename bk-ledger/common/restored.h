@@ -13,7 +13,9 @@
 
 /* Return the encoded ledger metadata `data` with the custom key BK_RESTORED_KEY
  * added if `marked` is true, or removed if it is false. The key shows that the
- * metadata comes from a backup. The record of a named log with retention likewise gains or loses `restored`. Anything else is returned unchanged. The result may point into `buf`, which this function
+ * metadata comes from a backup. A ledger of a named log likewise gains or loses
+ * BK_COPIED_KEY, and the record of a log with retention `restored`. Anything else
+ * is returned unchanged. The result may point into `buf`, which this function
  * initializes and the caller must free. */
 struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);

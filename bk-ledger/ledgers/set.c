@@ -9,23 +9,30 @@
 
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log.h"
+#include "client/name/age_clock.h"
 #include "client/name/named_log.h"
 #include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
 
 #include <string.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 static struct {
 	int64_t ensemble, write, ack;
 	struct log_settings settings;
 	struct bk_chain changes; /* A member that is -1 stays unchanged. */
-	bool dry_run;
+	bool dry_run, yes;
 } opt = {.settings = SETTINGS_NOT_GIVEN};
+
+/* True if a new limit deletes data of at least one log at once. */
+static bool deletes;
 
 void
 log_settings_apply(const struct log_settings *s, struct bk_chain *c)
@@ -71,15 +78,64 @@ log_quorum_apply(int64_t ensemble, int64_t write, int64_t ack,
 	c->allow_degraded = 0;
 }
 
+/* Scripts have never needed -y for this command, so ask only if a user is both
+ * typing and reading. */
+static bool
+asks(void)
+{
+	return (!opt.yes && !opt.dry_run && isatty(STDIN_FILENO) &&
+	    isatty(STDERR_FILENO) && bk_can_confirm());
+}
+
+/* Say how much of a log the new limits delete at once. */
+static int
+preview_log(struct bk_session *s, const struct bk_operand *t)
+{
+	struct amount a = {0};
+	struct bk_chain c;
+	enum bk_status status = named_log_chain(s, t->text, &c);
+
+	if (status == BK_OK) {
+		log_settings_apply(&opt.settings, &c);
+		status = truncate_preview(s, t->text,
+		    &(struct bk_retention){.age_ms = c.keep_age_ms,
+			.bytes = c.keep_bytes,
+			.count = c.keep_count},
+		    &a);
+	}
+	if (status != BK_OK)
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot tell what the new limits will delete: %s",
+		    t->text, bk_session_status_text(s, status));
+	else if (a.ledgers > 0)
+		bk_log(BK_LOG_WARNING, "%s: the new limits %s delete %s",
+		    t->text, opt.dry_run ? "would" : "will", amount_text(&a));
+	deletes |= status != BK_OK || a.ledgers > 0;
+	return (EX_OK);
+}
+
+static bool
+needs_preview(void)
+{
+	const struct log_settings *s = &opt.settings;
+
+	return ((s->keep_size > 0 || s->keep_time > 0 || s->keep_count > 0) &&
+	    (opt.dry_run || asks() || bk_announces()));
+}
+
 static int
 update_log(struct bk_session *s, const struct bk_operand *t)
 {
 	enum bk_status status =
 	    bk_named_log_set(&s->client, t->text, &opt.changes);
+	struct bk_age_clock clock;
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", t->text));
-	truncate_announce_expired(s, t->text);
+	/* A jump of the clock is noticed only after a first reading. */
+	if (opt.settings.keep_time > 0)
+		(void)bk_age_clock_read(&s->tree, s->client.embedded,
+		    BK_CLOCK_WATCH, &clock);
 	return (EX_OK);
 }
 
@@ -105,7 +161,9 @@ command_set(int argc, char **argv)
 	    QUORUM_OPTS(opt, 0),
 	    SETTINGS_OPTS(opt.settings),
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "check the options, but change nothing"},
+		.help = "show what would be deleted, but change nothing"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -133,6 +191,11 @@ command_set(int argc, char **argv)
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, argv + i, argc - i);
 	status = bk_operands_check(s, argv + i, argc - i, bk_operand_exists);
+	if (status == EX_OK && needs_preview())
+		status = bk_operands_check(s, argv + i, argc - i, preview_log);
+	if (status == EX_OK && deletes && asks())
+		operand_confirm("change the limits of", argv + i, argc - i,
+		    NULL);
 	if (status == EX_OK && !opt.dry_run)
 		status = bk_operands_apply(s, argv + i, argc - i, update_log);
 	return (suggest_create(status));

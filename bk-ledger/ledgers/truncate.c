@@ -19,6 +19,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
@@ -74,6 +75,9 @@ select_expired(struct bk_session *s, const char *name,
 
 	if (status != BK_OK)
 		return (status);
+	if (p->expiry.delay_ms > 0 && !dry_run)
+		bk_log(BK_LOG_WARNING, "%s: " BK_CLOCK_JUMP_WARNING, name,
+		    (long long)(p->expiry.delay_ms / 1000));
 	if (p->ledgers == NULL && p->expiry.needs_truncation)
 		status = named_log_ledgers(s, name, &p->ledgers, &p->n);
 	while (status == BK_OK && p->drop + 1 < p->n &&
@@ -276,7 +280,7 @@ truncate_log(struct bk_session *s, const struct bk_operand *t)
 	return (code);
 }
 
-/* Add the last ledger to `a` if it is closed and has expired. */
+/* Add the last ledger to `a` if it has expired. */
 static void
 add_last(struct amount *a, struct bk_session *s, const char *name,
     const struct plan *p)
@@ -284,7 +288,7 @@ add_last(struct amount *a, struct bk_session *s, const char *name,
 	int64_t id;
 
 	if (bk_last_ledger_expire(&s->client, name, &p->expiry,
-		BK_EXPIRE_DRY_RUN, &id) == BK_OK &&
+		BK_EXPIRE_PREVIEW, &id) == BK_OK &&
 	    id != -1)
 		amount_add(a, s, id);
 }
@@ -324,21 +328,19 @@ truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
 }
 
-void
-truncate_announce_expired(struct bk_session *s, const char *name)
+enum bk_status
+truncate_preview(struct bk_session *s, const char *name,
+    const struct bk_retention *limits, struct amount *a)
 {
-	struct amount a = {0};
 	struct plan p = {0};
+	enum bk_status status = select_expired(s, name, limits, true, &p);
 
-	if (bk_announces() &&
-	    select_expired(s, name, NULL, true, &p) == BK_OK) {
-		add_selected(&a, s, &p);
-		add_last(&a, s, name, &p);
+	if (status == BK_OK) {
+		add_selected(a, s, &p);
+		add_last(a, s, name, &p);
 	}
-	if (a.ledgers > 0)
-		bk_announce("%s: the new limits will delete %s", name,
-		    amount_text(&a));
 	free(p.ledgers);
+	return (status);
 }
 
 int

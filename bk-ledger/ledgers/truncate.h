@@ -2,6 +2,9 @@
 #ifndef LEDGER_TRUNCATE_H
 #define LEDGER_TRUNCATE_H
 
+#include "bk-ledger/ledgers/amount.h"
+
+#include "client/name/named_log.h"
 #include "tool/connect/session.h"
 
 /* Delete the oldest ledgers that exceed the log's retention limits. If
@@ -9,8 +12,8 @@
  * Return an exit status. */
 int truncate_to_limits(struct bk_session *s, const char *name, bool dry_run);
 
-/* Tell the user how much of the log exceeds its retention limits; see
- * bk_announce(). */
-void truncate_announce_expired(struct bk_session *s, const char *name);
+/* Add to `a` what `limits` would delete from the log at once. */
+enum bk_status truncate_preview(struct bk_session *s, const char *name,
+    const struct bk_retention *limits, struct amount *a);
 
 #endif

@@ -103,6 +103,7 @@ relabel(const struct import *im, struct bk_ledger_meta *m)
 		bk_encrypted_for(m, im->in.d.ledger_id)) != 0)
 		return (-1);
 	return (set_number(m, IMPORT_KEY, im->in.d.ledger_id) |
+	    set_number(m, BK_COPIED_KEY, 1) |
 	    set_number(m, BK_CHAIN_KEY, st->chain_id) |
 	    bk_ledger_meta_set_custom(m, BK_NAME_KEY, st->name,
 		strlen(st->name)));

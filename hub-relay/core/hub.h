@@ -9,6 +9,7 @@
 #define HUB_HUB_H
 
 #include "base/hist.h"
+#include "client/name/age_clock.h"
 #include "hub-relay/core/intern.h"
 #include "meta/hub/hub_tree.h"
 #include "tool/connect/session.h"
@@ -42,6 +43,8 @@ struct hub_latency { /* latency histograms, in ns */
 };
 
 struct hub {
+	/* The jumps of the store's clock, as read before the latest claim. */
+	struct bk_clock_jumps clock_jumps;
 	/* Event loop, metadata store and bookie client. */
 	struct bk_session *session;
 	/* A ledger client that can write to read-only bookies, or NULL. When

@@ -155,6 +155,24 @@ check_owner_gone(const struct slot *s)
 	return (status == BK_OK ? BK_EHELD : status);
 }
 
+/* The shard's clock will start from the store's, including its jumps. */
+static enum bk_status
+read_clock_jumps(const struct ownership *o)
+{
+	struct bk_age_clock clock;
+	enum bk_status status = bk_age_clock_read(o->tree,
+	    o->hub->session->client.embedded, BK_CLOCK_WATCH, &clock);
+
+	if (status != BK_OK)
+		return (status);
+	if (clock.jumps.n > o->hub->clock_jumps.n)
+		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
+		    (long long)(clock.jumps.list[clock.jumps.n - 1].size_ms /
+			1000));
+	o->hub->clock_jumps = clock.jumps;
+	return (BK_OK);
+}
+
 /* Claim the shard. Return BK_EVERSION if its owner has changed since this hub
  * decided to take it. */
 static enum bk_status
@@ -171,7 +189,7 @@ claim_slot(const struct slot *s, struct claim **c)
 	else if (status == BK_OK &&
 	    (at.epoch != s->epoch || strcmp(at.owner, s->owner) != 0))
 		status = BK_EVERSION;
-	if (status == BK_OK)
+	if (status == BK_OK && (status = read_clock_jumps(o)) == BK_OK)
 		status = claim_take(o->tree, slot_number(s), &at, version,
 		    o->self.id, c);
 	bk_shard_fini(&at);

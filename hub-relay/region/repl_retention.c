@@ -144,8 +144,7 @@ repl_retention_confirm(struct replication *rp, struct region_state *f,
 
 /* Return true if a region lags by more than --peer-keep or --peer-keep-size. */
 static bool
-exceeds_limits(const struct replication *rp, const struct region_state *f,
-    int64_t now_ms)
+exceeds_limits(const struct replication *rp, const struct region_state *f)
 {
 	const struct remotes *rs = rp->hub->remotes;
 	const struct bk_shard *node = claim_at(rp->claim);
@@ -161,7 +160,8 @@ exceeds_limits(const struct replication *rp, const struct region_state *f,
 	for (size_t i = 0; i < node->nledgers; i++)
 		ledgers += node->ledgers[i].first >= f->confirmed.ledger &&
 		    node->ledgers[i].first >= f->mark_ledger;
-	return ((rs->keep_ms != 0 && now_ms - f->behind_ms > rs->keep_ms) ||
+	return ((rs->keep_ms != 0 &&
+		    f->behind_ms < shard_cutoff_ms(rp->shard, rs->keep_ms)) ||
 	    (rs->keep_bytes != 0 && ledgers * size > rs->keep_bytes));
 }
 
@@ -197,7 +197,7 @@ check_region(struct replication *rp, struct region_state *f, int64_t now_ms)
 		f->mark_ledger = rp->marks->head.ledger;
 	} else if (f->behind_ms == 0) {
 		f->behind_ms = now_ms;
-	} else if (exceeds_limits(rp, f, now_ms)) {
+	} else if (exceeds_limits(rp, f)) {
 		drop_backlog(rp, f, remote);
 	}
 	if (f->is_dirty && rp->ticks % SAVE_TICKS == 0) {

@@ -26,6 +26,17 @@ shard_clock_ms(const struct shard *s)
 	return (s->epoch_ms + bk_now(s->hub->session->env) / BK_MS);
 }
 
+int64_t
+shard_cutoff_ms(const struct shard *s, int64_t age_ms)
+{
+	int64_t now_ms = shard_clock_ms(s);
+
+	return (bk_age_clock_cutoff(&(struct bk_age_clock){.store_ms = now_ms,
+					.now_ms = now_ms - s->ahead_ms,
+					.jumps = s->jumps},
+	    age_ms));
+}
+
 static int64_t
 clock_ms(void *arg)
 {
@@ -39,6 +50,7 @@ set_clock(struct shard *s)
 {
 	int64_t offset = claim_clock_offset(s->claim);
 
+	s->jumps = s->hub->clock_jumps;
 	s->ahead_ms = offset > 0 ? offset : 0;
 	s->epoch_ms =
 	    bk_wall_ms() + offset - bk_now(s->hub->session->env) / BK_MS;

@@ -277,6 +277,8 @@ struct shard {
 	/* How far shard_clock_ms() is ahead of the local clock, in ms; 0 if it
 	 * is not ahead. */
 	int64_t ahead_ms;
+	/* The jumps of the store's clock before the shard was opened. */
+	struct bk_clock_jumps jumps;
 
 	struct response_queue responses;
 	struct positions positions;

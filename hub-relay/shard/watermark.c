@@ -56,11 +56,10 @@ watermark_first_needed(const struct shard *s, uint32_t topic)
 	if (first < bound)
 		first = bound;
 	if (t->has_policy) {
-		/* Messages are timestamped by the shard's clock, which may be
-		 * ahead of the local clock. Use the earlier time, so that a
-		 * message is removed only if it has expired by both clocks. */
+		int64_t age_ms = topics_policy(s->topics, topic).age_ms;
+
 		id = retention_first_id(s->retention, topic,
-		    shard_clock_ms(s) - s->ahead_ms);
+		    shard_cutoff_ms(s, age_ms) + age_ms);
 		/* A new topic's ids start above topics_floor(), so this skips
 		 * only the messages of a removed topic with the same number. */
 		if (topic < w->removed_cap && id <= w->removed[topic])

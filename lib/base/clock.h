@@ -13,5 +13,8 @@ int64_t bk_wall_ms(void);
  * preloaded libraries that fake the clock. All processes of a host therefore
  * get the same time. */
 int64_t bk_host_ms(void);
+/* Return the milliseconds since the boot, including any suspension. This clock
+ * does not jump, and preloaded libraries do not affect it either. */
+int64_t bk_uptime_ms(void);
 
 #endif

@@ -12,6 +12,7 @@
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/recover.h"
+#include "client/name/age_clock.h"
 #include "client/name/shipper_state.h"
 #include "client/name/writer_lock.h"
 #include "crypto/encrypt.h"
@@ -23,6 +24,7 @@ struct last_ledger {
 	struct bk_client *c;
 	enum bk_expire_level level;
 	bool reaches_last; /* see struct bk_expiry */
+	int64_t age_ms;
 	struct bk_chain_snapshot at;
 	bool has_lock_node; /* the lock node of a dead writer still exists */
 	bool writer_ended;  /* the latest writer is known to have ended */
@@ -106,8 +108,12 @@ read_log(struct last_ledger *l, const char *name)
 
 	if ((status = bk_named_log_lookup(tree, name, &id)) != BK_OK ||
 	    (status = bk_chain_read(tree, id, BK_NO_WATCH, &l->at)) != BK_OK ||
-	    chain->keep_age_ms == 0)
+	    (chain->keep_age_ms == 0 && l->level > BK_EXPIRE_PREVIEW))
 		return (status);
+	if (l->level > BK_EXPIRE_PREVIEW)
+		l->age_ms = chain->keep_age_ms;
+	if (l->age_ms == 0)
+		return (BK_OK);
 	status = bk_writer_lock_read(tree, id, BK_NO_WATCH, owner, NULL);
 	l->has_lock_node = status == BK_OK;
 	if (l->has_lock_node ? !bk_lock_owner_dead(owner) :
@@ -127,23 +133,31 @@ static bool
 seems_old(const struct last_ledger *l, int64_t time_ms)
 {
 	return (l->reaches_last &&
-	    time_ms <
-		MIN(bk_host_ms(), bk_wall_ms()) - l->at.chain.keep_age_ms);
+	    time_ms < MIN(bk_host_ms(), bk_wall_ms()) - l->age_ms);
 }
 
 /* Like seems_old(), but let the metadata store's clock confirm it. */
 static enum bk_status
 check_age(const struct last_ledger *l, int64_t time_ms, bool *is_old)
 {
+	const struct bk_ledger_meta *m = &l->meta;
+	struct bk_age_clock clock;
 	enum bk_status status;
-	int64_t now_ms;
 
-	*is_old = seems_old(l, time_ms);
-	if (!*is_old || l->level == BK_EXPIRE_DRY_RUN)
+	*is_old = false;
+	if (!seems_old(l, time_ms))
 		return (BK_OK);
-	status = bk_retention_clock(l->c->tree, &now_ms);
-	*is_old = status == BK_OK && time_ms < now_ms - l->at.chain.keep_age_ms;
-	return (status);
+	status = bk_age_clock_read(l->c->tree, l->c->embedded,
+	    l->level > BK_EXPIRE_PREVIEW ? BK_CLOCK_CONFIRM : BK_CLOCK_ESTIMATE,
+	    &clock);
+	if (status != BK_OK)
+		return (status);
+	/* A ledger cannot have ended before it was started. */
+	time_ms = MAX(time_ms,
+	    bk_ledger_started_ms(l->stat.created_ms,
+		m->has_ctime ? m->ctime_ms : -1, clock.store_ms));
+	*is_old = time_ms < bk_age_clock_cutoff(&clock, l->age_ms);
+	return (BK_OK);
 }
 
 static bool
@@ -182,6 +196,8 @@ close_abandoned(struct last_ledger *l, bool *expired)
 	int64_t created_ms = l->stat.created_ms, ctime_ms = l->meta.ctime_ms;
 	enum bk_status status = BK_OK;
 
+	if (l->level == BK_EXPIRE_PREVIEW)
+		return (check_age(l, created_ms, expired));
 	/* A ledger from a backup may list the wrong bookies. */
 	if (l->level < BK_EXPIRE_RECOVER || bk_is_restored_open(&l->meta))
 		return (BK_OK);
@@ -234,7 +250,7 @@ replace(const struct last_ledger *l)
 	enum bk_status status = BK_ENOMEM;
 	int64_t id;
 
-	assert(l->level != BK_EXPIRE_DRY_RUN && l->reaches_last);
+	assert(l->level > BK_EXPIRE_PREVIEW && l->reaches_last);
 	bk_ledger_meta_init(&custom);
 	if (copy_key(&l->meta, BK_CHAIN_KEY, &custom) == 0 &&
 	    copy_key(&l->meta, BK_NAME_KEY, &custom) == 0)
@@ -274,7 +290,11 @@ enum bk_status
 bk_last_ledger_expire(struct bk_client *c, const char *name,
     const struct bk_expiry *expiry, enum bk_expire_level level, int64_t *id)
 {
-	struct last_ledger l = {.c = c, .level = level, .id = -1, .newest = -1};
+	struct last_ledger l = {.c = c,
+	    .level = level,
+	    .age_ms = expiry->age_ms,
+	    .id = -1,
+	    .newest = -1};
 	enum bk_status status;
 	bool expired = false;
 
@@ -287,7 +307,7 @@ bk_last_ledger_expire(struct bk_client *c, const char *name,
 	    expiry->count == l.at.chain.count;
 	if (status == BK_OK && l.id != -1)
 		status = find_expired(&l, &expired);
-	if (status == BK_OK && expired && level != BK_EXPIRE_DRY_RUN &&
+	if (status == BK_OK && expired && level > BK_EXPIRE_PREVIEW &&
 	    (status = replace(&l)) == BK_OK)
 		status = bk_named_log_truncate(c, name, 0);
 	if (status == BK_OK && expired)

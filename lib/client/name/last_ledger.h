@@ -15,7 +15,9 @@
 
 /* What bk_last_ledger_expire() may do. Each level includes the previous ones. */
 enum bk_expire_level {
-	BK_EXPIRE_DRY_RUN,  /* only report a closed ledger that has expired */
+	BK_EXPIRE_DRY_RUN, /* only report a closed ledger that has expired */
+	/* also report an abandoned open ledger whose first entries have expired */
+	BK_EXPIRE_PREVIEW,
 	BK_EXPIRE_METADATA, /* replace a ledger if that needs no bookie */
 	/* also read entries, and recover the ledger of a writer that has ended */
 	BK_EXPIRE_RECOVER,
@@ -27,7 +29,8 @@ enum bk_expire_level {
 /*
  * Replace and delete the last ledger of a log if all its entries are older than
  * the log's age limit, unless a writer has the lock. `expiry` is the result of
- * bk_named_log_find_expired() for the log's own limits. *id becomes the expired
+ * bk_named_log_find_expired() for the log's own limits; at the levels that only
+ * report, it may be for other limits. *id becomes the expired
  * ledger, or -1. Return BK_ESEALED if the ledger has to stay because only its
  * encrypted last entry tells how far the systemd journal is stored.
  */

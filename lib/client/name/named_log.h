@@ -175,6 +175,10 @@ struct bk_retention {
 	int64_t open_id, open_bytes;
 };
 
+/* The custom metadata key with which "bk-ledger load" and "import" mark a ledger
+ * that is older than its metadata node. */
+#define BK_COPIED_KEY "bk.copied"
+
 struct bk_expiry {
 	uint64_t position; /* position of the oldest ledger to keep */
 	/* true if the log has ledgers before `position`, or an interrupted
@@ -186,6 +190,9 @@ struct bk_expiry {
 	/* the id of the log, and how many ledgers it had ever had */
 	int64_t chain_id;
 	uint64_t count;
+	int64_t age_ms; /* the age limit that was applied, or 0 */
+	/* how much a jump of the store's clock delays that limit (age_clock.h) */
+	int64_t delay_ms;
 };
 
 /*
@@ -200,8 +207,14 @@ struct bk_expiry {
  */
 enum bk_status bk_named_log_find_expired(struct bk_client *c, const char *name,
     const struct bk_retention *limits, bool dry_run, struct bk_expiry *expiry);
-/* Read the metadata store's clock, in Unix milliseconds. */
-enum bk_status bk_retention_clock(const struct bk_tree *tree, int64_t *now_ms);
+/*
+ * Return the time at which a ledger was started, given the store's time of its
+ * creation. The writer recorded its own time, and the later of the two counts, so
+ * that one slow clock makes no ledger look old. A writer's time after `now_ms` is
+ * ignored, because it is certainly wrong.
+ */
+int64_t bk_ledger_started_ms(int64_t created_ms, int64_t writer_ms,
+    int64_t now_ms);
 /* Remove the ledgers before `position` from a named log, then delete them. The
  * last ledger is never removed. Also finish an interrupted truncation. */
 enum bk_status bk_named_log_truncate(struct bk_client *c, const char *name,

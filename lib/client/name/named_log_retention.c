@@ -10,14 +10,13 @@
  * newest until they reach the limit. The ledgers' metadata is read in batches
  * that grow as a scan goes on.
  *
- * Ages are measured by the metadata store's clock, which all writers share. A
- * wrong local clock can therefore only delay expiry. Reading the store's clock
- * requires a write, so the scan uses this host's clock until it finds a ledger
- * to drop, and then starts again with the store's clock.
+ * Ages are measured as age_clock.h describes. Reading the store's clock requires a
+ * write, so the scan uses this host's clock until it finds a ledger to drop, and
+ * then starts again with the store's clock.
  */
 #include "client/name/named_log.h"
 
-#include "base/clock.h"
+#include "client/name/age_clock.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -46,14 +45,15 @@ struct summary {
 	int64_t created_ms;
 	/* when the node of a closed ledger last changed, or else 0 */
 	int64_t closed_ms;
-	/* Milliseconds by which the creation time that the writer recorded
-	 * precedes `created_ms`, or 0. begun_ms() uses it to date a ledger that
-	 * was restored from a dump. */
-	int64_t lag_ms;
+	int64_t
+	    writer_ms;  /* the creation time that the writer recorded, or -1 */
+	bool is_copied; /* see BK_COPIED_KEY */
 };
 
 struct scan {
 	const struct bk_tree *tree;
+	bool embedded;
+	int64_t delay_ms; /* see struct bk_expiry */
 	struct bk_retention limits;
 	struct bk_named_log_reader *reader;
 	struct bk_chain chain; /* the log's metadata when the scan began */
@@ -86,8 +86,8 @@ summarize(const struct bk_retention *limits, struct summary *s,
 	s->created_ms = created_ms;
 	if (m->state == BK_LEDGER_CLOSED)
 		s->closed_ms = stat->modified_ms;
-	if (m->has_ctime && m->ctime_ms >= 0 && m->ctime_ms < created_ms)
-		s->lag_ms = created_ms - m->ctime_ms;
+	s->writer_ms = m->has_ctime ? m->ctime_ms : -1;
+	s->is_copied = bk_ledger_meta_custom(m, BK_COPIED_KEY) != NULL;
 }
 
 static enum bk_status
@@ -185,27 +185,20 @@ apply_count(struct scan *scan)
 	return (BK_OK);
 }
 
-/*
- * Estimate when a ledger was started, and thus when the previous ledger ended.
- *
- * There are two sources: the time at which the metadata store created the
- * ledger's node, and the creation time that the writer recorded. The writer's
- * time is earlier if the ledger was restored from a dump, or if the writer's
- * clock was slow. Call the difference the ledger's lag.
- *
- * Return the store's time minus the lag of this ledger or of the previous one,
- * whichever is smaller. After a restore, both ledgers have a lag, so the result
- * is close to the original time. If only one writer had a slow clock, the
- * smaller lag is near 0, so no ledger expires early. *lag_ms holds the lag of
- * the previous ledger, and is updated.
- */
-static int64_t
-begun_ms(const struct summary *s, int64_t *lag_ms)
+int64_t
+bk_ledger_started_ms(int64_t created_ms, int64_t writer_ms, int64_t now_ms)
 {
-	int64_t previous = *lag_ms;
+	return (writer_ms <= now_ms ? MAX(created_ms, writer_ms) : created_ms);
+}
 
-	*lag_ms = s->lag_ms;
-	return (s->created_ms - MIN(previous, s->lag_ms));
+/* Return when a ledger was started, and thus when the previous ledger ended. The
+ * node of a copied ledger only shows when the copy was made. */
+static int64_t
+begun_ms(const struct summary *s, int64_t now_ms)
+{
+	if (s->is_copied && s->writer_ms >= 0)
+		return (MIN(s->writer_ms, s->created_ms));
+	return (bk_ledger_started_ms(s->created_ms, s->writer_ms, now_ms));
 }
 
 /*
@@ -217,10 +210,10 @@ begun_ms(const struct summary *s, int64_t *lag_ms)
  * first expired ledger ends the search.
  */
 static enum bk_status
-scan_ages(struct scan *scan, int64_t now_ms, uint64_t *keep)
+scan_ages(struct scan *scan, const struct bk_age_clock *clock, uint64_t *keep)
 {
-	int64_t cutoff = MIN(now_ms, bk_wall_ms()) - scan->limits.age_ms;
-	int64_t begun, latest = 0, lag_ms = INT64_MAX;
+	int64_t cutoff = bk_age_clock_cutoff(clock, scan->limits.age_ms);
+	int64_t now_ms = clock->store_ms, begun, latest = 0;
 	enum bk_status status;
 	struct summary s;
 
@@ -228,7 +221,7 @@ scan_ages(struct scan *scan, int64_t now_ms, uint64_t *keep)
 	for (uint64_t at = *keep; at < scan->chain.count; at++) {
 		if ((status = examine(scan, at, true, &s)) != BK_OK)
 			return (status);
-		begun = s.status == BK_OK ? begun_ms(&s, &lag_ms) : -1;
+		begun = s.status == BK_OK ? begun_ms(&s, now_ms) : -1;
 		if (begun < latest || begun > now_ms)
 			continue;
 		if (begun >= cutoff)
@@ -244,36 +237,44 @@ scan_ages(struct scan *scan, int64_t now_ms, uint64_t *keep)
 	return (BK_OK);
 }
 
-/* Write to an empty node, and take the node's new modification time. */
-enum bk_status
-bk_retention_clock(const struct bk_tree *tree, int64_t *now_ms)
+static enum bk_status
+read_clock(struct scan *scan, enum bk_clock_access access,
+    struct bk_age_clock *clock)
 {
-	char path[BK_PATH_MAX + 1];
-	struct bk_node_stat stat = {0};
-	enum bk_status status;
+	enum bk_status status =
+	    bk_age_clock_read(scan->tree, scan->embedded, access, clock);
+	struct bk_clock_jumps measured;
 
-	bk_tree_path(tree, path, "-bk/names");
-	status = bk_node_set(tree->meta, path, bk_text_bytes(""),
-	    BK_ANY_VERSION, &stat);
-	*now_ms = stat.modified_ms;
-	return (status);
+	if (status != BK_OK)
+		return (status);
+	/* An unconfirmed gap follows every reboot, and deserves no warning. */
+	measured = clock->jumps;
+	measured.gap = (struct bk_clock_jump){0};
+	scan->delay_ms = bk_clock_jumps_within(&measured, clock->store_ms,
+	    scan->limits.age_ms);
+	return (BK_OK);
 }
 
+/* Watch the clock even if nothing can expire yet, to notice its later jumps. */
 static enum bk_status
 apply_age(struct scan *scan, bool dry_run)
 {
 	uint64_t trial = scan->keep;
+	struct bk_age_clock clock;
 	enum bk_status status;
-	int64_t now_ms;
 
-	if (scan->limits.age_ms == 0 || scan->keep + 1 >= scan->chain.count)
+	if (scan->limits.age_ms == 0)
 		return (BK_OK);
-	status = scan_ages(scan, bk_host_ms(), dry_run ? &scan->keep : &trial);
+	status = read_clock(scan, dry_run ? BK_CLOCK_ESTIMATE : BK_CLOCK_WATCH,
+	    &clock);
+	if (status != BK_OK || scan->keep + 1 >= scan->chain.count)
+		return (status);
+	status = scan_ages(scan, &clock, dry_run ? &scan->keep : &trial);
 	if (status != BK_OK || trial <= scan->keep)
 		return (status);
-	status = bk_retention_clock(scan->tree, &now_ms);
+	status = read_clock(scan, BK_CLOCK_CONFIRM, &clock);
 	return (
-	    status == BK_OK ? scan_ages(scan, now_ms, &scan->keep) : status);
+	    status == BK_OK ? scan_ages(scan, &clock, &scan->keep) : status);
 }
 
 /* Corrupt metadata is an error here, because every ledger's length is needed. */
@@ -323,8 +324,9 @@ apply_limits(struct scan *scan, bool dry_run)
 
 	scan->keep = scan->chain.first;
 	scan->reaches_last = scan->keep + 1 == scan->chain.count;
-	if (scan->chain.count - scan->chain.first > 1 &&
-	    (status = apply_count(scan)) == BK_OK &&
+	if (scan->chain.count - scan->chain.first <= 1)
+		status = apply_age(scan, dry_run);
+	else if ((status = apply_count(scan)) == BK_OK &&
 	    (status = apply_age(scan, dry_run)) == BK_OK &&
 	    (status = apply_size(scan)) == BK_OK)
 		status = keep_stream(scan);
@@ -347,6 +349,7 @@ bk_named_log_find_expired(struct bk_client *c, const char *name,
 	if (scan == NULL)
 		return (BK_ENOMEM);
 	scan->tree = c->tree;
+	scan->embedded = c->embedded;
 	if ((status = bk_named_log_reader_open(c, name, &scan->reader)) ==
 	    BK_OK) {
 		chain = bk_named_log_reader_chain(scan->reader);
@@ -360,6 +363,8 @@ bk_named_log_find_expired(struct bk_client *c, const char *name,
 		expiry->position = scan->keep;
 		expiry->chain_id = scan->chain.id;
 		expiry->count = scan->chain.count;
+		expiry->age_ms = scan->limits.age_ms;
+		expiry->delay_ms = scan->delay_ms;
 		expiry->reaches_last = scan->reaches_last;
 		expiry->needs_truncation =
 		    scan->keep > scan->chain.first || scan->chain.undeleted > 0;

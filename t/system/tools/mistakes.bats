@@ -33,6 +33,29 @@ on_terminal() {
 	[ "$(bk-read app | wc -l)" -eq 1010 ]
 }
 
+@test "a new limit that deletes at once asks on a terminal, but not in a script" {
+	new_cluster
+	start_bookies 3 --gc-interval 1h
+	seq 1000 | bk-add app
+	seq 10 | bk-add app
+	bk-add -m line web
+	before=$(bk-ledger show web; bk-ledger show app)
+	run -1 on_terminal n bk-ledger set --keep-count 1 web app
+	[[ $output = *'app: the new limits will delete 1 ledger with 1000 entries'*'[y/N]'* ]]
+	run -1 on_terminal n bk-ledger set --keep-time 1ms app
+	[[ $output = *'will delete 2 ledgers with 1010 entries'*'[y/N]'* ]]
+	run -0 --separate-stderr bk-ledger set -n --keep-time 1ms app
+	[ "$output" = '' ]
+	[[ $stderr = *'app: the new limits would delete 2 ledgers with 1010 entries'* ]]
+	[ "$(bk-ledger show web; bk-ledger show app)" = "$before" ]
+	run -0 on_terminal n bk-ledger set --keep-time 30d app
+	[ "$output" = '' ]
+	run -0 on_terminal n bk-ledger set -y --keep-size 1 app
+	[[ $output != *y/N* ]]
+	run -0 bk-ledger set --keep-count 1 app
+	[ "$output" = '' ]
+}
+
 @test "a removal is reported on a terminal and with -v, but not to cron" {
 	# These bookies do not apply the limits before compact does.
 	new_cluster

@@ -39,33 +39,104 @@ check_offset() {
 	check_offset +400d
 }
 
-@test "ledgers older than their metadata nodes, as after a load, keep their age" {
-	with_clock -50d bk-add -m 1 log
-	with_clock -40d bk-add -m 2 log
-	with_clock -20d bk-add -m 3 log
+@test "a client whose clock is always behind loses no recent entry" {
+	bk-ledger create --keep-time 7d log
+	for i in 1 2 3 4; do
+		with_clock -30d bk-add -m "$i" log
+	done
+	compacts_to "$(seq 4)"
+}
+
+# import_old_log: creates a log whose ledgers began 50, 40 and 20 days ago.
+import_old_log() {
+	with_clock -50d bk-add -m 1 old
+	with_clock -40d bk-add -m 2 old
+	with_clock -20d bk-add -m 3 old
+	bk-ledger export old >old.export
+	bk-ledger import log <old.export
+}
+
+@test "imported ledgers keep their age" {
+	import_old_log
 	bk-ledger set --keep-time 30d log
 	bk-add -m 4 log
 	[ "$(bk-read log)" = "$(seq 2 4)" ]
 }
 
-# clock_reads: prints how often the metadata store's clock was read. Each
-# reading writes the node -bk/names, so this is the node's version.
-clock_reads() {
+@test "loaded ledgers keep their age" {
+	with_clock -50d bk-add -m 1 log
+	with_clock -40d bk-add -m 2 log
+	with_clock -20d bk-add -m 3 log
+	bk-ledger dump >backup
+	bk-ledger delete -y log
+	bk-ledger load <backup
+	bk-ledger set --keep-time 30d log
+	compacts_to "$(seq 2 3)"
+}
+
+# clock_writes: prints the version of the node -bk/names. Each reading of the
+# metadata store's clock writes that node twice.
+clock_writes() {
 	tree-check "$BK_CLUSTER" version -bk/names
 }
 
-@test "an age check writes to the metadata store only if it drops a ledger" {
-	with_clock -50d bk-add -m 1 log
-	with_clock -40d bk-add -m 2 log
+@test "a repeated age check writes to the metadata store only if it drops a ledger" {
+	import_old_log
 	oldest=$(bk-read -c 1 -o %l log)
-	bk-ledger set --keep-time 30d log
 	[ "$(bk-ledger truncate -n --older 30d log)" = "$oldest" ]
+	[ "$(clock_writes)" -eq 0 ]
+	bk-ledger set --keep-time 30d log
 	run -0 bk-ledger compact -n
 	[ "${lines[0]}" = "log"$'\t'"$oldest" ]
 	prints_nothing bk-ledger truncate -y --older 45d log
-	[ "$(clock_reads)" -eq 0 ]
+	[ "$(clock_writes)" -eq 2 ]
 	[ "$(bk-ledger truncate -y --older 30d log)" = "$oldest" ]
-	[ "$(clock_reads)" -eq 1 ]
+	[ "$(clock_writes)" -eq 4 ]
+}
+
+# with_jump COMMAND...: runs the command on a machine whose clock has just been
+# set 40 days ahead.
+with_jump() {
+	LD_PRELOAD=$build/t/preload/clock_jump.so "$@"
+}
+
+# bats test_tags=store:local
+@test "a jump of the machine's clock deletes no entry, and is reported" {
+	bk-ledger create --keep-time 30d log
+	bk-add -m 1 log
+	bk-add -m 2 log
+	run -0 with_jump bk-ledger compact
+	[[ $output = *'clock of the metadata store has jumped ahead by 345'* ]]
+	with_jump bk-add -m 3 log
+	run -0 with_jump bk-ledger truncate -y --older 30d log
+	[ "$(bk-read log)" = "$(seq 3)" ]
+	# The correction cancels the jump.
+	run -0 bk-ledger compact
+	[[ $output != *jumped* ]]
+	[ "$(bk-read log)" = "$(seq 3)" ]
+}
+
+# bats test_tags=store:local
+@test "entries still expire if the clock stays ahead" {
+	bk-ledger create --keep-time 30d log
+	bk-add -m 1 log
+	bk-add -m 2 log
+	with_jump bk-ledger set --keep-time 200ms log
+	expires() { with_jump bk-ledger compact && [ "$(bk-read log)" = '' ]; }
+	wait_until 60 expires
+}
+
+# bats test_tags=store:local,slow
+@test "a hub that starts after a jump of the clock keeps recent messages" {
+	start_hub h1 --shards 1
+	hub-pub --keep 30d topic
+	seq 3 | hub-pub topic
+	stop h1
+	with_jump start_hub h1
+	with_jump bk-ledger compact
+	stop h1
+	start_hub h1
+	[ "$(timeout 60 hub-sub --peek topic)" = "$(seq 3)" ]
 }
 
 @test "hubs with wrong clocks date messages by the metadata store's clock" {
