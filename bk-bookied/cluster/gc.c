@@ -322,7 +322,8 @@ note_looked_up(void *arg, struct bk_visit *v)
 	if (store_recovery_time(c->store, v->id) > p->last_began)
 		p->has_copies = true;
 	store_ledger(c->store, v->id, &l);
-	if (l.last_entry < 0 || surplus_is_assigned(&v->meta, c->bookie_id))
+	if (l.last_entry < 0 ||
+	    bk_ledger_meta_needs_bookie(&v->meta, c->bookie_id))
 		return (BK_OK);
 	p->ndoubted += is_suspect;
 	if (is_suspect)

@@ -172,7 +172,7 @@ is_discarded(const struct limbo_repair_config *c, int64_t id,
 
 	store_ledger(c->store, id, &l);
 	return (l.fenced && l.last_entry < 0 &&
-	    !surplus_is_assigned(m, c->bookie_id));
+	    !bk_ledger_meta_needs_bookie(m, c->bookie_id));
 }
 
 /* Check one ledger. A deleted one is skipped, and left to garbage collection. */

@@ -21,16 +21,6 @@
 
 #include <inttypes.h>
 
-bool
-surplus_is_assigned(const struct bk_ledger_meta *m, const char *bookie_id)
-{
-	for (size_t i = 0; i < m->nfragments; i++)
-		if (bk_fragment_needed(m, i) &&
-		    bk_fragment_has_bookie(m, &m->fragments[i], bookie_id))
-			return (true);
-	return (false);
-}
-
 /* Return BK_ENONODE unless all of the ledger's bookies are registered. A missing
  * one may be lost, or may be this bookie under an earlier id. */
 static enum bk_status
@@ -69,7 +59,7 @@ check_unneeded(const struct history_config *c, int64_t ledger_id)
 	status = bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, &m, NULL);
 	if (status == BK_OK)
 		status = m.state != BK_LEDGER_CLOSED || has_given_up(&m) ||
-			surplus_is_assigned(&m, c->bookie_id) ?
+			bk_ledger_meta_needs_bookie(&m, c->bookie_id) ?
 		    BK_EHELD :
 		    check_members(c->tree, &m);
 	bk_ledger_meta_fini(&m);

@@ -8,9 +8,6 @@
 
 #include "bk-bookied/cluster/history.h"
 
-/* Return whether the metadata may assign an entry to the bookie. */
-bool surplus_is_assigned(const struct bk_ledger_meta *m, const char *bookie_id);
-
 /* Free a copy that has been seen to be surplus since the monotonic time `since`,
  * unless it may still be needed, and store in *freed whether it was freed. This
  * blocks. Only an error of the metadata store is returned. Nothing is freed once
