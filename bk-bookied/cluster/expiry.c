@@ -149,6 +149,18 @@ expire_all(struct expiry *e)
 	return (status);
 }
 
+/* Hubs read the clock only when they take a shard. Regular readings keep the
+ * unconfirmed gap that a rebooted hub finds short. */
+static void
+watch_clock(const struct expiry *e)
+{
+	struct bk_age_clock clock;
+
+	if (e->store_dir == NULL)
+		(void)bk_age_clock_read(e->tree, false, BK_CLOCK_CONTINUE,
+		    &clock);
+}
+
 static void
 run_pass(struct expiry *e, bool is_first)
 {
@@ -168,6 +180,8 @@ run_pass(struct expiry *e, bool is_first)
 	e->delay_ms = 0;
 	if (expire_all(e) != BK_OK)
 		e->connected = 0;
+	else
+		watch_clock(e);
 	if (e->delay_ms > 0 && !e->reported_jump)
 		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
 		    (long long)(e->delay_ms / 1000));

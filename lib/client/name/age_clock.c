@@ -90,7 +90,8 @@ read_once(const struct bk_tree *tree, bool embedded,
 	bk_tree_path(tree, path, "-bk/names");
 	status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
 	/* Hubs use the clock in a cluster that has no named log. */
-	if (status == BK_ENONODE && access != BK_CLOCK_ESTIMATE) {
+	if (status == BK_ENONODE &&
+	    (access == BK_CLOCK_WATCH || access == BK_CLOCK_CONFIRM)) {
 		status = bk_node_create_path(tree->meta, path,
 		    bk_text_bytes(""), BK_NODE_PERSISTENT, NULL);
 		return (status == BK_OK || status == BK_EEXIST ? BK_EVERSION :
@@ -103,6 +104,8 @@ read_once(const struct bk_tree *tree, bool embedded,
 	status = BK_OK;
 	bk_clock_history_decode(node.data, &h);
 	r = begin_reading(embedded);
+	if (access == BK_CLOCK_CONTINUE && h.nwitnesses > 0)
+		access = BK_CLOCK_WATCH;
 	if (access == BK_CLOCK_CONFIRM ||
 	    (access == BK_CLOCK_WATCH && bk_clock_history_is_due(&h, &r)))
 		status = take_reading(tree, path, &node, &r, &h);

@@ -24,6 +24,8 @@ enum bk_clock_access {
 	/* Likewise, but read the store's clock if this machine has not done so
 	 * recently, or its own clock has jumped since. */
 	BK_CLOCK_WATCH,
+	/* Likewise, but only if some time limit has started the history. */
+	BK_CLOCK_CONTINUE,
 	/* Read the store's clock, which requires a write. Only this result may
 	 * justify a deletion. */
 	BK_CLOCK_CONFIRM,

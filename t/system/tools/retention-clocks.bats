@@ -94,6 +94,18 @@ clock_writes() {
 	[ "$(clock_writes)" -eq 4 ]
 }
 
+# bats test_tags=store:zk
+@test "a bookie continues the clock's history without a log that has a time limit" {
+	start_hub h1 --shards 1
+	hub-pub --keep 30d topic
+	stop h1
+	stop b1
+	before=$(clock_writes)
+	with_jump start_bookie b1
+	has_read_clock() { [ "$(clock_writes)" -gt "$before" ]; }
+	wait_until 60 has_read_clock
+}
+
 # with_jump COMMAND...: runs the command on a machine whose clock has just been
 # set 40 days ahead.
 with_jump() {
