@@ -13,11 +13,12 @@
 long
 syscall(long number, ...)
 {
-	long (*real)(long, ...) = dlsym(RTLD_NEXT, "syscall");
+	long (*real)(long, ...);
 	void *a[6];
 	long result;
 	va_list ap;
 
+	*(void **)&real = dlsym(RTLD_NEXT, "syscall");
 	va_start(ap, number);
 	for (int i = 0; i < 6; i++)
 		a[i] = va_arg(ap, void *);
