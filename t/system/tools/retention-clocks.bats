@@ -138,19 +138,6 @@ with_jump() {
 	wait_until 60 expires
 }
 
-# bats test_tags=store:local,slow
-@test "a hub that starts after a jump of the clock keeps recent messages" {
-	start_hub h1 --shards 1
-	hub-pub --keep 30d topic
-	seq 3 | hub-pub topic
-	stop h1
-	with_jump start_hub h1
-	with_jump bk-ledger compact
-	stop h1
-	start_hub h1
-	[ "$(timeout 60 hub-sub --peek topic)" = "$(seq 3)" ]
-}
-
 @test "hubs with wrong clocks date messages by the metadata store's clock" {
 	for offset in -400d +400d; do
 		with_clock $offset start_hub h1 --shards 1
@@ -183,6 +170,23 @@ is_deleted() {
 	seq -f %0999.0f 3000 | hub-pub filler
 	wait_until 120 is_deleted "$expired"
 	# A new hub cannot serve dropped messages from its cache.
+	stop h1
+	start_hub h1
+	[ "$(timeout 60 hub-sub --peek recent)" = "$(seq 3)" ]
+}
+
+# bats test_tags=store:local,slow
+@test "a hub that starts after a jump of the clock keeps recent messages" {
+	for rule in recent:30d expired:1s; do
+		start_hub h1 --shards 1
+		hub-pub --keep "${rule#*:}" "${rule%:*}"
+		seq 3 | hub-pub "${rule%:*}"
+		stop h1
+	done
+	expired=$(bk-ledger list -o '%l\n' | tail -n 1)
+	with_jump start_hub h1 --shards 1
+	seq -f %0999.0f 3000 | hub-pub filler
+	wait_until 120 is_deleted "$expired"
 	stop h1
 	start_hub h1
 	[ "$(timeout 60 hub-sub --peek recent)" = "$(seq 3)" ]
