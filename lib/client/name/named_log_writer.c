@@ -262,8 +262,10 @@ bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
 	}
 	if (bk_writer_add(w->writer, payload, len, entry_id) != 0) {
 		/* The ledger's writer has failed, but the log may continue. */
-		if (errno == EPIPE)
+		if (errno == EPIPE) {
+			bk_named_log_note_waiting_add(w);
 			errno = EAGAIN;
+		}
 		return (-1);
 	}
 	*ledger_id = bk_writer_ledger(w->writer);
@@ -303,7 +305,7 @@ close_last_ledger(struct bk_named_log_writer *w)
 	return (status);
 }
 
-/* If the writer has failed, leave its ledger open and only release the writer
+/* If the writer has failed, do nothing more to its ledger and only release the
  * lock. The next writer then need not wait for this process to exit. */
 enum bk_status
 bk_named_log_writer_close(struct bk_named_log_writer *w)
