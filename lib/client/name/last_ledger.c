@@ -141,6 +141,7 @@ static enum bk_status
 check_age(const struct last_ledger *l, int64_t time_ms, bool *is_old)
 {
 	const struct bk_ledger_meta *m = &l->meta;
+	struct bk_ledger_times times;
 	struct bk_age_clock clock;
 	enum bk_status status;
 
@@ -156,6 +157,11 @@ check_age(const struct last_ledger *l, int64_t time_ms, bool *is_old)
 	time_ms = MAX(time_ms,
 	    bk_ledger_started_ms(l->stat.created_ms,
 		m->has_ctime ? m->ctime_ms : -1, clock.store_ms));
+	/* If the store's clock went back, only the writer's can date the end. */
+	if (m->state == BK_LEDGER_CLOSED && l->stat.modified_ms < time_ms &&
+	    bk_ledger_times_get(m, &times))
+		time_ms =
+		    bk_ledger_started_ms(time_ms, times.max_ms, clock.store_ms);
 	*is_old = time_ms < bk_age_clock_cutoff(&clock, l->age_ms);
 	return (BK_OK);
 }
