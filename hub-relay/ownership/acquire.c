@@ -155,6 +155,16 @@ check_owner_gone(const struct slot *s)
 	return (status == BK_OK ? BK_EHELD : status);
 }
 
+/* Return the size of the measured jumps of the last day. */
+static int64_t
+recent_jumps_ms(const struct bk_clock_jumps *jumps, int64_t now_ms)
+{
+	struct bk_clock_jumps measured = *jumps;
+
+	measured.gap = (struct bk_clock_jump){0};
+	return (bk_clock_jumps_within(&measured, now_ms, INT64_C(86400000)));
+}
+
 /* The shard's clock will start from the store's, including its jumps. */
 static enum bk_status
 read_clock_jumps(const struct ownership *o)
@@ -165,9 +175,10 @@ read_clock_jumps(const struct ownership *o)
 
 	if (status != BK_OK)
 		return (status);
-	if (clock.jumps.n > o->hub->clock_jumps.n)
+	if (recent_jumps_ms(&clock.jumps, clock.store_ms) >
+	    recent_jumps_ms(&o->hub->clock_jumps, clock.store_ms))
 		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
-		    (long long)(clock.jumps.list[clock.jumps.n - 1].size_ms /
+		    (long long)(recent_jumps_ms(&clock.jumps, clock.store_ms) /
 			1000));
 	o->hub->clock_jumps = clock.jumps;
 	return (BK_OK);
