@@ -97,7 +97,7 @@ check_mode(struct store *s, const struct store_add *add)
 }
 
 /* Refuse an add to a ledger that is fenced or in limbo. Recovery adds are
- * exempt. So is, from the limbo, a writer that checks for a lost fence. */
+ * exempt. A writer that checks for a lost fence may add to a ledger in limbo. */
 static enum bk_status
 check_ledger(struct store *s, const struct store_add *add,
     const struct ledger *l)

@@ -154,8 +154,8 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 /*
  * Find the ledger that a request modifies, and check its master key. If the
  * ledger has no key yet, set it to `key`. If the bookie may have lost the
- * original key, only a recovery request may set a new one. A writer that is
- * exempt from the limbo counts as one.
+ * original key, only a recovery request may set a new one. So may an add
+ * with `verifies` for a ledger in limbo.
  *
  * Return BK_OK or an error status, which is `tombstone_status` for a ledger
  * that was fenced and then deleted. An error response must wait until the

@@ -26,8 +26,7 @@ enum bk_clock_access {
 	BK_CLOCK_WATCH,
 	/* Likewise, but only if some time limit has started the history. */
 	BK_CLOCK_CONTINUE,
-	/* Read the store's clock, which requires a write. Only this result may
-	 * justify a deletion. */
+	/* Always read the store's clock, which requires a write. */
 	BK_CLOCK_CONFIRM,
 };
 

@@ -13,7 +13,8 @@
 
 #include "client/name/named_log.h"
 
-/* What bk_last_ledger_expire() may do. Each level includes the previous ones. */
+/* What bk_last_ledger_expire() may do. The first two levels only report.
+ * From BK_EXPIRE_METADATA on, each level includes the previous one. */
 enum bk_expire_level {
 	BK_EXPIRE_DRY_RUN, /* only report a closed ledger that has expired */
 	/* also report an abandoned open ledger whose first entries have expired */
