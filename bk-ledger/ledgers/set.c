@@ -33,6 +33,8 @@ static struct {
 
 /* True if a new limit deletes data of at least one log at once. */
 static bool deletes;
+/* The data that the prompt offers to delete. */
+static struct amount selected;
 
 void
 log_settings_apply(const struct log_settings *s, struct bk_chain *c)
@@ -110,6 +112,10 @@ preview_log(struct bk_session *s, const struct bk_operand *t)
 	else if (a.ledgers > 0)
 		bk_log(BK_LOG_WARNING, "%s: the new limits %s delete %s",
 		    t->text, opt.dry_run ? "would" : "will", amount_text(&a));
+	selected.ledgers += a.ledgers;
+	selected.entries += a.entries;
+	selected.bytes += a.bytes;
+	selected.is_partial |= a.is_partial || status != BK_OK;
 	deletes |= status != BK_OK || a.ledgers > 0;
 	return (EX_OK);
 }
@@ -186,7 +192,9 @@ command_set(int argc, char **argv)
 		bk_usage("nothing to change; give a quorum, --roll-* or "
 			 "--keep-* option");
 	operand_require_names(argv + i, argc - i);
-	if ((s = connect_cluster(NEED_STORE)) == NULL)
+	/* Only the bookies know the size of an open ledger. */
+	s = connect_cluster(needs_preview() ? NEED_REGISTRY : NEED_STORE);
+	if (s == NULL)
 		return (suggest_create(report_no_cluster(argc - i, argv + i)));
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, argv + i, argc - i);
@@ -195,7 +203,7 @@ command_set(int argc, char **argv)
 		status = bk_operands_check(s, argv + i, argc - i, preview_log);
 	if (status == EX_OK && deletes && asks())
 		operand_confirm("change the limits of", argv + i, argc - i,
-		    NULL);
+		    amount_text(&selected));
 	if (status == EX_OK && !opt.dry_run)
 		status = bk_operands_apply(s, argv + i, argc - i, update_log);
 	return (suggest_create(status));

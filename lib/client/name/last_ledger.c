@@ -114,6 +114,11 @@ read_log(struct last_ledger *l, const char *name)
 		l->age_ms = chain->keep_age_ms;
 	if (l->age_ms == 0)
 		return (BK_OK);
+	/* A running writer closes its ledger when that exceeds a new limit. */
+	if (l->level == BK_EXPIRE_PREVIEW) {
+		l->id = bk_chain_last_ledger(&l->at);
+		return (l->id != -1 ? read_ledger(l) : BK_OK);
+	}
 	status = bk_writer_lock_read(tree, id, BK_NO_WATCH, owner, NULL);
 	l->has_lock_node = status == BK_OK;
 	if (l->has_lock_node ? !bk_lock_owner_dead(owner) :

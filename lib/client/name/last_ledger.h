@@ -17,7 +17,7 @@
  * From BK_EXPIRE_METADATA on, each level includes the previous one. */
 enum bk_expire_level {
 	BK_EXPIRE_DRY_RUN, /* only report a closed ledger that has expired */
-	/* also report an abandoned open ledger whose first entries have expired */
+	/* also report an open ledger whose first entries have expired */
 	BK_EXPIRE_PREVIEW,
 	BK_EXPIRE_METADATA, /* replace a ledger if that needs no bookie */
 	/* also read entries, and recover the ledger of a writer that has ended */

@@ -56,6 +56,16 @@ on_terminal() {
 	[ "$output" = '' ]
 }
 
+@test "a new limit also asks about the entries of a running writer" {
+	mkfifo pipe
+	exec 7<>pipe
+	echo open >&7
+	start writer bk-add web pipe
+	[ "$(bk-read --wait -f -c 1 web)" = open ]
+	run -1 on_terminal n bk-ledger set -q --keep-time 1ms web
+	[[ $output = 'change the limits of web: 1 ledger with 1 entry, '*'[y/N]'* ]]
+}
+
 @test "a removal is reported on a terminal and with -v, but not to cron" {
 	# These bookies do not apply the limits before compact does.
 	new_cluster
