@@ -166,9 +166,10 @@ unit_programs.bookie = bk-bookied
 unit_programs.client = bk-ledger
 unit_programs.hub = hub-relay
 unit_archives = $(call archives,$(unit_programs.$(word 3,$(subst /, ,$(1)))))
-# Benchmarks and fuzz targets named hub_* test the hub, and others the bookie.
-archives_of = $(call archives,$(if \
-	$(filter hub_%,$(notdir $(1))),hub-relay,bk-bookied))
+# Benchmarks and fuzz targets named hub_* test the hub, export tests bk-ledger, and
+# others test the bookie.
+archives_of = $(call archives,$(if $(filter hub_%,$(notdir $(1))),hub-relay,$(if \
+	$(filter export,$(notdir $(1))),bk-ledger,bk-bookied)))
 test_archives = $(call archives,bk-bookied bk-ledger)
 
 .PHONY: all wire tests benches html demo check check-all check-rest check-unit \
@@ -240,7 +241,7 @@ endef
 cold = bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	bk-bookied/offline hub-relay/admin hub-relay/daemon hub-relay/ownership \
 	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
-	lib/tool/connect lib/tool/keys lib/tool/opt lib/tool/report
+	lib/config lib/connect
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 # Unit tests spend their time in the code that they test, so they are not optimized.
 $(BUILD)/obj/t/unit/%.o: private CFLAGS := $(CFLAGS:-O2=-O0)
@@ -366,7 +367,7 @@ fuzz_sanitize = -fsanitize=fuzzer-no-link,address,undefined \
 fuzz_traces = $(patsubst %.c,$(BUILD)/%.trace,$(wildcard t/fuzz/*.c))
 
 $(fuzz_traces): $(BUILD)/%.trace: $(BUILD)/obj/%.o \
-    $(call archives,bk-bookied hub-relay)
+    $(call archives,$(tested_programs))
 	@mkdir -p $(@D)
 	$(call step,TRACE) $(LD) -r -t -t -o $@.o $< $(call archives_of,$*) >$@
 

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "bk-add/feeder.h"
 #include "bk-add/journal.h"
-#include "tool/stream/async_stdout.h"
+#include "tool/async_stdout.h"
 
 #include <errno.h>
 #include <string.h>
@@ -15,8 +15,8 @@
 
 struct add {
 	struct feeder f; /* This must be the first member. */
-	struct bk_session *s;
-	struct bk_loop *loop;    /* Used only if no session is opened. */
+	struct bk_runtime *s;
+	struct bk_loop *loop;    /* Used only if no runtime is opened. */
 	struct journal *journal; /* NULL without --journal */
 };
 
@@ -68,7 +68,7 @@ run_without_log(struct add *a)
 {
 	if ((a->loop = bk_loop_new()) == NULL ||
 	    bk_ingest_start(a->f.feed, a->loop) != 0) {
-		(void)bk_session_fail(BK_ESYS, "%s", a->f.o->target);
+		(void)bk_runtime_fail(BK_ESYS, "%s", a->f.o->target);
 		bk_ingest_opened(a->f.feed, BK_ESYS);
 		return;
 	}
@@ -126,7 +126,7 @@ add_run(const struct options *o)
 	appender_free(a.f.appender);
 	journal_free(a.journal);
 	bk_ingest_free(a.f.feed);
-	bk_session_close(a.s);
+	bk_runtime_close(a.s);
 	bk_loop_free(a.loop);
 	if (signo != 0)
 		bk_end_by_signal(signo);

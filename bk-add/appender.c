@@ -43,7 +43,7 @@
 #define LOCK_CHECK (3 * BK_SECOND)
 
 struct appender {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	const struct options *o;
 	struct bk_ingest *feed;
 	struct bk_pending_items *pending;
@@ -184,7 +184,7 @@ set_failure(struct appender *a, enum bk_status status, const char *lock_owner)
 	if (status == BK_EHELD && *lock_owner != '\0')
 		bk_lock_owner_text(lock_owner, who);
 	(void)snprintf(a->why, sizeof(a->why), "%s%s%s",
-	    bk_session_status_text(a->s, status), *who != '\0' ? ": " : "",
+	    bk_runtime_status_text(a->s, status), *who != '\0' ? ": " : "",
 	    who);
 }
 
@@ -686,7 +686,7 @@ start_attempt(void *arg)
 /* The functions below create, close and free the appender. */
 
 struct appender *
-appender_new(struct bk_session *s, const struct options *o,
+appender_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed, struct waiting *waiting,
     const struct tracker *tracker, void *input)
 {

@@ -13,11 +13,11 @@ struct appender;
 
 /* Start opening the log or ledger; the result goes to bk_ingest_opened().
  * `tracker` is NULL without --resume and -F; `input` is its argument. Return NULL if out of memory. */
-struct appender *appender_new(struct bk_session *s, const struct options *o,
+struct appender *appender_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed, struct waiting *waiting,
     const struct tracker *tracker, void *input);
 void appender_free(struct appender *a);
-/* The callback `failed` of the session, for the appender `arg`. The appender
+/* The callback `failed` of the runtime, for the appender `arg`. The appender
  * gives up if the store is embedded, because its bookies then exit too. */
 void appender_store_failed(void *arg, enum bk_status status);
 

@@ -10,7 +10,7 @@
 #define ADD_BOOKIE_FAILURES_H
 
 #include "base/status.h"
-#include "tool/report/log_ratelimit.h"
+#include "env/log_ratelimit.h"
 
 #include <stddef.h>
 #include <stdint.h>

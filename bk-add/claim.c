@@ -119,7 +119,7 @@ check_ledger(struct bk_client *c, struct bk_reader *r, const char **why)
 }
 
 enum bk_status
-claim_ledger(struct bk_session *s, const struct options *o,
+claim_ledger(struct bk_runtime *s, const struct options *o,
     struct bk_ledger_meta *m, int32_t *version)
 {
 	struct claim c = {.o = o};

@@ -1,19 +1,19 @@
 /* dry_run.c - "bk-add -n": counts the input and lists the writable bookies. */
 #include "bk-add/add.h"
-#include "tool/connect/session.h"
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
-#include "tool/stream/tally.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "connect/runtime.h"
+#include "tool/tally.h"
 
 #include <stdio.h>
 #include <sysexits.h>
 
 static void
-show_bookies(const struct bk_session *s, const struct options *o)
+show_bookies(const struct bk_runtime *s, const struct options *o)
 {
 	struct bk_ledger_params p = o->params;
 
-	bk_session_quorum(s, &p);
+	bk_runtime_quorum(s, &p);
 	if (o->is_name)
 		printf("ensemble %d, write quorum %d, ack quorum %d\n",
 		    p.ensemble_size, p.write_quorum, p.ack_quorum);
@@ -30,25 +30,25 @@ show_bookies(const struct bk_session *s, const struct options *o)
 int
 dry_run(const struct options *o)
 {
-	struct bk_session_config config = {
+	struct bk_runtime_config config = {
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
 	};
-	struct bk_session *s;
+	struct bk_runtime *s;
 	int status = bk_tally(&o->feed.input, "entries", NULL, NULL);
 	enum bk_status opened;
 
 	if (status != EX_OK)
 		return (status);
-	opened = bk_session_open(&config, &s);
+	opened = bk_runtime_open(&config, &s);
 	if (opened == BK_OK)
 		show_bookies(s, o);
 	else if (opened == BK_ENONODE)
 		/* The local cluster does not exist yet, so print an empty list
 		 * of bookies. */
 		printf("bookies\n");
-	bk_session_close(s);
+	bk_runtime_close(s);
 	if (opened != BK_OK && opened != BK_ENONODE)
 		return (bk_status_exit(opened));
 	return (bk_close_stdout());

@@ -5,8 +5,8 @@
 #include "bk-add/feeder.h"
 
 #include "bk-add/hint.h"
-#include "tool/opt/common.h"
-#include "tool/stream/ignored_input.h"
+#include "config/opt/common.h"
+#include "tool/ignored_input.h"
 
 #include <errno.h>
 #include <sys/param.h>
@@ -82,9 +82,9 @@ feeder_ops(void)
 
 enum bk_status
 feeder_connect(const struct options *o, struct waiting *w,
-    struct bk_session **s)
+    struct bk_runtime **s)
 {
-	struct bk_session_config config = {
+	struct bk_runtime_config config = {
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
@@ -101,8 +101,8 @@ feeder_connect(const struct options *o, struct waiting *w,
 
 		config.timeout = MIN(attempt, BK_META_TIMEOUT);
 	}
-	if ((status = bk_session_open(&config, s)) == BK_ENONODE) {
-		(void)bk_session_fail_no_store(o->target);
+	if ((status = bk_runtime_open(&config, s)) == BK_ENONODE) {
+		(void)bk_runtime_fail_no_store(o->target);
 		return (BK_ENOLEDGER);
 	}
 	if (status != BK_OK)

@@ -15,9 +15,9 @@ struct feeder {
  * struct feeder, or a struct that begins with one. */
 struct bk_ingest_ops feeder_ops(void);
 
-/* Open the session for writing to o->target. Errors are logged. The time that
+/* Open the runtime for writing to o->target. Errors are logged. The time that
  * this takes counts as part of the wait `w`. */
 enum bk_status feeder_connect(const struct options *o, struct waiting *w,
-    struct bk_session **s);
+    struct bk_runtime **s);
 
 #endif

@@ -45,7 +45,7 @@ struct follow {
 	const struct options *o;
 	struct source source;
 	struct reader *reader;
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	struct bk_ingest *feed;
 	struct bk_event *settled; /* Set while follow_settle() waits. */
 
@@ -406,7 +406,7 @@ run_realign(void *arg)
 
 	if (bk_fiber_cancelled() || f->source.suspect == NULL)
 		return;
-	status = realign(f->session, f->o, &f->source, f->ledger_id,
+	status = realign(f->runtime, f->o, &f->source, f->ledger_id,
 	    f->entry_id, &result);
 	if (bk_fiber_cancelled())
 		return;
@@ -420,7 +420,7 @@ run_realign(void *arg)
 		f->realign_due = bk_clock_now() + ERROR_PAUSE;
 	} else {
 		bk_log(BK_LOG_ERROR, "%s: %s", f->o->target,
-		    bk_session_status_text(f->session, status));
+		    bk_runtime_status_text(f->runtime, status));
 		f->exit = bk_status_exit(status);
 	}
 	(void)wait_until(f, f->realign_due);
@@ -432,9 +432,9 @@ continue_checks(struct follow *f)
 {
 	source_schedule(&f->source);
 	if (f->source.suspect != NULL && f->realign == NULL &&
-	    f->session != NULL && f->exit == 0 &&
+	    f->runtime != NULL && f->exit == 0 &&
 	    f->realign_due <= bk_clock_now())
-		(void)bk_fiber_start(f->session->env, &f->realign, run_realign,
+		(void)bk_fiber_start(f->runtime->env, &f->realign, run_realign,
 		    f);
 }
 
@@ -605,7 +605,7 @@ follow_settle(struct follow *f)
 	/* A busy reader can keep the source from settling. */
 	if (!f->source.settled && f->reader == NULL) {
 		f->settled = &settled;
-		status = bk_event_wait(f->session->env, &settled, BK_FOREVER);
+		status = bk_event_wait(f->runtime->env, &settled, BK_FOREVER);
 		f->settled = NULL;
 	}
 	return (status == BK_OK && f->exit != 0 ? BK_ESYS : status);
@@ -720,9 +720,9 @@ follow_free(struct follow *f)
 }
 
 void
-follow_set_session(struct follow *f, struct bk_session *s)
+follow_set_runtime(struct follow *f, struct bk_runtime *s)
 {
-	f->session = s;
+	f->runtime = s;
 }
 
 void

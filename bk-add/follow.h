@@ -7,7 +7,7 @@
 
 #include "bk-add/options.h"
 #include "bk-add/source/source.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct follow;
 
@@ -18,8 +18,8 @@ void follow_free(struct follow *f);
 /* Make the reader call bk_ingest_resume(feed) whenever there may be more input.
  * `feed` may be NULL, and must have no pending entries. */
 void follow_set_feed(struct follow *f, struct bk_ingest *feed);
-/* Set the session through which a changed file is compared with the log. */
-void follow_set_session(struct follow *f, struct bk_session *s);
+/* Set the runtime through which a changed file is compared with the log. */
+void follow_set_runtime(struct follow *f, struct bk_runtime *s);
 
 /* Return how a position of another path or host refers to the file. */
 enum alias follow_alias(struct follow *f, const struct position *p);

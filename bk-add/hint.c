@@ -9,7 +9,7 @@
 /* A log is often named after the program or file that it records. That is no
  * mistake if data arrives on standard input, or if the log exists already. */
 static bool
-is_intended(const struct options *o, struct bk_session *s)
+is_intended(const struct options *o, struct bk_runtime *s)
 {
 	struct stat st;
 	int64_t id;
@@ -22,7 +22,7 @@ is_intended(const struct options *o, struct bk_session *s)
 }
 
 void
-hint_file_as_name(const struct options *o, struct bk_session *s)
+hint_file_as_name(const struct options *o, struct bk_runtime *s)
 {
 	const struct bk_input_spec *in = &o->feed.input;
 	struct stat st;

@@ -3,10 +3,10 @@
 #define ADD_HINT_H
 
 #include "bk-add/options.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* Warn if the first operand is a file that is not read, as in "bk-add app.log"
  * or "bk-add *.log". `s` is NULL if the cluster has not been opened. */
-void hint_file_as_name(const struct options *o, struct bk_session *s);
+void hint_file_as_name(const struct options *o, struct bk_runtime *s);
 
 #endif

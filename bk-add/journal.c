@@ -26,7 +26,7 @@
 
 struct journal {
 	const struct options *o;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct bk_ingest *feed;
 	struct bk_timer
 	    *drained;            /* Resumes reading after an acknowledgement. */
@@ -428,7 +428,7 @@ const struct tracker journal_tracker = {.search = search,
     .has_failed = has_failed};
 
 struct journal *
-journal_new(struct bk_session *s, const struct options *o,
+journal_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed)
 {
 	struct journal *j = malloc(sizeof(*j));

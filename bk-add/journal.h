@@ -7,7 +7,7 @@
 
 #include "bk-add/options.h"
 #include "bk-add/tracker.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct journal;
 
@@ -16,7 +16,7 @@ extern const struct tracker journal_tracker;
 
 /* The reader calls bk_ingest_resume(feed) whenever there may be more input.
  * Return NULL if out of memory. */
-struct journal *journal_new(struct bk_session *s, const struct options *o,
+struct journal *journal_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed);
 void journal_free(struct journal *j);
 

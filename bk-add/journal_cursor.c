@@ -10,7 +10,7 @@
  * or if the last ledger is open. Opening the log recovers that ledger, and the
  * search is then repeated. */
 static enum bk_status
-find_ledger(struct bk_session *s, const struct options *o,
+find_ledger(struct bk_runtime *s, const struct options *o,
     struct bk_named_log_reader *log, struct last_ledger *seen,
     struct bk_reader **reader)
 {
@@ -42,7 +42,7 @@ find_ledger(struct bk_session *s, const struct options *o,
 }
 
 enum bk_status
-cursor_search(struct bk_session *s, const struct options *o,
+cursor_search(struct bk_runtime *s, const struct options *o,
     struct bk_journal_position *found, struct last_ledger *seen)
 {
 	struct bk_named_log_reader *log;

@@ -15,7 +15,7 @@
 
 #include "bk-add/options.h"
 #include "client/name/shipper_state.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* What a search saw of the log's last ledger. */
 struct last_ledger {
@@ -24,7 +24,7 @@ struct last_ledger {
 };
 
 /* Search the log for the position, blocking. */
-enum bk_status cursor_search(struct bk_session *s, const struct options *o,
+enum bk_status cursor_search(struct bk_runtime *s, const struct options *o,
     struct bk_journal_position *found, struct last_ledger *seen);
 /* Return whether the result of a search is valid for a log whose last ledger is
  * `last`, which may be NULL. */

@@ -2,7 +2,7 @@
 #include "bk-add/add.h"
 #include "bk-add/hint.h"
 
-#include "tool/opt/complete.h"
+#include "config/opt/complete.h"
 
 static int
 run_stream(const struct options *o)

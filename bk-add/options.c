@@ -3,11 +3,11 @@
 
 #include "base/log.h"
 #include "bk-add/log_name.h"
-#include "tool/connect/operand.h"
-#include "tool/keys/keyring_file.h"
-#include "tool/keys/password.h"
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
+#include "config/keys/keyring_file.h"
+#include "config/keys/password.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "connect/operand.h"
 
 #include <errno.h>
 #include <fcntl.h>

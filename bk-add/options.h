@@ -3,7 +3,7 @@
 #define ADD_OPTIONS_H
 
 #include "client/ledger/writer.h"
-#include "tool/stream/ingest.h"
+#include "tool/ingest.h"
 
 struct options {
 	char **argv;

@@ -11,7 +11,7 @@
 
 #include "bk-add/options.h"
 #include "client/core/client.h"
-#include "tool/stream/pending_items.h"
+#include "tool/pending_items.h"
 
 /*
  * Recover the ledger to which the last of the `sent` input entries was sent, and

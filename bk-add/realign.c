@@ -24,7 +24,7 @@ struct range {
 };
 
 struct realign {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	const struct options *o;
 	const struct source *source;
 	struct content *file;
@@ -273,7 +273,7 @@ collect(struct realign *r, struct bk_named_log_reader *log)
 }
 
 enum bk_status
-realign(struct bk_session *s, const struct options *o,
+realign(struct bk_runtime *s, const struct options *o,
     const struct source *source, int64_t ledger_id, int64_t entry_id,
     struct alignment *result)
 {

@@ -21,7 +21,7 @@
 #define LAST_LINES 64
 
 struct resume {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	const struct options *o;
 	struct follow *follow;
 	char key[POSITION_KEY_SIZE];
@@ -257,7 +257,7 @@ examine(struct search *search, struct bk_ledger_meta *m)
 static enum bk_status
 search_log(struct search *search)
 {
-	struct bk_session *s = search->r->s;
+	struct bk_runtime *s = search->r->s;
 	struct bk_named_log_reader *log;
 	struct bk_ledger_meta m;
 	enum bk_status status =
@@ -367,7 +367,7 @@ resume_describe(struct resume *r, const struct bk_ledger_meta *previous,
 }
 
 struct resume *
-resume_new(struct bk_session *s, const struct options *o, struct follow *follow)
+resume_new(struct bk_runtime *s, const struct options *o, struct follow *follow)
 {
 	struct resume *r = calloc(1, sizeof(*r));
 
@@ -376,7 +376,7 @@ resume_new(struct bk_session *s, const struct options *o, struct follow *follow)
 	r->s = s;
 	r->o = o;
 	r->follow = follow;
-	follow_set_session(follow, s);
+	follow_set_runtime(follow, s);
 	position_key(o->resume, r->key);
 	return (r);
 }

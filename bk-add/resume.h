@@ -10,13 +10,13 @@
 #define ADD_RESUME_H
 
 #include "bk-add/follow.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct resume;
 
 /* Create the state for resuming the file o->resume. Return NULL if out of
  * memory. */
-struct resume *resume_new(struct bk_session *s, const struct options *o,
+struct resume *resume_new(struct bk_runtime *s, const struct options *o,
     struct follow *follow);
 void resume_free(struct resume *r);
 

@@ -1,5 +1,5 @@
 /*
- * ship.c - the run of --resume and -F. All files share one session, one watch
+ * ship.c - the run of --resume and -F. All files share one runtime, one watch
  * and one input reader, which reads nothing itself but handles the signals and
  * standard output.
  */
@@ -8,9 +8,9 @@
 #include "bk-add/feeder.h"
 #include "bk-add/sources.h"
 #include "client/name/named_log.h"
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
-#include "tool/stream/async_stdout.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "tool/async_stdout.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@
 struct ship {
 	struct shipping all;
 	struct sources *sources;
-	struct bk_loop *own_loop; /* Used only if there is no session. */
+	struct bk_loop *own_loop; /* Used only if there is no runtime. */
 	struct bk_fiber *lister;
 	bool listing; /* True until the existing logs are known. */
 	bool done;    /* True once the sources have no more work. */
@@ -94,7 +94,7 @@ on_store_failed(void *arg, enum bk_status status)
 	if (!p->all.s->local)
 		return;
 	if (p->all.o->match != NULL)
-		(void)bk_session_fail(status, "%s", p->all.o->target);
+		(void)bk_runtime_fail(status, "%s", p->all.o->target);
 	sources_store_failed(p->sources, status);
 	stop(p);
 }
@@ -119,20 +119,20 @@ list_logs(void *arg)
 		p->listing = false;
 		bk_timer_set(p->all.changed, 0);
 	} else if (!bk_fiber_cancelled()) {
-		(void)bk_session_fail(status, "%s", p->all.o->target);
+		(void)bk_runtime_fail(status, "%s", p->all.o->target);
 		bk_ingest_failed(p->all.feed, status);
 	}
 }
 
 /* A dry run creates nothing, and takes a missing store for an empty one. */
 static enum bk_status
-connect_to_read(struct bk_session **s)
+connect_to_read(struct bk_runtime **s)
 {
-	const struct bk_session_config config = {.cluster = bk_common.cluster,
+	const struct bk_runtime_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
 	    .need_any = true};
-	enum bk_status status = bk_session_open(&config, s);
+	enum bk_status status = bk_runtime_open(&config, s);
 
 	return (status == BK_ENONODE ? BK_OK : status);
 }
@@ -140,11 +140,11 @@ connect_to_read(struct bk_session **s)
 static enum bk_status
 out_of_memory(const struct options *o)
 {
-	(void)bk_session_fail(BK_ENOMEM, "%s", o->target);
+	(void)bk_runtime_fail(BK_ENOMEM, "%s", o->target);
 	return (BK_ENOMEM);
 }
 
-/* Open the files, and then the session. Errors are logged. */
+/* Open the files, and then the runtime. Errors are logged. */
 static enum bk_status
 start(struct ship *p)
 {
@@ -230,7 +230,7 @@ ship_run(const struct options *o)
 	watch_free(p.all.watch);
 	bk_timer_free(p.all.changed);
 	bk_ingest_free(p.all.feed);
-	bk_session_close(p.all.s);
+	bk_runtime_close(p.all.s);
 	bk_loop_free(p.own_loop);
 	if (signo != 0)
 		bk_end_by_signal(signo);

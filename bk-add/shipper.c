@@ -31,7 +31,7 @@ set_state(struct shipper *sh, enum shipper_state state)
 static void
 fail(struct shipper *sh, enum bk_status status)
 {
-	sh->status = bk_session_fail(status, "%s", sh->o.target);
+	sh->status = bk_runtime_fail(status, "%s", sh->o.target);
 	set_state(sh, SHIPPER_ENDED);
 }
 
@@ -190,7 +190,7 @@ dry_run(void *arg)
 void
 shipper_start(struct shipper *sh, bool may_fence)
 {
-	struct bk_session *s = sh->all->s;
+	struct bk_runtime *s = sh->all->s;
 
 	sh->state = SHIPPER_STARTING;
 	sh->o.fence &= may_fence;

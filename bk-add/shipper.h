@@ -20,9 +20,9 @@ struct shipping {
 	const struct options *o;
 	struct watch *watch;
 	/* NULL in a dry run that finds no metadata store. */
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct bk_ingest *feed;   /* The parent of the shippers' readers. */
-	struct waiting waiting;   /* The wait for the session. */
+	struct waiting waiting;   /* The wait for the runtime. */
 	struct bk_timer *changed; /* Fires after a shipper's state changes. */
 	int64_t unstored;         /* The sum of the results of a dry run. */
 };

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 struct sink {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	const struct options *o;
 	struct sink_events events;
 	void *arg;
@@ -146,13 +146,13 @@ open_name(struct sink *k, bool again, char lock_owner[BK_LOCK_OWNER_SIZE])
 
 	if (p.ledger.ensemble_size != 0 || p.ledger.write_quorum != 0 ||
 	    p.ledger.ack_quorum != 0)
-		bk_session_quorum(k->s, &p.ledger);
+		bk_runtime_quorum(k->s, &p.ledger);
 	return (bk_named_log_writer_open(&k->s->client, &p, &name_events, k,
 	    lock_owner, &k->name));
 }
 
 enum bk_status
-sink_open(struct bk_session *s, const struct options *o, bool again,
+sink_open(struct bk_runtime *s, const struct options *o, bool again,
     const struct sink_events *events, void *arg,
     char lock_owner[BK_LOCK_OWNER_SIZE], struct sink **result)
 {

@@ -9,7 +9,7 @@
 
 #include "bk-add/options.h"
 #include "client/name/named_log.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct sink;
 
@@ -39,7 +39,7 @@ struct sink_events {
  * Also, --keep-count does not count the new ledger separately, so that
  * reopening does not make an old ledger expire.
  */
-enum bk_status sink_open(struct bk_session *s, const struct options *o,
+enum bk_status sink_open(struct bk_runtime *s, const struct options *o,
     bool again, const struct sink_events *events, void *arg,
     char lock_owner[BK_LOCK_OWNER_SIZE], struct sink **k);
 void sink_free(struct sink *k);
@@ -61,7 +61,7 @@ void sink_close(struct sink *k, bk_done_cb *cb, void *arg);
 /* Record this process as the only writer of a ledger, which must be open, empty
  * and unowned. This blocks, and logs errors. The caller frees `m` in any
  * case. */
-enum bk_status claim_ledger(struct bk_session *s, const struct options *o,
+enum bk_status claim_ledger(struct bk_runtime *s, const struct options *o,
     struct bk_ledger_meta *m, int32_t *version);
 
 #endif

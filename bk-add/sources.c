@@ -131,7 +131,7 @@ add_file(struct sources *ss, const char *path)
 
 	if (f == NULL || (f->path = strdup(path)) == NULL ||
 	    tsearch(f, &ss->by_path, compare_paths) == NULL) {
-		ss->status = bk_session_fail(BK_ENOMEM, "%s", path);
+		ss->status = bk_runtime_fail(BK_ENOMEM, "%s", path);
 		free(f != NULL ? f->path : NULL);
 		free(f);
 		return (NULL);
@@ -444,7 +444,7 @@ start(struct sources *ss, struct file *f)
 {
 	open_file(ss, f);
 	if (f->shipper == NULL || sources_note_log(ss, f->log) == -1) {
-		finish(f, bk_session_fail(BK_ENOMEM, "%s", f->path));
+		finish(f, bk_runtime_fail(BK_ENOMEM, "%s", f->path));
 		return;
 	}
 	f->state = SHIPPING;

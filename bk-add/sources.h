@@ -9,7 +9,7 @@
 
 struct sources;
 
-/* Find and open the files. This needs no session. Return NULL if out of
+/* Find and open the files. This needs no runtime. Return NULL if out of
  * memory. */
 struct sources *sources_new(struct shipping *all);
 void sources_free(struct sources *ss);

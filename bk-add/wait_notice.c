@@ -40,7 +40,7 @@ put_arguments(struct bk_buf *out, const struct options *o)
 }
 
 static void
-node_path(const struct wait_notice *n, const struct bk_session *s,
+node_path(const struct wait_notice *n, const struct bk_runtime *s,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(&s->tree, path, BK_WAITERS "/%" PRId64 "-%" PRIx64,
@@ -48,7 +48,7 @@ node_path(const struct wait_notice *n, const struct bk_session *s,
 }
 
 void
-wait_notice_update(struct wait_notice *n, struct bk_session *s,
+wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
     const struct options *o, const struct bk_lock_probe *probe)
 {
 	const char *unit = getenv("BK_ADD_INSTANCE");
@@ -83,7 +83,7 @@ wait_notice_update(struct wait_notice *n, struct bk_session *s,
 }
 
 void
-wait_notice_clear(struct wait_notice *n, struct bk_session *s)
+wait_notice_clear(struct wait_notice *n, struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 1];
 

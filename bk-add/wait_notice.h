@@ -4,7 +4,7 @@
 
 #include "bk-add/options.h"
 #include "client/name/lock_probe.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* The members are private. Initialize the struct to zero. */
 struct wait_notice {
@@ -16,9 +16,9 @@ struct wait_notice {
 
 /* Call this each time that `probe` finds the lock taken. The notice appears
  * once the same writer has kept the lock for longer than a handover takes. */
-void wait_notice_update(struct wait_notice *n, struct bk_session *s,
+void wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
     const struct options *o, const struct bk_lock_probe *probe);
 /* Withdraw the notice, if there is one. */
-void wait_notice_clear(struct wait_notice *n, struct bk_session *s);
+void wait_notice_clear(struct wait_notice *n, struct bk_runtime *s);
 
 #endif

@@ -5,7 +5,7 @@
 #define ADD_WAITING_H
 
 #include "bk-add/options.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* The state of bk-add while it waits for the log to become writable. A wait
  * begins when the program starts or the writer fails, and ends when entries can

@@ -8,8 +8,8 @@
 
 #include "base/log.h"
 #include "bk-bookied/daemon/admin_socket.h"
+#include "config/keys/trust_config.h"
 #include "daemon/process.h"
-#include "tool/keys/trust_config.h"
 
 #include <errno.h>
 #include <string.h>

@@ -3,10 +3,10 @@
 #include "bk-ledger/common/connection.h"
 
 #include "base/log.h"
-#include "tool/opt/common.h"
-#include "tool/opt/complete.h"
-#include "tool/opt/opt.h"
-#include "tool/opt/suggest.h"
+#include "config/opt/common.h"
+#include "config/opt/complete.h"
+#include "config/opt/opt.h"
+#include "config/opt/suggest.h"
 
 #include <bsd/string.h>
 #include <stdio.h>

@@ -13,8 +13,8 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
-#include "tool/stream/async_stdout.h"
-#include "tool/stream/pipe_readers.h"
+#include "tool/async_stdout.h"
+#include "tool/pipe_readers.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -103,7 +103,7 @@ write_unsaved(struct run *run)
 	int status;
 
 	if (updates == NULL)
-		return (bk_session_fail(BK_ENOMEM, "%s", run->o->cursor));
+		return (bk_runtime_fail(BK_ENOMEM, "%s", run->o->cursor));
 	for (size_t i = 0; i < run->n; i++) {
 		struct reading *r = run->readings[i];
 
@@ -242,7 +242,7 @@ checkpoint_record(struct reading *r, struct cursor cursor)
 	if (!r->printed) {
 		set_consumed(c, &m);
 	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
-		c->status = bk_session_fail(BK_ENOMEM, "%s", r->source);
+		c->status = bk_runtime_fail(BK_ENOMEM, "%s", r->source);
 		run_stop(c->run);
 	} else if (count_marks(c) % PRUNE_EVERY == 0) {
 		prune(c, output_consumed(c->run->out));

@@ -24,7 +24,7 @@
 
 #include "base/log.h"
 #include "base/own_file.h"
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
 
 #include <bsd/string.h>
 #include <errno.h>

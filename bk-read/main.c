@@ -6,10 +6,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "tool/connect/operand.h"
-#include "tool/opt/common.h"
-#include "tool/opt/complete.h"
-#include "tool/stream/async_stdout.h"
+#include "config/opt/common.h"
+#include "config/opt/complete.h"
+#include "connect/operand.h"
+#include "tool/async_stdout.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -94,10 +94,10 @@ read_sources(struct run *run)
 
 	run->out = output_open(run->s->loop, o, run_next_round, failed, run);
 	if (run->out == NULL)
-		return (bk_session_fail(BK_ESYS, "standard output"));
+		return (bk_runtime_fail(BK_ESYS, "standard output"));
 	if (o->cursor != NULL && !o->verify &&
 	    (run->checkpoint = checkpoint_new(run)) == NULL) {
-		run->status = bk_session_fail(BK_ENOMEM, "%s", o->cursor);
+		run->status = bk_runtime_fail(BK_ENOMEM, "%s", o->cursor);
 		run->stop = true;
 	}
 	for (size_t i = 0; o->recover && i < run->n && !run->stop; i++) {
@@ -161,23 +161,23 @@ prepare(struct run *run)
 	run->stop = reads_nothing(o);
 	run->round = bk_timer_new(run->s->loop, run_next_round, run);
 	if (run->round == NULL)
-		return (bk_session_fail(BK_ENOMEM, "%s", o->target));
+		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	if ((code = sources_list(run)) != EX_OK)
 		return (code);
 	if (o->merge && run->concurrent > 1 &&
 	    (run->merge = merge_new(run)) == NULL)
-		return (bk_session_fail(BK_ENOMEM, "%s", o->target));
+		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	return (EX_OK);
 }
 
-/* Opens the session. With --wait or -F --match, waits for a writer to create
+/* Opens the runtime. With --wait or -F --match, waits for a writer to create
  * the default local cluster. That time counts towards the limit of --wait. */
 static enum bk_status
-open_session(const struct bk_session_config *config, struct options *o,
-    struct bk_session **s)
+open_runtime(const struct bk_runtime_config *config, struct options *o,
+    struct bk_runtime **s)
 {
 	struct pollfd out = {.fd = STDOUT_FILENO};
-	enum bk_status status = bk_session_open(config, s);
+	enum bk_status status = bk_runtime_open(config, s);
 
 	if (status == BK_ENONODE && o->wait)
 		bk_log(BK_LOG_INFO,
@@ -192,7 +192,7 @@ open_session(const struct bk_session_config *config, struct options *o,
 		/* All entries will be new, so -n does not limit -f or -F. */
 		if (o->follow && o->last >= 0)
 			o->last = INT64_MAX;
-		status = bk_session_open(config, s);
+		status = bk_runtime_open(config, s);
 	}
 	return (status);
 }
@@ -201,14 +201,14 @@ int
 main(int argc, char **argv)
 {
 	struct options o;
-	struct bk_session_config config;
+	struct bk_runtime_config config;
 	struct run run = {.o = &o};
 	enum bk_status status;
 	int code;
 
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
-	config = (struct bk_session_config){
+	config = (struct bk_runtime_config){
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
@@ -216,11 +216,11 @@ main(int argc, char **argv)
 	    .need_all = o.verify,
 	    .wait = o.follow ? o.wait_for : 0,
 	};
-	status = open_session(&config, &o, &run.s);
+	status = open_runtime(&config, &o, &run.s);
 	if (status == BK_ENONODE && o.wait && reads_nothing(&o))
 		return (EX_OK);
 	if (status == BK_ENONODE)
-		return (bk_session_fail_no_store(o.target));
+		return (bk_runtime_fail_no_store(o.target));
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	code = o.recover && !o.wait ?
@@ -230,7 +230,7 @@ main(int argc, char **argv)
 		code = read_sources(&run);
 	merge_free(run.merge);
 	bk_timer_free(run.round);
-	bk_session_close(run.s);
+	bk_runtime_close(run.s);
 	sources_free(&run);
 	return (code);
 }

@@ -304,7 +304,7 @@ merge_print(struct merge *m)
 static void
 out_of_memory(struct reading *r)
 {
-	r->run->status = bk_session_fail(BK_ENOMEM, "%s", r->source);
+	r->run->status = bk_runtime_fail(BK_ENOMEM, "%s", r->source);
 	run_stop(r->run);
 }
 

@@ -3,13 +3,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "tool/connect/operand.h"
-#include "tool/format/topic_name.h"
-#include "tool/keys/keyring_file.h"
-#include "tool/keys/password.h"
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
-#include "tool/opt/timestamp.h"
+#include "config/keys/keyring_file.h"
+#include "config/keys/password.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "config/opt/timestamp.h"
+#include "connect/operand.h"
+#include "format/topic_name.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -221,7 +221,7 @@ read_password(struct options *o)
 	    &o->password, &o->has_password, failed);
 
 	if (status != BK_OK)
-		exit(bk_session_fail(status, "%s", failed));
+		exit(bk_runtime_fail(status, "%s", failed));
 }
 
 /* Removes duplicate operands. The cursor file holds one position per log or

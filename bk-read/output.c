@@ -1,8 +1,8 @@
 /* output.c - formats entries and queues them for standard output. */
 #include "bk-read/read.h"
 
-#include "tool/format/json.h"
-#include "tool/stream/async_stdout.h"
+#include "format/json.h"
+#include "tool/async_stdout.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -11,9 +11,9 @@
 #define READ_READ_H
 
 #include "client/name/log_walk.h"
-#include "tool/connect/session.h"
-#include "tool/format/printer.h"
-#include "tool/report/progress.h"
+#include "connect/runtime.h"
+#include "format/printer.h"
+#include "tool/progress.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -139,7 +139,7 @@ int cursor_write(const char *path, struct cursor_update *updates, size_t n);
 /* The state of one run of bk-read, which all sources share. */
 struct run {
 	const struct options *o;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct output *out;
 	struct bk_progress *progress;
 	/* Updates the cursor file; NULL if none is being updated. */
@@ -195,7 +195,7 @@ struct outage {
 struct reading {
 	struct run *run;
 	const struct options *o;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	bool has_fiber;
 	/* Makes reading_suspend() return. */
 	struct bk_event wake;

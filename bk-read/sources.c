@@ -126,7 +126,7 @@ start_source(struct reading *r)
 	struct run *run = r->run;
 
 	if (!run->stop && run->merge != NULL && !merge_join(r)) {
-		run->status = bk_session_fail(BK_ENOMEM, "%s", r->source);
+		run->status = bk_runtime_fail(BK_ENOMEM, "%s", r->source);
 		run_stop(run);
 	}
 	if (!run->stop)
@@ -211,7 +211,7 @@ pause_listing(const struct listing *l)
 static int
 report_listing(const struct reading *finder, enum bk_status status)
 {
-	return (bk_session_fail(status, "%s", finder->source));
+	return (bk_runtime_fail(status, "%s", finder->source));
 }
 
 static void
@@ -269,11 +269,11 @@ sources_list(struct run *run)
 	run->concurrent = o->discovers ? 2 : 1;
 	for (int i = 0; i < o->nsources; i++)
 		if (add_source(run, o->sources[i]) == NULL)
-			return (bk_session_fail(BK_ENOMEM, "%s", o->target));
+			return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	if (o->npatterns == 0)
 		return (EX_OK);
 	if ((run->finder = calloc(1, sizeof(*run->finder))) == NULL)
-		return (bk_session_fail(BK_ENOMEM, "%s", o->target));
+		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	init_reading(run->finder, run, o->patterns[0]);
 	return (add_matches(run));
 }

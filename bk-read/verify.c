@@ -16,7 +16,7 @@
 #include "client/core/credentials.h"
 #include "client/core/encrypted_batch.h"
 #include "client/ledger/replica_scan.h"
-#include "tool/keys/keyring_file.h"
+#include "config/keys/keyring_file.h"
 
 #include <bsd/string.h>
 #include <string.h>
@@ -283,7 +283,7 @@ verify_entries(struct reading *r, int64_t first, int64_t last)
 	while (v.nfaults > 0)
 		report_fault(&v, &v.faults[0]);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %lld",
+		return (bk_runtime_fail(status, "ledger %lld",
 		    (long long)r->walk.ledger_id));
 	return (v.status);
 }

@@ -102,7 +102,7 @@ restart_local_bookies(struct reading *r)
 		return (!r->run->stop);
 	}
 	r->outage.restarted = r->run->restarting = true;
-	restarted = bk_session_restart_bookies(r->s) == BK_OK;
+	restarted = bk_runtime_restart_bookies(r->s) == BK_OK;
 	r->run->restarting = false;
 	r->outage.restart_at =
 	    restarted ? bk_clock_now() + RESTART_INTERVAL : BK_FOREVER;
@@ -120,7 +120,7 @@ outage_limit(const struct reading *r)
 
 /* Sleeps before the next retry and returns true, or returns false if the outage
  * has lasted too long. Logs a warning once per outage of the bookies. Outages
- * of the metadata store are logged by tool/connect/session.c instead. */
+ * of the metadata store are logged by connect/runtime.c instead. */
 static bool
 wait_out(struct reading *r, enum bk_status status)
 {

@@ -7,8 +7,8 @@
 #include "bk-read/window.h"
 
 #include "base/log.h"
-#include "tool/keys/keyring_file.h"
-#include "tool/opt/opt.h"
+#include "config/keys/keyring_file.h"
+#include "config/opt/opt.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -366,8 +366,8 @@ report_error(const struct reading *r, enum bk_status status)
 			return (bk_status_exit(status));
 		}
 	return (r->walk.name != NULL ?
-		bk_session_fail(status, "%s", r->source) :
-		bk_session_fail(status, "ledger %s", r->source));
+		bk_runtime_fail(status, "%s", r->source) :
+		bk_runtime_fail(status, "ledger %s", r->source));
 }
 
 static enum bk_status

@@ -6,8 +6,8 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
-#include "tool/opt/opt.h"
-#include "tool/stream/tally.h"
+#include "config/opt/opt.h"
+#include "tool/tally.h"
 
 #include <stdio.h>
 #include <sysexits.h>

@@ -2,7 +2,7 @@
 #include "hub-pub/hint.h"
 
 #include "base/log.h"
-#include "tool/format/topic_name.h"
+#include "format/topic_name.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* main.c - hub-pub, which publishes its input as messages to a topic. */
+#include "config/opt/common.h"
+#include "config/opt/complete.h"
 #include "daemon/inetd.h"
 #include "hub-pub/publish.h"
-#include "tool/opt/common.h"
-#include "tool/opt/complete.h"
-#include "tool/stream/ignored_input.h"
+#include "tool/ignored_input.h"
 
 int
 main(int argc, char **argv)

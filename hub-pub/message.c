@@ -6,8 +6,8 @@
 
 #include "base/log.h"
 #include "client/hub/hub_encrypt.h"
-#include "tool/format/headers.h"
-#include "tool/format/topic_name.h"
+#include "format/headers.h"
+#include "format/topic_name.h"
 
 #include <errno.h>
 #include <string.h>

@@ -2,12 +2,12 @@
 #include "hub-pub/options.h"
 
 #include "client/hub/hub_encrypt.h"
+#include "config/keys/keyring_file.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "format/headers.h"
+#include "format/topic_name.h"
 #include "hub-pub/hint.h"
-#include "tool/format/headers.h"
-#include "tool/format/topic_name.h"
-#include "tool/keys/keyring_file.h"
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 #ifndef PUB_OPTIONS_H
 #define PUB_OPTIONS_H
 
-#include "tool/connect/hubs.h"
-#include "tool/stream/ingest.h"
+#include "connect/hubs.h"
+#include "tool/ingest.h"
 
 struct bk_keyring;
 

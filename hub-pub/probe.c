@@ -7,9 +7,9 @@
 
 #include "base/log.h"
 #include "client/hub/hub_encrypt.h"
+#include "config/opt/opt.h"
+#include "connect/runtime.h"
 #include "env/fiber.h"
-#include "tool/connect/session.h"
-#include "tool/opt/opt.h"
 
 #include <sodium.h>
 #include <stdio.h>

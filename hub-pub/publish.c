@@ -2,9 +2,9 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
+#include "format/headers.h"
 #include "hub-pub/message.h"
-#include "tool/format/headers.h"
-#include "tool/stream/async_stdout.h"
+#include "tool/async_stdout.h"
 
 #include <errno.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
-#include "tool/format/retention_rule.h"
+#include "format/retention_rule.h"
 
 /* The result of a query, with the topic's state if the response has it. */
 struct result {

@@ -1,11 +1,11 @@
 /* main.c - parses the options of hub-relay and runs the mode they select. */
+#include "config/keys/trust_config.h"
 #include "daemon/process.h"
 #include "hub-relay/admin/delete.h"
 #include "hub-relay/admin/list.h"
 #include "hub-relay/admin/wipe.h"
 #include "hub-relay/daemon/proxy.h"
 #include "hub-relay/daemon/relay.h"
-#include "tool/keys/trust_config.h"
 
 #include <sysexits.h>
 

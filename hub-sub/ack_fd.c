@@ -2,11 +2,11 @@
 #include "hub-sub/ack_fd.h"
 
 #include "base/log.h"
+#include "config/opt/opt.h"
 #include "env/env.h"
+#include "env/log_ratelimit.h"
+#include "format/stdio_frame.h"
 #include "hub-sub/jobs.h"
-#include "tool/format/stdio_frame.h"
-#include "tool/opt/opt.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
 #include <poll.h>

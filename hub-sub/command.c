@@ -8,7 +8,7 @@
 #include "hub-sub/command.h"
 
 #include "base/log.h"
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
 
 #include <errno.h>
 #include <fcntl.h>

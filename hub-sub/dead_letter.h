@@ -2,8 +2,8 @@
 #ifndef SUB_DEAD_LETTER_H
 #define SUB_DEAD_LETTER_H
 
+#include "env/log_ratelimit.h"
 #include "hub-sub/run.h"
-#include "tool/report/log_ratelimit.h"
 
 /* The state that is needed to log events of the dead-letter topic. Initialize
  * it to zero. */

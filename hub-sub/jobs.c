@@ -17,13 +17,13 @@
 
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
+#include "env/log_ratelimit.h"
 #include "hub-sub/claim.h"
 #include "hub-sub/command.h"
 #include "hub-sub/dead_letter.h"
 #include "hub-sub/print.h"
 #include "hub-sub/topic.h"
 #include "hub-sub/worker.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
 #include <signal.h>

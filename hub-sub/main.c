@@ -1,12 +1,12 @@
 /* main.c - hub-sub, which receives each message of its topics at least once. */
+#include "config/opt/common.h"
+#include "config/opt/complete.h"
+#include "config/opt/opt.h"
 #include "daemon/inetd.h"
 #include "hub-sub/conf/topic_list.h"
 #include "hub-sub/hint.h"
 #include "hub-sub/run.h"
 #include "hub-sub/survey.h"
-#include "tool/opt/common.h"
-#include "tool/opt/complete.h"
-#include "tool/opt/opt.h"
 
 int
 main(int argc, char **argv)

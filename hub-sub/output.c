@@ -14,7 +14,7 @@
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/jobs.h"
 #include "hub-sub/print.h"
-#include "tool/stream/async_stdout.h"
+#include "tool/async_stdout.h"
 
 #include <errno.h>
 #include <fcntl.h>

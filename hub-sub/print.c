@@ -1,8 +1,8 @@
 /* print.c - formats a message for output, by a format string or as JSON. */
 #include "hub-sub/print.h"
 
-#include "tool/format/headers.h"
-#include "tool/format/json.h"
+#include "format/headers.h"
+#include "format/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -14,8 +14,8 @@
 #include "hub-sub/process/spawn.h"
 #include "hub-sub/topic.h"
 #include "hub-sub/worker.h"
-#include "tool/report/progress.h"
-#include "tool/stream/async_stdout.h"
+#include "tool/async_stdout.h"
+#include "tool/progress.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -3,9 +3,9 @@
 
 #include "base/log.h"
 #include "client/core/error_rank.h"
+#include "config/opt/confirm.h"
 #include "hub-sub/match.h"
 #include "hub-sub/topic.h"
-#include "tool/opt/confirm.h"
 #include "wire/hedwig/hedwig_match.h"
 
 #include <inttypes.h>

@@ -11,13 +11,13 @@
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
+#include "config/keys/keyring_file.h"
 #include "hub-sub/drain.h"
 #include "hub-sub/hint.h"
 #include "hub-sub/match.h"
 #include "hub-sub/print.h"
 #include "hub-sub/survey.h"
 #include "hub-sub/worker.h"
-#include "tool/keys/keyring_file.h"
 
 #include <errno.h>
 #include <inttypes.h>

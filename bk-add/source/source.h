@@ -13,7 +13,7 @@
 
 #include "bk-add/source/position.h"
 #include "bk-add/source/watch.h"
-#include "tool/format/stdio_frame.h"
+#include "format/stdio_frame.h"
 
 /* A file that has not changed for this long is no longer being written. */
 #define SOURCE_GRACE (3 * BK_SECOND)

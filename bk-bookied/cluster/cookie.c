@@ -13,8 +13,8 @@
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/generation.h"
 #include "bk-bookied/cluster/history.h"
+#include "config/opt/config.h"
 #include "meta/bookie/renamed.h"
-#include "tool/opt/config.h"
 
 #include <errno.h>
 #include <limits.h>

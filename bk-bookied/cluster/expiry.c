@@ -5,9 +5,9 @@
 #include "base/log.h"
 #include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"
+#include "connect/hub_alarm.h"
+#include "connect/runtime.h"
 #include "meta/ledger/tree.h"
-#include "tool/connect/hub_alarm.h"
-#include "tool/connect/session.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -42,8 +42,8 @@ struct expiry {
 	bool reported_sealed;
 	bool reported_jump;
 
-	/* The state of the running pass. `session` is opened when needed. */
-	struct bk_session *session;
+	/* The state of the running pass. `runtime` is opened when needed. */
+	struct bk_runtime *runtime;
 	enum bk_expire_level level;
 	bool failed;
 	int64_t delay_ms; /* the longest delay that a clock jump causes */
@@ -81,11 +81,11 @@ expire_log(struct expiry *e, const char *name)
 
 	if ((status = has_work(e->tree, name, &needed)) != BK_OK || !needed)
 		return (status);
-	if (e->session == NULL &&
-	    (status = bk_session_attach(e->loop, e->tree, e->store_dir != NULL,
-		 &e->session)) != BK_OK)
+	if (e->runtime == NULL &&
+	    (status = bk_runtime_attach(e->loop, e->tree, e->store_dir != NULL,
+		 &e->runtime)) != BK_OK)
 		return (status);
-	c = &e->session->client;
+	c = &e->runtime->client;
 	status = bk_named_log_find_expired(c, name, NULL, false, &expiry);
 	e->delay_ms = MAX(e->delay_ms, expiry.delay_ms);
 	if (status == BK_OK && expiry.needs_truncation &&
@@ -191,10 +191,10 @@ run_pass(struct expiry *e, bool is_first)
 		    bk_backoff(&e->quiet, QUIET_MIN, QUIET_MAX);
 	else if (e->level != BK_EXPIRE_METADATA)
 		e->quiet = 0;
-	/* The fiber may be running in a callback of the session. */
+	/* The fiber may be running in a callback of the runtime. */
 	(void)bk_sleep(meta->env, 0);
-	bk_session_close(e->session);
-	e->session = NULL;
+	bk_runtime_close(e->runtime);
+	e->runtime = NULL;
 }
 
 static void

@@ -3,7 +3,7 @@
  * bookie's files have advanced and which process serves them; see bk-disk(5).
  *
  * Files that are behind this record are an old copy. The record cannot be kept
- * in a local file, because a restore would roll that file back too. claim.h
+ * in a local file, because a restore would roll that file back too. id_lock.h
  * keeps the record up to date.
  */
 #ifndef BOOKIE_GENERATION_H

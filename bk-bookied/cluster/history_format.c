@@ -2,7 +2,7 @@
 #include "bk-bookied/cluster/history_format.h"
 
 #include "base/log.h"
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
 
 #include <errno.h>
 #include <fcntl.h>

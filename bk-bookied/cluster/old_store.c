@@ -2,8 +2,8 @@
 #include "bk-bookied/cluster/old_store.h"
 
 #include "base/log.h"
+#include "connect/cluster.h"
 #include "meta/lmdb/lmdb_moved.h"
-#include "tool/connect/cluster.h"
 
 #include <errno.h>
 #include <limits.h>

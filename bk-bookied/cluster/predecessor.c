@@ -44,13 +44,13 @@ name_lock(const char *path, char owner[GENERATION_OWNER_SIZE])
 /* Return BK_EEXIST if a metadata session uses the id, and BK_OK if none does.
  * Earlier releases create no running node, but only a registration. */
 static enum bk_status
-check_sessions(const struct claim_config *c)
+check_sessions(const struct id_lock_config *c)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_node_stat stat;
 	enum bk_status status;
 
-	bk_tree_path(c->tree, path, CLAIM_RUNNING_PATH, c->bookie_id);
+	bk_tree_path(c->tree, path, ID_LOCK_RUNNING_PATH, c->bookie_id);
 	status = bk_node_exists(c->tree->meta, path, BK_NO_WATCH, &stat);
 	if (status == BK_ENONODE)
 		status = bk_registration_stat(c->tree, c->bookie_id, &stat);
@@ -62,7 +62,7 @@ check_sessions(const struct claim_config *c)
 /* Ask the owner of the record c->found to show that it is alive. A failure
  * is ignored, because the next check repeats the challenge. */
 static enum bk_status
-challenge(struct claim_config *c, const char *path, int32_t version)
+challenge(struct id_lock_config *c, const char *path, int32_t version)
 {
 	char text[GENERATION_TEXT_SIZE];
 	struct generation g = c->found;
@@ -78,7 +78,7 @@ challenge(struct claim_config *c, const char *path, int32_t version)
 /* Return BK_OK if the previous process is dead, BK_ECONFIG if it is alive, and
  * BK_EEXIST if that is not known yet. */
 static enum bk_status
-check_owner(struct claim_config *c, uint64_t generation)
+check_owner(struct id_lock_config *c, uint64_t generation)
 {
 	struct generation g;
 	struct bk_node node;
@@ -112,7 +112,8 @@ check_owner(struct claim_config *c, uint64_t generation)
 }
 
 enum bk_status
-predecessor_await(struct claim_config *c, const char *lock, uint64_t generation)
+predecessor_await(struct id_lock_config *c, const char *lock,
+    uint64_t generation)
 {
 	enum bk_status status;
 

@@ -10,7 +10,7 @@
 #ifndef BOOKIE_PREDECESSOR_H
 #define BOOKIE_PREDECESSOR_H
 
-#include "bk-bookied/cluster/claim.h"
+#include "bk-bookied/cluster/id_lock.h"
 
 struct bk_sockets;
 struct identity;
@@ -19,7 +19,7 @@ struct identity;
  * that it is alive. The caller must hold the lock on the file `lock`, and must
  * have checked its files, which have this `generation`, against c->found.
  * Update c->found and set c->owner. */
-enum bk_status predecessor_await(struct claim_config *c, const char *lock,
+enum bk_status predecessor_await(struct id_lock_config *c, const char *lock,
     uint64_t generation);
 /* Wait until no other bookie is registered with an address of this bookie, and
  * fail if that registration is persistent. Close the connections that arrived

@@ -2,8 +2,8 @@
 #include "bk-bookied/cluster/restriction.h"
 
 #include "base/log.h"
+#include "config/keys/trust_config.h"
 #include "meta/bookie/restricted.h"
-#include "tool/keys/trust_config.h"
 
 struct update {
 	const struct bk_tree *tree;

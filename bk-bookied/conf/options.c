@@ -2,11 +2,11 @@
 #include "bk-bookied/conf/options.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
+#include "config/opt/config.h"
 #include "daemon/reload.h"
 #include "env/env.h"
 #include "meta/bookie/registry.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,10 +3,10 @@
 #include "base/log.h"
 #include "base/shared_dir.h"
 #include "bk-bookied/conf/options.h"
+#include "config/opt/common.h"
+#include "config/opt/config.h"
+#include "connect/local.h"
 #include "meta/store/meta.h"
-#include "tool/connect/local.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config.h"
 
 #include <bsd/string.h>
 #include <errno.h>

@@ -7,12 +7,12 @@
  */
 #include "bk-bookied/daemon/bookie.h"
 #include "base/log.h"
-#include "bk-bookied/cluster/claim.h"
 #include "bk-bookied/cluster/expiry.h"
 #include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/cluster/id_lock.h"
 #include "bk-bookied/cluster/limbo_repair.h"
+#include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/cluster/restriction.h"
-#include "bk-bookied/cluster/session.h"
 #include "bk-bookied/conf/apache.h"
 #include "bk-bookied/daemon/admin_commands.h"
 #include "bk-bookied/daemon/admin_socket.h"
@@ -20,15 +20,15 @@
 #include "bk-bookied/daemon/idle.h"
 #include "bk-bookied/daemon/metrics.h"
 #include "bk-bookied/server/serve.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "connect/protection.h"
 #include "daemon/advertise.h"
 #include "daemon/new_dirs.h"
 #include "daemon/reload.h"
 #include "daemon/watchdog.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/store/meta.h"
-#include "tool/connect/protection.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -89,8 +89,8 @@ deregister(struct bookie *b)
 {
 	int64_t outer = bk_fiber_limit(bk_loop_env(b->loop), DEREGISTER_LIMIT);
 
-	(void)claim_flush(b->claim);
-	session_deregister(b->session);
+	(void)id_lock_flush(b->id_lock);
+	membership_deregister(b->membership);
 	bk_fiber_unlimit(outer);
 }
 
@@ -123,8 +123,8 @@ bookie_idle_exit(void *arg)
 static void
 update_mode(struct bookie *b)
 {
-	if (b->session != NULL && b->store != NULL)
-		session_set_readonly(b->session,
+	if (b->membership != NULL && b->store != NULL)
+		membership_set_readonly(b->membership,
 		    store_readonly(b->store, NULL));
 }
 
@@ -136,7 +136,7 @@ on_synced(void *arg, uint64_t position)
 	if (b->server == NULL)
 		return;
 	server_synced(b->server, position);
-	claim_synced(b->claim, position);
+	id_lock_synced(b->id_lock, position);
 }
 
 static void
@@ -196,7 +196,7 @@ on_advanced(void *arg, uint64_t generation)
 {
 	struct bookie *b = arg;
 
-	claim_advanced(b->claim, generation);
+	id_lock_advanced(b->id_lock, generation);
 }
 
 static void
@@ -333,8 +333,8 @@ apply_options(struct bookie *b, const struct options *fresh)
 	}
 	/* The reload may have added a peers file. */
 	if (b->gc != NULL && !b->is_stopping)
-		restriction_publish(session_tree(b->session), b->identity.id,
-		    false);
+		restriction_publish(membership_tree(b->membership),
+		    b->identity.id, false);
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
@@ -391,12 +391,12 @@ finish(struct bookie *b)
 	size_t i;
 
 	close_storage(b);
-	claim_free(b->claim);
+	id_lock_free(b->id_lock);
 	gc_free(b->gc);
 	limbo_repair_free(b->limbo_repair);
 	bk_watchdog_free(b->watchdog);
 	idle_free(b->idle);
-	session_close(b->session);
+	membership_close(b->membership);
 	bk_web_free(b->web);
 	bk_sockets_close(&b->sockets);
 	bk_sockets_close(&b->web_sockets);

@@ -23,13 +23,13 @@ struct bookie {
 	struct bk_sockets sockets;
 	struct bk_sockets web_sockets;
 	struct bk_web *web;
-	struct session *session;
+	struct membership *membership;
 	struct identity identity;
 	struct store *store;
 	/* The record in the metadata store against which the files were
 	 * checked at startup. */
 	struct generation generation;
-	struct claim *claim;
+	struct id_lock *id_lock;
 	struct server *server;
 	struct admin_socket *admin;
 	struct gc *gc;

@@ -7,9 +7,9 @@
 #include "base/log.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/conf/paths.h"
+#include "config/opt/common.h"
 #include "daemon/process.h"
 #include "loop/listen/listen.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,9 +7,9 @@
 
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/store/store.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/opt.h"
 #include "meta/bookie/admin_cmd.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/opt.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "bk-bookied/daemon/metrics.h"
 
 #include "bk-bookied/cluster/gc.h"
-#include "bk-bookied/cluster/session.h"
+#include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/daemon/bookie_impl.h"
 #include "bk-bookied/server/latency.h"
 #include "bk-bookied/server/serve.h"
@@ -140,7 +140,7 @@ bookie_metrics(void *bookie, struct bk_metrics *m)
 	bk_metrics_prefix(m, "bk_bookie");
 	bk_metrics_info(m, "id", "Id of the bookie.", b->identity.id);
 	bk_metrics_gauge(m, "in_touch", "1 if the metadata store is reachable.",
-	    session_is_connected(b->session));
+	    membership_is_connected(b->membership));
 	put_server(m, b->server);
 	put_latency(m, b);
 	put_store(m, b->store);

@@ -2,7 +2,7 @@
  * start.c - the bookie's startup sequence, with one function per step.
  *
  * Connections wait in the listen backlog until the ledger storage is open and
- * the bookie has claimed its id. It registers only once it can serve requests.
+ * the bookie has locked its id. It registers only once it can serve requests.
  */
 #include "base/log.h"
 #include "bk-bookied/cluster/cookie.h"
@@ -11,10 +11,10 @@
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_check.h"
 #include "bk-bookied/cluster/limbo_repair.h"
+#include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/cluster/old_store.h"
 #include "bk-bookied/cluster/predecessor.h"
 #include "bk-bookied/cluster/restriction.h"
-#include "bk-bookied/cluster/session.h"
 #include "bk-bookied/daemon/admin_commands.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/daemon/bookie_impl.h"
@@ -22,12 +22,12 @@
 #include "bk-bookied/daemon/start_timeout.h"
 #include "bk-bookied/files/logs.h"
 #include "bk-bookied/server/serve.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "connect/protection.h"
 #include "daemon/new_dirs.h"
 #include "daemon/process.h"
 #include "daemon/watchdog.h"
-#include "tool/connect/protection.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -160,7 +160,7 @@ recheck_ids(void *arg)
 	struct bookie *b = arg;
 
 	if (!bk_fiber_cancelled())
-		id_check(session_tree(b->session), b->store);
+		id_check(membership_tree(b->membership), b->store);
 }
 
 /* After reconnecting to the metadata store, check again whether it has lost
@@ -173,7 +173,8 @@ on_reconnected(void *arg)
 
 	if (b->gc == NULL || b->is_stopping)
 		return;
-	restriction_publish(session_tree(b->session), b->identity.id, false);
+	restriction_publish(membership_tree(b->membership), b->identity.id,
+	    false);
 	history_reconnected(gc_history(b->gc));
 	limbo_repair_wake(b->limbo_repair);
 	(void)bk_fiber_start(bk_loop_env(b->loop), &b->id_check, recheck_ids,
@@ -246,7 +247,7 @@ check_ports_file(struct bookie *b)
 static int
 join_cluster(struct bookie *b)
 {
-	struct session_config config = {
+	struct membership_config config = {
 	    .cluster = b->paths.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .session_timeout = b->options->session_timeout,
@@ -255,10 +256,11 @@ join_cluster(struct bookie *b)
 	    .reconnected = on_reconnected,
 	    .arg = b,
 	};
-	enum bk_status status = session_open(b->loop, &config, &b->session);
+	enum bk_status status =
+	    membership_open(b->loop, &config, &b->membership);
 
 	if (status == BK_OK)
-		bk_protection_warn(session_tree(b->session));
+		bk_protection_warn(membership_tree(b->membership));
 	return (exit_status(status));
 }
 
@@ -300,15 +302,17 @@ find_identity(struct bookie *b)
 static int
 await_address(struct bookie *b)
 {
-	return (exit_status(predecessor_await_address(session_tree(b->session),
-	    &b->identity, &b->sockets)));
+	return (exit_status(
+	    predecessor_await_address(membership_tree(b->membership),
+		&b->identity, &b->sockets)));
 }
 
 static int
 read_acceptance(struct bookie *b)
 {
-	b->is_damage_accepted = bk_damage_is_accepted(session_tree(b->session),
-				    b->identity.id) == BK_OK;
+	b->is_damage_accepted =
+	    bk_damage_is_accepted(membership_tree(b->membership),
+		b->identity.id) == BK_OK;
 	return (0);
 }
 
@@ -328,7 +332,7 @@ subject_of(const struct bookie *b)
 	    .njournal_dirs = b->paths.njournal,
 	    .ledger_dirs = (const char *const *)b->paths.data,
 	    .nledger_dirs = b->paths.ndata,
-	    .instance_id = session_instance(b->session),
+	    .instance_id = membership_instance(b->membership),
 	    .must_be_new = b->must_be_new,
 	    .accepts_damage = accepts_damage(b),
 	});
@@ -339,8 +343,8 @@ check_cookies(struct bookie *b)
 {
 	const struct cookie_subject subject = subject_of(b);
 	const struct paths *p = &b->paths;
-	enum bk_status status =
-	    cookie_check(session_tree(b->session), &subject, &b->lost_dir);
+	enum bk_status status = cookie_check(membership_tree(b->membership),
+	    &subject, &b->lost_dir);
 
 	for (size_t i = 0; b->lost_dir != NULL && i < p->ndata + p->njournal;
 	     i++)
@@ -350,7 +354,7 @@ check_cookies(struct bookie *b)
 			return (EX_OSERR);
 		}
 	if (status == BK_OK)
-		old_store_retire(b->loop, session_tree(b->session),
+		old_store_retire(b->loop, membership_tree(b->membership),
 		    bk_common.cluster, b->paths.data[0]);
 	return (exit_status(status));
 }
@@ -371,7 +375,7 @@ static int
 settle_damage(struct bookie *b)
 {
 	const struct cookie_subject subject = subject_of(b);
-	const struct bk_tree *tree = session_tree(b->session);
+	const struct bk_tree *tree = membership_tree(b->membership);
 	enum bk_status status;
 
 	if (b->lost_dir != NULL &&
@@ -389,7 +393,7 @@ settle_damage(struct bookie *b)
 static int
 read_generation(struct bookie *b)
 {
-	return (exit_status(generation_read(session_tree(b->session),
+	return (exit_status(generation_read(membership_tree(b->membership),
 	    b->identity.id, &b->generation)));
 }
 
@@ -413,7 +417,7 @@ ballast(const struct bookie *b)
 {
 	if (b->options->ballast >= 0)
 		return (bk_clamp_size(b->options->ballast));
-	return (session_is_local(b->session) ? MIB : 64 * MIB);
+	return (membership_is_local(b->membership) ? MIB : 64 * MIB);
 }
 
 /* Return how many file descriptors entry logs may use: a quarter of `all`, the
@@ -488,7 +492,7 @@ is_unwritable(enum bk_status status)
 static enum bk_status
 await_claim(struct bookie *b)
 {
-	enum bk_status status = claim_flush(b->claim);
+	enum bk_status status = id_lock_flush(b->id_lock);
 
 	return (status == BK_OK ? status :
 				  generation_failed(b->identity.id, status));
@@ -498,10 +502,10 @@ await_claim(struct bookie *b)
  * which outdates every copy of the directories. In the opposite order, a copy
  * that fails to get the id would look newer than the original. */
 static int
-claim_id(struct bookie *b)
+lock_id(struct bookie *b)
 {
-	struct claim_config config = {
-	    .tree = session_tree(b->session),
+	struct id_lock_config config = {
+	    .tree = membership_tree(b->membership),
 	    .bookie_id = b->identity.id,
 	    .found = b->generation,
 	    .lost = bookie_session_failed,
@@ -517,7 +521,7 @@ claim_id(struct bookie *b)
 	start_timeout_stop(extender);
 	if (status != BK_OK)
 		return (exit_status(status));
-	if ((b->claim = claim_new(&config)) == NULL) {
+	if ((b->id_lock = id_lock_new(&config)) == NULL) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		return (EX_OSERR);
 	}
@@ -537,10 +541,10 @@ static int
 start_collection(struct bookie *b)
 {
 	struct history_config config = {
-	    .tree = session_tree(b->session),
+	    .tree = membership_tree(b->membership),
 	    .store = b->store,
 	    .bookie_id = b->identity.id,
-	    .instance_id = session_instance(b->session),
+	    .instance_id = membership_instance(b->membership),
 	    .dir = b->paths.data_current[0],
 	};
 
@@ -559,7 +563,7 @@ start_server(struct bookie *b)
 	long all = bk_daemon_raise_descriptors();
 	size_t descriptors = (size_t)all - 2 * log_descriptors(all);
 	struct server_config config = {
-	    .tree = session_tree(b->session),
+	    .tree = membership_tree(b->membership),
 	    .max_connections = (size_t)b->options->max_connections,
 	    .max_frame = (size_t)bk_common.max_frame,
 	    .max_queued_bytes = QUEUED_BYTES_LIMIT,
@@ -596,7 +600,7 @@ static int
 start_admin_commands(struct bookie *b)
 {
 	struct admin_commands_config config = {
-	    .tree = session_tree(b->session),
+	    .tree = membership_tree(b->membership),
 	    .bookie_id = b->identity.id,
 	    .store = b->store,
 	    .gc = b->gc,
@@ -625,14 +629,15 @@ start_admin_commands(struct bookie *b)
 static int
 check_ids(struct bookie *b)
 {
-	id_check(session_tree(b->session), b->store);
+	id_check(membership_tree(b->membership), b->store);
 	return (0);
 }
 
 static int
 publish_restriction(struct bookie *b)
 {
-	restriction_publish(session_tree(b->session), b->identity.id, true);
+	restriction_publish(membership_tree(b->membership), b->identity.id,
+	    true);
 	return (0);
 }
 
@@ -640,8 +645,8 @@ publish_restriction(struct bookie *b)
 static int
 start_expiry(struct bookie *b)
 {
-	b->expiry = expiry_start(b->loop, session_tree(b->session),
-	    session_store_dir(b->session), bookie_gc_interval(b->options),
+	b->expiry = expiry_start(b->loop, membership_tree(b->membership),
+	    membership_store_dir(b->membership), bookie_gc_interval(b->options),
 	    b->options->gc_interval < 0);
 	if (b->expiry != NULL)
 		return (0);
@@ -661,8 +666,9 @@ stays_listed(const struct bookie *b)
 static int
 register_bookie(struct bookie *b)
 {
-	enum bk_status status = session_register(b->session, b->identity.id,
-	    &b->identity.info, store_readonly(b->store, NULL), stays_listed(b));
+	enum bk_status status = membership_register(b->membership,
+	    b->identity.id, &b->identity.info, store_readonly(b->store, NULL),
+	    stays_listed(b));
 
 	return (exit_status(status));
 }
@@ -671,7 +677,7 @@ static int
 start_limbo_repair(struct bookie *b)
 {
 	struct limbo_repair_config limbo_repair = {
-	    .tree = session_tree(b->session),
+	    .tree = membership_tree(b->membership),
 	    .store = b->store,
 	    .bookie_id = b->identity.id,
 	};
@@ -690,8 +696,8 @@ start_idle_timer(struct bookie *b)
 {
 	struct idle_config idle = {
 	    .time = b->options->idle_exit,
-	    .tree = session_tree(b->session),
-	    .store_dir = session_store_dir(b->session),
+	    .tree = membership_tree(b->membership),
+	    .store_dir = membership_store_dir(b->membership),
 	    .server = b->server,
 	    .leave = bookie_idle_exit,
 	    .arg = b,
@@ -734,7 +740,7 @@ bookie_start(struct bookie *b)
 	    bind_sockets, open_web, check_guards, find_identity,
 	    watch_stop_signals, check_dirs, check_ports_file, join_cluster,
 	    await_address, read_acceptance, check_cookies, read_generation,
-	    open_store, settle_damage, watch_files, claim_id, start_collection,
+	    open_store, settle_damage, watch_files, lock_id, start_collection,
 	    start_server, check_ids, start_limbo_repair, start_admin_commands,
 	    publish_restriction, start_expiry, register_bookie,
 	    start_idle_timer, report_ready};

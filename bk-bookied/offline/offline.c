@@ -6,7 +6,7 @@
 #include "bk-bookied/daemon/bookie.h"
 #include "bk-bookied/offline/inspect.h"
 #include "bk-bookied/offline/locks.h"
-#include "tool/opt/common.h"
+#include "config/opt/common.h"
 
 #include <sysexits.h>
 

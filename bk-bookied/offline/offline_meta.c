@@ -2,11 +2,11 @@
 #include "bk-bookied/offline/offline_meta.h"
 
 #include "base/log.h"
-#include "bk-bookied/cluster/session.h"
+#include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/conf/options.h"
+#include "config/opt/common.h"
 #include "loop/core/loop.h"
 #include "meta/ledger/all_ledgers.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <string.h>
@@ -34,7 +34,7 @@ int
 offline_meta_open(struct offline_meta *m, const struct paths *p,
     const struct options *o)
 {
-	struct session_config config = {
+	struct membership_config config = {
 	    .cluster = p->cluster,
 	    .auth_file = bk_common.auth_file,
 	    .session_timeout = o->session_timeout,
@@ -52,14 +52,14 @@ offline_meta_open(struct offline_meta *m, const struct paths *p,
 		    strerror(errno));
 		return (EX_OSERR);
 	}
-	status = session_open(m->loop, &config, &m->session);
+	status = membership_open(m->loop, &config, &m->membership);
 	return (bk_status_exit(status));
 }
 
 void
 offline_meta_close(struct offline_meta *m)
 {
-	session_close(m->session);
+	membership_close(m->membership);
 	bk_loop_free(m->loop);
 }
 
@@ -70,7 +70,7 @@ offline_meta_cookie(struct offline_meta *m, const char *id, struct bk_cookie *c)
 {
 	struct bk_node node;
 	enum bk_status status =
-	    bk_cookie_read(session_tree(m->session), id, &node);
+	    bk_cookie_read(membership_tree(m->membership), id, &node);
 
 	if (status == BK_OK)
 		status = bk_cookie_decode(node.data, c);
@@ -85,7 +85,7 @@ offline_meta_set_cookie(struct offline_meta *m, const char *id,
     struct bk_bytes text)
 {
 	enum bk_status status =
-	    bk_cookie_set(session_tree(m->session), id, text);
+	    bk_cookie_set(membership_tree(m->membership), id, text);
 
 	return (status == BK_OK ? EX_OK : report_error(id, status));
 }
@@ -93,7 +93,8 @@ offline_meta_set_cookie(struct offline_meta *m, const char *id,
 int
 offline_meta_remove_cookie(struct offline_meta *m, const char *id)
 {
-	enum bk_status status = bk_cookie_remove(session_tree(m->session), id);
+	enum bk_status status =
+	    bk_cookie_remove(membership_tree(m->membership), id);
 
 	if (status == BK_ENONODE)
 		status = BK_OK;
@@ -130,8 +131,8 @@ offline_meta_count(struct offline_meta *m, const char *bookie_id, size_t *n,
 	enum bk_status status;
 
 	*n = 0;
-	status =
-	    bk_all_ledgers_visit(session_tree(m->session), count_ledger, &c);
+	status = bk_all_ledgers_visit(membership_tree(m->membership),
+	    count_ledger, &c);
 	return (status == BK_OK ?
 		EX_OK :
 		report_error("cannot read the cluster's ledgers", status));

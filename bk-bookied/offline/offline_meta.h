@@ -10,11 +10,11 @@
 
 struct bk_loop;
 struct options;
-struct session;
+struct membership;
 
 struct offline_meta {
 	struct bk_loop *loop;
-	struct session *session;
+	struct membership *membership;
 };
 
 /* These functions return 0, or an exit status after logging the error. Call

@@ -14,12 +14,12 @@
 #include "base/dir.h"
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
-#include "bk-bookied/cluster/session.h"
+#include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/offline/offline_meta.h"
-#include "tool/opt/confirm.h"
+#include "config/opt/confirm.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -211,7 +211,7 @@ wipe(const struct options *o, const struct paths *p, const char *id)
 	int status = offline_meta_open(&m, p, o);
 
 	if (status == EX_OK)
-		status = check_owner(p, id, session_instance(m.session));
+		status = check_owner(p, id, membership_instance(m.membership));
 	if (status == EX_OK)
 		status = check_unneeded(&m, id);
 	if (status == EX_OK)

@@ -9,7 +9,7 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 #include "crypto/digest.h"
-#include "tool/report/log_ratelimit.h"
+#include "env/log_ratelimit.h"
 #include "wire/bookie/batch.h"
 
 #include <inttypes.h>

@@ -10,7 +10,7 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "bk-bookied/store/duplicate.h"
-#include "tool/report/log_ratelimit.h"
+#include "env/log_ratelimit.h"
 
 #include <inttypes.h>
 

@@ -21,8 +21,8 @@
 #include "bk-ledger/common/rights.h"
 
 #include "base/log.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -39,13 +39,13 @@ static struct {
 } opt;
 
 static int
-show_cookie(struct bk_session *s, const char *id)
+show_cookie(struct bk_runtime *s, const char *id)
 {
 	struct bk_node cookie;
 	enum bk_status status = bk_cookie_read(&s->tree, id, &cookie);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status,
+		return (bk_runtime_fail(status,
 		    "bookie %s: cannot access its cookie", id));
 	(void)fwrite(cookie.data.data, 1, cookie.data.len, stdout);
 	bk_node_fini(&cookie);
@@ -53,7 +53,7 @@ show_cookie(struct bk_session *s, const char *id)
 }
 
 static void
-confirm_deletion(struct bk_session *s, const char *id)
+confirm_deletion(struct bk_runtime *s, const char *id)
 {
 	int64_t *ids;
 	size_t n;
@@ -67,7 +67,7 @@ confirm_deletion(struct bk_session *s, const char *id)
 }
 
 static int
-delete_cookie(struct bk_session *s, const char *id)
+delete_cookie(struct bk_runtime *s, const char *id)
 {
 	enum bk_status status;
 
@@ -83,7 +83,7 @@ delete_cookie(struct bk_session *s, const char *id)
 	if (opt.dry_run)
 		return (show_cookie(s, id));
 	if ((status = bk_cookie_remove(&s->tree, id)) != BK_OK)
-		return (bk_session_fail(status,
+		return (bk_runtime_fail(status,
 		    "bookie %s: cannot access its cookie", id));
 	bk_announce("bookie %s: deleted its cookie", id);
 	return (EX_OK);
@@ -94,7 +94,7 @@ delete_cookie(struct bk_session *s, const char *id)
  * running bookie has changed its mode; a bookie that is down applies the flags
  * when it starts. */
 static int
-set_mode(struct bk_session *s, const char *id, bool readonly)
+set_mode(struct bk_runtime *s, const char *id, bool readonly)
 {
 	enum bk_status status;
 
@@ -109,7 +109,7 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 	if (status == BK_OK && !readonly)
 		status = retire_cancel(s, id);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", id));
+		return (bk_runtime_fail(status, "bookie %s", id));
 	if (bk_registry_find(s->registry, id) == NULL ||
 	    admin_await_mode(s, id, readonly))
 		return (EX_OK);
@@ -124,7 +124,7 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 
 /* Let the bookie start once although it has lost data. */
 static int
-accept_damage(struct bk_session *s, const char *id)
+accept_damage(struct bk_runtime *s, const char *id)
 {
 	enum bk_status status = bk_bookie_has_run(&s->tree, id);
 
@@ -135,9 +135,9 @@ accept_damage(struct bk_session *s, const char *id)
 	if (status == BK_OK)
 		status = bk_damage_accept(&s->tree, id, true);
 	if (status == BK_OK && retire_is_local(s, id))
-		status = bk_session_restart_bookies(s);
+		status = bk_runtime_restart_bookies(s);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", id));
+		return (bk_runtime_fail(status, "bookie %s", id));
 	bk_announce(
 	    "bookie %s: may start once with missing or damaged files; "
 	    "the repair service or 'bk-ledger replicate' then restores its entries",
@@ -209,7 +209,7 @@ json_bookie(const struct bookie_item *b, const char *ordered)
 		optional_integer(b->responded, b->free), "total",
 		optional_integer(b->responded, b->total), "cookie",
 		(int)b->has_cookie, "ordered", ordered);
-	int code = o == NULL ? bk_session_fail(BK_ENOMEM, "%s", b->id) : EX_OK;
+	int code = o == NULL ? bk_runtime_fail(BK_ENOMEM, "%s", b->id) : EX_OK;
 
 	if (o != NULL) {
 		(void)json_dumpf(o, stdout, JSON_COMPACT);
@@ -220,7 +220,7 @@ json_bookie(const struct bookie_item *b, const char *ordered)
 }
 
 static int
-show_bookie(struct bk_session *s, const char *id)
+show_bookie(struct bk_runtime *s, const char *id)
 {
 	struct bookie_list l;
 	enum bk_status status = bookie_list_read(s, &l);
@@ -229,11 +229,11 @@ show_bookie(struct bk_session *s, const char *id)
 	int code = EX_OK;
 
 	if (status != BK_OK)
-		code = bk_session_fail(status, "cannot list the bookies");
+		code = bk_runtime_fail(status, "cannot list the bookies");
 	else if (b == NULL)
 		code = bookie_report_unknown(id);
 	else if ((status = admin_flags_read(s, id, &which)) != BK_OK)
-		code = bk_session_fail(status,
+		code = bk_runtime_fail(status,
 		    "bookie %s: cannot read its admin flags", id);
 	else if (opt.json)
 		code = json_bookie(b, flags_text(which));
@@ -244,7 +244,7 @@ show_bookie(struct bk_session *s, const char *id)
 }
 
 static void
-check_rights(struct bk_session *s)
+check_rights(struct bk_runtime *s)
 {
 	if (opt.scrub)
 		rights_for_cluster(s, BK_INTENT_MANAGE);
@@ -257,7 +257,7 @@ check_rights(struct bk_session *s)
 }
 
 static int
-run(struct bk_session *s, const char *id)
+run(struct bk_runtime *s, const char *id)
 {
 	const struct retire_options retire = {opt.wait, opt.force, opt.dry_run};
 
@@ -325,7 +325,7 @@ command_bookie(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv);
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (argc - i != 1)
 		bk_usage("expected exactly one bookie id");

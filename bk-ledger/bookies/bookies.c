@@ -3,19 +3,19 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
-#include "tool/report/bar.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
+#include "format/bar.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 
 static struct {
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'i', "bookie", false, false}, {'s', "state", false, false},
     {'m', "mode", false, false}, {'f', "free", true, false},
     {'T', "total", true, true}, {'a', "address", false, true},
@@ -25,28 +25,28 @@ static const struct bk_rows_column columns[] = {
 #define NCOLUMNS (sizeof(columns) / sizeof(*columns))
 
 static void
-put_bookie(struct bk_rows *o, const struct bookie_item *b, bool with_bar)
+put_bookie(struct rows *o, const struct bookie_item *b, bool with_bar)
 {
 	char bar[BK_BAR_SIZE];
 
-	bk_rows_text(o, 'i', b->id);
-	bk_rows_text(o, 's', bookie_state(b));
-	bk_rows_text(o, 'm',
+	rows_text(o, 'i', b->id);
+	rows_text(o, 's', bookie_state(b));
+	rows_text(o, 'm',
 	    !b->registered  ? "" :
 		b->writable ? "writable" :
 			      "read-only");
 	if (b->free >= 0)
-		bk_rows_int(o, 'f', b->free);
+		rows_int(o, 'f', b->free);
 	if (b->total >= 0)
-		bk_rows_int(o, 'T', b->total);
-	bk_rows_text(o, 'a', b->address);
+		rows_int(o, 'T', b->total);
+	rows_text(o, 'a', b->address);
 	if (b->pid > 0)
-		bk_rows_int(o, 'p', b->pid);
+		rows_int(o, 'p', b->pid);
 	if (with_bar && b->total > 0 && b->free >= 0) {
 		bk_bar(b->total - b->free, b->total, bar);
-		bk_rows_text(o, 'u', bar);
+		rows_text(o, 'u', bar);
 	}
-	bk_rows_emit(o);
+	rows_emit(o);
 }
 
 static bool
@@ -61,18 +61,18 @@ is_selected(const char *id, char **names, int n)
 }
 
 static int
-list_bookies(struct bk_session *s, char **names, int n)
+list_bookies(struct bk_runtime *s, char **names, int n)
 {
 	struct bookie_list l;
 	enum bk_status got = bookie_list_read(s, &l);
-	struct bk_rows *o;
-	bool table = bk_rows_is_table(&opt.style);
+	struct rows *o;
+	bool table = rows_is_table(&opt.style);
 	int i, status = EX_OK;
 	size_t k;
 
 	if (got != BK_OK)
-		return (bk_session_fail(got, "cannot list the bookies"));
-	o = bk_rows_open(columns, table ? NCOLUMNS : NCOLUMNS - 1, &opt.style);
+		return (bk_runtime_fail(got, "cannot list the bookies"));
+	o = rows_open(columns, table ? NCOLUMNS : NCOLUMNS - 1, &opt.style);
 	for (k = 0; k < l.n; k++)
 		if (is_selected(l.item[k].id, names, n))
 			put_bookie(o, &l.item[k], table);
@@ -80,7 +80,7 @@ list_bookies(struct bk_session *s, char **names, int n)
 		if (bookie_list_find(&l, names[i]) == NULL)
 			status = bookie_report_unknown(names[i]);
 	bookie_list_fini(&l);
-	return (bk_rows_close(o, status));
+	return (rows_close(o, status));
 }
 
 int
@@ -90,7 +90,7 @@ command_bookies(int argc, char **argv)
 	    "bk-ledger bookies -J | jq -r .address",
 	    "kill $(bk-ledger bookies -o '%p\\n' b2)", NULL};
 	struct bk_opt opts[] = {
-	    BK_ROWS_OPTS(opt.style),
+	    ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -101,7 +101,7 @@ command_bookies(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv);
-	struct bk_session *s =
+	struct bk_runtime *s =
 	    require_cluster(NEED_REGISTRY, argc - i, argv + i);
 
 	return (list_bookies(s, argv + i, argc - i));

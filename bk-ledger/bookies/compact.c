@@ -17,10 +17,10 @@
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/rows.h"
 #include "client/name/named_log.h"
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
-#include "tool/report/progress.h"
+#include "config/opt/common.h"
+#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,10 +32,10 @@ static struct {
 	struct bk_opt_list bookies;
 	bool now, confirm, status, dry_run;
 	int64_t pause, rate;
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt = {.pause = -1, .rate = -1};
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'b', "bookie", false, false},
     {'S', "state", false, false},
     {'L', "logs", true, false},
@@ -54,21 +54,21 @@ static const struct bk_rows_column columns[] = {
 #define NCOLUMNS (sizeof(columns) / sizeof(columns[0]))
 
 static void
-put_row(struct bk_rows *o, const char *bookie, const char *text)
+put_row(struct rows *o, const char *bookie, const char *text)
 {
 	char value[REPLY_FIELD_SIZE];
 	int64_t n;
 
-	bk_rows_text(o, 'b', bookie);
+	rows_text(o, 'b', bookie);
 	for (size_t i = 1; i < NCOLUMNS; i++) {
 		if (!reply_field(text, columns[i].name, value))
 			continue;
 		if (bk_parse_int(value, 0, INT64_MAX, &n) == 0)
-			bk_rows_int(o, columns[i].letter, n);
+			rows_int(o, columns[i].letter, n);
 		else
-			bk_rows_text(o, columns[i].letter, value);
+			rows_text(o, columns[i].letter, value);
 	}
-	bk_rows_emit(o);
+	rows_emit(o);
 }
 
 /* Log the problems in a bookie's reply to a "compact" command: corrupt entry
@@ -127,7 +127,7 @@ format_command_arg(char *arg, size_t size)
 /* Send one bookie the "compact" admin command that the options select, preceded
  * by a rate change if one was requested. Return an exit status. */
 static int
-compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
+compact_bookie(struct bk_runtime *s, const char *id, struct rows *o)
 {
 	char arg[64], text[BK_ADMIN_CMD_TEXT_MAX + 1] = "";
 	enum bk_status status = BK_OK;
@@ -152,8 +152,8 @@ compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
 }
 
 static int
-compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
-    struct bk_rows *o)
+compact_bookies(struct bk_runtime *s, const char *const *ids, size_t n,
+    struct rows *o)
 {
 	struct bk_progress_state now = {.total = n};
 	const struct bk_progress_work work = {
@@ -180,7 +180,7 @@ compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
 /* Return the ids of the registered bookies. The caller frees each id and the
  * array. */
 static char **
-list_bookie_ids(struct bk_session *s, size_t *n)
+list_bookie_ids(struct bk_runtime *s, size_t *n)
 {
 	size_t count = bk_registry_count(s->registry);
 	char **ids = calloc(count + 1, sizeof(char *));
@@ -194,7 +194,7 @@ list_bookie_ids(struct bk_session *s, size_t *n)
 }
 
 static int
-compact_all(struct bk_session *s, struct bk_rows *o)
+compact_all(struct bk_runtime *s, struct rows *o)
 {
 	size_t n;
 	char **ids = list_bookie_ids(s, &n);
@@ -210,14 +210,14 @@ compact_all(struct bk_session *s, struct bk_rows *o)
  * so that the bookies reclaim the space of the deleted ledgers in the same
  * run. */
 static int
-apply_retention(struct bk_session *s)
+apply_retention(struct bk_runtime *s)
 {
 	struct bk_node names;
 	enum bk_status result = bk_named_logs_list(&s->client, &names);
 	int status = EX_OK, code;
 
 	if (result != BK_OK)
-		status = bk_session_fail(result, "cannot list the named logs");
+		status = bk_runtime_fail(result, "cannot list the named logs");
 	for (size_t i = 0; i < names.nchildren; i++) {
 		code = truncate_to_limits(s, names.children[i], opt.dry_run);
 		status = code != EX_OK ? code : status;
@@ -236,7 +236,7 @@ compacts(void)
 }
 
 static int
-run_all(struct bk_session *s, struct bk_rows *o)
+run_all(struct bk_runtime *s, struct rows *o)
 {
 	int status = compacts() ? apply_retention(s) : EX_OK;
 	int code;
@@ -248,9 +248,9 @@ run_all(struct bk_session *s, struct bk_rows *o)
 }
 
 static int
-run(struct bk_session *s)
+run(struct bk_runtime *s)
 {
-	struct bk_rows *o = NULL;
+	struct rows *o = NULL;
 	int status, code;
 
 	for (size_t i = 0; !opt.status && !opt.dry_run && i < opt.bookies.n;
@@ -259,14 +259,14 @@ run(struct bk_session *s)
 			return (admin_command_report(opt.bookies.values[i],
 			    BK_ENONODE, ""));
 	if (opt.status)
-		o = bk_rows_open(columns, NCOLUMNS, &opt.style);
+		o = rows_open(columns, NCOLUMNS, &opt.style);
 	if (opt.bookies.n > 0)
 		status =
 		    compact_bookies(s, opt.bookies.values, opt.bookies.n, o);
 	else
 		status = run_all(s, o);
 	if (o != NULL)
-		return (bk_rows_close(o, status));
+		return (rows_close(o, status));
 	code = bk_close_stdout();
 	return (code != EX_OK ? code : status);
 }
@@ -310,7 +310,7 @@ command_compact(int argc, char **argv)
 		.help = "show the compaction status of each bookie"},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
 		.help = "only list the bookies and the expired ledgers"},
-	    BK_ROWS_OPTS(opt.style),
+	    ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -322,7 +322,7 @@ command_compact(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv);
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (i < argc)
 		bk_usage("unexpected operand '%s'", argv[i]);

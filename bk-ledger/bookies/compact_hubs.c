@@ -7,10 +7,10 @@
 #include "bk-ledger/bookies/compact_hubs.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
+#include "connect/activate.h"
+#include "connect/local.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/connect/activate.h"
-#include "tool/connect/local.h"
-#include "tool/opt/common.h"
 
 #include <bsd/string.h>
 #include <string.h>
@@ -19,7 +19,7 @@
 #define POLL_INTERVAL (50 * BK_MS)
 
 static enum bk_status
-find_node(struct bk_session *s, const char *path)
+find_node(struct bk_runtime *s, const char *path)
 {
 	return (bk_node_exists(s->meta, path, BK_NO_WATCH, NULL));
 }
@@ -27,7 +27,7 @@ find_node(struct bk_session *s, const char *path)
 /* Start the local cluster's hub if it is stopped and has run before. Messages
  * may have expired while it was down, and only the hub can delete them. */
 static void
-start_local_hub(struct bk_session *s)
+start_local_hub(struct bk_runtime *s)
 {
 	struct bk_local local = {.hub = true};
 	char path[BK_PATH_MAX + 1];
@@ -48,7 +48,7 @@ start_local_hub(struct bk_session *s)
 /* Ask one hub to delete its unneeded ledgers, and wait until it has finished or
  * exited. */
 static enum bk_status
-compact_hub(struct bk_session *s, const struct bk_hub_list *hubs,
+compact_hub(struct bk_runtime *s, const struct bk_hub_list *hubs,
     const char *id)
 {
 	int64_t end = bk_clock_now() + TIMEOUT;
@@ -98,7 +98,7 @@ warn_if_failed(enum bk_status status)
 }
 
 void
-compact_hubs(struct bk_session *s)
+compact_hubs(struct bk_runtime *s)
 {
 	char id[BK_HUB_ID + 1] = "";
 	struct bk_hub_list *hubs;

@@ -5,7 +5,7 @@
 #include "bk-ledger/common/bookie_list.h"
 
 bool
-bookie_is_known(struct bk_session *s, const char *id)
+bookie_is_known(struct bk_runtime *s, const char *id)
 {
 	return (bk_registry_find(s->registry, id) != NULL ||
 	    retire_is_local(s, id) ||

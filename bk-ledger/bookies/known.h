@@ -2,10 +2,10 @@
 #ifndef LEDGER_KNOWN_H
 #define LEDGER_KNOWN_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* Return whether the bookie is registered, belongs to the local cluster, or has
  * a cookie (an identity record in the metadata store). */
-bool bookie_is_known(struct bk_session *s, const char *id);
+bool bookie_is_known(struct bk_runtime *s, const char *id);
 
 #endif

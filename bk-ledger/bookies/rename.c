@@ -24,7 +24,7 @@
 #include <sysexits.h>
 
 struct renaming {
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	const char *old, *new;
 	bool is_dry;
 	int64_t ledger_id; /* The ledger that is being changed, or -1. */
@@ -45,7 +45,7 @@ copy_cookie(struct renaming *r, struct bk_bytes cookie)
 	bk_buf_init(&b);
 	status = BK_ENOMEM;
 	if (c.bookie_id != NULL && bk_cookie_encode(&c, &b) == 0)
-		status = bk_cookie_create(&r->session->tree, r->new,
+		status = bk_cookie_create(&r->runtime->tree, r->new,
 		    bk_buf_content(&b));
 	bk_buf_fini(&b);
 	bk_cookie_fini(&c);
@@ -58,7 +58,7 @@ copy_cookie(struct renaming *r, struct bk_bytes cookie)
 static enum bk_status
 move_cookie(struct renaming *r, struct bk_bytes cookie, bool resumed)
 {
-	const struct bk_tree *tree = &r->session->tree;
+	const struct bk_tree *tree = &r->runtime->tree;
 	enum bk_status status =
 	    resumed ? BK_OK : bk_renamed_create(tree, r->old, r->new);
 
@@ -80,14 +80,14 @@ change_identity(struct renaming *r)
 {
 	struct bk_node node;
 	enum bk_status status =
-	    bk_renamed_read(&r->session->tree, r->old, &node);
+	    bk_renamed_read(&r->runtime->tree, r->old, &node);
 	bool resumed =
 	    status == BK_OK && bk_bytes_equal(node.data, bk_text_bytes(r->new));
 
 	bk_node_fini(&node);
 	if (!resumed && status != BK_ENONODE)
 		return (status == BK_OK ? BK_EEXIST : status);
-	status = bk_cookie_read(&r->session->tree, r->old, &node);
+	status = bk_cookie_read(&r->runtime->tree, r->old, &node);
 	if (status == BK_OK)
 		status = move_cookie(r, node.data, resumed);
 	else if (status == BK_ENONODE && resumed)
@@ -130,7 +130,7 @@ change_ledger(void *arg, struct bk_visit *v)
 	if (r->is_dry)
 		(void)printf("%" PRId64 "\n", v->id);
 	else
-		status = bk_ledger_update(&r->session->tree, v->id, replace_id,
+		status = bk_ledger_update(&r->runtime->tree, v->id, replace_id,
 		    r, &v->meta, &v->version);
 	return (status == BK_ENOLEDGER ? BK_OK : status);
 }
@@ -139,15 +139,15 @@ static int
 change_ledgers(struct renaming *r)
 {
 	enum bk_status status =
-	    bk_all_ledgers_visit(&r->session->tree, change_ledger, r);
+	    bk_all_ledgers_visit(&r->runtime->tree, change_ledger, r);
 
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "ledger %" PRId64, r->ledger_id));
+		bk_runtime_fail(status, "ledger %" PRId64, r->ledger_id));
 }
 
 int
-rename_bookie(struct bk_session *s, const char *old, const char *new, bool dry)
+rename_bookie(struct bk_runtime *s, const char *old, const char *new, bool dry)
 {
 	struct renaming r = {s, old, new, dry, -1};
 	const char *const ids[] = {old, new};
@@ -169,6 +169,6 @@ rename_bookie(struct bk_session *s, const char *old, const char *new, bool dry)
 		    "use, or the bookie was already renamed to another id",
 		    old, new);
 	else if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", old));
+		return (bk_runtime_fail(status, "bookie %s", old));
 	return (status == BK_OK ? change_ledgers(&r) : EX_CANTCREAT);
 }

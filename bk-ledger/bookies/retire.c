@@ -29,7 +29,7 @@
 #define JOBS 4
 
 struct retirement {
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	const char *bookie;
 	struct retire_check check;
 	/* When the bookie's retire flag was set. If the stored time changes,
@@ -69,7 +69,7 @@ catch_signals(void)
 /* Get the time at which the bookie's retire flag was set. Return BK_ENONODE if
  * the flag is not set. */
 static enum bk_status
-read_flag_time(struct bk_session *s, const char *bookie, int64_t *set_ms)
+read_flag_time(struct bk_runtime *s, const char *bookie, int64_t *set_ms)
 {
 	struct bk_node_stat stat = {0};
 	enum bk_status status =
@@ -91,9 +91,9 @@ must_stop(void *arg)
 
 	if (caught != 0)
 		return (true);
-	status = read_flag_time(r->session, r->bookie, &set_ms);
+	status = read_flag_time(r->runtime, r->bookie, &set_ms);
 	if (status != BK_OK && status != BK_ENONODE) {
-		(void)bk_session_fail(status, "bookie %s", r->bookie);
+		(void)bk_runtime_fail(status, "bookie %s", r->bookie);
 		return (true);
 	}
 	r->flag_cleared = status == BK_ENONODE || set_ms != r->flag_set_ms;
@@ -107,21 +107,21 @@ dry_run(struct retirement *r)
 {
 	int64_t *ids;
 	size_t n;
-	int code = retire_list_ledgers(r->session, r->bookie, &ids, &n);
+	int code = retire_list_ledgers(r->runtime, r->bookie, &ids, &n);
 
 	for (size_t i = 0; code == EX_OK && i < n; i++)
 		(void)printf("%" PRId64 "\n", ids[i]);
 	free(ids);
 	r->check.severity = BK_LOG_WARNING;
 	if (code == EX_OK)
-		(void)retire_check(r->session, &r->check);
+		(void)retire_check(r->runtime, &r->check);
 	return (code);
 }
 
 /* Mark the bookie's ledgers as under-replicated, so that running repair
  * services copy them to other bookies. */
 static enum bk_status
-mark_all(struct bk_session *s, const char *bookie)
+mark_all(struct bk_runtime *s, const char *bookie)
 {
 	struct audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
 	enum bk_status status = bk_underrep_open(&s->tree);
@@ -150,12 +150,12 @@ move_ledgers(struct retirement *r)
 	for (int round = 0; round < ROUNDS; round++) {
 		int64_t *ids;
 		size_t n;
-		int code = retire_list_ledgers(r->session, r->bookie, &ids, &n);
+		int code = retire_list_ledgers(r->runtime, r->bookie, &ids, &n);
 
 		if (code == EX_OK && must_stop(r))
 			code = EX_TEMPFAIL;
 		if (code == EX_OK && n > 0)
-			code = repair_batch_run(r->session, ids, n, &o);
+			code = repair_batch_run(r->runtime, ids, n, &o);
 		free(ids);
 		if (code != EX_OK || n == 0)
 			return (code);
@@ -168,14 +168,14 @@ move_ledgers(struct retirement *r)
 }
 
 static int
-remove_identity(struct bk_session *s, const char *bookie)
+remove_identity(struct bk_runtime *s, const char *bookie)
 {
 	enum bk_status status = bk_cookie_remove(&s->tree, bookie);
 
 	if (status == BK_OK || status == BK_ENONODE)
 		status = bk_admin_remove_bookie(&s->tree, bookie);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", bookie));
+		return (bk_runtime_fail(status, "bookie %s", bookie));
 	return (EX_OK);
 }
 
@@ -185,7 +185,7 @@ remove_identity(struct bk_session *s, const char *bookie)
 static int
 stop_bookie(struct retirement *r, const struct bk_local *local)
 {
-	struct bk_session *s = r->session;
+	struct bk_runtime *s = r->runtime;
 	char text[256];
 
 	if (bk_registry_find(s->registry, r->bookie) != NULL)
@@ -213,7 +213,7 @@ stop_and_remove(struct retirement *r)
 	 * store new entries. */
 	if (code == EX_OK)
 		code = move_ledgers(r);
-	return (code == EX_OK ? remove_identity(r->session, r->bookie) : code);
+	return (code == EX_OK ? remove_identity(r->runtime, r->bookie) : code);
 }
 
 /*
@@ -239,7 +239,7 @@ replace_local(struct retirement *r)
 	if (code == EX_OK)
 		code = retire_local_move(&local, r->bookie, old);
 	if (code == EX_OK)
-		code = remove_identity(r->session, r->bookie);
+		code = remove_identity(r->runtime, r->bookie);
 	bk_local_close(&local);
 	if (old[0] != '\0' && r->may_erase) {
 		int erased = retire_local_erase(old);
@@ -254,13 +254,13 @@ replace_local(struct retirement *r)
 	if (code == EX_OK) {
 		/* Ignore a failure to restart the bookie. It is already logged,
 		 * and the next writer tries again. */
-		(void)bk_session_restart_bookies(r->session);
+		(void)bk_runtime_restart_bookies(r->runtime);
 	}
 	return (code);
 }
 
 enum bk_status
-retire_cancel(struct bk_session *s, const char *bookie)
+retire_cancel(struct bk_runtime *s, const char *bookie)
 {
 	int64_t set_ms;
 	enum bk_status status = read_flag_time(s, bookie, &set_ms);
@@ -285,7 +285,7 @@ retire_cancel(struct bk_session *s, const char *bookie)
 static int
 begin(struct retirement *r)
 {
-	struct bk_session *s = r->session;
+	struct bk_runtime *s = r->runtime;
 	bool is_running = bk_registry_find(s->registry, r->bookie) != NULL;
 	enum bk_status status =
 	    admin_flags_set(s, r->bookie, BK_ADMIN_FLAG_RETIRE, true);
@@ -294,7 +294,7 @@ begin(struct retirement *r)
 	if (status == BK_OK)
 		status = read_flag_time(s, r->bookie, &r->flag_set_ms);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", r->bookie));
+		return (bk_runtime_fail(status, "bookie %s", r->bookie));
 	if (is_running && !admin_await_mode(s, r->bookie, true)) {
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: did not become read-only, so it cannot "
@@ -309,7 +309,7 @@ begin(struct retirement *r)
 	if ((code = retire_check(s, &r->check)) != EX_OK)
 		return (code);
 	if ((status = mark_all(s, r->bookie)) != BK_OK)
-		return (bk_session_fail(status, "bookie %s", r->bookie));
+		return (bk_runtime_fail(status, "bookie %s", r->bookie));
 	return (must_stop(r) ? EX_TEMPFAIL : EX_OK);
 }
 
@@ -318,7 +318,7 @@ begin(struct retirement *r)
 static void
 roll_back(struct retirement *r, unsigned flags)
 {
-	struct bk_session *s = r->session;
+	struct bk_runtime *s = r->runtime;
 	enum bk_status status = retire_cancel(s, r->bookie);
 
 	if (status != BK_OK)
@@ -331,10 +331,10 @@ roll_back(struct retirement *r, unsigned flags)
 }
 
 int
-retire_bookie(struct bk_session *s, const char *bookie,
+retire_bookie(struct bk_runtime *s, const char *bookie,
     const struct retire_options *o)
 {
-	struct retirement r = {.session = s,
+	struct retirement r = {.runtime = s,
 	    .bookie = bookie,
 	    .check = {bookie, o->force, BK_LOG_ERROR}};
 	enum bk_status status;
@@ -349,7 +349,7 @@ retire_bookie(struct bk_session *s, const char *bookie,
 	    (code = retire_check_held(s, &r.check, &r.may_erase)) != EX_OK)
 		return (code);
 	if ((status = admin_flags_read(s, bookie, &flags)) != BK_OK)
-		return (bk_session_fail(status, "bookie %s", bookie));
+		return (bk_runtime_fail(status, "bookie %s", bookie));
 	catch_signals();
 	if ((code = begin(&r)) == EX_OK && o->wait)
 		code = move_ledgers(&r);

@@ -2,7 +2,7 @@
 #ifndef LEDGER_RETIRE_H
 #define LEDGER_RETIRE_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct retire_options {
 	/* If true, complete the retirement before returning: copy the ledgers
@@ -23,12 +23,12 @@ struct retire_options {
  * sets the flag and then fails to move the ledgers, or a signal interrupts it,
  * cancel the retirement. After a signal, the process dies of that signal.
  */
-int retire_bookie(struct bk_session *s, const char *bookie,
+int retire_bookie(struct bk_runtime *s, const char *bookie,
     const struct retire_options *o);
 
 /* Clear the retire flag, if it is set, and remove the under-replication marks
  * that the retirement caused. Ledgers that have already moved stay on their new
  * bookies. */
-enum bk_status retire_cancel(struct bk_session *s, const char *bookie);
+enum bk_status retire_cancel(struct bk_runtime *s, const char *bookie);
 
 #endif

@@ -15,7 +15,7 @@
 #include "client/core/lost.h"
 #include "meta/bookie/admin_cmd.h"
 #include "quorum/quorum.h"
-#include "tool/report/progress.h"
+#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -172,7 +172,7 @@ visit_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 }
 
 static int
-scan_ledgers(struct bk_session *s, struct scan *scan)
+scan_ledgers(struct bk_runtime *s, struct scan *scan)
 {
 	const struct bk_progress_work work = {
 	    .target = scan->bookie,
@@ -186,7 +186,7 @@ scan_ledgers(struct bk_session *s, struct scan *scan)
 	int code;
 
 	if (status != BK_OK)
-		return (bk_session_fail(status,
+		return (bk_runtime_fail(status,
 		    "cannot list the ledgers to find those stored on the "
 		    "bookie"));
 	scan->newest = n > 0 ? scan->ids[n - 1] : -1;
@@ -198,7 +198,7 @@ scan_ledgers(struct bk_session *s, struct scan *scan)
 }
 
 int
-retire_list_ledgers(struct bk_session *s, const char *bookie, int64_t **ids,
+retire_list_ledgers(struct bk_runtime *s, const char *bookie, int64_t **ids,
     size_t *n)
 {
 	struct scan scan = {.bookie = bookie};
@@ -282,7 +282,7 @@ find_excess(const struct scan *scan, double factor, int64_t *room)
 /* Return the ratio of stored size to uncompressed size of the ledgers in `u`,
  * as reported by the bookies that respond. Return 1 if it is unknown. */
 static double
-measure_compression(struct bk_session *s, struct disk_usage *u)
+measure_compression(struct bk_runtime *s, struct disk_usage *u)
 {
 	double stored = 0, uncompressed = 0;
 
@@ -301,7 +301,7 @@ measure_compression(struct bk_session *s, struct disk_usage *u)
  * status. They are asked for the compression ratio only if the data would not
  * fit uncompressed. */
 static int
-check_space(struct bk_session *s, struct scan *scan,
+check_space(struct bk_runtime *s, struct scan *scan,
     const struct retire_check *c)
 {
 	double factor, bytes;
@@ -325,7 +325,7 @@ count_others(const struct bookie_list *l, const char *bookie)
 }
 
 static int
-check_writers(struct bk_session *s, const struct scan *scan,
+check_writers(struct bk_runtime *s, const struct scan *scan,
     const struct retire_check *c)
 {
 	int others = count_others(&scan->bookies, c->bookie);
@@ -338,7 +338,7 @@ check_writers(struct bk_session *s, const struct scan *scan,
 		return (EX_OK);
 	status = ensemble_need_read(s, scan->newest, BK_FOREVER, &need);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", c->bookie));
+		return (bk_runtime_fail(status, "bookie %s", c->bookie));
 	if (others >= need.size)
 		return (EX_OK);
 	bk_log(c->severity,
@@ -350,7 +350,7 @@ check_writers(struct bk_session *s, const struct scan *scan,
 }
 
 int
-retire_check(struct bk_session *s, const struct retire_check *c)
+retire_check(struct bk_runtime *s, const struct retire_check *c)
 {
 	struct scan scan = {.bookie = c->bookie,
 	    .is_down = bk_registry_find(s->registry, c->bookie) == NULL,
@@ -360,7 +360,7 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 	int code;
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "cannot list the bookies"));
+		return (bk_runtime_fail(status, "cannot list the bookies"));
 	/* Do not count on stopped local bookies: the command has just tried to
 	 * start them and failed. A dry run starts no bookies, so it still
 	 * counts on them. Only a real run logs with BK_LOG_ERROR. */
@@ -370,7 +370,7 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 	scan.loads = calloc(scan.bookies.n + 1, sizeof(*scan.loads));
 	if (scan.loads == NULL) {
 		bookie_list_fini(&scan.bookies);
-		return (bk_session_fail(BK_ENOMEM, "bookie %s", c->bookie));
+		return (bk_runtime_fail(BK_ENOMEM, "bookie %s", c->bookie));
 	}
 	code = scan_ledgers(s, &scan);
 	if (code == EX_OK)
@@ -387,7 +387,7 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 }
 
 int
-retire_check_held(struct bk_session *s, const struct retire_check *c,
+retire_check_held(struct bk_runtime *s, const struct retire_check *c,
     bool *holds_none)
 {
 	char text[BK_ADMIN_CMD_TEXT_MAX];
@@ -416,7 +416,7 @@ retire_check_held(struct bk_session *s, const struct retire_check *c,
 }
 
 void
-retire_check_read_only(struct bk_session *s, const char *bookie)
+retire_check_read_only(struct bk_runtime *s, const char *bookie)
 {
 	struct ensemble_need need;
 	struct bookie_list l;

@@ -3,7 +3,7 @@
 #define LEDGER_RETIRE_CHECK_H
 
 #include "base/log.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct retire_check {
 	const char *bookie;
@@ -21,7 +21,7 @@ struct retire_check {
  * must be enough for the ensemble sizes in use. Log the first check that fails,
  * and return an exit status. Nothing is changed.
  */
-int retire_check(struct bk_session *s, const struct retire_check *c);
+int retire_check(struct bk_runtime *s, const struct retire_check *c);
 
 /*
  * Check that the bookie stores no ledgers whose metadata may have been lost,
@@ -30,15 +30,15 @@ int retire_check(struct bk_session *s, const struct retire_check *c);
  * such ledger. A bookie that cannot be queried passes the check, but
  * *holds_none is then false.
  */
-int retire_check_held(struct bk_session *s, const struct retire_check *c,
+int retire_check_held(struct bk_runtime *s, const struct retire_check *c,
     bool *holds_none);
 
 /* Warn if writers will fail while the bookie is read-only. */
-void retire_check_read_only(struct bk_session *s, const char *bookie);
+void retire_check_read_only(struct bk_runtime *s, const char *bookie);
 
 /* List the ledgers that depend on the bookie, in ascending order, and return an
  * exit status. The caller frees *ids, even after a failure. */
-int retire_list_ledgers(struct bk_session *s, const char *bookie, int64_t **ids,
+int retire_list_ledgers(struct bk_runtime *s, const char *bookie, int64_t **ids,
     size_t *n);
 
 #endif

@@ -22,7 +22,7 @@
 #define EXIT_TIMEOUT (15 * BK_SECOND)
 
 bool
-retire_is_local(const struct bk_session *s, const char *bookie)
+retire_is_local(const struct bk_runtime *s, const char *bookie)
 {
 	char name[16];
 

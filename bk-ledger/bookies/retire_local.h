@@ -6,14 +6,14 @@
 #ifndef LEDGER_RETIRE_LOCAL_H
 #define LEDGER_RETIRE_LOCAL_H
 
-#include "tool/connect/local.h"
-#include "tool/connect/session.h"
+#include "connect/local.h"
+#include "connect/runtime.h"
 
 #include <limits.h>
 
 /* Return whether the bookie belongs to the local cluster, whose bookies are
  * started on demand. */
-bool retire_is_local(const struct bk_session *s, const char *bookie);
+bool retire_is_local(const struct bk_runtime *s, const char *bookie);
 
 /* Keep all processes from starting local bookies until bk_local_close() is
  * called. Return an exit status. */

@@ -10,7 +10,7 @@
 #include <sysexits.h>
 
 int
-scrub_bookie(struct bk_session *s, const char *bookie)
+scrub_bookie(struct bk_runtime *s, const char *bookie)
 {
 	char text[BK_ADMIN_CMD_TEXT_MAX + 1] = "";
 	enum bk_status status =

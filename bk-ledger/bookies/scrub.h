@@ -2,10 +2,10 @@
 #ifndef LEDGER_SCRUB_H
 #define LEDGER_SCRUB_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* Make the bookie verify all its data, and wait until it finishes. Return an
  * exit status, which is 1 if the bookie found corruption. */
-int scrub_bookie(struct bk_session *s, const char *bookie);
+int scrub_bookie(struct bk_runtime *s, const char *bookie);
 
 #endif

@@ -22,11 +22,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
 #include "meta/store/node.h"
 #include "meta/underrep/underrep.h"
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -35,12 +35,12 @@
 #include <sysexits.h>
 
 static struct {
-	struct bk_rows_style style;
+	struct rows_style style;
 	bool dry_run, force, verify, yes;
 	const char *id;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'I', "id", false, false},
     {'k', "store", false, false},
     {'r', "root", false, false},
@@ -72,60 +72,60 @@ layout_name(enum bk_layout layout)
 /* Verify the checksum over all nodes of the embedded metadata store. The store
  * itself logs any mismatch. */
 static int
-verify(struct bk_session *s)
+verify(struct bk_runtime *s)
 {
 	enum bk_status status = bk_node_verify(s->meta);
 
 	if (status == BK_EBADMETA)
 		return (EXIT_FAILURE);
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "cluster"));
+	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "cluster"));
 }
 
 static int
-show(struct bk_session *s)
+show(struct bk_runtime *s)
 {
 	char *instance;
 	struct repair_state repair;
 	struct bookie_list l;
-	struct bk_rows *o;
+	struct rows *o;
 	enum bk_status status;
 	int64_t *ids, writable = 0;
 	size_t n, i;
 
 	if ((status = bookie_list_read(s, &l)) != BK_OK)
-		return (bk_session_fail(status, "cannot list the bookies"));
+		return (bk_runtime_fail(status, "cannot list the bookies"));
 	if ((status = ledger_list_all(s, &ids, &n)) != BK_OK)
-		return (bk_session_fail(status, "cannot list the ledgers"));
+		return (bk_runtime_fail(status, "cannot list the ledgers"));
 	if ((status = repair_state_read(s, bk_wall_ms(), &repair)) != BK_OK)
 		return (
-		    bk_session_fail(status, "cannot read the repair status"));
+		    bk_runtime_fail(status, "cannot read the repair status"));
 	status = bk_tree_instance(&s->tree, &instance);
 	if (status != BK_OK && status != BK_ENONODE)
-		return (bk_session_fail(status, "cluster"));
+		return (bk_runtime_fail(status, "cluster"));
 	for (i = 0; i < l.n; i++)
 		writable += l.item[i].writable;
-	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),
+	o = rows_open(columns, sizeof(columns) / sizeof(columns[0]),
 	    &opt.style);
-	bk_rows_text(o, 'I', instance != NULL ? instance : "");
-	bk_rows_text(o, 'k', s->meta->kind);
-	bk_rows_text(o, 'r', s->tree.root);
-	bk_rows_text(o, 'y', layout_name(s->tree.layout));
-	bk_rows_int(o, 'b', (int64_t)l.n);
-	bk_rows_int(o, 'w', writable);
-	bk_rows_int(o, 'l', (int64_t)n);
-	bk_rows_text(o, 'a', repair.auditor);
-	bk_rows_text(o, 'R', repair.off ? "off" : "on");
+	rows_text(o, 'I', instance != NULL ? instance : "");
+	rows_text(o, 'k', s->meta->kind);
+	rows_text(o, 'r', s->tree.root);
+	rows_text(o, 'y', layout_name(s->tree.layout));
+	rows_int(o, 'b', (int64_t)l.n);
+	rows_int(o, 'w', writable);
+	rows_int(o, 'l', (int64_t)n);
+	rows_text(o, 'a', repair.auditor);
+	rows_text(o, 'R', repair.off ? "off" : "on");
 	if (repair.delay_s >= 0)
-		bk_rows_int(o, 'd', repair.delay_s);
-	bk_rows_emit(o);
+		rows_int(o, 'd', repair.delay_s);
+	rows_emit(o);
 	free(instance);
 	free(ids);
 	bookie_list_fini(&l);
-	return (bk_rows_close(o, EX_OK));
+	return (rows_close(o, EX_OK));
 }
 
 /* The connection to the metadata store for "cluster init". That command cannot
- * use bk_session_open(), which requires an existing cluster. */
+ * use bk_runtime_open(), which requires an existing cluster. */
 struct store {
 	struct bk_event connected;
 	struct bk_loop *loop;
@@ -164,7 +164,7 @@ create_tree(struct store *st, const struct bk_cluster_uri *uri)
 	if (status == BK_OK && bk_common.auth_file != NULL)
 		status = protect_reserve(&st->tree);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "cluster %s", uri->root));
+		return (bk_runtime_fail(status, "cluster %s", uri->root));
 	return (EX_OK);
 }
 
@@ -188,7 +188,7 @@ init(void)
 		bk_usage("cluster '%s': %s", bk_common.cluster, why);
 	memset(&st, 0, sizeof(st));
 	if ((st.loop = bk_loop_new()) == NULL)
-		return (bk_session_fail(BK_ESYS, "cluster"));
+		return (bk_runtime_fail(BK_ESYS, "cluster"));
 	st.tree.meta = bk_meta_open(st.loop, &uri, &config, state_changed, &st,
 	    &status, &why);
 	if (st.tree.meta == NULL && status == BK_ENONODE && opt.dry_run) {
@@ -207,7 +207,7 @@ init(void)
 
 /* Apply a cluster-wide setting. The only one is "lost-delay=TIME". */
 static int
-apply_setting(struct bk_session *s, const char *setting)
+apply_setting(struct bk_runtime *s, const char *setting)
 {
 	enum bk_status status;
 	const char *name, *why;
@@ -226,11 +226,11 @@ apply_setting(struct bk_session *s, const char *setting)
 		return (EX_OK);
 	if ((status = bk_underrep_open(&s->tree)) == BK_OK)
 		status = bk_underrep_set_delay(&s->tree, delay / BK_SECOND);
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "cluster"));
+	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "cluster"));
 }
 
 static int
-finish_restore(struct bk_session *s)
+finish_restore(struct bk_runtime *s)
 {
 	int64_t counter;
 	int status = id_counter_read(s, &counter);
@@ -242,7 +242,7 @@ finish_restore(struct bk_session *s)
 }
 
 static int
-verify_and_show(struct bk_session *s)
+verify_and_show(struct bk_runtime *s)
 {
 	int status = opt.verify ? verify(s) : EX_OK;
 
@@ -267,7 +267,7 @@ command_cluster(int argc, char **argv)
 		.help = "protect even if running programs lose access"},
 	    {0, "verify", BK_OPT_FLAG, .value = &opt.verify,
 		.help = "check the embedded metadata store for corruption"},
-	    BK_ROWS_OPTS(opt.style),
+	    ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -284,7 +284,7 @@ command_cluster(int argc, char **argv)
 	bool ends = argc - i == 1 && strcmp(argv[i], "destroy") == 0;
 	bool moves = argc - i == 2 && strcmp(argv[i], "moved") == 0;
 	bool protects = i < argc && strcmp(argv[i], "protect") == 0;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (i < argc && !protects && !inits && !sets && !restores && !ends &&
 	    !moves)

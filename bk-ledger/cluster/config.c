@@ -6,13 +6,13 @@
 #include "bk-ledger/common/command.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/rows.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "config/opt/config_table.h"
+#include "connect/local.h"
 #include "daemon/clash.h"
 #include "daemon/guards.h"
-#include "tool/connect/local.h"
-#include "tool/format/rows.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config_table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,10 +21,10 @@
 #include <unistd.h>
 
 static struct {
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'n', "setting", false, false},
     {'v', "value", false, false},
     {'w', "origin", false, false},
@@ -199,14 +199,14 @@ variable_of(const char *setting)
 /* Print the default value of a setting. For "cluster", the default is computed
  * from the user's state directory. */
 static void
-put_builtin(struct bk_rows *o, const struct bk_setting *s)
+put_builtin(struct rows *o, const struct bk_setting *s)
 {
 	char *dir = NULL, *text = NULL;
 
 	if (strcmp(s->name, "cluster") == 0 && (dir = bk_local_dir()) != NULL &&
 	    asprintf(&text, "local:%s/store", dir) == -1)
 		text = NULL;
-	bk_rows_text(o, 'v', text != NULL ? text : s->builtin);
+	rows_text(o, 'v', text != NULL ? text : s->builtin);
 	free(text);
 	free(dir);
 }
@@ -248,26 +248,26 @@ collect(const struct bk_program *p)
 }
 
 static void
-put_setting(struct bk_rows *o, const struct bk_setting *s)
+put_setting(struct rows *o, const struct bk_setting *s)
 {
 	const struct effective_value *f = &found[s - bk_settings];
 
-	bk_rows_text(o, 'n', s->name);
+	rows_text(o, 'n', s->name);
 	if (f->where[0] != '\0') {
-		bk_rows_text(o, 'v', f->value);
-		bk_rows_text(o, 'w', f->where);
+		rows_text(o, 'v', f->value);
+		rows_text(o, 'w', f->where);
 	} else {
 		put_builtin(o, s);
-		bk_rows_text(o, 'w', "built in");
+		rows_text(o, 'w', "built in");
 	}
-	bk_rows_text(o, 'P', s->programs);
-	bk_rows_text(o, 'e', s->effect);
-	bk_rows_emit(o);
+	rows_text(o, 'P', s->programs);
+	rows_text(o, 'e', s->effect);
+	rows_emit(o);
 }
 
 /* Print the lines that apply to one program, under their full names. */
 static void
-put_scoped(struct bk_rows *o)
+put_scoped(struct rows *o)
 {
 	char name[256];
 
@@ -277,13 +277,12 @@ put_scoped(struct bk_rows *o)
 			continue;
 		(void)snprintf(name, sizeof(name), "%s.%s", e->scope,
 		    e->setting->name);
-		bk_rows_text(o, 'n', name);
-		bk_rows_text(o, 'v',
-		    e->line.value != NULL ? e->line.value : "");
-		bk_rows_text(o, 'w', e->line.where);
-		bk_rows_text(o, 'P', e->scope);
-		bk_rows_text(o, 'e', e->setting->effect);
-		bk_rows_emit(o);
+		rows_text(o, 'n', name);
+		rows_text(o, 'v', e->line.value != NULL ? e->line.value : "");
+		rows_text(o, 'w', e->line.where);
+		rows_text(o, 'P', e->scope);
+		rows_text(o, 'e', e->setting->effect);
+		rows_emit(o);
 	}
 }
 
@@ -294,7 +293,7 @@ command_config(int argc, char **argv)
 	    "bk-ledger config -J | jq -r .setting",
 	    "bk-ledger config -C ./config", NULL};
 	struct bk_opt opts[] = {
-	    BK_ROWS_OPTS(opt.style),
+	    ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -305,7 +304,7 @@ command_config(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	const struct bk_setting *s;
-	struct bk_rows *o;
+	struct rows *o;
 
 	/* Keep bk_opt_parse() from reading these options from configuration
 	 * files, because it would exit at the first invalid value. collect()
@@ -321,10 +320,10 @@ command_config(int argc, char **argv)
 	check_guards();
 	if (bk_clashes_report(NULL, BK_LOG_ERROR) > 0)
 		exit_status = EX_CONFIG;
-	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),
+	o = rows_open(columns, sizeof(columns) / sizeof(columns[0]),
 	    &opt.style);
 	for (s = bk_settings; s->name != NULL; s++)
 		put_setting(o, s);
 	put_scoped(o);
-	return (bk_rows_close(o, exit_status));
+	return (rows_close(o, exit_status));
 }

@@ -8,11 +8,11 @@
 #include "client/hub/hub.h"
 #include "crypto/digest.h"
 #include "daemon/advertise.h"
+#include "format/framing.h"
 #include "loop/listen/listen.h"
 #include "meta/bookie/registry.h"
 #include "meta/codec/ledger_meta.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/format/framing.h"
 
 #include <string.h>
 #include <strings.h>

@@ -5,7 +5,7 @@
 #ifndef LEDGER_CONFIG_CHECK_H
 #define LEDGER_CONFIG_CHECK_H
 
-#include "tool/opt/config.h"
+#include "config/opt/config.h"
 
 /* Returns why the value is invalid, or NULL. The value of a numeric setting is
  * stored in *number. */

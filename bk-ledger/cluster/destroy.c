@@ -10,11 +10,11 @@
 #include "bk-ledger/ledgers/amount.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/store/node.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@
 #include <sysexits.h>
 
 static enum bk_status
-remove_node(struct bk_session *s, const char *path)
+remove_node(struct bk_runtime *s, const char *path)
 {
 	enum bk_status status = bk_node_remove(s->meta, path, BK_ANY_VERSION);
 
@@ -38,12 +38,12 @@ is_needed_by_sessions(const char *name)
 	    strcmp(name, "INSTANCEID") == 0 || strcmp(name, "LAYOUT") == 0);
 }
 
-static enum bk_status remove_tree(struct bk_session *s, const char *path);
+static enum bk_status remove_tree(struct bk_runtime *s, const char *path);
 
 /* Delete all descendants of a path, except the nodes that a client needs to
  * connect to the cluster. */
 static enum bk_status
-remove_below(struct bk_session *s, const char *path)
+remove_below(struct bk_runtime *s, const char *path)
 {
 	bool is_root = strcmp(path, s->tree.root) == 0;
 	char child[2 * BK_PATH_MAX];
@@ -62,7 +62,7 @@ remove_below(struct bk_session *s, const char *path)
 }
 
 static enum bk_status
-remove_tree(struct bk_session *s, const char *path)
+remove_tree(struct bk_runtime *s, const char *path)
 {
 	enum bk_status status = remove_node(s, path);
 
@@ -72,7 +72,7 @@ remove_tree(struct bk_session *s, const char *path)
 }
 
 static enum bk_status
-remove_identity(struct bk_session *s)
+remove_identity(struct bk_runtime *s)
 {
 	static const char *const names[] = {"/available", "/INSTANCEID",
 	    "/LAYOUT", ""};
@@ -91,7 +91,7 @@ remove_identity(struct bk_session *s)
 }
 
 static enum bk_status
-remove_all(struct bk_session *s)
+remove_all(struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 32];
 	enum bk_status status;
@@ -112,7 +112,7 @@ remove_all(struct bk_session *s)
 /* Report an error and return a nonzero exit status if any bookie or hub is
  * running. */
 static int
-refuse_if_running(struct bk_session *s)
+refuse_if_running(struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_node_stat hubs = {0};
@@ -124,7 +124,7 @@ refuse_if_running(struct bk_session *s)
 	(void)bk_hubs_path(&s->tree, path);
 	status = bk_node_exists(s->meta, path, BK_NO_WATCH, &hubs);
 	if (status != BK_OK && status != BK_ENONODE)
-		return (bk_session_fail(status, "cannot list the hubs"));
+		return (bk_runtime_fail(status, "cannot list the hubs"));
 	if (hubs.nchildren > 0)
 		who = "hub";
 	if (who == NULL)
@@ -137,7 +137,7 @@ refuse_if_running(struct bk_session *s)
 }
 
 static void
-confirm(struct bk_session *s)
+confirm(struct bk_runtime *s)
 {
 	struct amount a = {0};
 	int64_t *ids = NULL;
@@ -154,7 +154,7 @@ confirm(struct bk_session *s)
 }
 
 int
-destroy_cluster(struct bk_session *s, const char *id, bool yes, bool dry_run)
+destroy_cluster(struct bk_runtime *s, const char *id, bool yes, bool dry_run)
 {
 	char *instance;
 	bool matches;
@@ -165,7 +165,7 @@ destroy_cluster(struct bk_session *s, const char *id, bool yes, bool dry_run)
 		bk_usage("destroy does not apply to an embedded cluster; "
 			 "remove its directory instead");
 	if ((status = bk_tree_instance(&s->tree, &instance)) != BK_OK)
-		return (bk_session_fail(status, "cluster"));
+		return (bk_runtime_fail(status, "cluster"));
 	matches = strcmp(instance, id) == 0;
 	free(instance);
 	if (!matches) {
@@ -181,7 +181,7 @@ destroy_cluster(struct bk_session *s, const char *id, bool yes, bool dry_run)
 	if (!yes && !dry_run)
 		confirm(s);
 	if (!dry_run && (status = remove_all(s)) != BK_OK)
-		return (bk_session_fail(status, "cluster"));
+		return (bk_runtime_fail(status, "cluster"));
 	(void)printf("%s\n", id);
 	return (EX_OK);
 }

@@ -20,9 +20,9 @@
 #include "bk-ledger/common/restored.h"
 
 #include "base/secret.h"
+#include "config/opt/common.h"
+#include "format/format.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/format/format.h"
-#include "tool/opt/common.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -73,7 +73,7 @@ add_line(const char *kind, const char *key, struct bk_bytes stored)
 }
 
 static enum bk_status
-dump_node(struct bk_session *s, const char *path, const char *kind,
+dump_node(struct bk_runtime *s, const char *path, const char *kind,
     const char *key)
 {
 	struct bk_node node;
@@ -84,7 +84,7 @@ dump_node(struct bk_session *s, const char *path, const char *kind,
 	bk_node_fini(&node);
 	if (status == BK_EBADMETA) {
 		damaged = true;
-		(void)bk_session_fail(status, "%s %s", kind, key);
+		(void)bk_runtime_fail(status, "%s %s", kind, key);
 		return (BK_OK);
 	}
 	/* Skip a node that was deleted after it was listed. */
@@ -93,7 +93,7 @@ dump_node(struct bk_session *s, const char *path, const char *kind,
 
 /* Dump each child of the node `dir`, a path relative to the cluster's root. */
 static enum bk_status
-dump_children(struct bk_session *s, const char *dir, const char *kind)
+dump_children(struct bk_runtime *s, const char *dir, const char *kind)
 {
 	char path[2 * BK_PATH_MAX];
 	enum bk_status status;
@@ -113,7 +113,7 @@ dump_children(struct bk_session *s, const char *dir, const char *kind)
 /* Dump the cluster's instance id and the cookie (identity record) of each
  * bookie. Together they determine which bookies belong to the cluster. */
 static enum bk_status
-dump_identity(struct bk_session *s)
+dump_identity(struct bk_runtime *s)
 {
 	char path[2 * BK_PATH_MAX];
 	enum bk_status status;
@@ -125,7 +125,7 @@ dump_identity(struct bk_session *s)
 }
 
 static enum bk_status
-dump_hubs(struct bk_session *s)
+dump_hubs(struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
@@ -142,7 +142,7 @@ dump_hubs(struct bk_session *s)
  * ids that an earlier call has dumped. Then replace *seen with the ids of all
  * ledgers that exist now. */
 static enum bk_status
-dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
+dump_ledgers(struct bk_runtime *s, int64_t **seen, size_t *nseen)
 {
 	char path[BK_PATH_MAX + 1], key[24];
 	int64_t *ids;
@@ -167,7 +167,7 @@ dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
 }
 
 static enum bk_status
-dump_chain(struct bk_session *s, const struct bk_chain *c)
+dump_chain(struct bk_runtime *s, const struct bk_chain *c)
 {
 	char path[BK_PATH_MAX + 1], key[64];
 	uint64_t page, pages = (c->count + BK_CHAIN_PAGE - 1) / BK_CHAIN_PAGE;
@@ -187,7 +187,7 @@ dump_chain(struct bk_session *s, const struct bk_chain *c)
 }
 
 static enum bk_status
-dump_names(struct bk_session *s)
+dump_names(struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_chain chain;
@@ -203,7 +203,7 @@ dump_names(struct bk_session *s)
 			status = dump_chain(s, &chain);
 		if (status == BK_EBADMETA || status == BK_ENEWER) {
 			damaged = true;
-			(void)bk_session_fail(status, "%s", names.children[i]);
+			(void)bk_runtime_fail(status, "%s", names.children[i]);
 			status = BK_OK;
 		} else if (status == BK_ENONAME || status == BK_ENONODE) {
 			/* The node was deleted during the dump. */
@@ -246,7 +246,7 @@ command_dump(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	enum bk_status status;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	int64_t *seen = NULL;
 	size_t nseen = 0;
 	int code;
@@ -268,7 +268,7 @@ command_dump(int argc, char **argv)
 	free(seen);
 	code = status == BK_OK ?
 	    EX_OK :
-	    bk_session_fail(status, "cannot dump the metadata");
+	    bk_runtime_fail(status, "cannot dump the metadata");
 	if (code == EX_OK && damaged)
 		code = bk_status_exit(BK_EBADMETA);
 	print_output(code != EX_OK);

@@ -3,9 +3,9 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "config/opt/opt.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/opt/opt.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -118,7 +118,7 @@ parse_line(const struct bk_tree *t, char *line, struct dump_input *in,
 	if ((p = calloc(1,
 		 sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) == NULL) {
 		in->stopped = true;
-		return (bk_session_fail(BK_ENOMEM, "standard input"));
+		return (bk_runtime_fail(BK_ENOMEM, "standard input"));
 	}
 	p->number = in->read;
 	p->len = len;
@@ -154,7 +154,7 @@ dump_input_read(const struct bk_tree *t, struct dump_input *in)
 		    "dump format",
 		    in->bad, in->read);
 	if (data == NULL || (!in->stopped && !feof(stdin))) {
-		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
+		status = bk_runtime_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
 		    "standard input");
 		in->stopped = true;
 	}

@@ -7,7 +7,7 @@
 #ifndef LEDGER_DUMP_INPUT_H
 #define LEDGER_DUMP_INPUT_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 #include <bsd/sys/queue.h>
 

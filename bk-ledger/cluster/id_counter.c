@@ -20,17 +20,17 @@ report(enum bk_status status)
 {
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "cannot access the ledger id counter"));
+		bk_runtime_fail(status, "cannot access the ledger id counter"));
 }
 
 int
-id_counter_read(struct bk_session *s, int64_t *counter)
+id_counter_read(struct bk_runtime *s, int64_t *counter)
 {
 	return (report(bk_id_counter_read(&s->tree, counter)));
 }
 
 int
-id_counter_advance(struct bk_session *s, int64_t id)
+id_counter_advance(struct bk_runtime *s, int64_t id)
 {
 	/* Use the clock to choose how many ids to skip. If the same backup is
 	 * restored twice, the cluster then issues different ledger ids each

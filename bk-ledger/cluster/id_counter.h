@@ -6,11 +6,11 @@
 #ifndef LEDGER_ID_COUNTER_H
 #define LEDGER_ID_COUNTER_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
-int id_counter_read(struct bk_session *s, int64_t *counter);
+int id_counter_read(struct bk_runtime *s, int64_t *counter);
 /* Advance the ledger id counter well past `id`, so that a cluster restored from
  * a backup does not reuse ids that were issued after the backup was taken. */
-int id_counter_advance(struct bk_session *s, int64_t id);
+int id_counter_advance(struct bk_runtime *s, int64_t id);
 
 #endif

@@ -8,8 +8,8 @@
 
 #include "base/dir.h"
 #include "base/log.h"
+#include "config/opt/common.h"
 #include "crypto/encrypt.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -18,9 +18,9 @@
 #include "bk-ledger/common/rights.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
 #include "meta/chain/chain.h"
 #include "meta/store/node.h"
-#include "tool/opt/common.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -81,7 +81,7 @@ creation_time(struct bk_bytes data)
 
 /* Read the node at `path`, and compare it with the dumped node. */
 static enum bk_status
-compare_stored(struct bk_session *s, const char *path, struct node *n)
+compare_stored(struct bk_runtime *s, const char *path, struct node *n)
 {
 	struct bk_bytes data = {n->data, n->len};
 	int64_t stored, dumped = creation_time(data);
@@ -110,7 +110,7 @@ compare_stored(struct bk_session *s, const char *path, struct node *n)
  * fenced.
  */
 static enum bk_status
-undelete_chain(struct bk_session *s, const char *path, struct node *n)
+undelete_chain(struct bk_runtime *s, const char *path, struct node *n)
 {
 	struct bk_bytes data = {n->data, n->len};
 	struct bk_chain c;
@@ -147,7 +147,7 @@ was_truncated(const struct node *n)
 
 /* Report a node whose content in the metadata store differs from the dump. */
 static int
-report_conflict(struct bk_session *s, const char *kind, const char *key,
+report_conflict(struct bk_runtime *s, const char *kind, const char *key,
     const struct node *n)
 {
 	const char *name = NULL;
@@ -183,7 +183,7 @@ report_conflict(struct bk_session *s, const char *kind, const char *key,
 }
 
 static int
-load_node(struct bk_session *s, struct loading *l, const char *kind,
+load_node(struct bk_runtime *s, struct loading *l, const char *kind,
     const char *key, const char *path, const uint8_t *data, size_t len)
 {
 	struct node n = {.data = data, .len = len};
@@ -208,7 +208,7 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	if (l->checking && status != BK_OK && status != BK_ENONODE &&
 	    status != BK_EBADMETA) {
 		l->stopped = true;
-		return (bk_session_fail(status, "%s %s", kind, key));
+		return (bk_runtime_fail(status, "%s %s", kind, key));
 	}
 	if (l->checking ||
 	    (status == BK_OK &&
@@ -233,13 +233,13 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		return (EX_OK);
 	if (status == BK_EEXIST)
 		return (report_conflict(s, kind, key, &n));
-	return (bk_session_fail(status, "%s %s",
+	return (bk_runtime_fail(status, "%s %s",
 	    strcmp(kind, "name") == 0 ? "named log" : kind, key));
 }
 
 /* Find out whether any bookie has joined the cluster. */
 static enum bk_status
-has_cookies(struct bk_session *s, bool *found)
+has_cookies(struct bk_runtime *s, bool *found)
 {
 	char path[BK_PATH_MAX + sizeof("/cookies")];
 	struct bk_node_stat stat = {0};
@@ -255,7 +255,7 @@ has_cookies(struct bk_session *s, bool *found)
  * that are still running do not reconnect to the cluster while this node
  * exists. The node disappears when this process exits. */
 static enum bk_status
-mark_loading(struct bk_session *s)
+mark_loading(struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
@@ -270,7 +270,7 @@ mark_loading(struct bk_session *s)
 /* Replace the cluster's instance id with the one in the dump, unless a bookie
  * has already joined this cluster. */
 static int
-load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
+load_instance(struct bk_runtime *s, struct loading *l, const uint8_t *data,
     size_t len)
 {
 	struct node n = {.data = data, .len = len};
@@ -309,14 +309,14 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		    (struct bk_bytes){data, len}, BK_ANY_VERSION, NULL);
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status,
+		bk_runtime_fail(status,
 		    "cannot restore the cluster's instance id"));
 }
 
 /* Track the highest id in the dump, so that the id counter can be advanced past
  * it. Ledgers and named logs share that counter. */
 static void
-note_id(const struct bk_session *s, struct loading *l, const char *kind,
+note_id(const struct bk_runtime *s, struct loading *l, const char *kind,
     const char *key)
 {
 	int64_t id;
@@ -336,7 +336,7 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
  * the metadata store does not exist yet.
  */
 static int
-check_complete(struct bk_session *s, const struct dump_input *in)
+check_complete(struct bk_runtime *s, const struct dump_input *in)
 {
 	enum bk_status status;
 	bool has_bookies = false;
@@ -346,7 +346,7 @@ check_complete(struct bk_session *s, const struct dump_input *in)
 	if (in->complete >= (uint64_t)in->expected)
 		return (EX_OK);
 	if (s != NULL && (status = has_cookies(s, &has_bookies)) != BK_OK)
-		return (bk_session_fail(status, "cluster"));
+		return (bk_runtime_fail(status, "cluster"));
 	if (has_bookies) {
 		bk_log(BK_LOG_WARNING,
 		    "the dump has only %" PRIu64 " of %" PRId64 " lines; "
@@ -367,7 +367,7 @@ check_complete(struct bk_session *s, const struct dump_input *in)
  * conflict and return true. This can happen when a log that was created after a
  * restore reuses the id of a lost log. */
 static bool
-has_foreign_chain(struct bk_session *s, struct loading *l,
+has_foreign_chain(struct bk_runtime *s, struct loading *l,
     const struct dump_line *p)
 {
 	char text[24];
@@ -390,7 +390,7 @@ has_foreign_chain(struct bk_session *s, struct loading *l,
 }
 
 static int
-load_line(struct bk_session *s, struct loading *l, const struct dump_line *p)
+load_line(struct bk_runtime *s, struct loading *l, const struct dump_line *p)
 {
 	struct bk_bytes data = {p->data, p->len};
 	char path[BK_PATH_MAX + 1];
@@ -425,7 +425,7 @@ load_line(struct bk_session *s, struct loading *l, const struct dump_line *p)
 }
 
 static int
-load(struct bk_session *s, const struct dump_input *in)
+load(struct bk_runtime *s, const struct dump_input *in)
 {
 	struct loading l = {.foreign_chain = -1, .checking = true};
 	const struct dump_line *p;
@@ -476,7 +476,7 @@ command_load(int argc, char **argv)
 	static const struct bk_tree new_tree = {.root = "/ledgers"};
 	struct dump_input in;
 	struct dump_line *p;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	int status;
 
 	if (bk_opt_parse(&program, argc, argv) != argc)

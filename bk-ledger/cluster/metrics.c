@@ -10,9 +10,9 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 
+#include "config/opt/common.h"
 #include "daemon/inetd.h"
-#include "tool/opt/common.h"
-#include "tool/report/metrics.h"
+#include "format/metrics.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,7 +88,7 @@ put_metrics(void *arg, struct bk_metrics *m)
 }
 
 static enum bk_status
-gather(struct bk_session *s, struct bk_buf *out)
+gather(struct bk_runtime *s, struct bk_buf *out)
 {
 	struct cluster c = {.ledgers = 0};
 	enum bk_status status;
@@ -153,7 +153,7 @@ command_metrics(int argc, char **argv)
 	    .purpose = "print cluster metrics in Prometheus text format",
 	    .examples = examples,
 	    .opts = opts};
-	struct bk_session *s;
+	struct bk_runtime *s;
 	enum bk_status status;
 	struct bk_buf text;
 	int code = EX_OK;
@@ -167,7 +167,7 @@ command_metrics(int argc, char **argv)
 	bk_buf_init(&text);
 	s = connect_cluster(NEED_REGISTRY);
 	if (s != NULL && (status = gather(s, &text)) != BK_OK)
-		code = bk_session_fail(status,
+		code = bk_runtime_fail(status,
 		    "cannot collect the cluster's metrics");
 	print_response(&text, code == EX_OK);
 	bk_buf_fini(&text);

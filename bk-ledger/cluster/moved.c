@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "client/name/named_log.h"
+#include "config/opt/common.h"
 #include "meta/lmdb/lmdb_moved.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -18,11 +18,11 @@
 
 /* The find_*() functions describe in `what` the first object of `old` that `new`
  * lacks, and then return BK_ENONODE. */
-typedef enum bk_status find_fn(struct bk_session *old, struct bk_session *new,
+typedef enum bk_status find_fn(struct bk_runtime *old, struct bk_runtime *new,
     char what[WHAT_SIZE]);
 
 static enum bk_status
-find_identity(struct bk_session *old, struct bk_session *new,
+find_identity(struct bk_runtime *old, struct bk_runtime *new,
     char what[WHAT_SIZE])
 {
 	char *ours, *theirs = NULL;
@@ -39,7 +39,7 @@ find_identity(struct bk_session *old, struct bk_session *new,
 }
 
 static enum bk_status
-find_ledgers(struct bk_session *old, struct bk_session *new,
+find_ledgers(struct bk_runtime *old, struct bk_runtime *new,
     char what[WHAT_SIZE])
 {
 	int64_t *ours, *theirs = NULL;
@@ -62,7 +62,7 @@ find_ledgers(struct bk_session *old, struct bk_session *new,
 }
 
 static enum bk_status
-find_logs(struct bk_session *old, struct bk_session *new, char what[WHAT_SIZE])
+find_logs(struct bk_runtime *old, struct bk_runtime *new, char what[WHAT_SIZE])
 {
 	struct bk_node names;
 	enum bk_status status = bk_named_logs_list(&old->client, &names);
@@ -79,14 +79,14 @@ find_logs(struct bk_session *old, struct bk_session *new, char what[WHAT_SIZE])
 }
 
 static int
-check_copy(struct bk_session *s, const char *uri)
+check_copy(struct bk_runtime *s, const char *uri)
 {
 	static find_fn *const steps[] = {find_identity, find_ledgers,
 	    find_logs};
-	const struct bk_session_config config = {.cluster = uri,
+	const struct bk_runtime_config config = {.cluster = uri,
 	    .auth_file = bk_common.auth_file};
-	struct bk_session *new;
-	enum bk_status status = bk_session_open(&config, &new);
+	struct bk_runtime *new;
+	enum bk_status status = bk_runtime_open(&config, &new);
 	char what[WHAT_SIZE];
 
 	if (status != BK_OK)
@@ -94,11 +94,11 @@ check_copy(struct bk_session *s, const char *uri)
 	for (size_t i = 0;
 	     status == BK_OK && i < sizeof(steps) / sizeof(*steps); i++)
 		status = steps[i](s, new, what);
-	bk_session_close(new);
+	bk_runtime_close(new);
 	if (status != BK_ENONODE)
 		return (status == BK_OK ?
 			EX_OK :
-			bk_session_fail(status, "cannot compare the clusters"));
+			bk_runtime_fail(status, "cannot compare the clusters"));
 	bk_log(BK_LOG_ERROR,
 	    "cluster %s lacks %s; stop all writers, and load a new dump into an "
 	    "empty cluster",
@@ -107,9 +107,9 @@ check_copy(struct bk_session *s, const char *uri)
 }
 
 int
-moved_retire_store(struct bk_session *s, const char *uri, bool dry_run)
+moved_retire_store(struct bk_runtime *s, const char *uri, bool dry_run)
 {
-	const char *dir = bk_session_store_dir(s);
+	const char *dir = bk_runtime_store_dir(s);
 	int code;
 
 	if (dir == NULL || strncasecmp(uri, "local:", 6) == 0)

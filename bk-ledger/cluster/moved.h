@@ -2,10 +2,10 @@
 #ifndef LEDGER_MOVED_H
 #define LEDGER_MOVED_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* Check that the ZooKeeper cluster `uri` has all ledgers and logs of the
- * session's embedded store, and retire that store. Return an exit status. */
-int moved_retire_store(struct bk_session *s, const char *uri, bool dry_run);
+ * runtime's embedded store, and retire that store. Return an exit status. */
+int moved_retire_store(struct bk_runtime *s, const char *uri, bool dry_run);
 
 #endif

@@ -15,9 +15,9 @@
 #include "bk-ledger/common/rights.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
+#include "connect/protection.h"
 #include "meta/ledger/tree.h"
-#include "tool/connect/protection.h"
-#include "tool/opt/common.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -28,7 +28,7 @@
 #define PASSES 3
 
 struct protect {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	char last[BK_PATH_MAX + 1]; /* The node to change last. */
 	/* The findings of the check: nodes of running programs that would lose
 	 * access, nodes whose ACL this session may not change, and nodes that
@@ -95,7 +95,7 @@ check_cluster(struct protect *p, bool force)
 	enum bk_status status = acl_walk(p->s, BK_FOREVER, check_node, p);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "cluster %s", p->s->tree.root));
+		return (bk_runtime_fail(status, "cluster %s", p->s->tree.root));
 	if (p->nested.n > 0) {
 		bk_log(BK_LOG_ERROR,
 		    "nothing was changed, because the node %s shows that "
@@ -235,7 +235,7 @@ protect_cluster(char *const *files, bool force, bool dry_run)
 		return (code);
 	rights_for_cluster(p.s, BK_INTENT_ADMINISTER);
 	if ((status = protect_all(&p)) != BK_OK)
-		code = bk_session_fail(status,
+		code = bk_runtime_fail(status,
 		    "the cluster is not fully protected; run the command again");
 	else
 		print_identities(bk_buf_content(&p.acl));

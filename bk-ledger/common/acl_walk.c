@@ -85,7 +85,7 @@ visit_next(void *arg, size_t index)
 }
 
 enum bk_status
-acl_walk(struct bk_session *s, int64_t deadline, acl_visit_fn *visit, void *arg)
+acl_walk(struct bk_runtime *s, int64_t deadline, acl_visit_fn *visit, void *arg)
 {
 	struct walk w = {.meta = s->meta, .visit = visit, .arg = arg};
 	enum bk_status status = enqueue(&w, s->tree.root, "", "");

@@ -5,8 +5,8 @@
 #ifndef LEDGER_ACL_WALK_H
 #define LEDGER_ACL_WALK_H
 
+#include "connect/runtime.h"
 #include "meta/store/acl.h"
-#include "tool/connect/session.h"
 
 struct acl_node {
 	const char *path;
@@ -33,7 +33,7 @@ void acl_tally_add(struct acl_tally *t, const struct acl_node *node);
 /* Visit each node before its children, which are listed after its ACL has been
  * replaced. Return BK_OK at the end or at the monotonic time `deadline`, or the
  * first error. */
-enum bk_status acl_walk(struct bk_session *s, int64_t deadline,
+enum bk_status acl_walk(struct bk_runtime *s, int64_t deadline,
     acl_visit_fn *visit, void *arg);
 
 #endif

@@ -5,8 +5,8 @@
 #include "bk-ledger/common/admin_command.h"
 
 #include "base/log.h"
-#include "tool/connect/activate.h"
-#include "tool/opt/common.h"
+#include "config/opt/common.h"
+#include "connect/activate.h"
 
 #include <bsd/string.h>
 #include <sysexits.h>
@@ -30,7 +30,7 @@ on_progress(void *arg, enum bk_status status, const char *text)
 /* A bookie with a persistent registration may have exited because it was idle.
  * Commands pass through the metadata store, so only a connection starts it. */
 static void
-start_if_idle(struct bk_session *s, const char *bookie)
+start_if_idle(struct bk_runtime *s, const char *bookie)
 {
 	const struct bk_bookie_info *b;
 	const struct bk_endpoint *e;
@@ -45,7 +45,7 @@ start_if_idle(struct bk_session *s, const char *bookie)
 }
 
 enum bk_status
-admin_command_send(struct bk_session *s, const char *bookie, const char *verb,
+admin_command_send(struct bk_runtime *s, const char *bookie, const char *verb,
     const char *arg, char *text, size_t size)
 {
 	char reply[BK_ADMIN_CMD_TEXT_MAX + 1];
@@ -84,7 +84,7 @@ admin_command_report(const char *bookie, enum bk_status status,
 }
 
 enum bk_status
-admin_flags_set(struct bk_session *s, const char *bookie, unsigned which,
+admin_flags_set(struct bk_runtime *s, const char *bookie, unsigned which,
     bool on)
 {
 	enum bk_status status = bk_admin_flag_set(&s->tree, bookie, which, on);
@@ -95,7 +95,7 @@ admin_flags_set(struct bk_session *s, const char *bookie, unsigned which,
 }
 
 enum bk_status
-admin_flags_read(struct bk_session *s, const char *bookie, unsigned *which)
+admin_flags_read(struct bk_runtime *s, const char *bookie, unsigned *which)
 {
 	return (bk_admin_flags_read(&s->tree, bookie, which));
 }
@@ -104,7 +104,7 @@ admin_flags_read(struct bk_session *s, const char *bookie, unsigned *which)
  * updated, and return true. Return false without waiting if the time `end` has
  * passed. */
 static bool
-poll_until(struct bk_session *s, int64_t end)
+poll_until(struct bk_runtime *s, int64_t end)
 {
 	if (bk_now(s->env) > end)
 		return (false);
@@ -113,7 +113,7 @@ poll_until(struct bk_session *s, int64_t end)
 }
 
 bool
-admin_await_mode(struct bk_session *s, const char *bookie, bool readonly)
+admin_await_mode(struct bk_runtime *s, const char *bookie, bool readonly)
 {
 	int64_t end = bk_now(s->env) + MODE_TIMEOUT;
 	const struct bk_bookie_info *b;
@@ -128,7 +128,7 @@ admin_await_mode(struct bk_session *s, const char *bookie, bool readonly)
 }
 
 bool
-admin_await_exit(struct bk_session *s, const char *bookie,
+admin_await_exit(struct bk_runtime *s, const char *bookie,
     const volatile sig_atomic_t *stop)
 {
 	int64_t end = bk_now(s->env) + EXIT_TIMEOUT;

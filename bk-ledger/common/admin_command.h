@@ -8,8 +8,8 @@
 #ifndef LEDGER_ADMIN_COMMAND_H
 #define LEDGER_ADMIN_COMMAND_H
 
+#include "connect/runtime.h"
 #include "meta/bookie/admin_cmd.h"
-#include "tool/connect/session.h"
 
 #include <signal.h>
 #include <stddef.h>
@@ -24,7 +24,7 @@
  * - BK_ETIMEOUT if it does not pick up the command in time
  * - BK_EUNREACHABLE if it exits before replying
  */
-enum bk_status admin_command_send(struct bk_session *s, const char *bookie,
+enum bk_status admin_command_send(struct bk_runtime *s, const char *bookie,
     const char *verb, const char *arg, char *text, size_t size);
 
 /* Report a failed admin command and return the exit status. */
@@ -33,16 +33,16 @@ int admin_command_report(const char *bookie, enum bk_status status,
 
 /* Set, clear or read the admin flags of a bookie. `which` is a mask of
  * BK_ADMIN_FLAG_* bits. */
-enum bk_status admin_flags_set(struct bk_session *s, const char *bookie,
+enum bk_status admin_flags_set(struct bk_runtime *s, const char *bookie,
     unsigned which, bool on);
-enum bk_status admin_flags_read(struct bk_session *s, const char *bookie,
+enum bk_status admin_flags_read(struct bk_runtime *s, const char *bookie,
     unsigned *which);
 
 /* admin_await_mode() waits up to 10 seconds for the bookie to become read-only
  * or writable. admin_await_exit() waits up to a minute for it to unregister,
  * or until *stop is not 0. Both return false on timeout. */
-bool admin_await_mode(struct bk_session *s, const char *bookie, bool readonly);
-bool admin_await_exit(struct bk_session *s, const char *bookie,
+bool admin_await_mode(struct bk_runtime *s, const char *bookie, bool readonly);
+bool admin_await_exit(struct bk_runtime *s, const char *bookie,
     const volatile sig_atomic_t *stop);
 
 #endif

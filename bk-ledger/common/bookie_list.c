@@ -9,7 +9,7 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "client/core/error_rank.h"
-#include "tool/connect/local.h"
+#include "connect/local.h"
 
 #include <bsd/string.h>
 #include <limits.h>
@@ -59,7 +59,7 @@ find_or_add(struct bookie_list *l, const char *id)
 /* Add each bookie that has a cookie to the list. This includes the bookies that
  * are down. */
 static enum bk_status
-add_cookies(struct bk_session *s, struct bookie_list *l)
+add_cookies(struct bk_runtime *s, struct bookie_list *l)
 {
 	struct bookie_item *b;
 	struct bk_node ids;
@@ -92,7 +92,7 @@ set_address(struct bookie_item *b, const struct bk_service_info *info)
 }
 
 static enum bk_status
-add_registered(struct bk_session *s, struct bookie_list *l)
+add_registered(struct bk_runtime *s, struct bookie_list *l)
 {
 	const struct bk_bookie_info *info;
 	struct bookie_item *b;
@@ -168,7 +168,7 @@ query_space(void *arg, size_t i)
 }
 
 enum bk_status
-bookie_list_read(struct bk_session *s, struct bookie_list *l)
+bookie_list_read(struct bk_runtime *s, struct bookie_list *l)
 {
 	struct space_queries all = {s->env, l};
 	enum bk_status status;
@@ -198,7 +198,7 @@ describe_local(struct bookie_item *b)
 }
 
 enum bk_status
-bookie_list_read_all(struct bk_session *s, struct bookie_list *l)
+bookie_list_read_all(struct bk_runtime *s, struct bookie_list *l)
 {
 	enum bk_status status = bookie_list_read(s, l);
 	struct bookie_item *b;

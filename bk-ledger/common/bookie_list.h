@@ -8,7 +8,7 @@
 #ifndef LEDGER_BOOKIE_LIST_H
 #define LEDGER_BOOKIE_LIST_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct bookie_item {
 	char id[256];
@@ -41,11 +41,11 @@ struct bookie_list {
 /* Build the list, which the caller frees with bookie_list_fini(). On failure,
  * return BK_ENOMEM or the error of the metadata store, and leave the list
  * empty. */
-enum bk_status bookie_list_read(struct bk_session *s, struct bookie_list *l);
+enum bk_status bookie_list_read(struct bk_runtime *s, struct bookie_list *l);
 /* Like bookie_list_read(), but also read the admin flags. The list also
  * includes the local bookies that do not exist yet but would be created on
  * demand. */
-enum bk_status bookie_list_read_all(struct bk_session *s,
+enum bk_status bookie_list_read_all(struct bk_runtime *s,
     struct bookie_list *l);
 /* A bookie is usable if a writer can place a new ledger on it. Both functions
  * below need a list from bookie_list_read_all(). */

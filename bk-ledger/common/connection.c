@@ -1,37 +1,37 @@
-/* connection.c - opens and closes a subcommand's session with the cluster. */
+/* connection.c - opens and closes a subcommand's connection to the cluster. */
 #include "bk-ledger/common/connection.h"
 
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <sysexits.h>
 
-static struct bk_session *session;
+static struct bk_runtime *runtime;
 
-static struct bk_session *
-open_session(struct bk_session_config *config)
+static struct bk_runtime *
+open_runtime(struct bk_runtime_config *config)
 {
 	enum bk_status status;
 
-	assert(session == NULL);
+	assert(runtime == NULL);
 	config->cluster = bk_common.cluster;
 	config->auth_file = bk_common.auth_file;
-	status = bk_session_open(config, &session);
+	status = bk_runtime_open(config, &runtime);
 	if (status != BK_OK && status != BK_ENONODE)
 		exit(bk_status_exit(status));
 	/* With the embedded store, readers and writers soon turn to another
 	 * bookie. Here, a timeout counts as a missing copy, so wait longer. */
-	if (session != NULL)
-		session->client.request_timeout = BK_REQUEST_TIMEOUT;
-	return (session);
+	if (runtime != NULL)
+		runtime->client.request_timeout = BK_REQUEST_TIMEOUT;
+	return (runtime);
 }
 
-struct bk_session *
+struct bk_runtime *
 connect_cluster(enum cluster_need need)
 {
-	struct bk_session_config config = {
+	struct bk_runtime_config config = {
 	    .bookies = need >= NEED_REGISTRY,
 	    .need_any = need == NEED_ANY_BOOKIE,
 	    .need_all = need == NEED_ALL_BOOKIES,
@@ -40,15 +40,15 @@ connect_cluster(enum cluster_need need)
 	    .create = need == NEED_NEW_STORE,
 	};
 
-	return (open_session(&config));
+	return (open_runtime(&config));
 }
 
-struct bk_session *
+struct bk_runtime *
 connect_with_credentials(char *const *files)
 {
-	struct bk_session_config config = {.more_auth_files = files};
+	struct bk_runtime_config config = {.more_auth_files = files};
 
-	return (open_session(&config));
+	return (open_runtime(&config));
 }
 
 int
@@ -57,23 +57,23 @@ report_no_cluster(int noperands, char **operands)
 	int status = EX_OK;
 
 	for (int i = 0; i < noperands; i++)
-		status = bk_session_fail_no_store(operands[i]);
+		status = bk_runtime_fail_no_store(operands[i]);
 	return (status);
 }
 
-struct bk_session *
+struct bk_runtime *
 require_cluster(enum cluster_need need, int noperands, char **operands)
 {
 	if (connect_cluster(need) == NULL)
 		exit(finish_command(report_no_cluster(noperands, operands)));
-	return (session);
+	return (runtime);
 }
 
 void
-start_local_bookies(struct bk_session *s)
+start_local_bookies(struct bk_runtime *s)
 {
 	if (s->demand && bk_registry_count(s->registry) == 0)
-		(void)bk_session_restart_bookies(s);
+		(void)bk_runtime_restart_bookies(s);
 }
 
 int
@@ -81,8 +81,8 @@ finish_command(int status)
 {
 	int closed;
 
-	bk_session_close(session);
-	session = NULL;
+	bk_runtime_close(runtime);
+	runtime = NULL;
 	closed = bk_close_stdout();
 	return (closed != 0 ? closed : status);
 }

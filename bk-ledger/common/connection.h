@@ -1,12 +1,12 @@
 /*
- * connection.h - opens and closes the cluster session of a subcommand.
+ * connection.h - opens and closes the runtime of a subcommand.
  *
- * A subcommand opens at most one session, and main() closes it.
+ * A subcommand opens at most one runtime, and main() closes it.
  */
 #ifndef LEDGER_CONNECTION_H
 #define LEDGER_CONNECTION_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* The parts of the cluster that a subcommand needs. Bookies are started on
  * demand only in the default local cluster. */
@@ -30,23 +30,23 @@ enum cluster_need {
 /* Connect to the cluster that the common options select, or report the error
  * and exit. Return NULL if no cluster was specified and the default local
  * cluster does not exist yet. */
-struct bk_session *connect_cluster(enum cluster_need need);
+struct bk_runtime *connect_cluster(enum cluster_need need);
 
 /* Like connect_cluster(), but also log in with the credentials in `files`. */
-struct bk_session *connect_with_credentials(char *const *files);
+struct bk_runtime *connect_with_credentials(char *const *files);
 /* Report each operand as not found, because connect_cluster() returned NULL.
  * Return EX_NOINPUT, or EX_OK if there are no operands. */
 int report_no_cluster(int noperands, char **operands);
 /* Like connect_cluster(), but exit with report_no_cluster() instead of
  * returning NULL. */
-struct bk_session *require_cluster(enum cluster_need need, int noperands,
+struct bk_runtime *require_cluster(enum cluster_need need, int noperands,
     char **operands);
 
 /* In the default local cluster, start the bookies if none is running. A failure
- * is only logged. The session must have the registry. */
-void start_local_bookies(struct bk_session *s);
+ * is only logged. The runtime must have the registry. */
+void start_local_bookies(struct bk_runtime *s);
 
-/* Close the session and standard output. Return `status`, or EX_IOERR if
+/* Close the runtime and standard output. Return `status`, or EX_IOERR if
  * standard output could not be written. */
 int finish_command(int status);
 

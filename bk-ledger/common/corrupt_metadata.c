@@ -53,7 +53,7 @@ is_damaged(const char *kind, struct bk_bytes data)
 }
 
 enum bk_status
-corrupt_metadata_replace(struct bk_session *s, const char *kind,
+corrupt_metadata_replace(struct bk_runtime *s, const char *kind,
     const char *path, struct bk_bytes data, bool dry_run)
 {
 	enum bk_status status = BK_EEXIST;
@@ -70,7 +70,7 @@ corrupt_metadata_replace(struct bk_session *s, const char *kind,
 
 /* Return BK_OK if the named log lists the ledger, and BK_ENOLEDGER if not. */
 static enum bk_status
-find_in_log(struct bk_session *s, const char *name, int64_t id)
+find_in_log(struct bk_runtime *s, const char *name, int64_t id)
 {
 	int64_t *ids;
 	size_t n, i = 0;
@@ -87,7 +87,7 @@ find_in_log(struct bk_session *s, const char *name, int64_t id)
 /* A ledger leaves its log before it is deleted, so the log is read again after
  * the ledger was found to be absent. */
 int
-corrupt_metadata_report_absent(struct bk_session *s, const char *name,
+corrupt_metadata_report_absent(struct bk_runtime *s, const char *name,
     int64_t id)
 {
 	enum bk_status status = bk_ledger_was_forced(&s->tree, id);
@@ -99,7 +99,7 @@ corrupt_metadata_report_absent(struct bk_session *s, const char *name,
 	if (status == BK_ENOLEDGER)
 		return (EX_OK);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	bk_log(BK_LOG_ERROR,
 	    "%s: ledger %" PRId64 " belongs to this log but has no metadata, "
 	    "so its entries cannot be checked or read; load a dump that has it "
@@ -111,7 +111,7 @@ corrupt_metadata_report_absent(struct bk_session *s, const char *name,
 /* Check that the named log can be read, and that each of its ledgers exists.
  * Those among the `nknown` sorted ids in `known` do. */
 static int
-check_log(struct bk_session *s, const char *name, const int64_t *known,
+check_log(struct bk_runtime *s, const char *name, const int64_t *known,
     size_t nknown)
 {
 	struct bk_ledger_meta m;
@@ -123,7 +123,7 @@ check_log(struct bk_session *s, const char *name, const int64_t *known,
 	if (status != BK_OK)
 		return (status == BK_ENONAME ?
 			EX_OK :
-			bk_session_fail(status, "%s", name));
+			bk_runtime_fail(status, "%s", name));
 	for (size_t i = 0; i < n; i++) {
 		if (nknown > 0 &&
 		    bsearch(&ids[i], known, nknown, sizeof(*known),
@@ -142,13 +142,13 @@ check_log(struct bk_session *s, const char *name, const int64_t *known,
 }
 
 static int
-check_names(struct bk_session *s, const int64_t *known, size_t nknown)
+check_names(struct bk_runtime *s, const int64_t *known, size_t nknown)
 {
 	struct bk_node names;
 	enum bk_status status = bk_named_logs_list(&s->client, &names);
 	int code = status == BK_OK ?
 	    EX_OK :
-	    bk_session_fail(status, "cannot list the named logs");
+	    bk_runtime_fail(status, "cannot list the named logs");
 
 	for (size_t i = 0; i < names.nchildren; i++) {
 		int one = check_log(s, names.children[i], known, nknown);
@@ -160,7 +160,7 @@ check_names(struct bk_session *s, const int64_t *known, size_t nknown)
 }
 
 static int
-check_shards(struct bk_session *s)
+check_shards(struct bk_runtime *s)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_node shards;
@@ -172,7 +172,7 @@ check_shards(struct bk_session *s)
 	*strrchr(path, '/') = '\0';
 	status = bk_node_children(s->meta, path, BK_NO_WATCH, &shards);
 	if (status != BK_OK && status != BK_ENONODE)
-		code = bk_session_fail(status, "cannot list the hub shards");
+		code = bk_runtime_fail(status, "cannot list the hub shards");
 	for (size_t i = 0; i < shards.nchildren; i++) {
 		uint32_t number =
 		    (uint32_t)strtoul(shards.children[i], NULL, 10);
@@ -180,7 +180,7 @@ check_shards(struct bk_session *s)
 
 		status = bk_shard_read(&s->tree, number, &shard, NULL);
 		if (status != BK_OK && status != BK_ENONODE)
-			code = bk_session_fail(status, "shard %u", number);
+			code = bk_runtime_fail(status, "shard %u", number);
 		bk_shard_fini(&shard);
 	}
 	bk_node_fini(&shards);
@@ -188,7 +188,7 @@ check_shards(struct bk_session *s)
 }
 
 int
-corrupt_metadata_report(struct bk_session *s, const int64_t *ledgers, size_t n)
+corrupt_metadata_report(struct bk_runtime *s, const int64_t *ledgers, size_t n)
 {
 	int names = check_names(s, ledgers, n), shards = check_shards(s);
 

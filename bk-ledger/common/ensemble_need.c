@@ -17,7 +17,7 @@ struct quorum_settings ensemble_settings;
 
 /* Return the quorum sizes of a writer that is given no options. */
 static struct bk_ledger_params
-default_sizes(const struct bk_session *s)
+default_sizes(const struct bk_runtime *s)
 {
 	struct bk_ledger_params p = {
 	    .ensemble_size = (int)ensemble_settings.ensemble,
@@ -25,7 +25,7 @@ default_sizes(const struct bk_session *s)
 	    .ack_quorum = (int)ensemble_settings.ack,
 	};
 
-	bk_session_quorum(s, &p);
+	bk_runtime_quorum(s, &p);
 	return (p);
 }
 
@@ -65,7 +65,7 @@ store_error(enum bk_status status)
 /* Update `need` with the ensemble size of ledger `id`. Use the default size
  * instead if `id` is -1 or the ledger's metadata cannot be read. */
 static enum bk_status
-add_ledger(struct bk_session *s, int64_t id, const char *user,
+add_ledger(struct bk_runtime *s, int64_t id, const char *user,
     struct ensemble_need *need)
 {
 	struct bk_ledger_meta m;
@@ -90,7 +90,7 @@ add_ledger(struct bk_session *s, int64_t id, const char *user,
 }
 
 static struct bk_ledger_params
-log_sizes(const struct bk_session *s, const struct bk_chain *c)
+log_sizes(const struct bk_runtime *s, const struct bk_chain *c)
 {
 	if (c->ensemble_size == 0)
 		return (default_sizes(s));
@@ -101,7 +101,7 @@ log_sizes(const struct bk_session *s, const struct bk_chain *c)
 }
 
 static enum bk_status
-add_logs(struct bk_session *s, int64_t deadline, struct ensemble_need *need)
+add_logs(struct bk_runtime *s, int64_t deadline, struct ensemble_need *need)
 {
 	struct bk_chain c;
 	struct bk_node names;
@@ -150,7 +150,7 @@ scan_shard(void *arg, size_t number)
 }
 
 static enum bk_status
-add_hubs(struct bk_session *s, struct ensemble_need *need)
+add_hubs(struct bk_runtime *s, struct ensemble_need *need)
 {
 	struct shard_scan scan = {&s->tree, need, -1};
 	struct bk_region region;
@@ -166,7 +166,7 @@ add_hubs(struct bk_session *s, struct ensemble_need *need)
 }
 
 enum bk_status
-ensemble_need_read(struct bk_session *s, int64_t newest, int64_t deadline,
+ensemble_need_read(struct bk_runtime *s, int64_t newest, int64_t deadline,
     struct ensemble_need *need)
 {
 	const struct quorum_settings *q = &ensemble_settings;

@@ -7,9 +7,9 @@
 #ifndef LEDGER_ENSEMBLE_NEED_H
 #define LEDGER_ENSEMBLE_NEED_H
 
+#include "config/opt/opt.h"
+#include "connect/runtime.h"
 #include "meta/chain/chain.h"
-#include "tool/connect/session.h"
-#include "tool/opt/opt.h"
 
 /* The quorum settings of the configuration files, or 0 where unset. */
 struct quorum_settings {
@@ -60,7 +60,7 @@ struct ensemble_need {
  * time of bk_clock_now(), or BK_FOREVER. Return BK_OK or the error of the
  * metadata store.
  */
-enum bk_status ensemble_need_read(struct bk_session *s, int64_t newest,
+enum bk_status ensemble_need_read(struct bk_runtime *s, int64_t newest,
     int64_t deadline, struct ensemble_need *need);
 
 #endif

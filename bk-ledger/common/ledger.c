@@ -1,4 +1,4 @@
-/* ledger.c - lists and reads the ledgers of a session's cluster. */
+/* ledger.c - lists and reads the ledgers of a runtime's cluster. */
 #include "bk-ledger/common/ledger.h"
 
 #include "client/name/named_log.h"
@@ -7,11 +7,11 @@
 #include <sysexits.h>
 
 enum bk_status
-ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n)
+ledger_list_all(struct bk_runtime *s, int64_t **ids, size_t *n)
 {
 	enum bk_status status = bk_all_ledgers(&s->tree, ids, n);
 
-	/* The parent node of the ledgers existed when the session was opened,
+	/* The parent node of the ledgers existed when the runtime was opened,
 	 * so its absence now means that the metadata is damaged. */
 	return (status == BK_ENONODE ? BK_EBADMETA : status);
 }
@@ -25,7 +25,7 @@ ledger_id_compare(const void *a, const void *b)
 }
 
 enum bk_status
-ledger_read(struct bk_session *s, int64_t ledger_id, struct bk_ledger_meta *m,
+ledger_read(struct bk_runtime *s, int64_t ledger_id, struct bk_ledger_meta *m,
     int32_t *version)
 {
 	return (bk_ledger_read(&s->tree, ledger_id, BK_NO_WATCH, m, version));
@@ -46,19 +46,19 @@ visit(void *arg, struct bk_visit *v)
 		e->fn(e->arg, v->id, &v->meta);
 	else if (v->status != BK_ENOLEDGER)
 		e->code =
-		    bk_session_fail(v->status, "ledger %lld", (long long)v->id);
+		    bk_runtime_fail(v->status, "ledger %lld", (long long)v->id);
 	return (BK_OK);
 }
 
 int
-ledger_read_each(struct bk_session *s, const int64_t *ids, size_t n,
+ledger_read_each(struct bk_runtime *s, const int64_t *ids, size_t n,
     ledger_visitor *fn, void *arg)
 {
 	struct each e = {fn, arg, EX_OK};
 	enum bk_status status = bk_ledgers_visit(&s->tree, ids, n, visit, &e);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "cannot read ledger metadata"));
+		return (bk_runtime_fail(status, "cannot read ledger metadata"));
 	return (e.code);
 }
 

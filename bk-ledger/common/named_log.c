@@ -11,7 +11,7 @@
 #include <sysexits.h>
 
 enum bk_status
-named_log_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
+named_log_chain(struct bk_runtime *s, const char *name, struct bk_chain *chain)
 {
 	struct bk_named_log_reader *r;
 	enum bk_status status = bk_named_log_reader_open(&s->client, name, &r);
@@ -24,7 +24,7 @@ named_log_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
 }
 
 enum bk_status
-named_log_ledgers(struct bk_session *s, const char *name,
+named_log_ledgers(struct bk_runtime *s, const char *name,
     struct bk_named_log_ledger **ledgers, size_t *n)
 {
 	struct bk_named_log_ledger at = {0};
@@ -50,7 +50,7 @@ named_log_ledgers(struct bk_session *s, const char *name,
 }
 
 enum bk_status
-named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
+named_log_ledger_ids(struct bk_runtime *s, const char *name, int64_t **ids,
     size_t *n)
 {
 	struct bk_named_log_ledger *ledgers;
@@ -89,7 +89,7 @@ named_log_settings(const struct bk_chain *c)
 }
 
 bool
-named_log_has_writer(struct bk_session *s, const struct bk_chain *chain)
+named_log_has_writer(struct bk_runtime *s, const struct bk_chain *chain)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -100,7 +100,7 @@ named_log_has_writer(struct bk_session *s, const struct bk_chain *chain)
 }
 
 void
-named_log_lock_owner(struct bk_session *s, const struct bk_chain *chain,
+named_log_lock_owner(struct bk_runtime *s, const struct bk_chain *chain,
     char out[LOCK_OWNER_TEXT])
 {
 	bk_lock_owner_text(chain->lock_owner, out);
@@ -114,11 +114,11 @@ named_log_report_locked(const char *name, const char *lock_owner)
 	char who[BK_LOCK_OWNER_TEXT];
 
 	bk_lock_owner_text(lock_owner, who);
-	return (bk_session_fail(BK_EHELD, "%s: %s", name, who));
+	return (bk_runtime_fail(BK_EHELD, "%s: %s", name, who));
 }
 
 int
-named_log_check_unlocked(struct bk_session *s, const char *name)
+named_log_check_unlocked(struct bk_runtime *s, const char *name)
 {
 	char path[BK_PATH_MAX + 1], owner[BK_LOCK_OWNER_SIZE];
 	struct bk_chain chain;
@@ -126,7 +126,7 @@ named_log_check_unlocked(struct bk_session *s, const char *name)
 	enum bk_status status = named_log_chain(s, name, &chain);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	(void)bk_chain_lock_path(&s->tree, chain.id, path);
 	if (bk_node_get(s->meta, path, BK_NO_WATCH, &lock) != BK_OK)
 		return (EX_OK);

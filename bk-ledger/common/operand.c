@@ -1,8 +1,8 @@
 /* operand.c - checks and confirms the operands of a subcommand. */
 #include "bk-ledger/common/operand.h"
 
-#include "tool/opt/confirm.h"
-#include "tool/opt/opt.h"
+#include "config/opt/confirm.h"
+#include "config/opt/opt.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef LEDGER_OPERAND_H
 #define LEDGER_OPERAND_H
 
-#include "tool/connect/operand.h"
+#include "connect/operand.h"
 
 /* Exit with a usage error unless all n operands are ledger ids or log names. */
 void operand_require_all(char **operands, int n);

@@ -30,7 +30,7 @@ static struct {
 } names;
 
 static void
-read_names(struct bk_session *s)
+read_names(struct bk_runtime *s)
 {
 	struct bk_node list;
 	enum bk_status status = bk_named_logs_list(&s->client, &list);
@@ -39,7 +39,7 @@ read_names(struct bk_session *s)
 	if (status == BK_OK)
 		names.all = calloc(list.nchildren + 1, sizeof(*names.all));
 	else
-		(void)bk_session_fail(status, "cannot list the named logs");
+		(void)bk_runtime_fail(status, "cannot list the named logs");
 	names.unsure = names.all == NULL;
 	for (; names.all != NULL && names.n < list.nchildren; names.n++) {
 		struct chain_name *of = &names.all[names.n];
@@ -54,7 +54,7 @@ read_names(struct bk_session *s)
 }
 
 const char *
-ownership_chain_name(struct bk_session *s, int64_t chain_id)
+ownership_chain_name(struct bk_runtime *s, int64_t chain_id)
 {
 	size_t i;
 
@@ -67,7 +67,7 @@ ownership_chain_name(struct bk_session *s, int64_t chain_id)
 }
 
 bool
-ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id)
+ownership_chain_is_orphan(struct bk_runtime *s, int64_t chain_id)
 {
 	return (ownership_chain_name(s, chain_id) == NULL && !names.unsure);
 }
@@ -82,7 +82,7 @@ static struct {
 } last;
 
 static void
-read_shard(struct bk_session *s, int64_t number)
+read_shard(struct bk_runtime *s, int64_t number)
 {
 	if (last.read && last.number == number)
 		return;
@@ -94,7 +94,7 @@ read_shard(struct bk_session *s, int64_t number)
 }
 
 const char *
-ownership_find_shard(struct bk_session *s, int64_t ledger_id,
+ownership_find_shard(struct bk_runtime *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	static char text[40];
@@ -113,7 +113,7 @@ ownership_find_shard(struct bk_session *s, int64_t ledger_id,
 }
 
 static const char *
-find_owner(struct bk_session *s, int64_t ledger_id,
+find_owner(struct bk_runtime *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct bk_named_log_ledger *ledgers;
@@ -138,7 +138,7 @@ find_owner(struct bk_session *s, int64_t ledger_id,
 }
 
 enum bk_status
-ownership_find(struct bk_session *s, int64_t ledger_id, const char **owner)
+ownership_find(struct bk_runtime *s, int64_t ledger_id, const char **owner)
 {
 	struct bk_ledger_meta m;
 	enum bk_status status = ledger_read(s, ledger_id, &m, NULL);

@@ -5,12 +5,12 @@
  * That owner may no longer list the ledger, so the owner's metadata is read
  * too. If it cannot be read, the ledger counts as in use, which protects the
  * ledger from deletion. Results are cached for the whole process, so always
- * pass the same session.
+ * pass the same runtime.
  */
 #ifndef LEDGER_OWNERSHIP_H
 #define LEDGER_OWNERSHIP_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* The text that stands in for a ledger's owner if the metadata of its named log
  * is unreadable. "bk-ledger owner" prints this text, so it must not change. */
@@ -20,21 +20,21 @@
  * description of another owner, or to NULL if the ledger is unused. The text is
  * valid until the next call. Fail only if the ledger's own metadata cannot be
  * read. */
-enum bk_status ownership_find(struct bk_session *s, int64_t ledger_id,
+enum bk_status ownership_find(struct bk_runtime *s, int64_t ledger_id,
     const char **owner);
 
 /* Return a description of the hub shard that uses this ledger, or NULL if no
  * shard does. `m` is the ledger's metadata. */
-const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
+const char *ownership_find_shard(struct bk_runtime *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 
 /* Return the name of the named log with the id `chain_id`, or NULL. The first
  * call reads the names of all logs. The string stays valid until the process
  * exits. */
-const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
+const char *ownership_chain_name(struct bk_runtime *s, int64_t chain_id);
 
 /* Return true only if it is certain that no named log has the numeric id
  * `chain_id`. Return false if the id of any named log cannot be read. */
-bool ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id);
+bool ownership_chain_is_orphan(struct bk_runtime *s, int64_t chain_id);
 
 #endif

@@ -2,8 +2,8 @@
 #include "bk-ledger/common/repair_state.h"
 
 #include "base/clock.h"
+#include "bk-ledger/common/rows.h"
 #include "meta/underrep/underrep.h"
-#include "tool/format/rows.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -15,11 +15,11 @@
 
 /* Format a wall-clock time. An unknown time (ms <= 0) yields "". */
 static void
-time_text(int64_t ms, char text[BK_ROWS_TIME])
+time_text(int64_t ms, char text[ROWS_TIME])
 {
 	text[0] = '\0';
 	if (ms > 0)
-		bk_rows_time(ms, text);
+		rows_time(ms, text);
 }
 
 static bool
@@ -30,7 +30,7 @@ store_failed(enum bk_status status)
 }
 
 enum bk_status
-repair_state_read(struct bk_session *s, int64_t now_ms,
+repair_state_read(struct bk_runtime *s, int64_t now_ms,
     struct repair_state *state)
 {
 	const struct bk_tree *t = &s->tree;
@@ -68,7 +68,7 @@ struct mark {
 /* Read a ledger's under-replication mark and the owner of its repair lock.
  * Return BK_ENONODE if the ledger is no longer marked. */
 static enum bk_status
-read_mark(struct bk_session *s, int64_t id, struct mark *m)
+read_mark(struct bk_runtime *s, int64_t id, struct mark *m)
 {
 	struct bk_mark mark;
 	enum bk_status status = bk_underrep_read(&s->tree, id, &mark);
@@ -93,7 +93,7 @@ read_mark(struct bk_session *s, int64_t id, struct mark *m)
 static void
 print_state(const struct repair_state *r)
 {
-	char text[BK_ROWS_TIME];
+	char text[ROWS_TIME];
 
 	time_text(r->until_ms, text);
 	(void)printf("repair\t%s%s%s\n", r->off ? "off" : "on",
@@ -108,7 +108,7 @@ print_state(const struct repair_state *r)
 static void
 print_mark(int64_t id, const struct mark *m)
 {
-	char text[BK_ROWS_TIME];
+	char text[ROWS_TIME];
 
 	time_text(m->ctime_ms, text);
 	(void)printf("ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
@@ -139,20 +139,20 @@ print_json(json_t *object)
 
 	json_decref(object);
 	if (text == NULL)
-		return (bk_session_fail(BK_ENOMEM, "replicate"));
+		return (bk_runtime_fail(BK_ENOMEM, "replicate"));
 	(void)puts(text);
 	free(text);
 	return (EX_OK);
 }
 
 enum bk_status
-repair_state_list_marked(struct bk_session *s, int64_t **ids, size_t *n)
+repair_state_list_marked(struct bk_runtime *s, int64_t **ids, size_t *n)
 {
 	return (bk_underrep_list(&s->tree, ids, n));
 }
 
 enum bk_status
-repair_state_unmark(struct bk_session *s, const char *bookie, int64_t since_ms)
+repair_state_unmark(struct bk_runtime *s, const char *bookie, int64_t since_ms)
 {
 	int64_t *ids;
 	size_t n;
@@ -173,7 +173,7 @@ repair_state_unmark(struct bk_session *s, const char *bookie, int64_t since_ms)
 }
 
 int
-repair_state_print(struct bk_session *s, bool json)
+repair_state_print(struct bk_runtime *s, bool json)
 {
 	int64_t *ids = NULL;
 	struct repair_state state;
@@ -188,7 +188,7 @@ repair_state_print(struct bk_session *s, bool json)
 	if (status != BK_OK) {
 		free(ids);
 		return (
-		    bk_session_fail(status, "cannot read the repair status"));
+		    bk_runtime_fail(status, "cannot read the repair status"));
 	}
 	if (json) {
 		object = state_json(&state);
@@ -214,7 +214,7 @@ repair_state_print(struct bk_session *s, bool json)
 }
 
 int
-repair_state_switch(struct bk_session *s, int64_t off_for)
+repair_state_switch(struct bk_runtime *s, int64_t off_for)
 {
 	enum bk_status status;
 	int64_t until = 0;
@@ -224,7 +224,7 @@ repair_state_switch(struct bk_session *s, int64_t off_for)
 	if ((status = bk_underrep_open(&s->tree)) == BK_OK)
 		status = bk_underrep_set_switch(&s->tree, until);
 	if (status != BK_OK)
-		return (bk_session_fail(status,
+		return (bk_runtime_fail(status,
 		    "cannot switch automatic repair on or off"));
 	return (EX_OK);
 }

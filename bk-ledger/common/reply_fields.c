@@ -1,7 +1,7 @@
 /* reply_fields.c - looks up "key=value" fields in an admin command's reply. */
 #include "bk-ledger/common/reply_fields.h"
 
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
 
 #include <string.h>
 

@@ -81,7 +81,7 @@ restored_recode(struct bk_bytes data, bool marked, struct bk_buf *buf)
 }
 
 static enum bk_status
-update(struct bk_session *s, int64_t id, bk_update_fn *decide, void *arg)
+update(struct bk_runtime *s, int64_t id, bk_update_fn *decide, void *arg)
 {
 	struct bk_ledger_meta m = {0};
 	int32_t version = -1;
@@ -103,12 +103,12 @@ add_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 /* Skip deleted ledgers and damaged metadata. "bk-ledger check" reports the
  * damage later. */
 static enum bk_status
-mark_ledger(void *session, struct bk_visit *v)
+mark_ledger(void *runtime, struct bk_visit *v)
 {
 	enum bk_status status = BK_OK;
 
 	if (v->status == BK_OK && v->meta.state != BK_LEDGER_CLOSED)
-		status = update(session, v->id, add_mark, NULL);
+		status = update(runtime, v->id, add_mark, NULL);
 	return (
 	    status == BK_ENOLEDGER || status == BK_EBADMETA ? BK_OK : status);
 }
@@ -133,7 +133,7 @@ mark_log(const struct bk_tree *t, const char *name)
 }
 
 int
-restored_mark_all(struct bk_session *s)
+restored_mark_all(struct bk_runtime *s)
 {
 	enum bk_status status = bk_all_ledgers_visit(&s->tree, mark_ledger, s);
 	struct bk_node names = {0};
@@ -145,7 +145,7 @@ restored_mark_all(struct bk_session *s)
 	bk_node_fini(&names);
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status,
+		bk_runtime_fail(status,
 		    "cannot flag the metadata of open ledgers as coming "
 		    "from a backup"));
 }
@@ -165,7 +165,7 @@ add_loss(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 }
 
 enum bk_status
-restored_give_up(struct bk_session *s, int64_t ledger_id)
+restored_give_up(struct bk_runtime *s, int64_t ledger_id)
 {
 	bool gave_up = false;
 	enum bk_status status = update(s, ledger_id, add_loss, &gave_up);
@@ -176,7 +176,7 @@ restored_give_up(struct bk_session *s, int64_t ledger_id)
 }
 
 static bool
-has_expired(struct bk_session *s, struct bk_named_log_reader *log, int64_t id)
+has_expired(struct bk_runtime *s, struct bk_named_log_reader *log, int64_t id)
 {
 	struct bk_reader *r = NULL;
 	bool expired = bk_reader_open(&s->client, id, NULL, &r) == BK_OK &&
@@ -187,7 +187,7 @@ has_expired(struct bk_session *s, struct bk_named_log_reader *log, int64_t id)
 }
 
 int64_t
-restored_first_survivor(struct bk_session *s, const char *name)
+restored_first_survivor(struct bk_runtime *s, const char *name)
 {
 	struct bk_named_log_reader *log;
 	struct bk_named_log_ledger at;

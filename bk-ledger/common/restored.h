@@ -9,7 +9,7 @@
 #ifndef LEDGER_RESTORED_H
 #define LEDGER_RESTORED_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* Return the encoded ledger metadata `data` with the custom key BK_RESTORED_KEY
  * added if `marked` is true, or removed if it is false. The key shows that the
@@ -23,15 +23,15 @@ struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
  * this after the metadata store was restored from a backup. With the key, a
  * ledger that turns out to be empty is treated as possible data loss instead of
  * as new. Return an exit status. */
-int restored_mark_all(struct bk_session *s);
+int restored_mark_all(struct bk_runtime *s);
 /* If the ledger's metadata was restored from a backup and the ledger is now
  * closed and empty, assume that the bookies have deleted its entries. Record
  * all entries as lost in the metadata, and print that on standard output.
  * Otherwise do nothing. */
-enum bk_status restored_give_up(struct bk_session *s, int64_t ledger_id);
+enum bk_status restored_give_up(struct bk_runtime *s, int64_t ledger_id);
 /* Return the id of the ledger that follows those at the start of the log which
  * have expired since the backup, or -1 if there are none. The last ledger does
  * not count as expired, because it cannot be truncated. */
-int64_t restored_first_survivor(struct bk_session *s, const char *name);
+int64_t restored_first_survivor(struct bk_runtime *s, const char *name);
 
 #endif

@@ -2,8 +2,8 @@
 #include "bk-ledger/common/rights.h"
 
 #include "bk-ledger/common/connection.h"
-#include "tool/connect/operand.h"
-#include "tool/connect/rights.h"
+#include "connect/operand.h"
+#include "connect/rights.h"
 
 #include <stdlib.h>
 #include <sysexits.h>
@@ -16,7 +16,7 @@ exit_if_refused(int code)
 }
 
 void
-rights_for_operands(struct bk_session *s, enum bk_intent intent,
+rights_for_operands(struct bk_runtime *s, enum bk_intent intent,
     char *const *operands, int n)
 {
 	for (int i = 0; i < n; i++) {
@@ -29,7 +29,7 @@ rights_for_operands(struct bk_session *s, enum bk_intent intent,
 }
 
 void
-rights_for_cluster(struct bk_session *s, enum bk_intent intent)
+rights_for_cluster(struct bk_runtime *s, enum bk_intent intent)
 {
 	exit_if_refused(bk_require_cluster(s, intent));
 }

@@ -15,7 +15,7 @@
 #include <sysexits.h>
 
 static bool
-is_closed(struct bk_session *s, int64_t id)
+is_closed(struct bk_runtime *s, int64_t id)
 {
 	struct bk_ledger_meta m;
 	bool result;
@@ -31,7 +31,7 @@ is_closed(struct bk_session *s, int64_t id)
  * normal recovery, close it at the last entry that the remaining bookies have.
  * In that case, print that any later entries are lost. */
 static enum bk_status
-close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
+close_with_loss(struct bk_runtime *s, int64_t id, bool *gave_up)
 {
 	enum bk_status status =
 	    bk_recover_and_stop(&s->client, id, NULL, NULL, NULL);
@@ -49,7 +49,7 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 }
 
 int
-report_refusal(struct bk_session *s, int64_t ledger_id, const struct refusal *r)
+report_refusal(struct bk_runtime *s, int64_t ledger_id, const struct refusal *r)
 {
 	bk_log(BK_LOG_ERROR,
 	    "ledger %" PRId64 ": cannot check the replicas on bookie %s: %s",
@@ -62,7 +62,7 @@ report_refusal(struct bk_session *s, int64_t ledger_id, const struct refusal *r)
  * Other errors are ignored here, because the caller's next steps report
  * them. */
 static int
-require_access(struct bk_session *s, int64_t id)
+require_access(struct bk_runtime *s, int64_t id)
 {
 	const struct replica_check_options options = {.deep = false};
 	struct check_result *found;
@@ -76,7 +76,7 @@ require_access(struct bk_session *s, int64_t id)
 }
 
 int
-accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
+accept_loss(struct bk_runtime *s, int64_t ledger_id, bool by_name)
 {
 	bool gave_up = false;
 	struct repair_batch_options o = {
@@ -99,7 +99,7 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
+		return (bk_runtime_fail(status, "ledger %" PRId64, ledger_id));
 	code = repair_batch_run(s, &ledger_id, 1, &o);
 	if (code != EX_OK && gave_up)
 		bk_log(BK_LOG_ERROR,

@@ -7,7 +7,7 @@
 
 #include "bk-ledger/repair/replica_check.h"
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /*
  * Close a ledger using its remaining bookies, record the entries without a
@@ -21,12 +21,12 @@
  *
  * `by_name` is true if the user gave a log name instead of this ledger's id.
  */
-int accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name);
+int accept_loss(struct bk_runtime *s, int64_t ledger_id, bool by_name);
 
 /* Report that a ledger cannot be checked because access control, SASL or TLS
  * prevents access to one of its bookies. `r` gives the bookie and the error.
  * Return the exit status. */
-int report_refusal(struct bk_session *s, int64_t ledger_id,
+int report_refusal(struct bk_runtime *s, int64_t ledger_id,
     const struct refusal *r);
 
 #endif

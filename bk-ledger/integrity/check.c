@@ -19,14 +19,14 @@
 #include "bk-ledger/repair/replica_check.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
+#include "config/keys/password.h"
+#include "config/opt/common.h"
 #include "env/fiber.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/underrep/underrep.h"
-#include "tool/format/rows.h"
-#include "tool/keys/password.h"
-#include "tool/opt/common.h"
-#include "tool/report/progress.h"
+#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -39,10 +39,10 @@
 
 static struct {
 	bool deep, now;
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'n', "of", false, false},
     {'l', "ledger", false, false},
     {'r', "entries", false, false},
@@ -63,8 +63,8 @@ struct slot {
 
 /* The state of checking a list of ledgers, several at a time. */
 struct checking {
-	struct bk_session *session;
-	struct bk_rows *out;
+	struct bk_runtime *runtime;
+	struct rows *out;
 	bool deep;
 	const char *name; /* The named log that owns the ledgers, or NULL. */
 	const int64_t *ids;
@@ -99,7 +99,7 @@ missing_range(const struct check_result *c, const struct fragment *f)
 }
 
 static void
-put_lacking(struct bk_rows *out, const struct check_result *c,
+put_lacking(struct rows *out, const struct check_result *c,
     const struct fragment *f)
 {
 	struct bk_buf bookies;
@@ -112,7 +112,7 @@ put_lacking(struct bk_rows *out, const struct check_result *c,
 			    bk_buf_len(&bookies) > 0 ? "," : "",
 			    c->meta.fragments[f->fragment_index].bookies[i]);
 	if (bk_buf_put(&bookies, "", 1) == 0)
-		bk_rows_text(out, 'b', (const char *)bk_buf_head(&bookies));
+		rows_text(out, 'b', (const char *)bk_buf_head(&bookies));
 	bk_buf_fini(&bookies);
 }
 
@@ -176,7 +176,7 @@ is_expired(struct checking *k, const struct slot *slot)
 	if (!bk_bytes_equal(name, bk_text_bytes(k->log))) {
 		(void)snprintf(k->log, sizeof(k->log), "%.*s", (int)name.len,
 		    (const char *)name.data);
-		k->survivor = restored_first_survivor(k->session, k->log);
+		k->survivor = restored_first_survivor(k->runtime, k->log);
 	}
 	return (slot->ledger_id < k->survivor);
 }
@@ -192,19 +192,19 @@ report_problem(struct checking *k, const struct slot *slot,
 	const char *operand = k->name != NULL ? k->name : id;
 
 	(void)snprintf(id, sizeof(id), "%" PRId64, slot->ledger_id);
-	bk_rows_text(k->out, 'n', operand);
-	bk_rows_int(k->out, 'l', slot->ledger_id);
+	rows_text(k->out, 'n', operand);
+	rows_int(k->out, 'l', slot->ledger_id);
 	if (p.range.last >= p.range.first)
 		(void)snprintf(text, sizeof(text), "%" PRId64 "-%" PRId64,
 		    p.range.first, p.range.last);
 	else
 		(void)snprintf(text, sizeof(text), "%" PRId64 "-",
 		    p.range.first);
-	bk_rows_text(k->out, 'r', text);
+	rows_text(k->out, 'r', text);
 	(void)snprintf(text, sizeof(text), "%d of %d copies%s", p.copies,
 	    c->quorum.write_quorum,
 	    worst == FAULT_MISPLACED ? " in one rack" : "");
-	bk_rows_text(k->out, 'k', text);
+	rows_text(k->out, 'k', text);
 	if (f != NULL)
 		put_lacking(k->out, c, f);
 	if (p.remedy == REPLICATE)
@@ -225,8 +225,8 @@ report_problem(struct checking *k, const struct slot *slot,
 			"" :
 			"start these bookies, or if their disks are lost, ",
 		    id);
-	bk_rows_text(k->out, 'm', text);
-	bk_rows_emit(k->out);
+	rows_text(k->out, 'm', text);
+	rows_emit(k->out);
 }
 
 /* Return true if the ledger was restored from a backup, is open, and has no
@@ -268,16 +268,16 @@ report_ledger(struct checking *k, const struct slot *slot,
 	size_t i;
 
 	if (status == BK_ENOLEDGER && k->name != NULL)
-		return (corrupt_metadata_report_absent(k->session, k->name,
+		return (corrupt_metadata_report_absent(k->runtime, k->name,
 		    slot->ledger_id));
 	if (status == BK_ENOLEDGER && !k->must_exist)
 		/* The ledger was deleted after it was listed. */
 		return (EX_OK);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %lld",
+		return (bk_runtime_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
 	if (slot->result->refusal.status != BK_OK)
-		return (report_refusal(k->session, slot->ledger_id,
+		return (report_refusal(k->runtime, slot->ledger_id,
 		    &slot->result->refusal));
 	if (may_be_collected(slot->result))
 		return (report_collected(k, slot));
@@ -299,7 +299,7 @@ run_check(void *arg)
 	    .progress = &slot->progress};
 
 	bk_event_complete(&slot->done,
-	    replica_check_run(&slot->all->session->client, slot->ledger_id,
+	    replica_check_run(&slot->all->runtime->client, slot->ledger_id,
 		&options, &slot->result));
 }
 
@@ -307,7 +307,7 @@ static void
 start_check(struct checking *k, struct slot *slot, int64_t ledger_id)
 {
 	*slot = (struct slot){.all = k, .ledger_id = ledger_id};
-	if (bk_fiber_start(k->session->env, &slot->fiber, run_check, slot) !=
+	if (bk_fiber_start(k->runtime->env, &slot->fiber, run_check, slot) !=
 	    BK_OK)
 		bk_event_complete(&slot->done, BK_ENOMEM);
 }
@@ -332,7 +332,7 @@ check_ledgers(struct checking *k)
 	    .look = get_progress,
 	    .arg = k,
 	};
-	struct bk_progress *progress = bk_progress_new(k->session->loop, &work);
+	struct bk_progress *progress = bk_progress_new(k->runtime->loop, &work);
 	int code = EX_OK, one;
 	size_t begun = 0;
 
@@ -344,7 +344,7 @@ check_ledgers(struct checking *k)
 			begun++;
 		}
 		one = report_ledger(k, slot,
-		    bk_event_wait(k->session->env, &slot->done, BK_FOREVER));
+		    bk_event_wait(k->runtime->env, &slot->done, BK_FOREVER));
 		bk_fiber_cancel(&slot->fiber);
 		code = one != EX_OK ? one : code;
 		check_result_free(slot->result);
@@ -361,9 +361,9 @@ check_named_log(struct checking *k, const char *name)
 	int64_t *ids;
 	int code;
 
-	status = named_log_ledger_ids(k->session, name, &ids, &k->n);
+	status = named_log_ledger_ids(k->runtime, name, &ids, &k->n);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	k->ids = ids;
 	k->name = name;
 	code = check_ledgers(k);
@@ -390,34 +390,33 @@ check_all(const struct checking *defaults)
 {
 	struct checking k = *defaults;
 	int64_t *ids;
-	enum bk_status status = ledger_list_all(k.session, &ids, &k.n);
+	enum bk_status status = ledger_list_all(k.runtime, &ids, &k.n);
 	int code, metadata;
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "cannot list the ledgers"));
+		return (bk_runtime_fail(status, "cannot list the ledgers"));
 	k.ids = ids;
 	code = check_ledgers(&k);
-	metadata = corrupt_metadata_report(k.session, ids, k.n);
+	metadata = corrupt_metadata_report(k.runtime, ids, k.n);
 	free(ids);
 	return (metadata != EX_OK ? metadata : code);
 }
 
 int
-check_operands(struct bk_session *s, char **operands, int n, bool deep,
-    const struct bk_rows_style *style)
+check_operands(struct bk_runtime *s, char **operands, int n, bool deep,
+    const struct rows_style *style)
 {
-	struct checking k = {.session = s, .deep = deep};
+	struct checking k = {.runtime = s, .deep = deep};
 	int i, status = EX_OK, code;
 
-	k.out =
-	    bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
+	k.out = rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
 	if (n == 0)
 		status = check_all(&k);
 	for (i = 0; i < n; i++) {
 		code = check_one(&k, operands[i]);
 		status = code != EX_OK ? code : status;
 	}
-	return (bk_rows_close(k.out, status));
+	return (rows_close(k.out, status));
 }
 
 /* Make the auditor look for ledgers on lost bookies now. As in Apache
@@ -425,7 +424,7 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
  * setting with its current value. That setting is the time that a bookie may be
  * down before it counts as lost. */
 static int
-request_audit(struct bk_session *s)
+request_audit(struct bk_runtime *s)
 {
 	enum bk_status status;
 	int64_t delay;
@@ -443,7 +442,7 @@ request_audit(struct bk_session *s)
 		status = bk_underrep_set_delay(&s->tree, delay);
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "cannot request an audit"));
+		bk_runtime_fail(status, "cannot request an audit"));
 }
 
 int
@@ -456,7 +455,7 @@ command_check(int argc, char **argv)
 		.help = "read and verify every replica of every entry"},
 	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
 		.help = "make the auditor look for lost bookies now"},
-	    BK_ROWS_OPTS(opt.style),
+	    ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -469,7 +468,7 @@ command_check(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (opt.now && i < argc)
 		bk_usage("--now takes no operands");

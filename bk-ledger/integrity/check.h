@@ -5,13 +5,13 @@
 #ifndef LEDGER_CHECK_H
 #define LEDGER_CHECK_H
 
-#include "tool/connect/session.h"
-#include "tool/format/rows.h"
+#include "bk-ledger/common/rows.h"
+#include "connect/runtime.h"
 
 /* Print the under-replicated fragments of the given ledgers and named logs, or
  * of all ledgers if n is 0, and close standard output. Return an exit status,
  * which is 1 if any fragment is under-replicated. */
-int check_operands(struct bk_session *s, char **operands, int n, bool deep,
-    const struct bk_rows_style *style);
+int check_operands(struct bk_runtime *s, char **operands, int n, bool deep,
+    const struct rows_style *style);
 
 #endif

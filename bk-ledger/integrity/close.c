@@ -18,11 +18,11 @@
 #include "base/log.h"
 #include "client/ledger/recover.h"
 #include "client/name/writer_lock.h"
-#include "tool/connect/rights.h"
-#include "tool/keys/password.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
-#include "tool/report/progress.h"
+#include "config/keys/password.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
+#include "connect/rights.h"
+#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,13 +34,13 @@ static struct {
 	const char *password_file;
 	struct bk_password password;
 	bool has_password;
-	struct bk_rows_style style;
+	struct rows_style style;
 	/* The progress display. Hide it before printing to standard output. */
 	struct bk_progress *progress;
 } opt;
 
 static int
-close_ledger(struct bk_session *s, int64_t id)
+close_ledger(struct bk_runtime *s, int64_t id)
 {
 	struct bk_ledger_meta m;
 	enum bk_status status;
@@ -48,7 +48,7 @@ close_ledger(struct bk_session *s, int64_t id)
 
 	if (opt.dry_run) {
 		if ((status = ledger_read(s, id, &m, NULL)) != BK_OK)
-			return (bk_session_fail(status, "ledger %lld",
+			return (bk_runtime_fail(status, "ledger %lld",
 			    (long long)id));
 		(void)printf("%" PRId64 "\t%s\n", id,
 		    bk_ledger_state_name(m.state));
@@ -58,7 +58,7 @@ close_ledger(struct bk_session *s, int64_t id)
 	status = bk_recover_and_stop(&s->client, id,
 	    opt.has_password ? &opt.password : NULL, &last, &length);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %lld", (long long)id));
+		return (bk_runtime_fail(status, "ledger %lld", (long long)id));
 	bk_progress_hide(opt.progress);
 	(void)printf("%" PRId64 "\tCLOSED\t%" PRId64 "\t%" PRId64 "\n", id,
 	    last, length);
@@ -66,7 +66,7 @@ close_ledger(struct bk_session *s, int64_t id)
 }
 
 static int
-accept_loss_in_log(struct bk_session *s, const char *name)
+accept_loss_in_log(struct bk_runtime *s, const char *name)
 {
 	int64_t *ids;
 	size_t n;
@@ -74,7 +74,7 @@ accept_loss_in_log(struct bk_session *s, const char *name)
 	int code = EX_OK;
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	for (size_t i = 0; i < n; i++) {
 		int one = accept_loss(s, ids[i], true);
 
@@ -85,7 +85,7 @@ accept_loss_in_log(struct bk_session *s, const char *name)
 }
 
 static int
-close_locked_log(struct bk_session *s, struct bk_writer_lock *lock,
+close_locked_log(struct bk_runtime *s, struct bk_writer_lock *lock,
     const char *name)
 {
 	int64_t last = bk_chain_last_ledger(bk_writer_lock_chain(lock));
@@ -98,12 +98,12 @@ close_locked_log(struct bk_session *s, struct bk_writer_lock *lock,
 		code = close_ledger(s, last);
 	status = bk_writer_lock_release(lock, code == EX_OK);
 	if (status != BK_OK && code == EX_OK)
-		code = bk_session_fail(status, "%s", name);
+		code = bk_runtime_fail(status, "%s", name);
 	return (code);
 }
 
 static int
-close_named_log(struct bk_session *s, const char *name)
+close_named_log(struct bk_runtime *s, const char *name)
 {
 	char owner[BK_LOCK_OWNER_SIZE];
 	struct bk_chain chain;
@@ -115,7 +115,7 @@ close_named_log(struct bk_session *s, const char *name)
 	int code;
 
 	if ((status = named_log_chain(s, name, &chain)) != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	if (opt.dry_run) {
 		(void)printf("%s\t%s\n", name, named_log_state(&chain));
 		return (EX_OK);
@@ -133,13 +133,13 @@ close_named_log(struct bk_session *s, const char *name)
 	else if (status == BK_EHELD && owner[0] != '\0')
 		code = named_log_report_locked(name, owner);
 	else
-		code = bk_session_fail(status, "%s", name);
+		code = bk_runtime_fail(status, "%s", name);
 	bk_writer_lock_free(lock);
 	return (code);
 }
 
 static int
-accept_loss_in_ledger(struct bk_session *s, const char *operand)
+accept_loss_in_ledger(struct bk_runtime *s, const char *operand)
 {
 	struct bk_operand t = bk_operand_require(operand);
 	struct bk_ledger_meta m;
@@ -147,7 +147,7 @@ accept_loss_in_ledger(struct bk_session *s, const char *operand)
 
 	status = ledger_read(s, t.ledger_id, &m, NULL);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %s", operand));
+		return (bk_runtime_fail(status, "ledger %s", operand));
 	if (ownership_find_shard(s, t.ledger_id, &m) != NULL)
 		bk_log(BK_LOG_WARNING,
 		    "ledger %s: belongs to a hub, so losing its entries may "
@@ -171,11 +171,11 @@ read_password(void)
 	    &opt.password, &opt.has_password, failed);
 
 	if (status != BK_OK)
-		exit(bk_session_fail(status, "%s", failed));
+		exit(bk_runtime_fail(status, "%s", failed));
 }
 
 static int
-close_operand(struct bk_session *s, const char *operand)
+close_operand(struct bk_runtime *s, const char *operand)
 {
 	struct bk_operand t = bk_operand_require(operand);
 
@@ -187,19 +187,19 @@ close_operand(struct bk_session *s, const char *operand)
 
 /* Check the password, and that enough bookies would let the recovery begin. */
 static int
-check_ledger(struct bk_session *s, int64_t id)
+check_ledger(struct bk_runtime *s, int64_t id)
 {
 	enum bk_status status = bk_recover_check(&s->client, id,
 	    opt.has_password ? &opt.password : NULL);
 
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "ledger %lld", (long long)id));
+		bk_runtime_fail(status, "ledger %lld", (long long)id));
 }
 
 /* A refusal must be known before the log's writer loses its lock. */
 static int
-check_named_log(struct bk_session *s, const char *name)
+check_named_log(struct bk_runtime *s, const char *name)
 {
 	int64_t *ids;
 	size_t n;
@@ -207,7 +207,7 @@ check_named_log(struct bk_session *s, const char *name)
 	int code;
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	code = n > 0 ? check_ledger(s, ids[n - 1]) : EX_OK;
 	free(ids);
 	return (
@@ -215,7 +215,7 @@ check_named_log(struct bk_session *s, const char *name)
 }
 
 static int
-check_operand(struct bk_session *s, const struct bk_operand *t)
+check_operand(struct bk_runtime *s, const struct bk_operand *t)
 {
 	int code = t->is_name && !opt.fence && !opt.dry_run ?
 	    named_log_check_unlocked(s, t->text) :
@@ -228,7 +228,7 @@ check_operand(struct bk_session *s, const struct bk_operand *t)
 }
 
 static int
-close_operands(struct bk_session *s, char **operands, int n)
+close_operands(struct bk_runtime *s, char **operands, int n)
 {
 	struct bk_progress_state now = {.total = (uint64_t)n};
 	const struct bk_progress_work work = {
@@ -258,7 +258,7 @@ static int
 run(const struct bk_program *program, int argc, char **argv)
 {
 	int i = bk_opt_parse(program, argc, argv);
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (i == argc)
 		bk_usage("missing ledger id or log name");

@@ -7,10 +7,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "config/opt/common.h"
 #include "env/fiber.h"
 #include "meta/underrep/underrep.h"
-#include "tool/opt/common.h"
-#include "tool/report/progress.h"
+#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -35,7 +35,7 @@ struct job {
 
 /* The state of one repair_batch_run() call. */
 struct batch {
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	const struct repair_batch_options *options;
 	const int64_t *ids;
 	size_t n;
@@ -109,7 +109,7 @@ run_job(void *arg)
 	struct job *j = arg;
 	struct batch *m = j->all;
 
-	j->status = ledger_repair_run(&m->session->client, j->ledger_id,
+	j->status = ledger_repair_run(&m->runtime->client, j->ledger_id,
 	    &m->options->replicate, &events, j, &j->result);
 	m->ended++;
 	m->copied += j->result.bytes;
@@ -117,7 +117,7 @@ run_job(void *arg)
 }
 
 static int
-report_locked(struct bk_session *s, const struct job *j)
+report_locked(struct bk_runtime *s, const struct job *j)
 {
 	char owner[BK_OWNER_MAX];
 
@@ -131,7 +131,7 @@ report_locked(struct bk_session *s, const struct job *j)
 }
 
 static int
-report_failure(struct bk_session *s, const struct job *j)
+report_failure(struct bk_runtime *s, const struct job *j)
 {
 	enum bk_status status = j->status;
 	const struct ledger_repair_result *r = &j->result;
@@ -203,9 +203,9 @@ report_failure(struct bk_session *s, const struct job *j)
 		break;
 	}
 	if (r->bookie[0] != '\0')
-		return (bk_session_fail(status, "ledger %" PRId64 ": bookie %s",
+		return (bk_runtime_fail(status, "ledger %" PRId64 ": bookie %s",
 		    j->ledger_id, r->bookie));
-	return (bk_session_fail(status, "ledger %" PRId64, j->ledger_id));
+	return (bk_runtime_fail(status, "ledger %" PRId64, j->ledger_id));
 }
 
 static void
@@ -215,7 +215,7 @@ start_job(struct batch *m, struct job *j, int64_t ledger_id)
 	    .all = m,
 	    .ledger_id = ledger_id,
 	};
-	j->status = bk_fiber_start(m->session->env, &j->fiber, run_job, j);
+	j->status = bk_fiber_start(m->runtime->env, &j->fiber, run_job, j);
 	if (j->status != BK_OK)
 		bk_event_signal(&j->done);
 }
@@ -254,7 +254,7 @@ await_job(struct batch *m, struct job *j)
 			m->stop_check_at = bk_clock_now() + STOP_INTERVAL;
 		}
 		status =
-		    bk_event_wait(m->session->env, &j->done, STOP_INTERVAL);
+		    bk_event_wait(m->runtime->env, &j->done, STOP_INTERVAL);
 	} while (status == BK_ETIMEOUT);
 	return (status == BK_OK);
 }
@@ -280,17 +280,17 @@ run_jobs(struct batch *m)
 			return (EX_TEMPFAIL);
 		}
 		if (j->status != BK_OK)
-			code = report_failure(m->session, j);
+			code = report_failure(m->runtime, j);
 	}
 	return (code);
 }
 
 int
-repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
+repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *options)
 {
 	struct repair_batch_options o = *options;
-	struct batch m = {.session = s, .options = &o, .ids = ids, .n = n};
+	struct batch m = {.runtime = s, .options = &o, .ids = ids, .n = n};
 	const struct bk_progress_work work = {
 	    .target = o.target,
 	    .what = "ledgers repaired",
@@ -303,7 +303,7 @@ repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
 	m.jobs = calloc((size_t)o.jobs, sizeof(*m.jobs));
 	if (m.jobs == NULL || status != BK_OK) {
 		free(m.jobs);
-		return (bk_session_fail(m.jobs == NULL ? BK_ENOMEM : status,
+		return (bk_runtime_fail(m.jobs == NULL ? BK_ENOMEM : status,
 		    "cannot access the list of under-replicated ledgers"));
 	}
 	o.replicate.who = repair_process_name();

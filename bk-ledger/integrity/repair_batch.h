@@ -7,7 +7,7 @@
 
 #include "bk-ledger/repair/ledger_repair.h"
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 #include <stddef.h>
 
@@ -30,7 +30,7 @@ struct repair_batch_options {
 /* Repair the ledgers and return an exit status. With -v, log each repaired
  * fragment. For each range of entries that is recorded as lost, print a line
  * with the ledger id, the range and the word "lost" on standard output. */
-int repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
+int repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *options);
 
 /* Return "HOST pid PID", in a static buffer, to identify this process in

@@ -14,13 +14,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
 #include "daemon/reload.h"
 #include "daemon/watchdog.h"
+#include "env/log_ratelimit.h"
 #include "loop/listen/listen.h"
 #include "meta/underrep/underrep.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -29,7 +29,7 @@
 #define INTERVAL (5 * BK_SECOND)
 
 struct service {
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	struct auditor *auditor;
 	struct repair_worker *worker;
 	struct refill *refill;
@@ -219,7 +219,7 @@ store_failed(void *arg, enum bk_status status)
 	struct service *s = arg;
 
 	s->code = bk_status_exit(status);
-	bk_loop_stop(s->session->loop);
+	bk_loop_stop(s->runtime->loop);
 }
 
 static void
@@ -229,7 +229,7 @@ on_signal(void *arg, int signo)
 
 	bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
 	bk_notify("STOPPING=1");
-	bk_loop_stop(s->session->loop);
+	bk_loop_stop(s->runtime->loop);
 }
 
 static void
@@ -248,9 +248,9 @@ on_hangup(void *arg, int signo)
 static void
 stop_service(struct service *s)
 {
-	s->session->bookies_changed = NULL;
-	s->session->renewed = NULL;
-	s->session->failed = NULL;
+	s->runtime->bookies_changed = NULL;
+	s->runtime->renewed = NULL;
+	s->runtime->failed = NULL;
 	refill_free(s->refill);
 	repair_worker_free(s->worker);
 	auditor_free(s->auditor);
@@ -282,18 +282,18 @@ start_service(struct service *s, const struct repair_service_options *o)
 	};
 	work.replicate.who = repair_process_name();
 	s->auditor =
-	    auditor_new(&s->session->client, &audit, &auditor_events, s);
+	    auditor_new(&s->runtime->client, &audit, &auditor_events, s);
 	if (s->auditor == NULL)
 		return (-1);
 	work.replicate.outages = auditor_outages(s->auditor);
 	s->worker =
-	    repair_worker_new(&s->session->client, &work, &worker_events, s);
-	s->refill = refill_new(&s->session->client, &refill);
+	    repair_worker_new(&s->runtime->client, &work, &worker_events, s);
+	s->refill = refill_new(&s->runtime->client, &refill);
 	return (s->worker == NULL || s->refill == NULL ? -1 : 0);
 }
 
 int
-repair_service_run(struct bk_session *s, const struct repair_service_options *o)
+repair_service_run(struct bk_runtime *s, const struct repair_service_options *o)
 {
 	/* This is static because session callbacks may use it after this
 	 * function returns. */
@@ -302,19 +302,19 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 	struct bk_signal *term, *interrupt, *hangup;
 	struct bk_watchdog *watchdog;
 
-	service.session = s;
+	service.runtime = s;
 	bk_log_init("bk-ledger", bk_common.quiet ? BK_LOG_WARNING : BK_LOG_INFO,
 	    true);
 	bk_log_summarize();
 	if ((status = bk_underrep_open(&s->tree)) != BK_OK)
-		return (bk_session_fail(status,
+		return (bk_runtime_fail(status,
 		    "cannot access the list of under-replicated ledgers"));
 	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
 	interrupt = bk_signal_new(s->loop, SIGINT, on_signal, &service);
 	hangup = bk_signal_new(s->loop, SIGHUP, on_hangup, NULL);
 	if (term == NULL || interrupt == NULL || hangup == NULL ||
 	    start_service(&service, o) != 0) {
-		service.code = bk_session_fail(BK_ENOMEM, "replicate");
+		service.code = bk_runtime_fail(BK_ENOMEM, "replicate");
 	} else {
 		s->arg = &service;
 		s->bookies_changed = bookies_changed;

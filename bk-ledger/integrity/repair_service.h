@@ -4,7 +4,7 @@
 
 #include "bk-ledger/repair/ledger_repair.h"
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct repair_service_options {
 	struct ledger_repair_options replicate;
@@ -18,7 +18,7 @@ struct repair_service_options {
 /* Detect lost bookies and repair the ledgers that are marked as
  * under-replicated. Return 0 after a signal, or another exit status if the
  * metadata store fails permanently. */
-int repair_service_run(struct bk_session *s,
+int repair_service_run(struct bk_runtime *s,
     const struct repair_service_options *o);
 
 #endif

@@ -13,8 +13,8 @@
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/integrity/repair_service.h"
 
-#include "tool/connect/protection.h"
-#include "tool/opt/common.h"
+#include "config/opt/common.h"
+#include "connect/protection.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -25,7 +25,7 @@
 static struct {
 	bool deep, dry_run, follow, status, on;
 	int64_t jobs, rate, grace, wait, off, check_every, ready_fd;
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt = {
     .jobs = 4,
     .grace = LEDGER_REPAIR_GRACE,
@@ -53,7 +53,7 @@ init_batch_options(struct repair_batch_options *o)
 }
 
 static int
-repair_named_log(struct bk_session *s, const char *name,
+repair_named_log(struct bk_runtime *s, const char *name,
     const struct repair_batch_options *o)
 {
 	enum bk_status status;
@@ -62,14 +62,14 @@ repair_named_log(struct bk_session *s, const char *name,
 	int code;
 
 	if ((status = named_log_ledger_ids(s, name, &ids, &n)) != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	code = repair_batch_run(s, ids, n, o);
 	free(ids);
 	return (code);
 }
 
 static int
-repair_operand(struct bk_session *s, const char *operand,
+repair_operand(struct bk_runtime *s, const char *operand,
     const struct repair_batch_options *o)
 {
 	struct bk_operand t = bk_operand_require(operand);
@@ -80,7 +80,7 @@ repair_operand(struct bk_session *s, const char *operand,
 		return (repair_named_log(s, t.text, o));
 	status = ledger_read(s, t.ledger_id, &m, NULL);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %s", operand));
+		return (bk_runtime_fail(status, "ledger %s", operand));
 	bk_ledger_meta_fini(&m);
 	return (repair_batch_run(s, &t.ledger_id, 1, o));
 }
@@ -89,7 +89,7 @@ repair_operand(struct bk_session *s, const char *operand,
  * a sorted array of `n` ledger ids. Such a ledger has usually been deleted, and
  * its repair then only removes the leftover mark. */
 static int
-repair_unlisted(struct bk_session *s, const int64_t *ids, size_t n,
+repair_unlisted(struct bk_runtime *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *o)
 {
 	int64_t *marked;
@@ -103,7 +103,7 @@ repair_unlisted(struct bk_session *s, const int64_t *ids, size_t n,
 			ledger_id_compare) == NULL)
 			marked[unlisted++] = marked[i];
 	if (status != BK_OK)
-		code = bk_session_fail(status,
+		code = bk_runtime_fail(status,
 		    "cannot access the list of under-replicated ledgers");
 	else if (unlisted > 0)
 		code = repair_batch_run(s, marked, unlisted, o);
@@ -112,7 +112,7 @@ repair_unlisted(struct bk_session *s, const int64_t *ids, size_t n,
 }
 
 static int
-repair_all(struct bk_session *s, const struct repair_batch_options *o)
+repair_all(struct bk_runtime *s, const struct repair_batch_options *o)
 {
 	int64_t *ids;
 	size_t n;
@@ -121,7 +121,7 @@ repair_all(struct bk_session *s, const struct repair_batch_options *o)
 
 	if (status != BK_OK) {
 		free(ids);
-		return (bk_session_fail(status, "cannot list the ledgers"));
+		return (bk_runtime_fail(status, "cannot list the ledgers"));
 	}
 	code = repair_batch_run(s, ids, n, o);
 	unlisted_code = repair_unlisted(s, ids, n, o);
@@ -130,7 +130,7 @@ repair_all(struct bk_session *s, const struct repair_batch_options *o)
 }
 
 static int
-repair_operands(struct bk_session *s, char **operands, int n)
+repair_operands(struct bk_runtime *s, char **operands, int n)
 {
 	struct repair_batch_options o;
 	int i, status = EX_OK, code;
@@ -147,7 +147,7 @@ repair_operands(struct bk_session *s, char **operands, int n)
 }
 
 static int
-run_service(struct bk_session *s)
+run_service(struct bk_runtime *s)
 {
 	struct repair_batch_options o;
 	struct repair_service_options f = {
@@ -163,7 +163,7 @@ run_service(struct bk_session *s)
 
 /* Run the modes without operands: --follow, --status, --on and --off. */
 static int
-run_cluster_wide(struct bk_session *s)
+run_cluster_wide(struct bk_runtime *s)
 {
 	int status, code;
 
@@ -232,7 +232,7 @@ command_replicate(int argc, char **argv)
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
 	bool cluster_wide = opt.follow || opt.status || opt.on || opt.off > 0;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (opt.follow + opt.status + opt.on + (opt.off > 0) > 1)
 		bk_usage("use only one of --follow, --status, --on and --off");

@@ -4,13 +4,13 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/ledgers/open_ledger.h"
 
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 void
-amount_add(struct amount *a, struct bk_session *s, int64_t ledger_id)
+amount_add(struct amount *a, struct bk_runtime *s, int64_t ledger_id)
 {
 	struct open_ledger size = {0};
 	struct bk_ledger_meta m;

@@ -2,7 +2,7 @@
 #ifndef LEDGER_AMOUNT_H
 #define LEDGER_AMOUNT_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct amount {
 	int64_t ledgers, entries, bytes;
@@ -10,8 +10,8 @@ struct amount {
 };
 
 /* Add a ledger to the total. The size of an open ledger is known only if the
- * session can reach its bookies. */
-void amount_add(struct amount *a, struct bk_session *s, int64_t ledger_id);
+ * runtime can reach its bookies. */
+void amount_add(struct amount *a, struct bk_runtime *s, int64_t ledger_id);
 
 /* Describe the total, as in "2 ledgers with 1010 entries, 3.8K". The text is
  * valid until the next call. */

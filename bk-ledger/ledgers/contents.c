@@ -32,7 +32,7 @@ describe(void *arg, struct bk_visit *v)
 }
 
 enum bk_status
-contents_read(struct bk_session *s, const char *name, struct log_contents *c)
+contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
 {
 	struct bk_named_log_ledger *ledgers = NULL;
 	enum bk_status status;
@@ -80,7 +80,7 @@ contents_need_bookies(const struct log_contents *c)
 }
 
 struct measurement {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct log_contents *c;
 	bool unconfirmed;
 };
@@ -110,7 +110,7 @@ measure_part(void *arg, size_t i)
 }
 
 void
-contents_measure(struct bk_session *s, struct log_contents *c, bool unconfirmed)
+contents_measure(struct bk_runtime *s, struct log_contents *c, bool unconfirmed)
 {
 	struct measurement m = {s, c, unconfirmed};
 	enum bk_status status =
@@ -128,7 +128,7 @@ keep_time(void *ms, const struct bk_read_entry *e)
 }
 
 static int64_t
-entry_time(struct bk_session *s, const struct log_part *p, int64_t entry)
+entry_time(struct bk_runtime *s, const struct log_part *p, int64_t entry)
 {
 	const struct bk_read_options options = {.unconfirmed = true};
 	int64_t ms = BK_TIME_UNKNOWN;
@@ -141,7 +141,7 @@ entry_time(struct bk_session *s, const struct log_part *p, int64_t entry)
 }
 
 void
-contents_times(struct bk_session *s, const struct log_contents *c,
+contents_times(struct bk_runtime *s, const struct log_contents *c,
     int64_t *first_ms, int64_t *last_ms)
 {
 	const struct log_part *first = NULL, *last = NULL;

@@ -6,7 +6,7 @@
 #define LEDGER_CONTENTS_H
 
 #include "client/name/named_log.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 struct log_part {
 	struct bk_named_log_ledger ledger;
@@ -27,16 +27,16 @@ struct log_contents {
 };
 
 /* Read what the metadata says. */
-enum bk_status contents_read(struct bk_session *s, const char *name,
+enum bk_status contents_read(struct bk_runtime *s, const char *name,
     struct log_contents *c);
 /* Return whether contents_measure() or contents_times() needs the bookies. */
 bool contents_need_bookies(const struct log_contents *c);
 /* Ask the bookies for the size of the open ledger, as open_ledger_measure()
  * does, and whether restored ledgers have expired. */
-void contents_measure(struct bk_session *s, struct log_contents *c,
+void contents_measure(struct bk_runtime *s, struct log_contents *c,
     bool unconfirmed);
 /* Find the times of the log's first and last entry. */
-void contents_times(struct bk_session *s, const struct log_contents *c,
+void contents_times(struct bk_runtime *s, const struct log_contents *c,
     int64_t *first_ms, int64_t *last_ms);
 
 #endif

@@ -9,9 +9,9 @@
 
 #include "base/log.h"
 #include "client/ledger/writer.h"
-#include "tool/connect/rights.h"
-#include "tool/keys/password.h"
-#include "tool/opt/common.h"
+#include "config/keys/password.h"
+#include "config/opt/common.h"
+#include "connect/rights.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -46,7 +46,7 @@ parse_properties(void)
 		char *text = strdup(opt.properties.values[i]), *eq;
 
 		if (text == NULL)
-			exit(bk_session_fail(BK_ENOMEM, "create"));
+			exit(bk_runtime_fail(BK_ENOMEM, "create"));
 		eq = text + strcspn(text, "=");
 		*eq = '\0';
 		c[i].key = text;
@@ -89,7 +89,7 @@ ignore_failed(void *arg, enum bk_status status)
 }
 
 static int
-create_ledger(struct bk_session *s, struct bk_ledger_params *p)
+create_ledger(struct bk_runtime *s, struct bk_ledger_params *p)
 {
 	static const struct bk_writer_events events = {.acked = ignore_acked,
 	    .writable = ignore_writable,
@@ -107,7 +107,7 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 	if ((status = bk_writer_create(&s->client, p, &events, NULL, &w)) !=
 	    BK_OK) {
 		bk_log(BK_LOG_ERROR, "cannot create a ledger: %s",
-		    bk_session_status_text(s, status));
+		    bk_runtime_status_text(s, status));
 		return (bk_status_exit(status));
 	}
 	(void)printf("%" PRId64 "\n", bk_writer_ledger(w));
@@ -116,7 +116,7 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 }
 
 static int
-create_named_log(struct bk_session *s, const char *name,
+create_named_log(struct bk_runtime *s, const char *name,
     const struct bk_ledger_params *p)
 {
 	struct bk_chain chain;
@@ -134,18 +134,18 @@ create_named_log(struct bk_session *s, const char *name,
 	log_settings_apply(&opt.settings, &chain);
 	if ((status = bk_named_log_create(&s->tree, name, &chain, &chain.id)) !=
 	    BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	(void)printf("%s\n", name);
 	return (EX_OK);
 }
 
 static void
-check_quorum(const struct bk_session *s, struct bk_ledger_params *p)
+check_quorum(const struct bk_runtime *s, struct bk_ledger_params *p)
 {
 	p->ensemble_size = (int)opt.ensemble;
 	p->write_quorum = (int)opt.write;
 	p->ack_quorum = (int)opt.ack;
-	bk_session_quorum(s, p);
+	bk_runtime_quorum(s, p);
 	if (bk_ledger_params_check(p) != BK_OK)
 		bk_usage("invalid quorum -E %d -W %d -A %d; expected %d >= E "
 			 ">= W >= A >= 1",
@@ -158,11 +158,11 @@ create(const char *name)
 {
 	/* The quorum is first checked before the cluster's defaults are known.
 	 * Defaults never make it invalid, so these stand in for them. */
-	static const struct bk_session any = {
+	static const struct bk_runtime any = {
 	    .client = {.ensemble_size = 1, .write_quorum = 1, .ack_quorum = 1}};
 	struct bk_ledger_params p = {.ledger_id = opt.id};
 	struct bk_custom *properties;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	bool has_password;
 	char failed[512];
 	enum bk_status status;
@@ -175,7 +175,7 @@ create(const char *name)
 	status = bk_password_read(opt.password_file, &p.password, &has_password,
 	    failed);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", failed));
+		return (bk_runtime_fail(status, "%s", failed));
 	p.custom = properties = parse_properties();
 	p.ncustom = opt.properties.n;
 	s = connect_cluster(opt.dry_run ? NEED_STORE : NEED_WRITABLE_CLUSTER);

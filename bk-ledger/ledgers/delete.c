@@ -16,9 +16,9 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
-#include "tool/stream/ignored_input.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
+#include "tool/ignored_input.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,13 +45,13 @@ asks(void)
 }
 
 static int
-check_ledger(struct bk_session *s, int64_t id)
+check_ledger(struct bk_runtime *s, int64_t id)
 {
 	const char *owner = NULL;
 	enum bk_status status = ownership_find(s, id, &owner);
 
 	if (status != BK_OK && (status != BK_EBADMETA || !opt.force))
-		return (bk_session_fail(status, "ledger %lld", (long long)id));
+		return (bk_runtime_fail(status, "ledger %lld", (long long)id));
 	if (owner != NULL && !opt.force) {
 		if (strcmp(owner, OWNERSHIP_UNREADABLE) == 0)
 			owner = "a named log whose metadata is unreadable";
@@ -67,7 +67,7 @@ check_ledger(struct bk_session *s, int64_t id)
 }
 
 static int
-check_named_log(struct bk_session *s, const char *name)
+check_named_log(struct bk_runtime *s, const char *name)
 {
 	struct bk_chain chain;
 	enum bk_status status = named_log_chain(s, name, &chain);
@@ -78,7 +78,7 @@ check_named_log(struct bk_session *s, const char *name)
 	if (status == BK_EBADMETA && opt.force)
 		return (EX_OK);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	code = opt.dry_run ? EX_OK : named_log_check_unlocked(s, name);
 	if (code != EX_OK || (!asks() && !bk_announces()))
 		return (code);
@@ -91,16 +91,16 @@ check_named_log(struct bk_session *s, const char *name)
 }
 
 static int
-check_one(struct bk_session *s, const struct bk_operand *t)
+check_one(struct bk_runtime *s, const struct bk_operand *t)
 {
 	if (s == NULL)
-		return (bk_session_fail_no_store(t->text));
+		return (bk_runtime_fail_no_store(t->text));
 	return (t->is_name ? check_named_log(s, t->text) :
 			     check_ledger(s, t->ledger_id));
 }
 
 static enum bk_status
-remove_ledger(struct bk_session *s, int64_t id, bool is_forced)
+remove_ledger(struct bk_runtime *s, int64_t id, bool is_forced)
 {
 	enum bk_status status =
 	    is_forced ? bk_ledger_mark_forced(&s->tree, id) : BK_OK;
@@ -109,7 +109,7 @@ remove_ledger(struct bk_session *s, int64_t id, bool is_forced)
 }
 
 static int
-delete_ledger(struct bk_session *s, int64_t id)
+delete_ledger(struct bk_runtime *s, int64_t id)
 {
 	const char *owner = NULL;
 	enum bk_status status =
@@ -120,7 +120,7 @@ delete_ledger(struct bk_session *s, int64_t id)
 	if (status == BK_ENOLEDGER)
 		return (EX_OK);
 	if (status != BK_OK && !opt.dry_run)
-		return (bk_session_fail(status, "ledger %lld", (long long)id));
+		return (bk_runtime_fail(status, "ledger %lld", (long long)id));
 	(void)printf("%lld\n", (long long)id);
 	return (EX_OK);
 }
@@ -128,7 +128,7 @@ delete_ledger(struct bk_session *s, int64_t id)
 /* Delete a named log whose metadata is corrupt. Its ledgers cannot be listed,
  * so only the name is removed and the ledgers remain as orphans. */
 static int
-delete_corrupt_log(struct bk_session *s, const char *name)
+delete_corrupt_log(struct bk_runtime *s, const char *name)
 {
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
@@ -136,13 +136,13 @@ delete_corrupt_log(struct bk_session *s, const char *name)
 	(void)bk_named_log_path(&s->tree, name, path);
 	if (!opt.dry_run &&
 	    (status = bk_node_remove(s->meta, path, BK_ANY_VERSION)) != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	(void)printf("%s\n", name);
 	return (EX_OK);
 }
 
 static int
-delete_named_log(struct bk_session *s, const char *name)
+delete_named_log(struct bk_runtime *s, const char *name)
 {
 	struct bk_chain chain;
 	enum bk_status status;
@@ -153,13 +153,13 @@ delete_named_log(struct bk_session *s, const char *name)
 	if (status == BK_ENONAME)
 		return (EX_OK);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	if (!opt.dry_run)
 		status = bk_named_log_delete(&s->client, name);
 	if (status == BK_EHELD)
 		return (named_log_report_locked(name, chain.lock_owner));
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	(void)printf("%s\n", name);
 	return (EX_OK);
 }
@@ -167,7 +167,7 @@ delete_named_log(struct bk_session *s, const char *name)
 /* Delete a target that check_one() has accepted. It is not an error if the
  * target no longer exists, because an earlier operand may have covered it. */
 static int
-delete_one(struct bk_session *s, const struct bk_operand *t)
+delete_one(struct bk_runtime *s, const struct bk_operand *t)
 {
 	return (t->is_name ? delete_named_log(s, t->text) :
 			     delete_ledger(s, t->ledger_id));
@@ -178,7 +178,7 @@ add_operand(struct operands *list, const char *text)
 {
 	if (BK_ARRAY_GROW(list->texts, list->n) != 0 ||
 	    (list->texts[list->n] = strdup(text)) == NULL)
-		return (bk_session_fail(BK_ENOMEM, "%s", text));
+		return (bk_runtime_fail(BK_ENOMEM, "%s", text));
 	list->n++;
 	return (EX_OK);
 }
@@ -222,7 +222,7 @@ read_operands(struct operands *list)
 	}
 	bk_text_fini(&text);
 	if (ferror(stdin))
-		return (bk_session_fail(BK_ESYS, "standard input"));
+		return (bk_runtime_fail(BK_ESYS, "standard input"));
 	return (status);
 }
 
@@ -248,7 +248,7 @@ static int
 delete_all(char **operands, int n)
 {
 	/* The prompt needs the bookies for the sizes of open ledgers. */
-	struct bk_session *s =
+	struct bk_runtime *s =
 	    connect_cluster(asks() ? NEED_REGISTRY : NEED_STORE);
 	int status;
 

@@ -138,7 +138,7 @@ query(struct bk_client *c, struct disk_share *share)
 }
 
 enum bk_status
-disk_usage_measure(struct disk_usage *u, struct bk_session *s)
+disk_usage_measure(struct disk_usage *u, struct bk_runtime *s)
 {
 	enum bk_status status = u->out_of_memory ? BK_ENOMEM : BK_OK;
 	size_t next = 0;

@@ -8,8 +8,8 @@
 #ifndef LEDGER_DISK_USAGE_H
 #define LEDGER_DISK_USAGE_H
 
+#include "connect/runtime.h"
 #include "env/fiber.h"
-#include "tool/connect/session.h"
 
 struct disk_bookie {
 	char *id;
@@ -53,7 +53,7 @@ void disk_usage_add(struct disk_usage *u, int64_t ledger_id,
     const struct bk_ledger_meta *m, size_t tag);
 /* Ask the bookies how much disk space each ledger in `u` takes, and store the
  * results in u->shares[i].bytes. Return BK_OK, BK_ENOMEM or BK_ECANCELED. */
-enum bk_status disk_usage_measure(struct disk_usage *u, struct bk_session *s);
+enum bk_status disk_usage_measure(struct disk_usage *u, struct bk_runtime *s);
 void disk_usage_fini(struct disk_usage *u);
 
 /* Estimate how many uncompressed bytes each bookie stores for the fragment with

@@ -15,9 +15,9 @@
 
 #include "base/array.h"
 #include "base/log.h"
-#include "tool/format/format.h"
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
+#include "format/format.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -27,10 +27,10 @@
 
 static struct {
 	bool disk;
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'n', "name", false, false},
     {'s', "stored", true, false},
     {'N', "ledgers", false, false},
@@ -48,7 +48,7 @@ struct usage {
 };
 
 struct usage_list {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct usage *all;
 	size_t n;
 	bool failed, has_open;
@@ -122,7 +122,7 @@ measure_all_open(struct usage_list *sh)
 		bk_log(BK_LOG_WARNING,
 		    "the sizes omit %zu open ledger(s) that cannot be read: %s",
 		    sh->unmeasured, bk_status_text(sh->why));
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "ledgers"));
+	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "ledgers"));
 }
 
 /* Sort by log name, with the ledgers outside any named log last. */
@@ -138,7 +138,7 @@ by_log_name(const void *a, const void *b)
 }
 
 static void
-put_totals(struct bk_rows *o, struct usage_list *sh)
+put_totals(struct rows *o, struct usage_list *sh)
 {
 	struct usage sum;
 	size_t i = 0;
@@ -154,13 +154,13 @@ put_totals(struct bk_rows *o, struct usage_list *sh)
 			sum.ledgers++;
 		}
 		if (sum.name != NULL)
-			bk_rows_text(o, 'n', sum.name);
-		bk_rows_int(o, 's', sum.stored);
-		bk_rows_int(o, 'N', sum.ledgers);
-		bk_rows_int(o, 'L', sum.length);
+			rows_text(o, 'n', sum.name);
+		rows_int(o, 's', sum.stored);
+		rows_int(o, 'N', sum.ledgers);
+		rows_int(o, 'L', sum.length);
 		if (opt.disk)
-			bk_rows_int(o, 'd', sum.disk);
-		bk_rows_emit(o);
+			rows_int(o, 'd', sum.disk);
+		rows_emit(o);
 	}
 }
 
@@ -178,11 +178,11 @@ gather(struct usage_list *sh, const char *name)
 	else
 		status = ledger_list_all(sh->s, &ids, &n);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s",
+		return (bk_runtime_fail(status, "%s",
 		    name != NULL ? name : "ledgers"));
 	code = ledger_read_each(sh->s, ids, n, add_ledger, sh);
 	free(ids);
-	return (sh->failed ? bk_session_fail(BK_ENOMEM, "ledgers") : code);
+	return (sh->failed ? bk_runtime_fail(BK_ENOMEM, "ledgers") : code);
 }
 
 /* Fill in the disk space of each ledger, and return an exit status. */
@@ -193,7 +193,7 @@ measure(struct usage_list *sh)
 	enum bk_status status = disk_usage_measure(u, sh->s);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status,
+		return (bk_runtime_fail(status,
 		    "cannot measure the disk use of the ledgers"));
 	for (size_t i = 0; i < u->nshares; i++)
 		sh->all[u->shares[i].tag].disk += u->shares[i].bytes;
@@ -209,7 +209,7 @@ measure(struct usage_list *sh)
 }
 
 /* Exit with a usage error if the format has a token that needs --disk.
- * bk_rows_open() reports any other error in the format. */
+ * rows_open() reports any other error in the format. */
 static void
 check_format(void)
 {
@@ -245,7 +245,7 @@ command_du(int argc, char **argv)
 	struct bk_opt opts[] =
 	    {{0, "disk", BK_OPT_FLAG, .value = &opt.disk,
 		 .help = "also show the space used after compression"},
-		BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS, BK_OPT_END};
+		ROWS_OPTS(opt.style), BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "du",
 	    .usage = "[OPTION...] [NAME...]",
@@ -255,7 +255,7 @@ command_du(int argc, char **argv)
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
 	struct usage_list sh = {.n = 0};
-	struct bk_rows *o;
+	struct rows *o;
 
 	check_format();
 	operand_require_names(argv + i, argc - i);
@@ -273,11 +273,11 @@ command_du(int argc, char **argv)
 		status = code;
 	if (opt.disk && (code = measure(&sh)) != EX_OK)
 		status = code;
-	o = bk_rows_open(columns,
+	o = rows_open(columns,
 	    sizeof(columns) / sizeof(*columns) - (opt.disk ? 0 : 1),
 	    &opt.style);
 	put_totals(o, &sh);
 	disk_usage_fini(&sh.disk);
 	free(sh.all);
-	return (bk_rows_close(o, status));
+	return (rows_close(o, status));
 }

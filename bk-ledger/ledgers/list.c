@@ -10,9 +10,9 @@
 #include "bk-ledger/common/ownership.h"
 
 #include "base/clock.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,10 +22,10 @@ static struct {
 	bool open, closed, names, orphans;
 	const char *bookie;
 	int64_t older;
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'l', "ledger", false, false},
     {'S', "state", false, false},
     {'e', "last", false, false},
@@ -39,7 +39,7 @@ static const struct bk_rows_column columns[] = {
     {'b', "bookies", false, true},
 };
 
-static const struct bk_rows_column name_columns[] = {
+static const struct rows_column name_columns[] = {
     {'n', "name", false, false},
     {'S', "state", false, false},
     {'N', "ledgers", false, false},
@@ -50,8 +50,8 @@ static const struct bk_rows_column name_columns[] = {
 
 /* State that put_ledger() needs to print each ledger. */
 struct listing {
-	struct bk_session *s;
-	struct bk_rows *o;
+	struct bk_runtime *s;
+	struct rows *o;
 };
 
 static int64_t
@@ -63,7 +63,7 @@ age_ns(const struct bk_ledger_meta *m)
 /* Return whether the ledger was created for a named log that no longer exists,
  * or for a hub shard that no longer uses the ledger. */
 static bool
-is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
+is_orphan(struct bk_runtime *s, int64_t id, const struct bk_ledger_meta *m)
 {
 	if (ledger_chain_id(m) >= 0)
 		return (ownership_chain_is_orphan(s, ledger_chain_id(m)));
@@ -72,7 +72,7 @@ is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 }
 
 static bool
-matches_filters(struct bk_session *s, int64_t id,
+matches_filters(struct bk_runtime *s, int64_t id,
     const struct bk_ledger_meta *m)
 {
 	if (opt.open && m->state == BK_LEDGER_CLOSED)
@@ -88,7 +88,7 @@ matches_filters(struct bk_session *s, int64_t id,
 
 /* Set the column that lists the ensemble of the last fragment. */
 static void
-put_bookies(struct bk_rows *o, const struct bk_ledger_meta *m)
+put_bookies(struct rows *o, const struct bk_ledger_meta *m)
 {
 	const struct bk_fragment *last = &m->fragments[m->nfragments - 1];
 	struct bk_buf text;
@@ -99,61 +99,60 @@ put_bookies(struct bk_rows *o, const struct bk_ledger_meta *m)
 		(void)bk_buf_printf(&text, "%s%s", i == 0 ? "" : ",",
 		    last->bookies[i]);
 	(void)bk_buf_put(&text, "", 1);
-	bk_rows_text(o, 'b', (const char *)bk_buf_head(&text));
+	rows_text(o, 'b', (const char *)bk_buf_head(&text));
 	bk_buf_fini(&text);
 }
 
 static void
-put_created(struct bk_rows *o, const struct bk_ledger_meta *m)
+put_created(struct rows *o, const struct bk_ledger_meta *m)
 {
-	char text[BK_ROWS_TIME];
+	char text[ROWS_TIME];
 
 	if (!m->has_ctime)
 		return;
-	bk_rows_time(m->ctime_ms, text);
-	bk_rows_text(o, 'c', text);
+	rows_time(m->ctime_ms, text);
+	rows_text(o, 'c', text);
 }
 
 static void
 put_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 {
 	struct listing *l = arg;
-	struct bk_rows *o = l->o;
+	struct rows *o = l->o;
 	const char *name = NULL;
 
 	if (!matches_filters(l->s, id, m))
 		return;
 	if (ledger_chain_id(m) >= 0)
 		name = ownership_chain_name(l->s, ledger_chain_id(m));
-	bk_rows_int(o, 'l', id);
-	bk_rows_text(o, 'S', bk_ledger_state_name(m->state));
+	rows_int(o, 'l', id);
+	rows_text(o, 'S', bk_ledger_state_name(m->state));
 	if (m->state == BK_LEDGER_CLOSED) {
-		bk_rows_int(o, 'e', m->last_entry);
-		bk_rows_int(o, 'L', m->length);
+		rows_int(o, 'e', m->last_entry);
+		rows_int(o, 'L', m->length);
 	}
 	if (name != NULL)
-		bk_rows_text(o, 'n', name);
-	bk_rows_int(o, 'E', m->ensemble_size);
-	bk_rows_int(o, 'W', m->write_quorum);
-	bk_rows_int(o, 'A', m->ack_quorum);
-	bk_rows_text(o, 'd', bk_digest_name(m->digest));
+		rows_text(o, 'n', name);
+	rows_int(o, 'E', m->ensemble_size);
+	rows_int(o, 'W', m->write_quorum);
+	rows_int(o, 'A', m->ack_quorum);
+	rows_text(o, 'd', bk_digest_name(m->digest));
 	put_created(o, m);
 	put_bookies(o, m);
-	bk_rows_emit(o);
+	rows_emit(o);
 }
 
 static int
-list_ids(struct bk_session *s, const int64_t *ids, size_t n)
+list_ids(struct bk_runtime *s, const int64_t *ids, size_t n)
 {
-	struct listing l = {s,
-	    bk_rows_open(columns, COUNT(columns), &opt.style)};
+	struct listing l = {s, rows_open(columns, COUNT(columns), &opt.style)};
 	int status = ledger_read_each(s, ids, n, put_ledger, &l);
 
-	return (bk_rows_close(l.o, status));
+	return (rows_close(l.o, status));
 }
 
 static int
-list_all(struct bk_session *s)
+list_all(struct bk_runtime *s)
 {
 	enum bk_status status;
 	int64_t *ids;
@@ -161,7 +160,7 @@ list_all(struct bk_session *s)
 	int code;
 
 	if ((status = ledger_list_all(s, &ids, &n)) != BK_OK)
-		code = bk_session_fail(status, "cannot list the ledgers");
+		code = bk_runtime_fail(status, "cannot list the ledgers");
 	else
 		code = list_ids(s, ids, n);
 	free(ids);
@@ -169,7 +168,7 @@ list_all(struct bk_session *s)
 }
 
 static int
-list_log_ledgers(struct bk_session *s, const char *name)
+list_log_ledgers(struct bk_runtime *s, const char *name)
 {
 	enum bk_status status;
 	int64_t *ids;
@@ -177,7 +176,7 @@ list_log_ledgers(struct bk_session *s, const char *name)
 	int code;
 
 	if ((status = named_log_ledger_ids(s, name, &ids, &n)) != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	code = list_ids(s, ids, n);
 	free(ids);
 	return (code);
@@ -185,31 +184,30 @@ list_log_ledgers(struct bk_session *s, const char *name)
 
 /* List all named logs, or only the log `only` if that is not NULL. */
 static int
-list_named_logs(struct bk_session *s, const char *only)
+list_named_logs(struct bk_runtime *s, const char *only)
 {
 	struct bk_node names;
 	char lock_owner[LOCK_OWNER_TEXT];
 	struct bk_chain chain;
 	enum bk_status status;
-	struct bk_rows *o;
+	struct rows *o;
 
 	if ((status = bk_named_logs_list(&s->client, &names)) != BK_OK)
-		return (bk_session_fail(status, "cannot list the named logs"));
-	o = bk_rows_open(name_columns, COUNT(name_columns), &opt.style);
+		return (bk_runtime_fail(status, "cannot list the named logs"));
+	o = rows_open(name_columns, COUNT(name_columns), &opt.style);
 	for (size_t i = 0; i < names.nchildren; i++) {
 		if ((only == NULL || strcmp(names.children[i], only) == 0) &&
 		    named_log_chain(s, names.children[i], &chain) == BK_OK) {
-			bk_rows_text(o, 'n', names.children[i]);
-			bk_rows_text(o, 'S', named_log_state(&chain));
-			bk_rows_int(o, 'N',
-			    (int64_t)(chain.count - chain.first));
+			rows_text(o, 'n', names.children[i]);
+			rows_text(o, 'S', named_log_state(&chain));
+			rows_int(o, 'N', (int64_t)(chain.count - chain.first));
 			named_log_lock_owner(s, &chain, lock_owner);
-			bk_rows_text(o, 'h', lock_owner);
-			bk_rows_emit(o);
+			rows_text(o, 'h', lock_owner);
+			rows_emit(o);
 		}
 	}
 	bk_node_fini(&names);
-	return (bk_rows_close(o, EX_OK));
+	return (rows_close(o, EX_OK));
 }
 
 int
@@ -232,7 +230,7 @@ command_list(int argc, char **argv)
 		.help = "list only ledgers left behind by a log or hub"},
 	    {0, "names", BK_OPT_FLAG, .value = &opt.names,
 		.help = "list named logs instead of ledgers"},
-	    BK_ROWS_OPTS(opt.style),
+	    ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -244,7 +242,7 @@ command_list(int argc, char **argv)
 		"line",
 	    .examples = examples,
 	    .opts = opts};
-	struct bk_session *s;
+	struct bk_runtime *s;
 	int i = bk_opt_parse(&program, argc, argv), status;
 
 	if (argc - i > 1)

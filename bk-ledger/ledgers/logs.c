@@ -5,9 +5,9 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/ledgers/contents.h"
 
-#include "tool/format/format.h"
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
+#include "format/format.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,9 +17,9 @@
 
 #define WIDTH 32 /* Logs that are examined at once. */
 
-static struct bk_rows_style style;
+static struct rows_style style;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'n', "name", false, false},
     {'e', "entries", false, false},
     {'L', "size", true, false},
@@ -37,7 +37,7 @@ static const struct bk_rows_column columns[] = {
 };
 
 struct log {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	const char *name;
 	enum bk_status status;
 	struct log_contents contents;
@@ -68,26 +68,26 @@ measure_log(void *logs, size_t i)
 }
 
 static void
-put_time(struct bk_rows *o, char letter, char ms_letter, int64_t ms)
+put_time(struct rows *o, char letter, char ms_letter, int64_t ms)
 {
-	char text[MAX(BK_LOCAL_TIME, BK_ROWS_TIME)];
+	char text[MAX(BK_LOCAL_TIME, ROWS_TIME)];
 
 	if (ms == BK_TIME_UNKNOWN)
 		return;
-	if (bk_rows_is_table(&style)) {
+	if (rows_is_table(&style)) {
 		/* To save space, omit the seconds and the time zone. */
 		bk_local_time(ms, false, text);
 		text[strlen("2009-02-14")] = ' ';
 		text[strlen("2009-02-14 00:31")] = '\0';
 	} else {
-		bk_rows_time(ms, text);
+		rows_time(ms, text);
 	}
-	bk_rows_text(o, letter, text);
-	bk_rows_int(o, ms_letter, ms);
+	rows_text(o, letter, text);
+	rows_int(o, ms_letter, ms);
 }
 
 static void
-put_retention(struct bk_rows *o, const struct bk_chain *c)
+put_retention(struct rows *o, const struct bk_chain *c)
 {
 	char age[32] = "", size[32] = "", count[32] = "", text[128];
 
@@ -101,15 +101,15 @@ put_retention(struct bk_rows *o, const struct bk_chain *c)
 	(void)snprintf(text, sizeof(text), "%s%s%s%s%s%s",
 	    *age != '\0' ? ",time=" : "", age, *size != '\0' ? ",size=" : "",
 	    size, *count != '\0' ? ",count=" : "", count);
-	bk_rows_text(o, 'r', *text != '\0' ? text + 1 : "none");
-	bk_rows_int(o, 'a', c->keep_age_ms);
-	bk_rows_int(o, 's', c->keep_bytes);
-	bk_rows_int(o, 'c', c->keep_count);
+	rows_text(o, 'r', *text != '\0' ? text + 1 : "none");
+	rows_int(o, 'a', c->keep_age_ms);
+	rows_int(o, 's', c->keep_bytes);
+	rows_int(o, 'c', c->keep_count);
 }
 
 /* Print the row of a log, and return an exit status. */
 static int
-put_log(struct bk_rows *o, const struct log *l)
+put_log(struct rows *o, const struct log *l)
 {
 	const struct log_contents *c = &l->contents;
 	int64_t entries = 0, length = 0;
@@ -121,27 +121,27 @@ put_log(struct bk_rows *o, const struct log *l)
 			length += p->length;
 		} else if (p->status != BK_ENOLEDGER &&
 		    (p->status != BK_ENOENTRY || p->open)) {
-			code = bk_session_fail(p->status,
+			code = bk_runtime_fail(p->status,
 			    "%s: the figures omit ledger %" PRId64, l->name,
 			    p->ledger.ledger_id);
 		}
 	}
-	bk_rows_text(o, 'n', l->name);
-	bk_rows_int(o, 'e', entries);
-	bk_rows_int(o, 'L', length);
+	rows_text(o, 'n', l->name);
+	rows_int(o, 'e', entries);
+	rows_int(o, 'L', length);
 	put_time(o, 'f', 'F', l->first_ms);
 	put_time(o, 'l', 'T', l->last_ms);
 	put_retention(o, &c->chain);
 	if (l->writer[0] != '\0')
-		bk_rows_text(o, 'h', l->writer);
-	bk_rows_text(o, 'S', named_log_state(&c->chain));
-	bk_rows_int(o, 'N', (int64_t)c->n);
-	bk_rows_emit(o);
+		rows_text(o, 'h', l->writer);
+	rows_text(o, 'S', named_log_state(&c->chain));
+	rows_int(o, 'N', (int64_t)c->n);
+	rows_emit(o);
 	return (code);
 }
 
 static enum bk_status
-examine(struct bk_session *s, struct log *logs, size_t n)
+examine(struct bk_runtime *s, struct log *logs, size_t n)
 {
 	enum bk_status status = bk_fiber_each(s->env, n, WIDTH, read_log, logs);
 	bool need_bookies = false;
@@ -158,31 +158,31 @@ examine(struct bk_session *s, struct log *logs, size_t n)
 /* `listed` is true if the names come from the metadata store, so that a missing
  * log was only deleted meanwhile. */
 static int
-list_logs(struct bk_session *s, const char *const *names, size_t n, bool listed)
+list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
 {
 	struct log *logs = calloc(n + 1, sizeof(*logs));
 	int code = EX_OK, one;
 	enum bk_status status;
-	struct bk_rows *o;
+	struct rows *o;
 
 	if (logs == NULL)
-		return (bk_session_fail(BK_ENOMEM, "logs"));
-	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns), &style);
+		return (bk_runtime_fail(BK_ENOMEM, "logs"));
+	o = rows_open(columns, sizeof(columns) / sizeof(*columns), &style);
 	for (size_t i = 0; i < n; i++)
 		logs[i] = (struct log){.s = s, .name = names[i]};
 	if ((status = examine(s, logs, n)) != BK_OK)
-		code = bk_session_fail(status, "cannot examine the named logs");
+		code = bk_runtime_fail(status, "cannot examine the named logs");
 	for (struct log *l = logs; l < logs + n; l++) {
 		if (status == BK_OK && (l->status != BK_ENONAME || !listed)) {
 			one = l->status == BK_OK ?
 			    put_log(o, l) :
-			    bk_session_fail(l->status, "%s", l->name);
+			    bk_runtime_fail(l->status, "%s", l->name);
 			code = one != EX_OK ? one : code;
 		}
 		free(l->contents.parts);
 	}
 	free(logs);
-	return (bk_rows_close(o, code));
+	return (rows_close(o, code));
 }
 
 int
@@ -191,8 +191,7 @@ command_logs(int argc, char **argv)
 	static const char *const examples[] = {"bk-ledger logs",
 	    "bk-ledger logs -J numbers | jq .entries",
 	    "bk-ledger logs -o '%L %n\\n' | sort -n", NULL};
-	struct bk_opt opts[] = {BK_ROWS_OPTS(style), BK_COMMON_OPTS,
-	    BK_OPT_END};
+	struct bk_opt opts[] = {ROWS_OPTS(style), BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "logs",
 	    .usage = "[OPTION...] [NAME...]",
@@ -202,7 +201,7 @@ command_logs(int argc, char **argv)
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), code;
 	enum bk_status status;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct bk_node names;
 
 	operand_require_names(argv + i, argc - i);
@@ -211,7 +210,7 @@ command_logs(int argc, char **argv)
 		return (list_logs(s, (const char *const *)argv + i,
 		    (size_t)(argc - i), false));
 	if ((status = bk_named_logs_list(&s->client, &names)) != BK_OK)
-		return (bk_session_fail(status, "cannot list the named logs"));
+		return (bk_runtime_fail(status, "cannot list the named logs"));
 	code = list_logs(s, names.children, names.nchildren, true);
 	bk_node_fini(&names);
 	return (code);

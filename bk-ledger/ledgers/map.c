@@ -21,7 +21,7 @@
 #include "bk-ledger/repair/replica_check.h"
 
 #include "env/fiber.h"
-#include "tool/report/progress.h"
+#include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -62,7 +62,7 @@ struct map {
 
 /* Check the replicas of one ledger, and append the result to m->parts. */
 static enum bk_status
-check_ledger(struct bk_session *s, struct map *m, int64_t ledger_id)
+check_ledger(struct bk_runtime *s, struct map *m, int64_t ledger_id)
 {
 	const struct replica_check_options options = {.deep = false};
 	struct check_result *found;
@@ -77,7 +77,7 @@ check_ledger(struct bk_session *s, struct map *m, int64_t ledger_id)
 }
 
 static enum bk_status
-check_ledgers(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
+check_ledgers(struct bk_runtime *s, struct map *m, const int64_t *ids, size_t n)
 {
 	struct bk_progress_state now = {.total = n};
 	const struct bk_progress_work work = {
@@ -104,7 +104,7 @@ check_ledgers(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 }
 
 static enum bk_status
-check_named_log(struct bk_session *s, struct map *m)
+check_named_log(struct bk_runtime *s, struct map *m)
 {
 	int64_t *ids;
 	size_t n;
@@ -319,7 +319,7 @@ draw(struct map *m)
 }
 
 int
-map_show(struct bk_session *s, const struct bk_operand *t)
+map_show(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct map m = {.target = t};
 	enum bk_status status = t->is_name ?
@@ -335,5 +335,5 @@ map_show(struct bk_session *s, const struct bk_operand *t)
 	if (status == BK_OK)
 		return (EX_OK);
 	return (
-	    bk_session_fail(status, t->is_name ? "%s" : "ledger %s", t->text));
+	    bk_runtime_fail(status, t->is_name ? "%s" : "ledger %s", t->text));
 }

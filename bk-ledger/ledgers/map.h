@@ -7,10 +7,10 @@
 
 #include "bk-ledger/common/operand.h"
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* Query the bookies and print the map. Report errors and return an exit
  * status. */
-int map_show(struct bk_session *s, const struct bk_operand *t);
+int map_show(struct bk_runtime *s, const struct bk_operand *t);
 
 #endif

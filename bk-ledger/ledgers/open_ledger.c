@@ -21,7 +21,7 @@ on_entry(void *arg, const struct bk_read_entry *entry)
 }
 
 enum bk_status
-open_ledger_measure(struct bk_session *s, int64_t ledger_id,
+open_ledger_measure(struct bk_runtime *s, int64_t ledger_id,
     struct open_ledger *size)
 {
 	const struct bk_read_options options = {.unconfirmed = false};
@@ -42,7 +42,7 @@ open_ledger_measure(struct bk_session *s, int64_t ledger_id,
 }
 
 enum bk_status
-open_ledger_measure_all(struct bk_session *s, int64_t ledger_id,
+open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id,
     struct open_ledger *size)
 {
 	const struct bk_read_options options = {.unconfirmed = true};

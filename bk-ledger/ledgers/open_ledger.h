@@ -3,7 +3,7 @@
 #ifndef LEDGER_OPEN_LEDGER_H
 #define LEDGER_OPEN_LEDGER_H
 
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 /* The number of confirmed entries of a ledger, and their payload bytes. */
 struct open_ledger {
@@ -12,11 +12,11 @@ struct open_ledger {
 
 /* Read the size of a ledger from its bookies, without fencing it. Errors are
  * not reported. */
-enum bk_status open_ledger_measure(struct bk_session *s, int64_t ledger_id,
+enum bk_status open_ledger_measure(struct bk_runtime *s, int64_t ledger_id,
     struct open_ledger *size);
 /* Like open_ledger_measure(), but include the unconfirmed entries. Use this only
  * if the ledger has no writer. Warn if the end is uncertain. */
-enum bk_status open_ledger_measure_all(struct bk_session *s, int64_t ledger_id,
+enum bk_status open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id,
     struct open_ledger *size);
 
 #endif

@@ -4,34 +4,34 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
 
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
 
 #include <stdlib.h>
 #include <sysexits.h>
 
 static struct {
-	struct bk_rows_style style;
+	struct rows_style style;
 } opt;
 
-static const struct bk_rows_column columns[] = {
+static const struct rows_column columns[] = {
     {'l', "ledger", false, false},
     {'n', "owner", false, false},
 };
 
 /* Print the row of one ledger. Return exit status 1 if it has no owner. */
 static int
-put_owner(struct bk_session *s, struct bk_rows *o, int64_t id)
+put_owner(struct bk_runtime *s, struct rows *o, int64_t id)
 {
 	const char *owner;
 	enum bk_status status = ownership_find(s, id, &owner);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledger %lld", (long long)id));
-	bk_rows_int(o, 'l', id);
+		return (bk_runtime_fail(status, "ledger %lld", (long long)id));
+	rows_int(o, 'l', id);
 	if (owner != NULL)
-		bk_rows_text(o, 'n', owner);
-	bk_rows_emit(o);
+		rows_text(o, 'n', owner);
+	rows_emit(o);
 	return (owner != NULL ? EX_OK : EXIT_FAILURE);
 }
 
@@ -41,7 +41,7 @@ command_owner(int argc, char **argv)
 	static const char *const examples[] = {"bk-ledger owner 12",
 	    "bk-ledger owner -o '%n\\n' 12 13",
 	    "bk-ledger list --open -o '%l\\n' | xargs bk-ledger owner", NULL};
-	struct bk_opt opts[] = {BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS,
+	struct bk_opt opts[] = {ROWS_OPTS(opt.style), BK_COMMON_OPTS,
 	    BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "owner",
@@ -52,8 +52,8 @@ command_owner(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
-	struct bk_session *s;
-	struct bk_rows *o;
+	struct bk_runtime *s;
+	struct rows *o;
 
 	if (i == argc)
 		bk_usage("missing ledger id");
@@ -61,11 +61,10 @@ command_owner(int argc, char **argv)
 		if (bk_operand_require(argv[k]).is_name)
 			bk_usage("'%s' is not a ledger id", argv[k]);
 	s = require_cluster(NEED_STORE, argc - i, argv + i);
-	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
-	    &opt.style);
+	o = rows_open(columns, sizeof(columns) / sizeof(*columns), &opt.style);
 	for (k = i; k < argc; k++) {
 		code = put_owner(s, o, bk_operand_require(argv[k]).ledger_id);
 		status = code > status ? code : status;
 	}
-	return (bk_rows_close(o, status));
+	return (rows_close(o, status));
 }

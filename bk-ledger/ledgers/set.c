@@ -17,8 +17,8 @@
 #include "base/log.h"
 #include "client/name/age_clock.h"
 #include "client/name/named_log.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
 
 #include <string.h>
 #include <sysexits.h>
@@ -91,7 +91,7 @@ asks(void)
 
 /* Say how much of a log the new limits delete at once. */
 static int
-preview_log(struct bk_session *s, const struct bk_operand *t)
+preview_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct amount a = {0};
 	struct bk_chain c;
@@ -108,7 +108,7 @@ preview_log(struct bk_session *s, const struct bk_operand *t)
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot tell what the new limits will delete: %s",
-		    t->text, bk_session_status_text(s, status));
+		    t->text, bk_runtime_status_text(s, status));
 	else if (a.ledgers > 0)
 		bk_log(BK_LOG_WARNING, "%s: the new limits %s delete %s",
 		    t->text, opt.dry_run ? "would" : "will", amount_text(&a));
@@ -130,14 +130,14 @@ needs_preview(void)
 }
 
 static int
-update_log(struct bk_session *s, const struct bk_operand *t)
+update_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	enum bk_status status =
 	    bk_named_log_set(&s->client, t->text, &opt.changes);
 	struct bk_age_clock clock;
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", t->text));
+		return (bk_runtime_fail(status, "%s", t->text));
 	/* A jump of the clock is noticed only after a first reading. */
 	if (opt.settings.keep_time > 0)
 		(void)bk_age_clock_read(&s->tree, s->client.embedded,
@@ -181,7 +181,7 @@ command_set(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	memset(&opt.changes, -1, sizeof(opt.changes));
 	log_quorum_apply(opt.ensemble, opt.write, opt.ack, &opt.changes);

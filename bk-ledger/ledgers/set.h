@@ -2,8 +2,8 @@
 #ifndef LEDGER_SET_H
 #define LEDGER_SET_H
 
+#include "config/opt/opt.h"
 #include "meta/chain/chain.h"
-#include "tool/opt/opt.h"
 
 /* Rollover and retention limits. Sizes are in bytes, times in nanoseconds and
  * the count in ledgers. 0 means no limit, and -1 that the option was not

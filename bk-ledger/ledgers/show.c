@@ -13,9 +13,9 @@
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/ledgers/map.h"
 
-#include "tool/format/format.h"
-#include "tool/format/rows.h"
-#include "tool/opt/common.h"
+#include "bk-ledger/common/rows.h"
+#include "config/opt/common.h"
+#include "format/format.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -162,7 +162,7 @@ print_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
 		if (opt.terminal)
 			bk_local_time(m->ctime_ms, false, text);
 		else
-			bk_rows_time(m->ctime_ms, text);
+			rows_time(m->ctime_ms, text);
 		print_text("created", text);
 	}
 	print_number("format", m->format);
@@ -261,7 +261,7 @@ static void
 json_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
     const char *name)
 {
-	char text[BK_ROWS_TIME];
+	char text[ROWS_TIME];
 
 	(void)printf("{\"ledger\":%" PRId64 ",", id);
 	json_text("state", bk_ledger_state_name(m->state));
@@ -278,7 +278,7 @@ json_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
 	(void)printf(",\"password\":%s",
 	    m->has_password && m->password_len > 0 ? "true" : "false");
 	if (m->has_ctime) {
-		bk_rows_time(m->ctime_ms, text);
+		rows_time(m->ctime_ms, text);
 		(void)printf(",");
 		json_text("created", text);
 		(void)printf(",\"ts\":%" PRId64, m->ctime_ms);
@@ -291,7 +291,7 @@ json_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
 }
 
 static int
-show_ledger(struct bk_session *s, int64_t id)
+show_ledger(struct bk_runtime *s, int64_t id)
 {
 	struct bk_ledger_meta m;
 	enum bk_status status;
@@ -299,7 +299,7 @@ show_ledger(struct bk_session *s, int64_t id)
 	int32_t version;
 
 	if ((status = ledger_read(s, id, &m, &version)) != BK_OK)
-		return (bk_session_fail(status, "ledger %lld", (long long)id));
+		return (bk_runtime_fail(status, "ledger %lld", (long long)id));
 	name = ledger_chain_id(&m) < 0 ?
 	    NULL :
 	    ownership_chain_name(s, ledger_chain_id(&m));
@@ -312,7 +312,7 @@ show_ledger(struct bk_session *s, int64_t id)
 }
 
 static void
-print_named_log(struct bk_session *s, const char *name,
+print_named_log(struct bk_runtime *s, const char *name,
     const struct bk_chain *c, const struct bk_named_log_ledger *ledgers,
     size_t n)
 {
@@ -367,7 +367,7 @@ json_named_log(const char *name, const struct bk_chain *c,
 }
 
 static int
-show_named_log(struct bk_session *s, const char *name)
+show_named_log(struct bk_runtime *s, const char *name)
 {
 	struct bk_named_log_ledger *ledgers;
 	struct bk_chain chain;
@@ -376,7 +376,7 @@ show_named_log(struct bk_session *s, const char *name)
 
 	if ((status = named_log_chain(s, name, &chain)) != BK_OK ||
 	    (status = named_log_ledgers(s, name, &ledgers, &n)) != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	if (opt.json)
 		json_named_log(name, &chain, ledgers, n);
 	else
@@ -406,7 +406,7 @@ command_show(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (i == argc)
 		bk_usage("missing ledger id or log name");

@@ -21,8 +21,8 @@
 #include "base/log.h"
 #include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,7 +67,7 @@ parse_before(void)
 /* Select the ledgers that exceed the limits `keep`, or the log's own limits if
  * it is NULL. The last ledger is never selected. */
 static enum bk_status
-select_expired(struct bk_session *s, const char *name,
+select_expired(struct bk_runtime *s, const char *name,
     const struct bk_retention *keep, bool dry_run, struct plan *p)
 {
 	enum bk_status status = bk_named_log_find_expired(&s->client, name,
@@ -89,29 +89,29 @@ select_expired(struct bk_session *s, const char *name,
 /* List the ledgers of a named log, and select those before the ledger that
  * --before gives. Return an exit status. */
 static int
-select_before(struct bk_session *s, const char *name, struct plan *p)
+select_before(struct bk_runtime *s, const char *name, struct plan *p)
 {
 	enum bk_status status = named_log_ledgers(s, name, &p->ledgers, &p->n);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	if (opt.before == NULL)
 		return (EX_OK);
 	for (; p->drop < p->n; p->drop++)
 		if (p->ledgers[p->drop].ledger_id == opt.before_ledger)
 			return (EX_OK);
-	return (bk_session_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
+	return (bk_runtime_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
 }
 
 static void
-add_selected(struct amount *a, struct bk_session *s, const struct plan *p)
+add_selected(struct amount *a, struct bk_runtime *s, const struct plan *p)
 {
 	for (size_t i = 0; i < p->drop; i++)
 		amount_add(a, s, p->ledgers[i].ledger_id);
 }
 
 static enum bk_status
-drop_selected(struct bk_session *s, const char *name, const struct plan *p)
+drop_selected(struct bk_runtime *s, const char *name, const struct plan *p)
 {
 	struct amount a = {0};
 	enum bk_status status;
@@ -132,7 +132,7 @@ drop_selected(struct bk_session *s, const char *name, const struct plan *p)
  * has been ended. An ended log gets no further ledger, so a periodic job would
  * repeat the warning forever. */
 static void
-check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
+check_closed_ledger(struct bk_runtime *s, const char *name, int64_t id,
     int64_t length, bool is_old)
 {
 	bool is_large = opt.size >= 0 && length > opt.size;
@@ -157,7 +157,7 @@ check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
  * length in `keep`.
  */
 static const char *
-check_last_ledger(struct bk_session *s, const char *name, int64_t id,
+check_last_ledger(struct bk_runtime *s, const char *name, int64_t id,
     struct bk_retention *keep)
 {
 	const char *unmet = NULL;
@@ -194,7 +194,7 @@ check_last_ledger(struct bk_session *s, const char *name, int64_t id,
 /* Ask the log's writer to start a new ledger. A failure is ignored, because the
  * next truncation repeats the request. */
 static void
-request_rollover(struct bk_session *s, const char *name)
+request_rollover(struct bk_runtime *s, const char *name)
 {
 	struct bk_chain settings;
 
@@ -216,7 +216,7 @@ given_limits(void)
 /* Check that the options apply to the log. If the user will be asked, also add
  * the ledgers that they select to `selected`. */
 static int
-check_log(struct bk_session *s, const struct bk_operand *t)
+check_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct bk_retention keep = given_limits();
 	struct open_ledger last;
@@ -234,7 +234,7 @@ check_log(struct bk_session *s, const struct bk_operand *t)
 		}
 		status = select_expired(s, t->text, &keep, true, &p);
 		if (status != BK_OK)
-			code = bk_session_fail(status, "%s", t->text);
+			code = bk_runtime_fail(status, "%s", t->text);
 		add_selected(&selected, s, &p);
 	}
 	free(p.ledgers);
@@ -242,7 +242,7 @@ check_log(struct bk_session *s, const struct bk_operand *t)
 }
 
 static int
-truncate_ledgers(struct bk_session *s, const char *name, struct plan *p)
+truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 {
 	struct bk_retention keep = given_limits();
 	int64_t last = p->ledgers[p->n - 1].ledger_id;
@@ -252,7 +252,7 @@ truncate_ledgers(struct bk_session *s, const char *name, struct plan *p)
 	if (status == BK_OK && !opt.dry_run)
 		status = drop_selected(s, name, p);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
+		return (bk_runtime_fail(status, "%s", name));
 	for (size_t i = 0; i < p->drop; i++)
 		(void)printf("%lld\n", (long long)p->ledgers[i].ledger_id);
 	if (unmet == NULL)
@@ -269,7 +269,7 @@ truncate_ledgers(struct bk_session *s, const char *name, struct plan *p)
 }
 
 static int
-truncate_log(struct bk_session *s, const struct bk_operand *t)
+truncate_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct plan p = {0};
 	int code = select_before(s, t->text, &p);
@@ -282,7 +282,7 @@ truncate_log(struct bk_session *s, const struct bk_operand *t)
 
 /* Add the last ledger to `a` if it has expired. */
 static void
-add_last(struct amount *a, struct bk_session *s, const char *name,
+add_last(struct amount *a, struct bk_runtime *s, const char *name,
     const struct plan *p)
 {
 	int64_t id;
@@ -294,7 +294,7 @@ add_last(struct amount *a, struct bk_session *s, const char *name,
 }
 
 static enum bk_status
-expire_last(struct bk_session *s, const char *name, const struct plan *p,
+expire_last(struct bk_runtime *s, const char *name, const struct plan *p,
     bool dry_run)
 {
 	int64_t id;
@@ -312,7 +312,7 @@ expire_last(struct bk_session *s, const char *name, const struct plan *p,
 }
 
 int
-truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
+truncate_to_limits(struct bk_runtime *s, const char *name, bool dry_run)
 {
 	struct plan p = {0};
 	enum bk_status status = select_expired(s, name, NULL, dry_run, &p);
@@ -325,11 +325,11 @@ truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
 	if (status == BK_OK)
 		status = expire_last(s, name, &p, dry_run);
 	free(p.ledgers);
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
+	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "%s", name));
 }
 
 enum bk_status
-truncate_preview(struct bk_session *s, const char *name,
+truncate_preview(struct bk_runtime *s, const char *name,
     const struct bk_retention *limits, struct amount *a)
 {
 	struct plan p = {0};
@@ -376,7 +376,7 @@ command_truncate(int argc, char **argv)
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
 	bool asks = !opt.yes && !opt.dry_run;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (i == argc)
 		bk_usage("missing log name");

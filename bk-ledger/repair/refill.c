@@ -12,10 +12,10 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "env/log_ratelimit.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/store/node.h"
 #include "meta/underrep/underrep.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

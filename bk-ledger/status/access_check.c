@@ -6,8 +6,8 @@
 #include "bk-ledger/common/acl_walk.h"
 #include "bk-ledger/status/checks.h"
 
-#include "tool/connect/protection.h"
-#include "tool/opt/common.h"
+#include "config/opt/common.h"
+#include "connect/protection.h"
 
 #define WALK_TIMEOUT (2 * BK_SECOND)
 
@@ -31,7 +31,7 @@ check_node(void *arg, const struct acl_node *node, struct bk_buf *replacement)
 enum bk_status
 check_access(struct survey *v)
 {
-	struct bk_session *s = v->session;
+	struct bk_runtime *s = v->runtime;
 	struct access a = {0};
 	enum bk_status status;
 

@@ -96,7 +96,7 @@ report_denied(const struct survey *v, const struct bookie_item *b)
 {
 	health_problem(v->health, HEALTH_BOOKIES,
 	    "bookie %s runs, but this program has no access: %s", b->id,
-	    bk_rpc_refusal(v->session->env, b->id));
+	    bk_rpc_refusal(v->runtime->env, b->id));
 	health_fix(v->health, "man bk-trouble", "see KEYS AND ENCRYPTION");
 }
 
@@ -218,21 +218,21 @@ report_too_few(const struct survey *v)
 	health_problem(h, HEALTH_BOOKIES,
 	    "the cluster has %zu bookie(s), but the ensemble size of %s is %d",
 	    v->bookies.n, v->need.user, v->need.size);
-	if (!v->session->demand || v->need.log[0] == '\0')
+	if (!v->runtime->demand || v->need.log[0] == '\0')
 		health_fix(h, "systemctl start bk-bookied",
 		    "on another machine");
-	if (!v->session->demand && v->bookies.n == 0)
+	if (!v->runtime->demand && v->bookies.n == 0)
 		health_fix_ledger(h, "load <ledgers.dump", NULL,
 		    "instead, if the metadata was lost");
 	if (v->need.log[0] == '\0' || v->bookies.n == 0)
 		return;
 	/* Suggest settings that fit the existing bookies, keeping the log's
 	 * write and ack quorums as high as possible. */
-	if (named_log_chain(v->session, v->need.log, &log) == BK_OK) {
+	if (named_log_chain(v->runtime, v->need.log, &log) == BK_OK) {
 		p.write_quorum = MIN(log.write_quorum, p.ensemble_size);
 		p.ack_quorum = MIN(log.ack_quorum, p.ensemble_size);
 	}
-	bk_session_quorum(v->session, &p);
+	bk_runtime_quorum(v->runtime, &p);
 	(void)snprintf(words, sizeof(words), "set -E %d -W %d -A %d",
 	    p.ensemble_size, p.write_quorum, p.ack_quorum);
 	health_fix_ledger(h, words, v->need.log, "may keep fewer copies");
@@ -362,13 +362,13 @@ query_collections(const struct survey *v)
 {
 	const struct bookie_list *l = &v->bookies;
 	struct collection_query *queries = calloc(l->n + 1, sizeof(*queries));
-	struct bk_env *env = v->session->env;
+	struct bk_env *env = v->runtime->env;
 	int64_t outer;
 
 	if (queries == NULL)
 		return (NULL);
 	for (size_t i = 0; i < l->n; i++)
-		queries[i] = (struct collection_query){&v->session->tree,
+		queries[i] = (struct collection_query){&v->runtime->tree,
 		    &l->item[i], BK_ETIMEOUT, ""};
 	outer = bk_fiber_limit(env, COLLECTION_TIMEOUT);
 	/* A query that does not finish keeps an error as its status. */

@@ -8,7 +8,7 @@
 #include "bk-ledger/status/checks.h"
 
 #include "bk-ledger/common/reply_fields.h"
-#include "tool/keys/trust_config.h"
+#include "config/keys/trust_config.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -15,7 +15,7 @@
 /* The cluster state and the report, which all checks of "bk-ledger status"
  * share. */
 struct survey {
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	struct health *health;
 	struct bookie_list bookies;
 	int64_t *ledgers; /* All ledger ids, in ascending order. */

@@ -3,8 +3,8 @@
 
 #include "base/array.h"
 #include "base/log.h"
-#include "tool/format/format.h"
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
+#include "format/format.h"
 
 #include <ctype.h>
 #include <inttypes.h>

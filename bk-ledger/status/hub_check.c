@@ -4,14 +4,14 @@
 
 #include "base/clock.h"
 #include "client/hub/hub.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "connect/activate.h"
 #include "env/fiber.h"
+#include "format/format.h"
 #include "loop/core/addr.h"
 #include "loop/core/lookup.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/connect/activate.h"
-#include "tool/format/format.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -96,7 +96,7 @@ report_silent(const struct survey *v, const struct probe *p)
 
 	health_problem(v->health, HEALTH_HUBS, "hub %s on %s does not respond",
 	    p->address, p->hub.host);
-	if (!v->session->demand || p->hub.pid <= 0) {
+	if (!v->runtime->demand || p->hub.pid <= 0) {
 		health_fix(v->health, "systemctl restart hub-relay",
 		    "on its machine");
 		return;
@@ -131,7 +131,7 @@ probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
     size_t *up, struct oldest_job *oldest)
 {
 	struct probe *probes = calloc(n + 1, sizeof(*probes));
-	struct probes ps = {v->session->loop, probes};
+	struct probes ps = {v->runtime->loop, probes};
 	int64_t deadline;
 	bool started = true;
 
@@ -141,12 +141,12 @@ probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
 		probes[i].hub = *bk_hub_list_at(list, i);
 		probes[i].oldest = oldest;
 	}
-	(void)bk_fiber_each(v->session->env, n, n, resolve_hub, &ps);
+	(void)bk_fiber_each(v->runtime->env, n, n, resolve_hub, &ps);
 	deadline = bk_clock_now() + PROBE_TIMEOUT;
 	for (size_t i = 0; started && i < n; i++)
-		started = start_probe(v->session->loop, &probes[i]);
+		started = start_probe(v->runtime->loop, &probes[i]);
 	for (size_t i = 0; started && i < n; i++)
-		if (bk_event_wait(v->session->env, &probes[i].answered,
+		if (bk_event_wait(v->runtime->env, &probes[i].answered,
 			deadline - bk_clock_now()) == BK_OK)
 			(*up)++;
 		/* Report a hub that did not respond only if it is still
@@ -164,7 +164,7 @@ probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
 static enum bk_status
 report_no_hub(const struct survey *v)
 {
-	struct bk_session *s = v->session;
+	struct bk_runtime *s = v->runtime;
 	struct bk_region region;
 	enum bk_status status = bk_region_open(&s->tree, NULL, &region);
 
@@ -201,14 +201,14 @@ report_job(const struct survey *v, const struct oldest_job *job)
 enum bk_status
 check_hubs(struct survey *v)
 {
-	int64_t outer = bk_fiber_limit(v->session->env, 10 * BK_SECOND);
+	int64_t outer = bk_fiber_limit(v->runtime->env, 10 * BK_SECOND);
 	struct bk_hub_list *list;
-	enum bk_status status = bk_hub_list_open(&v->session->tree, &list);
+	enum bk_status status = bk_hub_list_open(&v->runtime->tree, &list);
 	size_t n = 0, up = 0;
 	struct oldest_job oldest = {0};
 
 	if (status == BK_OK)
-		bk_activate_idle_hub(&v->session->tree, bk_common.cluster,
+		bk_activate_idle_hub(&v->runtime->tree, bk_common.cluster,
 		    list);
 	bk_fiber_unlimit(outer);
 	if (status == BK_OK) {

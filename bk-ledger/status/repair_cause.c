@@ -17,7 +17,7 @@ query_space(void *arg, size_t i)
 
 	if (b->responded)
 		k->spaces[i] =
-		    repair_space_query(&k->survey->session->client, b->id);
+		    repair_space_query(&k->survey->runtime->client, b->id);
 	return (BK_OK);
 }
 
@@ -32,9 +32,9 @@ repair_causes_init(struct repair_causes *k, const struct survey *v)
 		return (-1);
 	for (size_t i = 0; i < n; i++)
 		k->spaces[i] = (struct repair_space){INT64_MAX, INT64_MAX};
-	bk_client_defaults(&v->session->client);
+	bk_client_defaults(&v->runtime->client);
 	/* The space of a bookie that is not asked stays unknown. */
-	(void)bk_fiber_each(v->session->env, n, n + 1, query_space, k);
+	(void)bk_fiber_each(v->runtime->env, n, n + 1, query_space, k);
 	return (0);
 }
 
@@ -93,7 +93,7 @@ fragment_cause(const struct repair_causes *k, int64_t ledger_id,
 		return (CAUSE_MISSED);
 	if (space < 0)
 		return (full > 0 ? CAUSE_NO_SPACE : CAUSE_NO_SPARE);
-	if (space <= repair_space_needed(&k->survey->session->client, ledger_id,
+	if (space <= repair_space_needed(&k->survey->runtime->client, ledger_id,
 			 found, f))
 		return (CAUSE_NO_SPACE);
 	return (down > 0 ? CAUSE_DOWN : CAUSE_MISSED);

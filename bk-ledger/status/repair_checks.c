@@ -15,8 +15,8 @@
 #include "bk-ledger/status/repair_cause.h"
 
 #include "base/clock.h"
+#include "bk-ledger/common/rows.h"
 #include "env/fiber.h"
-#include "tool/format/rows.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -76,7 +76,7 @@ check_ledger(void *arg, size_t i)
 	struct checking *k = arg;
 	size_t at = k->survey->nledgers - 1 - i;
 	struct check_result *c;
-	enum bk_status status = replica_check_run(&k->survey->session->client,
+	enum bk_status status = replica_check_run(&k->survey->runtime->client,
 	    k->survey->ledgers[at], &options, &c);
 
 	if (status == BK_OK)
@@ -98,7 +98,7 @@ check_all(void *arg)
 {
 	struct checking *k = arg;
 
-	(void)bk_fiber_each(k->survey->session->env, k->survey->nledgers, SLOTS,
+	(void)bk_fiber_each(k->survey->runtime->env, k->survey->nledgers, SLOTS,
 	    check_ledger, k);
 	bk_event_signal(&k->progress);
 }
@@ -109,7 +109,7 @@ static void
 check_ledgers(const struct survey *v, enum verdict *verdicts,
     struct repair_causes *causes)
 {
-	struct bk_env *env = v->session->env;
+	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
 	struct checking k = {.survey = v,
 	    .causes = causes,
@@ -131,7 +131,7 @@ add_marks(const struct survey *v, enum verdict *verdicts)
 {
 	int64_t *ids;
 	size_t n;
-	enum bk_status status = repair_state_list_marked(v->session, &ids, &n);
+	enum bk_status status = repair_state_list_marked(v->runtime, &ids, &n);
 
 	for (size_t i = 0; i < n && v->nledgers > 0; i++) {
 		const int64_t *found = bsearch(&ids[i], v->ledgers, v->nledgers,
@@ -207,9 +207,9 @@ check_repair(struct survey *v)
 {
 	struct health *h = v->health;
 	struct repair_state r;
-	enum bk_status status = repair_state_read(v->session, 0, &r);
+	enum bk_status status = repair_state_read(v->runtime, 0, &r);
 	bool runs = r.auditor[0] != '\0';
-	char until[BK_ROWS_TIME] = "";
+	char until[ROWS_TIME] = "";
 
 	if (status != BK_OK)
 		return (status);
@@ -228,16 +228,16 @@ check_repair(struct survey *v)
 		    "suspended; no repair service");
 	else
 		health_summary(h, HEALTH_REPAIR, "no repair service%s",
-		    v->session->local ? "; one machine needs none" : "");
+		    v->runtime->local ? "; one machine needs none" : "");
 	if (r.off) {
 		if (r.until_ms > 0)
-			bk_rows_time(r.until_ms, until);
+			rows_time(r.until_ms, until);
 		health_problem(h, HEALTH_REPAIR,
 		    "automatic repair is suspended%s%s",
 		    r.until_ms > 0 ? " until " : "", until);
 		health_fix_ledger(h, "replicate --on", NULL, "");
 	}
-	if (!runs && !v->session->local) {
+	if (!runs && !v->runtime->local) {
 		health_problem(h, HEALTH_REPAIR,
 		    "nothing restores the replicas of a lost bookie");
 		health_fix(h, "systemctl restart bk-replicate",

@@ -102,7 +102,7 @@ static enum bk_status
 check_record(void *arg, size_t i)
 {
 	struct scan *scan = arg;
-	struct bk_session *s = scan->v->session;
+	struct bk_runtime *s = scan->v->runtime;
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 	struct bk_node record;
@@ -126,11 +126,11 @@ check_shippers(struct survey *v)
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 
-	bk_tree_path(&v->session->tree, path, BK_WAITERS);
+	bk_tree_path(&v->runtime->tree, path, BK_WAITERS);
 	status =
-	    bk_node_children(v->session->meta, path, BK_NO_WATCH, &scan.list);
+	    bk_node_children(v->runtime->meta, path, BK_NO_WATCH, &scan.list);
 	if (status == BK_OK)
-		status = bk_fiber_each(v->session->env, scan.list.nchildren,
+		status = bk_fiber_each(v->runtime->env, scan.list.nchildren,
 		    WIDTH, check_record, &scan);
 	bk_node_fini(&scan.list);
 	if (bk_buf_len(&scan.reported) > 0)

@@ -9,8 +9,8 @@
 #include "bk-ledger/status/checks.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
 #include "meta/store/node.h"
-#include "tool/opt/common.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -85,7 +85,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 static enum bk_status
 read_cluster(struct survey *v)
 {
-	struct bk_session *s = v->session;
+	struct bk_runtime *s = v->runtime;
 	enum bk_status status = bookie_list_read_all(s, &v->bookies);
 
 	if (status == BK_OK)
@@ -102,7 +102,7 @@ read_cluster(struct survey *v)
 static enum bk_status
 check_store(struct survey *v)
 {
-	struct bk_session *s = v->session;
+	struct bk_runtime *s = v->runtime;
 
 	return (bk_node_exists(s->meta, s->tree.root, BK_NO_WATCH, NULL));
 }
@@ -117,7 +117,7 @@ check_cluster(struct survey *v)
 	    check_zookeeper, check_own_certificate, read_cluster, check_bookies,
 	    check_disk, check_replicas, check_repair, check_hubs,
 	    check_shippers, check_collection, check_store};
-	struct bk_session *s = v->session;
+	struct bk_runtime *s = v->runtime;
 	enum bk_status status = BK_OK;
 
 	s->tree.retry_timeout = RETRY_TIMEOUT;
@@ -146,7 +146,7 @@ check_cluster(struct survey *v)
 static void
 check_all(struct health *h)
 {
-	const struct bk_session_config config = {.cluster = bk_common.cluster,
+	const struct bk_runtime_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
 	    .need_any = true};
@@ -156,7 +156,7 @@ check_all(struct health *h)
 
 	if (bk_common.verbose == 0)
 		bk_log_to(keep_reason, reason);
-	status = bk_session_open(&config, &v.session);
+	status = bk_runtime_open(&config, &v.runtime);
 	bk_log_to(NULL, NULL);
 	if (status == BK_ENONODE && bk_common.cluster == NULL) {
 		health_summary(h, HEALTH_METADATA,
@@ -176,7 +176,7 @@ check_all(struct health *h)
 	} else if ((status = check_cluster(&v)) != BK_OK) {
 		report_store(h, status, "");
 	}
-	bk_session_close(v.session);
+	bk_runtime_close(v.runtime);
 	bookie_list_fini(&v.bookies);
 	free(v.ledgers);
 }

@@ -5,9 +5,9 @@
  */
 #include "bk-ledger/status/checks.h"
 
+#include "config/opt/common.h"
 #include "env/fiber.h"
 #include "meta/zk/zk_hosts.h"
-#include "tool/opt/common.h"
 
 #define POLL (5 * BK_MS)
 
@@ -51,7 +51,7 @@ report_server(void *health, const char *why)
 static enum bk_status
 check_servers(struct survey *v, struct bk_zk_hosts *hosts)
 {
-	struct bk_env *env = v->session->env;
+	struct bk_env *env = v->runtime->env;
 	enum bk_status status = wait_for(env, hosts, false);
 
 	if (status != BK_OK)
@@ -77,11 +77,11 @@ check_zookeeper(struct survey *v)
 	struct bk_cluster_uri uri;
 	const char *why;
 
-	if (v->session->local)
+	if (v->runtime->local)
 		return (BK_OK);
 	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) == -1)
 		return (BK_ENOMEM);
-	hosts = bk_zk_hosts_new(v->session->loop, uri.hosts, ignore, NULL);
+	hosts = bk_zk_hosts_new(v->runtime->loop, uri.hosts, ignore, NULL);
 	if (hosts != NULL)
 		status = check_servers(v, hosts);
 	bk_zk_hosts_free(hosts);

@@ -13,11 +13,11 @@
 
 #include "base/log.h"
 #include "base/secret.h"
+#include "bk-ledger/transfer/export_format.h"
 #include "client/core/lost.h"
-#include "tool/format/export.h"
-#include "tool/opt/common.h"
-#include "tool/report/progress.h"
-#include "tool/stream/async_stdout.h"
+#include "config/opt/common.h"
+#include "tool/async_stdout.h"
+#include "tool/progress.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -31,10 +31,10 @@
 
 struct export
 {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	const char *name;
 	struct bk_async_stdout *out;
-	struct bk_export_encoder encoder;
+	struct export_encoder encoder;
 	struct bk_progress_state progress;
 	struct bk_reader *reader;
 	/* Occurs when a read ends, and when the output drains or fails. */
@@ -87,7 +87,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 
 	x->progress.n++;
 	x->progress.bytes += e->payload.len;
-	if (bk_export_put_entry(&x->encoder, e->entry_id, e->time_ms,
+	if (export_put_entry(&x->encoder, e->entry_id, e->time_ms,
 		e->payload) != 0) {
 		x->status = errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM;
 		bk_event_signal(&x->changed);
@@ -159,7 +159,7 @@ put_ledger(struct export *x, const struct log_part *p)
 		m.last_entry = p->entries - 1;
 		m.length = p->length;
 		x->has_password |= m.password_len > 0;
-		if (bk_export_put_ledger(&x->encoder, p->ledger.position, id,
+		if (export_put_ledger(&x->encoder, p->ledger.position, id,
 			&m) == 0 &&
 		    (status = await_progress(x)) == BK_OK)
 			status = put_entries(x, id, &m);
@@ -188,8 +188,8 @@ report(const struct export *x, const struct log_part *p, enum bk_status status)
 		return (EX_TEMPFAIL);
 	}
 	if (p == NULL)
-		return (bk_session_fail(status, "%s", x->name));
-	return (bk_session_fail(status,
+		return (bk_runtime_fail(status, "%s", x->name));
+	return (bk_runtime_fail(status,
 	    "%s: the export is incomplete: ledger %" PRId64, x->name,
 	    p->ledger.ledger_id));
 }
@@ -237,7 +237,7 @@ put_log(struct export *x, const struct log_contents *c)
 	enum bk_status status;
 	char file[PATH_MAX];
 
-	if (bk_export_put_log(&x->encoder, &settings,
+	if (export_put_log(&x->encoder, &settings,
 		(int64_t)x->progress.total) != 0)
 		return (report(x, NULL, BK_ENOMEM));
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)
@@ -245,7 +245,7 @@ put_log(struct export *x, const struct log_contents *c)
 			return (report(x, p, status));
 	if (x->has_password && realpath("/dev/stdout", file) != NULL)
 		(void)bk_secret_check(file, false);
-	if (bk_export_put_end(&x->encoder) != 0)
+	if (export_put_end(&x->encoder) != 0)
 		return (report(x, NULL, BK_ENOMEM));
 	if ((x->output_error = bk_async_stdout_finish(x->out)) != 0)
 		return (report(x, NULL, BK_ESYS));
@@ -270,12 +270,12 @@ export_contents(struct export *x, struct log_contents *c)
 		return (code);
 	if ((x->out = bk_async_stdout_new(x->s->loop, STDOUT_FILENO,
 		 OUTPUT_HIGH, &events, x)) == NULL)
-		return (bk_session_fail(BK_ESYS, "standard output"));
+		return (bk_runtime_fail(BK_ESYS, "standard output"));
 	x->encoder.out = bk_async_stdout_buf(x->out);
 	progress = bk_progress_new(x->s->loop, &work);
 	code = put_log(x, c);
 	bk_progress_free(progress);
-	bk_export_encoder_fini(&x->encoder);
+	export_encoder_fini(&x->encoder);
 	bk_async_stdout_free(x->out);
 	return (code);
 }
@@ -308,7 +308,7 @@ command_export(int argc, char **argv)
 	x.s = require_cluster(NEED_ANY_BOOKIE, 1, argv + i);
 	status = contents_read(x.s, x.name, &c);
 	code = status == BK_OK ? export_contents(&x, &c) :
-				 bk_session_fail(status, "%s", x.name);
+				 bk_runtime_fail(status, "%s", x.name);
 	free(c.parts);
 	return (code);
 }

@@ -20,8 +20,8 @@
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "client/name/named_log_params.h"
+#include "config/opt/common.h"
 #include "crypto/encrypt.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -37,7 +37,7 @@ static struct {
 } opt = {.settings = SETTINGS_NOT_GIVEN};
 
 struct import {
-	struct bk_session *s;
+	struct bk_runtime *s;
 	struct input in;
 	struct bk_chain settings;
 	struct staging staging;
@@ -209,11 +209,11 @@ close_ledger(struct import *im, int64_t last_entry, int64_t length)
 static enum bk_status
 import_ledger(struct import *im)
 {
-	const struct bk_export_decoder *d = &im->in.d;
+	const struct export_decoder *d = &im->in.d;
 	int64_t last_entry = d->meta.last_entry, length = d->meta.length;
 	enum bk_status status = create_ledger(im);
 
-	while (status == BK_OK && input_next(&im->in) == BK_EXPORT_RUN) {
+	while (status == BK_OK && input_next(&im->in) == EXPORT_RUN) {
 		bk_writer_set_time(im->writer, d->time_ms);
 		if ((status = fill_gap(im, d->first_entry)) == BK_OK)
 			status = add_entries(im, d->payloads, d->npayloads);
@@ -229,7 +229,7 @@ import_ledger(struct import *im)
 static int
 report(const struct import *im, enum bk_status status)
 {
-	const char *why = bk_session_status_text(im->s, status);
+	const char *why = bk_runtime_status_text(im->s, status);
 
 	if (status == BK_EVERSION || status == BK_ENOLEDGER) {
 		why =
@@ -269,7 +269,7 @@ import_log(struct import *im)
 	if (status != BK_OK)
 		return (report(im, status));
 	(void)input_next(&im->in);
-	while (status == BK_OK && im->in.item == BK_EXPORT_LEDGER)
+	while (status == BK_OK && im->in.item == EXPORT_LEDGER)
 		status = import_ledger(im);
 	bk_writer_free(im->previous);
 	if (status == BK_OK && im->in.code == EX_OK &&
@@ -290,7 +290,7 @@ import_log(struct import *im)
 static bool
 is_copy(struct import *im, int64_t id)
 {
-	const struct bk_export_decoder *d = &im->in.d;
+	const struct export_decoder *d = &im->in.d;
 	struct bk_ledger_meta m;
 	bool same = ledger_read(im->s, id, &m, NULL) == BK_OK &&
 	    bk_ledger_meta_number(&m, IMPORT_KEY) == d->ledger_id &&
@@ -307,15 +307,15 @@ is_copy(struct import *im, int64_t id)
 static int
 compare_existing(struct import *im, const int64_t *ids, size_t n)
 {
-	enum bk_export_item item;
+	enum export_item item;
 	size_t i = 0;
 
-	while ((item = input_next(&im->in)) == BK_EXPORT_RUN ||
-	    (item == BK_EXPORT_LEDGER && i < n && is_copy(im, ids[i])))
-		i += item == BK_EXPORT_LEDGER;
-	if (item == BK_EXPORT_INVALID)
+	while ((item = input_next(&im->in)) == EXPORT_RUN ||
+	    (item == EXPORT_LEDGER && i < n && is_copy(im, ids[i])))
+		i += item == EXPORT_LEDGER;
+	if (item == EXPORT_INVALID)
 		return (im->in.code);
-	if (item == BK_EXPORT_END && (i > 0 || n == 0)) {
+	if (item == EXPORT_END && (i > 0 || n == 0)) {
 		bk_log(BK_LOG_WARNING,
 		    "%s: this export has already been imported; nothing was "
 		    "changed",
@@ -331,7 +331,7 @@ compare_existing(struct import *im, const int64_t *ids, size_t n)
 static int
 verify_input(struct input *in)
 {
-	while (input_next(in) < BK_EXPORT_END)
+	while (input_next(in) < EXPORT_END)
 		continue;
 	return (in->code);
 }
@@ -344,7 +344,7 @@ run(struct import *im)
 	size_t n;
 	int code;
 
-	if (input_next(&im->in) != BK_EXPORT_LOG)
+	if (input_next(&im->in) != EXPORT_LOG)
 		return (im->in.code);
 	im->settings = named_log_settings(&im->in.d.chain);
 	log_settings_apply(&opt.settings, &im->settings);
@@ -359,7 +359,7 @@ run(struct import *im)
 	if (!opt.dry_run && (status = staging_abandon(&im->staging)) != BK_OK)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot delete the ledgers of an interrupted import: %s",
-		    im->staging.name, bk_session_status_text(im->s, status));
+		    im->staging.name, bk_runtime_status_text(im->s, status));
 	code = compare_existing(im, ids, n);
 	free(ids);
 	return (code);
@@ -377,7 +377,7 @@ import(char *name)
 	if (!opt.dry_run)
 		rights_for_operands(im.s, BK_INTENT_MANAGE, &name, 1);
 	if ((loop = im.s != NULL ? im.s->loop : bk_loop_new()) == NULL)
-		return (bk_session_fail(BK_ESYS, "%s", name));
+		return (bk_runtime_fail(BK_ESYS, "%s", name));
 	im.staging.tree = im.s != NULL ? &im.s->tree : NULL;
 	input_init(&im.in, loop, name,
 	    opt.dry_run ? "entries checked" : "entries imported");

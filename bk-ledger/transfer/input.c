@@ -75,26 +75,26 @@ fill(struct input *in)
 
 /* Report why the input ends with the item `item`, and return the exit status. */
 static int
-check_end(struct input *in, enum bk_export_item item)
+check_end(struct input *in, enum export_item item)
 {
-	struct bk_export_decoder *d = &in->d;
+	struct export_decoder *d = &in->d;
 
-	if (item == BK_EXPORT_END && bk_export_unread(d) == 0 && !fill(in))
+	if (item == EXPORT_END && export_unread(d) == 0 && !fill(in))
 		return (in->code);
-	if (item == BK_EXPORT_NEWER) {
+	if (item == EXPORT_NEWER) {
 		bk_log(BK_LOG_ERROR,
 		    "standard input: the export has a newer format; upgrade "
 		    "bk-ledger");
 		return (EX_CONFIG);
 	}
-	if (item == BK_EXPORT_NO_MEMORY) {
+	if (item == EXPORT_NO_MEMORY) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		return (EX_OSERR);
 	}
-	if (item == BK_EXPORT_END)
+	if (item == EXPORT_END)
 		bk_log(BK_LOG_ERROR,
 		    "standard input: other data follows the end of the export");
-	else if (item == BK_EXPORT_MORE)
+	else if (item == EXPORT_MORE)
 		bk_log(BK_LOG_ERROR,
 		    "standard input: the export is truncated after %" PRId64
 		    " bytes",
@@ -106,20 +106,19 @@ check_end(struct input *in, enum bk_export_item item)
 	return (EX_DATAERR);
 }
 
-enum bk_export_item
+enum export_item
 input_next(struct input *in)
 {
-	enum bk_export_item item;
+	enum export_item item;
 
-	while ((item = bk_export_decode(&in->d)) == BK_EXPORT_MORE && fill(in))
+	while ((item = export_decode(&in->d)) == EXPORT_MORE && fill(in))
 		continue;
-	if (in->code == EX_OK &&
-	    (item == BK_EXPORT_MORE || item >= BK_EXPORT_END))
+	if (in->code == EX_OK && (item == EXPORT_MORE || item >= EXPORT_END))
 		in->code = check_end(in, item);
-	if (item == BK_EXPORT_RUN)
+	if (item == EXPORT_RUN)
 		in->state.n += in->d.npayloads;
 	in->state.total = (uint64_t)in->d.entries;
-	return (in->item = in->code == EX_OK ? item : BK_EXPORT_INVALID);
+	return (in->item = in->code == EX_OK ? item : EXPORT_INVALID);
 }
 
 void
@@ -127,5 +126,5 @@ input_fini(struct input *in)
 {
 	bk_progress_free(in->progress);
 	bk_fd_free(in->watch);
-	bk_export_decoder_fini(&in->d);
+	export_decoder_fini(&in->d);
 }

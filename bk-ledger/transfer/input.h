@@ -5,15 +5,15 @@
 #ifndef LEDGER_INPUT_H
 #define LEDGER_INPUT_H
 
+#include "bk-ledger/transfer/export_format.h"
 #include "env/fiber.h"
 #include "loop/core/loop.h"
-#include "tool/format/export.h"
-#include "tool/report/progress.h"
+#include "tool/progress.h"
 
 struct input {
-	struct bk_export_decoder d;
-	enum bk_export_item item; /* The current item. */
-	int code;                 /* The exit status of an error, or EX_OK. */
+	struct export_decoder d;
+	enum export_item item; /* The current item. */
+	int code;              /* The exit status of an error, or EX_OK. */
 
 	/* The remaining members are private. */
 	struct bk_loop *loop;
@@ -27,8 +27,8 @@ struct input {
 void input_init(struct input *in, struct bk_loop *loop, const char *name,
     const char *what);
 /* Block until the next item has been read, and return it. Report any error,
- * including a truncated file, and return BK_EXPORT_INVALID. */
-enum bk_export_item input_next(struct input *in);
+ * including a truncated file, and return EXPORT_INVALID. */
+enum export_item input_next(struct input *in);
 void input_fini(struct input *in);
 
 #endif

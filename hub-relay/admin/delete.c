@@ -2,9 +2,9 @@
 #include "hub-relay/admin/delete.h"
 
 #include "base/log.h"
+#include "config/opt/confirm.h"
+#include "format/format.h"
 #include "hub-relay/admin/list_impl.h"
-#include "tool/format/format.h"
-#include "tool/opt/confirm.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -9,11 +9,11 @@
 #include "hub-relay/admin/list_impl.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
+#include "connect/runtime.h"
+#include "format/bar.h"
+#include "format/format.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/connect/session.h"
-#include "tool/format/format.h"
-#include "tool/opt/common.h"
-#include "tool/report/bar.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -124,7 +124,7 @@ read_owner(void *arg, size_t i)
 }
 
 static enum bk_status
-read_owners(struct bk_session *s, struct owners *all)
+read_owners(struct bk_runtime *s, struct owners *all)
 {
 	struct bk_region region;
 	enum bk_status status = bk_region_open(&s->tree, NULL, &region);
@@ -168,12 +168,12 @@ put_hubs(const struct options *o, const struct bk_hub_list *hubs,
 static int
 list_hubs(const struct options *o)
 {
-	struct bk_session_config config = {.cluster = bk_common.cluster,
+	struct bk_runtime_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
 	struct owners owners = {0};
 	struct bk_hub_list *hubs;
-	struct bk_session *s;
-	enum bk_status status = bk_session_open(&config, &s);
+	struct bk_runtime *s;
+	enum bk_status status = bk_runtime_open(&config, &s);
 
 	if (status == BK_ENONODE)
 		/* The cluster does not exist yet, so the list is empty. */
@@ -185,11 +185,11 @@ list_hubs(const struct options *o)
 	if (status == BK_OK)
 		put_hubs(o, hubs, &owners);
 	bk_hub_list_free(hubs);
-	bk_session_close(s);
+	bk_runtime_close(s);
 	free(owners.of);
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "cannot read the list of hubs"));
+		bk_runtime_fail(status, "cannot read the list of hubs"));
 }
 
 /* Functions that query hubs. */
@@ -262,7 +262,7 @@ list_pages(const struct options *o, struct query *a, enum bk_hub_query query,
 	}
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "cannot list %s", o->list));
+		bk_runtime_fail(status, "cannot list %s", o->list));
 }
 
 static void
@@ -378,7 +378,7 @@ list_topic_state(struct query *a, const char *topic, bool with_first,
 	if (status == BK_OK)
 		status =
 		    bk_hub_topic_state_decode(bk_buf_content(&a->result), t);
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", topic));
+	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "%s", topic));
 }
 
 static int

@@ -2,9 +2,9 @@
 #ifndef HUB_LIST_IMPL_H
 #define HUB_LIST_IMPL_H
 
+#include "connect/hubs.h"
 #include "env/fiber.h"
 #include "hub-relay/admin/list.h"
-#include "tool/connect/hubs.h"
 
 #define SUBSCRIPTIONS_HEADER \
 	"topic\tsubscriber\tlag\toldest pending\tconnected\tkind\tshared"

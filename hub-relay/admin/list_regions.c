@@ -7,10 +7,10 @@
  */
 #include "hub-relay/admin/list_impl.h"
 
+#include "connect/runtime.h"
+#include "format/format.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
-#include "tool/connect/session.h"
-#include "tool/format/format.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -169,7 +169,7 @@ query_hubs(const struct options *o, struct query *a,
 
 	if (status != BK_OK)
 		return (
-		    bk_session_fail(status, "cannot read the list of hubs"));
+		    bk_runtime_fail(status, "cannot read the list of hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
 	/* Allocate one report per hub. owners.hubs lists one address per line,
 	 * and a line has at least two bytes. Half of its length is therefore an
@@ -182,7 +182,7 @@ query_hubs(const struct options *o, struct query *a,
 	free(hubs);
 	return (status == BK_OK ?
 		EX_OK :
-		bk_session_fail(status, "cannot list %s", o->list));
+		bk_runtime_fail(status, "cannot list %s", o->list));
 }
 
 static void

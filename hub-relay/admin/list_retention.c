@@ -1,8 +1,8 @@
 /* list_retention.c - prints a topic's retention policy. */
 #include "hub-relay/admin/list_impl.h"
 
-#include "tool/format/format.h"
-#include "tool/format/retention_rule.h"
+#include "format/format.h"
+#include "format/retention_rule.h"
 
 #include <inttypes.h>
 #include <sysexits.h>

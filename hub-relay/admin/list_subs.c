@@ -2,7 +2,7 @@
 #include "hub-relay/admin/list_impl.h"
 
 #include "base/clock.h"
-#include "tool/format/format.h"
+#include "format/format.h"
 
 #include <inttypes.h>
 

@@ -9,11 +9,11 @@
 #include "hub-relay/admin/wipe.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
+#include "config/opt/confirm.h"
+#include "connect/rights.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/store/node.h"
-#include "tool/connect/rights.h"
-#include "tool/opt/common.h"
-#include "tool/opt/confirm.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,7 +22,7 @@
 /* Return EX_OK if no hub is registered. If a hub is registered or the check
  * fails, log an error and return the exit status. */
 static int
-check_no_hubs(struct bk_session *s)
+check_no_hubs(struct bk_runtime *s)
 {
 	struct bk_hub_list *hubs;
 	enum bk_status listed = bk_hub_list_open(&s->tree, &hubs);
@@ -31,7 +31,7 @@ check_no_hubs(struct bk_session *s)
 
 	if (listed != BK_OK) {
 		status =
-		    bk_session_fail(listed, "cannot read the list of hubs");
+		    bk_runtime_fail(listed, "cannot read the list of hubs");
 	} else if ((h = bk_hub_list_at(hubs, 0)) != NULL) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot wipe the region while a hub is running; stop "
@@ -44,7 +44,7 @@ check_no_hubs(struct bk_session *s)
 }
 
 static enum bk_status
-remove_node(struct bk_session *s, const char *path)
+remove_node(struct bk_runtime *s, const char *path)
 {
 	enum bk_status status = bk_node_remove(s->meta, path, BK_ANY_VERSION);
 
@@ -52,7 +52,7 @@ remove_node(struct bk_session *s, const char *path)
 }
 
 static size_t
-count_ledgers(struct bk_session *s, const struct bk_region *region)
+count_ledgers(struct bk_runtime *s, const struct bk_region *region)
 {
 	struct bk_shard shard;
 	size_t n = 0;
@@ -69,7 +69,7 @@ count_ledgers(struct bk_session *s, const struct bk_region *region)
 /* Delete a shard's ledgers and then its metadata node. The node goes last
  * because it holds the only list of the ledgers. */
 static enum bk_status
-remove_shard(struct bk_session *s, uint32_t number)
+remove_shard(struct bk_runtime *s, uint32_t number)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_shard shard;
@@ -89,24 +89,24 @@ remove_shard(struct bk_session *s, uint32_t number)
 }
 
 static int
-remove_region(struct bk_session *s, const struct bk_region *region)
+remove_region(struct bk_runtime *s, const struct bk_region *region)
 {
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 
 	for (uint32_t i = 0; i < region->nshards; i++)
 		if ((status = remove_shard(s, i)) != BK_OK)
-			return (bk_session_fail(status,
+			return (bk_runtime_fail(status,
 			    "cannot delete shard %" PRIu32, i));
 	(void)bk_region_path(&s->tree, path);
 	if ((status = remove_node(s, path)) != BK_OK)
-		return (bk_session_fail(status, "cannot delete region %s",
+		return (bk_runtime_fail(status, "cannot delete region %s",
 		    region->name));
 	return (EX_OK);
 }
 
 static int
-wipe_region(struct bk_session *s, const struct options *o)
+wipe_region(struct bk_runtime *s, const struct options *o)
 {
 	struct bk_region region;
 	enum bk_status opened = bk_region_open(&s->tree, NULL, &region);
@@ -119,7 +119,7 @@ wipe_region(struct bk_session *s, const struct options *o)
 		return (EX_NOINPUT);
 	}
 	if (opened != BK_OK)
-		return (bk_session_fail(opened,
+		return (bk_runtime_fail(opened,
 		    "cannot read the region's metadata"));
 	if ((status = check_no_hubs(s)) != EX_OK)
 		return (status);
@@ -145,13 +145,13 @@ wipe_region(struct bk_session *s, const struct options *o)
 int
 wipe(const struct options *o)
 {
-	struct bk_session_config config = {.cluster = bk_common.cluster,
+	struct bk_runtime_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
 	enum bk_status opened;
-	struct bk_session *s;
+	struct bk_runtime *s;
 	int status, closed;
 
-	opened = bk_session_open(&config, &s);
+	opened = bk_runtime_open(&config, &s);
 	if (opened == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
 		    "nothing to wipe: the cluster holds no hub data");
@@ -160,7 +160,7 @@ wipe(const struct options *o)
 	if (opened != BK_OK)
 		return (bk_status_exit(opened));
 	status = wipe_region(s, o);
-	bk_session_close(s);
+	bk_runtime_close(s);
 	closed = bk_close_stdout();
 	return (closed != 0 ? closed : status);
 }

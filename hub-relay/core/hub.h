@@ -10,9 +10,9 @@
 
 #include "base/hist.h"
 #include "client/name/age_clock.h"
+#include "connect/runtime.h"
 #include "hub-relay/core/intern.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/connect/session.h"
 
 struct bk_trust;
 struct cache;
@@ -46,7 +46,7 @@ struct hub {
 	/* The jumps of the store's clock, as read before the latest claim. */
 	struct bk_clock_jumps clock_jumps;
 	/* Event loop, metadata store and bookie client. */
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	/* A ledger client that can write to read-only bookies, or NULL. When
 	 * disks are full, it writes the snapshots and the copies of needed
 	 * entries that let the hub delete old ledgers. */

@@ -1,11 +1,11 @@
 /* options.c - defines and parses the options of hub-relay. */
 #include "hub-relay/core/options.h"
 
+#include "config/opt/common.h"
+#include "connect/hubs.h"
 #include "daemon/reload.h"
 #include "env/env.h"
-#include "tool/connect/hubs.h"
-#include "tool/format/topic_name.h"
-#include "tool/opt/common.h"
+#include "format/topic_name.h"
 
 #include <string.h>
 

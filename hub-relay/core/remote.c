@@ -2,7 +2,7 @@
 #include "hub-relay/core/remote.h"
 
 #include "client/hub/hub.h"
-#include "tool/opt/opt.h"
+#include "config/opt/opt.h"
 
 #include <stdlib.h>
 #include <string.h>

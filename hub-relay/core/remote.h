@@ -7,8 +7,8 @@
 #ifndef HUB_REMOTE_H
 #define HUB_REMOTE_H
 
+#include "env/log_ratelimit.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <bsd/sys/queue.h>
 

@@ -33,7 +33,7 @@ on_response(void *arg, const struct bk_response *resp)
 	default:
 		break;
 	}
-	if (++b->nserving != b->hub->session->client.ack_quorum)
+	if (++b->nserving != b->hub->runtime->client.ack_quorum)
 		return;
 	bk_timer_stop(b->timer);
 	b->serve(b->arg);
@@ -44,8 +44,8 @@ probe_all(struct bookie_probe *b)
 {
 	const struct bk_request force = {.op = BK_OP_FORCE,
 	    .ledger_id = INT64_MAX};
-	const struct bk_registry *all = b->hub->session->registry;
-	struct bk_env *env = b->hub->session->env;
+	const struct bk_registry *all = b->hub->runtime->registry;
+	struct bk_env *env = b->hub->runtime->env;
 	struct bk_peer *peer;
 	size_t i;
 
@@ -77,7 +77,7 @@ bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg)
 {
 	*b = (struct bookie_probe){.hub = hub, .serve = serve, .arg = arg};
-	b->timer = bk_timer_new(hub->session->loop, on_retry, b);
+	b->timer = bk_timer_new(hub->runtime->loop, on_retry, b);
 	if (b->timer == NULL)
 		return (-1);
 	probe_all(b);

@@ -22,7 +22,7 @@ struct bookie_probe {
 
 /* Probe all bookies repeatedly, until the number that accept this hub's
  * requests reaches the ack quorum. Then call serve(arg) once from the event
- * loop. `b` must stay valid as long as hub->session. Return 0, or -1 when out
+ * loop. `b` must stay valid as long as hub->runtime. Return 0, or -1 when out
  * of memory. */
 int bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg);

@@ -10,7 +10,7 @@
  * up the difference, provided that at most `limit` read-only bookies are
  * needed. */
 static size_t
-list_bookies(const struct bk_session *s, const char **ids, size_t max,
+list_bookies(const struct bk_runtime *s, const char **ids, size_t max,
     int limit)
 {
 	const struct bk_candidates *c = &s->client.candidates;
@@ -34,7 +34,7 @@ list_bookies(const struct bk_session *s, const char **ids, size_t max,
 static size_t
 list_for_degraded(void *arg, const char **ids, size_t max)
 {
-	const struct bk_session *s = arg;
+	const struct bk_runtime *s = arg;
 
 	return (list_bookies(s, ids, max,
 	    s->client.write_quorum - s->client.ack_quorum));
@@ -49,7 +49,7 @@ list_for_reserve(void *arg, const char **ids, size_t max)
 static bool
 is_registered(void *arg, const char *id)
 {
-	const struct bk_session *s = arg;
+	const struct bk_runtime *s = arg;
 
 	return (bk_registry_find(s->registry, id) != NULL);
 }
@@ -57,7 +57,7 @@ is_registered(void *arg, const char *id)
 void
 relay_derive_clients(struct relay *r)
 {
-	struct bk_session *s = r->hub.session;
+	struct bk_runtime *s = r->hub.runtime;
 
 	r->degraded = s->client;
 	r->degraded.candidates = (struct bk_candidates){.arg = s,

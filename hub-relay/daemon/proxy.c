@@ -2,12 +2,12 @@
 #include "hub-relay/daemon/proxy.h"
 
 #include "base/log.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "connect/hubs.h"
 #include "daemon/peer.h"
 #include "loop/core/addr.h"
 #include "loop/listen/listen.h"
-#include "tool/connect/hubs.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <poll.h>

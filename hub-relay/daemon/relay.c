@@ -8,6 +8,10 @@
 #include "hub-relay/daemon/relay.h"
 
 #include "base/log.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "connect/hub_alarm.h"
+#include "connect/protection.h"
 #include "daemon/advertise.h"
 #include "daemon/new_dirs.h"
 #include "daemon/process.h"
@@ -17,10 +21,6 @@
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/links.h"
-#include "tool/connect/hub_alarm.h"
-#include "tool/connect/protection.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -45,7 +45,7 @@ connections_ended(void *arg)
 {
 	struct relay *r = arg;
 
-	bk_loop_stop(r->hub.session->loop);
+	bk_loop_stop(r->hub.runtime->loop);
 }
 
 void
@@ -75,7 +75,7 @@ on_shards_released(void *arg, enum bk_status status)
 static void
 limit_leaving(struct relay *r)
 {
-	const struct bk_session *s = r->hub.session;
+	const struct bk_runtime *s = r->hub.runtime;
 
 	if (!r->is_leaving || !s->local ||
 	    bk_registry_count(s->registry) >= (size_t)s->client.ack_quorum)
@@ -98,9 +98,9 @@ stop(struct relay *r)
 		return;
 	r->is_stopping = true;
 	bk_notify("STOPPING=1");
-	bk_session_stop_starting(r->hub.session);
+	bk_runtime_stop_starting(r->hub.runtime);
 	if (r->hub.ownership == NULL) {
-		bk_loop_stop(r->hub.session->loop);
+		bk_loop_stop(r->hub.runtime->loop);
 		return;
 	}
 	r->is_leaving = true;
@@ -149,7 +149,7 @@ relay_check_idle(void *arg)
 		return;
 	bk_log(BK_LOG_INFO,
 	    "no clients for the --idle-exit time; shutting down");
-	if (r->hub.session->demand && r->hub.ownership != NULL)
+	if (r->hub.runtime->demand && r->hub.ownership != NULL)
 		bk_hub_alarm_set(ownership_next_expiry(r->hub.ownership,
 		    (bk_clock_now() - r->reclaim_since) / BK_MS + 1));
 	stop(r);
@@ -166,9 +166,9 @@ on_bookies(void *arg)
 	if (r->is_stopping)
 		return;
 	r->is_ready = true;
-	if (r->hub.session->demand)
+	if (r->hub.runtime->demand)
 		bk_hub_alarm_set(BK_HUB_ALARM_UNKNOWN_MS);
-	r->watchdog = bk_watchdog_new(r->hub.session->loop);
+	r->watchdog = bk_watchdog_new(r->hub.runtime->loop);
 	(void)snprintf(who, sizeof(who), "hub %s", r->hub.id);
 	r->exit_status = bk_daemon_announce(&r->options->run, &r->sockets, who);
 	if (r->exit_status != 0)
@@ -375,7 +375,7 @@ finish(struct relay *r)
 	bk_timer_free(r->limit);
 	for (i = 0; i < NSIGNALS; i++)
 		bk_signal_free(r->signals[i]);
-	bk_session_close(r->hub.session);
+	bk_runtime_close(r->hub.runtime);
 	bk_sockets_close(&r->sockets);
 	bk_sockets_close(&r->web_sockets);
 }
@@ -397,11 +397,11 @@ relay_run(struct options *o, const struct bk_inherited *in)
 	(void)signal(SIGUSR2, SIG_IGN);
 	status = relay_start(r);
 	if (status == 0 && !r->is_stopping) {
-		r->hub.session->renewed = on_renewed;
-		r->hub.session->failed = on_failed;
-		r->hub.session->bookies_changed = on_bookies_changed;
-		r->hub.session->arg = r;
-		if (bk_loop_run(r->hub.session->loop) == -1) {
+		r->hub.runtime->renewed = on_renewed;
+		r->hub.runtime->failed = on_failed;
+		r->hub.runtime->bookies_changed = on_bookies_changed;
+		r->hub.runtime->arg = r;
+		if (bk_loop_run(r->hub.runtime->loop) == -1) {
 			bk_log(BK_LOG_ERROR, "event loop failed: %s",
 			    strerror(errno));
 			r->exit_status = EX_OSERR;

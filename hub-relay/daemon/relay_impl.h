@@ -47,10 +47,10 @@ struct relay {
 /* Start the hub (start.c). Return 0, or the exit status after logging the
  * error. */
 int relay_start(struct relay *r);
-/* Set the ensemble and quorum sizes of the session's ledger client from the
- * options. A size that no option sets gets the session's default. Return 0, or
+/* Set the ensemble and quorum sizes of the runtime's ledger client from the
+ * options. A size that no option sets gets the runtime's default. Return 0, or
  * the exit status after logging the error. */
-int relay_quorum(const struct options *o, struct bk_session *s);
+int relay_quorum(const struct options *o, struct bk_runtime *s);
 /* Return the connection limit that --max-connections and the descriptor limit
  * allow. */
 size_t relay_connections(const struct options *o);
@@ -61,7 +61,7 @@ int relay_set_remotes(struct relay *r, const struct options *o);
 
 /* clients.c */
 /* Create hub.reserve and hub.degraded, the ledger clients that may write to
- * read-only bookies. They are copies of the session's ledger client, so its
+ * read-only bookies. They are copies of the runtime's ledger client, so its
  * quorum sizes must be set first. */
 void relay_derive_clients(struct relay *r);
 /* Notify the ledger writers that use the clients hub.reserve and hub.degraded

@@ -7,6 +7,12 @@
  */
 #include "base/log.h"
 #include "base/shared_dir.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "config/opt/config.h"
+#include "connect/local.h"
+#include "connect/protection.h"
+#include "connect/rights.h"
 #include "daemon/advertise.h"
 #include "daemon/new_dirs.h"
 #include "daemon/process.h"
@@ -15,12 +21,6 @@
 #include "hub-relay/region/links.h"
 #include "hub-relay/region/replication.h"
 #include "meta/store/node.h"
-#include "tool/connect/local.h"
-#include "tool/connect/protection.h"
-#include "tool/connect/rights.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -119,7 +119,7 @@ listen_at(struct relay *r)
 static int
 join_cluster(struct relay *r)
 {
-	struct bk_session_config config = {
+	struct bk_runtime_config config = {
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
@@ -128,10 +128,10 @@ join_cluster(struct relay *r)
 	    .session_timeout = r->options->session_timeout,
 	    .own_thread = true,
 	};
-	enum bk_status status = bk_session_open(&config, &r->hub.session);
+	enum bk_status status = bk_runtime_open(&config, &r->hub.runtime);
 
 	if (status == BK_OK)
-		bk_protection_warn(&r->hub.session->tree);
+		bk_protection_warn(&r->hub.runtime->tree);
 	return (status == BK_OK ? 0 : bk_status_exit(status));
 }
 
@@ -139,14 +139,14 @@ static int
 open_web(struct relay *r)
 {
 	r->web =
-	    bk_web_new(r->hub.session->loop, &r->web_sockets, &relay_pages, r);
+	    bk_web_new(r->hub.runtime->loop, &r->web_sockets, &relay_pages, r);
 	return (r->web == NULL && errno != 0 ?
 		fail("cannot start the metrics server") :
 		0);
 }
 
 int
-relay_quorum(const struct options *o, struct bk_session *s)
+relay_quorum(const struct options *o, struct bk_runtime *s)
 {
 	struct bk_client *c = &s->client;
 	struct bk_ledger_params p = {
@@ -155,7 +155,7 @@ relay_quorum(const struct options *o, struct bk_session *s)
 	    .ack_quorum = (int)o->ack_quorum,
 	};
 
-	bk_session_quorum(s, &p);
+	bk_runtime_quorum(s, &p);
 	if (bk_ledger_params_check(&p) != BK_OK) {
 		bk_log(BK_LOG_ERROR,
 		    "invalid quorum (ensemble %d, write quorum %d, ack "
@@ -174,14 +174,14 @@ relay_quorum(const struct options *o, struct bk_session *s)
 static int
 set_up_clients(struct relay *r)
 {
-	int status = relay_quorum(r->options, r->hub.session);
+	int status = relay_quorum(r->options, r->hub.runtime);
 
-	r->hub.allow_degraded = r->hub.session->client.allow_degraded;
+	r->hub.allow_degraded = r->hub.runtime->client.allow_degraded;
 	relay_derive_clients(r);
-	r->hub.session->client.thread_loop = r->hub.session->loop;
+	r->hub.runtime->client.thread_loop = r->hub.runtime->loop;
 	/* Compress log entries at the fast level. Most messages are deleted
 	 * soon, so speed matters more than the compressed size. */
-	r->hub.session->client.compress_fast = true;
+	r->hub.runtime->client.compress_fast = true;
 	return (status);
 }
 
@@ -190,7 +190,7 @@ watch_signals(struct relay *r)
 {
 	static const int watched[NSIGNALS] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1,
 	    SIGUSR2};
-	struct bk_loop *loop = r->hub.session->loop;
+	struct bk_loop *loop = r->hub.runtime->loop;
 	size_t i;
 
 	for (i = 0; i < NSIGNALS; i++) {
@@ -215,7 +215,7 @@ region_failed(enum bk_status status, const struct bk_region *region)
 {
 	if (status == BK_ETIMEOUT || status == BK_ECANCELED)
 		status = BK_ESTORE;
-	return (bk_session_fail(status, "region %s", region->name));
+	return (bk_runtime_fail(status, "region %s", region->name));
 }
 
 static void
@@ -250,14 +250,14 @@ find_region(struct relay *r)
 	enum bk_status opened;
 	int64_t outer;
 	int status = o->restored ?
-	    bk_require_cluster(r->hub.session, BK_INTENT_WRITE) :
+	    bk_require_cluster(r->hub.runtime, BK_INTENT_WRITE) :
 	    0;
 
 	if (status != 0)
 		return (status);
 	default_region(o, &make);
-	outer = bk_fiber_limit(r->hub.session->env, REGION_LIMIT);
-	opened = bk_region_open(&r->hub.session->tree, &make, &r->hub.region);
+	outer = bk_fiber_limit(r->hub.runtime->env, REGION_LIMIT);
+	opened = bk_region_open(&r->hub.runtime->tree, &make, &r->hub.region);
 	bk_fiber_unlimit(outer);
 	if (opened != BK_OK)
 		return (region_failed(opened, &make));
@@ -283,7 +283,7 @@ find_region(struct relay *r)
 static int
 renew_region(struct relay *r)
 {
-	struct bk_session *session = r->hub.session;
+	struct bk_runtime *runtime = r->hub.runtime;
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf record = {0};
 	enum bk_status status;
@@ -292,11 +292,11 @@ renew_region(struct relay *r)
 	if (!r->options->restored)
 		return (0);
 	generate_instance(&r->hub.region);
-	(void)bk_region_path(&session->tree, path);
+	(void)bk_region_path(&runtime->tree, path);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
 		return (fail("cannot encode the region's metadata"));
-	outer = bk_fiber_limit(session->env, REGION_LIMIT);
-	status = bk_node_set(session->tree.meta, path, bk_buf_content(&record),
+	outer = bk_fiber_limit(runtime->env, REGION_LIMIT);
+	status = bk_node_set(runtime->tree.meta, path, bk_buf_content(&record),
 	    BK_ANY_VERSION, NULL);
 	bk_fiber_unlimit(outer);
 	bk_buf_fini(&record);
@@ -384,10 +384,10 @@ init_self(struct relay *r)
 static int
 publish_activation(struct relay *r)
 {
-	int64_t outer = bk_fiber_limit(r->hub.session->env, REGION_LIMIT);
+	int64_t outer = bk_fiber_limit(r->hub.runtime->env, REGION_LIMIT);
 	bool is_on_demand = r->inherited->how != BK_START_PLAIN;
 	enum bk_status status =
-	    bk_hub_on_demand_set(&r->hub.session->tree, &r->self, is_on_demand);
+	    bk_hub_on_demand_set(&r->hub.runtime->tree, &r->self, is_on_demand);
 
 	bk_fiber_unlimit(outer);
 	if (status != BK_OK && is_on_demand)
@@ -450,7 +450,7 @@ int
 relay_check(const struct options *o)
 {
 	const char *address = o->peer_address;
-	struct bk_session sizes = {
+	struct bk_runtime sizes = {
 	    .client = {.ensemble_size = 3, .write_quorum = 3, .ack_quorum = 2}};
 	struct bk_hub_info self;
 	char host[256];

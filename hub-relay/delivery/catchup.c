@@ -101,7 +101,7 @@ arm_timer(struct deliver *d)
 	if (d->timer_armed || d->queue_first == 0 || d->reading >= READING_MAX)
 		return;
 	d->timer_armed = true;
-	d->hub->session->env->ops->timer_set(d->catchup_timer, 0);
+	d->hub->runtime->env->ops->timer_set(d->catchup_timer, 0);
 }
 
 void
@@ -143,7 +143,7 @@ static size_t
 count_readers(const struct sub_session *a)
 {
 	struct hub *hub = a->deliver->hub;
-	int64_t second = bk_now(hub->session->env) / BK_SECOND + 1;
+	int64_t second = bk_now(hub->runtime->env) / BK_SECOND + 1;
 
 	if (hub->readers.second != second) {
 		hub->readers.before =
@@ -159,7 +159,7 @@ count_readers(const struct sub_session *a)
 void
 catchup_trim(struct deliver *d)
 {
-	int64_t second = bk_now(d->hub->session->env) / BK_SECOND;
+	int64_t second = bk_now(d->hub->runtime->env) / BK_SECOND;
 
 	for (uint32_t i = 1;
 	     d->nbehind > 0 && d->hub->catchups > KEPT_FEW && i <= d->used;
@@ -290,7 +290,7 @@ start_queued(void *arg)
 int
 catchup_init(struct deliver *d)
 {
-	struct bk_env *env = d->hub->session->env;
+	struct bk_env *env = d->hub->runtime->env;
 
 	d->catchup_timer = env->ops->timer_new(env, start_queued, d);
 	return (d->catchup_timer == NULL ? -1 : 0);

@@ -55,7 +55,7 @@ deliver_free(struct deliver *d)
 	for (i = 1; i <= d->used; i++)
 		if (session_at(d, i)->client != NULL)
 			deliver_detach(session_at(d, i));
-	d->hub->session->env->ops->timer_free(d->catchup_timer);
+	d->hub->runtime->env->ops->timer_free(d->catchup_timer);
 	idle_fini(d);
 	session_table_fini(d);
 	free(d);

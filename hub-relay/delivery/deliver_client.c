@@ -151,7 +151,7 @@ dismiss_connection(struct client *c, const struct dismissal *how)
 
 	if (how->shard == 0 || streams->level < BK_HUB_LEVEL_2) {
 		hub->reconnects_until =
-		    bk_now(hub->session->env) + RECONNECT_TIME;
+		    bk_now(hub->runtime->env) + RECONNECT_TIME;
 		client_end(c, how->why);
 	} else if (streams->move != hub->moves) {
 		streams->move = hub->moves;

@@ -19,10 +19,10 @@
 #define HUB_DELIVER_IMPL_H
 
 #include "client/hub/hub_table.h"
+#include "env/log_ratelimit.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/persistence/packed_entry.h"
-#include "tool/report/log_ratelimit.h"
 
 enum session_state {
 	SESSION_FREE,

@@ -47,7 +47,7 @@ session_report_unreadable(struct sub_session *a, uint64_t id,
 		cause = bk_status_text(status);
 	(void)snprintf(why, sizeof(why),
 	    "message %" PRIu64 " cannot be read: %s", id, cause);
-	bk_log_ratelimited(&d->unreadable, bk_now(d->hub->session->env),
+	bk_log_ratelimited(&d->unreadable, bk_now(d->hub->runtime->env),
 	    BK_LOG_WARNING, "topic %.*s: %s", (int)topic.len,
 	    (const char *)topic.data, why);
 	if (a->failures == FAILURES_MAX ||

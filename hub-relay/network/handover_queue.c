@@ -103,7 +103,7 @@ handover_new(struct hub *hub)
 	m->hub = hub;
 	TAILQ_INIT(&m->all);
 	m->shards = calloc(hub->region.nshards, sizeof(*m->shards));
-	m->timer = bk_timer_new(hub->session->loop, on_timeout, m);
+	m->timer = bk_timer_new(hub->runtime->loop, on_timeout, m);
 	if (m->shards == NULL || m->timer == NULL) {
 		handover_free(m);
 		return (NULL);

@@ -169,7 +169,7 @@ server_new(struct hub *hub, size_t max_connections)
 		return (NULL);
 	s->hub = hub;
 	s->conns = (struct bk_conn_set){
-	    .loop = hub->session->loop,
+	    .loop = hub->runtime->loop,
 	    .trust = hub->trust,
 	    .envelope = &bk_hub_envelope,
 	    .config =

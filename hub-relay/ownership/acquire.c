@@ -171,7 +171,7 @@ read_clock_jumps(const struct ownership *o)
 {
 	struct bk_age_clock clock;
 	enum bk_status status = bk_age_clock_read(o->tree,
-	    o->hub->session->client.embedded, BK_CLOCK_WATCH, &clock);
+	    o->hub->runtime->client.embedded, BK_CLOCK_WATCH, &clock);
 
 	if (status != BK_OK)
 		return (status);
@@ -255,7 +255,7 @@ slot_take(struct slot *s)
 	o->ntaking++;
 	bk_log(BK_LOG_DEBUG, "shard %u: taking ownership (previous owner: %s)",
 	    slot_number(s), s->owner[0] != '\0' ? s->owner : "none");
-	if (bk_fiber_start(o->hub->session->env, &s->taker, take, s) != BK_OK)
+	if (bk_fiber_start(o->hub->runtime->env, &s->taker, take, s) != BK_OK)
 		failed(s, BK_ENOMEM);
 }
 

@@ -86,7 +86,7 @@ serve_request(struct ownership *o, bool *started)
 static void
 check_cluster_size(struct hub *hub)
 {
-	struct bk_client *c = &hub->session->client;
+	struct bk_client *c = &hub->runtime->client;
 	struct bk_ledger_params p = ledger_params(c);
 	enum bk_status status;
 
@@ -110,7 +110,7 @@ ownership_probe(void *arg)
 	int64_t pause = BK_FOREVER;
 
 	(void)bk_hub_request_path(o->tree, o->self.id, path);
-	while (bk_event_wait(o->hub->session->env, &o->probe_due, pause) !=
+	while (bk_event_wait(o->hub->runtime->env, &o->probe_due, pause) !=
 	    BK_ECANCELED) {
 		pause = BK_FOREVER;
 		status = bk_node_exists(o->tree->meta, path, watch, NULL);
@@ -166,7 +166,7 @@ check_connectivity(struct ownership *o)
 static void
 check_writable(struct ownership *o)
 {
-	const struct bk_client *c = &o->hub->session->client;
+	const struct bk_client *c = &o->hub->runtime->client;
 	uint32_t i, ours = 0, read_only = 0;
 
 	for (i = 0; i < o->hub->region.nshards; i++) {
@@ -200,7 +200,7 @@ check_writable(struct ownership *o)
 static void
 check_degraded(struct ownership *o)
 {
-	const struct bk_client *c = &o->hub->session->client;
+	const struct bk_client *c = &o->hub->runtime->client;
 	int writable = ledger_bookies_writable(c);
 
 	if (writable >= c->ensemble_size) {
@@ -302,7 +302,7 @@ shards_problem(const struct ownership *o)
 const char *
 ownership_problem(const struct ownership *o)
 {
-	const struct bk_client *c = &o->hub->session->client;
+	const struct bk_client *c = &o->hub->runtime->client;
 
 	if (o->is_cut_off)
 		return ("neither the store nor another hub is heard");

@@ -73,7 +73,7 @@ orphans_scan(struct ownership *o)
 	struct orphan_scan *q = &o->orphans;
 
 	if (q->fiber == NULL && q->scanned != o->hub->counters.taken &&
-	    bk_fiber_start(o->hub->session->env, &q->fiber, scan, o) == BK_OK)
+	    bk_fiber_start(o->hub->runtime->env, &q->fiber, scan, o) == BK_OK)
 		q->scanned = o->hub->counters.taken;
 }
 

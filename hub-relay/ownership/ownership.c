@@ -351,7 +351,7 @@ decide_packing(struct ownership *o)
 		cache_pack_from(o->hub->cache, BK_FOREVER);
 	else if (o->lists_earlier_hub)
 		cache_pack_from(o->hub->cache,
-		    bk_now(o->hub->session->env) + EARLIER_HUB_GRACE);
+		    bk_now(o->hub->runtime->env) + EARLIER_HUB_GRACE);
 	o->lists_earlier_hub = !all_unpack;
 }
 
@@ -398,21 +398,21 @@ ownership_new(struct hub *hub, const struct bk_hub_info *self,
 	if (o == NULL)
 		return (NULL);
 	o->hub = hub;
-	o->tree = &hub->session->tree;
+	o->tree = &hub->runtime->tree;
 	o->self = *self;
 	o->events = *events;
 	o->arg = arg;
 	o->nunchecked = hub->region.nshards;
 	o->list_changed = bk_clock_now();
-	o->timer = bk_timer_new(hub->session->loop, ownership_tick, o);
-	o->reread_timer = bk_timer_new(hub->session->loop, ownership_reread, o);
+	o->timer = bk_timer_new(hub->runtime->loop, ownership_tick, o);
+	o->reread_timer = bk_timer_new(hub->runtime->loop, ownership_reread, o);
 	STAILQ_INIT(&o->unread);
 	STAILQ_INIT(&o->failed);
 	o->peers = peers_new(hub, self->id, &callbacks, o);
 	for (i = 0; i < hub->region.nshards; i++)
 		o->slots[i].ownership = o;
 	if (o->timer != NULL && o->reread_timer != NULL && o->peers != NULL &&
-	    bk_fiber_start(hub->session->env, &o->prober, ownership_probe, o) ==
+	    bk_fiber_start(hub->runtime->env, &o->prober, ownership_probe, o) ==
 		BK_OK)
 		o->list = bk_hub_list_new(o->tree, on_list_ready, on_list, o);
 	if (o->list == NULL) {

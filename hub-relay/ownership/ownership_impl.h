@@ -12,10 +12,10 @@
 #ifndef HUB_OWNERSHIP_IMPL_H
 #define HUB_OWNERSHIP_IMPL_H
 
+#include "env/log_ratelimit.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/ownership/peers.h"
 #include "meta/store/node.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <bsd/sys/queue.h>
 

@@ -11,8 +11,8 @@
 #include "hub-relay/ownership/peers.h"
 
 #include "base/log.h"
+#include "env/log_ratelimit.h"
 #include "loop/conn/dialer.h"
-#include "tool/report/log_ratelimit.h"
 #include "wire/hedwig/hedwig.h"
 
 #include <bsd/string.h>
@@ -234,7 +234,7 @@ peers_new(const struct hub *hub, const char *self_id,
 
 	if (ps == NULL)
 		return (NULL);
-	ps->loop = hub->session->loop;
+	ps->loop = hub->runtime->loop;
 	ps->trust = hub->trust;
 	(void)strlcpy(ps->self_id, self_id, sizeof(ps->self_id));
 	ps->events = *callbacks;

@@ -53,7 +53,7 @@ void
 ownership_register(struct ownership *o)
 {
 	if (o->registrar == NULL && o->left == NULL &&
-	    bk_fiber_start(o->hub->session->env, &o->registrar, register_hub,
+	    bk_fiber_start(o->hub->runtime->env, &o->registrar, register_hub,
 		o) != BK_OK)
 		log_no_memory(o);
 }
@@ -77,7 +77,7 @@ ownership_unregister(struct ownership *o)
 	assert(o->left != NULL);
 	if (!o->unregistering)
 		o->unregistering =
-		    bk_fiber_start(o->hub->session->env, &o->registrar,
+		    bk_fiber_start(o->hub->runtime->env, &o->registrar,
 			unregister_hub, o) == BK_OK;
 }
 

@@ -188,7 +188,7 @@ queue_read(struct slot *s)
 	while (i < READERS_MAX && o->readers[i] != NULL)
 		i++;
 	if (i < READERS_MAX &&
-	    bk_fiber_start(o->hub->session->env, &o->readers[i], read_queued,
+	    bk_fiber_start(o->hub->runtime->env, &o->readers[i], read_queued,
 		o) != BK_OK)
 		retry_later(s);
 	else

@@ -10,8 +10,8 @@
 #include "hub-relay/persistence/log_impl.h"
 
 #include "base/array.h"
+#include "env/log_ratelimit.h"
 #include "hub-relay/persistence/ledger.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <assert.h>
 #include <stdlib.h>

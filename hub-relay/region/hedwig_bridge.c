@@ -12,12 +12,12 @@
 #include "hub-relay/region/hedwig_bridge.h"
 
 #include "client/hub/hub.h"
+#include "env/log_ratelimit.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/region/repl_sink.h"
 #include "meta/store/meta.h"
-#include "tool/report/log_ratelimit.h"
 
 #include <bsd/string.h>
 #include <sodium.h>
@@ -125,7 +125,7 @@ static void
 schedule_flush(struct stream *s)
 {
 	if (!s->is_due &&
-	    bk_loop_later(s->bridge->hub->session->loop, flush_stream, s) == 0)
+	    bk_loop_later(s->bridge->hub->runtime->loop, flush_stream, s) == 0)
 		s->is_due = true;
 }
 
@@ -455,7 +455,7 @@ open_hubs(struct hedwig_bridge *j)
 	    all != NULL && config.naddresses < ADDRESSES_MAX && rest[0] != '\0')
 		addresses[config.naddresses++] = strsep(&rest, "\n");
 	if (all != NULL)
-		client = bk_hub_new(j->hub->session->loop, &config, &events, j);
+		client = bk_hub_new(j->hub->runtime->loop, &config, &events, j);
 	free(all);
 	return (client);
 }
@@ -497,7 +497,7 @@ bridge_free(struct hedwig_bridge *j)
 	if (j == NULL)
 		return;
 	for (i = 0; i < j->hub->region.nshards; i++) {
-		bk_loop_later_cancel(j->hub->session->loop, flush_stream,
+		bk_loop_later_cancel(j->hub->runtime->loop, flush_stream,
 		    &j->streams[i]);
 		repl_sink_free(j->streams[i].sink);
 		clear(&j->streams[i]);

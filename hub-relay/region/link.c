@@ -151,7 +151,7 @@ link_get(struct region_links *rl, struct bk_bytes address)
 		return (NULL);
 	}
 	k->rl = rl;
-	k->dialer.loop = rl->links->hub->session->loop;
+	k->dialer.loop = rl->links->hub->runtime->loop;
 	k->dialer.config = &dialer_config;
 	k->dialer.arg = k;
 	k->dialer.security = (struct bk_security){

@@ -480,7 +480,7 @@ links_new(struct hub *hub)
 	l->hub = hub;
 	l->next_stream_id = FIRST_STREAM_ID;
 	LIST_INIT(&l->regions);
-	if ((l->timer = bk_timer_new(hub->session->loop, tick, l)) == NULL) {
+	if ((l->timer = bk_timer_new(hub->runtime->loop, tick, l)) == NULL) {
 		free(l);
 		return (NULL);
 	}

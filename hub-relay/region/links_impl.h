@@ -5,12 +5,12 @@
 #ifndef HUB_LINKS_IMPL_H
 #define HUB_LINKS_IMPL_H
 
+#include "env/log_ratelimit.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/hedwig_bridge.h"
 #include "hub-relay/region/links.h"
 #include "hub-relay/region/repl_sink.h"
 #include "loop/conn/dialer.h"
-#include "tool/report/log_ratelimit.h"
 
 /* A connection to one hub of a remote region. */
 struct link {

@@ -208,7 +208,7 @@ is_kept_for_region(const struct shard *s)
 static struct bk_client *
 client_for_roll(const struct shard *s)
 {
-	struct bk_client *c = &s->hub->session->client;
+	struct bk_client *c = &s->hub->runtime->client;
 
 	if (s->is_read_only)
 		return (s->hub->reserve);

@@ -107,7 +107,7 @@ serve_again(struct deferred *h)
 static void
 retry_in(struct shard *s, int64_t delay)
 {
-	s->hub->session->env->ops->timer_set(s->retry_timer, delay);
+	s->hub->runtime->env->ops->timer_set(s->retry_timer, delay);
 }
 
 /* Schedule a retry of the request. Return false if it cannot be deferred. */
@@ -122,7 +122,7 @@ defer(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (deferral != NULL)
 		h->deferral = *deferral;
 	else
-		h->deferral.since = bk_now(s->hub->session->env);
+		h->deferral.since = bk_now(s->hub->runtime->env);
 	retry_in(s, RETRY_EVERY);
 	return (true);
 }
@@ -132,7 +132,7 @@ time_deferred(const struct shard *s, const struct deferral *deferral)
 {
 	return (deferral == NULL ?
 		0 :
-		bk_now(s->hub->session->env) - deferral->since);
+		bk_now(s->hub->runtime->env) - deferral->since);
 }
 
 void
@@ -171,7 +171,7 @@ void
 reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 {
 	uint64_t key = reservation_key(topic, subscriber);
-	int64_t now = bk_now(s->hub->session->env);
+	int64_t now = bk_now(s->hub->runtime->env);
 	struct bk_hub_slot *slot;
 
 	if (now >= s->reserved_until)
@@ -187,7 +187,7 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 {
 	const struct bk_hub_slot *slot = bk_hub_table_find(&s->reservations,
 	    reservation_key(topic, subscriber), NULL);
-	int64_t now = bk_now(s->hub->session->env);
+	int64_t now = bk_now(s->hub->runtime->env);
 
 	return (now < s->served_since + RECONNECT_TIME ||
 	    now < s->hub->reconnects_until ||
@@ -259,7 +259,7 @@ defer_for_first_id(struct shard *s, struct client *c,
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
 		return;
 	}
-	h->deferral.since = bk_now(s->hub->session->env);
+	h->deferral.since = bk_now(s->hub->runtime->env);
 	h->for_first = true;
 	h->deferral.topic = topic;
 	h->ticket = log_tickets(s->log);
@@ -290,7 +290,7 @@ void
 deferred_resume(struct deferred *h, const struct deferral *result)
 {
 	h->deferral = *result;
-	h->deferral.since = bk_now(h->s->hub->session->env);
+	h->deferral.since = bk_now(h->s->hub->runtime->env);
 	serve_again(h);
 }
 

@@ -68,7 +68,7 @@ deletion_find(struct shard *s, uint32_t topic)
 	struct deletion *d, *next;
 
 	LIST_FOREACH_SAFE(d, &s->deletions, next, next) {
-		if (d->expires <= bk_now(s->hub->session->env))
+		if (d->expires <= bk_now(s->hub->runtime->env))
 			deletion_free(d);
 		else if (d->topic == topic)
 			return (d);
@@ -117,7 +117,7 @@ await_regions(struct shard *s, uint32_t topic)
 		d->topic = topic;
 		begin_wait(s, d);
 	}
-	d->expires = bk_now(s->hub->session->env) + LEASE;
+	d->expires = bk_now(s->hub->runtime->env) + LEASE;
 	if (!d->stored) {
 		d->stored = log_stored(s->log) >= d->ticket;
 		d->end = s->marks.head;

@@ -175,7 +175,7 @@ is_early_standby(const struct shard *s, unsigned flags)
 {
 	return ((flags & BK_MATCH_STANDBY) != 0 &&
 	    (s->ticks < STANDBY_TICKS ||
-		bk_now(s->hub->session->env) < s->hub->reconnects_until));
+		bk_now(s->hub->runtime->env) < s->hub->reconnects_until));
 }
 
 bool

@@ -87,7 +87,7 @@ add_pending(struct shard *s, uint64_t ticket, struct sub_key m,
 		p->ring = ring;
 	}
 	if (p->n == 0)
-		p->since = bk_now(s->hub->session->env);
+		p->since = bk_now(s->hub->runtime->env);
 	p->ring[(p->first + p->n++) & (p->size - 1)] =
 	    (struct pending_position){ticket, m, messages};
 }
@@ -257,7 +257,7 @@ positions_stored(struct shard *s, uint64_t ticket)
 		    (a = session_of(s, m)) != NULL)
 			deliver_saved(a, messages);
 	}
-	p->since = bk_now(s->hub->session->env);
+	p->since = bk_now(s->hub->runtime->env);
 	deliver_throttle(s->deliver, false);
 }
 
@@ -268,7 +268,7 @@ void
 positions_tick(struct shard *s)
 {
 	struct positions *p = &s->positions;
-	int64_t now = bk_now(s->hub->session->env);
+	int64_t now = bk_now(s->hub->runtime->env);
 
 	positions_flush(s);
 	if (p->n == 0 && p->size > FIRST_SIZE) {

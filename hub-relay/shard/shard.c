@@ -23,7 +23,7 @@
 int64_t
 shard_clock_ms(const struct shard *s)
 {
-	return (s->epoch_ms + bk_now(s->hub->session->env) / BK_MS);
+	return (s->epoch_ms + bk_now(s->hub->runtime->env) / BK_MS);
 }
 
 int64_t
@@ -53,7 +53,7 @@ set_clock(struct shard *s)
 	s->jumps = s->hub->clock_jumps;
 	s->ahead_ms = offset > 0 ? offset : 0;
 	s->epoch_ms =
-	    bk_wall_ms() + offset - bk_now(s->hub->session->env) / BK_MS;
+	    bk_wall_ms() + offset - bk_now(s->hub->runtime->env) / BK_MS;
 }
 
 void
@@ -63,7 +63,7 @@ shard_fail(struct shard *s, enum bk_status why)
 		return;
 	s->state = SHARD_OVER;
 	s->why = why;
-	s->hub->session->env->ops->timer_set(s->ending, 0);
+	s->hub->runtime->env->ops->timer_set(s->ending, 0);
 }
 
 void
@@ -259,7 +259,7 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 	if (s->state == SHARD_OVER)
 		return;
 	bk_hist_add(&s->hub->latency.store,
-	    (uint64_t)(bk_now(s->hub->session->env) - entry->since));
+	    (uint64_t)(bk_now(s->hub->runtime->env) - entry->since));
 	if ((status = dispatch_entry(s, entry)) != BK_OK) {
 		shard_fail(s, status);
 		return;
@@ -314,7 +314,7 @@ on_replayed(void *arg, enum bk_status status)
 	producers_keep_idle(s->producers);
 	s->state = SHARD_SERVING;
 	s->opened = true;
-	s->served_since = bk_now(s->hub->session->env);
+	s->served_since = bk_now(s->hub->runtime->env);
 	health_update(s);
 	s->observer->opened(s->observer_arg);
 	s->events.opened(s->arg, BK_OK);
@@ -346,14 +346,14 @@ create_parts(struct shard *s)
 	    log_failed};
 	static const struct deliver_events deliver_events = {clock_ms,
 	    position_moved, deferred_wake};
-	struct bk_env *env = s->hub->session->env;
+	struct bk_env *env = s->hub->runtime->env;
 
 	s->ending = env->ops->timer_new(env, report_failure, s);
 	s->retry_timer = env->ops->timer_new(env, deferred_retry, s);
 	s->topics = topics_new(s->hub->names, s->hub->key);
 	s->producers = producers_new();
 	s->retention = retention_new(s->topics);
-	s->log = log_new(&s->hub->session->client, s->claim, s->hub->cache,
+	s->log = log_new(&s->hub->runtime->client, s->claim, s->hub->cache,
 	    &events, s);
 	if (s->ending == NULL || s->retry_timer == NULL || s->topics == NULL ||
 	    s->producers == NULL || s->retention == NULL || s->log == NULL)
@@ -366,7 +366,7 @@ create_parts(struct shard *s)
 	    &deliver_events, s);
 	if (s->deliver == NULL)
 		return (false);
-	s->cleanup.reclaim = reclaim_new(&s->hub->session->client, s->claim,
+	s->cleanup.reclaim = reclaim_new(&s->hub->runtime->client, s->claim,
 	    s->log, s->index, watermark_of, s);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
@@ -411,7 +411,7 @@ shard_free(struct shard *s)
 
 	if (s == NULL)
 		return;
-	ops = s->hub->session->env->ops;
+	ops = s->hub->runtime->env->ops;
 	if (s->topics != NULL)
 		topics_jobs(s->topics)->changed = NULL;
 	watch_end_all(s, NULL);

@@ -98,7 +98,7 @@ start_sweep(void *arg)
 static void
 arm_timer(struct queue *q)
 {
-	struct bk_env *env = q->source.hub->session->env;
+	struct bk_env *env = q->source.hub->runtime->env;
 	int64_t pause = (int64_t)(q->jobs->n / SWEEP_JOBS_PER_MS);
 
 	if (q->cursor != 0 || q->due_ms == INT64_MAX)
@@ -414,7 +414,7 @@ detach(struct job_list *l)
 	TAILQ_REMOVE(&q->pool->all, q, in_all);
 	lookup_fini(&q->lookup);
 	if (q->timer != NULL)
-		q->source.hub->session->env->ops->timer_free(q->timer);
+		q->source.hub->runtime->env->ops->timer_free(q->timer);
 	l->queue = NULL;
 	free(q);
 }

@@ -260,8 +260,8 @@ standbys_new(struct server *s, void (*drop)(struct client *c))
 	all->drop = drop;
 	all->wake_due = BK_FOREVER;
 	LIST_INIT(&all->waiting);
-	all->tick = bk_timer_new(s->hub->session->loop, on_tick, all);
-	all->wake = bk_timer_new(s->hub->session->loop, on_wake, all);
+	all->tick = bk_timer_new(s->hub->runtime->loop, on_tick, all);
+	all->wake = bk_timer_new(s->hub->runtime->loop, on_wake, all);
 	if (all->tick != NULL && all->wake != NULL)
 		return (all);
 	standbys_free(all);

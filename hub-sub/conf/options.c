@@ -3,13 +3,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "config/keys/keyring_file.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "config/opt/timestamp.h"
+#include "format/headers.h"
+#include "format/topic_name.h"
 #include "hub-sub/conf/ack_mode.h"
-#include "tool/format/headers.h"
-#include "tool/format/topic_name.h"
-#include "tool/keys/keyring_file.h"
-#include "tool/opt/common.h"
-#include "tool/opt/opt.h"
-#include "tool/opt/timestamp.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 #ifndef SUB_OPTIONS_H
 #define SUB_OPTIONS_H
 
-#include "tool/connect/hubs.h"
-#include "tool/format/printer.h"
+#include "connect/hubs.h"
+#include "format/printer.h"
 
 struct bk_keyring;
 

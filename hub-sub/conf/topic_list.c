@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "tool/format/topic_name.h"
-#include "tool/stream/input.h"
+#include "format/topic_name.h"
+#include "tool/input.h"
 
 #include <errno.h>
 #include <stdlib.h>

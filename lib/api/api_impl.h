@@ -13,9 +13,9 @@
 #include "base/status.h"
 
 #include "api/bk.h"
-#include "tool/connect/hubs.h"
-#include "tool/connect/session.h"
-#include "tool/opt/profile.h"
+#include "config/opt/profile.h"
+#include "connect/hubs.h"
+#include "connect/runtime.h"
 
 #include <pthread.h>
 
@@ -60,7 +60,7 @@ struct bk_connection {
 	const char *hub;
 	int64_t timeout; /* The setting "timeout", or 0. */
 	/* Each of these is NULL until it is first needed. */
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	struct bk_hubs *hubs;
 	bool is_consumer; /* bk_hub_set_consumer() has been called. */
 	bool is_reserved; /* See bk_api_reserve(). */
@@ -142,9 +142,9 @@ bool bk_api_wait(struct bk_connection *c, pthread_cond_t *changed,
 
 /* Check that only `flags` are set. If `is_log`, also check the name. */
 int bk_api_check(const struct bk_api_call *call, unsigned flags, bool is_log);
-/* Make sure that c->session is open, and that it will see every earlier change
+/* Make sure that c->runtime is open, and that it will see every earlier change
  * of the metadata. Restart the local bookies if they have died. */
-int bk_api_need_session(struct bk_api_call *call);
+int bk_api_need_runtime(struct bk_api_call *call);
 /* Make sure that c->hubs is open. */
 int bk_api_need_hubs(struct bk_api_call *call);
 /* Check that call->name is a valid topic name. */

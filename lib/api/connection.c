@@ -49,10 +49,10 @@ bk_api_reserve(struct bk_api_call *call)
 }
 
 static int
-open_session(struct bk_api_call *call)
+open_runtime(struct bk_api_call *call)
 {
 	struct bk_connection *c = call->c;
-	const struct bk_session_config config = {
+	const struct bk_runtime_config config = {
 	    .loop = c->loop,
 	    .cluster = c->common.cluster,
 	    .auth_file = c->common.auth_file,
@@ -60,36 +60,36 @@ open_session(struct bk_api_call *call)
 	    .need_bookies = true,
 	    .timeout = MIN(c->timeout, BK_META_TIMEOUT),
 	};
-	enum bk_status status = bk_session_open(&config, &c->session);
+	enum bk_status status = bk_runtime_open(&config, &c->runtime);
 
 	if (status != BK_OK)
 		return (bk_api_report_logged(call,
 		    status == BK_EHELD ? BK_UNAVAILABLE :
 					 bk_api_result(status)));
-	c->session->client.thread_loop = c->loop;
+	c->runtime->client.thread_loop = c->loop;
 	if (c->timeout != 0)
-		c->session->client.add_timeout = c->timeout;
+		c->runtime->client.add_timeout = c->timeout;
 	return (BK_OK);
 }
 
 int
-bk_api_need_session(struct bk_api_call *call)
+bk_api_need_runtime(struct bk_api_call *call)
 {
 	struct bk_connection *c = call->c;
 	int result;
 
-	if (c->session != NULL) {
-		bk_meta_sync(c->session->meta, c->session->tree.root,
+	if (c->runtime != NULL) {
+		bk_meta_sync(c->runtime->meta, c->runtime->tree.root,
 		    bk_meta_ignore, NULL);
-		if (!c->session->demand)
+		if (!c->runtime->demand)
 			return (BK_OK);
 	}
 	if ((result = bk_api_reserve(call)) != BK_OK)
 		return (result);
-	if (c->session == NULL)
-		result = open_session(call);
-	else if (c->session->demand)
-		bk_session_revive_bookies(c->session);
+	if (c->runtime == NULL)
+		result = open_runtime(call);
+	else if (c->runtime->demand)
+		bk_runtime_revive_bookies(c->runtime);
 	c->is_reserved = false;
 	return (result);
 }
@@ -103,7 +103,7 @@ connect_to_cluster(struct bk_api_call *call)
 
 	if (result != BK_OK || call->c->hub != NULL)
 		return (result);
-	return (bk_api_need_session(call));
+	return (bk_api_need_runtime(call));
 }
 
 int

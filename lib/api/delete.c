@@ -2,9 +2,9 @@
 #include "api/api_impl.h"
 
 #include "client/name/log_walk.h"
+#include "connect/rights.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
-#include "tool/connect/rights.h"
 
 #include <inttypes.h>
 
@@ -15,12 +15,12 @@ prepare(struct bk_api_call *call, bool is_log)
 	struct bk_connection *c = call->c;
 	int code, result = bk_api_check(call, 0, is_log);
 
-	if (result != BK_OK || (result = bk_api_need_session(call)) != BK_OK ||
+	if (result != BK_OK || (result = bk_api_need_runtime(call)) != BK_OK ||
 	    (result = bk_api_reserve(call)) != BK_OK)
 		return (result);
 	code = is_log ?
-	    bk_require_log(c->session, BK_INTENT_MANAGE, call->name) :
-	    bk_require_ledger(c->session, BK_INTENT_MANAGE, call->ledger);
+	    bk_require_log(c->runtime, BK_INTENT_MANAGE, call->name) :
+	    bk_require_ledger(c->runtime, BK_INTENT_MANAGE, call->ledger);
 	c->is_reserved = false;
 	return (bk_api_report_logged(call, bk_api_exit_result(code)));
 }
@@ -35,7 +35,7 @@ delete_ledger(struct bk_api_call *call)
 
 	if (result != BK_OK)
 		return (result);
-	status = bk_ledger_read(&call->c->session->tree, call->ledger,
+	status = bk_ledger_read(&call->c->runtime->tree, call->ledger,
 	    BK_NO_WATCH, &m, NULL);
 	is_owned = status == BK_OK &&
 	    (bk_ledger_meta_custom(&m, BK_CHAIN_KEY) != NULL ||
@@ -47,7 +47,7 @@ delete_ledger(struct bk_api_call *call)
 		    call->ledger));
 	if (status == BK_OK)
 		status =
-		    bk_ledger_remove(&call->c->session->tree, call->ledger);
+		    bk_ledger_remove(&call->c->runtime->tree, call->ledger);
 	return (bk_api_report(call, status));
 }
 
@@ -67,7 +67,7 @@ delete_log(struct bk_api_call *call)
 	if (result != BK_OK)
 		return (result);
 	return (bk_api_report(call,
-	    bk_named_log_delete(&call->c->session->client, call->name)));
+	    bk_named_log_delete(&call->c->runtime->client, call->name)));
 }
 
 int
@@ -103,7 +103,7 @@ truncate_log(struct bk_api_call *call)
 	if (call->position == NULL)
 		return (
 		    bk_api_fail(call->why, BK_INVALID, "the position is NULL"));
-	walk.client = &call->c->session->client;
+	walk.client = &call->c->runtime->client;
 	if ((status = bk_walk_open(&walk)) == BK_OK)
 		status = bk_walk_locate(&walk,
 		    (struct bk_entry_position){call->position->ledger, 0},

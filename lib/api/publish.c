@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "client/hub/hub_encrypt.h"
-#include "tool/format/topic_name.h"
+#include "format/topic_name.h"
 
 #include <errno.h>
 

@@ -3,7 +3,7 @@
 
 #include "client/ledger/recover.h"
 #include "client/name/log_cursor.h"
-#include "tool/keys/keyring_file.h"
+#include "config/keys/keyring_file.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -38,11 +38,11 @@ prepare(struct bk_api_call *call, unsigned flags, bool is_log,
 	if (result == BK_OK)
 		result = bk_api_settings_load(call, s);
 	if (result == BK_OK)
-		result = bk_api_need_session(call);
+		result = bk_api_need_runtime(call);
 	if (result != BK_OK || (call->flags & BK_RECOVER) == 0)
 		return (result);
 	return (bk_api_report(call,
-	    bk_recover_and_stop(&call->c->session->client, call->ledger,
+	    bk_recover_and_stop(&call->c->runtime->client, call->ledger,
 		password_of(s), NULL, NULL)));
 }
 
@@ -152,7 +152,7 @@ open_cursor(struct bk_api_call *call, struct bk_stream *s)
 		    call->position->entry};
 	}
 	s->has_place = p.start != BK_START_OLDEST;
-	return (bk_log_cursor_open(&call->c->session->client, &p, &s->cursor));
+	return (bk_log_cursor_open(&call->c->runtime->client, &p, &s->cursor));
 }
 
 static int
@@ -249,7 +249,7 @@ find_last_entry(struct bk_api_call *call)
 
 	if (result == BK_OK)
 		result = bk_api_report(call,
-		    bk_reader_open(&call->c->session->client, call->ledger,
+		    bk_reader_open(&call->c->runtime->client, call->ledger,
 			password_of(&s), &r));
 	if (result == BK_OK && entry != NULL)
 		*entry = bk_reader_lac(r);

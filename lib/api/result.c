@@ -116,8 +116,8 @@ bk_api_result(enum bk_status status)
 int
 bk_api_report(const struct bk_api_call *call, enum bk_status status)
 {
-	const struct bk_session *s = call->c->session;
-	const char *text = s != NULL ? bk_session_status_text(s, status) :
+	const struct bk_runtime *s = call->c->runtime;
+	const char *text = s != NULL ? bk_runtime_status_text(s, status) :
 				       bk_status_text(status);
 	int result = bk_api_result(status);
 

@@ -2,9 +2,9 @@
 #include "api/api_impl.h"
 
 #include "base/text.h"
-#include "tool/keys/keyring_file.h"
-#include "tool/keys/password.h"
-#include "tool/opt/config.h"
+#include "config/keys/keyring_file.h"
+#include "config/keys/password.h"
+#include "config/opt/config.h"
 
 #include <errno.h>
 

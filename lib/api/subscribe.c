@@ -3,8 +3,8 @@
 
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
+#include "config/keys/keyring_file.h"
 #include "env/fiber.h"
-#include "tool/keys/keyring_file.h"
 
 #include <errno.h>
 #include <inttypes.h>

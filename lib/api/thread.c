@@ -99,7 +99,7 @@ thread_main(void *arg)
 		continue;
 	bk_fiber_cancel_all(bk_loop_env(c->loop));
 	bk_hubs_close(c->hubs);
-	bk_session_close(c->session);
+	bk_runtime_close(c->runtime);
 	bk_api_logger_detach(c);
 	/* Fibers must end on the thread on which they began. */
 	free_loop(c);

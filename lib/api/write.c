@@ -49,7 +49,7 @@ on_failed(void *arg, enum bk_status status)
 		bk_api_appender_fail(a, BK_FENCED, bk_status_text(BK_EFENCED));
 	else
 		bk_api_appender_fail(a, BK_UNKNOWN,
-		    bk_session_status_text(a->c->session, status));
+		    bk_runtime_status_text(a->c->runtime, status));
 }
 
 static void
@@ -63,7 +63,7 @@ on_replaced(void *arg, const char *lost, enum bk_status why, const char *spare,
 	    spare != NULL ? spare : "");
 }
 
-/* Open the session, and derive the parameters of new ledgers from the settings. */
+/* Open the runtime, and derive the parameters of new ledgers from the settings. */
 static int
 prepare(struct bk_api_call *call, struct bk_appender *a,
     struct bk_ledger_params *p)
@@ -81,7 +81,7 @@ prepare(struct bk_api_call *call, struct bk_appender *a,
 	};
 	a->max_size =
 	    BK_PAYLOAD_MAX - (s->keyring != NULL ? BK_ENCRYPT_OVERHEAD : 0);
-	return (bk_api_need_session(call));
+	return (bk_api_need_runtime(call));
 }
 
 static int
@@ -133,10 +133,10 @@ open_ledger(struct bk_api_call *call, struct bk_appender *a)
 	claim.len = strlen(self);
 	p.custom = &claim;
 	p.ncustom = 1;
-	bk_session_quorum(a->c->session, &p);
+	bk_runtime_quorum(a->c->runtime, &p);
 	call->name = "cannot create a ledger";
 	result = bk_api_report(call,
-	    bk_writer_create(&a->c->session->client, &p, &events, a,
+	    bk_writer_create(&a->c->runtime->client, &p, &events, a,
 		&a->ledger));
 	if (result == BK_OK)
 		call->ledger = bk_writer_ledger(a->ledger);
@@ -191,7 +191,7 @@ release_lock(void *arg)
 {
 	struct abandoned *log = arg;
 	struct bk_connection *c = log->c;
-	const struct bk_tree *tree = &c->session->tree;
+	const struct bk_tree *tree = &c->runtime->tree;
 	struct bk_lock_probe probe;
 	enum bk_status status;
 
@@ -230,13 +230,13 @@ open_log(struct bk_api_call *call, struct bk_appender *a)
 		return (result);
 	if (p.ledger.ensemble_size != 0 || p.ledger.write_quorum != 0 ||
 	    p.ledger.ack_quorum != 0)
-		bk_session_quorum(a->c->session, &p.ledger);
+		bk_runtime_quorum(a->c->runtime, &p.ledger);
 	while (status == BK_OK && a->c->abandoned_locks > 0)
 		status = bk_sleep(bk_loop_env(a->c->loop), RELEASE_POLL);
 	if (status != BK_OK)
 		return (bk_api_report(call, status));
 	a->may_hold_lock = true;
-	status = bk_named_log_writer_open(&a->c->session->client, &p, &events,
+	status = bk_named_log_writer_open(&a->c->runtime->client, &p, &events,
 	    a, owner, &a->log);
 	if (status != BK_EHELD)
 		return (bk_api_report(call, status));

@@ -2,8 +2,8 @@
  * gives to each daemon. */
 #include "daemon/clash.h"
 
+#include "config/opt/config_table.h"
 #include "loop/core/addr.h"
-#include "tool/opt/config_table.h"
 
 #include <netdb.h>
 #include <stdio.h>
@@ -11,22 +11,22 @@
 #include <sys/stat.h>
 
 #define DAEMONS_MAX 64
-#define CLAIMS_MAX 512
+#define RESERVATIONS_MAX 512
 
 enum kind { BOUND, ADVERTISED, DIRECTORY, ID };
 
 /* A value that a daemon needs for itself. */
-struct claim {
+struct reservation {
 	const char *who;
 	enum kind kind;
 	const char *value;
 	const struct bk_config_entry *entry; /* NULL for a default. */
 };
 
-struct claims {
+struct reservations {
 	const char *daemons[DAEMONS_MAX];
 	size_t ndaemons;
-	struct claim all[CLAIMS_MAX];
+	struct reservation all[RESERVATIONS_MAX];
 	size_t n;
 };
 
@@ -38,10 +38,10 @@ static const struct {
     {"id", ID}};
 
 static void
-add_claim(struct claims *c, struct claim claim)
+add_reservation(struct reservations *c, struct reservation reservation)
 {
-	if (c->n < CLAIMS_MAX)
-		c->all[c->n++] = claim;
+	if (c->n < RESERVATIONS_MAX)
+		c->all[c->n++] = reservation;
 }
 
 /* Return the port on which a daemon listens by default, or NULL. */
@@ -60,7 +60,7 @@ default_port(const char *who)
 }
 
 static void
-add_daemon(struct claims *c, const char *who)
+add_daemon(struct reservations *c, const char *who)
 {
 	bool is_hub = strcmp(who, "hub-relay") == 0;
 	const char *port = default_port(who);
@@ -77,12 +77,13 @@ add_daemon(struct claims *c, const char *who)
 		if (is_hub && exclusive[i].kind >= DIRECTORY)
 			break;
 		while ((e = bk_config_next(who, exclusive[i].name, e)) != NULL)
-			add_claim(c,
-			    (struct claim){who, exclusive[i].kind,
+			add_reservation(c,
+			    (struct reservation){who, exclusive[i].kind,
 				e->line.value, e});
 	}
 	if (port != NULL && bk_config_next(who, "listen", NULL) == NULL)
-		add_claim(c, (struct claim){who, BOUND, port, NULL});
+		add_reservation(c,
+		    (struct reservation){who, BOUND, port, NULL});
 }
 
 /* Compare the files if both exist, and otherwise the components of the paths. */
@@ -129,14 +130,14 @@ resolve_alike(const char *host_a, const char *host_b)
 }
 
 static const char *
-setting_name(const struct claim *c)
+setting_name(const struct reservation *c)
 {
 	return (c->entry != NULL ? c->entry->setting->name : "listen");
 }
 
 /* One daemon competes with itself only for its listen and metrics addresses. */
 static bool
-compete(const struct claim *a, const struct claim *b)
+compete(const struct reservation *a, const struct reservation *b)
 {
 	return (a->kind == b->kind &&
 	    (a->who != b->who ||
@@ -145,7 +146,7 @@ compete(const struct claim *a, const struct claim *b)
 }
 
 static bool
-overlap(const struct claim *a, const struct claim *b)
+overlap(const struct reservation *a, const struct reservation *b)
 {
 	char host_a[256], host_b[256];
 	uint16_t port_a, port_b;
@@ -162,9 +163,10 @@ overlap(const struct claim *a, const struct claim *b)
 }
 
 static void
-report(const struct claim *a, const struct claim *b, enum bk_severity severity)
+report(const struct reservation *a, const struct reservation *b,
+    enum bk_severity severity)
 {
-	const struct claim *set = b->entry != NULL ? b : a;
+	const struct reservation *set = b->entry != NULL ? b : a;
 	bool is_own = a->who == b->who;
 
 	bk_log(severity,
@@ -178,7 +180,7 @@ report(const struct claim *a, const struct claim *b, enum bk_severity severity)
 int
 bk_clashes_report(const char *who, enum bk_severity severity)
 {
-	static struct claims c;
+	static struct reservations c;
 	int found = 0;
 
 	c.n = c.ndaemons = 0;
@@ -193,8 +195,9 @@ bk_clashes_report(const char *who, enum bk_severity severity)
 			add_daemon(&c, "hub-relay");
 	if (who != NULL)
 		add_daemon(&c, who);
-	for (const struct claim *a = c.all; a < c.all + c.n; a++)
-		for (const struct claim *b = a + 1; b < c.all + c.n; b++) {
+	for (const struct reservation *a = c.all; a < c.all + c.n; a++)
+		for (const struct reservation *b = a + 1; b < c.all + c.n;
+		     b++) {
 			if (!compete(a, b) || !overlap(a, b) ||
 			    (who != NULL && strcmp(a->who, who) != 0 &&
 				strcmp(b->who, who) != 0))

@@ -8,8 +8,8 @@
 #define BK_CONN_SET_H
 
 #include "daemon/sockets.h"
+#include "env/log_ratelimit.h"
 #include "loop/conn/conn.h"
-#include "tool/report/log_ratelimit.h"
 
 struct bk_envelope;
 struct bk_trust;

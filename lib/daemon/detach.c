@@ -9,7 +9,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
-#include "tool/connect/local.h"
+#include "connect/local.h"
 
 #include <bsd/unistd.h>
 #include <errno.h>

@@ -2,10 +2,10 @@
 #include "daemon/guards.h"
 
 #include "base/shared_dir.h"
+#include "config/opt/common.h"
+#include "config/opt/config.h"
 #include "daemon/advertise.h"
 #include "loop/core/addr.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -2,8 +2,8 @@
 #include "daemon/reload.h"
 
 #include "base/log.h"
+#include "config/opt/config.h"
 #include "daemon/guards.h"
-#include "tool/opt/config.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #ifndef BK_RELOAD_H
 #define BK_RELOAD_H
 
-#include "tool/opt/common.h"
+#include "config/opt/common.h"
 
 /* Record the settings that bk_opt_parse() has just read. `live` lists the
  * daemon's own settings that it applies on a reload, and ends with NULL. */

@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "base/own_file.h"
+#include "config/opt/config_table.h"
 #include "loop/core/addr.h"
-#include "tool/opt/config_table.h"
 
 #include <errno.h>
 #include <fcntl.h>

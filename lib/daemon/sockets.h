@@ -6,8 +6,8 @@
 #ifndef BK_SOCKETS_H
 #define BK_SOCKETS_H
 
+#include "config/opt/opt.h"
 #include "loop/listen/listen.h"
-#include "tool/opt/opt.h"
 
 #include <stdbool.h>
 

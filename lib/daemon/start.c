@@ -2,14 +2,14 @@
 #include "daemon/start.h"
 
 #include "base/log.h"
+#include "config/keys/trust_config.h"
+#include "config/opt/common.h"
+#include "config/opt/config.h"
 #include "daemon/clash.h"
 #include "daemon/detach.h"
 #include "daemon/inetd.h"
 #include "daemon/logging.h"
 #include "daemon/process.h"
-#include "tool/keys/trust_config.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config.h"
 
 #include <bsd/string.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* watchdog.c - sends periodic WATCHDOG=1 notifications to systemd. */
 #include "daemon/watchdog.h"
 
+#include "config/opt/opt.h"
 #include "loop/listen/listen.h"
-#include "tool/opt/opt.h"
 
 #include <stdlib.h>
 #include <unistd.h>

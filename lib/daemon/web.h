@@ -16,7 +16,7 @@
 #define BK_WEB_H
 
 #include "daemon/sockets.h"
-#include "tool/report/metrics.h"
+#include "format/metrics.h"
 
 struct bk_web;
 

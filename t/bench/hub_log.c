@@ -7,9 +7,9 @@
  * BURST per loop iteration, and then replays them as the next owner. It prints
  * one line with the messages and MB per second of both phases.
  */
+#include "connect/runtime.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/persistence/record.h"
-#include "tool/connect/session.h"
 
 #include <err.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 static struct {
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	struct claim *claim;
 	struct log *log;
 	struct bk_timer *turn;
@@ -39,7 +39,7 @@ finish(void *arg, enum bk_status status)
 static void
 wait_for(const char *what)
 {
-	if (!bk_loop_run_until(run.session->loop, &run.done,
+	if (!bk_loop_run_until(run.runtime->loop, &run.done,
 		bk_clock_now() + 300 * BK_SECOND))
 		errx(1, "%s takes too long", what);
 	run.done = false;
@@ -63,7 +63,7 @@ put_some(void *arg)
 		(void)log_put(run.log);
 	}
 	if (run.put < run.all)
-		run.session->env->ops->timer_set(run.turn, 0);
+		run.runtime->env->ops->timer_set(run.turn, 0);
 }
 
 static void
@@ -101,11 +101,11 @@ open_log(struct cache *cache, uint32_t shard, const struct bk_shard *at,
 {
 	static const struct log_events events = {stored, put_some, failed};
 
-	if (claim_take(&run.session->tree, shard, at, version,
+	if (claim_take(&run.runtime->tree, shard, at, version,
 		"0000000000000000", &run.claim) != BK_OK)
 		errx(1, "cannot claim the shard");
 	run.log =
-	    log_new(&run.session->client, run.claim, cache, &events, NULL);
+	    log_new(&run.runtime->client, run.claim, cache, &events, NULL);
 	if (run.log == NULL)
 		errx(1, "out of memory");
 }
@@ -122,7 +122,7 @@ print_rate(const char *what, uint64_t n, int64_t since)
 int
 main(int argc, char **argv)
 {
-	struct bk_session_config config = {.cluster = getenv("BK_CLUSTER"),
+	struct bk_runtime_config config = {.cluster = getenv("BK_CLUSTER"),
 	    .bookies = true,
 	    .need_bookies = true};
 	uint32_t shard = (uint32_t)getpid() % BK_SHARDS_MAX;
@@ -143,11 +143,11 @@ main(int argc, char **argv)
 			return (64);
 	}
 	if (run.size == 0 || run.size > 65536 || cache == NULL ||
-	    bk_session_open(&config, &run.session) != BK_OK)
+	    bk_runtime_open(&config, &run.runtime) != BK_OK)
 		errx(1, "cannot begin");
 	run.all = (megabytes << 20) / run.size;
 	run.turn =
-	    run.session->env->ops->timer_new(run.session->env, put_some, NULL);
+	    run.runtime->env->ops->timer_new(run.runtime->env, put_some, NULL);
 	open_log(cache, shard, &none, -1);
 	since = bk_clock_now();
 	put_some(NULL);
@@ -172,7 +172,7 @@ main(int argc, char **argv)
 	claim_free(run.claim);
 	cache_free(cache);
 	bk_shard_fini(&at);
-	run.session->env->ops->timer_free(run.turn);
-	bk_session_close(run.session);
+	run.runtime->env->ops->timer_free(run.turn);
+	bk_runtime_close(run.runtime);
 	return (0);
 }

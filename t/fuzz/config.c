@@ -5,7 +5,7 @@
  * therefore resolved in a directory that does not exist, and inputs that might
  * name another directory are skipped.
  */
-#include "tool/opt/config.h"
+#include "config/opt/config.h"
 
 #include <stdlib.h>
 #include <string.h>

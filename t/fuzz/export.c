@@ -3,7 +3,7 @@
  * checksums are corrected first, so that mutations reach the records' contents.
  * Whatever decodes must encode to a file with the same entries.
  */
-#include "tool/format/export.h"
+#include "bk-ledger/transfer/export_format.h"
 
 #include <stdlib.h>
 
@@ -29,18 +29,18 @@ fix_checksums(uint8_t *file, size_t size)
 }
 
 static int
-encode(struct bk_export_encoder *e, const struct bk_export_decoder *d,
-    enum bk_export_item item)
+encode(struct export_encoder *e, const struct export_decoder *d,
+    enum export_item item)
 {
 	int error = 0;
 
-	if (item == BK_EXPORT_LOG)
-		return (bk_export_put_log(e, &d->chain, d->entries));
-	if (item == BK_EXPORT_LEDGER)
-		return (bk_export_put_ledger(e, d->position, d->ledger_id,
-		    &d->meta));
+	if (item == EXPORT_LOG)
+		return (export_put_log(e, &d->chain, d->entries));
+	if (item == EXPORT_LEDGER)
+		return (
+		    export_put_ledger(e, d->position, d->ledger_id, &d->meta));
 	for (size_t i = 0; i < d->npayloads; i++)
-		error |= bk_export_put_entry(e, d->first_entry + (int64_t)i,
+		error |= export_put_entry(e, d->first_entry + (int64_t)i,
 		    d->time_ms, d->payloads[i]);
 	return (error);
 }
@@ -49,14 +49,14 @@ encode(struct bk_export_encoder *e, const struct bk_export_decoder *d,
 static bool
 recode(struct bk_bytes file, struct bk_buf *out)
 {
-	struct bk_export_encoder e = {.out = out};
-	struct bk_export_decoder d = {0};
-	enum bk_export_item item;
+	struct export_encoder e = {.out = out};
+	struct export_decoder d = {0};
+	enum export_item item;
 
-	while ((item = bk_export_decode(&d)) < BK_EXPORT_END) {
+	while ((item = export_decode(&d)) < EXPORT_END) {
 		size_t len = file.len < PIECE ? file.len : PIECE;
 
-		if (item != BK_EXPORT_MORE) {
+		if (item != EXPORT_MORE) {
 			if (encode(&e, &d, item) != 0)
 				abort();
 		} else if (len == 0 ||
@@ -67,11 +67,11 @@ recode(struct bk_bytes file, struct bk_buf *out)
 			file.len -= len;
 		}
 	}
-	if (item == BK_EXPORT_END && bk_export_put_end(&e) != 0)
+	if (item == EXPORT_END && export_put_end(&e) != 0)
 		abort();
-	bk_export_encoder_fini(&e);
-	bk_export_decoder_fini(&d);
-	return (item == BK_EXPORT_END);
+	export_encoder_fini(&e);
+	export_decoder_fini(&d);
+	return (item == EXPORT_END);
 }
 
 int

@@ -3,7 +3,7 @@
  * them. It also checks that JSON string output is valid, and lossless for valid
  * UTF-8.
  */
-#include "tool/format/format.h"
+#include "format/format.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  * each TEXT. It uses protocol version 2, so the entries have no timestamps.
  */
 #include "client/name/named_log.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 #include <err.h>
 #include <stdlib.h>
@@ -42,7 +42,7 @@ failed(void *arg, enum bk_status status)
 int
 main(int argc, char **argv)
 {
-	const struct bk_session_config config = {
+	const struct bk_runtime_config config = {
 	    .cluster = getenv("BK_CLUSTER"),
 	    .bookies = true,
 	    .wire_version = 2,
@@ -59,12 +59,12 @@ main(int argc, char **argv)
 	    .failed = failed};
 	struct bk_named_log_writer *w;
 	char owner[BK_LOCK_OWNER_SIZE];
-	struct bk_session *s;
+	struct bk_runtime *s;
 	int64_t ledger_id, entry_id;
 
 	if (argc < 2)
 		errx(1, "usage: add-untimed NAME TEXT...");
-	check(bk_session_open(&config, &s));
+	check(bk_runtime_open(&config, &s));
 	check(bk_named_log_writer_open(&s->client, &params, &events, NULL,
 	    owner, &w));
 	for (int i = 2; i < argc; i++)
@@ -73,6 +73,6 @@ main(int argc, char **argv)
 			err(1, "cannot add entry %d", i - 2);
 	check(bk_named_log_writer_close(w));
 	bk_named_log_writer_free(w);
-	bk_session_close(s);
+	bk_runtime_close(s);
 	return (0);
 }

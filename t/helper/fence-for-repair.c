@@ -5,7 +5,7 @@
  * notice to its writer and without a record of the reason.
  */
 #include "client/ledger/recover.h"
-#include "tool/connect/session.h"
+#include "connect/runtime.h"
 
 #include <err.h>
 #include <stdlib.h>
@@ -13,19 +13,19 @@
 int
 main(int argc, char **argv)
 {
-	const struct bk_session_config config = {
+	const struct bk_runtime_config config = {
 	    .cluster = getenv("BK_CLUSTER"),
 	    .bookies = true,
 	};
 	enum bk_status status;
-	struct bk_session *s;
+	struct bk_runtime *s;
 
 	if (argc != 2)
 		errx(1, "usage: fence-for-repair LEDGER");
-	if ((status = bk_session_open(&config, &s)) != BK_OK ||
+	if ((status = bk_runtime_open(&config, &s)) != BK_OK ||
 	    (status = bk_recover(&s->client, atoll(argv[1]), NULL, NULL,
 		 NULL)) != BK_OK)
 		errx(1, "%s", bk_status_text(status));
-	bk_session_close(s);
+	bk_runtime_close(s);
 	return (0);
 }

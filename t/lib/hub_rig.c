@@ -16,7 +16,7 @@
 #define MINUTE (60 * BK_SECOND)
 #define RIGS_MAX SIM_PROCESSES_MAX
 
-static struct bk_session *dead[RIGS_MAX];
+static struct bk_runtime *dead[RIGS_MAX];
 static size_t ndead;
 
 struct bk_bytes
@@ -32,7 +32,7 @@ tick(void *arg)
 {
 	struct rig *r = arg;
 
-	bk_client_bookies_changed(&r->session->client);
+	bk_client_bookies_changed(&r->runtime->client);
 	if (r->shard != NULL)
 		shard_tick(r->shard);
 	sim_event_set(r->c->sim, &r->tick, BK_SECOND, tick, r);
@@ -79,7 +79,7 @@ take_shard(void *arg)
 	static const struct shard_events events = {on_opened, on_lost,
 	    on_drained};
 	struct rig *r = arg;
-	const struct bk_tree *tree = &r->session->tree;
+	const struct bk_tree *tree = &r->runtime->tree;
 	int32_t version = -1;
 	struct claim *claim;
 	struct bk_shard at;
@@ -109,12 +109,12 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	bk_log_level(BK_LOG_ERROR); /* warnings about timeouts are expected */
 	r->c = c;
 	r->process = sim_process_new(c, 3);
-	r->session = sim_checked(calloc(1, sizeof(*r->session)));
-	r->session->env = r->process->env;
-	r->session->tree = r->process->tree;
-	r->session->client = r->process->client;
-	r->session->client.tree = &r->session->tree;
-	r->hub.session = r->session;
+	r->runtime = sim_checked(calloc(1, sizeof(*r->runtime)));
+	r->runtime->env = r->process->env;
+	r->runtime->tree = r->process->tree;
+	r->runtime->client = r->process->client;
+	r->runtime->client.tree = &r->runtime->tree;
+	r->hub.runtime = r->runtime;
 	r->hub.observer = &replication_observer;
 	(void)strlcpy(r->hub.region.name,
 	    r->region != NULL ? r->region : "here", sizeof(r->hub.region.name));
@@ -125,7 +125,7 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	    strtoul(id, NULL, 16));
 	r->hub.names = sim_checked(intern_new());
 	r->hub.cache = sim_checked(cache_new(1 << 20));
-	if (bk_fiber_start(r->session->env, &r->taker, take_shard, r) != BK_OK)
+	if (bk_fiber_start(r->runtime->env, &r->taker, take_shard, r) != BK_OK)
 		abort();
 	sim_event_set(c->sim, &r->tick, BK_SECOND, tick, r);
 }
@@ -147,7 +147,7 @@ rig_kill(struct rig *r)
 	intern_free(r->hub.names);
 	if (ndead == RIGS_MAX)
 		abort();
-	dead[ndead++] = r->session;
+	dead[ndead++] = r->runtime;
 }
 
 void

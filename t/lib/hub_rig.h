@@ -16,7 +16,7 @@
 struct rig {
 	struct sim_cluster *c;
 	struct sim_process *process;
-	struct bk_session *session;
+	struct bk_runtime *runtime;
 	struct hub hub;
 	/*
 	 * The hub's exclusive right to serve the shard. NULL after this object

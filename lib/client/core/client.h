@@ -4,7 +4,7 @@
  * bookies, and timeouts and limits.
  *
  * A program or the simulator zeroes one struct bk_client and fills it in; see
- * tool/connect/session.h. It must outlive the objects that use it, and only the
+ * connect/runtime.h. It must outlive the objects that use it, and only the
  * thread of its event loop may touch it.
  */
 #ifndef BK_CLIENT_H

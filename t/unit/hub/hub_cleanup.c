@@ -2,11 +2,11 @@
  * hub_cleanup.c - tests that a shard with the default ledger size frees space
  * and topics when traffic is light or has stopped.
  */
+#include "config/opt/opt.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/ledger.h"
 #include "hub-relay/region/replication_impl.h"
 #include "t/lib/fixtures/hub_client_ops.h"
-#include "tool/opt/opt.h"
 
 #define SIZE 10000 /* message size in bytes */
 /* Maximum bytes in a shard's ledgers once all consumed messages are freed. */
@@ -36,7 +36,7 @@ start(const char *id)
 	hub = (struct rig){.hub.remotes = remotes};
 	is_int(rig_open(&hub, cluster, id), BK_OK, "hub %s opens the shard",
 	    id);
-	reserve = hub.session->client;
+	reserve = hub.runtime->client;
 	reserve.high_priority = true;
 	reserve.candidates.writable = all_bookies;
 	hub.hub.reserve = &reserve;
@@ -401,7 +401,7 @@ test_orphans(void)
 
 	begin("only an earlier owner's unlisted ledger is an orphan");
 	create_subscription("t");
-	if (ledger_create(&hub.session->client, shard_claim(hub.shard), 0,
+	if (ledger_create(&hub.runtime->client, shard_claim(hub.shard), 0,
 		&events, NULL, &w) != BK_OK)
 		abort();
 	unlisted = bk_writer_ledger(w);

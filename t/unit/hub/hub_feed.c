@@ -2,11 +2,11 @@
  * hub_feed.c - tests the replication source: which messages a remote region
  * receives, and how long the log is retained for it.
  */
+#include "config/opt/opt.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/subscriptions/pattern.h"
 #include "t/lib/fixtures/hub_client_ops.h"
-#include "tool/opt/opt.h"
 
 #define KEEP_MS 60000
 #define LEDGER 3000 /* ledger size in bytes */

@@ -65,8 +65,8 @@ static const struct peers_events events = {.changed = changed};
 int
 main(void)
 {
-	struct bk_session session = {.loop = bk_loop_new()};
-	struct hub hub = {.session = &session};
+	struct bk_runtime runtime = {.loop = bk_loop_new()};
+	struct hub hub = {.runtime = &runtime};
 	int fd = listen_here(), one, n = 0;
 	bool never = false;
 	struct peers *ps;
@@ -80,7 +80,7 @@ main(void)
 	/* Accept and close three connections. Each iteration lasts at least 1
 	 * ms, so the loop waits 10 seconds or more before it gives up. */
 	for (int i = 0; i < 10000 && n < 3; i++) {
-		(void)bk_loop_run_until(session.loop, &never,
+		(void)bk_loop_run_until(runtime.loop, &never,
 		    bk_clock_now() + BK_MS);
 		for (; (one = accept(fd, NULL, NULL)) != -1; n++)
 			(void)close(one);
@@ -90,7 +90,7 @@ main(void)
 	ok(bk_clock_now() - began >= 900 * BK_MS * (n - 1),
 	    "the hub waits between attempts");
 	peers_free(ps);
-	bk_loop_free(session.loop);
+	bk_loop_free(runtime.loop);
 	(void)close(fd);
 	return (tap_done());
 }

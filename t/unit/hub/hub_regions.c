@@ -13,12 +13,12 @@
  *
  * suite: slow
  */
+#include "config/opt/opt.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/repl_sink.h"
 #include "hub-relay/region/repl_state.h"
 #include "t/lib/fixtures/hub_client_ops.h"
-#include "tool/opt/opt.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -450,7 +450,7 @@ backup(struct run *run, char path[BK_PATH_MAX + 1])
 	struct bk_node_stat stat;
 	struct bk_bytes text;
 
-	(void)bk_shard_path(&hub(&run->there)->session->tree, 0, path);
+	(void)bk_shard_path(&hub(&run->there)->runtime->tree, 0, path);
 	if (!mem_get(run->cluster->store, path, &text, &stat))
 		abort();
 	return (sim_checked(strndup((const char *)text.data, text.len)));

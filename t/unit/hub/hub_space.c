@@ -147,7 +147,7 @@ ledgers(const struct rig *r)
 	char path[BK_PATH_MAX + 1];
 	size_t n = 0;
 
-	(void)bk_shard_path(&r->session->tree, 0, path);
+	(void)bk_shard_path(&r->runtime->tree, 0, path);
 	if (mem_get(r->c->store, path, &text, &stat) &&
 	    bk_shard_decode(text, &s) == BK_OK) {
 		n = s.nledgers;

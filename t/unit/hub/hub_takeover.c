@@ -143,7 +143,7 @@ is_owned(const struct world *w)
 	struct bk_shard s;
 	bool owned;
 
-	(void)bk_shard_path(&w->hub.session->tree, 0, path);
+	(void)bk_shard_path(&w->hub.runtime->tree, 0, path);
 	if (!mem_get(w->c->store, path, &text, &stat) ||
 	    bk_shard_decode(text, &s) != BK_OK)
 		return (false);

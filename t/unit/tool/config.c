@@ -1,5 +1,5 @@
 /* config.c - tests the syntax, includes and error messages of config files. */
-#include "tool/opt/config.h"
+#include "config/opt/config.h"
 #include "t/lib/tap.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* format.c - tests format strings and the JSON encoders. */
-#include "tool/format/format.h"
+#include "format/format.h"
+#include "format/json.h"
 #include "t/lib/tap.h"
-#include "tool/format/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /*
  * ingest.c - tests a signal that arrives after the input loop of a writing tool
- * (tool/stream/ingest.h) has ended.
+ * (tool/ingest.h) has ended.
  */
-#include "tool/stream/ingest.h"
+#include "tool/ingest.h"
 
 #include "t/lib/tap.h"
 

@@ -2,9 +2,9 @@
  * opt.c - tests option parsing from the command line, the environment and
  * config files, and the output of --help.
  */
+#include "config/opt/common.h"
+#include "config/opt/config.h"
 #include "t/lib/tap.h"
-#include "tool/opt/common.h"
-#include "tool/opt/config.h"
 
 #include <stdlib.h>
 #include <sys/wait.h>

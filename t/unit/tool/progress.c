@@ -1,9 +1,9 @@
 /* progress.c - tests the progress line on a pseudo-terminal. */
-#include "tool/report/progress.h"
+#include "tool/progress.h"
 
 #include "base/log.h"
+#include "config/opt/common.h"
 #include "t/lib/tap.h"
-#include "tool/opt/common.h"
 
 #include <err.h>
 #include <fcntl.h>

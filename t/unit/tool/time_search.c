@@ -35,10 +35,10 @@ static bool summaries;
 #define KIND (summaries ? "with summaries" : "without summaries")
 
 static struct options options = {.by_time = true};
-static struct bk_session session;
+static struct bk_runtime runtime;
 static struct bk_tree tree;
 static struct run run;
-static struct reading reading = {.o = &options, .s = &session, .run = &run};
+static struct reading reading = {.o = &options, .s = &runtime, .run = &run};
 
 static int64_t
 true_time(int64_t ledger, int64_t entry)
@@ -350,7 +350,7 @@ test_cost(void)
 int
 main(void)
 {
-	session.client.tree = &tree;
+	runtime.client.tree = &tree;
 	test_windows();
 	test_wrong_clocks();
 	summaries = true;

@@ -1,8 +1,8 @@
 /* timestamp.c - tests the parser of points in time. */
-#include "tool/opt/timestamp.h"
+#include "config/opt/timestamp.h"
 
+#include "format/format.h"
 #include "t/lib/tap.h"
-#include "tool/format/format.h"
 
 #include <stdlib.h>
 

@@ -3,9 +3,9 @@
  * the parsers of sizes, times and access rights.
  */
 #include "base/text.h"
+#include "config/opt/opt.h"
 #include "crypto/rights.h"
 #include "t/lib/tap.h"
-#include "tool/opt/opt.h"
 
 #define SECOND INT64_C(1000000000)
 #define BYTES(s) ((struct bk_bytes){(const uint8_t *)(s), sizeof(s) - 1})

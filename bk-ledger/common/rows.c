@@ -1,0 +1,329 @@
+/*
+ * rows.c - prints rows as a table, as tab-separated values, as JSON or with a
+ * format string.
+ */
+#include "bk-ledger/common/rows.h"
+
+#include "base/array.h"
+#include "base/buf.h"
+#include "base/log.h"
+#include "format/format.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <time.h>
+#include <unistd.h>
+
+#define FLUSH_BYTES 65536
+
+struct cell {
+	enum { EMPTY, INTEGER, TEXT } kind;
+	int64_t number;
+	char *text;
+};
+
+struct rows {
+	const struct rows_column *columns;
+	size_t ncolumns;
+	struct rows_style style;
+	struct bk_format *format;
+	bool table;        /* Rows are buffered to align the columns. */
+	struct cell *rows; /* The buffered cells, ncolumns per row. */
+	size_t nrows, cap;
+	struct cell row[ROWS_COLUMNS_MAX];
+	struct bk_buf buf;
+};
+
+static void
+no_memory(void)
+{
+	bk_log(BK_LOG_ERROR, "out of memory");
+	exit(EX_OSERR);
+}
+
+static struct bk_format *
+parse_format(const struct rows_column *columns, size_t n, const char *text)
+{
+	char letters[ROWS_COLUMNS_MAX + 1];
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		letters[i] = columns[i].letter;
+	letters[n] = '\0';
+	return (bk_format_option(text, letters));
+}
+
+bool
+rows_is_table(const struct rows_style *style)
+{
+	return (!style->json && style->format == NULL && isatty(STDOUT_FILENO));
+}
+
+/* The results of gmtime_r() and strftime() need no check, because struct tm can
+ * represent the year of any 64-bit millisecond value. */
+void
+rows_time(int64_t ms, char text[ROWS_TIME])
+{
+	time_t t = (time_t)(ms / 1000);
+	struct tm tm;
+
+	(void)strftime(text, ROWS_TIME, "%Y-%m-%dT%H:%M:%SZ",
+	    gmtime_r(&t, &tm));
+}
+
+struct rows *
+rows_open(const struct rows_column *columns, size_t n,
+    const struct rows_style *style)
+{
+	struct rows *o = calloc(1, sizeof(*o));
+
+	if (o == NULL)
+		no_memory();
+	o->columns = columns;
+	o->ncolumns = n;
+	o->style = *style;
+	if (style->format != NULL)
+		o->format = parse_format(columns, n, style->format);
+	o->table = rows_is_table(style);
+	return (o);
+}
+
+static struct cell *
+cell(struct rows *o, char letter)
+{
+	size_t i;
+
+	for (i = 0; i < o->ncolumns; i++)
+		if (o->columns[i].letter == letter)
+			break;
+	/* An unknown column letter is a programming error. */
+	if (i == o->ncolumns)
+		abort();
+	free(o->row[i].text);
+	o->row[i].text = NULL;
+	return (&o->row[i]);
+}
+
+void
+rows_int(struct rows *o, char letter, int64_t value)
+{
+	struct cell *c = cell(o, letter);
+
+	c->kind = INTEGER;
+	c->number = value;
+}
+
+void
+rows_text(struct rows *o, char letter, const char *text)
+{
+	struct cell *c = cell(o, letter);
+
+	c->kind = TEXT;
+	if ((c->text = strdup(text)) == NULL)
+		no_memory();
+}
+
+/* Return a cell as text. An integer is formatted into the caller's buffer,
+ * `number`. */
+static const char *
+cell_text(const struct rows *o, size_t column, const struct cell *c,
+    char number[24])
+{
+	switch (c->kind) {
+	case TEXT:
+		return (c->text);
+	case INTEGER:
+		if ((o->style.human || o->table) && o->columns[column].size)
+			bk_human_size(c->number, number);
+		else
+			(void)snprintf(number, 24, "%" PRId64, c->number);
+		return (number);
+	case EMPTY:
+		break;
+	}
+	return ("");
+}
+
+static void
+put(struct rows *o, const char *text)
+{
+	if (bk_buf_put(&o->buf, text, strlen(text)) != 0)
+		no_memory();
+}
+
+static void
+put_json(struct rows *o)
+{
+	for (size_t i = 0; i < o->ncolumns; i++) {
+		const struct cell *c = &o->row[i];
+		int r = 0;
+
+		put(o, i == 0 ? "{\"" : ",\"");
+		put(o, o->columns[i].name);
+		put(o, "\":");
+		if (c->kind == TEXT)
+			r = bk_json_string(&o->buf, bk_text_bytes(c->text));
+		else if (c->kind == INTEGER)
+			r = bk_put_number(&o->buf, c->number);
+		else
+			put(o, "null");
+		if (r != 0)
+			no_memory();
+	}
+	put(o, "}\n");
+}
+
+static void
+value_of(void *arg, char letter, struct bk_value *v)
+{
+	struct rows *o = arg;
+	static char number[24];
+	size_t i;
+
+	for (i = 0; o->columns[i].letter != letter; i++)
+		;
+	bk_value_text(v, cell_text(o, i, &o->row[i], number));
+}
+
+static void
+put_tabs(struct rows *o)
+{
+	char number[24];
+	bool first = true;
+	size_t i;
+
+	for (i = 0; i < o->ncolumns; i++) {
+		if (o->columns[i].hidden)
+			continue;
+		if (!first)
+			put(o, "\t");
+		put(o, cell_text(o, i, &o->row[i], number));
+		first = false;
+	}
+	put(o, "\n");
+}
+
+static void
+flush(struct rows *o)
+{
+	if (bk_buf_len(&o->buf) > 0)
+		(void)fwrite(bk_buf_head(&o->buf), 1, bk_buf_len(&o->buf),
+		    stdout);
+	bk_buf_consume(&o->buf, bk_buf_len(&o->buf));
+}
+
+/* Buffer the current row until all column widths are known. */
+static void
+keep_row(struct rows *o)
+{
+	if (BK_ARRAY_RESERVE(o->rows, o->cap, (o->nrows + 1) * o->ncolumns) ==
+	    -1)
+		no_memory();
+	memcpy(&o->rows[o->nrows * o->ncolumns], o->row,
+	    o->ncolumns * sizeof(*o->row));
+	o->nrows++;
+	memset(o->row, 0, sizeof(o->row));
+}
+
+void
+rows_emit(struct rows *o)
+{
+	size_t i;
+
+	if (o->table) {
+		keep_row(o);
+		return;
+	}
+	if (o->style.json)
+		put_json(o);
+	else if (o->format == NULL)
+		put_tabs(o);
+	else if (bk_format_put(o->format, value_of, o, &o->buf) != 0)
+		no_memory();
+	for (i = 0; i < o->ncolumns; i++)
+		free(o->row[i].text);
+	memset(o->row, 0, sizeof(o->row));
+	if (bk_buf_len(&o->buf) >= FLUSH_BYTES)
+		flush(o);
+}
+
+/* Count the UTF-8 continuation bytes of a text, which take no column on the
+ * screen. */
+static size_t
+continuation_bytes(const char *text)
+{
+	size_t n = 0;
+
+	for (; *text != '\0'; text++)
+		n += ((unsigned char)*text & 0xc0) == 0x80;
+	return (n);
+}
+
+/* Append one aligned line of the table, or the header if row is NULL. */
+static void
+put_aligned(struct rows *o, const struct cell *row, const size_t *width)
+{
+	char number[24];
+	const char *text;
+	size_t i, last = 0;
+
+	for (i = 0; i < o->ncolumns; i++)
+		if (!o->columns[i].hidden)
+			last = i;
+	for (i = 0; i < o->ncolumns; i++) {
+		if (o->columns[i].hidden)
+			continue;
+		text = row == NULL ? o->columns[i].name :
+				     cell_text(o, i, &row[i], number);
+		if (bk_buf_printf(&o->buf, "%-*s%s",
+			i == last ? 0 :
+				    (int)(width[i] + continuation_bytes(text)),
+			text, i == last ? "\n" : "  ") != 0)
+			no_memory();
+	}
+}
+
+static void
+put_table(struct rows *o)
+{
+	size_t width[ROWS_COLUMNS_MAX], r, i, n;
+	const char *text;
+	char number[24];
+
+	for (i = 0; i < o->ncolumns; i++)
+		width[i] = strlen(o->columns[i].name);
+	for (r = 0; r < o->nrows; r++) {
+		for (i = 0; i < o->ncolumns; i++) {
+			text = cell_text(o, i, &o->rows[r * o->ncolumns + i],
+			    number);
+			n = strlen(text) - continuation_bytes(text);
+			width[i] = n > width[i] ? n : width[i];
+		}
+	}
+	if (o->nrows > 0)
+		put_aligned(o, NULL, width);
+	for (r = 0; r < o->nrows; r++)
+		put_aligned(o, &o->rows[r * o->ncolumns], width);
+}
+
+int
+rows_close(struct rows *o, int status)
+{
+	size_t i;
+	int closed;
+
+	if (o->table)
+		put_table(o);
+	flush(o);
+	for (i = 0; i < o->nrows * o->ncolumns; i++)
+		free(o->rows[i].text);
+	free(o->rows);
+	bk_format_free(o->format);
+	bk_buf_fini(&o->buf);
+	free(o);
+	closed = bk_close_stdout();
+	return (closed != 0 ? closed : status);
+}

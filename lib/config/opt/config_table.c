@@ -1,0 +1,199 @@
+/* config_table.c - loads the configuration files, and decides which of their
+ * lines apply to a program. */
+#include "config/opt/config_table.h"
+
+#include "base/log.h"
+#include "config/opt/common.h"
+#include "config/opt/opt_impl.h"
+#include "config/opt/profile.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define INSTANCE_PREFIX "bk-bookied@"
+
+struct loading {
+	const struct bk_config_entry **tail;
+	enum bk_opt_origin origin;
+	bool is_system;
+};
+
+/* Return whether the space-separated `list` contains the first `len` bytes of
+ * `word`. */
+static bool
+has_word(const char *list, const char *word, size_t len)
+{
+	for (size_t n; *list != '\0'; list += n + (list[n] == ' '))
+		if ((n = strcspn(list, " ")) == len &&
+		    strncmp(list, word, len) == 0)
+			return (true);
+	return (false);
+}
+
+/* Return why the setting cannot have this scope, or NULL. */
+static const char *
+check_scope(const char *scope, const struct bk_setting *s)
+{
+	static const char all[] =
+	    "bk-add bk-read bk-ledger bk-bookied hub-pub hub-sub hub-relay";
+	size_t len = strcspn(scope, "@");
+
+	if (!has_word(all, scope, len) ||
+	    (scope[len] == '@' &&
+		(strncmp(scope, INSTANCE_PREFIX, len + 1) != 0 ||
+		    scope[len + 1] == '\0')))
+		return ("unknown program before the dot; expected a name such "
+			"as bk-bookied, bk-bookied@INSTANCE or hub-relay");
+	if (strcmp(s->programs, "all") != 0 &&
+	    !has_word(s->programs, scope, len))
+		return ("the program does not have this setting");
+	return (NULL);
+}
+
+static int
+append(void *arg, const struct bk_config_line *line, const char **why)
+{
+	struct loading *l = arg;
+	const char *dot = strrchr(line->name, '.');
+	const char *name = dot != NULL ? dot + 1 : line->name;
+	const struct bk_setting *s = bk_setting_find(name);
+	struct bk_config_entry *e;
+	char scope[128] = "";
+
+	if (s == NULL) {
+		*why = bk_setting_unknown(name);
+		return (-1);
+	}
+	if (dot != NULL) {
+		(void)snprintf(scope, sizeof(scope), "%.*s",
+		    (int)(dot - line->name), line->name);
+		if ((*why = check_scope(scope, s)) != NULL)
+			return (-1);
+	}
+	if ((e = bk_opt_allocate(sizeof(*e))) == NULL) {
+		*why = "out of memory";
+		return (-1);
+	}
+	*e = (struct bk_config_entry){.setting = s,
+	    .scope = bk_opt_keep(scope),
+	    .line = {bk_opt_keep(line->name), bk_opt_keep(line->value),
+		bk_opt_keep(line->literal), bk_opt_keep(line->where)},
+	    .origin = l->origin,
+	    .is_system = l->is_system};
+	*l->tail = e;
+	l->tail = &e->next;
+	return (0);
+}
+
+static int
+read_file(struct loading *l, const char *path, bool is_required)
+{
+	char why[PATH_MAX + 256];
+
+	if (bk_config_read(path, append, l, why, sizeof(why)) == 0 ||
+	    (errno == ENOENT && !is_required))
+		return (0);
+	bk_log(BK_LOG_ERROR, "%s", why);
+	return (-1);
+}
+
+static int
+load(struct loading *l, const char *path, enum bk_opt_origin origin)
+{
+	l->origin = origin;
+	l->is_system = strcmp(path, BK_CONFIG_SYSTEM) == 0;
+	if (l->is_system && read_file(l, BK_CONFIG_MACHINE, false) == -1)
+		return (-1);
+	return (read_file(l, path, origin == BK_FROM_FILE));
+}
+
+int
+bk_config_load(void)
+{
+	struct bk_profile *p = bk_profile();
+	struct loading l = {.tail = &p->entries};
+	char user[PATH_MAX];
+
+	p->entries = NULL;
+	if (p->common->config != NULL)
+		return (load(&l, p->common->config, BK_FROM_FILE));
+	if (load(&l, BK_CONFIG_SYSTEM, BK_FROM_SYSTEM) == -1)
+		return (-1);
+	bk_config_user(user);
+	return (user[0] != '\0' ? load(&l, user, BK_FROM_USER) : 0);
+}
+
+const struct bk_config_entry *
+bk_config_entries(void)
+{
+	return (bk_profile()->entries);
+}
+
+static bool
+is_in_scope(const struct bk_config_entry *e, const char *who)
+{
+	const char *name = e->setting->name;
+	size_t len = strcspn(who, "@");
+
+	if (strcmp(e->scope, who) == 0)
+		return (true);
+	if (who[len] == '@' &&
+	    has_word("advertise data id journal listen metrics", name,
+		strlen(name)))
+		return (false);
+	return (*e->scope == '\0' || has_word(e->scope, who, len));
+}
+
+bool
+bk_config_applies(const struct bk_config_entry *e, const char *who)
+{
+	if (!is_in_scope(e, who))
+		return (false);
+	for (const struct bk_config_entry *o = bk_config_entries(); o != NULL;
+	     o = o->next)
+		if (o->setting == e->setting && is_in_scope(o, who) &&
+		    (o->origin > e->origin ||
+			(o->origin == e->origin &&
+			    strlen(o->scope) > strlen(e->scope))))
+			return (false);
+	return (true);
+}
+
+const struct bk_config_entry *
+bk_config_next(const char *who, const char *name,
+    const struct bk_config_entry *after)
+{
+	const struct bk_config_entry *e =
+	    after != NULL ? after->next : bk_config_entries();
+	const struct bk_config_entry *last = NULL;
+
+	for (; e != NULL; e = e->next) {
+		if (strcmp(e->setting->name, name) != 0 ||
+		    e->line.value == NULL || !bk_config_applies(e, who))
+			continue;
+		if (e->setting->kind == BK_OPT_LIST)
+			return (e);
+		last = e;
+	}
+	return (last);
+}
+
+bool
+bk_config_has_bookie(void)
+{
+	return (bk_config_next("bk-bookied", "data", NULL) != NULL ||
+	    bk_config_next("bk-bookied", "journal", NULL) != NULL);
+}
+
+const struct bk_config_entry *
+bk_config_cluster(const char *cluster)
+{
+	const struct bk_config_entry *e =
+	    bk_config_next(bk_log_program(), "cluster", NULL);
+
+	if (e == NULL || cluster == NULL || strcmp(e->line.value, cluster) != 0)
+		return (NULL);
+	return (e);
+}

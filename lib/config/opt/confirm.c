@@ -1,0 +1,56 @@
+/* confirm.c - asks the user to confirm a destructive action. */
+#include "config/opt/confirm.h"
+
+#include "base/log.h"
+#include "config/opt/opt.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+bool
+bk_can_confirm(void)
+{
+	return (isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
+}
+
+void
+bk_confirm(bool yes, const char *fmt, ...)
+{
+	char what[512], answer[16];
+	va_list ap;
+
+	if (yes)
+		return;
+	va_start(ap, fmt);
+	(void)vsnprintf(what, sizeof(what), fmt, ap);
+	va_end(ap);
+	if (!bk_can_confirm())
+		bk_usage("%s: cannot ask for confirmation without a terminal; "
+			 "use -y to confirm",
+		    what);
+	(void)fprintf(stderr, "%s? [y/N] ", what);
+	clearerr(stdin); /* The user may have ended a list with Ctrl-D. */
+	if (fgets(answer, sizeof(answer), stdin) == NULL ||
+	    (answer[0] != 'y' && answer[0] != 'Y'))
+		exit(1);
+}
+
+bool
+bk_announces(void)
+{
+	return (bk_log_shows(BK_LOG_INFO) ||
+	    (bk_log_shows(BK_LOG_WARNING) && isatty(STDERR_FILENO)));
+}
+
+void
+bk_announce(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	if (bk_announces())
+		bk_vlog(BK_LOG_NOTICE, fmt, ap);
+	va_end(ap);
+}

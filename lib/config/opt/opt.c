@@ -1,0 +1,399 @@
+/* opt.c - parses options from the command line and the environment. */
+#include "config/opt/opt.h"
+
+#include "base/log.h"
+#include "base/std_fds.h"
+#include "config/opt/common.h"
+#include "config/opt/complete.h"
+#include "config/opt/config_table.h"
+#include "config/opt/opt_impl.h"
+#include "config/opt/profile.h"
+#include "config/opt/suggest.h"
+#include "loop/core/loop.h"
+#include "meta/lmdb/lmdb_guard.h"
+
+#include <assert.h>
+#include <err.h>
+#include <errno.h>
+#include <getopt.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+/* getopt_long(3) returns LONG_BASE plus the table index for a long option,
+ * which cannot collide with a letter. */
+#define LONG_BASE 256
+
+struct bk_opt *
+bk_opt_find(const struct bk_program *p, const char *name)
+{
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (strcmp(o->name, name) == 0)
+			return (o);
+	return (NULL);
+}
+
+static struct bk_opt *
+find_letter(const struct bk_program *p, int letter)
+{
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (o->letter == letter)
+			return (o);
+	return (NULL);
+}
+
+static int
+set_count(int *value, const char *text, bool again)
+{
+	int64_t n;
+
+	if (text == NULL || *text == '\0') {
+		*value = again ? *value + 1 : 1;
+		return (0);
+	}
+	if (bk_parse_int(text, 0, 9, &n) == -1)
+		return (-1);
+	*value = (int)n;
+	return (0);
+}
+
+static int
+set_list(struct bk_opt_list *list, const char *text, bool again)
+{
+	size_t n = again ? list->n : 0;
+	const char **values = bk_opt_allocate((n + 1) * sizeof(*values));
+
+	if (values == NULL)
+		return (-1);
+	if (n > 0)
+		memcpy(values, list->values, n * sizeof(*values));
+	values[n] = text;
+	list->values = values;
+	list->n = n + 1;
+	return (0);
+}
+
+static void
+print_number(char out[32], enum bk_opt_kind kind, int64_t n)
+{
+	if (kind == BK_OPT_SIZE)
+		bk_print_size(out, 32, n);
+	else if (kind == BK_OPT_TIME)
+		bk_print_time(out, 32, n);
+	else
+		(void)snprintf(out, 32, "%lld", (long long)n);
+}
+
+/* Parse and range-check an integer, size or time. On failure, *why gives the
+ * reason. */
+static int
+set_number(struct bk_opt *o, const char *text, const char **why)
+{
+	static _Thread_local char reason[160];
+	char limit[32];
+	int64_t min = o->min, max = o->max, n;
+	const struct bk_setting *s = bk_setting_find(o->name);
+	int r;
+
+	if (min == 0 && max == 0 && (o->flags & BK_OPT_CONFIG) != 0) {
+		min = s->min;
+		max = s->max;
+	}
+	if (max == 0)
+		max = INT64_MAX;
+	if ((o->flags & BK_OPT_NONE) != 0 && strcasecmp(text, "none") == 0)
+		text = "0";
+	if (o->kind == BK_OPT_INT)
+		r = bk_parse_count(text, &n, why);
+	else if (o->kind == BK_OPT_SIZE)
+		r = bk_parse_size(text, &n, why);
+	else
+		r = bk_parse_time(text, &n, why);
+	if (r == -1) {
+		if ((o->flags & BK_OPT_CONFIG) != 0)
+			*why = bk_setting_refusal(s, text, *why);
+		return (-1);
+	}
+	if (n < min || n > max) {
+		*why = reason;
+		print_number(limit, o->kind, n < min ? min : max);
+		(void)snprintf(reason, sizeof(reason),
+		    n < min ? "is less than %s" : "is more than %s", limit);
+		return (-1);
+	}
+	*(int64_t *)o->value = n;
+	o->lacks_unit = bk_opt_is_bare_number(text);
+	return (0);
+}
+
+static int
+set_value(struct bk_opt *o, const char *text, bool again, const char **why)
+{
+	switch (o->kind) {
+	case BK_OPT_FLAG:
+		return (
+		    bk_parse_bool(text != NULL ? text : "yes", o->value, why));
+	case BK_OPT_COUNT:
+		*why = "is not a number from 0 to 9";
+		return (set_count(o->value, text, again));
+	case BK_OPT_OPTTEXT:
+		*(const char **)o->value = text != NULL ? text : "";
+		return (0);
+	case BK_OPT_TEXT:
+		/* "--metrics none" turns the HTTP server off. "none" cannot be
+		 * mistaken for an address, because an address needs a port. */
+		if (strcmp(o->name, "metrics") == 0 && text != NULL &&
+		    strcasecmp(text, "none") == 0)
+			text = NULL;
+		if (strcmp(o->name, "compression") == 0 && text != NULL &&
+		    strcasecmp(text, "zstd") != 0 &&
+		    strcasecmp(text, "none") != 0) {
+			*why = "is not zstd or none";
+			return (-1);
+		}
+		*(const char **)o->value = text;
+		return (0);
+	case BK_OPT_LIST:
+		*why = OUT_OF_MEMORY;
+		return (set_list(o->value, text, again));
+	case BK_OPT_INT:
+	case BK_OPT_SIZE:
+	case BK_OPT_TIME:
+		return (set_number(o, text, why));
+	}
+	return (-1);
+}
+
+int
+bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
+    const char *where, const char **why)
+{
+	if (o->origin > origin)
+		return (0);
+	if (set_value(o, text, o->origin == origin, why) == -1)
+		return (-1);
+	o->origin = origin;
+	o->where = where;
+	return (0);
+}
+
+static const struct option *
+long_options(const struct bk_program *p)
+{
+	struct option *options;
+	size_t n = 0;
+
+	while (p->opts[n].name != NULL)
+		n++;
+	options = calloc(n + 1, sizeof(*options));
+	if (options == NULL)
+		err(EX_OSERR, "options");
+	for (size_t i = 0; i < n; i++) {
+		const struct bk_opt *o = &p->opts[i];
+
+		assert((o->flags & BK_OPT_CONFIG) == 0 ||
+		    bk_setting_find(o->name) != NULL);
+		options[i].name = o->name;
+		options[i].val = LONG_BASE + (int)i;
+		options[i].has_arg = o->kind == BK_OPT_OPTTEXT ?
+		    optional_argument :
+		    o->arg != NULL ? required_argument :
+				     no_argument;
+	}
+	return (options);
+}
+
+/* Build the option string for getopt. The leading ":" distinguishes a missing
+ * value from an unknown option. */
+static void
+short_options(const struct bk_program *p, char text[2 * 256 + 2])
+{
+	size_t n = 0;
+
+	text[n++] = ':';
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		if (o->letter == 0)
+			continue;
+		text[n++] = o->letter;
+		if (o->arg != NULL)
+			text[n++] = ':';
+	}
+	text[n] = '\0';
+}
+
+static void __attribute__((noreturn))
+unknown_option(const struct bk_program *p, const char *arg, int letter)
+{
+	char name[64];
+
+	if (letter != 0 && letter < LONG_BASE)
+		bk_usage("unknown option -%c", letter);
+	if (letter >= LONG_BASE)
+		bk_usage("option --%s takes no value",
+		    p->opts[letter - LONG_BASE].name);
+	(void)snprintf(name, sizeof(name), "%s", arg + strspn(arg, "-"));
+	name[strcspn(name, "=")] = '\0';
+	bk_usage("unknown option --%s%s", name,
+	    bk_suggest(name, "--", &p->opts->name, sizeof(*p->opts)));
+}
+
+static void __attribute__((noreturn))
+missing_value(const struct bk_program *p, int c)
+{
+	if (c >= LONG_BASE)
+		bk_usage("option --%s needs a value: %s",
+		    p->opts[c - LONG_BASE].name, p->opts[c - LONG_BASE].arg);
+	bk_usage("option -%c needs a value: %s", c, find_letter(p, c)->arg);
+}
+
+static void
+parse_command_line(const struct bk_program *p, int argc, char **argv)
+{
+	const struct option *options = long_options(p);
+	char letters[2 * 256 + 2];
+	const char *why;
+	struct bk_opt *o;
+	int64_t ns;
+	int c;
+
+	short_options(p, letters);
+	opterr = 0;
+	/* Fully reset getopt, which may have parsed another table. */
+	optind = 0;
+	while ((c = getopt_long(argc, argv, letters, options, NULL)) != -1) {
+		if (c == '?')
+			unknown_option(p, argv[optind - 1], optopt);
+		if (c == ':')
+			missing_value(p, optopt);
+		o = c >= LONG_BASE ? &p->opts[c - LONG_BASE] :
+				     find_letter(p, c);
+		if ((o->flags & BK_OPT_ATTACHED_TIME) != 0 && optarg == NULL &&
+		    optind < argc &&
+		    bk_parse_time(argv[optind], &ns, &why) == 0)
+			bk_usage(
+			    "option --%s: '%s' is ambiguous; write --%s=%s, "
+			    "or put -- before it if it is a name",
+			    o->name, argv[optind], o->name, argv[optind]);
+		bk_opt_find_split(o, optarg, argv + optind);
+		if (bk_opt_set_typed(o, optarg, NULL, BK_FROM_LINE,
+			"command line", &why) == -1)
+			bk_usage("option --%s: '%s' %s", o->name,
+			    optarg != NULL ? optarg : "", why);
+	}
+	free((void *)(uintptr_t)options);
+}
+
+static int
+parse_environment(const struct bk_program *p)
+{
+	struct bk_config_line line;
+	const char *why;
+
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (o->env != NULL && bk_config_variable(o->env, &line) &&
+		    bk_config_set(o, &line, BK_FROM_ENV, &why) == -1) {
+			bk_log(BK_LOG_ERROR, "%s: '%s' %s", o->env,
+			    line.literal, why);
+			return (-1);
+		}
+	return (0);
+}
+
+int
+bk_opt_fill(const struct bk_program *p)
+{
+	if (parse_environment(p) == -1 || bk_config_load() == -1 ||
+	    bk_config_apply(p, bk_config_self()) == -1)
+		return (-1);
+	if (!bk_profile()->lacks_memory)
+		return (0);
+	bk_log(BK_LOG_ERROR, "a setting " OUT_OF_MEMORY);
+	return (-1);
+}
+
+/* Warn about invisible characters in the settings and file names on the command
+ * line. The values of other options, such as -m, may be arbitrary data. */
+static void
+warn_invisible(const struct bk_program *p)
+{
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		const struct bk_opt_list *list = o->value;
+		const char *const *text = o->value;
+
+		if (o->origin != BK_FROM_LINE || o->arg == NULL ||
+		    ((o->flags & BK_OPT_CONFIG) == 0 &&
+			strcmp(o->arg, "FILE") != 0))
+			continue;
+		if (o->kind == BK_OPT_TEXT && *text != NULL)
+			(void)bk_opt_warn_invisible(o->name, *text);
+		for (size_t i = 0; o->kind == BK_OPT_LIST && i < list->n; i++)
+			(void)bk_opt_warn_invisible(o->name, list->values[i]);
+	}
+}
+
+static void
+exit_by_signal(int signo)
+{
+	_exit(128 + signo);
+}
+
+/* The kernel discards a signal to process 1, as in a container, unless that
+ * process has a handler. */
+static void
+allow_termination(int signo)
+{
+	if (getpid() == 1 && signal(signo, exit_by_signal) == SIG_IGN)
+		(void)signal(signo, SIG_IGN);
+}
+
+int
+bk_opt_parse(const struct bk_program *p, int argc, char **argv)
+{
+	int operands;
+
+	if (bk_std_fds_reserve() == -1)
+		err(EX_OSERR, "/dev/null");
+	allow_termination(SIGTERM);
+	allow_termination(SIGINT);
+	/* SIGUSR1 requests a progress report. It must not kill the program
+	 * before the handler is installed. */
+	(void)signal(SIGUSR1, SIG_IGN);
+	bk_loop_catch_errors();
+	bk_lmdb_guard_install();
+	bk_log_init(p->name, BK_LOG_WARNING, false);
+	bk_opt_help_init(p);
+	parse_command_line(p, argc, argv);
+	operands = optind;
+	if (bk_common.help)
+		bk_opt_help(p);
+	if (bk_common.version)
+		bk_opt_version(p);
+	if (bk_common.complete && operands == argc)
+		bk_opt_table(p);
+	if (bk_common.complete)
+		bk_complete(p, argc - operands, argv + operands);
+	if (bk_opt_fill(p) == -1)
+		exit(EX_CONFIG);
+	bk_log_level(bk_common.verbose > 1 ? BK_LOG_DEBUG :
+		bk_common.verbose == 1     ? BK_LOG_INFO :
+		bk_common.quiet            ? BK_LOG_ERROR :
+					     BK_LOG_WARNING);
+	bk_opt_check_split(argc - operands);
+	bk_opt_warn_units(p);
+	warn_invisible(p);
+	return (operands);
+}
+
+int
+bk_opt_reload(const struct bk_program *p, int argc, char **argv)
+{
+	parse_command_line(p, argc, argv);
+	if (bk_opt_fill(p) == -1)
+		return (-1);
+	bk_opt_warn_units(p);
+	return (0);
+}

@@ -1,0 +1,147 @@
+/*
+ * opt_unit.c - detects sizes and times that may not mean what the user
+ * intended: values that the shell has split into words, and values without a
+ * unit.
+ *
+ * In "--keep-time 7 days app", the word "days" may be a unit or the name of a
+ * log. Either reading could delete data, so the command is refused. There are
+ * two exceptions:
+ *
+ * - If the word is the only operand, or the value is complete without it, quotes
+ *   are suggested only if the command fails.
+ * - A single letter is a plausible name, as in "--roll-size 4096 b input". It
+ *   causes only a warning, unless the option is a retention limit.
+ */
+#include "base/clock.h"
+#include "base/log.h"
+#include "config/opt/opt_impl.h"
+#include "config/opt/timestamp.h"
+#include "env/env.h"
+
+#include <bsd/string.h>
+#include <string.h>
+
+/* A retention size from this many bytes on is plausible without a unit. */
+#define PLAUSIBLE_BYTES (1 << 20)
+
+/* The first option whose value continues in the arguments after it. */
+static struct {
+	const char *option; /* Its name, or NULL if there is none. */
+	char value[128];    /* The value with those arguments. */
+	const char *word;   /* The last of those arguments. */
+	int nwords;         /* The number of those arguments. */
+	/* True if the option's own argument is a number without a unit. */
+	bool is_bare;
+	/* True if the arguments remain operands, with a warning: the option has no
+	 * argument of its own, as in "--raw 4k", or the unit is a plausible name. */
+	bool only_warns;
+} split;
+
+/* Return whether `text` is a size or time of the kind that the option's
+ * placeholder names. In a list of limits, only the last one is examined. */
+static bool
+is_quantity(const struct bk_opt *o, const char *text)
+{
+	const char *comma = strrchr(text, ','), *why;
+	const char *last = comma != NULL ? comma + 1 : text;
+	bool is_rule = strcmp(o->arg, "RULE") == 0;
+	int64_t n;
+
+	if (strcmp(o->arg, "WHEN") == 0)
+		return (bk_parse_timestamp(text, bk_wall_ms(), &n, &why) == 0);
+	if ((is_rule || strcmp(o->arg, "TIME") == 0) &&
+	    bk_parse_time(last, &n, &why) == 0)
+		return (true);
+	return ((is_rule || strcmp(o->arg, "SIZE") == 0 ||
+		    (comma != NULL && strcmp(o->arg, "N[,BYTES]") == 0)) &&
+	    bk_parse_size(last, &n, &why) == 0);
+}
+
+bool
+bk_opt_is_bare_number(const char *text)
+{
+	const char *comma = strrchr(text, ',');
+
+	if (comma != NULL)
+		text = comma + 1;
+	return (text[strspn(text, "0123456789. ")] == '\0' &&
+	    strpbrk(text, "123456789") != NULL);
+}
+
+void
+bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
+{
+	char text[sizeof(split.value)] = "";
+
+	if (o->arg == NULL || (split.is_bare && !split.only_warns))
+		return;
+	if (value != NULL)
+		(void)strlcpy(text, value, sizeof(text));
+	for (int n = 0; rest[n] != NULL && *rest[n] != '-'; n++) {
+		bool is_bare = value != NULL && bk_opt_is_bare_number(value);
+
+		if (*text != '\0')
+			(void)strlcat(text, " ", sizeof(text));
+		if (strlcat(text, rest[n], sizeof(text)) >= sizeof(text))
+			return;
+		if (*rest[n] == '\0' || bk_opt_is_bare_number(text) ||
+		    !is_quantity(o, text) ||
+		    (split.option != NULL && split.option != o->name &&
+			!is_bare))
+			continue;
+		split.option = o->name;
+		split.word = rest[n];
+		split.nwords = n + 1;
+		split.is_bare = is_bare;
+		split.only_warns = value == NULL ||
+		    (is_bare && n == 0 && rest[n][1] == '\0' &&
+			(o->flags & BK_OPT_RETENTION) == 0 &&
+			strcmp(o->arg, "RULE") != 0);
+		(void)strlcpy(split.value, text, sizeof(split.value));
+	}
+}
+
+void
+bk_opt_suggest_quotes(void)
+{
+	if (split.option != NULL && (split.is_bare || !split.only_warns))
+		bk_log(BK_LOG_ERROR,
+		    "a value that contains spaces needs quotes, as in --%s '%s'",
+		    split.option, split.value);
+}
+
+void
+bk_opt_check_split(int noperands)
+{
+	if (split.option == NULL || noperands <= split.nwords)
+		return;
+	if (split.only_warns)
+		bk_log(BK_LOG_WARNING,
+		    "'%s' is taken as an operand; to give it to the option, "
+		    "write --%s='%s'",
+		    split.word, split.option, split.value);
+	else if (split.is_bare)
+		bk_usage("option --%s: '%s' is ambiguous, because the unit "
+			 "could be an operand; if it is one, put the operands "
+			 "before the option",
+		    split.option, split.value);
+}
+
+void
+bk_opt_warn_units(const struct bk_program *p)
+{
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		bool is_time = o->kind == BK_OPT_TIME;
+		long long n;
+
+		if ((o->flags & BK_OPT_RETENTION) == 0 || !o->lacks_unit)
+			continue;
+		n = *(const int64_t *)o->value / (is_time ? BK_SECOND : 1);
+		if (is_time || n < PLAUSIBLE_BYTES)
+			bk_log(BK_LOG_WARNING,
+			    "%s: %s has no unit and is taken as %lld %s; add a "
+			    "unit, such as %s or %s",
+			    o->where, o->name, n, is_time ? "seconds" : "bytes",
+			    is_time ? "s" : "B", is_time ? "d" : "G");
+	}
+}

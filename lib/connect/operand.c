@@ -1,0 +1,86 @@
+/* operand.c - parses and checks operands that are a ledger id or a log name. */
+#include "connect/operand.h"
+
+#include "base/log.h"
+#include "client/name/named_log.h"
+#include "config/opt/opt.h"
+
+#include <ctype.h>
+#include <sysexits.h>
+
+bool
+bk_operand_parse(const char *text, struct bk_operand *t)
+{
+	*t = (struct bk_operand){.text = text};
+	if (isdigit((unsigned char)text[0]) &&
+	    bk_parse_int(text, 0, INT64_MAX, &t->ledger_id) == 0)
+		return (true);
+	t->is_name = true;
+	return (bk_named_log_valid(text));
+}
+
+struct bk_operand
+bk_operand_require(const char *text)
+{
+	static bool warned;
+	struct bk_operand t;
+
+	/* Such a name stays valid, because a log may already have it. */
+	if (!warned)
+		warned = bk_opt_warn_invisible("operand", text);
+	if (!bk_operand_parse(text, &t))
+		bk_usage("'%s' is not a valid ledger id or log name; a name "
+			 "has at most %d bytes, and bk(7) lists its characters",
+		    text, BK_NAME_MAX);
+	return (t);
+}
+
+int
+bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
+{
+	struct bk_named_log_reader *r;
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	if (t->is_name) {
+		status = bk_named_log_reader_open(&s->client, t->text, &r);
+		bk_named_log_reader_free(r);
+	} else {
+		status = bk_ledger_read(&s->tree, t->ledger_id, BK_NO_WATCH, &m,
+		    NULL);
+		bk_ledger_meta_fini(&m);
+	}
+	if (status == BK_OK)
+		return (EX_OK);
+	return (bk_runtime_fail(status, "%s%s", t->is_name ? "" : "ledger ",
+	    t->text));
+}
+
+int
+bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *fn)
+{
+	int status = EX_OK;
+
+	for (int i = 0; i < n; i++) {
+		struct bk_operand t = bk_operand_require(operands[i]);
+		int code = fn(s, &t);
+
+		status = code != EX_OK ? code : status;
+	}
+	return (status);
+}
+
+int
+bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *check)
+{
+	int status = bk_operands_apply(s, operands, n, check);
+
+	if (status != EX_OK)
+		bk_opt_suggest_quotes();
+	if (status != EX_OK && n > 1)
+		bk_log(BK_LOG_ERROR,
+		    "nothing was changed; correct or omit the operands above");
+	return (status);
+}

@@ -1,0 +1,40 @@
+/*
+ * operand.h - operands that are a ledger id or the name of a log.
+ *
+ * A command that changes several logs checks them all with
+ * bk_operands_check() first, so that a bad operand leaves the others unchanged.
+ */
+#ifndef BK_OPERAND_H
+#define BK_OPERAND_H
+
+#include "connect/runtime.h"
+
+struct bk_operand {
+	const char *text; /* The operand as typed. */
+	bool is_name;
+	int64_t ledger_id; /* Used only if is_name is false. */
+};
+
+/* Return false if text is neither a ledger id nor a valid log name. */
+bool bk_operand_parse(const char *text, struct bk_operand *t);
+/* Like bk_operand_parse(), but exit with a usage error for an invalid operand.
+ * Warn once about a name that contains a byte order mark. */
+struct bk_operand bk_operand_require(const char *text);
+
+/* Checks or changes one log or ledger. Reports any failure, and returns an exit
+ * status. */
+typedef int bk_operand_fn(struct bk_runtime *s, const struct bk_operand *t);
+
+/* Check that the log or ledger exists and that its metadata can be read. */
+bk_operand_fn bk_operand_exists;
+
+/* Call fn for each of the n operands. Return the exit status of the last
+ * failure, or 0. */
+int bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *fn);
+/* Like bk_operands_apply(), for a function that changes nothing. After a
+ * failure, also report that the other operands were left unchanged. */
+int bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *check);
+
+#endif

@@ -1,0 +1,105 @@
+/* headers.c - parses message headers and prints them as text or JSON. */
+#include "format/headers.h"
+
+#include "format/format.h"
+
+#include <errno.h>
+#include <string.h>
+
+int
+bk_header_parse(struct bk_bytes text, struct bk_buf *map)
+{
+	const uint8_t *is =
+	    text.len > 0 ? memchr(text.data, '=', text.len) : NULL;
+	struct bk_bytes name, value;
+
+	if (is == NULL || is == text.data) {
+		errno = EINVAL;
+		return (-1);
+	}
+	name = (struct bk_bytes){text.data, (size_t)(is - text.data)};
+	value = (struct bk_bytes){is + 1, text.len - name.len - 1};
+	return (bk_hub_map_put(map, name, value));
+}
+
+int
+bk_headers_parse(struct bk_bytes text, struct bk_buf *map)
+{
+	const uint8_t *comma;
+	struct bk_bytes one;
+
+	while (text.len > 0) {
+		comma = memchr(text.data, ',', text.len);
+		one = text;
+		if (comma != NULL)
+			one.len = (size_t)(comma - text.data);
+		if (bk_header_parse(one, map) == -1)
+			return (-1);
+		if (comma != NULL)
+			one.len++;
+		text.data += one.len;
+		text.len -= one.len;
+	}
+	return (0);
+}
+
+static void
+begin(struct bk_bytes header, struct bk_cursor *map)
+{
+	struct bk_bytes entries = bk_hub_properties(header);
+
+	bk_cursor_init(map, entries.data, entries.len);
+}
+
+int
+bk_headers_put_text(struct bk_bytes header, struct bk_buf *out)
+{
+	struct bk_bytes name, value;
+	struct bk_cursor map;
+	bool first = true;
+
+	begin(header, &map);
+	for (; bk_hub_map_next(&map, &name, &value); first = false)
+		if ((!first && bk_buf_put_u8(out, ',') == -1) ||
+		    bk_buf_put(out, name.data, name.len) == -1 ||
+		    bk_buf_put_u8(out, '=') == -1 ||
+		    bk_buf_put(out, value.data, value.len) == -1)
+			return (-1);
+	return (0);
+}
+
+static int
+put_member(struct bk_bytes name, struct bk_bytes value, struct bk_buf *out)
+{
+	if (bk_json_string(out, name) == -1)
+		return (-1);
+	if (bk_utf8_valid(value)) {
+		if (bk_buf_put_u8(out, ':') == -1)
+			return (-1);
+		return (bk_json_string(out, value));
+	}
+	/* Remove the closing quote of the JSON key, so that "_b64" can be
+	 * appended to the key. */
+	out->end--;
+	if (bk_buf_put(out, "_b64\":\"", 7) == -1 ||
+	    bk_put_base64(out, value) == -1)
+		return (-1);
+	return (bk_buf_put_u8(out, '"'));
+}
+
+int
+bk_headers_put_json(struct bk_bytes header, struct bk_buf *out)
+{
+	struct bk_bytes name, value;
+	struct bk_cursor map;
+	char before = '{';
+
+	begin(header, &map);
+	for (; bk_hub_map_next(&map, &name, &value); before = ',')
+		if (bk_buf_put_u8(out, (uint8_t)before) == -1 ||
+		    put_member(name, value, out) == -1)
+			return (-1);
+	if (before == '{' && bk_buf_put_u8(out, '{') == -1)
+		return (-1);
+	return (bk_buf_put_u8(out, '}'));
+}

@@ -1,0 +1,92 @@
+/*
+ * ingest_children.c - lets several inputs share one run.
+ *
+ * The children of a run read in turns, so that the memory for their input is
+ * bounded however many there are. A single child needs no turns.
+ */
+#include "tool/ingest_impl.h"
+
+#include <stdlib.h>
+
+/* No turn starts while the unacknowledged items take this much memory. */
+#define LOAD_MAX ((uint64_t)8 * 1024 * 1024)
+/* The most children that may be in the middle of their input, and thus hold
+ * read buffers. */
+#define READERS_MAX 32
+
+static uint64_t
+load(const struct bk_ingest *f)
+{
+	return (f->bytes_waiting +
+	    f->pending->count * sizeof(struct bk_pending_item));
+}
+
+/* Give one turn to each child that wants one, as far as the limits allow. A
+ * child that had its turn goes to the end of the list. */
+void
+bk_ingest_give_turns(void *arg)
+{
+	struct bk_ingest *parent = arg, *f, *next;
+	size_t readers = 0, left = parent->nchildren;
+	uint64_t total = 0;
+
+	TAILQ_FOREACH(f, &parent->children, sibling) {
+		if (f->stalled || f->closing)
+			continue;
+		total += load(f);
+		readers += f->reading;
+	}
+	for (f = TAILQ_FIRST(&parent->children); left-- > 0 && total < LOAD_MAX;
+	     f = next) {
+		next = TAILQ_NEXT(f, sibling);
+		if (!f->wants_turn || f->stalled || f->closing ||
+		    (!f->reading && readers >= READERS_MAX))
+			continue;
+		TAILQ_REMOVE(&parent->children, f, sibling);
+		TAILQ_INSERT_TAIL(&parent->children, f, sibling);
+		f->wants_turn = false;
+		total -= load(f);
+		readers -= f->reading;
+		bk_ingest_read(f);
+		total += load(f);
+		readers += f->reading;
+	}
+}
+
+void
+bk_ingest_schedule_turns(struct bk_ingest *f)
+{
+	if (f->root != f)
+		bk_timer_set(f->root->turns, 0);
+}
+
+void
+bk_ingest_stall(struct bk_ingest *f, bool stalled)
+{
+	f->stalled = stalled;
+	bk_ingest_schedule_turns(f);
+}
+
+struct bk_ingest *
+bk_ingest_new_child(struct bk_ingest *parent, const struct bk_ingest_spec *spec,
+    const struct bk_ingest_ops *ops, void *arg)
+{
+	struct bk_ingest *f = malloc(sizeof(*f));
+
+	if (f == NULL)
+		return (NULL);
+	*f = (struct bk_ingest){.spec = spec,
+	    .ops = *ops,
+	    .arg = arg,
+	    .root = parent,
+	    .input = bk_input_new(&spec->input),
+	    .pending = bk_pending_new(true),
+	    .next_slice = bk_timer_new(parent->loop, bk_ingest_pump, f)};
+	TAILQ_INSERT_TAIL(&parent->children, f, sibling);
+	parent->nchildren++;
+	parent->is_parent = true;
+	if (f->input != NULL && f->pending != NULL && f->next_slice != NULL)
+		return (f);
+	bk_ingest_free(f);
+	return (NULL);
+}
