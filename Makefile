@@ -176,7 +176,7 @@ test_archives = $(call archives,bk-bookied bk-ledger)
 	check-bats check-ops check-recipes check-interop check-deep check-long \
 	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
 	fuzzers lint print-warnings format install install-programs install-library \
-	uninstall check-vm dist deb clean FORCE
+	uninstall check-vm explore dist deb clean FORCE
 .SUFFIXES:
 .SECONDARY:
 .DELETE_ON_ERROR:
@@ -453,6 +453,13 @@ check-long: prepare-java prepare-deep
 check-vm:
 	@.ci/install build deb vm
 	t/vm/run $(STEPS)
+
+# The first command refuses wrong variables before anything is built.
+MINUTES ?= 10
+explore:
+	@t/explore/run -l '$(MINUTES)' $(TESTS) >/dev/null
+	@$(MAKE) --no-print-directory prepare-java
+	@BUILD=$(BUILD) exec t/explore/run '$(MINUTES)' $(TESTS)
 
 soak: prepare-full
 	SOAK_SECONDS=600 $(run_tests) soak

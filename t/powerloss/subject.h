@@ -27,7 +27,7 @@ void workspace_open(struct workspace *s, const char *self, const char *files);
 /* Remove a workspace. If keep is set, save the recording and print its path. */
 void workspace_close(struct workspace *s, bool keep);
 /* Start a program, optionally with recording. args[0] is relative to the build
- * directory, for example "bin/bk-bookied". */
+ * directory, for example "bin/bk-bookied". $PROGRAMS_DIR replaces "bin". */
 pid_t workspace_spawn(const struct workspace *s, const char *const *args,
     bool recorded);
 /* Send signo unless it is 0, wait for the process and return its wait

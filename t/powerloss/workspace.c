@@ -67,6 +67,7 @@ pid_t
 workspace_spawn(const struct workspace *s, const char *const *args,
     bool recorded)
 {
+	const char *others = getenv("PROGRAMS_DIR");
 	char program[PATH_MAX], shim[PATH_MAX], out[PATH_MAX];
 	pid_t pid;
 	int fd;
@@ -77,6 +78,9 @@ workspace_spawn(const struct workspace *s, const char *const *args,
 	*strrchr(program, '/') = '\0';
 	(void)snprintf(program + strlen(program),
 	    sizeof(program) - strlen(program), "/%s", args[0]);
+	if (others != NULL && others[0] != '\0' &&
+	    strncmp(args[0], "bin/", 4) == 0)
+		join(program, others, args[0] + 4);
 	join(out, s->dir, "log");
 	if ((pid = fork()) == -1)
 		err(1, "fork");

@@ -14,6 +14,8 @@ build=$(cd "$top" && exec realpath -m "${BUILD:-build}")
 data=$top/t/data
 store=${BK_TEST_STORE:-local}
 PATH=$build/bin:$build/t/helper:$PATH
+# $PROGRAMS_DIR selects other programs than the built ones, such as a release's.
+[ -z "${PROGRAMS_DIR:-}" ] || PATH=$(cd "$top" && exec realpath -e "$PROGRAMS_DIR"):$PATH
 export PATH
 
 declare -gA pid port
