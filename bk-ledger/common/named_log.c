@@ -4,6 +4,7 @@
 #include "bk-ledger/common/named_log.h"
 
 #include "base/array.h"
+#include "client/name/writer_lock.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -91,12 +92,10 @@ named_log_settings(const struct bk_chain *c)
 bool
 named_log_has_writer(struct bk_runtime *s, const struct bk_chain *chain)
 {
-	char path[BK_PATH_MAX + 1];
+	struct bk_lock_holder holder;
 
-	(void)bk_chain_lock_path(&s->tree, chain->id, path);
-	return (
-	    bk_node_exists(s->meta, path, BK_NO_WATCH, NULL) != BK_ENONODE &&
-	    !bk_lock_owner_dead(chain->lock_owner));
+	(void)bk_writer_lock_read(&s->tree, chain->id, BK_NO_WATCH, &holder);
+	return (holder.is_alive);
 }
 
 void
@@ -120,20 +119,14 @@ named_log_report_locked(const char *name, const char *lock_owner)
 int
 named_log_check_unlocked(struct bk_runtime *s, const char *name)
 {
-	char path[BK_PATH_MAX + 1], owner[BK_LOCK_OWNER_SIZE];
+	struct bk_lock_holder holder;
 	struct bk_chain chain;
-	struct bk_node lock;
 	enum bk_status status = named_log_chain(s, name, &chain);
 
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "%s", name));
-	(void)bk_chain_lock_path(&s->tree, chain.id, path);
-	if (bk_node_get(s->meta, path, BK_NO_WATCH, &lock) != BK_OK)
-		return (EX_OK);
-	(void)snprintf(owner, sizeof(owner), "%.*s", (int)lock.data.len,
-	    (const char *)lock.data.data);
-	bk_node_fini(&lock);
-	return (bk_lock_owner_dead(owner) ?
-		EX_OK :
-		named_log_report_locked(name, owner));
+	(void)bk_writer_lock_read(&s->tree, chain.id, BK_NO_WATCH, &holder);
+	return (holder.exists && holder.is_alive ?
+		named_log_report_locked(name, holder.owner) :
+		EX_OK);
 }

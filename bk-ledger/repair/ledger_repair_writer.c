@@ -35,13 +35,12 @@ find_log(const struct ledger_repair *r, char log[BK_NAME_MAX + 1])
 static enum bk_status
 notify_log_writer(struct ledger_repair *r, const char *log, int64_t chain)
 {
-	char owner[BK_LOCK_OWNER_SIZE];
+	struct bk_lock_holder holder;
 	struct bk_chain settings;
-	enum bk_status status =
-	    bk_writer_lock_read(r->c->tree, chain, BK_NO_WATCH, owner, NULL);
+	enum bk_status status;
 
-	if (status == BK_ENONODE ||
-	    (status == BK_OK && bk_lock_owner_dead(owner)))
+	(void)bk_writer_lock_read(r->c->tree, chain, BK_NO_WATCH, &holder);
+	if (!holder.is_alive)
 		return (BK_ENONODE);
 	memset(&settings, -1, sizeof(settings));
 	settings.roll_requested = BK_ROLL_FOR_REPAIR;

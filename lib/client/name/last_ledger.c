@@ -102,7 +102,7 @@ read_log(struct last_ledger *l, const char *name)
 {
 	const struct bk_tree *tree = l->c->tree;
 	const struct bk_chain *chain = &l->at.chain;
-	char owner[BK_LOCK_OWNER_SIZE];
+	struct bk_lock_holder holder;
 	enum bk_status status;
 	int64_t id;
 
@@ -119,10 +119,9 @@ read_log(struct last_ledger *l, const char *name)
 		l->id = bk_chain_last_ledger(&l->at);
 		return (l->id != -1 ? read_ledger(l) : BK_OK);
 	}
-	status = bk_writer_lock_read(tree, id, BK_NO_WATCH, owner, NULL);
-	l->has_lock_node = status == BK_OK;
-	if (l->has_lock_node ? !bk_lock_owner_dead(owner) :
-			       status != BK_ENONODE)
+	status = bk_writer_lock_read(tree, id, BK_NO_WATCH, &holder);
+	l->has_lock_node = holder.exists;
+	if (holder.is_alive)
 		return (status);
 	/* Only a ZooKeeper session can expire under a running process. */
 	l->writer_ended = l->has_lock_node || *chain->lock_owner == '\0' ||

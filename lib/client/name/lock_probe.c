@@ -4,12 +4,14 @@
 #include "client/name/writer_lock.h"
 
 #include <assert.h>
+#include <bsd/string.h>
 
 enum bk_status
 bk_lock_probe(const struct bk_tree *tree, const char *name,
     struct bk_watch watch, struct bk_lock_probe *p)
 {
 	char path[BK_PATH_MAX + 1];
+	struct bk_lock_holder holder = {0};
 	struct bk_node_stat stat;
 	enum bk_status status;
 	int64_t id;
@@ -26,11 +28,12 @@ bk_lock_probe(const struct bk_tree *tree, const char *name,
 	}
 	if (status == BK_OK) {
 		p->chain_version = stat.version;
-		status = bk_writer_lock_read(tree, id, watch, p->owner, &stat);
+		status = bk_writer_lock_read(tree, id, watch, &holder);
+		(void)strlcpy(p->owner, holder.owner, sizeof(p->owner));
 	}
-	if (status == BK_OK && stat.owner == bk_meta_session(tree->meta))
+	if (holder.exists && holder.session == bk_meta_session(tree->meta))
 		p->lock = BK_LOCK_OURS;
-	else if (status == BK_OK && !bk_lock_owner_dead(p->owner))
+	else if (status == BK_OK && holder.is_alive)
 		p->lock = BK_LOCK_TAKEN;
 	return (status == BK_ENONODE ? BK_OK : status);
 }

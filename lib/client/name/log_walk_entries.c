@@ -94,16 +94,16 @@ judge_writer(const struct bk_walk *w)
 {
 	int64_t chain_id =
 	    bk_ledger_meta_number(bk_reader_meta(w->reader), BK_CHAIN_KEY);
-	char owner[BK_LOCK_OWNER_SIZE];
-	enum bk_status status;
+	struct bk_lock_holder holder;
 
 	if (chain_id < 0)
 		return (WRITER_UNKNOWN);
-	status = bk_writer_lock_read(w->client->tree, chain_id, BK_NO_WATCH,
-	    owner, NULL);
-	if (status == BK_ENONODE || bk_lock_owner_dead(owner))
+	(void)bk_writer_lock_read(w->client->tree, chain_id, BK_NO_WATCH,
+	    &holder);
+	if (!holder.is_alive)
 		return (WRITER_GONE);
-	return (bk_lock_owner_running(owner) ? WRITER_RUNNING : WRITER_UNKNOWN);
+	return (bk_lock_owner_running(holder.owner) ? WRITER_RUNNING :
+						      WRITER_UNKNOWN);
 }
 
 static bool

@@ -187,14 +187,12 @@ bk_named_log_expire(struct bk_client *client, const char *name,
 static enum bk_status
 mark_deleted(const struct change *c, struct bk_chain *next)
 {
-	char owner[BK_LOCK_OWNER_SIZE];
+	struct bk_lock_holder holder;
 	enum bk_status status =
-	    bk_writer_lock_read(c->tree, c->chain_id, BK_NO_WATCH, owner, NULL);
+	    bk_writer_lock_read(c->tree, c->chain_id, BK_NO_WATCH, &holder);
 
-	if (status == BK_OK && !bk_lock_owner_dead(owner))
-		return (BK_EHELD);
-	if (status != BK_OK && status != BK_ENONODE)
-		return (status);
+	if (holder.is_alive)
+		return (status == BK_OK ? BK_EHELD : status);
 	next->first = next->count;
 	next->undeleted = 0;
 	next->state = BK_CHAIN_DELETED;

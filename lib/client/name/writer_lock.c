@@ -94,22 +94,22 @@ commit(const struct bk_writer_lock *lock, const struct bk_chain_snapshot *at,
 
 enum bk_status
 bk_writer_lock_read(const struct bk_tree *tree, int64_t chain_id,
-    struct bk_watch watch, char owner[BK_LOCK_OWNER_SIZE],
-    struct bk_node_stat *stat)
+    struct bk_watch watch, struct bk_lock_holder *holder)
 {
 	char path[BK_PATH_MAX + 1];
-	enum bk_status status;
+	enum bk_status status = BK_ETOOBIG;
 	struct bk_node node;
 
-	*owner = '\0';
-	if (bk_chain_lock_path(tree, chain_id, path) != 0)
-		return (BK_ETOOBIG);
-	if ((status = bk_node_get(tree->meta, path, watch, &node)) != BK_OK)
-		return (status);
-	(void)snprintf(owner, BK_LOCK_OWNER_SIZE, "%.*s", (int)node.data.len,
-	    (const char *)node.data.data);
-	if (stat != NULL)
-		*stat = node.stat;
+	if (bk_chain_lock_path(tree, chain_id, path) == 0)
+		status = bk_node_get(tree->meta, path, watch, &node);
+	*holder = (struct bk_lock_holder){.is_alive = status != BK_ENONODE};
+	if (status != BK_OK)
+		return (status == BK_ENONODE ? BK_OK : status);
+	(void)snprintf(holder->owner, sizeof(holder->owner), "%.*s",
+	    (int)node.data.len, (const char *)node.data.data);
+	holder->exists = true;
+	holder->is_alive = !bk_lock_owner_dead(holder->owner);
+	holder->session = node.stat.owner;
 	bk_node_fini(&node);
 	return (BK_OK);
 }
@@ -272,25 +272,25 @@ static enum bk_status
 try_acquire(struct bk_writer_lock *lock, const struct bk_lock_request *request,
     char owner[BK_LOCK_OWNER_SIZE], enum bk_status *refusal)
 {
+	struct bk_lock_holder holder;
 	enum bk_status status;
 
 	*owner = '\0';
-	if ((status = find_log(lock, request, refusal)) != BK_OK)
-		return (status);
-	status = bk_writer_lock_read(lock->tree, lock->at.chain.id, BK_NO_WATCH,
-	    owner, NULL);
-	if (status != BK_OK && status != BK_ENONODE)
+	if ((status = find_log(lock, request, refusal)) != BK_OK ||
+	    (status = bk_writer_lock_read(lock->tree, lock->at.chain.id,
+		 BK_NO_WATCH, &holder)) != BK_OK)
 		return (status);
 	/* An earlier attempt may have succeeded, with a lost response. */
-	if (strcmp(owner, lock->self) == 0 &&
+	if (strcmp(holder.owner, lock->self) == 0 &&
 	    strcmp(lock->at.chain.lock_owner, lock->self) == 0)
 		return (BK_OK);
-	if (status == BK_OK && !request->fence && !bk_lock_owner_dead(owner))
+	if (holder.is_alive && !request->fence) {
+		(void)strlcpy(owner, holder.owner, BK_LOCK_OWNER_SIZE);
 		return (BK_EHELD);
-	*owner = '\0';
+	}
 	if (!is_allowed(lock, request, refusal))
 		return (*refusal);
-	return (take(lock, status == BK_OK));
+	return (take(lock, holder.exists));
 }
 
 enum bk_status

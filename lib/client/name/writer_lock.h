@@ -15,6 +15,14 @@
 
 struct bk_writer_lock;
 
+struct bk_lock_holder {
+	bool exists; /* The lock node exists. */
+	/* The lock is held, and its owner is not known to have ended. */
+	bool is_alive;
+	uint64_t session; /* The session that owns the lock node, or 0. */
+	char owner[BK_LOCK_OWNER_SIZE];
+};
+
 struct bk_lock_request {
 	const char *name;
 	const struct bk_chain *settings; /* for a log that has to be created */
@@ -34,11 +42,10 @@ struct bk_lock_request {
 enum bk_status bk_writer_lock_acquire(struct bk_client *c,
     const struct bk_lock_request *request, char owner[BK_LOCK_OWNER_SIZE],
     struct bk_writer_lock **lock);
-/* Read the lock node of a log, blocking. Return ENONODE if there is none.
- * `owner` is "" after any error. `stat` may be NULL. */
+/* Find out who holds the lock of a log, and whether that writer is alive. This
+ * blocks. After an error, the writer counts as alive and has no owner string. */
 enum bk_status bk_writer_lock_read(const struct bk_tree *tree, int64_t chain_id,
-    struct bk_watch watch, char owner[BK_LOCK_OWNER_SIZE],
-    struct bk_node_stat *stat);
+    struct bk_watch watch, struct bk_lock_holder *holder);
 /* Free the struct without releasing the lock. The lock's ephemeral node
  * disappears when the metadata store session ends. No callback runs afterwards.
  * Accepts NULL. */
