@@ -180,6 +180,7 @@ copy_fragment(struct ledger_repair *r)
 	if (r->copy.target != NULL) {
 		(void)strlcpy(r->result->bookie, r->copy.target,
 		    sizeof(r->result->bookie));
+		r->write_failure = status;
 		bk_placement_mark_failed(r->c, r->copy.target);
 		r->retry_spare = true;
 	}

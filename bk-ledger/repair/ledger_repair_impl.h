@@ -34,6 +34,8 @@ struct ledger_repair {
 	/* The error that best explains why the current repair attempt
 	 * failed. */
 	enum bk_status failure;
+	/* The error of the write that failed on result->bookie, or BK_OK. */
+	enum bk_status write_failure;
 
 	/* A round is one replica check followed by the repair of the faulty
 	 * fragments. `rounds` counts the completed rounds that tried to copy

@@ -133,7 +133,8 @@ set_target(struct ledger_repair *r, int position, const char *id)
 }
 
 /* Make the bookie `id` the target for this position if it has space for the
- * fragment, and return whether it has. Otherwise *rejected gets a copy of its id, which the caller frees. */
+ * fragment, and return whether it has. Otherwise *rejected gets a copy of its
+ * id, which the caller frees. */
 static bool
 try_spare(struct ledger_repair *r, int position, const char *id,
     char **rejected)
@@ -170,15 +171,19 @@ list_taken(const struct ledger_repair *r,
 	return (n);
 }
 
-/* Return whether the bookie at this position lacks entries and has no space for
- * them. */
+/* Return whether the bookie at this position refused its missing entries for
+ * lack of space. A bookie that an operator made read-only refuses them with the
+ * same status, but has space for the whole fragment. */
 static bool
 member_is_full(struct ledger_repair *r, int position)
 {
 	const char *id = ledger_repair_member(r, position);
 
-	return (strcmp(r->result->bookie, id) == 0 &&
-	    repair_space_query(r->c, id).refill < REPAIR_SPACE_MIN);
+	return (r->write_failure == BK_EREADONLY &&
+	    strcmp(r->result->bookie, id) == 0 &&
+	    repair_space_query(r->c, id).refill <=
+		repair_space_needed(r->c, r->ledger_id, r->found,
+		    ledger_repair_fragment(r)));
 }
 
 static bool

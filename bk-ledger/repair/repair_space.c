@@ -135,6 +135,21 @@ repair_space_needed(struct bk_client *c, int64_t ledger_id,
 	    m->write_quorum / m->ensemble_size));
 }
 
+int64_t
+repair_space_missing(struct bk_client *c, int64_t ledger_id,
+    const struct check_result *found, const struct fragment *f, int position)
+{
+	const struct member_check *m = &f->members[position];
+	double all = (double)f->last - (double)f->first + 1;
+	double missing = m->all ? all : 0;
+
+	for (size_t i = 0; !m->all && i < m->missing.n; i++)
+		missing += (double)m->missing.run[i].last -
+		    (double)m->missing.run[i].first + 1;
+	return (to_bytes((double)repair_space_needed(c, ledger_id, found, f) *
+	    (missing < all ? missing / all : 1)));
+}
+
 static int64_t
 reserved_on(const char *bookie)
 {

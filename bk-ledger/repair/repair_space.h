@@ -11,9 +11,6 @@
 
 #include "bk-ledger/repair/replica_check.h"
 
-/* A bookie with less space than this may refuse a single batch. */
-#define REPAIR_SPACE_MIN (INT64_C(1) << 20)
-
 /* The bytes that a repair may copy to a bookie, or INT64_MAX if unknown. */
 struct repair_space {
 	int64_t spare;  /* In place of another bookie. */
@@ -24,6 +21,10 @@ struct repair_space repair_space_query(struct bk_client *c, const char *bookie);
 /* Estimate the disk space that one bookie needs for the fragment. */
 int64_t repair_space_needed(struct bk_client *c, int64_t ledger_id,
     const struct check_result *found, const struct fragment *f);
+/* Estimate the disk space for the entries of the fragment that the bookie at this
+ * ensemble position lacks. */
+int64_t repair_space_missing(struct bk_client *c, int64_t ledger_id,
+    const struct check_result *found, const struct fragment *f, int position);
 
 /* Return whether `bytes` fit on a spare bookie beside the other copies that this
  * process has planned. If so, they count as used until repair_space_release() is

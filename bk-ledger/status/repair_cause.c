@@ -61,13 +61,20 @@ best_spare(const struct repair_causes *k, const struct bk_ledger_meta *m,
 	return (best);
 }
 
+/* Return whether the bookie at this position has no space for the entries that
+ * it lacks. */
 static bool
-is_full(const struct repair_causes *k, const char *id)
+is_full(const struct repair_causes *k, int64_t ledger_id,
+    const struct check_result *found, const struct fragment *f, int position)
 {
 	const struct bookie_list *l = &k->survey->bookies;
-	const struct bookie_item *b = bookie_list_find(l, id);
+	const struct bookie_item *b = bookie_list_find(l,
+	    found->meta.fragments[f->fragment_index].bookies[position]);
 
-	return (b != NULL && k->spaces[b - l->item].refill < REPAIR_SPACE_MIN);
+	return (b != NULL &&
+	    k->spaces[b - l->item].refill <=
+		repair_space_missing(&k->survey->runtime->client, ledger_id,
+		    found, f, position));
 }
 
 static enum repair_cause
@@ -85,7 +92,7 @@ fragment_cause(const struct repair_causes *k, int64_t ledger_id,
 		limbo += fault != FAULT_LOST && f->members[i].in_limbo;
 		full += (fault == FAULT_MISSING_ENTRIES ||
 			    fault == FAULT_BAD_DIGEST) &&
-		    is_full(k, s->bookies[i]);
+		    is_full(k, ledger_id, found, f, i);
 	}
 	if (down > 0 && limbo > 0 && down + limbo >= found->quorum.ack_quorum)
 		return (CAUSE_UNRECOVERABLE);
