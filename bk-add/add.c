@@ -5,8 +5,8 @@
 #include "bk-add/add.h"
 
 #include "base/log.h"
-#include "bk-add/feeder.h"
-#include "bk-add/journal.h"
+#include "bk-add/append/feeder.h"
+#include "bk-add/journal/journal.h"
 #include "tool/async_stdout.h"
 
 #include <errno.h>

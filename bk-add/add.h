@@ -1,18 +1,14 @@
 /*
- * add.h - the modes of bk-add. All report errors and return an exit
- * status.
+ * add.h - the runs of bk-add that read one stream. Both report errors and return
+ * an exit status. ship/ship.h has the run that ships files.
  */
 #ifndef ADD_ADD_H
 #define ADD_ADD_H
 
-#include "bk-add/options.h"
+#include "bk-add/conf/options.h"
 
 /* Store the input as entries. */
 int add_run(const struct options *o);
-
-/* Store the lines that the logs of o->resume lack, or with -n, count their
- * bytes. */
-int ship_run(const struct options *o);
 
 /* Count the input entries and print the bookies that would store them. */
 int dry_run(const struct options *o);

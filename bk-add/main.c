@@ -1,7 +1,8 @@
 /* main.c - the entry point of bk-add, which appends its input to a ledger. */
 #include "bk-add/add.h"
-#include "bk-add/hint.h"
 
+#include "bk-add/conf/hint.h"
+#include "bk-add/ship/ship.h"
 #include "config/opt/complete.h"
 
 static int

@@ -1,7 +1,7 @@
 /* names.c - finds the stamps in the names of rotated files. */
 #include "bk-add/source/names.h"
 
-#include "bk-add/source/mark.h"
+#include "bk-add/position/mark.h"
 
 #include <ctype.h>
 #include <limits.h>

@@ -11,7 +11,7 @@
 #ifndef ADD_SOURCE_H
 #define ADD_SOURCE_H
 
-#include "bk-add/source/position.h"
+#include "bk-add/position/position.h"
 #include "bk-add/source/watch.h"
 #include "format/stdio_frame.h"
 

@@ -7,7 +7,7 @@
 #ifndef ADD_WATCH_H
 #define ADD_WATCH_H
 
-#include "bk-add/source/content.h"
+#include "bk-add/position/content.h"
 #include "loop/core/loop.h"
 
 struct watch;

@@ -1,0 +1,69 @@
+/* waiting.c - enforces the time limit of --wait, and logs why bk-add is waiting
+ * for the log. */
+#include "bk-add/append/waiting.h"
+
+#include "base/backoff.h"
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <sys/param.h>
+
+#define PAUSE_MIN (20 * BK_MS)
+/* Bounds on how long an attempt to open the log may take before it counts as
+ * failed. The minimum applies even if --wait allows less time. */
+#define ATTEMPT_MIN (2 * BK_SECOND)
+#define ATTEMPT_MAX (15 * BK_SECOND)
+
+int64_t
+waiting_begin(struct waiting *w)
+{
+	int64_t now = bk_clock_now();
+
+	if (w->since == 0)
+		w->since = now;
+	return (
+	    MAX(ATTEMPT_MIN, MIN(w->o->wait - (now - w->since), ATTEMPT_MAX)));
+}
+
+bool
+waiting_is_reported(const struct waiting *w)
+{
+	return (w->reported_lock || w->reported_outage);
+}
+
+int64_t
+waiting_continue(struct waiting *w, enum bk_status status, const char *why)
+{
+	bool *reported =
+	    status == BK_EHELD ? &w->reported_lock : &w->reported_outage;
+	int64_t now = bk_clock_now();
+
+	if (w->since == 0)
+		w->since = now;
+	if (now - w->since >= w->o->wait)
+		return (0);
+	if (!*reported)
+		bk_log(BK_LOG_WARNING, "%s: waiting: %s", w->o->target, why);
+	*reported = true;
+	return (w->o->wait == BK_FOREVER ? BK_FOREVER :
+					   w->o->wait - (now - w->since));
+}
+
+int64_t
+waiting_pause(struct waiting *w, int64_t max)
+{
+	int64_t limit = bk_backoff(&w->pause, PAUSE_MIN, max);
+
+	return ((1 + randombytes_uniform((uint32_t)(limit / BK_MS))) * BK_MS);
+}
+
+void
+waiting_end(struct waiting *w)
+{
+	if (waiting_is_reported(w))
+		bk_log(BK_LOG_WARNING,
+		    "%s: continuing after a wait of %" PRId64 " s",
+		    w->o->target, (bk_clock_now() - w->since) / BK_SECOND);
+	*w = (struct waiting){.o = w->o};
+}

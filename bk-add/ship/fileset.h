@@ -1,0 +1,30 @@
+/*
+ * fileset.h - the files that --resume or -F ships: one file, or those that match
+ * a pattern and are not rotated versions of another.
+ */
+#ifndef ADD_FILESET_H
+#define ADD_FILESET_H
+
+#include "bk-add/ship/shipper.h"
+
+struct fileset;
+
+/* Find and open the files. This needs no runtime. Return NULL if out of
+ * memory. */
+struct fileset *fileset_new(struct shipping *all);
+void fileset_free(struct fileset *set);
+
+/* Record that the log `name` exists. Call this for all logs before the first
+ * fileset_advance(). Return -1 if out of memory. */
+int fileset_note_log(struct fileset *set, const char *name);
+/* Start the shippers that are due, and finish those that have ended. Call this
+ * whenever all->changed fires. Return whether any work remains. */
+bool fileset_advance(struct fileset *set);
+/* Start no more shippers. */
+void fileset_stop(struct fileset *set);
+/* Pass on a failure of the metadata store; see appender_store_failed(). */
+void fileset_store_failed(struct fileset *set, enum bk_status status);
+/* Finish all shippers, and return the exit status. */
+int fileset_finish(struct fileset *set);
+
+#endif

@@ -1,0 +1,68 @@
+/*
+ * follow.h - reads the complete lines of a log file across its rotations, and
+ * tracks the position up to which they are stored.
+ */
+#ifndef ADD_FOLLOW_H
+#define ADD_FOLLOW_H
+
+#include "bk-add/conf/options.h"
+#include "bk-add/source/source.h"
+#include "connect/runtime.h"
+
+struct follow;
+
+/* Create a reader for the file o->resume, and open that file. Return NULL if out
+ * of memory. */
+struct follow *follow_new(struct watch *w, const struct options *o);
+void follow_free(struct follow *f);
+/* Make the reader call bk_ingest_resume(feed) whenever there may be more input.
+ * `feed` may be NULL, and must have no pending entries. */
+void follow_set_feed(struct follow *f, struct bk_ingest *feed);
+/* Set the runtime through which a changed file is compared with the log. */
+void follow_set_runtime(struct follow *f, struct bk_runtime *s);
+
+/* Return how a position of another path or host refers to the file. */
+enum alias follow_alias(struct follow *f, const struct position *p);
+/* Drop all input that is not stored, and continue reading at the position `p`.
+ * If `p` is NULL, start at the beginning of the file. Set `single` if the file is
+ * a rotated version of the one that `p` describes. Return false after logging an
+ * error. */
+bool follow_seek(struct follow *f, const struct position *p, bool single);
+/* Block until all generations are located. Return BK_ESYS after an error was
+ * logged. */
+enum bk_status follow_settle(struct follow *f);
+/* Return the number of bytes that --resume would store now. */
+int64_t follow_unstored(struct follow *f);
+/* Return whether `path` is the file or a rotated version of it. Unusual names of
+ * rotated files are known only after follow_seek(). */
+enum ownership follow_owns(struct follow *f, const char *path);
+/* Return whether the file is absent, and no version of it is open or unread. */
+bool follow_is_gone(const struct follow *f);
+/* If --resume has no new lines to store, end the input and return true. Always
+ * return false with -F. Call follow_seek() first. */
+bool follow_end_if_idle(struct follow *f);
+/* Get the next line, as bk_input_next() does. */
+enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
+/* Ask the reader to end the input without waiting for the end of the file. */
+void follow_stop(struct follow *f);
+/* Record that the `n` oldest pending entries are now stored, by advancing the
+ * stored file offset past their lines. */
+void follow_stored(struct follow *f, size_t n);
+
+/* Return whether the next entry must start a new ledger. Each ledger holds one
+ * contiguous range of one generation. A new ledger is therefore needed after a
+ * switch to another, after a seek, and after a line without a delimiter. */
+bool follow_needs_ledger(const struct follow *f);
+/* Get the position up to which the file is stored, for the metadata of a new
+ * ledger. The caller sets p->id. */
+void follow_position(struct follow *f, struct position *p);
+
+/* Return the exit status for an input error, or 0. */
+int follow_exit(const struct follow *f);
+/* Return whether a warning has said that some lines of the file may not be
+ * stored, for example because of a rotation. */
+bool follow_lost_lines(const struct follow *f);
+/* Return whether --resume has stored the file up to its end. */
+bool follow_is_complete(const struct follow *f);
+
+#endif

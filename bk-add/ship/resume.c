@@ -1,0 +1,388 @@
+/*
+ * resume.c - searches the ledgers of a named log, newest first, for the
+ * position up to which a file is stored.
+ *
+ * It also reads the file's last stored lines from the log, to recognize the file
+ * after a rotation. The first line alone is not enough, because every version
+ * of the file may start with the same header.
+ */
+#include "bk-add/ship/resume.h"
+
+#include "base/log.h"
+#include "client/core/placement.h"
+#include "client/name/named_log.h"
+#include "client/name/shipper_state.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* The number of entries that are read back to recognize the file. */
+#define LAST_LINES 64
+
+struct resume {
+	struct bk_runtime *s;
+	const struct options *o;
+	struct follow *follow;
+	char key[POSITION_KEY_SIZE];
+
+	/* The result of the latest search. `valid` is false if the log's last ledger
+	 * was still open. `found_key` is the metadata key of the position, or
+	 * "" if there is none. It differs from `key` if the file was recorded
+	 * under another path or host name. */
+	bool valid;
+	char found_key[POSITION_KEY_SIZE];
+	/* True if the file is a rotated version of the one that has the position,
+	 * which therefore stays under its key, `adopted_key`. */
+	bool single;
+	char adopted_key[POSITION_KEY_SIZE];
+	/* True if the file's saved read position was found in the newest ledger
+	 * of the named log. */
+	bool found_in_last;
+
+	/* `started` is true once follow_seek() has been called. `base_id` and
+	 * `base_offset` identify the position in the log's metadata from which
+	 * reading continues; they are 0 if there was none. */
+	bool started;
+	uint64_t base_id;
+	int64_t base_offset;
+	/* The random id of the file position that this process last put in a
+	 * new ledger's metadata. The process uses it to recognize its own
+	 * position, because it may not know whether that ledger was added to
+	 * the log. */
+	uint64_t written;
+};
+
+/* A search in progress. It goes from the newest ledger to the oldest. */
+struct search {
+	struct resume *r;
+	struct bk_named_log_ledger at; /* The ledger being examined. */
+	bool is_last;                  /* True if that is the log's last one. */
+	/* True once the search has checked, with try_alias(), whether a position
+	 * stored under another path or host name refers to this file. */
+	bool aliases_checked;
+	bool done;
+	struct position found;
+	struct sample last_lines;
+	int64_t last_entry; /* The id of the last of those lines. */
+};
+
+/* Return whether reading can continue without a seek, given that the log has
+ * stored the file up to the position `p`. That is so if this process recorded
+ * `p` itself or has already resumed from `p`. */
+static bool
+continues(const struct resume *r, const struct position *p)
+{
+	return (r->started &&
+	    ((p->id != 0 && p->id == r->written) ||
+		(p->id == r->base_id &&
+		    p->generations[p->current].offset == r->base_offset)));
+}
+
+static void
+set_base(struct resume *r, const struct position *p)
+{
+	r->base_id = p->id;
+	r->base_offset = p->generations[p->current].offset;
+}
+
+/* The functions below read back from the log the file's last stored lines, which
+ * help to recognize the file. */
+
+static bool
+on_last_line(void *arg, const struct bk_read_entry *entry)
+{
+	struct search *search = arg;
+	const struct resume *r = search->r;
+	const struct bk_framing_spec *f = &r->o->feed.input.framing;
+	const struct bk_keyring *keyring = r->o->params.keyring;
+	struct progress *p = &search->found.generations[search->found.current];
+	struct sample *s = &search->last_lines;
+
+	sample_append(s, entry->payload);
+	if (entry->entry_id < search->last_entry) {
+		sample_append(s,
+		    (struct bk_bytes){(const uint8_t *)f->delim, f->delim_len});
+		return (true);
+	}
+	s->end = p->offset;
+	if (s->len == 0 || p->delim_len != (int64_t)f->delim_len)
+		return (true);
+	if (p->key_id == -1)
+		p->last = mark_of(s, NULL);
+	for (size_t i = 0; keyring != NULL && i < keyring->nkeys; i++)
+		if (keyring->keys[i].id == p->key_id)
+			p->last = mark_of(s, &keyring->keys[i]);
+	return (true);
+}
+
+/* The lines only help to identify the file, so ignore a failed read. If too few
+ * bookies are writable, however, the cause is probably an outage, so fail the
+ * search. */
+static enum bk_status
+read_last_lines(struct search *search, const struct bk_ledger_meta *m)
+{
+	const struct options *o = search->r->o;
+	struct bk_client *c = &search->r->s->client;
+	struct bk_read_options options = {0};
+	struct bk_reader *reader;
+	enum bk_status status = bk_reader_open(c, search->at.ledger_id,
+	    &o->params.password, &reader);
+
+	if (status != BK_OK)
+		return (bk_response_lost(status) ? status : BK_OK);
+	search->last_entry = m->last_entry;
+	if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL &&
+	    (options.keyring = o->params.keyring) == NULL)
+		status = BK_ESEALED;
+	else if (m->last_entry >= 0 &&
+	    bk_reader_scan(reader, MAX(0, m->last_entry - LAST_LINES + 1),
+		m->last_entry, &options, on_last_line, search) != BK_OK)
+		status = bk_placement_check_writable(c, m->ack_quorum);
+	bk_reader_free(reader);
+	return (status);
+}
+
+/* The functions below search the metadata of the ledgers. */
+
+/* Adopt a position of another path or host if it refers to this file. If the file
+ * has a position of its own, adopt only that of a file which was rotated to it. */
+static bool
+try_alias(void *arg, const char *key, const struct position *p)
+{
+	struct search *search = arg;
+	struct resume *r = search->r;
+	enum alias alias =
+	    strcmp(key, r->key) != 0 ? follow_alias(r->follow, p) : ALIAS_NONE;
+
+	if (alias == ALIAS_NONE ||
+	    (alias == ALIAS_SAME && *r->found_key != '\0'))
+		return (false);
+	(void)strlcpy(r->found_key, key, sizeof(r->found_key));
+	search->found = *p;
+	r->single = alias == ALIAS_ROTATED;
+	return (true);
+}
+
+/* Look for the file's position in one ledger's metadata. */
+static enum bk_status
+find_position(struct search *search, const struct bk_ledger_meta *m)
+{
+	struct resume *r = search->r;
+	const char *key = *r->adopted_key != '\0' ? r->adopted_key : r->key;
+	enum bk_status status = position_get(m, key, &search->found);
+
+	if (status == BK_OK)
+		(void)strlcpy(r->found_key, key, sizeof(r->found_key));
+	else if (status != BK_ENOENTRY)
+		return (status);
+	if (status != BK_OK ||
+	    (!r->started &&
+		follow_alias(r->follow, &search->found) != ALIAS_SAME))
+		(void)position_find(m, search->aliases_checked, try_alias,
+		    search);
+	search->aliases_checked = true;
+	r->found_in_last = *r->found_key != '\0' && search->is_last;
+	if (r->single)
+		(void)strlcpy(r->adopted_key, r->found_key,
+		    sizeof(r->adopted_key));
+	return (BK_OK);
+}
+
+static bool
+on_confirmed_entry(void *arg, const struct bk_read_entry *entry)
+{
+	struct bk_ledger_meta *m = arg;
+
+	m->length = entry->header.length;
+	return (true);
+}
+
+/* A dry run cannot close an open ledger, and takes its confirmed entries for
+ * all. Change `m` as if the ledger were closed after them. */
+static enum bk_status
+measure(const struct search *search, struct bk_ledger_meta *m)
+{
+	static const struct bk_read_options as_stored;
+	struct bk_reader *reader;
+	enum bk_status status = bk_reader_open(&search->r->s->client,
+	    search->at.ledger_id, &search->r->o->params.password, &reader);
+
+	m->state = BK_LEDGER_CLOSED;
+	m->length = 0;
+	if (status == BK_OK && (m->last_entry = bk_reader_lac(reader)) >= 0)
+		status = bk_reader_scan(reader, m->last_entry, m->last_entry,
+		    &as_stored, on_confirmed_entry, m);
+	bk_reader_free(reader);
+	return (status);
+}
+
+/* Examine one ledger, and set search->done unless older ones are needed. */
+static enum bk_status
+examine(struct search *search, struct bk_ledger_meta *m)
+{
+	const struct position *found = &search->found;
+	struct resume *r = search->r;
+	enum bk_status status = BK_OK;
+	struct position p;
+
+	if (m->state != BK_LEDGER_CLOSED && search->is_last) {
+		/* The ledger's end is unknown. Opening the log will recover and
+		 * close it, and the search is then repeated. */
+		if (!r->o->dry_run) {
+			r->valid = false;
+			search->done = true;
+			return (BK_OK);
+		}
+		status = measure(search, m);
+	} else {
+		status =
+		    bk_position_measure(&r->s->client, search->at.ledger_id,
+			r->o->params.keyring, !r->o->dry_run, m);
+	}
+	if (status == BK_OK && *r->found_key == '\0')
+		status = find_position(search, m);
+	if (status != BK_OK || *r->found_key == '\0')
+		return (status);
+	search->done = !found->generations[found->current].before_delim ||
+	    continues(r, found);
+	if (search->done || !position_is_source(m, r->found_key))
+		return (BK_OK);
+	search->done = true;
+	if (position_get(m, r->found_key, &p) == BK_OK && p.id == found->id)
+		return (read_last_lines(search, m));
+	return (BK_OK);
+}
+
+static enum bk_status
+search_log(struct search *search)
+{
+	struct bk_runtime *s = search->r->s;
+	struct bk_named_log_reader *log;
+	struct bk_ledger_meta m;
+	enum bk_status status =
+	    bk_named_log_reader_open(&s->client, search->r->o->target, &log);
+
+	search->at.position = UINT64_MAX;
+	while (status == BK_OK && !search->done &&
+	    (status = bk_named_log_reader_previous(log, &search->at)) ==
+		BK_OK) {
+		search->is_last = search->at.position + 1 ==
+		    bk_named_log_reader_chain(log)->count;
+		status = bk_ledger_read(&s->tree, search->at.ledger_id,
+		    BK_NO_WATCH, &m, NULL);
+		if (status == BK_OK)
+			status = examine(search, &m);
+		else if (status == BK_ENOLEDGER)
+			status = BK_OK;
+		search->done |= status == BK_ENOENTRY;
+		bk_ledger_meta_fini(&m);
+	}
+	bk_named_log_reader_free(log);
+	/* Only the end of the log's list is no error, not a missing entry. */
+	if (status == BK_ENONAME || (status == BK_ENOENTRY && !search->done))
+		status = BK_OK;
+	return (status == BK_OK ? bk_fiber_check(s->env) : status);
+}
+
+/* Move the reader to the position that the search has found. */
+static enum bk_status
+seek(const struct search *search)
+{
+	const struct position *found = &search->found;
+	struct resume *r = search->r;
+
+	r->started = true;
+	set_base(r, found);
+	r->written = 0;
+	if (found->repeats_ledger)
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be repeated in the log: the last "
+		    "entry of a ledger is lost; storing all "
+		    "lines of that ledger again",
+		    r->o->resume);
+	return (follow_seek(r->follow, *r->found_key != '\0' ? found : NULL,
+		    r->single) ?
+		BK_OK :
+		BK_ESYS);
+}
+
+enum bk_status
+resume_search(struct resume *r)
+{
+	struct search search = {.r = r};
+	enum bk_status status;
+
+	r->valid = true;
+	r->found_in_last = false;
+	*r->found_key = '\0';
+	if ((status = search_log(&search)) != BK_OK || !r->valid)
+		return (status);
+	if (!continues(r, &search.found))
+		status = seek(&search);
+	return (status == BK_OK ? follow_settle(r->follow) : status);
+}
+
+bool
+resume_is_recorded(const struct resume *r)
+{
+	return (r->found_in_last &&
+	    (r->single || strcmp(r->found_key, r->key) == 0));
+}
+
+/* Return whether the file position that resume_search() found is still valid,
+ * given the log's last ledger `previous`. The position is stale if another
+ * process has since stored more of the file, or if `previous` was open during
+ * the search. */
+static bool
+is_current(struct resume *r, const struct bk_ledger_meta *previous)
+{
+	struct position p;
+	enum bk_status status =
+	    position_get(previous, r->single ? r->adopted_key : r->key, &p);
+
+	if (status == BK_ENOENTRY && *r->found_key != '\0')
+		status = position_get(previous, r->found_key, &p);
+	if (!r->valid || status != BK_OK)
+		return (r->valid && status == BK_ENOENTRY);
+	if (!continues(r, &p))
+		return (false);
+	set_base(r, &p);
+	return (true);
+}
+
+enum bk_status
+resume_describe(struct resume *r, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct position p;
+
+	if (!is_current(r, previous))
+		return (BK_EVERSION);
+	follow_position(r->follow, &p);
+	r->s->env->ops->random(r->s->env, &p.id, sizeof(p.id));
+	r->written = p.id |= 1;
+	return (position_set_source(next, r->single ? r->adopted_key : r->key,
+	    r->found_key, &p));
+}
+
+struct resume *
+resume_new(struct bk_runtime *s, const struct options *o, struct follow *follow)
+{
+	struct resume *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (NULL);
+	r->s = s;
+	r->o = o;
+	r->follow = follow;
+	follow_set_runtime(follow, s);
+	position_key(o->resume, r->key);
+	return (r);
+}
+
+void
+resume_free(struct resume *r)
+{
+	free(r);
+}

@@ -1,0 +1,238 @@
+/*
+ * ship.c - the run of --resume and -F. All files share one runtime, one watch
+ * and one input reader, which reads nothing itself but handles the signals and
+ * standard output.
+ */
+#include "bk-add/ship/ship.h"
+
+#include "bk-add/append/feeder.h"
+#include "bk-add/ship/fileset.h"
+#include "client/name/named_log.h"
+#include "config/opt/common.h"
+#include "config/opt/opt.h"
+#include "tool/async_stdout.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <sysexits.h>
+
+struct ship {
+	struct shipping all;
+	struct fileset *files;
+	struct bk_loop *own_loop; /* Used only if there is no runtime. */
+	struct bk_fiber *lister;
+	bool listing; /* True until the existing logs are known. */
+	bool done;    /* True once the fileset has no more work. */
+	/* The callback of close_all(), or NULL. */
+	bk_done_cb *closed;
+	void *closed_arg;
+};
+
+static void
+on_changed(void *arg)
+{
+	struct ship *p = arg;
+
+	if (p->listing || p->done || fileset_advance(p->files))
+		return;
+	p->done = true;
+	if (p->closed != NULL)
+		p->closed(p->closed_arg, BK_OK);
+	else
+		bk_ingest_resume(p->all.feed);
+}
+
+static void
+stop(void *arg)
+{
+	struct ship *p = arg;
+
+	if (p->all.changed == NULL)
+		return;
+	p->listing = false;
+	bk_fiber_cancel(&p->lister);
+	fileset_stop(p->files);
+	bk_timer_set(p->all.changed, 0);
+}
+
+static enum bk_input_result
+await_files(void *arg, struct bk_input_item *item)
+{
+	const struct ship *p = arg;
+
+	(void)item;
+	return (p->done ? BK_INPUT_END : BK_INPUT_WAIT);
+}
+
+static void
+close_all(void *arg, bk_done_cb *cb, void *cb_arg)
+{
+	struct ship *p = arg;
+
+	p->closed = cb;
+	p->closed_arg = cb_arg;
+	stop(p);
+	if (p->done)
+		cb(cb_arg, BK_OK);
+}
+
+/* Once the shippers have started, they report their unstored lines themselves. */
+static bool
+has_rest(void *arg)
+{
+	const struct ship *p = arg;
+
+	return (p->all.changed == NULL && !p->all.o->follow);
+}
+
+static void
+on_store_failed(void *arg, enum bk_status status)
+{
+	struct ship *p = arg;
+
+	if (!p->all.s->local)
+		return;
+	if (p->all.o->match != NULL)
+		(void)bk_runtime_fail(status, "%s", p->all.o->target);
+	fileset_store_failed(p->files, status);
+	stop(p);
+}
+
+static void
+list_logs(void *arg)
+{
+	struct ship *p = arg;
+	struct bk_node names;
+	enum bk_status status;
+
+	do
+		status = bk_named_logs_list(&p->all.s->client, &names);
+	while (status != BK_OK && bk_waiting_can_help(status) &&
+	    waiting_continue(&p->all.waiting, status, bk_status_text(status)) &&
+	    bk_sleep(p->all.s->env, BK_SECOND) == BK_OK);
+	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++)
+		if (fileset_note_log(p->files, names.children[i]) == -1)
+			status = BK_ENOMEM;
+	bk_node_fini(&names);
+	if (status == BK_OK) {
+		p->listing = false;
+		bk_timer_set(p->all.changed, 0);
+	} else if (!bk_fiber_cancelled()) {
+		(void)bk_runtime_fail(status, "%s", p->all.o->target);
+		bk_ingest_failed(p->all.feed, status);
+	}
+}
+
+/* A dry run creates nothing, and takes a missing store for an empty one. */
+static enum bk_status
+connect_to_read(struct bk_runtime **s)
+{
+	const struct bk_runtime_config config = {.cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file,
+	    .bookies = true,
+	    .need_any = true};
+	enum bk_status status = bk_runtime_open(&config, s);
+
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+static enum bk_status
+out_of_memory(const struct options *o)
+{
+	(void)bk_runtime_fail(BK_ENOMEM, "%s", o->target);
+	return (BK_ENOMEM);
+}
+
+/* Open the files, and then the runtime. Errors are logged. */
+static enum bk_status
+start(struct ship *p)
+{
+	struct shipping *all = &p->all;
+	struct bk_loop *loop;
+	enum bk_status status;
+
+	if ((all->watch = watch_new()) == NULL ||
+	    (p->files = fileset_new(all)) == NULL)
+		return (out_of_memory(all->o));
+	status = all->o->dry_run ?
+	    connect_to_read(&all->s) :
+	    feeder_connect(all->o, &all->waiting, &all->s);
+	if (status != BK_OK)
+		return (status);
+	loop = all->s != NULL ? all->s->loop : (p->own_loop = bk_loop_new());
+	if (loop == NULL || bk_ingest_start(all->feed, loop) == -1 ||
+	    watch_start(all->watch, loop) == -1 ||
+	    (all->changed = bk_timer_new(loop, on_changed, p)) == NULL)
+		return (out_of_memory(all->o));
+	if (all->s != NULL) {
+		all->s->failed = on_store_failed;
+		all->s->arg = p;
+		p->listing = all->o->match != NULL;
+	}
+	if (!p->listing)
+		bk_timer_set(all->changed, 0);
+	else if (bk_fiber_start(all->s->env, &p->lister, list_logs, p) != BK_OK)
+		return (out_of_memory(all->o));
+	return (BK_OK);
+}
+
+/* Each file is kept open, so that it can be finished after it is deleted. If this
+ * fails, the files beyond the limit are open only while they are read. */
+static void
+raise_descriptor_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) == -1)
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	(void)setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+static int
+finish(struct ship *p)
+{
+	int shipped = p->all.changed != NULL && !p->listing ?
+	    fileset_finish(p->files) :
+	    EX_OK;
+	int status = bk_ingest_finish(p->all.feed);
+
+	if (status != EX_OK)
+		return (status);
+	if (!p->all.o->dry_run || shipped > 1)
+		return (shipped);
+	(void)printf("bytes %" PRId64 "\n", p->all.unstored);
+	return ((status = bk_close_stdout()) != EX_OK ? status : shipped);
+}
+
+int
+ship_run(const struct options *o)
+{
+	const struct bk_ingest_ops ops = {.close = close_all,
+	    .stop = stop,
+	    .next = await_files,
+	    .has_rest = has_rest};
+	struct ship p = {.all = {.o = o, .waiting.o = o}};
+	int signo, status = bk_ingest_new(&o->feed, &ops, &p, &p.all.feed);
+
+	if (status != EX_OK)
+		return (status);
+	raise_descriptor_limit();
+	bk_ingest_opened(p.all.feed, start(&p));
+	bk_ingest_run(p.all.feed);
+	status = finish(&p);
+	signo = bk_ingest_signal(p.all.feed);
+	bk_fiber_cancel(&p.lister);
+	if (p.all.s != NULL)
+		p.all.s->failed = NULL;
+	fileset_free(p.files);
+	watch_free(p.all.watch);
+	bk_timer_free(p.all.changed);
+	bk_ingest_free(p.all.feed);
+	bk_runtime_close(p.all.s);
+	bk_loop_free(p.own_loop);
+	if (signo != 0)
+		bk_end_by_signal(signo);
+	return (status);
+}

@@ -1,0 +1,285 @@
+/*
+ * shipper.c - joins the reader of a file (follow.h), the search for its stored
+ * position (resume.h) and the appender of its log.
+ */
+#include "bk-add/ship/shipper.h"
+
+#include "bk-add/append/feeder.h"
+#include "bk-add/ship/resume.h"
+
+#include <stdlib.h>
+#include <sysexits.h>
+
+struct shipper {
+	struct feeder feeder; /* This must be the first member. */
+	struct shipping *all;
+	struct options o;
+	struct follow *follow;
+	struct resume *resume;
+	struct bk_fiber *dry_run;
+	enum shipper_state state;
+	int status; /* The exit status of a failure outside the feeder. */
+};
+
+static void
+set_state(struct shipper *sh, enum shipper_state state)
+{
+	sh->state = state;
+	bk_timer_set(sh->all->changed, 0);
+}
+
+static void
+fail(struct shipper *sh, enum bk_status status)
+{
+	sh->status = bk_runtime_fail(status, "%s", sh->o.target);
+	set_state(sh, SHIPPER_ENDED);
+}
+
+/* The functions below implement struct tracker. */
+
+static enum bk_status
+search(void *arg)
+{
+	struct shipper *sh = arg;
+
+	return (resume_search(sh->resume));
+}
+
+static bool
+end_if_idle(void *arg)
+{
+	struct shipper *sh = arg;
+
+	return (
+	    resume_is_recorded(sh->resume) && follow_end_if_idle(sh->follow));
+}
+
+static enum bk_status
+describe(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct shipper *sh = arg;
+
+	return (resume_describe(sh->resume, previous, next));
+}
+
+static bool
+needs_ledger(void *arg)
+{
+	struct shipper *sh = arg;
+
+	return (follow_needs_ledger(sh->follow));
+}
+
+static void
+stored(void *arg, size_t n)
+{
+	struct shipper *sh = arg;
+
+	follow_stored(sh->follow, n);
+}
+
+static bool
+has_failed(void *arg)
+{
+	struct shipper *sh = arg;
+
+	return (follow_exit(sh->follow) != 0);
+}
+
+static void
+attempted(void *arg, bool opened)
+{
+	struct shipper *sh = arg;
+
+	if (sh->state < SHIPPER_RUNNING)
+		set_state(sh, opened ? SHIPPER_RUNNING : SHIPPER_WAITING);
+}
+
+/* The functions below are callbacks of the input reader. */
+
+static enum bk_input_result
+next_line(void *arg, struct bk_input_item *item)
+{
+	struct shipper *sh = arg;
+	enum bk_input_result result = follow_next(sh->follow, item);
+
+	/* With --match, a new shipper starts if the file returns. */
+	if (result == BK_INPUT_WAIT && sh->o.match != NULL && sh->o.follow &&
+	    follow_is_gone(sh->follow))
+		return (BK_INPUT_END);
+	return (result);
+}
+
+static void
+stop(void *arg)
+{
+	struct shipper *sh = arg;
+
+	follow_stop(sh->follow);
+	if (sh->feeder.appender != NULL)
+		appender_stop(sh->feeder.appender);
+}
+
+/* With -F, unread lines are no failure, because the next run stores them. */
+static bool
+has_rest(void *arg)
+{
+	const struct shipper *sh = arg;
+
+	return (!sh->o.follow && !follow_is_complete(sh->follow));
+}
+
+static void
+on_ended(void *arg)
+{
+	set_state(arg, SHIPPER_ENDED);
+}
+
+static bool
+start_storing(struct shipper *sh)
+{
+	static const struct tracker tracker = {.search = search,
+	    .end_if_idle = end_if_idle,
+	    .describe = describe,
+	    .needs_ledger = needs_ledger,
+	    .stored = stored,
+	    .has_failed = has_failed,
+	    .attempted = attempted};
+	struct bk_ingest_ops ops = feeder_ops();
+	struct feeder *f = &sh->feeder;
+
+	ops.next = next_line;
+	ops.stop = stop;
+	ops.has_rest = has_rest;
+	ops.ended = on_ended;
+	f->feed = bk_ingest_new_child(sh->all->feed, &sh->o.feed, &ops, sh);
+	if (f->feed == NULL)
+		return (false);
+	follow_set_feed(sh->follow, f->feed);
+	if (sh->o.match == NULL)
+		f->waiting.since = sh->all->waiting.since;
+	f->appender = appender_new(sh->all->s, &sh->o, f->feed, &f->waiting,
+	    &tracker, sh);
+	return (f->appender != NULL);
+}
+
+/* Complete a dry run, now that the reader is at the stored position. */
+static void
+count_unstored(struct shipper *sh, enum bk_status status)
+{
+	if (status != BK_OK && !has_failed(sh)) {
+		fail(sh, status);
+		return;
+	}
+	if (status == BK_OK)
+		sh->all->unstored += follow_unstored(sh->follow);
+	set_state(sh, SHIPPER_ENDED);
+}
+
+static void
+dry_run(void *arg)
+{
+	struct shipper *sh = arg;
+	enum bk_status status = resume_search(sh->resume);
+
+	if (!bk_fiber_cancelled())
+		count_unstored(sh, status);
+}
+
+void
+shipper_start(struct shipper *sh, bool may_fence)
+{
+	struct bk_runtime *s = sh->all->s;
+
+	sh->state = SHIPPER_STARTING;
+	sh->o.fence &= may_fence;
+	if (s == NULL)
+		count_unstored(sh,
+		    follow_seek(sh->follow, NULL, false) ? BK_OK : BK_ESYS);
+	else if ((sh->resume = resume_new(s, &sh->o, sh->follow)) == NULL ||
+	    (sh->o.dry_run ?
+		    bk_fiber_start(s->env, &sh->dry_run, dry_run, sh) != BK_OK :
+		    !start_storing(sh)))
+		fail(sh, BK_ENOMEM);
+}
+
+void
+shipper_store_failed(struct shipper *sh, enum bk_status status)
+{
+	if (sh->feeder.appender != NULL)
+		appender_store_failed(sh->feeder.appender, status);
+}
+
+static void
+release_log(struct shipper *sh)
+{
+	struct feeder *f = &sh->feeder;
+
+	bk_fiber_cancel(&sh->dry_run);
+	appender_free(f->appender);
+	resume_free(sh->resume);
+	if (f->feed != NULL)
+		follow_set_feed(sh->follow, NULL);
+	bk_ingest_free(f->feed);
+	f->appender = NULL;
+	f->feed = NULL;
+	sh->resume = NULL;
+}
+
+int
+shipper_finish(struct shipper *sh)
+{
+	int status = sh->status;
+
+	if (status == EX_OK && sh->feeder.feed != NULL)
+		status = bk_ingest_finish(sh->feeder.feed);
+	if (has_failed(sh))
+		status = follow_exit(sh->follow);
+	else if (status == EX_OK && !sh->o.follow &&
+	    follow_lost_lines(sh->follow))
+		status = EXIT_FAILURE;
+	release_log(sh);
+	sh->state = SHIPPER_ENDED;
+	return (status);
+}
+
+struct shipper *
+shipper_new(struct shipping *all, const char *path, const char *name)
+{
+	struct shipper *sh = calloc(1, sizeof(*sh));
+
+	if (sh == NULL)
+		return (NULL);
+	sh->all = all;
+	sh->o = *all->o;
+	sh->o.resume = path;
+	sh->o.target = sh->o.feed.target = name;
+	sh->feeder.o = sh->feeder.waiting.o = &sh->o;
+	if ((sh->follow = follow_new(all->watch, &sh->o)) != NULL)
+		return (sh);
+	free(sh);
+	return (NULL);
+}
+
+void
+shipper_free(struct shipper *sh)
+{
+	if (sh == NULL)
+		return;
+	release_log(sh);
+	follow_free(sh->follow);
+	free(sh);
+}
+
+enum shipper_state
+shipper_state(const struct shipper *sh)
+{
+	return (sh->state);
+}
+
+enum ownership
+shipper_owns(struct shipper *sh, const char *path)
+{
+	return (follow_owns(sh->follow, path));
+}

@@ -1,0 +1,49 @@
+/* shipper.h - stores one file in one named log, for --resume and -F. */
+#ifndef ADD_SHIPPER_H
+#define ADD_SHIPPER_H
+
+#include "bk-add/append/waiting.h"
+#include "bk-add/source/source.h"
+
+struct shipper;
+
+enum shipper_state {
+	SHIPPER_NEW,      /* The file is open, but nothing else is done. */
+	SHIPPER_STARTING, /* The first attempt to open the log is running. */
+	SHIPPER_WAITING,  /* That attempt has failed, and more will follow. */
+	SHIPPER_RUNNING,  /* The file's stored position has been found. */
+	SHIPPER_ENDED,    /* shipper_finish() must be or has been called. */
+};
+
+/* What the shippers of a process share. */
+struct shipping {
+	const struct options *o;
+	struct watch *watch;
+	/* NULL in a dry run that finds no metadata store. */
+	struct bk_runtime *s;
+	struct bk_ingest *feed;   /* The parent of the shippers' readers. */
+	struct waiting waiting;   /* The wait for the runtime. */
+	struct bk_timer *changed; /* Fires after a shipper's state changes. */
+	int64_t unstored;         /* The sum of the results of a dry run. */
+};
+
+/* Open the file `path` for the log `name`. Both strings must outlive the
+ * shipper. Return NULL if out of memory. */
+struct shipper *shipper_new(struct shipping *all, const char *path,
+    const char *name);
+void shipper_free(struct shipper *sh);
+enum shipper_state shipper_state(const struct shipper *sh);
+
+/* Start storing the file, or with -n, counting its unstored bytes. --fence
+ * applies only if `may_fence` is true. */
+void shipper_start(struct shipper *sh, bool may_fence);
+/* Pass on a failure of the metadata store; see appender_store_failed(). */
+void shipper_store_failed(struct shipper *sh, enum bk_status status);
+/* Report the outcome, release the log, and return the exit status. Only
+ * shipper_owns() and shipper_free() may follow. */
+int shipper_finish(struct shipper *sh);
+
+/* Return whether `path` is a rotated version of the shipper's file. */
+enum ownership shipper_owns(struct shipper *sh, const char *path);
+
+#endif
