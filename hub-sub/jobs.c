@@ -11,14 +11,14 @@
  * The hub counts the tries, and learns of each before it starts. If hub-sub dies,
  * the hub marks the running jobs as suspects, and each of them then runs alone.
  * A try or a dead letter starts only while the message is still assigned to this
- * process (see claim.h).
+ * process (see assignment.h).
  */
 #include "hub-sub/jobs.h"
 
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
 #include "env/log_ratelimit.h"
-#include "hub-sub/claim.h"
+#include "hub-sub/assignment.h"
 #include "hub-sub/command.h"
 #include "hub-sub/dead_letter.h"
 #include "hub-sub/print.h"
@@ -57,7 +57,7 @@ struct job {
 	struct bk_hub_message message; /* points into `content` */
 	uint32_t tries;                /* tries that have failed */
 	uint32_t delivery;             /* the number that the next try shows */
-	uint32_t session;              /* see claim_check() */
+	uint32_t attachment;           /* see assignment_check() */
 	/* The exit status of the last try, or -1 if none ended in this process. */
 	int status;
 	struct bk_timer *timer; /* created on first use */
@@ -73,13 +73,13 @@ struct job {
 TAILQ_HEAD(jobs, job);
 
 struct exec {
-	struct sink sink; /* must be the first member */
+	struct destination base; /* must be the first member */
 	struct jobs jobs[NSTATES];
 	size_t bytes[NSTATES]; /* total size of the jobs in each state */
 	int64_t nrunning;
 	/* Exactly one of these two processes the messages. */
 	struct commands *commands;
-	struct sink *reader;
+	struct destination *reader;
 	int64_t suspect_wait;
 	struct dead_letter_log dead_letters;
 	struct bk_log_ratelimit failures, losses, spawn_errors;
@@ -96,7 +96,7 @@ static void on_timer(void *arg);
 static const struct options *
 options_of(const struct exec *e)
 {
-	return (e->sink.run->o);
+	return (e->base.run->o);
 }
 
 /* Return true if a topic's later messages must wait for a failed one. For
@@ -119,7 +119,7 @@ static void
 account(const struct job *j, int sign)
 {
 	struct exec *e = j->e;
-	struct run *r = e->sink.run;
+	struct run *r = e->base.run;
 	size_t failed;
 
 	e->bytes[j->state] += (size_t)sign * j->size;
@@ -161,7 +161,7 @@ static bool
 start_timer(struct job *j, int64_t delay)
 {
 	if (j->timer == NULL &&
-	    (j->timer = bk_timer_new(j->e->sink.run->hubs->loop, on_timer,
+	    (j->timer = bk_timer_new(j->e->base.run->hubs->loop, on_timer,
 		 j)) != NULL)
 		bk_timer_set(j->timer, delay);
 	return (j->timer != NULL);
@@ -197,7 +197,7 @@ job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d)
 	    .delivery = e->commands != NULL && bk_hub_keeps_jobs(t->sub) ?
 		d->tries + 1 :
 		(uint32_t)delivery_count(d),
-	    .session = claim_session(t),
+	    .attachment = assignment_attachment(t),
 	    .status = -1,
 	    .error_delay = RETRY_DELAY_FIRST,
 	    .suspect = d->suspect &&
@@ -245,7 +245,7 @@ check_finished(struct exec *e)
 	if (e->reader != NULL)
 		e->reader->ops->finish(e->reader, !e->dropping);
 	else
-		run_finished(e->sink.run);
+		run_finished(e->base.run);
 }
 
 static bool
@@ -271,7 +271,7 @@ report(const struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 
 	if (j->topic->sub != NULL && options_of(j->e)->subscriber != NULL &&
 	    bk_hub_report(j->topic->sub, &o) == -1)
-		run_out_of_memory(j->e->sink.run);
+		run_out_of_memory(j->e->base.run);
 }
 
 /* Report a job's last outcome in this process, and free the job. Unless the kind
@@ -284,17 +284,17 @@ job_end(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 	const struct bk_hub_outcome o = outcome_of(j, kind, delay);
 	uint64_t position = 0;
 
-	if (e->sink.run->worker == NULL)
+	if (e->base.run->worker == NULL)
 		report(j, kind, delay);
 	job_free(j);
-	if (kind == BK_OUTCOME_DONE || e->sink.run->worker != NULL)
+	if (kind == BK_OUTCOME_DONE || e->base.run->worker != NULL)
 		position = ack_tracker_finish(&t->tracker, o.id);
-	if (e->sink.run->worker != NULL)
+	if (e->base.run->worker != NULL)
 		worker_conclude(t, &o);
 	else if (position != 0)
 		topic_consume(t, position);
 	if (takes_more(e, t) &&
-	    (kind == BK_OUTCOME_DONE || e->sink.run->worker != NULL))
+	    (kind == BK_OUTCOME_DONE || e->base.run->worker != NULL))
 		topic_resume(t);
 	check_finished(e);
 }
@@ -310,7 +310,7 @@ pause_job(struct job *j, int64_t delay)
 	if (j->e->dropping) {
 		job_end(j, BK_OUTCOME_RETURNED, 0);
 	} else if (!start_timer(j, delay)) {
-		run_out_of_memory(j->e->sink.run);
+		run_out_of_memory(j->e->base.run);
 	} else if (takes_more(j->e, j->topic)) {
 		topic_resume(j->topic);
 	}
@@ -321,7 +321,7 @@ pause_job(struct job *j, int64_t delay)
 static void
 retry(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 {
-	if (j->e->sink.run->worker != NULL &&
+	if (j->e->base.run->worker != NULL &&
 	    bk_hub_keeps_jobs(j->topic->sub)) {
 		job_end(j, kind, delay);
 		return;
@@ -344,7 +344,7 @@ retry_after_error(struct job *j, int64_t max)
 
 /* Free a job that another consumer may have now. */
 static void
-skip(struct job *j, enum claim claim)
+skip(struct job *j, enum assignment assignment)
 {
 	const struct topic *t = j->topic;
 
@@ -356,7 +356,9 @@ skip(struct job *j, enum claim claim)
 	    (int)t->len, (const char *)t->name,
 	    (unsigned long long)j->message.id);
 	job_end(j,
-	    claim == CLAIM_CONSUMED ? BK_OUTCOME_DONE : BK_OUTCOME_RETURNED, 0);
+	    assignment == ASSIGNMENT_CONSUMED ? BK_OUTCOME_DONE :
+						BK_OUTCOME_RETURNED,
+	    0);
 }
 
 /* Return true if a job may start a try or publish its dead letter now. Otherwise
@@ -364,13 +366,14 @@ skip(struct job *j, enum claim claim)
 static bool
 may_proceed(struct job *j)
 {
-	enum claim claim = claim_check(j->topic, j->message.id, &j->session);
+	enum assignment assignment =
+	    assignment_check(j->topic, j->message.id, &j->attachment);
 
-	if (claim == CLAIM_UNKNOWN)
+	if (assignment == ASSIGNMENT_UNKNOWN)
 		retry_after_error(j, RECONNECT_POLL_MAX);
-	else if (claim != CLAIM_HELD)
-		skip(j, claim);
-	return (claim == CLAIM_HELD);
+	else if (assignment != ASSIGNMENT_HELD)
+		skip(j, assignment);
+	return (assignment == ASSIGNMENT_HELD);
 }
 
 /* Describe the result of a job's last try. */
@@ -424,7 +427,7 @@ start_dead_letter(struct job *j)
 	if (dead_letter_stays(j->topic, &j->message))
 		job_end(j, BK_OUTCOME_DONE, 0);
 	else if (may_proceed(j) &&
-	    dead_letter_retain(j->e->sink.run, on_retained, j) == -1)
+	    dead_letter_retain(j->e->base.run, on_retained, j) == -1)
 		dead_letter_failed(j, strerror(errno));
 }
 
@@ -485,8 +488,8 @@ fail(struct job *j)
 		start_dead_letter(j);
 		return;
 	}
-	if (claim_is_lost(j->topic, j->message.id) && !e->dropping) {
-		skip(j, CLAIM_LOST);
+	if (assignment_is_lost(j->topic, j->message.id) && !e->dropping) {
+		skip(j, ASSIGNMENT_LOST);
 		return;
 	}
 	describe(j, what, sizeof(what));
@@ -512,12 +515,12 @@ end_try(struct job *j)
 
 	if (options_of(e)->once) {
 		e->dropping = true;
-		run_end(e->sink.run, j->status);
+		run_end(e->base.run, j->status);
 	}
 	if (j->status == 0)
 		job_end(j, BK_OUTCOME_DONE, 0);
 	else if (e->finished ||
-	    (e->sink.run->interrupted && j->status != EX_DATAERR &&
+	    (e->base.run->interrupted && j->status != EX_DATAERR &&
 		!j->command.timed_out))
 		job_end(j, BK_OUTCOME_RETURNED, 0);
 	else
@@ -606,7 +609,7 @@ run_job(struct job *j)
 	report(j, BK_OUTCOME_TRIED, 0);
 	retry_after_error(j, RETRY_DELAY_MAX);
 	if (status != 0)
-		run_abort(e->sink.run, status);
+		run_abort(e->base.run, status);
 }
 
 static void
@@ -648,18 +651,18 @@ on_timer(void *arg)
 	run_ready(e);
 }
 
-/* The functions below implement struct sink_ops. */
+/* The functions below implement struct destination_ops. */
 
 static bool
-accept_message(struct sink *s, struct topic *t,
+accept_message(struct destination *d, struct topic *t,
     const struct bk_hub_response *delivery)
 {
-	struct exec *e = (struct exec *)s;
+	struct exec *e = (struct exec *)d;
 	const struct options *o = options_of(e);
 	struct job *j = job_new(e, t, delivery);
 
 	if (j == NULL) {
-		run_out_of_memory(s->run);
+		run_out_of_memory(d->run);
 		return (false);
 	}
 	if (o->max_tries != 0 && o->subscriber != NULL && !e->warned &&
@@ -671,13 +674,13 @@ accept_message(struct sink *s, struct topic *t,
 		e->warned = true;
 	}
 	if (dead_letter_is_echo(t, &j->message)) {
-		s->run->left += s->run->left >= 0;
+		d->run->left += d->run->left >= 0;
 		job_end(j, BK_OUTCOME_DONE, 0);
 	} else if (is_dead(j)) {
 		/* Ending the run discards the jobs that are READY. */
 		set_state(j, DEAD_LETTER);
 		if (o->once)
-			run_end(s->run, EX_DATAERR);
+			run_end(d->run, EX_DATAERR);
 		start_dead_letter(j);
 	}
 	run_ready(e);
@@ -685,9 +688,9 @@ accept_message(struct sink *s, struct topic *t,
 }
 
 static void
-finish(struct sink *s, bool all)
+finish(struct destination *d, bool all)
 {
-	struct exec *e = (struct exec *)s;
+	struct exec *e = (struct exec *)d;
 	struct job *j;
 
 	/* The reader must learn that a shutdown has become an interruption. */
@@ -702,9 +705,9 @@ finish(struct sink *s, bool all)
 }
 
 void
-jobs_abandon(struct sink *s, bool signalled)
+jobs_abandon(struct destination *d, bool signalled)
 {
-	const struct exec *e = (struct exec *)s;
+	const struct exec *e = (struct exec *)d;
 	int64_t unread =
 	    e->reader != NULL ? output_unread_from(e->reader) : INT64_MAX;
 	const struct job *j;
@@ -715,15 +718,15 @@ jobs_abandon(struct sink *s, bool signalled)
 }
 
 bool
-jobs_are_publishing(const struct sink *s)
+jobs_are_publishing(const struct destination *d)
 {
-	return (!TAILQ_EMPTY(&((const struct exec *)s)->jobs[DEAD_LETTER]));
+	return (!TAILQ_EMPTY(&((const struct exec *)d)->jobs[DEAD_LETTER]));
 }
 
 static void
-exec_free(struct sink *s)
+exec_free(struct destination *d)
 {
-	struct exec *e = (struct exec *)s;
+	struct exec *e = (struct exec *)d;
 	struct job *j, *next;
 
 	if (e->commands != NULL)
@@ -736,20 +739,20 @@ exec_free(struct sink *s)
 	free(e);
 }
 
-static const struct sink_ops ops = {
+static const struct destination_ops ops = {
     .take = accept_message,
     .finish = finish,
     .free = exec_free,
 };
 
-struct sink *
+struct destination *
 jobs_new(struct run *r)
 {
 	struct exec *e = calloc(1, sizeof(*e));
 
 	if (e == NULL)
 		return (NULL);
-	e->sink = (struct sink){&ops, r};
+	e->base = (struct destination){&ops, r};
 	e->suspect_wait = SUSPECT_WAIT;
 	for (int state = 0; state < NSTATES; state++)
 		TAILQ_INIT(&e->jobs[state]);
@@ -758,7 +761,7 @@ jobs_new(struct run *r)
 	else
 		e->reader = output_new(r);
 	if (e->commands != NULL || e->reader != NULL)
-		return (&e->sink);
+		return (&e->base);
 	free(e);
 	return (NULL);
 }

@@ -1,22 +1,22 @@
 /*
- * jobs.h - the sink for messages that can fail: those for a command, and those
- * that a reader acknowledges with --ack=fd:N.
+ * jobs.h - the destination for messages that can fail: those for a command, and
+ * those that a reader acknowledges with --ack=fd:N.
  */
 #ifndef SUB_JOBS_H
 #define SUB_JOBS_H
 
 #include "hub-sub/run.h"
 
-/* Create the sink. Return NULL with errno on failure. */
-struct sink *jobs_new(struct run *r);
+/* Create the destination. Return NULL with errno on failure. */
+struct destination *jobs_new(struct run *r);
 /* End the try of a message that was written to the reader, as if its command had
  * exited with `status`. Return false if the reader does not have the message. */
 bool jobs_conclude(struct topic *t, uint64_t id, int status);
 /* Withdraw the unfinished tries that a shutdown leaves behind: all of them after
  * a signal, and otherwise those whose message the reader has not begun to read. */
-void jobs_abandon(struct sink *s, bool signalled);
+void jobs_abandon(struct destination *d, bool signalled);
 /* Return true while a dead letter is being published. */
-bool jobs_are_publishing(const struct sink *s);
+bool jobs_are_publishing(const struct destination *d);
 /* Handle the result of a publish to the dead-letter topic. */
 void jobs_published(void *arg, void *tag, enum bk_status status, uint64_t id);
 

@@ -48,7 +48,7 @@ struct pending_message {
 };
 
 struct output {
-	struct sink sink; /* must be the first member */
+	struct destination base; /* must be the first member */
 	enum ack ack;
 	struct bk_async_stdout *stream;
 	struct bk_buf *buf; /* the stream's buffer of unwritten output */
@@ -86,7 +86,7 @@ struct output {
 static struct run *
 run_of(const struct output *o)
 {
-	return (o->sink.run);
+	return (o->base.run);
 }
 
 /* The functions below track the unacknowledged messages. */
@@ -254,7 +254,7 @@ end_closed(struct output *o)
 {
 	struct run *r = run_of(o);
 
-	if (o->acks != NULL && jobs_are_publishing(r->sink) &&
+	if (o->acks != NULL && jobs_are_publishing(r->destination) &&
 	    bk_clock_now() < o->give_up) {
 		bk_timer_set(o->poll_timer, POLL_MIN);
 		return;
@@ -291,24 +291,24 @@ on_poll(void *arg)
 	check_finished(o);
 }
 
-/* The functions below implement struct sink_ops for standard output. */
+/* The functions below implement struct destination_ops for standard output. */
 
 /* Append a message in any format to the output. This slow path is not inlined,
  * to keep accept_message() cheap. */
 static __attribute__((noinline)) bool
-put_message(struct sink *s, struct topic *t,
+put_message(struct destination *d, struct topic *t,
     const struct bk_hub_response *delivery)
 {
-	struct output *o = (struct output *)s;
+	struct output *o = (struct output *)d;
 	struct bk_buf *out = o->buf;
 	size_t before = bk_buf_len(out);
 
 	if (o->failed)
 		return (false);
-	if (print_message(s->run->o, t, delivery, out) == -1 ||
+	if (print_message(d->run->o, t, delivery, out) == -1 ||
 	    expect_message(o, t) == -1) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
-		run_end(s->run, EX_OSERR);
+		run_end(d->run, EX_OSERR);
 		return (false);
 	}
 	track_message(o, t, delivery->message.id, bk_buf_len(out) - before);
@@ -338,12 +338,12 @@ put_message(struct sink *s, struct topic *t,
  * memory. Append nothing to an empty buffer, because no write is scheduled then
  * and this function does not schedule one. */
 static size_t
-accept_bodies(struct sink *s, struct topic *t, uint64_t first,
+accept_bodies(struct destination *d, struct topic *t, uint64_t first,
     const struct bk_bytes *bodies, size_t n)
 {
-	struct output *o = (struct output *)s;
+	struct output *o = (struct output *)d;
 	struct bk_buf *out = o->buf;
-	uint8_t delimiter = (uint8_t)s->run->o->printer.framing.delim[0];
+	uint8_t delimiter = (uint8_t)d->run->o->printer.framing.delim[0];
 	size_t queued = bk_buf_len(out), i;
 	uint8_t *p, *limit;
 
@@ -368,21 +368,21 @@ accept_bodies(struct sink *s, struct topic *t, uint64_t first,
 }
 
 static bool
-accept_message(struct sink *s, struct topic *t,
+accept_message(struct destination *d, struct topic *t,
     const struct bk_hub_response *delivery)
 {
 	const struct bk_hub_message *m = &delivery->message;
 
-	return (accept_bodies(s, t, m->id, &m->body, 1) == 1 ||
-	    put_message(s, t, delivery));
+	return (accept_bodies(d, t, m->id, &m->body, 1) == 1 ||
+	    put_message(d, t, delivery));
 }
 
 static void
-finish(struct sink *s, bool all)
+finish(struct destination *d, bool all)
 {
-	struct output *o = (struct output *)s;
+	struct output *o = (struct output *)d;
 
-	if (s->run->interrupted)
+	if (d->run->interrupted)
 		withdraw_unwritten(o);
 	o->finishing = true;
 	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_TIMEOUT;
@@ -391,9 +391,9 @@ finish(struct sink *s, bool all)
 }
 
 static void
-output_free(struct sink *s)
+output_free(struct destination *d)
 {
-	struct output *o = (struct output *)s;
+	struct output *o = (struct output *)d;
 
 	bk_timer_free(o->poll_timer);
 	bk_async_stdout_free(o->stream);
@@ -402,7 +402,7 @@ output_free(struct sink *s)
 	free(o);
 }
 
-static const struct sink_ops ops = {
+static const struct destination_ops ops = {
     .take = accept_message,
     .take_bodies = accept_bodies,
     .finish = finish,
@@ -528,16 +528,16 @@ on_acks(void *arg)
 }
 
 int64_t
-output_offset(const struct sink *s)
+output_offset(const struct destination *d)
 {
-	return ((int64_t)((const struct output *)s)->put);
+	return ((int64_t)((const struct output *)d)->put);
 }
 
 /* Only a pipe tells exactly how much of it was read. */
 int64_t
-output_unread_from(struct sink *s)
+output_unread_from(struct destination *d)
 {
-	struct output *o = (struct output *)s;
+	struct output *o = (struct output *)d;
 	int64_t consumed = -1;
 	struct stat st;
 
@@ -546,7 +546,7 @@ output_unread_from(struct sink *s)
 	return (consumed != -1 ? consumed : bk_async_stdout_written(o->stream));
 }
 
-struct sink *
+struct destination *
 output_new(struct run *r)
 {
 	const struct bk_printer *printer = &r->o->printer;
@@ -554,7 +554,7 @@ output_new(struct run *r)
 
 	if (o == NULL)
 		return (NULL);
-	o->sink = (struct sink){&ops, r};
+	o->base = (struct destination){&ops, r};
 	o->ack = r->o->subscriber != NULL ? r->o->ack : ACK_NONE;
 	o->pause = POLL_MAX;
 	TAILQ_INIT(&o->full);
@@ -568,12 +568,12 @@ output_new(struct run *r)
 		o->acks = ack_fd_new(r, r->o->ack_fd, on_acks, o);
 	if (o->poll_timer == NULL || o->stream == NULL ||
 	    (o->ack == ACK_FD && o->acks == NULL)) {
-		output_free(&o->sink);
+		output_free(&o->base);
 		return (NULL);
 	}
 	o->buf = bk_async_stdout_buf(o->stream);
 	o->lines = o->ack != ACK_FD && !printer->json &&
 	    printer->format == NULL && printer->framing.how == BK_FRAME_DELIM &&
 	    printer->framing.delim_len == 1;
-	return (&o->sink);
+	return (&o->base);
 }

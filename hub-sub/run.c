@@ -199,8 +199,8 @@ begin_close(struct run_state *w, int64_t limit)
 	w->closing = true;
 	if (w->r.worker != NULL)
 		worker_finish(w->r.worker);
-	if (w->r.sink != NULL && options_has_jobs(w->r.o))
-		jobs_abandon(w->r.sink, w->signalled);
+	if (w->r.destination != NULL && options_has_jobs(w->r.o))
+		jobs_abandon(w->r.destination, w->signalled);
 	w->r.acks_stored = bk_hub_acks_stored(w->r.hubs->hub);
 	w->unclosed = TAILQ_FIRST(&w->topics);
 	bk_timer_set(w->limit, limit);
@@ -219,8 +219,8 @@ finish(struct run *r, bool all)
 	r->ending = true;
 	if (r->worker != NULL)
 		worker_schedule(r->worker);
-	if (r->sink != NULL)
-		r->sink->ops->finish(r->sink, all);
+	if (r->destination != NULL)
+		r->destination->ops->finish(r->destination, all);
 	else
 		run_state(r)->done = true;
 }
@@ -536,8 +536,9 @@ set_up(struct run_state *w)
 	w->progress = bk_progress_new(loop, &work);
 	if (o->drain && (w->r.drain = drain_new(&w->r, is_started)) == NULL)
 		return (-1);
-	w->r.sink = options_has_jobs(o) ? jobs_new(&w->r) : output_new(&w->r);
-	return (w->r.sink == NULL ? -1 : 0);
+	w->r.destination =
+	    options_has_jobs(o) ? jobs_new(&w->r) : output_new(&w->r);
+	return (w->r.destination == NULL ? -1 : 0);
 }
 
 static void
@@ -545,8 +546,8 @@ tear_down(struct run_state *w)
 {
 	struct topic *t;
 
-	if (w->r.sink != NULL)
-		w->r.sink->ops->free(w->r.sink);
+	if (w->r.destination != NULL)
+		w->r.destination->ops->free(w->r.destination);
 	reaper_stop(&w->r.reaper);
 	worker_free(w->r.worker);
 	drain_free(w->r.drain);

@@ -2,12 +2,13 @@
  * run.h - the state that the modules of hub-sub share.
  *
  * hub-sub subscribes to each topic as it reads the name from the topic list.
- * The messages go to a sink, which writes them to standard output or runs a
- * command, and which decides when each is acknowledged.
+ * The messages go to a destination, which writes them to standard output or
+ * runs a command, and which decides when each is acknowledged.
  *
  * The run ends when --count is reached, the consumer closes the output, a
- * signal arrives, a subscription fails or no topic is left. The sink then
- * finishes the messages it has, and the hubs store the acknowledged positions.
+ * signal arrives, a subscription fails or no topic is left. The destination
+ * then finishes the messages it has, and the hubs store the acknowledged
+ * positions.
  */
 #ifndef SUB_RUN_H
 #define SUB_RUN_H
@@ -23,7 +24,7 @@
 
 struct drain;
 struct run;
-struct sink;
+struct destination;
 struct survey;
 struct worker;
 
@@ -93,18 +94,18 @@ topic_name(const struct topic *t)
 	return ((struct bk_bytes){t->name, t->len});
 }
 
-/* The operations of a sink, which is the destination of the messages. */
-struct sink_ops {
+/* The operations of a destination, which prints or processes the messages. */
+struct destination_ops {
 	/* Accept a message, which is valid only during the call. Return false
 	 * to pause delivery from this topic; call topic_resume() later to
 	 * continue. */
-	bool (*take)(struct sink *s, struct topic *t,
+	bool (*take)(struct destination *d, struct topic *t,
 	    const struct bk_hub_response *delivery);
 	/* Fast path: accept messages that consist of only a body, with
 	 * consecutive ids starting at `first`. Return how many were accepted;
 	 * the first remaining message is passed to take(). May be NULL. */
-	size_t (*take_bodies)(struct sink *s, struct topic *t, uint64_t first,
-	    const struct bk_bytes *bodies, size_t n);
+	size_t (*take_bodies)(struct destination *d, struct topic *t,
+	    uint64_t first, const struct bk_bytes *bodies, size_t n);
 	/*
 	 * Report that no more messages will arrive. The implementation must
 	 * call run_finished() once no message is pending. If `all` is true, it
@@ -112,27 +113,27 @@ struct sink_ops {
 	 * that takes. If hub-sub is interrupted meanwhile, finish() is called
 	 * again with `all` false.
 	 */
-	void (*finish)(struct sink *s, bool all);
-	void (*free)(struct sink *s);
+	void (*finish)(struct destination *d, bool all);
+	void (*free)(struct destination *d);
 };
 
-struct sink {
-	const struct sink_ops *ops;
+struct destination {
+	const struct destination_ops *ops;
 	struct run *run;
 };
 
-/* Create the sink that writes the messages to standard output. Return NULL with
- * errno on failure. */
-struct sink *output_new(struct run *r);
+/* Create the destination that writes the messages to standard output. Return
+ * NULL with errno on failure. */
+struct destination *output_new(struct run *r);
 /* Return the offset in the output at which the next message will begin. */
-int64_t output_offset(const struct sink *s);
+int64_t output_offset(const struct destination *d);
 /* Return the offset from which the reader has certainly not read the output. */
-int64_t output_unread_from(struct sink *s);
+int64_t output_unread_from(struct destination *d);
 
 struct run {
 	const struct options *o;
 	struct bk_hubs *hubs;
-	struct sink *sink;     /* NULL for --lag and --unsubscribe */
+	struct destination *destination; /* NULL for --lag and --unsubscribe */
 	struct survey *survey; /* NULL unless the task is TASK_SURVEY */
 	struct worker *worker; /* NULL without --shared */
 	struct drain *drain;   /* NULL without --drain */

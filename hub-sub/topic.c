@@ -508,7 +508,7 @@ topic_take(void *arg, const struct bk_hub_response *delivery)
 	if (r->left > 0)
 		r->left--;
 	drain_expect(t);
-	more = r->sink->ops->take(r->sink, t, delivery);
+	more = r->destination->ops->take(r->destination, t, delivery);
 	/* A worker's job may yet go back to the hub; see worker_conclude(). */
 	if (r->left == 0 && (r->worker == NULL || !options_has_jobs(r->o))) {
 		run_end(r, 0);
@@ -521,9 +521,9 @@ topic_take(void *arg, const struct bk_hub_response *delivery)
 	return (more);
 }
 
-/* Fast path: pass several consecutive message bodies to the sink, and return
- * how many it accepted. Messages that need individual handling are left to
- * topic_take(): all messages with --peek or --seal, and the message that
+/* Fast path: pass several consecutive message bodies to the destination, and
+ * return how many it accepted. Messages that need individual handling are left
+ * to topic_take(): all messages with --peek or --seal, and the message that
  * reaches --count. */
 static size_t
 on_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies, size_t n)
@@ -532,11 +532,12 @@ on_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies, size_t n)
 	struct run *r = t->run;
 
 	if (r->ending || r->left == 0 || r->o->task != TASK_READ ||
-	    r->o->keyring != NULL || r->sink->ops->take_bodies == NULL)
+	    r->o->keyring != NULL || r->destination->ops->take_bodies == NULL)
 		return (0);
 	if (r->left > 0 && (uint64_t)r->left <= n)
 		n = (size_t)r->left - 1;
-	if ((n = r->sink->ops->take_bodies(r->sink, t, first, bodies, n)) == 0)
+	if ((n = r->destination->ops->take_bodies(r->destination, t, first,
+		 bodies, n)) == 0)
 		return (0);
 	t->seen = first + n - 1;
 	r->taken += n;
@@ -660,7 +661,7 @@ topic_close(struct topic *t)
 	    t->run->o->task != TASK_READ)
 		return (false);
 	/* Do not wait for a hub that has nothing to store. */
-	if (t->sub != NULL && !bk_hub_session(t->sub).active &&
+	if (t->sub != NULL && !bk_hub_attachment(t->sub).active &&
 	    t->run->acks_stored)
 		return (false);
 	return (t->sub != NULL && bk_hub_sub_close(t->sub, on_closed, t) == 0);

@@ -1,12 +1,12 @@
 /*
  * worker.c - the flow control and acknowledgements of --shared.
  *
- * The sink (output.c or jobs.c) gets at most `capacity` unacknowledged messages
- * of all topics together. Each hub may assign that many messages (its credit),
- * so with several hubs more can arrive. An excess message is queued for up to
- * QUEUED_MAX nanoseconds, and is then returned to its hub for other workers.
- * Delivery from that hub is suspended until the sink has capacity again.
- * Suspended hubs are resumed in turn, so that none starves.
+ * The destination (output.c or jobs.c) gets at most `capacity` unacknowledged
+ * messages of all topics together. Each hub may assign that many messages (its
+ * credit), so with several hubs more can arrive. An excess message is queued
+ * for up to QUEUED_MAX nanoseconds, and is then returned to its hub for other
+ * workers. Delivery from that hub is suspended until the destination has
+ * capacity again. Suspended hubs are resumed in turn, so that none starves.
  */
 #include "hub-sub/worker.h"
 
@@ -33,9 +33,9 @@ struct item {
 	struct items *list;
 	struct topic *topic;
 	uint64_t id;
-	/* The subscription's session number when the hub assigned the message.
-	 * The number changes each time hub-sub resubscribes. */
-	uint32_t session;
+	/* The subscription's attachment number when the hub assigned the
+	 * message. The number changes each time hub-sub resubscribes. */
+	uint32_t attachment;
 	int64_t since;       /* when the item was added to `list` */
 	struct bk_buf frame; /* the encoded delivery of a queued message */
 };
@@ -46,9 +46,10 @@ struct worker {
 	/* Hash table of all messages assigned to this worker, keyed by topic
 	 * and id. */
 	struct bk_hub_table table;
-	/* Messages not yet passed to the sink (output.c or jobs.c). */
+	/* Messages not yet passed to the destination (output.c or jobs.c). */
 	struct items queued;
-	/* Messages that the sink has received but not yet acknowledged. */
+	/* Messages that the destination has received but not yet
+	 * acknowledged. */
 	struct items taken;
 	uint32_t ntaken, capacity;
 	/* Score from which `capacity` is computed. It grows as the consumer
@@ -56,8 +57,8 @@ struct worker {
 	uint32_t prompt;
 	/* the earliest time to resume delivery from the next suspended hub */
 	int64_t resume_at;
-	/* The topic of the message that was last passed to the sink (output.c
-	 * or jobs.c). No more messages are passed while that topic is
+	/* The topic of the message that was last passed to the destination
+	 * (output.c or jobs.c). No more messages are passed while that topic is
 	 * paused. */
 	struct topic *last;
 	uint32_t credit; /* the value that the hubs were given last */
@@ -119,12 +120,12 @@ static struct item *
 item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 {
 	struct bk_hub_slot *slot = slot_of(w, t, id);
-	uint32_t session = bk_hub_session(t->sub).number;
+	uint32_t attachment = bk_hub_attachment(t->sub).number;
 	struct item *i;
 
 	if (slot != NULL) {
 		i = slot->item;
-		i->session = session;
+		i->attachment = attachment;
 		return (NULL);
 	}
 	if ((i = calloc(1, sizeof(*i))) == NULL ||
@@ -137,7 +138,7 @@ item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 	i->topic = t;
 	t->worker_refs++;
 	i->id = id;
-	i->session = session;
+	i->attachment = attachment;
 	set_list(w, i, list);
 	return (i);
 }
@@ -152,12 +153,12 @@ item_free(struct worker *w, struct item *i)
 	free(i);
 }
 
-/* Return true if the hub assigned or kept an item in its latest session. */
+/* Return true if the hub assigned or kept an item in its latest attachment. */
 static bool
 is_current(const struct item *i)
 {
 	return (i->topic->sub != NULL &&
-	    bk_hub_session(i->topic->sub).number == i->session);
+	    bk_hub_attachment(i->topic->sub).number == i->attachment);
 }
 
 bool
@@ -196,8 +197,8 @@ worker_kept(void *arg, struct bk_bytes ids)
 	bk_cursor_init(&c, ids.data, ids.len);
 	while ((id = bk_cursor_varint(&c)) != 0)
 		if ((slot = slot_of(t->run->worker, t, id)) != NULL)
-			((struct item *)slot->item)->session =
-			    bk_hub_session(t->sub).number;
+			((struct item *)slot->item)->attachment =
+			    bk_hub_attachment(t->sub).number;
 }
 
 /* Set *field to the topic `t`, which may be NULL, and update the reference
@@ -312,8 +313,8 @@ worker_acknowledge(struct topic *t, uint64_t id)
 	worker_schedule(w);
 }
 
-/* The functions below pass messages to the sink, which prints them or runs a
- * command for each. */
+/* The functions below pass messages to the destination, which prints them or
+ * runs a command for each. */
 
 static bool
 has_capacity(const struct worker *w)
@@ -323,8 +324,8 @@ has_capacity(const struct worker *w)
 	    (w->last == NULL || w->last->state != TOPIC_PAUSED));
 }
 
-/* Pass a message to the sink. If the sink does not get it, for example because
- * it cannot be decrypted, return it to the hub. */
+/* Pass a message to the destination. If the destination does not get it, for
+ * example because it cannot be decrypted, return it to the hub. */
 static void
 take(struct worker *w, struct item *i, const struct bk_hub_response *delivery)
 {
@@ -384,7 +385,7 @@ on_timer(void *arg)
 	struct item *i;
 
 	while ((i = TAILQ_FIRST(&w->queued)) != NULL) {
-		if (!is_current(i) || !bk_hub_session(i->topic->sub).active)
+		if (!is_current(i) || !bk_hub_attachment(i->topic->sub).active)
 			item_free(w, i);
 		else if (w->run->ending || now - i->since >= QUEUED_MAX)
 			hand_back(w, i);

@@ -22,16 +22,16 @@ bool worker_receive(void *arg, const struct bk_hub_response *delivery);
 /* The hub client's holding() and kept() callbacks. `arg` is the struct topic. */
 int worker_holding(void *arg, struct bk_buf *list);
 void worker_kept(void *arg, struct bk_bytes ids);
-/* Acknowledge a message, and the topic's messages that were passed to the sink
- * before it. */
+/* Acknowledge a message, and the topic's messages that were passed to the
+ * destination before it. */
 void worker_acknowledge(struct topic *t, uint64_t id);
-/* Report the last outcome of a message that was passed to the sink. */
+/* Report the last outcome of a message that was passed to the destination. */
 void worker_conclude(struct topic *t, const struct bk_hub_outcome *o);
-/* Return false if a message that was passed to the sink is no longer assigned to
- * this worker, because the hub did not keep it over a reconnect. */
+/* Return false if a message that was passed to the destination is no longer
+ * assigned to this worker, because the hub did not keep it over a reconnect. */
 bool worker_holds(const struct topic *t, uint64_t id);
-/* At the end of this loop iteration, process the queued messages. Call this when the sink can
- * accept messages again or hub-sub is ending. */
+/* At the end of this loop iteration, process the queued messages. Call this
+ * when the destination can accept messages again or hub-sub is ending. */
 void worker_schedule(struct worker *w);
 /* Return the queued messages to their hubs. Call this before closing the subscriptions. */
 void worker_finish(struct worker *w);

@@ -16,22 +16,22 @@
 
 struct client;
 struct idle_group;
-struct sub_session;
+struct attachment;
 struct repl_source;
-struct session_sink;
+struct job_queue_ops;
 struct worker;
-TAILQ_HEAD(session_queue, sub_session);
+TAILQ_HEAD(attachment_queue, attachment);
 LIST_HEAD(repl_source_list, repl_source);
 struct client_streams {
-	struct session_queue served;
+	struct attachment_queue served;
 	/*
-	 * Subscriber sessions that wait for output buffer space or for delivery
+	 * Attachments that wait for output buffer space or for delivery
 	 * credit.
 	 */
-	struct session_queue waiting;
+	struct attachment_queue waiting;
 	/*
-	 * The connection's idle subscriptions, whose sessions have been freed
-	 * to save memory; see delivery/idle.c.
+	 * The connection's idle subscriptions, whose attachments have been
+	 * freed to save memory; see delivery/idle.c.
 	 */
 	LIST_HEAD(, idle_group) idle;
 	/* True once the client has asked to be told of new topics that match a
@@ -40,7 +40,7 @@ struct client_streams {
 	/* The connection as a worker of shared subscriptions, or NULL. */
 	struct worker *worker;
 	/* If not NULL, this takes the messages instead of the output buffer. */
-	const struct session_sink *sink;
+	const struct job_queue_ops *queue_ops;
 	/* The hub is closing the connection because its heartbeats stopped. */
 	bool is_frozen;
 	uint32_t level; /* the feature level that the client has announced */
@@ -114,7 +114,7 @@ bool client_is_gone(struct client *c);
 /* Return true if the output buffer is full. Delivery must then wait for
  * deliver_client_drained(), but responses may always be sent. */
 bool client_full(const struct client *c);
-/* Return the subscriber sessions and replication streams that use this
+/* Return the attachments and replication streams that use this
  * connection. */
 struct client_streams *client_streams(struct client *c);
 /* Send the queued output and close the connection. The reason `why` is logged

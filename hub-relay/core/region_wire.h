@@ -1,18 +1,20 @@
 /*
  * region_wire.h - the protocol between hubs of two regions; see bk-wire(7).
  *
- * The owner of a shard (the sink) replicates from the owner of the same shard
- * in another region (the source). The sink sends three kinds of request:
+ * The owner of a shard (the receiver) replicates from the owner of the same
+ * shard in another region (the source). The receiver sends three kinds of
+ * request:
  *
- * - FOLLOW identifies the sink's region, its topic-to-shard mapping and how far
- *   it has stored the source's log. The response gives the position where the
- *   stream starts. Stream frames then use the same transaction id. They carry
- *   messages in log order, and the position up to which the stream is complete.
- * - INTEREST adds and removes topics that the sink wants. These requests are
- *   numbered. The stream starts once the first list of topics is complete. Each
- *   later INTEREST includes a log position, and the source first sends the
+ * - FOLLOW identifies the receiver's region, its topic-to-shard mapping and how
+ *   far it has stored the source's log. The response gives the position where
+ *   the stream starts. Stream frames then use the same transaction id. They
+ *   carry messages in log order, and the position up to which the stream is
+ *   complete.
+ * - INTEREST adds and removes topics that the receiver wants. These requests
+ *   are numbered. The stream starts once the first list of topics is complete.
+ *   Each later INTEREST includes a log position, and the source first sends the
  *   added topics' messages from after that position.
- * - CONFIRM reports that the sink has stored everything up to a position.
+ * - CONFIRM reports that the receiver has stored everything up to a position.
  *
  * INTEREST and CONFIRM have no response. Every message is a struct region_msg,
  * carried in the relay field of a request or the result field of a response.

@@ -5,10 +5,10 @@
  * entries that hold messages of its topic. At the end of the topic, the
  * subscriber returns to getting messages as they are stored.
  *
- * At most READING_MAX sessions read at a time, and the others wait in a queue.
- * A reader goes to the back of the queue after each batch of entries.
+ * At most READING_MAX attachments read at a time, and the others wait in a
+ * queue. A reader goes to the back of the queue after each batch of entries.
  *
- * A session that is blocked or queued keeps its struct catchup, so that it
+ * An attachment that is blocked or queued keeps its struct catchup, so that it
  * resumes without searching the index or the entry again. A hub keeps at most
  * KEPT_MAX such structs, so memory use does not depend on the number of
  * subscribers that are behind.
@@ -23,31 +23,31 @@
 #include <sys/param.h>
 
 #define READING_MAX 64
-/* After one session has read messages from the log, share_messages() checks at
- * most this many sessions of the topic to see whether they need the same
+/* After one attachment has read messages from the log, share_messages() checks
+ * at most this many attachments of the topic to see whether they need the same
  * messages. */
 #define SHARE_MAX 64
 #define KEPT_MAX 4096
 /*
- * A session that pauses while catching up from the log normally keeps its read
- * state (struct catchup). A state is large if it has space for more than
+ * An attachment that pauses while catching up from the log normally keeps its
+ * read state (struct catchup). A state is large if it has space for more than
  * KEPT_HITS_MAX index results. To limit memory use, a large state is freed if
- * more than KEPT_FEW sessions are reading, or once it is unused while the hub has
- * more than KEPT_FEW states.
+ * more than KEPT_FEW attachments are reading, or once it is unused while the
+ * hub has more than KEPT_FEW states.
  */
 #define KEPT_HITS_MAX 128
 #define KEPT_FEW 16
 /*
  * The maximum number of log entries to read ahead into the cache: AHEAD_MAX for
- * one session, and AHEAD_TOTAL for all sessions that make progress. The total is
- * lowered if the entries would fill more than half of the cache.
+ * one attachment, and AHEAD_TOTAL for all attachments that make progress. The
+ * total is lowered if the entries would fill more than half of the cache.
  */
 #define AHEAD_MAX 48
 #define AHEAD_TOTAL 128
 /*
- * Maximum number of cached log entries whose messages are sent to a session in
- * one loop iteration. Sending several at once makes the writes larger, so the
- * subscriber is woken less often.
+ * Maximum number of cached log entries whose messages are sent to an attachment
+ * in one loop iteration. Sending several at once makes the writes larger, so
+ * the subscriber is woken less often.
  */
 #define BURST_MAX 4
 
@@ -72,14 +72,14 @@ struct catchup {
 	bool early;
 	enum bk_status early_status;
 	/*
-	 * The session has read every log entry in `hits`, and waits for the
+	 * The attachment has read every log entry in `hits`, and waits for the
 	 * index lookup that returns the next entries.
 	 */
 	bool awaits_hits;
-	/* Where to continue decoding the log entry at hits[i] after the session
-	 * was blocked. `len` and `is_packed` describe the entry as it was then.
-	 * If it has since been shortened by compaction or unpacked, `offset` is
-	 * invalid. */
+	/* Where to continue decoding the log entry at hits[i] after the
+	 * attachment was blocked. `len` and `is_packed` describe the entry as
+	 * it was then. If it has since been shortened by compaction or
+	 * unpacked, `offset` is invalid. */
 	struct {
 		size_t len, offset;
 		uint32_t left;
@@ -88,12 +88,12 @@ struct catchup {
 	/* Id of the last message whose log entry turned out to be lost or
 	 * deleted. */
 	uint64_t missing;
-	int64_t second; /* when count_readers() last counted this session */
+	int64_t second; /* when count_readers() last counted this attachment */
 };
 
 static index_walk_cb on_hits, on_early_hits;
 static log_read_cb on_entry;
-static void read_next(struct sub_session *a);
+static void read_next(struct attachment *a);
 
 static void
 arm_timer(struct deliver *d)
@@ -105,22 +105,22 @@ arm_timer(struct deliver *d)
 }
 
 void
-catchup_enqueue(struct sub_session *a)
+catchup_enqueue(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
-	session_set_state(a, SESSION_QUEUED);
+	attachment_set_state(a, ATTACHMENT_QUEUED);
 	a->queue_next = 0;
 	if (d->queue_first == 0)
 		d->queue_first = a->number;
 	else
-		session_at(d, d->queue_last)->queue_next = a->number;
+		attachment_at(d, d->queue_last)->queue_next = a->number;
 	d->queue_last = a->number;
 	arm_timer(d);
 }
 
 void
-catchup_stop(struct sub_session *a)
+catchup_stop(struct attachment *a)
 {
 	struct catchup *c = a->catchup;
 
@@ -132,15 +132,15 @@ catchup_stop(struct sub_session *a)
 	free(c);
 	a->catchup = NULL;
 	a->deliver->hub->catchups--;
-	a->deliver->reading -= a->state == SESSION_READING;
+	a->deliver->reading -= a->state == ATTACHMENT_READING;
 	arm_timer(a->deliver);
 }
 
-/* Count a session as one that is making progress, and return how many of the
- * hub's sessions have done so in the last second or two. The sessions of a slow
- * consumer are blocked nearly all the time, and so do not count. */
+/* Count an attachment as one that is making progress, and return how many of
+ * the hub's attachments have done so in the last second or two. The attachments
+ * of a slow consumer are blocked nearly all the time, and so do not count. */
 static size_t
-count_readers(const struct sub_session *a)
+count_readers(const struct attachment *a)
 {
 	struct hub *hub = a->deliver->hub;
 	int64_t second = bk_now(hub->runtime->env) / BK_SECOND + 1;
@@ -164,9 +164,9 @@ catchup_trim(struct deliver *d)
 	for (uint32_t i = 1;
 	     d->nbehind > 0 && d->hub->catchups > KEPT_FEW && i <= d->used;
 	     i++) {
-		struct sub_session *a = session_at(d, i);
+		struct attachment *a = attachment_at(d, i);
 
-		if (a->state == SESSION_BLOCKED && a->catchup != NULL &&
+		if (a->state == ATTACHMENT_BLOCKED && a->catchup != NULL &&
 		    a->catchup->second < second &&
 		    (a->catchup->size > KEPT_HITS_MAX ||
 			d->hub->catchups > KEPT_MAX * 3 / 4))
@@ -174,12 +174,12 @@ catchup_trim(struct deliver *d)
 	}
 }
 
-/* Pause a session's reading from the log. Keep its read position (struct
+/* Pause an attachment's reading from the log. Keep its read position (struct
  * catchup), unless the hub already holds too many such structs. No read of a
- * log entry may be pending. The caller must change the session's state
+ * log entry may be pending. The caller must change the attachment's state
  * afterwards. */
 static void
-suspend(struct sub_session *a)
+suspend(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
@@ -193,27 +193,28 @@ suspend(struct sub_session *a)
 }
 
 static void
-retry_later(struct sub_session *a)
+retry_later(struct attachment *a)
 {
 	a->behind = true;
-	session_set_state(a, SESSION_RETRY);
+	attachment_set_state(a, ATTACHMENT_RETRY);
 	a->deliver->retries++;
 }
 
 static void
-failed(struct sub_session *a, enum bk_status status)
+failed(struct attachment *a, enum bk_status status)
 {
-	session_report_unreadable(a, a->next, status);
+	attachment_report_unreadable(a, a->next, status);
 	catchup_stop(a);
 	retry_later(a);
 }
 
 /*
  * If the topic has a limit on the number of retained messages, advance the
- * session past the messages that exceed it. Return 0, or -1 when out of memory.
+ * attachment past the messages that exceed it. Return 0, or -1 when out of
+ * memory.
  */
 static int
-skip_to_bound(struct sub_session *a)
+skip_to_bound(struct attachment *a)
 {
 	uint64_t first = bound_first(a->deliver->topics, a->topic);
 
@@ -221,13 +222,13 @@ skip_to_bound(struct sub_session *a)
 		return (0);
 	if (window_jump(a, first) == -1)
 		return (-1);
-	session_skipped(a);
+	attachment_skipped(a);
 	return (0);
 }
 
-/* Start looking up the session's messages in the index, from id a->next. */
+/* Start looking up the attachment's messages in the index, from id a->next. */
 static int
-start_walk(struct sub_session *a)
+start_walk(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
@@ -243,25 +244,25 @@ start_walk(struct sub_session *a)
 }
 
 static void
-start_catchup(struct sub_session *a)
+start_catchup(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 	bool kept = a->catchup != NULL;
 
 	if (a->next > topics_at(d->topics, a->topic)->last) {
 		catchup_stop(a);
-		session_caught_up(a);
+		attachment_caught_up(a);
 		return;
 	}
 	if (!window_open(a)) {
-		session_block(a);
+		attachment_block(a);
 		return;
 	}
 	if (!kept && (a->catchup = calloc(1, sizeof(*a->catchup))) == NULL) {
 		retry_later(a);
 		return;
 	}
-	session_set_state(a, SESSION_READING);
+	attachment_set_state(a, ATTACHMENT_READING);
 	d->reading++;
 	d->hub->catchups += !kept;
 	if ((kept ? skip_to_bound(a) : start_walk(a)) == -1)
@@ -274,14 +275,14 @@ static void
 start_queued(void *arg)
 {
 	struct deliver *d = arg;
-	struct sub_session *a;
+	struct attachment *a;
 
 	d->timer_armed = false;
 	while (d->queue_first != 0 && d->reading < READING_MAX) {
-		a = session_at(d, d->queue_first);
+		a = attachment_at(d, d->queue_first);
 		d->queue_first = a->queue_next;
-		if (a->state == SESSION_DETACHED)
-			session_table_release(a);
+		if (a->state == ATTACHMENT_DETACHED)
+			attachment_table_release(a);
 		else
 			start_catchup(a);
 	}
@@ -299,12 +300,12 @@ catchup_init(struct deliver *d)
 void
 catchup_retry(struct deliver *d)
 {
-	struct sub_session *a;
+	struct attachment *a;
 	uint32_t i;
 
 	for (i = 1; i <= d->used && d->retries > 0; i++) {
-		a = session_at(d, i);
-		if (a->state != SESSION_RETRY)
+		a = attachment_at(d, i);
+		if (a->state != ATTACHMENT_RETRY)
 			continue;
 		d->retries--;
 		catchup_enqueue(a);
@@ -312,29 +313,29 @@ catchup_retry(struct deliver *d)
 }
 
 /* Send `n` messages of one topic, which were just read from the log, to the
- * lagging sessions whose next message is among them. Those sessions then need
- * not read the messages themselves. */
+ * lagging attachments whose next message is among them. Those attachments then
+ * need not read the messages themselves. */
 static void
 share_messages(const struct deliver *d, const struct record *m, size_t n)
 {
-	struct sub_session *a;
+	struct attachment *a;
 	uint32_t i;
 
 	if (d->nbehind < 2 || !topics_has(d->topics, m->topic))
 		return;
 	i = topics_at(d->topics, m->topic)->attached;
 	for (unsigned k = 0; i != 0 && k < SHARE_MAX; k++, i = a->topic_next) {
-		a = session_at(d, i);
+		a = attachment_at(d, i);
 		if (a->next >= m->id && a->next <= record_last_id(&m[n - 1]) &&
-		    session_is_behind(a))
-			(void)session_send(a, m, n);
+		    attachment_is_behind(a))
+			(void)attachment_send(a, m, n);
 	}
 }
 
-/* Send a session its messages from one entry. Return false if it becomes
+/* Send an attachment its messages from one entry. Return false if it becomes
  * blocked. Stop at a malformed record. */
 static bool
-send_entry(struct sub_session *a, struct entry_reader *reader,
+send_entry(struct attachment *a, struct entry_reader *reader,
     struct bk_bytes payload)
 {
 	struct deliver *d = a->deliver;
@@ -351,9 +352,9 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 		reader->left = c->resume.left;
 	}
 	/*
-	 * Decode the entry up to the last message of this session's topic. If
-	 * other sessions are also behind, decode the rest of the entry too, so
-	 * that share_messages() can send them their messages.
+	 * Decode the entry up to the last message of this attachment's topic.
+	 * If other attachments are also behind, decode the rest of the entry
+	 * too, so that share_messages() can send them their messages.
 	 */
 	while ((wants_more = a->next <= c->hits[c->i].last) || d->nbehind > 1) {
 		c->resume.len = payload.len;
@@ -367,7 +368,7 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 		if (n == 0)
 			break;
 		(void)entry_take_run(reader, &m[n - 1], &run);
-		sent = m->topic != a->topic || session_send(a, m, n);
+		sent = m->topic != a->topic || attachment_send(a, m, n);
 		share_messages(d, m, n);
 		record_drop_run(&m[n - 1]);
 		if (!sent)
@@ -376,15 +377,16 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 	return (true);
 }
 
-/* Read a log entry in the form from which the session is served fastest. */
+/* Read a log entry in the form from which the attachment is served fastest. */
 static struct log_read *
-read_entry(const struct sub_session *a, struct bk_shard_position pos,
+read_entry(const struct attachment *a, struct bk_shard_position pos,
     log_read_cb *cb, void *arg)
 {
 	struct log *log = a->deliver->log;
 
-	return (session_accepts_runs(a) ? log_read_stored(log, pos, cb, arg) :
-					  log_read(log, pos, cb, arg));
+	return (attachment_accepts_runs(a) ?
+		log_read_stored(log, pos, cb, arg) :
+		log_read(log, pos, cb, arg));
 }
 
 static void
@@ -395,11 +397,11 @@ on_read_ahead(void *arg, enum bk_status status, const struct log_entry *entry)
 	(void)entry;
 }
 
-/* Start reading the log entries that a session will need next, so that they are
- * cached in time. The more entries the session has already been sent, the more
- * are read ahead. */
+/* Start reading the log entries that an attachment will need next, so that they
+ * are cached in time. The more entries the attachment has already been sent,
+ * the more are read ahead. */
 static void
-read_ahead(struct sub_session *a)
+read_ahead(struct attachment *a)
 {
 	const struct deliver *d = a->deliver;
 	struct catchup *c = a->catchup;
@@ -434,7 +436,7 @@ next_hit(struct catchup *c)
 }
 
 static void
-read_next(struct sub_session *a)
+read_next(struct attachment *a)
 {
 	struct catchup *c = a->catchup;
 
@@ -463,14 +465,14 @@ read_next(struct sub_session *a)
 }
 
 /*
- * End a session's catch-up, because the index lists no more messages of its
+ * End an attachment's catch-up, because the index lists no more messages of its
  * topic. If the topic's last id shows that more messages were stored, they are
  * lost. Report the loss now, or it would go unnoticed until the next message is
  * sent. Messages that are still being written are not indexed yet, and do not
  * count as lost.
  */
 static void
-finish(struct sub_session *a)
+finish(struct attachment *a)
 {
 	const struct deliver *d = a->deliver;
 	const struct topic *t = topics_at(d->topics, a->topic);
@@ -478,15 +480,16 @@ finish(struct sub_session *a)
 
 	notice_gap(a, storing ? a->catchup->missing : t->last);
 	catchup_stop(a);
-	session_caught_up(a);
+	attachment_caught_up(a);
 }
 
 /*
  * Handle the result of reading the log entry at hits[i]. Return true if the
- * session has moved on to the next entry, or false if it has stopped reading.
+ * attachment has moved on to the next entry, or false if it has stopped
+ * reading.
  */
 static bool
-use_entry(struct sub_session *a, enum bk_status status,
+use_entry(struct attachment *a, enum bk_status status,
     const struct log_entry *entry)
 {
 	struct catchup *c = a->catchup;
@@ -495,8 +498,8 @@ use_entry(struct sub_session *a, enum bk_status status,
 	if (status == BK_OK)
 		status = entry_open_stored(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
-		/* The session already got this entry's messages when another
-		 * session read them; see share_messages(). */
+		/* The attachment already got this entry's messages when another
+		 * attachment read them; see share_messages(). */
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
 		c->missing = c->hits[c->i].last;
 	} else if (status != BK_OK) {
@@ -504,15 +507,15 @@ use_entry(struct sub_session *a, enum bk_status status,
 		return (false);
 	} else if (!send_entry(a, &reader, entry->payload)) {
 		suspend(a);
-		session_block(a);
+		attachment_block(a);
 		return (false);
 	} else if (reader.left > 0 && c->hits[c->i].last >= a->next) {
 		failed(a, BK_EBADMETA);
 		return (false);
 	} else {
 		c->entries++;
-		/* If this session is reading a long backlog and no other
-		 * session lags, make this entry the first that the cache
+		/* If this attachment is reading a long backlog and no other
+		 * attachment lags, make this entry the first that the cache
 		 * evicts. The backlog then does not displace other entries, and
 		 * the next read reuses memory that is still in the CPU
 		 * cache. */
@@ -526,7 +529,7 @@ use_entry(struct sub_session *a, enum bk_status status,
 static void
 on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 {
-	struct sub_session *a = arg;
+	struct attachment *a = arg;
 	struct catchup *c = a->catchup;
 
 	c->read = NULL;
@@ -562,12 +565,12 @@ add_hits(struct catchup *c, const struct index_hit *hits, size_t n)
 
 /* Receive the result of the index lookup that read_ahead() started: the next
  * log entries that hold the topic's messages. Flow control may have blocked the
- * session in the meantime. */
+ * attachment in the meantime. */
 static void
 on_early_hits(void *arg, enum bk_status status, const struct index_hit *hits,
     size_t n)
 {
-	struct sub_session *a = arg;
+	struct attachment *a = arg;
 	struct catchup *c = a->catchup;
 
 	if (status == BK_OK && add_hits(c, hits, n) == -1)
@@ -584,7 +587,7 @@ static void
 on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
     size_t n)
 {
-	struct sub_session *a = arg;
+	struct attachment *a = arg;
 	struct catchup *c = a->catchup;
 
 	if (status == BK_ENOENTRY && !a->behind) {

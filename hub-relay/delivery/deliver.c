@@ -1,11 +1,11 @@
 /*
- * deliver.c - manages subscriber sessions and delivers newly stored messages.
+ * deliver.c - manages attachments and delivers newly stored messages.
  *
  * A subscriber that keeps up gets each message in the loop iteration in which
- * the log stores it, at the cost of one copy into its output buffer. A session
- * is skipped if it has too many unacknowledged messages, if its output buffer
- * is full, or if its stored consume position lags too far behind. Such a
- * session later reads the missed messages from the log (catchup.c).
+ * the log stores it, at the cost of one copy into its output buffer. An
+ * attachment is skipped if it has too many unacknowledged messages, if its
+ * output buffer is full, or if its stored consume position lags too far behind.
+ * Such an attachment later reads the missed messages from the log (catchup.c).
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -17,11 +17,11 @@
  */
 #define RUNS_MAX 8
 
-/* Consecutive messages of one topic, and the next session to get them. */
+/* Consecutive messages of one topic, and the next attachment to get them. */
 struct run {
 	const struct record *m;
 	size_t n;
-	uint32_t session; /* 0 after the topic's last session */
+	uint32_t attachment; /* 0 after the topic's last attachment */
 };
 
 struct deliver *
@@ -53,82 +53,84 @@ deliver_free(struct deliver *d)
 	if (d == NULL)
 		return;
 	for (i = 1; i <= d->used; i++)
-		if (session_at(d, i)->client != NULL)
-			deliver_detach(session_at(d, i));
+		if (attachment_at(d, i)->client != NULL)
+			deliver_detach(attachment_at(d, i));
 	d->hub->runtime->env->ops->timer_free(d->catchup_timer);
 	idle_fini(d);
-	session_table_fini(d);
+	attachment_table_fini(d);
 	free(d);
 }
 
-struct sub_session *
+struct attachment *
 deliver_find(struct deliver *d, uint32_t topic, uint32_t subscriber)
 {
-	struct sub_session *a = session_table_find(d, topic, subscriber, NULL);
+	struct attachment *a =
+	    attachment_table_find(d, topic, subscriber, NULL);
 
 	return (a != NULL ? a : idle_wake(d, topic, subscriber));
 }
 
 struct client *
-session_client(const struct sub_session *a)
+attachment_client(const struct attachment *a)
 {
 	return (a->client);
 }
 
 bool
-session_is_native(const struct sub_session *a)
+attachment_is_native(const struct attachment *a)
 {
 	return (a->is_native);
 }
 
 bool
-session_is_transient(const struct sub_session *a)
+attachment_is_transient(const struct attachment *a)
 {
 	return (a->is_transient);
 }
 
 uint32_t
-session_number(const struct sub_session *a)
+attachment_number(const struct attachment *a)
 {
 	return (a->number);
 }
 
 bool
-deliver_postpone(struct sub_session *a, uint64_t generation)
+deliver_postpone(struct attachment *a, uint64_t generation)
 {
-	if (a->state == SESSION_WAITING)
+	if (a->state == ATTACHMENT_WAITING)
 		a->generation = generation;
-	return (a->state == SESSION_WAITING);
+	return (a->state == ATTACHMENT_WAITING);
 }
 
 uint64_t
-session_next(const struct sub_session *a)
+attachment_next(const struct attachment *a)
 {
 	return (a->next);
 }
 
 int64_t
-session_clock(const struct sub_session *a)
+attachment_clock(const struct attachment *a)
 {
 	return (a->deliver->events.clock(a->deliver->arg));
 }
 
-struct session_source
-session_source(const struct sub_session *a)
+struct attachment_source
+attachment_source(const struct attachment *a)
 {
 	const struct deliver *d = a->deliver;
 
-	return ((struct session_source){d->hub, d->topics, d->log, d->index});
+	return (
+	    (struct attachment_source){d->hub, d->topics, d->log, d->index});
 }
 
-struct sub_session *
-deliver_attach(struct deliver *d, const struct session_params *p)
+struct attachment *
+deliver_attach(struct deliver *d, const struct attachment_params *p)
 {
-	struct sub_session *a = session_table_alloc(d);
+	struct attachment *a = attachment_table_alloc(d);
 
 	if (a == NULL)
 		return (NULL);
-	session_set_state(a, SESSION_WAITING);
+	attachment_set_state(a, ATTACHMENT_WAITING);
 	a->generation = p->generation;
 	a->topic = p->topic;
 	a->subscriber = p->subscriber;
@@ -142,9 +144,9 @@ deliver_attach(struct deliver *d, const struct session_params *p)
 	a->individual = p->individual;
 	a->behind = a->next <= topics_at(d->topics, p->topic)->last;
 	if ((p->filtered && (a->filter = filter_new(p->options)) == NULL) ||
-	    session_table_add(a) == -1) {
+	    attachment_table_add(a) == -1) {
 		filter_free(a->filter);
-		session_table_release(a);
+		attachment_table_release(a);
 		return (NULL);
 	}
 	a->client = p->client;
@@ -157,25 +159,25 @@ deliver_attach(struct deliver *d, const struct session_params *p)
 void
 deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 {
-	struct sub_session *a;
+	struct attachment *a;
 
 	if (number > d->used)
-		return; /* the session has ended, and its memory was freed */
-	a = session_at(d, number);
-	if (a->state != SESSION_WAITING || a->generation != generation)
+		return; /* the attachment has ended, and its memory was freed */
+	a = attachment_at(d, number);
+	if (a->state != ATTACHMENT_WAITING || a->generation != generation)
 		return;
 	a->catchup = NULL;
-	session_resume(a);
+	attachment_resume(a);
 	idle_park(a);
 }
 
-/* Stop a session's catch-up, and free its window state and filter. */
+/* Stop an attachment's catch-up, and free its window state and filter. */
 static void
-release_resources(struct sub_session *a)
+release_resources(struct attachment *a)
 {
-	if (a->state != SESSION_WAITING)
+	if (a->state != ATTACHMENT_WAITING)
 		catchup_stop(a);
-	if (a->state == SESSION_RETRY)
+	if (a->state == ATTACHMENT_RETRY)
 		a->deliver->retries--;
 	window_free(a);
 	filter_free(a->filter);
@@ -186,11 +188,11 @@ release_resources(struct sub_session *a)
  * the subscriber detaches without having been sent that message, take the
  * attempt off the count. */
 static void
-undo_delivery_attempt(const struct sub_session *a)
+undo_delivery_attempt(const struct attachment *a)
 {
 	struct sub *sub;
 
-	if (a->is_transient || a->state == SESSION_EVICTED ||
+	if (a->is_transient || a->state == ATTACHMENT_EVICTED ||
 	    a->outstanding != 0)
 		return;
 	sub = topics_sub_find(a->deliver->topics, a->topic, a->subscriber);
@@ -199,51 +201,52 @@ undo_delivery_attempt(const struct sub_session *a)
 }
 
 void
-session_free(struct sub_session *a)
+attachment_free(struct attachment *a)
 {
-	bool reads = a->state == SESSION_QUEUED || a->state == SESSION_READING;
+	bool reads =
+	    a->state == ATTACHMENT_QUEUED || a->state == ATTACHMENT_READING;
 	struct client *c = a->client;
 
-	session_release_jobs(a);
+	attachment_release_jobs(a);
 	release_resources(a);
-	session_table_remove(a);
+	attachment_table_remove(a);
 	client_leave(a);
 	a->client = NULL;
 	intern_unref(a->deliver->hub->names, a->subscriber);
-	if (a->state == SESSION_QUEUED)
-		session_set_state(a, SESSION_DETACHED);
+	if (a->state == ATTACHMENT_QUEUED)
+		attachment_set_state(a, ATTACHMENT_DETACHED);
 	else
-		session_table_release(a);
+		attachment_table_release(a);
 	if (reads)
 		client_wake(c, 1);
 }
 
 void
-deliver_detach(struct sub_session *a)
+deliver_detach(struct attachment *a)
 {
 	undo_delivery_attempt(a);
-	session_free(a);
+	attachment_free(a);
 }
 
-/* Detach the session, and leave a placeholder session which records that its
- * connection lost the subscription. The placeholder is newly allocated, because
- * the old session may be in the catch-up queue, which cannot remove it
- * early. */
+/* Detach the attachment, and leave a placeholder attachment which records that
+ * its connection lost the subscription. The placeholder is newly allocated,
+ * because the old attachment may be in the catch-up queue, which cannot remove
+ * it early. */
 void
-deliver_evict(struct sub_session *a)
+deliver_evict(struct attachment *a)
 {
-	struct sub_session *mark = session_table_alloc(a->deliver);
+	struct attachment *mark = attachment_table_alloc(a->deliver);
 
 	if (mark != NULL) {
-		session_set_state(mark, SESSION_EVICTED);
+		attachment_set_state(mark, ATTACHMENT_EVICTED);
 		mark->topic = a->topic;
 		mark->subscriber = a->subscriber;
-		if (session_table_add(mark) == 0) {
+		if (attachment_table_add(mark) == 0) {
 			mark->client = a->client;
 			client_join(mark);
 			intern_ref(a->deliver->hub->names, mark->subscriber);
 		} else {
-			session_table_release(mark);
+			attachment_table_release(mark);
 		}
 	}
 	deliver_detach(a);
@@ -253,37 +256,37 @@ bool
 deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
     const struct client *c)
 {
-	struct sub_session *mark;
+	struct attachment *mark;
 
 	if (d->evicted == 0 ||
-	    (mark = session_table_find(d, topic, subscriber, c)) == NULL)
+	    (mark = attachment_table_find(d, topic, subscriber, c)) == NULL)
 		return (false);
 	deliver_detach(mark);
 	return (true);
 }
 
 void
-session_resume(struct sub_session *a)
+attachment_resume(struct attachment *a)
 {
 	if (a->behind)
 		catchup_enqueue(a);
 	else
-		session_set_state(a, SESSION_LIVE);
+		attachment_set_state(a, ATTACHMENT_LIVE);
 }
 
 void
-session_caught_up(struct sub_session *a)
+attachment_caught_up(struct attachment *a)
 {
 	a->behind = false;
-	session_set_state(a, SESSION_LIVE);
+	attachment_set_state(a, ATTACHMENT_LIVE);
 	a->deliver->idle.sweep_due = true;
 	client_wake(a->client, 1);
 }
 
 void
-session_block(struct sub_session *a)
+attachment_block(struct attachment *a)
 {
-	session_set_state(a, SESSION_BLOCKED);
+	attachment_set_state(a, ATTACHMENT_BLOCKED);
 	a->behind = true;
 	if (client_stalled(a->client))
 		client_wait(a);
@@ -292,18 +295,18 @@ session_block(struct sub_session *a)
 }
 
 void
-session_unblock(struct sub_session *a)
+attachment_unblock(struct attachment *a)
 {
-	if (a->state != SESSION_BLOCKED)
+	if (a->state != ATTACHMENT_BLOCKED)
 		return;
 	if (window_open(a))
-		session_resume(a);
+		attachment_resume(a);
 	else if (client_stalled(a->client))
 		client_wait(a);
 }
 
 void
-session_skipped(struct sub_session *a)
+attachment_skipped(struct attachment *a)
 {
 	if (a->outstanding != 0 || a->is_transient || a->moved)
 		return;
@@ -312,33 +315,33 @@ session_skipped(struct sub_session *a)
 }
 
 static void
-offer(struct sub_session *a, const struct run *r)
+offer(struct attachment *a, const struct run *r)
 {
 	if (record_last_id(&r->m[r->n - 1]) < a->next)
 		return;
-	if (a->state != SESSION_LIVE)
+	if (a->state != ATTACHMENT_LIVE)
 		a->behind = true;
-	else if (!session_send(a, r->m, r->n))
-		session_block(a);
+	else if (!attachment_send(a, r->m, r->n))
+		attachment_block(a);
 }
 
 /*
- * Prefetch subscriber sessions into the CPU cache. A run is a sequence of
- * messages of one topic. For each of the `n` runs, prefetch the next session
- * that will get its messages. Return how many runs have such a session.
+ * Prefetch attachments into the CPU cache. A run is a sequence of
+ * messages of one topic. For each of the `n` runs, prefetch the next attachment
+ * that will get its messages. Return how many runs have such an attachment.
  */
 static size_t
-prefetch_sessions(const struct deliver *d, const struct run *runs, size_t n)
+prefetch_attachments(const struct deliver *d, const struct run *runs, size_t n)
 {
-	const struct sub_session *a;
+	const struct attachment *a;
 	size_t i, found = 0;
 
 	for (i = 0; i < n; i++) {
-		if (runs[i].session == 0)
+		if (runs[i].attachment == 0)
 			continue;
-		a = session_at(d, runs[i].session);
+		a = attachment_at(d, runs[i].attachment);
 		__builtin_prefetch(a, 1);
-		/* A session spans two cache lines; prefetch the second one
+		/* An attachment spans two cache lines; prefetch the second one
 		 * too. */
 		__builtin_prefetch(&a->sent, 1);
 		found++;
@@ -347,28 +350,28 @@ prefetch_sessions(const struct deliver *d, const struct run *runs, size_t n)
 }
 
 /*
- * Offer each of the `n` runs of messages to all sessions of its topic. Each
- * topic has a linked list of sessions. Walk the lists in parallel, one step at
- * a time, so that the CPU cache misses overlap. Messages of the same topic
- * still reach each session in order.
+ * Offer each of the `n` runs of messages to all attachments of its topic. Each
+ * topic has a linked list of attachments. Walk the lists in parallel, one step
+ * at a time, so that the CPU cache misses overlap. Messages of the same topic
+ * still reach each attachment in order.
  */
 static void
 deliver_runs(struct deliver *d, struct run *runs, size_t n)
 {
-	struct sub_session *a;
+	struct attachment *a;
 	size_t i;
 
 	for (i = 0; i < n; i++) {
 		idle_wake_topic(d, runs[i].m->topic);
-		runs[i].session =
+		runs[i].attachment =
 		    topics_at(d->topics, runs[i].m->topic)->attached;
 	}
-	while (prefetch_sessions(d, runs, n) > 0)
+	while (prefetch_attachments(d, runs, n) > 0)
 		for (i = 0; i < n; i++) {
-			if (runs[i].session == 0)
+			if (runs[i].attachment == 0)
 				continue;
-			a = session_at(d, runs[i].session);
-			runs[i].session = a->topic_next;
+			a = attachment_at(d, runs[i].attachment);
+			runs[i].attachment = a->topic_next;
 			offer(a, &runs[i]);
 		}
 }
@@ -395,9 +398,9 @@ deliver_messages(struct deliver *d, const struct record *m, size_t n)
 }
 
 uint64_t
-deliver_position(struct sub_session *a)
+deliver_position(struct attachment *a)
 {
-	const struct job_list *l = a->individual ? session_jobs(a) : NULL;
+	const struct job_list *l = a->individual ? attachment_jobs(a) : NULL;
 	const struct job *oldest = l != NULL ? jobs_from(l, 0) : NULL;
 
 	a->moved = false;
@@ -407,14 +410,14 @@ deliver_position(struct sub_session *a)
 }
 
 uint64_t
-deliver_consumed(struct sub_session *a, uint64_t id)
+deliver_consumed(struct attachment *a, uint64_t id)
 {
 	uint32_t before = a->outstanding;
 	uint64_t position;
 
 	if (id >= a->next)
 		a->next = id + 1;
-	/* The outcomes of a session have already counted its messages. */
+	/* The outcomes of an attachment have already counted its messages. */
 	if (!a->individual)
 		window_consumed(a, id);
 	deliver_finished(a, before - a->outstanding);
@@ -423,13 +426,13 @@ deliver_consumed(struct sub_session *a, uint64_t id)
 }
 
 uint32_t
-deliver_unlogged(const struct sub_session *a)
+deliver_unlogged(const struct attachment *a)
 {
 	return (a->unlogged);
 }
 
 uint32_t
-deliver_logged(struct sub_session *a)
+deliver_logged(struct attachment *a)
 {
 	uint32_t messages = a->unlogged;
 
@@ -439,7 +442,7 @@ deliver_logged(struct sub_session *a)
 }
 
 void
-deliver_saved(struct sub_session *a, uint32_t messages)
+deliver_saved(struct attachment *a, uint32_t messages)
 {
 	if (a->logged == 0)
 		return;
@@ -447,7 +450,7 @@ deliver_saved(struct sub_session *a, uint32_t messages)
 		a->unstored -= messages;
 	else
 		a->unstored = a->unlogged;
-	session_unblock(a);
+	attachment_unblock(a);
 	idle_park(a);
 }
 
@@ -455,7 +458,7 @@ static void
 unblock_all(struct deliver *d)
 {
 	for (uint32_t i = 1; i <= d->used; i++)
-		session_unblock(session_at(d, i));
+		attachment_unblock(attachment_at(d, i));
 }
 
 void
@@ -484,7 +487,7 @@ deliver_tick(struct deliver *d)
 	catchup_retry(d);
 	catchup_trim(d);
 	idle_tick(d);
-	session_table_trim(d);
+	attachment_table_trim(d);
 }
 
 size_t
@@ -500,34 +503,35 @@ deliver_behind(const struct deliver *d)
 }
 
 uint32_t
-session_subscriber(const struct sub_session *a)
+attachment_subscriber(const struct attachment *a)
 {
 	return (a->subscriber);
 }
 
-struct sub_session *
+struct attachment *
 deliver_next(const struct deliver *d, uint32_t topic,
-    const struct sub_session *a)
+    const struct attachment *a)
 {
 	uint32_t i =
 	    a != NULL ? a->topic_next : topics_at(d->topics, topic)->attached;
 
-	while (i != 0 && session_at(d, i)->state == SESSION_EVICTED)
-		i = session_at(d, i)->topic_next;
-	return (i != 0 ? session_at(d, i) : NULL);
+	while (i != 0 && attachment_at(d, i)->state == ATTACHMENT_EVICTED)
+		i = attachment_at(d, i)->topic_next;
+	return (i != 0 ? attachment_at(d, i) : NULL);
 }
 
 uint64_t
 deliver_first_unsent(const struct deliver *d, uint32_t topic, bool blocked)
 {
 	uint64_t first = UINT64_MAX;
-	const struct sub_session *a;
+	const struct attachment *a;
 
 	for (uint32_t i = topics_at(d->topics, topic)->attached; i != 0;
 	     i = a->topic_next) {
-		a = session_at(d, i);
-		if (a->is_transient && a->state != SESSION_EVICTED &&
-		    a->next < first && (blocked || a->state != SESSION_BLOCKED))
+		a = attachment_at(d, i);
+		if (a->is_transient && a->state != ATTACHMENT_EVICTED &&
+		    a->next < first &&
+		    (blocked || a->state != ATTACHMENT_BLOCKED))
 			first = a->next;
 	}
 	return (first);
@@ -537,5 +541,5 @@ size_t
 deliver_bytes(const struct deliver *d)
 {
 	return (sizeof(*d) + idle_bytes(d) + d->nbuckets * sizeof(*d->buckets) +
-	    d->nchunks * POOL_CHUNK * sizeof(struct sub_session));
+	    d->nchunks * POOL_CHUNK * sizeof(struct attachment));
 }

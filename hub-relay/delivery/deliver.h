@@ -1,13 +1,13 @@
 /*
  * deliver.h - delivers a shard's messages to connected subscribers.
  *
- * A session is one connected subscriber of one topic. It receives messages in
- * order, and its window limits how many of them may be unacknowledged. A slow
- * session never delays another. A session that keeps up gets each message as it
- * is stored, and one that is behind is served from the log.
+ * An attachment is one connected subscriber of one topic. It receives messages
+ * in order, and its window limits how many of them may be unacknowledged. A
+ * slow attachment never delays another. An attachment that keeps up gets each
+ * message as it is stored, and one that is behind is served from the log.
  *
- * An idle subscription is "parked": it stays connected, but its session is
- * freed and later recreated on demand. A pointer to a session is therefore
+ * An idle subscription is "parked": it stays connected, but its attachment is
+ * freed and later recreated on demand. A pointer to an attachment is therefore
  * valid only until deliver_start(), deliver_saved() or deliver_tick() is
  * called.
  */
@@ -28,8 +28,8 @@
 #define UNSTORED_MAX 10000
 #define UNSTORED_AGE (2 * BK_SECOND)
 
-struct deliver;     /* the delivery state of one shard */
-struct sub_session; /* one connected subscriber of one topic */
+struct deliver;    /* the delivery state of one shard */
+struct attachment; /* one connected subscriber of one topic */
 
 struct deliver_events {
 	/* Return the current time in ms, by the clock that timestamps
@@ -37,18 +37,20 @@ struct deliver_events {
 	int64_t (*clock)(void *arg);
 	/* Called when a subscription's consume position has advanced because
 	 * messages were skipped, for example by a filter. It is not called
-	 * again for that session until deliver_position() has been called. */
+	 * again for that attachment until deliver_position() has been
+	 * called. */
 	void (*moved)(void *arg, uint32_t topic, uint32_t subscriber);
-	/* Called when a session has ended because its connection closed. */
+	/* Called when an attachment has ended because its connection closed. */
 	void (*disconnected)(void *arg);
 };
 
-/* The receiver of a shared subscription's messages; see client_streams.sink. */
-struct session_sink {
+/* The receiver of a shared subscription's messages; see
+ * client_streams.queue_ops. */
+struct job_queue_ops {
 	/* Accept the message `m`, which is the job `j` of the list `l`. */
-	void (*take)(struct sub_session *a, struct job_list *l, struct job *j,
+	void (*take)(struct attachment *a, struct job_list *l, struct job *j,
 	    const struct record *m);
-	/* Called before a session whose list has a queue is freed. */
+	/* Called before an attachment whose list has a queue is freed. */
 	void (*detach)(struct job_list *l);
 };
 
@@ -57,18 +59,19 @@ struct session_sink {
 struct deliver *deliver_new(struct hub *hub, struct topics *topics,
     struct log *log, struct index *ix, const struct deliver_events *events,
     void *arg);
-/* Detach all sessions without closing their connections, and free d, which may
- * be NULL. */
+/* Detach all attachments without closing their connections, and free d, which
+ * may be NULL. */
 void deliver_free(struct deliver *d);
 
-struct session_params {
+struct attachment_params {
 	struct client *client;
 	/* Identifies the client across reconnects; 0 if unknown. */
 	uint32_t client_id;
 	uint32_t topic;
-	uint32_t subscriber; /* interned name; the session takes a reference */
-	uint64_t consumed;   /* delivery starts after this id */
-	uint32_t window; /* limit on unconsumed messages; 0 means no limit */
+	/* The interned name. The attachment takes a reference. */
+	uint32_t subscriber;
+	uint64_t consumed; /* delivery starts after this id */
+	uint32_t window;   /* limit on unconsumed messages; 0 means no limit */
 	/* How many times delivery of the first unconsumed message was already
 	 * attempted. */
 	uint8_t tries;
@@ -83,118 +86,120 @@ struct session_params {
 	 * published messages. */
 	bool is_remote;
 	/*
-	 * The filter's options as an encoded Map. The session makes its own
+	 * The filter's options as an encoded Map. The attachment makes its own
 	 * copy.
 	 */
 	struct bk_bytes options;
-	/* Distinguishes this session from others that get the same session
-	 * number. Pass the value to deliver_start(). */
+	/* Distinguishes this attachment from others that get the same
+	 * attachment number. Pass the value to deliver_start(). */
 	uint64_t generation;
 };
-/* Return the session of a subscriber on a topic, or NULL if the subscriber is
- * not connected. If the session was freed because the subscription was idle,
- * this function recreates it. */
-struct sub_session *deliver_find(struct deliver *d, uint32_t topic,
+/* Return the attachment of a subscriber on a topic, or NULL if the subscriber
+ * is not connected. If the attachment was freed because the subscription was
+ * idle, this function recreates it. */
+struct attachment *deliver_find(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 /* Return the client that is connected to a subscription, or NULL. Unlike
- * deliver_find(), this does not recreate the session of an idle
+ * deliver_find(), this does not recreate the attachment of an idle
  * subscription. */
 const struct client *deliver_client_of(const struct deliver *d, uint32_t topic,
     struct sub *sub);
 /* Return true if a client is connected to the subscription. Unlike
- * deliver_find(), this does not recreate the session of an idle
+ * deliver_find(), this does not recreate the attachment of an idle
  * subscription. */
 bool deliver_is_connected(const struct deliver *d, uint32_t topic,
     struct sub *sub);
-struct client *session_client(const struct sub_session *a);
-uint32_t session_client_id(const struct sub_session *a);
-uint32_t session_subscriber(const struct sub_session *a);
+struct client *attachment_client(const struct attachment *a);
+uint32_t attachment_client_id(const struct attachment *a);
+uint32_t attachment_subscriber(const struct attachment *a);
 /*
- * Iterate over a topic's sessions: return the session after `a`, or the first
- * one if `a` is NULL. Return NULL after the last. The iteration skips idle
- * subscriptions, which have no session, and the placeholder sessions that
- * deliver_evict() creates.
+ * Iterate over a topic's attachments: return the attachment after `a`, or the
+ * first one if `a` is NULL. Return NULL after the last. The iteration skips
+ * idle subscriptions, which have no attachment, and the placeholder attachments
+ * that deliver_evict() creates.
  */
-struct sub_session *deliver_next(const struct deliver *d, uint32_t topic,
-    const struct sub_session *a);
-bool session_is_native(const struct sub_session *a);
-bool session_is_transient(const struct sub_session *a);
-/* Create a session for a subscriber that has none. Return NULL when out of
+struct attachment *deliver_next(const struct deliver *d, uint32_t topic,
+    const struct attachment *a);
+bool attachment_is_native(const struct attachment *a);
+bool attachment_is_transient(const struct attachment *a);
+/* Create an attachment for a subscriber that has none. Return NULL when out of
  * memory. */
-struct sub_session *deliver_attach(struct deliver *d,
-    const struct session_params *p);
+struct attachment *deliver_attach(struct deliver *d,
+    const struct attachment_params *p);
 /*
- * Connect a client to a stored subscription without creating a session. The
+ * Connect a client to a stored subscription without creating an attachment. The
  * client must support this toolkit's protocol extensions. The subscription must
  * have no other client, and must have consumed every message. Delivery starts
  * at once. Return 0, or -1 when out of memory.
  */
-int deliver_attach_idle(struct deliver *d, const struct session_params *p,
+int deliver_attach_idle(struct deliver *d, const struct attachment_params *p,
     struct sub *sub);
-uint32_t session_number(const struct sub_session *a);
-/* Start delivery to a session, after the response to its SUBSCRIBE has been
- * sent. Do nothing if the session has ended. Session numbers are reused, so
- * `generation` must match too. The first message is sent only after this
+uint32_t attachment_number(const struct attachment *a);
+/* Start delivery to an attachment, after the response to its SUBSCRIBE has been
+ * sent. Do nothing if the attachment has ended. Attachment numbers are reused,
+ * so `generation` must match too. The first message is sent only after this
  * function has returned. */
 void deliver_start(struct deliver *d, uint32_t number, uint64_t generation);
-/* If a session has not started, make it wait for a deliver_start() with this new
- * generation, and return true. */
-bool deliver_postpone(struct sub_session *a, uint64_t generation);
+/* If an attachment has not started, make it wait for a deliver_start() with
+ * this new generation, and return true. */
+bool deliver_postpone(struct attachment *a, uint64_t generation);
 /* Stop or resume delivery, and keep the subscription. */
-void deliver_pause(struct sub_session *a, bool paused);
-/* Give a session to another client. This may free the session if it is idle. */
-void deliver_move(struct sub_session *a, struct client *c);
-/* The parts of a shard that a session reads its messages from. */
-struct session_source {
+void deliver_pause(struct attachment *a, bool paused);
+/* Give an attachment to another client. This may free the attachment if it is
+ * idle. */
+void deliver_move(struct attachment *a, struct client *c);
+/* The parts of a shard that an attachment reads its messages from. */
+struct attachment_source {
 	struct hub *hub;
 	struct topics *topics;
 	struct log *log;
 	struct index *index;
 };
-struct session_source session_source(const struct sub_session *a);
+struct attachment_source attachment_source(const struct attachment *a);
 /* Return the time in ms, by the clock that timestamps messages. */
-int64_t session_clock(const struct sub_session *a);
-/* Return the id of the first message that the session has not passed on. */
-uint64_t session_next(const struct sub_session *a);
-/* Return a session's job list, or NULL. */
-struct job_list *session_jobs(const struct sub_session *a);
+int64_t attachment_clock(const struct attachment *a);
+/* Return the id of the first message that the attachment has not passed on. */
+uint64_t attachment_next(const struct attachment *a);
+/* Return an attachment's job list, or NULL. */
+struct job_list *attachment_jobs(const struct attachment *a);
 /* Return the delivery number `count` of a job, with the results of its earlier
  * tries. `body` is the encoded message. */
-struct bk_hub_response session_job_delivery(const struct sub_session *a,
+struct bk_hub_response attachment_job_delivery(const struct attachment *a,
     const struct job *j, struct bk_bytes body, uint32_t count);
 /* Log that the message `id` cannot be read. Also warn the subscriber if the error
  * is permanent or keeps recurring. */
-void session_report_unreadable(struct sub_session *a, uint64_t id,
+void attachment_report_unreadable(struct attachment *a, uint64_t id,
     enum bk_status status);
 /* Log, and tell the subscriber, that the messages `first` to `last` are lost. */
-void session_report_loss(const struct sub_session *a, uint64_t first,
+void attachment_report_loss(const struct attachment *a, uint64_t first,
     uint64_t last);
-void deliver_detach(struct sub_session *a);
-/* deliver_evict() detaches a session because another connection took over the
- * subscription. The eviction is remembered while the old connection is open.
- * deliver_evicted() returns true if connection `c` lost the subscription in
- * this way, and then forgets the eviction. */
-void deliver_evict(struct sub_session *a);
+void deliver_detach(struct attachment *a);
+/* deliver_evict() detaches an attachment because another connection took over
+ * the subscription. The eviction is remembered while the old connection is
+ * open. deliver_evicted() returns true if connection `c` lost the subscription
+ * in this way, and then forgets the eviction. */
+void deliver_evict(struct attachment *a);
 bool deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
     const struct client *c);
 
-/* Record that a session has consumed all messages up to `id`, so that more can
- * be sent. Return the consume position to store. The position may exceed `id`,
- * because messages that the filter rejected count as consumed. */
-uint64_t deliver_consumed(struct sub_session *a, uint64_t id);
-/* Record that outcomes have changed a session's jobs and finished `n` of them. */
-void deliver_finished(struct sub_session *a, uint32_t n);
-uint64_t deliver_position(struct sub_session *a);
-/* Return how many messages a session has consumed since its position was last
- * appended to the shard's log. */
-uint32_t deliver_unlogged(const struct sub_session *a);
-/* Call deliver_logged() when a session's consume position is appended to the
- * log. It returns how many messages were consumed since the previously logged
- * position. Pass that number to deliver_saved() once the bookies have stored
- * the record. */
-uint32_t deliver_logged(struct sub_session *a);
-void deliver_saved(struct sub_session *a, uint32_t messages);
-/* While `throttled` is true, send nothing to sessions whose latest consume
+/* Record that an attachment has consumed all messages up to `id`, so that more
+ * can be sent. Return the consume position to store. The position may exceed
+ * `id`, because messages that the filter rejected count as consumed. */
+uint64_t deliver_consumed(struct attachment *a, uint64_t id);
+/* Record that outcomes have changed an attachment's jobs and finished `n` of
+ * them. */
+void deliver_finished(struct attachment *a, uint32_t n);
+uint64_t deliver_position(struct attachment *a);
+/* Return how many messages an attachment has consumed since its position was
+ * last appended to the shard's log. */
+uint32_t deliver_unlogged(const struct attachment *a);
+/* Call deliver_logged() when an attachment's consume position is appended to
+ * the log. It returns how many messages were consumed since the previously
+ * logged position. Pass that number to deliver_saved() once the bookies have
+ * stored the record. */
+uint32_t deliver_logged(struct attachment *a);
+void deliver_saved(struct attachment *a, uint32_t messages);
+/* While `throttled` is true, send nothing to attachments whose latest consume
  * position is not stored yet. This is used when log writes are slow. */
 void deliver_throttle(struct deliver *d, bool throttled);
 
@@ -203,7 +208,7 @@ void deliver_throttle(struct deliver *d, bool throttled);
  * read-only shard needs this, because it cannot store positions. */
 void deliver_waive_limit(struct deliver *d, bool limit_waived);
 
-/* Deliver newly stored and indexed messages to the sessions that are up to
+/* Deliver newly stored and indexed messages to the attachments that are up to
  * date. `m` holds `n` REC_MSG records in log order, and `n` is at most
  * DELIVER_MAX. Only the last record may have a run. */
 #define DELIVER_MAX 256
@@ -212,7 +217,7 @@ void deliver_messages(struct deliver *d, const struct record *m, size_t n);
  * closed. */
 void deliver_client_drained(struct client *c);
 void deliver_client_closed(struct client *c);
-/* Add `bytes` to a connection's delivery credit, and resume its sessions. */
+/* Add `bytes` to a connection's delivery credit, and resume its attachments. */
 void deliver_client_credit(struct client *c, uint64_t bytes);
 /* How the subscribers of a shard are told that it leaves this hub. */
 struct dismissal {
@@ -225,7 +230,7 @@ struct dismissal {
 	bool stores; /* the shard stores the acknowledgements that it has */
 };
 void deliver_dismiss(struct client *c, const struct dismissal *how);
-/* Detach all sessions and dismiss their clients. */
+/* Detach all attachments and dismiss their clients. */
 void deliver_end_all(struct deliver *d, const struct dismissal *how);
 /*
  * Return true if an Apache client subscribes to a topic of this shard, and uses
@@ -236,19 +241,19 @@ bool deliver_shares_conn(const struct deliver *d);
  * whose protocol has no such message. */
 void deliver_notice_all(struct deliver *d, const char *text);
 /*
- * Retry the log reads that failed for lagging subscribers, free the sessions of
- * idle subscriptions, and free unused memory. Call this once a second.
+ * Retry the log reads that failed for lagging subscribers, free the attachments
+ * of idle subscriptions, and free unused memory. Call this once a second.
  */
 void deliver_tick(struct deliver *d);
 /* Return the number of connected subscriptions. */
 size_t deliver_count(const struct deliver *d);
-/* Return the number of sessions that must catch up from the log. */
+/* Return the number of attachments that must catch up from the log. */
 size_t deliver_behind(const struct deliver *d);
 /*
- * Return the lowest message id that a transient session of the topic has yet to
- * be sent, or UINT64_MAX if there is no such session. A transient session has
- * no stored subscription. Sessions that flow control has blocked are ignored
- * unless `blocked` is true.
+ * Return the lowest message id that a transient attachment of the topic has yet
+ * to be sent, or UINT64_MAX if there is no such attachment. A transient
+ * attachment has no stored subscription. Attachments that flow control has
+ * blocked are ignored unless `blocked` is true.
  */
 uint64_t deliver_first_unsent(const struct deliver *d, uint32_t topic,
     bool blocked);

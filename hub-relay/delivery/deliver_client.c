@@ -1,25 +1,26 @@
 /*
- * deliver_client.c - manages the sessions of one connection, across all shards.
+ * deliver_client.c - manages the attachments of one connection, across all
+ * shards.
  *
- * A connection lists its sessions in two queues: those being served, and those
- * waiting for its output buffer to drain or for credit. Waiting sessions are
- * resumed a few at a time and in order, so the cost does not depend on how many
- * are waiting.
+ * A connection lists its attachments in two queues: those being served, and
+ * those waiting for its output buffer to drain or for credit. Waiting
+ * attachments are resumed a few at a time and in order, so the cost does not
+ * depend on how many are waiting.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-/* Number of sessions to resume when a connection's output buffer drains. */
+/* Number of attachments to resume when a connection's output buffer drains. */
 #define WAKE 64
 #define CREDIT_MAX (INT64_MAX / 2)
 
 void
-client_join(struct sub_session *a)
+client_join(struct attachment *a)
 {
 	TAILQ_INSERT_TAIL(&client_streams(a->client)->served, a, on_client);
 }
 
 void
-client_leave(struct sub_session *a)
+client_leave(struct attachment *a)
 {
 	struct client_streams *list = client_streams(a->client);
 
@@ -28,20 +29,20 @@ client_leave(struct sub_session *a)
 }
 
 uint32_t
-session_client_id(const struct sub_session *a)
+attachment_client_id(const struct attachment *a)
 {
 	return (a->client_id);
 }
 
 void
-deliver_pause(struct sub_session *a, bool paused)
+deliver_pause(struct attachment *a, bool paused)
 {
 	a->paused = paused;
-	session_unblock(a);
+	attachment_unblock(a);
 }
 
 void
-deliver_move(struct sub_session *a, struct client *c)
+deliver_move(struct attachment *a, struct client *c)
 {
 	client_leave(a);
 	a->client = c;
@@ -50,7 +51,7 @@ deliver_move(struct sub_session *a, struct client *c)
 }
 
 void
-client_wait(struct sub_session *a)
+client_wait(struct attachment *a)
 {
 	if (a->waits)
 		return;
@@ -62,17 +63,17 @@ client_wait(struct sub_session *a)
 void
 client_wake(struct client *c, unsigned n)
 {
-	struct session_queue *waiting = &client_streams(c)->waiting;
-	struct sub_session *a;
+	struct attachment_queue *waiting = &client_streams(c)->waiting;
+	struct attachment *a;
 
 	while (
 	    n > 0 && (a = TAILQ_FIRST(waiting)) != NULL && !client_stalled(c)) {
 		client_leave(a);
 		client_join(a);
-		if (a->state != SESSION_BLOCKED || !window_open(a))
+		if (a->state != ATTACHMENT_BLOCKED || !window_open(a))
 			continue;
-		session_resume(a);
-		n -= a->state == SESSION_QUEUED;
+		attachment_resume(a);
+		n -= a->state == ATTACHMENT_QUEUED;
 	}
 }
 
@@ -96,10 +97,10 @@ deliver_client_credit(struct client *c, uint64_t bytes)
 }
 
 static void
-detach_all(struct session_queue *q)
+detach_all(struct attachment_queue *q)
 {
 	struct deliver *d;
-	struct sub_session *a;
+	struct attachment *a;
 
 	while ((a = TAILQ_FIRST(q)) != NULL) {
 		d = a->deliver;
@@ -116,13 +117,13 @@ deliver_client_closed(struct client *c)
 	idle_client_closed(c);
 }
 
-/* Return true if a session's connection carries any other subscription. */
+/* Return true if an attachment's connection carries any other subscription. */
 static bool
-has_others(const struct sub_session *a)
+has_others(const struct attachment *a)
 {
 	const struct client_streams *list = client_streams(a->client);
-	const struct sub_session *served = TAILQ_FIRST(&list->served);
-	const struct sub_session *waiting = TAILQ_FIRST(&list->waiting);
+	const struct attachment *served = TAILQ_FIRST(&list->served);
+	const struct attachment *waiting = TAILQ_FIRST(&list->waiting);
 
 	return (TAILQ_NEXT(a, on_client) != NULL || !LIST_EMPTY(&list->idle) ||
 	    (served != NULL && served != a) ||
@@ -132,11 +133,11 @@ has_others(const struct sub_session *a)
 bool
 deliver_shares_conn(const struct deliver *d)
 {
-	const struct sub_session *a;
+	const struct attachment *a;
 	uint32_t i;
 
 	for (i = 1; i <= d->used; i++) {
-		a = session_at(d, i);
+		a = attachment_at(d, i);
 		if (a->client != NULL && !a->is_native && has_others(a))
 			return (true);
 	}
@@ -177,15 +178,15 @@ void
 deliver_end_all(struct deliver *d, const struct dismissal *how)
 {
 	struct client *c;
-	struct sub_session *a;
+	struct attachment *a;
 	uint32_t i;
 	bool evicted;
 
 	for (i = 1; i <= d->used; i++) {
-		a = session_at(d, i);
+		a = attachment_at(d, i);
 		if ((c = a->client) == NULL)
 			continue;
-		evicted = a->state == SESSION_EVICTED;
+		evicted = a->state == ATTACHMENT_EVICTED;
 		deliver_detach(a);
 		if (!evicted)
 			deliver_dismiss(c, how);

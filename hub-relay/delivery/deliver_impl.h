@@ -1,19 +1,19 @@
 /*
  * deliver_impl.h - the private state of delivery, shared by these files:
- *   deliver.c         sessions, and delivery of newly stored messages
- *   send.c            encoding of messages as frames
- *   deliver_client.c  the sessions of one connection
- *   session_table.c   allocation and lookup of sessions
- *   idle.c            connected subscriptions without a session
- *   catchup.c         delivery from the log to lagging sessions
- *   window.c          flow control
- *   deliver_jobs.c    delivery to subscriptions that have a job list
- *   notice.c          reports of unreadable and lost messages
+ *   deliver.c           attachments, and delivery of newly stored messages
+ *   send.c              encoding of messages as frames
+ *   deliver_client.c    the attachments of one connection
+ *   attachment_table.c  allocation and lookup of attachments
+ *   idle.c              connected subscriptions without an attachment
+ *   catchup.c           delivery from the log to lagging attachments
+ *   window.c            flow control
+ *   deliver_jobs.c      delivery to subscriptions that have a job list
+ *   notice.c            reports of unreadable and lost messages
  *
- * Only a session in SESSION_LIVE gets messages as they are stored. In any other
- * state, the flag `behind` says whether the log may hold messages that the
- * session has missed. If so, the session must catch up before it becomes live.
- * Otherwise it becomes live as soon as flow control allows.
+ * Only an attachment in ATTACHMENT_LIVE gets messages as they are stored. In
+ * any other state, the flag `behind` says whether the log may hold messages
+ * that the attachment has missed. If so, the attachment must catch up before it
+ * becomes live. Otherwise it becomes live as soon as flow control allows.
  */
 #ifndef HUB_DELIVER_IMPL_H
 #define HUB_DELIVER_IMPL_H
@@ -24,28 +24,28 @@
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/persistence/packed_entry.h"
 
-enum session_state {
-	SESSION_FREE,
+enum attachment_state {
+	ATTACHMENT_FREE,
 	/* Delivery has not begun. deliver_start() begins it once the response
 	 * to the SUBSCRIBE has been sent. */
-	SESSION_WAITING,
-	SESSION_LIVE,
-	SESSION_BLOCKED, /* stopped by flow control */
-	SESSION_QUEUED,  /* waiting in the catch-up queue */
-	SESSION_READING, /* catching up from the log */
+	ATTACHMENT_WAITING,
+	ATTACHMENT_LIVE,
+	ATTACHMENT_BLOCKED, /* stopped by flow control */
+	ATTACHMENT_QUEUED,  /* waiting in the catch-up queue */
+	ATTACHMENT_READING, /* catching up from the log */
 	/* A log read failed; catchup_retry() will retry it within a second. */
-	SESSION_RETRY,
+	ATTACHMENT_RETRY,
 	/* A placeholder, which records that another client took over this
 	 * connection's subscription. */
-	SESSION_EVICTED,
-	/* The subscriber has left, but the session cannot be freed until it
+	ATTACHMENT_EVICTED,
+	/* The subscriber has left, but the attachment cannot be freed until it
 	 * leaves the catch-up queue. */
-	SESSION_DETACHED,
+	ATTACHMENT_DETACHED,
 };
 
-/* The ids of the messages that were sent to a session and are not consumed yet.
- * This list is used only if the ids are not consecutive and the session limits
- * its unconsumed messages. */
+/* The ids of the messages that were sent to an attachment and are not consumed
+ * yet. This list is used only if the ids are not consecutive and the attachment
+ * limits its unconsumed messages. */
 struct sparse {
 	uint64_t *ids;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
@@ -53,18 +53,18 @@ struct sparse {
 
 struct catchup;
 
-struct sub_session {
-	TAILQ_ENTRY(sub_session) on_client;
+struct attachment {
+	TAILQ_ENTRY(attachment) on_client;
 	struct deliver *deliver;
 	struct client *client;
 	union {
-		/* Unique value that deliver_start() checks, because session
-		 * numbers are reused. Valid only in SESSION_WAITING. */
+		/* Unique value that deliver_start() checks, because attachment
+		 * numbers are reused. Valid only in ATTACHMENT_WAITING. */
 		uint64_t generation;
-		/* The session's progress in reading missed messages from the
-		 * log, or NULL. It is always set in SESSION_READING, and may be
-		 * kept in SESSION_BLOCKED and SESSION_QUEUED. In
-		 * SESSION_WAITING, the union holds `generation` instead. */
+		/* The attachment's progress in reading missed messages from the
+		 * log, or NULL. It is always set in ATTACHMENT_READING, and may
+		 * be kept in ATTACHMENT_BLOCKED and ATTACHMENT_QUEUED. In
+		 * ATTACHMENT_WAITING, the union holds `generation` instead. */
 		struct catchup *catchup;
 	};
 	struct filter *filter; /* NULL if there is no filter */
@@ -87,14 +87,14 @@ struct sub_session {
 	/* Identifies the client across reconnects; 0 if unknown. */
 	uint32_t client_id;
 	uint32_t topic_next, topic_prev;
-	/* Next session in the catch-up queue; valid in SESSION_QUEUED and
-	 * SESSION_DETACHED. */
+	/* Next attachment in the catch-up queue; valid in ATTACHMENT_QUEUED and
+	 * ATTACHMENT_DETACHED. */
 	uint32_t queue_next;
-	uint32_t chain; /* next session in the hash bucket or free list */
-	/* Number of this session's consume positions that are appended to the
-	 * log but not stored yet. */
+	uint32_t chain; /* next attachment in the hash bucket or free list */
+	/* Number of this attachment's consume positions that are appended to
+	 * the log but not stored yet. */
 	uint16_t logged;
-	/* How many times delivery of the session's first message has been
+	/* How many times delivery of the attachment's first message has been
 	 * attempted, including this attempt. The value is sent with that
 	 * message and then set to 0. */
 	uint16_t delivery;
@@ -102,14 +102,14 @@ struct sub_session {
 	uint8_t failures; /* failed log reads since a message was last sent */
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1, individual : 1;
-	/* The session is queued until its connection has output buffer space
+	/* The attachment is queued until its connection has output buffer space
 	 * and delivery credit again. */
 	bool waits;
 };
 
 /*
  * A shard's parked subscriptions, which are connected but idle and have no
- * session. They are stored in groups; see idle.c.
+ * attachment. They are stored in groups; see idle.c.
  */
 struct idle {
 	struct idle_group **groups; /* indexed by group number minus 1 */
@@ -124,8 +124,8 @@ struct idle {
 	struct bk_hub_table open;
 	size_t count; /* subscriptions in the groups of open connections */
 	/*
-	 * Set when a session may have become idle, so that the next idle_tick()
-	 * looks for idle sessions and frees them.
+	 * Set when an attachment may have become idle, so that the next
+	 * idle_tick() looks for idle attachments and frees them.
 	 */
 	bool sweep_due;
 };
@@ -143,54 +143,55 @@ struct deliver {
 	 * delivery lag of a batch of messages. */
 	int64_t now_ms;
 
-	/* The pool of sessions, indexed by session number. Numbers start at
-	 * 1. */
-	struct sub_session **chunks;
-	/* `used` is the highest session number allocated so far. `unused` is
-	 * the head of the list of free sessions. */
+	/* The pool of attachments, indexed by attachment number. Numbers start
+	 * at 1. */
+	struct attachment **chunks;
+	/* `used` is the highest attachment number allocated so far. `unused` is
+	 * the head of the list of free attachments. */
 	uint32_t nchunks, used, unused;
 	uint32_t *buckets; /* hash table by topic and subscriber */
 	uint32_t nbuckets;
-	/* `count` is the number of sessions in the hash table. `evicted` is how
-	 * many of them are in state SESSION_EVICTED. */
+	/* `count` is the number of attachments in the hash table. `evicted` is
+	 * how many of them are in state ATTACHMENT_EVICTED. */
 	size_t count, evicted;
-	bool released; /* a session was freed since the pool was last shrunk */
+	/* An attachment was freed since the pool was last shrunk. */
+	bool released;
 	struct idle idle;
 
-	/* The next fields manage the sessions that must catch up from the log.
-	 * queue_first and queue_last are the ends of their queue. `reading`
-	 * counts the sessions that are reading, and `retries` those that must
-	 * retry a failed read. */
+	/* The next fields manage the attachments that must catch up from the
+	 * log. queue_first and queue_last are the ends of their queue.
+	 * `reading` counts the attachments that are reading, and `retries`
+	 * those that must retry a failed read. */
 	struct bk_timer *catchup_timer;
 	uint32_t queue_first, queue_last;
 	unsigned reading, retries;
-	/* Number of sessions that are blocked or are catching up from the
+	/* Number of attachments that are blocked or are catching up from the
 	 * log. */
 	uint32_t nbehind;
 	bool timer_armed, throttled, limit_waived;
 	struct bk_log_ratelimit unreadable;
 };
 
-static inline struct sub_session *
-session_at(const struct deliver *d, uint32_t number)
+static inline struct attachment *
+attachment_at(const struct deliver *d, uint32_t number)
 {
 	number--;
 	return (&d->chunks[number / POOL_CHUNK][number % POOL_CHUNK]);
 }
 
-/* Return true if the session is blocked or is catching up from the log. */
+/* Return true if the attachment is blocked or is catching up from the log. */
 static inline bool
-session_is_behind(const struct sub_session *a)
+attachment_is_behind(const struct attachment *a)
 {
-	return (a->state >= SESSION_BLOCKED && a->state <= SESSION_RETRY);
+	return (a->state >= ATTACHMENT_BLOCKED && a->state <= ATTACHMENT_RETRY);
 }
 
 static inline void
-session_set_state(struct sub_session *a, enum session_state state)
+attachment_set_state(struct attachment *a, enum attachment_state state)
 {
-	a->deliver->nbehind -= session_is_behind(a);
+	a->deliver->nbehind -= attachment_is_behind(a);
 	a->state = (uint8_t)state;
-	a->deliver->nbehind += session_is_behind(a);
+	a->deliver->nbehind += attachment_is_behind(a);
 }
 
 /* Return true if a connection takes no more deliveries for now, because its
@@ -204,46 +205,47 @@ client_stalled(struct client *c)
 	    client_full(c) || (streams->has_credit && streams->credit <= 0));
 }
 
-/* session_table.c */
+/* attachment_table.c */
 
-/* Allocate a zeroed session from the pool and set its `number`. Return NULL
+/* Allocate a zeroed attachment from the pool and set its `number`. Return NULL
  * when out of memory. */
-struct sub_session *session_table_alloc(struct deliver *d);
-void session_table_release(struct sub_session *a);
-int session_table_add(struct sub_session *a);
-void session_table_remove(struct sub_session *a);
-/* Look up a subscriber's session on a topic, and return NULL if there is none.
- * If `evicted` is NULL, look for the current session. Otherwise look for the
- * SESSION_EVICTED placeholder which records that the connection `evicted` lost
- * the subscription to another client. */
-struct sub_session *session_table_find(const struct deliver *d, uint32_t topic,
-    uint32_t subscriber, const struct client *evicted);
-/* Shrink the pool of sessions if most of it is unused. */
-void session_table_trim(struct deliver *d);
-void session_table_fini(struct deliver *d);
+struct attachment *attachment_table_alloc(struct deliver *d);
+void attachment_table_release(struct attachment *a);
+int attachment_table_add(struct attachment *a);
+void attachment_table_remove(struct attachment *a);
+/* Look up a subscriber's attachment on a topic, and return NULL if there is
+ * none. If `evicted` is NULL, look for the current attachment. Otherwise look
+ * for the ATTACHMENT_EVICTED placeholder which records that the connection
+ * `evicted` lost the subscription to another client. */
+struct attachment *attachment_table_find(const struct deliver *d,
+    uint32_t topic, uint32_t subscriber, const struct client *evicted);
+/* Shrink the pool of attachments if most of it is unused. */
+void attachment_table_trim(struct deliver *d);
+void attachment_table_fini(struct deliver *d);
 
 /* idle.c */
 
 /*
- * If a session is idle, free it and keep its subscription connected without a
- * session ("parked").
+ * If an attachment is idle, free it and keep its subscription connected without
+ * an attachment ("parked").
  */
-void idle_park(struct sub_session *a);
+void idle_park(struct attachment *a);
 /*
- * Recreate the session of a parked (idle, but still connected) subscription.
+ * Recreate the attachment of a parked (idle, but still connected) subscription.
  * Return NULL if the subscription is not parked, or when out of memory.
  */
-struct sub_session *idle_wake(struct deliver *d, uint32_t topic,
+struct attachment *idle_wake(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
-/* Recreate the sessions that idle_park() freed for a topic's subscriptions. */
+/* Recreate the attachments that idle_park() freed for a topic's
+ * subscriptions. */
 void idle_wake_topic(struct deliver *d, uint32_t topic);
-/* Free the sessions that have become idle, by calling idle_park() for each
- * session. Do nothing unless d->idle.sweep_due is set. */
+/* Free the attachments that have become idle, by calling idle_park() for each
+ * attachment. Do nothing unless d->idle.sweep_due is set. */
 void idle_tick(struct deliver *d);
 /*
- * The deliver_*() functions handle the subscriptions that have a session. They
- * call the functions below to do the same work for idle subscriptions, which
- * have no session.
+ * The deliver_*() functions handle the subscriptions that have an attachment.
+ * They call the functions below to do the same work for idle subscriptions,
+ * which have no attachment.
  */
 void idle_client_closed(struct client *c);
 void idle_notice_all(struct deliver *d, const char *text);
@@ -253,65 +255,68 @@ void idle_fini(struct deliver *d);
 
 /* window.c */
 
-/* Return true if flow control allows sending a message to the session now. */
-bool window_open(const struct sub_session *a);
-/* Return how many more messages may be sent before the session reaches its
+/* Return true if flow control allows sending a message to the attachment
+ * now. */
+bool window_open(const struct attachment *a);
+/* Return how many more messages may be sent before the attachment reaches its
  * limit on unconsumed messages. The result is at most `max`. */
-size_t window_capacity(const struct sub_session *a, size_t max);
-/* Record that message `id` was sent, and count it toward the session's limit on
- * unconsumed messages. Return 0, or -1 when out of memory. */
-int window_sent(struct sub_session *a, uint64_t id);
+size_t window_capacity(const struct attachment *a, size_t max);
+/* Record that message `id` was sent, and count it toward the attachment's limit
+ * on unconsumed messages. Return 0, or -1 when out of memory. */
+int window_sent(struct attachment *a, uint64_t id);
 /* Skip messages, so that `id` is the next one to send. Return 0, or -1 when out
  * of memory. */
-int window_jump(struct sub_session *a, uint64_t id);
-void window_consumed(struct sub_session *a, uint64_t id);
-void window_free(struct sub_session *a);
+int window_jump(struct attachment *a, uint64_t id);
+void window_consumed(struct attachment *a, uint64_t id);
+void window_free(struct attachment *a);
 
 /* send.c */
 
-/* Send messages of a session's topic until flow control stops the session. `m`
- * holds from 1 to DELIVER_MAX records in id order, of which only the last may have
- * a run. Skip the messages that the session already has or that its filter rejects.
- * Return true if no message is left to send. */
-bool session_send(struct sub_session *a, const struct record *m, size_t n);
-/* Return true if the session can be sent the runs of packed entries as they are. */
-bool session_accepts_runs(const struct sub_session *a);
+/* Send messages of an attachment's topic until flow control stops the
+ * attachment. `m` holds from 1 to DELIVER_MAX records in id order, of which
+ * only the last may have a run. Skip the messages that the attachment already
+ * has or that its filter rejects. Return true if no message is left to send. */
+bool attachment_send(struct attachment *a, const struct record *m, size_t n);
+/* Return true if the attachment can be sent the runs of packed entries as they
+ * are. */
+bool attachment_accepts_runs(const struct attachment *a);
 /* Send one delivery that needs more fields than a batch has. */
-void session_send_response(struct sub_session *a,
+void attachment_send_response(struct attachment *a,
     const struct bk_hub_response *r);
 
 /* deliver.c */
 
-/* Free a session. deliver_detach() also takes back the delivery attempt that
- * was counted at attach time if no message was sent; this function does not. */
-void session_free(struct sub_session *a);
+/* Free an attachment. deliver_detach() also takes back the delivery attempt
+ * that was counted at attach time if no message was sent; this function does
+ * not. */
+void attachment_free(struct attachment *a);
 /* Call this after skipping messages, for example because of a filter. If the
  * subscriber has acknowledged every message sent to it, the skipped messages
  * count as consumed, and the shard is told so through events.moved(). */
-void session_skipped(struct sub_session *a);
-/* Stop sending new messages to a session. The session later catches up by
- * reading them from the log. */
-void session_block(struct sub_session *a);
-/* Resume a blocked session if flow control now allows sending. If the
- * connection's output buffer is full or its credit is used up, add the session
- * to the connection's waiting queue. */
-void session_unblock(struct sub_session *a);
-/* Resume delivery to a session. If it has missed messages, queue it to read
+void attachment_skipped(struct attachment *a);
+/* Stop sending new messages to an attachment. The attachment later catches up
+ * by reading them from the log. */
+void attachment_block(struct attachment *a);
+/* Resume a blocked attachment if flow control now allows sending. If the
+ * connection's output buffer is full or its credit is used up, add the
+ * attachment to the connection's waiting queue. */
+void attachment_unblock(struct attachment *a);
+/* Resume delivery to an attachment. If it has missed messages, queue it to read
  * them from the log first. */
-void session_resume(struct sub_session *a);
-/* Switch a session that has read all missed messages back to receiving messages
- * as they are stored. */
-void session_caught_up(struct sub_session *a);
+void attachment_resume(struct attachment *a);
+/* Switch an attachment that has read all missed messages back to receiving
+ * messages as they are stored. */
+void attachment_caught_up(struct attachment *a);
 
 /* deliver_jobs.c */
 
-/* Deliver or skip the message `m` of a session that has a job list or needs one.
- * Return false if the caller must send the message in the ordinary way. */
-bool session_send_job(struct sub_session *a, const struct record *m);
+/* Deliver or skip the message `m` of an attachment that has a job list or needs
+ * one. Return false if the caller must send the message in the ordinary way. */
+bool attachment_send_job(struct attachment *a, const struct record *m);
 /* Finish the jobs from a->next up to `id`, exclusive, which are being skipped. */
-void session_skip_jobs(const struct sub_session *a, uint64_t id);
-/* Detach the job list from a session that is about to be freed. */
-void session_release_jobs(const struct sub_session *a);
+void attachment_skip_jobs(const struct attachment *a, uint64_t id);
+/* Detach the job list from an attachment that is about to be freed. */
+void attachment_release_jobs(const struct attachment *a);
 
 /* notice.c */
 
@@ -323,35 +328,36 @@ void session_release_jobs(const struct sub_session *a);
 void notice_send(const struct deliver *d, struct client *c, uint32_t topic,
     uint32_t subscriber, const char *text, uint64_t skipped);
 /* Report that the messages up to id `last` will never be delivered, and move
- * the session past them. Do nothing if the session is already past them. */
-void notice_gap(struct sub_session *a, uint64_t last);
+ * the attachment past them. Do nothing if the attachment is already past
+ * them. */
+void notice_gap(struct attachment *a, uint64_t last);
 
 /* deliver_client.c */
 
-void client_join(struct sub_session *a);
-void client_leave(struct sub_session *a);
+void client_join(struct attachment *a);
+void client_leave(struct attachment *a);
 /*
- * Queue a blocked session until its connection has output buffer space and
- * delivery credit again. client_wake() then resumes the session.
+ * Queue a blocked attachment until its connection has output buffer space and
+ * delivery credit again. client_wake() then resumes the attachment.
  */
-void client_wait(struct sub_session *a);
+void client_wait(struct attachment *a);
 /*
- * Resume up to `n` sessions that were waiting for the connection's output
- * buffer or delivery credit. Whenever a resumed session has caught up with its
- * topic, the next waiting session is resumed.
+ * Resume up to `n` attachments that were waiting for the connection's output
+ * buffer or delivery credit. Whenever a resumed attachment has caught up with
+ * its topic, the next waiting attachment is resumed.
  */
 void client_wake(struct client *c, unsigned n);
 
 /* catchup.c */
 
 int catchup_init(struct deliver *d);
-void catchup_enqueue(struct sub_session *a);
-/* Cancel a session's reads and free its struct catchup, if it has one. */
-void catchup_stop(struct sub_session *a);
-/* Put the sessions whose last log read failed back into the catch-up queue, so
- * that they retry the read. */
+void catchup_enqueue(struct attachment *a);
+/* Cancel an attachment's reads and free its struct catchup, if it has one. */
+void catchup_stop(struct attachment *a);
+/* Put the attachments whose last log read failed back into the catch-up queue,
+ * so that they retry the read. */
 void catchup_retry(struct deliver *d);
-/* Free the read state of long-blocked sessions, if the hub has too many. */
+/* Free the read state of long-blocked attachments, if the hub has too many. */
 void catchup_trim(struct deliver *d);
 
 #endif

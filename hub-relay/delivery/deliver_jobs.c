@@ -1,26 +1,27 @@
 /*
- * deliver_jobs.c - keeps a session and its subscription's job list in step.
+ * deliver_jobs.c - keeps an attachment and its subscription's job list in step.
  *
- * Every session skips the messages that the list has as finished. A session with
- * individual outcomes also adds each message that it delivers to the list.
+ * Every attachment skips the messages that the list has as finished. An
+ * attachment with individual outcomes also adds each message that it delivers
+ * to the list.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
 #include <sys/param.h>
 
 struct job_list *
-session_jobs(const struct sub_session *a)
+attachment_jobs(const struct attachment *a)
 {
-	if (a->is_transient || a->state == SESSION_EVICTED)
+	if (a->is_transient || a->state == ATTACHMENT_EVICTED)
 		return (NULL);
 	return (
 	    jobs_of(topics_jobs(a->deliver->topics), a->topic, a->subscriber));
 }
 
-/* Add the message `m` to a session's job list, and count it as delivered. Return
- * the job and set *l to its list. Return NULL when out of memory. */
+/* Add the message `m` to an attachment's job list, and count it as delivered.
+ * Return the job and set *l to its list. Return NULL when out of memory. */
 static struct job *
-add_job(struct sub_session *a, const struct record *m, struct job_list **l)
+add_job(struct attachment *a, const struct record *m, struct job_list **l)
 {
 	struct job *j;
 
@@ -38,7 +39,7 @@ add_job(struct sub_session *a, const struct record *m, struct job_list **l)
 }
 
 struct bk_hub_response
-session_job_delivery(const struct sub_session *a, const struct job *j,
+attachment_job_delivery(const struct attachment *a, const struct job *j,
     struct bk_bytes body, uint32_t count)
 {
 	const struct deliver *d = a->deliver;
@@ -55,9 +56,10 @@ session_job_delivery(const struct sub_session *a, const struct job *j,
 }
 
 bool
-session_send_job(struct sub_session *a, const struct record *m)
+attachment_send_job(struct attachment *a, const struct record *m)
 {
-	const struct session_sink *sink = client_streams(a->client)->sink;
+	const struct job_queue_ops *queue_ops =
+	    client_streams(a->client)->queue_ops;
 	struct bk_hub_response r;
 	struct job_list *l;
 	struct job *j = add_job(a, m, &l);
@@ -67,11 +69,11 @@ session_send_job(struct sub_session *a, const struct record *m)
 		a->paused = true;
 		return (true);
 	}
-	if (sink != NULL) {
+	if (queue_ops != NULL) {
 		if (a->delivery > 0)
 			j->deliveries = MAX(j->deliveries, a->delivery - 1U);
 		a->delivery = 0;
-		sink->take(a, l, j, m);
+		queue_ops->take(a, l, j, m);
 		return (true);
 	}
 	/* A reconnected consumer already has the jobs that wait for a retry. */
@@ -80,16 +82,16 @@ session_send_job(struct sub_session *a, const struct record *m)
 	a->outstanding = l->nsent;
 	if (j->tries == 0 && j->deliveries == 0 && !j->suspect)
 		return (false);
-	r = session_job_delivery(a, j, m->body,
+	r = attachment_job_delivery(a, j, m->body,
 	    MAX(a->delivery, j->deliveries + 1));
-	session_send_response(a, &r);
+	attachment_send_response(a, &r);
 	return (true);
 }
 
 void
-session_skip_jobs(const struct sub_session *a, uint64_t id)
+attachment_skip_jobs(const struct attachment *a, uint64_t id)
 {
-	struct job_list *l = session_jobs(a);
+	struct job_list *l = attachment_jobs(a);
 
 	if (l == NULL)
 		return;
@@ -101,9 +103,9 @@ session_skip_jobs(const struct sub_session *a, uint64_t id)
 }
 
 void
-deliver_finished(struct sub_session *a, uint32_t n)
+deliver_finished(struct attachment *a, uint32_t n)
 {
-	const struct job_list *l = session_jobs(a);
+	const struct job_list *l = attachment_jobs(a);
 
 	if (a->individual)
 		a->outstanding = l != NULL ? l->nsent : 0;
@@ -112,20 +114,20 @@ deliver_finished(struct sub_session *a, uint32_t n)
 		a->unstored += n;
 		a->unlogged += n;
 	}
-	session_unblock(a);
+	attachment_unblock(a);
 }
 
 void
-session_release_jobs(const struct sub_session *a)
+attachment_release_jobs(const struct attachment *a)
 {
 	const struct client_streams *streams = client_streams(a->client);
-	struct job_list *l = session_jobs(a);
+	struct job_list *l = attachment_jobs(a);
 	struct job *j;
 
 	if (l == NULL)
 		return;
 	if (l->queue != NULL)
-		streams->sink->detach(l);
+		streams->queue_ops->detach(l);
 	if (streams->is_frozen)
 		jobs_revoke(l, a->client_id);
 	JOBS_FOREACH(j, l)

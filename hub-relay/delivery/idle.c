@@ -1,12 +1,12 @@
 /*
- * idle.c - keeps idle subscriptions connected without a session.
+ * idle.c - keeps idle subscriptions connected without an attachment.
  *
- * A session is idle when its subscriber has consumed every message and that
- * position is stored. The session then has no state of its own, so the
- * subscription is "parked": the session is freed, and sub.idle refers to a
+ * An attachment is idle when its subscriber has consumed every message and that
+ * position is stored. The attachment then has no state of its own, so the
+ * subscription is "parked": the attachment is freed, and sub.idle refers to a
  * group that describes the connection. One group serves all topics of a shard
  * that a subscriber reads with the same settings on that connection. A new
- * message or deliver_find() recreates the session.
+ * message or deliver_find() recreates the attachment.
  *
  * When a connection closes, its groups are only marked as closed, which takes
  * constant time. Each subscription leaves such a group when it is next used.
@@ -52,7 +52,7 @@ group_options(const struct idle_group *g)
 }
 
 static bool
-group_matches(const struct idle_group *g, const struct session_params *p)
+group_matches(const struct idle_group *g, const struct attachment_params *p)
 {
 	return (g->client == p->client && g->subscriber == p->subscriber &&
 	    g->client_id == p->client_id && g->window == p->window &&
@@ -78,7 +78,7 @@ first_unused(struct idle *idle)
 }
 
 static struct idle_group *
-group_new(struct deliver *d, const struct session_params *p, uint64_t hash)
+group_new(struct deliver *d, const struct attachment_params *p, uint64_t hash)
 {
 	struct idle_group *g = first_unused(&d->idle);
 	struct bk_hub_slot *slot;
@@ -145,9 +145,9 @@ group_leave(struct idle_group *g, struct sub *sub)
 }
 
 /* Return the group of a parked subscription (one that is connected but has no
- * session). Return NULL if the subscription is not parked or its connection has
- * closed. If the connection has closed, also decrement the count of delivery
- * attempts: attaching incremented it, but no message was sent. */
+ * attachment). Return NULL if the subscription is not parked or its connection
+ * has closed. If the connection has closed, also decrement the count of
+ * delivery attempts: attaching incremented it, but no message was sent. */
 static struct idle_group *
 group_of(const struct deliver *d, struct sub *sub)
 {
@@ -165,7 +165,7 @@ group_of(const struct deliver *d, struct sub *sub)
 }
 
 int
-deliver_attach_idle(struct deliver *d, const struct session_params *p,
+deliver_attach_idle(struct deliver *d, const struct attachment_params *p,
     struct sub *sub)
 {
 	uint64_t hash = group_hash(p->client, p->subscriber);
@@ -185,22 +185,22 @@ deliver_attach_idle(struct deliver *d, const struct session_params *p,
 }
 
 /*
- * Return true if a session can be freed, because its settings and its
+ * Return true if an attachment can be freed, because its settings and its
  * subscription's consume position are enough to recreate it.
  */
 static bool
-can_park(const struct sub_session *a)
+can_park(const struct attachment *a)
 {
-	return (a->state == SESSION_LIVE && a->is_native && !a->is_transient &&
-	    a->outstanding == 0 && a->unstored == 0 && a->logged == 0 &&
-	    a->delivery <= 1 && !a->moved && !a->paused);
+	return (a->state == ATTACHMENT_LIVE && a->is_native &&
+	    !a->is_transient && a->outstanding == 0 && a->unstored == 0 &&
+	    a->logged == 0 && a->delivery <= 1 && !a->moved && !a->paused);
 }
 
 void
-idle_park(struct sub_session *a)
+idle_park(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
-	struct session_params p;
+	struct attachment_params p;
 	struct sub *sub;
 
 	if (!can_park(a))
@@ -209,7 +209,7 @@ idle_park(struct sub_session *a)
 	if (sub == NULL ||
 	    topics_consumed(d->topics, a->topic, sub) != a->next - 1)
 		return;
-	p = (struct session_params){.client = a->client,
+	p = (struct attachment_params){.client = a->client,
 	    .client_id = a->client_id,
 	    .topic = a->topic,
 	    .subscriber = a->subscriber,
@@ -220,18 +220,18 @@ idle_park(struct sub_session *a)
 	if (p.filtered)
 		p.options = filter_wanted(a->filter);
 	if (deliver_attach_idle(d, &p, sub) == 0)
-		session_free(a);
+		attachment_free(a);
 }
 
-/* Recreate the session that was freed when a subscription became idle. When out
- * of memory, return NULL and close the connection, so that the subscriber
+/* Recreate the attachment that was freed when a subscription became idle. When
+ * out of memory, return NULL and close the connection, so that the subscriber
  * attaches again. */
-static struct sub_session *
+static struct attachment *
 wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 {
 	struct deliver *d = g->deliver;
-	struct sub_session *a = deliver_attach(d,
-	    &(struct session_params){.client = g->client,
+	struct attachment *a = deliver_attach(d,
+	    &(struct attachment_params){.client = g->client,
 		.client_id = g->client_id,
 		.topic = topic,
 		.subscriber = g->subscriber,
@@ -247,21 +247,21 @@ wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 		client_end(g->client, "out of memory");
 	} else {
 		/*
-		 * The session need not catch up from the log. The subscription
-		 * was idle, so it has consumed every message that was delivered
-		 * so far. Newer messages will reach it through
+		 * The attachment need not catch up from the log. The
+		 * subscription was idle, so it has consumed every message that
+		 * was delivered so far. Newer messages will reach it through
 		 * deliver_messages().
 		 */
 		a->behind = false;
 		a->catchup = NULL;
-		session_set_state(a, SESSION_LIVE);
+		attachment_set_state(a, ATTACHMENT_LIVE);
 		d->idle.sweep_due = true;
 	}
 	group_leave(g, sub);
 	return (a);
 }
 
-struct sub_session *
+struct attachment *
 idle_wake(struct deliver *d, uint32_t topic, uint32_t subscriber)
 {
 	struct idle_group *g;
@@ -295,11 +295,11 @@ const struct client *
 deliver_client_of(const struct deliver *d, uint32_t topic, struct sub *sub)
 {
 	const struct idle_group *g = group_of(d, sub);
-	const struct sub_session *a;
+	const struct attachment *a;
 
 	if (g != NULL)
 		return (g->client);
-	a = session_table_find(d, topic, sub->name, NULL);
+	a = attachment_table_find(d, topic, sub->name, NULL);
 	return (a != NULL ? a->client : NULL);
 }
 
@@ -316,7 +316,7 @@ idle_tick(struct deliver *d)
 		return;
 	d->idle.sweep_due = false;
 	for (uint32_t i = 1; i <= d->used; i++)
-		idle_park(session_at(d, i));
+		idle_park(attachment_at(d, i));
 }
 
 void

@@ -27,7 +27,7 @@ notice_send(const struct deliver *d, struct client *c, uint32_t topic,
 }
 
 static void
-send_notice(const struct sub_session *a, const char *text, uint64_t skipped)
+send_notice(const struct attachment *a, const char *text, uint64_t skipped)
 {
 	if (a->is_native)
 		notice_send(a->deliver, a->client, a->topic, a->subscriber,
@@ -35,7 +35,7 @@ send_notice(const struct sub_session *a, const char *text, uint64_t skipped)
 }
 
 void
-session_report_unreadable(struct sub_session *a, uint64_t id,
+attachment_report_unreadable(struct attachment *a, uint64_t id,
     enum bk_status status)
 {
 	struct deliver *d = a->deliver;
@@ -58,7 +58,8 @@ session_report_unreadable(struct sub_session *a, uint64_t id,
 }
 
 void
-session_report_loss(const struct sub_session *a, uint64_t first, uint64_t last)
+attachment_report_loss(const struct attachment *a, uint64_t first,
+    uint64_t last)
 {
 	struct deliver *d = a->deliver;
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
@@ -79,26 +80,26 @@ session_report_loss(const struct sub_session *a, uint64_t first, uint64_t last)
 }
 
 void
-notice_gap(struct sub_session *a, uint64_t last)
+notice_gap(struct attachment *a, uint64_t last)
 {
-	/* Report nothing if the session is already past the missing ids, or if
-	 * its connection has closed. The hub stops sending to a closed
+	/* Report nothing if the attachment is already past the missing ids, or
+	 * if its connection has closed. The hub stops sending to a closed
 	 * connection, so ids can then be missing although no message was
 	 * lost. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
-	session_report_loss(a, a->next, last);
+	attachment_report_loss(a, a->next, last);
 	if (window_jump(a, last + 1) == -1)
 		client_end(a->client, "out of memory");
 	else
-		session_skipped(a);
+		attachment_skipped(a);
 }
 
 void
 deliver_notice_all(struct deliver *d, const char *text)
 {
 	for (uint32_t i = 1; i <= d->used; i++)
-		if (session_at(d, i)->client != NULL)
-			send_notice(session_at(d, i), text, 0);
+		if (attachment_at(d, i)->client != NULL)
+			send_notice(attachment_at(d, i), text, 0);
 	idle_notice_all(d, text);
 }

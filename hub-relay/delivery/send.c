@@ -1,6 +1,6 @@
 /*
- * send.c - selects the messages that a session may get next, and encodes them as
- * delivery frames.
+ * send.c - selects the messages that an attachment may get next, and encodes
+ * them as delivery frames.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 static bool
-is_wanted(const struct sub_session *a, const struct record *m)
+is_wanted(const struct attachment *a, const struct record *m)
 {
 	return ((a->filter == NULL || filter_passes(a->filter, m->body)) &&
 	    (!a->is_remote ||
@@ -20,7 +20,7 @@ is_wanted(const struct sub_session *a, const struct record *m)
 /* Send the frame that was appended to the output buffer at offset `before`.
  * `encoded` is -1 if appending it failed. */
 static void
-flush_frame(struct sub_session *a, size_t before, int encoded)
+flush_frame(struct attachment *a, size_t before, int encoded)
 {
 	struct client_streams *streams = client_streams(a->client);
 
@@ -37,7 +37,7 @@ flush_frame(struct sub_session *a, size_t before, int encoded)
 
 /* Send one frame with the `n` encoded messages in `bodies`. */
 static void
-send_frame(struct sub_session *a, const struct bk_bytes *bodies, size_t n)
+send_frame(struct attachment *a, const struct bk_bytes *bodies, size_t n)
 {
 	struct bk_buf *out = client_out(a->client);
 	struct deliver *d = a->deliver;
@@ -49,7 +49,7 @@ send_frame(struct sub_session *a, const struct bk_bytes *bodies, size_t n)
 }
 
 void
-session_send_response(struct sub_session *a, const struct bk_hub_response *r)
+attachment_send_response(struct attachment *a, const struct bk_hub_response *r)
 {
 	struct bk_buf *out = client_out(a->client);
 	size_t before = bk_buf_len(out);
@@ -69,28 +69,29 @@ count_lag(const struct deliver *d, int64_t time_ms, size_t n)
 		    (uint64_t)(d->now_ms - time_ms) * BK_MS, n);
 }
 
-/* Return true if the session needs no decision or state for single messages. */
+/* Return true if the attachment needs no decision or state for single
+ * messages. */
 static bool
-is_plain(const struct sub_session *a, const struct job_list *l)
+is_plain(const struct attachment *a, const struct job_list *l)
 {
 	return (l == NULL && a->filter == NULL && a->sparse == NULL &&
 	    !a->is_remote && !a->individual);
 }
 
-/* Record that a plain session has been sent its next `n` messages. */
+/* Record that a plain attachment has been sent its next `n` messages. */
 static void
-count_sent(struct sub_session *a, size_t n)
+count_sent(struct attachment *a, size_t n)
 {
 	a->outstanding += (uint32_t)n;
 	a->next += n;
 	a->sent = a->next - 1;
 }
 
-/* The fast path of send_batch() for a plain session. Take the first of the `n`
- * messages, as long as they are consecutive, have the same time and fit into a
- * frame. Return how many were taken, and set *bytes to their size. */
+/* The fast path of send_batch() for a plain attachment. Take the first of the
+ * `n` messages, as long as they are consecutive, have the same time and fit
+ * into a frame. Return how many were taken, and set *bytes to their size. */
 static size_t
-take_consecutive(struct sub_session *a, const struct record *m, size_t n,
+take_consecutive(struct attachment *a, const struct record *m, size_t n,
     struct bk_bytes *bodies, size_t *bytes)
 {
 	size_t i, sum = 0;
@@ -114,7 +115,7 @@ take_consecutive(struct sub_session *a, const struct record *m, size_t n,
  * number of messages that were sent or skipped.
  */
 static size_t
-send_batch(struct sub_session *a, const struct record *m, size_t n)
+send_batch(struct attachment *a, const struct record *m, size_t n)
 {
 	struct bk_bytes bodies[DELIVER_MAX];
 	struct deliver *d = a->deliver;
@@ -122,7 +123,7 @@ send_batch(struct sub_session *a, const struct record *m, size_t n)
 	    client_streams(a->client)->has_credit ? DELIVER_MAX : 1);
 	size_t i, count = 0, nbodies = 0, bytes = 0, timed = 0;
 	int64_t time_ms = m->time_ms;
-	const struct job_list *l = session_jobs(a);
+	const struct job_list *l = attachment_jobs(a);
 	const struct job *j;
 	uint64_t next = jobs_next_unfinished(l, a->next);
 
@@ -132,7 +133,7 @@ send_batch(struct sub_session *a, const struct record *m, size_t n)
 			client_end(a->client, "out of memory");
 			return (n);
 		}
-		session_skipped(a);
+		attachment_skipped(a);
 		return (0);
 	}
 	if (m->id > a->next) {
@@ -153,9 +154,9 @@ send_batch(struct sub_session *a, const struct record *m, size_t n)
 		    (m[i].id <= l->frontier || jobs_find(l, m[i].id) != NULL))
 			break;
 		if (!is_wanted(a, &m[i])) {
-			session_skip_jobs(a, a->next + 1);
+			attachment_skip_jobs(a, a->next + 1);
 			a->next++;
-			session_skipped(a);
+			attachment_skipped(a);
 			continue;
 		}
 		if (!a->individual && window_sent(a, m[i].id) == -1) {
@@ -174,7 +175,7 @@ send_batch(struct sub_session *a, const struct record *m, size_t n)
 			    (uint16_t)MIN(j->deliveries + 1, UINT16_MAX);
 		count++;
 		bytes += m[i].body.len;
-		if (!a->individual || !session_send_job(a, &m[i]))
+		if (!a->individual || !attachment_send_job(a, &m[i]))
 			bodies[nbodies++] = m[i].body;
 		else
 			max = 0;
@@ -188,7 +189,7 @@ send_batch(struct sub_session *a, const struct record *m, size_t n)
 }
 
 static bool
-send_records(struct sub_session *a, const struct record *m, size_t n)
+send_records(struct attachment *a, const struct record *m, size_t n)
 {
 	size_t i = 0;
 
@@ -203,15 +204,15 @@ send_records(struct sub_session *a, const struct record *m, size_t n)
 }
 
 bool
-session_accepts_runs(const struct sub_session *a)
+attachment_accepts_runs(const struct attachment *a)
 {
 	return (client_streams(a->client)->level >= BK_HUB_LEVEL_3 &&
-	    is_plain(a, session_jobs(a)));
+	    is_plain(a, attachment_jobs(a)));
 }
 
 /* Send one frame with as much of the rest of the run `m` as the window allows. */
 static void
-send_packed(struct sub_session *a, const struct record *m)
+send_packed(struct attachment *a, const struct record *m)
 {
 	const struct stored_run *run = m->run;
 	const size_t at = (size_t)(a->next - m->id);
@@ -236,7 +237,7 @@ send_packed(struct sub_session *a, const struct record *m)
 }
 
 static bool
-send_run(struct sub_session *a, const struct record *m)
+send_run(struct attachment *a, const struct record *m)
 {
 	const struct record *records;
 
@@ -244,7 +245,7 @@ send_run(struct sub_session *a, const struct record *m)
 		return (true);
 	if (!window_open(a))
 		return (false);
-	if (session_accepts_runs(a) && a->next >= m->id &&
+	if (attachment_accepts_runs(a) && a->next >= m->id &&
 	    m->run->bytes <= BK_HUB_DELIVERY_BYTES &&
 	    client_out(a->client) != NULL) {
 		send_packed(a, m);
@@ -257,7 +258,7 @@ send_run(struct sub_session *a, const struct record *m)
 }
 
 bool
-session_send(struct sub_session *a, const struct record *m, size_t n)
+attachment_send(struct attachment *a, const struct record *m, size_t n)
 {
 	if (m[n - 1].run == NULL)
 		return (send_records(a, m, n));

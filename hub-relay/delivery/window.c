@@ -13,7 +13,7 @@
 #define SPARSE_FIRST 16
 
 bool
-window_open(const struct sub_session *a)
+window_open(const struct attachment *a)
 {
 	if (a->paused || (a->window != 0 && a->outstanding >= a->window))
 		return (false);
@@ -25,7 +25,7 @@ window_open(const struct sub_session *a)
 }
 
 size_t
-window_capacity(const struct sub_session *a, size_t max)
+window_capacity(const struct attachment *a, size_t max)
 {
 	if (a->window == 0)
 		return (max);
@@ -54,7 +54,7 @@ push(struct sparse *s, uint64_t id)
  * ids are consecutive, a count describes them. Call this before messages are
  * skipped, which leaves a gap in the ids. */
 static int
-track_ids(struct sub_session *a)
+track_ids(struct attachment *a)
 {
 	uint32_t i;
 
@@ -69,7 +69,7 @@ track_ids(struct sub_session *a)
 }
 
 int
-window_sent(struct sub_session *a, uint64_t id)
+window_sent(struct attachment *a, uint64_t id)
 {
 	if (a->filter != NULL && track_ids(a) == -1)
 		return (-1);
@@ -82,17 +82,17 @@ window_sent(struct sub_session *a, uint64_t id)
 }
 
 int
-window_jump(struct sub_session *a, uint64_t id)
+window_jump(struct attachment *a, uint64_t id)
 {
 	if (a->outstanding != 0 && !a->individual && track_ids(a) == -1)
 		return (-1);
-	session_skip_jobs(a, id);
+	attachment_skip_jobs(a, id);
 	a->next = id;
 	return (0);
 }
 
 void
-window_consumed(struct sub_session *a, uint64_t id)
+window_consumed(struct attachment *a, uint64_t id)
 {
 	struct sparse *s = a->sparse;
 	uint64_t left = a->sent > id ? a->sent - id : 0;
@@ -112,7 +112,7 @@ window_consumed(struct sub_session *a, uint64_t id)
 }
 
 void
-window_free(struct sub_session *a)
+window_free(struct attachment *a)
 {
 	if (a->sparse != NULL)
 		free(a->sparse->ids);

@@ -2,8 +2,8 @@
  * hedwig_bridge.c - presents subscriptions in an Apache Hedwig region as a
  * replication stream.
  *
- * The bridge answers the requests of the receiving shard (repl_sink.h) in place
- * of a remote hub. An INTEREST request creates and removes remote
+ * The bridge answers the requests of the receiving shard (repl_receiver.h) in
+ * place of a remote hub. An INTEREST request creates and removes remote
  * subscriptions. Each message that they deliver is passed to the shard. A
  * CONFIRM request marks the messages as consumed in the remote region. The
  * remote region thus retains each message until it is stored here, even if a
@@ -16,7 +16,7 @@
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/ownership/ownership.h"
-#include "hub-relay/region/repl_sink.h"
+#include "hub-relay/region/repl_receiver.h"
 #include "meta/store/meta.h"
 
 #include <bsd/string.h>
@@ -57,7 +57,8 @@ struct unconfirmed {
 
 struct stream {
 	struct hedwig_bridge *bridge;
-	struct repl_sink *sink; /* NULL while the shard is not replicating */
+	struct repl_receiver
+	    *receiver; /* NULL while the shard is not replicating */
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;
@@ -87,10 +88,11 @@ struct hedwig_bridge {
 	struct bk_log_ratelimit misnamed;
 };
 
-/* Pass one response to the local shard's replication sink: the response to its
- * FOLLOW request if that is outstanding, and otherwise the messages received so
- * far. This function runs at the end of the loop iteration, so that the sink is
- * never reentered while it is sending a request to the bridge. */
+/* Pass one response to the local shard's replication receiver: the response to
+ * its FOLLOW request if that is outstanding, and otherwise the messages
+ * received so far. This function runs at the end of the loop iteration, so that
+ * the receiver is never reentered while it is sending a request to the
+ * bridge. */
 
 static void
 flush_stream(void *arg)
@@ -103,7 +105,7 @@ flush_stream(void *arg)
 	struct bk_buf out = {0};
 
 	s->is_due = false;
-	if (s->sink == NULL)
+	if (s->receiver == NULL)
 		return;
 	if (s->follow_pending) {
 		relay.region = bk_text_bytes(s->bridge->remote->name);
@@ -115,7 +117,7 @@ flush_stream(void *arg)
 	s->follow_pending = false;
 	if (region_msg_put(&relay, &out) == 0) {
 		bk_buf_consume(&s->items, bk_buf_len(&s->items));
-		(void)repl_sink_receive(s->sink,
+		(void)repl_receiver_receive(s->receiver,
 		    &(struct bk_hub_response){.result = bk_buf_content(&out)});
 	}
 	bk_buf_fini(&out);
@@ -187,7 +189,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		return (false);
 	}
 	schedule_flush(t->stream);
-	t->is_paused = repl_sink_is_full(t->stream->sink);
+	t->is_paused = repl_receiver_is_full(t->stream->receiver);
 	return (!t->is_paused);
 }
 
@@ -309,7 +311,7 @@ remove_topic(struct stream *s, struct bk_bytes name)
 	    NULL, NULL);
 }
 
-/* Functions that serve the requests of the local replication sink. */
+/* Functions that serve the requests of the local replication receiver. */
 
 static void
 confirm(struct stream *s, uint64_t pos)
@@ -378,12 +380,13 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 
 	(void)code;
 	(void)why;
-	s->sink = NULL;
+	s->receiver = NULL;
 	s->due = bk_clock_now() + BK_SECOND;
 	clear(s);
 }
 
-static const struct repl_sink_events repl_sink_events = {on_send, on_ended};
+static const struct repl_receiver_events repl_receiver_events = {on_send,
+    on_ended};
 
 /* Functions that create, maintain and free the bridge. */
 
@@ -397,7 +400,7 @@ check_topics(struct stream *s, int64_t now)
 			forget_sub(t);
 		if (t->sub == NULL && now >= t->due)
 			subscribe(t);
-		if (t->is_paused && !repl_sink_is_full(s->sink)) {
+		if (t->is_paused && !repl_receiver_is_full(s->receiver)) {
 			t->is_paused = false;
 			bk_hub_sub_resume(t->sub);
 		}
@@ -415,13 +418,13 @@ bridge_tick(struct hedwig_bridge *j)
 
 	for (i = 0; i < j->hub->region.nshards; i++) {
 		s = &j->streams[i];
-		if (s->sink != NULL)
+		if (s->receiver != NULL)
 			check_topics(s, now);
 		else if (now >= s->due &&
 		    ownership_find(j->hub->ownership, i, &ours, &address) ==
 			OWNER_SELF)
-			s->sink = repl_sink_new(ours, j->remote,
-			    &repl_sink_events, s);
+			s->receiver = repl_receiver_new(ours, j->remote,
+			    &repl_receiver_events, s);
 	}
 }
 
@@ -499,7 +502,7 @@ bridge_free(struct hedwig_bridge *j)
 	for (i = 0; i < j->hub->region.nshards; i++) {
 		bk_loop_later_cancel(j->hub->runtime->loop, flush_stream,
 		    &j->streams[i]);
-		repl_sink_free(j->streams[i].sink);
+		repl_receiver_free(j->streams[i].receiver);
 		clear(&j->streams[i]);
 	}
 	bk_hub_free(j->client);
@@ -522,7 +525,7 @@ bridge_is_obsolete(const struct hedwig_bridge *j)
 bool
 bridge_is_receiving(const struct hedwig_bridge *j, uint32_t shard)
 {
-	const struct repl_sink *f = j->streams[shard].sink;
+	const struct repl_receiver *f = j->streams[shard].receiver;
 
-	return (f != NULL && repl_sink_is_open(f) && j->outage[0] == '\0');
+	return (f != NULL && repl_receiver_is_open(f) && j->outage[0] == '\0');
 }

@@ -64,19 +64,19 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 	struct stream *s = arg;
 	bool refused = code != BK_HUB_OK && code != BK_HUB_DOWN;
 
-	s->sink = NULL;
+	s->receiver = NULL;
 	s->due = bk_clock_now() + (refused ? REFUSED_DELAY : RETRY_DELAY);
 	if (refused)
 		report_refusal(s->rl, s->link, why);
 }
 
-static const struct repl_sink_events events = {on_send, on_ended};
+static const struct repl_receiver_events events = {on_send, on_ended};
 
 static void
 drop(struct stream *s)
 {
-	repl_sink_free(s->sink);
-	s->sink = NULL;
+	repl_receiver_free(s->receiver);
+	s->receiver = NULL;
 }
 
 static void
@@ -85,15 +85,15 @@ check_stream(struct stream *s, struct shard *ours, int64_t now)
 	struct region_links *rl = s->rl;
 	uint32_t shard = (uint32_t)(s - rl->streams);
 
-	if (s->sink != NULL && s->link != s->owner)
+	if (s->receiver != NULL && s->link != s->owner)
 		drop(s);
-	if (s->sink != NULL || s->owner == NULL ||
+	if (s->receiver != NULL || s->owner == NULL ||
 	    s->owner->dialer.conn == NULL || now < s->due)
 		return;
 	s->link = s->owner;
 	s->txn_id = rl->links->next_stream_id++ << SHARD_BITS | shard;
-	s->sink = repl_sink_new(ours, rl->remote, &events, s);
-	if (s->sink == NULL)
+	s->receiver = repl_receiver_new(ours, rl->remote, &events, s);
+	if (s->receiver == NULL)
 		s->due = now + RETRY_DELAY;
 }
 
@@ -344,13 +344,13 @@ links_receive(struct link *k, const struct bk_hub_response *r)
 	if (shard >= rl->links->hub->region.nshards)
 		return (true);
 	s = &rl->streams[shard];
-	if (s->sink == NULL || s->txn_id != r->txn_id ||
-	    !repl_sink_receive(s->sink, r))
+	if (s->receiver == NULL || s->txn_id != r->txn_id ||
+	    !repl_receiver_receive(s->receiver, r))
 		/* Ignore the rest of this frame, because its replication stream
 		 * was replaced earlier or has just ended. Return true to keep
 		 * the connection open for the other streams. */
 		return (true);
-	if (repl_sink_is_full(s->sink) && !k->is_paused) {
+	if (repl_receiver_is_full(s->receiver) && !k->is_paused) {
 		k->is_paused = true;
 		bk_conn_pause(k->dialer.conn, true);
 	}
@@ -517,8 +517,8 @@ count(const struct region_links *rl, struct region_status *state)
 		state->shards++;
 		state->followed += rl->bridge != NULL ?
 		    bridge_is_receiving(rl->bridge, i) :
-		    rl->streams[i].sink != NULL &&
-			repl_sink_is_open(rl->streams[i].sink);
+		    rl->streams[i].receiver != NULL &&
+			repl_receiver_is_open(rl->streams[i].receiver);
 		lag = replication_lag_ms(ours, rl->remote->name);
 		if (lag > state->lag_ms)
 			state->lag_ms = lag;

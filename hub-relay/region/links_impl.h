@@ -9,7 +9,7 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/hedwig_bridge.h"
 #include "hub-relay/region/links.h"
-#include "hub-relay/region/repl_sink.h"
+#include "hub-relay/region/repl_receiver.h"
 #include "loop/conn/dialer.h"
 
 /* A connection to one hub of a remote region. */
@@ -35,8 +35,8 @@ struct stream {
 	struct region_links *rl;
 	/* Link to the remote hub that owns the shard, or NULL if unknown. */
 	struct link *owner;
-	struct link *link;      /* the connection that replication uses now */
-	struct repl_sink *sink; /* NULL while not replicating */
+	struct link *link; /* the connection that replication uses now */
+	struct repl_receiver *receiver; /* NULL while not replicating */
 	uint64_t txn_id;
 	/* Earliest time to restart replication after an error, in monotonic
 	 * ns. */

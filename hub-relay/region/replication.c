@@ -21,7 +21,7 @@ create(struct shard *s, struct shard_parts parts)
 	rp->marks = parts.marks;
 	LIST_INIT(&rp->regions.all);
 	LIST_INIT(&rp->sources);
-	LIST_INIT(&rp->sinks);
+	LIST_INIT(&rp->receivers);
 	return (rp);
 }
 
@@ -31,7 +31,7 @@ destroy(void *arg)
 	struct replication *rp = arg;
 
 	repl_sources_end(rp, "the hub is shutting down");
-	repl_sinks_end(rp);
+	repl_receivers_end(rp);
 	regions_fini(&rp->regions);
 	bk_buf_fini(&rp->scratch);
 	free(rp);
@@ -131,7 +131,7 @@ stored(void *arg, uint64_t ticket, struct bk_shard_position previous,
 		rp->previous_end = previous;
 	repl_retention_stored(rp, ticket);
 	repl_sources_stored(rp, previous, entry);
-	repl_sinks_stored(rp, ticket);
+	repl_receivers_stored(rp, ticket);
 }
 
 static void
@@ -141,7 +141,7 @@ tick(void *arg)
 
 	if (!shard_is_read_only(rp->shard)) {
 		repl_retention_tick(rp);
-		repl_sinks_tick(rp);
+		repl_receivers_tick(rp);
 	}
 	repl_sources_tick(rp);
 }
@@ -154,8 +154,8 @@ ended(void *arg, const char *why)
 	/* If the shard is being released normally, save how far it has read
 	 * each remote log. The shard's next owner resumes from there. */
 	if (shard_is_serving(rp->shard) && !shard_is_read_only(rp->shard))
-		repl_sinks_tick(rp);
-	repl_sinks_end(rp);
+		repl_receivers_tick(rp);
+	repl_receivers_end(rp);
 	repl_sources_end(rp, why);
 }
 
@@ -170,8 +170,8 @@ const struct shard_observer replication_observer = {
     .reserves_producer = reserves_producer,
     .publishing = repl_retention_publish,
     .put_vector = put_vector,
-    .interest_changed = repl_sinks_changed,
-    .pattern_changed = repl_sinks_pattern_changed,
+    .interest_changed = repl_receivers_changed,
+    .pattern_changed = repl_receivers_pattern_changed,
     .topic_removed = topic_removed,
     .stored = stored,
     .tick = tick,

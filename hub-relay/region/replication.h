@@ -3,7 +3,7 @@
  *
  * Every shard reports its events to this module through the callbacks in
  * observer.h. For each remote region, a shard may have a source, which sends
- * the shard's locally published messages to that region, and a sink, which
+ * the shard's locally published messages to that region, and a receiver, which
  * stores that region's messages in the shard. The shard's log is retained until
  * every configured region has confirmed it, within the limits of --peer-keep
  * and --peer-keep-size.

@@ -4,7 +4,7 @@
  *   replication.c          the observer callbacks
  *   repl_source.c          reads the log and sends it to a remote region
  *   repl_source_request.c  serves that region's requests
- *   repl_sink.c            stores the messages of a remote region
+ *   repl_receiver.c            stores the messages of a remote region
  *   repl_retention.c       decides how much of the log remote regions need
  *
  * The functions here that take a void pointer are observer callbacks, which
@@ -16,7 +16,7 @@
 #include "hub-relay/region/repl_state.h"
 #include "hub-relay/region/replication.h"
 
-struct repl_sink;
+struct repl_receiver;
 
 struct replication {
 	struct shard *shard;
@@ -28,7 +28,7 @@ struct replication {
 
 	struct region_set regions;
 	struct repl_source_list sources;
-	LIST_HEAD(, repl_sink) sinks;
+	LIST_HEAD(, repl_receiver) receivers;
 
 	/* Position of the last entry of the log's previous ledger. A stream
 	 * that reaches this position skips to the next ledger without trying to
@@ -65,21 +65,21 @@ void repl_sources_tick(struct replication *rp);
  * request them again. */
 void repl_sources_end(struct replication *rp, const char *why);
 
-/* repl_sink.c */
-void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
-void repl_sinks_pattern_changed(void *arg, const struct pattern *p,
+/* repl_receiver.c */
+void repl_receivers_changed(void *arg, uint32_t topic, bool wanted);
+void repl_receivers_pattern_changed(void *arg, const struct pattern *p,
     bool wanted);
 /* Send a CONFIRM to each remote region whose messages are now safely stored. An
  * incoming stream appends its position in the remote log to the local log as a
  * record. Call this when all local records up to sequence number `ticket` are
  * stored. If they include that record, its position is confirmed. */
-void repl_sinks_stored(struct replication *rp, uint64_t ticket);
+void repl_receivers_stored(struct replication *rp, uint64_t ticket);
 /* For each incoming stream that has read further in the remote log, append its
  * new read position to the local log. */
-void repl_sinks_tick(struct replication *rp);
+void repl_receivers_tick(struct replication *rp);
 /* Free all incoming streams, and call their ended() callbacks with BK_HUB_OK,
  * which means that the local shard has stopped serving. */
-void repl_sinks_end(struct replication *rp);
+void repl_receivers_end(struct replication *rp);
 
 /* repl_retention.c */
 void repl_retention_publish(void *arg);

@@ -140,18 +140,18 @@ remove_topic(struct shard *s, uint32_t topic)
 {
 	const struct sub *subs = topics_subs(s->topics, topic);
 	uint32_t nsubs = topics_at(s->topics, topic)->nsubs;
-	struct sub_session *a;
+	struct attachment *a;
 
 	if (shard_put(s,
 		&(struct record){.type = REC_FORGET, .topic = topic}) == 0)
 		return;
-	/* To save memory, an idle subscriber may have no session object.
-	 * deliver_find() recreates it, so that the next loop ends that session
-	 * too. */
+	/* To save memory, an idle subscriber may have no attachment.
+	 * deliver_find() recreates it, so that the next loop ends that
+	 * attachment too. */
 	for (uint32_t i = 0; i < nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
-		end_session(s, topic, a, "the topic has been deleted");
+		end_attachment(s, topic, a, "the topic has been deleted");
 	s->observer->interest_changed(s->observer_arg, topic, false);
 	s->hub->counters.unsubscribed += nsubs;
 	watermarks_note_removal(s, topic);

@@ -147,11 +147,11 @@ put_pattern(struct shard *s, uint32_t subscriber, struct bk_bytes glob,
 static void
 remove_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 {
-	struct sub_session *a;
+	struct attachment *a;
 
 	while ((a = deliver_find(s->deliver, topic, subscriber)) != NULL &&
-	    !session_is_transient(a))
-		end_session(s, topic, a, NULL);
+	    !attachment_is_transient(a))
+		end_attachment(s, topic, a, NULL);
 	topics_sub_remove(s->topics, topic, subscriber);
 	s->subscriptions--;
 	if (!shard_has_local_subscribers(s, topic))
@@ -321,14 +321,15 @@ match_replay(struct shard *s, const struct record *r)
 
 /* Return true if every connected subscriber of a topic watches a pattern that
  * matches the topic, and so would be told if the topic were recreated. Idle
- * subscribers that have no session object are not checked. */
+ * subscribers that have no attachment are not checked. */
 static bool
-are_sessions_watching(const struct shard *s, uint32_t topic)
+are_attachments_watching(const struct shard *s, uint32_t topic)
 {
-	const struct sub_session *a = NULL;
+	const struct attachment *a = NULL;
 
 	while ((a = deliver_next(s->deliver, topic, a)) != NULL)
-		if (!watch_covers(s, session_client(a), session_subscriber(a),
+		if (!watch_covers(s, attachment_client(a),
+			attachment_subscriber(a),
 			topics_name(s->topics, topic)))
 			return (false);
 	return (true);
@@ -348,27 +349,27 @@ match_is_idle(const struct shard *s, uint32_t topic)
 			topics_name(s->topics, topic)))
 			return (false);
 	return (deliver_first_unsent(s->deliver, topic, true) > t->last &&
-	    are_sessions_watching(s, topic));
+	    are_attachments_watching(s, topic));
 }
 
 bool
 match_release(struct shard *s, uint32_t topic)
 {
 	const struct sub *subs = topics_subs(s->topics, topic);
-	struct sub_session *a;
+	struct attachment *a;
 
-	/* To save memory, an idle subscriber may have no session object.
+	/* To save memory, an idle subscriber may have no attachment.
 	 * deliver_find() recreates it, so that the code below checks and ends
-	 * that session too. */
+	 * that attachment too. */
 	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);
-	if (!are_sessions_watching(s, topic))
+	if (!are_attachments_watching(s, topic))
 		return (false);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
-		end_session(s, topic, a, NULL);
-	/* Keep the topic if a placeholder session still refers to it. A client
-	 * that lost its subscription to another client has such a placeholder
-	 * until its connection closes; see deliver_evict(). */
+		end_attachment(s, topic, a, NULL);
+	/* Keep the topic if a placeholder attachment still refers to it. A
+	 * client that lost its subscription to another client has such a
+	 * placeholder until its connection closes; see deliver_evict(). */
 	if (topics_at(s->topics, topic)->attached != 0)
 		return (false);
 	s->observer->interest_changed(s->observer_arg, topic, false);

@@ -75,12 +75,12 @@ int match_topic(struct shard *s, uint32_t topic);
  * subscribed through a pattern, and none has a message left to receive. */
 bool match_is_idle(const struct shard *s, uint32_t topic);
 /*
- * End the subscriber sessions of an idle topic, so that the topic can be
+ * End the attachments of an idle topic, so that the topic can be
  * removed. Return false if the topic must be kept, because:
  *
  * - a connected subscriber watches no matching pattern, and so would not learn
  *   when the topic is recreated; or
- * - the placeholder session of an evicted client still refers to the topic.
+ * - the placeholder attachment of an evicted client still refers to the topic.
  */
 bool match_release(struct shard *s, uint32_t topic);
 enum bk_status match_replay(struct shard *s, const struct record *r);

@@ -2,8 +2,9 @@
  * outcomes.c - serves the consumers' reports on individual messages, and the
  * queries about them.
  *
- * A report names its client by id, and needs no session. A consumer can thus send
- * a shard's new owner the results of the jobs that it got from the old one.
+ * A report names its client by id, and needs no attachment. A consumer can thus
+ * send a shard's new owner the results of the jobs that it got from the old
+ * one.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -34,7 +35,7 @@ outcomes_apply(struct shard *s, struct client *c,
 	int64_t now_ms = shard_clock_ms(s);
 	struct bk_hub_outcome o;
 	struct bk_cursor list;
-	struct sub_session *a;
+	struct attachment *a;
 	struct job_list *l;
 	struct sub_key m;
 	struct job *j;

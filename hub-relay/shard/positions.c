@@ -30,15 +30,15 @@ sub_of(struct shard *s, struct sub_key m)
 	return (topics_sub_find(s->topics, m.topic, m.subscriber));
 }
 
-/* Return the session that is attached to a stored subscription, or NULL. A
- * session without a stored subscription (BK_SUB_LIVE) does not count, even if
- * it has the same subscriber name. */
-static struct sub_session *
-session_of(const struct shard *s, struct sub_key m)
+/* Return the attachment that is attached to a stored subscription, or NULL. An
+ * attachment without a stored subscription (BK_SUB_LIVE) does not count, even
+ * if it has the same subscriber name. */
+static struct attachment *
+attachment_of(const struct shard *s, struct sub_key m)
 {
-	struct sub_session *a = deliver_find(s->deliver, m.topic, m.subscriber);
+	struct attachment *a = deliver_find(s->deliver, m.topic, m.subscriber);
 
-	return (a != NULL && !session_is_transient(a) ? a : NULL);
+	return (a != NULL && !attachment_is_transient(a) ? a : NULL);
 }
 
 /* Note that a subscription's consume position has changed and must be appended
@@ -69,7 +69,7 @@ position_moved(void *arg, uint32_t topic, uint32_t subscriber)
 }
 
 /* Remember that a consume position was appended to the log, so that
- * positions_stored() can notify the session once the record is stored. */
+ * positions_stored() can notify the attachment once the record is stored. */
 static void
 add_pending(struct shard *s, uint64_t ticket, struct sub_key m,
     uint32_t messages)
@@ -125,7 +125,7 @@ put_position(struct shard *s, struct sub_key m, const struct sub *sub)
 static void
 log_position(struct shard *s, struct sub_key m, struct sub *sub)
 {
-	struct sub_session *a = session_of(s, m);
+	struct attachment *a = attachment_of(s, m);
 	uint64_t ticket;
 
 	(void)advance(s, m, sub, a != NULL ? deliver_position(a) : 0);
@@ -196,7 +196,7 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 }
 
 void
-position_advance(struct shard *s, struct sub_key m, struct sub_session *a,
+position_advance(struct shard *s, struct sub_key m, struct attachment *a,
     uint64_t id)
 {
 	struct sub *sub = sub_of(s, m);
@@ -221,7 +221,7 @@ consume(struct shard *s, const struct bk_hub_request *r)
 	struct sub_key m = {topics_find(s->topics, r->topic),
 	    intern_find(s->hub->names, r->subscriber)};
 	uint64_t id = r->consumed, last;
-	struct sub_session *a;
+	struct attachment *a;
 	struct job_list *l;
 
 	if (m.topic == TOPIC_NONE || m.subscriber == 0)
@@ -230,11 +230,11 @@ consume(struct shard *s, const struct bk_hub_request *r)
 	if (id > last)
 		id = last;
 	a = deliver_find(s->deliver, m.topic, m.subscriber);
-	if (a != NULL && (l = session_jobs(a)) != NULL)
+	if (a != NULL && (l = attachment_jobs(a)) != NULL)
 		jobs_finish(l, 0, id);
 	if (a != NULL)
 		id = deliver_consumed(a, id);
-	if (a == NULL || !session_is_transient(a))
+	if (a == NULL || !attachment_is_transient(a))
 		position_advance(s, m, a, id);
 }
 
@@ -242,7 +242,7 @@ void
 positions_stored(struct shard *s, uint64_t ticket)
 {
 	struct positions *p = &s->positions;
-	struct sub_session *a;
+	struct attachment *a;
 	struct sub_key m;
 	uint32_t messages;
 
@@ -254,7 +254,7 @@ positions_stored(struct shard *s, uint64_t ticket)
 		p->first = (p->first + 1) & (p->size - 1);
 		p->n--;
 		if (topics_has(s->topics, m.topic) &&
-		    (a = session_of(s, m)) != NULL)
+		    (a = attachment_of(s, m)) != NULL)
 			deliver_saved(a, messages);
 	}
 	p->since = bk_now(s->hub->runtime->env);

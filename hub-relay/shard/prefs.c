@@ -75,7 +75,7 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 
 void
 prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
-    struct session_params *p)
+    struct attachment_params *p)
 {
 	p->filtered = prefs->has_filter && prefs->filter.len > 0;
 	p->options = prefs->options;

@@ -27,10 +27,10 @@
 /* A response that is already encoded. The remaining bits of response.what are
  * its size in bytes. */
 #define FRAME UINT64_C(0x4000000000000000)
-/* This kind of queue element starts delivery to a subscriber session instead of
- * sending a response. The remaining bits of response.what are the session's
- * generation. That unique value distinguishes the session from a later one with
- * the same session number. */
+/* This kind of queue element starts delivery to an attachment instead of
+ * sending a response. The remaining bits of response.what are the attachment's
+ * generation. That unique value distinguishes the attachment from a later one
+ * with the same attachment number. */
 #define START UINT64_C(0x8000000000000000)
 
 struct response {
@@ -38,7 +38,7 @@ struct response {
 	/* NULL if the element starts delivery (kind START) */
 	struct client *client;
 	/* The request's transaction id. A queue element that starts delivery
-	 * (kind START) holds the session number here instead. */
+	 * (kind START) holds the attachment number here instead. */
 	uint64_t txn_id;
 	uint64_t what;
 };
@@ -114,21 +114,21 @@ respond_code(struct shard *s, struct client *c, uint64_t txn_id,
 }
 
 void
-start_when_stored(struct shard *s, uint32_t session, uint64_t generation)
+start_when_stored(struct shard *s, uint32_t attachment, uint64_t generation)
 {
-	push(s, NULL, session, START | generation);
+	push(s, NULL, attachment, START | generation);
 }
 
 void
-end_session(struct shard *s, uint32_t topic, struct sub_session *a,
+end_attachment(struct shard *s, uint32_t topic, struct attachment *a,
     const char *error)
 {
-	struct client *c = session_client(a);
+	struct client *c = attachment_client(a);
 	struct bk_hub_response notice = {.code = BK_HUB_UNEXPECTED,
 	    .topic = topics_name(s->topics, topic),
-	    .subscriber = intern_text(s->hub->names, session_subscriber(a))};
+	    .subscriber = intern_text(s->hub->names, attachment_subscriber(a))};
 
-	if (session_is_native(a)) {
+	if (attachment_is_native(a)) {
 		if (error != NULL) {
 			notice.text = bk_text_bytes(error);
 			respond_when_stored(s, c, &notice);

@@ -4,9 +4,9 @@
  *
  * Only the common case is handled here: the subscription was never closed, has
  * no connected subscriber and no unconsumed message, and the request does not
- * change it. Attaching to it needs neither a session nor a log record, so the
- * response does not wait for the log. The client sends an ordinary SUBSCRIBE
- * for every other topic.
+ * change it. Attaching to it needs neither an attachment nor a log record, so
+ * the response does not wait for the log. The client sends an ordinary
+ * SUBSCRIBE for every other topic.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -15,7 +15,7 @@
 struct resume {
 	struct shard *s;
 	const struct bk_hub_request *r;
-	struct session_params params;
+	struct attachment_params params;
 	/* The preferences (a value of sub.prefs) that use_prefs() examined
 	 * last, or -1. Consecutive subscriptions with the same preferences
 	 * reuse `params` and `same_prefs`. */
@@ -43,7 +43,7 @@ find_topic(struct resume *q, struct bk_bytes name)
 	return (topic);
 }
 
-/* Set the session settings in q->params from a subscription's stored
+/* Set the attachment settings in q->params from a subscription's stored
  * preferences. Return false if the request asks for different preferences. */
 static bool
 use_prefs(struct resume *q, const struct sub *sub)
@@ -70,7 +70,7 @@ static bool
 resume_topic(struct resume *q, struct bk_bytes name, uint64_t seen)
 {
 	struct shard *s = q->s;
-	struct session_params *p = &q->params;
+	struct attachment_params *p = &q->params;
 	struct sub *sub;
 	uint64_t last;
 

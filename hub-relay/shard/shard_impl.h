@@ -58,8 +58,9 @@ struct response_queue {
 	struct response *ring;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
 	struct bk_buf frames;  /* encoded responses, in queue order */
-	/* Counter that gives each new subscriber session a unique value. The
-	 * value tells apart sessions that reuse the same session number. */
+	/* Counter that gives each new attachment a unique value. The
+	 * value tells apart attachments that reuse the same attachment
+	 * number. */
 	uint64_t generations;
 	bool was_full;
 };
@@ -389,13 +390,14 @@ void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
-/* Start delivery to a subscriber session after all currently queued responses
+/* Start delivery to an attachment after all currently queued responses
  * have been sent. */
-void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
-/* End a subscriber session, and tell its client that the subscription is gone.
+void start_when_stored(struct shard *s, uint32_t attachment,
+    uint64_t generation);
+/* End an attachment, and tell its client that the subscription is gone.
  * Unless `error` is NULL, report that text first. Apache's client has no such
  * notifications, so an error closes its connection instead. */
-void end_session(struct shard *s, uint32_t topic, struct sub_session *a,
+void end_attachment(struct shard *s, uint32_t topic, struct attachment *a,
     const char *error);
 /* Return true if so many responses are queued that the hub should stop reading
  * requests. */
@@ -445,11 +447,11 @@ void resume_subscriptions(struct shard *s, struct client *c,
 
 /* prefs.c */
 
-/* Set a session's limit on unconsumed messages and its filter from a
+/* Set an attachment's limit on unconsumed messages and its filter from a
  * subscription's preferences. The caller must first set p->is_native, which is
  * false for Apache's client. */
 void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
-    struct session_params *p);
+    struct attachment_params *p);
 /* Merge the given preferences into the old ones, and encode the result in
  * s->scratch. Return false when out of memory. */
 bool prefs_merge(struct shard *s, struct bk_bytes old,
@@ -462,9 +464,9 @@ void consume(struct shard *s, const struct bk_hub_request *r);
 void position_set(struct shard *s, uint32_t topic, struct sub *sub,
     uint64_t id);
 /* Move a subscription's position forwards to `id`, and past the finished jobs
- * that follow. Log it at once if the session `a`, which may be NULL, is far ahead
- * of the logged position. */
-void position_advance(struct shard *s, struct sub_key m, struct sub_session *a,
+ * that follow. Log it at once if the attachment `a`, which may be NULL, is far
+ * ahead of the logged position. */
+void position_advance(struct shard *s, struct sub_key m, struct attachment *a,
     uint64_t id);
 void position_moved(void *arg, uint32_t topic, uint32_t subscriber);
 /* Append all changed consume positions to the log. */
@@ -514,10 +516,10 @@ void job_log_replayed(struct shard *s);
 
 /* Return true if a SUBSCRIBE comes from a worker of a shared subscription. */
 bool is_worker_request(const struct bk_hub_request *r);
-/* Return true if a worker may join the workers of the session `a` without
+/* Return true if a worker may join the workers of the attachment `a` without
  * changing their position or filter. `a` may be NULL. */
 bool may_join(const struct shard *s, const struct bk_hub_request *r,
-    const struct sub_session *a, const struct sub *sub);
+    const struct attachment *a, const struct sub *sub);
 
 /* query.c */
 void serve_query(struct shard *s, struct client *c,
@@ -576,8 +578,8 @@ struct deferred *defer_for_job(struct shard *s, struct client *c,
     const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
 void deferred_resume(struct deferred *h, const struct deferral *result);
 void deferred_free(struct deferred *h);
-/* Schedule a retry of all deferred requests. Call this when a subscriber
- * session ends, because a request may be waiting for its subscription. */
+/* Schedule a retry of all deferred requests. Call this when an
+ * attachment ends, because a request may be waiting for its subscription. */
 void deferred_wake(void *arg);
 void deferred_retry(void *arg);
 /* Refuse all deferred requests with BK_HUB_DOWN. */

@@ -8,13 +8,13 @@
  *   attaching.
  * - choose_position() computes the starting position. A backward seek or a
  *   seek by time is deferred until the log has been searched.
- * - claim_exclusive() waits for or evicts any other connection that is using
+ * - ensure_exclusive() waits for or evicts any other connection that is using
  *   the subscription.
  * - apply_subscribe() logs the topic, the preferences, the position and that
- *   the subscription is open, and creates the session. Delivery starts after
+ *   the subscription is open, and creates the attachment. Delivery starts after
  *   the response is sent.
  *
- * A worker that finds other workers on the subscription joins their session
+ * A worker that finds other workers on the subscription joins their attachment
  * instead of taking the last three steps.
  */
 #include "hub-relay/core/remote.h"
@@ -101,8 +101,8 @@ lookup(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	return (q);
 }
 
-static struct sub_session *
-current_session(const struct request *q)
+static struct attachment *
+current_attachment(const struct request *q)
 {
 	if (q->topic == TOPIC_NONE || q->subscriber == 0)
 		return (NULL);
@@ -152,7 +152,7 @@ should_use_replication(const struct request *q)
 static bool
 validate(const struct request *q)
 {
-	struct sub_session *a;
+	struct attachment *a;
 
 	if (q->r->prefs.has_filter && !filter_known(q->r->prefs.filter)) {
 		refuse(q, BK_HUB_BAD_FILTER,
@@ -181,10 +181,10 @@ validate(const struct request *q)
 	}
 	if (q->sub != NULL && q->r->mode == BK_HUB_CREATE &&
 	    (q->quiet || (q->sub->flags & SUB_OPEN) == 0 ||
-		((a = current_session(q)) != NULL &&
-		    (session_client(a) == q->c ||
+		((a = current_attachment(q)) != NULL &&
+		    (attachment_client(a) == q->c ||
 			(q->is_worker &&
-			    client_group(session_client(a)) != NULL))))) {
+			    client_group(attachment_client(a)) != NULL))))) {
 		refuse(q, BK_HUB_SUBSCRIBED, "the subscription already exists");
 		return (false);
 	}
@@ -285,19 +285,19 @@ must_yield(const struct request *q)
 	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
-/* Make sure that no other session is attached to the subscription. Evict such a
- * session if the request has the force flag. Return false if the request was
- * deferred or refused. A BK_SUB_QUIET request starts no delivery, so it leaves
- * the other session alone unless it also seeks. */
+/* Make sure that no other attachment is attached to the subscription. Evict
+ * such an attachment if the request has the force flag. Return false if the
+ * request was deferred or refused. A BK_SUB_QUIET request starts no delivery,
+ * so it leaves the other attachment alone unless it also seeks. */
 static bool
-claim_exclusive(const struct request *q)
+ensure_exclusive(const struct request *q)
 {
-	struct sub_session *a = current_session(q);
+	struct attachment *a = current_attachment(q);
 	struct client *other;
 
 	if (q->quiet && q->r->seek == BK_SEEK_NONE)
 		return (true);
-	if (a != NULL && client_out(session_client(a)) == NULL) {
+	if (a != NULL && client_out(attachment_client(a)) == NULL) {
 		deliver_detach(a);
 		a = NULL;
 	}
@@ -307,17 +307,17 @@ claim_exclusive(const struct request *q)
 		defer_reserved(q->s, q->c, q->r, q->deferral);
 		return (false);
 	}
-	other = session_client(a);
+	other = attachment_client(a);
 	if (other == q->c) {
 		deliver_detach(a);
 	} else if (q->r->force &&
 	    (q->is_transient || q->r->mode != BK_HUB_CREATE)) {
-		if (session_jobs(a) != NULL)
-			jobs_revoke(session_jobs(a), 0);
+		if (attachment_jobs(a) != NULL)
+			jobs_revoke(attachment_jobs(a), 0);
 		deliver_evict(a);
 		send_event(q, other, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
 	} else if ((q->r->sub_flags & BK_SUB_RESUME) != 0 &&
-	    session_client_id(a) != (uint32_t)q->r->producer) {
+	    attachment_client_id(a) != (uint32_t)q->r->producer) {
 		/* The client is reconnecting, but another client has taken its
 		 * subscription in the meantime. Tell the reconnecting client
 		 * that it was evicted. */
@@ -482,10 +482,10 @@ respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs,
 }
 
 static bool
-start_session(const struct request *q, const struct bk_hub_prefs *prefs,
+start_attachment(const struct request *q, const struct bk_hub_prefs *prefs,
     uint8_t tries)
 {
-	struct session_params p = {
+	struct attachment_params p = {
 	    .client = q->c,
 	    .client_id = (uint32_t)q->r->producer,
 	    .topic = q->topic,
@@ -500,7 +500,7 @@ start_session(const struct request *q, const struct bk_hub_prefs *prefs,
 	    .generation = ++q->s->responses.generations,
 	};
 	struct bk_buf kept = {0};
-	struct sub_session *a;
+	struct attachment *a;
 
 	prefs_apply(q->s, prefs, &p);
 	if (q->is_worker) {
@@ -518,18 +518,19 @@ start_session(const struct request *q, const struct bk_hub_prefs *prefs,
 	if (q->is_worker)
 		worker_join(q->c, a, p.client, q->r->outcomes, &kept);
 	respond_subscribed(q, prefs, &kept, false);
-	start_when_stored(q->s, session_number(a), p.generation);
+	start_when_stored(q->s, attachment_number(a), p.generation);
 	return (true);
 }
 
-/* Add a worker to the workers of the session `a`. The response must precede the
- * worker's first message. It is therefore sent at once if the session has started,
- * and otherwise the start waits for it. Return false when out of memory. */
+/* Add a worker to the workers of the attachment `a`. The response must precede
+ * the worker's first message. It is therefore sent at once if the attachment
+ * has started, and otherwise the start waits for it. Return false when out of
+ * memory. */
 static bool
-join_session(struct request *q, struct sub_session *a)
+join_attachment(struct request *q, struct attachment *a)
 {
 	uint64_t generation = ++q->s->responses.generations;
-	uint32_t number = session_number(a);
+	uint32_t number = attachment_number(a);
 	struct bk_hub_prefs prefs;
 	struct bk_buf kept = {0};
 	struct client *pool;
@@ -581,7 +582,7 @@ apply_subscribe(struct request *q)
 	}
 	if (q->quiet)
 		respond_subscribed(q, &prefs, &(struct bk_buf){0}, false);
-	else if (!start_session(q, &prefs, tries))
+	else if (!start_attachment(q, &prefs, tries))
 		return (false);
 	if (!wanted && shard_has_local_subscribers(q->s, q->topic))
 		q->s->observer->interest_changed(q->s->observer_arg, q->topic,
@@ -625,7 +626,7 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 {
 	struct request q = lookup(s, c, r);
 	struct bk_hub_request adjusted;
-	struct sub_session *joined = NULL;
+	struct attachment *joined = NULL;
 
 	if ((r->sub_flags & BK_SUB_CHECK) != 0) {
 		if (q.topic != TOPIC_NONE && is_retained(&q))
@@ -676,8 +677,8 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		adjusted.prefs.has_window = false;
 		q.r = &adjusted;
 		outcomes_apply(s, c, r);
-		if (may_join(s, r, current_session(&q), q.sub)) {
-			joined = current_session(&q);
+		if (may_join(s, r, current_attachment(&q), q.sub)) {
+			joined = current_attachment(&q);
 			adjusted.seek = BK_SEEK_NONE;
 			adjusted.prefs.has_filter = adjusted.prefs.has_options =
 			    false;
@@ -689,8 +690,8 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 		return;
 	}
-	if (joined != NULL ? !join_session(&q, joined) :
-			     claim_exclusive(&q) && !apply_subscribe(&q))
+	if (joined != NULL ? !join_attachment(&q, joined) :
+			     ensure_exclusive(&q) && !apply_subscribe(&q))
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
 }
@@ -699,7 +700,7 @@ void
 unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct request q = lookup(s, c, r);
-	struct sub_session *a = current_session(&q);
+	struct attachment *a = current_attachment(&q);
 
 	if (q.sub == NULL) {
 		refuse(&q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
@@ -713,10 +714,10 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 		return;
 	}
-	if (a != NULL && !session_is_transient(a)) {
-		if (session_is_native(a) && session_client(a) != c)
-			send_event(&q, session_client(a), BK_HUB_NOT_SUBSCRIBED,
-			    BK_HUB_NO_EVENT);
+	if (a != NULL && !attachment_is_transient(a)) {
+		if (attachment_is_native(a) && attachment_client(a) != c)
+			send_event(&q, attachment_client(a),
+			    BK_HUB_NOT_SUBSCRIBED, BK_HUB_NO_EVENT);
 		deliver_detach(a);
 	}
 	(void)shard_put(s,
@@ -738,12 +739,13 @@ close_subscription(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
 {
 	struct request q = lookup(s, c, r);
-	struct sub_session *a = current_session(&q);
+	struct attachment *a = current_attachment(&q);
 
 	if ((r->sub_flags & BK_SUB_PAUSE) != 0) {
-		if (a != NULL && session_client(a) == c)
+		if (a != NULL && attachment_client(a) == c)
 			deliver_pause(a, true);
-	} else if (a != NULL && session_client(a) != c && !worker_leave(c, a)) {
+	} else if (a != NULL && attachment_client(a) != c &&
+	    !worker_leave(c, a)) {
 		position_flush(s, q.topic, q.subscriber);
 	} else {
 		if (q.sub != NULL)

@@ -2,10 +2,10 @@
  * watermark.c - computes each topic's low watermark, the oldest message id that
  * is still needed.
  *
- * A transient session is a subscriber without a stored subscription, so nothing
- * guarantees that its messages are kept. Messages that it has yet to receive
- * are nevertheless kept for a limited time and log size, so that a briefly slow
- * subscriber misses nothing.
+ * A transient attachment is a subscriber without a stored subscription, so
+ * nothing guarantees that its messages are kept. Messages that it has yet to
+ * receive are nevertheless kept for a limited time and log size, so that a
+ * briefly slow subscriber misses nothing.
  */
 #include "hub-relay/shard/shard_impl.h"
 

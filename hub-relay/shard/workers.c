@@ -30,12 +30,12 @@ map_includes(struct bk_bytes map, struct bk_bytes part)
 
 bool
 may_join(const struct shard *s, const struct bk_hub_request *r,
-    const struct sub_session *a, const struct sub *sub)
+    const struct attachment *a, const struct sub *sub)
 {
 	struct bk_bytes filter = {NULL, 0};
 	struct bk_hub_prefs stored;
 
-	if (a == NULL || client_group(session_client(a)) == NULL)
+	if (a == NULL || client_group(attachment_client(a)) == NULL)
 		return (false);
 	if ((r->sub_flags & BK_SUB_RESUME) != 0)
 		return (true);

@@ -1,10 +1,10 @@
 /*
  * pool.c - keeps track of workers and pools.
  *
- * When a worker joins or leaves one subscription, its session moves to the pool
- * with the new set of workers. When a connection closes, it leaves its pools, and
- * no session moves. A pool that no subscription uses is freed when one of its
- * workers next looks for a pool.
+ * When a worker joins or leaves one subscription, its attachment moves to the
+ * pool with the new set of workers. When a connection closes, it leaves its
+ * pools, and no attachment moves. A pool that no subscription uses is freed
+ * when one of its workers next looks for a pool.
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
@@ -72,7 +72,7 @@ pool_register(struct pool *p)
 	}
 	if ((p->client = client_new_group(&p->group)) == NULL)
 		return (-1);
-	client_streams(p->client)->sink = &queue_sink;
+	client_streams(p->client)->queue_ops = &queue_ops;
 	TAILQ_INIT(&p->all);
 	TAILQ_INIT(&p->ready);
 	for (size_t i = 0; i < p->group.n; i++) {
@@ -111,7 +111,7 @@ pool_derive(const struct pool *base, struct client *c, bool with)
 }
 
 struct client *
-pool_with(struct client *c, uint32_t id, const struct sub_session *a)
+pool_with(struct client *c, uint32_t id, const struct attachment *a)
 {
 	struct worker *w = worker_open(c);
 	struct pool *p;
@@ -125,9 +125,9 @@ pool_with(struct client *c, uint32_t id, const struct sub_session *a)
 }
 
 static void
-move_session(struct sub_session *a, struct pool *to)
+move_attachment(struct attachment *a, struct pool *to)
 {
-	struct job_list *l = session_jobs(a);
+	struct job_list *l = attachment_jobs(a);
 
 	if (l != NULL && l->queue != NULL)
 		queue_move(l->queue, to);
@@ -135,14 +135,14 @@ move_session(struct sub_session *a, struct pool *to)
 }
 
 void
-worker_join(struct client *c, struct sub_session *a, struct client *pool,
+worker_join(struct client *c, struct attachment *a, struct client *pool,
     struct bk_bytes held, struct bk_buf *kept)
 {
-	struct job_list *l = session_jobs(a);
+	struct job_list *l = attachment_jobs(a);
 
 	if (l != NULL && queue_open(a, l) != NULL)
 		queue_reclaim(l->queue, worker_of(c), held, kept);
-	move_session(a, (struct pool *)client_group(pool));
+	move_attachment(a, (struct pool *)client_group(pool));
 }
 
 static size_t
@@ -163,9 +163,9 @@ resume_members(const struct pool *p)
 }
 
 bool
-worker_leave(struct client *c, struct sub_session *a)
+worker_leave(struct client *c, struct attachment *a)
 {
-	struct job_list *l = session_jobs(a);
+	struct job_list *l = attachment_jobs(a);
 	struct pool *p = pool_of(a);
 
 	if (p == NULL || index_of(p, c) == p->group.n)
@@ -178,7 +178,7 @@ worker_leave(struct client *c, struct sub_session *a)
 		client_end(c, "out of memory");
 		return (false);
 	}
-	move_session(a, p);
+	move_attachment(a, p);
 	resume_members(p);
 	return (false);
 }

@@ -109,7 +109,8 @@ arm_timer(struct queue *q)
 		client_end(q->pool->client, "out of memory");
 	else
 		env->ops->timer_set(q->timer,
-		    MAX(q->due_ms - session_clock(q->session), pause) * BK_MS);
+		    MAX(q->due_ms - attachment_clock(q->attachment), pause) *
+			BK_MS);
 }
 
 /* Make sure that a sweep begins at the time `due_ms`, or soon after. */
@@ -129,7 +130,7 @@ load(struct queue *q, struct messages *list, struct job *j,
 	struct message *m = malloc(sizeof(*m) + body.len);
 
 	if (m == NULL) {
-		expect(q, session_clock(q->session) + READ_RETRY_MS);
+		expect(q, attachment_clock(q->attachment) + READ_RETRY_MS);
 		return;
 	}
 	*m = (struct message){.id = j->id, .len = body.len};
@@ -195,7 +196,8 @@ send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
 	hold(q, j, w, now_ms);
 	if (j->tries > 0 || j->suspect) {
 		struct bk_hub_response r =
-		    session_job_delivery(q->session, j, body, j->deliveries);
+		    attachment_job_delivery(q->attachment, j, body,
+			j->deliveries);
 
 		client_respond(w->client, &r);
 	} else if (bk_hub_delivery_put(body, topic, name, j->deliveries,
@@ -253,7 +255,7 @@ refill(struct queue *q)
 {
 	set_ready(q, q->fresh_bytes + q->again_bytes > 0);
 	if (q->fresh_bytes <= loaded_limit(q) / 2)
-		deliver_pause(q->session, false);
+		deliver_pause(q->attachment, false);
 	if (q->again_bytes <= loaded_limit(q) / 2)
 		sweep(q);
 }
@@ -270,7 +272,7 @@ queues_serve(struct pool *p, struct worker *w)
 {
 	for (size_t left = p->nready; left > 0 && can_accept(w); left--) {
 		struct queue *q = TAILQ_FIRST(&p->ready);
-		int64_t now_ms = session_clock(q->session);
+		int64_t now_ms = attachment_clock(q->attachment);
 		int n = 0;
 
 		while (n < TURN_MAX && assign(q, w, now_ms))
@@ -287,12 +289,12 @@ queues_serve(struct pool *p, struct worker *w)
 static void
 sweep(struct queue *q)
 {
-	uint64_t end = session_next(q->session);
+	uint64_t end = attachment_next(q->attachment);
 	int64_t now_ms;
 
 	if (q->cursor == 0 || q->loading || q->again_bytes >= loaded_limit(q))
 		return;
-	now_ms = session_clock(q->session);
+	now_ms = attachment_clock(q->attachment);
 	for (struct job *j = jobs_from(q->jobs, q->cursor);
 	     j != NULL && j->id < end; j = jobs_after(q->jobs, j)) {
 		if (!is_waiting(j))
@@ -315,14 +317,14 @@ static void
 on_lookup(struct lookup *l, enum bk_status status)
 {
 	struct queue *q = l->arg;
-	int64_t now_ms = session_clock(q->session);
+	int64_t now_ms = attachment_clock(q->attachment);
 	bool found = false;
 	struct record m;
 	struct job *j;
 
 	q->loading = false;
 	while (status == BK_OK && lookup_next(l, &m) &&
-	    m.id < session_next(q->session) &&
+	    m.id < attachment_next(q->attachment) &&
 	    (m.id == l->id || q->again_bytes < loaded_limit(q))) {
 		found |= m.id == l->id;
 		j = jobs_find(q->jobs, m.id);
@@ -331,10 +333,10 @@ on_lookup(struct lookup *l, enum bk_status status)
 	}
 	lookup_fini(l);
 	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST) {
-		session_report_unreadable(q->session, l->id, status);
+		attachment_report_unreadable(q->attachment, l->id, status);
 		expect(q, now_ms + READ_RETRY_MS);
 	} else if (!found && jobs_find(q->jobs, l->id) != NULL) {
-		session_report_loss(q->session, l->id, l->id);
+		attachment_report_loss(q->attachment, l->id, l->id);
 		jobs_finish(q->jobs, l->id, l->id);
 	}
 	for (size_t idle = 0; idle < q->pool->group.n;)
@@ -343,18 +345,19 @@ on_lookup(struct lookup *l, enum bk_status status)
 	sweep(q);
 }
 
-/* The functions below receive a session's messages and the workers' reports. */
+/* The functions below receive an attachment's messages and the workers'
+ * reports. */
 
 struct queue *
-queue_open(struct sub_session *a, struct job_list *l)
+queue_open(struct attachment *a, struct job_list *l)
 {
 	struct queue *q = l->queue;
 
 	if (q != NULL || (q = calloc(1, sizeof(*q))) == NULL)
 		return (q);
 	q->pool = pool_of(a);
-	q->session = a;
-	q->source = session_source(a);
+	q->attachment = a;
+	q->source = attachment_source(a);
 	q->jobs = l;
 	q->due_ms = INT64_MAX;
 	q->lookup = (struct lookup){.log = q->source.log,
@@ -369,14 +372,14 @@ queue_open(struct sub_session *a, struct job_list *l)
 }
 
 static void
-take(struct sub_session *a, struct job_list *l, struct job *j,
+take(struct attachment *a, struct job_list *l, struct job *j,
     const struct record *m)
 {
 	struct queue *q = queue_open(a, l);
-	int64_t now_ms = session_clock(a);
+	int64_t now_ms = attachment_clock(a);
 
 	if (q == NULL) {
-		client_end(session_client(a), "out of memory");
+		client_end(attachment_client(a), "out of memory");
 		return;
 	}
 	if (!is_waiting(j))
@@ -419,7 +422,7 @@ detach(struct job_list *l)
 	free(q);
 }
 
-const struct session_sink queue_sink = {take, detach};
+const struct job_queue_ops queue_ops = {take, detach};
 
 void
 queue_move(struct queue *q, struct pool *to)
@@ -436,7 +439,7 @@ queue_move(struct queue *q, struct pool *to)
 void
 queue_release(struct queue *q, struct worker *w, bool reserve)
 {
-	int64_t now_ms = session_clock(q->session);
+	int64_t now_ms = attachment_clock(q->attachment);
 	struct job *j;
 
 	JOBS_FOREACH(j, q->jobs) {
@@ -457,7 +460,7 @@ void
 queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,
     struct bk_buf *kept)
 {
-	int64_t now_ms = session_clock(q->session);
+	int64_t now_ms = attachment_clock(q->attachment);
 	struct bk_hub_outcome o;
 	struct bk_cursor c;
 	struct job *j;

@@ -1,9 +1,10 @@
 /*
  * sharing.h - divides the messages of a subscription among several workers.
  *
- * A shared subscription has one session, like any other. The session's client
- * is a pool: the set of workers that have subscribed. All subscriptions with the
- * same workers use the same pool, so an idle one costs no memory of its own.
+ * A shared subscription has one attachment, like any other. The attachment's
+ * client is a pool: the set of workers that have subscribed. All subscriptions
+ * with the same workers use the same pool, so an idle one costs no memory of
+ * its own.
  */
 #ifndef HUB_SHARING_H
 #define HUB_SHARING_H
@@ -11,22 +12,23 @@
 #include "hub-relay/delivery/deliver.h"
 
 /* Return the client of the pool that has the connection `c` and the workers of
- * the session `a`, which may be NULL. `id` identifies the client across
+ * the attachment `a`, which may be NULL. `id` identifies the client across
  * reconnects. Return NULL when out of memory. */
 struct client *pool_with(struct client *c, uint32_t id,
-    const struct sub_session *a);
+    const struct attachment *a);
 /*
- * Add the connection `c` to the workers of a session. `pool` is the result of
- * pool_with(). `held` lists the jobs that the worker still has from an earlier
- * connection; append the ids of those that it may keep to `kept`. The session may
- * be freed if it is idle. Call worker_resume() after sending the response.
+ * Add the connection `c` to the workers of an attachment. `pool` is the result
+ * of pool_with(). `held` lists the jobs that the worker still has from an
+ * earlier connection; append the ids of those that it may keep to `kept`. The
+ * attachment may be freed if it is idle. Call worker_resume() after sending the
+ * response.
  */
-void worker_join(struct client *c, struct sub_session *a, struct client *pool,
+void worker_join(struct client *c, struct attachment *a, struct client *pool,
     struct bk_bytes held, struct bk_buf *kept);
-/* If `c` is a worker of the session, give its jobs there to the other workers.
- * Return true if it was the only worker; the caller must then detach the session.
- * Otherwise the session may be freed if it is idle. */
-bool worker_leave(struct client *c, struct sub_session *a);
+/* If `c` is a worker of the attachment, give its jobs there to the other
+ * workers. Return true if it was the only worker; the caller must then detach
+ * the attachment. Otherwise the attachment may be freed if it is idle. */
+bool worker_leave(struct client *c, struct attachment *a);
 /* Remove a closed connection from all subscriptions. If `may_return` is true, the
  * hub has closed it, and the worker's jobs stay reserved for a while. */
 void worker_closed(struct client *c, bool may_return);

@@ -39,14 +39,15 @@ struct pool {
 
 STAILQ_HEAD(messages, message);
 
-/* A shared subscription that is not idle. It lasts as long as its session. */
+/* A shared subscription that is not idle. It lasts as long as its
+ * attachment. */
 struct queue {
 	TAILQ_ENTRY(queue) in_all, in_ready;
 	struct pool *pool;
-	struct sub_session *session;
-	struct session_source source;
+	struct attachment *attachment;
+	struct attachment_source source;
 	struct job_list *jobs;
-	/* The loaded jobs: those that came from the session, and those that
+	/* The loaded jobs: those that came from the attachment, and those that
 	 * were read again after they came back from a worker. */
 	struct messages fresh, again;
 	size_t fresh_bytes, again_bytes;
@@ -68,18 +69,18 @@ worker_of(struct client *c)
 }
 
 static inline struct pool *
-pool_of(const struct sub_session *a)
+pool_of(const struct attachment *a)
 {
-	return ((struct pool *)client_group(session_client(a)));
+	return ((struct pool *)client_group(attachment_client(a)));
 }
 
 /* queue.c */
 
-extern const struct session_sink queue_sink;
+extern const struct job_queue_ops queue_ops;
 
-/* Return the queue of a session with the job list `l`, and create it if needed.
- * Return NULL when out of memory. */
-struct queue *queue_open(struct sub_session *a, struct job_list *l);
+/* Return the queue of an attachment with the job list `l`, and create it if
+ * needed. Return NULL when out of memory. */
+struct queue *queue_open(struct attachment *a, struct job_list *l);
 void queue_move(struct queue *q, struct pool *to);
 /* Take the jobs of a worker back, or of all workers if `w` is NULL. If `reserve`
  * is true, keep them for their workers a while. */

@@ -36,7 +36,7 @@ struct topic {
 	uint32_t subs;
 	uint32_t nsubs : 26;
 	/* The topic may have a connected subscriber that is idle and whose
-	 * session object was freed; see sub.idle. */
+	 * attachment was freed; see sub.idle. */
 	bool has_idle : 1;
 	bool used : 1;
 	bool has_policy : 1; /* has a retention policy */
@@ -51,7 +51,7 @@ struct topic {
 	 * in-memory part of the message index; 0 if the topic has no element
 	 * there. */
 	uint32_t recent;
-	/* Number of the first session in the topic's list of connected
+	/* Number of the first attachment in the topic's list of connected
 	 * subscribers, or 0 if the list is empty. */
 	uint32_t attached;
 };
@@ -67,7 +67,7 @@ struct sub {
 	 * attempted; stops at 255. */
 	uint8_t tries;
 	uint8_t flags;
-	/* To save memory, an idle connected subscriber has no session object
+	/* To save memory, an idle connected subscriber has no attachment
 	 * and joins a group in delivery/idle.c instead. This field is the
 	 * number of that group, or 0. */
 	uint32_t idle;
@@ -121,7 +121,7 @@ int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 void topics_forget(struct topics *t, uint32_t number);
 /* topics_hold() stops topics_add() from reusing a removed topic's number until
  * topics_age_holds() has been called twice. The shard calls topics_age_holds()
- * before a snapshot. Calls made while a subscriber session still refers to the
+ * before a snapshot. Calls made while an attachment still refers to the
  * number are not counted. */
 void topics_hold(struct topics *t, uint32_t number);
 void topics_age_holds(struct topics *t);

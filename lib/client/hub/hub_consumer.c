@@ -92,15 +92,15 @@ bk_hub_consumer_update(struct bk_hub *h)
 	h->consumer.version = h->version;
 }
 
-struct bk_hub_session
-bk_hub_session(const struct bk_hub_sub *s)
+struct bk_hub_attachment
+bk_hub_attachment(const struct bk_hub_sub *s)
 {
 	bool attached =
 	    s->state == BK_SUB_ATTACHED || s->state == BK_SUB_SUSPENDED;
 
-	return ((struct bk_hub_session){.active = attached &&
+	return ((struct bk_hub_attachment){.active = attached &&
 		!bk_hub_heartbeat_lapsed(s->route->link),
-	    .number = s->session,
+	    .number = s->attachment,
 	    .position = s->position});
 }
 

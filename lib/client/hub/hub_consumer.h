@@ -35,14 +35,15 @@ bool bk_hub_will_notify(const struct bk_hub_sub *s,
 void *bk_hub_sub_arg(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
 
-/* A session is the period from a successful SUBSCRIBE until the hub detaches
- * the subscription, for example after a disconnect. Between two sessions, the
- * hub may deliver the subscription's messages to other consumers. */
-struct bk_hub_session {
+/* An attachment is the period from a successful SUBSCRIBE until the hub
+ * detaches the subscription, for example after a disconnect. Between two
+ * attachments, the hub may deliver the subscription's messages to other
+ * consumers. */
+struct bk_hub_attachment {
 	/* true while the subscription is attached; false if the hub has
 	 * detached it or may have done so */
 	bool active;
-	/* Serial number of the session, incremented by each successful
+	/* Serial number of the attachment, incremented by each successful
 	 * SUBSCRIBE. A changed value tells the caller that the subscription was
 	 * detached in between. */
 	uint32_t number;
@@ -51,9 +52,9 @@ struct bk_hub_session {
 	uint64_t position;
 };
 
-/* Return the state of the subscription's current session (see struct
- * bk_hub_session), or of its last session if it is detached. */
-struct bk_hub_session bk_hub_session(const struct bk_hub_sub *s);
+/* Return the state of the subscription's current attachment (see struct
+ * bk_hub_attachment), or of its last attachment if it is detached. */
+struct bk_hub_attachment bk_hub_attachment(const struct bk_hub_sub *s);
 
 /* Return whether the hub of `s`, which may be NULL, keeps the state of individual
  * messages. If it does not, it learns only of a worker's acknowledged and

@@ -139,7 +139,7 @@ struct bk_hub_sub {
 	uint16_t topic_len;
 	uint32_t prefs_len;
 	uint32_t busy_tries;
-	uint32_t session; /* see bk_hub_session.number */
+	uint32_t attachment; /* see bk_hub_attachment.number */
 	bool force : 1;
 	bool requested : 1; /* a SUBSCRIBE has been sent at least once */
 	/* true once the application's ready() callback has been called */

@@ -156,7 +156,7 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->ready = true;
 	s->busy_tries = 0;
 	s->lost = false;
-	s->session++;
+	s->attachment++;
 	s->position = r->consumed;
 	s->keeps_jobs = (s->flags & BK_SUB_LIVE) == 0 &&
 	    s->route->link->features >= BK_HUB_LEVEL_2;

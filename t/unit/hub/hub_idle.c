@@ -59,7 +59,7 @@ test_memory(void)
 	struct world w;
 	int delivered = 0;
 
-	tap_case("an idle connected subscription has no session");
+	tap_case("an idle connected subscription has no attachment");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	for (int i = 0; i < TOPICS; i++)
@@ -69,11 +69,11 @@ test_memory(void)
 	for (int i = 0; i < TOPICS; i++)
 		delivered += next_id(c) == 1;
 	is_int(delivered, TOPICS, "every topic delivers");
-	ok(stats_of(&w).bytes > TOPICS * 128, "the messages need sessions");
+	ok(stats_of(&w).bytes > TOPICS * 128, "the messages need attachments");
 	for (int i = 0; i < TOPICS; i++)
 		send_consume(c, topic_name(i), "s", 1);
 	rig_advance(&w.hub, 3 * BK_SECOND);
-	ok(stats_of(&w).bytes < TOPICS * 128, "the sessions are freed");
+	ok(stats_of(&w).bytes < TOPICS * 128, "the attachments are freed");
 	is_int(stats_of(&w).attached, TOPICS, "all are still connected");
 	rig_close(c);
 	is_int(stats_of(&w).attached, 0, "none is connected after the close");

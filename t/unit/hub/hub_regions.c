@@ -1,10 +1,11 @@
 /*
  * hub_regions.c - tests cross-region replication under random faults.
  *
- * A source region, named "there", replicates to a sink region, named "here".
- * Once a topic has a subscriber in the sink region, every later message of the
- * source must arrive once and in order, whatever happens to the hubs and the
- * connection. A restore of the source from a backup must be detected.
+ * A source region, named "there", replicates to a receiving region, named
+ * "here". Once a topic has a subscriber in the receiving region, every later
+ * message of the source must arrive once and in order, whatever happens to the
+ * hubs and the connection. A restore of the source from a backup must be
+ * detected.
  *
  * "hub_regions SEED" runs the single random simulation that SEED selects. Any
  * second argument turns on the event trace.
@@ -16,7 +17,7 @@
 #include "config/opt/opt.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
-#include "hub-relay/region/repl_sink.h"
+#include "hub-relay/region/repl_receiver.h"
 #include "hub-relay/region/repl_state.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 
@@ -48,8 +49,8 @@ struct side {
 struct told {
 	uint32_t n;
 	bool acked[MESSAGES + 1];
-	/* Number of messages published before the sink region subscribed to the
-	 * topic, or UINT32_MAX if it is not subscribed. */
+	/* Number of messages published before the receiving region subscribed
+	 * to the topic, or UINT32_MAX if it is not subscribed. */
 	uint32_t before;
 };
 
@@ -59,7 +60,7 @@ struct run {
 	struct told topics[TOPICS];
 	/* The connection between the regions. */
 	struct client *far; /* the source hub's end of the connection */
-	struct repl_sink *sink;
+	struct repl_receiver *receiver;
 	struct bk_buf up; /* requests in transit */
 	uint64_t txn_id;
 	unsigned cuts, takeovers, days;
@@ -92,7 +93,7 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 {
 	struct run *run = arg;
 
-	run->sink = NULL;
+	run->receiver = NULL;
 	if (run->is_restored && strstr(why, "restored") != NULL)
 		run->refused++;
 	else if (code == BK_HUB_UNEXPECTED)
@@ -102,8 +103,8 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 static void
 cut(struct run *run)
 {
-	repl_sink_free(run->sink);
-	run->sink = NULL;
+	repl_receiver_free(run->receiver);
+	run->receiver = NULL;
 	if (run->far != NULL)
 		rig_close(run->far);
 	run->far = NULL;
@@ -113,14 +114,14 @@ cut(struct run *run)
 static void
 link_up(struct run *run)
 {
-	static const struct repl_sink_events events = {on_send, on_ended};
+	static const struct repl_receiver_events events = {on_send, on_ended};
 
-	if (run->sink != NULL)
+	if (run->receiver != NULL)
 		return;
 	cut(run);
 	run->far = rig_connect(hub(&run->there));
 	run->txn_id++;
-	run->sink = repl_sink_new(hub(&run->here)->shard,
+	run->receiver = repl_receiver_new(hub(&run->here)->shard,
 	    LIST_FIRST(&run->here.remotes.all), &events, run);
 }
 
@@ -153,8 +154,8 @@ pass(struct run *run)
 	rig_read(run->far);
 	while (run->far->first != NULL) {
 		f = rig_next(run->far);
-		if (run->sink != NULL && f->r.txn_id == run->txn_id)
-			(void)repl_sink_receive(run->sink, &f->r);
+		if (run->receiver != NULL && f->r.txn_id == run->txn_id)
+			(void)repl_receiver_receive(run->receiver, &f->r);
 		free(f);
 	}
 }
@@ -282,7 +283,7 @@ subscribe_here(struct run *run, int topic)
 	t->before = t->n;
 }
 
-/* Remove the sink region's only subscription to a topic, if it has one. */
+/* Remove the receiving region's only subscription to a topic, if it has one. */
 static void
 unsubscribe_here(struct run *run, int topic)
 {
@@ -508,7 +509,7 @@ test_restore(bool after, int64_t ns)
 	run->is_restored = true;
 	link_up(run);
 	rest(run, BK_SECOND);
-	is_int(run->refused, 1, "the restored source refuses the sink");
+	is_int(run->refused, 1, "the restored source refuses the receiver");
 	replace_hub(run, &run->there, false);
 	replace_hub(run, &run->here, false);
 	link_up(run);

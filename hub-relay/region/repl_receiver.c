@@ -1,14 +1,14 @@
 /*
- * repl_sink.c - stores the messages of a remote region in a shard's log.
+ * repl_receiver.c - stores the messages of a remote region in a shard's log.
  *
- * The sink tracks two positions in the remote log. `received` is how far the
- * stream has arrived. region_state.from is the position up to which the local
- * log has every wanted message; the shard's next owner resumes there. The
+ * The receiver tracks two positions in the remote log. `received` is how far
+ * the stream has arrived. region_state.from is the position up to which the
+ * local log has every wanted message; the shard's next owner resumes there. The
  * positions differ while a request for more topics (INTEREST) is pending,
  * because the remote hub has yet to send the messages of those topics that it
  * skipped.
  */
-#include "hub-relay/region/repl_sink.h"
+#include "hub-relay/region/repl_receiver.h"
 
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
@@ -27,12 +27,12 @@
  * replicate. */
 #define CHUNK_SIZE ((size_t)64 << 10)
 
-struct repl_sink {
-	LIST_ENTRY(repl_sink) next;
+struct repl_receiver {
+	LIST_ENTRY(repl_receiver) next;
 	struct replication *rp;
 	struct remote *remote;
 	struct region_state *region;
-	const struct repl_sink_events *events;
+	const struct repl_receiver_events *events;
 	void *arg;
 	bool is_open;        /* the remote hub has agreed to replicate */
 	bool knows_patterns; /* the remote hub accepts requests for patterns */
@@ -64,19 +64,19 @@ struct repl_sink {
 };
 
 static void
-release(struct repl_sink *f)
+release(struct repl_receiver *f)
 {
 	LIST_REMOVE(f, next);
 	bk_buf_fini(&f->wanted);
 	free(f);
 }
 
-/* Free the sink and call its ended() callback. `why` must not point into the
- * sink. */
+/* Free the receiver and call its ended() callback. `why` must not point into
+ * the receiver. */
 static void
-end(struct repl_sink *f, enum bk_hub_code code, const char *why)
+end(struct repl_receiver *f, enum bk_hub_code code, const char *why)
 {
-	const struct repl_sink_events *events = f->events;
+	const struct repl_receiver_events *events = f->events;
 	void *arg = f->arg;
 
 	release(f);
@@ -86,7 +86,7 @@ end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 /* Functions that send requests to the remote hub. */
 
 static void
-send_request(struct repl_sink *f, enum bk_hub_query what,
+send_request(struct repl_receiver *f, enum bk_hub_query what,
     const struct region_msg *relay)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
@@ -123,7 +123,7 @@ chunk_size(const struct bk_buf *wanted)
 /* Send the accumulated changes to the set of wanted topics as one INTEREST,
  * split into several requests if needed. */
 static void
-send_interest(struct repl_sink *f)
+send_interest(struct repl_receiver *f)
 {
 	struct region_msg relay = {
 	    .ledger = f->wanted_at.ledger,
@@ -143,7 +143,7 @@ send_interest(struct repl_sink *f)
 }
 
 static void
-put_item(struct repl_sink *f, const struct region_item *item)
+put_item(struct repl_receiver *f, const struct region_item *item)
 {
 	if (bk_buf_len(&f->wanted) == 0)
 		f->wanted_at = f->received;
@@ -152,7 +152,7 @@ put_item(struct repl_sink *f, const struct region_item *item)
 }
 
 static void
-put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
+put_interest(struct repl_receiver *f, uint32_t topic, bool wanted)
 {
 	put_item(f,
 	    &(struct region_item){
@@ -163,7 +163,7 @@ put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
 }
 
 static void
-put_pattern(struct repl_sink *f, const struct pattern *p, bool wanted)
+put_pattern(struct repl_receiver *f, const struct pattern *p, bool wanted)
 {
 	if (f->knows_patterns)
 		put_item(f,
@@ -191,7 +191,7 @@ put_wanted_pattern(void *arg, const struct pattern *p)
  * has a local subscriber, and for the topics that match any local pattern
  * subscription. */
 static void
-send_all_interest(struct repl_sink *f)
+send_all_interest(struct repl_receiver *f)
 {
 	const struct topics *topics = f->rp->topics;
 	uint32_t i = topics_next(topics, 0);
@@ -204,13 +204,13 @@ send_all_interest(struct repl_sink *f)
 	send_interest(f);
 }
 
-struct repl_sink *
-repl_sink_new(struct shard *shard, struct remote *remote,
-    const struct repl_sink_events *events, void *arg)
+struct repl_receiver *
+repl_receiver_new(struct shard *shard, struct remote *remote,
+    const struct repl_receiver_events *events, void *arg)
 {
 	struct replication *rp = shard_observer_state(shard);
 	const struct bk_region *self = &rp->hub->region;
-	struct repl_sink *f;
+	struct repl_receiver *f;
 
 	if (!shard_is_serving(rp->shard) || shard_is_read_only(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
@@ -227,7 +227,7 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	f->remote = remote;
 	f->events = events;
 	f->arg = arg;
-	LIST_INSERT_HEAD(&rp->sinks, f, next);
+	LIST_INSERT_HEAD(&rp->receivers, f, next);
 	send_request(f, BK_QUERY_FOLLOW,
 	    &(struct region_msg){
 		.region = bk_text_bytes(self->name),
@@ -250,7 +250,7 @@ repl_sink_new(struct shard *shard, struct remote *remote,
  * position where replication starts. Return false if replication has ended and
  * `f` has been freed. */
 static bool
-handle_accept(struct repl_sink *f, const struct region_msg *r)
+handle_accept(struct repl_receiver *f, const struct region_msg *r)
 {
 	if (!bk_bytes_equal(bk_text_bytes(f->remote->name), r->region) ||
 	    r->instance.len != sizeof(f->region->instance) - 1) {
@@ -302,7 +302,8 @@ look_up_topic(const struct replication *rp, struct arrival *a,
 /* Append a remote message to the log, unless it is invalid, unwanted or a
  * duplicate. Return 0, or -1 when out of memory. */
 static int
-store(struct repl_sink *f, struct arrival *a, const struct region_item *item)
+store(struct repl_receiver *f, struct arrival *a,
+    const struct region_item *item)
 {
 	struct replication *rp = f->rp;
 	struct bk_hub_message m;
@@ -358,7 +359,7 @@ store(struct repl_sink *f, struct arrival *a, const struct region_item *item)
 /* Report that the remote region lost log entries. It is unknown which topics
  * had messages in those entries, so warn all subscribers of the shard. */
 static void
-report_gap(const struct repl_sink *f)
+report_gap(const struct repl_receiver *f)
 {
 	char why[200];
 
@@ -373,7 +374,7 @@ report_gap(const struct repl_sink *f)
 /* Handle a frame of replicated messages from the remote hub. Return false if it
  * is malformed. */
 static bool
-receive_items(struct repl_sink *f, const struct region_msg *r)
+receive_items(struct repl_receiver *f, const struct region_msg *r)
 {
 	struct arrival a = {.region = bk_text_bytes(f->remote->name),
 	    .time_ms = shard_clock_ms(f->rp->shard)};
@@ -402,7 +403,7 @@ receive_items(struct repl_sink *f, const struct region_msg *r)
 }
 
 bool
-repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r)
+repl_receiver_receive(struct repl_receiver *f, const struct bk_hub_response *r)
 {
 	struct region_msg relay;
 	char why[200];
@@ -430,24 +431,24 @@ repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r)
 }
 
 bool
-repl_sink_is_open(const struct repl_sink *f)
+repl_receiver_is_open(const struct repl_receiver *f)
 {
 	return (f->is_open);
 }
 
 bool
-repl_sink_is_full(const struct repl_sink *f)
+repl_receiver_is_full(const struct repl_receiver *f)
 {
 	return (shard_full(f->rp->shard));
 }
 
 void
-repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
+repl_receivers_changed(void *arg, uint32_t topic, bool wanted)
 {
 	struct replication *rp = arg;
-	struct repl_sink *f;
+	struct repl_receiver *f;
 
-	LIST_FOREACH(f, &rp->sinks, next) {
+	LIST_FOREACH(f, &rp->receivers, next) {
 		if (!f->is_open)
 			continue;
 		put_interest(f, topic, wanted);
@@ -457,12 +458,12 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 }
 
 void
-repl_sinks_pattern_changed(void *arg, const struct pattern *p, bool wanted)
+repl_receivers_pattern_changed(void *arg, const struct pattern *p, bool wanted)
 {
 	struct replication *rp = arg;
-	struct repl_sink *f;
+	struct repl_receiver *f;
 
-	LIST_FOREACH(f, &rp->sinks, next) {
+	LIST_FOREACH(f, &rp->receivers, next) {
 		if (!f->is_open)
 			continue;
 		put_pattern(f, p, wanted);
@@ -475,7 +476,7 @@ repl_sinks_pattern_changed(void *arg, const struct pattern *p, bool wanted)
  * arrived. It lags behind f->received while the remote hub has yet to send the
  * messages of newly wanted topics. */
 static struct bk_shard_position
-safe_position(const struct repl_sink *f)
+safe_position(const struct repl_receiver *f)
 {
 	struct bk_shard_position pos = f->received;
 
@@ -486,10 +487,10 @@ safe_position(const struct repl_sink *f)
 	return (pos);
 }
 
-/* Record in the local log how far the sink has read the remote log. Return
+/* Record in the local log how far the receiver has read the remote log. Return
  * false if that position has not advanced. */
 static bool
-log_position(struct repl_sink *f)
+log_position(struct repl_receiver *f)
 {
 	struct bk_shard_position pos = safe_position(f);
 
@@ -501,20 +502,20 @@ log_position(struct repl_sink *f)
 }
 
 void
-repl_sinks_tick(struct replication *rp)
+repl_receivers_tick(struct replication *rp)
 {
-	struct repl_sink *f;
+	struct repl_receiver *f;
 
-	LIST_FOREACH(f, &rp->sinks, next)
+	LIST_FOREACH(f, &rp->receivers, next)
 		if (f->ticket == 0 && log_position(f))
 			f->ticket = log_tickets(rp->log);
 }
 
-/* Before freeing the sink, save how far it has read the remote log. The saved
- * position also lets the hub detect lost messages: if the remote region is
- * later restored from an older backup, its log ends before that position. */
+/* Before freeing the receiver, save how far it has read the remote log. The
+ * saved position also lets the hub detect lost messages: if the remote region
+ * is later restored from an older backup, its log ends before that position. */
 void
-repl_sink_free(struct repl_sink *f)
+repl_receiver_free(struct repl_receiver *f)
 {
 	if (f == NULL)
 		return;
@@ -524,11 +525,11 @@ repl_sink_free(struct repl_sink *f)
 }
 
 void
-repl_sinks_stored(struct replication *rp, uint64_t ticket)
+repl_receivers_stored(struct replication *rp, uint64_t ticket)
 {
-	struct repl_sink *f;
+	struct repl_receiver *f;
 
-	LIST_FOREACH(f, &rp->sinks, next) {
+	LIST_FOREACH(f, &rp->receivers, next) {
 		if (f->ticket == 0 || f->ticket > ticket)
 			continue;
 		f->ticket = 0;
@@ -539,8 +540,8 @@ repl_sinks_stored(struct replication *rp, uint64_t ticket)
 }
 
 void
-repl_sinks_end(struct replication *rp)
+repl_receivers_end(struct replication *rp)
 {
-	while (!LIST_EMPTY(&rp->sinks))
-		end(LIST_FIRST(&rp->sinks), BK_HUB_OK, "");
+	while (!LIST_EMPTY(&rp->receivers))
+		end(LIST_FIRST(&rp->receivers), BK_HUB_OK, "");
 }

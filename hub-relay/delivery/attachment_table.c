@@ -1,9 +1,9 @@
 /*
- * session_table.c - allocates a shard's subscriber sessions and finds them.
+ * attachment_table.c - allocates a shard's attachments and finds them.
  *
- * Sessions are allocated in chunks, so they never move and can be identified by
- * a number. Each session is in a hash table by topic and subscriber, and in a
- * list for its topic.
+ * Attachments are allocated in chunks, so they never move and can be identified
+ * by a number. Each attachment is in a hash table by topic and subscriber, and
+ * in a list for its topic.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -12,50 +12,51 @@
 #include <stdlib.h>
 
 #define BUCKETS_FIRST 64
-#define TRIM_MIN 64 /* a pool with fewer sessions is not worth shrinking */
-/* The size of a session in bytes. It equals two cache lines, which CPUs fetch
- * as a pair. */
-#define SESSION_SIZE 128
+#define TRIM_MIN 64 /* a pool with fewer attachments is not worth shrinking */
+/* The size of an attachment in bytes. It equals two cache lines, which CPUs
+ * fetch as a pair. */
+#define ATTACHMENT_SIZE 128
 
-_Static_assert(sizeof(void *) < 8 || sizeof(struct sub_session) == SESSION_SIZE,
+_Static_assert(sizeof(void *) < 8 ||
+	sizeof(struct attachment) == ATTACHMENT_SIZE,
     "must fill two cache lines on a 64-bit system");
 
 static int
 grow_pool(struct deliver *d)
 {
-	struct sub_session *chunk;
+	struct attachment *chunk;
 
 	if (BK_ARRAY_GROW(d->chunks, d->nchunks) == -1)
 		return (-1);
-	if ((chunk = aligned_alloc(SESSION_SIZE,
+	if ((chunk = aligned_alloc(ATTACHMENT_SIZE,
 		 POOL_CHUNK * sizeof(*chunk))) == NULL)
 		return (-1);
 	d->chunks[d->nchunks++] = chunk;
 	return (0);
 }
 
-struct sub_session *
-session_table_alloc(struct deliver *d)
+struct attachment *
+attachment_table_alloc(struct deliver *d)
 {
-	struct sub_session *a;
+	struct attachment *a;
 	uint32_t number = d->unused;
 
 	if (number != 0) {
-		d->unused = session_at(d, number)->chain;
+		d->unused = attachment_at(d, number)->chain;
 	} else {
 		if (d->used == d->nchunks * POOL_CHUNK && grow_pool(d) == -1)
 			return (NULL);
 		number = ++d->used;
 	}
-	a = session_at(d, number);
-	*a = (struct sub_session){.deliver = d, .number = number};
+	a = attachment_at(d, number);
+	*a = (struct attachment){.deliver = d, .number = number};
 	return (a);
 }
 
 void
-session_table_release(struct sub_session *a)
+attachment_table_release(struct attachment *a)
 {
-	session_set_state(a, SESSION_FREE);
+	attachment_set_state(a, ATTACHMENT_FREE);
 	a->chain = a->deliver->unused;
 	a->deliver->unused = a->number;
 	a->deliver->released = true;
@@ -75,7 +76,7 @@ static int
 grow_buckets(struct deliver *d)
 {
 	uint32_t i, next, *link, *old = d->buckets, n = d->nbuckets;
-	struct sub_session *a;
+	struct attachment *a;
 
 	if ((d->buckets = calloc(n == 0 ? BUCKETS_FIRST : (size_t)n * 2,
 		 sizeof(*old))) == NULL) {
@@ -85,7 +86,7 @@ grow_buckets(struct deliver *d)
 	d->nbuckets = n == 0 ? BUCKETS_FIRST : n * 2;
 	for (i = 0; i < n; i++)
 		for (next = old[i]; next != 0;) {
-			a = session_at(d, next);
+			a = attachment_at(d, next);
 			next = a->chain;
 			link = bucket(d, a->topic, a->subscriber);
 			a->chain = *link;
@@ -96,7 +97,7 @@ grow_buckets(struct deliver *d)
 }
 
 int
-session_table_add(struct sub_session *a)
+attachment_table_add(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 	struct topic *topic = topics_at(d->topics, a->topic);
@@ -109,71 +110,72 @@ session_table_add(struct sub_session *a)
 	*link = a->number;
 	a->topic_next = topic->attached;
 	if (topic->attached != 0)
-		session_at(d, topic->attached)->topic_prev = a->number;
+		attachment_at(d, topic->attached)->topic_prev = a->number;
 	topic->attached = a->number;
 	d->count++;
-	d->evicted += a->state == SESSION_EVICTED;
+	d->evicted += a->state == ATTACHMENT_EVICTED;
 	return (0);
 }
 
 void
-session_table_remove(struct sub_session *a)
+attachment_table_remove(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 	uint32_t *link = bucket(d, a->topic, a->subscriber);
 
 	while (*link != a->number)
-		link = &session_at(d, *link)->chain;
+		link = &attachment_at(d, *link)->chain;
 	*link = a->chain;
 	if (a->topic_next != 0)
-		session_at(d, a->topic_next)->topic_prev = a->topic_prev;
+		attachment_at(d, a->topic_next)->topic_prev = a->topic_prev;
 	if (a->topic_prev != 0)
-		session_at(d, a->topic_prev)->topic_next = a->topic_next;
+		attachment_at(d, a->topic_prev)->topic_next = a->topic_next;
 	else
 		topics_at(d->topics, a->topic)->attached = a->topic_next;
 	d->count--;
-	d->evicted -= a->state == SESSION_EVICTED;
+	d->evicted -= a->state == ATTACHMENT_EVICTED;
 }
 
-struct sub_session *
-session_table_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
-    const struct client *evicted)
+struct attachment *
+attachment_table_find(const struct deliver *d, uint32_t topic,
+    uint32_t subscriber, const struct client *evicted)
 {
-	struct sub_session *a;
+	struct attachment *a;
 	uint32_t i;
 
 	if (topics_at(d->topics, topic)->attached == 0)
 		return (NULL);
 	for (i = *bucket(d, topic, subscriber); i != 0; i = a->chain) {
-		a = session_at(d, i);
+		a = attachment_at(d, i);
 		if (a->topic != topic || a->subscriber != subscriber)
 			continue;
 		if (evicted == NULL ?
-			a->state != SESSION_EVICTED :
-			a->state == SESSION_EVICTED && a->client == evicted)
+			a->state != ATTACHMENT_EVICTED :
+			a->state == ATTACHMENT_EVICTED && a->client == evicted)
 			return (a);
 	}
 	return (NULL);
 }
 
 /*
- * Shrink the session pool. Sessions cannot move, so only the end of the pool
- * can be freed. Rebuild the free list in ascending order, so that new sessions
- * are allocated from the start of the pool.
+ * Shrink the attachment pool. Attachments cannot move, so only the end of the
+ * pool can be freed. Rebuild the free list in ascending order, so that new
+ * attachments are allocated from the start of the pool.
  */
 void
-session_table_trim(struct deliver *d)
+attachment_table_trim(struct deliver *d)
 {
 	uint32_t keep;
 
 	if (!d->released || d->used < TRIM_MIN || d->count > d->used / 4)
 		return;
-	while (d->used > 0 && session_at(d, d->used)->state == SESSION_FREE)
+	while (
+	    d->used > 0 && attachment_at(d, d->used)->state == ATTACHMENT_FREE)
 		d->used--;
 	d->unused = 0;
 	for (uint32_t i = d->used; i > 0; i--)
-		if (session_at(d, i)->state == SESSION_FREE)
-			session_table_release(session_at(d, i));
+		if (attachment_at(d, i)->state == ATTACHMENT_FREE)
+			attachment_table_release(attachment_at(d, i));
 	d->released = false;
 	keep = (d->used + POOL_CHUNK - 1) / POOL_CHUNK;
 	d->hub->trim_due |= d->nchunks > keep;
@@ -187,7 +189,7 @@ session_table_trim(struct deliver *d)
 }
 
 void
-session_table_fini(struct deliver *d)
+attachment_table_fini(struct deliver *d)
 {
 	uint32_t i;
 
