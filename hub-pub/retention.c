@@ -69,7 +69,7 @@ set_rule(const struct options *o, struct bk_hubs *hubs)
 	/* A nonzero cursor spares the hub the search for the oldest message. */
 	struct bk_hub_request request = {
 	    .topic = bk_text_bytes(o->topic),
-	    .query = BK_QUERY_TOPIC,
+	    .type = BK_HUB_REQ_TOPIC,
 	    .cursor = 1,
 	};
 	struct result r = {0};
@@ -82,7 +82,7 @@ set_rule(const struct options *o, struct bk_hubs *hubs)
 		return (BK_OK);
 	}
 	warn_if_lowered(o, &r.topic);
-	request.query = BK_QUERY_SET_RETENTION;
+	request.type = BK_HUB_REQ_SET_RETENTION;
 	request.cursor = 0;
 	request.keep = o->keep;
 	return (query(hubs, &request, &r));

@@ -69,8 +69,7 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 static bool
 start_probe(struct bk_loop *loop, struct probe *p)
 {
-	const struct bk_hub_request request = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OLDEST};
+	const struct bk_hub_request request = {.type = BK_HUB_REQ_OLDEST};
 	const struct bk_hub_events events = {0};
 	const char *address = p->address;
 	struct bk_hub_config config = {.addresses = &address,

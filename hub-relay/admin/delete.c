@@ -19,8 +19,7 @@
 static enum bk_status
 request_deletion(struct query *a, const char *topic)
 {
-	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_DELETE,
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_DELETE,
 	    .topic = bk_text_bytes(topic)};
 	int64_t deadline = bk_clock_now() + REGIONS_TIMEOUT;
 	enum bk_status status;

@@ -220,7 +220,7 @@ list_query(struct query *a, const struct bk_hub_request *r)
 	 * not have taken effect. That matters only for a deletion. Other
 	 * queries change nothing, so report their failure as
 	 * BK_EUNREACHABLE. */
-	if (status == BK_EOUTCOME && r->query != BK_QUERY_DELETE)
+	if (status == BK_EOUTCOME && r->type != BK_HUB_REQ_DELETE)
 		return (BK_EUNREACHABLE);
 	return (status);
 }
@@ -229,11 +229,11 @@ list_query(struct query *a, const struct bk_hub_request *r)
  * formats the content of one page, and returns false if it is malformed. Return
  * the exit status. */
 static int
-list_pages(const struct options *o, struct query *a, enum bk_hub_query query,
+list_pages(const struct options *o, struct query *a, enum bk_hub_type query,
     bool (
 	*put_page)(const struct options *, struct bk_cursor *, struct bk_buf *))
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .query = query};
+	struct bk_hub_request r = {.type = query};
 	struct bk_hub_topics_page page;
 	struct bk_cursor items;
 	struct bk_buf out = {0};
@@ -254,7 +254,7 @@ list_pages(const struct options *o, struct query *a, enum bk_hub_query query,
 		r.cursor = page.next;
 	} while (status == BK_OK && r.cursor != 0 && !ferror(stdout));
 	bk_buf_fini(&out);
-	if (status == BK_EBADREQ && query == BK_QUERY_SUBSCRIPTIONS) {
+	if (status == BK_EBADREQ && query == BK_HUB_REQ_SUBSCRIPTIONS) {
 		bk_log(BK_LOG_ERROR,
 		    "the hub does not support --list subscriptions; upgrade "
 		    "all hubs");
@@ -314,8 +314,7 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 enum bk_status
 list_owners(struct query *a, struct bk_hub_owners *owners)
 {
-	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS};
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_OWNERS};
 	enum bk_status status = list_query(a, &r);
 
 	if (status != BK_OK)
@@ -366,8 +365,7 @@ int
 list_topic_state(struct query *a, const char *topic, bool with_first,
     struct bk_hub_topic_state *t)
 {
-	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_TOPIC,
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_TOPIC,
 	    .topic = bk_text_bytes(topic),
 	    .cursor = !with_first};
 	enum bk_status status = list_query(a, &r);
@@ -450,10 +448,10 @@ list_from_hubs(const struct options *o, struct query *a)
 	if (strcmp(o->list, "regions") == 0)
 		return (list_regions(o, a));
 	if (strcmp(o->list, "topics") == 0)
-		return (list_pages(o, a, BK_QUERY_TOPICS, put_topics));
+		return (list_pages(o, a, BK_HUB_REQ_TOPICS, put_topics));
 	list_header(o, SUBSCRIPTIONS_HEADER);
 	return (
-	    list_pages(o, a, BK_QUERY_SUBSCRIPTIONS, list_put_subscriptions));
+	    list_pages(o, a, BK_HUB_REQ_SUBSCRIPTIONS, list_put_subscriptions));
 }
 
 int

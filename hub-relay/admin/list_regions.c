@@ -136,8 +136,7 @@ static enum bk_status
 collect_reports(struct query *a, char *hubs, struct report *reports,
     struct region_totals *totals)
 {
-	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_REGIONS};
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_REGIONS};
 	enum bk_status status = BK_OK;
 	const char *line;
 	size_t n = 0;

@@ -29,7 +29,7 @@
 struct region_msg {
 	/* Name of the sender's region. It is set in a FOLLOW request, in the
 	 * response to FOLLOW, and in a request for the list of shard owners
-	 * (BK_QUERY_OWNERS). */
+	 * (BK_HUB_REQ_OWNERS). */
 	struct bk_bytes region;
 	/* The sending region's instance id: 32 hex digits that change when the
 	 * region is restored from a backup. */
@@ -91,7 +91,7 @@ struct region_item {
 int region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
-/* The status of one remote region. The response to BK_QUERY_REGIONS has one
+/* The status of one remote region. The response to BK_HUB_REQ_REGIONS has one
  * such record for each remote region. */
 struct region_status {
 	struct bk_bytes name;

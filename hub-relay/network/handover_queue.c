@@ -22,7 +22,7 @@ struct queued_request {
 	struct client *client;
 	uint64_t txn_id;
 	uint32_t shard;
-	bool wants_response; /* false for a CONSUME request */
+	bool wants_response;
 	int64_t until;
 	size_t len;
 	uint8_t payload[];
@@ -149,7 +149,7 @@ void
 handover_enqueue(struct handover_queue *m, uint32_t shard, struct client *c,
     const struct bk_hub_request *r, struct bk_bytes frame)
 {
-	bool wants_response = r->op != BK_HUB_CONSUME;
+	bool wants_response = !bk_hub_types[r->type].is_silent;
 	struct queued_request *h = m->bytes + frame.len > QUEUED_MAX ?
 	    NULL :
 	    malloc(sizeof(*h) + frame.len);

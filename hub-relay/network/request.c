@@ -1,6 +1,9 @@
 /*
  * request.c - decodes a request, checks its permission and routes it.
  *
+ * The table `handlers` gives the rights and the handler of each request type. Most
+ * types are served by the owner of a shard.
+ *
  * If this hub owns the topic's shard, the request is passed to that shard. If
  * another hub owns the shard, the client is redirected. If the shard is
  * changing owner, the request is queued.
@@ -26,6 +29,14 @@
 #include <string.h>
 
 #define REDIRECTS_MAX 2
+
+/* A request that is being served. */
+struct incoming {
+	struct client *client;
+	struct bk_hub_request *request;
+	struct bk_bytes frame; /* the request's encoding */
+	bool was_queued;       /* it has waited for a change of owner */
+};
 
 /* Send `result` as the response to a query, and free it. If `encoded` is -1,
  * building the result ran out of memory, so send an error instead. */
@@ -55,8 +66,10 @@ request_send_hub_state(struct client *c, uint64_t txn_id)
  * this request as a heartbeat, with epoch 0. The response carries this hub's
  * id. */
 static void
-serve_lost(struct client *c, const struct bk_hub_request *r)
+serve_lost(const struct incoming *in)
 {
+	struct client *c = in->client;
+	const struct bk_hub_request *r = in->request;
 	struct hub *hub = c->server->hub;
 
 	client_mark_hub(c);
@@ -69,8 +82,10 @@ serve_lost(struct client *c, const struct bk_hub_request *r)
  * the next higher shard that it owns. If there is none, send an empty last page
  * whose shard number is one beyond the last shard. */
 static void
-serve_topics(struct client *c, struct bk_hub_request *r)
+serve_topics(const struct incoming *in)
 {
+	struct client *c = in->client;
+	struct bk_hub_request *r = in->request;
 	struct hub *hub = c->server->hub;
 	const struct bk_hub_topics_page none = {.shard = hub->region.nshards};
 	struct shard *ours;
@@ -88,8 +103,10 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 
 /* Describe the hub's oldest unfinished job. The result is empty if there is none. */
 static void
-serve_oldest(struct client *c, const struct bk_hub_request *r)
+serve_oldest(const struct incoming *in)
 {
+	struct client *c = in->client;
+	const struct bk_hub_request *r = in->request;
 	struct ownership_stats f;
 	struct bk_buf result = {0};
 
@@ -134,35 +151,40 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
  * owner again. If that has been done once already (`was_queued`), fail the
  * request. */
 static void
-serve_foreign_topic(struct client *c, const struct bk_hub_request *r,
-    uint32_t shard, const char *address, struct bk_bytes frame, bool was_queued)
+serve_foreign_topic(const struct incoming *in, uint32_t shard,
+    const char *address)
 {
+	struct client *c = in->client;
+	const struct bk_hub_request *r = in->request;
 	struct server *s = c->server;
 
-	if (r->op == BK_HUB_CONSUME)
+	if (bk_hub_types[r->type].is_silent)
 		return;
-	if (r->op == BK_HUB_CLOSE && (r->sub_flags & BK_SUB_EXTENDED) == 0)
+	if (r->type == BK_HUB_REQ_CLOSE &&
+	    (r->sub_flags & BK_SUB_EXTENDED) == 0)
 		client_respond_code(c, r->txn_id, BK_HUB_OK, NULL);
 	else if (!is_tried(r, address))
 		redirect(c, r, address);
-	else if (was_queued)
+	else if (in->was_queued)
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the hubs disagree about the topic's owner; try "
 		    "again later");
 	else {
-		handover_enqueue(s->handover, shard, c, r, frame);
+		handover_enqueue(s->handover, shard, c, r, in->frame);
 		ownership_refresh(s->hub->ownership, shard);
 	}
 }
 
+/* Pass a request to its shard, redirect it, or queue it until the shard has an
+ * owner. */
 static void
-serve_topic(struct client *c, const struct bk_hub_request *r,
-    struct bk_bytes frame, bool was_queued)
+serve_at_owner(const struct incoming *in)
 {
+	struct client *c = in->client;
+	const struct bk_hub_request *r = in->request;
+	const struct bk_hub_type_info *type = &bk_hub_types[r->type];
 	struct server *s = c->server;
-	uint32_t shard = r->query == BK_QUERY_MATCH ||
-		r->query == BK_QUERY_SUBSCRIPTIONS ||
-		r->query == BK_QUERY_FLUSH ?
+	uint32_t shard = type->destination == BK_TO_SHARD ?
 	    r->shard % s->hub->region.nshards :
 	    bk_region_shard(&s->hub->region, r->topic);
 	enum ownership_state state;
@@ -171,78 +193,23 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 
 	c->is_native |= r->producer != 0;
 	state = ownership_find(s->hub->ownership, shard, &ours, &address);
-	if (r->op != BK_HUB_CONSUME && handover_has(s->handover, shard))
+	if (!type->is_silent && handover_has(s->handover, shard))
 		state = OWNER_CHANGING;
 	switch (state) {
 	case OWNER_SELF:
 		standby_observe(c, r);
 		shard_request(ours, c, r);
-		if (r->op != BK_HUB_CONSUME && shard_full(ours))
+		if (!type->is_silent && shard_full(ours))
 			bk_server_conn_pause(&c->server_conn,
 			    PAUSED_BACKPRESSURE, true);
 		break;
 	case OWNER_OTHER:
-		serve_foreign_topic(c, r, shard, address, frame, was_queued);
+		serve_foreign_topic(in, shard, address);
 		break;
 	case OWNER_CHANGING:
-		handover_enqueue(s->handover, shard, c, r, frame);
+		handover_enqueue(s->handover, shard, c, r, in->frame);
 		break;
 	}
-}
-
-/* Return true if the peers file, which holds the access rules, permits the
- * request. Every client may send heartbeats, ask which hub owns each shard, and
- * send flow-control credit. */
-static bool
-is_permitted(struct client *c, const struct bk_hub_request *r)
-{
-	bool publishes = r->op == BK_HUB_PUBLISH ||
-	    (r->op == BK_HUB_SUBSCRIBE && (r->sub_flags & BK_SUB_CHECK) != 0);
-
-	switch (r->query) {
-	case BK_QUERY_TRIES:
-	case BK_QUERY_OUTCOMES:
-		return (bk_server_conn_has_right(&c->server_conn,
-		    BK_MAY_SUBSCRIBE, r->topic));
-	case BK_QUERY_NONE:
-		return (bk_server_conn_has_right(&c->server_conn,
-		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
-	/* For BK_QUERY_MATCH, match_serve() checks the permissions itself. */
-	case BK_QUERY_MATCH:
-	case BK_QUERY_HEARTBEAT:
-	case BK_QUERY_OWNERS:
-	case BK_QUERY_CREDIT:
-	case BK_QUERY_FLUSH:
-		return (true);
-	case BK_QUERY_DELETE: /* also deletes the topic's subscriptions */
-		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_ADMIN,
-			    r->topic) &&
-		    client_may_subscribe(c, r->topic));
-	case BK_QUERY_SUBSCRIPTIONS:
-	case BK_QUERY_TOPIC:
-	case BK_QUERY_TOPICS:
-	case BK_QUERY_SET_RETENTION:
-	case BK_QUERY_REGIONS:
-	case BK_QUERY_OLDEST:
-		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_ADMIN,
-		    r->topic));
-	default:
-		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_RELAY,
-		    r->topic));
-	}
-}
-
-static void
-forbid(struct client *c, const struct bk_hub_request *r)
-{
-	static const char text[] = "not permitted";
-
-	if (r->op != BK_HUB_CONSUME)
-		client_respond(c,
-		    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
-			.txn_id = r->txn_id,
-			.text = bk_text_bytes(text),
-			.forbidden = true});
 }
 
 /* Return true if the peer really is a hub of the region that the request names.
@@ -268,13 +235,15 @@ is_region(const struct client *c, struct bk_bytes relay)
 
 /* Serve a replication request, which names a shard instead of a topic. */
 static void
-serve_region(struct client *c, const struct bk_hub_request *r)
+serve_replication(const struct incoming *in)
 {
+	struct client *c = in->client;
+	const struct bk_hub_request *r = in->request;
 	struct hub *hub = c->server->hub;
 	struct shard *ours;
 	const char *address;
 
-	if (r->query == BK_QUERY_FOLLOW && !is_region(c, r->relay)) {
+	if (r->type == BK_HUB_REQ_FOLLOW && !is_region(c, r->relay)) {
 		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
 		    "the peers file there says another key of this "
 		    "region, or none");
@@ -285,69 +254,127 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 	    ownership_find(hub->ownership, r->shard, &ours, &address) ==
 		OWNER_SELF)
 		shard_request(ours, c, r);
-	else if (r->query == BK_QUERY_FOLLOW)
+	else if (r->type == BK_HUB_REQ_FOLLOW)
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "another hub owns the shard");
 }
 
 static void
-serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
-    bool was_queued)
+serve_owners(const struct incoming *in)
 {
-	struct hub *hub = c->server->hub;
 	struct bk_buf result = {0};
 
-	if (!is_permitted(c, r)) {
-		forbid(c, r);
-		return;
-	}
-	switch (r->query) {
-	case BK_QUERY_OWNERS:
-		respond(c, r->txn_id,
-		    ownership_map(hub->ownership, r->relay.len > 0, &result),
-		    &result);
-		break;
-	case BK_QUERY_CREDIT:
-		if (r->level != 0)
-			c->attached.level = r->level;
-		deliver_client_credit(c, r->grant);
-		break;
-	case BK_QUERY_HEARTBEAT:
-		standby_heartbeat(c);
-		worker_set_credit(c, r->grant);
-		break;
-	case BK_QUERY_OLDEST:
-		serve_oldest(c, r);
-		break;
-	case BK_QUERY_LOST:
-		serve_lost(c, r);
-		break;
-	case BK_QUERY_TOPICS:
-		serve_topics(c, r);
-		break;
-	case BK_QUERY_FOLLOW:
-	case BK_QUERY_INTEREST:
-	case BK_QUERY_CONFIRM:
-		serve_region(c, r);
-		break;
-	case BK_QUERY_REGIONS:
-		respond(c, r->txn_id, links_put_status(hub->links, &result),
-		    &result);
-		break;
-	default:
-		serve_topic(c, r, frame, was_queued);
-		break;
-	}
+	respond(in->client, in->request->txn_id,
+	    ownership_map(in->client->server->hub->ownership,
+		in->request->relay.len > 0, &result),
+	    &result);
 }
 
 static void
-refuse(struct client *c, const struct bk_hub_request *r)
+serve_regions(const struct incoming *in)
 {
-	char text[40] = "malformed request";
+	struct bk_buf result = {0};
 
-	if (r->op == BK_HUB_START_DELIVERY || r->op == BK_HUB_STOP_DELIVERY)
-		(void)snprintf(text, sizeof(text), "Request type %d unknown",
-		    (int)r->op);
+	respond(in->client, in->request->txn_id,
+	    links_put_status(in->client->server->hub->links, &result), &result);
+}
+
+static void
+serve_credit(const struct incoming *in)
+{
+	if (in->request->level != 0)
+		in->client->attached.level = in->request->level;
+	deliver_client_credit(in->client, in->request->grant);
+}
+
+static void
+serve_heartbeat(const struct incoming *in)
+{
+	standby_heartbeat(in->client);
+	worker_set_credit(in->client, in->request->grant);
+}
+
+/* Sets of the rights that the peers file can give a client. */
+enum {
+	ANYONE = 0,
+	PUBLISH = 1 << BK_MAY_PUBLISH,
+	SUBSCRIBE = 1 << BK_MAY_SUBSCRIBE,
+	ADMIN = 1 << BK_MAY_ADMIN,
+	RELAY = 1 << BK_MAY_RELAY,
+};
+
+/* The hub refuses a type that has no row. */
+static const struct handler {
+	unsigned rights; /* the client needs all of these for the topic */
+	void (*serve)(const struct incoming *in);
+} handlers[BK_HUB_NTYPES] = {
+    [BK_HUB_REQ_PUBLISH] = {PUBLISH, serve_at_owner},
+    [BK_HUB_REQ_SUBSCRIBE] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_CONSUME] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_UNSUBSCRIBE] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_CLOSE] = {SUBSCRIBE, serve_at_owner},
+
+    [BK_HUB_REQ_OWNERS] = {ANYONE, serve_owners},
+    [BK_HUB_REQ_CHECK] = {PUBLISH, serve_at_owner},
+    [BK_HUB_REQ_RESUME] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_CREDIT] = {ANYONE, serve_credit},
+    [BK_HUB_REQ_HEARTBEAT] = {ANYONE, serve_heartbeat},
+    /* match_serve() limits the pattern to the topics that the client may read. */
+    [BK_HUB_REQ_MATCH] = {ANYONE, serve_at_owner},
+    [BK_HUB_REQ_OUTCOMES] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_FLUSH] = {ANYONE, serve_at_owner},
+
+    [BK_HUB_REQ_V1_OUTCOMES] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_V1_GET_TRIES] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_V1_SET_TRIES] = {SUBSCRIBE, serve_at_owner},
+
+    [BK_HUB_REQ_TOPIC] = {ADMIN, serve_at_owner},
+    [BK_HUB_REQ_TOPICS] = {ADMIN, serve_topics},
+    [BK_HUB_REQ_SUBSCRIPTIONS] = {ADMIN, serve_at_owner},
+    [BK_HUB_REQ_SET_RETENTION] = {ADMIN, serve_at_owner},
+    /* Deleting a topic also deletes its subscriptions. */
+    [BK_HUB_REQ_DELETE] = {ADMIN | SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_REGIONS] = {ADMIN, serve_regions},
+    [BK_HUB_REQ_OLDEST] = {ADMIN, serve_oldest},
+
+    [BK_HUB_REQ_LOST] = {RELAY, serve_lost},
+    [BK_HUB_REQ_FOLLOW] = {RELAY, serve_replication},
+    [BK_HUB_REQ_INTEREST] = {RELAY, serve_replication},
+    [BK_HUB_REQ_CONFIRM] = {RELAY, serve_replication},
+};
+
+static bool
+has_rights(struct client *c, unsigned rights, struct bk_bytes topic)
+{
+	for (unsigned i = 0; i < BK_NRIGHTS; i++)
+		if ((rights & 1U << i) != 0 &&
+		    !bk_server_conn_has_right(&c->server_conn, (enum bk_right)i,
+			topic))
+			return (false);
+	return (true);
+}
+
+static void
+forbid(struct client *c, const struct bk_hub_request *r)
+{
+	static const char text[] = "not permitted";
+
+	if (!bk_hub_types[r->type].is_silent)
+		client_respond(c,
+		    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
+			.txn_id = r->txn_id,
+			.text = bk_text_bytes(text),
+			.forbidden = true});
+}
+
+/* Refuse a type that has no handler, in the words of Apache's hub. */
+static void
+refuse_type(struct client *c, const struct bk_hub_request *r)
+{
+	char text[40];
+
+	(void)snprintf(text, sizeof(text), "Request type %d unknown",
+	    bk_hub_types[r->type].op);
 	client_respond_code(c, r->txn_id, BK_HUB_MALFORMED, text);
 }
 
@@ -357,15 +384,21 @@ decode_and_serve(struct client *c, struct bk_bytes frame, bool was_queued)
 	struct bk_hub_request r;
 	enum bk_status status =
 	    bk_hub_request_decode(frame.data, frame.len, &r);
+	const struct handler *h;
 
 	if (status != BK_OK && status != BK_EBADREQ)
 		return (false);
-	c->attached.consumes += r.op == BK_HUB_CONSUME && !was_queued;
-	if (status == BK_EBADREQ || r.op == BK_HUB_START_DELIVERY ||
-	    r.op == BK_HUB_STOP_DELIVERY)
-		refuse(c, &r);
+	h = &handlers[r.type];
+	c->attached.consumes += !was_queued && bk_hub_is_consume(r.type);
+	if (h->serve == NULL)
+		refuse_type(c, &r);
+	else if (status == BK_EBADREQ)
+		client_respond_code(c, r.txn_id, BK_HUB_MALFORMED,
+		    "malformed request");
+	else if (!has_rights(c, h->rights, r.topic))
+		forbid(c, &r);
 	else
-		serve(c, &r, frame, was_queued);
+		h->serve(&(struct incoming){c, &r, frame, was_queued});
 	return (true);
 }
 

@@ -2,7 +2,7 @@
  * peers.c - connects to the other hubs and sends them a heartbeat once a
  * second.
  *
- * A BK_QUERY_LOST request normally tells a hub that it has lost a shard. If its
+ * A BK_HUB_REQ_LOST request normally tells a hub that it has lost a shard. If its
  * field `epoch` is 0, the request is only a heartbeat. The response carries the
  * responding hub's id, and has the code BK_HUB_DOWN if that hub accepts no
  * shards. A hub also sends this response unsolicited when it starts or stops
@@ -104,9 +104,8 @@ drop(struct peer *p)
 static void
 send_lost(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request r = {.type = BK_HUB_REQ_LOST,
 	    .txn_id = txn_id,
-	    .query = BK_QUERY_LOST,
 	    .shard = shard,
 	    .epoch = epoch};
 

@@ -338,11 +338,11 @@ on_send(void *arg, struct bk_hub_request *r)
 	if (region_msg_decode(r->relay, &relay) != BK_OK)
 		return;
 	pos = (uint64_t)relay.ledger << 32 | relay.entry;
-	if (r->query == BK_QUERY_CONFIRM) {
+	if (r->type == BK_HUB_REQ_CONFIRM) {
 		confirm(s, pos);
 		return;
 	}
-	if (r->query == BK_QUERY_FOLLOW) {
+	if (r->type == BK_HUB_REQ_FOLLOW) {
 		s->follow_pending = true;
 		s->pos = pos == 0 ? UINT64_C(1) << 32 : pos;
 	}

@@ -72,8 +72,7 @@ query_owners(struct link *k, int64_t now)
 {
 	const struct region_msg us = {
 	    .region = bk_text_bytes(k->rl->links->hub->region.name)};
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS};
+	struct bk_hub_request r = {.type = BK_HUB_REQ_OWNERS};
 	struct bk_buf relay = {0};
 
 	k->queried = now;

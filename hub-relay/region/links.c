@@ -293,7 +293,7 @@ update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 		drop_unused_links(rl);
 }
 
-/* Return true if a response to BK_QUERY_OWNERS shows that the hub runs Apache
+/* Return true if a response to BK_HUB_REQ_OWNERS shows that the hub runs Apache
  * Hedwig, which does not know that request. */
 static bool
 is_apache(const struct bk_hub_response *r)

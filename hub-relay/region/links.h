@@ -20,7 +20,7 @@ void links_free(struct links *l);
 /* Resume reading from the connections that were paused because a local shard
  * was overloaded. */
 void links_resume(struct links *l);
-/* Append the response to BK_QUERY_REGIONS to out. Return 0, or -1 when out of
+/* Append the response to BK_HUB_REQ_REGIONS to out. Return 0, or -1 when out of
  * memory. */
 int links_put_status(const struct links *l, struct bk_buf *out);
 

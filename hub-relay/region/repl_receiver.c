@@ -86,11 +86,10 @@ end(struct repl_receiver *f, enum bk_hub_code code, const char *why)
 /* Functions that send requests to the remote hub. */
 
 static void
-send_request(struct repl_receiver *f, enum bk_hub_query what,
+send_request(struct repl_receiver *f, enum bk_hub_type what,
     const struct region_msg *relay)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = what,
+	struct bk_hub_request r = {.type = what,
 	    .shard = claim_shard(f->rp->claim)};
 	struct bk_buf *out = &f->rp->scratch;
 
@@ -135,7 +134,7 @@ send_interest(struct repl_receiver *f)
 		relay.items = (struct bk_bytes){bk_buf_head(&f->wanted),
 		    chunk_size(&f->wanted)};
 		relay.more = relay.items.len < bk_buf_len(&f->wanted);
-		send_request(f, BK_QUERY_INTEREST, &relay);
+		send_request(f, BK_HUB_REQ_INTEREST, &relay);
 		bk_buf_consume(&f->wanted, relay.items.len);
 	} while (relay.more);
 	f->is_sent = true;
@@ -228,7 +227,7 @@ repl_receiver_new(struct shard *shard, struct remote *remote,
 	f->events = events;
 	f->arg = arg;
 	LIST_INSERT_HEAD(&rp->receivers, f, next);
-	send_request(f, BK_QUERY_FOLLOW,
+	send_request(f, BK_HUB_REQ_FOLLOW,
 	    &(struct region_msg){
 		.region = bk_text_bytes(self->name),
 		.instance = bk_text_bytes(self->instance),
@@ -533,7 +532,7 @@ repl_receivers_stored(struct replication *rp, uint64_t ticket)
 		if (f->ticket == 0 || f->ticket > ticket)
 			continue;
 		f->ticket = 0;
-		send_request(f, BK_QUERY_CONFIRM,
+		send_request(f, BK_HUB_REQ_CONFIRM,
 		    &(struct region_msg){.ledger = f->region->from.ledger,
 			.entry = f->region->from.entry});
 	}

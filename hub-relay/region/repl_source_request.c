@@ -332,11 +332,11 @@ repl_source_request(void *arg, struct client *c, const struct bk_hub_request *r)
 
 	if (region_msg_decode(r->relay, &relay) != BK_OK) {
 		client_end(c, MALFORMED);
-	} else if (r->query == BK_QUERY_FOLLOW && f == NULL) {
+	} else if (r->type == BK_HUB_REQ_FOLLOW && f == NULL) {
 		handle_follow(rp, c, r->txn_id, &relay);
-	} else if (f != NULL && r->query == BK_QUERY_INTEREST) {
+	} else if (f != NULL && r->type == BK_HUB_REQ_INTEREST) {
 		handle_interest(f, &relay);
-	} else if (f != NULL && r->query == BK_QUERY_CONFIRM) {
+	} else if (f != NULL && r->type == BK_HUB_REQ_CONFIRM) {
 		repl_retention_confirm(rp, f->region,
 		    (struct bk_shard_position){relay.ledger, relay.entry});
 	}

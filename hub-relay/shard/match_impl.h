@@ -2,7 +2,7 @@
  * match_impl.h - the pattern subscriptions of a shard, shared by these files:
  *   match.c        stored patterns, which create ordinary subscriptions
  *   match_watch.c  tells connected clients which topics match
- *   match_query.c  serves BK_QUERY_MATCH
+ *   match_query.c  serves BK_HUB_REQ_MATCH
  */
 #ifndef HUB_MATCH_IMPL_H
 #define HUB_MATCH_IMPL_H
@@ -27,7 +27,7 @@ struct matching {
 	bool is_logged;
 };
 
-/* A request to store, remove or watch a pattern (BK_QUERY_MATCH), while it is
+/* A request to store, remove or watch a pattern (BK_HUB_REQ_MATCH), while it is
  * being served. */
 struct match_query {
 	struct shard *s;

@@ -1,5 +1,5 @@
 /*
- * match_query.c - serves BK_QUERY_MATCH, which stores, removes or watches a
+ * match_query.c - serves BK_HUB_REQ_MATCH, which stores, removes or watches a
  * pattern in one shard.
  *
  * A client's subscribe permissions are globs in the peers file. The shard

@@ -11,11 +11,9 @@
 #include "hub-relay/sharing/sharing.h"
 #include "hub-relay/subscriptions/bound.h"
 
-/* The most try counts that a level 1 client can set for one subscription. */
-#define COUNTS_MAX 131072
-
-static struct sub *
-sub_of(const struct shard *s, const struct bk_hub_request *r, struct sub_key *m)
+struct sub *
+outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
+    struct sub_key *m)
 {
 	*m = (struct sub_key){topics_find(s->topics, r->topic),
 	    intern_find(s->hub->names, r->subscriber)};
@@ -26,10 +24,8 @@ sub_of(const struct shard *s, const struct bk_hub_request *r, struct sub_key *m)
 
 void
 outcomes_apply(struct shard *s, struct client *c,
-    const struct bk_hub_request *r)
+    const struct bk_hub_request *r, uint32_t level)
 {
-	uint32_t level =
-	    r->op == BK_HUB_CONSUME ? BK_HUB_LEVEL_1 : BK_HUB_LEVEL_2;
 	uint32_t from = r->producer != 0 ? (uint32_t)r->producer : worker_id(c);
 	uint32_t finished = 0;
 	int64_t now_ms = shard_clock_ms(s);
@@ -40,7 +36,7 @@ outcomes_apply(struct shard *s, struct client *c,
 	struct sub_key m;
 	struct job *j;
 
-	if (sub_of(s, r, &m) == NULL ||
+	if (outcomes_sub(s, r, &m) == NULL ||
 	    (l = shard_jobs(s, m.topic, m.subscriber)) == NULL)
 		return;
 	bk_cursor_init(&list, r->outcomes.data, r->outcomes.len);
@@ -63,8 +59,8 @@ outcomes_serve(struct shard *s, struct client *c,
 	struct sub_key m;
 
 	if (r->outcomes.len > 0) {
-		outcomes_apply(s, c, r);
-	} else if ((sub = sub_of(s, r, &m)) != NULL) {
+		outcomes_apply(s, c, r, BK_HUB_LEVEL_2);
+	} else if ((sub = outcomes_sub(s, r, &m)) != NULL) {
 		response.last = topics_at(s->topics, m.topic)->last;
 		response.consumed =
 		    bound_consumed(bound_first(s->topics, m.topic),
@@ -73,51 +69,8 @@ outcomes_serve(struct shard *s, struct client *c,
 		    jobs_finished(shard_jobs(s, m.topic, m.subscriber),
 			response.consumed);
 	}
-	if (r->op != BK_HUB_CONSUME)
-		client_respond(c, &response);
-	worker_resume(c);
-}
-
-void
-outcomes_query_tries(struct shard *s, struct client *c,
-    const struct bk_hub_request *r)
-{
-	struct bk_hub_response response = {.txn_id = r->txn_id, .tries_end = 1};
-	const struct job_list *l = NULL;
-	const struct job *j;
-	struct sub_key m;
-
-	if (sub_of(s, r, &m) != NULL)
-		l = shard_jobs(s, m.topic, m.subscriber);
-	if (l != NULL && l->n > 0)
-		response.tries_end = l->items[l->n - 1].id + 1;
-	if ((j = jobs_find(l, r->try_id)) != NULL)
-		response.tries = j->tries;
 	client_respond(c, &response);
-}
-
-void
-outcomes_set_tries(struct shard *s, const struct bk_hub_request *r)
-{
-	struct sub_key m;
-	const struct sub *sub = sub_of(s, r, &m);
-	struct job_list *l;
-	struct job *j;
-
-	if (sub == NULL ||
-	    r->try_id <= topics_consumed(s->topics, m.topic, sub) ||
-	    r->try_id > topics_at(s->topics, m.topic)->last ||
-	    (l = jobs_open(topics_jobs(s->topics), m.topic, m.subscriber)) ==
-		NULL)
-		return;
-	j = jobs_find(l, r->try_id);
-	if (j == NULL && r->try_id > l->frontier && l->n < COUNTS_MAX)
-		j = jobs_get(l, r->try_id);
-	if (j != NULL)
-		j->tries = r->tries;
-	jobs_touch(l, j);
-	if (r->tries > 1)
-		position_flush(s, m.topic, m.subscriber);
+	worker_resume(c);
 }
 
 void

@@ -56,7 +56,7 @@ put_subs(struct shard *s, uint32_t topic, bool *all)
 	return (true);
 }
 
-static void
+void
 query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
@@ -102,7 +102,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
  * the next topic number plus 1, because a cursor of 0 marks the end of the
  * list. The shard's last page tells the client to continue with the next shard,
  * which another hub may own. */
-static void
+void
 query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct bk_hub_topics_page page = {.shard = claim_shard(s->claim)};
@@ -134,7 +134,7 @@ query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		respond_scratch(s, c, r, NULL);
 }
 
-static void
+void
 set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct retention_policy keep = {r->keep.age_ms, r->keep.bytes,
@@ -167,41 +167,4 @@ set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		    "the hub is out of memory");
 	else
 		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
-}
-
-void
-serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct deferral *deferral)
-{
-	switch (r->query) {
-	case BK_QUERY_TOPIC:
-		query_topic(s, c, r, deferral);
-		break;
-	case BK_QUERY_TOPICS:
-		query_topics(s, c, r);
-		break;
-	case BK_QUERY_SET_RETENTION:
-		set_retention(s, c, r);
-		break;
-	case BK_QUERY_SUBSCRIPTIONS:
-		query_subscriptions(s, c, r);
-		break;
-	case BK_QUERY_TRIES:
-		outcomes_query_tries(s, c, r);
-		break;
-	case BK_QUERY_OUTCOMES:
-		outcomes_serve(s, c, r);
-		break;
-	case BK_QUERY_FLUSH:
-		positions_serve_flush(s, c, r);
-		break;
-	case BK_QUERY_DELETE:
-		delete_topic(s, c, r);
-		break;
-	default:
-		respond_code(s, c, r->txn_id, BK_HUB_MALFORMED,
-		    "the hub does not support the requested type of query "
-		    "for a topic");
-		break;
-	}
 }

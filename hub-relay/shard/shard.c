@@ -1,5 +1,5 @@
 /*
- * shard.c - opens a shard, dispatches its requests and releases it.
+ * shard.c - opens a shard, follows its log and releases it.
  *
  * A shard passes through these states:
  *
@@ -435,69 +435,6 @@ shard_free(struct shard *s)
 	bk_buf_fini(&s->scratch);
 	bk_buf_fini(&s->scratch2);
 	free(s);
-}
-
-static bool
-is_replication_query(enum bk_hub_query query)
-{
-	return (query == BK_QUERY_FOLLOW || query == BK_QUERY_INTEREST ||
-	    query == BK_QUERY_CONFIRM);
-}
-
-void
-shard_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
-{
-	shard_serve(s, c, r, NULL);
-}
-
-void
-shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct deferral *deferral)
-{
-	if (s->state != SHARD_SERVING) {
-		if (r->op != BK_HUB_CONSUME)
-			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
-			    "no hub is serving the topic at the moment");
-		return;
-	}
-	switch (r->op) {
-	case BK_HUB_PUBLISH:
-		if (is_replication_query(r->query))
-			s->observer->request(s->observer_arg, c, r);
-		else if (r->query == BK_QUERY_MATCH)
-			match_serve(s, c, r);
-		else if (r->query != BK_QUERY_NONE)
-			serve_query(s, c, r, deferral);
-		else if (!delete_refuses(s, c, r))
-			publish(s, c, r);
-		break;
-	case BK_HUB_SUBSCRIBE:
-		if (r->resume.len > 0) {
-			resume_subscriptions(s, c, r);
-			break;
-		}
-		salvage_warn(s, c, r);
-		subscribe(s, c, r, deferral);
-		break;
-	case BK_HUB_CONSUME:
-		if (r->try_id != 0)
-			outcomes_set_tries(s, r);
-		else if ((r->role & BK_ROLE_WORKER) != 0)
-			outcomes_serve(s, c, r);
-		else
-			consume(s, r);
-		break;
-	case BK_HUB_UNSUBSCRIBE:
-		unsubscribe(s, c, r);
-		break;
-	case BK_HUB_CLOSE:
-		close_subscription(s, c, r);
-		break;
-	default:
-		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
-		    "the hub does not support this type of request");
-		break;
-	}
 }
 
 void *

@@ -441,6 +441,10 @@ void close_subscription(struct shard *s, struct client *c,
 /* Return true if the subscriber is a hub of a remote region. */
 bool is_remote_subscriber(struct bk_bytes subscriber);
 
+/* check.c */
+void check_retained(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
 /* resume.c */
 void resume_subscriptions(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
@@ -480,21 +484,28 @@ void positions_fini(struct shard *s);
 
 /* outcomes.c */
 
-/* Serve BK_QUERY_OUTCOMES, or the CONSUME of a level 1 worker. */
+/* Set *m to the key of the subscription that a request names. Return that
+ * subscription, or NULL. */
+struct sub *outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
+    struct sub_key *m);
 void outcomes_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
-/* Apply the outcomes in a request, and send no response. */
+/* Apply a request's outcomes, which have the encoding of the feature level `level`.
+ * Send no response. */
 void outcomes_apply(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-/* Serve the requests with which a level 1 client reads and sets try counts. */
-void outcomes_query_tries(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-void outcomes_set_tries(struct shard *s, const struct bk_hub_request *r);
+    const struct bk_hub_request *r, uint32_t level);
 /* Append the first and last id of each finished range after `consumed` to `out`,
  * as far as they fit into a response. `l` may be NULL. */
 void outcomes_put_finished(const struct job_list *l, uint64_t consumed,
     struct bk_buf *out);
 void outcomes_stats(const struct shard *s, struct shard_stats *f);
+
+/* v1.c */
+void v1_outcomes(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void v1_get_tries(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void v1_set_tries(struct shard *s, const struct bk_hub_request *r);
 
 /* job_log.c */
 
@@ -522,8 +533,12 @@ bool may_join(const struct shard *s, const struct bk_hub_request *r,
     const struct attachment *a, const struct sub *sub);
 
 /* query.c */
-void serve_query(struct shard *s, struct client *c,
+void query_topic(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
+void query_topics(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void set_retention(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
 
 /* query_subs.c */
 void query_subscriptions(struct shard *s, struct client *c,

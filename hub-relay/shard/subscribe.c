@@ -74,8 +74,7 @@ is_position_query(const struct bk_hub_request *r)
 {
 	const struct bk_hub_prefs *p = &r->prefs;
 
-	return ((r->sub_flags & (BK_SUB_QUIET | BK_SUB_LIVE | BK_SUB_CHECK)) ==
-		BK_SUB_QUIET &&
+	return ((r->sub_flags & (BK_SUB_QUIET | BK_SUB_LIVE)) == BK_SUB_QUIET &&
 	    r->mode == BK_HUB_ATTACH && r->seek == BK_SEEK_NONE &&
 	    !p->has_options && !p->has_bound && !p->has_filter &&
 	    !p->has_window);
@@ -590,36 +589,6 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Return true if a message published to the topic would be kept; a client asks
- * this with BK_SUB_CHECK. That requires a subscription from this region with
- * neither a filter nor a backlog limit (message bound). A pattern's subscription
- * counts only under the requested name, because its subscriber may not expect the
- * topic. For a client that is
- * not permitted to subscribe, a retention policy on the topic is also
- * enough. */
-static bool
-is_retained(const struct request *q)
-{
-	const struct shard *s = q->s;
-	const struct topic *t = topics_at(s->topics, q->topic);
-	const struct sub *subs = topics_subs(s->topics, q->topic);
-	struct bk_hub_prefs p;
-
-	for (uint32_t i = 0; i < t->nsubs; i++) {
-		if (is_remote_subscriber(
-			intern_text(s->hub->names, subs[i].name)) ||
-		    (subs[i].name != q->subscriber &&
-			match_covers(s, subs[i].name, q->r->topic)) ||
-		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
-			&p) != BK_OK)
-			continue;
-		if ((!p.has_bound || p.bound == 0) &&
-		    (!p.has_filter || p.filter.len == 0))
-			return (true);
-	}
-	return (t->has_policy && !client_may_subscribe(q->c, q->r->topic));
-}
-
 void
 subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
@@ -628,14 +597,6 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	struct bk_hub_request adjusted;
 	struct attachment *joined = NULL;
 
-	if ((r->sub_flags & BK_SUB_CHECK) != 0) {
-		if (q.topic != TOPIC_NONE && is_retained(&q))
-			respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
-		else
-			refuse(&q, BK_HUB_NOT_SUBSCRIBED,
-			    "no such subscription");
-		return;
-	}
 	/* A stored pattern gives its subscriber a subscription to a topic that
 	 * does not exist yet. Create the topic only to use that subscription. */
 	if (q.topic == TOPIC_NONE && !q.is_transient &&
@@ -676,7 +637,7 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		adjusted = *r;
 		adjusted.prefs.has_window = false;
 		q.r = &adjusted;
-		outcomes_apply(s, c, r);
+		outcomes_apply(s, c, r, BK_HUB_LEVEL_2);
 		if (may_join(s, r, current_attachment(&q), q.sub)) {
 			joined = current_attachment(&q);
 			adjusted.seek = BK_SEEK_NONE;

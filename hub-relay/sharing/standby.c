@@ -151,15 +151,18 @@ observe_subscribe(struct client *c, const struct bk_hub_request *r,
 void
 standby_observe(struct client *c, const struct bk_hub_request *r)
 {
+	bool subscribes =
+	    r->type == BK_HUB_REQ_SUBSCRIBE || r->type == BK_HUB_REQ_RESUME;
 	uint64_t name;
 
-	if (r->op == BK_HUB_PUBLISH || r->op == BK_HUB_CONSUME ||
+	if ((!subscribes && r->type != BK_HUB_REQ_UNSUBSCRIBE &&
+		r->type != BK_HUB_REQ_CLOSE) ||
 	    (r->sub_flags & (BK_SUB_LIVE | BK_SUB_PAUSE | BK_SUB_CHECK)) != 0)
 		return;
 	name = bk_hub_hash(c->server->hub->key, r->subscriber);
-	if (r->op == BK_HUB_SUBSCRIBE)
+	if (subscribes)
 		observe_subscribe(c, r, name);
-	else if (r->op == BK_HUB_UNSUBSCRIBE || c->consumer.contested)
+	else if (r->type == BK_HUB_REQ_UNSUBSCRIBE || c->consumer.contested)
 		wake(c->server->standbys, name, WAKE_SOON);
 }
 

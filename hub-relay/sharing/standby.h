@@ -20,7 +20,7 @@ struct standbys *standbys_new(struct server *s, void (*drop)(struct client *c));
  */
 void standbys_free(struct standbys *all);
 
-/* Handle BK_QUERY_HEARTBEAT, which has no response. */
+/* Handle BK_HUB_REQ_HEARTBEAT, which has no response. */
 void standby_heartbeat(struct client *c);
 /*
  * Call this before a shard serves a request. It records whether the client is a

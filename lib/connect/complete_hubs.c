@@ -33,8 +33,7 @@ offer_page(struct bk_bytes names)
 static void
 offer_topics(struct bk_hubs *hubs)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_TOPICS};
+	struct bk_hub_request r = {.type = BK_HUB_REQ_TOPICS};
 	struct bk_hub_topics_page page;
 	struct bk_hubs_answer a;
 	bool more = true;

@@ -120,7 +120,7 @@ pump(void *arg)
 		run.phase.make(run.sent++, &r);
 		topic = name_number(r.topic);
 		send_request(link_of(topic,
-				 r.op == BK_HUB_PUBLISH ?
+				 r.type == BK_HUB_REQ_PUBLISH ?
 				     0 :
 				     name_number(r.subscriber)),
 		    &r);
@@ -173,7 +173,7 @@ consume(uint64_t topic, uint64_t subscriber, uint64_t id)
 	struct name t, s;
 
 	send_request(link_of(topic, subscriber),
-	    &(struct bk_hub_request){.op = BK_HUB_CONSUME,
+	    &(struct bk_hub_request){.type = BK_HUB_REQ_CONSUME,
 		.topic = name_put(&t, TOPIC, topic),
 		.subscriber = name_put(&s, SUBSCRIBER, subscriber),
 		.consumed = id});
@@ -283,7 +283,7 @@ static struct name topic_name, subscriber_name;
 static void
 make_subscribe(uint64_t number, struct bk_hub_request *r)
 {
-	r->op = BK_HUB_SUBSCRIBE;
+	r->type = BK_HUB_REQ_SUBSCRIBE;
 	r->topic = name_put(&topic_name, TOPIC, number % opt.topics);
 	r->subscriber =
 	    name_put(&subscriber_name, SUBSCRIBER, number / opt.topics);
@@ -303,13 +303,13 @@ static void
 make_close(uint64_t number, struct bk_hub_request *r)
 {
 	make_subscribe(number, r);
-	r->op = BK_HUB_CLOSE;
+	r->type = BK_HUB_REQ_CLOSE;
 }
 
 static void
 make_publish(uint64_t number, struct bk_hub_request *r)
 {
-	r->op = BK_HUB_PUBLISH;
+	r->type = BK_HUB_REQ_PUBLISH;
 	r->topic = name_put(&topic_name, TOPIC, number % opt.topics);
 	r->message.body = (struct bk_bytes){run.body, opt.size};
 }

@@ -336,8 +336,8 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 		TAILQ_INIT(&h->paused[i]);
 	randombytes_buf(h->key, sizeof(h->key));
 	h->id = 1 + randombytes_uniform(UINT32_MAX);
-	h->publish.op = BK_HUB_PUBLISH;
-	h->consume.op = BK_HUB_CONSUME;
+	h->publish.type = BK_HUB_REQ_PUBLISH;
+	h->consume.type = BK_HUB_REQ_CONSUME;
 	h->timer_due = h->tick_due = h->owners_due = BK_FOREVER;
 	h->busy_due = BK_FOREVER;
 	h->start = bk_hub_route_new(h, (struct bk_bytes){NULL, 0});

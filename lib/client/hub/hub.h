@@ -249,10 +249,9 @@ int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
  */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/* Send an administrative query. A query about one topic goes to the topic's
- * owner. BK_QUERY_TOPICS and BK_QUERY_SUBSCRIPTIONS go to the owner of the
- * request's shard. Other queries go to the hub at `address`, or to any hub if
- * `address` is NULL. cb gets EBADREQ if the hub is too old for the query.
+/* Send an administrative query to the destination that bk_hub_types[] gives for
+ * its type. A query that any hub can serve goes to the hub at `address`, unless
+ * that is NULL. cb gets EBADREQ if the hub is too old for the query.
  * Return 0, or -1 with errno EMSGSIZE or ENOMEM. */
 int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);

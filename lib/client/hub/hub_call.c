@@ -174,7 +174,7 @@ static enum bk_status
 status_after_resend(const struct bk_hub_call *c, enum bk_status status)
 {
 	if (c->kind == BK_CALL_OTHER && c->tried && status == BK_ENOENTRY &&
-	    c->other.request->op == BK_HUB_UNSUBSCRIBE)
+	    c->other.request->type == BK_HUB_REQ_UNSUBSCRIBE)
 		return (BK_OK);
 	return (status);
 }
@@ -203,7 +203,7 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 	bk_hub_route_refused(route, c);
 }
 
-/* Return true if `r` answers a BK_QUERY_TOPICS with the wrong shard. A hub that
+/* Return true if `r` answers a BK_HUB_REQ_TOPICS with the wrong shard. A hub that
  * does not own the requested shard does not redirect this query, but skips to
  * the next shard that it owns. */
 static bool
@@ -213,7 +213,7 @@ skips_shard(const struct bk_hub_call *c, const struct bk_hub_response *r)
 	uint32_t wanted;
 
 	if (c->kind != BK_CALL_OTHER ||
-	    c->other.request->query != BK_QUERY_TOPICS ||
+	    c->other.request->type != BK_HUB_REQ_TOPICS ||
 	    r->code != BK_HUB_OK ||
 	    bk_hub_topics_page_decode(r->result, &page) != BK_OK)
 		return (false);

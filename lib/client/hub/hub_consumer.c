@@ -30,8 +30,7 @@ static void
 heartbeat(struct bk_hub_link *link)
 {
 	uint32_t credit = link->suspended != 0 ? 0 : link->hub->consumer.credit;
-	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_HEARTBEAT,
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_HEARTBEAT,
 	    .grant = credit};
 	int64_t now = bk_clock_coarse();
 
@@ -147,7 +146,8 @@ bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r)
 		 * this client the whole subscription. Turn the SUBSCRIBE into a
 		 * request that changes nothing. When the response arrives, the
 		 * subscription ends with BK_EBADVERSION. */
-		r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK;
+		r->type = BK_HUB_REQ_CHECK;
+		r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
 		r->mode = BK_HUB_ATTACH;
 		r->seek = BK_SEEK_NONE;
 		r->force = false;

@@ -33,7 +33,7 @@ is_backlogged(const struct bk_hub *h)
 static void
 grant(struct bk_hub_link *link)
 {
-	const struct bk_hub_request r = {.query = BK_QUERY_CREDIT,
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_CREDIT,
 	    .grant = link->credit_used,
 	    .level = BK_HUB_FEATURES};
 

@@ -427,7 +427,7 @@ send_bulk(struct bk_hub_route *r)
 {
 	struct bk_hub *h = r->hub;
 	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_RESUME);
-	struct bk_hub_request request = {.op = BK_HUB_SUBSCRIBE,
+	struct bk_hub_request request = {.type = BK_HUB_REQ_RESUME,
 	    .subscriber = h->idle.params.subscriber,
 	    .mode = BK_HUB_ATTACH,
 	    .prefs = h->idle.params.prefs,

@@ -170,7 +170,7 @@ void bk_hub_owners_down(struct bk_hub_link *link);
  * such a notification. */
 bool bk_hub_match_handle_event(struct bk_hub *h,
     const struct bk_hub_response *r);
-/* Resend the topic pattern queries (BK_QUERY_MATCH) for the shard that `route`
+/* Resend the topic pattern queries (BK_HUB_REQ_MATCH) for the shard that `route`
  * serves. Call this when the connection to that shard's hub has changed. */
 void bk_hub_matches_lost(const struct bk_hub_route *route);
 

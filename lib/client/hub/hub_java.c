@@ -102,9 +102,9 @@ void
 bk_hub_redirect_annotate(const struct bk_hub_route *r,
     struct bk_hub_request *request)
 {
-	request->claim = r->redirects > 0;
+	request->take_ownership = r->redirects > 0;
 	request->ntried = r->redirects > 0;
-	if (!request->claim)
+	if (!request->take_ownership)
 		return;
 	request->tried.data = (const uint8_t *)r->tried->address + strlen(TCP);
 	request->tried.len = strlen(r->tried->address) - strlen(TCP);

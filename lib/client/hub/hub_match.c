@@ -1,6 +1,6 @@
 /*
  * hub_match.c - finds the topics that match a pattern, by sending
- * BK_QUERY_MATCH to every shard.
+ * BK_HUB_REQ_MATCH to every shard.
  *
  * Each shard has at most one query in flight and one page of topic names. The
  * next page is requested only when the application has read the previous one. A
@@ -357,8 +357,7 @@ send_query(struct match_shard *s)
 	bk_buf_consume(&s->request, bk_buf_len(&s->request));
 	if (bk_hub_match_request_put(&query, &s->request) == 0)
 		s->call = bk_hub_request_route(m->hub, s->route,
-		    &(struct bk_hub_request){.op = BK_HUB_PUBLISH,
-			.query = BK_QUERY_MATCH,
+		    &(struct bk_hub_request){.type = BK_HUB_REQ_MATCH,
 			.topic = m->params.pattern,
 			.shard = (uint32_t)(s - m->shards),
 			.relay = bk_buf_content(&s->request)},
@@ -393,8 +392,7 @@ start(struct bk_hub_match *m)
 		fail(m, BK_EBADREQ, UNSUPPORTED);
 	} else if (h->region == BK_REGION_UNKNOWN) {
 		m->probe = bk_hub_request_topic(h,
-		    &(struct bk_hub_request){.op = BK_HUB_PUBLISH,
-			.query = BK_QUERY_OWNERS,
+		    &(struct bk_hub_request){.type = BK_HUB_REQ_OWNERS,
 			.topic = m->params.pattern},
 		    on_probed, m);
 		if (m->probe == NULL)

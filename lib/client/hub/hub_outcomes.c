@@ -22,8 +22,7 @@ bk_hub_keeps_jobs(const struct bk_hub_sub *s)
 static struct bk_hub_request
 outcomes_request(const struct bk_hub_sub *s)
 {
-	return ((struct bk_hub_request){.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OUTCOMES,
+	return ((struct bk_hub_request){.type = BK_HUB_REQ_OUTCOMES,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
 	    .producer = s->hub->id});
@@ -46,8 +45,7 @@ bk_hub_outcomes_send(struct bk_hub *h)
 		result =
 		    bk_hub_request_topic(h, &r, NULL, NULL) != NULL ? 0 : -1;
 	} else if (s->state == BK_SUB_ATTACHED) {
-		r.op = BK_HUB_CONSUME;
-		r.role = BK_ROLE_WORKER;
+		r.type = BK_HUB_REQ_V1_OUTCOMES;
 		result =
 		    bk_hub_request_encode(&r, bk_hub_link_out(s->route->link));
 	}
@@ -141,8 +139,7 @@ bk_hub_acks_confirm(struct bk_hub *h)
 		    !bk_hub_route_has_work(r) && r->link != NULL &&
 		    r->link->features >= BK_HUB_LEVEL_2)
 			(void)bk_hub_request_route(h, r,
-			    &(struct bk_hub_request){.op = BK_HUB_PUBLISH,
-				.query = BK_QUERY_FLUSH,
+			    &(struct bk_hub_request){.type = BK_HUB_REQ_FLUSH,
 				.shard = i,
 				.cursor = r->acks.latest},
 			    on_flushed, h);

@@ -227,8 +227,7 @@ send_query(struct bk_hub_link *link)
 {
 	struct bk_hub *h = link->hub;
 	struct bk_hub_request r = {
-	    .op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS,
+	    .type = BK_HUB_REQ_OWNERS,
 	    .topic = query_topic(h),
 	};
 	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OWNERS);

@@ -68,8 +68,8 @@ move_calls(struct bk_hub_route *from)
 	while ((c = TAILQ_FIRST(&from->calls)) != NULL) {
 		hash = 0;
 		if (c->kind == BK_CALL_OTHER &&
-		    (c->other.request->query == BK_QUERY_TOPICS ||
-			c->other.request->query == BK_QUERY_SUBSCRIPTIONS))
+		    bk_hub_types[c->other.request->type].destination ==
+			BK_TO_SHARD)
 			to = bk_hub_route_of_shard(h, c->other.request->shard);
 		else
 			to = bk_hub_route_of(h, bk_hub_call_topic(c), &hash);

@@ -43,9 +43,9 @@ encode_consume(const struct bk_hub_request *close, struct bk_buf *out)
 {
 	struct bk_hub_request r = *close;
 
-	if (r.op != BK_HUB_CLOSE || r.consumed == 0)
+	if (r.type != BK_HUB_REQ_CLOSE || r.consumed == 0)
 		return (0);
-	r.op = BK_HUB_CONSUME;
+	r.type = BK_HUB_REQ_CONSUME;
 	return (bk_hub_request_encode(&r, out));
 }
 
@@ -88,14 +88,15 @@ continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
 	    .subscriber = c->other.request->subscriber,
 	};
 
-	if (*status == BK_ENOENTRY && c->other.request->mode == BK_HUB_ATTACH) {
-		next.op = BK_HUB_SUBSCRIBE;
+	if (*status == BK_ENOENTRY &&
+	    c->other.request->type == BK_HUB_REQ_CHECK) {
+		next.type = BK_HUB_REQ_SUBSCRIBE;
 		next.mode = BK_HUB_CREATE_OR_ATTACH;
 		next.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
 	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
 		/* Apache's hubs ignore BK_SUB_QUIET and start delivering
 		 * messages, so close the subscription again. */
-		next.op = BK_HUB_CLOSE;
+		next.type = BK_HUB_REQ_CLOSE;
 	} else {
 		/* EHELD means that another client is using the subscription.
 		 * The subscription therefore exists, which is all that the
@@ -117,7 +118,8 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 	bk_hub_done_cb *cb = c->other.cb;
 	void *arg = c->other.arg;
 
-	if (c->other.request->op == BK_HUB_SUBSCRIBE &&
+	if ((c->other.request->type == BK_HUB_REQ_CHECK ||
+		c->other.request->type == BK_HUB_REQ_SUBSCRIBE) &&
 	    continue_retain(h, c, &status))
 		cb = NULL;
 	/* Outcomes wait for a hub however long that takes. */
@@ -158,7 +160,7 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
 {
 	const struct bk_hub_request r = {
-	    .op = BK_HUB_UNSUBSCRIBE,
+	    .type = BK_HUB_REQ_UNSUBSCRIBE,
 	    .topic = topic,
 	    .subscriber = subscriber,
 	};
@@ -170,20 +172,20 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* Start by sending a SUBSCRIBE with the flag BK_SUB_CHECK. It asks whether any
+/* Start by sending a BK_HUB_REQ_CHECK. It asks whether any
  * subscription already makes the topic keep its messages. A hub that does not
- * know the flag checks only for the subscription named `subscriber`.
+ * know this type checks only for the subscription named `subscriber`.
  * continue_retain() handles the response. */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
 {
 	const struct bk_hub_request r = {
-	    .op = BK_HUB_SUBSCRIBE,
+	    .type = BK_HUB_REQ_CHECK,
 	    .topic = topic,
 	    .subscriber = subscriber,
 	    .mode = BK_HUB_ATTACH,
-	    .sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK,
+	    .sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET,
 	};
 
 	if (!bk_hub_names_fit(topic, subscriber)) {
@@ -217,15 +219,13 @@ int
 bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
 {
+	enum bk_hub_destination to = bk_hub_types[request->type].destination;
 	struct bk_hub_call *c = NULL;
 
-	if (request->query == BK_QUERY_TOPICS ||
-	    request->query == BK_QUERY_SUBSCRIPTIONS)
+	if (to == BK_TO_SHARD)
 		c = bk_hub_request_route(h,
 		    bk_hub_route_of_shard(h, request->shard), request, cb, arg);
-	else if (request->query != BK_QUERY_TOPIC &&
-	    request->query != BK_QUERY_SET_RETENTION &&
-	    request->query != BK_QUERY_DELETE)
+	else if (to == BK_TO_ANY)
 		c = bk_hub_request_route(h, route_to(h, address), request, cb,
 		    arg);
 	else if (request->topic.len > 0 && request->topic.len <= BK_TOPIC_MAX)

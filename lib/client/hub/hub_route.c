@@ -96,17 +96,6 @@ bk_hub_route_resume(struct bk_hub_route *r)
 
 /* The functions below send a route's queued requests. */
 
-/* Return the feature level that a hub needs for a query. */
-static uint32_t
-level_of(enum bk_hub_query query)
-{
-	if (query == BK_QUERY_OLDEST)
-		return (0); /* may be sent before the level is known */
-	if (query >= BK_QUERY_OUTCOMES)
-		return (BK_HUB_LEVEL_2);
-	return (query >= BK_QUERY_MATCH ? BK_HUB_LEVEL_1 : 0);
-}
-
 static void
 send_calls(struct bk_hub_route *r)
 {
@@ -115,7 +104,8 @@ send_calls(struct bk_hub_route *r)
 	while ((c = r->unsent) != NULL) {
 		/* Fail a query that the hub is too old for, without sending it. */
 		if (c->kind == BK_CALL_OTHER &&
-		    r->link->features < level_of(c->other.request->query)) {
+		    r->link->features <
+			bk_hub_types[c->other.request->type].level) {
 			bk_hub_call_fail(r->hub, c, BK_EBADREQ);
 			continue;
 		}

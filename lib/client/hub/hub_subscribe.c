@@ -60,7 +60,7 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 {
 	struct bk_hub *h = s->hub;
 	struct bk_hub_request r = {
-	    .op = BK_HUB_SUBSCRIBE,
+	    .type = BK_HUB_REQ_SUBSCRIBE,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
 	    .sub_flags = s->flags,
@@ -341,7 +341,7 @@ bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
 {
 	struct bk_hub_link *link = s->route->link;
 	const struct bk_hub_request r = {
-	    .op = BK_HUB_CLOSE,
+	    .type = BK_HUB_REQ_CLOSE,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
 	    .sub_flags = flags,
@@ -370,7 +370,7 @@ int
 bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg)
 {
 	const struct bk_hub_request r = {
-	    .op = BK_HUB_CLOSE,
+	    .type = BK_HUB_REQ_CLOSE,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
 	    .sub_flags = BK_SUB_EXTENDED,

@@ -15,6 +15,7 @@
 
 #include "base/buf.h"
 #include "base/status.h"
+#include "wire/hedwig/hedwig_type.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,16 +30,6 @@
 /* most bytes in a topic name, which must not be empty */
 #define BK_TOPIC_MAX 1000
 #define BK_SUBSCRIBER_MAX 255
-
-enum bk_hub_op {
-	BK_HUB_PUBLISH = 0,
-	BK_HUB_SUBSCRIBE = 1,
-	BK_HUB_CONSUME = 2,
-	BK_HUB_UNSUBSCRIBE = 3,
-	BK_HUB_START_DELIVERY = 4,
-	BK_HUB_STOP_DELIVERY = 5,
-	BK_HUB_CLOSE = 6, /* Hedwig's CLOSESUBSCRIPTION */
-};
 
 /* The Hedwig status codes that a hub may send. */
 enum bk_hub_code {
@@ -182,16 +173,7 @@ enum {
 	 * meanwhile, the hub refuses the request and sends the resuming client
 	 * the event BK_HUB_FORCED_CLOSED. */
 	BK_SUB_RESUME = 16,
-	/*
-	 * In a SUBSCRIBE request: do not subscribe, but ask whether the hub
-	 * will keep the messages that are published to the topic. Publishers
-	 * ask this, so the request needs only the permission to publish.
-	 *
-	 * The response is BK_HUB_OK if the topic has a subscription from this
-	 * region with no filter and no limit on retained messages. For a client
-	 * that may not subscribe, it is also BK_HUB_OK if the topic has a
-	 * retention policy. Otherwise it is BK_HUB_NOT_SUBSCRIBED.
-	 */
+	/* The encoder sets this flag to mark a BK_HUB_REQ_CHECK. */
 	BK_SUB_CHECK = 32,
 	/*
 	 * In a SUBSCRIBE request without BK_SUB_RESUME: if the topic does not
@@ -199,50 +181,6 @@ enum {
 	 * hubs ignore this flag.
 	 */
 	BK_SUB_EXISTING = 64,
-};
-
-/* Admin and replication queries, an extension. A query is sent as a PUBLISH
- * without a message, which Apache's hubs reject as malformed. */
-enum bk_hub_query {
-	BK_QUERY_NONE,
-	/* List the address of the hub that owns each shard (group of topics). A
-	 * hub of another region sets the request's `relay` field, and then gets
-	 * the addresses for cross-region replication. */
-	BK_QUERY_OWNERS,
-	BK_QUERY_TOPIC,         /* one topic's state and subscriptions */
-	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
-	BK_QUERY_SET_RETENTION, /* set a topic's retention policy */
-	/* Tell a hub that it no longer owns `shard`, because the sending hub
-	 * has taken the shard over. `epoch` is the shard's new epoch, a number
-	 * that increases with each change of owner. If `epoch` is 0, the query
-	 * is only a heartbeat between hubs. */
-	BK_QUERY_LOST,
-	/* Cross-region replication; see region_wire.h in hub-relay. */
-	BK_QUERY_FOLLOW,
-	BK_QUERY_INTEREST,
-	BK_QUERY_CONFIRM,
-	BK_QUERY_REGIONS, /* the state of the links to other regions */
-	/* Let the hub deliver `grant` more bytes on this connection. There is
-	 * no response. */
-	BK_QUERY_CREDIT = 11,
-	/* Report that a consumer is alive; see hedwig_consumer.h. There is no
-	 * response. */
-	BK_QUERY_HEARTBEAT = 13,
-	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
-	/* Tell a level 1 client how often the message `try_id` was tried. */
-	BK_QUERY_TRIES = 17,
-	BK_QUERY_SUBSCRIPTIONS = 18, /* one page of a shard's subscriptions */
-	/* Delete a topic. BK_HUB_BUSY means that the hub is waiting for other
-	 * regions, and that the client must repeat the query. */
-	BK_QUERY_DELETE = 19,
-	/* Apply `outcomes` to a subscription. If there are none, return the
-	 * subscription's position instead. */
-	BK_QUERY_OUTCOMES = 20,
-	/* Store the acknowledgements that `shard` has received. The response
-	 * repeats the shard, and has `cursor` in its field `consumed`. */
-	BK_QUERY_FLUSH = 21,
-	/* Describe the hub's oldest unfinished job as a bk_hub_sub_state. */
-	BK_QUERY_OLDEST = 22,
 };
 
 /*
@@ -254,11 +192,11 @@ struct bk_hub_retention {
 };
 
 struct bk_hub_request {
-	enum bk_hub_op op;
+	enum bk_hub_type type;
 	uint64_t txn_id;
 	/* Hedwig's shouldClaim, which asks Apache's hub to take ownership of a
 	 * topic that has no owner. */
-	bool claim;
+	bool take_ownership;
 	unsigned ntried;       /* how many hubs the client has already tried */
 	struct bk_bytes tried; /* the last hub that the client tried */
 	struct bk_bytes topic;
@@ -302,8 +240,7 @@ struct bk_hub_request {
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 	unsigned sub_flags; /* BK_SUB_* flags; CLOSE requests have them too */
-	/* Extension: the list of topics, if one SUBSCRIBE resumes the
-	 * subscriptions to many topics at once; see hedwig_resume.h. */
+	/* For BK_HUB_REQ_RESUME: the list of topics, which is not empty. */
 	struct bk_bytes resume;
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
@@ -311,42 +248,38 @@ struct bk_hub_request {
 	/*
 	 * Extensions for consumers; see hedwig_consumer.h. `role` holds the
 	 * BK_ROLE_* flags. `outcomes` reports on individual messages, in
-	 * BK_QUERY_OUTCOMES, in a worker's SUBSCRIBE, and at level 1 in a
-	 * worker's CONSUME.
+	 * BK_HUB_REQ_OUTCOMES, in BK_HUB_REQ_V1_OUTCOMES and in a worker's
+	 * SUBSCRIBE.
 	 */
 	unsigned role;
 	struct bk_bytes outcomes;
 
-	/*
-	 * Extension of level 1: if `try_id` is not 0, a CONSUME acknowledges
-	 * nothing, and sets the try count of that message to `tries`.
-	 */
+	/* For BK_HUB_REQ_V1_GET_TRIES and BK_HUB_REQ_V1_SET_TRIES. */
 	uint64_t try_id;
 	uint32_t tries;
 
-	enum bk_hub_query query;
-	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
+	struct bk_hub_retention keep; /* for BK_HUB_REQ_SET_RETENTION */
 	/* The shard (group of topics) that a query is about. For
-	 * BK_QUERY_TOPICS, it is the shard at which the listing continues. */
+	 * BK_HUB_REQ_TOPICS, it is the shard at which the listing continues. */
 	uint32_t shard;
-	/* For BK_QUERY_LOST: the shard's epoch under its new owner. */
+	/* For BK_HUB_REQ_LOST: the shard's epoch under its new owner. */
 	uint64_t epoch;
 	/*
-	 * How much the hub may deliver. For BK_QUERY_CREDIT, this is a number
-	 * of additional bytes. For BK_QUERY_HEARTBEAT, it is the limit on
+	 * How much the hub may deliver. For BK_HUB_REQ_CREDIT, this is a number
+	 * of additional bytes. For BK_HUB_REQ_HEARTBEAT, it is the limit on
 	 * unacknowledged messages from shared subscriptions.
 	 */
 	uint64_t grant;
-	uint32_t level; /* for BK_QUERY_CREDIT: the client's feature level */
+	uint32_t level; /* for BK_HUB_REQ_CREDIT: the client's feature level */
 	/* For a query with paged results: the `next` field of the previous
-	 * page, or 0 for the first page. For BK_QUERY_TOPIC: 1 if the client
+	 * page, or 0 for the first page. For BK_HUB_REQ_TOPIC: 1 if the client
 	 * does not need the id of the oldest retained message, which can be
 	 * slow to find. */
 	uint64_t cursor;
 	/* The encoded parameters of a query. A hub of another region sets this
-	 * field in the replication queries BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
-	 * BK_QUERY_INTEREST and BK_QUERY_CONFIRM. A client sets it in
-	 * BK_QUERY_MATCH. */
+	 * field in the replication queries BK_HUB_REQ_OWNERS, BK_HUB_REQ_FOLLOW,
+	 * BK_HUB_REQ_INTEREST and BK_HUB_REQ_CONFIRM. A client sets it in
+	 * BK_HUB_REQ_MATCH. */
 	struct bk_bytes relay;
 };
 
@@ -357,6 +290,8 @@ struct bk_hub_request {
  * - BK_EBADREQ if the sub-message for the operation is missing or a size limit
  *   is exceeded. The hub responds with BK_HUB_MALFORMED.
  * - BK_EPROTO if the data is not a request. The hub closes the connection.
+ *
+ * r->type and r->txn_id are valid unless the result is BK_EPROTO.
  */
 enum bk_status bk_hub_request_decode(const uint8_t *payload, size_t len,
     struct bk_hub_request *r);
@@ -422,10 +357,10 @@ struct bk_hub_response {
 	 * first and last id of each range of acknowledged messages. */
 	struct bk_bytes jobs;
 
-	/* Extension, in a delivery and in the result of BK_QUERY_TRIES: how
+	/* Extension, in a delivery and in the result of BK_HUB_REQ_V1_GET_TRIES: how
 	 * many tries of the message have failed. */
 	uint32_t tries;
-	/* Extension, in the result of BK_QUERY_TRIES: no message from this id
+	/* Extension, in the result of BK_HUB_REQ_V1_GET_TRIES: no message from this id
 	 * onwards has been tried. It is never 0 there. */
 	uint64_t tries_end;
 	/* Extension, in a delivery: a consumer died while processing the
@@ -464,7 +399,7 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 #define BK_HUB_FEATURES BK_HUB_LEVEL_3
 
 /*
- * The result of BK_QUERY_OWNERS: which hub owns each shard.
+ * The result of BK_HUB_REQ_OWNERS: which hub owns each shard.
  *
  * - The shard of a topic is the SipHash-2-4 of its name with `key`, read as a
  *   big-endian number, modulo `nshards` (at most 65535).
@@ -489,7 +424,7 @@ int bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out);
 enum bk_status bk_hub_owners_decode(struct bk_bytes result,
     struct bk_hub_owners *o);
 
-/* The result of BK_QUERY_TOPIC. subs is a sequence of encoded
+/* The result of BK_HUB_REQ_TOPIC. subs is a sequence of encoded
  * bk_hub_sub_state. */
 struct bk_hub_topic_state {
 	uint32_t shard;
@@ -514,7 +449,7 @@ struct bk_hub_sub_state {
 	uint64_t finished; /* acknowledged messages after `consumed` */
 	bool connected;
 	struct bk_hub_prefs prefs;
-	/* Only BK_QUERY_SUBSCRIPTIONS sets the fields below. */
+	/* Only BK_HUB_REQ_SUBSCRIPTIONS sets the fields below. */
 	enum bk_hub_sub_kind kind;
 	bool shared; /* several workers share the subscription */
 	struct bk_bytes topic;
@@ -532,9 +467,9 @@ enum bk_status bk_hub_topic_state_decode(struct bk_bytes result,
 int bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs);
 bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
 
-/* The result of BK_QUERY_TOPICS. Each topic name in `names` is preceded by a
+/* The result of BK_HUB_REQ_TOPICS. Each topic name in `names` is preceded by a
  * u16 length. `next` is the cursor for the following page, or 0 after the last
- * page. BK_QUERY_SUBSCRIPTIONS has the same result, with a sequence of encoded
+ * page. BK_HUB_REQ_SUBSCRIPTIONS has the same result, with a sequence of encoded
  * bk_hub_sub_state in `names`. */
 struct bk_hub_topics_page {
 	uint32_t shard; /* the shard at which the next page starts */

@@ -9,7 +9,7 @@
 #include "wire/hedwig/hedwig.h"
 
 /*
- * A client that has sent BK_QUERY_HEARTBEAT on a connection repeats it at this
+ * A client that has sent BK_HUB_REQ_HEARTBEAT on a connection repeats it at this
  * interval, in seconds. The `grant` field of each heartbeat limits how many
  * unacknowledged messages the hub may assign to the connection. The limit
  * applies to all of the connection's shared subscriptions together.
@@ -31,11 +31,11 @@ enum {
 	 */
 	BK_ROLE_STANDBY = 1,
 	/* In a SUBSCRIBE: share the subscription with other clients (workers),
-	 * which each get some of its messages. In a CONSUME of level 1: the
-	 * request has `outcomes` instead of a consumed position. */
+	 * which each get some of its messages. The encoder also sets this
+	 * flag to mark a BK_HUB_REQ_V1_OUTCOMES. */
 	BK_ROLE_WORKER = 2,
 	/* In a SUBSCRIBE of the only consumer: it reports the outcome of each
-	 * message with BK_QUERY_OUTCOMES, as a worker does. */
+	 * message with BK_HUB_REQ_OUTCOMES, as a worker does. */
 	BK_ROLE_INDIVIDUAL = 4,
 };
 

@@ -24,7 +24,7 @@ wrap_request(struct bk_bytes message, struct bk_buf *out)
 		return (-1);
 	p = payload += 4;
 	p = bk_hub_put_uint(p, F_REQ_VERSION, BK_HUB_VERSION);
-	p = bk_hub_put_uint(p, F_REQ_TYPE, BK_HUB_PUBLISH);
+	p = bk_hub_put_uint(p, F_REQ_TYPE, OP_PUBLISH);
 	p = bk_hub_put_uint(p, F_REQ_TXN, 0);
 	p += bk_pb_put_bytes(p, F_REQ_TOPIC, no_topic);
 	p += bk_pb_put_bytes(p, F_REQ_CHANNEL, message);

@@ -7,12 +7,22 @@
 
 #define BK_HUB_VERSION 1 /* the only valid value of protocolVersion */
 
+enum { /* values of F_REQ_TYPE (Hedwig's OperationType) */
+	OP_PUBLISH = 0,
+	OP_SUBSCRIBE = 1,
+	OP_CONSUME = 2,
+	OP_UNSUBSCRIBE = 3,
+	OP_START = 4, /* START_DELIVERY */
+	OP_STOP = 5,  /* STOP_DELIVERY */
+	OP_CLOSE = 6, /* CLOSESUBSCRIPTION */
+};
+
 enum { /* fields of PubSubRequest */
 	F_REQ_VERSION = 1,
 	F_REQ_TYPE = 2,
 	F_REQ_TRIED = 3,
 	F_REQ_TXN = 4,
-	F_REQ_CLAIM = 5,
+	F_REQ_SHOULD_CLAIM = 5,
 	F_REQ_TOPIC = 6,
 	/* The sub-message for each operation. */
 	F_REQ_PUBLISH = 52,
@@ -25,7 +35,7 @@ enum { /* fields of PubSubRequest */
 	/* Extension fields. Each is a varint unless it is marked as bytes. */
 	F_REQ_PRODUCER = 1000,
 	F_REQ_NUMBER = 1001,
-	F_REQ_QUERY = 1002, /* enum bk_hub_query */
+	F_REQ_QUERY = 1002, /* a query number from hedwig_type.c */
 	F_REQ_SEEK = 1003,
 	F_REQ_SEEK_TO = 1004,
 	F_REQ_SUB_FLAGS = 1005,
@@ -144,7 +154,7 @@ enum { /* fields of SubscriptionPreferences */
 
 /* The messages below carry the results of queries. */
 
-enum { /* result of BK_QUERY_OWNERS */
+enum { /* result of BK_HUB_REQ_OWNERS */
 	F_OWNERS_REGION = 1,
 	F_OWNERS_KEY = 2,
 	F_OWNERS_NSHARDS = 3,
@@ -155,7 +165,7 @@ enum { /* result of BK_QUERY_OWNERS */
 	F_OWNERS_FEATURES = 8,
 };
 
-enum { /* result of BK_QUERY_TOPIC */
+enum { /* result of BK_HUB_REQ_TOPIC */
 	F_TOPIC_SHARD = 1,
 	F_TOPIC_FIRST = 2,
 	F_TOPIC_LAST = 3,
@@ -179,7 +189,7 @@ enum { /* fields of each subscription inside F_TOPIC_SUBS */
 	F_SUB_FINISHED = 10,
 };
 
-enum { /* result of BK_QUERY_TOPICS */
+enum { /* result of BK_HUB_REQ_TOPICS */
 	F_PAGE_SHARD = 1,
 	F_PAGE_NEXT = 2,
 	F_PAGE_NAMES = 3,
@@ -211,7 +221,7 @@ enum { /* fields of one item in a cross-region replication message */
 	F_ITEM_GRANT = 6,
 };
 
-enum { /* result of BK_QUERY_REGIONS: one F_REGIONS_ONE field per region */
+enum { /* result of BK_HUB_REQ_REGIONS: one F_REGIONS_ONE field per region */
 	F_REGIONS_ONE = 1,
 	F_REGION_NAME = 1,
 	F_REGION_STATE = 2,

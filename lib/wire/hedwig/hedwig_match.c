@@ -1,6 +1,6 @@
 /*
  * hedwig_match.c - encodes and decodes the parameters and results of
- * BK_QUERY_MATCH, which lists the topics that match a pattern.
+ * BK_HUB_REQ_MATCH, which lists the topics that match a pattern.
  */
 #include "wire/hedwig/hedwig_match.h"
 

@@ -1,5 +1,5 @@
 /*
- * hedwig_match.h - the parameters and results of BK_QUERY_MATCH, which serves
+ * hedwig_match.h - the parameters and results of BK_HUB_REQ_MATCH, which serves
  * pattern subscriptions; see bk-wire(7).
  *
  * The query names a shard, and has the pattern in its topic field. It stores or
@@ -14,7 +14,7 @@
 
 #include "wire/hedwig/hedwig.h"
 
-/* Flags of a BK_QUERY_MATCH request. */
+/* Flags of a BK_HUB_REQ_MATCH request. */
 enum {
 	/* only list the matching topics; do not store the pattern or create
 	 * subscriptions */
@@ -48,7 +48,7 @@ enum {
 	"the subscription belongs to a topic pattern and cannot be removed " \
 	"from one topic; unsubscribe with --match"
 
-/* The parameters of BK_QUERY_MATCH, which are encoded in
+/* The parameters of BK_HUB_REQ_MATCH, which are encoded in
  * bk_hub_request.relay. */
 struct bk_hub_match_request {
 	/* Identifies the requesting client, even after it reconnects. */

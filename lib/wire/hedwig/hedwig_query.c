@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* Size of one entry in the result of BK_QUERY_OWNERS: the index of the hub that
+/* Size of one entry in the result of BK_HUB_REQ_OWNERS: the index of the hub that
  * owns a shard. */
 #define OWNER_SIZE 2
 #define KEY_SIZE 16

@@ -1,5 +1,6 @@
 /* hedwig_request.c - decode requests to a hub. */
 #include "wire/hedwig/hedwig_codec.h"
+#include "wire/hedwig/hedwig_consumer.h"
 #include "wire/hedwig/hedwig_fields.h"
 #include "wire/hedwig/hedwig_publish.h"
 
@@ -11,19 +12,20 @@
  * after the whole message has been read. */
 struct outer {
 	bool has_version, has_type, has_txn;
+	unsigned op;
 	uint64_t query;
 	uint64_t seek;
 	struct bk_bytes parts[PARTS];
 };
 
 static const uint8_t part_of[] = {
-    [BK_HUB_PUBLISH] = F_REQ_PUBLISH,
-    [BK_HUB_SUBSCRIBE] = F_REQ_SUBSCRIBE,
-    [BK_HUB_CONSUME] = F_REQ_CONSUME,
-    [BK_HUB_UNSUBSCRIBE] = F_REQ_UNSUBSCRIBE,
-    [BK_HUB_START_DELIVERY] = F_REQ_START_DELIVERY,
-    [BK_HUB_STOP_DELIVERY] = F_REQ_STOP_DELIVERY,
-    [BK_HUB_CLOSE] = F_REQ_CLOSE,
+    [OP_PUBLISH] = F_REQ_PUBLISH,
+    [OP_SUBSCRIBE] = F_REQ_SUBSCRIBE,
+    [OP_CONSUME] = F_REQ_CONSUME,
+    [OP_UNSUBSCRIBE] = F_REQ_UNSUBSCRIBE,
+    [OP_START] = F_REQ_START_DELIVERY,
+    [OP_STOP] = F_REQ_STOP_DELIVERY,
+    [OP_CLOSE] = F_REQ_CLOSE,
 };
 
 static void
@@ -35,15 +37,15 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		o->has_version = v == BK_HUB_VERSION;
 		break;
 	case F_REQ_TYPE:
-		o->has_type = v <= BK_HUB_CLOSE;
-		r->op = o->has_type ? (enum bk_hub_op)v : BK_HUB_PUBLISH;
+		o->has_type = v <= OP_CLOSE;
+		o->op = (unsigned)v;
 		break;
 	case F_REQ_TXN:
 		o->has_txn = true;
 		r->txn_id = v;
 		break;
-	case F_REQ_CLAIM:
-		r->claim = v != 0;
+	case F_REQ_SHOULD_CLAIM:
+		r->take_ownership = v != 0;
 		break;
 	case F_REQ_PRODUCER:
 		r->producer = v;
@@ -199,18 +201,18 @@ subscribe_decode(struct bk_bytes part, struct bk_hub_request *r)
 /* Decode the sub-message of a request such as UNSUBSCRIBE, whose only field is
  * the subscriber id. A CONSUME also has the id of the consumed message. */
 static enum bk_status
-subscriber_decode(struct bk_bytes part, struct bk_hub_request *r)
+subscriber_decode(struct bk_bytes part, unsigned op, struct bk_hub_request *r)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
 	struct bk_bytes vector;
-	bool has_id = r->op != BK_HUB_CONSUME;
+	bool has_id = op != OP_CONSUME;
 
 	bk_cursor_init(&c, part.data, part.len);
 	while (bk_pb_next(&c, &f)) {
 		if (bk_pb_is(&f, F_PART_SUBSCRIBER, BK_PB_BYTES))
 			r->subscriber = f.bytes;
-		else if (r->op == BK_HUB_CONSUME &&
+		else if (op == OP_CONSUME &&
 		    bk_pb_is(&f, F_CONSUME_ID, BK_PB_BYTES))
 			has_id =
 			    bk_hub_id_decode(f.bytes, &r->consumed, &vector);
@@ -219,14 +221,14 @@ subscriber_decode(struct bk_bytes part, struct bk_hub_request *r)
 }
 
 static enum bk_status
-part_decode(struct bk_bytes part, struct bk_hub_request *r)
+part_decode(struct bk_bytes part, unsigned op, struct bk_hub_request *r)
 {
 	enum bk_status status;
 
-	if (r->op == BK_HUB_PUBLISH)
+	if (op == OP_PUBLISH)
 		return (publish_decode(part, r));
-	status = r->op == BK_HUB_SUBSCRIBE ? subscribe_decode(part, r) :
-					     subscriber_decode(part, r);
+	status = op == OP_SUBSCRIBE ? subscribe_decode(part, r) :
+				      subscriber_decode(part, op, r);
 	if (status != BK_OK || r->subscriber.data == NULL)
 		return (BK_EPROTO);
 	if (r->subscriber.len == 0 || r->subscriber.len > BK_SUBSCRIBER_MAX ||
@@ -235,13 +237,45 @@ part_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (BK_OK);
 }
 
-static bool
-is_query(uint64_t query)
+/* Return the type that has this query number, or BK_HUB_REQ_PUBLISH if there is
+ * none. */
+static enum bk_hub_type
+type_of_query(uint64_t query)
 {
-	return ((query != BK_QUERY_NONE && query <= BK_QUERY_REGIONS) ||
-	    query == BK_QUERY_CREDIT || query == BK_QUERY_HEARTBEAT ||
-	    query == BK_QUERY_MATCH ||
-	    (query >= BK_QUERY_TRIES && query <= BK_QUERY_OLDEST));
+	for (unsigned i = 0; i < BK_HUB_NTYPES; i++)
+		if (bk_hub_types[i].op == OP_PUBLISH &&
+		    bk_hub_types[i].query == query)
+			return ((enum bk_hub_type)i);
+	return (BK_HUB_REQ_PUBLISH);
+}
+
+static enum bk_hub_type
+type_of(const struct bk_hub_request *r, const struct outer *o, bool has_part)
+{
+	switch (o->op) {
+	case OP_PUBLISH:
+		return (
+		    has_part ? BK_HUB_REQ_PUBLISH : type_of_query(o->query));
+	case OP_SUBSCRIBE:
+		if ((r->sub_flags & BK_SUB_CHECK) != 0)
+			return (BK_HUB_REQ_CHECK);
+		return (r->resume.len > 0 ? BK_HUB_REQ_RESUME :
+					    BK_HUB_REQ_SUBSCRIBE);
+	case OP_CONSUME:
+		if (r->try_id != 0)
+			return (BK_HUB_REQ_V1_SET_TRIES);
+		return ((r->role & BK_ROLE_WORKER) != 0 ?
+			BK_HUB_REQ_V1_OUTCOMES :
+			BK_HUB_REQ_CONSUME);
+	case OP_UNSUBSCRIBE:
+		return (BK_HUB_REQ_UNSUBSCRIBE);
+	case OP_START:
+		return (BK_HUB_REQ_START_DELIVERY);
+	case OP_STOP:
+		return (BK_HUB_REQ_STOP_DELIVERY);
+	default:
+		return (BK_HUB_REQ_CLOSE);
+	}
 }
 
 enum bk_status
@@ -265,13 +299,12 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	if (!bk_cursor_done(&c) || !o.has_version || !o.has_type ||
 	    !o.has_txn || r->topic.data == NULL)
 		return (BK_EPROTO);
-	part = o.parts[part_of[r->op] - F_REQ_PUBLISH];
+	part = o.parts[part_of[o.op] - F_REQ_PUBLISH];
+	r->type = type_of(r, &o, part.data != NULL);
 	if (part.data != NULL)
-		status = part_decode(part, r);
-	else if (r->op != BK_HUB_PUBLISH || !is_query(o.query))
+		status = part_decode(part, o.op, r);
+	else if (bk_hub_types[r->type].query == 0)
 		status = BK_EBADREQ;
-	else
-		r->query = (enum bk_hub_query)o.query;
 	if (status == BK_OK &&
 	    (r->topic.len == 0 || r->topic.len > BK_TOPIC_MAX ||
 		o.seek > BK_SEEK_TIME))

@@ -3,6 +3,7 @@
  * field order as Apache's clients.
  */
 #include "wire/hedwig/hedwig_codec.h"
+#include "wire/hedwig/hedwig_consumer.h"
 #include "wire/hedwig/hedwig_fields.h"
 
 #include <errno.h>
@@ -53,7 +54,8 @@ subscribe_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_REQ_SEEK_TO, r->seek_to);
 	p = bk_hub_put_bytes(p, F_REQ_RESUME, r->resume);
 	p = bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes);
-	return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
+	return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS,
+	    r->sub_flags | (r->type == BK_HUB_REQ_CHECK ? BK_SUB_CHECK : 0U)));
 }
 
 static uint8_t *
@@ -63,7 +65,7 @@ subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
 
 	p = bk_pb_begin(&part, p, number, r->subscriber.len + 2);
 	p += bk_pb_put_bytes(p, F_PART_SUBSCRIBER, r->subscriber);
-	if (r->op == BK_HUB_CONSUME)
+	if (number == F_REQ_CONSUME)
 		p = bk_hub_id_write(p, F_CONSUME_ID, r->consumed,
 		    (struct bk_bytes){NULL, 0});
 	return (bk_pb_end(&part, p));
@@ -72,7 +74,7 @@ subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
 static uint8_t *
 query_write(const struct bk_hub_request *r, uint8_t *p)
 {
-	p = bk_hub_put_uint(p, F_REQ_QUERY, r->query);
+	p = bk_hub_put_uint(p, F_REQ_QUERY, bk_hub_types[r->type].query);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
@@ -81,7 +83,8 @@ query_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
 	p = bk_hub_put_nonzero(p, F_REQ_GRANT, r->grant);
 	p = bk_hub_put_nonzero(p, F_REQ_LEVEL, r->level);
-	if (r->query == BK_QUERY_TRIES || r->query == BK_QUERY_OUTCOMES) {
+	if (r->type == BK_HUB_REQ_V1_GET_TRIES ||
+	    r->type == BK_HUB_REQ_OUTCOMES) {
 		p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
 		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);
 		p = bk_hub_put_bytes(p, F_REQ_QUERY_SUBSCRIBER, r->subscriber);
@@ -93,49 +96,48 @@ query_write(const struct bk_hub_request *r, uint8_t *p)
 static uint8_t *
 part_write(const struct bk_hub_request *r, uint8_t *p)
 {
-	switch (r->op) {
-	case BK_HUB_PUBLISH:
-		return (r->query == BK_QUERY_NONE ? publish_write(r, p) :
-						    query_write(r, p));
-	case BK_HUB_SUBSCRIBE:
+	switch (bk_hub_types[r->type].op) {
+	case OP_PUBLISH:
+		return (r->type == BK_HUB_REQ_PUBLISH ? publish_write(r, p) :
+							query_write(r, p));
+	case OP_SUBSCRIBE:
 		return (subscribe_write(r, p));
-	case BK_HUB_CONSUME:
+	case OP_CONSUME:
 		p = subscriber_write(r, F_REQ_CONSUME, p);
-		p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
+		p = bk_hub_put_nonzero(p, F_REQ_ROLE,
+		    r->type == BK_HUB_REQ_V1_OUTCOMES ? BK_ROLE_WORKER : 0);
 		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);
 		p = bk_hub_put_nonzero(p, F_REQ_TRIES, r->tries);
 		return (bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes));
-	case BK_HUB_UNSUBSCRIBE:
+	case OP_UNSUBSCRIBE:
 		return (subscriber_write(r, F_REQ_UNSUBSCRIBE, p));
-	case BK_HUB_START_DELIVERY:
+	case OP_START:
 		return (subscriber_write(r, F_REQ_START_DELIVERY, p));
-	case BK_HUB_STOP_DELIVERY:
+	case OP_STOP:
 		return (subscriber_write(r, F_REQ_STOP_DELIVERY, p));
-	case BK_HUB_CLOSE:
+	default:
 		p = subscriber_write(r, F_REQ_CLOSE, p);
 		return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
 	}
-	return (p);
 }
 
 /*
- * Return whether a request of this type has the field shouldClaim. Apache's
+ * Return whether this operation has the field shouldClaim. Apache's
  * clients send it in the requests that can assign a topic to a hub.
  */
 static bool
-sends_claim(enum bk_hub_op op)
+has_should_claim(unsigned op)
 {
-	return (op != BK_HUB_CONSUME && op != BK_HUB_START_DELIVERY &&
-	    op != BK_HUB_STOP_DELIVERY);
+	return (op != OP_CONSUME && op != OP_START && op != OP_STOP);
 }
 
 static bool
 within_limits(const struct bk_hub_request *r)
 {
 	if (r->topic.len > BK_TOPIC_MAX ||
-	    (r->topic.len == 0 && r->query == BK_QUERY_NONE))
+	    (r->topic.len == 0 && bk_hub_types[r->type].query == 0))
 		return (false);
-	if (r->op == BK_HUB_PUBLISH)
+	if (bk_hub_types[r->type].op == OP_PUBLISH)
 		return (r->message.body.len <= BK_HUB_BODY_MAX &&
 		    r->message.header.len <= BK_HUB_HEADER_MAX);
 	return (
@@ -145,6 +147,7 @@ within_limits(const struct bk_hub_request *r)
 int
 bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 {
+	unsigned op = bk_hub_types[r->type].op;
 	uint8_t *payload;
 	uint8_t *p;
 
@@ -161,12 +164,12 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 		return (-1);
 	payload = p += 4;
 	p = bk_hub_put_uint(p, F_REQ_VERSION, BK_HUB_VERSION);
-	p = bk_hub_put_uint(p, F_REQ_TYPE, r->op);
+	p = bk_hub_put_uint(p, F_REQ_TYPE, op);
 	if (r->ntried > 0)
 		p = bk_hub_put_bytes(p, F_REQ_TRIED, r->tried);
 	p = bk_hub_put_uint(p, F_REQ_TXN, r->txn_id);
-	if (sends_claim(r->op))
-		p = bk_hub_put_uint(p, F_REQ_CLAIM, r->claim);
+	if (has_should_claim(op))
+		p = bk_hub_put_uint(p, F_REQ_SHOULD_CLAIM, r->take_ownership);
 	p += bk_pb_put_bytes(p, F_REQ_TOPIC,
 	    r->topic.len > 0 ? r->topic : no_topic);
 	return (bk_hub_frame_end(out, payload, part_write(r, p)));

@@ -235,7 +235,7 @@ test_java_hubs(void)
 	ok(until(all_completed, NULL) && by_status[BK_OK] == 1000,
 	    "a Java hub's redirects are followed");
 	is_stored(1000, "after redirects");
-	ok(hubs[0].owner_queries == 1 && hubs[1].last.claim &&
+	ok(hubs[0].owner_queries == 1 && hubs[1].last.take_ownership &&
 		hubs[1].last.ntried == 1 &&
 		strcmp(hubs[1].last_tried, hubs[0].address + 6) == 0,
 	    "a redirected request names the hub that redirected it");

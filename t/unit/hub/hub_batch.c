@@ -18,7 +18,7 @@ static const char *
 publish_batch(struct client *c, uint64_t first, uint64_t last)
 {
 	static char text[256];
-	struct bk_hub_request r = make_request(BK_HUB_PUBLISH, "t", "");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "t", "");
 	struct bk_buf more = {0};
 	struct rig_frame *f;
 	int len = 0;
@@ -123,7 +123,7 @@ test_old_duplicates(void)
 static enum bk_status
 decode(struct bk_buf *more, uint64_t number)
 {
-	struct bk_hub_request r = make_request(BK_HUB_PUBLISH, "t", "");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "t", "");
 	struct bk_buf frame = {0};
 	enum bk_status status = BK_ENOMEM;
 

@@ -76,7 +76,8 @@ end(void)
 static void
 create_subscription(const char *topic)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, topic, "s");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topic, "s");
 	struct client *c = rig_connect(&hub);
 
 	r.sub_flags = BK_SUB_QUIET;
@@ -222,9 +223,8 @@ test_expiry(void)
 {
 	begin("messages that expire are freed without traffic");
 	is_int(request_code(pub,
-		   (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		   (struct bk_hub_request){.type = BK_HUB_REQ_SET_RETENTION,
 		       .topic = rig_text("t"),
-		       .query = BK_QUERY_SET_RETENTION,
 		       .keep.age_ms = 600000}),
 	    BK_HUB_OK, "a retention of ten minutes is set");
 	publish_big("t", 20);
@@ -273,7 +273,8 @@ test_full_disks(void)
 static void
 test_slow_reader(void)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "live");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, "t", "live");
 
 	begin("a slow subscriber without a subscription misses nothing");
 	r.sub_flags = BK_SUB_LIVE;
@@ -290,7 +291,7 @@ test_slow_reader(void)
 static void
 test_unused_topics(void)
 {
-	struct bk_hub_request numbered = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request numbered = {.type = BK_HUB_REQ_PUBLISH,
 	    .topic = rig_text("numbered"),
 	    .message.body = rig_text("once"),
 	    .producer = 7,

@@ -16,7 +16,7 @@ windowed(struct world *w, const char *subscriber, uint32_t window,
 {
 	struct client *c = rig_connect(&w->hub);
 	struct bk_hub_request r =
-	    make_request(BK_HUB_SUBSCRIBE, "t", subscriber);
+	    make_request(BK_HUB_REQ_SUBSCRIBE, "t", subscriber);
 
 	r.prefs.has_window = true;
 	r.prefs.window = window;
@@ -69,7 +69,7 @@ publish_kind(struct client *c, const char *kind)
 	(void)bk_hub_header_put(&header,
 	    (struct bk_bytes){bk_buf_head(&map), bk_buf_len(&map)});
 	(void)request_code(c,
-	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+	    (struct bk_hub_request){.type = BK_HUB_REQ_PUBLISH,
 		.topic = rig_text("t"),
 		.message = {.body = rig_text("m"),
 		    .header = {bk_buf_head(&header), bk_buf_len(&header)}}});
@@ -82,7 +82,7 @@ test_filters(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 	struct bk_buf map;
 	int i;
@@ -130,7 +130,7 @@ test_bounds(void)
 {
 	struct world w;
 	struct client *c = NULL;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 
 	tap_case("the largest message bound applies if every subscription has "
 		 "one");
@@ -241,7 +241,8 @@ test_catch_up(void)
 	for (i = 0; i < 10; i++) {
 		(void)snprintf(name, sizeof(name), "s%d", i);
 		c[i] = rig_connect(&w.hub);
-		(void)rig_send(c[i], make_request(BK_HUB_SUBSCRIBE, "t", name));
+		(void)rig_send(c[i],
+		    make_request(BK_HUB_REQ_SUBSCRIBE, "t", name));
 	}
 	for (i = 0; i < 10; i++) {
 		is_int(next_code(c[i]), BK_HUB_OK, "the subscriber reconnects");

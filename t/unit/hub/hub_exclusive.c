@@ -12,7 +12,8 @@ enum { CONSUMER = 1, STANDBY = 2, TOPICS = 100 };
 static struct bk_hub_request
 attach_request(const char *topic, uint64_t client_id, unsigned flags)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, topic, "s");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topic, "s");
 
 	r.mode = BK_HUB_ATTACH;
 	r.producer = client_id;
@@ -93,7 +94,7 @@ test_shard_moves(void)
 static void
 test_pauses(void)
 {
-	struct bk_hub_request pause = make_request(BK_HUB_CLOSE, "t", "s");
+	struct bk_hub_request pause = make_request(BK_HUB_REQ_CLOSE, "t", "s");
 	struct client *consumer, *other;
 	struct world w;
 

@@ -56,7 +56,7 @@ receive(struct client *c, struct tally *t)
 static struct client *
 attach(struct world *w, const char *name, uint32_t window, uint64_t credit)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", name);
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", name);
 	struct client *c = rig_connect(&w->hub);
 
 	if (credit != 0)
@@ -108,7 +108,7 @@ test_credit(void)
 	publish_many(w.pub, "t", 2000);
 	receive(c, &t);
 	is_int(t.frames, 1, "the last byte of credit buys one frame");
-	is_int(request_code(c, make_request(BK_HUB_CLOSE, "other", "s")),
+	is_int(request_code(c, make_request(BK_HUB_REQ_CLOSE, "other", "s")),
 	    BK_HUB_OK, "requests still get responses");
 	deliver_client_credit(c, UINT64_MAX);
 	receive(c, &t);
@@ -125,7 +125,7 @@ static uint64_t
 reads_with_backlog(int megabytes)
 {
 	static const uint8_t body[16 << 10];
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request r = {.type = BK_HUB_REQ_PUBLISH,
 	    .topic = rig_text("t"),
 	    .message.body = {body, sizeof(body)}};
 	const struct log *log;
@@ -166,7 +166,7 @@ static uint64_t
 reads_beside(int ntopics)
 {
 	static const uint8_t body[16 << 10];
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request r = {.type = BK_HUB_REQ_PUBLISH,
 	    .topic = rig_text("t"),
 	    .message.body = {body, sizeof(body)}};
 	struct tally t = {.next = 1};
@@ -186,7 +186,7 @@ reads_beside(int ntopics)
 		struct bk_hub_request s;
 
 		(void)snprintf(name, sizeof(name), "other%d", i);
-		s = make_request(BK_HUB_SUBSCRIBE, name, "slow");
+		s = make_request(BK_HUB_REQ_SUBSCRIBE, name, "slow");
 		s.prefs =
 		    (struct bk_hub_prefs){.has_window = true, .window = 1};
 		s.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;

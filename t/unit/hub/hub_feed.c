@@ -27,7 +27,7 @@ us(void)
 
 /* Send a replication request with the given transaction id. */
 static void
-send_query(struct client *c, uint64_t txn_id, enum bk_hub_query what,
+send_query(struct client *c, uint64_t txn_id, enum bk_hub_type what,
     const struct region_msg *relay)
 {
 	struct bk_buf out;
@@ -37,8 +37,7 @@ send_query(struct client *c, uint64_t txn_id, enum bk_hub_query what,
 		abort();
 	c->txn_id = txn_id - 1;
 	(void)rig_send(c,
-	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
-		.query = what,
+	    (struct bk_hub_request){.type = what,
 		.relay = {bk_buf_head(&out), bk_buf_len(&out)}});
 	bk_buf_fini(&out);
 }
@@ -60,7 +59,7 @@ want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
 		abort();
 	relay.items =
 	    (struct bk_bytes){bk_buf_head(&items), bk_buf_len(&items)};
-	send_query(c, txn_id, BK_QUERY_INTEREST, &relay);
+	send_query(c, txn_id, BK_HUB_REQ_INTEREST, &relay);
 	bk_buf_fini(&items);
 }
 
@@ -81,7 +80,7 @@ is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
 	struct rig_frame *f;
 	bool good;
 
-	send_query(c, txn_id, BK_QUERY_FOLLOW, who);
+	send_query(c, txn_id, BK_HUB_REQ_FOLLOW, who);
 	good = next(c, result, &f);
 	result->region = result->instance = result->items = rig_text("");
 	free(f);
@@ -184,7 +183,7 @@ test_time_limit(struct rig *r)
 	want(c, 1, "a", 0, 1);
 	is_int(count(c, &pos), 1,
 	    "only the message published since then arrives");
-	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_HUB_REQ_CONFIRM, &pos);
 	rig_advance(r, 2 * KEEP_MS * BK_MS);
 	is_int(remote->lost, 3, "a confirmed message does not count as lost");
 	rig_close(c);
@@ -247,7 +246,7 @@ want_patterns(struct client *c, uint64_t txn_id, int n, uint64_t number)
 	while (n-- > 0)
 		if (region_item_put(&item, &items) == -1)
 			abort();
-	send_query(c, txn_id, BK_QUERY_INTEREST,
+	send_query(c, txn_id, BK_HUB_REQ_INTEREST,
 	    &(struct region_msg){.number = number,
 		.items = bk_buf_content(&items),
 		.more = true});
@@ -327,8 +326,7 @@ static int
 request_deletion(struct client *c, const char *topic)
 {
 	return (request_code(c,
-	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
-		.query = BK_QUERY_DELETE,
+	    (struct bk_hub_request){.type = BK_HUB_REQ_DELETE,
 		.topic = rig_text(topic)}));
 }
 
@@ -340,7 +338,7 @@ confirm_next(struct client *c)
 	struct region_msg pos;
 
 	(void)count(c, &pos);
-	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_HUB_REQ_CONFIRM, &pos);
 }
 
 static void
@@ -400,7 +398,7 @@ test_confirm_on_full_disks(void)
 	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	want(c, 1, "full", 0, 1);
 	(void)count(c, &pos);
-	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_HUB_REQ_CONFIRM, &pos);
 	first = pos.ledger;
 	for (int i = 0; i < 100 && pos.ledger == first; i++) {
 		(void)publish_to(here, "full", text);
@@ -412,7 +410,7 @@ test_confirm_on_full_disks(void)
 		sim_bookie_faults(cluster->bookies[i])->readonly = true;
 	rig_advance(&r, 3 * BK_SECOND);
 	ok(shard_is_read_only(r.shard), "the shard becomes read-only");
-	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_HUB_REQ_CONFIRM, &pos);
 	rig_advance(&r, 10 * BK_SECOND);
 	ok(!r.lost, "the shard survives the CONFIRM");
 	rig_close(c);

@@ -44,14 +44,14 @@ says_why(struct client *c)
 static void
 check_refusals(struct client *c)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 
 	ok(says_why(c), "a publish is refused with a reason");
 	is_int(subscribe_to(c, "t", "new"), BK_HUB_DOWN,
 	    "a new subscription is refused");
 	is_int(subscribe_to(c, "new", "s"), BK_HUB_DOWN,
 	    "a new topic is refused");
-	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
+	is_int(request_code(c, make_request(BK_HUB_REQ_UNSUBSCRIBE, "t", "s")),
 	    BK_HUB_DOWN, "an UNSUBSCRIBE is refused");
 	r.seek = BK_SEEK_END;
 	is_int(request_code(c, r), BK_HUB_DOWN, "a seek is refused");
@@ -63,7 +63,7 @@ test_backlog(void)
 	struct sim_cluster *c = sim_cluster_new(3, 3);
 	struct rig hub = {0};
 	struct client *pub, *sub;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 
 	tap_case("a read-only shard delivers its backlog and refuses writes");
 	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
@@ -83,7 +83,7 @@ test_backlog(void)
 	    "an existing subscriber can attach");
 	is_int(read_backlog(sub), BACKLOG,
 	    "the subscriber gets the whole backlog");
-	is_int(request_code(sub, make_request(BK_HUB_CLOSE, "t", "s")),
+	is_int(request_code(sub, make_request(BK_HUB_REQ_CLOSE, "t", "s")),
 	    BK_HUB_DOWN, "a close fails while the position is not stored");
 	rig_advance(&hub, 30 * BK_SECOND);
 	ok(!hub.lost, "the hub keeps the shard");
@@ -124,7 +124,7 @@ test_writes_in_flight(void)
 	pub = rig_connect(&hub);
 	is_int(subscribe_to(pub, "t", "s"), BK_HUB_OK,
 	    "the subscription is created");
-	is_int(request_code(pub, make_request(BK_HUB_CLOSE, "t", "s")),
+	is_int(request_code(pub, make_request(BK_HUB_REQ_CLOSE, "t", "s")),
 	    BK_HUB_OK, "the subscription is closed");
 	for (int i = 0; i < 1000; i++) {
 		if (i == 500)

@@ -14,7 +14,8 @@ enum { CONSUMER = 1, OTHER = 2, TOPICS = 2000 };
 static struct bk_hub_request
 native_request(const char *topic, uint64_t client_id)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, topic, "s");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topic, "s");
 
 	r.producer = client_id;
 	r.sub_flags = BK_SUB_EXTENDED;
@@ -143,7 +144,7 @@ test_bulk(void)
 	c = rig_connect(&w.hub);
 	for (int i = 0; i < 6; i++)
 		(void)request_code(c, native_request(topic_name(i), CONSUMER));
-	(void)request_code(c, make_request(BK_HUB_CLOSE, "t3", "s"));
+	(void)request_code(c, make_request(BK_HUB_REQ_CLOSE, "t3", "s"));
 	rig_close(c);
 	(void)publish_to(w.pub, "t1", "m");
 	take_over(&w);

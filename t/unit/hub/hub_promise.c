@@ -164,7 +164,7 @@ publish_more(struct run *r, struct publisher *p, int topic)
 		p->requested[p->c->txn_id + 1].number = s->sent;
 		s->responses++;
 		(void)rig_send(p->c,
-		    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		    (struct bk_hub_request){.type = BK_HUB_REQ_PUBLISH,
 			.topic = rig_text(topics[topic]),
 			.message.body = compose(r, p, s->sent),
 			.producer = p->id + 1,
@@ -266,7 +266,7 @@ subscriber_acts(struct run *r, struct subscriber *s)
 	if (sim_chance(r->c->sim, 300))
 		s->c->output_limit = 500;
 	(void)rig_send(s->c,
-	    make_request(BK_HUB_SUBSCRIBE, topics[s->topic], s->name));
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topics[s->topic], s->name));
 }
 
 /* Hubs. */

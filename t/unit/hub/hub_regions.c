@@ -273,7 +273,7 @@ subscribe_here(struct run *run, int topic)
 {
 	struct told *t = &run->topics[topic];
 	struct bk_hub_request r =
-	    make_request(BK_HUB_SUBSCRIBE, topics[topic], "x");
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topics[topic], "x");
 
 	if (t->before != UINT32_MAX)
 		return;
@@ -292,7 +292,7 @@ unsubscribe_here(struct run *run, int topic)
 	if (t->before == UINT32_MAX)
 		return;
 	if (request_code(run->here.c,
-		make_request(BK_HUB_UNSUBSCRIBE, topics[topic], "x")) !=
+		make_request(BK_HUB_REQ_UNSUBSCRIBE, topics[topic], "x")) !=
 	    BK_HUB_OK)
 		sim_fail(run->cluster, "no end of a subscription");
 	t->before = UINT32_MAX;
@@ -338,7 +338,7 @@ check(struct run *run, int topic)
 {
 	struct told *t = &run->topics[topic];
 	struct bk_hub_request r =
-	    make_request(BK_HUB_SUBSCRIBE, topics[topic], "x");
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topics[topic], "x");
 	uint32_t last = 0, number, i;
 	struct rig_frame *f;
 	char text[16];

@@ -37,7 +37,7 @@ name(const struct run *r, uint64_t n)
 static struct bk_hub_request
 any_subscribe(const struct run *r)
 {
-	struct bk_hub_request q = make_request(BK_HUB_SUBSCRIBE,
+	struct bk_hub_request q = make_request(BK_HUB_REQ_SUBSCRIBE,
 	    name(r, TOPICS), name(r, SUBSCRIBERS));
 
 	q.mode = (enum bk_hub_mode)chance(r, 3);
@@ -60,10 +60,10 @@ any_subscribe(const struct run *r)
 static struct bk_hub_request
 any(const struct run *r)
 {
-	static const enum bk_hub_query queries[] = {BK_QUERY_TOPIC,
-	    BK_QUERY_TOPICS, BK_QUERY_SET_RETENTION};
-	struct bk_hub_request q =
-	    make_request(BK_HUB_PUBLISH, name(r, TOPICS), name(r, SUBSCRIBERS));
+	static const enum bk_hub_type queries[] = {BK_HUB_REQ_TOPIC,
+	    BK_HUB_REQ_TOPICS, BK_HUB_REQ_SET_RETENTION};
+	struct bk_hub_request q = make_request(BK_HUB_REQ_PUBLISH,
+	    name(r, TOPICS), name(r, SUBSCRIBERS));
 
 	switch (chance(r, 12)) {
 	case 0:
@@ -71,18 +71,18 @@ any(const struct run *r)
 	case 2:
 		return (any_subscribe(r));
 	case 3:
-		q.op = BK_HUB_UNSUBSCRIBE;
+		q.type = BK_HUB_REQ_UNSUBSCRIBE;
 		break;
 	case 4:
-		q.op = BK_HUB_CLOSE;
+		q.type = BK_HUB_REQ_CLOSE;
 		break;
 	case 5:
 	case 6:
-		q.op = BK_HUB_CONSUME;
+		q.type = BK_HUB_REQ_CONSUME;
 		q.consumed = chance(r, 500);
 		break;
 	case 7:
-		q.query = queries[chance(r, 3)];
+		q.type = queries[chance(r, 3)];
 		q.keep.count = (int64_t)chance(r, 3);
 		q.keep.age_ms = (int64_t)chance(r, 3) * 1000;
 		break;
@@ -128,7 +128,7 @@ act(struct run *r)
 	if (r->clients[i]->gone || chance(r, 100) == 0)
 		renew(r, i);
 	(void)rig_send(r->clients[i], q);
-	r->requested[i] += q.op != BK_HUB_CONSUME;
+	r->requested[i] += q.type != BK_HUB_REQ_CONSUME;
 	if (chance(r, 3) == 0)
 		rig_advance(&r->hub, (int64_t)chance(r, 20) * BK_MS);
 	if (chance(r, 3) == 0)
@@ -140,8 +140,7 @@ act(struct run *r)
 static uint64_t
 state(struct run *r)
 {
-	struct bk_hub_request q = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_TOPIC};
+	struct bk_hub_request q = {.type = BK_HUB_REQ_TOPIC};
 	struct client *c = rig_connect(&r->hub);
 	struct bk_hub_topic_state t;
 	struct bk_hub_sub_state s;

@@ -47,7 +47,7 @@ static void
 publish_some(struct client *pub, size_t topic, uint64_t *last)
 {
 	struct bk_hub_request r =
-	    make_request(BK_HUB_PUBLISH, topics[topic], "");
+	    make_request(BK_HUB_REQ_PUBLISH, topics[topic], "");
 	struct bk_buf more = {0};
 
 	r.message.body = body_of(topic, ++*last);
@@ -65,7 +65,7 @@ static void
 attach(struct world *w, struct reader *r)
 {
 	struct bk_hub_request request =
-	    make_request(BK_HUB_SUBSCRIBE, topics[r->topic], r->name);
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topics[r->topic], r->name);
 
 	r->client = rig_connect(&w->hub);
 	r->received = r->consumed;

@@ -18,7 +18,7 @@ test_publish(void)
 	is_int(publish_to(w.pub, "t", "first"), 1,
 	    "the first message has id 1");
 	c = rig_connect(&w.hub);
-	(void)rig_send(c, make_request(BK_HUB_SUBSCRIBE, "t", "s"));
+	(void)rig_send(c, make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s"));
 	(void)send_publish(w.pub, "t", "second");
 	f = rig_next(c);
 	ok(f != NULL && !f->r.has_message && f->r.has_prefs && f->r.last == 1,
@@ -44,7 +44,8 @@ test_modes(void)
 {
 	struct world w;
 	struct client *c, *d;
-	struct bk_hub_request cut = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request cut =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 
 	tap_case("CREATE and ATTACH depend on whether the subscription exists "
 		 "and is open");
@@ -63,15 +64,17 @@ test_modes(void)
 	rig_close(c);
 	is_int(next_code(d), BK_HUB_OK,
 	    "CREATE attaches after the first connection is lost");
-	is_int(request_code(d, make_request(BK_HUB_CLOSE, "t", "s")), BK_HUB_OK,
-	    "the subscription is closed");
+	is_int(request_code(d, make_request(BK_HUB_REQ_CLOSE, "t", "s")),
+	    BK_HUB_OK, "the subscription is closed");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
 	    "CREATE of a closed subscription fails");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_ATTACH), BK_HUB_OK,
 	    "ATTACH to a closed subscription succeeds");
-	is_int(request_code(w.pub, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
+	is_int(request_code(w.pub,
+		   make_request(BK_HUB_REQ_UNSUBSCRIBE, "t", "s")),
 	    BK_HUB_OK, "another connection can unsubscribe");
-	is_int(request_code(w.pub, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
+	is_int(request_code(w.pub,
+		   make_request(BK_HUB_REQ_UNSUBSCRIBE, "t", "s")),
 	    BK_HUB_NOT_SUBSCRIBED, "a second UNSUBSCRIBE fails");
 	(void)publish_to(w.pub, "t", "x");
 	ok(rig_silent(d), "the old connection receives nothing more");
@@ -86,7 +89,7 @@ test_one_connection(void)
 {
 	struct world w;
 	struct client *c, *d;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 
 	tap_case("only one connection at a time has a subscription");
@@ -137,7 +140,7 @@ test_preferences(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 	struct bk_buf map;
 
@@ -169,7 +172,7 @@ test_preferences(void)
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
-	(void)rig_send(c, make_request(BK_HUB_SUBSCRIBE, "t", "s"));
+	(void)rig_send(c, make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s"));
 	f = rig_next(c);
 	ok(f != NULL && f->r.prefs.window == 50 && f->r.prefs.bound == 100,
 	    "the merged preferences survive a takeover");
@@ -190,7 +193,7 @@ test_options_limit(void)
 {
 	static const uint8_t value[30000];
 	struct world w;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	struct bk_buf map;
 	int codes[3];
 
@@ -256,7 +259,7 @@ test_positions(void)
 static uint64_t
 seek(struct client *c, enum bk_hub_seek how, uint64_t to)
 {
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 	uint64_t consumed = UINT64_MAX;
 
@@ -276,7 +279,8 @@ test_seek(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "live");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, "t", "live");
 
 	tap_case("a seek moves the position within the topic's messages");
 	world_begin(&w);
@@ -297,7 +301,8 @@ test_seek(void)
 	r.sub_flags = BK_SUB_LIVE | BK_SUB_EXTENDED;
 	is_int(request_code(w.pub, r), BK_HUB_OK,
 	    "a transient subscriber attaches");
-	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "live")),
+	is_int(request_code(c,
+		   make_request(BK_HUB_REQ_UNSUBSCRIBE, "t", "live")),
 	    BK_HUB_NOT_SUBSCRIBED,
 	    "the transient subscriber has no subscription");
 	(void)send_publish(c, "t", "x");
@@ -311,7 +316,7 @@ static void
 test_deduplication(void)
 {
 	struct world w;
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request r = {.type = BK_HUB_REQ_PUBLISH,
 	    .topic = rig_text("t"),
 	    .message.body = rig_text("x"),
 	    .producer = 99,
@@ -346,7 +351,7 @@ static void
 test_deduplication_after_outage(void)
 {
 	struct world w;
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request r = {.type = BK_HUB_REQ_PUBLISH,
 	    .topic = rig_text("t"),
 	    .message.body = rig_text("x"),
 	    .producer = 99,
@@ -375,9 +380,10 @@ static void
 test_queries(void)
 {
 	struct world w;
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	struct bk_hub_request r = {
+	    .type = BK_HUB_REQ_TOPIC,
 	    .topic = rig_text("t"),
-	    .query = BK_QUERY_TOPIC};
+	};
 	struct bk_hub_topic_state t = {0};
 	struct bk_hub_topics_page page = {0};
 	struct bk_hub_sub_state s = {0};
@@ -388,13 +394,13 @@ test_queries(void)
 	world_begin(&w);
 	is_int(request_code(w.pub, r), BK_HUB_NO_TOPIC,
 	    "a query for an unknown topic fails");
-	r.query = BK_QUERY_SET_RETENTION;
+	r.type = BK_HUB_REQ_SET_RETENTION;
 	r.keep.count = 5;
 	is_int(request_code(w.pub, r), BK_HUB_OK,
 	    "setting a retention policy creates the topic");
 	(void)subscribe_to(w.pub, "t", "s");
 	(void)subscribe_to(w.pub, "u", "s");
-	r.query = BK_QUERY_TOPIC;
+	r.type = BK_HUB_REQ_TOPIC;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	ok(f != NULL && bk_hub_topic_state_decode(f->r.result, &t) == BK_OK,
@@ -405,7 +411,7 @@ test_queries(void)
 	ok(bk_hub_sub_state_next(&subs, &s) && s.connected && s.name.len == 1,
 	    "the state lists the connected subscriber");
 	free(f);
-	r.query = BK_QUERY_TOPICS;
+	r.type = BK_HUB_REQ_TOPICS;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	ok(f != NULL &&
@@ -423,7 +429,7 @@ test_transient_with_same_name(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 
 	tap_case("a transient subscriber does not affect a subscription of "
 		 "the same name");
@@ -460,7 +466,7 @@ test_response_backpressure(void)
 	(void)send_publish(w.pub, "t", "y");
 	for (i = 0; i < 200000 && !shard_full(w.hub.shard); i++)
 		(void)rig_send(w.pub,
-		    make_request(BK_HUB_UNSUBSCRIBE, "t", "s"));
+		    make_request(BK_HUB_REQ_UNSUBSCRIBE, "t", "s"));
 	ok(i < 200000, "the shard becomes full while the bookies are down");
 	ok(!w.hub.was_drained, "drained() is not called yet");
 	for (i = 0; i < 3; i++)

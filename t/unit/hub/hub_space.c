@@ -127,7 +127,7 @@ publish_big(struct client *c, const char *topic, int n)
 
 	for (i = 0; i < n; i++) {
 		(void)rig_send(c,
-		    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		    (struct bk_hub_request){.type = BK_HUB_REQ_PUBLISH,
 			.topic = rig_text(topic),
 			.message.body = {(const uint8_t *)body, SIZE}});
 		if (i % 10 == 9)
@@ -162,7 +162,7 @@ test_reclaim_consumed(void)
 	struct sim_cluster *c = sim_cluster_new(9, 3);
 	struct rig hub = {0};
 	struct client *pub, *sub;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	size_t before;
 
 	tap_case("ledgers are deleted once their messages are consumed");
@@ -210,7 +210,7 @@ test_reclaim_on_full_disks(void)
 	struct sim_cluster *c = sim_cluster_new(11, 3);
 	struct rig hub = {.hub.ledger_size = 1 << 20};
 	struct client *pub, *sub;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 	size_t before;
 
 	tap_case("consumed ledgers are deleted while the disks are full");
@@ -266,9 +266,8 @@ test_reclaim_idle(void)
 	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
 	pub = rig_connect(&hub);
 	is_int(request_code(pub,
-		   (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		   (struct bk_hub_request){.type = BK_HUB_REQ_SET_RETENTION,
 		       .topic = rig_text("t"),
-		       .query = BK_QUERY_SET_RETENTION,
 		       .keep.age_ms = 100000}),
 	    BK_HUB_OK, "a retention of 100 s is set");
 	publish_big(pub, "t", 500);

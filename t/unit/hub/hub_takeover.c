@@ -19,8 +19,8 @@ test_open_flag(void)
 	    "one subscription is created");
 	is_int(subscribe_as(c, "t", "r", BK_HUB_CREATE), BK_HUB_OK,
 	    "a second subscription is created");
-	is_int(request_code(c, make_request(BK_HUB_CLOSE, "t", "r")), BK_HUB_OK,
-	    "the second subscription is closed");
+	is_int(request_code(c, make_request(BK_HUB_REQ_CLOSE, "t", "r")),
+	    BK_HUB_OK, "the second subscription is closed");
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
@@ -37,7 +37,7 @@ test_previous_subscriber(void)
 {
 	struct world w;
 	struct client *had, *wants;
-	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
 
 	tap_case("the previous subscriber has priority after a takeover");
 	world_begin(&w);
@@ -241,7 +241,7 @@ topic_number(const struct world *w, const char *name)
 static void
 test_deleted_number(void)
 {
-	struct bk_hub_request r = make_request(BK_HUB_PUBLISH, "old", "");
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "old", "");
 	struct world w;
 	uint32_t old;
 
@@ -249,7 +249,7 @@ test_deleted_number(void)
 	world_begin(&w);
 	(void)publish_to(w.pub, "old", "x");
 	old = topic_number(&w, "old");
-	r.query = BK_QUERY_DELETE;
+	r.type = BK_HUB_REQ_DELETE;
 	is_int(request_code(w.pub, r), BK_HUB_OK, "the topic is deleted");
 	take_over(&w);
 	ok(publish_to(w.pub, "new", "x") != 0, "another topic is created");

@@ -292,7 +292,7 @@ test_request_extensions(void)
 	    .follows = true,
 	};
 	const struct bk_hub_request subscribe = {
-	    .op = BK_HUB_SUBSCRIBE,
+	    .type = BK_HUB_REQ_SUBSCRIBE,
 	    .topic = BYTES("t"),
 	    .subscriber = BYTES("s"),
 	    .seek = BK_SEEK_ID,
@@ -301,10 +301,10 @@ test_request_extensions(void)
 	};
 	const struct bk_hub_request keep = {
 	    .topic = BYTES("t"),
-	    .query = BK_QUERY_SET_RETENTION,
+	    .type = BK_HUB_REQ_SET_RETENTION,
 	    .keep = {.age_ms = 1, .bytes = 2, .count = 3},
 	};
-	const struct bk_hub_request lost = {.query = BK_QUERY_LOST,
+	const struct bk_hub_request lost = {.type = BK_HUB_REQ_LOST,
 	    .shard = 5,
 	    .epoch = 6,
 	    .cursor = 7};
@@ -330,14 +330,14 @@ test_request_extensions(void)
 	ok(bk_hub_request_encode(&keep, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
-		r.query == BK_QUERY_SET_RETENTION &&
+		r.type == BK_HUB_REQ_SET_RETENTION &&
 		memcmp(&r.keep, &keep.keep, sizeof(r.keep)) == 0,
 	    "a retention policy keeps its limits");
 	bk_buf_consume(&out, SIZE_MAX);
 	ok(bk_hub_request_encode(&lost, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
-		r.query == BK_QUERY_LOST && r.shard == 5 && r.epoch == 6 &&
+		r.type == BK_HUB_REQ_LOST && r.shard == 5 && r.epoch == 6 &&
 		r.cursor == 7 && r.topic.len > 0,
 	    "a query without a topic gets a placeholder topic");
 	bk_buf_fini(&out);

@@ -1,0 +1,54 @@
+/*
+ * check.c - serves BK_HUB_REQ_CHECK, with which a publisher asks whether a topic
+ * keeps its messages.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+/* Return true if a message published to the topic would be kept. That requires a
+ * subscription from this region with neither a filter nor a backlog limit (message
+ * bound). A pattern's subscription counts only under the requested name, because its
+ * subscriber may not expect the topic. For a client that is not permitted to
+ * subscribe, a retention policy on the topic is also enough. */
+static bool
+is_retained(const struct shard *s, struct client *c,
+    const struct bk_hub_request *r, uint32_t topic)
+{
+	uint32_t subscriber = intern_find(s->hub->names, r->subscriber);
+	const struct topic *t = topics_at(s->topics, topic);
+	const struct sub *subs = topics_subs(s->topics, topic);
+	struct bk_hub_prefs p;
+
+	for (uint32_t i = 0; i < t->nsubs; i++) {
+		if (is_remote_subscriber(
+			intern_text(s->hub->names, subs[i].name)) ||
+		    (subs[i].name != subscriber &&
+			match_covers(s, subs[i].name, r->topic)) ||
+		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
+			&p) != BK_OK)
+			continue;
+		if ((!p.has_bound || p.bound == 0) &&
+		    (!p.has_filter || p.filter.len == 0))
+			return (true);
+	}
+	return (t->has_policy && !client_may_subscribe(c, r->topic));
+}
+
+void
+check_retained(struct shard *s, struct client *c,
+    const struct bk_hub_request *r)
+{
+	uint32_t topic = topics_find(s->topics, r->topic);
+
+	/* A check with a list of topics gets the response to a bulk SUBSCRIBE that
+	 * has attached to none of them. */
+	if (r->resume.len > 0) {
+		resume_subscriptions(s, c, r);
+		return;
+	}
+	salvage_warn(s, c, r);
+	if (topic != TOPIC_NONE && is_retained(s, c, r, topic))
+		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+	else
+		respond_code(s, c, r->txn_id, BK_HUB_NOT_SUBSCRIBED,
+		    "no such subscription");
+}

@@ -1,0 +1,97 @@
+/* serve.c - passes each request that reaches a shard to its handler. */
+#include "hub-relay/shard/shard_impl.h"
+
+void
+shard_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	shard_serve(s, c, r, NULL);
+}
+
+/* The switch has no default, so that the compiler reports a missing type. */
+void
+shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct deferral *deferral)
+{
+	if (s->state != SHARD_SERVING) {
+		if (!bk_hub_types[r->type].is_silent)
+			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
+			    "no hub is serving the topic at the moment");
+		return;
+	}
+	switch (r->type) {
+	case BK_HUB_REQ_PUBLISH:
+		if (!delete_refuses(s, c, r))
+			publish(s, c, r);
+		break;
+	case BK_HUB_REQ_SUBSCRIBE:
+		salvage_warn(s, c, r);
+		subscribe(s, c, r, deferral);
+		break;
+	case BK_HUB_REQ_CONSUME:
+		consume(s, r);
+		break;
+	case BK_HUB_REQ_UNSUBSCRIBE:
+		unsubscribe(s, c, r);
+		break;
+	case BK_HUB_REQ_CLOSE:
+		close_subscription(s, c, r);
+		break;
+	case BK_HUB_REQ_CHECK:
+		check_retained(s, c, r);
+		break;
+	case BK_HUB_REQ_RESUME:
+		resume_subscriptions(s, c, r);
+		break;
+	case BK_HUB_REQ_MATCH:
+		match_serve(s, c, r);
+		break;
+	case BK_HUB_REQ_OUTCOMES:
+		outcomes_serve(s, c, r);
+		break;
+	case BK_HUB_REQ_FLUSH:
+		positions_serve_flush(s, c, r);
+		break;
+	case BK_HUB_REQ_V1_OUTCOMES:
+		v1_outcomes(s, c, r);
+		break;
+	case BK_HUB_REQ_V1_GET_TRIES:
+		v1_get_tries(s, c, r);
+		break;
+	case BK_HUB_REQ_V1_SET_TRIES:
+		v1_set_tries(s, r);
+		break;
+	case BK_HUB_REQ_TOPIC:
+		query_topic(s, c, r, deferral);
+		break;
+	case BK_HUB_REQ_TOPICS:
+		query_topics(s, c, r);
+		break;
+	case BK_HUB_REQ_SUBSCRIPTIONS:
+		query_subscriptions(s, c, r);
+		break;
+	case BK_HUB_REQ_SET_RETENTION:
+		set_retention(s, c, r);
+		break;
+	case BK_HUB_REQ_DELETE:
+		delete_topic(s, c, r);
+		break;
+	case BK_HUB_REQ_FOLLOW:
+	case BK_HUB_REQ_INTEREST:
+	case BK_HUB_REQ_CONFIRM:
+		s->observer->request(s->observer_arg, c, r);
+		break;
+	/* network/request.c passes none of these to a shard. */
+	case BK_HUB_REQ_START_DELIVERY:
+	case BK_HUB_REQ_STOP_DELIVERY:
+	case BK_HUB_REQ_OWNERS:
+	case BK_HUB_REQ_CREDIT:
+	case BK_HUB_REQ_HEARTBEAT:
+	case BK_HUB_REQ_REGIONS:
+	case BK_HUB_REQ_OLDEST:
+	case BK_HUB_REQ_LOST:
+	case BK_HUB_NTYPES:
+		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
+		    "the hub does not support this type of request");
+		break;
+	}
+}

@@ -1,0 +1,114 @@
+/*
+ * hedwig_type.h - the types of request that a hub can receive.
+ *
+ * Hedwig's protocol has seven operations, and the extensions reuse them. A query
+ * is a PUBLISH with a query number and without a message, which Apache's hubs
+ * reject as malformed. Other extensions add a field to a SUBSCRIBE or CONSUME.
+ * Only the codec deals with that. All other code uses the type.
+ */
+#ifndef BK_HEDWIG_TYPE_H
+#define BK_HEDWIG_TYPE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum bk_hub_type {
+	/* Hedwig's own requests. No hub serves the last two. */
+	BK_HUB_REQ_PUBLISH,
+	BK_HUB_REQ_SUBSCRIBE,
+	BK_HUB_REQ_CONSUME,
+	BK_HUB_REQ_UNSUBSCRIBE,
+	BK_HUB_REQ_CLOSE, /* CLOSESUBSCRIPTION */
+	BK_HUB_REQ_START_DELIVERY,
+	BK_HUB_REQ_STOP_DELIVERY,
+
+	/* Extensions for publishers and consumers. */
+
+	/* List the address of the hub that owns each shard. A hub of another
+	 * region sets `relay`, and then gets the addresses for replication. */
+	BK_HUB_REQ_OWNERS,
+	/*
+	 * Ask whether the hub will keep the messages that are published to a
+	 * topic. The response is BK_HUB_OK if the topic has a subscription from
+	 * this region with no filter and no limit on retained messages. For a
+	 * client that may not subscribe, it is also BK_HUB_OK if the topic has a
+	 * retention policy. Otherwise it is BK_HUB_NOT_SUBSCRIBED. A hub that does
+	 * not know this type serves it as a SUBSCRIBE.
+	 */
+	BK_HUB_REQ_CHECK,
+	/* Attach to the subscriptions in `resume`; see hedwig_resume.h. */
+	BK_HUB_REQ_RESUME,
+	/* Let the hub deliver `credit_bytes` more bytes on this connection. */
+	BK_HUB_REQ_CREDIT,
+	/* Report that a consumer is alive; see hedwig_consumer.h. */
+	BK_HUB_REQ_HEARTBEAT,
+	BK_HUB_REQ_MATCH, /* pattern subscriptions; see hedwig_match.h */
+	/* Apply `outcomes` to a subscription. If there are none, return the
+	 * subscription's position instead. */
+	BK_HUB_REQ_OUTCOMES,
+	/* Store the acknowledgements that `shard` has received. The response
+	 * repeats the shard and `ack_serial`. */
+	BK_HUB_REQ_FLUSH,
+
+	/* Requests that a client sends only if it or the hub has level 1. */
+
+	/* Apply a worker's `outcomes`, which have the encoding of level 1. */
+	BK_HUB_REQ_V1_OUTCOMES,
+	/* Return how often the message `try_id` was tried. */
+	BK_HUB_REQ_V1_GET_TRIES,
+	/* Set the try count of the message `try_id`, which is not 0, to
+	 * `tries`. */
+	BK_HUB_REQ_V1_SET_TRIES,
+
+	/* Administrative requests. */
+
+	BK_HUB_REQ_TOPIC, /* one topic's state and subscriptions */
+	/* One page of a shard's topics. A hub that does not own the shard does not
+	 * redirect the client, but lists the next shard that it owns. */
+	BK_HUB_REQ_TOPICS,
+	BK_HUB_REQ_SUBSCRIPTIONS, /* one page of a shard's subscriptions */
+	BK_HUB_REQ_SET_RETENTION, /* set a topic's retention policy */
+	/* Delete a topic. BK_HUB_BUSY means that the hub is waiting for other
+	 * regions, and that the client must repeat the request. */
+	BK_HUB_REQ_DELETE,
+	BK_HUB_REQ_REGIONS, /* the state of the links to other regions */
+	/* Describe the hub's oldest unfinished job as a bk_hub_sub_state. */
+	BK_HUB_REQ_OLDEST,
+
+	/* Requests between hubs. */
+
+	/* Tell a hub that the sender has taken over `shard`. `epoch` is the shard's
+	 * new epoch, a number that increases with each change of owner. If `epoch`
+	 * is 0, the request is only a heartbeat. */
+	BK_HUB_REQ_LOST,
+	/* Cross-region replication; see region_wire.h in hub-relay. INTEREST and
+	 * CONFIRM get a response only if the hub refuses them. */
+	BK_HUB_REQ_FOLLOW,
+	BK_HUB_REQ_INTEREST,
+	BK_HUB_REQ_CONFIRM,
+
+	BK_HUB_NTYPES
+};
+
+/* The hub that serves a request. */
+enum bk_hub_destination {
+	BK_TO_ANY,   /* the hub that receives it */
+	BK_TO_TOPIC, /* the owner of the shard that `topic` hashes to */
+	BK_TO_SHARD, /* the owner of `shard` */
+};
+
+struct bk_hub_type_info {
+	/* The encoding: Hedwig's operation, and the query number or 0. */
+	uint8_t op, query;
+	enum bk_hub_destination destination;
+	uint8_t
+	    level; /* a client sends it only to hubs of this feature level */
+	/* A well-formed request gets no response, not even a refusal. */
+	bool is_silent;
+};
+extern const struct bk_hub_type_info bk_hub_types[BK_HUB_NTYPES];
+
+/* Return whether the type is sent as Hedwig's CONSUME. */
+bool bk_hub_is_consume(enum bk_hub_type type);
+
+#endif
