@@ -66,11 +66,10 @@ warn_if_lowered(const struct options *o, const struct bk_hub_topic_state *t)
 static enum bk_status
 set_rule(const struct options *o, struct bk_hubs *hubs)
 {
-	/* A nonzero cursor spares the hub the search for the oldest message. */
 	struct bk_hub_request request = {
 	    .topic = bk_text_bytes(o->topic),
 	    .type = BK_HUB_REQ_TOPIC,
-	    .cursor = 1,
+	    .omits_first = true,
 	};
 	struct result r = {0};
 	enum bk_status status = query(hubs, &request, &r);
@@ -83,7 +82,6 @@ set_rule(const struct options *o, struct bk_hubs *hubs)
 	}
 	warn_if_lowered(o, &r.topic);
 	request.type = BK_HUB_REQ_SET_RETENTION;
-	request.cursor = 0;
 	request.keep = o->keep;
 	return (query(hubs, &request, &r));
 }

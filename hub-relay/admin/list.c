@@ -367,7 +367,7 @@ list_topic_state(struct query *a, const char *topic, bool with_first,
 {
 	const struct bk_hub_request r = {.type = BK_HUB_REQ_TOPIC,
 	    .topic = bk_text_bytes(topic),
-	    .cursor = !with_first};
+	    .omits_first = !with_first};
 	enum bk_status status = list_query(a, &r);
 
 	*t = (struct bk_hub_topic_state){.shard = 0};

@@ -159,7 +159,7 @@ dismiss_connection(struct client *c, const struct dismissal *how)
 		client_respond(c,
 		    &(struct bk_hub_response){.event = BK_HUB_TOPIC_MOVED,
 			.shard = how->shard,
-			.consumed = how->stores ? streams->consumes + 1 : 0});
+			.consumes = how->stores ? streams->consumes + 1 : 0});
 	}
 }
 

@@ -284,14 +284,14 @@ serve_credit(const struct incoming *in)
 {
 	if (in->request->level != 0)
 		in->client->attached.level = in->request->level;
-	deliver_client_credit(in->client, in->request->grant);
+	deliver_client_credit(in->client, in->request->credit_bytes);
 }
 
 static void
 serve_heartbeat(const struct incoming *in)
 {
 	standby_heartbeat(in->client);
-	worker_set_credit(in->client, in->request->grant);
+	worker_set_credit(in->client, in->request->credit_messages);
 }
 
 /* Sets of the rights that the peers file can give a client. */

@@ -138,7 +138,7 @@ size_t log_room(const struct log *l);
  * Return 0, or -1 when out of memory. */
 int log_put_run(struct log *l, const struct message_run *run);
 /* Use format version 2 for the entry that will hold the next record. A
- * REC_PATTERN record requires that version. */
+ * REC_PATTERN or REC_JOBS record requires that version. */
 void log_require_version_2(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);

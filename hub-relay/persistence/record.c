@@ -55,8 +55,8 @@ static const unsigned fields[] = {
     [REC_REGION] = HAS_NAME | HAS_BODY,
     [REC_VECTOR] = HAS_NAME | HAS_BODY,
     [REC_PATTERN] = HAS_ID | HAS_NAME | HAS_BODY,
+    [REC_JOBS] = HAS_ID | HAS_NAME | HAS_BODY, /* the id is always 0 */
 };
-#define NTYPES (sizeof(fields) / sizeof(*fields))
 
 /* Encode the numeric fields at p and return their size. */
 static size_t
@@ -113,7 +113,7 @@ record_put(const struct record *r, struct bk_buf *out)
 	if (start == NULL)
 		return (-1);
 	at = start;
-	*at++ = (uint8_t)r->type;
+	*at++ = (uint8_t)(r->type == REC_JOBS ? REC_PATTERN : r->type);
 	at += bk_varint_put(at, len);
 	memcpy(at, numbers, n);
 	at = put_bytes(put_bytes(at + n, name), body);
@@ -275,11 +275,13 @@ entry_next(struct entry_reader *e, struct record *r)
 	}
 	type = bk_cursor_u8(&e->at);
 	bytes = bk_cursor_bytes(&e->at, bk_cursor_varint(&e->at));
-	if (e->at.failed || type < REC_TOPIC || type >= NTYPES)
+	if (e->at.failed || type < REC_TOPIC || type > REC_PATTERN)
 		return (BK_EBADMETA);
 	r->type = type;
 	if (!get_fields(bytes, r))
 		return (BK_EBADMETA);
+	if (type == REC_PATTERN && r->id == 0 && r->name.len > 0)
+		r->type = REC_JOBS;
 	e->left--;
 	return (BK_OK);
 }

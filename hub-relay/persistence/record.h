@@ -7,8 +7,9 @@
  * the fields of that type. Applying the records in order, starting from a
  * snapshot, reproduces the state of the shard.
  *
- * An entry is written with version 2 only if it has a REC_PATTERN, so that hubs
- * without pattern support can read all others. packed_entry.h describes version 3.
+ * An entry is written with version 2 only if it has a REC_PATTERN or REC_JOBS, so
+ * that hubs without pattern support can read all others. packed_entry.h describes
+ * version 3.
  */
 #ifndef HUB_RECORD_H
 #define HUB_RECORD_H
@@ -60,10 +61,15 @@ enum record_type {
 	REC_VECTOR,
 	/*
 	 * A change to a stored pattern subscription. Fields: id (the kind of
-	 * change), name (the subscriber) and body; see shard/match.c. With the id
-	 * 0, it can hold changes of a job list instead; see shard/job_log.c.
+	 * change), name (the subscriber) and body; see shard/match.c.
 	 */
 	REC_PATTERN,
+	/*
+	 * Changes of a job list. Fields: name (the subscriber) and body; see
+	 * shard/job_log.c. It is stored as a REC_PATTERN with the id 0 and a name,
+	 * which a level 1 hub ignores. The value REC_JOBS is never stored.
+	 */
+	REC_JOBS,
 };
 
 struct stored_run;

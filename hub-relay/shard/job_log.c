@@ -4,10 +4,10 @@
  * A list is logged together with its subscription's consume position. Most jobs
  * finish before that happens, and never reach the log.
  *
- * The records are REC_PATTERN records with the id 0, whose content a level 1 hub
- * ignores. Such a hub can therefore take the shard over; it merely delivers the
- * finished jobs again. It does not keep the lists up to date, so a replayed
- * REC_POS resets its list's frontier, and the records after it restore it.
+ * A level 1 hub ignores the content of the REC_JOBS records, and can therefore
+ * take the shard over; it merely delivers the finished jobs again. It does not
+ * keep the lists up to date, so a replayed REC_POS resets its list's frontier,
+ * and the records after it restore it.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -35,7 +35,7 @@ put_record(struct shard *s, const struct job_list *l, uint64_t frontier,
 	if (job_record_put_head(&head, &body) == 0 &&
 	    bk_buf_put(&body, bk_buf_head(jobs), bk_buf_len(jobs)) == 0)
 		(void)shard_put(s,
-		    &(struct record){.type = REC_PATTERN,
+		    &(struct record){.type = REC_JOBS,
 			.name = intern_text(s->hub->names, l->subscriber),
 			.body = bk_buf_content(&body)});
 	else
@@ -94,12 +94,6 @@ job_log_save(struct shard *s)
 		/* Many jobs make snapshots rarer, as other state does. */
 		s->checkpoint.size += (l->n - l->first) * JOB_BYTES;
 	}
-}
-
-bool
-job_log_is_record(const struct record *r)
-{
-	return (r->type == REC_PATTERN && r->id == 0 && r->name.len > 0);
 }
 
 static enum bk_status

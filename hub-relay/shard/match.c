@@ -21,8 +21,7 @@ enum action {
 	/* A marker that makes older hubs, which lack pattern support, refuse to
 	 * open the shard. It is written after each snapshot if the shard has no
 	 * patterns but once had some. The earlier log entries with those
-	 * patterns use format version 2, which older hubs cannot read. With a
-	 * name, the record belongs to job_log.c instead. */
+	 * patterns use format version 2, which older hubs cannot read. */
 	PATTERN_NONE,
 	PATTERN_ADDED,
 	/* The pattern and its subscriptions exist already. The record saves the

@@ -190,7 +190,7 @@ match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .txn_id = r->txn_id,
 	    .glob = r->topic};
 
-	if (bk_hub_match_request_decode(r->relay, &q.m) != BK_OK ||
+	if (bk_hub_match_request_decode(r->match, &q.m) != BK_OK ||
 	    q.glob.len == 0 || !pattern_text_valid(q.glob)) {
 		refuse(&q, BK_HUB_MALFORMED,
 		    "malformed request for a topic pattern");

@@ -171,7 +171,7 @@ positions_serve_flush(struct shard *s, struct client *c,
 	respond_when_stored(s, c,
 	    &(struct bk_hub_response){.txn_id = r->txn_id,
 		.shard = claim_shard(s->claim) + 1,
-		.consumed = s->positions.nmoved == 0 ? r->cursor : 0});
+		.ack_serial = s->positions.nmoved == 0 ? r->ack_serial : 0});
 }
 
 /* A seek ends the retry delays. One that is not forwards also repeats the finished

@@ -69,7 +69,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
 		return;
 	}
-	if (r->cursor == 0 && (deferral == NULL || !deferral->has_first)) {
+	if (!r->omits_first && (deferral == NULL || !deferral->has_first)) {
 		defer_for_first_id(s, c, r, topic);
 		return;
 	}

@@ -222,7 +222,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 			    match_topic(s, r->topic) == -1 ?
 			BK_ENOMEM :
 			apply_policy(s, r));
-	if (job_log_is_record(r))
+	if (r->type == REC_JOBS)
 		return (job_log_replay(s, r));
 	if (r->type == REC_PATTERN)
 		return (match_replay(s, r));
@@ -279,7 +279,8 @@ replay_entry(void *arg, const struct log_entry *entry)
 	while (p->status == BK_OK &&
 	    (p->status = entry_next(&reader, &r)) == BK_OK) {
 		changed |= p->loader == NULL && r.type != REC_REGION &&
-		    r.type != REC_VECTOR && !match_is_saved(&r);
+		    r.type != REC_VECTOR && r.type != REC_JOBS &&
+		    !match_is_saved(&r);
 		p->status = p->loader != NULL ?
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);

@@ -514,9 +514,7 @@ void v1_set_tries(struct shard *s, const struct bk_hub_request *r);
 void job_log_changes(struct shard *s, struct job_list *l);
 /* Log all job lists. Call this after each snapshot, which omits them. */
 void job_log_save(struct shard *s);
-bool job_log_is_record(const struct record *r);
-/* Replay a record for which job_log_is_record() is true, or the try count in a
- * REC_OPEN. */
+/* Replay a REC_JOBS, or the try count in a REC_OPEN. */
 enum bk_status job_log_replay(struct shard *s, const struct record *r);
 enum bk_status job_log_replay_tries(struct shard *s, const struct record *r,
     const struct sub *sub);

@@ -31,7 +31,7 @@ heartbeat(struct bk_hub_link *link)
 {
 	uint32_t credit = link->suspended != 0 ? 0 : link->hub->consumer.credit;
 	const struct bk_hub_request r = {.type = BK_HUB_REQ_HEARTBEAT,
-	    .grant = credit};
+	    .credit_messages = credit};
 	int64_t now = bk_clock_coarse();
 
 	if (link->state != BK_LINK_IS_UP || !bk_hub_link_has_features(link))

@@ -34,7 +34,7 @@ static void
 grant(struct bk_hub_link *link)
 {
 	const struct bk_hub_request r = {.type = BK_HUB_REQ_CREDIT,
-	    .grant = link->credit_used,
+	    .credit_bytes = link->credit_used,
 	    .level = BK_HUB_FEATURES};
 
 	if (bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0)

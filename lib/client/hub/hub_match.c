@@ -360,7 +360,7 @@ send_query(struct match_shard *s)
 		    &(struct bk_hub_request){.type = BK_HUB_REQ_MATCH,
 			.topic = m->params.pattern,
 			.shard = (uint32_t)(s - m->shards),
-			.relay = bk_buf_content(&s->request)},
+			.match = bk_buf_content(&s->request)},
 		    on_response, s);
 	if (s->call == NULL)
 		fail(m, BK_ENOMEM, NULL);

@@ -123,8 +123,8 @@ on_flushed(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	struct bk_hub *h = arg;
 
 	if (status == BK_OK && r->shard > 0 && r->shard <= h->nshards &&
-	    r->consumed == h->shards[r->shard - 1]->acks.latest)
-		h->shards[r->shard - 1]->acks.stored = r->consumed;
+	    r->ack_serial == h->shards[r->shard - 1]->acks.latest)
+		h->shards[r->shard - 1]->acks.stored = r->ack_serial;
 }
 
 void
@@ -141,7 +141,7 @@ bk_hub_acks_confirm(struct bk_hub *h)
 			(void)bk_hub_request_route(h, r,
 			    &(struct bk_hub_request){.type = BK_HUB_REQ_FLUSH,
 				.shard = i,
-				.cursor = r->acks.latest},
+				.ack_serial = r->acks.latest},
 			    on_flushed, h);
 	}
 }
@@ -157,7 +157,7 @@ bk_hub_shard_moved(struct bk_hub_link *link,
 	    (r = h->shards[event->shard - 1])->link != link)
 		return;
 	/* The hub stores all that it has received before it releases a shard. */
-	if (event->consumed == link->consumes + 1 &&
+	if (event->consumes == link->consumes + 1 &&
 	    !bk_hub_route_has_work(r) &&
 	    h->requested + h->nbusy + h->ndeferred == 0 &&
 	    h->consumer.reporting == NULL)

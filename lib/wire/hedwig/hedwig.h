@@ -264,23 +264,26 @@ struct bk_hub_request {
 	uint32_t shard;
 	/* For BK_HUB_REQ_LOST: the shard's epoch under its new owner. */
 	uint64_t epoch;
-	/*
-	 * How much the hub may deliver. For BK_HUB_REQ_CREDIT, this is a number
-	 * of additional bytes. For BK_HUB_REQ_HEARTBEAT, it is the limit on
-	 * unacknowledged messages from shared subscriptions.
-	 */
-	uint64_t grant;
+	/* For BK_HUB_REQ_CREDIT: how many more bytes the hub may deliver. */
+	uint64_t credit_bytes;
+	/* For BK_HUB_REQ_HEARTBEAT: the limit on unacknowledged messages from
+	 * shared subscriptions. */
+	uint64_t credit_messages;
 	uint32_t level; /* for BK_HUB_REQ_CREDIT: the client's feature level */
+	/* For BK_HUB_REQ_TOPIC: the client does not need the id of the oldest
+	 * retained message, which can be slow to find. */
+	bool omits_first;
 	/* For a query with paged results: the `next` field of the previous
-	 * page, or 0 for the first page. For BK_HUB_REQ_TOPIC: 1 if the client
-	 * does not need the id of the oldest retained message, which can be
-	 * slow to find. */
+	 * page, or 0 for the first page. */
 	uint64_t cursor;
-	/* The encoded parameters of a query. A hub of another region sets this
-	 * field in the replication queries BK_HUB_REQ_OWNERS, BK_HUB_REQ_FOLLOW,
-	 * BK_HUB_REQ_INTEREST and BK_HUB_REQ_CONFIRM. A client sets it in
-	 * BK_HUB_REQ_MATCH. */
+	/* For BK_HUB_REQ_FLUSH: the serial number that the client gave its latest
+	 * acknowledgement for the shard. */
+	uint64_t ack_serial;
+	/* The encoded parameters of a query from another region; see region_wire.h
+	 * in hub-relay. */
 	struct bk_bytes relay;
+	/* For BK_HUB_REQ_MATCH: an encoded bk_hub_match_request. */
+	struct bk_bytes match;
 };
 
 /*
@@ -324,6 +327,13 @@ struct bk_hub_response {
 	/* Extension: 1 plus the number of a shard, or 0. With
 	 * BK_HUB_TOPIC_MOVED, every topic of that shard has moved. */
 	uint32_t shard;
+	/* Extension, in an event for a whole shard: 1 plus the number of CONSUME
+	 * requests that the hub has received on this connection, or 0 if the hub
+	 * cannot store them. */
+	uint64_t consumes;
+	/* Extension, in the response to BK_HUB_REQ_FLUSH, which sets `shard`: the
+	 * request's `ack_serial`, or 0 if the acknowledgements are not stored. */
+	uint64_t ack_serial;
 	/* Extension: tells a subscriber that waits for a busy subscription
 	 * whether to keep waiting or to retry. A BK_STANDBY_* value, or 0. */
 	unsigned standby;

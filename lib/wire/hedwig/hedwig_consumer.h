@@ -10,8 +10,8 @@
 
 /*
  * A client that has sent BK_HUB_REQ_HEARTBEAT on a connection repeats it at this
- * interval, in seconds. The `grant` field of each heartbeat limits how many
- * unacknowledged messages the hub may assign to the connection. The limit
+ * interval, in seconds. The `credit_messages` of each heartbeat limits how
+ * many unacknowledged messages the hub may assign to the connection. The limit
  * applies to all of the connection's shared subscriptions together.
  */
 #define BK_HUB_HEARTBEAT_INTERVAL 2

@@ -49,7 +49,7 @@ enum {
 	"from one topic; unsubscribe with --match"
 
 /* The parameters of BK_HUB_REQ_MATCH, which are encoded in
- * bk_hub_request.relay. */
+ * bk_hub_request.match. */
 struct bk_hub_match_request {
 	/* Identifies the requesting client, even after it reconnects. */
 	uint64_t id;

@@ -8,13 +8,15 @@
 
 #define PARTS (F_REQ_CLOSE - F_REQ_PUBLISH + 1)
 
-/* Fields of the top-level PubSubRequest message that can be validated only
+/* Fields of the top-level PubSubRequest message that can be interpreted only
  * after the whole message has been read. */
 struct outer {
 	bool has_version, has_type, has_txn;
 	unsigned op;
 	uint64_t query;
 	uint64_t seek;
+	uint64_t cursor, grant;
+	struct bk_bytes relay;
 	struct bk_bytes parts[PARTS];
 };
 
@@ -96,13 +98,13 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		r->epoch = v;
 		break;
 	case F_REQ_GRANT:
-		r->grant = v;
+		o->grant = v;
 		break;
 	case F_REQ_LEVEL:
 		r->level = (uint32_t)v;
 		break;
 	case F_REQ_CURSOR:
-		r->cursor = v;
+		o->cursor = v;
 		break;
 	default:
 		break;
@@ -126,7 +128,7 @@ set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	    bytes.len <= BK_SUBSCRIBER_MAX) {
 		r->subscriber = bytes;
 	} else if (number == F_REQ_RELAY) {
-		r->relay = bytes;
+		o->relay = bytes;
 	} else if (number == F_REQ_RESUME) {
 		r->resume = bytes;
 	} else if (number >= F_REQ_PUBLISH && number <= F_REQ_CLOSE) {
@@ -278,6 +280,26 @@ type_of(const struct bk_hub_request *r, const struct outer *o, bool has_part)
 	}
 }
 
+/* Store the wire fields whose meaning depends on a query's type. */
+static void
+query_decode(const struct outer *o, struct bk_hub_request *r)
+{
+	if (r->type == BK_HUB_REQ_TOPIC)
+		r->omits_first = o->cursor != 0;
+	else if (r->type == BK_HUB_REQ_FLUSH)
+		r->ack_serial = o->cursor;
+	else
+		r->cursor = o->cursor;
+	if (r->type == BK_HUB_REQ_HEARTBEAT)
+		r->credit_messages = o->grant;
+	else
+		r->credit_bytes = o->grant;
+	if (r->type == BK_HUB_REQ_MATCH)
+		r->match = o->relay;
+	else
+		r->relay = o->relay;
+}
+
 enum bk_status
 bk_hub_request_decode(const uint8_t *payload, size_t len,
     struct bk_hub_request *r)
@@ -303,7 +325,9 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	r->type = type_of(r, &o, part.data != NULL);
 	if (part.data != NULL)
 		status = part_decode(part, o.op, r);
-	else if (bk_hub_types[r->type].query == 0)
+	else if (bk_hub_types[r->type].query != 0)
+		query_decode(&o, r);
+	else
 		status = BK_EBADREQ;
 	if (status == BK_OK &&
 	    (r->topic.len == 0 || r->topic.len > BK_TOPIC_MAX ||

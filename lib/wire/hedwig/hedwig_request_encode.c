@@ -71,6 +71,15 @@ subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
 	return (bk_pb_end(&part, p));
 }
 
+/* Return the value of the wire field F_REQ_CURSOR. */
+static uint64_t
+cursor_of(const struct bk_hub_request *r)
+{
+	if (r->type == BK_HUB_REQ_TOPIC)
+		return (r->omits_first);
+	return (r->type == BK_HUB_REQ_FLUSH ? r->ack_serial : r->cursor);
+}
+
 static uint8_t *
 query_write(const struct bk_hub_request *r, uint8_t *p)
 {
@@ -80,8 +89,10 @@ query_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
 	p = bk_hub_put_nonzero(p, F_REQ_SHARD, r->shard);
 	p = bk_hub_put_nonzero(p, F_REQ_EPOCH, r->epoch);
-	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
-	p = bk_hub_put_nonzero(p, F_REQ_GRANT, r->grant);
+	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, cursor_of(r));
+	p = bk_hub_put_nonzero(p, F_REQ_GRANT,
+	    r->type == BK_HUB_REQ_HEARTBEAT ? r->credit_messages :
+					      r->credit_bytes);
 	p = bk_hub_put_nonzero(p, F_REQ_LEVEL, r->level);
 	if (r->type == BK_HUB_REQ_V1_GET_TRIES ||
 	    r->type == BK_HUB_REQ_OUTCOMES) {
@@ -90,7 +101,8 @@ query_write(const struct bk_hub_request *r, uint8_t *p)
 		p = bk_hub_put_bytes(p, F_REQ_QUERY_SUBSCRIBER, r->subscriber);
 		p = bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes);
 	}
-	return (bk_hub_put_bytes(p, F_REQ_RELAY, r->relay));
+	return (bk_hub_put_bytes(p, F_REQ_RELAY,
+	    r->type == BK_HUB_REQ_MATCH ? r->match : r->relay));
 }
 
 static uint8_t *
@@ -159,7 +171,7 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 	    bk_hub_message_max_size(&r->message) + r->more.len +
 		r->outcomes.len + bk_hub_prefs_max_size(&r->prefs) +
 		r->topic.len + r->subscriber.len + r->tried.len +
-		r->resume.len + r->relay.len);
+		r->resume.len + r->relay.len + r->match.len);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;

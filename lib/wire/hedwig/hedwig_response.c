@@ -135,6 +135,18 @@ set_extension_field(struct bk_hub_response *r, uint32_t number, uint64_t v)
 		r->forbidden = v != 0;
 }
 
+/* In a response about a whole shard, the wire field F_RES_CONSUMED is not a
+ * position. Move its value to the member for its meaning. */
+static void
+reinterpret_consumed(struct bk_hub_response *r)
+{
+	if (r->event != BK_HUB_NO_EVENT)
+		r->consumes = r->consumed;
+	else
+		r->ack_serial = r->consumed;
+	r->consumed = 0;
+}
+
 enum bk_status
 bk_hub_response_decode(const uint8_t *payload, size_t len,
     struct bk_hub_response *r)
@@ -167,6 +179,8 @@ bk_hub_response_decode(const uint8_t *payload, size_t len,
 	}
 	if (!bk_cursor_done(&c) || !has_version || !has_code || !has_txn)
 		return (BK_EPROTO);
+	if (r->shard != 0)
+		reinterpret_consumed(r);
 	return (BK_OK);
 }
 
@@ -210,6 +224,15 @@ message_write(const struct bk_hub_response *r, uint8_t *p)
 	return (bk_pb_end(&message, bk_hub_message_write(&r->message, p)));
 }
 
+/* Return the value of the wire field F_RES_CONSUMED. */
+static uint64_t
+consumed_of(const struct bk_hub_response *r)
+{
+	if (r->shard == 0)
+		return (r->consumed);
+	return (r->event != BK_HUB_NO_EVENT ? r->consumes : r->ack_serial);
+}
+
 int
 bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 {
@@ -233,7 +256,7 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_bytes(p, F_RES_SUBSCRIBER, r->subscriber);
 	p = body_write(r, p);
 	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, r->delivery);
-	p = bk_hub_put_nonzero(p, F_RES_CONSUMED, r->consumed);
+	p = bk_hub_put_nonzero(p, F_RES_CONSUMED, consumed_of(r));
 	p = bk_hub_put_nonzero(p, F_RES_LAST, r->last);
 	p = bk_hub_put_bytes(p, F_RES_RESULT, r->result);
 	p = bk_hub_put_bytes(p, F_RES_IDS, r->ids);
