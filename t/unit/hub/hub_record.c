@@ -79,6 +79,17 @@ static const struct {
 	{.type = REC_VECTOR, .name = BYTES("fra"), .body = BYTES("ids")},
 	BYTES("\x0c\x07\x03"
 	      "fraids")},
+    {"a pattern",
+	{.type = REC_PATTERN,
+	    .id = 1,
+	    .name = BYTES("me"),
+	    .body = BYTES("glob")},
+	BYTES("\x0d\x08\x01\x02meglob")},
+    {"the marker of former patterns", {.type = REC_PATTERN},
+	BYTES("\x0d\x02\x00\x00")},
+    {"a job list",
+	{.type = REC_JOBS, .name = BYTES("me"), .body = BYTES("jobs")},
+	BYTES("\x0d\x08\x00\x02mejobs")},
 };
 #define NGOLDEN (sizeof(golden) / sizeof(*golden))
 
