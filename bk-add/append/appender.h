@@ -1,7 +1,7 @@
 /*
  * appender.h - passes the input to the writer of the log or ledger, and reports
  * the results to the input reader. With --wait, it reopens the log after a
- * failure.
+ * failure. appender_impl.h gives the order in which to read its parts.
  */
 #ifndef ADD_APPENDER_H
 #define ADD_APPENDER_H
@@ -12,7 +12,8 @@
 struct appender;
 
 /* Start opening the log or ledger; the result goes to bk_ingest_opened().
- * `tracker` is NULL without --resume and -F; `input` is its argument. Return NULL if out of memory. */
+ * `tracker` is NULL without --resume, -F and --journal; `input` is its argument.
+ * Return NULL if out of memory. */
 struct appender *appender_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed, struct waiting *waiting,
     const struct tracker *tracker, void *input);

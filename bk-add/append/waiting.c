@@ -18,12 +18,17 @@
 int64_t
 waiting_begin(struct waiting *w)
 {
-	int64_t now = bk_clock_now();
-
 	if (w->since == 0)
-		w->since = now;
-	return (
-	    MAX(ATTEMPT_MIN, MIN(w->o->wait - (now - w->since), ATTEMPT_MAX)));
+		w->since = bk_clock_now();
+	return (MAX(ATTEMPT_MIN, MIN(waiting_left(w), ATTEMPT_MAX)));
+}
+
+int64_t
+waiting_left(const struct waiting *w)
+{
+	int64_t left = w->o->wait - (bk_clock_now() - w->since);
+
+	return (w->o->wait == BK_FOREVER ? BK_FOREVER : MAX(left, 0));
 }
 
 bool
@@ -37,17 +42,16 @@ waiting_continue(struct waiting *w, enum bk_status status, const char *why)
 {
 	bool *reported =
 	    status == BK_EHELD ? &w->reported_lock : &w->reported_outage;
-	int64_t now = bk_clock_now();
+	int64_t left;
 
 	if (w->since == 0)
-		w->since = now;
-	if (now - w->since >= w->o->wait)
+		w->since = bk_clock_now();
+	if ((left = waiting_left(w)) == 0)
 		return (0);
 	if (!*reported)
 		bk_log(BK_LOG_WARNING, "%s: waiting: %s", w->o->target, why);
 	*reported = true;
-	return (w->o->wait == BK_FOREVER ? BK_FOREVER :
-					   w->o->wait - (now - w->since));
+	return (left);
 }
 
 int64_t

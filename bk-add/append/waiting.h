@@ -22,6 +22,8 @@ struct waiting {
 /* Record that a wait has begun, if none is in progress, without logging it.
  * Return how long the next attempt to open the log may take. */
 int64_t waiting_begin(struct waiting *w);
+/* Return the remaining time of the wait in ns, which may be BK_FOREVER or 0. */
+int64_t waiting_left(const struct waiting *w);
 /* Return whether the user has been told why bk-add is currently waiting to
  * write to the log. */
 bool waiting_is_reported(const struct waiting *w);

@@ -1,0 +1,126 @@
+/*
+ * appender_send.c - passes entries to the writer, and tracks which entries of
+ * the pending queue are in flight.
+ */
+#include "bk-add/append/appender_impl.h"
+
+#include "bk-add/position/position.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <sys/param.h>
+
+bool
+appender_has_in_flight(const struct appender *a)
+{
+	return (bk_pending_popped(a->pending) < a->sent);
+}
+
+bool
+appender_is_all_stored(const struct appender *a)
+{
+	return (a->closed != NULL && bk_pending_first(a->pending) == NULL);
+}
+
+static bool
+needs_ledger(const struct appender *a)
+{
+	return (a->tracker != NULL && a->tracker->needs_ledger(a->input));
+}
+
+static int
+send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
+    int64_t *entry_id)
+{
+	assert(a->state == WRITING && a->writer != NULL);
+	a->rewound &= a->sent < bk_pending_pushed(a->pending);
+	if (!a->rewound && (a->roll_deferred || needs_ledger(a))) {
+		a->roll_deferred = false;
+		target_writer_roll(a->writer);
+	}
+	if (target_writer_add(a->writer, payload, ledger_id, entry_id) == -1)
+		return (-1);
+	/* A new ledger id means that the log has rolled over. A rollover
+	 * requires the writer lock, so record that this process has the lock in
+	 * its current metadata store session. */
+	if (a->ledger_id != -1 && a->ledger_id != *ledger_id)
+		a->lock_session = bk_meta_session(a->s->meta);
+	a->ledger_id = *ledger_id;
+	a->sent++;
+	return (0);
+}
+
+int
+appender_add(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
+    int64_t *entry_id)
+{
+	if (a->state == WRITING && a->sent == bk_pending_pushed(a->pending))
+		return (send_entry(a, payload, ledger_id, entry_id));
+	errno = EAGAIN;
+	return (-1);
+}
+
+void
+appender_extend(struct appender *a, struct bk_payloads *more)
+{
+	target_writer_extend(a->writer, more);
+	a->sent += more->count;
+}
+
+int
+appender_resend(struct appender *a)
+{
+	while (a->state == WRITING && a->sent < bk_pending_pushed(a->pending)) {
+		struct bk_pending_item *item =
+		    bk_pending_at(a->pending, a->sent);
+
+		if (send_entry(a, bk_pending_payload_of(a->pending, item),
+			&item->ledger_id, &item->id) == -1)
+			return (-1);
+	}
+	return (0);
+}
+
+/* The entries of one ledger have consecutive ids, so they are removed
+ * together. */
+void
+appender_pop_stored(struct appender *a, int64_t ledger_id, int64_t entry_id)
+{
+	while (appender_has_in_flight(a)) {
+		const struct bk_pending_item *first =
+		    bk_pending_first(a->pending);
+		uint64_t n = 1;
+
+		if (first->ledger_id == ledger_id && first->id > entry_id)
+			return;
+		if (first->ledger_id == ledger_id)
+			n = MIN((uint64_t)(entry_id - first->id) + 1,
+			    a->sent - bk_pending_popped(a->pending));
+		if (a->tracker != NULL)
+			a->tracker->stored(a->input, (size_t)n);
+		bk_ingest_pop_many(a->feed, (size_t)n);
+	}
+}
+
+void
+appender_rewind(void *arg)
+{
+	struct appender *a = arg;
+
+	a->sent = bk_pending_popped(a->pending);
+	a->rewound = true;
+}
+
+enum bk_status
+appender_describe(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct appender *a = arg;
+	enum bk_status status = position_carry(previous, next);
+
+	if (status != BK_OK || a->tracker == NULL ||
+	    (a->state == OPENING && appender_is_all_stored(a)))
+		return (status);
+	a->roll_deferred |= a->rewound && needs_ledger(a);
+	return (a->tracker->describe(a->input, previous, next));
+}
