@@ -1,27 +1,46 @@
-# bk-add@ ships a growing file exactly once across three power cuts.
+# bk-add@ ships a growing file exactly once across three power cuts. Each cut removes
+# the unsynced end of the file, including lines that the log already has.
 # shellcheck shell=bash
 if [ ! -e cuts ]; then
 	begin
-	touch cuts /var/log/app.log
+	touch cuts seen /var/log/app.log
 	systemctl enable --now bk-cluster bk-add@app
+	sync
 fi
 within 300 runs bk-bookied hub-relay bk-add@app
+run=$(($(wc -l <cuts) + 1))
+
+# has_shipped N: reads the log into "stored", which has line N of this run.
+has_shipped() {
+	bk-read app >stored 2>/dev/null && grep -q "run $run line $1\.$" stored
+}
+
+# The log has each line of the file once and in order.
+has_shipped_file() {
+	bk-read app >stored && grep -Fxf /var/log/app.log stored | cmp -s - /var/log/app.log
+}
+
+write_log $run &
+within 300 has_shipped 100
+# After the second cut, the file has some lines of that run. After the others, it
+# normally has none.
+((run != 2)) || sync /var/log/app.log
+within 300 has_shipped $(($(grep -c "run $run " /var/log/app.log) + 200))
 
 # The lines that a reader saw before the cut were acknowledged.
-[ ! -e seen ] || within 120 has_lines app "$(cat seen)"
-lines=$(wc -l </var/log/app.log)
-write_log &
-within 300 has_lines app $((lines + 300))
-if [ "$(wc -l <cuts)" -lt 3 ]; then
+cmp -n "$(wc -c <seen)" seen stored
+if ((run <= 3)); then
 	echo cut >>cuts
-	bk-read app | wc -l >seen
-	sync
-	sleep "1.$RANDOM"
+	cp stored seen
+	sync cuts seen
+	sleep "1.$((run * 3))"
 	echo @cut
 	sleep infinity
 fi
 touch stop
 wait
-within 300 stores app /var/log/app.log
-seq "$(wc -l </var/log/app.log)" | cmp - /var/log/app.log
+within 300 has_shipped_file
+# No run has a gap or a repetition. The first line of a run may follow a fragment.
+sed -E 's/^.*(run [1-4] line [0-9]+)\.$/\1/' stored |
+    awk '$2 < run || $4 != ++count[run = $2] { print "unexpected: " $0; exit 1 }'
 bk-ledger check

@@ -15,7 +15,7 @@ systemctl enable --now bk-bookied
 systemctl enable --now "${units[@]}"
 runuser -u bk -- hub-sub -s me -c 0 numbers
 
-write_log &
+write_log 1 &
 writer=$!
 tail -n +1 -f --pid=$writer /var/log/app.log | runuser -u bk -- hub-pub --wait numbers &
 publisher=$!
