@@ -52,8 +52,10 @@ large_ledger() {
 	start_bookie b1
 	[ "$(add_large 7 0 $((pulsar_max + 1)))" = "$(added2 100 7 0)" ]
 	grep 'refused an entry of 5253093 bytes.*max-frame-size' b1.log
-	[ -z "$(add_large 7 0 6000000)" ]
+	prints_nothing add_large 7 0 6000000
 	wait_until 60 grep 'frame of 6000024 bytes.*max-frame-size' b1.log
+	stop b1
+	[ "$status" -eq 0 ]
 	run -64 bk-bookied --max-frame-size 4M -t
 	run -64 bk-read --max-frame-size 129M 7
 }

@@ -26,6 +26,20 @@ test_case() {
 	prints_nothing "$top/.ci/assertions" sample.bats
 }
 
+# bats test_tags=extra
+@test ".ci/assertions reports checks for empty output that pass after a crash" {
+	for statement in '[ -z "$(bk-read log)" ]' '[[ -z $(timeout 9 sub t) ]]' \
+	    '[ "$(bk-read log | sort)" = "" ]' "[[ \$(bk-read log) == '' ]]" \
+	    '! bk-ledger list | grep -q 7 || fail' 'prints_nothing sort <(hub-sub t)'; do
+		test_case sample "$statement" >sample.bats
+		run -1 "$top/.ci/assertions" sample.bats
+		[[ $output = "sample.bats:2: this also passes after a crash"* ]]
+	done
+	test_case sample 'prints_nothing bk-read log' '[ -z "$(sort out | uniq -d)" ]' \
+	    '[ -z "$output" ]' '[ "$(bk-read log)" = $expected ]' >sample.bats
+	prints_nothing "$top/.ci/assertions" sample.bats
+}
+
 # header PATH GUARD [INCLUDE...]: writes a header.
 header() {
 	local name

@@ -37,7 +37,7 @@ is_forgotten() {
 	bk-ledger delete -y --force "$newest"
 	start_hub h1
 	run -0 --separate-stderr timeout 60 hub-sub -s a -c 0 earlier
-	[ -z "$(timeout 60 hub-sub -s a --peek earlier)" ]
+	prints_nothing timeout 60 hub-sub -s a --peek earlier
 	[[ $stderr == *'subscription not found: it may have been stored in'* ]]
 	grep -q 'topic earlier: .* may be mixed with' h1.log
 	timeout 60 hub-sub -s lost+found --peek lost+found.0.0 | grep -x foreign

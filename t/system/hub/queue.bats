@@ -256,7 +256,7 @@ with_reader() {
 	start_hub h1
 	wait_until 60 is_listed 16 '	x	0	'
 	ran_is "$(seq -f '%g 1' 16 | paste -sd,)"
-	[ -z "$(sub --peek dead)" ]
+	prints_nothing sub --peek dead
 }
 
 # connections_to HUB: prints the local addresses of the hub-sub connections to a hub.
@@ -320,7 +320,7 @@ connections_to() {
 	sub -s other --seek start --drain --match '*.dead.*' --dead-letter other.dead.x -- \
 	    "${record[@]}" 'exit 65'
 	has_lines 4 ran
-	[ -z "$(sub --peek other.dead.x)" ]
+	prints_nothing sub --peek other.dead.x
 	[ "$(dead_letters orders.dead.billing)" = malformed ]
 	[ "$(dead_letters orders.dead.shipping)" = malformed ]
 }

@@ -173,7 +173,8 @@ check_outcomes() {
 	done
 	check_outcomes
 	prints_nothing uniq -d <(sort succeeded)
-	prints_nothing uniq -d <(hub-sub -s dead-letter --peek dead | sort)
+	hub-sub -s dead-letter --peek dead >letters
+	prints_nothing uniq -d <(sort letters)
 
 	publish_jobs crashing failing
 	wait_until 60 supervise has_succeeded $((RANDOM % 30))

@@ -100,7 +100,8 @@ orphan() {
 }
 
 is_deleted() {
-	! bk-ledger list -o '%l\n' | grep -qx "$1"
+	bk-ledger list -o '%l\n' >ledgers || return
+	! grep -qx "$1" ledgers
 }
 
 @test "the next owner of a shard deletes the ledgers that a killed hub left behind" {
@@ -146,7 +147,7 @@ has_received_all() {
 	[ -z "$(sort sub.out | comm -13 - acked)" ]
 }
 
-is_gone() { [ -z "$(hub-sub --peek "$1")" ]; }
+is_gone() { prints_nothing hub-sub --peek "$1"; }
 
 @test "a few expired messages of a quiet topic can no longer be read" {
 	new_cluster

@@ -8,7 +8,8 @@ load ../../lib/shell/examples
 title='Moving from one machine to ZooKeeper'
 
 no_bookie_runs() {
-	! bk-ledger bookies -o '%s\n' | grep -qv down
+	bk-ledger bookies -o '%s\n' >states || return
+	! grep -qv down states
 }
 
 stop_local_bookies() {

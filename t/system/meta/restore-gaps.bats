@@ -74,14 +74,16 @@ add() {
 	bk-ledger check --deep
 	bk-ledger dump >saved
 	bk-ledger load <saved
-	[ -z "$(bk-ledger check 2>&1)" ]
+	run -0 bk-ledger check
+	[ -z "$output" ]
 	bk-ledger cluster restored
 	bk-ledger create
 	run --separate-stderr -0 bk-ledger check
 	[ "${#stderr_lines[@]}" -eq 1 ]
 	[[ $stderr = *"ledger $id: restored from a backup as an open ledger"* ]]
 	bk-ledger close "$id"
-	[ -z "$(bk-ledger check --deep 2>&1)" ]
+	run -0 bk-ledger check --deep
+	[ -z "$output" ]
 	bk-read "$id"
 }
 

@@ -76,7 +76,7 @@ socket.send_fds(s, [], [fd])' "$1")
 	resume
 	bk-ledger set --keep-count 1 log
 	resume
-	[ -z "$(bk-read log)" ]
+	prints_nothing bk-read log
 	bk-ledger set --keep-count 0 log
 	bk-add -m '{"__CURSOR":"foreign"}' log
 	journal_say 2

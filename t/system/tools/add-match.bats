@@ -259,7 +259,7 @@ is_quiet() {
 	[ "$(bk-add --resume -n a.app.log logs/app.log)" = 'bytes 5' ]
 	[ "$(env -u BK_CLUSTER bk-add --resume -n a logs/app.log)" = 'bytes 5' ]
 	[ ! -e "$XDG_STATE_HOME" ]
-	[ -z "$(logs)" ]
+	prints_nothing bk-ledger list --names
 	resume 'logs/*'
 	[ "$(bk-add --resume -n a.app.log logs/app.log)" = 'bytes 0' ]
 	echo 333 >>logs/app.log

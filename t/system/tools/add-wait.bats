@@ -194,7 +194,9 @@ finishes_with() {
 
 # has_no_lock: ZooKeeper has no writer lock in the cluster of this test.
 has_no_lock() {
-	! ask_zookeeper dump | grep -q "${BK_CLUSTER##*/}.*/holder"
+	ask_zookeeper dump >sessions || return
+	grep -q 'Sessions with Ephemerals' sessions || return
+	! grep -q "${BK_CLUSTER##*/}.*/holder" sessions
 }
 
 # bats test_tags=store:zk,slow

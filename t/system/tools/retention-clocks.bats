@@ -134,7 +134,7 @@ with_jump() {
 	bk-add -m 1 log
 	bk-add -m 2 log
 	with_jump bk-ledger set --keep-time 200ms log
-	expires() { with_jump bk-ledger compact && [ "$(bk-read log)" = '' ]; }
+	expires() { with_jump bk-ledger compact && prints_nothing bk-read log; }
 	wait_until 60 expires
 }
 

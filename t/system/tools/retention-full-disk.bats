@@ -62,7 +62,7 @@ recovers() {
 	wait_until 90 grep -q 'continuing after a wait' w.log
 }
 
-is_empty() { [ -z "$(bk-read app)" ]; }
+is_empty() { prints_nothing bk-read app; }
 
 # bats test_tags=slow
 @test "the open ledger of an idle shipper expires while no bookie is writable" {

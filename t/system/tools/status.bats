@@ -81,7 +81,7 @@ run_fix() {
 	wait_until 60 all_ok
 	stop_local_cluster
 	wait_until 60 all_ok
-	[ -z "$(hub-relay --list hubs)" ]
+	prints_nothing hub-relay --list hubs
 }
 
 # bats test_tags=store:local

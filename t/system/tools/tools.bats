@@ -35,7 +35,7 @@ candidates() {
 	[ "$(candidates bk-ledger list --orp)" = --orphans ]
 	[ "$(candidates bk-ledger bookie --cookie '')" = $'show\ndelete' ]
 	[ "$(candidates bk-ledger cluster se)" = set ]
-	[ -z "$(candidates bk-ledger cluster --xyzzy)" ]
+	prints_nothing candidates bk-ledger cluster --xyzzy
 }
 
 @test "completion tells the shell to complete a file, directory or command" {
@@ -50,8 +50,8 @@ candidates() {
 }
 
 @test "names, ledgers, bookies and topics are completed from the given cluster" {
-	[ -z "$(candidates bk-read '')" ]
-	[ -z "$(candidates hub-sub -s me '')" ]
+	prints_nothing candidates bk-read ''
+	prints_nothing candidates hub-sub -s me ''
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 	local there=$dir/there
 	XDG_STATE_HOME=$there bk-add -q -m hi numbers
