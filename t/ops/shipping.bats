@@ -38,3 +38,29 @@ ship() {
 import shipper, sys
 sys.stdout.writelines(shipper.warnings_among(list(sys.stdin)))'
 }
+
+# judge WARNING...: prints the checker's verdict. The application wrote five files, of
+# which only the last exists. The log lacks the end of the first file, and the third.
+judge() {
+	mkdir -p logs
+	echo e1 >logs/app.log
+	PYTHONPATH=$top/t/shipping:$top/t/operator python3 -B -c '
+import checker, pathlib, sys
+judge = checker.Checker(pathlib.Path("logs/app.log"), [])
+judge.files = [checker.File(text.split()) for text in (b"a1 a2", b"b1", b"c1", b"d1", b"e1")]
+judge.scan_disk()
+print(judge.problem(b"a1 b1 d1 e1".split(), sys.argv[1:]) or "accepted")' "$@"
+}
+
+@test "the checker needs a warning for each gap, about that file and that kind of loss" {
+	local loss='bk-add: logs/app.log: lines may be missing from the log' other
+	local tail="$loss or repeated: cannot resume at byte 3 of the input file"
+	local files="$loss: rotated files were deleted before they were read: 1"
+	[ "$(judge "$tail" "$files")" = accepted ]
+	[[ $(judge "$tail") = 'lost without a warning'* ]]
+	for other in "$files" "${tail/app.log/other.log}" \
+	    'bk-add: logs/app.log: the file was shortened or edited; continuing at byte 3'; do
+		[[ $(judge "$other" "$files") = 'lost without a warning'* ]]
+	done
+	[[ $(judge "$tail" "${files/%1/0}") = 'lost without a warning'* ]]
+}

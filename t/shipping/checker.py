@@ -2,6 +2,8 @@
 
 The checker knows nothing about file names or about how bk-add finds files. Every line
 but the header is unique, so the content of the disk shows which lines must be stored.
+A line may be missing only if the scenario has destroyed it, and each gap in the log
+needs its own warning, which names the application's file and that kind of loss.
 """
 
 import gzip
@@ -15,6 +17,34 @@ from process import Failure
 
 # A warning reports a loss as a fact if it has these words, unless it says "may".
 CERTAIN_LOSS = re.compile(r"^(?!.*\bmay\b).*\b(missing|lost|not stored)\b")
+
+
+@dataclass
+class Gap:
+    """Consecutive lines that were destroyed before bk-add had stored them."""
+
+    lines: list[bytes]
+    # The gap includes lines of a file of which other lines are stored.
+    has_partial_file: bool = False
+    whole_files: int = 0
+
+    def is_named_by(self, text: str) -> bool:
+        """`text` is a warning without the name of the file."""
+        if not re.match("lines (may be|are) missing from the log", text):
+            return False
+        if count := re.search(r"files were deleted before they were read: (\d+)", text):
+            return not self.has_partial_file and self.whole_files <= int(count[1])
+        if "the last known rotated file is deleted" in text:
+            return not self.has_partial_file
+        return re.search("cannot resume at byte|while the log was unavailable",
+                         text) is not None
+
+
+def are_named(gaps: list[Gap], texts: list[str]) -> bool:
+    """Return whether each gap can be paired with a different warning."""
+    return not gaps or any(
+        gaps[0].is_named_by(text) and are_named(gaps[1:], texts[:i] + texts[i + 1:])
+        for i, text in enumerate(texts))
 
 
 def content_of(path: Path) -> bytes:
@@ -40,8 +70,8 @@ class File:
 
 
 class Checker:
-    def __init__(self, folder: Path, header: list[bytes]):
-        self.folder = folder
+    def __init__(self, path: Path, header: list[bytes]):
+        self.path = path
         self.header = header
         self.files = [File()]
         # These lines can vanish without a trace: late writes, and tails that were cut.
@@ -51,6 +81,7 @@ class Checker:
         # A power cut has left only such a line in its file, as if it were a header.
         self.ambiguous: set[bytes] = set()
         # The state at the previous check.
+        self.stored: list[bytes] = []
         self.newest: bytes | None = None
         self.lost: set[bytes] = set()
         self.has_shown_rotated_file = False
@@ -72,9 +103,13 @@ class Checker:
         if self.newest in cut:
             self.newest = last_kept
 
-    def scan_disk(self) -> None:
-        """Determine what the next check requires. The files must be at rest."""
-        self.on_disk = {line for path in self.folder.rglob("*") if path.is_file()
+    def scan_disk(self, open_file: File | None = None) -> None:
+        """Determine what the next check requires. The files must be at rest.
+
+        bk-add has had `open_file` open since the last check, so it can read that file
+        even after its deletion.
+        """
+        self.on_disk = {line for path in self.path.parent.rglob("*") if path.is_file()
                         for line in content_of(path).splitlines()}
         # The last file that bk-add knows is gone, so it cannot tell what it missed.
         self.has_doubt = self.newest is not None and self.newest not in self.on_disk
@@ -82,9 +117,13 @@ class Checker:
         if self.has_doubt and not self.has_shown_rotated_file:
             # Nothing distinguishes the rotated files from those of other programs.
             self.required.intersection_update(self.files[-1].lines)
+        if open_file is not None:
+            self.required |= set(open_file.lines) - self.untraceable - self.lost
 
     def problem(self, stored: list[bytes], warnings: list[str]) -> str | None:
         """Raise Failure for a wrong result. Describe an incomplete one."""
+        if stored[:len(self.stored)] != self.stored:
+            raise Failure("the log no longer begins with the lines of the last check")
         counts = Counter(stored)
         known = set(self.written() + self.header)
         if foreign := [line for line in stored if line not in known]:
@@ -99,15 +138,31 @@ class Checker:
 
         absent = [line for line in self.written() if line not in counts]
         if missing := [line for line in absent if line in self.required]:
-            return f"on disk, but not stored: {describe(missing)}"
+            return f"readable, but not stored: {describe(missing)}"
         begun = sum(any(line in counts for line in file.lines) for file in with_header)
         if any(counts[line] < begun for line in self.header):
             return f"{begun} files were stored, but not all of their headers"
-        lost = [line for line in absent
-                if line not in self.lost and line not in self.untraceable]
-        if lost and not warnings:
-            return f"lost without a warning: {describe(lost)}"
+        prefix = f"bk-add: {self.path}: "
+        texts = [text[len(prefix):] for text in warnings if text.startswith(prefix)]
+        if not are_named(gaps := self.new_gaps(set(stored)), texts):
+            return ("lost without a warning that names the loss: "
+                    + "; ".join(describe(gap.lines) for gap in gaps))
         return None
+
+    def new_gaps(self, stored: set[bytes]) -> list[Gap]:
+        gaps = [Gap([])]
+        for file in self.files:
+            lines = [line for line in file.lines
+                     if line not in self.lost and line not in self.untraceable]
+            is_partial = not stored.isdisjoint(file.lines)
+            for line in lines:
+                if line not in stored:
+                    gaps[-1].lines.append(line)
+                    gaps[-1].has_partial_file |= is_partial
+                elif gaps[-1].lines:
+                    gaps.append(Gap([]))
+            gaps[-1].whole_files += bool(lines) and not is_partial
+        return [gap for gap in gaps if gap.lines]
 
     def check_order(self, stored: list[bytes]) -> None:
         index = {line: i for i, line in reversed(list(enumerate(stored)))}
@@ -137,6 +192,8 @@ class Checker:
             raise Failure("bk-add --resume exited 1, although no line can be missing")
         self.had_doubt, self.had_loss, self.lost = has_doubt, has_loss, lost
         self.power_was_cut = False
-        present = [line for line in self.written() if line in self.required]
+        self.stored = stored
+        present = [line for line in self.written()
+                   if line in self.required and line in self.on_disk]
         self.newest = present[-1] if present else self.newest
-        self.has_shown_rotated_file |= not self.required <= set(self.files[-1].lines)
+        self.has_shown_rotated_file |= not set(present) <= set(self.files[-1].lines)

@@ -41,6 +41,8 @@ class Rotator(ABC):
     elsewhere: str | None = None
     # A rotation moves the file away, so an old process can still write to it.
     renames = True
+    # A rotation may empty a file, so that even an open descriptor cannot read its lines.
+    truncates = False
     # After a rotation, the lines go to an empty file.
     starts_new_file = True
     # The same holds after a power cut.
@@ -98,6 +100,7 @@ class Logrotate(Rotator):
         config.write_text("\n".join([f'"{self.path}" {{', "missingok", *options, "}\n"]))
         config.chmod(0o644)
         self.renames = method in ("create", "nocreate")
+        self.truncates = method == "copytruncate"
         self.starts_new_file = method != "copy"
 
     def write(self, data: bytes) -> None:
@@ -169,6 +172,7 @@ class Rotatelogs(PipedRotator):
         names = cycle(seed, [
             [f"{LOGS}/app.log.%Y-%m-%d"], ["-n", str(keep + 1), f"{LOGS}/app"],
             [f"{LOGS}/app"], [f"{LOGS}/app-%d%b%Y.log"]])
+        self.truncates = "-n" in names
         command = ["rotatelogs", "-L", str(self.path), *names, "86400"]
         step(shlex.join(command))
         self.start(*self.with_clock(*command))

@@ -21,7 +21,8 @@ from pathlib import Path
 
 from checker import Checker, File
 from cluster import Bookie
-from process import TIMEOUT, Failure, check_survivors, kill_all, step, wait_until
+from process import (TIMEOUT, Failure, Process, check_survivors, kill_all, step,
+                     wait_until)
 from rotators import LOGS, MANY, ROTATORS
 from shipper import Shipper, warnings_among
 
@@ -52,7 +53,7 @@ class Scenario:
         header = [b"# column %d of the table that follows" % i
                   for i in range(rng.choice([0, 0, 1, 120]))]
         step(f"each file begins with the same {len(header)} line(s)")
-        self.checker = Checker(LOGS, header)
+        self.checker = Checker(self.rotator.path, header)
         name = self.rotator.path.name
         pattern = rng.choice([None, None, None, None, f"*{name[-4:]}", f"{name}*"])
         self.shipper = Shipper(self.rotator, pattern)
@@ -61,6 +62,8 @@ class Scenario:
         # The lines of the current file that no rotation has copied.
         self.tail: list[bytes] = []
         self.foreign_files: set[Path] = set()
+        # The file that a run of -F had open at the last check.
+        self.open_files: dict[Process | None, File] = {}
 
     def perform(self, weights: dict[Callable[[], None], int]) -> None:
         """Perform one of the actions, chosen at random."""
@@ -209,7 +212,8 @@ class Scenario:
             # A pattern cannot select a file that does not exist.
             self.write()
         self.start_cluster()
-        self.checker.scan_disk()
+        self.checker.scan_disk(
+            self.open_files.get(self.shipper.process) if self.is_following else None)
         status = 0
         if not self.is_following:
             status = self.shipper.start("--resume").wait()
@@ -227,6 +231,9 @@ class Scenario:
                 raise Failure(problem)
             time.sleep(0.05)
         self.checker.accept(stored, warnings, status != 0)
+        current = self.checker.files[-1]
+        if self.is_following and current.lines and not self.rotator.truncates:
+            self.open_files = {self.shipper.process: current}
         self.shipper.messages_seen += len(messages)
         for message in messages:
             step(f"    {message}")

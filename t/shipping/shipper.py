@@ -1,5 +1,6 @@
 """Runs bk-add, and collects the lines that it stored and the warnings that it printed."""
 
+import os
 import re
 import shlex
 import signal
@@ -16,6 +17,14 @@ UNRELATED = re.compile(
 
 def warnings_among(messages: list[str]) -> list[str]:
     return [message for message in messages if not UNRELATED.search(message)]
+
+
+def read_log(name: str) -> str:
+    """A log that does not exist yet counts as empty."""
+    result = attempt("bk-read", name)
+    if result.returncode not in (0, os.EX_NOINPUT):
+        raise Failure(f"bk-read {name} exited {result.returncode}: {result.stderr}")
+    return result.stdout
 
 
 class Shipper:
@@ -53,7 +62,7 @@ class Shipper:
         names = ["app"]
         if self.uses_match:
             names = output_of("bk-ledger", "list", "--names", "-o", "%n\\n").split()
-        logs = {name: attempt("bk-read", name).stdout for name in names}
+        logs = {name: read_log(name) for name in names}
         ours = [name for name, text in logs.items()
                 if not self.uses_match or re.search("^app ", text, re.M)]
         if len(ours) > 1:
