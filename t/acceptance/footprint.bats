@@ -24,6 +24,7 @@ uses_under_8_mb() {
 }
 
 @test "an idle bookie and an idle hub each use less than 8 MB of memory" {
+	stop_filling_memory
 	region
 	bk-add -m hi t
 	hub-pub -m hi t

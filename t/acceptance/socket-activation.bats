@@ -48,8 +48,8 @@ no_bookie_runs() {
 
 @test "a bookie under systemd socket activation serves 1000 connections" {
 	start activate systemd-socket-activate -l "127.0.0.1:${port[b1]}" \
-	    --fdname=bookie -E BK_CLUSTER -E HOME "$build/bin/bk-bookied" \
-	    --data "$dir/b1" --id one
+	    --fdname=bookie -E BK_CLUSTER -E HOME -E GLIBC_TUNABLES \
+	    "$build/bin/bk-bookied" --data "$dir/b1" --id one
 	wait_until 60 listens "${port[b1]}"
 	add_on_new_connections 1000
 }

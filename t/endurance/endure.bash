@@ -3,6 +3,7 @@
 
 # endure MEGABYTES MINUTES: installs the programs, and runs the test with them.
 endure() {
+	stop_filling_memory
 	env -u MAKEFLAGS make -s -C "$top" -o all BUILD="$build" install \
 	    PREFIX="$dir/installed"
 	[ "$store" = local ] || new_cluster

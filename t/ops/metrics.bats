@@ -82,7 +82,7 @@ is_ready() {
 	declare -gA http=([b1]=127.0.0.1:$(free_port))
 	start b1 systemd-socket-activate -l "127.0.0.1:${port[b1]}" -l "${http[b1]}" \
 	    --fdname=bookie:metrics -E PATH="$PATH" -E BK_CLUSTER="$BK_CLUSTER" \
-	    "$build/bin/bk-bookied" --data "$dir/b1"
+	    -E GLIBC_TUNABLES "$build/bin/bk-bookied" --data "$dir/b1"
 	wait_until 60 is_ready b1
 	get b1 metrics | grep -qx 'bk_bookie_connections 0'
 }

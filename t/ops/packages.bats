@@ -29,7 +29,8 @@ teardown_file() {
 inside() {
 	unshare --mount --pid --fork --kill-child --mount-proc="$fresh/proc" \
 	    env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 \
-	    DEBIAN_FRONTEND=noninteractive chroot "$fresh" "$@"
+	    DEBIAN_FRONTEND=noninteractive GLIBC_TUNABLES="$GLIBC_TUNABLES" \
+	    chroot "$fresh" "$@"
 }
 
 # as USER SCRIPT: runs the shell script as that user of the new system.

@@ -231,7 +231,7 @@ redirect_ssh() {
 		HostKey $dir/key
 		AuthorizedKeysFile $dir/allowed
 		StrictModes no
-		SetEnv PATH=$PATH XDG_STATE_HOME=$XDG_STATE_HOME
+		SetEnv GLIBC_TUNABLES=$GLIBC_TUNABLES PATH=$PATH XDG_STATE_HOME=$XDG_STATE_HOME
 	END
 	stand_in server "exec unshare -m sh -c 'mount -t tmpfs none /run &&
 	    mkdir /run/sshd && exec /usr/sbin/sshd -i -f $dir/sshd_config'"

@@ -17,6 +17,8 @@ PATH=$build/bin:$build/t/helper:$PATH
 # $PROGRAMS_DIR selects other programs than the built ones, such as a release's.
 [ -z "${PROGRAMS_DIR:-}" ] || PATH=$(cd "$top" && exec realpath -e "$PROGRAMS_DIR"):$PATH
 export PATH
+# shellcheck source=/dev/null
+. "$top/t/lib/shell/malloc.bash"
 
 declare -gA pid port
 
@@ -373,6 +375,7 @@ write_zookeeper() {
 run_zookeeper() {
 	local jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
 	local log=-Dorg.slf4j.simpleLogger
+	unset GLIBC_TUNABLES
 	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
 	    -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
 	    -Dzookeeper.forceSync=no -Dzookeeper.nio.numWorkerThreads=0 -cp "$jars" \

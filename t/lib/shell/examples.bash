@@ -114,5 +114,6 @@ start_cron() {
 
 # cron_environment: prints the crontab lines that give jobs the test's environment.
 cron_environment() {
-	printf '%s=%s\n' PATH "$PATH" HOME "$dir" XDG_STATE_HOME "$XDG_STATE_HOME"
+	printf '%s=%s\n' PATH "$PATH" HOME "$dir" XDG_STATE_HOME "$XDG_STATE_HOME" \
+	    GLIBC_TUNABLES "$GLIBC_TUNABLES"
 }

@@ -92,6 +92,9 @@ write_large_add() {
 
 @test "100 silent connections and 100 partial frames use little memory" {
 	local i fd before after
+	stop b1
+	stop_filling_memory
+	start_bookie b1
 	before=$(resident_kib)
 	for ((i = 0; i < 100; i++)); do
 		exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"

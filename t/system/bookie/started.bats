@@ -13,7 +13,7 @@ setup() {
 # activation when the first client connects.
 activate() {
 	start activate systemd-socket-activate -l "127.0.0.1:$1" \
-	    --fdname=bookie -E BK_CLUSTER -E HOME \
+	    --fdname=bookie -E BK_CLUSTER -E HOME -E GLIBC_TUNABLES \
 	    "$build/bin/bk-bookied" --data "$dir/b1" --id one "${@:2}"
 	wait_until 60 listens "$1"
 }

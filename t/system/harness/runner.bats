@@ -11,7 +11,7 @@ setup() {
 	PATH=${PATH//"$BATS_LIBEXEC:"/}
 	mkdir -p tree/t/{unit,system,lib/shell} tree/build/t
 	cp "$top/t/run" tree/t/
-	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
+	cp "$top"/t/lib/shell/{reap,malloc.bash} tree/t/lib/shell/
 }
 
 # program NAME LINE...: adds a unit test whose program is a shell script.
@@ -51,6 +51,12 @@ counts() {
 	run -0 tree/t/run unit
 	program two 'echo "not ok 1 - a"' 'echo 1..1'
 	run -1 tree/t/run unit
+}
+
+@test "a unit test runs with the malloc perturbation" {
+	program one "'$build/t/helper/fresh-memory' >bytes" 'echo "ok 1"' 'echo 1..1'
+	env -u GLIBC_TUNABLES tree/t/run unit
+	[ "$(<tree/bytes)" = "$(fresh-memory)" ]
 }
 
 @test "a skipped test is a failure" {

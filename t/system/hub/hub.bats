@@ -402,7 +402,7 @@ activate() {
 	start_bookies 3
 	port[h1]=$(free_port)
 	at=127.0.0.1:${port[h1]}
-	start h1 systemd-socket-activate -l "$at" --fdname=hub \
+	start h1 systemd-socket-activate -l "$at" --fdname=hub -E GLIBC_TUNABLES \
 	    -E BK_CLUSTER -E BK_CONFIG -E HOME "$build/bin/hub-relay" "$@"
 	wait_until 60 listens "${port[h1]}"
 }

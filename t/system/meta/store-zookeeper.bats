@@ -48,6 +48,7 @@ kill_zookeeper() {
 
 # bats test_tags=extra
 @test "a ZooKeeper server that requires TLS exits 78 with the reason" {
+	stop_filling_memory # ZooKeeper's client takes the alert for a frame of 350 MB.
 	local addr
 	addr=127.0.0.1:$(free_port)
 	openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert \

@@ -513,6 +513,6 @@ has_sorted() {
 	tick
 	seq 7001 7010 >"$file"
 	# The complete copy replaces the partial one while the scan still lists it.
-	GLIBC_TUNABLES=glibc.malloc.tcache_count=0 MALLOC_PERTURB_=165 resume
+	resume
 	has 7010
 }

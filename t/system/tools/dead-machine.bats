@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
-# One of three machines has died, with a bookie and the writer of a log. The C library
-# fills fresh memory with a pattern, so that the use of an uninitialized field shows.
+# One of three machines has died, with a bookie and the writer of a log.
 # stores: zk
 
 load ../../lib/shell/common
@@ -8,7 +7,6 @@ load ../../lib/shell/common
 setup() {
 	enter_own_folder
 	new_cluster
-	export GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.perturb=165
 	start_bookies 3 --gc-interval 100ms
 }
 

@@ -6,6 +6,7 @@
 #include "t/lib/free_port.h"
 
 #include <arpa/inet.h>
+#include <malloc.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -193,6 +194,10 @@ test_sasl_required(void)
 int
 main(void)
 {
+#ifdef M_PERTURB
+	/* Filling the frames of over 1 GB would outlast the timeouts. */
+	(void)mallopt(M_PERTURB, 0);
+#endif
 	loop = bk_loop_new();
 	test_unusable_servers();
 	test_sasl_required();
