@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define BUCKETS_FIRST 64
@@ -42,6 +43,7 @@ attachment_table_alloc(struct deliver *d)
 	uint32_t number = d->unused;
 
 	if (number != 0) {
+		assert(attachment_at(d, number)->state == ATTACHMENT_FREE);
 		d->unused = attachment_at(d, number)->chain;
 	} else {
 		if (d->used == d->nchunks * POOL_CHUNK && grow_pool(d) == -1)
@@ -56,6 +58,7 @@ attachment_table_alloc(struct deliver *d)
 void
 attachment_table_release(struct attachment *a)
 {
+	assert(a->client == NULL);
 	attachment_set_state(a, ATTACHMENT_FREE);
 	a->chain = a->deliver->unused;
 	a->deliver->unused = a->number;
@@ -123,6 +126,8 @@ attachment_table_remove(struct attachment *a)
 	struct deliver *d = a->deliver;
 	uint32_t *link = bucket(d, a->topic, a->subscriber);
 
+	assert(
+	    d->count > 0 && (d->evicted > 0 || a->state != ATTACHMENT_EVICTED));
 	while (*link != a->number)
 		link = &attachment_at(d, *link)->chain;
 	*link = a->chain;

@@ -18,6 +18,7 @@
 #include "base/array.h"
 #include "hub-relay/subscriptions/bound.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -109,6 +110,7 @@ catchup_enqueue(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
+	assert(a->client != NULL && a->state != ATTACHMENT_QUEUED);
 	attachment_set_state(a, ATTACHMENT_QUEUED);
 	a->queue_next = 0;
 	if (d->queue_first == 0)
@@ -126,6 +128,8 @@ catchup_stop(struct attachment *a)
 
 	if (c == NULL)
 		return;
+	assert(a->deliver->hub->catchups > 0);
+	assert(a->deliver->reading > 0 || a->state != ATTACHMENT_READING);
 	log_read_cancel(c->read);
 	index_walk_free(c->walk);
 	free(c->hits);
@@ -183,6 +187,8 @@ suspend(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
+	assert(a->state == ATTACHMENT_READING && d->reading > 0);
+	assert(a->catchup->read == NULL);
 	if (d->hub->catchups > KEPT_MAX ||
 	    (a->catchup->size > KEPT_HITS_MAX && count_readers(a) > KEPT_FEW)) {
 		catchup_stop(a);
@@ -249,6 +255,7 @@ start_catchup(struct attachment *a)
 	struct deliver *d = a->deliver;
 	bool kept = a->catchup != NULL;
 
+	assert(a->state == ATTACHMENT_QUEUED);
 	if (a->next > topics_at(d->topics, a->topic)->last) {
 		catchup_stop(a);
 		attachment_caught_up(a);
@@ -532,6 +539,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	struct attachment *a = arg;
 	struct catchup *c = a->catchup;
 
+	assert(a->state == ATTACHMENT_READING && c->i < c->n);
 	c->read = NULL;
 	for (int n = 1; use_entry(a, status, entry); n++) {
 		status = BK_OK;

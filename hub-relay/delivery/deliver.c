@@ -9,6 +9,7 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /*
@@ -175,6 +176,7 @@ deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 static void
 release_resources(struct attachment *a)
 {
+	assert(a->deliver->retries > 0 || a->state != ATTACHMENT_RETRY);
 	if (a->state != ATTACHMENT_WAITING)
 		catchup_stop(a);
 	if (a->state == ATTACHMENT_RETRY)
@@ -268,6 +270,8 @@ deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
 void
 attachment_resume(struct attachment *a)
 {
+	assert(
+	    a->state == ATTACHMENT_WAITING || a->state == ATTACHMENT_BLOCKED);
 	if (a->behind)
 		catchup_enqueue(a);
 	else
@@ -277,6 +281,7 @@ attachment_resume(struct attachment *a)
 void
 attachment_caught_up(struct attachment *a)
 {
+	assert(attachment_is_behind(a) && a->catchup == NULL);
 	a->behind = false;
 	attachment_set_state(a, ATTACHMENT_LIVE);
 	a->deliver->idle.sweep_due = true;

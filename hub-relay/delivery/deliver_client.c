@@ -9,6 +9,8 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include <assert.h>
+
 /* Number of attachments to resume when a connection's output buffer drains. */
 #define WAKE 64
 #define CREDIT_MAX (INT64_MAX / 2)
@@ -53,6 +55,7 @@ deliver_move(struct attachment *a, struct client *c)
 void
 client_wait(struct attachment *a)
 {
+	assert(a->state == ATTACHMENT_BLOCKED);
 	if (a->waits)
 		return;
 	client_leave(a);

@@ -24,6 +24,8 @@
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/persistence/packed_entry.h"
 
+#include <assert.h>
+
 enum attachment_state {
 	ATTACHMENT_FREE,
 	/* Delivery has not begun. deliver_start() begins it once the response
@@ -105,6 +107,24 @@ struct attachment {
 	/* The attachment is queued until its connection has output buffer space
 	 * and delivery credit again. */
 	bool waits;
+};
+
+/* The parked subscriptions that one subscriber has on one connection, with the
+ * same settings. */
+struct idle_group {
+	LIST_ENTRY(idle_group) on_client;
+	struct deliver *deliver;
+	struct client *client; /* NULL once the connection has closed */
+	/* Number of this group. Each subscription in the group stores the
+	 * number in sub.idle. */
+	uint32_t number;
+	uint32_t count;       /* subscriptions that refer to this group */
+	uint32_t next_unused; /* next group in the free list */
+	uint32_t subscriber, client_id, window;
+	/* The encoded options of the message filter, as the number of an
+	 * interned string, or 0. */
+	uint32_t options;
+	bool filtered, is_remote, individual;
 };
 
 /*
@@ -189,6 +209,7 @@ attachment_is_behind(const struct attachment *a)
 static inline void
 attachment_set_state(struct attachment *a, enum attachment_state state)
 {
+	assert(a->deliver->nbehind > 0 || !attachment_is_behind(a));
 	a->deliver->nbehind -= attachment_is_behind(a);
 	a->state = (uint8_t)state;
 	a->deliver->nbehind += attachment_is_behind(a);

@@ -15,23 +15,8 @@
 
 #include "base/array.h"
 
+#include <assert.h>
 #include <stdlib.h>
-
-struct idle_group {
-	LIST_ENTRY(idle_group) on_client;
-	struct deliver *deliver;
-	struct client *client; /* NULL once the connection has closed */
-	/* Number of this group. Each subscription in the group stores the
-	 * number in sub.idle. */
-	uint32_t number;
-	uint32_t count;       /* subscriptions that refer to this group */
-	uint32_t next_unused; /* next group in the free list */
-	uint32_t subscriber, client_id, window;
-	/* The encoded options of the message filter, as the number of an
-	 * interned string, or 0. */
-	uint32_t options;
-	bool filtered, is_remote, individual;
-};
 
 /* Return the hash table key (for idle.open) of the group that holds a
  * subscriber's idle subscriptions on connection `c`. The key is never 0. */
@@ -118,6 +103,7 @@ group_close(struct idle_group *g)
 	uint64_t hash = group_hash(g->client, g->subscriber);
 	struct bk_hub_slot *slot = NULL;
 
+	assert(g->client != NULL && d->idle.count >= g->count);
 	do
 		slot = bk_hub_table_find(&d->idle.open, hash, slot);
 	while (slot->item != g);
@@ -134,6 +120,7 @@ group_leave(struct idle_group *g, struct sub *sub)
 {
 	struct idle *idle = &g->deliver->idle;
 
+	assert(sub->idle == g->number && g->count > 0);
 	sub->idle = 0;
 	idle->count -= g->client != NULL;
 	if (--g->count > 0)

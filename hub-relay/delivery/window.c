@@ -8,6 +8,7 @@
 
 #include "base/ring.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define SPARSE_FIRST 16
@@ -71,6 +72,7 @@ track_ids(struct attachment *a)
 int
 window_sent(struct attachment *a, uint64_t id)
 {
+	assert(id == a->next);
 	if (a->filter != NULL && track_ids(a) == -1)
 		return (-1);
 	if (a->sparse != NULL && push(a->sparse, id) == -1)

@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "hub-relay/core/table.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +57,7 @@ drop(struct interest *in, uint32_t number)
 {
 	if (in->topics[number] == NULL)
 		return;
+	assert(*in->taken >= (size_t)in->topics[number]->len + OVERHEAD);
 	*in->taken -= in->topics[number]->len + OVERHEAD;
 	free(in->topics[number]);
 	in->topics[number] = NULL;

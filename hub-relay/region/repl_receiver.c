@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "wire/hedwig/hedwig_delivery.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,6 +131,7 @@ send_interest(struct repl_receiver *f)
 	    .number = ++f->number,
 	};
 
+	assert(f->is_open && !f->is_sent);
 	do {
 		relay.items = (struct bk_bytes){bk_buf_head(&f->wanted),
 		    chunk_size(&f->wanted)};
@@ -144,6 +146,7 @@ send_interest(struct repl_receiver *f)
 static void
 put_item(struct repl_receiver *f, const struct region_item *item)
 {
+	assert(f->is_open);
 	if (bk_buf_len(&f->wanted) == 0)
 		f->wanted_at = f->received;
 	if (region_item_put(item, &f->wanted) == -1)
@@ -531,6 +534,7 @@ repl_receivers_stored(struct replication *rp, uint64_t ticket)
 	LIST_FOREACH(f, &rp->receivers, next) {
 		if (f->ticket == 0 || f->ticket > ticket)
 			continue;
+		assert(f->is_open);
 		f->ticket = 0;
 		send_request(f, BK_HUB_REQ_CONFIRM,
 		    &(struct region_msg){.ledger = f->region->from.ledger,

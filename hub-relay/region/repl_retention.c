@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "hub-relay/persistence/copy_table.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -61,6 +62,7 @@ repl_retention_publish(void *arg)
 void
 repl_retention_stored(struct replication *rp, uint64_t ticket)
 {
+	assert(rp->oldest_pending <= rp->newest_pending);
 	if (rp->oldest_pending == 0 || rp->oldest_pending > ticket)
 		return;
 	rp->published = rp->marks->head;
@@ -171,6 +173,7 @@ drop_backlog(struct replication *rp, struct region_state *f,
 {
 	uint64_t lost = rp->npublished - f->mark;
 
+	assert(f->mark <= rp->npublished);
 	bk_log(BK_LOG_WARNING,
 	    "region %s: shard %" PRIu32 ": replication lag exceeds "
 	    "--peer-keep or --peer-keep-size; up to %" PRIu64 " messages "

@@ -17,6 +17,7 @@
 #include "hub-relay/persistence/packed_entry.h"
 #include "hub-relay/region/interest.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* Send a frame once this many bytes of messages are batched. */
@@ -131,6 +132,7 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	enum bk_status status = entry_open(&reader, entry->payload);
 	size_t n;
 
+	assert(f->is_started && !f->is_partial && f->read == NULL);
 	while (status == BK_OK) {
 		/* No message is decoded at the end of the entry or at a
 		 * malformed record. */

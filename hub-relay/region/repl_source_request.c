@@ -10,6 +10,7 @@
 #include "hub-relay/region/interest.h"
 #include "hub-relay/region/repl_source_impl.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -255,6 +256,7 @@ apply_pattern(struct repl_source *f, const struct region_item *item)
 	if (item->removed) {
 		p = patterns_find(&f->patterns, 0, item->topic, item->grant);
 		if (p != NULL) {
+			assert(f->npatterns > 0);
 			pattern_free(p);
 			f->npatterns--;
 		}

@@ -4,7 +4,7 @@
  *   replication.c          the observer callbacks
  *   repl_source.c          reads the log and sends it to a remote region
  *   repl_source_request.c  serves that region's requests
- *   repl_receiver.c            stores the messages of a remote region
+ *   repl_receiver.c        stores the messages of a remote region
  *   repl_retention.c       decides how much of the log remote regions need
  *
  * The functions here that take a void pointer are observer callbacks, which

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -29,6 +30,7 @@ static void
 pool_free(struct pool *p)
 {
 	deliver_client_closed(p->client);
+	assert(TAILQ_EMPTY(&p->all) && p->nready == 0);
 	for (size_t i = 0; i < p->group.n; i++) {
 		struct worker *w = worker_of(p->members[i]);
 
@@ -196,6 +198,7 @@ worker_closed(struct client *c, bool may_return)
 		struct pool *p = w->pools[--w->npools];
 		size_t i = index_of(p, c);
 
+		assert(i < p->group.n);
 		TAILQ_FOREACH(q, &p->all, in_all)
 			queue_release(q, w, may_return);
 		memmove(p->members + i, p->members + i + 1,
@@ -205,6 +208,7 @@ worker_closed(struct client *c, bool may_return)
 		else
 			resume_members(p);
 	}
+	assert(w->load.count == 0 && w->load.bytes == 0);
 	client_streams(c)->worker = NULL;
 	free(w->pools);
 	free(w);

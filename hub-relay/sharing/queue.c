@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -31,13 +32,6 @@
 #define SWEEP_JOBS_PER_MS 4096
 #define READ_RETRY_MS 1000
 
-struct message {
-	STAILQ_ENTRY(message) next;
-	uint64_t id;
-	size_t len;
-	uint8_t encoded[];
-};
-
 static void sweep(struct queue *q);
 
 static size_t
@@ -57,6 +51,7 @@ bytes_of(struct queue *q, const struct messages *list)
 static void
 set_ready(struct queue *q, bool ready)
 {
+	assert(q->pool->nready > 0 || !q->is_ready);
 	if (q->is_ready)
 		TAILQ_REMOVE(&q->pool->ready, q, in_ready);
 	if (ready)
@@ -69,6 +64,8 @@ set_ready(struct queue *q, bool ready)
 static void
 unload(struct queue *q, struct messages *list, struct message *m)
 {
+	assert(*bytes_of(q, list) >= sizeof(*m) + m->len);
+	assert(q->source.hub->loaded_bytes >= *bytes_of(q, list));
 	STAILQ_REMOVE(list, m, message, next);
 	*bytes_of(q, list) -= sizeof(*m) + m->len;
 	q->source.hub->loaded_bytes -= sizeof(*m) + m->len;
@@ -129,6 +126,7 @@ load(struct queue *q, struct messages *list, struct job *j,
 {
 	struct message *m = malloc(sizeof(*m) + body.len);
 
+	assert(is_waiting(j));
 	if (m == NULL) {
 		expect(q, attachment_clock(q->attachment) + READ_RETRY_MS);
 		return;
@@ -191,6 +189,7 @@ send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
 	struct bk_bytes name =
 	    intern_text(q->source.hub->names, q->jobs->subscriber);
 
+	assert(j->load == NULL && w->load.count < w->credit);
 	j->size = (uint32_t)body.len;
 	j->deliveries++;
 	hold(q, j, w, now_ms);
@@ -413,6 +412,7 @@ detach(struct job_list *l)
 		unload(q, &q->fresh, STAILQ_FIRST(&q->fresh));
 	while (!STAILQ_EMPTY(&q->again))
 		unload(q, &q->again, STAILQ_FIRST(&q->again));
+	assert(q->fresh_bytes == 0 && q->again_bytes == 0);
 	set_ready(q, false);
 	TAILQ_REMOVE(&q->pool->all, q, in_all);
 	lookup_fini(&q->lookup);

@@ -37,6 +37,13 @@ struct pool {
 	struct client *members[];
 };
 
+/* The message of a loaded job. */
+struct message {
+	STAILQ_ENTRY(message) next;
+	uint64_t id;
+	size_t len;
+	uint8_t encoded[];
+};
 STAILQ_HEAD(messages, message);
 
 /* A shared subscription that is not idle. It lasts as long as its

@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -61,6 +62,7 @@ jobs_free(struct job_list *l)
 
 	if (l == NULL)
 		return;
+	assert(l->queue == NULL);
 	index = &l->table->index;
 	bk_hub_table_remove(index,
 	    bk_hub_table_find(index, key_of(l->topic, l->subscriber), NULL));
@@ -192,7 +194,10 @@ jobs_touch(struct job_list *l, struct job *j)
 void
 job_set_state(struct job_list *l, struct job *j, enum job_state state)
 {
+	assert(j->state != JOB_DONE && (l->nsent > 0 || j->state != JOB_SENT));
 	if (j->load != NULL) {
+		assert(j->state == JOB_HELD);
+		assert(j->load->count > 0 && j->load->bytes >= j->size);
 		j->load->count--;
 		j->load->bytes -= j->size;
 		j->load = NULL;
@@ -267,6 +272,7 @@ void
 job_assign(struct job_list *l, struct job *j, enum job_state state,
     uint32_t holder, int64_t now_ms)
 {
+	assert(state == JOB_SENT || state == JOB_HELD);
 	if (j->started && j->holder != holder) {
 		j->tries += j->alone;
 		j->suspect = true;

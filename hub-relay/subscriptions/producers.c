@@ -8,6 +8,7 @@
 
 #include "hub-relay/subscriptions/seq_map.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -136,6 +137,7 @@ remove_at(struct producers *p, uint32_t i)
 {
 	uint32_t last = p->n - 1;
 
+	assert(i < p->n);
 	seq_map_fini(&p->items[i].numbers);
 	for (int chain = 0; chain < NCHAINS; chain++) {
 		*link_to(p, i, chain) = p->items[i].next[chain];

@@ -3,6 +3,7 @@
 
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -222,6 +223,7 @@ topics_forget(struct topics *t, uint32_t number)
 	struct topic *topic = &t->items[number];
 	struct bk_bytes name = topics_name(t, number);
 
+	assert(topic->used && t->count > 0);
 	topics_drop_subs(t, number);
 	(void)topics_set_policy(t, number, &(struct retention_policy){0});
 	topics_unskip(t, number, 0);
@@ -238,6 +240,7 @@ topics_forget(struct topics *t, uint32_t number)
 void
 topics_hold(struct topics *t, uint32_t number)
 {
+	assert(!t->items[number].used);
 	t->items[number].hold = 2;
 }
 

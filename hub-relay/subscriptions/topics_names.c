@@ -1,6 +1,7 @@
 /* topics_names.c - stores topic names as length-prefixed byte strings. */
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -73,5 +74,6 @@ topics_put_text(struct topics *t, uint32_t number, struct bk_bytes name,
 void
 topics_drop_text(struct topics *t, uint32_t number, size_t len)
 {
+	assert(topics_part_of(t, number)->text_live >= text_size(len));
 	topics_part_of(t, number)->text_live -= text_size(len);
 }

@@ -8,6 +8,7 @@
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -232,6 +233,7 @@ shrink(struct topics *t, uint32_t number, uint32_t fewer)
 {
 	struct topics_part *p = topics_part_of(t, number);
 
+	assert(p->subs_live >= fewer);
 	p->subs_live -= fewer;
 	if (p->subs_len / 2 > p->subs_live + SHRINK_MIN)
 		(void)move_subs(t, number / PART_TOPICS, TOPIC_NONE, 0);

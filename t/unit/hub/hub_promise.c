@@ -9,6 +9,7 @@
  * limit: 600 s
  */
 #include "t/lib/fixtures/hub_client_ops.h"
+#include "t/lib/hub_rules.h"
 
 #include <inttypes.h>
 
@@ -386,6 +387,9 @@ act(struct run *r)
 		publisher_acts(r, i);
 	for (i = 0; i < TOPICS * SUBSCRIBERS; i++)
 		subscriber_acts(r, &r->subs[i]);
+	for (i = 0; i < r->nhubs; i++)
+		if (r->hubs[i].c != NULL)
+			rig_check_rules(&r->hubs[i]);
 }
 
 static bool

@@ -20,6 +20,7 @@
 #include "hub-relay/region/repl_receiver.h"
 #include "hub-relay/region/repl_state.h"
 #include "t/lib/fixtures/hub_client_ops.h"
+#include "t/lib/hub_rules.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -329,6 +330,8 @@ step(struct run *run, struct sim *sim)
 		be_apart(run);
 	if (what % 3 != 0)
 		pass(run);
+	rig_check_rules(hub(&run->here));
+	rig_check_rules(hub(&run->there));
 }
 
 /* Read a replicated topic, and check that no message is missing or out of

@@ -6,6 +6,7 @@
  * limit: 300 s
  */
 #include "t/lib/fixtures/hub_client_ops.h"
+#include "t/lib/hub_rules.h"
 
 #define CLIENTS 8
 #define TOPICS 5
@@ -129,10 +130,12 @@ act(struct run *r)
 		renew(r, i);
 	(void)rig_send(r->clients[i], q);
 	r->requested[i] += q.type != BK_HUB_REQ_CONSUME;
+	rig_check_rules(&r->hub);
 	if (chance(r, 3) == 0)
 		rig_advance(&r->hub, (int64_t)chance(r, 20) * BK_MS);
 	if (chance(r, 3) == 0)
 		look(r, (int)chance(r, CLIENTS));
+	rig_check_rules(&r->hub);
 }
 
 /* Return an order-independent checksum of the topics' last ids and the
