@@ -66,6 +66,17 @@ sanitize = -fsanitize=address,undefined -fno-sanitize-recover=all
 sanitize_ldflags := -no-pie $(if $(findstring clang,$(shell $(CC) --version)),, \
 	-static-libubsan -Xlinker --exclude-libs=libubsan.a)
 endif
+# "make coverage" sets COVER. Only the product's sources get counters. They are not
+# optimized, because gcov would then omit a tenth of the lines, mostly early returns.
+ifdef COVER
+BUILD = build/coverage
+CFLAGS ?= -O2
+instrument = $(if $(filter t/%,$<),,-O0 --coverage -fprofile-update=atomic -fdata-sections)
+counters = $(BUILD)/obj/t/coverage/counters.o $(BUILD)/obj/t/coverage/libgcov.a
+counters_ldflags = -Wl,-u,__gcov_init,-u,__gcov_merge_add $(counters) \
+	-Wl,--wrap=__gcov_exit,--build-id,-T,t/coverage/counters.ld
+override DEV =
+endif
 # The -f options make the installed programs a fifth smaller. The tables for
 # backtraces become debugging information, which "make install" strips, and the stubs
 # of library calls and most padding are omitted. The last option lets the compiler
@@ -110,7 +121,8 @@ compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
 	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(CFLAGS)) -fPIC -pthread
 # Each library keeps only the functions and data that its users can reach.
 sections = -ffunction-sections -fdata-sections
-link = $(CC) $(sanitize) $(sanitize_ldflags) $(CFLAGS) $(LDFLAGS) -pthread
+link = $(CC) $(sanitize) $(sanitize_ldflags) $(counters_ldflags) $(CFLAGS) $(LDFLAGS) \
+	-pthread
 
 # Sources and the files that are built from them.
 
@@ -176,7 +188,7 @@ test_archives = $(call archives,bk-bookied bk-ledger)
 	check-bats check-ops check-recipes check-interop check-deep check-long \
 	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
 	fuzzers lint print-warnings format install install-programs install-library \
-	uninstall check-vm explore dist deb clean FORCE
+	uninstall check-vm explore coverage dist deb clean FORCE
 .SUFFIXES:
 .SECONDARY:
 .DELETE_ON_ERROR:
@@ -193,7 +205,7 @@ benches: all $(benches)
 
 $(BUILD)/obj/%.o: %.c $(BUILD)/command
 	@mkdir -p $(@D)
-	$(call step,CC) $(compile) $(warnings) $(frame_limit) \
+	$(call step,CC) $(compile) $(warnings) $(frame_limit) $(instrument) \
 	    $(if $(filter lib/%,$<),$(sections)) -c -o $@ $<
 
 # The wire-format library needs no generated code.
@@ -221,7 +233,16 @@ $(gen)/version.h: FORCE
 # Archives and programs also depend on the list of sources, so that the object of
 # a deleted source does not stay in an archive.
 
-$(BUILD)/sources: FORCE
+# The simulator replaces open() and other calls, but not their 64-bit aliases.
+$(counters): private CFLAGS += -D_FILE_OFFSET_BITS=64 \
+	-DCOUNTERS='"$(abspath $(BUILD))/counters"'
+
+$(BUILD)/obj/t/coverage/libgcov.a:
+	@mkdir -p $(@D)
+	$(call step,OBJCOPY) $(OBJCOPY) --redefine-sym open=open64 \
+	    --redefine-sym fcntl=fcntl64 $$($(CC) -print-file-name=libgcov.a) $@
+
+$(BUILD)/sources: FORCE | $(counters)
 	$(call update,$(sort $(filter $(selected),$(all_sources))))
 
 parts = $(filter %.o %.a %.so,$^)
@@ -460,6 +481,17 @@ explore:
 	@t/explore/run -l '$(MINUTES)' $(TESTS) >/dev/null
 	@$(MAKE) --no-print-directory prepare-java
 	@BUILD=$(BUILD) exec t/explore/run '$(MINUTES)' $(TESTS)
+
+# The default omits the tests that use other builds of the programs or Apache's.
+coverage: TESTS = quick slow acceptance sim powerloss $(filter-out \
+	$(patsubst %,t/ops/%.bats,abi fibers html install libraries packages \
+	mixed-releases),$(wildcard t/ops/*.bats))
+coverage:
+	@.ci/install build test full
+	@$(parallel) tests COVER=1
+	@rm -rf build/coverage/counters && mkdir -m 777 build/coverage/counters
+	BUILD=build/coverage SIM_SEEDS=$${SIM_SEEDS:-400} t/run $(TESTS); status=$$?; \
+	    python3 t/coverage/report.py build/coverage && exit $$status
 
 soak: prepare-full
 	SOAK_SECONDS=600 $(run_tests) soak
