@@ -447,7 +447,7 @@ check-all: prepare-java
 
 # With "make check", this runs every test case; t/README describes the selection.
 check-rest: prepare-java prepare-deep
-	FUZZ_SECONDS=5 $(run_tests) ci
+	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) ci
 
 check-unit: prepare-quick
 	$(run_tests) unit

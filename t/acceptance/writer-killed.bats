@@ -12,7 +12,8 @@ load ../lib/shell/acceptance
 		rm -f add.out
 		start add bk-add -o '%e %s\n' "w$round" <(seq 20000000)
 		wait_until 60 test -s add.out
-		sleep "$(printf '0.%03d' $((RANDOM % 400)))"
+		printf -v pause 0.%03d $((RANDOM % 400))
+		sleep "$pause"
 		stop add KILL
 		bk-ledger close "w$round" >/dev/null
 		# The last line may have been cut by the kill.

@@ -29,7 +29,8 @@ follow() {
 # normally, is killed or is fenced. Every fourth log has a follower from its
 # start.
 write_rounds() {
-	local writer=$1 round=0 name
+	local writer=$1 round=0 name lifetime
+	RANDOM=$((${SEED:-1} + $(printf %d "'$writer")))
 	until [ -e finished ]; do
 		name=$writer$((round++))
 		if [ $((round % 4)) -eq 1 ]; then
@@ -37,6 +38,7 @@ write_rounds() {
 			follow "$name" &
 		fi
 		echo "$name" >"current.$writer"
+		lifetime=$((RANDOM % 4 ? 0 : RANDOM % 2 + 1))
 		(
 			i=0
 			until [ -e finished ] || [ $i -ge 40 ]; do
@@ -45,8 +47,8 @@ write_rounds() {
 				sleep 0.05
 			done
 		) | {
-			if [ $((RANDOM % 4)) -eq 0 ]; then
-				timeout -s KILL $((RANDOM % 2 + 1)) \
+			if [ $lifetime -gt 0 ]; then
+				timeout -s KILL $lifetime \
 				    bk-add -q -E 3 -W 3 -A 2 -o '%s\n' "$name"
 			else
 				bk-add -q -E 3 -W 3 -A 2 -o '%s\n' "$name"
@@ -58,6 +60,7 @@ write_rounds() {
 
 # Fences the logs that are being written, at random intervals.
 recover_rounds() {
+	RANDOM=${SEED:-1}
 	until [ -e finished ]; do
 		sleep $((RANDOM % 6 + 1))
 		for writer in one two; do

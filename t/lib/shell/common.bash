@@ -71,6 +71,9 @@ enter_own_folder() {
 	cd "$BATS_TEST_TMPDIR" || return
 	dir=$PWD
 	mkdir home
+	# Every run makes the same random choices, unless $SEED selects others. A subshell
+	# draws a new seed, so it must not use $RANDOM without assigning it first.
+	RANDOM=${SEED:-1}
 	export HOME=$dir/home LC_ALL=C.UTF-8
 	export XDG_STATE_HOME=$HOME/state XDG_CONFIG_HOME=$HOME/config
 	unset BK_CLUSTER BK_CONFIG BK_PASSWORD_FILE HUB XDG_RUNTIME_DIR \
@@ -117,6 +120,11 @@ clock_preload() {
 # SPEC +1d is a day ahead, and '+0 x60' runs 60 times too fast.
 with_clock() {
 	LD_PRELOAD=$(clock_preload) FAKETIME=$1 "${@:2}"
+}
+
+# shuffled WORD...: prints the words in an order that depends only on $SEED.
+shuffled() {
+	perl -MList::Util=shuffle -le 'srand shift; print for shuffle @ARGV' "${SEED:-1}" "$@"
 }
 
 # fail TEXT: fails the test with a message.

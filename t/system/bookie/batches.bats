@@ -12,6 +12,7 @@ setup() {
 # access_log N: prints N lines of a web server's log.
 access_log() {
 	awk -v n="$1" 'BEGIN {
+		srand(1)
 		for (i = 0; i < n; i++)
 			printf "10.0.%d.%d - - [26/Dec/2026:02:%02d:%02d +0000] " \
 			    "\"GET /api/v1/items/%d HTTP/1.1\" 200 %d \"-\" \"curl/8.5.0\"\n",

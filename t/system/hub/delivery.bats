@@ -13,7 +13,7 @@ load ../../lib/shell/hubs
 	local victim
 	region 3
 	begin_load
-	for victim in $(shuf -e h1 h2 h3 b1 b2 b3 a b x y); do
+	for victim in $(shuffled h1 h2 h3 b1 b2 b3 a b x y); do
 		await_messages $((RANDOM % 1000))
 		echo "killing $victim"
 		stop "$victim" KILL

@@ -356,7 +356,7 @@ speed_up() {
 	start creator create_topics
 	start new hub-sub -s new --match 'new.*'
 	begin_load
-	for victim in $(shuf -e h1 h2 h3 b1 b2 b3 a b x y new); do
+	for victim in $(shuffled h1 h2 h3 b1 b2 b3 a b x y new); do
 		await_messages $((RANDOM % 1000))
 		echo "killing $victim"
 		stop "$victim" KILL

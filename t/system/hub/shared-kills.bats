@@ -33,7 +33,7 @@ has_processed() {
 	for name in w1 w2 w3; do
 		begin_worker $name
 	done
-	for victim in $(shuf -e h1 h2 w1 w2 w3 w1 w3) none; do
+	for victim in $(shuffled h1 h2 w1 w2 w3 w1 w3) none; do
 		wait_until 60 has_processed $(($(cat w?.*.got | wc -l) + 300 + RANDOM % 600))
 		[ "$victim" != none ] || break
 		echo "killing $victim"
@@ -141,12 +141,9 @@ check_outcomes() {
 	hub-sub -s dead-letter --peek dead | sort -u | diff - <(grep -v good expected)
 }
 
-# SEED repeats the jobs and the order of the restarts.
 # bats test_tags=slow,store:local
 @test "every good job succeeds and exactly the bad ones become dead letters" {
 	local name number=0 victims=(h1 h2 j1 j3 j4 broken) first bad=(hanging)
-	RANDOM=${SEED:=$RANDOM}
-	echo "SEED=$SEED"
 	region 2
 	write_job
 	: >succeeded

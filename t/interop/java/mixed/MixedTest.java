@@ -49,7 +49,7 @@ public class MixedTest {
     @Rule
     public final Timeout limit = Timeout.seconds(120);
 
-    private final Random random = new Random();
+    private final Random random = new Random(1);
     private BookKeeper client;
 
     @Before
