@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 /* Bounds on the configured memtable size. A memtable grows in steps of 1
  * MiB. */
@@ -24,87 +23,11 @@
 /* On a small data disk, the memtable and the default ballast file are each
  * reduced to 1/FLUSH_SHARE of the disk, but not below MEMTABLE_MIN. */
 #define FLUSH_SHARE 16
-/* How long the event loop polls for the next add, and how many adds in a row
- * must first have arrived within that time. Polling after only one would slow
- * down several bookies that share a machine. */
-#define POLL_TIME (BK_MS / 10)
-#define POLL_AFTER 8
 
 static _Thread_local char why_text[STORE_WHY];
 
-int64_t
-store_wall_clock(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_REALTIME, &ts);
-	return (ts.tv_sec);
-}
-
 /* Functions that handle events from the journal and the disk monitor, and call
  * the callbacks in struct store_events. */
-
-/* Submit the records of this loop iteration. If adds keep arriving right after
- * the previous sync, a client is sending one add at a time. Poll for its next
- * add, because waking the thread would be a noticeable part of the latency. */
-static void
-end_iteration(void *arg)
-{
-	struct store *s = arg;
-	bool is_prompt = bk_clock_now() - s->last_inline_sync < POLL_TIME;
-
-	s->sync_scheduled = false;
-	if (!journal_end_iteration(s->journal))
-		return;
-	s->last_inline_sync = bk_clock_now();
-	s->prompt_syncs = is_prompt ? s->prompt_syncs + 1 : 0;
-	if (s->prompt_syncs >= POLL_AFTER)
-		bk_loop_poll(s->loop, POLL_TIME);
-}
-
-void
-store_schedule_sync(struct store *s)
-{
-	if (s->sync_scheduled)
-		return;
-	/* Submit the records at the end of the loop iteration, not now.
-	 * journal_end_iteration() runs callbacks that could freeze the memtable
-	 * while our caller is still changing it. If the call cannot be
-	 * deferred, submit the records with journal_push(), which runs no
-	 * callbacks. */
-	if (bk_loop_later(s->loop, end_iteration, s) == 0)
-		s->sync_scheduled = true;
-	else
-		journal_push(s->journal);
-}
-
-/* If a request was deferred for lack of memory or journal space, deliver the
- * capacity() event so that it is retried. */
-static void
-notify_capacity(struct store *s)
-{
-	if (!s->wants_capacity || s->is_closing)
-		return;
-	s->wants_capacity = false;
-	s->events.capacity(s->arg);
-}
-
-void
-store_update(struct store *s)
-{
-	store_flush_if_due(s);
-	store_report_mode(s);
-	notify_capacity(s);
-}
-
-void
-store_failed(struct store *s, const char *what)
-{
-	if (s->has_failed || s->is_closing)
-		return;
-	s->has_failed = true;
-	s->events.failed(s->arg, what);
-}
 
 static void
 synced(void *arg, uint64_t position)
@@ -489,7 +412,7 @@ store_close(struct store *s)
 	s->reader = NULL;
 	bk_worker_thread_free(s->writer);
 	s->writer = NULL;
-	bk_loop_later_cancel(s->loop, end_iteration, s);
+	store_cancel_sync(s);
 	if (!s->has_failed)
 		flush_all(s);
 	if (journal_close(s->journal) == -1)

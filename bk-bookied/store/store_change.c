@@ -7,7 +7,6 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
-#include <errno.h>
 #include <string.h>
 
 /* A deleted ledger stays fenced for a limited time, and each request that is
@@ -16,72 +15,6 @@
 #define FENCE_RENEWAL_STEP (INT64_C(24) * 3600)
 
 #define PACKET_HEAD 16
-
-uint64_t
-store_required_position(const struct store *s, const struct ledger *l)
-{
-	uint64_t changed;
-
-	changed = ledger_changed_at(l, journal_filling(s->journal));
-	return (changed > journal_synced(s->journal) ? changed : 0);
-}
-
-/* Helpers for journaling a change. */
-
-uint64_t
-store_append_pieces(struct store *s, enum journal_kind kind,
-    const struct bk_bytes *pieces, size_t npieces, bool reserve)
-{
-	uint64_t position;
-
-	position = journal_append(s->journal, kind, pieces, npieces, reserve);
-	if (position == 0)
-		return (0);
-	s->last_position = position;
-	store_schedule_sync(s);
-	return (position);
-}
-
-uint64_t
-store_append(struct store *s, enum journal_kind kind, int64_t ledger_id,
-    struct bk_bytes rest, bool reserve)
-{
-	uint8_t id[8];
-	struct bk_bytes pieces[] = {{id, sizeof(id)}, rest};
-
-	bk_be64_put(id, (uint64_t)ledger_id);
-	return (store_append_pieces(s, kind, pieces, rest.len > 0 ? 2 : 1,
-	    reserve));
-}
-
-enum bk_status
-store_append_error(struct store *s)
-{
-	switch (errno) {
-	case ENOSPC:
-		if (store_why_full(s) != NULL)
-			return (BK_EREADONLY);
-		/* Have the caller retry later, because the journal is about to
-		 * get space by recycling a segment. */
-		s->wants_capacity = true;
-		return (BK_ECANCELED);
-	case EMSGSIZE:
-		return (BK_EBADREQ);
-	case EAGAIN:
-	case ENOMEM:
-		s->wants_capacity = true;
-		return (BK_ECANCELED);
-	default:
-		return (BK_EIO);
-	}
-}
-
-enum bk_status
-store_no_memory(struct store *s)
-{
-	errno = ENOMEM;
-	return (store_append_error(s));
-}
 
 /* Functions that create ledgers and check their master keys. */
 
@@ -307,7 +240,7 @@ store_force(struct store *s, int64_t ledger_id)
 	return (l == NULL ? 0 : store_required_position(s, l));
 }
 
-/* Functions that remove a ledger. */
+/* Functions that remove a ledger or end its limbo. */
 
 static enum bk_status
 remove_ledger(struct store *s, struct ledger *l, bool stays_fenced)
@@ -391,4 +324,24 @@ store_discard(struct store *s, int64_t ledger_id)
 		s->events.entered_limbo(s->arg, ledger_id, ledger_id);
 	store_reclaim(s);
 	return (BK_OK);
+}
+
+/* Take a ledger out of limbo. Fence it first, because the bookie may have lost
+ * an earlier fence along with the entries. If the ledger has no master key,
+ * this bookie holds none of its data, so remove the ledger instead. */
+int
+store_limbo_end(struct store *s, int64_t ledger_id)
+{
+	struct ledger *l = ledgers_find(s->ledgers, ledger_id);
+	uint64_t position;
+
+	if (l == NULL || l->deleted || !l->limbo)
+		return (0);
+	if (l->key == 0)
+		return (store_remove(s, ledger_id) == BK_OK ? 0 : -1);
+	if (!l->fenced &&
+	    store_fence(s, ledger_id,
+		keys_get(ledgers_keys(s->ledgers), l->key), &position) != BK_OK)
+		return (-1);
+	return (store_set_limbo(s, ledger_id, false));
 }

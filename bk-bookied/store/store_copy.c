@@ -11,6 +11,13 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+void
+store_cache_extent(struct store *s, struct loaded_extent *x)
+{
+	if (x->location.count > 1 || loaded_extent_size(x) <= EXTENT_MAX)
+		cache_put(s->cache, x);
+}
+
 const struct memtable *
 store_frozen_for(const struct store *s, const struct ledger *l)
 {

@@ -1,27 +1,19 @@
 /*
- * store_flush.c - schedules the flushing of memtables.
+ * store_flush.c - decides when to flush a memtable, and writes its files.
  *
  * A memtable is frozen and replaced by an empty one when it is full or when the
- * journal needs to release segments. The writer thread writes it to an entry
- * log and an index file. The event loop then installs those files and advances
- * the journal's checkpoint. If disk space, memory or descriptors run out, the
- * frozen memtable is kept and the flush is retried. Any other failure is fatal.
+ * journal needs to release segments. store_flush_job.c then flushes it in the
+ * background. At startup and shutdown, the calling thread flushes it.
  */
-#include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/store/store_flush.h"
 
-#include "base/array.h"
 #include "base/log.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/jobs/flush.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define RETRY_AFTER BK_SECOND
 /* Bytes added to the estimated size of a flush, for the index file and the
  * headers. */
 #define FLUSH_OVERHEAD (UINT64_C(256) * 1024)
@@ -35,33 +27,8 @@
  * the beginning so that they do not overflow. */
 #define REF_LIMIT 0xe0000000U
 
-struct store_flush {
-	struct bk_job job; /* This member must be the first. */
-	struct store *s;
-	struct bk_timer *retry;
-	const char *dir;
-	struct flushed flushed;
-	struct pace pace;
-	int error; /* The errno of the last attempt, or 0. */
-	/* Number of consecutive flush attempts that failed because a disk was
-	 * full. */
-	size_t nfull;
-	/* Time since which adds have had to wait for a flush, or 0. */
-	int64_t blocked_since;
-
-	/* The ledgers that were deleted while the memtable was being flushed. A
-	 * retry of the flush omits their entries. Each element is the reference
-	 * (location) of one ledger's newest entry in that memtable. */
-	uint32_t *removed;
-	size_t nremoved, cap;
-	/* Journal position of the last ledger deletion in `removed`. */
-	uint64_t removed_position;
-};
-
-/* Make the entry log and the index file that a flush has written visible to
- * reads. */
-static int
-install_flushed(struct store *s, uint32_t number, const char *dir,
+int
+store_flush_install(struct store *s, uint32_t number, const char *dir,
     struct flushed *flushed)
 {
 	struct fileset *set = fileset_with(s->set, flushed->index);
@@ -80,16 +47,13 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 }
 
 /*
- * Flush a memtable, and add the new entry log to the manifest. After a failure,
- * *dir is the directory that could not be written.
- *
  * After data loss, a flag in the manifest makes the next start put all ledgers
  * in limbo (mark them as possibly missing entries). Once journal replay is
  * over, a flush stores these marks with the ledgers. The flag is then no longer
  * needed, so clear it.
  */
-static int
-write_files(struct store *s, const struct memtable *m, const char **dir,
+int
+store_flush_write(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct pace *pace, struct flushed *flushed)
 {
 	if (flush_memtable(m, *dir, position, s->compresses, pace, flushed) ==
@@ -105,78 +69,6 @@ write_files(struct store *s, const struct memtable *m, const char **dir,
 	if (s->journal != NULL)
 		(void)manifest_set_limbo(s->manifest, false);
 	return (0);
-}
-
-static void
-flush_run(struct bk_job *job)
-{
-	struct store_flush *f = (struct store_flush *)(void *)job;
-	struct store *s = f->s;
-
-	f->error = 0;
-	if (write_files(s, s->frozen, &f->dir, s->frozen_position, &f->pace,
-		&f->flushed) == -1)
-		f->error = errno;
-}
-
-static void
-schedule_retry(struct store_flush *f)
-{
-	if (disk_is_full(f->error)) {
-		f->nfull++;
-		space_full(f->s->space, f->dir);
-	} else {
-		bk_log(BK_LOG_WARNING,
-		    "%s: cannot flush entries to disk: %s; retrying", f->dir,
-		    strerror(f->error));
-	}
-	bk_timer_set(f->retry, RETRY_AFTER);
-}
-
-static void
-flush_done(struct bk_job *job)
-{
-	struct store_flush *f = (struct store_flush *)(void *)job;
-	struct store *s = f->s;
-	char what[PATH_MAX + 64];
-
-	if (!job->was_run)
-		return;
-	if (f->error == 0 &&
-	    install_flushed(s, memtable_number(s->frozen), f->dir,
-		&f->flushed) == -1)
-		f->error = ENOMEM;
-	if (f->error == 0) {
-		f->nfull = f->nremoved = 0;
-		f->blocked_since = 0;
-		memtable_free(s->frozen);
-		s->frozen = NULL;
-		journal_checkpoint(s->journal, s->frozen_position);
-		/* Empty the read cache, because the new entry log may hold
-		 * newer copies of cached entries. */
-		cache_clear(s->cache);
-		task_start_next(s);
-		store_update(s);
-	} else if (!disk_is_full(f->error) && !disk_is_exhausted(f->error)) {
-		(void)snprintf(what, sizeof(what),
-		    "%s: cannot flush entries to disk: %s", f->dir,
-		    strerror(f->error));
-		store_failed(s, what);
-	} else if (!s->is_closing)
-		schedule_retry(f);
-}
-
-void
-store_flush_exclude(struct store *s, uint32_t ref)
-{
-	struct store_flush *f = s->flush;
-
-	/* If memory runs out, the deleted ledger's entries are flushed anyway.
-	 * That is harmless, because reads ignore them. */
-	if (BK_ARRAY_RESERVE(f->removed, f->cap, f->nremoved + 1) == -1)
-		return;
-	f->removed[f->nremoved++] = ref;
-	f->removed_position = s->last_position;
 }
 
 /* Discard the entries of deleted ledgers from the frozen memtable, provided
@@ -197,8 +89,8 @@ discard_removed(struct store_flush *f)
 	}
 }
 
-static void
-flush_start(void *arg)
+void
+store_flush_submit(void *arg)
 {
 	struct store_flush *f = arg;
 
@@ -207,44 +99,7 @@ flush_start(void *arg)
 	f->pace.added = memtable_bytes(f->s->active);
 	pace_begin(&f->pace, FLUSH_SPEEDUP, bk_clock_now());
 	if (bk_worker_thread_submit(f->s->writer, &f->job, true) == -1)
-		bk_timer_set(f->retry, RETRY_AFTER);
-}
-
-struct store_flush *
-store_flush_new(struct store *s)
-{
-	struct store_flush *f = calloc(1, sizeof(*f));
-
-	if (f == NULL)
-		return (NULL);
-	f->s = s;
-	f->job = (struct bk_job){.run = flush_run, .done = flush_done};
-	f->retry = bk_timer_new(s->loop, flush_start, f);
-	if (f->retry == NULL) {
-		free(f);
-		return (NULL);
-	}
-	return (f);
-}
-
-void
-store_flush_free(struct store_flush *f)
-{
-	if (f == NULL)
-		return;
-	bk_timer_free(f->retry);
-	free(f->removed);
-	free(f);
-}
-
-/* Return true if the disks are too full to flush, even after all ballast files
- * were deleted. Each failed attempt deletes one directory's ballast file, so
- * this is the case after more consecutive failures than there are data
- * directories. */
-bool
-store_flush_is_stuck(const struct store *s)
-{
-	return (s->flush->nfull > space_ndirs(s->space));
+		bk_timer_set(f->retry, FLUSH_RETRY_AFTER);
 }
 
 /* Functions that replace the active memtable by a new one. */
@@ -306,13 +161,13 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 
 	do {
 		dir = space_choose(s->space);
-		r = write_files(s, m, &dir, position, NULL, &flushed);
+		r = store_flush_write(s, m, &dir, position, NULL, &flushed);
 		full = r == -1 && disk_is_full(errno);
 		if (full)
 			space_full(s->space, dir);
 	} while (full && --tries > 0);
 	if (r == 0)
-		r = install_flushed(s, memtable_number(m), dir, &flushed);
+		r = store_flush_install(s, memtable_number(m), dir, &flushed);
 	if (full)
 		bk_log(BK_LOG_WARNING,
 		    "%s: no disk space to flush entries; they remain in "
@@ -357,7 +212,7 @@ store_freeze(struct store *s)
 	s->flush->blocked_since = 0;
 	s->active = next;
 	age(s);
-	flush_start(s->flush);
+	store_flush_submit(s->flush);
 	return (true);
 }
 
@@ -391,12 +246,6 @@ store_ensure_capacity(struct store *s)
 	if (s->flush->blocked_since == 0)
 		s->flush->blocked_since = bk_clock_now();
 	return (false);
-}
-
-int64_t
-store_flush_blocked_since(const struct store *s)
-{
-	return (s->flush->blocked_since);
 }
 
 /* Return whether every data disk has room for the active memtable. */

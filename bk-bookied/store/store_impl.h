@@ -1,6 +1,23 @@
 /*
  * store_impl.h - the internal state and functions of the ledger storage.
  *
+ * Read store.h first, and then the files in this order. A file calls only the
+ * files before it, except that the four files of the tasks call each other.
+ *
+ * 1. Helpers without a struct store: space.c and duplicate.c.
+ * 2. The lowest operations: store_mode.c (whether adds are accepted),
+ *    store_state.c (a ledger's state), store_journal.c, store_limbo.c and
+ *    store_manifest.c.
+ * 3. Starting a flush: store_flush.c.
+ * 4. Background tasks: store_compact_choice.c, and then store_tasks.c with its
+ *    tasks in store_merge.c, store_reclaim.c and store_compact.c.
+ * 5. Completing a flush, which starts the next task: store_flush_job.c.
+ * 6. Reads: store_copy.c, store_gather.c, store_read.c and store_list.c.
+ * 7. Changes: store_change.c and store_add.c.
+ * 8. Periodic work: store_scrub.c, store_inventory.c and store_trim.c.
+ * 9. Startup and shutdown: store_redundant.c, store_load.c, store_replay.c and
+ *    store.c.
+ *
  * Everything here belongs to the event loop thread, except for the fields that
  * a background job uses while it runs. Outside this folder, only tests may
  * include this file.
@@ -155,8 +172,25 @@ struct store {
 	char torn_file[256];
 };
 
+/* Functions in store_mode.c. */
+
+/* Report a fatal storage error, described by `what`, through the failed()
+ * callback. Only the first error is reported. */
+void store_failed(struct store *s, const char *what);
+/* Return whether the memtable flush keeps failing because the disks are full.
+ * Ordinary adds are then refused instead of waiting for the flush. */
+bool store_flush_is_stuck(const struct store *s);
+/* Return why changes are refused for lack of disk space, or NULL. */
+const char *store_why_full(const struct store *s);
+/* Call the mode() callback if a full or hung disk has made the bookie
+ * read-only, or if the bookie has become writable again. Also log when adds
+ * become blocked and when they resume. */
+void store_report_mode(struct store *s);
+
 /* Functions in store_state.c. */
 
+/* Return the Unix time in seconds. */
+int64_t store_wall_clock(void);
 /* Return the lowest entry log number that can hold valid extents of the ledger.
  * In older logs, extents with this ledger id were written before the ledger was
  * deleted, and must be ignored. */
@@ -189,6 +223,29 @@ void store_revive(struct store *s, struct ledger *l);
 void store_make_tombstone(struct store *s, struct ledger *l,
     struct ledger_extra *extra, int64_t until);
 
+/* Functions in store_journal.c. */
+
+/* Append a journal record that consists of the ledger id followed by the bytes
+ * `rest`. If `reserve` is true, the record may use the journal segments that
+ * are reserved for a full disk. Return the record's position, or 0 with errno
+ * set as by journal_append(). */
+uint64_t store_append(struct store *s, enum journal_kind kind,
+    int64_t ledger_id, struct bk_bytes rest, bool reserve);
+/* Append a journal record that is the concatenation of `pieces`. Unlike
+ * store_append(), this does not prepend a ledger id. */
+uint64_t store_append_pieces(struct store *s, enum journal_kind kind,
+    const struct bk_bytes *pieces, size_t npieces, bool reserve);
+/* Return the response status for a failed journal append, based on errno. */
+enum bk_status store_append_error(struct store *s);
+/* Handle a change that ran out of memory: return BK_ECANCELED, so that the
+ * caller retries after the capacity() event. */
+enum bk_status store_no_memory(struct store *s);
+/* Return the journal position that must be durable before a response about
+ * ledger `l` is sent, or 0 if the response need not wait. */
+uint64_t store_required_position(const struct store *s, const struct ledger *l);
+/* Withdraw the scheduled submission of new records, before closing. */
+void store_cancel_sync(struct store *s);
+
 /* Functions in store_limbo.c. */
 
 /* Return whether this bookie may have lost entries of ledger `l`. Pass NULL for
@@ -207,69 +264,6 @@ void store_limbo_range(struct store *s, int64_t low, int64_t high);
  * the memtable, so that the next flush stores them. Return false if memory runs
  * out. */
 bool store_save_limbo(struct store *s);
-
-/* Functions in store_change.c. */
-
-/* Append a journal record that consists of the ledger id followed by the bytes
- * `rest`. If `reserve` is true, the record may use the journal segments that
- * are reserved for a full disk. Return the record's position, or 0 with errno
- * set as by journal_append(). */
-uint64_t store_append(struct store *s, enum journal_kind kind,
-    int64_t ledger_id, struct bk_bytes rest, bool reserve);
-
-/* Append a journal record that is the concatenation of `pieces`. Unlike
- * store_append(), this does not prepend a ledger id. */
-uint64_t store_append_pieces(struct store *s, enum journal_kind kind,
-    const struct bk_bytes *pieces, size_t npieces, bool reserve);
-/* Return the response status for a failed journal append, based on errno. */
-enum bk_status store_append_error(struct store *s);
-/* Handle a change that ran out of memory: return BK_ECANCELED, so that the
- * caller retries after the capacity() event. */
-enum bk_status store_no_memory(struct store *s);
-/* Return the journal position that must be durable before a response about
- * ledger `l` is sent, or 0 if the response need not wait. */
-uint64_t store_required_position(const struct store *s, const struct ledger *l);
-/* Find or create the ledger that an add modifies, and check its master key. An
- * error response must wait until the journal is durable up to *position. */
-enum bk_status store_authorize_add(struct store *s, const struct store_add *add,
-    struct ledger **found, uint64_t *position);
-/* Raise the ledger's LAC, and wake its long polls if the LAC changed. */
-void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
-
-/* Functions in store_add.c. */
-
-/* Copy an entry into the active memtable. First reserve space with
- * memtable_prepare(). `target` is the slot that it chose, and `prepared` is its
- * return value. */
-void store_insert(struct store *s, struct ledger *l,
-    const struct memtable_slot *target, enum memtable_status prepared,
-    struct bk_bytes entry, int64_t time_ms);
-/* Return whether the batch can be stored in the active memtable as one item,
- * which requires that no entry there lies in the batch's id range. */
-bool store_batch_fits(const struct store *s, const struct ledger *l,
-    const struct bk_batch_header *h);
-/* Copy a batch into the active memtable as one item. store_batch_fits() must be
- * true. Call memtable_prepare_batch() just before. */
-void store_insert_batch(struct store *s, struct ledger *l,
-    const struct bk_batch_header *h, struct bk_bytes batch);
-/* Convert one entry of a batch to BookKeeper's format for a single entry. The
- * returned bytes are stored in s->added_entry. Their `data` pointer is NULL if
- * memory runs out. */
-struct bk_bytes store_rebuild(struct store *s, const struct bk_batch_entry *e);
-
-/* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
-bool store_replay_record(void *arg, const struct journal_record *record);
-
-/* store_load.c: open the files in the data directories, and load each ledger's
- * state and last entry id. The result is as for store_open(). */
-enum bk_status store_load(struct store *s, char why[STORE_WHY]);
-
-/* store_redundant.c: return true only if the journal certainly holds all the
- * contents of an unindexed entry log. `checkpoint` is the highest journal
- * position in the index files. Call this before the journal is opened. Like
- * any replay, the check erases a torn write at the end of the journal. */
-bool store_log_is_redundant(const struct store *s, const char *dir,
-    uint32_t number, uint64_t checkpoint);
 
 /* Functions in store_manifest.c. */
 
@@ -303,9 +297,6 @@ enum bk_status store_check_position(struct store *s,
 
 /* Functions in store_flush.c. */
 
-/* Create the state for memtable flushes. Return NULL if memory runs out. */
-struct store_flush *store_flush_new(struct store *s);
-void store_flush_free(struct store_flush *f);
 /* Make sure that the active memtable and the journal are below their limits,
  * freezing the memtable if they are not. Return false if the previous flush is
  * still running or memory runs out. */
@@ -313,17 +304,6 @@ bool store_ensure_capacity(struct store *s);
 /* Start a flush if the active memtable or the journal has reached its size
  * limit, or if a flush would let the journal release old segments. */
 void store_flush_if_due(struct store *s);
-/* Return the monotonic time since which adds have had to wait for a flush, or 0
- * if they need not wait. */
-int64_t store_flush_blocked_since(const struct store *s);
-/* Return whether the memtable flush keeps failing because the disks are full.
- * Ordinary adds are then refused instead of waiting for the flush. */
-bool store_flush_is_stuck(const struct store *s);
-/* Record that a deleted ledger has entries in the memtable that is being
- * flushed. `ref` locates the ledger's newest entry in that memtable. If the
- * flush fails, its retry omits the ledger's entries, provided that the deletion
- * has been synced to the journal by then. */
-void store_flush_exclude(struct store *s, uint32_t ref);
 /* Freeze the active memtable (replace it with an empty one) and start to flush
  * it, even if it is not full. No other flush may be in progress. Return false
  * if memory runs out. */
@@ -349,14 +329,15 @@ void task_start_next(struct store *s);
  * live data, for example after ledgers were deleted. */
 void store_reclaim(struct store *s);
 
-/* Functions in store_scrub.c. */
+/* Functions in store_flush_job.c. */
 
-struct store_scrub *store_scrub_new(struct store *s);
-void store_scrub_free(struct store_scrub *c);
-
-/* Functions in store_inventory.c. */
-
-void store_inventory_free(struct store_inventory *c);
+/* Create the state for memtable flushes. Return NULL if memory runs out. */
+struct store_flush *store_flush_new(struct store *s);
+void store_flush_free(struct store_flush *f);
+/* Call this when disk or journal space may have changed. It starts a flush if
+ * one is due, reports a change of the read-only mode, and has deferred requests
+ * retried. */
+void store_update(struct store *s);
 
 /* Functions in store_copy.c. */
 
@@ -372,6 +353,9 @@ struct copy {
 	/* A reference to the extent or batch that has the entry, or NULL. */
 	struct loaded_extent *extent;
 };
+/* Add a decompressed extent to the read cache, unless the extent consists of a
+ * single entry and uses more than EXTENT_MAX bytes. */
+void store_cache_extent(struct store *s, struct loaded_extent *x);
 /* Return the memtable that is being flushed. Return NULL if there is none, or
  * if it predates a deletion of ledger `l` and so holds no valid entries of that
  * ledger. */
@@ -420,38 +404,64 @@ void store_reads_free(struct store_reads *r);
  * *copy to copy_release(). */
 enum bk_status store_find(struct store *s, const struct ledger *l,
     int64_t entry_id, struct copy *copy);
-/* Add a decompressed extent to the read cache, unless the extent consists of a
- * single entry and uses more than EXTENT_MAX bytes. */
-void store_cache_extent(struct store *s, struct loaded_extent *x);
 /* Empty the extent cache, and free the reader thread's buffers. */
 void store_reads_trim(struct store *s);
+
+/* Functions in store_change.c. */
+
+/* Find or create the ledger that an add modifies, and check its master key. An
+ * error response must wait until the journal is durable up to *position. */
+enum bk_status store_authorize_add(struct store *s, const struct store_add *add,
+    struct ledger **found, uint64_t *position);
+/* Raise the ledger's LAC, and wake its long polls if the LAC changed. */
+void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
+
+/* Functions in store_add.c. */
+
+/* Copy an entry into the active memtable. First reserve space with
+ * memtable_prepare(). `target` is the slot that it chose, and `prepared` is its
+ * return value. */
+void store_insert(struct store *s, struct ledger *l,
+    const struct memtable_slot *target, enum memtable_status prepared,
+    struct bk_bytes entry, int64_t time_ms);
+/* Return whether the batch can be stored in the active memtable as one item,
+ * which requires that no entry there lies in the batch's id range. */
+bool store_batch_fits(const struct store *s, const struct ledger *l,
+    const struct bk_batch_header *h);
+/* Copy a batch into the active memtable as one item. store_batch_fits() must be
+ * true. Call memtable_prepare_batch() just before. */
+void store_insert_batch(struct store *s, struct ledger *l,
+    const struct bk_batch_header *h, struct bk_bytes batch);
+/* Convert one entry of a batch to BookKeeper's format for a single entry. The
+ * returned bytes are stored in s->added_entry. Their `data` pointer is NULL if
+ * memory runs out. */
+struct bk_bytes store_rebuild(struct store *s, const struct bk_batch_entry *e);
+
+/* Functions in store_scrub.c. */
+
+struct store_scrub *store_scrub_new(struct store *s);
+void store_scrub_free(struct store_scrub *c);
+
+/* Functions in store_inventory.c. */
+
+void store_inventory_free(struct store_inventory *c);
 
 /* store_trim.c: free spare memory if the load is light. Call this every few
  * seconds. */
 void store_trim_if_due(struct store *s);
 
-/* Functions in store_mode.c. */
+/* store_redundant.c: return true only if the journal certainly holds all the
+ * contents of an unindexed entry log. `checkpoint` is the highest journal
+ * position in the index files. Call this before the journal is opened. Like
+ * any replay, the check erases a torn write at the end of the journal. */
+bool store_log_is_redundant(const struct store *s, const char *dir,
+    uint32_t number, uint64_t checkpoint);
 
-/* Return why changes are refused for lack of disk space, or NULL. */
-const char *store_why_full(const struct store *s);
-/* Call the mode() callback if a full or hung disk has made the bookie
- * read-only, or if the bookie has become writable again. Also log when adds
- * become blocked and when they resume. */
-void store_report_mode(struct store *s);
+/* store_load.c: open the files in the data directories, and load each ledger's
+ * state and last entry id. The result is as for store_open(). */
+enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
-/* Functions in store.c. */
-
-/* Call this when disk or journal space may have changed. It starts a flush if
- * one is due, reports a change of the read-only mode, and has deferred requests
- * retried. */
-void store_update(struct store *s);
-/* Schedule the journal's new records to be written at the end of the current
- * event loop iteration. Call this after appending to the journal. */
-void store_schedule_sync(struct store *s);
-/* Report a fatal storage error, described by `what`, through the failed()
- * callback. Only the first error is reported. */
-void store_failed(struct store *s, const char *what);
-/* Return the Unix time in seconds. */
-int64_t store_wall_clock(void);
+/* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
+bool store_replay_record(void *arg, const struct journal_record *record);
 
 #endif

@@ -144,7 +144,7 @@ store_save_limbo(struct store *s)
 	return (true);
 }
 
-/* Functions that list the ledgers in limbo and take them out of limbo. */
+/* Functions that list the ledgers in limbo and narrow that set. */
 
 struct collect {
 	int64_t *ids;
@@ -192,24 +192,4 @@ store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
 		r = store_set_limbo(s, ids[i], true);
 	free(known);
 	return (r == 0 ? store_set_limbo(s, STATE_ALL, false) : -1);
-}
-
-/* Take a ledger out of limbo. Fence it first, because the bookie may have lost
- * an earlier fence along with the entries. If the ledger has no master key,
- * this bookie holds none of its data, so remove the ledger instead. */
-int
-store_limbo_end(struct store *s, int64_t ledger_id)
-{
-	struct ledger *l = ledgers_find(s->ledgers, ledger_id);
-	uint64_t position;
-
-	if (l == NULL || l->deleted || !l->limbo)
-		return (0);
-	if (l->key == 0)
-		return (store_remove(s, ledger_id) == BK_OK ? 0 : -1);
-	if (!l->fenced &&
-	    store_fence(s, ledger_id,
-		keys_get(ledgers_keys(s->ledgers), l->key), &position) != BK_OK)
-		return (-1);
-	return (store_set_limbo(s, ledger_id, false));
 }

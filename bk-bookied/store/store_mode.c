@@ -1,8 +1,8 @@
 /*
  * store_mode.c - determines whether the ledger storage can accept adds, and
- * reports when that changes.
+ * reports when that changes or the storage fails.
  */
-#include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/store/store_flush.h"
 
 #include "base/log.h"
 
@@ -19,6 +19,25 @@
  * higher, so that a new disk can take all that the old one held. */
 #define SPARE_SHARE 0.93
 #define REFILL_SHARE 0.97
+
+void
+store_failed(struct store *s, const char *what)
+{
+	if (s->has_failed || s->is_closing)
+		return;
+	s->has_failed = true;
+	s->events.failed(s->arg, what);
+}
+
+/* Return true if the disks are too full to flush, even after all ballast files
+ * were deleted. Each failed attempt deletes one directory's ballast file, so
+ * this is the case after more consecutive failures than there are data
+ * directories. */
+bool
+store_flush_is_stuck(const struct store *s)
+{
+	return (s->flush->nfull > space_ndirs(s->space));
+}
 
 const char *
 store_why_full(const struct store *s)
@@ -41,7 +60,7 @@ store_why_full(const struct store *s)
 static const char *
 why_stalled(const struct store *s, int64_t ns)
 {
-	int64_t flush = store_flush_blocked_since(s);
+	int64_t flush = s->flush->blocked_since;
 	int64_t journal = journal_blocked_since(s->journal);
 
 	if (flush != 0 && bk_clock_now() - flush >= ns)

@@ -227,13 +227,6 @@ lookup_status(struct store *s, const struct ledger *l,
 	return (store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
 }
 
-void
-store_cache_extent(struct store *s, struct loaded_extent *x)
-{
-	if (x->location.count > 1 || loaded_extent_size(x) <= EXTENT_MAX)
-		cache_put(s->cache, x);
-}
-
 static bool
 from_files(struct store *s, const struct ledger *l, const struct waiter *w,
     struct store_entry *entry)

@@ -4,11 +4,23 @@
  * Every state change writes the ledger's complete new state to the active
  * memtable, from where a flush stores it on disk.
  */
-#include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/store/store_flush.h"
+
+#include "base/array.h"
 
 #include <string.h>
+#include <time.h>
 
 #define PACKET_HEAD 16
+
+int64_t
+store_wall_clock(void)
+{
+	struct timespec ts;
+
+	(void)clock_gettime(CLOCK_REALTIME, &ts);
+	return (ts.tv_sec);
+}
 
 uint32_t
 store_min_log(const struct store *s, const struct ledger *l)
@@ -136,6 +148,23 @@ store_revive(struct store *s, struct ledger *l)
 
 /* Functions that delete a ledger. */
 
+/* Record that a deleted ledger has entries in the memtable that is being
+ * flushed. `ref` locates the ledger's newest entry in that memtable. If the
+ * flush fails, its retry omits the ledger's entries, provided that the deletion
+ * has been synced to the journal by then. */
+static void
+exclude_from_flush(struct store *s, uint32_t ref)
+{
+	struct store_flush *f = s->flush;
+
+	/* If memory runs out, the deleted ledger's entries are flushed anyway.
+	 * That is harmless, because reads ignore them. */
+	if (BK_ARRAY_RESERVE(f->removed, f->cap, f->nremoved + 1) == -1)
+		return;
+	f->removed[f->nremoved++] = ref;
+	f->removed_position = s->last_position;
+}
+
 /* Discard the ledger's entries in the active memtable. Entries in the frozen
  * memtable cannot be discarded now, because a flush may be reading them. They
  * are discarded only if that flush fails and is retried. */
@@ -149,7 +178,7 @@ discard_entries(struct store *s, const struct ledger *l)
 		ref = memtable_previous(s->active, ref);
 	}
 	if (s->frozen != NULL && memtable_holds(s->frozen, ref))
-		store_flush_exclude(s, ref);
+		exclude_from_flush(s, ref);
 }
 
 void
