@@ -1,5 +1,6 @@
 /*
- * deferred.c - keeps requests that a shard cannot decide yet, and retries them.
+ * deferred.c - keeps requests that a shard cannot decide yet. retry.c serves them
+ * again.
  *
  * A request is deferred for one of three reasons:
  *
@@ -14,34 +15,15 @@
  *   a subscription is reserved only if a second client has requested it. A sole
  *   subscriber can therefore be restarted without delay.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/deferred_impl.h"
 
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <stdlib.h>
 
 #define BUSY_TIMEOUT (500 * BK_MS)
-#define RETRY_EVERY (20 * BK_MS)
 #define DEFERRED_MAX 1000 /* maximum number of deferred requests per shard */
 #define RESERVED_TIMEOUT (1 * BK_SECOND)
-#define TOO_MANY "too many requests are waiting for this shard; try again later"
-
-struct deferred {
-	LIST_ENTRY(deferred) link;
-	struct shard *s;
-	struct client *client;
-	struct bk_buf frame; /* the encoded request */
-	struct deferral deferral;
-	bool for_first;
-	/* The newest log record's sequence number (`ticket`) and the topic's
-	 * last message id (`last`) when the search for the topic's oldest
-	 * message began. If the search finds nothing although record `ticket`
-	 * is stored, its result is `last` + 1. */
-	uint64_t ticket, last;
-	struct index_walk *walk;
-	void *job; /* see defer_for_job() */
-	void (*free_job)(void *job);
-};
 
 void
 deferred_free(struct deferred *h)
@@ -56,15 +38,14 @@ deferred_free(struct deferred *h)
 	free(h);
 }
 
-/* Tell the client to retry its request, and free `h`. */
-static void
-refuse(struct deferred *h, const char *why)
+void
+deferred_refuse(struct deferred *h, const char *why)
 {
 	client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN, why);
 	deferred_free(h);
 }
 
-static struct deferred *
+struct deferred *
 deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct deferred *h;
@@ -84,28 +65,8 @@ deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	return (h);
 }
 
-/* Retry a deferred request and free `h`. If the request still cannot be served,
- * the retry defers a new copy of it. */
-static void
-serve_again(struct deferred *h)
-{
-	struct bk_hub_request r;
-
-	if (!topics_has(h->s->topics, h->deferral.topic)) {
-		/* The topic was deleted while the request waited, so discard
-		 * the results of searching its messages. */
-		h->deferral.has_first = false;
-		h->deferral.search = SINCE_NEW;
-	}
-	if (client_out(h->client) != NULL &&
-	    bk_hub_request_decode(bk_buf_head(&h->frame) + sizeof(uint32_t),
-		bk_buf_len(&h->frame) - sizeof(uint32_t), &r) == BK_OK)
-		shard_serve(h->s, h->client, &r, &h->deferral);
-	deferred_free(h);
-}
-
-static void
-retry_in(struct shard *s, int64_t delay)
+void
+deferred_retry_in(struct shard *s, int64_t delay)
 {
 	s->hub->runtime->env->ops->timer_set(s->retry_timer, delay);
 }
@@ -123,7 +84,7 @@ defer(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		h->deferral = *deferral;
 	else
 		h->deferral.since = bk_now(s->hub->runtime->env);
-	retry_in(s, RETRY_EVERY);
+	deferred_retry_in(s, RETRY_EVERY);
 	return (true);
 }
 
@@ -210,65 +171,6 @@ defer_reserved(struct shard *s, struct client *c,
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
 }
 
-static void
-on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
-    size_t n)
-{
-	struct deferred *h = arg;
-
-	if (status == BK_OK && n > 0) {
-		h->deferral.first =
-		    watermark_first_stored(h->s, h->deferral.topic, hits, n);
-	} else if (status != BK_ENOENTRY) {
-		refuse(h, bk_status_text(status));
-		return;
-	} else if (log_stored(h->s->log) < h->ticket) {
-		index_walk_free(h->walk);
-		h->walk = NULL;
-		retry_in(h->s, RETRY_EVERY);
-		return;
-	} else {
-		h->deferral.first = h->last + 1;
-	}
-	h->deferral.has_first = true;
-	serve_again(h);
-}
-
-static void
-find_first_id(struct deferred *h)
-{
-	h->walk = index_walk_new(h->s->index, h->deferral.topic, 0);
-	if (h->walk == NULL) {
-		refuse(h, bk_status_text(BK_ENOMEM));
-		return;
-	}
-	if (topics_has(h->s->topics, h->deferral.topic))
-		index_walk_limit(h->walk,
-		    watermark_oldest_id(h->s, h->deferral.topic,
-			topics_floor(h->s->topics) + 1));
-	index_walk_next(h->walk, on_first_id, h);
-}
-
-void
-defer_for_first_id(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, uint32_t topic)
-{
-	struct deferred *h = deferred_new(s, c, r);
-
-	if (h == NULL) {
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
-		return;
-	}
-	h->deferral.since = bk_now(s->hub->runtime->env);
-	h->for_first = true;
-	h->deferral.topic = topic;
-	h->ticket = log_tickets(s->log);
-	h->last = topics_at(s->topics, topic)->last;
-	topics_at(s->topics, topic)->idle = false;
-	topics_at(s->topics, topic)->active = true;
-	find_first_id(h);
-}
-
 struct deferred *
 defer_for_job(struct shard *s, struct client *c, const struct bk_hub_request *r,
     void (*free_job)(void *job), void *job)
@@ -287,44 +189,12 @@ defer_for_job(struct shard *s, struct client *c, const struct bk_hub_request *r,
 }
 
 void
-deferred_resume(struct deferred *h, const struct deferral *result)
-{
-	h->deferral = *result;
-	h->deferral.since = bk_now(h->s->hub->runtime->env);
-	serve_again(h);
-}
-
-void
 deferred_wake(void *arg)
 {
 	struct shard *s = arg;
 
 	if (s->ndeferred > 0)
-		retry_in(s, 0);
-}
-
-void
-deferred_retry(void *arg)
-{
-	struct shard *s = arg;
-	struct deferred *h, *next;
-	struct deferred_list all;
-
-	/* Move the requests to a private list first, because a request that
-	 * must still wait is added to s->deferred again. */
-	LIST_INIT(&all);
-	LIST_SWAP(&all, &s->deferred, deferred, link);
-	for (h = LIST_FIRST(&all); h != NULL; h = next) {
-		next = LIST_NEXT(h, link);
-		if (!h->for_first && h->job == NULL) {
-			serve_again(h);
-			continue;
-		}
-		LIST_REMOVE(h, link);
-		LIST_INSERT_HEAD(&s->deferred, h, link);
-		if (h->for_first && h->walk == NULL)
-			find_first_id(h);
-	}
+		deferred_retry_in(s, 0);
 }
 
 void
@@ -333,7 +203,7 @@ deferred_fail(struct shard *s)
 	struct deferred *h;
 
 	while ((h = LIST_FIRST(&s->deferred)) != NULL)
-		refuse(h, shard_end_text(s));
+		deferred_refuse(h, shard_end_text(s));
 }
 
 void

@@ -183,6 +183,4 @@ job_log_replayed(struct shard *s)
 		if (jobs_from(l, 0) == NULL)
 			jobs_free(l);
 	}
-	t->changed = position_moved;
-	t->arg = s;
 }

@@ -56,7 +56,7 @@ put_subs(struct shard *s, uint32_t topic, bool *all)
 	return (true);
 }
 
-void
+enum search_need
 query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
@@ -67,19 +67,17 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 
 	if (topic == TOPIC_NONE) {
 		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
-		return;
+		return (NEED_NOTHING);
 	}
-	if (!r->omits_first && (deferral == NULL || !deferral->has_first)) {
-		defer_for_first_id(s, c, r, topic);
-		return;
-	}
+	if (!r->omits_first && (deferral == NULL || !deferral->has_first))
+		return (NEED_FIRST_ID);
 	keep = topics_policy(s->topics, topic);
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (!put_subs(s, topic, &all)) {
 		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
-		return;
+		return (NEED_NOTHING);
 	}
 	state = (struct bk_hub_topic_state){
 	    .shard = claim_shard(s->claim),
@@ -96,6 +94,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		    all ? NULL :
 			  "the subscription list is truncated: it exceeds the "
 			  "response size limit");
+	return (NEED_NOTHING);
 }
 
 /* Send one page of topic names, with a cursor for the next page. The cursor is

@@ -320,10 +320,12 @@ replay_end(struct shard *s)
 		status = BK_EBADMETA;
 	if (status == BK_OK && s->replay.lost.ledger != 0)
 		s->loss_ms = shard_clock_ms(s);
-	if (status == BK_OK)
+	if (status == BK_OK) {
 		index_prune(s->index, is_still_stored, s->claim);
-	if (status == BK_OK)
 		job_log_replayed(s);
+		topics_jobs(s->topics)->changed = position_moved;
+		topics_jobs(s->topics)->arg = s;
+	}
 	replay_fini(s);
 	return (status);
 }

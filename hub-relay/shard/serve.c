@@ -1,6 +1,19 @@
 /* serve.c - passes each request that reaches a shard to its handler. */
 #include "hub-relay/shard/shard_impl.h"
 
+/* Start the search of the log that a handler needs. The request is served again
+ * when the search has ended. */
+static void
+search(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct deferral *deferral, enum search_need need)
+{
+	if (need == NEED_FIRST_ID)
+		defer_for_first_id(s, c, r, topics_find(s->topics, r->topic));
+	else if (need == NEED_SINCE)
+		since_search(s, c, r, topics_find(s->topics, r->topic),
+		    deferral);
+}
+
 void
 shard_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
@@ -25,7 +38,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		break;
 	case BK_HUB_REQ_SUBSCRIBE:
 		salvage_warn(s, c, r);
-		subscribe(s, c, r, deferral);
+		search(s, c, r, deferral, subscribe(s, c, r, deferral));
 		break;
 	case BK_HUB_REQ_CONSUME:
 		consume(s, r);
@@ -61,7 +74,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		v1_set_tries(s, r);
 		break;
 	case BK_HUB_REQ_TOPIC:
-		query_topic(s, c, r, deferral);
+		search(s, c, r, deferral, query_topic(s, c, r, deferral));
 		break;
 	case BK_HUB_REQ_TOPICS:
 		query_topics(s, c, r);

@@ -20,23 +20,6 @@
 #include <bsd/string.h>
 #include <stdlib.h>
 
-int64_t
-shard_clock_ms(const struct shard *s)
-{
-	return (s->epoch_ms + bk_now(s->hub->runtime->env) / BK_MS);
-}
-
-int64_t
-shard_cutoff_ms(const struct shard *s, int64_t age_ms)
-{
-	int64_t now_ms = shard_clock_ms(s);
-
-	return (bk_age_clock_cutoff(&(struct bk_age_clock){.store_ms = now_ms,
-					.now_ms = now_ms - s->ahead_ms,
-					.jumps = s->jumps},
-	    age_ms));
-}
-
 static int64_t
 clock_ms(void *arg)
 {
@@ -54,25 +37,6 @@ set_clock(struct shard *s)
 	s->ahead_ms = offset > 0 ? offset : 0;
 	s->epoch_ms =
 	    bk_wall_ms() + offset - bk_now(s->hub->runtime->env) / BK_MS;
-}
-
-void
-shard_fail(struct shard *s, enum bk_status why)
-{
-	if (s->state == SHARD_OVER)
-		return;
-	s->state = SHARD_OVER;
-	s->why = why;
-	s->hub->runtime->env->ops->timer_set(s->ending, 0);
-}
-
-void
-shard_drained(void *arg)
-{
-	struct shard *s = arg;
-
-	if (s->events.drained != NULL)
-		s->events.drained(s->arg);
 }
 
 static void
@@ -115,13 +79,6 @@ give_up(struct shard *s)
 	claim_release(claim, on_given_up, s);
 }
 
-const char *
-shard_end_text(const struct shard *s)
-{
-	return (s->why == BK_ENOTENOUGH ? NOT_WRITABLE :
-					  "the hub no longer owns the topic");
-}
-
 /* Return true if the error means that this hub cannot reach the bookies. */
 static bool
 is_out_of_reach(enum bk_status why)
@@ -151,52 +108,6 @@ report_failure(void *arg)
 		give_up(s);
 	else
 		s->events.lost(s->arg, s->why);
-}
-
-uint64_t
-shard_put(struct shard *s, const struct record *r)
-{
-	if (record_put(r, log_out(s->log)) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return (0);
-	}
-	return (log_put(s->log));
-}
-
-uint32_t
-shard_topic(struct shard *s, struct bk_bytes name)
-{
-	uint32_t topic = topics_find(s->topics, name);
-	uint64_t floor = topics_floor(s->topics);
-
-	if (topic == TOPIC_NONE) {
-		topic = topics_add(s->topics, name, floor);
-		if (topic == TOPIC_NONE ||
-		    shard_put(s,
-			&(struct record){.type = REC_TOPIC,
-			    .topic = topic,
-			    .name = name,
-			    .id = floor}) == 0)
-			return (TOPIC_NONE);
-		if (match_topic(s, topic) == -1) {
-			shard_fail(s, BK_ENOMEM);
-			return (TOPIC_NONE);
-		}
-	}
-	topics_at(s->topics, topic)->idle = false;
-	topics_at(s->topics, topic)->active = true;
-	return (topic);
-}
-
-void
-shard_forget_topic(struct shard *s, uint32_t topic)
-{
-	s->subscriptions -= topics_at(s->topics, topic)->nsubs;
-	topics_forget(s->topics, topic);
-	producers_forget_topic(s->producers, topic);
-	retention_forget(s->retention, topic);
-	s->observer->topic_removed(s->observer_arg, topic);
-	s->marks.topics_valid = s->marks.head;
 }
 
 static enum bk_status
@@ -435,18 +346,6 @@ shard_free(struct shard *s)
 	bk_buf_fini(&s->scratch);
 	bk_buf_fini(&s->scratch2);
 	free(s);
-}
-
-void *
-shard_observer_state(const struct shard *s)
-{
-	return (s->observer_arg);
-}
-
-bool
-shard_is_serving(const struct shard *s)
-{
-	return (s->state == SHARD_SERVING);
 }
 
 void

@@ -1,28 +1,46 @@
 /*
- * shard_impl.h - the private state of a shard, shared by these files:
- *   shard.c       opening, request dispatch, release and failure
- *   replay.c      rebuilds the state from the log
- *   salvage.c     repairs the state when entries are lost
- *   publish.c     PUBLISH
- *   subscribe.c   SUBSCRIBE, UNSUBSCRIBE and CLOSESUBSCRIPTION
- *   resume.c      bulk SUBSCRIBE
- *   prefs.c       merges subscription preferences
- *   positions.c   CONSUME, and logging of consume positions
- *   outcomes.c    the consumers' reports on individual messages
- *   job_log.c     logs and replays job lists
- *   workers.c     SUBSCRIBE of a shared subscription's workers
- *   query.c       admin requests
- *   query_subs.c  lists the subscriptions
- *   delete.c      deletes a topic
- *   since.c       finds a topic's first message since a given time
- *   match*.c      pattern subscriptions; see match_impl.h
- *   responses.c   responses that wait for the log
- *   deferred.c    requests that are retried later
- *   health.c      detects read-only and unresponsive bookies
- *   checkpoint.c  snapshots and index records
- *   unused.c      removes unused topics
- *   watermark.c   decides what may be reclaimed
- *   cleanup.c     decides when to reclaim
+ * shard_impl.h - the private state of a shard.
+ *
+ * Read the folder in the order below. A file calls only the files above it, and
+ * those that share its mark (+ or *).
+ *
+ * The state, and what waits for the log:
+ *   state.c        appends records, reads the clock and fails the shard
+ *   health.c       detects read-only and unresponsive bookies
+ *   responses.c    responses that wait for the log
+ *   job_log.c      logs and replays job lists
+ *   positions.c    CONSUME and FLUSH, and logging of consume positions
+ *   prefs.c        merges subscription preferences
+ *   workers.c      decides whether a worker may join a shared subscription
+ *   match_watch.c  tells connected clients which topics match their patterns
+ *   match.c        stored patterns, which create ordinary subscriptions
+ *   topic.c        creates a topic
+ *   watermark.c    decides what may be reclaimed
+ *   deferred.c     keeps requests that cannot be decided yet
+ * Recovery:
+ *   salvage.c      repairs the state when entries are lost
+ *   replay.c       rebuilds the state from the log
+ * Request handlers:
+ *   outcomes.c     OUTCOMES, the consumers' reports on individual messages
+ *   v1.c           the requests of level 1 clients
+ *   subscribe.c    SUBSCRIBE, UNSUBSCRIBE and CLOSE
+ *   resume.c       RESUME, the bulk SUBSCRIBE
+ *   check.c        CHECK
+ *   match_query.c  MATCH
+ *   publish.c      PUBLISH
+ *   delete.c       DELETE
+ *   query.c        TOPIC, TOPICS and SET_RETENTION
+ *   query_subs.c   SUBSCRIPTIONS
+ * Upkeep:
+ *   unused.c       removes unused topics
+ * + checkpoint.c   snapshots and index records
+ * + cleanup.c      decides when to reclaim
+ * The dispatcher, and the searches after which it serves a request again:
+ * * serve.c        passes each request to its handler
+ * * retry.c        retries deferred requests, and finds a topic's oldest id
+ * * since.c        finds a topic's first message since a given time
+ * The life cycle:
+ *   shard.c        opens the shard, follows its log and releases it
  */
 #ifndef HUB_SHARD_IMPL_H
 #define HUB_SHARD_IMPL_H
@@ -319,7 +337,32 @@ struct shard {
 	size_t subscriptions;
 };
 
-struct deferral;
+/* The state that a deferred request carries from one attempt to the next. */
+struct deferral {
+	int64_t since; /* when the request arrived */
+	uint64_t txn_id;
+	/* Number of the request's topic. The following fields hold the results
+	 * of searching the log for this topic's messages. */
+	uint32_t topic;
+	bool has_first;
+	/* The topic's oldest retained message id; valid if has_first is
+	 * true. */
+	uint64_t first;
+	/* The state of a seek by time (BK_SEEK_TIME). `search` is its progress,
+	 * and `start` is the message id that it found. `incomplete` is true if
+	 * some messages since the requested time may have been deleted. */
+	enum { SINCE_NEW, SINCE_NEEDS_FIRST, SINCE_FOUND } search;
+	uint64_t start;
+	bool incomplete;
+};
+
+/* The search of the log without which a handler cannot serve its request. The
+ * handler has then sent no response, and the request's topic exists. */
+enum search_need {
+	NEED_NOTHING,
+	NEED_FIRST_ID, /* sets deferral.first */
+	NEED_SINCE,    /* sets deferral.start */
+};
 
 /* The error text for a request that needs a log write while the shard is
  * read-only. */
@@ -331,52 +374,30 @@ shard_jobs(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	return (jobs_of(topics_jobs(s->topics), topic, subscriber));
 }
 
-/* shard.c */
+/* state.c; see also observer.h */
 
-/* Serve a request. deferral is NULL unless the request was deferred earlier. */
-void shard_serve(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct deferral *deferral);
 /* Return the error text that clients get after the shard has failed. */
 const char *shard_end_text(const struct shard *s);
 /* Call the shard's drained() callback, which lets paused clients send requests
  * again. `arg` is the shard. */
 void shard_drained(void *arg);
 
+/* Return true if the subscriber is a hub of a remote region. */
+bool is_remote_subscriber(struct bk_bytes subscriber);
 /* Remove a topic and all state that refers to its number. */
 void shard_forget_topic(struct shard *s, uint32_t topic);
 
-/* replay.c */
+/* health.c */
 
-/* Prepare a replay, before its first entry. Return 0, or -1 when out of
- * memory. */
-int replay_begin(struct shard *s);
-void replay_entry(void *arg, const struct log_entry *entry);
-/* Finish the replay and return its result. LOG_LOST means that the snapshot
- * could not be loaded completely because log entries are lost. */
-enum bk_status replay_end(struct shard *s);
-void replay_fini(struct shard *s);
-
-/* salvage.c */
-
-/* A log replay callback that searches for the newest complete snapshot, and
- * stores its position in s->start. */
-void salvage_search(void *arg, const struct log_entry *entry);
-/* Handle consecutive lost entries that a replay has found. Every topic skips
- * the message ids that those entries could have used, so that no id is assigned
- * twice. Return BK_OK or BK_ENOMEM. */
-enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
-/* Once a replay has found lost entries, a later record may refer to a topic or
- * subscription whose creation was lost. Recreate that topic or subscription.
- * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored. */
-enum bk_status salvage_record(struct shard *s, const struct record *r);
-/* If a SUBSCRIBE names an unknown subscription and the shard recently lost log
- * entries, warn the client that the subscription may have been lost with
- * them. */
-void salvage_warn(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-
-/* publish.c */
-void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
+/* Return true if any appended record is not stored yet. */
+bool has_unstored_records(const struct shard *s);
+/* Set s->is_read_only according to whether the bookie registry lists enough
+ * writable bookies. */
+void health_update(struct shard *s);
+/* Check whether writes are stalled and whether the shard is read-only. Call
+ * this once a second. Return false if the check has failed the shard, which the
+ * hub must then open again. */
+bool health_tick(struct shard *s);
 
 /*
  * responses.c
@@ -413,53 +434,19 @@ void responses_trim(struct shard *s);
 void responses_fail(struct shard *s);
 void responses_fini(struct shard *s);
 
-/* The state that a deferred request carries from one attempt to the next. */
-struct deferral {
-	int64_t since; /* when the request arrived */
-	uint64_t txn_id;
-	/* Number of the request's topic. The following fields hold the results
-	 * of searching the log for this topic's messages. */
-	uint32_t topic;
-	bool has_first;
-	/* The topic's oldest retained message id; valid if has_first is
-	 * true. */
-	uint64_t first;
-	/* The state of a seek by time (BK_SEEK_TIME). `search` is its progress,
-	 * and `start` is the message id that it found. `incomplete` is true if
-	 * some messages since the requested time may have been deleted. */
-	enum { SINCE_NEW, SINCE_NEEDS_FIRST, SINCE_FOUND } search;
-	uint64_t start;
-	bool incomplete;
-};
-/* subscribe.c */
-void subscribe(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct deferral *deferral);
-void unsubscribe(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-void close_subscription(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-/* Return true if the subscriber is a hub of a remote region. */
-bool is_remote_subscriber(struct bk_bytes subscriber);
+/* job_log.c */
 
-/* check.c */
-void check_retained(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-
-/* resume.c */
-void resume_subscriptions(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-
-/* prefs.c */
-
-/* Set an attachment's limit on unconsumed messages and its filter from a
- * subscription's preferences. The caller must first set p->is_native, which is
- * false for Apache's client. */
-void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
-    struct attachment_params *p);
-/* Merge the given preferences into the old ones, and encode the result in
- * s->scratch. Return false when out of memory. */
-bool prefs_merge(struct shard *s, struct bk_bytes old,
-    const struct bk_hub_prefs *given, struct bk_hub_prefs *merged);
+/* Log the changes of a job list, which may be NULL. This must follow every
+ * REC_POS of its subscription. The list is freed if it is no longer needed. */
+void job_log_changes(struct shard *s, struct job_list *l);
+/* Log all job lists. Call this after each snapshot, which omits them. */
+void job_log_save(struct shard *s);
+/* Replay a REC_JOBS, or the try count in a REC_OPEN. */
+enum bk_status job_log_replay(struct shard *s, const struct record *r);
+enum bk_status job_log_replay_tries(struct shard *s, const struct record *r,
+    const struct sub *sub);
+/* Complete the job lists after a replay. */
+void job_log_replayed(struct shard *s);
 
 /* positions.c */
 void consume(struct shard *s, const struct bk_hub_request *r);
@@ -482,44 +469,17 @@ void positions_serve_flush(struct shard *s, struct client *c,
 void positions_tick(struct shard *s);
 void positions_fini(struct shard *s);
 
-/* outcomes.c */
+/* prefs.c */
 
-/* Set *m to the key of the subscription that a request names. Return that
- * subscription, or NULL. */
-struct sub *outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
-    struct sub_key *m);
-void outcomes_serve(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-/* Apply a request's outcomes, which have the encoding of the feature level `level`.
- * Send no response. */
-void outcomes_apply(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, uint32_t level);
-/* Append the first and last id of each finished range after `consumed` to `out`,
- * as far as they fit into a response. `l` may be NULL. */
-void outcomes_put_finished(const struct job_list *l, uint64_t consumed,
-    struct bk_buf *out);
-void outcomes_stats(const struct shard *s, struct shard_stats *f);
-
-/* v1.c */
-void v1_outcomes(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-void v1_get_tries(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-void v1_set_tries(struct shard *s, const struct bk_hub_request *r);
-
-/* job_log.c */
-
-/* Log the changes of a job list, which may be NULL. This must follow every
- * REC_POS of its subscription. The list is freed if it is no longer needed. */
-void job_log_changes(struct shard *s, struct job_list *l);
-/* Log all job lists. Call this after each snapshot, which omits them. */
-void job_log_save(struct shard *s);
-/* Replay a REC_JOBS, or the try count in a REC_OPEN. */
-enum bk_status job_log_replay(struct shard *s, const struct record *r);
-enum bk_status job_log_replay_tries(struct shard *s, const struct record *r,
-    const struct sub *sub);
-/* Complete the job lists after a replay. */
-void job_log_replayed(struct shard *s);
+/* Set an attachment's limit on unconsumed messages and its filter from a
+ * subscription's preferences. The caller must first set p->is_native, which is
+ * false for Apache's client. */
+void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
+    struct attachment_params *p);
+/* Merge the given preferences into the old ones, and encode the result in
+ * s->scratch. Return false when out of memory. */
+bool prefs_merge(struct shard *s, struct bk_bytes old,
+    const struct bk_hub_prefs *given, struct bk_hub_prefs *merged);
 
 /* workers.c */
 
@@ -529,123 +489,6 @@ bool is_worker_request(const struct bk_hub_request *r);
  * changing their position or filter. `a` may be NULL. */
 bool may_join(const struct shard *s, const struct bk_hub_request *r,
     const struct attachment *a, const struct sub *sub);
-
-/* query.c */
-void query_topic(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct deferral *deferral);
-void query_topics(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-void set_retention(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-
-/* query_subs.c */
-void query_subscriptions(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-
-/* delete.c */
-void delete_topic(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-/* Refuse a PUBLISH and return true if its topic is about to be deleted. */
-bool delete_refuses(struct shard *s, struct client *c,
-    const struct bk_hub_request *r);
-void delete_fini(struct shard *s);
-
-/* since.c */
-
-/* Defer a SUBSCRIBE that seeks to a time, and run the next step of the search
- * for its starting message. The request is served again when that step ends. */
-void since_search(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, uint32_t topic,
-    const struct deferral *deferral);
-
-/* deferred.c */
-
-/* Defer a request for a subscription that is in use, or refuse it after
- * BUSY_TIMEOUT. */
-void defer_busy(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct deferral *deferral);
-/* Reserve a subscription for its current subscriber for a few seconds. Call
- * this when a second client requests the subscription. The current subscriber
- * then has priority if it has to reconnect. */
-void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
-bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
-/* Handle a request for a subscription that is reserved for its previous
- * subscriber, which may be reconnecting. Either defer the request, or send an
- * error that makes the requesting client try again. */
-void defer_reserved(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct deferral *deferral);
-/* Look up the oldest retained id of a topic, and then serve the request
- * again. */
-void defer_for_first_id(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, uint32_t topic);
-/*
- * Defer a request while an asynchronous `job`, such as a search of the log,
- * works on it. When the job ends, it must call deferred_resume() to serve the
- * request again, or deferred_free() to discard it. Both functions call
- * free_job(). The shard also calls free_job() if it stops before the job ends.
- *
- * If `job` is NULL because its allocation failed, or if the request cannot be
- * deferred, refuse the request, free the job and return NULL.
- */
-struct deferred *defer_for_job(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
-void deferred_resume(struct deferred *h, const struct deferral *result);
-void deferred_free(struct deferred *h);
-/* Schedule a retry of all deferred requests. Call this when an
- * attachment ends, because a request may be waiting for its subscription. */
-void deferred_wake(void *arg);
-void deferred_retry(void *arg);
-/* Refuse all deferred requests with BK_HUB_DOWN. */
-void deferred_fail(struct shard *s);
-void deferred_fini(struct shard *s);
-
-/* health.c */
-
-/* Return true if any appended record is not stored yet. */
-bool has_unstored_records(const struct shard *s);
-/* Set s->is_read_only according to whether the bookie registry lists enough
- * writable bookies. */
-void health_update(struct shard *s);
-/* Check whether writes are stalled and whether the shard is read-only. Call
- * this once a second. Return false if the check has failed the shard, which the
- * hub must then open again. */
-bool health_tick(struct shard *s);
-
-/* checkpoint.c */
-void checkpoint_stored(struct shard *s, uint64_t ticket,
-    const struct log_entry *entry);
-/* Start writing a snapshot if one is due, unless a snapshot or an index record
- * is still being stored. */
-void checkpoint_advance(struct shard *s);
-/* Write a final snapshot if the log has changed. Call done() once the
- * snapshot's position is saved in the metadata store. */
-void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
-/* Write a snapshot as soon as possible, then call cleanup_snapshot_saved(). */
-void checkpoint_request(struct shard *s);
-
-/* unused.c */
-
-/* Remove the topics that are marked as idle. Call this directly before writing
- * a snapshot. `regular` is false if checkpoint_request() asked for that
- * snapshot. If `regular` is true, also mark every remaining unused topic as
- * idle, so that the following snapshot can remove it. */
-void unused_remove(struct shard *s, bool regular);
-/* Mark the topics that have been unused for a long time as idle, so that the
- * next snapshot removes them. Call this once a second. */
-void unused_tick(struct shard *s);
-
-/* cleanup.c */
-
-/* Start the next step of freeing log space, if one is due and none is running.
- * Call this once a second. */
-void cleanup_advance(struct shard *s);
-/* Report that the log is stored up to record `ticket`. This starts a
- * reclamation pass that was waiting for that record. */
-void cleanup_stored(struct shard *s, uint64_t ticket);
-/* Report that the snapshot from checkpoint_request() is stored, and that the
- * shard's metadata points to it. The ledgers before the snapshot can now be
- * reclaimed. */
-void cleanup_snapshot_saved(struct shard *s);
 
 /* watermark.c */
 uint64_t watermark_of(void *arg, uint32_t topic);
@@ -679,5 +522,195 @@ void watermarks_prune(struct shard *s);
  * recorded for its retention policy. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
+
+/* deferred.c */
+
+/* Defer a request for a subscription that is in use, or refuse it after
+ * BUSY_TIMEOUT. */
+void defer_busy(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
+/* Reserve a subscription for its current subscriber for a few seconds. Call
+ * this when a second client requests the subscription. The current subscriber
+ * then has priority if it has to reconnect. */
+void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
+bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
+/* Handle a request for a subscription that is reserved for its previous
+ * subscriber, which may be reconnecting. Either defer the request, or send an
+ * error that makes the requesting client try again. */
+void defer_reserved(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
+/*
+ * Defer a request while an asynchronous `job`, such as a search of the log,
+ * works on it. When the job ends, it must call deferred_resume() to serve the
+ * request again, or deferred_free() to discard it. Both functions call
+ * free_job(). The shard also calls free_job() if it stops before the job ends.
+ *
+ * If `job` is NULL because its allocation failed, or if the request cannot be
+ * deferred, refuse the request, free the job and return NULL.
+ */
+struct deferred *defer_for_job(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
+void deferred_free(struct deferred *h);
+/* Schedule a retry of all deferred requests. Call this when an
+ * attachment ends, because a request may be waiting for its subscription. */
+void deferred_wake(void *arg);
+/* Refuse all deferred requests with BK_HUB_DOWN. */
+void deferred_fail(struct shard *s);
+void deferred_fini(struct shard *s);
+
+/* salvage.c */
+
+/* A log replay callback that searches for the newest complete snapshot, and
+ * stores its position in s->start. */
+void salvage_search(void *arg, const struct log_entry *entry);
+/* Handle consecutive lost entries that a replay has found. Every topic skips
+ * the message ids that those entries could have used, so that no id is assigned
+ * twice. Return BK_OK or BK_ENOMEM. */
+enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
+/* Once a replay has found lost entries, a later record may refer to a topic or
+ * subscription whose creation was lost. Recreate that topic or subscription.
+ * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored. */
+enum bk_status salvage_record(struct shard *s, const struct record *r);
+/* If a SUBSCRIBE names an unknown subscription and the shard recently lost log
+ * entries, warn the client that the subscription may have been lost with
+ * them. */
+void salvage_warn(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* replay.c */
+
+/* Prepare a replay, before its first entry. Return 0, or -1 when out of
+ * memory. */
+int replay_begin(struct shard *s);
+void replay_entry(void *arg, const struct log_entry *entry);
+/* Finish the replay and return its result. LOG_LOST means that the snapshot
+ * could not be loaded completely because log entries are lost. */
+enum bk_status replay_end(struct shard *s);
+void replay_fini(struct shard *s);
+
+/* outcomes.c */
+
+/* Set *m to the key of the subscription that a request names. Return that
+ * subscription, or NULL. */
+struct sub *outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
+    struct sub_key *m);
+void outcomes_serve(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+/* Apply a request's outcomes, which have the encoding of the feature level `level`.
+ * Send no response. */
+void outcomes_apply(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, uint32_t level);
+/* Append the first and last id of each finished range after `consumed` to `out`,
+ * as far as they fit into a response. `l` may be NULL. */
+void outcomes_put_finished(const struct job_list *l, uint64_t consumed,
+    struct bk_buf *out);
+void outcomes_stats(const struct shard *s, struct shard_stats *f);
+
+/* v1.c */
+void v1_outcomes(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void v1_get_tries(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void v1_set_tries(struct shard *s, const struct bk_hub_request *r);
+
+/* subscribe.c */
+enum search_need subscribe(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
+void unsubscribe(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void close_subscription(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* resume.c */
+void resume_subscriptions(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* check.c */
+void check_retained(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* publish.c */
+void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
+
+/* delete.c */
+void delete_topic(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+/* Refuse a PUBLISH and return true if its topic is about to be deleted. */
+bool delete_refuses(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void delete_fini(struct shard *s);
+
+/* query.c */
+enum search_need query_topic(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
+void query_topics(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+void set_retention(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* query_subs.c */
+void query_subscriptions(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* unused.c */
+
+/* Remove the topics that are marked as idle. Call this directly before writing
+ * a snapshot. `regular` is false if checkpoint_request() asked for that
+ * snapshot. If `regular` is true, also mark every remaining unused topic as
+ * idle, so that the following snapshot can remove it. */
+void unused_remove(struct shard *s, bool regular);
+/* Mark the topics that have been unused for a long time as idle, so that the
+ * next snapshot removes them. Call this once a second. */
+void unused_tick(struct shard *s);
+
+/* checkpoint.c */
+void checkpoint_stored(struct shard *s, uint64_t ticket,
+    const struct log_entry *entry);
+/* Start writing a snapshot if one is due, unless a snapshot or an index record
+ * is still being stored. */
+void checkpoint_advance(struct shard *s);
+/* Write a final snapshot if the log has changed. Call done() once the
+ * snapshot's position is saved in the metadata store. */
+void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
+/* Write a snapshot as soon as possible, then call cleanup_snapshot_saved(). */
+void checkpoint_request(struct shard *s);
+
+/* cleanup.c */
+
+/* Start the next step of freeing log space, if one is due and none is running.
+ * Call this once a second. */
+void cleanup_advance(struct shard *s);
+/* Report that the log is stored up to record `ticket`. This starts a
+ * reclamation pass that was waiting for that record. */
+void cleanup_stored(struct shard *s, uint64_t ticket);
+/* Report that the snapshot from checkpoint_request() is stored, and that the
+ * shard's metadata points to it. The ledgers before the snapshot can now be
+ * reclaimed. */
+void cleanup_snapshot_saved(struct shard *s);
+
+/* serve.c */
+
+/* Serve a request. deferral is NULL unless the request was deferred earlier. */
+void shard_serve(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
+
+/* retry.c */
+
+/* Look up the oldest retained id of a topic, and then serve the request
+ * again. */
+void defer_for_first_id(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, uint32_t topic);
+/* Serve a request of defer_for_job() again with the job's result, and free `h`. */
+void deferred_resume(struct deferred *h, const struct deferral *result);
+/* The callback of the retry timer. `arg` is the shard. */
+void deferred_retry(void *arg);
+
+/* since.c */
+
+/* Defer a SUBSCRIBE that seeks to a time, and run the next step of the search
+ * for its starting message. The request is served again when that step ends. */
+void since_search(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, uint32_t topic,
+    const struct deferral *deferral);
 
 #endif

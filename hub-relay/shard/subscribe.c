@@ -7,7 +7,7 @@
  * - validate() checks the filter and whether the mode allows creating or
  *   attaching.
  * - choose_position() computes the starting position. A backward seek or a
- *   seek by time is deferred until the log has been searched.
+ *   seek by time ends here, and is served again after a search of the log.
  * - ensure_exclusive() waits for or evicts any other connection that is using
  *   the subscription.
  * - apply_subscribe() logs the topic, the preferences, the position and that
@@ -22,8 +22,6 @@
 #include "hub-relay/shard/shard_impl.h"
 #include "hub-relay/sharing/sharing.h"
 #include "hub-relay/subscriptions/bound.h"
-
-#include <string.h>
 
 struct request {
 	struct shard *s;
@@ -42,25 +40,6 @@ struct request {
 	 * already have been deleted. The response tells the client so. */
 	bool incomplete;
 };
-
-bool
-is_remote_subscriber(struct bk_bytes subscriber)
-{
-	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
-}
-
-bool
-shard_has_local_subscribers(const struct shard *s, uint32_t topic)
-{
-	const struct topic *t = topics_at(s->topics, topic);
-	const struct sub *subs = topics_subs(s->topics, topic);
-
-	for (uint32_t i = 0; i < t->nsubs; i++)
-		if (!is_remote_subscriber(
-			intern_text(s->hub->names, subs[i].name)))
-			return (true);
-	return (t->nsubs == 0 && t->attached != 0);
-}
 
 static void
 refuse(const struct request *q, enum bk_hub_code code, const char *text)
@@ -196,9 +175,9 @@ validate(const struct request *q)
 	return (true);
 }
 
-/* Set q->consumed to the starting position. Return false if the request was
- * deferred. */
-static bool
+/* Set q->consumed to the starting position. Return the search of the log that
+ * must come first, if any. */
+static enum search_need
 choose_position(struct request *q)
 {
 	const struct bk_hub_request *r = q->r;
@@ -207,7 +186,7 @@ choose_position(struct request *q)
 	if (q->topic == TOPIC_NONE) {
 		q->consumed = topics_floor(q->s->topics);
 		q->incomplete = r->seek == BK_SEEK_TIME && q->consumed > 0;
-		return (true);
+		return (NEED_NOTHING);
 	}
 	last = topics_at(q->s->topics, q->topic)->last;
 	q->consumed = last;
@@ -215,15 +194,13 @@ choose_position(struct request *q)
 		q->consumed = topics_consumed(q->s->topics, q->topic, q->sub);
 	switch (r->seek) {
 	case BK_SEEK_NONE:
-		return (true);
+		return (NEED_NOTHING);
 	case BK_SEEK_TIME:
-		if (q->deferral == NULL || q->deferral->search != SINCE_FOUND) {
-			since_search(q->s, q->c, r, q->topic, q->deferral);
-			return (false);
-		}
+		if (q->deferral == NULL || q->deferral->search != SINCE_FOUND)
+			return (NEED_SINCE);
 		q->consumed = q->deferral->start - 1;
 		q->incomplete = q->deferral->incomplete;
-		return (true);
+		return (NEED_NOTHING);
 	case BK_SEEK_END:
 		id = last;
 		break;
@@ -239,15 +216,13 @@ choose_position(struct request *q)
 		break;
 	}
 	if (id < q->consumed && id < last) {
-		if (q->deferral == NULL || !q->deferral->has_first) {
-			defer_for_first_id(q->s, q->c, r, q->topic);
-			return (false);
-		}
+		if (q->deferral == NULL || !q->deferral->has_first)
+			return (NEED_FIRST_ID);
 		if (id < q->deferral->first - 1)
 			id = q->deferral->first - 1;
 	}
 	q->consumed = id < last ? id : last;
-	return (true);
+	return (NEED_NOTHING);
 }
 
 static void
@@ -589,13 +564,14 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-void
+enum search_need
 subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
 	struct request q = lookup(s, c, r);
 	struct bk_hub_request adjusted;
 	struct attachment *joined = NULL;
+	enum search_need need;
 
 	/* A stored pattern gives its subscriber a subscription to a topic that
 	 * does not exist yet. Create the topic only to use that subscription. */
@@ -605,12 +581,12 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			q.consumed = topics_floor(s->topics);
 			respond_subscribed(&q, &r->prefs, &(struct bk_buf){0},
 			    false);
-			return;
+			return (NEED_NOTHING);
 		}
 		if (r->mode == BK_HUB_CREATE) {
 			refuse(&q, BK_HUB_SUBSCRIBED,
 			    "the subscription already exists");
-			return;
+			return (NEED_NOTHING);
 		}
 		if (!s->is_read_only)
 			(void)shard_topic(s, r->topic);
@@ -627,10 +603,10 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		client_respond_code(c, r->txn_id, BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
 		client_end(c, NULL);
-		return;
+		return (NEED_NOTHING);
 	}
 	if (!validate(&q))
-		return;
+		return (NEED_NOTHING);
 	if (q.is_worker) {
 		/* A worker's credit replaces the window, and a joining worker
 		 * leaves the position and the filter as they are. */
@@ -645,16 +621,17 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			    false;
 		}
 	}
-	if (!choose_position(&q))
-		return;
+	if ((need = choose_position(&q)) != NEED_NOTHING)
+		return (need);
 	if (s->is_read_only && needs_write(&q)) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
-		return;
+		return (NEED_NOTHING);
 	}
 	if (joined != NULL ? !join_attachment(&q, joined) :
 			     ensure_exclusive(&q) && !apply_subscribe(&q))
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
+	return (NEED_NOTHING);
 }
 
 void

@@ -1,0 +1,30 @@
+/*
+ * topic.c - creates a topic when it is first used, together with the subscriptions
+ * of the patterns that select it.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+uint32_t
+shard_topic(struct shard *s, struct bk_bytes name)
+{
+	uint32_t topic = topics_find(s->topics, name);
+	uint64_t floor = topics_floor(s->topics);
+
+	if (topic == TOPIC_NONE) {
+		topic = topics_add(s->topics, name, floor);
+		if (topic == TOPIC_NONE ||
+		    shard_put(s,
+			&(struct record){.type = REC_TOPIC,
+			    .topic = topic,
+			    .name = name,
+			    .id = floor}) == 0)
+			return (TOPIC_NONE);
+		if (match_topic(s, topic) == -1) {
+			shard_fail(s, BK_ENOMEM);
+			return (TOPIC_NONE);
+		}
+	}
+	topics_at(s->topics, topic)->idle = false;
+	topics_at(s->topics, topic)->active = true;
+	return (topic);
+}
