@@ -14,6 +14,8 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include <assert.h>
+
 /* A new snapshot is due only when the log has grown by this many times the size
  * of the previous snapshot. */
 #define LOGGED_FACTOR 4
@@ -37,6 +39,7 @@ write_snapshot(struct shard *s)
 	struct checkpoint *cp = &s->checkpoint;
 	struct snapshot what = {.topics = s->topics, .producers = s->producers};
 
+	assert(cp->last == 0 && cp->index == 0 && !cp->committing);
 	cp->on_request = cp->requested;
 	cp->requested = false;
 	unused_remove(s, !cp->on_request);
@@ -100,6 +103,7 @@ on_committed(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
+	assert(s->checkpoint.committing);
 	s->checkpoint.committing = false;
 	if (status != BK_OK) {
 		shard_fail(s, status);
@@ -140,6 +144,7 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 		if (!cp->on_request)
 			s->unused.end = entry->pos;
 		cp->logged = 0;
+		assert(!cp->committing);
 		cp->committing = true;
 		claim_change(s->claim, set_snapshot_in_node, on_committed, s);
 	} else if (cp->index == 0 && index_due(s->index)) {
@@ -151,6 +156,7 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 void
 checkpoint_last(struct shard *s, void (*done)(struct shard *s))
 {
+	assert(s->state == SHARD_RELEASING && s->checkpoint.done == NULL);
 	s->checkpoint.done = done;
 	checkpoint_advance(s);
 }

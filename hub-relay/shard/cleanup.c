@@ -26,6 +26,8 @@
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/ledger.h"
 
+#include <assert.h>
+
 /* Minimum seconds between two passes that free log space, and also between two
  * switches to a new ledger (rollovers). */
 #define TICKS 10
@@ -91,6 +93,7 @@ on_reclaimed(void *arg, enum bk_status status)
 	struct cleanup *c = &s->cleanup;
 	struct reclaim_result result = reclaim_result(c->reclaim);
 
+	assert(c->step == CLEANUP_PASS);
 	c->gain = !is_tail_minimal(s) && result.tail_dead >= result.tail_live ?
 	    result.tail_dead :
 	    0;
@@ -125,6 +128,7 @@ begin_pass(struct shard *s, bool delete_only)
 	struct cleanup *c = &s->cleanup;
 	uint64_t state;
 
+	assert(c->step == CLEANUP_IDLE);
 	c->pass_tick = s->ticks;
 	c->heads[1] = c->heads[0];
 	c->heads[0] = s->marks.head;
@@ -157,6 +161,7 @@ cleanup_snapshot_saved(struct shard *s)
 {
 	struct cleanup *c = &s->cleanup;
 
+	assert(c->step == CLEANUP_ROLLING);
 	log_end_reserve(s->log);
 	c->step = CLEANUP_IDLE;
 	c->due = true;

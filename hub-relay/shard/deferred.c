@@ -19,6 +19,7 @@
 
 #include "wire/hedwig/hedwig_consumer.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define BUSY_TIMEOUT (500 * BK_MS)
@@ -28,6 +29,7 @@
 void
 deferred_free(struct deferred *h)
 {
+	assert(h->s->ndeferred > 0);
 	LIST_REMOVE(h, link);
 	h->s->ndeferred--;
 	index_walk_free(h->walk);

@@ -13,6 +13,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* What a REC_PATTERN log record does. The value is stored in the record's field
@@ -160,6 +161,7 @@ remove_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 static void
 free_pattern(struct shard *s, struct pattern *p)
 {
+	assert(s->matching.nstored > 0);
 	intern_unref(s->hub->names, p->subscriber);
 	topics_prefs_unref(s->topics, p->prefs);
 	pattern_free(p);

@@ -15,6 +15,7 @@
 
 #include "base/array.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -104,6 +105,7 @@ report_interest(struct shard *s, const struct watcher *w, bool wanted)
 static void
 watcher_free(struct shard *s, struct watcher *w)
 {
+	assert(s->matching.nwatchers > 0);
 	LIST_REMOVE(w, next);
 	s->matching.nwatchers--;
 	client_unref(w->client);

@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "base/ring.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* Consume positions are normally logged once a second, but a position is logged
@@ -77,6 +78,7 @@ add_pending(struct shard *s, uint64_t ticket, struct sub_key m,
 	struct positions *p = &s->positions;
 	struct pending_position *ring;
 
+	assert(ticket <= log_tickets(s->log));
 	if (p->n == p->size) {
 		ring = bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->size,
 		    FIRST_SIZE);
@@ -100,6 +102,9 @@ advance(struct shard *s, struct sub_key m, struct sub *sub, uint64_t id)
 	struct job_list *l = shard_jobs(s, m.topic, m.subscriber);
 	uint64_t before = topics_consumed(s->topics, m.topic, sub);
 
+	/* No position advances past the topic's last id. A position that was
+	 * replayed from a damaged log may already lie beyond it. */
+	assert(id <= before || id <= topics_at(s->topics, m.topic)->last);
 	id = jobs_next_unfinished(l, (id > before ? id : before) + 1) - 1;
 	if (l != NULL)
 		jobs_prune(l, id);
@@ -128,6 +133,7 @@ log_position(struct shard *s, struct sub_key m, struct sub *sub)
 	struct attachment *a = attachment_of(s, m);
 	uint64_t ticket;
 
+	assert(!s->is_read_only);
 	(void)advance(s, m, sub, a != NULL ? deliver_position(a) : 0);
 	sub->flags &= (uint8_t)~SUB_DIRTY;
 	ticket = put_position(s, m, sub);

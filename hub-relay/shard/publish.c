@@ -15,6 +15,7 @@
 #include "hub-relay/persistence/packed_entry.h"
 #include "wire/hedwig/hedwig_publish.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 #define NO_MEMORY "the hub is out of memory"
@@ -139,6 +140,7 @@ store(struct shard *s, struct batch *b, uint32_t n)
 	struct message_template template;
 	uint64_t id = t->last + 1, last = t->last + n;
 
+	assert(n > 0 && n <= b->left && !s->is_read_only);
 	s->observer->publishing(s->observer_arg);
 	if (stamp(s, &r, &m) == -1)
 		return (0);

@@ -10,6 +10,7 @@
 
 #include "base/ring.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -146,6 +147,7 @@ send_frame(struct shard *s, struct client *c, size_t len)
 {
 	struct bk_buf *frames = &s->responses.frames, *out = client_out(c);
 
+	assert(len <= bk_buf_len(frames));
 	if (out != NULL) {
 		if (bk_buf_put(out, bk_buf_head(frames), len) == -1)
 			client_end(c, "out of memory");
@@ -184,12 +186,15 @@ responses_stored(struct shard *s, uint64_t ticket)
 	struct response_queue *q = &s->responses;
 	struct response a;
 
+	assert(ticket <= log_stored(s->log));
 	while (q->n > 0 && q->ring[q->first].ticket <= ticket) {
 		a = q->ring[q->first];
 		q->first = (q->first + 1) & (q->size - 1);
 		q->n--;
 		send_response(s, &a);
 	}
+	/* A response waits only for a ticket that the log has issued. */
+	assert(q->n == 0 || q->ring[q->first].ticket <= log_tickets(s->log));
 	if (q->was_full && queued_bytes(q) < QUEUED_MAX / 2) {
 		q->was_full = false;
 		shard_drained(s);

@@ -4,6 +4,8 @@
  */
 #include "hub-relay/shard/deferred_impl.h"
 
+#include <assert.h>
+
 /* Retry a deferred request and free `h`. If the request still cannot be served,
  * the retry defers a new copy of it. */
 static void
@@ -27,6 +29,7 @@ serve_again(struct deferred *h)
 void
 deferred_resume(struct deferred *h, const struct deferral *result)
 {
+	assert(h->job != NULL);
 	h->deferral = *result;
 	h->deferral.since = bk_now(h->s->hub->runtime->env);
 	serve_again(h);
@@ -59,6 +62,7 @@ on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
 static void
 find_first_id(struct deferred *h)
 {
+	assert(h->for_first && h->walk == NULL);
 	h->walk = index_walk_new(h->s->index, h->deferral.topic, 0);
 	if (h->walk == NULL) {
 		deferred_refuse(h, bk_status_text(BK_ENOMEM));

@@ -1,17 +1,24 @@
 /* serve.c - passes each request that reaches a shard to its handler. */
 #include "hub-relay/shard/shard_impl.h"
 
+#include <assert.h>
+
 /* Start the search of the log that a handler needs. The request is served again
  * when the search has ended. */
 static void
 search(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral, enum search_need need)
 {
+	uint32_t topic;
+
+	if (need == NEED_NOTHING)
+		return;
+	topic = topics_find(s->topics, r->topic);
+	assert(topic != TOPIC_NONE);
 	if (need == NEED_FIRST_ID)
-		defer_for_first_id(s, c, r, topics_find(s->topics, r->topic));
-	else if (need == NEED_SINCE)
-		since_search(s, c, r, topics_find(s->topics, r->topic),
-		    deferral);
+		defer_for_first_id(s, c, r, topic);
+	else
+		since_search(s, c, r, topic, deferral);
 }
 
 void

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "hub-relay/persistence/packed_entry.h"
 
+#include <assert.h>
 #include <bsd/string.h>
 #include <stdlib.h>
 
@@ -169,6 +170,7 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 
 	if (s->state == SHARD_OVER)
 		return;
+	assert(s->state != SHARD_OPENING && ticket <= log_tickets(s->log));
 	bk_hist_add(&s->hub->latency.store,
 	    (uint64_t)(bk_now(s->hub->runtime->env) - entry->since));
 	if ((status = dispatch_entry(s, entry)) != BK_OK) {
@@ -205,6 +207,7 @@ on_replayed(void *arg, enum bk_status status)
 
 	if (s->state == SHARD_OVER)
 		return; /* the shard failed or was released during the replay */
+	assert(s->state == SHARD_OPENING);
 	if (status == BK_OK)
 		status = replay_end(s);
 	if (status == LOG_LOST && !s->search.started) {
@@ -410,6 +413,7 @@ log_closed(void *arg, enum bk_status status)
 
 	if (s->state == SHARD_OVER)
 		return;
+	assert(s->state == SHARD_RELEASING);
 	if (status != BK_OK) {
 		shard_fail(s, status);
 		return;

@@ -4,6 +4,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include <assert.h>
 #include <string.h>
 
 int64_t
@@ -38,6 +39,7 @@ shard_observer_state(const struct shard *s)
 void
 shard_fail(struct shard *s, enum bk_status why)
 {
+	assert(why != BK_OK);
 	if (s->state == SHARD_OVER)
 		return;
 	s->state = SHARD_OVER;

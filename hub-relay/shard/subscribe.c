@@ -23,6 +23,8 @@
 #include "hub-relay/sharing/sharing.h"
 #include "hub-relay/subscriptions/bound.h"
 
+#include <assert.h>
+
 struct request {
 	struct shard *s;
 	struct client *c;
@@ -355,6 +357,7 @@ store(struct request *q)
 	    .open = !q->quiet};
 	bool same;
 
+	assert(q->topic != TOPIC_NONE && !q->is_transient);
 	if (!merge_prefs(q, &prefs, &same))
 		return (false);
 	r.body = prefs;
@@ -663,6 +666,7 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		.topic = q.topic,
 		.name = r->subscriber});
 	topics_sub_remove(s->topics, q.topic, q.subscriber);
+	assert(s->subscriptions > 0);
 	s->subscriptions--;
 	s->hub->counters.unsubscribed++;
 	if (!shard_has_local_subscribers(s, q.topic))

@@ -4,12 +4,15 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include <assert.h>
+
 uint32_t
 shard_topic(struct shard *s, struct bk_bytes name)
 {
 	uint32_t topic = topics_find(s->topics, name);
 	uint64_t floor = topics_floor(s->topics);
 
+	assert(s->state != SHARD_OPENING);
 	if (topic == TOPIC_NONE) {
 		topic = topics_add(s->topics, name, floor);
 		if (topic == TOPIC_NONE ||

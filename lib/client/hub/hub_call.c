@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "loop/conn/conn.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define CHUNK 256
@@ -69,6 +70,7 @@ free_details(struct bk_hub_call *c)
 void
 bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c)
 {
+	assert(c->kind != BK_CALL_NONE);
 	free_details(c);
 	c->kind = BK_CALL_NONE;
 	if (c->content.cap > REUSED_BUFFER_MAX)
@@ -125,6 +127,7 @@ report_failures(void *arg)
 void
 bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status)
 {
+	assert(c->kind == BK_CALL_PUBLISH || c->kind == BK_CALL_OTHER);
 	if (c->route != NULL)
 		bk_hub_route_remove(c);
 	c->status = status;

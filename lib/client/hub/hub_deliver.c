@@ -13,6 +13,7 @@
 
 #include "wire/hedwig/hedwig_delivery.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,6 +61,7 @@ void
 bk_hub_sub_cancel_deferred(struct bk_hub_sub *s)
 {
 	if (s->is_deferred) {
+		assert(s->hub->ndeferred > 0);
 		TAILQ_REMOVE(&s->hub->deferred, s, deferred_entry);
 		s->hub->ndeferred--;
 	}
@@ -156,6 +158,7 @@ free_buffer(struct bk_hub *h, struct bk_buf *buffered)
 {
 	if (buffered == NULL)
 		return;
+	assert(h->buffered >= bk_buf_len(buffered));
 	h->buffered -= bk_buf_len(buffered);
 	if (h->credit_withheld)
 		bk_hub_schedule_deferred(h);

@@ -13,6 +13,7 @@
 #include "wire/hedwig/hedwig_consumer.h"
 #include "wire/hedwig/hedwig_resume.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -286,6 +287,8 @@ unpark(struct bk_hub_route *r, struct record *p)
 		s = NULL;
 	}
 	p->state = RECORD_UNUSED;
+	assert(r->idle.count > 0 && idle->count >= r->idle.count);
+	assert(attached || r->idle.unattached > 0);
 	r->idle.unattached -= !attached;
 	r->idle.count--;
 	idle->count--;
@@ -361,6 +364,7 @@ end_call(struct bk_hub_call *c)
 {
 	struct bk_hub_route *r = c->route;
 
+	assert(r->idle.call == c && r->hub->requested >= call_count(c));
 	for (size_t i = 0; i < call_count(c); i++)
 		if (call_record(c, i)->state == RECORD_REQUESTED) {
 			call_record(c, i)->state = RECORD_LOST;
@@ -475,6 +479,7 @@ apply_result(const struct bk_hub_call *c, struct bk_bytes attached)
 			continue;
 		if (i < attached.len && attached.data[i] == 1) {
 			p->state = RECORD_ATTACHED;
+			assert(c->route->idle.unattached > 0);
 			c->route->idle.unattached--;
 		} else {
 			(void)unpark(c->route, p);

@@ -298,6 +298,7 @@ bk_hub_publish_split(struct bk_hub_call *c)
 	struct bk_hub_call *first;
 	struct bk_hub_message m;
 
+	assert(c->publish.count > 1);
 	bk_hub_item_take(&rest, &m);
 	first =
 	    call_new(c->route->hub, topic, m.body, m.header, c->publish.tag);
@@ -329,6 +330,7 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
 	struct bk_hub *h = c->route->hub;
 	struct bk_hub_request *r = &h->publish;
 
+	assert(c->publish.count > 0 && c->publish.count <= BK_HUB_PUBLISH_MAX);
 	c->publish.open = false;
 	bk_hub_redirect_annotate(c->route, r);
 	r->txn_id = c->txn;
@@ -349,11 +351,13 @@ static void
 leave_window(struct bk_hub *h, const struct bk_hub_call *c)
 {
 	size_t count = c->publish.count;
+	size_t bytes =
+	    items_of(c).len + count * c->topic_len - count * BK_HUB_ITEM_HEAD;
 	struct bk_hub_slot *slot;
 
+	assert(h->pending >= count && h->pending_bytes >= bytes);
 	h->pending -= count;
-	h->pending_bytes -=
-	    items_of(c).len + count * c->topic_len - count * BK_HUB_ITEM_HEAD;
+	h->pending_bytes -= bytes;
 	if (c->publish.number == 0)
 		return;
 	/* The topic may be missing from the table, which is cleared when the

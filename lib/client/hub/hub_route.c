@@ -9,6 +9,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -66,6 +67,7 @@ back_off(struct bk_hub_route *r)
 {
 	struct bk_hub *h = r->hub;
 
+	assert(r->state == BK_ROUTE_DRAINING && r->inflight == 0);
 	if (bk_hub_redirect_follow(r))
 		return;
 	r->state = BK_ROUTE_BACKOFF;
@@ -189,6 +191,7 @@ bk_hub_route_start_timeout(struct bk_hub_route *r)
 static void
 append(struct bk_hub_route *r, struct bk_hub_call *c)
 {
+	assert(c->route == NULL && c->link == NULL);
 	bk_hub_route_start_timeout(r);
 	c->route = r;
 	TAILQ_INSERT_TAIL(&r->calls, c, next);
@@ -241,6 +244,15 @@ bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c)
 		(void)bk_hub_link_out(r->link);
 }
 
+/* Stop waiting for the response to a request that was sent. */
+static void
+end_flight(struct bk_hub_route *r, struct bk_hub_call *c)
+{
+	assert(c->route == r && c->link != NULL && r->inflight > 0);
+	c->link = NULL;
+	r->inflight--;
+}
+
 void
 bk_hub_route_remove(struct bk_hub_call *c)
 {
@@ -250,8 +262,7 @@ bk_hub_route_remove(struct bk_hub_call *c)
 		r->unsent = TAILQ_NEXT(c, next);
 	TAILQ_REMOVE(&r->calls, c, next);
 	if (c->link != NULL)
-		r->inflight--;
-	c->link = NULL;
+		end_flight(r, c);
 	c->route = NULL;
 	if (r->state == BK_ROUTE_DRAINING)
 		drain(r);
@@ -269,10 +280,8 @@ bk_hub_route_progressed(struct bk_hub_route *r)
 void
 bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 {
-	if (c != NULL) {
-		c->link = NULL;
-		r->inflight--;
-	}
+	if (c != NULL)
+		end_flight(r, c);
 	drain(r);
 }
 
@@ -291,9 +300,8 @@ requeue_calls(struct bk_hub_route *r)
 		next = TAILQ_NEXT(c, next);
 		if (c->link == NULL)
 			continue;
-		c->link = NULL;
+		end_flight(r, c);
 		c->tried = true;
-		r->inflight--;
 		if (c->kind == BK_CALL_PUBLISH && c->publish.number == 0)
 			bk_hub_call_fail(r->hub, c, BK_EOUTCOME);
 	}

@@ -10,6 +10,7 @@
 
 #include "client/hub/hub_consumer.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,6 +97,7 @@ unlist(struct bk_hub_sub *s)
 {
 	if (s->state == BK_SUB_ENDED)
 		return;
+	assert(s->state != BK_SUB_BUSY || s->hub->nbusy > 0);
 	if (s->state == BK_SUB_BUSY)
 		s->hub->nbusy--;
 	TAILQ_REMOVE(s->state == BK_SUB_QUEUED ? &s->route->queued :
@@ -112,6 +114,7 @@ bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state)
 {
 	bool waits = s->state == BK_SUB_REQUESTED;
 
+	assert(state != BK_SUB_REQUESTED || s->call != NULL);
 	unlist(s);
 	if (state == BK_SUB_QUEUED && !waits)
 		bk_hub_route_start_timeout(s->route);
@@ -129,6 +132,7 @@ bk_hub_sub_drop_call(struct bk_hub_sub *s)
 {
 	if (s->call == NULL || s->call->kind != BK_CALL_SUBSCRIBE)
 		return;
+	assert(s->call->sub == s && s->hub->requested > 0);
 	bk_hub_call_free(s->hub, s->call);
 	s->call = NULL;
 	s->hub->requested--;

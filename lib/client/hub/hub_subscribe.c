@@ -6,6 +6,8 @@
 
 #include "base/log.h"
 
+#include <assert.h>
+
 /* A hub reports a subscription as in use until it notices that the previous
  * subscriber's connection has closed. A new subscription therefore retries
  * BUSY_TRIES times before it fails. An established subscription that is
@@ -73,6 +75,7 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 	struct bk_buf outcomes = {0};
 	bool failed = false;
 
+	assert(s->state == BK_SUB_QUEUED && link == s->route->link);
 	if (c == NULL)
 		return (-1);
 	set_start(s, &r);
