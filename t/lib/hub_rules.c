@@ -9,7 +9,7 @@
 #include "hub-relay/delivery/deliver_impl.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/region/repl_source_impl.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/deferred_impl.h"
 #include "hub-relay/sharing/sharing_impl.h"
 #include "hub-relay/subscriptions/topics_impl.h"
 
@@ -407,6 +407,97 @@ check_sharing(const struct rig *r)
 	    "`loaded_bytes` is the sum over all queues");
 }
 
+/* hub-relay/shard */
+
+static bool
+is_listed_as_moved(const struct positions *p, uint32_t topic,
+    uint32_t subscriber)
+{
+	for (size_t i = 0; i < p->nmoved; i++)
+		if (p->moved[i].topic == topic &&
+		    p->moved[i].subscriber == subscriber)
+			return (true);
+	return (false);
+}
+
+static void
+check_positions(const struct rig *r)
+{
+	const struct shard *s = r->shard;
+	const struct positions *p = &s->positions;
+	uint64_t previous = log_stored(s->log);
+	size_t count = 0;
+
+	TOPICS_FOREACH(n, s->topics) {
+		const struct sub *subs = topics_subs(s->topics, n);
+
+		for (uint32_t i = 0; i < topics_at(s->topics, n)->nsubs;
+		     i++, count++)
+			require(r,
+			    (subs[i].flags & SUB_DIRTY) == 0 ||
+				is_listed_as_moved(p, n, subs[i].name),
+			    "a changed position will be logged");
+	}
+	require(r, count == s->subscriptions,
+	    "`subscriptions` is the sum over all topics");
+	for (size_t i = 0; i < p->n; i++) {
+		uint64_t ticket =
+		    p->ring[(p->first + i) & (p->size - 1)].ticket;
+
+		require(r, previous < ticket && ticket <= log_tickets(s->log),
+		    "the pending positions wait for unstored records, in order");
+		previous = ticket;
+	}
+}
+
+static void
+check_patterns(const struct rig *r)
+{
+	const struct shard *s = r->shard;
+	const struct pattern *p;
+	size_t count = 0;
+
+	LIST_FOREACH(p, &s->matching.stored, next) {
+		TOPICS_FOREACH(n, s->topics)
+			require(r,
+			    !pattern_matches(p, topics_name(s->topics, n)) ||
+				topics_sub_find(s->topics, n, p->subscriber) !=
+				    NULL,
+			    "a stored pattern subscribes to every topic that it selects");
+		count++;
+	}
+	require(r, count == s->matching.nstored,
+	    "`nstored` counts the patterns");
+}
+
+/* Check the responses, requests and upkeep steps that wait for something. */
+static void
+check_waiting(const struct rig *r)
+{
+	const struct shard *s = r->shard;
+	uint64_t stored = log_stored(s->log), issued = log_tickets(s->log);
+	const struct checkpoint *cp = &s->checkpoint;
+	const struct deferred *h;
+	size_t count = 0;
+
+	require(r, s->responses.n == 0 || stored < issued,
+	    "a response waits only while a record is unstored");
+	require(r, s->responses.n > 0 || bk_buf_len(&s->responses.frames) == 0,
+	    "an encoded response is in the queue");
+	require(r,
+	    (cp->last == 0 || (stored < cp->last && cp->last <= issued)) &&
+		(cp->index == 0 || (stored < cp->index && cp->index <= issued)),
+	    "a snapshot or an index record waits for an unstored record");
+	require(r,
+	    s->cleanup.step != CLEANUP_WAITING ||
+		(stored < s->cleanup.ticket && s->cleanup.ticket <= issued),
+	    "a reclamation pass waits for an unstored record");
+	LIST_FOREACH(h, &s->deferred, link)
+		count++;
+	require(r, count == s->ndeferred,
+	    "`ndeferred` counts the deferred requests");
+}
+
 /* hub-relay/region */
 
 static void
@@ -447,5 +538,8 @@ rig_check_rules(const struct rig *r)
 	check_attachments(r);
 	check_idle(r);
 	check_sharing(r);
+	check_positions(r);
+	check_patterns(r);
+	check_waiting(r);
 	check_replication(r);
 }
