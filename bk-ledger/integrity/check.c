@@ -158,6 +158,8 @@ describe(const struct check_result *c, const struct fragment *f)
 	 * bookies of its last fragment respond. */
 	if (is_down && !f->closed && bk_is_restored_open(&c->meta))
 		p.remedy = START_BOOKIES;
+	else if (is_down && fragment_end_is_unreachable(c, f))
+		p = (struct problem){{f->last + 1, f->last}, 0, START_BOOKIES};
 	else if (!is_down && fragment_end_is_unknown(c, f))
 		p = (struct problem){{f->last + 1, f->last}, 0, GIVE_UP};
 	return (p);

@@ -120,6 +120,10 @@ bool fragment_find_unreadable(const struct check_result *c,
  * because too many bookies of the open fragment `f` are in limbo. */
 bool fragment_end_is_unknown(const struct check_result *c,
     const struct fragment *f);
+/* Return whether a recovery has begun, but cannot find the end of the ledger with
+ * only the bookies of `f` that respond and are not in limbo. */
+bool fragment_end_is_unreachable(const struct check_result *c,
+    const struct fragment *f);
 
 void check_result_free(struct check_result *c);
 

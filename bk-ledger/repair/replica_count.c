@@ -85,15 +85,32 @@ fragment_find_unreadable(const struct check_result *c, const struct fragment *f,
 	return (range->first <= range->last);
 }
 
-bool
-fragment_end_is_unknown(const struct check_result *c, const struct fragment *f)
+/* Return whether a recovery has begun, but too few bookies can show where the
+ * ledger ends. Those in limbo cannot, nor those with a fault above `tolerated`. */
+static bool
+is_recovery_stuck(const struct check_result *c, const struct fragment *f,
+    enum member_fault tolerated)
 {
 	struct bk_quorum q = bk_recovery_quorum(&c->meta);
 	uint64_t reliable = 0;
 
 	for (int p = 0; p < q.ensemble_size; p++)
-		if (!f->members[p].in_limbo)
+		if (!f->members[p].in_limbo && f->members[p].fault <= tolerated)
 			reliable |= UINT64_C(1) << p;
 	return (c->meta.state == BK_LEDGER_IN_RECOVERY &&
 	    !bk_quorum_covered(&q, reliable));
+}
+
+bool
+fragment_end_is_unknown(const struct check_result *c, const struct fragment *f)
+{
+	return (is_recovery_stuck(c, f, FAULT_LOST));
+}
+
+bool
+fragment_end_is_unreachable(const struct check_result *c,
+    const struct fragment *f)
+{
+	return (f->fragment_index + 1 == c->meta.nfragments &&
+	    is_recovery_stuck(c, f, FAULT_BAD_DIGEST));
 }

@@ -220,6 +220,25 @@ each_bookie_has() {
 }
 
 # bats test_tags=slow
+@test "check names the bookie that a recovery needs after another lost its disk" {
+	local id
+	start_writer app
+	add_everywhere 1 1000
+	id=$(bk-ledger list app -o %l)
+	stop writer KILL
+	replace_disk b2
+	stop b1
+	start_bookie b4
+	run -75 bk-ledger replicate
+	[[ $output == *"run 'bk-ledger check'"* ]]
+	run -1 bk-ledger check -o '%r %m'
+	[[ $output == '1000- start these bookies, or if their disks are lost, give up: '* ]]
+	sh -c "${output##*give up: } -y"
+	[ "$(bk-read "$id")" = "$(seq 1000)" ]
+	bk-ledger check
+}
+
+# bats test_tags=slow
 @test "the repair service alone restores an open ledger after a disk replacement" {
 	start_writer app
 	add_everywhere 1 1000
