@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "bk-bookied/daemon/maintenance.h"
+#include "config/opt/common.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,8 +77,9 @@ admin_commands_new(struct bk_loop *loop,
 	o->config = *config;
 	o->maintenance = maintenance_new(loop, config->store, config->gc);
 	if (o->maintenance != NULL)
-		o->receiver = bk_admin_inbox_new(config->tree,
-		    config->bookie_id, &events, on_ready, o);
+		o->receiver =
+		    bk_admin_inbox_new(config->tree, config->bookie_id,
+			bk_common.instance, &events, on_ready, o);
 	if (o->receiver != NULL)
 		return (o);
 	maintenance_free(o->maintenance);

@@ -45,6 +45,19 @@ fix_space(struct health *h)
 	health_fix_ledger(h, "du", NULL, "shows which logs to truncate");
 }
 
+void
+fix_bookie_unit(const struct survey *v, const char *verb, const char *bookie,
+    const char *note)
+{
+	char instance[BK_ADMIN_INSTANCE_MAX + 1];
+	char command[BK_ADMIN_INSTANCE_MAX + 64];
+
+	bk_admin_instance_read(&v->runtime->tree, bookie, instance);
+	(void)snprintf(command, sizeof(command), "systemctl %s bk-bookied%s%s",
+	    verb, instance[0] != '\0' ? "@" : "", instance);
+	health_fix(v->health, command, note);
+}
+
 static void
 report_down(const struct survey *v, const struct bookie_item *b)
 {
@@ -53,7 +66,7 @@ report_down(const struct survey *v, const struct bookie_item *b)
 
 	health_problem(h, HEALTH_BOOKIES, "bookie %s is down", b->id);
 	if (!b->on_demand)
-		health_fix(h, "systemctl restart bk-bookied", "on its machine");
+		fix_bookie_unit(v, "restart", b->id, "on its machine");
 	else if (!b->cannot_start)
 		health_fix_ledger(h, "replicate", NULL,
 		    "starts it and restores its replicas");
@@ -71,24 +84,25 @@ report_down(const struct survey *v, const struct bookie_item *b)
 }
 
 static void
-fix_restart(struct health *h, const struct bookie_item *b)
+fix_restart(const struct survey *v, const struct bookie_item *b)
 {
 	char command[64];
 
 	if (!b->on_demand || b->pid <= 0) {
-		health_fix(h, "systemctl restart bk-bookied", "on its machine");
+		fix_bookie_unit(v, "restart", b->id, "on its machine");
 		return;
 	}
 	(void)snprintf(command, sizeof(command),
 	    "kill -9 %" PRId64 "; bk-ledger replicate", b->pid);
-	health_fix(h, command, "restarts it");
+	health_fix(v->health, command, "restarts it");
 }
 
 static void
-report_silent(struct health *h, const struct bookie_item *b)
+report_silent(const struct survey *v, const struct bookie_item *b)
 {
-	health_problem(h, HEALTH_BOOKIES, "bookie %s does not respond", b->id);
-	fix_restart(h, b);
+	health_problem(v->health, HEALTH_BOOKIES, "bookie %s does not respond",
+	    b->id);
+	fix_restart(v, b);
 }
 
 static void
@@ -121,7 +135,7 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	else if (b->denied)
 		report_denied(v, b);
 	else if (!is_down && !b->responded)
-		report_silent(h, b);
+		report_silent(v, b);
 	if (b->flags != 0) {
 		health_problem(h, HEALTH_BOOKIES,
 		    "bookie %s was made read-only", b->id);
@@ -129,7 +143,7 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	} else if (b->responded && !b->writable && !b->has_cookie) {
 		health_problem(h, HEALTH_BOOKIES,
 		    "bookie %s is read-only because it has no cookie", b->id);
-		health_fix(h, "systemctl stop bk-bookied",
+		fix_bookie_unit(v, "stop", b->id,
 		    "on its machine, if it was retired");
 		health_fix_ledger(h, "load <ledgers.dump", NULL,
 		    "with your latest dump");
@@ -185,8 +199,10 @@ report_journal(struct health *h, const struct bookie_item *b, const char *reply)
 /* Report the files that were deleted or altered under a running bookie, and that
  * it has not restored. Lost entry logs show as missing replicas instead. */
 static void
-report_files(struct health *h, const struct bookie_item *b, const char *reply)
+report_files(const struct survey *v, const struct bookie_item *b,
+    const char *reply)
 {
+	struct health *h = v->health;
 	int64_t unrestored = reply_field_number(reply, "unrestored");
 
 	if (unrestored > 0) {
@@ -201,7 +217,7 @@ report_files(struct health *h, const struct bookie_item *b, const char *reply)
 		health_problem(h, HEALTH_DISK,
 		    "an index file of bookie %s was truncated or overwritten",
 		    b->id);
-		fix_restart(h, b);
+		fix_restart(v, b);
 	}
 }
 
@@ -448,8 +464,8 @@ check_collection(struct survey *v)
 		if (status != BK_OK)
 			continue;
 		report_journal(h, &l->item[i], q->reply);
-		report_files(h, &l->item[i], q->reply);
-		check_bookie_certificate(h, l->item[i].id, q->reply);
+		report_files(v, &l->item[i], q->reply);
+		check_bookie_certificate(v, l->item[i].id, q->reply);
 		replies++;
 		holding += reply_field_number(q->reply, "held") > 0;
 		held += reply_field_number(q->reply, "held");

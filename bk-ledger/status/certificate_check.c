@@ -44,7 +44,7 @@ report(struct health *h, const struct bk_tls_expiry *e, const char *kind,
 }
 
 void
-check_bookie_certificate(struct health *h, const char *bookie,
+check_bookie_certificate(const struct survey *v, const char *bookie,
     const char *reply)
 {
 	const struct bk_tls_expiry e = {
@@ -53,8 +53,8 @@ check_bookie_certificate(struct health *h, const char *bookie,
 	    .is_ca = reply_field_number(reply, "cert_is_ca") != 0,
 	};
 
-	if (report(h, &e, "bookie ", bookie))
-		health_fix(h, "systemctl reload bk-bookied",
+	if (report(v->health, &e, "bookie ", bookie))
+		fix_bookie_unit(v, "reload", bookie,
 		    "on its machine, once you have replaced the certificate");
 }
 

@@ -40,10 +40,14 @@ enum bk_status check_access(struct survey *v);
 /* Check that every ZooKeeper server works (zookeeper_check.c). */
 enum bk_status check_zookeeper(struct survey *v);
 
+/* Advise "systemctl VERB" with the unit of this bookie (bookie_checks.c). */
+void fix_bookie_unit(const struct survey *v, const char *verb,
+    const char *bookie, const char *note);
+
 /* Check that no certificate of this program, or of a bookie that has sent
  * `reply` to a status query, expires soon (certificate_check.c). */
 enum bk_status check_own_certificate(struct survey *v);
-void check_bookie_certificate(struct health *h, const char *bookie,
+void check_bookie_certificate(const struct survey *v, const char *bookie,
     const char *reply);
 
 /* Check that a cluster with topics has hubs that respond (hub_check.c). */

@@ -2,7 +2,8 @@
  * admin_cmd.h - admin commands and admin flags (persistent settings), which are
  * sent to a bookie through the metadata store. The store's access control
  * decides who may send them.
- *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands
+ *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands;
+ *                                     holds its instance name, if it has one
  *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command, as an ephemeral node
  *   ROOT-bk/orders/BOOKIE/read-only   flag: accept no new entries
  *   ROOT-bk/orders/BOOKIE/retire      flag: read-only, ledgers are moved away
@@ -30,6 +31,7 @@
 #define BK_ADMIN_CMD_VERB_MAX 31
 #define BK_ADMIN_CMD_ARG_MAX 500
 #define BK_ADMIN_CMD_TEXT_MAX 2000
+#define BK_ADMIN_INSTANCE_MAX 255
 
 enum {
 	BK_ADMIN_FLAG_READ_ONLY = 1 << 0,
@@ -104,6 +106,10 @@ enum bk_status bk_damage_accept(const struct bk_tree *tree,
 /* Return BK_OK if that permission is given, and BK_ENONODE if not. */
 enum bk_status bk_damage_is_accepted(const struct bk_tree *tree,
     const char *bookie_id);
+/* Read the --instance name with which a bookie last ran. The name is "" if the
+ * bookie had none, or if it cannot be read. */
+void bk_admin_instance_read(const struct bk_tree *tree, const char *bookie_id,
+    char name[BK_ADMIN_INSTANCE_MAX + 1]);
 /* Delete the admin flags of a decommissioned bookie, and the parent node under
  * which it received commands. */
 enum bk_status bk_admin_remove_bookie(const struct bk_tree *tree,
@@ -129,12 +135,12 @@ struct bk_admin_inbox_events {
  * Start receiving the admin commands and admin flags of a bookie. `ready` is
  * called once. It gets BK_OK after the initial flags have been reported, or the
  * first error from the store. Failed store requests are retried, even after
- * `ready` has reported an error. `events` is not copied. Return NULL when out
- * of memory.
+ * `ready` has reported an error. `instance` is the bookie's instance name, or
+ * NULL. It and `events` are not copied. Return NULL when out of memory.
  */
 struct bk_admin_inbox *bk_admin_inbox_new(const struct bk_tree *tree,
-    const char *bookie_id, const struct bk_admin_inbox_events *events,
-    bk_done_cb *ready, void *arg);
+    const char *bookie_id, const char *instance,
+    const struct bk_admin_inbox_events *events, bk_done_cb *ready, void *arg);
 /* Report the progress or the result of an admin command to its sender. Both
  * functions do nothing if the sender has withdrawn the command. */
 void bk_admin_cmd_progress(struct bk_admin_inbox *o, uint64_t id,

@@ -36,6 +36,7 @@ struct received_cmd {
 struct bk_admin_inbox {
 	const struct bk_tree *tree;
 	char *bookie_id;
+	const char *instance;
 	const struct bk_admin_inbox_events *events;
 	bk_done_cb *ready;
 	void *arg;
@@ -157,6 +158,25 @@ drop_withdrawn(struct bk_admin_inbox *o)
 	}
 }
 
+/* Create the parent node, or update the instance name in it. */
+static enum bk_status
+create_inbox(const struct bk_admin_inbox *o, const char *path)
+{
+	struct bk_bytes name = bk_text_bytes(o->instance);
+	struct bk_node node = {0};
+	enum bk_status status =
+	    bk_node_get(o->tree->meta, path, BK_NO_WATCH, &node);
+
+	if (status == BK_ENONODE)
+		status = bk_node_create_path(o->tree->meta, path, name,
+		    BK_NODE_PERSISTENT, NULL);
+	else if (status == BK_OK && !bk_bytes_equal(node.data, name))
+		status = bk_node_set(o->tree->meta, path, name, BK_ANY_VERSION,
+		    NULL);
+	bk_node_fini(&node);
+	return (status == BK_EEXIST ? BK_OK : status);
+}
+
 /* List and watch the bookie's commands, and store its flags in *flags. */
 static enum bk_status
 list_inbox(struct bk_admin_inbox *o, unsigned *flags)
@@ -166,9 +186,7 @@ list_inbox(struct bk_admin_inbox *o, unsigned *flags)
 	enum bk_status status;
 
 	bk_admin_cmd_path(o->tree, o->bookie_id, "", path);
-	status = bk_node_create_path(o->tree->meta, path, (struct bk_bytes){0},
-	    BK_NODE_PERSISTENT, NULL);
-	if (status == BK_OK || status == BK_EEXIST)
+	if ((status = create_inbox(o, path)) == BK_OK)
 		status = bk_node_children(o->tree->meta, path,
 		    (struct bk_watch){bk_watch_signal, &o->again}, &inbox);
 	for (size_t i = 0; i < inbox.nchildren && status == BK_OK; i++) {
@@ -302,7 +320,8 @@ bk_admin_cmd_respond(struct bk_admin_inbox *o, uint64_t id,
 
 struct bk_admin_inbox *
 bk_admin_inbox_new(const struct bk_tree *tree, const char *bookie_id,
-    const struct bk_admin_inbox_events *events, bk_done_cb *ready, void *arg)
+    const char *instance, const struct bk_admin_inbox_events *events,
+    bk_done_cb *ready, void *arg)
 {
 	struct bk_admin_inbox *o = calloc(1, sizeof(*o));
 
@@ -311,6 +330,7 @@ bk_admin_inbox_new(const struct bk_tree *tree, const char *bookie_id,
 		return (NULL);
 	}
 	o->tree = tree;
+	o->instance = instance != NULL ? instance : "";
 	o->events = events;
 	o->ready = ready;
 	o->arg = arg;

@@ -100,6 +100,24 @@ bk_damage_is_accepted(const struct bk_tree *tree, const char *bookie_id)
 	return (bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL));
 }
 
+void
+bk_admin_instance_read(const struct bk_tree *tree, const char *bookie_id,
+    char name[BK_ADMIN_INSTANCE_MAX + 1])
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_node node = {0};
+
+	memset(name, 0, BK_ADMIN_INSTANCE_MAX + 1);
+	bk_admin_cmd_path(tree, bookie_id, "", path);
+	if (bk_node_get(tree->meta, path, BK_NO_WATCH, &node) == BK_OK &&
+	    node.data.len > 0 && node.data.len <= BK_ADMIN_INSTANCE_MAX)
+		memcpy(name, node.data.data, node.data.len);
+	bk_node_fini(&node);
+	/* The name becomes part of a command that an operator runs. */
+	if (!bk_bookie_id_strict(name))
+		name[0] = '\0';
+}
+
 enum bk_status
 bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id)
 {

@@ -181,6 +181,19 @@ run_fix() {
 	is_healthy
 }
 
+@test "the fix for a stopped bookie names its own unit" {
+	new_cluster
+	start_bookie b1
+	start_bookie b2 --instance second --id b2
+	stop b2
+	has_problem bookies 'b2 is down'
+	[ "$fix" = 'systemctl restart bk-bookied@second' ]
+	start_bookie b2 --id b2
+	stop b2
+	has_problem bookies 'b2 is down'
+	[ "$fix" = 'systemctl restart bk-bookied' ]
+}
+
 @test "the printed commands replace a lost bookie and restore its replicas" {
 	healthy_cluster 3
 	seq 100 | bk-add -E 3 -W 3 -A 3 app

@@ -81,7 +81,8 @@ bookie_init(struct fixture *f, struct bookie *b)
 	*b = (struct bookie){.tree = fixture_tree(f)};
 	mem_put(f->store, "/ledgers/available/b:1", "");
 	mem_put(f->store, "/ledgers/cookies/b:1", "");
-	b->inbox = bk_admin_inbox_new(&b->tree, "b:1", &events, on_ready, b);
+	b->inbox =
+	    bk_admin_inbox_new(&b->tree, "b:1", NULL, &events, on_ready, b);
 	(void)mem_store_run_until(f->store, &b->ready);
 }
 
