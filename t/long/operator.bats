@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Many seeds of the random test that t/operator/main.py describes.
 # stores: local zk
-# limit: 5400 s
+# limit: 7200 s
 
 load ../lib/shell/common
 

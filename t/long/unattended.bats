@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Many seeds of the random test that t/operator/unattended.py describes.
-# limit: 3600 s
+# limit: 5400 s
 
 load ../lib/shell/common
 

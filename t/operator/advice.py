@@ -1,23 +1,41 @@
-"""An operator who does what the product prints, and nothing else."""
+"""An operator who does what the product prints, and nothing else.
+
+Each command is typed on a terminal exactly as it was printed. The operator also reads
+the words around it, which say where to run it, when to prefer the alternative, and
+which bookies to start. Only systemctl is simulated.
+"""
 
 import re
-import shlex
 import time
+from typing import NamedTuple
 
-from cluster import Bookie, Cluster
-from copies import list_ledgers, verify_copies
-from process import Failure, check_survivors, output_of, run_as_step, step
+from cluster import Bookie, Cluster, Server
+from copies import acknowledged_lines, list_ledgers, verify_copies
+from process import (Failure, check_survivors, output_of, postpone, run_as_step, step,
+                     type_as_step)
 from writers import Writer
 
 ROUNDS = 6  # How often the operator follows the advice of status before giving up.
 DEPTH = 3  # The longest chain of commands in which each one suggests the next.
+EXIT_USAGE = 64
 
-PROBLEM = re.compile(r"^problem\t(.*)\nfix\t([^\t\n]*).*(?:\nor\t([^\t\n]*))?", re.M)
+REMEDY = r"\t([^\t\n]*)\t?(.*)"
+PROBLEM = re.compile(rf"^problem\t(.*)\nfix{REMEDY}(?:\nor{REMEDY})?", re.M)
 SUGGESTION = re.compile(r"'(bk-ledger [^']+)'|[:\t] ?(bk-ledger [^\t;]+)")
+SYSTEMCTL = re.compile(r"systemctl restart (\S+)")
 GIVE_UP = re.compile(r"--lose-entries|--accept-loss")
 START_BOOKIES = re.compile(r"\b(re)?start (them|[a-z ]*bookies?)\b")
+ADD_BOOKIE = re.compile(r"\bstart another (writable )?bookie\b")
 # This advice from replicate or check concerns only entries after the last known one.
 GIVE_UP_END = re.compile(r"(?:keep these entries|\t\d+-\t).* --lose-entries (\d+)")
+
+
+class Problem(NamedTuple):
+    text: str
+    fix: str
+    fix_note: str
+    alternative: str
+    alternative_note: str
 
 
 class Operator:
@@ -25,79 +43,98 @@ class Operator:
         self.cluster = cluster
         self.writers = writers
 
-    def status(self) -> list[tuple[str, str, str]]:
-        """Return each problem with its fix and alternative, or verify all copies."""
-        acknowledged = {line.encode() for w in self.writers for line in w.acknowledged()}
+    def status(self) -> list[Problem]:
+        """Return the problems, or verify all copies if there is none."""
+        acknowledged = acknowledged_lines(self.writers)
         ledgers = list_ledgers()
         result = run_as_step("bk-ledger", "status")
         check_survivors()
+        self.cluster.check_disks()
         if result.returncode == 0:
-            step(f"verified {verify_copies(acknowledged, ledgers)} copies")
+            with self.cluster.conditions.full_speed():
+                count = verify_copies(self.writers, acknowledged, ledgers)
+            step(f"verified {count} copies")
             for bookie in self.cluster.bookies:
                 bookie.has_lost_data = False
             return []
         self.reject_loss(result.stdout + result.stderr)
-        problems = PROBLEM.findall(result.stdout)
+        problems = [Problem(*fields) for fields in PROBLEM.findall(result.stdout)]
         if result.returncode != 1 or not problems:
             raise Failure(f"status exited {result.returncode} without advice")
         return problems
 
     def restore_health(self) -> None:
+        tried: set[str] = set()
         for done in range(ROUNDS):
             problems = self.status()
             if not problems:
                 return
             # Some problems end only when a ZooKeeper session expires.
             time.sleep(done * done / 2)
-            for command in dict.fromkeys(self.choose(*p) for p in problems):
+            commands = [self.solve(problem, problem.fix in tried) for problem in problems]
+            for command in dict.fromkeys(filter(None, commands)):
                 self.follow(command, DEPTH)
-        if self.status():
-            raise Failure(f"status still fails after {ROUNDS} rounds of its advice")
+                tried.add(command)
+        if problems := self.status():
+            raise Failure(f"after {ROUNDS} rounds of its advice, status still says: "
+                          + "; ".join(problem.text for problem in problems))
 
-    def choose(self, problem: str, fix: str, alternative: str) -> str:
-        """Return the command to run. A service is given with its machine."""
-        if fix != "systemctl restart bk-bookied":
-            return fix
-        bookie = self.bookie_in(problem)
-        return alternative if bookie.is_lost and alternative else f"{fix} {bookie.id}"
+    def solve(self, problem: Problem, was_tried: bool) -> str:
+        """Start the servers that the advice asks for, and return a command to type."""
+        bookie = self.bookie_in(problem.text)
+        if bookie and bookie.is_lost and "if it is lost" in problem.alternative_note:
+            if ADD_BOOKIE.search(problem.alternative_note):
+                self.cluster.add_bookie()
+            return problem.alternative
+        if match := SYSTEMCTL.fullmatch(problem.fix):
+            self.restart(match[1], problem)
+            return ""
+        if was_tried and ADD_BOOKIE.search(problem.fix_note):
+            self.cluster.add_bookie()
+        return problem.fix
 
-    def bookie_in(self, text: str) -> Bookie:
-        for bookie in self.cluster.bookies:
-            if re.search(rf"{re.escape(bookie.id)}\b", text):
-                return bookie
-        raise Failure(f"the advice names no bookie: {text}")
+    def bookie_in(self, text: str) -> Bookie | None:
+        return next((bookie for bookie in self.cluster.bookies
+                     if re.search(rf"{re.escape(bookie.id)}\b", text)), None)
+
+    def restart(self, unit: str, problem: Problem) -> None:
+        """Restart the unit on the host of the bookie, or wherever else it is."""
+        step(f"$ systemctl restart {unit}")
+        bookie = self.bookie_in(problem.text)
+        server: Server | None = next((
+            server for server in self.cluster.servers()
+            if server.unit == unit and (not bookie or server.host is bookie.host)), None)
+        if server is None or bookie not in (None, server):
+            postpone(Failure(
+                f"'{problem.fix}' restarts {server.name if server else 'nothing'}, but "
+                f"the problem is: {problem.text}"))
+            server = bookie
+        if server is not None and not (bookie and bookie.is_lost):
+            server.stop()
+            server.start()
 
     def follow(self, command: str, depth: int) -> None:
-        words = shlex.split(command)
-        if words[:2] == ["systemctl", "restart"]:
-            self.start_service(words[2], command)
-            return
-        if words[0] != "bk-ledger":
+        if not command.startswith("bk-ledger "):
             raise Failure(f"the operator cannot follow this advice: {command}")
-        if "--retire" in words:
-            self.cluster.prepare_retirement(self.bookie_in(command))
-        if GIVE_UP.search(command):
-            words.append("--yes")  # reject_loss() has approved this advice.
-        result = run_as_step(*words)
+        if "--retire" in command and (bookie := self.bookie_in(command)):
+            bookie.set_retiring(True)
+        result = type_as_step(command)
         output = result.stdout + result.stderr
+        if result.returncode == EXIT_USAGE:
+            raise Failure(f"the advice '{command}' is no valid command: {output}")
         self.reject_loss(output)
         if result.returncode == 0 or depth == 1:
             return
         if START_BOOKIES.search(output) and self.stopped_bookies():
-            for bookie in self.stopped_bookies():
-                bookie.start()
+            for stopped in self.stopped_bookies():
+                stopped.start()
+            return
+        if ADD_BOOKIE.search(output):
+            self.cluster.add_bookie()
             return
         matches = filter(None, map(SUGGESTION.search, output.splitlines()))
         for suggestion in dict.fromkeys(match[1] or match[2] for match in matches):
             self.follow(suggestion, depth - 1)
-
-    def start_service(self, unit: str, command: str) -> None:
-        """Do what systemd would, except that a running server is left alone."""
-        services = {"hub-relay": self.cluster.hub, "bk-replicate": self.cluster.repair}
-        server = services.get(unit) or self.bookie_in(command)
-        is_gone = isinstance(server, Bookie) and server.is_lost
-        if not server.is_running() and not is_gone:
-            server.start()
 
     def stopped_bookies(self) -> list[Bookie]:
         return [b for b in self.cluster.members() if not b.is_running()]

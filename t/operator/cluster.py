@@ -1,24 +1,49 @@
-"""The servers of a cluster on one machine, and their disks."""
+"""The servers of the cluster that an operator looks after, and their disks."""
 
 import json
 import os
 import random
 import shutil
 import signal
+import socket
 from pathlib import Path
 
-from process import Process, attempt, output_of, start_daemon, step, wait_until
+from conditions import Conditions
+from disks import MIB, Disk
+from hosts import Host, LocalHost, RemoteHost
+from process import (Failure, Process, attempt, output_of, start_daemon, step,
+                     wait_until)
+
+BOOKIE_PORT = 3181
+DISK_SIZE = 40 * MIB
+READ_ONLY_SHARE = 0.95  # the default of the setting disk-full
 
 
-def free_address() -> str:
-    free_port = Path(__file__).parent / "../lib/shell/free-port"
-    return f"127.0.0.1:{output_of(str(free_port)).strip()}"
+def free_port() -> int:
+    return int(output_of(str(Path(__file__).parent / "../lib/shell/free-port")))
+
+
+def zookeeper_mode(host: Host) -> str:
+    """Return "leader", "follower" or "standalone", or "" if it is not serving."""
+    try:
+        with socket.create_connection((host.address, 2181), 2) as connection:
+            connection.sendall(b"srvr")
+            for line in connection.makefile():
+                if line.startswith("Mode: "):
+                    return line.split()[1]
+    except OSError:
+        pass
+    return ""
 
 
 class Server:
-    def __init__(self, name: str, *command: str):
+    """A daemon, and the systemd unit that would run it."""
+
+    def __init__(self, name: str, host: Host, unit: str, *command: str):
         self.name = name
-        self.command = command
+        self.host = host
+        self.unit = unit
+        self.command = (*host.enter, *command)
         self.process: Process | None = None
 
     def is_running(self) -> bool:
@@ -43,14 +68,25 @@ class Server:
 
 
 class Bookie(Server):
-    def __init__(self, name: str):
-        self.id = free_address()
-        self.disk = Path(name).absolute()
+    def __init__(self, name: str, host: Host | None = None, port: int = BOOKIE_PORT,
+                 has_small_disk: bool = False):
+        """Each further bookie of a host is an instance that is named after its port.
+
+        Without a host, the bookie takes a free port of the loopback address.
+        """
+        instance = ["--instance", str(port)] if port != BOOKIE_PORT else []
+        if host is None:
+            host, port = Host("localhost", "127.0.0.1"), free_port()
+        self.id = f"{host.address}:{port}"
+        self.data = Path(name, "data").absolute()
+        self.journal = Path(name, "journal").absolute()
+        self.disk = Disk(self.data, DISK_SIZE) if has_small_disk else None
         self.has_lost_data = False  # since the copies were last verified
         self.is_lost = False
         self.is_retiring = False
-        super().__init__(name, "bk-bookied", "--listen", self.id,
-                         "--data", str(self.disk))
+        super().__init__(name, host, "@".join(["bk-bookied", *instance[1:]]),
+                         "bk-bookied", *instance, "--id", self.id, "--listen", self.id,
+                         "--data", str(self.data), "--journal", str(self.journal))
 
     def set_retiring(self, is_retiring: bool) -> None:
         """Record a retirement, at the end of which the bookie exits by itself."""
@@ -65,14 +101,18 @@ class Bookie(Server):
                 or "registered in the metadata store" in log)
 
     def erase_disk(self) -> None:
-        shutil.rmtree(self.disk)
+        for path in [*self.data.glob("*"), *self.journal.glob("*")]:
+            if path.is_dir():
+                shutil.rmtree(path)
+            else:
+                path.unlink()
 
     def damage_extents(self, rng: random.Random, count: int) -> None:
         """Invert one byte in each of up to `count` extents that are in use."""
         extents = []
-        for path in sorted(self.disk.glob("current/*.log")):
+        for path in sorted(self.data.glob("current/*.log")):
             # The command fails at any earlier damage, which ends the listing.
-            listing = attempt("bk-bookied", "--data", str(self.disk),
+            listing = attempt("bk-bookied", "--data", str(self.data),
                               "--inspect", "--live", "-J", str(path)).stdout
             extents += [(path, item) for item in map(json.loads, listing.splitlines())
                         if item["kind"] == "extent"]
@@ -87,20 +127,70 @@ class Bookie(Server):
 
 
 class Cluster:
-    def __init__(self, size: int, max_ensemble: int):
+    """One host with the embedded store, or several hosts with one ZooKeeper server.
+
+    ZooKeeper shares the first host with a bookie. A fifth bookie and any later ones
+    are further instances on the same four hosts.
+    """
+
+    def __init__(self, size: int, max_ensemble: int, conditions: Conditions,
+                 has_zookeeper: bool):
         self.max_ensemble = max_ensemble
+        self.conditions = conditions
+        self.client = LocalHost()
+        self.hosts: list[Host] = [self.client]  # those of the servers
+        self.writer_host: Host = self.client
+        if has_zookeeper:
+            self.start_zookeeper()
+        else:
+            conditions.prepare(self.hosts)
+            os.environ["BK_CLUSTER"] = f"local:{os.getcwd()}/cluster"
         self.bookies: list[Bookie] = []
-        self.hub = Server("hub", "hub-relay", "--listen", free_address())
-        self.repair = Server("repair", "bk-ledger", "replicate", "--follow")
+        host = self.hosts[1 % len(self.hosts)]
+        self.hub = Server("hub", host, "hub-relay",
+                          "hub-relay", "--listen", f"{host.address}:4080")
+        self.repair = Server("repair", self.hosts[-1], "bk-replicate",
+                             "bk-ledger", "replicate", "--follow")
         for _ in range(size):
             self.add_bookie()
         self.hub.start()
 
+    def start_zookeeper(self) -> None:
+        remote = [RemoteHost(name, number) for number, name in
+                  enumerate(["one", "two", "three", "four", "app"], 1)]
+        self.conditions.prepare(remote)
+        for host in remote:
+            host.boot()
+        self.hosts, self.writer_host = [*remote[:-1]], remote[-1]
+        first = self.hosts[0]
+        Process("zookeeper", *first.enter, "bash", "-c",
+                'write_zookeeper "$0" "$1" && run_zookeeper "$0"',
+                str(Path("zookeeper").absolute()), f"{first.address}:2181")
+        wait_until(lambda: zookeeper_mode(first), "ZooKeeper")
+        os.environ["BK_CLUSTER"] = f"zk://{first.address}/ledgers"
+        output_of("bk-ledger", "cluster", "init")
+
     def add_bookie(self) -> None:
-        bookie = Bookie(f"b{len(self.bookies) + 1}")
+        earlier, host = divmod(len(self.bookies), len(self.hosts))
+        bookie = Bookie(f"b{len(self.bookies) + 1}", self.hosts[host],
+                        BOOKIE_PORT + earlier, self.conditions.has_full_disks)
         self.bookies.append(bookie)
-        step(f"the new bookie {bookie.name} is {bookie.id}")
+        step(f"the new bookie {bookie.name} is {bookie.id} on {bookie.host.name}")
         bookie.start()
+
+    def change_conditions(self) -> None:
+        self.conditions.change(lambda: self.hosts[0], self.writer_host,
+                               [self.client, *self.hosts[1:]])
+
+    def check_disks(self) -> None:
+        """The writers add too little to fill a disk, so only a repair can do that."""
+        for bookie in self.running():
+            if bookie.disk is not None and bookie.disk.used_share() >= READ_ONLY_SHARE:
+                raise Failure(f"repair has filled the disk of {bookie.name} to "
+                              f"{bookie.disk.used_share():.0%}, which stops its writes")
+
+    def servers(self) -> list[Server]:
+        return [*self.bookies, self.hub, self.repair]
 
     def members(self) -> list[Bookie]:
         """Return the bookies that are meant to stay, including stopped ones."""
@@ -112,9 +202,8 @@ class Cluster:
     def count_losses(self) -> int:
         return sum(bookie.has_lost_data for bookie in self.bookies)
 
-    def prepare_retirement(self, bookie: Bookie) -> None:
-        """Start a replacement first if one is needed, as bk-operate(7) says."""
-        bookie.set_retiring(True)
+    def replenish(self) -> None:
+        """Start bookies until there are enough for the largest ensemble."""
         while len(self.members()) < self.max_ensemble:
             self.add_bookie()
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from process import TIMEOUT, Failure, attempt, output_of
-from writers import LINE
+from writers import LINE, Writer
 
 READ_REQUEST = struct.Struct(">IBBHqq")  # length, version, opcode, flags, ids
 READ_RESPONSE = struct.Struct(">IBBHIqq")  # the same, with a code before the ids
@@ -35,10 +35,13 @@ class Ledger:
         return {ensemble[(entry + i) % len(ensemble)] for i in range(self.write_quorum)}
 
 
+def list_ids() -> list[str]:
+    return output_of("bk-ledger", "list", "-o", r"%l\n").split()
+
+
 def list_ledgers() -> list[Ledger]:
-    ids = output_of("bk-ledger", "list", "-o", r"%l\n").split()
-    shown = attempt("bk-ledger", "show", "-J", *ids)
-    # A hub may delete a ledger between the two commands.
+    shown = attempt("bk-ledger", "show", "-J", *list_ids())
+    # A hub or retention may delete a ledger between the two commands.
     if shown.returncode not in (0, 66):
         raise Failure(f"bk-ledger show exited {shown.returncode}: {shown.stderr}")
     return [Ledger(item["ledger"], item["last"] if item["state"] == "CLOSED" else -1,
@@ -69,14 +72,15 @@ def find_copies(ledger: Ledger) -> Copies:
     """Read every copy that is on a bookie to which the metadata assigns it."""
     bookies = {bookie for _, ensemble in ledger.fragments for bookie in ensemble}
     copies: Copies = defaultdict(dict)
+    size = min(WINDOW, ledger.last + 2) if ledger.last >= 0 else WINDOW
     first = 0
     while first <= max(ledger.last, 0) or first - 1 in copies:
+        window = range(first, first + size)
         for bookie in bookies:
-            window = range(first, first + WINDOW)
             for entry, payload in read_entries(bookie, ledger.id, window):
                 if bookie in ledger.write_set(entry):
                     copies[entry][bookie] = payload
-        first += WINDOW
+        first += size
     return copies
 
 
@@ -91,7 +95,12 @@ def has_last_copy(bookie: str) -> bool:
     return bool(only_there() & only_there())
 
 
-def verify_copies(acknowledged: set[bytes], earlier: list[Ledger]) -> int:
+def acknowledged_lines(writers: list[Writer]) -> set[bytes]:
+    return {line.encode() for writer in writers for line in writer.acknowledged()}
+
+
+def verify_copies(writers: list[Writer], acknowledged: set[bytes],
+                  earlier: list[Ledger]) -> int:
     """Check that each bookie has all its entries, and return the number of copies.
 
     A ledger is checked up to its last entry that contains an acknowledged line,
@@ -100,7 +109,7 @@ def verify_copies(acknowledged: set[bytes], earlier: list[Ledger]) -> int:
     """
     ends = {ledger.id: ledger.last for ledger in earlier}
     unseen = set(acknowledged)
-    problems = []
+    problems: dict[int, list[str]] = defaultdict(list)  # by ledger id
     count = 0
     for ledger in list_ledgers():
         copies = find_copies(ledger)
@@ -118,12 +127,18 @@ def verify_copies(acknowledged: set[bytes], earlier: list[Ledger]) -> int:
             for bookie in ledger.write_set(entry) - set(copies[entry]):
                 missing[bookie].append(entry)
             if len(set(copies[entry].values())) > 1:
-                problems.append(f"the copies of entry {entry} differ: {ledger}")
-        problems += [f"bookie {bookie} lacks {len(ids)} entries from {ids[0]} to "
-                     f"{ids[-1]}, of {last + 1} acknowledged: {ledger}"
-                     for bookie, ids in missing.items()]
-    if unseen:
-        problems.append(f"{len(unseen)} lines have no copy, such as {min(unseen)!r}")
-    if problems:
-        raise Failure("status exited 0, but:\n" + "\n".join(problems))
+                problems[ledger.id].append(
+                    f"the copies of entry {entry} differ: {ledger}")
+        problems[ledger.id] += [
+            f"bookie {bookie} lacks {len(ids)} entries from {ids[0]} to {ids[-1]}, of "
+            f"{last + 1} acknowledged: {ledger}" for bookie, ids in missing.items()]
+    # Retention may have deleted a ledger while it was being read.
+    found = [text for id in list_ids() for text in problems[int(id)]]
+    for writer in writers:
+        required = writer.lines(writer.history.first_required(), writer.sent)
+        if lost := [line for line in required if line.encode() in unseen]:
+            found.append(f"{writer.name} keeps {writer.history.limits}, but {len(lost)} "
+                         f"acknowledged lines have no copy: {lost[0]} to {lost[-1]}")
+    if found:
+        raise Failure("status exited 0, but:\n" + "\n".join(found))
     return count

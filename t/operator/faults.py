@@ -2,13 +2,13 @@
 
 import random
 import re
-import shlex
 import signal
 
+import dead_writers
 from cluster import Bookie, Cluster
 from copies import has_last_copy
-from process import Failure, attempt, run_as_step, step
-from writers import Writer
+from process import Failure, attempt, run_as_step, step, type_as_step
+from writers import LogWriter, Writer
 
 
 class Faults:
@@ -19,6 +19,20 @@ class Faults:
         self.cluster = cluster
         self.writers = writers
         self.count = 0
+
+    def cause_outage(self, writer: LogWriter) -> None:
+        """A writer dies with a bookie, and people work without them for a while."""
+        step("FAULT: outage")
+        writer.send(self.rng.choice([0, 500]))
+        writer.kill()
+        self.stop_bookie(self.rng.choice(self.cluster.members()))
+        self.count += 1
+        self.cluster.change_conditions()
+        dead_writers.use_log(self.rng, writer, sum(
+            bookie.disk is None for bookie in self.cluster.running()))
+        if self.rng.random() < 0.5:
+            # It fails if there is no spare bookie, or no space on it.
+            run_as_step("bk-ledger", "replicate")
 
     def cause_one(self) -> None:
         destructive = [self.replace_disk, self.damage_and_scrub, self.lose_bookie]
@@ -50,7 +64,7 @@ class Faults:
         bookie.erase_disk()
         refusal = attempt(*bookie.command).stderr
         advice = re.search(r"run '(bk-ledger [^']+)'", refusal)
-        if advice is None or run_as_step(*shlex.split(advice[1])).returncode != 0:
+        if advice is None or type_as_step(advice[1]).returncode != 0:
             raise Failure(f"the advice for an empty disk fails: {refusal}")
         bookie.start()
 
@@ -63,9 +77,12 @@ class Faults:
 
     def retire_bookie(self, bookie: Bookie) -> None:
         options = self.rng.choice([["--retire"], ["--retire", "--wait"]])
-        self.cluster.prepare_retirement(bookie)
-        if run_as_step("bk-ledger", "bookie", *options, bookie.id).returncode != 0:
-            if self.count == 0:
+        bookie.set_retiring(True)
+        self.cluster.replenish()  # bk-operate(7) says to start the replacement first.
+        result = run_as_step("bk-ledger", "bookie", *options, bookie.id)
+        if result.returncode != 0:
+            lacks_space = bookie.disk is not None and "space" in result.stderr
+            if self.count == 0 and not lacks_space:
                 raise Failure("a bookie of a healthy cluster could not be retired")
             bookie.set_retiring(False)
 

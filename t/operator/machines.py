@@ -1,25 +1,21 @@
 """Three machines that are set up as in bk-tour(7), and secured with keys.
 
-Each machine has its own network namespace, host name and small data disk. The test
-and its clients run on a fourth machine. The caller provides private user, mount and
-network namespaces.
+Each machine is a host of hosts.py with a small data disk. The test and most of its
+clients run on a fourth host.
 """
 
 import os
 import signal
-import socket
 from pathlib import Path
 
-from cluster import Server
+from cluster import Server, zookeeper_mode
+from conditions import Conditions
+from disks import MIB, Disk
+from hosts import LOCAL_ADDRESS, Host, LocalHost, RemoteHost
 from process import Process, output_of, step, wait_until
 
 NAMES = ["one", "two", "three"]
-CLIENT_ADDRESS = "10.0.0.10"
-DISK_SIZE = "192m"
-
-
-def ip(command: str) -> None:
-    output_of("ip", *command.split())
+DISK_SIZE = 192 * MIB
 
 
 def replace_file(path: Path, text: str) -> None:
@@ -51,18 +47,16 @@ class Identity:
         (self.folder / "key.new").replace(self.folder / "key")
 
 
-class Machine(Identity):
+class Machine(RemoteHost):
     def __init__(self, number: int):
+        super().__init__(NAMES[number - 1], number)
         self.number = number
-        self.address = f"10.0.0.{number}"
-        super().__init__(NAMES[number - 1], f"{self.address}:*")
+        self.identity = Identity(self.name, f"{self.address}:*")
+        self.folder = self.identity.folder
         self.bookie_id = f"{self.address}:3181"
-        self.disk = self.folder / "srv"
-        self.disk.mkdir()
-        output_of("mount", "-t", "tmpfs", "-o", f"size={DISK_SIZE}", "none",
-                  str(self.disk))
+        self.disk = Disk(self.folder / "srv", DISK_SIZE)
         self.services: list[Server] = []
-        self.system: list[Process] = []  # ZooKeeper, and what keeps the namespaces
+        self.zookeeper: Process | None = None
         self.configure_zookeeper()
 
     def configure_zookeeper(self) -> None:
@@ -75,24 +69,18 @@ class Machine(Identity):
             *(f"server.{i}={name}:2888:3888" for i, name in enumerate(NAMES, 1)), ""]))
 
     def power_on(self) -> None:
-        """Connect a new network namespace, and start ZooKeeper in it."""
+        """Boot the host, and start ZooKeeper on it."""
         step(f"power on {self.name}")
-        kernel = Process(f"{self.name}-kernel", "unshare", "--net", "--uts", "sh", "-c",
-                         f"hostname {self.name} && echo booted && exec cat")
-        wait_until(Path(f"{kernel.name}.out").read_text, kernel.name)
-        enter = ["nsenter", "--net", "--uts", "--target", str(kernel.child.pid)]
-        ip(f"link add name {self.name} master switch up type veth peer name eth0 "
-           f"address 02:00:00:00:00:0{self.number} netns {kernel.child.pid}")
-        output_of(*enter, "sh", "-c", "ip link set lo up && ip link set eth0 up && "
-                  f"ip address add {self.address}/24 dev eth0")
-        self.system = [Process(f"{self.name}-zookeeper", *enter, "bash", "-c",
-                               'run_zookeeper "$0"', str(self.folder)), kernel]
-        enter += ["env", f"BK_CONFIG={self.config}"]
+        self.boot()
+        self.enter.append(f"BK_CONFIG={self.identity.config}")
+        self.zookeeper = Process(f"{self.name}-zookeeper", *self.enter, "bash", "-c",
+                                 'run_zookeeper "$0"', str(self.folder))
         self.services = [
-            Server(f"{self.name}-bookie", *enter, "bk-bookied", "--data",
-                   f"{self.disk}/bk"),
-            Server(f"{self.name}-hub", *enter, "hub-relay"),
-            Server(f"{self.name}-repair", *enter, "bk-ledger", "replicate", "--follow")]
+            Server(f"{self.name}-bookie", self, "bk-bookied",
+                   "bk-bookied", "--data", f"{self.disk.path}/bk"),
+            Server(f"{self.name}-hub", self, "hub-relay", "hub-relay"),
+            Server(f"{self.name}-repair", self, "bk-replicate",
+                   "bk-ledger", "replicate", "--follow")]
 
     def start_services(self) -> None:
         for service in self.services:
@@ -101,61 +89,41 @@ class Machine(Identity):
     def power_off(self) -> None:
         """The link goes first, so that no peer sees a connection end."""
         step(f"power off {self.name}")
-        ip(f"link delete {self.name}")
+        self.remove_link()
         for service in self.services:
             service.stop(signal.SIGKILL)
-        for process in self.system:
+        for process in filter(None, [self.zookeeper, self.kernel]):
             process.stop(signal.SIGKILL)
 
     def shut_down(self) -> None:
         for service in reversed(self.services):
             service.stop()
-        self.system[0].stop(signal.SIGTERM)
+        assert self.zookeeper is not None
+        self.zookeeper.stop(signal.SIGTERM)
         self.power_off()
-
-    def set_plugged(self, is_plugged: bool) -> None:
-        """Change the switch's end of the link, so that the machine notices nothing."""
-        step(f"{'plug in' if is_plugged else 'unplug'} {self.name}")
-        ip(f"link set {self.name} {'master switch' if is_plugged else 'nomaster'}")
 
     def fill_disk(self) -> None:
         step(f"fill the disk of {self.name}")
-        with open(self.disk / "filler", "ab", buffering=0) as filler:
-            try:
-                while True:
-                    filler.write(bytes(1 << 20))
-            except OSError:
-                assert os.statvfs(self.disk).f_bavail < os.statvfs(self.disk).f_blocks / 2
+        self.disk.fill("filler", 1)
 
     def free_disk(self) -> None:
         step(f"free the disk of {self.name}")
-        (self.disk / "filler").unlink()
-
-    def zookeeper_mode(self) -> str:
-        """Return "leader" or "follower", or "" if the server is not serving."""
-        try:
-            with socket.create_connection((self.address, 2181), 2) as connection:
-                connection.sendall(b"srvr")
-                for line in connection.makefile():
-                    if line.startswith("Mode: "):
-                        return line.split()[1]
-        except OSError:
-            pass
-        return ""
+        (self.disk.path / "filler").unlink()
 
 
 class Site:
-    def __init__(self) -> None:
-        ip("link set lo up")
-        ip("link add name switch address 02:00:00:00:00:10 up type bridge")
-        ip(f"address add {CLIENT_ADDRESS}/24 dev switch")
+    def __init__(self, conditions: Conditions):
+        self.conditions = conditions
+        self.client = LocalHost()
         self.machines = [Machine(number) for number in (1, 2, 3)]
         Path("hosts").write_text("127.0.0.1 localhost\n" + "".join(
             f"{machine.address} {machine.name}\n" for machine in self.machines))
         output_of("mount", "--bind", "hosts", "/etc/hosts")
-        self.client = Identity("client", "client")
-        os.environ["BK_CONFIG"] = str(self.client.config)
+        self.identities = [machine.identity for machine in self.machines]
+        self.identities.append(Identity("client", "client"))
+        os.environ["BK_CONFIG"] = str(self.identities[-1].config)
         self.write_peers()
+        conditions.prepare([*self.machines, self.client])
         for machine in self.machines:
             machine.power_on()
         self.await_zookeeper()
@@ -163,16 +131,33 @@ class Site:
         for services in zip(*(machine.services for machine in self.machines)):
             for service in services:
                 service.start()
+        if conditions.has_full_disks:
+            for machine in self.machines:
+                machine.disk.fill("other-files", conditions.disk_share)
 
     def await_zookeeper(self) -> None:
         for machine in self.machines:
-            wait_until(machine.zookeeper_mode, f"ZooKeeper on {machine.name}")
+            wait_until(lambda: zookeeper_mode(machine), f"ZooKeeper on {machine.name}")
+
+    def find_leader(self) -> Host:
+        leaders: list[Host] = []
+
+        def has_leader() -> bool:
+            leaders.extend(m for m in self.machines if zookeeper_mode(m) == "leader")
+            return bool(leaders)
+
+        wait_until(has_leader, "a leader of ZooKeeper")
+        step(f"the leader of ZooKeeper is {leaders[0].name}")
+        return leaders[0]
+
+    def change_conditions(self) -> None:
+        self.conditions.change(self.find_leader, self.client, self.machines)
 
     def write_peers(self) -> None:
         """All machines share the file. Its last line admits the checker of copies."""
         replace_file(Path("peers"), "".join(
-            f"{identity.peer} {key}\n" for identity in [*self.machines, self.client]
-            for key in identity.public_keys) + f"{CLIENT_ADDRESS} plain read\n")
+            f"{identity.peer} {key}\n" for identity in self.identities
+            for key in identity.public_keys) + f"{LOCAL_ADDRESS} plain read\n")
 
     def reload(self) -> None:
         """Send SIGHUP to the daemons. The running clients get no signal."""

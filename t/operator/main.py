@@ -6,41 +6,58 @@ With --machines, that is the test in unattended.py. The other test checks that
 Each episode adds a writer, causes one or two faults, and lets the operator follow the
 printed advice until status exits 0. Status also runs directly after each fault.
 Whenever it exits 0, each bookie must have every acknowledged entry that is assigned
-to it. At the end, the live writers must still work, and every line is read back.
+to it. At the end, the live writers must still work, and every line is read back
+unless retention was allowed to delete it. No program may ever crash.
 
-The seed determines the writers and the faults, but not the timing or the bookies that
-the product picks for a ledger. A failure may therefore take several runs to repeat.
-The script "run" provides the empty folder and the metadata store.
+The seed determines the conditions, the writers and the faults, but not the timing or
+the bookies that the product picks for a ledger. A failure may therefore take several
+runs to repeat. The script "run" provides the empty folder and private namespaces.
 """
 
 import os
 import random
+import shutil
 import signal
 import sys
 import traceback
+from pathlib import Path
 
 import unattended
 from advice import Operator
+from archive import fill_disks, verify_archive
 from cluster import Cluster
+from conditions import Conditions
 from faults import Faults
-from process import Failure, kill_all, step
-from writers import LogWriter, Publisher, Writer
+from process import Failure, check_survivors, kill_all, output_of, postponed, step
+from writers import LogWriter, Publisher, Writer, verify_finished, verify_retention
 
 KINDS = ["busy", "idle", "dead", "closed", "quiet", "lively"]
 
 
-def start_writer(rng: random.Random, kind: str, name: str, max_ensemble: int) -> Writer:
+def start_log_writer(rng: random.Random, cluster: Cluster, name: str,
+                     *options: str) -> LogWriter:
+    widest = cluster.max_ensemble
+    quorums = rng.choice(["", "-E3 -W3 -A2", "-E3 -W2 -A2",
+                          f"-E{widest} -W{widest - 1} -A2"]).split()
+    rollover = rng.choice(["", "--roll-size 4k"]).split()
+    return LogWriter(name, *quorums, *rollover, *options, host=cluster.writer_host,
+                     limits=cluster.conditions.choose_limits())
+
+
+def store_first_lines(rng: random.Random, writer: Writer) -> None:
+    for _ in range(rng.randint(1, 3)):
+        writer.store(rng.choice([1, 2, 30, 400]))
+
+
+def start_writer(rng: random.Random, cluster: Cluster, kind: str, name: str) -> Writer:
     """Start a writer. The kinds quiet and lively publish to a topic."""
     writer: Writer
     if kind in ("quiet", "lively"):
         writer = Publisher(name, "--wait")
     else:
-        quorums = rng.choice(["", "-E3 -W3 -A2", "-E3 -W2 -A2",
-                              f"-E{max_ensemble} -W{max_ensemble - 1} -A2"]).split()
         # A fault can leave too few bookies for a writer that does not wait.
-        writer = LogWriter(name, *quorums, *(["--wait"] if kind == "busy" else []))
-    for _ in range(rng.randint(1, 3)):
-        writer.store(rng.choice([1, 2, 30, 400]))
+        writer = start_log_writer(rng, cluster, name, *["--wait"] * (kind == "busy"))
+    store_first_lines(rng, writer)
     if kind in ("busy", "lively"):
         writer.keep_busy()
     elif kind == "dead":
@@ -51,42 +68,58 @@ def start_writer(rng: random.Random, kind: str, name: str, max_ensemble: int) ->
     return writer
 
 
+def run_episode(rng: random.Random, cluster: Cluster, operator: Operator) -> None:
+    writers = operator.writers
+    kind = rng.choice(KINDS)
+    writers.append(start_writer(rng, cluster, kind, f"{kind}{len(writers)}"))
+    cluster.change_conditions()
+    if rng.random() < 0.6:
+        cluster.repair.stop()
+    elif not cluster.repair.is_running():
+        cluster.repair.start()
+    faults = Faults(rng, cluster, writers)
+    if rng.random() < 0.4:
+        victim = start_log_writer(rng, cluster, f"victim{len(writers)}")
+        writers.append(victim)
+        store_first_lines(rng, victim)
+        faults.cause_outage(victim)
+    else:
+        faults.cause_one()
+    if rng.random() < 0.4:
+        operator.status()
+        faults.cause_one()
+    cluster.change_conditions()
+    operator.restore_health()
+    cluster.replenish()
+    cluster.await_registrations()
+    verify_retention(writers)
+
+
 def run_test(seed: int, episodes: int) -> None:
     rng = random.Random(seed)
+    has_zookeeper = seed % 2 == 0
+    conditions = Conditions(seed, has_network=has_zookeeper)
     size = rng.randint(3, 5)
-    cluster = Cluster(size, max_ensemble=rng.randint(3, min(size, 4)))
-    writers: list[Writer] = []
+    cluster = Cluster(size, rng.randint(3, min(size, 4)), conditions, has_zookeeper)
+    if has_zookeeper and rng.random() < 0.5:
+        output_of("bk-ledger", "cluster", "set", "lost-delay=3s")
+    if conditions.has_full_disks:
+        fill_disks(cluster, seed)
+    writers = [start_writer(rng, cluster, kind, f"{kind}{number}")
+               for number, kind in enumerate(["busy", "idle", "dead", "quiet"])]
     operator = Operator(cluster, writers)
-
-    def add_writer(kind: str) -> None:
-        name = f"{kind}{len(writers)}"
-        writers.append(start_writer(rng, kind, name, cluster.max_ensemble))
-
-    for kind in ("busy", "idle", "dead", "quiet"):
-        add_writer(kind)
     for episode in range(1, episodes + 1):
         step(f"EPISODE {episode}")
         # Choices that depend on timing must not affect the later episodes.
-        rng = random.Random(f"{seed}/{episode}")
-        add_writer(rng.choice(KINDS))
-        if rng.random() < 0.6:
-            cluster.repair.stop()
-        elif not cluster.repair.is_running():
-            cluster.repair.start()
-        faults = Faults(rng, cluster, writers)
-        if rng.random() < 0.4:
-            faults.cause_one()
-            operator.status()
-        faults.cause_one()
-        operator.restore_health()
-        cluster.await_registrations()
+        run_episode(random.Random(f"{seed}/{episode}"), cluster, operator)
 
     step("END: finish the live writers, and read everything back")
     for writer in writers:
         if not writer.process.may_exit:
             writer.finish()
-    for writer in writers:
-        writer.verify()
+    verify_finished(writers, expect_expiry=not conditions.has_wrong_clock)
+    if conditions.has_full_disks:
+        verify_archive()
     operator.restore_health()
 
 
@@ -94,20 +127,25 @@ def main() -> int:
     seed, episodes = map(int, sys.argv[-2:])
     test = unattended.run_test if sys.argv[1] == "--machines" else run_test
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    step(f"seed {seed} on {os.environ.get('BK_CLUSTER', 'three machines')}")
+    step(f"seed {seed}, with the programs in {Path(shutil.which('bk-add') or '').parent}")
     try:
         test(seed, episodes)
+        check_survivors()
     except Failure as failure:
-        print(f"FAILED: {failure}")
+        postponed.insert(0, failure)
     except Exception:
-        traceback.print_exc()
-    else:
-        step(f"seed {seed} passed")
-        return 0
+        postponed.insert(0, Failure(traceback.format_exc()))
     finally:
         kill_all()
+    if not postponed:
+        step(f"seed {seed} passed")
+        return 0
+    for text in dict.fromkeys(map(str, postponed)):
+        print(f"FAILED: {text}")
+    programs = os.environ.get("PROGRAMS_DIR")
     print(f"The logs of seed {seed} are in {os.getcwd()}.\n"
-          f"Repeat it with: t/operator/run {' '.join(sys.argv[1:])}")
+          f"Repeat it with: {f'PROGRAMS_DIR={programs} ' if programs else ''}"
+          f"t/operator/run {' '.join(sys.argv[1:])}")
     return 1
 
 

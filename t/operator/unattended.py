@@ -4,18 +4,25 @@ Each episode takes one machine away or fills its disk, and renews one key before
 during or after that fault. No client waits longer than its default timeout, and yet
 all running and new clients must succeed. When the fault is over, "bk-ledger status"
 must return to 0 without any command, and each bookie must then have every
-acknowledged entry. At the end, every line is read back.
+acknowledged entry. At the end, every line is read back unless retention was allowed
+to delete it. In some episodes a writer on the machine dies, and its log is used during
+the fault. No program may ever crash.
 """
 
 import random
 from collections.abc import Callable
 from pathlib import Path
 
-from copies import list_ledgers, verify_copies
+import dead_writers
+from cluster import zookeeper_mode
+from conditions import Conditions
+from copies import acknowledged_lines, list_ledgers, verify_copies
 from machines import Machine, Site
 from process import (Failure, Process, attempt, check_survivors, output_of, run_as_step,
                      step, wait_until)
-from writers import LogWriter, Publisher, Shipper, Writer
+from retention import DAY, Limits
+from writers import (LogWriter, Publisher, Shipper, Writer, verify_finished,
+                     verify_retention)
 
 
 class Follower:
@@ -39,10 +46,17 @@ class Follower:
 
 
 class Clients:
-    def __init__(self) -> None:
-        log, topic = LogWriter("rolling0", "--roll-time", "5s"), Publisher("lively0")
-        self.busy = [log, topic, LogWriter("busy0"), Shipper("shipped0")]
-        self.idle = [LogWriter("idle0"), Publisher("quiet0")]
+    def __init__(self, conditions: Conditions):
+        limits = self.choose_limits = conditions.choose_limits
+        # The follower and the log of visits need every line.
+        month = Limits(30 * DAY if conditions.has_retention else 0)
+        output_of("bk-ledger", "create", *month.options(), "visits")
+        log = LogWriter("rolling0", "--roll-time", "5s", limits=month)
+        topic = Publisher("lively0")
+        self.busy = [log, topic, LogWriter("busy0", limits=limits()),
+                     Shipper("shipped0", limits())]
+        self.idle = [LogWriter("idle0", limits=limits()), Publisher("quiet0")]
+        self.visits: list[str] = []
         self.finished: list[Writer] = []
         output_of("hub-sub", "-s", "live", "-c", "0", topic.name)
         for writer in self.busy + self.idle:
@@ -58,14 +72,23 @@ class Clients:
     def use_new(self) -> None:
         """Write and read a new log and a new topic, and continue an earlier log."""
         number = len(self.finished)
-        for writer in LogWriter(f"new{number}"), Publisher(f"news{number}"):
+        for writer in (LogWriter(f"new{number}", limits=self.choose_limits()),
+                       Publisher(f"news{number}")):
             writer.finish()
             writer.verify()
             self.finished.append(writer)
         output_of("bk-add", "-m", str(number), "visits")
-        if output_of("bk-read", "visits").split() != [
-                str(i) for i in range(0, number + 1, 2)]:
-            raise Failure("the log of visits has wrong lines")
+        self.visits.append(str(number))
+        if (found := output_of("bk-read", "visits").split()) != self.visits:
+            raise Failure(f"the log of visits has {found} instead of {self.visits}")
+
+    def start_victim(self, rng: random.Random, machine: Machine) -> LogWriter:
+        """Start a writer that is to die with its machine."""
+        victim = LogWriter(f"victim{len(self.finished)}", host=machine,
+                           limits=self.choose_limits())
+        self.finished.append(victim)
+        victim.store(rng.choice([1, 30, 400]))
+        return victim
 
     def use_all(self, rng: random.Random) -> None:
         self.use_new()
@@ -83,8 +106,6 @@ class Clients:
             writer.finish()
         for follower in self.followers:
             follower.catch_up()
-        for writer in self.writers():
-            writer.verify()
 
 
 def reboot(machine: Machine) -> None:
@@ -118,13 +139,14 @@ def await_health(site: Site, clients: Clients) -> None:
     """Wait for status to exit 0, and check that it is right."""
     def is_healthy() -> bool:
         check_survivors()
-        acknowledged = {line.encode() for writer in clients.writers()
-                        for line in writer.acknowledged()}
+        acknowledged = acknowledged_lines(clients.writers())
         ledgers = list_ledgers()
         if attempt("bk-ledger", "status").returncode != 0:
             return False
         step("status is 0")
-        step(f"verified {verify_copies(acknowledged, ledgers)} copies")
+        with site.conditions.full_speed():
+            count = verify_copies(clients.writers(), acknowledged, ledgers)
+        step(f"verified {count} copies")
         return True
 
     site.await_zookeeper()
@@ -138,24 +160,34 @@ def await_health(site: Site, clients: Clients) -> None:
 def run_episode(rng: random.Random, site: Site, clients: Clients, fault: int) -> None:
     begin, end = FAULTS[fault]
     machine = rng.choice(site.machines)
-    key = rng.choice([*site.machines, site.client, site.client])
-    step(f"ZooKeeper on {machine.name} is a {machine.zookeeper_mode()}")
+    key = rng.choice([*site.identities, site.identities[-1]])
+    step(f"ZooKeeper on {machine.name} is a {zookeeper_mode(machine)}")
+    site.change_conditions()
+    steps: list[Callable[[], None]] = [lambda: begin(machine)]
+    if rng.random() < 0.6:
+        victim = clients.start_victim(rng, machine)
+        steps = [lambda: victim.send(rng.choice([0, 500])), lambda: victim.kill(), *steps,
+                 lambda: clients.use_all(rng),
+                 lambda: dead_writers.use_log(rng, victim, usable_bookies=2)]
+    else:
+        steps += [lambda: clients.use_all(rng)]
     # Some faults end before the cluster has noticed them.
-    steps: list[Callable[[], None]] = [
-        lambda: begin(machine), lambda: clients.use_all(rng)]
     if rng.random() < 0.75:
         steps += [lambda: await_exclusion(machine), lambda: clients.use_all(rng)]
     steps += [lambda: end(machine)]
-    steps.insert(rng.randint(0, len(steps)), lambda: site.renew_key(key))
+    for action in lambda: site.renew_key(key), site.change_conditions:
+        steps.insert(rng.randint(0, len(steps)), action)
     for action in steps:
         action()
     clients.use_all(rng)
+    verify_retention(clients.writers())
     await_health(site, clients)
 
 
 def run_test(seed: int, episodes: int) -> None:
-    site = Site()
-    clients = Clients()
+    conditions = Conditions(seed, has_network=True)
+    site = Site(conditions)
+    clients = Clients(conditions)
     faults = random.Random(seed).sample(range(len(FAULTS)), len(FAULTS))
     for episode in range(episodes):
         step(f"EPISODE {episode + 1}")
@@ -163,4 +195,5 @@ def run_test(seed: int, episodes: int) -> None:
                     faults[episode % len(faults)])
     step("END: finish the running clients, and read everything back")
     clients.finish()
+    verify_finished(clients.writers(), expect_expiry=not conditions.has_wrong_clock)
     await_health(site, clients)

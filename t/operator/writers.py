@@ -4,8 +4,12 @@ import re
 import signal
 import threading
 from pathlib import Path
+from subprocess import CompletedProcess
 
-from process import Failure, Process, check_survivors, output_of, step, wait_until
+from hosts import Host
+from process import (Failure, Process, attempt, check_survivors, output_of, step,
+                     wait_until)
+from retention import History, Limits
 
 # Every line is unique, and can be recognized inside an entry of a hub.
 LINE = re.compile(rb"<[a-z]+[0-9]+:[0-9]+>")
@@ -14,10 +18,14 @@ LINE = re.compile(rb"<[a-z]+[0-9]+:[0-9]+>")
 class Writer:
     """A process that stores numbered lines and prints the acknowledged ones."""
 
-    def __init__(self, name: str, *command: str, files: tuple[str, ...] = ()):
-        step(f"start {' '.join(command)} -T {name}")
+    def __init__(self, name: str, *command: str, files: tuple[str, ...] = (),
+                 host: Host | None = None, limits: Limits = Limits()):
+        step(f"start {' '.join(command)} -T {name}" + (f" on {host.name}" if host else "")
+             + f", keeping {limits}")
         self.name = name
-        self.process = Process(name, *command, "-T", name, *files)
+        self.history = History(limits)
+        self.process = Process(name, *(host.enter if host else []), *command, "-T", name,
+                               *files)
         self.sent = 0
         self.feeder: threading.Thread | None = None
         self.enough = threading.Event()
@@ -42,6 +50,7 @@ class Writer:
         self.sent += count
         try:
             for line in lines:
+                self.history.add(line)
                 self.write(f"{line}\n".encode())
         except BrokenPipeError:
             self.enough.set()  # check_survivors() reports the exit.
@@ -87,35 +96,84 @@ class Writer:
         if (status := self.process.wait()) != 0:
             raise Failure(f"{self.name} exited {status}:\n{self.process.log()}")
 
-    def read(self) -> list[str]:
-        raise NotImplementedError
+    def check_lines(self, found: list[str], count: int) -> None:
+        """Check that `found` has every line below `count` that retention must keep.
+
+        Older lines may precede those, and unacknowledged ones may follow.
+        """
+        numbers = {line: n for n, line in enumerate(self.lines(0, self.sent))}
+        if foreign := [line for line in found if line not in numbers]:
+            raise Failure(f"{self.name} has a line that was not sent: {foreign[0]}")
+        read = [numbers[line] for line in found]
+        if read != sorted(set(read)):
+            raise Failure(f"{self.name} has repeated or reordered lines")
+        required = range(self.history.first_required(), max([count, *read[-1:]]))
+        if lost := sorted(set(required) - set(read)):
+            raise Failure(
+                f"{self.name} keeps {self.history.limits}, but has lost {len(lost)} of "
+                f"its {count} acknowledged lines, from {lost[0]} to {lost[-1]}; the "
+                f"newest of them is {self.history.age(lost[-1]):.1f} s old")
 
     def verify(self) -> None:
-        """Read all lines back. Unacknowledged ones may follow the others."""
-        found, count = self.read(), len(self.acknowledged())
-        if not count <= len(found) <= self.sent or found != self.lines(0, len(found)):
-            raise Failure(f"{self.name}: {count} lines were acknowledged, but the "
-                          f"{len(found)} that were read are too few or wrong")
+        """Read the lines back, without disturbing the writer."""
+        raise NotImplementedError
 
 
 class LogWriter(Writer):
-    def __init__(self, name: str, *options: str):
-        super().__init__(name, "bk-add", *options)
+    def __init__(self, name: str, *options: str, files: tuple[str, ...] = (),
+                 host: Host | None = None, limits: Limits = Limits()):
+        self.quorums = [option for option in options if re.match("-[EWA]", option)]
+        if limits != Limits():
+            output_of("bk-ledger", "create", *limits.options(), *self.quorums, name)
+        super().__init__(name, "bk-add", *options, files=files, host=host, limits=limits)
 
-    def read(self) -> list[str]:
+    def check_status(self, result: CompletedProcess[str]) -> None:
+        """A reader exits 1 if retention deletes a ledger that it was about to read."""
+        if result.returncode not in (0, int(self.history.first_required() > 0)):
+            raise Failure(f"{' '.join(result.args)} exited {result.returncode}, and "
+                          f"{self.name} keeps {self.history.limits}: {result.stderr}")
+
+    def check(self, *command: str, may_end_early: bool = False) -> list[str]:
+        """Run a command that prints the log, check its lines and return them."""
+        count = 0 if may_end_early else len(self.acknowledged())
+        result = attempt(*command)
+        self.check_status(result)
+        self.check_lines(result.stdout.splitlines(), count)
+        return result.stdout.splitlines()
+
+    def verify(self) -> None:
+        # Only a recovery confirms the last lines of a dead writer.
+        is_open = self.process.child.returncode != 0
+        self.check("bk-read", *["--unconfirmed"] * is_open, self.name)
+
+    def recover(self) -> None:
         if self.process.child.returncode != 0:
-            # Readers see the last lines of a dead writer only after recovery.
             output_of("bk-ledger", "close", "--fence", self.name)
-        return output_of("bk-read", self.name).splitlines()
+        self.check("bk-read", self.name)
+
+    def await_expiry(self) -> None:
+        """Check that the limits of the finished log do delete its old lines."""
+        limits = self.history.limits
+
+        def has_expired() -> bool:
+            found = self.check("bk-read", self.name)
+            if not found or not limits.seconds and found[:1] != self.lines(0, 1):
+                return True
+            output_of("bk-ledger", "compact")
+            return False
+
+        if (0 < limits.seconds < self.history.age(-1)
+                or not limits.seconds and 0 < 2 * limits.size < self.history.ends[-1]):
+            wait_until(has_expired, f"the expiry of {self.name}, which keeps {limits}", 1)
 
 
-class Shipper(Writer):
+class Shipper(LogWriter):
     """Follows a file."""
 
-    def __init__(self, name: str):
+    def __init__(self, name: str, limits: Limits):
         self.file = Path(f"{name}.txt")
         self.file.touch()
-        super().__init__(name, "bk-add", "-F", files=(str(self.file),))
+        super().__init__(name, "-F", files=(str(self.file),), limits=limits)
 
     def write(self, data: bytes) -> None:
         with self.file.open("ab") as file:
@@ -124,16 +182,32 @@ class Shipper(Writer):
     def end_input(self) -> None:
         self.process.stop(signal.SIGTERM)
 
-    def read(self) -> list[str]:
-        return output_of("bk-read", self.name).splitlines()
-
 
 class Publisher(Writer):
     def __init__(self, name: str, *options: str):
         output_of("hub-sub", "-s", "audit", "-c", "0", name)
         super().__init__(name, "hub-pub", *options)
 
-    def read(self) -> list[str]:
-        # Delivery is at least once, so repeated messages are dropped.
+    def verify(self) -> None:
+        count = len(self.acknowledged())
         messages = output_of("hub-sub", "-s", "audit", "--peek", self.name)
-        return list(dict.fromkeys(messages.splitlines()))
+        # Delivery is at least once, so repeated messages are dropped.
+        self.check_lines(list(dict.fromkeys(messages.splitlines())), count)
+
+
+def verify_retention(writers: list[Writer]) -> None:
+    """Check the logs that have limits now, before more of their lines may expire."""
+    for writer in writers:
+        if writer.history.limits != Limits():
+            writer.verify()
+
+
+def verify_finished(writers: list[Writer], expect_expiry: bool) -> None:
+    """Read everything back. A wrong clock may delay expiry for any length of time."""
+    for writer in writers:
+        if not isinstance(writer, LogWriter):
+            writer.verify()
+            continue
+        writer.recover()
+        if expect_expiry:
+            writer.await_expiry()

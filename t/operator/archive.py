@@ -1,0 +1,31 @@
+"""A large log of random bytes, which takes most of the space of the bookies."""
+
+import random
+from pathlib import Path
+
+from cluster import DISK_SIZE, Cluster
+from process import output_of, step
+
+
+def fill_disks(cluster: Cluster, seed: int) -> None:
+    """Store the archive, and then shrink each disk to the required fullness.
+
+    Unlike a file that only takes up space, the archive is data that a repair copies.
+    Each of its ledgers leaves out at least one bookie, which can serve as a spare.
+    """
+    count = len(cluster.bookies)
+    copies = min(count - 1, 3)
+    Path("archive").write_bytes(
+        random.Random(seed).randbytes(DISK_SIZE // 2 * count // copies))
+    output_of("sh", "-c", f"exec bk-add --raw --roll-size 1M -E{copies} -W{copies} -A2 "
+              "archive <archive")
+    output_of("bk-ledger", "compact")  # This writes all entries to the entry logs.
+    for bookie in cluster.bookies:
+        assert bookie.disk is not None
+        bookie.disk.resize_to_use(cluster.conditions.disk_share)
+        step(f"{bookie.name} uses {bookie.disk.used_bytes()} bytes, or "
+             f"{bookie.disk.used_share():.0%} of its disk")
+
+
+def verify_archive() -> None:
+    output_of("sh", "-c", "bk-read --raw archive | cmp - archive")
