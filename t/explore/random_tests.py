@@ -37,6 +37,7 @@ def all_tests(build: str) -> list[Test]:
         *(Test(f"shipping/{name}", seed_after("t/shipping/run", name))
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j")),
         Test("failover", seed_after("t/failover/run")),
+        Test("queues", seed_after("t/queues/run")),
         Test("operator", seed_after("t/operator/run")),
         Test("machines", seed_after("t/operator/run", "--machines")),
     ]

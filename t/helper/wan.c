@@ -1,9 +1,10 @@
 /*
- * wan [-d MS] [-s PERCENT] LISTEN TARGET... - a TCP proxy that simulates a wide
- * area link. For each pair of ports, it forwards connections from
- * 127.0.0.1:LISTEN to 127.0.0.1:TARGET and delays data by MS milliseconds in
- * each direction. PERCENT of the segments are treated as lost and
+ * wan [-d MS] [-r BYTES] [-s PERCENT] LISTEN TARGET... - a TCP proxy that
+ * simulates a wide area link. For each pair of ports, it forwards connections
+ * from 127.0.0.1:LISTEN to 127.0.0.1:TARGET and delays data by MS milliseconds
+ * in each direction. PERCENT of the segments are treated as lost and
  * retransmitted: they and all later data arrive another 200 to 400 ms late.
+ * With -r, all connections together carry at most BYTES per second.
  *
  * Signals control the link:
  *	USR1  stop forwarding, without closing any connection
@@ -62,7 +63,9 @@ static struct {
 static size_t npairs;
 static struct connection connections[CONNECTIONS_MAX];
 static int64_t delay;
-static long stalls;
+static long stalls, rate;
+/* The time at which the link has sent all queued data, in microseconds. */
+static int64_t busy_until;
 static volatile sig_atomic_t is_dead, cut;
 
 static int64_t
@@ -165,7 +168,11 @@ receive_segment(struct direction *w, int64_t now)
 	s->next = NULL;
 	s->at = 0;
 	s->len = (size_t)n;
-	s->due = now + delay;
+	if (busy_until < now * 1000)
+		busy_until = now * 1000;
+	if (rate > 0)
+		busy_until += n * INT64_C(1000000) / rate;
+	s->due = busy_until / 1000 + delay;
 	if (stalls > 0 && random() % 100 < stalls)
 		s->due += 200 + random() % 200;
 	if (s->due < w->due)
@@ -250,9 +257,11 @@ main(int argc, char **argv)
 {
 	int letter;
 
-	while ((letter = getopt(argc, argv, "d:s:")) != -1)
+	while ((letter = getopt(argc, argv, "d:r:s:")) != -1)
 		if (letter == 'd')
 			delay = atol(optarg);
+		else if (letter == 'r')
+			rate = atol(optarg);
 		else if (letter == 's')
 			stalls = atol(optarg);
 		else
@@ -260,7 +269,8 @@ main(int argc, char **argv)
 	for (; optind + 1 < argc; optind += 2)
 		listen_at(argv[optind], argv[optind + 1]);
 	if (npairs == 0 || optind != argc)
-		errx(64, "wan [-d MS] [-s PERCENT] LISTEN TARGET...");
+		errx(64,
+		    "wan [-d MS] [-r BYTES] [-s PERCENT] LISTEN TARGET...");
 	(void)signal(SIGUSR1, on_signal);
 	(void)signal(SIGUSR2, on_signal);
 	(void)signal(SIGHUP, on_signal);
