@@ -1,17 +1,13 @@
 /* cache.c - implements the entry cache as a hash table and an LRU list. */
 #include "hub-relay/persistence/cache.h"
 
+#include "client/hub/hub_table.h"
 #include "hub-relay/persistence/packed_entry.h"
 
 #include <stdlib.h>
 
-#define BUCKETS_MIN 1024
-
 struct cache {
-	/* Hash table of nbuckets (a power of two) chains. */
-	struct cached_entry **buckets;
-	size_t nbuckets;
-	size_t n;
+	struct bk_hub_table table; /* the entries, by log and position */
 	size_t bytes, max;
 	uint32_t last_key;
 	struct log_load load;
@@ -92,59 +88,49 @@ entry_size(const struct cached_entry *k)
 	return (sizeof(*k) + k->entry.payload.len);
 }
 
-/* Return the hash bucket of a log position. Clients cannot choose positions to
- * force collisions, so a multiplicative hash is enough. Use its high bits,
- * which depend on all input bits. */
-static struct cached_entry **
-bucket(const struct cache *c, uint32_t key, struct bk_shard_position pos)
+/* Return the hash of a log position, which is never 0. Clients cannot choose
+ * positions to force collisions, so a multiplicative hash is enough. */
+static uint64_t
+hash_of(uint32_t key, struct bk_shard_position pos)
 {
 	uint64_t h = (uint64_t)pos.ledger << 32 | pos.entry;
 
 	h = (h ^ (uint64_t)key << 48) * UINT64_C(0x9e3779b97f4a7c15);
-	return (&c->buckets[((h >> 32) * c->nbuckets) >> 32]);
+	return ((h ^ h >> 32) | 1);
 }
 
-static struct cached_entry **
-slot(const struct cache *c, uint32_t key, struct bk_shard_position pos)
+/* Return the slot of the entry at a position, or NULL if it is not cached. */
+static struct bk_hub_slot *
+slot_of(const struct cache *c, uint32_t key, struct bk_shard_position pos)
 {
-	struct cached_entry **at = bucket(c, key, pos);
+	uint64_t hash = hash_of(key, pos);
+	struct bk_hub_slot *slot = NULL;
 
-	while (*at != NULL &&
-	    ((*at)->key != key || (*at)->entry.pos.entry != pos.entry ||
-		(*at)->entry.pos.ledger != pos.ledger))
-		at = &(*at)->next;
-	return (at);
+	while ((slot = bk_hub_table_find(&c->table, hash, slot)) != NULL) {
+		const struct cached_entry *k = slot->item;
+
+		if (k->key == key && k->entry.pos.entry == pos.entry &&
+		    k->entry.pos.ledger == pos.ledger)
+			break;
+	}
+	return (slot);
+}
+
+static struct cached_entry *
+entry_at(const struct cache *c, uint32_t key, struct bk_shard_position pos)
+{
+	const struct bk_hub_slot *slot = slot_of(c, key, pos);
+
+	return (slot != NULL ? slot->item : NULL);
 }
 
 static void
 evict(struct cache *c, struct cached_entry *k)
 {
-	*slot(c, k->key, k->entry.pos) = k->next;
+	bk_hub_table_remove(&c->table, slot_of(c, k->key, k->entry.pos));
 	TAILQ_REMOVE(&c->lru, k, lru_link);
-	c->n--;
 	c->bytes -= entry_size(k);
 	cached_unref(k);
-}
-
-/* Double the number of buckets. When out of memory, keep the old ones. */
-static void
-grow(struct cache *c)
-{
-	size_t n = c->nbuckets * 2;
-	struct cached_entry **buckets =
-				calloc(n, sizeof(struct cached_entry *)),
-			    **at, *k;
-
-	if (buckets == NULL)
-		return;
-	free(c->buckets);
-	c->buckets = buckets;
-	c->nbuckets = n;
-	TAILQ_FOREACH(k, &c->lru, lru_link) {
-		at = bucket(c, k->key, k->entry.pos);
-		k->next = *at;
-		*at = k;
-	}
 }
 
 static void
@@ -164,19 +150,16 @@ cache_resize(struct cache *c, size_t bytes)
 void
 cache_add(struct cache *c, struct cached_entry *k)
 {
-	struct cached_entry **at;
+	struct bk_hub_slot *slot;
 
-	if (entry_size(k) > c->max / 4)
+	if (entry_size(k) > c->max / 4 ||
+	    slot_of(c, k->key, k->entry.pos) != NULL)
 		return;
-	if (c->n >= c->nbuckets)
-		grow(c);
-	at = slot(c, k->key, k->entry.pos);
-	if (*at != NULL)
+	slot = bk_hub_table_add(&c->table, hash_of(k->key, k->entry.pos));
+	if (slot == NULL)
 		return;
-	*at = cached_ref(k);
-	k->next = NULL;
+	slot->item = cached_ref(k);
 	TAILQ_INSERT_HEAD(&c->lru, k, lru_link);
-	c->n++;
 	c->bytes += entry_size(k);
 	evict_to_limit(c);
 }
@@ -184,7 +167,7 @@ cache_add(struct cache *c, struct cached_entry *k)
 struct cached_entry *
 cache_find(struct cache *c, uint32_t key, struct bk_shard_position pos)
 {
-	struct cached_entry *k = *slot(c, key, pos);
+	struct cached_entry *k = entry_at(c, key, pos);
 
 	if (k != NULL) {
 		TAILQ_REMOVE(&c->lru, k, lru_link);
@@ -196,7 +179,7 @@ cache_find(struct cache *c, uint32_t key, struct bk_shard_position pos)
 void
 cache_demote(struct cache *c, uint32_t key, struct bk_shard_position pos)
 {
-	struct cached_entry *k = *slot(c, key, pos);
+	struct cached_entry *k = entry_at(c, key, pos);
 
 	if (k != NULL) {
 		TAILQ_REMOVE(&c->lru, k, lru_link);
@@ -211,15 +194,9 @@ cache_new(size_t bytes)
 
 	if (c == NULL)
 		return (NULL);
-	c->nbuckets = BUCKETS_MIN;
 	c->max = bytes;
 	TAILQ_INIT(&c->lru);
 	TAILQ_INIT(&c->load.uncreated);
-	c->buckets = calloc(c->nbuckets, sizeof(struct cached_entry *));
-	if (c->buckets == NULL) {
-		free(c);
-		return (NULL);
-	}
 	return (c);
 }
 
@@ -232,6 +209,6 @@ cache_free(struct cache *c)
 		return;
 	while ((k = TAILQ_FIRST(&c->lru)) != NULL)
 		evict(c, k);
-	free(c->buckets);
+	bk_hub_table_fini(&c->table);
 	free(c);
 }

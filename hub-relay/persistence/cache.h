@@ -20,8 +20,6 @@ struct cached_entry {
 	/* Sequence number (see log_put()) of the entry's last record. */
 	uint64_t ticket;
 	STAILQ_ENTRY(cached_entry) queue; /* link in the log's write queues */
-
-	struct cached_entry *next; /* next entry in the hash bucket */
 	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
@@ -54,8 +52,8 @@ void cached_unref(struct cached_entry *k);
  * Return false when out of memory. */
 bool cached_unpack(struct cached_entry *k);
 
-/* Add an entry, unless its position is already cached or the entry exceeds a
- * quarter of the cache size. */
+/* Add an entry, unless its position is already cached, the entry exceeds a
+ * quarter of the cache size or memory runs out. */
 void cache_add(struct cache *c, struct cached_entry *k);
 /* Return the cached entry at a position, or NULL. To keep the entry beyond the
  * current loop iteration, the caller must take a reference. */

@@ -8,6 +8,7 @@
 #define KEY 1
 #define SIZE 1000
 #define CAPACITY 4
+#define LARGE 5000
 
 static struct bk_shard_position
 position(uint32_t entry)
@@ -38,6 +39,7 @@ main(void)
 {
 	struct cache *c =
 	    cache_new(CAPACITY * (sizeof(struct cached_entry) + SIZE));
+	int wrong = 0;
 
 	if (c == NULL)
 		abort();
@@ -51,6 +53,16 @@ main(void)
 	ok(has(c, 0) && has(c, 1) && has(c, 2), "the oldest entries remain");
 	ok(!has(c, 18), "a demoted entry is evicted first");
 	ok(has(c, 19), "a demoted entry remains until its space is needed");
+
+	tap_case("a large cache finds exactly its newest entries");
+	cache_resize(c, LARGE * (sizeof(struct cached_entry) + SIZE));
+	for (uint32_t entry = 0; entry < 3 * LARGE; entry++)
+		add(c, entry);
+	for (uint32_t entry = 0; entry < 3 * LARGE; entry++)
+		wrong += has(c, entry) != (entry >= 2 * LARGE);
+	is_int(wrong, 0, "growth and eviction lose no other entry");
+	ok(cache_find(c, KEY + 1, position(3 * LARGE - 1)) == NULL,
+	    "another log does not find the entry at the same position");
 	cache_free(c);
 	return (tap_done());
 }
