@@ -7,6 +7,7 @@
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/repl_source.h"
 #include "hub-relay/region/replication.h"
+#include "hub-relay/sharing/sharing.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -201,13 +202,25 @@ client_unref(struct client *c)
 struct bk_buf *
 client_out(struct client *c)
 {
+	if (c->group != NULL)
+		return (&c->group->out);
 	return (c->ended || c->gone ? NULL : &c->out);
 }
 
 void
 client_flush(struct client *c)
 {
-	(void)c;
+	struct client_group *g = c->group;
+	struct bk_buf *out;
+
+	if (g == NULL)
+		return;
+	for (size_t i = 0; i < g->n; i++)
+		if ((out = client_out(g->members[i])) != NULL &&
+		    bk_buf_put(out, bk_buf_head(&g->out),
+			bk_buf_len(&g->out)) == -1)
+			abort();
+	bk_buf_fini(&g->out);
 }
 
 bool
@@ -231,38 +244,51 @@ hang_up(void *arg)
 	if (!c->gone) {
 		deliver_client_closed(c);
 		repl_source_client_closed(c);
+		worker_closed(c, c->ended);
 	}
 	c->gone = true;
+}
+
+static void
+end_connection(struct client *c)
+{
+	if (!c->ended && !c->gone)
+		sim_event_set(c->rig->c->sim, &c->end, 0, hang_up, c);
+	c->ended = true;
 }
 
 void
 client_end(struct client *c, const char *why)
 {
 	(void)why;
-	if (!c->ended && !c->gone)
-		sim_event_set(c->rig->c->sim, &c->end, 0, hang_up, c);
-	c->ended = true;
+	if (c->rig != NULL)
+		end_connection(c);
+	for (size_t i = 0; c->group != NULL && i < c->group->n; i++)
+		end_connection(c->group->members[i]);
 }
 
-/* The rig has no shared subscriptions, so it cannot create a group. */
 struct client *
 client_new_group(struct client_group *g)
 {
-	(void)g;
-	return (NULL);
+	struct client *c = rig_connect(NULL);
+
+	c->group = g;
+	return (c);
 }
 
 void
 client_close_group(struct client *c)
 {
+	bk_buf_fini(&c->group->out);
+	c->group = NULL;
+	c->gone = true;
 	client_unref(c);
 }
 
 struct client_group *
 client_group(const struct client *c)
 {
-	(void)c;
-	return (NULL);
+	return (c->group);
 }
 
 bool
@@ -307,6 +333,7 @@ client_respond(struct client *c, const struct bk_hub_response *r)
 
 	if (out != NULL && bk_hub_response_encode(r, out) == -1)
 		abort();
+	client_flush(c);
 }
 
 void
@@ -402,6 +429,7 @@ rig_read(struct client *c)
 	if (c->was_full && !c->gone) {
 		c->was_full = false;
 		deliver_client_drained(c);
+		worker_resume(c);
 		repl_source_client_drained(c);
 	}
 }

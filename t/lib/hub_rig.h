@@ -82,7 +82,8 @@ struct rig_frame {
 /* A simulated connection from a client to the hub. It replaces the real one
  * that hub-relay/conn/client.h declares. */
 struct client {
-	struct rig *rig;
+	struct rig *rig; /* NULL for a client that stands for a group */
+	struct client_group *group;
 	unsigned refs;
 	struct client_streams attached;
 	struct bk_buf out;

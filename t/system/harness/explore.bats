@@ -13,7 +13,7 @@ setup() {
 	cp -r "$top/t/explore" tree/t/
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
 	for name in t/{shipping,failover,operator,queues}/run \
-	    build/t/{cluster,powerloss,hub_promise,hub_regions,hub_requests}; do
+	    build/t/{cluster,powerloss,hub_{jobs,promise,regions,requests}}; do
 		replace "$name"
 	done
 }
