@@ -8,6 +8,7 @@
 #include "format/stdio_frame.h"
 #include "hub-sub/jobs.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
@@ -54,6 +55,7 @@ struct ack_fd {
 static void
 release(struct topic *t)
 {
+	assert(t->named && t->busy > 0);
 	t->replaced = NULL;
 	t->named = false;
 	t->busy--;

@@ -5,6 +5,7 @@
  */
 #include "hub-sub/ack_tracker.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,6 +58,7 @@ ack_tracker_add(struct ack_tracker **m, uint64_t id, struct job *job)
 
 	if (grown == NULL)
 		return (-1);
+	assert(grown->first <= grown->end && grown->end < grown->cap);
 	*m = grown;
 	/* Find the sorted position of `id`. It is normally the end, but a
 	 * shared subscription may deliver ids out of order or repeatedly. */

@@ -2,7 +2,7 @@
 #include "hub-sub/dead_letter.h"
 
 #include "client/hub/hub_encrypt.h"
-#include "hub-sub/match.h"
+#include "hub-sub/conf/patterns.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -53,7 +53,7 @@ is_stray(const struct topic *t, const struct bk_hub_message *m)
 
 	return (o->dead_letter != NULL && o->npatterns > 0 &&
 	    find_header(m, DEAD_REASON, &unused) &&
-	    matches_count(o, topic_name(t)) > 0 &&
+	    patterns_count(o, topic_name(t)) > 0 &&
 	    (o->subscriber == NULL || strcmp(o->subscriber, SUBSCRIBER) != 0));
 }
 
@@ -63,7 +63,7 @@ dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m)
 	struct bk_bytes origin;
 
 	return (is_stray(t, m) && find_header(m, DEAD_TOPIC, &origin) &&
-	    matches_count(t->run->o, origin) > 0);
+	    patterns_count(t->run->o, origin) > 0);
 }
 
 bool

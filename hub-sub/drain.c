@@ -6,8 +6,10 @@
 #include "hub-sub/drain.h"
 
 #include "client/hub/hub_consumer.h"
+#include "hub-sub/state.h"
 #include "hub-sub/topic.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define ROUND_PAUSE (100 * BK_MS)
@@ -15,7 +17,7 @@
 
 struct drain {
 	struct run *run;
-	bool (*started)(struct run *r);
+	bool (*started)(const struct run *r);
 	/* The topics to query in this round, and in the next one. */
 	STAILQ_HEAD(, topic) now, later;
 	unsigned queries; /* queries that await a response */
@@ -37,6 +39,7 @@ drain_expect(struct topic *t)
 static void
 settle(struct topic *t, bool drained)
 {
+	assert(t->draining && t->busy > 0);
 	t->draining = false;
 	t->busy--;
 	if (!drained)
@@ -87,7 +90,7 @@ begin_round(void *arg)
 }
 
 struct drain *
-drain_new(struct run *r, bool (*started)(struct run *r))
+drain_new(struct run *r, bool (*started)(const struct run *r))
 {
 	struct drain *d = calloc(1, sizeof(*d));
 

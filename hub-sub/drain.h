@@ -6,7 +6,7 @@
 
 /* started(r) must return true if every known topic has been subscribed to. Return
  * NULL with errno on failure. */
-struct drain *drain_new(struct run *r, bool (*started)(struct run *r));
+struct drain *drain_new(struct run *r, bool (*started)(const struct run *r));
 /* Free a drain, which may be NULL. */
 void drain_free(struct drain *d);
 /* Note that a topic has unfinished messages. */

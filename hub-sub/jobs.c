@@ -19,12 +19,16 @@
 #include "client/hub/hub_consumer.h"
 #include "env/log_ratelimit.h"
 #include "hub-sub/assignment.h"
+#include "hub-sub/close.h"
 #include "hub-sub/command.h"
 #include "hub-sub/dead_letter.h"
+#include "hub-sub/output.h"
 #include "hub-sub/print.h"
+#include "hub-sub/state.h"
 #include "hub-sub/topic.h"
 #include "hub-sub/worker.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -122,10 +126,12 @@ account(const struct job *j, int sign)
 	struct run *r = e->base.run;
 	size_t failed;
 
+	assert(sign > 0 || e->bytes[j->state] >= j->size);
 	e->bytes[j->state] += (size_t)sign * j->size;
 	e->nrunning += j->state == RUNNING ? sign : 0;
 	r->suspects += j->suspect && j->state <= RUNNING ? sign : 0;
 	j->topic->njobs += j->state != PAUSED || keeps_order(e) ? sign : 0;
+	assert(e->nrunning >= 0 && r->suspects >= 0 && j->topic->njobs >= 0);
 	failed = e->bytes[PAUSED] + e->bytes[DEAD_LETTER];
 	r->waiting_bytes = e->bytes[READY] + (failed > FAILED_MAX ? failed : 0);
 	bk_hub_set_queued(r->hubs->hub, r->waiting_bytes + r->output_bytes);
@@ -222,6 +228,7 @@ job_free(struct job *j)
 	struct job **tracked =
 	    ack_tracker_job(j->topic->tracker, j->message.id);
 
+	assert(j->topic->busy > 0);
 	if (tracked != NULL)
 		*tracked = NULL;
 	j->topic->busy--;
@@ -245,7 +252,7 @@ check_finished(struct exec *e)
 	if (e->reader != NULL)
 		e->reader->ops->finish(e->reader, !e->dropping);
 	else
-		run_finished(e->base.run);
+		close_begin(e->base.run);
 }
 
 static bool
@@ -406,6 +413,7 @@ on_retained(void *arg, enum bk_status status,
 	char reason[64];
 
 	(void)response;
+	assert(j->state == DEAD_LETTER);
 	if (!may_proceed(j))
 		return;
 	describe(j, reason, sizeof(reason));
@@ -439,6 +447,7 @@ jobs_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 
 	(void)arg;
 	(void)id;
+	assert(j->state == DEAD_LETTER);
 	if (status != BK_OK) {
 		dead_letter_failed(j, bk_status_text(status));
 		return;
@@ -513,6 +522,7 @@ end_try(struct job *j)
 {
 	struct exec *e = j->e;
 
+	assert(j->state == RUNNING);
 	if (options_of(e)->once) {
 		e->dropping = true;
 		run_end(e->base.run, j->status);
@@ -591,6 +601,9 @@ run_job(struct job *j)
 				 o->shared && o->prefs.window == 1);
 	int error, status;
 
+	assert(j->state == READY && !e->dropping);
+	assert(e->nrunning == 0 ||
+	    (!j->suspect && (e->reader != NULL || e->nrunning < o->jobs)));
 	if (e->reader == NULL || o->max_tries != 0)
 		report(j, alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
 		    retry_delay(o, j->tries + 1));

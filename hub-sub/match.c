@@ -6,13 +6,13 @@
 
 #include "base/log.h"
 #include "client/hub/hub_match.h"
-#include "crypto/rights.h"
+#include "hub-sub/conf/patterns.h"
 #include "hub-sub/hint.h"
-#include "hub-sub/survey.h"
+#include "hub-sub/state.h"
+#include "hub-sub/survey_verdict.h"
 #include "hub-sub/topic.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct match {
 	struct matches *all;
@@ -27,33 +27,10 @@ struct matches {
 	struct match each[];
 };
 
-/* Return how many of the first n patterns match a topic. */
-static size_t
-count_first(const struct options *o, size_t n, struct bk_bytes topic)
-{
-	char name[BK_TOPIC_MAX + 1];
-	size_t count = 0;
-
-	if (topic.len >= sizeof(name) ||
-	    memchr(topic.data, '\0', topic.len) != NULL)
-		return (0);
-	memcpy(name, topic.data, topic.len);
-	name[topic.len] = '\0';
-	for (size_t i = 0; i < n; i++)
-		count += bk_name_matches(o->patterns[i], name);
-	return (count);
-}
-
-size_t
-matches_count(const struct options *o, struct bk_bytes topic)
-{
-	return (count_first(o, o->npatterns, topic));
-}
-
 bool
 matches_replace(const struct options *o, struct bk_bytes topic)
 {
-	return (!options_consume(o) && matches_count(o, topic) > 0);
+	return (!options_consume(o) && patterns_count(o, topic) > 0);
 }
 
 static void
@@ -165,7 +142,7 @@ matches_next(struct matches *all, struct bk_bytes *topic,
 			 * avoid returning it twice. Also skip the dead-letter
 			 * topic, so that the command does not get its own dead
 			 * letters. */
-			if (count_first(o, i, *topic) > 0 ||
+			if (patterns_count_first(o, i, *topic) > 0 ||
 			    (o->dead_letter != NULL &&
 				bk_bytes_equal(*topic,
 				    bk_text_bytes(o->dead_letter))))

@@ -16,8 +16,6 @@ void matches_free(struct matches *all);
  * there is none now. */
 bool matches_next(struct matches *all, struct bk_bytes *topic,
     enum topic_origin *origin);
-/* Return how many of the patterns match a topic. */
-size_t matches_count(const struct options *o, struct bk_bytes topic);
 /* Return true if a topic from an operand or --topics must be skipped, because a
  * --match pattern selects it too. Always return false if hub-sub consumes
  * messages. Such a topic needs no check then, because the hub client refuses to

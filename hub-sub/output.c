@@ -7,15 +7,22 @@
  * amount of unread data is therefore polled after each write, and then at
  * growing intervals.
  */
+#include "hub-sub/output.h"
+
 #include "base/backoff.h"
 #include "base/log.h"
 #include "base/ring.h"
 #include "hub-sub/ack_fd.h"
+#include "hub-sub/close.h"
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/jobs.h"
 #include "hub-sub/print.h"
+#include "hub-sub/state.h"
+#include "hub-sub/topic.h"
+#include "hub-sub/worker.h"
 #include "tool/async_stdout.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -189,12 +196,17 @@ acknowledge_complete(struct output *o)
 		taken = 0;
 	while ((n = count_taken(o, taken)) > 0) {
 		m = &o->ring[(o->first + n - 1) & (o->cap - 1)];
+		assert(m->topic->busy >= n);
 		m->topic->busy -= (unsigned)n;
 		o->first = (o->first + n) & (o->cap - 1);
 		o->count -= n;
 		/* Acknowledgements are cumulative, so acknowledge only the last
 		 * of several consecutive messages of one topic. */
-		if (o->ack != ACK_FD)
+		if (o->ack == ACK_FD)
+			continue;
+		if (run_of(o)->worker != NULL)
+			worker_acknowledge(m->topic, m->id);
+		else
 			topic_consume(m->topic, m->id);
 	}
 	report_queued(o);
@@ -244,7 +256,7 @@ check_finished(struct output *o)
 	if (!all_done(o) && bk_clock_now() < o->give_up)
 		return;
 	o->finished = true;
-	run_finished(run_of(o));
+	close_begin(run_of(o));
 }
 
 /* End hub-sub because the consumer has closed the output. The messages that the
@@ -264,7 +276,7 @@ end_closed(struct output *o)
 	if (o->finishing && o->count == 0 && !awaits_ids(o))
 		check_finished(o);
 	else
-		run_output_closed(r);
+		close_after_broken_pipe(r);
 }
 
 /* Flush the output and acknowledge the messages that have been written, read or

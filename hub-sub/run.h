@@ -9,6 +9,38 @@
  * signal arrives, a subscription fails or no topic is left. The destination
  * then finishes the messages it has, and the hubs store the acknowledged
  * positions.
+ *
+ * Read the files in this order. Each calls only those before it, except that the
+ * files in one group call each other, and that any file may use the destination
+ * through struct destination_ops.
+ *
+ *   conf/, process/   the options, and the processes of the commands
+ *   ack_tracker.c     turns finished messages into a position
+ *   print.c, hint.c   format the messages and the warnings
+ *   state.c           decides when the run ends
+ *   topic.c           creates, ends and frees topics
+ *   survey_verdict.c  judges the responses to a survey
+ *   match.c           finds the topics for --match
+ *   drain.c           ends the run for --drain
+ *   receive.c         passes a message to the destination
+ *   worker.c          flow control and acknowledgements for --shared
+ *   assignment.c      tells whether this process still has a message
+ *   command.c         supervises the running commands
+ *   dead_letter.c     publishes failed messages
+ *
+ *   One group processes the messages and finishes the run:
+ *   output.c          the destination that writes to standard output
+ *   ack_fd.c          reads the acknowledgements of --ack=fd:N
+ *   jobs.c            the destination that tries and retries messages
+ *   close.c           closes the subscriptions
+ *
+ *   Another group begins the work on each topic:
+ *   request.c         sends a topic's requests and handles the responses
+ *   start.c           decides when each topic begins
+ *
+ *   run.c             sets up the run, and runs the main loop
+ *   survey.c          a run that only checks, before the real one
+ *   main.c            the program
  */
 #ifndef SUB_RUN_H
 #define SUB_RUN_H
@@ -21,11 +53,14 @@
 
 /* A warning that can concern many topics names at most this many. */
 #define WARNINGS_MAX 5
+#define PENDING_MAX 16384 /* limit on topics being opened or closed */
 
 struct drain;
-struct run;
 struct destination;
+struct matches;
+struct run;
 struct survey;
+struct topic_list;
 struct worker;
 
 /* How a topic was selected. */
@@ -108,7 +143,7 @@ struct destination_ops {
 	    uint64_t first, const struct bk_bytes *bodies, size_t n);
 	/*
 	 * Report that no more messages will arrive. The implementation must
-	 * call run_finished() once no message is pending. If `all` is true, it
+	 * call close_begin() once no message is pending. If `all` is true, it
 	 * must first process every message that it has accepted, however long
 	 * that takes. If hub-sub is interrupted meanwhile, finish() is called
 	 * again with `all` false.
@@ -121,14 +156,6 @@ struct destination {
 	const struct destination_ops *ops;
 	struct run *run;
 };
-
-/* Create the destination that writes the messages to standard output. Return
- * NULL with errno on failure. */
-struct destination *output_new(struct run *r);
-/* Return the offset in the output at which the next message will begin. */
-int64_t output_offset(const struct destination *d);
-/* Return the offset from which the reader has certainly not read the output. */
-int64_t output_unread_from(struct destination *d);
 
 struct run {
 	const struct options *o;
@@ -164,6 +191,48 @@ struct run {
 	 * signal or a failed subscription. */
 	bool interrupted;
 	int exit; /* exit status */
+	/* The timer of worker.c, and whether run_wake_worker() has set it. */
+	struct bk_timer *worker_timer;
+	bool worker_woken;
+
+	/* The topics; see topic.c. */
+	struct topics topics;
+	size_t ntopics; /* number of topics and patterns that have not ended */
+	size_t nresident; /* number of topic structs in the list `topics` */
+	/* When `nresident` reaches this value, the structs of idle topics are
+	 * freed at once to save memory. */
+	size_t sweep_at;
+	int64_t sweep_delay;
+	struct bk_timer *sweep; /* frees the idle topics */
+
+	/* The start of topics; see start.c. */
+	struct topic_list *list;
+	struct bk_buf *names; /* the loaded --topics file */
+	struct matches *matches;
+	bool listed; /* true once all topic names have been read */
+	/* True while start_topics() or start_matched() runs, respectively, to
+	 * keep it from being reentered. */
+	bool listing, matching;
+	/* number of topics awaiting a hub's first response */
+	size_t nbeginning;
+	struct topics again; /* the topics that --wait is waiting for */
+	struct bk_timer *retry_timer;
+	/* When `retry_timer` fires, in monotonic ns, or BK_FOREVER. */
+	int64_t retry_due;
+	int64_t wait_deadline; /* end of --wait, in monotonic ns */
+
+	/* The closing of subscriptions; see close.c. */
+	bool closing;
+	struct topic *unclosed; /* next topic to close */
+	size_t nclosing; /* number of CLOSE requests that await a response */
+	struct bk_timer *close_timer; /* limits the wait for those responses */
+
+	/* The main loop; see run.c. */
+	struct bk_signal *sigterm, *sigint;
+	struct bk_progress *progress;
+	char self_text[33]; /* the storage of `self` */
+	int signo;          /* signal to raise at exit, or 0 */
+	bool signalled, done;
 };
 
 /* Read, peek at, query or unsubscribe from all topics, as the options request.
@@ -171,22 +240,5 @@ struct run {
  * freed once it has been read. Report any errors and return the exit status. */
 int run_topics(const struct options *o, struct bk_buf *names,
     struct survey *survey);
-
-/* Functions that output.c and jobs.c call. */
-/* Acknowledge all messages of a topic up to and including id. */
-void topic_consume(struct topic *t, uint64_t id);
-void topic_resume(struct topic *t);
-/* Shut down hub-sub with this exit status, once the pending messages have been
- * processed or discarded. */
-void run_end(struct run *r, int status);
-/* Like run_end(), but discard the messages that have not been processed yet,
- * even if a shutdown is already in progress. */
-void run_abort(struct run *r, int status);
-/* Call this when the consumer has closed the output. hub-sub sends its last
- * acknowledgements to the hubs and then terminates with SIGPIPE. */
-void run_output_closed(struct run *r);
-/* Start closing the subscriptions. output.c or jobs.c calls this during
- * shutdown, once it has no pending messages left. */
-void run_finished(struct run *r);
 
 #endif

@@ -15,12 +15,4 @@
  * and otherwise the exit status. */
 int survey_run(const struct options *o, struct bk_buf *names);
 
-/* Record the result of querying a topic's position. Return 0, or an exit status
- * after logging an error. */
-int survey_topic(const struct topic *t, enum bk_status status,
-    const struct bk_hub_response *position);
-/* Convert the result of querying a subscription or stored pattern into the
- * status with which the surveyed task would fail, or BK_OK. */
-enum bk_status survey_verdict(const struct run *r, enum bk_status status);
-
 #endif

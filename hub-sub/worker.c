@@ -12,8 +12,10 @@
 
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_table.h"
-#include "hub-sub/topic.h"
+#include "hub-sub/receive.h"
+#include "hub-sub/state.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define QUEUED_MAX (500 * BK_MS)
@@ -62,17 +64,7 @@ struct worker {
 	 * paused. */
 	struct topic *last;
 	uint32_t credit; /* the value that the hubs were given last */
-	struct bk_timer *timer;
-	bool scheduled;
 };
-
-void
-worker_schedule(struct worker *w)
-{
-	if (!w->scheduled)
-		bk_timer_set(w->timer, 0);
-	w->scheduled = true;
-}
 
 /* The functions below track the messages that are assigned to this worker, each
  * in a struct item. */
@@ -104,6 +96,7 @@ slot_of(const struct worker *w, const struct topic *t, uint64_t id)
 static void
 set_list(struct worker *w, struct item *i, struct items *list)
 {
+	assert(w->ntaken > 0 || i->list != &w->taken);
 	if (i->list != NULL)
 		TAILQ_REMOVE(i->list, i, next);
 	if (list != NULL)
@@ -146,6 +139,7 @@ item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 static void
 item_free(struct worker *w, struct item *i)
 {
+	assert(i->topic->worker_refs > 0);
 	set_list(w, i, NULL);
 	i->topic->worker_refs--;
 	bk_hub_table_remove(&w->table, slot_of(w, i->topic, i->id));
@@ -275,7 +269,7 @@ worker_conclude(struct topic *t, const struct bk_hub_outcome *o)
 	/* Only a finished message counts towards --count. */
 	r->left += r->left >= 0 && o->kind != BK_OUTCOME_DONE;
 	conclude(w, slot_of(w, t, o->id)->item, o);
-	worker_schedule(w);
+	run_wake_worker(w->run);
 	if (r->left == 0 && w->ntaken == 0)
 		run_end(r, 0);
 }
@@ -310,7 +304,7 @@ worker_acknowledge(struct topic *t, uint64_t id)
 			adapt_capacity(w, i);
 		conclude(w, i, &(struct bk_hub_outcome){.id = i->id});
 	}
-	worker_schedule(w);
+	run_wake_worker(w->run);
 }
 
 /* The functions below pass messages to the destination, which prints them or
@@ -331,9 +325,10 @@ take(struct worker *w, struct item *i, const struct bk_hub_response *delivery)
 {
 	uint64_t before = w->run->taken;
 
+	assert(i->list == &w->taken && w->ntaken <= w->capacity);
 	set_topic(&w->last, i->topic);
 	w->resume_at = 0;
-	(void)topic_take(i->topic, delivery);
+	(void)receive_message(i->topic, delivery);
 	if (w->run->taken == before)
 		hand_back(w, i);
 }
@@ -372,7 +367,7 @@ worker_receive(void *arg, const struct bk_hub_response *delivery)
 		hand_back(w, i);
 		run_out_of_memory(w->run);
 	}
-	worker_schedule(w);
+	run_wake_worker(w->run);
 	return (true);
 }
 
@@ -394,17 +389,17 @@ on_timer(void *arg)
 		else
 			break;
 	}
-	w->scheduled = false;
+	w->run->worker_woken = false;
 	update_credit(w);
 	if (i != NULL) {
-		bk_timer_set(w->timer,
+		bk_timer_set(w->run->worker_timer,
 		    i->since + QUEUED_MAX + RESUME_PAUSE - now);
 	} else if (has_capacity(w) && bk_hub_has_suspended(hub)) {
 		if (now >= w->resume_at) {
 			bk_hub_unsuspend_next(hub);
 			w->resume_at = now + RESUME_PAUSE;
 		}
-		bk_timer_set(w->timer, RESUME_PAUSE);
+		bk_timer_set(w->run->worker_timer, RESUME_PAUSE);
 	}
 }
 
@@ -414,26 +409,27 @@ worker_finish(struct worker *w)
 	on_timer(w);
 }
 
-struct worker *
-worker_new(struct run *r)
+int
+worker_start(struct run *r)
 {
 	struct worker *w = calloc(1, sizeof(*w));
 
 	if (w == NULL)
-		return (NULL);
+		return (-1);
 	w->run = r;
 	w->capacity =
 	    r->o->command != NULL ? (uint32_t)r->o->jobs : r->o->prefs.window;
 	TAILQ_INIT(&w->queued);
 	TAILQ_INIT(&w->taken);
-	w->timer = bk_timer_new(r->hubs->loop, on_timer, w);
-	if (w->timer == NULL) {
+	r->worker_timer = bk_timer_new(r->hubs->loop, on_timer, w);
+	if (r->worker_timer == NULL) {
 		free(w);
-		return (NULL);
+		return (-1);
 	}
 	/* Tell the hubs how many messages they may assign at first. */
-	worker_schedule(w);
-	return (w);
+	r->worker = w;
+	run_wake_worker(r);
+	return (0);
 }
 
 void
@@ -447,6 +443,6 @@ worker_free(struct worker *w)
 	    (i = TAILQ_FIRST(&w->taken)) != NULL)
 		item_free(w, i);
 	bk_hub_table_fini(&w->table);
-	bk_timer_free(w->timer);
+	bk_timer_free(w->run->worker_timer);
 	free(w);
 }

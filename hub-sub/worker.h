@@ -1,6 +1,6 @@
 /*
  * worker.h - the flow control and acknowledgements of --shared. The worker
- * passes messages from the hub client to topic_take() whenever the output or
+ * passes messages from the hub client to receive_message() whenever the output or
  * the commands can accept more. It then tells the hub whether each message was
  * acknowledged or is returned unprocessed.
  */
@@ -10,9 +10,9 @@
 #include "hub-sub/run.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
-/* Create the state for consuming a shared subscription (--shared). Return NULL
- * with errno on failure. */
-struct worker *worker_new(struct run *r);
+/* Create the state for consuming a shared subscription (--shared). Set
+ * r->worker and return 0, or return -1 with errno. */
+int worker_start(struct run *r);
 /* Free a worker. `w` may be NULL. */
 void worker_free(struct worker *w);
 
@@ -30,9 +30,6 @@ void worker_conclude(struct topic *t, const struct bk_hub_outcome *o);
 /* Return false if a message that was passed to the destination is no longer
  * assigned to this worker, because the hub did not keep it over a reconnect. */
 bool worker_holds(const struct topic *t, uint64_t id);
-/* At the end of this loop iteration, process the queued messages. Call this
- * when the destination can accept messages again or hub-sub is ending. */
-void worker_schedule(struct worker *w);
 /* Return the queued messages to their hubs. Call this before closing the subscriptions. */
 void worker_finish(struct worker *w);
 

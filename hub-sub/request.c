@@ -1,0 +1,380 @@
+/*
+ * request.c - sends the requests for one topic and handles their responses.
+ *
+ * For --peek, hub-sub first queries the subscription's position. It then reads
+ * from that position through a temporary subscription, which acknowledges
+ * nothing. It stops at the message that was the newest when it subscribed.
+ */
+#include "hub-sub/request.h"
+
+#include "base/log.h"
+#include "client/hub/hub_consumer.h"
+#include "hub-sub/conf/patterns.h"
+#include "hub-sub/drain.h"
+#include "hub-sub/hint.h"
+#include "hub-sub/print.h"
+#include "hub-sub/receive.h"
+#include "hub-sub/start.h"
+#include "hub-sub/state.h"
+#include "hub-sub/survey_verdict.h"
+#include "hub-sub/topic.h"
+#include "hub-sub/worker.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static const struct bk_hub_sub_events sub_events, worker_events,
+    position_events;
+
+static void
+fail(struct topic *t, enum bk_status status)
+{
+	topic_report(t->run, topic_name(t), status, NULL);
+	topic_end(t, bk_status_exit(status));
+}
+
+/* If the hub has removed a topic that matches a pattern, end the topic without
+ * an error and return true. If the topic is recreated, matches_next() returns
+ * it again. */
+static bool
+end_if_released(struct topic *t, enum bk_status status)
+{
+	if (status != BK_ENOENTRY ||
+	    patterns_count(t->run->o, topic_name(t)) == 0)
+		return (false);
+	topic_end(t, 0);
+	return (true);
+}
+
+/* The functions below send a topic's requests. */
+
+/* End a topic whose request the hub client has refused with `error`. */
+static void
+refused(struct topic *t, int error)
+{
+	start_responded(t);
+	if (error == EEXIST) /* the topic was listed twice */
+		topic_end(t, 0);
+	else
+		fail(t, error == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
+}
+
+static void
+subscribe(struct topic *t, struct bk_hub_sub_params *p,
+    const struct bk_hub_sub_events *events)
+{
+	p->topic = topic_name(t);
+	p->subscriber =
+	    (p->flags & BK_SUB_LIVE) != 0 ? t->run->self : t->run->subscriber;
+	t->sub = bk_hub_subscribe(t->run->hubs->hub, p, events, t);
+	if (t->sub == NULL)
+		refused(t, errno);
+}
+
+/* Subscribe and start receiving messages. With --peek or without -s, use a
+ * temporary ("live") subscription that the hub does not store. */
+static void
+start_delivery(struct topic *t)
+{
+	const struct options *o = t->run->o;
+	struct bk_hub_sub_params p = {
+	    .mode = o->mode,
+	    .force = o->force,
+	    .prefs = o->prefs,
+	    .seek = o->seek,
+	    .seek_to = o->seek_to,
+	};
+
+	if (t->origin != TOPIC_NAMED)
+		p.mode = BK_HUB_ATTACH;
+	/* A topic that was created while hub-sub runs is read from its first
+	 * message. A durable subscription already starts at that message, so
+	 * only a temporary subscription needs a seek. */
+	if (t->origin == TOPIC_CREATED)
+		p.seek = o->subscriber != NULL ? BK_SEEK_NONE : BK_SEEK_START;
+	if (o->subscriber == NULL || o->task == TASK_PEEK) {
+		p.mode = BK_HUB_CREATE_OR_ATTACH;
+		p.flags = BK_SUB_LIVE;
+	}
+	if (o->task == TASK_PEEK)
+		p.flags |= BK_SUB_EXISTING;
+	if (o->count == 0)
+		p.flags |= BK_SUB_QUIET;
+	if (t->positioned) {
+		p.seek = BK_SEEK_ID;
+		p.seek_to = t->seen + 1;
+	}
+	subscribe(t, &p, o->shared ? &worker_events : &sub_events);
+}
+
+/* Query the subscription's position without starting delivery. */
+static void
+query_position(struct topic *t)
+{
+	struct bk_hub_sub_params p = {
+	    .mode = BK_HUB_ATTACH,
+	    .flags = BK_SUB_QUIET,
+	};
+
+	subscribe(t, &p, &position_events);
+}
+
+static void
+on_unsubscribed(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct topic *t = arg;
+	char why[200];
+
+	start_responded(t);
+	/* The hub refuses a well-formed UNSUBSCRIBE only if the subscription
+	 * was created by a --match pattern. Print the explanation that the hub
+	 * has sent. */
+	if (status == BK_EBADREQ && response != NULL &&
+	    response->text.len > 0) {
+		(void)snprintf(why, sizeof(why), "%.*s",
+		    (int)response->text.len, (const char *)response->text.data);
+		topic_report(t->run, topic_name(t), status, why);
+		topic_end(t, EX_USAGE);
+	} else if (status != BK_OK) {
+		fail(t, status);
+	} else {
+		topic_end(t, 0);
+	}
+}
+
+void
+request_begin(struct topic *t)
+{
+	struct run *r = t->run;
+
+	t->state = TOPIC_ACTIVE;
+	if (r->o->subscriber == NULL && r->o->task == TASK_READ)
+		hint_no_subscription(t);
+	if (r->o->task == TASK_UNSUBSCRIBE) {
+		if (bk_hub_unsubscribe(r->hubs->hub, topic_name(t),
+			r->subscriber, on_unsubscribed, t) == -1)
+			refused(t, errno);
+	} else if (r->o->task == TASK_LAG || r->o->task == TASK_SURVEY ||
+	    hint_needs_position(t) ||
+	    (r->o->task == TASK_PEEK && r->o->subscriber != NULL &&
+		r->o->seek == BK_SEEK_NONE))
+		query_position(t);
+	else
+		start_delivery(t);
+}
+
+/* The functions below handle the hub client's subscription callbacks. */
+
+/* Copy the subscription's filter, so that --peek shows only the messages that
+ * the subscriber would get. */
+static int
+copy_filter(struct topic *t, const struct bk_hub_prefs *prefs)
+{
+	if (!prefs->has_filter || prefs->filter.len == 0 ||
+	    prefs->options.len == 0)
+		return (0);
+	if ((t->filter = malloc(prefs->options.len)) == NULL)
+		return (-1);
+	memcpy(t->filter, prefs->options.data, prefs->options.len);
+	t->filter_len = prefs->options.len;
+	return (0);
+}
+
+/* Copy the ranges of acknowledged ids, so that --peek can omit those messages. */
+static int
+copy_finished(struct topic *t, struct bk_bytes ranges)
+{
+	if (ranges.len == 0)
+		return (0);
+	if ((t->finished = calloc(1, sizeof(*t->finished))) == NULL)
+		return (-1);
+	return (bk_buf_put(t->finished, ranges.data, ranges.len));
+}
+
+static void
+on_position(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct topic *t = arg;
+
+	if (t->run->survey != NULL) {
+		int verdict = survey_topic(t, status, response);
+
+		start_responded(t);
+		topic_end(t, verdict);
+		return;
+	}
+	if (status == BK_ENOENTRY)
+		hint_no_subscription(t);
+	if (t->run->o->task == TASK_READ && status != BK_EUNREACHABLE) {
+		/* The subscription's position was queried only to decide
+		 * whether to warn the user. Subscribe now even if the query
+		 * failed; the SUBSCRIBE request reports any error that
+		 * persists. */
+		t->first_pending = status == BK_OK ? response->consumed + 1 : 0;
+		bk_hub_sub_free(t->sub);
+		t->sub = NULL;
+		start_delivery(t);
+		return;
+	}
+	if (status != BK_OK) {
+		start_responded(t);
+		if ((t->origin == TOPIC_NAMED || !end_if_released(t, status)) &&
+		    !start_again_later(t, status, response))
+			fail(t, status);
+		return;
+	}
+	if (t->run->o->task == TASK_PEEK) {
+		t->seen = response->consumed;
+		t->positioned = true;
+		status = copy_filter(t, &response->prefs) == 0 &&
+			copy_finished(t, response->jobs) == 0 ?
+		    BK_OK :
+		    BK_ENOMEM;
+		bk_hub_sub_free(t->sub);
+		t->sub = NULL;
+		if (status != BK_OK) {
+			start_responded(t);
+			fail(t, status);
+			return;
+		}
+		start_delivery(t);
+		return;
+	}
+	start_responded(t);
+	print_lag(t->run->o, t, topic_lag(response));
+	topic_end(t, 0);
+}
+
+/* Warn that --since may miss messages, because the hub has already deleted the
+ * messages up to the id `removed`. */
+static void
+warn_incomplete(const struct topic *t, uint64_t removed)
+{
+	if (++t->run->incomplete <= WARNINGS_MAX)
+		bk_log(BK_LOG_WARNING,
+		    "%.*s: no message before id %" PRIu64
+		    " is retained, so --since may miss earlier messages; "
+		    "use hub-pub --keep to retain more",
+		    (int)t->len, (const char *)t->name, removed + 1);
+	else if (t->run->incomplete == WARNINGS_MAX + 1)
+		bk_log(BK_LOG_WARNING,
+		    "--since may also miss messages that are no longer "
+		    "retained in other topics; further warnings of this kind "
+		    "are suppressed");
+}
+
+/* End --peek for a topic that does not exist. That is not an error, because the
+ * hubs remove topics that are empty and unused. */
+static void
+end_missing(struct topic *t)
+{
+	if (t->run->o->hints || t->run->o->seek == BK_SEEK_TIME)
+		bk_log(BK_LOG_WARNING, "%.*s: no such topic", (int)t->len,
+		    (const char *)t->name);
+	hint_no_subscription(t);
+	topic_end(t, 0);
+}
+
+static void
+on_ready(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct topic *t = arg;
+	struct run *r = t->run;
+
+	start_responded(t);
+	if (t->origin != TOPIC_NAMED && end_if_released(t, status))
+		return;
+	if (status == BK_ENOENTRY && r->o->task == TASK_PEEK) {
+		end_missing(t);
+		return;
+	}
+	if ((status == BK_EHELD || status == BK_ENOENTRY ||
+		status == BK_EUNREACHABLE) &&
+	    start_again_later(t, status, response))
+		return;
+	/* With --create, report "already exists" rather than "in use" when
+	 * another process is using the subscription. */
+	if (status == BK_EHELD && r->o->mode == BK_HUB_CREATE)
+		status = BK_EEXIST;
+	if (status == BK_OK && r->drain != NULL && !bk_hub_keeps_jobs(t->sub))
+		status = BK_EBADVERSION;
+	if (status != BK_OK) {
+		fail(t, status);
+		return;
+	}
+	if (response->not_kept)
+		warn_incomplete(t, response->consumed);
+	hint_moved(t, response->consumed);
+	t->last = response->last;
+	if (!t->positioned)
+		r->behind += topic_lag(response);
+	if (topic_lag(response) > 0)
+		drain_expect(t);
+	if (r->o->count == 0 ||
+	    (r->o->task == TASK_PEEK && response->consumed >= t->last))
+		topic_end(t, 0);
+}
+
+static void
+on_ended(void *arg, enum bk_status status)
+{
+	struct topic *t = arg;
+
+	/* Keep reconnecting, however long the hubs are down. */
+	if (status == BK_EUNREACHABLE) {
+		bk_log(BK_LOG_INFO,
+		    "%.*s: timed out waiting for a hub; subscribing again",
+		    (int)t->len, (char *)t->name);
+		bk_hub_sub_retry(t->sub);
+		if (t->state == TOPIC_ACTIVE)
+			bk_hub_sub_resume(t->sub);
+		return;
+	}
+	if (end_if_released(t, status))
+		return;
+	topic_report(t->run, topic_name(t), status,
+	    status == BK_ENOENTRY ? "the subscription no longer exists" : NULL);
+	topic_end(t, bk_status_exit(status));
+}
+
+static void *
+on_unparked(void *owner, struct bk_hub_sub *sub, struct bk_bytes name)
+{
+	struct topic *t = NULL;
+
+	if (sub == NULL)
+		run_out_of_memory(owner);
+	else if ((t = topic_add(owner, name)) != NULL)
+		t->sub = sub;
+	return (t);
+}
+
+static const struct bk_hub_sub_events sub_events = {
+    .unparked = on_unparked,
+    .skipped = receive_skipped,
+    .ready = on_ready,
+    .message = receive_message,
+    .bodies = receive_bodies,
+    .ended = on_ended,
+};
+
+static const struct bk_hub_sub_events worker_events = {
+    .ready = on_ready,
+    .message = worker_receive,
+    .holding = worker_holding,
+    .kept = worker_kept,
+    .ended = on_ended,
+};
+
+static const struct bk_hub_sub_events position_events = {
+    .ready = on_position,
+    .message = receive_message,
+    .ended = on_ended,
+};
