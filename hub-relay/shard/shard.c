@@ -244,6 +244,8 @@ on_searched(void *arg, enum bk_status status)
 	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1))
 		shard_forget_topic(s, i);
+	/* The subscriptions of an incomplete snapshot were never counted. */
+	s->subscriptions = 0;
 	if (status == BK_OK && replay_begin(s) == -1)
 		status = BK_ENOMEM;
 	if (status == BK_OK)

@@ -86,6 +86,24 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[ "$(timeout 60 hub-sub -s a --attach -c 1 -o %i NEWEST)" = 1 ]
 }
 
+@test "a snapshot that lost its last piece leaves the count of subscriptions right" {
+	one_shard
+	# The names fill more than one piece of the only snapshot.
+	head -c 200000 /dev/urandom | od -An -v -tx1 -w450 | tr -d ' ' >topics
+	echo NEWEST >>topics
+	xargs -s 1000000 hub-sub -s a -c 0 <topics
+	stop h1
+	corrupt b1 '.*\KNEWEST'
+	give_up
+	start_hub h1
+	hub-pub -m new NEWEST
+	run -0 hub-relay --list subscriptions
+	[ "${#lines[@]}" -gt 400 ]
+	kill -USR1 "${pid[h1]}"
+	wait_until 60 grep -q '^{.*}$' h1.log
+	[ "$(grep '^{' h1.log | jq .subscriptions)" = "${#lines[@]}" ]
+}
+
 @test "without any snapshot, the log is replayed across a lost index record" {
 	one_shard
 	hub-sub -s a -c 0 TOPIC
