@@ -2,6 +2,7 @@
 #include "bk-bookied/cluster/cookiefile.h"
 #include "base/dir.h"
 #include "bk-bookied/conf/paths.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,8 +12,7 @@
 #include <unistd.h>
 
 #define CURRENT "current"
-#define VERSION "VERSION"
-#define VERSION_NEW "VERSION.new"
+#define COOKIE_NEW FILENAME_COOKIE ".new"
 #define COOKIE_MAX 65536
 
 static bool
@@ -30,7 +30,7 @@ ends_with(const char *name, const char *end)
 static bool
 is_old_data(const char *name)
 {
-	return (strcmp(name, VERSION) == 0 || ends_with(name, ".txn") ||
+	return (strcmp(name, FILENAME_COOKIE) == 0 || ends_with(name, ".txn") ||
 	    ends_with(name, ".idx") || ends_with(name, ".log"));
 }
 
@@ -38,7 +38,8 @@ static bool
 is_current_data(const char *name)
 {
 	return (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
-	    strcmp(name, VERSION) != 0 && strcmp(name, VERSION_NEW) != 0);
+	    strcmp(name, FILENAME_COOKIE) != 0 &&
+	    strcmp(name, COOKIE_NEW) != 0);
 }
 
 /*
@@ -73,7 +74,7 @@ dir_has_data(int at, const char *path, bool (*is_data)(const char *name))
 static int
 read_cookie_file(int at, struct bk_buf *out)
 {
-	int fd = openat(at, CURRENT "/" VERSION, O_RDONLY | O_CLOEXEC);
+	int fd = openat(at, CURRENT "/" FILENAME_COOKIE, O_RDONLY | O_CLOEXEC);
 	uint8_t *p;
 	ssize_t n;
 
@@ -161,9 +162,9 @@ write_at(int at, struct bk_bytes text)
 	current = openat(at, CURRENT, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (current == -1)
 		return (-1);
-	r = write_synced(current, VERSION_NEW, text);
+	r = write_synced(current, COOKIE_NEW, text);
 	if (r == 0)
-		r = renameat(current, VERSION_NEW, current, VERSION);
+		r = renameat(current, COOKIE_NEW, current, FILENAME_COOKIE);
 	if (r == 0)
 		r = fsync(current);
 	if (r == 0)

@@ -35,7 +35,7 @@ kind_of(const char *name)
 		return ("index");
 	if (segment_is_name(name, &epoch))
 		return ("journal");
-	if (strcmp(name, "VERSION") == 0)
+	if (strcmp(name, FILENAME_COOKIE) == 0)
 		return ("cookie");
 	if (strcmp(name, FILENAME_MANIFEST) == 0)
 		return ("manifest");
@@ -166,7 +166,7 @@ inspect_file(const struct inspect *i, const char *path)
 		return (inspect_index(i, dir, low, high));
 	if (segment_is_name(name, &epoch))
 		return (inspect_journal(i, dir, epoch));
-	if (strcmp(name, "VERSION") == 0)
+	if (strcmp(name, FILENAME_COOKIE) == 0)
 		return (inspect_text(path));
 	if (strcmp(name, FILENAME_MANIFEST) == 0)
 		return (inspect_manifest(i, dir, path));

@@ -29,8 +29,6 @@
 #include <sys/stat.h>
 #include <sysexits.h>
 
-#define COOKIE "VERSION"
-
 /* Read the bookie id from the first directory that has a cookie. */
 static int
 find_id(const struct paths *p, char *id, size_t size)
@@ -150,7 +148,7 @@ pass_of(const char *name)
 {
 	if (strcmp(name, FILENAME_LOCK) == 0)
 		return (PASS_LOCK);
-	return (strcmp(name, COOKIE) == 0 ? PASS_COOKIE : PASS_DATA);
+	return (strcmp(name, FILENAME_COOKIE) == 0 ? PASS_COOKIE : PASS_DATA);
 }
 
 /* Remove the files of one pass from `dir`, except the dot files. */
