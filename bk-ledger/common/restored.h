@@ -19,10 +19,10 @@
  * initializes and the caller must free. */
 struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);
-/* Add the custom key BK_RESTORED_KEY to the metadata of every open ledger, and mark the named logs with retention. Call
- * this after the metadata store was restored from a backup. With the key, a
- * ledger that turns out to be empty is treated as possible data loss instead of
- * as new. Return an exit status. */
+/* Add the custom key BK_RESTORED_KEY to the metadata of every open ledger, and
+ * mark the named logs with retention. Call this after the metadata store was
+ * restored from a backup. With the key, a ledger that turns out to be empty is
+ * treated as possible data loss instead of as new. Return an exit status. */
 int restored_mark_all(struct bk_runtime *s);
 /* If the ledger's metadata was restored from a backup and the ledger is now
  * closed and empty, assume that the bookies have deleted its entries. Record

@@ -155,35 +155,6 @@ check_owner_gone(const struct slot *s)
 	return (status == BK_OK ? BK_EHELD : status);
 }
 
-/* Return the size of the measured jumps of the last day. */
-static int64_t
-recent_jumps_ms(const struct bk_clock_jumps *jumps, int64_t now_ms)
-{
-	struct bk_clock_jumps measured = *jumps;
-
-	measured.gap = (struct bk_clock_jump){0};
-	return (bk_clock_jumps_within(&measured, now_ms, INT64_C(86400000)));
-}
-
-/* The shard's clock will start from the store's, including its jumps. */
-static enum bk_status
-read_clock_jumps(const struct ownership *o)
-{
-	struct bk_age_clock clock;
-	enum bk_status status = bk_age_clock_read(o->tree,
-	    o->hub->runtime->client.embedded, BK_CLOCK_WATCH, &clock);
-
-	if (status != BK_OK)
-		return (status);
-	if (recent_jumps_ms(&clock.jumps, clock.store_ms) >
-	    recent_jumps_ms(&o->hub->clock_jumps, clock.store_ms))
-		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
-		    (long long)(recent_jumps_ms(&clock.jumps, clock.store_ms) /
-			1000));
-	o->hub->clock_jumps = clock.jumps;
-	return (BK_OK);
-}
-
 /* Claim the shard. Return BK_EVERSION if its owner has changed since this hub
  * decided to take it. */
 static enum bk_status
@@ -200,7 +171,8 @@ claim_slot(const struct slot *s, struct claim **c)
 	else if (status == BK_OK &&
 	    (at.epoch != s->epoch || strcmp(at.owner, s->owner) != 0))
 		status = BK_EVERSION;
-	if (status == BK_OK && (status = read_clock_jumps(o)) == BK_OK)
+	if (status == BK_OK &&
+	    (status = store_clock_read_jumps(s->ownership)) == BK_OK)
 		status = claim_take(o->tree, slot_number(s), &at, version,
 		    o->self.id, c);
 	bk_shard_fini(&at);

@@ -356,5 +356,6 @@ ownership_tick(void *arg)
 	check_degraded(o);
 	check_bookies(o);
 	orphans_tick(o);
+	store_clock_tick(o);
 	ownership_decide_all(o);
 }

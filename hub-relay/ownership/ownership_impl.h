@@ -1,13 +1,14 @@
 /*
  * ownership_impl.h - the private state of shard ownership, shared by these
  * files:
- *   ownership.c  decides which shards to acquire or release
- *   watch.c      reads and watches the shards' nodes
- *   acquire.c    acquires and releases one shard
- *   register.c   registers the hub in the list of hubs
- *   monitor.c    runs the periodic health checks
- *   orphans.c    deletes the ledgers that earlier owners left behind
- *   owner_map.c  reports the owners of shards
+ *   ownership.c    decides which shards to acquire or release
+ *   watch.c        reads and watches the shards' nodes
+ *   acquire.c      acquires and releases one shard
+ *   register.c     registers the hub in the list of hubs
+ *   monitor.c      runs the periodic health checks
+ *   orphans.c      deletes the ledgers that earlier owners left behind
+ *   store_clock.c  compares the shards' clocks with the metadata store's
+ *   owner_map.c    reports the owners of shards
  */
 #ifndef HUB_OWNERSHIP_IMPL_H
 #define HUB_OWNERSHIP_IMPL_H
@@ -82,6 +83,16 @@ struct orphan_scan {
 	unsigned wait;
 };
 
+struct store_clock {
+	struct bk_fiber *fiber;
+	unsigned wait; /* seconds until the next comparison */
+	/* This machine's wall clock minus its monotonic clock at the last one,
+	 * or 0 before the hub's first claim. */
+	int64_t offset_ms;
+	/* The amounts in the latest warnings. */
+	int64_t warned_jumps_ms, warned_lag_ms;
+};
+
 struct ownership {
 	struct hub *hub;
 	const struct bk_tree *tree;
@@ -147,6 +158,7 @@ struct ownership {
 	struct bk_fiber *prober;
 	struct bk_event probe_due;
 	struct orphan_scan orphans;
+	struct store_clock store_clock;
 	/* Rate limit for log messages about shard metadata that cannot be
 	 * decoded. */
 	struct bk_log_ratelimit unreadable;
@@ -238,6 +250,12 @@ void orphans_tick(struct ownership *o);
 /* Start looking for orphaned ledgers now, if the hub has acquired a shard since
  * the last scan. */
 void orphans_scan(struct ownership *o);
+
+/* store_clock.c */
+/* Update hub.clock_jumps before a shard is claimed. This function blocks. */
+enum bk_status store_clock_read_jumps(struct ownership *o);
+/* Start a comparison of the clocks if one is due. Call this once a second. */
+void store_clock_tick(struct ownership *o);
 
 /* register.c */
 void ownership_register(struct ownership *o);

@@ -91,6 +91,7 @@ ownership_free(struct ownership *o)
 	bk_fiber_cancel(&o->registrar);
 	bk_fiber_cancel(&o->prober);
 	bk_fiber_cancel(&o->orphans.fiber);
+	bk_fiber_cancel(&o->store_clock.fiber);
 	for (i = 0; i < READERS_MAX; i++)
 		bk_fiber_cancel(&o->readers[i]);
 	for (i = 0; i < o->hub->region.nshards; i++)

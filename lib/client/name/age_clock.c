@@ -114,7 +114,8 @@ read_once(const struct bk_tree *tree, bool embedded,
 	bk_node_fini(&node);
 	*clock = (struct bk_age_clock){.store_ms = r.store_ms,
 	    .now_ms = MIN(r.store_ms, MIN(r.local_ms, bk_wall_ms())),
-	    .jumps = h.jumps};
+	    .jumps = h.jumps,
+	    .hub_jumps = bk_clock_history_with_lags(&h)};
 	return (status);
 }
 
@@ -130,6 +131,29 @@ bk_age_clock_read(const struct bk_tree *tree, bool embedded,
 	if (access == BK_CLOCK_WATCH && status != BK_OK &&
 	    status != BK_ECANCELED && !bk_response_lost(status))
 		status = read_once(tree, embedded, BK_CLOCK_ESTIMATE, clock);
+	return (status);
+}
+
+enum bk_status
+bk_age_clock_record_lag(const struct bk_tree *tree, struct bk_clock_jump lag)
+{
+	char path[BK_PATH_MAX + 1], text[BK_CLOCK_HISTORY_TEXT];
+	enum bk_status status = BK_EVERSION;
+	struct bk_clock_history h;
+	struct bk_node node;
+
+	bk_tree_path(tree, path, "-bk/names");
+	for (int i = 0; i < ATTEMPTS && status == BK_EVERSION; i++) {
+		status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
+		if (status != BK_OK)
+			break;
+		bk_clock_history_decode(node.data, &h);
+		bk_clock_history_add_lag(&h, lag);
+		bk_clock_history_encode(&h, text);
+		status = bk_node_set(tree->meta, path, bk_text_bytes(text),
+		    node.stat.version, NULL);
+		bk_node_fini(&node);
+	}
 	return (status);
 }
 

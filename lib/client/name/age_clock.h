@@ -34,11 +34,15 @@ struct bk_age_clock {
 	int64_t store_ms; /* the store's time */
 	int64_t now_ms;   /* the earlier of that and this machine's time */
 	struct bk_clock_jumps jumps;
+	struct bk_clock_jumps hub_jumps; /* those, and the lags of hubs */
 };
 
 /* Read the clock. This function blocks. */
 enum bk_status bk_age_clock_read(const struct bk_tree *tree, bool embedded,
     enum bk_clock_access access, struct bk_age_clock *clock);
+/* Record the lag of a hub's clock; see struct bk_clock_history. This blocks. */
+enum bk_status bk_age_clock_record_lag(const struct bk_tree *tree,
+    struct bk_clock_jump lag);
 /* Return the time before which data is known to be older than `age_ms`. */
 int64_t bk_age_clock_cutoff(const struct bk_age_clock *clock, int64_t age_ms);
 

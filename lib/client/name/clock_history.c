@@ -62,6 +62,26 @@ step_back(struct bk_clock_jumps *j, int64_t size_ms)
 	}
 }
 
+/* A step backwards to `now_ms` also reduces the lags that were measured while the
+ * clock was ahead. */
+static void
+reduce_lags(struct bk_clock_history *h, int64_t now_ms, int64_t size_ms)
+{
+	size_t n = h->nlags;
+
+	h->nlags = 0;
+	for (size_t i = 0; i < n; i++) {
+		struct bk_clock_jump lag = h->lags[i];
+
+		if (lag.at_ms > now_ms + BK_CLOCK_LAG_LASTS_MS) {
+			lag.at_ms = now_ms + BK_CLOCK_LAG_LASTS_MS;
+			lag.size_ms -= size_ms;
+		}
+		if (lag.size_ms > TOLERANCE_MS)
+			bk_clock_history_add_lag(h, lag);
+	}
+}
+
 static void
 keep_gap_as_jump(struct bk_clock_jumps *j)
 {
@@ -89,11 +109,13 @@ record_jump(struct bk_clock_history *h, const struct bk_clock_reading *r,
     int64_t size_ms)
 {
 	keep_gap_as_jump(&h->jumps);
-	if (size_ms > 0)
+	if (size_ms > 0) {
 		push_jump(&h->jumps,
 		    (struct bk_clock_jump){r->store_ms, size_ms});
-	else
+	} else {
 		step_back(&h->jumps, -size_ms);
+		reduce_lags(h, r->store_ms, -size_ms);
+	}
 	/* The other witnesses would report the same jump again. */
 	h->nwitnesses = 0;
 }
@@ -195,6 +217,41 @@ bk_clock_jumps_within(const struct bk_clock_jumps *jumps, int64_t now_ms,
 	return (total);
 }
 
+void
+bk_clock_history_add_lag(struct bk_clock_history *h, struct bk_clock_jump lag)
+{
+	/* Replace the lags that the new one covers, and the newest if the list
+	 * is full. Measurements of the same lag differ slightly. */
+	while (h->nlags == BK_CLOCK_JUMPS_MAX ||
+	    (h->nlags > 0 &&
+		h->lags[h->nlags - 1].size_ms <= lag.size_ms + TOLERANCE_MS)) {
+		const struct bk_clock_jump *old = &h->lags[--h->nlags];
+
+		lag.at_ms = MAX(lag.at_ms, old->at_ms);
+		lag.size_ms = MAX(lag.size_ms, old->size_ms);
+	}
+	h->lags[h->nlags++] = lag;
+}
+
+/* Jumps add up, whereas only the largest lag matters. Each lag therefore becomes
+ * a jump by the amount that it exceeds the next. */
+struct bk_clock_jumps
+bk_clock_history_with_lags(const struct bk_clock_history *h)
+{
+	struct bk_clock_jumps j = h->jumps;
+
+	for (size_t i = 0; i < h->nlags; i++) {
+		struct bk_clock_jump lag = h->lags[i];
+
+		if (i + 1 < h->nlags)
+			lag.size_ms -= h->lags[i + 1].size_ms;
+		if (j.n > 0)
+			lag.at_ms = MAX(lag.at_ms, j.list[j.n - 1].at_ms);
+		push_jump(&j, lag);
+	}
+	return (j);
+}
+
 /* The functions below convert the history to and from text. Each line has a
  * letter for its kind, and numbers that follow spaces. */
 
@@ -219,6 +276,9 @@ bk_clock_history_encode(const struct bk_clock_history *h,
 	for (size_t i = 0; i < j->n; i++)
 		text = put_line(text, 'j',
 		    (int64_t[]){j->list[i].at_ms, j->list[i].size_ms}, 2);
+	for (size_t i = 0; i < h->nlags; i++)
+		text = put_line(text, 'l',
+		    (int64_t[]){h->lags[i].at_ms, h->lags[i].size_ms}, 2);
 	if (j->gap.size_ms > 0)
 		text = put_line(text, 'g',
 		    (int64_t[]){j->gap.at_ms, j->gap.size_ms, h->gap_boot,
@@ -246,6 +306,8 @@ decode_line(char *line, struct bk_clock_history *h)
 			return;
 	if (*line == 'j' && n == 2) {
 		push_jump(&h->jumps, (struct bk_clock_jump){v[0], v[1]});
+	} else if (*line == 'l' && n == 2) {
+		bk_clock_history_add_lag(h, (struct bk_clock_jump){v[0], v[1]});
 	} else if (*line == 'g' && n == 4) {
 		h->jumps.gap = (struct bk_clock_jump){v[0], v[1]};
 		h->gap_boot = v[2];

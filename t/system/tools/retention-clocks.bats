@@ -191,3 +191,30 @@ is_deleted() {
 	start_hub h1
 	[ "$(timeout 60 hub-sub --peek recent)" = "$(seq 3)" ]
 }
+
+# set_offset SECONDS: changes the clock of the programs that read the file "offset".
+set_offset() {
+	perl -e 'print pack "q", shift' -- "$1" 1<>offset
+}
+
+has_expired() {
+	hub-sub --peek "$1" >peeked && [ ! -s peeked ]
+}
+
+# bats test_tags=store:local,slow
+@test "messages keep their age if the clock was corrected under their hub" {
+	export CLOCK_OFFSET_FILE=$dir/offset
+	set_offset $((-40 * 86400))
+	with_jump start_hub h1 --shards 1
+	hub-pub --keep 3s topic
+	hub-pub --keep 4s timer
+	set_offset 0
+	wait_until 60 grep -q 'new messages are 345[0-9]* s behind' h1.log
+	# The jump itself stops delaying retention once the limit has passed.
+	hub-pub -m message timer
+	wait_until 60 has_expired timer
+	hub-pub -m message topic
+	stop h1 KILL
+	start_hub h1
+	[ "$(hub-sub --peek topic)" = message ]
+}

@@ -31,6 +31,26 @@ delay(const struct bk_clock_history *h, int64_t store_ms, int64_t age_ms)
 	return (bk_clock_jumps_within(&h->jumps, EPOCH + store_ms, age_ms));
 }
 
+static void
+add_lag(struct bk_clock_history *h, int64_t until, int64_t size_ms)
+{
+	char text[BK_CLOCK_HISTORY_TEXT];
+
+	bk_clock_history_add_lag(h,
+	    (struct bk_clock_jump){EPOCH + until, size_ms});
+	bk_clock_history_encode(h, text);
+	bk_clock_history_decode(bk_text_bytes(text), h);
+}
+
+/* Return the delay for messages that are kept for 30 days. */
+static int64_t
+hub_delay(const struct bk_clock_history *h, int64_t store_ms)
+{
+	struct bk_clock_jumps jumps = bk_clock_history_with_lags(h);
+
+	return (bk_clock_jumps_within(&jumps, EPOCH + store_ms, 30 * DAY));
+}
+
 static int64_t
 pick(uint64_t *state, int64_t n)
 {
@@ -89,6 +109,31 @@ main(void)
 	is_int(delay(&h, DAY + 3 * MINUTE, 30 * DAY), DAY, "the same machine");
 	add(&h, 12, DAY + 3 * MINUTE, 0, 0);
 	is_int(delay(&h, DAY + 3 * MINUTE, 30 * DAY), 0, "another machine");
+
+	tap_case(
+	    "the largest recent lag of a hub delays the expiry of messages");
+	h = (struct bk_clock_history){0};
+	add_lag(&h, 10 * DAY, 5 * MINUTE);
+	add_lag(&h, 11 * DAY, 5 * MINUTE);
+	add_lag(&h, 20 * DAY, 2 * MINUTE);
+	is_int(hub_delay(&h, 40 * DAY), 5 * MINUTE, "while both are recent");
+	is_int(hub_delay(&h, 42 * DAY), 2 * MINUTE, "while one is recent");
+	is_int(hub_delay(&h, 51 * DAY), 0, "after that");
+	is_int(delay(&h, 21 * DAY, 30 * DAY), 0, "the delay of logs");
+
+	tap_case("a correction cancels the lag that a wrong clock caused");
+	add(&h, 1, 60 * DAY, 0, 0);
+	add(&h, 1, 60 * DAY + MINUTE, 40 * DAY, 40 * DAY);
+	add_lag(&h, 100 * DAY + 3 * MINUTE, 40 * DAY);
+	add(&h, 1, 60 * DAY + 2 * MINUTE, 0, 0);
+	is_int(hub_delay(&h, 61 * DAY), 0, "the delay");
+
+	tap_case("a full list of lags still covers each of them");
+	for (int64_t i = 1; i <= 20; i++)
+		add_lag(&h, (100 + i) * DAY, (30 - i) * MINUTE);
+	for (int64_t i = 1; i <= 20; i++)
+		ok(hub_delay(&h, (129 + i) * DAY) >= (30 - i) * MINUTE,
+		    "lag %" PRId64, i);
 
 	tap_case("malformed lines are ignored");
 	bk_clock_history_decode(
