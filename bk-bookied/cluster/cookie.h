@@ -30,8 +30,9 @@ struct cookie_subject {
 
 /* Validate the cookies, or create the directories and cookies of a new bookie.
  * If subject->accepts_damage is true, *lost may get a directory whose
- * cookie is missing there or in the metadata store; otherwise it is NULL. This blocks. Return BK_OK, BK_ECONFIG for an
- * inconsistency, or another error. Failures are logged. */
+ * cookie is missing there or in the metadata store; otherwise it is NULL. This
+ * blocks. Return BK_OK, BK_ECONFIG for an inconsistency, or another error. Failures
+ * are logged. */
 enum bk_status cookie_check(const struct bk_tree *tree,
     const struct cookie_subject *subject, const char **lost);
 /* Write the cookies again after cookie_check() has found one lost. The ledger

@@ -1,6 +1,7 @@
 /*
  * gc.h - garbage collection, which periodically removes the local data of
- * ledgers whose metadata has been deleted or no longer lists this bookie. It runs on the event loop thread.
+ * ledgers whose metadata has been deleted or no longer lists this bookie. It runs
+ * on the event loop thread.
  */
 #ifndef BOOKIE_GC_H
 #define BOOKIE_GC_H

@@ -195,7 +195,8 @@ is_write_due(struct id_lock *c, int64_t *delay)
 	return (true);
 }
 
-/* Send requests until none is due or one fails. *delay gets the time until the next one is due. */
+/* Send requests until none is due or one fails. *delay gets the time until the next
+ * one is due. */
 static enum bk_status
 update(struct id_lock *c, int64_t *delay)
 {

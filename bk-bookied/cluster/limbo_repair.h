@@ -29,7 +29,8 @@ struct limbo_repair *limbo_repair_new(const struct limbo_repair_config *config);
 void limbo_repair_wake(struct limbo_repair *s);
 /* Stop the checks, so that the ledger storage can be closed. s may be NULL. */
 void limbo_repair_stop(struct limbo_repair *s);
-/* Free `s`, which may be NULL. Close the ledger storage first, because a read may be outstanding. */
+/* Free `s`, which may be NULL. Close the ledger storage first, because a read may
+ * be outstanding. */
 void limbo_repair_free(struct limbo_repair *s);
 
 #endif

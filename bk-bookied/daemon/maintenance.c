@@ -52,9 +52,9 @@ state_of(const struct store_compaction *c)
 	return (c->pause > 0 ? "paused" : "idle");
 }
 
-/* Format the compaction statistics, the state of the disks and the expiry of the certificate as "key=value"
- * fields. The field readonly_why must stay last, because its value contains
- * spaces. */
+/* Format the compaction statistics, the state of the disks and the expiry of the
+ * certificate as "key=value" fields. The field readonly_why must stay last, because
+ * its value contains spaces. */
 static void
 format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {

@@ -185,8 +185,8 @@ enum journal_need journal_need(const struct journal *j);
  * flush. */
 uint64_t journal_begin_flush(struct journal *j);
 /* Adjust the journal's size limits to the free disk space and the recent load.
- * Replace the segments whose files are lost. Call this every few seconds. It may invoke the callbacks in struct
- * journal_events. */
+ * Replace the segments whose files are lost. Call this every few seconds. It may
+ * invoke the callbacks in struct journal_events. */
 void journal_tick(struct journal *j);
 /* Free the buffers that are kept for future batches. */
 void journal_trim(struct journal *j);

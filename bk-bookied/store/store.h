@@ -237,8 +237,8 @@ struct store_run {
 };
 /* List a ledger's stored entries as ascending, disjoint ranges, which are valid
  * only during the callback. The status is BK_OK, BK_ENOLEDGER, BK_EIO or
- * BK_ENOMEM. For a ledger in limbo, BK_EUNKNOWNSTATE takes the place of BK_OK. cb is called later from the event loop, or
- * immediately if memory runs out. */
+ * BK_ENOMEM. For a ledger in limbo, BK_EUNKNOWNSTATE takes the place of BK_OK. cb
+ * is called later from the event loop, or immediately if memory runs out. */
 typedef void store_list_cb(void *arg, enum bk_status status,
     const struct store_run *runs, size_t n);
 void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,

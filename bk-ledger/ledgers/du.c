@@ -1,8 +1,9 @@
 /*
  * du.c - "bk-ledger du": prints the size of each named log.
  *
- * The usage of a ledger is its length times its write quorum. The length of an open ledger comes from its bookies. With --disk, the bookies
- * also report the space that they really use.
+ * The usage of a ledger is its length times its write quorum. The length of an open
+ * ledger comes from its bookies. With --disk, the bookies also report the space
+ * that they really use.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"

@@ -93,7 +93,9 @@ struct ledger_repair_result {
 
 /*
  * Repair a ledger, blocking. The under-replication tree must already exist;
- * bk_underrep_open() creates it. Any member of `events` may be NULL. Fragments that were repaired stay repaired even after a failure. A cancelled repair releases its lock. The status is:
+ * bk_underrep_open() creates it. Any member of `events` may be NULL. Fragments that
+ * were repaired stay repaired even after a failure. A cancelled repair releases its
+ * lock. The status is:
  *
  * - BK_OK: the ledger is fully replicated or deleted, and its mark is removed
  * - BK_EHELD: another process is repairing it

@@ -5,8 +5,8 @@
  * are read. A deep check reads all entries. All entries are also read from any
  * bookie that reports that it may have lost some, or that returns no entry list
  * and fails the sample, except those that its list or a search
- * (replica_check_gap.c) shows to be missing. The bookies are read concurrently, each through its own
- * sequential reader (struct bk_scan).
+ * (replica_check_gap.c) shows to be missing. The bookies are read concurrently,
+ * each through its own sequential reader (struct bk_scan).
  */
 #include "bk-ledger/repair/replica_check_impl.h"
 

@@ -13,7 +13,8 @@
 #include <string.h>
 
 #define TRIM_TICKS 10
-/* Seconds to wait before warning that shards are read-only or lack copies, since bookies may return quickly. */
+/* Seconds to wait before warning that shards are read-only or lack copies, since
+ * bookies may return quickly. */
 #define READ_ONLY_TICKS 3
 /* After this many seconds without a bookie response, the hub accepts no more
  * shards. */

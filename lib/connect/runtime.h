@@ -122,7 +122,8 @@ const char *bk_runtime_store_dir(struct bk_runtime *s);
 /* Set each of the ensemble size, write quorum and ack quorum in *p to its
  * default if it is 0. The defaults, in that order, are 2, 2 and 2 with the
  * embedded metadata store, and 3, 3 and 2 otherwise. A default is adjusted if
- * it conflicts with a value that the caller has set. Also set p->allow_degraded, which is true only if the caller has left the first two to their defaults. */
+ * it conflicts with a value that the caller has set. Also set p->allow_degraded,
+ * which is true only if the caller has left the first two to their defaults. */
 void bk_runtime_quorum(const struct bk_runtime *s, struct bk_ledger_params *p);
 
 /*

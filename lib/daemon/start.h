@@ -73,8 +73,9 @@ void bk_daemon_init(const struct bk_daemon_options *o,
     const struct bk_inherited *in);
 
 /* For --test, check the listening addresses, clashes with other daemons, the
- * user and the security settings. If run as root, first switch to the user, who must be able to read
- * the files. Returns 0, or an exit status after logging an error. */
+ * user and the security settings. If run as root, first switch to the user, who
+ * must be able to read the files. Returns 0, or an exit status after logging an
+ * error. */
 int bk_daemon_test(const struct bk_daemon_options *o, struct bk_guards g);
 /* Load the security settings if that has not happened yet, and warn about those
  * that are ineffective for a daemon with the sockets `s`. Call this at startup

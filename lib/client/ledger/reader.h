@@ -80,8 +80,8 @@ struct bk_read_options {
  * Deliver the entries from `first` to `last` in order, then call `done`. A
  * reader runs one read at a time. If `last` is INT64_MAX, read up to the LAC as
  * known now, or with options->unconfirmed up to the first entry that no responding bookie
- * has and that cannot have been acknowledged. The reader keeps the batch in which a read ends, so that reading a
- * nearby entry next needs no request.
+ * has and that cannot have been acknowledged. The reader keeps the batch in which a
+ * read ends, so that reading a nearby entry next needs no request.
  *
  * After a failure, all earlier entries have been delivered. Errors include:
  *

@@ -150,7 +150,8 @@ void bk_writer_extend(struct bk_writer *w, struct bk_payloads *more);
 
 /*
  * Wait for the pending adds, then close the ledger in the metadata. Call this
- * at most once. If a bookie of the ensemble is down, the closed ledger is marked as under-replicated. A writer that has failed does not change the metadata. cb gets
+ * at most once. If a bookie of the ensemble is down, the closed ledger is marked as
+ * under-replicated. A writer that has failed does not change the metadata. cb gets
  * the error that failed() gets, or:
  *
  * - BK_OK: the ledger is closed at the last acknowledged entry.

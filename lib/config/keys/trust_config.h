@@ -11,9 +11,9 @@
 struct bk_common;
 
 /* Set *trust to this program's key and trusted peers, which live as long
- * as the profile. The first call loads the files. They are reloaded if they have changed when
- * a server refuses this program, or this program a server. Returns 0, or -1 after
- * logging an error; the caller should then exit with EX_CONFIG. */
+ * as the profile. The first call loads the files. They are reloaded if they have
+ * changed when a server refuses this program, or this program a server. Returns 0,
+ * or -1 after logging an error; the caller should then exit with EX_CONFIG. */
 int bk_trust_config_open(struct bk_trust **trust);
 /* Load the files that `settings` names, and report problems as
  * bk_trust_config_open() does, but at `level`. Returns NULL on failure. */

@@ -2,8 +2,8 @@
  * dial.c - connects a socket without blocking the event loop.
  *
  * The addresses of a host are tried in order, each until it fails or its share
- * of the timeout expires. The timeout starts once the name is resolved. A Unix socket with a full backlog is retried until
- * the timeout.
+ * of the timeout expires. The timeout starts once the name is resolved. A Unix
+ * socket with a full backlog is retried until the timeout.
  */
 #include "loop/core/addr.h"
 #include "loop/core/lookup.h"

@@ -3,7 +3,8 @@
  *
  * A named log is a name that points to a chain: a sequence of ledgers, numbered
  * by position. This module encodes the nodes of a chain and changes them
- * atomically. Locking and rollover are in lib/client. The functions that access the store block.
+ * atomically. Locking and rollover are in lib/client. The functions that access the
+ * store block.
  *
  * Apache's command nukeexistingcluster refuses to delete a ledgers root that
  * contains unknown nodes. The nodes of named logs are therefore stored beside
@@ -170,7 +171,8 @@ enum bk_status bk_chain_read(const struct bk_tree *t, int64_t chain_id,
  * exist, for example because truncation removed all its ledgers. `version` may be NULL. */
 enum bk_status bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
     uint64_t index, struct bk_chain_page *page, int32_t *version);
-/* Look up the id of a log's chain by the log's name. Return BK_ENONODE if there is no such log. */
+/* Look up the id of a log's chain by the log's name. Return BK_ENONODE if there is
+ * no such log. */
 enum bk_status bk_named_log_lookup(const struct bk_tree *t, const char *name,
     int64_t *chain_id);
 /* Create a named log with no ledgers, or return BK_EEXIST. Only the quorums,
@@ -196,10 +198,10 @@ enum bk_status bk_named_log_create(const struct bk_tree *t, const char *name,
  * - It applies the operations in `more`, such as creating the writer lock,
  *   checking a ledger's version or changing older pages.
  *
- * The node versions in `next` are ignored, and become the new versions on success. BK_EVERSION means that a node changed since it was read. Errors
- * such as BK_EEXIST come from the operations in `more`. After BK_ESTORE or
- * BK_ESESSION the outcome is unknown: the caller must read the chain and check
- * its epoch and count.
+ * The node versions in `next` are ignored, and become the new versions on success.
+ * BK_EVERSION means that a node changed since it was read. Errors such as BK_EEXIST
+ * come from the operations in `more`. After BK_ESTORE or BK_ESESSION the outcome is
+ * unknown: the caller must read the chain and check its epoch and count.
  */
 enum bk_status bk_chain_commit(const struct bk_tree *t,
     const struct bk_chain_snapshot *at, struct bk_chain_snapshot *next,

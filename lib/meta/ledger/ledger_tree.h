@@ -2,11 +2,11 @@
  * ledger_tree.h - ledgers in the metadata store, in Apache BookKeeper's layout:
  * id generation, node paths, listing, and updates by compare-and-set.
  *
- * The functions that return an enum bk_status block (see env/fiber.h). If the response to a write is lost (BK_ESTORE or
- * BK_ESESSION), the write is checked and retried with exponential backoff until
- * the tree's retry timeout expires. A caller that still gets one of these
- * errors cannot know whether the write took effect. BK_ECANCELED means that the
- * store was closed or the fiber cancelled.
+ * The functions that return an enum bk_status block (see env/fiber.h). If the
+ * response to a write is lost (BK_ESTORE or BK_ESESSION), the write is checked and
+ * retried with exponential backoff until the tree's retry timeout expires. A caller
+ * that still gets one of these errors cannot know whether the write took effect.
+ * BK_ECANCELED means that the store was closed or the fiber cancelled.
  */
 #ifndef BK_LEDGER_TREE_H
 #define BK_LEDGER_TREE_H
@@ -86,7 +86,8 @@ enum bk_status bk_id_counter_read(const struct bk_tree *tree, int64_t *next);
 /* Advance the ledger id counter past the id `used`, so that this id is not
  * generated again. Some further ids are skipped, because higher ids may be in
  * use without the caller's knowledge. The counter never moves back. *next gets the
- * counter's new value. Return BK_ETOOBIG if that value would exceed the ids that the cluster's layout supports. */
+ * counter's new value. Return BK_ETOOBIG if that value would exceed the ids that
+ * the cluster's layout supports. */
 enum bk_status bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     int64_t *next);
 /* Return the highest ledger id that the cluster can plausibly have generated
@@ -107,8 +108,9 @@ enum bk_status bk_ledger_create_node(const struct bk_tree *tree,
     int64_t ledger_id, const struct bk_ledger_meta *m, int64_t *id);
 
 /* Read the metadata of a ledger, and optionally watch its node. `m` is initialized
- * in every case, and the caller frees it. `version` may be NULL. Return BK_ENOLEDGER if the ledger does not exist, and
- * BK_EBADMETA if its metadata is invalid. */
+ * in every case, and the caller frees it. `version` may be NULL. Return
+ * BK_ENOLEDGER if the ledger does not exist, and BK_EBADMETA if its metadata is
+ * invalid. */
 enum bk_status bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id,
     struct bk_watch w, struct bk_ledger_meta *m, int32_t *version);
 /* Like bk_ledger_read(), but return the whole stat of the ledger's node. */
@@ -117,9 +119,9 @@ enum bk_status bk_ledger_stat(const struct bk_tree *tree, int64_t ledger_id,
 
 /*
  * Update the metadata of a ledger by compare-and-set. Start from *m and *version,
- * or read them first if *version is -1; `m` must be initialized in either case. After a version conflict or a lost response,
- * read the metadata again and repeat. Version conflicts are retried without
- * limit.
+ * or read them first if *version is -1; `m` must be initialized in either case.
+ * After a version conflict or a lost response, read the metadata again and repeat.
+ * Version conflicts are retried without limit.
  *
  * On each attempt, decide() gets a private copy of the
  * metadata, which it may modify. It returns:
@@ -132,7 +134,8 @@ enum bk_status bk_ledger_stat(const struct bk_tree *tree, int64_t ledger_id,
  * its own change, and must then return BK_UPDATE_DONE.
  *
  * In these three cases *m and *version become the stored metadata and its version. After any
- * other error they are the last that were known. BK_ENOLEDGER means that the ledger was deleted.
+ * other error they are the last that were known. BK_ENOLEDGER means that the ledger
+ * was deleted.
  */
 enum bk_update { BK_UPDATE_WRITE, BK_UPDATE_DONE, BK_UPDATE_STOP };
 typedef enum bk_update bk_update_fn(void *arg, struct bk_ledger_meta *m,

@@ -100,9 +100,9 @@ enum bk_status bk_underrep_set_switch(const struct bk_tree *tree,
 
 /* Read or set the number of seconds that the auditor waits before it starts
  * repairs after one bookie is lost. The read returns BK_ENONODE if the delay
- * was never set; *seconds is -1 after any failure. As a special case, setting the delay to the value that it
- * already has makes the auditor search for under-replicated ledgers
- * immediately. */
+ * was never set; *seconds is -1 after any failure. As a special case, setting the
+ * delay to the value that it already has makes the auditor search for
+ * under-replicated ledgers immediately. */
 enum bk_status bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
     int64_t *seconds);
 enum bk_status bk_underrep_set_delay(const struct bk_tree *tree,
