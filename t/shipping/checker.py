@@ -1,7 +1,7 @@
 """Compares the stored lines with the written ones, and judges the warnings.
 
-The checker knows nothing about file names or about how bk-add finds files. Every line
-but the header is unique, so the content of the disk shows which lines must be stored.
+The checker knows nothing about how bk-add finds files. Every line but the header is
+unique, so the content of the disk shows which lines must be stored.
 A line may be missing only if the scenario has destroyed it, and each gap in the log
 needs its own warning, which names the application's file and that kind of loss.
 """
@@ -10,6 +10,7 @@ import gzip
 import re
 import subprocess
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -55,6 +56,11 @@ def content_of(path: Path) -> bytes:
         return subprocess.run(["zstd", "-d"], input=data, capture_output=True,
                               check=True).stdout
     return data
+
+
+def lines_in(paths: Iterable[Path]) -> set[bytes]:
+    return {line for path in paths if path.is_file()
+            for line in content_of(path).splitlines()}
 
 
 def describe(lines: list[bytes]) -> str:
@@ -109,14 +115,14 @@ class Checker:
         bk-add has had `open_file` open since the last check, so it can read that file
         even after its deletion.
         """
-        self.on_disk = {line for path in self.path.parent.rglob("*") if path.is_file()
-                        for line in content_of(path).splitlines()}
+        self.on_disk = lines_in(self.path.parent.rglob("*"))
         # The last file that bk-add knows is gone, so it cannot tell what it missed.
         self.has_doubt = self.newest is not None and self.newest not in self.on_disk
         self.required = self.on_disk.intersection(self.written()) - self.lost
         if self.has_doubt and not self.has_shown_rotated_file:
-            # Nothing distinguishes the rotated files from those of other programs.
-            self.required.intersection_update(self.files[-1].lines)
+            # Only a name such as app.log.1 now distinguishes a rotated file from the
+            # files of other programs.
+            self.required &= lines_in(self.path.parent.rglob(f"{self.path.name}*"))
         if open_file is not None:
             self.required |= set(open_file.lines) - self.untraceable - self.lost
 
