@@ -85,15 +85,13 @@ compare_stored(struct bk_runtime *s, const char *path, struct node *n)
 {
 	struct bk_bytes data = {n->data, n->len};
 	int64_t stored, dumped = creation_time(data);
-	struct bk_buf buf;
 	struct bk_node r;
 	enum bk_status status = bk_node_get(s->meta, path, BK_NO_WATCH, &r);
 
 	if (status != BK_OK)
 		return (status);
 	stored = creation_time(r.data);
-	n->same = bk_bytes_equal(restored_recode(r.data, true, &buf), data);
-	bk_buf_fini(&buf);
+	n->same = restored_equal(r.data, data);
 	n->other_ledger = stored != -1 && dumped != -1 && stored != dumped;
 	n->version = r.stat.version;
 	if (bk_chain_decode(r.data, &n->old) != BK_OK)

@@ -80,6 +80,25 @@ restored_recode(struct bk_bytes data, bool marked, struct bk_buf *buf)
 	return (data);
 }
 
+/* Move the marks to the end of the custom keys, whose order is encoded. */
+static struct bk_bytes
+normalize(struct bk_bytes data, struct bk_buf bufs[2])
+{
+	data = restored_recode(data, false, &bufs[0]);
+	return (restored_recode(data, true, &bufs[1]));
+}
+
+bool
+restored_equal(struct bk_bytes a, struct bk_bytes b)
+{
+	struct bk_buf bufs[4];
+	bool equal = bk_bytes_equal(normalize(a, bufs), normalize(b, bufs + 2));
+
+	for (size_t i = 0; i < 4; i++)
+		bk_buf_fini(&bufs[i]);
+	return (equal);
+}
+
 static enum bk_status
 update(struct bk_runtime *s, int64_t id, bk_update_fn *decide, void *arg)
 {

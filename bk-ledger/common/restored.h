@@ -19,6 +19,8 @@
  * initializes and the caller must free. */
 struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);
+/* Return whether two encoded records are equal apart from those marks. */
+bool restored_equal(struct bk_bytes a, struct bk_bytes b);
 /* Add the custom key BK_RESTORED_KEY to the metadata of every open ledger, and
  * mark the named logs with retention. Call this after the metadata store was
  * restored from a backup. With the key, a ledger that turns out to be empty is

@@ -63,6 +63,13 @@ import_old_log() {
 	[ "$(bk-read log)" = "$(seq 2 4)" ]
 }
 
+@test "a dump of imported ledgers loads into the same cluster without a conflict" {
+	import_old_log
+	bk-ledger dump >backup
+	bk-ledger load <backup
+	bk-ledger dump | cmp - backup
+}
+
 @test "loaded ledgers keep their age" {
 	with_clock -50d bk-add -m 1 log
 	with_clock -40d bk-add -m 2 log
