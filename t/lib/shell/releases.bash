@@ -1,17 +1,26 @@
 # Runs the programs of an earlier release, which is built from the Git history into
-# build/upgrade, once. Set $release to its commit, and load after common.bash.
+# build/upgrade, once. $release is its commit, by default that of the newest release.
+# Load after common.bash.
 # shellcheck shell=bash disable=SC2154
 
+release=${release:-$(<"$top/t/upgrade/newest-release")}
 old=$top/build/upgrade/$release/build/bin
 
+# Several test files may need the same release at the same time.
 build_release() {
-	local source=${old%/build/bin}
-	[ ! -e "$source/built" ] || return 0
+	local source=${old%/build/bin} lock
 	mkdir -p "$source"
-	git -C "$top" cat-file -e "$release" || git -C "$top" fetch -q --unshallow
-	git -C "$top" archive "$release" | tar x -C "$source"
-	env -i PATH="$PATH" make -s -C "$source" -j2 CFLAGS=-O0 all
-	touch "$source/built"
+	exec {lock}>"$source.lock"
+	flock "$lock"
+	if [ ! -e "$source/built" ]; then
+		git -C "$top" cat-file -e "$release" ||
+		    flock "${source%/*}" git -C "$top" fetch -q --unshallow ||
+		    git -C "$top" cat-file -e "$release"
+		git -C "$top" archive "$release" | tar x -C "$source"
+		env -i PATH="$PATH" make -s -C "$source" -j2 CFLAGS=-O0 all
+		touch "$source/built"
+	fi
+	exec {lock}>&-
 }
 
 # old COMMAND...: runs the command with the programs of the release.

@@ -1,0 +1,79 @@
+#!/usr/bin/env bats
+# The current programs work together with those of the newest release, which
+# t/upgrade/newest-release names.
+# limit: 400 s
+
+load ../lib/shell/common
+load ../lib/shell/releases
+load ../lib/shell/mixed
+
+setup_file() {
+	build_release
+}
+
+setup() {
+	enter_own_folder
+	new_cluster
+}
+
+@test "old and new clients lose nothing during a rolling upgrade" {
+	survives_rolling_upgrade
+}
+
+@test "each release repairs from and to the bookies of the other" {
+	local step=2 tool
+	seq 20000 >lines
+	new start_bookie b1
+	old start_bookie b2
+	bk-add -E 2 -W 2 -A 2 log <lines
+	bk-read -o '%T %s\n' log >timed
+	# The source and the target always belong to different releases.
+	for tool in 'new new' 'new old' 'old new' 'old old'; do
+		step=$((step + 1))
+		${tool#* } start_bookie b$step
+		stop b$((step - 2))
+		${tool% *} bk-ledger replicate log
+		${tool% *} bk-read -o '%T %s\n' --bookie "127.0.0.1:${port[b$step]}" log |
+		    cmp - timed
+	done
+}
+
+@test "the release's daemons serve what the current ones have stored" {
+	start_bookies 3
+	start_hub h1 --shards 2
+	hub-sub -s x -c 0 --match 'n*'
+	seq 5000 | hub-pub news
+	seq 5000 | bk-add log
+	stop h1 KILL
+	stop b1 KILL
+	stop b2
+	stop b3
+	old start_bookies 3
+	old start_hub h1
+	old bk-read --verify log
+	old bk-read log | cmp - <(seq 5000)
+	old timeout 120 hub-sub -s x -c 5000 --match 'n*' | cmp - <(seq 5000)
+}
+
+@test "workers of each release retry and give up jobs on the hubs of each release" {
+	local hub worker topic
+	# Message 2 always fails, and message 3 fails once.
+	local job=(sh -c 'm=$(cat); echo "$m/$HUB_DELIVERY" >>ran
+		case $m/$HUB_DELIVERY in 2/* | 3/1) exit 1 ;; esac')
+	start_bookies 3
+	for hub in old new; do
+		$hub start_hub h1 --shards 2
+		for worker in old new; do
+			topic=$hub-$worker
+			: >ran
+			hub-sub -s x -c 0 "$topic"
+			seq 4 | $worker hub-pub "$topic"
+			$worker timeout 120 hub-sub -s x --shared -j 2 -c 4 --max-tries 3 \
+			    --retry-delay 1ms --dead-letter "$topic.dead" "$topic" -- "${job[@]}"
+			[ "$(sort ran | xargs)" = '1/1 2/1 2/2 2/3 3/1 3/2 4/1' ]
+			[ "$(hub-sub -s dead-letter --peek "$topic.dead")" = 2 ]
+			[ "$(hub-sub -s x --lag "$topic")" = 0 ]
+		done
+		stop h1
+	done
+}
