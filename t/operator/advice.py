@@ -118,6 +118,9 @@ class Operator:
             raise Failure(f"the operator cannot follow this advice: {command}")
         if "--retire" in command and (bookie := self.bookie_in(command)):
             bookie.set_retiring(True)
+        if match := re.search(r"--lose-entries (\d+)", command):
+            if writer := self.dead_writer_of(match[1]):
+                writer.has_unknown_end = True
         result = type_as_step(command)
         output = result.stdout + result.stderr
         if result.returncode == EXIT_USAGE:
@@ -157,7 +160,10 @@ class Operator:
 
         Nothing can then prove that the remaining entries are all there were.
         """
+        return self.cluster.count_losses() >= 2 and bool(self.dead_writer_of(ledger))
+
+    def dead_writer_of(self, ledger: str) -> Writer | None:
+        """Return the writer that has died and left this ledger open."""
         open_ledgers = output_of("bk-ledger", "list", "--open", "-o", r"%l %n\n")
-        return self.cluster.count_losses() >= 2 and any(
-            f"{ledger} {writer.name}" in open_ledgers.splitlines()
-            for writer in self.writers if not writer.process.is_running())
+        return next((writer for writer in self.writers if not writer.process.is_running()
+                     and f"{ledger} {writer.name}" in open_ledgers.splitlines()), None)

@@ -69,17 +69,20 @@ class Conditions:
             step(f"the link of {self.distant_host.name} now has a delay of {delay} ms "
                  f"and {rate} MB/s")
             self.distant_host.set_link_quality((delay / 1e3, rate * 1e6))
-        if not self.has_wrong_clock or self.rng.random() < 0.5:
+        if not self.has_wrong_clock or self.rng.random() < 0.3:
             return
-        let_pass(self.wrong_until - time.monotonic())
-        if self.wrong_host is None:
-            host = self.rng.choice([None, None, writer, writer, self.rng.choice(others)])
-            self.falsify_clock(host or find_leader())
-        elif self.rng.random() < 0.25:
-            self.falsify_clock(self.wrong_host)
-        else:
+        self.await_effect()
+        if self.wrong_host is not None:
             self.wrong_host.set_clock(0)
             self.wrong_host = None
+            if self.rng.random() < 0.5:
+                return
+        host = self.rng.choice([None, None, writer, writer, self.rng.choice(others)])
+        self.falsify_clock(host or find_leader())
+
+    def await_effect(self) -> None:
+        """Let the last jump of a clock last as long as was planned."""
+        let_pass(self.wrong_until - time.monotonic())
 
     @contextmanager
     def full_speed(self) -> Iterator[None]:

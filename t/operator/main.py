@@ -73,6 +73,9 @@ def run_episode(rng: random.Random, cluster: Cluster, operator: Operator) -> Non
     kind = rng.choice(KINDS)
     writers.append(start_writer(rng, cluster, kind, f"{kind}{len(writers)}"))
     cluster.change_conditions()
+    if rng.random() < 0.5:  # Otherwise the fault coincides with the change.
+        cluster.conditions.await_effect()
+        verify_retention(writers)
     if rng.random() < 0.6:
         cluster.repair.stop()
     elif not cluster.repair.is_running():

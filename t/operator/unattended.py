@@ -163,6 +163,9 @@ def run_episode(rng: random.Random, site: Site, clients: Clients, fault: int) ->
     key = rng.choice([*site.identities, site.identities[-1]])
     step(f"ZooKeeper on {machine.name} is a {zookeeper_mode(machine)}")
     site.change_conditions()
+    if rng.random() < 0.5:  # Otherwise the fault coincides with the change.
+        site.conditions.await_effect()
+        verify_retention(clients.writers())
     steps: list[Callable[[], None]] = [lambda: begin(machine)]
     if rng.random() < 0.6:
         victim = clients.start_victim(rng, machine)

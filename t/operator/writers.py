@@ -13,6 +13,7 @@ from retention import History, Limits
 
 # Every line is unique, and can be recognized inside an entry of a hub.
 LINE = re.compile(rb"<[a-z]+[0-9]+:[0-9]+>")
+UNKNOWN_END = re.compile(r".*: any entries from \d+ on were given up as lost.*\n")
 
 
 class Writer:
@@ -27,6 +28,7 @@ class Writer:
         self.process = Process(name, *(host.enter if host else []), *command, "-T", name,
                                *files)
         self.sent = 0
+        self.has_unknown_end = False  # whether the operator has had to give that up
         self.feeder: threading.Thread | None = None
         self.enough = threading.Event()
 
@@ -128,8 +130,14 @@ class LogWriter(Writer):
         super().__init__(name, "bk-add", *options, files=files, host=host, limits=limits)
 
     def check_status(self, result: CompletedProcess[str]) -> None:
-        """A reader exits 1 if retention deletes a ledger that it was about to read."""
-        if result.returncode not in (0, int(self.history.first_required() > 0)):
+        """Allow the exit status 1 only for a gap that the reader has to report.
+
+        Retention may delete a ledger that the reader was about to read, and the
+        operator may have given up whatever followed the last known entry.
+        """
+        may_have_gap = self.history.first_required() > 0 or bool(
+            self.has_unknown_end and UNKNOWN_END.fullmatch(result.stderr))
+        if result.returncode not in (0, int(may_have_gap)):
             raise Failure(f"{' '.join(result.args)} exited {result.returncode}, and "
                           f"{self.name} keeps {self.history.limits}: {result.stderr}")
 
