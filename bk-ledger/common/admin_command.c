@@ -12,8 +12,9 @@
 #include <sysexits.h>
 
 #define PICKUP_TIMEOUT (5 * BK_SECOND)
-/* How long to wait for a bookie to become read-only or writable. */
-#define MODE_TIMEOUT (10 * BK_SECOND)
+/* How long to wait for a bookie to become read-only or writable. This outlasts
+ * the registration of a bookie that has just crashed. */
+#define MODE_TIMEOUT (15 * BK_SECOND)
 #define EXIT_TIMEOUT (60 * BK_SECOND)
 #define POLL_INTERVAL (20 * BK_MS)
 
@@ -124,7 +125,7 @@ admin_await_mode(struct bk_runtime *s, const char *bookie, bool readonly)
 		    b->readonly == readonly)
 			return (true);
 	} while (poll_until(s, end));
-	return (false);
+	return (bk_registry_find(s->registry, bookie) == NULL);
 }
 
 bool

@@ -38,9 +38,11 @@ enum bk_status admin_flags_set(struct bk_runtime *s, const char *bookie,
 enum bk_status admin_flags_read(struct bk_runtime *s, const char *bookie,
     unsigned *which);
 
-/* admin_await_mode() waits up to 10 seconds for the bookie to become read-only
- * or writable. admin_await_exit() waits up to a minute for it to unregister,
- * or until *stop is not 0. Both return false on timeout. */
+/* admin_await_mode() waits up to 15 seconds for the bookie to become read-only
+ * or writable. It also succeeds if the bookie is down by then, because a bookie
+ * applies its flags when it starts. admin_await_exit() waits up to a minute for
+ * the bookie to unregister, or until *stop is not 0. Both return false on
+ * timeout. */
 bool admin_await_mode(struct bk_runtime *s, const char *bookie, bool readonly);
 bool admin_await_exit(struct bk_runtime *s, const char *bookie,
     const volatile sig_atomic_t *stop);

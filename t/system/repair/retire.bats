@@ -252,3 +252,14 @@ writer_has_survived() {
 	bk-ledger replicate app
 	writer_has_survived
 }
+
+# bats test_tags=slow
+@test "a bookie can be retired right after a crash, while it is still registered" {
+	start_bookies 3
+	seq 5 | bk-add -E 3 -W 3 -A 2 app
+	start_bookie b4
+	stop b1 KILL
+	bk-ledger bookie --retire --wait "$(id_of b1)"
+	bk-ledger check
+	seq 5 | cmp - <(bk-read app)
+}
