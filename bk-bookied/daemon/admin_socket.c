@@ -53,6 +53,7 @@ parse_control(struct msghdr *msg, struct ucred *sender)
 	struct cmsghdr *c;
 	int fd = -1;
 
+	/* NOLINTNEXTLINE(*-sign-compare): the comparison is in musl's macro. */
 	for (c = CMSG_FIRSTHDR(msg); c != NULL; c = CMSG_NXTHDR(msg, c)) {
 		if (c->cmsg_level != SOL_SOCKET)
 			continue;

@@ -165,6 +165,7 @@ ssize_t
 bk_outq_write(struct bk_outq *q, int fd)
 {
 	struct iovec iov[IOVECS];
+	/* NOLINTNEXTLINE(*-shorten-64-to-32): musl's msg_iovlen is an int. */
 	struct msghdr msg = {.msg_iov = iov, .msg_iovlen = gather(q, iov)};
 	ssize_t n;
 
