@@ -212,7 +212,9 @@ open_env(struct bk_lmdb *s)
 {
 	int rc = ENOMEM;
 
-	for (size_t size = MAP_SIZE; rc == ENOMEM && size >= MAP_SIZE_MIN;
+	/* valgrind refuses a map that exceeds its address space with EINVAL. */
+	for (size_t size = MAP_SIZE;
+	     (rc == ENOMEM || rc == EINVAL) && size >= MAP_SIZE_MIN;
 	     size /= 4) {
 		rc = mdb_env_create(&s->env);
 		if (rc != 0)

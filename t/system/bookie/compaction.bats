@@ -28,6 +28,7 @@ is_below() {
 	[ "$("$@")" -lt "$limit" ]
 }
 
+# bats test_tags=memcheck
 @test "compaction frees the space of a deleted log and keeps other entries" {
 	local before
 	start_bookies 1 --memory 4M --gc-interval 200ms

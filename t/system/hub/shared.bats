@@ -107,6 +107,7 @@ all_topics_consumed() {
 	[ "$(sub -s x --lag t)" -gt 0 ]
 }
 
+# bats test_tags=memcheck
 @test "a dead worker's message goes to another with a higher delivery count" {
 	minimal_region
 	sub -s x -c 0 t

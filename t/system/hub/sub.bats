@@ -60,6 +60,7 @@ confirmation without a terminal; use -y to confirm" ]
 	END
 }
 
+# bats test_tags=memcheck
 @test "a failed command is retried with a higher HUB_DELIVERY before the next message" {
 	minimal_region
 	publish_backlog 3

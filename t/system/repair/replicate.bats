@@ -62,6 +62,7 @@ each_has_entries() {
 	done
 }
 
+# bats test_tags=memcheck
 @test "replicate restores the replicas of a lost bookie byte for byte" {
 	start_cluster 4
 	seq 1 20000 >lines

@@ -29,7 +29,7 @@ is_empty() {
 	lines=$(bk-read log) && [ -z "$lines" ]
 }
 
-# bats test_tags=slow
+# bats test_tags=slow,memcheck
 @test "readers find the end of a dead writer's ledger while a bookie is down" {
 	lose_machine
 	run -0 --separate-stderr bk-read --unconfirmed log
@@ -41,7 +41,7 @@ is_empty() {
 	bk-read copy | cmp - <(seq 100)
 }
 
-# bats test_tags=slow
+# bats test_tags=slow,memcheck
 @test "the other bookies survive the expiry of a dead writer's ledger" {
 	lose_machine
 	bk-ledger set --keep-time 200ms log

@@ -53,6 +53,7 @@ finish_writer() {
 	[ "$(bk-ledger list | wc -l)" -eq "$(count_ledgers)" ]
 }
 
+# bats test_tags=memcheck
 @test "a running writer applies a new --keep-size" {
 	start_writer
 	kilobytes 200 | send

@@ -223,6 +223,7 @@ forge() {
  the data was modified, or copied from another log or topic" ]
 }
 
+# bats test_tags=memcheck
 @test "messages are encrypted from hub-pub to hub-sub, except for their headers" {
 	uncompressed
 	start_bookies 2
