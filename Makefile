@@ -184,7 +184,7 @@ archives_of = $(call archives,$(if $(filter hub_%,$(notdir $(1))),hub-relay,$(if
 	$(filter export,$(notdir $(1))),bk-ledger,bk-bookied)))
 test_archives = $(call archives,bk-bookied bk-ledger)
 
-.PHONY: all wire tests benches html demo check check-all check-rest check-unit \
+.PHONY: all wire tests benches html demo check check-all check-ci check-unit \
 	check-bats check-ops check-recipes check-interop check-deep check-long \
 	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
 	fuzzers lint print-warnings format install install-programs install-library \
@@ -445,9 +445,9 @@ check: prepare-quick
 check-all: prepare-java
 	$(run_tests) quick slow ops acceptance interop
 
-# With "make check", this runs every test case; t/README describes the selection.
-check-rest: prepare-java prepare-deep
-	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) ci
+# This runs every test case; t/README describes the selection.
+check-ci: prepare-deep prepare-java
+	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) -m ci
 
 check-unit: prepare-quick
 	$(run_tests) unit

@@ -9,9 +9,11 @@ load ../lib/shell/common
 
 setup_file() {
 	export fresh=$BATS_FILE_TMPDIR/fresh
-	mmdebstrap --quiet --variant=apt --aptopt='Acquire::Retries "5"' \
-	    bookworm "$fresh" >&2 &
-	env -u MAKEFLAGS make -s -C "$top" deb >"$BATS_FILE_TMPDIR/log" 2>&1 || {
+	env -u GLIBC_TUNABLES mmdebstrap --quiet --variant=apt \
+	    --aptopt='Acquire::Retries "5"' bookworm "$fresh" >&2 &
+	# Optimization changes nothing in the packaging, and triples the compile time.
+	DEB_BUILD_OPTIONS=noopt env -u MAKEFLAGS -u GLIBC_TUNABLES \
+	    make -s -C "$top" deb >"$BATS_FILE_TMPDIR/log" 2>&1 || {
 		tail -n 40 "$BATS_FILE_TMPDIR/log"
 		return 1
 	}

@@ -80,7 +80,7 @@ enter_own_folder() {
 	    NOTIFY_SOCKET LISTEN_FDS LISTEN_PID LISTEN_FDNAMES JOURNAL_STREAM
 	local reports="log_path=$dir/sanitizer"
 	# The link order is not verified because libfaketime is preloaded.
-	ASAN_OPTIONS=$reports:abort_on_error=1:detect_leaks=1
+	ASAN_OPTIONS+=:$reports:abort_on_error=1:detect_leaks=1
 	export ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0
 	export UBSAN_OPTIONS=$reports:abort_on_error=1:print_stacktrace=1
 	export LSAN_OPTIONS=$reports

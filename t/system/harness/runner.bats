@@ -218,7 +218,7 @@ counts() {
 	    'other zk' 'slow zk' 'whole local')
 }
 
-@test "the suites quick and ci together run every case, and repeat only some" {
+@test "the suite ci runs every case, and repeats one only for a reason" {
 	local file
 	mkdir -p tree/t/{interop,acceptance,system/hub}
 	printf '#!/bin/sh\n' >tree/t/interop/run
@@ -236,14 +236,19 @@ counts() {
 		printf '# %s: zk\n' stores
 		tagged_case only unrelated
 	} >tree/t/system/only.bats
+	{
+		echo 'ASAN_OPTIONS=detect_leaks=0'
+		tagged_case lenient memcheck
+	} >tree/t/system/lenient.bats
 
-	tree/t/run -l quick ci | grep -F .bats | sort >selected
+	tree/t/run -l ci | grep -F .bats | sort >selected
 	diff selected - <<-END
-		local t/system/hub/failover.bats quick
-		local t/system/hub/failover.bats slow
-		local t/system/other.bats quick
+		local t/system/lenient.bats quick
 		local t/system/other.bats slow
-		san-local t/system/hub/failover.bats
+		memcheck-local t/system/lenient.bats memcheck
+		san-local t/system/hub/failover.bats quick
+		san-local t/system/hub/failover.bats slow
+		san-local t/system/lenient.bats quick
 		san-local t/system/other.bats quick
 		zk t/system/hub/failover.bats
 		zk t/system/only.bats
@@ -251,4 +256,19 @@ counts() {
 	END
 	BK_TEST_FILTER='' tree/t/run --job zk t/system/other.bats specific
 	[ "$(cat ran)" = 'other-zk zk' ]
+}
+
+# bats test_tags=extra
+@test "with -m, a quick case fails if it needs a package that make check lacks" {
+	mkdir tree/.ci
+	cp "$top"/.ci/{commands,packages} tree/.ci
+	{
+		test_case declared 'zstd --version'
+		test_case undeclared 'valgrind --version'
+		printf '# bats %s=extra\n' test_tags
+		test_case tagged 'valgrind --version'
+	} >tree/t/system/needs.bats
+	run -1 tree/t/run -m quick slow
+	[[ $output = *'not ok 2 undeclared'* ]]
+	[ "${lines[-1]}" = '2 passed, 1 failed' ]
 }
