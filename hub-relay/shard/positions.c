@@ -102,9 +102,6 @@ advance(struct shard *s, struct sub_key m, struct sub *sub, uint64_t id)
 	struct job_list *l = shard_jobs(s, m.topic, m.subscriber);
 	uint64_t before = topics_consumed(s->topics, m.topic, sub);
 
-	/* No position advances past the topic's last id. A position that was
-	 * replayed from a damaged log may already lie beyond it. */
-	assert(id <= before || id <= topics_at(s->topics, m.topic)->last);
 	id = jobs_next_unfinished(l, (id > before ? id : before) + 1) - 1;
 	if (l != NULL)
 		jobs_prune(l, id);

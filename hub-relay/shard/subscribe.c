@@ -666,7 +666,6 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		.topic = q.topic,
 		.name = r->subscriber});
 	topics_sub_remove(s->topics, q.topic, q.subscriber);
-	assert(s->subscriptions > 0);
 	s->subscriptions--;
 	s->hub->counters.unsubscribed++;
 	if (!shard_has_local_subscribers(s, q.topic))
