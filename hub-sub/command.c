@@ -31,7 +31,7 @@ struct commands {
 	struct run *run;
 	void (*ended)(struct command *c);
 	TAILQ_HEAD(, command) running;
-	struct bk_signal *child, *run_interrupt;
+	struct bk_signal *child, *interrupt;
 	struct bk_fd *reports; /* watches the reaper's socket */
 	int terminal;          /* the controlling terminal, or -1 */
 	/* The process id of the command that is in the foreground of the
@@ -320,11 +320,11 @@ commands_new(struct run *r, void (*ended)(struct command *c))
 	all->terminal_timer = bk_timer_new(loop, lend_terminal, all);
 	all->notice_timer = bk_timer_new(loop, report_waiting, all);
 	all->child = bk_signal_new(loop, SIGCHLD, on_child, all);
-	all->run_interrupt = bk_signal_new(loop, SIGINT, on_interrupt, all);
+	all->interrupt = bk_signal_new(loop, SIGINT, on_interrupt, all);
 	all->reports =
 	    bk_fd_new(loop, r->reaper.fd, BK_READABLE, on_report, all);
 	if (all->terminal_timer != NULL && all->notice_timer != NULL &&
-	    all->child != NULL && all->run_interrupt != NULL &&
+	    all->child != NULL && all->interrupt != NULL &&
 	    all->reports != NULL)
 		return (all);
 	commands_free(all);
@@ -346,7 +346,7 @@ commands_free(struct commands *all)
 	bk_timer_free(all->terminal_timer);
 	bk_timer_free(all->notice_timer);
 	bk_signal_free(all->child);
-	bk_signal_free(all->run_interrupt);
+	bk_signal_free(all->interrupt);
 	bk_fd_free(all->reports);
 	free(all);
 }

@@ -21,8 +21,8 @@ struct target_writer {
 	struct bk_writer *ledger;
 	struct bookie_failures failures;
 	bool has_entries;
-	bk_done_cb
-	    *closed; /* The callback of target_writer_close(), or NULL. */
+	/* The callback of target_writer_close(), or NULL. */
+	bk_done_cb *closed;
 	void *closed_arg;
 	struct bk_fiber *closer;
 };

@@ -11,7 +11,7 @@
 
 #define PAUSE_MIN (20 * BK_MS)
 /* Bounds on how long an attempt to open the log may take before it counts as
- * failed. The minimum applies even if --wait allows less time. */
+ * slow. The minimum applies even if --wait allows less time. */
 #define ATTEMPT_MIN (2 * BK_SECOND)
 #define ATTEMPT_MAX (15 * BK_SECOND)
 

@@ -20,7 +20,8 @@ struct waiting {
 };
 
 /* Record that a wait has begun, if none is in progress, without logging it.
- * Return how long the next attempt to open the log may take. */
+ * Return the time after which the next attempt to open the log counts as slow.
+ * The attempt may take that long even if less of the wait remains. */
 int64_t waiting_begin(struct waiting *w);
 /* Return the remaining time of the wait in ns, which may be BK_FOREVER or 0. */
 int64_t waiting_left(const struct waiting *w);

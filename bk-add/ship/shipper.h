@@ -22,7 +22,7 @@ struct shipping {
 	/* NULL in a dry run that finds no metadata store. */
 	struct bk_runtime *s;
 	struct bk_ingest *feed;   /* The parent of the shippers' readers. */
-	struct waiting waiting;   /* The wait for the runtime. */
+	struct waiting waiting;   /* The wait for the cluster. */
 	struct bk_timer *changed; /* Fires after a shipper's state changes. */
 	int64_t unstored;         /* The sum of the results of a dry run. */
 };

@@ -24,8 +24,8 @@
 #define BURST 10
 
 struct id_lock {
-	struct id_lock_config
-	    config; /* config.found is the last known record. */
+	/* config.found is the last known record. */
+	struct id_lock_config config;
 	struct bk_meta *meta;
 	char path[BK_PATH_MAX + 1];
 	char running_path[BK_PATH_MAX + 1];

@@ -57,8 +57,8 @@ struct unconfirmed {
 
 struct stream {
 	struct hedwig_bridge *bridge;
-	struct repl_receiver
-	    *receiver; /* NULL while the shard is not replicating */
+	/* NULL while the shard is not replicating */
+	struct repl_receiver *receiver;
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;

@@ -172,10 +172,10 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* Start by sending a BK_HUB_REQ_CHECK. It asks whether any
- * subscription already makes the topic keep its messages. A hub that does not
- * know this type checks only for the subscription named `subscriber`.
- * continue_retain() handles the response. */
+/* Start by sending a BK_HUB_REQ_CHECK. It asks whether any subscription already
+ * makes the topic keep its messages. A hub that does not know this type checks
+ * only for the subscription named `subscriber`. continue_retain() handles the
+ * response. */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)

@@ -101,8 +101,8 @@ struct bk_hub_type_info {
 	/* The encoding: Hedwig's operation, and the query number or 0. */
 	uint8_t op, query;
 	enum bk_hub_destination destination;
-	uint8_t
-	    level; /* a client sends it only to hubs of this feature level */
+	/* A client sends it only to hubs of at least this feature level. */
+	uint8_t level;
 	/* A well-formed request gets no response, not even a refusal. */
 	bool is_silent;
 };
