@@ -191,13 +191,19 @@ retry_limit(const struct bk_hubs_config *c, enum bk_status status,
 static enum bk_status
 await_listed_hub(struct hubs *h)
 {
+	struct bk_env *env = bk_loop_env(h->h.loop);
 	int64_t began = bk_clock_now(), left = BK_FOREVER, limit = 0;
 	enum bk_status status;
 	bool warned = false;
 
 	for (;;) {
 		bk_hubs_lookup_start(h->lookup);
-		(void)bk_event_wait(bk_loop_env(h->h.loop), &h->ended, left);
+		(void)bk_event_wait(env, &h->ended, left);
+		if ((status = bk_fiber_check(env)) != BK_OK) {
+			bk_log(BK_LOG_ERROR, "cluster %s: %s",
+			    h->config.cluster, bk_status_text(BK_ESTORE));
+			return (status);
+		}
 		/* After a timeout, this is the result of the previous lookup. */
 		status = h->ended.status;
 		limit = retry_limit(&h->config, status, limit);

@@ -5,6 +5,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
+#include "env/fiber.h"
 #include "loop/core/addr.h"
 #include "meta/lmdb/lmdb_moved.h"
 
@@ -94,13 +95,24 @@ check_dir(struct bk_local *l, bool make)
 	return (BK_EACCESS);
 }
 
+/* Return false if the calling fiber may not wait any longer. */
+static bool
+pause_for_lock(void)
+{
+	struct bk_env *env = bk_fiber_env();
+
+	if (env != NULL)
+		return (bk_sleep(env, LOCK_PAUSE) == BK_OK);
+	(void)nanosleep(&(struct timespec){0, LOCK_PAUSE}, NULL);
+	return (true);
+}
+
 /* Take a shared lock on the lock file in the state directory, waiting up to
  * LOCK_TIMEOUT. A process that starts or stops daemons holds the lock
  * exclusively, but only for a few seconds. */
 static enum bk_status
 take_lock(struct bk_local *l)
 {
-	const struct timespec pause = {0, LOCK_PAUSE};
 	int64_t end = bk_clock_now() + LOCK_TIMEOUT;
 	char path[PATH_MAX];
 
@@ -112,14 +124,13 @@ take_lock(struct bk_local *l)
 	while (flock(l->lock, LOCK_SH | LOCK_NB) == -1) {
 		if (errno != EWOULDBLOCK && errno != EINTR)
 			return (no_dir(l->dir, strerror(errno)));
-		if (bk_clock_now() > end) {
+		if (bk_clock_now() > end || !pause_for_lock()) {
 			bk_log(BK_LOG_ERROR,
 			    "%s: timed out waiting for another process "
 			    "to release this lock",
 			    path);
 			return (BK_EHELD);
 		}
-		(void)nanosleep(&pause, NULL);
 	}
 	return (BK_OK);
 }

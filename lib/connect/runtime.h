@@ -116,6 +116,10 @@ enum bk_status bk_runtime_restart_bookies(struct bk_runtime *s);
  * also wait until the registry lists it. s->demand must be true. */
 void bk_runtime_revive_bookies(struct bk_runtime *s);
 
+/* Try at once to reach the registered bookies that have failed, without waiting
+ * for their backoff. s->registry must not be NULL. */
+void bk_runtime_retry_bookies(struct bk_runtime *s);
+
 /* Return the directory of the embedded metadata store, or NULL. */
 const char *bk_runtime_store_dir(struct bk_runtime *s);
 

@@ -93,6 +93,15 @@ resolve(void *arg, const char *id, struct bk_target *target)
 	return (0);
 }
 
+void
+bk_runtime_retry_bookies(struct bk_runtime *s)
+{
+	for (size_t i = 0; i < bk_registry_count(s->registry); i++)
+		bk_rpc_reset_backoff(s->env,
+		    bk_registry_at(s->registry, i)->id);
+	bk_client_bookies_changed(&s->client);
+}
+
 static void
 on_change(void *arg)
 {
@@ -100,10 +109,7 @@ on_change(void *arg)
 
 	if (in->s.env == NULL)
 		return;
-	for (size_t i = 0; i < bk_registry_count(in->s.registry); i++)
-		bk_rpc_reset_backoff(in->s.env,
-		    bk_registry_at(in->s.registry, i)->id);
-	bk_client_bookies_changed(&in->s.client);
+	bk_runtime_retry_bookies(&in->s);
 	if (in->s.bookies_changed != NULL)
 		in->s.bookies_changed(in->s.arg);
 }

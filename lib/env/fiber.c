@@ -128,14 +128,21 @@ bk_fiber_start(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
 }
 
 enum bk_status
-bk_fiber_detach(struct bk_env *env, bk_fiber_fn *fn, void *arg)
+bk_fiber_run(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
+    void *arg)
 {
-	struct bk_fiber *f = fiber_new(env, NULL, fn, arg);
+	struct bk_fiber *f = fiber_new(env, handle, fn, arg);
 
 	if (f == NULL)
 		return (BK_ENOMEM);
 	resume(f);
 	return (BK_OK);
+}
+
+enum bk_status
+bk_fiber_detach(struct bk_env *env, bk_fiber_fn *fn, void *arg)
+{
+	return (bk_fiber_run(env, NULL, fn, arg));
 }
 
 static void
@@ -172,6 +179,12 @@ bool
 bk_fiber_cancelled(void)
 {
 	return (current != NULL && current->cancelled);
+}
+
+struct bk_env *
+bk_fiber_env(void)
+{
+	return (current != NULL ? current->env : NULL);
 }
 
 int64_t

@@ -32,9 +32,12 @@ typedef void bk_fiber_fn(void *arg);
 enum bk_status bk_fiber_start(struct bk_env *env, struct bk_fiber **handle,
     bk_fiber_fn *fn, void *arg);
 
-/* Like bk_fiber_start(), for work that must outlive its owner, such as the
- * release of a lock. fn runs at once, until its first wait. Only freeing `env`
- * cancels the fiber. */
+/* Like bk_fiber_start(), but fn runs at once, until its first wait. *handle must
+ * be NULL. */
+enum bk_status bk_fiber_run(struct bk_env *env, struct bk_fiber **handle,
+    bk_fiber_fn *fn, void *arg);
+/* Like bk_fiber_run(), for work that must outlive its owner, such as the release
+ * of a lock. Only freeing `env` cancels the fiber. */
 enum bk_status bk_fiber_detach(struct bk_env *env, bk_fiber_fn *fn, void *arg);
 
 /*
@@ -50,6 +53,8 @@ void bk_fiber_cancel(struct bk_fiber **handle);
 void bk_fiber_cancel_all(struct bk_env *env);
 /* Return whether the caller runs in a fiber that has been cancelled. */
 bool bk_fiber_cancelled(void);
+/* Return the env of the calling fiber, or NULL outside a fiber. */
+struct bk_env *bk_fiber_env(void);
 
 /* Make all waits of the caller fail with BK_ETIMEOUT once `ns` have passed. An
  * earlier limit stays in force. Pass the result to bk_fiber_unlimit() to end

@@ -375,9 +375,9 @@ bk_pipeline_blocked(const struct bk_pipeline *p)
 }
 
 bool
-bk_pipeline_starved(struct bk_pipeline *p)
+bk_pipeline_starved(struct bk_pipeline *p, int64_t timeout)
 {
-	uint32_t limit = (uint32_t)(p->c->replace_timeout / BK_PIPELINE_TICK);
+	uint32_t limit = (uint32_t)(timeout / BK_PIPELINE_TICK);
 
 	if (p->starving && p->starving_head != p->head)
 		p->starving = false;

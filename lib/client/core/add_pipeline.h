@@ -332,9 +332,9 @@ void bk_pipeline_retry(struct bk_pipeline *p);
  * many bookies are down or being replaced. */
 bool bk_pipeline_blocked(const struct bk_pipeline *p);
 /* Return whether the ensemble has had too few working bookies for an ack quorum
- * for at least replace_timeout. The timeout restarts whenever an entry is
+ * for at least `timeout`. The timeout restarts whenever an entry is
  * acknowledged. Call this from every tick() callback. */
-bool bk_pipeline_starved(struct bk_pipeline *p);
+bool bk_pipeline_starved(struct bk_pipeline *p, int64_t timeout);
 
 /* Fill `ids` with the bookie ids of the ensemble, replacing as many failed
  * bookies as possible with spare ones. Return a bit mask of the replaced

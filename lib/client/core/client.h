@@ -67,6 +67,11 @@ struct bk_client {
 	/* how long to wait for a spare bookie; default 10 s */
 	int64_t replace_timeout;
 	int64_t add_timeout; /* total time for one add; default 120 s */
+	/* Set this if the caller cannot open a failed writer again. Writers
+	 * then wait for add_timeout during every kind of outage, also while
+	 * they roll over or close. The caller may stop them earlier with
+	 * bk_writer_abandon(). */
+	bool outlasts_outages;
 	/* limit on unacknowledged adds per writer; default 131072 */
 	size_t window_entries;
 	/* limit on unacknowledged bytes per writer, before compression;
@@ -134,6 +139,13 @@ struct bk_password {
 /* Set the limits that are 0 to their defaults. Writers, readers and recoveries
  * call this when they are created. */
 void bk_client_defaults(struct bk_client *c);
+
+/* Return how long a writer waits for the servers that it cannot do without. */
+static inline int64_t
+bk_client_outage_timeout(const struct bk_client *c)
+{
+	return (c->outlasts_outages ? c->add_timeout : c->replace_timeout);
+}
 
 /* Call this whenever the list of registered bookies changes. Each writer with a
  * failed ensemble member then tries again to reach or replace that member. */

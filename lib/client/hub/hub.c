@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define WINDOW_BYTES (16 * 1024 * 1024)
 #define PAUSE_MIN (10 * BK_MS)
@@ -137,7 +138,7 @@ bk_hub_tick_start(struct bk_hub *h, int64_t now)
 {
 	if (h->tick_due != BK_FOREVER)
 		return;
-	h->tick_due = now + TICK;
+	h->tick_due = now + h->tick_interval;
 	bk_hub_wake(h, h->tick_due);
 }
 
@@ -245,7 +246,7 @@ tick(struct bk_hub *h, int64_t now)
 	bk_hub_acks_confirm(h);
 	h->tick_due = scan.waits || h->consumer.task != NULL ||
 		!LIST_EMPTY(&h->matches) || h->subs.n + h->idle.count > 0 ?
-	    now + TICK :
+	    now + h->tick_interval :
 	    BK_FOREVER;
 }
 
@@ -306,6 +307,12 @@ bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout)
 		h->timeout = timeout;
 }
 
+void
+bk_hub_set_precision(struct bk_hub *h, int64_t precision)
+{
+	h->tick_interval = MAX(MIN(precision, TICK), PAUSE_MIN);
+}
+
 struct bk_hub *
 bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
     const struct bk_hub_events *events, void *arg)
@@ -321,6 +328,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	h->events = *events;
 	h->arg = arg;
 	h->timeout = config->timeout > 0 ? config->timeout : BK_HUB_TIMEOUT;
+	h->tick_interval = TICK;
 	h->window_messages = config->window_messages;
 	if (h->window_messages == 0 || h->window_messages > BK_HUB_WINDOW)
 		h->window_messages = BK_HUB_WINDOW;

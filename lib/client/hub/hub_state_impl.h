@@ -405,6 +405,7 @@ struct bk_hub {
 	struct bk_timer *timer;
 	int64_t timer_due;
 	int64_t tick_due; /* time of the next check for request timeouts */
+	int64_t tick_interval;
 	struct bk_hub_routes paused[BK_HUB_BACKOFF_LEVELS];
 	/* Request queues that are paused because the number of SUBSCRIBE
 	 * requests in flight has reached BK_HUB_SUBSCRIBES_MAX. */

@@ -134,7 +134,7 @@ continue_without_spare(struct bk_recovery *rec)
 	if (!bk_pipeline_blocked(&rec->pipeline))
 		return;
 	bk_pipeline_request_bookies(&rec->pipeline);
-	if (bk_pipeline_starved(&rec->pipeline))
+	if (bk_pipeline_starved(&rec->pipeline, rec->c->replace_timeout))
 		bk_recover_fail(rec, BK_ENOTENOUGH);
 }
 

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sysexits.h>
 
 /* Return whether enough pending adds have completed to tell the application,
  * through writable(), that it may add entries again. */
@@ -120,6 +121,16 @@ bk_writer_fail(struct bk_writer *w, enum bk_status status)
 		w->close_status = status;
 	}
 	bk_writer_notify(w);
+}
+
+bool
+bk_writer_outlasts(const struct bk_client *c, enum bk_status status)
+{
+	return (c->outlasts_outages &&
+	    (bk_status_exit(status) == EX_UNAVAILABLE ||
+		status == BK_ETIMEOUT || status == BK_ETOOMANY ||
+		status == BK_ESESSION || status == BK_EHELD ||
+		status == BK_ENOSPACE));
 }
 
 static bool

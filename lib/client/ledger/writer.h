@@ -163,6 +163,12 @@ void bk_writer_close(struct bk_writer *w, bk_done_cb *cb, void *arg);
 /* The blocking form of bk_writer_close(). The writer must not be freed during
  * the call. If the wait is interrupted, the closing continues. */
 enum bk_status bk_writer_finish(struct bk_writer *w);
+/* Stop waiting for the pending adds. The writer tries to close the ledger at the
+ * last acknowledged entry, and then fails with EOUTCOME. */
+void bk_writer_abandon(struct bk_writer *w);
+/* Return whether c->outlasts_outages makes a writer repeat a step that has
+ * failed with `status`. */
+bool bk_writer_outlasts(const struct bk_client *c, enum bk_status status);
 /* Free the writer without closing the ledger, as a crash would. No callback
  * runs afterwards. Accepts NULL. */
 void bk_writer_free(struct bk_writer *w);

@@ -14,12 +14,13 @@
  * never too late.
  *
  * If there is no spare, the writer warns once and continues without the bookie.
- * If there is no ack quorum either, it waits up to replace_timeout for a spare
- * or for the bookie to return, and then gives up (writer_close.c).
+ * If there is no ack quorum either, it waits for a spare or for the bookie to
+ * return, and gives up after bk_client_outage_timeout() (writer_close.c).
  */
 #include "client/ledger/writer_impl.h"
 
 #include "client/core/placement.h"
+#include "meta/ledger/tree.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -118,8 +119,7 @@ end_change(struct bk_writer *w, enum bk_status status,
 	w->change.running = false;
 	if (w->status != BK_OK)
 		return;
-	switch (status) {
-	case BK_OK:
+	if (status == BK_OK) {
 		w->change.unknown = false;
 		report(w);
 		clear_spares(w);
@@ -127,16 +127,13 @@ end_change(struct bk_writer *w, enum bk_status status,
 		if (w->status == BK_OK)
 			start_change(w);
 		bk_writer_close_step(w);
-		break;
-	case BK_ESTORE:
-	case BK_ESESSION:
+	} else if (bk_response_lost(status) ||
+	    bk_writer_outlasts(w->c, status)) {
 		w->change.unknown = true;
 		w->change.again = w->pipeline.tick + RETRY_TICKS;
 		bk_writer_close_step(w);
-		break;
-	default:
+	} else {
 		bk_writer_fail(w, status);
-		break;
 	}
 }
 
@@ -239,8 +236,8 @@ use_bookies_in_limbo(struct bk_writer *w)
 }
 
 /* Fail the writer if too few bookies have been up for an ack quorum for
- * replace_timeout. Do not wait that long if a bookie is down because of a TLS,
- * SASL or permission error. */
+ * bk_client_outage_timeout(). Do not wait that long if a bookie is down because
+ * of a TLS, SASL or permission error. */
 static void
 check_quorum(struct bk_writer *w)
 {
@@ -252,7 +249,8 @@ check_quorum(struct bk_writer *w)
 	use_bookies_in_limbo(w);
 	if ((why = permanent_error(w)) != BK_OK)
 		bk_writer_fail(w, why);
-	else if (bk_pipeline_starved(&w->pipeline))
+	else if (bk_pipeline_starved(&w->pipeline,
+		     bk_client_outage_timeout(w->c)))
 		bk_writer_give_up(w);
 }
 

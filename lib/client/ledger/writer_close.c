@@ -18,6 +18,8 @@
 
 #include <assert.h>
 
+#define RETRY_DELAY (250 * BK_MS)
+
 void
 bk_writer_set_previous(struct bk_writer *w,
     const struct bk_ledger_meta *previous)
@@ -110,7 +112,10 @@ store_close(void *arg)
 	enum bk_status status;
 
 	assert(w->closing && !w->closed);
-	status = bk_writer_update(w, mark_closed, &m, &version);
+	while (bk_writer_outlasts(w->c,
+		   status = bk_writer_update(w, mark_closed, &m, &version)) &&
+	    w->status == BK_OK && bk_sleep(w->c->env, RETRY_DELAY) == BK_OK)
+		bk_ledger_meta_fini(&m);
 	if (status == BK_OK && w->status == BK_OK) {
 		bk_writer_adopt_meta(w, &m, version);
 		w->closed = true;
@@ -151,6 +156,17 @@ bk_writer_give_up(struct bk_writer *w)
 	w->close_running = true;
 	if (bk_fiber_start(w->c->env, &w->closer, close_and_fail, w) != BK_OK)
 		bk_writer_fail(w, BK_EOUTCOME);
+}
+
+void
+bk_writer_abandon(struct bk_writer *w)
+{
+	if (w->status != BK_OK || w->closed || w->pipeline.stopped)
+		return;
+	if (w->close_running || w->change.running || w->change.unknown)
+		bk_writer_fail(w, BK_EOUTCOME);
+	else
+		bk_writer_give_up(w);
 }
 
 static void

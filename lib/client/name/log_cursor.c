@@ -328,12 +328,13 @@ bk_log_cursor_next(struct bk_log_cursor *c, int64_t timeout,
 	struct queued q;
 
 	*item = (struct bk_log_item){.time_ms = BK_TIME_UNKNOWN};
-	if (bk_buf_len(&c->draining) == 0 &&
-	    (item->status = refill(c, timeout)) != BK_OK)
-		return (BK_CURSOR_AGAIN);
+	if (bk_buf_len(&c->draining) == 0)
+		item->status = refill(c, timeout);
 	if (bk_buf_len(&c->draining) == 0) {
 		item->position =
 		    (struct bk_entry_position){c->walk.ledger_id, c->walk.next};
+		if (item->status != BK_OK)
+			return (BK_CURSOR_AGAIN);
 		item->status = c->status;
 		return (c->outcome);
 	}

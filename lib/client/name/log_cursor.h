@@ -73,9 +73,9 @@ enum bk_log_event {
 };
 
 struct bk_log_item {
-	/* The entry's position. For any other event but BK_CURSOR_AGAIN, the
-	 * position of the first entry that was not read; its ledger_id is -1 if
-	 * no ledger has been reached. */
+	/* The entry's position. For any other event, the position of the
+	 * first entry that was not read; its ledger_id is -1 if no ledger has
+	 * been reached. */
 	struct bk_entry_position position;
 	struct bk_bytes data;  /* valid until the next call or the close */
 	int64_t time_ms;       /* Unix milliseconds, or BK_TIME_UNKNOWN */

@@ -110,6 +110,8 @@ void bk_named_log_writer_extend(struct bk_named_log_writer *w,
  * this to store new custom metadata before its next entry. Until the new ledger
  * exists, adds fail with EAGAIN. The log must be open. */
 void bk_named_log_writer_roll(struct bk_named_log_writer *w);
+/* Like bk_writer_abandon(). A rollover that is in progress is not retried. */
+void bk_named_log_writer_abandon(struct bk_named_log_writer *w);
 /* Wait for the pending adds, close the ledger and release the lock. Also mark
  * the named log as ended, so that readers stop waiting for more entries. The
  * result also reports a failure of the writer. The caller must still free the

@@ -43,7 +43,8 @@ static bool
 is_repair(const struct bk_named_log_writer *w)
 {
 	struct bk_env *env = w->client->env;
-	int64_t outer = bk_fiber_limit(env, w->client->replace_timeout);
+	int64_t outer =
+	    bk_fiber_limit(env, bk_client_outage_timeout(w->client));
 	struct bk_ledger_meta m;
 	enum bk_status status;
 

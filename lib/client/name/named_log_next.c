@@ -25,15 +25,17 @@
 #include <string.h>
 
 #define RETRY_DELAY BK_SECOND
+/* With outlasts_outages, the pause counts against the caller's own timeout. */
+#define SHORT_RETRY_DELAY (250 * BK_MS)
 
 /*
  * Return whether to retry a failed step of a rollover. Only automatic rollovers
  * and those that a repair has forced are retried, and only after errors that an
- * outage can cause.
+ * outage can cause. With outlasts_outages, every rollover is retried.
  *
  * Retrying ends once an add has been blocked for add_timeout. If too few
- * bookies are writable for an ack quorum, the limit is replace_timeout instead,
- * as it is for a writer with an open ledger.
+ * bookies are writable for an ack quorum, the limit is that of a writer with an
+ * open ledger instead.
  */
 static bool
 may_retry(const struct bk_named_log_writer *w, enum bk_status status)
@@ -42,20 +44,27 @@ may_retry(const struct bk_named_log_writer *w, enum bk_status status)
 	bool no_quorum = status == BK_ENOTENOUGH &&
 	    c->writable < w->ledger_params.ack_quorum;
 
-	if ((w->cause != ROLL_AUTOMATIC && !w->was_fenced) || w->closing)
+	if (w->step == OPENING || w->abandoned)
+		return (false);
+	if (!c->outlasts_outages &&
+	    ((w->cause != ROLL_AUTOMATIC && !w->was_fenced) || w->closing))
 		return (false);
 	if (w->add_waits &&
 	    bk_now(c->env) - w->waits_since >=
-		(no_quorum ? c->replace_timeout : c->add_timeout))
+		(no_quorum ? bk_client_outage_timeout(c) : c->add_timeout))
 		return (false);
-	return (bk_named_log_is_outage(status));
+	return (
+	    bk_named_log_is_outage(status) || bk_writer_outlasts(c, status));
 }
 
 bool
 bk_named_log_retry(const struct bk_named_log_writer *w, enum bk_status *status)
 {
+	const struct bk_client *c = w->client;
+	int64_t delay = c->outlasts_outages ? SHORT_RETRY_DELAY : RETRY_DELAY;
+
 	return (may_retry(w, *status) &&
-	    (*status = bk_sleep(w->client->env, RETRY_DELAY)) == BK_OK);
+	    (*status = bk_sleep(c->env, delay)) == BK_OK);
 }
 
 /* The functions below create a ledger and forward its writer's callbacks. */

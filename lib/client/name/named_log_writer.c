@@ -284,6 +284,14 @@ bk_named_log_fail(struct bk_named_log_writer *w, enum bk_status status)
 		w->events.failed(w->arg, status);
 }
 
+void
+bk_named_log_writer_abandon(struct bk_named_log_writer *w)
+{
+	w->abandoned = true;
+	if (w->writer != NULL)
+		bk_writer_abandon(w->writer);
+}
+
 static enum bk_status
 await_job(struct bk_named_log_writer *w, struct bk_fiber *const *job)
 {

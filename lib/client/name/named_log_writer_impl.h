@@ -59,6 +59,7 @@ struct bk_named_log_writer {
 	enum bk_status status; /* the error that failed the writer */
 	bool permitted;        /* the bookies have agreed to this writer */
 	bool closing;          /* bk_named_log_writer_close() has been called */
+	bool abandoned; /* bk_named_log_writer_abandon() has been called */
 
 	/* Each fiber exists only while it has work: a rollover, a check that
 	 * the metadata store responds, or the deletion of expired ledgers.
