@@ -62,6 +62,7 @@ struct bk_connection {
 	/* Each of these is NULL until it is first needed. */
 	struct bk_runtime *runtime;
 	struct bk_hubs *hubs;
+	LIST_HEAD(, bk_api_receiver) receivers;
 	bool is_consumer; /* bk_hub_set_consumer() has been called. */
 	bool is_reserved; /* See bk_api_reserve(). */
 	LIST_HEAD(, bk_appender) appenders;
@@ -80,10 +81,25 @@ struct bk_api_call {
 	const struct bk_position *position;
 	unsigned flags;
 	void *arg;
-	bool is_unlimited; /* If false, the connection's timeout applies. */
+	bool is_unlimited; /* The function applies the timeout itself. */
+	/* The function frees a handle, so it runs exactly once, even if the
+	 * caller is interrupted. */
+	bool is_closing;
 	/* bk_api_call() sets these two. `why` is the caller's error text. */
 	char *why;
 	bool has_run;
+};
+
+typedef int bk_api_fn(struct bk_api_call *call);
+
+/* Receives the results of requests to the hubs. Those cannot be withdrawn, so a
+ * receiver outlives an owner that stops waiting. */
+struct bk_api_receiver {
+	/* NULL once the owner has released the receiver. */
+	void (*done)(void *arg, enum bk_status status, uint64_t id);
+	void *arg;
+	uint64_t pending; /* The owner counts each request here. */
+	LIST_ENTRY(bk_api_receiver) link;
 };
 
 /* The functions below are in result.c. */
@@ -93,6 +109,21 @@ char *bk_api_why(void);
 /* Write an error text to `why`, and return `result`. */
 int bk_api_fail(char *why, int result, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Like bk_api_fail(), for the result of bk_condition_wait(). `timed_out` is the
+ * text of BK_AGAIN. */
+int bk_api_fail_wait(char *why, int result, const char *timed_out);
+/* Like bk_api_fail(), for the outcome of an entry. The text is `cause` and what
+ * the outcome means, so `cause` must not state an outcome itself. */
+int bk_api_fail_entry(char *why, int outcome, const char *cause);
+/* Copy `line` to the BK_API_TEXT bytes at `to`, and replace the command-line
+ * options in it with the names of the settings. */
+void bk_api_name_settings(char *to, const char *line);
+/* Describe a status of the ledger client or of the hub client, without stating
+ * an outcome. The text is valid until the next call. */
+const char *bk_api_status_text(const struct bk_connection *c,
+    enum bk_status status);
+const char *bk_api_hub_text(const struct bk_connection *c,
+    enum bk_status status);
 /* Return the public result for a status, or for a program's exit status. */
 int bk_api_result(enum bk_status status);
 int bk_api_exit_result(int exit_status);
@@ -120,22 +151,38 @@ struct bk_connection *bk_api_start(void);
 /* Return whether the caller may use `c`, which may be NULL. If it may not, set
  * the error text; the result is then BK_INVALID. */
 bool bk_api_is_usable(const struct bk_connection *c);
-/* Run fn(call) in a fiber of the connection, and return its result. */
-int bk_api_call(struct bk_api_call *call, int (*fn)(struct bk_api_call *));
 /* Add or drop a reference. The last one ends the thread and frees `c`. */
 void bk_api_hold(struct bk_connection *c);
 void bk_api_release(struct bk_connection *c);
 /* Convert a caller's timeout to a monotonic time, or to BK_FOREVER. */
 int64_t bk_api_deadline(int timeout_ms);
 
-/* For the next three functions, the caller holds the lock of `c`. */
+/* For the next two functions, the caller holds the lock of `c`. */
 
 /* Queue a task unless it is queued already. Any thread may call this. */
 void bk_api_post(struct bk_connection *c, struct bk_api_task *task);
 void bk_api_withdraw(struct bk_connection *c, struct bk_api_task *task);
-/* Wait for `changed`. Return false if the deadline has passed. */
-bool bk_api_wait(struct bk_connection *c, pthread_cond_t *changed,
-    int64_t deadline);
+
+/* The functions below are in call.c. */
+
+/* Run fn(call) in a fiber of the connection, and return its result. Unless the
+ * call closes a handle, bk_api_repeat() applies. */
+int bk_api_call(struct bk_api_call *call, bk_api_fn *fn);
+/* Run fn(call) in the calling fiber. If the connection has the setting "timeout",
+ * repeat that after BK_UNAVAILABLE until the fiber's time limit. */
+int bk_api_repeat(struct bk_api_call *call, bk_api_fn *fn);
+
+/* The functions below are in hubs.c, and run on the connection's thread. */
+
+/* Return a new receiver, or NULL if out of memory. */
+struct bk_api_receiver *bk_api_receiver_new(struct bk_connection *c,
+    void (*done)(void *arg, enum bk_status status, uint64_t id), void *arg);
+/* Pass on the result of one request. */
+void bk_api_receiver_done(struct bk_api_receiver *r, enum bk_status status,
+    uint64_t id);
+/* Discard the remaining results, and free `r` after them. NULL is accepted. */
+void bk_api_receiver_release(struct bk_api_receiver *r);
+void bk_api_close_hubs(struct bk_connection *c);
 
 /* The functions below run in the fiber of a call. Those that return int give a
  * public result, and set the call's error text. */
@@ -154,11 +201,19 @@ int bk_api_check_topic(const struct bk_api_call *call);
 int bk_api_reserve(struct bk_api_call *call);
 /* Return the time limit of a call. */
 int64_t bk_api_timeout(const struct bk_connection *c);
+/* Return how long an appender may go without storing one of its entries. */
+int64_t bk_api_entry_timeout(const struct bk_connection *c);
+/* Return how late the hub client may report a timeout. */
+int64_t bk_api_hub_precision(const struct bk_connection *c);
+/* Return a time limit that lets the hub client report its own timeout first,
+ * because it knows whether a message was sent. */
+int64_t bk_api_hub_timeout(const struct bk_connection *c);
 
 /* Load the settings of the connection from call->settings, the environment and
  * the configuration files. */
 int bk_api_configure(struct bk_api_call *call);
-/* Load the settings of a handle from call->settings and the connection. */
+/* Load the settings of a handle from call->settings and the connection. `s` is
+ * zeroed, or was loaded by an earlier attempt. */
 int bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s);
 /* Free loaded or zeroed settings. */
 void bk_api_settings_fini(struct bk_api_settings *s);

@@ -9,6 +9,7 @@
 #include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* bk_submit() waits while the queue has this many bytes. */
 #define QUEUE_BYTES ((size_t)1 << 20)
@@ -16,6 +17,8 @@
 	256 /* The most entries that are offered to the sink at once. */
 
 #define LINGER_TIME (BK_MS / 20)
+/* The time for closing the ledger after the entries have used up the timeout. */
+#define CLOSE_TIME_MIN (250 * BK_MS)
 
 static void send_queue(void *arg);
 
@@ -26,8 +29,7 @@ unlock_and_notify(struct bk_appender *a)
 {
 	bk_notifier_set(&a->notifier,
 	    a->durable != a->reported || a->failure != BK_OK);
-	(void)pthread_mutex_unlock(&a->c->lock);
-	(void)pthread_cond_broadcast(&a->notifier.changed);
+	bk_condition_wake_and_unlock(&a->notifier.changed, &a->c->lock);
 }
 
 /* Wait briefly for the next entry of a thread that appends one at a time, because
@@ -205,6 +207,7 @@ send_queue(void *arg)
 
 	a->is_prompt = a->sent == a->durable &&
 	    bk_clock_now() - a->idle_since < 2 * LINGER_TIME;
+	bk_api_watchdog_start(a);
 	send_taken(a);
 	if (can_send(a)) {
 		struct bk_buf empty = {.data = a->sending.data,
@@ -213,9 +216,9 @@ send_queue(void *arg)
 		(void)pthread_mutex_lock(&a->c->lock);
 		a->sending = a->queue;
 		a->queue = empty;
-		(void)pthread_mutex_unlock(&a->c->lock);
 		if (bk_buf_len(&a->sending) >= QUEUE_BYTES)
-			(void)pthread_cond_broadcast(&a->notifier.changed);
+			bk_condition_wake(&a->notifier.changed);
+		(void)pthread_mutex_unlock(&a->c->lock);
 		send_taken(a);
 	}
 	bk_event_signal(&a->progress);
@@ -236,8 +239,8 @@ static void
 free_sink(struct bk_appender *a)
 {
 	LIST_REMOVE(a, link);
-	if (a->sink->free != NULL)
-		a->sink->free(a);
+	a->sink->free(a);
+	bk_api_watchdog_fini(a);
 	(void)pthread_mutex_lock(&a->c->lock);
 	bk_api_withdraw(a->c, &a->send);
 	(void)pthread_mutex_unlock(&a->c->lock);
@@ -250,6 +253,8 @@ open_sink(struct bk_api_call *call)
 	int result = bk_api_settings_load(call, &a->settings);
 
 	LIST_INSERT_HEAD(&a->c->appenders, a, link);
+	if (result == BK_OK && bk_api_watchdog_init(a) == -1)
+		result = bk_api_fail(call->why, BK_SYSTEM, "out of memory");
 	if (result != BK_OK || (result = a->sink->open(call, a)) != BK_OK)
 		free_sink(a);
 	return (result);
@@ -263,37 +268,48 @@ outcome_of(const struct bk_appender *a, uint64_t ticket, char *why)
 		return (BK_OK);
 	if (a->failure == BK_OK)
 		return (BK_AGAIN);
-	return (bk_api_fail(why,
+	return (bk_api_fail_entry(why,
 	    a->failure == BK_UNKNOWN && ticket > a->sent ? BK_NOT_STORED :
 							   a->failure,
-	    "%s", a->why));
+	    a->why));
+}
+
+/* Wait until every entry has an outcome, which the watchdog guarantees. */
+static void
+drain(struct bk_appender *a)
+{
+	while (a->failure == BK_OK && a->durable < a->submitted)
+		if (bk_event_wait(bk_loop_env(a->c->loop), &a->progress,
+			BK_FOREVER) != BK_OK)
+			bk_api_appender_fail(a, BK_UNKNOWN,
+			    bk_strerror(BK_INTERRUPTED));
 }
 
 static int
 close_sink(struct bk_api_call *call)
 {
 	struct bk_appender *a = call->arg;
+	int64_t began = bk_clock_now(), waited;
 	enum bk_status status = BK_OK;
 	int result;
 
-	/* A named log may need its entries again until they are durable. */
-	while (status == BK_OK && a->failure == BK_OK &&
-	    (a->log != NULL ? a->durable : a->sent) < a->submitted)
-		status = bk_event_wait(bk_loop_env(a->c->loop), &a->progress,
-		    BK_FOREVER);
-	status = a->sink->close(a);
-	if (a->durable == a->submitted && a->failure == BK_OK) {
+	drain(a);
+	waited = bk_clock_now() - MAX(began, a->idle_since);
+	(void)bk_fiber_limit(bk_loop_env(a->c->loop),
+	    MAX(bk_api_timeout(a->c) - waited, CLOSE_TIME_MIN));
+	if (a->sink->close != NULL)
+		status = a->sink->close(a);
+	if (a->durable < a->submitted) {
+		result = outcome_of(a, a->durable + 1, call->why);
+	} else if (a->failure != BK_OK) {
+		result = bk_api_fail(call->why,
+		    a->failure == BK_FENCED ? BK_FENCED : BK_UNAVAILABLE, "%s",
+		    a->why);
+	} else {
 		call->name = a->ledger == NULL ? a->name : NULL;
 		call->ledger =
 		    a->ledger != NULL ? bk_writer_ledger(a->ledger) : -1;
 		result = bk_api_report(call, status);
-	} else {
-		bk_api_appender_fail(a,
-		    bk_api_result(status) == BK_FENCED ? BK_FENCED : BK_UNKNOWN,
-		    bk_status_text(status));
-		result = outcome_of(a, a->durable + 1, call->why);
-		if (a->durable == a->submitted && result != BK_FENCED)
-			result = BK_UNAVAILABLE;
 	}
 	free_sink(a);
 	return (result);
@@ -343,7 +359,9 @@ bk_api_appender_open(struct bk_api_call *call, const struct bk_api_sink *sink,
 int
 bk_appender_close(struct bk_appender *a)
 {
-	struct bk_api_call call = {.arg = a, .is_unlimited = true};
+	struct bk_api_call call = {.arg = a,
+	    .is_unlimited = true,
+	    .is_closing = true};
 	int result;
 
 	if (a == NULL)
@@ -372,10 +390,17 @@ unlock(struct bk_appender *a, int result)
 }
 
 static int
+await_change(struct bk_appender *a, int64_t deadline)
+{
+	return (bk_condition_wait(&a->notifier.changed, &a->c->lock, deadline));
+}
+
+static int
 enqueue(struct bk_appender *a, const void *data, size_t size, int64_t deadline)
 {
 	uint32_t prefix = (uint32_t)size;
 	uint8_t *to;
+	int result;
 
 	if (size > a->max_size)
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
@@ -384,8 +409,8 @@ enqueue(struct bk_appender *a, const void *data, size_t size, int64_t deadline)
 		return (
 		    bk_api_fail(bk_api_why(), BK_INVALID, "the data is NULL"));
 	while (a->failure == BK_OK && bk_buf_len(&a->queue) >= QUEUE_BYTES)
-		if (!bk_api_wait(a->c, &a->notifier.changed, deadline))
-			return (bk_api_fail(bk_api_why(), BK_AGAIN,
+		if ((result = await_change(a, deadline)) != BK_OK)
+			return (bk_api_fail_wait(bk_api_why(), result,
 			    "the appender's queue is full"));
 	if (a->failure != BK_OK)
 		return (outcome_of(a, UINT64_MAX, bk_api_why()));
@@ -425,8 +450,8 @@ await(struct bk_appender *a, uint64_t ticket, int64_t deadline,
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
 		    "no entry has the ticket %" PRIu64, ticket));
 	while ((result = outcome_of(a, ticket, bk_api_why())) == BK_AGAIN)
-		if (!bk_api_wait(a->c, &a->notifier.changed, deadline))
-			return (bk_api_fail(bk_api_why(), BK_AGAIN,
+		if ((result = await_change(a, deadline)) != BK_OK)
+			return (bk_api_fail_wait(bk_api_why(), result,
 			    "the entry is not yet durable"));
 	if (result == BK_OK && position != NULL)
 		*position = position_of(a, ticket);
@@ -461,12 +486,19 @@ int
 bk_append(struct bk_appender *a, const void *data, size_t size,
     struct bk_position *position)
 {
-	int result;
+	int result, if_interrupted = BK_NOT_STORED;
 
 	if (!lock(a))
 		return (BK_INVALID);
-	if ((result = enqueue(a, data, size, BK_FOREVER)) == BK_OK)
+	result = bk_is_interrupted() ? BK_INTERRUPTED :
+				       enqueue(a, data, size, BK_FOREVER);
+	if (result == BK_OK) {
+		if_interrupted = BK_UNKNOWN;
 		result = await(a, a->submitted, BK_FOREVER, position);
+	}
+	if (result == BK_INTERRUPTED)
+		result = bk_api_fail_entry(bk_api_why(), if_interrupted,
+		    bk_strerror(result));
 	return (unlock(a, result));
 }
 

@@ -14,16 +14,20 @@
 #include "env/fiber.h"
 
 struct bk_api_sink {
-	/* Open the sink and set a->max_size. Return a public result. */
+	/* Open the sink, and set a->max_size and a->timeout. Return a public
+	 * result. */
 	int (*open)(struct bk_api_call *call, struct bk_appender *a);
 	/* Pass on at least the first of the payloads, and set more->count to
 	 * their number and *ledger to their ledger. On failure, return -1 with
 	 * errno as bk_writer_add() does. */
 	int (*add)(struct bk_appender *a, struct bk_payloads *more,
 	    int64_t *ledger);
-	/* Wait for the outcomes of those entries, and close the sink. */
+	/* Stop waiting for the servers, after a timeout. May be NULL. */
+	void (*abandon)(struct bk_appender *a);
+	/* Close the sink, after all entries are durable or have failed. May be
+	 * NULL. */
 	enum bk_status (*close)(struct bk_appender *a);
-	/* Free the sink, which need not have been opened or closed. May be NULL. */
+	/* Free the sink, which need not have been opened or closed. */
 	void (*free)(struct bk_appender *a);
 };
 
@@ -33,11 +37,20 @@ struct bk_api_span {
 	uint64_t ticket;
 };
 
+/* Measures how long entries have waited without any of them becoming durable. */
+struct bk_api_watchdog {
+	struct bk_timer *timer;
+	bool is_running;
+	uint64_t durable; /* The highest durable ticket at the last check. */
+	int64_t checked_at, stalled_for;
+};
+
 struct bk_appender {
 	struct bk_connection *c;
 	const struct bk_api_sink *sink;
 	struct bk_api_settings settings;
 	size_t max_size;
+	int64_t timeout; /* How long the appender may make no progress. */
 
 	/* The connection's lock protects this group. */
 	struct bk_buf queue; /* Each entry is a uint32_t size and its data. */
@@ -47,7 +60,7 @@ struct bk_appender {
 	size_t nspans, span_capacity;
 	/* BK_OK, or after a failure the outcome of the entries in flight. */
 	int failure;
-	char why[BK_API_TEXT];
+	char why[BK_API_TEXT]; /* The cause of the failure. */
 	struct bk_api_task send;
 	struct bk_notifier notifier;
 
@@ -64,15 +77,12 @@ struct bk_appender {
 	bool is_prompt;           /* The last entry came directly after that. */
 	bool is_blocked;          /* The sink has no room. */
 	struct bk_event progress; /* The queue is sent, or a result came. */
+	struct bk_api_watchdog watchdog;
 	LIST_ENTRY(bk_appender) link;
 	struct bk_writer *ledger;
 	struct bk_named_log_writer *log;
 	bool may_hold_lock; /* The writer lock of the log was requested. */
-	struct bk_api_publisher {
-		void (*done)(void *arg, enum bk_status status, uint64_t id);
-		void *arg;
-	} publisher;
-	uint64_t answered; /* How many messages have a result. */
+	struct bk_api_receiver *receiver; /* Only a topic has one. */
 	char name[];
 };
 
@@ -87,5 +97,13 @@ void bk_api_appender_durable(struct bk_appender *a, uint64_t ticket);
 void bk_api_appender_rewind(void *appender);
 /* `outcome` is that of the entries in flight. Only the first failure counts. */
 void bk_api_appender_fail(struct bk_appender *a, int outcome, const char *why);
+
+/* The functions below are in watchdog.c. */
+
+/* Return 0, or -1 if out of memory. */
+int bk_api_watchdog_init(struct bk_appender *a);
+void bk_api_watchdog_fini(struct bk_appender *a);
+/* Watch the appender until all submitted entries are durable. */
+void bk_api_watchdog_start(struct bk_appender *a);
 
 #endif

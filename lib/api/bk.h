@@ -42,6 +42,7 @@ extern "C" {
 #define BK_SYSTEM 14      /* This process lacks memory or another resource. */
 /* The cluster has lost entries or messages here. Reading may continue. */
 #define BK_LOST 15
+#define BK_INTERRUPTED 16 /* bk_interrupt() has ended the call. */
 
 /* Flags. Each function lists those that it accepts. */
 #define BK_FENCE 0x1U    /* Take over from a client that is still running. */
@@ -53,6 +54,7 @@ struct bk_connection;   /* A connection to a cluster. */
 struct bk_appender;     /* Writes to a ledger, a named log or a topic. */
 struct bk_stream;       /* Reads a ledger or a named log in order. */
 struct bk_subscription; /* Receives the messages of a topic. */
+struct bk_interrupter;  /* Ends the blocking calls of some threads. */
 
 /* The position of an entry. {p.ledger, p.entry + 1} selects whatever follows
  * the entry at p, even if that is in the log's next ledger. */
@@ -85,6 +87,20 @@ const char *bk_error(void);
  * NULL, which is the default. The logger runs on the library's threads, one call
  * at a time. It must return soon, and must not call the library. */
 void bk_set_logger(void (*logger)(void *arg, const char *line), void *arg);
+
+/* Interrupting calls. None of these functions blocks. */
+
+int bk_interrupter_new(struct bk_interrupter **interrupter);
+/* Free an interrupter that no thread uses any more. NULL is accepted. */
+void bk_interrupter_free(struct bk_interrupter *interrupter);
+/* Make the calling thread's later calls obey `interrupter`, or none if that is
+ * NULL. Return the thread's previous interrupter. */
+struct bk_interrupter *bk_interrupter_use(struct bk_interrupter *interrupter);
+/* End the current and later waits of all threads that use the interrupter. A
+ * signal handler may call this. */
+void bk_interrupt(struct bk_interrupter *interrupter);
+/* Let calls wait again. */
+void bk_interrupter_reset(struct bk_interrupter *interrupter);
 
 /* Connections. */
 
@@ -134,11 +150,12 @@ int bk_delete_log(struct bk_connection *connection, const char *name);
  * Appending. An appender numbers its entries from 1; the number is the entry's
  * ticket. Entries become durable in that order. The outcome of an entry is
  * BK_OK, BK_NOT_STORED, BK_UNKNOWN or BK_FENCED. After any of the last three,
- * the appender accepts no more entries. BK_AGAIN, BK_INVALID and BK_SYSTEM mean
- * that the call had no effect.
+ * the appender accepts no more entries. BK_AGAIN, BK_INTERRUPTED, BK_INVALID and
+ * BK_SYSTEM mean that the call had no effect.
  */
 
-/* Append an entry, and wait for its outcome. */
+/* Append an entry, and wait for its outcome. An interrupted call gives
+ * BK_NOT_STORED or BK_UNKNOWN, but leaves the appender usable. */
 int bk_append(struct bk_appender *appender, const void *data, size_t size,
     struct bk_position *position);
 /* Copy an entry into the appender's queue. This waits only if the queue is
@@ -162,7 +179,8 @@ int bk_appender_close(struct bk_appender *appender);
 
 /* Reading. Only one thread at a time may read a stream. */
 
-/* Get the next entry. Any result but BK_OK, BK_AGAIN and BK_LOST is final. */
+/* Get the next entry. Any result but BK_OK, BK_AGAIN, BK_INTERRUPTED and BK_LOST
+ * is final. */
 int bk_read(struct bk_stream *stream, int timeout_ms,
     const struct bk_item **item);
 /* Get a descriptor that is readable whenever bk_read() would not wait. */
@@ -182,7 +200,7 @@ int bk_write_topic(struct bk_connection *connection, const char *topic,
 int bk_subscribe(struct bk_connection *connection, const char *topic,
     const char *subscriber, unsigned flags, const char *settings,
     struct bk_subscription **subscription);
-/* Get the next message. Any result but BK_OK, BK_AGAIN and BK_LOST is final. */
+/* Get the next message. The same results as for bk_read() are final. */
 int bk_receive(struct bk_subscription *subscription, int timeout_ms,
     const struct bk_item **item);
 /* Acknowledge the received messages up to and including `id`, without waiting.

@@ -8,12 +8,34 @@
 #include <sys/param.h>
 
 #define DEFAULT_TIMEOUT (60 * BK_SECOND)
+#define DEFAULT_ENTRY_TIMEOUT (120 * BK_SECOND)
+/* By how much the ledger client's own limit exceeds that of an appender. */
+#define CLIENT_MARGIN (10 * BK_SECOND)
+#define HUB_MARGIN (100 * BK_MS)
 #define RESERVE_PAUSE (2 * BK_MS)
 
 int64_t
 bk_api_timeout(const struct bk_connection *c)
 {
 	return (c->timeout != 0 ? c->timeout : DEFAULT_TIMEOUT);
+}
+
+int64_t
+bk_api_entry_timeout(const struct bk_connection *c)
+{
+	return (c->timeout != 0 ? c->timeout : DEFAULT_ENTRY_TIMEOUT);
+}
+
+int64_t
+bk_api_hub_precision(const struct bk_connection *c)
+{
+	return (MIN(bk_api_timeout(c) / 16, BK_SECOND));
+}
+
+int64_t
+bk_api_hub_timeout(const struct bk_connection *c)
+{
+	return (bk_api_timeout(c) + bk_api_hub_precision(c) + HUB_MARGIN);
 }
 
 int
@@ -45,6 +67,7 @@ bk_api_reserve(struct bk_api_call *call)
 			return (bk_api_fail(call->why, BK_UNAVAILABLE,
 			    "timed out waiting for the cluster"));
 	c->is_reserved = true;
+	*c->logged = '\0';
 	return (BK_OK);
 }
 
@@ -63,12 +86,11 @@ open_runtime(struct bk_api_call *call)
 	enum bk_status status = bk_runtime_open(&config, &c->runtime);
 
 	if (status != BK_OK)
-		return (bk_api_report_logged(call,
-		    status == BK_EHELD ? BK_UNAVAILABLE :
-					 bk_api_result(status)));
+		return (bk_api_report_logged(call, bk_api_result(status)));
 	c->runtime->client.thread_loop = c->loop;
-	if (c->timeout != 0)
-		c->runtime->client.add_timeout = c->timeout;
+	c->runtime->client.outlasts_outages = true;
+	c->runtime->client.add_timeout =
+	    bk_api_entry_timeout(c) + CLIENT_MARGIN;
 	return (BK_OK);
 }
 
@@ -94,29 +116,22 @@ bk_api_need_runtime(struct bk_api_call *call)
 	return (result);
 }
 
-/* A program that names its hubs may have no access to the metadata store, so it
- * connects to the store only when it uses a ledger or a log. */
-static int
-connect_to_cluster(struct bk_api_call *call)
-{
-	int result = bk_api_configure(call);
-
-	if (result != BK_OK || call->c->hub != NULL)
-		return (result);
-	return (bk_api_need_runtime(call));
-}
-
 int
 bk_connect(const char *settings, struct bk_connection **connection)
 {
-	struct bk_api_call call = {.settings = settings, .is_unlimited = true};
+	struct bk_api_call call = {.settings = settings};
 	int result;
 
 	*connection = NULL;
 	if (bk_std_fds_reserve() == -1 || (call.c = bk_api_start()) == NULL)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
 		    "cannot create a connection: %s", strerror(errno)));
-	if ((result = bk_api_call(&call, connect_to_cluster)) == BK_OK)
+	result = bk_api_call(&call, bk_api_configure);
+	/* A program that names its hubs may have no access to the metadata
+	 * store, so it connects there only when it uses a ledger or a log. */
+	if (result == BK_OK && call.c->hub == NULL)
+		result = bk_api_call(&call, bk_api_need_runtime);
+	if (result == BK_OK)
 		*connection = call.c;
 	else
 		bk_api_release(call.c);

@@ -1,6 +1,7 @@
 /* delete.c - deletes ledgers, and truncates and deletes named logs. */
 #include "api/api_impl.h"
 
+#include "client/name/lock_probe.h"
 #include "client/name/log_walk.h"
 #include "connect/rights.h"
 #include "meta/hub/hub_tree.h"
@@ -59,15 +60,31 @@ bk_delete_ledger(struct bk_connection *connection, int64_t ledger)
 	return (bk_api_call(&call, delete_ledger));
 }
 
+static bool
+has_writer(const struct bk_api_call *call)
+{
+	struct bk_lock_probe probe;
+
+	return (bk_lock_probe(&call->c->runtime->tree, call->name, BK_NO_WATCH,
+		    &probe) == BK_OK &&
+	    probe.lock != BK_LOCK_FREE);
+}
+
 static int
 delete_log(struct bk_api_call *call)
 {
 	int result = prepare(call, true);
+	enum bk_status status;
 
 	if (result != BK_OK)
 		return (result);
-	return (bk_api_report(call,
-	    bk_named_log_delete(&call->c->runtime->client, call->name)));
+	status = bk_named_log_delete(&call->c->runtime->client, call->name);
+	/* BK_EHELD may also refer to the lock of the embedded metadata store. */
+	if (status == BK_EHELD &&
+	    (!call->c->runtime->local || has_writer(call)))
+		return (bk_api_fail(call->why, BK_BUSY,
+		    "%s: the log has a writer", call->name));
+	return (bk_api_report(call, status));
 }
 
 int

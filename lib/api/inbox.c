@@ -1,6 +1,8 @@
 /* inbox.c - queues items for the application. */
 #include "api/inbox_impl.h"
 
+#include "config/keys/keyring_file.h"
+
 #include <stdalign.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -32,8 +34,7 @@ announce(void *arg)
 	in->is_announcing = false;
 	(void)pthread_mutex_lock(&in->c->lock);
 	update_descriptor(in);
-	(void)pthread_mutex_unlock(&in->c->lock);
-	(void)pthread_cond_broadcast(&in->notifier.changed);
+	bk_condition_wake_and_unlock(&in->notifier.changed, &in->c->lock);
 }
 
 /* Wake the application once for all items of this loop iteration. */
@@ -96,6 +97,16 @@ bk_inbox_end(struct bk_inbox *in, int result, const char *why)
 	announce_later(in);
 }
 
+const char *
+bk_inbox_status_text(const struct bk_inbox *in, enum bk_status status)
+{
+	if (status == BK_ENOKEY || status == BK_EBADVERSION)
+		return (bk_decrypt_status_text(in->settings.keyring, status));
+	if (status == BK_ENOENTRY)
+		return ("no bookie has this entry, although it was confirmed");
+	return (bk_api_status_text(in->c, status));
+}
+
 void
 bk_inbox_stop(struct bk_inbox *in)
 {
@@ -117,7 +128,7 @@ free_handle(struct bk_inbox *in)
 
 void *
 bk_inbox_open(struct bk_api_call *call, size_t size, void (*resume)(void *),
-    int (*open)(struct bk_api_call *), int *result)
+    bk_api_fn *open, int *result)
 {
 	struct bk_inbox *in = calloc(1, size);
 
@@ -138,9 +149,9 @@ bk_inbox_open(struct bk_api_call *call, size_t size, void (*resume)(void *),
 }
 
 int
-bk_inbox_close(struct bk_inbox *in, int (*close)(struct bk_api_call *))
+bk_inbox_close(struct bk_inbox *in, bk_api_fn *close)
 {
-	struct bk_api_call call = {.c = in->c, .arg = in};
+	struct bk_api_call call = {.c = in->c, .arg = in, .is_closing = true};
 	int result = bk_api_call(&call, close);
 
 	if (call.has_run) {
@@ -156,13 +167,16 @@ refill(struct bk_inbox *in, int64_t deadline)
 {
 	struct bk_buf empty = {.data = in->reading.data,
 	    .cap = in->reading.cap};
+	int result;
 
 	while (bk_buf_len(&in->filling) == 0) {
 		if (in->end != BK_OK)
 			return (
 			    bk_api_fail(bk_api_why(), in->end, "%s", in->why));
-		if (!bk_api_wait(in->c, &in->notifier.changed, deadline))
-			return (bk_api_fail(bk_api_why(), BK_AGAIN,
+		result = bk_condition_wait(&in->notifier.changed, &in->c->lock,
+		    deadline);
+		if (result != BK_OK)
+			return (bk_api_fail_wait(bk_api_why(), result,
 			    "nothing has arrived"));
 	}
 	in->reading = in->filling;

@@ -32,9 +32,9 @@ struct bk_inbox {
  * open(), which finds the handle in call->arg. resume() is called with the handle
  * whenever a full inbox has been emptied. Return NULL after a failure. */
 void *bk_inbox_open(struct bk_api_call *call, size_t size,
-    void (*resume)(void *), int (*open)(struct bk_api_call *), int *result);
+    void (*resume)(void *), bk_api_fn *open, int *result);
 /* Call close(), which must call bk_inbox_stop(), and free the handle. */
-int bk_inbox_close(struct bk_inbox *in, int (*close)(struct bk_api_call *));
+int bk_inbox_close(struct bk_inbox *in, bk_api_fn *close);
 int bk_inbox_take(struct bk_inbox *in, int timeout_ms,
     const struct bk_item **item);
 int bk_inbox_fd(struct bk_inbox *in, int *fd);
@@ -47,6 +47,9 @@ bool bk_inbox_put(struct bk_inbox *in, const struct bk_item *item);
 void bk_inbox_put_gap(struct bk_inbox *in, const char *why);
 /* Set the final result, unless the inbox has one. */
 void bk_inbox_end(struct bk_inbox *in, int result, const char *why);
+/* Describe why an item cannot be read. */
+const char *bk_inbox_status_text(const struct bk_inbox *in,
+    enum bk_status status);
 /* Withdraw the inbox's work from the connection, once nothing fills it. */
 void bk_inbox_stop(struct bk_inbox *in);
 

@@ -42,13 +42,15 @@ deliver(void *arg)
 }
 
 static void
-collect(void *arg, enum bk_severity severity, const char *line)
+collect(void *arg, enum bk_severity severity, const char *text)
 {
 	struct bk_connection *c = current;
+	char line[BK_API_TEXT];
 
 	(void)arg;
 	if (c == NULL)
 		return;
+	bk_api_name_settings(line, text);
 	if (severity == BK_LOG_ERROR)
 		(void)strlcpy(c->logged, line, sizeof(c->logged));
 	(void)bk_buf_put(&c->warnings, line, strlen(line) + 1);

@@ -2,7 +2,6 @@
 #include "api/notifier.h"
 
 #include "api/api_impl.h"
-#include "base/thread.h"
 
 #include <errno.h>
 #include <sys/eventfd.h>
@@ -12,7 +11,7 @@ void
 bk_notifier_init(struct bk_notifier *n)
 {
 	*n = (struct bk_notifier){.fd = -1};
-	bk_cond_init(&n->changed);
+	bk_condition_init(&n->changed);
 }
 
 void
@@ -20,7 +19,7 @@ bk_notifier_fini(struct bk_notifier *n)
 {
 	if (n->fd != -1)
 		(void)close(n->fd);
-	(void)pthread_cond_destroy(&n->changed);
+	bk_condition_fini(&n->changed);
 }
 
 void

@@ -6,11 +6,10 @@
 #ifndef BK_NOTIFIER_H
 #define BK_NOTIFIER_H
 
-#include <pthread.h>
-#include <stdbool.h>
+#include "api/condition.h"
 
 struct bk_notifier {
-	pthread_cond_t changed;
+	struct bk_condition changed;
 	int fd; /* An eventfd, or -1 until the application asks for one. */
 	bool is_readable;
 };

@@ -3,13 +3,15 @@
 
 #include "client/ledger/recover.h"
 #include "client/name/log_cursor.h"
-#include "config/keys/keyring_file.h"
 
 #include <inttypes.h>
-#include <sys/param.h>
 
-/* How long a stream that does not follow waits for bookies that are down. */
+/* How long a stream that does not follow waits for bookies that are down, unless
+ * the connection has the setting "timeout". */
 #define OUTAGE_LIMIT (10 * BK_SECOND)
+/* The timeout is waited out in steps, so that a suspension of this process uses
+ * up only one of them. */
+#define TIMEOUT_STEPS 16
 
 struct bk_stream {
 	struct bk_inbox inbox; /* This must be the first member. */
@@ -19,6 +21,7 @@ struct bk_stream {
 	/* False until the stream has a place in the log, from which a gap would
 	 * lose entries for the application. */
 	bool has_place;
+	bool follows;
 };
 
 static const struct bk_password *
@@ -66,8 +69,7 @@ report_event(struct bk_stream *s, enum bk_log_event event,
 		result = item->status == BK_ENOENTRY ?
 		    BK_DAMAGED :
 		    bk_api_result(item->status);
-		text = bk_decrypt_status_text(s->inbox.settings.keyring,
-		    item->status);
+		text = bk_inbox_status_text(&s->inbox, item->status);
 	} else {
 		result = event == BK_CURSOR_END ? BK_END : BK_TRUNCATED;
 		text = bk_strerror(result);
@@ -81,6 +83,27 @@ report_event(struct bk_stream *s, enum bk_log_event event,
 		    item->position.ledger_id >= 0 ? why : text);
 }
 
+/* Get the next event. Unless the stream follows, fail after the timeout. */
+static enum bk_log_event
+next_event(struct bk_stream *s, struct bk_log_item *next)
+{
+	int64_t step = bk_api_timeout(s->inbox.c) / TIMEOUT_STEPS, ledger = -1;
+	enum bk_log_event event;
+
+	if (s->follows)
+		return (bk_log_cursor_next(s->cursor, BK_FOREVER, next));
+	for (int steps = 0; steps < TIMEOUT_STEPS; steps++) {
+		event = bk_log_cursor_next(s->cursor, step, next);
+		if (event != BK_CURSOR_AGAIN || next->status != BK_ETIMEOUT)
+			return (event);
+		/* Passing empty ledgers is progress too. */
+		if (next->position.ledger_id != ledger)
+			steps = 0;
+		ledger = next->position.ledger_id;
+	}
+	return (BK_CURSOR_FAILED);
+}
+
 /* Move entries from the cursor to the inbox. */
 static void
 fill(void *arg)
@@ -90,7 +113,7 @@ fill(void *arg)
 	struct bk_log_item next;
 
 	while (!bk_fiber_cancelled() && s->inbox.end == BK_OK) {
-		event = bk_log_cursor_next(s->cursor, BK_FOREVER, &next);
+		event = next_event(s, &next);
 		if (event == BK_CURSOR_ENTRY) {
 			const struct bk_item item = {next.data.data,
 			    next.data.len, next.time_ms,
@@ -134,12 +157,12 @@ open_cursor(struct bk_api_call *call, struct bk_stream *s)
 	struct bk_log_cursor_params p = {
 	    .name = call->name,
 	    .ledger_id = call->ledger,
-	    .outage_limit = MIN(bk_api_timeout(call->c), OUTAGE_LIMIT),
+	    .outage_limit = call->c->timeout != 0 ? BK_FOREVER : OUTAGE_LIMIT,
 	    .password = password_of(&s->inbox.settings),
 	    .keyring = s->inbox.settings.keyring,
 	};
 
-	if ((call->flags & BK_FOLLOW) != 0) {
+	if ((s->follows = (call->flags & BK_FOLLOW) != 0)) {
 		p.follow =
 		    call->name != NULL ? BK_FOLLOW_NAME : BK_FOLLOW_WRITER;
 		p.outage_limit = BK_FOREVER;

@@ -131,6 +131,7 @@ bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s)
 	struct bk_profile scratch = {.common = &call->c->common};
 	int result;
 
+	bk_api_settings_fini(s);
 	*s = call->c->settings;
 	s->password_file = (struct bk_buf){0};
 	s->owns_keyring = false;

@@ -3,7 +3,6 @@
 
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
-#include "config/keys/keyring_file.h"
 #include "env/fiber.h"
 
 #include <errno.h>
@@ -38,15 +37,26 @@ explain(const struct bk_connection *c, enum bk_status status, char *why)
 
 	if (status == BK_OK)
 		return (BK_OK);
+	if (status == BK_EHELD)
+		return (bk_api_fail(why, BK_BUSY,
+		    "the subscription is in use by another client"));
 	if (status == BK_ENOENTRY)
 		text = "no such subscription";
-	else if (status == BK_EHELD)
-		text = "the subscription is in use by another client";
 	else if (status == BK_EFENCED)
 		text = "another client has taken over the subscription";
 	else
-		text = bk_hubs_status_text(c->hubs, status);
+		text = bk_api_hub_text(c, status);
 	return (bk_api_fail(why, bk_api_result(status), "%s", text));
+}
+
+static void
+complete(void *arg, enum bk_status status, uint64_t id)
+{
+	struct bk_event *answered = arg;
+
+	(void)id;
+	bk_event_signal(answered);
+	answered->status = status;
 }
 
 static void
@@ -54,8 +64,7 @@ on_answer(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
 {
 	(void)response;
-	bk_event_signal(arg);
-	((struct bk_event *)arg)->status = status;
+	bk_api_receiver_done(arg, status, 0);
 }
 
 static void
@@ -64,7 +73,8 @@ on_ready(void *arg, enum bk_status status,
 {
 	struct bk_subscription *s = arg;
 
-	on_answer(&s->answered, status, response);
+	(void)response;
+	complete(&s->answered, status, 0);
 }
 
 static void
@@ -110,7 +120,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		bk_inbox_end(&s->inbox,
 		    bk_api_fail(why, bk_api_result(status),
 			"message %" PRIu64 ": %s", m.id,
-			bk_decrypt_status_text(keyring, status)),
+			bk_inbox_status_text(&s->inbox, status)),
 		    why);
 	s->is_paused = !bk_inbox_put(&s->inbox, &item);
 	s->queued = m.id;
@@ -233,6 +243,8 @@ open_subscription(struct bk_api_call *call)
 		return (result);
 	if ((result = explain(call->c, attach(call, s), call->why)) != BK_OK) {
 		bk_hub_sub_free(s->sub);
+		s->sub = NULL;
+		s->answered = (struct bk_event){0};
 		bk_inbox_stop(&s->inbox);
 	}
 	s->is_open = result == BK_OK;
@@ -323,16 +335,20 @@ static int
 unsubscribe(struct bk_api_call *call)
 {
 	struct bk_event answered = {0};
+	struct bk_api_receiver *r;
 	int result = prepare(call, 0);
-	enum bk_status status;
+	enum bk_status status = BK_ENOMEM;
 
 	if (result != BK_OK)
 		return (result);
-	if (bk_hub_unsubscribe(call->c->hubs->hub, bk_text_bytes(call->name),
-		bk_text_bytes(call->subscriber), on_answer, &answered) == -1)
-		return (explain(call->c, BK_ENOMEM, call->why));
-	status =
-	    bk_event_wait(bk_loop_env(call->c->loop), &answered, BK_FOREVER);
+	if ((r = bk_api_receiver_new(call->c, complete, &answered)) != NULL &&
+	    bk_hub_unsubscribe(call->c->hubs->hub, bk_text_bytes(call->name),
+		bk_text_bytes(call->subscriber), on_answer, r) == 0) {
+		r->pending++;
+		status = bk_event_wait(bk_loop_env(call->c->loop), &answered,
+		    BK_FOREVER);
+	}
+	bk_api_receiver_release(r);
 	if (status == BK_OK)
 		displace(call, BK_ENOENTRY);
 	return (explain(call->c, status, call->why));
@@ -342,11 +358,9 @@ int
 bk_unsubscribe(struct bk_connection *connection, const char *topic,
     const char *subscriber)
 {
-	/* The request cannot be withdrawn, so the hub client limits its time. */
 	struct bk_api_call call = {.c = connection,
 	    .name = topic,
-	    .subscriber = subscriber,
-	    .is_unlimited = true};
+	    .subscriber = subscriber};
 
 	return (bk_api_call(&call, unsubscribe));
 }

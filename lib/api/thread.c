@@ -1,4 +1,4 @@
-/* thread.c - runs a connection's thread, and passes tasks and calls to it. */
+/* thread.c - runs a connection's thread, and passes tasks to it. */
 #include "api/api_impl.h"
 
 #include "base/thread.h"
@@ -7,16 +7,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <time.h>
-
-/* A call in progress. It lives on the stack of the waiting thread. */
-struct pending_call {
-	struct bk_api_call *call;
-	int (*fn)(struct bk_api_call *);
-	pthread_cond_t returned;
-	bool has_returned;
-	int result;
-};
 
 /* Counts the forks that have led to this process. */
 static unsigned generation;
@@ -45,41 +35,6 @@ run_tasks(void *arg)
 }
 
 static void
-return_result(struct pending_call *p, int result)
-{
-	struct bk_connection *c = p->call->c;
-
-	(void)pthread_mutex_lock(&c->lock);
-	p->result = result;
-	p->has_returned = true;
-	(void)pthread_cond_signal(&p->returned);
-	(void)pthread_mutex_unlock(&c->lock);
-}
-
-static void
-run_call(void *arg)
-{
-	struct pending_call *p = arg;
-	struct bk_connection *c = p->call->c;
-
-	p->call->has_run = true;
-	if (!p->call->is_unlimited)
-		(void)bk_fiber_limit(bk_loop_env(c->loop), bk_api_timeout(c));
-	return_result(p, p->fn(p->call));
-}
-
-static void
-start_call(void *arg)
-{
-	struct pending_call *p = arg;
-
-	if (bk_fiber_detach(bk_loop_env(p->call->c->loop), run_call, p) !=
-	    BK_OK)
-		return_result(p,
-		    bk_api_fail(p->call->why, BK_SYSTEM, "out of memory"));
-}
-
-static void
 free_loop(struct bk_connection *c)
 {
 	bk_wake_free(c->wake);
@@ -98,7 +53,7 @@ thread_main(void *arg)
 	while (bk_loop_run(c->loop) != 0)
 		continue;
 	bk_fiber_cancel_all(bk_loop_env(c->loop));
-	bk_hubs_close(c->hubs);
+	bk_api_close_hubs(c);
 	bk_runtime_close(c->runtime);
 	bk_api_logger_detach(c);
 	/* Fibers must end on the thread on which they began. */
@@ -204,39 +159,6 @@ bk_api_deadline(int timeout_ms)
 	if (timeout_ms <= 0)
 		return (timeout_ms < 0 ? BK_FOREVER : 0);
 	return (bk_clock_now() + timeout_ms * BK_MS);
-}
-
-bool
-bk_api_wait(struct bk_connection *c, pthread_cond_t *changed, int64_t deadline)
-{
-	const struct timespec until = {(time_t)(deadline / BK_SECOND),
-	    (long)(deadline % BK_SECOND)};
-
-	if (deadline == BK_FOREVER)
-		return (pthread_cond_wait(changed, &c->lock) == 0);
-	return (deadline != 0 &&
-	    pthread_cond_timedwait(changed, &c->lock, &until) == 0);
-}
-
-int
-bk_api_call(struct bk_api_call *call, int (*fn)(struct bk_api_call *))
-{
-	struct pending_call p = {.call = call,
-	    .fn = fn,
-	    .returned = PTHREAD_COND_INITIALIZER};
-	struct bk_api_task task = {.run = start_call, .arg = &p};
-	struct bk_connection *c = call->c;
-
-	if (!bk_api_is_usable(c))
-		return (BK_INVALID);
-	call->why = bk_api_why();
-	(void)pthread_mutex_lock(&c->lock);
-	bk_api_post(c, &task);
-	while (!p.has_returned)
-		(void)bk_api_wait(c, &p.returned, BK_FOREVER);
-	(void)pthread_mutex_unlock(&c->lock);
-	(void)pthread_cond_destroy(&p.returned);
-	return (p.result);
 }
 
 void

@@ -49,7 +49,7 @@ on_failed(void *arg, enum bk_status status)
 		bk_api_appender_fail(a, BK_FENCED, bk_status_text(BK_EFENCED));
 	else
 		bk_api_appender_fail(a, BK_UNKNOWN,
-		    bk_runtime_status_text(a->c->runtime, status));
+		    bk_api_status_text(a->c, status));
 }
 
 static void
@@ -81,6 +81,7 @@ prepare(struct bk_api_call *call, struct bk_appender *a,
 	};
 	a->max_size =
 	    BK_PAYLOAD_MAX - (s->keyring != NULL ? BK_ENCRYPT_OVERHEAD : 0);
+	a->timeout = bk_api_entry_timeout(a->c);
 	return (bk_api_need_runtime(call));
 }
 
@@ -108,6 +109,15 @@ add(struct bk_appender *a, struct bk_payloads *more, int64_t *ledger)
 	}
 	more->count = 1 + rest.count;
 	return (0);
+}
+
+static void
+abandon(struct bk_appender *a)
+{
+	if (a->log != NULL)
+		bk_named_log_writer_abandon(a->log);
+	else
+		bk_writer_abandon(a->ledger);
 }
 
 /* The functions below are the sink of a single ledger. */
@@ -159,8 +169,8 @@ int
 bk_create_ledger(struct bk_connection *connection, const char *settings,
     int64_t *ledger, struct bk_appender **appender)
 {
-	static const struct bk_api_sink sink = {open_ledger, add, close_ledger,
-	    free_ledger};
+	static const struct bk_api_sink sink = {open_ledger, add, abandon,
+	    close_ledger, free_ledger};
 	struct bk_api_call call = {.c = connection,
 	    .settings = settings,
 	    .ledger = -1};
@@ -238,12 +248,14 @@ open_log(struct bk_api_call *call, struct bk_appender *a)
 	a->may_hold_lock = true;
 	status = bk_named_log_writer_open(&a->c->runtime->client, &p, &events,
 	    a, owner, &a->log);
-	if (status != BK_EHELD)
-		return (bk_api_report(call, status));
-	if (*owner == '\0')
-		return (bk_api_fail(call->why, BK_UNAVAILABLE,
-		    "%s: another process has locked the metadata store",
+	/* A caller that does not fence expects to find a rival, but not to lose
+	 * a log that it never had. */
+	if (bk_api_result(status) == BK_FENCED)
+		return (bk_api_fail(call->why, p.fence ? BK_FENCED : BK_BUSY,
+		    "%s: another client has taken over the log at the same time",
 		    a->name));
+	if (status != BK_EHELD || *owner == '\0')
+		return (bk_api_report(call, status));
 	bk_lock_owner_text(owner, who);
 	return (bk_api_fail(call->why, BK_BUSY,
 	    "%s: the log is being written by %s", a->name, who));
@@ -263,6 +275,7 @@ free_log(struct bk_appender *a)
 	bk_named_log_writer_free(a->log);
 	if (!a->may_hold_lock || (log = calloc(1, sizeof(*log))) == NULL)
 		return;
+	a->may_hold_lock = false;
 	log->c = a->c;
 	(void)strlcpy(log->name, a->name, sizeof(log->name));
 	a->c->abandoned_locks++;
@@ -277,8 +290,8 @@ int
 bk_write_log(struct bk_connection *connection, const char *name, unsigned flags,
     const char *settings, struct bk_appender **appender)
 {
-	static const struct bk_api_sink sink = {open_log, add, close_log,
-	    free_log};
+	static const struct bk_api_sink sink = {open_log, add, abandon,
+	    close_log, free_log};
 	struct bk_api_call call = {.c = connection,
 	    .name = name,
 	    .flags = flags,

@@ -223,7 +223,9 @@ read_key(const char *path, struct bk_identity *self, char why[BK_TRUST_WHY])
 		    path);
 	else
 		set_reason(why,
-		    "%s: not a valid key file; create one with --keygen", path);
+		    "%s: not a valid key file; create one with "
+		    "'bk-bookied --keygen'",
+		    path);
 	return (-1);
 }
 

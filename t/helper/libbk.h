@@ -32,10 +32,21 @@ check(bool condition, const char *text, int line)
 	exit(1);
 }
 
+/* Return whether an error text agrees with its result, and names no option. */
+static inline bool
+describes(const char *text, int result)
+{
+	return (*text != '\0' && strstr(text, " --") == NULL &&
+	    (strstr(text, "may or may not") != NULL) ==
+		(result == BK_UNKNOWN) &&
+	    (strstr(text, "is not stored") != NULL) ==
+		(result == BK_NOT_STORED));
+}
+
 static inline void
 expect(int wanted, int got, const char *text, int line)
 {
-	if (got == wanted && (got == BK_OK || *bk_error() != '\0'))
+	if (got == wanted && (got == BK_OK || describes(bk_error(), got)))
 		return;
 	printf("line %d: %s: expected '%s', got '%s': %s\n", line, text,
 	    bk_strerror(wanted), bk_strerror(got), bk_error());
@@ -71,6 +82,23 @@ reads_text(struct bk_stream *s, const char *text)
 
 	return (bk_read(s, -1, &item) == BK_OK && item->size == strlen(text) &&
 	    strcmp(item->data, text) == 0);
+}
+
+/* Store more entries in the log than a stream reads ahead. */
+static inline void
+fill_log(struct bk_connection *c, const char *name)
+{
+	static int data[16384];
+	struct bk_appender *a;
+	unsigned seed = 1;
+
+	MUST(bk_write_log(c, name, 0, NULL, &a));
+	for (int n = 0; n < 512; n++) {
+		for (size_t i = 0; i < sizeof(data) / sizeof(*data); i++)
+			data[i] = rand_r(&seed);
+		MUST(bk_submit(a, data, sizeof(data), -1, NULL));
+	}
+	MUST(bk_appender_close(a));
 }
 
 /* Print `step`, and wait until the test has sent a line to standard input. */

@@ -1,6 +1,8 @@
 /* libbk_log SCENARIO: uses ledgers and named logs through libbk. */
 #include "t/helper/libbk.h"
 
+#include <pthread.h>
+
 static void
 ledger(void)
 {
@@ -142,6 +144,8 @@ mistakes(void)
 		CHECK(other == NULL && a == NULL);
 	}
 	EXPECT(BK_INVALID, bk_connect("cluster ftp://x", &other));
+	EXPECT(BK_INVALID, bk_connect("tls-ca /dev/null", &other));
+	CHECK(strstr(bk_error(), "the setting tls-ca") != NULL);
 	EXPECT(BK_INVALID, bk_write_log(c, "log", 0, "cluster local:x", &a));
 	EXPECT(BK_INVALID, bk_write_log(c, "a/b", 0, NULL, &a));
 	EXPECT(BK_INVALID, bk_write_log(c, NULL, 0, NULL, &a));
@@ -267,13 +271,51 @@ gaps(void)
 	bk_disconnect(c);
 }
 
+static _Atomic bool has_finished;
+
+static void *
+take_over_repeatedly(void *connection)
+{
+	struct bk_appender *a;
+
+	for (int i = 0; i < 100; i++) {
+		int result =
+		    bk_write_log(connection, "log", BK_FENCE, NULL, &a);
+
+		CHECK(result == BK_OK || result == BK_FENCED);
+		(void)bk_appender_close(a);
+	}
+	has_finished = true;
+	return (NULL);
+}
+
+static void
+standbys(void)
+{
+	struct bk_connection *c = connect_with(NULL),
+			     *rival = connect_with(NULL);
+	struct bk_appender *a;
+	pthread_t thread;
+	int result;
+
+	CHECK(pthread_create(&thread, NULL, take_over_repeatedly, rival) == 0);
+	while (!has_finished) {
+		if ((result = bk_write_log(c, "log", 0, NULL, &a)) != BK_OK)
+			EXPECT(BK_BUSY, result);
+		(void)bk_appender_close(a);
+	}
+	CHECK(pthread_join(thread, NULL) == 0);
+	bk_disconnect(rival);
+	bk_disconnect(c);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct scenario scenarios[] = {{"ledger", ledger},
 	    {"truncation", truncation}, {"descriptors", descriptors},
 	    {"mistakes", mistakes}, {"keys", keys}, {"outage", outage},
-	    {"stall", stall}, {"gaps", gaps}, {0}};
+	    {"stall", stall}, {"gaps", gaps}, {"standbys", standbys}, {0}};
 
 	(void)argc;
 	return (run_scenario(scenarios, argv));

@@ -3,15 +3,12 @@
 
 load ../lib/shell/common
 load ../lib/shell/examples
+load ../lib/shell/library
 
 # install_all VARIABLE=VALUE...: installs under the folder usr without rebuilding.
 install_all() {
 	env -u MAKEFLAGS make -s -C "$top" -o all BUILD="$build" install \
 	    PREFIX="$dir/usr" "$@"
-}
-
-readme_program() {
-	awk '/^```/ { on = $0 == "```c"; next } on' "$top/README"
 }
 
 @test "libbkwire builds without an event loop or a metadata store, and works alone" {
@@ -83,7 +80,11 @@ readme_program() {
 	[ -s names ]
 	while read -r name; do
 		grep -q " $name(" prototypes.c || fail "no page shows $name"
-		zgrep -qE "^\.F[no] $name( |$)" "usr/share/man/man3/$name.3.gz"
+		page=usr/share/man/man3/$name.3.gz
+		zgrep -qE "^\.F[no] $name( |$)" "$page"
+		! grep -q "^int $name(" usr/include/bk.h ||
+		    zcat "$page" | sed '1,/^.Sh RETURN VALUES/d' | grep -w "Fn $name" ||
+		    fail "no page lists the results of $name"
 	done <names
 	while read -r name; do
 		grep -qw "$name" manual || fail "no page describes $name"

@@ -16,3 +16,12 @@ build_kv() {
 	# shellcheck disable=SC2046 # a list of options
 	cc -Wall -Wextra -Werror -o "$2" "$1" $(pkg-config --cflags --libs bk)
 }
+
+# code_block LANGUAGE FILE: prints the file's code in that language.
+code_block() {
+	awk -v start="\`\`\`$1" '/^```/ { on = $0 == start; next } on' "$2"
+}
+
+readme_program() {
+	code_block c "$top/README"
+}

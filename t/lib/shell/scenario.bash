@@ -32,3 +32,12 @@ finish_scenario() {
 	await "$1"
 	[ "$status" -eq 0 ] || fail "$(<"$1.out")"
 }
+
+# Sets $nowhere to the setting for a cluster whose ZooKeeper never responds.
+start_silent_store() {
+	local port
+	port=$(free_port)
+	start silent socat -u "TCP-LISTEN:$port,bind=127.0.0.1,fork" /dev/null
+	wait_until 60 listens "$port"
+	export nowhere="cluster zk://127.0.0.1:$port/ledgers"
+}

@@ -45,6 +45,11 @@ setup() {
 }
 
 # bats test_tags=slow
+@test "a standby that loses a race for the log finds it busy" {
+	libbk_log standbys
+}
+
+# bats test_tags=slow
 @test "an outage makes the sent entry unknown, and the next one not stored" {
 	start_scenario writer libbk_log outage
 	await_step writer stored

@@ -150,13 +150,14 @@ stand_by(void)
 	static time_t checked;
 	int result;
 
-	replay(
-	    BK_FOLLOW); /* After a failure, the next call opens a new stream. */
+	replay(BK_FOLLOW); /* After a failure, the next call starts again. */
 	if (checked == time(NULL))
 		return (BK_OK);
 	result = take_over(0);
 	checked = time(NULL);
-	return (result == BK_BUSY || result == BK_UNAVAILABLE ? BK_OK : result);
+	if (result == BK_BUSY || result == BK_FENCED)
+		return (BK_OK); /* Another server is the primary. */
+	return (result == BK_UNAVAILABLE ? BK_OK : result);
 }
 
 static uint64_t

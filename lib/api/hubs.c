@@ -1,0 +1,136 @@
+/* hubs.c - opens the hub client, and passes its results to their receivers. */
+#include "api/appender_impl.h"
+
+#include "base/log.h"
+#include "format/topic_name.h"
+
+#include <stdlib.h>
+
+struct bk_api_receiver *
+bk_api_receiver_new(struct bk_connection *c,
+    void (*done)(void *arg, enum bk_status status, uint64_t id), void *arg)
+{
+	struct bk_api_receiver *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (NULL);
+	r->done = done;
+	r->arg = arg;
+	LIST_INSERT_HEAD(&c->receivers, r, link);
+	return (r);
+}
+
+void
+bk_api_receiver_release(struct bk_api_receiver *r)
+{
+	if (r == NULL)
+		return;
+	r->done = NULL;
+	if (r->pending == 0) {
+		LIST_REMOVE(r, link);
+		free(r);
+	}
+}
+
+void
+bk_api_receiver_done(struct bk_api_receiver *r, enum bk_status status,
+    uint64_t id)
+{
+	r->pending--;
+	if (r->done != NULL)
+		r->done(r->arg, status, id);
+	else
+		bk_api_receiver_release(r);
+}
+
+static void
+on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
+{
+	(void)arg;
+	bk_api_receiver_done(tag, status, id);
+}
+
+static void
+on_not_kept(void *arg, struct bk_bytes topic)
+{
+	(void)arg;
+	bk_log(BK_LOG_WARNING,
+	    "%.*s: the topic has no subscriber and no retention rule, so its messages are not kept",
+	    (int)topic.len, (const char *)topic.data);
+}
+
+static void
+on_writable(void *arg)
+{
+	struct bk_connection *c = arg;
+	struct bk_appender *a, *first = NULL, *last = NULL;
+
+	LIST_FOREACH(a, &c->appenders, link) {
+		if (a->receiver != NULL && a->is_blocked) {
+			first = first != NULL ? first : a;
+			bk_api_appender_writable(a);
+		}
+		last = a;
+	}
+	/* One busy appender can fill the window, so the appenders take turns. */
+	if (first != NULL && first != last) {
+		LIST_REMOVE(first, link);
+		LIST_INSERT_AFTER(last, first, link);
+	}
+}
+
+int
+bk_api_need_hubs(struct bk_api_call *call)
+{
+	static const struct bk_hub_events events = {
+	    .published = on_published,
+	    .not_kept = on_not_kept,
+	    .writable = on_writable,
+	};
+	struct bk_connection *c = call->c;
+	const struct bk_hubs_config config = {
+	    .loop = c->loop,
+	    .hub = c->hub,
+	    .cluster = c->common.cluster,
+	    .auth_file = c->common.auth_file,
+	    .timeout = c->timeout,
+	};
+	int result;
+
+	if (c->hubs != NULL)
+		return (BK_OK);
+	if ((result = bk_api_reserve(call)) != BK_OK)
+		return (result);
+	if (c->hubs == NULL)
+		result = bk_api_report_logged(call,
+		    bk_api_result(bk_hubs_open(&config, &events, c, &c->hubs)));
+	if (c->hubs != NULL)
+		bk_hub_set_precision(c->hubs->hub, bk_api_hub_precision(c));
+	c->is_reserved = false;
+	return (result);
+}
+
+int
+bk_api_check_topic(const struct bk_api_call *call)
+{
+	struct bk_bytes name =
+	    bk_text_bytes(call->name != NULL ? call->name : "");
+	size_t len = name.len;
+	const char *why = bk_topic_clean(&name);
+
+	if (why == NULL && name.len != len)
+		why =
+		    "the topic name contains a carriage return or a byte order mark";
+	return (why == NULL ? BK_OK :
+			      bk_api_fail(call->why, BK_INVALID, "%s", why));
+}
+
+void
+bk_api_close_hubs(struct bk_connection *c)
+{
+	struct bk_api_receiver *r, *next;
+
+	bk_hubs_close(c->hubs);
+	LIST_FOREACH_SAFE(r, &c->receivers, link, next)
+		free(r);
+}
