@@ -16,7 +16,8 @@
 #
 # V=1 prints the commands. DEV=1 enables all warnings and makes them errors. SAN=1
 # builds with sanitizers into build/san. CC, CFLAGS, LDFLAGS and LDLIBS work as usual.
-# musl lacks makecontext(), so it needs LDLIBS=-lucontext.
+# musl lacks makecontext(), so it needs LDLIBS=-lucontext. EMBEDDED= links libbk with
+# shared dependencies, for a system whose archives are not position-independent.
 #
 # Sources are found by folder, so a new file needs no change here:
 #   lib/LAYER/[PART/]*.c, lib/LAYER/*.proto       the programs' private library
@@ -282,14 +283,33 @@ shared = -shared -Wl,-soname,$(@F),-Bsymbolic-functions,--gc-sections \
 $(private_shared): $(private_objects) $(BUILD)/sources $(BUILD)/exports
 	$(call link_program,$(call shared,$(BUILD)/exports))
 
-# Both forms of libbk consist of one object, which has all code that the public
+# Each form of libbk consists of one object, which has all code that the public
 # functions can reach. Its other symbols are local, so that they cannot clash with
 # the names in a program. The imports of the omitted code are removed.
 public = $(shell grep -o '\<bk_[a-z0-9_]*' lib/api/bk.map)
 
-$(BUILD)/libbk.o: $(api_objects) $(private) lib/api/bk.map
+# The object includes these dependencies if they have archives; see lib/api/isolation.h.
+# To stay small, libbk.a omits those whose names no unrelated library uses. libbsd comes
+# first, so that it does not replace functions of libc for the others.
+EMBEDDED = bsd md event_core zookeeper_st jansson lmdb protobuf-c sodium zstd
+embedded_static = $(filter-out lmdb protobuf-c sodium zstd,$(EMBEDDED))
+archive_of = $(wildcard $(shell $(CC) $(LDFLAGS) -print-file-name=lib$(1).a))
+embedded_archives := $(foreach l,$(EMBEDDED),$(call archive_of,$l))
+static_archives = $(filter $(foreach l,$(embedded_static),%/lib$l.a),$(embedded_archives))
+static_libs = $(filter-out -lisal -levent_extra \
+	$(patsubst lib%.a,-l%,$(notdir $(static_archives))),$(LIBS))
+redirected = stdin stderr exit sigaction srandom srand48 random drand48 \
+	crc32_iscsi crc32_gzip_refl
+isolation = $(call object,lib/api/isolation.c)
+
+$(BUILD)/libbk.o $(BUILD)/libbk-shared.o: $(api_objects) $(private) lib/api/bk.map \
+    lib/api/prelink.ld $(embedded_archives)
 	$(call step,LINK) $(LD) -r --gc-sections --force-group-allocation \
-	    $(public:%=-u %) -o $@ $(parts)
+	    $(public:%=-u %) -o $@.used $(filter-out $(isolation),$(api_objects)) $(private) \
+	    $(if $(filter %-shared.o,$@),$(embedded_archives),$(static_archives))
+	@$(OBJCOPY) $(foreach s,$(redirected),--redefine-sym $s=bk_isolated_$s) $@.used
+	@$(LD) -r --force-group-allocation -T lib/api/prelink.ld -o $@ $@.used $(isolation)
+	@rm $@.used
 	@$(NM) -uP $@ | cut -d' ' -f1 >$@.imports
 	@$(OBJCOPY) --strip-unneeded-symbols=$@.imports $(public:%=-G %) $@
 
@@ -297,15 +317,17 @@ $(libbk): $(BUILD)/libbk.o
 	$(archive)
 
 # The library's threads and their destructors may outlive dlclose(), hence nodelete.
-$(libbk_shared): $(BUILD)/libbk.o
-	$(call link_program,$(call shared,lib/api/bk.map) -z defs -z nodelete)
+$(libbk_shared): $(BUILD)/libbk-shared.o
+	$(call link_program,$(call shared,lib/api/bk.map) -z defs -z nodelete \
+	    -z nodynamic-undefined-weak)
 
 $(BUILD)/lib/libbk.so: $(libbk_shared)
 	@ln -sf $(soname) $@
 
 $(BUILD)/lib/pkgconfig/bk.pc: lib/api/bk.pc.in Makefile
 	@mkdir -p $(@D)
-	$(call step,SED) sed 's|@VERSION@|$(VERSION)|; s|@LIBS@|$(strip $(LIBS))|' $< >$@
+	$(call step,SED) sed 's|@VERSION@|$(VERSION)|; s|@LIBS@|$(strip $(static_libs))|' \
+	    $< >$@
 
 $(BUILD)/include/bk.h: lib/api/bk.h
 	@$(INSTALL) -D -m 644 $< $@

@@ -1,6 +1,7 @@
 /* connection.c - connects to the cluster, and checks the arguments of calls. */
 #include "api/api_impl.h"
 
+#include "api/isolation.h"
 #include "base/std_fds.h"
 #include "meta/chain/chain.h"
 
@@ -120,9 +121,13 @@ int
 bk_connect(const char *settings, struct bk_connection **connection)
 {
 	struct bk_api_call call = {.settings = settings};
+	const char *why;
 	int result;
 
 	*connection = NULL;
+	if ((why = bk_isolation_init()) != NULL)
+		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
+		    "cannot initialize the library: %s", why));
 	if (bk_std_fds_reserve() == -1 || (call.c = bk_api_start()) == NULL)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
 		    "cannot create a connection: %s", strerror(errno)));

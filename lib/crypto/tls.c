@@ -1,6 +1,7 @@
 /* tls.c - loads OpenSSL and the PEM files, and runs TLS sessions. */
 #include "crypto/tls.h"
 
+#include "base/dynamic.h"
 #include "base/log.h"
 #include "base/secret.h"
 
@@ -17,6 +18,7 @@
 #include <sys/param.h>
 
 #define LIBRARY "libssl.so." OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
+#define CRYPTO_LIBRARY "libcrypto.so." OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
 /* Buffer size for a certificate's common name, which has at most 64 characters
  * of up to 4 bytes each. */
 #define NAME_SIZE 258
@@ -148,7 +150,7 @@ buffers_control(BIO *bio, int command, long number, void *pointer)
 static int
 load_library(char why[BK_TLS_WHY])
 {
-	void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
+	void *library = bk_dynamic_open(LIBRARY, "BIO_new", CRYPTO_LIBRARY);
 	void *functions[sizeof(ssl) / sizeof(void *)] = {NULL};
 	const char *name = FUNCTIONS(NAME);
 

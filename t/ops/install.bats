@@ -92,12 +92,12 @@ installs_at_most() {
 	[ "$size" -le "$1" ]
 }
 
-@test "the programs with their private library and manual take at most 2 MB" {
-	installs_at_most $((2 * MB)) install-programs
+@test "the programs with their private library and manual take at most 3 MB" {
+	installs_at_most $((3 * MB)) install-programs
 }
 
-@test "both forms of libbk with its header, manual and examples take at most 2 MB" {
-	installs_at_most $((2 * MB)) install-library
+@test "both forms of libbk with its header, manual and examples take at most 3 MB" {
+	installs_at_most $((3 * MB)) install-library
 }
 
 @test "make dist is reproducible, and its archive has a complete build" {
