@@ -17,10 +17,6 @@ responds() {
 	[ "$(socat -t 60 - "UNIX-CONNECT:$1,type=5" <<<"$2")" = "$3" ]
 }
 
-topic() {
-	python3 "$examples/python/topic.py" "$@"
-}
-
 @test "the key-value server has at most 300 lines" {
 	[ "$(wc -l <"$examples/c/kv.c")" -le 300 ]
 }
@@ -53,35 +49,6 @@ topic() {
 	wait_until 60 grep -q 'is the primary' static.log
 	responds socket 'set linked statically' ok
 	[ "$(bk-read --recover pairs)" = 'set linked statically' ]
-}
-
-@test "the Python example publishes, and receives each message once" {
-	topic receive news python 0
-	hub-sub -s shell -c 0 news
-	{ seq 1000; printf '\nnul\0byte\n'; } >lines
-	topic publish news <lines
-	hub-sub -s shell -c 1002 news | cmp - lines
-	topic receive news python 400 >received
-	topic receive news python 602 >>received
-	cmp lines received
-	start waiting topic receive news python 1
-	hub-pub -m later news
-	await waiting
-	[ "$status" -eq 0 ]
-	[ "$(cat waiting.out)" = later ]
-}
-
-@test "the Go example writes, reads and deletes a ledger" {
-	cp "$examples/go/ledger.go" .
-	# Debian's Go compiles its standard library much faster than later versions do.
-	PATH=/usr/lib/go/bin:$PATH GOCACHE=$build/go go build ledger.go
-	{ seq 1000; printf '\nnul\0byte\n'; } >lines
-	id=$(./ledger write <lines)
-	./ledger read "$id" | cmp - lines
-	bk-read "$id" | cmp - lines
-	./ledger delete "$id"
-	run -1 ./ledger read "$id"
-	[[ $output = "ledger: "*"$id"* ]]
 }
 
 @test "no acknowledged update is lost when primaries and bookies are killed or frozen" {

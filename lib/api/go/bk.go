@@ -1,0 +1,209 @@
+// Package bk writes and reads replicated logs and topics through libbk. The manual page
+// libbk(3) describes the guarantees and the settings.
+//
+// Any goroutine may call any method, also while another one closes the handle. Settings
+// are lines of a configuration file, such as "ack-quorum 2".
+package bk
+
+// #cgo pkg-config: bk
+// #include <bk.h>
+import "C"
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"unsafe"
+)
+
+// Flags modify how a handle is opened. Each method lists those that it accepts.
+type Flags uint
+
+const (
+	Fence   Flags = C.BK_FENCE    // Take over from a client that is still running.
+	Recover Flags = C.BK_RECOVER  // First fence the ledger's writer, and close it.
+	Follow  Flags = C.BK_FOLLOW   // At the end, wait for new entries.
+	FromEnd Flags = C.BK_FROM_END // Skip the entries that exist already.
+)
+
+// maxBlocking limits the threads that the calls of one connection occupy.
+const maxBlocking = 32
+
+// A Conn is a connection to a cluster.
+type Conn struct {
+	pointer *C.struct_bk_connection
+	slots   chan struct{}
+	calls   sync.WaitGroup
+	mutex   sync.Mutex // It protects closed.
+	closed  bool
+}
+
+// cStrings returns C strings in Go's memory, which libbk does not retain.
+func cStrings(texts ...string) ([]*C.char, error) {
+	result := make([]*C.char, len(texts))
+	for i, text := range texts {
+		if strings.ContainsRune(text, 0) {
+			return nil, &Error{Result: ErrInvalid, Text: "a name or setting contains a NUL byte"}
+		}
+		result[i] = (*C.char)(unsafe.Pointer(&[]byte(text + "\x00")[0]))
+	}
+	return result, nil
+}
+
+func join(settings []string) string {
+	return strings.Join(settings, "\n")
+}
+
+// Connect connects to the cluster that the tools would use, or that the settings name.
+func Connect(ctx context.Context, settings ...string) (*Conn, error) {
+	s, err := cStrings(join(settings))
+	if err != nil {
+		return nil, err
+	}
+	var pointer *C.struct_bk_connection
+	if err = block(ctx, func() C.int { return C.bk_connect(s[0], &pointer) }); err != nil {
+		return nil, err
+	}
+	return &Conn{slots: make(chan struct{}, maxBlocking), pointer: pointer}, nil
+}
+
+// Close waits for the connection's calls to return, and closes it. The handles that were
+// opened on it stay usable.
+func (c *Conn) Close() error {
+	c.mutex.Lock()
+	wasClosed := c.closed
+	c.closed = true
+	c.mutex.Unlock()
+	if wasClosed {
+		return ErrClosed
+	}
+	c.calls.Wait()
+	C.bk_disconnect(c.pointer)
+	return nil
+}
+
+// do makes a blocking call on the connection, and passes it the texts as C strings.
+func (c *Conn) do(ctx context.Context, call func([]*C.char) C.int, texts ...string) error {
+	s, err := cStrings(texts...)
+	if err != nil {
+		return err
+	}
+	select {
+	case c.slots <- struct{}{}:
+		defer func() { <-c.slots }()
+	case <-ctx.Done(): // The call returns at once, with the result that suits it.
+	}
+	c.mutex.Lock()
+	if c.closed {
+		c.mutex.Unlock()
+		return ErrClosed
+	}
+	c.calls.Add(1)
+	defer c.calls.Done()
+	c.mutex.Unlock()
+	return block(ctx, func() C.int { return call(s) })
+}
+
+// CreateLedger creates a ledger, becomes its only writer, and also returns its id.
+func (c *Conn) CreateLedger(ctx context.Context, settings ...string) (*Appender, int64, error) {
+	var pointer *C.struct_bk_appender
+	var ledger C.int64_t
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_create_ledger(c.pointer, s[0], &ledger, &pointer)
+	}, join(settings))
+	a, err := newAppender(ctx, pointer, err)
+	return a, int64(ledger), err
+}
+
+// ReadLedger reads a ledger from the entry first. Flags: Recover, Follow, FromEnd.
+func (c *Conn) ReadLedger(ctx context.Context, ledger, first int64, flags Flags, settings ...string) (*Stream, error) {
+	var pointer *C.struct_bk_stream
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_read_ledger(c.pointer, C.int64_t(ledger), C.int64_t(first), C.uint(flags), s[0], &pointer)
+	}, join(settings))
+	return newStream(pointer, err)
+}
+
+// LastEntry returns the last confirmed entry of a ledger, or -1 if there is none. If the
+// ledger is open, it also returns ErrUnconfirmed. Flag: Recover.
+func (c *Conn) LastEntry(ctx context.Context, ledger int64, flags Flags, settings ...string) (int64, error) {
+	var entry C.int64_t
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_last_entry(c.pointer, C.int64_t(ledger), C.uint(flags), s[0], &entry)
+	}, join(settings))
+	return int64(entry), err
+}
+
+// DeleteLedger deletes a ledger that belongs to no named log and no hub.
+func (c *Conn) DeleteLedger(ctx context.Context, ledger int64) error {
+	return c.do(ctx, func([]*C.char) C.int { return C.bk_delete_ledger(c.pointer, C.int64_t(ledger)) })
+}
+
+// WriteLog becomes the only writer of a log, which it creates if necessary. On success,
+// the previous writer is fenced, and all its entries can be read. Flag: Fence.
+func (c *Conn) WriteLog(ctx context.Context, name string, flags Flags, settings ...string) (*Appender, error) {
+	var pointer *C.struct_bk_appender
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_write_log(c.pointer, s[0], C.uint(flags), s[1], &pointer)
+	}, name, join(settings))
+	return newAppender(ctx, pointer, err)
+}
+
+// ReadLog reads a log from a position, or from its oldest entry if that is nil. Flags:
+// Follow, FromEnd.
+func (c *Conn) ReadLog(ctx context.Context, name string, from *Position, flags Flags, settings ...string) (*Stream, error) {
+	var pointer *C.struct_bk_stream
+	var start *C.struct_bk_position
+	if from != nil {
+		start = from.toC()
+	}
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_read_log(c.pointer, s[0], start, C.uint(flags), s[1], &pointer)
+	}, name, join(settings))
+	return newStream(pointer, err)
+}
+
+// TruncateLog deletes the ledgers of a log that precede the ledger of before.
+func (c *Conn) TruncateLog(ctx context.Context, name string, before Position) error {
+	return c.do(ctx, func(s []*C.char) C.int { return C.bk_truncate_log(c.pointer, s[0], before.toC()) }, name)
+}
+
+// DeleteLog deletes a log that has no writer.
+func (c *Conn) DeleteLog(ctx context.Context, name string) error {
+	return c.do(ctx, func(s []*C.char) C.int { return C.bk_delete_log(c.pointer, s[0]) }, name)
+}
+
+// Publish publishes a message, waits until it is durable, and returns its id. Its errors
+// are those of Appender.Append. At most 32 calls of a connection run at a time, so many
+// goroutines publish faster through WriteTopic.
+func (c *Conn) Publish(ctx context.Context, topic string, data []byte) (uint64, error) {
+	var id C.uint64_t
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_publish(c.pointer, s[0], pointerTo(data), C.size_t(len(data)), &id)
+	}, topic)
+	return uint64(id), err
+}
+
+// WriteTopic opens an appender that publishes to a topic, and reports no positions.
+func (c *Conn) WriteTopic(ctx context.Context, topic string, settings ...string) (*Appender, error) {
+	var pointer *C.struct_bk_appender
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_write_topic(c.pointer, s[0], s[1], &pointer)
+	}, topic, join(settings))
+	return newAppender(ctx, pointer, err)
+}
+
+// Subscribe attaches to a durable subscription, which it creates at the end of the topic
+// if necessary. Flag: Fence.
+func (c *Conn) Subscribe(ctx context.Context, topic, subscriber string, flags Flags, settings ...string) (*Subscription, error) {
+	var pointer *C.struct_bk_subscription
+	err := c.do(ctx, func(s []*C.char) C.int {
+		return C.bk_subscribe(c.pointer, s[0], s[1], C.uint(flags), s[2], &pointer)
+	}, topic, subscriber, join(settings))
+	return newSubscription(ctx, pointer, err)
+}
+
+// Unsubscribe deletes a subscription.
+func (c *Conn) Unsubscribe(ctx context.Context, topic, subscriber string) error {
+	return c.do(ctx, func(s []*C.char) C.int { return C.bk_unsubscribe(c.pointer, s[0], s[1]) }, topic, subscriber)
+}

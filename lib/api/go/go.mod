@@ -1,0 +1,3 @@
+module bk.example/bk
+
+go 1.19

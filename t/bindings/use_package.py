@@ -1,0 +1,110 @@
+"""Programs that use the Python package; t/ops/library-packages.bats runs them."""
+
+import os
+import signal
+import sys
+import threading
+from collections.abc import Callable
+
+import bk
+
+
+def raises(kind: type[BaseException], call: Callable[[], object]) -> None:
+    try:
+        call()
+    except kind:
+        return
+    raise AssertionError(f"the call did not raise {kind.__name__}")
+
+
+def pause_at(step: str) -> None:
+    print(step, flush=True)
+    input()
+
+
+def results() -> None:
+    for name in sorted(bk.__all__, key=lambda n: getattr(getattr(bk, n), "result", 0)):
+        if name.endswith("Error") and name != "Error":
+            print(getattr(bk, name).result)
+
+
+def mistakes() -> None:
+    raises(bk.InvalidError, lambda: bk.connect(no_such_setting=1))
+    raises(bk.InvalidError, lambda: bk.connect(ensemble="1\nack-quorum 1"))
+    with bk.connect() as cluster:
+        raises(bk.NotFoundError, lambda: cluster.read_log("log"))
+        raises(bk.InvalidError, lambda: cluster.write_log("nul\0byte"))
+        with cluster.write_log("log", roll_size=1) as log:
+            raises(bk.BusyError, lambda: cluster.write_log("log"))
+            raises(bk.BusyError, lambda: cluster.delete_log("log"))
+            first, second = log.append(b"nul\0byte"), log.append(bytearray(b"two"))
+            log.append(b"")
+        raises(bk.InvalidError, lambda: log.append(b"closed"))
+        stream = cluster.read_log("log", first.next(), follow=True)
+        assert [stream.read().data, stream.read().data] == [b"two", b""]
+        raises(TimeoutError, lambda: stream.read(timeout=0.01))
+        assert next(cluster.read_log("log")).data == b"nul\0byte"
+        cluster.truncate_log("log", second)
+        raises(bk.TruncatedError, lambda: cluster.read_log("log", first))
+        cluster.delete_log("log")
+
+        appender = cluster.create_ledger()
+        appender.append(b"one")
+        assert cluster.recover_ledger(appender.ledger) == 0
+        raises(bk.FencedError, lambda: appender.append(b"two"))
+        cluster.delete_ledger(appender.ledger)
+        raises(bk.NotFoundError, lambda: cluster.unsubscribe("topic", "nobody"))
+
+        if (child := os.fork()) == 0:
+            raises(bk.InvalidError, stream.read)
+            sys.exit()
+        assert os.waitpid(child, 0)[1] == 0
+
+
+def interrupt(call: Callable[[], object]) -> None:
+    """Make a call that only Ctrl-C can end."""
+    def call_with_timer() -> None:
+        threading.Timer(0.2, os.kill, (os.getpid(), signal.SIGINT)).start()
+        call()
+
+    raises(KeyboardInterrupt, call_with_timer)
+
+
+def outage(nowhere: str) -> None:
+    # A shell starts a background job with SIGINT ignored.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    cluster = bk.connect(timeout="1h")
+    log, other = cluster.write_log("log"), cluster.write_log("other")
+    stream = cluster.read_log("log", follow=True)
+    subscription = cluster.subscribe("topic", "me")
+
+    def append_in_block() -> None:
+        with other:
+            other.append(b"x")
+
+    pause_at("ready")
+    ticket = log.submit(b"pending")
+    interrupt(lambda: log.wait(ticket))
+    interrupt(lambda: next(stream))
+    interrupt(lambda: next(subscription))
+    interrupt(lambda: cluster.publish("topic", b"x"))
+    interrupt(cluster.create_ledger)
+    interrupt(lambda: bk.connect(cluster=nowhere, timeout="1h"))
+    interrupt(append_in_block)
+    pause_at("interrupted")
+    log.flush()
+    assert next(stream).data == b"pending"
+
+
+def abandon() -> None:
+    cluster = bk.connect()
+    log = cluster.write_log("log")
+    for reader in cluster.read_log("log", follow=True), cluster.subscribe("topic", "me"):
+        threading.Thread(target=list, args=(reader,), daemon=True).start()
+    for number in range(1000):
+        log.submit(b"%d" % number)
+    log.flush()
+    globals().update(cluster=cluster, log=log)
+
+
+globals()[sys.argv[1]](*sys.argv[2:])
