@@ -94,9 +94,13 @@ measure_part(void *arg, size_t i)
 	struct bk_reader *r;
 
 	if (p->open) {
-		p->status = (m->unconfirmed ?
-			open_ledger_measure_all :
-			open_ledger_measure)(m->s, p->ledger.ledger_id, &size);
+		if (m->unconfirmed)
+			p->status = open_ledger_measure_all(m->s,
+			    p->ledger.ledger_id,
+			    named_log_has_writer(m->s, &m->c->chain), &size);
+		else
+			p->status = open_ledger_measure(m->s,
+			    p->ledger.ledger_id, &size);
 		p->entries = size.entries;
 		p->length = size.length;
 	} else if (may_have_expired(m->c, p) &&

@@ -31,8 +31,8 @@ enum bk_status contents_read(struct bk_runtime *s, const char *name,
     struct log_contents *c);
 /* Return whether contents_measure() or contents_times() needs the bookies. */
 bool contents_need_bookies(const struct log_contents *c);
-/* Ask the bookies for the size of the open ledger, as open_ledger_measure()
- * does, and whether restored ledgers have expired. */
+/* Ask the bookies for the size of the open ledger, with or without its
+ * unconfirmed entries, and whether restored ledgers have expired. */
 void contents_measure(struct bk_runtime *s, struct log_contents *c,
     bool unconfirmed);
 /* Find the times of the log's first and last entry. */

@@ -41,19 +41,36 @@ open_ledger_measure(struct bk_runtime *s, int64_t ledger_id,
 	return (status);
 }
 
+struct tail {
+	struct open_ledger *size;
+	int64_t max_lac;
+};
+
+/* An entry whose header has a higher LAC than the bookies reported at first was
+ * stored later. Stopping there avoids chasing a running writer. */
+static bool
+on_tail_entry(void *arg, const struct bk_read_entry *entry)
+{
+	const struct tail *tail = arg;
+
+	return (
+	    entry->header.lac <= tail->max_lac && on_entry(tail->size, entry));
+}
+
 enum bk_status
-open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id,
+open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id, bool may_grow,
     struct open_ledger *size)
 {
 	const struct bk_read_options options = {.unconfirmed = true};
 	struct bk_reader *r = NULL;
 	enum bk_status status = open_ledger_measure(s, ledger_id, size);
+	struct tail tail = {size, may_grow ? size->entries - 1 : INT64_MAX};
 
 	if (status != BK_OK ||
 	    (status = bk_reader_open(&s->client, ledger_id, NULL, &r)) != BK_OK)
 		return (status);
-	status = bk_reader_scan(r, size->entries, INT64_MAX, &options, on_entry,
-	    size);
+	status = bk_reader_scan(r, size->entries, INT64_MAX, &options,
+	    on_tail_entry, &tail);
 	bk_reader_free(r);
 	if (status != BK_OK && status != BK_ENOENTRY)
 		bk_log(BK_LOG_WARNING,

@@ -14,9 +14,10 @@ struct open_ledger {
  * not reported. */
 enum bk_status open_ledger_measure(struct bk_runtime *s, int64_t ledger_id,
     struct open_ledger *size);
-/* Like open_ledger_measure(), but include the unconfirmed entries. Use this only
- * if the ledger has no writer. Warn if the end is uncertain. */
+/* Like open_ledger_measure(), but include the unconfirmed entries. With
+ * `may_grow`, leave out those that a writer adds meanwhile. Warn if the end is
+ * uncertain. */
 enum bk_status open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id,
-    struct open_ledger *size);
+    bool may_grow, struct open_ledger *size);
 
 #endif

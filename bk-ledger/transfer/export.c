@@ -263,9 +263,10 @@ export_contents(struct export *x, struct log_contents *c)
 	struct bk_progress *progress;
 	int code;
 
-	/* A writer that has crashed may have acknowledged entries that it did
-	 * not confirm to the bookies. */
-	contents_measure(x->s, c, !named_log_has_writer(x->s, &c->chain));
+	/* A writer may have acknowledged entries that it has not confirmed to the
+	 * bookies. If it has crashed, it never will, although its lock remains for
+	 * a while. */
+	contents_measure(x->s, c, true);
 	if ((code = survey(x, c)) != EX_OK)
 		return (code);
 	if ((x->out = bk_async_stdout_new(x->s->loop, STDOUT_FILENO,

@@ -104,6 +104,33 @@ live_writer() {
 	bk-read late | cmp - <(seq 1 51)
 }
 
+# A writer that has crashed on another machine looks the same until its lock expires.
+@test "an export has the acknowledged entries that the lock's owner has not confirmed" {
+	mkfifo acknowledged
+	exec 8<>acknowledged
+	live_writer 'app >acknowledged'
+	# An idle writer confirms its last entry after 20 ms, so this must be quick.
+	start freezer sh -c "grep -q -x 50 <&8 && kill -STOP ${pid[writer]}"
+	seq 1 50 >&7
+	await freezer
+	suspend_process writer
+	bk-ledger export app | bk-ledger import copy
+	bk-read copy | cmp - <(seq 1 50)
+	stop writer KILL
+}
+
+@test "an export ends although the writer continues" {
+	live_writer app
+	start numbers sh -c 'i=0; while echo $((i += 1)); do :; done >&7'
+	await_text writer.out '^1000$'
+	bk-ledger export app >saved
+	stop numbers
+	bk-ledger import copy <saved
+	bk-read copy >lines
+	[ "$(wc -l <lines)" -ge 1000 ]
+	seq "$(wc -l <lines)" | cmp - lines
+}
+
 # bats test_tags=store:local
 @test "a truncated or damaged export is refused, and leaves nothing" {
 	local at size
