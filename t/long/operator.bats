@@ -13,3 +13,12 @@ load ../lib/shell/common
 		    fail "$(cat steps)"
 	done
 }
+
+@test "the seeds that once failed pass" {
+	local seed seeds=(1489091)
+	[ "$store" = local ] || seeds=(102 114638)
+	for seed in "${seeds[@]}"; do
+		TMPDIR=$dir "$top/t/operator/run" "$seed" >steps 2>&1 3>&- 4>&- ||
+		    fail "$(cat steps)"
+	done
+}

@@ -125,6 +125,7 @@ class LogWriter(Writer):
     def __init__(self, name: str, *options: str, files: tuple[str, ...] = (),
                  host: Host | None = None, limits: Limits = Limits()):
         self.quorums = [option for option in options if re.match("-[EWA]", option)]
+        self.has_small_ledgers = "--roll-size" in options
         if limits != Limits():
             output_of("bk-ledger", "create", *limits.options(), *self.quorums, name)
         super().__init__(name, "bk-add", *options, files=files, host=host, limits=limits)
@@ -170,8 +171,11 @@ class LogWriter(Writer):
             output_of("bk-ledger", "compact")
             return False
 
+        # A size limit deletes only whole ledgers, and automatic ones have 64 KiB.
+        excess = self.history.ends[-1] - limits.size
         if (0 < limits.seconds < self.history.age(-1)
-                or not limits.seconds and 0 < 2 * limits.size < self.history.ends[-1]):
+                or not limits.seconds and limits.size
+                and excess > (8 if self.has_small_ledgers else 128) * 1024):
             wait_until(has_expired, f"the expiry of {self.name}, which keeps {limits}", 1)
 
 
