@@ -30,8 +30,6 @@ bk_position_advance(const struct bk_ledger_meta *m,
 		return (false);
 	if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL)
 		bytes -= (m->last_entry + 1) * BK_ENCRYPT_OVERHEAD;
-	if (bytes < 0)
-		return (false);
 	numbers[BK_POSITION_OFFSET] += bytes + m->last_entry * delim;
 	numbers[BK_POSITION_BEFORE_DELIM] = 1;
 	return (true);

@@ -31,7 +31,8 @@ enum {
 };
 
 /* Move the position of the source file from the start to the end of `m`, a
- * closed ledger with entries. Return false if a number is out of range. */
+ * closed ledger with entries and a known length. Return false if a number is out
+ * of range. */
 bool bk_position_advance(const struct bk_ledger_meta *m,
     int64_t numbers[BK_POSITION_COMMON]);
 /* If the ledger `id` was closed inside an encrypted batch, decrypt the batch and
