@@ -67,12 +67,14 @@ sanitize = -fsanitize=address,undefined -fno-sanitize-recover=all
 sanitize_ldflags := -no-pie $(if $(findstring clang,$(shell $(CC) --version)),, \
 	-static-libubsan -Xlinker --exclude-libs=libubsan.a)
 endif
-# "make coverage" sets COVER. Only the product's sources get counters. They are not
-# optimized, because gcov would then omit a tenth of the lines, mostly early returns.
+# "make coverage" sets COVER. Only the product's sources get counters, and the tests that
+# include one. They are not optimized, because gcov would then omit a tenth of the lines,
+# mostly early returns.
 ifdef COVER
 BUILD = build/coverage
 CFLAGS ?= -O2
-instrument = $(if $(filter t/%,$<),,-O0 --coverage -fprofile-update=atomic -fdata-sections)
+instrument = $(if $(filter-out t/%,$<)$(shell grep -l '^.include ".*\.c"' $<), \
+	-O0 --coverage -fprofile-update=atomic -fdata-sections)
 counters = $(BUILD)/obj/t/coverage/counters.o $(BUILD)/obj/t/coverage/libgcov.a
 counters_ldflags = -Wl,-u,__gcov_init,-u,__gcov_merge_add $(counters) \
 	-Wl,--wrap=__gcov_exit,--build-id,-T,t/coverage/counters.ld

@@ -39,7 +39,8 @@ def write_gcov_files(build: Path) -> None:
 
 def read_coverage(build: Path) -> Coverage:
     sources = (build / "sources").read_text().split()
-    objects = [f"{build}/obj/{s[:-1]}o" for s in sources if not s.startswith("t/")]
+    notes = (build / "obj" / Path(source).with_suffix(".gcno") for source in sources)
+    objects = [note for note in notes if note.exists()]
     # gcov warns about each object that no program contains.
     gcov = subprocess.run(
         ["gcov", "--json-format", "--stdout", *objects], capture_output=True, text=True
@@ -50,7 +51,7 @@ def read_coverage(build: Path) -> Coverage:
     for document in gcov.stdout.splitlines():
         for file in json.loads(document)["files"]:
             path = Path(file["file"])
-            if path.is_absolute():
+            if path.is_absolute() or path.parts[0] == "t":
                 continue
             lines = coverage.setdefault(path, {})
             for line in file["lines"]:
