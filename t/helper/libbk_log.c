@@ -61,6 +61,9 @@ truncation(void)
 	bk_stream_close(s);
 	EXPECT(BK_BUSY, bk_delete_ledger(c, at[0].ledger));
 	EXPECT(BK_BUSY, bk_delete_log(c, "log"));
+	EXPECT(BK_INVALID, bk_delete_ledger(c, -1));
+	EXPECT(BK_INVALID, bk_truncate_log(c, "no/name", &at[2]));
+	EXPECT(BK_INVALID, bk_truncate_log(c, "log", NULL));
 	EXPECT(BK_NOT_FOUND,
 	    bk_truncate_log(c, "log", &(struct bk_position){1 << 30, 0}));
 

@@ -147,3 +147,33 @@ expires() {
 	bk-ledger keygen key
 	expires --seal key
 }
+
+@test "an encrypted cursor is neither expired nor resumed without its key" {
+	bk-ledger keygen key
+	journal_say before
+	start add with_journal bk-add -F -T --journal --seal key log
+	wait_until 60 grep -q '"before"' add.out
+	stop add KILL
+	bk-ledger close "$(bk-ledger list -o '%l\n' log)"
+	bk-read --seal key log >before
+	run -77 resume
+	bk-ledger set -y --keep-time 1ms log
+	run -0 bk-ledger compact
+	[[ $output = *"run 'bk-add --journal' again"* ]]
+	bk-read --seal key log | cmp - before
+	bk-ledger set --keep-time 0 log
+	resume --seal key
+	[ "$(bk-read --seal key log | grep -c '"before"')" -eq 1 ]
+}
+
+@test "the cursor is found behind a deleted ledger" {
+	journal_say before
+	resume
+	bk-add -m '{}' log
+	bk-add -m '{}' log
+	bk-ledger delete -y --force "$(bk-ledger list -o '%l\n' log | tail -n 2 | head -n 1)"
+	journal_say after
+	resume
+	last=$(bk-ledger list -o '%l\n' log | tail -n 1)
+	[ "$(bk-read "$last" | jq -r 'select(.SYSLOG_IDENTIFIER == "test") | .MESSAGE')" = after ]
+}

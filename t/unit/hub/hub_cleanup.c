@@ -350,6 +350,24 @@ test_lagging_region(void)
 	end();
 }
 
+static void
+test_pending_deletion(void)
+{
+	struct bk_hub_request r = make_request(BK_HUB_REQ_DELETE, "t", "");
+
+	begin_with_region(
+	    "a deletion that waits for a region ends with its hub");
+	is_int(request_code(pub, r), BK_HUB_NO_TOPIC, "there is no topic yet");
+	create_subscription("t");
+	publish_many(pub, "t", 3);
+	is_int(request_code(pub, r), BK_HUB_BUSY, "the deletion waits");
+	stop(true);
+	start("b");
+	(void)subscribe_to(sub, "t", "s");
+	is_int(count_from(sub, 1), 3, "the next hub has the messages");
+	end();
+}
+
 /* The first check for unused topics comes 20 seconds after the shard opens. The
  * test publishes at 19 seconds with slow syncs, so that the message is still
  * being stored during that check. */
@@ -445,6 +463,7 @@ main(void)
 	test_slow_reader();
 	test_unused_topics();
 	test_lagging_region();
+	test_pending_deletion();
 	test_message_in_flight();
 	test_orphans();
 	test_given_up();

@@ -53,6 +53,8 @@ check_refusals(struct client *c)
 	    "a new topic is refused");
 	is_int(request_code(c, make_request(BK_HUB_REQ_UNSUBSCRIBE, "t", "s")),
 	    BK_HUB_DOWN, "an UNSUBSCRIBE is refused");
+	is_int(request_code(c, make_request(BK_HUB_REQ_DELETE, "t", "")),
+	    BK_HUB_DOWN, "the topic's deletion is refused");
 	r.seek = BK_SEEK_END;
 	is_int(request_code(c, r), BK_HUB_DOWN, "a seek is refused");
 }

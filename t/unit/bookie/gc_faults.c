@@ -1,0 +1,233 @@
+/*
+ * gc_faults.c - disturbs each metadata request of the garbage collection in
+ * turn.
+ *
+ * The bookie stores one ledger of each kind that the collector tells apart. No
+ * fault may make it remove a ledger that is needed, and the next collection must
+ * remove all the others.
+ *
+ * suite: slow
+ */
+#include "bk-bookied/cluster/gc.h"
+#include "meta/hub/hub_tree.h"
+#include "meta/underrep/underrep.h"
+#include "t/lib/disk_fault.h"
+#include "t/lib/fixtures/meta_fault.h"
+#include "t/lib/fixtures/store_fixture.h"
+#include "t/lib/fixtures/stored_log.h"
+#include "t/lib/tap.h"
+
+#include <stdlib.h>
+
+#define THIS_BOOKIE "127.0.0.1:1"
+#define OTHER_BOOKIE "127.0.0.1:2"
+#define LIMIT (60 * BK_SECOND)
+
+enum {
+	LISTED = 1, /* Its metadata lists this bookie. */
+	CORRUPT,    /* Its metadata cannot be decoded. */
+	MARKED,     /* A surplus copy of an under-replicated ledger. */
+	LOCKED,     /* It is deleted, but a repair has its lock. */
+	IN_SHARD,   /* Its metadata is missing, but a hub shard lists it. */
+	IN_LOG,     /* Its metadata is missing, but a named log lists it. */
+	LAST_NEEDED = IN_LOG,
+	FORCED, /* A named log lists it, but its deletion was forced. */
+	DELETED,
+	SURPLUS,
+	LEDGERS = SURPLUS
+};
+
+struct world {
+	struct store_fixture f;
+	struct mem_store *meta;
+	struct bk_tree tree, other;
+	char *instance_id;
+	struct gc *gc;
+};
+
+static void
+put_shard(struct world *w)
+{
+	struct bk_shard_ledger ledger = {1, 1, IN_SHARD, false};
+	struct bk_shard shard = {.next = 2, .ledgers = &ledger, .nledgers = 1};
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text = {0};
+
+	if (bk_shard_encode(&shard, &text) != 0 ||
+	    bk_buf_put(&text, "", 1) != 0)
+		err(1, "shard");
+	(void)bk_shard_path(&w->tree, 0, path);
+	mem_put(w->meta, path, "corrupt");
+	(void)bk_shard_path(&w->tree, 1, path);
+	mem_put(w->meta, path, (const char *)bk_buf_head(&text));
+	bk_buf_fini(&text);
+}
+
+static void
+put_metadata(struct world *w)
+{
+	static const char *const missing[] = {OTHER_BOOKIE};
+	const struct bk_tree *t = &w->other;
+	char path[BK_PATH_MAX + 1];
+
+	mem_put(w->meta, "/ledgers/available/" OTHER_BOOKIE, "");
+	put_closed_ledger(t, LISTED, THIS_BOOKIE, NULL);
+	(void)bk_ledger_path(t, CORRUPT, path);
+	mem_put(w->meta, path, "corrupt");
+	put_closed_ledger(t, MARKED, OTHER_BOOKIE, NULL);
+	require(bk_underrep_mark(t, MARKED, missing, 1, 1));
+	require(bk_underrep_lock(t, LOCKED, "repair"));
+	put_closed_ledger(t, SURPLUS, OTHER_BOOKIE, NULL);
+	put_shard(w);
+	(void)put_log(t, "log", (struct bk_chain){0}, IN_LOG, FORCED);
+	require(bk_ledger_mark_forced(t, FORCED));
+	/* A log's name has no chain while the log is being created. */
+	(void)bk_named_log_path(t, "empty", path);
+	mem_put(w->meta, path, "");
+}
+
+static void
+world_init(struct world *w)
+{
+	st_init(&w->f, 1);
+	w->f.config.journal_max = 64 << 10;
+	w->f.config.ballast_bytes = 4096;
+	st_reopen(&w->f);
+	w->meta = mem_store_new(bk_loop_env(w->f.loop));
+	w->tree = w->other = (struct bk_tree){.root = "/ledgers"};
+	w->tree.meta = mem_client_new(w->meta, NULL, NULL);
+	w->other.meta = mem_client_new(w->meta, NULL, NULL);
+	require(bk_tree_init(&w->other));
+	require(bk_tree_instance(&w->other, &w->instance_id));
+	put_metadata(w);
+	w->gc = gc_open(&(struct history_config){.tree = &w->tree,
+	    .store = w->f.store,
+	    .bookie_id = THIS_BOOKIE,
+	    .instance_id = w->instance_id,
+	    .dir = w->f.ledger_dirs[0]});
+	if (w->gc == NULL)
+		err(1, "gc");
+	gc_set_schedule(w->gc, 3600 * BK_SECOND, false);
+	require(gc_start(w->gc));
+	for (int64_t id = 1; id <= LEDGERS; id++) {
+		require(st_add(&w->f, id, 0));
+		history_ledger_added(gc_history(w->gc), id);
+	}
+}
+
+static void
+world_fini(struct world *w)
+{
+	gc_stop(w->gc);
+	gc_free(w->gc);
+	free(w->instance_id);
+	bk_meta_close(w->tree.meta);
+	bk_meta_close(w->other.meta);
+	mem_store_free(w->meta);
+	st_fini(&w->f);
+}
+
+static void
+on_collected(void *done)
+{
+	*(bool *)done = true;
+}
+
+static void
+collect(struct world *w)
+{
+	bool done = false;
+
+	gc_run(w->gc, on_collected, &done);
+	if (!bk_loop_run_until(w->f.loop, &done, bk_clock_now() + LIMIT))
+		errx(1, "the collection does not end");
+}
+
+static int
+count_stored(struct world *w, int64_t first, int64_t last)
+{
+	int n = 0;
+
+	for (int64_t id = first; id <= last; id++)
+		n += st_check(&w->f, id, 0) == BK_OK;
+	return (n);
+}
+
+/* The backup is older than the ledger LISTED and the bookie's history node. */
+static void
+restore_backup(void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+	struct world *w = arg;
+
+	(void)bk_ledger_path(&w->tree, LISTED, path);
+	mem_remove(w->meta, path);
+	mem_remove(w->meta, "/ledgers-bk/history/" THIS_BOOKIE);
+	history_reconnected(gc_history(w->gc));
+}
+
+static bool
+run_once(enum meta_fault_kind kind, int n)
+{
+	struct world w;
+	struct meta_fault fault = {.kind = kind,
+	    .skip = n,
+	    .start_rival = restore_backup,
+	    .arg = &w};
+
+	world_init(&w);
+	meta_fault_arm(&fault, w.meta, w.tree.meta);
+	collect(&w);
+	fault.client = NULL;
+	if (meta_fault_was_hit(&fault))
+		collect(&w);
+	is_int(count_stored(&w, 1, LAST_NEEDED), LAST_NEEDED,
+	    "request %d: the needed ledgers are kept", n);
+	if (kind != META_RIVAL || !meta_fault_was_hit(&fault))
+		is_int(count_stored(&w, LAST_NEEDED + 1, LEDGERS), 0,
+		    "request %d: the other ledgers are removed", n);
+	world_fini(&w);
+	return (meta_fault_was_hit(&fault));
+}
+
+static void
+test_fault(enum meta_fault_kind kind, const char *name)
+{
+	int n = 0;
+
+	tap_case("garbage collection keeps the needed ledgers despite %s",
+	    name);
+	while (run_once(kind, n))
+		n++;
+	ok(n > 20, "the collection makes many requests");
+}
+
+static void
+test_failed_journal(void)
+{
+	struct world w;
+
+	tap_case("garbage collection removes nothing after a journal failure");
+	world_init(&w);
+	disk_fault_arm(&(struct disk_fault){.op = DISK_SYNC,
+	    .times = 1,
+	    .error = EIO,
+	    .file = "journal.0000000000000001"});
+	(void)st_add(&w.f, LISTED, 1);
+	ok(w.f.has_failed, "the journal has failed");
+	collect(&w);
+	is_int(gc_found(w.gc)->removed, 0, "no removal is reported");
+	is_int(count_stored(&w, 1, LEDGERS), LEDGERS, "all ledgers remain");
+	disk_fault_disarm();
+	world_fini(&w);
+}
+
+int
+main(void)
+{
+	disk_fault_watch();
+	test_fault(META_REFUSE_ONE, meta_fault_name(META_REFUSE_ONE));
+	test_fault(META_RIVAL, "a restore from a backup");
+	test_failed_journal();
+	return (tap_done());
+}

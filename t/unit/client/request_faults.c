@@ -1,0 +1,236 @@
+/*
+ * request_faults.c - disturbs each request that a writer or a recovery sends to
+ * the bookies in turn, and changes the ledger's metadata under them.
+ *
+ * Either may fail, but a later recovery must close the ledger after the last
+ * acknowledged entry.
+ */
+#include "t/lib/fixtures/writer_world.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+enum { BOOKIES = 4, ENTRIES = 6 };
+
+static const struct request_fault {
+	const char *name;
+	int error;       /* If not 0, the request cannot be sent. */
+	bool is_invalid; /* The client cannot parse a bookie's id. */
+} faults[] = {
+    {"a full connection", EAGAIN, false},
+    {"a request that cannot be sent", EMSGSIZE, false},
+    {"a wrong master key", 0, false},
+    {"an invalid bookie id", 0, true},
+};
+
+static struct {
+	const struct request_fault *fault;
+	const struct bk_env_ops *real;
+	struct bk_env_ops ops;
+	int left; /* The calls before the fault. It is negative afterwards. */
+	char invalid[64];
+} hook;
+
+static struct bk_peer *
+faulty_peer(struct bk_env *env, const char *id)
+{
+	if (hook.fault->is_invalid && hook.left-- == 0)
+		(void)snprintf(hook.invalid, sizeof(hook.invalid), "%s", id);
+	if (strcmp(id, hook.invalid) != 0)
+		return (hook.real->peer(env, id));
+	errno = EINVAL;
+	return (NULL);
+}
+
+static uint64_t
+faulty_send(struct bk_env *env, struct bk_peer *peer,
+    const struct bk_request *req, int64_t timeout, bk_reply_cb *cb, void *arg)
+{
+	static const uint8_t wrong_key[BK_KEY_SIZE];
+	struct bk_request sent = *req;
+
+	if (!hook.fault->is_invalid && hook.left-- == 0) {
+		if ((errno = hook.fault->error) != 0)
+			return (0);
+		/* The first request for a ledger would set its key. */
+		if ((req->flags & BK_REQ_FENCE) != 0)
+			sent.master_key.data = wrong_key;
+	}
+	return (hook.real->send(env, peer, &sent, timeout, cb, arg));
+}
+
+static void
+disturb(struct sim_process *p, const struct request_fault *fault, int n)
+{
+	hook.fault = fault;
+	hook.left = n;
+	hook.invalid[0] = '\0';
+	hook.real = p->env->ops;
+	hook.ops = *hook.real;
+	hook.ops.peer = faulty_peer;
+	hook.ops.send = faulty_send;
+	p->env->ops = &hook.ops;
+}
+
+static void
+write_entries(struct world *w)
+{
+	w->a.entries = ENTRIES;
+	sim_writer_start(&w->a);
+	(void)all_acked(w, MINUTE);
+}
+
+static enum bk_status
+recover(struct world *w, struct sim_process *p, int64_t *last)
+{
+	struct sim_recovery r = {.process = p, .ledger_id = w->a.ledger_id};
+
+	sim_recovery_start(&r);
+	ok(sim_cluster_run(w->c, &r.ended, 10 * MINUTE), "the recovery ends");
+	sim_recovery_stop(&r);
+	*last = r.last_entry;
+	return (r.status);
+}
+
+static void
+check_recovered(struct world *w, int n)
+{
+	int64_t last;
+
+	is_int(recover(w, sim_process_new(w->c, 3), &last), BK_OK,
+	    "request %d: an undisturbed recovery succeeds", n);
+	ok(last >= w->a.acked && last < ENTRIES,
+	    "request %d: it keeps the acknowledged entries", n);
+}
+
+static bool
+run_once(const struct request_fault *fault, bool disturbs_writer,
+    bool is_apache, int n)
+{
+	struct sim_process *other;
+	struct world w;
+	int64_t last;
+
+	begin(&w, BOOKIES, 3, 3, 2);
+	for (int i = 0; i < BOOKIES; i++)
+		sim_bookie_faults(w.c->bookies[i])->no_extensions = is_apache;
+	other = sim_process_new(w.c, 3);
+	disturb(disturbs_writer ? w.p : other, fault, n);
+	write_entries(&w);
+	if (fault->is_invalid || !disturbs_writer)
+		is_int(w.a.acked, ENTRIES - 1, "request %d: all are written",
+		    n);
+	sim_writer_stop(&w.a);
+	if (w.a.create_status == BK_OK) {
+		(void)recover(&w, other, &last);
+		check_recovered(&w, n);
+	}
+	end(&w, fault->name);
+	return (hook.left < 0);
+}
+
+static void
+test_request_fault(const struct request_fault *fault, bool disturbs_writer)
+{
+	tap_case("a %s loses no entry to %s",
+	    disturbs_writer ? "writer" : "recovery", fault->name);
+	for (int is_apache = 0; is_apache < 2; is_apache++) {
+		int n = 0;
+
+		while (run_once(fault, disturbs_writer, is_apache, n))
+			n++;
+		ok(n > 2, "there are several requests");
+	}
+}
+
+/* The functions below change a ledger's metadata as a foreign client could. */
+
+static void
+add_key(struct bk_ledger_meta *m)
+{
+	(void)bk_ledger_meta_set_custom(m, "foreign", "1", 1);
+}
+
+static void
+shrink_ensemble(struct bk_ledger_meta *m)
+{
+	m->write_quorum = --m->ensemble_size;
+	free(m->fragments[0].bookies[m->ensemble_size]);
+}
+
+static enum bk_update
+apply_edit(void *edit, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	(*(void (**)(struct bk_ledger_meta *))edit)(m);
+	*status = BK_OK;
+	return (BK_UPDATE_WRITE);
+}
+
+static void
+edit_ledger(struct world *w, void (*edit)(struct bk_ledger_meta *m))
+{
+	struct bk_ledger_meta m;
+	int32_t version = -1;
+
+	bk_ledger_meta_init(&m);
+	is_int(bk_ledger_update(&sim_process_new(w->c, 3)->tree, w->a.ledger_id,
+		   apply_edit, (void *)&edit, &m, &version),
+	    BK_OK, "the metadata is changed");
+	bk_ledger_meta_fini(&m);
+}
+
+static void
+test_foreign_edit(const char *name, void (*edit)(struct bk_ledger_meta *m),
+    enum bk_status failure)
+{
+	struct world w;
+
+	tap_case("a writer stops when another client %s", name);
+	begin(&w, BOOKIES, 3, 3, 2);
+	write_entries(&w);
+	edit_ledger(&w, edit);
+	sim_cluster_advance(w.c, BK_SECOND);
+	is_int(w.a.failure, failure, "the writer fails");
+	sim_writer_stop(&w.a);
+	sim_cluster_free(w.c);
+}
+
+static void
+test_adoption(void)
+{
+	static const struct bk_writer_events events;
+	struct bk_ledger_meta m;
+	struct world w;
+	int32_t version;
+
+	tap_case("no writer adopts a closed ledger or an unknown digest");
+	begin(&w, BOOKIES, 3, 3, 2);
+	write_entries(&w);
+	if (!sim_cluster_metadata(w.c, w.a.ledger_id, &m, &version))
+		abort();
+	for (int is_closed = 0; is_closed < 2; is_closed++) {
+		m.state = is_closed ? BK_LEDGER_CLOSED : BK_LEDGER_OPEN;
+		m.digest =
+		    is_closed ? BK_DIGEST_CRC32C : (enum bk_digest_type)0;
+		ok(bk_writer_adopt(&w.p->client, w.a.ledger_id, &m, version,
+		       &w.a.params.password, &events, NULL) == NULL &&
+			errno == EINVAL,
+		    "the %s is refused", is_closed ? "state" : "digest");
+	}
+	bk_ledger_meta_fini(&m);
+	end(&w, "adoption");
+}
+
+int
+main(void)
+{
+	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
+		test_request_fault(&faults[i], false);
+		if (faults[i].error != 0 || faults[i].is_invalid)
+			test_request_fault(&faults[i], true);
+	}
+	test_foreign_edit("adds custom metadata", add_key, BK_EFENCED);
+	test_foreign_edit("shrinks the ensemble", shrink_ensemble, BK_EBADMETA);
+	test_adoption();
+	return (tap_done());
+}
