@@ -161,6 +161,20 @@ job_log_replay_tries(struct shard *s, const struct record *r,
 	return (BK_OK);
 }
 
+/* A job's times are on the clock of an earlier owner. If that clock had already
+ * passed `now_ms`, shift them, so that the job does not wait for the difference. */
+static void
+adjust_times(struct job *j, int64_t latest_ms, int64_t now_ms)
+{
+	int64_t ahead_ms = MAX(latest_ms, (int64_t)j->since * 1000) - now_ms;
+
+	if (ahead_ms <= 0)
+		return;
+	if (j->due_ms != 0)
+		j->due_ms = MAX(j->due_ms - ahead_ms, now_ms);
+	j->since = MIN(j->since, (uint32_t)(now_ms / 1000));
+}
+
 void
 job_log_replayed(struct shard *s)
 {
@@ -172,6 +186,7 @@ job_log_replayed(struct shard *s)
 		for (struct job *j = l->items; j < l->items + l->n; j++) {
 			j->logged = j->state != JOB_DONE;
 			j->dirty = false;
+			adjust_times(j, s->replay.latest_ms, now_ms);
 			if (j->state == JOB_HELD)
 				j->due_ms = now_ms + JOB_RESERVE_MS;
 			/* The worker in which it failed may reconnect first. */

@@ -183,6 +183,8 @@ apply_message(struct shard *s, const struct record *r,
     struct bk_shard_position pos)
 {
 	topics_at(s->topics, r->topic)->last = r->id;
+	if (r->time_ms > s->replay.latest_ms)
+		s->replay.latest_ms = r->time_ms;
 	if (index_add(s->index, r->topic, r->id, pos, r->body.len) == -1 ||
 	    record_origin(s, r, pos) == -1 ||
 	    (topics_at(s->topics, r->topic)->has_policy &&

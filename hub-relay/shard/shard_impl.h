@@ -156,6 +156,7 @@ struct replay {
 	/* Bytes of the log replayed so far. Lost entries count with their
 	 * largest possible size. */
 	uint64_t offset;
+	int64_t latest_ms; /* the latest time of any replayed message */
 	/* For each topic number, the state that is needed to recover from lost
 	 * log entries. The array is allocated when the replay first finds lost
 	 * entries. */

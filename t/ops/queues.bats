@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Two short seeds of the random test that t/queues/queues.py describes, and its checker.
-# In both seeds, every job fails for a while, a clock is wrong, and a link is cut or slow.
+# Two seeds of the random test that t/queues/queues.py describes, and its checker.
+# In both seeds, every job fails for a while, a clock is wrong, and a link is cut.
 # limit: 200 s
 
 load ../lib/shell/common
@@ -14,8 +14,9 @@ run_queues() {
 	run_queues 3 1
 }
 
+# A shard moves while jobs wait for a retry, after the clock of ZooKeeper was set back.
 @test "every job succeeds or becomes a dead letter, with ZooKeeper" {
-	run_queues 364 1
+	run_queues 1547874166 5
 }
 
 # verdict CALL: prints the checker's verdict on a history with the jobs a, b and c.
