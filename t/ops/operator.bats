@@ -10,5 +10,5 @@ load ../lib/shell/common
 }
 
 @test "the advice of status restores every copy, on ZooKeeper with a slow link" {
-	TMPDIR=$dir "$top/t/operator/run" 2 3>&- 4>&-
+	TMPDIR=$dir "$top/t/operator/run" 2 3 3>&- 4>&-
 }
