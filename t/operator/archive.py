@@ -19,9 +19,10 @@ def fill_disks(cluster: Cluster, seed: int) -> None:
         random.Random(seed).randbytes(DISK_SIZE // 2 * count // copies))
     output_of("sh", "-c", f"exec bk-add --raw --roll-size 1M -E{copies} -W{copies} -A2 "
               "archive <archive")
-    output_of("bk-ledger", "compact")  # This writes all entries to the entry logs.
     for bookie in cluster.bookies:
         assert bookie.disk is not None
+        bookie.stop()  # This writes all entries to the entry logs.
+        bookie.start()
         bookie.disk.resize_to_use(cluster.conditions.disk_share)
         step(f"{bookie.name} uses {bookie.disk.used_bytes()} bytes, or "
              f"{bookie.disk.used_share():.0%} of its disk")
