@@ -53,6 +53,7 @@ wipe() {
 	run -64 bk-ledger delete -y
 	run -64 bk-ledger truncate -y --count 1
 	run -64 bk-ledger truncate -y --before "$first:x" log
+	run -66 bk-ledger truncate -y --before 999 log
 	run -65 bk-ledger delete -y - < <(printf log)
 	[[ $output = *'no line ending'* ]]
 	run ! bk-ledger delete -y - <.

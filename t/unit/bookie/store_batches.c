@@ -471,6 +471,19 @@ test_malformed(void)
 }
 
 static void
+test_replaced_first(void)
+{
+	tap_case("a single entry may replace the first entry of a batch");
+	is_int(add_batch((struct what){.ledger_id = 4, .last = 9}), BK_OK,
+	    "a batch without times is added");
+	is_int(add_single((struct what){.ledger_id = 4, .time_ms = 1000}),
+	    BK_OK, "its first entry is added with a time");
+	flush();
+	is_str(st_list(&f, 4), "0-9", "each entry is stored once");
+	ok(reads_back(4, 0) && reads_back(4, 1), "the entries are intact");
+}
+
+static void
 test_wide_batch(void)
 {
 	const int64_t step = INT64_C(1) << 33;
@@ -618,6 +631,7 @@ main(void)
 	run(test_stored_as_sent);
 	run(test_refusals);
 	run(test_malformed);
+	run(test_replaced_first);
 	run(test_wide_batch);
 	run(test_damage);
 	run(test_overlaps);

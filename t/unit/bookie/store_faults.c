@@ -226,6 +226,8 @@ work(void)
 	store_compact(f.store);
 	await(has_compacted);
 	await(has_merged);
+	/* The storage must cope with a task that has failed before. */
+	store_compact(f.store);
 	add_entries(KEPT);
 	model->was_hit = disk_fault_failed() > 0;
 	disk_fault_disarm();
@@ -329,6 +331,8 @@ main(void)
 		{.op = DISK_READ, .times = -1, .error = EIO}},
 	    {"a write fails",
 		{.op = DISK_WRITE, .times = 1, .error = EIO, .part = 20}},
+	    {"the disk becomes read-only",
+		{.op = DISK_WRITE, .times = -1, .error = EROFS}},
 	    {"the disk becomes full",
 		{.op = DISK_WRITE, .times = -1, .error = ENOSPC}},
 	    {"a sync fails", {.op = DISK_SYNC, .times = 1, .error = EIO}},

@@ -58,7 +58,11 @@ test_malformed(void)
 	is_int(store_remove(f.store, 0), BK_ENOLEDGER, "a removal");
 	is_int(store_discard(f.store, 0), BK_ENOLEDGER, "a discard");
 	is_int(store_ledger_bytes(f.store, 0), 0, "the ledger has no size");
+	is_int(store_limbo_end(f.store, 0), 0, "it is not in limbo");
 	is_str(st_list(&f, 0), "ENOLEDGER", "the ledger does not exist");
+	is_int(st_add(&f, 0, 0), BK_OK, "a valid add creates it");
+	is_int(store_note_lac(f.store, packet, packet), BK_EUA,
+	    "a LAC with another key");
 	st_fini(&f);
 }
 
@@ -141,6 +145,20 @@ test_fence_renewal(void)
 	st_fini(&f);
 }
 
+/* The test moves the position of the last ageing instead of writing 2^30 batches. */
+static void
+test_ageing(void)
+{
+	begin("ageing the journal positions of ledgers keeps them durable");
+	is_int(st_add(&f, 1, 0), BK_OK, "an entry is stored");
+	f.store->aged_position -= UINT64_C(1) << 30;
+	ok(store_freeze(f.store), "a flush starts");
+	is_int(f.store->aged_position, journal_filling(f.store->journal),
+	    "the positions are aged");
+	is_int(store_force(f.store, 1), 0, "the ledger awaits no sync");
+	st_fini(&f);
+}
+
 /* Run until a compaction has started, or until it has ended. */
 static bool
 await_compaction(bool is_started)
@@ -172,6 +190,7 @@ test_paused_compaction(void)
 	store_compaction(f.store, &c);
 	is_int(c.replaced, 0, "no log is replaced");
 	store_compact_rate(f.store, 0);
+	store_compact_pause(f.store, 0);
 	ok(st_compact(&f), "the next compaction finishes");
 	is_int(st_check_run(&f, 1, 0, ENTRIES - 1), ENTRIES,
 	    "no entry is lost");
@@ -186,6 +205,7 @@ main(void)
 	test_failed_journal();
 	test_stuck_flush();
 	test_fence_renewal();
+	test_ageing();
 	test_paused_compaction();
 	return (tap_done());
 }

@@ -120,6 +120,9 @@ run_once(const struct request_fault *fault, bool disturbs_writer,
 	if (fault->is_invalid || !disturbs_writer)
 		is_int(w.a.acked, ENTRIES - 1, "request %d: all are written",
 		    n);
+	/* An idle writer sends its LAC, which leaves nothing to write back. */
+	if (!is_apache)
+		sim_cluster_advance(w.c, 5 * BK_SECOND);
 	sim_writer_stop(&w.a);
 	if (w.a.create_status == BK_OK) {
 		(void)recover(&w, other, &last);
@@ -196,6 +199,30 @@ test_foreign_edit(const char *name, void (*edit)(struct bk_ledger_meta *m),
 }
 
 static void
+test_edit_during_recovery(void)
+{
+	struct sim_recovery r;
+	struct world w;
+
+	tap_case(
+	    "a recovery closes no ledger whose ensemble has shrunk meanwhile");
+	begin(&w, BOOKIES, 3, 3, 2);
+	write_entries(&w);
+	sim_writer_stop(&w.a);
+	for (int i = 0; i < BOOKIES; i++)
+		sim_bookie_pause(w.c->bookies[i],
+		    sim_now(w.c->sim) + BK_SECOND);
+	r = (struct sim_recovery){.process = w.p, .ledger_id = w.a.ledger_id};
+	sim_recovery_start(&r);
+	sim_cluster_advance(w.c, BK_SECOND / 2);
+	edit_ledger(&w, shrink_ensemble);
+	(void)sim_cluster_run(w.c, &r.ended, MINUTE);
+	is_int(r.status, BK_EBADMETA, "the recovery fails");
+	sim_recovery_stop(&r);
+	sim_cluster_free(w.c);
+}
+
+static void
 test_adoption(void)
 {
 	static const struct bk_writer_events events;
@@ -231,6 +258,7 @@ main(void)
 	}
 	test_foreign_edit("adds custom metadata", add_key, BK_EFENCED);
 	test_foreign_edit("shrinks the ensemble", shrink_ensemble, BK_EBADMETA);
+	test_edit_during_recovery();
 	test_adoption();
 	return (tap_done());
 }

@@ -64,6 +64,8 @@ main(void)
 	    "a further name is forgotten once all of its topics are finished");
 	t[3] = expecting(a, 'b', 1);
 	t[4] = expecting(a, 'b', 2);
+	ok(!acknowledge(a, " b") && !acknowledge(a, "2:?"),
+	    "a line without an id or with an invalid name acknowledges nothing");
 	ok(!acknowledge(a, "2"), "an id now needs the name of its topic");
 	ok(acknowledge(a, "2 b") && acknowledge(a, "1 b"),
 	    "the new topic may finish first");

@@ -135,6 +135,29 @@ test_disturbance(struct disturbance d)
 	ok(n > 10, "the shard makes many requests");
 }
 
+static void
+test_small_window(void)
+{
+	struct world w;
+
+	tap_case(
+	    "a shard copies and stores messages through a window of one entry");
+	world_begin(&w);
+	fill_log(&w);
+	w.hub.runtime->client.window_entries = 1;
+	reclaim(&w);
+	for (int i = 0; i < RUN; i++) {
+		(void)send_publish(w.pub, "absent", "new");
+		rig_advance(&w.hub, BK_MS / 10);
+	}
+	rig_advance(&w.hub, BK_SECOND);
+	take_over(&w);
+	ok(closed_bytes(&w) < 2 * SIZE, "the space is freed");
+	(void)subscribe_to(w.pub, "absent", "s");
+	is_int(count_from(w.pub, 1), LEDGERS - 1 + RUN, "no message is lost");
+	world_end(&w);
+}
+
 int
 main(void)
 {
@@ -145,5 +168,6 @@ main(void)
 	    (struct disturbance){"failing bookies", META_RIVAL, break_bookies});
 	test_disturbance(
 	    (struct disturbance){"full disks", META_RIVAL, fill_bookies});
+	test_small_window();
 	return (tap_done());
 }

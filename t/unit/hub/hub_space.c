@@ -50,6 +50,56 @@ first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 	return (first);
 }
 
+static enum bk_status
+load_marks(struct topics *topics, const struct bk_buf *saved, size_t len)
+{
+	struct retention *k = retention_new(topics);
+	enum bk_status status;
+	struct bk_cursor at;
+
+	bk_cursor_init(&at, bk_buf_head(saved), len);
+	status = retention_load(k, &at);
+	retention_free(k);
+	return (status);
+}
+
+static void
+test_damaged_marks(void)
+{
+	/* The offsets of the topic's number and of its count of marks. */
+	static const size_t fields[] = {4, 24};
+	struct intern_table *names = intern_new();
+	struct topics *topics = topics_new(names, key);
+	uint32_t t = topics_add(topics, rig_text("t"), 0);
+	struct retention *k = retention_new(topics);
+	struct bk_buf saved = {0};
+
+	tap_case(
+	    "damaged retention marks are refused, and missing ones expire nothing");
+	(void)topics_set_policy(topics, t,
+	    &(struct retention_policy){.age_ms = 1});
+	topics_at(topics, t)->last = 1;
+	ok(retention_first_id(k, t, 1000000) <= 1,
+	    "an undated message is kept");
+	(void)retention_record(k, t, 0, 0, 0);
+	(void)retention_record(k, t, 1, 1000, 100);
+	(void)retention_save(k, &saved);
+	is_int(load_marks(topics, &saved, saved.end), BK_OK, "intact marks");
+	for (size_t len = 0; len < saved.end; len++)
+		is_int(load_marks(topics, &saved, len), BK_EBADMETA,
+		    "only %zu bytes", len);
+	for (size_t i = 0; i < 2; i++) {
+		saved.data[fields[i]] ^= 1;
+		is_int(load_marks(topics, &saved, saved.end), BK_EBADMETA,
+		    "a huge number at offset %zu", fields[i]);
+		saved.data[fields[i]] ^= 1;
+	}
+	bk_buf_fini(&saved);
+	retention_free(k);
+	topics_free(topics);
+	intern_free(names);
+}
+
 static void
 test_policies(void)
 {
@@ -290,6 +340,7 @@ int
 main(void)
 {
 	test_policies();
+	test_damaged_marks();
 	test_wrong_clocks();
 	test_reclaim_consumed();
 	test_reclaim_on_full_disks();
