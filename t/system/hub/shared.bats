@@ -240,3 +240,22 @@ has_numbers() {
 	run -64 hub-sub -s x --shared --ack=none t
 	run -64 hub-sub -s x --shared --in-order t -- true
 }
+
+@test "a worker returns a message that it cannot decrypt" {
+	minimal_region
+	bk-ledger keygen key
+	sub -s x -c 0 t
+	hub-pub --seal key -m secret t
+	run -77 sub -s x --shared t
+	[ "$(sub -s x --shared --seal key -c 1 t)" = secret ]
+}
+
+@test "a worker that writes two topics to a pipe acknowledges both" {
+	minimal_region
+	sub -s x -c 0 t u
+	seq 200 | hub-pub t
+	seq 201 400 | hub-pub u
+	sub -s x --shared -c 400 t u | sort -n | cmp - <(seq 400)
+	lag_is 0 t
+	lag_is 0 u
+}

@@ -124,3 +124,25 @@ wipe() {
 	bk-add --resume shipped file
 	[ "$(bk-read "$(bk-ledger list -o '%l\n' shipped | tail -n 1)")" = b ]
 }
+
+@test "cluster destroy waits for its confirmation" {
+	start_zookeeper
+	store=zk new_cluster
+	prompt bk-ledger cluster destroy --id "$(bk-ledger cluster -o %I)"
+	bk-ledger cluster
+	confirm 0
+	run -78 bk-ledger cluster
+}
+
+@test "hub-relay --wipe finds nothing to wipe before anything was stored" {
+	unset BK_CLUSTER
+	run -66 hub-relay --wipe -y
+	[[ $output = *'nothing to wipe'* ]]
+}
+
+@test "truncate --size does not prompt if it cannot measure a ledger" {
+	tree-check "$BK_CLUSTER" corrupt "$(printf /00/0000/L%04d $((first + 1)))"
+	run ! expect -c 'spawn bk-ledger truncate --size 1B log; expect y/N; exit [lindex [wait] 3]'
+	[[ $output = *'unreadable metadata'* && $output != *y/N* ]]
+	[ "$(bk-read "$first")" = one ]
+}
