@@ -16,8 +16,8 @@
 #include <stdlib.h>
 
 #define TOPICS_FOREACH(n, t) \
-	for (uint32_t n = topics_next(t, 0); n != TOPIC_NONE; \
-	     n = topics_next(t, n + 1))
+	for (uint32_t n = topics_next(t, 0); (n) != TOPIC_NONE; \
+	     (n) = topics_next(t, (n) + 1))
 
 static void
 require(const struct rig *r, bool holds, const char *rule)
