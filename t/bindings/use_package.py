@@ -1,19 +1,22 @@
 """Programs that use the Python package; t/ops/library-packages.bats runs them."""
 
+import itertools
 import os
 import signal
 import sys
 import threading
 from collections.abc import Callable
+from types import FrameType
+from typing import Any
 
 import bk
 
 
-def raises(kind: type[BaseException], call: Callable[[], object]) -> None:
+def raises(kind: type[BaseException], call: Callable[[], object]) -> str:
     try:
         call()
-    except kind:
-        return
+    except kind as error:
+        return str(error)
     raise AssertionError(f"the call did not raise {kind.__name__}")
 
 
@@ -52,11 +55,15 @@ def mistakes() -> None:
         appender.append(b"one")
         assert cluster.recover_ledger(appender.ledger) == 0
         raises(bk.FencedError, lambda: appender.append(b"two"))
+        # These numbers must not wrap around to valid ones.
+        raises(bk.InvalidError, lambda: cluster.delete_ledger(appender.ledger + 2**64))
+        raises(bk.InvalidError, lambda: appender.wait(1 + 2**64))
+        raises(bk.InvalidError, lambda: cluster.read_log("log", bk.Position(2**64, 0)))
         cluster.delete_ledger(appender.ledger)
         raises(bk.NotFoundError, lambda: cluster.unsubscribe("topic", "nobody"))
 
         if (child := os.fork()) == 0:
-            raises(bk.InvalidError, stream.read)
+            assert "fork" in raises(bk.InvalidError, stream.read)
             sys.exit()
         assert os.waitpid(child, 0)[1] == 0
 
@@ -94,6 +101,47 @@ def outage(nowhere: str) -> None:
     pause_at("interrupted")
     log.flush()
     assert next(stream).data == b"pending"
+
+
+def signal_at(step: int, call: Callable[[], object], close: Callable[[], None]) -> bool:
+    """Let a signal handler close a handle when `call` reaches its line number `step`.
+
+    The lines of all functions count. Return False if the call has ended before that.
+    """
+    def trace(_frame: FrameType, event: str, _argument: object) -> Any:
+        nonlocal step
+        if event == "line" and (step := step - 1) == 0:
+            signal.raise_signal(signal.SIGTERM)
+        return trace
+
+    signal.signal(signal.SIGTERM, lambda *_: close())
+    sys.settrace(trace)
+    try:
+        call()
+    except (bk.InvalidError, bk.UnknownOutcomeError) as error:
+        assert "the handle is closed" in str(error), error
+    finally:
+        sys.settrace(None)
+    return step <= 0
+
+
+def close_in_handler() -> None:
+    # Each handle can be opened again only if the handler has closed its predecessor.
+    cluster, data = bk.connect(), bytes(range(256)) * 1000
+    cluster.subscribe("topic", "me").close()
+    cluster.publish("topic", data)
+
+    def receive() -> None:
+        assert subscription.read().data == data
+
+    for step in itertools.count(1):
+        subscription = cluster.subscribe("topic", "me")
+        if not signal_at(step, receive, subscription.close):
+            break
+    for step in itertools.count(1):
+        log = cluster.write_log("log")
+        if not signal_at(step, lambda: log.append(b"x"), log.close):
+            break
 
 
 def abandon() -> None:

@@ -70,6 +70,11 @@ during_outage() {
 	during_outage python3 "$python_scenario" outage
 }
 
+@test "a Python signal handler can close a handle at any line of a call that uses it" {
+	# The C library overwrites freed memory, so that reading a freed item fails the test.
+	MALLOC_PERTURB_=1 timeout -s KILL 200 python3 "$python_scenario" close_in_handler
+}
+
 @test "Python exits cleanly while handles are open and threads wait for them" {
 	run -0 python3 -X dev "$python_scenario" abandon
 	[ -z "$output" ]

@@ -10,10 +10,11 @@ from ._library import (
     FOLLOW,
     FROM_END,
     RECOVER,
-    CPosition,
     Setting,
     encode,
     encode_data,
+    encode_number,
+    encode_position,
     encode_settings,
     libbk,
 )
@@ -52,18 +53,18 @@ class Connection(Handle):
                     **settings: Setting) -> Stream:
         """Read a ledger from the entry `first`. `recover` fences and closes it first."""
         flags = recover * RECOVER | follow * FOLLOW | from_end * FROM_END
-        return self._open(Stream(), "bk_read_ledger", ledger, first, flags,
-                          encode_settings(settings))
+        return self._open(Stream(), "bk_read_ledger", encode_number(ledger),
+                          encode_number(first), flags, encode_settings(settings))
 
     def recover_ledger(self, ledger: int, **settings: Setting) -> int:
         """Fence and close a ledger. Return its last entry, or -1 if it is empty."""
         entry = c_int64()
-        self._call("bk_last_entry", ledger, RECOVER, encode_settings(settings),
-                   byref(entry))
+        self._call("bk_last_entry", encode_number(ledger), RECOVER,
+                   encode_settings(settings), byref(entry))
         return entry.value
 
     def delete_ledger(self, ledger: int) -> None:
-        self._call("bk_delete_ledger", ledger)
+        self._call("bk_delete_ledger", encode_number(ledger))
 
     def write_log(self, name: str, *, fence: bool = False,
                   **settings: Setting) -> Appender:
@@ -75,13 +76,13 @@ class Connection(Handle):
                  from_end: bool = False, **settings: Setting) -> Stream:
         """Read a log from `start` or its oldest entry. `follow` waits at the end."""
         return self._open(Stream(), "bk_read_log", encode(name),
-                          None if start is None else byref(CPosition(*start)),
+                          None if start is None else encode_position(start),
                           follow * FOLLOW | from_end * FROM_END,
                           encode_settings(settings))
 
     def truncate_log(self, name: str, before: Position) -> None:
         """Delete the ledgers of a log that precede the ledger of `before`."""
-        self._call("bk_truncate_log", encode(name), byref(CPosition(*before)))
+        self._call("bk_truncate_log", encode(name), encode_position(before))
 
     def delete_log(self, name: str) -> None:
         self._call("bk_delete_log", encode(name))

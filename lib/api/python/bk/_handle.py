@@ -13,6 +13,7 @@ import time
 import weakref
 from collections.abc import Callable
 from ctypes import byref, c_void_p
+from functools import partial
 from typing import TypeVar
 
 from ._errors import AgainError, Error, InvalidError
@@ -21,6 +22,9 @@ from ._library import check, libbk
 SLICE = 0.1  # seconds
 # How many seconds closing may take after Ctrl-C, in a finalizer or at exit.
 HURRIED_CLOSE = 3.0
+
+CLOSED = "the handle is closed"
+INHERITED = "the handle was opened before a fork; connect again in the child"
 
 H = TypeVar("H", bound="Handle")
 
@@ -87,8 +91,8 @@ class Handle:
 
     def __init__(self) -> None:
         self._pointer = c_void_p()
-        self._lock = threading.RLock()
-        self._closed = False
+        self._releasing = threading.RLock()
+        self._closed = ""  # Once the handle is closed, this is the error message.
         # The threads that are inside the library, and what can interrupt them.
         self._users: dict[int, Interrupter | None] = {}
         open_handles.add(self)
@@ -97,16 +101,18 @@ class Handle:
              interrupter: Interrupter | None = None) -> int | None:
         """Make a call, and keep the handle from being freed meanwhile."""
         thread = threading.get_ident()
+        nested = thread in self._users  # A signal handler has interrupted a call.
         try:
             self._users[thread] = interrupter
             result = None if self._closed else call()
         finally:
-            self._users.pop(thread, None)
+            if not nested:
+                self._users.pop(thread, None)
         if self._closed and result != 0:
             if exiting.is_set() and not on_main_thread():
                 raise SystemExit  # This ends a daemon thread silently.
-            if result is None:
-                raise InvalidError("the handle is closed")
+            if result in (None, InvalidError.result):
+                raise InvalidError(self._closed)
         return result
 
     def _block(self, call: Callable[[], int]) -> None:
@@ -125,21 +131,26 @@ class Handle:
             if (left := deadline - time.monotonic()) <= 0:
                 return check(result)
 
-    def _release(self) -> int | None:
-        self._closed = True
+    def _release(self, closer: int) -> int | None:
+        """Free the handle when no thread but `closer` uses it.
+
+        That thread may be in a signal handler. Its interrupted call is then outside
+        the library, and later passes a null pointer, which the library rejects.
+        """
+        self._closed = CLOSED
         while others := [i for thread, i in self._users.copy().items()
-                         if thread != threading.get_ident()]:
+                         if thread != closer]:
             for interrupter in filter(None, others):
                 interrupter.interrupt()
             time.sleep(SLICE / 10)
-        with self._lock:
+        with self._releasing:
             pointer, self._pointer.value = c_void_p(self._pointer.value), None
         return self._free(pointer)
 
     def close(self) -> None:
         """Close the handle, even if this raises an error. Closing twice is harmless."""
         if self._pointer:
-            Interrupter().run_aside(self._release)
+            Interrupter().run_aside(partial(self._release, threading.get_ident()))
 
     def _close_by(self, deadline: float) -> None:
         """Close the handle without waiting beyond the deadline, and ignore errors."""
@@ -152,7 +163,7 @@ class Handle:
         with contextlib.suppress(RuntimeError):
             timer.start()
         with contextlib.suppress(Error):
-            interrupter.run(self._release)
+            interrupter.run(partial(self._release, threading.get_ident()))
         timer.cancel()
 
     def __enter__(self: H) -> H:
@@ -183,7 +194,7 @@ def close_all() -> None:
 def forget_all() -> None:
     """Drop the handles that a forked child has inherited from its parent."""
     for handle in open_handles:
-        handle._closed, handle._pointer.value = True, None
+        handle._closed, handle._pointer.value = INHERITED, None
 
 
 os.register_at_fork(after_in_child=forget_all)

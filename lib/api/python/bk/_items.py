@@ -7,8 +7,8 @@ from ctypes import byref, c_uint64
 from typing import NamedTuple
 
 from ._errors import EndError, InvalidError, UnknownOutcomeError
-from ._handle import H, Handle
-from ._library import CItem, CPosition, check, encode_data, libbk
+from ._handle import CLOSED, H, Handle
+from ._library import CItem, CPosition, check, encode_data, encode_number, libbk
 
 
 class Position(NamedTuple):
@@ -38,7 +38,11 @@ class Appender(Handle):
     """
 
     _free = libbk.bk_appender_close
-    _last_ticket = 0
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._lock = threading.RLock()
+        self._last_ticket = 0
 
     def append(self, data: bytes | bytearray | memoryview) -> Position:
         """Append an entry, and wait until it is durable."""
@@ -62,7 +66,7 @@ class Appender(Handle):
 
     def wait(self, ticket: int, timeout: float | None = None) -> Position:
         """Wait until the entry with this ticket, and so each earlier one, is durable."""
-        at = CPosition()
+        at, ticket = CPosition(), encode_number(ticket)
         self._poll(lambda ms: libbk.bk_wait(self._pointer, ticket, ms, byref(at)),
                    timeout)
         return Position(at.ledger, at.entry)
@@ -88,6 +92,16 @@ class Reader(Handle):
         self._reading = threading.Lock()
         # An item stays here until it is returned, so that Ctrl-C does not skip it.
         self._taken = ctypes.POINTER(CItem)()
+        self._reader: int | None = None  # The thread that may be copying that item.
+        self._close_after_read = False
+
+    def close(self) -> None:
+        """Close the handle, even if this raises an error. Closing twice is harmless."""
+        if self._taken and self._reader == threading.get_ident():
+            # A signal handler has interrupted read(), which still needs the item.
+            self._closed, self._close_after_read = CLOSED, True
+        else:
+            super().close()
 
     def read(self, timeout: float | None = None) -> Item:
         """Return the next item. Raise AgainError after `timeout` seconds."""
@@ -95,17 +109,28 @@ class Reader(Handle):
 
         def take(ms: int) -> int:
             with self._reading:
-                if not self._taken and (
-                        result := self._take(self._pointer, ms, byref(self._taken))):
-                    return result
-                c = self._taken.contents
-                items.append(Item(ctypes.string_at(c.data, c.size), c.time_ms,
-                                  Position(c.position.ledger, c.position.entry), c.id))
-                self._taken = ctypes.POINTER(CItem)()
-                return 0
+                try:
+                    self._reader = threading.get_ident()
+                    return self._copy_next(ms, items)
+                finally:
+                    self._reader = None
 
-        self._poll(take, timeout)
+        try:
+            self._poll(take, timeout)
+        finally:
+            if self._close_after_read:
+                self.close()
         return items[0]
+
+    def _copy_next(self, ms: int, items: list[Item]) -> int:
+        if not (self._taken and self._pointer) and (
+                result := self._take(self._pointer, ms, byref(self._taken))):
+            return result
+        c = self._taken.contents
+        items.append(Item(ctypes.string_at(c.data, c.size), c.time_ms,
+                          Position(c.position.ledger, c.position.entry), c.id))
+        self._taken = ctypes.POINTER(CItem)()
+        return 0
 
     def __iter__(self: H) -> H:
         return self

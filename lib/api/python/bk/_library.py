@@ -82,6 +82,17 @@ def encode(text: str) -> bytes:
     return os.fsencode(text)
 
 
+def encode_number(number: int) -> int:
+    """Reject a number that ctypes would silently truncate."""
+    if not -2**63 <= number < 2**63:
+        raise InvalidError(f"{number} is out of range")
+    return number
+
+
+def encode_position(position: tuple[int, int]) -> object:
+    return ctypes.byref(CPosition(*map(encode_number, position)))
+
+
 def encode_data(data: bytes | bytearray | memoryview) -> bytes:
     return data if isinstance(data, bytes) else memoryview(data).tobytes()
 
