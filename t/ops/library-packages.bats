@@ -83,6 +83,8 @@ during_outage() {
 
 @test "the example of the Go module's README runs in a module of its own" {
 	local readme=$top/lib/api/go/README.md
+	# No proxy knows the module, so the instructions must not query one.
+	export GOPROXY=file:///dev/null
 	go mod init example
 	code_block go "$readme" >main.go
 	code_block sh "$readme" | sh -e
