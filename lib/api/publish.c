@@ -106,10 +106,11 @@ publish_message(struct bk_api_call *call)
 
 	if (result != BK_OK)
 		return (result);
-	if (m->body.len > limit || (m->body.data == NULL && m->body.len > 0))
+	if (m->body.len > limit)
 		return (bk_api_fail(call->why, BK_INVALID,
-		    "the data is NULL, or exceeds the limit of %zu bytes",
-		    limit));
+		    "%zu bytes exceed the limit of %zu", m->body.len, limit));
+	if (m->body.data == NULL && m->body.len > 0)
+		return (bk_api_fail(call->why, BK_INVALID, "the data is NULL"));
 	(void)bk_fiber_limit(bk_loop_env(c->loop), bk_api_hub_timeout(c));
 	if ((result = bk_api_repeat(call, bk_api_need_hubs)) == BK_INVALID)
 		return (result);

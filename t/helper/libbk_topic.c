@@ -14,6 +14,7 @@ receive_text(struct bk_subscription *s, const char *text)
 static void
 acknowledge(void)
 {
+	static char large[(1 << 20) + 1];
 	struct bk_connection *c = connect_with(arguments[0]),
 			     *other = connect_with(arguments[0]);
 	struct bk_subscription *s, *second;
@@ -22,6 +23,10 @@ acknowledge(void)
 	int fd;
 
 	EXPECT(BK_INVALID, bk_publish(c, "", "", 0, NULL));
+	EXPECT(BK_INVALID, bk_publish(c, "news", NULL, 1, NULL));
+	CHECK(strcmp(bk_error(), "the data is NULL") == 0);
+	EXPECT(BK_INVALID, bk_publish(c, "news", large, sizeof(large), NULL));
+	CHECK(strstr(bk_error(), "1048577 bytes exceed") != NULL);
 	EXPECT(BK_INVALID, bk_subscribe(c, "news", "", 0, NULL, &s));
 	MUST(bk_subscribe(c, "news", "me", 0, NULL, &s));
 	MUST(bk_subscription_fd(s, &fd));
