@@ -187,7 +187,7 @@ archives_of = $(call archives,$(if $(filter hub_%,$(notdir $(1))),hub-relay,$(if
 	$(filter export,$(notdir $(1))),bk-ledger,bk-bookied)))
 test_archives = $(call archives,bk-bookied bk-ledger)
 
-.PHONY: all wire tests benches html demo check check-all check-ci check-unit \
+.PHONY: all wire tests benches html demo check check-all check-rest check-unit \
 	check-bats check-ops check-recipes check-interop check-deep check-long \
 	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
 	fuzzers lint print-warnings format install install-programs install-library \
@@ -439,7 +439,7 @@ $(BUILD)/html/%.html: man/%
 
 parallel = $(MAKE) --no-print-directory \
 	$(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
-run_tests = BUILD=$(BUILD) t/run
+run_tests = BUILD=$(BUILD) t/run $(RUN_OPTIONS)
 
 demo:
 	@.ci/install build
@@ -469,9 +469,9 @@ check: prepare-quick
 check-all: prepare-java
 	$(run_tests) quick slow ops acceptance interop
 
-# This runs every test case; t/README describes the selection.
-check-ci: prepare-deep prepare-java
-	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) -m ci
+# With "make check", this runs every test case; t/README describes the selection.
+check-rest: prepare-deep prepare-java
+	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) ci
 
 check-unit: prepare-quick
 	$(run_tests) unit

@@ -47,7 +47,8 @@ survives_crash() {
 	bk-ledger check --deep
 	truncate -s 100 "$data/00000001.log"
 	wait_until 60 eval '! bk-ledger check'
-	grep "error: .*$data/00000001.log: the entry log was" b1.log
+	# A read may meet the damage before the bookie next examines its files.
+	wait_until 60 grep "error: .*$data/00000001.log: the entry log was" b1.log
 	bk-ledger replicate
 	survives_crash 1000
 }
