@@ -122,3 +122,17 @@ is_wiped() {
 	((n > 10))
 	bk-read shipped | cmp - file
 }
+
+@test "an import stores a log once despite a failed transaction" {
+	local n
+	bk-ledger export other >export
+	for ((n = 1; ; n++)); do
+		rm -f fault
+		with_fault "$n" bk-ledger import "copy$n" <export ||
+		    bk-ledger import "copy$n" <export
+		[ "$(bk-read "copy$n")" = line ]
+		[ -e fault ] || break
+	done
+	((n > 10))
+	prints_nothing bk-ledger list --orphans
+}

@@ -146,3 +146,12 @@ wipe() {
 	[[ $output = *'unreadable metadata'* && $output != *y/N* ]]
 	[ "$(bk-read "$first")" = one ]
 }
+
+@test "bk-add --resume does not continue an encrypted log without the key" {
+	bk-ledger keygen key
+	echo a >file
+	bk-add --resume --seal key shipped file
+	echo b >>file
+	run -77 bk-add --resume shipped file
+	[ "$(bk-read --seal key shipped)" = a ]
+}
