@@ -68,6 +68,21 @@ func appendConcurrently(a *bk.Appender, finished *sync.WaitGroup) {
 	submitted.Wait()
 }
 
+// sendField sends data from an object that also contains a pointer, which cgo rejects
+// unless it knows the bounds of the data.
+func sendField(c *bk.Conn) {
+	record := &struct {
+		name *string
+		data [8]byte
+	}{name: new(string)}
+	a := must(c.WriteLog(forever, "fields", 0))
+	must(a.Append(forever, record.data[:]))
+	must(a.Append(forever, nil))
+	expect(a.Close(forever), nil)
+	must(c.Publish(forever, "fields", record.data[:]))
+	must(c.Publish(forever, "fields", nil))
+}
+
 func main() {
 	log.SetOutput(os.Stdout)
 	c := must(bk.Connect(forever, "timeout 1h"))
@@ -77,6 +92,7 @@ func main() {
 	expect(errorOf(c.WriteLog(forever, "log", 0)), bk.ErrBusy)
 	expect(errorOf(c.ReadLog(forever, "nul\x00byte", nil, 0)), bk.ErrInvalid)
 	expect(c.DeleteLog(forever, "missing"), bk.ErrNotFound)
+	sendField(c)
 	pauseAt("ready")
 
 	var finished sync.WaitGroup

@@ -36,11 +36,14 @@ type Appender struct {
 	pointer *C.struct_bk_appender
 }
 
-func pointerTo(data []byte) unsafe.Pointer {
+// addressable returns a slice that has a first element, and the length of data. A call of
+// libbk must spell out &slice[0]. Otherwise cgo checks the whole object that contains the
+// data, and panics if that has a pointer.
+func addressable(data []byte) ([]byte, C.size_t) {
 	if len(data) == 0 {
-		return nil
+		return []byte{0}, 0
 	}
-	return unsafe.Pointer(&data[0])
+	return data, C.size_t(len(data))
 }
 
 // Append appends an entry, and waits until it is durable. If ctx ends first, the error is
@@ -60,8 +63,9 @@ func (a *Appender) Submit(ctx context.Context, data []byte) (Ticket, error) {
 		return 0, wrap(ErrNotStored, ctx.Err())
 	}
 	var ticket C.uint64_t
+	body, size := addressable(data)
 	err := a.poll(ctx, ErrNotStored, func() C.int {
-		return C.bk_submit(a.pointer, pointerTo(data), C.size_t(len(data)), 0, &ticket)
+		return C.bk_submit(a.pointer, unsafe.Pointer(&body[0]), size, 0, &ticket)
 	})
 	return Ticket(ticket), err
 }

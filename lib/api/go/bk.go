@@ -178,8 +178,9 @@ func (c *Conn) DeleteLog(ctx context.Context, name string) error {
 // goroutines publish faster through WriteTopic.
 func (c *Conn) Publish(ctx context.Context, topic string, data []byte) (uint64, error) {
 	var id C.uint64_t
+	body, size := addressable(data)
 	err := c.do(ctx, func(s []*C.char) C.int {
-		return C.bk_publish(c.pointer, s[0], pointerTo(data), C.size_t(len(data)), &id)
+		return C.bk_publish(c.pointer, s[0], unsafe.Pointer(&body[0]), size, &id)
 	}, topic)
 	return uint64(id), err
 }
