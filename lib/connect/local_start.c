@@ -4,6 +4,7 @@
  * until they are ready.
  */
 #include "base/log.h"
+#include "base/thread.h"
 #include "connect/local.h"
 
 #include <errno.h>
@@ -59,13 +60,43 @@ end_launch(struct launch *b)
 	b->watch = NULL;
 }
 
+static void *
+reap(void *arg)
+{
+	pid_t pid = *(pid_t *)arg;
+
+	free(arg);
+	(void)waitpid(pid, NULL, 0);
+	return (NULL);
+}
+
+/* The child exits when its daemon is ready. The program may run much longer, so a
+ * thread keeps the child from remaining a zombie. */
+static void
+reap_later(pid_t pid)
+{
+	pid_t *arg = malloc(sizeof(*arg));
+	pthread_t thread;
+
+	if (arg == NULL)
+		return;
+	*arg = pid;
+	if (bk_thread_start(&thread, reap, arg) == 0)
+		(void)pthread_detach(thread);
+	else
+		free(arg);
+}
+
 void
 bk_starter_free(struct bk_starter *st)
 {
 	if (st == NULL)
 		return;
-	for (int i = 0; i < st->nlaunches; i++)
+	for (int i = 0; i < st->nlaunches; i++) {
+		if (st->launches[i].report != -1)
+			reap_later(st->launches[i].pid);
 		end_launch(&st->launches[i]);
+	}
 	if (st->locked)
 		/* Ignore a failure to unlock, because closing the file later
 		 * also releases the lock. */

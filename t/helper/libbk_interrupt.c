@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define ROUNDS 150
@@ -205,11 +206,52 @@ random_moments(void)
 	bk_disconnect(c);
 }
 
+/* The functions below interrupt the start of the local cluster. */
+
+/* A child that has exited counts until it is reaped. */
+static bool
+has_child(void)
+{
+	siginfo_t info;
+
+	return (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0);
+}
+
+static void *
+interrupt_start(void *arg)
+{
+	while (!is_done && !has_child())
+		(void)usleep(100);
+	bk_interrupt(interrupter);
+	return (arg);
+}
+
+static void
+local_start(void)
+{
+	struct bk_connection *c;
+	pthread_t thread;
+
+	MUST(bk_interrupter_new(&interrupter));
+	(void)bk_interrupter_use(interrupter);
+	CHECK(pthread_create(&thread, NULL, interrupt_start, NULL) == 0);
+	(void)succeeds(bk_connect(NULL, &c));
+	is_done = true;
+	CHECK(pthread_join(thread, NULL) == 0);
+	bk_interrupter_free(interrupter);
+	bk_disconnect(c);
+	for (int polls = 0; has_child(); polls++) {
+		CHECK(polls < 3000);
+		(void)usleep(10000);
+	}
+	bk_disconnect(connect_with(NULL));
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct scenario scenarios[] = {{"outage", outage},
-	    {"random", random_moments}, {0}};
+	    {"random", random_moments}, {"start", local_start}, {0}};
 
 	(void)argc;
 	return (run_scenario(scenarios, argv));

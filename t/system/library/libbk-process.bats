@@ -14,6 +14,10 @@ load ../../lib/shell/scenario
 	[ "$(bk-read log)" = one ]
 }
 
+@test "an interrupted start of the local cluster leaves the program no child" {
+	libbk_interrupt start
+}
+
 @test "a shortage of descriptors is an error and no exit" {
 	bk-add -m one log
 	run -0 libbk_process shortage
