@@ -89,6 +89,13 @@ def outage(nowhere: str) -> None:
         with other:
             other.append(b"x")
 
+    garbage = [cluster.read_log("log") for _ in range(10)]
+
+    def finalize_one(*_: object) -> None:
+        """Run a finalizer in each function of a helper thread, as the collector might."""
+        if threading.current_thread().name == "bk":
+            del garbage[-1:]
+
     pause_at("ready")
     ticket = log.submit(b"pending")
     interrupt(lambda: log.wait(ticket))
@@ -96,6 +103,7 @@ def outage(nowhere: str) -> None:
     interrupt(lambda: next(subscription))
     interrupt(lambda: cluster.publish("topic", b"x"))
     interrupt(cluster.create_ledger)
+    threading.settrace(finalize_one)
     interrupt(lambda: bk.connect(cluster=nowhere, timeout="1h"))
     interrupt(append_in_block)
     pause_at("interrupted")

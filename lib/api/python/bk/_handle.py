@@ -50,11 +50,12 @@ class Interrupter:
 
     def run(self, call: Callable[[], int | None]) -> None:
         """Make the call on this thread, and raise its error."""
+        previous = None  # A finalizer can make its call in the middle of another one.
         try:
-            libbk.bk_interrupter_use(self.pointer)
+            previous = libbk.bk_interrupter_use(self.pointer)
             check(call())
         finally:
-            libbk.bk_interrupter_use(None)
+            libbk.bk_interrupter_use(previous)
 
     def run_aside(self, call: Callable[[], int | None]) -> None:
         """Like run(), but let the exception of a signal handler end the call."""
