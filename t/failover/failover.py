@@ -19,8 +19,8 @@ from pathlib import Path
 
 from cluster import Bookie
 from history import Connection, History
-from process import (Failure, Process, check_survivors, kill_all, output_of, step,
-                     wait_until)
+from process import (Failure, Process, check_survivors, exit_on_signals, kill_all,
+                     output_of, step, wait_until)
 
 LOG = "kv"
 SETTINGS = "ensemble 3\nwrite-quorum 3\nack-quorum 2\nroll-size 4k"
@@ -265,6 +265,7 @@ class Scenario:
 
 
 def main(program: str, seed: str, rounds: str) -> None:
+    exit_on_signals()
     try:
         Scenario(program, int(seed)).run(int(rounds))
     except Failure as failure:

@@ -17,7 +17,6 @@ runs to repeat. The script "run" provides the empty folder and private namespace
 import os
 import random
 import shutil
-import signal
 import sys
 import traceback
 from pathlib import Path
@@ -28,7 +27,8 @@ from archive import fill_disks, verify_archive
 from cluster import Cluster
 from conditions import Conditions
 from faults import Faults
-from process import Failure, check_survivors, kill_all, output_of, postponed, step
+from process import (Failure, check_survivors, exit_on_signals, kill_all, output_of,
+                     postponed, step)
 from writers import LogWriter, Publisher, Writer, verify_finished, verify_retention
 
 KINDS = ["busy", "idle", "dead", "closed", "quiet", "lively"]
@@ -129,7 +129,7 @@ def run_test(seed: int, episodes: int) -> None:
 def main() -> int:
     seed, episodes = map(int, sys.argv[-2:])
     test = unattended.run_test if sys.argv[1] == "--machines" else run_test
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    exit_on_signals()
     step(f"seed {seed}, with the programs in {Path(shutil.which('bk-add') or '').parent}")
     try:
         test(seed, episodes)

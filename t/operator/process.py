@@ -6,6 +6,7 @@ import select
 import shlex
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable
@@ -181,6 +182,13 @@ def check_survivors() -> None:
         if not process.may_exit and not process.is_running():
             raise Failure(f"{process.name} exited {process.child.returncode}:\n"
                           f"{process.log()}")
+
+
+def exit_on_signals() -> None:
+    """Let a signal end the test with SystemExit, so that it can call kill_all()."""
+    for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, lambda received, _: sys.exit(128 + received))
 
 
 def kill_all() -> None:

@@ -23,7 +23,8 @@ from pathlib import Path
 
 from clients import Client, Publisher
 from outcomes import History, Job, check_retained, check_run_order, describe
-from process import Failure, Process, check_survivors, kill_all, step, wait_until
+from process import (Failure, Process, check_survivors, exit_on_signals, kill_all, step,
+                     wait_until)
 from regions import Region, Server
 
 DAY = 86400
@@ -297,7 +298,7 @@ class Scenario:
 
 def main() -> int:
     seed, episodes = map(int, sys.argv[1:])
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    exit_on_signals()
     try:
         Scenario(seed).run(episodes)
     except Failure as failure:

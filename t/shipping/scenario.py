@@ -21,8 +21,8 @@ from pathlib import Path
 
 from checker import Checker, File
 from cluster import Bookie
-from process import (TIMEOUT, Failure, Process, check_survivors, kill_all, step,
-                     wait_until)
+from process import (TIMEOUT, Failure, Process, check_survivors, exit_on_signals,
+                     kill_all, step, wait_until)
 from rotators import LOGS, MANY, ROTATORS
 from shipper import Shipper, warnings_among
 
@@ -275,7 +275,7 @@ class Scenario:
 
 def main() -> int:
     rotator, seed, episodes = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    exit_on_signals()
     try:
         Scenario(rotator, seed).run(episodes)
     except Failure as failure:
