@@ -232,8 +232,11 @@ def main(arguments: list[str]) -> int:
 
     LOGS.mkdir(parents=True, exist_ok=True)
     search = Search(tests, settings)
-    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+    for number in signal.SIGINT, signal.SIGTERM:
         signal.signal(number, search.interrupt)
+    # Under nohup, the search continues. Unlike SIG_IGN, a handler is not inherited.
+    has_nohup = signal.getsignal(signal.SIGHUP) == signal.SIG_IGN
+    signal.signal(signal.SIGHUP, (lambda *_: None) if has_nohup else search.interrupt)
     print(f"Starting runs of {len(tests)} test(s) for {minutes} minute(s), with the "
           f"programs in {settings.get('PROGRAMS_DIR', f'{BUILD}/bin')}", flush=True)
     search.run(seconds, *limits)

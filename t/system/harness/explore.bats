@@ -96,6 +96,11 @@ search.print_counts()'
 	prints_nothing find tmp tree/build/log/explore -mindepth 1
 }
 
+@test "under nohup, a hangup does not end the search" {
+	replace t/failover/run 'kill -HUP $PPID'
+	run -0 nohup tree/t/explore/run 0.001 failover
+}
+
 @test "PROGRAMS_DIR reaches the tests, and omits those that contain the product" {
 	ln -s "$build/bin" others
 	replace t/failover/run 'echo "FAILED: $PROGRAMS_DIR"' 'exit 1'
