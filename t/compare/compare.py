@@ -15,7 +15,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 REAP = Path(__file__).resolve().parents[1] / "lib/shell/reap"
@@ -143,10 +143,14 @@ def main(release: str, current: str, folder: str, *names: str) -> int:
     if names:
         listed = {key: listed[key] for key in listed if key.split("$")[0] in names}
     corpus = Path(folder, "corpus")
+    for name in names:
+        if not (corpus / name).is_file():
+            refuse(f"{corpus} has no session {name}")
     found: Results = {}
     count = 0
     for script in [corpus / name for name in names] or sorted(corpus.iterdir()):
-        with ThreadPoolExecutor() as pool:
+        # Unlike threads, processes receive Ctrl-C and then end their daemons.
+        with ProcessPoolExecutor(2) as pool:
             old, new = pool.map(play, [script] * 2, [release, current], [release] * 2)
         count += len(old)
         found.update((key, changes(old[key], new[key]))
@@ -161,7 +165,8 @@ def main(release: str, current: str, folder: str, *names: str) -> int:
     return 1 if unlisted or absent else 0
 
 
-if len(sys.argv) < 4:
-    print(__doc__, end="", file=sys.stderr)
-    sys.exit(64)
-sys.exit(main(*[os.path.abspath(path) for path in sys.argv[1:4]], *sys.argv[4:]))
+if __name__ == "__main__":
+    if len(sys.argv) < 4:
+        print(__doc__, end="", file=sys.stderr)
+        sys.exit(64)
+    sys.exit(main(*[os.path.abspath(path) for path in sys.argv[1:4]], *sys.argv[4:]))
