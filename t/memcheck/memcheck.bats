@@ -15,6 +15,13 @@ memcheck() {
 	cp "$build/t/helper/fresh-memory" programs
 	PROGRAMS_DIR=$dir/programs run -1 memcheck sh -c '$PROGRAMS_DIR/fresh-memory & wait'
 	[[ $output = *'uninitialised value'*fresh-memory.c* ]]
+	grep -q fresh-memory.c bk-memcheck.*/reports/*
+}
+
+@test "a wrong option or program name is refused" {
+	run -64 memcheck --verbose true
+	run -64 memcheck -p bk-add,bk-raed true
+	[[ $output = *'has no program bk-raed' ]]
 }
 
 @test "a command fails if it fails itself or runs no checked program" {
