@@ -125,11 +125,11 @@ is_wiped() {
 
 @test "an import stores a log once despite a failed transaction" {
 	local n
-	bk-ledger export other >export
+	bk-ledger export other >other.export
 	for ((n = 1; ; n++)); do
 		rm -f fault
-		with_fault "$n" bk-ledger import "copy$n" <export ||
-		    bk-ledger import "copy$n" <export
+		with_fault "$n" bk-ledger import "copy$n" <other.export ||
+		    bk-ledger import "copy$n" <other.export
 		[ "$(bk-read "copy$n")" = line ]
 		[ -e fault ] || break
 	done
