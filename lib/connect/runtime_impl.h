@@ -2,10 +2,10 @@
 #ifndef BK_RUNTIME_IMPL_H
 #define BK_RUNTIME_IMPL_H
 
-#include "meta/store/node.h"
 #include "connect/cluster.h"
 #include "connect/local.h"
 #include "connect/runtime.h"
+#include "meta/store/node.h"
 
 struct bk_runtime_impl {
 	/* The public part of this struct. It must be the first member, so that
