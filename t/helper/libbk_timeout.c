@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 #include <time.h>
+#include <unistd.h>
 
 #define TIMEOUT_MS 2000
 /* How much later than its timeout a call may return on a busy machine. */
@@ -166,6 +167,8 @@ static void
 expiry(void)
 {
 	struct bk_connection *patient = connect_with(NULL);
+	struct call late = CALL(publish, BK_UNKNOWN);
+	struct bk_subscription *subscription;
 	struct bk_appender *abandoned;
 
 	fill_log(patient, "long");
@@ -177,6 +180,7 @@ expiry(void)
 	INSIST(bk_write_log(c, "closing", BK_FENCE, NULL, &closing));
 	INSIST(bk_write_topic(c, "topic", NULL, &topic));
 	INSIST(bk_read_log(c, "long", NULL, 0, NULL, &stream));
+	INSIST(bk_subscribe(c, "other", "me", BK_FENCE, NULL, &subscription));
 	pause_at("ready");
 	for (size_t i = 0; i < COUNT(calls); i++)
 		CHECK(pthread_create(&calls[i].thread, NULL, measure,
@@ -184,7 +188,11 @@ expiry(void)
 	for (size_t i = 0; i < COUNT(calls); i++)
 		CHECK(pthread_join(calls[i].thread, NULL) == 0);
 	EXPECT(BK_NOT_STORED, append_to_log());
+	/* The time for which the subscription has waited must not count. */
+	(void)usleep(TIMEOUT_MS / 4 * 1000);
+	(void)measure(&late);
 	pause_at("expired");
+	(void)bk_subscription_close(subscription);
 	(void)bk_appender_close(abandoned);
 	EXPECT(BK_UNKNOWN, bk_appender_close(ledger));
 	EXPECT(BK_UNKNOWN, bk_appender_close(wal));

@@ -311,6 +311,7 @@ void
 bk_hub_set_precision(struct bk_hub *h, int64_t precision)
 {
 	h->tick_interval = MAX(MIN(precision, TICK), PAUSE_MIN);
+	h->times_each_request = true;
 }
 
 struct bk_hub *

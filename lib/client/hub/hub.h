@@ -98,7 +98,9 @@ void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 /* Lower the request timeout to `timeout` ns, also for pending requests. */
 void bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout);
 /* Let requests fail at most `precision` ns after their timeout. The default and
- * maximum is one second. */
+ * maximum is one second. Also give each request the whole timeout, unless an
+ * earlier message for its shard fails. By default, the requests and subscriptions
+ * of a shard fail together. */
 void bk_hub_set_precision(struct bk_hub *h, int64_t precision);
 /* Describe why requests currently fail. The text is valid until the loop runs
  * again. */

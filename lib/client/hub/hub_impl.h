@@ -114,8 +114,8 @@ void bk_hub_route_resume(struct bk_hub_route *r);
 void bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Set the connection for the request queue `r`, without resending anything. */
 void bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link);
-/* Fail all pending requests of a route, and the subscriptions that are waiting
- * to send SUBSCRIBE. */
+/* After a route's timeout, fail its pending requests and the subscriptions that
+ * are waiting to send SUBSCRIBE. With times_each_request, younger requests stay. */
 void bk_hub_route_fail(struct bk_hub_route *r);
 /* Move the request queue `r` to the list `queue`, for example the list of those
  * in backoff. If `queue` is NULL, only remove `r` from its current list. */

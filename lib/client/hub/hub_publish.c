@@ -305,6 +305,7 @@ bk_hub_publish_split(struct bk_hub_call *c)
 	if (first == NULL)
 		return (NULL);
 	first->tried = c->tried;
+	first->queued_at = c->queued_at;
 	first->route = c->route;
 	first->publish.hash = c->publish.hash;
 	first->publish.number = c->publish.number;

@@ -192,6 +192,7 @@ static void
 append(struct bk_hub_route *r, struct bk_hub_call *c)
 {
 	assert(c->route == NULL && c->link == NULL);
+	c->queued_at = bk_clock_coarse();
 	bk_hub_route_start_timeout(r);
 	c->route = r;
 	TAILQ_INSERT_TAIL(&r->calls, c, next);
@@ -344,13 +345,19 @@ void
 bk_hub_route_fail(struct bk_hub_route *r)
 {
 	enum bk_status status = r->hub->refused ? BK_EACCESS : BK_EUNREACHABLE;
+	bool fails_all = !r->hub->times_each_request || r->hub->refused;
+	int64_t now = bk_clock_now();
 	struct bk_hub_call *c;
 	struct bk_hub_sub *s;
 	size_t n = 0;
 
-	while ((c = TAILQ_FIRST(&r->calls)) != NULL)
+	while ((c = TAILQ_FIRST(&r->calls)) != NULL &&
+	    (fails_all || now - c->queued_at >= r->hub->timeout)) {
+		/* No message may overtake a failed one. */
+		fails_all |= c->kind == BK_CALL_PUBLISH;
 		bk_hub_call_fail(r->hub, c,
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
+	}
 	/* Parked (compactly stored) subscriptions do not time out; they keep
 	 * resubscribing. If none of them is attached, turn one back into an
 	 * ordinary subscription. The loop below then ends that subscription, so
@@ -363,6 +370,10 @@ bk_hub_route_fail(struct bk_hub_route *r)
 	 * queue new subscriptions, which must not be ended. */
 	for (; n > 0 && (s = TAILQ_FIRST(&r->queued)) != NULL; n--)
 		bk_hub_sub_end(s, status, NULL);
-	r->since = bk_clock_coarse();
-	bk_hub_route_resume(r);
+	c = TAILQ_FIRST(&r->calls);
+	r->since = c != NULL ? c->queued_at : bk_clock_coarse();
+	if (r->inflight == 0)
+		bk_hub_route_resume(r);
+	else
+		bk_hub_route_send(r);
 }

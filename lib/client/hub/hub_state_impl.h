@@ -58,6 +58,7 @@ struct bk_hub_call {
 	bool tried;
 	/* error to pass to the callback of this failed request */
 	enum bk_status status;
+	int64_t queued_at; /* when the request was added to its route */
 	struct bk_hub_route *route;
 	/* connection on which the request awaits its response, or NULL */
 	struct bk_hub_link *link;
@@ -312,6 +313,7 @@ struct bk_hub {
 	struct bk_hub_events events;
 	void *arg;
 	int64_t timeout;
+	bool times_each_request; /* see bk_hub_set_precision() */
 	size_t window_messages, window_bytes;
 	bool allows_bulk_window; /* see bk_hub_allow_bulk_window() */
 
