@@ -62,6 +62,10 @@ def mistakes() -> None:
         cluster.delete_ledger(appender.ledger)
         raises(bk.NotFoundError, lambda: cluster.unsubscribe("topic", "nobody"))
 
+        threading.stack_size(2**60)  # No thread can start now.
+        cluster.write_log("without-threads").close()
+        threading.stack_size(0)
+
         if (child := os.fork()) == 0:
             assert "fork" in raises(bk.InvalidError, stream.read)
             sys.exit()

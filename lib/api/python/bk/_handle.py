@@ -36,6 +36,15 @@ def on_main_thread() -> bool:
     return threading.current_thread() is threading.main_thread()
 
 
+def try_start(thread: threading.Thread) -> bool:
+    """Start a thread if possible. Python 3.12.0 to 3.12.2 start none in atexit."""
+    try:
+        thread.start()
+    except RuntimeError:
+        return False
+    return True
+
+
 class Interrupter:
     def __init__(self) -> None:
         self.pointer = c_void_p()
@@ -73,7 +82,8 @@ class Interrupter:
 
         thread = threading.Thread(target=work, name="bk", daemon=True)
         try:
-            thread.start()
+            if not try_start(thread):
+                return self.run(call)
             while not done.wait(SLICE):
                 continue
         except BaseException:
@@ -160,9 +170,7 @@ class Handle:
         interrupter = Interrupter()
         timer = threading.Timer(deadline - time.monotonic(), interrupter.interrupt)
         timer.daemon = True
-        # Some versions of Python start no thread during their exit.
-        with contextlib.suppress(RuntimeError):
-            timer.start()
+        try_start(timer)
         with contextlib.suppress(Error):
             interrupter.run(partial(self._release, threading.get_ident()))
         timer.cancel()
