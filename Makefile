@@ -25,6 +25,7 @@
 #   t/unit/PART, t/helper, t/bench, t/fuzz        one test program per file
 #   t/lib/[PART/]*.c, t/sim/[meta/]*.c            code that tests share
 #   t/sim/cluster/*.c                             the cluster simulator
+#   t/histories/*.c                               the shipper's world in memory
 #   t/powerloss/*.c                               the power failure test
 
 VERSION = 0.1.0
@@ -143,7 +144,8 @@ fuzzers = $(patsubst t/fuzz/%.c,$(BUILD)/%,$(wildcard t/fuzz/*.c))
 
 # The cluster simulator replaces the functions listed in t/sim/cluster/wrap.
 cluster = $(BUILD)/t/cluster
-cluster_wrap = $(patsubst %,-Wl$(comma)--wrap=%,$(shell cat t/sim/cluster/wrap))
+cluster_wrap = $(call wrap,t/sim/cluster/wrap)
+wrap = $(patsubst %,-Wl$(comma)--wrap=%,$(shell cat $(1)))
 comma = ,
 
 # The power failure test, and the library that it preloads to record writes.
@@ -171,9 +173,10 @@ wire_headers = $(wildcard lib/wire/*/*.h) lib/crypto/digest.h \
 	$(addprefix lib/base/,buf.h status.h varint.h)
 
 # A test links only the program that it tests, without that program's main.o.
-tested_programs = bk-bookied bk-ledger hub-relay
+tested_programs = bk-add bk-bookied bk-ledger hub-relay
 program_objects = $(filter-out %/main.o,$(call object,$(call sources,$(1))))
 archives = $(BUILD)/t/lib.a $(BUILD)/t/sim.a $(1:%=$(BUILD)/%.a) $(private)
+unit_programs.add = bk-add
 unit_programs.bookie = bk-bookied
 unit_programs.client = bk-ledger
 unit_programs.hub = hub-relay
@@ -354,7 +357,12 @@ define unit_program
 $(call unit,$(1)): $(call object,$(1)) $(call unit_archives,$(1))
 	$$(link_program)
 endef
-$(foreach s,$(unit_sources),$(eval $(call unit_program,$s)))
+$(foreach s,$(filter-out %/histories.c,$(unit_sources)),$(eval $(call unit_program,$s)))
+
+# The objects of t/histories take the place of some in bk-add's archive.
+$(BUILD)/t/histories: $(call object,t/unit/add/histories.c $(wildcard t/histories/*.c)) \
+    $(call archives,bk-add) t/histories/wrap
+	$(call link_program,$(call wrap,t/histories/wrap))
 
 $(cluster): $(call object,$(wildcard t/sim/cluster/*.c)) $(test_archives) \
     $(BUILD)/sources t/sim/cluster/wrap

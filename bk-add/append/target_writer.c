@@ -145,6 +145,8 @@ open_name(struct target_writer *w, bool again,
 	    .continues = again,
 	    .roll_bytes = w->o->roll_size,
 	    .roll_age = w->o->roll_time,
+	    .keep_bytes = w->o->keep_size,
+	    .keep_age_ms = w->o->keep_time / BK_MS,
 	};
 
 	if (p.ledger.ensemble_size != 0 || p.ledger.write_quorum != 0 ||

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -97,4 +98,26 @@ log_name_expand(const char *format, const char *file,
 	}
 	name[len] = '\0';
 	return (bk_named_log_valid(name));
+}
+
+char *
+log_name_glob(const char *format, const char *pattern)
+{
+	static const char marker[] = "F1LE";
+	char name[BK_NAME_MAX + 1], *glob, *to;
+
+	if (!log_name_expand(format, marker, name) ||
+	    (to = glob = calloc(strlen(name) + 1, strlen(pattern) + 1)) == NULL)
+		return (NULL);
+	for (const char *at = name; *at != '\0';) {
+		if (strncmp(at, marker, strlen(marker)) != 0) {
+			*to++ = *at++;
+			continue;
+		}
+		at += strlen(marker);
+		for (const char *p = pattern; *p != '\0'; p++)
+			*to++ = (char)(*p == '/' ? '?' : *p);
+		*to++ = '*'; /* An altered value ends with a hash. */
+	}
+	return (glob);
 }

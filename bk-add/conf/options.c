@@ -23,11 +23,11 @@
 static struct {
 	struct bk_ingest_opts feed;
 	const char *window, *digest, *password_file, *keyring_file, *wait;
-	struct bk_opt_list matches, rotations;
+	struct bk_opt_list matches, rotations, excluded;
 	const char *rotated, *match;
 	bool dry_run, fence, resume, follow, journal;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
-	int64_t ready_fd;
+	int64_t keep_size, keep_time, ready_fd;
 } given = {.ready_fd = -1};
 
 static struct bk_opt table[] = {
@@ -37,6 +37,8 @@ static struct bk_opt table[] = {
 	.help = "store the lines of FILE that NAME does not have"},
     {0, "match", BK_OPT_LIST, BK_OPT_BRIEF, &given.matches, .arg = "PATTERN",
 	.help = "with -F or --resume: one log per file, as app.%h.%f"},
+    {0, "exclude", BK_OPT_LIST, BK_OPT_BRIEF, &given.excluded, .arg = "PATTERN",
+	.help = "with --match: leave out these files; repeatable"},
     {0, "journal", BK_OPT_FLAG, BK_OPT_BRIEF, &given.journal,
 	.help = "with -F or --resume: store the systemd journal"},
     {0, "rotated", BK_OPT_LIST, BK_OPT_HIDDEN, &given.rotations,
@@ -93,6 +95,12 @@ static struct bk_opt table[] = {
     {0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 	&given.roll_time, .arg = "TIME",
 	.help = "start a new ledger after TIME"},
+    {0, "keep-size", BK_OPT_SIZE, BK_OPT_RETENTION | BK_OPT_NONE | BK_OPT_BRIEF,
+	&given.keep_size, .arg = "SIZE",
+	.help = "a new log retains only the newest SIZE bytes"},
+    {0, "keep-time", BK_OPT_TIME, BK_OPT_RETENTION | BK_OPT_NONE | BK_OPT_BRIEF,
+	&given.keep_time, .arg = "TIME",
+	.help = "a new log retains entries only for TIME"},
     {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
 	.arg = "N[,BYTES]", .help = "limit the entries and bytes in flight"},
     {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
@@ -226,7 +234,8 @@ static void
 reject_new_ledger_options(const struct options *o)
 {
 	static const char *const fixed[] = {"ensemble", "write-quorum",
-	    "ack-quorum", "digest", "roll-size", "roll-time"};
+	    "ack-quorum", "digest", "roll-size", "roll-time", "keep-size",
+	    "keep-time"};
 
 	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
 		if (bk_opt_find(&program, fixed[i])->origin == BK_FROM_LINE)
@@ -249,19 +258,11 @@ check_target_options(const struct options *o)
 	reject_new_ledger_options(o);
 }
 
-/* Return the pattern of an option, or NULL. Refuse the forms that other programs
- * accept, and with which files would be left out silently. */
-static const char *
-parse_pattern(const char *option, const struct bk_opt_list *list)
+/* Refuse the forms of patterns that other programs accept, and that would silently
+ * match nothing. */
+static void
+check_pattern(const char *option, const char *pattern)
 {
-	const char *pattern = list->n > 0 ? list->values[0] : NULL;
-
-	if (pattern == NULL)
-		return (NULL);
-	if (list->n > 1)
-		bk_usage("--%s can be given only once; use a wider pattern, or "
-			 "run one bk-add for each",
-		    option);
 	if (strstr(pattern, "**") != NULL)
 		bk_usage("--%s does not support '**'; write '*/' for each "
 			 "level of directories",
@@ -269,7 +270,33 @@ parse_pattern(const char *option, const struct bk_opt_list *list)
 	if (fnmatch("*{*,*}*", pattern, 0) == 0)
 		bk_usage("--%s does not support '{a,b}'; use *, ? and []",
 		    option);
-	return (pattern);
+}
+
+/* Return the pattern of an option, or NULL. */
+static const char *
+parse_pattern(const char *option, const struct bk_opt_list *list)
+{
+	if (list->n == 0)
+		return (NULL);
+	if (list->n > 1)
+		bk_usage("--%s can be given only once; use a wider pattern, or "
+			 "run one bk-add for each",
+		    option);
+	check_pattern(option, list->values[0]);
+	return (list->values[0]);
+}
+
+static void
+parse_excluded(struct options *o)
+{
+	o->excluded = given.excluded.values;
+	o->nexcluded = given.excluded.n;
+	for (size_t i = 0; i < o->nexcluded; i++) {
+		if (given.match == NULL || *o->excluded[i] == '\0')
+			bk_usage(
+			    "--exclude needs a pattern, and applies only to --match");
+		check_pattern("exclude", o->excluded[i]);
+	}
 }
 
 /* Reject options that conflict with --resume and -F. These modes compute the
@@ -302,6 +329,7 @@ parse_resume(struct options *o)
 		if (given.match != NULL || o->rotated != NULL || given.dry_run)
 			bk_usage("--match, --rotated and -n cannot be used "
 				 "with --journal");
+		journal_operands_parse(&o->operands, in->files, o->follow);
 		return;
 	}
 	if ((o->resume = o->match = given.match) != NULL) {
@@ -353,6 +381,7 @@ options_parse(struct options *o, int argc, char **argv)
 		bk_usage("missing ledger id or log name");
 	given.match = parse_pattern("match", &given.matches);
 	given.rotated = parse_pattern("rotated", &given.rotations);
+	parse_excluded(o);
 	o->ready_fd = parse_ready_fd();
 	o->argv = argv;
 	o->name_format = argv[first];
@@ -377,6 +406,8 @@ options_parse(struct options *o, int argc, char **argv)
 	o->dry_run = given.dry_run;
 	o->roll_size = given.roll_size;
 	o->roll_time = given.roll_time;
+	o->keep_size = given.keep_size;
+	o->keep_time = given.keep_time;
 	if (given.window != NULL)
 		bk_window_configure(given.window, &o->window_entries,
 		    &o->window_bytes);
@@ -392,4 +423,5 @@ void
 options_fini(struct options *o)
 {
 	bk_format_free(o->feed.format);
+	journal_operands_fini(&o->operands);
 }

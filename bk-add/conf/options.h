@@ -2,6 +2,7 @@
 #ifndef ADD_OPTIONS_H
 #define ADD_OPTIONS_H
 
+#include "bk-add/conf/journal_operands.h"
 #include "client/ledger/writer.h"
 #include "tool/ingest.h"
 
@@ -25,9 +26,12 @@ struct options {
 	/* The pattern of --match, or NULL. `resume` is then that pattern too,
 	 * and `target` is `name_format`. */
 	const char *match;
-	/* True with --journal. The input files are then arguments for
+	const char *const *excluded; /* The patterns of --exclude. */
+	size_t nexcluded;
+	/* True with --journal. The input files are then the operands for
 	 * journalctl, and `resume` is NULL. */
 	bool journal;
+	struct journal_operands operands;
 	bool follow;
 	/* The directory or pattern given with --rotated, or NULL. */
 	const char *rotated;
@@ -37,6 +41,7 @@ struct options {
 	bool fence;
 	int ready_fd; /* The descriptor of --ready-fd, or -1. */
 	int64_t roll_size, roll_time;
+	int64_t keep_size, keep_time; /* The limits of a new log, or 0. */
 	/* Limits on the unacknowledged entries and bytes; 0 selects the
 	 * default. */
 	size_t window_entries, window_bytes;

@@ -3,7 +3,7 @@
  *
  * Each journal entry carries its cursor, but retention can delete all entries.
  * The custom metadata key "bk.journal" of each ledger therefore holds the cursor
- * of the last journal entry before that ledger.
+ * of the last journal entry before that ledger, and lists the finished boots.
  *
  * An oversized journal entry is stored in parts, in ledgers that hold nothing
  * else. All parts but the last have the maximum size. In those ledgers, the key

@@ -1,225 +1,67 @@
 /*
- * journal.c - runs journalctl and cuts its output into entries.
+ * journal.c - reads the entries of the journal that the log does not have.
  *
- * journalctl starts at the last stored entry, not after it. If its first entry
- * is another one, the journal has dropped the stored entry, and perhaps unstored
- * ones too. (With --after-cursor, journalctl would skip that first entry.) Each
- * attempt to open the log discards the unstored input and starts over.
+ * A round reads the boots that boots.h has planned, each with its own journalctl. In
+ * the boot of the last stored entry, journalctl starts at that entry's time, and
+ * stamp.h skips what is stored. If the entry is not found, the journal has dropped it,
+ * and perhaps unstored ones too.
+ *
+ * -F follows the last boot for a while, and then starts another round, because
+ * journalctl overlooks new boots and a journal that has become persistent. Each attempt
+ * to open the log discards the unstored input and starts over.
  */
 #include "bk-add/journal/journal.h"
 
 #include "base/array.h"
 #include "base/log.h"
+#include "bk-add/journal/boots.h"
 #include "bk-add/journal/cursor.h"
+#include "env/fiber.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/wait.h>
 #include <sysexits.h>
-#include <unistd.h>
 
-#define READ_SIZE 65536
+#define ROUND_TIME (10 * BK_SECOND)
 
 struct journal {
 	const struct options *o;
 	struct bk_runtime *s;
 	struct bk_ingest *feed;
-	struct bk_timer
-	    *drained;            /* Resumes reading after an acknowledgement. */
+	/* Resumes reading after an acknowledgement, and at the end of a round. */
+	struct bk_timer *wake;
 	struct last_ledger last; /* What the latest search saw. */
-
-	pid_t child; /* 0 unless journalctl has been started. */
-	int fd;
-	struct bk_fd *watch;
-	struct bk_buf output;
-	size_t returned; /* Bytes of `output` that are in the last item. */
-	size_t scanned;  /* Bytes of `output` known to have no newline. */
-
 	struct bk_journal_position at;
-	/* True until the first entry of journalctl has been checked. */
-	bool expects_stored;
+
+	enum { MUST_PLAN, PLANNING, MUST_START, READING, IDLE, COMPLETE } state;
+	struct bk_fiber *planner;
+	struct boots boots;
+	size_t boot; /* The index of the boot that is being read. */
+	int64_t round_end;
+
+	struct journalctl child;
+	struct skipper skipper;
+	struct stamp
+	    previous; /* The last entry of this process that was not skipped. */
+	size_t returned; /* Bytes of its output that are in the last item. */
+
+	/* True if no entry can have been dropped since the last stored one. */
+	bool continuous;
 	/* True once a ledger was described since the search. */
 	bool has_ledger;
 	bool in_parts; /* True until the last part has been returned. */
-	bool draining, needs_ledger, stopping, complete, lost;
-	int exit;
+	bool draining, needs_ledger, stopping, lost;
 };
 
-static enum bk_input_result
-fail(struct journal *j, int status, const char *why)
-{
-	bk_log(BK_LOG_ERROR, "journalctl: cannot read the journal: %s", why);
-	j->exit = status;
-	return (BK_INPUT_BAD);
-}
-
-/* Wait for journalctl, which has ended or is killed. Return its wait status. */
-static int
-reap(struct journal *j, bool kill_it)
-{
-	int status = 0;
-
-	if (j->child == 0)
-		return (0);
-	if (kill_it)
-		(void)kill(j->child, SIGKILL);
-	while (waitpid(j->child, &status, 0) == -1 && errno == EINTR)
-		continue;
-	bk_fd_free(j->watch);
-	(void)close(j->fd);
-	j->child = 0;
-	return (status);
-}
-
 static void
-on_readable(void *arg, int fd, int what)
+resume(void *arg)
 {
 	struct journal *j = arg;
 
-	(void)fd;
-	(void)what;
-	bk_fd_want(j->watch, 0);
 	bk_ingest_resume(j->feed);
-}
-
-/* Return the command line of journalctl, from malloc(), or NULL. */
-static const char **
-command(const struct journal *j)
-{
-	static const char *const fixed[] = {"journalctl", "--output=json",
-	    "--all", "--no-tail", "--no-pager", "--boot=all"};
-	const struct bk_input_spec *in = &j->o->feed.input;
-	size_t n = sizeof(fixed) / sizeof(*fixed);
-	const char **argv = calloc(n + in->nfiles + 4, sizeof(*argv));
-
-	if (argv == NULL)
-		return (NULL);
-	memcpy(argv, fixed, sizeof(fixed));
-	if (j->o->follow)
-		argv[n++] = "--follow";
-	if (*j->at.stored != '\0') {
-		argv[n++] = "--cursor";
-		argv[n++] = j->at.stored;
-	}
-	memcpy(argv + n, in->files, in->nfiles * sizeof(*argv));
-	return (argv);
-}
-
-/* Start journalctl with its output going to `fd`. Return 0 or an errno. */
-static int
-spawn(struct journal *j, int fd)
-{
-	const char **argv = command(j);
-	posix_spawn_file_actions_t actions;
-	int error =
-	    argv == NULL ? ENOMEM : posix_spawn_file_actions_init(&actions);
-
-	if (error == 0) {
-		error = posix_spawn_file_actions_adddup2(&actions, fd,
-		    STDOUT_FILENO);
-		if (error == 0)
-			error = posix_spawnp(&j->child, argv[0], &actions, NULL,
-			    (char *const *)argv, environ);
-		(void)posix_spawn_file_actions_destroy(&actions);
-	}
-	free(argv);
-	return (error);
-}
-
-/* Return 0 or an errno. */
-static int
-start(struct journal *j)
-{
-	int ends[2], error;
-
-	if (pipe2(ends, O_CLOEXEC) == -1)
-		return (errno);
-	error = spawn(j, ends[1]);
-	(void)close(ends[1]);
-	if (error != 0) {
-		(void)close(ends[0]);
-		j->child = 0;
-		return (error);
-	}
-	j->fd = ends[0];
-	j->expects_stored = *j->at.stored != '\0';
-	j->watch = bk_fd_new(j->s->loop, j->fd, 0, on_readable, j);
-	return (j->watch == NULL || fcntl(j->fd, F_SETFL, O_NONBLOCK) == -1 ?
-		errno :
-		0);
-}
-
-/* Read more output. Return BK_INPUT_ITEM if there was any. */
-static enum bk_input_result
-read_more(struct journal *j)
-{
-	uint8_t *to = bk_buf_reserve(&j->output, READ_SIZE);
-	int error = to == NULL ? ENOMEM : j->child == 0 ? start(j) : 0;
-	ssize_t n;
-
-	if (error != 0)
-		return (fail(j, error == ENOENT ? EX_NOINPUT : EX_OSERR,
-		    strerror(error)));
-	if ((n = read(j->fd, to, READ_SIZE)) > 0) {
-		bk_buf_commit(&j->output, (size_t)n);
-		return (BK_INPUT_ITEM);
-	}
-	if (n == -1 && errno != EAGAIN && errno != EINTR)
-		return (fail(j, EX_IOERR, strerror(errno)));
-	if (n == -1) {
-		bk_fd_want(j->watch, BK_READABLE);
-		return (BK_INPUT_WAIT);
-	}
-	if (reap(j, false) != 0 || j->o->follow || bk_buf_len(&j->output) > 0)
-		return (fail(j, EX_IOERR, "the command has ended early"));
-	j->complete = true;
-	return (BK_INPUT_END);
-}
-
-/* Find the complete line at the start of the output. */
-static enum bk_input_result
-next_line(struct journal *j, struct bk_bytes *line)
-{
-	enum bk_input_result result = BK_INPUT_ITEM;
-	const uint8_t *end = NULL;
-
-	while (result == BK_INPUT_ITEM) {
-		*line = bk_buf_content(&j->output);
-		if (line->len > j->scanned)
-			end = memchr(line->data + j->scanned, '\n',
-			    line->len - j->scanned);
-		if (end != NULL) {
-			line->len = (size_t)(end - line->data);
-			break;
-		}
-		j->scanned = line->len;
-		result = read_more(j);
-	}
-	return (result);
-}
-
-/* Return whether `line` is the stored entry at which journalctl started. */
-static bool
-is_stored(struct journal *j, struct bk_bytes line)
-{
-	char cursor[BK_CURSOR_SIZE];
-
-	if (!j->expects_stored)
-		return (false);
-	j->expects_stored = false;
-	if (bk_journal_cursor(line, cursor) &&
-	    strcmp(cursor, j->at.stored) == 0)
-		return (true);
-	j->lost = true;
-	bk_log(BK_LOG_WARNING,
-	    "%s: journal entries may be missing: the journal no longer has the "
-	    "last stored entry; continuing with the next one that it has",
-	    j->o->target);
-	return (false);
 }
 
 /* Return whether all entries are stored. If not, resume when they are. */
@@ -229,6 +71,206 @@ is_drained(struct journal *j)
 	j->draining = bk_pending_first(bk_ingest_pending(j->feed)) != NULL;
 	return (!j->draining);
 }
+
+/* The functions below read the boots. Those that return BK_INPUT_ITEM have made
+ * progress. */
+
+static void
+plan(void *arg)
+{
+	struct journal *j = arg;
+
+	if (bk_fiber_cancelled() ||
+	    (boots_plan(&j->boots, &j->child, &j->at) != BK_OK &&
+		bk_fiber_cancelled()))
+		return;
+	j->state = MUST_START;
+	j->boot = 0;
+	bk_timer_set(j->wake, 0);
+}
+
+static enum bk_input_result
+start_round(struct journal *j)
+{
+	if (!is_drained(j))
+		return (BK_INPUT_WAIT);
+	j->state = PLANNING;
+	skipper_init(&j->skipper, &j->at);
+	j->continuous |= boots_is_finished(&j->at, j->skipper.position.boot);
+	if (bk_fiber_start(j->s->env, &j->planner, plan, j) != BK_OK)
+		return (journalctl_fail(&j->child, EX_OSERR, strerror(ENOMEM)));
+	return (BK_INPUT_WAIT);
+}
+
+static size_t
+count_streams(const struct journal *j)
+{
+	return (j->boots.one_stream ? 1 : j->boots.unread);
+}
+
+static bool
+is_following(const struct journal *j)
+{
+	return (j->o->follow && j->boot + 1 >= count_streams(j));
+}
+
+static enum bk_input_result
+start_boot(struct journal *j)
+{
+	const struct stamp *p = &j->skipper.position;
+	char boot[ID_SIZE + 8] = "--merge", cursor[BK_CURSOR_SIZE + 16] = "";
+	const char *more[5] = {boot, "--no-tail"}, **next = more + 2;
+
+	j->round_end = bk_clock_now() + ROUND_TIME;
+	if (j->boot == count_streams(j)) {
+		j->state = j->o->follow ? IDLE : COMPLETE;
+		return (BK_INPUT_ITEM);
+	}
+	if (!j->boots.one_stream)
+		(void)snprintf(boot, sizeof(boot), "--boot=%s",
+		    j->boots.all[j->boot].boot);
+	if (j->boots.one_stream && *j->at.stored != '\0')
+		(void)snprintf(cursor, sizeof(cursor), "--cursor=%s",
+		    j->at.stored);
+	else if (!j->boots.one_stream &&
+	    strcmp(p->boot, j->boots.all[j->boot].boot) == 0)
+		(void)snprintf(cursor, sizeof(cursor),
+		    "--cursor=b=%s;m=%" PRIx64 ";t=%" PRIx64, p->boot,
+		    p->monotonic, p->realtime);
+	if (*cursor != '\0')
+		*next++ = cursor;
+	if (is_following(j))
+		*next = "--follow";
+	j->state = READING;
+	j->previous = (struct stamp){0};
+	return (journalctl_start(&j->child, WITH_FILTER, more) ? BK_INPUT_ITEM :
+								 BK_INPUT_BAD);
+}
+
+/* Wait for new entries, or for the end of the round. */
+static enum bk_input_result
+await_entries(struct journal *j)
+{
+	int64_t left = j->round_end - bk_clock_now();
+
+	if (left > 0) {
+		bk_timer_set(j->wake, left);
+		return (BK_INPUT_WAIT);
+	}
+	/* journalctl may still be searching, or be in the middle of an entry. */
+	if (j->state == READING && !journalctl_is_waiting(&j->child)) {
+		bk_timer_set(j->wake, BK_SECOND);
+		return (BK_INPUT_WAIT);
+	}
+	journalctl_stop(&j->child);
+	j->state = MUST_PLAN;
+	return (BK_INPUT_ITEM);
+}
+
+/* Return whether journalctl has begun to repeat entries, as it does while journald
+ * copies them from memory to disk. */
+static bool
+has_gone_back(const struct journal *j, const struct stamp *entry)
+{
+	const struct stamp *p = &j->previous;
+
+	return (is_following(j) && !j->boots.one_stream && *p->boot != '\0' &&
+	    (entry->monotonic < p->monotonic ||
+		(entry->monotonic == p->monotonic &&
+		    strcmp(entry->sequence, p->sequence) != 0)));
+}
+
+/* Prepare to store the first entry of a journalctl process. Each boot starts a ledger,
+ * whose position lists the earlier boots as finished. */
+static bool
+enter_boot(struct journal *j)
+{
+	if (!is_drained(j))
+		return (false);
+	if (!j->boots.one_stream)
+		j->needs_ledger |= boots_finish(&j->boots, j->boot, &j->at);
+	if (!j->continuous) {
+		j->lost = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: journal entries may be missing: the journal no longer has the "
+		    "last stored entry; continuing with the next one that it has",
+		    j->o->target);
+	}
+	return (j->continuous = true);
+}
+
+/* Examine the next line of journalctl. Set *line only if it must be stored. */
+static enum bk_input_result
+read_entry(struct journal *j, struct bk_bytes *line)
+{
+	struct bk_bytes next;
+	enum bk_input_result result = journalctl_peek(&j->child, &next);
+	struct stamp entry;
+
+	if (result == BK_INPUT_END && is_following(j))
+		return (journalctl_fail(&j->child, EX_IOERR,
+		    "the command has ended early"));
+	if (result == BK_INPUT_END) {
+		j->boot++;
+		j->state = MUST_START;
+		return (BK_INPUT_ITEM);
+	}
+	if (result != BK_INPUT_ITEM)
+		return (result == BK_INPUT_WAIT && is_following(j) ?
+			await_entries(j) :
+			result);
+	if (j->in_parts) {
+		*line = next;
+		return (result);
+	}
+	if (!stamp_of_entry(&entry, next))
+		return (journalctl_fail(&j->child, EX_IOERR,
+		    "the command has printed a line that is not an entry"));
+	if (skipper_skips(&j->skipper, &entry)) {
+		j->continuous |= j->skipper.found;
+		journalctl_consume(&j->child, next.len + 1);
+	} else if (has_gone_back(j, &entry)) {
+		journalctl_stop(&j->child);
+		j->state = MUST_PLAN;
+	} else {
+		j->continuous |= j->skipper.found;
+		if (*j->previous.boot == '\0' && !enter_boot(j))
+			return (BK_INPUT_WAIT);
+		j->previous = entry;
+		*line = next;
+	}
+	return (result);
+}
+
+/* Find the next entry that is not stored, or the rest of an oversized one. */
+static enum bk_input_result
+next_line(struct journal *j, struct bk_bytes *line)
+{
+	enum bk_input_result result =
+	    j->child.exit == 0 ? BK_INPUT_ITEM : BK_INPUT_BAD;
+
+	for (line->data = NULL; result == BK_INPUT_ITEM && line->data == NULL;)
+		switch (j->state) {
+		case MUST_PLAN:
+			return (start_round(j));
+		case PLANNING:
+			return (BK_INPUT_WAIT);
+		case MUST_START:
+			result = start_boot(j);
+			break;
+		case READING:
+			result = read_entry(j, line);
+			break;
+		case IDLE:
+			result = await_entries(j);
+			break;
+		case COMPLETE:
+			return (BK_INPUT_END);
+		}
+	return (result);
+}
+
+/* The functions below store an oversized entry in parts. */
 
 static int
 compare_members(const void *left, const void *right)
@@ -291,8 +333,9 @@ start_parts(struct journal *j, struct bk_bytes *line)
 	    "bytes; bk-read --raw joins them",
 	    j->o->target, cursor, max);
 	stored = j->at.parts * max;
-	bk_buf_consume(&j->output, stored);
-	*line = (struct bk_bytes){bk_buf_head(&j->output), line->len - stored};
+	journalctl_consume(&j->child, stored);
+	*line = (struct bk_bytes){bk_buf_head(&j->child.output),
+	    line->len - stored};
 }
 
 /* Start or end the ledgers that hold the parts of an oversized entry, as `line`
@@ -309,10 +352,10 @@ choose_ledger(struct journal *j, struct bk_bytes *line)
 	j->needs_ledger = true;
 	if (!(j->in_parts = line->len > max))
 		*j->at.split = '\0';
-	else if (sort_members(bk_buf_head(&j->output), line->len))
+	else if (sort_members(bk_buf_head(&j->child.output), line->len))
 		start_parts(j, line);
 	else
-		return (fail(j, EX_OSERR, strerror(ENOMEM)));
+		return (journalctl_fail(&j->child, EX_OSERR, strerror(ENOMEM)));
 	return (BK_INPUT_ITEM);
 }
 
@@ -323,19 +366,12 @@ journal_next(struct journal *j, struct bk_input_item *item)
 	enum bk_input_result result;
 	struct bk_bytes line;
 
-	do {
-		if (j->returned > 0)
-			j->scanned = 0;
-		bk_buf_consume(&j->output, j->returned);
-		j->returned = 0;
-		if (j->complete || (j->stopping && !j->in_parts))
-			return (BK_INPUT_END);
-		if ((result = next_line(j, &line)) != BK_INPUT_ITEM)
-			return (result);
-		if (is_stored(j, line))
-			j->returned = line.len + 1;
-	} while (j->returned > 0);
-	if ((result = choose_ledger(j, &line)) != BK_INPUT_ITEM)
+	journalctl_consume(&j->child, j->returned);
+	j->returned = 0;
+	if (j->stopping && !j->in_parts)
+		return (BK_INPUT_END);
+	if ((result = next_line(j, &line)) != BK_INPUT_ITEM ||
+	    (result = choose_ledger(j, &line)) != BK_INPUT_ITEM)
 		return (result);
 	j->in_parts &= line.len >= max;
 	line.len = MIN(line.len, max);
@@ -351,17 +387,17 @@ static enum bk_status
 search(void *arg)
 {
 	struct journal *j = arg;
-	struct bk_journal_position found;
-	enum bk_status status = cursor_search(j->s, j->o, &found, &j->last);
+	enum bk_status status;
 
-	if (status == BK_OK) {
-		(void)reap(j, true);
-		bk_ingest_discard(j->feed);
-		bk_buf_fini(&j->output);
-		j->returned = j->scanned = 0;
-		j->has_ledger = j->in_parts = j->complete = false;
-		j->at = found;
-	}
+	bk_fiber_cancel(&j->planner);
+	journalctl_stop(&j->child);
+	bk_ingest_discard(j->feed);
+	j->returned = 0;
+	j->has_ledger = j->in_parts = j->continuous = false;
+	j->state = PLANNING;
+	if ((status = cursor_search(j->s, j->o, &j->at, &j->last)) == BK_OK &&
+	    !j->last.was_open)
+		status = boots_locate(&j->child, &j->at);
 	return (status);
 }
 
@@ -373,6 +409,10 @@ describe(void *arg, const struct bk_ledger_meta *previous,
 
 	if (!j->has_ledger && !cursor_search_is_current(&j->last, previous))
 		return (BK_EVERSION);
+	if (!j->has_ledger) {
+		j->state = MUST_PLAN;
+		bk_timer_set(j->wake, 0);
+	}
 	j->has_ledger = true;
 	j->needs_ledger = false;
 	return (bk_journal_record(next, &j->at));
@@ -387,30 +427,28 @@ needs_ledger(void *arg)
 }
 
 static void
-resume(void *arg)
-{
-	struct journal *j = arg;
-
-	bk_ingest_resume(j->feed);
-}
-
-static void
 stored(void *arg, size_t n)
 {
 	struct journal *j = arg;
 	const struct bk_pending_items *pending = bk_ingest_pending(j->feed);
-	const struct bk_pending_item *last =
-	    bk_pending_at(pending, bk_pending_popped(pending) + n - 1);
+	uint64_t first = bk_pending_popped(pending);
 
-	if (*j->at.split == '\0')
-		(void)bk_journal_cursor(bk_pending_payload_of(pending, last),
-		    j->at.stored);
-	else if (last->ended)
-		memcpy(j->at.stored, j->at.split, BK_CURSOR_SIZE);
-	else
-		j->at.parts += n;
+	if (*j->at.split != '\0') {
+		if (bk_pending_at(pending, first + n - 1)->ended)
+			bk_journal_advance(&j->at, j->at.split);
+		else
+			j->at.parts += n;
+	}
+	for (uint64_t i = first; *j->at.split == '\0' && i < first + n; i++) {
+		char cursor[BK_CURSOR_SIZE];
+
+		if (bk_journal_cursor(bk_pending_payload_of(pending,
+					  bk_pending_at(pending, i)),
+			cursor))
+			bk_journal_advance(&j->at, cursor);
+	}
 	if (j->draining)
-		bk_timer_set(j->drained, 0);
+		bk_timer_set(j->wake, 0);
 }
 
 static bool
@@ -418,7 +456,7 @@ has_failed(void *arg)
 {
 	const struct journal *j = arg;
 
-	return (j->exit != 0);
+	return (j->child.exit != 0);
 }
 
 const struct tracker journal_tracker = {.search = search,
@@ -438,8 +476,13 @@ journal_new(struct bk_runtime *s, const struct options *o,
 	*j = (struct journal){.o = o,
 	    .s = s,
 	    .feed = feed,
-	    .drained = bk_timer_new(s->loop, resume, j)};
-	if (j->drained != NULL)
+	    .wake = bk_timer_new(s->loop, resume, j),
+	    .state = PLANNING,
+	    .child = {.s = s,
+		.operands = &o->operands,
+		.readable = resume,
+		.arg = j}};
+	if (j->wake != NULL)
 		return (j);
 	free(j);
 	return (NULL);
@@ -450,9 +493,10 @@ journal_free(struct journal *j)
 {
 	if (j == NULL)
 		return;
-	(void)reap(j, true);
-	bk_timer_free(j->drained);
-	bk_buf_fini(&j->output);
+	bk_fiber_cancel(&j->planner);
+	journalctl_stop(&j->child);
+	boots_fini(&j->boots);
+	bk_timer_free(j->wake);
 	free(j);
 }
 
@@ -465,11 +509,11 @@ journal_stop(struct journal *j)
 bool
 journal_is_complete(const struct journal *j)
 {
-	return (j->complete);
+	return (j->state == COMPLETE);
 }
 
 int
 journal_exit(const struct journal *j)
 {
-	return (j->exit != 0 ? j->exit : j->lost && !j->o->follow);
+	return (j->child.exit != 0 ? j->child.exit : j->lost && !j->o->follow);
 }

@@ -1,24 +1,20 @@
 /* content.c - reads plain, gzip and zstd files through one interface. */
 #include "bk-add/position/content.h"
 
-#include "base/optional.h"
-#include "env/env.h"
-
 #include <errno.h>
-#include <fcntl.h>
 #include <isa-l/igzip_lib.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include <zstd.h>
 
 /* Decompressed bytes that are kept for reading backwards. */
 #define HISTORY 16384
 #define CHUNK 65536
-/* The most descriptors that idle files leave free. */
-#define RESERVED_FDS 256
+/* The size of a block of the file system. */
+#define HOLE_MIN 4096
+/* The most NUL bytes that one call of content_skip_hole() reads. */
+#define SKIP_MAX (4 << 20)
 
 struct decoder {
 	ZSTD_DStream *zstd;
@@ -33,65 +29,6 @@ struct decoder {
 	size_t out_len;
 	uint8_t in[CHUNK], out[HISTORY + CHUNK];
 };
-
-static int64_t
-nanoseconds(struct statx_timestamp t)
-{
-	const int64_t max = INT64_MAX / 4 / BK_SECOND;
-
-	return (MAX(-max, MIN(t.tv_sec, max)) * BK_SECOND + t.tv_nsec);
-}
-
-/* Call statx(2), or fstatat(2) where a sandbox forbids the newer call. */
-static int
-stat_extended(int dirfd, const char *path, int flags, struct statx *x)
-{
-	struct stat st;
-
-	if (statx(dirfd, path, flags, STATX_BASIC_STATS | STATX_BTIME, x) == 0)
-		return (0);
-	if (!bk_is_unsupported(errno) || fstatat(dirfd, path, &st, flags) == -1)
-		return (-1);
-	*x = (struct statx){.stx_mode = (uint16_t)st.st_mode,
-	    .stx_ino = st.st_ino,
-	    .stx_mtime = {.tv_sec = st.st_mtim.tv_sec,
-		.tv_nsec = (uint32_t)st.st_mtim.tv_nsec},
-	    .stx_ctime = {.tv_sec = st.st_ctim.tv_sec,
-		.tv_nsec = (uint32_t)st.st_ctim.tv_nsec},
-	    .stx_size = (uint64_t)st.st_size,
-	    .stx_uid = st.st_uid,
-	    .stx_nlink = (uint32_t)st.st_nlink};
-	return (0);
-}
-
-int
-file_info_get(int dirfd, const char *path, int flags, bool directory,
-    struct file_info *info)
-{
-	struct statx st;
-
-	if (stat_extended(dirfd, path, flags, &st) == -1)
-		return (-1);
-	if (directory ? !S_ISDIR(st.stx_mode) : !S_ISREG(st.stx_mode)) {
-		errno = EINVAL;
-		return (-1);
-	}
-	*info = (struct file_info){.inode = st.stx_ino,
-	    .birth = st.stx_mask & STATX_BTIME ? nanoseconds(st.stx_btime) : 0,
-	    .mtime = nanoseconds(st.stx_mtime),
-	    .ctime = nanoseconds(st.stx_ctime),
-	    .size = (int64_t)st.stx_size,
-	    .uid = st.stx_uid,
-	    .nlinks = st.stx_nlink};
-	return (0);
-}
-
-bool
-file_info_is(const struct file_info *info, uint64_t inode, int64_t birth)
-{
-	return (info->inode == inode &&
-	    (info->birth == birth || info->birth == 0 || birth == 0));
-}
 
 struct content *
 content_new(const char *path, const struct file_info *info)
@@ -121,18 +58,14 @@ content_close(struct content *c)
 {
 	drop_decoder(c);
 	if (c->fd != -1)
-		(void)close(c->fd);
+		fs_close(c->fd);
 	c->fd = -1;
 }
 
 void
 content_close_if_scarce(struct content *c)
 {
-	long limit = c->fd != -1 ? sysconf(_SC_OPEN_MAX) : 0;
-
-	/* A new descriptor has the lowest free number, so the high numbers stay
-	 * available for connections and for the files that are being read. */
-	if (limit > 0 && c->fd >= limit - MIN(limit / 2, RESERVED_FDS))
+	if (c->fd != -1 && fs_is_scarce(c->fd))
 		content_close(c);
 }
 
@@ -168,7 +101,7 @@ detect_encoding(const struct content *c)
 	const char *suffix = strrchr(c->path, '.');
 	char start[16] = "";
 
-	if (pread(c->fd, start, sizeof(start), 0) <= 0)
+	if (fs_read(c->fd, start, sizeof(start), 0) <= 0)
 		return (ENCODING_PLAIN);
 	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++)
 		if (memcmp(start + formats[i].offset, formats[i].magic,
@@ -185,9 +118,8 @@ int
 content_stat(struct content *c)
 {
 	struct file_info now;
-	int result = c->fd != -1 ?
-	    file_info_get(c->fd, "", AT_EMPTY_PATH, false, &now) :
-	    file_info_get(AT_FDCWD, c->path, 0, false, &now);
+	int result = c->fd != -1 ? fs_stat_open(c->fd, &now) :
+				   fs_stat(c->path, FS_FILE, &now);
 
 	if (result == 0 && file_info_is(&now, c->info.inode, c->info.birth)) {
 		c->info = now;
@@ -206,7 +138,7 @@ content_open(struct content *c)
 	/* Check first, because opening a FIFO or a device has side effects. */
 	if (content_stat(c) == -1)
 		return (-1);
-	if ((c->fd = open(c->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) == -1) {
+	if ((c->fd = fs_open(c->path)) == -1) {
 		if (errno == ENOENT)
 			errno = ESTALE;
 		return (-1);
@@ -282,7 +214,7 @@ decode_more(struct content *c)
 	d->out_len = kept;
 	while (d->out_len == kept && !d->corrupt && n > 0) {
 		if (d->in_start == d->in_end) {
-			n = pread(c->fd, d->in, sizeof(d->in), d->in_offset);
+			n = fs_read(c->fd, d->in, sizeof(d->in), d->in_offset);
 			if (n == -1)
 				return (-1);
 			d->in_offset += n;
@@ -340,7 +272,7 @@ content_read(struct content *c, void *data, size_t len, int64_t offset)
 		return (-1);
 	if (c->encoding == ENCODING_GZIP || c->encoding == ENCODING_ZSTD)
 		return (read_compressed(c, data, len, offset));
-	return (pread(c->fd, data, len, offset));
+	return (fs_read(c->fd, data, len, offset));
 }
 
 int64_t
@@ -355,4 +287,113 @@ content_size(struct content *c)
 	return (c->decoder == NULL ?
 		0 :
 		c->decoder->out_offset + (int64_t)c->decoder->out_len);
+}
+
+bool
+content_is_undecodable(struct content *c)
+{
+	uint8_t byte;
+
+	return (content_open(c) == 0 &&
+	    (c->encoding == ENCODING_UNSUPPORTED ||
+		(content_read(c, &byte, 1, 0) == -1 && errno == EBADMSG)));
+}
+
+/* The functions below find holes. */
+
+/* Return the length of `data` without the NUL bytes at its end. */
+static size_t
+trimmed_length(const uint8_t *data, size_t len)
+{
+	while (len > 0 && data[len - 1] == '\0')
+		len--;
+	return (len);
+}
+
+bool
+content_find_hole(struct content *c, const uint8_t *data, size_t *len,
+    int64_t offset)
+{
+	size_t n = *len;
+
+	if (memchr(data, '\0', n) == NULL)
+		return (false);
+	if (content_is_compressed(c)) {
+		if ((n = trimmed_length(data, n)) + HOLE_MIN > *len)
+			return (false);
+		*len = n;
+		return (true);
+	}
+	/* The search can take long, so remember that it found nothing. */
+	if (offset < c->solid_start || offset + (int64_t)n >= c->solid_end) {
+		c->solid_start = offset;
+		c->solid_end = fs_next_hole(c->fd, offset);
+		if (c->solid_end <= offset + (int64_t)n) {
+			*len = trimmed_length(data,
+			    (size_t)(c->solid_end - offset));
+			return (true);
+		}
+		c->solid_end = MIN(c->solid_end, c->info.size);
+	}
+	return (false);
+}
+
+bool
+content_skip_hole(struct content *c, int64_t *offset)
+{
+	uint8_t data[HOLE_MIN];
+	int64_t next;
+	ssize_t n;
+
+	for (size_t i = 0; i < SKIP_MAX / sizeof(data); i++) {
+		if (content_open(c) == -1)
+			return (true);
+		next = content_is_compressed(c) ? *offset :
+						  fs_next_data(c->fd, *offset);
+		if (next == INT64_MAX) {
+			*offset = MAX(*offset, c->info.size);
+			return (true);
+		}
+		*offset = next;
+		if ((n = content_read(c, data, sizeof(data), next)) <= 0)
+			return (true);
+		for (ssize_t k = 0; k < n; k++, ++*offset)
+			if (data[k] != '\0')
+				return (true);
+	}
+	return (false);
+}
+
+int64_t
+content_data_end(struct content *c, int64_t known)
+{
+	int64_t size = c->info.size, end, next = MAX(0, MIN(known, size) - 1);
+	uint8_t data[HOLE_MIN];
+	size_t len;
+
+	if (size == 0 || content_open(c) == -1 ||
+	    fs_next_data(c->fd, size - 1) == size - 1)
+		return (size);
+	do
+		end = MIN(fs_next_hole(c->fd, next), size);
+	while (end < size && (next = fs_next_data(c->fd, end)) < size &&
+	    next > end);
+	len = (size_t)MIN(end, HOLE_MIN);
+	if (fs_read(c->fd, data, len, end - (int64_t)len) != (ssize_t)len)
+		return (end);
+	return (MAX(end - (int64_t)(len - trimmed_length(data, len)),
+	    MIN(known, end)));
+}
+
+int64_t
+content_hole_bytes(struct content *c, int64_t start, int64_t end)
+{
+	int64_t total = 0, hole;
+
+	if (content_open(c) == -1 || content_is_compressed(c))
+		return (0);
+	while ((hole = fs_next_hole(c->fd, start)) < end &&
+	    (start = MIN(fs_next_data(c->fd, hole), end)) > hole)
+		total += start - hole;
+	return (total);
 }

@@ -5,17 +5,7 @@
 #ifndef ADD_CONTENT_H
 #define ADD_CONTENT_H
 
-#include <stdbool.h>
-#include <stdint.h>
-#include <sys/types.h>
-
-/* The attributes of a file. The times are Unix times in nanoseconds. */
-struct file_info {
-	uint64_t inode;
-	int64_t birth; /* 0 if the file system does not record it. */
-	int64_t mtime, ctime, size;
-	uint32_t uid, nlinks;
-};
+#include "bk-add/fs/fs.h"
 
 enum encoding {
 	ENCODING_UNKNOWN, /* The file has not been opened yet. */
@@ -31,14 +21,8 @@ struct content {
 	enum encoding encoding;
 	int fd; /* -1 while the file is closed. */
 	struct decoder *decoder;
+	int64_t solid_start, solid_end; /* A range that has no hole. */
 };
-
-/* Fill *info as statx(2) does. Return 0, or -1 with errno, which is EINVAL if
- * the file is neither a regular file nor, with `directory`, a directory. */
-int file_info_get(int dirfd, const char *path, int flags, bool directory,
-    struct file_info *info);
-/* Return whether `info` describes the file with this inode and birth time. */
-bool file_info_is(const struct file_info *info, uint64_t inode, int64_t birth);
 
 /* Describe a file without opening it. Return NULL if out of memory. */
 struct content *content_new(const char *path, const struct file_info *info);
@@ -63,5 +47,25 @@ bool content_is_compressed(const struct content *c);
 ssize_t content_read(struct content *c, void *data, size_t len, int64_t offset);
 /* Return the number of bytes that can be read. This decompresses the file. */
 int64_t content_size(struct content *c);
+/* Return whether the file is compressed, and not even its first byte can be
+ * decompressed. */
+bool content_is_undecodable(struct content *c);
+
+/* The functions below count the NUL bytes around a hole as part of the hole. A
+ * compressed file has a long run of NUL bytes in its place. */
+
+/* Return whether a hole begins in or right after the *len bytes that were just
+ * read at `offset`. If so, set *len to the number of bytes before the hole. */
+bool content_find_hole(struct content *c, const uint8_t *data, size_t *len,
+    int64_t offset);
+/* Move *offset to the next byte that is not NUL, or to the end of the file. The
+ * work of one call is limited; return false if another call must continue it. */
+bool content_skip_hole(struct content *c, int64_t *offset);
+/* Return the size of an uncompressed file without a hole at its end, which an
+ * application may still fill. `known` is an earlier result, or 0. */
+int64_t content_data_end(struct content *c, int64_t known);
+/* Return the size of the holes between two offsets, without their NUL bytes that
+ * occupy space on the disk. */
+int64_t content_hole_bytes(struct content *c, int64_t start, int64_t end);
 
 #endif

@@ -17,6 +17,13 @@ void fileset_free(struct fileset *set);
 /* Record that the log `name` exists. Call this for all logs before the first
  * fileset_advance(). Return -1 if out of memory. */
 int fileset_note_log(struct fileset *set, const char *name);
+/* The first run of a pattern is the creation of its oldest log. If that time is
+ * needed, pass the Unix time in nanoseconds at which each log of the pattern was
+ * created to fileset_note_run(). fileset_each_log() selects those from `names`. */
+bool fileset_needs_first_run(struct fileset *set);
+void fileset_each_log(struct fileset *set, const char *const *names, size_t n,
+    void (*each)(void *arg, const char *name), void *arg);
+void fileset_note_run(struct fileset *set, int64_t time);
 /* Start the shippers that are due, and finish those that have ended. Call this
  * whenever all->changed fires. Return whether any work remains. */
 bool fileset_advance(struct fileset *set);

@@ -11,6 +11,7 @@
  */
 #include "bk-add/ship/follow.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/ship/realign.h"
 #include "env/fiber.h"
@@ -24,6 +25,8 @@
 /* Each return to a rotated file postpones the next by one more second, up to
  * this many. */
 #define VISITS_MAX 60
+/* -F reports a last line without a delimiter once it is this old. */
+#define WITHHELD_AGE (10 * BK_SECOND)
 /* The pause after a failure to read a file or the log. */
 #define ERROR_PAUSE (2 * BK_SECOND)
 /* How often to try reading the log for a comparison, if waiting is allowed. */
@@ -38,6 +41,9 @@ struct reader {
 	int64_t limit;
 	bool contested; /* True if one of them was waiting at the last limit. */
 	bool ended;     /* True if nothing more may be read. */
+	/* While a hole at `offset` is being skipped, this is the offset that was
+	 * reached, and otherwise -1. */
+	int64_t skipped;
 	struct sample stored; /* The last bytes that were stored. */
 };
 
@@ -172,7 +178,60 @@ choose(struct follow *f, struct generation **next)
 	}
 	if (*next != NULL)
 		return (PROGRESS);
-	return (s->settled ? AT_END : NOT_YET);
+	return (source_is_ready(s) ? AT_END : NOT_YET);
+}
+
+/* The functions below report what the reader leaves out. */
+
+/* Report the last `len` bytes of `g`, which are not a complete line. An application
+ * is often in the middle of a line, so warn only if the file is quiet. */
+static void
+report_withheld(struct follow *f, struct generation *g, int64_t len)
+{
+	int64_t left = (f->o->follow ? WITHHELD_AGE : SOURCE_GRACE) -
+	    llabs(bk_wall_ms() * BK_MS - g->p.mtime);
+
+	if (left > 0 && f->o->follow) {
+		(void)wait_until(f, bk_clock_now() + left);
+		return;
+	}
+	g->rest_reported = true;
+	bk_log(left > 0 ? BK_LOG_INFO : BK_LOG_WARNING,
+	    "%s: withholding the last line (%" PRId64 " bytes) until it has a "
+	    "newline or the file is rotated",
+	    g->file->path, len);
+}
+
+static void
+report_undecodable(struct follow *f, struct generation *g)
+{
+	g->rest_reported = f->source.incomplete = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: lines are missing from the log: the file cannot be decompressed; it is "
+	    "corrupt or incomplete, or needs too much memory",
+	    g->file->path);
+}
+
+/* Report what remains when there is nothing more to read. */
+static void
+report_rest(struct follow *f)
+{
+	for (size_t i = 0; i < f->source.n; i++) {
+		struct generation *g = f->source.generations[i];
+
+		if (g->file == NULL || g->rest_reported)
+			continue;
+		if (g->undecodable && f->o->follow &&
+		    bk_clock_now() < g->changed + SOURCE_GRACE)
+			(void)wait_until(f, g->changed + SOURCE_GRACE);
+		else if (g->undecodable)
+			report_undecodable(f, g);
+		else if (g->p.head.len > 0 && has_fragment(f, g) &&
+		    fragment_due(f, g) == BK_FOREVER)
+			report_withheld(f, g, progress_left(&g->p));
+		else if (g->unfinished > 0)
+			report_withheld(f, g, g->unfinished);
+	}
 }
 
 /* The functions below read one generation. */
@@ -201,17 +260,23 @@ close_reader(struct follow *f)
 }
 
 /* Read the bytes before the stored offset of `g`, and move that offset past the
- * delimiter of the last entry. Return false if the file has changed. */
+ * delimiter of the last entry, or past a hole. Return false if the file has changed. */
 static bool
 read_stored(struct follow *f, struct generation *g, struct sample *stored)
 {
 	const struct bk_framing_spec *framing = f->source.framing;
 	struct progress *p = &g->p;
-	int64_t end = p->offset + (int64_t)framing->delim_len;
-	bool skip = p->before_delim &&
+	int64_t end;
+	bool skip;
+
+	if (p->offset >= g->hole_start && p->offset < g->hole_end) {
+		p->offset = g->hole_end;
+		p->before_delim = false;
+	}
+	end = p->offset + (int64_t)framing->delim_len;
+	skip = p->before_delim &&
 	    sample_read(stored, g->file, p->offset, end) &&
 	    memcmp(stored->data, framing->delim, framing->delim_len) == 0;
-
 	if (!sample_read(stored, g->file, progress_start(p),
 		skip ? end : p->offset) ||
 	    !source_verify(&f->source, g))
@@ -265,6 +330,7 @@ open_reader(struct follow *f, struct generation *g)
 	r->g = g;
 	r->offset = g->scanned = g->p.offset;
 	r->limit = g->p.seen.end;
+	r->skipped = -1;
 	g->started = g->busy = true;
 	f->needs_ledger =
 	    g->p.id != f->ledger_generation || g->p.offset != f->ledger_offset;
@@ -291,12 +357,40 @@ end_compressed(struct follow *f, bool damaged)
 	return (PROGRESS);
 }
 
+/* Find the end of a hole, in steps between which the event loop runs. The next reader
+ * continues there in a new ledger, because a ledger holds a contiguous range. */
+static enum outcome
+skip_hole(struct follow *f)
+{
+	struct reader *r = f->reader;
+	struct generation *g = r->g;
+	uint8_t byte;
+
+	if (!content_skip_hole(g->file, &r->skipped))
+		return (wait_until(f, 0));
+	r->ended = true;
+	if (r->skipped == r->offset || !source_verify(&f->source, g))
+		return (read_failed(f, g, ESTALE));
+	g->hole_start = r->offset;
+	g->hole_end = MIN(r->skipped, g->p.seen.end);
+	bk_splitter_eof(r->splitter);
+	if (g->hole_reported ||
+	    content_read(g->file, &byte, 1, g->hole_end) != 1)
+		return (PROGRESS);
+	g->hole_reported = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: skipping a hole of %" PRId64 " NUL bytes at byte %" PRId64
+	    ", and any further holes",
+	    g->file->path, g->hole_end - g->hole_start, g->hole_start);
+	return (PROGRESS);
+}
+
 static enum outcome
 read_more(struct follow *f)
 {
 	struct reader *r = f->reader;
 	struct generation *g = r->g;
-	size_t space;
+	size_t space, len;
 	uint8_t *to = bk_splitter_reserve(r->splitter, &space);
 	ssize_t n;
 
@@ -311,8 +405,12 @@ read_more(struct follow *f)
 		r->ended = true;
 		return (read_failed(f, g, n == -1 ? errno : ESTALE));
 	}
-	bk_splitter_commit(r->splitter, (size_t)n);
-	g->scanned = r->offset += n;
+	len = (size_t)n;
+	if (content_find_hole(g->file, to, &len, r->offset) &&
+	    r->offset + (int64_t)len < g->p.seen.end)
+		r->skipped = r->offset + (int64_t)len;
+	bk_splitter_commit(r->splitter, len);
+	g->scanned = r->offset += (int64_t)len;
 	generation_rest(g);
 	return (PROGRESS);
 }
@@ -345,6 +443,8 @@ obtain_more(struct follow *f)
 	enum outcome outcome = PROGRESS;
 
 	if (r != NULL && !r->ended) {
+		if (r->skipped != -1)
+			return (skip_hole(f));
 		if (r->offset < MIN(r->limit, r->g->p.seen.end))
 			return (read_more(f));
 		end_turn(f);
@@ -406,8 +506,9 @@ run_realign(void *arg)
 
 	if (bk_fiber_cancelled() || f->source.suspect == NULL)
 		return;
-	status = realign(f->runtime, f->o, &f->source, f->ledger_id,
-	    f->entry_id, &result);
+	status = realign(&(struct stored_log){f->runtime, f->o, f->ledger_id,
+			     f->entry_id},
+	    &f->source, &result);
 	if (bk_fiber_cancelled())
 		return;
 	if (!bk_waiting_can_help(status) ||
@@ -451,7 +552,7 @@ on_wake(void *arg)
 	f->notified = false;
 	continue_checks(f);
 	if (f->settled != NULL) {
-		if (f->source.settled || f->exit != 0)
+		if (source_is_ready(&f->source) || f->exit != 0)
 			bk_event_complete(f->settled, BK_OK);
 	} else if (f->feed != NULL) {
 		bk_ingest_resume(f->feed);
@@ -493,6 +594,8 @@ follow_next(struct follow *f, struct bk_input_item *item)
 	}
 	if (outcome == FAILED)
 		return (BK_INPUT_BAD);
+	if (outcome == AT_END)
+		report_rest(f);
 	f->complete = outcome == AT_END && !f->o->follow;
 	return (f->complete ? BK_INPUT_END : BK_INPUT_WAIT);
 }
@@ -570,6 +673,20 @@ follow_position(struct follow *f, struct position *p)
 	f->needs_ledger = false;
 }
 
+/* Return whether there is no file, and no version of it is open or unread. */
+static bool
+is_absent(const struct follow *f)
+{
+	for (size_t i = 0; i < f->source.n; i++) {
+		const struct generation *g = f->source.generations[i];
+
+		if (g->file != NULL &&
+		    (g->file->fd != -1 || progress_left(&g->p) > 0))
+			return (false);
+	}
+	return (f->source.error == ENOENT);
+}
+
 bool
 follow_seek(struct follow *f, const struct position *p, bool single)
 {
@@ -588,7 +705,7 @@ follow_seek(struct follow *f, const struct position *p, bool single)
 	    (s->error != ENOENT || (p == NULL && s->n == 0 && !f->o->follow)))
 		return (fail(f, EX_NOINPUT) != FAILED);
 	source_seek(s, p, single);
-	if (f->o->follow && f->o->match == NULL && follow_is_gone(f))
+	if (f->o->follow && f->o->match == NULL && is_absent(f))
 		bk_log(BK_LOG_WARNING,
 		    "%s: the file does not exist yet; waiting for it",
 		    f->o->resume);
@@ -603,7 +720,7 @@ follow_settle(struct follow *f)
 	enum bk_status status = BK_OK;
 
 	/* A busy reader can keep the source from settling. */
-	if (!f->source.settled && f->reader == NULL) {
+	if (!source_is_ready(&f->source) && f->reader == NULL) {
 		f->settled = &settled;
 		status = bk_event_wait(f->runtime->env, &settled, BK_FOREVER);
 		f->settled = NULL;
@@ -625,10 +742,13 @@ follow_end_if_idle(struct follow *f)
 	f->complete =
 	    !f->o->follow && !f->source.modified && choose(f, &g) == AT_END;
 	f->stopping |= f->complete;
+	if (f->complete)
+		report_rest(f);
 	return (f->complete);
 }
 
-/* Return the end of the last complete line of the live file. */
+/* Return the end of the last line that is complete, or so long that it is stored in
+ * parts. */
 static int64_t
 last_line_end(const struct follow *f, struct generation *g)
 {
@@ -638,10 +758,13 @@ last_line_end(const struct follow *f, struct generation *g)
 
 	for (int64_t end = g->p.seen.end;
 	     sample_read(&s, g->file, g->p.offset, end) && s.len >= n;
-	     end -= (int64_t)(s.len - n + 1))
+	     end -= (int64_t)(s.len - n + 1)) {
+		if (g->p.seen.end - end > (int64_t)framing->max)
+			return (end);
 		for (size_t i = s.len; i >= n; i--)
 			if (memcmp(s.data + i - n, framing->delim, n) == 0)
 				return (end - (int64_t)(s.len - i));
+	}
 	return (0);
 }
 
@@ -660,36 +783,40 @@ follow_unstored(struct follow *f)
 			p.seen.end = content_size(g->file);
 		else if (fragment_due(f, g) == BK_FOREVER)
 			p.seen.end = last_line_end(f, g);
-		total += MAX(0, progress_left(&p));
+		if (p.seen.end < g->p.seen.end &&
+		    !content_is_compressed(g->file))
+			report_withheld(f, g,
+			    MIN(progress_left(&g->p),
+				g->p.seen.end - p.seen.end));
+		total += MAX(0,
+		    progress_left(&p) -
+			content_hole_bytes(g->file, p.offset, p.seen.end));
 		generation_rest(g);
 	}
+	report_rest(f);
 	return (total);
 }
 
-enum ownership
-follow_owns(struct follow *f, const char *path)
+enum fate
+follow_fate(struct follow *f, const char *path, const struct file_info *info)
 {
-	enum ownership owned = source_owns(&f->source, path);
+	enum fate fate = source_fate(&f->source, path, info);
 
 	continue_checks(f);
-	return (owned);
+	/* The scan may have found new lines. */
+	(void)wait_until(f, 0);
+	return (fate);
 }
 
 bool
 follow_is_gone(const struct follow *f)
 {
-	for (size_t i = 0; i < f->source.n; i++) {
-		const struct generation *g = f->source.generations[i];
-
-		if (g->file != NULL &&
-		    (g->file->fd != -1 || progress_left(&g->p) > 0))
-			return (false);
-	}
-	return (f->source.error == ENOENT);
+	return (
+	    is_absent(f) && f->source.settled && !f->source.has_plain_version);
 }
 
 struct follow *
-follow_new(struct watch *w, const struct options *o)
+follow_new(struct watch *w, struct source_group *group, const struct options *o)
 {
 	struct follow *f = malloc(sizeof(*f));
 
@@ -697,6 +824,7 @@ follow_new(struct watch *w, const struct options *o)
 		return (NULL);
 	*f = (struct follow){.o = o,
 	    .source = {.watch = w,
+		.group = group,
 		.path = o->resume,
 		.rotated = o->rotated,
 		.framing = &o->feed.input.framing,

@@ -12,8 +12,9 @@
 struct follow;
 
 /* Create a reader for the file o->resume, and open that file. Return NULL if out
- * of memory. */
-struct follow *follow_new(struct watch *w, const struct options *o);
+ * of memory. `group` is NULL without --match. */
+struct follow *follow_new(struct watch *w, struct source_group *group,
+    const struct options *o);
 void follow_free(struct follow *f);
 /* Make the reader call bk_ingest_resume(feed) whenever there may be more input.
  * `feed` may be NULL, and must have no pending entries. */
@@ -33,10 +34,11 @@ bool follow_seek(struct follow *f, const struct position *p, bool single);
 enum bk_status follow_settle(struct follow *f);
 /* Return the number of bytes that --resume would store now. */
 int64_t follow_unstored(struct follow *f);
-/* Return whether `path` is the file or a rotated version of it. Unusual names of
- * rotated files are known only after follow_seek(). */
-enum ownership follow_owns(struct follow *f, const char *path);
-/* Return whether the file is absent, and no version of it is open or unread. */
+/* Return what the reader does with the matching file `path`. */
+enum fate follow_fate(struct follow *f, const char *path,
+    const struct file_info *info);
+/* Return whether the file is absent, and no version of it is open or unread, or can
+ * grow. */
 bool follow_is_gone(const struct follow *f);
 /* If --resume has no new lines to store, end the input and return true. Always
  * return false with -F. Call follow_seek() first. */

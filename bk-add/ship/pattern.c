@@ -9,16 +9,25 @@
 
 #include <errno.h>
 #include <fnmatch.h>
-#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
 
-/* The least time between two scans. */
+/* The pause between two scans is at least SCAN_PAUSE, and PAUSE_FACTOR times as long
+ * as the last scan. */
 #define SCAN_PAUSE (100 * BK_MS)
+#define PAUSE_FACTOR 4
+/* How often the symbolic links that lead to no file are checked. */
+#define LINK_POLL BK_SECOND
+
+struct paths {
+	char **all;
+	size_t n;
+};
 
 struct pattern {
+	const struct options *o;
 	struct watch *watch;
 	struct watcher watcher;
 	char *text;        /* The pattern, without repeated slashes. */
@@ -29,31 +38,45 @@ struct pattern {
 	size_t n, nfixed;
 	/* The index of the first watched directory that can hold matching files. */
 	size_t last_level;
-	int64_t scanned; /* Monotonic time of the last scan. */
+	int64_t next_scan; /* The earliest monotonic time of the next scan. */
+	/* The matching paths that lead to no file. inotify does not report when the
+	 * target of such a link appears. */
+	struct paths dangling;
+	/* The numbers of errors in the current scan and in the previous one. */
+	size_t nerrors, nreported;
 	bool has_event;
 	void (*changed)(void *arg);
 	void *arg;
 };
 
-/* glob(3) passes no argument to its error callback. These are the numbers of
- * unreadable directories in the current scan and in the previous one. */
-static size_t nerrors, nreported;
+static void
+paths_clear(struct paths *paths)
+{
+	while (paths->n > 0)
+		free(paths->all[--paths->n]);
+	free(paths->all);
+	paths->all = NULL;
+}
 
 static int
-on_glob_error(const char *path, int error)
+paths_add(struct paths *paths, const char *path)
 {
-	if (error != ENOENT && error != ENOTDIR && ++nerrors > nreported)
-		bk_log(BK_LOG_WARNING,
-		    "%s: cannot look for matching files in this directory: %s",
-		    path, strerror(error));
+	if (BK_ARRAY_GROW(paths->all, paths->n) == -1 ||
+	    (paths->all[paths->n] = strdup(path)) == NULL)
+		return (-1);
+	paths->n++;
 	return (0);
 }
+
+/* The functions below decide when to scan. */
 
 static bool
 concerns(void *arg, const char *name, uint32_t mask)
 {
 	struct pattern *p = arg;
 
+	if (name == NULL)
+		return (true);
 	for (size_t i = 0; (mask & IN_MODIFY) == 0 && i < p->n; i++)
 		if (fnmatch(p->components[i], name, FNM_PERIOD) == 0)
 			return (p->has_event = true);
@@ -65,24 +88,47 @@ static void
 schedule_poll(struct pattern *p)
 {
 	watch_poll(p->watch, &p->watcher, p->watcher.ndirectories == 0);
+	if (p->dangling.n > 0)
+		watch_schedule(p->watch, &p->watcher,
+		    bk_clock_now() + LINK_POLL);
 }
 
 static void
 wake(void *arg)
 {
 	struct pattern *p = arg;
+	struct file_info info;
 
-	if (bk_clock_now() < p->scanned + SCAN_PAUSE) {
-		watch_schedule(p->watch, &p->watcher, p->scanned + SCAN_PAUSE);
+	if (bk_clock_now() < p->next_scan) {
+		watch_schedule(p->watch, &p->watcher, p->next_scan);
 		return;
 	}
 	for (size_t i = 0; i < p->watcher.ndirectories; i++)
 		p->has_event |=
 		    !directory_is_current(p->watcher.directories[i]);
+	for (size_t i = 0; i < p->dangling.n; i++)
+		p->has_event |=
+		    fs_stat(p->dangling.all[i], FS_FILE, &info) == 0;
 	if (p->has_event || p->watcher.ndirectories == 0)
 		p->changed(p->arg);
 	else
 		schedule_poll(p);
+}
+
+static void
+watch_directory(void *arg, const char *path, int error)
+{
+	struct pattern *p = arg;
+	struct watcher *w = &p->watcher;
+	struct directory *d;
+
+	/* The scan for files reports a directory that is unreadable. */
+	if (error != 0 ||
+	    BK_ARRAY_GROW(w->directories, w->ndirectories) == -1 ||
+	    (d = directory_acquire(p->watch, path)) == NULL)
+		return;
+	w->directories[w->ndirectories++] = d;
+	(void)directory_list(p->watch, d);
 }
 
 /* Watch the directories that match the first `depth` components. Return their
@@ -90,27 +136,15 @@ wake(void *arg)
 static size_t
 watch_level(struct pattern *p, size_t depth)
 {
-	struct watcher *w = &p->watcher;
-	size_t len = (size_t)(p->components[depth] - p->split), n = 0;
+	size_t len = (size_t)(p->components[depth] - p->split);
 	char *prefix = depth == 0 ? strdup(".") : strndup(p->text, len);
-	struct directory *d;
-	glob_t g = {0};
 
-	p->last_level = w->ndirectories;
+	p->last_level = p->watcher.ndirectories;
 	/* The prefix ends with a slash, so it matches only directories. */
 	if (prefix != NULL)
-		(void)glob(prefix, GLOB_NOSORT, NULL, &g);
-	for (; n < g.gl_pathc; n++) {
-		if (BK_ARRAY_GROW(w->directories, w->ndirectories) == -1 ||
-		    (d = directory_acquire(p->watch, g.gl_pathv[n])) == NULL)
-			break;
-		w->directories[w->ndirectories++] = d;
-		/* The scan for files reports a directory that is unreadable. */
-		(void)directory_list(p->watch, d);
-	}
-	globfree(&g);
+		fs_glob(prefix, watch_directory, p);
 	free(prefix);
-	return (n);
+	return (p->watcher.ndirectories - p->last_level);
 }
 
 static void
@@ -135,8 +169,68 @@ watch_directories(struct pattern *p)
 		depth--;
 	while (++depth < p->n)
 		(void)watch_level(p, depth);
+	watch_unsubscribe(p->watch, &p->watcher);
+	/* Without a subscription, polling still finds the files. */
+	(void)watch_subscribe(p->watch, &p->watcher, "", 0);
 	release(p, old.directories, old.ndirectories);
-	schedule_poll(p);
+}
+
+/* The functions below find the matching files. */
+
+/* A pattern without a slash applies to the base name, and any other to the path or
+ * to its last components. */
+static bool
+is_excluded(const struct pattern *p, const char *path)
+{
+	for (size_t i = 0; i < p->o->nexcluded; i++)
+		for (const char *at = path; *at != '\0'; at++)
+			if ((at == path || at[-1] == '/') &&
+			    fnmatch(p->o->excluded[i], at, FNM_PATHNAME) == 0)
+				return (true);
+	return (false);
+}
+
+static void
+report_error(struct pattern *p, const char *path, const char *what, int error)
+{
+	if (++p->nerrors > p->nreported)
+		bk_log(BK_LOG_WARNING, "%s: %s: %s", path, what,
+		    strerror(error));
+}
+
+struct expansion {
+	struct pattern *p;
+	struct paths paths;
+};
+
+static void
+on_match(void *arg, const char *path, int error)
+{
+	struct expansion *e = arg;
+
+	if (error == 0 && is_excluded(e->p, path))
+		bk_log(e->p->next_scan == 0 ? BK_LOG_INFO : BK_LOG_DEBUG,
+		    "%s: left out by --exclude", path);
+	else if (error != 0 || paths_add(&e->paths, path) == -1)
+		report_error(e->p, path,
+		    "cannot look for matching files in this directory",
+		    error != 0 ? error : ENOMEM);
+}
+
+/* Account for a matching path for which fs_stat() has just failed. */
+static void
+skip_path(struct pattern *p, const char *path)
+{
+	int error = errno;
+
+	if (error == EINVAL || error == ENOENT || error == ENOTDIR ||
+	    error == ELOOP)
+		bk_log(p->next_scan == 0 ? BK_LOG_INFO : BK_LOG_DEBUG,
+		    "%s: not a regular file", path);
+	else
+		report_error(p, path, "cannot examine this file", error);
+	if (error != EINVAL && paths_add(&p->dangling, path) == -1)
+		report_error(p, path, "cannot examine this file", ENOMEM);
 }
 
 static int
@@ -151,25 +245,38 @@ by_length(const void *a, const void *b)
 
 bool
 pattern_scan(struct pattern *p,
-    void (*found)(void *arg, const char *path, const struct stat *st))
+    void (*found)(void *arg, const char *path, const struct file_info *info,
+	bool is_link))
 {
-	glob_t g = {0};
-	struct stat st;
+	struct expansion e = {.p = p};
+	int64_t began = bk_clock_now(), now;
+	struct file_info info;
 
 	p->has_event = false;
 	watch_directories(p);
-	nreported = nerrors;
-	nerrors = 0;
-	if (glob(p->text, GLOB_NOSORT, on_glob_error, &g) == GLOB_NOSPACE)
-		(void)on_glob_error(p->text, ENOMEM);
-	if (g.gl_pathc > 0)
-		qsort(g.gl_pathv, g.gl_pathc, sizeof(*g.gl_pathv), by_length);
-	for (size_t i = 0; i < g.gl_pathc; i++)
-		if (stat(g.gl_pathv[i], &st) == 0 && S_ISREG(st.st_mode))
-			found(p->arg, g.gl_pathv[i], &st);
-	globfree(&g);
-	p->scanned = bk_clock_now();
-	return (nerrors == 0);
+	p->nreported = p->nerrors;
+	p->nerrors = 0;
+	paths_clear(&p->dangling);
+	fs_glob(p->text, on_match, &e);
+	if (e.paths.n > 0)
+		qsort(e.paths.all, e.paths.n, sizeof(*e.paths.all), by_length);
+	for (size_t i = 0; i < e.paths.n; i++) {
+		const char *path = e.paths.all[i];
+
+		if (fs_stat(path, FS_NOT_LINK, &info) == 0)
+			found(p->arg, path, &info, false);
+		else if (fs_stat(path, FS_FILE, &info) == 0)
+			found(p->arg, path, &info, true);
+		else
+			skip_path(p, path);
+	}
+	paths_clear(&e.paths);
+	now = bk_clock_now();
+	p->next_scan = now +
+	    MAX(SCAN_PAUSE,
+		p->next_scan != 0 ? PAUSE_FACTOR * (now - began) : 0);
+	schedule_poll(p);
+	return (p->nerrors == 0);
 }
 
 void
@@ -185,9 +292,11 @@ pattern_each_directory(const struct pattern *p,
 }
 
 bool
-pattern_fits_name(const struct pattern *p, const char *name)
+pattern_accepts(const struct pattern *p, const char *path)
 {
-	return (fnmatch(p->components[p->n - 1], name, FNM_PERIOD) == 0);
+	return (
+	    fnmatch(p->components[p->n - 1], basename(path), FNM_PERIOD) == 0 &&
+	    !is_excluded(p, path));
 }
 
 const char *
@@ -226,19 +335,20 @@ parse(struct pattern *p, const char *text)
 }
 
 struct pattern *
-pattern_new(struct watch *w, const char *text, void (*changed)(void *arg),
-    void *arg)
+pattern_new(struct watch *w, const struct options *o,
+    void (*changed)(void *arg), void *arg)
 {
 	struct pattern *p = malloc(sizeof(*p));
 
 	if (p == NULL)
 		return (NULL);
-	*p = (struct pattern){.watch = w,
+	*p = (struct pattern){.o = o,
+	    .watch = w,
 	    .watcher = {.concerns = concerns, .wake = wake, .arg = p},
 	    .changed = changed,
 	    .arg = arg};
 	watch_add(w, &p->watcher);
-	if (parse(p, text))
+	if (parse(p, o->match))
 		return (p);
 	pattern_free(p);
 	return (NULL);
@@ -251,6 +361,7 @@ pattern_free(struct pattern *p)
 		return;
 	watch_remove(p->watch, &p->watcher);
 	release(p, p->watcher.directories, p->watcher.ndirectories);
+	paths_clear(&p->dangling);
 	free(p->components);
 	free(p->split);
 	free(p->text);

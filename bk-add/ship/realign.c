@@ -9,14 +9,16 @@
 #include "bk-add/ship/realign.h"
 
 #include "base/array.h"
-#include "client/name/named_log.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #define READ_SIZE 131072
 /* This many consecutive equal lines are not a coincidence or a header. */
 #define CONVINCING 32
+/* No program prints this many equal lines at each start. */
+#define BANNER_MAX 1024
 
 /* A ledger of the generation, and the file offset of its first entry. */
 struct range {
@@ -24,14 +26,12 @@ struct range {
 };
 
 struct realign {
-	struct bk_runtime *s;
-	const struct options *o;
 	const struct source *source;
 	struct content *file;
-	int64_t own_ledger, own_entry;
 
 	struct range *ranges; /* Newest first. */
 	size_t nranges;
+	bool failed; /* True if out of memory. */
 
 	/* The bytes of the file from `offset` on. All earlier lines are stored. */
 	struct bk_buf window;
@@ -45,8 +45,11 @@ struct realign {
 	/* The numbers of entries that were read, that the file has, that it has
 	 * before `common`, and that it has since the last gap. */
 	int64_t entries, matched, leading, run;
-	/* The end of the last nonempty entry. */
-	struct sample last;
+	/* The end of the last nonempty entry, and the start of the last one before
+	 * `common`. */
+	struct sample last, kept;
+	/* True if a stored line that the file lacks is of the same series as `kept`. */
+	bool has_series;
 };
 
 /* Return at least `len` bytes of the file at r->offset, or all that are left. */
@@ -79,28 +82,42 @@ starts_with(struct bk_bytes bytes, size_t at, const void *data, size_t len)
 	    (len == 0 || memcmp(bytes.data + at, data, len) == 0));
 }
 
+/* Return whether two lines start alike up to a number, such as a time or a counter.
+ * They are then records of one run, and not a banner and what follows it. */
 static bool
-on_entry(void *arg, const struct bk_read_entry *entry)
+is_series(const struct sample *a, struct bk_bytes b)
+{
+	for (size_t i = 0; i < MIN(a->len, b.len); i++) {
+		if (isdigit(a->data[i]) && isdigit(b.data[i]))
+			return (true);
+		if (a->data[i] != b.data[i])
+			break;
+	}
+	return (false);
+}
+
+static void
+on_line(void *arg, struct bk_bytes line)
 {
 	struct realign *r = arg;
 	const struct bk_framing_spec *f = r->source->framing;
-	size_t len = entry->payload.len;
+	size_t len = line.len;
 	struct bk_bytes next = peek(r, len + f->delim_len);
 	bool ended = starts_with(next, len, f->delim, f->delim_len);
 
 	r->entries++;
 	if (len > 0) {
 		r->last.len = 0;
-		sample_append(&r->last, entry->payload);
+		sample_append(&r->last, line);
 	}
-	if (!starts_with(next, 0, entry->payload.data, len) ||
-	    (!ended && len < f->max)) {
+	if (!starts_with(next, 0, line.data, len) || (!ended && len < f->max)) {
 		if (r->in_step)
 			r->cut_short =
-			    starts_with(entry->payload, 0, next.data, next.len);
+			    starts_with(line, 0, next.data, next.len);
 		r->in_step = false;
 		r->run = 0;
-		return (true);
+		r->has_series |= is_series(&r->kept, line);
+		return;
 	}
 	advance(r, len + (ended ? f->delim_len : 0));
 	r->matched++;
@@ -109,7 +126,9 @@ on_entry(void *arg, const struct bk_read_entry *entry)
 		r->common = r->offset;
 		r->leading = r->matched;
 	}
-	return (true);
+	if (r->in_step && len > 0)
+		memcpy(r->kept.data, line.data,
+		    r->kept.len = MIN(len, SAMPLE_MAX));
 }
 
 /* Return whether the last stored line occurs in the rest of the file. */
@@ -126,57 +145,42 @@ has_last_line(struct realign *r)
 	return (false);
 }
 
-/* Use the other generations to judge the start that the file has in common with
- * the stored lines. Return 1 if it is peculiar to this generation, -1 if it is
- * only a header, and 0 if that is unknown. */
-static int
-judge_start(struct realign *r)
+/* Return whether another generation starts like the part that the file has in common
+ * with the stored lines. */
+static bool
+is_header(struct realign *r)
 {
 	const struct source *s = r->source;
 	const struct mark *head = &s->wanted->p.head;
 	struct content *live =
 	    s->suspect_is_live ? NULL : content_new(s->path, &s->live);
-	bool is_header = r->common <= s->wanted->header ||
+	bool found = r->common <= s->wanted->header ||
 	    (live != NULL && mark_is_prefix(r->file, r->common, live));
-	int verdict = live != NULL && mark_differs(r->file, live, r->common);
 
 	content_free(live);
-	if (is_header)
-		return (-1);
-	for (size_t i = 0; i < s->n; i++) {
+	for (size_t i = 0; i < s->n && !found; i++) {
 		const struct generation *g = s->generations[i];
-		bool has_same_head = g->p.head.hash == head->hash;
 
-		if (g == s->wanted || g->p.head.len == 0)
-			continue;
-		if ((has_same_head && r->common <= head->end) ||
-		    (g->file != NULL &&
-			mark_is_prefix(r->file, r->common, g->file)))
-			return (-1);
-		if (!has_same_head ||
-		    (g->file != NULL &&
-			mark_differs(r->file, g->file, r->common)))
-			verdict = 1;
+		found = g != s->wanted && g->p.head.len > 0 &&
+		    ((g->p.head.hash == head->hash && r->common <= head->end) ||
+			(g->file != NULL &&
+			    mark_is_prefix(r->file, r->common, g->file)));
 	}
-	return (verdict);
+	return (found);
 }
 
-/* Return whether the file is the generation without its end, as after a power
- * cut. */
+/* Return whether the file is the generation without its end, as after a power cut.
+ * Otherwise a program may have emptied it and printed the same banner again. */
 static bool
-is_shortened(struct realign *r, bool same)
+is_shortened(struct realign *r)
 {
 	const struct progress *p = &r->source->wanted->p;
-	int verdict;
 
-	if (r->common < p->head.end && r->leading == 0)
+	if ((r->common < p->head.end && r->leading == 0) || is_header(r))
 		return (false);
-	if ((verdict = judge_start(r)) != 0)
-		return (verdict > 0);
-	return (r->start >= progress_start(p) + SAMPLE_MAX ||
-	    r->leading >= CONVINCING ||
-	    (r->common > p->head.end &&
-		(same || 2 * r->leading >= r->entries)));
+	return (r->has_series || r->start >= progress_start(p) + SAMPLE_MAX ||
+	    r->leading >= BANNER_MAX ||
+	    (r->leading >= CONVINCING && 2 * r->leading >= r->entries));
 }
 
 static struct alignment
@@ -198,106 +202,82 @@ conclude(struct realign *r)
 	    (r->run >= CONVINCING ||
 		(r->run > 0 && !same && 2 * r->matched > r->entries)))
 		return ((struct alignment){ALIGN_FOUND, r->offset});
-	if ((distinct || r->common <= p->head.end) && is_shortened(r, same))
-		return ((struct alignment){ALIGN_FOUND,
-		    source_skip_hole(s, r->file, r->common)});
+	if ((distinct || r->common <= p->head.end) && is_shortened(r)) {
+		(void)source_skip_hole(s, r->file, &r->common);
+		return ((struct alignment){ALIGN_FOUND, r->common});
+	}
 	return (
 	    (struct alignment){r->run > 0 || has_last_line(r) ? ALIGN_SIMILAR :
 								ALIGN_DIFFERENT,
 		r->common});
 }
 
-/* Compare the entries of one ledger with the file. */
-static enum bk_status
-compare(struct realign *r, const struct range *range)
+/* Collect the generation's ledgers, newest first, back to one at whose start the
+ * file is unchanged. Set r->start to its offset, unless that is the first line. */
+static bool
+on_ledger(void *arg, int64_t ledger_id, const struct progress *p)
 {
-	struct bk_read_options options = {0};
-	struct bk_reader *reader;
-	enum bk_status status = bk_reader_open(&r->s->client, range->ledger_id,
-	    &r->o->params.password, &reader);
-	int64_t last;
+	struct realign *r = arg;
+	const struct bk_encrypt_key *key = source_key(r->source, p);
 
-	/* A ledger that was started after an earlier change continues here. */
-	r->in_step |= range->offset == r->offset;
-	if (status != BK_OK)
-		return (status);
-	last = bk_reader_lac(reader);
-	if (!bk_reader_closed(reader) && range->ledger_id == r->own_ledger) {
-		options.unconfirmed = true;
-		last = r->own_entry;
-	}
-	if (bk_ledger_meta_custom(bk_reader_meta(reader), BK_ENCRYPT_MARK) !=
-	    NULL)
-		options.keyring = r->o->params.keyring;
-	if (last >= 0)
-		status = bk_reader_scan(reader, 0, last, &options, on_entry, r);
-	bk_reader_free(reader);
-	return (status);
+	if (p->id != r->source->wanted->p.id)
+		return (true);
+	if ((r->failed = BK_ARRAY_GROW(r->ranges, r->nranges) == -1))
+		return (false);
+	r->ranges[r->nranges++] = (struct range){ledger_id, p->offset};
+	if (p->offset <= progress_start(p))
+		return (false);
+	if (p->last.len == 0 || !mark_matches(&p->head, r->file, key) ||
+	    !mark_matches(&p->last, r->file, key))
+		return (true);
+	r->start = p->offset;
+	return (false);
 }
 
-/* Collect the generation's ledgers, newest first, back to one at whose start
- * the file is unchanged. Set r->start to its offset, unless that is the first
- * line. */
-static enum bk_status
-collect(struct realign *r, struct bk_named_log_reader *log)
+/* The lines before r->start are not read from the log, so take the last of them from
+ * the file. */
+static void
+keep_previous_line(struct realign *r)
 {
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	struct bk_ledger_meta m;
-	enum bk_status status;
-	struct progress p;
-	bool has_start;
+	const struct bk_framing_spec *f = r->source->framing;
+	struct sample *s = &r->kept;
+	const uint8_t *end;
 
-	while ((status = bk_named_log_reader_previous(log, &at)) == BK_OK) {
-		status = bk_ledger_read(&r->s->tree, at.ledger_id, BK_NO_WATCH,
-		    &m, NULL);
-		has_start = status == BK_OK && position_get_start(&m, &p);
-		bk_ledger_meta_fini(&m);
-		if (status != BK_OK && status != BK_ENOLEDGER)
-			break;
-		if (!has_start || p.id != r->source->wanted->p.id)
-			continue;
-		if (BK_ARRAY_GROW(r->ranges, r->nranges) == -1)
-			return (BK_ENOMEM);
-		r->ranges[r->nranges++] =
-		    (struct range){at.ledger_id, p.offset};
-		if (p.offset <= progress_start(&p))
-			break;
-		if (p.last.len > 0 &&
-		    mark_matches(&p.head, r->file, source_key(r->source, &p)) &&
-		    mark_matches(&p.last, r->file, source_key(r->source, &p))) {
-			r->start = p.offset;
-			break;
-		}
+	if (!sample_read(s, r->file, progress_start(&r->source->wanted->p),
+		r->start - (int64_t)f->delim_len))
+		s->len = 0;
+	while (
+	    (end = memmem(s->data, s->len, f->delim, f->delim_len)) != NULL) {
+		s->len -= (size_t)(end - s->data) + f->delim_len;
+		memmove(s->data, end + f->delim_len, s->len);
 	}
-	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
 enum bk_status
-realign(struct bk_runtime *s, const struct options *o,
-    const struct source *source, int64_t ledger_id, int64_t entry_id,
+realign(const struct stored_log *log, const struct source *source,
     struct alignment *result)
 {
-	struct realign r = {.s = s,
-	    .o = o,
-	    .source = source,
+	struct realign r = {.source = source,
 	    .file = source->suspect,
-	    .own_ledger = ledger_id,
-	    .own_entry = entry_id,
 	    .in_step = true};
-	struct bk_named_log_reader *log;
-	enum bk_status status =
-	    bk_named_log_reader_open(&s->client, o->target, &log);
+	enum bk_status status = stored_each_ledger(log, on_ledger, &r);
 
-	if (status == BK_OK)
-		status = collect(&r, log);
-	bk_named_log_reader_free(log);
-	if (status == BK_OK && r.start == 0)
-		r.start = source_skip_hole(source, r.file, 0);
+	if (r.failed)
+		status = BK_ENOMEM;
+	if (r.start == 0)
+		(void)source_skip_hole(source, r.file, &r.start);
+	else
+		keep_previous_line(&r);
 	r.offset = r.common = r.start;
-	while (status == BK_OK && r.nranges > 0)
-		if ((status = compare(&r, &r.ranges[--r.nranges])) ==
-		    BK_ENOLEDGER)
+	while (status == BK_OK && r.nranges > 0) {
+		const struct range *range = &r.ranges[--r.nranges];
+
+		/* A ledger that was started after an earlier change continues here. */
+		r.in_step |= range->offset == r.offset;
+		status = stored_each_line(log, range->ledger_id, on_line, &r);
+		if (status == BK_ENOLEDGER)
 			status = BK_OK;
+	}
 	*result = status == BK_OK ? conclude(&r) :
 				    (struct alignment){ALIGN_DIFFERENT, 0};
 	bk_buf_fini(&r.window);

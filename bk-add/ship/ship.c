@@ -5,6 +5,7 @@
  */
 #include "bk-add/ship/ship.h"
 
+#include "base/array.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/ship/fileset.h"
 #include "client/name/named_log.h"
@@ -14,8 +15,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <sysexits.h>
+
+#define WIDTH 32 /* The number of logs that are looked up at once. */
 
 struct ship {
 	struct shipping all;
@@ -99,22 +103,79 @@ on_store_failed(void *arg, enum bk_status status)
 	stop(p);
 }
 
+/* The logs that earlier runs of the pattern have created. */
+struct own_logs {
+	struct ship *p;
+	char **names;
+	size_t n;
+	bool failed;
+};
+
+static void
+add_own_log(void *arg, const char *name)
+{
+	struct own_logs *logs = arg;
+
+	if (BK_ARRAY_GROW(logs->names, logs->n) == 0 &&
+	    (logs->names[logs->n] = strdup(name)) != NULL)
+		logs->n++;
+	else
+		logs->failed = true;
+}
+
+static enum bk_status
+note_creation(void *arg, size_t i)
+{
+	const struct own_logs *logs = arg;
+	struct bk_runtime *s = logs->p->all.s;
+	char path[BK_PATH_MAX + 1];
+	struct bk_node_stat stat;
+	enum bk_status status;
+
+	(void)bk_named_log_path(&s->tree, logs->names[i], path);
+	status = bk_node_exists(s->meta, path, BK_NO_WATCH, &stat);
+	if (status == BK_OK && stat.created_ms > 0 &&
+	    stat.created_ms < INT64_MAX / BK_MS)
+		fileset_note_run(logs->p->files, stat.created_ms * BK_MS);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* Tell the fileset which logs exist, and when the pattern first ran. */
+static enum bk_status
+examine_logs(struct ship *p)
+{
+	struct own_logs logs = {.p = p};
+	struct bk_node names;
+	enum bk_status status = bk_named_logs_list(&p->all.s->client, &names);
+
+	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++)
+		if (fileset_note_log(p->files, names.children[i]) == -1)
+			status = BK_ENOMEM;
+	if (status == BK_OK && fileset_needs_first_run(p->files)) {
+		fileset_each_log(p->files, names.children, names.nchildren,
+		    add_own_log, &logs);
+		status = logs.failed ? BK_ENOMEM :
+				       bk_fiber_each(p->all.s->env, logs.n,
+					   WIDTH, note_creation, &logs);
+	}
+	while (logs.n > 0)
+		free(logs.names[--logs.n]);
+	free(logs.names);
+	bk_node_fini(&names);
+	return (status);
+}
+
 static void
 list_logs(void *arg)
 {
 	struct ship *p = arg;
-	struct bk_node names;
 	enum bk_status status;
 
 	do
-		status = bk_named_logs_list(&p->all.s->client, &names);
+		status = examine_logs(p);
 	while (status != BK_OK && bk_waiting_can_help(status) &&
 	    waiting_continue(&p->all.waiting, status, bk_status_text(status)) &&
 	    bk_sleep(p->all.s->env, BK_SECOND) == BK_OK);
-	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++)
-		if (fileset_note_log(p->files, names.children[i]) == -1)
-			status = BK_ENOMEM;
-	bk_node_fini(&names);
 	if (status == BK_OK) {
 		p->listing = false;
 		bk_timer_set(p->all.changed, 0);

@@ -18,6 +18,8 @@ struct shipper {
 	struct resume *resume;
 	struct bk_fiber *dry_run;
 	enum shipper_state state;
+	void (*changed)(void *arg);
+	void *arg;
 	int status; /* The exit status of a failure outside the feeder. */
 };
 
@@ -25,7 +27,7 @@ static void
 set_state(struct shipper *sh, enum shipper_state state)
 {
 	sh->state = state;
-	bk_timer_set(sh->all->changed, 0);
+	sh->changed(sh->arg);
 }
 
 static void
@@ -245,18 +247,21 @@ shipper_finish(struct shipper *sh)
 }
 
 struct shipper *
-shipper_new(struct shipping *all, const char *path, const char *name)
+shipper_new(struct shipping *all, struct source_group *group, const char *path,
+    const char *name, void (*changed)(void *arg), void *arg)
 {
 	struct shipper *sh = calloc(1, sizeof(*sh));
 
 	if (sh == NULL)
 		return (NULL);
 	sh->all = all;
+	sh->changed = changed;
+	sh->arg = arg;
 	sh->o = *all->o;
 	sh->o.resume = path;
 	sh->o.target = sh->o.feed.target = name;
 	sh->feeder.o = sh->feeder.waiting.o = &sh->o;
-	if ((sh->follow = follow_new(all->watch, &sh->o)) != NULL)
+	if ((sh->follow = follow_new(all->watch, group, &sh->o)) != NULL)
 		return (sh);
 	free(sh);
 	return (NULL);
@@ -278,8 +283,8 @@ shipper_state(const struct shipper *sh)
 	return (sh->state);
 }
 
-enum ownership
-shipper_owns(struct shipper *sh, const char *path)
+enum fate
+shipper_fate(struct shipper *sh, const char *path, const struct file_info *info)
 {
-	return (follow_owns(sh->follow, path));
+	return (follow_fate(sh->follow, path, info));
 }

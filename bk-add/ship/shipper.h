@@ -23,14 +23,15 @@ struct shipping {
 	struct bk_runtime *s;
 	struct bk_ingest *feed;   /* The parent of the shippers' readers. */
 	struct waiting waiting;   /* The wait for the runtime. */
-	struct bk_timer *changed; /* Fires after a shipper's state changes. */
+	struct bk_timer *changed; /* Fires when the fileset has work. */
 	int64_t unstored;         /* The sum of the results of a dry run. */
 };
 
 /* Open the file `path` for the log `name`. Both strings must outlive the
- * shipper. Return NULL if out of memory. */
-struct shipper *shipper_new(struct shipping *all, const char *path,
-    const char *name);
+ * shipper. `group` is NULL without --match. changed(arg) runs after each change of
+ * the shipper's state. Return NULL if out of memory. */
+struct shipper *shipper_new(struct shipping *all, struct source_group *group,
+    const char *path, const char *name, void (*changed)(void *arg), void *arg);
 void shipper_free(struct shipper *sh);
 enum shipper_state shipper_state(const struct shipper *sh);
 
@@ -40,10 +41,11 @@ void shipper_start(struct shipper *sh, bool may_fence);
 /* Pass on a failure of the metadata store; see appender_store_failed(). */
 void shipper_store_failed(struct shipper *sh, enum bk_status status);
 /* Report the outcome, release the log, and return the exit status. Only
- * shipper_owns() and shipper_free() may follow. */
+ * shipper_fate() and shipper_free() may follow. */
 int shipper_finish(struct shipper *sh);
 
-/* Return whether `path` is a rotated version of the shipper's file. */
-enum ownership shipper_owns(struct shipper *sh, const char *path);
+/* Return what the shipper does with the matching file `path`. */
+enum fate shipper_fate(struct shipper *sh, const char *path,
+    const struct file_info *info);
 
 #endif

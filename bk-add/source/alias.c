@@ -43,34 +43,50 @@ live_alias(struct source *s, const struct position *p, const struct progress *g,
 	return (same && g->head.len > 0 ? ALIAS_SAME : ALIAS_NONE);
 }
 
+struct rotation_search {
+	const struct source *s;
+	const struct progress *g;
+	bool found;
+};
+
+static void
+try_rotated(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct rotation_search *search = arg;
+	const struct progress *g = search->g;
+	char path[PATH_MAX + NAME_MAX + 1];
+	struct content *c;
+
+	if (search->found ||
+	    !(file_info_is(&search->s->live, g->inode, g->birth) ||
+		file_info_is(&e->info, g->inode, g->birth)) ||
+	    source_relation(search->s, e->name) < RELATION_LIKELY)
+		return;
+	(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
+	c = content_new(path, &e->info);
+	search->found = c != NULL && generation_matches(search->s, g, c);
+	content_free(c);
+}
+
 /* Return whether a rotated version of the file holds `g`. That version or the
  * file itself must have the recorded inode. */
 static bool
 was_rotated(const struct source *s, const struct progress *g)
 {
-	bool found = false, copied = file_info_is(&s->live, g->inode, g->birth);
-	char path[PATH_MAX + NAME_MAX + 1];
+	struct rotation_search search = {s, g, false};
 
 	for (size_t i = 0; i < s->watcher.ndirectories && g->head.len > 0;
 	     i++) {
-		const struct directory *d = s->watcher.directories[i];
+		struct directory *d = s->watcher.directories[i];
 
-		for (size_t j = 0; j < d->n && !found; j++) {
-			const struct directory_entry *e = &d->entries[j];
-			struct content *c;
-
-			if (!(copied ||
-				file_info_is(&e->info, g->inode, g->birth)) ||
-			    source_relation(s, e->name) < RELATION_LIKELY)
-				continue;
-			(void)snprintf(path, sizeof(path), "%s/%s", d->path,
-			    e->name);
-			c = content_new(path, &e->info);
-			found = c != NULL && generation_matches(s, g, c);
-			content_free(c);
-		}
+		directory_find_related(d, path_name(s->path), try_rotated,
+		    &search);
+		if (s->target != NULL)
+			directory_find_related(d, path_name(s->target),
+			    try_rotated, &search);
 	}
-	return (found);
+	return (search.found);
 }
 
 enum alias

@@ -4,8 +4,6 @@
 #include "base/array.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <glob.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -50,6 +48,30 @@ source_names_version(const struct source *s, const char *name)
 		source_shape(s, name) == s->horizon.shape));
 }
 
+enum membership
+source_membership(const struct source *s, const char *name)
+{
+	return (s->group != NULL && s->positioned && !s->single ?
+		s->group->classify(s->group->arg, s->path, name) :
+		MEMBER_NOT);
+}
+
+bool
+is_duty(const struct source *s, const struct candidate *c)
+{
+	return (c->membership == MEMBER_MATCH &&
+	    source_names_version(s, path_name(c->file->path)));
+}
+
+bool
+seems_compressed(const struct candidate *c)
+{
+	const char *name = path_name(c->file->path);
+
+	return (name[names_plain_length(name)] != '\0' ||
+	    content_is_compressed(c->file));
+}
+
 bool
 belongs_to_other(const struct source *s, const struct candidate *c)
 {
@@ -67,36 +89,97 @@ belongs_to_other(const struct source *s, const struct candidate *c)
 	return (false);
 }
 
+/* The functions below keep the list of candidates. */
+
+/* Return the slot of a file, or the free slot for it. */
+static size_t *
+find_slot(const struct scan *scan, uint64_t inode, int64_t birth)
+{
+	size_t i = (size_t)(inode * 0x9e3779b97f4a7c15U >> 32) % scan->nslots;
+
+	while (scan->slots[i] != 0 &&
+	    !file_info_is(&scan->files[scan->slots[i] - 1].file->info, inode,
+		birth))
+		i = (i + 1) % scan->nslots;
+	return (&scan->slots[i]);
+}
+
+struct candidate *
+scan_find(const struct scan *scan, uint64_t inode, int64_t birth)
+{
+	size_t at = scan->n > 0 ? *find_slot(scan, inode, birth) : 0;
+
+	return (at > 0 ? &scan->files[at - 1] : NULL);
+}
+
+static void
+index_file(struct scan *scan, size_t i)
+{
+	const struct file_info *info = &scan->files[i].file->info;
+
+	*find_slot(scan, info->inode, info->birth) = i + 1;
+}
+
+static void
+index_files(struct scan *scan)
+{
+	memset(scan->slots, 0, scan->nslots * sizeof(*scan->slots));
+	for (size_t i = 0; i < scan->n; i++)
+		index_file(scan, i);
+}
+
+/* Append `c`, whose file the scan then owns. Return NULL if out of memory. */
+static struct candidate *
+append(struct scan *scan, struct candidate c)
+{
+	size_t *slots, nslots = 4 * scan->n + 8;
+
+	if (2 * scan->n >= scan->nslots &&
+	    (slots = reallocarray(scan->slots, nslots, sizeof(*slots))) !=
+		NULL) {
+		scan->slots = slots;
+		scan->nslots = nslots;
+		index_files(scan);
+	}
+	if (c.file == NULL || 2 * scan->n >= scan->nslots ||
+	    BK_ARRAY_GROW(scan->files, scan->n) == -1) {
+		content_free(c.file);
+		scan->failed = true;
+		return (NULL);
+	}
+	scan->files[scan->n] = c;
+	index_file(scan, scan->n);
+	return (&scan->files[scan->n++]);
+}
+
 /* Add the file at `path` unless it is listed. Return its entry, or NULL. */
 static struct candidate *
 add_file(struct scan *scan, const char *path)
 {
-	struct candidate c = {.named = true};
 	struct file_info info;
+	struct candidate *c;
 
-	if (file_info_get(AT_FDCWD, path, 0, false, &info) == -1)
+	if (fs_stat(path, FS_FILE, &info) == -1)
 		return (NULL);
-	for (size_t i = 0; i < scan->n; i++)
-		if (file_info_is(&scan->files[i].file->info, info.inode,
-			info.birth))
-			return (&scan->files[i]);
-	if (BK_ARRAY_GROW(scan->files, scan->n) == -1 ||
-	    (c.file = content_new(path, &info)) == NULL) {
-		scan->failed = true;
-		return (NULL);
-	}
-	c.relation = source_relation(scan->s, path_name(path));
-	scan->files[scan->n] = c;
-	return (&scan->files[scan->n++]);
+	if ((c = scan_find(scan, info.inode, info.birth)) != NULL)
+		return (c);
+	return (append(scan,
+	    (struct candidate){.file = content_new(path, &info),
+		.relation = source_relation(scan->s, path_name(path)),
+		.named = true}));
 }
 
 static struct candidate *
 add_entry(struct scan *scan, const struct directory *d, const char *name)
 {
 	char path[PATH_MAX + NAME_MAX + 1];
+	struct candidate *c;
 
 	(void)snprintf(path, sizeof(path), "%s/%s", d->path, name);
-	return (add_file(scan, path));
+	if ((c = add_file(scan, path)) != NULL && !c->live &&
+	    d == scan->s->watcher.directories[0])
+		c->membership = source_membership(scan->s, name);
+	return (c);
 }
 
 /* Pass the held files to the scan. */
@@ -105,25 +188,22 @@ add_held(struct scan *scan)
 {
 	struct source *s = scan->s;
 
-	while (s->nheld > 0 && BK_ARRAY_GROW(scan->files, scan->n) == 0) {
+	while (s->nheld > 0 && !scan->failed) {
 		struct content *file = s->held[--s->nheld];
-		struct candidate *c = scan->files;
+		struct candidate *c =
+		    scan_find(scan, file->info.inode, file->info.birth);
 
-		while (c < scan->files + scan->n &&
-		    !file_info_is(&c->file->info, file->info.inode,
-			file->info.birth))
-			c++;
-		if (c < scan->files + scan->n) {
+		if (c != NULL)
 			c->held = true;
+		if (c == NULL && content_stat(file) == 0)
+			(void)append(scan,
+			    (struct candidate){.file = file, .held = true});
+		else
 			content_free(file);
-		} else if (content_stat(file) == 0) {
-			scan->files[scan->n++] =
-			    (struct candidate){.file = file, .held = true};
-		} else {
-			content_free(file);
-		}
 	}
 }
+
+/* The functions below choose the files. */
 
 static void
 add_directory(struct scan *scan, const char *path)
@@ -154,49 +234,29 @@ add_directory(struct scan *scan, const char *path)
 static void
 add_parent(struct scan *scan, const char *path)
 {
-	char copy[PATH_MAX], real[PATH_MAX];
+	char copy[PATH_MAX], *real;
 	const char *parent;
 
 	(void)snprintf(copy, sizeof(copy), "%s", path);
-	parent = dirname(copy);
-	add_directory(scan, realpath(parent, real) != NULL ? real : parent);
+	real = fs_resolve(parent = dirname(copy));
+	add_directory(scan, real != NULL ? real : parent);
+	free(real);
 }
 
-/* Add the directories and files that --rotated names. */
+/* Add a directory or file that --rotated names. */
 static void
-add_rotated(struct scan *scan)
+add_rotated(void *arg, const char *path, int error)
 {
+	struct scan *scan = arg;
+	struct file_info info;
 	struct candidate *c;
-	glob_t found;
 
-	if (glob(scan->s->rotated, GLOB_MARK | GLOB_NOCHECK, NULL, &found) != 0)
+	if (error != 0)
 		return;
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		char *path = found.gl_pathv[i];
-
-		if (*path_name(path) == '\0') {
-			path[strlen(path) - (strlen(path) > 1)] = '\0';
-			add_directory(scan, path);
-		} else if ((c = add_file(scan, path)) != NULL) {
-			c->trusted = true;
-		}
-	}
-	globfree(&found);
-}
-
-/* Return whether a listed file can hold a known generation under any name. */
-static bool
-is_wanted(const struct source *s, const struct file_info *info)
-{
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
-		if (file_info_is(info, g->p.inode, g->p.birth) ||
-		    (!g->p.rotated && g->lost &&
-			(info->birth == 0 || info->birth > s->horizon.created)))
-			return (true);
-	}
-	return (false);
+	if (fs_stat(path, FS_DIRECTORY, &info) == 0)
+		add_directory(scan, path);
+	else if ((c = add_file(scan, path)) != NULL)
+		c->trusted = true;
 }
 
 static int
@@ -215,8 +275,10 @@ oldest_first(const void *left, const void *right)
 static void
 sort_files(struct scan *scan)
 {
-	if (scan->n > 0)
-		qsort(scan->files, scan->n, sizeof(*scan->files), oldest_first);
+	if (scan->n == 0)
+		return;
+	qsort(scan->files, scan->n, sizeof(*scan->files), oldest_first);
+	index_files(scan);
 	for (size_t i = 0; i < scan->n; i++)
 		if (scan->files[i].live)
 			scan->live = &scan->files[i];
@@ -240,29 +302,110 @@ has_shape(const struct source *s, const char *name, uint64_t shape)
 	return (s->recycles && source_shape(s, other) == shape);
 }
 
-/* Add the listed files that have the shape `shape`. If that is 0, add those
- * that are wanted or have a related name. */
+/* A search of the listings. */
+struct query {
+	struct scan *scan;
+	uint64_t shape;
+	const struct generation *g;
+};
+
 static void
-add_listed(struct scan *scan, uint64_t shape)
+add_if_related(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct scan *scan = arg;
+
+	if (source_relation(scan->s, e->name) != RELATION_NONE)
+		(void)add_entry(scan, d, e->name);
+}
+
+static void
+add_if_same(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	const struct query *q = arg;
+
+	if (file_info_is(&e->info, q->g->p.inode, q->g->p.birth))
+		(void)add_entry(q->scan, d, e->name);
+}
+
+/* Add the listed files that have a related name or the inode of a generation. */
+static void
+add_related(struct scan *scan, struct directory *d)
 {
 	const struct source *s = scan->s;
 
+	directory_find_related(d, path_name(s->path), add_if_related, scan);
+	if (strcmp(path_name(s->path), target_name(s)) != 0)
+		directory_find_related(d, target_name(s), add_if_related, scan);
+	for (size_t i = 0; i < s->n; i++) {
+		struct query q = {.scan = scan, .g = s->generations[i]};
+
+		directory_find(d, KEY_INODE, q.g->p.inode, "", 0, add_if_same,
+		    &q);
+	}
+}
+
+static void
+add_if_shaped(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	const struct query *q = arg;
+	const struct source *s = q->scan->s;
+	struct candidate *c;
+
+	if ((has_shape(s, e->name, q->shape) ||
+		(q->g != NULL && q->g->named &&
+		    names_differ_in_numbers(e->name,
+			path_name(q->g->file->path), target_name(s)))) &&
+	    (c = add_entry(q->scan, d, e->name)) != NULL)
+		c->shaped = true;
+}
+
+/* Add the listed files that have the shape `shape`, or that are named like the file
+ * of `g`, which may be NULL. */
+static void
+add_shaped(struct scan *scan, uint64_t shape, const struct generation *g)
+{
+	const struct source *s = scan->s;
+	const char *link = path_name(s->path), *target = target_name(s);
+	struct query q = {scan, shape, g};
+
 	for (size_t i = 0; i < s->watcher.ndirectories && !s->single; i++) {
+		struct directory *d = s->watcher.directories[i];
+
+		directory_find(d, KEY_NONE, 0, link,
+		    s->recycles ? 0 : names_stem_length(link), add_if_shaped,
+		    &q);
+		if (strcmp(link, target) != 0)
+			directory_find(d, KEY_NONE, 0, target,
+			    names_stem_length(target), add_if_shaped, &q);
+		directory_find(d, KEY_SHAPE, shape, "", 0, add_if_shaped, &q);
+		directory_find(d, KEY_STEM_SHAPE, shape, "", 0, add_if_shaped,
+		    &q);
+	}
+}
+
+void
+scan_add_young(struct scan *scan)
+{
+	const struct source *s = scan->s;
+
+	if (scan->widened || s->single)
+		return;
+	for (size_t i = 0; i < s->watcher.ndirectories; i++) {
 		const struct directory *d = s->watcher.directories[i];
 
-		for (size_t j = 0; j < d->n; j++) {
-			const struct directory_entry *e = &d->entries[j];
-			struct candidate *c;
-
-			if (shape != 0 ?
-				!has_shape(s, e->name, shape) :
-				source_relation(s, e->name) == RELATION_NONE &&
-				    !is_wanted(s, &e->info))
-				continue;
-			if ((c = add_entry(scan, d, e->name)) != NULL)
-				c->shaped |= shape != 0;
-		}
+		for (const struct directory_entry *e = d->entries;
+		     e != NULL && e < d->entries + d->n; e++)
+			if ((e->info.birth == 0 ||
+				e->info.birth > s->horizon.created) &&
+			    (i > 0 ||
+				source_membership(s, e->name) != MEMBER_SOURCE))
+				(void)add_entry(scan, d, e->name);
 	}
+	sort_files(scan);
+	scan->widened = true;
 }
 
 uint64_t
@@ -286,14 +429,18 @@ void
 scan_add_shaped(struct scan *scan)
 {
 	const struct source *s = scan->s;
-	uint64_t added = s->horizon.shape;
+	uint64_t added = 0;
+	bool has_usual = s->horizon.shape == 0;
 
-	if (added != 0)
-		add_listed(scan, added);
-	for (size_t i = s->n; i-- > 0;)
-		if (s->generations[i]->shape != 0 &&
-		    s->generations[i]->shape != added)
-			add_listed(scan, added = s->generations[i]->shape);
+	for (size_t i = s->n; i-- > 0;) {
+		const struct generation *g = s->generations[i];
+
+		if (g->shape != 0 && g->shape != added)
+			add_shaped(scan, added = g->shape, g);
+		has_usual |= added == s->horizon.shape;
+	}
+	if (!has_usual)
+		add_shaped(scan, s->horizon.shape, NULL);
 	sort_files(scan);
 }
 
@@ -318,14 +465,48 @@ open_live(struct scan *scan)
 		c->file->encoding = ENCODING_PLAIN;
 }
 
+/* Subscribe to the events about the file, and about all names that are related to
+ * it or hold a generation. */
+static void
+subscribe(struct scan *scan)
+{
+	struct source *s = scan->s;
+	const char *const bases[2] = {path_name(s->path), target_name(s)};
+	int failed = 0;
+
+	for (size_t i = 0; i < 2; i++) {
+		size_t len = strlen(bases[i]);
+
+		if (names_extension(bases[i], len) != 0)
+			len = names_stem_length(bases[i]);
+		failed |= watch_subscribe(s->watch, &s->watcher, bases[i],
+		    strcmp(bases[i], "current") == 0 ? 0 : len);
+	}
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *g = s->generations[i];
+		const char *name = g->named && g->file != NULL ?
+		    path_name(g->file->path) :
+		    NULL;
+
+		if (name != NULL && !g->live &&
+		    source_relation(s, name) == RELATION_NONE)
+			failed |= watch_subscribe(s->watch, &s->watcher, name,
+			    strlen(name));
+	}
+	scan->failed |= failed != 0;
+}
+
 void
 scan_init(struct scan *scan, struct source *s)
 {
 	struct watcher old = s->watcher;
-	char *target = realpath(s->path, NULL);
+	char *target = fs_resolve(s->path);
 
 	*scan = (struct scan){.s = s};
 	if (target != NULL) {
+		/* The events were counted for another name. */
+		s->arrivals.incomplete |=
+		    strcmp(path_name(target), target_name(s)) != 0;
 		free(s->target);
 		s->target = target;
 	}
@@ -337,20 +518,19 @@ scan_init(struct scan *scan, struct source *s)
 	if (s->target != NULL)
 		add_parent(scan, s->target);
 	if (s->rotated != NULL && !s->single)
-		add_rotated(scan);
+		fs_glob(s->rotated, add_rotated, scan);
 	/* A link may have pointed to another directory before. */
 	for (size_t i = 0; i < s->n; i++)
 		if (s->generations[i]->named)
 			(void)add_file(scan, s->generations[i]->file->path);
-	add_listed(scan, 0);
-	/* Hashing every name is slow, so do it only when it can help. */
-	for (size_t i = 0; i < s->n && s->horizon.shape != 0; i++)
-		if (s->generations[i]->lost) {
-			add_listed(scan, s->horizon.shape);
-			break;
-		}
+	for (size_t i = 0; i < s->watcher.ndirectories && !s->single; i++)
+		add_related(scan, s->watcher.directories[i]);
+	if (s->horizon.shape != 0)
+		add_shaped(scan, s->horizon.shape, NULL);
 	add_held(scan);
 	sort_files(scan);
+	watch_unsubscribe(s->watch, &s->watcher);
+	subscribe(scan);
 	while (old.ndirectories > 0)
 		directory_release(s->watch,
 		    old.directories[--old.ndirectories]);
@@ -362,7 +542,7 @@ source_has_same_file(const struct source *s)
 {
 	struct file_info live = {0};
 
-	(void)file_info_get(AT_FDCWD, s->path, 0, false, &live);
+	(void)fs_stat(s->path, FS_FILE, &live);
 	return (file_info_is(&live, s->live.inode, s->live.birth));
 }
 
@@ -382,6 +562,8 @@ scan_fini(struct scan *scan)
 {
 	struct source *s = scan->s;
 
+	subscribe(scan);
+	s->settled &= !scan->failed;
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
 		if (!c->given && !c->taken && (c->held || c->live) &&
 		    !s->settled && content_open(c->file) == 0 &&
@@ -393,4 +575,5 @@ scan_fini(struct scan *scan)
 			content_free(c->file);
 		}
 	free(scan->files);
+	free(scan->slots);
 }

@@ -4,14 +4,15 @@
  */
 #include "bk-add/source/source_impl.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 /* A new file is compared with this many recent generations. */
 #define COMPARED_MAX 8
-#define COUNTERS 1000
 
 void
 scan_discover_live(struct scan *scan)
@@ -34,6 +35,21 @@ scan_discover_live(struct scan *scan)
 	s->horizon.pending |= s->scanned;
 }
 
+bool
+source_may_have_forgotten(const struct source *s)
+{
+	return (s->n >= POSITION_GENERATIONS - 1 && !s->single && !s->recycles);
+}
+
+/* Return whether `c` may hold a generation that was dropped from the position. */
+static bool
+is_forgotten(const struct source *s, const struct candidate *c)
+{
+	return (source_may_have_forgotten(s) && c->file->info.birth != 0 &&
+	    c->file->info.birth <
+		s->generations[s->generations[0]->live]->p.birth);
+}
+
 /* Return whether `c` was written after everything that is accounted for. */
 static bool
 is_new(const struct source *s, const struct candidate *c)
@@ -43,16 +59,54 @@ is_new(const struct source *s, const struct candidate *c)
 	if (c->taken || c->live || info->size == 0 ||
 	    info->mtime < s->horizon.modified)
 		return (false);
-	return (c->held ||
-	    (info->mtime != s->skipped &&
-		(info->birth == 0 || info->birth > s->horizon.created ||
-		    info->inode == s->horizon.inode || s->recycles)));
+	if (c->held)
+		return (true);
+	return (info->mtime != s->skipped && c->membership != MEMBER_SOURCE &&
+	    (info->birth == 0 || info->birth > s->horizon.created ||
+		info->inode == s->horizon.inode || s->recycles ||
+		(is_duty(s, c) && !is_forgotten(s, c))));
+}
+
+/* Return whether `c` is a duty that was just created with an old modification time.
+ * A compressor does that to files that are accounted for. */
+static bool
+is_backdated(const struct source *s, const struct candidate *c)
+{
+	const struct file_info *info = &c->file->info;
+
+	return (c->membership == MEMBER_MATCH && !c->taken && info->size > 0 &&
+	    info->birth > MAX(s->horizon.created, s->listed) &&
+	    info->mtime < s->horizon.modified &&
+	    info->mtime > s->group->first_run && !seems_compressed(c) &&
+	    !source_may_have_forgotten(s) && is_duty(s, c));
+}
+
+/* Return whether `c` seems to continue the live file, as it does if a logger counts
+ * upwards instead of renaming files. */
+static bool
+is_successor(const struct source *s, const struct candidate *c)
+{
+	const struct file_info *info = &c->file->info;
+
+	return (s->live.size > 0 && s->live.birth != 0 &&
+	    info->birth >= s->live.birth && info->mtime > s->live.mtime &&
+	    is_duty(s, c));
+}
+
+void
+scan_include_successors(struct scan *scan)
+{
+	struct horizon *h = &scan->s->horizon;
+
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (is_successor(scan->s, c) && !seems_compressed(c))
+			h->modified = MIN(h->modified, c->file->info.mtime);
 }
 
 static bool
 has_rotated_name(const struct source *s, const struct candidate *c)
 {
-	return (c->held || c->shaped || c->trusted ||
+	return (c->held || c->shaped || c->trusted || is_duty(s, c) ||
 	    c->relation >= (names_is_series(s->horizon.shape) ?
 				   RELATION_EVIDENT :
 				   RELATION_LIKELY));
@@ -64,15 +118,6 @@ static bool
 was_moved(const struct file_info *info)
 {
 	return (info->ctime > info->mtime);
-}
-
-static bool
-seems_compressed(const struct candidate *c)
-{
-	const char *name = path_name(c->file->path);
-
-	return (name[names_plain_length(name)] != '\0' ||
-	    content_is_compressed(c->file));
 }
 
 /* Return whether the owner or the times of `c` show that it was never the live
@@ -105,8 +150,22 @@ is_foreign(const struct source *s, const struct candidate *c)
 	 * file. */
 	renames &=
 	    c->relation != RELATION_EVIDENT || info->mtime > s->live.mtime;
-	return (!c->held && !c->trusted &&
+	return (!c->held && !c->trusted && !is_duty(s, c) &&
+	    (info->inode != s->horizon.inode ||
+		info->birth > s->horizon.created) &&
 	    (other_owner || (renames && out_of_order)));
+}
+
+static bool
+differs_at_start(const struct candidate *c, const struct candidate *original)
+{
+	bool differs = content_open(c->file) == 0 &&
+	    c->file->encoding != ENCODING_UNSUPPORTED &&
+	    mark_differs(c->file, original->file, SAMPLE_MAX);
+
+	if (!original->given && !original->live)
+		content_close(original->file);
+	return (differs);
 }
 
 /* Return whether `c` is being made by compressing a file that still exists. The
@@ -127,7 +186,8 @@ has_original(const struct scan *scan, const struct candidate *c)
 		if (other != c->file && strncmp(original, name, len) == 0 &&
 		    (original[len] == '\0' ||
 			strcmp(original + len, ".u") == 0) &&
-		    other->info.mtime <= c->file->info.ctime)
+		    other->info.mtime <= c->file->info.ctime &&
+		    !differs_at_start(c, &scan->files[i]))
 			return (true);
 	}
 	return (false);
@@ -155,7 +215,9 @@ is_copy_of(const struct source *s, const struct generation *g,
 	size = content_size(c);
 	if (!mark_is_prefix(c, size, g->file))
 		return (false);
-	if (c->info.mtime == info->mtime)
+	/* A truncation after the copy would have modified the live file. */
+	if (c->info.mtime == info->mtime ||
+	    (g->live && c->info.mtime > info->mtime))
 		return (true);
 	/* A rotator deletes an original, or gives it a temporary name. */
 	if (!g->live && size == content_size(g->file) &&
@@ -186,8 +248,7 @@ is_known(struct scan *scan, struct candidate *c)
 		}
 		if (is_copy_of(s, g, c)) {
 			/* The new file is already deleted, so record the shape of
-			 * its copy. check_gaps() needs it to detect the
-			 * rotation. */
+			 * its copy. It shows how the other files are named. */
 			if (g->fresh && !g->named && c->named)
 				g->shape = source_learn_shape(s,
 				    path_name(c->file->path));
@@ -230,24 +291,24 @@ is_explained(const struct scan *scan, const struct candidate *c)
 	return (files <= generations);
 }
 
+/* Leave out `c` with a warning. `loss` says why it cannot be read, and is NULL if
+ * the file seems to belong to another program. */
 static void
-skip(struct source *s, const struct candidate *c, bool foreign)
+skip(struct source *s, struct candidate *c, const char *loss)
 {
+	c->fate = FATE_WARNED;
 	if (!s->positioned || c->file->info.mtime <= s->skipped)
 		return;
-	s->skipped = c->file->info.mtime;
 	s->modified = true;
-	s->incomplete |= !foreign;
-	if (foreign)
+	if (loss == NULL)
 		bk_log(BK_LOG_WARNING,
 		    "%s: ignoring %s, which seems to belong to another program; "
 		    "if it is a rotated version, store it with bk-add",
 		    s->path, c->file->path);
-	else
+	else if (source_note_loss(s))
 		bk_log(BK_LOG_WARNING,
-		    "%s: lines are missing from the log: the rotated file %s "
-		    "was compressed in a format other than gzip or zstd",
-		    s->path, c->file->path);
+		    "%s: lines are missing from the log: the rotated file %s %s",
+		    s->path, c->file->path, loss);
 }
 
 /* Add a generation after the started and the older ones. */
@@ -260,7 +321,8 @@ add_generation(struct scan *scan, struct candidate *c)
 
 	while (at > 0 &&
 	    (g = s->generations[at - 1],
-		g->live || (!g->started && g->p.mtime > c->file->info.mtime)))
+		g->live ? g->fresh || !is_successor(s, c) :
+			  (!g->started && g->p.mtime > c->file->info.mtime)))
 		at--;
 	if ((g = generation_insert(s, at)) == NULL) {
 		scan->failed = true;
@@ -269,101 +331,6 @@ add_generation(struct scan *scan, struct candidate *c)
 	scan_assign(scan, g, c);
 	if (c->named)
 		content_close(c->file);
-}
-
-/* Count the numbers that no file has between those of the last started
- * generation and the newer ones, as when app.log.2 is missing between app.log.3
- * and app.log.1. */
-static long
-count_gaps(const struct scan *scan)
-{
-	const struct source *s = scan->s;
-	const char *base = path_name(s->path);
-	long low = -1, high = -1, first = -1, missing = 0, n;
-	bool exists[COUNTERS] = {false};
-
-	for (size_t i = 0; i < scan->n; i++)
-		if (!scan->files[i].live &&
-		    (n = names_counter(path_name(scan->files[i].file->path),
-			 base)) >= 0)
-			exists[n] = true;
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
-		if (g->live || g->p.head.len == 0)
-			continue;
-		n = g->named ? names_counter(path_name(g->file->path), base) :
-			       -1;
-		if (g->started)
-			first = low = high = n;
-		else if (n < 0 || first < 0)
-			return (0);
-		low = MIN(low, n);
-		high = MAX(high, n);
-	}
-	/* A first rotation is numbered 1, whichever way the numbers run. */
-	if (low == 2 && high == 2)
-		low = 0;
-	for (n = low + 1; n < high; n++)
-		missing += !exists[n];
-	return (missing);
-}
-
-/* Return whether the known generation `g` is certainly in a rotated file. A header
- * that other generations share identifies nothing. */
-static bool
-is_anchor(const struct scan *scan, const struct generation *g)
-{
-	const struct source *s = scan->s;
-
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (c->file->encoding == ENCODING_UNSUPPORTED &&
-		    c->file->info.mtime == g->p.mtime)
-			return (true);
-	if (g->shape == 0 || g->guessed == 0 || g->file == NULL)
-		return (g->shape != 0);
-	if (!s->after_downtime && content_size(g->file) <= g->guessed)
-		return (true);
-	for (size_t i = 0; i < s->n; i++)
-		if (s->generations[i] != g && s->generations[i]->file != NULL &&
-		    mark_is_prefix(g->file, g->guessed,
-			s->generations[i]->file))
-			return (false);
-	return (true);
-}
-
-/* Warn if generations may have been rotated and deleted since the last complete
- * scan. `skipped` is true if a file that may be a newer one was not added. */
-static void
-check_gaps(struct scan *scan, bool skipped)
-{
-	struct source *s = scan->s;
-	long missing = s->after_downtime ? count_gaps(scan) : 0;
-	bool rotated = skipped, deleted = false;
-
-	if (missing > 0 && source_note_loss(s))
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: rotated files were "
-		    "deleted before they were read: %ld",
-		    s->path, missing);
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
-		rotated |= g->shape != 0 && (g->fresh || g->guessed > 0);
-		deleted |= g->shape == 0 && !g->live && g->p.head.len > 0;
-	}
-	if (!rotated || !deleted || s->reported)
-		return;
-	for (size_t i = s->n; i-- > 0;)
-		if (!s->generations[i]->fresh &&
-		    is_anchor(scan, s->generations[i]))
-			return;
-	if (source_note_loss(s))
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: the last known "
-		    "rotated file is deleted, and newer ones may be too; keep "
-		    "more rotated files",
-		    s->path);
 }
 
 /* Return whether `c` may be a rotated file that has no known generation beside it
@@ -393,8 +360,8 @@ scan_check_forgotten(struct scan *scan)
 	     c++) {
 		const struct file_info *info = &c->file->info;
 
-		if (c->taken || c->live || info->birth == 0 ||
-		    info->birth >= s->generations[0]->p.birth ||
+		if (c->taken || c->live || !is_forgotten(s, c) ||
+		    c->membership == MEMBER_SOURCE ||
 		    info->mtime < s->horizon.modified ||
 		    info->mtime <= s->skipped ||
 		    !source_names_version(s, path_name(c->file->path)))
@@ -410,45 +377,107 @@ scan_check_forgotten(struct scan *scan)
 	}
 }
 
-void
+static bool
+needs_examination(const struct source *s, const struct candidate *c)
+{
+	if (c->membership != MEMBER_MATCH || c->taken)
+		return (false);
+	return (is_backdated(s, c) ||
+	    (is_new(s, c) &&
+		(is_duty(s, c) ||
+		    (c->relation != RELATION_NONE && seems_compressed(c)))));
+}
+
+bool
+scan_has_duties(const struct scan *scan)
+{
+	for (size_t i = 0; i < scan->n; i++)
+		if (needs_examination(scan->s, &scan->files[i]))
+			return (true);
+	return (false);
+}
+
+/* Handle a compressed file whose start cannot be decompressed. */
+static void
+skip_undecodable(struct scan *scan, struct candidate *c)
+{
+	if (c->file->encoding == ENCODING_UNSUPPORTED) {
+		if (is_explained(scan, c))
+			c->fate = FATE_COPY;
+		else
+			skip(scan->s, c,
+			    "was compressed in a format other than gzip or zstd");
+	} else if (llabs(bk_wall_ms() * BK_MS - c->file->info.ctime) <
+	    SOURCE_GRACE) {
+		scan->failed = true; /* It may still be being written. */
+	} else {
+		skip(scan->s, c,
+		    "cannot be decompressed; it is corrupt or incomplete, or needs too much memory");
+	}
+}
+
+/* Decide the fate of a new file that is named like a rotated one. */
+static void
+examine(struct scan *scan, struct candidate *c)
+{
+	struct source *s = scan->s;
+
+	if (content_open(c->file) == -1) {
+		scan->failed |= errno == ESTALE;
+		source_cannot_read(s, c->file->path);
+		s->blocked = MIN(s->blocked,
+		    MIN(c->file->info.mtime, c->file->info.birth));
+		c->fate = FATE_WARNED;
+	} else if (content_is_undecodable(c->file)) {
+		skip_undecodable(scan, c);
+	} else if (is_known(scan, c)) {
+		c->fate = c->given ? FATE_READ : FATE_COPY;
+	} else if (is_backdated(s, c)) {
+		skip(s, c,
+		    "has appeared with a modification time before that of stored lines; store it with bk-add");
+	} else if (is_foreign(s, c)) {
+		skip(s, c, NULL);
+	} else {
+		add_generation(scan, c);
+	}
+}
+
+bool
 scan_discover_rotated(struct scan *scan)
 {
 	struct source *s = scan->s;
-	bool skipped = false;
+	bool rotated = s->horizon.pending, skipped = false;
+	int64_t newest = s->skipped;
 
 	/* A renamed or compressed file shows the shape well enough. */
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+	for (struct candidate *c = scan->files;
+	     rotated && c < scan->files + scan->n; c++)
 		if (is_unconfirmed(s, c) &&
 		    (was_moved(&c->file->info) || seems_compressed(c)))
 			(void)source_learn_shape(s, path_name(c->file->path));
 	scan_add_shaped(scan);
-	for (struct candidate *c = scan->files; c < scan->files + scan->n;
-	     c++) {
-		if (is_unconfirmed(s, c)) {
-			skip(s, c, true);
+	for (struct candidate *c = scan->files;
+	     c < scan->files + scan->n && !scan->failed; c++) {
+		if (!needs_examination(s, c) && !(rotated && is_new(s, c)))
+			continue;
+		if (!c->held && group_reads_elsewhere(s, &c->file->info))
+			continue;
+		if (rotated && is_unconfirmed(s, c)) {
+			/* A matching file gets a log of its own. */
+			if (c->membership != MEMBER_MATCH)
+				skip(s, c, NULL);
 			skipped = true;
-			continue;
+		} else if (has_original(scan, c)) {
+			c->fate = FATE_COPY;
+		} else if (has_rotated_name(s, c)) {
+			examine(scan, c);
 		}
-		if (!is_new(s, c) || !has_rotated_name(s, c) ||
-		    has_original(scan, c))
-			continue;
-		if (content_open(c->file) == -1) {
-			scan->failed |= errno == ESTALE;
-			source_cannot_read(s, c->file->path);
-			s->blocked = MIN(s->blocked,
-			    MIN(c->file->info.mtime, c->file->info.birth));
-		} else if (c->file->encoding == ENCODING_UNSUPPORTED) {
-			if (!is_explained(scan, c))
-				skip(s, c, false);
-		} else if (!is_known(scan, c)) {
-			if (is_foreign(s, c))
-				skip(s, c, true);
-			else
-				add_generation(scan, c);
-		}
+		if (c->fate == FATE_WARNED && s->positioned &&
+		    c->file->info.mtime < s->blocked)
+			newest = MAX(newest, c->file->info.mtime);
 		if (!c->given && c->named)
 			content_close(c->file);
 	}
-	if (!scan->failed)
-		check_gaps(scan, skipped);
+	s->skipped = newest;
+	return (skipped);
 }

@@ -8,7 +8,6 @@
 #include <bsd/stdlib.h>
 #include <errno.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 static int64_t
 current_key_id(const struct source *s)
@@ -60,7 +59,7 @@ generation_rest(struct generation *g)
 {
 	/* Decompression would have to start again from the beginning. */
 	if (g->file != NULL && g->named &&
-	    !(g->busy && content_is_compressed(g->file)))
+	    !((g->busy || g->blank > 0) && content_is_compressed(g->file)))
 		content_close_if_scarce(g->file);
 }
 
@@ -113,43 +112,40 @@ source_verify(struct source *s, struct generation *g)
 	return (valid);
 }
 
-int64_t
-source_skip_hole(const struct source *s, struct content *c, int64_t offset)
+bool
+source_skip_hole(const struct source *s, struct content *c, int64_t *offset)
 {
-	uint8_t data[SAMPLE_MAX];
-	int64_t next;
-	ssize_t n;
-
-	if (memchr(s->framing->delim, '\0', s->framing->delim_len) != NULL ||
-	    content_open(c) == -1)
-		return (offset);
-	if (!content_is_compressed(c) &&
-	    (next = lseek(c->fd, offset, SEEK_DATA)) > offset)
-		offset = next;
-	while ((n = content_read(c, data, sizeof(data), offset)) > 0)
-		for (ssize_t i = 0; i < n; i++, offset++)
-			if (data[i] != '\0')
-				return (offset);
-	return (offset);
+	return (
+	    memchr(s->framing->delim, '\0', s->framing->delim_len) != NULL ||
+	    content_skip_hole(c, offset));
 }
 
-/* Mark the first line of the file. Leave the mark empty if the line is
- * unfinished and too short to identify the file. */
+/* Mark the first line of the file, whose data ends at `size`. Leave the mark empty
+ * if the line is unfinished and too short to identify the file. */
 static struct mark
-mark_head(const struct source *s, const struct generation *g)
+mark_head(const struct source *s, struct generation *g, int64_t size)
 {
 	const struct bk_framing_spec *framing = s->framing;
-	int64_t start = source_skip_hole(s, g->file, 0);
+	int64_t start = g->blank;
 	struct sample head;
-	ssize_t n = content_read(g->file, head.data, SAMPLE_MAX, start);
 	const uint8_t *end;
+	ssize_t n;
 
+	g->unfinished = 0;
+	g->blank = source_skip_hole(s, g->file, &start) ? 0 : start;
+	if (g->blank > 0 || start >= size)
+		return ((struct mark){0});
+	n = content_read(g->file, head.data,
+	    (size_t)MIN(SAMPLE_MAX, size - start), start);
+	g->undecodable = n == -1 && errno == EBADMSG;
 	if (n <= 0)
 		return ((struct mark){0});
 	end = memmem(head.data, (size_t)n, framing->delim, framing->delim_len);
 	if (end == NULL && n < SAMPLE_MAX && g->live &&
-	    !content_is_compressed(g->file))
+	    !content_is_compressed(g->file)) {
+		g->unfinished = n;
 		return ((struct mark){0});
+	}
 	head.len = end != NULL ?
 	    (size_t)(end - head.data) + framing->delim_len :
 	    (size_t)n;
@@ -163,14 +159,20 @@ static bool
 mark_growth(struct source *s, struct generation *g)
 {
 	struct progress *p = &g->p;
-	struct mark head = p->head.len > 0 ? p->head : mark_head(s, g);
-	struct mark seen = {.end = SIZE_UNKNOWN};
+	struct mark head = p->head, seen = {.end = SIZE_UNKNOWN};
 	struct sample end;
+
+	(void)content_open(g->file);
+	if (!content_is_compressed(g->file))
+		seen.end = content_data_end(g->file,
+		    p->seen.len > 0 ? p->seen.end : 0);
+	if (head.len == 0)
+		head = mark_head(s, g, seen.end);
 
 	/* Verify afterwards, so that the new marks cannot be those of a file
 	 * that was just truncated and written again. */
 	if (!content_is_compressed(g->file)) {
-		if (!sample_read(&end, g->file, 0, g->file->info.size))
+		if (!sample_read(&end, g->file, 0, seen.end))
 			return (false);
 		seen = mark_of(&end, source_key(s, p));
 	}
@@ -191,11 +193,12 @@ generation_update(struct source *s, struct generation *g)
 {
 	struct content *c = g->file;
 	struct file_info before = c->info;
-	bool had_head = g->p.head.len > 0;
+	bool had_head = g->p.head.len > 0, changed;
 
 	if (content_stat(c) == -1 || c->info.nlinks != before.nlinks)
 		return (false);
-	if (c->info.mtime == g->p.mtime && c->info.size == before.size &&
+	changed = c->info.mtime != g->p.mtime || c->info.size != before.size;
+	if (!changed && g->blank == 0 &&
 	    (c->info.size == g->p.seen.end || content_is_compressed(c) ||
 		(!had_head && (g->live || c->info.size == 0))))
 		return (true);
@@ -209,9 +212,12 @@ generation_update(struct source *s, struct generation *g)
 		watch_read_events(s->watch);
 	if (g->live && s->rescan)
 		return (false);
-	g->changed = bk_clock_now();
+	if (changed)
+		g->changed = bk_clock_now();
 	if (!mark_growth(s, g))
 		return (false);
+	if (!changed && g->p.head.len == 0)
+		return (true);
 	/* The earlier content of a file without marks may have been copied away
 	 * unnoticed. */
 	s->horizon.pending |= g->live && !had_head;
@@ -245,7 +251,7 @@ generation_attach(struct source *s, struct generation *g, struct content *c)
 	    !file_info_is(&c->info, p->inode, p->birth);
 	g->lost = g->replaced = false;
 	g->suspects = 0;
-	g->scanned = g->header = 0;
+	g->scanned = g->header = g->hole_end = 0;
 	g->changed =
 	    bk_clock_now() - MAX(0, bk_wall_ms() * BK_MS - c->info.ctime);
 	p->inode = c->info.inode;

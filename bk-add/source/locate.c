@@ -44,10 +44,14 @@ has_related_name(const struct candidate *c)
 static bool
 has_likely_name(const struct source *s, const struct candidate *c)
 {
+	const char *name = path_name(c->file->path), *base = path_name(s->path);
 	int64_t birth = c->file->info.birth;
 
 	return (c->relation >= RELATION_LIKELY || c->shaped || c->trusted ||
 	    c->held ||
+	    (c->relation == RELATION_POSSIBLE &&
+		names_plain_length(name) == strlen(base) &&
+		strncmp(name, base, strlen(base)) == 0) ||
 	    (c->relation == RELATION_POSSIBLE &&
 		!names_is_series(s->horizon.shape) &&
 		(birth == 0 || birth > s->horizon.created)));
@@ -76,11 +80,15 @@ set_place(struct source *s, struct generation *g, const struct candidate *c)
 static void
 take_back_file(struct scan *scan, struct generation *g)
 {
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (c->file == g->file) {
-			c->given = false;
-			g->file = NULL;
-		}
+	struct candidate *c = scan_find(scan, g->p.inode, g->p.birth);
+
+	if (c == NULL)
+		return;
+	c->fate = FATE_NONE;
+	if (c->file == g->file) {
+		c->given = false;
+		g->file = NULL;
+	}
 }
 
 void
@@ -103,7 +111,9 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 	c->taken = c->given = true;
 	g->lost = false;
 	set_place(s, g, c);
-	take_back_file(scan, g);
+	if (g->file != NULL)
+		take_back_file(scan, g);
+	c->fate = FATE_READ;
 	generation_attach(s, g, c->file);
 }
 
@@ -111,14 +121,10 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 static void
 keep_file(struct scan *scan, struct generation *g)
 {
-	struct candidate *c = scan->files;
+	struct candidate *c = scan_find(scan, g->p.inode, g->p.birth);
 	char *path;
 
-	while (c < scan->files + scan->n && !is_same_file(g, c))
-		c++;
-	if (c == scan->files + scan->n) {
-		c = NULL;
-	} else if ((path = strdup(c->file->path)) != NULL) {
+	if (c != NULL && (path = strdup(c->file->path)) != NULL) {
 		free(g->file->path);
 		g->file->path = path;
 	}
@@ -133,6 +139,7 @@ keep_file(struct scan *scan, struct generation *g)
 		c = NULL;
 	} else if (c != NULL) {
 		c->taken = true;
+		c->fate = FATE_READ;
 		g->lost = false;
 	} else if (!g->p.rotated && g->file->info.nlinks == 0) {
 		g->lost = g->replaced = true;
@@ -415,6 +422,7 @@ vanished_empty(const struct scan *scan, const struct progress *p)
 {
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
 		if (!c->live && has_related_name(c) &&
+		    (c->file->info.size > 0 || scan->live != NULL) &&
 		    c->file->info.mtime >= p->mtime - COPY_SLACK)
 			return (false);
 	return (p->birth != 0);
@@ -536,6 +544,16 @@ scan_locate(struct scan *scan, bool may_retry)
 			if (!s->generations[i]->named &&
 			    s->generations[i]->p.rotated == rotated)
 				find_file(scan, s->generations[i], false);
+	/* A copy can have any name, but a search of all files is slow. */
+	for (i = 0; i < s->n; i++) {
+		struct generation *g = s->generations[i];
+
+		if (g->lost && !g->named && !g->p.rotated && !g->busy &&
+		    g->p.head.len > 0) {
+			scan_add_young(scan);
+			find_file(scan, g, false);
+		}
+	}
 	if (live != NULL)
 		check_live(scan, live, before);
 	/* The newest name shows how the rotator is configured now. */

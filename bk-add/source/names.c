@@ -100,27 +100,69 @@ reduce(const char *name, size_t len, struct shape *s)
 	}
 }
 
-static size_t
-stem_length(const char *base)
+size_t
+names_stem_length(const char *name)
 {
-	const char *dot = strrchr(base, '.');
+	const char *dot = strrchr(name, '.');
 
 	return (
-	    dot != NULL && dot != base ? (size_t)(dot - base) : strlen(base));
+	    dot != NULL && dot != name ? (size_t)(dot - name) : strlen(name));
+}
+
+uint64_t
+names_extension(const char *name, size_t len)
+{
+	const char *dot = memrchr(name, '.', len);
+	struct shape s;
+
+	if (dot == NULL || dot == name)
+		return (0);
+	len -= (size_t)(dot - name);
+	reduce(dot, len, &s);
+	return (s.has_word ?
+		mark_hash((struct bk_bytes){(const uint8_t *)dot, len}, NULL) |
+		    1 :
+		0);
+}
+
+bool
+names_is_separator(char c)
+{
+	return (c != '\0' && !is_letter(c) && !isdigit((unsigned char)c));
+}
+
+bool
+names_differ_in_numbers(const char *a, const char *b, const char *base)
+{
+	const char *a_end = a + names_plain_length(a),
+		   *b_end = b + names_plain_length(b);
+	size_t len = strlen(base);
+
+	if (strncmp(a, base, len) != 0 || strncmp(b, base, len) != 0 ||
+	    !names_is_separator(a[len]))
+		return (false);
+	for (a += len, b += len; a < a_end && b < b_end;) {
+		size_t m = strspn(a, DIGITS), n = strspn(b, DIGITS);
+
+		if ((m == 0 || n == 0) && *a != *b)
+			return (false);
+		a += m + (m == 0);
+		b += n + (n == 0);
+	}
+	return (a == a_end && b == b_end);
 }
 
 /* Return whether `name` starts with `len` bytes of `base` and a separator. */
 static bool
 extends(const char *name, const char *base, size_t len)
 {
-	return (strncmp(name, base, len) == 0 && name[len] != '\0' &&
-	    !is_letter(name[len]) && !isdigit((unsigned char)name[len]));
+	return (strncmp(name, base, len) == 0 && names_is_separator(name[len]));
 }
 
 enum relation
 names_relation(const char *name, const char *base)
 {
-	size_t whole = strlen(base), stem = stem_length(base);
+	size_t whole = strlen(base), stem = names_stem_length(base);
 	size_t len = names_plain_length(name);
 	struct shape s;
 
@@ -139,6 +181,8 @@ names_relation(const char *name, const char *base)
 			RELATION_EVIDENT :
 			RELATION_POSSIBLE);
 	}
+	if (names_extension(base, whole) == 0)
+		return (RELATION_NONE);
 	if (len > whole &&
 	    strncmp(name + len - (whole - stem), base + stem, whole - stem) ==
 		0)
@@ -159,7 +203,7 @@ names_shape(const char *name, const char *const bases[2])
 
 	for (size_t i = 0; i < 4; i++) {
 		const char *base = bases[i / 2];
-		size_t n = i % 2 == 0 ? strlen(base) : stem_length(base);
+		size_t n = i % 2 == 0 ? strlen(base) : names_stem_length(base);
 
 		if (n > literal && n <= len &&
 		    (extends(name, base, n) ||

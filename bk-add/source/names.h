@@ -28,6 +28,17 @@ enum relation {
 
 /* Return how `name` is related to the name `base` of a log file. */
 enum relation names_relation(const char *name, const char *base);
+/* Return the length of `name` without its last dot and what follows. */
+size_t names_stem_length(const char *name);
+/* Return a nonzero hash of the extension of the first `len` bytes of `name`, or 0
+ * if they have none. A stamp, as in app.1, is not an extension. A related name
+ * starts with the whole base name, or has the base's extension or none. */
+uint64_t names_extension(const char *name, size_t len);
+/* Return whether `c` can follow the base name or its stem in a related name. */
+bool names_is_separator(char c);
+/* Return whether two names that start with all of `base` differ only in numbers.
+ * Their shapes may still differ, as those of app.log-W01 and app.log-W02 do. */
+bool names_differ_in_numbers(const char *a, const char *b, const char *base);
 /* Return a nonzero hash of the shape of `name`. Numbers that it shares with the
  * start of one of the two `bases` are not stamps, so web1.log.2 and web2.log.2
  * differ in shape. */

@@ -9,7 +9,6 @@
 #include "base/log.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
@@ -97,11 +96,44 @@ set_first_horizon(struct source *s, const struct scan *scan)
 	    NULL);
 }
 
-/* Return whether rotated files may have been dropped from the position. */
-static bool
-may_have_forgotten(const struct source *s)
+/* Find the rotated files, and check that none is missing. */
+static void
+discover(struct scan *scan)
 {
-	return (s->n >= POSITION_GENERATIONS - 1 && !s->single && !s->recycles);
+	struct source *s = scan->s;
+	struct arrivals before = s->arrivals;
+	bool skipped = scan_discover_rotated(scan);
+
+	/* The scan and the events must describe the same moment. */
+	watch_read_events(s->watch);
+	scan->failed |= s->arrivals.written != before.written ||
+	    s->arrivals.moved != before.moved ||
+	    s->arrivals.seen != before.seen;
+	if (!scan->failed && s->horizon.pending)
+		scan_check_continuity(scan, skipped);
+}
+
+/* Make the result of a complete scan the basis for the next one. */
+static void
+conclude(struct scan *scan)
+{
+	struct source *s = scan->s;
+	bool same_file = source_has_same_file(s);
+
+	if (source_may_have_forgotten(s))
+		scan_check_forgotten(scan);
+	if (same_file)
+		s->listed = MIN(directories_changed(s), s->blocked - 1);
+	s->arrivals = (struct arrivals){
+	    .occupant = same_file ? OCCUPANT_KNOWN : s->arrivals.occupant};
+	s->after_downtime = s->reported = s->witnessed = false;
+	for (size_t i = 0; i < s->n; i++) {
+		struct generation *g = s->generations[i];
+
+		g->fresh = false;
+		g->guessed = 0;
+		g->was_empty = g->p.head.len == 0;
+	}
 }
 
 static void
@@ -110,8 +142,11 @@ scan_once(struct source *s)
 	int64_t now = bk_clock_now();
 	const struct generation *live;
 	struct scan scan;
+	uint64_t events;
 	bool may_retry;
 
+	watch_read_events(s->watch);
+	events = s->events;
 	if (s->settled)
 		s->unsettled_since = now;
 	may_retry = now - s->unsettled_since < SETTLE_TIMEOUT;
@@ -127,27 +162,22 @@ scan_once(struct source *s)
 	scan_init(&scan, s);
 	if (!s->scanned)
 		set_first_horizon(s, &scan);
+	if (s->first_scan)
+		scan_include_successors(&scan);
 	if ((s->settled = scan_locate(&scan, may_retry)))
 		scan_discover_live(&scan);
 	live = live_generation(s);
 	s->horizon.pending |= s->scanned && live == NULL && !s->single;
-	if (s->settled && s->horizon.pending && !s->single &&
+	if (s->settled && !s->single &&
+	    (s->horizon.pending || scan_has_duties(&scan)) &&
 	    (s->settled = !may_retry || scan_is_current(&scan)))
-		scan_discover_rotated(&scan);
-	s->settled &= !scan.failed;
-	if (s->settled) {
-		if (may_have_forgotten(s))
-			scan_check_forgotten(&scan);
-		if (source_has_same_file(s))
-			s->listed = MIN(directories_changed(s), s->blocked - 1);
-		s->after_downtime = s->reported = false;
-		for (size_t i = 0; i < s->n; i++) {
-			s->generations[i]->fresh = false;
-			s->generations[i]->guessed = 0;
-		}
-	}
+		discover(&scan);
+	if ((s->settled &= !scan.failed))
+		conclude(&scan);
+	group_record(&scan);
 	s->scanned = true;
-	s->rescan = false;
+	s->first_scan = false;
+	s->rescan = s->events != events;
 	scan_fini(&scan);
 }
 
@@ -161,7 +191,7 @@ needs_scan(struct source *s, bool notified)
 	if (s->rescan || !s->settled || s->blocked != BK_FOREVER ||
 	    (s->error != 0 && s->error != ENOENT))
 		return (true);
-	(void)file_info_get(AT_FDCWD, s->path, 0, false, &live);
+	(void)fs_stat(s->path, FS_FILE, &live);
 	if (!file_info_is(&live, s->live.inode, s->live.birth))
 		return (true);
 	if (g != NULL && live.mtime != g->p.mtime) {
@@ -174,6 +204,8 @@ needs_scan(struct source *s, bool notified)
 	for (size_t i = 0; i < s->watcher.ndirectories && !notified; i++) {
 		const struct directory *d = s->watcher.directories[i];
 
+		if (!d->notifies && s->awaits_content)
+			return (true);
 		if ((!d->notifies || s->horizon.pending) &&
 		    (!directory_is_current(d) || d->info.ctime > s->listed))
 			return (true);
@@ -204,7 +236,8 @@ manage_descriptors(struct source *s)
 		int64_t idle = bk_clock_now() - g->changed;
 		bool needed = progress_left(&g->p) > 0;
 
-		if (g->file == NULL || g->live || g->busy || g->lost)
+		if (g->file == NULL || g->live || g->busy || g->lost ||
+		    g->blank > 0)
 			continue;
 		needed &= s->positioned || idle < KEEP_OPEN_WAITING;
 		if (needed && (!g->named || unread++ < OPEN_MAX)) {
@@ -239,6 +272,16 @@ source_refresh(struct source *s, bool notified)
 	manage_descriptors(s);
 }
 
+bool
+source_is_ready(const struct source *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i]->file != NULL &&
+		    s->generations[i]->blank > 0)
+			return (false);
+	return (s->settled);
+}
+
 void
 source_schedule(struct source *s)
 {
@@ -254,6 +297,8 @@ source_schedule(struct source *s)
 		    now - g->changed < KEEP_OPEN;
 	}
 	watch_poll(s->watch, &s->watcher, often);
+	if (s->settled && !source_is_ready(s))
+		watch_schedule(s->watch, &s->watcher, now);
 	if (!s->settled || s->rescan)
 		watch_schedule(s->watch, &s->watcher,
 		    now +
@@ -261,66 +306,42 @@ source_schedule(struct source *s)
 			    MIN((now - s->unsettled_since) / 8, RETRY_MAX)));
 }
 
+/* Return whether a write to `name`, which holds no generation, needs a scan. */
+static bool
+is_unexpected_write(const struct source *s, const char *name)
+{
+	enum membership membership;
+
+	if ((s->group == NULL && !source_may_have_forgotten(s)) ||
+	    !source_names_version(s, name))
+		return (false);
+	membership = source_membership(s, name);
+	return (membership == MEMBER_MATCH ||
+	    (membership == MEMBER_NOT && source_may_have_forgotten(s)));
+}
+
 bool
 source_concerns(struct source *s, const char *name, uint32_t mask)
 {
-	bool known = strcmp(name, path_name(s->path)) == 0 ||
-	    (s->target != NULL && strcmp(name, path_name(s->target)) == 0);
+	bool known = true;
 
-	for (size_t i = 0; i < s->n && !known; i++)
+	if (name == NULL)
+		s->arrivals.incomplete |= mask != (IN_ATTRIB | IN_ISDIR);
+	else if (strcmp(name,
+		     path_name(s->target != NULL ? s->target : s->path)) == 0)
+		arrivals_note(&s->arrivals, mask);
+	else
+		known = strcmp(name, path_name(s->path)) == 0;
+	for (size_t i = s->n; i-- > 0 && !known;)
 		known = s->generations[i]->named &&
+		    s->generations[i]->file != NULL &&
 		    strcmp(name, path_name(s->generations[i]->file->path)) == 0;
-	if (mask == IN_MODIFY &&
-	    (known || !may_have_forgotten(s) || !source_names_version(s, name)))
+	if (mask == IN_MODIFY ?
+		known || !is_unexpected_write(s, name) :
+		!known && source_relation(s, name) == RELATION_NONE)
 		return (known);
-	known |= source_relation(s, name) != RELATION_NONE;
-	s->rescan |= known;
-	return (known);
-}
-
-static bool
-is_listed(struct source *s, const struct file_info *info)
-{
-	for (size_t i = 0; i < s->watcher.ndirectories; i++) {
-		struct directory *d = s->watcher.directories[i];
-
-		(void)directory_list(s->watch, d);
-		for (size_t j = 0; j < d->n; j++)
-			if (file_info_is(&d->entries[j].info, info->inode,
-				info->birth))
-				return (true);
-	}
-	return (false);
-}
-
-enum ownership
-source_owns(struct source *s, const char *path)
-{
-	const char *name = path_name(path);
-	struct file_info info;
-
-	source_refresh(s, true);
-	if (file_info_get(AT_FDCWD, path, 0, false, &info) == -1)
-		return (OWNS_NOT);
-	for (size_t i = 0; i < s->n; i++)
-		if (s->generations[i]->file != NULL &&
-		    file_info_is(&info, s->generations[i]->p.inode,
-			s->generations[i]->p.birth))
-			return (OWNS);
-	/* A name means nothing in an unrelated directory. */
-	if (!source_names_version(s, name) || !is_listed(s, &info))
-		return (s->settled ? OWNS_NOT : OWNS_UNDECIDED);
-	/* A renamed file is finished when its successor is created, and a copy
-	 * soon after its own creation. */
-	if (info.birth != 0 && s->live.birth != 0 &&
-	    name[names_plain_length(name)] == '\0' &&
-	    info.mtime > MAX(info.birth, s->live.birth) + KEEP_OPEN)
-		bk_log(BK_LOG_WARNING,
-		    "%s: ignoring this file, which is named like a rotated "
-		    "version of %s but was written to much later; to ship it, "
-		    "give it its own bk-add",
-		    path, s->path);
-	return (OWNS);
+	s->events++;
+	return (s->rescan = true);
 }
 
 /* The functions below load and save the position. */
@@ -362,6 +383,31 @@ restart(struct source *s)
 		live->p.before_delim = false;
 		live->p.last = (struct mark){0};
 	}
+	if (s->group == NULL)
+		return;
+	/* The file may have been created and rotated since an earlier run. */
+	s->first_scan = true;
+	if (s->horizon.modified > s->group->first_run) {
+		s->horizon.modified = s->group->first_run;
+		s->listed = s->horizon.created =
+		    MIN(s->horizon.created, s->group->first_run);
+		s->horizon.pending = s->witnessed = true;
+	}
+}
+
+/* Return whether this process has watched the file, without noticing a loss, since
+ * the newest generation of `p` was at the path. */
+static bool
+has_witnessed(const struct source *s, const struct position *p)
+{
+	const struct progress *last = &p->generations[p->n - 1];
+
+	for (size_t i = 0; i < s->n && s->settled && !s->lost_early; i++)
+		if (s->generations[i]->p.inode == last->inode &&
+		    s->generations[i]->p.birth == last->birth &&
+		    !s->generations[i]->live)
+			return (true);
+	return (false);
 }
 
 static void
@@ -370,6 +416,8 @@ load(struct source *s, const struct position *p)
 	uint64_t name = s->horizon.name;
 	struct generation *g;
 
+	s->witnessed = has_witnessed(s, p);
+	s->arrivals = (struct arrivals){.incomplete = true};
 	while (s->n > 0) {
 		g = s->generations[s->n - 1];
 		if (g->file != NULL && !g->named &&
@@ -391,6 +439,7 @@ load(struct source *s, const struct position *p)
 		g->p = p->generations[i];
 		g->started = g->lost = true;
 		g->fresh = false;
+		g->was_empty = g->p.head.len == 0;
 		s->after_downtime = !g->p.rotated;
 		/* Whatever was written to an empty file is unknown. */
 		s->horizon.pending |= !g->p.rotated && g->p.head.len == 0;
@@ -495,7 +544,7 @@ source_position(struct source *s, struct generation *current,
 
 		if (g == current)
 			p->current = p->n;
-		if (g->started && g != current && excess > 0)
+		if (g->started && g != current && !g->live && excess > 0)
 			excess--;
 		else if (g->started)
 			p->generations[p->n++] = g->p;
@@ -521,6 +570,7 @@ source_fini(struct source *s)
 	struct watcher *w = &s->watcher;
 
 	watch_remove(s->watch, w);
+	group_forget(s);
 	while (w->ndirectories > 0)
 		directory_release(s->watch, w->directories[--w->ndirectories]);
 	while (s->n > 0)

@@ -7,11 +7,16 @@
  * known generation shows how the rotator names its files. Newer files with names
  * of that shape are the generations in between. Rotators delete the oldest file
  * first, so none of them is missing as long as a known generation is on disk.
+ *
+ * A scan has three steps. locate.c finds the file of each known generation among
+ * those that candidates.c lists. discover.c adds the new generations.
+ * continuity.c warns unless it can prove that no generation is missing.
  */
 #ifndef ADD_SOURCE_H
 #define ADD_SOURCE_H
 
 #include "bk-add/position/position.h"
+#include "bk-add/source/group.h"
 #include "bk-add/source/watch.h"
 #include "format/stdio_frame.h"
 
@@ -38,6 +43,15 @@ struct generation {
 	bool replaced;
 	/* True if the last complete scan did not know the generation. */
 	bool fresh;
+	/* True if it had no first line at the last complete scan. */
+	bool was_empty;
+	/* True if it is compressed, and its start cannot be decompressed. */
+	bool undecodable;
+	/* While the NUL bytes before the first line are being skipped, this is the
+	 * offset that was reached, and otherwise 0. */
+	int64_t blank;
+	int64_t
+	    unfinished; /* The length of a first line without a delimiter. */
 	/* names_shape() of the rotated file in which the last scan found the
 	 * generation or a copy of it, or 0. */
 	uint64_t shape;
@@ -55,12 +69,36 @@ struct generation {
 	 * retries after an error, and how long it waits for the last line. */
 	int64_t due, retry, hold;
 	int visits;
+	/* The last hole that the reader has found. */
+	int64_t hole_start, hole_end;
+	/* True once a warning has reported a hole, a withheld last line, or that
+	 * the file is undecodable. */
+	bool hole_reported, rest_reported;
+};
+
+/* What inotify has reported about the source's path since the last complete
+ * scan. */
+struct arrivals {
+	/* True if a file has come or gone, and if events may have been lost. */
+	bool seen, incomplete;
+	/* What is known about the file that is at the path now. */
+	enum {
+		OCCUPANT_KNOWN,
+		OCCUPANT_CREATED,
+		OCCUPANT_MOVED,
+		OCCUPANT_WRITTEN
+	} occupant;
+	/* The numbers of files that came and left again: those that were written to
+	 * meanwhile, and those that only may have had lines when they came. */
+	long written, moved;
 };
 
 struct source {
 	/* The caller sets these members. `rotated` is the value of --rotated,
-	 * or NULL. `keyring` is NULL unless the log is encrypted. */
+	 * or NULL. `keyring` is NULL unless the log is encrypted, and `group`
+	 * without --match. */
 	struct watch *watch;
+	struct source_group *group;
 	const char *path, *rotated;
 	const struct bk_framing_spec *framing;
 	const struct bk_keyring *keyring;
@@ -81,6 +119,8 @@ struct source {
 	struct generation *wanted;
 	/* The errno from opening the file at `path`, or 0. */
 	int error;
+	/* True if the source accounts for another matching file that can grow. */
+	bool has_plain_version;
 
 	/* The remaining members are private. */
 	struct horizon horizon;
@@ -90,6 +130,16 @@ struct source {
 	struct content **held;
 	size_t nheld;
 	bool scanned, positioned, rescan;
+	struct arrivals arrivals;
+	uint64_t events; /* The number of events that have required a scan. */
+	/* True if nothing can have been missed before the next complete scan,
+	 * although a position was just loaded. */
+	bool witnessed;
+	bool first_scan; /* True until the first scan without a position. */
+	/* The source's part of group->records. */
+	struct record *records;
+	size_t nrecords;
+	bool awaits_content; /* True if one of them has FATE_EMPTY. */
 	/* True if the position was stored before a rotation that is not yet
 	 * examined. */
 	bool after_downtime;
@@ -124,11 +174,14 @@ void source_seek(struct source *s, const struct position *p, bool single);
 void source_position(struct source *s, struct generation *current,
     struct position *p);
 
-/* Return whether a change to the file `name` requires source_refresh(). */
+/* Handle an event as concerns() of struct watcher does. Return whether it requires
+ * source_refresh(). */
 bool source_concerns(struct source *s, const char *name, uint32_t mask);
 /* Look for growth and rotation. `notified` is true if inotify reported a
  * change. */
 void source_refresh(struct source *s, bool notified);
+/* Return whether all generations and their first lines have been found. */
+bool source_is_ready(const struct source *s);
 /* Schedule the watcher for the next source_refresh(). */
 void source_schedule(struct source *s);
 /* Return whether the file of `g` still has the content that was seen in it. If
@@ -162,19 +215,13 @@ enum alias {
 
 enum alias source_alias(struct source *s, const struct position *p);
 
-enum ownership { OWNS_NOT, OWNS_UNDECIDED, OWNS };
-
-/* Return whether `path` is the file or a rotated version of it. That may be
- * undecided during a rotation. */
-enum ownership source_owns(struct source *s, const char *path);
-
 /* Return the key of the marks of `p`, or NULL if there is none. */
 const struct bk_encrypt_key *source_key(const struct source *s,
     const struct progress *p);
-/* Return the offset of the first byte from `offset` on that is not NUL. Such
+/* Skip NUL bytes as content_skip_hole() does, unless they can be delimiters. Such
  * bytes appear if a file is truncated while an application writes to it. */
-int64_t source_skip_hole(const struct source *s, struct content *c,
-    int64_t offset);
+bool source_skip_hole(const struct source *s, struct content *c,
+    int64_t *offset);
 
 static inline int64_t
 progress_start(const struct progress *p)

@@ -9,6 +9,9 @@
 struct candidate {
 	struct content *file;
 	enum relation relation;
+	enum membership membership;
+	enum fate
+	    fate; /* FATE_NONE unless the scan has decided about the file. */
 	bool live, named;
 	bool held;    /* True if it has been at the source's path. */
 	bool trusted; /* True if --rotated names it. */
@@ -22,7 +25,10 @@ struct scan {
 	struct source *s;
 	struct candidate *files, *live;
 	size_t n;
-	bool failed; /* True if the list is incomplete for lack of memory. */
+	/* A hash table of the files by inode. A slot is an index plus 1, or 0. */
+	size_t *slots, nslots;
+	bool widened; /* True once scan_add_young() has run. */
+	bool failed;  /* True if the list is incomplete for lack of memory. */
 };
 
 /* candidates.c */
@@ -33,6 +39,14 @@ uint64_t source_shape(const struct source *s, const char *name);
 /* List the files that may hold generations of `s`. */
 void scan_init(struct scan *scan, struct source *s);
 void scan_fini(struct scan *scan);
+/* Return the candidate with this inode and birth time, or NULL. */
+struct candidate *scan_find(const struct scan *scan, uint64_t inode,
+    int64_t birth);
+/* Return how the file `name` beside the source relates to the pattern. */
+enum membership source_membership(const struct source *s, const char *name);
+/* Return whether the source must account for `c`; see group.h. */
+bool is_duty(const struct source *s, const struct candidate *c);
+bool seems_compressed(const struct candidate *c);
 /* Return whether the name alone says that a file is a rotated version. */
 bool source_names_version(const struct source *s, const char *name);
 /* Return whether another file has a better claim to the name of `c` than the
@@ -42,6 +56,8 @@ bool belongs_to_other(const struct source *s, const struct candidate *c);
 uint64_t source_learn_shape(struct source *s, const char *name);
 /* Add the files whose names have the shape of the rotated files. */
 void scan_add_shaped(struct scan *scan);
+/* Add the new files of any name. */
+void scan_add_young(struct scan *scan);
 /* Return whether the source's path leads to the same file as in the last scan. */
 bool source_has_same_file(const struct source *s);
 /* Return whether no directory has changed since shortly before the scan. */
@@ -66,7 +82,7 @@ void generation_attach(struct source *s, struct generation *g,
 /* Note the growth of the file. Return false if the source needs a scan. */
 bool generation_update(struct source *s, struct generation *g);
 
-/* locate.c and discover.c, the two halves of a scan */
+/* locate.c, discover.c and continuity.c, the steps of a scan */
 
 /* Find the file of each known generation. Return false if that is undecided. */
 bool scan_locate(struct scan *scan, bool may_retry);
@@ -74,11 +90,32 @@ bool scan_locate(struct scan *scan, bool may_retry);
 void scan_assign(struct scan *scan, struct generation *g, struct candidate *c);
 /* Add the live file as a generation, if it is new. */
 void scan_discover_live(struct scan *scan);
-/* Add the rotated files that are unread generations, and warn if others may have
- * been deleted. */
-void scan_discover_rotated(struct scan *scan);
+/* Return whether a file that is the source's duty is not accounted for. */
+bool scan_has_duties(const struct scan *scan);
+/* Lower the horizon of a new source to the files that continue the live one. */
+void scan_include_successors(struct scan *scan);
+/* Add the rotated files that are unread generations. Unless a rotation is pending,
+ * examine only the source's duties. Return whether a file that may be such a
+ * generation was left out. */
+bool scan_discover_rotated(struct scan *scan);
+/* Return whether rotated files may have been dropped from the position. */
+bool source_may_have_forgotten(const struct source *s);
 /* Warn about late writes to rotated files that are too old to be recorded. */
 void scan_check_forgotten(struct scan *scan);
+/* Count an event about the source's path. */
+void arrivals_note(struct arrivals *a, uint32_t mask);
+/* Warn unless it is certain that no generation has come and gone since the last
+ * complete scan. `skipped` is the result of scan_discover_rotated(). */
+void scan_check_continuity(struct scan *scan, bool skipped);
+
+/* group.c */
+
+/* Replace the source's records by the results of the scan. */
+void group_record(struct scan *scan);
+void group_forget(struct source *s);
+/* Return whether another source has a generation in the file. */
+bool group_reads_elsewhere(const struct source *s,
+    const struct file_info *info);
 
 /* source.c */
 

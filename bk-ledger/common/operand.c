@@ -1,11 +1,18 @@
-/* operand.c - checks and confirms the operands of a subcommand. */
+/* operand.c - checks, selects and confirms the operands of a subcommand. */
 #include "bk-ledger/common/operand.h"
 
+#include "base/array.h"
+#include "base/log.h"
+#include "client/name/named_log.h"
 #include "config/opt/confirm.h"
-#include "config/opt/opt.h"
+#include "connect/runtime.h"
+#include "crypto/rights.h"
+#include "format/topic_name.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 
 /* A prompt names operands while they fit into this many bytes. */
 #define PROMPT_NAMES 100
@@ -40,4 +47,89 @@ operand_confirm(const char *action, char **operands, int n, const char *amount)
 		(void)snprintf(more, sizeof(more), " and %d more", n - i);
 	bk_confirm(false, "%s %s%s%s%s%s", action, operands[0], names, more,
 	    amount != NULL ? ": " : "", amount != NULL ? amount : "");
+}
+
+/* The functions below select logs by pattern. */
+
+void
+operand_check_patterns(const struct bk_opt_list *patterns)
+{
+	for (size_t i = 0; i < patterns->n; i++) {
+		if (*patterns->values[i] == '\0')
+			bk_usage("option --match: the pattern is empty");
+		bk_pattern_warn_syntax(patterns->values[i]);
+	}
+}
+
+int
+operands_add(struct operands *list, const char *text)
+{
+	if (BK_ARRAY_GROW(list->texts, list->n) != 0 ||
+	    (list->texts[list->n] = strdup(text)) == NULL)
+		return (bk_runtime_fail(BK_ENOMEM, "%s", text));
+	list->n++;
+	return (EX_OK);
+}
+
+static bool
+matches_any(const char *const *patterns, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (bk_name_matches(patterns[i], name))
+			return (true);
+	return (false);
+}
+
+int
+operands_match(struct operands *list, struct bk_runtime *s,
+    const struct bk_opt_list *patterns)
+{
+	struct bk_node names = {0};
+	size_t given = list->n;
+	enum bk_status status = s != NULL && patterns->n > 0 ?
+	    bk_named_logs_list(&s->client, &names) :
+	    BK_OK;
+	int code = EX_OK;
+
+	if (status != BK_OK)
+		return (bk_runtime_fail(status, "cannot list the named logs"));
+	for (size_t i = 0; i < patterns->n; i++) {
+		size_t k = 0;
+
+		while (k < names.nchildren &&
+		    !bk_name_matches(patterns->values[i], names.children[k]))
+			k++;
+		if (k < names.nchildren)
+			continue;
+		bk_log(BK_LOG_ERROR, "%s: no log matches this pattern",
+		    patterns->values[i]);
+		code = EX_NOINPUT;
+	}
+	for (size_t k = 0; k < names.nchildren && code == EX_OK; k++)
+		if (matches_any(patterns->values, patterns->n,
+			names.children[k]) &&
+		    !bk_is_among(names.children[k],
+			(const char *const *)list->texts, given))
+			code = operands_add(list, names.children[k]);
+	bk_node_fini(&names);
+	return (code);
+}
+
+int
+operands_select(struct operands *list, struct bk_runtime *s, char **operands,
+    int n, const struct bk_opt_list *patterns)
+{
+	int code = EX_OK;
+
+	for (int i = 0; i < n && code == EX_OK; i++)
+		code = operands_add(list, operands[i]);
+	return (code == EX_OK ? operands_match(list, s, patterns) : code);
+}
+
+void
+operands_fini(struct operands *list)
+{
+	while (list->n > 0)
+		free(list->texts[--list->n]);
+	free(list->texts);
 }

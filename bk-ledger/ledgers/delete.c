@@ -13,7 +13,6 @@
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/amount.h"
 
-#include "base/array.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "config/opt/common.h"
@@ -27,16 +26,11 @@
 
 static struct {
 	bool dry_run, yes, force;
+	struct bk_opt_list match;
 } opt;
 
 /* The data that the operands select. It is counted only if it will be shown. */
 static struct amount selected;
-
-/* The operands, with "-" replaced by the list on standard input. */
-struct operands {
-	char **texts;
-	size_t n;
-};
 
 static bool
 asks(void)
@@ -173,16 +167,6 @@ delete_one(struct bk_runtime *s, const struct bk_operand *t)
 			     delete_ledger(s, t->ledger_id));
 }
 
-static int
-add_operand(struct operands *list, const char *text)
-{
-	if (BK_ARRAY_GROW(list->texts, list->n) != 0 ||
-	    (list->texts[list->n] = strdup(text)) == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "%s", text));
-	list->n++;
-	return (EX_OK);
-}
-
 /* Parse the first column of a line as a ledger id or log name, so that the
  * output of "bk-ledger list" is valid input. Return why the line is invalid, or
  * NULL. */
@@ -215,7 +199,7 @@ read_operands(struct operands *list)
 
 	while (status == EX_OK && (line = bk_text_read(&text, stdin)) != NULL &&
 	    (text.why = parse_first_column(line, text.more, &t)) == NULL)
-		status = add_operand(list, t.text);
+		status = operands_add(list, t.text);
 	if (text.why != NULL) {
 		bk_log(BK_LOG_ERROR, "line %u: %s", text.number, text.why);
 		status = EX_DATAERR;
@@ -245,13 +229,16 @@ warn_about_age(const char *number, const char *unit)
 }
 
 static int
-delete_all(char **operands, int n)
+delete_all(struct operands *list)
 {
 	/* The prompt needs the bookies for the sizes of open ledgers. */
 	struct bk_runtime *s =
 	    connect_cluster(asks() ? NEED_REGISTRY : NEED_STORE);
-	int status;
+	int status = operands_match(list, s, &opt.match), n = (int)list->n;
+	char **operands = list->texts;
 
+	if (status != EX_OK)
+		return (status);
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, operands, n);
 	status = bk_operands_check(s, operands, n, check_one);
@@ -280,6 +267,7 @@ command_delete(int argc, char **argv)
 		.help = "do not ask for confirmation"},
 	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
 		.help = "delete even if in use or the metadata is corrupt"},
+	    MATCH_OPT(opt.match),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -295,7 +283,8 @@ command_delete(int argc, char **argv)
 	struct operands list = {0};
 	bool reads_list = false;
 
-	if (i == argc)
+	operand_check_patterns(&opt.match);
+	if (i == argc && opt.match.n == 0)
 		bk_usage("missing ledger id or log name");
 	for (int k = i; k < argc; k++) {
 		if (strcmp(argv[k], "-") != 0)
@@ -306,16 +295,17 @@ command_delete(int argc, char **argv)
 	}
 	if (!reads_list && !asks())
 		bk_warn_ignored_stdin("operands other than -");
-	if (asks() && !bk_can_confirm())
+	if (asks() && !bk_can_confirm() && i == argc)
+		bk_confirm(false, "delete the logs that match %s",
+		    opt.match.values[0]);
+	else if (asks() && !bk_can_confirm())
 		operand_confirm("delete", argv + i, argc - i, NULL);
 	for (; i < argc && status == EX_OK; i++)
 		status = strcmp(argv[i], "-") == 0 ?
 		    read_operands(&list) :
-		    add_operand(&list, argv[i]);
+		    operands_add(&list, argv[i]);
 	if (status == EX_OK)
-		status = delete_all(list.texts, (int)list.n);
-	while (list.n > 0)
-		free(list.texts[--list.n]);
-	free(list.texts);
+		status = delete_all(&list);
+	operands_fini(&list);
 	return (status);
 }

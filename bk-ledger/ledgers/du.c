@@ -27,6 +27,7 @@
 
 static struct {
 	bool disk;
+	struct bk_opt_list match;
 	struct rows_style style;
 } opt;
 
@@ -245,7 +246,8 @@ command_du(int argc, char **argv)
 	struct bk_opt opts[] =
 	    {{0, "disk", BK_OPT_FLAG, .value = &opt.disk,
 		 .help = "also show the space used after compression"},
-		ROWS_OPTS(opt.style), BK_COMMON_OPTS, BK_OPT_END};
+		MATCH_OPT(opt.match), ROWS_OPTS(opt.style), BK_COMMON_OPTS,
+		BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "du",
 	    .usage = "[OPTION...] [NAME...]",
@@ -255,18 +257,26 @@ command_du(int argc, char **argv)
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
 	struct usage_list sh = {.n = 0};
+	struct operands list = {0};
+	enum cluster_need need = opt.disk ? NEED_ALL_BOOKIES : NEED_REGISTRY;
 	struct rows *o;
 
 	check_format();
 	operand_require_names(argv + i, argc - i);
-	sh.s = require_cluster(opt.disk ? NEED_ALL_BOOKIES : NEED_REGISTRY,
-	    argc - i, argv + i);
-	if (i == argc)
+	operand_check_patterns(&opt.match);
+	sh.s = opt.match.n > 0 ? connect_cluster(need) :
+				 require_cluster(need, argc - i, argv + i);
+	if ((code = operands_select(&list, sh.s, argv + i, argc - i,
+		 &opt.match)) != EX_OK) {
+		operands_fini(&list);
+		return (code);
+	}
+	if (list.n == 0)
 		status = gather(&sh, NULL);
-	for (k = i; k < argc; k++) {
-		if (is_repeated(argv + i, k - i))
+	for (k = 0; k < (int)list.n; k++) {
+		if (k < argc - i && is_repeated(list.texts, k))
 			continue;
-		code = gather(&sh, argv[k]);
+		code = gather(&sh, list.texts[k]);
 		status = code != EX_OK ? code : status;
 	}
 	if (sh.has_open && (code = measure_all_open(&sh)) != EX_OK)
@@ -279,5 +289,7 @@ command_du(int argc, char **argv)
 	put_totals(o, &sh);
 	disk_usage_fini(&sh.disk);
 	free(sh.all);
-	return (rows_close(o, status));
+	status = rows_close(o, status);
+	operands_fini(&list);
+	return (status);
 }

@@ -18,6 +18,7 @@
 #define WIDTH 32 /* Logs that are examined at once. */
 
 static struct rows_style style;
+static struct bk_opt_list match;
 
 static const struct rows_column columns[] = {
     {'n', "name", false, false},
@@ -191,7 +192,8 @@ command_logs(int argc, char **argv)
 	static const char *const examples[] = {"bk-ledger logs",
 	    "bk-ledger logs -J numbers | jq .entries",
 	    "bk-ledger logs -o '%L %n\\n' | sort -n", NULL};
-	struct bk_opt opts[] = {ROWS_OPTS(style), BK_COMMON_OPTS, BK_OPT_END};
+	struct bk_opt opts[] = {MATCH_OPT(match), ROWS_OPTS(style),
+	    BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "logs",
 	    .usage = "[OPTION...] [NAME...]",
@@ -202,13 +204,21 @@ command_logs(int argc, char **argv)
 	int i = bk_opt_parse(&program, argc, argv), code;
 	enum bk_status status;
 	struct bk_runtime *s;
+	struct operands list = {0};
 	struct bk_node names;
 
 	operand_require_names(argv + i, argc - i);
-	s = require_cluster(NEED_REGISTRY, argc - i, argv + i);
-	if (i < argc)
-		return (list_logs(s, (const char *const *)argv + i,
-		    (size_t)(argc - i), false));
+	operand_check_patterns(&match);
+	s = match.n > 0 ? connect_cluster(NEED_REGISTRY) :
+			  require_cluster(NEED_REGISTRY, argc - i, argv + i);
+	if (i < argc || match.n > 0) {
+		if ((code = operands_select(&list, s, argv + i, argc - i,
+			 &match)) == EX_OK)
+			code = list_logs(s, (const char *const *)list.texts,
+			    list.n, i == argc);
+		operands_fini(&list);
+		return (code);
+	}
 	if ((status = bk_named_logs_list(&s->client, &names)) != BK_OK)
 		return (bk_runtime_fail(status, "cannot list the named logs"));
 	code = list_logs(s, names.children, names.nchildren, true);

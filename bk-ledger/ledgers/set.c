@@ -29,6 +29,7 @@ static struct {
 	struct log_settings settings;
 	struct bk_chain changes; /* A member that is -1 stays unchanged. */
 	bool dry_run, yes;
+	struct bk_opt_list match;
 } opt = {.settings = SETTINGS_NOT_GIVEN};
 
 /* True if a new limit deletes data of at least one log at once. */
@@ -156,6 +157,26 @@ suggest_create(int status)
 	return (status);
 }
 
+static int
+update_all(struct bk_runtime *s, char **names, int n)
+{
+	int status;
+
+	if (s == NULL)
+		return (suggest_create(report_no_cluster(n, names)));
+	if (!opt.dry_run)
+		rights_for_operands(s, BK_INTENT_MANAGE, names, n);
+	status = bk_operands_check(s, names, n, bk_operand_exists);
+	if (status == EX_OK && needs_preview())
+		status = bk_operands_check(s, names, n, preview_log);
+	if (status == EX_OK && deletes && asks())
+		operand_confirm("change the limits of", names, n,
+		    amount_text(&selected));
+	if (status == EX_OK && !opt.dry_run)
+		status = bk_operands_apply(s, names, n, update_log);
+	return (suggest_create(status));
+}
+
 int
 command_set(int argc, char **argv)
 {
@@ -170,6 +191,7 @@ command_set(int argc, char **argv)
 		.help = "show what would be deleted, but change nothing"},
 	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
 		.help = "do not ask for confirmation"},
+	    MATCH_OPT(opt.match),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -181,12 +203,14 @@ command_set(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
+	struct operands list = {0};
 	struct bk_runtime *s;
 
 	memset(&opt.changes, -1, sizeof(opt.changes));
 	log_quorum_apply(opt.ensemble, opt.write, opt.ack, &opt.changes);
 	log_settings_apply(&opt.settings, &opt.changes);
-	if (i == argc)
+	operand_check_patterns(&opt.match);
+	if (i == argc && opt.match.n == 0)
 		bk_usage("missing log name");
 	if (!is_anything_given())
 		bk_usage("nothing to change; give a quorum, --roll-* or "
@@ -194,17 +218,9 @@ command_set(int argc, char **argv)
 	operand_require_names(argv + i, argc - i);
 	/* Only the bookies know the size of an open ledger. */
 	s = connect_cluster(needs_preview() ? NEED_REGISTRY : NEED_STORE);
-	if (s == NULL)
-		return (suggest_create(report_no_cluster(argc - i, argv + i)));
-	if (!opt.dry_run)
-		rights_for_operands(s, BK_INTENT_MANAGE, argv + i, argc - i);
-	status = bk_operands_check(s, argv + i, argc - i, bk_operand_exists);
-	if (status == EX_OK && needs_preview())
-		status = bk_operands_check(s, argv + i, argc - i, preview_log);
-	if (status == EX_OK && deletes && asks())
-		operand_confirm("change the limits of", argv + i, argc - i,
-		    amount_text(&selected));
-	if (status == EX_OK && !opt.dry_run)
-		status = bk_operands_apply(s, argv + i, argc - i, update_log);
-	return (suggest_create(status));
+	if ((status = operands_select(&list, s, argv + i, argc - i,
+		 &opt.match)) == EX_OK)
+		status = update_all(s, list.texts, (int)list.n);
+	operands_fini(&list);
+	return (status);
 }

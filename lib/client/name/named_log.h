@@ -44,6 +44,8 @@ struct bk_named_log_params {
 	/* start a new ledger after this many nanoseconds; 0 selects the log's
 	 * setting, or else an automatic limit */
 	int64_t roll_age;
+	/* The retention limits of the log if this writer creates it, or 0. */
+	int64_t keep_bytes, keep_age_ms;
 };
 
 struct bk_named_log_writer;

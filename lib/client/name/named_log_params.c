@@ -118,5 +118,7 @@ bk_named_log_params_chain(const struct bk_named_log_params *p)
 	c.allow_degraded = p->ledger.allow_degraded;
 	c.roll_bytes = p->roll_bytes;
 	c.roll_age_ms = p->roll_age / BK_MS;
+	c.keep_bytes = p->keep_bytes;
+	c.keep_age_ms = p->keep_age_ms;
 	return (c);
 }

@@ -5,15 +5,20 @@
 #include "client/core/placement.h"
 #include "crypto/encrypt.h"
 
+#include <bsd/string.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* A limit on offsets that keeps their sums from overflowing. */
 #define OFFSET_MAX (INT64_MAX / 4)
 /* A quote inside a JSON string is escaped, so no value can contain this. */
 #define MEMBER "\"__CURSOR\":\""
+/* The number of entries that are read to find the rank of the last one. */
+#define RANK_MAX 1024
 
 /* The functions below handle the positions of files. */
 
@@ -170,17 +175,62 @@ bk_journal_cursor(struct bk_bytes entry, char cursor[BK_CURSOR_SIZE])
 		'"', cursor));
 }
 
+/* A cursor has the boot id and the monotonic time before the wall-clock time. */
+void
+bk_journal_advance(struct bk_journal_position *p, const char *cursor)
+{
+	const char *old = strstr(p->stored, ";b="),
+		   *boot = strstr(cursor, ";b=");
+	const char *end = boot != NULL ? strstr(boot, ";t=") : NULL;
+
+	if (old == NULL || end == NULL ||
+	    strncmp(old, boot, (size_t)(end - boot) + 1) != 0)
+		p->rank = 0;
+	p->rank++;
+	(void)strlcpy(p->stored, cursor, sizeof(p->stored));
+}
+
 enum bk_status
 bk_journal_record(struct bk_ledger_meta *m, const struct bk_journal_position *p)
 {
-	char value[3 * BK_CURSOR_SIZE];
-	int len = snprintf(value, sizeof(value), "%s\n%s\n%zu\n", p->stored,
-	    p->split, p->parts);
+	struct bk_buf value = {0};
+	int failed = bk_buf_printf(&value, "%s\n%s\n%zu\n", p->stored, p->split,
+	    p->parts);
 
-	return (bk_ledger_meta_set_custom(m, BK_JOURNAL_KEY, value,
-		    (size_t)len) == 0 ?
-		BK_OK :
-		BK_ENOMEM);
+	if (p->has_boots) {
+		failed |= bk_buf_printf(&value, "%" PRIx64, p->rank);
+		for (size_t i = 0; i < p->nboots; i++)
+			failed |=
+			    bk_buf_printf(&value, " %" PRIx64, p->boots[i]);
+		failed |= bk_buf_printf(&value, "\n");
+	}
+	if (failed == 0)
+		failed = bk_ledger_meta_set_custom(m, BK_JOURNAL_KEY,
+		    bk_buf_head(&value), bk_buf_len(&value));
+	bk_buf_fini(&value);
+	return (failed == 0 ? BK_OK : BK_ENOMEM);
+}
+
+/* Read the optional line of the rank and the boots. */
+static void
+read_boots(struct bk_journal_position *p, struct bk_bytes rest)
+{
+	const uint8_t *end =
+	    rest.len > 0 ? memchr(rest.data, '\n', rest.len) : NULL;
+	const char *at = (const char *)rest.data;
+	char *next;
+
+	p->rank = p->nboots = 0;
+	p->has_boots = false;
+	/* The newline ends the last number. */
+	for (; end != NULL && isxdigit((unsigned char)*at) &&
+	     p->nboots < BK_JOURNAL_BOOTS;
+	     at = next + (*next == ' ')) {
+		uint64_t value = strtoull(at, &next, 16);
+
+		*(p->has_boots ? &p->boots[p->nboots++] : &p->rank) = value;
+		p->has_boots = true;
+	}
 }
 
 static bool
@@ -196,6 +246,7 @@ read_key(struct bk_journal_position *p, const struct bk_custom *key)
 		value = skip(value, strlen(lines[i]) + 1);
 	}
 	p->parts = strtoul(parts, NULL, 10);
+	read_boots(p, value);
 	return (true);
 }
 
@@ -205,15 +256,17 @@ struct journal_end {
 };
 
 static bool
-on_last_entry(void *arg, const struct bk_read_entry *entry)
+on_journal_entry(void *arg, const struct bk_read_entry *entry)
 {
 	const struct journal_end *end = arg;
 	struct bk_journal_position *p = end->position;
+	char cursor[BK_CURSOR_SIZE];
 
-	if (*p->split == '\0')
-		(void)bk_journal_cursor(entry->payload, p->stored);
-	else if (entry->payload.len < end->part_size)
-		memcpy(p->stored, p->split, BK_CURSOR_SIZE);
+	if (*p->split == '\0') {
+		if (bk_journal_cursor(entry->payload, cursor))
+			bk_journal_advance(p, cursor);
+	} else if (entry->payload.len < end->part_size)
+		bk_journal_advance(p, p->split);
 	else
 		p->parts += (size_t)entry->entry_id + 1;
 	return (true);
@@ -234,8 +287,13 @@ bk_journal_read_end(struct bk_reader *reader, struct bk_keyring *keyring,
 	if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL &&
 	    (options.keyring = keyring) == NULL)
 		return (BK_ESEALED);
+	/* The earlier entries only refine the rank, so they need not be readable. */
+	if (*p->split == '\0' && m->last_entry > 0 &&
+	    bk_reader_scan(reader, MAX(0, m->last_entry - RANK_MAX),
+		m->last_entry - 1, &options, on_journal_entry, &end) != BK_OK)
+		p->rank = 0;
 	return (bk_reader_scan(reader, m->last_entry, m->last_entry, &options,
-	    on_last_entry, &end));
+	    on_journal_entry, &end));
 }
 
 enum bk_status

@@ -43,6 +43,7 @@ enum bk_status bk_position_measure(struct bk_client *c, int64_t id,
 
 #define BK_JOURNAL_KEY "bk.journal"
 #define BK_CURSOR_SIZE 256
+#define BK_JOURNAL_BOOTS 1024
 
 /* How far the journal is stored. */
 struct bk_journal_position {
@@ -51,7 +52,17 @@ struct bk_journal_position {
 	 * number of its parts that are stored. */
 	char split[BK_CURSOR_SIZE];
 	size_t parts;
+	/* At least this many stored entries have the boot and time of the last one. */
+	uint64_t rank;
+	/* Short forms of the ids of the boots that are stored or were left out. They are
+	 * unknown unless `has_boots` is true. */
+	bool has_boots;
+	uint64_t boots[BK_JOURNAL_BOOTS];
+	size_t nboots;
 };
+
+/* Move the position to the next entry, which has this cursor. */
+void bk_journal_advance(struct bk_journal_position *p, const char *cursor);
 
 /* Copy the cursor of a journal entry in JSON. Return false if it has none. */
 bool bk_journal_cursor(struct bk_bytes entry, char cursor[BK_CURSOR_SIZE]);

@@ -122,6 +122,7 @@ struct meta_zk {
 
 	struct bk_watches watches;
 	struct bk_zk_ephemerals ephemerals;
+	bool limit_reported; /* True once a limit of zk_limits.h was met. */
 };
 
 /* Run the callbacks of the watches that have fired. */

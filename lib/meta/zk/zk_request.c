@@ -2,6 +2,7 @@
  * zk_request.c - pass queued calls to ZooKeeper's C client. Each request that
  * the client accepts is completed exactly once, in zk_response.c.
  */
+#include "base/log.h"
 #include "meta/zk/zk_path.h"
 #include "meta/zk/zk_response.h"
 
@@ -138,6 +139,19 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 	return (ZBADARGUMENTS);
 }
 
+/* The status does not say which limit is reached, so log that once. */
+static enum bk_status
+refuse(struct meta_zk *m, const char *what, unsigned limit)
+{
+	if (!m->limit_reported)
+		bk_log(BK_LOG_WARNING,
+		    "ZooKeeper: too many %s for one session: their paths exceed %u KiB; "
+		    "divide the logs or topics among several processes",
+		    what, limit >> 10);
+	m->limit_reported = true;
+	return (BK_ETOOBIG);
+}
+
 /* Enforce the limits on the total length of watched paths and of ephemeral
  * paths (see zk_limits.h). Exceeding them could make the server drop the
  * connections of all its clients. */
@@ -148,10 +162,10 @@ check_limits(struct meta_zk *m, const struct bk_meta_call *call)
 
 	if (call->watch.fn != NULL &&
 	    watched + strlen(call->path) > BK_ZK_WATCH_BYTES)
-		return (BK_ETOOBIG);
+		return (refuse(m, "watches", BK_ZK_WATCH_BYTES));
 	if (bk_zk_makes_ephemeral(call) &&
 	    !bk_zk_ephemerals_reserve(&m->ephemerals, strlen(call->path)))
-		return (BK_ETOOBIG);
+		return (refuse(m, "locks", BK_ZK_EPHEMERAL_BYTES));
 	return (BK_OK);
 }
 

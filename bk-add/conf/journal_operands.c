@@ -1,0 +1,295 @@
+/*
+ * journal_operands.c - parses the options of journalctl in systemd 252 to 257. An
+ * unknown option counts as a filter, so journalctl itself accepts or refuses it.
+ */
+#include "bk-add/conf/journal_operands.h"
+
+#include "base/array.h"
+#include "base/log.h"
+#include "config/opt/opt.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define DIGITS "0123456789"
+#define BOOT_ID_DIGITS 32
+
+enum effect {
+	SOURCE,
+	FILES,
+	MERGE,
+	FILTER,
+	GREP,
+	UNTIL,
+	START,
+	CURSOR,
+	BOOT,
+	LINES,
+	OUTPUT,
+	FOLLOW,
+	NOTHING,
+	REFUSED,
+};
+
+static const struct journal_option {
+	const char *name;
+	char letter;
+	enum { NO_VALUE, VALUE, OPTIONAL } value;
+	enum effect effect;
+} table[] = {
+    {"directory", 'D', VALUE, FILES},
+    {"file", 'i', VALUE, FILES},
+    {"image", 0, VALUE, SOURCE},
+    {"image-policy", 0, VALUE, SOURCE},
+    {"machine", 'M', VALUE, SOURCE},
+    {"merge", 'm', NO_VALUE, MERGE},
+    {"namespace", 0, VALUE, SOURCE},
+    {"root", 0, VALUE, SOURCE},
+    {"system", 0, NO_VALUE, SOURCE},
+    {"user", 0, NO_VALUE, SOURCE},
+
+    {"case-sensitive", 0, OPTIONAL, FILTER},
+    {"dmesg", 'k', NO_VALUE, FILTER},
+    {"exclude-identifier", 'T', VALUE, FILTER},
+    {"facility", 0, VALUE, FILTER},
+    {"grep", 'g', VALUE, GREP},
+    {"identifier", 't', VALUE, FILTER},
+    {"output-fields", 0, VALUE, FILTER},
+    {"priority", 'p', VALUE, FILTER},
+    {"truncate-newline", 0, NO_VALUE, FILTER},
+    {"unit", 'u', VALUE, FILTER},
+    {"until", 'U', VALUE, UNTIL},
+    {"user-unit", 0, VALUE, FILTER},
+
+    {"after-cursor", 0, VALUE, CURSOR},
+    {"boot", 'b', OPTIONAL, BOOT},
+    {"cursor", 'c', VALUE, CURSOR},
+    {"lines", 'n', OPTIONAL, LINES},
+    {"since", 'S', VALUE, START},
+    {"this-boot", 0, NO_VALUE, START},
+
+    {"all", 'a', NO_VALUE, NOTHING},
+    {"catalog", 'x', NO_VALUE, NOTHING},
+    {"follow", 'f', NO_VALUE, FOLLOW},
+    {"full", 'l', NO_VALUE, NOTHING},
+    {"no-full", 0, NO_VALUE, NOTHING},
+    {"no-hostname", 0, NO_VALUE, NOTHING},
+    {"no-pager", 0, NO_VALUE, NOTHING},
+    {"no-tail", 0, NO_VALUE, NOTHING},
+    {"output", 'o', VALUE, OUTPUT},
+    {"quiet", 'q', NO_VALUE, NOTHING},
+    {"utc", 0, NO_VALUE, NOTHING},
+
+    {"cursor-file", 0, VALUE, REFUSED},
+    {"disk-usage", 0, NO_VALUE, REFUSED},
+    {"dump-catalog", 0, NO_VALUE, REFUSED},
+    {"field", 'F', VALUE, REFUSED},
+    {"fields", 'N', NO_VALUE, REFUSED},
+    {"flush", 0, NO_VALUE, REFUSED},
+    {"force", 0, NO_VALUE, REFUSED},
+    {"header", 0, NO_VALUE, REFUSED},
+    {"help", 'h', NO_VALUE, REFUSED},
+    {"interval", 0, VALUE, REFUSED},
+    {"invocation", 'I', OPTIONAL, REFUSED},
+    {"list-boots", 0, NO_VALUE, REFUSED},
+    {"list-catalog", 0, NO_VALUE, REFUSED},
+    {"list-invocations", 0, NO_VALUE, REFUSED},
+    {"list-namespaces", 0, NO_VALUE, REFUSED},
+    {"new-id128", 0, NO_VALUE, REFUSED},
+    {"pager-end", 'e', NO_VALUE, REFUSED},
+    {"relinquish-var", 0, NO_VALUE, REFUSED},
+    {"reverse", 'r', NO_VALUE, REFUSED},
+    {"rotate", 0, NO_VALUE, REFUSED},
+    {"setup-keys", 0, NO_VALUE, REFUSED},
+    {"show-cursor", 0, NO_VALUE, REFUSED},
+    {"smart-relinquish-var", 0, NO_VALUE, REFUSED},
+    {"sync", 0, NO_VALUE, REFUSED},
+    {"update-catalog", 0, NO_VALUE, REFUSED},
+    {"vacuum-files", 0, VALUE, REFUSED},
+    {"vacuum-size", 0, VALUE, REFUSED},
+    {"vacuum-time", 0, VALUE, REFUSED},
+    {"verify", 0, NO_VALUE, REFUSED},
+    {"verify-key", 0, VALUE, REFUSED},
+    {"version", 0, NO_VALUE, REFUSED},
+};
+
+#define TABLE_END (table + sizeof(table) / sizeof(*table))
+
+struct parser {
+	struct journal_operands *j;
+	const char *const *next; /* The next operand. */
+	bool follow, has_cursor;
+};
+
+/* Append the concatenation of `prefix`, `name`, and "=value" unless that is NULL. */
+static void
+add_word(struct words *w, const char *prefix, const char *name,
+    const char *value)
+{
+	if (BK_ARRAY_GROW(w->all, w->n) == -1 ||
+	    asprintf(&w->all[w->n++], "%s%s%s%s", prefix, name,
+		value != NULL ? "=" : "", value != NULL ? value : "") == -1) {
+		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
+		exit(EX_OSERR);
+	}
+}
+
+/* Return whether journalctl takes the next operand as an optional value. */
+static bool
+is_optional_value(enum effect effect, const char *word)
+{
+	if (word == NULL || (effect != BOOT && effect != LINES))
+		return (false);
+	if (strcmp(word, "all") == 0 ||
+	    (effect == BOOT &&
+		strspn(word, DIGITS "abcdefABCDEF") >= BOOT_ID_DIGITS))
+		return (true);
+	word += *word == '+' || (effect == BOOT && *word == '-');
+	return (*word != '\0' && word[strspn(word, DIGITS)] == '\0');
+}
+
+/* Return why an option cannot work, or NULL. */
+static const char *
+objection(const struct parser *p, enum effect effect, const char *value)
+{
+	switch (effect) {
+	case REFUSED:
+		return (
+		    "an operand may only select a journal, filter its entries or choose the first one");
+	case OUTPUT:
+		return (strcmp(value, "json") != 0 ?
+			"entries are always stored as JSON" :
+			NULL);
+	case FOLLOW:
+		return (p->follow ? NULL : "use -F instead of --resume");
+	case UNTIL:
+		return (p->follow ? "-F has no end; use --resume" : NULL);
+	case LINES:
+		return (*value == '+' ?
+			"the number must count back from the end" :
+			NULL);
+	case FILES:
+		return (strcmp(value, "-") == 0 ?
+			"standard input cannot be read again" :
+			NULL);
+	default:
+		return (NULL);
+	}
+}
+
+/* Handle an option. `value` is NULL unless it is in the same operand. */
+static void
+take(struct parser *p, const struct journal_option *option, const char *value)
+{
+	struct journal_operands *j = p->j;
+	enum effect effect = option->effect;
+	const char *why;
+
+	if (value == NULL &&
+	    (option->value == VALUE || is_optional_value(effect, *p->next)) &&
+	    (value = *p->next++) == NULL && effect != REFUSED)
+		bk_usage("journalctl's option --%s needs a value",
+		    option->name);
+	if ((why = objection(p, effect, value != NULL ? value : "")) != NULL)
+		bk_usage(
+		    "journalctl's option --%s cannot be used with --journal: %s",
+		    option->name, why);
+	if (effect > LINES ||
+	    (effect >= BOOT && value != NULL && strcmp(value, "all") == 0))
+		return;
+	add_word(effect < FILTER ? &j->source :
+		effect < START   ? &j->filter :
+				   &j->start,
+	    "--", option->name, value);
+	j->names_files |= effect == FILES;
+	j->merges |= effect == MERGE;
+	j->greps |= effect == GREP;
+	j->counts_back |= effect == LINES;
+	p->has_cursor |= effect == CURSOR;
+}
+
+/* Handle "--NAME[=VALUE]", whose name may be abbreviated. */
+static void
+parse_long(struct parser *p, const char *name)
+{
+	size_t len = strcspn(name, "="), matches = 0;
+	const struct journal_option *found = NULL;
+
+	for (const struct journal_option *o = table; o < TABLE_END; o++) {
+		if (strncmp(o->name, name, len) != 0)
+			continue;
+		found = o;
+		matches = o->name[len] == '\0' ? 1 : matches + 1;
+		if (o->name[len] == '\0')
+			break;
+	}
+	if (matches > 1)
+		bk_usage("journalctl's option --%.*s is ambiguous", (int)len,
+		    name);
+	if (found != NULL)
+		take(p, found, name[len] == '=' ? name + len + 1 : NULL);
+	else
+		add_word(&p->j->filter, "--", name, NULL);
+}
+
+static void
+parse_letters(struct parser *p, const char *letters)
+{
+	for (; *letters != '\0'; letters++) {
+		const struct journal_option *o = table;
+
+		while (o < TABLE_END && o->letter != *letters)
+			o++;
+		if (o == TABLE_END) {
+			add_word(&p->j->filter, "-", letters, NULL);
+			return;
+		}
+		take(p, o,
+		    o->value != NO_VALUE && letters[1] != '\0' ? letters + 1 :
+								 NULL);
+		if (o->value != NO_VALUE)
+			return;
+	}
+}
+
+void
+journal_operands_parse(struct journal_operands *j, const char *const *operands,
+    bool follow)
+{
+	struct parser p = {.j = j, .next = operands, .follow = follow};
+
+	*j = (struct journal_operands){0};
+	while (*p.next != NULL) {
+		const char *word = *p.next++;
+
+		/* No match starts with a hyphen, so "--" has no effect. */
+		if (word[0] != '-' || word[1] == '\0')
+			add_word(&j->filter, "", word, NULL);
+		else if (word[1] != '-')
+			parse_letters(&p, word + 1);
+		else if (word[2] != '\0')
+			parse_long(&p, word + 2);
+	}
+	if (j->counts_back && p.has_cursor)
+		bk_usage(
+		    "journalctl's option --lines cannot be combined with a cursor in --journal");
+}
+
+static void
+words_fini(struct words *w)
+{
+	while (w->n > 0)
+		free(w->all[--w->n]);
+	free(w->all);
+}
+
+void
+journal_operands_fini(struct journal_operands *j)
+{
+	words_fini(&j->source);
+	words_fini(&j->filter);
+	words_fini(&j->start);
+}

@@ -1,0 +1,34 @@
+/*
+ * journal_operands.h - sorts the operands of --journal by their effect on journalctl(1).
+ *
+ * bk-add alone decides where the journal is read, and in which format. The operands
+ * may select a journal, filter its entries, and choose where the first run starts.
+ */
+#ifndef ADD_JOURNAL_OPERANDS_H
+#define ADD_JOURNAL_OPERANDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Arguments for journalctl. */
+struct words {
+	char **all;
+	size_t n;
+};
+
+struct journal_operands {
+	struct words source, filter, start;
+	bool
+	    counts_back; /* True if the start is a number of entries before the end. */
+	bool greps;  /* True if journalctl exits 1 when no entry matches. */
+	bool merges; /* True with --merge. */
+	bool
+	    names_files; /* True if the journal may be that of several machines. */
+};
+
+/* Exit with a usage error if an operand cannot work. */
+void journal_operands_parse(struct journal_operands *j,
+    const char *const *operands, bool follow);
+void journal_operands_fini(struct journal_operands *j);
+
+#endif

@@ -1,0 +1,291 @@
+/* journalctl.c - starts and reads one journalctl process at a time. */
+#include "bk-add/journal/journalctl.h"
+
+#include "base/log.h"
+#include "env/fiber.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define READ_SIZE 65536
+#define MORE_MAX 8 /* The most arguments that a caller adds. */
+
+enum bk_input_result
+journalctl_fail(struct journalctl *c, int status, const char *why)
+{
+	bk_log(BK_LOG_ERROR, "journalctl: cannot read the journal: %s", why);
+	c->exit = status;
+	return (BK_INPUT_BAD);
+}
+
+/* The functions below start the process. */
+
+static const char **
+append(const char **to, const struct words *w, bool wanted)
+{
+	for (size_t i = 0; wanted && i < w->n; i++)
+		*to++ = w->all[i];
+	return (to);
+}
+
+/* Return the command line, from malloc(), or NULL. The last --boot wins, and --dmesg
+ * implies one. */
+static const char **
+command(const struct journal_operands *j, int with, const char *const *more)
+{
+	static const char *const fixed[] = {"journalctl", "--output=json",
+	    "--all", "--quiet", "--no-pager"};
+	size_t n = sizeof(fixed) / sizeof(*fixed);
+	const char **to,
+	    **argv = calloc(n + j->source.n + j->filter.n + j->start.n +
+		    MORE_MAX + 2,
+		sizeof(*argv));
+
+	if (argv == NULL)
+		return (NULL);
+	to = append(mempcpy(argv, fixed, sizeof(fixed)), &j->source, true);
+	to = append(to, &j->filter, (with & WITH_FILTER) != 0);
+	*to++ = "--boot=all";
+	to = append(to, &j->start, (with & WITH_START) != 0);
+	for (size_t i = 0; i < MORE_MAX && more[i] != NULL; i++)
+		*to++ = more[i];
+	return (argv);
+}
+
+/* Start the process with its output going to `fd`. Return 0 or an errno. */
+static int
+spawn(struct journalctl *c, const char **argv, int fd)
+{
+	posix_spawn_file_actions_t actions;
+	int error =
+	    argv == NULL ? ENOMEM : posix_spawn_file_actions_init(&actions);
+
+	if (error != 0)
+		return (error);
+	error = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
+	if (error == 0 && c->errors != -1)
+		error = posix_spawn_file_actions_adddup2(&actions, c->errors,
+		    STDERR_FILENO);
+	if (error == 0)
+		error = posix_spawnp(&c->child, argv[0], &actions, NULL,
+		    (char *const *)argv, environ);
+	(void)posix_spawn_file_actions_destroy(&actions);
+	return (error);
+}
+
+static void
+on_readable(void *arg, int fd, int what)
+{
+	struct journalctl *c = arg;
+
+	(void)fd;
+	(void)what;
+	bk_fd_want(c->watch, 0);
+	if (c->waiter != NULL)
+		bk_event_signal(c->waiter);
+	else
+		c->readable(c->arg);
+}
+
+static void
+close_descriptors(struct journalctl *c)
+{
+	bk_fd_free(c->watch);
+	(void)close(c->fd);
+	if (c->errors != -1)
+		(void)close(c->errors);
+	c->watch = NULL;
+	c->child = 0;
+}
+
+/* Return 0 or an errno. */
+static int
+start(struct journalctl *c, const char **argv)
+{
+	int ends[2], error;
+
+	if (pipe2(ends, O_CLOEXEC) == -1)
+		return (errno);
+	c->fd = ends[0];
+	/* Without this file, the diagnostics go to standard error. */
+	c->errors = memfd_create("journalctl", MFD_CLOEXEC);
+	error = spawn(c, argv, ends[1]);
+	(void)close(ends[1]);
+	if (error != 0) {
+		close_descriptors(c);
+		return (error);
+	}
+	c->watch = bk_fd_new(c->s->loop, c->fd, 0, on_readable, c);
+	return (c->watch == NULL || fcntl(c->fd, F_SETFL, O_NONBLOCK) == -1 ?
+		errno :
+		0);
+}
+
+bool
+journalctl_start(struct journalctl *c, int with, const char *const *more)
+{
+	const char **argv = command(c->operands, with, more);
+	int error;
+
+	journalctl_stop(c);
+	c->may_exit_1 = c->operands->greps && (with & WITH_FILTER) != 0;
+	if ((error = start(c, argv)) != 0)
+		(void)journalctl_fail(c,
+		    error == ENOENT ? EX_NOINPUT : EX_OSERR, strerror(error));
+	free(argv);
+	return (error == 0);
+}
+
+/* The functions below end the process. */
+
+/* Log the diagnostics of the process, and return whether there were any. Every run
+ * repeats those that are no failure, such as one about a truncated file. */
+static bool
+relay_errors(struct journalctl *c, bool failed)
+{
+	char text[4096], *rest = text, *line;
+	ssize_t n =
+	    c->errors != -1 ? pread(c->errors, text, sizeof(text) - 1, 0) : 0;
+
+	if (n <= 0 || (!failed && c->has_shown_notes))
+		return (n > 0);
+	c->has_shown_notes = true;
+	text[n] = '\0';
+	while ((line = strsep(&rest, "\n")) != NULL)
+		if (*line != '\0')
+			bk_log(failed ? BK_LOG_ERROR : BK_LOG_WARNING,
+			    "journalctl: %s", line);
+	return (true);
+}
+
+/* Wait for the process, which has ended or is killed. Return whether it succeeded. */
+static bool
+reap(struct journalctl *c, bool kill_it)
+{
+	int status = 0;
+	bool has_errors;
+
+	if (kill_it)
+		(void)kill(c->child, SIGKILL);
+	while (waitpid(c->child, &status, 0) == -1 && errno == EINTR)
+		continue;
+	has_errors = relay_errors(c, !kill_it && status != 0);
+	close_descriptors(c);
+	return (status == 0 ||
+	    (c->may_exit_1 && !has_errors && WIFEXITED(status) &&
+		WEXITSTATUS(status) == 1));
+}
+
+void
+journalctl_stop(struct journalctl *c)
+{
+	if (c->child != 0)
+		(void)reap(c, true);
+	bk_buf_fini(&c->output);
+	c->scanned = 0;
+}
+
+/* The functions below read the output. */
+
+/* Read more output. Return BK_INPUT_ITEM if there was any. */
+static enum bk_input_result
+read_more(struct journalctl *c)
+{
+	uint8_t *to = bk_buf_reserve(&c->output, READ_SIZE);
+	ssize_t n;
+
+	if (to == NULL)
+		return (journalctl_fail(c, EX_OSERR, strerror(ENOMEM)));
+	if ((n = read(c->fd, to, READ_SIZE)) > 0) {
+		bk_buf_commit(&c->output, (size_t)n);
+		return (BK_INPUT_ITEM);
+	}
+	if (n == -1 && errno != EAGAIN && errno != EINTR)
+		return (journalctl_fail(c, EX_IOERR, strerror(errno)));
+	if (n == -1) {
+		bk_fd_want(c->watch, BK_READABLE);
+		return (BK_INPUT_WAIT);
+	}
+	if (!reap(c, false) || bk_buf_len(&c->output) > 0)
+		return (journalctl_fail(c, EX_IOERR, "the command has failed"));
+	return (BK_INPUT_END);
+}
+
+enum bk_input_result
+journalctl_peek(struct journalctl *c, struct bk_bytes *line)
+{
+	enum bk_input_result result = BK_INPUT_ITEM;
+	const uint8_t *end = NULL;
+
+	while (result == BK_INPUT_ITEM) {
+		*line = bk_buf_content(&c->output);
+		if (line->len > c->scanned)
+			end = memchr(line->data + c->scanned, '\n',
+			    line->len - c->scanned);
+		if (end != NULL) {
+			c->scanned = line->len = (size_t)(end - line->data);
+			break;
+		}
+		c->scanned = line->len;
+		result = read_more(c);
+	}
+	return (result);
+}
+
+void
+journalctl_consume(struct journalctl *c, size_t len)
+{
+	bk_buf_consume(&c->output, len);
+	c->scanned -= len < c->scanned ? len : c->scanned;
+}
+
+bool
+journalctl_is_waiting(const struct journalctl *c)
+{
+	char path[32], state = 'S';
+	FILE *file;
+
+	(void)snprintf(path, sizeof(path), "/proc/%ld/stat", (long)c->child);
+	if ((file = fopen(path, "re")) != NULL) {
+		if (fscanf(file, "%*s (%*[^)]) %c", &state) != 1)
+			state = 'S';
+		(void)fclose(file);
+	}
+	return (state == 'S' && bk_buf_len(&c->output) == 0);
+}
+
+enum bk_status
+journalctl_query(struct journalctl *c, int with, const char *const *more,
+    bool (*each)(void *arg, struct bk_bytes line), void *arg)
+{
+	enum bk_status status =
+	    journalctl_start(c, with, more) ? BK_OK : BK_ESYS;
+	struct bk_event readable = {0};
+	enum bk_input_result result;
+	struct bk_bytes line;
+
+	c->waiter = &readable;
+	while (status == BK_OK &&
+	    (result = journalctl_peek(c, &line)) != BK_INPUT_END) {
+		if (result == BK_INPUT_BAD)
+			status = BK_ESYS;
+		else if (result == BK_INPUT_WAIT)
+			status =
+			    bk_event_wait(c->s->env, &readable, BK_FOREVER);
+		else if (each(arg, line))
+			journalctl_consume(c, line.len + 1);
+		else
+			break;
+	}
+	c->waiter = NULL;
+	journalctl_stop(c);
+	return (status);
+}

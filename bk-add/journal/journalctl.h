@@ -1,0 +1,59 @@
+/* journalctl.h - runs journalctl(1), and cuts its output into lines. */
+#ifndef ADD_JOURNALCTL_H
+#define ADD_JOURNALCTL_H
+
+#include "bk-add/conf/options.h"
+#include "connect/runtime.h"
+
+#include <sys/types.h>
+
+/* The user's operands that a command gets, besides those that select the journal. */
+enum { WITH_FILTER = 1, WITH_START = 2 };
+
+/* At most one process runs at a time. */
+struct journalctl {
+	/* The caller sets these members. readable(arg) runs once after each result
+	 * of BK_INPUT_WAIT. */
+	struct bk_runtime *s;
+	const struct journal_operands *operands;
+	void (*readable)(void *arg);
+	void *arg;
+
+	/* The exit status for a failure, which has been logged, or 0. */
+	int exit;
+	/* The unread output. The caller may change the line at its start. */
+	struct bk_buf output;
+
+	/* The remaining members are private. */
+	pid_t child;
+	int fd,
+	    errors; /* The pipe of its output, and the file of its diagnostics. */
+	struct bk_fd *watch;
+	size_t
+	    scanned; /* Bytes of `output` that are known to have no newline. */
+	bool may_exit_1, has_shown_notes;
+	struct bk_event *waiter; /* Set while journalctl_query() runs. */
+};
+
+/* Start journalctl with JSON output. `more` is a NULL-terminated list of further
+ * arguments. Return false after a failure. */
+bool journalctl_start(struct journalctl *c, int with, const char *const *more);
+/* Kill the process if there is one, and discard its output. */
+void journalctl_stop(struct journalctl *c);
+/* Get the next line, without consuming it. BK_INPUT_END means that the process has
+ * succeeded. */
+enum bk_input_result journalctl_peek(struct journalctl *c,
+    struct bk_bytes *line);
+void journalctl_consume(struct journalctl *c, size_t len);
+/* Return whether the process has printed all that it has found, and is idle. */
+bool journalctl_is_waiting(const struct journalctl *c);
+/* Run journalctl, and pass its lines to each() until that returns false. This blocks.
+ * The result is BK_ESYS after a failure. */
+enum bk_status journalctl_query(struct journalctl *c, int with,
+    const char *const *more, bool (*each)(void *arg, struct bk_bytes line),
+    void *arg);
+/* Log a failure and set c->exit. Return BK_INPUT_BAD. */
+enum bk_input_result journalctl_fail(struct journalctl *c, int status,
+    const char *why);
+
+#endif

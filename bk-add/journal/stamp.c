@@ -1,0 +1,90 @@
+/* stamp.c - parses and compares journal cursors, which are lists of "LETTER=HEX;". */
+#include "bk-add/journal/stamp.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+bool
+stamp_parse(struct stamp *stamp, const char *cursor)
+{
+	*stamp = (struct stamp){0};
+	for (const char *at = cursor; *at != '\0' && at[1] == '=';) {
+		size_t len = strcspn(at + 2, ";");
+		uint64_t value = strtoull(at + 2, NULL, 16);
+
+		if ((*at == 'b' || *at == 's') && len == ID_SIZE - 1)
+			memcpy(*at == 'b' ? stamp->boot : stamp->sequence,
+			    at + 2, len);
+		else if (*at == 'i')
+			stamp->number = value;
+		else if (*at == 'm')
+			stamp->monotonic = value;
+		else if (*at == 't')
+			stamp->realtime = value;
+		else if (*at == 'x')
+			stamp->hash = value;
+		else if (*at == 'a')
+			stamp->kind =
+			    value == 1 ? STAMP_START_AT : STAMP_START_AFTER;
+		at += 2 + len + (at[2 + len] == ';');
+	}
+	return (*stamp->boot != '\0');
+}
+
+bool
+stamp_of_entry(struct stamp *stamp, struct bk_bytes entry)
+{
+	char cursor[BK_CURSOR_SIZE];
+
+	return (bk_journal_cursor(entry, cursor) && stamp_parse(stamp, cursor));
+}
+
+bool
+stamp_is_before(const struct stamp *a, const struct stamp *b)
+{
+	return (strcmp(a->sequence, b->sequence) == 0 ?
+		a->number < b->number :
+		a->realtime < b->realtime);
+}
+
+void
+skipper_init(struct skipper *k, const struct bk_journal_position *p)
+{
+	k->active = stamp_parse(&k->position, p->stored);
+	k->found = !k->active || k->position.kind != STAMP_STORED;
+	k->left = p->rank;
+}
+
+/* Handle an entry that has the position's boot and time. */
+static bool
+skips_simultaneous(struct skipper *k, const struct stamp *entry)
+{
+	const struct stamp *p = &k->position;
+	bool comparable = strcmp(entry->sequence, p->sequence) == 0;
+
+	k->left -= k->left > 0;
+	if (comparable && entry->number < p->number)
+		return (true);
+	if (p->kind != STAMP_STORED)
+		return (p->kind == STAMP_START_AFTER &&
+		    (!comparable || entry->number == p->number));
+	/* After a flush, only its rank tells the entry from identical ones. */
+	k->found = entry->hash == p->hash &&
+	    (k->left == 0 || (comparable && entry->number == p->number));
+	k->active = !k->found;
+	return (true);
+}
+
+bool
+skipper_skips(struct skipper *k, const struct stamp *entry)
+{
+	const struct stamp *p = &k->position;
+
+	if (k->active && strcmp(entry->boot, p->boot) == 0 &&
+	    (entry->monotonic < p->monotonic ||
+		(entry->monotonic == p->monotonic &&
+		    skips_simultaneous(k, entry))))
+		return (true);
+	return (k->active = false);
+}

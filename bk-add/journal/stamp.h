@@ -1,0 +1,46 @@
+/*
+ * stamp.h - the fields of a journal cursor, and the search for the stored entry.
+ *
+ * A sequence number changes when journald flushes an entry to disk, and the wall clock
+ * can be wrong. Only the boot id and the monotonic time are reliable, but journald gives
+ * the same time to all entries that it receives at once.
+ */
+#ifndef ADD_JOURNAL_STAMP_H
+#define ADD_JOURNAL_STAMP_H
+
+#include "client/name/shipper_state.h"
+
+#define ID_SIZE 33 /* The size of a 128-bit id in hexadecimal. */
+
+/* bk-add appends one of these to the cursor at which a first run starts. journalctl
+ * ignores them. */
+#define START_AT ";a=1"
+#define START_AFTER ";a=2"
+
+struct stamp {
+	char boot[ID_SIZE], sequence[ID_SIZE];
+	uint64_t number, monotonic, realtime, hash;
+	enum { STAMP_STORED, STAMP_START_AT, STAMP_START_AFTER } kind;
+};
+
+/* Return false if the cursor has no boot id, or the entry has no such cursor. */
+bool stamp_parse(struct stamp *stamp, const char *cursor);
+bool stamp_of_entry(struct stamp *stamp, struct bk_bytes entry);
+/* Return whether `a` seems to have been written before `b`, in another boot. */
+bool stamp_is_before(const struct stamp *a, const struct stamp *b);
+
+/* Passes over the entries up to a position, which journalctl may print again. */
+struct skipper {
+	struct stamp position;
+	uint64_t
+	    left; /* How many stored entries with the same time have yet to come. */
+	bool active; /* False once the position has been passed. */
+	bool
+	    found; /* True if the position needs no entry, or its entry was seen. */
+};
+
+void skipper_init(struct skipper *k, const struct bk_journal_position *p);
+/* Return whether the next entry of journalctl is at or before the position. */
+bool skipper_skips(struct skipper *k, const struct stamp *entry);
+
+#endif

@@ -1,0 +1,109 @@
+/* fileset_impl.h - the declarations that the parts of fileset.h share. */
+#ifndef ADD_FILESET_IMPL_H
+#define ADD_FILESET_IMPL_H
+
+#include "bk-add/ship/fileset.h"
+#include "bk-add/ship/pattern.h"
+#include "meta/chain/chain.h"
+
+/* How long a new file with a name like that of a source is left alone, so that
+ * a rotation by copying can complete. */
+#define COPY_DELAY BK_SECOND
+
+TAILQ_HEAD(file_list, file);
+
+struct file {
+	struct fileset *set;
+	char *path;
+	const char *base; /* The last component of `path`. */
+	size_t stem; /* The length of `path` without its extension, or 0. */
+	char log[BK_NAME_MAX + 1];
+	enum {
+		UNDECIDED,
+		ACCOUNTED, /* The file needs no shipper of its own. */
+		DUE, /* The file is a source, and its shipper must start. */
+		SHIPPING,
+		FINISHED,
+	} state;
+	struct shipper *shipper;
+	struct file_info info; /* The inode is 0 if the file was never seen. */
+	bool is_link;
+	uint64_t number; /* The order in which the files were found. */
+	/* The numbers of the first and the last scan that found the file. */
+	uint64_t first_scan, last_scan;
+	bool had_log; /* True if the log existed before this shipper. */
+	/* True while the file is counted in the members of struct fileset with
+	 * these names. */
+	bool starting, locating;
+	int64_t due;   /* The monotonic time of the next step, or BK_FOREVER. */
+	int64_t pause; /* The last pause before a retry, or 0. */
+	int status;    /* The exit status of the last shipper. */
+	/* The files whose decision waits for a change of this one. */
+	struct file_list waiters;
+	struct file_list *list; /* The list in which the file waits, or NULL. */
+	TAILQ_ENTRY(file) link;
+	RB_ENTRY(file) by_path, by_stem, by_inode, by_due;
+};
+
+RB_HEAD(file_paths, file);
+RB_HEAD(file_stems, file);
+RB_HEAD(file_inodes, file);
+RB_HEAD(file_queue, file);
+RB_PROTOTYPE(file_paths, file, by_path, compare_paths)
+RB_PROTOTYPE(file_queue, file, by_due, compare_due)
+
+struct fileset {
+	struct shipping *all;
+	struct pattern *pattern; /* NULL without --match. */
+	struct source_group group;
+	struct file_paths paths;
+	struct file_stems stems;
+	struct file_inodes inodes;
+	struct file_queue
+	    queue;            /* All files, in the order of their next steps. */
+	struct file_list due; /* The sources that must start. */
+	/* The files whose decision waits until `locating` is 0. */
+	struct file_list waiters;
+	/* The numbers of sources that are shipping, that are making their first
+	 * attempt to open the log, and that have yet to find a stored position. */
+	size_t shipping, starting, locating;
+	void *logs;             /* The names of all logs, for tsearch(3). */
+	uint64_t scan, numbers; /* The numbers of scans and files so far. */
+	bool started, stopping;
+	int status; /* The exit status of a failure that concerns no shipper. */
+};
+
+/* fileset_index.c */
+
+struct file *file_find(struct fileset *set, const char *path);
+/* Return NULL after logging an error. */
+struct file *file_add(struct fileset *set, const char *path);
+void file_remove(struct file *f);
+void file_set_info(struct file *f, const struct file_info *info, bool is_link);
+/* Return the file that the symbolic link `f` leads to, or NULL if none matches. */
+struct file *file_link_target(struct file *f);
+/* Return the first file for which test() is true among those in the same directory
+ * that `f` could be a rotated version of, or NULL. */
+struct file *file_find_namesake(struct file *f,
+    bool (*test)(struct file *f, struct file *other));
+/* Set the time of the file's next step. */
+void file_schedule(struct file *f, int64_t due);
+/* Move the file to the end of `list`, or out of any list if that is NULL. */
+void file_enlist(struct file *f, struct file_list *list);
+/* Take the next step of all files in `list` now. */
+void file_wake_all(struct file_list *list);
+void fileset_name_log(const struct fileset *set, const char *path,
+    char name[BK_NAME_MAX + 1]);
+bool fileset_has_log(const struct fileset *set, const char *name);
+
+/* fileset_decide.c */
+
+/* Make the undecided file a source or account for it, or else let it wait. */
+void file_decide(struct file *f);
+/* Add the sources that have rotated files and a log, but no file at present. */
+void fileset_add_absent(struct fileset *set);
+/* This is classify() of struct source_group. */
+enum membership fileset_classify(void *set, const char *source,
+    const char *name);
+
+#endif

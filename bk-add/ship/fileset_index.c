@@ -1,0 +1,251 @@
+/*
+ * fileset_index.c - finds the files of a fileset by path, name, inode and time, so
+ * that no step has to look at all of them.
+ */
+#include "bk-add/ship/fileset_impl.h"
+
+#include "bk-add/conf/log_name.h"
+#include "bk-add/source/names.h"
+
+#include <bsd/string.h>
+#include <limits.h>
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
+
+static int
+compare_paths(const struct file *a, const struct file *b)
+{
+	return (strcmp(a->path, b->path));
+}
+
+static int
+compare_stems(const struct file *a, const struct file *b)
+{
+	int order = a->stem != b->stem ? ORDER(a->stem, b->stem) :
+					 memcmp(a->path, b->path, a->stem);
+
+	return (order != 0 ? order : ORDER(a->number, b->number));
+}
+
+/* A file comes before the symbolic links to it. */
+static int
+compare_inodes(const struct file *a, const struct file *b)
+{
+	if (a->info.inode != b->info.inode)
+		return (ORDER(a->info.inode, b->info.inode));
+	if (a->info.device != b->info.device)
+		return (ORDER(a->info.device, b->info.device));
+	return (a->is_link != b->is_link ? ORDER(a->is_link, b->is_link) :
+					   ORDER(a->number, b->number));
+}
+
+static int
+compare_due(const struct file *a, const struct file *b)
+{
+	return (a->due != b->due ? ORDER(a->due, b->due) :
+				   ORDER(a->number, b->number));
+}
+
+RB_GENERATE(file_paths, file, by_path, compare_paths)
+RB_PROTOTYPE(file_stems, file, by_stem, compare_stems)
+RB_GENERATE(file_stems, file, by_stem, compare_stems)
+RB_PROTOTYPE(file_inodes, file, by_inode, compare_inodes)
+RB_GENERATE(file_inodes, file, by_inode, compare_inodes)
+RB_GENERATE(file_queue, file, by_due, compare_due)
+
+/* The functions below keep the names of the logs. */
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return (strcmp(a, b));
+}
+
+bool
+fileset_has_log(const struct fileset *set, const char *name)
+{
+	return (tfind(name, &set->logs, compare_names) != NULL);
+}
+
+int
+fileset_note_log(struct fileset *set, const char *name)
+{
+	char *copy;
+
+	if (fileset_has_log(set, name))
+		return (0);
+	if ((copy = strdup(name)) != NULL &&
+	    tsearch(copy, &set->logs, compare_names) != NULL)
+		return (0);
+	free(copy);
+	return (-1);
+}
+
+void
+fileset_name_log(const struct fileset *set, const char *path,
+    char name[BK_NAME_MAX + 1])
+{
+	/* options_parse() has checked the format. */
+	if (set->pattern != NULL)
+		(void)log_name_expand(set->all->o->name_format,
+		    pattern_variable_part(set->pattern, path), name);
+	else
+		(void)strlcpy(name, set->all->o->target, BK_NAME_MAX + 1);
+}
+
+/* The functions below add, find and remove files. */
+
+struct file *
+file_find(struct fileset *set, const char *path)
+{
+	struct file key = {.path = (char *)path};
+
+	return (RB_FIND(file_paths, &set->paths, &key));
+}
+
+struct file *
+file_add(struct fileset *set, const char *path)
+{
+	struct file *f = calloc(1, sizeof(*f));
+
+	if (f == NULL || (f->path = strdup(path)) == NULL) {
+		set->status = bk_runtime_fail(BK_ENOMEM, "%s", path);
+		free(f);
+		return (NULL);
+	}
+	f->set = set;
+	f->base = basename(f->path);
+	if (names_extension(f->base, strlen(f->base)) != 0)
+		f->stem =
+		    (size_t)(f->base - f->path) + names_stem_length(f->base);
+	f->number = ++set->numbers;
+	f->first_scan = set->scan;
+	TAILQ_INIT(&f->waiters);
+	fileset_name_log(set, path, f->log);
+	(void)RB_INSERT(file_paths, &set->paths, f);
+	(void)RB_INSERT(file_stems, &set->stems, f);
+	(void)RB_INSERT(file_inodes, &set->inodes, f);
+	(void)RB_INSERT(file_queue, &set->queue, f);
+	return (f);
+}
+
+void
+file_remove(struct file *f)
+{
+	struct fileset *set = f->set;
+
+	file_enlist(f, NULL);
+	file_wake_all(&f->waiters);
+	(void)RB_REMOVE(file_paths, &set->paths, f);
+	(void)RB_REMOVE(file_stems, &set->stems, f);
+	(void)RB_REMOVE(file_inodes, &set->inodes, f);
+	(void)RB_REMOVE(file_queue, &set->queue, f);
+	shipper_free(f->shipper);
+	free(f->path);
+	free(f);
+}
+
+void
+file_set_info(struct file *f, const struct file_info *info, bool is_link)
+{
+	(void)RB_REMOVE(file_inodes, &f->set->inodes, f);
+	f->info = *info;
+	f->is_link = is_link;
+	(void)RB_INSERT(file_inodes, &f->set->inodes, f);
+}
+
+struct file *
+file_link_target(struct file *f)
+{
+	struct file key = {.info = f->info};
+	struct file *first = RB_NFIND(file_inodes, &f->set->inodes, &key);
+
+	return (f->is_link && first != NULL && !first->is_link ? first : NULL);
+}
+
+static bool
+is_namesake(struct file *f, struct file *other,
+    bool (*test)(struct file *f, struct file *other))
+{
+	return (other != NULL && other != f &&
+	    names_relation(f->base, other->base) != RELATION_NONE &&
+	    test(f, other));
+}
+
+/* The base name, or its stem, ends at one of the separators in the name of `f`. */
+struct file *
+file_find_namesake(struct file *f,
+    bool (*test)(struct file *f, struct file *other))
+{
+	size_t dir = (size_t)(f->base - f->path),
+	       len = names_plain_length(f->base);
+	const char *dot = names_extension(f->base, len) != 0 ?
+	    memrchr(f->base, '.', len) :
+	    NULL;
+	struct file key = {.path = f->path}, *other;
+	char path[PATH_MAX + NAME_MAX];
+
+	(void)snprintf(path, sizeof(path), "%.*scurrent", (int)dir, f->path);
+	if (*f->base == '@' &&
+	    is_namesake(f, other = file_find(f->set, path), test))
+		return (other);
+	for (size_t i = 1; i <= len; i++) {
+		if (!names_is_separator(f->base[i]))
+			continue;
+		key.stem = dir + i;
+		(void)snprintf(path, sizeof(path), "%.*s", (int)key.stem,
+		    f->path);
+		if (is_namesake(f, other = file_find(f->set, path), test))
+			return (other);
+		if (dot != NULL) {
+			(void)snprintf(path, sizeof(path), "%.*s%.*s",
+			    (int)key.stem, f->path, (int)(f->base + len - dot),
+			    dot);
+			if (is_namesake(f, other = file_find(f->set, path),
+				test))
+				return (other);
+			continue;
+		}
+		for (other = RB_NFIND(file_stems, &f->set->stems, &key);
+		     other != NULL && other->stem == key.stem &&
+		     memcmp(other->path, f->path, key.stem) == 0;
+		     other = RB_NEXT(file_stems, &f->set->stems, other))
+			if (is_namesake(f, other, test))
+				return (other);
+	}
+	return (NULL);
+}
+
+/* The functions below let files wait. */
+
+void
+file_schedule(struct file *f, int64_t due)
+{
+	(void)RB_REMOVE(file_queue, &f->set->queue, f);
+	f->due = due;
+	(void)RB_INSERT(file_queue, &f->set->queue, f);
+}
+
+void
+file_enlist(struct file *f, struct file_list *list)
+{
+	if (f->list != NULL)
+		TAILQ_REMOVE(f->list, f, link);
+	if ((f->list = list) != NULL)
+		TAILQ_INSERT_TAIL(list, f, link);
+}
+
+void
+file_wake_all(struct file_list *list)
+{
+	struct file *f;
+
+	while ((f = TAILQ_FIRST(list)) != NULL) {
+		file_enlist(f, NULL);
+		file_schedule(f, 0);
+	}
+}

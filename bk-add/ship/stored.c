@@ -1,0 +1,73 @@
+/* stored.c - implements stored.h with the readers of named logs and ledgers. */
+#include "bk-add/ship/stored.h"
+
+#include "client/name/named_log.h"
+
+enum bk_status
+stored_each_ledger(const struct stored_log *log,
+    bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
+    void *arg)
+{
+	struct bk_named_log_ledger at = {.position = UINT64_MAX};
+	struct bk_named_log_reader *reader;
+	struct bk_ledger_meta m;
+	struct progress start;
+	bool more = true;
+	enum bk_status status =
+	    bk_named_log_reader_open(&log->s->client, log->o->target, &reader);
+
+	while (status == BK_OK && more &&
+	    (status = bk_named_log_reader_previous(reader, &at)) == BK_OK) {
+		status = bk_ledger_read(&log->s->tree, at.ledger_id,
+		    BK_NO_WATCH, &m, NULL);
+		if (status == BK_OK && position_get_start(&m, &start))
+			more = each(arg, at.ledger_id, &start);
+		else if (status == BK_ENOLEDGER)
+			status = BK_OK;
+		bk_ledger_meta_fini(&m);
+	}
+	bk_named_log_reader_free(reader);
+	return (status == BK_ENOENTRY ? BK_OK : status);
+}
+
+struct line_callback {
+	void (*each)(void *arg, struct bk_bytes line);
+	void *arg;
+};
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *entry)
+{
+	const struct line_callback *callback = arg;
+
+	callback->each(callback->arg, entry->payload);
+	return (true);
+}
+
+enum bk_status
+stored_each_line(const struct stored_log *log, int64_t ledger_id,
+    void (*each)(void *arg, struct bk_bytes line), void *arg)
+{
+	struct line_callback callback = {each, arg};
+	struct bk_read_options options = {0};
+	struct bk_reader *reader;
+	enum bk_status status = bk_reader_open(&log->s->client, ledger_id,
+	    &log->o->params.password, &reader);
+	int64_t last;
+
+	if (status != BK_OK)
+		return (status);
+	last = bk_reader_lac(reader);
+	if (!bk_reader_closed(reader) && ledger_id == log->ledger_id) {
+		options.unconfirmed = true;
+		last = log->entry_id;
+	}
+	if (bk_ledger_meta_custom(bk_reader_meta(reader), BK_ENCRYPT_MARK) !=
+	    NULL)
+		options.keyring = log->o->params.keyring;
+	if (last >= 0)
+		status = bk_reader_scan(reader, 0, last, &options, on_entry,
+		    &callback);
+	bk_reader_free(reader);
+	return (status);
+}

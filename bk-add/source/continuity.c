@@ -1,0 +1,209 @@
+/*
+ * continuity.c - warns unless it is proven that no generation was missed.
+ *
+ * locate.c reports a known generation that is gone with unread lines. This file
+ * deals with generations that came and went without ever being seen. Each of the
+ * following proves that there were none:
+ *
+ * - The file at the path still has the generation that it had before.
+ * - A known generation, or an older file of the same series, is still on disk.
+ *   Rotators delete the oldest file first, so all newer ones are there too.
+ * - inotify has reported every file that came to the path, and each was found.
+ */
+#include "bk-add/source/source_impl.h"
+
+#include "base/log.h"
+
+#include <sys/inotify.h>
+#include <sys/param.h>
+
+#define COUNTERS 1000
+
+void
+arrivals_note(struct arrivals *a, uint32_t mask)
+{
+	if ((mask & IN_MODIFY) != 0 && a->occupant != OCCUPANT_KNOWN)
+		a->occupant = OCCUPANT_WRITTEN;
+	if ((mask & (IN_CREATE | IN_DELETE | IN_MOVE)) == 0)
+		return;
+	a->seen = true;
+	a->written += a->occupant == OCCUPANT_WRITTEN;
+	a->moved += a->occupant == OCCUPANT_MOVED;
+	a->occupant = (mask & IN_CREATE) != 0 ? OCCUPANT_CREATED :
+	    (mask & IN_MOVED_TO) != 0         ? OCCUPANT_MOVED :
+						OCCUPANT_KNOWN;
+}
+
+/* Mark the numbers N for which the source has a file BASE.N. */
+static void
+list_counters(const struct scan *scan, bool exists[COUNTERS])
+{
+	const char *base = path_name(scan->s->path);
+	long n;
+
+	for (size_t i = 0; i < scan->n; i++)
+		if (!scan->files[i].live &&
+		    (n = names_counter(path_name(scan->files[i].file->path),
+			 base)) >= 0)
+			exists[n] = true;
+}
+
+/* Count the numbers that no file has between those of the last started
+ * generation and the newer ones, as when app.log.2 is missing between app.log.3
+ * and app.log.1. */
+static long
+count_gaps(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+	const char *base = path_name(s->path);
+	long low = -1, high = -1, first = -1, missing = 0, n;
+	bool exists[COUNTERS] = {false};
+
+	list_counters(scan, exists);
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *g = s->generations[i];
+
+		if (g->live || g->p.head.len == 0)
+			continue;
+		n = g->named ? names_counter(path_name(g->file->path), base) :
+			       -1;
+		if (g->started)
+			first = low = high = n;
+		else if (n < 0 || first < 0)
+			return (0);
+		low = MIN(low, n);
+		high = MAX(high, n);
+	}
+	/* A first rotation is numbered 1, whichever way the numbers run. */
+	if (low == 2 && high == 2)
+		low = 0;
+	for (n = low + 1; n < high; n++)
+		missing += !exists[n];
+	return (missing);
+}
+
+/* Return whether the known generation `g` is certainly in a rotated file. A header
+ * that other generations share identifies nothing. */
+static bool
+is_anchor(const struct scan *scan, const struct generation *g)
+{
+	const struct source *s = scan->s;
+
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (c->file->encoding == ENCODING_UNSUPPORTED &&
+		    c->file->info.mtime == g->p.mtime)
+			return (true);
+	if (g->shape == 0 || g->guessed == 0 || g->file == NULL)
+		return (g->shape != 0);
+	if (!s->after_downtime && content_size(g->file) <= g->guessed)
+		return (true);
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i] != g && s->generations[i]->file != NULL &&
+		    mark_is_prefix(g->file, g->guessed,
+			s->generations[i]->file))
+			return (false);
+	return (true);
+}
+
+/* Return whether a rotated file from before the horizon is still on disk. A counter
+ * must continue those of the newer files, because a rotator leaves a file behind
+ * when it is told to keep fewer. */
+static bool
+has_older_file(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+	bool exists[COUNTERS] = {false};
+
+	list_counters(scan, exists);
+	for (struct candidate *c = scan->files; c < scan->files + scan->n;
+	     c++) {
+		long n =
+		    names_counter(path_name(c->file->path), path_name(s->path));
+
+		if (c->taken || !c->shaped || c->membership == MEMBER_SOURCE ||
+		    c->file->info.mtime >= s->horizon.modified)
+			continue;
+		while (n > 1 && exists[n - 1])
+			n--;
+		if (n <= 1)
+			return (true);
+	}
+	return (false);
+}
+
+/* What has happened to the generations since the last complete scan. */
+struct change {
+	long found;    /* The number of new rotated generations. */
+	bool rotated;  /* True if there is a new or a moved generation. */
+	bool kept;     /* True if the path has a known generation. */
+	bool had_file; /* True if a generation was known before. */
+	bool proven;   /* True if a known generation proves continuity. */
+	bool moved;    /* True if one was moved to an unknown place. */
+};
+
+static struct change
+find_change(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+	struct change change = {0};
+
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *g = s->generations[i];
+
+		/* A file that continues the live one was never at the path. */
+		if (g->fresh && change.kept)
+			continue;
+		change.found += g->fresh && !g->live;
+		change.rotated |= g->fresh || (g->shape != 0 && g->guessed > 0);
+		change.kept |= !g->fresh && g->live;
+		if (g->fresh || g->p.inode == 0)
+			continue;
+		change.had_file = true;
+		change.proven = change.proven ||
+		    (g->live ? !g->was_empty : is_anchor(scan, g));
+		change.moved |= g->file != NULL && !g->named && g->shape == 0 &&
+		    g->file->info.nlinks > 0;
+	}
+	return (change);
+}
+
+/* Return whether a rotation may have replaced the last file that proves anything. */
+static bool
+has_lost_track(const struct scan *scan, const struct change *change)
+{
+	const struct source *s = scan->s;
+	const struct arrivals *a = &s->arrivals;
+
+	return (change->had_file && !change->proven && !s->reported &&
+	    !s->witnessed &&
+	    !(a->seen && !a->incomplete && !change->kept &&
+		a->written + a->moved <= change->found) &&
+	    !has_older_file(scan));
+}
+
+void
+scan_check_continuity(struct scan *scan, bool skipped)
+{
+	struct source *s = scan->s;
+	struct change change = find_change(scan);
+	long missing = s->after_downtime ? count_gaps(scan) : 0;
+
+	if (missing == 0 && (change.rotated || skipped) &&
+	    has_lost_track(scan, &change)) {
+		if (source_note_loss(s))
+			bk_log(BK_LOG_WARNING,
+			    "%s: lines may be missing from the log: the last known rotated file %s",
+			    s->path,
+			    change.moved ?
+				"was moved elsewhere, and newer ones may be there too; see --rotated" :
+				"is deleted, and newer ones may be too; keep more rotated files");
+		return;
+	}
+	if (s->blocked == BK_FOREVER)
+		missing = MAX(missing, s->arrivals.written - change.found);
+	if (missing > 0 && source_note_loss(s))
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log: rotated files were "
+		    "deleted before they were read: %ld",
+		    s->path, missing);
+}

@@ -1,0 +1,172 @@
+/* group.c - records the fate of each file that a scan has examined. */
+#include "bk-add/source/group.h"
+
+#include "bk-add/source/source_impl.h"
+
+#include <stdlib.h>
+
+#define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
+
+struct record {
+	uint64_t device, inode, source_number;
+	int64_t birth;
+	struct source *source;
+	enum fate fate;
+	RB_ENTRY(record) link;
+};
+
+static int
+compare_records(const struct record *a, const struct record *b)
+{
+	if (a->inode != b->inode)
+		return (ORDER(a->inode, b->inode));
+	return (a->device != b->device ?
+		ORDER(a->device, b->device) :
+		ORDER(a->source_number, b->source_number));
+}
+
+RB_PROTOTYPE(records, record, link, compare_records)
+RB_GENERATE(records, record, link, compare_records)
+
+/* Return the first record of the file whose source has at least this number. */
+static struct record *
+find_record(struct source_group *group, const struct file_info *info,
+    uint64_t number)
+{
+	struct record key = {.device = info->device,
+	    .inode = info->inode,
+	    .source_number = number};
+	struct record *r = RB_NFIND(records, &group->records, &key);
+
+	for (; r != NULL && r->inode == key.inode && r->device == key.device;
+	     r = RB_NEXT(records, &group->records, r))
+		if (file_info_is(info, r->inode, r->birth))
+			return (r);
+	return (NULL);
+}
+
+struct source *
+group_next_source(struct source_group *group, const struct file_info *info,
+    const struct source *previous)
+{
+	const struct record *r = find_record(group, info,
+	    previous != NULL ? previous->watcher.number + 1 : 0);
+
+	while (r != NULL && r->fate == FATE_NONE)
+		r = find_record(group, info, r->source_number + 1);
+	return (r != NULL ? r->source : NULL);
+}
+
+bool
+group_reads_elsewhere(const struct source *s, const struct file_info *info)
+{
+	const struct record *r;
+
+	if (s->group == NULL)
+		return (false);
+	for (r = find_record(s->group, info, 0); r != NULL;
+	     r = find_record(s->group, info, r->source_number + 1))
+		if (r->source != s && r->source->positioned &&
+		    r->fate == FATE_READ)
+			return (true);
+	return (false);
+}
+
+void
+group_forget(struct source *s)
+{
+	while (s->nrecords > 0)
+		(void)RB_REMOVE(records, &s->group->records,
+		    &s->records[--s->nrecords]);
+	free(s->records);
+	s->records = NULL;
+}
+
+/* Return whether `c` cannot be decoded, but has the time of a finished generation. */
+static bool
+has_time_of_finished(const struct source *s, const struct candidate *c)
+{
+	for (size_t i = 0;
+	     i < s->n && c->file->encoding == ENCODING_UNSUPPORTED; i++)
+		if (s->generations[i]->p.mtime == c->file->info.mtime)
+			return (true);
+	return (false);
+}
+
+static enum fate
+fate_of(const struct source *s, const struct candidate *c)
+{
+	const struct file_info *info = &c->file->info;
+
+	if (c->fate != FATE_NONE)
+		return (c->fate);
+	if (c->taken || has_time_of_finished(s, c))
+		return (FATE_COPY);
+	if (!c->named || c->membership == MEMBER_SOURCE ||
+	    !source_names_version(s, path_name(c->file->path)))
+		return (FATE_NONE);
+	if (info->size == 0)
+		return (FATE_EMPTY);
+	if (info->mtime == s->skipped)
+		return (FATE_WARNED);
+	if (info->mtime >= s->horizon.modified)
+		return (FATE_NONE);
+	return (info->mtime <= s->group->first_run ? FATE_OLD : FATE_EARLIER);
+}
+
+void
+group_record(struct scan *scan)
+{
+	struct source *s = scan->s;
+
+	if (s->group == NULL)
+		return;
+	group_forget(s);
+	s->awaits_content = s->has_plain_version = false;
+	if ((s->records = calloc(scan->n + 1, sizeof(*s->records))) == NULL) {
+		s->settled = false;
+		return;
+	}
+	for (struct candidate *c = scan->files; c < scan->files + scan->n;
+	     c++) {
+		struct record *r = &s->records[s->nrecords];
+
+		*r = (struct record){.device = c->file->info.device,
+		    .inode = c->file->info.inode,
+		    .source_number = s->watcher.number,
+		    .birth = c->file->info.birth,
+		    .source = s,
+		    .fate = fate_of(s, c)};
+		s->nrecords +=
+		    RB_INSERT(records, &s->group->records, r) == NULL;
+		s->awaits_content |= r->fate == FATE_EMPTY;
+		s->has_plain_version |= r->fate != FATE_NONE && !c->live &&
+		    c->membership == MEMBER_MATCH && !seems_compressed(c);
+	}
+}
+
+static const struct record *
+own_record(const struct source *s, const struct file_info *info)
+{
+	const struct record *r = find_record(s->group, info, s->watcher.number);
+
+	return (r != NULL && r->source == s ? r : NULL);
+}
+
+enum fate
+source_fate(struct source *s, const char *path, const struct file_info *info)
+{
+	const struct record *r;
+
+	s->rescan |= own_record(s, info) == NULL;
+	source_refresh(s, true);
+	r = own_record(s, info);
+	if (r != NULL && r->fate == FATE_READ && s->positioned)
+		return (FATE_READ);
+	if (s->positioned && s->settled)
+		return (r != NULL ? r->fate : FATE_NONE);
+	if (source_names_version(s, path_name(path)) ||
+	    (r != NULL && r->fate != FATE_NONE))
+		return (s->positioned ? FATE_UNDECIDED : FATE_POSTPONED);
+	return (s->positioned ? FATE_UNDECIDED : FATE_NONE);
+}

@@ -1,0 +1,538 @@
+/* history.c - the steps of a history, and the check of its result. */
+#include "t/histories/history.h"
+
+#include "base/log.h"
+#include "t/histories/world.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <zstd.h>
+
+#define LIVE "/logs/app.log"
+#define HEADER "time,text"
+/* -F catches up within this time, even if it has to poll. */
+#define CATCH_UP (16 * BK_SECOND)
+
+/* What the application has written between two rotations. */
+struct version {
+	struct disk_file *file; /* NULL if the content is gone. */
+	bool compressed;
+	bool seen; /* True if the shipper has run while it had a line. */
+	bool has_header, has_line; /* The header counts as a line. */
+};
+
+struct written {
+	char text[16];
+	int version;
+	bool complete, cut;
+	bool untraceable; /* True if the line can vanish without a trace. */
+};
+
+static struct history {
+	const struct setting *setting;
+	bool explain;
+
+	struct version versions[2 * HISTORY_MAX];
+	int current; /* The index of the version that the application writes to. */
+	int counter; /* The number in the name of the current file, if it has one. */
+	struct written lines[2 * HISTORY_MAX];
+	int nlines, headers;
+	/* True after a step that may cause a warning although no line is lost. */
+	bool unusual;
+	bool has_late_line;
+	bool
+	    saw_empty; /* True if the last run found no line in the current file. */
+	bool
+	    has_lost_events; /* True if that has happened since the last run. */
+
+	struct options o;
+	struct shipping all;
+	struct fileset *files; /* NULL unless the shipper is running. */
+	bool done, hangs;
+	int warnings;
+	bool warned_missing, warned_repeated;
+} h;
+
+/* The functions below run the shipper. */
+
+static void
+on_message(void *arg, enum bk_severity severity, const char *line)
+{
+	(void)arg;
+	if (h.explain)
+		printf("#     %s\n", line);
+	if (severity > BK_LOG_WARNING ||
+	    strstr(line, " yet; waiting") != NULL ||
+	    strstr(line, "withholding") != NULL)
+		return;
+	h.warnings++;
+	h.warned_missing |= strstr(line, "missing") != NULL;
+	h.warned_repeated |= strstr(line, "repeated") != NULL;
+}
+
+static void
+on_changed(void *arg)
+{
+	(void)arg;
+	h.done = h.done || !fileset_advance(h.files);
+}
+
+static void
+stop_shipper(void)
+{
+	if (h.files == NULL)
+		return;
+	fileset_free(h.files);
+	watch_free(h.all.watch);
+	bk_timer_free(h.all.changed);
+	h.files = NULL;
+	assert(disk_open_descriptors() == 0);
+}
+
+static void
+start_shipper(void)
+{
+	h.all = (struct shipping){.o = &h.o, .watch = watch_new()};
+	h.files = fileset_new(&h.all);
+	h.all.changed = bk_timer_new(NULL, on_changed, NULL);
+	h.done = false;
+	if (h.files == NULL || watch_start(h.all.watch, NULL) == -1)
+		abort();
+	if (h.setting->matches)
+		logs_announce(h.files);
+	bk_timer_set(h.all.changed, 0);
+}
+
+static bool
+run(void)
+{
+	if (h.files == NULL)
+		start_shipper();
+	h.hangs |= loop_run(CATCH_UP, &h.done) == h.o.follow;
+	if (h.done)
+		stop_shipper();
+	for (struct version *v = h.versions; v <= h.versions + h.current; v++)
+		v->seen |= v->file != NULL && v->has_line;
+	h.saw_empty = !h.versions[h.current].seen;
+	h.has_lost_events = false;
+	return (true);
+}
+
+static bool
+kill_shipper(void)
+{
+	bool was_running = h.files != NULL;
+
+	stop_shipper();
+	return (was_running);
+}
+
+static bool
+lose_events(void)
+{
+	if (h.files == NULL || h.has_lost_events)
+		return (false);
+	disk_overflow();
+	return (h.has_lost_events = true);
+}
+
+/* The functions below are the steps of the application. */
+
+static const char *
+numbered(const char *base, int number, bool compressed)
+{
+	static char path[NAME_SIZE];
+
+	(void)snprintf(path, sizeof(path), "%.24s%s%.0d%s", base,
+	    number > 0 ? "." : "", number, compressed ? ".zst" : "");
+	return (path);
+}
+
+static struct version *
+open_current(void)
+{
+	struct version *v = &h.versions[h.current];
+
+	if (v->file == NULL)
+		v->file = disk_create(numbered(LIVE, h.counter, false));
+	return (v);
+}
+
+/* Return the last line that is in the file of a version, or NULL. */
+static struct written *
+last_line(int version)
+{
+	for (int i = h.nlines; i-- > 0;)
+		if (h.lines[i].version == version && !h.lines[i].cut)
+			return (&h.lines[i]);
+	return (NULL);
+}
+
+static bool
+has_fragment(int version)
+{
+	return (last_line(version) != NULL && !last_line(version)->complete);
+}
+
+static struct written *
+begin_line(int version)
+{
+	struct written *line = &h.lines[h.nlines];
+
+	*line = (struct written){.version = version};
+	(void)snprintf(line->text, sizeof(line->text), "%02d line", h.nlines++);
+	disk_append(h.versions[version].file, line->text, strlen(line->text));
+	return (line);
+}
+
+static void
+end_line(struct written *line)
+{
+	disk_append(h.versions[line->version].file, "\n", 1);
+	line->complete = h.versions[line->version].has_line = true;
+}
+
+static bool
+write_line(void)
+{
+	(void)open_current();
+	end_line(has_fragment(h.current) ? last_line(h.current) :
+					   begin_line(h.current));
+	return (true);
+}
+
+static bool
+write_fragment(void)
+{
+	(void)open_current();
+	return (!has_fragment(h.current) && begin_line(h.current) != NULL);
+}
+
+static bool
+write_header(void)
+{
+	struct version *v = open_current();
+
+	if (v->file->info.size > 0)
+		return (false);
+	disk_append(v->file, HEADER "\n", strlen(HEADER "\n"));
+	h.headers++;
+	return (v->has_header = v->has_line = true);
+}
+
+static bool
+write_late(void)
+{
+	int version = h.current - 1;
+	struct written *line;
+
+	if (version < 0 || h.setting->rotator == BY_COPYING ||
+	    h.versions[version].file == NULL ||
+	    h.versions[version].compressed || has_fragment(version))
+		return (false);
+	end_line(line = begin_line(version));
+	return (h.has_late_line = line->untraceable = true);
+}
+
+static bool
+write_other(void)
+{
+	struct disk_file *f = disk_find("/logs/app2.log");
+
+	if (disk_find("/logs/app2.log.1") != NULL)
+		return (false);
+	if (f != NULL)
+		disk_rename(f, "/logs/app2.log.1");
+	f = disk_create("/logs/app2.log");
+	disk_append(f, "other\n", strlen("other\n"));
+	return (true);
+}
+
+/* The functions below are the steps of the rotator, and faults. */
+
+/* Increase the numbers of the rotated files, and return the first name. */
+static const char *
+shift(void)
+{
+	const char *base =
+	    h.setting->rotator == BY_MOVING ? "/old/app.log" : LIVE;
+
+	for (int n = HISTORY_MAX; n > 0; n--)
+		for (int compressed = 0; compressed <= 1; compressed++) {
+			struct disk_file *f =
+			    disk_find(numbered(base, n, compressed));
+
+			if (f != NULL)
+				disk_rename(f,
+				    numbered(base, n + 1, compressed));
+		}
+	return (numbered(base, 1, false));
+}
+
+static bool
+rotate(void)
+{
+	struct version *v = &h.versions[h.current];
+	struct disk_file *f = v->file;
+
+	if (f == NULL ||
+	    (h.setting->rotator == BY_COUNTING && f->info.size == 0))
+		return (false);
+	h.current++;
+	if (h.setting->rotator == BY_COUNTING) {
+		h.counter++;
+	} else if (h.setting->rotator == BY_COPYING) {
+		disk_append(v->file = disk_create(shift()), f->data,
+		    (size_t)f->info.size);
+		disk_truncate(v[1].file = f, 0);
+	} else {
+		disk_rename(f, shift());
+	}
+	(void)open_current();
+	return (true);
+}
+
+/* Compress the oldest uncompressed rotated file, and keep its time. */
+static bool
+compress(void)
+{
+	struct version *v = h.versions;
+	uint8_t data[DATA_MAX];
+	struct disk_file *plain;
+
+	while (v < h.versions + h.current && (v->file == NULL || v->compressed))
+		v++;
+	if (v == h.versions + h.current)
+		return (false);
+	plain = v->file;
+	v->file = disk_create(numbered(plain->path, 0, true));
+	disk_append(v->file, data,
+	    ZSTD_compress(data, sizeof(data), plain->data,
+		(size_t)plain->info.size, 1));
+	v->file->info.mtime = plain->info.mtime;
+	disk_delete(plain);
+	return (v->compressed = true);
+}
+
+static bool
+delete_oldest(void)
+{
+	struct version *v = h.versions, *end = v + h.current;
+	bool has_trace = h.setting->rotator != BY_COPYING || !h.saw_empty;
+
+	while (v < end && v->file == NULL)
+		v++;
+	if (v == end)
+		return (false);
+	disk_delete(v->file);
+	v->file = NULL;
+	/* If the shipper last saw an empty file, only a copy with lines can show that the
+	 * file was filled and truncated since. */
+	for (; v < end; v++)
+		has_trace |= v->file != NULL && v->has_line;
+	for (int i = 0; i < h.nlines && !has_trace; i++)
+		h.lines[i].untraceable |= h.lines[i].version < h.current;
+	return (h.unusual = true);
+}
+
+/* End the current version without a rotation. If the shipper has seen none of its
+ * lines, the disk looks as if they had never been written. */
+static void
+discard_current(void)
+{
+	for (int i = 0; i < h.nlines; i++)
+		h.lines[i].untraceable |= h.lines[i].version == h.current &&
+		    !h.versions[h.current].seen;
+	h.versions[h.current++].file = NULL;
+	h.unusual = true;
+}
+
+static bool
+delete_current(void)
+{
+	if (h.versions[h.current].file == NULL)
+		return (false);
+	disk_delete(h.versions[h.current].file);
+	discard_current();
+	return (true);
+}
+
+static bool
+empty_current(void)
+{
+	struct disk_file *f = h.versions[h.current].file;
+
+	if (f == NULL || f->info.size == 0)
+		return (false);
+	disk_truncate(f, 0);
+	discard_current();
+	h.versions[h.current].file = f;
+	return (true);
+}
+
+/* Remove the last line, as a power cut does. */
+static bool
+shorten(void)
+{
+	struct disk_file *f = h.versions[h.current].file;
+	struct written *line = last_line(h.current);
+	int64_t size;
+
+	if (line == NULL ||
+	    (size = f->info.size - (int64_t)strlen(line->text) -
+		    line->complete) == 0)
+		return (false);
+	disk_truncate(f, size);
+	return (h.unusual = line->cut = line->untraceable = true);
+}
+
+static const struct step {
+	char letter;
+	const char *text;
+	bool (*perform)(void); /* Returns false if the step is impossible. */
+} steps[] = {
+    {'l', "write or complete a line", write_line},
+    {'h', "write the header", write_header},
+    {'p', "write a part of a line", write_fragment},
+    {'L', "write late to the last rotated file", write_late},
+    {'r', "rotate", rotate},
+    {'z', "compress a rotated file", compress},
+    {'d', "delete the oldest rotated file", delete_oldest},
+    {'D', "delete the current file", delete_current},
+    {'e', "empty the current file", empty_current},
+    {'s', "shorten the current file", shorten},
+    {'o', "another program starts or rotates its file", write_other},
+    {'R', "run the shipper", run},
+    {'K', "kill the shipper", kill_shipper},
+    {'N', "lose the notifications until the next run", lose_events},
+};
+
+static bool
+perform(const char *letters)
+{
+	for (; *letters != '\0'; letters++) {
+		const struct step *step = steps;
+
+		while (step->letter != *letters)
+			step++;
+		if (h.explain)
+			printf("#   %s\n", step->text);
+		loop_pass(BK_SECOND / 7);
+		if (!step->perform())
+			return (false);
+	}
+	return (true);
+}
+
+/* The functions below judge the result. */
+
+static bool
+is_visible(const struct version *v)
+{
+	return (v->file != NULL &&
+	    strncmp(v->file->path, "/logs/", strlen("/logs/")) == 0);
+}
+
+static enum verdict
+broken(const char *rule, const char *line)
+{
+	if (h.explain)
+		printf("# %s: %s\n", rule, line);
+	return (VERDICT_BROKEN);
+}
+
+/* The shipper cannot see a file that was moved. If it has only seen an empty file, it
+ * cannot recognize a copy of that file, or tell a copy from an older successor. */
+static bool
+is_ordinary(void)
+{
+	enum rotator rotator = h.setting->rotator;
+
+	return (!h.unusual && rotator != BY_MOVING &&
+	    !(h.setting->starts_empty &&
+		(rotator == BY_COPYING || h.versions[0].compressed ||
+		    (rotator == BY_COUNTING && h.has_late_line))));
+}
+
+/* A further file that has only the header is a copy of the first, unless a rotation
+ * shows otherwise. */
+static bool
+must_store_header(int version)
+{
+	const struct version *v = &h.versions[version];
+
+	return (v->has_header && is_visible(v) && !h.unusual &&
+	    (h.setting->rotator != BY_COUNTING || last_line(version) != NULL));
+}
+
+static enum verdict
+judge(void)
+{
+	bool lost = false;
+	int visible_headers = 0;
+
+	for (const struct written *line = h.lines; line < h.lines + h.nlines;
+	     line++) {
+		int n = logs_count(line->text);
+
+		if (n > 1 && !h.warned_repeated)
+			return (broken("stored twice without a warning",
+			    line->text));
+		if (n > 0 || !line->complete)
+			continue;
+		if (!line->cut && is_visible(&h.versions[line->version]))
+			return (broken("readable, but not stored", line->text));
+		if (!line->untraceable && !h.warned_missing)
+			return (broken("lost without a warning", line->text));
+		lost = true;
+	}
+	for (int i = 0; i <= h.current; i++)
+		visible_headers += must_store_header(i);
+	if (logs_count(HEADER) > h.headers && !h.warned_repeated)
+		return (broken("stored twice without a warning", HEADER));
+	if (logs_count(HEADER) < visible_headers)
+		return (broken("readable, but not stored", HEADER));
+	if (h.hangs)
+		return (
+		    broken("the shipper", "has ended early or has not ended"));
+	if (h.warnings > 0 && is_ordinary())
+		return (broken("a warning", "during ordinary rotation"));
+	return (h.warnings > 0 && !lost ? VERDICT_CAUTIOUS : VERDICT_QUIET);
+}
+
+enum verdict
+history_play(const struct setting *setting, const char *letters, bool explain)
+{
+	enum verdict verdict = VERDICT_IMPOSSIBLE;
+
+	assert(strlen(letters) <= HISTORY_MAX);
+	h = (struct history){.setting = setting,
+	    .explain = explain,
+	    .o = {.name_format = "%f",
+		.target = "app",
+		.resume = LIVE,
+		.match = setting->matches ? "/logs/app*" : NULL,
+		.follow = setting->follows,
+		.feed.input.framing = {.delim = "\n",
+		    .delim_len = 1,
+		    .max = 1024}}};
+	bk_log_to(on_message, NULL);
+	bk_log_level(explain ? BK_LOG_INFO : BK_LOG_WARNING);
+	loop_reset();
+	disk_reset();
+	(void)open_current();
+	if (perform(setting->starts_empty ? "R" : "lR") && perform(letters)) {
+		/* A pattern cannot select a file that does not exist. The second run must
+		 * repeat nothing. */
+		(void)perform(h.versions[h.current].file == NULL ? "lR" : "R");
+		stop_shipper();
+		(void)perform("R");
+		verdict = judge();
+	}
+	if (explain)
+		logs_print();
+	stop_shipper();
+	logs_reset();
+	return (verdict);
+}

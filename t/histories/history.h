@@ -1,0 +1,50 @@
+/*
+ * history.h - plays a short history of a log file, and judges what the shipper has
+ * stored and reported.
+ *
+ * These rules must hold at the end of every history:
+ *
+ * 1. No line is stored twice without a warning that lines may be repeated.
+ * 2. Every complete line in a file that the shipper can see is stored.
+ * 3. A warning says that lines may be missing if a line is gone without being
+ *    stored, unless its loss has left no trace on the disk or in an event.
+ * 4. Ordinary rotation causes no warning.
+ */
+#ifndef T_HISTORIES_HISTORY_H
+#define T_HISTORIES_HISTORY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum rotator {
+	BY_RENAMING, /* app.log becomes app.log.1, which becomes app.log.2. */
+	BY_COPYING,  /* The same with a copy and a truncation. */
+	BY_COUNTING, /* The application continues in app.log.1, then in app.log.2. */
+	BY_MOVING, /* Like BY_RENAMING, into a directory that is out of sight. */
+	NROTATORS
+};
+
+struct setting {
+	enum rotator rotator;
+	bool follows;      /* -F instead of --resume. */
+	bool matches;      /* --match 'app*' instead of the file's path. */
+	bool starts_empty; /* The first run sees an empty file. */
+};
+
+/* Each step of a history is one of these letters; see `steps` in history.c. */
+#define HISTORY_STEPS "lhpLrzdDesoRKN"
+#define HISTORY_MAX 12
+
+enum verdict {
+	VERDICT_IMPOSSIBLE, /* The last step cannot happen, or changes nothing. */
+	VERDICT_QUIET,      /* The rules hold. */
+	VERDICT_CAUTIOUS, /* They hold, with a warning although nothing was lost. */
+	VERDICT_BROKEN,
+};
+
+/* Play the steps after a first run, and then let the shipper catch up. With `explain`,
+ * print the steps, the messages and the stored lines as TAP comments. */
+enum verdict history_play(const struct setting *setting, const char *steps,
+    bool explain);
+
+#endif

@@ -1,0 +1,311 @@
+/*
+ * logs.c - implements shipper.h and stored.h with logs in memory. The ledgers have
+ * real metadata, so each restart decodes the position that position.c has encoded.
+ */
+#include "t/histories/world.h"
+
+#include "base/clock.h"
+#include "bk-add/ship/follow.h"
+#include "bk-add/ship/stored.h"
+
+#include <assert.h>
+#include <bsd/string.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define LEDGERS 64
+#define LINES 256
+
+static struct {
+	struct ledger {
+		char log[NAME_SIZE];
+		int64_t created;
+		struct bk_ledger_meta m;
+	} ledgers[LEDGERS];
+	struct line {
+		int64_t ledger_id;
+		char text[NAME_SIZE];
+	} lines[LINES];
+	int64_t nledgers;
+	size_t nlines;
+} logs;
+
+struct shipper {
+	struct options o;
+	char key[POSITION_KEY_SIZE];
+	struct follow *follow;
+	struct bk_pending_items *pending;
+	struct bk_timer *timer;
+	struct ledger *ledger; /* The open ledger, or NULL. */
+	enum shipper_state state;
+	bool seeking;
+	void (*changed)(void *arg);
+	void *arg;
+};
+
+void
+logs_reset(void)
+{
+	while (logs.nledgers > 0)
+		bk_ledger_meta_fini(&logs.ledgers[--logs.nledgers].m);
+	logs.nlines = 0;
+}
+
+void
+logs_announce(struct fileset *set)
+{
+	for (struct ledger *l = logs.ledgers; l < logs.ledgers + logs.nledgers;
+	     l++) {
+		if (fileset_note_log(set, l->log) == -1)
+			abort();
+		fileset_note_run(set, l->created);
+	}
+}
+
+int
+logs_count(const char *text)
+{
+	int n = 0;
+
+	for (size_t i = 0; i < logs.nlines; i++)
+		n += strncmp(logs.lines[i].text, text, strlen(text)) == 0;
+	return (n);
+}
+
+void
+logs_print(void)
+{
+	for (struct line *l = logs.lines; l < logs.lines + logs.nlines; l++)
+		printf("#   stored in %s: %s\n", logs.ledgers[l->ledger_id].log,
+		    l->text);
+}
+
+/* The functions below implement stored.h. */
+
+enum bk_status
+stored_each_ledger(const struct stored_log *log,
+    bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
+    void *arg)
+{
+	struct progress start;
+
+	for (int64_t id = logs.nledgers; id-- > 0;)
+		if (strcmp(logs.ledgers[id].log, log->o->target) == 0 &&
+		    position_get_start(&logs.ledgers[id].m, &start) &&
+		    !each(arg, id, &start))
+			break;
+	return (BK_OK);
+}
+
+enum bk_status
+stored_each_line(const struct stored_log *log, int64_t ledger_id,
+    void (*each)(void *arg, struct bk_bytes line), void *arg)
+{
+	(void)log;
+	for (size_t i = 0; i < logs.nlines; i++)
+		if (logs.lines[i].ledger_id == ledger_id)
+			each(arg, bk_text_bytes(logs.lines[i].text));
+	return (BK_OK);
+}
+
+/* The functions below do the work of the appender and of resume.c. */
+
+static struct ledger *
+last_ledger(const struct shipper *sh)
+{
+	for (int64_t id = logs.nledgers; id-- > 0;)
+		if (strcmp(logs.ledgers[id].log, sh->o.target) == 0)
+			return (&logs.ledgers[id]);
+	return (NULL);
+}
+
+static void
+set_state(struct shipper *sh, enum shipper_state state)
+{
+	sh->state = state;
+	sh->changed(sh->arg);
+}
+
+static void
+start_ledger(struct shipper *sh)
+{
+	struct position p;
+
+	assert(logs.nledgers < LEDGERS);
+	sh->ledger = &logs.ledgers[logs.nledgers++];
+	*sh->ledger = (struct ledger){.created = bk_wall_ms() * BK_MS,
+	    .m = {.state = BK_LEDGER_CLOSED, .last_entry = -1}};
+	(void)strlcpy(sh->ledger->log, sh->o.target, NAME_SIZE);
+	follow_position(sh->follow, &p);
+	if (position_set_source(&sh->ledger->m, sh->key, "", &p) != BK_OK)
+		abort();
+}
+
+static void
+store(struct shipper *sh, const struct bk_input_item *item)
+{
+	struct bk_bytes text = item->cut.payload;
+	struct line *line = &logs.lines[logs.nlines++];
+
+	assert(logs.nlines <= LINES && text.len < NAME_SIZE);
+	if (follow_needs_ledger(sh->follow))
+		start_ledger(sh);
+	*line = (struct line){.ledger_id = sh->ledger - logs.ledgers};
+	memcpy(line->text, text.data, text.len);
+	sh->ledger->m.length += (int64_t)text.len;
+	if (bk_pending_push(sh->pending, item, line->ledger_id,
+		++sh->ledger->m.last_entry) == -1)
+		abort();
+	follow_stored(sh->follow, 1);
+	(void)bk_pending_pop(sh->pending, 1);
+}
+
+static void
+append_line(void *arg, struct bk_bytes line)
+{
+	struct sample *s = arg;
+
+	if (s->len > 0)
+		sample_append(s, bk_text_bytes("\n"));
+	sample_append(s, line);
+}
+
+/* Move the reader to the stored position. Return whether the log must be opened. */
+static bool
+seek(struct shipper *sh)
+{
+	const struct ledger *last = last_ledger(sh);
+	struct position p;
+	struct sample lines = {0};
+
+	if (last != NULL) {
+		if (position_get(&last->m, sh->key, &p) != BK_OK)
+			abort();
+		(void)stored_each_line(NULL, last - logs.ledgers, append_line,
+		    &lines);
+		lines.end = p.generations[p.current].offset;
+		if (lines.len > 0)
+			p.generations[p.current].last = mark_of(&lines, NULL);
+	}
+	return (follow_seek(sh->follow, last != NULL ? &p : NULL, false) &&
+	    follow_settle(sh->follow) == BK_OK &&
+	    (last == NULL || !follow_end_if_idle(sh->follow)));
+}
+
+static void
+work(void *arg)
+{
+	struct shipper *sh = arg;
+	struct bk_input_item item = {0};
+	enum bk_input_result result;
+
+	if (sh->state == SHIPPER_STARTING && !sh->seeking) {
+		sh->seeking = true;
+		if (seek(sh))
+			start_ledger(sh);
+		set_state(sh,
+		    sh->ledger != NULL ? SHIPPER_RUNNING : SHIPPER_ENDED);
+	}
+	if (sh->state != SHIPPER_RUNNING)
+		return;
+	while ((result = follow_next(sh->follow, &item)) == BK_INPUT_ITEM)
+		store(sh, &item);
+	if (result != BK_INPUT_WAIT ||
+	    (sh->o.match != NULL && sh->o.follow && follow_is_gone(sh->follow)))
+		set_state(sh, SHIPPER_ENDED);
+}
+
+/* The reader's feed is the shipper itself. */
+
+__typeof__(bk_ingest_pending) __wrap_bk_ingest_pending;
+__typeof__(bk_ingest_resume) __wrap_bk_ingest_resume;
+__typeof__(bk_ingest_discard) __wrap_bk_ingest_discard;
+
+struct bk_pending_items *
+__wrap_bk_ingest_pending(const struct bk_ingest *feed)
+{
+	return (((const struct shipper *)feed)->pending);
+}
+
+void
+__wrap_bk_ingest_resume(struct bk_ingest *feed)
+{
+	bk_timer_set(((struct shipper *)feed)->timer, 0);
+}
+
+void
+__wrap_bk_ingest_discard(struct bk_ingest *feed)
+{
+	(void)feed;
+}
+
+/* The functions below implement shipper.h. */
+
+struct shipper *
+shipper_new(struct shipping *all, struct source_group *group, const char *path,
+    const char *name, void (*changed)(void *arg), void *arg)
+{
+	struct shipper *sh = malloc(sizeof(*sh));
+
+	assert(sh != NULL);
+	*sh = (struct shipper){.o = *all->o,
+	    .pending = bk_pending_new(true),
+	    .timer = bk_timer_new(NULL, work, sh),
+	    .changed = changed,
+	    .arg = arg};
+	sh->o.resume = path;
+	sh->o.target = name;
+	position_key(path, sh->key);
+	sh->follow = follow_new(all->watch, group, &sh->o);
+	return (sh);
+}
+
+void
+shipper_free(struct shipper *sh)
+{
+	if (sh == NULL)
+		return;
+	follow_free(sh->follow);
+	bk_timer_free(sh->timer);
+	bk_pending_free(sh->pending);
+	free(sh);
+}
+
+enum shipper_state
+shipper_state(const struct shipper *sh)
+{
+	return (sh->state);
+}
+
+void
+shipper_start(struct shipper *sh, bool may_fence)
+{
+	static struct bk_runtime runtime;
+
+	(void)may_fence;
+	sh->state = SHIPPER_STARTING;
+	follow_set_runtime(sh->follow, &runtime);
+	follow_set_feed(sh->follow, (struct bk_ingest *)sh);
+	bk_timer_set(sh->timer, 0);
+}
+
+void
+shipper_store_failed(struct shipper *sh, enum bk_status status)
+{
+	(void)status;
+	set_state(sh, SHIPPER_ENDED);
+}
+
+int
+shipper_finish(struct shipper *sh)
+{
+	if (follow_exit(sh->follow) != 0)
+		return (follow_exit(sh->follow));
+	return (!sh->o.follow && follow_lost_lines(sh->follow));
+}
+
+enum fate
+shipper_fate(struct shipper *sh, const char *path, const struct file_info *info)
+{
+	return (follow_fate(sh->follow, path, info));
+}

@@ -1,0 +1,193 @@
+/* loop.c - a simulated clock and event loop. A fiber runs as a timer's callback. */
+#include "t/histories/world.h"
+
+#include "base/clock.h"
+#include "env/fiber.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define START (1000 * BK_SECOND)
+#define EPOCH_MS 1900000000000
+
+struct bk_timer {
+	int64_t due;
+	bk_timer_cb *cb;
+	void *arg;
+	struct bk_fiber *
+	    *fiber; /* The handle of the fiber that it starts, or NULL. */
+	TAILQ_ENTRY(bk_timer) link;
+};
+
+/* The shipper watches only its inotify descriptor. */
+static struct bk_fd {
+	bk_fd_cb *cb;
+	void *arg;
+	int what;
+} watched;
+
+static TAILQ_HEAD(, bk_timer) timers = TAILQ_HEAD_INITIALIZER(timers);
+static int64_t now;
+
+#define WRAP(name) __typeof__(name) __wrap_##name
+
+WRAP(bk_clock_now);
+WRAP(bk_wall_ms);
+WRAP(bk_timer_new);
+WRAP(bk_timer_set);
+WRAP(bk_timer_free);
+WRAP(bk_fd_new);
+WRAP(bk_fd_want);
+WRAP(bk_fd_free);
+WRAP(bk_fiber_start);
+WRAP(bk_fiber_cancel);
+WRAP(bk_event_wait);
+WRAP(bk_event_complete);
+
+void
+loop_reset(void)
+{
+	assert(TAILQ_EMPTY(&timers));
+	now = START;
+}
+
+void
+loop_pass(int64_t ns)
+{
+	now += ns;
+}
+
+static void
+fire(struct bk_timer *t)
+{
+	struct bk_timer copy = *t;
+
+	/* Each callback takes time, so that a busy loop reaches the time limit. */
+	now = MAX(now, t->due) + BK_MS / 10;
+	t->due = BK_FOREVER;
+	if (t->fiber != NULL)
+		__wrap_bk_fiber_cancel(t->fiber);
+	copy.cb(copy.arg);
+}
+
+bool
+loop_run(int64_t ns, const bool *done)
+{
+	int64_t end = now + ns;
+
+	while (!*done) {
+		struct bk_timer *t, *first = NULL;
+
+		if (watched.what != 0 && disk_has_events()) {
+			watched.cb(watched.arg, -1, BK_READABLE);
+			continue;
+		}
+		TAILQ_FOREACH(t, &timers, link)
+			if (first == NULL || t->due < first->due)
+				first = t;
+		if (first == NULL || MAX(now, first->due) > end) {
+			now = MAX(now, end);
+			break;
+		}
+		fire(first);
+	}
+	return (*done);
+}
+
+int64_t
+__wrap_bk_clock_now(void)
+{
+	return (now);
+}
+
+int64_t
+__wrap_bk_wall_ms(void)
+{
+	return (EPOCH_MS + now / BK_MS);
+}
+
+struct bk_timer *
+__wrap_bk_timer_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
+{
+	struct bk_timer *t = malloc(sizeof(*t));
+
+	(void)loop;
+	assert(t != NULL);
+	*t = (struct bk_timer){.due = BK_FOREVER, .cb = cb, .arg = arg};
+	TAILQ_INSERT_TAIL(&timers, t, link);
+	return (t);
+}
+
+void
+__wrap_bk_timer_set(struct bk_timer *t, int64_t delay)
+{
+	t->due = now + MIN(delay, BK_FOREVER - now);
+}
+
+void
+__wrap_bk_timer_free(struct bk_timer *t)
+{
+	if (t != NULL)
+		TAILQ_REMOVE(&timers, t, link);
+	free(t);
+}
+
+struct bk_fd *
+__wrap_bk_fd_new(struct bk_loop *loop, int fd, int what, bk_fd_cb *cb,
+    void *arg)
+{
+	(void)loop;
+	(void)fd;
+	watched = (struct bk_fd){cb, arg, what};
+	return (&watched);
+}
+
+void
+__wrap_bk_fd_want(struct bk_fd *fd, int what)
+{
+	fd->what = what;
+}
+
+void
+__wrap_bk_fd_free(struct bk_fd *fd)
+{
+	if (fd != NULL)
+		fd->what = 0;
+}
+
+enum bk_status
+__wrap_bk_fiber_start(struct bk_env *env, struct bk_fiber **handle,
+    bk_fiber_fn *fn, void *arg)
+{
+	struct bk_timer *t = __wrap_bk_timer_new(NULL, fn, arg);
+
+	(void)env;
+	t->due = now;
+	t->fiber = handle;
+	*handle = (struct bk_fiber *)t;
+	return (BK_OK);
+}
+
+void
+__wrap_bk_fiber_cancel(struct bk_fiber **handle)
+{
+	__wrap_bk_timer_free((struct bk_timer *)*handle);
+	*handle = NULL;
+}
+
+enum bk_status
+__wrap_bk_event_wait(struct bk_env *env, struct bk_event *event, int64_t ns)
+{
+	(void)env;
+	return (loop_run(MIN(ns, 60 * BK_SECOND), &event->occurred) ?
+		BK_OK :
+		BK_ETIMEOUT);
+}
+
+void
+__wrap_bk_event_complete(void *event, enum bk_status status)
+{
+	(void)status;
+	((struct bk_event *)event)->occurred = true;
+}

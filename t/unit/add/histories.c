@@ -1,0 +1,99 @@
+/*
+ * histories.c - runs bk-add's file shipper through every short history of a log file,
+ * in memory; see t/histories/history.h.
+ *
+ * $HISTORY_LENGTH sets the number of steps. "histories SETTING STEPS" explains one
+ * history, as a failure does.
+ *
+ * suite: slow
+ */
+#include "t/histories/history.h"
+#include "t/lib/tap.h"
+
+#include <stdlib.h>
+
+#define SETTINGS (8 * NROTATORS)
+#define EXPLAINED_MAX \
+	2 /* The number of failures that are printed per setting. */
+
+struct search {
+	int number;
+	struct setting setting;
+	size_t length;
+	char steps[HISTORY_MAX + 1];
+	long verdicts[VERDICT_BROKEN + 1];
+};
+
+static struct setting
+setting_of(int number)
+{
+	return ((struct setting){.rotator = (enum rotator)(number / 8),
+	    .follows = (number & 4) != 0,
+	    .matches = (number & 2) != 0,
+	    .starts_empty = (number & 1) != 0});
+}
+
+/* Play the history of the first `n` steps, and unless it fails, all that continue it. */
+static void
+explore(struct search *s, size_t n)
+{
+	enum verdict verdict;
+
+	s->steps[n] = '\0';
+	s->verdicts[verdict = history_play(&s->setting, s->steps, false)]++;
+	if (verdict == VERDICT_BROKEN &&
+	    s->verdicts[verdict] <= EXPLAINED_MAX) {
+		printf("# histories %d '%s'\n", s->number, s->steps);
+		(void)history_play(&s->setting, s->steps, true);
+	}
+	if (verdict == VERDICT_IMPOSSIBLE || verdict == VERDICT_BROKEN ||
+	    n == s->length)
+		return;
+	for (const char *step = HISTORY_STEPS; *step != '\0'; step++) {
+		s->steps[n] = *step;
+		explore(s, n + 1);
+	}
+}
+
+static void
+test_setting(int number, size_t length)
+{
+	static const char *const rotators[NROTATORS] = {"renamed",
+	    "copied and truncated", "continued under a higher number",
+	    "moved out of sight"};
+	struct search s = {number, setting_of(number), length, "", {0}};
+
+	/* Only a pattern can select the files of a logger that counts. */
+	if (s.setting.rotator == BY_COUNTING && !s.setting.matches)
+		return;
+	tap_case("%s%s accounts for each line of %s file that is %s",
+	    s.setting.follows ? "-F" : "--resume",
+	    s.setting.matches ? " --match" : "",
+	    s.setting.starts_empty ? "an initially empty" : "a",
+	    rotators[s.setting.rotator]);
+	explore(&s, 0);
+	printf(
+	    "# %ld histories of up to %zu steps; %ld warn although they lose nothing\n",
+	    s.verdicts[VERDICT_QUIET] + s.verdicts[VERDICT_CAUTIOUS] +
+		s.verdicts[VERDICT_BROKEN],
+	    length, s.verdicts[VERDICT_CAUTIOUS]);
+	is_int(s.verdicts[VERDICT_BROKEN], 0, "histories that break a rule");
+}
+
+int
+main(int argc, char **argv)
+{
+	const char *text = getenv("HISTORY_LENGTH");
+	size_t length = text != NULL ? strtoul(text, NULL, 10) : 3;
+
+	if (argc == 3) {
+		struct setting setting =
+		    setting_of((int)strtol(argv[1], NULL, 10) % SETTINGS);
+
+		return (
+		    history_play(&setting, argv[2], true) == VERDICT_BROKEN);
+	}
+	for (int i = 0; i < SETTINGS; i++)
+		test_setting(i, length < HISTORY_MAX ? length : HISTORY_MAX);
+	return (tap_done());
+}
