@@ -22,8 +22,8 @@ struct shipping {
 	/* NULL in a dry run that finds no metadata store. */
 	struct bk_runtime *s;
 	struct bk_ingest *feed;   /* The parent of the shippers' readers. */
-	struct waiting waiting;   /* The wait for the runtime. */
 	struct bk_timer *changed; /* Fires when the fileset has work. */
+	struct waiting waiting;   /* The wait for the cluster. */
 	int64_t unstored;         /* The sum of the results of a dry run. */
 };
 

@@ -24,8 +24,8 @@
 #define BURST 10
 
 struct id_lock {
-	struct id_lock_config
-	    config; /* config.found is the last known record. */
+	/* config.found is the last known record. */
+	struct id_lock_config config;
 	struct bk_meta *meta;
 	char path[BK_PATH_MAX + 1];
 	char running_path[BK_PATH_MAX + 1];
@@ -195,7 +195,8 @@ is_write_due(struct id_lock *c, int64_t *delay)
 	return (true);
 }
 
-/* Send requests until none is due or one fails. *delay gets the time until the next one is due. */
+/* Send requests until none is due or one fails. *delay gets the time until the next
+ * one is due. */
 static enum bk_status
 update(struct id_lock *c, int64_t *delay)
 {

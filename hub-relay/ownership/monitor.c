@@ -13,7 +13,8 @@
 #include <string.h>
 
 #define TRIM_TICKS 10
-/* Seconds to wait before warning that shards are read-only or lack copies, since bookies may return quickly. */
+/* Seconds to wait before warning that shards are read-only or lack copies, since
+ * bookies may return quickly. */
 #define READ_ONLY_TICKS 3
 /* After this many seconds without a bookie response, the hub accepts no more
  * shards. */
@@ -356,5 +357,6 @@ ownership_tick(void *arg)
 	check_degraded(o);
 	check_bookies(o);
 	orphans_tick(o);
+	store_clock_tick(o);
 	ownership_decide_all(o);
 }

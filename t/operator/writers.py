@@ -13,6 +13,7 @@ from retention import History, Limits
 
 # Every line is unique, and can be recognized inside an entry of a hub.
 LINE = re.compile(rb"<[a-z]+[0-9]+:[0-9]+>")
+UNKNOWN_END = re.compile(r".*: any entries from \d+ on were given up as lost.*\n")
 
 
 class Writer:
@@ -27,6 +28,7 @@ class Writer:
         self.process = Process(name, *(host.enter if host else []), *command, "-T", name,
                                *files)
         self.sent = 0
+        self.has_unknown_end = False  # whether the operator has had to give that up
         self.feeder: threading.Thread | None = None
         self.enough = threading.Event()
 
@@ -123,13 +125,20 @@ class LogWriter(Writer):
     def __init__(self, name: str, *options: str, files: tuple[str, ...] = (),
                  host: Host | None = None, limits: Limits = Limits()):
         self.quorums = [option for option in options if re.match("-[EWA]", option)]
+        self.has_small_ledgers = "--roll-size" in options
         if limits != Limits():
             output_of("bk-ledger", "create", *limits.options(), *self.quorums, name)
         super().__init__(name, "bk-add", *options, files=files, host=host, limits=limits)
 
     def check_status(self, result: CompletedProcess[str]) -> None:
-        """A reader exits 1 if retention deletes a ledger that it was about to read."""
-        if result.returncode not in (0, int(self.history.first_required() > 0)):
+        """Allow the exit status 1 only for a gap that the reader has to report.
+
+        Retention may delete a ledger that the reader was about to read, and the
+        operator may have given up whatever followed the last known entry.
+        """
+        may_have_gap = self.history.first_required() > 0 or bool(
+            self.has_unknown_end and UNKNOWN_END.fullmatch(result.stderr))
+        if result.returncode not in (0, int(may_have_gap)):
             raise Failure(f"{' '.join(result.args)} exited {result.returncode}, and "
                           f"{self.name} keeps {self.history.limits}: {result.stderr}")
 
@@ -162,8 +171,11 @@ class LogWriter(Writer):
             output_of("bk-ledger", "compact")
             return False
 
+        # A size limit deletes only whole ledgers, and automatic ones have 64 KiB.
+        excess = self.history.ends[-1] - limits.size
         if (0 < limits.seconds < self.history.age(-1)
-                or not limits.seconds and 0 < 2 * limits.size < self.history.ends[-1]):
+                or not limits.seconds and limits.size
+                and excess > (8 if self.has_small_ledgers else 128) * 1024):
             wait_until(has_expired, f"the expiry of {self.name}, which keeps {limits}", 1)
 
 
