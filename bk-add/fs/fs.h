@@ -34,6 +34,14 @@ file_info_is(const struct file_info *info, uint64_t inode, int64_t birth)
 	    (info->birth == birth || info->birth == 0 || birth == 0));
 }
 
+/* Return whether the file was renamed after its last write, or had its attributes
+ * changed. */
+static inline bool
+file_was_moved(const struct file_info *info)
+{
+	return (info->ctime > info->mtime);
+}
+
 /* Get the attributes of a file. EINVAL means that it has another type. */
 int fs_stat(const char *path, enum fs_type type, struct file_info *info);
 /* Return `path` as an absolute path without symbolic links, from malloc(). */

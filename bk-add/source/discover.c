@@ -50,13 +50,24 @@ is_forgotten(const struct source *s, const struct candidate *c)
 		s->generations[s->generations[0]->live]->p.birth);
 }
 
+/* Return whether the empty file `c` was renamed to make room for the live one. An
+ * application may still write to it. */
+static bool
+was_live(const struct source *s, const struct candidate *c)
+{
+	const struct file_info *info = &c->file->info;
+
+	return (c->shaped && file_was_moved(info) && !seems_compressed(c) && info->birth != 0 &&
+	    info->birth <= s->live.birth);
+}
+
 /* Return whether `c` was written after everything that is accounted for. */
 static bool
 is_new(const struct source *s, const struct candidate *c)
 {
 	const struct file_info *info = &c->file->info;
 
-	if (c->taken || c->live || info->size == 0 ||
+	if (c->taken || c->live || (info->size == 0 && !was_live(s, c)) ||
 	    info->mtime < s->horizon.modified)
 		return (false);
 	if (c->held)
@@ -112,14 +123,6 @@ has_rotated_name(const struct source *s, const struct candidate *c)
 				   RELATION_LIKELY));
 }
 
-/* Return whether the file was renamed after its last write, or had its attributes
- * changed. */
-static bool
-was_moved(const struct file_info *info)
-{
-	return (info->ctime > info->mtime);
-}
-
 /* Return whether the owner or the times of `c` show that it was never the live
  * file. A file that a rotator has renamed was created after its predecessor had
  * left the path and before its successor came, and was renamed in between. */
@@ -143,7 +146,7 @@ is_foreign(const struct source *s, const struct candidate *c)
 		other_owner &= info->uid != g->file->info.uid;
 		out_of_order |= !g->fresh && g->named && !g->live &&
 		    !g->copied && g->file->info.mtime >= s->horizon.modified &&
-		    was_moved(&g->file->info) && !was_moved(info) &&
+		    file_was_moved(&g->file->info) && !file_was_moved(info) &&
 		    info->ctime < g->file->info.ctime;
 	}
 	/* A copy is younger, but the truncation that follows it modifies the live
@@ -453,7 +456,7 @@ scan_discover_rotated(struct scan *scan)
 	for (struct candidate *c = scan->files;
 	     rotated && c < scan->files + scan->n; c++)
 		if (is_unconfirmed(s, c) &&
-		    (was_moved(&c->file->info) || seems_compressed(c)))
+		    (file_was_moved(&c->file->info) || seems_compressed(c)))
 			(void)source_learn_shape(s, path_name(c->file->path));
 	scan_add_shaped(scan);
 	for (struct candidate *c = scan->files;

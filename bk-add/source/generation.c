@@ -9,6 +9,9 @@
 #include <errno.h>
 #include <sys/param.h>
 
+/* A compressed generation of at most this size is always compared by content. */
+#define COMPARED_SIZE (256 << 10)
+
 static int64_t
 current_key_id(const struct source *s)
 {
@@ -66,11 +69,13 @@ generation_rest(struct generation *g)
 /* Return whether `c` is evidently a compressed form of the completely stored `p`.
  * The time of `p` says nothing about lines that were stored after it was taken. */
 static bool
-is_finished(const struct progress *p, const struct content *c)
+is_finished(const struct progress *p, struct content *c)
 {
+	uint8_t end[2];
+
 	return (content_is_compressed(c) && c->info.mtime == p->mtime &&
-	    p->seen.end > 0 && progress_left(p) <= 0 &&
-	    p->offset <= p->seen.end);
+	    p->seen.end > 0 && progress_left(p) <= 0 && p->offset <= p->seen.end &&
+	    (p->seen.end > COMPARED_SIZE || content_read(c, end, sizeof(end), p->seen.end - 1) == 1));
 }
 
 bool
@@ -88,7 +93,8 @@ generation_matches(const struct source *s, const struct progress *p,
 		    content_size(c) >= p->offset);
 	if (!mark_matches(&p->head, c, key))
 		return (false);
-	return (is_finished(p, c) ||
+	/* Small generations can follow each other within one tick of the clock. */
+	return ((p->seen.end > COMPARED_SIZE && is_finished(p, c)) ||
 	    (mark_matches(&p->last, c, key) &&
 		sample_read(&end, c, MAX(0, p->offset - 1), p->offset)));
 }

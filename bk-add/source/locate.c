@@ -91,6 +91,13 @@ take_back_file(struct scan *scan, struct generation *g)
 	}
 }
 
+/* Return the number of bytes by which the generation can be recognized. */
+static int64_t
+known_length(const struct progress *p)
+{
+	return (MAX(p->offset, p->seen.len > 0 ? p->seen.end : 0));
+}
+
 void
 scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 {
@@ -106,8 +113,7 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 	}
 	if (!is_same_file(g, c) && c->file->info.mtime != g->p.mtime &&
 	    g->guessed == 0)
-		g->guessed =
-		    MAX(g->p.offset, g->p.seen.len > 0 ? g->p.seen.end : 0);
+		g->guessed = known_length(&g->p);
 	c->taken = c->given = true;
 	g->lost = false;
 	set_place(s, g, c);
@@ -200,7 +206,7 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	if (c->live)
 		return (!uniform ||
 		    (end <= p->head.end && !p->rotated &&
-			(g->file == NULL || g->file->info.nlinks == 0)));
+			(g->file != NULL ? g->file->info.nlinks == 0 : mtime == p->mtime)));
 	if (!has_likely_name(scan->s, c) &&
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
@@ -254,6 +260,27 @@ score_file(const struct scan *scan, const struct generation *g,
 	    2 * has_likely_name(scan->s, c) + newer);
 }
 
+/* Return whether `g` may be known only by a header, and `c` has more than that of
+ * another generation. */
+static bool
+has_better_claim(const struct scan *scan, const struct generation *g, const struct candidate *c)
+{
+	const struct source *s = scan->s;
+	int64_t length = known_length(&g->p);
+
+	if (is_same_file(g, c) || length > HEADER_MAX)
+		return (false);
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *other = s->generations[i];
+
+		if (!other->named && known_length(&other->p) > length &&
+		    score_file(scan, other, c) > 1 &&
+		    !mark_is_repeated(&other->p.head, c->file, known_length(&other->p)))
+			return (true);
+	}
+	return (false);
+}
+
 /* Return whether the rotated file `c` shows that the live file was copied,
  * truncated and filled again, although it still matches the generation. */
 static bool
@@ -285,7 +312,7 @@ find_file(struct scan *scan, struct generation *g, bool same)
 	     c++) {
 		if (same && !is_same_file(g, c))
 			continue;
-		if ((score = score_file(scan, g, c)) > best_score) {
+		if ((score = score_file(scan, g, c)) > best_score && !has_better_claim(scan, g, c)) {
 			best = c;
 			best_score = score;
 		}
@@ -334,6 +361,9 @@ check_live(struct scan *scan, struct generation *g, struct progress before)
 			continue;
 		if (!(g->lost = g->busy)) {
 			scan->live->taken = false;
+			/* The marks of `g` already describe the new content. */
+			if (c->file->info.mtime != before.mtime)
+				g->guessed = known_length(&before);
 			scan_assign(scan, g, c);
 		}
 		return;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
@@ -113,6 +114,22 @@ discover(struct scan *scan)
 		scan_check_continuity(scan, skipped);
 }
 
+/* A logger that counts upwards writes to the newest file, which it never renames.
+ * That file can gain or lose lines as a live one does, and the live one is finished. */
+static void
+mark_active(struct source *s)
+{
+	struct generation *last = s->generations[s->n - 1], *live = live_generation(s);
+
+	if (last->live || !last->named || last->file == NULL || content_is_compressed(last->file) ||
+	    file_was_moved(&last->file->info) ||
+	    source_membership(s, path_name(last->file->path)) != MEMBER_MATCH)
+		return;
+	last->p.rotated = false;
+	if (live != NULL && !live->p.rotated && live->p.mtime <= last->p.birth)
+		live->p.rotated = true;
+}
+
 /* Make the result of a complete scan the basis for the next one. */
 static void
 conclude(struct scan *scan)
@@ -122,6 +139,8 @@ conclude(struct scan *scan)
 
 	if (source_may_have_forgotten(s))
 		scan_check_forgotten(scan);
+	if (s->group != NULL && s->n > 0)
+		mark_active(s);
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
 	s->arrivals = (struct arrivals){
@@ -133,6 +152,23 @@ conclude(struct scan *scan)
 		g->fresh = false;
 		g->guessed = 0;
 		g->was_empty = g->p.head.len == 0;
+	}
+}
+
+/* Show the result of a scan with -vv. */
+static void
+log_scan(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+
+	for (size_t i = 0; i < s->n && bk_log_shows(BK_LOG_DEBUG); i++) {
+		const struct generation *g = s->generations[i];
+
+		bk_log(BK_LOG_DEBUG,
+		    "%s: generation %" PRIx64 " is stored up to byte %" PRId64 ", in inode %" PRIu64 " (%s)%s",
+		    s->path, g->p.id, g->p.offset, g->p.inode,
+		    g->file == NULL ? "no file" : g->named ? g->file->path : "no name",
+		    s->settled ? "" : "; the scan is incomplete");
 	}
 }
 
@@ -175,6 +211,7 @@ scan_once(struct source *s)
 	if ((s->settled &= !scan.failed))
 		conclude(&scan);
 	group_record(&scan);
+	log_scan(&scan);
 	s->scanned = true;
 	s->first_scan = false;
 	s->rescan = s->events != events;

@@ -35,7 +35,7 @@ def all_tests(build: str) -> list[Test]:
         Test("powerloss/bookie", seed_after(f"{build}/t/powerloss", "bookie", "200"),
              is_in_memory=True),
         *(Test(f"shipping/{name}", seed_after("t/shipping/run", name))
-          for name in ("logrotate", "svlogd", "rotatelogs", "log4j")),
+          for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
         Test("failover", seed_after("t/failover/run")),
         Test("queues", seed_after("t/queues/run")),
         Test("operator", seed_after("t/operator/run")),

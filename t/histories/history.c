@@ -339,11 +339,10 @@ delete_oldest(void)
 /* End the current version without a rotation. If the shipper has seen none of its
  * lines, the disk looks as if they had never been written. */
 static void
-discard_current(void)
+discard_current(bool has_trace)
 {
 	for (int i = 0; i < h.nlines; i++)
-		h.lines[i].untraceable |= h.lines[i].version == h.current &&
-		    !h.versions[h.current].seen;
+		h.lines[i].untraceable |= h.lines[i].version == h.current && !has_trace;
 	h.versions[h.current++].file = NULL;
 	h.unusual = true;
 }
@@ -354,8 +353,17 @@ delete_current(void)
 	if (h.versions[h.current].file == NULL)
 		return (false);
 	disk_delete(h.versions[h.current].file);
-	discard_current();
+	discard_current(h.versions[h.current].seen);
 	return (true);
+}
+
+static bool
+has_stored_line(int version)
+{
+	for (const struct written *line = h.lines; line < h.lines + h.nlines; line++)
+		if (line->version == version && !line->cut && logs_count(line->text) > 0)
+			return (true);
+	return (false);
 }
 
 static bool
@@ -366,7 +374,8 @@ empty_current(void)
 	if (f == NULL || f->info.size == 0)
 		return (false);
 	disk_truncate(f, 0);
-	discard_current();
+	/* The next lines may start with the same header. */
+	discard_current(h.versions[h.current].seen && has_stored_line(h.current));
 	h.versions[h.current].file = f;
 	return (true);
 }
@@ -455,15 +464,15 @@ is_ordinary(void)
 		    (rotator == BY_COUNTING && h.has_late_line))));
 }
 
-/* A further file that has only the header is a copy of the first, unless a rotation
- * shows otherwise. */
+/* A further file that has only the header may count as a copy of the first, if there
+ * was no rotation or with a warning. */
 static bool
 must_store_header(int version)
 {
 	const struct version *v = &h.versions[version];
 
 	return (v->has_header && is_visible(v) && !h.unusual &&
-	    (h.setting->rotator != BY_COUNTING || last_line(version) != NULL));
+	    ((h.setting->rotator != BY_COUNTING && !h.warned_missing) || last_line(version) != NULL));
 }
 
 static enum verdict

@@ -1,10 +1,11 @@
-"""The real programs that write and rotate a log file in the folder "logs".
+"""The programs that write and rotate a log file in the folder "logs".
 
 The seed selects their options in cycles, so that a few consecutive seeds use every
 option. Each method returns when the files have reached their final names. The
 rotators have a false clock, which advances by a day with each rotation.
 """
 
+import gzip
 import os
 import shlex
 import shutil
@@ -47,6 +48,8 @@ class Rotator(ABC):
     starts_new_file = True
     # The same holds after a power cut.
     starts_new_file_after_crash = False
+    # The pattern that --match must have, if the files need one.
+    pattern_of_files: str | None = None
 
     def __init__(self) -> None:
         # The next dates cross into a new year, so day-first names sort wrongly.
@@ -61,8 +64,12 @@ class Rotator(ABC):
     def rotate(self) -> None:
         pass
 
+    def current(self) -> Path:
+        """Return the file that gets the next line."""
+        return self.path
+
     def cut_power(self, size: int) -> None:
-        os.truncate(self.path, size)
+        os.truncate(self.current(), size)
 
     def advance_clock(self) -> None:
         self.date += timedelta(days=1)
@@ -110,6 +117,44 @@ class Logrotate(Rotator):
     def rotate(self) -> None:
         self.advance_clock()
         output_of(*self.with_clock("logrotate", "-f", "-s", "state", "logrotate.conf"))
+
+
+class Counter(Rotator):
+    """A logger that continues in app.log.1, app.log.2 and so on, as winston does.
+
+    It never renames a file. It may compress the full files, and delete the oldest.
+    """
+
+    pattern_of_files = "app.log*"
+
+    def __init__(self, seed: int, keep: int):
+        super().__init__()
+        self.compresses = seed % 2 == 0
+        self.keep = keep
+        self.files = [self.path]
+        self.number = 0
+        step(f"a counting logger with: keep={keep} compresses={self.compresses}")
+
+    def current(self) -> Path:
+        return self.files[-1]
+
+    def write(self, data: bytes) -> None:
+        with open(self.current(), "ab") as file:
+            file.write(data)
+
+    def rotate(self) -> None:
+        full = self.current()
+        if full.stat().st_size == 0:
+            return
+        self.number += 1
+        self.files.append(Path(f"{self.path}.{self.number}"))
+        self.current().touch()
+        if self.compresses:
+            self.files[-2] = Path(f"{full}.gz")
+            self.files[-2].write_bytes(gzip.compress(full.read_bytes()))
+            full.unlink()
+        while len(self.files) > self.keep + 1:
+            self.files.pop(0).unlink()
 
 
 class PipedRotator(Rotator):
@@ -212,4 +257,5 @@ class Log4j(PipedRotator):
 
 
 ROTATORS: dict[str, Callable[[int, int], Rotator]] = {
-    "logrotate": Logrotate, "svlogd": Svlogd, "rotatelogs": Rotatelogs, "log4j": Log4j}
+    "logrotate": Logrotate, "svlogd": Svlogd, "rotatelogs": Rotatelogs, "log4j": Log4j,
+    "counter": Counter}

@@ -56,6 +56,7 @@ class Scenario:
         self.checker = Checker(self.rotator.path, header)
         name = self.rotator.path.name
         pattern = rng.choice([None, None, None, None, f"*{name[-4:]}", f"{name}*"])
+        pattern = self.rotator.pattern_of_files or pattern
         self.shipper = Shipper(self.rotator, pattern)
         self.is_following = False
         self.count = 0
@@ -111,7 +112,7 @@ class Scenario:
             self.rotate()
 
     def rotated_files(self) -> list[Path]:
-        current = self.rotator.path
+        current = self.rotator.current()
         return [path for path in sorted(LOGS.rglob("*"))
                 if path.is_file() and path not in self.foreign_files
                 and not (current.exists() and path.samefile(current))]
@@ -193,7 +194,7 @@ class Scenario:
         fragment = b"" if is_rotation else cut[0][:self.rng.choice([0, 5])]
         step(f"cut the power: the last {len(cut)} line(s) are lost, except {fragment!r}")
         self.rotator.cut_power(
-            self.rotator.path.stat().st_size - len(joined(cut)) + len(fragment))
+            self.rotator.current().stat().st_size - len(joined(cut)) + len(fragment))
         await_later_file_time()
         self.checker.record_power_cut(cut, self.tail[-1])
         if is_rotation:
@@ -208,7 +209,7 @@ class Scenario:
 
     def check(self) -> None:
         """Let bk-add catch up, and judge the result."""
-        if self.shipper.uses_match and not self.rotator.path.exists():
+        if self.shipper.uses_match and not self.rotator.current().exists():
             # A pattern cannot select a file that does not exist.
             self.write()
         self.start_cluster()
