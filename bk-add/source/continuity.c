@@ -177,7 +177,7 @@ has_lost_track(const struct scan *scan, const struct change *change)
 	return (change->had_file && !change->proven && !s->reported &&
 	    !s->witnessed &&
 	    !(a->seen && !a->incomplete && !change->kept &&
-		a->written + a->moved <= change->found) &&
+		a->written + a->moved == change->found) &&
 	    !has_older_file(scan));
 }
 

@@ -114,6 +114,8 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 	if (!is_same_file(g, c) && c->file->info.mtime != g->p.mtime &&
 	    g->guessed == 0)
 		g->guessed = known_length(&g->p);
+	/* Other files may have been at the path in between. */
+	h->pending |= c->live && g->p.inode != 0 && !is_same_file(g, c);
 	c->taken = c->given = true;
 	g->lost = false;
 	set_place(s, g, c);
@@ -500,6 +502,8 @@ end_search(struct scan *scan, struct generation *g, bool may_retry)
 	}
 	if (g->file == NULL) {
 		report_lost(scan, &g->p);
+		/* An empty file may have been filled and compressed. */
+		s->horizon.pending |= g->p.head.len == 0 && g->p.inode != 0;
 		g->p.seen = (struct mark){.end = g->p.offset};
 		g->started = true;
 	}

@@ -29,3 +29,11 @@ ship() {
 @test "each line is stored exactly once under Log4j 2, with 40 seeds" {
 	ship log4j 40
 }
+
+@test "each line is stored exactly once under a logger that counts upwards, with 40 seeds" {
+	ship counter 40
+}
+
+@test "every history of up to five steps follows the rules" {
+	HISTORY_LENGTH=5 "$build/t/histories"
+}

@@ -25,6 +25,14 @@ ship() {
 	ship rotatelogs 1 2 3
 }
 
+@test "each line is stored exactly once under a logger that counts upwards" {
+	ship counter 4 5 10
+}
+
+@test "each line is stored exactly once with the seeds that once failed" {
+	ship logrotate 305 313 119676 119701
+}
+
 # bk-add prints these notices if it happens to start in the middle of a rotation.
 @test "the checker does not take the wait for a missing file as a report of a loss" {
 	new_cluster

@@ -5,7 +5,9 @@
 # with_journal COMMAND...: execs the command where the private journal is the system's.
 with_journal() {
 	exec unshare --mount sh -ec 'mount --bind journal/run /run
-	    mount --bind journal/log /var/log; exec "$@"' sh "$@"
+	    mount --bind journal/log /var/log
+	    [ ! -e journal/boot_id ] || mount --bind journal/boot_id /proc/sys/kernel/random/boot_id
+	    exec "$@"' sh "$@"
 }
 
 start_journald() {
@@ -15,6 +17,22 @@ start_journald() {
 	SYSTEMD_LOG_TARGET=console start journald with_journal unshare --net \
 	    /lib/systemd/systemd-journald
 	wait_until 60 journal_has 'Journal started'
+}
+
+# reboot_journald: restarts journald with a new boot id and an empty /run. It writes to
+# /var/log at once, unless the argument is "volatile".
+reboot_journald() {
+	stop journald
+	rm -rf journal/run
+	cat /proc/sys/kernel/random/uuid >journal/boot_id
+	mkdir -p journal/run/systemd/journal
+	[ "${1:-}" = volatile ] || touch journal/run/systemd/journal/flushed
+	start_journald
+	wait_until 60 journal_has_started
+}
+
+journal_has_started() {
+	journal_ctl -q -b -o cat 'MESSAGE=Journal started' 2>/dev/null | grep -q .
 }
 
 journal_ctl() (

@@ -66,6 +66,47 @@ head_hash() {
 	has 5
 }
 
+@test "a withheld last line is reported, with a warning once the file is quiet" {
+	local content
+	for content in 'only' $'1\nlast'; do
+		printf %s "$content" >"$file"
+		touch -d '1 hour ago' "$file"
+		run -0 bk-add --resume "log${#content}" "$file"
+		[[ $output = *'withholding the last line (4 bytes)'* ]]
+		run -0 bk-add --resume -n "log${#content}" "$file"
+		[[ $output = *'withholding the last line (4 bytes)'* ]]
+	done
+	start w bk-add -F log "$file"
+	wait_until 60 grep -q withholding w.log
+	echo >>"$file"
+	wait_until 60 sh -c 'bk-read log | grep -qx last'
+}
+
+@test "holes are not stored, and a hole at the end can still be filled" {
+	printf '1\n2' >"$file"
+	truncate -s 100G "$file"
+	echo 3 >>"$file"
+	truncate -s 200G "$file"
+	run -0 bk-add --resume -n log "$file"
+	[ "${output#bytes }" -lt 100000 ]
+	run -0 bk-add --resume log "$file"
+	[[ $output = *'skipping a hole'* ]]
+	has 3
+	echo 4 | dd of="$file" oflag=seek_bytes seek=$((100 * 2 ** 30 + 2)) conv=notrunc
+	resume
+	resume
+	has 4
+}
+
+@test "a file that is only a hole, and a compressed hole, are not stored" {
+	truncate -s 500G "$file"
+	resume
+	prints_nothing bk-read log
+	(head -c 20M /dev/zero && echo 1 && head -c 20M /dev/zero && echo 2) | gzip -1 >logs/holes.gz
+	bk-add --resume log logs/holes.gz
+	has 2
+}
+
 @test "--resume reads the files that were rotated since the last run" {
 	echo old >"$file.1"
 	seq 3 >"$file"

@@ -125,6 +125,125 @@ socket.send_fds(s, [], [fd])' "$1")
 	[[ $output = *'cannot read the journal'* ]]
 }
 
+# says TEXT: these are the stored messages of the test.
+says() {
+	[ "$(messages 2>/dev/null)" = "$1" ]
+}
+
+@test "-F stores the end of each earlier boot" {
+	reboot_journald
+	journal_say 1
+	start add with_journal bk-add -F --journal log
+	wait_until 60 says 1
+	stop add
+	journal_say 2
+	reboot_journald
+	journal_say 3
+	reboot_journald
+	journal_say 4
+	start add with_journal bk-add -F --journal log
+	wait_until 60 says '1 2 3 4'
+	has_journal log
+	[ ! -s add.log ]
+}
+
+@test "a boot whose clock is behind is stored once, also after retention" {
+	reboot_journald
+	journal_say 1
+	resume -- -t test
+	journal_say 2
+	LD_PRELOAD=$(clock_preload) FAKETIME=-1d FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 \
+	    reboot_journald volatile
+	journal_say 3
+	journal_ctl -o json -t test | jq -es 'map({(.MESSAGE): .__REALTIME_TIMESTAMP}) | add | .["3"] < .["1"]'
+	run -0 resume -- -t test
+	[ -z "$output" ]
+	says '1 2 3'
+	bk-ledger set --keep-time 1ms log
+	bk-ledger compact
+	prints_nothing bk-read log
+	bk-ledger set --keep-time 0 log
+	reboot_journald
+	journal_say 4
+	run resume -- -t test
+	says 4
+}
+
+@test "a flush to disk repeats none of the entries, even if they are identical" {
+	yes same | head -n 50 | journal_send
+	journal_say other
+	yes same | head -n 50 | journal_send
+	wait_until 60 has_messages 101
+	resume -- -t test
+	journal_ctl --flush
+	journal_say last
+	run -0 resume -- -t test
+	[ -z "$output" ]
+	says "$(journal_ctl -t test -o cat | xargs)"
+}
+
+has_messages() {
+	[ "$(journal_ctl -t test -o cat | wc -l)" = "$1" ]
+}
+
+# bats test_tags=slow
+@test "-F continues when the journal becomes persistent" {
+	rmdir journal/log/journal
+	journal_say 1
+	start add with_journal bk-add -F --journal log
+	wait_until 60 says 1
+	mkdir journal/log/journal
+	journal_ctl --flush
+	journal_say 2
+	wait_until 60 says '1 2'
+	[ ! -s add.log ]
+}
+
+@test "an operand that selects a start applies to the first run only" {
+	local cursor case expected
+	reboot_journald
+	journal_say 1
+	reboot_journald
+	journal_say 2
+	journal_say 3
+	cursor=$(journal_ctl -o json MESSAGE=2 | jq -r .__CURSOR)
+	local -A starts=([-b]='2 3 ' ['-b -1']='1 2 3 ' [-n1]='3 ' ['--lines 0']='' ['--since +1h']=''
+	    ['--sin=-1h']='1 2 3 ' ["-c $cursor"]='2 3 ' ["--after-cursor=$cursor"]='3 ')
+	for expected in '' 4; do
+		[ -z "$expected" ] || { journal_say 4 && reboot_journald && journal_say 5; }
+		for case in "${!starts[@]}"; do
+			# shellcheck disable=SC2086 # the case has several words
+			(with_journal bk-add --resume --journal "log${case//[^a-z0-9]/_}" -- $case -t test) 2>>errors
+		done
+	done
+	for case in "${!starts[@]}"; do
+		[ "$(bk-read "log${case//[^a-z0-9]/_}" | jq -r .MESSAGE | xargs)" = "${starts[$case]}4 5" ]
+	done
+	[ ! -s errors ]
+}
+
+@test "a filter that matches nothing is no error" {
+	journal_say one
+	resume -- --grep absent
+	prints_nothing bk-read log
+	resume -- -qg 'on[e]' -o json
+	says one
+	run -74 resume -- --grep '('
+}
+
+@test "an operand that cannot work is refused before the log is created" {
+	local operands
+	for operands in '-o short' -r --show-cursor --cursor-file=x --list-boots '-n +5' -f \
+	    --vacuum-time=1s -qN --since '--file -' '-n 1 -c x'; do
+		# shellcheck disable=SC2086 # several words
+		run -64 resume -- $operands
+	done
+	run -64 bk-add -F --journal log -- --until now
+	run -74 resume -- --since never
+	run -74 resume -- no-match
+	prints_nothing bk-ledger list --names
+}
+
 # expires [OPTION...]: makes the whole log expire, and then stores one more entry.
 # The options are for bk-add and bk-read.
 expires() {

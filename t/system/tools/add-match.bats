@@ -218,6 +218,151 @@ is_quiet() {
 	wait_until 60 has a.job.log 1 2 3
 }
 
+@test "the files of a logger that counts upwards are stored once, in order" {
+	echo 1 >logs/app.log
+	resume 'logs/*'
+	start add bk-add -F --match 'logs/*' 'a.%f'
+	: >logs/app.log.1
+	echo 2 >>logs/app.log.1
+	wait_until 60 has a.app.log 1 2
+	gzip <logs/app.log >logs/app.log.gz
+	rm logs/app.log
+	echo 3 >logs/app.log.2
+	wait_until 60 has a.app.log 1 2 3
+	stop add KILL
+	echo 4 >>logs/app.log.2
+	echo 5 >logs/app.log.3
+	bk-add --resume --wait --match 'logs/*' 'a.%f'
+	has a.app.log 1 2 3 4 5
+	[ "$(logs)" = a.app.log ]
+	[ ! -s add.log ]
+}
+
+# is_later FILE: a change that is made now gets a later time than the file has.
+is_later() {
+	touch now
+	[ now -nt "$1" ]
+}
+
+# tick: waits until the time of a file is later than that of everything so far.
+tick() {
+	for _ in 1 2 3; do
+		touch before
+		wait_until 60 is_later before
+	done
+}
+
+@test "a file that was created and rotated since the first run is stored whole" {
+	mkdir logs/{a,b}
+	echo ancient | tee logs/a/out.log.1 >logs/b/out.log.2
+	tick
+	echo 1 >logs/a/out.log
+	resume 'logs/*/out.log'
+	tick
+	echo 1 >logs/b/out.log
+	mv logs/b/out.log{,.1}
+	tick
+	echo 2 >logs/b/out.log
+	resume 'logs/*/out.log*'
+	has a.b.out.log 1 2
+}
+
+@test "-n -v accounts for each matching file" {
+	echo old >logs/app.log.2
+	tick
+	seq 3 >logs/app.log
+	resume 'logs/*'
+	mv logs/app.log{,.1}
+	tick
+	seq 4 6 | tee logs/new.log logs/skipped.txt >logs/app.log
+	cp logs/app.log logs/app.log-20301231
+	ln -s new.log logs/link
+	mkdir logs/folder
+	printf '\xfd7zXZ\0' >logs/other.xz
+	run -1 bk-add --resume -n -v --exclude '*.txt' --match 'logs/*' 'a.%f'
+	[[ $output = *'logs/app.log: read into the log a.app.log'* ]]
+	[[ $output = *'logs/new.log: read into the log a.new.log'* ]]
+	[[ $output = *'logs/app.log.1: read as a version of logs/app.log'* ]]
+	[[ $output = *"logs/app.log.2: older than the pattern's first run"* ]]
+	[[ $output = *'logs/app.log-20301231: a copy'* ]]
+	[[ $output = *'logs/link: a copy'* ]]
+	[[ $output = *'logs/folder: not a regular file'* ]]
+	[[ $output = *'logs/skipped.txt: left out by --exclude'* ]]
+	[[ $output = *'logs/other.xz: the lines of this file are not stored'* ]]
+	[[ $output = *'bytes 12'* ]]
+}
+
+@test "-F ships a link whose target appears later" {
+	mkdir elsewhere
+	ln -s ../elsewhere/out.log logs/late.log
+	echo 1 >logs/early.log
+	start add bk-add -F --match 'logs/*.log' 'a.%f'
+	wait_until 60 has a.early.log 1
+	echo 2 >elsewhere/out.log
+	wait_until 60 has a.late.log 2
+}
+
+@test "--exclude leaves out files by name or path" {
+	mkdir logs/{web,db}
+	echo 1 | tee logs/{web,db}/{out,debug,trace}.log
+	bk-add --resume --exclude 'debug*' --exclude 'db/trace.*' --match 'logs/*/*' 'a.%f'
+	[ "$(logs)" = 'a.db.out.log a.web.out.log a.web.trace.log' ]
+	run -64 bk-add --resume --exclude x a logs/db/out.log
+	run -64 bk-add --resume --exclude '*.{a,b}' --match 'logs/*/*' 'a.%f'
+}
+
+# limits [OPTION...]: prints the retention of the selected logs.
+limits() {
+	bk-ledger logs -o '%n %a %s\n' "$@" | xargs
+}
+
+@test "--keep-time and --keep-size apply only to the logs that the run creates" {
+	echo 1 >logs/old.log
+	resume 'logs/*'
+	echo 2 | tee -a logs/{old,new}.log
+	bk-add --resume --keep-time 1h --keep-size 1M --match 'logs/*' 'a.%f'
+	bk-add --keep-time 2h -m 3 a.new.log
+	bk-add --keep-time 2h -m 1 b
+	[ "$(limits)" = 'a.new.log 3600000 1048576 a.old.log 0 0 b 7200000 0' ]
+	run -64 bk-add --keep-time 1h -m 1 7
+}
+
+@test "bk-ledger's set, logs, du and delete select logs with --match" {
+	local name command
+	for name in a.1 a.2 b c; do
+		bk-add -m x $name
+	done
+	bk-ledger set --keep-time 1h --match 'a.*' b
+	[ "$(limits)" = 'a.1 3600000 0 a.2 3600000 0 b 3600000 0 c 0 0' ]
+	[ "$(limits --match '?.2' --match 'c*')" = 'a.2 3600000 0 c 0 0' ]
+	[ "$(bk-ledger du -o '%n\n' --match 'a.*' a.1 | xargs)" = 'a.1 a.2' ]
+	for command in logs du 'delete -y' 'set --keep-time 2h'; do
+		# shellcheck disable=SC2086 # the command has options
+		run -66 bk-ledger $command --match 'a.*' --match 'none*'
+		[[ $output = *'none*: no log matches this pattern' ]]
+	done
+	run ! bk-ledger delete --match 'a.*' </dev/null
+	[ "$(bk-ledger delete -n --match 'a.*' | xargs)" = 'a.1 a.2' ]
+	[ "$(limits --match a.1)" = 'a.1 3600000 0' ]
+	bk-ledger delete -y --match 'a.*'
+	[ "$(logs)" = 'b c' ]
+}
+
+# calls N: prints the system calls on files of a dry run for N files.
+calls() {
+	mkdir "logs/$1"
+	eval "tee logs/$1/job-{1..$1}x.log" <<<line >/dev/null
+	tick
+	strace -c -U calls -e trace=%file,getdents64 -o summary \
+	    bk-add --resume -n --match "logs/$1/*" 'a.%f' >/dev/null
+	awk '$2 == "total" { print $1 }' summary
+}
+
+# bats test_tags=slow,store:local
+@test "the work for a directory is linear in the number of files" {
+	[ "$(calls 800)" -le $((5 * $(calls 200))) ]
+}
+
 @test "--match refuses a command line that cannot work" {
 	run -64 bk-add --match 'logs/*' 'a.%f'
 	run -64 bk-add -F --match 'logs/*' a

@@ -516,3 +516,69 @@ has_sorted() {
 	resume
 	has 7010
 }
+
+@test "rotated files whose week numbers follow a letter are stored" {
+	echo 1 >"$file"
+	resume
+	rotate_to app.log-2027-W01 2
+	rotate_to app.log-2027-W02 3
+	resume
+	has 3
+}
+
+@test "a file that was last seen empty does not hide a deletion" {
+	: >"$file"
+	resume
+	echo lost >>"$file"
+	rotate_to app.log.1 1
+	rotate_to app.log.1 2
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'may be missing'* ]]
+	resume
+	has 2
+}
+
+@test "-F warns only if a file was moved elsewhere before it was opened" {
+	mkdir logs/old
+	echo 1 >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 has 1
+	rotate_to old/a 2
+	wait_until 60 has 2
+	[ ! -s w.log ]
+	suspend_process w
+	rotate_to old/b lost
+	rotate_to old/c 3
+	kill -CONT "${pid[w]}"
+	wait_until 60 has 3
+	grep -q 'may be missing.*--rotated' w.log
+}
+
+@test "the banner of a restarted program is not taken for a shortened file" {
+	local banner
+	for banner in 3 40; do
+		file=logs/$banner.log
+		(seq -f 'option %g' $banner && seq -f 'first run %g' 50) | tee expected >"$file"
+		bk-add --resume "log$banner" "$file"
+		(seq -f 'option %g' $banner && seq -f 'second run %g' 5) | tee -a expected >"$file"
+		run -1 bk-add --resume "log$banner" "$file"
+		bk-read "log$banner" | cmp - expected
+	done
+}
+
+# bats test_tags=slow
+@test "a file whose start cannot be decompressed is reported as a loss" {
+	echo 1 >"$file"
+	resume
+	rotate_to app.log.2 lost
+	rotate_to app.log.1 2
+	zstd --long=31 <"$file.1" >"$file.1.zst"
+	touch -r "$file.1" "$file.1.zst"
+	rm "$file.1"
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'are missing'*'app.log.1.zst cannot be decompressed'* ]]
+	resume
+	has 2
+	run -1 bk-add --resume other "$file.1.zst"
+	[[ $output = *'are missing'*'cannot be decompressed'* ]]
+}

@@ -4,8 +4,6 @@
  *
  * $HISTORY_LENGTH sets the number of steps. "histories SETTING STEPS" explains one
  * history, as a failure does.
- *
- * suite: slow
  */
 #include "t/histories/history.h"
 #include "t/lib/tap.h"
