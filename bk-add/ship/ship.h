@@ -5,10 +5,12 @@
  *
  * - ship.c connects to the cluster and runs the event loop.
  * - fileset.c decides which files to ship, from those that pattern.c finds.
+ *   fileset_decide.c accounts for the others.
  * - shipper.c stores one of these files in its log, through an appender.
  * - resume.c finds the file's stored position in the log.
  * - follow.c reads the lines after that position. It asks source/source.h which
  *   file on disk has them, and realign.c where to continue in an edited file.
+ *   realign.c reads the log through stored.h.
  */
 #ifndef ADD_SHIP_H
 #define ADD_SHIP_H

@@ -75,7 +75,8 @@ count_gaps(const struct scan *scan)
 		high = MAX(high, n);
 	}
 	/* A first rotation is numbered 1, whichever way the numbers run. */
-	if (low == 2 && high == 2 && (s->group == NULL || s->generations[s->n - 1]->live))
+	if (low == 2 && high == 2 &&
+	    (s->group == NULL || s->generations[s->n - 1]->live))
 		low = 0;
 	for (n = low + 1; n < high; n++)
 		missing += !exists[n];
@@ -153,7 +154,8 @@ find_change(const struct scan *scan)
 		/* A file that continues the live one was never at the path. */
 		if (g->fresh && change.kept)
 			continue;
-		change.found += g->fresh && !g->live && (g->p.head.len > 0 || g->blank > 0);
+		change.found +=
+		    g->fresh && !g->live && (g->p.head.len > 0 || g->blank > 0);
 		change.rotated |= g->fresh || (g->shape != 0 && g->guessed > 0);
 		change.kept |= !g->fresh && g->live;
 		if (g->fresh || g->p.inode == 0)

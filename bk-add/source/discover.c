@@ -57,7 +57,8 @@ was_live(const struct source *s, const struct candidate *c)
 {
 	const struct file_info *info = &c->file->info;
 
-	return ((c->shaped || c->relation == RELATION_EVIDENT) && file_was_moved(info) && !seems_compressed(c) && info->birth != 0 &&
+	return ((c->shaped || c->relation == RELATION_EVIDENT) &&
+	    file_was_moved(info) && !seems_compressed(c) && info->birth != 0 &&
 	    info->birth <= s->live.birth);
 }
 

@@ -74,8 +74,10 @@ is_finished(const struct progress *p, struct content *c)
 	uint8_t end[2];
 
 	return (content_is_compressed(c) && c->info.mtime == p->mtime &&
-	    p->seen.end > 0 && progress_left(p) <= 0 && p->offset <= p->seen.end &&
-	    (p->seen.end > COMPARED_SIZE || content_read(c, end, sizeof(end), p->seen.end - 1) == 1));
+	    p->seen.end > 0 && progress_left(p) <= 0 &&
+	    p->offset <= p->seen.end &&
+	    (p->seen.end > COMPARED_SIZE ||
+		content_read(c, end, sizeof(end), p->seen.end - 1) == 1));
 }
 
 bool

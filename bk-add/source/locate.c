@@ -208,7 +208,8 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	if (c->live)
 		return (!uniform ||
 		    (end <= p->head.end && !p->rotated &&
-			(g->file != NULL ? g->file->info.nlinks == 0 : mtime == p->mtime)));
+			(g->file != NULL ? g->file->info.nlinks == 0 :
+					   mtime == p->mtime)));
 	if (!has_likely_name(scan->s, c) &&
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
@@ -265,7 +266,8 @@ score_file(const struct scan *scan, const struct generation *g,
 /* Return whether `g` may be known only by a header, and `c` has more than that of
  * another generation. */
 static bool
-has_better_claim(const struct scan *scan, const struct generation *g, const struct candidate *c)
+has_better_claim(const struct scan *scan, const struct generation *g,
+    const struct candidate *c)
 {
 	const struct source *s = scan->s;
 	int64_t length = known_length(&g->p);
@@ -277,7 +279,8 @@ has_better_claim(const struct scan *scan, const struct generation *g, const stru
 
 		if (!other->named && known_length(&other->p) > length &&
 		    score_file(scan, other, c) > 1 &&
-		    !mark_is_repeated(&other->p.head, c->file, known_length(&other->p)))
+		    !mark_is_repeated(&other->p.head, c->file,
+			known_length(&other->p)))
 			return (true);
 	}
 	return (false);
@@ -314,7 +317,8 @@ find_file(struct scan *scan, struct generation *g, bool same)
 	     c++) {
 		if (same && !is_same_file(g, c))
 			continue;
-		if ((score = score_file(scan, g, c)) > best_score && !has_better_claim(scan, g, c)) {
+		if ((score = score_file(scan, g, c)) > best_score &&
+		    !has_better_claim(scan, g, c)) {
 			best = c;
 			best_score = score;
 		}

@@ -119,9 +119,11 @@ discover(struct scan *scan)
 static void
 mark_active(struct source *s)
 {
-	struct generation *last = s->generations[s->n - 1], *live = live_generation(s);
+	struct generation *last = s->generations[s->n - 1],
+			  *live = live_generation(s);
 
-	if (last->live || !last->named || last->file == NULL || content_is_compressed(last->file) ||
+	if (last->live || !last->named || last->file == NULL ||
+	    content_is_compressed(last->file) ||
 	    file_was_moved(&last->file->info) ||
 	    source_membership(s, path_name(last->file->path)) != MEMBER_MATCH)
 		return;
@@ -165,9 +167,12 @@ log_scan(const struct scan *scan)
 		const struct generation *g = s->generations[i];
 
 		bk_log(BK_LOG_DEBUG,
-		    "%s: generation %" PRIx64 " is stored up to byte %" PRId64 ", in inode %" PRIu64 " (%s)%s",
+		    "%s: generation %" PRIx64 " is stored up to byte %" PRId64
+		    ", in inode %" PRIu64 " (%s)%s",
 		    s->path, g->p.id, g->p.offset, g->p.inode,
-		    g->file == NULL ? "no file" : g->named ? g->file->path : "no name",
+		    g->file == NULL ? "no file" :
+			g->named    ? g->file->path :
+				      "no name",
 		    s->settled ? "" : "; the scan is incomplete");
 	}
 }

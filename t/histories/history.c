@@ -342,7 +342,8 @@ static void
 discard_current(bool has_trace)
 {
 	for (int i = 0; i < h.nlines; i++)
-		h.lines[i].untraceable |= h.lines[i].version == h.current && !has_trace;
+		h.lines[i].untraceable |=
+		    h.lines[i].version == h.current && !has_trace;
 	h.versions[h.current++].file = NULL;
 	h.unusual = true;
 }
@@ -360,8 +361,10 @@ delete_current(void)
 static bool
 has_stored_line(int version)
 {
-	for (const struct written *line = h.lines; line < h.lines + h.nlines; line++)
-		if (line->version == version && !line->cut && logs_count(line->text) > 0)
+	for (const struct written *line = h.lines; line < h.lines + h.nlines;
+	     line++)
+		if (line->version == version && !line->cut &&
+		    logs_count(line->text) > 0)
 			return (true);
 	return (false);
 }
@@ -375,7 +378,8 @@ empty_current(void)
 		return (false);
 	disk_truncate(f, 0);
 	/* The next lines may start with the same header. */
-	discard_current(h.versions[h.current].seen && has_stored_line(h.current));
+	discard_current(
+	    h.versions[h.current].seen && has_stored_line(h.current));
 	h.versions[h.current].file = f;
 	return (true);
 }
@@ -472,7 +476,8 @@ must_store_header(int version)
 	const struct version *v = &h.versions[version];
 
 	return (v->has_header && is_visible(v) && !h.unusual &&
-	    ((h.setting->rotator != BY_COUNTING && !h.warned_missing) || last_line(version) != NULL));
+	    ((h.setting->rotator != BY_COUNTING && !h.warned_missing) ||
+		last_line(version) != NULL));
 }
 
 static enum verdict
