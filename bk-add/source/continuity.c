@@ -7,7 +7,8 @@
  *
  * - The file at the path still has the generation that it had before.
  * - A known generation, or an older file of the same series, is still on disk.
- *   Rotators delete the oldest file first, so all newer ones are there too.
+ *   Rotators delete the oldest file first, so all newer ones are there too, unless
+ *   a newer one is known to be gone.
  * - inotify has reported every file that came to the path, and each was found.
  */
 #include "bk-add/source/source_impl.h"
@@ -106,11 +107,11 @@ is_anchor(const struct scan *scan, const struct generation *g)
 	return (true);
 }
 
-/* Return whether a rotated file from before the horizon is still on disk. A counter
- * must continue those of the newer files, because a rotator leaves a file behind
- * when it is told to keep fewer. */
+/* Return whether a rotated file from between the time `deleted` and the horizon is still
+ * on disk. A counter must continue those of the newer files, because a rotator leaves a
+ * file behind when it is told to keep fewer. */
 static bool
-has_older_file(const struct scan *scan)
+has_older_file(const struct scan *scan, int64_t deleted)
 {
 	const struct source *s = scan->s;
 	bool exists[COUNTERS] = {false};
@@ -121,8 +122,11 @@ has_older_file(const struct scan *scan)
 		long n =
 		    names_counter(path_name(c->file->path), path_name(s->path));
 
-		if (c->taken || !c->shaped || c->membership == MEMBER_SOURCE ||
-		    c->file->info.mtime >= s->horizon.modified)
+		if (c->taken || !c->shaped ||
+		    names_is_crash_remnant(path_name(c->file->path)) ||
+		    c->membership == MEMBER_SOURCE ||
+		    c->file->info.mtime >= s->horizon.modified ||
+		    c->file->info.mtime <= deleted)
 			continue;
 		while (n > 1 && exists[n - 1])
 			n--;
@@ -134,7 +138,9 @@ has_older_file(const struct scan *scan)
 
 /* What has happened to the generations since the last complete scan. */
 struct change {
-	long found;    /* The number of new rotated generations. */
+	int64_t
+	    deleted; /* The modification time of the newest one that is gone. */
+	long found;  /* The number of new rotated generations. */
 	bool rotated;  /* True if there is a new or a moved generation. */
 	bool kept;     /* True if the path has a known generation. */
 	bool had_file; /* True if a generation was known before. */
@@ -147,6 +153,7 @@ find_change(const struct scan *scan)
 {
 	const struct source *s = scan->s;
 	struct change change = {0};
+	bool has_remnant = false;
 
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *g = s->generations[i];
@@ -161,11 +168,23 @@ find_change(const struct scan *scan)
 		if (g->fresh || g->p.inode == 0)
 			continue;
 		change.had_file = true;
-		change.proven = change.proven ||
-		    (g->live ? !g->was_empty : is_anchor(scan, g));
+		if (g->live) {
+			change.proven |= !g->was_empty;
+		} else if (g->named && g->file != NULL &&
+		    names_is_crash_remnant(path_name(g->file->path))) {
+			has_remnant = true;
+		} else if (is_anchor(scan, g)) {
+			change.proven = true;
+		} else if (g->shape == 0 && g->p.head.len > 0 && !change.kept) {
+			/* A file that has outlived a newer one proves nothing. */
+			change.proven = has_remnant = false;
+			change.deleted = g->p.mtime;
+		}
 		change.moved |= g->file != NULL && !g->named && g->shape == 0 &&
 		    g->file->info.nlinks > 0;
 	}
+	/* svlogd always keeps its newest rotated file. */
+	change.proven |= has_remnant && change.found == 0;
 	return (change);
 }
 
@@ -180,7 +199,25 @@ has_lost_track(const struct scan *scan, const struct change *change)
 	    !s->witnessed &&
 	    !(a->seen && !a->incomplete && !change->kept &&
 		a->written + a->moved == change->found) &&
-	    !has_older_file(scan));
+	    !has_older_file(scan, change->deleted));
+}
+
+/* Each new file that svlogd has kept from a crash may be followed by a further gap. */
+static void
+report_remnants(struct source *s)
+{
+	for (size_t i = 0; i + 1 < s->n; i++) {
+		const struct generation *g = s->generations[i],
+					*next = s->generations[i + 1];
+
+		if (!g->fresh || !g->named || next->live || !s->positioned ||
+		    !names_is_crash_remnant(path_name(g->file->path)))
+			continue;
+		s->incomplete = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log: svlogd may have deleted the files that followed %s",
+		    s->path, g->file->path);
+	}
 }
 
 void
@@ -189,6 +226,9 @@ scan_check_continuity(struct scan *scan, bool skipped)
 	struct source *s = scan->s;
 	struct change change = find_change(scan);
 	long missing = s->after_downtime ? count_gaps(scan) : 0;
+
+	if (change.deleted != 0 && !change.proven && s->after_downtime)
+		report_remnants(s);
 
 	if (missing == 0 && (change.rotated || skipped) &&
 	    has_lost_track(scan, &change)) {

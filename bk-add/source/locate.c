@@ -367,8 +367,11 @@ check_live(struct scan *scan, struct generation *g, struct progress before)
 			continue;
 		if (!(g->lost = g->busy)) {
 			scan->live->taken = false;
-			/* The marks of `g` already describe the new content. */
-			if (c->file->info.mtime != before.mtime)
+			/* The marks of `g` already describe the new content. A line
+			 * that is repeated is not a header. */
+			if (c->file->info.mtime != before.mtime &&
+			    (before.offset <= before.head.end ||
+				!generation_is_uniform(&before, c->file)))
 				g->guessed = known_length(&before);
 			scan_assign(scan, g, c);
 		}

@@ -223,6 +223,13 @@ names_is_series(uint64_t shape)
 	return ((shape & 1) != 0);
 }
 
+bool
+names_is_crash_remnant(const char *name)
+{
+	return (
+	    *name == '@' && strcmp(name + names_plain_length(name), ".u") == 0);
+}
+
 long
 names_counter(const char *name, const char *base)
 {

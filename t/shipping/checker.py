@@ -35,7 +35,7 @@ class Gap:
             return False
         if count := re.search(r"files were deleted before they were read: (\d+)", text):
             return not self.has_partial_file and self.whole_files <= int(count[1])
-        if "the last known rotated file is deleted" in text:
+        if re.search("the last known rotated file is deleted|svlogd may have del", text):
             return not self.has_partial_file
         return re.search("cannot resume at byte|while the log was unavailable",
                          text) is not None
@@ -123,6 +123,8 @@ class Checker:
             # Only a name such as app.log.1 now distinguishes a rotated file from the
             # files of other programs.
             self.required &= lines_in(self.path.parent.rglob(f"{self.path.name}*"))
+        # svlogd keeps the file of a crash, @TIME.u, even when it deletes newer ones.
+        self.has_doubt |= self.newest in lines_in(self.path.parent.glob("@*.u"))
         if open_file is not None:
             self.required |= set(open_file.lines) - self.untraceable - self.lost
 
