@@ -1,6 +1,7 @@
 /* mark.c - samples, hashes and compares ranges of files. */
 #include "bk-add/position/mark.h"
 
+#include <ctype.h>
 #include <sodium.h>
 #include <sys/param.h>
 
@@ -113,6 +114,32 @@ mark_differs(struct content *a, struct content *b, int64_t size)
 
 	return (differs_at(a, b, 0, len) ||
 	    differs_at(a, b, size - (int64_t)len, len));
+}
+
+bool
+mark_is_series(struct bk_bytes a, struct bk_bytes b)
+{
+	for (size_t i = 0; i < MIN(a.len, b.len); i++) {
+		if (isdigit(a.data[i]) && isdigit(b.data[i]))
+			return (true);
+		if (a.data[i] != b.data[i])
+			break;
+	}
+	return (false);
+}
+
+bool
+mark_starts_series(const struct mark *head, struct content *c)
+{
+	uint8_t data[2 * SAMPLE_MAX];
+	size_t len = (size_t)head->len;
+	ssize_t n = content_read(c, data, 2 * len, head->end - head->len);
+	struct bk_bytes first = {data, len},
+			next = {data + len,
+			    n > head->len ? (size_t)n - len : 0};
+
+	return (mark_is_series(first, next) &&
+	    memcmp(first.data, next.data, next.len) != 0);
 }
 
 int64_t

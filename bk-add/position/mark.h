@@ -49,6 +49,13 @@ bool mark_is_prefix(struct content *prefix, int64_t size, struct content *c);
  * just have truncated it. */
 bool mark_differs(struct content *a, struct content *b, int64_t size);
 
+/* Return whether two lines start alike up to a number, such as a time or a counter. They
+ * are then records of one run, and not a header or banner and what follows it. */
+bool mark_is_series(struct bk_bytes a, struct bk_bytes b);
+/* Return whether the first line, marked by `head`, is followed by a different line of
+ * the same series. */
+bool mark_starts_series(const struct mark *head, struct content *c);
+
 #define HEADER_MAX (1 << 20) /* the longest header that is recognized */
 /* Return the offset of the first byte in which `a` and `b` differ, or -1 if one of
  * them ends or is unreadable before that. Compare at most HEADER_MAX bytes. */

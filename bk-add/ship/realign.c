@@ -10,7 +10,6 @@
 
 #include "base/array.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -82,20 +81,6 @@ starts_with(struct bk_bytes bytes, size_t at, const void *data, size_t len)
 	    (len == 0 || memcmp(bytes.data + at, data, len) == 0));
 }
 
-/* Return whether two lines start alike up to a number, such as a time or a counter.
- * They are then records of one run, and not a banner and what follows it. */
-static bool
-is_series(const struct sample *a, struct bk_bytes b)
-{
-	for (size_t i = 0; i < MIN(a->len, b.len); i++) {
-		if (isdigit(a->data[i]) && isdigit(b.data[i]))
-			return (true);
-		if (a->data[i] != b.data[i])
-			break;
-	}
-	return (false);
-}
-
 static void
 on_line(void *arg, struct bk_bytes line)
 {
@@ -116,7 +101,9 @@ on_line(void *arg, struct bk_bytes line)
 			    starts_with(line, 0, next.data, next.len);
 		r->in_step = false;
 		r->run = 0;
-		r->has_series |= is_series(&r->kept, line);
+		r->has_series |=
+		    mark_is_series((struct bk_bytes){r->kept.data, r->kept.len},
+			line);
 		return;
 	}
 	advance(r, len + (ended ? f->delim_len : 0));

@@ -229,7 +229,8 @@ is_copy_of(const struct source *s, const struct generation *g,
 		source_shape(s, path_name(c->path)) !=
 		    source_shape(s, path_name(g->file->path))))
 		return (true);
-	return (!mark_is_repeated(&g->p.head, c, size) &&
+	return ((!mark_is_repeated(&g->p.head, c, size) ||
+		    mark_starts_series(&g->p.head, g->file)) &&
 	    (size >= SAMPLE_MAX || (g->live && c->info.mtime > info->birth)));
 }
 

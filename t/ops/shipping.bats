@@ -30,7 +30,8 @@ ship() {
 }
 
 @test "each line is stored exactly once with the seeds that once failed" {
-	ship logrotate 305 313 119676 119701
+	ship logrotate 305 313 5009 119676 119701
+	ship svlogd 5010
 }
 
 # bk-add prints these notices if it happens to start in the middle of a rotation.
