@@ -2,7 +2,6 @@
 #include "bk-add/journal/journalctl.h"
 
 #include "base/log.h"
-#include "env/fiber.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -89,8 +88,8 @@ on_readable(void *arg, int fd, int what)
 	(void)fd;
 	(void)what;
 	bk_fd_want(c->watch, 0);
-	if (c->waiter != NULL)
-		bk_event_signal(c->waiter);
+	if (c->querying)
+		bk_event_signal(&c->has_output);
 	else
 		c->readable(c->arg);
 }
@@ -268,24 +267,23 @@ journalctl_query(struct journalctl *c, int with, const char *const *more,
 {
 	enum bk_status status =
 	    journalctl_start(c, with, more) ? BK_OK : BK_ESYS;
-	struct bk_event readable = {0};
 	enum bk_input_result result;
 	struct bk_bytes line;
 
-	c->waiter = &readable;
+	c->querying = true;
 	while (status == BK_OK &&
 	    (result = journalctl_peek(c, &line)) != BK_INPUT_END) {
 		if (result == BK_INPUT_BAD)
 			status = BK_ESYS;
 		else if (result == BK_INPUT_WAIT)
-			status =
-			    bk_event_wait(c->s->env, &readable, BK_FOREVER);
+			status = bk_event_wait(c->s->env, &c->has_output,
+			    BK_FOREVER);
 		else if (each(arg, line))
 			journalctl_consume(c, line.len + 1);
 		else
 			break;
 	}
-	c->waiter = NULL;
+	c->querying = false;
 	journalctl_stop(c);
 	return (status);
 }

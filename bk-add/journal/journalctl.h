@@ -4,6 +4,7 @@
 
 #include "bk-add/conf/options.h"
 #include "connect/runtime.h"
+#include "env/fiber.h"
 
 #include <sys/types.h>
 
@@ -32,7 +33,9 @@ struct journalctl {
 	size_t
 	    scanned; /* Bytes of `output` that are known to have no newline. */
 	bool may_exit_1, has_shown_notes;
-	struct bk_event *waiter; /* Set while journalctl_query() runs. */
+	bool
+	    querying; /* True while journalctl_query() waits for `has_output`. */
+	struct bk_event has_output;
 };
 
 /* Start journalctl with JSON output. `more` is a NULL-terminated list of further

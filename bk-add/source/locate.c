@@ -213,6 +213,12 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	if (!has_likely_name(scan->s, c) &&
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
+	/* logrotate gives a compressed copy the time of the original. */
+	if (p->rotated && seen && p->seen.len > 0 &&
+	    p->seen.end <= HEADER_MAX && content_is_compressed(c->file) &&
+	    mtime >= s->horizon.modified &&
+	    content_size(c->file) == p->seen.end)
+		return (true);
 	return (mtime >= p->mtime ||
 	    (uniform ?
 		    mtime == p->mtime - p->mtime % BK_SECOND :

@@ -582,3 +582,20 @@ has_sorted() {
 	run -1 bk-add --resume other "$file.1.zst"
 	[[ $output = *'are missing'*'cannot be decompressed'* ]]
 }
+
+@test "a copy is recognized after its compression with the time of the original" {
+	seq 3 >"$file"
+	touch -d '1 minute ago' "$file"
+	resume
+	cp "$file" "$file.1"
+	touch -r "$file" time
+	echo 4 >"$file"
+	touch -r time "$file"
+	resume
+	gzip "$file.1"
+	touch -r time "$file.1.gz"
+	tick
+	rotate_to app.log.0 5
+	resume
+	has 5
+}
