@@ -70,6 +70,11 @@ during_outage() {
 	during_outage python3 "$python_scenario" outage
 }
 
+@test "a Python signal handler can close a handle at any line of a call that uses it" {
+	# The C library overwrites freed memory, so that reading a freed item fails the test.
+	MALLOC_PERTURB_=1 timeout -s KILL 200 python3 "$python_scenario" close_in_handler
+}
+
 @test "Python exits cleanly while handles are open and threads wait for them" {
 	run -0 python3 -X dev "$python_scenario" abandon
 	[ -z "$output" ]
@@ -78,6 +83,8 @@ during_outage() {
 
 @test "the example of the Go module's README runs in a module of its own" {
 	local readme=$top/lib/api/go/README.md
+	# No proxy knows the module, so the instructions must not query one.
+	export GOPROXY=file:///dev/null
 	go mod init example
 	code_block go "$readme" >main.go
 	code_block sh "$readme" | sh -e
