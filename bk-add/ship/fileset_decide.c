@@ -184,8 +184,9 @@ ask(struct file *source, struct file *f)
 	    shipper_fate(source->shipper, f->path, &f->info) :
 	    FATE_NONE;
 
-	/* A finished source will not decide in this run. */
-	return (fate == FATE_UNDECIDED && source->state == FINISHED ?
+	/* A source that has failed will not decide in this run. */
+	return (fate == FATE_UNDECIDED && source->state == FINISHED &&
+		    source->status > EXIT_FAILURE ?
 		FATE_POSTPONED :
 		fate);
 }

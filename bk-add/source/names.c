@@ -113,7 +113,7 @@ uint64_t
 names_extension(const char *name, size_t len)
 {
 	const char *dot = memrchr(name, '.', len);
-	struct shape s;
+	struct shape s = {0};
 
 	if (dot == NULL || dot == name)
 		return (0);

@@ -176,6 +176,7 @@ bk_ingest_pump(void *arg)
 {
 	struct bk_ingest *f = arg;
 
+	bk_ingest_set_active(f, true);
 	if (f->root == f || f->root->nchildren == 1 || f->root->signo != 0) {
 		bk_ingest_read(f);
 		return;
@@ -506,6 +507,7 @@ bk_ingest_new(const struct bk_ingest_spec *spec,
 	f->deadline = BK_FOREVER;
 	f->root = f;
 	TAILQ_INIT(&f->children);
+	TAILQ_INIT(&f->active);
 	if ((status = prepare(f)) == 0)
 		*ingest = f;
 	else
@@ -521,6 +523,7 @@ bk_ingest_free(struct bk_ingest *f)
 	if (f->root != f) {
 		TAILQ_REMOVE(&f->root->children, f, sibling);
 		f->root->nchildren--;
+		bk_ingest_set_active(f, false);
 		bk_ingest_schedule_turns(f);
 	}
 	bk_timer_free(f->turns);

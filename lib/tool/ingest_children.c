@@ -21,29 +21,44 @@ load(const struct bk_ingest *f)
 	    f->pending->count * sizeof(struct bk_pending_item));
 }
 
+void
+bk_ingest_set_active(struct bk_ingest *f, bool active)
+{
+	if (f->root == f || f->is_active == active)
+		return;
+	if ((f->is_active = active))
+		TAILQ_INSERT_TAIL(&f->root->active, f, next_active);
+	else
+		TAILQ_REMOVE(&f->root->active, f, next_active);
+}
+
 /* Give one turn to each child that wants one, as far as the limits allow. A
  * child that had its turn goes to the end of the list. */
 void
 bk_ingest_give_turns(void *arg)
 {
 	struct bk_ingest *parent = arg, *f, *next;
-	size_t readers = 0, left = parent->nchildren;
+	size_t readers = 0, left = 0;
 	uint64_t total = 0;
 
-	TAILQ_FOREACH(f, &parent->children, sibling) {
+	for (f = TAILQ_FIRST(&parent->active); f != NULL; f = next) {
+		next = TAILQ_NEXT(f, next_active);
+		bk_ingest_set_active(f,
+		    f->wants_turn || f->reading || load(f) > 0);
+		left += f->is_active;
 		if (f->stalled || f->closing)
 			continue;
 		total += load(f);
 		readers += f->reading;
 	}
-	for (f = TAILQ_FIRST(&parent->children); left-- > 0 && total < LOAD_MAX;
+	for (f = TAILQ_FIRST(&parent->active); left-- > 0 && total < LOAD_MAX;
 	     f = next) {
-		next = TAILQ_NEXT(f, sibling);
+		next = TAILQ_NEXT(f, next_active);
 		if (!f->wants_turn || f->stalled || f->closing ||
 		    (!f->reading && readers >= READERS_MAX))
 			continue;
-		TAILQ_REMOVE(&parent->children, f, sibling);
-		TAILQ_INSERT_TAIL(&parent->children, f, sibling);
+		TAILQ_REMOVE(&parent->active, f, next_active);
+		TAILQ_INSERT_TAIL(&parent->active, f, next_active);
 		f->wants_turn = false;
 		total -= load(f);
 		readers -= f->reading;

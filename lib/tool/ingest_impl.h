@@ -62,6 +62,11 @@ struct bk_ingest {
 	TAILQ_HEAD(, bk_ingest) children;
 	TAILQ_ENTRY(bk_ingest) sibling;
 	size_t nchildren;
+	/* The children that may want a turn or have items in flight, in the order of
+	 * their turns. */
+	TAILQ_HEAD(, bk_ingest) active;
+	TAILQ_ENTRY(bk_ingest) next_active;
+	bool is_active;
 	bool is_parent;         /* True once a child has been added. */
 	struct bk_timer *turns; /* Timer for bk_ingest_give_turns(). */
 	bool wants_turn, stalled;
@@ -74,6 +79,8 @@ void bk_ingest_pump(void *arg);
 void bk_ingest_read(struct bk_ingest *f);
 /* Let the children of the struct bk_ingest `arg` read. */
 void bk_ingest_give_turns(void *arg);
+/* If `f` is a child, add it to the active ones or remove it from them. */
+void bk_ingest_set_active(struct bk_ingest *f, bool active);
 /* If `f` is a child, have bk_ingest_give_turns() called soon. */
 void bk_ingest_schedule_turns(struct bk_ingest *f);
 

@@ -299,7 +299,7 @@ bk_shipper_state_carry(struct bk_client *c, int64_t id,
     const struct bk_ledger_meta *m, struct bk_ledger_meta *next)
 {
 	enum bk_status status = carry_files(m, next);
-	struct bk_journal_position p;
+	struct bk_journal_position p = {0};
 	struct bk_reader *reader;
 
 	if (status != BK_OK || bk_ledger_meta_custom(m, BK_JOURNAL_KEY) == NULL)

@@ -40,7 +40,7 @@ on_terminal() {
 	suggests 'mean --keep-size, --keep-time or --keep-count?' \
 	    bk-ledger set --keep 7d app
 	suggests 'mean --follow or --number?' bk-read --tail app
-	suggests "'hub-pub --keep'" bk-add --keep-time 7d app
+	suggests "'hub-pub --keep'" bk-read --keep-time 7d app
 	suggests 'unknown option --sort' bk-read --sort app
 }
 
