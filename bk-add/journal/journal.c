@@ -126,6 +126,13 @@ start_boot(struct journal *j)
 		j->state = j->o->follow ? IDLE : COMPLETE;
 		return (BK_INPUT_ITEM);
 	}
+	/* Even if no entry matches, the next round must not search old boots again. */
+	if (is_following(j) && j->boot > 0 &&
+	    (j->continuous || j->skipper.found)) {
+		if (!is_drained(j))
+			return (BK_INPUT_WAIT);
+		j->needs_ledger |= boots_finish(&j->boots, j->boot, &j->at);
+	}
 	if (!j->boots.one_stream)
 		(void)snprintf(boot, sizeof(boot), "--boot=%s",
 		    j->boots.all[j->boot].boot);

@@ -25,7 +25,7 @@
 /* Each return to a rotated file postpones the next by one more second, up to
  * this many. */
 #define VISITS_MAX 60
-/* -F reports a last line without a delimiter once it is this old. */
+/* A last line without a delimiter causes a warning once it is this old. */
 #define WITHHELD_AGE (10 * BK_SECOND)
 /* The pause after a failure to read a file or the log. */
 #define ERROR_PAUSE (2 * BK_SECOND)
@@ -188,8 +188,7 @@ choose(struct follow *f, struct generation **next)
 static void
 report_withheld(struct follow *f, struct generation *g, int64_t len)
 {
-	int64_t left = (f->o->follow ? WITHHELD_AGE : SOURCE_GRACE) -
-	    llabs(bk_wall_ms() * BK_MS - g->p.mtime);
+	int64_t left = WITHHELD_AGE - llabs(bk_wall_ms() * BK_MS - g->p.mtime);
 
 	if (left > 0 && f->o->follow) {
 		(void)wait_until(f, bk_clock_now() + left);

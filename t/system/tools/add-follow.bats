@@ -52,9 +52,9 @@ head_hash() {
 
 @test "--resume stores only new and complete lines" {
 	printf '1\n2\n3' >"$file"
-	resume
+	resume -q
 	has 2
-	resume
+	resume -q
 	has 2
 	printf '\n4\n' >>"$file"
 	(cd logs && bk-add --resume log app.log)
