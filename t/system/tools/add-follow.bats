@@ -52,9 +52,10 @@ head_hash() {
 
 @test "--resume stores only new and complete lines" {
 	printf '1\n2\n3' >"$file"
-	resume -q
+	resume
 	has 2
-	resume -q
+	touch "$file" # an old incomplete line causes a warning
+	resume
 	has 2
 	printf '\n4\n' >>"$file"
 	(cd logs && bk-add --resume log app.log)
