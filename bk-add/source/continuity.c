@@ -175,8 +175,10 @@ find_change(const struct scan *scan)
 			has_remnant = true;
 		} else if (is_anchor(scan, g)) {
 			change.proven = true;
-		} else if (g->shape == 0 && g->p.head.len > 0 && !change.kept) {
-			/* A file that has outlived a newer one proves nothing. */
+		} else if (g->file == NULL && g->p.head.len > 0 &&
+		    !change.kept) {
+			/* A file that has outlived a newer one proves nothing. A deleted
+			 * file that is open may have a copy that is not matched yet. */
 			change.proven = has_remnant = false;
 			change.deleted = g->p.mtime;
 		}
