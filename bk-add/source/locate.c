@@ -44,10 +44,14 @@ has_related_name(const struct candidate *c)
 static bool
 has_likely_name(const struct source *s, const struct candidate *c)
 {
+	const char *name = path_name(c->file->path), *base = path_name(s->path);
 	int64_t birth = c->file->info.birth;
 
 	return (c->relation >= RELATION_LIKELY || c->shaped || c->trusted ||
 	    c->held ||
+	    (c->relation == RELATION_POSSIBLE &&
+		names_plain_length(name) == strlen(base) &&
+		strncmp(name, base, strlen(base)) == 0) ||
 	    (c->relation == RELATION_POSSIBLE &&
 		!names_is_series(s->horizon.shape) &&
 		(birth == 0 || birth > s->horizon.created)));
@@ -76,11 +80,22 @@ set_place(struct source *s, struct generation *g, const struct candidate *c)
 static void
 take_back_file(struct scan *scan, struct generation *g)
 {
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (c->file == g->file) {
-			c->given = false;
-			g->file = NULL;
-		}
+	struct candidate *c = scan_find(scan, g->p.inode, g->p.birth);
+
+	if (c == NULL)
+		return;
+	c->fate = FATE_NONE;
+	if (c->file == g->file) {
+		c->given = false;
+		g->file = NULL;
+	}
+}
+
+/* Return the number of bytes by which the generation can be recognized. */
+static int64_t
+known_length(const struct progress *p)
+{
+	return (MAX(p->offset, p->seen.len > 0 ? p->seen.end : 0));
 }
 
 void
@@ -98,12 +113,15 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 	}
 	if (!is_same_file(g, c) && c->file->info.mtime != g->p.mtime &&
 	    g->guessed == 0)
-		g->guessed =
-		    MAX(g->p.offset, g->p.seen.len > 0 ? g->p.seen.end : 0);
+		g->guessed = known_length(&g->p);
+	/* Other files may have been at the path in between. */
+	h->pending |= c->live && g->p.inode != 0 && !is_same_file(g, c);
 	c->taken = c->given = true;
 	g->lost = false;
 	set_place(s, g, c);
-	take_back_file(scan, g);
+	if (g->file != NULL)
+		take_back_file(scan, g);
+	c->fate = FATE_READ;
 	generation_attach(s, g, c->file);
 }
 
@@ -111,14 +129,10 @@ scan_assign(struct scan *scan, struct generation *g, struct candidate *c)
 static void
 keep_file(struct scan *scan, struct generation *g)
 {
-	struct candidate *c = scan->files;
+	struct candidate *c = scan_find(scan, g->p.inode, g->p.birth);
 	char *path;
 
-	while (c < scan->files + scan->n && !is_same_file(g, c))
-		c++;
-	if (c == scan->files + scan->n) {
-		c = NULL;
-	} else if ((path = strdup(c->file->path)) != NULL) {
+	if (c != NULL && (path = strdup(c->file->path)) != NULL) {
 		free(g->file->path);
 		g->file->path = path;
 	}
@@ -133,6 +147,7 @@ keep_file(struct scan *scan, struct generation *g)
 		c = NULL;
 	} else if (c != NULL) {
 		c->taken = true;
+		c->fate = FATE_READ;
 		g->lost = false;
 	} else if (!g->p.rotated && g->file->info.nlinks == 0) {
 		g->lost = g->replaced = true;
@@ -193,10 +208,17 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	if (c->live)
 		return (!uniform ||
 		    (end <= p->head.end && !p->rotated &&
-			(g->file == NULL || g->file->info.nlinks == 0)));
+			(g->file != NULL ? g->file->info.nlinks == 0 :
+					   mtime == p->mtime)));
 	if (!has_likely_name(scan->s, c) &&
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
+	/* logrotate gives a compressed copy the time of the original. */
+	if (p->rotated && seen && p->seen.len > 0 &&
+	    p->seen.end <= HEADER_MAX && content_is_compressed(c->file) &&
+	    mtime >= s->horizon.modified &&
+	    content_size(c->file) == p->seen.end)
+		return (true);
 	return (mtime >= p->mtime ||
 	    (uniform ?
 		    mtime == p->mtime - p->mtime % BK_SECOND :
@@ -247,6 +269,29 @@ score_file(const struct scan *scan, const struct generation *g,
 	    2 * has_likely_name(scan->s, c) + newer);
 }
 
+/* Return whether `g` may be known only by a header, and `c` has more than that of
+ * another generation. */
+static bool
+has_better_claim(const struct scan *scan, const struct generation *g,
+    const struct candidate *c)
+{
+	const struct source *s = scan->s;
+	int64_t length = known_length(&g->p);
+
+	if (is_same_file(g, c) || length > HEADER_MAX)
+		return (false);
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *other = s->generations[i];
+
+		if (!other->named && known_length(&other->p) > length &&
+		    score_file(scan, other, c) > 1 &&
+		    !mark_is_repeated(&other->p.head, c->file,
+			known_length(&other->p)))
+			return (true);
+	}
+	return (false);
+}
+
 /* Return whether the rotated file `c` shows that the live file was copied,
  * truncated and filled again, although it still matches the generation. */
 static bool
@@ -262,7 +307,8 @@ shows_truncation(const struct scan *scan, const struct generation *g,
 	    !generation_matches(scan->s, &g->p, c->file))
 		return (false);
 	size = content_size(c->file);
-	return (mark_is_repeated(&g->p.head, c->file, size) ||
+	return ((mark_is_repeated(&g->p.head, c->file, size) &&
+		    !mark_starts_series(&g->p.head, scan->live->file)) ||
 	    !mark_is_prefix(c->file, size, scan->live->file));
 }
 
@@ -278,7 +324,8 @@ find_file(struct scan *scan, struct generation *g, bool same)
 	     c++) {
 		if (same && !is_same_file(g, c))
 			continue;
-		if ((score = score_file(scan, g, c)) > best_score) {
+		if ((score = score_file(scan, g, c)) > best_score &&
+		    !has_better_claim(scan, g, c)) {
 			best = c;
 			best_score = score;
 		}
@@ -327,6 +374,12 @@ check_live(struct scan *scan, struct generation *g, struct progress before)
 			continue;
 		if (!(g->lost = g->busy)) {
 			scan->live->taken = false;
+			/* The marks of `g` already describe the new content. A line
+			 * that is repeated is not a header. */
+			if (c->file->info.mtime != before.mtime &&
+			    (before.offset <= before.head.end ||
+				!generation_is_uniform(&before, c->file)))
+				g->guessed = known_length(&before);
 			scan_assign(scan, g, c);
 		}
 		return;
@@ -415,6 +468,7 @@ vanished_empty(const struct scan *scan, const struct progress *p)
 {
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
 		if (!c->live && has_related_name(c) &&
+		    (c->file->info.size > 0 || scan->live != NULL) &&
 		    c->file->info.mtime >= p->mtime - COPY_SLACK)
 			return (false);
 	return (p->birth != 0);
@@ -462,6 +516,8 @@ end_search(struct scan *scan, struct generation *g, bool may_retry)
 	}
 	if (g->file == NULL) {
 		report_lost(scan, &g->p);
+		/* An empty file may have been filled and compressed. */
+		s->horizon.pending |= g->p.head.len == 0 && g->p.inode != 0;
 		g->p.seen = (struct mark){.end = g->p.offset};
 		g->started = true;
 	}
@@ -536,6 +592,16 @@ scan_locate(struct scan *scan, bool may_retry)
 			if (!s->generations[i]->named &&
 			    s->generations[i]->p.rotated == rotated)
 				find_file(scan, s->generations[i], false);
+	/* A copy can have any name, but a search of all files is slow. */
+	for (i = 0; i < s->n; i++) {
+		struct generation *g = s->generations[i];
+
+		if (g->lost && !g->named && !g->p.rotated && !g->busy &&
+		    g->p.head.len > 0) {
+			scan_add_young(scan);
+			find_file(scan, g, false);
+		}
+	}
 	if (live != NULL)
 		check_live(scan, live, before);
 	/* The newest name shows how the rotator is configured now. */
