@@ -8,8 +8,8 @@
  * dead-letter topic has stored it. After any other failure, a worker hands the
  * job back to the hub. A subscription's only consumer keeps it PAUSED instead.
  *
- * The hub counts the tries, and learns of each before it starts. If hub-sub dies,
- * the hub marks the running jobs as suspects, and each of them then runs alone.
+ * The hub counts the tries, and learns of each before it starts. If consumers keep
+ * dying while a job runs, the hub marks it as a suspect, and it then runs alone.
  * A try or a dead letter starts only while the message is still assigned to this
  * process (see assignment.h).
  */
@@ -49,6 +49,10 @@
  * other jobs pass for as long. The time doubles whenever that happens. */
 #define SUSPECT_WAIT (10 * BK_SECOND)
 #define SUSPECT_WAIT_MAX (3600 * BK_SECOND)
+/* If this process disappears during a job's last try, the hub waits this long
+ * before it lets another worker give the job up. Only the connection may have
+ * broken. */
+#define LAST_TRY_WAIT (10 * BK_SECOND)
 
 enum job_state { READY, RUNNING, PAUSED, DEAD_LETTER, NSTATES };
 
@@ -67,7 +71,7 @@ struct job {
 	struct bk_timer *timer; /* created on first use */
 	int64_t error_delay;    /* the next delay after an error of hub-sub */
 	int64_t offset;         /* where the last try begins in the output */
-	bool suspect;           /* a consumer died during the previous try */
+	bool suspect;           /* the job may have killed a consumer */
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of trying it */
 	bool dead;
@@ -85,9 +89,11 @@ struct exec {
 	struct commands *commands;
 	struct destination *reader;
 	int64_t suspect_wait;
+	struct bk_timer *pause_timer; /* ends a pause of the slowdown */
 	struct dead_letter_log dead_letters;
-	struct bk_log_ratelimit failures, losses, spawn_errors;
+	struct bk_log_ratelimit failures, losses, spawn_errors, slowdowns;
 	bool warned; /* the user was warned that a hub keeps no try counts */
+	bool retried_last; /* the latest try to start was not a first try */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
 	 * messages */
@@ -468,6 +474,65 @@ is_dead(const struct job *j)
 	    dead_letter_allowed(&j->e->dead_letters, j->topic));
 }
 
+/* The functions below apply the slowdown. */
+
+static void
+pause_if_slowed(struct exec *e)
+{
+	struct slowdown *s = &e->base.run->slowdown;
+
+	if (!slowdown_is_active(s))
+		return;
+	s->paused = true;
+	bk_timer_set(e->pause_timer, slowdown_pause(s, bk_clock_now()));
+}
+
+static void
+on_pause_over(void *arg)
+{
+	struct exec *e = arg;
+
+	e->base.run->slowdown.paused = false;
+	run_wake_worker(e->base.run);
+	run_ready(e);
+}
+
+/* A rejection is the job's own failure, whatever the other jobs do. */
+static void
+slow_down_after(const struct job *j)
+{
+	struct exec *e = j->e;
+	struct slowdown *s = &e->base.run->slowdown;
+
+	if (j->status == EX_DATAERR)
+		return;
+	if (slowdown_note_failure(s, j->tries, bk_clock_now()) &&
+	    j->status != EX_TEMPFAIL)
+		bk_log_ratelimited(&e->slowdowns, bk_clock_now(),
+		    BK_LOG_WARNING,
+		    "%u different messages have failed without a success in "
+		    "between; slowing down until a message succeeds",
+		    s->failures);
+	pause_if_slowed(e);
+}
+
+/* Return the job that starts next, or NULL. In a slowdown, new jobs and retries take
+ * turns, as they do in the hub, because either kind may be the one that succeeds. */
+static struct job *
+next_ready(const struct exec *e)
+{
+	const struct slowdown *s = &e->base.run->slowdown;
+	struct job *j;
+
+	if (s->paused)
+		return (NULL);
+	if (slowdown_is_active(s))
+		TAILQ_FOREACH(j, &e->jobs[READY], next)
+			if ((j->tries > 0) != e->retried_last)
+				return (j);
+	return (TAILQ_FIRST(&e->jobs[READY]));
+}
+
 /* The functions below start tries and handle their results. */
 
 /* Return the delay after a message has failed `tries` times. */
@@ -492,6 +557,7 @@ fail(struct job *j)
 	account(j, -1);
 	j->suspect = false;
 	account(j, 1);
+	slow_down_after(j);
 	if (is_dead(j)) {
 		report(j, BK_OUTCOME_TRIED, 0);
 		start_dead_letter(j);
@@ -527,14 +593,16 @@ end_try(struct job *j)
 		e->dropping = true;
 		run_end(e->base.run, j->status);
 	}
-	if (j->status == 0)
+	if (j->status == 0) {
+		e->base.run->slowdown = (struct slowdown){0};
 		job_end(j, BK_OUTCOME_DONE, 0);
-	else if (e->finished ||
+	} else if (e->finished ||
 	    (e->base.run->interrupted && j->status != EX_DATAERR &&
-		!j->command.timed_out))
+		!j->command.timed_out)) {
 		job_end(j, BK_OUTCOME_RETURNED, 0);
-	else
+	} else {
 		fail(j);
+	}
 	run_ready(e);
 }
 
@@ -591,22 +659,39 @@ start_try(struct job *j)
 	return (error);
 }
 
+/* Tell the hub that a try is running. `may_return` is false once this process is
+ * closing its subscriptions. */
+static void
+report_start(const struct job *j, bool may_return)
+{
+	const struct exec *e = j->e;
+	const struct options *o = options_of(e);
+	bool alone = j->suspect ||
+	    (e->reader == NULL ? o->jobs == 1 :
+				 o->shared && o->prefs.window == 1);
+	int64_t delay = retry_delay(o, j->tries + 1);
+
+	if (o->max_tries != 0 && j->tries + 1 >= o->max_tries)
+		delay = may_return ? LAST_TRY_WAIT : 0;
+	if (e->reader == NULL || o->max_tries != 0)
+		report(j, alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
+		    delay);
+}
+
 static void
 run_job(struct job *j)
 {
 	struct exec *e = j->e;
 	const struct options *o = options_of(e);
-	bool alone = j->suspect ||
-	    (e->reader == NULL ? o->jobs == 1 :
-				 o->shared && o->prefs.window == 1);
 	int error, status;
 
 	assert(j->state == READY && !e->dropping);
 	assert(e->nrunning == 0 ||
 	    (!j->suspect && (e->reader != NULL || e->nrunning < o->jobs)));
-	if (e->reader == NULL || o->max_tries != 0)
-		report(j, alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
-		    retry_delay(o, j->tries + 1));
+	assert(!e->base.run->slowdown.paused);
+	pause_if_slowed(e);
+	e->retried_last = j->tries > 0;
+	report_start(j, true);
 	if (e->reader == NULL && j->topic->sub != NULL)
 		bk_hub_report_now(j->topic->sub);
 	set_state(j, RUNNING);
@@ -631,7 +716,7 @@ run_ready(struct exec *e)
 	const struct job *running;
 	struct job *j;
 
-	while (!e->dropping && (j = TAILQ_FIRST(&e->jobs[READY])) != NULL) {
+	while (!e->dropping && (j = next_ready(e)) != NULL) {
 		running = TAILQ_FIRST(&e->jobs[RUNNING]);
 		if (running != NULL && j->suspect && !running->suspect)
 			(void)start_timer(j, e->suspect_wait);
@@ -718,6 +803,18 @@ finish(struct destination *d, bool all)
 }
 
 void
+jobs_withdraw_tries(struct destination *d)
+{
+	const struct job *j;
+
+	TAILQ_FOREACH(j, &((struct exec *)d)->jobs[RUNNING], next) {
+		report(j, BK_OUTCOME_TRIED, 0);
+		if (j->topic->sub != NULL)
+			bk_hub_report_now(j->topic->sub);
+	}
+}
+
+void
 jobs_abandon(struct destination *d, bool signalled)
 {
 	const struct exec *e = (struct exec *)d;
@@ -728,6 +825,8 @@ jobs_abandon(struct destination *d, bool signalled)
 	TAILQ_FOREACH(j, &e->jobs[RUNNING], next)
 		if (signalled || j->offset >= unread)
 			report(j, BK_OUTCOME_RETURNED, 0);
+		else
+			report_start(j, false);
 }
 
 bool
@@ -749,6 +848,7 @@ exec_free(struct destination *d)
 			job_free(j);
 	if (e->reader != NULL)
 		e->reader->ops->free(e->reader);
+	bk_timer_free(e->pause_timer);
 	free(e);
 }
 
@@ -763,8 +863,12 @@ jobs_new(struct run *r)
 {
 	struct exec *e = calloc(1, sizeof(*e));
 
-	if (e == NULL)
+	if (e == NULL ||
+	    (e->pause_timer = bk_timer_new(r->hubs->loop, on_pause_over, e)) ==
+		NULL) {
+		free(e);
 		return (NULL);
+	}
 	e->base = (struct destination){&ops, r};
 	e->suspect_wait = SUSPECT_WAIT;
 	for (int state = 0; state < NSTATES; state++)
@@ -775,6 +879,7 @@ jobs_new(struct run *r)
 		e->reader = output_new(r);
 	if (e->commands != NULL || e->reader != NULL)
 		return (&e->base);
+	bk_timer_free(e->pause_timer);
 	free(e);
 	return (NULL);
 }

@@ -12,6 +12,9 @@ struct destination *jobs_new(struct run *r);
 /* End the try of a message that was written to the reader, as if its command had
  * exited with `status`. Return false if the reader does not have the message. */
 bool jobs_conclude(struct topic *t, uint64_t id, int status);
+/* Tell the hubs that a planned stop has begun, so that the running tries do not
+ * count if this process is killed or disconnected before they end. */
+void jobs_withdraw_tries(struct destination *d);
 /* Withdraw the unfinished tries that a shutdown leaves behind: all of them after
  * a signal, and otherwise those whose message the reader has not begun to read. */
 void jobs_abandon(struct destination *d, bool signalled);

@@ -28,6 +28,8 @@ on_signal(void *arg, int signo)
 {
 	struct run *r = arg;
 
+	if (!r->signalled && !r->closing && options_has_jobs(r->o))
+		jobs_withdraw_tries(r->destination);
 	bk_log(BK_LOG_INFO, "received a signal; shutting down");
 	if (signo == SIGINT)
 		r->signo = signo;

@@ -16,6 +16,7 @@
  *
  *   conf/, process/   the options, and the processes of the commands
  *   ack_tracker.c     turns finished messages into a position
+ *   slowdown.c        spaces out the tries while different jobs keep failing
  *   print.c, hint.c   format the messages and the warnings
  *   state.c           decides when the run ends
  *   topic.c           creates, ends and frees topics
@@ -48,6 +49,7 @@
 #include "hub-sub/ack_tracker.h"
 #include "hub-sub/conf/options.h"
 #include "hub-sub/process/reaper.h"
+#include "hub-sub/slowdown.h"
 
 #include <bsd/sys/queue.h>
 
@@ -172,6 +174,7 @@ struct run {
 	int64_t left;
 	uint64_t taken;
 	int suspects; /* jobs that run alone, or are about to; see jobs.c */
+	struct slowdown slowdown; /* jobs.c changes it */
 	/* The bytes of messages that wait in jobs.c and in output.c. */
 	size_t waiting_bytes, output_bytes;
 	/* The backlog of all topics when hub-sub subscribed, in messages. The

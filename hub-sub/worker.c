@@ -219,8 +219,10 @@ credit(const struct worker *w)
 	uint32_t window =
 	    r->o->command != NULL ? r->o->prefs.window : w->capacity;
 
-	if (r->ending)
+	if (r->ending || r->slowdown.paused)
 		return (0);
+	if (slowdown_is_active(&r->slowdown) && window > w->ntaken)
+		return (w->ntaken + 1);
 	if (r->left >= 0 && r->left < (int64_t)window - w->ntaken)
 		return ((uint32_t)r->left + w->ntaken);
 	return (window);
@@ -314,7 +316,7 @@ static bool
 has_capacity(const struct worker *w)
 {
 	return (!w->run->ending && w->run->left != 0 && w->run->suspects == 0 &&
-	    w->ntaken < w->capacity &&
+	    !w->run->slowdown.paused && w->ntaken < w->capacity &&
 	    (w->last == NULL || w->last->state != TOPIC_PAUSED));
 }
 

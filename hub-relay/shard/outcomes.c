@@ -50,6 +50,21 @@ outcomes_apply(struct shard *s, struct client *c,
 	position_advance(s, m, a, 0);
 }
 
+/* Return true if a request may withdraw a try, as a planned stop does. A consumer
+ * repeats a request until it has a response, so the response waits for the log. */
+static bool
+needs_storing(const struct bk_hub_request *r)
+{
+	struct bk_hub_outcome o;
+	struct bk_cursor list;
+
+	bk_cursor_init(&list, r->outcomes.data, r->outcomes.len);
+	while (bk_hub_outcome_next(&list, BK_HUB_LEVEL_2, &o))
+		if (o.kind == BK_OUTCOME_TRIED)
+			return (true);
+	return (false);
+}
+
 void
 outcomes_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
@@ -69,7 +84,12 @@ outcomes_serve(struct shard *s, struct client *c,
 		    jobs_finished(shard_jobs(s, m.topic, m.subscriber),
 			response.consumed);
 	}
-	client_respond(c, &response);
+	if (needs_storing(r) && outcomes_sub(s, r, &m) != NULL) {
+		position_flush(s, m.topic, m.subscriber);
+		respond_when_stored(s, c, &response);
+	} else {
+		client_respond(c, &response);
+	}
 	worker_resume(c);
 }
 

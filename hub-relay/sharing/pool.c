@@ -173,7 +173,7 @@ worker_leave(struct client *c, struct attachment *a)
 	if (p == NULL || index_of(p, c) == p->group.n)
 		return (false);
 	if (l != NULL && l->queue != NULL)
-		queue_release(l->queue, worker_of(c), false);
+		queue_release(l->queue, worker_of(c), DEPARTURE_ORDERLY);
 	if (p->group.n == 1)
 		return (true);
 	if ((p = pool_derive(p, c, false)) == NULL) {
@@ -189,6 +189,9 @@ void
 worker_closed(struct client *c, bool may_return)
 {
 	struct worker *w = worker_of(c);
+	enum departure how = may_return  ? DEPARTURE_FORCED :
+	    client_streams(c)->is_frozen ? DEPARTURE_ORDERLY :
+					   DEPARTURE_ABRUPT;
 	struct queue *q;
 
 	if (w == NULL)
@@ -200,7 +203,7 @@ worker_closed(struct client *c, bool may_return)
 
 		assert(i < p->group.n);
 		TAILQ_FOREACH(q, &p->all, in_all)
-			queue_release(q, w, may_return);
+			queue_release(q, w, how);
 		memmove(p->members + i, p->members + i + 1,
 		    (--p->group.n - i) * sizeof(struct client *));
 		if (p->group.n == 0)

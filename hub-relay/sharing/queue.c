@@ -407,7 +407,7 @@ detach(struct job_list *l)
 {
 	struct queue *q = l->queue;
 
-	queue_release(q, NULL, true);
+	queue_release(q, NULL, DEPARTURE_FORCED);
 	while (!STAILQ_EMPTY(&q->fresh))
 		unload(q, &q->fresh, STAILQ_FIRST(&q->fresh));
 	while (!STAILQ_EMPTY(&q->again))
@@ -437,8 +437,9 @@ queue_move(struct queue *q, struct pool *to)
 }
 
 void
-queue_release(struct queue *q, struct worker *w, bool reserve)
+queue_release(struct queue *q, struct worker *w, enum departure how)
 {
+	bool reserve = how == DEPARTURE_FORCED;
 	int64_t now_ms = attachment_clock(q->attachment);
 	struct job *j;
 
@@ -452,6 +453,10 @@ queue_release(struct queue *q, struct worker *w, bool reserve)
 			j->due_ms = now_ms + JOB_RESERVE_MS;
 		else if (j->alone)
 			j->due_ms = now_ms + j->delay_ms;
+		/* The job may still be running. */
+		if (how == DEPARTURE_ABRUPT && j->started)
+			j->due_ms =
+			    MAX(j->due_ms, now_ms + RECONNECT_TIME / BK_MS);
 		expect(q, j->due_ms);
 	}
 }
@@ -477,6 +482,13 @@ queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,
 		    (j = jobs_find(q->jobs, o.id)) != NULL &&
 		    j->state != JOB_HELD && bk_buf_put_varint(kept, o.id) == 0)
 			hold(q, j, w, now_ms);
+	/* The worker is alive, so its other tries have ended. Their results were
+	 * lost with the shard's previous owner. */
+	JOBS_FOREACH(j, q->jobs)
+		if (j->started && j->holder == w->id && j->state != JOB_HELD) {
+			j->started = j->alone = false;
+			jobs_touch(q->jobs, j);
+		}
 }
 
 void

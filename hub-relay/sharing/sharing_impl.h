@@ -89,9 +89,15 @@ extern const struct job_queue_ops queue_ops;
  * needed. Return NULL when out of memory. */
 struct queue *queue_open(struct attachment *a, struct job_list *l);
 void queue_move(struct queue *q, struct pool *to);
-/* Take the jobs of a worker back, or of all workers if `w` is NULL. If `reserve`
- * is true, keep them for their workers a while. */
-void queue_release(struct queue *q, struct worker *w, bool reserve);
+/* Why jobs are taken from a worker. */
+enum departure {
+	DEPARTURE_ORDERLY, /* the worker has closed its subscription, or is frozen */
+	/* The connection has ended. The worker has died, or will reconnect. */
+	DEPARTURE_ABRUPT,
+	DEPARTURE_FORCED, /* the hub has disconnected a healthy worker */
+};
+/* Take the jobs of a worker back, or of all workers if `w` is NULL. */
+void queue_release(struct queue *q, struct worker *w, enum departure how);
 /* Give a worker those jobs of the list `held` that no other worker has, and
  * append their ids to `kept`. Release the other jobs that are reserved for it. */
 void queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,

@@ -9,6 +9,7 @@ enum {
 	FLAG_STARTED = 4,
 	FLAG_ALONE = 8,
 	FLAG_SUSPECT = 16,
+	FLAG_ORPHANED = 32,
 };
 
 static int
@@ -45,7 +46,8 @@ job_record_put(const struct job *j, struct bk_buf *out)
 {
 	unsigned flags = (j->state == JOB_HELD ? FLAG_HELD : 0U) |
 	    (j->started ? FLAG_STARTED : 0U) | (j->alone ? FLAG_ALONE : 0U) |
-	    (j->suspect ? FLAG_SUSPECT : 0U);
+	    (j->suspect ? FLAG_SUSPECT : 0U) |
+	    (j->orphaned ? FLAG_ORPHANED : 0U);
 	const uint64_t numbers[] = {j->id,
 	    j->state == JOB_DONE ? FLAG_DONE : flags, j->holder, j->since,
 	    j->tries, j->deliveries, j->failed_in, (uint64_t)j->due_ms};
@@ -67,6 +69,7 @@ job_record_get(struct bk_cursor *c, struct job *j)
 		j->started = (flags & FLAG_STARTED) != 0;
 		j->alone = (flags & FLAG_ALONE) != 0;
 		j->suspect = (flags & FLAG_SUSPECT) != 0;
+		j->orphaned = (flags & FLAG_ORPHANED) != 0;
 		j->holder = (uint32_t)bk_cursor_varint(c);
 		j->since = (uint32_t)bk_cursor_varint(c);
 		j->tries = (uint32_t)bk_cursor_varint(c);

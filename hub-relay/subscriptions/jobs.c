@@ -275,7 +275,8 @@ job_assign(struct job_list *l, struct job *j, enum job_state state,
 	assert(state == JOB_SENT || state == JOB_HELD);
 	if (j->started && j->holder != holder) {
 		j->tries += j->alone;
-		j->suspect = true;
+		j->suspect |= j->orphaned || j->alone;
+		j->orphaned = true;
 		j->started = j->alone = false;
 	}
 	if (j->since == 0)
@@ -293,7 +294,7 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 	if (o->kind != BK_OUTCOME_RETURNED && o->tries > j->tries) {
 		j->tries = o->tries;
 		j->failed_in |= job_bit(j->holder);
-		j->suspect = false;
+		j->orphaned = j->suspect = false;
 	} else if (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_HELD &&
 	    !j->started && j->deliveries > 0) {
 		j->deliveries--;

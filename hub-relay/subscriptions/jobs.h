@@ -55,7 +55,10 @@ struct job {
 	uint8_t state; /* enum job_state; change it with job_set_state() */
 	/* The holder has begun a try, and is processing nothing else. */
 	bool started : 1, alone : 1;
-	bool suspect : 1; /* a consumer died during the latest try */
+	/* Since the last try that had a result, a consumer has died while the job
+	 * was running. The job is also a suspect if that has happened twice, or
+	 * while it ran alone. */
+	bool orphaned : 1, suspect : 1;
 	/* The log has a state of this job, and that state is outdated. */
 	bool logged : 1, dirty : 1;
 };
@@ -123,7 +126,7 @@ void jobs_touch(struct job_list *l, struct job *j);
 
 void job_set_state(struct job_list *l, struct job *j, enum job_state state);
 /* Give a job to the client `holder`. If another client began a try and never
- * reported its result, that client has died, and the job becomes a suspect. */
+ * reported its result, that client has died; see `orphaned`. */
 void job_assign(struct job_list *l, struct job *j, enum job_state state,
     uint32_t holder, int64_t now_ms);
 /* Apply a report of the client `from`. Only an acknowledgement is accepted from a

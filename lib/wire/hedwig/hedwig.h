@@ -373,8 +373,8 @@ struct bk_hub_response {
 	/* Extension, in the result of BK_HUB_REQ_V1_GET_TRIES: no message from this id
 	 * onwards has been tried. It is never 0 there. */
 	uint64_t tries_end;
-	/* Extension, in a delivery: a consumer died while processing the
-	 * message. */
+	/* Extension, in a delivery: the message may have killed a consumer, and
+	 * must run alone. */
 	bool suspect;
 
 	struct bk_bytes result; /* extension: encoded result of a query */

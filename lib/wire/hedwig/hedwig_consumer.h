@@ -61,14 +61,16 @@ enum {
 enum bk_hub_outcome_kind {
 	BK_OUTCOME_DONE,     /* an acknowledgement */
 	BK_OUTCOME_RETURNED, /* handed back without a result */
-	/* A try begins. If the consumer dies, the message becomes a suspect. */
+	/* A try begins. If consumers die in two such tries, the message becomes a
+	 * suspect. */
 	BK_OUTCOME_STARTED,
 	/* A try begins while the consumer processes nothing else. If the
 	 * consumer dies, the try has failed. */
 	BK_OUTCOME_STARTED_ALONE,
 	/* A try has failed, and the message no longer fills the window. */
 	BK_OUTCOME_FAILED,
-	/* A try has ended without success, and the consumer keeps the message. */
+	/* A try has ended without success or, if `tries` is unchanged, is withdrawn.
+	 * The consumer keeps the message. */
 	BK_OUTCOME_TRIED,
 	/* In a worker's SUBSCRIBE: it still has the message from before. */
 	BK_OUTCOME_HELD,

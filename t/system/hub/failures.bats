@@ -374,6 +374,7 @@ replace_consumer() {
 	ran_is '2 1,3 1,4/1 1'
 }
 
+# bats test_tags=slow
 @test "a try that kills hub-sub counts, with --shared and --match too" {
 	minimal_region
 	local options n=0

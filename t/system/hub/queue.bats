@@ -3,31 +3,11 @@
 # planned work changes no outcome.
 # limit: 400 s
 
-# shellcheck disable=SC2016 # the commands expand their own variables
+# shellcheck disable=SC2016,SC2154 # the commands expand their own variables
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 load ../../lib/shell/subs
-
-# This command appends its message and try count to the file "ran". It then does
-# what its argument says.
-record=(sh -c 'm=$(cat); echo "$m $HUB_DELIVERY" >>ran; eval "$1"' sh)
-await_go='until [ -e go ] || [ ! -e ran ]; do sleep 0.05; done'
-
-lag_is() {
-	[ "$(sub -s x --lag "${2:-t}")" = "$1" ]
-}
-
-has_lines() {
-	[ -e "$2" ] && [ "$(wc -l <"$2")" -ge "$1" ]
-}
-
-ran_is() {
-	[ "$(sort -V ran | paste -sd,)" = "$1" ] || { cat ran; false; }
-}
-
-dead_letters() {
-	sub -s dead-letter --peek "${1:-dead}" | sort | paste -sd,
-}
+load ../../lib/shell/jobs
 
 # is_listed N PATTERN: N subscriptions or patterns are listed with such a line.
 is_listed() {
@@ -112,11 +92,11 @@ has_two_owners() {
 	start healthy hub-sub -s x --shared "${limits[@]}" t -- "${record[@]}" "$await_go"
 	wait_until 60 has_lines 1 ran
 	start broken hub-sub -s x --shared "${limits[@]}" t -- sh -c 'echo >>failed; exit 1'
-	seq 2 20 | hub-pub t
-	wait_until 60 has_lines 19 failed
+	seq 2 10 | hub-pub t
+	wait_until 60 has_lines 9 failed
 	touch go
 	wait_until 60 lag_is 0
-	ran_is "1 1,$(seq -f '%g 2' 2 20 | paste -sd,)"
+	ran_is "1 1,$(seq -f '%g 2' 2 10 | paste -sd,)"
 }
 
 @test "a reader of --ack=fd hands messages back, with the same limits on tries" {
@@ -195,7 +175,7 @@ with_reader() {
 }
 
 # bats test_tags=slow
-@test "a job that kills its worker is retried alone, and its neighbours lose no try" {
+@test "a job that kills two workers is retried alone, and its neighbours lose no try" {
 	minimal_region
 	local mode
 	for mode in --shared --attach; do
@@ -204,8 +184,11 @@ with_reader() {
 		printf '%s\n' fatal 1 2 | hub-pub "t$mode"
 		local worker=(sub -s x "$mode" -j 3 --wait --drain --max-tries 1
 		    --retry-delay 1ms --dead-letter "dead$mode" "t$mode" -- "${record[@]}")
-		run -137 "${worker[@]}" '[ "$(wc -l <ran)" -lt 3 ] || kill -KILL $PPID; sleep 60'
-		: >ran
+		# The first death is no evidence against any job, so all run together again.
+		for _ in 1 2; do
+			run -137 "${worker[@]}" '[ "$(wc -l <ran)" -lt 3 ] || kill -KILL $PPID; sleep 60'
+			: >ran
+		done
 		run -137 "${worker[@]}" '[ $m != fatal ] || kill -KILL $PPID'
 		"${worker[@]}" :
 		ran_is '1 1,2 1,fatal 1'

@@ -1,0 +1,39 @@
+/*
+ * slowdown.c - decides when tries are spaced out, and by how much.
+ *
+ * Only first tries begin a slowdown. Bad jobs pile up among the retries, so a
+ * series of failed retries says nothing about the surroundings.
+ */
+#include "hub-sub/slowdown.h"
+
+#include "env/env.h"
+
+#include <sys/param.h>
+
+#define FAILURES_MAX 8
+#define PAUSE_MIN (100 * BK_MS)
+#define PAUSE_MAX (5 * BK_SECOND)
+
+bool
+slowdown_is_active(const struct slowdown *s)
+{
+	return (s->failures == FAILURES_MAX);
+}
+
+bool
+slowdown_note_failure(struct slowdown *s, uint32_t tries, int64_t now)
+{
+	if (tries > 1 || slowdown_is_active(s))
+		return (false);
+	s->failures++;
+	s->since = now;
+	return (slowdown_is_active(s));
+}
+
+/* The pause depends on the time and not on the number of failures, because all
+ * running jobs may fail at the same moment. */
+int64_t
+slowdown_pause(const struct slowdown *s, int64_t now)
+{
+	return (MAX(PAUSE_MIN, MIN((now - s->since) / 2, PAUSE_MAX)));
+}

@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# A job is not blamed for an outage, a planned stop or a broken connection.
+
+# shellcheck disable=SC2016,SC2154 # the commands expand their own variables
+load ../../lib/shell/common
+load ../../lib/shell/acceptance
+load ../../lib/shell/subs
+load ../../lib/shell/jobs
+
+# bats test_tags=slow
+@test "a consumer slows down in an outage, and few jobs use up their tries" {
+	minimal_region
+	local mode
+	for mode in --shared -j2; do
+		: >ran
+		touch down
+		publish_backlog 100 "t$mode"
+		start a hub-sub -s x $mode --max-tries 3 --retry-delay 1ms \
+		    --dead-letter "dead$mode" "t$mode" -- "${record[@]}" '[ ! -e down ]'
+		wait_until 60 grep -q 'slowing down until a message succeeds' a.log
+		wait_until 60 has_lines $(($(wc -l <ran) + 3)) ran
+		rm down
+		wait_until 60 lag_is 0 "t$mode"
+		stop a
+		[ "$(sub --peek "dead$mode" | wc -l)" -le 10 ]
+	done
+}
+
+@test "bad jobs among good ones, their retries and rejections cause no slowdown" {
+	minimal_region
+	publish_backlog 44
+	start a hub-sub -s x --shared --retry-delay 1ms,1ms --dead-letter dead t -- \
+	    "${record[@]}" '[ "$m" -le 34 ] || exit 65; [ $((m % 3)) != 0 ]'
+	wait_until 60 lag_is 11
+	wait_until 60 has_lines $(($(wc -l <ran) + 22)) ran
+	run ! grep 'slowing down' a.log
+}
+
+@test "a slowdown ends if only retries succeed" {
+	minimal_region
+	local mode
+	for mode in --shared -j2; do
+		publish_backlog 40 "t$mode"
+		sub -s x $mode --drain "t$mode" -- sh -c '[ "$HUB_DELIVERY" -gt 1 ]'
+	done
+}
+
+@test "killing a consumer during a planned stop costs its job no try" {
+	minimal_region
+	local mode
+	for mode in --shared --attach; do
+		: >ran
+		publish_backlog 1 "t$mode"
+		local worker=(hub-sub -s x "$mode" --wait --max-tries 1 --dead-letter dead "t$mode")
+		start a "${worker[@]}" -v -- "${record[@]}" 'exec sleep 1000'
+		wait_until 60 has_lines 1 ran
+		kill -TERM "${pid[a]}"
+		wait_until 60 grep -q 'shutting down' a.log
+		stop a KILL
+		timeout 60 "${worker[@]}" --drain -- "${record[@]}" :
+		ran_is '1 1,1 1'
+	done
+}
+
+is_reconnected() {
+	[ "$(ss -Htnp state established "dport = :${port[wan]}" |
+	    grep "pid=${pid[a]}," | grep -cvF -e "$1")" -gt 0 ]
+}
+
+@test "a job that outlasts a broken connection stays with its worker" {
+	minimal_region
+	stop h1
+	port[wan]=$(free_port)
+	start wan wan "${port[wan]}" "${port[h1]}"
+	wait_until 60 test -s wan.out
+	start_hub h1 --advertise "127.0.0.1:${port[wan]}"
+	publish_backlog 1
+	local old worker=(hub-sub -s x --shared --max-tries 1 --retry-delay 1ms
+	    --dead-letter dead t -- "${record[@]}")
+	start a "${worker[@]}" "$await_go"
+	wait_until 60 has_lines 1 ran
+	start b "${worker[@]}" :
+	hub-pub -m 2 t
+	wait_until 60 lag_is 1
+	# Worker b reconnects first, and is offered job 3 only after job 1.
+	old=$(ss -Htnp state established "dport = :${port[wan]}" |
+	    awk -v a="pid=${pid[a]}," 'index($0, a) { print $3 }')
+	kill -STOP "${pid[a]}"
+	kill -HUP "${pid[wan]}"
+	hub-pub -m 3 t
+	wait_until 60 has_lines 3 ran
+	kill -CONT "${pid[a]}"
+	wait_until 60 is_reconnected "$old"
+	touch go
+	wait_until 60 lag_is 0
+	ran_is '1 1,2 1,3 1'
+	prints_nothing sub --peek dead
+}
