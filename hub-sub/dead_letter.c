@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SUBSCRIBER "dead-letter"
 /* The most bytes that the headers below add to a message. */
 #define ORIGIN_MAX (BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + 256)
 
@@ -54,7 +53,8 @@ is_stray(const struct topic *t, const struct bk_hub_message *m)
 	return (o->dead_letter != NULL && o->npatterns > 0 &&
 	    find_header(m, DEAD_REASON, &unused) &&
 	    patterns_count(o, topic_name(t)) > 0 &&
-	    (o->subscriber == NULL || strcmp(o->subscriber, SUBSCRIBER) != 0));
+	    (o->subscriber == NULL ||
+		strcmp(o->subscriber, DEAD_LETTER_SUBSCRIBER) != 0));
 }
 
 bool
@@ -62,8 +62,9 @@ dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m)
 {
 	struct bk_bytes origin;
 
-	return (is_stray(t, m) && find_header(m, DEAD_TOPIC, &origin) &&
-	    patterns_count(t->run->o, origin) > 0);
+	return (t->is_skipped ||
+	    (is_stray(t, m) && find_header(m, DEAD_TOPIC, &origin) &&
+		patterns_count(t->run->o, origin) > 0));
 }
 
 bool
@@ -102,7 +103,7 @@ int
 dead_letter_retain(const struct run *r, bk_hub_done_cb *cb, void *arg)
 {
 	return (bk_hub_retain(r->hubs->hub, bk_text_bytes(r->o->dead_letter),
-	    bk_text_bytes(SUBSCRIBER), cb, arg));
+	    bk_text_bytes(DEAD_LETTER_SUBSCRIBER), cb, arg));
 }
 
 /* Encode the header of a dead letter. It has the message's properties, unless they

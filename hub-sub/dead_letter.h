@@ -18,7 +18,7 @@ struct dead_letter_log {
  * forever. The first such refusal is logged. */
 bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
 /* Return true if a message is a dead letter that a pattern has brought to a
- * subscriber that gets the original message too. */
+ * subscriber that gets the original message too, or that writes to its topic. */
 bool dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m);
 /* Return true, with a warning, if a failed message is a dead letter that a pattern
  * has brought. Its topic keeps it, and publishing it again could cause a loop. */

@@ -5,6 +5,7 @@
 #include "format/topic_name.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 static bool
@@ -44,23 +45,30 @@ hint_no_subscription(const struct topic *t)
 }
 
 void
-hint_moved(const struct topic *t, uint64_t consumed)
+hint_moved(const struct topic *t, const struct bk_hub_response *position)
 {
 	const struct options *o = t->run->o;
 	const char *option = o->seek == BK_SEEK_TIME ? "--since" :
 	    o->seek != BK_SEEK_NONE                  ? "--seek" :
 						       "--bound";
+	uint64_t consumed = position->consumed;
+	uint64_t skipped = consumed + position->finished - t->was_finished;
+	char some[40] = "";
 
 	if (!may_skip(t) || t->first_pending == 0 ||
-	    consumed < t->first_pending)
+	    consumed < t->first_pending ||
+	    consumed + position->finished <= t->was_finished)
 		return;
+	if (skipped <= consumed - t->first_pending)
+		(void)snprintf(some, sizeof(some), " (%" PRIu64 " in all)",
+		    skipped);
 	if (++t->run->skipping <= WARNINGS_MAX)
 		bk_log(BK_LOG_WARNING,
 		    "%.*s: %s skipped the unacknowledged messages %" PRIu64
 		    " to %" PRIu64
-		    "; --seek can return to them while they are retained",
+		    "%s; --seek can return to them while they are retained",
 		    (int)t->len, (const char *)t->name, option,
-		    t->first_pending, consumed);
+		    t->first_pending, consumed, some);
 	else if (t->run->skipping == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
 		    "%s also skipped unacknowledged messages in other "

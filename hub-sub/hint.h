@@ -13,8 +13,8 @@ bool hint_needs_position(const struct topic *t);
  * name looks like a pattern, suggest --match, at most once per run. */
 void hint_no_subscription(const struct topic *t);
 /* Warn if --seek, --since or --bound has skipped unacknowledged messages by
- * moving the subscription to the position `consumed`. */
-void hint_moved(const struct topic *t, uint64_t consumed);
+ * moving the subscription to the position in this response. */
+void hint_moved(const struct topic *t, const struct bk_hub_response *position);
 /* On a terminal, warn once that hub-sub is waiting (--wait) for a subscription
  * that is in use (BK_EHELD) or does not exist (BK_ENOENTRY). Do nothing for any
  * other status. `name` is a topic or a pattern. */

@@ -13,6 +13,7 @@
 #include "hub-sub/topic.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct match {
 	struct matches *all;
@@ -129,6 +130,16 @@ matches_free(struct matches *all)
 	free(all);
 }
 
+/* A pattern never passes its own dead letters to the command. Return true if they
+ * must be acknowledged, because the pattern's subscription would otherwise retain
+ * them. The subscriber "dead-letter" exists to do just that. */
+static bool
+clears_dead_letters(const struct options *o)
+{
+	return (options_consume(o) && o->subscriber != NULL &&
+	    strcmp(o->subscriber, DEAD_LETTER_SUBSCRIBER) != 0);
+}
+
 bool
 matches_next(struct matches *all, struct bk_bytes *topic,
     enum topic_origin *origin)
@@ -139,13 +150,10 @@ matches_next(struct matches *all, struct bk_bytes *topic,
 	for (size_t i = 0; i < o->npatterns; i++)
 		while (bk_hub_match_next(all->each[i].search, topic, &is_new)) {
 			/* Skip a topic that also matches an earlier pattern, to
-			 * avoid returning it twice. Also skip the dead-letter
-			 * topic, so that the command does not get its own dead
-			 * letters. */
+			 * avoid returning it twice. */
 			if (patterns_count_first(o, i, *topic) > 0 ||
-			    (o->dead_letter != NULL &&
-				bk_bytes_equal(*topic,
-				    bk_text_bytes(o->dead_letter))))
+			    (options_is_dead_letter_topic(o, *topic) &&
+				!clears_dead_letters(o)))
 				continue;
 			*origin = is_new ? TOPIC_CREATED : TOPIC_MATCHED;
 			return (true);

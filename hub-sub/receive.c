@@ -76,9 +76,10 @@ receive_message(void *arg, const struct bk_hub_response *delivery)
 		t->seen = id;
 		return (!end_if_peek_complete(t));
 	}
-	if (r->o->keyring != NULL ||
-	    (delivery->message.header.len > 0 &&
-		bk_hub_header_encrypted(delivery->message.header))) {
+	if (!t->is_skipped &&
+	    (r->o->keyring != NULL ||
+		(delivery->message.header.len > 0 &&
+		    bk_hub_header_encrypted(delivery->message.header)))) {
 		opened = *delivery;
 		if (!decrypt(t, &opened.message))
 			return (false);

@@ -217,6 +217,9 @@ on_position(void *arg, enum bk_status status,
 		 * failed; the SUBSCRIBE request reports any error that
 		 * persists. */
 		t->first_pending = status == BK_OK ? response->consumed + 1 : 0;
+		t->was_finished = status == BK_OK ?
+		    response->consumed + response->finished :
+		    0;
 		bk_hub_sub_free(t->sub);
 		t->sub = NULL;
 		start_delivery(t);
@@ -311,7 +314,7 @@ on_ready(void *arg, enum bk_status status,
 	}
 	if (response->not_kept)
 		warn_incomplete(t, response->consumed);
-	hint_moved(t, response->consumed);
+	hint_moved(t, response);
 	t->last = response->last;
 	if (!t->positioned)
 		r->behind += topic_lag(response);

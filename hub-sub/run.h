@@ -103,6 +103,11 @@ struct topic {
 	 * moved its position, or 0 if unknown. It is used to warn about skipped
 	 * messages. */
 	uint64_t first_pending;
+	/* How many ids the subscription had finished at that time. */
+	uint64_t was_finished;
+	/* The topic of --dead-letter, which a pattern matches. Its messages are
+	 * acknowledged without being processed. */
+	bool is_skipped;
 	/* The topic's newest message id when hub-sub subscribed. --peek stops
 	 * after this message. */
 	uint64_t last;

@@ -74,6 +74,7 @@ start_matched(void *arg)
 	    matches_next(r->matches, &name, &origin) &&
 	    (t = topic_add(r, name)) != NULL) {
 		t->origin = (uint8_t)origin;
+		t->is_skipped = options_is_dead_letter_topic(r->o, name);
 		r->ntopics++;
 		start_topic(r, t);
 	}

@@ -57,9 +57,9 @@ release(struct topic *t)
 		return (false);
 	if (t->state == TOPIC_ENDED)
 		return (true);
-	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->run->ending ||
-	    t->run->o->task != TASK_READ || t->run->worker != NULL ||
-	    !bk_hub_sub_park(t->sub, t->run))
+	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->is_skipped ||
+	    t->run->ending || t->run->o->task != TASK_READ ||
+	    t->run->worker != NULL || !bk_hub_sub_park(t->sub, t->run))
 		return (false);
 	t->sub = NULL;
 	return (true);

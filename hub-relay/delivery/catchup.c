@@ -16,7 +16,7 @@
 #include "hub-relay/delivery/deliver_impl.h"
 
 #include "base/array.h"
-#include "hub-relay/subscriptions/bound.h"
+#include "hub-relay/subscriptions/backlog.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -214,18 +214,17 @@ failed(struct attachment *a, enum bk_status status)
 	retry_later(a);
 }
 
-/*
- * If the topic has a limit on the number of retained messages, advance the
- * attachment past the messages that exceed it. Return 0, or -1 when out of
- * memory.
- */
+/* Advance the attachment past the messages that are finished, or that the message
+ * bound has discarded. Return 0, or -1 when out of memory. */
 static int
-skip_to_bound(struct attachment *a)
+skip_finished(struct attachment *a)
 {
-	uint64_t first = bound_first(a->deliver->topics, a->topic);
+	uint64_t first = attachment_next_unfinished(a, a->next);
 
 	if (first <= a->next)
 		return (0);
+	if (attachment_jobs(a) != NULL)
+		backlog_trim(a->deliver->topics, attachment_jobs(a));
 	if (window_jump(a, first) == -1)
 		return (-1);
 	attachment_skipped(a);
@@ -238,7 +237,7 @@ start_walk(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
-	if (skip_to_bound(a) == -1)
+	if (skip_finished(a) == -1)
 		return (-1);
 	index_walk_free(a->catchup->walk);
 	a->catchup->walk = index_walk_new(d->index, a->topic, a->next);
@@ -272,7 +271,7 @@ start_catchup(struct attachment *a)
 	attachment_set_state(a, ATTACHMENT_READING);
 	d->reading++;
 	d->hub->catchups += !kept;
-	if ((kept ? skip_to_bound(a) : start_walk(a)) == -1)
+	if ((kept ? skip_finished(a) : start_walk(a)) == -1)
 		failed(a, BK_ENOMEM);
 	else if (kept)
 		read_next(a);

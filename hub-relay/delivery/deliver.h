@@ -42,6 +42,9 @@ struct deliver_events {
 	void (*moved)(void *arg, uint32_t topic, uint32_t subscriber);
 	/* Called when an attachment has ended because its connection closed. */
 	void (*disconnected)(void *arg);
+	/* Return the first id from `id` onwards that a subscription or a retention
+	 * policy of the topic needs. */
+	uint64_t (*next_needed)(void *arg, uint32_t topic, uint64_t id);
 };
 
 /* The receiver of a shared subscription's messages; see

@@ -334,6 +334,8 @@ void attachment_caught_up(struct attachment *a);
 /* Deliver or skip the message `m` of an attachment that has a job list or needs
  * one. Return false if the caller must send the message in the ordinary way. */
 bool attachment_send_job(struct attachment *a, const struct record *m);
+/* Return the first id from `id` onwards that the subscriber has yet to finish. */
+uint64_t attachment_next_unfinished(const struct attachment *a, uint64_t id);
 /* Finish the jobs from a->next up to `id`, exclusive, which are being skipped. */
 void attachment_skip_jobs(const struct attachment *a, uint64_t id);
 /* Detach the job list from an attachment that is about to be freed. */

@@ -7,6 +7,8 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include "hub-relay/subscriptions/backlog.h"
+
 #include <sys/param.h>
 
 struct job_list *
@@ -16,6 +18,28 @@ attachment_jobs(const struct attachment *a)
 		return (NULL);
 	return (
 	    jobs_of(topics_jobs(a->deliver->topics), a->topic, a->subscriber));
+}
+
+/* A transient attachment has finished nothing, but a bound applies to it too. */
+uint64_t
+attachment_next_unfinished(const struct attachment *a, uint64_t id)
+{
+	const struct deliver *d = a->deliver;
+	uint64_t bound = backlog_bound(d->topics, a->topic), first, needed;
+	const struct sub *sub = a->is_transient ?
+	    NULL :
+	    topics_sub_find(d->topics, a->topic, a->subscriber);
+	struct backlog b;
+
+	if (sub != NULL) {
+		b = backlog_of(d->topics, a->topic, sub, bound);
+		return (backlog_next(&b, id));
+	}
+	if (bound == 0 ||
+	    (first = topics_count_back(d->topics, a->topic, bound)) <= id)
+		return (id);
+	needed = d->events.next_needed(d->arg, a->topic, id);
+	return (MIN(first, needed));
 }
 
 /* Add the message `m` to an attachment's job list, and count it as delivered.

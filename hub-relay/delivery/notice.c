@@ -5,8 +5,6 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#include "hub-relay/subscriptions/bound.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -65,10 +63,18 @@ attachment_report_loss(const struct attachment *a, uint64_t first,
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
 	char why[200];
 
-	/* If the topic retains only a limited number of messages, subscribers
-	 * expect older messages to be dropped. */
-	if (last < bound_first(d->topics, a->topic))
+	/* A transient attachment that reads past an unfinished job cannot expect the
+	 * finished messages that follow it. */
+	first = attachment_next_unfinished(a, first);
+	if (a->is_transient &&
+	    d->events.next_needed(d->arg, a->topic, 0) < first)
+		first = d->events.next_needed(d->arg, a->topic, first);
+	if (first > last) {
+		/* The subscriber may be waiting for one of these ids. */
+		if (a->is_transient)
+			send_notice(a, "", last);
 		return;
+	}
 	(void)snprintf(why, sizeof(why),
 	    "skipping message ids %" PRIu64 " to %" PRIu64 ": they "
 	    "were not found in storage, so any messages with "

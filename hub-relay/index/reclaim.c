@@ -288,7 +288,7 @@ reclaim_result(const struct reclaim *r)
 
 struct reclaim *
 reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
-    struct index *ix, reclaim_watermark_fn *watermark, void *arg)
+    struct index *ix, reclaim_needed_fn *needed, void *arg)
 {
 	struct reclaim *r = calloc(1, sizeof(*r));
 
@@ -298,8 +298,8 @@ reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
 	r->claim = claim;
 	r->log = log;
 	r->index = ix;
-	r->watermark = watermark;
-	r->watermark_arg = arg;
+	r->needed = needed;
+	r->needed_arg = arg;
 	return (r);
 }
 

@@ -1,12 +1,16 @@
 /*
  * reclaim.h - frees the log space of messages that are no longer needed.
  *
- * A message is live while a subscription has not consumed it or a retention
+ * A message is live while a subscription has not finished it or a retention
  * policy keeps it. Ledgers without live messages are removed from the shard's
  * chain and deleted. If consecutive closed ledgers are small or hold little
  * live data, that data is copied in order to one new ledger, which replaces
  * them in a single change of the shard's metadata node. A crash before that
  * change leaves an orphan ledger but loses no message.
+ *
+ * A walk of the index follows a topic's links backwards, and stops at a reclaimed
+ * segment. After a topic's oldest live message, the index therefore keeps listing
+ * the topic in every segment, even if the messages there are deleted.
  *
  * watermark.c decides which messages are live. Ledgers from the snapshot
  * onwards, called the tail, are needed for replay and are never reclaimed. A
@@ -45,15 +49,15 @@ struct reclaim_result {
 	size_t tail_live, tail_dead;
 };
 
-/* Return a topic's low watermark: the lowest message id that is still needed,
- * or UINT64_MAX if none is. This is also called for the numbers of removed
+/* Return the first range of a topic's needed ids that begins at or after `id`. The
+ * last range ends at UINT64_MAX. This is also called for the numbers of removed
  * topics. */
-typedef uint64_t reclaim_watermark_fn(void *arg, uint32_t topic);
+typedef struct id_range reclaim_needed_fn(void *arg, uint32_t topic,
+    uint64_t id);
 
 /* Create the reclamation state of a shard. Return NULL when out of memory. */
 struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
-    struct log *log, struct index *ix, reclaim_watermark_fn *watermark,
-    void *arg);
+    struct log *log, struct index *ix, reclaim_needed_fn *needed, void *arg);
 /* Cancel any running pass and free r, which may be NULL. Call this before
  * freeing the index, the log and the claim. */
 void reclaim_free(struct reclaim *r);

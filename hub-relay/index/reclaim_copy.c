@@ -33,15 +33,24 @@ struct copier {
 
 /* Functions that remove unneeded records from an entry. */
 
-/* `row` lists the log entries that hold one topic's messages in an index
- * segment. Set *kept to the number of those entries that are still needed.
- * Return true if there are any. */
+/* Return true if the index must keep the hit that `row` has just decoded. A row's
+ * last hit stays as long as a walk may need the row's link. */
 static bool
-count_live(const struct reclaim *r, struct segment_row row, uint32_t *kept)
+stays_listed(const struct reclaim *r, const struct segment_row *row)
+{
+	return (row->left == 0 ? follows_live(r, row->topic, &row->hit) :
+				 is_live(r, row->topic, &row->hit));
+}
+
+/* `row` lists the log entries that hold one topic's messages in an index
+ * segment. Set *kept to the number of those entries that stay listed. Return
+ * true if there are any. */
+static bool
+count_listed(const struct reclaim *r, struct segment_row row, uint32_t *kept)
 {
 	*kept = 0;
 	while (segment_next(&row))
-		*kept += is_live(r, row.topic, &row.hit);
+		*kept += stays_listed(r, &row);
 	return (*kept > 0);
 }
 
@@ -51,13 +60,12 @@ put_row(const struct reclaim *r, const struct segment *s,
 {
 	uint32_t kept, back = row.before != 0 ? s->number - row.before : 0;
 
-	if (!count_live(r, row, &kept))
+	if (!count_listed(r, row, &kept))
 		return (0);
 	if (segment_put_topic(w, row.topic, back, kept) != 0)
 		return (-1);
 	while (segment_next(&row))
-		if (is_live(r, row.topic, &row.hit) &&
-		    segment_put_hit(w, &row.hit) != 0)
+		if (stays_listed(r, &row) && segment_put_hit(w, &row.hit) != 0)
 			return (-1);
 	return (0);
 }
@@ -82,7 +90,7 @@ filter_index(const struct reclaim *r, const struct record *rec,
 	left.ntopics = 0;
 	for (uint32_t i = 0; i < s.ntopics; i++)
 		left.ntopics +=
-		    segment_row_at(&s, i, &row) && count_live(r, row, &n);
+		    segment_row_at(&s, i, &row) && count_listed(r, row, &n);
 	left.bytes = (uint32_t)((uint64_t)s.bytes * left.ntopics /
 	    (s.ntopics > 0 ? s.ntopics : 1));
 	rc = segment_begin(&w, &left, &body);
@@ -112,7 +120,7 @@ filter_entry(const struct reclaim *r, const struct log_entry *entry,
 		return (-1);
 	bk_buf_commit(out, ENTRY_HEAD);
 	while (rc == 0 && entry_next(&e, &rec) == BK_OK) {
-		struct index_hit hit = {.last = rec.id};
+		struct index_hit hit = {.first = rec.id, .last = rec.id};
 
 		if (rec.type == REC_INDEX)
 			rc = filter_index(r, &rec, out);

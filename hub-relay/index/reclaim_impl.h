@@ -50,8 +50,8 @@ struct reclaim {
 	struct claim *claim;
 	struct log *log;
 	struct index *index;
-	reclaim_watermark_fn *watermark;
-	void *watermark_arg;
+	reclaim_needed_fn *needed;
+	void *needed_arg;
 	/* The running pass, and its callback. */
 	struct bk_fiber *pass;
 	bk_done_cb *done;
@@ -100,7 +100,14 @@ void survey_fini(struct survey *s);
 static inline bool
 is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 {
-	return (hit->last >= r->watermark(r->watermark_arg, topic));
+	return (r->needed(r->needed_arg, topic, hit->first).first <= hit->last);
+}
+/* Return true if the topic still needs a message in `hit` or an older one. */
+static inline bool
+follows_live(const struct reclaim *r, uint32_t topic,
+    const struct index_hit *hit)
+{
+	return (r->needed(r->needed_arg, topic, 0).first <= hit->last);
 }
 
 /* reclaim_copy.c */

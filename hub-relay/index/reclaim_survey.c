@@ -87,10 +87,23 @@ cover_ledgers(struct reclaim *r)
 	return (0);
 }
 
+static uint64_t
+count_needed(const struct reclaim *r, uint32_t topic,
+    const struct index_hit *hit)
+{
+	struct id_range range = r->needed(r->needed_arg, topic, hit->first);
+	uint64_t n = 0;
+
+	for (; range.last < hit->last;
+	     range = r->needed(r->needed_arg, topic, range.last + 1))
+		n += range.last - range.first + 1;
+	return (range.first <= hit->last ? n + hit->last - range.first + 1 : n);
+}
+
 /*
  * `hit` describes a topic's messages in one log entry, and `bytes` is their
- * size. If any of them is still needed, add the needed part to the totals of
- * its ledger and return true. Set r->survey.status when out of memory.
+ * size. Add the needed part to the totals of its ledger. Return true if the index
+ * must keep listing the topic here. Set r->survey.status when out of memory.
  */
 static bool
 count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
@@ -99,15 +112,14 @@ count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
 	const struct bk_shard *node = claim_at(r->claim);
 	const struct bk_shard_ledger *g = bk_shard_find(node, hit->pos.ledger);
 	struct survey *s = &r->survey;
-	uint64_t first = r->watermark(r->watermark_arg, topic), n;
+	uint64_t n = count_needed(r, topic, hit);
 	struct usage *u;
 
-	if (hit->last < first)
-		return (false);
+	if (n == 0)
+		return (follows_live(r, topic, hit));
 	if (cover_ledgers(r) != 0 || add_live_pos(s, hit->pos) != 0) {
 		s->status = BK_ENOMEM;
 	} else if (g != NULL) {
-		n = hit->last - (first > hit->first ? first : hit->first) + 1;
 		u = &s->ledgers[g - node->ledgers];
 		u->messages += n;
 		u->live += (size_t)(bytes * n / (hit->last - hit->first + 1));
@@ -222,8 +234,13 @@ examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
 {
 	struct reclaim *r = arg;
 
-	return (count_hit(r, topic, hit, bytes) ||
-	    hit->pos.ledger >= r->survey.below);
+	if (!count_hit(r, topic, hit, bytes))
+		return (hit->pos.ledger >= r->survey.below);
+	/* A replay removes the hits of deleted ledgers, which would hide the topic's
+	 * older messages. The entry therefore stays, even if it becomes empty. */
+	if (add_live_pos(&r->survey, hit->pos) != 0)
+		r->survey.status = BK_ENOMEM;
+	return (true);
 }
 
 /* End the search for needed messages, and determine which ledgers were examined

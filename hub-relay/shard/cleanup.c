@@ -132,6 +132,7 @@ begin_pass(struct shard *s, bool delete_only)
 	c->pass_tick = s->ticks;
 	c->heads[1] = c->heads[0];
 	c->heads[0] = s->marks.head;
+	positions_apply_bounds(s);
 	positions_flush(s);
 	if (watermarks_compute(s) == -1) {
 		step_failed(s, BK_ENOMEM);

@@ -9,7 +9,6 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "hub-relay/sharing/sharing.h"
-#include "hub-relay/subscriptions/bound.h"
 
 struct sub *
 outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
@@ -76,13 +75,11 @@ outcomes_serve(struct shard *s, struct client *c,
 	if (r->outcomes.len > 0) {
 		outcomes_apply(s, c, r, BK_HUB_LEVEL_2);
 	} else if ((sub = outcomes_sub(s, r, &m)) != NULL) {
-		response.last = topics_at(s->topics, m.topic)->last;
-		response.consumed =
-		    bound_consumed(bound_first(s->topics, m.topic),
-			topics_consumed(s->topics, m.topic, sub));
-		response.finished =
-		    jobs_finished(shard_jobs(s, m.topic, m.subscriber),
-			response.consumed);
+		struct backlog b = shard_backlog(s, m.topic, sub);
+
+		response.last = b.last;
+		response.consumed = b.consumed;
+		response.finished = backlog_finished(&b);
 	}
 	if (needs_storing(r) && outcomes_sub(s, r, &m) != NULL) {
 		position_flush(s, m.topic, m.subscriber);
@@ -94,13 +91,12 @@ outcomes_serve(struct shard *s, struct client *c,
 }
 
 void
-outcomes_put_finished(const struct job_list *l, uint64_t consumed,
-    struct bk_buf *out)
+outcomes_put_finished(const struct backlog *b, struct bk_buf *out)
 {
-	for (uint64_t id = consumed + 1, next; l != NULL && id <= l->frontier &&
-	     bk_buf_len(out) < BK_HUB_JOBS_MAX;
+	for (uint64_t id = b->consumed + 1, next;
+	     id < backlog_tail(b) && bk_buf_len(out) < BK_HUB_JOBS_MAX;
 	     id = next + 1)
-		if ((next = jobs_next_unfinished(l, id)) > id &&
+		if ((next = backlog_next(b, id)) > id &&
 		    (bk_buf_put_varint(out, id) == -1 ||
 			bk_buf_put_varint(out, next - 1) == -1))
 			return;
@@ -130,8 +126,12 @@ outcomes_stats(const struct shard *s, struct shard_stats *f)
 	const struct job_list *l;
 	struct job *j;
 
-	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next)
+	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next) {
+		struct backlog b = shard_backlog(s, l->topic,
+		    topics_sub_find(s->topics, l->topic, l->subscriber));
+
 		JOBS_FOREACH(j, l)
-			if (j->since != 0)
+			if (j->since != 0 && j->id > b.consumed)
 				count_job(s, l, j, f);
+	}
 }

@@ -152,6 +152,15 @@ position_flush(struct shard *s, uint32_t topic, uint32_t subscriber)
 }
 
 void
+positions_apply_bounds(struct shard *s)
+{
+	struct job_list *l;
+
+	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next)
+		backlog_trim(s->topics, l);
+}
+
+void
 positions_flush(struct shard *s)
 {
 	struct positions *p = &s->positions;
@@ -183,7 +192,8 @@ positions_serve_flush(struct shard *s, struct client *c,
 /* A seek ends the retry delays. One that is not forwards also repeats the finished
  * jobs. */
 void
-position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
+position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
+    uint64_t frontier)
 {
 	struct sub_key m = {topic, sub->name};
 	struct job_list *l = shard_jobs(s, topic, sub->name);
@@ -191,7 +201,7 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 	if (l != NULL)
 		jobs_end_delays(l);
 	if (l != NULL && id <= topics_consumed(s->topics, topic, sub))
-		l->frontier = 0;
+		l->frontier = frontier;
 	if (topics_set_consumed(s->topics, topic, sub, id) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;

@@ -4,7 +4,6 @@
  * protocol.
  */
 #include "hub-relay/shard/shard_impl.h"
-#include "hub-relay/subscriptions/bound.h"
 
 #include <string.h>
 
@@ -31,20 +30,20 @@ static bool
 put_subs(struct shard *s, uint32_t topic, bool *all)
 {
 	struct sub *subs = topics_subs(s->topics, topic), *sub;
-	uint64_t first = bound_first(s->topics, topic);
+	uint64_t bound = backlog_bound(s->topics, topic);
 	uint32_t i, n = topics_at(s->topics, topic)->nsubs;
 	struct bk_hub_sub_state state;
+	struct backlog b;
 
 	for (i = 0; i < n; i++) {
 		sub = &subs[i];
-		state = (struct bk_hub_sub_state){.name =
-						      intern_text(s->hub->names,
-							  sub->name),
-		    .consumed = bound_consumed(first,
-			topics_consumed(s->topics, topic, sub)),
-		    .connected = deliver_is_connected(s->deliver, topic, sub)};
-		state.finished = jobs_finished(shard_jobs(s, topic, sub->name),
-		    state.consumed);
+		b = backlog_of(s->topics, topic, sub, bound);
+		state = (struct bk_hub_sub_state){
+		    .name = intern_text(s->hub->names, sub->name),
+		    .consumed = b.consumed,
+		    .finished = backlog_finished(&b),
+		    .connected = deliver_is_connected(s->deliver, topic, sub),
+		};
 		if (bk_hub_prefs_decode(topics_prefs(s->topics, sub),
 			&state.prefs) != BK_OK ||
 		    bk_hub_sub_state_put(&state, &s->scratch2) == -1)

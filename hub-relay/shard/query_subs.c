@@ -14,7 +14,6 @@
  */
 #include "hub-relay/index/lookup.h"
 #include "hub-relay/shard/shard_impl.h"
-#include "hub-relay/subscriptions/bound.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -136,7 +135,8 @@ put_topic(struct page *p, uint32_t topic, uint32_t i)
 	const struct shard *s = p->s;
 	const struct topic *t = topics_at(s->topics, topic);
 	struct sub *subs = topics_subs(s->topics, topic);
-	uint64_t first = bound_first(s->topics, topic);
+	uint64_t bound = backlog_bound(s->topics, topic);
+	struct backlog b;
 	struct bk_hub_sub_state row = {.topic = topics_name(s->topics, topic)};
 	const struct client *client;
 
@@ -147,21 +147,19 @@ put_topic(struct page *p, uint32_t topic, uint32_t i)
 			return (false);
 		}
 		row.name = intern_text(s->hub->names, subs[i].name);
-		row.consumed = bound_consumed(first,
-		    topics_consumed(s->topics, topic, &subs[i]));
-		row.finished = jobs_finished(shard_jobs(s, topic, subs[i].name),
-		    row.consumed);
-		row.lag = t->last > row.consumed ?
-		    t->last - row.consumed - row.finished :
-		    0;
+		b = backlog_of(s->topics, topic, &subs[i], bound);
+		row.consumed = b.consumed;
+		row.finished = backlog_finished(&b);
+		row.lag = backlog_count(&b);
 		client = deliver_client_of(s->deliver, topic, &subs[i]);
 		row.connected = client != NULL;
 		row.shared = client != NULL && client_group(client) != NULL;
 		row.kind = match_covers(s, subs[i].name, row.topic) ?
 		    BK_KIND_MATCHED :
 		    BK_KIND_NAMED;
-		row.oldest_ms =
-		    row.lag > 0 ? request_time(p, topic, row.consumed + 1) : 0;
+		row.oldest_ms = row.lag > 0 ?
+		    request_time(p, topic, backlog_next(&b, 0)) :
+		    0;
 		p->failed |= bk_hub_sub_state_put(&row, &p->rows) == -1;
 	}
 	return (true);

@@ -261,7 +261,7 @@ create_parts(struct shard *s)
 	static const struct log_events events = {on_stored, shard_drained,
 	    log_failed};
 	static const struct deliver_events deliver_events = {clock_ms,
-	    position_moved, deferred_wake};
+	    position_moved, deferred_wake, watermark_next_needed};
 	struct bk_env *env = s->hub->runtime->env;
 
 	s->ending = env->ops->timer_new(env, report_failure, s);
@@ -283,7 +283,7 @@ create_parts(struct shard *s)
 	if (s->deliver == NULL)
 		return (false);
 	s->cleanup.reclaim = reclaim_new(&s->hub->runtime->client, s->claim,
-	    s->log, s->index, watermark_of, s);
+	    s->log, s->index, watermark_needed, s);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
@@ -341,6 +341,7 @@ shard_free(struct shard *s)
 	replay_fini(s);
 	free_workers(s);
 	free(s->watermarks.first);
+	free(s->watermarks.jobs);
 	free(s->watermarks.removed);
 	retention_free(s->retention);
 	producers_free(s->producers);

@@ -50,6 +50,7 @@
 #include "hub-relay/index/reclaim.h"
 #include "hub-relay/shard/match_impl.h"
 #include "hub-relay/shard/observer.h"
+#include "hub-relay/subscriptions/backlog.h"
 #include "hub-relay/subscriptions/producers.h"
 #include "hub-relay/subscriptions/retention.h"
 #include "hub-relay/subscriptions/snapshot.h"
@@ -195,15 +196,22 @@ struct unused_topics {
 	bool due;
 };
 
-/* first[topic] is the topic's low watermark, the oldest message id that is
- * still needed. */
+struct needed_job {
+	uint32_t topic;
+	uint64_t id;
+};
+/* The messages that were needed at the last watermarks_compute(). */
 struct watermarks {
+	/* A topic needs every message from first[topic] onwards. Of its older
+	 * messages, it needs only those in `jobs`, which is sorted. */
 	uint64_t *first;
+	struct needed_job *jobs;
+	size_t njobs, jobs_size;
 	uint32_t n;
 	/* The oldest message id to keep for a topic whose number is `n` or
 	 * higher, and so has no element in the array `first`. */
 	uint64_t others;
-	/* Hash of every topic's oldest needed message id. If the hash changes,
+	/* Hash of the needed message ids. If the hash changes,
 	 * more log space may be reclaimable. */
 	uint64_t hash;
 	/* removed[topic] is the last message id of the removed topic that most
@@ -374,6 +382,13 @@ shard_jobs(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	return (jobs_of(topics_jobs(s->topics), topic, subscriber));
 }
 
+static inline struct backlog
+shard_backlog(const struct shard *s, uint32_t topic, const struct sub *sub)
+{
+	return (
+	    backlog_of(s->topics, topic, sub, backlog_bound(s->topics, topic)));
+}
+
 /* state.c; see also observer.h */
 
 /* Return the error text that clients get after the shard has failed. */
@@ -451,15 +466,18 @@ void job_log_replayed(struct shard *s);
 /* positions.c */
 void consume(struct shard *s, const struct bk_hub_request *r);
 /* Move a subscription's consume position forwards or backwards, and append the
- * change to the log immediately. */
-void position_set(struct shard *s, uint32_t topic, struct sub *sub,
-    uint64_t id);
+ * change to the log immediately. After a move that is not forwards, `frontier`
+ * is the frontier of the subscription's job list; 0 repeats all finished jobs. */
+void position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
+    uint64_t frontier);
 /* Move a subscription's position forwards to `id`, and past the finished jobs
  * that follow. Log it at once if the attachment `a`, which may be NULL, is far
  * ahead of the logged position. */
 void position_advance(struct shard *s, struct sub_key m, struct attachment *a,
     uint64_t id);
 void position_moved(void *arg, uint32_t topic, uint32_t subscriber);
+/* Finish the jobs that message bounds have discarded. */
+void positions_apply_bounds(struct shard *s);
 /* Append all changed consume positions to the log. */
 void positions_flush(struct shard *s);
 void position_flush(struct shard *s, uint32_t topic, uint32_t subscriber);
@@ -491,17 +509,26 @@ bool may_join(const struct shard *s, const struct bk_hub_request *r,
     const struct attachment *a, const struct sub *sub);
 
 /* watermark.c */
-uint64_t watermark_of(void *arg, uint32_t topic);
+/* The reclaim_needed_fn of a shard. It reflects the last watermarks_compute(). */
+struct id_range watermark_needed(void *arg, uint32_t topic, uint64_t id);
 /* Return the id of a topic's oldest message that can still be read. `hits`
  * holds the first `n` log entries that the index lists for the topic; some of
  * them may have been deleted to free space. */
-uint64_t watermark_first_stored(const struct shard *s, uint32_t topic,
+uint64_t watermark_first_stored(struct shard *s, uint32_t topic,
     const struct index_hit *hits, size_t n);
-/* Return the oldest id that the topic's subscriptions or retention policy need,
- * or the last id plus 1 if they need none. */
-uint64_t watermark_first_needed(const struct shard *s, uint32_t topic);
-/* Compute each topic's low watermark, its oldest needed message id, from the
- * consume positions in memory. Return 0, or -1 when out of memory. */
+/* Return the first id from `id` onwards that the topic's subscriptions or retention
+ * policy need. A message that is not published yet counts as needed. `arg` is the
+ * shard. */
+uint64_t watermark_next_needed(void *arg, uint32_t topic, uint64_t id);
+/* Return true if finished messages after the id `consumed` may have been deleted,
+ * although an older message is still needed. */
+bool watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed);
+/* Prepare a subscription's backward seek to the position `consumed`, so that it
+ * will not expect such deleted messages. Return the frontier for position_set(). */
+uint64_t watermark_avoid_holes(struct shard *s, struct sub_key m,
+    uint64_t consumed);
+/* Determine the needed messages from the subscriptions' state in memory. Return 0,
+ * or -1 when out of memory. */
 int watermarks_compute(struct shard *s);
 /*
  * Remember the last message id of a topic that is about to be removed. A new
@@ -600,10 +627,9 @@ void outcomes_serve(struct shard *s, struct client *c,
  * Send no response. */
 void outcomes_apply(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t level);
-/* Append the first and last id of each finished range after `consumed` to `out`,
- * as far as they fit into a response. `l` may be NULL. */
-void outcomes_put_finished(const struct job_list *l, uint64_t consumed,
-    struct bk_buf *out);
+/* Append the first and last id of each finished range after b->consumed to `out`,
+ * as far as they fit into a response. */
+void outcomes_put_finished(const struct backlog *b, struct bk_buf *out);
 void outcomes_stats(const struct shard *s, struct shard_stats *f);
 
 /* v1.c */

@@ -72,8 +72,8 @@ probe(struct search *q, uint64_t id)
 }
 
 /* Narrow the range of candidate ids, using the times of the messages in the log
- * entry that was just read. */
-static void
+ * entry that was just read. Return false if its messages were deleted. */
+static bool
 narrow(struct search *q)
 {
 	struct lookup *l = &q->lookup;
@@ -83,24 +83,46 @@ narrow(struct search *q)
 	while (lookup_next(l, &m)) {
 		if (m.time_ms >= q->time_ms) {
 			q->high = id;
-			return;
+			return (true);
 		}
 		q->low = id = m.id + 1;
 		q->saw_older = true;
 	}
-	if (id == l->id) { /* the entry's messages were deleted */
+	return (id != l->id);
+}
+
+/* Handle an entry whose messages were deleted. Usually all older messages are gone
+ * too, but an unfinished job can precede them. Return the id to read in their place,
+ * or 0 if the range has been narrowed. */
+static uint64_t
+pass_deleted(struct search *q)
+{
+	const struct lookup *l = &q->lookup;
+	uint64_t next;
+
+	if (!topics_has(q->s->topics, l->topic) ||
+	    watermark_next_needed(q->s, l->topic, 0) >= l->id) {
 		q->low = l->hit.last + 1;
 		q->saw_older = false;
+		return (0);
 	}
+	if ((next = watermark_next_needed(q->s, l->topic, l->id + 1)) < q->high)
+		return (next);
+	q->high = l->id;
+	return (0);
 }
 
 static void
 on_lookup(struct lookup *l, enum bk_status status)
 {
 	struct search *q = l->arg;
+	uint64_t next;
 
 	if (status == BK_OK) {
-		narrow(q);
+		if (!narrow(q) && (next = pass_deleted(q)) != 0) {
+			probe(q, next);
+			return;
+		}
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
 		/* The message with id l->id cannot be read, so its time is
 		 * unknown. Assume that it is not older than the requested time,
@@ -151,7 +173,7 @@ since_search(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		q->result.has_first = true;
 		q->low = q->result.first = deferral->first;
 	} else {
-		uint64_t needed = watermark_first_needed(s, topic);
+		uint64_t needed = watermark_next_needed(s, topic, 0);
 		uint64_t known = watermark_oldest_id(s, topic, q->high);
 
 		q->low = needed > known ? needed : known;

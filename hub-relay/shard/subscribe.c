@@ -21,7 +21,6 @@
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/shard/shard_impl.h"
 #include "hub-relay/sharing/sharing.h"
-#include "hub-relay/subscriptions/bound.h"
 
 #include <assert.h>
 
@@ -355,30 +354,38 @@ store(struct request *q)
 	    .name = q->r->subscriber,
 	    .id = q->consumed,
 	    .open = !q->quiet};
-	bool same;
+	bool same, seeks = q->r->seek != BK_SEEK_NONE;
 
 	assert(q->topic != TOPIC_NONE && !q->is_transient);
 	if (!merge_prefs(q, &prefs, &same))
 		return (false);
 	r.body = prefs;
 	if (q->sub == NULL) {
-		q->sub = topics_sub_add(t, q->topic, q->r->subscriber,
-		    q->consumed, prefs);
+		/* Only a seek can keep a subscription from expecting deleted
+		 * messages, so such a subscription begins at the end. */
+		seeks =
+		    seeks && watermark_has_holes(q->s, q->topic, q->consumed);
+		if (seeks)
+			r.id = topics_at(t, q->topic)->last;
+		q->sub =
+		    topics_sub_add(t, q->topic, q->r->subscriber, r.id, prefs);
 		if (q->sub == NULL)
 			return (false);
 		q->sub->flags = q->quiet ? 0 : SUB_OPEN;
 		q->s->subscriptions++;
 		q->s->hub->counters.subscribed++;
-		return (shard_put(q->s, &r) != 0);
-	}
-	if (!same) {
+		if (shard_put(q->s, &r) == 0)
+			return (false);
+	} else if (!same) {
 		r.open = (q->sub->flags & SUB_OPEN) != 0;
 		if (topics_set_prefs(t, q->sub, prefs) == -1 ||
 		    shard_put(q->s, &r) == 0)
 			return (false);
 	}
-	if (q->r->seek != BK_SEEK_NONE) {
-		position_set(q->s, q->topic, q->sub, q->consumed);
+	if (seeks) {
+		position_set(q->s, q->topic, q->sub, q->consumed,
+		    watermark_avoid_holes(q->s,
+			(struct sub_key){q->topic, q->sub->name}, q->consumed));
 		q->consumed = topics_consumed(t, q->topic, q->sub);
 	}
 	return (true);
@@ -429,21 +436,20 @@ respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs,
 	    .prefs = *prefs,
 	    .consumed = q->consumed,
 	    .last = q->consumed};
-	const struct job_list *l = NULL;
+	struct backlog b = {q->consumed, q->consumed, NULL};
 	uint8_t patterns[4];
 	uint32_t n = 0;
 
 	if (q->topic != TOPIC_NONE)
 		r.last = topics_at(q->s->topics, q->topic)->last;
-	if (q->topic != TOPIC_NONE && !q->is_transient) {
-		l = shard_jobs(q->s, q->topic, q->subscriber);
-		r.consumed = bound_consumed(bound_first(q->s->topics, q->topic),
-		    q->consumed);
-		r.finished = jobs_finished(l, r.consumed);
+	if (q->sub != NULL) {
+		b = shard_backlog(q->s, q->topic, q->sub);
+		r.consumed = b.consumed;
+		r.finished = backlog_finished(&b);
 	}
 	if (is_position_query(q->r)) {
 		n = match_count(q->s, q->subscriber, q->r->topic);
-		outcomes_put_finished(l, r.consumed, jobs);
+		outcomes_put_finished(&b, jobs);
 	}
 	if (n > 0) {
 		bk_be32_put(patterns, n);

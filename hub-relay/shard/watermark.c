@@ -1,6 +1,8 @@
 /*
- * watermark.c - computes each topic's low watermark, the oldest message id that
- * is still needed.
+ * watermark.c - determines which messages of each topic are still needed.
+ *
+ * A topic needs all its messages from a watermark onwards, and before that only
+ * the unfinished jobs. Freeing the space between such jobs leaves holes in the ids.
  *
  * A transient attachment is a subscriber without a stored subscription, so
  * nothing guarantees that its messages are kept. Messages that it has yet to
@@ -10,16 +12,17 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/array.h"
-#include "hub-relay/subscriptions/bound.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* If a subscriber without a stored subscription stops reading, its messages are
  * kept until TRANSIENT_TICKS seconds have passed or the log has grown by
  * TRANSIENT_BYTES. */
 #define TRANSIENT_TICKS 600
 #define TRANSIENT_BYTES LOG_LEDGER_SIZE
+#define HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 
 /* Return the oldest message id that any subscription of the topic still has to
  * consume. If the argument `first` is lower than that id, return `first`. */
@@ -45,29 +48,106 @@ watermark_oldest_id(const struct shard *s, uint32_t topic, uint64_t limit)
 	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
 }
 
-uint64_t
-watermark_first_needed(const struct shard *s, uint32_t topic)
+/* Return the oldest id that a topic's retention policy keeps, or the last id plus 1
+ * if it keeps none. */
+static uint64_t
+first_retained(const struct shard *s, uint32_t topic)
 {
 	const struct watermarks *w = &s->watermarks;
 	const struct topic *t = topics_at(s->topics, topic);
-	uint64_t first = first_unconsumed(s, topic, t->last + 1);
-	uint64_t bound = bound_first(s->topics, topic), id;
+	int64_t age_ms;
+	uint64_t id;
 
-	if (first < bound)
-		first = bound;
-	if (t->has_policy) {
-		int64_t age_ms = topics_policy(s->topics, topic).age_ms;
+	if (!t->has_policy)
+		return (t->last + 1);
+	age_ms = topics_policy(s->topics, topic).age_ms;
+	id = retention_first_id(s->retention, topic,
+	    shard_cutoff_ms(s, age_ms) + age_ms);
+	/* A new topic's ids start above topics_floor(), so this skips only the
+	 * messages of a removed topic with the same number. */
+	if (topic < w->removed_cap && id <= w->removed[topic])
+		id = w->removed[topic] + 1;
+	return (MIN(id, t->last + 1));
+}
 
-		id = retention_first_id(s->retention, topic,
-		    shard_cutoff_ms(s, age_ms) + age_ms);
-		/* A new topic's ids start above topics_floor(), so this skips
-		 * only the messages of a removed topic with the same number. */
-		if (topic < w->removed_cap && id <= w->removed[topic])
-			id = w->removed[topic] + 1;
-		if (id < first)
-			first = id;
+/* Return the lowest id from which on a topic needs every message. */
+static uint64_t
+watermark(const struct shard *s, uint32_t topic)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	uint64_t bound = backlog_bound(s->topics, topic);
+	uint64_t first = first_retained(s, topic);
+
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+		struct backlog b =
+		    backlog_of(s->topics, topic, &subs[i], bound);
+		uint64_t tail = backlog_tail(&b);
+
+		first = MIN(first, tail);
 	}
 	return (first);
+}
+
+uint64_t
+watermark_next_needed(void *arg, uint32_t topic, uint64_t id)
+{
+	const struct shard *s = arg;
+	const struct sub *subs = topics_subs(s->topics, topic);
+	uint64_t bound = backlog_bound(s->topics, topic);
+	uint64_t first = first_retained(s, topic);
+
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+		struct backlog b =
+		    backlog_of(s->topics, topic, &subs[i], bound);
+		uint64_t next = backlog_next(&b, id);
+
+		first = MIN(first, next);
+	}
+	return (MAX(first, id));
+}
+
+/* Return true if space has been freed in the middle of the log. */
+static bool
+is_compacted(const struct bk_shard *node)
+{
+	for (size_t i = 0; i < node->nledgers; i++)
+		if (node->ledgers[i].copy ||
+		    (i > 0 &&
+			node->ledgers[i].first !=
+			    node->ledgers[i - 1].last + 1))
+			return (true);
+	return (false);
+}
+
+bool
+watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed)
+{
+	uint64_t first = watermark(s, topic);
+
+	return (consumed + 1 < first &&
+	    watermark_next_needed(s, topic, 0) < first &&
+	    is_compacted(claim_at(s->claim)));
+}
+
+uint64_t
+watermark_avoid_holes(struct shard *s, struct sub_key m, uint64_t consumed)
+{
+	uint64_t first = watermark(s, m.topic), id = consumed;
+	struct job_list *l;
+
+	if (consumed > topics_consumed(s->topics, m.topic,
+			   topics_sub_find(s->topics, m.topic, m.subscriber)) ||
+	    !watermark_has_holes(s, m.topic, consumed))
+		return (0);
+	l = jobs_open(topics_jobs(s->topics), m.topic, m.subscriber);
+	while (l != NULL &&
+	    (id = watermark_next_needed(s, m.topic, id + 1)) < first)
+		if (jobs_get(l, id) == NULL)
+			l = NULL;
+	if (l != NULL)
+		return (first - 1);
+	shard_fail(s, BK_ENOMEM);
+	return (0);
 }
 
 void
@@ -85,7 +165,7 @@ watermarks_note_removal(struct shard *s, uint32_t topic)
 }
 
 uint64_t
-watermark_first_stored(const struct shard *s, uint32_t topic,
+watermark_first_stored(struct shard *s, uint32_t topic,
     const struct index_hit *hits, size_t n)
 {
 	const struct bk_shard_ledger *g;
@@ -100,20 +180,67 @@ watermark_first_stored(const struct shard *s, uint32_t topic,
 	/* Expired messages count as deleted even if they are too few to free. */
 	needed = topics_has(s->topics, topic) &&
 		(i < n || topics_policy(s->topics, topic).age_ms != 0) ?
-	    watermark_first_needed(s, topic) :
+	    watermark_next_needed(s, topic, 0) :
 	    0;
 	return (needed > hits[0].first ? needed : hits[0].first);
 }
 
-/* Return the oldest message id that a topic still needs, according to the last
- * watermarks_compute(). For a topic that was created after that call, the
- * result is low enough to keep all of its messages. */
-uint64_t
-watermark_of(void *arg, uint32_t topic)
+static int
+compare_jobs(const void *left, const void *right)
+{
+	const struct needed_job *a = left, *b = right;
+
+	if (a->topic != b->topic)
+		return (a->topic < b->topic ? -1 : 1);
+	return (a->id < b->id ? -1 : a->id > b->id);
+}
+
+/* A topic that was created after watermarks_compute() needs all its messages. */
+struct id_range
+watermark_needed(void *arg, uint32_t topic, uint64_t id)
 {
 	const struct watermarks *w = &((const struct shard *)arg)->watermarks;
+	const struct needed_job key = {topic, id};
+	uint64_t first = topic < w->n ? w->first[topic] : w->others;
+	size_t low = 0, high = id < first ? w->njobs : 0;
 
-	return (topic < w->n ? w->first[topic] : w->others);
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (compare_jobs(&w->jobs[middle], &key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (id < first && low < w->njobs && w->jobs[low].topic == topic)
+		return ((struct id_range){w->jobs[low].id, w->jobs[low].id});
+	return ((struct id_range){MAX(id, first), UINT64_MAX});
+}
+
+/* Collect the unfinished messages that precede their topic's watermark. Return 0,
+ * or -1 when out of memory. */
+static int
+collect_jobs(struct shard *s)
+{
+	struct watermarks *w = &s->watermarks;
+	const struct job_list *l;
+
+	w->njobs = 0;
+	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next) {
+		struct backlog b = shard_backlog(s, l->topic,
+		    topics_sub_find(s->topics, l->topic, l->subscriber));
+
+		for (uint64_t id = backlog_next(&b, 0); id < w->first[l->topic];
+		     id = backlog_next(&b, id + 1)) {
+			if (BK_ARRAY_RESERVE(w->jobs, w->jobs_size,
+				w->njobs + 1) == -1)
+				return (-1);
+			w->jobs[w->njobs++] = (struct needed_job){l->topic, id};
+		}
+	}
+	if (w->njobs > 0)
+		qsort(w->jobs, w->njobs, sizeof(*w->jobs), compare_jobs);
+	return (0);
 }
 
 /* Lower each topic's oldest needed id, to keep the messages that subscribers
@@ -155,28 +282,31 @@ watermarks_compute(struct shard *s)
 	w->n = n;
 	w->hash = w->others = topics_floor(s->topics) + 1;
 	for (uint32_t i = 0; i < n; i++)
-		first[i] = topics_has(s->topics, i) ?
-		    watermark_first_needed(s, i) :
-		    w->others;
+		first[i] =
+		    topics_has(s->topics, i) ? watermark(s, i) : w->others;
 	if (!s->is_read_only) {
 		wait_for_transients(s);
 		watch_keep_messages(s);
 	}
+	if (collect_jobs(s) == -1)
+		return (-1);
 	for (uint32_t i = 0; i < n; i++)
-		w->hash = w->hash * UINT64_C(0x9e3779b97f4a7c15) + first[i];
+		w->hash = w->hash * HASH_FACTOR + first[i];
+	for (size_t i = 0; i < w->njobs; i++)
+		w->hash = w->hash * HASH_FACTOR + w->jobs[i].id;
 	return (0);
 }
 
 static bool
-is_needed(void *arg, uint32_t topic, const struct index_hit *hit, size_t bytes)
+is_listed(void *arg, uint32_t topic, const struct index_hit *hit, size_t bytes)
 {
 	(void)bytes;
-	return (hit->last >= watermark_of(arg, topic));
+	return (hit->last >= watermark_needed(arg, topic, 0).first);
 }
 
 void
 watermarks_prune(struct shard *s)
 {
 	if (watermarks_compute(s) == 0)
-		index_prune(s->index, is_needed, s);
+		index_prune(s->index, is_listed, s);
 }

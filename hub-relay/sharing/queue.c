@@ -9,6 +9,7 @@
 #include "hub-relay/sharing/sharing_impl.h"
 
 #include "base/log.h"
+#include "hub-relay/subscriptions/backlog.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -87,6 +88,7 @@ start_sweep(void *arg)
 {
 	struct queue *q = arg;
 
+	backlog_trim(q->source.topics, q->jobs);
 	q->cursor = 1;
 	q->due_ms = INT64_MAX;
 	sweep(q);

@@ -165,20 +165,6 @@ jobs_next_unfinished(const struct job_list *l, uint64_t id)
 	return (j != NULL && j->id <= l->frontier ? j->id : l->frontier + 1);
 }
 
-uint64_t
-jobs_finished(const struct job_list *l, uint64_t consumed)
-{
-	uint64_t n;
-
-	if (l == NULL || l->frontier <= consumed)
-		return (0);
-	n = l->frontier - consumed;
-	for (struct job *j = jobs_from(l, consumed + 1);
-	     j != NULL && j->id <= l->frontier; j = jobs_after(l, j))
-		n--;
-	return (n);
-}
-
 void
 jobs_touch(struct job_list *l, struct job *j)
 {

@@ -110,8 +110,6 @@ struct job *jobs_get(struct job_list *l, uint64_t id);
 /* Return the id of the first unfinished message from `id` onwards. `l` may be
  * NULL. */
 uint64_t jobs_next_unfinished(const struct job_list *l, uint64_t id);
-/* Return how many messages after `consumed` are finished. `l` may be NULL. */
-uint64_t jobs_finished(const struct job_list *l, uint64_t consumed);
 /* Finish the jobs with ids from `first` to `last`. */
 void jobs_finish(struct job_list *l, uint64_t first, uint64_t last);
 /* Finish the jobs up to the consume position, and free unused memory. */

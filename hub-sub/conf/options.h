@@ -16,6 +16,9 @@ struct bk_keyring;
 #define RETRY_DELAY_FIRST (200 * BK_MS)
 #define RETRY_DELAY_MAX (60 * BK_SECOND)
 
+/* The subscription that retains the dead letters. */
+#define DEAD_LETTER_SUBSCRIBER "dead-letter"
+
 enum task {
 	TASK_READ,        /* print messages or run a command for each */
 	TASK_PEEK,        /* print stored messages without acknowledging them */
@@ -97,6 +100,13 @@ options_has_jobs(const struct options *o)
 {
 	return (
 	    o->task == TASK_READ && (o->ack == ACK_EXEC || o->ack == ACK_FD));
+}
+
+static inline bool
+options_is_dead_letter_topic(const struct options *o, struct bk_bytes topic)
+{
+	return (o->dead_letter != NULL &&
+	    bk_bytes_equal(topic, bk_text_bytes(o->dead_letter)));
 }
 
 /* Return the first topic, pattern or --topics file, for a diagnostic. */
