@@ -68,6 +68,26 @@ dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m)
 }
 
 bool
+dead_letter_is_foreign(struct dead_letter_log *log, const struct topic *t,
+    const struct bk_hub_message *m)
+{
+	struct bk_bytes unused;
+
+	if (m->header.len == 0 ||
+	    !bk_hub_is_remote(t->run->hubs->hub, m->region) ||
+	    !find_header(m, DEAD_REASON, &unused))
+		return (false);
+	if (!log->foreign_reported)
+		bk_log(BK_LOG_WARNING,
+		    "%.*s: skipping the dead letters of other regions, such as %.*s; "
+		    "run them again in the region in which they failed",
+		    (int)t->len, (const char *)t->name, (int)m->region.len,
+		    (const char *)m->region.data);
+	log->foreign_reported = true;
+	return (true);
+}
+
+bool
 dead_letter_stays(const struct topic *t, const struct bk_hub_message *m)
 {
 	if (!is_stray(t, m))

@@ -9,7 +9,7 @@
  * it to zero. */
 struct dead_letter_log {
 	uint64_t moved; /* the number of dead letters stored */
-	bool loop_reported;
+	bool loop_reported, foreign_reported;
 	struct bk_log_ratelimit errors;
 };
 
@@ -20,6 +20,10 @@ bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
 /* Return true if a message is a dead letter that a pattern has brought to a
  * subscriber that gets the original message too, or that writes to its topic. */
 bool dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m);
+/* Return true if a message is a dead letter of another region. This region has
+ * processed the original message itself. The first such message is logged. */
+bool dead_letter_is_foreign(struct dead_letter_log *log, const struct topic *t,
+    const struct bk_hub_message *m);
 /* Return true, with a warning, if a failed message is a dead letter that a pattern
  * has brought. Its topic keeps it, and publishing it again could cause a loop. */
 bool dead_letter_stays(const struct topic *t, const struct bk_hub_message *m);

@@ -12,7 +12,7 @@
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "connect/rights.h"
-#include "meta/hub/hub_tree.h"
+#include "meta/hub/hub_peers.h"
 #include "meta/store/node.h"
 
 #include <inttypes.h>
@@ -99,7 +99,8 @@ remove_region(struct bk_runtime *s, const struct bk_region *region)
 			return (bk_runtime_fail(status,
 			    "cannot delete shard %" PRIu32, i));
 	(void)bk_region_path(&s->tree, path);
-	if ((status = remove_node(s, path)) != BK_OK)
+	if ((status = bk_hub_peers_clear(&s->tree)) != BK_OK ||
+	    (status = remove_node(s, path)) != BK_OK)
 		return (bk_runtime_fail(status, "cannot delete region %s",
 		    region->name));
 	return (EX_OK);

@@ -4,6 +4,7 @@
 #include "client/hub/hub.h"
 #include "config/opt/opt.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,59 +54,79 @@ validate_peer(const char *peer, const char *self, size_t *name)
 	return (NULL);
 }
 
-/* Mark a region as configured, creating it if necessary, and add addresses to
- * it. */
-static int
-add_addresses(struct remotes *rs, struct bk_bytes name, const char *addresses)
+static bool
+has_address(const struct remote *r, const char *address, size_t len)
 {
-	struct remote *r = find(rs, name);
-	size_t old, len = strlen(addresses);
+	for (const char *at = r->addresses; r->is_configured && *at != '\0';
+	     at += strcspn(at, "\n") + 1)
+		if (strncmp(at, address, len) == 0 && at[len] == '\n')
+			return (true);
+	return (false);
+}
+
+/* Mark a region as configured, and add a list of addresses that follows its first
+ * character. Return 0, or -1 when out of memory. */
+static int
+add_addresses(struct remote *r, const char *list)
+{
+	size_t len;
 	char *all;
 
+	for (; *list != '\0'; list += len) {
+		len = strcspn(++list, ",");
+		if (has_address(r, list, len))
+			continue;
+		if (asprintf(&all, "%s%.*s\n",
+			r->is_configured ? r->addresses : "", (int)len,
+			list) == -1)
+			return (-1);
+		free(r->addresses);
+		r->addresses = all;
+		r->is_configured = true;
+	}
+	return (0);
+}
+
+struct remote *
+remotes_add(struct remotes *rs, const char *peer, const char *self, bool is_own,
+    const char **why)
+{
+	struct remote *r;
+	size_t name;
+
+	if ((*why = validate_peer(peer, self, &name)) != NULL)
+		return (NULL);
+	*why = "out of memory";
+	r = find(rs, (struct bk_bytes){(const uint8_t *)peer, name});
 	if (r == NULL) {
 		if ((r = calloc(1, sizeof(*r))) == NULL)
-			return (-1);
-		memcpy(r->name, name.data, name.len);
+			return (NULL);
+		memcpy(r->name, peer, name);
 		LIST_INSERT_HEAD(&rs->all, r, next);
 	}
-	old = r->is_configured ? strlen(r->addresses) : 0;
-	if ((all = malloc(old + len + 2)) == NULL)
-		return (-1);
-	if (old > 0)
-		memcpy(all, r->addresses, old);
-	for (size_t i = 0; i < len; i++)
-		all[old + i] = addresses[i] == ',' ? '\n' : addresses[i];
-	all[old + len] = '\n';
-	all[old + len + 1] = '\0';
-	free(r->addresses);
-	r->addresses = all;
-	r->is_configured = true;
-	return (0);
+	if (r->is_named && !is_own)
+		return (r);
+	r->is_named = is_own;
+	return (add_addresses(r, peer + name) == 0 ? r : NULL);
+}
+
+void
+remotes_clear(struct remotes *rs)
+{
+	struct remote *r;
+
+	LIST_FOREACH(r, &rs->all, next)
+		r->is_configured = r->is_named = false;
 }
 
 int
 remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
     const char *self, const char **why)
 {
-	struct remote *r;
-	size_t i, name = 0;
-
-	for (i = 0; i < peers->n; i++)
-		if ((*why = validate_peer(peers->values[i], self, &name)) !=
-		    NULL)
+	remotes_clear(rs);
+	for (size_t i = 0; i < peers->n; i++)
+		if (remotes_add(rs, peers->values[i], self, true, why) == NULL)
 			return (-1);
-	LIST_FOREACH(r, &rs->all, next)
-		r->is_configured = false;
-	for (i = 0; i < peers->n; i++) {
-		(void)validate_peer(peers->values[i], self, &name);
-		if (add_addresses(rs,
-			(struct bk_bytes){(const uint8_t *)peers->values[i],
-			    name},
-			peers->values[i] + name + 1) == -1) {
-			*why = "out of memory";
-			return (-1);
-		}
-	}
 	return (0);
 }
 

@@ -24,12 +24,15 @@ struct bk_opt_list;
 struct remote {
 	LIST_ENTRY(remote) next;
 	char name[BK_REGION_NAME_MAX + 1];
-	char *addresses;    /* hub addresses, each ending in a newline */
-	bool is_apache;     /* runs Apache Hedwig; see hedwig_bridge.h */
-	bool is_configured; /* listed in the current --peer options */
-	uint64_t received;  /* messages stored from the region */
-	uint64_t repeated;  /* duplicate messages received from the region */
-	uint64_t sent;      /* messages sent to the region */
+	char *addresses; /* hub addresses, each ending in a newline */
+	bool is_apache;  /* runs Apache Hedwig; see hedwig_bridge.h */
+	bool
+	    is_configured; /* some hub of the local region names it with --peer */
+	bool is_named;     /* this hub does */
+	bool is_adoption_logged; /* the log says that this hub does not */
+	uint64_t received;       /* messages stored from the region */
+	uint64_t repeated; /* duplicate messages received from the region */
+	uint64_t sent;     /* messages sent to the region */
 	/* Upper bound on the messages that were never sent to the region
 	 * because it lagged by more than --peer-keep or --peer-keep-size. */
 	uint64_t lost;
@@ -48,9 +51,16 @@ struct remotes {
 
 /* Replace the configured regions. Each value is "NAME=ADDR[,ADDR...]", where
  * ADDR is "tcp://HOST:PORT" or "unix:PATH". Return 0, or -1 with the reason in
- * *why. An invalid value leaves the list unchanged. */
+ * *why.  */
 int remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
     const char *self, const char **why);
+/* Mark all regions as not configured. */
+void remotes_clear(struct remotes *rs);
+/* Add one such value. `is_own` is false if it comes from another hub; it is then
+ * ignored if this hub has named the region. Return the region, or NULL with the
+ * reason in *why. */
+struct remote *remotes_add(struct remotes *rs, const char *peer,
+    const char *self, bool is_own, const char **why);
 void remotes_fini(struct remotes *rs);
 /* Return true if any remote region is configured. `rs` may be NULL. */
 bool remotes_any(const struct remotes *rs);

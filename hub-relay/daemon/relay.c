@@ -283,7 +283,7 @@ static void
 apply_options(struct relay *r, const struct options *fresh)
 {
 	*r->options = *fresh;
-	(void)relay_set_remotes(r, fresh);
+	peer_sync_reload(&r->peers, fresh);
 	if (r->hub.ownership != NULL) {
 		cache_resize(r->hub.cache, bk_clamp_size(fresh->memory));
 		bk_conn_set_limit(server_conns(r->server),
@@ -367,6 +367,7 @@ finish(struct relay *r)
 	server_free(r->server);
 	links_free(r->hub.links);
 	ownership_free(r->hub.ownership);
+	peer_sync_fini(&r->peers);
 	remotes_fini(&r->remotes);
 	cache_free(r->hub.cache);
 	intern_free(r->hub.names);

@@ -8,6 +8,7 @@
 #include "hub-relay/core/hub.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/daemon/bookie_probe.h"
+#include "hub-relay/daemon/peer_sync.h"
 #include "hub-relay/daemon/relay.h"
 #include "hub-relay/network/server.h"
 #include "hub-relay/ownership/ownership.h"
@@ -27,6 +28,7 @@ struct relay {
 	struct bk_hub_info self;
 	struct server *server;
 	struct remotes remotes;
+	struct peer_sync peers;
 	struct bookie_probe bookies;
 	struct bk_signal *signals[NSIGNALS];
 	struct bk_timer *idle; /* timer for the --idle-exit check */
@@ -54,10 +56,6 @@ int relay_quorum(const struct options *o, struct bk_runtime *s);
 /* Return the connection limit that --max-connections and the descriptor limit
  * allow. */
 size_t relay_connections(const struct options *o);
-
-/* Apply the --peer options. Return 0, or the exit status after logging the
- * error. */
-int relay_set_remotes(struct relay *r, const struct options *o);
 
 /* clients.c */
 /* Create hub.reserve and hub.degraded, the ledger clients that may write to

@@ -303,26 +303,22 @@ renew_region(struct relay *r)
 	return (status == BK_OK ? 0 : region_failed(status, &r->hub.region));
 }
 
-int
-relay_set_remotes(struct relay *r, const struct options *o)
+static int
+check_peers(struct relay *r)
 {
-	const char *why = "";
-
-	if (remotes_set(&r->remotes, &o->peers, r->hub.region.name, &why) ==
-	    -1) {
-		bk_log(BK_LOG_ERROR, "--peer: %s", why);
-		return (EX_CONFIG);
-	}
-	r->remotes.keep_ms = o->peer_keep / BK_MS;
-	r->remotes.keep_bytes = (uint64_t)o->peer_keep_size;
-	return (0);
+	return (relay_check_peers(r->options, r->hub.region.name));
 }
 
 static int
 set_remotes(struct relay *r)
 {
+	int64_t outer = bk_fiber_limit(r->hub.runtime->env, REGION_LIMIT);
+	enum bk_status status;
+
 	r->hub.remotes = &r->remotes;
-	return (relay_set_remotes(r, r->options));
+	status = peer_sync_start(&r->peers, &r->hub, &r->self, r->options);
+	bk_fiber_unlimit(outer);
+	return (status == BK_OK ? 0 : region_failed(status, &r->hub.region));
 }
 
 /* Functions that determine the hub's identity and addresses. */
@@ -481,7 +477,7 @@ relay_start(struct relay *r)
 	 * to the metadata store. */
 	static int (*const steps[])(struct relay * r) = {listen_at, init_self,
 	    join_cluster, open_web, set_up_clients, watch_signals, find_region,
-	    set_remotes, renew_region, publish_activation, serve};
+	    check_peers, renew_region, set_remotes, publish_activation, serve};
 	size_t i;
 	int status = relay_check(r->options);
 

@@ -250,6 +250,8 @@ serve_replication(const struct incoming *in)
 		return;
 	}
 	client_mark_hub(c);
+	if (c->server_conn.conn != NULL)
+		bk_conn_allow_slow_frames(c->server_conn.conn);
 	if (r->shard < hub->region.nshards &&
 	    ownership_find(hub->ownership, r->shard, &ours, &address) ==
 		OWNER_SELF)

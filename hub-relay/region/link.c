@@ -1,14 +1,17 @@
 /*
  * link.c - maintains one connection to a hub of a remote region. The link
  * regularly asks which hub owns each shard. That request also serves as a
- * heartbeat.
+ * heartbeat. On a slow line, its response waits behind other data, so any transfer
+ * shows that the link works.
  */
 #include "hub-relay/region/links_impl.h"
 
 #include "hub-relay/core/region_wire.h"
 
+#include <linux/sockios.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #define QUERY_INTERVAL (2 * BK_SECOND)
 #define SILENCE (30 * BK_SECOND)
@@ -22,8 +25,6 @@ static const struct bk_conn_config config = {
      * names of the topics that it wants, so its number of topics bounds the
      * buffer. */
     .out_high = SIZE_MAX,
-    .frame_timeout = 2 * SILENCE,
-    .write_timeout = 2 * SILENCE,
 };
 
 /* Close the connection and schedule a reconnect. The reason `what` is copied
@@ -46,7 +47,6 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct link *k = arg;
 	struct bk_hub_response r;
 
-	k->last_received = bk_clock_now();
 	bk_dialer_reset(&k->dialer);
 	return (bk_hub_response_decode(payload, len, &r) == BK_OK &&
 	    ((r.forbidden && bk_conn_end_if_outdated(k->dialer.conn)) ||
@@ -93,8 +93,8 @@ on_dialed(void *arg, int error)
 		return;
 	}
 	k->is_wrong = k->is_refused = false;
-	k->last_received = bk_clock_now();
-	query_owners(k, k->last_received);
+	k->progressed = bk_clock_now();
+	query_owners(k, k->progressed);
 }
 
 static const struct bk_dialer_config dialer_config = {
@@ -106,16 +106,35 @@ static const struct bk_dialer_config dialer_config = {
     .pause_max = PAUSE_MAX,
 };
 
+/* Return true if bytes have arrived since the last call, or if a backlog of output
+ * has shrunk. A single heartbeat does not count, because the kernel of a frozen hub
+ * accepts it too. */
+static bool
+has_progressed(struct link *k)
+{
+	uint64_t mark = k->input_mark;
+	size_t unsent = k->unsent;
+	int in_socket;
+
+	if (ioctl(bk_conn_fd(k->dialer.conn), SIOCOUTQ, &in_socket) == -1)
+		in_socket = 0;
+	k->input_mark = bk_conn_input_mark(k->dialer.conn);
+	k->unsent = bk_conn_queued(k->dialer.conn) + (size_t)in_socket;
+	return (k->input_mark != mark || (k->unsent > 0 && k->unsent < unsent));
+}
+
 void
 link_tick(struct link *k, int64_t now, bool wanted)
 {
+	if (k->dialer.conn != NULL && has_progressed(k))
+		k->progressed = now;
 	if (k->dialer.conn == NULL) {
 		if (wanted && k->dialer.dial == NULL && now >= k->dialer.due &&
 		    bk_dialer_connect_address(&k->dialer, k->address) == -1)
 			lost(k, "no such address");
 	} else if (!wanted) {
 		lost(k, NULL);
-	} else if (now - k->last_received > SILENCE && !k->is_paused) {
+	} else if (now - k->progressed > SILENCE && !k->is_paused) {
 		lost(k, "does not answer");
 	} else if (now - k->queried >= QUERY_INTERVAL) {
 		query_owners(k, now);

@@ -367,7 +367,7 @@ links_resume(struct links *l)
 		TAILQ_FOREACH(k, &rl->hubs, next)
 			if (k->is_paused) {
 				k->is_paused = false;
-				k->last_received = bk_clock_now();
+				k->progressed = bk_clock_now();
 				bk_conn_pause(k->dialer.conn, false);
 			}
 }

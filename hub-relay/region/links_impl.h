@@ -18,7 +18,10 @@ struct link {
 	struct region_links *rl;
 	char *address;
 	struct bk_dialer dialer;
-	int64_t last_received; /* when a frame last arrived */
+	int64_t progressed; /* when data was last transferred */
+	/* The state of the input and the output at the last tick. */
+	uint64_t input_mark;
+	size_t unsent;
 	int64_t queried; /* when the list of shard owners was last requested */
 	unsigned shards; /* local shards that replicate from this hub */
 	/* The remote hub is unusable: it reports an unexpected region name, or

@@ -82,6 +82,7 @@ flush_items(struct repl_source *f, bool whole)
 		f->reported = f->at;
 		f->acked_number = f->number;
 	}
+	f->owes_position = !whole;
 	if (whole || relay.items.len > 0)
 		repl_source_send(f, &relay);
 	bk_buf_consume(&f->items, bk_buf_len(&f->items));
@@ -209,6 +210,16 @@ report_damage(struct repl_source *f)
 	repl_source_end(f, BK_HUB_UNEXPECTED, error);
 }
 
+/* Report the position after each entry that has filled a frame. The remote region
+ * can then confirm a long backlog in parts. */
+static void
+report_and_resume(struct repl_source *f)
+{
+	if (f->owes_position && pos_compare(f->at, f->rescan_end) >= 0)
+		flush_items(f, true);
+	repl_source_resume(f);
+}
+
 /* Send the wanted messages of an entry that was read from the log, and read the
  * next entry. After a transient error, do nothing; repl_sources_tick() retries
  * the read. */
@@ -237,7 +248,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 		repl_source_end(f, BK_HUB_DOWN,
 		    "the hub cannot read the shard's log");
 	else if (status == BK_OK || status == BK_ENOENTRY || f->in_gap)
-		repl_source_resume(f);
+		report_and_resume(f);
 }
 
 void
@@ -256,7 +267,7 @@ repl_sources_stored(struct replication *rp, struct bk_shard_position before,
 		    scan_entry(f, &plain) != BK_OK)
 			repl_source_end(f, BK_HUB_DOWN,
 			    "the hub is out of memory");
-		else if (bk_buf_len(&f->items) > 0)
+		else if (bk_buf_len(&f->items) > 0 || f->owes_position)
 			flush_items(f, true);
 	}
 	free(copy);

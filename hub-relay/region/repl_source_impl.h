@@ -46,6 +46,7 @@ struct repl_source {
 	 * before rewinding. */
 	struct bk_shard_position rescan_end;
 	struct bk_shard_position reported;
+	bool owes_position; /* messages were sent after `reported` */
 	/* The previous log read found lost entries, and the remote region has
 	 * been told of that gap. If the next entries are lost too, they are not
 	 * reported again. */

@@ -256,4 +256,7 @@ int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
 int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
 
+/* Return true if a message's region is known not to be that of the client's hubs. */
+bool bk_hub_is_remote(const struct bk_hub *h, struct bk_bytes region);
+
 #endif

@@ -8,6 +8,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -170,6 +171,9 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	if (r->code == BK_HUB_OK &&
 	    bk_hub_owners_decode(r->result, &o) == BK_OK) {
 		link->features = o.features;
+		(void)snprintf(h->region_name, sizeof(h->region_name), "%.*s",
+		    (int)o.region.len,
+		    o.region.len > 0 ? (const char *)o.region.data : "");
 		if (!had_features)
 			bk_hub_credit_start(link);
 		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&

@@ -11,6 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+bool
+bk_hub_is_remote(const struct bk_hub *h, struct bk_bytes region)
+{
+	return (h->region == BK_REGION_NATIVE && h->region_name[0] != '\0' &&
+	    region.len > 0 &&
+	    !bk_bytes_equal(region, bk_text_bytes(h->region_name)));
+}
+
 struct bk_hub_route *
 bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic, uint64_t *hash)
 {

@@ -381,6 +381,7 @@ struct bk_hub {
 	int64_t any_due; /* when to try connecting to another hub */
 	enum bk_hub_region region;
 	uint8_t region_key[BK_HUB_KEY];
+	char region_name[65]; /* empty if unknown */
 	uint32_t nshards;
 	struct bk_hub_route **shards;
 	/* request queues by topic; used only with Java hubs */

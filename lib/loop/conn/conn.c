@@ -49,6 +49,7 @@ struct bk_conn {
 	bool write_blocked; /* The socket's send buffer is full. */
 	bool was_full;
 	bool flush_scheduled;
+	bool allows_slow_frames;
 	enum bk_conn_end why; /* The reason to report after a graceful close. */
 	const char *what;
 	struct bk_inq in;
@@ -153,6 +154,24 @@ write_some(struct bk_conn *c)
 
 /* The functions below detect a connection that makes no progress. */
 
+uint64_t
+bk_conn_input_mark(const struct bk_conn *c)
+{
+	return (c->in.frames << 32 | buffered(c));
+}
+
+static uint64_t
+frame_mark(const struct bk_conn *c)
+{
+	return (c->allows_slow_frames ? bk_conn_input_mark(c) : c->in.frames);
+}
+
+void
+bk_conn_allow_slow_frames(struct bk_conn *c)
+{
+	c->allows_slow_frames = true;
+}
+
 static void
 on_frame_timeout(void *arg)
 {
@@ -161,11 +180,11 @@ on_frame_timeout(void *arg)
 	c->frame_stall.running = false;
 	if (buffered(c) == 0 || c->paused)
 		return;
-	if (c->frame_stall.mark == c->in.frames)
+	if (c->frame_stall.mark == frame_mark(c))
 		terminate(c, BK_CONN_STALLED,
 		    "timed out waiting for the rest of a frame");
 	else
-		bk_stall_timer_start(&c->frame_stall, c->in.frames);
+		bk_stall_timer_start(&c->frame_stall, frame_mark(c));
 }
 
 static void
@@ -358,7 +377,7 @@ process_input(struct bk_conn *c, bool buffered_only)
 	if (c->finishing)
 		bk_inq_fini(&c->in);
 	if (buffered(c) > 0)
-		bk_stall_timer_start(&c->frame_stall, c->in.frames);
+		bk_stall_timer_start(&c->frame_stall, frame_mark(c));
 	return (c->finishing ? BK_INQ_OK : r);
 }
 

@@ -128,6 +128,11 @@ size_t bk_conn_queued(const struct bk_conn *conn);
 int bk_conn_out_ref(struct bk_conn *conn, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 
+/* Return a value that changes whenever input arrives, even a part of a frame. */
+uint64_t bk_conn_input_mark(const struct bk_conn *conn);
+/* Make frame_timeout limit only the pauses within a frame, not its whole transfer. */
+void bk_conn_allow_slow_frames(struct bk_conn *conn);
+
 /* Pause or resume reading, for backpressure. Frames that were already read stay
  * buffered during the pause. */
 void bk_conn_pause(struct bk_conn *conn, bool pause);

@@ -6,6 +6,7 @@
  *   hubs/ID       struct bk_hub_info; ephemeral, one for each running hub
  *   on-demand/HOST  struct bk_hub_info of the last hub that inetd or systemd
  *                 started on that machine
+ *   peers/ID      the remote regions that a hub names; see hub_peers.h
  *   shards/NNNNN  struct bk_shard: the owner, epoch and ledgers in one node,
  *                 so that one compare-and-set changes them together
  *   reclaim-ID    empty and ephemeral; see bk_hub_request_path()

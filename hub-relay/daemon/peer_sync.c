@@ -1,0 +1,253 @@
+/*
+ * peer_sync.c - keeps the list of remote regions in step with the metadata store.
+ *
+ * A hub's node outlasts the hub, so that a restart interrupts no link. It is
+ * removed when the hub's successor starts, or else after ABSENCE_MAX.
+ */
+#include "hub-relay/daemon/peer_sync.h"
+
+#include "base/log.h"
+#include "hub-relay/core/remote.h"
+#include "meta/store/node.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ABSENCE_MAX (3600 * BK_SECOND)
+#define CHECK_EVERY (60 * BK_SECOND)
+#define RETRY_DELAY BK_SECOND
+
+static const struct bk_tree *
+tree_of(const struct peer_sync *p)
+{
+	return (&p->hub->runtime->tree);
+}
+
+static bool
+is_self(const struct peer_sync *p, const struct bk_hub_info *h)
+{
+	return (strcmp(h->id, p->own.hub.id) == 0);
+}
+
+/* Add the peers of one hub to the remote regions. */
+static void
+add_peers(const struct peer_sync *p, const struct bk_hub_peers *from)
+{
+	const char *all = (const char *)bk_buf_head(&from->peers), *why;
+	bool is_own = from == &p->own;
+
+	for (size_t i = 0; i < bk_buf_len(&from->peers);
+	     i += strlen(all + i) + 1) {
+		struct remote *r = remotes_add(p->hub->remotes, all + i,
+		    p->hub->region.name, is_own, &why);
+
+		if (r == NULL)
+			bk_log(BK_LOG_ERROR, "--peer %s of hub %s: %s", all + i,
+			    from->hub.id, why);
+		else if (!r->is_named && !r->is_adoption_logged)
+			bk_log(BK_LOG_WARNING,
+			    "region %s: using the --peer option of hub %s on %s, "
+			    "because this hub lacks it; to unlink the region, remove "
+			    "the option from all hubs",
+			    r->name, from->hub.id, from->hub.host);
+		if (r != NULL)
+			r->is_adoption_logged = !r->is_named;
+	}
+}
+
+/* A hub that names no peer takes the limits of the backlog from another hub too. */
+static void
+apply(const struct peer_sync *p)
+{
+	const struct bk_hub_peers *limits = &p->own;
+
+	remotes_clear(p->hub->remotes);
+	add_peers(p, &p->own);
+	for (size_t i = 0; i < p->stored.n; i++) {
+		if (is_self(p, &p->stored.of[i].hub))
+			continue;
+		add_peers(p, &p->stored.of[i]);
+		if (bk_buf_len(&limits->peers) == 0)
+			limits = &p->stored.of[i];
+	}
+	p->hub->remotes->keep_ms = limits->keep_ms;
+	p->hub->remotes->keep_bytes = (uint64_t)limits->keep_bytes;
+}
+
+static enum bk_status
+set_own(struct peer_sync *p, const struct options *o)
+{
+	struct bk_buf peers = {0};
+
+	for (size_t i = 0; i < o->peers.n; i++)
+		if (bk_buf_put(&peers, o->peers.values[i],
+			strlen(o->peers.values[i]) + 1) == -1) {
+			bk_buf_fini(&peers);
+			return (BK_ENOMEM);
+		}
+	bk_buf_fini(&p->own.peers);
+	p->own.peers = peers;
+	p->own.keep_ms = o->peer_keep / BK_MS;
+	p->own.keep_bytes = o->peer_keep_size;
+	p->is_stored = false;
+	return (BK_OK);
+}
+
+static enum bk_status
+read_stored(struct peer_sync *p)
+{
+	struct bk_hub_peers_list list;
+	enum bk_status status;
+
+	bk_meta_unwatch(tree_of(p)->meta, bk_watch_signal, &p->changed);
+	status = bk_hub_peers_read(tree_of(p),
+	    (struct bk_watch){bk_watch_signal, &p->changed}, &list);
+	if (status == BK_OK) {
+		bk_hub_peers_list_fini(&p->stored);
+		p->stored = list;
+	}
+	return (status);
+}
+
+/* Another hub may have removed this hub's node while it was not registered. */
+static enum bk_status
+store_own(struct peer_sync *p)
+{
+	bool exists = false, is_needed = bk_buf_len(&p->own.peers) > 0;
+	enum bk_status status;
+
+	for (size_t i = 0; i < p->stored.n; i++)
+		exists |= is_self(p, &p->stored.of[i].hub);
+	if (exists == is_needed && (p->is_stored || !exists))
+		return (BK_OK);
+	p->is_stored = true;
+	if ((status = bk_hub_peers_store(tree_of(p), &p->own)) != BK_OK)
+		p->is_stored = false;
+	return (status);
+}
+
+static bool
+is_unregistered(const struct peer_sync *p, const struct bk_hub_info *h)
+{
+	char path[BK_PATH_MAX + 1];
+
+	(void)bk_hub_path(tree_of(p), h->id, path);
+	return (bk_node_exists(tree_of(p)->meta, path, BK_NO_WATCH, NULL) ==
+	    BK_ENONODE);
+}
+
+/* Return true if this hub, which is starting, takes the place of the hub `h`. */
+static bool
+succeeds(const struct peer_sync *p, const struct bk_hub_info *h)
+{
+	const struct bk_hub_info *self = &p->own.hub;
+
+	if (h->tcp[0] != '\0' && strcmp(h->tcp, self->tcp) == 0)
+		return (true);
+	return (strcmp(h->host, self->host) == 0 &&
+	    ((h->unix_path[0] != '\0' &&
+		 strcmp(h->unix_path, self->unix_path) == 0) ||
+		is_unregistered(p, h)));
+}
+
+static int64_t
+absent_since(const struct peer_sync *p, const char *id)
+{
+	for (size_t i = 0; i < p->nabsent; i++)
+		if (strcmp(p->absent[i].id, id) == 0)
+			return (p->absent[i].since);
+	return (bk_clock_now());
+}
+
+/* Note which hubs are not running, and remove the nodes of those that stay away. */
+static void
+expire_absent(struct peer_sync *p)
+{
+	struct absent_hub *absent = calloc(p->stored.n + 1, sizeof(*absent));
+	size_t n = 0;
+
+	for (size_t i = 0; absent != NULL && i < p->stored.n; i++) {
+		const struct bk_hub_info *h = &p->stored.of[i].hub;
+
+		if (is_self(p, h) || !is_unregistered(p, h))
+			continue;
+		memcpy(absent[n].id, h->id, sizeof(h->id));
+		absent[n].since = absent_since(p, h->id);
+		if (bk_clock_now() - absent[n++].since > ABSENCE_MAX &&
+		    bk_hub_peers_remove(tree_of(p), h->id) == BK_OK)
+			bk_log(BK_LOG_WARNING,
+			    "hub %s on %s has not run for an hour; its --peer "
+			    "options no longer apply",
+			    h->id, h->host);
+	}
+	free(p->absent);
+	p->absent = absent;
+	p->nabsent = n;
+}
+
+static void
+follow_changes(void *arg)
+{
+	struct peer_sync *p = arg;
+	int64_t pause = 0;
+
+	while (bk_event_wait(p->hub->runtime->env, &p->changed, pause) !=
+	    BK_ECANCELED) {
+		pause = RETRY_DELAY;
+		if (read_stored(p) != BK_OK)
+			continue;
+		apply(p);
+		if (store_own(p) != BK_OK)
+			continue;
+		expire_absent(p);
+		pause = p->stored.n > 0 ? CHECK_EVERY : BK_FOREVER;
+	}
+}
+
+enum bk_status
+peer_sync_start(struct peer_sync *p, struct hub *hub,
+    const struct bk_hub_info *self, const struct options *o)
+{
+	enum bk_status status;
+
+	p->hub = hub;
+	p->own.hub = *self;
+	if ((status = set_own(p, o)) != BK_OK ||
+	    (status = read_stored(p)) != BK_OK)
+		return (status);
+	/* The link must have a node at all times. After a failed write,
+	 * follow_changes() tries again, and the predecessor's node expires. */
+	status = store_own(p);
+	for (size_t i = 0; status == BK_OK && i < p->stored.n; i++)
+		if (succeeds(p, &p->stored.of[i].hub))
+			status = bk_hub_peers_remove(tree_of(p),
+			    p->stored.of[i].hub.id);
+	if ((status = read_stored(p)) != BK_OK)
+		return (status);
+	apply(p);
+	return (
+	    bk_fiber_start(hub->runtime->env, &p->fiber, follow_changes, p));
+}
+
+void
+peer_sync_reload(struct peer_sync *p, const struct options *o)
+{
+	if (p->fiber == NULL)
+		return;
+	if (set_own(p, o) != BK_OK)
+		bk_log(BK_LOG_ERROR, "cannot apply --peer: out of memory");
+	apply(p);
+	bk_event_signal(&p->changed);
+}
+
+void
+peer_sync_fini(struct peer_sync *p)
+{
+	if (p->hub == NULL)
+		return;
+	bk_fiber_cancel(&p->fiber);
+	bk_meta_unwatch(tree_of(p)->meta, bk_watch_signal, &p->changed);
+	bk_hub_peers_list_fini(&p->stored);
+	bk_buf_fini(&p->own.peers);
+	free(p->absent);
+}

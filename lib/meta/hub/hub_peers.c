@@ -1,0 +1,177 @@
+/* hub_peers.c - stores and reads the nodes that list each hub's remote regions. */
+#include "meta/hub/hub_peers.h"
+
+#include "meta/codec/lines.h"
+#include "meta/ledger/tree.h"
+#include "meta/store/node.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PARENT "-bk/peers"
+/* The longest value that fits into a line of a hub's registration. */
+#define VALUE_MAX 1024
+
+/* Append a line for each address of "NAME=ADDRESS,...". A value that no line can
+ * hold cannot name a region or a socket either. */
+static int
+put_peer(const char *peer, struct bk_buf *out)
+{
+	size_t name = strcspn(peer, "="), len;
+
+	if (strchr(peer, '\n') != NULL)
+		return (0);
+	for (const char *at = peer + name; *at != '\0'; at += len) {
+		len = strcspn(++at, ",");
+		if (name + len < VALUE_MAX &&
+		    bk_buf_printf(out, "peer %.*s=%.*s\n", (int)name, peer,
+			(int)len, at) == -1)
+			return (-1);
+	}
+	return (0);
+}
+
+static int
+encode(const struct bk_hub_peers *p, struct bk_buf *out)
+{
+	const char *all = (const char *)bk_buf_head(&p->peers);
+
+	if (bk_hub_info_encode(&p->hub, out) == -1 ||
+	    bk_buf_printf(out, "keep-ms %" PRId64 "\nkeep-bytes %" PRId64 "\n",
+		p->keep_ms, p->keep_bytes) == -1)
+		return (-1);
+	for (size_t i = 0; i < bk_buf_len(&p->peers); i += strlen(all + i) + 1)
+		if (put_peer(all + i, out) == -1)
+			return (-1);
+	return (0);
+}
+
+/* The caller frees p->peers, whatever the result. */
+static enum bk_status
+decode(struct bk_bytes text, struct bk_hub_peers *p)
+{
+	enum bk_status status = bk_hub_info_decode(text, &p->hub);
+	char line[VALUE_MAX + 100];
+	const char *value;
+
+	while (status == BK_OK && text.len > 0) {
+		if ((value = bk_line_value(&text, line, sizeof(line))) == NULL)
+			return (BK_EBADMETA);
+		if (strcmp(line, "keep-ms") == 0)
+			p->keep_ms = bk_digits_value(value);
+		else if (strcmp(line, "keep-bytes") == 0)
+			p->keep_bytes = bk_digits_value(value);
+		else if (strcmp(line, "peer") == 0 &&
+		    bk_buf_put(&p->peers, value, strlen(value) + 1) == -1)
+			status = BK_ENOMEM;
+	}
+	return (p->keep_ms < 0 || p->keep_bytes < 0 ? BK_EBADMETA : status);
+}
+
+enum bk_status
+bk_hub_peers_remove(const struct bk_tree *t, const char *id)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(t, path, PARENT "/%s", id);
+	status = bk_node_remove(t->meta, path, BK_ANY_VERSION);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+enum bk_status
+bk_hub_peers_store(const struct bk_tree *t, const struct bk_hub_peers *p)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text = {0};
+	enum bk_status status = BK_ENOMEM;
+
+	if (bk_buf_len(&p->peers) == 0)
+		return (bk_hub_peers_remove(t, p->hub.id));
+	bk_tree_path(t, path, PARENT "/%s", p->hub.id);
+	if (encode(p, &text) == 0)
+		status = bk_node_set(t->meta, path, bk_buf_content(&text),
+		    BK_ANY_VERSION, NULL);
+	if (status == BK_ENONODE)
+		status = bk_node_create_path(t->meta, path,
+		    bk_buf_content(&text), BK_NODE_PERSISTENT, NULL);
+	bk_buf_fini(&text);
+	return (status);
+}
+
+/* A missing parent node counts as an empty one. */
+static enum bk_status
+read_ids(const struct bk_tree *t, struct bk_watch w, struct bk_node *ids)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	*ids = (struct bk_node){0};
+	bk_tree_path(t, path, PARENT);
+	if ((status = bk_node_exists(t->meta, path, w, NULL)) != BK_OK)
+		return (status == BK_ENONODE ? BK_OK : status);
+	return (bk_node_children(t->meta, path, w, ids));
+}
+
+enum bk_status
+bk_hub_peers_clear(const struct bk_tree *t)
+{
+	struct bk_node ids;
+	enum bk_status status = read_ids(t, BK_NO_WATCH, &ids);
+
+	for (size_t i = 0; status == BK_OK && i < ids.nchildren; i++)
+		status = bk_hub_peers_remove(t, ids.children[i]);
+	bk_node_fini(&ids);
+	return (status);
+}
+
+/* Add a hub's node to a list that has space for it. */
+static enum bk_status
+read_one(const struct bk_tree *t, struct bk_watch w, const char *id,
+    struct bk_hub_peers_list *list)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_hub_peers p = {0};
+	enum bk_status status;
+	struct bk_node node;
+
+	bk_tree_path(t, path, PARENT "/%s", id);
+	if ((status = bk_node_get(t->meta, path, w, &node)) != BK_OK)
+		return (status == BK_ENONODE ? BK_OK : status);
+	status = decode(node.data, &p);
+	bk_node_fini(&node);
+	if (status == BK_OK && strcmp(p.hub.id, id) == 0)
+		list->of[list->n++] = p;
+	else
+		bk_buf_fini(&p.peers);
+	return (status == BK_ENOMEM ? status : BK_OK);
+}
+
+enum bk_status
+bk_hub_peers_read(const struct bk_tree *t, struct bk_watch w,
+    struct bk_hub_peers_list *list)
+{
+	struct bk_node ids;
+	enum bk_status status = read_ids(t, w, &ids);
+
+	*list = (struct bk_hub_peers_list){
+	    .of = calloc(ids.nchildren + 1, sizeof(*list->of))};
+	if (list->of == NULL)
+		status = BK_ENOMEM;
+	for (size_t i = 0; status == BK_OK && i < ids.nchildren; i++)
+		status = read_one(t, w, ids.children[i], list);
+	bk_node_fini(&ids);
+	if (status != BK_OK)
+		bk_hub_peers_list_fini(list);
+	return (status);
+}
+
+void
+bk_hub_peers_list_fini(struct bk_hub_peers_list *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		bk_buf_fini(&list->of[i].peers);
+	free(list->of);
+	*list = (struct bk_hub_peers_list){0};
+}

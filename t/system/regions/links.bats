@@ -1,0 +1,86 @@
+#!/usr/bin/env bats
+# A link belongs to the whole region, and dead letters to the region that made them.
+# limit: 200 s
+
+# shellcheck disable=SC2016,SC2154 # the commands expand their own variables
+load ../../lib/shell/common
+load ../../lib/shell/regions
+
+link_regions() {
+	two_regions
+	start_region_hub ams h1 --peer "fra=$fra"
+	start_region_hub fra h1 --peer "ams=$ams"
+	wait_until 60 is_linked fra ams
+}
+
+# lag_is REGION N: the subscriber has N messages waiting in all topics.
+lag_is() {
+	[ "$(in_region "$1" hub-sub -s x --lag --match '*' |
+	    awk '{ n += $2 } END { print n + 0 }')" -eq "$2" ]
+}
+
+# publish_spread N: publishes N messages of 1000 bytes to 32 topics in ams.
+publish_spread() {
+	head -c $(($1 * 750)) /dev/urandom | base64 -w 1000 |
+	    awk '{ print "t" NR % 32, $0 }' | in_region ams hub-pub -i '%t %s'
+}
+
+stored_bytes() {
+	in_region ams bk-ledger compact
+	in_region ams bk-ledger du -o '%L\n' | awk '{ n += $1 } END { print n + 0 }'
+}
+
+lists_no_region() {
+	[ -z "$(in_region ams hub-relay --list regions)" ]
+}
+
+# bats test_tags=slow
+@test "a hub without --peer serves the link, even while the other hub is stopped" {
+	link_regions
+	in_region fra hub-sub -s x -c 0 --match '*'
+	stop fra-h1
+	start_region_hub ams h2
+	grep -q 'region fra: using the --peer option of hub' ams-h2.log
+	stop ams-h1
+	publish_spread 1600
+	[ "$(stored_bytes)" -gt 1000000 ]
+	locate_hub ams h2
+	start_region_hub fra h1 --peer "ams=$address"
+	wait_until 60 lag_is fra 1600
+}
+
+# bats test_tags=slow
+@test "removing --peer from all hubs frees the backlog" {
+	link_regions
+	stop fra-h1
+	echo "peer fra=$fra" >h2.conf
+	start_region_hub ams h2 --config h2.conf -E1 -W1 -A1
+	publish_spread 1600
+	stop ams-h1
+	start_region_hub ams h1
+	run ! lists_no_region
+	[ "$(stored_bytes)" -gt 1000000 ]
+	: >h2.conf
+	kill -HUP "${pid[ams-h2]}"
+	wait_until 60 lists_no_region
+	wait_until 60 eval '[ "$(stored_bytes)" -lt 300000 ]'
+}
+
+@test "dead letters run again only in the region in which they failed" {
+	link_regions
+	local region
+	for region in ams fra; do
+		in_region $region hub-sub -s x -c 0 t
+		in_region $region hub-sub -s dead-letter -c 0 dead
+	done
+	for region in ams fra; do
+		in_region $region hub-pub -m $region t
+	done
+	for region in ams fra; do
+		in_region $region timeout 60 hub-sub -s x -c 2 --dead-letter dead t -- \
+		    sh -c '[ "$(cat)" = "$0" ] || exit 65' $region
+	done
+	wait_until 60 eval '[ "$(in_region fra hub-sub -s dead-letter --lag dead)" = 2 ]'
+	[ "$(in_region fra timeout 60 hub-sub -s dead-letter --drain dead -- cat)" = ams ]
+	[ "$(in_region ams timeout 60 hub-sub -s dead-letter --drain dead -- cat)" = fra ]
+}
