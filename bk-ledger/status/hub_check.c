@@ -1,8 +1,9 @@
 /* hub_check.c - checks that a cluster with topics has hubs that respond, and
- * finds their oldest unfinished job. */
+ * asks them for their oldest unfinished job, their links and their backlogs. */
 #include "bk-ledger/status/checks.h"
 
 #include "base/clock.h"
+#include "bk-ledger/status/hub_backlogs.h"
 #include "client/hub/hub.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
@@ -18,6 +19,9 @@
 #include <stdlib.h>
 
 #define PROBE_TIMEOUT (4 * BK_SECOND)
+/* How long to wait for the hubs to measure their backlogs, and how often to ask. */
+#define MEASURE_TIMEOUT (2 * BK_SECOND)
+#define MEASURE_POLL (10 * BK_MS)
 
 struct oldest_job {
 	int64_t
@@ -29,7 +33,10 @@ struct oldest_job {
  * over to another hub. */
 struct probe {
 	struct bk_event answered;
+	bool is_up;
+	bool is_measuring; /* the hub has no figures for its backlogs yet */
 	struct oldest_job *oldest;
+	struct hub_backlogs *backlogs;
 	struct bk_hub *client;
 	struct bk_hub_info hub;
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
@@ -89,6 +96,60 @@ start_probe(struct bk_loop *loop, struct probe *p)
 }
 
 static void
+on_links(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	const struct probe *p = arg;
+
+	if (status == BK_OK)
+		hub_backlogs_add_links(p->backlogs, r->result);
+}
+
+static void
+on_backlogs(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct bk_hub_topics_page page = {0};
+	struct probe *p = arg;
+
+	if (status == BK_OK &&
+	    bk_hub_topics_page_decode(r->result, &page) == BK_OK)
+		hub_backlogs_add_subscribers(p->backlogs, page.names);
+	p->is_measuring = page.next != 0;
+	bk_event_signal(&p->answered);
+}
+
+static bool
+ask_backlogs(struct probe *p)
+{
+	const struct bk_hub_request request = {.type = BK_HUB_REQ_BACKLOGS,
+	    .cursor = p->is_measuring};
+
+	return (bk_hub_send_query(p->client, p->address, &request, on_backlogs,
+		    p) == 0);
+}
+
+/* Ask the hubs that are up for their links and backlogs. A hub that is too slow, too
+ * old or denies the requests adds no figures. */
+static void
+collect_backlogs(struct bk_env *env, struct probe *probes, size_t n)
+{
+	const struct bk_hub_request links = {.type = BK_HUB_REQ_REGIONS};
+	int64_t deadline = bk_clock_now() + MEASURE_TIMEOUT;
+
+	for (struct probe *p = probes; p < probes + n; p++)
+		p->is_up = p->is_up &&
+		    bk_hub_send_query(p->client, p->address, &links, on_links,
+			p) == 0 &&
+		    ask_backlogs(p);
+	for (struct probe *p = probes; p < probes + n; p++)
+		while (p->is_up &&
+		    bk_event_wait(env, &p->answered,
+			deadline - bk_clock_now()) == BK_OK &&
+		    p->is_measuring && bk_sleep(env, MEASURE_POLL) == BK_OK &&
+		    ask_backlogs(p))
+			continue;
+}
+
+static void
 report_silent(const struct survey *v, const struct probe *p)
 {
 	char command[32];
@@ -127,7 +188,7 @@ resolve_hub(void *arg, size_t i)
 /* Query all `n` hubs of the list at once, and count the responses in *up. */
 static enum bk_status
 probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
-    size_t *up, struct oldest_job *oldest)
+    size_t *up, struct oldest_job *oldest, struct hub_backlogs *backlogs)
 {
 	struct probe *probes = calloc(n + 1, sizeof(*probes));
 	struct probes ps = {v->runtime->loop, probes};
@@ -139,19 +200,24 @@ probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
 	for (size_t i = 0; i < n; i++) {
 		probes[i].hub = *bk_hub_list_at(list, i);
 		probes[i].oldest = oldest;
+		probes[i].backlogs = backlogs;
 	}
 	(void)bk_fiber_each(v->runtime->env, n, n, resolve_hub, &ps);
 	deadline = bk_clock_now() + PROBE_TIMEOUT;
 	for (size_t i = 0; started && i < n; i++)
 		started = start_probe(v->runtime->loop, &probes[i]);
-	for (size_t i = 0; started && i < n; i++)
-		if (bk_event_wait(v->runtime->env, &probes[i].answered,
-			deadline - bk_clock_now()) == BK_OK)
-			(*up)++;
+	for (size_t i = 0; started && i < n; i++) {
+		probes[i].is_up =
+		    bk_event_wait(v->runtime->env, &probes[i].answered,
+			deadline - bk_clock_now()) == BK_OK;
+		*up += probes[i].is_up;
 		/* Report a hub that did not respond only if it is still
 		 * registered. Otherwise it has just exited. */
-		else if (bk_hub_list_find(list, probes[i].hub.id) != NULL)
+		if (!probes[i].is_up &&
+		    bk_hub_list_find(list, probes[i].hub.id) != NULL)
 			report_silent(v, &probes[i]);
+	}
+	collect_backlogs(v->runtime->env, probes, n);
 	for (size_t i = 0; i < n; i++)
 		bk_hub_free(probes[i].client);
 	free(probes);
@@ -205,6 +271,7 @@ check_hubs(struct survey *v)
 	enum bk_status status = bk_hub_list_open(&v->runtime->tree, &list);
 	size_t n = 0, up = 0;
 	struct oldest_job oldest = {0};
+	struct hub_backlogs backlogs = {0};
 
 	if (status == BK_OK)
 		bk_activate_idle_hub(&v->runtime->tree, bk_common.cluster,
@@ -212,14 +279,18 @@ check_hubs(struct survey *v)
 	bk_fiber_unlimit(outer);
 	if (status == BK_OK) {
 		n = bk_hub_list_count(list);
-		status = n > 0 ? probe_hubs(v, list, n, &up, &oldest) :
-				 report_no_hub(v);
+		status = n > 0 ?
+		    probe_hubs(v, list, n, &up, &oldest, &backlogs) :
+		    report_no_hub(v);
 	}
 	bk_hub_list_free(list);
 	if (status == BK_OK && n > 0)
 		health_summary(v->health, HEALTH_HUBS, "%zu of %zu up", up, n);
 	if (status == BK_OK && oldest.since_ms != 0)
 		report_job(v, &oldest);
+	if (status == BK_OK)
+		hub_backlogs_report(&backlogs, v->health);
+	hub_backlogs_fini(&backlogs);
 	bk_buf_fini(&oldest.name);
 	if (status != BK_OK)
 		return (status);

@@ -9,8 +9,8 @@
 
 #include "connect/runtime.h"
 #include "format/format.h"
-#include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
+#include "wire/hedwig/hedwig_regions.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ struct region_total {
 	/* The region's counters, summed over the hubs. The members all.name and
 	 * all.state are unused, because this struct keeps its own copies of
 	 * those strings. */
-	struct region_status all;
+	struct bk_hub_region_status all;
 	char name[BK_REGION_NAME_MAX + 1];
 	char state[256];
 };
@@ -61,7 +61,7 @@ find(struct region_totals *s, struct bk_bytes name)
 /* Add one hub's report to a region's total. The total's state is "up" only if
  * every hub reports "up". */
 static void
-add(struct region_total *to, const struct region_status *s)
+add(struct region_total *to, const struct bk_hub_region_status *s)
 {
 	to->all.shards += s->shards;
 	to->all.followed += s->followed;
@@ -69,6 +69,7 @@ add(struct region_total *to, const struct region_status *s)
 	to->all.repeated += s->repeated;
 	to->all.sent += s->sent;
 	to->all.lost += s->lost;
+	to->all.backlog += s->backlog;
 	if (s->lag_ms > to->all.lag_ms)
 		to->all.lag_ms = s->lag_ms;
 	if (to->state[0] == '\0' || strcmp(to->state, "up") == 0)
@@ -80,7 +81,7 @@ static void
 on_report(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct report *report = arg;
-	struct region_status state;
+	struct bk_hub_region_status state;
 	struct region_total *to;
 	struct bk_cursor all;
 
@@ -89,7 +90,7 @@ on_report(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	if (status != BK_OK)
 		return;
 	bk_cursor_init(&all, r->result.data, r->result.len);
-	while (region_status_next(&all, &state))
+	while (bk_hub_region_status_next(&all, &state))
 		if ((to = find(report->totals, state.name)) != NULL)
 			add(to, &state);
 }
@@ -187,7 +188,7 @@ query_hubs(const struct options *o, struct query *a,
 static void
 put(const struct options *o, const struct region_total *s, struct bk_buf *out)
 {
-	const struct region_status *a = &s->all;
+	const struct bk_hub_region_status *a = &s->all;
 
 	if (!o->json) {
 		(void)printf("%s\t%s\t%" PRIu32 "/%" PRIu32 "\t%" PRIu64
@@ -204,9 +205,10 @@ put(const struct options *o, const struct region_total *s, struct bk_buf *out)
 	(void)bk_buf_printf(out,
 	    ",\"shards\":%" PRIu32 ",\"followed\":%" PRIu32
 	    ",\"received\":%" PRIu64 ",\"sent\":%" PRIu64 ",\"lag_ms\":%" PRId64
-	    ",\"repeated\":%" PRIu64 ",\"lost\":%" PRIu64 "}\n",
+	    ",\"repeated\":%" PRIu64 ",\"lost\":%" PRIu64
+	    ",\"backlog\":%" PRIu64 "}\n",
 	    a->shards, a->followed, a->received, a->sent, a->lag_ms,
-	    a->repeated, a->lost);
+	    a->repeated, a->lost, a->backlog);
 	list_print(out);
 }
 

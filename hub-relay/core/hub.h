@@ -79,6 +79,8 @@ struct hub {
 	/* A large amount of memory was freed, and the heap should be
 	 * trimmed. */
 	bool trim_due;
+	/* Something reads the metrics, so the shards track the age of backlogs. */
+	bool is_monitored;
 	/* Number of log readers (struct catchup) that serve lagging
 	 * subscribers, in all shards. */
 	size_t catchups;

@@ -91,26 +91,4 @@ struct region_item {
 int region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
-/* The status of one remote region. The response to BK_HUB_REQ_REGIONS has one
- * such record for each remote region. */
-struct region_status {
-	struct bk_bytes name;
-	struct bk_bytes state; /* "up", or a description of the problem */
-	uint32_t shards;       /* shards that this hub owns */
-	/* Number of this hub's shards that are replicating from the remote
-	 * region. */
-	uint32_t followed;
-	uint64_t received; /* messages stored from the region */
-	uint64_t repeated; /* duplicate messages received from the region */
-	uint64_t sent;     /* messages sent to the region */
-	/* Replication lag in ms: how long the local region has been waiting for
-	 * the remote region to confirm locally published messages. */
-	int64_t lag_ms;
-	/* Upper bound on the messages that were never sent to the region
-	 * because it lagged by more than --peer-keep or --peer-keep-size. */
-	uint64_t lost;
-};
-int region_status_put(const struct region_status *s, struct bk_buf *out);
-bool region_status_next(struct bk_cursor *all, struct region_status *s);
-
 #endif

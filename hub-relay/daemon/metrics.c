@@ -2,11 +2,16 @@
 #include "hub-relay/daemon/metrics.h"
 
 #include "base/clock.h"
-#include "hub-relay/core/region_wire.h"
+#include "format/format.h"
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/region/links.h"
+#include "wire/hedwig/hedwig_regions.h"
 
 #include <stdio.h>
+#include <sys/param.h>
+
+/* The label of the subscribers that have no series of their own. */
+#define OTHERS "(other)"
 
 static void
 put_server(struct bk_metrics *m, struct server *server)
@@ -85,48 +90,99 @@ put_messages(struct bk_metrics *m, const struct hub_counters *c)
 	    c->unsubscribed);
 }
 
+/* Metrics for each subscriber name. */
+
+/* Report the count or the age of each sorted backlog. */
+static void
+put_each_backlog(struct bk_metrics *m, const struct hub *hub,
+    const struct backlog_totals *totals, bool ages)
+{
+	struct bk_buf label = {0};
+	uint64_t others = 0;
+
+	for (size_t i = 0; i < totals->n; i++) {
+		const struct backlog_total *b = totals->all[i];
+		struct bk_bytes name = intern_text(hub->names, b->subscriber);
+		uint64_t value = ages ? (uint64_t)b->age_ms / 1000 : b->count;
+
+		bk_buf_consume(&label, bk_buf_len(&label));
+		if (i < BACKLOG_NAMES_MAX &&
+		    !bk_bytes_equal(name, bk_text_bytes(OTHERS)) &&
+		    bk_put_escaped(&label, name) == 0 &&
+		    bk_buf_put_u8(&label, 0) == 0)
+			bk_metrics_sample(m, "subscriber",
+			    (const char *)bk_buf_head(&label), value);
+		else
+			others = ages ? MAX(others, value) : others + value;
+	}
+	bk_metrics_sample(m, "subscriber", OTHERS, others);
+	bk_buf_fini(&label);
+}
+
+static void
+put_backlogs(struct bk_metrics *m, const struct hub *hub)
+{
+	struct backlog_totals totals = {0};
+
+	ownership_add_backlogs(hub->ownership, &totals);
+	backlog_totals_sort(&totals);
+	bk_metrics_labeled_gauge(m, "subscriber_backlog_messages",
+	    "Messages that the subscriber has not acknowledged.");
+	put_each_backlog(m, hub, &totals, false);
+	bk_metrics_labeled_gauge(m, "subscriber_backlog_seconds",
+	    "Age of the oldest message that the subscriber has not acknowledged.");
+	put_each_backlog(m, hub, &totals, true);
+	backlog_totals_fini(&totals);
+}
+
 /* Metrics for each remote region. */
 
 static uint64_t
-not_followed(const struct region_status *s)
+backlog(const struct bk_hub_region_status *s)
+{
+	return (s->backlog);
+}
+
+static uint64_t
+not_followed(const struct bk_hub_region_status *s)
 {
 	return (s->shards - s->followed);
 }
 
 static uint64_t
-lag_seconds(const struct region_status *s)
+lag_seconds(const struct bk_hub_region_status *s)
 {
 	return ((uint64_t)s->lag_ms / 1000);
 }
 
 static uint64_t
-received(const struct region_status *s)
+received(const struct bk_hub_region_status *s)
 {
 	return (s->received);
 }
 
 static uint64_t
-sent(const struct region_status *s)
+sent(const struct bk_hub_region_status *s)
 {
 	return (s->sent);
 }
 
 static uint64_t
-lost(const struct region_status *s)
+lost(const struct bk_hub_region_status *s)
 {
 	return (s->lost);
 }
 
 static void
 put_each(struct bk_metrics *m, const struct bk_buf *all,
-    uint64_t (*value)(const struct region_status *s))
+    uint64_t (*value)(const struct bk_hub_region_status *s))
 {
 	struct bk_cursor c;
-	struct region_status s;
+	struct bk_hub_region_status s;
 	char name[BK_REGION_NAME_MAX + 1];
 
 	bk_cursor_init(&c, bk_buf_head(all), bk_buf_len(all));
-	while (region_status_next(&c, &s)) {
+	while (bk_hub_region_status_next(&c, &s)) {
 		(void)snprintf(name, sizeof(name), "%.*s", (int)s.name.len,
 		    (const char *)s.name.data);
 		bk_metrics_sample(m, "region", name, value(&s));
@@ -144,8 +200,11 @@ put_regions(struct bk_metrics *m, const struct links *links)
 	    "Shards that are disconnected from the remote region.");
 	put_each(m, &all, not_followed);
 	bk_metrics_labeled_gauge(m, "region_lag_seconds",
-	    "Replication lag of the remote region.");
+	    "Age of the oldest message that the remote region has not confirmed.");
 	put_each(m, &all, lag_seconds);
+	bk_metrics_labeled_gauge(m, "region_backlog_messages",
+	    "Messages that the remote region has not confirmed.");
+	put_each(m, &all, backlog);
 	bk_metrics_labeled_counter(m, "region_received",
 	    "Messages received from the remote region.");
 	put_each(m, &all, received);
@@ -175,6 +234,7 @@ relay_metrics(void *relay, struct bk_metrics *m)
 	put_server(m, r->server);
 	put_shards(m, hub);
 	put_messages(m, &hub->counters);
+	put_backlogs(m, hub);
 	put_regions(m, hub->links);
 	bk_metrics_histogram(m, "store_seconds",
 	    "Time to store a batch of messages on the bookies.",

@@ -274,6 +274,7 @@ print_metrics(struct relay *r)
 	char *text =
 	    r->hub.ownership != NULL ? bk_metrics_json(relay_metrics, r) : NULL;
 
+	r->hub.is_monitored = true;
 	if (text != NULL)
 		(void)fprintf(stderr, "%s\n", text);
 	free(text);

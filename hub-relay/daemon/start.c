@@ -140,6 +140,7 @@ open_web(struct relay *r)
 {
 	r->web =
 	    bk_web_new(r->hub.runtime->loop, &r->web_sockets, &relay_pages, r);
+	r->hub.is_monitored = r->web != NULL;
 	return (r->web == NULL && errno != 0 ?
 		fail("cannot start the metrics server") :
 		0);

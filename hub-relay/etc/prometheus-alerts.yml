@@ -24,6 +24,30 @@ groups:
             The subscribers process messages too slowly or have stopped
             acknowledging them. To identify them, run hub-relay --list topic NAME.
 
+      - alert: SubscriberBacklogOld
+        expr: max by (subscriber) (bk_hub_subscriber_backlog_seconds) > 1800
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A message has waited {{ $value | humanizeDuration }} for subscriber {{ $labels.subscriber }}"
+          description: >-
+            The subscriber has stopped, is too slow, or keeps failing on one job.
+            To find the topic, run hub-relay --list subscriptions.
+
+      - alert: SubscriberBacklogGrows
+        expr: >-
+          sum by (subscriber) (bk_hub_subscriber_backlog_messages) > 100000 and
+          sum by (subscriber) (delta(bk_hub_subscriber_backlog_messages[15m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} messages wait for subscriber {{ $labels.subscriber }}"
+          description: >-
+            The backlog takes disk space on the bookies. Start more workers, or
+            remove the subscription with hub-sub --unsubscribe.
+
       - alert: DeliveryLags
         expr: >-
           histogram_quantile(0.99,
@@ -59,6 +83,17 @@ groups:
           description: >-
             Its messages arrive when replication resumes, if it still retains
             them. To see the cause, run hub-relay --list regions.
+
+      - alert: RegionBacklogOld
+        expr: max by (region) (bk_hub_region_lag_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A message has waited {{ $value | humanizeDuration }} for region {{ $labels.region }}"
+          description: >-
+            The link is down or too slow, and bk_hub_region_backlog_messages
+            counts the waiting messages. Run hub-relay --list regions.
 
       - alert: RegionLosesMessages
         expr: increase(bk_hub_region_lost_total[1h]) > 0

@@ -118,6 +118,31 @@ serve_oldest(const struct incoming *in)
 	    &result);
 }
 
+static void
+serve_backlogs(const struct incoming *in)
+{
+	struct hub *hub = in->client->server->hub;
+	struct backlog_totals totals = {0};
+	struct bk_hub_topics_page page = {0};
+	struct bk_buf rows = {0}, result = {0};
+	int encoded = 0;
+
+	if (in->request->cursor == 0)
+		ownership_measure_backlogs(hub->ownership);
+	if (ownership_is_measuring(hub->ownership)) {
+		page.next = 1;
+	} else {
+		ownership_add_backlogs(hub->ownership, &totals);
+		encoded = backlog_totals_put(&totals, hub->names, &rows);
+		page.names = bk_buf_content(&rows);
+	}
+	if (encoded == 0)
+		encoded = bk_hub_topics_page_put(&page, &result);
+	respond(in->client, in->request->txn_id, encoded, &result);
+	bk_buf_fini(&rows);
+	backlog_totals_fini(&totals);
+}
+
 /* Return true if the client would not follow a redirect to `address`
  * ("HOST:PORT:-1"). That is the case if the client has already tried the
  * address or has reached its limit of redirects. */
@@ -338,6 +363,7 @@ static const struct handler {
     [BK_HUB_REQ_DELETE] = {ADMIN | SUBSCRIBE, serve_at_owner},
     [BK_HUB_REQ_REGIONS] = {ADMIN, serve_regions},
     [BK_HUB_REQ_OLDEST] = {ADMIN, serve_oldest},
+    [BK_HUB_REQ_BACKLOGS] = {ADMIN, serve_backlogs},
 
     [BK_HUB_REQ_LOST] = {RELAY, serve_lost},
     [BK_HUB_REQ_FOLLOW] = {RELAY, serve_replication},

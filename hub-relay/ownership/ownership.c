@@ -490,3 +490,29 @@ ownership_stats(const struct ownership *o, struct ownership_stats *f)
 			f->in.oldest = one.oldest;
 	}
 }
+
+void
+ownership_add_backlogs(const struct ownership *o, struct backlog_totals *totals)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS)
+			shard_add_backlogs(o->slots[i].shard, totals);
+}
+
+void
+ownership_measure_backlogs(struct ownership *o)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS)
+			shard_measure_backlogs(o->slots[i].shard);
+}
+
+bool
+ownership_is_measuring(const struct ownership *o)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS &&
+		    shard_is_measuring(o->slots[i].shard))
+			return (true);
+	return (false);
+}

@@ -113,4 +113,11 @@ struct ownership_stats {
 };
 void ownership_stats(const struct ownership *o, struct ownership_stats *f);
 
+/* Apply shard_add_backlogs(), shard_measure_backlogs() or shard_is_measuring() to
+ * all shards that this hub serves. */
+void ownership_add_backlogs(const struct ownership *o,
+    struct backlog_totals *totals);
+void ownership_measure_backlogs(struct ownership *o);
+bool ownership_is_measuring(const struct ownership *o);
+
 #endif

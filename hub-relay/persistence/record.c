@@ -56,6 +56,7 @@ static const unsigned fields[] = {
     [REC_VECTOR] = HAS_NAME | HAS_BODY,
     [REC_PATTERN] = HAS_ID | HAS_NAME | HAS_BODY,
     [REC_JOBS] = HAS_ID | HAS_NAME | HAS_BODY, /* the id is always 0 */
+    [REC_BACKLOG] = HAS_ID | HAS_NAME | HAS_BODY,
 };
 
 /* Encode the numeric fields at p and return their size. */
@@ -113,7 +114,7 @@ record_put(const struct record *r, struct bk_buf *out)
 	if (start == NULL)
 		return (-1);
 	at = start;
-	*at++ = (uint8_t)(r->type == REC_JOBS ? REC_PATTERN : r->type);
+	*at++ = (uint8_t)(MIN(r->type, REC_PATTERN));
 	at += bk_varint_put(at, len);
 	memcpy(at, numbers, n);
 	at = put_bytes(put_bytes(at + n, name), body);
@@ -282,6 +283,8 @@ entry_next(struct entry_reader *e, struct record *r)
 		return (BK_EBADMETA);
 	if (type == REC_PATTERN && r->id == 0 && r->name.len > 0)
 		r->type = REC_JOBS;
+	else if (type == REC_PATTERN && r->id == 0 && r->body.len > 0)
+		r->type = REC_BACKLOG;
 	e->left--;
 	return (BK_OK);
 }

@@ -7,7 +7,7 @@
  * the fields of that type. Applying the records in order, starting from a
  * snapshot, reproduces the state of the shard.
  *
- * An entry is written with version 2 only if it has a REC_PATTERN or REC_JOBS, so
+ * An entry is written with version 2 only if it has a record stored as REC_PATTERN, so
  * that hubs without pattern support can read all others. packed_entry.h describes
  * version 3.
  */
@@ -70,6 +70,10 @@ enum record_type {
 	 * which a level 1 hub ignores. The value REC_JOBS is never stored.
 	 */
 	REC_JOBS,
+	/* The messages that remote regions have not confirmed. Field: body; see
+	 * repl_backlog.h. It is stored as a REC_PATTERN with the id 0, no name and a
+	 * body, which earlier hubs ignore. */
+	REC_BACKLOG,
 };
 
 struct stored_run;

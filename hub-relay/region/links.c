@@ -10,15 +10,16 @@
  */
 #include "hub-relay/region/links_impl.h"
 
-#include "hub-relay/core/region_wire.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/region/replication.h"
 #include "hub-relay/shard/shard.h"
+#include "wire/hedwig/hedwig_regions.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define TICK (200 * BK_MS)
 /* Delay before replication is retried after a temporary error. */
@@ -35,6 +36,9 @@
  * the shard numbers. */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
+/* A link is not up if the remote region has not connected to fetch its backlog for
+ * this long. The time exceeds the delays between its attempts. */
+#define UNSERVED_MAX_MS 15000
 
 /* Functions that manage the replication streams. */
 
@@ -420,6 +424,7 @@ region_links_new(struct links *l, struct remote *remote)
 		rl->streams[i].rl = rl;
 	rl->links = l;
 	rl->remote = remote;
+	rl->up_at = bk_clock_now();
 	/* Assume that the region runs hub-relay until a response shows
 	 * otherwise. */
 	remote->is_apache = false;
@@ -447,6 +452,32 @@ is_current(const struct region_links *rl)
 	    strcmp(rl->addresses, rl->remote->addresses) == 0);
 }
 
+static bool
+is_followed(const struct region_links *rl, uint32_t shard)
+{
+	const struct repl_receiver *receiver = rl->streams[shard].receiver;
+
+	if (rl->bridge != NULL)
+		return (bridge_is_receiving(rl->bridge, shard));
+	return (receiver != NULL && repl_receiver_is_open(receiver));
+}
+
+/* Return true if all shards of this hub receive from the region. */
+static bool
+is_up(const struct region_links *rl)
+{
+	struct hub *hub = rl->links->hub;
+	struct shard *ours;
+	const char *address;
+
+	for (uint32_t i = 0; i < hub->region.nshards; i++)
+		if (ownership_find(hub->ownership, i, &ours, &address) ==
+			OWNER_SELF &&
+		    !is_followed(rl, i))
+			return (false);
+	return (true);
+}
+
 static void
 tick(void *arg)
 {
@@ -466,6 +497,8 @@ tick(void *arg)
 			continue;
 		add_configured_links(rl);
 		region_tick(rl, bk_clock_now());
+		if (is_up(rl))
+			rl->up_at = bk_clock_now();
 	}
 	bk_timer_set(l->timer, TICK);
 }
@@ -501,28 +534,27 @@ links_free(struct links *l)
 
 /* Functions that report the replication status. */
 
-static void
-count(const struct region_links *rl, struct region_status *state)
+/* Add up the figures of this hub's shards. Return the longest time for which one of
+ * them has had a backlog without a stream, in ms. */
+static int64_t
+count(const struct region_links *rl, struct bk_hub_region_status *state)
 {
 	struct hub *hub = rl->links->hub;
+	int64_t unserved_ms, longest_ms = 0;
 	struct shard *ours;
 	const char *address;
-	int64_t lag;
-	uint32_t i;
 
-	for (i = 0; i < hub->region.nshards; i++) {
+	for (uint32_t i = 0; i < hub->region.nshards; i++) {
 		if (ownership_find(hub->ownership, i, &ours, &address) !=
 		    OWNER_SELF)
 			continue;
 		state->shards++;
-		state->followed += rl->bridge != NULL ?
-		    bridge_is_receiving(rl->bridge, i) :
-		    rl->streams[i].receiver != NULL &&
-			repl_receiver_is_open(rl->streams[i].receiver);
-		lag = replication_lag_ms(ours, rl->remote->name);
-		if (lag > state->lag_ms)
-			state->lag_ms = lag;
+		state->followed += is_followed(rl, i);
+		unserved_ms =
+		    replication_add_status(ours, rl->remote->name, state);
+		longest_ms = MAX(longest_ms, unserved_ms);
 	}
+	return (longest_ms);
 }
 
 int
@@ -532,7 +564,7 @@ links_put_status(const struct links *l, struct bk_buf *out)
 
 	LIST_FOREACH(rl, &l->regions, next) {
 		const struct remote *r = rl->remote;
-		struct region_status state = {
+		struct bk_hub_region_status state = {
 		    .name = bk_text_bytes(r->name),
 		    .received = r->received,
 		    .repeated = r->repeated,
@@ -541,14 +573,20 @@ links_put_status(const struct links *l, struct bk_buf *out)
 		};
 		const char *how =
 		    rl->bridge != NULL ? bridge_problem(rl->bridge) : rl->why;
+		int64_t unserved_ms = count(rl, &state);
 
-		count(rl, &state);
-		if (state.followed == state.shards)
+		if (state.followed < state.shards) {
+			state.down_ms = (bk_clock_now() - rl->up_at) / BK_MS;
+			if (how[0] == '\0')
+				how = "not reached yet";
+		} else if (unserved_ms >= UNSERVED_MAX_MS) {
+			state.down_ms = unserved_ms;
+			how = "the region does not fetch its messages";
+		} else {
 			how = "up";
-		else if (how[0] == '\0')
-			how = "not reached yet";
+		}
 		state.state = bk_text_bytes(how);
-		if (region_status_put(&state, out) == -1)
+		if (bk_hub_region_status_put(&state, out) == -1)
 			return (-1);
 	}
 	return (0);

@@ -62,6 +62,7 @@ struct region_links {
 	/* How many lists of shard owners in a row were ignored as older than
 	 * `version`. */
 	unsigned older;
+	int64_t up_at; /* when all shards last received, in monotonic ns */
 	char why[200]; /* the last problem, for --list regions */
 	struct bk_log_ratelimit refused, unreachable;
 	/* The last logged reason why the region is unreachable. */

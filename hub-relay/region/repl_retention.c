@@ -19,6 +19,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Seconds between saves of the positions that remote regions have confirmed. */
 #define SAVE_TICKS 60
@@ -41,11 +42,11 @@ repl_log_region(struct replication *rp, struct region_state *f)
 		shard_fail(rp->shard, BK_ENOMEM);
 }
 
-/* This is called before a locally published message is appended to the log.
+/* This is called before `n` locally published messages are appended to the log.
  * Append a REC_REGION record for each remote region that has none in the log
- * yet. Also remember the log sequence number that the message will get. */
+ * yet. Also remember the log sequence numbers that the messages will get. */
 void
-repl_retention_publish(void *arg)
+repl_retention_publish(void *arg, uint32_t n)
 {
 	struct replication *rp = arg;
 	struct region_state *f;
@@ -53,33 +54,43 @@ repl_retention_publish(void *arg)
 	LIST_FOREACH(f, &rp->regions.all, next)
 		if (!f->is_logged)
 			repl_log_region(rp, f);
-	rp->newest_pending = log_tickets(rp->log) + 1;
+	rp->newest_pending = log_tickets(rp->log) + n;
 	if (rp->oldest_pending == 0)
-		rp->oldest_pending = rp->newest_pending;
-	rp->npublished++;
+		rp->oldest_pending = log_tickets(rp->log) + 1;
+	if (!LIST_EMPTY(&rp->regions.all) &&
+	    repl_backlog_appended(&rp->backlog,
+		(struct unstored_run){log_tickets(rp->log) + 1, n,
+		    shard_clock_ms(rp->shard)}) == -1)
+		shard_fail(rp->shard, BK_ENOMEM);
 }
 
 void
-repl_retention_stored(struct replication *rp, uint64_t ticket)
+repl_retention_stored(struct replication *rp, uint64_t ticket,
+    const struct log_entry *entry)
 {
 	assert(rp->oldest_pending <= rp->newest_pending);
 	if (rp->oldest_pending == 0 || rp->oldest_pending > ticket)
 		return;
 	rp->published = rp->marks->head;
 	rp->oldest_pending = rp->newest_pending > ticket ? ticket + 1 : 0;
+	if (repl_backlog_stored(&rp->backlog, ticket, entry) == -1)
+		shard_fail(rp->shard, BK_ENOMEM);
 }
 
-void
+int
 repl_retention_replayed(struct replication *rp, struct bk_shard_position pos,
-    int64_t time_ms)
+    const struct record *m)
 {
 	struct region_state *f;
 
 	rp->published = pos;
-	rp->npublished++;
+	if (LIST_EMPTY(&rp->regions.all))
+		return (0);
 	LIST_FOREACH(f, &rp->regions.all, next)
 		if (f->behind_ms == 0 && pos_compare(f->confirmed, pos) < 0)
-			f->behind_ms = time_ms;
+			f->behind_ms = m->time_ms;
+	return (repl_backlog_add(&rp->backlog, pos,
+	    (struct link_backlog){1, m->body.len, m->time_ms}));
 }
 
 static struct remote *
@@ -171,9 +182,8 @@ static void
 drop_backlog(struct replication *rp, struct region_state *f,
     struct remote *remote)
 {
-	uint64_t lost = rp->npublished - f->mark;
+	uint64_t lost = repl_backlog_after(&rp->backlog, f->confirmed).count;
 
-	assert(f->mark <= rp->npublished);
 	bk_log(BK_LOG_WARNING,
 	    "region %s: shard %" PRIu32 ": replication lag exceeds "
 	    "--peer-keep or --peer-keep-size; up to %" PRIu64 " messages "
@@ -189,21 +199,25 @@ static void
 check_region(struct replication *rp, struct region_state *f, int64_t now_ms)
 {
 	struct remote *remote = retained_remote(rp, f);
+	bool has_stream = repl_sources_serve(rp, f);
 
+	if (f->served_ms == 0 || has_stream || !repl_is_lagging(rp, f))
+		f->served_ms = now_ms;
 	if (is_apache(rp, f) && repl_is_lagging(rp, f)) {
 		f->confirmed = rp->marks->head;
 		f->is_dirty = true;
 	}
 	if (remote == NULL || !repl_is_lagging(rp, f)) {
 		f->behind_ms = 0;
-		f->mark = rp->npublished;
 		f->mark_ledger = rp->marks->head.ledger;
 	} else if (f->behind_ms == 0) {
 		f->behind_ms = now_ms;
 	} else if (exceeds_limits(rp, f)) {
 		drop_backlog(rp, f, remote);
 	}
-	if (f->is_dirty && rp->ticks % SAVE_TICKS == 0) {
+	/* Without a stream, nothing would correct an old position after a crash. */
+	if (f->is_dirty &&
+	    (rp->ticks % SAVE_TICKS == 0 || (!has_stream && remote != NULL))) {
 		f->is_dirty = false;
 		if (f->is_logged)
 			repl_log_region(rp, f);
@@ -229,6 +243,21 @@ repl_retention_tick(struct replication *rp)
 	rp->ticks++;
 	LIST_FOREACH(f, &rp->regions.all, next)
 		check_region(rp, f, shard_clock_ms(rp->shard));
+	repl_backlog_trim(&rp->backlog, repl_retention_floor(rp));
+}
+
+static int
+save_backlog(struct replication *rp)
+{
+	bk_buf_consume(&rp->scratch, bk_buf_len(&rp->scratch));
+	repl_backlog_trim(&rp->backlog, repl_retention_floor(rp));
+	if (repl_backlog_save(&rp->backlog, &rp->scratch) == -1)
+		return (-1);
+	if (bk_buf_len(&rp->scratch) == 0)
+		return (0);
+	return (put(rp->shard,
+	    &(struct record){.type = REC_BACKLOG,
+		.body = bk_buf_content(&rp->scratch)}));
 }
 
 /* Append the state of each remote region to the log, directly after a snapshot.
@@ -252,22 +281,30 @@ repl_retention_save(void *arg)
 			    -1))
 			return (-1);
 	}
-	return (0);
+	return (save_backlog(rp));
 }
 
 int64_t
-replication_lag_ms(const struct shard *shard, const char *region)
+replication_add_status(const struct shard *shard, const char *region,
+    struct bk_hub_region_status *status)
 {
 	const struct replication *rp = shard_observer_state(shard);
 	const struct region_state *f =
 	    regions_find(&rp->regions, bk_text_bytes(region));
-	int64_t lag;
+	int64_t now_ms = shard_clock_ms(shard), oldest_ms;
+	struct link_backlog backlog;
 
 	if (f == NULL || retained_remote(rp, f) == NULL ||
 	    !repl_is_lagging(rp, f))
 		return (0);
-	lag = f->behind_ms == 0 ? 0 : shard_clock_ms(rp->shard) - f->behind_ms;
-	/* Return at least 1, because 0 would mean that the region is up to
-	 * date. */
-	return (lag < 1 ? 1 : lag);
+	backlog = repl_backlog_after(&rp->backlog, f->confirmed);
+	status->backlog += backlog.count;
+	status->backlog_bytes += backlog.bytes;
+	/* Only behind_ms dates the messages before an older hub's snapshot. */
+	oldest_ms = f->behind_ms != 0 ? f->behind_ms : now_ms;
+	if (backlog.count > 0)
+		oldest_ms = MIN(oldest_ms, backlog.oldest_ms);
+	/* A lag of 0 would mean that the region is up to date. */
+	status->lag_ms = MAX(status->lag_ms, MAX(now_ms - oldest_ms, 1));
+	return (f->served_ms != 0 ? now_ms - f->served_ms : 0);
 }

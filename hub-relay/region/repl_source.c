@@ -286,6 +286,18 @@ repl_sources_tick(struct replication *rp)
 			    "no --peer of that name here");
 }
 
+bool
+repl_sources_serve(const struct replication *rp,
+    const struct region_state *region)
+{
+	const struct repl_source *f;
+
+	LIST_FOREACH(f, &rp->sources, of_shard)
+		if (f->region == region)
+			return (true);
+	return (false);
+}
+
 void
 repl_sources_end(struct replication *rp, const char *why)
 {

@@ -51,13 +51,11 @@ struct region_state {
 	 * remote region. */
 	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
-	/* When the remote region began to lag (Unix time in ms), or 0 if it is
-	 * not lagging. */
+	/* When the remote region began to lag, or last made progress since then (Unix
+	 * time in ms), or 0 if it is not lagging. */
 	int64_t behind_ms;
-	/* The value of replication.npublished, the count of locally published
-	 * messages, when the remote region was last up to date. The difference
-	 * from the current count is the region's backlog. */
-	uint64_t mark;
+	/* When the region last had no backlog or had a stream, or 0 if unknown. */
+	int64_t served_ms;
 	/* The newest ledger of the local log when the remote region was last up
 	 * to date, or 0 if unknown. */
 	uint32_t mark_ledger;

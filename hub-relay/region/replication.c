@@ -33,6 +33,7 @@ destroy(void *arg)
 	repl_sources_end(rp, "the hub is shutting down");
 	repl_receivers_end(rp);
 	regions_fini(&rp->regions);
+	repl_backlog_fini(&rp->backlog);
 	bk_buf_fini(&rp->scratch);
 	free(rp);
 }
@@ -41,9 +42,16 @@ static enum bk_status
 replay_state(void *arg, const struct record *r)
 {
 	struct replication *rp = arg;
-	enum bk_status status = regions_load(&rp->regions, r);
-	const struct region_state *f = regions_find(&rp->regions, r->name);
+	const struct region_state *f;
+	enum bk_status status;
 
+	if (r->type == REC_BACKLOG)
+		return (repl_backlog_load(&rp->backlog, r->body,
+			    rp->marks->head) == 0 ?
+			BK_OK :
+			BK_ENOMEM);
+	status = regions_load(&rp->regions, r);
+	f = regions_find(&rp->regions, r->name);
 	/* A region counts as lagging if it has not confirmed rp->published, the
 	 * position of the last locally published message. The replay does not
 	 * see that message if it precedes the snapshot, and rp->published is
@@ -62,10 +70,8 @@ replay_message(void *arg, const struct record *r, struct bk_shard_position pos)
 	struct region_state *f = regions_source(&rp->regions, r);
 	struct bk_hub_message m;
 
-	if (f == NULL) {
-		repl_retention_replayed(rp, pos, r->time_ms);
-		return (0);
-	}
+	if (f == NULL)
+		return (repl_retention_replayed(rp, pos, r));
 	if (bk_hub_message_decode(r->body, &m) == BK_OK &&
 	    f->newest_ms < m.time_ms)
 		f->newest_ms = m.time_ms;
@@ -129,7 +135,7 @@ stored(void *arg, uint64_t ticket, struct bk_shard_position previous,
 
 	if (entry->pos.ledger != previous.ledger)
 		rp->previous_end = previous;
-	repl_retention_stored(rp, ticket);
+	repl_retention_stored(rp, ticket, entry);
 	repl_sources_stored(rp, previous, entry);
 	repl_receivers_stored(rp, ticket);
 }

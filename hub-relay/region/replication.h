@@ -12,13 +12,23 @@
 #define HUB_REPLICATION_H
 
 #include "hub-relay/shard/observer.h"
+#include "wire/hedwig/hedwig_regions.h"
 
 /* The callbacks through which shards drive replication. Assign the address of
  * this struct to hub.observer. */
 extern const struct shard_observer replication_observer;
 
-/* Return for how many ms a remote region has been missing messages that were
- * published in this shard, or 0 if it has confirmed all of them. */
-int64_t replication_lag_ms(const struct shard *s, const char *region);
+/* Locally published messages that a remote region has not confirmed. */
+struct link_backlog {
+	uint64_t count;
+	uint64_t bytes; /* the approximate size of their log entries */
+	int64_t
+	    oldest_ms; /* when the first was published, by shard_clock_ms() */
+};
+
+/* Add one shard's figures to the lag and the backlog in *status. Return for how many
+ * ms the region has had a backlog without a stream that could send it. */
+int64_t replication_add_status(const struct shard *s, const char *region,
+    struct bk_hub_region_status *status);
 
 #endif

@@ -6,6 +6,7 @@
  *   repl_source_request.c  serves that region's requests
  *   repl_receiver.c        stores the messages of a remote region
  *   repl_retention.c       decides how much of the log remote regions need
+ *   repl_backlog.c         counts the messages in that part of the log
  *
  * The functions here that take a void pointer are observer callbacks, which
  * observer.h describes. Their arg is the struct replication.
@@ -13,6 +14,7 @@
 #ifndef HUB_REPLICATION_IMPL_H
 #define HUB_REPLICATION_IMPL_H
 
+#include "hub-relay/region/repl_backlog.h"
 #include "hub-relay/region/repl_state.h"
 #include "hub-relay/region/replication.h"
 
@@ -40,9 +42,7 @@ struct replication {
 	 * that hold a locally published message and are not stored on the
 	 * bookies yet. oldest_pending is 0 if there are no such records. */
 	uint64_t oldest_pending, newest_pending;
-	/* Count of locally published messages, including those found by the
-	 * replay. */
-	uint64_t npublished;
+	struct repl_backlog backlog;
 	/* Number of calls of repl_retention_tick(). Changed region state is
 	 * saved on every SAVE_TICKS-th call. */
 	unsigned ticks;
@@ -61,6 +61,9 @@ void repl_sources_stored(struct replication *rp,
 /* Resume each outgoing stream, or end it if its region is no longer
  * configured. */
 void repl_sources_tick(struct replication *rp);
+/* Return true if a stream to this region exists. */
+bool repl_sources_serve(const struct replication *rp,
+    const struct region_state *region);
 /* End all outgoing streams with a temporary error, so that the remote regions
  * request them again. */
 void repl_sources_end(struct replication *rp, const char *why);
@@ -82,16 +85,18 @@ void repl_receivers_tick(struct replication *rp);
 void repl_receivers_end(struct replication *rp);
 
 /* repl_retention.c */
-void repl_retention_publish(void *arg);
+void repl_retention_publish(void *arg, uint32_t n);
 int repl_retention_save(void *arg);
 struct bk_shard_position repl_retention_floor(void *arg);
 /* Call this when a log entry has been stored. If the entry holds locally
  * published messages, record its position in rp->published. */
-void repl_retention_stored(struct replication *rp, uint64_t ticket);
+void repl_retention_stored(struct replication *rp, uint64_t ticket,
+    const struct log_entry *entry);
 /* During a replay, record that a locally published message is at `pos`. Remote
- * regions that have not confirmed that position count as lagging. */
-void repl_retention_replayed(struct replication *rp,
-    struct bk_shard_position pos, int64_t time_ms);
+ * regions that have not confirmed that position count as lagging. Return 0, or -1
+ * when out of memory. */
+int repl_retention_replayed(struct replication *rp,
+    struct bk_shard_position pos, const struct record *m);
 /* Append a region's replication state to the shard's log. If the shard is
  * read-only, the write is postponed. */
 void repl_log_region(struct replication *rp, struct region_state *f);

@@ -31,7 +31,6 @@ put_record(struct shard *s, const struct job_list *l, uint64_t frontier,
 	const struct job_record_head head = {l->topic, frontier};
 	struct bk_buf body = {0};
 
-	log_require_version_2(s->log);
 	if (job_record_put_head(&head, &body) == 0 &&
 	    bk_buf_put(&body, bk_buf_head(jobs), bk_buf_len(jobs)) == 0)
 		(void)shard_put(s,

@@ -204,7 +204,6 @@ static void
 put_record(struct shard *s, const struct record *r)
 {
 	s->matching.is_logged = true;
-	log_require_version_2(s->log);
 	(void)shard_put(s, r);
 }
 

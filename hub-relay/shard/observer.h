@@ -4,8 +4,8 @@
  * Every shard has one observer, which struct hub supplies. The shard reports
  * its events through the callbacks below and knows nothing else about the
  * observer. The observer is required even if no remote region is configured,
- * because only it can replay the log's replication records (REC_REGION and
- * REC_VECTOR).
+ * because only it can replay the log's replication records (REC_REGION,
+ * REC_VECTOR and REC_BACKLOG).
  *
  * All callbacks must be set. They may call the functions at the end of this
  * file, but must not free the shard.
@@ -49,7 +49,7 @@ struct shard_observer {
 	void *(*create)(struct shard *s, struct shard_parts parts);
 	void (*destroy)(void *arg);
 
-	/* Apply a record of replication state (REC_REGION or REC_VECTOR) during
+	/* Apply a record of replication state during
 	 * a replay of the log. */
 	enum bk_status (*replay_state)(void *arg, const struct record *r);
 	/* Called for each replayed REC_MSG. Return 1 if the message came from a
@@ -70,9 +70,9 @@ struct shard_observer {
 	/* Return true if this producer id is reserved for the messages from a
 	 * remote region. Clients must not publish with such an id. */
 	bool (*reserves_producer)(void *arg, uint64_t producer);
-	/* The shard is about to append a locally published message to the
-	 * log. */
-	void (*publishing)(void *arg);
+	/* The shard is about to append `n` locally published messages to the
+	 * log, as consecutive records. */
+	void (*publishing)(void *arg, uint32_t n);
 	/* Append the vector clock for a topic's next message to `out`: the
 	 * newest message id received from each remote region. Return 0, or -1
 	 * when out of memory. */

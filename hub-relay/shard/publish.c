@@ -141,7 +141,7 @@ store(struct shard *s, struct batch *b, uint32_t n)
 	uint64_t id = t->last + 1, last = t->last + n;
 
 	assert(n > 0 && n <= b->left && !s->is_read_only);
-	s->observer->publishing(s->observer_arg);
+	s->observer->publishing(s->observer_arg, n);
 	if (stamp(s, &r, &m) == -1)
 		return (0);
 	m.time_ms = r.time_ms = shard_clock_ms(s);

@@ -203,6 +203,13 @@ apply_policy(struct shard *s, const struct record *r)
 		BK_OK);
 }
 
+static bool
+is_replication_state(const struct record *r)
+{
+	return (r->type == REC_REGION || r->type == REC_VECTOR ||
+	    r->type == REC_BACKLOG);
+}
+
 static enum bk_status
 apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 {
@@ -226,7 +233,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		return (job_log_replay(s, r));
 	if (r->type == REC_PATTERN)
 		return (match_replay(s, r));
-	if (r->type == REC_REGION || r->type == REC_VECTOR)
+	if (is_replication_state(r))
 		return (s->observer->replay_state(s->observer_arg, r));
 	if (!topics_has(s->topics, r->topic))
 		return (BK_EBADMETA);
@@ -278,9 +285,8 @@ replay_entry(void *arg, const struct log_entry *entry)
 	p->status = entry_open(&reader, entry->payload);
 	while (p->status == BK_OK &&
 	    (p->status = entry_next(&reader, &r)) == BK_OK) {
-		changed |= p->loader == NULL && r.type != REC_REGION &&
-		    r.type != REC_VECTOR && r.type != REC_JOBS &&
-		    !match_is_saved(&r);
+		changed |= p->loader == NULL && !is_replication_state(&r) &&
+		    r.type != REC_JOBS && !match_is_saved(&r);
 		p->status = p->loader != NULL ?
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);

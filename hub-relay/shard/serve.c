@@ -108,6 +108,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	case BK_HUB_REQ_HEARTBEAT:
 	case BK_HUB_REQ_REGIONS:
 	case BK_HUB_REQ_OLDEST:
+	case BK_HUB_REQ_BACKLOGS:
 	case BK_HUB_REQ_LOST:
 	case BK_HUB_NTYPES:
 		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,

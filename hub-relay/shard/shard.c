@@ -43,6 +43,7 @@ set_clock(struct shard *s)
 static void
 free_workers(struct shard *s)
 {
+	sampling_fini(s);
 	deliver_free(s->deliver);
 	s->deliver = NULL;
 	reclaim_free(s->cleanup.reclaim);
@@ -396,6 +397,7 @@ shard_tick(struct shard *s)
 		checkpoint_advance(s);
 	}
 	s->observer->tick(s->observer_arg);
+	sampling_tick(s);
 	unused_tick(s);
 	cleanup_advance(s);
 }

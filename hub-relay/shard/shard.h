@@ -10,6 +10,7 @@
 #define HUB_SHARD_H
 
 #include "hub-relay/conn/client.h"
+#include "hub-relay/core/backlog_totals.h"
 #include "hub-relay/persistence/claim.h"
 
 struct shard;
@@ -109,4 +110,12 @@ struct shard_stats {
 	struct bk_hub_sub_state oldest;
 };
 void shard_stats(const struct shard *s, struct shard_stats *f);
+
+/* Add the backlogs of the shard's subscriptions to `totals`. */
+void shard_add_backlogs(const struct shard *s, struct backlog_totals *totals);
+/* Read the ages and sizes of the backlogs anew. shard_is_measuring() returns true
+ * until that has finished. */
+void shard_measure_backlogs(struct shard *s);
+bool shard_is_measuring(const struct shard *s);
+
 #endif

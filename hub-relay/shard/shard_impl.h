@@ -32,6 +32,7 @@
  *   query.c        TOPIC, TOPICS and SET_RETENTION
  *   query_subs.c   SUBSCRIPTIONS
  * Upkeep:
+ *   sampling.c     finds the age and size of backlogs, for monitoring
  *   unused.c       removes unused topics
  * + checkpoint.c   snapshots and index records
  * + cleanup.c      decides when to reclaim
@@ -46,6 +47,7 @@
 #define HUB_SHARD_IMPL_H
 
 #include "client/hub/hub_table.h"
+#include "env/fiber.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/index/reclaim.h"
 #include "hub-relay/shard/match_impl.h"
@@ -226,6 +228,20 @@ struct watermarks {
 	uint64_t free_bytes;
 };
 
+struct sample;
+struct sampling {
+	struct sample *samples;
+	size_t n;
+	struct bk_fiber *fiber; /* reads the samples' messages */
+	bool measures; /* the latest round also estimates their sizes */
+	/* The next subscription in turn: a topic, and an index among its own. */
+	uint32_t topic, index;
+	/* The subscriptions that were examined since the log's newest record had the
+	 * sequence number `ticket`. No round is needed once these are all. */
+	size_t unchanged;
+	uint64_t ticket;
+};
+
 struct cleanup {
 	struct reclaim *reclaim;
 	enum {
@@ -332,6 +348,7 @@ struct shard {
 	LIST_HEAD(, deletion) deletions;
 	struct matching matching;
 	struct watermarks watermarks;
+	struct sampling sampling;
 	struct cleanup cleanup;
 	struct shard_marks marks;
 	const struct shard_observer *observer;
@@ -677,6 +694,13 @@ void set_retention(struct shard *s, struct client *c,
 /* query_subs.c */
 void query_subscriptions(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
+
+/* sampling.c */
+
+/* Start a round if one is due. Call this once a second. */
+void sampling_tick(struct shard *s);
+/* Call this before freeing the log and the index. */
+void sampling_fini(struct shard *s);
 
 /* unused.c */
 

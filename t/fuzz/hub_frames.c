@@ -7,6 +7,7 @@
 #include "wire/hedwig/hedwig_delivery.h"
 #include "wire/hedwig/hedwig_match.h"
 #include "wire/hedwig/hedwig_publish.h"
+#include "wire/hedwig/hedwig_regions.h"
 #include "wire/hedwig/hedwig_resume.h"
 
 #include <stdlib.h>
@@ -75,13 +76,13 @@ response(const uint8_t *data, size_t size)
 static void
 relay(struct bk_bytes bytes)
 {
-	struct region_status state;
+	struct bk_hub_region_status state;
 	struct region_item item;
 	struct region_msg r;
 	struct bk_cursor c;
 
 	bk_cursor_init(&c, bytes.data, bytes.len);
-	while (region_status_next(&c, &state))
+	while (bk_hub_region_status_next(&c, &state))
 		continue;
 	if (region_msg_decode(bytes, &r) != BK_OK)
 		return;

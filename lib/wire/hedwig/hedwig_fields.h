@@ -187,6 +187,7 @@ enum { /* fields of each subscription inside F_TOPIC_SUBS */
 	F_SUB_OLDEST = 8,
 	F_SUB_SHARED = 9,
 	F_SUB_FINISHED = 10,
+	F_SUB_BYTES = 11,
 };
 
 enum { /* result of BK_HUB_REQ_TOPICS */
@@ -232,6 +233,9 @@ enum { /* result of BK_HUB_REQ_REGIONS: one F_REGIONS_ONE field per region */
 	F_REGION_SENT = 7,
 	F_REGION_LAG = 8,
 	F_REGION_LOST = 9,
+	F_REGION_BACKLOG = 10,
+	F_REGION_BYTES = 11,
+	F_REGION_DOWN = 12,
 };
 
 #endif

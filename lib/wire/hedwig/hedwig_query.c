@@ -137,6 +137,7 @@ bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs)
 	p = bk_hub_put_nonzero(p, F_SUB_LAG, s->lag);
 	p = bk_hub_put_nonzero(p, F_SUB_OLDEST, (uint64_t)s->oldest_ms);
 	p = bk_hub_put_nonzero(p, F_SUB_FINISHED, s->finished);
+	p = bk_hub_put_nonzero(p, F_SUB_BYTES, s->bytes);
 	p = bk_pb_end(&sub, p);
 	bk_buf_commit(subs, (size_t)(p - start));
 	return (0);
@@ -168,6 +169,8 @@ sub_state_decode(struct bk_bytes bytes, struct bk_hub_sub_state *s)
 			s->lag = f.varint;
 		else if (bk_pb_is(&f, F_SUB_FINISHED, BK_PB_VARINT))
 			s->finished = f.varint;
+		else if (bk_pb_is(&f, F_SUB_BYTES, BK_PB_VARINT))
+			s->bytes = f.varint;
 		else if (bk_pb_is(&f, F_SUB_OLDEST, BK_PB_VARINT))
 			s->oldest_ms = (int64_t)f.varint;
 		else if (bk_pb_is(&f, F_SUB_PREFS, BK_PB_BYTES) &&

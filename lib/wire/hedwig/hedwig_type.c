@@ -36,6 +36,8 @@ const struct bk_hub_type_info bk_hub_types[BK_HUB_NTYPES] = {
     /* Hubs serve OLDEST from level 2 on, but a client may send it before it
      * knows the hub's level. */
     [BK_HUB_REQ_OLDEST] = {OP_PUBLISH, 22, BK_TO_ANY, 0, false},
+    /* A hub that does not know BACKLOGS rejects it as malformed. */
+    [BK_HUB_REQ_BACKLOGS] = {OP_PUBLISH, 23, BK_TO_ANY, 0, false},
 
     [BK_HUB_REQ_LOST] = {OP_PUBLISH, 5, BK_TO_ANY, 0, false},
     [BK_HUB_REQ_FOLLOW] = {OP_PUBLISH, 6, BK_TO_SHARD, 0, false},

@@ -84,3 +84,23 @@ lists_no_region() {
 	[ "$(in_region fra timeout 60 hub-sub -s dead-letter --drain dead -- cat)" = ams ]
 	[ "$(in_region ams timeout 60 hub-sub -s dead-letter --drain dead -- cat)" = fra ]
 }
+
+is_reported() {
+	run in_region ams bk-ledger status
+	[ "$status" -ne 0 ] && [[ $output = *"$1"* ]]
+}
+
+# bats test_tags=slow
+@test "status fails while a region is cut off, and shows its backlog" {
+	link_regions
+	wait_until 60 is_linked ams fra
+	run in_region ams bk-ledger status
+	[[ $output = *'region fra up'* ]]
+	stop fra-h1
+	publish_spread 100
+	wait_until 60 is_reported 'region fra is cut off, with 100 messages waiting'
+	[[ $output = *'largest backlog: region fra (100 messages'* ]]
+	stop ams-h1
+	start_region_hub ams h1 --peer "fra=$fra"
+	in_region ams hub-relay --list regions -J | jq -e '.backlog == 100 and .lag_ms > 0'
+}

@@ -5,6 +5,7 @@
 #include "config/opt/opt.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
+#include "hub-relay/region/replication.h"
 #include "hub-relay/subscriptions/pattern.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 
@@ -418,6 +419,63 @@ test_confirm_on_full_disks(void)
 	rig_kill(&r);
 }
 
+static struct bk_hub_region_status
+status_of(const struct rig *r)
+{
+	struct bk_hub_region_status status = {0};
+
+	(void)replication_add_status(r->shard, "fra", &status);
+	return (status);
+}
+
+/* Each message fills a frame and a log entry, and two make a snapshot due. */
+static void
+test_backlog(void)
+{
+	enum { MESSAGES = 6 };
+	static char text[600 << 10];
+	struct rig r = {.hub.remotes = &remotes};
+	const struct remote *remote = LIST_FIRST(&remotes.all);
+	uint64_t lost;
+	struct region_msg who = us(), pos;
+	struct client *here, *c;
+
+	tap_case("a backlog has its true count and age, also in a new hub");
+	memset(text, 'x', sizeof(text) - 1);
+	is_int(rig_open(&r, cluster, "4"), BK_OK, "a new hub opens the shard");
+	rig_advance(&r, 3 * KEEP_MS * BK_MS);
+	lost = remote->lost;
+	here = rig_connect(&r);
+	for (int i = 0; i < MESSAGES; i++)
+		(void)publish_to(here, "large", text);
+	rig_advance(&r, KEEP_MS / 4 * BK_MS);
+	is_int(status_of(&r).backlog, MESSAGES, "every message is counted");
+	rig_close(here);
+	rig_kill(&r);
+	is_int(rig_open(&r, cluster, "5"), BK_OK, "another hub takes over");
+	is_int(status_of(&r).backlog, MESSAGES, "the count is unchanged");
+
+	tap_case(
+	    "a backlog that is confirmed in parts outlasts the time limit");
+	c = rig_connect(&r);
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
+	want(c, 1, "large", 0, 1);
+	for (int left = MESSAGES - 1; left > 0; left--) {
+		is_int(count(c, &pos), 1, "a position follows each message");
+		send_query(c, 1, BK_HUB_REQ_CONFIRM, &pos);
+		rig_advance(&r, KEEP_MS / 2 * BK_MS);
+		is_int(status_of(&r).backlog, left, "the count falls");
+	}
+	ok(status_of(&r).lag_ms > 2 * KEEP_MS,
+	    "the age is that of the oldest message");
+	is_int(remote->lost, lost, "nothing is dropped");
+	rig_advance(&r, 2 * KEEP_MS * BK_MS);
+	is_int(remote->lost, lost + 1,
+	    "without progress, exactly the rest is dropped");
+	rig_close(c);
+	rig_kill(&r);
+}
+
 int
 main(void)
 {
@@ -441,6 +499,7 @@ main(void)
 	rig_kill(&r);
 	test_concurrent_deletions();
 	test_size_limit();
+	test_backlog();
 	test_confirm_on_full_disks();
 	rig_finish(cluster);
 	remotes_fini(&remotes);

@@ -6,6 +6,7 @@
 #include "hub-relay/core/region_wire.h"
 #include "t/lib/golden.h"
 #include "t/lib/tap.h"
+#include "wire/hedwig/hedwig_regions.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -553,7 +554,7 @@ test_region_messages(void)
 static void
 test_region_status(void)
 {
-	const struct region_status s = {.name = BYTES("fra"),
+	const struct bk_hub_region_status s = {.name = BYTES("fra"),
 	    .state = BYTES("up"),
 	    .shards = 1,
 	    .followed = 2,
@@ -562,19 +563,20 @@ test_region_status(void)
 	    .sent = 5,
 	    .lag_ms = 6,
 	    .lost = 7};
-	struct region_status got;
+	struct bk_hub_region_status got;
 	struct bk_cursor c;
 	struct bk_buf out;
 
 	tap_case("a region's status survives encoding");
 	bk_buf_init(&out);
-	ok(region_status_put(&s, &out) == 0, "the status is encoded");
+	ok(bk_hub_region_status_put(&s, &out) == 0, "the status is encoded");
 	bk_cursor_init(&c, bk_buf_head(&out), bk_buf_len(&out));
-	ok(region_status_next(&c, &got) && bk_bytes_equal(got.name, s.name) &&
+	ok(bk_hub_region_status_next(&c, &got) &&
+		bk_bytes_equal(got.name, s.name) &&
 		bk_bytes_equal(got.state, s.state) && got.shards == 1 &&
 		got.followed == 2 && got.received == 3 && got.repeated == 4 &&
 		got.sent == 5 && got.lag_ms == 6 && got.lost == 7 &&
-		!region_status_next(&c, &got) && bk_cursor_done(&c),
+		!bk_hub_region_status_next(&c, &got) && bk_cursor_done(&c),
 	    "the status is decoded unchanged");
 	bk_buf_fini(&out);
 }
