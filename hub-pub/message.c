@@ -1,6 +1,6 @@
 /*
  * message.c - builds messages from the input, the topic operand and the options
- * --input and --header.
+ * --input, --json and --header.
  */
 #include "hub-pub/message.h"
 
@@ -20,6 +20,7 @@ struct build_state {
 void
 builder_fini(struct builder *k)
 {
+	json_line_fini(&k->json);
 	bk_buf_fini(&k->decoded);
 	bk_buf_fini(&k->map);
 	bk_buf_fini(&k->header);
@@ -44,16 +45,20 @@ static int
 build_header(struct builder *k)
 {
 	const struct bk_buf *fixed = &k->o->headers;
+	struct bk_bytes parsed = bk_buf_content(&k->json.map);
+	bool is_fixed = k->headers.len == 0 && parsed.len == 0;
 
-	if (k->has_fixed && k->headers.len == 0)
+	if (k->has_fixed && is_fixed)
 		return (0);
 	k->map.start = k->map.end = 0;
 	k->header.start = k->header.end = 0;
-	k->has_fixed = k->headers.len == 0;
+	k->has_fixed = is_fixed;
 	if (bk_buf_len(fixed) > 0 &&
 	    bk_buf_put(&k->map, bk_buf_head(fixed), bk_buf_len(fixed)) == -1)
 		return (-1);
-	if (bk_headers_parse(k->headers, &k->map) == -1)
+	if (bk_headers_parse(k->headers, &k->map) == -1 ||
+	    (parsed.len > 0 &&
+		bk_buf_put(&k->map, parsed.data, parsed.len) == -1))
 		return (-1);
 	if (bk_buf_len(&k->map) > 0 &&
 	    bk_hub_header_put(&k->header, bk_buf_content(&k->map)) == -1)
@@ -102,6 +107,21 @@ warn_if_misparsed(struct bk_bytes topic)
 	    (int)topic.len, (const char *)topic.data);
 }
 
+static const char *
+parse_json(struct builder *k, struct bk_bytes line, struct message *m)
+{
+	const char *why = json_line_parse(&k->json, line);
+
+	if (why == NULL && !k->json.has_topic && k->o->topic == NULL)
+		return (
+		    "the key \"topic\" is missing, and there is no TOPIC operand");
+	m->topic = bk_buf_content(&k->json.topic);
+	m->body = bk_buf_len(&k->json.body) > 0 ?
+	    bk_buf_content(&k->json.body) :
+	    bk_text_bytes("");
+	return (why);
+}
+
 int
 message_build(struct builder *k, struct bk_bytes item, struct message *m,
     const char **why)
@@ -117,11 +137,13 @@ message_build(struct builder *k, struct bk_bytes item, struct message *m,
 			why) == -1)
 			return (-1);
 	}
+	if (k->o->json && (*why = parse_json(k, item, m)) != NULL)
+		return (-1);
 	if (topic != NULL)
 		m->topic = bk_text_bytes(topic);
 	else if ((*why = bk_topic_clean(&m->topic)) != NULL)
 		return (-1);
-	else
+	else if (!k->o->json)
 		warn_if_misparsed(m->topic);
 	if (build_header(k) == -1) {
 		*why = errno == EINVAL ?

@@ -5,6 +5,7 @@
 #ifndef PUB_MESSAGE_H
 #define PUB_MESSAGE_H
 
+#include "hub-pub/json_line.h"
 #include "hub-pub/options.h"
 
 struct message {
@@ -17,6 +18,7 @@ struct message {
 struct builder {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
+	struct json_line json; /* the current input line, with -J */
 	/* header text parsed from the current input line */
 	struct bk_bytes headers;
 	/* true if `header` holds only the -H headers and can be reused */

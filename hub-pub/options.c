@@ -21,6 +21,8 @@
  * body and its headers, because the line may also hold a topic, and escaped or
  * encoded fields are longer than their values. */
 #define LINE_MAX_BYTES (2 * (BK_HUB_BODY_MAX + BK_HUB_HEADER_MAX))
+/* The same for -J. JSON escapes a byte with up to 6, and may list headers twice. */
+#define JSON_MAX_BYTES (6 * BK_HUB_BODY_MAX + 10 * BK_HUB_HEADER_MAX)
 #define WINDOW_MAX 16384
 /* A shorter --wait is raised to this value, because even a healthy hub may need
  * this long to respond. */
@@ -30,7 +32,7 @@ static struct {
 	struct bk_ingest_opts feed;
 	struct bk_opt_list headers;
 	const char *line, *window, *keep, *wait, *hub, *keyring_file;
-	bool dry_run, probe;
+	bool dry_run, probe, json;
 } given;
 
 static struct bk_opt table[] = {
@@ -50,6 +52,8 @@ static struct bk_opt table[] = {
 	.arg = "SIZE", .help = "publish binary input in chunks as it arrives"},
     {'i', "input", BK_OPT_TEXT, .value = &given.line, .arg = "FORMAT",
 	.help = "parse each line by FORMAT, such as '%t\\t%s'"},
+    {'J', "json", BK_OPT_FLAG, BK_OPT_BRIEF, &given.json,
+	.help = "read the JSON lines that hub-sub -J prints"},
     {'H', "header", BK_OPT_LIST, .value = &given.headers, .arg = "NAME=VALUE",
 	.help = "add this header to every message"},
     {'o', "format", BK_OPT_TEXT, .value = &given.feed.format, .arg = "FORMAT",
@@ -189,6 +193,10 @@ parse_input_format(struct options *o)
 {
 	const char *why;
 
+	o->json = given.json;
+	if (o->json &&
+	    (given.line != NULL || given.probe || given.keep != NULL))
+		bk_usage("-J cannot be combined with -i, --probe or --keep");
 	if (given.line == NULL)
 		return;
 	o->line = bk_format_parse(given.line, LINE_TOKENS, &why);
@@ -197,13 +205,15 @@ parse_input_format(struct options *o)
 }
 
 /* Take the topic from the first operand, unless the -i format reads a topic
- * from each input line. Return the index of the next operand. */
+ * from each input line. With -J, the operand is optional. Return the index of the next operand. */
 static int
 parse_topic(struct options *o, int first, int argc, char **argv)
 {
 	o->feed.target = "topics";
 	if (o->line != NULL && bk_format_uses(o->line, 't') &&
 	    o->task != TASK_PROBE && o->task != TASK_KEEP)
+		return (first);
+	if (first == argc && o->json)
 		return (first);
 	if (first == argc)
 		bk_usage("missing TOPIC operand");
@@ -262,11 +272,15 @@ parse_input(struct options *o, const char *const *files, size_t nfiles)
 	f->input.item = "message";
 	f->input.files = files;
 	f->input.nfiles = nfiles;
-	bk_ingest_configure(&given.feed, o->line != NULL ? LINE_MAX_BYTES : max,
+	bk_ingest_configure(&given.feed,
+	    o->json             ? JSON_MAX_BYTES :
+		o->line != NULL ? LINE_MAX_BYTES :
+				  max,
 	    TOKENS, f);
 	f->keep = f->format != NULL;
-	if (o->line != NULL && given.feed.framing.raw != NULL)
-		bk_usage("-i parses lines and cannot be combined with --raw");
+	if (options_parse_lines(o) && given.feed.framing.raw != NULL)
+		bk_usage("%s parses lines and cannot be combined with --raw",
+		    o->json ? "-J" : "-i");
 	if ((o->task == TASK_PROBE || o->task == TASK_KEEP) &&
 	    (nfiles > 0 || f->input.message != NULL))
 		bk_usage("--probe and --keep cannot be combined with input "

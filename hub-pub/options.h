@@ -15,12 +15,20 @@ struct options {
 	const char *topic;
 	struct bk_ingest_spec feed; /* input and output settings */
 	struct bk_format *line;     /* format of -i, or NULL */
+	bool json;                  /* -J was given */
 	/* headers of -H, encoded as Hedwig's protobuf type Map */
 	struct bk_buf headers;
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hub_retention keep;
 	struct bk_hubs_config hubs;
 };
+
+/* Return whether each input line is parsed, and so is not the message itself. */
+static inline bool
+options_parse_lines(const struct options *o)
+{
+	return (o->line != NULL || o->json);
+}
 
 /* Parse the command line. A usage error exits the program. */
 void options_parse(struct options *o, int argc, char **argv);

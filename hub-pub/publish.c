@@ -72,7 +72,7 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 
 /* Add further input lines to the batch of the last published message, and
  * shorten `more` to the lines that were added. Each line becomes a message body
- * unchanged, so this function is not used with -i or --seal. */
+ * unchanged, so this function is not used with -i, -J or --seal. */
 static void
 extend(void *arg, struct bk_payloads *more)
 {
@@ -255,13 +255,13 @@ run(struct publish *p)
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 		status = BK_ESYS;
 	}
-	/* Raise the limit on unacknowledged messages, unless --window, -o or -i
+	/* Raise the limit on unacknowledged messages, unless --window, -o, -i or -J
 	 * was given. -o needs the id of every message, but under the higher
-	 * limit a hub may not report the id of a resent message. With -i, each
+	 * limit a hub may not report the id of a resent message. With -i or -J, each
 	 * line may have a different topic, so the messages may not form the
 	 * batches that the higher limit is meant for. */
 	if (status == BK_OK && p->o->hubs.window_messages == 0 &&
-	    p->o->feed.format == NULL && p->o->line == NULL)
+	    p->o->feed.format == NULL && !options_parse_lines(p->o))
 		bk_hub_allow_bulk_window(p->hubs->hub);
 	bk_ingest_opened(p->feed, status);
 	p->running = status == BK_OK;
@@ -274,7 +274,8 @@ publish(const struct options *o)
 {
 	const struct bk_ingest_ops feed_ops = {
 	    .add = add,
-	    .extend = o->line == NULL && o->keyring == NULL ? extend : NULL,
+	    .extend =
+		!options_parse_lines(o) && o->keyring == NULL ? extend : NULL,
 	    .close = end,
 	    .value = format_token,
 	    .stop = stop,

@@ -48,9 +48,10 @@ void
 hint_moved(const struct topic *t, const struct bk_hub_response *position)
 {
 	const struct options *o = t->run->o;
-	const char *option = o->seek == BK_SEEK_TIME ? "--since" :
-	    o->seek != BK_SEEK_NONE                  ? "--seek" :
-						       "--bound";
+	const char *option = o->number != NUMBER_NONE ? "-n" :
+	    o->seek == BK_SEEK_TIME                   ? "--since" :
+	    o->seek != BK_SEEK_NONE                   ? "--seek" :
+							"--bound";
 	uint64_t consumed = position->consumed;
 	uint64_t skipped = consumed + position->finished - t->was_finished;
 	char some[40] = "";

@@ -691,6 +691,7 @@ run_job(struct job *j)
 	assert(!e->base.run->slowdown.paused);
 	pause_if_slowed(e);
 	e->retried_last = j->tries > 0;
+	e->base.run->tries++;
 	report_start(j, true);
 	if (e->reader == NULL && j->topic->sub != NULL)
 		bk_hub_report_now(j->topic->sub);
@@ -836,6 +837,16 @@ jobs_are_publishing(const struct destination *d)
 	return (!TAILQ_EMPTY(&((const struct exec *)d)->jobs[DEAD_LETTER]));
 }
 
+/* During a pause of the slowdown, a worker cannot know whether messages wait. */
+static bool
+is_busy(const struct destination *d)
+{
+	const struct exec *e = (const struct exec *)d;
+
+	return (e->nrunning > 0 || !TAILQ_EMPTY(&e->jobs[READY]) ||
+	    jobs_are_publishing(d) || d->run->slowdown.paused);
+}
+
 static void
 exec_free(struct destination *d)
 {
@@ -856,6 +867,7 @@ exec_free(struct destination *d)
 static const struct destination_ops ops = {
     .take = accept_message,
     .finish = finish,
+    .is_busy = is_busy,
     .free = exec_free,
 };
 

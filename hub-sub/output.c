@@ -402,6 +402,12 @@ finish(struct destination *d, bool all)
 	bk_timer_set(o->poll_timer, 0);
 }
 
+static bool
+is_busy(const struct destination *d)
+{
+	return (!all_done((const struct output *)d));
+}
+
 static void
 output_free(struct destination *d)
 {
@@ -418,6 +424,7 @@ static const struct destination_ops ops = {
     .take = accept_message,
     .take_bodies = accept_bodies,
     .finish = finish,
+    .is_busy = is_busy,
     .free = output_free,
 };
 

@@ -25,10 +25,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 static const struct bk_hub_sub_events sub_events, worker_events,
-    position_events;
+    position_events, range_events;
 
 static void
 fail(struct topic *t, enum bk_status status)
@@ -75,6 +76,20 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 		refused(t, errno);
 }
 
+/* For -n, ask for the topic's first or last id, without creating anything. */
+static void
+query_range(struct topic *t)
+{
+	struct bk_hub_sub_params p = {
+	    .mode = BK_HUB_CREATE_OR_ATTACH,
+	    .flags = BK_SUB_LIVE | BK_SUB_QUIET | BK_SUB_EXISTING,
+	    .seek =
+		t->run->o->number == NUMBER_SKIP ? BK_SEEK_START : BK_SEEK_NONE,
+	};
+
+	subscribe(t, &p, &range_events);
+}
+
 /* Subscribe and start receiving messages. With --peek or without -s, use a
  * temporary ("live") subscription that the hub does not store. */
 static void
@@ -89,6 +104,11 @@ start_delivery(struct topic *t)
 	    .seek_to = o->seek_to,
 	};
 
+	if (o->number != NUMBER_NONE && !t->positioned &&
+	    t->origin != TOPIC_CREATED) {
+		query_range(t);
+		return;
+	}
 	if (t->origin != TOPIC_NAMED)
 		p.mode = BK_HUB_ATTACH;
 	/* A topic that was created while hub-sub runs is read from its first
@@ -254,6 +274,31 @@ on_position(void *arg, enum bk_status status,
 	topic_end(t, 0);
 }
 
+/* The hub moves a seek that lies outside the retained messages to the nearest end. */
+static void
+on_range(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct topic *t = arg;
+	const struct options *o = t->run->o;
+
+	if (status != BK_OK && status != BK_ENOENTRY) {
+		start_responded(t);
+		if (status != BK_EUNREACHABLE ||
+		    !start_again_later(t, status, response))
+			fail(t, status);
+		return;
+	}
+	if (status == BK_OK && o->number == NUMBER_SKIP)
+		t->seen = MIN(response->consumed + o->seek_to, response->last);
+	else if (status == BK_OK)
+		t->seen = response->last - MIN(o->seek_to, response->last);
+	t->positioned = true;
+	bk_hub_sub_free(t->sub);
+	t->sub = NULL;
+	start_delivery(t);
+}
+
 /* Warn that --since may miss messages, because the hub has already deleted the
  * messages up to the id `removed`. */
 static void
@@ -378,6 +423,12 @@ static const struct bk_hub_sub_events worker_events = {
 
 static const struct bk_hub_sub_events position_events = {
     .ready = on_position,
+    .message = receive_message,
+    .ended = on_ended,
+};
+
+static const struct bk_hub_sub_events range_events = {
+    .ready = on_range,
     .message = receive_message,
     .ended = on_ended,
 };

@@ -6,6 +6,7 @@
 #include "hub-sub/close.h"
 #include "hub-sub/conf/topic_list.h"
 #include "hub-sub/drain.h"
+#include "hub-sub/idle.h"
 #include "hub-sub/jobs.h"
 #include "hub-sub/match.h"
 #include "hub-sub/output.h"
@@ -127,6 +128,8 @@ set_up(struct run *r)
 	r->progress = bk_progress_new(loop, &work);
 	if (o->drain && (r->drain = drain_new(r, start_is_complete)) == NULL)
 		return (-1);
+	if (o->idle_exit != 0 && (r->idle = idle_new(r)) == NULL)
+		return (-1);
 	r->destination = options_has_jobs(o) ? jobs_new(r) : output_new(r);
 	return (r->destination == NULL ? -1 : 0);
 }
@@ -141,6 +144,7 @@ tear_down(struct run *r)
 	reaper_stop(&r->reaper);
 	worker_free(r->worker);
 	drain_free(r->drain);
+	idle_free(r->idle);
 	while ((t = TAILQ_FIRST(&r->topics)) != NULL) {
 		TAILQ_REMOVE(&r->topics, t, next);
 		topic_free(t);

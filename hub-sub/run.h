@@ -23,6 +23,7 @@
  *   survey_verdict.c  judges the responses to a survey
  *   match.c           finds the topics for --match
  *   drain.c           ends the run for --drain
+ *   idle.c            ends the run for --idle-exit
  *   receive.c         passes a message to the destination
  *   worker.c          flow control and acknowledgements for --shared
  *   assignment.c      tells whether this process still has a message
@@ -59,6 +60,7 @@
 
 struct drain;
 struct destination;
+struct idle;
 struct matches;
 struct run;
 struct survey;
@@ -156,6 +158,8 @@ struct destination_ops {
 	 * again with `all` false.
 	 */
 	void (*finish)(struct destination *d, bool all);
+	/* Return true if a message is being processed, or is next in line. */
+	bool (*is_busy)(const struct destination *d);
 	void (*free)(struct destination *d);
 };
 
@@ -171,6 +175,7 @@ struct run {
 	struct survey *survey; /* NULL unless the task is TASK_SURVEY */
 	struct worker *worker; /* NULL without --shared */
 	struct drain *drain;   /* NULL without --drain */
+	struct idle *idle;     /* NULL without --idle-exit */
 	struct reaper reaper;  /* started only if there is a command */
 	struct bk_bytes subscriber;
 	/* random subscriber name, used when there is no durable subscription */
@@ -178,7 +183,8 @@ struct run {
 	/* number of messages left before --count is reached, or -1 */
 	int64_t left;
 	uint64_t taken;
-	int suspects; /* jobs that run alone, or are about to; see jobs.c */
+	uint64_t tries; /* the tries that jobs.c has started */
+	int suspects;   /* jobs that run alone, or are about to; see jobs.c */
 	struct slowdown slowdown; /* jobs.c changes it */
 	/* The bytes of messages that wait in jobs.c and in output.c. */
 	size_t waiting_bytes, output_bytes;

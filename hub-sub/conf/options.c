@@ -23,11 +23,11 @@ static struct {
 	struct bk_printer_opts print;
 	struct bk_opt_list where, match;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
-	    *hub, *keyring_file, *since, *retry_delay;
+	    *hub, *keyring_file, *since, *retry_delay, *number;
 	bool shared, drain;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes;
-	int64_t count, window, bound, jobs, timeout, max_tries;
+	int64_t count, window, bound, jobs, timeout, max_tries, idle_exit;
 } given = {.count = -1, .window = -1, .bound = -1, .jobs = 1};
 
 static struct bk_opt table[] = {
@@ -39,6 +39,9 @@ static struct bk_opt table[] = {
 	.help = "stop after N messages", .min = 0, .max = INT64_MAX},
     {0, "drain", BK_OPT_FLAG, BK_OPT_BRIEF, &given.drain,
 	.help = "exit when the subscription has nothing left to do"},
+    {0, "idle-exit", BK_OPT_TIME, BK_OPT_HIDDEN, &given.idle_exit,
+	.arg = "TIME",
+	.help = "exit after TIME without a message or a running job"},
     {0, "ack", BK_OPT_TEXT, BK_OPT_BRIEF, &given.ack, .arg = "WHEN",
 	.help = "acknowledge on: read, sync, fd:N, write or none"},
     {'j', "jobs", BK_OPT_INT, .value = &given.jobs, .arg = "N",
@@ -57,6 +60,8 @@ static struct bk_opt table[] = {
 	.help = "begin at start, end or an ID, or skip +N messages"},
     {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
 	.help = "begin at WHEN: 10m, today, 03:00, 2026-12-24"},
+    {'n', "number", BK_OPT_TEXT, BK_OPT_BRIEF, &given.number, .arg = "[+]N",
+	.help = "begin at the last N messages; +N skips the first N"},
     {0, "where", BK_OPT_LIST, BK_OPT_BRIEF, &given.where, .arg = "NAME=VALUE",
 	.help = "receive only messages that have this header"},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
@@ -230,6 +235,25 @@ parse_since(struct options *o)
 		    given.since);
 	o->seek = BK_SEEK_TIME;
 	o->seek_to = since > 0 ? (uint64_t)since : 0;
+}
+
+static void
+parse_number(struct options *o)
+{
+	const char *text = given.number;
+	int64_t n;
+
+	if (text == NULL)
+		return;
+	if (given.seek != NULL || given.from != NULL || given.since != NULL ||
+	    given.lag || given.unsubscribe)
+		bk_usage("-n cannot be combined with --seek, --from, --since, "
+			 "--lag or --unsubscribe");
+	if (bk_parse_int(text + (text[0] == '+'), 0, INT64_MAX, &n) == -1)
+		bk_usage("option --number: '%s' is not N or +N", text);
+	o->number = text[0] == '+' ? NUMBER_SKIP : NUMBER_LAST;
+	o->seek = BK_SEEK_ID;
+	o->seek_to = (uint64_t)n;
 }
 
 /* Return whether a --where argument looks mistyped: the name or value begins or
@@ -419,6 +443,19 @@ parse_drain(struct options *o)
 			 "--ack=none, --peek, --lag or --unsubscribe");
 }
 
+static void
+parse_idle_exit(struct options *o)
+{
+	o->idle_exit = given.idle_exit;
+	if (bk_opt_find(&program, "idle-exit")->origin != BK_FROM_LINE)
+		return;
+	if (o->idle_exit == 0)
+		bk_usage("option --idle-exit: the time must be greater than 0");
+	if (o->task != TASK_READ)
+		bk_usage("--idle-exit cannot be combined with --peek, --lag or "
+			 "--unsubscribe");
+}
+
 /* Set the preferences that the hub stores with the subscription. If a command
  * is given, the default limit on unacknowledged messages is twice --jobs, so
  * that the next message is fetched while the command runs. */
@@ -550,11 +587,13 @@ options_parse(struct options *o, int argc, char **argv)
 		    may_create(o));
 	parse_seek(o);
 	parse_since(o);
+	parse_number(o);
 	parse_where(o);
 	parse_command(o);
 	parse_ack(o);
 	parse_failures(o);
 	parse_drain(o);
+	parse_idle_exit(o);
 	parse_prefs(o);
 	parse_shared(o);
 	parse_printer(o);

@@ -66,12 +66,15 @@ struct options {
 	struct bk_buf where;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
+	/* With -n, `seek_to` counts messages from the topic's end or start. */
+	enum { NUMBER_NONE, NUMBER_LAST, NUMBER_SKIP } number;
 
 	/* output format; print_message() supplies the callbacks */
 	struct bk_printer printer;
 	enum ack ack;
 	int ack_fd;
-	int64_t count; /* limit of --count, or -1 */
+	int64_t count;     /* limit of --count, or -1 */
+	int64_t idle_exit; /* time of --idle-exit in ns, or 0 */
 	bool wait;
 	int64_t wait_for; /* limit of --wait in ns, or BK_FOREVER */
 

@@ -6,6 +6,9 @@
 #include <errno.h>
 #include <string.h>
 
+/* Among more headers than this, a repeated name is assumed and not searched for. */
+#define COMPARED_MAX 64
+
 int
 bk_header_parse(struct bk_bytes text, struct bk_buf *map)
 {
@@ -102,4 +105,59 @@ bk_headers_put_json(struct bk_bytes header, struct bk_buf *out)
 	if (before == '{' && bk_buf_put_u8(out, '{') == -1)
 		return (-1);
 	return (bk_buf_put_u8(out, '}'));
+}
+
+/* Return true if a JSON parser gets this name back unchanged from the key that
+ * put_member() writes, and cannot take it for a binary value's key. */
+static bool
+is_plain_name(struct bk_bytes name)
+{
+	return (bk_utf8_valid(name) &&
+	    (name.len == 0 || memchr(name.data, '\0', name.len) == NULL) &&
+	    !bk_header_has_b64_suffix(name));
+}
+
+bool
+bk_header_has_b64_suffix(struct bk_bytes name)
+{
+	return (
+	    name.len >= 4 && memcmp(name.data + name.len - 4, "_b64", 4) == 0);
+}
+
+bool
+bk_headers_json_is_exact(struct bk_bytes header)
+{
+	struct bk_bytes names[COMPARED_MAX], name, value;
+	struct bk_cursor map;
+
+	begin(header, &map);
+	for (size_t n = 0; bk_hub_map_next(&map, &name, &value);
+	     names[n++] = name) {
+		if (n == COMPARED_MAX || !is_plain_name(name))
+			return (false);
+		for (size_t i = 0; i < n; i++)
+			if (bk_bytes_equal(names[i], name))
+				return (false);
+	}
+	return (true);
+}
+
+int
+bk_headers_put_base64(struct bk_bytes header, struct bk_buf *out)
+{
+	struct bk_bytes name, value;
+	struct bk_cursor map;
+
+	if (bk_buf_put_u8(out, '[') == -1)
+		return (-1);
+	begin(header, &map);
+	for (const char *comma = ""; bk_hub_map_next(&map, &name, &value);
+	     comma = ",")
+		if (bk_buf_printf(out, "%s[\"", comma) == -1 ||
+		    bk_put_base64(out, name) == -1 ||
+		    bk_buf_put(out, "\",\"", 3) == -1 ||
+		    bk_put_base64(out, value) == -1 ||
+		    bk_buf_put(out, "\"]", 2) == -1)
+			return (-1);
+	return (bk_buf_put_u8(out, ']'));
 }

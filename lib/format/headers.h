@@ -22,5 +22,12 @@ int bk_header_parse(struct bk_bytes text, struct bk_buf *map);
  * is appended to its name. Return 0, or -1 when out of memory. */
 int bk_headers_put_text(struct bk_bytes header, struct bk_buf *out);
 int bk_headers_put_json(struct bk_bytes header, struct bk_buf *out);
+/* Return true if a name ends in "_b64". */
+bool bk_header_has_b64_suffix(struct bk_bytes name);
+/* Return false if that JSON object may not determine the headers. */
+bool bk_headers_json_is_exact(struct bk_bytes header);
+/* Append the properties as a JSON array of [NAME,VALUE] pairs in base64. Return 0, or
+ * -1 when out of memory. */
+int bk_headers_put_base64(struct bk_bytes header, struct bk_buf *out);
 
 #endif

@@ -1,0 +1,178 @@
+/*
+ * json_line.c - takes the topic, the headers and the payload from a JSON object.
+ * A key with the suffix "_b64" takes precedence. All other keys are ignored.
+ */
+#include "hub-pub/json_line.h"
+
+#include "format/format.h"
+#include "format/headers.h"
+
+#include <jansson.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NO_MEMORY "out of memory"
+
+static struct bk_bytes
+bytes_of(const json_t *string)
+{
+	return ((struct bk_bytes){(const uint8_t *)json_string_value(string),
+	    json_string_length(string)});
+}
+
+/* Replace `out` with a decoded string. Return false if `string` is not base64, or
+ * when out of memory. */
+static bool
+decode_base64(const json_t *string, struct bk_buf *out)
+{
+	size_t len = json_string_length(string);
+	uint8_t *to;
+
+	bk_buf_consume(out, bk_buf_len(out));
+	if (!json_is_string(string) ||
+	    (to = bk_buf_reserve(out, len + 1)) == NULL ||
+	    sodium_base642bin(to, len, json_string_value(string), len, NULL,
+		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
+		return (false);
+	bk_buf_commit(out, len);
+	return (true);
+}
+
+static const char *
+wrong_type(struct json_line *j, const char *key, const char *expected)
+{
+	(void)snprintf(j->why, sizeof(j->why), "\"%s\" is not %s", key,
+	    expected);
+	return (j->why);
+}
+
+/* Replace `out` with the value of `key` or `key_b64`, and set *found if there is one. */
+static const char *
+get_bytes(struct json_line *j, const json_t *object, const char *key,
+    const char *key_b64, struct bk_buf *out, bool *found)
+{
+	const json_t *text = json_object_get(object, key);
+	const json_t *encoded = json_object_get(object, key_b64);
+
+	bk_buf_consume(out, bk_buf_len(out));
+	*found = text != NULL || encoded != NULL;
+	if (encoded != NULL)
+		return (decode_base64(encoded, out) ?
+			NULL :
+			wrong_type(j, key_b64, "a string in base64"));
+	if (text == NULL)
+		return (NULL);
+	if (!json_is_string(text))
+		return (wrong_type(j, key, "a string"));
+	return (bk_buf_put(out, json_string_value(text),
+		    json_string_length(text)) == 0 ?
+		NULL :
+		NO_MEMORY);
+}
+
+static const char *
+get_exact_headers(struct json_line *j, const json_t *pairs)
+{
+	bool valid = json_is_array(pairs);
+
+	for (size_t i = 0; valid && i < json_array_size(pairs); i++) {
+		const json_t *pair = json_array_get(pairs, i);
+
+		valid = json_array_size(pair) == 2 &&
+		    decode_base64(json_array_get(pair, 0), &j->name) &&
+		    decode_base64(json_array_get(pair, 1), &j->value);
+		if (valid &&
+		    bk_hub_map_put(&j->map, bk_buf_content(&j->name),
+			bk_buf_content(&j->value)) == -1)
+			return (NO_MEMORY);
+	}
+	return (valid ?
+		NULL :
+		wrong_type(j, "headers_b64", "an array of pairs in base64"));
+}
+
+/* hub-sub encodes only the values that are not UTF-8. Any other header whose name ends
+ * in "_b64" therefore has that name. */
+static int
+put_header(struct json_line *j, struct bk_bytes name, const json_t *value)
+{
+	if (!bk_header_has_b64_suffix(name) ||
+	    !decode_base64(value, &j->value) ||
+	    bk_utf8_valid(bk_buf_content(&j->value)))
+		return (bk_hub_map_put(&j->map, name, bytes_of(value)));
+	name.len -= strlen("_b64");
+	return (bk_hub_map_put(&j->map, name, bk_buf_content(&j->value)));
+}
+
+static const char *
+get_headers(struct json_line *j, const json_t *object)
+{
+	const json_t *pairs = json_object_get(object, "headers_b64");
+	json_t *headers = json_object_get(object, "headers");
+
+	bk_buf_consume(&j->map, bk_buf_len(&j->map));
+	if (pairs != NULL)
+		return (get_exact_headers(j, pairs));
+	if (headers == NULL || json_is_null(headers))
+		return (NULL);
+	if (!json_is_object(headers))
+		return (wrong_type(j, "headers", "an object of strings"));
+	for (void *at = json_object_iter(headers); at != NULL;
+	     at = json_object_iter_next(headers, at)) {
+		const json_t *value = json_object_iter_value(at);
+
+		if (!json_is_string(value))
+			return (
+			    wrong_type(j, "headers", "an object of strings"));
+		if (put_header(j, bk_text_bytes(json_object_iter_key(at)),
+			value) == -1)
+			return (NO_MEMORY);
+	}
+	return (NULL);
+}
+
+static const char *
+get_parts(struct json_line *j, const json_t *object)
+{
+	const char *why;
+	bool has_body;
+
+	if (!json_is_object(object))
+		return ("the line is not a JSON object");
+	if ((why = get_bytes(j, object, "topic", "topic_b64", &j->topic,
+		 &j->has_topic)) != NULL ||
+	    (why = get_bytes(j, object, "payload", "payload_b64", &j->body,
+		 &has_body)) != NULL)
+		return (why);
+	return (has_body ? get_headers(j, object) :
+			   "the key \"payload\" or \"payload_b64\" is missing");
+}
+
+const char *
+json_line_parse(struct json_line *j, struct bk_bytes line)
+{
+	json_error_t error;
+	json_t *object = json_loadb(line.len > 0 ? (const char *)line.data : "",
+	    line.len,
+	    JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, &error);
+	const char *why = j->why;
+
+	if (object != NULL)
+		why = get_parts(j, object);
+	else
+		(void)snprintf(j->why, sizeof(j->why), "invalid JSON: %s",
+		    error.text);
+	json_decref(object);
+	return (why);
+}
+
+void
+json_line_fini(struct json_line *j)
+{
+	bk_buf_fini(&j->topic);
+	bk_buf_fini(&j->body);
+	bk_buf_fini(&j->map);
+	bk_buf_fini(&j->name);
+	bk_buf_fini(&j->value);
+}

@@ -1,0 +1,84 @@
+/*
+ * idle.c - checks at short intervals whether messages have arrived or are being
+ * processed, so that receiving a message needs no work for --idle-exit.
+ */
+#include "hub-sub/idle.h"
+
+#include "hub-sub/match.h"
+#include "hub-sub/state.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* The run ends at most three intervals late. */
+#define INTERVAL_MAX (200 * BK_MS)
+#define INTERVALS_MIN 10
+
+struct idle {
+	struct run *run;
+	struct bk_timer *timer;
+	uint64_t events; /* the messages and tries at the last check */
+	bool was_busy;
+	int64_t
+	    since; /* the first check that found nothing to do, in monotonic ns */
+	int64_t checked_at;
+};
+
+/* Subscribing counts as work, so that a missing hub is still an error. A standby has
+ * nothing to do. */
+static bool
+is_busy(const struct run *r)
+{
+	return (r->nbeginning > 0 ||
+	    (!r->o->wait && !matches_are_current(r->matches)) ||
+	    r->destination->ops->is_busy(r->destination));
+}
+
+static void
+check(void *arg)
+{
+	struct idle *idle = arg;
+	struct run *r = idle->run;
+	int64_t now = bk_clock_now(), time = r->o->idle_exit;
+	int64_t interval = MAX(MIN(time / INTERVALS_MIN, INTERVAL_MAX), BK_MS);
+	bool busy = is_busy(r);
+
+	if (r->ending)
+		return;
+	if (busy || idle->was_busy || idle->events != r->taken + r->tries)
+		idle->since = now;
+	idle->was_busy = busy;
+	idle->events = r->taken + r->tries;
+	/* Only an earlier check decides, so that the input which arrived while this
+	 * process was blocked or suspended is read first. */
+	if (idle->checked_at - idle->since >= time) {
+		run_interrupt(r);
+		return;
+	}
+	idle->checked_at = now;
+	bk_timer_set(idle->timer, interval);
+}
+
+struct idle *
+idle_new(struct run *r)
+{
+	struct idle *idle = calloc(1, sizeof(*idle));
+
+	if (idle == NULL ||
+	    (idle->timer = bk_timer_new(r->hubs->loop, check, idle)) == NULL) {
+		free(idle);
+		return (NULL);
+	}
+	idle->run = r;
+	idle->was_busy = true;
+	bk_timer_set(idle->timer, 0);
+	return (idle);
+}
+
+void
+idle_free(struct idle *idle)
+{
+	if (idle != NULL)
+		bk_timer_free(idle->timer);
+	free(idle);
+}

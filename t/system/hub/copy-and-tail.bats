@@ -1,0 +1,97 @@
+#!/usr/bin/env bats
+# hub-pub -J, hub-sub -n and hub-sub --idle-exit.
+
+# shellcheck disable=SC2016,SC2154 # the commands expand their own variables
+load ../../lib/shell/common
+load ../../lib/shell/acceptance
+load ../../lib/shell/subs
+load ../../lib/shell/jobs
+
+contents() {
+	sub --peek -o '%h|%s{hex}\n' "$1" | sha256sum
+}
+
+@test "a pipe from hub-sub -J to hub-pub -J copies headers and payloads exactly" {
+	minimal_region
+	hub-pub -m '' t
+	printf 'a\0"\n\xc3\xa4' | hub-pub -w -H k=v -H $'binary=\xff' t
+	head -c 1048576 /dev/urandom | hub-pub -w t
+	head -c 1048576 /dev/zero | hub-pub -w t
+	hub-pub -m ambiguous -H k=1 -H k=2 -H key_b64=/w== -H $'\xfe=x' t
+	sub --peek -J t | hub-pub -J copy
+	[ "$(sub --peek -o '%S ' copy)" = '0 6 1048576 1048576 9 ' ]
+	[ "$(contents copy)" = "$(contents t)" ]
+}
+
+@test "hub-pub -J takes the topic from each line, unless an operand gives it" {
+	minimal_region
+	hub-pub -m one $'odd\xff'
+	hub-pub -m two 'a, b'
+	sub --peek -J $'odd\xff' 'a, b' >saved
+	prints_nothing hub-pub -J -H copy=1 <saved
+	[ "$(sub --peek -o '%s %h;' $'odd\xff')" = 'one ;one copy=1;' ]
+	[ "$(sub --peek 'a, b' | xargs)" = 'two two' ]
+	[ "$(hub-pub -J -o '%t %s\n' all saved | sort | xargs)" = 'all one all two' ]
+}
+
+@test "hub-pub -J reports a bad line with its number, after storing the earlier ones" {
+	minimal_region
+	local good='{"topic":"t","payload":"good"}' bad n=0
+	for bad in '' '{' '[]' '{"topic":"t"}' '{"payload":"x"}' '{"topic":"","payload":"x"}' \
+	    '{"topic":"t","payload":1}' '{"topic":"t","payload_b64":"?"}' \
+	    '{"topic":"t","payload":"x","headers":{"k":1}}' \
+	    '{"topic":"t","payload":"x","headers_b64":[["aw=="]]}'; do
+		run -65 hub-pub -J < <(printf '%s\n' "$good" "$bad" "$good")
+		[[ $output = *'line 2'* || $output = *':2: '* ]]
+		[ "$(sub --peek t | wc -l)" -eq $((++n)) ]
+	done
+	run -64 hub-pub -J -i %s t
+}
+
+@test "-n begins at the last messages of each topic" {
+	minimal_region
+	seq 10 | hub-pub t
+	seq 21 22 | hub-pub u
+	[ "$(sub --peek -n 3 t | xargs)" = '8 9 10' ]
+	[ "$(sub --peek -n +8 t | xargs)" = '9 10' ]
+	[ "$(sub --peek -n 3 --match '[tu]' | sort -n | xargs)" = '8 9 10 21 22' ]
+	prints_nothing sub --peek -n 0 t missing
+	run -66 hub-relay --list topic missing
+	start a hub-sub -n 1 -c 2 t
+	wait_until 60 has_lines 1 a.out
+	hub-pub -m 11 t
+	await a
+	[ "$(xargs <a.out)" = '10 11' ]
+	sub -s x -n 4 -c 0 t
+	lag_is 4
+	[ "$(sub -s x -n 2 --peek t | xargs)" = '10 11' ]
+	run sub -s x -n 1 --drain t
+	[[ $output = *'-n skipped the unacknowledged messages 8 to 10;'*11 ]]
+	run -64 hub-sub -n 1 --seek start t
+	run -64 hub-sub -n many t
+}
+
+@test "--idle-exit waits for running jobs and unread output, but not for a late retry" {
+	minimal_region
+	prints_nothing sub --idle-exit 10ms t
+	prints_nothing sub -s y --idle-exit 10ms --match 'none.*'
+	publish_backlog 1
+	start a hub-sub -s x --idle-exit 500ms --retry-delay 1h t -- \
+	    "${record[@]}" "$await_go; false"
+	wait_until 60 has_lines 1 ran
+	mkfifo unread
+	start b sh -c 'exec hub-sub -s z -n 1 --idle-exit 500ms t 1<>unread'
+	# This run starts later, and has a longer time.
+	sub --idle-exit 1s u
+	run ! has_ended "${pid[a]}"
+	run ! has_ended "${pid[b]}"
+	touch go
+	read -r line <unread
+	[ "$line" = 1 ]
+	for name in a b; do
+		await $name
+		[ "$status" -eq 0 ]
+	done
+	lag_is 1
+	run -64 hub-sub --idle-exit 1s --peek t
+}
