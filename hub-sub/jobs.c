@@ -506,7 +506,8 @@ slow_down_after(const struct job *j)
 
 	if (j->status == EX_DATAERR)
 		return;
-	if (slowdown_note_failure(s, j->tries, bk_clock_now()) &&
+	if (slowdown_note_failure(s, j->tries, options_of(e)->max_tries,
+		bk_clock_now()) &&
 	    j->status != EX_TEMPFAIL)
 		bk_log_ratelimited(&e->slowdowns, bk_clock_now(),
 		    BK_LOG_WARNING,

@@ -1,8 +1,8 @@
 /*
  * slowdown.c - decides when tries are spaced out, and by how much.
  *
- * Only first tries begin a slowdown. Bad jobs pile up among the retries, so a
- * series of failed retries says nothing about the surroundings.
+ * A slowdown needs failed first tries. Bad jobs pile up among the retries, so a
+ * series of failed retries alone says nothing about the surroundings.
  */
 #include "hub-sub/slowdown.h"
 
@@ -17,15 +17,19 @@
 bool
 slowdown_is_active(const struct slowdown *s)
 {
-	return (s->failures == FAILURES_MAX);
+	return (s->failures + s->exhausted == FAILURES_MAX);
 }
 
 bool
-slowdown_note_failure(struct slowdown *s, uint32_t tries, int64_t now)
+slowdown_note_failure(struct slowdown *s, uint32_t tries, int64_t max_tries,
+    int64_t now)
 {
-	if (tries > 1 || slowdown_is_active(s))
+	if (slowdown_is_active(s))
 		return (false);
-	s->failures++;
+	if (tries == 1)
+		s->failures++;
+	else if (tries == max_tries && s->exhausted < s->failures)
+		s->exhausted++;
 	s->since = now;
 	return (slowdown_is_active(s));
 }

@@ -5,6 +5,7 @@ workers share the subscription "pool". In west, a worker with a standby runs the
 "serial" in order. In each region, the subscriber "audit" prints every message. Two
 more topics in east have no subscription and depend on their retention rules.
 
+The test begins with the single faults of drills.py.
 In each episode, several faults overlap while jobs are published. After some episodes
 and at the end, the queues must drain, and outcomes.py judges the result. The seed
 determines the settings, the jobs and the faults, but not the timing. The script "run"
@@ -21,6 +22,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 
+import drills
 from clients import Client, Publisher
 from outcomes import History, Job, check_retained, check_run_order, describe
 from process import Failure, Process, check_survivors, kill_all, step, wait_until
@@ -251,6 +253,9 @@ class Scenario:
             good = {job for job in letters if job.kind in ("good", "slow", "flaky")}
             step(f"CHECKED {name}: {len(jobs)} jobs, {len(set(letters))} dead letters, "
                  f"of which {len(good)} are good jobs")
+        for region in self.regions:
+            drills.check_settled(region, [name for where, name in self.subscriptions
+                                          if where is region])
         for topic, (_, count) in ARCHIVES.items():
             check_retained(topic, self.peek(self.east, topic),
                            [job for job in self.acknowledged() if job.topic == topic],
@@ -286,6 +291,9 @@ class Scenario:
                 server.stop(signal.SIGTERM)
 
     def run(self, episodes: int) -> None:
+        drills.cut_off(self.east, self.west, self.rng)
+        drills.crash(self.east, self.rng)
+        drills.outage(self.east, self.rng, 20 if episodes > 5 else 5)
         for episode in range(1, episodes + 1):
             step(f"EPISODE {episode}")
             self.rng = random.Random(f"{self.seed}/{episode}")

@@ -436,22 +436,22 @@ test_backlog(void)
 	static char text[600 << 10];
 	struct rig r = {.hub.remotes = &remotes};
 	const struct remote *remote = LIST_FIRST(&remotes.all);
-	uint64_t lost;
+	uint64_t lost = remote->lost;
 	struct region_msg who = us(), pos;
 	struct client *here, *c;
 
 	tap_case("a backlog has its true count and age, also in a new hub");
 	memset(text, 'x', sizeof(text) - 1);
 	is_int(rig_open(&r, cluster, "4"), BK_OK, "a new hub opens the shard");
-	rig_advance(&r, 3 * KEEP_MS * BK_MS);
-	lost = remote->lost;
 	here = rig_connect(&r);
-	for (int i = 0; i < MESSAGES; i++)
+	for (int i = 0; i < MESSAGES; i++) {
 		(void)publish_to(here, "large", text);
-	rig_advance(&r, KEEP_MS / 4 * BK_MS);
+		rig_advance(&r, BK_SECOND);
+	}
 	is_int(status_of(&r).backlog, MESSAGES, "every message is counted");
 	rig_close(here);
 	rig_kill(&r);
+	r = (struct rig){.hub.remotes = &remotes};
 	is_int(rig_open(&r, cluster, "5"), BK_OK, "another hub takes over");
 	is_int(status_of(&r).backlog, MESSAGES, "the count is unchanged");
 
@@ -499,8 +499,10 @@ main(void)
 	rig_kill(&r);
 	test_concurrent_deletions();
 	test_size_limit();
-	test_backlog();
 	test_confirm_on_full_disks();
+	rig_finish(cluster);
+	cluster = sim_cluster_new(2, 3);
+	test_backlog();
 	rig_finish(cluster);
 	remotes_fini(&remotes);
 	return (tap_done());

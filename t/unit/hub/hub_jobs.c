@@ -6,7 +6,8 @@
  * able to finish every subscription. With an even seed, the consumers report
  * only on messages that they have, so each message must also be finished by some
  * consumer. With an odd seed, they also send arbitrary reports, seek and
- * unsubscribe. "hub_jobs SEED" runs one history.
+ * unsubscribe. Some jobs fail until the end, while the hub frees the space around
+ * them. "hub_jobs SEED" runs one history.
  *
  * limit: 300 s
  */
@@ -17,8 +18,11 @@
 #define CONSUMERS 5
 #define TOPICS 2
 #define STEPS 3000
-#define HELD_MAX 64 /* a consumer forgets any further messages */
-#define BIG 40000   /* a few such messages fill a queue */
+#define HELD_MAX 64    /* a consumer forgets any further messages */
+#define BIG 40000      /* a few such messages fill a queue */
+#define LARGEST 400000 /* a few such messages fill a segment of the index */
+#define STUBBORN 23    /* a job whose id is a multiple of this keeps failing */
+#define LEDGER (256 << 10)
 #define HISTORIES 30
 
 static const char *const topics[TOPICS] = {"a", "b"};
@@ -122,6 +126,8 @@ work(struct run *r, struct consumer *k, int topic)
 		return;
 	id = &k->held[topic].ids[chance(r, k->held[topic].n)];
 	o = any_outcome(r, *id);
+	if (o.kind == BK_OUTCOME_DONE && *id % STUBBORN == 0)
+		o = (struct bk_hub_outcome){*id, BK_OUTCOME_FAILED, 1, 5000};
 	report(k, topic, o);
 	r->finished[topic][*id] |= o.kind == BK_OUTCOME_DONE;
 	if (o.kind == BK_OUTCOME_DONE || o.kind == BK_OUTCOME_RETURNED ||
@@ -194,12 +200,16 @@ discard_frames(struct client *c)
 static void
 publish(const struct run *r, int topic)
 {
-	static const uint8_t body[BIG];
+	static const uint8_t body[LARGEST];
+	uint64_t what = chance(r, 40);
 
 	(void)rig_send(r->admin,
 	    (struct bk_hub_request){.type = BK_HUB_REQ_PUBLISH,
 		.topic = rig_text(topics[topic]),
-		.message.body = {body, chance(r, 8) == 0 ? BIG : 10}});
+		.message.body = {body,
+		    what == 0    ? LARGEST :
+			what < 5 ? BIG :
+				   10}});
 	discard_frames(r->admin);
 }
 
@@ -210,6 +220,7 @@ open_hub(struct run *r)
 
 	(void)snprintf(id, sizeof(id), "%x", ++r->last_id);
 	memset(&r->hub, 0, sizeof(r->hub));
+	r->hub.hub.ledger_size = LEDGER;
 	if (rig_open(&r->hub, r->c, id) != BK_OK)
 		abort();
 	r->admin = rig_connect(&r->hub);
@@ -244,6 +255,8 @@ act(struct run *r)
 		worker_set_credit(k->c, chance(r, 8));
 	else if (what < 30)
 		publish(r, topic);
+	else if (what < 31)
+		shard_reclaim(r->hub.shard);
 	else if (what < 45)
 		rig_advance(&r->hub, (int64_t)chance(r, 100) * BK_MS);
 	else if (what < 60)
