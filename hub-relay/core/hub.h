@@ -81,6 +81,9 @@ struct hub {
 	bool trim_due;
 	/* Something reads the metrics, so the shards track the age of backlogs. */
 	bool is_monitored;
+	/* A running hub would report the messages as lost that are freed after an
+	 * unfinished job, so they must be kept. */
+	bool avoids_holes;
 	/* Number of log readers (struct catchup) that serve lagging
 	 * subscribers, in all shards. */
 	size_t catchups;

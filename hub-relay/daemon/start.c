@@ -365,7 +365,7 @@ init_self(struct relay *r)
 	(void)strlcpy(r->hub.id, r->self.id, sizeof(r->hub.id));
 	(void)gethostname(r->self.host, sizeof(r->self.host) - 1);
 	r->self.pid = getpid();
-	r->self.reclaims = r->self.unpacks = true;
+	r->self.reclaims = r->self.unpacks = r->self.expects_holes = true;
 	for (i = 0; i < r->sockets.n; i++)
 		if (strncmp(r->sockets.names[i], "unix:", 5) == 0)
 			(void)strlcpy(r->self.unix_path,

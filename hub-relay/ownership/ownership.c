@@ -356,12 +356,22 @@ decide_packing(struct ownership *o)
 }
 
 static void
+decide_holes(const struct ownership *o)
+{
+	o->hub->avoids_holes = false;
+	for (size_t i = 0; i < bk_hub_list_count(o->list); i++)
+		o->hub->avoids_holes |=
+		    !bk_hub_list_at(o->list, i)->expects_holes;
+}
+
+static void
 on_list(void *arg)
 {
 	struct ownership *o = arg;
 
 	check_address(o);
 	decide_packing(o);
+	decide_holes(o);
 	o->list_changed = bk_clock_now();
 	peers_update(o->peers, o->list);
 	if (o->registered && o->left == NULL &&

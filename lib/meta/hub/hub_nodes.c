@@ -190,7 +190,8 @@ bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out)
 	    put_text(out, "unix", h->unix_path) == 0 &&
 	    put_text(out, "host", h->host) == 0 &&
 	    put_text(out, "reclaims", h->reclaims ? "1" : "") == 0 &&
-	    put_text(out, "unpacks", h->unpacks ? "1" : "") == 0)
+	    put_text(out, "unpacks", h->unpacks ? "1" : "") == 0 &&
+	    put_text(out, "holes", h->expects_holes ? "1" : "") == 0)
 		return (0);
 	out->end = out->start + before;
 	return (-1);
@@ -213,6 +214,7 @@ parse_hub_field(struct bk_hub_info *h, const char *key, const char *value)
 		h->pid = bk_digits_value(value);
 	h->reclaims |= strcmp(key, "reclaims") == 0;
 	h->unpacks |= strcmp(key, "unpacks") == 0;
+	h->expects_holes |= strcmp(key, "holes") == 0;
 	return (true);
 }
 

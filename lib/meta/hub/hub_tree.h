@@ -83,6 +83,9 @@ struct bk_hub_info {
 	 * bk_hub_request_path(). */
 	bool reclaims;
 	bool unpacks; /* the hub reads version 3 of shard log entries */
+	/* The hub does not report a loss if finished messages are missing between
+	 * unfinished ones. */
+	bool expects_holes;
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
