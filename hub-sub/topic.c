@@ -111,7 +111,7 @@ reason(const struct run *r, enum bk_status status)
 			return (
 			    "the subscription is in use by another process; "
 			    "a --shared consumer cannot join others with "
-			    "-n, --since, --seek or a different --where; omit "
+			    "--since, --seek, -n or a different --where; omit "
 			    "that option or use --force");
 		return ("the subscription is in use by another process; use "
 			"--shared in every process to share it, or --force to "

@@ -118,10 +118,12 @@ on_backlogs(void *arg, enum bk_status status, const struct bk_hub_response *r)
 }
 
 static bool
-ask_backlogs(struct probe *p)
+ask_backlogs(struct probe *p, int64_t measure_until)
 {
 	const struct bk_hub_request request = {.type = BK_HUB_REQ_BACKLOGS,
-	    .cursor = p->is_measuring};
+	    .cursor = !p->is_measuring         ? 0 :
+		bk_clock_now() < measure_until ? 1 :
+						 2};
 
 	return (bk_hub_send_query(p->client, p->address, &request, on_backlogs,
 		    p) == 0);
@@ -133,19 +135,20 @@ static void
 collect_backlogs(struct bk_env *env, struct probe *probes, size_t n)
 {
 	const struct bk_hub_request links = {.type = BK_HUB_REQ_REGIONS};
-	int64_t deadline = bk_clock_now() + MEASURE_TIMEOUT;
+	int64_t measured = bk_clock_now() + MEASURE_TIMEOUT;
+	int64_t deadline = bk_clock_now() + PROBE_TIMEOUT;
 
 	for (struct probe *p = probes; p < probes + n; p++)
 		p->is_up = p->is_up &&
 		    bk_hub_send_query(p->client, p->address, &links, on_links,
 			p) == 0 &&
-		    ask_backlogs(p);
+		    ask_backlogs(p, measured);
 	for (struct probe *p = probes; p < probes + n; p++)
 		while (p->is_up &&
 		    bk_event_wait(env, &p->answered,
 			deadline - bk_clock_now()) == BK_OK &&
 		    p->is_measuring && bk_sleep(env, MEASURE_POLL) == BK_OK &&
-		    ask_backlogs(p))
+		    ask_backlogs(p, measured))
 			continue;
 }
 

@@ -81,6 +81,11 @@ struct hub {
 	bool trim_due;
 	/* Something reads the metrics, so the shards track the age of backlogs. */
 	bool is_monitored;
+	/* The reads that they have used for this until a monotonic time. */
+	struct {
+		int64_t until;
+		size_t used;
+	} sample_reads;
 	/* A running hub would report the messages as lost that are freed after an
 	 * unfinished job, so they must be kept. */
 	bool avoids_holes;

@@ -129,7 +129,7 @@ serve_backlogs(const struct incoming *in)
 
 	if (in->request->cursor == 0)
 		ownership_measure_backlogs(hub->ownership);
-	if (ownership_is_measuring(hub->ownership)) {
+	if (in->request->cursor < 2 && ownership_is_measuring(hub->ownership)) {
 		page.next = 1;
 	} else {
 		ownership_add_backlogs(hub->ownership, &totals);

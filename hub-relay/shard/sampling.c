@@ -4,8 +4,11 @@
  * Only the log has the time and size of a message, and a hub can have millions of
  * backlogs. A shard therefore keeps a limited number of samples, each of which
  * describes one subscription. While it has no more backlogs than that, all are
- * sampled. Otherwise each round replaces half of the samples with the next
+ * sampled. Otherwise each round replaces up to half of the samples with the next
  * subscriptions in turn, and keeps those with the oldest messages.
+ *
+ * A sample needs a read only when its oldest message has changed. All shards share a
+ * budget for these reads.
  */
 #include "hub-relay/index/lookup.h"
 #include "hub-relay/shard/shard_impl.h"
@@ -15,10 +18,11 @@
 #include <sys/param.h>
 
 #define ROUND_TICKS 5
-/* The samples of all shards together, and the least number for one shard. */
-#define SAMPLES_ALL 1024
-#define SAMPLES_MIN 8
-#define SAMPLES_MAX 64
+#define SAMPLES_MAX 128
+/* In each round, the shards may read this many samples together, and each a few more. */
+#define READS_SHARED 1024
+#define READS_OWN 4
+#define PLACES 3 /* the reads that estimate the size of a backlog's messages */
 /* The most subscriptions that a periodic round examines. */
 #define SCAN_MAX 16384
 
@@ -27,6 +31,7 @@ struct sample {
 	uint64_t id; /* the oldest unfinished message, or 0 before it is read */
 	int64_t time_ms; /* when that message was stored */
 	size_t size;     /* the estimated size of one message */
+	uint64_t count;  /* the size of the backlog when the round began */
 	bool leads;      /* no sample of the same subscriber is older */
 };
 
@@ -36,14 +41,6 @@ struct reading {
 	int64_t time_ms; /* of the first */
 	size_t count, bytes;
 };
-
-static size_t
-capacity(const struct shard *s)
-{
-	size_t share = SAMPLES_ALL / MAX(s->hub->region.nshards, 1);
-
-	return (MAX(SAMPLES_MIN, MIN(share, SAMPLES_MAX)));
-}
 
 /* A subscription that no longer exists has an empty backlog. */
 static struct backlog
@@ -77,18 +74,20 @@ by_value(const void *left, const void *right)
 	return (a->time_ms < b->time_ms ? -1 : a->time_ms > b->time_ms);
 }
 
-/* Drop the samples without a backlog, and halve a full list. */
-static void
-drop_samples(struct shard *s)
+static int
+by_count(const void *left, const void *right)
 {
-	struct sampling *p = &s->sampling;
-	size_t n = 0;
+	const struct sample *a = left, *b = right;
 
-	for (size_t i = 0; i < p->n; i++)
-		if (p->samples[i].id != 0 && count_at(s, p->samples[i].of) > 0)
-			p->samples[n++] = p->samples[i];
-	if ((p->n = n) < capacity(s))
-		return;
+	return (a->count > b->count ? -1 : a->count < b->count);
+}
+
+/* Put the most valuable samples first, and halve a full list. */
+static void
+rank_samples(struct sampling *p)
+{
+	size_t n = p->n;
+
 	for (struct sample *a = p->samples; a < p->samples + n; a++) {
 		a->leads = true;
 		for (const struct sample *b = p->samples; b < p->samples + n;
@@ -98,8 +97,32 @@ drop_samples(struct shard *s)
 				(b->time_ms == a->time_ms && b < a)))
 				a->leads = false;
 	}
-	qsort(p->samples, n, sizeof(*p->samples), by_value);
-	p->n /= 2;
+	if (n > 0)
+		qsort(p->samples, n, sizeof(*p->samples), by_value);
+	if (n == SAMPLES_MAX)
+		p->n /= 2;
+}
+
+/* Drop the samples without a backlog, and the outdated ones beyond the first `reads`.
+ * Return how many outdated samples remain. */
+static size_t
+drop_samples(struct shard *s, size_t reads)
+{
+	struct sampling *p = &s->sampling;
+	size_t n = 0, outdated = 0;
+
+	for (size_t i = 0; i < p->n; i++) {
+		struct backlog b = backlog_at(s, p->samples[i].of);
+		uint64_t id = backlog_next(&b, 0);
+
+		if (id > b.last ||
+		    (id != p->samples[i].id && outdated == reads))
+			continue;
+		outdated += id != p->samples[i].id;
+		p->samples[n++] = p->samples[i];
+	}
+	p->n = n;
+	return (outdated);
 }
 
 static void
@@ -107,13 +130,13 @@ add_sample(struct shard *s, struct sub_key m)
 {
 	struct sampling *p = &s->sampling;
 
-	assert(p->n < capacity(s));
+	assert(p->n < SAMPLES_MAX);
 	for (size_t i = 0; i < p->n; i++)
 		if (p->samples[i].of.topic == m.topic &&
 		    p->samples[i].of.subscriber == m.subscriber)
 			return;
 	if (p->samples == NULL)
-		p->samples = calloc(capacity(s), sizeof(*p->samples));
+		p->samples = calloc(SAMPLES_MAX, sizeof(*p->samples));
 	if (p->samples != NULL)
 		p->samples[p->n++] = (struct sample){.of = m};
 }
@@ -158,13 +181,14 @@ add_longest(struct shard *s)
 		add_sample(s, longest);
 }
 
+/* Examine up to `scan_max` subscriptions, until there are `n` samples. */
 static void
-add_next(struct shard *s, size_t scan_max)
+add_next(struct shard *s, size_t scan_max, size_t n)
 {
 	struct sampling *p = &s->sampling;
 
-	for (size_t i = 0;
-	     i < MIN(s->subscriptions, scan_max) && p->n < capacity(s); i++) {
+	for (size_t i = 0; i < MIN(s->subscriptions, scan_max) && p->n < n;
+	     i++) {
 		struct sub_key m = next_subscription(s);
 
 		p->unchanged++;
@@ -227,21 +251,22 @@ read_oldest(struct shard *s, struct sample *sample)
 	sample->size = r.bytes / r.count;
 }
 
-/* Estimate the size of a message from three places in the backlog. */
+/* Estimate the size of a message from evenly spaced places in the backlog. */
 static void
 read_sizes(struct shard *s, struct sample *sample)
 {
 	size_t sum = 0, n = 0;
 	struct reading r;
 
-	for (uint64_t sixths = 1; sixths < 6 && !bk_fiber_cancelled();
-	     sixths += 2) {
+	for (uint64_t i = 0; i < PLACES && !bk_fiber_cancelled(); i++) {
 		struct backlog b = backlog_at(s, sample->of);
 		uint64_t count = backlog_count(&b);
 
 		if (count > 1 &&
 		    read_message(s, sample->of.topic,
-			backlog_next(&b, b.last - count * sixths / 6), &r)) {
+			backlog_next(&b,
+			    b.last - count * (2 * i + 1) / 2 / PLACES),
+			&r)) {
 			sum += r.bytes / r.count;
 			n++;
 		}
@@ -258,22 +283,45 @@ read_samples(void *arg)
 
 	for (size_t i = 0; i < p->n && !bk_fiber_cancelled(); i++) {
 		read_oldest(s, &p->samples[i]);
-		if (p->measures)
+		if (i < p->nsized)
 			read_sizes(s, &p->samples[i]);
 	}
+}
+
+/* Return how many samples a shard may read in this round. */
+static size_t
+reads_allowed(struct hub *hub)
+{
+	int64_t now = bk_now(hub->runtime->env);
+
+	if (now >= hub->sample_reads.until) {
+		hub->sample_reads.until = now + (ROUND_TICKS - 1) * BK_SECOND;
+		hub->sample_reads.used = 0;
+	}
+	return (READS_OWN + READS_SHARED -
+	    MIN(hub->sample_reads.used, READS_SHARED));
 }
 
 static void
 begin_round(struct shard *s, bool measures)
 {
 	struct sampling *p = &s->sampling;
+	size_t allowed = reads_allowed(s->hub), reads, kept;
 
 	bk_fiber_cancel(&p->fiber);
-	p->measures = measures;
-	drop_samples(s);
+	rank_samples(p);
+	reads = drop_samples(s, allowed - READS_OWN / 2);
+	kept = p->n;
 	if (measures)
 		add_longest(s);
-	add_next(s, measures ? SIZE_MAX : SCAN_MAX);
+	add_next(s, measures ? SIZE_MAX : SCAN_MAX,
+	    MIN(kept + allowed - reads, SAMPLES_MAX));
+	p->nsized = measures ? MIN(p->n, allowed) : 0;
+	s->hub->sample_reads.used += reads + p->n - kept + PLACES * p->nsized;
+	for (size_t i = 0; measures && i < p->n; i++)
+		p->samples[i].count = count_at(s, p->samples[i].of);
+	if (p->nsized > 0)
+		qsort(p->samples, p->n, sizeof(*p->samples), by_count);
 	if (p->n > 0)
 		(void)bk_fiber_start(s->hub->runtime->env, &p->fiber,
 		    read_samples, s);
@@ -312,7 +360,7 @@ shard_measure_backlogs(struct shard *s)
 bool
 shard_is_measuring(const struct shard *s)
 {
-	return (s->sampling.fiber != NULL && s->sampling.measures);
+	return (s->sampling.fiber != NULL && s->sampling.nsized > 0);
 }
 
 static void

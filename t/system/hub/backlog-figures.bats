@@ -30,6 +30,7 @@ backlogs_are() {
 	backlogs_are '.count.stopped == 0 and .age.stopped == 0'
 }
 
+# bats test_tags=slow
 @test "the number of series is limited, and the largest backlog has its own" {
 	minimal_region
 	seq 120 | xargs -P 4 -I {} hub-sub -s {} -c 0 t
@@ -37,6 +38,7 @@ backlogs_are() {
 	hub-pub -m x t
 	seq -f 'u%g x' 3000 | hub-pub -i '%t %s'
 	backlogs_are '.count | length == 101 and add == 3120 and .["odd\"\\xff"] == 3000'
+	wait_until 60 backlogs_are '[.age[] | select(. == 0)] == []'
 }
 
 @test "status names the backlog with the most bytes, not the most messages" {
