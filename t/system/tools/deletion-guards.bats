@@ -53,6 +53,7 @@ wipe() {
 	run -64 bk-ledger delete -y
 	run -64 bk-ledger truncate -y --count 1
 	run -64 bk-ledger truncate -y --before "$first:x" log
+	run -66 bk-ledger truncate -y --before 999 log
 	run -65 bk-ledger delete -y - < <(printf log)
 	[[ $output = *'no line ending'* ]]
 	run ! bk-ledger delete -y - <.
@@ -122,4 +123,26 @@ wipe() {
 	echo b >>file
 	bk-add --resume shipped file
 	[ "$(bk-read "$(bk-ledger list -o '%l\n' shipped | tail -n 1)")" = b ]
+}
+
+@test "cluster destroy waits for its confirmation" {
+	start_zookeeper
+	store=zk new_cluster
+	prompt bk-ledger cluster destroy --id "$(bk-ledger cluster -o %I)"
+	bk-ledger cluster
+	confirm 0
+	run -78 bk-ledger cluster
+}
+
+@test "hub-relay --wipe finds nothing to wipe before anything was stored" {
+	unset BK_CLUSTER
+	run -66 hub-relay --wipe -y
+	[[ $output = *'nothing to wipe'* ]]
+}
+
+@test "truncate --size does not prompt if it cannot measure a ledger" {
+	tree-check "$BK_CLUSTER" corrupt "$(printf /00/0000/L%04d $((first + 1)))"
+	run ! expect -c 'spawn bk-ledger truncate --size 1B log; expect y/N; exit [lindex [wait] 3]'
+	[[ $output = *'unreadable metadata'* && $output != *y/N* ]]
+	[ "$(bk-read "$first")" = one ]
 }
