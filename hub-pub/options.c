@@ -205,7 +205,8 @@ parse_input_format(struct options *o)
 }
 
 /* Take the topic from the first operand, unless the -i format reads a topic
- * from each input line. With -J, the operand is optional. Return the index of the next operand. */
+ * from each input line. With -J, the operand is optional. Return the
+ * index of the next operand. */
 static int
 parse_topic(struct options *o, int first, int argc, char **argv)
 {

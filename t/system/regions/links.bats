@@ -31,7 +31,7 @@ stored_bytes() {
 }
 
 lists_no_region() {
-	[ -z "$(in_region ams hub-relay --list regions)" ]
+	prints_nothing in_region ams hub-relay --list regions
 }
 
 # bats test_tags=slow
