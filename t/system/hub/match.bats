@@ -215,7 +215,7 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	wait_until 60 has_line p a.good
 	stop p
 	[ "$(xargs <p.out)" = 'a.bad a.good' ]
-	[ "$(sub -s p --peek a.dead)" = a.bad ]
+	[ "$(sub -s dead-letter --peek a.dead)" = a.bad ]
 }
 
 @test "a pattern that only some shards have can be completed or removed" {

@@ -223,7 +223,7 @@ nodes_of_hubs(void)
 	    .key = "0123456789abcde",
 	    .nshards = 4};
 	struct bk_hub_info hub = {"0123456789abcdef", "host:1", "far:2", "/hub",
-	    "host", 7, false, false};
+	    "host", 7, false, false, false};
 	struct bk_shard_ledger ledgers[] = {{3, 9, 1017, true},
 	    {12, 12, 1020, false}};
 	struct bk_shard shard = {.epoch = 6,
