@@ -132,7 +132,8 @@ report_largest(const struct hub_backlog *one, struct health *h)
 
 	health_summary(h, HEALTH_HUBS, "; largest backlog: %s %.*s",
 	    one->is_link ? "region" : "subscriber", TEXT(&one->name));
-	if (!one->is_link && bk_buf_len(&one->detail) > 0)
+	if (!one->is_link && bk_buf_len(&one->detail) > 0 &&
+	    one->detail_bytes >= one->bytes / 2)
 		health_summary(h, HEALTH_HUBS, ", mainly of %.*s",
 		    TEXT(&one->detail));
 	health_summary(h, HEALTH_HUBS,

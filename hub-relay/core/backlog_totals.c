@@ -138,7 +138,9 @@ backlog_totals_put(struct backlog_totals *t, const struct intern_table *names,
 		const struct backlog_total *b = t->all[i];
 		const struct bk_hub_sub_state row = {
 		    .name = intern_text(names, b->subscriber),
-		    .topic = b->topic,
+		    .topic = b->topic_bytes >= b->bytes / 2 ?
+			b->topic :
+			(struct bk_bytes){NULL, 0},
 		    .lag = b->count,
 		    .oldest_ms = b->sized > 0 ? bk_wall_ms() - b->age_ms : 0,
 		    .bytes = b->bytes,

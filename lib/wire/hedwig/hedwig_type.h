@@ -75,7 +75,7 @@ enum bk_hub_type {
 	/* Describe the hub's oldest unfinished job as a bk_hub_sub_state. */
 	BK_HUB_REQ_OLDEST,
 	/* A page of bk_hub_sub_state with the hub's largest backlogs, one for each
-	 * subscriber name. `topic` is the largest part of a backlog. A `cursor` of 0
+	 * subscriber name. `topic` is set if it has most of a backlog. A `cursor` of 0
 	 * makes the hub measure them anew, and the page's `next` is 1 until it
 	 * has. A `cursor` of 2 gets the figures that exist so far. */
 	BK_HUB_REQ_BACKLOGS,
