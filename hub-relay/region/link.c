@@ -9,9 +9,12 @@
 #include "hub-relay/core/region_wire.h"
 
 #include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 
 #define QUERY_INTERVAL (2 * BK_SECOND)
 #define SILENCE (30 * BK_SECOND)
@@ -83,6 +86,17 @@ query_owners(struct link *k, int64_t now)
 	bk_buf_fini(&relay);
 }
 
+/* On a slow line, acknowledgements wait behind the data that is arriving. The kernel
+ * must not take their delay for a dead peer; link_tick() decides that. */
+static void
+lift_kernel_timeout(const struct link *k)
+{
+	const unsigned none = 0;
+
+	(void)setsockopt(bk_conn_fd(k->dialer.conn), IPPROTO_TCP,
+	    TCP_USER_TIMEOUT, &none, sizeof(none));
+}
+
 static void
 on_dialed(void *arg, int error)
 {
@@ -92,6 +106,7 @@ on_dialed(void *arg, int error)
 		lost(k, bk_dial_strerror(error));
 		return;
 	}
+	lift_kernel_timeout(k);
 	k->is_wrong = k->is_refused = false;
 	k->progressed = bk_clock_now();
 	query_owners(k, k->progressed);
