@@ -16,12 +16,14 @@
  *
  *   conf/, process/   the options, and the processes of the commands
  *   ack_tracker.c     turns finished messages into a position
+ *   slowdown.c        spaces out the tries while different jobs keep failing
  *   print.c, hint.c   format the messages and the warnings
  *   state.c           decides when the run ends
  *   topic.c           creates, ends and frees topics
  *   survey_verdict.c  judges the responses to a survey
  *   match.c           finds the topics for --match
  *   drain.c           ends the run for --drain
+ *   idle.c            ends the run for --idle-exit
  *   receive.c         passes a message to the destination
  *   worker.c          flow control and acknowledgements for --shared
  *   assignment.c      tells whether this process still has a message
@@ -48,6 +50,7 @@
 #include "hub-sub/ack_tracker.h"
 #include "hub-sub/conf/options.h"
 #include "hub-sub/process/reaper.h"
+#include "hub-sub/slowdown.h"
 
 #include <bsd/sys/queue.h>
 
@@ -57,6 +60,7 @@
 
 struct drain;
 struct destination;
+struct idle;
 struct matches;
 struct run;
 struct survey;
@@ -101,6 +105,11 @@ struct topic {
 	 * moved its position, or 0 if unknown. It is used to warn about skipped
 	 * messages. */
 	uint64_t first_pending;
+	/* How many ids the subscription had finished at that time. */
+	uint64_t was_finished;
+	/* The topic of --dead-letter, which a pattern matches. Its messages are
+	 * acknowledged without being processed. */
+	bool is_skipped;
 	/* The topic's newest message id when hub-sub subscribed. --peek stops
 	 * after this message. */
 	uint64_t last;
@@ -149,6 +158,8 @@ struct destination_ops {
 	 * again with `all` false.
 	 */
 	void (*finish)(struct destination *d, bool all);
+	/* Return true if a message is being processed, or is next in line. */
+	bool (*is_busy)(const struct destination *d);
 	void (*free)(struct destination *d);
 };
 
@@ -164,6 +175,7 @@ struct run {
 	struct survey *survey; /* NULL unless the task is TASK_SURVEY */
 	struct worker *worker; /* NULL without --shared */
 	struct drain *drain;   /* NULL without --drain */
+	struct idle *idle;     /* NULL without --idle-exit */
 	struct reaper reaper;  /* started only if there is a command */
 	struct bk_bytes subscriber;
 	/* random subscriber name, used when there is no durable subscription */
@@ -171,7 +183,9 @@ struct run {
 	/* number of messages left before --count is reached, or -1 */
 	int64_t left;
 	uint64_t taken;
-	int suspects; /* jobs that run alone, or are about to; see jobs.c */
+	uint64_t tries; /* the tries that jobs.c has started */
+	int suspects;   /* jobs that run alone, or are about to; see jobs.c */
+	struct slowdown slowdown; /* jobs.c changes it */
 	/* The bytes of messages that wait in jobs.c and in output.c. */
 	size_t waiting_bytes, output_bytes;
 	/* The backlog of all topics when hub-sub subscribed, in messages. The

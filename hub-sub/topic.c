@@ -57,9 +57,9 @@ release(struct topic *t)
 		return (false);
 	if (t->state == TOPIC_ENDED)
 		return (true);
-	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->run->ending ||
-	    t->run->o->task != TASK_READ || t->run->worker != NULL ||
-	    !bk_hub_sub_park(t->sub, t->run))
+	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->is_skipped ||
+	    t->run->ending || t->run->o->task != TASK_READ ||
+	    t->run->worker != NULL || !bk_hub_sub_park(t->sub, t->run))
 		return (false);
 	t->sub = NULL;
 	return (true);
@@ -111,7 +111,7 @@ reason(const struct run *r, enum bk_status status)
 			return (
 			    "the subscription is in use by another process; "
 			    "a --shared consumer cannot join others with "
-			    "--since, --seek or a different --where; omit "
+			    "--since, --seek, -n or a different --where; omit "
 			    "that option or use --force");
 		return ("the subscription is in use by another process; use "
 			"--shared in every process to share it, or --force to "

@@ -79,6 +79,16 @@ struct hub {
 	/* A large amount of memory was freed, and the heap should be
 	 * trimmed. */
 	bool trim_due;
+	/* Something reads the metrics, so the shards track the age of backlogs. */
+	bool is_monitored;
+	/* The reads that they have used for this until a monotonic time. */
+	struct {
+		int64_t until;
+		size_t used;
+	} sample_reads;
+	/* A running hub would report the messages as lost that are freed after an
+	 * unfinished job, so they must be kept. */
+	bool avoids_holes;
 	/* Number of log readers (struct catchup) that serve lagging
 	 * subscribers, in all shards. */
 	size_t catchups;

@@ -356,12 +356,22 @@ decide_packing(struct ownership *o)
 }
 
 static void
+decide_holes(const struct ownership *o)
+{
+	o->hub->avoids_holes = false;
+	for (size_t i = 0; i < bk_hub_list_count(o->list); i++)
+		o->hub->avoids_holes |=
+		    !bk_hub_list_at(o->list, i)->expects_holes;
+}
+
+static void
 on_list(void *arg)
 {
 	struct ownership *o = arg;
 
 	check_address(o);
 	decide_packing(o);
+	decide_holes(o);
 	o->list_changed = bk_clock_now();
 	peers_update(o->peers, o->list);
 	if (o->registered && o->left == NULL &&
@@ -489,4 +499,30 @@ ownership_stats(const struct ownership *o, struct ownership_stats *f)
 			one.oldest.oldest_ms < f->in.oldest.oldest_ms))
 			f->in.oldest = one.oldest;
 	}
+}
+
+void
+ownership_add_backlogs(const struct ownership *o, struct backlog_totals *totals)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS)
+			shard_add_backlogs(o->slots[i].shard, totals);
+}
+
+void
+ownership_measure_backlogs(struct ownership *o)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS)
+			shard_measure_backlogs(o->slots[i].shard);
+}
+
+bool
+ownership_is_measuring(const struct ownership *o)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS &&
+		    shard_is_measuring(o->slots[i].shard))
+			return (true);
+	return (false);
 }

@@ -18,7 +18,10 @@ struct link {
 	struct region_links *rl;
 	char *address;
 	struct bk_dialer dialer;
-	int64_t last_received; /* when a frame last arrived */
+	int64_t progressed; /* when data was last transferred */
+	/* The state of the input and the output at the last tick. */
+	uint64_t input_mark;
+	size_t unsent;
 	int64_t queried; /* when the list of shard owners was last requested */
 	unsigned shards; /* local shards that replicate from this hub */
 	/* The remote hub is unusable: it reports an unexpected region name, or
@@ -59,6 +62,7 @@ struct region_links {
 	/* How many lists of shard owners in a row were ignored as older than
 	 * `version`. */
 	unsigned older;
+	int64_t up_at; /* when all shards last received, in monotonic ns */
 	char why[200]; /* the last problem, for --list regions */
 	struct bk_log_ratelimit refused, unreachable;
 	/* The last logged reason why the region is unreachable. */

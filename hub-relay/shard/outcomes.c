@@ -9,7 +9,6 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "hub-relay/sharing/sharing.h"
-#include "hub-relay/subscriptions/bound.h"
 
 struct sub *
 outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
@@ -50,6 +49,21 @@ outcomes_apply(struct shard *s, struct client *c,
 	position_advance(s, m, a, 0);
 }
 
+/* Return true if a request may withdraw a try, as a planned stop does. A consumer
+ * repeats a request until it has a response, so the response waits for the log. */
+static bool
+needs_storing(const struct bk_hub_request *r)
+{
+	struct bk_hub_outcome o;
+	struct bk_cursor list;
+
+	bk_cursor_init(&list, r->outcomes.data, r->outcomes.len);
+	while (bk_hub_outcome_next(&list, BK_HUB_LEVEL_2, &o))
+		if (o.kind == BK_OUTCOME_TRIED)
+			return (true);
+	return (false);
+}
+
 void
 outcomes_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
@@ -61,26 +75,28 @@ outcomes_serve(struct shard *s, struct client *c,
 	if (r->outcomes.len > 0) {
 		outcomes_apply(s, c, r, BK_HUB_LEVEL_2);
 	} else if ((sub = outcomes_sub(s, r, &m)) != NULL) {
-		response.last = topics_at(s->topics, m.topic)->last;
-		response.consumed =
-		    bound_consumed(bound_first(s->topics, m.topic),
-			topics_consumed(s->topics, m.topic, sub));
-		response.finished =
-		    jobs_finished(shard_jobs(s, m.topic, m.subscriber),
-			response.consumed);
+		struct backlog b = shard_backlog(s, m.topic, sub);
+
+		response.last = b.last;
+		response.consumed = b.consumed;
+		response.finished = backlog_finished(&b);
 	}
-	client_respond(c, &response);
+	if (needs_storing(r) && outcomes_sub(s, r, &m) != NULL) {
+		position_flush(s, m.topic, m.subscriber);
+		respond_when_stored(s, c, &response);
+	} else {
+		client_respond(c, &response);
+	}
 	worker_resume(c);
 }
 
 void
-outcomes_put_finished(const struct job_list *l, uint64_t consumed,
-    struct bk_buf *out)
+outcomes_put_finished(const struct backlog *b, struct bk_buf *out)
 {
-	for (uint64_t id = consumed + 1, next; l != NULL && id <= l->frontier &&
-	     bk_buf_len(out) < BK_HUB_JOBS_MAX;
+	for (uint64_t id = b->consumed + 1, next;
+	     id < backlog_tail(b) && bk_buf_len(out) < BK_HUB_JOBS_MAX;
 	     id = next + 1)
-		if ((next = jobs_next_unfinished(l, id)) > id &&
+		if ((next = backlog_next(b, id)) > id &&
 		    (bk_buf_put_varint(out, id) == -1 ||
 			bk_buf_put_varint(out, next - 1) == -1))
 			return;
@@ -110,8 +126,12 @@ outcomes_stats(const struct shard *s, struct shard_stats *f)
 	const struct job_list *l;
 	struct job *j;
 
-	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next)
+	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next) {
+		struct backlog b = shard_backlog(s, l->topic,
+		    topics_sub_find(s->topics, l->topic, l->subscriber));
+
 		JOBS_FOREACH(j, l)
-			if (j->since != 0)
+			if (j->since != 0 && j->id > b.consumed)
 				count_job(s, l, j, f);
+	}
 }

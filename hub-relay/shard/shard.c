@@ -43,6 +43,7 @@ set_clock(struct shard *s)
 static void
 free_workers(struct shard *s)
 {
+	sampling_fini(s);
 	deliver_free(s->deliver);
 	s->deliver = NULL;
 	reclaim_free(s->cleanup.reclaim);
@@ -261,7 +262,7 @@ create_parts(struct shard *s)
 	static const struct log_events events = {on_stored, shard_drained,
 	    log_failed};
 	static const struct deliver_events deliver_events = {clock_ms,
-	    position_moved, deferred_wake};
+	    position_moved, deferred_wake, watermark_next_needed};
 	struct bk_env *env = s->hub->runtime->env;
 
 	s->ending = env->ops->timer_new(env, report_failure, s);
@@ -283,7 +284,7 @@ create_parts(struct shard *s)
 	if (s->deliver == NULL)
 		return (false);
 	s->cleanup.reclaim = reclaim_new(&s->hub->runtime->client, s->claim,
-	    s->log, s->index, watermark_of, s);
+	    s->log, s->index, watermark_needed, s);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
@@ -341,6 +342,7 @@ shard_free(struct shard *s)
 	replay_fini(s);
 	free_workers(s);
 	free(s->watermarks.first);
+	free(s->watermarks.jobs);
 	free(s->watermarks.removed);
 	retention_free(s->retention);
 	producers_free(s->producers);
@@ -395,6 +397,7 @@ shard_tick(struct shard *s)
 		checkpoint_advance(s);
 	}
 	s->observer->tick(s->observer_arg);
+	sampling_tick(s);
 	unused_tick(s);
 	cleanup_advance(s);
 }

@@ -165,20 +165,6 @@ jobs_next_unfinished(const struct job_list *l, uint64_t id)
 	return (j != NULL && j->id <= l->frontier ? j->id : l->frontier + 1);
 }
 
-uint64_t
-jobs_finished(const struct job_list *l, uint64_t consumed)
-{
-	uint64_t n;
-
-	if (l == NULL || l->frontier <= consumed)
-		return (0);
-	n = l->frontier - consumed;
-	for (struct job *j = jobs_from(l, consumed + 1);
-	     j != NULL && j->id <= l->frontier; j = jobs_after(l, j))
-		n--;
-	return (n);
-}
-
 void
 jobs_touch(struct job_list *l, struct job *j)
 {
@@ -275,7 +261,8 @@ job_assign(struct job_list *l, struct job *j, enum job_state state,
 	assert(state == JOB_SENT || state == JOB_HELD);
 	if (j->started && j->holder != holder) {
 		j->tries += j->alone;
-		j->suspect = true;
+		j->suspect |= j->orphaned || j->alone;
+		j->orphaned = true;
 		j->started = j->alone = false;
 	}
 	if (j->since == 0)
@@ -293,7 +280,7 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 	if (o->kind != BK_OUTCOME_RETURNED && o->tries > j->tries) {
 		j->tries = o->tries;
 		j->failed_in |= job_bit(j->holder);
-		j->suspect = false;
+		j->orphaned = j->suspect = false;
 	} else if (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_HELD &&
 	    !j->started && j->deliveries > 0) {
 		j->deliveries--;

@@ -6,6 +6,7 @@
  *   hubs/ID       struct bk_hub_info; ephemeral, one for each running hub
  *   on-demand/HOST  struct bk_hub_info of the last hub that inetd or systemd
  *                 started on that machine
+ *   peers/ID      the remote regions that a hub names; see hub_peers.h
  *   shards/NNNNN  struct bk_shard: the owner, epoch and ledgers in one node,
  *                 so that one compare-and-set changes them together
  *   reclaim-ID    empty and ephemeral; see bk_hub_request_path()
@@ -82,6 +83,9 @@ struct bk_hub_info {
 	 * bk_hub_request_path(). */
 	bool reclaims;
 	bool unpacks; /* the hub reads version 3 of shard log entries */
+	/* The hub does not report a loss if finished messages are missing between
+	 * unfinished ones. */
+	bool expects_holes;
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
