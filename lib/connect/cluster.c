@@ -60,10 +60,11 @@ static enum bk_status
 open_tree(struct bk_cluster *c)
 {
 	bool is_embedded = c->uri->kind == BK_CLUSTER_LOCAL;
-	enum bk_status status = bk_node_sync(c->tree.meta, c->tree.root);
+	enum bk_status status;
 
-	if (status == BK_OK || status == BK_ENONODE)
-		status = bk_tree_open(&c->tree, c->uri->layout);
+	if (c->on_connected != NULL)
+		c->on_connected(c->arg);
+	status = bk_tree_open(&c->tree, c->uri->layout);
 	if (status == BK_ENONODE && is_embedded && c->config.create) {
 		status = bk_tree_init(&c->tree);
 		c->created = status == BK_OK;

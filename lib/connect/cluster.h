@@ -21,6 +21,9 @@ struct bk_cluster {
 	/* Receives the changes of state after bk_cluster_open() has succeeded.
 	 * May be NULL. */
 	bk_meta_state_cb *on_state;
+	/* Called when the store has connected and the tree is about to be opened.
+	 * Requests that need no ledger layout may then be sent. May be NULL. */
+	void (*on_connected)(void *arg);
 	void *arg;
 
 	struct bk_tree tree; /* tree.meta is the store, or NULL. */

@@ -123,6 +123,18 @@ activate_for_store(struct bk_runtime_impl *in)
 		    NULL);
 }
 
+/* Request the list of bookies together with the ledger layout. The embedded store
+ * has no round trips to save, and its bookies may have to be started first. */
+static void
+on_connected(void *arg)
+{
+	struct bk_runtime_impl *in = arg;
+
+	in->s.tree = in->cluster.tree;
+	if (in->config.bookies && !in->s.local)
+		bk_runtime_watch_bookies(in);
+}
+
 static enum bk_status
 open_cluster(struct bk_runtime_impl *in)
 {
@@ -141,6 +153,7 @@ open_cluster(struct bk_runtime_impl *in)
 	    .create = in->config.create,
 	};
 	c->on_state = on_state;
+	c->on_connected = on_connected;
 	c->arg = in;
 	status = bk_cluster_open(c, in->s.loop);
 	bk_fiber_unlimit(outer);

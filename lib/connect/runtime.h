@@ -18,6 +18,9 @@ struct bk_runtime_config {
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	char *const *more_auth_files; /* See struct bk_meta_config. */
 	bool bookies;                 /* Read and watch the bookie registry. */
+	/* The named log that the program opens first, or NULL. With ZooKeeper, its
+	 * lookup and the connections to the bookies begin during start-up. */
+	const char *first_log;
 	/* The three `need_` flags below select which local bookies are started
 	 * if no cluster is configured. */
 	/* For writers: start each local bookie that is not running. */

@@ -4,6 +4,7 @@
  */
 #include "base/log.h"
 #include "base/own_file.h"
+#include "client/name/named_log.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/config_table.h"
 #include "config/opt/profile.h"
@@ -23,6 +24,8 @@
  * timeout, so that the cause of a failed connection is known before its
  * requests fail. */
 #define CONNECT_TIMEOUT (4 * BK_SECOND)
+/* In a cluster of up to this many bookies, a log probably uses most of them. */
+#define SMALL_CLUSTER 8
 
 static size_t
 list_writable(void *arg, const char **ids, size_t max)
@@ -214,18 +217,30 @@ on_listed(void *arg, enum bk_status status)
 	bk_event_complete(&in->listed, status);
 }
 
-static enum bk_status
-watch_bookies(struct bk_runtime_impl *in)
+void
+bk_runtime_watch_bookies(struct bk_runtime_impl *in)
 {
-	enum bk_status status;
-
 	in->s.registry = bk_registry_new(&in->s.tree, on_listed, on_change, in);
+	if (in->s.registry != NULL && !in->s.local)
+		bk_registry_watch_racks(in->s.registry);
+}
+
+static enum bk_status
+list_bookies(struct bk_runtime_impl *in)
+{
+	struct bk_env *env = in->s.meta->env;
+	enum bk_status status;
+	int64_t outer;
+
+	if (in->s.registry == NULL)
+		bk_runtime_watch_bookies(in);
 	if (in->s.registry == NULL)
 		return (BK_ENOMEM);
-	if (!in->s.local)
-		bk_registry_watch_racks(in->s.registry);
-	status = bk_event_wait(in->s.meta->env, &in->listed,
-	    bk_runtime_step_limit(in));
+	outer = bk_fiber_limit(env, bk_runtime_step_limit(in));
+	if (in->config.first_log != NULL && !in->s.local)
+		bk_named_log_look_up_early(&in->s.client, in->config.first_log);
+	status = bk_event_wait(env, &in->listed, BK_FOREVER);
+	bk_fiber_unlimit(outer);
 	if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cannot list the bookies: %s",
 		    bk_status_brief(status));
@@ -241,7 +256,7 @@ bk_runtime_open_bookies(struct bk_runtime_impl *in)
 	if (in->s.demand && needs)
 		status = start_missing(in);
 	if (status == BK_OK)
-		status = watch_bookies(in);
+		status = list_bookies(in);
 	if (status == BK_OK && needs)
 		bk_activate_bookie(bk_loop_env(in->s.loop), in->config.cluster,
 		    in->s.registry);
@@ -265,6 +280,17 @@ has_one_bookie(const struct bk_runtime_impl *in)
 	status = bk_node_exists(in->s.meta, path, BK_NO_WATCH, &stat);
 	return (
 	    status == BK_ENONODE || (status == BK_OK && stat.nchildren <= 1));
+}
+
+/* Connect to the bookies while the program reads the metadata of its log. */
+static void
+connect_early(const struct bk_runtime_impl *in)
+{
+	size_t n = bk_registry_count(in->s.registry);
+
+	for (size_t i = 0; n <= SMALL_CLUSTER && i < n; i++)
+		bk_rpc_connect(in->s.env,
+		    bk_registry_at(in->s.registry, i)->id);
 }
 
 enum bk_status
@@ -304,6 +330,8 @@ bk_runtime_open_client(struct bk_runtime_impl *in)
 	c->uncompressed = bk_common_uncompressed();
 	c->wire_version = in->config.wire_version;
 	bk_client_defaults(c);
+	if (c->early_lookup.name != NULL)
+		connect_early(in);
 	return (BK_OK);
 }
 

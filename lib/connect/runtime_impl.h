@@ -2,10 +2,10 @@
 #ifndef BK_RUNTIME_IMPL_H
 #define BK_RUNTIME_IMPL_H
 
-#include "meta/store/node.h"
 #include "connect/cluster.h"
 #include "connect/local.h"
 #include "connect/runtime.h"
+#include "meta/store/node.h"
 
 struct bk_runtime_impl {
 	/* The public part of this struct. It must be the first member, so that
@@ -38,6 +38,7 @@ bk_runtime_of(struct bk_runtime *s)
 
 /* These functions, in runtime_bookies.c, set up and close a runtime's access to
  * the bookies. */
+void bk_runtime_watch_bookies(struct bk_runtime_impl *in);
 enum bk_status bk_runtime_open_bookies(struct bk_runtime_impl *in);
 enum bk_status bk_runtime_open_client(struct bk_runtime_impl *in);
 void bk_runtime_close_bookies(struct bk_runtime_impl *in);

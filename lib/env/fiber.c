@@ -128,6 +128,19 @@ bk_fiber_start(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
 }
 
 enum bk_status
+bk_fiber_fork(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
+    void *arg)
+{
+	struct bk_fiber *f = fiber_new(env, handle, fn, arg);
+
+	if (f == NULL)
+		return (BK_ENOMEM);
+	f->deadline = *caller_deadline();
+	resume(f);
+	return (BK_OK);
+}
+
+enum bk_status
 bk_fiber_run(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
     void *arg)
 {
@@ -321,7 +334,7 @@ bk_fiber_each(struct bk_env *env, size_t n, size_t width, bk_each_fn *fn,
 {
 	struct each e = {.fn = fn, .arg = arg, .n = n};
 	enum bk_status status = bk_fiber_check(env);
-	struct bk_fiber **fibers, *f;
+	struct bk_fiber **fibers;
 	size_t i;
 
 	assert(width > 0);
@@ -330,12 +343,9 @@ bk_fiber_each(struct bk_env *env, size_t n, size_t width, bk_each_fn *fn,
 	width = width < n ? width : n;
 	if ((fibers = calloc(width, sizeof(struct bk_fiber *))) == NULL)
 		return (BK_ENOMEM);
-	for (i = 0; i < width && !e.stopped && e.started < n; i++) {
-		if ((f = fiber_new(env, &fibers[i], each_main, &e)) == NULL)
+	for (i = 0; i < width && !e.stopped && e.started < n; i++)
+		if (bk_fiber_fork(env, &fibers[i], each_main, &e) != BK_OK)
 			break; /* Fewer fibers are only slower. */
-		f->deadline = *caller_deadline();
-		resume(f);
-	}
 	status = i > 0 ? bk_event_wait(env, &e.ended, BK_FOREVER) : BK_ENOMEM;
 	assert(status != BK_OK || e.finished == n);
 	e.stopped = true;

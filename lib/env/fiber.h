@@ -36,6 +36,9 @@ enum bk_status bk_fiber_start(struct bk_env *env, struct bk_fiber **handle,
  * be NULL. */
 enum bk_status bk_fiber_run(struct bk_env *env, struct bk_fiber **handle,
     bk_fiber_fn *fn, void *arg);
+/* Like bk_fiber_run(), but the fiber has the caller's time limit. */
+enum bk_status bk_fiber_fork(struct bk_env *env, struct bk_fiber **handle,
+    bk_fiber_fn *fn, void *arg);
 /* Like bk_fiber_run(), for work that must outlive its owner, such as the release
  * of a lock. Only freeing `env` cancels the fiber. */
 enum bk_status bk_fiber_detach(struct bk_env *env, bk_fiber_fn *fn, void *arg);

@@ -54,6 +54,13 @@ struct bk_batchless {
 	int64_t connected_at;
 };
 
+/* The result of bk_named_log_look_up_early(). `name` is NULL once it is used. */
+struct bk_early_lookup {
+	const char *name;
+	enum bk_status status;
+	int64_t chain_id, time;
+};
+
 #define BK_REQUEST_TIMEOUT (5 * BK_SECOND)
 
 /* A timeout or limit of 0 selects the default. Times are in nanoseconds. */
@@ -115,6 +122,10 @@ struct bk_client {
 	size_t nbatchless;
 	LIST_HEAD(, bk_fallback) fallbacks;
 	struct bk_packer *packer;
+	/* The bytes that may be fetched before their ledgers are read, or 0 for
+	 * the initial limit, and the bytes in use; see reader_prefetch.c. */
+	size_t read_budget, prefetched;
+	struct bk_early_lookup early_lookup;
 	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
 	 * last occurred, for the error message */
 	int needed, writable;

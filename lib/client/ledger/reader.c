@@ -182,6 +182,7 @@ bk_reader_free(struct bk_reader *r)
 	if (r == NULL)
 		return;
 	bk_fiber_cancel(&r->refresher);
+	bk_prefetch_end(r);
 	bk_window_close(r, false);
 	bk_follow_stop(r);
 	bk_ledger_watch_free(r->watch);

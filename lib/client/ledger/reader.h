@@ -99,6 +99,9 @@ void bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
  * ends with BK_OK. */
 enum bk_status bk_reader_scan(struct bk_reader *r, int64_t first, int64_t last,
     const struct bk_read_options *options, bk_entry_cb *each, void *arg);
+/* Begin to fetch the ledger's first entries for a later read that starts there.
+ * Return false if the client's other prefetches leave no room for them now. */
+bool bk_reader_prefetch(struct bk_reader *r);
 void bk_reader_resume(struct bk_reader *r);
 /* End the current read, if there is one, without calling its callbacks. Free all
  * entries that were fetched. Do not call this from a callback of the read. */

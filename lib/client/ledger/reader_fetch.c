@@ -93,7 +93,7 @@ request_failed(struct bk_fetch_request *request, enum bk_status status)
 	f->status = bk_error_most_informative(f->status, status);
 	f->busy |= status == BK_ETOOMANY;
 	if (status == BK_ETIMEOUT)
-		bk_window_timed_out(&f->reader->window, request->replica);
+		bk_window_timed_out(f->reader, request->replica);
 	if (bk_status_is_absent(status))
 		f->absent++;
 	else

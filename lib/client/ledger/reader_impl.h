@@ -17,6 +17,10 @@
  * position, so this is the largest ensemble size. */
 #define BK_LANES_MAX 64
 
+/* The first and the lowest value of bk_window.budget. */
+#define BK_BUDGET_FIRST ((size_t)128 * 1024)
+#define BK_BUDGET_MIN ((size_t)32 * 1024)
+
 /* A bookie that the reader uses; see reader_replica.c. */
 struct bk_replica {
 	SLIST_ENTRY(bk_replica) link;
@@ -206,6 +210,9 @@ struct bk_reader {
 	struct bk_range range;
 	struct bk_fiber *refresher; /* runs while range.refreshing is true */
 	struct bk_window window;
+	/* The reader's share of c->prefetched. It is 0 unless `range` is a
+	 * prefetch. */
+	size_t prefetched;
 	struct bk_zstd zstd;
 	struct bk_decryptor decryptor;
 	struct bk_buf scratch; /* for bk_batch_entry_verify() */
@@ -275,6 +282,8 @@ void bk_fetch_cancel(struct bk_fetch *f);
 /* Set up the read-ahead limits and state (r->window) for the read that r->range
  * describes. */
 void bk_window_open(struct bk_reader *r, const struct bk_read_options *o);
+/* Like bk_window_open(), for a read that continues a prefetch. */
+void bk_window_continue(struct bk_reader *r, const struct bk_read_options *o);
 /* Move the current read to another entry, in either direction. */
 void bk_window_seek(struct bk_reader *r, int64_t entry_id);
 /* Cancel and free the reader's fetches. If `keep` is true, keep the batches
@@ -289,7 +298,7 @@ int bk_window_fill(struct bk_reader *r);
 void bk_window_arrived(struct bk_fetch *f);
 /* Make later read requests smaller after a timeout, in case the link to the
  * bookie is slow. */
-void bk_window_timed_out(struct bk_window *w, struct bk_replica *rep);
+void bk_window_timed_out(struct bk_reader *r, struct bk_replica *rep);
 /* Cancel a fetch's read requests, remove the fetch from the read-ahead window
  * and free it. */
 void bk_window_drop(struct bk_fetch *f);
@@ -304,6 +313,10 @@ bk_window_lane(const struct bk_window *w, int64_t entry_id)
 	return (
 	    w->nlanes == 1 ? 1 : UINT64_C(1) << (uint64_t)entry_id % w->nlanes);
 }
+
+/* reader_prefetch.c */
+/* Return the budget of the reader's prefetch, if any, and leave its fetches. */
+void bk_prefetch_end(struct bk_reader *r);
 
 /* reader_range.c */
 /* Deliver the entries that are ready and start more fetches. The reader may be

@@ -24,6 +24,10 @@ finish(struct bk_reader *r, enum bk_status status)
 	bk_done_cb *done = r->range.done;
 	void *arg = r->range.arg;
 
+	if (r->prefetched > 0) {
+		bk_reader_cancel(r);
+		return;
+	}
 	bk_window_close(r, status == BK_OK);
 	memset(&r->range, 0, sizeof(r->range));
 	done(arg, status);
@@ -429,8 +433,12 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 	static const struct bk_read_options plain = {.unconfirmed = false};
 	const struct bk_read_options *o = options != NULL ? options : &plain;
 	struct bk_range *range = &r->range;
+	bool continues = r->prefetched > 0 && first == 0 && o->bookie == NULL;
 
-	assert(!range->active);
+	if (r->prefetched > 0 && !continues)
+		bk_reader_cancel(r);
+	assert(!range->active || continues);
+	bk_prefetch_end(r);
 	*range = (struct bk_range){
 	    .active = true,
 	    .to_the_end = o->unconfirmed && last == INT64_MAX && !r->closed,
@@ -456,7 +464,9 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 	if (o->bookie != NULL &&
 	    (range->only = bk_reader_replica(r, o->bookie)) == NULL)
 		range->status = BK_ENOMEM;
-	if (range->status == BK_OK)
+	if (continues)
+		bk_window_continue(r, o);
+	else if (range->status == BK_OK)
 		bk_window_open(r, o);
 	bk_reader_notify(r);
 }
@@ -505,6 +515,8 @@ bk_reader_scan(struct bk_reader *r, int64_t first, int64_t last,
 void
 bk_reader_resume(struct bk_reader *r)
 {
+	if (r->prefetched > 0)
+		return;
 	r->range.paused = false;
 	bk_reader_notify(r);
 }
@@ -512,6 +524,7 @@ bk_reader_resume(struct bk_reader *r)
 void
 bk_reader_cancel(struct bk_reader *r)
 {
+	bk_prefetch_end(r);
 	bk_window_close(r, false);
 	memset(&r->range, 0, sizeof(r->range));
 }

@@ -22,8 +22,6 @@
 /* Most concurrent fetches for a read that continues until an entry is missing.
  * Fetches beyond the unknown end of the ledger would be wasted. */
 #define OPEN_ENDED_FETCHES 16
-#define BUDGET_FIRST ((size_t)128 * 1024)
-#define BUDGET_MIN ((size_t)32 * 1024)
 /* Initial and maximum number of entries to ask a bookie for in one request. */
 #define SPAN_FIRST 1024
 #define SPAN_MAX (1 << 20)
@@ -275,26 +273,28 @@ bk_window_drop(struct bk_fetch *f)
 
 /* The functions below adapt the size of later requests to the responses. */
 
-/* Raise the read-ahead limit w->budget while responses are fast, and lower it
+/* Return a read-ahead limit that is higher while responses are fast, and lower
  * well before requests start to time out. */
-static void
-adapt_budget(struct bk_window *w, const struct bk_fetch *f)
+static size_t
+adapt_budget(size_t budget, size_t max, const struct bk_fetch *f)
 {
 	const struct bk_client *c = f->reader->c;
 	int64_t elapsed = bk_now(c->env) - f->started;
 	size_t len = f->unit.bytes.len;
 
+	if (budget == 0)
+		budget = BK_BUDGET_FIRST;
 	if (elapsed < c->request_timeout / 8)
-		w->budget = MIN(w->budget + len, w->max_bytes);
+		budget = MIN(budget + len, max);
 	else if (elapsed > c->request_timeout / 4)
-		w->budget -= MIN(w->budget / 2, len);
-	w->budget = MAX(w->budget, BUDGET_MIN);
+		budget -= MIN(budget / 2, len);
+	return (MAX(budget, BK_BUDGET_MIN));
 }
 
 void
-bk_window_timed_out(struct bk_window *w, struct bk_replica *rep)
+bk_window_timed_out(struct bk_reader *r, struct bk_replica *rep)
 {
-	w->budget = BUDGET_MIN;
+	r->window.budget = r->c->read_budget = BK_BUDGET_MIN;
 	if (rep->span > 1) {
 		rep->span = 0;
 		rep->size = 0;
@@ -342,12 +342,15 @@ void
 bk_window_arrived(struct bk_fetch *f)
 {
 	struct bk_window *w = &f->reader->window;
+	struct bk_client *c = f->reader->c;
 	int64_t last = f->last;
 	uint64_t lanes = f->lanes;
 
 	bk_aimd_increase(&w->limit);
-	if (f->last > f->entry_id)
-		adapt_budget(w, f);
+	if (f->last > f->entry_id) {
+		w->budget = adapt_budget(w->budget, w->max_bytes, f);
+		c->read_budget = adapt_budget(c->read_budget, WINDOW_BYTES, f);
+	}
 	/* Use this response to adjust the request size for the bookie that was
 	 * tried first, even if another bookie sent it. Later fetches that start
 	 * at the same bookie will probably fall back to the same other bookie,
@@ -405,8 +408,8 @@ bk_window_seek(struct bk_reader *r, int64_t entry_id)
 	reuse_fetches(&r->window);
 }
 
-void
-bk_window_open(struct bk_reader *r, const struct bk_read_options *o)
+static void
+set_limits(struct bk_reader *r, const struct bk_read_options *o)
 {
 	struct bk_window *w = &r->window;
 	const struct bk_quorum *q = &r->quorum;
@@ -417,11 +420,24 @@ bk_window_open(struct bk_reader *r, const struct bk_read_options *o)
 	w->limit = (struct bk_aimd){n, n};
 	w->max_bytes = o->window_bytes != 0 ? o->window_bytes : WINDOW_BYTES;
 	if (w->budget == 0)
-		w->budget = BUDGET_FIRST;
+		w->budget = BK_BUDGET_FIRST;
 	w->nlanes = 1;
 	if (r->range.only == NULL && q->ensemble_size > q->write_quorum)
 		w->nlanes = (unsigned)q->ensemble_size;
-	reuse_fetches(w);
+}
+
+void
+bk_window_open(struct bk_reader *r, const struct bk_read_options *o)
+{
+	set_limits(r, o);
+	reuse_fetches(&r->window);
+}
+
+void
+bk_window_continue(struct bk_reader *r, const struct bk_read_options *o)
+{
+	set_limits(r, o);
+	r->window.stale = true;
 }
 
 void

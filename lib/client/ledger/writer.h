@@ -12,10 +12,14 @@
 #include "client/core/client.h"
 
 struct bk_keyring;
+struct bk_ledger_times;
 struct bk_writer;
 
 struct bk_ledger_params {
 	int64_t ledger_id; /* id of the new ledger, or -1 to generate one */
+	/* With -1 above, an unused result of bk_ledger_new_id() to try first, or
+	 * NULL. */
+	const int64_t *new_id;
 	int ensemble_size;
 	int write_quorum;
 	int ack_quorum;
@@ -122,6 +126,13 @@ void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring);
  * can record whether the timestamps of both ledgers ascend (ledger_times.h). */
 void bk_writer_set_previous(struct bk_writer *w,
     const struct bk_ledger_meta *previous);
+/* Like bk_writer_set_previous(), with the bk_writer_times() of a preceding ledger
+ * that has all its entries but need not be closed yet. */
+void bk_writer_set_previous_times(struct bk_writer *w,
+    const struct bk_ledger_times *previous);
+/* Summarize the timestamps of the entries so far. Return false, and zero *t, if
+ * some have none. */
+bool bk_writer_times(const struct bk_writer *w, struct bk_ledger_times *t);
 /* Give the following entries this timestamp instead of the current time. It may
  * be BK_TIME_UNKNOWN. */
 void bk_writer_set_time(struct bk_writer *w, int64_t time_ms);

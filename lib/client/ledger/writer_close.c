@@ -27,28 +27,37 @@ bk_writer_set_previous(struct bk_writer *w,
 	(void)bk_ledger_times_get(previous, &w->previous);
 }
 
-static void
-summarize_times(const struct bk_writer *w, struct bk_ledger_meta *m)
+void
+bk_writer_set_previous_times(struct bk_writer *w,
+    const struct bk_ledger_times *previous)
+{
+	w->previous = *previous;
+}
+
+bool
+bk_writer_times(const struct bk_writer *w, struct bk_ledger_times *t)
 {
 	const struct bk_pipeline *p = &w->pipeline;
-	struct bk_ledger_times t = {p->min_ms, p->max_ms, !p->time_decreased};
 
 	/* Version 2 of the protocol stores no timestamps. */
-	if (w->c->wire_version == 2 || w->untimed)
-		return;
-	if (m->last_entry < 0)
-		t.min_ms = t.max_ms = w->previous.max_ms;
-	if (t.ascending > 0 && t.min_ms >= w->previous.max_ms &&
+	if (w->c->wire_version == 2 || w->untimed) {
+		*t = (struct bk_ledger_times){0};
+		return (false);
+	}
+	*t = (struct bk_ledger_times){p->min_ms, p->max_ms, !p->time_decreased};
+	if (bk_writer_pushed(w) < 0)
+		t->min_ms = t->max_ms = w->previous.max_ms;
+	if (t->ascending > 0 && t->min_ms >= w->previous.max_ms &&
 	    w->previous.ascending < INT64_MAX)
-		t.ascending += w->previous.ascending;
-	/* Without the summary, a search examines the ledger's entries. */
-	(void)bk_ledger_times_set(m, &t);
+		t->ascending += w->previous.ascending;
+	return (true);
 }
 
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_writer *w = arg;
+	struct bk_ledger_times times;
 
 	*status = BK_ECANCELED;
 	if (w->status != BK_OK)
@@ -66,9 +75,11 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	m->last_entry = bk_writer_lac(w);
 	m->length = bk_writer_length(w);
 	m->ctoken = 0;
-	/* The summary would include the times of abandoned entries. */
-	if (bk_pipeline_pending(&w->pipeline) == 0)
-		summarize_times(w, m);
+	/* The summary must not include the times of abandoned entries. Without
+	 * it, a search examines the ledger's entries. */
+	if (bk_pipeline_pending(&w->pipeline) == 0 &&
+	    bk_writer_times(w, &times))
+		(void)bk_ledger_times_set(m, &times);
 	return (BK_UPDATE_WRITE);
 }
 

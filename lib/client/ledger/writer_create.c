@@ -29,8 +29,9 @@ struct creation {
 	struct bk_client *c;
 	const struct bk_ledger_params *p;
 	struct bk_ledger_meta meta;
-	int64_t id;        /* ledger id that is being tried */
-	int64_t requested; /* when bk_writer_create() was called */
+	const int64_t *new_id; /* p->new_id, until it has been tried */
+	int64_t id;            /* ledger id that is being tried */
+	int64_t requested;     /* when bk_writer_create() was called */
 	/* when the current attempt started, before it wrote any metadata */
 	int64_t began;
 	int duplicates; /* number of ids that were found to be in use */
@@ -102,6 +103,22 @@ wait_for_bookies(struct creation *cr, enum bk_status probed)
 	return (bk_node_pause(c->tree->meta, RETRY_DELAY));
 }
 
+static enum bk_status
+create_node(struct creation *cr)
+{
+	const struct bk_tree *tree = cr->c->tree;
+	enum bk_status status = BK_EEXIST;
+
+	if (cr->new_id != NULL)
+		status = bk_ledger_create_node(tree, *cr->new_id, &cr->meta,
+		    &cr->id);
+	cr->new_id = NULL;
+	if (status != BK_EEXIST)
+		return (status);
+	return (
+	    bk_ledger_create_node(tree, cr->p->ledger_id, &cr->meta, &cr->id));
+}
+
 /* Store the metadata under an id that the bookies do not know yet. */
 static enum bk_status
 create_ledger(struct creation *cr)
@@ -113,8 +130,7 @@ create_ledger(struct creation *cr)
 		cr->began = bk_now(cr->c->env);
 		if ((status = bk_ensemble_for_ledger(cr->c, cr->p, &cr->meta,
 			 &cr->absent)) != BK_OK ||
-		    (status = bk_ledger_create_node(tree, cr->p->ledger_id,
-			 &cr->meta, &cr->id)) != BK_OK)
+		    (status = create_node(cr)) != BK_OK)
 			return (status);
 		if ((probed = probe(cr)) == BK_OK || probed == BK_ECANCELED)
 			return (probed);
@@ -157,6 +173,7 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 {
 	struct creation cr = {.c = c,
 	    .p = p,
+	    .new_id = p->new_id,
 	    .requested = bk_now(c->env),
 	    .free_space = INT64_MAX};
 	enum bk_status status = bk_ledger_params_check(p);

@@ -7,10 +7,12 @@
 #include "client/name/log_cursor.h"
 
 #include "base/backoff.h"
+#include "env/ahead.h"
 
 #include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define QUEUE_BYTES ((size_t)256 * 1024)
 #define PAUSE_FIRST (100 * BK_MS)
@@ -26,6 +28,8 @@ struct queued {
 
 struct bk_log_cursor {
 	struct bk_walk walk;
+	/* The position in the log up to which the walk expects its ledgers. */
+	uint64_t expected_end;
 	char name[BK_NAME_MAX + 1];
 	uint64_t index; /* of the next ledger to open */
 	int64_t first;  /* the first entry to read in that ledger */
@@ -179,6 +183,27 @@ read_ledger(struct bk_log_cursor *c, int64_t ledger_id, bool *unconfirmed)
 	return (BK_OK);
 }
 
+/* Announce the ledgers from the current one to the end of its page of the log's
+ * list. That page is in memory, so this makes no request. */
+static void
+expect_page(struct bk_log_cursor *c, struct bk_named_log_ledger ledger)
+{
+	uint64_t end = MIN(bk_named_log_reader_chain(c->walk.chain)->count,
+	    (ledger.position / BK_CHAIN_PAGE + 1) * BK_CHAIN_PAGE);
+	int64_t *ids = calloc(end - ledger.position, sizeof(*ids));
+	size_t n = 0;
+
+	c->expected_end = end;
+	if (ids != NULL && c->first == 0)
+		ids[n++] = ledger.ledger_id;
+	while (ids != NULL && ledger.position + 1 < end &&
+	    bk_named_log_reader_at(c->walk.chain, ledger.position + 1,
+		&ledger) == BK_OK &&
+	    ledger.position < end)
+		ids[n++] = ledger.ledger_id;
+	bk_walk_expect(&c->walk, ids, n, true, BK_AHEAD_WIDTH);
+}
+
 static void
 read_log(void *arg)
 {
@@ -198,6 +223,8 @@ read_log(void *arg)
 		if (ledger.position != c->index)
 			c->first = 0;
 		c->index = ledger.position + 1;
+		if (c->walk.chain != NULL && ledger.position >= c->expected_end)
+			expect_page(c, ledger);
 		status = read_ledger(c, ledger.ledger_id, &unconfirmed);
 	}
 	bk_walk_close(&c->walk);

@@ -2,7 +2,9 @@
 #include "client/name/log_walk.h"
 
 #include "client/name/restored_log.h"
+#include "env/ahead.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 bool
@@ -14,6 +16,61 @@ bk_is_outage(enum bk_status status)
 	    status == BK_ESTORE || status == BK_ESESSION);
 }
 
+void
+bk_walk_expect(struct bk_walk *w, int64_t *ids, size_t n, bool reads_entries,
+    size_t max_width)
+{
+	const struct bk_readers_plan plan = {ids, n, w->password, reads_entries,
+	    max_width};
+
+	bk_readers_ahead_free(w->ahead);
+	w->ahead = NULL;
+	if (n > 0)
+		w->ahead = bk_readers_ahead_new(w->client, &plan);
+	else
+		free(ids);
+}
+
+static void
+drop_kept(struct bk_walk *w)
+{
+	bk_reader_free(w->kept);
+	w->kept = NULL;
+}
+
+void
+bk_walk_keep_ledger(struct bk_walk *w)
+{
+	if (w->reader == NULL)
+		return;
+	drop_kept(w);
+	w->kept = w->reader;
+	w->kept_id = w->ledger_id;
+	w->kept_opened_at = w->opened_at;
+	w->reader = NULL;
+}
+
+static enum bk_status
+open_reader(struct bk_walk *w)
+{
+	struct bk_client *c = w->client;
+	enum bk_status status;
+
+	if (w->kept != NULL && !bk_ahead_is_recent(c->env, w->kept_opened_at))
+		drop_kept(w);
+	if (w->kept != NULL && w->kept_id == w->ledger_id) {
+		w->reader = w->kept;
+		w->opened_at = w->kept_opened_at;
+		w->kept = NULL;
+		return (BK_OK);
+	}
+	status = w->ahead != NULL ?
+	    bk_readers_ahead_open(w->ahead, w->ledger_id, &w->reader) :
+	    bk_reader_open(c, w->ledger_id, w->password, &w->reader);
+	w->opened_at = bk_now(c->env);
+	return (status);
+}
+
 enum bk_status
 bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id)
 {
@@ -22,8 +79,7 @@ bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id)
 
 	w->ledger_id = ledger_id;
 	do
-		status = bk_reader_open(w->client, ledger_id, w->password,
-		    &w->reader);
+		status = open_reader(w);
 	while (w->ops->retry(w->arg, status));
 	listed = status == BK_OK && w->chain != NULL;
 	w->expired =
@@ -50,9 +106,13 @@ bk_walk_open(struct bk_walk *w)
 
 	if (w->name == NULL) {
 		status = bk_walk_open_ledger(w, w->ledger_id);
+		if (w->ahead != NULL)
+			bk_walk_keep_ledger(w);
 		bk_walk_close_ledger(w);
 		return (status);
 	}
+	if (w->chain != NULL)
+		return (BK_OK);
 	do
 		status =
 		    bk_named_log_reader_open(w->client, w->name, &w->chain);
@@ -64,6 +124,8 @@ void
 bk_walk_close(struct bk_walk *w)
 {
 	bk_walk_close_ledger(w);
+	drop_kept(w);
+	bk_walk_expect(w, NULL, 0, false, 0);
 	bk_named_log_reader_free(w->chain);
 	w->chain = NULL;
 }

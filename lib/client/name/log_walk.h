@@ -11,6 +11,7 @@
 #ifndef BK_LOG_WALK_H
 #define BK_LOG_WALK_H
 
+#include "client/ledger/readers_ahead.h"
 #include "client/name/named_log.h"
 #include "env/fiber.h"
 
@@ -71,20 +72,31 @@ struct bk_walk {
 	bool found_end; /* that ledger is a restored one whose end is known */
 	int64_t probed_time; /* timestamp of the entry last probed */
 	struct bk_event confirmed;
+	struct bk_readers_ahead *ahead; /* see bk_walk_expect(); may be NULL */
+	struct bk_reader *kept;         /* see bk_walk_keep_ledger(), or NULL */
+	int64_t kept_id;
+	int64_t opened_at, kept_opened_at; /* of `reader` and `kept` */
 };
 
 /* Return whether an error means that bookies or the metadata store are
  * unavailable, so that a later retry may succeed. */
 bool bk_is_outage(enum bk_status status);
 
-/* Open the log, or check that the single ledger can be opened. Return ENONAME
- * or ENOLEDGER if it does not exist. */
+/* Open the log unless it is open, or check that the single ledger can be opened.
+ * Return ENONAME or ENOLEDGER if it does not exist. */
 enum bk_status bk_walk_open(struct bk_walk *w);
 /* Close the ledger and the log, and cancel their requests. */
 void bk_walk_close(struct bk_walk *w);
 /* Return ENOLEDGER if the ledger has been deleted or has expired. */
 enum bk_status bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id);
 void bk_walk_close_ledger(struct bk_walk *w);
+/* Like bk_walk_close_ledger(), but reuse the reader if the ledger is opened again
+ * soon. */
+void bk_walk_keep_ledger(struct bk_walk *w);
+/* Announce the ledgers that will be opened next, so that they are opened ahead.
+ * The arguments are those of struct bk_readers_plan. This does not block. */
+void bk_walk_expect(struct bk_walk *w, int64_t *ids, size_t n,
+    bool reads_entries, size_t max_width);
 
 /* Find the first ledger whose index in the log is at least `index`. A single
  * ledger has the index 0. Return ENOENTRY if there is none. */

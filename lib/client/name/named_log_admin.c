@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "client/name/writer_lock.h"
+#include "env/ahead.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -60,7 +61,7 @@ update(struct change *c, edit_fn *edit)
 
 	(void)bk_named_log_path(c->tree, c->name, path);
 	do {
-		status = bk_chain_read(c->tree, c->chain_id, BK_NO_WATCH, &at);
+		status = bk_chain_open(c->tree, c->chain_id, &at);
 		if (status != BK_OK)
 			return (status);
 		/* If an earlier attempt took effect but its response was lost,
@@ -82,24 +83,37 @@ update(struct change *c, edit_fn *edit)
 	return (status);
 }
 
+struct removal {
+	const struct bk_tree *tree;
+	const int64_t *ids;
+};
+
+static enum bk_status
+remove_ledger(void *arg, size_t i)
+{
+	const struct removal *r = arg;
+
+	return (r->ids[i] >= 0 ? bk_ledger_remove(r->tree, r->ids[i]) : BK_OK);
+}
+
 /* Delete the ledgers of one page at the positions [from, to). */
 static enum bk_status
 delete_from_page(const struct change *c, uint64_t from, uint64_t to)
 {
+	size_t first = (size_t)(from % BK_CHAIN_PAGE);
 	struct bk_chain_page page;
+	struct removal r = {c->tree, page.ledgers + first};
 	enum bk_status status = bk_chain_page_read(c->tree, c->chain_id,
 	    from / BK_CHAIN_PAGE, &page, NULL);
 
 	assert(from / BK_CHAIN_PAGE == (to - 1) / BK_CHAIN_PAGE);
 	if (status == BK_ENONODE) /* An earlier attempt deleted the page. */
 		return (BK_OK);
-	for (; status == BK_OK && from < to; from++) {
-		size_t slot = (size_t)(from % BK_CHAIN_PAGE);
-
-		if (slot < page.n && page.ledgers[slot] >= 0)
-			status = bk_ledger_remove(c->tree, page.ledgers[slot]);
-	}
-	return (status);
+	if (status != BK_OK || first >= page.n)
+		return (status);
+	return (bk_fiber_each(c->tree->meta->env,
+	    MIN((size_t)(to - from), page.n - first), BK_AHEAD_WIDTH,
+	    remove_ledger, &r));
 }
 
 /* Delete the ledgers that the log no longer lists, and each page once all its

@@ -183,6 +183,8 @@ create_ledger(struct bk_named_log_writer *w)
 	(void)bk_named_log_choose_quorum(w);
 	p = w->ledger_params;
 	p.query_space = true;
+	if (w->id_queue.count > 0 && bk_ahead_take(&w->id_queue) == BK_OK)
+		p.new_id = &w->first_id;
 	/* The writer would have continued without the missing bookies if the
 	 * repair had left its ledger open. */
 	p.allow_degraded |= w->was_fenced;
@@ -264,10 +266,13 @@ join_run(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
 enum bk_status
 bk_named_log_first_ledger(struct bk_named_log_writer *w)
 {
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 
 	assert(w->step == OPENING && w->lock != NULL);
-	status = recover_last(w);
+	if (!w->has_previous ||
+	    w->last_ledger !=
+		bk_chain_last_ledger(bk_writer_lock_chain(w->lock)))
+		status = recover_last(w);
 	if (w->has_previous && w->params.continues)
 		join_run(w, &w->previous);
 	if (status == BK_OK)

@@ -40,8 +40,8 @@ bk_named_log_reader_open(struct bk_client *c, const char *name,
 		return (BK_ENOMEM);
 	r->client = c;
 	r->page_number = UINT64_MAX;
-	if ((status = bk_named_log_lookup(c->tree, name, &id)) == BK_OK)
-		status = bk_chain_read(c->tree, id, BK_NO_WATCH, &r->at);
+	if ((status = bk_named_log_find(c, name, &id)) == BK_OK)
+		status = bk_chain_open(c->tree, id, &r->at);
 	if (status == BK_OK && r->at.chain.state == BK_CHAIN_DELETED)
 		status = BK_ENONODE;
 	if (status == BK_OK)

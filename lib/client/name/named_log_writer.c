@@ -9,6 +9,7 @@
  */
 #include "client/name/named_log_writer_impl.h"
 
+#include "client/core/credentials.h"
 #include "client/core/permission.h"
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"
@@ -17,6 +18,7 @@
 #include <assert.h>
 #include <bsd/string.h>
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -30,22 +32,36 @@
 
 /* Check that the writer has a key if the last ledger is encrypted, so that a
  * forgotten key does not lead to plaintext entries. Also check that it has the
- * password and could recover that ledger, which may have been deleted. */
+ * password and could recover that ledger, which may have been deleted. A closed
+ * ledger needs no recovery, so its metadata becomes w->previous. */
 static enum bk_status
-check_last_ledger(const struct bk_named_log_writer *w, int64_t id)
+check_last_ledger(void *arg)
 {
+	struct bk_named_log_writer *w = arg;
 	const struct bk_ledger_params *p = &w->params.ledger;
-	struct bk_ledger_meta m;
-	enum bk_status status =
-	    bk_ledger_read(w->client->tree, id, BK_NO_WATCH, &m, NULL);
+	struct bk_ledger_meta *m = &w->previous;
+	struct bk_ledger_keys keys;
+	enum bk_status status;
 
-	if (status == BK_OK && p->keyring == NULL &&
-	    bk_ledger_meta_custom(&m, BK_ENCRYPT_MARK) != NULL)
-		status = BK_ESEALED;
-	bk_ledger_meta_fini(&m);
-	if (status == BK_OK)
-		status = bk_recover_check(w->client, id, &p->password);
-	return (status == BK_ENOLEDGER ? BK_OK : status);
+	if (w->last_ledger == -1)
+		return (BK_OK);
+	bk_ledger_meta_fini(m);
+	status = bk_ledger_read(w->client->tree, w->last_ledger, BK_NO_WATCH, m,
+	    NULL);
+	if (status != BK_OK)
+		return (status == BK_ENOLEDGER ? BK_OK : status);
+	if (p->keyring == NULL &&
+	    bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL)
+		return (BK_ESEALED);
+	if (m->state != BK_LEDGER_CLOSED) {
+		status =
+		    bk_recover_check(w->client, w->last_ledger, &p->password);
+		return (status == BK_ENOLEDGER ? BK_OK : status);
+	}
+	status = bk_ledger_keys_derive(m, &p->password, &keys);
+	sodium_memzero(&keys, sizeof(keys));
+	w->has_previous = status == BK_OK;
+	return (status);
 }
 
 static enum bk_status
@@ -72,8 +88,9 @@ ask_bookies(struct bk_named_log_writer *w)
 /* Check that an ack quorum of bookies would accept the writer's entries. Wait
  * for unresponsive bookies as long as bk_writer_create() would. */
 static enum bk_status
-check_bookies(struct bk_named_log_writer *w)
+check_bookies(void *arg)
 {
+	struct bk_named_log_writer *w = arg;
 	struct bk_client *c = w->client;
 	int64_t began = bk_now(c->env);
 	enum bk_status status;
@@ -94,6 +111,22 @@ check_bookies(struct bk_named_log_writer *w)
 	return (status);
 }
 
+static enum bk_status
+find_id_range(void *arg)
+{
+	struct bk_named_log_writer *w = arg;
+
+	return (bk_ledger_id_range(w->client->tree, &w->id_range));
+}
+
+static enum bk_status
+generate_id(void *arg)
+{
+	struct bk_named_log_writer *w = arg;
+
+	return (bk_ledger_next_id(w->client->tree, w->id_range, &w->first_id));
+}
+
 /* Decide whether the writer may create and lock its log. Taking the lock can
  * stop another writer, and appending a ledger makes older ones expire, so a
  * writer that would be refused must do neither. */
@@ -101,15 +134,25 @@ static enum bk_status
 may_lock(void *arg, const struct bk_chain_snapshot *at)
 {
 	struct bk_named_log_writer *w = arg;
-	int64_t last = bk_chain_last_ledger(at);
+	const struct bk_step checks[] = {{check_last_ledger, w},
+	    {check_bookies, w}, {find_id_range, w}};
+	bool exists = at->chain.id != -1;
 	enum bk_status status;
 
+	(void)bk_ahead_drop(&w->id_queue);
+	w->last_ledger = bk_chain_last_ledger(at);
+	w->has_previous = false;
 	w->ledger_params =
 	    bk_named_log_ledger_params(&w->params, &at->chain, w->client);
 	status = bk_writer_check_ensemble(w->client, &w->ledger_params);
-	if (status == BK_OK && last != -1)
-		status = check_last_ledger(w, last);
-	return (status == BK_OK ? check_bookies(w) : status);
+	if (status == BK_OK)
+		status =
+		    bk_run_together(w->client->env, checks, exists ? 3 : 2);
+	/* The first ledger's id is generated while the lock is being taken. That
+	 * succeeds only if `at` is current, so the log has no higher id. */
+	if (status == BK_OK && exists)
+		bk_ahead_start(&w->id_queue, &w->id_job, w);
+	return (status);
 }
 
 /* The functions below delete expired ledgers. After an error, the writer tries
@@ -214,6 +257,7 @@ bk_named_log_writer_open(struct bk_client *c,
 	if ((w = calloc(1, sizeof(*w))) == NULL)
 		return (BK_ENOMEM);
 	w->client = c;
+	bk_ahead_init(&w->id_queue, c->env, 1, generate_id);
 	bk_ledger_meta_init(&w->previous);
 	w->events = *events;
 	w->arg = arg;
@@ -346,6 +390,7 @@ bk_named_log_writer_free(struct bk_named_log_writer *w)
 {
 	if (w == NULL)
 		return;
+	(void)bk_ahead_drop(&w->id_queue);
 	bk_fiber_cancel(&w->prober);
 	bk_fiber_cancel(&w->roller);
 	bk_fiber_cancel(&w->trimmer);

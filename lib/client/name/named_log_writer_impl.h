@@ -9,6 +9,7 @@
 #include "client/name/named_log.h"
 #include "client/name/named_log_params.h"
 #include "client/name/writer_lock.h"
+#include "env/ahead.h"
 
 enum bk_named_log_step {
 	OPENING, /* acquiring the lock and recovering the last ledger */
@@ -66,6 +67,12 @@ struct bk_named_log_writer {
 	 * `job_ended` occurs when `roller` or `trimmer` ends. */
 	struct bk_fiber *roller, *prober, *trimmer;
 	struct bk_event job_ended;
+
+	/* While OPENING: the last ledger when the writer was about to take the
+	 * lock, or -1, and the job that generates the id of the next one. */
+	int64_t last_ledger, id_range, first_id;
+	struct bk_ahead id_queue;
+	struct bk_job id_job;
 
 	struct bk_writer_lock *lock;
 	struct bk_writer *writer; /* writer of the current ledger */

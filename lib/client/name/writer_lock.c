@@ -10,6 +10,7 @@
  */
 #include "client/name/writer_lock.h"
 
+#include "client/name/named_log.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -225,29 +226,46 @@ is_allowed(const struct bk_writer_lock *lock,
 	return (*refusal == BK_OK);
 }
 
-/* Look up or create the log, and read its metadata into lock->at. */
+/* Look up or create the log. */
 static enum bk_status
-find_log(struct bk_writer_lock *lock, const struct bk_lock_request *request,
-    enum bk_status *refusal)
+find_log(struct bk_client *c, struct bk_writer_lock *lock,
+    const struct bk_lock_request *request, enum bk_status *refusal, int64_t *id)
 {
-	int64_t id;
-	enum bk_status status =
-	    bk_named_log_lookup(lock->tree, request->name, &id);
+	enum bk_status status = bk_named_log_find(c, request->name, id);
 
-	if (status == BK_ENONODE) {
-		lock->at.chain = *request->settings;
-		lock->at.last_page.n = 0;
-		if (!is_allowed(lock, request, refusal))
-			return (*refusal);
-		status = bk_named_log_create(lock->tree, request->name,
-		    request->settings, &id);
-	}
-	if (status == BK_OK)
-		status = bk_chain_read(lock->tree, id, BK_NO_WATCH, &lock->at);
+	if (status != BK_ENONODE)
+		return (status);
+	lock->at.chain = *request->settings;
+	lock->at.chain.id = -1;
+	lock->at.last_page.n = 0;
+	if (!is_allowed(lock, request, refusal))
+		return (*refusal);
+	return (bk_named_log_create(lock->tree, request->name,
+	    request->settings, id));
+}
+
+/* Read the log's metadata into lock->at, and find its holder. The lock node is
+ * usually absent, and take() fails if it has appeared since. A node that exists
+ * is read after the metadata, whose version must cover its owner. */
+static enum bk_status
+read_log(struct bk_writer_lock *lock, int64_t id, struct bk_lock_holder *holder)
+{
+	struct bk_meta *meta = lock->tree->meta;
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status, found;
+	struct bk_node_call *check;
+
+	(void)bk_chain_lock_path(lock->tree, id, path);
+	check = bk_node_begin_exists(meta, path, BK_NO_WATCH, NULL);
+	status = bk_chain_open(lock->tree, id, &lock->at);
+	found = bk_node_end(meta, check);
+	*holder = (struct bk_lock_holder){.exists = false};
 	/* If another client is deleting the log, the name will be free soon. */
 	if (status == BK_OK && lock->at.chain.state == BK_CHAIN_DELETED)
 		return (BK_ENONODE);
-	return (status);
+	if (status != BK_OK || found == BK_ENONODE)
+		return (status);
+	return (bk_writer_lock_read(lock->tree, id, BK_NO_WATCH, holder));
 }
 
 /* Commit the transaction that takes the lock. It checks the chain's version,
@@ -269,16 +287,17 @@ take(struct bk_writer_lock *lock, bool has_node)
 }
 
 static enum bk_status
-try_acquire(struct bk_writer_lock *lock, const struct bk_lock_request *request,
-    char owner[BK_LOCK_OWNER_SIZE], enum bk_status *refusal)
+try_acquire(struct bk_client *c, struct bk_writer_lock *lock,
+    const struct bk_lock_request *request, char owner[BK_LOCK_OWNER_SIZE],
+    enum bk_status *refusal)
 {
 	struct bk_lock_holder holder;
 	enum bk_status status;
+	int64_t id;
 
 	*owner = '\0';
-	if ((status = find_log(lock, request, refusal)) != BK_OK ||
-	    (status = bk_writer_lock_read(lock->tree, lock->at.chain.id,
-		 BK_NO_WATCH, &holder)) != BK_OK)
+	if ((status = find_log(c, lock, request, refusal, &id)) != BK_OK ||
+	    (status = read_log(lock, id, &holder)) != BK_OK)
 		return (status);
 	/* An earlier attempt may have succeeded, with a lost response. */
 	if (strcmp(holder.owner, lock->self) == 0 &&
@@ -315,7 +334,7 @@ bk_writer_lock_acquire(struct bk_client *c,
 	c->env->ops->random(c->env, &nonce, sizeof(nonce));
 	bk_lock_owner_self(nonce, lock->self);
 	do
-		status = try_acquire(lock, request, owner, &refusal);
+		status = try_acquire(c, lock, request, owner, &refusal);
 	while (refusal == BK_OK && is_conflict(status) &&
 	    (status = bk_sleep(c->env, RETRY_DELAY)) == BK_OK);
 	if (status != BK_OK) {

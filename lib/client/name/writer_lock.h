@@ -29,8 +29,8 @@ struct bk_lock_request {
 	bool fence; /* if true, take the lock even from a running writer */
 	/* Decides whether the lock may be acquired, before anything is written.
 	 * `at` is the metadata of the existing log, or the settings for a new
-	 * one. Any result but BK_OK ends the acquisition. The function may
-	 * block, and may be NULL. */
+	 * one with the id -1. Any result but BK_OK ends the acquisition. The
+	 * function may block, and may be NULL. */
 	enum bk_status (*may)(void *arg, const struct bk_chain_snapshot *at);
 	void *arg;
 };

@@ -348,6 +348,12 @@ is_usable(struct bk_link *link)
 	return (dial(link) == 0);
 }
 
+void
+bk_link_connect(struct bk_link *link)
+{
+	(void)is_usable(link);
+}
+
 /* Functions that send requests. */
 
 int

@@ -378,6 +378,16 @@ bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id)
 	}
 }
 
+void
+bk_rpc_connect(struct bk_env *env, const char *bookie_id)
+{
+	struct bk_peer *peer = env_peer(env, bookie_id);
+	bool is_v2 = rpc_of(env)->config.version == 2;
+
+	if (peer != NULL)
+		bk_link_connect(&peer->links[is_v2 ? BK_LINK_V2 : BK_LINK_V3]);
+}
+
 const char *
 bk_rpc_refusal(struct bk_env *env, const char *bookie_id)
 {

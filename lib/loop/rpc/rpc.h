@@ -47,6 +47,8 @@ struct bk_rpc_config {
 struct bk_env *bk_rpc_new(struct bk_loop *loop,
     const struct bk_rpc_config *config, bk_resolve_fn *resolve, void *arg);
 void bk_rpc_free(struct bk_env *env);
+/* Begin to connect to a bookie that will probably get requests soon. */
+void bk_rpc_connect(struct bk_env *env, const char *bookie_id);
 /* Reset the reconnect backoff of a bookie, because it has registered again or
  * changed its address. Close the connections to an earlier address. */
 void bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id);

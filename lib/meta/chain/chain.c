@@ -33,31 +33,40 @@ last_page_used(const struct bk_chain *c)
 	return ((size_t)((c->count - 1) % BK_CHAIN_PAGE) + 1);
 }
 
+/* Decode and free a record that was read with the result `status`. */
+static enum bk_status
+adopt_record(enum bk_status status, struct bk_node *node, int64_t chain_id,
+    struct bk_chain_snapshot *at)
+{
+	if (status == BK_OK)
+		status = bk_chain_decode(node->data, &at->chain);
+	if (status == BK_OK && at->chain.id != chain_id)
+		status = BK_EBADMETA;
+	at->version = node->stat.version;
+	at->last_page.n = 0;
+	at->page_version = -1;
+	bk_node_fini(node);
+	return (status);
+}
+
 static enum bk_status
 read_record(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
     struct bk_chain_snapshot *at)
 {
 	char path[BK_PATH_MAX + 1];
-	enum bk_status status;
 	struct bk_node node;
 
 	(void)bk_chain_path(t, chain_id, path);
-	if ((status = bk_node_get(t->meta, path, w, &node)) == BK_OK)
-		status = bk_chain_decode(node.data, &at->chain);
-	if (status == BK_OK && at->chain.id != chain_id)
-		status = BK_EBADMETA;
-	at->version = node.stat.version;
-	at->last_page.n = 0;
-	at->page_version = -1;
-	bk_node_fini(&node);
-	return (status);
+	return (adopt_record(bk_node_get(t->meta, path, w, &node), &node,
+	    chain_id, at));
 }
 
-enum bk_status
-bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
+/* Read the last page of the chain whose record has been read into `at`. */
+static enum bk_status
+read_last_page(const struct bk_tree *t, int64_t chain_id,
     struct bk_chain_snapshot *at)
 {
-	enum bk_status status = read_record(t, chain_id, w, at);
+	enum bk_status status = BK_OK;
 
 	/* An empty or deleted named log has no page of ledger ids to read. */
 	while (status == BK_OK && at->chain.count > 0 &&
@@ -81,6 +90,51 @@ bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
 		if (status == BK_OK && at->version == before)
 			status = BK_EBADMETA;
 	}
+	return (status);
+}
+
+enum bk_status
+bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
+    struct bk_chain_snapshot *at)
+{
+	enum bk_status status = read_record(t, chain_id, w, at);
+
+	return (status == BK_OK ? read_last_page(t, chain_id, at) : status);
+}
+
+/* Use the chain's first page, if it is also the last and matches the record. */
+static bool
+adopt_only_page(const struct bk_node *node, struct bk_chain_snapshot *at)
+{
+	if (at->chain.count == 0 || at->chain.count > BK_CHAIN_PAGE ||
+	    at->chain.state == BK_CHAIN_DELETED ||
+	    bk_chain_page_decode(node->data, &at->last_page) != BK_OK ||
+	    at->last_page.n < at->chain.count)
+		return (false);
+	at->last_page.n = (size_t)at->chain.count;
+	at->page_version = node->stat.version;
+	return (true);
+}
+
+enum bk_status
+bk_chain_open(const struct bk_tree *t, int64_t chain_id,
+    struct bk_chain_snapshot *at)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_node record, page;
+	struct bk_node_call *call;
+	enum bk_status status;
+	bool has_page;
+
+	(void)bk_chain_path(t, chain_id, path);
+	call = bk_node_begin_get(t->meta, path, BK_NO_WATCH, &record);
+	(void)bk_chain_page_path(t, chain_id, 0, path);
+	has_page = bk_node_get(t->meta, path, BK_NO_WATCH, &page) == BK_OK;
+	status =
+	    adopt_record(bk_node_end(t->meta, call), &record, chain_id, at);
+	if (status == BK_OK && !(has_page && adopt_only_page(&page, at)))
+		status = read_last_page(t, chain_id, at);
+	bk_node_fini(&page);
 	return (status);
 }
 

@@ -171,6 +171,10 @@ enum bk_status bk_chain_read(const struct bk_tree *t, int64_t chain_id,
  * exist, for example because truncation removed all its ledgers. `version` may be NULL. */
 enum bk_status bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
     uint64_t index, struct bk_chain_page *page, int32_t *version);
+/* Like bk_chain_read() without a watch. The first page is requested together with
+ * the record, which saves a round trip unless the log has several pages. */
+enum bk_status bk_chain_open(const struct bk_tree *t, int64_t chain_id,
+    struct bk_chain_snapshot *at);
 /* Look up the id of a log's chain by the log's name. Return BK_ENONODE if there is
  * no such log. */
 enum bk_status bk_named_log_lookup(const struct bk_tree *t, const char *name,

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #define BATCH 1024 /* The number of ledgers that are read ahead. */
-#define WIDTH 64   /* The number of concurrent reads. */
+#define WIDTH 128  /* The number of concurrent reads. */
 
 struct id_list {
 	int64_t *ids;

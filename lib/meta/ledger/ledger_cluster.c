@@ -44,9 +44,18 @@ create_layout(const struct bk_tree *tree)
 	return (status == BK_EEXIST ? BK_OK : status);
 }
 
-/* Set tree->layout to the stored layout, which must equal it if `required`. A
- * LAYOUT node that was just created is read back, because another client may
- * have created it first, with a different layout. */
+/* Set tree->layout to the stored layout, which must equal it if `required`. */
+static enum bk_status
+use_layout(struct bk_tree *tree, enum bk_layout stored, bool required)
+{
+	if (required && tree->layout != stored)
+		return (BK_ECONFIG);
+	tree->layout = stored;
+	return (BK_OK);
+}
+
+/* Read and use the layout. A LAYOUT node that was just created is read back,
+ * because another client may have created it first, with a different layout. */
 static enum bk_status
 adopt_layout(struct bk_tree *tree, bool required)
 {
@@ -66,24 +75,28 @@ adopt_layout(struct bk_tree *tree, bool required)
 		if ((status = create_layout(tree)) != BK_OK)
 			return (status);
 	}
-	if (status == BK_OK && required && tree->layout != found)
-		return (BK_ECONFIG);
-	if (status == BK_OK)
-		tree->layout = found;
-	return (status);
+	return (status == BK_OK ? use_layout(tree, found, required) : status);
 }
 
 enum bk_status
 bk_tree_open(struct bk_tree *tree, const char *required_layout)
 {
-	enum bk_status status;
+	struct bk_node_call *sync;
+	enum bk_status status, read;
+	enum bk_layout found;
 
 	if (required_layout != NULL &&
 	    bk_layout_by_name(required_layout, &tree->layout) != 0)
 		return (BK_ECONFIG);
-	if ((status = bk_node_sync(tree->meta, tree->root)) != BK_OK)
+	sync = bk_node_begin_sync(tree->meta, tree->root);
+	read = read_layout(tree, &found);
+	if ((status = bk_node_end(tree->meta, sync)) != BK_OK)
 		return (status);
-	return (adopt_layout(tree, required_layout != NULL));
+	if (read == BK_ENONODE)
+		return (adopt_layout(tree, required_layout != NULL));
+	return (read == BK_OK ?
+		use_layout(tree, found, required_layout != NULL) :
+		read);
 }
 
 static void

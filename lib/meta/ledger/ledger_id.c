@@ -155,23 +155,30 @@ next_low(const struct bk_tree *tree, int64_t high, int64_t *low)
 }
 
 enum bk_status
-bk_ledger_new_id(const struct bk_tree *tree, int64_t *id)
+bk_ledger_id_range(const struct bk_tree *tree, int64_t *high)
 {
 	enum bk_status status = BK_ENONODE;
 	char path[BK_PATH_MAX + 1];
-	int64_t high = 0, low;
 
 	/* The node "idgen-long" exists once the cluster has switched to 63-bit
 	 * ids. Unlike Apache's client, check for it on every call, so as to
 	 * notice the switch immediately. */
-	*id = -1;
+	*high = 0;
 	bk_tree_path(tree, path, "/idgen-long");
 	if (bk_idgen_is_long(tree))
 		status = bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL);
 	if (status == BK_OK)
-		status = find_high(tree, HIGH_FIRST, &high);
-	else if (status == BK_ENONODE)
-		status = BK_OK;
+		return (find_high(tree, HIGH_FIRST, high));
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+enum bk_status
+bk_ledger_next_id(const struct bk_tree *tree, int64_t high, int64_t *id)
+{
+	enum bk_status status = BK_OK;
+	int64_t low;
+
+	*id = -1;
 	while (
 	    status == BK_OK && (status = next_low(tree, high, &low)) == BK_OK) {
 		if (low >= 0 && low < LOW_END) {
@@ -183,4 +190,14 @@ bk_ledger_new_id(const struct bk_tree *tree, int64_t *id)
 		    BK_ETOOBIG;
 	}
 	return (status);
+}
+
+enum bk_status
+bk_ledger_new_id(const struct bk_tree *tree, int64_t *id)
+{
+	int64_t high;
+	enum bk_status status = bk_ledger_id_range(tree, &high);
+
+	*id = -1;
+	return (status == BK_OK ? bk_ledger_next_id(tree, high, id) : status);
 }

@@ -80,6 +80,11 @@ enum bk_status bk_tree_instance(const struct bk_tree *tree, char **text);
 /* Generate a ledger id. Return BK_ETOOBIG if all ids that the cluster's layout
  * supports are used up. */
 enum bk_status bk_ledger_new_id(const struct bk_tree *tree, int64_t *id);
+/* The two steps of bk_ledger_new_id(), each of which takes a round trip. The first
+ * finds the high 32 bits of the ids that are now being generated. */
+enum bk_status bk_ledger_id_range(const struct bk_tree *tree, int64_t *high);
+enum bk_status bk_ledger_next_id(const struct bk_tree *tree, int64_t high,
+    int64_t *id);
 
 /* Read the ledger id that would be generated next, without consuming it. */
 enum bk_status bk_id_counter_read(const struct bk_tree *tree, int64_t *next);

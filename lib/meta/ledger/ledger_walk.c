@@ -73,15 +73,16 @@ walk_directory(struct walk *w, int depth, uint64_t prefix)
 	bool leaf = depth == w->shape->levels - 1;
 	int digits = w->shape->digits[depth];
 	size_t len = strlen(w->path);
-	enum bk_status status;
+	enum bk_status status, listed;
+	struct bk_node_call *sync;
 	struct bk_node node;
 
 	assert(depth < w->shape->levels);
-	if ((status = bk_node_sync(meta, w->tree->root)) != BK_OK)
-		return (status);
-	status = bk_node_children(meta, w->path, BK_NO_WATCH, &node);
-	if (status == BK_ENONODE && depth > 0)
-		return (BK_OK);
+	sync = bk_node_begin_sync(meta, w->tree->root);
+	listed = bk_node_children(meta, w->path, BK_NO_WATCH, &node);
+	if ((status = bk_node_end(meta, sync)) == BK_OK &&
+	    (listed != BK_ENONODE || depth == 0))
+		status = listed;
 	for (size_t i = 0; i < node.nchildren && status == BK_OK; i++) {
 		const char *name = node.children[i];
 		int64_t value = leaf && name[0] != 'L' ?

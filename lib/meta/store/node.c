@@ -19,7 +19,7 @@ struct results {
 
 /* A pending call. The store cannot withdraw a call, so this struct outlives a
  * caller that stops waiting, and the late reply frees it. */
-struct call {
+struct bk_node_call {
 	struct bk_event replied;
 	struct results results;
 	bool answered;  /* The reply has arrived. */
@@ -67,7 +67,7 @@ copy_node(struct bk_node *node, const struct bk_meta_reply *reply)
 static void
 on_reply(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct call *call = arg;
+	struct bk_node_call *call = arg;
 	const struct results *r = &call->results;
 
 	assert(!call->answered);
@@ -88,10 +88,10 @@ on_reply(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 /* Return a new call, or NULL with the reason in *status. */
-static struct call *
+static struct bk_node_call *
 call_new(struct bk_meta *m, struct results results, enum bk_status *status)
 {
-	struct call *call;
+	struct bk_node_call *call;
 
 	if (results.node != NULL)
 		*results.node = (struct bk_node){0};
@@ -107,7 +107,7 @@ call_new(struct bk_meta *m, struct results results, enum bk_status *status)
 }
 
 static enum bk_status
-call_wait(struct bk_meta *m, struct call *call)
+call_wait(struct bk_meta *m, struct bk_node_call *call)
 {
 	enum bk_status status =
 	    bk_event_wait(m->env, &call->replied, BK_FOREVER);
@@ -120,18 +120,59 @@ call_wait(struct bk_meta *m, struct call *call)
 	return (status);
 }
 
+struct bk_node_call *
+bk_node_begin_get(struct bk_meta *m, const char *path, struct bk_watch w,
+    struct bk_node *node)
+{
+	enum bk_status status;
+	struct bk_node_call *call =
+	    call_new(m, (struct results){.node = node}, &status);
+
+	if (call != NULL)
+		bk_meta_get(m, path, w, on_reply, call);
+	return (call);
+}
+
+struct bk_node_call *
+bk_node_begin_exists(struct bk_meta *m, const char *path, struct bk_watch w,
+    struct bk_node_stat *stat)
+{
+	enum bk_status status;
+	struct bk_node_call *call =
+	    call_new(m, (struct results){.stat = stat}, &status);
+
+	if (call != NULL)
+		bk_meta_exists(m, path, w, on_reply, call);
+	return (call);
+}
+
+struct bk_node_call *
+bk_node_begin_sync(struct bk_meta *m, const char *path)
+{
+	enum bk_status status;
+	struct bk_node_call *call = call_new(m, (struct results){0}, &status);
+
+	if (call != NULL)
+		bk_meta_sync(m, path, on_reply, call);
+	return (call);
+}
+
+enum bk_status
+bk_node_end(struct bk_meta *m, struct bk_node_call *call)
+{
+	enum bk_status status;
+
+	if (call != NULL)
+		return (call_wait(m, call));
+	status = bk_fiber_check(m->env);
+	return (status != BK_OK ? status : BK_ENOMEM);
+}
+
 enum bk_status
 bk_node_get(struct bk_meta *m, const char *path, struct bk_watch w,
     struct bk_node *node)
 {
-	enum bk_status status;
-	struct call *call =
-	    call_new(m, (struct results){.node = node}, &status);
-
-	if (call == NULL)
-		return (status);
-	bk_meta_get(m, path, w, on_reply, call);
-	return (call_wait(m, call));
+	return (bk_node_end(m, bk_node_begin_get(m, path, w, node)));
 }
 
 enum bk_status
@@ -139,7 +180,7 @@ bk_node_children(struct bk_meta *m, const char *path, struct bk_watch w,
     struct bk_node *node)
 {
 	enum bk_status status;
-	struct call *call =
+	struct bk_node_call *call =
 	    call_new(m, (struct results){.node = node}, &status);
 
 	if (call == NULL)
@@ -152,7 +193,7 @@ enum bk_status
 bk_node_get_acl(struct bk_meta *m, const char *path, struct bk_node *node)
 {
 	enum bk_status status;
-	struct call *call =
+	struct bk_node_call *call =
 	    call_new(m, (struct results){.node = node}, &status);
 
 	if (call == NULL)
@@ -165,14 +206,7 @@ enum bk_status
 bk_node_exists(struct bk_meta *m, const char *path, struct bk_watch w,
     struct bk_node_stat *stat)
 {
-	enum bk_status status;
-	struct call *call =
-	    call_new(m, (struct results){.stat = stat}, &status);
-
-	if (call == NULL)
-		return (status);
-	bk_meta_exists(m, path, w, on_reply, call);
-	return (call_wait(m, call));
+	return (bk_node_end(m, bk_node_begin_exists(m, path, w, stat)));
 }
 
 enum bk_status
@@ -180,7 +214,7 @@ bk_node_create(struct bk_meta *m, const char *path, struct bk_bytes data,
     enum bk_node_kind kind, char *created)
 {
 	enum bk_status status;
-	struct call *call =
+	struct bk_node_call *call =
 	    call_new(m, (struct results){.created = created}, &status);
 
 	if (call == NULL)
@@ -226,7 +260,7 @@ bk_node_set(struct bk_meta *m, const char *path, struct bk_bytes data,
     int32_t version, struct bk_node_stat *stat)
 {
 	enum bk_status status;
-	struct call *call =
+	struct bk_node_call *call =
 	    call_new(m, (struct results){.stat = stat}, &status);
 
 	if (call == NULL)
@@ -239,7 +273,7 @@ enum bk_status
 bk_node_set_acl(struct bk_meta *m, const char *path, struct bk_bytes acl)
 {
 	enum bk_status status;
-	struct call *call = call_new(m, (struct results){0}, &status);
+	struct bk_node_call *call = call_new(m, (struct results){0}, &status);
 
 	if (call == NULL)
 		return (status);
@@ -251,7 +285,7 @@ enum bk_status
 bk_node_remove(struct bk_meta *m, const char *path, int32_t version)
 {
 	enum bk_status status;
-	struct call *call = call_new(m, (struct results){0}, &status);
+	struct bk_node_call *call = call_new(m, (struct results){0}, &status);
 
 	if (call == NULL)
 		return (status);
@@ -264,7 +298,7 @@ bk_node_multi(struct bk_meta *m, const struct bk_meta_op *ops, size_t nops,
     size_t *failed)
 {
 	enum bk_status status;
-	struct call *call =
+	struct bk_node_call *call =
 	    call_new(m, (struct results){.failed = failed}, &status);
 
 	if (call == NULL)
@@ -276,20 +310,14 @@ bk_node_multi(struct bk_meta *m, const struct bk_meta_op *ops, size_t nops,
 enum bk_status
 bk_node_sync(struct bk_meta *m, const char *path)
 {
-	enum bk_status status;
-	struct call *call = call_new(m, (struct results){0}, &status);
-
-	if (call == NULL)
-		return (status);
-	bk_meta_sync(m, path, on_reply, call);
-	return (call_wait(m, call));
+	return (bk_node_end(m, bk_node_begin_sync(m, path)));
 }
 
 enum bk_status
 bk_node_verify(struct bk_meta *m)
 {
 	enum bk_status status;
-	struct call *call = call_new(m, (struct results){0}, &status);
+	struct bk_node_call *call = call_new(m, (struct results){0}, &status);
 
 	if (call == NULL)
 		return (status);
@@ -301,7 +329,7 @@ enum bk_status
 bk_node_pause(struct bk_meta *m, int64_t ns)
 {
 	enum bk_status status;
-	struct call *call = call_new(m, (struct results){0}, &status);
+	struct bk_node_call *call = call_new(m, (struct results){0}, &status);
 
 	if (call == NULL)
 		return (status);

@@ -59,6 +59,19 @@ enum bk_status bk_node_multi(struct bk_meta *m, const struct bk_meta_op *ops,
 
 enum bk_status bk_node_sync(struct bk_meta *m, const char *path);
 enum bk_status bk_node_verify(struct bk_meta *m);
+
+/* These functions send a request without waiting, so that it shares a round trip
+ * with the following ones. The store executes requests in order. The caller must
+ * pass the result, even NULL, to bk_node_end(), which blocks and returns the
+ * status. */
+struct bk_node_call;
+struct bk_node_call *bk_node_begin_get(struct bk_meta *m, const char *path,
+    struct bk_watch w, struct bk_node *node);
+struct bk_node_call *bk_node_begin_exists(struct bk_meta *m, const char *path,
+    struct bk_watch w, struct bk_node_stat *stat);
+struct bk_node_call *bk_node_begin_sync(struct bk_meta *m, const char *path);
+enum bk_status bk_node_end(struct bk_meta *m, struct bk_node_call *call);
+
 /* Like bk_sleep(), but closing the store also ends the wait. */
 enum bk_status bk_node_pause(struct bk_meta *m, int64_t ns);
 

@@ -1,0 +1,250 @@
+/*
+ * read_ahead.c - reads logs of many ledgers in a simulated cluster with a distant
+ * network, and counts round trips and requests in simulated time.
+ *
+ * "read_ahead SEED" runs one random history.
+ */
+#include "client/name/log_cursor.h"
+
+#include "env/ahead.h"
+#include "t/lib/tap.h"
+#include "t/sim/sim_named_log.h"
+
+#include <stdlib.h>
+
+#define ROUND_TRIP (50 * BK_MS)
+#define LEDGERS_MAX 200
+#define BUDGET_MAX ((size_t)4 * 1024 * 1024)
+
+struct log {
+	struct sim_cluster *c;
+	struct sim_process *writer, *reader;
+	struct bk_log_cursor *cursor;
+	int n;
+	int64_t ids[LEDGERS_MAX];
+	int entries[LEDGERS_MAX];
+	size_t len[LEDGERS_MAX];
+};
+
+static void
+append(struct log *l, int entries, size_t len)
+{
+	struct log_writer a = {.p = l->writer, .entry_len = len};
+
+	(void)writer_open(&a, l->c, "log");
+	(void)writer_add(&a, entries);
+	(void)writer_close(&a);
+	l->writer = a.p;
+	l->ids[l->n] = a.acked_ledger;
+	l->entries[l->n] = entries;
+	l->len[l->n++] = len;
+}
+
+static void
+open_cursor(struct log *l, int64_t delay_min, int64_t delay_max)
+{
+	struct sim_net_conditions *net = sim_net_conditions(l->c->net);
+
+	net->delay_min = l->c->meta_delay_min = delay_min;
+	net->delay_max = l->c->meta_delay_max = delay_max;
+	l->reader = sim_process_new(l->c, 3);
+	(void)bk_log_cursor_open(&l->reader->client,
+	    &(struct bk_log_cursor_params){.name = "log"}, &l->cursor);
+}
+
+static void
+test_round_trips(void)
+{
+	struct log l = {.c = sim_cluster_new(1, 3)};
+	struct bk_log_item item;
+	int64_t began;
+	int count = 0;
+
+	tap_case("200 small ledgers take few round trips");
+	while (l.n < LEDGERS_MAX)
+		append(&l, 3, 100);
+	open_cursor(&l, ROUND_TRIP / 2, ROUND_TRIP / 2);
+	began = sim_now(l.c->sim);
+	while (bk_log_cursor_next(l.cursor, MINUTE, &item) == BK_CURSOR_ENTRY)
+		count++;
+	is_int(count, 3 * LEDGERS_MAX, "all entries");
+	ok(sim_now(l.c->sim) - began <= 20 * ROUND_TRIP, "at most 20");
+	bk_log_cursor_close(l.cursor);
+	sim_cluster_free(l.c);
+}
+
+/* The functions below test the queue itself. */
+
+struct task {
+	struct bk_job job;
+	struct bk_env *env;
+	int64_t duration;
+	enum bk_status result;
+	bool finished;
+};
+
+static enum bk_status
+run_task(void *item)
+{
+	struct task *t = item;
+	enum bk_status status = bk_sleep(t->env, t->duration);
+
+	t->finished = status == BK_OK;
+	return (t->finished ? t->result : status);
+}
+
+/* Take `n` jobs that last `duration`, pausing after each. Return the most jobs that
+ * were in the queue at once. */
+static size_t
+longest_queue(struct bk_env *env, size_t n, int64_t duration, int64_t pause)
+{
+	static struct task tasks[BK_AHEAD_WIDTH];
+	size_t longest = 0;
+	struct bk_ahead a;
+
+	bk_ahead_init(&a, env, BK_AHEAD_WIDTH, run_task);
+	for (size_t i = 0; i < n; i++) {
+		while (bk_ahead_has_room(&a)) {
+			struct task *t = &tasks[(i + a.count) % BK_AHEAD_WIDTH];
+
+			*t = (struct task){.env = env, .duration = duration};
+			bk_ahead_start(&a, &t->job, t);
+		}
+		longest = a.count > longest ? a.count : longest;
+		(void)bk_ahead_take(&a);
+		(void)bk_sleep(env, pause);
+	}
+	while (bk_ahead_drop(&a) != NULL)
+		continue;
+	return (longest);
+}
+
+static void
+test_queue(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 1);
+	struct bk_env *env = sim_process_new(c, 3)->env;
+	struct task tasks[] = {
+	    {.env = env, .duration = 3 * BK_SECOND},
+	    {.env = env, .duration = 2 * BK_SECOND, .result = BK_EACCESS},
+	    {.env = env, .duration = BK_SECOND, .result = BK_EIO},
+	    {.env = env, .duration = MINUTE},
+	};
+	const struct bk_step steps[] = {{run_task, &tasks[0]},
+	    {run_task, &tasks[1]}, {run_task, &tasks[2]},
+	    {run_task, &tasks[3]}};
+	int64_t began;
+
+	tap_case("the queue grows only while that saves time");
+	is_int(longest_queue(env, 1, ROUND_TRIP, 0), 4, "one item");
+	is_int(longest_queue(env, 500, ROUND_TRIP, 0), BK_AHEAD_WIDTH, "many");
+	ok(longest_queue(env, 500, ROUND_TRIP, BK_SECOND) < 8, "a slow caller");
+	is_int(longest_queue(env, 500, 3 * BK_SECOND, 0), 4, "slow jobs");
+
+	tap_case("steps that run together fail as if they ran in turn");
+	began = sim_now(c->sim);
+	is_int(bk_run_together(env, steps, 4), BK_EACCESS, "the first error");
+	ok(tasks[0].finished && !tasks[3].finished,
+	    "later steps are cancelled");
+	is_int(sim_now(c->sim) - began, 3 * BK_SECOND, "the steps overlap");
+	sim_cluster_free(c);
+}
+
+/* The functions below run a random history. */
+
+struct progress {
+	int ledger, entry; /* The entry that is expected next. */
+	int truncated;     /* The ledgers before this one have been deleted. */
+	bool has_gap; /* The cursor has reported a gap before that entry. */
+};
+
+/* Return whether the item is the next entry. Only a reported gap may skip entries,
+ * and only those of deleted ledgers. */
+static bool
+is_next(const struct log *l, struct progress *p, const struct bk_log_item *item)
+{
+	while (p->has_gap && p->ledger < p->truncated &&
+	    l->ids[p->ledger] != item->position.ledger_id) {
+		p->ledger++;
+		p->entry = 0;
+	}
+	p->has_gap = false;
+	if (p->ledger == l->n ||
+	    item->position.ledger_id != l->ids[p->ledger] ||
+	    item->position.entry_id != p->entry ||
+	    item->data.len != l->len[p->ledger])
+		return (false);
+	if (++p->entry == l->entries[p->ledger]) {
+		p->ledger++;
+		p->entry = 0;
+	}
+	return (true);
+}
+
+static void
+disturb(struct log *l, struct progress *p, struct sim_process *admin)
+{
+	struct sim *s = l->c->sim;
+
+	switch (sim_random(s, 3)) {
+	case 0:
+		sim_cluster_advance(l->c, sim_between(s, 0, 5 * BK_SECOND));
+		break;
+	case 1:
+		if (p->truncated + 3 < l->n &&
+		    bk_named_log_truncate(&admin->client, "log",
+			(uint64_t)p->truncated + 3) == BK_OK)
+			p->truncated += 3;
+		break;
+	default:
+		if (l->c->registered[0])
+			sim_cluster_kill(l->c, 0, false, sim_chance(s, 500));
+	}
+}
+
+static bool
+run_history(uint64_t seed)
+{
+	struct log l = {.c = sim_cluster_new(seed, 3)};
+	struct sim_process *admin = sim_process_new(l.c, 3);
+	struct sim *s = l.c->sim;
+	enum bk_log_event event = BK_CURSOR_AGAIN;
+	struct progress p = {0};
+	struct bk_log_item item;
+	bool good = true;
+
+	for (int64_t n = sim_between(s, 1, 25); n > 0; n--)
+		append(&l, (int)sim_between(s, 1, sim_chance(s, 200) ? 300 : 5),
+		    (size_t)sim_between(s, 1,
+			sim_chance(s, 300) ? LOG_ENTRY_MAX : 100));
+	open_cursor(&l, BK_MS, sim_between(s, BK_MS, 100 * BK_MS));
+	while (good && event != BK_CURSOR_END) {
+		event = bk_log_cursor_next(l.cursor, MINUTE, &item);
+		p.has_gap |= event == BK_CURSOR_TRUNCATED;
+		good = l.reader->client.prefetched <= BUDGET_MAX &&
+		    (event == BK_CURSOR_ENTRY ? is_next(&l, &p, &item) :
+						event == BK_CURSOR_TRUNCATED ||
+				event == BK_CURSOR_END);
+		if (sim_chance(s, 20))
+			disturb(&l, &p, admin);
+	}
+	bk_log_cursor_close(l.cursor);
+	good &= p.ledger == l.n && l.reader->client.prefetched == 0;
+	sim_cluster_free(l.c);
+	return (good);
+}
+
+int
+main(int argc, char **argv)
+{
+	uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 10) : 1;
+
+	tap_case("a slow reader gets every entry or a gap, despite failures");
+	for (uint64_t seed = first; seed < first + (argc > 1 ? 1 : 40); seed++)
+		ok(run_history(seed), "seed %llu", (unsigned long long)seed);
+	if (argc == 1) {
+		test_queue();
+		test_round_trips();
+	}
+	return (tap_done());
+}
