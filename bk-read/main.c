@@ -105,8 +105,10 @@ read_sources(struct run *run)
 		run->stop |= run->status != EX_OK;
 	}
 	run->progress = bk_progress_new(run->s->loop, &work);
+	ahead_init(run);
 	while (!run->complete && !run->stop && (run->n > 0 || o->discovers))
 		read_next_sources(run);
+	ahead_cancel(run);
 	if (run->status == EX_OK && run->gap)
 		run->status = EXIT_GAP;
 	if (run->status == EX_NOINPUT || run->started < run->n)
@@ -197,6 +199,18 @@ open_runtime(const struct bk_runtime_config *config, struct options *o,
 	return (status);
 }
 
+/* Returns the first operand if it names a log, or else NULL. */
+static const char *
+first_log(const struct options *o)
+{
+	int64_t ledger_id;
+
+	return (o->nsources > 0 &&
+		    !options_parse_source(o->sources[0], &ledger_id) ?
+		o->sources[0] :
+		NULL);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -212,6 +226,7 @@ main(int argc, char **argv)
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
+	    .first_log = first_log(&o),
 	    .need_any = true,
 	    .need_all = o.verify,
 	    .wait = o.follow ? o.wait_for : 0,

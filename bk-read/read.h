@@ -12,6 +12,7 @@
 
 #include "client/name/log_walk.h"
 #include "connect/runtime.h"
+#include "env/ahead.h"
 #include "format/printer.h"
 #include "tool/progress.h"
 
@@ -154,6 +155,8 @@ struct run {
 	struct merge *merge; /* NULL unless logs are merged. */
 	/* Number of operands whose reading has started. */
 	size_t started;
+	struct bk_ahead
+	    ahead;         /* The next operands, if they are read in turn. */
 	size_t concurrent; /* Number of operands that are read at once. */
 	/* Timer that resumes the logs that paused to let other logs print. */
 	struct bk_timer *round;
@@ -208,7 +211,9 @@ struct reading {
 	bool reported_expired; /* Expired ledgers have been reported. */
 	bool deleted; /* The matched log has been reported as deleted. */
 	struct bk_walk walk;
-	bool bad_position; /* The position of --from is not in the log. */
+	struct bk_job job;      /* Opens the log before its turn. */
+	bool expects_whole_log; /* The walk opens all the ledgers ahead. */
+	bool bad_position;      /* The position of --from is not in the log. */
 	/* The last ledger has entries that its writer has left unconfirmed. */
 	bool unconfirmed_end;
 	/* Bytes that this log has printed since it last paused to let the other
@@ -272,6 +277,8 @@ bool reading_retry(struct reading *r, enum bk_status status);
 /* Records that a request has succeeded, which ends any outage. */
 void reading_progressed(struct reading *r);
 
+/* Sets up r->walk for the log or ledger of the operand, unless it is set up. */
+void walk_init(struct reading *r);
 /* Reads one named log or ledger to its end. Returns an exit status. */
 int walk_source(struct reading *r);
 /* For --recover: reports why an operand could not be recovered and read, and
@@ -351,6 +358,20 @@ enum bk_status find_first_position(struct reading *r, struct ledger_list *p,
 /* Returns the number of entries to read from the starting point `b`, or 0 if it
  * is unknown. */
 int64_t count_remaining(struct reading *r, const struct ledger_list *p,
+    const struct start *b);
+
+/* ahead.c: opens logs and ledgers before their turn. ahead_take_source() blocks
+ * until the source at index run->started has been opened, if that is possible. */
+void ahead_init(struct run *run);
+void ahead_take_source(struct run *run);
+void ahead_cancel(struct run *run);
+/* These functions announce the ledgers that the walk opens next: those that it
+ * needs whatever the start, those from `first` up to `end` whose entries it is about
+ * to count, and those that it reads from `b` on. */
+void ahead_of_log(struct reading *r, const struct ledger_list *p);
+void ahead_of_counting(struct reading *r, const struct ledger_list *p,
+    size_t first, size_t end, bool backwards);
+void ahead_of_reading(struct reading *r, const struct ledger_list *p,
     const struct start *b);
 
 /* Creates the object that saves the cursor file periodically and on SIGHUP,

@@ -78,6 +78,7 @@ read_source(struct reading *r)
 		r->interrupted = true;
 	else
 		run_record_status(r->run, walk_source(r));
+	bk_walk_close(&r->walk);
 	merge_leave(r);
 	r->caught_up = true;
 }
@@ -282,6 +283,7 @@ void
 sources_read_next(struct run *run)
 {
 	if (run->concurrent == 1) {
+		ahead_take_source(run);
 		read_source(run->readings[run->started++]);
 		return;
 	}

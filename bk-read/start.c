@@ -84,6 +84,7 @@ count_preceding(struct reading *r, const struct ledger_list *p, struct start *b)
 
 	if (b->from == 0 && r->o->to == INT64_MAX)
 		return (BK_OK);
+	ahead_of_counting(r, p, 0, b->ledger, false);
 	for (size_t i = 0; status == BK_OK && i < b->ledger; i++) {
 		status = count_entries(r, p, i, &n);
 		b->counted += n;
@@ -124,6 +125,7 @@ position_after(struct reading *r, const struct ledger_list *p, int64_t skip)
 
 	if (skip == 0)
 		return (origin);
+	ahead_of_counting(r, p, 0, p->n, false);
 	for (size_t i = 0; i < p->n && count_entries(r, p, i, &n) == BK_OK;
 	     i++) {
 		if (skip < n || (skip == n && i + 1 == p->n))
@@ -142,6 +144,9 @@ start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
 	struct span span;
 
 	for (size_t i = p->end; i-- > p->first;) {
+		/* The last ledger is usually enough. */
+		if (i + 2 == p->end)
+			ahead_of_counting(r, p, p->first, i + 1, true);
 		status = find_span(r, p, i, &span);
 		if (status != BK_OK && status != BK_ENOLEDGER)
 			return (status);
@@ -263,6 +268,8 @@ count_remaining(struct reading *r, const struct ledger_list *p,
 
 	if (r->o->by_time)
 		return (0);
+	if (p->n > 1)
+		ahead_of_counting(r, p, b->ledger, p->n, false);
 	for (size_t i = b->ledger; i < p->n; i++) {
 		if (count_entries(r, p, i, &n) != BK_OK)
 			return (0);
@@ -286,7 +293,7 @@ check_cursor(struct reading *r, const struct cursor *at)
 	if (status == BK_OK && at->index > bk_reader_lac(r->walk.reader) &&
 	    !bk_walk_end_is_lost(&r->walk))
 		status = bk_walk_probe(&r->walk, at->index);
-	bk_walk_close_ledger(&r->walk);
+	bk_walk_keep_ledger(&r->walk);
 	return (status == BK_ENOLEDGER ? BK_OK : status);
 }
 
@@ -374,6 +381,8 @@ find_end(struct reading *r, struct ledger_list *p)
 		status = bk_walk_confirm_end(&r->walk, &r->unconfirmed_end);
 	if (status == BK_OK)
 		status = bk_walk_last(&r->walk, &last);
+	if (status == BK_OK)
+		bk_walk_keep_ledger(&r->walk);
 	bk_walk_close_ledger(&r->walk);
 	if (status == BK_OK || status == BK_ENOLEDGER)
 		p->last_size = last + 1;

@@ -1,8 +1,8 @@
 /*
  * walk.c - reads the ledgers of a named log in order, or a single ledger.
  *
- * With -f or -F, it also waits for new ledgers. Each step makes one blocking
- * request. Only the reads of entries run concurrently.
+ * With -f or -F, it also waits for new ledgers. Each step is one blocking
+ * call, which returns at once if ahead.c has already done its work.
  */
 #include "bk-read/window.h"
 
@@ -23,12 +23,13 @@
 #define POLL_INTERVAL (100 * BK_MS)
 #define POLL_INTERVAL_MAX BK_SECOND
 
-/* Sets up r->walk for the log or ledger of the operand. */
-static void
-init_walk(struct reading *r)
+void
+walk_init(struct reading *r)
 {
 	const struct options *o = r->o;
 
+	if (r->walk.chain != NULL || r->walk.ahead != NULL)
+		return;
 	r->walk = (struct bk_walk){
 	    .client = &r->s->client,
 	    .ops = &reading_ops,
@@ -312,6 +313,7 @@ walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 	struct bk_named_log_ledger ledger;
 	enum bk_status status = BK_OK;
 
+	ahead_of_reading(r, p, b);
 	while (status == BK_OK && !r->run->stop && b->counted <= r->o->to &&
 	    !is_after_window(r, p, b->ledger)) {
 		if (b->ledger < p->n) {
@@ -393,8 +395,10 @@ walk(struct reading *r, const struct cursor *at)
 		r->deleted = false;
 	if (status == BK_OK)
 		status = list_ledgers(r, &p);
-	if (status == BK_OK)
+	if (status == BK_OK) {
+		ahead_of_log(r, &p);
 		status = recover_last(r, &p);
+	}
 	if (status == BK_OK)
 		status = find_start(r, &p, at, last, &b);
 	if (status == BK_OK && r->o->follow)
@@ -417,7 +421,7 @@ walk_source(struct reading *r)
 	enum bk_status status;
 	int code;
 
-	init_walk(r);
+	walk_init(r);
 	if (r->o->cursor != NULL &&
 	    (code = cursor_read(r->o->cursor, r->source, &at)) != EX_OK)
 		return (code);
@@ -446,7 +450,7 @@ check_source(struct reading *r)
 	enum bk_status status;
 	int code = EX_OK;
 
-	init_walk(r);
+	walk_init(r);
 	if ((status = bk_walk_open(&r->walk)) == BK_OK &&
 	    (status = list_ledgers(r, &p)) == BK_OK)
 		status = recover_check(r, &p);
@@ -466,7 +470,7 @@ save_unread_source(struct reading *r)
 	enum bk_status status;
 	int code;
 
-	init_walk(r);
+	walk_init(r);
 	/* Clear the completion flag, which an earlier, canceled request may
 	 * have set. */
 	r->done = false;

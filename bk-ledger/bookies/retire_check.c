@@ -336,7 +336,8 @@ check_writers(struct bk_runtime *s, const struct scan *scan,
 	 * have the same bookies after the retirement as before. */
 	if (scan->is_down)
 		return (EX_OK);
-	status = ensemble_need_read(s, scan->newest, BK_FOREVER, &need);
+	if ((status = ensemble_need_read(s, BK_FOREVER, &need)) == BK_OK)
+		status = ensemble_need_complete(s, scan->newest, &need);
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "bookie %s", c->bookie));
 	if (others >= need.size)
@@ -428,8 +429,9 @@ retire_check_read_only(struct bk_runtime *s, const char *bookie)
 		return;
 	others = count_others(&l, bookie);
 	bookie_list_fini(&l);
-	if (ensemble_need_read(s, -1, bk_clock_now() + 2 * BK_SECOND, &need) ==
+	if (ensemble_need_read(s, bk_clock_now() + 2 * BK_SECOND, &need) ==
 		BK_OK &&
+	    ensemble_need_complete(s, -1, &need) == BK_OK &&
 	    others < need.writable)
 		bk_log(BK_LOG_WARNING,
 		    "bookie %s: writers will fail while it is read-only: %d "

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "client/core/error_rank.h"
 #include "connect/local.h"
+#include "env/ahead.h"
 
 #include <bsd/string.h>
 #include <limits.h>
@@ -116,8 +117,8 @@ by_id(const void *a, const void *b)
 	    ((const struct bookie_item *)b)->id));
 }
 
-struct space_queries {
-	struct bk_env *env;
+struct queries {
+	struct bk_runtime *s;
 	struct bookie_list *list;
 };
 
@@ -148,12 +149,12 @@ got_info(void *arg, const struct bk_response *resp)
 static enum bk_status
 query_space(void *arg, size_t i)
 {
-	const struct space_queries *all = arg;
+	const struct queries *all = arg;
 	struct space_query q = {.bookie = &all->list->item[i]};
 	struct bk_request req = {.op = BK_OP_BOOKIE_INFO,
 	    .version = 3,
 	    .requested_info = BK_INFO_TOTAL | BK_INFO_FREE};
-	struct bk_env *env = all->env;
+	struct bk_env *env = all->s->env;
 	enum bk_status status = BK_OK;
 	struct bk_peer *peer;
 
@@ -170,7 +171,7 @@ query_space(void *arg, size_t i)
 enum bk_status
 bookie_list_read(struct bk_runtime *s, struct bookie_list *l)
 {
-	struct space_queries all = {s->env, l};
+	struct queries all = {s, l};
 	enum bk_status status;
 
 	memset(l, 0, sizeof(*l));
@@ -197,9 +198,19 @@ describe_local(struct bookie_item *b)
 	free(dir);
 }
 
+static enum bk_status
+read_flags(void *arg, size_t i)
+{
+	const struct queries *all = arg;
+	struct bookie_item *b = &all->list->item[i];
+
+	return (admin_flags_read(all->s, b->id, &b->flags));
+}
+
 enum bk_status
 bookie_list_read_all(struct bk_runtime *s, struct bookie_list *l)
 {
+	struct queries all = {s, l};
 	enum bk_status status = bookie_list_read(s, l);
 	struct bookie_item *b;
 	char name[16];
@@ -211,8 +222,9 @@ bookie_list_read_all(struct bk_runtime *s, struct bookie_list *l)
 		else
 			describe_local(b);
 	}
-	for (size_t i = 0; status == BK_OK && i < l->n; i++)
-		status = admin_flags_read(s, l->item[i].id, &l->item[i].flags);
+	if (status == BK_OK)
+		status = bk_fiber_each(s->env, l->n, BK_AHEAD_WIDTH, read_flags,
+		    &all);
 	if (status != BK_OK)
 		bookie_list_fini(l);
 	else if (l->n > 0)

@@ -2,9 +2,11 @@
 #include "bk-ledger/common/corrupt_metadata.h"
 
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/log_scan.h"
 #include "bk-ledger/common/named_log.h"
 
 #include "base/log.h"
+#include "env/ahead.h"
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
@@ -108,82 +110,121 @@ corrupt_metadata_report_absent(struct bk_runtime *s, const char *name,
 	return (bk_status_exit(BK_ENOLEDGER));
 }
 
-/* Check that the named log can be read, and that each of its ledgers exists.
- * Those among the `nknown` sorted ids in `known` do. */
-static int
-check_log(struct bk_runtime *s, const char *name, const int64_t *known,
-    size_t nknown)
-{
-	struct bk_ledger_meta m;
-	int code = EX_OK, one;
-	int64_t *ids;
-	size_t n;
-	enum bk_status status = named_log_ledger_ids(s, name, &ids, &n);
+struct log_checks {
+	struct bk_runtime *s;
+	struct bk_node names;
+	const int64_t *known; /* The sorted ids of ledgers that exist. */
+	size_t nknown;
+	int code;
+};
 
+static bool
+is_known(const struct log_checks *k, int64_t id)
+{
+	return (k->nknown > 0 &&
+	    bsearch(&id, k->known, k->nknown, sizeof(id), ledger_id_compare) !=
+		NULL);
+}
+
+/* Check that the named log can be read, and that each of its ledgers exists. */
+static bool
+check_log(void *arg, size_t index, enum bk_status status,
+    struct bk_named_log_reader *log)
+{
+	struct log_checks *k = arg;
+	const char *name = k->names.children[index];
+	struct bk_named_log_ledger *ledgers;
+	struct bk_ledger_meta m;
+	size_t n;
+	int code;
+
+	if (status == BK_OK)
+		status = named_log_list(log, &ledgers, &n);
+	if (status != BK_OK && status != BK_ENONAME)
+		k->code = bk_runtime_fail(status, "%s", name);
 	if (status != BK_OK)
-		return (status == BK_ENONAME ?
-			EX_OK :
-			bk_runtime_fail(status, "%s", name));
+		return (true);
 	for (size_t i = 0; i < n; i++) {
-		if (nknown > 0 &&
-		    bsearch(&ids[i], known, nknown, sizeof(*known),
-			ledger_id_compare) != NULL)
+		int64_t id = ledgers[i].ledger_id;
+
+		if (is_known(k, id))
 			continue;
-		status = ledger_read(s, ids[i], &m, NULL);
-		if (status == BK_OK)
+		if ((status = ledger_read(k->s, id, &m, NULL)) == BK_OK)
 			bk_ledger_meta_fini(&m);
 		else if (status == BK_ENOLEDGER &&
-		    (one = corrupt_metadata_report_absent(s, name, ids[i])) !=
+		    (code = corrupt_metadata_report_absent(k->s, name, id)) !=
 			EX_OK)
-			code = one;
+			k->code = code;
 	}
-	free(ids);
-	return (code);
+	free(ledgers);
+	return (true);
 }
 
 static int
 check_names(struct bk_runtime *s, const int64_t *known, size_t nknown)
 {
-	struct bk_node names;
-	enum bk_status status = bk_named_logs_list(&s->client, &names);
-	int code = status == BK_OK ?
-	    EX_OK :
-	    bk_runtime_fail(status, "cannot list the named logs");
+	struct log_checks k = {.s = s, .known = known, .nknown = nknown};
+	enum bk_status status = bk_named_logs_list(&s->client, &k.names);
 
-	for (size_t i = 0; i < names.nchildren; i++) {
-		int one = check_log(s, names.children[i], known, nknown);
+	if (status == BK_OK)
+		status = log_scan(&s->client, &k.names, check_log, &k);
+	if (status != BK_OK)
+		k.code = bk_runtime_fail(status, "cannot list the named logs");
+	bk_node_fini(&k.names);
+	return (k.code);
+}
 
-		code = one != EX_OK ? one : code;
-	}
-	bk_node_fini(&names);
-	return (code);
+struct shard_checks {
+	const struct bk_tree *tree;
+	struct bk_node shards;
+	enum bk_status *results;
+};
+
+static uint32_t
+shard_number(const struct shard_checks *k, size_t i)
+{
+	return ((uint32_t)strtoul(k->shards.children[i], NULL, 10));
+}
+
+static enum bk_status
+read_shard(void *arg, size_t i)
+{
+	struct shard_checks *k = arg;
+	struct bk_shard shard;
+
+	k->results[i] =
+	    bk_shard_read(k->tree, shard_number(k, i), &shard, NULL);
+	bk_shard_fini(&shard);
+	return (BK_OK);
 }
 
 static int
 check_shards(struct bk_runtime *s)
 {
+	struct shard_checks k = {.tree = &s->tree};
 	char path[BK_PATH_MAX + 1];
-	struct bk_node shards;
 	enum bk_status status;
 	int code = EX_OK;
+	size_t n;
 
 	if (bk_shard_path(&s->tree, 0, path) != 0)
 		return (EX_OK);
 	*strrchr(path, '/') = '\0';
-	status = bk_node_children(s->meta, path, BK_NO_WATCH, &shards);
+	status = bk_node_children(s->meta, path, BK_NO_WATCH, &k.shards);
+	n = k.shards.nchildren;
+	if (status == BK_OK)
+		status =
+		    (k.results = calloc(n + 1, sizeof(*k.results))) != NULL ?
+		    bk_fiber_each(s->env, n, BK_AHEAD_WIDTH, read_shard, &k) :
+		    BK_ENOMEM;
 	if (status != BK_OK && status != BK_ENONODE)
 		code = bk_runtime_fail(status, "cannot list the hub shards");
-	for (size_t i = 0; i < shards.nchildren; i++) {
-		uint32_t number =
-		    (uint32_t)strtoul(shards.children[i], NULL, 10);
-		struct bk_shard shard;
-
-		status = bk_shard_read(&s->tree, number, &shard, NULL);
-		if (status != BK_OK && status != BK_ENONODE)
-			code = bk_runtime_fail(status, "shard %u", number);
-		bk_shard_fini(&shard);
-	}
-	bk_node_fini(&shards);
+	for (size_t i = 0; status == BK_OK && i < n; i++)
+		if (k.results[i] != BK_OK && k.results[i] != BK_ENONODE)
+			code = bk_runtime_fail(k.results[i], "shard %u",
+			    shard_number(&k, i));
+	free(k.results);
+	bk_node_fini(&k.shards);
 	return (code);
 }
 

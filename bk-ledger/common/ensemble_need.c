@@ -2,7 +2,7 @@
 #include "bk-ledger/common/ensemble_need.h"
 
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/log_scan.h"
 
 #include "meta/hub/hub_tree.h"
 
@@ -100,29 +100,45 @@ log_sizes(const struct bk_runtime *s, const struct bk_chain *c)
 	    .allow_degraded = c->allow_degraded != 0});
 }
 
+struct log_needs {
+	struct bk_runtime *s;
+	struct bk_node names;
+	int64_t deadline;
+	struct ensemble_need *need;
+	enum bk_status status;
+};
+
+static bool
+add_log(void *arg, size_t i, enum bk_status status,
+    struct bk_named_log_reader *log)
+{
+	struct log_needs *k = arg;
+	struct ensemble_need *need = k->need;
+
+	if (status == BK_OK)
+		raise_need(need,
+		    log_sizes(k->s, bk_named_log_reader_chain(log)), "log",
+		    k->names.children[i]);
+	else if (status == BK_EBADMETA)
+		(void)snprintf(need->corrupt, sizeof(need->corrupt), "log %s",
+		    k->names.children[i]);
+	k->status = store_error(status);
+	if (bk_clock_now() <= k->deadline)
+		return (k->status == BK_OK);
+	need->skipped_logs = k->names.nchildren - 1 - i;
+	return (false);
+}
+
 static enum bk_status
 add_logs(struct bk_runtime *s, int64_t deadline, struct ensemble_need *need)
 {
-	struct bk_chain c;
-	struct bk_node names;
-	enum bk_status status = bk_named_logs_list(&s->client, &names);
+	struct log_needs k = {.s = s, .deadline = deadline, .need = need};
+	enum bk_status status = bk_named_logs_list(&s->client, &k.names);
 
-	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++) {
-		status = named_log_chain(s, names.children[i], &c);
-		if (status == BK_OK)
-			raise_need(need, log_sizes(s, &c), "log",
-			    names.children[i]);
-		else if (status == BK_EBADMETA)
-			(void)snprintf(need->corrupt, sizeof(need->corrupt),
-			    "log %s", names.children[i]);
-		status = store_error(status);
-		if (bk_clock_now() > deadline) {
-			need->skipped_logs = names.nchildren - 1 - i;
-			break;
-		}
-	}
-	bk_node_fini(&names);
-	return (status);
+	if (status == BK_OK)
+		status = log_scan(&s->client, &k.names, add_log, &k);
+	bk_node_fini(&k.names);
+	return (status != BK_OK ? status : k.status);
 }
 
 /* The state of the concurrent reads of the metadata of all hub shards. */
@@ -166,7 +182,7 @@ add_hubs(struct bk_runtime *s, struct ensemble_need *need)
 }
 
 enum bk_status
-ensemble_need_read(struct bk_runtime *s, int64_t newest, int64_t deadline,
+ensemble_need_read(struct bk_runtime *s, int64_t deadline,
     struct ensemble_need *need)
 {
 	const struct quorum_settings *q = &ensemble_settings;
@@ -179,7 +195,14 @@ ensemble_need_read(struct bk_runtime *s, int64_t newest, int64_t deadline,
 		raise_need(need, defaults, "the configuration", "");
 	if ((status = add_hubs(s, need)) == BK_OK)
 		status = add_logs(s, deadline, need);
-	if (status == BK_OK && need->size == 0)
-		status = add_ledger(s, newest, "the newest ledger", need);
 	return (status);
+}
+
+enum bk_status
+ensemble_need_complete(struct bk_runtime *s, int64_t newest,
+    struct ensemble_need *need)
+{
+	return (need->size == 0 ?
+		add_ledger(s, newest, "the newest ledger", need) :
+		BK_OK);
 }

@@ -53,14 +53,17 @@ struct ensemble_need {
 /*
  * Find the largest ensemble size that writers use. The candidates are the
  * ensemble size in the configuration, that of each named log, and that of the
- * hubs' newest ledger. If there is no candidate, use the ensemble size of the
- * ledger with the id `newest`, or the default if `newest` is -1.
+ * hubs' newest ledger.
  *
  * Named logs that have not been read by `deadline` are skipped. `deadline` is a
  * time of bk_clock_now(), or BK_FOREVER. Return BK_OK or the error of the
  * metadata store.
  */
-enum bk_status ensemble_need_read(struct bk_runtime *s, int64_t newest,
-    int64_t deadline, struct ensemble_need *need);
+enum bk_status ensemble_need_read(struct bk_runtime *s, int64_t deadline,
+    struct ensemble_need *need);
+/* Call this after ensemble_need_read(). If nothing uses the cluster, take the sizes
+ * from the ledger `newest`, or the defaults if that is -1. */
+enum bk_status ensemble_need_complete(struct bk_runtime *s, int64_t newest,
+    struct ensemble_need *need);
 
 #endif

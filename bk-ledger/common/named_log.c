@@ -25,12 +25,11 @@ named_log_chain(struct bk_runtime *s, const char *name, struct bk_chain *chain)
 }
 
 enum bk_status
-named_log_ledgers(struct bk_runtime *s, const char *name,
+named_log_list(struct bk_named_log_reader *r,
     struct bk_named_log_ledger **ledgers, size_t *n)
 {
 	struct bk_named_log_ledger at = {0};
-	struct bk_named_log_reader *r = NULL;
-	enum bk_status status = bk_named_log_reader_open(&s->client, name, &r);
+	enum bk_status status = BK_OK;
 
 	*ledgers = NULL;
 	*n = 0;
@@ -42,11 +41,25 @@ named_log_ledgers(struct bk_runtime *s, const char *name,
 		else
 			status = BK_ENOMEM;
 	}
-	bk_named_log_reader_free(r);
 	if (status == BK_ENOENTRY)
 		return (BK_OK);
 	free(*ledgers);
 	*ledgers = NULL;
+	return (status);
+}
+
+enum bk_status
+named_log_ledgers(struct bk_runtime *s, const char *name,
+    struct bk_named_log_ledger **ledgers, size_t *n)
+{
+	struct bk_named_log_reader *r;
+	enum bk_status status = bk_named_log_reader_open(&s->client, name, &r);
+
+	*ledgers = NULL;
+	*n = 0;
+	if (status == BK_OK)
+		status = named_log_list(r, ledgers, n);
+	bk_named_log_reader_free(r);
 	return (status);
 }
 

@@ -19,6 +19,9 @@ enum bk_status named_log_chain(struct bk_runtime *s, const char *name,
 enum bk_status named_log_ledgers(struct bk_runtime *s, const char *name,
     struct bk_named_log_ledger **ledgers, size_t *n);
 
+/* Like named_log_ledgers(), for a log that is open. */
+enum bk_status named_log_list(struct bk_named_log_reader *r,
+    struct bk_named_log_ledger **ledgers, size_t *n);
 /* Like named_log_ledgers(), but return only the ids. The caller frees *ids. */
 enum bk_status named_log_ledger_ids(struct bk_runtime *s, const char *name,
     int64_t **ids, size_t *n);

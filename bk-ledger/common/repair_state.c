@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "bk-ledger/common/rows.h"
+#include "env/ahead.h"
 #include "meta/underrep/underrep.h"
 
 #include <bsd/string.h>
@@ -22,37 +23,66 @@ time_text(int64_t ms, char text[ROWS_TIME])
 		rows_time(ms, text);
 }
 
-static bool
-store_failed(enum bk_status status)
+/* Return BK_OK unless the metadata store as a whole has failed. */
+static enum bk_status
+store_error(enum bk_status status)
 {
-	return (
-	    status != BK_OK && status != BK_ENONODE && status != BK_EBADMETA);
+	return (status == BK_ENONODE || status == BK_EBADMETA ? BK_OK : status);
+}
+
+struct reads {
+	const struct bk_tree *tree;
+	int64_t now_ms;
+	struct repair_state *state;
+};
+
+static enum bk_status
+read_switch(void *arg)
+{
+	const struct reads *r = arg;
+	struct bk_underrep_switch repair;
+	enum bk_status status = bk_underrep_switch(r->tree, r->now_ms, &repair);
+
+	if (status == BK_OK) {
+		r->state->off = repair.off;
+		r->state->until_ms = repair.until_ms;
+	}
+	return (store_error(status));
+}
+
+static enum bk_status
+read_auditor(void *arg)
+{
+	const struct reads *r = arg;
+
+	return (store_error(bk_election_auditor(r->tree, r->state->auditor)));
+}
+
+static enum bk_status
+read_times(void *arg)
+{
+	const struct reads *r = arg;
+	int64_t n;
+	enum bk_status status = bk_underrep_delay(r->tree, BK_NO_WATCH, &n);
+
+	if (status == BK_OK)
+		r->state->delay_s = n;
+	if (store_error(status) == BK_OK &&
+	    (status = bk_underrep_last_check(r->tree, &n)) == BK_OK)
+		r->state->checked_ms = n;
+	return (store_error(status));
 }
 
 enum bk_status
 repair_state_read(struct bk_runtime *s, int64_t now_ms,
     struct repair_state *state)
 {
-	const struct bk_tree *t = &s->tree;
-	struct bk_underrep_switch repair;
-	enum bk_status status;
-	int64_t n;
+	struct reads r = {&s->tree, now_ms, state};
+	const struct bk_step steps[] = {{read_switch, &r}, {read_auditor, &r},
+	    {read_times, &r}};
 
 	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
-	if (store_failed(status = bk_underrep_switch(t, now_ms, &repair)))
-		return (status);
-	if (status == BK_OK) {
-		state->off = repair.off;
-		state->until_ms = repair.until_ms;
-	}
-	if (store_failed(status = bk_election_auditor(t, state->auditor)) ||
-	    store_failed(status = bk_underrep_delay(t, BK_NO_WATCH, &n)))
-		return (status);
-	state->delay_s = status == BK_OK ? n : -1;
-	if (store_failed(status = bk_underrep_last_check(t, &n)))
-		return (status);
-	state->checked_ms = status == BK_OK ? n : -1;
-	return (BK_OK);
+	return (bk_run_together(s->env, steps, 3));
 }
 
 /* The under-replication mark of one ledger. */

@@ -16,14 +16,13 @@
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/accept_loss.h"
-#include "bk-ledger/repair/replica_check.h"
+#include "bk-ledger/repair/check_queue.h"
 
 #include "base/log.h"
 #include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
-#include "env/fiber.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/underrep/underrep.h"
 #include "tool/progress.h"
@@ -35,7 +34,7 @@
 #include <sysexits.h>
 
 #define EXIT_UNDERREPLICATED 1 /* Exit status if replicas are missing. */
-#define SLOTS 8                /* Ledgers checked concurrently. */
+#define HEAVY 8                /* Large ledgers checked concurrently. */
 
 static struct {
 	bool deep, now;
@@ -51,13 +50,9 @@ static const struct rows_column columns[] = {
     {'m', "mend", false, false},
 };
 
-/* The state and result of the replica check of one ledger. */
+/* The result of the replica check of one ledger. */
 struct slot {
-	const struct checking *all;
 	int64_t ledger_id;
-	struct bk_fiber *fiber;
-	struct bk_event done;
-	double progress;
 	struct check_result *result;
 };
 
@@ -71,8 +66,6 @@ struct checking {
 	size_t n;
 	/* If true, a ledger that does not exist is an error. */
 	bool must_exist;
-	size_t done; /* Number of ledgers whose result was reported. */
-	struct slot slots[SLOTS];
 	/* The log that is_expired() examined last, and what it found. */
 	char log[BK_NAME_MAX + 1];
 	int64_t survivor;
@@ -292,65 +285,40 @@ report_ledger(struct checking *k, const struct slot *slot,
 }
 
 static void
-run_check(void *arg)
-{
-	struct slot *slot = arg;
-	const struct replica_check_options options = {.deep = slot->all->deep,
-	    .exhaustive = true,
-	    .placement = true,
-	    .progress = &slot->progress};
-
-	bk_event_complete(&slot->done,
-	    replica_check_run(&slot->all->runtime->client, slot->ledger_id,
-		&options, &slot->result));
-}
-
-static void
-start_check(struct checking *k, struct slot *slot, int64_t ledger_id)
-{
-	*slot = (struct slot){.all = k, .ledger_id = ledger_id};
-	if (bk_fiber_start(k->runtime->env, &slot->fiber, run_check, slot) !=
-	    BK_OK)
-		bk_event_complete(&slot->done, BK_ENOMEM);
-}
-
-static void
 get_progress(void *arg, struct bk_progress_state *now)
 {
-	const struct checking *k = arg;
+	const struct check_queue *q = arg;
 
-	now->n = k->done;
-	now->total = k->n;
-	for (size_t i = 0; i < SLOTS; i++)
-		now->part += k->slots[i].progress;
+	now->n = q->taken;
+	now->total = q->n;
+	now->part = check_queue_progress(q);
 }
 
 static int
 check_ledgers(struct checking *k)
 {
+	struct check_queue q = {.client = &k->runtime->client,
+	    .ids = k->ids,
+	    .n = k->n,
+	    .options = {.deep = k->deep, .exhaustive = true, .placement = true},
+	    .heavy = HEAVY};
 	const struct bk_progress_work work = {
 	    .target = k->name != NULL ? k->name : "check",
 	    .what = "ledgers checked",
 	    .look = get_progress,
-	    .arg = k,
+	    .arg = &q,
 	};
 	struct bk_progress *progress = bk_progress_new(k->runtime->loop, &work);
 	int code = EX_OK, one;
-	size_t begun = 0;
 
-	for (; k->done < k->n; k->done++) {
-		struct slot *slot = &k->slots[k->done % SLOTS];
+	while (q.taken < q.n) {
+		struct slot slot = {.ledger_id = q.ids[q.taken]};
+		enum bk_status status =
+		    check_queue_take(&q, BK_FOREVER, &slot.result);
 
-		while (begun < k->n && begun < k->done + SLOTS) {
-			start_check(k, &k->slots[begun % SLOTS], k->ids[begun]);
-			begun++;
-		}
-		one = report_ledger(k, slot,
-		    bk_event_wait(k->runtime->env, &slot->done, BK_FOREVER));
-		bk_fiber_cancel(&slot->fiber);
+		one = report_ledger(k, &slot, status);
 		code = one != EX_OK ? one : code;
-		check_result_free(slot->result);
-		slot->progress = 0;
+		check_result_free(slot.result);
 	}
 	bk_progress_free(progress);
 	return (code);

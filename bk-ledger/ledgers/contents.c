@@ -35,13 +35,19 @@ enum bk_status
 contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
 {
 	struct bk_named_log_ledger *ledgers = NULL;
+	struct bk_named_log_reader *log;
 	enum bk_status status;
 	int64_t *ids = NULL;
 	size_t n;
 
 	*c = (struct log_contents){0};
-	if ((status = named_log_chain(s, name, &c->chain)) != BK_OK ||
-	    (status = named_log_ledgers(s, name, &ledgers, &n)) != BK_OK)
+	if ((status = bk_named_log_reader_open(&s->client, name, &log)) !=
+	    BK_OK)
+		return (status);
+	c->chain = *bk_named_log_reader_chain(log);
+	status = named_log_list(log, &ledgers, &n);
+	bk_named_log_reader_free(log);
+	if (status != BK_OK)
 		return (status);
 	status = BK_ENOMEM;
 	if ((c->parts = calloc(n + 1, sizeof(*c->parts))) != NULL &&

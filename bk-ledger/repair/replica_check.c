@@ -21,6 +21,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A bookie answers for a closed ledger below these limits almost at once. The
+ * bytes matter only if the entries are read. */
+#define LIGHT_ENTRIES 4096
+#define LIGHT_BYTES (64 * 1024)
+
 static bool
 is_last(const struct check_result *r, size_t fragment_index)
 {
@@ -307,6 +312,32 @@ read_metadata(struct replica_check *k)
 	return (bk_ledger_keys_derive(m, NULL, &k->ledger));
 }
 
+static bool
+is_heavy(const struct replica_check *k)
+{
+	const struct bk_ledger_meta *m = &k->result->meta;
+
+	return (m->state != BK_LEDGER_CLOSED ||
+	    m->last_entry >= LIGHT_ENTRIES ||
+	    (k->options.deep && m->length >= LIGHT_BYTES));
+}
+
+/* After waiting for its turn, the check starts from current metadata. */
+static enum bk_status
+read_metadata_in_turn(struct replica_check *k)
+{
+	enum bk_status status = read_metadata(k);
+	bool waited = false;
+
+	if (status != BK_OK || k->options.await_turn == NULL || !is_heavy(k))
+		return (status);
+	status = k->options.await_turn(k->options.arg, &waited);
+	if (status != BK_OK || !waited)
+		return (status);
+	discard_results(k);
+	return (read_metadata(k));
+}
+
 /* Read the metadata and compare the entry lists with it, until no missing entry
  * can still be in flight. */
 static enum bk_status
@@ -317,7 +348,7 @@ compare_lists(struct replica_check *k)
 
 	do {
 		discard_results(k);
-		status = read_metadata(k);
+		status = read_metadata_in_turn(k);
 		if (status == BK_OK &&
 		    k->result->meta.state != BK_LEDGER_CLOSED)
 			status = replica_check_find_end(k);

@@ -103,6 +103,11 @@ struct replica_check_options {
 	/* If not NULL, gets the fraction of the ledger that has been checked so
 	 * far, from 0 to 1. */
 	double *progress;
+	/* If not NULL, this is called before the bookies are asked about a ledger
+	 * that is open or large. It may block to limit their load, and then sets
+	 * *waited. */
+	enum bk_status (*await_turn)(void *arg, bool *waited);
+	void *arg;
 };
 
 /* Return whether the bookie at this ensemble position should store the entry

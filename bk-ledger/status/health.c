@@ -186,6 +186,25 @@ health_has_problem(const struct health *h)
 	return (h->nproblems > 0);
 }
 
+size_t
+health_count_problems(const struct health *h)
+{
+	return (h->nproblems);
+}
+
+void
+health_sort_problems(struct health *h, size_t first)
+{
+	for (size_t i = first + 1; i < h->nproblems; i++) {
+		struct problem p = h->problems[i];
+		size_t at = i;
+
+		for (; at > first && h->problems[at - 1].check > p.check; at--)
+			h->problems[at] = h->problems[at - 1];
+		h->problems[at] = p;
+	}
+}
+
 /* Add a suggested fix to the most recently recorded problem. Return the buffer
  * in which the caller writes the command for the fix. */
 static struct bk_buf *

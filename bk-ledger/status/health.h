@@ -9,6 +9,7 @@
 #define LEDGER_HEALTH_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum health_check {
@@ -72,6 +73,10 @@ void health_fix_ledger(struct health *h, const char *words, const char *operand,
 void health_fix_append(struct health *h, const char *syntax, const char *word);
 
 bool health_has_problem(const struct health *h);
+size_t health_count_problems(const struct health *h);
+/* Order the problems from the index `first` on by their checks, which have run at
+ * once. */
+void health_sort_problems(struct health *h, size_t first);
 
 /* Print the report and free it. Return whether it had no problem. */
 bool health_finish(struct health *h);

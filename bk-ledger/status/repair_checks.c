@@ -11,19 +11,18 @@
 
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
-#include "bk-ledger/repair/replica_check.h"
+#include "bk-ledger/repair/check_queue.h"
 #include "bk-ledger/status/repair_cause.h"
 
 #include "base/clock.h"
 #include "bk-ledger/common/rows.h"
-#include "env/fiber.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define CHECK_TIMEOUT (5 * BK_SECOND)
-#define SLOTS 32 /* Ledgers checked concurrently. */
+#define HEAVY 32 /* Large ledgers checked concurrently. */
 /* Automatic repair can be switched off until a given time. If a repair service
  * is running but repair is still off this many milliseconds after that time,
  * that is reported as a problem. */
@@ -31,15 +30,6 @@
 
 /* The result of checking the replicas of one ledger. */
 enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, NO_COPY, CORRUPT_METADATA };
-
-struct checking {
-	const struct survey *survey;
-	enum verdict *verdicts;
-	struct repair_causes *causes;
-	bool has_problem; /* The cluster is known to have a problem. */
-	struct bk_fiber *fiber;
-	struct bk_event progress;
-};
 
 /* Turn the result of a replica check into a verdict. If a bookie timed out or
  * denied access, the ledger counts as unchecked, because the bookie may well
@@ -68,39 +58,14 @@ judge(const struct check_result *c)
 	return (verdict);
 }
 
-/* Check the ledger that is the i-th newest. */
-static enum bk_status
-check_ledger(void *arg, size_t i)
+static enum verdict
+judge_result(enum bk_status status, const struct check_result *c)
 {
-	const struct replica_check_options options = {.exhaustive = true};
-	struct checking *k = arg;
-	size_t at = k->survey->nledgers - 1 - i;
-	struct check_result *c;
-	enum bk_status status = replica_check_run(&k->survey->runtime->client,
-	    k->survey->ledgers[at], &options, &c);
-
 	if (status == BK_OK)
-		k->verdicts[at] = judge(c);
-	else if (status == BK_EBADMETA)
-		k->verdicts[at] = CORRUPT_METADATA;
-	else if (status == BK_ENOLEDGER)
-		k->verdicts[at] = INTACT;
-	k->has_problem |= k->verdicts[at] != INTACT;
-	if (status == BK_OK && k->verdicts[at] == UNDER_REPLICATED)
-		repair_causes_add(k->causes, k->survey->ledgers[at], c);
-	check_result_free(c);
-	bk_event_signal(&k->progress);
-	return (BK_OK);
-}
-
-static void
-check_all(void *arg)
-{
-	struct checking *k = arg;
-
-	(void)bk_fiber_each(k->survey->runtime->env, k->survey->nledgers, SLOTS,
-	    check_ledger, k);
-	bk_event_signal(&k->progress);
+		return (judge(c));
+	if (status == BK_EBADMETA)
+		return (CORRUPT_METADATA);
+	return (status == BK_ENOLEDGER ? INTACT : UNCHECKED);
 }
 
 /* Check the replicas of the ledgers, newest first, and store the results in
@@ -111,17 +76,26 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 {
 	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
-	struct checking k = {.survey = v,
-	    .causes = causes,
-	    .has_problem = health_has_problem(v->health)};
-	enum bk_status status = bk_fiber_start(env, &k.fiber, check_all, &k);
+	bool has_problem = health_has_problem(v->health);
+	struct check_queue q = {.client = &v->runtime->client,
+	    .ids = v->ledgers,
+	    .n = v->nledgers,
+	    .backwards = true,
+	    .options = {.exhaustive = true},
+	    .heavy = HEAVY};
+	enum bk_status status = BK_OK;
 
-	k.verdicts = verdicts;
-	while (status == BK_OK && k.fiber != NULL &&
-	    (!k.has_problem || bk_now(env) < deadline))
-		status = bk_event_wait(env, &k.progress,
-		    k.has_problem ? deadline - bk_now(env) : BK_FOREVER);
-	bk_fiber_cancel(&k.fiber);
+	for (size_t at = v->nledgers; status != BK_ECANCELED && at-- > 0;) {
+		struct check_result *c;
+
+		status = check_queue_take(&q,
+		    has_problem ? deadline - bk_now(env) : BK_FOREVER, &c);
+		verdicts[at] = judge_result(status, c);
+		has_problem |= verdicts[at] != INTACT;
+		if (verdicts[at] == UNDER_REPLICATED)
+			repair_causes_add(causes, v->ledgers[at], c);
+		check_result_free(c);
+	}
 }
 
 /* Add the ledgers that have an under-replication mark in the metadata store to

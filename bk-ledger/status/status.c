@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "config/opt/common.h"
+#include "env/ahead.h"
 #include "meta/store/node.h"
 
 #include <bsd/string.h>
@@ -81,20 +82,70 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 		    "has the remedy for this error");
 }
 
+static enum bk_status
+read_bookies(void *arg)
+{
+	struct survey *v = arg;
+
+	return (bookie_list_read_all(v->runtime, &v->bookies));
+}
+
+static enum bk_status
+read_ledgers(void *arg)
+{
+	struct survey *v = arg;
+
+	return (ledger_list_all(v->runtime, &v->ledgers, &v->nledgers));
+}
+
+static enum bk_status
+read_needs(void *arg)
+{
+	struct survey *v = arg;
+
+	return (ensemble_need_read(v->runtime, bk_clock_now() + LOGS_TIMEOUT,
+	    &v->need));
+}
+
 /* Read the cluster state that several checks share into `v`. */
 static enum bk_status
 read_cluster(struct survey *v)
 {
-	struct bk_runtime *s = v->runtime;
-	enum bk_status status = bookie_list_read_all(s, &v->bookies);
+	const struct bk_step steps[] = {{read_bookies, v}, {read_ledgers, v},
+	    {read_needs, v}};
+	enum bk_status status = bk_run_together(v->runtime->env, steps, 3);
 
-	if (status == BK_OK)
-		status = ledger_list_all(s, &v->ledgers, &v->nledgers);
 	if (status != BK_OK)
 		return (status);
-	return (ensemble_need_read(s,
-	    v->nledgers > 0 ? v->ledgers[v->nledgers - 1] : -1,
-	    bk_clock_now() + LOGS_TIMEOUT, &v->need));
+	return (ensemble_need_complete(v->runtime,
+	    v->nledgers > 0 ? v->ledgers[v->nledgers - 1] : -1, &v->need));
+}
+
+struct pending_check {
+	enum bk_status (*run)(struct survey *v);
+	struct survey *survey;
+};
+
+static enum bk_status
+run_check(void *arg)
+{
+	const struct pending_check *c = arg;
+
+	return (c->run(c->survey));
+}
+
+static enum bk_status
+check_services(struct survey *v)
+{
+	struct pending_check checks[] = {{check_repair, v}, {check_hubs, v},
+	    {check_shippers, v}};
+	const struct bk_step steps[] = {{run_check, &checks[0]},
+	    {run_check, &checks[1]}, {run_check, &checks[2]}};
+	size_t first = health_count_problems(v->health);
+	enum bk_status status = bk_run_together(v->runtime->env, steps, 3);
+
+	health_sort_problems(v->health, first);
+	return (status);
 }
 
 /* Check that the metadata store still responds. If it has stopped responding,
@@ -115,8 +166,8 @@ check_cluster(struct survey *v)
 	 * locked. */
 	static enum bk_status (*const steps[])(struct survey *) = {check_access,
 	    check_zookeeper, check_own_certificate, read_cluster, check_bookies,
-	    check_disk, check_replicas, check_repair, check_hubs,
-	    check_shippers, check_collection, check_store};
+	    check_disk, check_replicas, check_services, check_collection,
+	    check_store};
 	struct bk_runtime *s = v->runtime;
 	enum bk_status status = BK_OK;
 

@@ -15,7 +15,9 @@
 #include "base/secret.h"
 #include "bk-ledger/transfer/export_format.h"
 #include "client/core/lost.h"
+#include "client/ledger/readers_ahead.h"
 #include "config/opt/common.h"
+#include "env/ahead.h"
 #include "tool/async_stdout.h"
 #include "tool/progress.h"
 
@@ -36,6 +38,7 @@ struct export
 	struct bk_async_stdout *out;
 	struct export_encoder encoder;
 	struct bk_progress_state progress;
+	struct bk_readers_ahead *ahead;
 	struct bk_reader *reader;
 	/* Occurs when a read ends, and when the output drains or fails. */
 	struct bk_event changed;
@@ -146,8 +149,7 @@ put_ledger(struct export *x, const struct log_part *p)
 {
 	int64_t id = p->ledger.ledger_id;
 	struct bk_ledger_meta m = {0};
-	enum bk_status status =
-	    bk_reader_open(&x->s->client, id, NULL, &x->reader);
+	enum bk_status status = bk_readers_ahead_open(x->ahead, id, &x->reader);
 
 	/* Retention may remove the oldest ledgers until the first is read. */
 	if (status != BK_OK)
@@ -230,6 +232,21 @@ survey(struct export *x, const struct log_contents *c)
 	return (EX_OK);
 }
 
+static struct bk_readers_ahead *
+open_ahead(struct bk_runtime *s, const struct log_contents *c)
+{
+	struct bk_readers_plan plan = {.ids = calloc(c->n + 1, sizeof(int64_t)),
+	    .reads_entries = true,
+	    .max_width = BK_AHEAD_WIDTH};
+
+	if (plan.ids == NULL)
+		return (NULL);
+	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)
+		if (p->status == BK_OK)
+			plan.ids[plan.n++] = p->ledger.ledger_id;
+	return (bk_readers_ahead_new(&s->client, &plan));
+}
+
 static int
 put_log(struct export *x, const struct log_contents *c)
 {
@@ -237,7 +254,8 @@ put_log(struct export *x, const struct log_contents *c)
 	enum bk_status status;
 	char file[PATH_MAX];
 
-	if (export_put_log(&x->encoder, &settings,
+	if ((x->ahead = open_ahead(x->s, c)) == NULL ||
+	    export_put_log(&x->encoder, &settings,
 		(int64_t)x->progress.total) != 0)
 		return (report(x, NULL, BK_ENOMEM));
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)
@@ -275,6 +293,7 @@ export_contents(struct export *x, struct log_contents *c)
 	x->encoder.out = bk_async_stdout_buf(x->out);
 	progress = bk_progress_new(x->s->loop, &work);
 	code = put_log(x, c);
+	bk_readers_ahead_free(x->ahead);
 	bk_progress_free(progress);
 	export_encoder_fini(&x->encoder);
 	bk_async_stdout_free(x->out);

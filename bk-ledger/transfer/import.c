@@ -1,9 +1,8 @@
 /*
  * import.c - "bk-ledger import": creates a named log from an export.
  *
- * Each exported ledger becomes a new ledger with the same entry ids, times and
- * custom metadata. The log gets its name only after the whole input has been
- * verified and stored; see staging.h.
+ * The log gets its name only after the whole input has been verified and stored;
+ * see staging.h.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -12,20 +11,12 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/set.h"
-#include "bk-ledger/transfer/input.h"
-#include "bk-ledger/transfer/staging.h"
+#include "bk-ledger/transfer/store.h"
 
-#include "base/array.h"
 #include "base/log.h"
-#include "client/core/lost.h"
-#include "client/ledger/ledger_times.h"
-#include "client/name/named_log_params.h"
 #include "config/opt/common.h"
-#include "crypto/encrypt.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sysexits.h>
 #include <unistd.h>
@@ -41,190 +32,7 @@ struct import {
 	struct input in;
 	struct bk_chain settings;
 	struct staging staging;
-	/* The position that each ledger of `staging` had in the exported log. */
-	uint64_t *positions;
-	struct bk_writer *writer, *previous;
-	struct bk_event writable;
-	enum bk_status failure; /* Why `writer` has failed, or BK_OK. */
 };
-
-static void
-on_acked(void *arg, int64_t last)
-{
-	(void)arg;
-	(void)last;
-}
-
-static void
-on_writable(void *arg)
-{
-	struct import *im = arg;
-
-	bk_event_signal(&im->writable);
-}
-
-static void
-on_failed(void *arg, enum bk_status status)
-{
-	struct import *im = arg;
-
-	im->failure = status;
-	bk_event_signal(&im->writable);
-}
-
-static int
-set_number(struct bk_ledger_meta *m, const char *key, int64_t n)
-{
-	char text[24];
-
-	(void)snprintf(text, sizeof(text), "%" PRId64, n);
-	return (bk_ledger_meta_set_custom(m, key, text, strlen(text)));
-}
-
-/* Adapt the custom metadata of an exported ledger to the new log, whose
- * positions start at 0. Return 0 or -1. */
-static int
-relabel(const struct import *im, struct bk_ledger_meta *m)
-{
-	const struct staging *st = &im->staging;
-	int64_t run = bk_ledger_meta_number(m, BK_RUN_KEY);
-	size_t start = st->n;
-
-	bk_ledger_meta_remove_custom(m, BK_TIMES_KEY);
-	bk_ledger_meta_remove_custom(m, BK_CLOSE_KEY);
-	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
-	while (
-	    run >= 0 && start > 0 && im->positions[start - 1] >= (uint64_t)run)
-		start--;
-	if (run >= 0 && set_number(m, BK_RUN_KEY, (int64_t)start) != 0)
-		return (-1);
-	if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL &&
-	    set_number(m, BK_ENCRYPT_LEDGER_KEY,
-		bk_encrypted_for(m, im->in.d.ledger_id)) != 0)
-		return (-1);
-	return (set_number(m, IMPORT_KEY, im->in.d.ledger_id) |
-	    set_number(m, BK_COPIED_KEY, 1) |
-	    set_number(m, BK_CHAIN_KEY, st->chain_id) |
-	    bk_ledger_meta_set_custom(m, BK_NAME_KEY, st->name,
-		strlen(st->name)));
-}
-
-static enum bk_status
-create_ledger(struct import *im)
-{
-	static const struct bk_writer_events events = {.acked = on_acked,
-	    .writable = on_writable,
-	    .failed = on_failed};
-	static const struct bk_named_log_params defaults;
-	struct bk_ledger_meta *m = &im->in.d.meta;
-	struct bk_ledger_params p = bk_named_log_ledger_params(&defaults,
-	    &im->settings, &im->s->client);
-	enum bk_status status;
-
-	if (relabel(im, m) != 0 ||
-	    BK_ARRAY_GROW(im->positions, im->staging.n) != 0)
-		return (errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM);
-	im->positions[im->staging.n] = im->in.d.position;
-	p.ledger_id = -1;
-	p.digest = m->digest;
-	p.password = (struct bk_password){m->password, m->password_len};
-	p.custom = m->custom;
-	p.ncustom = m->ncustom;
-	p.ctime_ms = m->has_ctime ? m->ctime_ms : 0;
-	if (im->previous != NULL)
-		p.previous = bk_writer_meta(im->previous, NULL);
-	status = bk_writer_create(&im->s->client, &p, &events, im, &im->writer);
-	if (status != BK_OK)
-		return (status);
-	if (p.previous != NULL)
-		bk_writer_set_previous(im->writer, p.previous);
-	return (staging_append(&im->staging, bk_writer_ledger(im->writer)));
-}
-
-static enum bk_status
-add_entries(struct import *im, const struct bk_bytes *payloads, size_t n)
-{
-	enum bk_status status = BK_OK;
-	int64_t id;
-
-	for (size_t i = 0; i < n && status == BK_OK;) {
-		struct bk_payloads more = {payloads + i + 1, n - i - 1,
-		    SIZE_MAX};
-
-		if (bk_writer_add(im->writer, payloads[i].data, payloads[i].len,
-			&id) == 0) {
-			bk_writer_extend(im->writer, &more);
-			i += 1 + more.count;
-		} else if (errno != EAGAIN && errno != EPIPE) {
-			status = BK_ENOMEM;
-		} else if ((status = im->failure) == BK_OK) {
-			status = bk_event_wait(im->s->env, &im->writable,
-			    BK_FOREVER);
-		}
-	}
-	return (status);
-}
-
-/* Store an empty entry for each lost one before `entry_id`. Readers skip them,
- * because the metadata lists them as lost. */
-static enum bk_status
-fill_gap(struct import *im, int64_t entry_id)
-{
-	const struct bk_bytes empty = bk_text_bytes("");
-	enum bk_status status = BK_OK;
-
-	while (status == BK_OK && bk_writer_pushed(im->writer) + 1 < entry_id)
-		status = add_entries(im, &empty, 1);
-	return (status);
-}
-
-static enum bk_update
-set_length(void *length, struct bk_ledger_meta *m, enum bk_status *status)
-{
-	*status = BK_OK;
-	m->length = *(const int64_t *)length;
-	return (BK_UPDATE_WRITE);
-}
-
-/* Close the ledger. Its length must include the lost entries, because the
- * position of a shipper follows from it. */
-static enum bk_status
-close_ledger(struct import *im, int64_t last_entry, int64_t length)
-{
-	struct bk_ledger_meta m = {0};
-	enum bk_status status = fill_gap(im, last_entry + 1);
-	int32_t version = -1;
-
-	if (status == BK_OK)
-		status = bk_writer_finish(im->writer);
-	if (status == BK_OK && bk_writer_length(im->writer) != length)
-		status =
-		    bk_ledger_update(&im->s->tree, bk_writer_ledger(im->writer),
-			set_length, &length, &m, &version);
-	bk_ledger_meta_fini(&m);
-	return (status);
-}
-
-/* Store the ledger at which the input stands, and read the item after it. */
-static enum bk_status
-import_ledger(struct import *im)
-{
-	const struct export_decoder *d = &im->in.d;
-	int64_t last_entry = d->meta.last_entry, length = d->meta.length;
-	enum bk_status status = create_ledger(im);
-
-	while (status == BK_OK && input_next(&im->in) == EXPORT_RUN) {
-		bk_writer_set_time(im->writer, d->time_ms);
-		if ((status = fill_gap(im, d->first_entry)) == BK_OK)
-			status = add_entries(im, d->payloads, d->npayloads);
-	}
-	if (status == BK_OK && im->in.code == EX_OK)
-		status = close_ledger(im, last_entry, length);
-	bk_writer_free(im->previous);
-	im->previous = im->writer;
-	im->writer = NULL;
-	return (status);
-}
 
 static int
 report(const struct import *im, enum bk_status status)
@@ -268,10 +76,8 @@ import_log(struct import *im)
 
 	if (status != BK_OK)
 		return (report(im, status));
-	(void)input_next(&im->in);
-	while (status == BK_OK && im->in.item == EXPORT_LEDGER)
-		status = import_ledger(im);
-	bk_writer_free(im->previous);
+	status =
+	    store_ledgers(&im->s->client, &im->in, &im->settings, &im->staging);
 	if (status == BK_OK && im->in.code == EX_OK &&
 	    (status = staging_publish(&im->staging, &im->settings)) == BK_OK) {
 		warn_if_expired(im);
@@ -384,7 +190,6 @@ import(char *name)
 	code = run(&im);
 	input_fini(&im.in);
 	staging_fini(&im.staging);
-	free(im.positions);
 	if (im.s == NULL)
 		bk_loop_free(loop);
 	return (code);
