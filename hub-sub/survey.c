@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <sysexits.h>
 
 static int
 examine(struct survey *s, struct bk_buf *names, bool await_hub)
@@ -60,12 +59,8 @@ survey_removal(struct survey *s, struct bk_buf *names)
 	status = examine(s, names, !is_refused);
 	if (is_refused)
 		bk_log_level(BK_LOG_ERROR);
-	if (status == 0 || is_refused)
+	if ((status == 0 && (s->has_found || s->subscriptions > 0)) || is_refused)
 		confirm_removal(s);
-	else if (status == EX_NOINPUT && s->subscriptions > 0)
-		bk_log(BK_LOG_ERROR,
-		    "nothing was removed; add --force to remove the "
-		    "subscriptions that exist");
 	return (status);
 }
 

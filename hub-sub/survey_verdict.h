@@ -11,6 +11,8 @@ struct survey {
 	const struct options *task;
 	/* What --unsubscribe removes, and how many lines have named it. */
 	uint64_t subscriptions, messages, named;
+	/* Whether a subscription or pattern to be removed exists. */
+	bool has_found;
 };
 
 /* Record the result of querying a topic's position. Return 0, or an exit status

@@ -226,7 +226,24 @@ read_operands(struct operands *list)
 	return (status);
 }
 
-/* Warn if two operands read like an age, as in "delete 7 days". */
+static int
+delete_checked(struct bk_runtime *s, char **operands, int n)
+{
+	int status;
+
+	if (asks())
+		operand_confirm("delete", operands, n, amount_text(&selected));
+	status = bk_operands_apply(s, operands, n, delete_one);
+	if (status == EX_OK && !asks())
+		bk_announce("%s %s", opt.dry_run ? "would delete" : "deleted",
+		    amount_text(&selected));
+	return (status);
+}
+
+/* True if two operands read like an age, as in "delete 7 days". A missing operand
+ * then shows a usage error, and nothing is deleted. */
+static bool has_age;
+
 static void
 warn_about_age(const char *number, const char *unit)
 {
@@ -237,11 +254,13 @@ warn_about_age(const char *number, const char *unit)
 	if (bk_parse_int(number, 0, INT64_MAX, &n) == 0 &&
 	    (size_t)snprintf(text, sizeof(text), "%s %s", number, unit) <
 		sizeof(text) &&
-	    bk_parse_time(text, &n, &why) == 0)
+	    bk_parse_time(text, &n, &why) == 0) {
+		has_age = true;
 		bk_log(BK_LOG_WARNING,
 		    "'%s' is taken as a ledger and a log; to delete by age, "
 		    "use 'bk-ledger truncate --older'",
 		    text);
+	}
 }
 
 static int
@@ -254,15 +273,13 @@ delete_all(char **operands, int n)
 
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, operands, n);
-	status = bk_operands_check(s, operands, n, check_one);
-	if (status != EX_OK || n == 0)
-		return (status);
-	if (asks())
-		operand_confirm("delete", operands, n, amount_text(&selected));
-	status = bk_operands_apply(s, operands, n, delete_one);
-	if (status == EX_OK && !asks())
-		bk_announce("%s %s", opt.dry_run ? "would delete" : "deleted",
-		    amount_text(&selected));
+	status = has_age ? bk_operands_check(s, operands, n, check_one) :
+	    bk_operands_check_removal(s, operands, &n, check_one);
+	if (n > 0 && (status == EX_OK || !has_age)) {
+		int code = delete_checked(s, operands, n);
+
+		status = code != EX_OK ? code : status;
+	}
 	return (status);
 }
 

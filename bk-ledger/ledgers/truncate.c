@@ -374,7 +374,7 @@ command_truncate(int argc, char **argv)
 	    .purpose = "delete the oldest ledgers of a named log",
 	    .examples = examples,
 	    .opts = opts};
-	int i = bk_opt_parse(&program, argc, argv), status;
+	int i = bk_opt_parse(&program, argc, argv), status, code, n;
 	bool asks = !opt.yes && !opt.dry_run;
 	struct bk_runtime *s;
 
@@ -392,11 +392,10 @@ command_truncate(int argc, char **argv)
 	s = require_cluster(NEED_REGISTRY, argc - i, argv + i);
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, argv + i, argc - i);
-	status = bk_operands_check(s, argv + i, argc - i, check_log);
-	if (status == EX_OK && asks)
-		operand_confirm("truncate", argv + i, argc - i,
-		    amount_text(&selected));
-	if (status == EX_OK)
-		status = bk_operands_apply(s, argv + i, argc - i, truncate_log);
-	return (status);
+	n = argc - i;
+	status = bk_operands_check_removal(s, argv + i, &n, check_log);
+	if (n > 0 && asks)
+		operand_confirm("truncate", argv + i, n, amount_text(&selected));
+	code = bk_operands_apply(s, argv + i, n, truncate_log);
+	return (code != EX_OK ? code : status);
 }

@@ -35,8 +35,8 @@ bk_operand_require(const char *text)
 	return (t);
 }
 
-int
-bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
+static enum bk_status
+look_up(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct bk_named_log_reader *r;
 	struct bk_ledger_meta m;
@@ -50,6 +50,14 @@ bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
 		    NULL);
 		bk_ledger_meta_fini(&m);
 	}
+	return (status);
+}
+
+int
+bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
+{
+	enum bk_status status = look_up(s, t);
+
 	if (status == BK_OK)
 		return (EX_OK);
 	return (bk_runtime_fail(status, "%s%s", t->is_name ? "" : "ledger ",
@@ -71,6 +79,15 @@ bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
 	return (status);
 }
 
+static void
+report_refusal(int n)
+{
+	bk_opt_suggest_quotes();
+	if (n > 1)
+		bk_log(BK_LOG_ERROR,
+		    "nothing was changed; correct or omit the operands above");
+}
+
 int
 bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *check)
@@ -78,9 +95,41 @@ bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
 	int status = bk_operands_apply(s, operands, n, check);
 
 	if (status != EX_OK)
-		bk_opt_suggest_quotes();
-	if (status != EX_OK && n > 1)
-		bk_log(BK_LOG_ERROR,
-		    "nothing was changed; correct or omit the operands above");
+		report_refusal(n);
 	return (status);
+}
+
+/* A missing operand is a usage error if it could be the rest of a value, as in
+ * "--older 1h 30m". The removal would otherwise apply a shorter limit. */
+static bool
+can_skip(struct bk_runtime *s, const struct bk_operand *t)
+{
+	return (s != NULL && !bk_opt_is_split() &&
+	    look_up(s, t) == (t->is_name ? BK_ENONAME : BK_ENOLEDGER));
+}
+
+int
+bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
+    bk_operand_fn *check)
+{
+	int refusal = EX_OK, given = *n;
+
+	*n = 0;
+	for (int i = 0; i < given; i++) {
+		char *text = operands[i];
+		struct bk_operand t = bk_operand_require(text);
+		int code = check(s, &t);
+
+		if (code == EX_OK) {
+			operands[i] = operands[*n];
+			operands[(*n)++] = text;
+		} else if (code != EX_NOINPUT || !can_skip(s, &t)) {
+			refusal = code;
+		}
+	}
+	if (refusal == EX_OK)
+		return (*n < given ? EX_NOINPUT : EX_OK);
+	*n = 0;
+	report_refusal(given);
+	return (refusal);
 }

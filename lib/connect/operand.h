@@ -3,6 +3,7 @@
  *
  * A command that changes several logs checks them all with
  * bk_operands_check() first, so that a bad operand leaves the others unchanged.
+ * A removal instead skips the operands that do not exist, as rm(1) does.
  */
 #ifndef BK_OPERAND_H
 #define BK_OPERAND_H
@@ -35,6 +36,11 @@ int bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
 /* Like bk_operands_apply(), for a function that changes nothing. After a
  * failure, also report that the other operands were left unchanged. */
 int bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *check);
+/* Like bk_operands_check(), for a removal. Move the operands to be removed to
+ * the front, and set *n to their number. A missing operand is left out and makes
+ * the result EX_NOINPUT. Any other failure sets *n to 0. */
+int bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
     bk_operand_fn *check);
 
 #endif

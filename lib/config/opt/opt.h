@@ -137,6 +137,8 @@ void bk_usage(const char *fmt, ...)
  * log how to quote it. Call this after reporting a bad operand. bk_usage() calls
  * it too. */
 void bk_opt_suggest_quotes(void);
+/* Return whether an operand could be a part of an option's value. */
+bool bk_opt_is_split(void);
 
 /* Warn if `text` contains a byte order mark or a carriage return, and return
  * whether it does. `what` names the text in the warning. */

@@ -101,10 +101,16 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 	}
 }
 
+bool
+bk_opt_is_split(void)
+{
+	return (split.option != NULL && (split.is_bare || !split.only_warns));
+}
+
 void
 bk_opt_suggest_quotes(void)
 {
-	if (split.option != NULL && (split.is_bare || !split.only_warns))
+	if (bk_opt_is_split())
 		bk_log(BK_LOG_ERROR,
 		    "a value that contains spaces needs quotes, as in --%s '%s'",
 		    split.option, split.value);

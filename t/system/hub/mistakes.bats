@@ -78,12 +78,17 @@ topics() { hub-relay --list topics | sort | xargs; }
 	run -73 sub -s x -c 0 --create new a
 	run -73 sub -s x -c 0 --create new --match 'p.*'
 	run -66 sub -s x -c 0 --attach --seek end a typo
-	run -66 sub -s x -y --unsubscribe a typo
-	run -66 sub -s x -y --unsubscribe a --match 'typo.*'
 	run -64 sub -s x -y --unsubscribe a p.1
 	[ "$(hub-relay --list subscriptions | cut -f 1,3 | xargs)" = "p.* - a 1" ]
-	run -66 sub -s x -y --force --unsubscribe a typo
-	run -66 sub -s x --lag a
+}
+
+@test "--unsubscribe reports a missing subscription and removes the others" {
+	sub -s x -c 0 a b c d
+	run -66 sub -s x -y --unsubscribe a typo b
+	[ "$(grep -c typo <<<"$output")" -eq 1 ]
+	run -66 sub -s x -y --unsubscribe c --match 'typo.*'
+	run -66 sub -s x -y --force --unsubscribe typo d
+	prints_nothing hub-relay --list subscriptions
 }
 
 @test "removing a pattern names exactly the subscriptions that it removes" {

@@ -60,11 +60,12 @@ mix() {
 	RANDOM=${BK_TEST_SEED:-1}
 	for bad in 66:typo 64: 64:a/b 64:$'a\r' 66:$'\ufeffa' 64:'a*'; do
 		mix "${bad#*:}" a b days
-		for command in 'set --keep-count 1' 'truncate -y --count 1' \
-		    'delete -y' 'delete -y --force'; do
-			# shellcheck disable=SC2086 # the command has several words
-			refused "${bad%%:*}" bk-ledger $command "${operands[@]}"
-		done
+		refused "${bad%%:*}" bk-ledger set --keep-count 1 "${operands[@]}"
+		if [ "${bad%%:*}" -eq 64 ]; then
+			refused 64 bk-ledger truncate -y --count 1 "${operands[@]}"
+			refused 64 bk-ledger delete -y "${operands[@]}"
+			refused 64 bk-ledger delete -y --force "${operands[@]}"
+		fi
 		mix "${bad#*:}" a busy "$spare"
 		refused "${bad%%:*}" bk-ledger close --fence "${operands[@]}"
 		refused "${bad%%:*}" bk-read --recover "${operands[@]}"
@@ -74,18 +75,31 @@ mix() {
 	refused 75 bk-ledger delete -y a busy
 	refused 75 bk-ledger recover "$spare" busy
 	refused 77 bk-ledger delete -y b "$used"
-	refused 66 bk-ledger delete -y "$spare" 999999
+	refused 77 bk-ledger delete -y b "$used" typo
 	refused 66 bk-ledger truncate -y --before "$used" a b
 	refused 65 sh -c "printf 'a\nb/c\n' | bk-ledger delete -y -"
-	refused 66 sh -c "printf 'a\ntypo\n' | bk-ledger delete -y -"
+	refused 75 sh -c "printf 'a\nbusy\ntypo\n' | bk-ledger delete -y -"
 	[[ $output = *'nothing was changed'* ]]
 	refused 64 bk-ledger set --keep-time 7 days a
 	refused 66 bk-ledger set --keep-time 1h 30m a
 	[[ $output = *"--keep-time '1h 30m'"* ]]
+	refused 66 bk-ledger truncate -y --older 1ms 30m a
 	refused 66 bk-ledger delete -y "$spare" weeks
 	[[ $output = *"'$spare weeks' is taken as a ledger and a log"* ]]
 	refused 69 bk-ledger compact --pause 1h --bookie "127.0.0.1:${port[b1]}" --bookie typo
 	[ "$(bk-ledger compact --status -o '%S')" != paused ]
+}
+
+@test "a removal reports a missing operand and goes on" {
+	populate
+	run -66 --separate-stderr bk-ledger truncate -y --count 1 a typo days
+	[[ $stderr = *typo:* && $stderr != *'nothing was changed'* ]]
+	[ "$(bk-read a days | xargs)" = '3 3' ]
+	run -66 --separate-stderr bk-ledger delete -y typo a 999999 "$spare"
+	[ "$output" = "a"$'\n'"$spare" ]
+	[[ $stderr = *typo:*999999:* ]]
+	run -66 sh -c "printf 'b\ntypo\ndays\n' | bk-ledger delete -y --force -"
+	[ "$(bk-ledger list --names -o '%n')" = busy ]
 }
 
 @test "bk-add checks its files and values before it opens the log" {
