@@ -59,7 +59,8 @@ survey_removal(struct survey *s, struct bk_buf *names)
 	status = examine(s, names, !is_refused);
 	if (is_refused)
 		bk_log_level(BK_LOG_ERROR);
-	if ((status == 0 && (s->has_found || s->subscriptions > 0)) || is_refused)
+	if ((status == 0 && (s->has_found || s->subscriptions > 0)) ||
+	    is_refused)
 		confirm_removal(s);
 	return (status);
 }

@@ -18,7 +18,8 @@ survey_verdict(const struct run *r, enum bk_status status)
 	/* The removal itself reports a missing subscription, and goes on. */
 	if (o->task == TASK_UNSUBSCRIBE) {
 		r->survey->has_found |= status != BK_ENOENTRY;
-		return (status == BK_EHELD || status == BK_ENOENTRY ? BK_OK : status);
+		return (status == BK_EHELD || status == BK_ENOENTRY ? BK_OK :
+								      status);
 	}
 	if (o->mode == BK_HUB_CREATE_OR_ATTACH)
 		return (bk_error_is_refusal(status) ||

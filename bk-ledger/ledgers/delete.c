@@ -273,7 +273,8 @@ delete_all(char **operands, int n)
 
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, operands, n);
-	status = has_age ? bk_operands_check(s, operands, n, check_one) :
+	status = has_age ?
+	    bk_operands_check(s, operands, n, check_one) :
 	    bk_operands_check_removal(s, operands, &n, check_one);
 	if (n > 0 && (status == EX_OK || !has_age)) {
 		int code = delete_checked(s, operands, n);

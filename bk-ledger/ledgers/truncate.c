@@ -395,7 +395,8 @@ command_truncate(int argc, char **argv)
 	n = argc - i;
 	status = bk_operands_check_removal(s, argv + i, &n, check_log);
 	if (n > 0 && asks)
-		operand_confirm("truncate", argv + i, n, amount_text(&selected));
+		operand_confirm("truncate", argv + i, n,
+		    amount_text(&selected));
 	code = bk_operands_apply(s, argv + i, n, truncate_log);
 	return (code != EX_OK ? code : status);
 }

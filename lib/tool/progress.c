@@ -231,12 +231,23 @@ columns(void)
 	return (size.ws_col);
 }
 
+/* Return whether another job, such as the shell, owns the terminal's current line.
+ * The user can move a job to the background and back at any time. */
+static bool
+is_in_background(void)
+{
+	pid_t foreground = tcgetpgrp(STDERR_FILENO);
+
+	return (foreground != -1 && foreground != getpgrp());
+}
+
 void
 bk_progress_hide(struct bk_progress *p)
 {
 	if (p == NULL || !p->drawn)
 		return;
-	(void)fputs("\r\033[K", stderr);
+	if (!is_in_background())
+		(void)fputs("\r\033[K", stderr);
 	p->drawn = false;
 }
 
@@ -273,7 +284,7 @@ on_timer(void *arg)
 		bk_timer_set(p->timer, FIRST_DRAW - WARM_UP);
 		return;
 	}
-	if (v.now.resting)
+	if (v.now.resting || is_in_background())
 		bk_progress_hide(p);
 	else
 		draw(p, &v);

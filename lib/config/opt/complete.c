@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "config/opt/opt_impl.h"
+#include "config/opt/opt_type.h"
 
 #include <ctype.h>
 #include <signal.h>
@@ -20,32 +21,9 @@
 #define TIMEOUT_SECONDS 1
 #define WORD_MAX_BYTES 64
 
-/* Kinds of completions, such as file names, that the shell generates itself. */
-enum {
-	FILES = 0x100,
-	FOLDERS = 0x200,
-	COMMANDS = 0x400,
-};
-
 static bk_complete_source_fn *cluster_source;
 static const char *prefix;
 static struct bk_buf output;
-
-/* Maps a placeholder in the help text, such as FILE, to the kind of shell
- * completions to offer for it. A row with `operand_only` does not apply to
- * option values, where NAME or LEDGER may mean something else. */
-static const struct {
-	const char *word;
-	bool operand_only;
-	unsigned kind;
-} kinds[] = {
-    {"FILE", false, FILES},
-    {"DIR", false, FOLDERS},
-    {"BOOKIE", false, BK_COMPLETE_BOOKIES},
-    {"TOPIC", false, BK_COMPLETE_TOPICS},
-    {"NAME", true, BK_COMPLETE_NAMES},
-    {"LEDGER", true, BK_COMPLETE_LEDGERS},
-};
 
 void
 bk_complete_set_source(bk_complete_source_fn *words)
@@ -109,49 +87,16 @@ kinds_of(const char *text, bool operand)
 	char copy[WORD_MAX_BYTES], *rest = copy, *word;
 	unsigned found = 0;
 
-	if (strcmp(text, "WHEN") == 0)
-		text = "now|today|yesterday";
+	if (bk_opt_type(text)->keywords != NULL)
+		text = bk_opt_type(text)->keywords;
 	(void)snprintf(copy, sizeof(copy), "%s", text);
 	while ((word = strsep(&rest, "|")) != NULL) {
 		if (is_literal(word))
 			bk_complete_offer(word, "");
-		for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
-			if (strcmp(word, kinds[i].word) == 0 &&
-			    (operand || !kinds[i].operand_only))
-				found |= kinds[i].kind;
+		if (operand || !bk_opt_type_has(word, BK_TYPE_OPERAND))
+			found |= bk_opt_type(word)->completes;
 	}
 	return (found);
-}
-
-/* Find the placeholder for operand n, counted from 0, in a usage line. For
- * "[OPTION]... NAME|LEDGER [FILE]...", that is "NAME|LEDGER" for operand 0 and
- * "FILE" for all later ones. */
-static bool
-operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
-{
-	const char *at = usage;
-	bool repeats = false;
-	size_t len, k;
-
-	for (;; at += len) {
-		at += strspn(at, " ");
-		len = strcspn(at, " ");
-		if (len == 0 || *at == '|')
-			return (repeats);
-		if (strncmp(at, "[-", 2) == 0 ||
-		    strncmp(at, "[OPTION", 7) == 0) {
-			at += strcspn(at, "]");
-			len = strcspn(at, " ");
-			continue;
-		}
-		for (size_t i = k = 0; i < len && k < WORD_MAX_BYTES - 1; i++)
-			if (strchr("[].", at[i]) == NULL)
-				word[k++] = at[i];
-		word[k] = '\0';
-		repeats = memmem(at, len, "...", 3) != NULL;
-		if (n-- == 0)
-			return (true);
-	}
 }
 
 /* The result of parsing the command line up to the word that is being
@@ -245,11 +190,11 @@ offer_options(const struct bk_program *p)
 static unsigned
 offer_operand(const struct bk_program *p, const struct typed *t)
 {
-	char word[WORD_MAX_BYTES];
+	char word[BK_TYPE_NAME_MAX];
 
 	if (t->ended && strstr(p->usage, "-- COMMAND") != NULL)
-		return (COMMANDS);
-	if (!operand_word(p->usage, t->operands, word))
+		return (BK_COMPLETE_COMMANDS);
+	if (!bk_opt_operand_type(p->usage, t->operands, word))
 		return (0);
 	return (kinds_of(word, true));
 }
@@ -268,13 +213,13 @@ filter_kinds(unsigned wanted)
 static void
 offer_kinds(const struct bk_program *p, unsigned wanted)
 {
-	if ((wanted & FILES) != 0)
+	if ((wanted & BK_COMPLETE_FILES) != 0)
 		(void)bk_buf_printf(&output, "\tFILE\n");
-	if ((wanted & FOLDERS) != 0)
+	if ((wanted & BK_COMPLETE_FOLDERS) != 0)
 		(void)bk_buf_printf(&output, "\tDIR\n");
-	if ((wanted & COMMANDS) != 0)
+	if ((wanted & BK_COMPLETE_COMMANDS) != 0)
 		(void)bk_buf_printf(&output, "\tCOMMAND\n");
-	wanted = filter_kinds(wanted) & (FILES - 1);
+	wanted = filter_kinds(wanted) & (BK_COMPLETE_FILES - 1);
 	if (wanted != 0 && cluster_source != NULL && bk_opt_fill(p) == 0)
 		cluster_source(p, wanted);
 }

@@ -7,6 +7,7 @@
 #include "config/opt/complete.h"
 #include "config/opt/config_table.h"
 #include "config/opt/opt_impl.h"
+#include "config/opt/opt_type.h"
 #include "config/opt/profile.h"
 #include "config/opt/suggest.h"
 #include "loop/core/loop.h"
@@ -257,7 +258,6 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 	char letters[2 * 256 + 2];
 	const char *why;
 	struct bk_opt *o;
-	int64_t ns;
 	int c;
 
 	short_options(p, letters);
@@ -271,13 +271,6 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 			missing_value(p, optopt);
 		o = c >= LONG_BASE ? &p->opts[c - LONG_BASE] :
 				     find_letter(p, c);
-		if ((o->flags & BK_OPT_ATTACHED_TIME) != 0 && optarg == NULL &&
-		    optind < argc &&
-		    bk_parse_time(argv[optind], &ns, &why) == 0)
-			bk_usage(
-			    "option --%s: '%s' is ambiguous; write --%s=%s, "
-			    "or put -- before it if it is a name",
-			    o->name, argv[optind], o->name, argv[optind]);
 		bk_opt_find_split(o, optarg, argv + optind);
 		if (bk_opt_set_typed(o, optarg, NULL, BK_FROM_LINE,
 			"command line", &why) == -1)
@@ -326,7 +319,7 @@ warn_invisible(const struct bk_program *p)
 
 		if (o->origin != BK_FROM_LINE || o->arg == NULL ||
 		    ((o->flags & BK_OPT_CONFIG) == 0 &&
-			strcmp(o->arg, "FILE") != 0))
+			!bk_opt_type_has(o->arg, BK_TYPE_PATH)))
 			continue;
 		if (o->kind == BK_OPT_TEXT && *text != NULL)
 			(void)bk_opt_warn_invisible(o->name, *text);
@@ -382,7 +375,8 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 		bk_common.verbose == 1     ? BK_LOG_INFO :
 		bk_common.quiet            ? BK_LOG_ERROR :
 					     BK_LOG_WARNING);
-	bk_opt_check_split(argc - operands);
+	bk_opt_check_split(p, argc - operands);
+	bk_opt_resolve_operands(p, argv + operands, argc - operands);
 	bk_opt_warn_units(p);
 	warn_invisible(p);
 	return (operands);

@@ -40,9 +40,8 @@ struct bk_opt_list {
 enum {
 	BK_OPT_CONFIG = 1, /* Can also be set in a config file (config.h). */
 	BK_OPT_HIDDEN = 2, /* Omitted from --help, but in the manual page. */
-	/* The option takes an optional time, which must be attached, as in
-	 * "--wait=5s". "--wait 5s" is rejected, because "5s" would be taken as
-	 * an operand. */
+	/* An optional time after a space, as in "--wait 5s", is refused instead
+	 * of causing a warning, because the program would write to "5s". */
 	BK_OPT_ATTACHED_TIME = 4,
 	/* --help shows only the option's name, without a description. All such
 	 * options are listed together. */
@@ -51,6 +50,8 @@ enum {
 	 * unit causes a warning. */
 	BK_OPT_RETENTION = 16,
 	BK_OPT_NONE = 32, /* The limit can be "none", which is stored as 0. */
+	/* The option selects logs or topics, so the command needs no operand. */
+	BK_OPT_SELECTS = 64,
 };
 
 /* The sources of a value, in increasing precedence. */
@@ -69,7 +70,7 @@ struct bk_opt {
 	enum bk_opt_kind kind;
 	unsigned flags;
 	void *value;      /* The variable to set, initialized to the default. */
-	const char *arg;  /* Placeholder such as "FILE"; NULL for flags. */
+	const char *arg;  /* Type of the value (opt_type.h); NULL for flags. */
 	const char *help; /* Short description for --help. */
 	const char *env;  /* environment variable, or NULL */
 	/* The allowed range of an integer, size or time. If min and max are

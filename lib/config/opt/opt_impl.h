@@ -36,6 +36,9 @@ const char *bk_opt_expand_home(const char *path);
  */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);
+/* Expand "~" in the operands that the usage line declares as paths. */
+void bk_opt_resolve_operands(const struct bk_program *p, char **operands,
+    int n);
 
 /* Return whether `text`, or its last comma-separated part, is a nonzero number
  * without a unit. */
@@ -46,7 +49,7 @@ void bk_opt_find_split(const struct bk_opt *o, const char *value,
     char *const *rest);
 /* Exit with a usage error if one of the command's operands could be the unit of
  * the value before it. Warn if it could be an optional value. */
-void bk_opt_check_split(int noperands);
+void bk_opt_check_split(const struct bk_program *p, int noperands);
 /* Warn about each retention limit that has no unit. */
 void bk_opt_warn_units(const struct bk_program *p);
 

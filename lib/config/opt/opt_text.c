@@ -1,6 +1,7 @@
 /* opt_text.c - interprets paths, rates and address lists in option values. */
 #include "base/text.h"
 #include "config/opt/opt_impl.h"
+#include "config/opt/opt_type.h"
 #include "config/opt/profile.h"
 
 #include <limits.h>
@@ -211,6 +212,32 @@ resolve_rate(const char *value)
 	return (size);
 }
 
+/* Expand "~" if `type` is a path, unless a file has that name literally. */
+static const char *
+resolve_path(const char *type, const char *value)
+{
+	char *literal;
+
+	if (!bk_opt_type_has(type, BK_TYPE_PATH) || *value != '~')
+		return (value);
+	literal = bk_opt_keep(value);
+	if (bk_opt_type_has(type, BK_TYPE_GLOB))
+		literal[strcspn(literal, "/")] = '\0';
+	return (access(literal, F_OK) == 0 ? value : bk_opt_expand_home(value));
+}
+
+void
+bk_opt_resolve_operands(const struct bk_program *p, char **operands, int n)
+{
+	char type[BK_TYPE_NAME_MAX];
+
+	for (int i = 0; i < n; i++)
+		if (*operands[i] == '~' &&
+		    bk_opt_operand_type(p->usage, i, type))
+			operands[i] =
+			    bk_opt_keep(resolve_path(type, operands[i]));
+}
+
 static bool
 equals(const char *text, const char *word)
 {
@@ -236,10 +263,7 @@ resolve(const struct bk_opt *o, const char *value, const char *literal,
 	if (equals(o->name, "hub") || equals(o->name, "peer"))
 		return (
 		    resolve_list(value, equals(o->name, "hub") ? "," : ",="));
-	if ((equals(o->arg, "FILE") || equals(o->arg, "DIR")) &&
-	    *value == '~' && access(value, F_OK) == -1)
-		return (bk_opt_expand_home(value));
-	return (value);
+	return (resolve_path(o->arg, value));
 }
 
 int

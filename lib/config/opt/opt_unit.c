@@ -7,14 +7,18 @@
  * log. Either reading could delete data, so the command is refused. There are
  * two exceptions:
  *
- * - If the word is the only operand, or the value is complete without it, quotes
- *   are suggested only if the command fails.
+ * - If the command needs the word as its only operand, or the value is complete
+ *   without it, quotes are suggested only if the command fails.
  * - A single letter is a plausible name, as in "--roll-size 4096 b input". It
  *   causes only a warning, unless the option is a retention limit.
+ *
+ * An optional value after a space, as in "--wait 30 app", is an operand too. It
+ * causes a warning, or a refusal with BK_OPT_ATTACHED_TIME.
  */
 #include "base/clock.h"
 #include "base/log.h"
 #include "config/opt/opt_impl.h"
+#include "config/opt/opt_type.h"
 #include "config/opt/timestamp.h"
 #include "env/env.h"
 
@@ -38,22 +42,21 @@ static struct {
 } split;
 
 /* Return whether `text` is a size or time of the kind that the option's
- * placeholder names. In a list of limits, only the last one is examined. */
+ * type allows. In a list of limits, only the last one is examined. */
 static bool
 is_quantity(const struct bk_opt *o, const char *text)
 {
 	const char *comma = strrchr(text, ','), *why;
 	const char *last = comma != NULL ? comma + 1 : text;
-	bool is_rule = strcmp(o->arg, "RULE") == 0;
 	int64_t n;
 
-	if (strcmp(o->arg, "WHEN") == 0)
+	if (bk_opt_type_has(o->arg, BK_TYPE_DATE))
 		return (bk_parse_timestamp(text, bk_wall_ms(), &n, &why) == 0);
-	if ((is_rule || strcmp(o->arg, "TIME") == 0) &&
+	if (bk_opt_type_has(o->arg, BK_TYPE_TIME) &&
 	    bk_parse_time(last, &n, &why) == 0)
 		return (true);
-	return ((is_rule || strcmp(o->arg, "SIZE") == 0 ||
-		    (comma != NULL && strcmp(o->arg, "N[,BYTES]") == 0)) &&
+	return ((bk_opt_type_has(o->arg, BK_TYPE_SIZE) ||
+		    (comma != NULL && bk_opt_type_has(o->arg, BK_TYPE_PAIR))) &&
 	    bk_parse_size(last, &n, &why) == 0);
 }
 
@@ -73,6 +76,11 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 {
 	char text[sizeof(split.value)] = "";
 
+	if ((o->flags & BK_OPT_ATTACHED_TIME) != 0 && value == NULL &&
+	    *rest != NULL && is_quantity(o, *rest))
+		bk_usage("option --%s: '%s' is ambiguous; write --%s=%s, "
+			 "or put -- before it if it is a name",
+		    o->name, *rest, o->name, *rest);
 	if (o->arg == NULL || (split.is_bare && !split.only_warns))
 		return;
 	if (value != NULL)
@@ -84,7 +92,8 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 			(void)strlcat(text, " ", sizeof(text));
 		if (strlcat(text, rest[n], sizeof(text)) >= sizeof(text))
 			return;
-		if (*rest[n] == '\0' || bk_opt_is_bare_number(text) ||
+		if (*rest[n] == '\0' ||
+		    (value != NULL && bk_opt_is_bare_number(text)) ||
 		    !is_quantity(o, text) ||
 		    (split.option != NULL && split.option != o->name &&
 			!is_bare))
@@ -96,7 +105,7 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 		split.only_warns = value == NULL ||
 		    (is_bare && n == 0 && rest[n][1] == '\0' &&
 			(o->flags & BK_OPT_RETENTION) == 0 &&
-			strcmp(o->arg, "RULE") != 0);
+			!bk_opt_type_has(o->arg, BK_TYPE_RETENTION));
 		(void)strlcpy(split.value, text, sizeof(split.value));
 	}
 }
@@ -116,10 +125,23 @@ bk_opt_suggest_quotes(void)
 		    split.option, split.value);
 }
 
-void
-bk_opt_check_split(int noperands)
+/* Return whether an option has selected the logs or topics of the command. */
+static bool
+has_selection(const struct bk_program *p)
 {
-	if (split.option == NULL || noperands <= split.nwords)
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (o->origin == BK_FROM_LINE &&
+		    ((o->flags & BK_OPT_SELECTS) != 0 ||
+			bk_opt_type_has(o->arg, BK_TYPE_SELECTS)))
+			return (true);
+	return (false);
+}
+
+void
+bk_opt_check_split(const struct bk_program *p, int noperands)
+{
+	if (split.option == NULL ||
+	    (noperands <= split.nwords && !has_selection(p)))
 		return;
 	if (split.only_warns)
 		bk_log(BK_LOG_WARNING,

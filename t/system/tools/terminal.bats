@@ -96,6 +96,22 @@ on_terminal() {
 	[ -z "$output" ]
 }
 
+# bats test_tags=slow
+@test "a job draws its progress line only while it is in the foreground" {
+	mkfifo lines
+	start feeder feed
+	cat >session <<-'END'
+		set -m
+		bk-add t lines &
+		until [ "$(bk-read t 2>/dev/null | wc -l)" -ge 200 ]; do sleep 0.1; done
+		echo foreground
+		fg
+	END
+	run -0 on_terminal 'expect {entries stored}; exec touch enough' bash session
+	[[ $output == *foreground*'entries stored'* ]]
+	[[ ${output%%foreground*} != *$'\e[K'* ]]
+}
+
 feed() {
 	until [ -e enough ]; do
 		echo line

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Sizes and times whose unit is missing, or is a separate argument.
+# Values that the shell has split or left unexpanded, or whose unit is missing.
 # shellcheck disable=SC2154 # set by run
 
 load ../../lib/shell/common
@@ -59,4 +59,36 @@ load ../../lib/shell/common
 		bk-ledger set --keep-time 7 --keep-time '7 days' app
 	} 2>said
 	[ ! -s said ]
+}
+
+@test "a number after an option with an optional value causes a warning" {
+	bk-add -q -m x app
+	bk-add -m y other
+	id=$(bk-ledger list -o %l other)
+	run -0 --separate-stderr bk-read --wait "$id" app
+	[[ $stderr = *"'$id' is taken as an operand"*"--wait='$id'" ]]
+	run -0 --separate-stderr bk-read --wait "$id" --match 'a*'
+	[[ $stderr = *"--wait='$id'"* ]]
+	[ "$(bk-read --wait "$id" 2>&1)" = y ]
+	run -0 hub-sub -s x -c 0 --wait 30 jobs
+	[[ $output = *"--wait='30'"* ]]
+	echo jobs >list
+	run -0 hub-sub -s x -c 0 --wait 30 --topics list
+	[[ $output = *"--wait='30'"* ]]
+	run -64 bk-add --wait 30 app
+}
+
+# shellcheck disable=SC2088 # the programs expand the tilde
+@test "a file operand and a file pattern are completed and expanded like any path" {
+	mkdir -p "$HOME"
+	echo home >"$HOME/a.log"
+	bk-add -q operand '~/a.log'
+	bk-add --resume --match '~/*.log' 'glob.%f'
+	[ "$(bk-read operand --match 'glob.*' | xargs)" = 'home home' ]
+	[ "$(bk-add --complete -- --match '')" = $'\tFILE' ]
+	[ "$(bk-read --complete -- --match op | cut -f 1)" = operand ]
+	mkdir '~'
+	echo literal >'~/a.log'
+	bk-add literal '~/a.log'
+	[ "$(bk-read literal)" = literal ]
 }
