@@ -29,8 +29,10 @@ bk_operand_require(const char *text)
 	if (!warned)
 		warned = bk_opt_warn_invisible("operand", text);
 	if (!bk_operand_parse(text, &t))
-		bk_usage("'%s' is not a valid ledger id or log name; a name "
-			 "has at most %d bytes, and bk(7) lists its characters",
+		bk_usage(
+		    "'%s' is not a valid ledger id or log name; a name "
+		    "consists of letters, digits, '.', '_' and '-', does not "
+		    "begin with '.' or '-', and has at most %d bytes",
 		    text, BK_NAME_MAX);
 	return (t);
 }
@@ -104,7 +106,7 @@ bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
 static bool
 can_skip(struct bk_runtime *s, const struct bk_operand *t)
 {
-	return (s != NULL && !bk_opt_is_split() &&
+	return (s != NULL && !bk_opt_may_be_value(t->text) &&
 	    look_up(s, t) == (t->is_name ? BK_ENONAME : BK_ENOLEDGER));
 }
 

@@ -15,6 +15,7 @@
  * An optional value after a space, as in "--wait 30 app", is an operand too. It
  * causes a warning, or a refusal with BK_OPT_ATTACHED_TIME.
  */
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "config/opt/opt_impl.h"
@@ -40,6 +41,13 @@ static struct {
 	 * argument of its own, as in "--raw 4k", or the unit is a plausible name. */
 	bool only_warns;
 } split;
+
+/* The words that follow a size or time without a unit. Each may be a unit that is
+ * not accepted, as in "--older 1 month". */
+static struct {
+	const char *words[8];
+	size_t n;
+} after_number;
 
 /* Return whether `text` is a size or time of the kind that the option's
  * type allows. In a list of limits, only the last one is examined. */
@@ -81,6 +89,11 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 		bk_usage("option --%s: '%s' is ambiguous; write --%s=%s, "
 			 "or put -- before it if it is a name",
 		    o->name, *rest, o->name, *rest);
+	if (value != NULL && *rest != NULL && bk_opt_is_bare_number(value) &&
+	    bk_opt_type_has(o->arg, BK_TYPE_SIZE | BK_TYPE_TIME) &&
+	    after_number.n <
+		sizeof(after_number.words) / sizeof(*after_number.words))
+		after_number.words[after_number.n++] = *rest;
 	if (o->arg == NULL || (split.is_bare && !split.only_warns))
 		return;
 	if (value != NULL)
@@ -110,16 +123,23 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 	}
 }
 
-bool
-bk_opt_is_split(void)
+static bool
+is_split(void)
 {
 	return (split.option != NULL && (split.is_bare || !split.only_warns));
+}
+
+bool
+bk_opt_may_be_value(const char *operand)
+{
+	return (is_split() ||
+	    bk_is_among(operand, after_number.words, after_number.n));
 }
 
 void
 bk_opt_suggest_quotes(void)
 {
-	if (bk_opt_is_split())
+	if (is_split())
 		bk_log(BK_LOG_ERROR,
 		    "a value that contains spaces needs quotes, as in --%s '%s'",
 		    split.option, split.value);
