@@ -209,6 +209,35 @@ collect(struct command *c)
 	return (true);
 }
 
+/* Return whether `pid` is a command or the leader of a command's group. */
+static bool
+is_command(const struct commands *all, pid_t pid)
+{
+	const struct command *c;
+
+	TAILQ_FOREACH(c, &all->running, next)
+		if (c->group == pid || (!c->exited && c->pid == pid))
+			return (true);
+	return (false);
+}
+
+/* Process 1 inherits the processes whose parents have exited, and must reap them.
+ * The loop stops at a command, whose own SIGCHLD causes another call. */
+static void
+reap_orphans(struct commands *all)
+{
+	for (;;) {
+		siginfo_t child = {0};
+
+		if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) ==
+			-1 ||
+		    child.si_pid == 0 || is_command(all, child.si_pid))
+			return;
+		(void)waitpid(child.si_pid, NULL, 0);
+		reaper_forget(&all->run->reaper, child.si_pid);
+	}
+}
+
 static void
 on_child(void *arg, int signo)
 {
@@ -219,6 +248,8 @@ on_child(void *arg, int signo)
 	TAILQ_FOREACH_SAFE(c, &all->running, next, next)
 		if (collect(c))
 			report_if_ended(c);
+	if (getpid() == 1)
+		reap_orphans(all);
 }
 
 static void

@@ -8,6 +8,20 @@
 #include "hub-sub/run.h"
 #include "hub-sub/survey.h"
 
+#include <signal.h>
+#include <unistd.h>
+
+/* Process 1 inherits the servers of a local cluster. Without a command, no exit
+ * status is needed, so the kernel can reap all children. */
+static void
+reap_automatically(void)
+{
+	const struct sigaction action = {.sa_handler = SIG_DFL,
+	    .sa_flags = SA_NOCLDWAIT};
+
+	(void)sigaction(SIGCHLD, &action, NULL);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -18,6 +32,8 @@ main(int argc, char **argv)
 	bk_complete_set_source(bk_complete_from_hubs);
 	options_parse(&o, argc, argv);
 	(void)bk_inetd_begin(bk_common.verbose > 0);
+	if (getpid() == 1 && o.command == NULL)
+		reap_automatically();
 	hint_operands(&o);
 	status = topic_list_load(&o, &names);
 	if (status == 0)

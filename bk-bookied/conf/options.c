@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
+#include "daemon/memory_limit.h"
 #include "daemon/reload.h"
 #include "env/env.h"
 #include "meta/bookie/registry.h"
@@ -213,6 +214,7 @@ options_parse(struct options *o, int argc, char **argv)
 	arguments = argv;
 	*o = defaults;
 	(void)parse(o, NULL);
+	bk_memory_fit_default(&program, o->local > 0 ? o->local : 1);
 	if ((status = resolve_thresholds(o)) != EX_OK)
 		exit(status);
 }
@@ -221,8 +223,10 @@ int
 options_reload(struct options *o, struct bk_common *common)
 {
 	*o = defaults;
-	return (
-	    parse(o, common) == 0 && resolve_thresholds(o) == EX_OK ? 0 : -1);
+	if (parse(o, common) != 0)
+		return (-1);
+	bk_memory_fit_default(&program, o->local > 0 ? o->local : 1);
+	return (resolve_thresholds(o) == EX_OK ? 0 : -1);
 }
 
 void

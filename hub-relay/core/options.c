@@ -3,6 +3,7 @@
 
 #include "config/opt/common.h"
 #include "connect/hubs.h"
+#include "daemon/memory_limit.h"
 #include "daemon/reload.h"
 #include "env/env.h"
 #include "format/topic_name.h"
@@ -160,10 +161,15 @@ parse(struct options *o, struct bk_common *reloaded)
 	_Static_assert(sizeof(table) <= sizeof(opts),
 	    "opts is too small for the table");
 	memcpy(opts, table, sizeof(table));
-	if (reloaded != NULL)
-		return (bk_reload_options(&program, argument_count, arguments,
-		    reloaded));
+	if (reloaded != NULL) {
+		int result = bk_reload_options(&program, argument_count,
+		    arguments, reloaded);
+
+		bk_memory_fit_default(&program, 1);
+		return (result);
+	}
 	first = bk_opt_parse(&program, argument_count, arguments);
+	bk_memory_fit_default(&program, 1);
 	bk_reload_init(&program, live);
 	parse_operands(o, arguments + first, argument_count - first);
 	return (0);

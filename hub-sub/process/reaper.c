@@ -187,6 +187,15 @@ reaper_stop(struct reaper *r)
 }
 
 void
+reaper_forget(struct reaper *r, pid_t pid)
+{
+	if (r->pid == pid)
+		r->pid = -1;
+	if (r->relay == pid)
+		r->relay = -1;
+}
+
+void
 reaper_register(const struct reaper *r, pid_t group)
 {
 	struct rlimit limit;

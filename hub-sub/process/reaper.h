@@ -44,6 +44,8 @@ int reaper_start(struct reaper *r);
 /* Terminate the process groups of all commands, and wait until the reaper
  * process has exited. */
 void reaper_stop(struct reaper *r);
+/* Record that the caller has reaped the child `pid`, which may be a helper. */
+void reaper_forget(struct reaper *r, pid_t pid);
 /* Register the calling process, which is about to execute a command in `group`.
  * The function may be called after vfork(). */
 void reaper_register(const struct reaper *r, pid_t group);

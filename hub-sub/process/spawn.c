@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -192,15 +193,31 @@ lead_group(void)
 	_exit(0);
 }
 
+static int
+lead_group_after_clone(void *arg)
+{
+	(void)arg;
+	lead_group();
+}
+
 /* Create a process group by starting a child that becomes its leader and exits
  * at once. The caller must have blocked all signals. Return the group's id, or
- * -1 with errno. */
+ * -1 with errno.
+ *
+ * The leader stays a zombie until spawn_release(). Process 1 waits for any child in
+ * order to reap orphans, so it creates the leader without an exit signal, which hides
+ * the leader from that wait. */
 static __attribute__((noinline)) pid_t
 make_group(void)
 {
-	pid_t pid = vfork();
+	static _Alignas(16) char stack[64 << 10];
+	pid_t pid;
 
-	if (pid == 0)
+	if (getpid() == 1 &&
+	    (pid = clone(lead_group_after_clone, stack + sizeof(stack),
+		 CLONE_VM | CLONE_VFORK, NULL)) != -1)
+		return (pid);
+	if ((pid = vfork()) == 0)
 		lead_group();
 	return (pid);
 }
@@ -208,7 +225,7 @@ make_group(void)
 void
 spawn_release(pid_t group, const struct reaper *reaper)
 {
-	while (waitpid(group, NULL, 0) == -1 && errno == EINTR)
+	while (waitpid(group, NULL, __WALL) == -1 && errno == EINTR)
 		continue;
 	reaper_send(reaper, REAPER_EXITED, group);
 }

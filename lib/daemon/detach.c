@@ -20,6 +20,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+static bool is_on_demand;
+
 /* The write fails if the client has already exited. */
 static void __attribute__((noreturn)) report(int status)
 {
@@ -70,4 +72,11 @@ bk_daemon_detach_local(void)
 		_exit(EX_OSERR);
 	closefrom(BK_LOCAL_READY_FD + 1);
 	(void)unsetenv(BK_LOCAL_HOME);
+	is_on_demand = true;
+}
+
+bool
+bk_daemon_is_on_demand(void)
+{
+	return (is_on_demand);
 }

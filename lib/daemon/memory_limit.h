@@ -1,0 +1,12 @@
+/* memory_limit.h - fits the default of the setting "memory" to the cgroup. */
+#ifndef BK_MEMORY_LIMIT_H
+#define BK_MEMORY_LIMIT_H
+
+#include "config/opt/opt.h"
+
+/* Unless the option "memory" of `p` is set, lower it so that `ndaemons` daemons fit
+ * into the memory limit of this process's cgroup. A daemon of the local cluster counts all
+ * daemons of that cluster instead. */
+void bk_memory_fit_default(const struct bk_program *p, int64_t ndaemons);
+
+#endif
