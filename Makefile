@@ -28,7 +28,7 @@
 #   t/sim/cluster/*.c                             the cluster simulator
 #   t/powerloss/*.c                               the power failure test
 
-VERSION = 0.1.0
+VERSION = 0.2.0
 
 PROGRAMS = bk-add bk-read bk-ledger bk-bookied hub-pub hub-sub hub-relay
 DAEMONS = bk-bookied hub-relay

@@ -1,6 +1,7 @@
 /* identity.c - builds the advertised endpoints and derives the bookie id. */
 #include "bk-bookied/conf/identity.h"
 #include "daemon/advertise.h"
+#include "version.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -86,6 +87,7 @@ identity_find(struct identity *i, const struct identity_subject *subject,
 	int tcp;
 
 	memset(i, 0, sizeof(*i));
+	(void)strlcpy(i->info.version, BK_VERSION, sizeof(i->info.version));
 	if (subject->rack != NULL &&
 	    strlcpy(i->info.rack, subject->rack, sizeof(i->info.rack)) >=
 		sizeof(i->info.rack)) {

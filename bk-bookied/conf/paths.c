@@ -282,9 +282,10 @@ explain_dir(const char *dir, const char *path)
 	if (statvfs(at, &fs) == 0 && (fs.f_flag & ST_RDONLY) != 0)
 		bk_log(BK_LOG_ERROR,
 		    "%s: the directory is read-only for this process; under "
-		    "systemd, create it, run 'systemctl edit bk-bookied' and "
+		    "systemd, create it, run 'systemctl edit bk-bookied%s%s' and "
 		    "add 'ReadWritePaths=%s' to the section [Service]",
-		    dir, dir);
+		    dir, bk_common.instance != NULL ? "@" : "",
+		    bk_common.instance != NULL ? bk_common.instance : "", dir);
 	else if (access(at, W_OK | X_OK) == -1 && errno == EACCES)
 		bk_log(BK_LOG_ERROR,
 		    "%s: user %s cannot write to the directory; as root, "

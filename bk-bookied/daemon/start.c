@@ -15,6 +15,7 @@
 #include "bk-bookied/cluster/old_store.h"
 #include "bk-bookied/cluster/predecessor.h"
 #include "bk-bookied/cluster/restriction.h"
+#include "bk-bookied/conf/owner.h"
 #include "bk-bookied/daemon/admin_commands.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/daemon/bookie_impl.h"
@@ -132,13 +133,17 @@ socket_in_data_dir(const struct bookie *b)
 static int
 bind_sockets(struct bookie *b)
 {
+	struct bk_daemon_options run = b->options->run;
+
+	if (run.user == NULL)
+		run.user = owner_of_bookie(&b->paths);
 	if (socket_in_data_dir(b) && bk_new_dirs_make(b->paths.data[0]) == -1) {
 		bk_log(BK_LOG_ERROR, "%s: %s", b->paths.data[0],
 		    strerror(errno));
 		return (EX_CANTCREAT);
 	}
-	return (bk_daemon_bind(&b->options->run, b->inherited, b->paths.listen,
-	    &b->sockets, &b->web_sockets));
+	return (bk_daemon_bind(&run, b->inherited, b->paths.listen, &b->sockets,
+	    &b->web_sockets));
 }
 
 /* Start the HTTP server early, so that GET /ready can report that the bookie is

@@ -3,10 +3,12 @@
 
 #include "bk-bookied/conf/apache.h"
 #include "bk-bookied/conf/options.h"
+#include "bk-bookied/conf/owner.h"
 #include "bk-bookied/daemon/bookie.h"
 #include "bk-bookied/offline/inspect.h"
 #include "bk-bookied/offline/locks.h"
 #include "config/opt/common.h"
+#include "daemon/process.h"
 
 #include <sysexits.h>
 
@@ -38,10 +40,17 @@ static int
 run(struct options *o, const struct paths *p)
 {
 	struct offline_locks locks;
+	const char *owner;
 	int status;
 
 	if (o->inspect)
 		return (inspect(o, p));
+	if ((owner = owner_of_bookie(p)) != NULL &&
+	    (status = bk_daemon_drop_privileges(o->run.user != NULL ?
+		     o->run.user :
+		     owner,
+		 false)) != EX_OK)
+		return (status);
 	/*
 	 * --rebuild-index and --add-dir are dispatched before offline_lock(),
 	 * because they lock the directories themselves.

@@ -19,7 +19,7 @@ static const struct rows_column columns[] = {
     {'i', "bookie", false, false}, {'s', "state", false, false},
     {'m', "mode", false, false}, {'f', "free", true, false},
     {'T', "total", true, true}, {'a', "address", false, true},
-    {'p', "pid", false, true},
+    {'p', "pid", false, true}, {'v', "version", false, true},
     {'u', "used", false, false}, /* Usage bar, shown only in tables. */
 };
 #define NCOLUMNS (sizeof(columns) / sizeof(*columns))
@@ -42,6 +42,8 @@ put_bookie(struct rows *o, const struct bookie_item *b, bool with_bar)
 	rows_text(o, 'a', b->address);
 	if (b->pid > 0)
 		rows_int(o, 'p', b->pid);
+	if (b->version[0] != '\0')
+		rows_text(o, 'v', b->version);
 	if (with_bar && b->total > 0 && b->free >= 0) {
 		bk_bar(b->total - b->free, b->total, bar);
 		rows_text(o, 'u', bar);

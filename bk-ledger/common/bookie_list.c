@@ -83,6 +83,7 @@ set_address(struct bookie_item *b, const struct bk_service_info *info)
 	if (info == NULL || (e = bk_service_endpoint(info)) == NULL)
 		return;
 	b->pid = info->pid;
+	(void)snprintf(b->version, sizeof(b->version), "%s", info->version);
 	if (strcmp(e->protocol, "bookie-unix") == 0)
 		(void)snprintf(b->address, sizeof(b->address), "unix:%s",
 		    e->host);

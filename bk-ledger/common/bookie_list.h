@@ -23,6 +23,7 @@ struct bookie_item {
 	bool denied;
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
 	int64_t pid;         /* 0 if unknown. */
+	char version[32];    /* The bookie's release, or "" if unknown. */
 	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */
 	/* The members below are set by bookie_list_read_all(), but not by
 	 * bookie_list_read(). */

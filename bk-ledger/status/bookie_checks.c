@@ -45,17 +45,28 @@ fix_space(struct health *h)
 	health_fix_ledger(h, "du", NULL, "shows which logs to truncate");
 }
 
+/* Advise the command `before`, the bookie's systemd unit and `after`. */
+static void
+fix_with_unit(const struct survey *v, const char *before, const char *bookie,
+    const char *after, const char *note)
+{
+	char instance[BK_ADMIN_INSTANCE_MAX + 1];
+	char command[BK_ADMIN_INSTANCE_MAX + 96];
+
+	bk_admin_instance_read(&v->runtime->tree, bookie, instance);
+	(void)snprintf(command, sizeof(command), "%s bk-bookied%s%s%s", before,
+	    instance[0] != '\0' ? "@" : "", instance, after);
+	health_fix(v->health, command, note);
+}
+
 void
 fix_bookie_unit(const struct survey *v, const char *verb, const char *bookie,
     const char *note)
 {
-	char instance[BK_ADMIN_INSTANCE_MAX + 1];
-	char command[BK_ADMIN_INSTANCE_MAX + 64];
+	char before[32];
 
-	bk_admin_instance_read(&v->runtime->tree, bookie, instance);
-	(void)snprintf(command, sizeof(command), "systemctl %s bk-bookied%s%s",
-	    verb, instance[0] != '\0' ? "@" : "", instance);
-	health_fix(v->health, command, note);
+	(void)snprintf(before, sizeof(before), "systemctl %s", verb);
+	fix_with_unit(v, before, bookie, "", note);
 }
 
 static void
@@ -155,11 +166,12 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
  * if there was no response. Skip the causes that other checks report: an admin
  * flag, a missing cookie or a nearly full disk. */
 static void
-report_readonly(struct health *h, const struct bookie_item *b,
+report_readonly(const struct survey *v, const struct bookie_item *b,
     const char *reply)
 {
 	static const char key[] = " readonly_why=";
 	const char *why = strstr(reply, key);
+	struct health *h = v->health;
 
 	if (b->writable || b->flags != 0 || !b->has_cookie || is_nearly_full(b))
 		return;
@@ -173,7 +185,7 @@ report_readonly(struct health *h, const struct bookie_item *b,
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this cause");
 	else
-		health_fix(h, "journalctl -u bk-bookied -g read-only",
+		fix_with_unit(v, "journalctl -u", b->id, " -g read-only",
 		    "on its machine, for the cause");
 }
 
@@ -221,6 +233,26 @@ report_files(const struct survey *v, const struct bookie_item *b,
 	}
 }
 
+/* Advise starting a further bookie on this machine, under an unused name. */
+static void
+fix_add_instance(const struct survey *v)
+{
+	char id[24], command[64] = "systemctl enable --now bk-bookied";
+	size_t number = v->bookies.n, i = 0;
+
+	while (i < v->bookies.n) {
+		(void)snprintf(id, sizeof(id), "b%zu", ++number);
+		for (i = 0;
+		     i < v->bookies.n && strcmp(v->bookies.item[i].id, id) != 0;
+		     i++)
+			continue;
+		if (i == v->bookies.n)
+			(void)snprintf(command, sizeof(command),
+			    "systemctl enable --now bk-bookied@%s", id);
+	}
+	health_fix(v->health, command, "adds a bookie on this machine");
+}
+
 /* Report that the cluster has fewer bookies than a new ledger needs, even
  * counting those that are down. */
 static void
@@ -234,7 +266,10 @@ report_too_few(const struct survey *v)
 	health_problem(h, HEALTH_BOOKIES,
 	    "the cluster has %zu bookie(s), but the ensemble size of %s is %d",
 	    v->bookies.n, v->need.user, v->need.size);
-	if (!v->runtime->demand || v->need.log[0] == '\0')
+	/* Other machines cannot join an embedded cluster. */
+	if (v->runtime->local && !v->runtime->demand)
+		fix_add_instance(v);
+	else if (!v->runtime->demand || v->need.log[0] == '\0')
 		health_fix(h, "systemctl start bk-bookied",
 		    "on another machine");
 	if (!v->runtime->demand && v->bookies.n == 0)
@@ -458,7 +493,7 @@ check_collection(struct survey *v)
 		 * bookie, is full or locked. */
 		if (status == BK_ENOSPACE || status == BK_EHELD)
 			failure = status;
-		report_readonly(h, &l->item[i], q->reply);
+		report_readonly(v, &l->item[i], q->reply);
 		/* Apache's bookies take no admin commands and are exempt. */
 		silent += status != BK_OK && status != BK_ENONODE;
 		if (status != BK_OK)

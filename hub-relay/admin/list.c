@@ -98,7 +98,11 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 	(void)bk_buf_printf(out, ",\"host\":");
 	(void)bk_json_string(out, bk_text_bytes(h->host));
 	(void)bk_buf_printf(out,
-	    ",\"pid\":%" PRId64 ",\"shards\":%" PRIu32 "}\n", h->pid, shards);
+	    ",\"pid\":%" PRId64 ",\"shards\":%" PRIu32 ",\"version\":", h->pid,
+	    shards);
+	if (h->version[0] != '\0')
+		(void)bk_json_string(out, bk_text_bytes(h->version));
+	(void)bk_buf_printf(out, "%s}\n", h->version[0] != '\0' ? "" : "null");
 	list_print(out);
 }
 

@@ -70,11 +70,26 @@ relay_derive_clients(struct relay *r)
 	r->hub.reserve = &r->reserve;
 }
 
+static void
+copy_quorum(struct bk_client *to, const struct bk_client *from)
+{
+	to->ensemble_size = from->ensemble_size;
+	to->write_quorum = from->write_quorum;
+	to->ack_quorum = from->ack_quorum;
+}
+
 void
 relay_bookies_changed(void *arg)
 {
 	struct relay *r = arg;
+	struct bk_runtime *s = r->hub.runtime;
 
+	/* The defaults of an embedded cluster rise when its second bookie joins.
+	 * The settings, which were validated at startup, still override them. */
+	if (s->local && relay_quorum(r->options, s) == 0) {
+		copy_quorum(&r->degraded, &s->client);
+		copy_quorum(&r->reserve, &s->client);
+	}
 	bk_client_bookies_changed(&r->degraded);
 	bk_client_bookies_changed(&r->reserve);
 }

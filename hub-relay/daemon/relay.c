@@ -401,6 +401,8 @@ relay_run(struct options *o, const struct bk_inherited *in)
 		r->hub.runtime->failed = on_failed;
 		r->hub.runtime->bookies_changed = on_bookies_changed;
 		r->hub.runtime->arg = r;
+		/* A bookie may have joined during the startup. */
+		relay_bookies_changed(r);
 		if (bk_loop_run(r->hub.runtime->loop) == -1) {
 			bk_log(BK_LOG_ERROR, "event loop failed: %s",
 			    strerror(errno));

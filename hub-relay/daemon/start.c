@@ -21,6 +21,7 @@
 #include "hub-relay/region/links.h"
 #include "hub-relay/region/replication.h"
 #include "meta/store/node.h"
+#include "version.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -116,6 +117,34 @@ listen_at(struct relay *r)
 	    bk_daemon_check_guards(&r->sockets, options_guards(r->options)));
 }
 
+/* Refuse to advertise the address of a bookie. That happens if both daemons read one
+ * setting "advertise" that has a port. */
+static int
+check_address(struct relay *r)
+{
+	const struct bk_registry *bookies = r->hub.runtime->registry;
+	char host[256];
+	uint16_t port = 0;
+
+	if (r->options->advertise == NULL ||
+	    bk_advertise_parse(r->self.tcp, host, sizeof(host), &port) != 0)
+		return (0);
+	for (size_t i = 0; i < bk_registry_count(bookies); i++) {
+		const struct bk_bookie_info *b = bk_registry_at(bookies, i);
+		const struct bk_endpoint *e =
+		    b->service != NULL ? bk_service_endpoint(b->service) : NULL;
+
+		if (e == NULL || e->port != port || strcmp(e->host, host) != 0)
+			continue;
+		bk_log(BK_LOG_ERROR,
+		    "cannot advertise %s, which is the address of bookie %s; omit "
+		    "the port, or name the setting 'bk-bookied.advertise'",
+		    r->self.tcp, b->id);
+		return (EX_CONFIG);
+	}
+	return (0);
+}
+
 static int
 join_cluster(struct relay *r)
 {
@@ -132,7 +161,7 @@ join_cluster(struct relay *r)
 
 	if (status == BK_OK)
 		bk_protection_warn(&r->hub.runtime->tree);
-	return (status == BK_OK ? 0 : bk_status_exit(status));
+	return (status == BK_OK ? check_address(r) : bk_status_exit(status));
 }
 
 static int
@@ -367,6 +396,7 @@ init_self(struct relay *r)
 	(void)sodium_bin2hex(r->self.id, sizeof(r->self.id), id, sizeof(id));
 	(void)strlcpy(r->hub.id, r->self.id, sizeof(r->hub.id));
 	(void)gethostname(r->self.host, sizeof(r->self.host) - 1);
+	(void)strlcpy(r->self.version, BK_VERSION, sizeof(r->self.version));
 	r->self.pid = getpid();
 	r->self.reclaims = r->self.unpacks = true;
 	for (i = 0; i < r->sockets.n; i++)

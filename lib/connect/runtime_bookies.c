@@ -102,6 +102,17 @@ bk_runtime_retry_bookies(struct bk_runtime *s)
 	bk_client_bookies_changed(&s->client);
 }
 
+/* Set the default quorums of an embedded cluster. */
+static void
+set_copies(struct bk_runtime_impl *in, bool has_one_bookie)
+{
+	struct bk_client *c = &in->s.client;
+
+	in->has_one_bookie = has_one_bookie;
+	c->ensemble_size = c->write_quorum = c->ack_quorum =
+	    has_one_bookie ? 1 : 2;
+}
+
 static void
 on_change(void *arg)
 {
@@ -109,6 +120,8 @@ on_change(void *arg)
 
 	if (in->s.env == NULL)
 		return;
+	if (in->has_one_bookie && bk_registry_count(in->s.registry) > 1)
+		set_copies(in, false);
 	bk_runtime_retry_bookies(&in->s);
 	if (in->s.bookies_changed != NULL)
 		in->s.bookies_changed(in->s.arg);
@@ -293,8 +306,7 @@ bk_runtime_open_client(struct bk_runtime_impl *in)
 		c->candidates.need = need;
 	if (in->s.local) {
 		c->request_timeout = LOCAL_TIMEOUT;
-		c->ensemble_size = c->write_quorum = c->ack_quorum =
-		    has_one_bookie(in) ? 1 : 2;
+		set_copies(in, has_one_bookie(in));
 	}
 	c->allow_degraded = !in->s.local;
 	c->embedded = in->s.local;

@@ -2,10 +2,10 @@
 #ifndef BK_RUNTIME_IMPL_H
 #define BK_RUNTIME_IMPL_H
 
-#include "meta/store/node.h"
 #include "connect/cluster.h"
 #include "connect/local.h"
 #include "connect/runtime.h"
+#include "meta/store/node.h"
 
 struct bk_runtime_impl {
 	/* The public part of this struct. It must be the first member, so that
@@ -24,6 +24,8 @@ struct bk_runtime_impl {
 	 * rights.c has read them. */
 	struct bk_node restricted;
 	bool restricted_known;
+	/* The client keeps one copy by default, until a second bookie joins. */
+	bool has_one_bookie;
 	bool is_stopping; /* See bk_runtime_stop_starting(). */
 	struct bk_starter *starter;
 	/* `starter` has finished, and the registry has first been read. */

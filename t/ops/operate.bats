@@ -80,21 +80,29 @@ mode_of() {
 @test "a dump restores a deleted log, and an exported log can be imported" {
 	seq 1 1000 | bk-add -q app
 	run_display 'BACKING UP' 1
+	run_display 'BACKING UP' 2
 	bk-ledger delete -y app
 	run -66 bk-read app
-	run_display 'BACKING UP' 2
-	[ "$(bk-read app)" = "$(seq 1 1000)" ]
 	run_display 'BACKING UP' 3
+	[ "$(bk-read app)" = "$(seq 1 1000)" ]
 	[ "$(bk-read app-again)" = "$(seq 1 1000)" ]
 }
 
+@test "one command limits the collected logs of all hosts" {
+	for log in app.a app.b other; do bk-add -q -m x $log; done
+	run_display 'Collecting logs from many machines'
+	[ "$(bk-ledger show app.a app.b | grep -c 'keep-time.*30d')" -eq 2 ]
+	[[ $(bk-ledger show other) != *30d* ]]
+}
+
 @test "the monitoring commands show a subscription made for a Hedwig migration" {
-	# t/system/meta/restore.bats runs the four displays of RESTORING METADATA, and
+	# t/system/meta/restore.bats runs four displays of RESTORING METADATA, and
+	# service-users.bats runs the one for a shared store, and
 	# units.bats runs the display that creates the directories, and
 	# zookeeper-tls.bats runs the two displays of "ZooKeeper with TLS".
 	# secure.bats runs the six displays of "Securing a running cluster".
 	# t/system/meta/move.bats runs the two displays of the move to ZooKeeper.
-	has_displays bk-operate.7 27
+	has_displays bk-operate.7 29
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

@@ -8,7 +8,8 @@ load ../lib/shell/examples
 step() {
 	display bk-operate.7 'Securing a running cluster' "$1" |
 	    sed "s,//zk1\,zk2\,zk3/,//$ZK/,; s,/etc/bk,$dir/etc,
-		s,chown bk ,chown $(id -un) ,; s,PUBLIC-KEY,${public:-}," >script
+		s,chown bk ,chown $(id -un) ,; s,PUBLIC-KEY,${public:-},
+		s,chgrp bk-users ,chgrp $(id -gn) ," >script
 	[ -s script ] || return
 	bash -e script
 }

@@ -37,6 +37,8 @@ struct bk_service_info {
 	int64_t pid;
 	/* Property "rack": the bookie's network location, or "" if unknown. */
 	char rack[128];
+	/* Property "bk.version": the bookie's release, or "" if unknown. */
+	char version[32];
 };
 
 /* The encoder appends to `out` and returns 0, or -1 when out of memory. The

@@ -16,7 +16,8 @@
 
 #define PID_KEY "pid"
 #define RACK_KEY "rack"
-#define PROPERTIES 2
+#define VERSION_KEY "bk.version"
+#define PROPERTIES 3
 #define NUMBER_SIZE 24
 #define PORT_MAX 65535
 
@@ -47,7 +48,7 @@ fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 	p->value = borrow_text(value);
 }
 
-/* Fill p with the pid and rack properties, if they are set, and return the
+/* Fill p with the properties that are set, and return the
  * number of properties. `number` is the buffer for the formatted pid. */
 static size_t
 fill_properties(const struct bk_service_info *info,
@@ -60,6 +61,8 @@ fill_properties(const struct bk_service_info *info,
 		fill_property(&p[n++], PID_KEY, number);
 	if (info->rack[0] != '\0')
 		fill_property(&p[n++], RACK_KEY, info->rack);
+	if (info->version[0] != '\0')
+		fill_property(&p[n++], VERSION_KEY, info->version);
 	return (n);
 }
 
@@ -70,7 +73,7 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	Bk__BookieServiceInfoFormat__Endpoint *endpoint_list[BK_ENDPOINTS_MAX];
 	Bk__BookieServiceInfoFormat__Property properties[PROPERTIES];
 	Bk__BookieServiceInfoFormat__Property *property_list[PROPERTIES] =
-	    {&properties[0], &properties[1]};
+	    {&properties[0], &properties[1], &properties[2]};
 	Bk__BookieServiceInfoFormat message =
 	    BK__BOOKIE_SERVICE_INFO_FORMAT__INIT;
 	char number[NUMBER_SIZE];
@@ -132,6 +135,8 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
 		return;
 	if (strcmp(key, RACK_KEY) == 0)
 		(void)strlcpy(info->rack, value, sizeof(info->rack));
+	if (strcmp(key, VERSION_KEY) == 0)
+		(void)strlcpy(info->version, value, sizeof(info->version));
 	if (strcmp(key, PID_KEY) != 0)
 		return;
 	pid = bk_digits_value(value);

@@ -162,7 +162,7 @@ hub_valid(const struct bk_hub_info *h)
 {
 	return (bk_hub_id_valid(h->id) && one_line(h->tcp) &&
 	    one_line(h->outside) && one_line(h->unix_path) &&
-	    one_line(h->host) && h->pid >= 0);
+	    one_line(h->host) && one_line(h->version) && h->pid >= 0);
 }
 
 static int
@@ -189,6 +189,7 @@ bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out)
 	    put_text(out, "outside", h->outside) == 0 &&
 	    put_text(out, "unix", h->unix_path) == 0 &&
 	    put_text(out, "host", h->host) == 0 &&
+	    put_text(out, "release", h->version) == 0 &&
 	    put_text(out, "reclaims", h->reclaims ? "1" : "") == 0 &&
 	    put_text(out, "unpacks", h->unpacks ? "1" : "") == 0)
 		return (0);
@@ -209,6 +210,8 @@ parse_hub_field(struct bk_hub_info *h, const char *key, const char *value)
 		return (copy_text(h->unix_path, sizeof(h->unix_path), value));
 	if (strcmp(key, "host") == 0)
 		return (copy_text(h->host, sizeof(h->host), value));
+	if (strcmp(key, "release") == 0)
+		return (copy_text(h->version, sizeof(h->version), value));
 	if (strcmp(key, "pid") == 0)
 		h->pid = bk_digits_value(value);
 	h->reclaims |= strcmp(key, "reclaims") == 0;

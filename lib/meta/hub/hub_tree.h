@@ -77,6 +77,7 @@ struct bk_hub_info {
 	/* The name of the host on which the hub runs. It is shown to users, and
 	 * unix_path is valid only on that host. */
 	char host[64];
+	char version[32]; /* The hub's release, or "" if unknown. */
 	int64_t pid;
 	/* True if the hub frees log space on request; see
 	 * bk_hub_request_path(). */

@@ -76,11 +76,11 @@ void
 bk_zk_fail_by_sasl(struct meta_zk *m)
 {
 	const char *server = zoo_get_current_server(m->zh);
-	char reason[200];
+	char reason[256];
 
 	(void)snprintf(reason, sizeof(reason),
 	    "%s: the ZooKeeper server requires SASL authentication, "
-	    "which is not supported",
+	    "which is not supported, or a digest password, which --auth-file supplies",
 	    server);
 	bk_zk_fail(m, BK_ESASL, reason);
 }

@@ -234,9 +234,9 @@ three_up() {
 
 @test "bk-bookied(8) example: SIGUSR2 makes the bookie read-only" {
 	new_cluster
-	start_bookie b1 --pidfile "$dir/pid"
+	start_bookie b1
 	page_block bk-bookied.8 3 | commands |
-	    sed "s,/var/lib/bk-bookied/pid,$dir/pid," >script
+	    sed "s,^systemctl \(kill .*\) bk-bookied\$,\1 ${pid[b1]}," >script
 	bash -e script
 	is_read_only() {
 		[ "$(bk-ledger bookies -o '%m\n')" = read-only ]
