@@ -76,15 +76,19 @@ put_metrics(void *arg, struct bk_metrics *m)
 	const struct bookie_list *l = &c->bookies;
 
 	bk_metrics_prefix(m, "bk_cluster");
-	put_each(m, l, "bookie_up", "1: it is registered and answers.", is_up);
-	put_each(m, l, "bookie_writable", "1: it takes new entries.",
-	    is_writable);
-	put_each(m, l, "bookie_free_bytes", "Usable space of its disks.",
-	    free_bytes);
-	put_each(m, l, "bookie_size_bytes", "Size of its disks.", size_bytes);
-	bk_metrics_gauge(m, "ledgers", "Ledgers there are.", c->ledgers);
+	put_each(m, l, "bookie_up",
+	    "1 if the bookie is registered and responds.", is_up);
+	put_each(m, l, "bookie_writable",
+	    "1 if the bookie accepts new entries.", is_writable);
+	put_each(m, l, "bookie_free_bytes",
+	    "Usable free space on the bookie's data disks.", free_bytes);
+	put_each(m, l, "bookie_size_bytes",
+	    "Total size of the bookie's data disks.", size_bytes);
+	bk_metrics_gauge(m, "ledgers", "Number of ledgers in the cluster.",
+	    c->ledgers);
 	bk_metrics_gauge(m, "underreplicated_ledgers",
-	    "Those known to be short of copies.", c->marked);
+	    "Number of ledgers that are marked as under-replicated.",
+	    c->marked);
 }
 
 static enum bk_status

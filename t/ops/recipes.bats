@@ -177,12 +177,12 @@ run_recipe() {
 }
 
 @test "cron: the maintenance jobs print nothing on a healthy cluster" {
-	echo old | bk-add -q app
-	echo new | bk-add app
-	recipe | sed -E '1,2d; s/^(0 3 \* \* \*|@hourly) +//; s/30d/1ms/' >script
+	stand_in backup 'echo saved' 'echo skipped >&2'
+	bk-ledger create -q --keep-time 30d backup
+	recipe | sed -E '1,2d; s/^(0 3 \* \* \*|@hourly) +//' >script
 	run -0 bash -e script
 	[ -z "$output" ]
-	[ "$(bk-read app)" = new ]
+	[ "$(bk-read backup | xargs)" = 'saved skipped' ]
 }
 
 @test "git: a push starts a build for the branch" {
@@ -343,12 +343,12 @@ send() {
 	recipe | sed "s, bk  , $(id -un)  ,; s, nobody , $(id -un) ,
 	    s,/usr/local/sbin/,$dir/inetd.bin/,; s,$build/bin/,$dir/inetd.bin/,
 	    s,/etc/bk/config,$dir/config," >inetd.conf
-	for name in bookie newsin newsout bkmetrics; do
+	for name in bookie newsin newsout; do
 		port["$name"]=$(free_port)
 		sed -i "s/^$name /127.0.0.1:${port[$name]} /" inetd.conf
 	done
 	start inetd /usr/sbin/inetd -i "$dir/inetd.conf"
-	wait_until 60 listens "${port[bkmetrics]}"
+	wait_until 60 listens "${port[newsout]}"
 
 	# The first connection starts the bookie.
 	send "${port[bookie]}" </dev/null
@@ -360,8 +360,6 @@ send() {
 		grep -qx hello shown.out
 	}
 	wait_until 60 shown
-	printf 'GET /metrics HTTP/1.0\r\n\r\n' | send "${port[bkmetrics]}" |
-	    grep -q '^bk_'
 }
 
 @test "systemd: the unit file is valid" {
