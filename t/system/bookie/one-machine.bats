@@ -32,11 +32,7 @@ newest_copies() {
 	bk-read --wait -F -c 1 app
 	[ "$(newest_copies)" -eq 1 ]
 	launch b2 bk-bookied --instance b2
-	has_two() {
-		echo line >>app.log
-		[ "$(newest_copies)" -eq 2 ]
-	}
-	wait_until 60 has_two
+	wait_until 60 eval 'echo line >>app.log; [ "$(newest_copies)" -eq 2 ]'
 }
 
 @test "a running hub keeps two copies after a second bookie has joined" {
@@ -45,11 +41,7 @@ newest_copies() {
 	hub-sub -s x -c 0 t
 	[ "$(newest_copies)" -eq 1 ]
 	launch b2 bk-bookied --instance b2
-	has_two() {
-		seq 1000 | hub-pub t
-		[ "$(newest_copies)" -eq 2 ]
-	}
-	wait_until 60 has_two
+	wait_until 60 eval 'seq 1000 | hub-pub t; [ "$(newest_copies)" -eq 2 ]'
 }
 
 @test "status advises a further bookie on this machine, not on another" {
