@@ -91,8 +91,8 @@ mode_of() {
 @test "one command limits the collected logs of all hosts" {
 	for log in app.a app.b other; do bk-add -q -m x $log; done
 	run_display 'Collecting logs from many machines'
-	[ "$(bk-ledger show app.a app.b | grep -c 'keep-time.*30d')" -eq 2 ]
-	[[ $(bk-ledger show other) != *30d* ]]
+	[ "$(bk-ledger show -J app.a app.b other | jq .keep_time_ms | xargs)" = \
+	    '2592000000 2592000000 0' ]
 }
 
 @test "the monitoring commands show a subscription made for a Hedwig migration" {

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Runs the procedure "Securing a running cluster" of bk-operate(7).
+# bats file_tags=root
 
 load ../lib/shell/common
 load ../lib/shell/examples

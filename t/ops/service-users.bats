@@ -94,5 +94,6 @@ run_display() {
 	member bk-add -m line app
 	member hub-pub -m job jobs
 	[ "$(member hub-sub --shared -s worker --drain jobs -- cat)" = job ]
+	[ "$(bk-read app)" = line ]
 	run ! member cat etc/key
 }
