@@ -13,9 +13,7 @@ bk_secret_check(const char *path, bool strict)
 
 	if (stat(path, &st) == -1)
 		return (0);
-	/* Root may let a group of services read its file. */
-	if (strict && st.st_uid == getuid() &&
-	    (st.st_mode & (st.st_uid == 0 ? 037U : 077U)) != 0)
+	if (strict && st.st_uid == getuid() && (st.st_mode & 077) != 0)
 		return (st.st_mode & 07777);
 	if (S_ISREG(st.st_mode) && (st.st_mode & (S_IROTH | S_IWOTH)) != 0)
 		bk_log(BK_LOG_WARNING,

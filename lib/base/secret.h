@@ -7,8 +7,8 @@
 /*
  * If `strict` is true, this user owns the file, and its mode gives the group or
  * others any access, return the mode: the caller must refuse the file, as ssh
- * does. A group may read a file of root, however. Otherwise return 0, after
- * logging a warning if all users can read or write the file.
+ * does. Otherwise return 0, after logging a warning if all users can read or
+ * write the file.
  */
 unsigned bk_secret_check(const char *path, bool strict);
 
