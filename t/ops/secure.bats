@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Runs the procedure "Securing a running cluster" of bk-operate(7).
+# bats file_tags=root
 
 load ../lib/shell/common
 load ../lib/shell/examples
@@ -8,7 +9,8 @@ load ../lib/shell/examples
 step() {
 	display bk-operate.7 'Securing a running cluster' "$1" |
 	    sed "s,//zk1\,zk2\,zk3/,//$ZK/,; s,/etc/bk,$dir/etc,
-		s,chown bk ,chown $(id -un) ,; s,PUBLIC-KEY,${public:-}," >script
+		s,chown bk ,chown $(id -un) ,; s,PUBLIC-KEY,${public:-},
+		s,chgrp bk-users ,chgrp $(id -gn) ," >script
 	[ -s script ] || return
 	bash -e script
 }
