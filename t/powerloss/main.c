@@ -26,6 +26,9 @@
 
 #define STATES 500
 #define WAYS 4
+/* The files are created in this many first records. Random points rarely fall
+ * there, so a part of the states is reserved for them. */
+#define CREATION 16
 
 static const struct subject *
 subject_named(const char *name)
@@ -68,6 +71,8 @@ try_some(struct run *r, size_t states, uint64_t seed)
 		struct cut cut = {.at = (size_t)sim_random(rng, n + 1),
 		    .seed = i % WAYS < 2 ? i % WAYS : 2 + sim_random(rng, n)};
 
+		if (i % (2 * WAYS) == WAYS - 1)
+			cut.at %= CREATION;
 		try_cut(r, &cut);
 	}
 	sim_free(rng);

@@ -33,6 +33,7 @@
 _Static_assert(MAP_SIZE >= MAP_SIZE_MIN, "the map size must fit in size_t");
 /* The size of LMDB's lock file with the default of 126 reader slots. */
 #define LOCK_FILE_SIZE 8192
+#define NEW_DATA_FILE "data.new"
 /* A write error is attributed to a full disk if fewer bytes than this are
  * free. */
 #define FREE_BYTES_MIN (1U << 20)
@@ -320,6 +321,50 @@ first_commit(struct bk_lmdb *s, const char **why)
 	return (status);
 }
 
+/* Write the header of a new data file to `path`, and sync it. */
+static int
+write_header(const char *path)
+{
+	MDB_env *env;
+	int rc = mdb_env_create(&env);
+
+	if (rc != 0)
+		return (rc);
+	rc = mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NOLOCK, 0600);
+	if (rc == 0)
+		rc = mdb_env_sync(env, 1);
+	mdb_env_close(env);
+	return (rc);
+}
+
+/* LMDB writes the header of a missing data file in place. A power failure could
+ * leave a part of it, which would look like a corrupt store for ever. The file
+ * therefore gets its name only when the header is on disk. */
+static enum bk_status
+create_data_file(struct bk_lmdb *s, const char **why)
+{
+	struct stat st;
+	char *path;
+	int rc;
+
+	if (fstatat(s->dir_fd, "data.mdb", &st, AT_SYMLINK_NOFOLLOW) == 0 ||
+	    errno != ENOENT)
+		return (BK_OK);
+	if (asprintf(&path, "%s/" NEW_DATA_FILE, s->dir) == -1)
+		return (bk_lmdb_refuse(why, BK_ENOMEM, "out of memory"));
+	(void)unlinkat(s->dir_fd, NEW_DATA_FILE, 0);
+	rc = write_header(path);
+	free(path);
+	if (rc == 0 &&
+	    renameat(s->dir_fd, NEW_DATA_FILE, s->dir_fd, "data.mdb") == -1)
+		rc = errno;
+	if (rc == 0)
+		return (BK_OK);
+	(void)unlinkat(s->dir_fd, NEW_DATA_FILE, 0);
+	return (bk_lmdb_refuse(why, bk_lmdb_status(rc), "%s: %s", s->dir,
+	    bk_lmdb_strerror(rc)));
+}
+
 enum bk_status
 bk_lmdb_init(struct bk_lmdb *s, const char **why)
 {
@@ -331,6 +376,8 @@ bk_lmdb_init(struct bk_lmdb *s, const char **why)
 		    "write lock, held by %s",
 		    s->dir, bk_lmdb_lock_owner(s)));
 	status = bk_lmdb_fill_lock_file(s, why);
+	if (status == BK_OK)
+		status = create_data_file(s, why);
 	if (status == BK_OK)
 		status = bk_lmdb_start(s, why);
 	if (status == BK_OK)

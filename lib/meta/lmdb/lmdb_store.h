@@ -2,6 +2,7 @@
  * lmdb_store.h - the directory of the embedded metadata store, and its writer
  * lock.
  *	data.mdb, lock.mdb   LMDB's files
+ *	data.new             data.mdb until its header is on disk
  *	writer               locked by the process that is writing
  *	sessions/            one locked file for each live session
  *	changed              the number of the last change, for inotify;
