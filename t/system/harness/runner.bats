@@ -243,7 +243,6 @@ counts() {
 
 	tree/t/run -l ci | grep -F .bats | sort >selected
 	diff selected - <<-END
-		local t/system/lenient.bats quick
 		local t/system/other.bats slow
 		memcheck-local t/system/lenient.bats memcheck
 		san-local t/system/hub/failover.bats quick

@@ -289,7 +289,7 @@ recorded_row(char **lines, const char *name)
 static void
 start_hub(const char *dir)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX + sizeof("/peers")];
 	const char *const options[] = {"--shards", "1", "--peers-file", path,
 	    NULL};
 	FILE *f;
