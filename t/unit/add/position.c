@@ -2,11 +2,9 @@
  * position.c - tests that bk-add trusts no damaged position of a file, and that
  * it keeps the positions of many files.
  *
- * The modules of bk-add are in no library, so the test includes their sources.
+ * The test includes the source, because it calls static functions.
  */
 #include "bk-add/position/position.c"
-#include "bk-add/position/content.c"
-#include "bk-add/position/mark.c"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 
