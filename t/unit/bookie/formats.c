@@ -222,8 +222,12 @@ nodes_of_hubs(void)
 	    .instance = "0123456789abcdef0123456789abcdef",
 	    .key = "0123456789abcde",
 	    .nshards = 4};
-	struct bk_hub_info hub = {"0123456789abcdef", "host:1", "far:2", "/hub",
-	    "host", 7, false, false, false};
+	struct bk_hub_info hub = {.id = "0123456789abcdef",
+	    .tcp = "host:1",
+	    .outside = "far:2",
+	    .unix_path = "/hub",
+	    .host = "host",
+	    .pid = 7};
 	struct bk_shard_ledger ledgers[] = {{3, 9, 1017, true},
 	    {12, 12, 1020, false}};
 	struct bk_shard shard = {.epoch = 6,
