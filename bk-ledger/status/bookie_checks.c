@@ -154,7 +154,7 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	} else if (b->responded && !b->writable && !b->has_cookie) {
 		health_problem(h, HEALTH_BOOKIES,
 		    "bookie %s is read-only because it has no cookie", b->id);
-		fix_bookie_unit(v, "stop", b->id,
+		fix_bookie_unit(v, "disable --now", b->id,
 		    "on its machine, if it was retired");
 		health_fix_ledger(h, "load <ledgers.dump", NULL,
 		    "with your latest dump");

@@ -102,7 +102,8 @@ mode_of() {
 	# zookeeper-tls.bats runs the two displays of "ZooKeeper with TLS".
 	# secure.bats runs the six displays of "Securing a running cluster".
 	# t/system/meta/move.bats runs the two displays of the move to ZooKeeper.
-	has_displays bk-operate.7 29
+	# t/vm/steps/restore.bash runs the three that stop and start units.
+	has_displays bk-operate.7 32
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

@@ -95,7 +95,7 @@ new_log_is_separate() {
 	new_log_is_separate
 	start_bookie b1
 	wait_until 60 grep -q 'collection: keeping 2 ledgers' b1.log
-	documented 'After either procedure'
+	documented 'After either procedure' 2
 	[ "$(bk-read before)" = kept ]
 }
 

@@ -1,0 +1,53 @@
+# The procedures for backups and restores work while all units run.
+# shellcheck shell=bash
+delete_everything() {
+	systemctl stop "${clients[@]:?}" hub-relay.{socket,service}
+	follow quoted 'One machine' 'bk-ledger delete'
+	edit='s/$/ -y/' follow quoted 'One machine' --wipe
+	prints '' bk-ledger list
+}
+compare_if_rebooted delete_everything
+enable_all_units
+systemctl -q enable --now bk-bookied@b2
+works
+
+seq 100 | bk-add other
+follow display 'BACKING UP' 1
+stores app-again /var/log/app.log
+follow display 'BACKING UP' 2
+bk-ledger delete -y other
+# The open ledgers of the running writers may differ from the dump by now.
+follow display 'BACKING UP' 3 || [ $? -eq 73 ]
+stores other <(seq 100)
+
+# Starts the services as the page says, and lets the function $1 resolve problems.
+start_after_restore() {
+	follow display 'After either procedure' 1
+	follow display 'After either procedure' 2
+	"$@"
+	follow display 'After either procedure' 3
+}
+
+bk-ledger dump >ledgers.dump
+works
+follow display 'RESTORING METADATA'
+no_daemon_runs
+follow display 'From a dump' 3
+start_after_restore
+works
+runuser -u nobody -g bk-users -- bk-add -m member other
+
+# The bookies keep the ledgers that are newer than the copy, until status is followed.
+follow display 'RESTORING METADATA'
+cp -a /var/lib/bk-cluster/store /srv/copy
+systemctl start bk-bookied bk-bookied@b2
+bk-add -m late late
+follow display 'RESTORING METADATA'
+rm -r /var/lib/bk-cluster/store
+cp -a /srv/copy /var/lib/bk-cluster/store
+follow display 'From a copy of the files'
+start_after_restore
+exits 1 bk-ledger compact
+follow advice 'bookie local keeps .* no metadata' 2
+follow advice 'bookie b2 keeps .* no metadata' 2
+save_and_reboot
