@@ -20,11 +20,9 @@ bk-ledger delete -y other
 follow display 'BACKING UP' 3 || [ $? -eq 73 ]
 stores other <(seq 100)
 
-# Starts the services as the page says, and lets the function $1 resolve problems.
 start_after_restore() {
 	follow display 'After either procedure' 1
 	follow display 'After either procedure' 2
-	"$@"
 	follow display 'After either procedure' 3
 }
 
