@@ -18,16 +18,20 @@
 #define BOOT_ID_DIGITS 32
 
 enum effect {
+	/* These options select a journal. */
 	SOURCE,
 	FILES,
 	MERGE,
+	/* These options filter the entries. */
 	FILTER,
 	GREP,
 	UNTIL,
+	/* These options select a start. */
 	START,
 	CURSOR,
 	BOOT,
 	LINES,
+	/* These options are never passed on. */
 	OUTPUT,
 	FOLLOW,
 	NOTHING,
@@ -157,8 +161,8 @@ objection(const struct parser *p, enum effect effect, const char *value)
 {
 	switch (effect) {
 	case REFUSED:
-		return (
-		    "an operand may only select a journal, filter its entries or choose the first one");
+		return ("an operand may only select a journal, filter its "
+			"entries or choose the first one");
 	case OUTPUT:
 		return (strcmp(value, "json") != 0 ?
 			"entries are always stored as JSON" :
@@ -180,12 +184,38 @@ objection(const struct parser *p, enum effect effect, const char *value)
 	}
 }
 
+/* Return the list to which an option belongs, or NULL if it is not passed on. */
+static struct words *
+words_of(struct journal_operands *j, enum effect effect, const char *value)
+{
+	switch (effect) {
+	case SOURCE:
+	case FILES:
+	case MERGE:
+		return (&j->source);
+	case FILTER:
+	case GREP:
+	case UNTIL:
+		return (&j->filter);
+	case START:
+	case CURSOR:
+		return (&j->start);
+	case BOOT:
+	case LINES:
+		return (value != NULL && strcmp(value, "all") == 0 ? NULL :
+								     &j->start);
+	default:
+		return (NULL);
+	}
+}
+
 /* Handle an option. `value` is NULL unless it is in the same operand. */
 static void
 take(struct parser *p, const struct journal_option *option, const char *value)
 {
 	struct journal_operands *j = p->j;
 	enum effect effect = option->effect;
+	struct words *words;
 	const char *why;
 
 	if (value == NULL &&
@@ -197,13 +227,9 @@ take(struct parser *p, const struct journal_option *option, const char *value)
 		bk_usage(
 		    "journalctl's option --%s cannot be used with --journal: %s",
 		    option->name, why);
-	if (effect > LINES ||
-	    (effect >= BOOT && value != NULL && strcmp(value, "all") == 0))
+	if ((words = words_of(j, effect, value)) == NULL)
 		return;
-	add_word(effect < FILTER ? &j->source :
-		effect < START   ? &j->filter :
-				   &j->start,
-	    "--", option->name, value);
+	add_word(words, "--", option->name, value);
 	j->names_files |= effect == FILES;
 	j->merges |= effect == MERGE;
 	j->greps |= effect == GREP;

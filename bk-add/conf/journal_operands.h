@@ -18,12 +18,13 @@ struct words {
 
 struct journal_operands {
 	struct words source, filter, start;
-	bool
-	    counts_back; /* True if the start is a number of entries before the end. */
+	/* True if the start is a number of entries before the end. */
+	bool counts_back;
 	bool greps;  /* True if journalctl exits 1 when no entry matches. */
 	bool merges; /* True with --merge. */
-	bool
-	    names_files; /* True if the journal may be that of several machines. */
+	/* True with --directory or --file, whose journal may be that of several
+	 * machines. */
+	bool names_files;
 };
 
 /* Exit with a usage error if an operand cannot work. */

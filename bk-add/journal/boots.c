@@ -15,7 +15,7 @@
 /* With this option, journalctl prints little besides the cursors. */
 #define BRIEF "--output-fields=_BOOT_ID"
 
-/* The functions below ask journalctl. */
+/* The functions below query journalctl. */
 
 struct listing {
 	struct boots *b;
@@ -165,7 +165,8 @@ forget_absent(const struct boots *b, struct bk_journal_position *p)
 	memmove(p->boots, p->boots + first, p->nboots * sizeof(*p->boots));
 }
 
-/* If the list is full, it is no longer recorded, and must be inferred. */
+/* Add a boot to the list, and return whether it is new. A list that overflows is no
+ * longer recorded, so the finished boots are then inferred from their times. */
 static bool
 add_finished(struct bk_journal_position *p, const char *id)
 {

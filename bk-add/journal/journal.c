@@ -44,8 +44,8 @@ struct journal {
 
 	struct journalctl child;
 	struct skipper skipper;
-	struct stamp
-	    previous; /* The last entry of this process that was not skipped. */
+	/* The last entry from `child` that was not skipped. */
+	struct stamp previous;
 	size_t returned; /* Bytes of its output that are in the last item. */
 
 	/* True if no entry can have been dropped since the last stored one. */

@@ -145,8 +145,9 @@ journalctl_start(struct journalctl *c, int with, const char *const *more)
 
 /* The functions below end the process. */
 
-/* Log the diagnostics of the process, and return whether there were any. Every run
- * repeats those that are no failure, such as one about a truncated file. */
+/* Log the diagnostics of the process, and return whether there were any. Those of a
+ * successful process, such as a note about a truncated file, are logged only once,
+ * because every later process repeats them. */
 static bool
 relay_errors(struct journalctl *c, bool failed)
 {

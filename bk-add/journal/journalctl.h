@@ -11,7 +11,7 @@
 /* The user's operands that a command gets, besides those that select the journal. */
 enum { WITH_FILTER = 1, WITH_START = 2 };
 
-/* At most one process runs at a time. */
+/* A sequence of journalctl processes, of which at most one runs at a time. */
 struct journalctl {
 	/* The caller sets these members. readable(arg) runs once after each result
 	 * of BK_INPUT_WAIT. */
@@ -27,14 +27,14 @@ struct journalctl {
 
 	/* The remaining members are private. */
 	pid_t child;
-	int fd,
-	    errors; /* The pipe of its output, and the file of its diagnostics. */
+	int fd;     /* The pipe of its output. */
+	int errors; /* The file that collects its diagnostics. */
 	struct bk_fd *watch;
-	size_t
-	    scanned; /* Bytes of `output` that are known to have no newline. */
+	/* The number of bytes of `output` that are known to have no newline. */
+	size_t scanned;
 	bool may_exit_1, has_shown_notes;
-	bool
-	    querying; /* True while journalctl_query() waits for `has_output`. */
+	/* True while journalctl_query() waits for `has_output`. */
+	bool querying;
 	struct bk_event has_output;
 };
 

@@ -32,11 +32,11 @@ bool stamp_is_before(const struct stamp *a, const struct stamp *b);
 /* Passes over the entries up to a position, which journalctl may print again. */
 struct skipper {
 	struct stamp position;
-	uint64_t
-	    left; /* How many stored entries with the same time have yet to come. */
+	/* The number of stored entries with the same time that have yet to come. */
+	uint64_t left;
 	bool active; /* False once the position has been passed. */
-	bool
-	    found; /* True if the position needs no entry, or its entry was seen. */
+	/* True if the position needs no entry, or its entry was seen. */
+	bool found;
 };
 
 void skipper_init(struct skipper *k, const struct bk_journal_position *p);

@@ -163,7 +163,7 @@ fileset_add_absent(struct fileset *set)
 	pattern_each_directory(set->pattern, add_absent_sources, set);
 }
 
-/* The functions below ask the sources about a file. */
+/* The functions below find out what the sources do with a file. */
 
 /* Return whether the decision about `f` must wait for a file with a similar name. */
 static bool
@@ -177,7 +177,7 @@ must_await(struct file *f, struct file *other)
 }
 
 static enum fate
-ask(struct file *source, struct file *f)
+fate_in(struct file *source, struct file *f)
 {
 	enum fate fate = source != f && source->state >= SHIPPING &&
 		source->shipper != NULL ?
@@ -194,7 +194,7 @@ ask(struct file *source, struct file *f)
 static bool
 has_fate(struct file *f, struct file *source)
 {
-	return (ask(source, f) != FATE_NONE);
+	return (fate_in(source, f) != FATE_NONE);
 }
 
 /* Return the source that accounts for `f`, or NULL. One without a similar name can
@@ -218,16 +218,19 @@ find_source(struct file *f)
 static void
 report_fate(const struct file *f, enum fate fate, const struct file *source)
 {
-	static const char *const texts[] = {[FATE_READ] =
-						"read as a version of",
+	static const char *const texts[] = {
+	    [FATE_READ] = "read as a version of",
 	    [FATE_COPY] = "a copy: its content is that of a version of",
 	    [FATE_EMPTY] = "empty; later lines will be read as a version of",
 	    [FATE_OLD] =
-		"older than the pattern's first run, and named like a rotated version of",
+		"older than the pattern's first run, and named like a rotated "
+		"version of",
 	    [FATE_EARLIER] =
-		"read, found to be a copy or named in a warning by an earlier run, and unchanged since; a version of",
+		"read, found to be a copy or named in a warning by an earlier "
+		"run, and unchanged since; a version of",
 	    [FATE_WARNED] = "named in a warning about",
-	    [FATE_POSTPONED] = "not read yet, because of a failure with"};
+	    [FATE_POSTPONED] = "not read yet, because of a failure with",
+	};
 
 	bk_log(fate == FATE_POSTPONED ? BK_LOG_WARNING : BK_LOG_INFO,
 	    "%s: %s %s", f->path, texts[fate], source->path);
@@ -316,7 +319,8 @@ file_decide(struct file *f)
 		return;
 	}
 	other = find_source(f);
-	if ((fate = other != NULL ? ask(other, f) : FATE_NONE) == FATE_NONE) {
+	if ((fate = other != NULL ? fate_in(other, f) : FATE_NONE) ==
+	    FATE_NONE) {
 		decide_unclaimed(f);
 	} else if (fate == FATE_UNDECIDED) {
 		file_schedule(f, bk_clock_now() + ROTATION_DELAY);

@@ -59,8 +59,8 @@ struct fileset {
 	struct file_paths paths;
 	struct file_stems stems;
 	struct file_inodes inodes;
-	struct file_queue
-	    queue;            /* All files, in the order of their next steps. */
+	/* All files, in the order of their next steps. */
+	struct file_queue queue;
 	struct file_list due; /* The sources that must start. */
 	/* The files whose decision waits until `locating` is 0. */
 	struct file_list waiters;

@@ -7,8 +7,9 @@
 
 struct pattern;
 
-/* Use the patterns of --match and --exclude. Once the watch is started, changed(arg) runs whenever another scan may have a
- * different result. Return NULL if out of memory. */
+/* Use the patterns of --match and --exclude. Once the watch is started, changed(arg)
+ * runs whenever another scan may have a different result. Return NULL if out of
+ * memory. */
 struct pattern *pattern_new(struct watch *w, const struct options *o,
     void (*changed)(void *arg), void *arg);
 void pattern_free(struct pattern *p);

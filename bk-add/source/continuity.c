@@ -18,6 +18,7 @@
 #include <sys/inotify.h>
 #include <sys/param.h>
 
+/* names_counter() returns a number below this one. */
 #define COUNTERS 1000
 
 void
@@ -107,9 +108,9 @@ is_anchor(const struct scan *scan, const struct generation *g)
 	return (true);
 }
 
-/* Return whether a rotated file from between the time `deleted` and the horizon is still
- * on disk. A counter must continue those of the newer files, because a rotator leaves a
- * file behind when it is told to keep fewer. */
+/* Return whether a rotated file that was last modified between the time `deleted` and
+ * the horizon is still on disk. If its name has a counter, that must follow those of the
+ * newer files, because a rotator leaves a file behind when it is told to keep fewer. */
 static bool
 has_older_file(const struct scan *scan, int64_t deleted)
 {
@@ -138,9 +139,9 @@ has_older_file(const struct scan *scan, int64_t deleted)
 
 /* What has happened to the generations since the last complete scan. */
 struct change {
-	int64_t
-	    deleted; /* The modification time of the newest one that is gone. */
-	long found;  /* The number of new rotated generations. */
+	/* The modification time of the newest generation that is gone. */
+	int64_t deleted;
+	long found;    /* The number of new rotated generations. */
 	bool rotated;  /* True if there is a new or a moved generation. */
 	bool kept;     /* True if the path has a known generation. */
 	bool had_file; /* True if a generation was known before. */
@@ -217,7 +218,8 @@ report_remnants(struct source *s)
 			continue;
 		s->incomplete = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: svlogd may have deleted the files that followed %s",
+		    "%s: lines may be missing from the log: svlogd may have "
+		    "deleted the files that followed %s",
 		    s->path, g->file->path);
 	}
 }

@@ -417,7 +417,8 @@ skip_undecodable(struct scan *scan, struct candidate *c)
 		scan->failed = true; /* It may still be being written. */
 	} else {
 		skip(scan->s, c,
-		    "cannot be decompressed; it is corrupt or incomplete, or needs too much memory");
+		    "cannot be decompressed; it is corrupt or incomplete, or "
+		    "needs too much memory");
 	}
 }
 
@@ -439,7 +440,8 @@ examine(struct scan *scan, struct candidate *c)
 		c->fate = c->given ? FATE_READ : FATE_COPY;
 	} else if (is_backdated(s, c)) {
 		skip(s, c,
-		    "has appeared with a modification time before that of stored lines; store it with bk-add");
+		    "has appeared with a modification time before that of "
+		    "stored lines; store it with bk-add");
 	} else if (is_foreign(s, c)) {
 		skip(s, c, NULL);
 	} else {

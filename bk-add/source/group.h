@@ -2,9 +2,10 @@
  * group.h - what the sources of one --match share: the pattern, and a record of
  * what each of them has done with the files around it.
  *
- * A matching file that is named like a version of a source is that source's duty.
- * The scan that reads it or leaves it out also records its fate here, so a file
- * cannot be assigned to a source that then ignores it.
+ * A source must account for each matching file that is named like a version of it.
+ * Such a file is called a duty of the source, and what the source does with it is its
+ * fate. The scan that reads the file or leaves it out also records the fate here, so a
+ * file cannot be assigned to a source that then ignores it.
  */
 #ifndef ADD_GROUP_H
 #define ADD_GROUP_H

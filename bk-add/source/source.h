@@ -50,8 +50,8 @@ struct generation {
 	/* While the NUL bytes before the first line are being skipped, this is the
 	 * offset that was reached, and otherwise 0. */
 	int64_t blank;
-	int64_t
-	    unfinished; /* The length of a first line without a delimiter. */
+	/* The length of a first line that has no delimiter yet. */
+	int64_t unfinished;
 	/* names_shape() of the rotated file in which the last scan found the
 	 * generation or a copy of it, or 0. */
 	uint64_t shape;

@@ -10,8 +10,8 @@ struct candidate {
 	struct content *file;
 	enum relation relation;
 	enum membership membership;
-	enum fate
-	    fate; /* FATE_NONE unless the scan has decided about the file. */
+	/* FATE_NONE unless the scan has decided about the file. */
+	enum fate fate;
 	bool live, named;
 	bool held;    /* True if it has been at the source's path. */
 	bool trusted; /* True if --rotated names it. */

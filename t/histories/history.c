@@ -41,10 +41,10 @@ static struct history {
 	/* True after a step that may cause a warning although no line is lost. */
 	bool unusual;
 	bool has_late_line;
-	bool
-	    saw_empty; /* True if the last run found no line in the current file. */
-	bool
-	    has_lost_events; /* True if that has happened since the last run. */
+	/* True if the last run found no line in the current file. */
+	bool saw_empty;
+	/* True if notifications were lost since the last run. */
+	bool has_lost_events;
 
 	struct options o;
 	struct shipping all;

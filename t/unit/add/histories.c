@@ -11,8 +11,8 @@
 #include <stdlib.h>
 
 #define SETTINGS (8 * NROTATORS)
-#define EXPLAINED_MAX \
-	2 /* The number of failures that are printed per setting. */
+/* The number of failures that are printed per setting. */
+#define EXPLAINED_MAX 2
 
 struct search {
 	int number;
