@@ -5,6 +5,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sysexits.h>
@@ -119,15 +120,15 @@ is_running(const char *id)
 
 /* The functions below keep the list of finished boots. */
 
-/* Return the two halves of a boot id, combined. */
+/* Return the hash by which a position records a boot. Boot ids need not be random. */
 static uint64_t
 short_id(const char *id)
 {
-	char half[ID_SIZE / 2 + 1];
+	static const uint8_t key[crypto_shorthash_KEYBYTES];
+	uint8_t hash[crypto_shorthash_BYTES];
 
-	(void)strlcpy(half, id, sizeof(half));
-	return (
-	    strtoull(half, NULL, 16) ^ strtoull(id + strlen(half), NULL, 16));
+	(void)crypto_shorthash(hash, (const uint8_t *)id, strlen(id), key);
+	return (bk_be64_get(hash));
 }
 
 bool

@@ -55,7 +55,7 @@ struct bk_journal_position {
 	size_t parts;
 	/* At least this many stored entries have the boot and time of the last one. */
 	uint64_t rank;
-	/* Short forms of the ids of the boots that are stored or were left out. They are
+	/* Hashes of the ids of the boots that are stored or were left out. They are
 	 * unknown unless `has_boots` is true. */
 	bool has_boots;
 	uint64_t boots[BK_JOURNAL_BOOTS];

@@ -20,11 +20,11 @@ start_journald() {
 }
 
 # reboot_journald: restarts journald with a new boot id and an empty /run. It writes to
-# /var/log at once, unless the argument is "volatile".
+# /var/log at once, unless the argument is "volatile". The id is $BOOT_ID, or random.
 reboot_journald() {
 	stop journald
 	rm -rf journal/run
-	cat /proc/sys/kernel/random/uuid >journal/boot_id
+	echo "${BOOT_ID:-$(</proc/sys/kernel/random/uuid)}" >journal/boot_id
 	mkdir -p journal/run/systemd/journal
 	[ "${1:-}" = volatile ] || touch journal/run/systemd/journal/flushed
 	start_journald

@@ -147,6 +147,16 @@ says() {
 	[ ! -s add.log ]
 }
 
+@test "boots whose ids have a regular pattern are told apart" {
+	local n id=NNNNNNNN-NNNN-NNNN-NNNN-NNNNNNNNNNNN
+	for n in 1 2 3; do
+		BOOT_ID=${id//N/$n} reboot_journald
+		journal_say $n
+		resume -- -t test
+	done
+	says '1 2 3'
+}
+
 @test "a boot whose clock is behind is stored once, also after retention" {
 	reboot_journald
 	journal_say 1
