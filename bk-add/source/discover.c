@@ -109,10 +109,19 @@ void
 scan_include_successors(struct scan *scan)
 {
 	struct horizon *h = &scan->s->horizon;
+	int64_t modified = h->modified;
 
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (is_successor(scan->s, c) && !seems_compressed(c))
-			h->modified = MIN(h->modified, c->file->info.mtime);
+	for (struct candidate *c = scan->files; c < scan->files + scan->n;
+	     c++) {
+		if (!is_successor(scan->s, c))
+			continue;
+		/* Such a logger would have compressed the live file first, so the
+		 * times are those of a copied directory. */
+		if (seems_compressed(c))
+			return;
+		modified = MIN(modified, c->file->info.mtime);
+	}
+	h->modified = modified;
 }
 
 static bool

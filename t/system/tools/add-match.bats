@@ -238,6 +238,17 @@ is_quiet() {
 	[ ! -s add.log ]
 }
 
+@test "the first run does not take a copied directory for the files of a counting logger" {
+	echo 3 >logs/app.log
+	tick
+	echo 2 >logs/app.log.1
+	echo 1 | gzip >logs/app.log.2.gz
+	tick
+	resume 'logs/*'
+	has a.app.log 3
+	[ "$(logs)" = a.app.log ]
+}
+
 # is_later FILE: a change that is made now gets a later time than the file has.
 is_later() {
 	touch now
