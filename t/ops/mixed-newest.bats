@@ -6,6 +6,7 @@
 load ../lib/shell/common
 load ../lib/shell/releases
 load ../lib/shell/mixed
+load ../lib/shell/journal
 
 setup_file() {
 	build_release
@@ -53,6 +54,30 @@ setup() {
 	old bk-read --verify log
 	old bk-read log | cmp - <(seq 5000)
 	old timeout 120 hub-sub -s x -c 5000 --match 'n*' | cmp - <(seq 5000)
+}
+
+# bats test_tags=root
+@test "each release continues the journal and the files where the other has stopped" {
+	local tool n=0
+	start_bookies 3
+	start_journald
+	reboot_journald
+	mkdir logs
+	for tool in old new old new new; do
+		journal_say $((++n))
+		echo "$n" >>logs/app.log
+		reboot_journald
+		mv logs/app.log "logs/app.log-2026010$n"
+		journal_say $((++n))
+		echo "$n" >>logs/app.log
+		(with_journal env PATH="$($tool printenv PATH)" \
+		    bk-add --resume --journal entries -- -t test)
+		$tool bk-add --resume --match 'logs/*' '%f'
+	done
+	bk-read entries | jq -r .MESSAGE | cmp - <(seq $n)
+	# The first run ignores the file that is already rotated.
+	bk-read app.log | cmp - <(seq 2 $n)
+	[ "$(bk-ledger logs -o '%n\n' | xargs)" = 'app.log entries' ]
 }
 
 @test "workers of each release retry and give up jobs on the hubs of each release" {
