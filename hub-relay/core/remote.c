@@ -1,6 +1,7 @@
 /* remote.c - parses --peer options into the list of remote regions. */
 #include "hub-relay/core/remote.h"
 
+#include "base/clock.h"
 #include "client/hub/hub.h"
 #include "config/opt/opt.h"
 
@@ -115,8 +116,11 @@ remotes_clear(struct remotes *rs)
 {
 	struct remote *r;
 
-	LIST_FOREACH(r, &rs->all, next)
+	LIST_FOREACH(r, &rs->all, next) {
+		if (r->is_named)
+			r->named_until = bk_clock_now();
 		r->is_configured = r->is_named = false;
+	}
 }
 
 int

@@ -26,11 +26,14 @@ struct remote {
 	char name[BK_REGION_NAME_MAX + 1];
 	char *addresses; /* hub addresses, each ending in a newline */
 	bool is_apache;  /* runs Apache Hedwig; see hedwig_bridge.h */
-	bool
-	    is_configured; /* some hub of the local region names it with --peer */
-	bool is_named;     /* this hub does */
-	bool is_adoption_logged; /* the log says that this hub does not */
-	uint64_t received;       /* messages stored from the region */
+	/* Whether any hub of the local region names it with --peer, and whether this
+	 * hub does. */
+	bool is_configured, is_named;
+	/* When this hub last stopped naming it, in monotonic ns, or 0. */
+	int64_t named_until;
+	/* The hub has warned that it uses another hub's option. */
+	bool is_adoption_logged;
+	uint64_t received; /* messages stored from the region */
 	uint64_t repeated; /* duplicate messages received from the region */
 	uint64_t sent;     /* messages sent to the region */
 	/* Upper bound on the messages that were never sent to the region
@@ -51,7 +54,7 @@ struct remotes {
 
 /* Replace the configured regions. Each value is "NAME=ADDR[,ADDR...]", where
  * ADDR is "tcp://HOST:PORT" or "unix:PATH". Return 0, or -1 with the reason in
- * *why.  */
+ * *why. */
 int remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
     const char *self, const char **why);
 /* Mark all regions as not configured. */

@@ -1,8 +1,9 @@
 /*
  * peer_sync.c - keeps the list of remote regions in step with the metadata store.
  *
- * A hub's node outlasts the hub, so that a restart interrupts no link. It is
- * removed when the hub's successor starts, or else after ABSENCE_MAX.
+ * A hub's node outlasts the hub, so that neither a restart nor a dead machine ends
+ * a link and frees its backlog. The node is removed when another hub starts on the
+ * same address, or when the hub has been absent for longer than absence_limit().
  */
 #include "hub-relay/daemon/peer_sync.h"
 
@@ -10,10 +11,12 @@
 #include "hub-relay/core/remote.h"
 #include "meta/store/node.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define ABSENCE_MAX (3600 * BK_SECOND)
+#define ABSENCE_MIN (3600 * BK_SECOND)
 #define CHECK_EVERY (60 * BK_SECOND)
 #define RETRY_DELAY BK_SECOND
 
@@ -31,10 +34,10 @@ is_self(const struct peer_sync *p, const struct bk_hub_info *h)
 
 /* Add the peers of one hub to the remote regions. */
 static void
-add_peers(const struct peer_sync *p, const struct bk_hub_peers *from)
+add_peers(const struct peer_sync *p, const struct bk_hub_peers *from,
+    bool is_own)
 {
 	const char *all = (const char *)bk_buf_head(&from->peers), *why;
-	bool is_own = from == &p->own;
 
 	for (size_t i = 0; i < bk_buf_len(&from->peers);
 	     i += strlen(all + i) + 1) {
@@ -62,11 +65,11 @@ apply(const struct peer_sync *p)
 	const struct bk_hub_peers *limits = &p->own;
 
 	remotes_clear(p->hub->remotes);
-	add_peers(p, &p->own);
+	add_peers(p, &p->own, true);
 	for (size_t i = 0; i < p->stored.n; i++) {
 		if (is_self(p, &p->stored.of[i].hub))
 			continue;
-		add_peers(p, &p->stored.of[i]);
+		add_peers(p, &p->stored.of[i], false);
 		if (bk_buf_len(&limits->peers) == 0)
 			limits = &p->stored.of[i];
 	}
@@ -144,10 +147,8 @@ succeeds(const struct peer_sync *p, const struct bk_hub_info *h)
 
 	if (h->tcp[0] != '\0' && strcmp(h->tcp, self->tcp) == 0)
 		return (true);
-	return (strcmp(h->host, self->host) == 0 &&
-	    ((h->unix_path[0] != '\0' &&
-		 strcmp(h->unix_path, self->unix_path) == 0) ||
-		is_unregistered(p, h)));
+	return (strcmp(h->host, self->host) == 0 && h->unix_path[0] != '\0' &&
+	    strcmp(h->unix_path, self->unix_path) == 0);
 }
 
 static int64_t
@@ -159,7 +160,36 @@ absent_since(const struct peer_sync *p, const char *id)
 	return (bk_clock_now());
 }
 
-/* Note which hubs are not running, and remove the nodes of those that stay away. */
+/*
+ * Return how long the node of a hub that is absent since `since` stays valid. If
+ * this hub names the same regions, or did so until about that time, its options
+ * show what the operator wants. Otherwise the absent hub may be the only one that
+ * was meant to name them, and its --peer-keep applies.
+ */
+static int64_t
+absence_limit(const struct peer_sync *p, const struct bk_hub_peers *of,
+    int64_t since)
+{
+	const char *all = (const char *)bk_buf_head(&of->peers);
+
+	for (size_t i = 0; i < bk_buf_len(&of->peers);
+	     i += strlen(all + i) + 1) {
+		const struct remote *r = remotes_find(p->hub->remotes,
+		    (struct bk_bytes){(const uint8_t *)all + i,
+			strcspn(all + i, "=")});
+
+		if (r == NULL || r->is_named ||
+		    (r->named_until != 0 &&
+			r->named_until > since - ABSENCE_MIN))
+			continue;
+		if (of->keep_ms == 0 || of->keep_ms > INT64_MAX / BK_MS)
+			return (INT64_MAX);
+		return (MAX(of->keep_ms * BK_MS, ABSENCE_MIN));
+	}
+	return (ABSENCE_MIN);
+}
+
+/* Note which hubs are not running, and remove the nodes that have expired. */
 static void
 expire_absent(struct peer_sync *p)
 {
@@ -168,17 +198,20 @@ expire_absent(struct peer_sync *p)
 
 	for (size_t i = 0; absent != NULL && i < p->stored.n; i++) {
 		const struct bk_hub_info *h = &p->stored.of[i].hub;
+		int64_t since = absent_since(p, h->id);
 
 		if (is_self(p, h) || !is_unregistered(p, h))
 			continue;
 		memcpy(absent[n].id, h->id, sizeof(h->id));
-		absent[n].since = absent_since(p, h->id);
-		if (bk_clock_now() - absent[n++].since > ABSENCE_MAX &&
+		absent[n++].since = since;
+		if (bk_clock_now() - since >
+			absence_limit(p, &p->stored.of[i], since) &&
 		    bk_hub_peers_remove(tree_of(p), h->id) == BK_OK)
 			bk_log(BK_LOG_WARNING,
-			    "hub %s on %s has not run for an hour; its --peer "
-			    "options no longer apply",
-			    h->id, h->host);
+			    "hub %s on %s has not run for %" PRId64 " h; its "
+			    "--peer options no longer apply",
+			    h->id, h->host,
+			    (bk_clock_now() - since) / BK_SECOND / 3600);
 	}
 	free(p->absent);
 	p->absent = absent;
@@ -218,10 +251,14 @@ peer_sync_start(struct peer_sync *p, struct hub *hub,
 	/* The link must have a node at all times. After a failed write,
 	 * follow_changes() tries again, and the predecessor's node expires. */
 	status = store_own(p);
-	for (size_t i = 0; status == BK_OK && i < p->stored.n; i++)
-		if (succeeds(p, &p->stored.of[i].hub))
-			status = bk_hub_peers_remove(tree_of(p),
-			    p->stored.of[i].hub.id);
+	for (size_t i = 0; status == BK_OK && i < p->stored.n; i++) {
+		if (!succeeds(p, &p->stored.of[i].hub))
+			continue;
+		/* The predecessor's options count as this hub's former ones. */
+		add_peers(p, &p->stored.of[i], true);
+		status =
+		    bk_hub_peers_remove(tree_of(p), p->stored.of[i].hub.id);
+	}
 	if ((status = read_stored(p)) != BK_OK)
 		return (status);
 	apply(p);

@@ -66,6 +66,59 @@ lists_no_region() {
 	wait_until 60 eval '[ "$(stored_bytes)" -lt 300000 ]'
 }
 
+# set_clock OFFSET: moves the clocks of the hubs that start_faked_hub has started.
+set_clock() {
+	echo "$1" >clock.new
+	mv clock.new clock
+}
+
+start_faked_hub() {
+	FAKETIME_TIMESTAMP_FILE=$dir/clock FAKETIME_NO_CACHE=1 \
+	    LD_PRELOAD=$(clock_preload) start_region_hub "$@"
+}
+
+# check_peers_at HUB OFFSET...: at each time, a reload makes the hub of ams check the
+# stored peers.
+check_peers_at() {
+	local hub=$1 offset before
+	shift
+	for offset; do
+		set_clock "$offset"
+		before=$(grep -c reload "ams-$hub.log") || true
+		kill -HUP "${pid[ams-$hub]}"
+		wait_until 60 eval '[ "$(grep -c reload "ams-$hub.log")" -gt "$before" ]'
+		in_region ams hub-relay --list regions >/dev/null
+	done
+}
+
+@test "the only hub that names a peer may be down for as long as --peer-keep" {
+	two_regions
+	start_region_hub ams h1 --peer "fra=$fra" --peer-keep 3d
+	stop ams-h1 KILL
+	set_clock +0
+	start_faked_hub ams h2
+	check_peers_at h2 +1h +2d
+	run ! lists_no_region
+	set_clock +4d
+	kill -HUP "${pid[ams-h2]}"
+	wait_until 60 lists_no_region
+}
+
+@test "once the running hubs have dropped --peer, a dead hub's option lasts an hour" {
+	two_regions
+	start_region_hub ams h1 --peer "fra=$fra"
+	start_region_hub ams h2 --peer "fra=$fra"
+	stop ams-h1 KILL
+	stop ams-h2
+	set_clock +0
+	start_faked_hub ams h2
+	check_peers_at h2 +1m
+	run ! lists_no_region
+	set_clock +2h
+	kill -HUP "${pid[ams-h2]}"
+	wait_until 60 lists_no_region
+}
+
 @test "dead letters run again only in the region in which they failed" {
 	link_regions
 	local region
