@@ -17,6 +17,7 @@ serve_again(struct deferred *h)
 		/* The topic was deleted while the request waited, so discard
 		 * the results of searching its messages. */
 		h->deferral.has_first = false;
+		h->deferral.first_ledger = 0;
 		h->deferral.search = SINCE_NEW;
 	}
 	if (client_out(h->client) != NULL &&
@@ -44,6 +45,7 @@ on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
 	if (status == BK_OK && n > 0) {
 		h->deferral.first =
 		    watermark_first_stored(h->s, h->deferral.topic, hits, n);
+		h->deferral.first_ledger = hits[0].pos.ledger;
 	} else if (status != BK_ENOENTRY) {
 		deferred_refuse(h, bk_status_text(status));
 		return;

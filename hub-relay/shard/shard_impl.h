@@ -375,6 +375,9 @@ struct deferral {
 	/* The topic's oldest retained message id; valid if has_first is
 	 * true. */
 	uint64_t first;
+	/* The number of the ledger in which the index begins to list the topic, or 0
+	 * if it is unknown. */
+	uint32_t first_ledger;
 	/* The state of a seek by time (BK_SEEK_TIME). `search` is its progress,
 	 * and `start` is the message id that it found. `incomplete` is true if
 	 * some messages since the requested time may have been deleted. */
@@ -540,10 +543,12 @@ uint64_t watermark_first_stored(struct shard *s, uint32_t topic,
  * shard. */
 uint64_t watermark_next_needed(void *arg, uint32_t topic, uint64_t id);
 /* Return true if finished messages after the id `consumed` may have been deleted,
- * although an older message is still needed. */
-bool watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed);
-/* Prepare a subscription's backward seek to the position `consumed`, so that it
- * will not expect such deleted messages. Return the frontier for position_set(). */
+ * although an older message is still needed. `ledger` is deferral.first_ledger. */
+bool watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed,
+    uint32_t ledger);
+/* Prepare a subscription's seek to the position `consumed`, for which
+ * watermark_has_holes() is true, so that it will not expect the deleted messages.
+ * Return the frontier for position_set(). */
 uint64_t watermark_avoid_holes(struct shard *s, struct sub_key m,
     uint64_t consumed);
 /* Determine the needed messages from the subscriptions' state in memory. Return 0,

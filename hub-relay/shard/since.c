@@ -171,6 +171,7 @@ since_search(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	t->active = true;
 	if (deferral != NULL && deferral->has_first) {
 		q->result.has_first = true;
+		q->result.first_ledger = deferral->first_ledger;
 		q->low = q->result.first = deferral->first;
 	} else {
 		uint64_t needed = watermark_next_needed(s, topic, 0);

@@ -176,6 +176,24 @@ validate(const struct request *q)
 	return (true);
 }
 
+/* Return true if deleted messages may follow the position `consumed`. */
+static bool
+has_holes(const struct request *q, uint64_t consumed)
+{
+	return (watermark_has_holes(q->s, q->topic, consumed,
+	    q->deferral != NULL ? q->deferral->first_ledger : 0));
+}
+
+/* Return true if a seek to the position `consumed` needs the search for the topic's
+ * first message, which also finds out whether the topic is intact. */
+static bool
+may_have_holes(const struct request *q, uint64_t consumed)
+{
+	return (!q->is_transient && consumed <= q->consumed &&
+	    (q->deferral == NULL || !q->deferral->has_first) &&
+	    has_holes(q, consumed));
+}
+
 /* Set q->consumed to the starting position. Return the search of the log that
  * must come first, if any. */
 static enum search_need
@@ -199,6 +217,8 @@ choose_position(struct request *q)
 	case BK_SEEK_TIME:
 		if (q->deferral == NULL || q->deferral->search != SINCE_FOUND)
 			return (NEED_SINCE);
+		if (may_have_holes(q, q->deferral->start - 1))
+			return (NEED_FIRST_ID);
 		q->consumed = q->deferral->start - 1;
 		q->incomplete = q->deferral->incomplete;
 		return (NEED_NOTHING);
@@ -216,6 +236,8 @@ choose_position(struct request *q)
 		id = 0;
 		break;
 	}
+	if (may_have_holes(q, id))
+		return (NEED_FIRST_ID);
 	if (id < q->consumed && id < last) {
 		if (q->deferral == NULL || !q->deferral->has_first)
 			return (NEED_FIRST_ID);
@@ -363,8 +385,7 @@ store(struct request *q)
 	if (q->sub == NULL) {
 		/* Only a seek can keep a subscription from expecting deleted
 		 * messages, so such a subscription begins at the end. */
-		seeks =
-		    seeks && watermark_has_holes(q->s, q->topic, q->consumed);
+		seeks = seeks && has_holes(q, q->consumed);
 		if (seeks)
 			r.id = topics_at(t, q->topic)->last;
 		q->sub =
@@ -383,9 +404,12 @@ store(struct request *q)
 			return (false);
 	}
 	if (seeks) {
+		const struct sub_key m = {q->topic, q->sub->name};
+
 		position_set(q->s, q->topic, q->sub, q->consumed,
-		    watermark_avoid_holes(q->s,
-			(struct sub_key){q->topic, q->sub->name}, q->consumed));
+		    has_holes(q, q->consumed) ?
+			watermark_avoid_holes(q->s, m, q->consumed) :
+			0);
 		q->consumed = topics_consumed(t, q->topic, q->sub);
 	}
 	return (true);

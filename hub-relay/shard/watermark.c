@@ -106,27 +106,30 @@ watermark_next_needed(void *arg, uint32_t topic, uint64_t id)
 	return (MAX(first, id));
 }
 
-/* Return true if space has been freed in the middle of the log. */
+/* Return true if space has been freed in the log from the ledger number `from` on.
+ * The ledgers before the oldest remaining one do not count. */
 static bool
-is_compacted(const struct bk_shard *node)
+is_compacted(const struct bk_shard *node, uint32_t from)
 {
-	for (size_t i = 0; i < node->nledgers; i++)
-		if (node->ledgers[i].copy ||
-		    (i > 0 &&
-			node->ledgers[i].first !=
-			    node->ledgers[i - 1].last + 1))
+	for (size_t i = 0; i < node->nledgers; i++) {
+		const struct bk_shard_ledger *g = &node->ledgers[i];
+
+		if ((g->copy && g->last >= from) ||
+		    (i > 0 && g->first > from && g->first != g[-1].last + 1))
 			return (true);
+	}
 	return (false);
 }
 
 bool
-watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed)
+watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed,
+    uint32_t ledger)
 {
 	uint64_t first = watermark(s, topic);
 
 	return (consumed + 1 < first &&
 	    watermark_next_needed(s, topic, 0) < first &&
-	    is_compacted(claim_at(s->claim)));
+	    is_compacted(claim_at(s->claim), ledger));
 }
 
 uint64_t
@@ -136,8 +139,7 @@ watermark_avoid_holes(struct shard *s, struct sub_key m, uint64_t consumed)
 	struct job_list *l;
 
 	if (consumed > topics_consumed(s->topics, m.topic,
-			   topics_sub_find(s->topics, m.topic, m.subscriber)) ||
-	    !watermark_has_holes(s, m.topic, consumed))
+			   topics_sub_find(s->topics, m.topic, m.subscriber)))
 		return (0);
 	l = jobs_open(topics_jobs(s->topics), m.topic, m.subscriber);
 	while (l != NULL &&

@@ -60,6 +60,27 @@ peeked() {
 	run ! grep 'skipping message ids' h1.log
 }
 
+# bats test_tags=slow
+@test "a seek repeats the finished jobs that are still stored, after any compaction" {
+	minimal_region
+	stop h1
+	hub-relay --wipe -y
+	start_hub h1 --shards 1
+	sub -s x -c 0 kept gone
+	hub-pub -m 1 kept
+	head -c 1000000 /dev/urandom | hub-pub -w gone
+	sub -s x --seek end -c 0 gone
+	wait_until 60 stores_less_than 100000
+	sub -s x -c 0 t
+	seq 5 | hub-pub t
+	fail_jobs 2 --retry-delay 1h
+	wait_until 60 lag_is 1
+	stop a
+	[ "$(sub -s y --seek start --drain t | xargs)" = '1 2 3 4 5' ]
+	[ "$(sub -s z --since 1h --drain t | xargs)" = '1 2 3 4 5' ]
+	[ "$(sub -s x --seek 2 --drain t | xargs)" = '2 3 4 5' ]
+}
+
 @test "a bound and the warning of a seek count only unfinished messages" {
 	minimal_region
 	sub -s x -c 0 --bound 5 t
