@@ -10,8 +10,7 @@
 struct json_line {
 	bool has_topic;
 	struct bk_buf topic, body;
-	struct bk_buf
-	    map; /* the headers, encoded as Hedwig's protobuf type Map */
+	struct bk_buf map; /* the headers, as Hedwig's protobuf type Map */
 	struct bk_buf name, value; /* temporary space for one header */
 	char why[200];
 };

@@ -278,6 +278,7 @@ parse_input(struct options *o, const char *const *files, size_t nfiles)
 		o->line != NULL ? LINE_MAX_BYTES :
 				  max,
 	    TOKENS, f);
+	f->input.skips_blank = o->json;
 	f->keep = f->format != NULL;
 	if (options_parse_lines(o) && given.feed.framing.raw != NULL)
 		bk_usage("%s parses lines and cannot be combined with --raw",

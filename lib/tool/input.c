@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "tool/pipe_readers.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -382,6 +383,15 @@ next_source(struct bk_input *in)
 	return (BK_INPUT_BAD);
 }
 
+static bool
+is_blank(struct bk_bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (!isspace(text.data[i]))
+			return (false);
+	return (true);
+}
+
 enum bk_input_result
 bk_input_next(struct bk_input *in, struct bk_input_item *item)
 {
@@ -396,6 +406,9 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 			item->source = in->source;
 			item->splitter = in->splitter;
 			in->number = item->cut.number;
+			if (in->spec->skips_blank &&
+			    is_blank(item->cut.payload))
+				continue;
 			return (BK_INPUT_ITEM);
 		}
 		if (status != BK_ENOENTRY)

@@ -20,6 +20,7 @@ struct bk_input_spec {
 	 * input. */
 	const char *message;
 	const char *item; /* What diagnostics call one item, such as "entry". */
+	bool skips_blank; /* Items that have only white space are ignored. */
 };
 
 /* Return whether `file` is one of the input files. Only regular files and FIFOs

@@ -37,7 +37,7 @@ contents() {
 @test "hub-pub -J reports a bad line with its number, after storing the earlier ones" {
 	minimal_region
 	local good='{"topic":"t","payload":"good"}' bad n=0
-	for bad in '' '{' '[]' '{"topic":"t"}' '{"payload":"x"}' '{"topic":"","payload":"x"}' \
+	for bad in '{' '[]' '{"topic":"t"}' '{"payload":"x"}' '{"topic":"","payload":"x"}' \
 	    '{"topic":"t","payload":1}' '{"topic":"t","payload_b64":"?"}' \
 	    '{"topic":"t","payload":"x","headers":{"k":1}}' \
 	    '{"topic":"t","payload":"x","headers_b64":[["aw=="]]}'; do
@@ -46,6 +46,9 @@ contents() {
 		[ "$(sub --peek t | wc -l)" -eq $((++n)) ]
 	done
 	run -64 hub-pub -J -i %s t
+	run -65 hub-pub -J u < <(printf '%s\r\n' '' "$good" $' \t' "$good" '{')
+	[[ $output = *'line 5'* ]]
+	[ "$(sub --peek u | xargs)" = 'good good' ]
 }
 
 @test "-n begins at the last messages of each topic" {
