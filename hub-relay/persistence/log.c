@@ -89,8 +89,8 @@ log_end_entry(struct log *l)
 	entry_head(k->data, l->nrecords, claim_at(l->claim)->epoch);
 	if (l->needs_version_2)
 		entry_set_version_2(k->data);
-	l->is_packed |= l->padding > 0 && len >= LOG_ENTRY_SIZE &&
-	    bk_now(l->client->env) >= l->load->pack_from;
+	l->is_packed |=
+	    l->padding > 0 && len >= LOG_ENTRY_SIZE && log_may_upgrade(l);
 	if (l->is_packed || l->padding > 0)
 		k->data[0] = ENTRY_VERSION_PACKED;
 	l->needs_version_2 = false;
@@ -115,6 +115,12 @@ void
 log_require_version_2(struct log *l)
 {
 	l->needs_version_2 = true;
+}
+
+bool
+log_may_upgrade(const struct log *l)
+{
+	return (l->is_packed || bk_now(l->client->env) >= l->load->pack_from);
 }
 
 static void

@@ -137,9 +137,12 @@ size_t log_room(const struct log *l);
 /* Append a run of messages to that entry; see packed_entry.h. Each gets a ticket.
  * Return 0, or -1 when out of memory. */
 int log_put_run(struct log *l, const struct message_run *run);
-/* Use format version 2 for the entry that will hold the next record. A
- * REC_PATTERN or REC_JOBS record requires that version. */
+/* Use format version 2 for the entry that will hold the next record. Every
+ * record that is stored as a REC_PATTERN requires that version. */
 void log_require_version_2(struct log *l);
+/* Return true if the log may use a newer format without need, because no hub of an
+ * earlier release has to read it; see cache_pack_from(). */
+bool log_may_upgrade(const struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);
 uint64_t log_tickets(const struct log *l); /* number of records appended */

@@ -114,7 +114,7 @@ record_put(const struct record *r, struct bk_buf *out)
 	if (start == NULL)
 		return (-1);
 	at = start;
-	*at++ = (uint8_t)(MIN(r->type, REC_PATTERN));
+	*at++ = (uint8_t)MIN(r->type, REC_PATTERN);
 	at += bk_varint_put(at, len);
 	memcpy(at, numbers, n);
 	at = put_bytes(put_bytes(at + n, name), body);
