@@ -19,9 +19,9 @@ struct idle {
 	struct bk_timer *timer;
 	uint64_t events; /* the messages and tries at the last check */
 	bool was_busy;
-	int64_t
-	    since; /* the first check that found nothing to do, in monotonic ns */
-	int64_t checked_at;
+	/* The first check that found nothing to do, and the latest check, in
+	 * monotonic ns. */
+	int64_t since, checked_at;
 };
 
 /* Subscribing counts as work, so that a missing hub is still an error. A standby has

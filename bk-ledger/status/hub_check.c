@@ -120,11 +120,13 @@ on_backlogs(void *arg, enum bk_status status, const struct bk_hub_response *r)
 static bool
 ask_backlogs(struct probe *p, int64_t measure_until)
 {
-	const struct bk_hub_request request = {.type = BK_HUB_REQ_BACKLOGS,
-	    .cursor = !p->is_measuring         ? 0 :
-		bk_clock_now() < measure_until ? 1 :
-						 2};
+	struct bk_hub_request request = {.type = BK_HUB_REQ_BACKLOGS,
+	    .cursor = BK_MEASURE_START};
 
+	if (p->is_measuring)
+		request.cursor = bk_clock_now() < measure_until ?
+		    BK_MEASURE_POLL :
+		    BK_MEASURE_SO_FAR;
 	return (bk_hub_send_query(p->client, p->address, &request, on_backlogs,
 		    p) == 0);
 }

@@ -81,13 +81,14 @@ struct hub {
 	bool trim_due;
 	/* Something reads the metrics, so the shards track the age of backlogs. */
 	bool is_monitored;
-	/* The reads that they have used for this until a monotonic time. */
+	/* The log reads that the shards have used for that purpose in the current
+	 * period, which lasts until the monotonic time `until`. */
 	struct {
 		int64_t until;
 		size_t used;
 	} sample_reads;
-	/* A running hub would report the messages as lost that are freed after an
-	 * unfinished job, so they must be kept. */
+	/* Finished messages after an unfinished job must be kept, because a running
+	 * hub of an earlier release would report them as lost. */
 	bool avoids_holes;
 	/* Number of log readers (struct catchup) that serve lagging
 	 * subscribers, in all shards. */

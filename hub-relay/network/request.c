@@ -127,10 +127,11 @@ serve_backlogs(const struct incoming *in)
 	struct bk_buf rows = {0}, result = {0};
 	int encoded = 0;
 
-	if (in->request->cursor == 0)
+	if (in->request->cursor == BK_MEASURE_START)
 		ownership_measure_backlogs(hub->ownership);
-	if (in->request->cursor < 2 && ownership_is_measuring(hub->ownership)) {
-		page.next = 1;
+	if (in->request->cursor < BK_MEASURE_SO_FAR &&
+	    ownership_is_measuring(hub->ownership)) {
+		page.next = BK_MEASURE_POLL;
 	} else {
 		ownership_add_backlogs(hub->ownership, &totals);
 		encoded = backlog_totals_put(&totals, hub->names, &rows);

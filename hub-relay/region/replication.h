@@ -22,8 +22,8 @@ extern const struct shard_observer replication_observer;
 struct link_backlog {
 	uint64_t count;
 	uint64_t bytes; /* the approximate size of their log entries */
-	int64_t
-	    oldest_ms; /* when the first was published, by shard_clock_ms() */
+	/* When the first message was published, by shard_clock_ms(). */
+	int64_t oldest_ms;
 };
 
 /* Add one shard's figures to the lag and the backlog in *status. Return for how many

@@ -49,8 +49,7 @@ struct shard_observer {
 	void *(*create)(struct shard *s, struct shard_parts parts);
 	void (*destroy)(void *arg);
 
-	/* Apply a record of replication state during
-	 * a replay of the log. */
+	/* Apply a record of replication state during a replay of the log. */
 	enum bk_status (*replay_state)(void *arg, const struct record *r);
 	/* Called for each replayed REC_MSG. Return 1 if the message came from a
 	 * remote region, 0 if it was published locally, or -1 when out of

@@ -234,8 +234,8 @@ struct sampling {
 	struct sample *samples;
 	size_t n;
 	struct bk_fiber *fiber; /* reads the samples' messages */
-	size_t
-	    nsized; /* the first samples, whose sizes the latest round estimates */
+	/* The latest round estimates the message sizes of this many samples. */
+	size_t nsized;
 	/* The next subscription in turn: a topic, and an index among its own. */
 	uint32_t topic, index;
 	/* The subscriptions that were examined since the log's newest record had the

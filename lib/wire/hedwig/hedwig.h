@@ -469,8 +469,8 @@ struct bk_hub_sub_state {
 	 * 0 if unknown.
 	 */
 	int64_t oldest_ms;
-	uint64_t
-	    bytes; /* for BK_HUB_REQ_BACKLOGS: the backlog's estimated size */
+	/* For BK_HUB_REQ_BACKLOGS: the backlog's estimated size. */
+	uint64_t bytes;
 };
 int bk_hub_topic_state_put(const struct bk_hub_topic_state *t,
     struct bk_buf *out);

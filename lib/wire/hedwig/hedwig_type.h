@@ -75,9 +75,8 @@ enum bk_hub_type {
 	/* Describe the hub's oldest unfinished job as a bk_hub_sub_state. */
 	BK_HUB_REQ_OLDEST,
 	/* A page of bk_hub_sub_state with the hub's largest backlogs, one for each
-	 * subscriber name. `topic` is set if it has most of a backlog. A `cursor` of 0
-	 * makes the hub measure them anew, and the page's `next` is 1 until it
-	 * has. A `cursor` of 2 gets the figures that exist so far. */
+	 * subscriber name. `topic` is set if one topic has most of a backlog. The
+	 * request's `cursor` is an enum bk_hub_measure. */
 	BK_HUB_REQ_BACKLOGS,
 
 	/* Requests between hubs. */
@@ -93,6 +92,14 @@ enum bk_hub_type {
 	BK_HUB_REQ_CONFIRM,
 
 	BK_HUB_NTYPES
+};
+
+/* The steps of BK_HUB_REQ_BACKLOGS. While the hub is measuring, it responds to the
+ * first two with an empty page whose `next` is BK_MEASURE_POLL. */
+enum bk_hub_measure {
+	BK_MEASURE_START,
+	BK_MEASURE_POLL,
+	BK_MEASURE_SO_FAR, /* get the figures, even if they are incomplete */
 };
 
 /* The hub that serves a request. */
