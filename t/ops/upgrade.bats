@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east jobs key loss moved numbers.times packed patterns \
+	rm -rf b? store east holes jobs key loss moved numbers.times packed patterns \
 	    sealed.export sealed-batches shipped spare tries
 }
 
@@ -159,6 +159,8 @@ start_hubs() {
 		    printenv HUB_DELIVERY)" = 3 ]
 		[ ! -e jobs ] || [ "$(timeout 60 hub-sub -s reader --drain \
 		    -o '%s/%d ' jobs)" = '1/2 3/1 ' ]
+		[ ! -e holes ] || [ "$(timeout 60 hub-sub -s again --seek start --drain \
+		    -o '%i ' sparse 2>&1)" = '2 11 ' ]
 		[ ! -e packed ] ||
 		    timeout 60 hub-sub -s reader --drain bulk | cmp - <(seq 10000)
 		if [ -e east ]; then

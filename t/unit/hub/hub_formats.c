@@ -4,6 +4,7 @@
  */
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/packed_entry.h"
+#include "hub-relay/region/repl_backlog.h"
 #include "hub-relay/region/repl_state.h"
 #include "hub-relay/subscriptions/job_record.h"
 #include "hub-relay/subscriptions/retention.h"
@@ -93,7 +94,7 @@ jobs(void)
 	    .deliveries = 7,
 	    .failed_in = 8,
 	    .due_ms = 9};
-	const struct job alone = {.id = 10, .alone = true};
+	const struct job alone = {.id = 10, .alone = true, .orphaned = true};
 	const struct job done = {.id = 11, .state = JOB_DONE};
 	struct bk_buf b;
 
@@ -129,6 +130,27 @@ region(void)
 	    &b);
 	bk_buf_fini(&body);
 	free(f.last);
+}
+
+static void
+region_backlog(void)
+{
+	struct repl_backlog backlog = {0};
+	struct bk_buf b = {0}, body = {0};
+
+	if (repl_backlog_add(&backlog, (struct bk_shard_position){1, 2},
+		(struct link_backlog){3, 4, 5}) == -1 ||
+	    repl_backlog_appended(&backlog, (struct unstored_run){6, 7, 8}) ==
+		-1 ||
+	    repl_backlog_save(&backlog, &body) == -1)
+		errx(1, "cannot encode a backlog");
+	format_put("backlog of another region",
+	    record_put(&(struct record){.type = REC_BACKLOG,
+			   .body = bk_buf_content(&body)},
+		&b),
+	    &b);
+	bk_buf_fini(&body);
+	repl_backlog_fini(&backlog);
 }
 
 /* Create a topic with a policy, a subscription, a producer and an indexed
@@ -211,6 +233,7 @@ main(int argc, char **argv)
 	packed();
 	jobs();
 	region();
+	region_backlog();
 	index_and_snapshot();
 	copy();
 	return (formats_end());
