@@ -159,8 +159,8 @@ start_hubs() {
 		    printenv HUB_DELIVERY)" = 3 ]
 		[ ! -e jobs ] || [ "$(timeout 60 hub-sub -s reader --drain \
 		    -o '%s/%d ' jobs)" = '1/2 3/1 ' ]
-		[ ! -e holes ] || [ "$(timeout 60 hub-sub -s again --seek start --drain \
-		    -o '%i ' sparse 2>&1)" = '2 11 ' ]
+		[ ! -e holes ] || [ "$(timeout 60 hub-sub -s reader --seek start --drain \
+		    sparse 2>&1 | xargs)" = '2 11' ]
 		[ ! -e packed ] ||
 		    timeout 60 hub-sub -s reader --drain bulk | cmp - <(seq 10000)
 		if [ -e east ]; then
