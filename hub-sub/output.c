@@ -208,6 +208,8 @@ acknowledge_complete(struct output *o)
 			worker_acknowledge(m->topic, m->id);
 		else
 			topic_consume(m->topic, m->id);
+		if (run_of(o)->o->grows_window && m->topic->sub != NULL)
+			bk_hub_adapt_window(m->topic->sub, n);
 	}
 	report_queued(o);
 	if (o->count == before)

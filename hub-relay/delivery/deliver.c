@@ -431,12 +431,6 @@ deliver_consumed(struct attachment *a, uint64_t id)
 }
 
 uint32_t
-deliver_unlogged(const struct attachment *a)
-{
-	return (a->unlogged);
-}
-
-uint32_t
 deliver_logged(struct attachment *a)
 {
 	uint32_t messages = a->unlogged;

@@ -22,10 +22,13 @@
  * After a hub crash, delivery restarts at the last stored consume position.
  * These limits bound how many messages are then delivered again. Delivery to a
  * subscriber pauses when it has consumed UNSTORED_MAX messages beyond its
- * stored position. Delivery also pauses when storing a position takes
- * UNSTORED_AGE or longer.
+ * stored position, or one window if that is more. A subscriber that adapts its
+ * window has the limit UNSTORED_ADAPTIVE_MAX, which it does not reach during an
+ * ordinary sync. Delivery also pauses when storing a position takes UNSTORED_AGE
+ * or longer.
  */
 #define UNSTORED_MAX 10000
+#define UNSTORED_ADAPTIVE_MAX (1000000 - BK_HUB_GROWN_WINDOW_MAX)
 #define UNSTORED_AGE (2 * BK_SECOND)
 
 struct deliver;    /* the delivery state of one shard */
@@ -189,13 +192,17 @@ bool deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
  * can be sent. Return the consume position to store. The position may exceed
  * `id`, because messages that the filter rejected count as consumed. */
 uint64_t deliver_consumed(struct attachment *a, uint64_t id);
+/* Give an attachment the window that its subscriber requests in a CONSUME, but at
+ * least the one that it was attached with. Do nothing if that window was unlimited
+ * or above 65535, or if the consumer reports on each message. */
+void deliver_adapt_window(struct attachment *a, uint64_t window);
 /* Record that outcomes have changed an attachment's jobs and finished `n` of
  * them. */
 void deliver_finished(struct attachment *a, uint32_t n);
 uint64_t deliver_position(struct attachment *a);
-/* Return how many messages an attachment has consumed since its position was
- * last appended to the shard's log. */
-uint32_t deliver_unlogged(const struct attachment *a);
+/* Return true if an attachment's position must be appended to the shard's log now,
+ * so that it is stored before delivery has to pause. */
+bool deliver_position_due(const struct attachment *a);
 /* Call deliver_logged() when an attachment's consume position is appended to
  * the log. It returns how many messages were consumed since the previously
  * logged position. Pass that number to deliver_saved() once the bookies have

@@ -100,13 +100,17 @@ struct attachment {
 	 * attempted, including this attempt. The value is sent with that
 	 * message and then set to 0. */
 	uint16_t delivery;
-	uint8_t state;
-	uint8_t failures; /* failed log reads since a message was last sent */
+	/* If the subscriber adapts its window, the window that it was attached
+	 * with. Otherwise 0. */
+	uint16_t window_min;
+	unsigned state : 4; /* enum attachment_state */
+	/* failed log reads since a message was last sent */
+	unsigned failures : 3;
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1, individual : 1;
 	/* The attachment is queued until its connection has output buffer space
 	 * and delivery credit again. */
-	bool waits;
+	bool waits : 1;
 };
 
 /* The parked subscriptions that one subscriber has on one connection, with the
@@ -211,7 +215,7 @@ attachment_set_state(struct attachment *a, enum attachment_state state)
 {
 	assert(a->deliver->nbehind > 0 || !attachment_is_behind(a));
 	a->deliver->nbehind -= attachment_is_behind(a);
-	a->state = (uint8_t)state;
+	a->state = state & 0xfU;
 	a->deliver->nbehind += attachment_is_behind(a);
 }
 

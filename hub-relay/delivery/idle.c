@@ -200,7 +200,7 @@ idle_park(struct attachment *a)
 	    .client_id = a->client_id,
 	    .topic = a->topic,
 	    .subscriber = a->subscriber,
-	    .window = a->window,
+	    .window = a->window_min != 0 ? a->window_min : a->window,
 	    .individual = a->individual,
 	    .filtered = a->filter != NULL,
 	    .is_remote = a->is_remote};

@@ -10,8 +10,42 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define SPARSE_FIRST 16
+/* A position is logged after at most this many consumed messages. */
+#define POSITION_STEP_MAX 100000
+
+/* Return how many messages an attachment may consume beyond its stored
+ * position. */
+static uint32_t
+unstored_limit(const struct attachment *a)
+{
+	return (a->window_min != 0 ? UNSTORED_ADAPTIVE_MAX :
+				     MAX(UNSTORED_MAX, a->window));
+}
+
+/* Each logged position costs the bookies a sync, so the steps are large. They
+ * leave enough of the limit for delivery to continue during that sync. */
+bool
+deliver_position_due(const struct attachment *a)
+{
+	return (
+	    a->unlogged >= MIN(unstored_limit(a) / 10 * 7, POSITION_STEP_MAX));
+}
+
+void
+deliver_adapt_window(struct attachment *a, uint64_t window)
+{
+	if (a->window_min == 0 && !a->individual && a->window <= UINT16_MAX)
+		a->window_min = (uint16_t)a->window;
+	if (a->window_min == 0)
+		return;
+	/* Messages that were sent cannot be recalled. */
+	a->window = MAX(MAX(a->window_min, a->outstanding),
+	    (uint32_t)MIN(window, BK_HUB_GROWN_WINDOW_MAX));
+	attachment_unblock(a);
+}
 
 bool
 window_open(const struct attachment *a)
@@ -19,7 +53,7 @@ window_open(const struct attachment *a)
 	if (a->paused || (a->window != 0 && a->outstanding >= a->window))
 		return (false);
 	if (!a->deliver->limit_waived &&
-	    (a->unstored >= UNSTORED_MAX ||
+	    (a->unstored >= unstored_limit(a) ||
 		(a->deliver->throttled && a->unstored != 0)))
 		return (false);
 	return (!client_stalled(a->client));

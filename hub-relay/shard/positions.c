@@ -2,7 +2,7 @@
  * positions.c - tracks and logs the consume positions of subscriptions.
  *
  * A position changes in memory at once. Changed positions are appended to the
- * log once a second, or after POSITION_STEP messages. Delivery pauses if a
+ * log once a second, or when deliver_position_due() says so. Delivery pauses if a
  * subscriber gets too far ahead of its stored position (see deliver.h), which
  * limits redelivery after a crash. While the shard is read-only, changed
  * positions stay marked dirty and exist only in memory.
@@ -15,12 +15,6 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* Consume positions are normally logged once a second, but a position is logged
- * at once after this many consumed messages. The value is large because each
- * such record costs the bookies a sync. It is below UNSTORED_MAX, the number at
- * which delivery pauses, so that delivery continues while the record is being
- * stored. */
-#define POSITION_STEP 7000
 #define FIRST_SIZE 64
 
 static struct sub *
@@ -220,8 +214,7 @@ position_advance(struct shard *s, struct sub_key m, struct attachment *a,
 		sub->tries = a != NULL;
 		mark_dirty(s, sub, m);
 	}
-	if (a != NULL && deliver_unlogged(a) >= POSITION_STEP &&
-	    !s->is_read_only)
+	if (a != NULL && deliver_position_due(a) && !s->is_read_only)
 		log_position(s, m, sub);
 }
 
@@ -229,7 +222,7 @@ position_advance(struct shard *s, struct sub_key m, struct attachment *a,
  * request is late or out of order, names an id beyond the last message, or is
  * for a subscription that no longer exists. */
 void
-consume(struct shard *s, const struct bk_hub_request *r)
+consume(struct shard *s, const struct client *c, const struct bk_hub_request *r)
 {
 	struct sub_key m = {topics_find(s->topics, r->topic),
 	    intern_find(s->hub->names, r->subscriber)};
@@ -247,6 +240,9 @@ consume(struct shard *s, const struct bk_hub_request *r)
 		jobs_finish(l, 0, id);
 	if (a != NULL)
 		id = deliver_consumed(a, id);
+	/* A late request of a previous consumer must not widen the window. */
+	if (a != NULL && r->window != 0 && attachment_client(a) == c)
+		deliver_adapt_window(a, r->window);
 	if (a == NULL || !attachment_is_transient(a))
 		position_advance(s, m, a, id);
 }

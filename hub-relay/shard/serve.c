@@ -48,7 +48,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		search(s, c, r, deferral, subscribe(s, c, r, deferral));
 		break;
 	case BK_HUB_REQ_CONSUME:
-		consume(s, r);
+		consume(s, c, r);
 		break;
 	case BK_HUB_REQ_UNSUBSCRIBE:
 		unsubscribe(s, c, r);

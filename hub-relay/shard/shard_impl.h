@@ -486,7 +486,8 @@ enum bk_status job_log_replay_tries(struct shard *s, const struct record *r,
 void job_log_replayed(struct shard *s);
 
 /* positions.c */
-void consume(struct shard *s, const struct bk_hub_request *r);
+void consume(struct shard *s, const struct client *c,
+    const struct bk_hub_request *r);
 /* Move a subscription's consume position forwards or backwards, and append the
  * change to the log immediately. After a move that is not forwards, `frontier`
  * is the frontier of the subscription's job list; 0 repeats all finished jobs. */

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #define TOKENS "sSRtirhdT"
-#define WINDOW 4096 /* default limit on unacknowledged messages */
+#define WINDOW 4096 /* initial limit on unacknowledged messages */
 
 static struct {
 	struct bk_printer_opts print;
@@ -473,6 +473,8 @@ parse_prefs(struct options *o)
 		p->window = 2 * (o->in_order ? 1 : (uint32_t)o->jobs);
 	else
 		p->window = WINDOW;
+	o->grows_window = p->window != 0 && given.window == -1 &&
+	    !given.shared && !options_has_jobs(o);
 	p->has_bound = given.bound != -1;
 	p->bound = p->has_bound ? (uint32_t)given.bound : 0;
 }

@@ -59,6 +59,9 @@ struct options {
 	/* True if --shared adapts the limit on unacknowledged messages to the
 	 * speed at which the consumer reads the pipe. */
 	bool adaptive;
+	/* True if the user has not set the window of a sole consumer, so that it
+	 * may exceed prefs.window; see bk_hub_adapt_window(). */
+	bool grows_window;
 	/* Settings that the hub stores with the subscription. prefs.options is
 	 * the header filter, and points into the buffer `where`. */
 	struct bk_hub_prefs prefs;

@@ -20,11 +20,6 @@
 /* limit on the bytes buffered for one paused subscription if the hub has no
  * flow control */
 #define BUFFERED_MAX ((size_t)1 << 20)
-/* Limit on the bytes buffered for one paused subscription if the hub supports
- * flow control (delivery credit). It is larger than BUFFERED_MAX, to leave
- * space for the deliveries that are in flight when the client stops granting
- * credit. */
-#define BUFFERED_CREDIT_MAX (2 * BK_HUB_CREDIT)
 /* limit on the bytes buffered for all paused subscriptions */
 #define BUFFERED_TOTAL_MAX ((size_t)32 << 20)
 
@@ -98,12 +93,13 @@ suspend(struct bk_hub_sub *s)
 
 /* Return the buffer in which a paused subscription holds its messages, creating
  * it if necessary. Return NULL if a limit on buffered bytes has been reached or
- * memory runs out. */
+ * memory runs out. If the hub has flow control, the limit leaves space for the
+ * deliveries that are in flight when the client stops granting credit. */
 static struct bk_buf *
 buffer_of(struct bk_hub_sub *s)
 {
 	size_t max = bk_hub_link_has_features(s->route->link) ?
-	    BUFFERED_CREDIT_MAX :
+	    BK_HUB_CREDIT + s->route->link->credit_peak :
 	    BUFFERED_MAX;
 
 	if (s->buffered == NULL)
@@ -129,8 +125,7 @@ put_frame(struct bk_bytes frame, struct bk_buf *out)
 
 /* Append a message to the buffer of a paused subscription, as a separate frame.
  * `encoded` is the whole frame or, for a message of a batch, the encoded
- * Message. It is not used for a message of a run. Return false if the buffer is
- * full or memory runs out. */
+ * Message. Return false if the buffer is full or memory runs out. */
 static bool
 buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
     struct bk_bytes encoded)
@@ -142,15 +137,32 @@ buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
 	if (out == NULL)
 		return (false);
 	before = bk_buf_len(out);
-	if (r->run.data != NULL)
-		result = bk_hub_response_encode(r, out);
-	else if (r->deliveries.data == NULL)
+	if (r->deliveries.data == NULL)
 		result = put_frame(encoded, out);
 	else
 		result = bk_hub_delivery_put(encoded, r->topic, r->subscriber,
 		    r->delivery, out);
 	s->hub->buffered += bk_buf_len(out) - before;
 	return (result == 0);
+}
+
+/* Like buffer_message(), for the message in `r` and the `n` bodies that follow it
+ * in a run. */
+static bool
+buffer_run(struct bk_hub_sub *s, const struct bk_hub_response *r,
+    const struct bk_bytes *bodies, size_t n)
+{
+	struct bk_buf *out = buffer_of(s);
+	size_t before;
+
+	if (out == NULL)
+		return (false);
+	before = bk_buf_len(out);
+	if (bk_hub_run_put(&r->message, bodies, n, r->topic, r->subscriber,
+		r->delivery, out) == -1)
+		return (false);
+	s->hub->buffered += bk_buf_len(out) - before;
+	return (true);
 }
 
 static void
@@ -171,6 +183,7 @@ bk_hub_sub_drop_buffered(struct bk_hub_sub *s)
 {
 	free_buffer(s->hub, s->buffered);
 	s->buffered = NULL;
+	s->replayed = 0;
 }
 
 void
@@ -186,7 +199,7 @@ bk_hub_sub_rewind(struct bk_hub_sub *s)
 		BK_OK ||
 	    first.message.id == 0)
 		return;
-	s->seen = first.message.id - 1;
+	s->seen = first.message.id + s->replayed - 1;
 	bk_hub_sub_drop_buffered(s);
 }
 
@@ -267,30 +280,56 @@ receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 	return (true);
 }
 
+/* Set `bodies` to those of the message in `r` and of the run that follows it, if
+ * any. Return their number, or 0 if the run is malformed. */
+static size_t
+take_run(const struct bk_hub_response *r, struct bk_bytes *bodies)
+{
+	struct bk_cursor c;
+	size_t n;
+
+	bodies[0] = r->message.body;
+	if (r->run.data == NULL)
+		return (1);
+	bk_cursor_init(&c, r->run.data, r->run.len);
+	n = bk_hub_bodies_take(&c, bodies + 1, BK_HUB_RUN_MAX - 1);
+	return (n > 0 && bk_cursor_done(&c) && r->message.has_id ? n + 1 : 0);
+}
+
+/* Return true if the bodies() callback may get messages like this one. */
+static bool
+is_plain(const struct bk_hub_message *m)
+{
+	return (m->header.data == NULL && m->vector.len == 0);
+}
+
 /* Like receive_batch(), but for a message and the run that follows it. */
 static bool
 receive_run(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 {
 	const struct bk_bytes unused = {0};
-	struct bk_bytes bodies[BK_HUB_RUN_MAX - 1];
+	struct bk_bytes bodies[BK_HUB_RUN_MAX];
 	struct bk_hub_response r = *frame;
-	struct bk_cursor c;
-	size_t i = 0, n;
+	size_t i, n = take_run(frame, bodies);
 
-	bk_cursor_init(&c, r.run.data, r.run.len);
-	n = bk_hub_bodies_take(&c, bodies, BK_HUB_RUN_MAX - 1);
-	if (n == 0 || !bk_cursor_done(&c) || !r.message.has_id)
-		return (false);
-	if (!receive(s, &r, unused))
-		return (true);
-	if (r.message.header.data == NULL && r.message.vector.len == 0)
-		i = offer_bodies(s, r.message.id + 1, bodies, n);
-	for (r.delivery = 0; i < n; i++) {
-		r.message.id = frame->message.id + 1 + i;
+	for (i = 0; i < n; i++, r.delivery = 0) {
+		r.message.id = frame->message.id + i;
 		r.message.body = bodies[i];
-		if (!receive(s, &r, unused))
+		if (r.message.id > s->seen &&
+		    (s->paused || s->buffered != NULL))
 			break;
+		if (!receive(s, &r, unused))
+			return (true);
+		if (i == 0 && is_plain(&r.message))
+			i = offer_bodies(s, r.message.id + 1, bodies + 1,
+			    n - 1);
 	}
+	if (i == n)
+		return (n > 0);
+	if (buffer_run(s, &r, bodies + i + 1, n - i - 1))
+		s->seen = frame->message.id + n - 1;
+	else
+		suspend(s);
 	return (true);
 }
 
@@ -319,6 +358,36 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 
 /* The functions below run at the end of an event loop iteration. */
 
+/* Deliver the messages of a buffered frame, except for the first *replayed. Set
+ * *replayed to 0 if none is left, and otherwise to the number now delivered. */
+static enum result
+replay_frame(struct bk_hub_sub *s, struct bk_bytes frame, size_t *replayed)
+{
+	struct bk_bytes bodies[BK_HUB_RUN_MAX];
+	enum result result = CONTINUE;
+	struct bk_hub_response r;
+	size_t i = *replayed, n;
+	uint64_t first;
+
+	/* Decoding cannot fail: it succeeded when the frame arrived. */
+	(void)bk_hub_response_decode(frame.data, frame.len, &r);
+	n = take_run(&r, bodies);
+	first = r.message.id;
+	while (result == CONTINUE && i < n) {
+		r.message.id = first + i;
+		r.message.body = bodies[i];
+		if (i > 0)
+			r.delivery = 0;
+		result = deliver_message(s, &r);
+		if (++i < n && i == *replayed + 1 && result == CONTINUE &&
+		    s->events->bodies != NULL && is_plain(&r.message))
+			i += s->events->bodies(s->arg, first + i, bodies + i,
+			    n - i);
+	}
+	*replayed = i < n ? i : 0;
+	return (result);
+}
+
 /* Deliver the messages that were buffered during a pause. The buffer is first
  * taken out of the subscription, because the callback may free the
  * subscription. */
@@ -328,23 +397,26 @@ deliver_buffered(struct bk_hub_sub *s)
 	struct bk_hub *h = s->hub;
 	struct bk_buf *buffered = s->buffered;
 	enum result result = CONTINUE;
-	struct bk_hub_response r;
+	size_t replayed = s->replayed;
 
 	s->buffered = NULL;
+	s->replayed = 0;
 	s->paused = false;
 	while (result == CONTINUE && buffered != NULL &&
 	    bk_buf_len(buffered) > 0) {
 		const uint8_t *p = bk_buf_head(buffered);
 		size_t len = bk_be32_get(p);
 
-		/* Decoding cannot fail: it succeeded when the frame arrived. */
-		(void)bk_hub_response_decode(p + PREFIX_SIZE, len, &r);
-		result = deliver_message(s, &r);
+		result = replay_frame(s,
+		    (struct bk_bytes){p + PREFIX_SIZE, len}, &replayed);
+		if (replayed > 0)
+			break;
 		h->buffered -= PREFIX_SIZE + len;
 		bk_buf_consume(buffered, PREFIX_SIZE + len);
 	}
 	if (result == PAUSED && bk_buf_len(buffered) > 0) {
 		s->buffered = buffered;
+		s->replayed = (uint8_t)replayed;
 		return;
 	}
 	free_buffer(h, buffered);
@@ -364,6 +436,7 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 	r->topic = bk_hub_sub_topic(s);
 	r->subscriber = bk_hub_sub_name(s);
 	r->consumed = s->consumed;
+	r->window = bk_hub_credit_window(s);
 	if (bk_hub_request_encode(r, bk_hub_link_out(s->route->link)) == -1)
 		bk_hub_sub_schedule_consume(s);
 	else

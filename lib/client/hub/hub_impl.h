@@ -319,6 +319,10 @@ void bk_hub_handle_event(struct bk_hub_link *link,
 void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 
 /* hub_credit.c */
+/* Record that the hub has responded to a query after `elapsed` ns. */
+void bk_hub_credit_sample(struct bk_hub_link *link, int64_t elapsed);
+/* Return the window that a CONSUME of this subscription must request, or 0. */
+uint64_t bk_hub_credit_window(const struct bk_hub_sub *s);
 /* Grant the hub its initial delivery credit, the number of bytes that it may
  * send. Call this after the hub has announced its feature level. */
 void bk_hub_credit_start(struct bk_hub_link *link);

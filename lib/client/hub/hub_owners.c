@@ -168,6 +168,7 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	struct bk_hub_owners o;
 
 	link->announced = true;
+	bk_hub_credit_sample(link, bk_clock_now() - link->queried_at);
 	if (r->code == BK_HUB_OK &&
 	    bk_hub_owners_decode(r->result, &o) == BK_OK) {
 		link->features = o.features;
@@ -344,6 +345,7 @@ bk_hub_owners_down(struct bk_hub_link *link)
 	link->announced = false;
 	link->features = 0;
 	link->consumes = 0;
+	link->round_trip = 0;
 	for (r = LIST_FIRST(&link->routes); r != NULL; r = next) {
 		next = LIST_NEXT(r, of_link);
 		bk_hub_route_set_owner(r,

@@ -12,6 +12,7 @@
 #define BK_HUB_STATE_IMPL_H
 
 #include "client/hub/hub.h"
+#include "client/hub/hub_rate.h"
 #include "client/hub/hub_table.h"
 #include "loop/conn/dialer.h"
 
@@ -23,7 +24,7 @@ struct bk_hub_route;
 
 #define BK_HUB_WINDOW 16384         /* limit on unacknowledged publishes */
 #define BK_HUB_SUBSCRIBES_MAX 16384 /* limit on pending SUBSCRIBE requests */
-/* limit on the bytes of deliveries in flight on one connection */
+/* the initial limit on the bytes of deliveries in flight on one connection */
 #define BK_HUB_CREDIT ((size_t)4 << 20)
 /* number of retry delays, which double from 10 ms to 1 s */
 #define BK_HUB_BACKOFF_LEVELS 8
@@ -134,6 +135,9 @@ struct bk_hub_sub {
 	 * subscription was attached */
 	uint64_t position;
 	uint64_t seek_to;
+	struct bk_hub_rate rate; /* see bk_hub_adapt_window() */
+	/* how many messages of the first buffered frame have been delivered */
+	uint8_t replayed;
 	uint8_t state; /* enum bk_sub_state */
 	uint8_t mode, seek, flags;
 	uint8_t subscriber_len;
@@ -148,6 +152,7 @@ struct bk_hub_sub {
 	bool paused : 1;
 	bool keeps_jobs : 1; /* see bk_hub_keeps_jobs() */
 	bool is_deferred : 1;
+	bool adapts_window : 1; /* bk_hub_adapt_window() has been called */
 	/* true if the hub reported that it may have lost the subscription */
 	bool lost : 1;
 	/* true if the hub has yet to be sent the latest acknowledged position
@@ -263,6 +268,14 @@ struct bk_hub_link {
 	/* bytes delivered on this connection since the client last granted the
 	 * hub delivery credit */
 	size_t credit_used;
+	/* The limit on the bytes in flight on this connection, and the highest
+	 * value that it has had. */
+	size_t credit, credit_peak;
+	struct bk_hub_rate rate; /* of the bytes that are granted again */
+	/* The shortest time in which the hub has responded to a query for the
+	 * shard owners on this connection, in ns. It is 0 before the first
+	 * response. */
+	int64_t round_trip;
 	uint64_t consumes; /* CONSUME requests sent on this connection */
 	struct bk_dialer dialer;
 	/* pending query that asks which hub owns each shard, or NULL */

@@ -161,6 +161,7 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->lost = false;
 	s->attachment++;
 	s->position = r->consumed;
+	s->rate = (struct bk_hub_rate){.since = bk_clock_now()};
 	s->keeps_jobs = (s->flags & BK_SUB_LIVE) == 0 &&
 	    s->route->link->features >= BK_HUB_LEVEL_2;
 	if (!was_ready) {

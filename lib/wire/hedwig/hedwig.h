@@ -124,6 +124,9 @@ struct bk_hub_prefs {
 	uint32_t window; /* most unacknowledged messages; 0 for no limit */
 	struct bk_bytes filter;
 };
+/* A CONSUME can raise the window of its connection's subscription above that of
+ * the preferences, up to this many messages. The hub does not store the change. */
+#define BK_HUB_GROWN_WINDOW_MAX 250000
 /* Return whether the options and filter fit within BK_HUB_PREFS_MAX. */
 bool bk_hub_prefs_fit(const struct bk_hub_prefs *p);
 int bk_hub_prefs_put(const struct bk_hub_prefs *p, struct bk_buf *out);
@@ -244,6 +247,9 @@ struct bk_hub_request {
 	struct bk_bytes resume;
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
+	/* Extension of CONSUME: the window that the consumer needs at its current
+	 * speed, or 0 if its window is fixed; see BK_HUB_GROWN_WINDOW_MAX. */
+	uint64_t window;
 
 	/*
 	 * Extensions for consumers; see hedwig_consumer.h. `role` holds the

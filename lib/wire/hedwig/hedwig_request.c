@@ -334,5 +334,7 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 		o.seek > BK_SEEK_TIME))
 		status = BK_EBADREQ;
 	r->seek = (enum bk_hub_seek)o.seek;
+	if (r->type == BK_HUB_REQ_CONSUME)
+		r->window = o.grant;
 	return (status);
 }

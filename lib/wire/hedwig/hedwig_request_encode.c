@@ -116,6 +116,7 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 		return (subscribe_write(r, p));
 	case OP_CONSUME:
 		p = subscriber_write(r, F_REQ_CONSUME, p);
+		p = bk_hub_put_nonzero(p, F_REQ_GRANT, r->window);
 		p = bk_hub_put_nonzero(p, F_REQ_ROLE,
 		    r->type == BK_HUB_REQ_V1_OUTCOMES ? BK_ROLE_WORKER : 0);
 		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);

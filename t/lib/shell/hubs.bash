@@ -83,8 +83,11 @@ begin_subscriber() {
 	start "$1" receive "$1" "$1.${generation[$1]}"
 }
 
+# The subscriber y has a fixed window, and the others have the default one.
 receive() {
-	exec hub-sub -s "$1" --force --topics topics --ack=write \
+	local window=()
+	[ "$1" != y ] || window=(--window 4096)
+	exec hub-sub -s "$1" --force --topics topics --ack=write "${window[@]}" \
 	    -o '%t %i %s\n' >"$2.got"
 }
 
@@ -144,7 +147,7 @@ has_no_lag() {
 
 # check_delivery NAME: the subscriber received every acknowledged message under
 # a single id and in its publisher's order. Redelivery goes back no further than
-# hub-sub(1) allows: one window of 4096 messages plus 10,000.
+# hub-sub(1) allows for the subscriber's window.
 check_delivery() {
 	# A killed process may have printed only a part of its last line.
 	perl -ne 'print "$ARGV $_" if /\n$/' "$1".?.got ./*.acked |
@@ -159,7 +162,7 @@ check_delivery() {
 	    $3 <= last[$2] {
 		if (text[$2, $3] != $4 " " $5)
 			bad("two messages have this id")
-		if (last[$2] - $3 >= 10000 + 4096)
+		if (last[$2] - $3 >= (who == "y" ? 10000 + 4096 : 1000000))
 			bad("redelivered too late, after id " last[$2])
 		again++
 		next

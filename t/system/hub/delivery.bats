@@ -28,10 +28,10 @@ load ../../lib/shell/hubs
 	end_load
 }
 
-@test "redelivery is bounded after a hub and its subscriber are killed" {
+@test "--window bounds redelivery after a hub and its subscriber are killed" {
 	region 1
 	seq 1 60000 | hub-pub t0
-	start x hub-sub -s x --ack=write t0
+	start x hub-sub -s x --ack=write --window 4096 t0
 	wait_until 60 grep -qx 30000 x.out
 	kill -KILL "${pid[h1]}" "${pid[x]}"
 	await h1

@@ -10,6 +10,7 @@ struct reader {
 	enum bk_status status;
 	long last; /* the number in the body of the last message */
 	size_t count;
+	size_t in_bulk;     /* messages that on_bodies() has accepted */
 	size_t wrong;       /* messages that arrived out of sequence */
 	size_t pause_after; /* pause after this many messages; 0 never does */
 	unsigned pauses;
@@ -52,6 +53,26 @@ on_message(void *arg, const struct bk_hub_response *d)
 	return (false);
 }
 
+/* Accept the bodies up to the one at which the reader must pause. */
+static size_t
+on_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies, size_t n)
+{
+	struct reader *r = arg;
+	char body[24];
+	size_t i;
+
+	for (i = 0; i < n && r->pause_after != 0 &&
+	     (r->count + 1) % r->pause_after != 0;
+	     i++) {
+		(void)snprintf(body, sizeof(body), "%ld", ++r->last);
+		r->wrong +=
+		    !is_text(bodies[i], body) || first + i != (uint64_t)r->last;
+		r->count++;
+	}
+	r->in_bulk += i;
+	return (i);
+}
+
 static void
 on_ended(void *arg, enum bk_status status)
 {
@@ -67,6 +88,7 @@ subscribe(struct reader *r, const struct bk_hub_sub_params *params)
 	static const struct bk_hub_sub_events events = {
 	    .ready = on_ready,
 	    .message = on_message,
+	    .bodies = on_bodies,
 	    .ended = on_ended,
 	};
 
@@ -299,6 +321,42 @@ test_pause(void)
 	end();
 }
 
+/* The subscriber pauses after every `step` messages, which is usually within a run.
+ * It loses its connection during some of the pauses. */
+static void
+test_paused_runs(size_t step)
+{
+	struct bk_hub_config config = {0};
+	struct bk_hub_sub_params params = named("r");
+	struct reader r = {.pause_after = step, .consumes = true};
+	struct progress progress = {.reader = &r};
+
+	tap_case("runs survive a pause after every %zu messages", step);
+	begin(false, &config);
+	for (size_t i = 0; i < 20000; i += 10000) {
+		publish(i + 1, i + 10000, 1);
+		(void)until(all_completed, NULL);
+	}
+	in_runs = true;
+	params.seek = BK_SEEK_ID;
+	params.seek_to = 1;
+	subscribe(&r, &params);
+	while (until(has_progressed, &progress) && r.last < 20000) {
+		progress.pauses = r.pauses;
+		if (r.pauses % 20 == 1 && r.pauses < 80) {
+			drop_conns(&hubs[shard_of("t0") % HUBS]);
+			(void)until(is_served, NULL);
+		}
+		bk_hub_sub_resume(r.sub);
+	}
+	ok(r.count == 20000 && r.wrong == 0,
+	    "every message arrives once and in order");
+	ok(r.in_bulk > 15000, "%zu messages arrive in bulk", r.in_bulk);
+	bk_hub_sub_free(r.sub);
+	in_runs = false;
+	end();
+}
+
 /* Closing and unsubscribing. */
 
 static bool
@@ -421,6 +479,9 @@ main(void)
 	test_events();
 	test_refusals();
 	test_pause();
+	test_paused_runs(50);
+	test_paused_runs(128);
+	test_paused_runs(1000);
 	test_close();
 	test_seek();
 	return (tap_done());

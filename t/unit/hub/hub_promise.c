@@ -51,6 +51,8 @@ struct subscriber {
 	int topic;
 	struct client *c;
 	bool stands, requested;
+	uint32_t window; /* 0 for no limit */
+	bool adapts;
 	/* `seen` is the highest message id ever received, and `last` is the
 	 * latest id received on the current connection. */
 	uint64_t seen, last;
@@ -209,6 +211,21 @@ publisher_acts(struct run *r, int i)
 
 /* Subscribers. */
 
+/* Acknowledge a message. Two thirds of the subscribers have a small window, and
+ * half of those adapt it. They always acknowledge, so that it cannot stay full. */
+static void
+acknowledge(struct run *r, struct subscriber *s, uint64_t id)
+{
+	struct bk_hub_request q =
+	    make_request(BK_HUB_REQ_CONSUME, topics[s->topic], s->name);
+
+	q.consumed = id;
+	if (s->adapts)
+		q.window = 1 + sim_random(r->c->sim, 4 * s->window);
+	if (r->calm || s->window != 0 || sim_chance(r->c->sim, 500))
+		(void)rig_send(s->c, q);
+}
+
 static void
 take_message(struct run *r, struct subscriber *s, const struct rig_frame *f)
 {
@@ -231,13 +248,14 @@ take_message(struct run *r, struct subscriber *s, const struct rig_frame *f)
 		s->seen = id;
 	else
 		s->repeats++;
-	if (r->calm || sim_chance(r->c->sim, 500))
-		send_consume(s->c, topics[s->topic], s->name, id);
+	acknowledge(r, s, id);
 }
 
 static void
 subscriber_acts(struct run *r, struct subscriber *s)
 {
+	struct bk_hub_request q =
+	    make_request(BK_HUB_REQ_SUBSCRIBE, topics[s->topic], s->name);
 	struct rig_frame *f;
 	int64_t now = sim_now(r->c->sim);
 
@@ -266,8 +284,9 @@ subscriber_acts(struct run *r, struct subscriber *s)
 	s->c = rig_connect(&r->hubs[r->serving]);
 	if (sim_chance(r->c->sim, 300))
 		s->c->output_limit = 500;
-	(void)rig_send(s->c,
-	    make_request(BK_HUB_REQ_SUBSCRIBE, topics[s->topic], s->name));
+	q.prefs.has_window = s->window != 0;
+	q.prefs.window = s->window;
+	(void)rig_send(s->c, q);
 }
 
 /* Hubs. */
@@ -411,6 +430,8 @@ run_history(uint64_t seed, bool verbose)
 		r->pubs[i].id = (uint64_t)i;
 	for (i = 0; i < TOPICS * SUBSCRIBERS; i++) {
 		r->subs[i].topic = i % TOPICS;
+		r->subs[i].window = i < TOPICS ? 0 : 2 * WINDOW;
+		r->subs[i].adapts = i >= 2 * TOPICS;
 		(void)snprintf(r->subs[i].name, sizeof(r->subs[i].name), "s%d",
 		    i);
 	}

@@ -81,6 +81,7 @@ any(const struct run *r)
 	case 6:
 		q.type = BK_HUB_REQ_CONSUME;
 		q.consumed = chance(r, 500);
+		q.window = chance(r, 2) * chance(r, 30);
 		break;
 	case 7:
 		q.type = queries[chance(r, 3)];

@@ -10,6 +10,8 @@
 #include "wire/hedwig/hedwig_delivery.h"
 #include "wire/hedwig/hedwig_publish.h"
 
+#include <sys/param.h>
+
 #define SEEDS 10
 #define STEPS 150
 #define READERS 6
@@ -23,6 +25,8 @@ struct reader {
 	size_t topic;
 	uint32_t level, window;
 	uint64_t received, consumed;
+	bool adapts;      /* it requests a random window in each CONSUME */
+	uint64_t allowed; /* the last id that any of its windows has admitted */
 	size_t in_runs, wrong;
 };
 
@@ -69,6 +73,7 @@ attach(struct world *w, struct reader *r)
 
 	r->client = rig_connect(&w->hub);
 	r->received = r->consumed;
+	r->allowed = r->consumed + r->window;
 	client_streams(r->client)->level = r->level;
 	deliver_client_credit(r->client, UINT64_C(1) << 40);
 	request.prefs =
@@ -81,7 +86,7 @@ attach(struct world *w, struct reader *r)
 static void
 check_message(struct reader *r, uint64_t id, struct bk_bytes body)
 {
-	r->wrong += id != ++r->received || id - r->consumed > r->window ||
+	r->wrong += id != ++r->received || id > r->allowed ||
 	    !bk_bytes_equal(body, body_of(r->topic, id));
 }
 
@@ -109,14 +114,19 @@ check_frame(struct reader *r, const struct bk_hub_response *f)
 static bool
 receive(struct reader *r, uint32_t keep)
 {
+	struct bk_hub_request request =
+	    make_request(BK_HUB_REQ_CONSUME, topics[r->topic], r->name);
 	struct rig_frame *f;
 
 	for (; (f = rig_next(r->client)) != NULL; free(f))
 		check_frame(r, &f->r);
 	if (r->received <= r->consumed + keep)
 		return (false);
-	r->consumed = r->received - keep;
-	send_consume(r->client, topics[r->topic], r->name, r->consumed);
+	request.consumed = r->consumed = r->received - keep;
+	request.window = r->adapts ? 1 + below(2000) : 0;
+	r->allowed =
+	    MAX(r->allowed, r->consumed + MAX(r->window, request.window));
+	(void)rig_send(r->client, request);
 	return (true);
 }
 
@@ -132,6 +142,7 @@ test_seed(long seed)
 	for (size_t i = 0; i < READERS; i++) {
 		readers[i] = (struct reader){.name = {(char)('a' + i)},
 		    .topic = i % 2,
+		    .adapts = i % 3 == 0,
 		    .level = i < 2 ? BK_HUB_LEVEL_2 : BK_HUB_LEVEL_3,
 		    .window = 20 + below(i < 4 ? 200 : 5000)};
 		attach(&w, &readers[i]);
