@@ -34,15 +34,22 @@ input_init(struct input *in, struct bk_loop *loop, const char *name,
 	in->progress = bk_progress_new(loop, &work);
 }
 
+static bool
+is_readable(const struct input *in)
+{
+	struct pollfd ready = {STDIN_FILENO, POLLIN, 0};
+
+	return (in->watch == NULL || poll(&ready, 1, 0) == 1);
+}
+
 /* Let the event loop run at least once, so that the entries decoded so far are
  * sent, and until there is input. */
 static void
 await_input(struct input *in)
 {
-	struct pollfd ready = {STDIN_FILENO, POLLIN, 0};
 	struct bk_env *env = bk_loop_env(in->loop);
 
-	if (in->watch == NULL || poll(&ready, 1, 0) == 1) {
+	if (is_readable(in)) {
 		(void)bk_sleep(env, 0);
 		return;
 	}
@@ -106,19 +113,35 @@ check_end(struct input *in, enum export_item item)
 	return (EX_DATAERR);
 }
 
-enum export_item
-input_next(struct input *in)
+static enum export_item
+next_item(struct input *in, bool waits)
 {
 	enum export_item item;
 
-	while ((item = export_decode(&in->d)) == EXPORT_MORE && fill(in))
-		continue;
+	while ((item = export_decode(&in->d)) == EXPORT_MORE) {
+		if (!waits && !is_readable(in))
+			return (in->item = EXPORT_MORE);
+		if (!fill(in))
+			break;
+	}
 	if (in->code == EX_OK && (item == EXPORT_MORE || item >= EXPORT_END))
 		in->code = check_end(in, item);
 	if (item == EXPORT_RUN)
 		in->state.n += in->d.npayloads;
 	in->state.total = (uint64_t)in->d.entries;
 	return (in->item = in->code == EX_OK ? item : EXPORT_INVALID);
+}
+
+enum export_item
+input_next(struct input *in)
+{
+	return (next_item(in, true));
+}
+
+enum export_item
+input_try_next(struct input *in)
+{
+	return (next_item(in, false));
 }
 
 void

@@ -29,6 +29,8 @@ void input_init(struct input *in, struct bk_loop *loop, const char *name,
 /* Block until the next item has been read, and return it. Report any error,
  * including a truncated file, and return EXPORT_INVALID. */
 enum export_item input_next(struct input *in);
+/* Do the same, but return EXPORT_MORE if the item has not arrived yet. */
+enum export_item input_try_next(struct input *in);
 void input_fini(struct input *in);
 
 #endif

@@ -356,12 +356,30 @@ hold_run(struct store *st, struct copy *copy)
 	return (true);
 }
 
+/* Read the next item. While the input is idle, store the ledgers that are
+ * complete. */
+static enum bk_status
+read_item(struct store *st)
+{
+	enum bk_status status;
+
+	while (st->creating.count > 1) {
+		if (input_try_next(st->in) != EXPORT_MORE)
+			return (BK_OK);
+		if ((status = store_oldest(st)) != BK_OK)
+			return (status);
+	}
+	(void)input_next(st->in);
+	return (BK_OK);
+}
+
 /* Begin to create the ledger at which the input stands, and hold its first
  * entries. */
 static enum bk_status
 read_ledger(struct store *st)
 {
 	struct copy *copy = calloc(1, sizeof(*copy));
+	enum bk_status status;
 
 	if (copy == NULL)
 		return (BK_ENOMEM);
@@ -371,16 +389,16 @@ read_ledger(struct store *st)
 		bk_ledger_meta_copy(&copy->previous, &st->previous) != 0) ||
 	    relabel(st, &copy->meta) != 0 ||
 	    BK_ARRAY_GROW(st->positions, st->n) != 0) {
-		enum bk_status status = errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM;
-
+		status = errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM;
 		copy_free(copy);
 		return (status);
 	}
 	st->positions[st->n++] = st->in->d.position;
 	bk_ahead_start(&st->creating, &copy->job, copy);
-	while (input_next(st->in) == EXPORT_RUN && hold_run(st, copy))
+	while ((status = read_item(st)) == BK_OK &&
+	    st->in->item == EXPORT_RUN && hold_run(st, copy))
 		continue;
-	return (BK_OK);
+	return (status);
 }
 
 enum bk_status
