@@ -13,7 +13,7 @@ setup() {
 	cp -r "$top/t/explore" tree/t/
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
 	for name in t/{shipping,failover,operator,queues}/run \
-	    build/t/{cluster,powerloss,hub_{jobs,promise,regions,requests}}; do
+	    build/t/{cluster,powerloss,read_ahead,hub_{jobs,promise,regions,requests}}; do
 		replace "$name"
 	done
 }
@@ -78,8 +78,8 @@ for _ in range(410):
     tally.seconds += 10 if tally.test.name == "operator" else 0.25
 search.print_counts()'
 	[ "$(column_of operator 4)" -eq 100 ]
-	[ "$(column_of shipping/svlogd 4)" -eq 25 ]
-	[ "$(column_of shipping/log4j 4)" -eq 25 ]
+	[ "$(column_of shipping/svlogd 4)" -eq 20 ]
+	[ "$(column_of shipping/log4j 4)" -eq 20 ]
 }
 
 @test "an interruption ends all processes, removes their files and prints the table" {

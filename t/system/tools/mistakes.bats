@@ -28,8 +28,8 @@ on_terminal() {
 	[[ $output = 'delete app, web: 3 ledgers with 1011 entries, 2.8K? [y/N] '* ]]
 	run -1 on_terminal n bk-ledger truncate --count 1 app
 	[[ $output = 'truncate app: 1 ledger with 1000 entries, 2.8K? [y/N] '* ]]
-	run -66 on_terminal y bk-ledger delete app typo
-	[[ $output != *y/N* ]]
+	run ! on_terminal n bk-ledger delete app typo
+	[[ $output = *'typo: '*'delete app: 2 ledgers with 1010 entries, 2.8K? [y/N] '* ]]
 	[ "$(bk-read app | wc -l)" -eq 1010 ]
 }
 

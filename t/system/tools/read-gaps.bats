@@ -187,7 +187,8 @@ ledger() {
 
 @test "truncation under a running reader is reported" {
 	backlog | add
-	add -m dropped
+	# The reader may already hold the entries of the next few ledgers.
+	seq 30 | add --roll-size 1
 	add -m kept
 	piped_reader
 	bk-ledger truncate -y --count 1 log

@@ -187,7 +187,7 @@ test_sasl_required(void)
 		return;
 	test_failure(other.address, &config, BK_ESASL, other.address,
 	    "the ZooKeeper server requires SASL authentication, which is "
-	    "not supported");
+	    "not supported, or a digest password, which --auth-file supplies");
 	zookeeper_end(&other);
 }
 
