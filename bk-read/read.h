@@ -211,9 +211,9 @@ struct reading {
 	bool reported_expired; /* Expired ledgers have been reported. */
 	bool deleted; /* The matched log has been reported as deleted. */
 	struct bk_walk walk;
-	struct bk_job job;      /* Opens the log before its turn. */
-	bool expects_whole_log; /* The walk opens all the ledgers ahead. */
-	bool bad_position;      /* The position of --from is not in the log. */
+	struct bk_ahead_job job; /* Opens the log before its turn. */
+	bool expects_whole_log;  /* The walk opens all the ledgers ahead. */
+	bool bad_position;       /* The position of --from is not in the log. */
 	/* The last ledger has entries that its writer has left unconfirmed. */
 	bool unconfirmed_end;
 	/* Bytes that this log has printed since it last paused to let the other

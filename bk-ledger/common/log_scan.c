@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 struct opening {
-	struct bk_job job;
+	struct bk_ahead_job job;
 	struct bk_client *c;
 	const char *name;
 	struct bk_named_log_reader *log;

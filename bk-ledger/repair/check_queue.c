@@ -96,7 +96,7 @@ check_queue_take(struct check_queue *q, int64_t timeout,
 	if (q->ahead.count == 0)
 		return (BK_ECANCELED);
 	outer = bk_fiber_limit(q->client->env,
-	    bk_job_has_ended(&j->job) ? BK_FOREVER : MAX(timeout, 0));
+	    bk_ahead_has_ended(&j->job) ? BK_FOREVER : MAX(timeout, 0));
 	status = bk_ahead_take(&q->ahead);
 	bk_fiber_unlimit(outer);
 	*result = j->result;

@@ -10,7 +10,7 @@
 #include "env/ahead.h"
 
 struct check_job {
-	struct bk_job job;
+	struct bk_ahead_job job;
 	struct check_queue *queue;
 	int64_t ledger_id;
 	/* A large or open ledger waits until `turn` makes it JOB_HEAVY. */

@@ -48,7 +48,7 @@ struct held_entry {
 };
 
 struct copy {
-	struct bk_job job;
+	struct bk_ahead_job job;
 	const struct store *store;
 	struct bk_ledger_meta meta; /* As exported, but with new labels. */
 	struct bk_ledger_meta previous;

@@ -16,7 +16,7 @@
 
 void
 bk_ahead_init(struct bk_ahead *a, struct bk_env *env, size_t max_width,
-    bk_job_fn *run)
+    bk_ahead_fn *run)
 {
 	assert(max_width > 0);
 	*a = (struct bk_ahead){.env = env,
@@ -39,7 +39,7 @@ bk_ahead_has_room(const struct bk_ahead *a)
 }
 
 static void
-end_job(struct bk_job *job, enum bk_status status)
+end_job(struct bk_ahead_job *job, enum bk_status status)
 {
 	job->ended_at = bk_now(job->queue->env);
 	/* The waiter resumes from the event loop, after this fiber has ended. */
@@ -50,15 +50,15 @@ end_job(struct bk_job *job, enum bk_status status)
 static void
 run_job(void *arg)
 {
-	struct bk_job *job = arg;
+	struct bk_ahead_job *job = arg;
 
 	end_job(job, job->queue->run(job->item));
 }
 
 void
-bk_ahead_start(struct bk_ahead *a, struct bk_job *job, void *item)
+bk_ahead_start(struct bk_ahead *a, struct bk_ahead_job *job, void *item)
 {
-	*job = (struct bk_job){.queue = a,
+	*job = (struct bk_ahead_job){.queue = a,
 	    .item = item,
 	    .started_at = bk_now(a->env)};
 	TAILQ_INSERT_TAIL(&a->jobs, job, link);
@@ -68,7 +68,7 @@ bk_ahead_start(struct bk_ahead *a, struct bk_job *job, void *item)
 }
 
 static void *
-item_of(const struct bk_job *job)
+item_of(const struct bk_ahead_job *job)
 {
 	return (job != NULL ? job->item : NULL);
 }
@@ -80,19 +80,19 @@ bk_ahead_first(const struct bk_ahead *a)
 }
 
 void *
-bk_ahead_next(const struct bk_job *job)
+bk_ahead_next(const struct bk_ahead_job *job)
 {
 	return (item_of(TAILQ_NEXT(job, link)));
 }
 
 bool
-bk_job_has_ended(const struct bk_job *job)
+bk_ahead_has_ended(const struct bk_ahead_job *job)
 {
 	return (job->fiber == NULL);
 }
 
 static void
-adapt_width(struct bk_ahead *a, const struct bk_job *job)
+adapt_width(struct bk_ahead *a, const struct bk_ahead_job *job)
 {
 	int64_t duration = job->ended_at - job->started_at;
 
@@ -105,12 +105,12 @@ adapt_width(struct bk_ahead *a, const struct bk_job *job)
 enum bk_status
 bk_ahead_take(struct bk_ahead *a)
 {
-	struct bk_job *job = TAILQ_FIRST(&a->jobs);
+	struct bk_ahead_job *job = TAILQ_FIRST(&a->jobs);
 	enum bk_status status;
 
 	assert(job != NULL);
 	status = bk_event_wait(a->env, &job->ended, BK_FOREVER);
-	if (bk_job_has_ended(job))
+	if (bk_ahead_has_ended(job))
 		adapt_width(a, job);
 	(void)bk_ahead_drop(a);
 	return (status);
@@ -119,7 +119,7 @@ bk_ahead_take(struct bk_ahead *a)
 void *
 bk_ahead_drop(struct bk_ahead *a)
 {
-	struct bk_job *job = TAILQ_FIRST(&a->jobs);
+	struct bk_ahead_job *job = TAILQ_FIRST(&a->jobs);
 
 	if (job == NULL)
 		return (NULL);
@@ -138,9 +138,9 @@ bk_ahead_is_recent(struct bk_env *env, int64_t time)
 bool
 bk_ahead_is_outdated(struct bk_ahead *a)
 {
-	const struct bk_job *job = TAILQ_FIRST(&a->jobs);
+	const struct bk_ahead_job *job = TAILQ_FIRST(&a->jobs);
 
-	if (job == NULL || !bk_job_has_ended(job) ||
+	if (job == NULL || !bk_ahead_has_ended(job) ||
 	    bk_ahead_is_recent(a->env, job->ended_at))
 		return (false);
 	a->width = MIN(FIRST_WIDTH, a->max_width);
@@ -159,7 +159,7 @@ enum bk_status
 bk_run_together(struct bk_env *env, const struct bk_step *steps, size_t n)
 {
 	struct bk_step items[BK_STEPS_MAX];
-	struct bk_job jobs[BK_STEPS_MAX];
+	struct bk_ahead_job jobs[BK_STEPS_MAX];
 	enum bk_status status = bk_fiber_check(env);
 	struct bk_ahead a;
 

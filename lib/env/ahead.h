@@ -19,8 +19,8 @@
 #define BK_AHEAD_WIDTH 128 /* The usual limit on the length of a queue. */
 
 /* The owner embeds a job in its item. All members are private. */
-struct bk_job {
-	TAILQ_ENTRY(bk_job) link;
+struct bk_ahead_job {
+	TAILQ_ENTRY(bk_ahead_job) link;
 	struct bk_ahead *queue;
 	void *item;
 	struct bk_fiber *fiber;
@@ -29,29 +29,29 @@ struct bk_job {
 };
 
 /* Does the work for one item. It may block, and may be cancelled. */
-typedef enum bk_status bk_job_fn(void *item);
+typedef enum bk_status bk_ahead_fn(void *item);
 
 struct bk_ahead {
 	struct bk_env *env;
-	bk_job_fn *run;
-	TAILQ_HEAD(, bk_job) jobs;
+	bk_ahead_fn *run;
+	TAILQ_HEAD(, bk_ahead_job) jobs;
 	size_t count, width, max_width;
 };
 
 void bk_ahead_init(struct bk_ahead *a, struct bk_env *env, size_t max_width,
-    bk_job_fn *run);
+    bk_ahead_fn *run);
 /* Give the queue its full length now, because the loop will need every item. */
 void bk_ahead_widen(struct bk_ahead *a);
 bool bk_ahead_has_room(const struct bk_ahead *a);
 /* Append a job, even if the queue has no room, and run it until its first wait.
  * Jobs therefore send their first requests in order. They inherit the caller's
  * time limit. */
-void bk_ahead_start(struct bk_ahead *a, struct bk_job *job, void *item);
+void bk_ahead_start(struct bk_ahead *a, struct bk_ahead_job *job, void *item);
 
 /* Return the item of the oldest job, or of the job after `job`, or NULL. */
 void *bk_ahead_first(const struct bk_ahead *a);
-void *bk_ahead_next(const struct bk_job *job);
-bool bk_job_has_ended(const struct bk_job *job);
+void *bk_ahead_next(const struct bk_ahead_job *job);
+bool bk_ahead_has_ended(const struct bk_ahead_job *job);
 
 /* Block until the oldest job has ended, remove it, and return its status. If the
  * wait fails, the job is cancelled and removed. */
@@ -68,7 +68,7 @@ bool bk_ahead_is_outdated(struct bk_ahead *a);
 
 /* One of several independent steps. */
 struct bk_step {
-	bk_job_fn *run;
+	bk_ahead_fn *run;
 	void *arg;
 };
 

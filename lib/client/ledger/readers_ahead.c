@@ -14,7 +14,7 @@ struct bk_readers_ahead {
 };
 
 struct opening {
-	struct bk_job job;
+	struct bk_ahead_job job;
 	const struct bk_readers_ahead *all;
 	int64_t ledger_id;
 	struct bk_reader *reader;

@@ -72,7 +72,7 @@ struct bk_named_log_writer {
 	 * lock, or -1, and the job that generates the id of the next one. */
 	int64_t last_ledger, id_range, first_id;
 	struct bk_ahead id_queue;
-	struct bk_job id_job;
+	struct bk_ahead_job id_job;
 
 	struct bk_writer_lock *lock;
 	struct bk_writer *writer; /* writer of the current ledger */

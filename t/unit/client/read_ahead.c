@@ -76,7 +76,7 @@ test_round_trips(void)
 /* The functions below test the queue itself. */
 
 struct task {
-	struct bk_job job;
+	struct bk_ahead_job job;
 	struct bk_env *env;
 	int64_t duration;
 	enum bk_status result;
