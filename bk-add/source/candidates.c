@@ -386,6 +386,16 @@ add_shaped(struct scan *scan, uint64_t shape, const struct generation *g)
 	}
 }
 
+/* Return whether a file beside the source has its own log. The listing keeps the result,
+ * because every source needs it if many files are deleted at once. */
+static bool
+is_source(const struct source *s, struct directory_entry *e)
+{
+	if (!e->is_source)
+		e->is_source = source_membership(s, e->name) == MEMBER_SOURCE;
+	return (e->is_source);
+}
+
 void
 scan_add_young(struct scan *scan)
 {
@@ -396,12 +406,11 @@ scan_add_young(struct scan *scan)
 	for (size_t i = 0; i < s->watcher.ndirectories; i++) {
 		const struct directory *d = s->watcher.directories[i];
 
-		for (const struct directory_entry *e = d->entries;
+		for (struct directory_entry *e = d->entries;
 		     e != NULL && e < d->entries + d->n; e++)
 			if ((e->info.birth == 0 ||
 				e->info.birth > s->horizon.created) &&
-			    (i > 0 ||
-				source_membership(s, e->name) != MEMBER_SOURCE))
+			    (i > 0 || !is_source(s, e)))
 				(void)add_entry(scan, d, e->name);
 	}
 	sort_files(scan);

@@ -29,6 +29,8 @@ struct directory {
 	struct directory_entry {
 		char *name;
 		struct file_info info;
+		/* True once a scan has found that the file has its own log. */
+		bool is_source;
 	} * entries;
 	size_t n;
 	/* The attributes of the directory at that time; zero if it is absent. */
