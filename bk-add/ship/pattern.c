@@ -9,6 +9,8 @@
 
 #include <errno.h>
 #include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -31,6 +33,7 @@ struct pattern {
 	struct watch *watch;
 	struct watcher watcher;
 	char *text;        /* The pattern, without repeated slashes. */
+	char *cwd;         /* The working directory, or NULL. */
 	char *split;       /* The storage of `components`. */
 	char **components; /* The first is empty if the pattern is absolute. */
 	/* The number of components, and of those before the first wildcard or
@@ -66,6 +69,64 @@ paths_add(struct paths *paths, const char *path)
 		return (-1);
 	paths->n++;
 	return (0);
+}
+
+/* The functions below apply --exclude. */
+
+static const char *
+skip_dots(const char *path)
+{
+	while (strncmp(path, "./", 2) == 0)
+		path += 2;
+	return (path);
+}
+
+/* Return whether `pattern` matches `path` or its last components. A pattern
+ * that ends with a slash matches everything below such a directory. */
+static bool
+excludes(const char *pattern, const char *path)
+{
+	char directory[PATH_MAX];
+	int flags = FNM_PATHNAME;
+
+	if (*pattern != '\0' && pattern[strlen(pattern) - 1] == '/') {
+		(void)snprintf(directory, sizeof(directory), "%s*", pattern);
+		pattern = directory;
+		flags |= FNM_LEADING_DIR;
+	}
+	for (const char *at = path; *at != '\0'; at++)
+		if ((at == path || at[-1] == '/') &&
+		    fnmatch(pattern, at, flags) == 0)
+			return (true);
+	return (false);
+}
+
+static bool
+is_excluded(const struct pattern *p, const char *path)
+{
+	char absolute[2 * PATH_MAX];
+
+	if (p->o->nexcluded == 0)
+		return (false);
+	(void)snprintf(absolute, sizeof(absolute), "%s/%s",
+	    p->cwd != NULL && strcmp(p->cwd, "/") != 0 ? p->cwd : "",
+	    skip_dots(path));
+	for (size_t i = 0; i < p->o->nexcluded; i++) {
+		const char *pattern = skip_dots(p->o->excluded[i]);
+
+		if (excludes(pattern,
+			*pattern == '/' && *path != '/' ? absolute : path))
+			return (true);
+	}
+	return (false);
+}
+
+static void
+report_error(struct pattern *p, const char *path, const char *what, int error)
+{
+	if (++p->nerrors > p->nreported)
+		bk_log(BK_LOG_WARNING, "%s: %s: %s", path, what,
+		    strerror(error));
 }
 
 /* The functions below decide when to scan. */
@@ -147,6 +208,24 @@ watch_level(struct pattern *p, size_t depth)
 	return (p->watcher.ndirectories - p->last_level);
 }
 
+/* Report the directories of the last level in which the component `name` cannot be
+ * looked up. glob(3) reports only those that it must list. */
+static void
+check_access(struct pattern *p, const char *name)
+{
+	char path[2 * PATH_MAX];
+	struct file_info info;
+
+	for (size_t i = p->last_level; i < p->watcher.ndirectories; i++) {
+		(void)snprintf(path, sizeof(path), "%s%s",
+		    p->watcher.directories[i]->path, name);
+		if (!is_excluded(p, path) &&
+		    fs_stat(path, FS_NOT_LINK, &info) == -1 && errno == EACCES)
+			report_error(p, path, "cannot examine this file",
+			    EACCES);
+	}
+}
+
 static void
 release(struct pattern *p, struct directory **directories, size_t n)
 {
@@ -168,7 +247,9 @@ watch_directories(struct pattern *p)
 	while (watch_level(p, depth) == 0 && depth > top)
 		depth--;
 	while (++depth < p->n)
-		(void)watch_level(p, depth);
+		if (watch_level(p, depth) > 0 &&
+		    strpbrk(p->components[depth], "*?[") == NULL)
+			check_access(p, p->components[depth]);
 	watch_unsubscribe(p->watch, &p->watcher);
 	/* Without a subscription, polling still finds the files. */
 	(void)watch_subscribe(p->watch, &p->watcher, "", 0);
@@ -176,27 +257,6 @@ watch_directories(struct pattern *p)
 }
 
 /* The functions below find the matching files. */
-
-/* A pattern without a slash applies to the base name, and any other to the path or
- * to its last components. */
-static bool
-is_excluded(const struct pattern *p, const char *path)
-{
-	for (size_t i = 0; i < p->o->nexcluded; i++)
-		for (const char *at = path; *at != '\0'; at++)
-			if ((at == path || at[-1] == '/') &&
-			    fnmatch(p->o->excluded[i], at, FNM_PATHNAME) == 0)
-				return (true);
-	return (false);
-}
-
-static void
-report_error(struct pattern *p, const char *path, const char *what, int error)
-{
-	if (++p->nerrors > p->nreported)
-		bk_log(BK_LOG_WARNING, "%s: %s: %s", path, what,
-		    strerror(error));
-}
 
 struct expansion {
 	struct pattern *p;
@@ -253,9 +313,9 @@ pattern_scan(struct pattern *p,
 	struct file_info info;
 
 	p->has_event = false;
-	watch_directories(p);
 	p->nreported = p->nerrors;
 	p->nerrors = 0;
+	watch_directories(p);
 	paths_clear(&p->dangling);
 	fs_glob(p->text, on_match, &e);
 	if (e.paths.n > 0)
@@ -344,6 +404,7 @@ pattern_new(struct watch *w, const struct options *o,
 		return (NULL);
 	*p = (struct pattern){.o = o,
 	    .watch = w,
+	    .cwd = fs_resolve("."),
 	    .watcher = {.concerns = concerns, .wake = wake, .arg = p},
 	    .changed = changed,
 	    .arg = arg};
@@ -364,6 +425,7 @@ pattern_free(struct pattern *p)
 	paths_clear(&p->dangling);
 	free(p->components);
 	free(p->split);
+	free(p->cwd);
 	free(p->text);
 	free(p);
 }

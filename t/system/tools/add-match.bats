@@ -314,10 +314,14 @@ tick() {
 }
 
 @test "--exclude leaves out files by name or path" {
+	local pattern
 	mkdir logs/{web,db}
 	echo 1 | tee logs/{web,db}/{out,debug,trace}.log
 	bk-add --resume --exclude 'debug*' --exclude 'db/trace.*' --match 'logs/*/*' 'a.%f'
 	[ "$(logs)" = 'a.db.out.log a.web.out.log a.web.trace.log' ]
+	for pattern in "$(pwd -P)/logs/db/*" './logs/db/*' db/; do
+		[ "$(bk-add --resume -n --exclude "$pattern" --match 'logs/*/*' 'b.%f')" = 'bytes 6' ]
+	done
 	run -64 bk-add --resume --exclude x a logs/db/out.log
 	run -64 bk-add --resume --exclude '*.{a,b}' --match 'logs/*/*' 'a.%f'
 }
@@ -372,6 +376,22 @@ calls() {
 # bats test_tags=slow,store:local
 @test "the work for a directory is linear in the number of files" {
 	[ "$(calls 800)" -le $((5 * $(calls 200))) ]
+}
+
+# bats test_tags=root,store:local
+@test "a directory that cannot be searched is named, wherever the wildcard is" {
+	local pattern
+	mkdir -p logs/{open,shut}/sub
+	echo 1 | tee logs/{open,shut}/{,sub/}x.log >/dev/null
+	chmod 0 logs/shut
+	for pattern in '*/*.log' '*/x.log' '*/sub/*.log' '*/sub/x.log'; do
+		run -66 setpriv --bounding-set=-dac_override,-dac_read_search \
+		    bk-add --resume --match "logs/$pattern" 'a.%f'
+		[ ${#lines[@]} = 1 ]
+		[[ $output = *logs/shut*'Permission denied' ]]
+	done
+	has a.open.x.log 1
+	has a.open.sub.x.log 1
 }
 
 @test "--match refuses a command line that cannot work" {
