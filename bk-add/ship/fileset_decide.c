@@ -226,8 +226,8 @@ report_fate(const struct file *f, enum fate fate, const struct file *source)
 		"older than the pattern's first run, and named like a rotated "
 		"version of",
 	    [FATE_EARLIER] =
-		"read, found to be a copy or named in a warning by an earlier "
-		"run, and unchanged since; a version of",
+		"accounted for by an earlier run, and unchanged since; a "
+		"version of",
 	    [FATE_WARNED] = "named in a warning about",
 	    [FATE_POSTPONED] = "not read yet, because of a failure with",
 	};

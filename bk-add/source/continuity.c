@@ -141,12 +141,13 @@ has_older_file(const struct scan *scan, int64_t deleted)
 struct change {
 	/* The modification time of the newest generation that is gone. */
 	int64_t deleted;
-	long found;    /* The number of new rotated generations. */
-	bool rotated;  /* True if there is a new or a moved generation. */
-	bool kept;     /* True if the path has a known generation. */
-	bool had_file; /* True if a generation was known before. */
-	bool proven;   /* True if a known generation proves continuity. */
-	bool moved;    /* True if one was moved to an unknown place. */
+	long found;     /* The number of new rotated generations. */
+	bool rotated;   /* True if there is a new or a moved generation. */
+	bool kept;      /* True if the path has a known generation. */
+	bool had_file;  /* True if a generation was known before. */
+	bool proven;    /* True if a known generation proves continuity. */
+	bool moved;     /* True if one was moved to an unknown place. */
+	bool had_lines; /* True if one had a first line. */
 };
 
 static struct change
@@ -169,6 +170,7 @@ find_change(const struct scan *scan)
 		if (g->fresh || g->p.inode == 0)
 			continue;
 		change.had_file = true;
+		change.had_lines |= !g->was_empty;
 		if (g->live) {
 			change.proven |= !g->was_empty;
 		} else if (g->named && g->file != NULL &&
@@ -205,6 +207,19 @@ has_lost_track(const struct scan *scan, const struct change *change)
 	    !has_older_file(scan, change->deleted));
 }
 
+static const char *
+cause_of_doubt(const struct change *change)
+{
+	if (change->moved)
+		return ("the last known rotated file was moved elsewhere, and "
+			"newer ones may be there too; see --rotated");
+	if (!change->had_lines)
+		return ("the file was empty when it was last seen, so nothing "
+			"shows whether all its rotated versions still exist");
+	return ("the last known rotated file is deleted, and newer ones may be "
+		"too; keep more rotated files");
+}
+
 /* Each new file that svlogd has kept from a crash may be followed by a further gap. */
 static void
 report_remnants(struct source *s)
@@ -238,11 +253,8 @@ scan_check_continuity(struct scan *scan, bool skipped)
 	    has_lost_track(scan, &change)) {
 		if (source_note_loss(s))
 			bk_log(BK_LOG_WARNING,
-			    "%s: lines may be missing from the log: the last known rotated file %s",
-			    s->path,
-			    change.moved ?
-				"was moved elsewhere, and newer ones may be there too; see --rotated" :
-				"is deleted, and newer ones may be too; keep more rotated files");
+			    "%s: lines may be missing from the log: %s",
+			    s->path, cause_of_doubt(&change));
 		return;
 	}
 	if (s->blocked == BK_FOREVER)

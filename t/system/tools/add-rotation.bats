@@ -533,7 +533,7 @@ has_sorted() {
 	rotate_to app.log.1 1
 	rotate_to app.log.1 2
 	run -1 bk-add --resume log "$file"
-	[[ $output = *'may be missing'* ]]
+	[[ $output = *'may be missing'*'was empty'* ]]
 	resume
 	has 2
 }
