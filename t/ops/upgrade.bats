@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east jobs key loss moved numbers.times packed patterns \
+	rm -rf b? store east jobs journal key loss moved numbers.times packed patterns \
 	    sealed.export sealed-batches shipped spare tries
 }
 
@@ -94,6 +94,23 @@ ship() {
 		count=$((count + 1))
 	done
 	[ $count -ge 2 ]
+}
+
+@test "bk-add --journal continues exactly where each earlier release stopped" {
+	local archive count=0
+	for archive in "$top"/t/upgrade/*.tar.zst; do
+		tar t --zstd -f "$archive" journal &>/dev/null || continue
+		echo "${archive##*/}"
+		start_from_archive "$archive"
+		for _ in 1 2; do
+			run -0 bk-add --resume --journal boots -- -D journal -t sample
+			[[ $output != *journal* ]]
+		done
+		bk-read boots | jq -r .MESSAGE | cmp - <(seq 15)
+		remove_cluster
+		count=$((count + 1))
+	done
+	[ $count -ge 1 ]
 }
 
 has_no_old_extents() {
