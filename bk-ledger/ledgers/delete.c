@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "client/name/log_remains.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "tool/ignored_input.h"
@@ -60,6 +61,13 @@ check_ledger(struct bk_runtime *s, int64_t id)
 	return (EX_OK);
 }
 
+static void
+select_remaining(void *s, int64_t id)
+{
+	if (asks() || bk_announces())
+		amount_add(&selected, s, id);
+}
+
 static int
 check_named_log(struct bk_runtime *s, const char *name)
 {
@@ -70,6 +78,10 @@ check_named_log(struct bk_runtime *s, const char *name)
 	int code;
 
 	if (status == BK_EBADMETA && opt.force)
+		return (EX_OK);
+	if (status == BK_ENONAME &&
+	    (status = bk_log_remains_list(&s->tree, name, select_remaining,
+		 s)) == BK_OK)
 		return (EX_OK);
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "%s", name));
@@ -135,6 +147,21 @@ delete_corrupt_log(struct bk_runtime *s, const char *name)
 	return (EX_OK);
 }
 
+/* Finish an interrupted deletion, if there was one. */
+static int
+delete_remains(struct bk_runtime *s, const char *name)
+{
+	enum bk_status status = opt.dry_run ?
+	    bk_log_remains_list(&s->tree, name, NULL, NULL) :
+	    bk_log_remains_delete(&s->tree, name);
+
+	if (status == BK_OK)
+		(void)printf("%s\n", name);
+	else if (status != BK_ENONAME)
+		return (bk_runtime_fail(status, "%s", name));
+	return (EX_OK);
+}
+
 static int
 delete_named_log(struct bk_runtime *s, const char *name)
 {
@@ -145,7 +172,7 @@ delete_named_log(struct bk_runtime *s, const char *name)
 	    opt.force)
 		return (delete_corrupt_log(s, name));
 	if (status == BK_ENONAME)
-		return (EX_OK);
+		return (delete_remains(s, name));
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "%s", name));
 	if (!opt.dry_run)

@@ -236,7 +236,7 @@ enum bk_status bk_named_log_expire(struct bk_client *c, const char *name,
     const struct bk_expiry *expiry);
 /* Delete a named log and its ledgers. The metadata node that listed the ledgers
  * remains, marked as deleted. Return EHELD if a running process has the writer
- * lock. */
+ * lock. If no log has the name, finish an interrupted deletion. */
 enum bk_status bk_named_log_delete(struct bk_client *c, const char *name);
 /* Change a log's quorum, rollover and retention settings by compare-and-set. A
  * field of `settings` that is -1 leaves that setting unchanged. */

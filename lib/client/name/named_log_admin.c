@@ -4,11 +4,12 @@
  * Truncation and deletion remove ledgers from the log's list (its chain) before
  * deleting them, so a log never lists deleted ledgers. A truncation records how
  * many ledgers it has yet to delete. After a crash, the next truncation deletes
- * them.
+ * them. For an interrupted deletion, see log_remains.h.
  */
 #include "client/name/named_log.h"
 
 #include "base/clock.h"
+#include "client/name/log_remains.h"
 #include "client/name/writer_lock.h"
 #include "env/ahead.h"
 #include "meta/ledger/tree.h"
@@ -220,6 +221,8 @@ bk_named_log_delete(struct bk_client *client, const char *name)
 	struct change c;
 	enum bk_status status = change_init(&c, client, name);
 
+	if (status == BK_ENONODE)
+		return (bk_log_remains_delete(c.tree, name));
 	if (status == BK_OK)
 		status = update(&c, mark_deleted);
 	/* A log that is marked already may have been marked by an attempt whose

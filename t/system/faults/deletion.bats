@@ -53,9 +53,7 @@ with_each_fault() {
 	((failures > 3))
 }
 
-# The name is deleted first, so a failure can leave the log's ledgers as orphans.
 is_deleted() {
-	[ -s out ] || bk-ledger list --orphans | bk-ledger delete -y -
 	has_ledgers "${ids[2]}"
 }
 
@@ -69,6 +67,20 @@ has_all() {
 
 @test "a named log is deleted despite a failed transaction" {
 	with_each_fault is_deleted bk-ledger delete -v -y log
+}
+
+@test "a second run finishes a deletion that has already removed the name" {
+	local n=0
+	while [ "$(bk-ledger list --names -o '%n\n')" != other ]; do
+		run ! with_fault $((++n)) bk-ledger delete -y log
+	done
+	run -66 bk-ledger delete -y unknown
+	[ "$(bk-ledger delete -n log)" = log ]
+	has_all
+	run -0 bk-ledger delete -v -y log
+	[[ $output == *'deleted 2 ledgers with 2 entries'* ]]
+	has_ledgers "${ids[2]}"
+	run -66 bk-ledger delete -y log
 }
 
 @test "a ledger in use is deleted by force despite a failed transaction" {

@@ -4,10 +4,11 @@
  *
  * Whatever happens, a ledger that must be kept still exists, and the log lists
  * no deleted ledger. A call that reports success has done all its work, and a
- * second call completes a truncation that failed.
+ * second call completes the work of one that failed.
  */
 #include "client/name/last_ledger.h"
 #include "t/lib/fixtures/meta_fault.h"
+#include "t/lib/fixtures/stored_log.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_actor.h"
 #include "t/sim/sim_named_log.h"
@@ -160,7 +161,7 @@ run_once(const struct operation *op, enum meta_fault_kind kind, int n)
 	check_safe(&w, kept, n);
 	if (!meta_fault_was_hit(&fault) || kind == META_RIVAL)
 		is_int(status, BK_OK, "request %d: the call succeeds", n);
-	if (status != BK_OK && kept > 0)
+	if (status != BK_OK && (kept > 0 || count_existing(&w, LEDGERS) > 0))
 		is_int(status = op->run(&w.admin->client), BK_OK,
 		    "request %d: a second call succeeds", n);
 	if (status == BK_OK)
@@ -189,6 +190,158 @@ test_corrupt_ledger(void)
 	sim_cluster_free(w.c);
 }
 
+/* Leave the ledgers of a deletion that ended right after it removed the name. */
+static void
+interrupt_deletion(struct world *w, struct meta_fault *fault)
+{
+	struct found listed;
+
+	*fault = (struct meta_fault){.kind = META_REFUSE_REST};
+	for (; scan_log(&listed, w->other, "log") == BK_OK; fault->skip++) {
+		meta_fault_arm(fault, w->c->store, w->admin->tree.meta);
+		is_int(delete_log(&w->admin->client), BK_ESYS,
+		    "the deletion fails");
+	}
+	fault->client = NULL;
+}
+
+static bool
+finish_once(enum meta_fault_kind kind, int n)
+{
+	struct meta_fault fault;
+	enum bk_status status;
+	struct world w;
+
+	world_init(&w);
+	interrupt_deletion(&w, &fault);
+	fault = (struct meta_fault){.kind = kind, .skip = n};
+	meta_fault_arm(&fault, w.c->store, w.admin->tree.meta);
+	status = delete_log(&w.admin->client);
+	fault.client = NULL;
+	if (status != BK_OK && count_existing(&w, LEDGERS) > 0)
+		is_int(delete_log(&w.admin->client), BK_OK,
+		    "request %d: a third call succeeds", n);
+	is_int(count_existing(&w, LEDGERS), 0, "request %d: none is left", n);
+	is_int(delete_log(&w.admin->client), BK_ENONAME,
+	    "request %d: the log is then unknown", n);
+	sim_cluster_free(w.c);
+	return (meta_fault_was_hit(&fault));
+}
+
+static void
+test_interrupted_deletion(void)
+{
+	char path[BK_PATH_MAX + 1];
+	struct meta_fault fault;
+	struct world w;
+
+	for (enum meta_fault_kind k = 0; k < META_RIVAL; k++) {
+		tap_case("an interrupted deletion is finished despite %s",
+		    meta_fault_name(k));
+		for (int n = 0; finish_once(k, n); n++)
+			continue;
+	}
+
+	tap_case("finishing a deletion deletes only the ledgers of that log");
+	world_init(&w);
+	require(truncate_log(&w.admin->client));
+	put_closed_ledger(&w.other->tree, w.ids[0], "127.0.0.1:1", NULL);
+	interrupt_deletion(&w, &fault);
+	is_int(bk_named_log_delete(&w.admin->client, "other"), BK_ENONAME,
+	    "another name is unknown");
+	is_int(count_existing(&w, 3), 3, "that deletes nothing");
+	(void)bk_ledger_path(&w.admin->tree, w.ids[LEDGERS - 1], path);
+	mem_put(w.c->store, path, "corrupt");
+	mem_put(w.c->store, "/ledgers-bk/chains/999", "corrupt");
+	is_int(delete_log(&w.admin->client), BK_OK, "the deletion is finished");
+	is_int(count_existing(&w, LEDGERS - 1), 0, "the ledgers are deleted");
+	is_int(count_existing(&w, LEDGERS), 1, "one with a reused id is kept");
+	is_int(bk_node_exists(w.other->tree.meta, path, BK_NO_WATCH, NULL),
+	    BK_OK, "a corrupt one is kept");
+	sim_cluster_free(w.c);
+}
+
+static void
+delete_as_other(void *arg)
+{
+	const struct world *w = arg;
+
+	(void)delete_log(&w->other->client);
+}
+
+static void
+start_deletion(void *arg)
+{
+	struct world *w = arg;
+
+	sim_process_run(w->other, &w->rival, delete_as_other, w);
+}
+
+static void
+test_deletion_during_truncation(void)
+{
+	struct world w;
+	struct meta_fault fault = {.kind = META_RIVAL,
+	    .start_rival = start_deletion,
+	    .rival_time = BK_SECOND,
+	    .arg = &w};
+	enum bk_status status;
+
+	tap_case("a log is deleted completely during its truncation");
+	for (; fault.skip < 8; fault.skip++) {
+		world_init(&w);
+		meta_fault_arm(&fault, w.c->store, w.admin->tree.meta);
+		status = truncate_log(&w.admin->client);
+		ok(status == BK_OK || status == BK_ENONAME,
+		    "request %d: the truncation does not fail", fault.skip);
+		is_int(count_existing(&w, LEDGERS), 0,
+		    "request %d: no ledger is left", fault.skip);
+		sim_cluster_free(w.c);
+	}
+}
+
+static void
+test_corrupt_page(void)
+{
+	static struct bk_chain_snapshot at, next;
+	struct sim_cluster *c = sim_cluster_new(1, 1);
+	struct sim_process *p = sim_process_new(c, 3);
+	char path[BK_PATH_MAX + 1];
+	int64_t id = put_log(&p->tree, "log", (struct bk_chain){0}, 1001,
+	    1000 + BK_CHAIN_PAGE);
+
+	tap_case(
+	    "a size limit deletes nothing if a page of the log is corrupt");
+	put_closed_ledger(&p->tree, 3000, "127.0.0.1:1", NULL);
+	require(bk_chain_read(&p->tree, id, BK_NO_WATCH, &at));
+	next = at;
+	bk_chain_append(&next, 3000);
+	require(bk_chain_commit(&p->tree, &at, &next, NULL, 0));
+	(void)bk_chain_page_path(&p->tree, id, 0, path);
+	mem_put(c->store, path, "corrupt");
+	is_int(expire(&p->client, (struct bk_retention){.bytes = 1000}),
+	    BK_EBADMETA, "the limit cannot be applied");
+	require(bk_chain_read(&p->tree, id, BK_NO_WATCH, &at));
+	is_int(at.chain.first, 0, "the log keeps all its ledgers");
+	sim_cluster_free(c);
+}
+
+static void
+test_invalid_names(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 2);
+	struct log_writer a = {0};
+	struct bk_node names;
+
+	tap_case("an invalid name and a root that is too long are refused");
+	is_int(writer_open(&a, c, "no/name"), BK_EINVAL, "no log is created");
+	memset(a.p->tree.root + 1, 'x', sizeof(a.p->tree.root) - 2);
+	a.p->tree.root[sizeof(a.p->tree.root) - 1] = '\0';
+	is_int(bk_named_logs_list(&a.p->client, &names), BK_ETOOBIG,
+	    "the cluster is not taken for one without logs");
+	sim_cluster_free(c);
+}
+
 int
 main(void)
 {
@@ -211,5 +364,9 @@ main(void)
 			ok(n > 2, "the operation makes several requests");
 		}
 	test_corrupt_ledger();
+	test_interrupted_deletion();
+	test_deletion_during_truncation();
+	test_corrupt_page();
+	test_invalid_names();
 	return (tap_done());
 }
