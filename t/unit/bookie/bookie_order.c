@@ -2,7 +2,10 @@
  * bookie_order.c - tests the order of a bookie's responses relative to journal
  * syncs, to each other and to the end of the connection.
  */
+#include "bk-bookied/server/client.h"
 #include "t/lib/fixtures/fakepeer.h"
+
+#include <sys/param.h>
 
 /* Add two entries to ledger 1 for the later tests to read. */
 static void
@@ -301,12 +304,86 @@ test_overload(const char *request, const char *claim)
 	ok(n > 1000000 && n < 2000000, "%s: %zu bytes", claim, n);
 }
 
+static void
+test_many_positions(void)
+{
+	int fd = dial();
+
+	tap_case("adds that await many syncs are not acknowledged early");
+	for (int i = 0; i <= PENDING_MARKS; i++) {
+		fake.filling++;
+		send_hex(fd, ADD2("0000", KEY_EMPTY, HELLO));
+	}
+	fake.synced = fake.filling - 1;
+	server_synced(server, fake.synced);
+	for (int i = 0; i < PENDING_MARKS - 1; i++)
+		expect(fd, ADDED2(OK2, L1, E0), "a synced add is acknowledged");
+	expect_silence(fd, "the last two share the last position");
+	sync_all();
+	expect(fd, ADDED2(OK2, L1, E0) ADDED2(OK2, L1, E0),
+	    "they are acknowledged after its sync");
+	hang_up(fd);
+}
+
+static void
+test_unsendable(void)
+{
+	static uint8_t body[6 << 20];
+	const struct bk_response resp = {.op = BK_OP_READ,
+	    .version = 2,
+	    .v2 = true,
+	    .present = BK_RESP_BODY,
+	    .ledger_id = 1,
+	    .body = {body, sizeof(body)}};
+	int fd = dial();
+	struct client *c = TAILQ_FIRST(&server->all);
+
+	tap_case("a response that exceeds the frame size becomes an error");
+	respond(c, &resp, 0);
+	expect(fd, READ2_FAILED(EIO2, L1, E0), "the client gets EIO");
+
+	tap_case("a broken connection gets no further response");
+	client_break(c, "test");
+	respond(c, &resp, 0);
+	expect_end(fd, "it ends without one");
+}
+
+static void
+test_malformed_batch(void)
+{
+	static const uint8_t zeros[BK_KEY_SIZE];
+	struct bk_request req = {.op = BK_OP_ADD_BATCH,
+	    .version = 3,
+	    .master_key = {zeros, sizeof(zeros)},
+	    .body = {zeros, 16}};
+	struct bk_response resp = {0};
+	struct bk_buf frame = {0};
+	uint8_t got[256];
+	int fd = dial();
+	bool ended;
+
+	tap_case("a batch that has only its ids is refused");
+	if (bk_request_encode(&req, &frame) != 0 ||
+	    send(fd, bk_buf_head(&frame), bk_buf_len(&frame), 0) == -1 ||
+	    receive_bytes(fd, got, 4, &ended) != 4)
+		err(1, "exchange");
+	(void)bk_response_decode(got,
+	    receive_bytes(fd, got, MIN(bk_be32_get(got), sizeof(got)), &ended),
+	    &resp);
+	is_int(resp.status, BK_EBADREQ, "it is not acknowledged");
+	bk_buf_fini(&frame);
+	hang_up(fd);
+}
+
 int
 main(void)
 {
 	begin("bookie_order");
 	test_pipelined_adds();
 	test_order();
+	test_many_positions();
+	test_unsendable();
+	test_malformed_batch();
 	test_deferred_add();
 	test_bad_frames();
 	test_slow_reads();

@@ -18,6 +18,7 @@
 
 /* The offsets of fields; see bk-disk(5). */
 enum { LOG_VERSION_AT = 8, LOG_CHECKSUM_AT = 20 };
+enum { BLOCK_LENGTH_AT = 16, BLOCK_STATES_AT = 20, BLOCK_HEADER = 24 };
 enum { SEGMENT_VERSION_AT = 4, SEGMENT_CHECKSUM_AT = 48 };
 
 static int
@@ -100,6 +101,66 @@ test_entry_log(void)
 	st_fini(&f);
 }
 
+/* Change the number of states in the block at `offset`, and fix its checksum. */
+static void
+forge_block(int fd, uint32_t seed, size_t offset, uint32_t states)
+{
+	uint8_t block[DISK_BLOCK];
+	uint32_t len;
+
+	if (disk_read(fd, block, sizeof(block), offset) < BLOCK_HEADER)
+		err(1, "read");
+	len = bk_be32_get(block + BLOCK_LENGTH_AT);
+	bk_be32_put(block + BLOCK_STATES_AT, states);
+	bk_be32_put(block + 4, seeded_crc32c(seed, block + 8, len - 8));
+	put(fd, block, len, offset);
+}
+
+static void
+test_state_block(void)
+{
+	struct index_entry location;
+	struct store_fixture f;
+	uint32_t seed = 0;
+	int fd;
+
+	tap_case("a block with a wrong number of ledger states is damaged");
+	st_init(&f, 1);
+	st_reopen(&f);
+	is_int(st_fence(&f, 1) | st_fence(&f, 2), BK_OK,
+	    "there are two states");
+	st_close(&f);
+	fd = open_file(f.ledger_dirs[0], "00000001.log");
+	is_int(entrylog_read_header(fd, 1, &seed), 0, "the log is valid");
+	for (uint32_t states = 1; states <= 3; states++) {
+		forge_block(fd, seed, ENTRYLOG_HEADER, states);
+		is_int(is_damaged(fd), states != 2, "%u states", states);
+	}
+	ok(entrylog_peek(fd, 1, seed, ENTRYLOG_HEADER + 1, &location) == -1 &&
+		errno == EBADMSG,
+	    "no block is found at a wrong offset");
+	(void)close(fd);
+	st_fini(&f);
+}
+
+static void
+test_large_entry(void)
+{
+	struct entrylog_scan scan = {0};
+	struct store_fixture f;
+
+	tap_case("a scan accepts an entry that is larger than its buffer");
+	st_init(&f, 1);
+	st_reopen(&f);
+	is_int(st_add_as(&f, &(struct store_add){.master_key = st_key}, 1, 0,
+		   2 << 20, 0),
+	    BK_OK, "the entry is stored");
+	st_close(&f);
+	is_int(entrylog_scan_file(f.ledger_dirs[0], 1, &scan), 0,
+	    "its log is intact");
+	st_fini(&f);
+}
+
 /* Leave a journal with two batches, and open its first segment. */
 static int
 write_journal(struct journal_fixture *f)
@@ -172,6 +233,12 @@ test_journal(struct journal_fixture *f)
 	is_int(journal_fixture_open(f), BK_EDAMAGE, "it is refused");
 	ok(strstr(f->why, "out of order") != NULL, "the reason is given");
 
+	tap_case("a journal may lack batches that are flushed");
+	forge_batch(f, write_journal(f), 5, 1);
+	f->config.checkpoint = 4;
+	is_replayed(f, 3, "a gap before the checkpoint");
+	f->config.checkpoint = 0;
+
 	tap_case("a journal segment of a newer version is refused");
 	fd = write_journal(f);
 	is_int(disk_read(fd, header, sizeof(header), 0), sizeof(header),
@@ -191,6 +258,8 @@ main(void)
 	struct journal_fixture f;
 
 	test_entry_log();
+	test_state_block();
+	test_large_entry();
 	journal_fixture_init(&f);
 	test_journal(&f);
 	journal_fixture_fini(&f);

@@ -2,7 +2,10 @@
  * store_batches.c - tests how the ledger storage handles entry batches and the
  * times of entries.
  */
+#include "bk-bookied/io/filenames.h"
+#include "bk-bookied/jobs/flush.h"
 #include "bk-bookied/store/store_impl.h"
+#include "t/lib/disk_fault.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim.h"
@@ -484,6 +487,47 @@ test_replaced_first(void)
 }
 
 static void
+test_single_before_batch(void)
+{
+	tap_case("a batch may repeat a single entry as its first");
+	need(add_single((struct what){.ledger_id = 4}) == BK_OK);
+	is_int(add_batch(
+		   (struct what){.ledger_id = 4, .last = 9, .time_ms = 1000}),
+	    BK_OK, "the batch is added");
+	flush();
+	is_str(st_list(&f, 4), "0-9", "each entry is stored once");
+	ok(reads_back(4, 0) && reads_back(4, 1), "the entries are intact");
+}
+
+/* Another ledger grows until the buffer of the entry log overflows in the batch. */
+static void
+test_failed_unpacking(void)
+{
+	struct flushed flushed;
+
+	tap_case("a flush fails if a write fails while it unpacks a batch");
+	need(add_batch((struct what){.ledger_id = 4,
+		 .last = 900,
+		 .step = 2,
+		 .is_raw = true}) == BK_OK);
+	need(add_single((struct what){.ledger_id = 4, .first = 899}) == BK_OK);
+	for (int64_t id = 0; id < 2600; id += 100) {
+		st_add_run(&f, 3, id, id + 99);
+		disk_fault_arm(&(struct disk_fault){.op = DISK_WRITE,
+		    .file = ".log" FILENAME_TEMPORARY,
+		    .times = 1,
+		    .error = EIO});
+		is_int(flush_memtable(f.store->active, f.ledger_dirs[0], 1,
+			   false, NULL, &flushed),
+		    -1, "the failure is reported");
+		is_int(st_files(&f, ".log"), 0, "no log is left");
+	}
+	flush();
+	ok(reads_back(4, 0) && reads_back(4, 899) && reads_back(4, 900),
+	    "the next flush stores the entries");
+}
+
+static void
 test_wide_batch(void)
 {
 	const int64_t step = INT64_C(1) << 33;
@@ -628,10 +672,13 @@ run(void (*test)(void))
 int
 main(void)
 {
+	disk_fault_watch();
 	run(test_stored_as_sent);
 	run(test_refusals);
 	run(test_malformed);
 	run(test_replaced_first);
+	run(test_single_before_batch);
+	run(test_failed_unpacking);
 	run(test_wide_batch);
 	run(test_damage);
 	run(test_overlaps);

@@ -74,6 +74,8 @@ test_failed_journal(void)
 
 	begin("a failed journal accepts no change");
 	is_int(st_add(&f, 0, 0), BK_OK, "an entry is stored");
+	is_int(st_add(&f, 1, 0), BK_OK, "so is one of another ledger");
+	is_int(store_set_limbo(f.store, 1, true), 0, "that ledger is in limbo");
 	disk_fault_arm(&(struct disk_fault){.op = DISK_SYNC,
 	    .file = "journal.0000000000000001",
 	    .times = 1,
@@ -85,6 +87,8 @@ test_failed_journal(void)
 	    BK_EIO, "a LAC is refused");
 	is_int(store_remove(f.store, 0), BK_EIO, "a removal is refused");
 	is_int(store_discard(f.store, 0), BK_EIO, "a discard is refused");
+	is_int(store_limbo_end(f.store, 1), -1,
+	    "no limbo ends without a fence");
 	st_reopen(&f);
 	is_int(st_check(&f, 0, 0), BK_OK, "the first entry is still stored");
 	st_fini(&f);
@@ -197,12 +201,24 @@ test_paused_compaction(void)
 	st_fini(&f);
 }
 
+static void
+test_limbo_without_key(void)
+{
+	begin("a ledger of which nothing is stored is removed after its limbo");
+	is_int(store_set_limbo(f.store, 1, true), 0, "the ledger is in limbo");
+	is_int(st_check(&f, 1, 0), BK_EUNKNOWNSTATE, "no entry is denied");
+	is_int(store_limbo_end(f.store, 1), 0, "the limbo ends");
+	is_str(st_list(&f, 1), "ENOLEDGER", "the ledger does not exist");
+	st_fini(&f);
+}
+
 int
 main(void)
 {
 	disk_fault_watch();
 	test_malformed();
 	test_failed_journal();
+	test_limbo_without_key();
 	test_stuck_flush();
 	test_fence_renewal();
 	test_ageing();
