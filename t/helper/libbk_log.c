@@ -62,6 +62,13 @@ truncation(void)
 	EXPECT(BK_BUSY, bk_delete_ledger(c, at[0].ledger));
 	EXPECT(BK_BUSY, bk_delete_log(c, "log"));
 	EXPECT(BK_INVALID, bk_delete_ledger(c, -1));
+	EXPECT(BK_INVALID, bk_delete_log(c, "no/name"));
+	EXPECT(BK_INVALID, bk_submit(NULL, "x", 1, 0, NULL));
+	EXPECT(BK_INVALID, bk_wait(NULL, 1, 0, NULL));
+	EXPECT(BK_INVALID, bk_durable(NULL, NULL));
+	EXPECT(BK_INVALID, bk_appender_fd(NULL, &(int){0}));
+	MUST(bk_wait(a, 0, 0, &at[0]));
+	CHECK(at[0].ledger == -1 && at[0].entry == -1);
 	EXPECT(BK_INVALID, bk_truncate_log(c, "no/name", &at[2]));
 	EXPECT(BK_INVALID, bk_truncate_log(c, "log", NULL));
 	EXPECT(BK_NOT_FOUND,

@@ -360,6 +360,7 @@ test_incomplete_batches(void)
 	struct bk_reader *reader;
 	struct world w;
 	int32_t version = -1;
+	int64_t length;
 
 	tap_case("a ledger may end inside a batch, and may have lost a batch");
 	begin(&w, BOOKIES, 3, 3, 3);
@@ -375,6 +376,16 @@ test_incomplete_batches(void)
 		   &m, &version),
 	    BK_OK, "the ledger is closed");
 	ok(bk_lost_length_is_unknown(&m), "its length is not trusted");
+	length = m.length;
+	is_int(bk_position_measure(&w.p->client, w.a.ledger_id, &keyring, false,
+		   &m),
+	    BK_OK, "a dry run measures it");
+	reader = open_reader(&w);
+	ok(m.length == length_at(&w.a, 149) &&
+		bk_reader_meta(reader)->length == length,
+	    "it does not store the result");
+	bk_reader_free(reader);
+	m.length = length;
 	is_int(bk_position_measure(&w.p->client, w.a.ledger_id, &keyring, true,
 		   &m),
 	    BK_OK, "a shipper with the key measures it");

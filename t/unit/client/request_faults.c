@@ -5,6 +5,7 @@
  * Either may fail, but a later recovery must close the ledger after the last
  * acknowledged entry.
  */
+#include "client/ledger/writer_impl.h"
 #include "t/lib/fixtures/writer_world.h"
 
 #include <errno.h>
@@ -155,6 +156,12 @@ add_key(struct bk_ledger_meta *m)
 }
 
 static void
+change_key(struct bk_ledger_meta *m)
+{
+	(void)bk_ledger_meta_set_custom(m, "own", "2", 1);
+}
+
+static void
 shrink_ensemble(struct bk_ledger_meta *m)
 {
 	m->write_quorum = --m->ensemble_size;
@@ -186,10 +193,16 @@ static void
 test_foreign_edit(const char *name, void (*edit)(struct bk_ledger_meta *m),
     enum bk_status failure)
 {
+	char key[] = "own";
+	const struct bk_custom own = {.key = key,
+	    .value = (uint8_t[]){'1'},
+	    .len = 1};
 	struct world w;
 
 	tap_case("a writer stops when another client %s", name);
 	begin(&w, BOOKIES, 3, 3, 2);
+	w.a.params.custom = &own;
+	w.a.params.ncustom = 1;
 	write_entries(&w);
 	edit_ledger(&w, edit);
 	sim_cluster_advance(w.c, BK_SECOND);
@@ -248,6 +261,106 @@ test_adoption(void)
 	end(&w, "adoption");
 }
 
+static bk_reply_cb *real_reply;
+
+static void
+deny(void *arg, const struct bk_response *resp)
+{
+	struct bk_response denied = *resp;
+
+	denied.status = BK_EACCESS;
+	real_reply(arg, &denied);
+}
+
+static uint64_t
+send_denied(struct bk_env *env, struct bk_peer *peer,
+    const struct bk_request *req, int64_t timeout, bk_reply_cb *cb, void *arg)
+{
+	if (req->op == BK_OP_ADD) {
+		real_reply = cb;
+		cb = deny;
+	}
+	return (hook.real->send(env, peer, req, timeout, cb, arg));
+}
+
+static void
+test_denied(void)
+{
+	struct world w;
+
+	tap_case("a writer whose adds are denied fails with that error");
+	begin(&w, 3, 3, 3, 2);
+	for (int i = 0; i < 3; i++)
+		sim_bookie_faults(w.c->bookies[i])->no_extensions = true;
+	disturb(w.p, &faults[0], -1);
+	hook.ops.send = send_denied;
+	write_entries(&w);
+	is_int(w.a.failure, BK_EACCESS, "the writer fails");
+	is_int(w.a.acked, -1, "no entry is acknowledged");
+	end(&w, "denied adds");
+}
+
+static void
+test_outdated_metadata(void)
+{
+	struct bk_ledger_meta m;
+	struct world w;
+	int32_t version;
+
+	tap_case(
+	    "a writer ignores outdated metadata, and keeps its first error");
+	begin(&w, BOOKIES, 3, 3, 2);
+	write_entries(&w);
+	if (!sim_cluster_metadata(w.c, w.a.ledger_id, &m, &version))
+		abort();
+	add_key(&m);
+	bk_writer_check_meta(w.a.w, BK_OK, &m, version - 1);
+	is_int(w.a.w->status, BK_OK, "an older version has no effect");
+	bk_writer_check_meta(w.a.w, BK_OK, &m, version + 1);
+	bk_writer_fail(w.a.w, BK_ETIMEOUT);
+	is_int(w.a.w->status, BK_EFENCED, "a newer version fences the writer");
+	bk_ledger_meta_fini(&m);
+	sim_writer_stop(&w.a);
+	sim_cluster_free(w.c);
+}
+
+static struct mem_plan
+refuse_removal(void *arg, const struct mem_call *call)
+{
+	(void)arg;
+	return ((struct mem_plan){
+	    .refuse = strcmp(call->op, "remove") == 0 ? BK_ESYS : BK_OK});
+}
+
+static enum bk_status
+create_again(struct world *w)
+{
+	struct sim_writer again = {.process = w->p, .params = w->a.params};
+
+	again.params.ledger_id = w->a.ledger_id;
+	sim_writer_start(&again);
+	(void)sim_cluster_run(w->c, &again.created, MINUTE);
+	sim_writer_stop(&again);
+	return (again.create_status);
+}
+
+static void
+test_used_id(void)
+{
+	struct world w;
+
+	tap_case("no ledger is created under an id that still has entries");
+	begin(&w, 3, 3, 3, 2);
+	write_entries(&w);
+	sim_writer_stop(&w.a);
+	is_int(bk_ledger_remove(&w.p->tree, w.a.ledger_id), BK_OK,
+	    "only the ledger's metadata is deleted");
+	is_int(create_again(&w), BK_EEXIST, "the id is refused");
+	mem_store_plan(w.c->store, refuse_removal, NULL);
+	is_int(create_again(&w), BK_ESYS, "a failure to undo that is reported");
+	sim_cluster_free(w.c);
+}
+
 int
 main(void)
 {
@@ -257,8 +370,12 @@ main(void)
 			test_request_fault(&faults[i], true);
 	}
 	test_foreign_edit("adds custom metadata", add_key, BK_EFENCED);
+	test_foreign_edit("changes custom metadata", change_key, BK_EFENCED);
 	test_foreign_edit("shrinks the ensemble", shrink_ensemble, BK_EBADMETA);
 	test_edit_during_recovery();
 	test_adoption();
+	test_denied();
+	test_outdated_metadata();
+	test_used_id();
 	return (tap_done());
 }

@@ -1,0 +1,172 @@
+/*
+ * hub_odd_peer.c - tests the hub client with malformed frames and with hubs of an
+ * older level. It must deliver no damaged message, and take no acknowledgement for
+ * stored without proof.
+ */
+#include "client/hub/hub_consumer.h"
+#include "client/hub/hub_impl.h"
+#include "t/lib/fixtures/fakehub_client.h"
+#include "wire/hedwig/hedwig_delivery.h"
+
+static struct bk_hub_sub *sub;
+static bool is_ready, leaves;
+static int delivered, reports;
+
+static void
+on_ready(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	(void)arg;
+	(void)r;
+	is_ready = status == BK_OK;
+}
+
+static bool
+on_message(void *arg, const struct bk_hub_response *r)
+{
+	(void)arg;
+	(void)r;
+	delivered++;
+	if (leaves)
+		bk_hub_sub_free(sub);
+	return (true);
+}
+
+static void
+on_ended(void *arg, enum bk_status status)
+{
+	(void)arg;
+	errx(1, "the subscription has ended: %s", bk_status_name(status));
+}
+
+static bool
+is_set(const void *flag)
+{
+	return (*(const bool *)flag);
+}
+
+static bool
+has_reports(const void *arg)
+{
+	(void)arg;
+	return (reports > 0);
+}
+
+/* Count the reports, and answer a batch of messages with only the first id. */
+static bool
+serve_level_1(struct fake_conn *g, const struct bk_hub_request *q)
+{
+	static const uint8_t id[8] = {[7] = 1};
+
+	reports += q->type == BK_HUB_REQ_V1_OUTCOMES;
+	if (q->type == BK_HUB_REQ_PUBLISH)
+		respond(g,
+		    &(struct bk_hub_response){.txn_id = q->txn_id,
+			.has_id = true,
+			.id = 1,
+			.ids = {id, sizeof(id)}});
+	return (
+	    q->type != BK_HUB_REQ_OWNERS && q->type != BK_HUB_REQ_SUBSCRIBE);
+}
+
+static void
+subscribe(const char *name, unsigned role)
+{
+	static const struct bk_hub_sub_events events = {.ready = on_ready,
+	    .message = on_message,
+	    .ended = on_ended};
+
+	tap_case("%s", name);
+	begin(false, &(struct bk_hub_config){0});
+	is_ready = false;
+	delivered = reports = 0;
+	if (role != 0 && bk_hub_set_consumer(hub, role, NULL, NULL) == -1)
+		err(1, "consumer");
+	sub = bk_hub_subscribe(hub,
+	    &(struct bk_hub_sub_params){.topic = text("t0"),
+		.subscriber = text("s"),
+		.mode = BK_HUB_CREATE_OR_ATTACH},
+	    &events, NULL);
+	if (sub == NULL || !until(is_set, &is_ready))
+		errx(1, "cannot subscribe");
+}
+
+static void
+test_deliveries(void)
+{
+	const struct bk_bytes bodies[] = {text("second"), text("third")};
+	struct bk_hub_response r, bad;
+	struct bk_buf frame = {0};
+	struct bk_hub_link *link;
+
+	subscribe("a malformed batch or run delivers nothing", 0);
+	link = sub->route->link;
+	if (bk_hub_run_put(&(struct bk_hub_message){.has_id = true, .id = 1},
+		bodies, 2, text("t0"), text("s"), 0, &frame) == -1 ||
+	    bk_hub_response_decode(bk_buf_head(&frame) + 4,
+		bk_buf_len(&frame) - 4, &r) != BK_OK)
+		errx(1, "cannot prepare a run");
+	bad = r;
+	bad.run.len--;
+	ok(!bk_hub_deliver(link, &bad, text("")), "a truncated run is refused");
+	bad.run = (struct bk_bytes){0};
+	bad.deliveries = text("\xff");
+	ok(!bk_hub_deliver(link, &bad, text("")), "so is a truncated batch");
+	is_int(delivered, 0, "no message is delivered");
+
+	tap_case("a run ends when the subscriber leaves at its first message");
+	leaves = true;
+	ok(bk_hub_deliver(link, &r, text("")), "the run is accepted");
+	is_int(delivered, 1, "the later messages are not delivered");
+	leaves = false;
+	bk_buf_fini(&frame);
+	end();
+}
+
+static void
+test_level_1(void)
+{
+	struct bk_hub_outcome o = {.id = 1, .kind = BK_OUTCOME_STARTED};
+
+	features = BK_HUB_LEVEL_1;
+	intercept = serve_level_1;
+	subscribe("a hub of level 1 learns only how a worker's jobs end",
+	    BK_ROLE_WORKER);
+	is_int(bk_hub_report(sub, &o), 0, "the start of a try is accepted");
+	ok(hub->consumer.reporting == NULL, "it is not sent");
+	o.kind = BK_OUTCOME_DONE;
+	is_int(bk_hub_report(sub, &o), 0, "an acknowledgement is accepted");
+	ok(until(has_reports, NULL), "it is sent in the old format");
+
+	tap_case("the move of an unknown shard confirms no acknowledgement");
+	bk_hub_shard_moved(sub->route->link,
+	    &(struct bk_hub_response){.shard = SHARDS + 1,
+		.consumes = sub->route->link->consumes + 1});
+	ok(!bk_hub_acks_stored(hub), "it is not taken for stored");
+
+	tap_case("a message whose id the hub omits gets none");
+	publish(1, 2, 1);
+	ok(until(all_completed, NULL), "both messages are confirmed");
+	is_int(last_id, 0, "the second has no id");
+
+	tap_case("no further message joins a request once the window is full");
+	publish(3, 3, 1);
+	hub->window_messages = hub->pending;
+	is_int(bk_hub_publish_more(hub, &(struct bk_bytes){0}, 1, text(""), 4),
+	    0, "it is not accepted");
+
+	tap_case("a freed client leaves no report in the event loop");
+	(void)bk_hub_report(sub, &o);
+	ok(hub->deferred_scheduled, "a report is scheduled");
+	bk_hub_sub_free(sub);
+	bk_hub_free(hub);
+	(void)bk_loop_run_until(loop, &leaves, bk_clock_now() + BK_MS);
+	region_stop();
+}
+
+int
+main(void)
+{
+	test_deliveries();
+	test_level_1();
+	return (tap_done());
+}
