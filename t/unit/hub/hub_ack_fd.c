@@ -70,6 +70,9 @@ main(void)
 	ok(acknowledge(a, "2 b") && acknowledge(a, "1 b"),
 	    "the new topic may finish first");
 	is_int(t[3]->busy + t[4]->busy, 0, "both topics are released");
+
+	tap_case("finishing an unknown message moves no position");
+	is_int(ack_tracker_finish(&t[4]->tracker, 2), 0, "no id is returned");
 	ack_fd_free(a);
 	for (size_t i = 0; i < 5; i++)
 		free(t[i]);

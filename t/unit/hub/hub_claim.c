@@ -212,6 +212,69 @@ test_lost_responses(void)
 	is_int(good, 50, "every seed applies each change once");
 }
 
+static bool
+add_too_many(void *arg, struct bk_shard *s)
+{
+	while (s->nledgers <= BK_SHARD_LEDGERS_MAX)
+		(void)add_one(arg, s);
+	return (true);
+}
+
+static void
+free_claim(void *arg, enum bk_status status)
+{
+	struct owner *o = arg;
+
+	claim_free(o->claim);
+	owner_done(o, status);
+}
+
+/* Lose the response to a change, and refuse the read that would confirm it. */
+static struct mem_plan
+hide_outcome(void *arg, const struct mem_call *call)
+{
+	(void)arg;
+	return ((struct mem_plan){.fate = MEM_LOSE_RESPONSE,
+	    .refuse = strcmp(call->op, "get") == 0 ? BK_ESYS : BK_OK});
+}
+
+static void
+test_unusual_changes(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 1);
+	struct owner a = {0};
+
+	tap_case("a change that lists too many ledgers is refused");
+	(void)owner_claim(&a, c, "a");
+	claim_change(a.claim, add_too_many, owner_done, &a);
+	is_int(owner_wait(&a), BK_ETOOBIG, "the change fails");
+	is_int(claim_at(a.claim)->nledgers, 0, "the node is unchanged");
+
+	tap_case("a running change keeps the start of the term");
+	c->meta_delay_min = c->meta_delay_max = BK_SECOND;
+	claim_change(a.claim, add_one, owner_done, &a);
+	owner_rest(&a, BK_SECOND / 2);
+	claim_set_term_start(a.claim, (struct bk_shard_position){7, 8});
+	is_int(owner_wait(&a), BK_OK, "the change succeeds");
+	is_int(claim_at(a.claim)->terms[0].before.ledger, 7,
+	    "the start is set");
+
+	tap_case("no change follows one whose callback frees the claim");
+	a.put = 0;
+	claim_change(a.claim, add_one, free_claim, &a);
+	claim_change(a.claim, add_one, owner_done, &a);
+	is_int(owner_wait(&a), BK_OK, "the first change succeeds");
+	owner_rest(&a, MINUTE);
+	is_int(a.put, 1, "the second does not run");
+
+	tap_case("a change whose outcome cannot be read is not confirmed");
+	(void)owner_claim(&a, c, "b");
+	mem_store_plan(c->store, hide_outcome, NULL);
+	is_int(change(&a), BK_ESYS, "the change fails");
+	claim_free(a.claim);
+	sim_cluster_free(c);
+}
+
 int
 main(void)
 {
@@ -220,5 +283,6 @@ main(void)
 	test_cancel();
 	test_store_unreachable();
 	test_lost_responses();
+	test_unusual_changes();
 	return (tap_done());
 }

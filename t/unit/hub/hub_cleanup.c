@@ -452,6 +452,51 @@ test_given_up(void)
 	end();
 }
 
+static void
+test_region_state(void)
+{
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "t", "");
+	struct replication *rp;
+	struct region_state *f;
+
+	begin_with_region("a region lags until it has confirmed the log");
+	create_subscription("t");
+	publish_many(pub, "t", 3);
+	rig_advance(&hub, MINUTE);
+	ok(replication_lag_ms(hub.shard, "far") > 0, "the region lags");
+	rp = shard_observer_state(hub.shard);
+	f = regions_find(&rp->regions, rig_text("far"));
+	repl_retention_confirm(rp, f, rp->marks->head);
+	repl_retention_confirm(rp, f, (struct bk_shard_position){0});
+	is_int(replication_lag_ms(hub.shard, "far"), 0,
+	    "an older confirmation has no effect");
+
+	tap_case("no client publishes under the producer id of a region");
+	r.producer = f->id = 77;
+	r.number = 1;
+	r.message.body = rig_text("m");
+	is_int(request_code(pub, r), BK_HUB_MALFORMED,
+	    "the message is refused");
+
+	tap_case("no log is retained for a region of Apache's hubs");
+	is_int(publish_to(pub, "t", "m"), 4, "a message is stored");
+	remotes_find(remotes, rig_text("far"))->is_apache = true;
+	rig_advance(&hub, MINUTE);
+	ok(!repl_is_lagging(rp, f), "it counts as confirmed");
+	end();
+}
+
+static void
+test_deletion_under_apache_client(void)
+{
+	begin("deleting a topic disconnects a subscriber without extensions");
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "it subscribes");
+	is_int(request_code(pub, make_request(BK_HUB_REQ_DELETE, "t", "")),
+	    BK_HUB_OK, "the topic is deleted");
+	ok(sub->ended, "its connection ends");
+	end();
+}
+
 int
 main(void)
 {
@@ -464,6 +509,8 @@ main(void)
 	test_unused_topics();
 	test_lagging_region();
 	test_pending_deletion();
+	test_region_state();
+	test_deletion_under_apache_client();
 	test_message_in_flight();
 	test_orphans();
 	test_given_up();

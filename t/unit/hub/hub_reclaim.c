@@ -322,12 +322,49 @@ test_random_crashes(void)
 	is_int(right, 40, "every seed keeps all live messages");
 }
 
+static void
+break_bookies(struct sim_cluster *c, unsigned per_mille)
+{
+	for (int i = 0; i < c->nbookies; i++)
+		sim_bookie_faults(c->bookies[i])->broken = per_mille;
+}
+
+static void
+test_unreadable_index(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 3);
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
+	struct reclaim *r;
+	size_t ledgers;
+
+	tap_case("nothing is reclaimed while the index cannot be read");
+	s->roll = 200000;
+	(void)indexed_log_open(s, c, "1");
+	publish_some(s, 4000);
+	(void)indexed_log_snapshot(s);
+	indexed_log_drop(s);
+	is_int(indexed_log_open(s, c, "2"), BK_OK, "a new owner has no cache");
+	consume(s);
+	ledgers = claim_at(s->o.claim)->nledgers;
+	r = new_reclaim(s);
+	break_bookies(c, 1000);
+	ok(run(s, r) != BK_OK, "the pass fails");
+	is_int(claim_at(s->o.claim)->nledgers, ledgers, "all ledgers are kept");
+	break_bookies(c, 0);
+	ok(indexed_log_check(s), "all needed messages can be read");
+	reclaim_free(r);
+	indexed_log_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
 int
 main(void)
 {
 	test_space();
 	test_failed_deletion();
 	test_takeover();
+	test_unreadable_index();
 	test_random_crashes();
 	return (tap_done());
 }

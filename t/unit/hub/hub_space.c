@@ -336,11 +336,29 @@ test_reclaim_idle(void)
 	rig_finish(c);
 }
 
+static void
+test_no_marks(void)
+{
+	struct intern_table *names = intern_new();
+	struct topics *topics = topics_new(names, key);
+	struct retention *k = retention_new(topics);
+
+	tap_case(
+	    "the messages of a topic without marks are not known to be old");
+	ok(!retention_all_older(k, topics_add(topics, rig_text("t"), 0), 2,
+	       INT64_MAX),
+	    "not even for the latest time");
+	retention_free(k);
+	topics_free(topics);
+	intern_free(names);
+}
+
 int
 main(void)
 {
 	test_policies();
 	test_damaged_marks();
+	test_no_marks();
 	test_wrong_clocks();
 	test_reclaim_consumed();
 	test_reclaim_on_full_disks();
