@@ -1,0 +1,78 @@
+#!/usr/bin/env bats
+# hub-sub acknowledges no message whose command has not succeeded, and does not try a
+# message again that another consumer has taken.
+# bats file_tags=slow
+
+# shellcheck disable=SC2016,SC2154 # the commands expand their own variables
+load ../../lib/shell/common
+load ../../lib/shell/acceptance
+load ../../lib/shell/subs
+
+lag_is() {
+	[ "$(sub -s x --lag t)" = "$1" ]
+}
+
+@test "a message stays unacknowledged if its command has disappeared" {
+	minimal_region
+	publish_backlog 2
+	printf '#!/bin/sh\nrm job\n' >job
+	chmod +x job
+	run -66 sub -s x --drain t -- ./job
+	[[ $output = *'./job: No such file'* ]]
+	lag_is 1
+}
+
+@test "without a dead-letter topic, a rejected message is tried again" {
+	minimal_region
+	publish_backlog 1
+	sub -s x --drain --retry-delay 1ms t -- \
+	    sh -c 'echo $HUB_DELIVERY >>ran; [ $HUB_DELIVERY -gt 1 ] || exit 65'
+	[ "$(xargs <ran)" = '1 2' ]
+	lag_is 0
+}
+
+@test "a dead letter with too many properties keeps only its origin" {
+	minimal_region
+	sub -s x -c 0 t
+	hub-pub -H "big=$(printf %065000d 0)" -H dead-topic=first -m order t
+	sub -s x --drain --dead-letter dead t -- sh -c 'exit 65'
+	[ "$(sub -s dead-letter --peek -o '%h' dead)" = \
+	    'dead-topic=first,dead-id=1,dead-subscriber=x,dead-reason=exit status 65' ]
+}
+
+@test "a failing message is given up once another consumer has acknowledged it" {
+	minimal_region
+	publish_backlog 1
+	start a hub-sub -s x --wait --retry-delay 1ms,1ms t -- \
+	    sh -c 'm=$(cat); echo $m >>ran; [ $m != 1 ]'
+	wait_until 60 test -s ran
+	stop h1
+	suspend_process a
+	start_hub h1
+	[ "$(sub -s x --force -c 1 t)" = 1 ]
+	kill -CONT "${pid[a]}"
+	wait_until 60 grep -q 'message 1: skipped' a.err
+	hub-pub -m 2 t
+	wait_until 60 lag_is 0
+	[ "$(tail -n 1 ran)" = 2 ]
+}
+
+@test "a worker does not retry a job that it has lost while the job ran" {
+	minimal_region
+	publish_backlog 1
+	start a hub-sub -s x --shared --wait -j 2 t -- sh -c 'm=$(cat); echo $m >>ran
+	    [ $m = 1 ] || exit 0
+	    until [ -e go ] || [ ! -e ran ]; do sleep 0.05; done; exit 1'
+	wait_until 60 test -s ran
+	suspend_process a
+	stop h1 KILL
+	start_hub h1
+	[ "$(sub -s x --shared --force -c 1 t)" = 1 ]
+	kill -CONT "${pid[a]}"
+	hub-pub -m 2 t
+	wait_until 60 grep -qx 2 ran
+	touch go
+	wait_until 60 grep -q 'message 1: skipped' a.err
+	wait_until 60 lag_is 0
+	[ "$(xargs <ran)" = '1 2' ]
+}
