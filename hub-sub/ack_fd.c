@@ -137,8 +137,7 @@ remove_finished(struct ack_fd *a, struct bk_bytes name)
 	struct topic_entry *k;
 
 	HASH_FIND(hh, a->known, name.data, name.len, k);
-	if (k == NULL)
-		return;
+	assert(k != NULL);
 	release_replaced(k->topic);
 	if (k == a->known || k->topic->tracker != NULL ||
 	    k->topic->replaced != NULL)

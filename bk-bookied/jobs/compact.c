@@ -288,12 +288,11 @@ copy_states(struct compact *c, struct index_writer *w)
 static int
 write_index_entries(struct compact *c, struct index_writer *w)
 {
-	if (index_writer_entries(w, &c->written) == -1)
-		return (-1);
-	for (size_t i = 0; i < c->result.nreplaced; i++)
-		if (index_writer_replaced(w, c->result.replaced[i]) == -1)
-			return (-1);
-	return (0);
+	int r = index_writer_entries(w, &c->written);
+
+	for (size_t i = 0; r == 0 && i < c->result.nreplaced; i++)
+		r = index_writer_replaced(w, c->result.replaced[i]);
+	return (r);
 }
 
 /* Finish the new entry log and then its index file, so that the index never

@@ -4,7 +4,11 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include <assert.h>
 #include <errno.h>
+
+static_assert(BK_ENTRY_MAX + BK_BATCH_OVERHEAD_MAX <= JOURNAL_RECORD_MAX,
+    "the journal refuses no add for its size");
 
 /* How long the event loop polls for the next add, and how many adds in a row
  * must first have arrived within that time. Polling after only one would slow
@@ -91,8 +95,6 @@ store_append_error(struct store *s)
 		 * get space by recycling a segment. */
 		s->wants_capacity = true;
 		return (BK_ECANCELED);
-	case EMSGSIZE:
-		return (BK_EBADREQ);
 	case EAGAIN:
 	case ENOMEM:
 		s->wants_capacity = true;

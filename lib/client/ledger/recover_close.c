@@ -22,18 +22,6 @@ last_entry(const struct bk_recovery *rec)
 	return (rec->pipeline.next - 1);
 }
 
-static enum bk_status
-apply_fragment(const struct bk_recovery *rec, struct bk_ledger_meta *m,
-    const struct bk_fragment *s)
-{
-	if (s->first_entry > last_entry(rec))
-		/* This ensemble change starts after the ledger's last entry. It
-		 * covers no entries, so do not store it. */
-		return (BK_OK);
-	return (bk_placement_set_ensemble(m, s->first_entry,
-	    (const char *const *)s->bookies));
-}
-
 /* Record in the metadata that the ledger may have had more entries than the
  * recovery found. */
 static int
@@ -57,10 +45,15 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (m->state != BK_LEDGER_IN_RECOVERY || m->nfragments == 0 ||
 	    m->ensemble_size != rec->ledger.quorum.ensemble_size)
 		return (BK_UPDATE_STOP);
-	for (i = 0; i < rec->nchanged; i++)
-		if ((*status = apply_fragment(rec, m, &rec->changed[i])) !=
-		    BK_OK)
+	for (i = 0; i < rec->nchanged; i++) {
+		const struct bk_fragment *s = &rec->changed[i];
+
+		/* The ensemble changes only for an entry that is pending. */
+		assert(s->first_entry <= last_entry(rec));
+		if ((*status = bk_placement_set_ensemble(m, s->first_entry,
+			 (const char *const *)s->bookies)) != BK_OK)
 			return (BK_UPDATE_STOP);
+	}
 	m->state = BK_LEDGER_CLOSED;
 	m->last_entry = last_entry(rec);
 	m->length = rec->length;
