@@ -306,3 +306,13 @@ expires() {
 	last=$(bk-ledger list -o '%l\n' log | tail -n 1)
 	[ "$(bk-read "$last" | jq -r 'select(.SYSLOG_IDENTIFIER == "test") | .MESSAGE')" = after ]
 }
+
+@test "a cursor that the password does not open is not taken for an absent one" {
+	journal_say before
+	echo first >right
+	echo second >wrong
+	chmod 600 right wrong
+	resume --password-file right
+	run -77 resume --password-file wrong
+	[ "$(bk-ledger list log | wc -l)" -eq 1 ]
+}

@@ -136,6 +136,18 @@ with_jump() {
 }
 
 # bats test_tags=store:local
+@test "a bookie reports a jump that delays the expiry" {
+	bk-ledger create --keep-time 30d log
+	bk-add -m 1 log
+	bk-add -m 2 log
+	bk-ledger compact
+	stop b1
+	with_jump start_bookie b1
+	wait_until 60 grep -q 'has jumped ahead by 345' b1.err
+	[ "$(bk-read log)" = "$(seq 2)" ]
+}
+
+# bats test_tags=store:local
 @test "entries still expire if the clock stays ahead" {
 	bk-ledger create --keep-time 30d log
 	bk-add -m 1 log

@@ -237,11 +237,32 @@ test_key(void)
 	ok(strcmp(other, plain) != 0, "a removed directory gives another key");
 }
 
+static void
+test_version_1(void)
+{
+	struct bk_ledger_meta m;
+	struct position p;
+
+	tap_case("a position of version 1 continues, with its rotated file");
+	bk_ledger_meta_init(&m);
+	set_key(&m, KEY,
+	    bk_text_bytes("1 7 12 5000 1000 0 1 -1 10 10 3 1000 10 4 11 600"));
+	is_int(position_get(&m, KEY, &p), BK_OK, "it is accepted");
+	ok(p.n == 2 && p.current == 1, "it has two generations");
+	ok(p.generations[0].inode == 11 && p.generations[0].offset == 600 &&
+		p.generations[0].rotated,
+	    "the first is the rotated file");
+	ok(p.generations[1].inode == 12 && p.generations[1].offset == OFFSET,
+	    "the second is the current file");
+	bk_ledger_meta_fini(&m);
+}
+
 int
 main(void)
 {
 	test_damaged();
 	test_newer();
+	test_version_1();
 	test_packed();
 	test_too_many();
 	test_key();

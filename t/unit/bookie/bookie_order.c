@@ -328,7 +328,7 @@ test_many_positions(void)
 static void
 test_unsendable(void)
 {
-	static uint8_t body[6 << 20];
+	static uint8_t body[BK_FRAME_MAX + 1];
 	const struct bk_response resp = {.op = BK_OP_READ,
 	    .version = 2,
 	    .v2 = true,

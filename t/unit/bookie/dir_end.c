@@ -1,9 +1,12 @@
 /*
  * dir_end.c - tests that a readdir() error is not mistaken for an empty
- * directory. Otherwise a bookie with data could be given a new cookie.
+ * directory. Otherwise a bookie with data could be given a new cookie, or
+ * start without its journal. The test includes wipe.c for a static function.
  */
 #include "base/dir.h"
 #include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/journal/segment.h"
+#include "bk-bookied/offline/wipe.c"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 
@@ -22,7 +25,8 @@ readdir(DIR *d)
 int
 main(void)
 {
-	char root[128], current[160];
+	char root[128], current[160], why[SEGMENT_WHY];
+	struct segment_list segments = {0};
 	struct cookiefile f;
 	const char *name;
 	DIR *d;
@@ -38,6 +42,11 @@ main(void)
 	is_int(cookiefile_read(root, &f), BK_ESYS,
 	    "cookiefile_read() reports the error");
 	cookiefile_fini(&f);
+	is_int(segment_scan(current, &segments, why), BK_ESYS,
+	    "the journal does not count as empty");
+	segment_list_free(&segments);
+	is_int(wipe_dir(current, PASS_DATA), EX_IOERR,
+	    "the directory does not count as wiped");
 	test_dir_remove(root);
 	return (tap_done());
 }

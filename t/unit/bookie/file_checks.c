@@ -153,7 +153,7 @@ test_large_entry(void)
 	st_init(&f, 1);
 	st_reopen(&f);
 	is_int(st_add_as(&f, &(struct store_add){.master_key = st_key}, 1, 0,
-		   2 << 20, 0),
+		   9 << 20, 0),
 	    BK_OK, "the entry is stored");
 	st_close(&f);
 	is_int(entrylog_scan_file(f.ledger_dirs[0], 1, &scan), 0,
@@ -252,6 +252,28 @@ test_journal(struct journal_fixture *f)
 	    "the journal does not open");
 }
 
+static void
+test_oversized_log(void)
+{
+	struct index_entry location = {0};
+	struct store_fixture f;
+	struct entrylog *w;
+
+	tap_case("an entry log refuses an extent beyond its 32-bit offsets");
+	st_init(&f, 1);
+	if ((w = entrylog_new(f.ledger_dirs[0], 1)) == NULL)
+		err(1, "entry log");
+	/* The size is checked before any byte is read. */
+	ok(entrylog_extent(w,
+	       (struct bk_bytes){(const uint8_t *)"",
+		   ENTRYLOG_MAX - ENTRYLOG_HEADER},
+	       &location) == -1 &&
+		errno == EFBIG,
+	    "the log is too large");
+	entrylog_abort(w);
+	st_fini(&f);
+}
+
 int
 main(void)
 {
@@ -260,6 +282,7 @@ main(void)
 	test_entry_log();
 	test_state_block();
 	test_large_entry();
+	test_oversized_log();
 	journal_fixture_init(&f);
 	test_journal(&f);
 	journal_fixture_fini(&f);

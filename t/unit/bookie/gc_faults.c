@@ -6,9 +6,11 @@
  * fault may make it remove a ledger that is needed, and the next collection must
  * remove all the others.
  *
+ * The test includes the source, to report a restore at an exact moment.
+ *
  * suite: slow
  */
-#include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/cluster/gc.c"
 #include "meta/hub/hub_tree.h"
 #include "meta/underrep/underrep.h"
 #include "t/lib/disk_fault.h"
@@ -134,7 +136,7 @@ on_collected(void *done)
 }
 
 static void
-collect(struct world *w)
+run_collection(struct world *w)
 {
 	bool done = false;
 
@@ -177,10 +179,10 @@ run_once(enum meta_fault_kind kind, int n)
 
 	world_init(&w);
 	meta_fault_arm(&fault, w.meta, w.tree.meta);
-	collect(&w);
+	run_collection(&w);
 	fault.client = NULL;
 	if (meta_fault_was_hit(&fault))
-		collect(&w);
+		run_collection(&w);
 	is_int(count_stored(&w, 1, LAST_NEEDED), LAST_NEEDED,
 	    "request %d: the needed ledgers are kept", n);
 	if (kind != META_RIVAL || !meta_fault_was_hit(&fault))
@@ -215,10 +217,81 @@ test_failed_journal(void)
 	    .file = "journal.0000000000000001"});
 	(void)st_add(&w.f, LISTED, 1);
 	ok(w.f.has_failed, "the journal has failed");
-	collect(&w);
+	run_collection(&w);
 	is_int(gc_found(w.gc)->removed, 0, "no removal is reported");
 	is_int(count_stored(&w, 1, LEDGERS), LEDGERS, "all ledgers remain");
 	disk_fault_disarm();
+	world_fini(&w);
+}
+
+/* Restore the metadata of DELETED while the collector checks that ledger's lock. */
+static struct mem_plan
+restore_at_lock(void *arg, const struct mem_call *call)
+{
+	char path[BK_PATH_MAX + 1], lock[32];
+	struct world *w = arg;
+
+	(void)snprintf(lock, sizeof(lock), "/locks/urL%010d", DELETED);
+	if (strstr(call->path, lock) != NULL) {
+		(void)bk_ledger_path(&w->tree, DELETED, path);
+		mem_put(w->meta, path, "corrupt");
+		on_suspected(w->gc);
+	}
+	return ((struct mem_plan){0});
+}
+
+static void
+test_late_restore(void)
+{
+	struct world w;
+
+	tap_case(
+	    "a restore during the last check before a removal prevents it");
+	world_init(&w);
+	mem_store_plan(w.meta, restore_at_lock, &w);
+	run_collection(&w);
+	is_int(count_stored(&w, DELETED, DELETED), 1, "the ledger is kept");
+	world_fini(&w);
+}
+
+/* Hold back the first request. */
+static struct mem_plan
+stall(void *is_stalled, const struct mem_call *call)
+{
+	(void)call;
+	*(bool *)is_stalled = true;
+	return ((struct mem_plan){.request_delay = LIMIT});
+}
+
+static void
+start_collector(void *gc)
+{
+	is_int(gc_start(gc), BK_ECANCELED, "a start is cancelled too");
+}
+
+static void
+test_stop(void)
+{
+	bool is_stalled = false, done = false;
+	struct bk_fiber *starter = NULL;
+	struct world w;
+
+	tap_case(
+	    "a collector that stops during its first check removes nothing");
+	world_init(&w);
+	run_collection(&w);
+	require(st_add(&w.f, LEDGERS + 1, 0));
+	mem_store_plan(w.meta, stall, &is_stalled);
+	gc_run(w.gc, on_collected, &done);
+	ok(bk_loop_run_until(w.f.loop, &is_stalled, bk_clock_now() + LIMIT),
+	    "a pass waits for the metadata store");
+	bk_fiber_cancel(&w.gc->fiber);
+	require(
+	    bk_fiber_run(w.tree.meta->env, &starter, start_collector, w.gc));
+	bk_fiber_cancel(&starter);
+	ok(!done && w.gc->fiber == NULL, "no pass has ended or runs");
+	is_int(count_stored(&w, LEDGERS + 1, LEDGERS + 1), 1,
+	    "an unlisted ledger is kept");
 	world_fini(&w);
 }
 
@@ -229,5 +302,7 @@ main(void)
 	test_fault(META_REFUSE_ONE, meta_fault_name(META_REFUSE_ONE));
 	test_fault(META_RIVAL, "a restore from a backup");
 	test_failed_journal();
+	test_late_restore();
+	test_stop();
 	return (tap_done());
 }

@@ -186,7 +186,7 @@ test_failed_writes(void)
 {
 	tap_case("a compaction replaces no log if any of its writes fails");
 	fail_each_write(".log" FILENAME_TEMPORARY, 250, 1);
-	fail_each_write(".log" FILENAME_TEMPORARY, 295, 1);
+	fail_each_write(".log" FILENAME_TEMPORARY, 320, 1);
 	fail_each_write(".log" FILENAME_TEMPORARY, 600, 1);
 	fail_each_write(".index" FILENAME_TEMPORARY, 1, 12000);
 }
@@ -256,6 +256,53 @@ test_open_logs(void)
 	end();
 }
 
+/* Return an index file that lists more replaced logs than a writer buffers. */
+static struct index *
+write_long_list(void)
+{
+	struct index_writer *w =
+	    index_writer_new(f.ledger_dirs[0], OUTPUT, OUTPUT, 0, 0, 1);
+	struct index *index;
+
+	for (uint32_t log = 1; w != NULL && log <= 100000; log++)
+		if (index_writer_replaced(w, log) != 0)
+			err(1, "index");
+	if (w == NULL || (index = index_writer_finish(w)) == NULL)
+		err(1, "index");
+	return (index);
+}
+
+static void
+test_failed_merge(void)
+{
+	struct disk_fault fault = {.op = DISK_WRITE,
+	    .file = ".index" FILENAME_TEMPORARY,
+	    .times = 1,
+	    .error = EIO};
+	struct index *source, *merged = NULL;
+
+	tap_case("a merge forgets no replaced log if any of its writes fails");
+	begin(1, 1);
+	source = write_long_list();
+	for (; merged == NULL && fault.skip < 1000; fault.skip++) {
+		disk_fault_arm(&fault);
+		merged = merge_files(&(struct merge){.files = &source,
+					 .n = 1,
+					 .dir = out.ledger_dirs[0],
+					 .logs = f.store->logs,
+					 .tombstones = &none},
+		    (struct pause){.yield = proceed});
+		is_int(merged == NULL, disk_fault_failed(), "write %d",
+		    fault.skip);
+		is_int(st_files(&out, ".index"), merged != NULL,
+		    "only a complete merge leaves an index");
+	}
+	disk_fault_disarm();
+	index_unref(merged);
+	index_unref(source);
+	end();
+}
+
 int
 main(void)
 {
@@ -264,6 +311,7 @@ main(void)
 	test_cancellation("a merge", run_merge);
 	test_cancellation("a count of the live bytes", run_count);
 	test_failed_writes();
+	test_failed_merge();
 	test_failed_log();
 	test_open_logs();
 	return (tap_done());

@@ -7,6 +7,7 @@
 #include "bk-bookied/files/logs.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/journal/journal_impl.h"
+#include "bk-bookied/journal/replay.h"
 #include "t/lib/disk_fault.h"
 #include "t/lib/fixtures/journal_fixture.h"
 #include "t/lib/tap.h"
@@ -251,6 +252,51 @@ test_long_path(void)
 	logs_free(logs);
 }
 
+static void
+test_beyond_end(void)
+{
+	const struct segment *s;
+	const uint8_t *bytes;
+	struct batch_info b;
+	struct window w;
+
+	begin("no batch is found beyond the end of a segment");
+	s = f.journal->current;
+	if (window_init(&w, BATCH_MAX) == -1)
+		err(1, "window");
+	window_open(&w, s->fd, s->size);
+	is_int(replay_read_batch(&w, s, s->size, &bytes, &b), BATCH_NONE,
+	    "a manifest that names one is contradicted");
+	window_fini(&w);
+	(void)journal_fixture_close(&f);
+}
+
+/* The test moves the time of the last load instead of waiting for a quiet period. */
+static void
+test_quiet_and_full(void)
+{
+	int64_t limit = bk_clock_now() + LIMIT;
+
+	begin(
+	    "a quiet journal on a full disk stops waiting for a large record");
+	await(has_spares, f.journal->spares);
+	arm(DISK_WRITE, FIRST, ENOSPC);
+	(void)append(1);
+	journal_push(f.journal);
+	while (!journal_full(f.journal) && bk_clock_now() < limit)
+		(void)bk_loop_run_until(f.loop, &(bool){false},
+		    bk_clock_now() + BK_MS);
+	f.journal->lacking = JOURNAL_RECORD_MAX;
+	f.journal->busy_at -= LIMIT;
+	journal_tick(f.journal);
+	is_int(f.journal->lacking, 0, "the record is no longer awaited");
+	disk_fault_disarm();
+	ok(journal_fixture_wait(&f, append(1)),
+	    "a small record is stored later");
+	(void)journal_fixture_close(&f);
+	is_replayed(3);
+}
+
 int
 main(void)
 {
@@ -259,6 +305,8 @@ main(void)
 	test_failure_within_record();
 	test_backlog();
 	test_full_disk();
+	test_quiet_and_full();
+	test_beyond_end();
 	test_failed_removal();
 	test_failed_manifest();
 	test_long_path();

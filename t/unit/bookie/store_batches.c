@@ -5,6 +5,7 @@
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/flush.h"
 #include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/table/memtable_pool.h"
 #include "t/lib/disk_fault.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
@@ -669,6 +670,43 @@ run(void (*test)(void))
 	st_fini(&f);
 }
 
+/* The memtable stores an item of over a quarter of a chunk apart. At that size, the
+ * flush meets a single entry before the slightly larger batch that it replaces. */
+static void
+test_replaced_large(void)
+{
+	enum { LEDGERS = 8 };
+	static const uint8_t zeros[POOL_CHUNK / 4];
+
+	tap_case("a single entry that replaces a large batch is stored once");
+	for (int64_t id = 1; id <= LEDGERS; id++) {
+		struct bk_batch_entry e =
+		    line(&(struct what){.ledger_id = id}, 1);
+		struct bk_buf batch = {0}, entry = {0};
+		struct bk_batch_builder b = {0};
+
+		e.payload =
+		    (struct bk_bytes){zeros, sizeof(zeros) - 16 * (size_t)id};
+		need(bk_batch_add(&b, &e) == 0 &&
+		    bk_batch_finish(&b, NULL, &batch) == 0 &&
+		    bk_batch_entry_rebuild(&e, &entry) == 0);
+		bk_batch_builder_fini(&b);
+		need(add_single((struct what){.ledger_id = id}) == BK_OK);
+		is_int(add_bytes(&batch, false), BK_OK, "the batch is added");
+		is_int(submit(&(struct store_add){.time_ms = 1000}, &entry),
+		    BK_OK, "its entry is added with a time");
+	}
+	flush();
+	for (int64_t id = 1; id <= LEDGERS; id++) {
+		struct store_entry e = st_read(&f, id, 1);
+
+		ok(e.status == BK_OK && e.bytes.len > sizeof(zeros) / 2,
+		    "the entry is read");
+		store_entry_release(&e);
+		is_str(st_list(&f, id), "0-1", "each entry is listed once");
+	}
+}
+
 int
 main(void)
 {
@@ -678,6 +716,7 @@ main(void)
 	run(test_malformed);
 	run(test_replaced_first);
 	run(test_single_before_batch);
+	run(test_replaced_large);
 	run(test_failed_unpacking);
 	run(test_wide_batch);
 	run(test_damage);

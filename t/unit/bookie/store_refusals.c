@@ -3,11 +3,14 @@
  * the limits in time that apply to a fence and to a paused compaction.
  */
 #include "bk-bookied/io/filenames.h"
+#include "bk-bookied/journal/journal_impl.h"
+#include "bk-bookied/store/store_flush.h"
 #include "bk-bookied/store/store_tasks.h"
 #include "t/lib/disk_fault.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 
 #include <stdatomic.h>
@@ -16,9 +19,11 @@
 
 #define LIMIT (60 * BK_SECOND)
 #define DAY (24 * 3600)
+#define DISK_BLOCKS (1 << 24)
 
 static struct store_fixture f;
 static atomic_int days_ahead;
+static atomic_uint free_blocks = DISK_BLOCKS / 2;
 
 /* Replace the C library's function, to move the wall clock. */
 int
@@ -29,6 +34,19 @@ clock_gettime(clockid_t clock, struct timespec *now)
 	if (r == 0 && clock == CLOCK_REALTIME)
 		now->tv_sec += (time_t)days_ahead * DAY;
 	return (r);
+}
+
+/* Replace the C library's function, to set the free space. */
+int
+statvfs(const char *path, struct statvfs *out)
+{
+	(void)path;
+	*out = (struct statvfs){.f_bsize = DISK_BLOCK,
+	    .f_frsize = DISK_BLOCK,
+	    .f_blocks = DISK_BLOCKS,
+	    .f_bfree = free_blocks,
+	    .f_bavail = free_blocks};
+	return (0);
 }
 
 static void
@@ -212,6 +230,53 @@ test_limbo_without_key(void)
 	st_fini(&f);
 }
 
+static void
+test_undurable_removal(void)
+{
+	begin("a repeated flush keeps a ledger whose removal is not durable");
+	is_int(st_add(&f, 1, 0), BK_OK, "an entry is stored");
+	disk_fault_arm(&(
+	    struct disk_fault){.op = DISK_WRITE, .times = -1, .error = ENOSPC});
+	ok(store_freeze(f.store), "a flush starts on a full disk");
+	is_int(store_remove(f.store, 1), BK_OK, "the ledger is removed");
+	st_run_for(&f, FLUSH_RETRY_AFTER * 3 / 2);
+	is_int(memtable_discarded(f.store->frozen), 0,
+	    "the flush still has the entry");
+	disk_fault_disarm();
+	ok(st_wait(&f, f.store->last_position), "the disk gets space");
+	st_reopen(&f);
+	is_str(st_list(&f, 1), "ENOLEDGER", "the removal takes effect later");
+	st_fini(&f);
+}
+
+static void
+test_flush_above_mark(void)
+{
+	begin(
+	    "a disk above its high mark takes the flush that frees the journal");
+	f.config.high_mark = f.config.low_mark = 0.25;
+	st_reopen(&f);
+	is_int(st_add(&f, 1, 0), BK_EREADONLY, "an ordinary add is refused");
+	is_int(st_add_as(&f,
+		   &(struct store_add){.master_key = st_key,
+		       .recovery = true,
+		       .high_priority = true},
+		   1, 0, 100, 0),
+	    BK_OK, "a recovery adds an entry");
+	f.store->journal->unflushed.is_overdue = true;
+	free_blocks = 0;
+	(void)space_measure(f.store->space, f.ledger_dirs[0]);
+	store_flush_if_due(f.store);
+	ok(f.store->frozen == NULL, "no flush starts that does not fit");
+	free_blocks = DISK_BLOCKS / 2;
+	(void)space_measure(f.store->space, f.ledger_dirs[0]);
+	store_flush_if_due(f.store);
+	ok(f.store->frozen != NULL, "one that fits starts");
+	st_reopen(&f);
+	is_int(st_check(&f, 1, 0), BK_OK, "the entry is stored");
+	st_fini(&f);
+}
+
 int
 main(void)
 {
@@ -220,6 +285,8 @@ main(void)
 	test_failed_journal();
 	test_limbo_without_key();
 	test_stuck_flush();
+	test_undurable_removal();
+	test_flush_above_mark();
 	test_fence_renewal();
 	test_ageing();
 	test_paused_compaction();

@@ -163,10 +163,35 @@ test_level_1(void)
 	region_stop();
 }
 
+static void
+test_message_without_id(void)
+{
+	struct bk_hub_response r = {.has_message = true,
+	    .topic = text("t0"),
+	    .subscriber = text("s"),
+	    .message.body = text("m")};
+	struct bk_buf frame = {0};
+
+	subscribe("a buffered message without an id is not dropped", 0);
+	if (bk_hub_response_encode(&r, &frame) == -1)
+		err(1, "message");
+	sub->paused = true;
+	ok(bk_hub_deliver(sub->route->link, &r,
+	       (struct bk_bytes){bk_buf_head(&frame) + 4,
+		   bk_buf_len(&frame) - 4}),
+	    "it is buffered");
+	bk_hub_sub_rewind(sub);
+	ok(sub->buffered != NULL,
+	    "it stays, because it cannot be asked for again");
+	bk_buf_fini(&frame);
+	end();
+}
+
 int
 main(void)
 {
 	test_deliveries();
+	test_message_without_id();
 	test_level_1();
 	return (tap_done());
 }

@@ -3,6 +3,8 @@
  * limit must be neither closed nor replaced.
  */
 #include "client/name/last_ledger.h"
+#include "base/clock.h"
+#include "client/ledger/ledger_times.h"
 #include "client/name/shipper_state.h"
 #include "t/lib/fixtures/lmdb_world.h"
 #include "t/lib/fixtures/meta_fault.h"
@@ -178,11 +180,75 @@ test_newer_position(void)
 	test_dir_remove(top);
 }
 
+static enum bk_update
+set_times(void *times, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	m->has_ctime = true;
+	m->ctime_ms = ((const struct bk_ledger_times *)times)->min_ms;
+	*status = bk_ledger_times_set(m, times) == 0 ? BK_OK : BK_ENOMEM;
+	return (BK_UPDATE_WRITE);
+}
+
+/* Give the ledger times that begin after the store has dated its close. */
+static struct bk_ledger_times
+postdate(const struct bk_tree *tree)
+{
+	for (int64_t step_ms = 50;; step_ms *= 2) {
+		int64_t start_ms = bk_wall_ms() + step_ms;
+		struct bk_ledger_times times = {start_ms, start_ms + step_ms,
+		    1};
+		struct bk_ledger_meta m;
+		int32_t version = -1;
+
+		bk_ledger_meta_init(&m);
+		require(bk_ledger_update(tree, CLOSED, set_times, &times, &m,
+		    &version));
+		bk_ledger_meta_fini(&m);
+		if (bk_wall_ms() < start_ms)
+			return (times);
+	}
+}
+
+static void
+test_slow_store_clock(void)
+{
+	struct bk_tree tree = {.root = "/ledgers"};
+	struct bk_client c = {.tree = &tree, .embedded = true};
+	struct bk_expiry expiry = {.reaches_last = true, .count = 1};
+	int64_t id, limit = bk_clock_now() + MINUTE;
+	struct bk_ledger_times times;
+	struct meta_client store;
+
+	tap_case(
+	    "a ledger that seems closed before its start ages by its entries");
+	loop = bk_loop_new();
+	test_dir_make(top, sizeof(top));
+	open_with(&store, new_cluster(), &config);
+	tree.meta = store.meta;
+	require(bk_tree_init(&tree));
+	put_closed_ledger(&tree, CLOSED, "127.0.0.1:1", NULL);
+	expiry.chain_id =
+	    put_log(&tree, "log", (struct bk_chain){0}, CLOSED, CLOSED);
+	times = postdate(&tree);
+	expiry.age_ms = 2 * (times.max_ms - times.min_ms);
+	do
+		require(bk_last_ledger_expire(&c, "log", &expiry,
+		    BK_EXPIRE_PREVIEW, &id));
+	while (id == -1 && bk_clock_now() < limit);
+	is_int(id, CLOSED, "it expires");
+	ok(bk_wall_ms() >= times.max_ms + expiry.age_ms,
+	    "its newest entry has reached the limit");
+	meta_client_close(&store);
+	bk_loop_free(loop);
+	test_dir_remove(top);
+}
+
 int
 main(void)
 {
 	test_open();
 	test_journal();
 	test_newer_position();
+	test_slow_store_clock();
 	return (tap_done());
 }

@@ -5,6 +5,7 @@
  * Either may fail, but a later recovery must close the ledger after the last
  * acknowledged entry.
  */
+#include "client/core/placement.h"
 #include "client/ledger/writer_impl.h"
 #include "t/lib/fixtures/writer_world.h"
 
@@ -262,13 +263,14 @@ test_adoption(void)
 }
 
 static bk_reply_cb *real_reply;
+static enum bk_status denial;
 
 static void
 deny(void *arg, const struct bk_response *resp)
 {
 	struct bk_response denied = *resp;
 
-	denied.status = BK_EACCESS;
+	denied.status = denial;
 	real_reply(arg, &denied);
 }
 
@@ -294,6 +296,7 @@ test_denied(void)
 		sim_bookie_faults(w.c->bookies[i])->no_extensions = true;
 	disturb(w.p, &faults[0], -1);
 	hook.ops.send = send_denied;
+	denial = BK_EACCESS;
 	write_entries(&w);
 	is_int(w.a.failure, BK_EACCESS, "the writer fails");
 	is_int(w.a.acked, -1, "no entry is acknowledged");
@@ -361,6 +364,110 @@ test_used_id(void)
 	sim_cluster_free(w.c);
 }
 
+static void
+test_denied_recovery(void)
+{
+	struct sim_process *other;
+	struct world w;
+	int64_t last;
+
+	tap_case("a recovery whose adds are denied does not close the ledger");
+	begin(&w, 3, 3, 3, 2);
+	for (int i = 0; i < 3; i++)
+		sim_bookie_faults(w.c->bookies[i])->no_extensions = true;
+	write_entries(&w);
+	sim_writer_stop(&w.a);
+	other = sim_process_new(w.c, 3);
+	disturb(other, &faults[0], -1);
+	hook.ops.send = send_denied;
+	denial = BK_EUA;
+	is_int(recover(&w, other, &last), BK_EUA, "the recovery fails");
+	check_recovered(&w, 0);
+	end(&w, "a denied recovery");
+}
+
+static void
+keep_all(struct bk_ledger_meta *m)
+{
+	(void)m;
+}
+
+static void
+on_closed(void *arg, enum bk_status status)
+{
+	(void)arg;
+	is_int(status, BK_EOUTCOME, "the close fails");
+}
+
+static void
+test_failure_while_closing(void)
+{
+	struct bk_ledger_meta m;
+	struct world w;
+	int32_t version;
+
+	tap_case("a writer that is abandoned while it closes stores no result");
+	begin(&w, 3, 3, 3, 2);
+	write_entries(&w);
+	ok(!bk_pipeline_starved(&w.a.w->pipeline, 0), "it has its quorum");
+	edit_ledger(&w, keep_all);
+	w.c->meta_delay_min = w.c->meta_delay_max = BK_SECOND;
+	bk_writer_close(w.a.w, on_closed, NULL);
+	sim_cluster_advance(w.c, BK_SECOND / 2);
+	bk_writer_abandon(w.a.w);
+	bk_writer_abandon(w.a.w);
+	sim_cluster_advance(w.c, MINUTE);
+	is_int(w.a.w->status, BK_EOUTCOME, "the outcome is unknown");
+	if (!sim_cluster_metadata(w.c, w.a.ledger_id, &m, &version))
+		abort();
+	is_int(m.state, BK_LEDGER_OPEN, "the update is not repeated");
+	bk_ledger_meta_fini(&m);
+	sim_writer_stop(&w.a);
+	check_recovered(&w, 0);
+	sim_cluster_free(w.c);
+}
+
+static const char *unused_bookies[3];
+
+static void
+start_empty_fragment(struct bk_ledger_meta *m)
+{
+	is_int(bk_placement_set_ensemble(m, ENTRIES, unused_bookies), BK_OK,
+	    "the ensemble changes after the last entry");
+}
+
+/* The bookies of the last ensemble have no entry that gives the ledger's length. */
+static void
+test_empty_fragment(void)
+{
+	tap_case(
+	    "a recovery finds the length despite a request that is not sent");
+	hook.left = -1;
+	for (int n = 0; hook.left < 0; n++) {
+		struct sim_process *other;
+		struct world w;
+		int64_t last;
+
+		begin(&w, 6, 3, 3, 2);
+		write_entries(&w);
+		for (int i = 0, found = 0; i < 6; i++)
+			if (i != sim_writer_member(&w.a, 0) &&
+			    i != sim_writer_member(&w.a, 1) &&
+			    i != sim_writer_member(&w.a, 2))
+				unused_bookies[found++] =
+				    sim_bookie_id(w.c->bookies[i]);
+		sim_writer_stop(&w.a);
+		edit_ledger(&w, start_empty_fragment);
+		other = sim_process_new(w.c, 3);
+		disturb(other, &faults[1], n);
+		is_int(recover(&w, other, &last), BK_OK,
+		    "request %d: it succeeds", n);
+		is_int(last, ENTRIES - 1, "request %d: it keeps all entries",
+		    n);
+		end(&w, "an empty fragment");
+	}
+}
+
 int
 main(void)
 {
@@ -375,6 +482,9 @@ main(void)
 	test_edit_during_recovery();
 	test_adoption();
 	test_denied();
+	test_denied_recovery();
+	test_empty_fragment();
+	test_failure_while_closing();
 	test_outdated_metadata();
 	test_used_id();
 	return (tap_done());

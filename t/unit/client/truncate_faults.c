@@ -342,6 +342,31 @@ test_invalid_names(void)
 	sim_cluster_free(c);
 }
 
+static void
+test_close_during_rollover(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 3);
+	struct log_writer a = {0};
+	struct found listed;
+	int64_t outer;
+
+	tap_case("a close that times out during a rollover reports no success");
+	require(writer_open(&a, c, "log"));
+	is_int(writer_add(&a, 2), 2, "two entries are added");
+	sim_cluster_advance(c, BK_SECOND);
+	c->meta_delay_min = c->meta_delay_max = BK_SECOND;
+	bk_named_log_writer_roll(a.w);
+	(void)writer_add(&a, 1);
+	bk_named_log_writer_roll(a.w);
+	sim_cluster_advance(c, BK_SECOND / 2);
+	outer = bk_fiber_limit(a.p->env, BK_MS);
+	is_int(writer_close(&a), BK_ETIMEOUT, "the close fails");
+	bk_fiber_unlimit(outer);
+	require(scan_log(&listed, a.p, "log"));
+	ok(listed.entries >= 2, "the acknowledged entries are kept");
+	sim_cluster_free(c);
+}
+
 int
 main(void)
 {
@@ -367,6 +392,7 @@ main(void)
 	test_interrupted_deletion();
 	test_deletion_during_truncation();
 	test_corrupt_page();
+	test_close_during_rollover();
 	test_invalid_names();
 	return (tap_done());
 }

@@ -8,6 +8,8 @@
 #include "hub-sub/ack_tracker.c"
 #include "t/lib/tap.h"
 
+#include <fcntl.h>
+
 bool
 jobs_conclude(struct topic *t, uint64_t id, int status)
 {
@@ -44,6 +46,7 @@ main(void)
 {
 	struct ack_fd *a = calloc(1, sizeof(*a));
 	struct topic *t[5];
+	int ends[2];
 
 	if (a == NULL)
 		abort();
@@ -73,6 +76,18 @@ main(void)
 
 	tap_case("finishing an unknown message moves no position");
 	is_int(ack_tracker_finish(&t[4]->tracker, 2), 0, "no id is returned");
+
+	tap_case("a descriptor without data has not ended");
+	if (pipe2(ends, O_NONBLOCK) == -1 ||
+	    (a->splitter = bk_splitter_new(
+		 &(struct bk_framing_spec){.how = BK_FRAME_DELIM,
+		     .delim = "\n",
+		     .delim_len = 1,
+		     .max = LINE_MAX_BYTES})) == NULL)
+		abort();
+	a->fd = ends[0];
+	read_some(a);
+	ok(!ack_fd_ended(a), "more ids may arrive");
 	ack_fd_free(a);
 	for (size_t i = 0; i < 5; i++)
 		free(t[i]);

@@ -6,6 +6,7 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/ledger.h"
 #include "hub-relay/region/replication_impl.h"
+#include "hub-relay/shard/shard_impl.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 
 #define SIZE 10000 /* message size in bytes */
@@ -463,13 +464,12 @@ test_region_state(void)
 	create_subscription("t");
 	publish_many(pub, "t", 3);
 	rig_advance(&hub, MINUTE);
-	ok(replication_lag_ms(hub.shard, "far") > 0, "the region lags");
 	rp = shard_observer_state(hub.shard);
 	f = regions_find(&rp->regions, rig_text("far"));
+	ok(repl_is_lagging(rp, f), "the region lags");
 	repl_retention_confirm(rp, f, rp->marks->head);
 	repl_retention_confirm(rp, f, (struct bk_shard_position){0});
-	is_int(replication_lag_ms(hub.shard, "far"), 0,
-	    "an older confirmation has no effect");
+	ok(!repl_is_lagging(rp, f), "an older confirmation has no effect");
 
 	tap_case("no client publishes under the producer id of a region");
 	r.producer = f->id = 77;
@@ -497,6 +497,27 @@ test_deletion_under_apache_client(void)
 	end();
 }
 
+static void
+test_release_during_roll(void)
+{
+	begin("a shard is released while its cleanup replaces the ledger");
+	create_subscription("t");
+	publish_many(pub, "t", 3);
+	publish_big("unused", 200);
+	cluster->meta_delay_min = cluster->meta_delay_max = BK_SECOND;
+	shard_reclaim(hub.shard);
+	for (int i = 0; i < 1000 && hub.shard->cleanup.step != CLEANUP_ROLLING;
+	     i++)
+		rig_advance(&hub, BK_SECOND / 10);
+	is_int(hub.shard->cleanup.step, CLEANUP_ROLLING,
+	    "the replacement starts");
+	stop(true);
+	cluster->meta_delay_min = cluster->meta_delay_max = BK_MS;
+	start("b");
+	is_int(publish_to(pub, "t", "m"), 4, "the next owner has the messages");
+	end();
+}
+
 int
 main(void)
 {
@@ -513,6 +534,7 @@ main(void)
 	test_deletion_under_apache_client();
 	test_message_in_flight();
 	test_orphans();
+	test_release_during_roll();
 	test_given_up();
 	return (tap_done());
 }

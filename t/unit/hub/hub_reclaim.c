@@ -5,8 +5,9 @@
  *
  * limit: 300 s
  */
-#include "hub-relay/index/reclaim.h"
+#include "hub-relay/index/reclaim_impl.h"
 
+#include "hub-relay/persistence/log_impl.h"
 #include "t/lib/fixtures/hub_indexed_log.h"
 
 /* count_ledgers() checks the ledger ids below this value. */
@@ -358,6 +359,122 @@ test_unreadable_index(void)
 	free(s);
 }
 
+/* Return a log with `n` messages, a snapshot and partly consumed topics. */
+static struct indexed_log *
+begin_consumed(const char *name, int n)
+{
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
+
+	tap_case("%s", name);
+	s->roll = 200000;
+	(void)indexed_log_open(s, sim_cluster_new(1, 3), "a");
+	publish_some(s, n);
+	(void)indexed_log_snapshot(s);
+	consume(s);
+	return (s);
+}
+
+static void
+end_checked(struct indexed_log *s, struct reclaim *r)
+{
+	struct sim_cluster *c = s->o.c;
+
+	ok(indexed_log_check(s), "all needed messages can be read");
+	reclaim_free(r);
+	indexed_log_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
+static void
+test_resumed_search(void)
+{
+	struct indexed_log *s = begin_consumed(
+	    "a search that resumes in the middle keeps the earlier ledgers",
+	    2000);
+	int64_t oldest = claim_at(s->o.claim)->ledgers[0].ledger_id;
+	struct reclaim *r = new_reclaim(s);
+
+	r->from = index_first(s->index) + 2;
+	is_int(run(s, r), BK_OK, "the pass succeeds");
+	is_int(claim_at(s->o.claim)->ledgers[0].ledger_id, oldest,
+	    "the oldest ledger is untouched");
+	end_checked(s, r);
+}
+
+static void
+test_foreign_entry(void)
+{
+	struct indexed_log *s = begin_consumed(
+	    "nothing is reclaimed if an entry lacks its index record", 1000);
+	size_t ledgers = claim_at(s->o.claim)->nledgers;
+	struct reclaim *r = new_reclaim(s);
+	struct bk_shard_position pos =
+	    index_segment(s->index, index_first(s->index)).pos;
+	struct cached_entry *k =
+	    cache_find(s->o.cache, s->o.log->cache_key, pos);
+	size_t len = k->entry.payload.len;
+
+	k->entry.payload.len = ENTRY_HEAD;
+	is_int(run(s, r), BK_EBADMETA, "the pass fails");
+	is_int(claim_at(s->o.claim)->nledgers, ledgers, "all ledgers are kept");
+	k->entry.payload.len = len;
+	end_checked(s, r);
+}
+
+/* Consume every message before `ledger`, except those of the topic `slow`. */
+static void
+consume_before(struct indexed_log *s, uint32_t ledger, uint32_t slow)
+{
+	for (uint32_t t = 0; t < TOPICS; t++)
+		for (s->begin[t] = 1; t != slow && topics_has(s->topics, t) &&
+		     s->begin[t] <= topics_at(s->topics, t)->last &&
+		     s->positions[t][s->begin[t]].ledger < ledger;)
+			s->begin[t]++;
+}
+
+/* The index record of a segment is in its last ledger. While that ledger stays, the
+ * record lists the deleted messages of the earlier ones. */
+static void
+test_rewind(const char *name, uint32_t slow)
+{
+	enum { MOVED = 20 };
+	struct indexed_log *s = begin_consumed(name, 1000);
+	uint32_t ledger =
+	    index_segment(s->index, index_first(s->index)).pos.ledger - 1;
+	struct reclaim *r = new_reclaim(s);
+	uint64_t kept;
+
+	consume_before(s, ledger, slow);
+	is_int(run(s, r), BK_OK, "an ordinary pass succeeds");
+	kept = s->begin[MOVED];
+	consume_before(s, UINT32_MAX, MOVED);
+	for (int i = 0; i < 3; i++)
+		is_int(run(s, r), BK_OK, "a pass after the move succeeds");
+	s->begin[MOVED] = kept;
+	end_checked(s, r);
+}
+
+static void
+test_damaged_record(void)
+{
+	struct indexed_log *s = begin_consumed(
+	    "a copy keeps the message next to a damaged index record", 0);
+	struct reclaim *r = new_reclaim(s);
+
+	(void)record_put(&(struct record){.type = REC_INDEX,
+			     .body = bk_text_bytes("?")},
+	    log_out(s->o.log));
+	publish(s, 6, 10);
+	publish_some(s, 1000);
+	is_int(s->wrong--, 1, "the index refuses the record");
+	(void)indexed_log_snapshot(s);
+	consume(s);
+	is_int(run(s, r), BK_OK, "the pass succeeds");
+	ok(claim_at(s->o.claim)->ledgers[0].copy, "the entry is copied");
+	end_checked(s, r);
+}
+
 int
 main(void)
 {
@@ -365,6 +482,13 @@ main(void)
 	test_failed_deletion();
 	test_takeover();
 	test_unreadable_index();
+	test_resumed_search();
+	test_foreign_entry();
+	test_rewind("a subscriber may be moved back into deleted ledgers",
+	    TOPICS);
+	test_rewind("a subscriber may be moved back into the gaps of a copy",
+	    10);
+	test_damaged_record();
 	test_random_crashes();
 	return (tap_done());
 }

@@ -1,0 +1,57 @@
+/*
+ * resume.c - tests that bk-add neither ignores a position that it cannot read, nor
+ * continues from one that another shipper has replaced.
+ *
+ * The test includes the source, because it calls static functions.
+ */
+#include "bk-add/ship/resume.c"
+#include "t/lib/tap.h"
+
+#include <err.h>
+
+#define KEY BK_FILE_KEY_PREFIX "source"
+
+static const struct position stored = {.id = 7,
+    .n = 1,
+    .generations = {{.before_delim = true, .delim_len = 1, .key_id = -1}}};
+
+int
+main(void)
+{
+	static struct bk_runtime runtime;
+	static const struct options o;
+	static struct resume r = {.s = &runtime,
+	    .o = &o,
+	    .key = KEY,
+	    .valid = true};
+	static struct search search = {.r = &r};
+	struct bk_ledger_meta m, next;
+
+	bk_ledger_meta_init(&m);
+	bk_ledger_meta_init(&next);
+	m.state = BK_LEDGER_CLOSED;
+	m.last_entry = -1;
+	if (position_set_source(&m, KEY, "", &stored) != BK_OK)
+		err(1, "metadata");
+
+	tap_case("no ledger follows a position that appeared after the search");
+	r.started = true;
+	is_int(resume_describe(&r, &m, &next), BK_EVERSION,
+	    "the search must be repeated");
+	is_int(next.ncustom, 0, "no position is recorded");
+
+	tap_case("the lines of another run do not identify the file");
+	(void)strlcpy(r.found_key, KEY, sizeof(r.found_key));
+	search.found = stored;
+	search.found.id++;
+	is_int(examine(&search, &m), BK_OK, "the ledger is examined");
+	ok(search.done, "the search ends without reading it");
+
+	tap_case("a position of a newer format is not taken for an absent one");
+	*r.found_key = '\0';
+	if (bk_ledger_meta_set_custom(&m, KEY, "99", 2) != 0)
+		err(1, "metadata");
+	is_int(examine(&search, &m), BK_ENEWER, "the search fails");
+	bk_ledger_meta_fini(&m);
+	return (tap_done());
+}
