@@ -30,6 +30,7 @@ with_fault() {
 
 # with_each_fault CHECK COMMAND...: runs the command on a copy of the cluster for each of
 # its transactions, repeats it if it has failed, and then runs the function CHECK.
+# $after_failure may name a function that runs before the repetition.
 with_each_fault() {
 	local check=$1 n failures=0
 	shift
@@ -45,6 +46,7 @@ with_each_fault() {
 			[ -e fault ]
 			grep -q 'input/output error' error
 			failures=$((failures + 1))
+			"${after_failure:-true}"
 			"$@" || [ $? -eq 66 ]
 		fi
 		"$check"
@@ -65,22 +67,21 @@ has_all() {
 	has_ledgers "${ids[@]}"
 }
 
-@test "a named log is deleted despite a failed transaction" {
-	with_each_fault is_deleted bk-ledger delete -v -y log
-}
-
-@test "a second run finishes a deletion that has already removed the name" {
-	local n=0
-	while [ "$(bk-ledger list --names -o '%n\n')" != other ]; do
-		run ! with_fault $((++n)) bk-ledger delete -y log
-	done
+# Checks a second run if the failed one has removed only the name.
+finishes_deletion() {
+	[ "$(bk-ledger list --names -o '%n\n')" = other ] && has_all || return 0
 	run -66 bk-ledger delete -y unknown
 	[ "$(bk-ledger delete -n log)" = log ]
 	has_all
+	touch interrupted
 	run -0 bk-ledger delete -v -y log
 	[[ $output == *'deleted 2 ledgers with 2 entries'* ]]
-	has_ledgers "${ids[2]}"
 	run -66 bk-ledger delete -y log
+}
+
+@test "a named log is deleted despite a failed transaction" {
+	after_failure=finishes_deletion with_each_fault is_deleted bk-ledger delete -v -y log
+	[ -e interrupted ]
 }
 
 @test "a ledger in use is deleted by force despite a failed transaction" {

@@ -51,7 +51,7 @@ lag_is() {
 	start_hub h1
 	[ "$(sub -s x --force -c 1 t)" = 1 ]
 	kill -CONT "${pid[a]}"
-	wait_until 60 grep -q 'message 1: skipped' a.err
+	wait_until 60 grep -q 'message 1: skipped' a.log
 	hub-pub -m 2 t
 	wait_until 60 lag_is 0
 	[ "$(tail -n 1 ran)" = 2 ]
@@ -72,7 +72,7 @@ lag_is() {
 	hub-pub -m 2 t
 	wait_until 60 grep -qx 2 ran
 	touch go
-	wait_until 60 grep -q 'message 1: skipped' a.err
+	wait_until 60 grep -q 'message 1: skipped' a.log
 	wait_until 60 lag_is 0
 	[ "$(xargs <ran)" = '1 2' ]
 }

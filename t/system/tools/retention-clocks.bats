@@ -143,7 +143,7 @@ with_jump() {
 	bk-ledger compact
 	stop b1
 	with_jump start_bookie b1
-	wait_until 60 grep -q 'has jumped ahead by 345' b1.err
+	wait_until 60 grep -q 'has jumped ahead by 345' b1.log
 	[ "$(bk-read log)" = "$(seq 2)" ]
 }
 
