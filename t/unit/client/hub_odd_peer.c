@@ -183,6 +183,7 @@ test_message_without_id(void)
 	bk_hub_sub_rewind(sub);
 	ok(sub->buffered != NULL,
 	    "it stays, because it cannot be asked for again");
+	bk_hub_sub_free(sub);
 	bk_buf_fini(&frame);
 	end();
 }
