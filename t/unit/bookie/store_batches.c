@@ -2,7 +2,11 @@
  * store_batches.c - tests how the ledger storage handles entry batches and the
  * times of entries.
  */
+#include "bk-bookied/io/filenames.h"
+#include "bk-bookied/jobs/flush.h"
 #include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/table/memtable_pool.h"
+#include "t/lib/disk_fault.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim.h"
@@ -484,6 +488,47 @@ test_replaced_first(void)
 }
 
 static void
+test_single_before_batch(void)
+{
+	tap_case("a batch may repeat a single entry as its first");
+	need(add_single((struct what){.ledger_id = 4}) == BK_OK);
+	is_int(add_batch(
+		   (struct what){.ledger_id = 4, .last = 9, .time_ms = 1000}),
+	    BK_OK, "the batch is added");
+	flush();
+	is_str(st_list(&f, 4), "0-9", "each entry is stored once");
+	ok(reads_back(4, 0) && reads_back(4, 1), "the entries are intact");
+}
+
+/* Another ledger grows until the buffer of the entry log overflows in the batch. */
+static void
+test_failed_unpacking(void)
+{
+	struct flushed flushed;
+
+	tap_case("a flush fails if a write fails while it unpacks a batch");
+	need(add_batch((struct what){.ledger_id = 4,
+		 .last = 900,
+		 .step = 2,
+		 .is_raw = true}) == BK_OK);
+	need(add_single((struct what){.ledger_id = 4, .first = 899}) == BK_OK);
+	for (int64_t id = 0; id < 2600; id += 100) {
+		st_add_run(&f, 3, id, id + 99);
+		disk_fault_arm(&(struct disk_fault){.op = DISK_WRITE,
+		    .file = ".log" FILENAME_TEMPORARY,
+		    .times = 1,
+		    .error = EIO});
+		is_int(flush_memtable(f.store->active, f.ledger_dirs[0], 1,
+			   false, NULL, &flushed),
+		    -1, "the failure is reported");
+		is_int(st_files(&f, ".log"), 0, "no log is left");
+	}
+	flush();
+	ok(reads_back(4, 0) && reads_back(4, 899) && reads_back(4, 900),
+	    "the next flush stores the entries");
+}
+
+static void
 test_wide_batch(void)
 {
 	const int64_t step = INT64_C(1) << 33;
@@ -625,13 +670,54 @@ run(void (*test)(void))
 	st_fini(&f);
 }
 
+/* The memtable stores an item of over a quarter of a chunk apart. At that size, the
+ * flush meets a single entry before the slightly larger batch that it replaces. */
+static void
+test_replaced_large(void)
+{
+	enum { LEDGERS = 8 };
+	static const uint8_t zeros[POOL_CHUNK / 4];
+
+	tap_case("a single entry that replaces a large batch is stored once");
+	for (int64_t id = 1; id <= LEDGERS; id++) {
+		struct bk_batch_entry e =
+		    line(&(struct what){.ledger_id = id}, 1);
+		struct bk_buf batch = {0}, entry = {0};
+		struct bk_batch_builder b = {0};
+
+		e.payload =
+		    (struct bk_bytes){zeros, sizeof(zeros) - 16 * (size_t)id};
+		need(bk_batch_add(&b, &e) == 0 &&
+		    bk_batch_finish(&b, NULL, &batch) == 0 &&
+		    bk_batch_entry_rebuild(&e, &entry) == 0);
+		bk_batch_builder_fini(&b);
+		need(add_single((struct what){.ledger_id = id}) == BK_OK);
+		is_int(add_bytes(&batch, false), BK_OK, "the batch is added");
+		is_int(submit(&(struct store_add){.time_ms = 1000}, &entry),
+		    BK_OK, "its entry is added with a time");
+	}
+	flush();
+	for (int64_t id = 1; id <= LEDGERS; id++) {
+		struct store_entry e = st_read(&f, id, 1);
+
+		ok(e.status == BK_OK && e.bytes.len > sizeof(zeros) / 2,
+		    "the entry is read");
+		store_entry_release(&e);
+		is_str(st_list(&f, id), "0-1", "each entry is listed once");
+	}
+}
+
 int
 main(void)
 {
+	disk_fault_watch();
 	run(test_stored_as_sent);
 	run(test_refusals);
 	run(test_malformed);
 	run(test_replaced_first);
+	run(test_single_before_batch);
+	run(test_replaced_large);
+	run(test_failed_unpacking);
 	run(test_wide_batch);
 	run(test_damage);
 	run(test_overlaps);

@@ -6,6 +6,7 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/ledger.h"
 #include "hub-relay/region/replication_impl.h"
+#include "hub-relay/shard/shard_impl.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 
 #define SIZE 10000 /* message size in bytes */
@@ -452,6 +453,71 @@ test_given_up(void)
 	end();
 }
 
+static void
+test_region_state(void)
+{
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "t", "");
+	struct replication *rp;
+	struct region_state *f;
+
+	begin_with_region("a region lags until it has confirmed the log");
+	create_subscription("t");
+	publish_many(pub, "t", 3);
+	rig_advance(&hub, MINUTE);
+	rp = shard_observer_state(hub.shard);
+	f = regions_find(&rp->regions, rig_text("far"));
+	ok(repl_is_lagging(rp, f), "the region lags");
+	repl_retention_confirm(rp, f, rp->marks->head);
+	repl_retention_confirm(rp, f, (struct bk_shard_position){0});
+	ok(!repl_is_lagging(rp, f), "an older confirmation has no effect");
+
+	tap_case("no client publishes under the producer id of a region");
+	r.producer = f->id = 77;
+	r.number = 1;
+	r.message.body = rig_text("m");
+	is_int(request_code(pub, r), BK_HUB_MALFORMED,
+	    "the message is refused");
+
+	tap_case("no log is retained for a region of Apache's hubs");
+	is_int(publish_to(pub, "t", "m"), 4, "a message is stored");
+	remotes_find(remotes, rig_text("far"))->is_apache = true;
+	rig_advance(&hub, MINUTE);
+	ok(!repl_is_lagging(rp, f), "it counts as confirmed");
+	end();
+}
+
+static void
+test_deletion_under_apache_client(void)
+{
+	begin("deleting a topic disconnects a subscriber without extensions");
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "it subscribes");
+	is_int(request_code(pub, make_request(BK_HUB_REQ_DELETE, "t", "")),
+	    BK_HUB_OK, "the topic is deleted");
+	ok(sub->ended, "its connection ends");
+	end();
+}
+
+static void
+test_release_during_roll(void)
+{
+	begin("a shard is released while its cleanup replaces the ledger");
+	create_subscription("t");
+	publish_many(pub, "t", 3);
+	publish_big("unused", 200);
+	cluster->meta_delay_min = cluster->meta_delay_max = BK_SECOND;
+	shard_reclaim(hub.shard);
+	for (int i = 0; i < 1000 && hub.shard->cleanup.step != CLEANUP_ROLLING;
+	     i++)
+		rig_advance(&hub, BK_SECOND / 10);
+	is_int(hub.shard->cleanup.step, CLEANUP_ROLLING,
+	    "the replacement starts");
+	stop(true);
+	cluster->meta_delay_min = cluster->meta_delay_max = BK_MS;
+	start("b");
+	is_int(publish_to(pub, "t", "m"), 4, "the next owner has the messages");
+	end();
+}
+
 int
 main(void)
 {
@@ -464,8 +530,11 @@ main(void)
 	test_unused_topics();
 	test_lagging_region();
 	test_pending_deletion();
+	test_region_state();
+	test_deletion_under_apache_client();
 	test_message_in_flight();
 	test_orphans();
+	test_release_during_roll();
 	test_given_up();
 	return (tap_done());
 }
