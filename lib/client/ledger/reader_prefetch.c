@@ -23,8 +23,8 @@ expected_size(const struct bk_reader *r, size_t limit)
 	uint64_t length = r->closed ? MIN((uint64_t)r->meta.length, limit) :
 				      entries * OPEN_ENTRY;
 
-	return (
-	    MIN(length + entries * ENTRY_OVERHEAD + LEDGER_OVERHEAD, limit));
+	return ((size_t)MIN(length + entries * ENTRY_OVERHEAD + LEDGER_OVERHEAD,
+	    limit));
 }
 
 bool

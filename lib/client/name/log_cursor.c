@@ -190,7 +190,7 @@ expect_page(struct bk_log_cursor *c, struct bk_named_log_ledger ledger)
 {
 	uint64_t end = MIN(bk_named_log_reader_chain(c->walk.chain)->count,
 	    (ledger.position / BK_CHAIN_PAGE + 1) * BK_CHAIN_PAGE);
-	int64_t *ids = calloc(end - ledger.position, sizeof(*ids));
+	int64_t *ids = calloc((size_t)(end - ledger.position), sizeof(*ids));
 	size_t n = 0;
 
 	c->expected_end = end;
