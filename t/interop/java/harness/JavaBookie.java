@@ -47,7 +47,6 @@ public final class JavaBookie extends Bookie {
             + "advertisedAddress=127.0.0.1\n"
             + "allowLoopback=true\n"
             + "metadataServiceUri=" + cluster.javaUri() + "\n"
-            + "zkTimeout=5000\n"
             + "journalDirectory=" + folder.resolve("journal") + "\n"
             + "ledgerDirectories=" + folder.resolve("data") + "\n"
             + "ledgerStorageClass=" + storage.type + "\n"
