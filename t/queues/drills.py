@@ -7,12 +7,14 @@ judged there. These drills also judge the policy and the figures for the operato
 import json
 import random
 import signal
+import time
 from pathlib import Path
 
 from process import Failure, Process, attempt, let_pass, step, wait_until
 from regions import Region, Server
 
 JOBS_PER_SECOND = 20
+CLOCK_ERROR_MS = 100
 
 
 def lines_of(path: str) -> list[str]:
@@ -65,6 +67,15 @@ def await_backlog(region: Region, subscriber: str, count: int) -> None:
 def await_link_backlog(region: Region, count: int) -> None:
     wait_until(lambda: link_figures(region)["backlog"] == count,
                f"a backlog of {count} on the link of {region.name}", 0.2)
+
+
+def check_link_age(region: Region, earliest: float, latest: float) -> None:
+    """The oldest waiting message was published between these monotonic times."""
+    low = (time.monotonic() - latest) * 1000
+    age = link_figures(region)["lag_ms"]
+    high = (time.monotonic() - earliest) * 1000
+    if not low - CLOCK_ERROR_MS <= age <= high + CLOCK_ERROR_MS:
+        raise Failure(f"the link's lag is {age} ms instead of {low:.0f} to {high:.0f}")
 
 
 def check_settled(region: Region, subscribers: list[str]) -> None:
@@ -137,7 +148,10 @@ def restart_hubs(region: Region, *options: str) -> None:
 
 
 def cut_off(source: Region, other: Region, rng: random.Random) -> None:
-    """The backlogs of a link and of a stopped subscriber, and the loss, are exact."""
+    """The backlogs of a link and of a stopped subscriber, and the loss, are exact.
+
+    So is the age of the link's backlog.
+    """
     count = rng.randint(2, 3000)
     step(f"DRILL: {count} messages wait for {other.name}, and are then dropped")
     for region in source, other:
@@ -146,8 +160,13 @@ def cut_off(source: Region, other: Region, rng: random.Random) -> None:
     await_backlog(other, "stopped", 1)
     await_link_backlog(source, 0)
     source.link.process.stop(signal.SIGKILL)
-    publish(source, "events", 1, count)
+    began = time.monotonic()
+    publish(source, "events", 1, 1)
+    published = time.monotonic()
+    let_pass(1)
+    publish(source, "events", 2, count - 1)
     await_link_backlog(source, count)
+    check_link_age(source, began, published)
     await_backlog(source, "stopped", 1 + count)
     wait_until(lambda: "largest backlog: " in attempt(
         *source.command("bk-ledger", "status")).stdout, "status to name a backlog")
