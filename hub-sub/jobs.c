@@ -53,6 +53,8 @@
  * before it lets another worker give the job up. Only the connection may have
  * broken. */
 #define LAST_TRY_WAIT (10 * BK_SECOND)
+/* Limits the rate at which a worker hands back retries in a slowdown. */
+#define HAND_BACK_PAUSE (10 * BK_MS)
 
 enum job_state { READY, RUNNING, PAUSED, DEAD_LETTER, NSTATES };
 
@@ -93,7 +95,6 @@ struct exec {
 	struct dead_letter_log dead_letters;
 	struct bk_log_ratelimit failures, losses, spawn_errors, slowdowns;
 	bool warned; /* the user was warned that a hub keeps no try counts */
-	bool retried_last; /* the latest try to start was not a first try */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
 	 * messages */
@@ -477,14 +478,21 @@ is_dead(const struct job *j)
 /* The functions below apply the slowdown. */
 
 static void
+pause_tries(struct exec *e, int64_t time)
+{
+	e->base.run->slowdown.paused = true;
+	bk_timer_set(e->pause_timer, time);
+}
+
+static void
 pause_if_slowed(struct exec *e)
 {
-	struct slowdown *s = &e->base.run->slowdown;
+	const struct slowdown *s = &e->base.run->slowdown;
 
-	if (!slowdown_is_active(s))
-		return;
-	s->paused = true;
-	bk_timer_set(e->pause_timer, slowdown_pause(s, bk_clock_now()));
+	if (slowdown_is_active(s))
+		pause_tries(e,
+		    slowdown_pause(s, options_of(e)->max_tries,
+			bk_clock_now()));
 }
 
 static void
@@ -503,35 +511,36 @@ slow_down_after(const struct job *j)
 {
 	struct exec *e = j->e;
 	struct slowdown *s = &e->base.run->slowdown;
+	uint64_t key = (uint64_t)(uintptr_t)j->topic << 20 ^ j->message.id;
 
 	if (j->status == EX_DATAERR)
 		return;
-	if (slowdown_note_failure(s, j->tries, options_of(e)->max_tries,
+	if (slowdown_note_failure(s, key, j->tries, options_of(e)->max_tries,
 		bk_clock_now()) &&
 	    j->status != EX_TEMPFAIL)
 		bk_log_ratelimited(&e->slowdowns, bk_clock_now(),
 		    BK_LOG_WARNING,
 		    "%u different messages have failed without a success in "
 		    "between; slowing down until a message succeeds",
-		    s->failures);
+		    s->njobs);
 	pause_if_slowed(e);
 }
 
-/* Return the job that starts next, or NULL. In a slowdown, new jobs and retries take
- * turns, as they do in the hub, because either kind may be the one that succeeds. */
-static struct job *
-next_ready(const struct exec *e)
+/* Put off a retry that the slowdown does not allow yet, and return true. The job then
+ * leaves its slot to an untried one. */
+static bool
+postpone_retry(struct job *j)
 {
-	const struct slowdown *s = &e->base.run->slowdown;
-	struct job *j;
+	struct exec *e = j->e;
+	int64_t wait = slowdown_retry_wait(&e->base.run->slowdown, j->tries,
+	    options_of(e)->max_tries, bk_clock_now());
 
-	if (s->paused)
-		return (NULL);
-	if (slowdown_is_active(s))
-		TAILQ_FOREACH(j, &e->jobs[READY], next)
-			if ((j->tries > 0) != e->retried_last)
-				return (j);
-	return (TAILQ_FIRST(&e->jobs[READY]));
+	if (wait == 0)
+		return (false);
+	if (e->base.run->worker != NULL)
+		pause_tries(e, HAND_BACK_PAUSE);
+	retry(j, BK_OUTCOME_RETURNED, wait);
+	return (true);
 }
 
 /* The functions below start tries and handle their results. */
@@ -595,7 +604,7 @@ end_try(struct job *j)
 		run_end(e->base.run, j->status);
 	}
 	if (j->status == 0) {
-		e->base.run->slowdown = (struct slowdown){0};
+		slowdown_note_success(&e->base.run->slowdown);
 		job_end(j, BK_OUTCOME_DONE, 0);
 	} else if (e->finished ||
 	    (e->base.run->interrupted && j->status != EX_DATAERR &&
@@ -691,7 +700,8 @@ run_job(struct job *j)
 	    (!j->suspect && (e->reader != NULL || e->nrunning < o->jobs)));
 	assert(!e->base.run->slowdown.paused);
 	pause_if_slowed(e);
-	e->retried_last = j->tries > 0;
+	if (j->tries > 0)
+		e->base.run->slowdown.retried = bk_clock_now();
 	e->base.run->tries++;
 	report_start(j, true);
 	if (e->reader == NULL && j->topic->sub != NULL)
@@ -718,7 +728,10 @@ run_ready(struct exec *e)
 	const struct job *running;
 	struct job *j;
 
-	while (!e->dropping && (j = next_ready(e)) != NULL) {
+	while (!e->dropping && !e->base.run->slowdown.paused &&
+	    (j = TAILQ_FIRST(&e->jobs[READY])) != NULL) {
+		if (postpone_retry(j))
+			continue;
 		running = TAILQ_FIRST(&e->jobs[RUNNING]);
 		if (running != NULL && j->suspect && !running->suspect)
 			(void)start_timer(j, e->suspect_wait);

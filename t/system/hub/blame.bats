@@ -36,6 +36,30 @@ load ../../lib/shell/jobs
 	run ! grep 'slowing down' a.log
 }
 
+# bats test_tags=slow
+@test "in a slowdown, untried jobs overtake the retries of a run of bad jobs" {
+	minimal_region
+	local mode
+	for mode in --shared -j2; do
+		: >ran
+		publish_backlog 21 "t$mode"
+		start a hub-sub -s x $mode --retry-delay 1ms,1ms "t$mode" -- \
+		    "${record[@]}" '[ "$m" = 21 ]'
+		wait_until 30 grep -qx '21 1' ran
+		stop a
+	done
+}
+
+@test "a worker that starts during an outage slows down, although it gets only retries" {
+	minimal_region
+	publish_backlog 8
+	start a hub-sub -s x --shared --retry-delay 1h t -- "${record[@]}" 'exit 1'
+	wait_until 60 grep -q 'slowing down' a.log
+	stop a
+	start b hub-sub -s x --shared --seek +0 --retry-delay 1h t -- false
+	wait_until 60 grep -q 'slowing down' b.log
+}
+
 @test "a slowdown ends if only retries succeed" {
 	minimal_region
 	local mode
