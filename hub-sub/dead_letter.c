@@ -53,8 +53,7 @@ is_stray(const struct topic *t, const struct bk_hub_message *m)
 	return (o->dead_letter != NULL && o->npatterns > 0 &&
 	    find_header(m, DEAD_REASON, &unused) &&
 	    patterns_count(o, topic_name(t)) > 0 &&
-	    (o->subscriber == NULL ||
-		strcmp(o->subscriber, DEAD_LETTER_SUBSCRIBER) != 0));
+	    !options_retain_dead_letters(o));
 }
 
 bool
@@ -73,7 +72,7 @@ dead_letter_is_foreign(struct dead_letter_log *log, const struct topic *t,
 {
 	struct bk_bytes unused;
 
-	if (m->header.len == 0 ||
+	if (m->header.len == 0 || !options_retain_dead_letters(t->run->o) ||
 	    !bk_hub_is_remote(t->run->hubs->hub, m->region) ||
 	    !find_header(m, DEAD_REASON, &unused))
 		return (false);

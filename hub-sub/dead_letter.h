@@ -20,8 +20,9 @@ bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
 /* Return true if a message is a dead letter that a pattern has brought to a
  * subscriber that gets the original message too, or that writes to its topic. */
 bool dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m);
-/* Return true if a message is a dead letter of another region. This region has
- * processed the original message itself. The first such message is logged. */
+/* Return true if the subscriber "dead-letter" has received a dead letter of another
+ * region. This region has processed the original message itself. The first such
+ * message is logged. */
 bool dead_letter_is_foreign(struct dead_letter_log *log, const struct topic *t,
     const struct bk_hub_message *m);
 /* Return true, with a warning, if a failed message is a dead letter that a pattern

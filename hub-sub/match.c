@@ -13,7 +13,6 @@
 #include "hub-sub/topic.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct match {
 	struct matches *all;
@@ -137,7 +136,7 @@ static bool
 clears_dead_letters(const struct options *o)
 {
 	return (options_consume(o) && o->subscriber != NULL &&
-	    strcmp(o->subscriber, DEAD_LETTER_SUBSCRIBER) != 0);
+	    !options_retain_dead_letters(o));
 }
 
 bool

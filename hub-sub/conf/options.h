@@ -108,6 +108,15 @@ options_has_jobs(const struct options *o)
 	    o->task == TASK_READ && (o->ack == ACK_EXEC || o->ack == ACK_FD));
 }
 
+/* Return true if -s names the subscription that retains the dead letters. */
+static inline bool
+options_retain_dead_letters(const struct options *o)
+{
+	return (o->subscriber != NULL &&
+	    bk_bytes_equal(bk_text_bytes(o->subscriber),
+		bk_text_bytes(DEAD_LETTER_SUBSCRIBER)));
+}
+
 static inline bool
 options_is_dead_letter_topic(const struct options *o, struct bk_bytes topic)
 {
