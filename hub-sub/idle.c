@@ -4,6 +4,7 @@
  */
 #include "hub-sub/idle.h"
 
+#include "client/hub/hub_consumer.h"
 #include "hub-sub/match.h"
 #include "hub-sub/state.h"
 
@@ -24,6 +25,20 @@ struct idle {
 	int64_t since, checked_at;
 };
 
+/* Return true if the silence may be due to an outage of the hubs or their bookies. */
+static bool
+awaits_hub(const struct run *r)
+{
+	const struct topic *t;
+
+	TAILQ_FOREACH(t, &r->topics, next)
+		if (t->state == TOPIC_ACTIVE && t->sub != NULL &&
+		    (!bk_hub_attachment(t->sub).active ||
+			(t->expects_last && t->seen < t->last)))
+			return (true);
+	return (bk_hub_is_stalled(r->hubs->hub));
+}
+
 /* Subscribing counts as work, so that a missing hub is still an error. A standby has
  * nothing to do. */
 static bool
@@ -31,7 +46,7 @@ is_busy(const struct run *r)
 {
 	return (r->nbeginning > 0 ||
 	    (!r->o->wait && !matches_are_current(r->matches)) ||
-	    r->destination->ops->is_busy(r->destination));
+	    r->destination->ops->is_busy(r->destination) || awaits_hub(r));
 }
 
 static void

@@ -134,6 +134,7 @@ receive_skipped(void *arg, uint64_t received, uint64_t last)
 
 	if (last >= t->last && received < t->last) {
 		t->last = received;
+		t->expects_last = false;
 		(void)end_if_peek_complete(t);
 	}
 }

@@ -361,6 +361,8 @@ on_ready(void *arg, enum bk_status status,
 		warn_incomplete(t, response->consumed);
 	hint_moved(t, response);
 	t->last = response->last;
+	t->expects_last = r->o->subscriber == NULL &&
+	    bk_buf_len(&r->o->where) == 0 && response->consumed < t->last;
 	if (!t->positioned)
 		r->behind += topic_lag(response);
 	if (topic_lag(response) > 0)

@@ -113,6 +113,8 @@ struct topic {
 	/* The topic's newest message id when hub-sub subscribed. --peek stops
 	 * after this message. */
 	uint64_t last;
+	/* The hub will deliver the messages up to `last`, or say that it skips them. */
+	bool expects_last;
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
 	/* For --peek: the ranges of acknowledged ids that lie ahead, in the

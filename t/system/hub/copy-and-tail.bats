@@ -74,6 +74,28 @@ contents() {
 	run -64 hub-sub -n many t
 }
 
+# bats test_tags=slow
+@test "--idle-exit does not take an outage for an empty topic" {
+	minimal_region
+	seq 5 | hub-pub t
+	stop h1
+	start_hub h1
+	sub --peek -n 0 t
+	kill -STOP "${pid[b1]}"
+	start a hub-sub -n 5 --idle-exit 100ms t
+	run -124 timeout 1 tail -f /dev/null --pid "${pid[a]}" -s 0.05
+	kill -CONT "${pid[b1]}"
+	await a
+	[ "$(xargs <a.out)" = '1 2 3 4 5' ]
+	start b hub-sub -s x -n 1 --idle-exit 2s t
+	wait_until 60 has_lines 1 b.out
+	stop h1
+	run -124 timeout 3 tail -f /dev/null --pid "${pid[b]}" -s 0.05
+	start_hub h1
+	await b
+	[ "$status" -eq 0 ]
+}
+
 @test "--idle-exit waits for running jobs and unread output, but not for a late retry" {
 	minimal_region
 	prints_nothing sub --idle-exit 10ms t
