@@ -15,6 +15,7 @@
 
 /* A link that is down for less than this may only be following a moving shard. */
 #define DOWN_MAX_MS 10000
+#define CONNECT_MS 2000 /* the time that a hub needs to set up a link */
 
 /* The backlog of one remote region or subscriber name, on all hubs. */
 struct hub_backlog {
@@ -78,9 +79,11 @@ hub_backlogs_add_links(struct hub_backlogs *b, struct bk_bytes result)
 		    link->is_cut_off)
 			continue;
 		set_detail(link, s.state);
-		/* An older hub reports only the lag. */
-		link->is_cut_off =
-		    (s.down_ms != 0 ? s.down_ms : s.lag_ms) >= DOWN_MAX_MS;
+		/* An older hub reports only the lag. A hub that has just started or
+		 * taken a shard knows only from the lag how long the link is down. */
+		link->is_cut_off = s.down_ms >= DOWN_MAX_MS ||
+		    (s.lag_ms >= DOWN_MAX_MS &&
+			(s.down_ms == 0 || s.down_ms >= CONNECT_MS));
 	}
 }
 

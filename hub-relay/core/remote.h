@@ -33,9 +33,10 @@ struct remote {
 	int64_t named_until;
 	/* The hub has warned that it uses another hub's option. */
 	bool is_adoption_logged;
-	uint64_t received; /* messages stored from the region */
-	uint64_t repeated; /* duplicate messages received from the region */
-	uint64_t sent;     /* messages sent to the region */
+	bool is_unlink_logged; /* it has warned that no hub has the option */
+	uint64_t received;     /* messages stored from the region */
+	uint64_t repeated;     /* duplicate messages received from the region */
+	uint64_t sent;         /* messages sent to the region */
 	/* Upper bound on the messages that were never sent to the region
 	 * because it lagged by more than --peer-keep or --peer-keep-size. */
 	uint64_t lost;

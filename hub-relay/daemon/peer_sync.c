@@ -58,6 +58,21 @@ add_peers(const struct peer_sync *p, const struct bk_hub_peers *from,
 	}
 }
 
+static void
+warn_of_unlinked(const struct remotes *rs)
+{
+	struct remote *r;
+
+	LIST_FOREACH(r, &rs->all, next) {
+		if (!r->is_configured && !r->is_unlink_logged)
+			bk_log(BK_LOG_WARNING,
+			    "region %s: no hub names it with --peer any longer; "
+			    "discarding the messages that it has not received",
+			    r->name);
+		r->is_unlink_logged = !r->is_configured;
+	}
+}
+
 /* A hub that names no peer takes the limits of the backlog from another hub too. */
 static void
 apply(const struct peer_sync *p)
@@ -75,6 +90,7 @@ apply(const struct peer_sync *p)
 	}
 	p->hub->remotes->keep_ms = limits->keep_ms;
 	p->hub->remotes->keep_bytes = (uint64_t)limits->keep_bytes;
+	warn_of_unlinked(p->hub->remotes);
 }
 
 static enum bk_status

@@ -39,6 +39,8 @@
 /* A link is not up if the remote region has not connected to fetch its backlog for
  * this long. The time exceeds the delays between its attempts. */
 #define UNSERVED_MAX_MS 15000
+/* Nor is it up if a connection has transferred nothing for several heartbeats. */
+#define SILENT_MAX_MS 10000
 
 /* Functions that manage the replication streams. */
 
@@ -462,6 +464,19 @@ is_followed(const struct region_links *rl, uint32_t shard)
 	return (receiver != NULL && repl_receiver_is_open(receiver));
 }
 
+/* Return the last time at which all connections in use were known to work. */
+static int64_t
+last_progress(const struct region_links *rl)
+{
+	int64_t time = bk_clock_now();
+	const struct link *k;
+
+	TAILQ_FOREACH(k, &rl->hubs, next)
+		if (k->shards > 0 && k->dialer.conn != NULL && !k->is_paused)
+			time = MIN(time, k->progressed);
+	return (time);
+}
+
 /* Return true if all shards of this hub receive from the region. */
 static bool
 is_up(const struct region_links *rl)
@@ -498,7 +513,7 @@ tick(void *arg)
 		add_configured_links(rl);
 		region_tick(rl, bk_clock_now());
 		if (is_up(rl))
-			rl->up_at = bk_clock_now();
+			rl->up_at = last_progress(rl);
 	}
 	bk_timer_set(l->timer, TICK);
 }
@@ -574,11 +589,16 @@ links_put_status(const struct links *l, struct bk_buf *out)
 		const char *how =
 		    rl->bridge != NULL ? bridge_problem(rl->bridge) : rl->why;
 		int64_t unserved_ms = count(rl, &state);
+		int64_t silent_ms =
+		    (bk_clock_now() - last_progress(rl)) / BK_MS;
 
 		if (state.followed < state.shards) {
 			state.down_ms = (bk_clock_now() - rl->up_at) / BK_MS;
 			if (how[0] == '\0')
 				how = "not reached yet";
+		} else if (silent_ms >= SILENT_MAX_MS) {
+			state.down_ms = silent_ms;
+			how = "the region does not respond";
 		} else if (unserved_ms >= UNSERVED_MAX_MS) {
 			state.down_ms = unserved_ms;
 			how = "the region does not fetch its messages";

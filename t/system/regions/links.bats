@@ -63,6 +63,7 @@ lists_no_region() {
 	: >h2.conf
 	kill -HUP "${pid[ams-h2]}"
 	wait_until 60 lists_no_region
+	grep -q 'region fra: no hub names it' ams-h2.log
 	wait_until 60 eval '[ "$(stored_bytes)" -lt 300000 ]'
 }
 
@@ -125,6 +126,7 @@ check_peers_at() {
 	for region in ams fra; do
 		in_region $region hub-sub -s x -c 0 t
 		in_region $region hub-sub -s dead-letter -c 0 dead
+		in_region $region hub-sub -s alert -c 0 dead
 	done
 	for region in ams fra; do
 		in_region $region hub-pub -m $region t
@@ -136,6 +138,8 @@ check_peers_at() {
 	wait_until 60 eval '[ "$(in_region fra hub-sub -s dead-letter --lag dead)" = 2 ]'
 	[ "$(in_region fra timeout 60 hub-sub -s dead-letter --drain dead -- cat)" = ams ]
 	[ "$(in_region ams timeout 60 hub-sub -s dead-letter --drain dead -- cat)" = fra ]
+	[ "$(in_region fra timeout 60 hub-sub -s alert --drain dead -- xargs |
+	    sort | xargs)" = 'ams fra' ]
 }
 
 is_reported() {
