@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define NO_MEMORY "out of memory"
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 static struct bk_bytes
 bytes_of(const json_t *string)
@@ -153,11 +154,15 @@ const char *
 json_line_parse(struct json_line *j, struct bk_bytes line)
 {
 	json_error_t error;
-	json_t *object = json_loadb(line.len > 0 ? (const char *)line.data : "",
-	    line.len,
-	    JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, &error);
 	const char *why = j->why;
+	size_t mark = strlen(BYTE_ORDER_MARK);
+	json_t *object;
 
+	if (line.len < mark || memcmp(line.data, BYTE_ORDER_MARK, mark) != 0)
+		mark = 0;
+	object = json_loadb(line.len > 0 ? (const char *)line.data + mark : "",
+	    line.len - mark,
+	    JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, &error);
 	if (object != NULL)
 		why = get_parts(j, object);
 	else

@@ -46,7 +46,7 @@ contents() {
 		[ "$(sub --peek t | wc -l)" -eq $((++n)) ]
 	done
 	run -64 hub-pub -J -i %s t
-	run -65 hub-pub -J u < <(printf '%s\r\n' '' "$good" $' \t' "$good" '{')
+	run -65 hub-pub -J u < <(printf '%s\r\n' $'\xef\xbb\xbf'"$good" '' $' \t' "$good" '{')
 	[[ $output = *'line 5'* ]]
 	[ "$(sub --peek u | xargs)" = 'good good' ]
 }
