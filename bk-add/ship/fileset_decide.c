@@ -20,6 +20,44 @@
 /* How long a decision is postponed while a source is being rotated. */
 #define ROTATION_DELAY (50 * BK_MS)
 
+/* Return how well the name of `f` fits a rotated version of the file `base`. */
+static size_t
+name_fit(const struct file *f, const char *base)
+{
+	enum relation relation = names_relation(f->base, base);
+
+	return (relation < RELATION_LIKELY ?
+		0 :
+		(size_t)relation * NAME_MAX + names_stem_length(base));
+}
+
+/* A file that `source` may take for one of its versions. */
+struct claim {
+	struct file file;
+	const char *source;
+};
+
+static bool
+is_rival(struct file *f, struct file *other)
+{
+	const char *source = ((const struct claim *)f)->source;
+
+	return (other->state >= DUE && strcmp(other->path, source) != 0 &&
+	    name_fit(f, other->base) >= MAX(1, name_fit(f, basename(source))));
+}
+
+/* Return whether the name `path` fits another source at least as well as `source`. */
+static bool
+has_rival(struct fileset *set, const char *source, char *path)
+{
+	struct claim claim = {.file = {.set = set,
+				  .path = path,
+				  .base = basename(path)},
+	    .source = source};
+
+	return (file_find_namesake(&claim.file, is_rival) != NULL);
+}
+
 enum membership
 fileset_classify(void *arg, const char *source, const char *name)
 {
@@ -32,7 +70,7 @@ fileset_classify(void *arg, const char *source, const char *name)
 	    (int)(basename(source) - source), source, name);
 	fileset_name_log(set, path, log);
 	if ((matches = pattern_accepts(set->pattern, path)) &&
-	    fileset_has_log(set, log))
+	    (fileset_has_log(set, log) || has_rival(set, source, path)))
 		return (MEMBER_SOURCE);
 	/* Another source may have been compressed in place. */
 	path[strlen(path) - suffix] = '\0';

@@ -29,9 +29,10 @@ enum fate {
 };
 
 enum membership {
-	MEMBER_NOT,    /* The file does not match the pattern. */
-	MEMBER_MATCH,  /* It matches, and has no log of its own. */
-	MEMBER_SOURCE, /* It has a log of its own. */
+	MEMBER_NOT,   /* The file does not match the pattern. */
+	MEMBER_MATCH, /* It matches, and has no log of its own. */
+	/* It has a log of its own, or is named like a version of another source. */
+	MEMBER_SOURCE,
 };
 
 struct source_group {

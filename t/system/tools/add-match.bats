@@ -249,6 +249,30 @@ is_quiet() {
 	[ "$(logs)" = a.app.log ]
 }
 
+@test "a rotated file is stored only for the file whose name it fits best" {
+	echo 1 | tee logs/{app.log,app.log.err,web.log,web-1.log} >/dev/null
+	resume 'logs/*'
+	tick
+	echo 2 | tee -a logs/{app.log,web-1.log} >/dev/null
+	mv logs/app.log logs/app.log.20301231
+	mv logs/web-1.log logs/web-1-20301231.log
+	echo 3 | tee logs/{app.log,web-1.log} >/dev/null
+	# These two logs are locked, so the other files are examined first.
+	start app with_ready_fd app.ready bk-add -F --ready-fd 5 a.app.log absent
+	start web with_ready_fd web.ready bk-add -F --ready-fd 5 a.web-1.log absent
+	await_ready app
+	await_ready web
+	run -75 bk-add --resume --match 'logs/*' 'a.%f'
+	stop app
+	stop web
+	resume 'logs/*'
+	has a.app.log.err 1
+	has a.web.log 1
+	has a.app.log 1 2 3
+	has a.web-1.log 1 2 3
+	[ "$(logs | wc -w)" = 4 ]
+}
+
 # is_later FILE: a change that is made now gets a later time than the file has.
 is_later() {
 	touch now
