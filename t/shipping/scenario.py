@@ -138,6 +138,8 @@ class Scenario:
         prefix = self.rng.choice(["app2", "app-admin", "app.error", "myapp", None])
         ours = [path.name for path in self.rotated_files() if path.parent == LOGS
                 and re.match("app|@", path.name)] + [self.rotator.path.name]
+        if prefix is None and self.rotator.claims_longer_names:
+            ours = ours[-1:]
         names = [prefix + name.removeprefix("app") if prefix else name + ".err"
                  for name in ours[-3:]]
         step(f"another program writes {' '.join(names)}")
