@@ -203,6 +203,21 @@ start(struct file *f)
 	shipper_start(f->shipper, f->status == EX_OK);
 }
 
+/* Decide again about a copy whose size has changed. */
+static void
+check_copy(struct file *f)
+{
+	struct file_info info;
+
+	if (fs_stat(f->path, FS_FILE, &info) == 0 &&
+	    info.size != f->copy_size) {
+		f->copy_size = 0;
+		f->state = UNDECIDED;
+	} else {
+		file_schedule(f, bk_clock_now() + COPY_POLL);
+	}
+}
+
 /* Take the next step of a file. This may free it. */
 static void
 step(struct file *f)
@@ -220,6 +235,8 @@ step(struct file *f)
 		f->shipper = NULL;
 		f->state = UNDECIDED;
 	}
+	if (f->copy_size > 0 && is_endless(f->set))
+		check_copy(f);
 	if (has_vanished(f))
 		file_remove(f);
 	else if (f->state == UNDECIDED && !f->set->stopping)

@@ -365,5 +365,8 @@ file_decide(struct file *f)
 	} else {
 		report_fate(f, fate, other);
 		set_accounted(f);
+		f->copy_size = fate == FATE_COPY ? f->info.size : 0;
+		if (f->copy_size > 0 && set->all->o->follow)
+			file_schedule(f, bk_clock_now() + COPY_POLL);
 	}
 }

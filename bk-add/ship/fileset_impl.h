@@ -10,6 +10,9 @@
  * a rotation by copying can complete. */
 #define COPY_DELAY BK_SECOND
 
+/* How often -F checks whether a copy has gained lines of its own. */
+#define COPY_POLL (5 * BK_SECOND)
+
 TAILQ_HEAD(file_list, file);
 
 struct file {
@@ -28,7 +31,8 @@ struct file {
 	struct shipper *shipper;
 	struct file_info info; /* The inode is 0 if the file was never seen. */
 	bool is_link;
-	uint64_t number; /* The order in which the files were found. */
+	int64_t copy_size; /* Its size when it was found to be a copy, or 0. */
+	uint64_t number;   /* The order in which the files were found. */
 	/* The numbers of the first and the last scan that found the file. */
 	uint64_t first_scan, last_scan;
 	bool had_log; /* True if the log existed before this shipper. */

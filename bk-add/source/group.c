@@ -9,7 +9,7 @@
 
 struct record {
 	uint64_t device, inode, source_number;
-	int64_t birth;
+	int64_t birth, size;
 	struct source *source;
 	enum fate fate;
 	RB_ENTRY(record) link;
@@ -93,6 +93,25 @@ has_time_of_finished(const struct source *s, const struct candidate *c)
 	return (false);
 }
 
+/* Return whether the matching file `c` is a later copy of the start of the live file,
+ * whatever its name says. A header alone proves nothing. */
+static bool
+is_copy_of_live(const struct source *s, const struct candidate *c)
+{
+	const struct generation *g = s->n > 0 ? s->generations[s->n - 1] : NULL;
+	int64_t size;
+
+	if (g == NULL || !g->live || g->file == NULL || g->p.head.len == 0 ||
+	    c->membership != MEMBER_MATCH || c->file->info.size == 0 ||
+	    c->file->info.mtime <= s->group->first_run ||
+	    !mark_is_prefix(g->file, g->p.head.end, c->file))
+		return (false);
+	size = content_size(c->file);
+	return (mark_is_prefix(c->file, size, g->file) &&
+	    (!mark_is_repeated(&g->p.head, c->file, size) ||
+		mark_starts_series(&g->p.head, g->file)));
+}
+
 static enum fate
 fate_of(const struct source *s, const struct candidate *c)
 {
@@ -102,9 +121,12 @@ fate_of(const struct source *s, const struct candidate *c)
 		return (c->fate);
 	if (c->taken || has_time_of_finished(s, c))
 		return (FATE_COPY);
-	if (!c->named || c->membership == MEMBER_SOURCE ||
-	    !source_names_version(s, path_name(c->file->path)))
+	if (!c->named || c->membership == MEMBER_SOURCE)
 		return (FATE_NONE);
+	if (!source_names_version(s, path_name(c->file->path)))
+		return (c->relation != RELATION_NONE && is_copy_of_live(s, c) ?
+			FATE_COPY :
+			FATE_NONE);
 	if (info->size == 0)
 		return (FATE_EMPTY);
 	if (info->mtime == s->skipped)
@@ -135,8 +157,11 @@ group_record(struct scan *scan)
 		    .inode = c->file->info.inode,
 		    .source_number = s->watcher.number,
 		    .birth = c->file->info.birth,
+		    .size = c->file->info.size,
 		    .source = s,
 		    .fate = fate_of(s, c)};
+		if (!c->given && !c->live && !c->held && c->named)
+			content_close(c->file);
 		s->nrecords +=
 		    RB_INSERT(records, &s->group->records, r) == NULL;
 		s->awaits_content |= r->fate == FATE_EMPTY;
@@ -156,9 +181,11 @@ own_record(const struct source *s, const struct file_info *info)
 enum fate
 source_fate(struct source *s, const char *path, const struct file_info *info)
 {
-	const struct record *r;
+	const struct record *r = own_record(s, info);
 
-	s->rescan |= own_record(s, info) == NULL;
+	/* A copy may have grown since the last scan. */
+	s->rescan |=
+	    r == NULL || (r->fate == FATE_COPY && r->size != info->size);
 	source_refresh(s, true);
 	r = own_record(s, info);
 	if (r != NULL && r->fate == FATE_READ && s->positioned)

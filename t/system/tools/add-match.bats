@@ -273,6 +273,22 @@ is_quiet() {
 	[ "$(logs | wc -w)" = 4 ]
 }
 
+# bats test_tags=slow,store:local
+@test "a copy with an ambiguous name gets a log only once it has lines of its own" {
+	seq 3 >logs/app.log
+	resume 'logs/*'
+	tick
+	cp logs/app.log logs/app.1.log
+	echo 4 >>logs/app.log
+	resume 'logs/*'
+	start add bk-add -F -v --match 'logs/*' 'a.%f'
+	wait_until 60 grep -q 'app.1.log: a copy' add.log
+	[ "$(logs)" = a.app.log ]
+	echo own >>logs/app.1.log
+	wait_until 60 has a.app.1.log 1 2 3 own
+	has a.app.log 1 2 3 4
+}
+
 # is_later FILE: a change that is made now gets a later time than the file has.
 is_later() {
 	touch now
