@@ -307,7 +307,9 @@ shows_truncation(const struct scan *scan, const struct generation *g,
 	    !generation_matches(scan->s, &g->p, c->file))
 		return (false);
 	size = content_size(c->file);
-	return ((mark_is_repeated(&g->p.head, c->file, size) &&
+	/* Only a modified file can have been given the same header again. */
+	return ((scan->s->live.mtime != g->p.mtime &&
+		    mark_is_repeated(&g->p.head, c->file, size) &&
 		    !mark_starts_series(&g->p.head, scan->live->file)) ||
 	    !mark_is_prefix(c->file, size, scan->live->file));
 }

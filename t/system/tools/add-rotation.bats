@@ -583,6 +583,16 @@ has_sorted() {
 	[[ $output = *'are missing'*'cannot be decompressed'* ]]
 }
 
+@test "a copy of an unchanged file with one line is not stored again" {
+	echo 1 >"$file"
+	resume
+	tick
+	gzip -k "$file"
+	mv "$file.gz" "$file.1.gz"
+	resume
+	has 1
+}
+
 @test "a copy is recognized after its compression with the time of the original" {
 	seq 3 >"$file"
 	touch -d '1 minute ago' "$file"
