@@ -96,16 +96,22 @@ read_late() {
 	[ "$(hub-sub -s none --lag t)" -eq 30000 ]
 }
 
+# Every fourth new message succeeds, so that hub-sub suspects no outage.
 @test "failing commands stop the deliveries once their messages fill 48 MiB" {
-	TOPICS=100
+	TOPICS=120
 	one_hub
 	subscribe
 	perl -lpe '$_ .= " " . "x" x 1000000' topics | hub-pub -i '%t %s'
 	# shellcheck disable=SC2016
-	start x hub-sub -q -s x -c $TOPICS --topics topics -- \
-	    sh -c 'echo "$HUB_TOPIC" >>tried; [ -e go ] || exit 75'
+	start x hub-sub -q -s x -c $TOPICS --topics topics -- sh -c '
+	    echo "$HUB_TOPIC" >>tried
+	    if [ "$HUB_DELIVERY" = 1 ] && [ $(($(sort -u tried | wc -l) % 4)) = 0 ]; then
+		echo >>succeeded
+	    elif [ ! -e go ]; then
+		exit 75
+	    fi'
 	wait_until 60 is_retrying
-	[ "$(metric h1 delivered)" -lt 70 ]
+	[ $(($(metric h1 delivered) - $(wc -l <succeeded))) -lt 70 ]
 	touch go
 	await x
 	[ "$status" -eq 0 ]
