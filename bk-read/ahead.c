@@ -131,7 +131,8 @@ ahead_take_source(struct run *run)
 
 	if (run->n < 2 || run->o->recover)
 		return;
-	if (bk_ahead_is_outdated(queue))
+	if (bk_ahead_has_stalled(queue, output_take_stall(run->out)) ||
+	    bk_ahead_is_outdated(queue))
 		ahead_cancel(run);
 	while (
 	    bk_ahead_has_room(queue) && run->started + queue->count < run->n) {

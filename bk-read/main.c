@@ -125,7 +125,9 @@ read_sources(struct run *run)
 	checkpoint_free(run->checkpoint);
 	run->checkpoint = NULL;
 	bk_progress_free(run->progress);
-	if ((error = output_close(run->out)) != 0) {
+	error = output_close(run->out);
+	run->out = NULL;
+	if (error != 0) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(error));
 		return (EX_IOERR);
 	}

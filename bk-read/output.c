@@ -1,6 +1,7 @@
 /* output.c - formats entries and queues them for standard output. */
 #include "bk-read/read.h"
 
+#include "base/clock.h"
 #include "format/json.h"
 #include "tool/async_stdout.h"
 
@@ -9,6 +10,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 /* Reading pauses when the output buffer holds this many bytes. The limit is
@@ -27,6 +29,8 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
+	int64_t full_since;    /* 0 unless the buffer is full. */
+	int64_t longest_stall; /* See output_take_stall(). */
 	bool lines;     /* Payloads are printed with a one-byte delimiter. */
 	bool grow_pipe; /* Enlarge the pipe when the buffer first fills. */
 	bool names;     /* JSON objects include the name of the log. */
@@ -40,7 +44,10 @@ static void
 on_drained(void *arg)
 {
 	struct output *out = arg;
+	int64_t stall = bk_clock_now() - out->full_since;
 
+	out->longest_stall = MAX(out->longest_stall, stall);
+	out->full_since = 0;
 	out->drained(out->arg);
 }
 
@@ -182,6 +189,8 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	bk_async_stdout_schedule(out->async_stdout);
 	if (!output_full(out))
 		return (true);
+	if (out->full_since == 0)
+		out->full_since = bk_clock_now();
 	if (out->grow_pipe)
 		grow_pipe(out);
 	return (false);
@@ -191,6 +200,22 @@ bool
 output_full(const struct output *out)
 {
 	return (bk_async_stdout_full(out->async_stdout));
+}
+
+int64_t
+output_take_stall(struct output *out)
+{
+	int64_t stall = out->longest_stall;
+
+	out->longest_stall = 0;
+	return (stall);
+}
+
+bool
+output_flush(struct output *out)
+{
+	bk_async_stdout_flush(out->async_stdout);
+	return (!bk_async_stdout_empty(out->async_stdout));
 }
 
 int64_t

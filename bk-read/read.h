@@ -81,6 +81,10 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
 bool output_full(const struct output *out);
+/* Returns the longest time for which the buffer was full since the last call. */
+int64_t output_take_stall(struct output *out);
+/* Writes as much as possible without blocking. Returns whether output remains. */
+bool output_flush(struct output *out);
 /* Byte counts for standard output. output_queued() counts all formatted bytes,
  * and output_written() those written to the descriptor. output_consumed() is a
  * lower bound of the bytes that the consumer has read from a pipe or socket. */
@@ -155,8 +159,8 @@ struct run {
 	struct merge *merge; /* NULL unless logs are merged. */
 	/* Number of operands whose reading has started. */
 	size_t started;
-	struct bk_ahead
-	    ahead;         /* The next operands, if they are read in turn. */
+	/* Opens the next operands, if they are read in turn. */
+	struct bk_ahead ahead;
 	size_t concurrent; /* Number of operands that are read at once. */
 	/* Timer that resumes the logs that paused to let other logs print. */
 	struct bk_timer *round;

@@ -22,6 +22,7 @@
  * followed, up to POLL_INTERVAL_MAX. */
 #define POLL_INTERVAL (100 * BK_MS)
 #define POLL_INTERVAL_MAX BK_SECOND
+#define OUTPUT_POLL_INTERVAL (10 * BK_MS)
 
 void
 walk_init(struct reading *r)
@@ -70,9 +71,23 @@ await_source(struct reading *r, int64_t timeout)
 	return (status);
 }
 
+/* Waits until the output so far is written, so that an error message follows it.
+ * Logs that are read at once have no such order. */
+static void
+await_output(struct reading *r)
+{
+	struct run *run = r->run;
+
+	if (run->concurrent > 1 || run->out == NULL)
+		return;
+	while (!run->stop && output_flush(run->out))
+		reading_sleep(r, OUTPUT_POLL_INTERVAL);
+}
+
 void
 report_gap(struct reading *r, int64_t lac)
 {
+	await_output(r);
 	r->run->gap = true;
 	if (lac >= r->walk.next)
 		bk_log(BK_LOG_ERROR,
@@ -339,8 +354,9 @@ walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 }
 
 static int
-report_error(const struct reading *r, enum bk_status status)
+report_error(struct reading *r, enum bk_status status)
 {
+	await_output(r);
 	if (r->bad_position) {
 		bk_log(BK_LOG_ERROR, "%s: position %" PRId64 ":%" PRId64 " %s",
 		    r->source, r->o->position.ledger_id,

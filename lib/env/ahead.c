@@ -13,6 +13,8 @@
 /* A job that takes longer than this shortens the queue. */
 #define SLOW (2 * BK_SECOND)
 #define RECENT (2 * BK_SECOND)
+/* The scheduler causes shorter stalls even with a fast consumer. */
+#define STALL_MIN (5 * BK_MS)
 
 void
 bk_ahead_init(struct bk_ahead *a, struct bk_env *env, size_t max_width,
@@ -22,7 +24,8 @@ bk_ahead_init(struct bk_ahead *a, struct bk_env *env, size_t max_width,
 	*a = (struct bk_ahead){.env = env,
 	    .run = run,
 	    .width = MIN(FIRST_WIDTH, max_width),
-	    .max_width = max_width};
+	    .max_width = max_width,
+	    .quickest = BK_FOREVER};
 	TAILQ_INIT(&a->jobs);
 }
 
@@ -96,6 +99,7 @@ adapt_width(struct bk_ahead *a, const struct bk_ahead_job *job)
 {
 	int64_t duration = job->ended_at - job->started_at;
 
+	a->quickest = MIN(a->quickest, duration);
 	if (duration > SLOW)
 		a->width -= a->width > FIRST_WIDTH;
 	else if (bk_now(a->env) - job->ended_at <= MAX(PROMPT, 2 * duration))
@@ -144,6 +148,16 @@ bk_ahead_is_outdated(struct bk_ahead *a)
 	    bk_ahead_is_recent(a->env, job->ended_at))
 		return (false);
 	a->width = MIN(FIRST_WIDTH, a->max_width);
+	return (true);
+}
+
+/* A change needs at least as many round trips as a job that only reads. */
+bool
+bk_ahead_has_stalled(struct bk_ahead *a, int64_t duration)
+{
+	if (duration <= MAX(STALL_MIN, a->quickest))
+		return (false);
+	a->width = 1;
 	return (true);
 }
 

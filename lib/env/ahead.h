@@ -36,6 +36,7 @@ struct bk_ahead {
 	bk_ahead_fn *run;
 	TAILQ_HEAD(, bk_ahead_job) jobs;
 	size_t count, width, max_width;
+	int64_t quickest; /* The shortest duration of a job that was taken. */
 };
 
 void bk_ahead_init(struct bk_ahead *a, struct bk_env *env, size_t max_width,
@@ -65,6 +66,10 @@ bool bk_ahead_is_recent(struct bk_env *env, int64_t time);
 /* Return whether the result of the oldest job is no longer recent. If so, the
  * queue becomes short again, and the caller should drop and restart its jobs. */
 bool bk_ahead_is_outdated(struct bk_ahead *a);
+/* Return whether the consumer of the loop's output, which has blocked the loop for
+ * `duration`, had time to change what the jobs have read. If so, the queue shrinks to
+ * one job, and the caller should drop and restart its jobs. */
+bool bk_ahead_has_stalled(struct bk_ahead *a, int64_t duration);
 
 /* One of several independent steps. */
 struct bk_step {

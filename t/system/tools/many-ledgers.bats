@@ -54,6 +54,24 @@ has_reports() { [ "$(grep -c '^{' b1.log)" -eq "$1" ]; }
 	[ -z "$(said)" ]
 }
 
+@test "the error for a missing ledger follows the output of earlier operands" {
+	seq 3 | add small
+	seq 20000 | add large
+	run -66 bk-read -o '%s\n' small 9999 large 9998
+	[ "$(cut -d : -f 1 <<<"$output")" = "$(seq 3; echo bk-read; seq 20000; echo bk-read)" ]
+}
+
+@test "a later log includes what was added while the output was blocked" {
+	seq 500000 | add large
+	add -m 0 later
+	bk-read -o '%s\n' large later | {
+		read -r
+		for i in {1..5}; do add -m "$i" later </dev/null; done
+		cat
+	} >printed
+	tail -n 6 printed | cmp - <(seq 0 5)
+}
+
 @test "-c 1 reads only a few of many ledgers" {
 	local before
 	numbers log 100
