@@ -21,6 +21,7 @@ load ../../lib/shell/common
 	refused "--keep '7 d'" hub-pub --keep 7 d topic
 	refused "--keep '7 days'" hub-pub --keep 7 days topic
 	refused "--since '10 minutes'" hub-sub --since 10 minutes topic
+	refused "--retry-delay '5 minutes'" hub-sub --retry-delay 5 minutes topic -- true
 	refused "--memory '64 M'" bk-bookied -t --memory 64 M
 	prints_nothing ls -A home
 }
