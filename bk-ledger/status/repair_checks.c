@@ -83,13 +83,12 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 	    .backwards = true,
 	    .options = {.exhaustive = true},
 	    .heavy = HEAVY};
-	enum bk_status status = BK_OK;
 
-	for (size_t at = v->nledgers; status != BK_ECANCELED && at-- > 0;) {
+	for (size_t at = v->nledgers; at-- > 0;) {
 		struct check_result *c;
-
-		status = check_queue_take(&q,
+		enum bk_status status = check_queue_take(&q,
 		    has_problem ? deadline - bk_now(env) : BK_FOREVER, &c);
+
 		verdicts[at] = judge_result(status, c);
 		has_problem |= verdicts[at] != INTACT;
 		if (verdicts[at] == UNDER_REPLICATED)
