@@ -61,7 +61,7 @@ ahead_of_reading(struct reading *r, const struct ledger_list *p,
 
 	if (r->expects_whole_log)
 		return;
-	/* Unless it follows, the walk has opened the last ledger already. */
+	/* Without -f or -F, the walk has already opened the last ledger. */
 	ids = calloc(p->n + 1, sizeof(*ids));
 	for (size_t i = b->ledger + (b->entry > 0); ids != NULL && i < p->end;
 	     i++)
@@ -73,7 +73,7 @@ ahead_of_reading(struct reading *r, const struct ledger_list *p,
 void
 ahead_of_log(struct reading *r, const struct ledger_list *p)
 {
-	/* Unless it follows, the walk first looks for the end of the log. */
+	/* Without -f or -F, the walk first finds the end of the last ledger. */
 	size_t first = r->o->follow ? 0 : p->n - 1;
 	int64_t *ids;
 
@@ -98,7 +98,8 @@ open_early(void *item)
 	if (r->walk.name != NULL)
 		status = bk_named_log_reader_open(r->walk.client, r->walk.name,
 		    &r->walk.chain);
-	/* Listing a log of several pages can fail, which must be reported. */
+	/* A log of several pages is listed in its turn, because that needs
+	 * requests whose failures must be reported. */
 	if (status == BK_OK &&
 	    (r->walk.chain == NULL ||
 		bk_named_log_reader_chain(r->walk.chain)->count <=

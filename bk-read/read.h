@@ -369,12 +369,12 @@ int64_t count_remaining(struct reading *r, const struct ledger_list *p,
 void ahead_init(struct run *run);
 void ahead_take_source(struct run *run);
 void ahead_cancel(struct run *run);
-/* These functions announce the ledgers that the walk opens next: those that it
- * needs whatever the start, those from `first` up to `end` whose entries it is about
- * to count, and those that it reads from `b` on. */
+/* Begins to open the ledgers that the walk needs before its start is known. */
 void ahead_of_log(struct reading *r, const struct ledger_list *p);
+/* Begins to open the ledgers from `first` up to `end`, to count their entries. */
 void ahead_of_counting(struct reading *r, const struct ledger_list *p,
     size_t first, size_t end, bool backwards);
+/* Begins to open the ledgers that the walk reads from `b` on. */
 void ahead_of_reading(struct reading *r, const struct ledger_list *p,
     const struct start *b);
 

@@ -59,10 +59,10 @@ owner_of_bookie(const struct paths *p)
 	for (size_t i = 0; i < p->ndata + p->njournal; i++)
 		if (!owns_dir(st.st_uid, p, i)) {
 			bk_log(BK_LOG_WARNING,
-			    "%s: not all of it belongs to user %s, so the bookie "
-			    "runs as root; before %s runs it again, give it all "
-			    "directories with 'chown -R'",
-			    paths_dir(p, i), name, name);
+			    "%s: user %s does not own the directory or all its "
+			    "files, so the bookie runs as root; before running "
+			    "it as %s, use 'chown -R %s' on all its directories",
+			    paths_dir(p, i), name, name, name);
 			return (NULL);
 		}
 	bk_log(BK_LOG_INFO, "%s: running as its owner, user %s",

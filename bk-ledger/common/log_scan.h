@@ -5,8 +5,8 @@
 #include "client/name/named_log.h"
 #include "meta/store/node.h"
 
-/* Gets the result of bk_named_log_reader_open() for the log at index `i`, and
- * returns whether to go on. It may block. */
+/* Receives the result of bk_named_log_reader_open() for the log at index `i`, and
+ * returns whether the scan continues. It may block, and must not free `log`. */
 typedef bool log_visit_fn(void *arg, size_t i, enum bk_status status,
     struct bk_named_log_reader *log);
 

@@ -71,7 +71,7 @@ start_checks(struct check_queue *q)
 		bk_ahead_init(ahead, q->client->env, BK_AHEAD_WIDTH, run_check);
 		bk_ahead_widen(ahead);
 	}
-	/* Large ledgers take long, which shortens the queue. */
+	/* Slow checks shorten the queue, but `heavy` of them always run. */
 	for (size_t i = q->taken + ahead->count;
 	     i < q->n && (ahead->count < q->heavy || bk_ahead_has_room(ahead));
 	     i++) {

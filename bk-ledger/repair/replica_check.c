@@ -21,8 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A bookie answers for a closed ledger below these limits almost at once. The
- * bytes matter only if the entries are read. */
+/* A closed ledger below these limits is cheap for a bookie to check. The byte limit
+ * applies only to a deep check, which reads the entries. */
 #define LIGHT_ENTRIES 4096
 #define LIGHT_BYTES (64 * 1024)
 

@@ -233,23 +233,30 @@ report_files(const struct survey *v, const struct bookie_item *b,
 	}
 }
 
+static bool
+has_instance(const struct bookie_list *l, size_t number)
+{
+	char id[24];
+
+	(void)snprintf(id, sizeof(id), "b%zu", number);
+	for (size_t i = 0; i < l->n; i++)
+		if (strcmp(l->item[i].id, id) == 0)
+			return (true);
+	return (false);
+}
+
 /* Advise starting a further bookie on this machine, under an unused name. */
 static void
 fix_add_instance(const struct survey *v)
 {
-	char id[24], command[64] = "systemctl enable --now bk-bookied";
-	size_t number = v->bookies.n, i = 0;
+	char command[64] = "systemctl enable --now bk-bookied";
+	size_t number = v->bookies.n + 1;
 
-	while (i < v->bookies.n) {
-		(void)snprintf(id, sizeof(id), "b%zu", ++number);
-		for (i = 0;
-		     i < v->bookies.n && strcmp(v->bookies.item[i].id, id) != 0;
-		     i++)
-			continue;
-		if (i == v->bookies.n)
-			(void)snprintf(command, sizeof(command),
-			    "systemctl enable --now bk-bookied@%s", id);
-	}
+	while (has_instance(&v->bookies, number))
+		number++;
+	if (v->bookies.n > 0)
+		(void)snprintf(command, sizeof(command),
+		    "systemctl enable --now bk-bookied@b%zu", number);
 	health_fix(v->health, command, "adds a bookie on this machine");
 }
 

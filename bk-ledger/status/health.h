@@ -74,8 +74,8 @@ void health_fix_append(struct health *h, const char *syntax, const char *word);
 
 bool health_has_problem(const struct health *h);
 size_t health_count_problems(const struct health *h);
-/* Order the problems from the index `first` on by their checks, which have run at
- * once. */
+/* Sort the problems from the index `first` on by check. Call this after checks that
+ * ran concurrently, so that the report does not depend on their timing. */
 void health_sort_problems(struct health *h, size_t first);
 
 /* Print the report and free it. Return whether it had no problem. */

@@ -41,7 +41,7 @@ struct store {
 	struct bk_ledger_times previous_times;
 };
 
-/* The start of a held entry, which its payload follows. */
+/* The header that precedes each payload in copy.held. */
 struct held_entry {
 	int64_t entry_id, time_ms;
 	size_t len;
@@ -53,7 +53,7 @@ struct copy {
 	struct bk_ledger_meta meta; /* As exported, but with new labels. */
 	struct bk_ledger_meta previous;
 	struct bk_buf held;
-	size_t bytes; /* The payload bytes that `writer` has got. */
+	size_t bytes; /* The payload bytes passed to `writer`. */
 	struct bk_writer *writer;
 	struct bk_event writable;
 	enum bk_status failure; /* Why `writer` has failed, or BK_OK. */
@@ -333,7 +333,7 @@ relabel(const struct store *st, struct bk_ledger_meta *m)
 		strlen(staging->name)));
 }
 
-/* Hold the run at which the input stands. Return false if it does not fit. */
+/* Copy the input's current run to copy->held. Return false if it does not fit. */
 static bool
 hold_run(struct store *st, struct copy *copy)
 {
@@ -373,8 +373,7 @@ read_item(struct store *st)
 	return (BK_OK);
 }
 
-/* Begin to create the ledger at which the input stands, and hold its first
- * entries. */
+/* Begin to create the input's current ledger, and buffer its first entries. */
 static enum bk_status
 read_ledger(struct store *st)
 {

@@ -5,8 +5,8 @@
 #include "config/opt/opt.h"
 
 /* Unless the option "memory" of `p` is set, lower it so that `ndaemons` daemons fit
- * into the memory limit of this process's cgroup. A daemon of the local cluster counts all
- * daemons of that cluster instead. */
+ * into the memory limit of this process's cgroup. For a daemon that was started on
+ * demand, `ndaemons` is replaced by the size of the local cluster. */
 void bk_memory_fit_default(const struct bk_program *p, int64_t ndaemons);
 
 #endif

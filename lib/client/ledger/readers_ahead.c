@@ -55,7 +55,7 @@ fill(struct bk_readers_ahead *a)
 {
 	struct opening *o = bk_ahead_first(&a->queue);
 
-	/* These ledgers may have had to wait for memory for their entries. */
+	/* Start the prefetches for which the budget had no room earlier. */
 	while (a->plan.reads_entries && o != NULL &&
 	    (o->reader == NULL || bk_reader_prefetch(o->reader)))
 		o = bk_ahead_next(&o->job);

@@ -148,8 +148,8 @@ may_lock(void *arg, const struct bk_chain_snapshot *at)
 	if (status == BK_OK)
 		status =
 		    bk_run_together(w->client->env, checks, exists ? 3 : 2);
-	/* The first ledger's id is generated while the lock is being taken. That
-	 * succeeds only if `at` is current, so the log has no higher id. */
+	/* Generate the first ledger's id while the lock is being taken. The lock
+	 * is granted only if `at` is current, so the log has no higher id. */
 	if (status == BK_OK && exists)
 		bk_ahead_start(&w->id_queue, &w->id_job, w);
 	return (status);

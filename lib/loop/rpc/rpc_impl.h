@@ -107,10 +107,10 @@ void bk_rpc_discard(struct bk_rpc *rpc, struct bk_rpc_call *call);
 /* Set rpc->dialer_config. */
 void bk_link_configure(struct bk_rpc *rpc);
 void bk_link_init(struct bk_link *link, struct bk_peer *peer);
-/* Close the connection and free its outstanding requests, without calling their
- * callbacks. */
 /* Start connecting, unless there is a connection or a backoff delay. */
 void bk_link_connect(struct bk_link *link);
+/* Close the connection and free its outstanding requests, without calling their
+ * callbacks. */
 void bk_link_fini(struct bk_link *link);
 /* Close the connection if the bookie is now registered with another address. */
 void bk_link_check_address(struct bk_link *link);

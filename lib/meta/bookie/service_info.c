@@ -48,8 +48,8 @@ fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 	p->value = borrow_text(value);
 }
 
-/* Fill p with the properties that are set, and return the
- * number of properties. `number` is the buffer for the formatted pid. */
+/* Fill p with the properties that are set, and return how many there are.
+ * `number` is the buffer for the formatted pid. */
 static size_t
 fill_properties(const struct bk_service_info *info,
     Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_SIZE])
