@@ -46,8 +46,7 @@ has_reports() { [ "$(grep -c '^{' b1.log)" -eq "$1" ]; }
 	add -m 21 other
 	bk-ledger delete -y --force "$(bk-read -o '%l\n' log | sed -n 10p)"
 	run -66 bk-read -o '%s\n' log missing other
-	[ "$(grep -c '^bk-read' <<<"$output")" -eq 2 ]
-	[ "$(grep -v '^bk-read' <<<"$output")" = "$(seq 9; seq 11 21)" ]
+	[ "$(cut -d : -f 1 <<<"$output" | xargs)" = "$(echo {1..9} bk-read {11..20} bk-read 21)" ]
 	run -1 bk-read -c 10 log
 	run -0 --separate-stderr bk-read -o '%s\n' -c 9 log missing
 	[ "$output" = "$(seq 9)" ]
