@@ -205,7 +205,7 @@ wire: $(BUILD)/lib/libbkwire.a $(wire_headers:lib/%=$(BUILD)/include/bkwire/%)
 
 tests: all $(units) $(helpers) $(cluster) $(powerloss) $(preloads)
 
-benches: all $(benches)
+benches: all $(benches) $(BUILD)/t/helper/wan
 
 # Objects depend on their sources, their headers and the compiler command.
 

@@ -20,23 +20,25 @@ search_ms() { # NAME ENTRIES
 measure_growth() {
 	local n add=() read=() search=() bookie=()
 	local -x BK_CLUSTER=local:$dir/store
-	for n in 1 10; do
-		reset_servers
-		access_log "$access_lines" >"$dir/one"
-		repeated $n "$dir/one" >"$dir/input"
-		sync
-		start_bookie b1
-		add[n]=$(usage "$bin/bk-add" -E 1 -W 1 -A 1 log "$dir/input")
-		read[n]=$(usage "$bin/bk-read" log)
-		search[n]=$(search_ms log $((n * access_lines)))
-		bookie[n]=$(peak "${pids[-1]}")
+	while next_round 3; do
+		for n in 1 10; do
+			reset_servers
+			link_access_log "$dir/one"
+			repeated $n "$dir/one" >"$dir/input"
+			sync
+			start_bookie b1
+			add[n]=$(usage "$bin/bk-add" -E 1 -W 1 -A 1 log "$dir/input")
+			read[n]=$(usage "$bin/bk-read" log)
+			search[n]=$(search_ms log $((n * access_lines)))
+			bookie[n]=$(peak "${pids[-1]}")
+		done
+		growth "s, bk-add" "${add[10]% *}" "${add[1]% *}" "<= 12"
+		growth "s, bk-read" "${read[10]% *}" "${read[1]% *}" "<= 12"
+		growth "ms, bk-read --since" "${search[10]}" "${search[1]}" "<= 2"
+		growth "peak kB, bk-add" "${add[10]#* }" "${add[1]#* }" "<= 1.5"
+		growth "peak kB, bk-read" "${read[10]#* }" "${read[1]#* }" "<= 1.5"
+		growth "peak kB, bookie" "${bookie[10]}" "${bookie[1]}" "<= 3"
 	done
-	growth "s, bk-add" "${add[10]% *}" "${add[1]% *}" "<= 12"
-	growth "s, bk-read" "${read[10]% *}" "${read[1]% *}" "<= 12"
-	growth "ms, bk-read --since" "${search[10]}" "${search[1]}" "<= 2"
-	growth "peak kB, bk-add" "${add[10]#* }" "${add[1]#* }" "<= 1.5"
-	growth "peak kB, bk-read" "${read[10]#* }" "${read[1]#* }" "<= 1.5"
-	growth "peak kB, bookie" "${bookie[10]}" "${bookie[1]}" "<= 3"
 	sleep 30
 	report "MB resident, bookie 30 s after that" \
 	    "$(resident_mb "${pids[-1]}")" "<= 8"
@@ -47,7 +49,7 @@ growth() { compare "$1, 10 access logs" "1 access log" "${@:2}"; }
 # Compares adding random bytes with and without the attempt to compress them. The
 # second row is for lines that are each acknowledged before the next is written.
 measure_compression() {
-	local a=() b=() i line writer
+	local i line writer
 	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
 	start_bookie b1
@@ -56,13 +58,12 @@ measure_compression() {
 	# A new bookie is slower, because it is still creating its journal segments.
 	one_copy bk-add warm-up "$dir/random" "$dir/random" "$dir/random" ||
 	    die "bk-add"
-	for i in $(seq 25); do
-		a+=("$(duration one_copy bk-add "zstd$i" "$dir/random")")
-		b+=("$(BK_CONFIG=$dir/none.conf duration one_copy bk-add "none$i" \
-		    "$dir/random")")
+	while next_round 25; do
+		compare "ms, bk-add of random bytes" "no compression" \
+		    "$(duration one_copy bk-add "zstd$round" "$dir/random")" \
+		    "$(BK_CONFIG=$dir/none.conf duration one_copy bk-add "none$round" \
+		    "$dir/random")" "<= 1.1"
 	done
-	compare "ms, bk-add of random bytes" "no compression" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 1.1"
 
 	reset_servers
 	start_bookie b1
@@ -82,33 +83,31 @@ measure_compression() {
 
 # Kills one of the two bookies that have a log, and repairs the log on a third.
 measure_repair() {
-	local a=() b=() i
+	local added repaired
 	local -x BK_CLUSTER=local:$dir/store
-	for i in 1 2 3; do
+	while next_round 3; do
 		reset_servers
-		access_log "$access_lines" >"$dir/input"
+		link_access_log "$dir/input"
 		start_bookie b1
-		b+=("$(duration one_copy bk-add one "$dir/input")")
+		added=$(line_rate one_copy bk-add one "$dir/input")
 		start_bookie b2
 		"$bin/bk-add" -E 2 -W 2 -A 2 two "$dir/input" || die "bk-add"
 		stop "${pids[-1]}"
 		start_bookie b3
-		a+=("$(duration "$bin/bk-ledger" replicate -q two)")
+		repaired=$(line_rate "$bin/bk-ledger" replicate -q two)
 		stop "${pids[0]}"
 		prints "$dir/input" "$bin/bk-read" two || die "read-back"
+		compare "entries/s, bk-ledger replicate" bk-add "$repaired" "$added" ">= 0.5"
 	done
-	compare "entries/s, bk-ledger replicate" bk-add \
-	    "$(per_second "$(middle "${a[@]}")")" \
-	    "$(per_second "$(middle "${b[@]}")")" ">= 0.5"
 }
 
 # Refills a bookie that has a new disk, and then copies the same log to a spare bookie.
 measure_refill() {
-	local a=() b=() i
+	local refilled copied
 	local -x BK_CLUSTER=local:$dir/store
-	for i in 1 2 3; do
+	while next_round 3; do
 		reset_servers
-		access_log "$access_lines" >"$dir/input"
+		link_access_log "$dir/input"
 		start_bookie b1
 		start_bookie b2
 		"$bin/bk-add" -E 2 -W 2 -A 2 two "$dir/input" || die "bk-add"
@@ -116,14 +115,12 @@ measure_refill() {
 		rm -r "$dir/b2"
 		"$bin/bk-ledger" bookie --accept-damage b2 >/dev/null || die "bk-ledger"
 		start_bookie b2
-		a+=("$(duration "$bin/bk-ledger" replicate -q two)")
+		refilled=$(duration "$bin/bk-ledger" replicate -q two)
 		stop "${pids[0]}"
 		start_bookie b3
-		b+=("$(duration "$bin/bk-ledger" replicate -q two)")
+		copied=$(duration "$bin/bk-ledger" replicate -q two)
 		prints "$dir/input" "$bin/bk-read" --bookie b3 two || die "read-back"
+		compare "ms, refill of a new disk" "copy to a spare" \
+		    "$refilled" "$copied" "<= 2"
 	done
-	compare "ms, refill of a new disk" "copy to a spare" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 2"
 }
-
-per_second() { awk -v n="$access_lines" -v ms="$1" 'BEGIN {print n * 1000 / ms}'; }

@@ -78,135 +78,116 @@ small_add_rate() {
 }
 
 measure_adds_small() {
-	local a=() b=() i
-	for i in 1 2 3; do
-		a+=("$(small_add_rate | first)")
-		[ "$i" = 3 ] || { reset_servers; b+=("$(redis_best)"); }
+	local ours
+	while next_round 3; do
+		ours=$(small_add_rate | first)
+		reset_servers
+		compare "adds/s, 128 B, 400 ledgers" "Redis XADD" "$ours" "$(redis_best)" ">= 2"
 	done
-	compare "adds/s, 128 B, 400 ledgers" "Redis XADD" \
-	    "$(middle "${a[@]}")" \
-	    "$(largest "${b[@]}")" ">= 2"
 }
 
 measure_adds_large() {
-	local a=() b=() i
-	for i in 1 2 3; do
-		a+=("$(durable 1 "-s 1024 -l 400 -n 500000" -s 1024 -l 400 \
-		    -n 500000 -o 2000 | first)")
+	local ours
+	while next_round 3; do
+		ours=$(durable 1 "-s 1024 -l 400 -n 500000" -s 1024 -l 400 -n 500000 \
+		    -o 2000 | first)
 		reset_servers
-		[ "$i" = 3 ] || b+=("$("$tools/journal_raw" "$dir/raw" 1024 |
-		    first)")
+		compare "adds/s, 1 KiB" "raw group commit" \
+		    "$ours" "$("$tools/journal_raw" "$dir/raw" 1024 | first)" ">= 0.15"
 	done
-	compare "adds/s, 1 KiB" "raw group commit" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.15"
 }
 
 # The speed of a virtual disk drifts within seconds, so many short runs alternate.
 measure_add_latency() {
-	local a=() b=() i out
+	local out
 	reset_servers
 	start_bookie b1
-	for i in $(seq 41); do
-		out=$("$tools/adds" -b "$i" -l 1 -n 1000 -o 1 "$address") || die adds
-		a+=("$(second <<<"$out")")
-		b+=("$("$tools/raw_echo" "$dir/raw" 1000 | first)")
+	while next_round 41; do
+		out=$("$tools/adds" -b "$round" -l 1 -n 1000 -o 1 "$address") || die adds
+		compare "p50 us, one add at a time" "raw synced echo" "$(second <<<"$out")" \
+		    "$("$tools/raw_echo" "$dir/raw" 1000 | first)" "<= 1.15"
 	done
-	compare "p50 us, one add at a time" "raw synced echo" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 1.15"
 }
 
 measure_replicas() {
-	local a=() b=() i
-	for i in 1 2 3; do
-		a+=("$(durable 3 "-l 400 -n 400000 -p 1000" -s 128 -l 400 -n 400000 \
-		    -o 2000 -A 2 | first)")
-		[ "$i" = 3 ] || b+=("$(small_add_rate | first)")
+	local three
+	while next_round 3; do
+		three=$(durable 3 "-l 400 -n 400000 -p 1000" -s 128 -l 400 -n 400000 \
+		    -o 2000 -A 2 | first)
+		compare "adds/s, 3 replicas, ack quorum 2" "1 replica" \
+		    "$three" "$(small_add_rate | first)" ">= 0.2"
 	done
-	compare "adds/s, 3 replicas, ack quorum 2" "1 replica" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.2"
 }
 
 measure_ledgers() {
-	local a=() b=() i
-	for i in 1 2 3; do
-		a+=("$(durable 1 "-l 1000000 -n 2000000 -p 2" -s 128 -l 1000000 \
-		    -n 2000000 -o 2000 | first)")
-		[ "$i" = 3 ] || b+=("$(durable 1 "-l 1 -n 2000000" -s 128 \
-		    -l 1 -n 2000000 -o 2000 | first)")
+	local many one
+	while next_round 3; do
+		many=$(durable 1 "-l 1000000 -n 2000000 -p 2" -s 128 -l 1000000 \
+		    -n 2000000 -o 2000 | first)
+		one=$(durable 1 "-l 1 -n 2000000" -s 128 -l 1 -n 2000000 -o 2000 | first)
+		compare "adds/s, 10^6 ledgers" "1 ledger" "$many" "$one" ">= 0.7"
 	done
-	compare "adds/s, 10^6 ledgers" "1 ledger" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.7"
 }
 
-# Reads ledgers in sequence with an empty page cache. An entry of 128 bytes counts
-# as 164 bytes, which includes its header. The second row repeats the reads, which
-# then need no disk.
+# bk-read prints an access log from a restarted bookie whose files are not in the page
+# cache. The reference reads the log's own file, also uncached. The second row repeats
+# bk-read, which then needs no disk.
 measure_cold_read() {
-	local a=() b=() cached=() i log entries=200000
+	local file=$dir/access.log size cold
+	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
+	link_access_log "$file"
+	size=$(stat -c %s "$file")
 	start_bookie b1
-	"$tools/adds" -s 128 -l 1001 -n 10010000 -o 2000 "$address" \
-	    >/dev/null || die adds
-	for i in 1 2 3; do
-		kill -TERM "${pids[-1]}"; wait "${pids[-1]}"
-		pids=(); uncache b1
+	one_copy bk-add log "$file" || die "bk-add"
+	while next_round 5; do
+		stop "${pids[@]}"
+		pids=()
 		rm -f "$dir/b1/ready" "$dir/b1/ports"
 		start_bookie b1
-		a+=("$(read_speed $entries)")
-		cached+=("$(read_speed $entries)")
-		[ "$i" = 3 ] && break
-		log=$(find "$dir/b1" -name '*.log' -printf '%s %p\n' | sort -n |
-		    tail -n 1 | cut -d' ' -f2-)
-		b+=("$("$tools/raw_read" "$log" $((entries * 164)) | first)")
+		uncache b1
+		cold=$(read_speed "$size")
+		compare "bytes/s, bk-read of an uncached log" "raw pread" \
+		    "$cold" "$("$tools/raw_read" "$file" "$size" | first)" ">= 0.3"
+		compare "the same" "from the cache" "$cold" "$(read_speed "$size")" ""
 	done
-	compare "bytes/s, cold sequential read" "raw pread" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.3"
-	compare "the same" "from the cache" \
-	    "$(middle "${a[@]}")" "$(middle "${cached[@]}")" ""
+	prints "$file" "$bin/bk-read" log || die "read-back"
 }
 
-read_speed() { # ENTRIES
-	"$tools/adds" -R -p 10000 -n "$1" -o 2000 "$address" |
-	    awk '{printf "%.0f\n", $1 * 164}' || die "cannot read the entries"
+read_speed() { # BYTES
+	duration "$bin/bk-read" log | awk -v n="$1" '{printf "%.0f\n", n * 1000 / $1}'
 }
 
 # Runs bk-add and bk-read with and without end-to-end encryption.
 measure_encrypt() {
-	local a=() b=() i
 	reset_servers
 	start_bookie b1
 	"$bin/bk-ledger" keygen "$dir/key" >/dev/null
 	seq -f '%0100.0f' 1000000 >"$dir/lines"
-	for i in 1 2 3; do
-		a+=("$(add_lines --seal "$dir/key" "sealed$i")")
-		[ "$i" = 3 ] || b+=("$(add_lines "plain$i")")
+	while next_round 3; do
+		compare "lines/s, 100 B, bk-add --seal" "no encryption" \
+		    "$(add_lines --seal "$dir/key" "sealed$round")" \
+		    "$(add_lines "plain$round")" ">= 0.5"
 	done
 	"$bin/bk-read" --cluster "local:$dir/store" --seal "$dir/key" sealed1 |
 	    cmp - "$dir/lines" || die "read-back"
-	compare "lines/s, 100 B, bk-add --seal" "no encryption" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.5"
 	encrypt_access_log
 }
 
-# The plain and the encrypted side alternate five times.
 encrypt_access_log() {
-	local add=() sealed_add=() read=() sealed_read=() i
 	local -x BK_CLUSTER=local:$dir/store
 	local seal=(--seal "$dir/key")
-	access_log "$access_lines" >"$dir/input"
+	link_access_log "$dir/input"
 	sync
-	for i in 1 2 3 4 5; do
-		add+=("$(duration one_copy bk-add "log$i" "$dir/input")")
-		sealed_add+=("$(duration one_copy bk-add "${seal[@]}" "secret$i" \
-		    "$dir/input")")
-		read+=("$(duration "$bin/bk-read" "log$i")")
-		sealed_read+=("$(duration "$bin/bk-read" "${seal[@]}" "secret$i")")
+	while next_round 5; do
+		compare "ms, bk-add --seal of an access log" "no encryption" \
+		    "$(duration one_copy bk-add "${seal[@]}" "secret$round" "$dir/input")" \
+		    "$(duration one_copy bk-add "log$round" "$dir/input")" "<= 1.3"
+		compare "ms, bk-read --seal of that log" "no encryption" \
+		    "$(duration "$bin/bk-read" "${seal[@]}" "secret$round")" \
+		    "$(duration "$bin/bk-read" "log$round")" "<= 1.5"
 	done
 	prints "$dir/input" "$bin/bk-read" "${seal[@]}" secret1 || die "read-back"
-	compare "ms, bk-add --seal of an access log" "no encryption" \
-	    "$(middle "${sealed_add[@]}")" "$(middle "${add[@]}")" "<= 1.3"
-	compare "ms, bk-read --seal of that log" "no encryption" \
-	    "$(middle "${sealed_read[@]}")" "$(middle "${read[@]}")" "<= 1.5"
 	compare "bytes on disk for that log" "no encryption" \
 	    "$(log_disk_bytes secret1)" "$(log_disk_bytes log1)" "<= 1.1"
 }
@@ -227,67 +208,61 @@ adds_1k() { # OPTION...
 }
 
 measure_channel() {
-	local a=() b=() c=() i at out
+	local at keys tls plain out
 	at=$(mktemp -d "$dir.keys.XXXXXX")
 	"$bin/bk-bookied" --keygen "$at/key" | sed 's/^/* /' >"$at/peers"
 	t/lib/shell/make-cert "$at/ca" "$at/host" || die make-cert
-	for i in 1 2 3; do
+	while next_round 3; do
 		bookie_options=(--key-file "$at/key" --peers-file "$at/peers")
-		a+=("$(adds_1k -k "$at/key" -K "$at/peers")")
+		keys=$(adds_1k -k "$at/key" -K "$at/peers")
 		bookie_options=(--tls-cert "$at/host.pem" --tls-key "$at/host.key" --tls-only)
-		c+=("$(adds_1k -T "$at/ca.pem")")
+		tls=$(adds_1k -T "$at/ca.pem")
 		bookie_options=()
-		[ "$i" = 3 ] || b+=("$(adds_1k)")
+		plain=$(adds_1k)
+		compare "adds/s, 1 KiB, encrypted connection" "no encryption" \
+		    "$keys" "$plain" ">= 0.5"
+		compare "adds/s, 1 KiB, TLS" "no encryption" "$tls" "$plain" ">= 0.7"
 	done
 	rm -r "$at"
-	compare "adds/s, 1 KiB, encrypted connection" "no encryption" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.5"
-	compare "adds/s, 1 KiB, TLS" "no encryption" \
-	    "$(middle "${c[@]}")" "$(middle "${b[@]}")" ">= 0.7"
-	out=$("$tools/cipher") || die cipher
-	compare "bytes/s encrypted, 16 KiB batches" "raw libsodium" \
-	    "$(first <<<"$out")" "$(second <<<"$out")" ">= 0.9"
+	while next_round 3; do
+		out=$("$tools/cipher") || die cipher
+		compare "bytes/s encrypted, 16 KiB batches" "raw libsodium" \
+		    "$(first <<<"$out")" "$(second <<<"$out")" ">= 0.9"
+	done
 }
 
 # The CPU seconds for a million adds equal the microseconds for one. Redis's figure
 # is its best among three pipeline depths.
 measure_add_cpu() {
-	local a=() b=() i p port
-	for i in 1 2 3; do
+	local ours redis p port
+	while next_round 3; do
 		reset_servers
 		start_bookie b1
-		a+=("$(seconds "${pids[-1]}" 1 "$tools/adds" -s 128 -l 400 \
-		    -n 1000000 -o 2000 "$address")")
-		[ "$i" = 3 ] && break
+		ours=$(seconds "${pids[-1]}" 1 "$tools/adds" -s 128 -l 400 -n 1000000 \
+		    -o 2000 "$address")
 		reset_servers
 		start_redis
-		for p in 64 256 1000; do
-			b+=("$(seconds "${pids[-1]}" 0.4 redis_add "$p")")
-		done
+		redis=$(for p in 64 256 1000; do
+			seconds "${pids[-1]}" 0.4 redis_add "$p"
+		done | minimum)
+		compare "CPU us per add, client and server" "Redis XADD" \
+		    "$ours" "$redis" "<= 0.5"
 	done
-	compare "CPU us per add, client and server" "Redis XADD" \
-	    "$(middle "${a[@]}")" \
-	    "$(printf '%s\n' "${b[@]}" | sort -g | head -n 1)" "<= 0.5"
 }
 
 # Runs Apache's BenchThroughputLatency and our adds program against our bookie and
 # Apache's, with one synced replica, in both protocol versions.
 measure_java() {
-	local a b i client protocol
+	local client protocol
 	local -A owner=([java]="Apache's" [ours]=our)
 	reset_servers
 	for protocol in v3 v2; do
 		for client in java ours; do
-			a=() b=()
-			for i in 1 2 3; do
-				a+=("$(java_run ours "$client" "$protocol")")
-				[ "$i" = 3 ] ||
-				    b+=("$(java_run java "$client" "$protocol")")
+			while next_round 3; do
+				compare "adds/s, 128 B, ${owner[$client]} client, $protocol" \
+				    "Apache's bookie" "$(java_run ours "$client" "$protocol")" \
+				    "$(java_run java "$client" "$protocol")" ">= 1"
 			done
-			compare "adds/s, 128 B, ${owner[$client]} client, $protocol" \
-			    "Apache's bookie" \
-			    "$(middle "${a[@]}")" \
-			    "$(middle "${b[@]}")" ">= 1"
 		done
 	done
 }

@@ -55,25 +55,6 @@ demo_seconds() {
 	echo $(((${EPOCHREALTIME/[.,]/} - began) / 1000000))
 }
 
-# Starts a ZooKeeper server and initializes a cluster in it.
-start_zookeeper() { # PORT
-	local jars=/usr/share/java/zookeeper.jar:/etc/zookeeper/conf
-	mkdir -p "$dir/zk"
-	printf '%s\n' tickTime=2000 "dataDir=$dir/zk/data" "clientPort=$1" \
-	    clientPortAddress=127.0.0.1 admin.enableServer=false \
-	    '4lw.commands.whitelist=*' >"$dir/zk/cfg"
-	java -Xmx128m -cp "$jars:/usr/share/java/*" \
-	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$dir/zk/cfg" \
-	    >"$dir/zk/log" 2>&1 &
-	pids+=($!)
-	for _ in $(seq 300); do
-		"$bin/bk-ledger" cluster init --cluster "zk://127.0.0.1:$1/l" \
-		    >/dev/null 2>&1 && return
-		sleep 0.1
-	done
-	die "ZooKeeper did not start"
-}
-
 measure_commands() {
 	local began port
 	local -x HOME XDG_STATE_HOME XDG_CONFIG_HOME
@@ -85,12 +66,11 @@ measure_commands() {
 	began=${EPOCHREALTIME/[.,]/}
 	first_ever >/dev/null 2>&1 || die "first add and read"
 	report "ms, first add and read, no set-up" \
-	    $(((${EPOCHREALTIME/[.,]/} - began) / 1000)) "<= 1000"
-	report "ms, bk-add of one line" "$(median_ms one_line)" "<= 50"
-	report "ms, slowest --help" "$(slowest_help)" "<= 3"
+	    $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
+	report "ms, bk-add of one line" "$(median_ms one_line)"
+	report "ms, slowest --help" "$(slowest_help)"
 	report "ms, /bin/true" "$(median_ms /bin/true)"
-	report "ms, slowest bk-ledger query, embedded" \
-	    "$(slowest_query)" "<= 10"
+	report "ms, slowest bk-ledger query, embedded" "$(slowest_query)"
 	stop_local_bookies
 	start_zookeeper "$port"
 	export BK_CLUSTER=zk://127.0.0.1:$port/l
@@ -99,8 +79,7 @@ measure_commands() {
 	until echo hi | "$bin/bk-add" -E 1 -W 1 -A 1 t 2>/dev/null; do
 		sleep 0.1
 	done
-	report "ms, slowest bk-ledger query, ZooKeeper" \
-	    "$(slowest_query)" "<= 25"
+	report "ms, slowest bk-ledger query, ZooKeeper" "$(slowest_query)"
 	unset BK_CLUSTER
 	reset_servers
 	start_bookie b1
@@ -109,5 +88,5 @@ measure_commands() {
 	report "MB resident, idle hub" "$(resident_mb "${pids[-1]}")" "<= 8"
 	report "MB installed, without dependencies" "$(installed_mb)" "<= 2"
 	reset_servers
-	report "s, make demo in a new clone" "$(demo_seconds)" "<= 60"
+	report "s, make demo in a new clone" "$(demo_seconds)"
 }

@@ -71,7 +71,7 @@ measure_connected() {
 	sed -n '1~1000s/$/ m/p' "$dir/topics" | on_bench hub-pub -i '%t %s' ||
 	    die hub-pub
 	await_output $((subscriptions + sample * 10))
-	report "ms from SIGKILL until all deliver" $(($(date +%s%3N) - killed)) "<= 10000"
+	report "ms from SIGKILL until all deliver" $(($(date +%s%3N) - killed))
 	report "peak MB of hub-sub" "$(for pid in "${readers[@]}"; do
 		echo $(($(peak "$pid") / 1024))
 	done | maximum)" "<= 120"

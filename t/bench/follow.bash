@@ -25,7 +25,7 @@ time_followed_lines() {
 }
 
 measure_follow() {
-	local times
+	local times printed stored
 	local -x HOME XDG_STATE_HOME XDG_CONFIG_HOME
 	reset_servers
 	export HOME=$dir/home XDG_STATE_HOME=$dir/home/state XDG_CONFIG_HOME=$dir/home/config
@@ -33,6 +33,8 @@ measure_follow() {
 	unset BK_CLUSTER BK_CONFIG
 	times=$(time_followed_lines)
 	stop_local_bookies
-	compare "us until a follower prints a line" "until it is stored" \
-	    "$(first <<<"$times" | median)" "$(second <<<"$times" | median)" "<= 3"
+	while read -r printed stored; do
+		compare "us until a follower prints a line" "until it is stored" \
+		    "$printed" "$stored" "<= 3"
+	done <<<"$times"
 }

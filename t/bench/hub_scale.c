@@ -1,7 +1,7 @@
 /*
  * hub_scale.c - measures a hub that has millions of topics.
  *   hub_scale [-t TOPICS] [-s SUBSCRIBERS] [-n MESSAGES] [-b BYTES]
- *       [-c CONNECTIONS] [-o OUTSTANDING] WHAT HOST:PORT
+ *       [-c CONNECTIONS] [-o OUTSTANDING] -f FILE WHAT HOST:PORT
  *
  * WHAT is one of these:
  *
@@ -10,6 +10,8 @@
  * - deliver: like publish, with all subscribers of all topics connected.
  * - read: the first subscriber of each topic reads its backlog, MESSAGES in
  *   total.
+ *
+ * The messages are consecutive pieces of FILE, of BYTES each.
  *
  * The output is the rate per second of subscriptions, stored messages or
  * delivered messages. The benchmark fails unless the ids of each topic increase
@@ -20,9 +22,12 @@
 #include "wire/hedwig/hedwig.h"
 
 #include <err.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 64
@@ -36,7 +41,8 @@ static struct {
 	uint64_t topics, subscribers, messages, outstanding;
 	unsigned connections;
 	size_t size;
-} opt = {1000000, 10, 1000000, 16384, 4, 128};
+	const char *file;
+} opt = {1000000, 10, 1000000, 16384, 4, 128, NULL};
 
 /* One connection to the hub. */
 struct link {
@@ -60,7 +66,8 @@ static struct {
 	uint64_t *stored; /* last acknowledged id of each topic */
 	uint64_t *had;    /* last delivered id of each topic and subscriber */
 	uint64_t expected, delivered;
-	uint8_t *body;
+	const uint8_t *text; /* the contents of FILE */
+	size_t pieces;
 } run;
 
 /* A name consists of a prefix and a number with DIGITS digits. */
@@ -309,9 +316,12 @@ make_close(uint64_t number, struct bk_hub_request *r)
 static void
 make_publish(uint64_t number, struct bk_hub_request *r)
 {
+	size_t piece = (size_t)(number % run.pieces);
+
 	r->type = BK_HUB_REQ_PUBLISH;
 	r->topic = name_put(&topic_name, TOPIC, number % opt.topics);
-	r->message.body = (struct bk_bytes){run.body, opt.size};
+	r->message.body =
+	    (struct bk_bytes){run.text + piece * opt.size, opt.size};
 }
 
 static void
@@ -431,9 +441,13 @@ parse(int argc, char **argv)
 {
 	int c;
 
-	while ((c = getopt(argc, argv, "t:s:n:b:c:o:")) != -1) {
+	while ((c = getopt(argc, argv, "t:s:n:b:c:o:f:")) != -1) {
 		uint64_t n = c == '?' ? 0 : strtoull(optarg, NULL, 10);
 
+		if (c == 'f') {
+			opt.file = optarg;
+			continue;
+		}
 		if (n == 0)
 			errx(64, "usage: see hub_scale.c");
 		switch (c) {
@@ -457,8 +471,26 @@ parse(int argc, char **argv)
 			break;
 		}
 	}
-	if (opt.connections > CONNECTIONS_MAX || argc - optind != 2)
+	if (opt.connections > CONNECTIONS_MAX || argc - optind != 2 ||
+	    opt.file == NULL)
 		errx(64, "usage: see hub_scale.c");
+}
+
+static void
+map_text(void)
+{
+	int fd = open(opt.file, O_RDONLY | O_CLOEXEC);
+	struct stat st;
+
+	if (fd == -1 || fstat(fd, &st) == -1)
+		err(1, "%s", opt.file);
+	if ((run.pieces = (size_t)st.st_size / opt.size) == 0)
+		errx(1, "%s: shorter than one message", opt.file);
+	run.text = mmap(NULL, (size_t)st.st_size, PROT_READ,
+	    MAP_PRIVATE | MAP_POPULATE, fd, 0);
+	if (run.text == MAP_FAILED)
+		err(1, "%s", opt.file);
+	(void)close(fd);
 }
 
 int
@@ -467,12 +499,11 @@ main(int argc, char **argv)
 	size_t i;
 
 	parse(argc, argv);
+	map_text();
 	run.loop = bk_loop_new();
 	run.stored = calloc(opt.topics, sizeof(*run.stored));
 	run.had = calloc(opt.topics * opt.subscribers, sizeof(*run.had));
-	run.body = calloc(1, opt.size);
-	if (run.loop == NULL || run.stored == NULL || run.had == NULL ||
-	    run.body == NULL)
+	if (run.loop == NULL || run.stored == NULL || run.had == NULL)
 		err(1, NULL);
 	connect_all(argv[optind + 1]);
 	for (i = 0; i < sizeof(modes) / sizeof(modes[0]); i++)

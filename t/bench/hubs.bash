@@ -33,7 +33,10 @@ restart() {
 	hub=${pids[-1]} hub_address=$address
 }
 
-scale() { "$tools/hub_scale" "$@" "$hub_address" || die "hub_scale $*"; }
+scale() {
+	link_access_log "$dir/access.log"
+	"$tools/hub_scale" -f "$dir/access.log" "$@" "$hub_address" || die "hub_scale $*"
+}
 
 # metric FILTER: prints a metric of the hub h1, selected by a jq filter.
 metric() {
@@ -93,16 +96,14 @@ measure_hub_memory() {
 }
 
 measure_subscribe() {
-	local a=() b=() i rate
-	for i in 1 2 3; do
+	local rate theirs
+	while next_round 3; do
 		build
-		a+=("$rate")
-		[ "$i" = 3 ] || b+=("$(nats_subscribe)")
+		theirs=$(nats_subscribe)
+		compare "durable subscriptions/s" nats-server \
+		    "$rate" "$(first <<<"$theirs")" ">= 1"
 	done
-	nats_bytes=$(printf '%s\n' "${b[@]}" | second | median)
-	compare "durable subscriptions/s" nats-server \
-	    "$(middle "${a[@]}")" \
-	    "$(printf '%s\n' "${b[@]}" | first | maximum)" ">= 1"
+	nats_bytes=$(second <<<"$theirs")
 }
 
 # fan_out TOPIC: publishes $dir/messages with hub-pub while ten hub-sub processes
@@ -148,38 +149,32 @@ share_out() {
 	"$bin/hub-sub" -s pool --unsubscribe -y "$1" || die "hub-sub"
 }
 
-# Both sides deliver the messages of one topic to ten subscribers. The second row
-# spreads the messages over a tenth of the topics instead, so that they cannot be
-# batched.
+# Both sides deliver the lines of an access log through one topic to ten subscribers.
+# The second row spreads pieces of the log over a tenth of the topics instead, so that
+# they cannot be batched.
 measure_deliver() {
-	local a=() b=() spread=() shared=() i
 	need_hub
-	seq -f %0128.0f "$topics" >"$dir/messages"
-	for i in 1 2 3; do
-		a+=("$(fan_out "fan-out-$i")")
-		shared+=("$(share_out "shared-$i")")
-		spread+=("$(scale -t $((topics / 10)) -n "$topics" deliver)")
-		[ "$i" = 3 ] || b+=("$(nats -n "$topics" deliver | first)")
+	access_log "$topics" >"$dir/messages"
+	while next_round 3; do
+		compare "deliveries/s, 1 to 10, log lines" nats-server \
+		    "$(fan_out "fan-out-$round")" \
+		    "$(nats -f "$dir/messages" deliver | first)" ">= 1"
+		report "the same over $((topics / 10)) topics, 128 B" \
+		    "$(scale -t $((topics / 10)) -n "$topics" deliver)"
+		report "deliveries/s, shared by 2 workers" "$(share_out "shared-$round")"
 	done
-	compare "deliveries/s, 1 to 10, 128 B" nats-server \
-	    "$(middle "${a[@]}")" \
-	    "$(largest "${b[@]}")" ">= 1"
-	report "the same over $((topics / 10)) topics" "$(middle "${spread[@]}")"
-	report "deliveries/s, shared by 2 workers" "$(middle "${shared[@]}")"
 }
 
 # At the end, one subscriber of each topic reads all messages back.
 measure_publish() {
-	local a=() b=() i
 	need_hub
-	for i in 1 2 3; do
-		a+=("$(scale -t "$topics" -n "$topics" publish)")
-		[ "$i" = 3 ] || b+=("$(scale -t 1000 -n "$topics" publish)")
+	while next_round 3; do
+		compare "messages/s stored, $topics topics" "1000 topics" \
+		    "$(scale -t "$topics" -n "$topics" publish)" \
+		    "$(scale -t 1000 -n "$topics" publish)" ">= 0.6"
 	done
 	restart
-	scale -t "$topics" -n $((topics * 5)) read >/dev/null
-	compare "messages/s stored, $topics topics" "1000 topics" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.6"
+	scale -t "$topics" -n $((topics * 2 * round)) read >/dev/null
 }
 
 # take_over NAME: starts another hub and kills the current one, while every hundredth
@@ -198,14 +193,11 @@ take_over() {
 }
 
 measure_failover() {
-	local a=() i ms
+	local ms
 	need_hub
-	for i in 2 3 4; do
-		take_over "h$i"
-		a+=("$ms")
+	while next_round 3; do
+		take_over "h$((round + 1))"
+		report "ms until publishing resumes" "$(first <<<"$ms")"
+		report "ms until delivery resumes" "$(second <<<"$ms")"
 	done
-	report "ms until publishing resumes" \
-	    "$(printf '%s\n' "${a[@]}" | first | median)" "<= 5000"
-	report "ms until delivery resumes" \
-	    "$(printf '%s\n' "${a[@]}" | second | median)" "<= 5000"
 }

@@ -20,6 +20,23 @@ access_log() {
 	}'
 }
 
+# link_access_log FILE: makes FILE an access log of $access_lines lines. All measurements
+# share its contents, so it must not be changed.
+link_access_log() {
+	if [ ! -e "$work/access.log" ]; then
+		access_log "$access_lines" >"$work/access.new" || die "cannot write the log"
+		sync "$work/access.new"
+		mv "$work/access.new" "$work/access.log"
+	fi
+	[ -e "$1" ] || ln "$work/access.log" "$1"
+}
+
+# million_lines FILE: writes the first million lines of the access log, which are 108 MB.
+million_lines() {
+	link_access_log "$dir/access.log"
+	head -n 1000000 "$dir/access.log" >"$1" && sync "$1"
+}
+
 # repeated N FILE: prints the file N times.
 repeated() {
 	local i
@@ -39,6 +56,15 @@ duration() {
 	local began=${EPOCHREALTIME/[.,]/}
 	"$@" >/dev/null || die "$*"
 	awk -v us=$((${EPOCHREALTIME/[.,]/} - began)) 'BEGIN {print us / 1000}'
+}
+
+# per_second MS: prints the rate at which the access log's lines were processed.
+per_second() { awk -v n="$access_lines" -v ms="$1" 'BEGIN {print n * 1000 / ms}'; }
+
+# line_rate COMMAND...: runs a command on the access log and prints its lines per second.
+line_rate() {
+	local ms
+	ms=$(duration "$@") && per_second "$ms"
 }
 
 # prints FILE COMMAND...: succeeds if the output of the command equals the file.

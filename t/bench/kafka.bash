@@ -11,7 +11,8 @@ copies=1
 acks=1
 
 # start_broker ID: starts a broker of the cluster whose controller, broker 1, listens
-# on $controller. Sets $broker to its address.
+# on $controller. Sets $broker to its address. If $advertised is set, the broker tells
+# its clients to use that address instead.
 start_broker() {
 	local home=$dir/kafka$1 roles=broker listeners
 	broker=127.0.0.1:$(t/lib/shell/free-port)
@@ -23,7 +24,7 @@ start_broker() {
 	    "controller.quorum.voters=1@$controller" "log.dirs=$home/data" \
 	    log.flush.interval.messages=1 offsets.topic.replication.factor=1 \
 	    "default.replication.factor=$copies" "min.insync.replicas=$acks" \
-	    >"$home/properties"
+	    "advertised.listeners=PLAINTEXT://${advertised:-$broker}" >"$home/properties"
 	java -cp "$path" kafka.tools.StorageTool format -c "$home/properties" \
 	    -t AAAAAAAAAAAAAAAAAAAAbw >"$home/log" 2>&1 ||
 	    die "Kafka: $(tail -n 3 "$home/log")"
@@ -31,14 +32,17 @@ start_broker() {
 	pids+=($!)
 }
 
-# start_kafka: starts $copies brokers, and sets $broker to the address of one.
-start_kafka() {
+# start_brokers: starts $copies brokers, and sets $broker to the address of one.
+start_brokers() {
 	local controller path i
 	controller=127.0.0.1:$(t/lib/shell/free-port)
 	mvn -B -q -f t/bench/kafka/pom.xml "-Dmdep.outputFile=$dir/classpath" \
 	    dependency:build-classpath >&2 || die "Maven cannot download Kafka"
 	path=$(cat "$dir/classpath")
 	for ((i = 1; i <= copies; i++)); do start_broker $i; done
+}
+
+await_brokers() {
 	for _ in $(seq 120); do
 		[[ $(kcat -b "$broker" -L -m 1 2>&1) = *" $copies brokers:"* ]] && return
 		sleep 0.5
@@ -66,101 +70,112 @@ consume() {
 	    -X queued.min.messages=10000000 -X queued.max.messages.kbytes=2000000
 }
 
-# kafka_round TOPIC FILE CODEC: appends the times of writing and reading the file to
-# $dir/times/kafka-{write,read}-CODEC, and the topic's size to kafka-disk-CODEC.
-kafka_round() {
+# record NAME COMMAND...: appends the command's milliseconds to $dir/times/NAME.
+record() { duration "${@:2}" >>"$dir/times/$1"; }
+
+# kafka_run TOPIC FILE CODEC: writes and reads the file, and records the topic's size.
+kafka_run() {
 	echo first | produce -t "$1" || die "Kafka cannot create $1"
-	duration produce -t "$1" -z "$3" -l "$2" >>"$dir/times/kafka-write-$3"
-	duration prints "$2" consume "$1" >>"$dir/times/kafka-read-$3"
-	du -sk "$dir/kafka1/data/$1-0" | cut -f1 >>"$dir/times/kafka-disk-$3"
+	record kafka-write produce -t "$1" -z "$3" -l "$2"
+	record kafka-read prints "$2" consume "$1"
+	du -sk "$dir/kafka1/data/$1-0" | cut -f1 >>"$dir/kafka-kb"
 }
 
-# kafka_best write|read|disk: prints the lowest of the medians of the codecs.
-kafka_best() {
-	local file
-	for file in "$dir/times/kafka-$1"-*; do
-		median <"$file"
-	done | sort -g | head -n 1
+# ledger_run LOG FILE: stores and reads the file.
+ledger_run() {
+	record bk-add "$bin/bk-add" -E "$copies" -W "$copies" -A "$acks" "$1" "$2"
+	record bk-read prints "$2" "$bin/bk-read" "$1"
 }
 
-# hub_round TOPIC FILE: appends the times of publishing the file to a durable
-# subscription, and of receiving it, to $dir/times/{pub,sub}.
-hub_round() {
+# hub_run TOPIC FILE: publishes the file to a durable subscription, and receives it.
+hub_run() {
 	local -x BK_CLUSTER=local:$dir/store-hub
-	local lines
-	lines=$(wc -l <"$2")
 	"$bin/hub-sub" -s s -c 0 "$1" || die "hub-sub cannot subscribe"
-	duration "$bin/hub-pub" "$1" "$2" >>"$dir/times/pub"
-	duration prints "$2" "$bin/hub-sub" -s s -c "$lines" "$1" >>"$dir/times/sub"
+	record hub-pub "$bin/hub-pub" "$1" "$2"
+	record hub-sub prints "$2" "$bin/hub-sub" -s s -c "$access_lines" "$1"
 }
 
-# hubs_versus NAME TEXT ROUNDS CODEC...: like kafka_versus, but also prints the rows
-# of hub-pub and hub-sub. The speed of a virtual machine drifts, so the hub's rounds
-# alternate with Kafka's.
-hubs_versus() {
-	local hub_pid
-	start_bookies hub
-	start_hub h1 --cluster "local:$dir/store-hub" \
-	    -E "$copies" -W "$copies" -A "$acks"
-	hub_pid=${pids[-1]}
-	also=hub_round kafka_versus "$@"
-	kill -TERM "$hub_pid"
-	wait "$hub_pid"
-	compare "ms for Kafka to write $2" hub-pub \
-	    "$(kafka_best write)" "$(median <"$dir/times/pub")" ">= 2"
-	compare "ms for Kafka to read $2" hub-sub \
-	    "$(kafka_best read)" "$(median <"$dir/times/sub")" ">= 2.7"
-}
-
-# kafka_versus NAME TEXT ROUNDS CODEC...: prints the rows for $dir/NAME.log.
-# The result is Kafka's, so that the ratio is our advantage. If $also is set, that
-# function runs after each of Kafka's runs, with a new topic and the file.
-kafka_versus() {
-	local name=$1 text=$2 rounds=$3 file=$dir/$1.log i codec
-	local -x BK_CLUSTER=local:$dir/store-$name
+# kafka_round NAME CODEC...: records the times of one round for $dir/NAME.log. The speed
+# of a virtual machine drifts, so our commands run after each of Kafka's codecs.
+kafka_round() {
+	local codec
+	local -x BK_CLUSTER=local:$dir/store-$1
 	rm -rf "$dir/times"
 	mkdir "$dir/times"
-	start_bookies "$name"
-	for ((i = 0; i < rounds; i++)); do
-		for codec in "${@:4}"; do
-			kafka_round "$name-$codec-$i" "$file" "$codec"
-			"${also:-:}" "$name-$codec-$i" "$file"
-		done
-		duration "$bin/bk-add" -E "$copies" -W "$copies" -A "$acks" \
-		    "log$i" "$file" >>"$dir/times/add"
-		duration prints "$file" "$bin/bk-read" "log$i" >>"$dir/times/read"
+	for codec in "${@:2}"; do
+		kafka_run "$1-$codec-$round" "$dir/$1.log" "$codec"
+		ledger_run "$1-$codec-$round" "$dir/$1.log"
+		[ "$1" != access ] || hub_run "$1-$codec-$round" "$dir/$1.log"
 	done
-	compare "ms for Kafka to write $text" bk-add \
-	    "$(kafka_best write)" "$(median <"$dir/times/add")" ">= 2"
-	compare "ms for Kafka to read $text" bk-read \
-	    "$(kafka_best read)" "$(median <"$dir/times/read")" ">= 3"
-	[ "$copies" = 1 ] || return 0
-	compare "kB in Kafka for $text" bk-bookied \
-	    "$(kafka_best disk)" $(($(data_kb "$name") / rounds)) ">= 1"
 }
 
-measure_kafka() {
-	local broker
+# kafka_row write|read TEXT PROGRAM TARGET: prints the last round's run of a row. The
+# result is Kafka's, so that the ratio is our advantage.
+kafka_row() {
+	compare "ms for Kafka to $1 $2" "$3" "$(minimum <"$dir/times/kafka-$1")" \
+	    "$(median <"$dir/times/$3")" "$4"
+}
+
+# disk_row NAME TEXT: compares the size of one copy. It stops the last bookie.
+disk_row() {
+	compare "kB in Kafka for $2" bk-bookied "$(minimum <"$dir/kafka-kb")" \
+	    $(($(data_kb "$1") / $(wc -l <"$dir/kafka-kb"))) ">= 1"
+	rm "$dir/kafka-kb"
+}
+
+start_warm_kafka() {
 	reset_servers
-	access_log "$access_lines" >"$dir/access.log"
-	machine_log >"$dir/machine.log"
-	start_kafka
-	produce -t warm-up -l "$dir/access.log" || die "Kafka's first run"
-	hubs_versus access "an access log" 3 none lz4 zstd
-	kafka_versus machine /var/log 3 none lz4 zstd
-	repeated 10 "$dir/access.log" >"$dir/large.log"
-	kafka_versus large "10 access logs" 1 lz4 zstd
+	link_access_log "$dir/access.log"
+	start_brokers
+	await_brokers
+	produce -t warm-up -z lz4 -l "$dir/access.log" || die "Kafka's first run"
+}
+
+# access_rows TEXT PUB_TARGET SUB_TARGET CODEC...: compares all four commands with Kafka.
+access_rows() {
+	local broker
+	start_warm_kafka
+	start_bookies hub
+	start_hub h1 --cluster "local:$dir/store-hub" -E "$copies" -W "$copies" -A "$acks"
+	start_bookies access
+	while next_round 3; do
+		kafka_round access "${@:4}"
+		kafka_row write "$1" bk-add ">= 2"
+		kafka_row read "$1" bk-read ">= 3"
+		kafka_row write "$1" hub-pub "$2"
+		kafka_row read "$1" hub-sub "$3"
+	done
+	disk_row access "each copy"
 	reset_servers
 }
+
+measure_kafka() { access_rows "1 copy" ">= 2.3" ">= 3" none lz4 zstd; }
 
 # Three replicas with an ack quorum of two. Kafka's topics have three replicas, of
 # which two must be in sync. Uncompressed topics, Kafka's slowest, are left out.
 measure_kafka3() {
-	local broker copies=3 acks=2
-	reset_servers
-	access_log "$access_lines" >"$dir/access.log"
-	start_kafka
-	produce -t warm-up -z lz4 -l "$dir/access.log" || die "Kafka's first run"
-	hubs_versus access "3 replicas" 3 lz4 zstd
+	local copies=3 acks=2
+	access_rows "3 copies" ">= 2" ">= 2.7" lz4 zstd
+}
+
+# Uses the machine's own logs, and ten access logs in one file. That file takes minutes,
+# so it has one round and its times have no target.
+measure_kafka_inputs() {
+	local broker
+	start_warm_kafka
+	machine_log >"$dir/machine.log"
+	start_bookies machine
+	while next_round 3; do
+		kafka_round machine none lz4 zstd
+		kafka_row write /var/log bk-add ">= 2"
+		kafka_row read /var/log bk-read ">= 3"
+	done
+	disk_row machine /var/log
+	repeated 10 "$dir/access.log" >"$dir/large.log"
+	start_bookies large
+	kafka_round large lz4 zstd
+	kafka_row write "10 access logs" bk-add ""
+	kafka_row read "10 access logs" bk-read ""
+	disk_row large "10 access logs"
 	reset_servers
 }

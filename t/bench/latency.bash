@@ -28,7 +28,8 @@ paced_raw() { "$tools/journal_raw" "$dir/raw" 128 $(($1 * 15)) "$1" | fourth; }
 
 # Adds run while compaction deletes half of 10 million entries and copies the rest,
 # and then again without compaction. The last row shows what the disk does by itself
-# when a file of an entry log's size is deleted once a second.
+# when a file of an entry log's size is deleted once a second. A single stall of the
+# disk decides these results, so they have no target.
 measure_compaction() {
 	local rate during without raw deleting i
 	reset_servers
@@ -43,7 +44,7 @@ measure_compaction() {
 	wait $! || die compact
 	without=$(paced_adds 3000 "$rate") || die adds
 	compare "p99.9 us, adds during compaction" "no compaction" \
-	    "$during" "$without" "<= 3"
+	    "$during" "$without" ""
 
 	reset_servers
 	for i in {1..10}; do
@@ -52,7 +53,7 @@ measure_compaction() {
 	done
 	sleep 5
 	raw=$(paced_raw "$rate")
-	compare "the same" "raw group commit" "$during" "$raw" "<= 3"
+	compare "the same" "raw group commit" "$during" "$raw" ""
 	for i in {1..10}; do sleep 1; rm "$dir/file$i"; done &
 	deleting=$(paced_raw "$rate")
 	wait $!
@@ -73,12 +74,12 @@ uncache_and_settle() {
 # read bypasses the page cache: filling the cache can stall a virtual disk for 0.3 s,
 # which would make the reference too easy to beat.
 measure_backlog() {
-	local a=() b=() read=() i rate readers first
+	local ours raw bytes rate readers first
 	reset_servers
 	start_bookie b1
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(($(half_speed) / 2))
-	for i in 1 2 3 4 5; do
+	while next_round 5; do
 		uncache_and_settle b1
 		readers=()
 		for first in 2000 2100 2200 2300; do
@@ -86,20 +87,19 @@ measure_backlog() {
 			    "$address" >/dev/null &
 			readers+=($!)
 		done
-		a+=("$("$tools/adds" -b ${i}5000 -r "$rate" -n $((rate * 10)) \
-		    -o 1000000 "$address" | third)")
-		read+=($(($(received "${readers[@]}") / 10)))
+		ours=$("$tools/adds" -b "${round}5000" -r "$rate" -n $((rate * 10)) \
+		    -o 1000000 "$address" | third)
+		bytes=$(($(received "${readers[@]}") / 10))
 		stop "${readers[@]}"
 		uncache_and_settle b1
 		find "$dir/b1" -name '*.log' -print0 | xargs -0 -I{} \
 		    dd if={} of=/dev/null bs=1M iflag=direct status=none &
-		b+=("$("$tools/journal_raw" "$dir/raw" 128 $((rate * 10)) "$rate" |
-		    third)")
+		raw=$("$tools/journal_raw" "$dir/raw" 128 $((rate * 10)) "$rate" | third)
 		wait $! || die 'cannot read the entry logs'
+		compare "p99 us, adds with 4 backlog readers" "raw group commit" \
+		    "$ours" "$raw" "<= 2"
+		report "bytes/s that those readers get meanwhile" "$bytes"
 	done
-	compare "p99 us, adds with 4 backlog readers" "raw group commit" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 2"
-	report "bytes/s that those readers get meanwhile" "$(middle "${read[@]}")"
 }
 
 # received PID...: prints how many bytes the running processes have read.
@@ -109,15 +109,10 @@ received() {
 	    awk '/^rchar/ {n += $2} END {printf "%.0f\n", n}'
 }
 
-stop() {
-	kill "$@" 2>/dev/null
-	wait "$@" 2>/dev/null
-}
-
 # Divides the journal's size by the time that a killed bookie needs to become ready.
 measure_replay() {
-	local a=() b=() i size began
-	for i in 1 2 3; do
+	local ours size began
+	while next_round 3; do
 		reset_servers
 		bookie_options=(--memory 2G)
 		start_bookie b1
@@ -129,14 +124,11 @@ measure_replay() {
 		rm -f "$dir/b1/ready" "$dir/b1/ports"
 		began=$EPOCHREALTIME
 		start_bookie b1
-		a+=("$(awk -v n="$size" -v a="$began" -v b="$EPOCHREALTIME" \
-		    'BEGIN {printf "%d", n / (b - a)}')")
+		ours=$(rate_since "$began" "$EPOCHREALTIME" "$size")
 		bookie_options=()
 		kill_bookies
-		b+=("$(find "$dir/b1" -name 'journal.*' \
-		    -exec cat {} + >"$dir/all" &&
-		    "$tools/raw_read" "$dir/all" "$size" | first)")
+		find "$dir/b1" -name 'journal.*' -exec cat {} + >"$dir/all" || die "cat"
+		compare "bytes/s, journal replay" "raw pread" \
+		    "$ours" "$("$tools/raw_read" "$dir/all" "$size" | first)" ">= 0.5"
 	done
-	compare "bytes/s, journal replay" "raw pread" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.5"
 }

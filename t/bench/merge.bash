@@ -13,7 +13,7 @@ read_logs() {
 # Deals an access log out to 100 concurrent writers, 100 lines at a time. Compares
 # merging their logs with reading them in turn.
 measure_merge() {
-	local i fd inputs=() writers=()
+	local i fd merged in_turn inputs=() writers=()
 	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
 	start_bookie b1
@@ -34,16 +34,14 @@ measure_merge() {
 	    awk -v to="$dir/input" '{print >(to int(NR / 100) % 100)}'
 	for fd in "${inputs[@]}"; do exec {fd}>&-; done
 	for i in "${writers[@]}"; do wait "$i" || die "bk-add"; done
-	for i in 1 2 3 4 5; do
-		read_logs --merge >>"$dir/merged"
-		read_logs >>"$dir/in-turn"
+	while next_round 5; do
+		merged=$(read_logs --merge) && in_turn=$(read_logs) || exit
+		merge_row "entries/s, merge of 100 logs" first ">= 0.5"
+		merge_row "the same per CPU second of bk-read" second ""
 	done
-	merge_row "entries/s, merge of 100 logs" first ">= 0.5"
-	merge_row "the same per CPU second of bk-read" second ""
 }
 
 merge_row() { # DESCRIPTION COLUMN TARGET
-	compare "$1" "read in turn" \
-	    "$(per_second "$("$2" <"$dir/merged" | median)")" \
-	    "$(per_second "$("$2" <"$dir/in-turn" | median)")" "$3"
+	compare "$1" "read in turn" "$(per_second "$("$2" <<<"$merged")")" \
+	    "$(per_second "$("$2" <<<"$in_turn")")" "$3"
 }

@@ -1,9 +1,9 @@
 /*
  * nats_load.c - a load generator for nats-server, for comparison with the hub.
- *	nats_load [-n N] [-c CONNECTIONS] [-b BYTES] subscribe|deliver PORT
+ *	nats_load [-n N] [-c CONNECTIONS] [-f FILE] subscribe|deliver PORT
  *
  * "subscribe" creates N subscriptions and prints subscriptions per second.
- * "deliver" publishes N messages to one subject, to which every connection
+ * "deliver" publishes the lines of FILE to one subject, to which every connection
  * subscribes, and prints deliveries per second.
  */
 #include "loop/core/loop.h"
@@ -24,9 +24,18 @@
 #define CHUNK ((size_t)128 * 1024)
 
 static struct {
-	unsigned long n, connections, size;
+	unsigned long n, connections;
+	const char *file;
 	uint16_t port;
-} opt = {1000000, 10, 128, 0};
+} opt = {1000000, 10, NULL, 0};
+
+/* The requests that publish FILE, which are prepared before the clock starts. */
+static struct {
+	char *bytes;
+	size_t len;
+	unsigned long messages;
+	int64_t delivered_len; /* the bytes that one subscriber receives */
+} script;
 
 static uint8_t input[CHUNK];
 
@@ -112,44 +121,43 @@ subscribe(const int *fds)
 	return (opt.n);
 }
 
-/* Return an allocated buffer with n identical messages, and its size in
- * *len. */
-static uint8_t *
-repeat(const char *head, size_t n, size_t *len)
+static void
+prepare_script(void)
 {
-	size_t one = strlen(head) + opt.size + 2, i;
-	uint8_t *all = malloc(n * one), *p;
+	FILE *in = fopen(opt.file, "r");
+	FILE *out = open_memstream(&script.bytes, &script.len);
+	char *line = NULL;
+	size_t size = 0;
+	ssize_t len;
 
-	if (all == NULL)
-		err(1, NULL);
-	for (i = 0, p = all; i < n; i++, p += one) {
-		memcpy(p, head, strlen(head));
-		memset(p + strlen(head), 'x', opt.size);
-		memcpy(p + one - 2, "\r\n", 2);
+	if (in == NULL || out == NULL)
+		err(1, "%s", opt.file);
+	while ((len = getline(&line, &size, in)) > 0) {
+		if (line[len - 1] == '\n')
+			len--;
+		(void)fprintf(out, "PUB t %zd\r\n", len);
+		(void)fwrite(line, 1, (size_t)len, out);
+		(void)fputs("\r\n", out);
+		script.messages++;
+		script.delivered_len +=
+		    snprintf(NULL, 0, "MSG t 1 %zd\r\n", len) + len + 2;
 	}
-	*len = n * one;
-	return (all);
+	if (ferror(in) || fclose(out) == EOF)
+		err(1, "%s", opt.file);
+	free(line);
+	(void)fclose(in);
 }
 
-/* Publish the messages and wait for all deliveries. All messages have the same
- * size, so counting bytes is enough. */
+/* Publish the messages, and wait until the bytes of all deliveries have arrived. */
 static unsigned long
 deliver(const int *fds)
 {
 	struct pollfd p[CONNECTIONS_MAX + 1];
-	size_t left, one, at = 0, batch;
-	ssize_t expected, n;
+	int64_t expected = script.delivered_len * (int64_t)opt.connections;
+	size_t left = script.len;
 	unsigned long c;
-	char head[64];
-	uint8_t *out;
+	ssize_t n;
 
-	(void)snprintf(head, sizeof(head), "MSG t 1 %lu\r\n", opt.size);
-	expected =
-	    (ssize_t)(opt.n * opt.connections * (strlen(head) + opt.size + 2));
-	(void)snprintf(head, sizeof(head), "PUB t %lu\r\n", opt.size);
-	one = strlen(head) + opt.size + 2;
-	out = repeat(head, CHUNK / one, &batch);
-	left = opt.n * one;
 	for (c = 0; c < opt.connections; c++) {
 		put(fds[c], "SUB t 1\r\n", 9);
 		ping(fds[c]);
@@ -170,17 +178,14 @@ deliver(const int *fds)
 		}
 		if (left == 0 || p[c].revents == 0)
 			continue;
-		n = write(p[c].fd, out + at,
-		    batch - at < left ? batch - at : left);
+		n = write(p[c].fd, script.bytes + script.len - left,
+		    left < CHUNK ? left : CHUNK);
 		if (n == -1 && errno != EAGAIN)
 			err(1, "nats-server");
-		if (n > 0) {
-			at = (at + (size_t)n) % batch;
+		if (n > 0)
 			left -= (size_t)n;
-		}
 	}
-	free(out);
-	return (opt.n * opt.connections);
+	return (script.messages * opt.connections);
 }
 
 int
@@ -190,15 +195,22 @@ main(int argc, char **argv)
 	unsigned long i, done;
 	int64_t began;
 
-	while ((c = getopt(argc, argv, "n:c:b:")) != -1)
-		*(c == 'n'       ? &opt.n :
-			c == 'c' ? &opt.connections :
-				   &opt.size) = strtoul(optarg, NULL, 10);
+	while ((c = getopt(argc, argv, "n:c:f:")) != -1)
+		if (c == 'n')
+			opt.n = strtoul(optarg, NULL, 10);
+		else if (c == 'c')
+			opt.connections = strtoul(optarg, NULL, 10);
+		else if (c == 'f')
+			opt.file = optarg;
+		else
+			return (64);
 	if (argc - optind != 2 || opt.n == 0 || opt.connections == 0 ||
 	    opt.connections > CONNECTIONS_MAX)
 		errx(64,
-		    "usage: nats_load [-n N] [-c CONNECTIONS] [-b BYTES] "
+		    "usage: nats_load [-n N] [-c CONNECTIONS] [-f FILE] "
 		    "subscribe|deliver PORT");
+	if (opt.file != NULL)
+		prepare_script();
 	opt.port = (uint16_t)strtoul(argv[optind + 1], NULL, 10);
 	for (i = 0; i < opt.connections; i++)
 		fds[i] = connect_one();

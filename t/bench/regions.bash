@@ -1,6 +1,6 @@
 # regions.bash: replication between two regions that share this machine's
 # processors. Loaded by run.
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 
 # in_region NAME COMMAND...: runs the command in the region's folder.
 in_region() {
@@ -26,26 +26,67 @@ arrived() {
 	"$bin/hub-relay" --hub "unix:$dir/$1/socket" --list regions -J | jq .received
 }
 
-# Compares the rate at which messages arrive with the rate at which the other region
-# publishes them at full speed.
+# replicate_log DESCRIPTION TARGET: compares the rate at which the lines of an access log
+# arrive in "far" with the rate at which "near" publishes them at full speed.
+replicate_log() {
+	local began published before ms lines
+	million_lines "$dir/lines"
+	lines=$(wc -l <"$dir/lines") before=$(arrived far)
+	"$bin/hub-sub" --hub "unix:$dir/far/socket" -s x -c 0 news || die hub-sub
+	began=$EPOCHREALTIME
+	"$bin/hub-pub" --hub "unix:$dir/near/socket" news "$dir/lines" || die hub-pub
+	published=$(rate_since "$began" "$EPOCHREALTIME" "$lines")
+	ms=$(await_arrival $((before + lines))) || exit
+	prints "$dir/lines" "$bin/hub-sub" --hub "unix:$dir/far/socket" -s x -c "$lines" news ||
+	    die "read-back"
+	compare "$1" "publish rate" $((lines * 1000 / ms)) "$published" "$2"
+}
+
 measure_region() {
-	local a=() b=() began published n=1000000
-	for _ in 1 2 3; do
+	while next_round 3; do
 		reset_servers
 		echo '* plain' >"$dir/plain"
 		begin_region near far
 		begin_region far near
-		"$bin/hub-sub" --hub "unix:$dir/far/socket" -s x -c 0 news
-		began=$EPOCHREALTIME
-		seq -f '%0127.0f' $n |
-		    "$bin/hub-pub" --hub "unix:$dir/near/socket" news || die hub-pub
-		published=$EPOCHREALTIME
-		until [ "$(arrived far)" -eq $n ]; do sleep 0.05; done
-		b+=("$(rate_since "$began" "$published" $n)")
-		a+=("$(rate_since "$began" "$EPOCHREALTIME" $n)")
+		replicate_log "messages/s replicated, 1 topic" ">= 0.7"
 	done
-	compare "messages/s replicated, 1 topic" "publish rate" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.7"
+}
+
+# begin_distant_region NAME OTHER: like begin_region, but each hub reaches the other
+# through the proxy port in the caller's $entrance.
+begin_distant_region() {
+	mkdir -p "$dir/$1"
+	in_region "$1" start_bookie b1
+	in_region "$1" start_hub h1 --region "$1" --peers-file "$dir/plain" \
+	    --listen "unix:$dir/$1/socket" --peer-address "127.0.0.1:${entrance[$1]}" \
+	    --peer "$2=tcp://127.0.0.1:${entrance[$2]}"
+	routes+=("${entrance[$1]}" "${address#*:}")
+}
+
+# Publishes a message in "near" and receives it in "far".
+relay_one() {
+	echo hello | "$bin/hub-pub" --hub "unix:$dir/near/socket" single &&
+	    "$bin/hub-sub" --hub "unix:$dir/far/socket" -s x -c 1 single
+}
+
+# The first message waits for the link to come up, and is not timed.
+measure_region_wan() {
+	local routes proxy
+	local -A entrance
+	while next_round 3; do
+		reset_servers
+		routes=() proxy=
+		entrance=([near]=$(t/lib/shell/free-port) [far]=$(t/lib/shell/free-port))
+		echo '* plain' >"$dir/plain"
+		begin_distant_region near far
+		begin_distant_region far near
+		set_delay "$rtt"
+		"$bin/hub-sub" --hub "unix:$dir/far/socket" -s x -c 0 single || die hub-sub
+		relay_one >/dev/null || die "the first message"
+		report "ms from hub-pub to hub-sub, $rtt ms link" "$(duration relay_one)"
+		replicate_log "messages/s replicated, $rtt ms link" ""
+	done
+	reset_servers
 }
 
 rate_since() { # BEGAN ENDED COUNT
@@ -77,7 +118,7 @@ kill_hub() { kill -9 "$1"; wait "$1" 2>/dev/null; }
 # One region subscribes to all topics and the other publishes to each. Each hub is
 # then killed in turn, and timed from its restart until all shards replicate again.
 # At the end, every message must have arrived exactly once.
-measure_region_topics() {
+replicate_topics() {
 	local near far some=$((topics / 100)) began published ms links memory=() again=()
 	reset_servers
 	echo '* plain' >"$dir/plain"
@@ -114,4 +155,8 @@ measure_region_topics() {
 	report "bytes per topic, subscribing region" "${memory[1]}"
 	report "ms to resume, subscribing hub killed" "${again[0]}"
 	report "ms to resume, publishing hub killed" "${again[1]}"
+}
+
+measure_region_topics() {
+	while next_round 3; do replicate_topics; done
 }

@@ -1,4 +1,4 @@
-# servers.bash: starts and stops the bookies of a measurement. Loaded by run.
+# servers.bash: starts and stops the servers of a measurement. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 # start_bookie NAME: sets $address and appends the process id to $pids.
@@ -23,6 +23,30 @@ await_ready() {
 	done
 	[ -s "$home/ready" ] || { cat "$home/log"; die "$1 did not start"; }
 	address=$(grep -m1 -o '127.0.0.1:[0-9]*' "$home/ports")
+}
+
+# Starts a ZooKeeper server and initializes a cluster in it.
+start_zookeeper() { # PORT
+	local jars=/usr/share/java/zookeeper.jar:/etc/zookeeper/conf
+	mkdir -p "$dir/zk"
+	printf '%s\n' tickTime=2000 "dataDir=$dir/zk/data" "clientPort=$1" \
+	    clientPortAddress=127.0.0.1 admin.enableServer=false \
+	    maxClientCnxns=0 '4lw.commands.whitelist=*' >"$dir/zk/cfg"
+	java -Xmx128m -cp "$jars:/usr/share/java/*" \
+	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$dir/zk/cfg" \
+	    >"$dir/zk/log" 2>&1 &
+	pids+=($!)
+	for _ in $(seq 300); do
+		"$bin/bk-ledger" cluster init --cluster "zk://127.0.0.1:$1/l" \
+		    >/dev/null 2>&1 && return
+		sleep 0.1
+	done
+	die "ZooKeeper did not start"
+}
+
+stop() {
+	kill "$@" 2>/dev/null
+	wait "$@" 2>/dev/null
 }
 
 kill_bookies() {

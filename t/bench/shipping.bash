@@ -3,19 +3,16 @@
 
 # Compares the first run of bk-add --resume with a plain bk-add of the same file.
 measure_resume() {
-	local a=() b=() i
 	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
-	access_log "$access_lines" >"$dir/input"
+	link_access_log "$dir/input"
 	start_bookie b1
 	# A new bookie is slower, because it is still creating its journal segments.
 	one_copy bk-add warm-up "$dir/input" || die "bk-add"
-	for i in 1 2 3 4 5; do
-		a+=("$(duration one_copy bk-add --resume "resumed$i" "$dir/input")")
-		b+=("$(duration one_copy bk-add "plain$i" "$dir/input")")
+	while next_round 5; do
+		compare "lines/s, bk-add --resume" bk-add \
+		    "$(line_rate one_copy bk-add --resume "resumed$round" "$dir/input")" \
+		    "$(line_rate one_copy bk-add "plain$round" "$dir/input")" ">= 0.7"
 	done
 	prints "$dir/input" "$bin/bk-read" resumed5 || die "read-back"
-	compare "lines/s, bk-add --resume" bk-add \
-	    "$(per_second "$(middle "${a[@]}")")" \
-	    "$(per_second "$(middle "${b[@]}")")" ">= 0.7"
 }

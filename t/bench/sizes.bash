@@ -24,8 +24,10 @@ load() {
 
 measure_sizes() {
 	local few many journal adds=3000000
-	load -n $adds
-	report "processors that a bookie can use" "$(processors "$pid")" "<= 2.5"
+	while next_round 3; do
+		load -n $adds
+		report "processors that a bookie can use" "$(processors "$pid")" "<= 2.5"
+	done
 	few=$(peak "$pid")
 	report "peak memory / --memory setting" \
 	    "$(awk -v n="$few" 'BEGIN {printf "%.1f", n / 65536}')" "<= 3"

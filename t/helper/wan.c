@@ -1,10 +1,12 @@
 /*
- * wan [-d MS] [-r BYTES] [-s PERCENT] LISTEN TARGET... - a TCP proxy that
+ * wan [-d MS] [-r BYTES] [-s PERCENT] [-w BYTES] LISTEN TARGET... - a TCP proxy that
  * simulates a wide area link. For each pair of ports, it forwards connections
  * from 127.0.0.1:LISTEN to 127.0.0.1:TARGET and delays data by MS milliseconds
  * in each direction. PERCENT of the segments are treated as lost and
  * retransmitted: they and all later data arrive another 200 to 400 ms late.
  * With -r, all connections together carry at most BYTES per second.
+ * Each direction of a connection has at most -w BYTES (4 MiB) in transit. A new
+ * connection first waits for one round trip, like a TCP handshake.
  *
  * Signals control the link:
  *	USR1  stop forwarding, without closing any connection
@@ -17,6 +19,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -31,7 +34,7 @@
 #define PAIRS_MAX 16
 #define CONNECTIONS_MAX 512
 #define SEGMENT 16384
-#define WINDOW ((size_t)4 << 20) /* Maximum bytes in transit. */
+#define IDLE_MS 200 /* The longest time until a signal takes effect. */
 
 struct segment {
 	struct segment *next;
@@ -64,6 +67,7 @@ static size_t npairs;
 static struct connection connections[CONNECTIONS_MAX];
 static int64_t delay;
 static long stalls, rate;
+static size_t window = (size_t)4 << 20;
 /* The time at which the link has sent all queued data, in microseconds. */
 static int64_t busy_until;
 static volatile sig_atomic_t is_dead, cut;
@@ -125,6 +129,16 @@ close_connection(struct connection *c)
 	c->used = false;
 }
 
+/* Without TCP_NODELAY, the kernel would add delays of its own. */
+static void
+prepare_socket(int fd)
+{
+	int on = 1;
+
+	(void)fcntl(fd, F_SETFL, O_NONBLOCK);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+}
+
 static void
 accept_one(int listener, uint16_t target)
 {
@@ -141,13 +155,15 @@ accept_one(int listener, uint16_t target)
 		(void)close(far);
 		return;
 	}
-	(void)fcntl(near, F_SETFL, O_NONBLOCK);
-	(void)fcntl(far, F_SETFL, O_NONBLOCK);
+	prepare_socket(near);
+	prepare_socket(far);
 	*c = (struct connection){.used = true,
 	    .directions = {{.from = near, .to = far},
 		{.from = far, .to = near}}};
 	for (int i = 0; i < 2; i++)
 		c->directions[i].last = &c->directions[i].first;
+	/* The client's first data arrives with the third packet of the handshake. */
+	c->directions[0].due = now_ms() + 3 * delay;
 }
 
 /* Read and queue one segment. Return false if the connection has failed. */
@@ -217,7 +233,7 @@ pass(struct connection *c, int64_t now)
 
 	for (int i = 0; i < 2 && healthy; i++) {
 		if (!c->directions[i].is_over &&
-		    c->directions[i].bytes < WINDOW)
+		    c->directions[i].bytes < window)
 			healthy = receive_segment(&c->directions[i], now);
 		healthy = healthy && send_due(&c->directions[i], now);
 	}
@@ -225,13 +241,12 @@ pass(struct connection *c, int64_t now)
 		close_connection(c);
 }
 
-/* Wait for input, with a short timeout while segments are queued, and accept
- * new connections. */
+/* Wait until data can be received or sent, and accept new connections. */
 static void
 wait_some(void)
 {
-	static struct pollfd fds[PAIRS_MAX + 2 * CONNECTIONS_MAX];
-	bool busy = false;
+	static struct pollfd fds[PAIRS_MAX + 4 * CONNECTIONS_MAX];
+	int64_t now = now_ms(), wake = now + IDLE_MS;
 	nfds_t n = 0;
 
 	for (size_t i = 0; i < npairs; i++)
@@ -241,12 +256,16 @@ wait_some(void)
 			const struct direction *w =
 			    &connections[i].directions[k];
 
-			busy = busy || w->first != NULL;
-			if (!w->is_over && w->bytes < WINDOW)
+			if (!w->is_over && w->bytes < window)
 				fds[n++] = (struct pollfd){.fd = w->from,
 				    .events = POLLIN};
+			if (w->first != NULL && w->first->due <= now)
+				fds[n++] = (struct pollfd){.fd = w->to,
+				    .events = POLLOUT};
+			else if (w->first != NULL && w->first->due < wake)
+				wake = w->first->due;
 		}
-	(void)poll(fds, n, busy ? 2 : 200);
+	(void)poll(fds, n, (int)(wake - now));
 	for (size_t i = 0; i < npairs; i++)
 		if (fds[i].revents != 0)
 			accept_one(pairs[i].fd, pairs[i].target);
@@ -257,20 +276,23 @@ main(int argc, char **argv)
 {
 	int letter;
 
-	while ((letter = getopt(argc, argv, "d:r:s:")) != -1)
+	while ((letter = getopt(argc, argv, "d:r:s:w:")) != -1)
 		if (letter == 'd')
 			delay = atol(optarg);
 		else if (letter == 'r')
 			rate = atol(optarg);
 		else if (letter == 's')
 			stalls = atol(optarg);
+		else if (letter == 'w')
+			window = (size_t)atol(optarg);
 		else
 			return (64);
 	for (; optind + 1 < argc; optind += 2)
 		listen_at(argv[optind], argv[optind + 1]);
 	if (npairs == 0 || optind != argc)
 		errx(64,
-		    "wan [-d MS] [-r BYTES] [-s PERCENT] LISTEN TARGET...");
+		    "wan [-d MS] [-r BYTES] [-s PERCENT] [-w BYTES] "
+		    "LISTEN TARGET...");
 	(void)signal(SIGUSR1, on_signal);
 	(void)signal(SIGUSR2, on_signal);
 	(void)signal(SIGHUP, on_signal);

@@ -13,6 +13,37 @@ load ../../lib/shell/common
 	[ "$(awk '/MISSED/ { printf "%s ", $1 }' table)" = 'slow large ' ]
 }
 
+# verdict TARGET RESULT[/REFERENCE]...: prints the row of these runs, from its result on.
+verdict() {
+	local run
+	for run in "${@:2}"; do
+		if [[ $run = */* ]]; then
+			printf 'name\ttext\t%s\tpeer\t%s\t%s\n' "${run%/*}" "${run#*/}" "$1"
+		else
+			printf 'name\ttext\t%s\t\t\t%s\n' "$run" "$1"
+		fi
+	done | awk -f "$top/t/bench/table.awk" | tail -n +2 | tr -s ' ' | cut -d' ' -f3-
+}
+
+@test "a benchmark row has a verdict only if the interval of its runs supports it" {
+	[ "$(verdict '<= 25' 21 19 20)" = '20 <= 25 met 3: 17.6 to 22.6' ]
+	[ "$(verdict '<= 15' 21 19 20)" = '20 <= 15 MISSED 3: 17.6 to 22.6' ]
+	[ "$(verdict '<= 22' 21 19 20)" = '20 <= 22 unclear 3: 17.6 to 22.6' ]
+	[ "$(verdict '>= 22' 21 19 20)" = '20 >= 22 unclear 3: 17.6 to 22.6' ]
+	[ "$(verdict '' 21 19 20)" = '20 3: 17.6 to 22.6' ]
+	[ "$(verdict '<= 10' 10 10 10)" = '10 <= 10 met 3: 10 to 10' ]
+	# Every run meets the target, but the next one may well miss it.
+	[[ $(verdict '<= 3' 0.18 2.65 0.80) = '0.8 <= 3 unclear '* ]]
+	# One extreme run moves the interval away from the median.
+	[[ $(verdict '<= 9.9' 10 10 10 10 10 10 1 1 1 1 1) = '10 <= 9.9 unclear '* ]]
+}
+
+@test "a benchmark row compares each run with the reference of the same round" {
+	[ "$(verdict '>= 2' 30/10 300/100 3000/1000 9/3)" = \
+	    '165 peer 55 3.00 >= 2 met 4: 3 to 3' ]
+	[[ $(verdict '>= 2' 30/1000 300/100 3000/10) = '300 peer 100 3.00 >= 2 unclear '* ]]
+}
+
 # Copies t/bench/run into a tree whose measurements are named one to four.
 sample_benchmarks() {
 	mkdir -p t/bench t/lib/shell build/t/bench
@@ -47,4 +78,21 @@ recorded_rows() { sed '1,/^Name /d' t/bench/RESULTS | tr -s ' ' | paste -sd '|';
 	t/bench/run -w four
 	[ "$(recorded_rows)" = \
 	    'one rate 10|one (commit abc, measured on 2001-02-03)|four rate 4' ]
+}
+
+@test "a benchmark is repeated while a row is unclear, within its limits" {
+	sample_benchmarks
+	cat >>t/bench/sample.bash <<-'END'
+	measure_one() {
+		while next_round 3; do report never $((round % 2 ? 5 : 20)) '<= 10'; done
+		while next_round 3; do report at-once 5 '<= 10'; done
+		while next_round 3; do report later $((round == 1 ? 9 : 5)) '<= 10'; done
+		while next_round 3; do report untargeted $((round % 2 ? 5 : 20)); done
+	}
+	END
+	runs() { t/bench/run one | awk '$1 == "one" { print $2, $(NF - 4), $(NF - 3) }'; }
+	[ "$(runs | paste -sd '|')" = \
+	    'never unclear 9:|at-once met 3:|later met 4:|untargeted 5 3:' ]
+	[ "$(BENCH_REPEAT=0 runs | paste -sd '|')" = \
+	    'never unclear 3:|at-once met 3:|later unclear 3:|untargeted 5 3:' ]
 }
