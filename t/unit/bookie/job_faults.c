@@ -19,7 +19,7 @@
 
 #include <err.h>
 
-enum { ENTRY_LEN = 1000, HEADER = 32, OUTPUT = 100 };
+enum { ENTRY_LEN = 1000, LARGE_LEN = 300000, HEADER = 32, OUTPUT = 100 };
 
 static const struct tombstones none;
 /* The jobs read the files of `f`, and write to the directory of `out`. */
@@ -42,7 +42,7 @@ count_down(void *left)
 static void
 add(int64_t ledger_id, int64_t id, size_t len)
 {
-	uint8_t entry[HEADER + ENTRY_LEN];
+	static uint8_t entry[HEADER + LARGE_LEN];
 	const struct store_add a = {.master_key = st_key,
 	    .entry = {entry, st_entry(entry, ledger_id, id, -1, len, 0)},
 	    .recovery = true};
@@ -55,7 +55,8 @@ add(int64_t ledger_id, int64_t id, size_t len)
 		errx(1, "add: %s", bk_status_name(status));
 }
 
-/* Write two logs. The second has newer copies of some entries of ledger 0. */
+/* Write two logs. The second has newer copies of some entries of ledger 0.
+ * If `entries` is 0, that ledger has one large entry instead. */
 static void
 begin(int64_t entries, int64_t ledgers)
 {
@@ -65,8 +66,10 @@ begin(int64_t entries, int64_t ledgers)
 	st_reopen(&f);
 	for (int64_t id = 0; id < entries; id++)
 		add(0, id, ENTRY_LEN);
+	if (entries == 0)
+		add(0, 0, LARGE_LEN);
 	for (int64_t id = 1; id < ledgers; id++)
-		add(id, 0, 1);
+		add(id, 0, entries == 0 ? 5 * ENTRY_LEN : 1);
 	st_reopen(&f);
 	for (int64_t id = 0; id < entries; id += 8)
 		add(0, id, ENTRY_LEN);
@@ -186,7 +189,7 @@ test_failed_writes(void)
 {
 	tap_case("a compaction replaces no log if any of its writes fails");
 	fail_each_write(".log" FILENAME_TEMPORARY, 250, 1);
-	fail_each_write(".log" FILENAME_TEMPORARY, 320, 1);
+	fail_each_write(".log" FILENAME_TEMPORARY, 0, 2);
 	fail_each_write(".log" FILENAME_TEMPORARY, 600, 1);
 	fail_each_write(".index" FILENAME_TEMPORARY, 1, 12000);
 }

@@ -5,6 +5,7 @@
 #include "config/opt/opt.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/ledger.h"
+#include "hub-relay/persistence/log_impl.h"
 #include "hub-relay/region/replication_impl.h"
 #include "hub-relay/shard/shard_impl.h"
 #include "t/lib/fixtures/hub_client_ops.h"
@@ -498,9 +499,10 @@ test_deletion_under_apache_client(void)
 }
 
 static void
-test_release_during_roll(void)
+test_failure_during_roll(void)
 {
-	begin("a shard is released while its cleanup replaces the ledger");
+	begin(
+	    "a shard that fails as its cleanup replaces the ledger writes no more");
 	create_subscription("t");
 	publish_many(pub, "t", 3);
 	publish_big("unused", 200);
@@ -511,7 +513,11 @@ test_release_during_roll(void)
 		rig_advance(&hub, BK_SECOND / 10);
 	is_int(hub.shard->cleanup.step, CLEANUP_ROLLING,
 	    "the replacement starts");
-	stop(true);
+	shard_abandon(hub.shard);
+	hub.shard->log->rolled(hub.shard->log->rolled_arg, BK_OK);
+	ok(!hub.shard->checkpoint.requested && hub.shard->checkpoint.last == 0,
+	    "its end requests no snapshot");
+	stop(false);
 	cluster->meta_delay_min = cluster->meta_delay_max = BK_MS;
 	start("b");
 	is_int(publish_to(pub, "t", "m"), 4, "the next owner has the messages");
@@ -534,7 +540,7 @@ main(void)
 	test_deletion_under_apache_client();
 	test_message_in_flight();
 	test_orphans();
-	test_release_during_roll();
+	test_failure_during_roll();
 	test_given_up();
 	return (tap_done());
 }

@@ -440,12 +440,10 @@ test_rewind(const char *name, uint32_t slow)
 {
 	enum { MOVED = 20 };
 	struct indexed_log *s = begin_consumed(name, 1000);
-	uint32_t ledger =
-	    index_segment(s->index, index_first(s->index)).pos.ledger - 1;
 	struct reclaim *r = new_reclaim(s);
 	uint64_t kept;
 
-	consume_before(s, ledger, slow);
+	consume_before(s, 3, slow);
 	is_int(run(s, r), BK_OK, "an ordinary pass succeeds");
 	kept = s->begin[MOVED];
 	consume_before(s, UINT32_MAX, MOVED);
