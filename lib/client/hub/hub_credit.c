@@ -12,6 +12,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "wire/hedwig/hedwig_consumer.h"
 #include "wire/hedwig/hedwig_delivery.h"
 
 #include <sys/param.h>
@@ -90,7 +91,8 @@ grant(struct bk_hub_link *link, size_t credit)
 }
 
 /* Return the credit that a connection needs, as far as the other connections have
- * left EXTRA_CREDIT unused. */
+ * left EXTRA_CREDIT unused. A consumer of jobs gets no extra credit, because it also
+ * accepts messages that then only wait for a retry. */
 static size_t
 needed_credit(const struct bk_hub_link *link)
 {
@@ -98,6 +100,8 @@ needed_credit(const struct bk_hub_link *link)
 	size_t most = BK_HUB_CREDIT + EXTRA_CREDIT;
 	const struct bk_hub_link *other;
 
+	if ((link->hub->consumer.role & BK_ROLE_INDIVIDUAL) != 0)
+		return (BK_HUB_CREDIT);
 	TAILQ_FOREACH(other, &link->hub->links, next)
 		if (other != link && bk_hub_link_has_features(other))
 			most -= other->credit - BK_HUB_CREDIT;
