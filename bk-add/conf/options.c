@@ -68,7 +68,7 @@ static struct bk_opt table[] = {
 	.help = "on failure, save unacknowledged input to FILE"},
     {'n', "dry-run", BK_OPT_FLAG, .value = &given.dry_run,
 	.help = "count the input and list bookies; store nothing"},
-    {0, "fence", BK_OPT_FLAG, .value = &given.fence,
+    {0, "fence", BK_OPT_FLAG, BK_OPT_BRIEF, &given.fence,
 	.help = "take over a named log from its current writer"},
     {0, "ready-fd", BK_OPT_INT, BK_OPT_BRIEF, &given.ready_fd, .arg = "FD",
 	.help = "write a newline to FD once the log is taken over", .min = 0,
