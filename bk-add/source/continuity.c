@@ -13,13 +13,17 @@
  */
 #include "bk-add/source/source_impl.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 
+#include <stdlib.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
 
 /* names_counter() returns a number below this one. */
 #define COUNTERS 1000
+/* A rotator may pause for this long between two renames. */
+#define SHIFT_PAUSE BK_SECOND
 
 void
 arrivals_note(struct arrivals *a, uint32_t mask)
@@ -83,6 +87,19 @@ count_gaps(const struct scan *scan)
 	for (n = low + 1; n < high; n++)
 		missing += !exists[n];
 	return (missing);
+}
+
+/* Return whether a rotator may still be shifting the numbers, which leaves a gap. */
+static bool
+may_be_shifting(const struct scan *scan)
+{
+	const struct watcher *w = &scan->s->watcher;
+
+	for (size_t i = 0; i < w->ndirectories && scan->may_retry; i++)
+		if (llabs(bk_wall_ms() * BK_MS -
+			w->directories[i]->info.ctime) < SHIFT_PAUSE)
+			return (true);
+	return (false);
 }
 
 /* Return whether the known generation `g` is certainly in a rotated file. A header
@@ -246,6 +263,10 @@ scan_check_continuity(struct scan *scan, bool skipped)
 	struct change change = find_change(scan);
 	long missing = s->after_downtime ? count_gaps(scan) : 0;
 
+	if (missing > 0 && may_be_shifting(scan)) {
+		scan->failed = true;
+		return;
+	}
 	if (change.deleted != 0 && !change.proven && s->after_downtime)
 		report_remnants(s);
 

@@ -190,7 +190,8 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	int64_t mtime = c->file->info.mtime;
 	int64_t end =
 	    seen && p->seen.len > 0 ? MAX(p->seen.end, p->offset) : p->offset;
-	bool uniform = mark_is_repeated(&p->head, c->file, end);
+	bool repeated = mark_is_repeated(&p->head, c->file, end);
+	bool uniform = repeated;
 
 	if (s->single)
 		return (true);
@@ -216,7 +217,7 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	/* logrotate gives a compressed copy the time of the original. */
 	if (p->rotated && seen && p->seen.len > 0 &&
 	    p->seen.end <= HEADER_MAX && content_is_compressed(c->file) &&
-	    mtime >= s->horizon.modified &&
+	    (!repeated || mtime >= s->horizon.modified) &&
 	    content_size(c->file) == p->seen.end)
 		return (true);
 	return (mtime >= p->mtime ||
@@ -303,7 +304,8 @@ shows_truncation(const struct scan *scan, const struct generation *g,
 
 	if (c->taken || c->live || !has_likely_name(scan->s, c) ||
 	    info->mtime < g->p.mtime || info->mtime > scan->s->live.mtime ||
-	    (info->birth != 0 && info->birth <= scan->s->horizon.created) ||
+	    (info->birth != 0 && info->birth <= scan->s->horizon.created &&
+		!scan->s->recycles) ||
 	    !generation_matches(scan->s, &g->p, c->file))
 		return (false);
 	size = content_size(c->file);
@@ -497,13 +499,13 @@ report_lost(struct scan *scan, const struct progress *p)
 /* Stop searching for the lost generation `g` and return true, or return false
  * if a later scan or a comparison with the log may still find it. */
 static bool
-end_search(struct scan *scan, struct generation *g, bool may_retry)
+end_search(struct scan *scan, struct generation *g)
 {
 	struct source *s = scan->s;
 	struct candidate *c;
 
 	if (g->busy ||
-	    (may_retry && (!g->p.rotated || progress_left(&g->p) > 0) &&
+	    (scan->may_retry && (!g->p.rotated || progress_left(&g->p) > 0) &&
 		g->file == NULL && g->p.head.len > 0 &&
 		is_rotator_active(scan)))
 		return (false);
@@ -564,7 +566,7 @@ source_realigned(struct source *s, const struct alignment *a)
 }
 
 bool
-scan_locate(struct scan *scan, bool may_retry)
+scan_locate(struct scan *scan)
 {
 	struct source *s = scan->s;
 	struct progress before = {0};
@@ -615,8 +617,8 @@ scan_locate(struct scan *scan, bool may_retry)
 
 		g->lost &= !s->single || g->busy;
 		if (g->lost &&
-		    ((may_retry && !scan_is_current(scan)) ||
-			!end_search(scan, g, may_retry)))
+		    ((scan->may_retry && !scan_is_current(scan)) ||
+			!end_search(scan, g)))
 			return (false);
 	}
 	return (true);

@@ -184,13 +184,11 @@ scan_once(struct source *s)
 	const struct generation *live;
 	struct scan scan;
 	uint64_t events;
-	bool may_retry;
 
 	watch_read_events(s->watch);
 	events = s->events;
 	if (s->settled)
 		s->unsettled_since = now;
-	may_retry = now - s->unsettled_since < SETTLE_TIMEOUT;
 	/* The first listing must include the files that may hold a generation
 	 * whose own file is gone. */
 	for (size_t i = 0; i < s->n; i++) {
@@ -201,17 +199,18 @@ scan_once(struct source *s)
 			    g->file->info.nlinks == 0 || !source_verify(s, g);
 	}
 	scan_init(&scan, s);
+	scan.may_retry = now - s->unsettled_since < SETTLE_TIMEOUT;
 	if (!s->scanned)
 		set_first_horizon(s, &scan);
 	if (s->first_scan)
 		scan_include_successors(&scan);
-	if ((s->settled = scan_locate(&scan, may_retry)))
+	if ((s->settled = scan_locate(&scan)))
 		scan_discover_live(&scan);
 	live = live_generation(s);
 	s->horizon.pending |= s->scanned && live == NULL && !s->single;
 	if (s->settled && !s->single &&
 	    (s->horizon.pending || scan_has_duties(&scan)) &&
-	    (s->settled = !may_retry || scan_is_current(&scan)))
+	    (s->settled = !scan.may_retry || scan_is_current(&scan)))
 		discover(&scan);
 	if ((s->settled &= !scan.failed))
 		conclude(&scan);

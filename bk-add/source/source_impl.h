@@ -27,8 +27,9 @@ struct scan {
 	size_t n;
 	/* A hash table of the files by inode. A slot is an index plus 1, or 0. */
 	size_t *slots, nslots;
-	bool widened; /* True once scan_add_young() has run. */
-	bool failed;  /* True if the list is incomplete for lack of memory. */
+	bool may_retry; /* True if the result can wait for a later scan. */
+	bool widened;   /* True once scan_add_young() has run. */
+	bool failed;    /* True if the list is incomplete for lack of memory. */
 };
 
 /* candidates.c */
@@ -85,7 +86,7 @@ bool generation_update(struct source *s, struct generation *g);
 /* locate.c, discover.c and continuity.c, the steps of a scan */
 
 /* Find the file of each known generation. Return false if that is undecided. */
-bool scan_locate(struct scan *scan, bool may_retry);
+bool scan_locate(struct scan *scan);
 /* Hand the candidate's file to the generation. */
 void scan_assign(struct scan *scan, struct generation *g, struct candidate *c);
 /* Add the live file as a generation, if it is new. */

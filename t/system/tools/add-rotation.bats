@@ -593,6 +593,41 @@ has_sorted() {
 	has 1
 }
 
+# copy_and_restart: copies the file to app.log.1, and starts it again with a header.
+copy_and_restart() {
+	tick
+	cp "$file" "$file.1"
+	tick
+	echo header >"$file"
+}
+
+@test "a compressed copy with an old time still proves that no file is missing" {
+	printf '%s\n' header 1 >"$file"
+	touch -d '1 minute ago' "$file" time
+	resume
+	copy_and_restart
+	resume
+	mv "$file.1" "$file.2"
+	gzip "$file.2"
+	touch -r time "$file.2.gz"
+	echo 2 >>"$file"
+	copy_and_restart
+	resume
+	[ "$(bk-read log | xargs)" = 'header 1 header 2 header' ]
+}
+
+@test "a copy that overwrites the previous one is stored, though only a header was known" {
+	printf '%s\n' header 1 >"$file"
+	resume
+	copy_and_restart
+	resume
+	echo 2 >>"$file"
+	copy_and_restart
+	run bk-add --resume log "$file"
+	[ "$status" -le 1 ]
+	[ "$(bk-read log | xargs)" = 'header 1 header 2 header' ]
+}
+
 @test "a copy is recognized after its compression with the time of the original" {
 	seq 3 >"$file"
 	touch -d '1 minute ago' "$file"
