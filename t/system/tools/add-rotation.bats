@@ -371,7 +371,7 @@ has_open() {
 	rotate_to app.log.1 3
 	kill -CONT "${pid[w]}"
 	wait_until 60 has 3
-	grep -q 'may be missing.*the last known rotated file is deleted' w.log
+	grep -q 'may be missing.*was empty when it was last seen' w.log
 }
 
 @test "a later file with the same long header is not taken for a shortened file" {
