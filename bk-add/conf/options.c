@@ -37,7 +37,7 @@ static struct bk_opt table[] = {
 	.help = "store the lines of FILE that NAME does not have"},
     {0, "match", BK_OPT_LIST, BK_OPT_BRIEF, &given.matches, .arg = "GLOB",
 	.help = "with -F or --resume: one log per file, as app.%h.%f"},
-    {0, "exclude", BK_OPT_LIST, BK_OPT_BRIEF, &given.excluded, .arg = "PATTERN",
+    {0, "exclude", BK_OPT_LIST, BK_OPT_BRIEF, &given.excluded, .arg = "GLOB",
 	.help = "with --match: leave out these files; repeatable"},
     {0, "journal", BK_OPT_FLAG, BK_OPT_BRIEF, &given.journal,
 	.help = "with -F or --resume: store the systemd journal"},

@@ -160,8 +160,10 @@ has_selection(const struct bk_program *p)
 void
 bk_opt_check_split(const struct bk_program *p, int noperands)
 {
-	if (split.option == NULL ||
-	    (noperands <= split.nwords && !has_selection(p)))
+	/* The first word alone may be meant as an optional value, as in "--wait 30 d". */
+	int nwords = split.only_warns ? 1 : split.nwords;
+
+	if (split.option == NULL || (noperands <= nwords && !has_selection(p)))
 		return;
 	if (split.only_warns)
 		bk_log(BK_LOG_WARNING,

@@ -71,6 +71,9 @@ load ../../lib/shell/common
 	run -0 --separate-stderr bk-read --wait "$id" --match 'a*'
 	[[ $stderr = *"--wait='$id'"* ]]
 	[ "$(bk-read --wait "$id" 2>&1)" = y ]
+	bk-add -m z d
+	run -0 --separate-stderr bk-read --wait "$id" d
+	[[ $stderr = *"--wait='$id d'"* ]]
 	run -0 hub-sub -s x -c 0 --wait 30 jobs
 	[[ $output = *"--wait='30'"* ]]
 	echo jobs >list
@@ -86,6 +89,7 @@ load ../../lib/shell/common
 	bk-add -q operand '~/a.log'
 	bk-add --resume --match '~/*.log' 'glob.%f'
 	[ "$(bk-read operand --match 'glob.*' | xargs)" = 'home home' ]
+	run -66 bk-add --resume --match '~/*.log' --exclude '~/a.log' 'excluded.%f'
 	[ "$(bk-add --complete -- --match '')" = $'\tFILE' ]
 	[ "$(bk-read --complete -- --match op | cut -f 1)" = operand ]
 	mkdir '~'
