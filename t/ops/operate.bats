@@ -102,8 +102,9 @@ mode_of() {
 	# zookeeper-tls.bats runs the two displays of "ZooKeeper with TLS".
 	# secure.bats runs the six displays of "Securing a running cluster".
 	# t/system/meta/move.bats runs the two displays of the move to ZooKeeper.
-	# t/vm/steps/restore.bash runs the three that stop and start units.
-	has_displays bk-operate.7 32
+	# t/vm/steps/restore.bash runs the three that stop and start units, and
+	# t/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
+	has_displays bk-operate.7 33
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders
