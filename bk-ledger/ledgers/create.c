@@ -127,10 +127,14 @@ create_named_log(struct bk_runtime *s, const char *name,
 		return (code);
 	memset(&chain, 0, sizeof(chain));
 	chain.state = BK_CHAIN_ENDED;
-	chain.ensemble_size = p->ensemble_size;
-	chain.write_quorum = p->write_quorum;
-	chain.ack_quorum = p->ack_quorum;
-	chain.allow_degraded = p->allow_degraded;
+	/* The default of one copy lasts only until a second bookie joins. */
+	if (p->ensemble_size > 1 || opt.ensemble != 0 || opt.write != 0 ||
+	    opt.ack != 0) {
+		chain.ensemble_size = p->ensemble_size;
+		chain.write_quorum = p->write_quorum;
+		chain.ack_quorum = p->ack_quorum;
+		chain.allow_degraded = p->allow_degraded;
+	}
 	log_settings_apply(&opt.settings, &chain);
 	if ((status = bk_named_log_create(&s->tree, name, &chain, &chain.id)) !=
 	    BK_OK)

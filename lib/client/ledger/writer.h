@@ -76,8 +76,9 @@ struct bk_writer_events {
 	 * for logging, and may be NULL. */
 	void (*replaced)(void *arg, const char *lost, enum bk_status why,
 	    const char *spare, int64_t entry);
-	/* Called when the ledger's metadata has the key BK_CLOSE_KEY. The
-	 * callback must not free the writer, and may be NULL. */
+	/* Called when the ledger's metadata has the key BK_CLOSE_KEY, or when
+	 * a new ledger of an embedded cluster would by default have more copies.
+	 * The callback must not free the writer, and may be NULL. */
 	void (*close_requested)(void *arg);
 };
 

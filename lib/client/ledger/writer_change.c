@@ -317,6 +317,15 @@ bk_writer_tick(void *arg)
 	bk_writer_close_step(w);
 }
 
+/* Return whether a further bookie has raised the default number of copies of an
+ * embedded cluster above that of the writer's ledger. */
+static bool
+could_keep_more_copies(const struct bk_writer *w)
+{
+	return (w->c->embedded && w->meta.write_quorum < w->c->write_quorum &&
+	    bk_placement_check_writable(w->c, w->c->ensemble_size) == BK_OK);
+}
+
 void
 bk_client_bookies_changed(struct bk_client *c)
 {
@@ -324,7 +333,12 @@ bk_client_bookies_changed(struct bk_client *c)
 
 	bk_placement_end_outages(c);
 	LIST_FOREACH(w, &c->writers, link) {
-		if (w->status != BK_OK || w->pipeline.down == 0)
+		if (w->status != BK_OK)
+			continue;
+		if (w->events.close_requested != NULL && !w->close_running &&
+		    !w->closed && could_keep_more_copies(w))
+			w->events.close_requested(w->arg);
+		if (w->pipeline.down == 0)
 			continue;
 		bk_pipeline_retry(&w->pipeline);
 		start_change(w);

@@ -114,11 +114,22 @@ writer_replaced(void *arg, const char *lost, enum bk_status why,
 		w->events.replaced(w->arg, lost, why, spare, entry);
 }
 
+/* The timer's callback decides whether a rollover is due. */
+static void
+writer_close_requested(void *arg)
+{
+	struct bk_named_log_writer *w = arg;
+
+	if (w->step == WRITING)
+		bk_named_log_set_timer(w, 0);
+}
+
 static const struct bk_writer_events writer_events = {
     .acked = writer_acked,
     .writable = writer_writable,
     .failed = writer_failed,
     .replaced = writer_replaced,
+    .close_requested = writer_close_requested,
 };
 
 static int

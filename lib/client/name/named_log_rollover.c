@@ -58,10 +58,27 @@ is_clock_set_back(const struct bk_named_log_writer *w)
 	return (bk_writer_clock_lag(w->writer) > CLOCK_STEP_MS);
 }
 
+/* Return whether the ledger has the single copy of a cluster with one bookie,
+ * although the next ledger would have more. A byte stream is not split for that. */
+static bool
+has_too_few_copies(const struct bk_named_log_writer *w)
+{
+	struct bk_ledger_params p;
+
+	if (!w->client->embedded || w->params.stream ||
+	    bk_writer_meta(w->writer, NULL)->write_quorum != 1)
+		return (false);
+	p = bk_named_log_ledger_params(&w->params, &w->settings, w->client);
+	return (p.write_quorum > 1 &&
+	    bk_placement_check_writable(w->client,
+		bk_ledger_params_needed(&p)) == BK_OK);
+}
+
 static bool
 is_automatic_due(const struct bk_named_log_writer *w, int64_t now)
 {
 	return (is_due(&w->ledger, now) || is_clock_set_back(w) ||
+	    has_too_few_copies(w) ||
 	    w->settings.roll_requested == BK_ROLL_FOR_REPAIR);
 }
 

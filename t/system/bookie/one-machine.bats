@@ -28,20 +28,30 @@ newest_copies() {
 @test "a running writer keeps two copies after a second bookie has joined" {
 	launch b1 bk-bookied
 	echo line >app.log
-	start shipper bk-add -F --roll-size 1 app app.log
+	start shipper bk-add -F app app.log
 	bk-read --wait -F -c 1 app
 	[ "$(newest_copies)" -eq 1 ]
 	launch b2 bk-bookied --instance b2
-	wait_until 60 eval 'echo line >>app.log; [ "$(newest_copies)" -eq 2 ]'
+	wait_until 60 eval '[ "$(newest_copies)" -eq 2 ]'
+	echo more >>app.log
+	[ "$(bk-read -F -c 2 app | xargs)" = 'line more' ]
+}
+
+@test "a log that was created with one bookie keeps two copies once there are two" {
+	launch b1 bk-bookied
+	bk-ledger create --keep-time 30d app
+	launch b2 bk-bookied --instance b2
+	bk-add -m line app
+	[ "$(newest_copies)" -eq 2 ]
 }
 
 @test "a running hub keeps two copies after a second bookie has joined" {
 	launch b1 bk-bookied
-	launch hub hub-relay --ledger-size 1k
+	launch hub hub-relay
 	hub-sub -s x -c 0 t
 	[ "$(newest_copies)" -eq 1 ]
 	launch b2 bk-bookied --instance b2
-	wait_until 60 eval 'seq 1000 | hub-pub t; [ "$(newest_copies)" -eq 2 ]'
+	wait_until 60 eval 'hub-pub -m job t; [ "$(newest_copies)" -eq 2 ]'
 }
 
 @test "status advises a further bookie on this machine, not on another" {

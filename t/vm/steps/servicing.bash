@@ -4,15 +4,12 @@ compare_if_rebooted
 enable_all_units
 works
 
-# A running writer keeps two copies once a second bookie has joined.
+# All running writers keep two copies once a second bookie has joined.
 has_two_copies() {
-	echo more >>/var/log/app.log
-	[ "$(bk-ledger list -o '%W\n' app | tail -n 1)" = 2 ]
+	[ "$(bk-ledger list --open -o '%W\n' | sort -u)" = 2 ]
 }
 systemctl -q enable --now bk-bookied@b2
-bk-ledger set --roll-time 5s app
 within 180 has_two_copies
-bk-ledger set --roll-time 0 app
 
 follow quoted 'Collecting logs from many machines' bk-read | grep 'round 1 ' >/dev/null
 follow display 'Collecting logs from many machines'
@@ -52,8 +49,9 @@ works
 
 systemctl restart bk-bookied@b2
 edit=s/10.0.0.2:3181/b2/ follow display UPGRADING
+version=$(dpkg-query -W -f '${Version}' bk-tools)
 for command in 'bookies -J' '--list hubs'; do
-	[[ $(follow quoted UPGRADING "$command") = *"\"$(bk-add --version | cut -d' ' -f2)\""* ]]
+	[[ $(follow quoted UPGRADING "$command") = *"\"$version\""* ]]
 done
 
 systemctl -q enable --now bk-bookied@b3
