@@ -68,7 +68,7 @@ works() {
 	within 180 stores app /var/log/app.log
 	within 180 stores app.guest /var/log/app.log
 	within 180 has_line journal.guest "$step round $n."
-	runs bk-bookied hub-relay bk-replicate bk-compact.timer "${clients[@]}"
+	runs {bk-bookied,hub-relay}.{service,socket} bk-replicate bk-compact.timer "${clients[@]}"
 }
 
 # Enables every unit except further bookies. The worker runs out of memory on the
@@ -86,8 +86,9 @@ enable_all_units() {
 	END
 	chmod +x /etc/bk/sub-jobs
 	echo 'OPTIONS=--max-tries 2 --dead-letter dead' >/etc/bk/sub-jobs.env
-	systemctl -q enable --now bk-bookied.socket hub-relay.socket
 	follow quoted 'One machine' 'systemctl enable'
+	systemctl -q enable bk-bookied.socket hub-relay.socket
+	systemctl restart bk-cluster
 	hub-sub -s jobs -c 0 jobs
 	hub-sub -s audit -c 0 jobs
 	follow quoted 'Collecting logs from many machines' 'systemctl enable'

@@ -35,7 +35,7 @@ pid=$(cat /run/by-hand.pid)
 kill "$pid"
 within 120 test ! -e "/proc/$pid"
 follow display 'Adding a disk'
-systemctl start bk-bookied.socket bk-bookied
+systemctl start bk-bookied
 works
 [ -e /srv/data2/current/VERSION ]
 

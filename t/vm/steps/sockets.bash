@@ -13,6 +13,7 @@ within 120 no_daemon_runs
 bk-add -m two app
 
 # The same bookie also runs without its socket unit.
+systemctl -q disable {bk-bookied,hub-relay}.socket
 systemctl stop {bk-bookied,hub-relay}.{socket,service}
 sed -i /^idle-exit/d /etc/bk/config
 systemctl start bk-cluster
