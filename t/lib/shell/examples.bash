@@ -49,8 +49,7 @@ display() {
 # has_displays PAGE N: fails unless the page has exactly N displays, so that a new
 # display cannot be added without a test.
 has_displays() {
-	[ "$(plain "$1" | awk '/^           / { n += !inside; inside = 1; next }
-	    { inside = 0 } END { print n + 0 }')" -eq "$2" ] ||
+	[ "$(grep -cE '^\.(Bd|Dl) ' "$top/man/$1")" -eq "$2" ] ||
 	    fail "$1 has displays that are not tested"
 }
 
