@@ -78,6 +78,10 @@ start_faked_hub() {
 	    LD_PRELOAD=$(clock_preload) start_region_hub "$@"
 }
 
+has_reloaded_over() {
+	[ "$(grep -c reload "$2.log")" -gt "$1" ]
+}
+
 # check_peers_at HUB OFFSET...: at each time, a reload makes the hub of ams check the
 # stored peers.
 check_peers_at() {
@@ -87,7 +91,7 @@ check_peers_at() {
 		set_clock "$offset"
 		before=$(grep -c reload "ams-$hub.log") || true
 		kill -HUP "${pid[ams-$hub]}"
-		wait_until 60 eval '[ "$(grep -c reload "ams-$hub.log")" -gt "$before" ]'
+		wait_until 60 has_reloaded_over "$before" "ams-$hub"
 		in_region ams hub-relay --list regions >/dev/null
 	done
 }
