@@ -162,6 +162,7 @@ claim_slot(const struct slot *s, struct claim **c)
 {
 	const struct ownership *o = s->ownership;
 	int32_t version = -1;
+	struct bk_age_clock clock;
 	struct bk_shard at;
 	enum bk_status status =
 	    bk_shard_read(o->tree, slot_number(s), &at, &version);
@@ -171,10 +172,12 @@ claim_slot(const struct slot *s, struct claim **c)
 	else if (status == BK_OK &&
 	    (at.epoch != s->epoch || strcmp(at.owner, s->owner) != 0))
 		status = BK_EVERSION;
-	if (status == BK_OK &&
-	    (status = store_clock_read_jumps(s->ownership)) == BK_OK)
+	if (status == BK_OK && (status = store_clock_read(o, &clock)) == BK_OK)
 		status = claim_take(o->tree, slot_number(s), &at, version,
 		    o->self.id, c);
+	if (status == BK_OK &&
+	    (status = store_clock_set_jumps(s->ownership, &clock, *c)) != BK_OK)
+		claim_free(*c);
 	bk_shard_fini(&at);
 	return (status);
 }

@@ -252,8 +252,13 @@ void orphans_tick(struct ownership *o);
 void orphans_scan(struct ownership *o);
 
 /* store_clock.c */
-/* Update hub.clock_jumps before a shard is claimed. This function blocks. */
-enum bk_status store_clock_read_jumps(struct ownership *o);
+/* Read the history of the store's clock before a shard is claimed, and then update
+ * hub.clock_jumps for the claim `c`. These functions block, and the second fails
+ * only if it is cancelled. */
+enum bk_status store_clock_read(const struct ownership *o,
+    struct bk_age_clock *clock);
+enum bk_status store_clock_set_jumps(struct ownership *o,
+    const struct bk_age_clock *before, const struct claim *c);
 /* Start a comparison of the clocks if one is due. Call this once a second. */
 void store_clock_tick(struct ownership *o);
 

@@ -33,15 +33,11 @@ local_offset_ms(void)
 	return (bk_host_ms() - bk_clock_now() / BK_MS);
 }
 
-enum bk_status
-store_clock_read_jumps(struct ownership *o)
+static void
+use_jumps(struct ownership *o, struct bk_age_clock clock)
 {
-	struct bk_age_clock clock;
-	enum bk_status status = read_clock(o, BK_CLOCK_WATCH, &clock);
 	int64_t recent_ms;
 
-	if (status != BK_OK)
-		return (status);
 	if (o->store_clock.offset_ms == 0) {
 		o->store_clock.offset_ms = local_offset_ms();
 		o->store_clock.wait = COMPARE_TICKS;
@@ -54,6 +50,28 @@ store_clock_read_jumps(struct ownership *o)
 		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
 		    (long long)(recent_ms / 1000));
 	o->store_clock.warned_jumps_ms = recent_ms;
+}
+
+enum bk_status
+store_clock_read(const struct ownership *o, struct bk_age_clock *clock)
+{
+	return (read_clock(o, BK_CLOCK_WATCH, clock));
+}
+
+/* The regular readings miss a jump that is undone between two of them. A shard that
+ * is claimed meanwhile keeps the wrong time, so the history must show the jump. */
+enum bk_status
+store_clock_set_jumps(struct ownership *o, const struct bk_age_clock *before,
+    const struct claim *c)
+{
+	struct bk_age_clock clock = *before;
+	enum bk_status status = BK_OK;
+
+	if (llabs(claim_clock_offset(c) - before->offset_ms) > TOLERANCE_MS)
+		status = read_clock(o, BK_CLOCK_CONFIRM, &clock);
+	if (status == BK_ECANCELED)
+		return (status);
+	use_jumps(o, status == BK_OK ? clock : *before);
 	return (BK_OK);
 }
 

@@ -115,7 +115,8 @@ read_once(const struct bk_tree *tree, bool embedded,
 	*clock = (struct bk_age_clock){.store_ms = r.store_ms,
 	    .now_ms = MIN(r.store_ms, MIN(r.local_ms, bk_wall_ms())),
 	    .jumps = h.jumps,
-	    .hub_jumps = bk_clock_history_with_lags(&h)};
+	    .hub_jumps = bk_clock_history_with_lags(&h),
+	    .offset_ms = bk_clock_history_offset(&h, &r)};
 	return (status);
 }
 

@@ -35,6 +35,7 @@ struct bk_age_clock {
 	int64_t now_ms;   /* the earlier of that and this machine's time */
 	struct bk_clock_jumps jumps;
 	struct bk_clock_jumps hub_jumps; /* those, and the lags of hubs */
+	int64_t offset_ms;               /* see bk_clock_history_offset() */
 };
 
 /* Read the clock. This function blocks. */

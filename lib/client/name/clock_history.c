@@ -204,6 +204,17 @@ bk_clock_history_is_due(const struct bk_clock_history *h,
 }
 
 int64_t
+bk_clock_history_offset(const struct bk_clock_history *h,
+    const struct bk_clock_reading *r)
+{
+	size_t i = find_witness(h, r);
+
+	return (i < h->nwitnesses ?
+		h->witnesses[i].store_ms - h->witnesses[i].local_ms :
+		0);
+}
+
+int64_t
 bk_clock_jumps_within(const struct bk_clock_jumps *jumps, int64_t now_ms,
     int64_t age_ms)
 {

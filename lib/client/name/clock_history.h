@@ -65,6 +65,10 @@ void bk_clock_history_add(struct bk_clock_history *h,
 /* Return whether the machine that `r` describes should add a reading. */
 bool bk_clock_history_is_due(const struct bk_clock_history *h,
     const struct bk_clock_reading *r);
+/* Return how far the store's clock was ahead of that machine's at its last reading,
+ * or 0 if it has none. */
+int64_t bk_clock_history_offset(const struct bk_clock_history *h,
+    const struct bk_clock_reading *r);
 /* Return the total size of the jumps within `age_ms` before the time `now_ms`. */
 int64_t bk_clock_jumps_within(const struct bk_clock_jumps *jumps,
     int64_t now_ms, int64_t age_ms);

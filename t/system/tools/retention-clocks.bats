@@ -237,3 +237,27 @@ has_expired() {
 	start_hub h1
 	[ "$(hub-sub --peek topic)" = message ]
 }
+
+# bats test_tags=store:zk,slow
+@test "messages keep their age if only ZooKeeper's clock was behind for a moment" {
+	export CLOCK_OFFSET_FILE=$dir/offset
+	set_offset 0
+	stop b1
+	ZK=127.0.0.1:$(free_port)
+	write_zookeeper "$dir/zookeeper" "$ZK"
+	with_jump start zookeeper run_zookeeper "$dir/zookeeper"
+	wait_until 60 zookeeper_answers
+	new_cluster
+	start_bookie b2
+	start_hub h1 --shards 1
+	hub-pub -m message other
+	stop h1
+	set_offset $((-40 * 86400))
+	start_hub h1
+	hub-pub --keep 30d topic
+	hub-pub -m message topic
+	stop h1
+	set_offset 0
+	start_hub h1
+	[ "$(hub-sub --peek topic)" = message ]
+}
