@@ -185,19 +185,13 @@ execute(struct launch *l)
 	_exit(127);
 }
 
-static _Noreturn __attribute__((noinline)) void
-lead_group(void)
-{
-	(void)prctl(PR_SET_NAME, "bk-group");
-	(void)setpgid(0, 0);
-	_exit(0);
-}
-
-static int
-lead_group_after_clone(void *arg)
+static __attribute__((noinline)) int
+lead_group(void *arg)
 {
 	(void)arg;
-	lead_group();
+	(void)prctl(PR_SET_NAME, "bk-group");
+	(void)setpgid(0, 0);
+	return (0);
 }
 
 /* Create a process group by starting a child that becomes its leader and exits
@@ -214,11 +208,11 @@ make_group(void)
 	pid_t pid;
 
 	if (getpid() == 1 &&
-	    (pid = clone(lead_group_after_clone, stack + sizeof(stack),
+	    (pid = clone(lead_group, stack + sizeof(stack),
 		 CLONE_VM | CLONE_VFORK, NULL)) != -1)
 		return (pid);
 	if ((pid = vfork()) == 0)
-		lead_group();
+		_exit(lead_group(NULL));
 	return (pid);
 }
 
