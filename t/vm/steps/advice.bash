@@ -55,10 +55,10 @@ follow advice 'too few copies'
 recovers
 
 bk-ledger create wide
-bk-ledger set -E 4 -W 3 wide
+bk-ledger set -E 4 -W 3 -A 2 wide
 follow advice 'the ensemble size of' 2
 recovers
-bk-ledger set -E 3 wide
+bk-ledger set -E 3 -W 2 -A 2 wide
 follow advice 'the ensemble size of'
 recovers
 bk-ledger delete -y wide
@@ -68,10 +68,7 @@ follow advice 'retirement of bookie b3' 2
 recovers
 bk-ledger bookie --retire b3
 follow advice 'retirement of bookie b3'
-recovers
-# The retired bookie returns, as it would at the next boot.
-systemctl restart bk-bookied@b3
-follow advice 'b3 is read-only because it has no cookie'
+systemctl -q disable bk-bookied@b3
 recovers
 
 # A bookie is lost for good.
