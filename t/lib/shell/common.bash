@@ -89,6 +89,9 @@ enter_own_folder() {
 # A daemon's sanitizer report fails the test that started it.
 leave_own_folder() {
 	{
+		# A child that has not executed its program yet is invisible to reap.
+		# shellcheck disable=SC2046 # a list of process ids
+		kill -KILL $(jobs -rp) || :
 		"$top/t/lib/shell/reap" "$dir"
 		wait
 	} 2>/dev/null

@@ -29,3 +29,13 @@ runs_sleep() {
 	run -1 has_ended "${pid[one]}"
 	kill "${pid[one]}"
 }
+
+start_late() {
+	read -rt 60 <>"$idle_pipe" || touch started
+}
+
+@test "the end of a test does not wait for a child that has not executed its program yet" {
+	start late start_late
+	leave_own_folder
+	[ ! -e started ]
+}
