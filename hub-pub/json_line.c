@@ -10,10 +10,14 @@
 #include <jansson.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NO_MEMORY "out of memory"
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define NUL_ESCAPE "\\u0000"
+#define DECODE_FLAGS \
+	(JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL)
 
 static struct bk_bytes
 bytes_of(const json_t *string)
@@ -150,24 +154,85 @@ get_parts(struct json_line *j, const json_t *object)
 			   "the key \"payload\" or \"payload_b64\" is missing");
 }
 
+/* Return the closing quote of the string that begins at `quote`, or the end of the
+ * text. */
+static char *
+end_of_string(char *quote)
+{
+	char *at = quote + 1;
+
+	while (*at != '\0' && *at != '"')
+		at += at[0] == '\\' && at[1] != '\0' ? 2 : 1;
+	return (at);
+}
+
+/* In the keys of a JSON text, replace each escaped NUL byte with U+0001. */
+static void
+mask_nul_in_keys(char *text)
+{
+	char *at, *end;
+
+	for (; (at = strchr(text, '"')) != NULL; text = end + 1) {
+		if (*(end = end_of_string(at)) == '\0')
+			return;
+		if (end[1 + strspn(end + 1, " \t\r")] != ':')
+			continue;
+		for (; at < end; at += *at == '\\' ? 2 : 1)
+			if (strncmp(at, NUL_ESCAPE, strlen(NUL_ESCAPE)) == 0)
+				at[strlen(NUL_ESCAPE) - 1] = '1';
+	}
+}
+
+static const char *
+invalid_json(struct json_line *j, const json_error_t *error)
+{
+	(void)snprintf(j->why, sizeof(j->why), "invalid JSON: %s", error->text);
+	return (j->why);
+}
+
+/* Jansson refuses a NUL byte in a key. If a header name has one, hub-sub also prints
+ * "headers_b64", so the exact keys are not needed. */
+static const char *
+parse_with_nul_in_key(struct json_line *j, const char *text, size_t len)
+{
+	char *masked = calloc(1, len + 1);
+	json_error_t error;
+	const char *why;
+	json_t *object;
+
+	if (masked == NULL)
+		return (NO_MEMORY);
+	memcpy(masked, text, len);
+	mask_nul_in_keys(masked);
+	if ((object = json_loadb(masked, len, DECODE_FLAGS, &error)) == NULL)
+		why = invalid_json(j, &error);
+	else if (json_object_get(object, "headers_b64") == NULL)
+		why = "a NUL byte in a key requires \"headers_b64\"";
+	else
+		why = get_parts(j, object);
+	json_decref(object);
+	free(masked);
+	return (why);
+}
+
 const char *
 json_line_parse(struct json_line *j, struct bk_bytes line)
 {
 	json_error_t error;
-	const char *why = j->why;
+	const char *text, *why;
 	size_t mark = strlen(BYTE_ORDER_MARK);
 	json_t *object;
 
 	if (line.len < mark || memcmp(line.data, BYTE_ORDER_MARK, mark) != 0)
 		mark = 0;
-	object = json_loadb(line.len > 0 ? (const char *)line.data + mark : "",
-	    line.len - mark,
-	    JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, &error);
+	text = line.len > 0 ? (const char *)line.data + mark : "";
+	object = json_loadb(text, line.len - mark, DECODE_FLAGS, &error);
 	if (object != NULL)
 		why = get_parts(j, object);
+	else if (json_error_code(&error) == json_error_null_byte_in_key)
+		why = parse_with_nul_in_key(j, text, line.len - mark);
 	else
-		(void)snprintf(j->why, sizeof(j->why), "invalid JSON: %s",
-		    error.text);
+		why = invalid_json(j, &error);
 	json_decref(object);
 	return (why);
 }

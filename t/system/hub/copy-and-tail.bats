@@ -23,6 +23,20 @@ contents() {
 	[ "$(contents copy)" = "$(contents t)" ]
 }
 
+@test "hub-pub -J copies a header whose name contains a NUL byte" {
+	minimal_region
+	# The headers are a\0"=\0, \u0000=1 and \0=\xff.
+	local pairs='[["YQAi","AA=="],["XHUwMDAw","MQ=="],["AA==","/w=="]]'
+	hub-pub -J t <<<'{"payload":"\u0000\":","headers_b64":'"$pairs}"
+	sub --peek -J t | hub-pub -J copy
+	[[ $(sub --peek -J copy) = *"$pairs"*'"payload":"\u0000\":"}' ]]
+	[ "$(contents copy)" = "$(contents t)" ]
+	run -65 hub-pub -J t <<<'{"payload":"x","headers":{"\u0000":"1"}}'
+	[[ $output = *'requires "headers_b64"'* ]]
+	run -65 hub-pub -J t <<<'{"headers":{"\u0000":"1"},"payload":"\u00'
+	[[ $output = *'invalid JSON'* ]]
+}
+
 @test "hub-pub -J takes the topic from each line, unless an operand gives it" {
 	minimal_region
 	hub-pub -m one $'odd\xff'
