@@ -42,8 +42,8 @@
  * command. This is the longest interval between its checks of the
  * connection. */
 #define RECONNECT_POLL_MAX BK_SECOND
-/* A command that SIGTERM or SIGINT has ended fails only after this delay, because
- * the same signal may be about to reach hub-sub. */
+/* A command that SIGTERM, SIGINT or SIGHUP has ended fails only after this delay,
+ * because the same signal may be about to reach hub-sub. */
 #define SIGNAL_DELAY (100 * BK_MS)
 /* How long a suspect at first waits for the running jobs to end, before it lets
  * other jobs pass for as long. The time doubles whenever that happens. */
@@ -622,7 +622,8 @@ on_command_ended(struct command *c)
 	struct job *j = (struct job *)c;
 
 	j->status = command_exit_status(c);
-	if ((j->status != 128 + SIGTERM && j->status != 128 + SIGINT) ||
+	if ((j->status != 128 + SIGTERM && j->status != 128 + SIGINT &&
+		j->status != 128 + SIGHUP) ||
 	    !start_timer(j, SIGNAL_DELAY))
 		end_try(j);
 }

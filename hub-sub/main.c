@@ -7,6 +7,7 @@
 #include "hub-sub/hint.h"
 #include "hub-sub/run.h"
 #include "hub-sub/survey.h"
+#include "tool/async_stdout.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -22,6 +23,18 @@ reap_automatically(void)
 	(void)sigaction(SIGCHLD, &action, NULL);
 }
 
+/* The kernel discards a signal to process 1, unless that process has a handler. */
+static void
+allow_hangup(void)
+{
+	const struct sigaction action = {.sa_handler = bk_end_by_signal};
+	struct sigaction before;
+
+	if (sigaction(SIGHUP, NULL, &before) == 0 &&
+	    before.sa_handler != SIG_IGN)
+		(void)sigaction(SIGHUP, &action, NULL);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -34,6 +47,8 @@ main(int argc, char **argv)
 	(void)bk_inetd_begin(bk_common.verbose > 0);
 	if (getpid() == 1 && o.command == NULL)
 		reap_automatically();
+	if (getpid() == 1)
+		allow_hangup();
 	hint_operands(&o);
 	status = topic_list_load(&o, &names);
 	if (status == 0)

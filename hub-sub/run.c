@@ -32,7 +32,7 @@ on_signal(void *arg, int signo)
 	if (!r->signalled && !r->closing && options_has_jobs(r->o))
 		jobs_withdraw_tries(r->destination);
 	bk_log(BK_LOG_INFO, "received a signal; shutting down");
-	if (signo == SIGINT)
+	if (signo != SIGTERM)
 		r->signo = signo;
 	if (r->closing)
 		r->done = true;
@@ -41,6 +41,28 @@ on_signal(void *arg, int signo)
 	else
 		run_interrupt(r);
 	r->signalled = true;
+}
+
+/* SIGHUP does not wait for the running jobs, but it withdraws their tries. */
+static void
+on_hangup(void *arg, int signo)
+{
+	on_signal(arg, signo);
+	close_begin(arg);
+}
+
+/* Handle SIGHUP, unless it is ignored, as under nohup(1). Return 0, or -1 with
+ * errno. */
+static int
+catch_hangup(struct run *r)
+{
+	struct sigaction action;
+
+	if (sigaction(SIGHUP, NULL, &action) == 0 &&
+	    action.sa_handler == SIG_IGN)
+		return (0);
+	r->sighup = bk_signal_new(r->hubs->loop, SIGHUP, on_hangup, r);
+	return (r->sighup == NULL ? -1 : 0);
 }
 
 static void
@@ -130,6 +152,8 @@ set_up(struct run *r)
 		return (-1);
 	if (o->idle_exit != 0 && (r->idle = idle_new(r)) == NULL)
 		return (-1);
+	if (options_has_jobs(o) && catch_hangup(r) == -1)
+		return (-1);
 	r->destination = options_has_jobs(o) ? jobs_new(r) : output_new(r);
 	return (r->destination == NULL ? -1 : 0);
 }
@@ -154,6 +178,7 @@ tear_down(struct run *r)
 	bk_progress_free(r->progress);
 	bk_signal_free(r->sigterm);
 	bk_signal_free(r->sigint);
+	bk_signal_free(r->sighup);
 	bk_timer_free(r->retry_timer);
 	bk_timer_free(r->close_timer);
 	bk_timer_free(r->sweep);

@@ -244,7 +244,7 @@ struct run {
 	struct bk_timer *close_timer; /* limits the wait for those responses */
 
 	/* The main loop; see run.c. */
-	struct bk_signal *sigterm, *sigint;
+	struct bk_signal *sigterm, *sigint, *sighup;
 	struct bk_progress *progress;
 	char self_text[33]; /* the storage of `self` */
 	int signo;          /* signal to raise at exit, or 0 */

@@ -86,6 +86,34 @@ load ../../lib/shell/jobs
 	done
 }
 
+@test "SIGHUP ends a consumer and its job at once, and costs the job no try" {
+	minimal_region
+	local mode
+	for mode in --shared --attach; do
+		: >ran
+		publish_backlog 1 "t$mode"
+		local worker=(hub-sub -s x "$mode" --wait --max-tries 1 --dead-letter dead "t$mode")
+		start a env --default-signal "${worker[@]}" -- "${record[@]}" 'exec sleep 1000'
+		wait_until 60 has_lines 1 ran
+		stop a HUP
+		[ "$status" -eq 129 ]
+		timeout 60 "${worker[@]}" --drain -- "${record[@]}" :
+		ran_is '1 1,1 1'
+	done
+}
+
+@test "a consumer that was started with nohup ignores SIGHUP" {
+	minimal_region
+	publish_backlog 2
+	start a nohup hub-sub -s x --drain t -- "${record[@]}" "$await_go"
+	wait_until 60 has_lines 1 ran
+	kill -HUP "${pid[a]}"
+	touch go
+	await a
+	[ "$status" -eq 0 ]
+	ran_is '1 1,2 1'
+}
+
 is_reconnected() {
 	[ "$(ss -Htnp state established "dport = :${port[wan]}" |
 	    grep "pid=${pid[a]}," | grep -cvF -e "$1")" -gt 0 ]

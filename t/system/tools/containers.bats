@@ -58,3 +58,21 @@ has_children() {
 	await init
 	[ "$status" -eq 0 ]
 }
+
+@test "as process 1, hub-sub ends on SIGHUP" {
+	local command
+	new_cluster
+	start_bookies 2
+	start_hub h1 --shards 1
+	hub-pub -m one t
+	for command in '' '-- cat'; do
+		# shellcheck disable=SC2086 # a command, or none
+		start init unshare --user --map-root-user --pid --fork --kill-child \
+		    --mount-proc env --default-signal hub-sub -n 1 \
+		    --hub "tcp://127.0.0.1:${port[h1]}" t $command
+		wait_until 60 grep -q one init.out
+		kill -HUP "$(pgrep -P "${pid[init]}")"
+		await init
+		[ "$status" -eq 129 ]
+	done
+}
