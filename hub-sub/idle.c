@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The run ends at most three intervals late. */
+/* The run ends at most four intervals and one round trip late. */
 #define INTERVAL_MAX (200 * BK_MS)
 #define INTERVALS_MIN 10
 
@@ -23,6 +23,8 @@ struct idle {
 	/* The first check that found nothing to do, and the latest check, in
 	 * monotonic ns. */
 	int64_t since, checked_at;
+	bool has_queried; /* the hubs were queried in this idle period */
+	size_t queries;   /* queries that await a response */
 };
 
 /* Return true if the silence may be due to an outage of the hubs or their bookies. */
@@ -50,6 +52,33 @@ is_busy(const struct run *r)
 }
 
 static void
+on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct idle *idle = arg;
+
+	(void)r;
+	idle->queries--;
+	idle->was_busy |= status == BK_EUNREACHABLE;
+}
+
+/* A frozen connection is as silent as an empty topic. Query the hub of each durable
+ * subscription once, and return true when all have responded. */
+static bool
+hubs_have_responded(struct idle *idle)
+{
+	const struct topic *t;
+
+	if (idle->has_queried || idle->queries > 0)
+		return (idle->queries == 0);
+	idle->has_queried = true;
+	TAILQ_FOREACH(t, &idle->run->topics, next)
+		if (t->state == TOPIC_ACTIVE && bk_hub_keeps_jobs(t->sub) &&
+		    bk_hub_query_position(t->sub, on_response, idle) == 0)
+			idle->queries++;
+	return (idle->queries == 0);
+}
+
+static void
 check(void *arg)
 {
 	struct idle *idle = arg;
@@ -60,13 +89,16 @@ check(void *arg)
 
 	if (r->ending)
 		return;
-	if (busy || idle->was_busy || idle->events != r->taken + r->tries)
+	if (busy || idle->was_busy || idle->events != r->taken + r->tries) {
 		idle->since = now;
+		idle->has_queried = false;
+	}
 	idle->was_busy = busy;
 	idle->events = r->taken + r->tries;
 	/* Only an earlier check decides, so that the input which arrived while this
 	 * process was blocked or suspended is read first. */
-	if (idle->checked_at - idle->since >= time) {
+	if (idle->checked_at - idle->since >= time &&
+	    hubs_have_responded(idle)) {
 		run_interrupt(r);
 		return;
 	}

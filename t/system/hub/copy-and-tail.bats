@@ -110,6 +110,21 @@ contents() {
 	[ "$status" -eq 0 ]
 }
 
+# bats test_tags=slow
+@test "--idle-exit does not take a frozen hub for an empty subscription" {
+	minimal_region
+	publish_backlog 2
+	start a hub-sub -s x --window 1 --idle-exit 1s t -- "${record[@]}" "$await_go"
+	wait_until 60 has_lines 1 ran
+	suspend_process h1
+	touch go
+	wait_until 60 test -s a.log
+	kill -CONT "${pid[h1]}"
+	await a
+	[ "$status" -eq 0 ]
+	ran_is '1 1,2 1'
+}
+
 @test "--idle-exit waits for running jobs and unread output, but not for a late retry" {
 	minimal_region
 	prints_nothing sub --idle-exit 10ms t
