@@ -114,6 +114,29 @@ load ../../lib/shell/jobs
 	ran_is '1 1,2 1'
 }
 
+# bats test_tags=slow
+@test "a suspect that waits for a long job lets later jobs pass" {
+	minimal_region
+	publish_backlog 3
+	local name n=0
+	for name in a b; do
+		start $name hub-sub -s x --shared t -- "${record[@]}" 'exec sleep 1000'
+		wait_until 60 has_lines $((++n)) ran
+	done
+	# Two signals end worker a without a try. The death of b makes job 2 a suspect.
+	kill -INT "${pid[a]}"
+	stop a
+	stop b KILL
+	: >ran
+	start c hub-sub -s x --wait -j 2 t -- "${record[@]}" "[ \$m != 1 ] || $await_go"
+	wait_until 60 grep -qx '3 1' ran
+	ran_is '1 1,3 1'
+	touch go
+	stop c
+	sub -s x --drain t -- "${record[@]}" :
+	ran_is '1 1,2 2,3 1'
+}
+
 is_reconnected() {
 	[ "$(ss -Htnp state established "dport = :${port[wan]}" |
 	    grep "pid=${pid[a]}," | grep -cvF -e "$1")" -gt 0 ]

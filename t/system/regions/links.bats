@@ -67,6 +67,15 @@ lists_no_region() {
 	wait_until 60 eval '[ "$(stored_bytes)" -lt 300000 ]'
 }
 
+@test "a hub on the Unix socket of a dead hub replaces that hub's --peer" {
+	two_regions
+	start_region_hub ams h1 --listen "unix:$dir/hub" --peer "fra=$fra"
+	stop ams-h1 KILL
+	start_region_hub ams h2 --listen "unix:$dir/hub"
+	wait_until 60 lists_no_region
+	grep -q 'region fra: no hub names it' ams-h2.log
+}
+
 # set_clock OFFSET: moves the clocks of the hubs that start_faked_hub has started.
 set_clock() {
 	echo "$1" >clock.new
