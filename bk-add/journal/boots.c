@@ -54,13 +54,14 @@ list_boots(struct boots *b, struct journalctl *c)
 	enum bk_status status = BK_OK;
 
 	b->n = b->unread = 0;
-	if (c->operands->names_files)
+	if (c->operands->names_files || c->operands->merges)
 		status = journalctl_query(c, 0,
 		    (const char *[]){"--field=_MACHINE_ID", NULL}, on_machine,
 		    &l);
 	if (status == BK_OK && !c->operands->merges && l.machines < 2)
 		status = journalctl_query(c, 0,
 		    (const char *[]){"--field=_BOOT_ID", NULL}, on_boot, &l);
+	b->has_several_machines = l.machines > 1;
 	b->one_stream = c->operands->merges || l.machines > 1 ||
 	    (c->operands->names_files && b->n == 0);
 	if (!l.failed)

@@ -19,6 +19,7 @@ struct boots {
 	struct stamp *all;
 	size_t n, unread;
 	bool one_stream; /* True if the boots are not read one at a time. */
+	bool has_several_machines;
 };
 
 /* The two functions below block, and return BK_ESYS if journalctl has failed. */

@@ -13,9 +13,11 @@
 #include "bk-add/journal/journal.h"
 
 #include "base/array.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/journal/boots.h"
 #include "bk-add/journal/cursor.h"
+#include "bk-add/journal/files.h"
 #include "env/fiber.h"
 
 #include <errno.h>
@@ -39,6 +41,7 @@ struct journal {
 	enum { MUST_PLAN, PLANNING, MUST_START, READING, IDLE, COMPLETE } state;
 	struct bk_fiber *planner;
 	struct boots boots;
+	struct journal_files files;
 	size_t boot; /* The index of the boot that is being read. */
 	int64_t round_end;
 
@@ -53,7 +56,7 @@ struct journal {
 	/* True once a ledger was described since the search. */
 	bool has_ledger;
 	bool in_parts; /* True until the last part has been returned. */
-	bool draining, needs_ledger, stopping, lost;
+	bool draining, needs_ledger, stopping, lost, has_warned_of_machines;
 };
 
 static void
@@ -75,13 +78,37 @@ is_drained(struct journal *j)
 /* The functions below read the boots. Those that return BK_INPUT_ITEM have made
  * progress. */
 
+/* Warn of the entries that this round may miss. */
+static enum bk_status
+check_sources(struct journal *j)
+{
+	if (j->files.log == NULL)
+		j->files = (struct journal_files){.log = j->o->target,
+		    .stored_until = (int64_t)MIN(j->skipper.position.realtime,
+					INT64_MAX / 1000) *
+			1000,
+		    .known_until = j->last.exists ?
+			(MIN(j->last.created, bk_wall_ms()) + 1) * BK_MS :
+			INT64_MAX};
+	if (j->boots.has_several_machines && *j->at.stored != '\0' &&
+	    !j->has_warned_of_machines) {
+		j->has_warned_of_machines = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: the journal has several machines, so entries that arrive late or "
+		    "have a slow clock are skipped; ship each machine's files to its own log",
+		    j->o->target);
+	}
+	return (journal_files_check(&j->files, &j->child, &j->at));
+}
+
 static void
 plan(void *arg)
 {
 	struct journal *j = arg;
 
 	if (bk_fiber_cancelled() ||
-	    (boots_plan(&j->boots, &j->child, &j->at) != BK_OK &&
+	    ((boots_plan(&j->boots, &j->child, &j->at) != BK_OK ||
+		 check_sources(j) != BK_OK) &&
 		bk_fiber_cancelled()))
 		return;
 	j->state = MUST_START;
@@ -503,6 +530,7 @@ journal_free(struct journal *j)
 	bk_fiber_cancel(&j->planner);
 	journalctl_stop(&j->child);
 	boots_fini(&j->boots);
+	journal_files_fini(&j->files);
 	bk_timer_free(j->wake);
 	free(j);
 }
@@ -522,5 +550,7 @@ journal_is_complete(const struct journal *j)
 int
 journal_exit(const struct journal *j)
 {
-	return (j->child.exit != 0 ? j->child.exit : j->lost && !j->o->follow);
+	bool lost = j->lost || j->files.nreported > 0;
+
+	return (j->child.exit != 0 ? j->child.exit : lost && !j->o->follow);
 }

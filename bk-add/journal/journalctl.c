@@ -42,7 +42,9 @@ command(const struct journal_operands *j, int with, const char *const *more)
 {
 	static const char *const fixed[] = {"journalctl", "--output=json",
 	    "--all", "--quiet", "--no-pager"};
-	size_t n = sizeof(fixed) / sizeof(*fixed);
+	static const char *const debug[] = {"env", "SYSTEMD_LOG_LEVEL=debug",
+	    "SYSTEMD_LOG_TARGET=console", "SYSTEMD_LOG_COLOR=0"};
+	size_t n = (sizeof(debug) + sizeof(fixed)) / sizeof(*fixed);
 	const char **to,
 	    **argv = calloc(n + j->source.n + j->filter.n + j->start.n +
 		    MORE_MAX + 2,
@@ -50,7 +52,9 @@ command(const struct journal_operands *j, int with, const char *const *more)
 
 	if (argv == NULL)
 		return (NULL);
-	to = append(mempcpy(argv, fixed, sizeof(fixed)), &j->source, true);
+	to = mempcpy(argv, debug, (with & WITH_DEBUG) != 0 ? sizeof(debug) : 0);
+	to = mempcpy(to, fixed, sizeof(fixed));
+	to = append(to, &j->source, (with & WITHOUT_SOURCE) == 0);
 	to = append(to, &j->filter, (with & WITH_FILTER) != 0);
 	*to++ = "--boot=all";
 	to = append(to, &j->start, (with & WITH_START) != 0);
@@ -70,9 +74,9 @@ spawn(struct journalctl *c, const char **argv, int fd)
 	if (error != 0)
 		return (error);
 	error = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
-	if (error == 0 && c->errors != -1)
-		error = posix_spawn_file_actions_adddup2(&actions, c->errors,
-		    STDERR_FILENO);
+	if (error == 0 && (c->debugs || c->errors != -1))
+		error = posix_spawn_file_actions_adddup2(&actions,
+		    c->debugs ? fd : c->errors, STDERR_FILENO);
 	if (error == 0)
 		error = posix_spawnp(&c->child, argv[0], &actions, NULL,
 		    (char *const *)argv, environ);
@@ -135,6 +139,7 @@ journalctl_start(struct journalctl *c, int with, const char *const *more)
 	int error;
 
 	journalctl_stop(c);
+	c->debugs = (with & WITH_DEBUG) != 0;
 	c->may_exit_1 = c->operands->greps && (with & WITH_FILTER) != 0;
 	if ((error = start(c, argv)) != 0)
 		(void)journalctl_fail(c,
@@ -179,7 +184,7 @@ reap(struct journalctl *c, bool kill_it)
 		continue;
 	has_errors = relay_errors(c, !kill_it && status != 0);
 	close_descriptors(c);
-	return (status == 0 ||
+	return (status == 0 || c->debugs ||
 	    (c->may_exit_1 && !has_errors && WIFEXITED(status) &&
 		WEXITSTATUS(status) == 1));
 }

@@ -8,8 +8,14 @@
 
 #include <sys/types.h>
 
-/* The user's operands that a command gets, besides those that select the journal. */
-enum { WITH_FILTER = 1, WITH_START = 2 };
+enum {
+	/* By default, a command gets only the operands that select the journal. */
+	WITH_FILTER = 1,
+	WITH_START = 2,
+	WITHOUT_SOURCE = 4,
+	/* The output includes the debug messages, and the exit status is ignored. */
+	WITH_DEBUG = 8,
+};
 
 /* A sequence of journalctl processes, of which at most one runs at a time. */
 struct journalctl {
@@ -32,7 +38,7 @@ struct journalctl {
 	struct bk_fd *watch;
 	/* The number of bytes of `output` that are known to have no newline. */
 	size_t scanned;
-	bool may_exit_1, has_shown_notes;
+	bool debugs, may_exit_1, has_shown_notes;
 	/* True while journalctl_query() waits for `has_output`. */
 	bool querying;
 	struct bk_event has_output;

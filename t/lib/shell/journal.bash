@@ -7,6 +7,7 @@ with_journal() {
 	exec unshare --mount sh -ec 'mount --bind journal/run /run
 	    mount --bind journal/log /var/log
 	    [ ! -e journal/boot_id ] || mount --bind journal/boot_id /proc/sys/kernel/random/boot_id
+	    [ ! -e journal/machine-id ] || mount --bind journal/machine-id /etc/machine-id
 	    exec "$@"' sh "$@"
 }
 

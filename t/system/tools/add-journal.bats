@@ -179,6 +179,93 @@ says() {
 	says 4
 }
 
+# archive_with TEXT: rotates the journal so that a file ends with this message, and
+# prints the path of that file.
+archive_with() {
+	journal_say "$1"
+	journal_ctl --rotate
+	grep -rlaF "MESSAGE=$1" journal/log
+}
+
+# resume_unprivileged: is like resume, but file permissions apply.
+resume_unprivileged() (
+	with_journal setpriv --bounding-set=-dac_override,-dac_read_search \
+	    bk-add --resume --journal log
+)
+
+@test "a journal file that cannot be opened is reported as a loss, once" {
+	local file damage
+	reboot_journald
+	for damage in 'chmod 0' 'truncate -s 4096'; do
+		resume_unprivileged
+		journal_ctl --rotate
+		file=$(archive_with "$damage")
+		stop journald
+		$damage "$file"
+		start_journald
+		journal_say "after $damage"
+		run -1 resume_unprivileged
+		[[ $output = *"journal entries may be missing: "*"${file##*/}: "* ]]
+	done
+	run -0 resume_unprivileged
+}
+
+@test "the unreadable journal of another user is no loss" {
+	local file
+	reboot_journald
+	file=$(archive_with one)
+	install -m 0 "$file" "${file%/*}/user-4242.journal"
+	run -0 resume_unprivileged
+	[ -z "$output" ]
+	says one
+}
+
+@test "a file that arrives after its boot was finished is reported as a loss" {
+	local late
+	mkdir copy
+	reboot_journald
+	cp "$(archive_with early)" copy
+	late=$(archive_with delayed)
+	reboot_journald
+	cp "$(archive_with second)" copy
+	resume -- -D copy
+	cp "$(archive_with third)" copy
+	run -0 resume -- -D copy
+	[ -z "$output" ]
+	cp "$late" copy
+	run -1 resume -- -D copy
+	[[ $output = *"journal entries may be missing: "*"${late##*/}: "* ]]
+	run -0 resume -- -D copy
+	cp -r copy restored
+	run -0 resume -- -D restored
+	[ -z "$output" ]
+	says 'early second third'
+}
+
+@test "unread boots are stored in their order" {
+	local n
+	for n in 1 2 3; do
+		reboot_journald
+		journal_say $n
+	done
+	resume -- -t test
+	says '1 2 3'
+}
+
+@test "continuing in the journal of several machines causes a warning" {
+	reboot_journald
+	journal_say 1
+	resume -- --merge
+	run -0 resume -- --merge
+	[ -z "$output" ]
+	tr -d - </proc/sys/kernel/random/uuid >journal/machine-id
+	reboot_journald
+	journal_say 2
+	run -0 resume -- --merge
+	[[ $output = *'the journal has several machines'* ]]
+	says '1 2'
+}
+
 @test "a flush to disk repeats none of the entries, even if they are identical" {
 	yes same | head -n 50 | journal_send
 	journal_say other

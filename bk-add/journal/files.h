@@ -1,0 +1,32 @@
+/*
+ * files.h - warns of journal files whose entries the reading of boots would miss.
+ *
+ * journalctl succeeds although it cannot open a file, and names every such file only
+ * in its debug messages.
+ */
+#ifndef ADD_JOURNAL_FILES_H
+#define ADD_JOURNAL_FILES_H
+
+#include "bk-add/journal/journalctl.h"
+#include "client/name/shipper_state.h"
+
+struct journal_files {
+	/* The caller sets these members. The times are in nanoseconds. */
+	const char *log;
+	/* A file that has not changed since this time was read or reported. */
+	int64_t stored_until;
+	/* A file that was created before this time has been examined. */
+	int64_t known_until;
+
+	uint64_t
+	    *reported; /* The inodes of the files that warnings have named. */
+	size_t nreported;
+};
+
+/* Warn once of each file that cannot be opened, or that has arrived after its boot was
+ * finished in `p`. This blocks. */
+enum bk_status journal_files_check(struct journal_files *f,
+    struct journalctl *c, const struct bk_journal_position *p);
+void journal_files_fini(struct journal_files *f);
+
+#endif
