@@ -52,6 +52,7 @@ fileset_needs_first_run(struct fileset *set)
 {
 	struct file *f;
 
+	fileset_add_compressed(set);
 	RB_FOREACH(f, file_paths, &set->paths)
 		if (!fileset_has_log(set, f->log))
 			return (true);
@@ -127,8 +128,12 @@ on_found(void *arg, const char *path, const struct file_info *info,
 static bool
 has_vanished(const struct file *f)
 {
+	struct file_info info;
+
+	/* A scan does not look for a file that matches only by its former name. */
 	return (f->state < DUE && f->shipper == NULL &&
-	    f->last_scan != f->set->scan);
+	    f->last_scan != f->set->scan &&
+	    (!f->matches_plain || fs_stat(f->path, FS_FILE, &info) != 0));
 }
 
 static void
@@ -294,7 +299,8 @@ fileset_finish(struct fileset *set)
 	int status = EX_OK;
 	struct file *f;
 
-	if (set->numbers == 0 && !o->follow && set->status == EX_OK) {
+	if (set->numbers == set->ignored && !o->follow &&
+	    set->status == EX_OK) {
 		bk_log(BK_LOG_ERROR, "%s: no file matches this pattern",
 		    o->resume);
 		return (EX_NOINPUT);

@@ -201,6 +201,65 @@ fileset_add_absent(struct fileset *set)
 	pattern_each_directory(set->pattern, add_absent_sources, set);
 }
 
+/* The functions below handle a file that was compressed before any run saw it. It
+ * counts as matching if its former name does. */
+
+static void
+add_compressed(struct fileset *set, const char *prefix, const char *name)
+{
+	char path[PATH_MAX], plain[PATH_MAX], log[BK_NAME_MAX + 1];
+	size_t len = names_plain_length(name);
+	struct file_info info;
+	struct file *f;
+
+	if (name[len] == '\0')
+		return;
+	(void)snprintf(path, sizeof(path), "%s%s", prefix, name);
+	(void)snprintf(plain, sizeof(plain), "%s%.*s", prefix, (int)len, name);
+	if (!pattern_accepts(set->pattern, plain) ||
+	    pattern_excludes(set->pattern, path) ||
+	    file_find(set, plain) != NULL || file_find(set, path) != NULL)
+		return;
+	fileset_name_log(set, plain, log);
+	if (fileset_has_log(set, log) ||
+	    fs_stat(path, FS_NOT_LINK, &info) != 0 ||
+	    (f = file_add(set, path)) == NULL)
+		return;
+	f->matches_plain = true;
+	f->last_scan = set->scan;
+	file_set_info(f, &info, false);
+}
+
+static void
+add_compressed_files(void *set, const char *prefix, const struct directory *d)
+{
+	for (size_t i = 0; i < d->n; i++)
+		add_compressed(set, prefix, d->entries[i].name);
+}
+
+void
+fileset_add_compressed(struct fileset *set)
+{
+	pattern_each_directory(set->pattern, add_compressed_files, set);
+}
+
+static bool
+is_other_match(struct file *f, struct file *other)
+{
+	(void)f;
+	return (!other->matches_plain);
+}
+
+/* Return whether such a file is older than the first run, or may be a version of a
+ * matching file, which then decides about it. */
+static bool
+is_ignored(struct file *f)
+{
+	return (f->matches_plain && !fileset_has_log(f->set, f->log) &&
+	    (f->info.mtime <= f->set->group.first_run ||
+		file_find_namesake(f, is_other_match) != NULL));
+}
+
 /* The functions below find out what the sources do with a file. */
 
 /* Return whether the decision about `f` must wait for a file with a similar name. */
@@ -333,6 +392,11 @@ file_decide(struct file *f)
 	struct file *other;
 	enum fate fate;
 
+	if (is_ignored(f)) {
+		set->ignored++;
+		file_remove(f);
+		return;
+	}
 	if (fileset_has_log(set, f->log)) {
 		make_source(f, true);
 		return;

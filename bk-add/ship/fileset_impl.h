@@ -31,6 +31,8 @@ struct file {
 	struct shipper *shipper;
 	struct file_info info; /* The inode is 0 if the file was never seen. */
 	bool is_link;
+	/* True if the file matches only without the suffix of its compressor. */
+	bool matches_plain;
 	int64_t copy_size; /* Its size when it was found to be a copy, or 0. */
 	uint64_t number;   /* The order in which the files were found. */
 	/* The numbers of the first and the last scan that found the file. */
@@ -73,6 +75,7 @@ struct fileset {
 	size_t shipping, starting, locating;
 	void *logs;             /* The names of all logs, for tsearch(3). */
 	uint64_t scan, numbers; /* The numbers of scans and files so far. */
+	uint64_t ignored; /* How many of those files turned out not to match. */
 	bool started, stopping;
 	int status; /* The exit status of a failure that concerns no shipper. */
 };
@@ -106,6 +109,8 @@ bool fileset_has_log(const struct fileset *set, const char *name);
 void file_decide(struct file *f);
 /* Add the sources that have rotated files and a log, but no file at present. */
 void fileset_add_absent(struct fileset *set);
+/* Add the files that may have been created and compressed since the last run. */
+void fileset_add_compressed(struct fileset *set);
 /* This is classify() of struct source_group. */
 enum membership fileset_classify(void *set, const char *source,
     const char *name);

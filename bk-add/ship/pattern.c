@@ -101,8 +101,8 @@ excludes(const char *pattern, const char *path)
 	return (false);
 }
 
-static bool
-is_excluded(const struct pattern *p, const char *path)
+bool
+pattern_excludes(const struct pattern *p, const char *path)
 {
 	char absolute[2 * PATH_MAX];
 
@@ -219,7 +219,7 @@ check_access(struct pattern *p, const char *name)
 	for (size_t i = p->last_level; i < p->watcher.ndirectories; i++) {
 		(void)snprintf(path, sizeof(path), "%s%s",
 		    p->watcher.directories[i]->path, name);
-		if (!is_excluded(p, path) &&
+		if (!pattern_excludes(p, path) &&
 		    fs_stat(path, FS_NOT_LINK, &info) == -1 && errno == EACCES)
 			report_error(p, path, "cannot examine this file",
 			    EACCES);
@@ -268,9 +268,10 @@ on_match(void *arg, const char *path, int error)
 {
 	struct expansion *e = arg;
 
-	if (error == 0 && is_excluded(e->p, path))
+	if (error == 0 && pattern_excludes(e->p, path))
 		bk_log(e->p->next_scan == 0 ? BK_LOG_INFO : BK_LOG_DEBUG,
-		    "%s: left out by --exclude", path);
+		    "%s: left out by --exclude, unless a shipped file was rotated into it",
+		    path);
 	else if (error != 0 || paths_add(&e->paths, path) == -1)
 		report_error(e->p, path,
 		    "cannot look for matching files in this directory",
@@ -356,7 +357,7 @@ pattern_accepts(const struct pattern *p, const char *path)
 {
 	return (
 	    fnmatch(p->components[p->n - 1], basename(path), FNM_PERIOD) == 0 &&
-	    !is_excluded(p, path));
+	    !pattern_excludes(p, path));
 }
 
 const char *

@@ -127,6 +127,34 @@ is_quiet() {
 	[ "$(logs)" = a.app.log ]
 }
 
+@test "a dated file that was created and compressed between two runs is stored once" {
+	echo old | gzip >logs/d-2026-10-31.log.gz
+	run -66 bk-add --resume --match 'logs/*.log' 'a.%f'
+	echo 1 >logs/d-2026-11-01.log
+	echo a >logs/app.log
+	resume 'logs/*.log'
+	echo 2 >>logs/d-2026-11-01.log
+	echo 3 >logs/d-2026-11-02.log
+	echo b >>logs/app.log
+	mv logs/app.log logs/app-20261102.log
+	echo c >logs/app.log
+	gzip logs/d-2026-11-0[12].log logs/app-20261102.log
+	run -0 bk-add --resume --match 'logs/*.log' --exclude '*02.log.gz' 'a.%f'
+	[ "$(logs)" = 'a.app.log a.d-2026-11-01.log' ]
+	resume 'logs/*.log'
+	has a.d-2026-11-02.log.gz 3
+	echo 4 | gzip >logs/d-2026-11-03.log.gz
+	start add bk-add -F --match 'logs/*.log' 'a.%f'
+	wait_until 60 has a.d-2026-11-03.log.gz 4
+	stop add
+	[ ! -s add.log ]
+	resume 'logs/*.log'
+	has a.d-2026-11-01.log 1 2
+	has a.d-2026-11-02.log.gz 3
+	has a.app.log a b c
+	[ "$(logs)" = 'a.app.log a.d-2026-11-01.log a.d-2026-11-02.log.gz a.d-2026-11-03.log.gz' ]
+}
+
 @test "a dated file that was compressed in place is finished in its own log" {
 	local pattern day=0 file
 	for pattern in 'logs/*.log' 'logs/*'; do
@@ -338,7 +366,7 @@ tick() {
 	[[ $output = *'logs/app.log-20301231: a copy'* ]]
 	[[ $output = *'logs/link: a copy'* ]]
 	[[ $output = *'logs/folder: not a regular file'* ]]
-	[[ $output = *'logs/skipped.txt: left out by --exclude'* ]]
+	[[ $output = *'logs/skipped.txt: left out by --exclude, unless a shipped file'* ]]
 	[[ $output = *'logs/other.xz: the lines of this file are not stored'* ]]
 	[[ $output = *'bytes 12'* ]]
 }
