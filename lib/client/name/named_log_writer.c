@@ -115,8 +115,14 @@ static enum bk_status
 find_id_range(void *arg)
 {
 	struct bk_named_log_writer *w = arg;
+	enum bk_status status;
 
-	return (bk_ledger_id_range(w->client->tree, &w->id_range));
+	/* A log that has just been created accepts any id. */
+	if (w->has_id_range && w->last_ledger == -1)
+		return (BK_OK);
+	status = bk_ledger_id_range(w->client->tree, &w->id_range);
+	w->has_id_range = status == BK_OK;
+	return (status);
 }
 
 static enum bk_status
@@ -146,8 +152,8 @@ may_lock(void *arg, const struct bk_chain_snapshot *at)
 	    bk_named_log_ledger_params(&w->params, &at->chain, w->client);
 	status = bk_writer_check_ensemble(w->client, &w->ledger_params);
 	if (status == BK_OK)
-		status =
-		    bk_run_together(w->client->env, checks, exists ? 3 : 2);
+		status = bk_run_together(w->client->env, checks,
+		    sizeof(checks) / sizeof(*checks));
 	/* Generate the first ledger's id while the lock is being taken. The lock
 	 * is granted only if `at` is current, so the log has no higher id. */
 	if (status == BK_OK && exists)
@@ -220,7 +226,8 @@ lock_and_append(struct bk_named_log_writer *w, char owner[BK_LOCK_OWNER_SIZE])
 	    .settings = &settings,
 	    .fence = w->params.fence,
 	    .may = may_lock,
-	    .arg = w};
+	    .arg = w,
+	    .id_range = &w->id_range};
 	enum bk_status status;
 
 	assert(w->step == OPENING && w->lock == NULL);

@@ -71,6 +71,7 @@ struct bk_named_log_writer {
 	/* While OPENING: the last ledger when the writer was about to take the
 	 * lock, or -1, and the job that generates the id of the next one. */
 	int64_t last_ledger, id_range, first_id;
+	bool has_id_range;
 	struct bk_ahead id_queue;
 	struct bk_ahead_job id_job;
 

@@ -240,8 +240,9 @@ find_log(struct bk_client *c, struct bk_writer_lock *lock,
 	lock->at.last_page.n = 0;
 	if (!is_allowed(lock, request, refusal))
 		return (*refusal);
-	return (bk_named_log_create(lock->tree, request->name,
-	    request->settings, id));
+	return (bk_named_log_create_in_range(lock->tree, request->name,
+	    request->settings,
+	    request->id_range != NULL ? *request->id_range : -1, id));
 }
 
 /* Read the log's metadata into lock->at, and find its holder. The lock node is

@@ -33,6 +33,8 @@ struct bk_lock_request {
 	 * function may block, and may be NULL. */
 	enum bk_status (*may)(void *arg, const struct bk_chain_snapshot *at);
 	void *arg;
+	/* Where `may` stores a result of bk_ledger_id_range(), or NULL. */
+	const int64_t *id_range;
 };
 
 /* Acquire the writer lock of a named log, and create the log if it does not

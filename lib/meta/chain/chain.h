@@ -185,6 +185,11 @@ enum bk_status bk_named_log_lookup(const struct bk_tree *t, const char *name,
  * for the first writer. */
 enum bk_status bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, int64_t *chain_id);
+/* Do the same with a result of bk_ledger_id_range(), or -1. That saves a round
+ * trip. */
+enum bk_status bk_named_log_create_in_range(const struct bk_tree *t,
+    const char *name, const struct bk_chain *settings, int64_t id_range,
+    int64_t *chain_id);
 
 /* The maximum number of operations that a caller may add to the atomic request
  * of bk_chain_commit(). */

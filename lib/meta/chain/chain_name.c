@@ -76,8 +76,8 @@ create_nodes(const struct bk_tree *t, const char *name,
 }
 
 enum bk_status
-bk_named_log_create(const struct bk_tree *t, const char *name,
-    const struct bk_chain *settings, int64_t *chain_id)
+bk_named_log_create_in_range(const struct bk_tree *t, const char *name,
+    const struct bk_chain *settings, int64_t id_range, int64_t *chain_id)
 {
 	struct bk_chain chain = *settings;
 	struct bk_retry retry = {0};
@@ -90,7 +90,8 @@ bk_named_log_create(const struct bk_tree *t, const char *name,
 	chain.deleted_ms = 0;
 	if (chain.state == 0)
 		chain.state = BK_CHAIN_WRITING;
-	status = bk_ledger_new_id(t, &chain.id);
+	status = id_range < 0 ? bk_ledger_new_id(t, &chain.id) :
+				bk_ledger_next_id(t, id_range, &chain.id);
 	while (status == BK_OK &&
 	    (status = create_nodes(t, name, &chain, &failed)) != BK_OK) {
 		if (status == BK_ENONODE) {
@@ -111,4 +112,11 @@ bk_named_log_create(const struct bk_tree *t, const char *name,
 	}
 	*chain_id = status == BK_OK ? chain.id : -1;
 	return (status);
+}
+
+enum bk_status
+bk_named_log_create(const struct bk_tree *t, const char *name,
+    const struct bk_chain *settings, int64_t *chain_id)
+{
+	return (bk_named_log_create_in_range(t, name, settings, -1, chain_id));
 }
