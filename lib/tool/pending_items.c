@@ -1,11 +1,71 @@
 /*
  * pending_items.c - keeps the unacknowledged entries or messages in a ring
- * buffer, and their payloads in a byte queue.
+ * buffer, and their payloads in a list of small blocks. A payload is thus copied
+ * only once, and the memory follows the amount that is in flight.
  */
 #include "tool/pending_items.h"
 #include "base/ring.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
+
+/* malloc() reuses the memory of blocks of this size without system calls. */
+#define BLOCK_MAX ((size_t)64 * 1024)
+
+struct bk_payload_block {
+	struct bk_payload_block *next;
+	/* No item has its payload here once this many items have been popped. */
+	uint64_t end;
+	size_t used, size;
+	uint8_t data[];
+};
+
+static void
+free_blocks(struct bk_pending_items *p, uint64_t popped)
+{
+	struct bk_payload_block *b;
+
+	while ((b = p->oldest) != NULL && b->end <= popped) {
+		p->oldest = b->next;
+		free(b);
+	}
+	if (p->oldest == NULL)
+		p->newest = NULL;
+}
+
+/* Append a block for at least `len` bytes. Blocks start small, because a shipper
+ * has a queue for each of thousands of files. */
+static struct bk_payload_block *
+add_block(struct bk_pending_items *p, size_t len)
+{
+	size_t size = MAX(len,
+	    p->newest != NULL ? MIN(2 * p->newest->size, BLOCK_MAX) : 0);
+	struct bk_payload_block *b = malloc(sizeof(*b) + size);
+
+	if (b == NULL)
+		return (NULL);
+	*b = (struct bk_payload_block){.size = size};
+	*(p->newest != NULL ? &p->newest->next : &p->oldest) = b;
+	return (p->newest = b);
+}
+
+/* Copy the payload of the nth item ever pushed. Return NULL when out of memory. */
+static inline const uint8_t *
+copy_payload(struct bk_pending_items *p, uint64_t n, struct bk_bytes payload)
+{
+	struct bk_payload_block *b = p->newest;
+	uint8_t *to;
+
+	if ((b == NULL || b->size - b->used < payload.len) &&
+	    (b = add_block(p, payload.len)) == NULL)
+		return (NULL);
+	to = b->data + b->used;
+	if (payload.len > 0)
+		memcpy(to, payload.data, payload.len);
+	b->used += payload.len;
+	b->end = n + 1;
+	return (to);
+}
 
 struct bk_pending_items *
 bk_pending_new(bool keep)
@@ -23,7 +83,7 @@ bk_pending_free(struct bk_pending_items *p)
 {
 	if (p == NULL)
 		return;
-	bk_buf_fini(&p->payloads);
+	free_blocks(p, UINT64_MAX);
 	free(p->ring);
 	free(p);
 }
@@ -33,7 +93,6 @@ bk_pending_trim(struct bk_pending_items *p)
 {
 	if (p->count > 0)
 		return;
-	bk_buf_fini(&p->payloads);
 	free(p->ring);
 	p->ring = NULL;
 	p->first = p->cap = 0;
@@ -59,40 +118,23 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
     int64_t ledger_id, int64_t id)
 {
 	const struct bk_bytes *payload = &item->cut.payload;
+	const uint8_t *copy = NULL;
 
 	if (reserve(p, 1) == -1 ||
 	    (p->keep &&
-		bk_buf_put(&p->payloads, payload->data, payload->len) == -1))
+		(copy = copy_payload(p, bk_pending_pushed(p), *payload)) ==
+		    NULL))
 		return (-1);
 	p->ring[(p->first + p->count++) & (p->cap - 1)] =
 	    (struct bk_pending_item){.ledger_id = ledger_id,
 		.id = id,
-		.source = item->source,
+		.source = (uint32_t)item->source,
+		.payload = copy,
 		.number = item->cut.number,
 		.len = payload->len,
 		.offset = p->pushed_bytes,
 		.ended = item->cut.ended};
 	p->pushed_bytes += payload->len;
-	return (0);
-}
-
-/* Copy the payloads of `lines` into the queue. The lines must lie in one
- * buffer, in ascending order of address, because the space to reserve is
- * computed from the addresses of the first and last line. */
-static int
-keep_lines(struct bk_pending_items *p, const struct bk_bytes *lines, size_t n)
-{
-	uint8_t *to = bk_buf_reserve(&p->payloads,
-	    (size_t)(lines[n - 1].data - lines[0].data) + lines[n - 1].len);
-	size_t len = 0;
-
-	if (to == NULL)
-		return (-1);
-	for (size_t i = 0; i < n; i++) {
-		memcpy(to + len, lines[i].data, lines[i].len);
-		len += lines[i].len;
-	}
-	bk_buf_commit(&p->payloads, len);
 	return (0);
 }
 
@@ -104,17 +146,24 @@ bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
 	uint64_t offset = p->pushed_bytes;
 	size_t end, mask;
 
-	if (reserve(p, n) == -1 || (p->keep && keep_lines(p, lines, n) == -1))
+	if (reserve(p, n) == -1)
 		return (-1);
 	last = *bk_pending_at(p, bk_pending_pushed(p) - 1);
 	ring = p->ring;
 	mask = p->cap - 1;
 	end = p->first + p->count;
 	for (size_t i = 0; i < n; i++) {
+		const uint8_t *copy = NULL;
+
+		if (p->keep &&
+		    (copy = copy_payload(p, bk_pending_pushed(p) + i,
+			 lines[i])) == NULL)
+			return (-1);
 		ring[(end + i) & mask] =
 		    (struct bk_pending_item){.ledger_id = last.ledger_id,
 			.id = last.id + (int64_t)i + 1,
 			.source = last.source,
+			.payload = copy,
 			.number = last.number + i + 1,
 			.len = lines[i].len,
 			.offset = offset,
@@ -138,9 +187,7 @@ bk_pending_payload_of(const struct bk_pending_items *p,
 {
 	if (!p->keep || item == NULL || item->len == 0)
 		return ((struct bk_bytes){NULL, 0});
-	return ((struct bk_bytes){bk_buf_head(&p->payloads) +
-		(item->offset - p->ring[p->first].offset),
-	    item->len});
+	return ((struct bk_bytes){item->payload, item->len});
 }
 
 struct bk_bytes
@@ -162,7 +209,6 @@ bk_pending_pop(struct bk_pending_items *p, size_t n)
 	p->popped += n;
 	if (p->count > 0)
 		end = p->ring[p->first].offset;
-	if (p->keep)
-		bk_buf_consume(&p->payloads, (size_t)(end - start));
+	free_blocks(p, p->popped);
 	return (end - start);
 }

@@ -14,12 +14,13 @@ struct bk_pending_item {
 	/* Entry id or message id. A message id is known only after the
 	 * acknowledgement. */
 	int64_t id;
-	size_t source;
 	uint64_t number;
-	size_t len; /* Length of the payload. */
+	const uint8_t *payload; /* The queue's copy, or NULL. */
+	size_t len;             /* Length of the payload. */
 	/* Position of the payload in the concatenation of all payloads that
 	 * were ever queued, in bytes. */
 	uint64_t offset;
+	uint32_t source;
 	bool ended;
 	/* True once this entry or message is acknowledged. Earlier ones may
 	 * still be unacknowledged. */
@@ -35,7 +36,8 @@ struct bk_pending_items {
 	size_t first, count;
 	uint64_t popped;
 	uint64_t pushed_bytes;
-	struct bk_buf payloads;
+	/* The copies of the payloads, from the oldest block to the newest. */
+	struct bk_payload_block *oldest, *newest;
 };
 
 /* Create a queue. If `keep` is true, the queue also stores copies of the
@@ -54,7 +56,7 @@ int bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
     size_t n);
 /* bk_pending_first() returns the oldest entry or message in the queue, or NULL.
  * bk_pending_payload() returns its payload, which is empty unless the queue
- * stores payloads. Both results are valid until the next push. */
+ * stores payloads. Both results are valid until the next push or pop. */
 struct bk_pending_item *bk_pending_first(const struct bk_pending_items *p);
 struct bk_bytes bk_pending_payload(const struct bk_pending_items *p);
 /* Remove the `n` oldest items. Return the total length of their payloads. */
