@@ -2,7 +2,7 @@
 # Builds the Debian packages from the committed tree, checks them with lintian,
 # and installs, upgrades and purges them on a new system. Each case depends on
 # the one before it.
-# limit: 1200 s
+# limit: 600 s
 # bats file_tags=root
 
 load ../lib/shell/common
