@@ -20,7 +20,7 @@ bk-ledger cluster --cluster zk://zk1/other
 follow display "$title" 1
 display "$title" 3 >>/etc/bk/config
 # The guest has no other address.
-echo 'advertise 127.0.0.1' >>/etc/bk/config
+printf '%s 127.0.0.1\n' advertise bk-bookied@{b2,3183}.advertise >>/etc/bk/config
 systemctl start bk-bookied bk-bookied@b2
 systemctl -q enable --now bk-bookied@3183
 systemctl start bk-cluster
