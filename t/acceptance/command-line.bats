@@ -153,7 +153,7 @@ status_table() {
 	bk-bookied 1 in t/system/bookie/modes.bats
 	bk-bookied 64 = --xyzzy
 	bk-bookied 66 = --data new --inspect nowhere
-	bk-bookied 69 NO_STORE = --data other --id other --listen 127.0.0.1:0
+	bk-bookied 69 NO_STORE = --data alone --id alone --listen 127.0.0.1:0
 	bk-bookied 71 FEW_FDS = --data other --id other --listen 127.0.0.1:0
 	bk-bookied 73 in t/system/bookie/modes.bats
 	bk-bookied 74 in t/system/bookie/disk.bats
