@@ -105,7 +105,7 @@ needed_credit(const struct bk_hub_link *link)
 	TAILQ_FOREACH(other, &link->hub->links, next)
 		if (other != link && bk_hub_link_has_features(other))
 			most -= other->credit - BK_HUB_CREDIT;
-	return (MAX(BK_HUB_CREDIT, MIN(needed, most)));
+	return (MAX(BK_HUB_CREDIT, (size_t)MIN(needed, most)));
 }
 
 void
