@@ -122,6 +122,15 @@ keeps_order(const struct exec *e)
 
 /* The functions below manage jobs. A job is one message to be processed. */
 
+/* Return whether a job keeps its topic from delivering more. A retry that waits for a
+ * slot does not, or else a few bad jobs could take turns for ever. */
+static bool
+holds_back(const struct job *j)
+{
+	return (keeps_order(j->e) ||
+	    (j->state != PAUSED && (j->state != READY || j->status == -1)));
+}
+
 /* Add a job to the totals of its state, or subtract it if `sign` is -1. Then tell
  * the hub client how many bytes are waiting, so that it can apply backpressure.
  * Failed jobs count only if they total more than FAILED_MAX bytes, so that a few
@@ -137,7 +146,7 @@ account(const struct job *j, int sign)
 	e->bytes[j->state] += (size_t)sign * j->size;
 	e->nrunning += j->state == RUNNING ? sign : 0;
 	r->suspects += j->suspect && j->state <= RUNNING ? sign : 0;
-	j->topic->njobs += j->state != PAUSED || keeps_order(e) ? sign : 0;
+	j->topic->njobs += holds_back(j) ? sign : 0;
 	assert(e->nrunning >= 0 && r->suspects >= 0 && j->topic->njobs >= 0);
 	failed = e->bytes[PAUSED] + e->bytes[DEAD_LETTER];
 	r->waiting_bytes = e->bytes[READY] + (failed > FAILED_MAX ? failed : 0);

@@ -50,6 +50,20 @@ load ../../lib/shell/jobs
 	done
 }
 
+@test "a few bad jobs that are always due again do not keep untried jobs waiting" {
+	minimal_region
+	local mode
+	for mode in --shared -j2; do
+		: >ran
+		publish_backlog 7 "t$mode"
+		# Job 1 is shorter, so that no two tries end together.
+		start a hub-sub -s x $mode --retry-delay 1ms,1ms "t$mode" -- "${record[@]}" \
+		    '[ "$m.$HUB_DELIVERY" = 1.1 ] || sleep 0.03; sleep 0.03; [ "$m" = 7 ]'
+		wait_until 60 grep -qx '7 1' ran
+		stop a
+	done
+}
+
 @test "a worker that starts during an outage slows down, although it gets only retries" {
 	minimal_region
 	publish_backlog 8
