@@ -48,7 +48,7 @@ skip_gcov_files(void)
  * hides it, runs without being counted.
  */
 static void
-map_counters(size_t size)
+map_counters(size_t size, int sharing)
 {
 	char path[sizeof COUNTERS + 17];
 	struct stat st;
@@ -68,7 +68,7 @@ map_counters(size_t size)
 	if (fstat(fd, &st) == 0 &&
 	    (st.st_size == (off_t)size || ftruncate(fd, (off_t)size) == 0))
 		(void)mmap(coverage_start, size, PROT_READ | PROT_WRITE,
-		    MAP_SHARED | MAP_FIXED, fd, 0);
+		    sharing | MAP_FIXED, fd, 0);
 	(void)close(fd);
 }
 
@@ -81,7 +81,9 @@ start_counting(void)
 	bool is_program =
 	    getauxval(AT_PHDR) == (uintptr_t)&elf_header + elf_header.e_phoff;
 
-	map_counters((uintptr_t)coverage_end - (uintptr_t)coverage_start);
+	/* gcov adds the counts in its files to the counters before it writes them. */
+	map_counters((uintptr_t)coverage_end - (uintptr_t)coverage_start,
+	    dump != NULL ? MAP_PRIVATE : MAP_SHARED);
 	if (dump != NULL &&
 	    strcmp(dump, is_program ? "program" : "library") == 0) {
 		write_gcov_files();

@@ -43,7 +43,11 @@ make_tree() {
 
 	build/coverage/bin/bk-add xec
 	build/coverage/bin/bk-add exit
+	# gcov merges the counts of two binaries that share a source.
+	cp build/coverage/bin/bk-add build/coverage/bin/twin
+	cp -r build/coverage/counters before
 	run -0 python3 t/coverage/report.py build/coverage
+	diff -r before build/coverage/counters
 	diff - build/coverage/unexecuted <<-'END'
 		bk-add/main.c:5: return 0;
 		lib/base/end.c:11: critical: }
