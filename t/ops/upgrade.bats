@@ -177,7 +177,7 @@ start_hubs() {
 		[ ! -e jobs ] || [ "$(timeout 60 hub-sub -s reader --drain \
 		    -o '%s/%d ' jobs)" = '1/2 3/1 ' ]
 		[ ! -e holes ] || [ "$(timeout 60 hub-sub -s reader --seek start --drain \
-		    sparse 2>&1 | xargs)" = '2 11' ]
+		    sparse 2>&1 | without_slow_hubs | xargs)" = '2 11' ]
 		[ ! -e packed ] ||
 		    timeout 60 hub-sub -s reader --drain bulk | cmp - <(seq 10000)
 		if [ -e east ]; then

@@ -311,11 +311,16 @@ ready_or_dead() {
 	[ -s "$1.ready" ] || has_ended "${pid[$1]}"
 }
 
-# Prints $stderr of "run --separate-stderr" without the warning about slow hubs,
-# which a busy machine can cause.
+# Copies standard input without the warning about slow hubs, which a busy machine can
+# cause.
+without_slow_hubs() {
+	grep -v ': no hub is responding$'
+}
+
+# Prints $stderr of "run --separate-stderr" without that warning.
 said() {
 	# shellcheck disable=SC2154 # set by run
-	grep -v ': no hub is responding$' <<<"$stderr"
+	without_slow_hubs <<<"$stderr"
 }
 
 # await_registration NAME...: waits until each restarted bookie has replaced the

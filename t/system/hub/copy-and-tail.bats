@@ -101,10 +101,10 @@ contents() {
 	kill -CONT "${pid[b1]}"
 	await a
 	[ "$(xargs <a.out)" = '1 2 3 4 5' ]
-	start b hub-sub -s x -n 1 --idle-exit 2s t
+	start b hub-sub -s x -n 1 --idle-exit 8s t
 	wait_until 60 has_lines 1 b.out
 	stop h1
-	run -124 timeout 3 tail -f /dev/null --pid "${pid[b]}" -s 0.05
+	run -124 timeout 9 tail -f /dev/null --pid "${pid[b]}" -s 0.05
 	start_hub h1
 	await b
 	[ "$status" -eq 0 ]

@@ -28,7 +28,7 @@ stores_less_than() {
 
 # peeked OPTION...: prints the ids that --peek finds, and any warning.
 peeked() {
-	sub --peek -o '%i\n' "$@" t 2>&1 | xargs
+	sub --peek -o '%i\n' "$@" t 2>&1 | without_slow_hubs | xargs
 }
 
 # bats test_tags=slow
@@ -55,7 +55,8 @@ peeked() {
 	for name in y x; do
 		prints_nothing sub -s $name --seek start -c 0 t
 		[ "$(sub -s $name --lag t)" = 2 ]
-		[ "$(sub -s $name --drain -o '%i %S\n' t 2>&1 | xargs)" = '2 10000 400 10000' ]
+		[ "$(sub -s $name --drain -o '%i %S\n' t 2>&1 |
+		    without_slow_hubs | xargs)" = '2 10000 400 10000' ]
 	done
 	run ! grep 'skipping message ids' h1.log
 }

@@ -225,8 +225,9 @@ has_expired() {
 	export CLOCK_OFFSET_FILE=$dir/offset
 	set_offset $((-40 * 86400))
 	with_jump start_hub h1 --shards 1
-	hub-pub --keep 3s topic
-	hub-pub --keep 4s timer
+	# The limit must leave enough time for the restart below on a busy machine.
+	hub-pub --keep 20s topic
+	hub-pub --keep 21s timer
 	set_offset 0
 	wait_until 60 grep -q 'new messages are 345[0-9]* s behind' h1.log
 	# The jump itself stops delaying retention once the limit has passed.
