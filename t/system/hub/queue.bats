@@ -14,8 +14,9 @@ is_listed() {
 	[ "$(hub-relay --list subscriptions | grep -c "$2")" -eq "$1" ]
 }
 
+# The share of each hub depends on its random id, and may be small.
 has_two_owners() {
-	[ "$(hub-relay --list hubs | awk '$5 >= 4' | wc -l)" -eq 2 ]
+	[ "$(hub-relay --list hubs | awk '$5 > 0' | wc -l)" -eq 2 ]
 }
 
 # bats test_tags=slow
