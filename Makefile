@@ -514,10 +514,10 @@ explore:
 	@$(MAKE) --no-print-directory prepare-java
 	@BUILD=$(BUILD) exec t/explore/run '$(MINUTES)' $(TESTS)
 
-# The default omits the tests that use other builds of the programs or Apache's.
+# The default omits the tests that use only other builds of the programs, or Apache's.
 coverage: TESTS = quick slow acceptance sim powerloss $(filter-out \
-	$(patsubst %,t/ops/%.bats,abi fibers html install libraries packages \
-	mixed-releases),$(wildcard t/ops/*.bats))
+	$(patsubst %,t/ops/%.bats,abi fibers html install libraries packages), \
+	$(wildcard t/ops/*.bats))
 coverage:
 	@.ci/install build test full
 	@$(parallel) tests COVER=1

@@ -18,11 +18,14 @@ acknowledge(void)
 	struct bk_connection *c = connect_with(arguments[0]),
 			     *other = connect_with(arguments[0]);
 	struct bk_subscription *s, *second;
+	struct bk_appender *appender;
 	const struct bk_item *item;
 	uint64_t id;
 	int fd;
 
 	EXPECT(BK_INVALID, bk_publish(c, "", "", 0, NULL));
+	EXPECT(BK_INVALID, bk_write_topic(c, "news\r", NULL, &appender));
+	CHECK(strstr(bk_error(), "carriage return") != NULL);
 	EXPECT(BK_INVALID, bk_publish(c, "news", NULL, 1, NULL));
 	CHECK(strcmp(bk_error(), "the data is NULL") == 0);
 	EXPECT(BK_INVALID, bk_publish(c, "news", large, sizeof(large), NULL));

@@ -84,6 +84,20 @@ finishes_deletion() {
 	[ -e interrupted ]
 }
 
+@test "an interrupted deletion is finished despite a failed transaction" {
+	local n=0
+	stop b1
+	cp -a cluster intact
+	until [ "$(bk-ledger list --names -o '%n\n')" = other ] && has_all; do
+		rm -rf fault cluster
+		cp -a intact cluster
+		with_fault $((++n)) bk-ledger delete -y log || :
+		[ -e fault ]
+	done
+	start_bookie b1
+	with_each_fault is_deleted bk-ledger delete -y log
+}
+
 @test "a ledger in use is deleted by force despite a failed transaction" {
 	with_each_fault lacks_first bk-ledger delete -y --force "${ids[0]}"
 }

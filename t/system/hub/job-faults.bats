@@ -7,10 +7,7 @@
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 load ../../lib/shell/subs
-
-lag_is() {
-	[ "$(sub -s x --lag t)" = "$1" ]
-}
+load ../../lib/shell/jobs
 
 @test "a message stays unacknowledged if its command has disappeared" {
 	minimal_region
@@ -38,6 +35,23 @@ lag_is() {
 	sub -s x --drain --dead-letter dead t -- sh -c 'exit 65'
 	[ "$(sub -s dead-letter --peek -o '%h' dead)" = \
 	    'dead-topic=first,dead-id=1,dead-subscriber=x,dead-reason=exit status 65' ]
+}
+
+@test "dead letters that exceed the window of a publisher are all stored" {
+	minimal_region
+	sub -s x -c 0 t
+	seq -f %01000000.0f 18 | hub-pub t
+	start a hub-sub -s x -j 18 -c 18 --dead-letter dead t -- \
+	    sh -c "cat >/dev/null; echo >>ran; $await_go; echo >>ended; exit 65"
+	wait_until 60 has_lines 18 ran
+	suspend_process h1
+	touch go
+	wait_until 60 has_lines 18 ended
+	kill -CONT "${pid[h1]}"
+	await a
+	[ "$status" -eq 0 ]
+	[ "$(sub -s dead-letter --peek dead | sed 's/^0*//' | sort -nu)" = "$(seq 18)" ]
+	lag_is 0
 }
 
 @test "a failing message is given up once another consumer has acknowledged it" {

@@ -97,6 +97,20 @@ peeked() {
 	[[ $output = *'the unacknowledged messages 1 to 13 (2 in all);'* ]]
 }
 
+@test "a bound discards only the oldest of the failed jobs" {
+	minimal_region
+	sub -s x -c 0 --bound 3 t
+	fail_jobs '1|3' --retry-delay 1h
+	for count in 3 1; do
+		seq $count | hub-pub t
+		wait_until 60 lag_is 2
+	done
+	stop a
+	seq 2 | hub-pub t
+	lag_is 3
+	[ "$(peeked -s x)" = '3 5 6' ]
+}
+
 @test "a job that a bound has discarded is in no figure, and is not retried" {
 	minimal_region
 	sub -s x -c 0 --bound 2 t

@@ -5,6 +5,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/damage
 load ../../lib/shell/journal
 
 setup() {
@@ -380,6 +381,23 @@ expires() {
 	bk-ledger set --keep-time 0 log
 	resume --seal key
 	[ "$(bk-read --seal key log | grep -c '"before"')" -eq 1 ]
+}
+
+# bats test_tags=slow
+@test "the cursor is found behind a corrupt entry" {
+	journal_say EARLY
+	head -c 300K /dev/urandom >filler
+	send_field filler
+	journal_say last
+	start add with_journal bk-add -F -T --journal log
+	wait_until 60 grep -q '"last"' add.out
+	stop add KILL
+	bk-ledger close "$(bk-ledger list -o '%l\n' log)"
+	corrupt b1 EARLY
+	journal_say after
+	resume
+	last=$(bk-ledger list -o '%l\n' log | tail -n 1)
+	[ "$(bk-read "$last" | jq -r 'select(.SYSLOG_IDENTIFIER == "test") | .MESSAGE')" = after ]
 }
 
 @test "the cursor is found behind a deleted ledger" {
