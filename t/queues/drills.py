@@ -8,6 +8,7 @@ import json
 import random
 import signal
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from process import Failure, Process, attempt, let_pass, step, wait_until
@@ -64,15 +65,26 @@ def await_backlog(region: Region, subscriber: str, count: int) -> None:
         for hub in region.hubs), f"a backlog of {count} for {subscriber}", 0.2)
 
 
-def await_link_backlog(region: Region, count: int) -> None:
-    wait_until(lambda: link_figures(region)["backlog"] == count,
-               f"a backlog of {count} on the link of {region.name}", 0.2)
+def await_link(region: Region, condition: Callable[[dict[str, int]], bool],
+               what: str) -> dict[str, int]:
+    """Return the figures that meet the condition. The next may lack a moving shard."""
+    figures: dict[str, int] = {}
+
+    def is_met() -> bool:
+        figures.update(link_figures(region))
+        return condition(figures)
+    wait_until(is_met, f"{what} on the link of {region.name}", 0.2)
+    return figures
 
 
-def check_link_age(region: Region, earliest: float, latest: float) -> None:
+def await_link_backlog(region: Region, count: int) -> dict[str, int]:
+    return await_link(region, lambda f: f["backlog"] == count, f"a backlog of {count}")
+
+
+def check_link_age(region: Region, count: int, earliest: float, latest: float) -> None:
     """The oldest waiting message was published between these monotonic times."""
     low = (time.monotonic() - latest) * 1000
-    age = link_figures(region)["lag_ms"]
+    age = await_link_backlog(region, count)["lag_ms"]
     high = (time.monotonic() - earliest) * 1000
     if not low - CLOCK_ERROR_MS <= age <= high + CLOCK_ERROR_MS:
         raise Failure(f"the link's lag is {age} ms instead of {low:.0f} to {high:.0f}")
@@ -96,9 +108,11 @@ def outage(region: Region, rng: random.Random, seconds: int) -> None:
         region, "orders", count,
         ["-j", slots, "--max-tries", "5", "--dead-letter", "orders.dead"],
         "[ ! -e down ] && echo $(cat) >>charged")
+    # A busy machine must not prolong the outage, because the number of jobs is fixed.
+    began = time.monotonic()
     for second in range(seconds):
         publish(region, "orders", second * JOBS_PER_SECOND, JOBS_PER_SECOND)
-        let_pass(1)
+        let_pass(began + second + 1 - time.monotonic())
     Path("down").unlink()
     drain(region, "orders", workers)
     jobs = seconds * JOBS_PER_SECOND
@@ -166,13 +180,12 @@ def cut_off(source: Region, other: Region, rng: random.Random) -> None:
     let_pass(1)
     publish(source, "events", 2, count - 1)
     await_link_backlog(source, count)
-    check_link_age(source, began, published)
+    check_link_age(source, count, began, published)
     await_backlog(source, "stopped", 1 + count)
     wait_until(lambda: "largest backlog: " in attempt(
         *source.command("bk-ledger", "status")).stdout, "status to name a backlog")
     restart_hubs(source, "--peer-keep", "1s")
-    wait_until(lambda: link_figures(source)["lost"], "the backlog to be dropped", 0.2)
-    if (lost := link_figures(source)["lost"]) != count:
+    if (lost := await_link(source, lambda f: f["lost"] > 0, "a loss")["lost"]) != count:
         raise Failure(f"{count} messages were dropped, but the hubs count {lost}")
     restart_hubs(source)
     source.link.start()
