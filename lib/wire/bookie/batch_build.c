@@ -203,7 +203,7 @@ compressor_new(bool fast)
 		return (NULL);
 	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel, fast ? -1 : 1);
 	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 7);
-	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_hashLog, fast ? 10 : 12);
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_hashLog, fast ? 10 : 11);
 	return (c);
 }
 
