@@ -65,6 +65,9 @@ struct catchup {
 	/* Number of log entries whose messages were sent during this catch-up.
 	 * Read-ahead grows with this number. */
 	size_t entries;
+	/* The last of those entries had at least LOG_BULK_ENTRY_SIZE bytes. The
+	 * limits on reading ahead and on a burst are then halved. */
+	bool is_bulk;
 	/*
 	 * The next batch of index hits (log entries with messages of the topic)
 	 * is requested before the current batch is used up. `early` is true
@@ -418,6 +421,8 @@ read_ahead(struct attachment *a)
 		size_t share = MIN(AHEAD_TOTAL, fitting) / count_readers(a);
 
 		distance = MIN(distance, share);
+		if (c->is_bulk)
+			distance -= distance / 2;
 	}
 	if (c->ahead <= c->i)
 		c->ahead = c->i + 1;
@@ -520,6 +525,7 @@ use_entry(struct attachment *a, enum bk_status status,
 		return (false);
 	} else {
 		c->entries++;
+		c->is_bulk = entry->payload.len >= LOG_BULK_ENTRY_SIZE;
 		/* If this attachment is reading a long backlog and no other
 		 * attachment lags, make this entry the first that the cache
 		 * evicts. The backlog then does not displace other entries, and
@@ -542,7 +548,8 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	c->read = NULL;
 	for (int n = 1; use_entry(a, status, entry); n++) {
 		status = BK_OK;
-		if (n == BURST_MAX || c->i == c->n ||
+		if (n >= (c->is_bulk ? BURST_MAX / 2 : BURST_MAX) ||
+		    c->i == c->n ||
 		    (entry = log_cached(a->deliver->log, c->hits[c->i].pos)) ==
 			NULL) {
 			read_next(a);

@@ -23,6 +23,8 @@
  * small for the next entry's buffer.
  */
 #define SHRINK_ABOVE 4096
+/* The runs of an entry count as long if they average this many messages. */
+#define LONG_RUN 32
 
 static void send_due(struct log *l);
 
@@ -55,8 +57,8 @@ log_out(struct log *l)
 	 * full. Allocate its whole buffer at once, so that the buffer does not
 	 * have to be resized later. */
 	if (l->nsent > 1 && l->out.data == NULL &&
-	    (l->out.data = malloc(LOG_ENTRY_SIZE + SHRINK_ABOVE)) != NULL)
-		l->out.cap = LOG_ENTRY_SIZE + SHRINK_ABOVE;
+	    (l->out.data = malloc(l->entry_limit + SHRINK_ABOVE)) != NULL)
+		l->out.cap = l->entry_limit + SHRINK_ABOVE;
 	if (bk_buf_reserve(&l->out, ENTRY_HEAD) == NULL)
 		log_fail(l, BK_ENOMEM);
 	else
@@ -95,6 +97,10 @@ log_end_entry(struct log *l)
 		k->data[0] = ENTRY_VERSION_PACKED;
 	l->needs_version_2 = false;
 	l->padding = 0;
+	l->entry_limit = LOG_ENTRY_SIZE;
+	if (l->is_packed && len >= LOG_ENTRY_SIZE &&
+	    l->nsingles <= l->nrecords / LONG_RUN)
+		l->entry_limit = LOG_BULK_ENTRY_SIZE;
 	if (l->out.cap - len > SHRINK_ABOVE && (data = malloc(len)) != NULL) {
 		k->data = memcpy(data, k->data, len);
 		bk_buf_fini(&l->out);
@@ -108,7 +114,7 @@ log_end_entry(struct log *l)
 	l->waiting_bytes += len;
 	l->was_full = l->was_full || log_full(l);
 	bk_buf_init(&l->out);
-	l->nrecords = 0;
+	l->nrecords = l->nsingles = 0;
 }
 
 void
@@ -130,7 +136,7 @@ count_records(struct log *l, uint32_t n)
 		l->since = bk_now(l->client->env);
 	l->nrecords += n;
 	l->tickets += n;
-	if (entry_size(l) >= LOG_ENTRY_SIZE) {
+	if (entry_size(l) >= l->entry_limit) {
 		log_end_entry(l);
 		send_due(l);
 	} else if (l->nsent == 0) {
@@ -141,6 +147,7 @@ count_records(struct log *l, uint32_t n)
 uint64_t
 log_put(struct log *l)
 {
+	l->nsingles++;
 	count_records(l, 1);
 	return (l->tickets);
 }
@@ -148,9 +155,9 @@ log_put(struct log *l)
 size_t
 log_room(const struct log *l)
 {
-	return (l->nrecords == 0 || entry_size(l) >= LOG_ENTRY_SIZE ?
+	return (l->nrecords == 0 || entry_size(l) >= l->entry_limit ?
 		0 :
-		LOG_ENTRY_SIZE - entry_size(l));
+		l->entry_limit - entry_size(l));
 }
 
 int
@@ -363,6 +370,7 @@ log_new(struct bk_client *c, struct claim *claim, struct cache *cache,
 	l->arg = arg;
 	l->shard = claim_shard(claim);
 	l->ledger_size = LOG_LEDGER_SIZE;
+	l->entry_limit = LOG_ENTRY_SIZE;
 	bk_client_defaults(c);
 	STAILQ_INIT(&l->waiting);
 	STAILQ_INIT(&l->sent);

@@ -7,7 +7,7 @@
  * position: the ledger's number in the chain and the entry id.
  *
  * Batching uses no timer. An entry is sent when no other is in flight, or when
- * it reaches LOG_ENTRY_SIZE bytes. A log may always have LOG_IN_FLIGHT_OWN
+ * it is complete; see LOG_ENTRY_SIZE. A log may always have LOG_IN_FLIGHT_OWN
  * entries in flight, and more while all logs of the hub together have less than
  * LOG_IN_FLIGHT_BYTES in flight.
  *
@@ -34,6 +34,12 @@
  * never decompresses another.
  */
 #define LOG_ENTRY_SIZE 65536
+/*
+ * That size after a complete entry which consisted of long runs of messages.
+ * Larger entries compress faster, and subscribers read most of such an entry
+ * anyway. The ledger writer compresses only entries of up to 128 KiB.
+ */
+#define LOG_BULK_ENTRY_SIZE ((size_t)120 * 1024)
 #define LOG_IN_FLIGHT_OWN 4
 /*
  * The limit on unacknowledged bytes for all logs of the hub together. It is

@@ -55,6 +55,8 @@ struct log {
 	 * records. */
 	struct bk_buf out;
 	uint32_t nrecords;
+	uint32_t nsingles;  /* how many of those are not in a run */
+	size_t entry_limit; /* the size at which the entry is complete */
 	size_t
 	    padding; /* how much larger its runs are when they are unpacked */
 	/* The entry being built in `out` must use format version 2. */

@@ -102,7 +102,7 @@ store_run(struct shard *s, struct batch *b, struct record *r,
 {
 	struct topic *t = topics_at(s->topics, b->topic);
 	size_t max = (size_t)MIN(template->left, last - r->id);
-	size_t room = log_room(s->log);
+	size_t room = log_room(s->log), bytes = 0;
 	struct message_run run;
 
 	run.n = run.unpacked = 0;
@@ -110,11 +110,16 @@ store_run(struct shard *s, struct batch *b, struct record *r,
 	     run.n < max && run.unpacked < room && b->next.header.data == NULL;
 	     advance(b)) {
 		message_run_add(&run, template, b->next.body);
-		s->hub->counters.publish_bytes += b->next.body.len;
+		bytes += b->next.body.len;
 	}
+	s->hub->counters.publish_bytes += bytes;
 	if (run.n > 0 && log_put_run(s->log, &run) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return (-1);
+	}
+	if (!t->has_policy) {
+		r->id += run.n;
+		return (note_message(s, t, r, 0));
 	}
 	for (size_t i = 0; i < run.n; i++) {
 		r->id++;

@@ -203,6 +203,62 @@ test_malformed(void)
 	world_end(&w);
 }
 
+/* Return the size of the largest entry from the entry *next on, and advance *next to
+ * the end of the log. */
+static size_t
+largest_entry(const struct world *w, uint32_t *next)
+{
+	const struct log_entry *entry;
+	size_t largest = 0;
+
+	for (; (entry = log_cached(w->hub.shard->log,
+		    (struct bk_shard_position){1, *next})) != NULL;
+	     ++*next)
+		largest = MAX(largest, entry->payload.len);
+	return (largest);
+}
+
+/* Publish one request with 900 messages. Every `step`th has a header, which ends a run. */
+static void
+publish_runs(struct client *pub, int step)
+{
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "t", "");
+	struct bk_buf more = {0};
+
+	r.message.body = (struct bk_bytes){noise, 400};
+	for (int i = 1; i < 900; i++)
+		(void)bk_hub_item_put(&more, r.message.body,
+		    (struct bk_bytes){(const uint8_t *)"\x12\x01x",
+			i % step == 0 ? 3 : 0});
+	r.more = bk_buf_content(&more);
+	if (request_code(pub, r) != BK_HUB_OK)
+		abort();
+	bk_buf_fini(&more);
+}
+
+static void
+test_entry_sizes(void)
+{
+	uint32_t next = 0;
+	struct world w;
+
+	tap_case("only long runs are stored in larger entries");
+	world_begin(&w);
+	publish_runs(w.pub, 8);
+	is_int(largest_entry(&w, &next) / 1024, LOG_ENTRY_SIZE / 1024,
+	    "short runs");
+	publish_runs(w.pub, 1000);
+	is_int(largest_entry(&w, &next) / 1024, LOG_BULK_ENTRY_SIZE / 1024,
+	    "long runs");
+	/* The first entry after long runs may still be large. */
+	publish_runs(w.pub, 8);
+	(void)largest_entry(&w, &next);
+	publish_runs(w.pub, 8);
+	is_int(largest_entry(&w, &next) / 1024, LOG_ENTRY_SIZE / 1024,
+	    "short runs again");
+	world_end(&w);
+}
+
 int
 main(void)
 {
@@ -212,5 +268,6 @@ main(void)
 	for (long seed = 0; seed < SEEDS; seed++)
 		test_seed(seed);
 	test_malformed();
+	test_entry_sizes();
 	return (tap_done());
 }
