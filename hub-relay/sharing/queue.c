@@ -377,7 +377,6 @@ take(struct attachment *a, struct job_list *l, struct job *j,
     const struct record *m)
 {
 	struct queue *q = queue_open(a, l);
-	int64_t now_ms = attachment_clock(a);
 
 	if (q == NULL) {
 		client_end(attachment_client(a), "out of memory");
@@ -387,7 +386,8 @@ take(struct attachment *a, struct job_list *l, struct job *j,
 		return;
 	/* A job that has failed may have to wait for a certain worker, so it
 	 * must not take up the space of the fresh jobs. */
-	if (j->due_ms > now_ms || j->failed_in != 0) {
+	if ((j->due_ms != 0 && j->due_ms > attachment_clock(a)) ||
+	    j->failed_in != 0) {
 		expect(q, j->due_ms);
 		return;
 	}
@@ -395,7 +395,7 @@ take(struct attachment *a, struct job_list *l, struct job *j,
 		struct worker *w = next_worker(q->pool);
 
 		if (can_accept(w)) {
-			send_job(q, j, m->body, w, now_ms);
+			send_job(q, j, m->body, w, attachment_clock(a));
 			return;
 		}
 	}

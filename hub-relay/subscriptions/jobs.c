@@ -91,6 +91,13 @@ search(const struct job_list *l, size_t low, uint64_t id)
 
 	if (high > 0 && l->items[high - 1].id < id)
 		return (high);
+	/* The ids are usually consecutive. */
+	if (low < high && id - l->items[low].id < high - low) {
+		size_t guess = low + (size_t)(id - l->items[low].id);
+
+		if (l->items[guess].id == id)
+			return (guess);
+	}
 	while (low < high && l->items[low].id < id) {
 		size_t middle = low + (high - low) / 2;
 
