@@ -63,8 +63,8 @@ free_details(struct bk_hub_call *c)
 {
 	if (c->kind == BK_CALL_OTHER)
 		free(c->other.request);
-	else if (c->kind == BK_CALL_PUBLISH && c->publish.tags.data != NULL)
-		bk_buf_fini(&c->publish.tags);
+	else if (c->kind == BK_CALL_PUBLISH)
+		bk_hub_publish_free(c);
 }
 
 void
@@ -162,9 +162,9 @@ bk_hub_calls_fini(struct bk_hub *h)
 int
 bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
 {
-	struct bk_buf *out = bk_hub_link_out(link);
-	int r = c->kind == BK_CALL_PUBLISH ? bk_hub_publish_send(c, out) :
-					     bk_hub_other_send(c, out);
+	int r = c->kind == BK_CALL_PUBLISH ?
+	    bk_hub_publish_send(c, link) :
+	    bk_hub_other_send(c, bk_hub_link_out(link));
 
 	if (r == 0)
 		c->link = link;

@@ -43,7 +43,9 @@ void bk_hub_handle_response(struct bk_hub_link *link,
 bool bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status);
 
 /* hub_publish.c */
-int bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out);
+int bk_hub_publish_send(struct bk_hub_call *c, struct bk_hub_link *link);
+/* Free what only a PUBLISH request has. */
+void bk_hub_publish_free(struct bk_hub_call *c);
 /* Split the first message off the batch `c`, which must not be in flight. The
  * message becomes a separate request, which is queued before `c`. Return that
  * request, or NULL if out of memory. */

@@ -14,11 +14,13 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "loop/conn/conn.h"
 #include "wire/hedwig/hedwig_publish.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -39,12 +41,21 @@
 /* If bk_hub_publish_more() gets at least this many messages, it allocates the
  * memory for a full batch at once. */
 #define LONG_RUN 128
+/* A batch of at least this many bytes is not copied to the connection's queue. */
+#define SHARE_MIN 16384
 
 /* limit on unacknowledged messages after bk_hub_allow_bulk_window() */
 #define BULK_WINDOW 65535
 
 static_assert(BK_HUB_WINDOW <= BULK_WINDOW && BULK_WINDOW <= PENDING_MASK,
     "the window must fit into PENDING_BITS");
+
+/* The content of a request, which the request shares with the output queues of
+ * connections. A request may fail or be resent while it is still in a queue. */
+struct bk_hub_shared_content {
+	unsigned refs;
+	uint8_t *data;
+};
 
 /* The functions below assign sequence numbers to published messages. */
 
@@ -86,6 +97,78 @@ bk_hub_publish_reset(struct bk_hub *h)
 	h->producer = h->producer >> (64 - PRODUCER_BITS) | 1;
 }
 
+/* The functions below send a batch without copying it. */
+
+static void
+release_content(void *arg)
+{
+	struct bk_hub_shared_content *shared = arg;
+
+	if (--shared->refs > 0)
+		return;
+	free(shared->data);
+	free(shared);
+}
+
+/* Give up the request's shared content, and continue with `content`. */
+static void
+replace_shared(struct bk_hub_call *c, struct bk_buf content)
+{
+	release_content(c->publish.shared);
+	c->publish.shared = NULL;
+	c->content = content;
+}
+
+/* Make the content of a request safe to change. Return -1 if out of memory. */
+static int
+unshare_content(struct bk_hub_call *c)
+{
+	struct bk_buf copy = {0};
+
+	if (c->publish.shared == NULL)
+		return (0);
+	if (bk_buf_put(&copy, bk_buf_head(&c->content),
+		bk_buf_len(&c->content)) == -1)
+		return (-1);
+	replace_shared(c, copy);
+	return (0);
+}
+
+void
+bk_hub_publish_free(struct bk_hub_call *c)
+{
+	if (c->publish.tags.data != NULL)
+		bk_buf_fini(&c->publish.tags);
+	if (c->publish.shared != NULL)
+		replace_shared(c, (struct bk_buf){0});
+}
+
+/* Queue `r`, the request of the call `c`, with a reference to r->more. */
+static int
+send_shared(struct bk_hub_call *c, const struct bk_hub_request *r,
+    struct bk_hub_link *link)
+{
+	struct bk_hub_shared_content *shared = c->publish.shared;
+	struct bk_buf *out = bk_hub_link_out(link);
+	size_t before = bk_buf_len(out);
+
+	if (shared == NULL) {
+		if ((shared = malloc(sizeof(*shared))) == NULL)
+			return (-1);
+		*shared = (struct bk_hub_shared_content){1, c->content.data};
+		c->publish.shared = shared;
+	}
+	if (bk_hub_publish_head_encode(r, out) == -1)
+		return (-1);
+	shared->refs++;
+	if (bk_conn_out_ref(link->dialer.conn, r->more, release_content,
+		shared) == 0)
+		return (0);
+	shared->refs--;
+	out->end = out->start + before;
+	return (-1);
+}
+
 /* The functions below queue, send and complete publish requests. */
 
 static bool
@@ -121,6 +204,7 @@ call_new(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 	c->topic_len = topic.len;
 	c->publish.tag = tag;
 	c->publish.tags = (struct bk_buf){0};
+	c->publish.shared = NULL;
 	c->publish.count = 1;
 	c->publish.open = true;
 	if (bk_buf_put(&c->content, topic.data, topic.len) == 0 &&
@@ -293,12 +377,15 @@ tag_at(const struct bk_hub_call *c, uint32_t i)
 struct bk_hub_call *
 bk_hub_publish_split(struct bk_hub_call *c)
 {
-	struct bk_bytes topic = bk_hub_call_topic(c);
-	struct bk_bytes rest = items_of(c);
+	struct bk_bytes topic, rest;
 	struct bk_hub_call *first;
 	struct bk_hub_message m;
 
 	assert(c->publish.count > 1);
+	if (unshare_content(c) == -1)
+		return (NULL);
+	topic = bk_hub_call_topic(c);
+	rest = items_of(c);
 	bk_hub_item_take(&rest, &m);
 	first =
 	    call_new(c->route->hub, topic, m.body, m.header, c->publish.tag);
@@ -326,7 +413,7 @@ bk_hub_publish_split(struct bk_hub_call *c)
 }
 
 int
-bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
+bk_hub_publish_send(struct bk_hub_call *c, struct bk_hub_link *link)
 {
 	struct bk_hub *h = c->route->hub;
 	struct bk_hub_request *r = &h->publish;
@@ -343,7 +430,9 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
 	r->follows = r->number != 0 && has_pending_predecessor(h, c);
 	r->asks_kept = h->events.not_kept != NULL &&
 	    bk_hub_link_has_features(c->route->link);
-	return (bk_hub_request_encode(r, out));
+	if (r->more.len >= SHARE_MIN)
+		return (send_shared(c, r, link));
+	return (bk_hub_request_encode(r, bk_hub_link_out(link)));
 }
 
 /* Subtract a finished request's messages from the totals of unacknowledged

@@ -78,6 +78,9 @@ struct bk_hub_call {
 			/* the caller's tags for the remaining messages, as an
 			 * array of void * */
 			struct bk_buf tags;
+			/* owns the memory of `content` if a connection was
+			 * given a reference to it; otherwise NULL */
+			struct bk_hub_shared_content *shared;
 			uint64_t hash; /* keyed hash of the topic name */
 			/* sequence number of the first message; 0 with Java
 			 * hubs */

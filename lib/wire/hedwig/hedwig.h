@@ -306,6 +306,10 @@ enum bk_status bk_hub_request_decode(const uint8_t *payload, size_t len,
     struct bk_hub_request *r);
 /* Append a complete frame. Return 0, or -1 with errno ENOMEM or EMSGSIZE. */
 int bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out);
+/* Do the same for a PUBLISH request that fits into a frame, but omit the bytes of
+ * r->more. The caller must send those next. */
+int bk_hub_publish_head_encode(const struct bk_hub_request *r,
+    struct bk_buf *out);
 
 enum bk_hub_event { BK_HUB_NO_EVENT, BK_HUB_TOPIC_MOVED, BK_HUB_FORCED_CLOSED };
 

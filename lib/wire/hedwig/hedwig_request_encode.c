@@ -187,3 +187,24 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 	    r->topic.len > 0 ? r->topic : no_topic);
 	return (bk_hub_frame_end(out, payload, part_write(r, p)));
 }
+
+int
+bk_hub_publish_head_encode(const struct bk_hub_request *r, struct bk_buf *out)
+{
+	struct bk_hub_request head = *r;
+	size_t start = bk_buf_len(out);
+	uint8_t field[2 * BK_VARINT_MAX];
+	size_t len = bk_varint_put(field, F_REQ_MORE << 3 | BK_PB_BYTES);
+
+	len += bk_varint_put(field + len, r->more.len);
+	head.more.len = 0;
+	if (bk_hub_request_encode(&head, out) == -1)
+		return (-1);
+	if (bk_buf_put(out, field, len) == -1) {
+		out->end = out->start + start;
+		return (-1);
+	}
+	bk_be32_put(bk_buf_head(out) + start,
+	    (uint32_t)(bk_buf_len(out) - start - 4 + r->more.len));
+	return (0);
+}

@@ -4,6 +4,9 @@
  */
 #include "t/lib/fixtures/fakehub_client.h"
 
+#include "client/hub/hub_impl.h"
+#include "wire/hedwig/hedwig_publish.h"
+
 #include <limits.h>
 
 static void
@@ -216,6 +219,99 @@ test_window(void)
 	end();
 }
 
+/* Large batches, which a connection sends from the memory of their requests. */
+
+#define LARGE_COUNT 12000
+#define LARGE_BODY 1000
+
+static size_t received, wrong_bodies;
+static struct fake_conn *stalled;
+
+static struct bk_bytes
+large_body(uint64_t number)
+{
+	static uint8_t body[LARGE_BODY];
+
+	memset(body, (uint8_t)number, sizeof(body));
+	return ((struct bk_bytes){body, sizeof(body)});
+}
+
+/* Check the messages of a request. Hub 1 stops reading after its first request and
+ * never responds, and the other hubs confirm every request. */
+static bool
+check_bodies(struct fake_conn *g, const struct bk_hub_request *q)
+{
+	struct bk_hub_message m = q->message;
+	struct bk_bytes rest = q->more;
+
+	if (q->type != BK_HUB_REQ_PUBLISH)
+		return (false);
+	for (uint32_t i = 0; i <= q->nmore; i++, received++) {
+		if (i > 0)
+			bk_hub_item_take(&rest, &m);
+		wrong_bodies +=
+		    !bk_bytes_equal(m.body, large_body(q->number + i));
+	}
+	if (g->hub != &hubs[1]) {
+		respond(g,
+		    &(struct bk_hub_response){.txn_id = q->txn_id,
+			.has_id = true,
+			.id = q->number});
+	} else if (stalled == NULL) {
+		stalled = g;
+		bk_conn_pause(g->conn, true);
+	}
+	return (true);
+}
+
+static bool
+is_stalled(const void *arg)
+{
+	(void)arg;
+	return (stalled != NULL);
+}
+
+static bool
+is_received_twice(const void *arg)
+{
+	(void)arg;
+	return (received == 2 * LARGE_COUNT);
+}
+
+/* Leave batches in the queue of a connection while another hub confirms them. */
+static void
+test_large_batches(const char *name, uint32_t level_of_next_hub)
+{
+	struct bk_hub_config config = {0};
+
+	tap_case("%s", name);
+	begin(false, &config);
+	features = BK_HUB_LEVEL_1;
+	intercept = check_bodies;
+	received = wrong_bodies = 0;
+	stalled = NULL;
+	for (int i = 0; i < SHARDS; i++)
+		owners[i] = 1;
+	for (published = 0; published < LARGE_COUNT; published++)
+		if (bk_hub_publish(hub, text("t0"), large_body(published + 1),
+			(struct bk_bytes){NULL, 0}, NULL) == -1)
+			err(1, "publish");
+	ok(until(is_stalled, NULL), "the first hub stops reading");
+	features = level_of_next_hub;
+	for (int i = 0; i < SHARDS; i++)
+		owners[i] = 2;
+	map_version++;
+	bk_hub_owners_schedule(hub);
+	ok(until(all_completed, NULL) && by_status[BK_OK] == LARGE_COUNT,
+	    "the next owner confirms all messages");
+	bk_conn_pause(stalled->conn, false);
+	ok(until(is_received_twice, NULL), "both hubs receive all messages");
+	is_int(wrong_bodies, 0, "no message is changed");
+	features = 0;
+	intercept = NULL;
+	end();
+}
+
 /* Apache's hubs. */
 
 static void
@@ -261,6 +357,10 @@ main(void)
 	test_refusal_reason();
 	test_timeout();
 	test_window();
+	test_large_batches("a queued batch outlives its request",
+	    BK_HUB_LEVEL_1);
+	test_large_batches(
+	    "a queued batch stays intact when its request is split", 0);
 	test_java_hubs();
 	return (tap_done());
 }
