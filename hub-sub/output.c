@@ -35,8 +35,11 @@
 
 #define HIGH_WATER (1 << 20)
 /* The output pipe may be enlarged to PIPE_CAPACITY bytes once hub-sub has
- * produced PIPE_GROW_AFTER bytes of output. */
+ * produced PIPE_GROW_AFTER bytes of output, or to PIPE_CAPACITY_FAST if that took
+ * less than a second. A slow consumer could not empty the larger pipe within
+ * FINISH_TIMEOUT. */
 #define PIPE_CAPACITY (128 << 10)
+#define PIPE_CAPACITY_FAST (1 << 20)
 #define PIPE_GROW_AFTER (16 << 20)
 #define POLL_MIN (1 * BK_MS)
 #define POLL_MAX (100 * BK_MS)
@@ -84,7 +87,9 @@ struct output {
 	struct topics full;      /* topics paused until the output drains */
 	bool failed;             /* true after an error; output has stopped */
 	bool closed;             /* the consumer has closed the output */
-	bool pipe_grown;
+	/* The value of `put` and the time when grow_pipe() last decided. */
+	uint64_t sized_put;
+	int64_t sized_at;
 	bool finishing, finished;
 	/* when shutdown stops waiting for the consumer, in monotonic ns */
 	int64_t give_up;
@@ -448,23 +453,34 @@ on_drained(void *arg)
 	}
 }
 
+static void
+raise_pipe_capacity(int wanted)
+{
+	int capacity = fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
+
+	if (capacity != -1 && capacity < wanted)
+		(void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, wanted);
+}
+
 /* Enlarge the output pipe during a long backlog, so that hub-sub and the
- * consumer wake each other less often. Do so only if more output is buffered
- * than the larger pipe can hold. If all the output fit into the pipe, hub-sub
+ * consumer wake each other less often. If a whole window fit into the pipe, hub-sub
  * would no longer be woken to write, and would have to poll to learn that the
- * consumer has read messages. */
+ * consumer has read messages. Only a window that adapts lasts longer than a poll. */
 static void
 grow_pipe(struct output *o)
 {
-	int capacity;
+	int64_t now;
 
-	if (o->pipe_grown || o->put < PIPE_GROW_AFTER ||
+	if (o->put < o->sized_put + PIPE_GROW_AFTER ||
 	    bk_buf_len(o->buf) < PIPE_CAPACITY * 3 / 2)
 		return;
-	o->pipe_grown = true;
-	capacity = fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
-	if (capacity != -1 && capacity < PIPE_CAPACITY)
-		(void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_CAPACITY);
+	now = bk_clock_now();
+	raise_pipe_capacity(PIPE_CAPACITY);
+	if (o->ack == ACK_READ && run_of(o)->o->grows_window &&
+	    now - o->sized_at < BK_SECOND)
+		raise_pipe_capacity(PIPE_CAPACITY_FAST);
+	o->sized_put = o->put;
+	o->sized_at = now;
 }
 
 /* Called when the consumer has made space in the pipe or socket. If at least
@@ -578,6 +594,7 @@ output_new(struct run *r)
 	o->base = (struct destination){&ops, r};
 	o->ack = r->o->subscriber != NULL ? r->o->ack : ACK_NONE;
 	o->pause = POLL_MAX;
+	o->sized_at = bk_clock_now();
 	TAILQ_INIT(&o->full);
 	/* Ignore SIGPIPE. If the consumer closes the pipe, hub-sub must still
 	 * acknowledge the messages that were read. */

@@ -32,7 +32,7 @@
 #define WINDOW_ROUND_TRIPS 4
 /* A window also allows for this delay in each round trip, because the hub may have
  * to read the log or wait for a processor. */
-#define HUB_DELAY (2 * BK_MS)
+#define HUB_DELAY (1 * BK_MS)
 /* A longer response time is attributed to a busy hub instead of the link. */
 #define ROUND_TRIP_MAX (500 * BK_MS)
 

@@ -96,6 +96,16 @@ read_late() {
 	[ "$(hub-sub -s none --lag t)" -eq 30000 ]
 }
 
+@test "messages left in an enlarged pipe are delivered to the next consumer" {
+	one_hub
+	perl -e 'printf "%099d\n", $_ for 1 .. 400000' >input
+	hub-sub -s x -c 0 t
+	hub-pub t input
+	hub-sub -s x t | head -c 30000000 >output || [ $? = 141 ]
+	hub-sub -s x -c 100000 t >>output
+	cmp output input
+}
+
 # Every fourth new message succeeds, so that hub-sub suspects no outage.
 @test "failing commands stop the deliveries once their messages fill 48 MiB" {
 	TOPICS=120
