@@ -24,6 +24,8 @@
 /* An entry that needs more bytes than this gets its own allocation instead of a
  * part of a chunk. */
 #define BIG (CHUNK / 4)
+/* Entries of this size soon fill a chunk, so its pages are faulted in together. */
+#define POPULATE_MIN 8192
 #define SLOTS_MIN 1024
 #define NO_CHUNK UINT32_MAX
 /* This many consecutive entry ids hash to slots in the same cache line. */
@@ -237,6 +239,8 @@ reserve(struct memtable *m, size_t size)
 	data = pool_take(m->pool, m->nchunks);
 	if (data == NULL)
 		return (-1);
+	if (size >= POPULATE_MIN)
+		heap_populate(data, CHUNK);
 	m->filling = m->nchunks++;
 	m->chunks[m->filling] = (struct chunk){.data = data};
 	return (0);
