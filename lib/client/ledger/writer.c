@@ -16,6 +16,17 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
+/* A full window is refilled when a quarter of it, or this much, is free. Across a
+ * slow link, the part that is not refilled stays unused for a whole round trip. */
+#define REFILL_ENTRIES 4096
+#define REFILL_BYTES ((size_t)512 * 1024)
+
+static size_t
+refill_level(size_t window, size_t enough)
+{
+	return (window / 4 > enough ? window - enough : window / 4 * 3);
+}
+
 /* Return whether enough pending adds have completed to tell the application,
  * through writable(), that it may add entries again. */
 static bool
@@ -26,8 +37,9 @@ has_capacity(struct bk_writer *w)
 	if (w->pipeline.stopped || bk_pipeline_congested(&w->pipeline))
 		return (false);
 	return (pending == 0 ||
-	    (pending <= w->c->window_entries / 4 * 3 &&
-		w->pipeline.bytes <= w->c->window_bytes / 4 * 3));
+	    (pending <= refill_level(w->c->window_entries, REFILL_ENTRIES) &&
+		w->pipeline.bytes <=
+		    refill_level(w->c->window_bytes, REFILL_BYTES)));
 }
 
 /* Run the application's pending callbacks from the event loop, in this order:
