@@ -23,7 +23,7 @@ static const char *const examples[] = {
 };
 
 static const struct options defaults = {
-    .memory = 64 * MIB,
+    .memory = BK_MEMORY_DEFAULT,
     .journal_size = 64 * MIB,
     .ballast = -1,
     .disk_full = 95,

@@ -13,6 +13,7 @@
 #include "connect/local.h"
 #include "daemon/clash.h"
 #include "daemon/guards.h"
+#include "daemon/memory_limit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -196,8 +197,17 @@ variable_of(const char *setting)
 	return (NULL);
 }
 
+static int64_t
+default_memory(void)
+{
+	bool is_local = effective_of("cluster")->where[0] == '\0';
+
+	return (bk_memory_default(is_local ? BK_LOCAL_DAEMONS : 1));
+}
+
 /* Print the default value of a setting. For "cluster", the default is computed
- * from the user's state directory. */
+ * from the user's state directory, and for "memory" from the limit of this
+ * process's cgroup. */
 static void
 put_builtin(struct rows *o, const struct bk_setting *s)
 {
@@ -205,6 +215,9 @@ put_builtin(struct rows *o, const struct bk_setting *s)
 
 	if (strcmp(s->name, "cluster") == 0 && (dir = bk_local_dir()) != NULL &&
 	    asprintf(&text, "local:%s/store", dir) == -1)
+		text = NULL;
+	if (strcmp(s->name, "memory") == 0 &&
+	    asprintf(&text, "%lldM", (long long)(default_memory() >> 20)) == -1)
 		text = NULL;
 	rows_text(o, 'v', text != NULL ? text : s->builtin);
 	free(text);

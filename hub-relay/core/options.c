@@ -10,8 +10,6 @@
 
 #include <string.h>
 
-#define MIB (INT64_C(1024) * 1024)
-
 static const char *const examples[] = {
     "hub-relay --cluster zk://zk1/ledgers",
     "hub-relay -C /etc/bk/config --region ams --listen 4080",
@@ -20,7 +18,7 @@ static const char *const examples[] = {
 };
 
 static const struct options defaults = {
-    .memory = 64 * MIB,
+    .memory = BK_MEMORY_DEFAULT,
     .max_connections = 10000,
     .session_timeout = 5 * BK_SECOND,
     .peer_keep = 7 * 86400 * BK_SECOND,

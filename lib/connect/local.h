@@ -23,6 +23,7 @@
 #include <sys/types.h>
 
 #define BK_LOCAL_BOOKIES 3
+#define BK_LOCAL_DAEMONS (BK_LOCAL_BOOKIES + 1) /* including the hub */
 /* The `number` argument of the functions below selects a local daemon:
  * BK_LOCAL_HUB for the hub, or 1 to BK_LOCAL_BOOKIES for a bookie. */
 #define BK_LOCAL_HUB 0

@@ -95,20 +95,27 @@ cgroup_limit(void)
 	return (lowest);
 }
 
+int64_t
+bk_memory_default(int64_t ndaemons)
+{
+	int64_t share =
+	    cgroup_limit() / LIMIT_PER_SETTING / ndaemons / MIB * MIB;
+
+	return (MAX(MIN(share, BK_MEMORY_DEFAULT), BK_BOOKIE_MEMORY_MIN));
+}
+
 void
 bk_memory_fit_default(const struct bk_program *p, int64_t ndaemons)
 {
 	const struct bk_opt *o = bk_opt_find(p, "memory");
-	int64_t *memory = o->value, share;
+	int64_t *memory = o->value;
 
 	if (o->origin != BK_FROM_DEFAULT)
 		return;
-	if (bk_daemon_is_on_demand())
-		ndaemons = BK_LOCAL_BOOKIES + 1;
-	share = cgroup_limit() / LIMIT_PER_SETTING / ndaemons / MIB * MIB;
-	if (share >= *memory)
+	*memory = bk_memory_default(
+	    bk_daemon_is_on_demand() ? BK_LOCAL_DAEMONS : ndaemons);
+	if (*memory == BK_MEMORY_DEFAULT)
 		return;
-	*memory = MAX(share, BK_BOOKIE_MEMORY_MIN);
 	bk_log(BK_LOG_INFO,
 	    "the setting memory defaults to %lldM, to fit the limit of the cgroup",
 	    (long long)(*memory / MIB));

@@ -36,6 +36,14 @@ has_children() {
 	[[ $output = *'memory defaults to 4M'* ]]
 }
 
+@test "bk-ledger config shows the default of the setting memory in its cgroup" {
+	local config=(bk-ledger config -C /dev/null -o '%n %v\n')
+	in_cgroup max "${config[@]}" | grep -x 'memory 64M'
+	in_cgroup $((128 << 20)) "${config[@]}" --cluster local:store | grep -x 'memory 16M'
+	# The four daemons of the local cluster share the limit.
+	in_cgroup $((128 << 20)) env -u BK_CLUSTER "${config[@]}" | grep -x 'memory 4M'
+}
+
 @test "as process 1, hub-sub reaps orphans, even while another job runs" {
 	local worker
 	new_cluster
