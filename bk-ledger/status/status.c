@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "config/opt/common.h"
 #include "env/ahead.h"
+#include "meta/lmdb/lmdb_guard.h"
 #include "meta/store/node.h"
 
 #include <bsd/string.h>
@@ -80,6 +81,16 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	else if (!fix_lock(h, reason))
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this error");
+}
+
+/* Print the report although a corrupt store has crashed LMDB. */
+static int
+report_crash(void *health, const char *reason)
+{
+	report_store(health, BK_EDAMAGE, reason);
+	(void)health_finish(health);
+	(void)fflush(stdout);
+	return (EXIT_PROBLEM);
 }
 
 static enum bk_status
@@ -278,6 +289,8 @@ command_status(int argc, char **argv)
 		bk_usage("status takes no operands");
 	h = health_new(&style);
 	repeat_options(h, &program);
+	bk_lmdb_guard_report_to(report_crash, h);
 	check_all(h);
+	bk_lmdb_guard_report_to(NULL, NULL);
 	return (health_finish(h) ? EX_OK : EXIT_PROBLEM);
 }

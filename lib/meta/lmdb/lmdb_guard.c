@@ -8,9 +8,11 @@
 #include "base/log.h"
 #include "base/status.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <unistd.h>
 
 static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
@@ -19,6 +21,8 @@ static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 
 static _Thread_local const char *volatile active_dir;
 static struct sigaction previous[NSIGNALS];
+static bk_lmdb_crash_fn *on_crash;
+static void *on_crash_arg;
 
 /* Handle a fatal signal. If this thread was accessing LMDB, report a corrupt
  * store and exit. Logging is safe here, because LMDB holds no lock that the
@@ -31,11 +35,15 @@ on_fatal_signal(int signo)
 
 	active_dir = NULL;
 	if (dir != NULL) {
-		bk_log(BK_LOG_ERROR,
-		    "metadata store %s: corrupt: LMDB crashed while "
-		    "accessing it; to restore it, see dump and load in "
-		    "bk-ledger(1)",
+		char reason[PATH_MAX + 128];
+
+		(void)snprintf(reason, sizeof(reason),
+		    "metadata store %s: corrupt: LMDB crashed while accessing "
+		    "it; see RESTORING METADATA in bk-operate(7)",
 		    dir);
+		if (on_crash != NULL)
+			_exit(on_crash(on_crash_arg, reason));
+		bk_log(BK_LOG_ERROR, "%s", reason);
 		_exit(bk_status_exit(BK_EDAMAGE));
 	}
 	for (i = 0; i < NSIGNALS; i++)
@@ -56,6 +64,13 @@ bk_lmdb_guard_install(void)
 	for (i = 0; !is_installed && i < NSIGNALS; i++)
 		(void)sigaction(signals[i], &act, &previous[i]);
 	is_installed = true;
+}
+
+void
+bk_lmdb_guard_report_to(bk_lmdb_crash_fn *fn, void *arg)
+{
+	on_crash = fn;
+	on_crash_arg = arg;
 }
 
 void

@@ -230,6 +230,8 @@ edit_pages() {
 	truncate -s 12288 cluster/data.mdb
 	run -74 bk-ledger list
 	[[ $output = *corrupt* ]]
+	run -1 --separate-stderr bk-ledger status
+	[[ $output = *problem*corrupt*'RESTORING METADATA'* ]]
 
 	mv cluster damaged
 	bk-ledger load <saved
