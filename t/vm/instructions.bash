@@ -46,6 +46,16 @@ advice() {
 	    on && ++i == n { print $2 }' report
 }
 
+# refers PROBLEM TEXT: status advises reading bk-trouble(7), which has this text.
+refers() {
+	[ "$(advice "$1")" = 'man bk-trouble' ]
+	zgrep -qF "$2" /usr/share/man/man7/bk-trouble.7.gz
+}
+
+pid_of() {
+	systemctl show -P MainPID "$1"
+}
+
 # recovers: status soon finds no problem.
 recovers() {
 	within 180 eval 'bk-ledger status --all >report' || { cat report; return 1; }

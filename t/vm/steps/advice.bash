@@ -5,10 +5,6 @@ enable_all_units
 systemctl -q enable --now bk-bookied@b2
 works
 
-pid_of() {
-	systemctl show -P MainPID "$1"
-}
-
 # The advice for one bookie leaves the other one alone.
 healthy=$(pid_of bk-bookied)
 systemctl stop bk-bookied@b2
@@ -94,5 +90,5 @@ bk-add -F mail first.log &
 within 180 has_line mail first
 bk-add -F mail third.log &
 follow advice 'ships nothing to log mail'
-within 180 stores mail.guest third.log
+within 180 stores mail.guest.third.log third.log
 save_and_reboot

@@ -20,18 +20,17 @@ bk-ledger delete -y other
 follow display 'BACKING UP' 3 || [ $? -eq 73 ]
 stores other <(seq 100)
 
-start_after_restore() {
-	follow display 'After either procedure' 1
-	follow display 'After either procedure' 2
-	follow display 'After either procedure' 3
-}
-
+# The store becomes corrupt while the units run.
 bk-ledger dump >ledgers.dump
 works
+truncate -s 12288 /var/lib/bk-cluster/store/data.mdb
+refers 'metadata store.*corrupt' 'restore the latest dump'
 follow display 'RESTORING METADATA'
 no_daemon_runs
 follow display 'From a dump' 3
-start_after_restore
+for n in 1 2 3; do
+	follow display 'After either procedure' $n
+done
 works
 runuser -u nobody -g bk-users -- bk-add -m member other
 
@@ -40,11 +39,18 @@ follow display 'RESTORING METADATA'
 cp -a /var/lib/bk-cluster/store /srv/copy
 systemctl start bk-bookied bk-bookied@b2
 bk-add -m late late
+bk-ledger dump >ledgers.dump
+bk-add -m later later
 follow display 'RESTORING METADATA'
 rm -r /var/lib/bk-cluster/store
 cp -a /srv/copy /var/lib/bk-cluster/store
 follow display 'From a copy of the files'
-start_after_restore
+follow display 'After either procedure' 1
+follow display 'After either procedure' 2
+exits 1 bk-ledger compact
+follow advice 'bookie local keeps .* no metadata'
+prints late bk-read late
+follow display 'After either procedure' 3
 exits 1 bk-ledger compact
 follow advice 'bookie local keeps .* no metadata' 2
 follow advice 'bookie b2 keeps .* no metadata' 2

@@ -29,8 +29,8 @@ follow display 'After either procedure' 3
 works
 
 systemctl stop zookeeper
-follow advice 'ZooKeeper'
-within 600 eval '! reports ZooKeeper'
+follow advice 'Connection refused'
+within 600 eval '! reports "cluster zk:"'
 works
 
 title='Securing a running cluster'
@@ -52,6 +52,29 @@ follow display "$title" 5
 reload_daemons
 follow display "$title" 6
 works
+
+# zk_shell COMMAND...: runs commands of ZooKeeper's shell with the cluster's password.
+zk_shell() {
+	printf '%s\n' "addauth digest $(</etc/bk/auth)" "$@" quit |
+	    java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+		-cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar \
+		org.apache.zookeeper.ZooKeeperMain -server zk1 >/dev/null
+}
+
+# Another administrator overwrites one node, and restricts another to a second password.
+bk-add -m one other
+bk-add -m two restricted
+bk-ledger dump >ledgers.dump
+chain=$(awk '$1 == "chain" { id = $2 } END { print id }' ledgers.dump)
+(umask 077 && echo bk:second >second.auth)
+digest=$(printf bk:second | openssl sha1 -binary | base64)
+zk_shell "set /ledgers-bk/chains/$chain garbage" \
+    "setAcl /ledgers-bk/names/other digest:bk:$digest:cdrwa"
+edit=s/FILE/second.auth/ follow advice 'restricted to other credentials'
+follow advice 'the metadata of .* is corrupt' || [ $? -eq 73 ]
+recovers
+prints one bk-read other
+prints two bk-read restricted
 
 title='Changing the ZooKeeper password'
 (umask 077 && echo bk:another >new.auth)
