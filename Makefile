@@ -331,8 +331,8 @@ $(BUILD)/lib/libbk.so: $(libbk_shared)
 
 $(BUILD)/lib/pkgconfig/bk.pc: lib/api/bk.pc.in Makefile
 	@mkdir -p $(@D)
-	$(call step,SED) sed 's|@VERSION@|$(VERSION)|; s|@LIBS@|$(strip $(static_libs))|' \
-	    $< >$@
+	$(call step,SED) sed 's|@VERSION@|$(VERSION)|; s|@LIBS@|$(strip $(static_libs) \
+	    $(if $(COVER),-lgcov))|' $< >$@
 
 $(BUILD)/include/bk.h: lib/api/bk.h
 	@$(INSTALL) -D -m 644 $< $@
