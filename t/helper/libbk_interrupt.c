@@ -45,6 +45,38 @@ await_alarm(void)
 	bk_interrupter_reset(interrupter);
 }
 
+static void *
+await_cluster(void *connection)
+{
+	struct bk_appender *none;
+
+	(void)bk_interrupter_use(interrupter);
+	EXPECT(BK_INTERRUPTED, bk_create_ledger(connection, NULL, NULL, &none));
+	return (NULL);
+}
+
+/* Interrupt a publisher while another thread connects to the silent cluster. */
+static void
+interrupt_two_threads(void)
+{
+	struct bk_connection *c;
+	char settings[256];
+	pthread_t thread;
+	int result;
+
+	(void)snprintf(settings, sizeof(settings), "%s\nhub unix:absent",
+	    arguments[0]);
+	c = connect_with(settings);
+	CHECK(pthread_create(&thread, NULL, await_cluster, c) == 0);
+	(void)usleep(50000); /* Either order is valid, but this one is rarer. */
+	set_alarm();
+	result = bk_publish(c, "topic", "never", 5, NULL);
+	CHECK(result == BK_NOT_STORED || result == BK_UNKNOWN);
+	CHECK(pthread_join(thread, NULL) == 0);
+	await_alarm();
+	bk_disconnect(c);
+}
+
 /* The argument is the settings for a cluster that does not respond. */
 static void
 outage(void)
@@ -52,6 +84,7 @@ outage(void)
 	const struct sigaction action = {.sa_handler = on_alarm,
 	    .sa_flags = SA_RESTART};
 	struct bk_connection *c = connect_with("timeout 1h"), *other;
+	struct bk_connection *leaving = connect_with("timeout 1h");
 	struct bk_appender *a, *closing, *topic, *none;
 	struct bk_subscription *subscription, *second;
 	const struct bk_item *item;
@@ -67,6 +100,7 @@ outage(void)
 	MUST(bk_write_topic(c, "topic", NULL, &topic));
 	MUST(bk_subscribe(c, "topic", "me", 0, NULL, &subscription));
 	MUST(bk_read_log(c, "log", NULL, BK_FOLLOW, NULL, &s));
+	MUST(bk_publish(leaving, "other", "x", 1, NULL));
 	pause_at("ready");
 
 	bk_interrupt(interrupter);
@@ -100,6 +134,14 @@ outage(void)
 	INTERRUPTED(BK_UNKNOWN, bk_appender_close(closing));
 	MUST(bk_submit(topic, "x", 1, -1, NULL));
 	INTERRUPTED(BK_UNKNOWN, bk_appender_close(topic));
+	do {
+		set_alarm();
+		result = bk_publish(leaving, "other", "x", 1, NULL);
+		await_alarm();
+	} while (result == BK_NOT_STORED);
+	EXPECT(BK_UNKNOWN, result);
+	bk_disconnect(leaving);
+	interrupt_two_threads();
 	pause_at("interrupted");
 
 	MUST(append_text(a, "later", NULL));
