@@ -81,9 +81,10 @@ works() {
 	runs {bk-bookied,hub-relay}.{service,socket} bk-replicate bk-compact.timer "${clients[@]}"
 }
 
-# Enables every unit except further bookies. The worker runs out of memory on the
-# message "big", and the subscription "audit" keeps all messages.
+# enable_all_units [BOOKIE...]: enables every unit, and these further bookies. The worker
+# runs out of memory on the message "big", and the subscription "audit" keeps all messages.
 enable_all_units() {
+	local units
 	begin
 	rm -rf /var/lib/private/hub-sub-jobs saved
 	: >published
@@ -96,13 +97,15 @@ enable_all_units() {
 	END
 	chmod +x /etc/bk/sub-jobs
 	echo 'OPTIONS=--max-tries 2 --dead-letter dead' >/etc/bk/sub-jobs.env
+	# Each reload of systemd takes seconds, and the page's commands cause one anyway.
+	systemctl -q enable --no-reload {bk-bookied,hub-relay}.socket
 	follow quoted 'One machine' 'systemctl enable'
-	systemctl -q enable bk-bookied.socket hub-relay.socket
-	systemctl restart bk-cluster
 	hub-sub -s jobs -c 0 jobs
 	hub-sub -s audit -c 0 jobs
+	units=(bk-replicate bk-compact.timer bk-add@app bk-journal hub-sub@jobs "$@")
+	systemctl -q enable --no-reload "${units[@]}"
 	follow quoted 'Collecting logs from many machines' 'systemctl enable'
-	systemctl -q enable --now bk-replicate bk-compact.timer "${clients[@]}"
+	systemctl start "${units[@]}"
 }
 
 # Saves every log and reboots. The step then starts again; see compare_if_rebooted.

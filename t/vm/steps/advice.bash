@@ -1,8 +1,7 @@
 # Each command that "bk-ledger status" advises on one machine removes its problem.
 # shellcheck shell=bash
 compare_if_rebooted
-enable_all_units
-systemctl -q enable --now bk-bookied@b2
+enable_all_units bk-bookied@b2
 works
 
 # The advice for one bookie leaves the other one alone.

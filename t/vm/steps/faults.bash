@@ -2,8 +2,7 @@
 # removes each problem.
 # shellcheck shell=bash
 compare_if_rebooted
-enable_all_units
-systemctl -q enable --now bk-bookied@b2
+enable_all_units bk-bookied@b2
 works
 
 # A process is suspended while it has the write lock of the store.

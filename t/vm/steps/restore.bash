@@ -7,8 +7,7 @@ delete_everything() {
 	prints '' bk-ledger list
 }
 compare_if_rebooted delete_everything
-enable_all_units
-systemctl -q enable --now bk-bookied@b2
+enable_all_units bk-bookied@b2
 works
 
 seq 100 | bk-add other

@@ -1,8 +1,7 @@
 # Every unit keeps working during each step of "Securing a running cluster".
 # shellcheck shell=bash
 compare_if_rebooted
-enable_all_units
-systemctl -q enable --now bk-bookied@b2
+enable_all_units bk-bookied@b2
 useradd -m -G bk-users billing
 works
 

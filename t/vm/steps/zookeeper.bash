@@ -6,8 +6,7 @@ remove_zookeeper() {
 	systemctl -q disable --now zookeeper
 }
 compare_if_rebooted remove_zookeeper
-enable_all_units
-systemctl -q enable --now bk-bookied@b2
+enable_all_units bk-bookied@b2
 works
 
 echo '127.0.0.1 zk1 zk2 zk3' >>/etc/hosts
