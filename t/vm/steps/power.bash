@@ -15,9 +15,11 @@ has_shipped() {
 	bk-read app >stored 2>/dev/null && grep -q "run $run line $1\.$" stored
 }
 
-# The log has each line of the file once and in order.
+# The log has each line of the file once and in order. After a cut, ext4 may have padded
+# the last block of the file with NUL bytes, which the application never wrote.
 has_shipped_file() {
-	bk-read app >stored && grep -Fxf /var/log/app.log stored | cmp -s - /var/log/app.log
+	tr -d '\0' </var/log/app.log >written
+	bk-read app >stored && grep -Fxf written stored | cmp -s - written
 }
 
 write_log $run &
@@ -25,7 +27,7 @@ within 300 has_shipped 100
 # After the second cut, the file has some lines of that run. After the others, it
 # normally has none.
 ((run != 2)) || sync /var/log/app.log
-within 300 has_shipped $(($(grep -c "run $run " /var/log/app.log) + 200))
+within 300 has_shipped $(($(grep -ac "run $run " /var/log/app.log) + 200))
 
 # The lines that a reader saw before the cut were acknowledged.
 cmp -n "$(wc -c <seen)" seen stored
