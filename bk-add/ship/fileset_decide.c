@@ -361,13 +361,25 @@ is_unsupported(const struct file *f)
 	return (result);
 }
 
+/* Return whether a rotator has taken the file away since the sources were asked about
+ * it. The name may soon hold another of their versions. */
+static bool
+has_left(struct file *f)
+{
+	struct file_info info;
+
+	return ((fs_stat(f->path, FS_FILE, &info) != 0 ||
+		    !file_info_is(&info, f->info.inode, f->info.birth)) &&
+	    file_find_namesake(f, is_source) != NULL);
+}
+
 /* Decide about a file that no source accounts for. */
 static void
 decide_unclaimed(struct file *f)
 {
 	struct file *source;
 
-	if (may_be_temporary(f)) {
+	if (may_be_temporary(f) || has_left(f)) {
 		file_schedule(f, bk_clock_now() + ROTATION_DELAY);
 	} else if ((source = add_absent_source(f->set, f->path,
 			(size_t)(f->base - f->path), f->base)) != NULL) {

@@ -156,6 +156,15 @@ is_header(struct realign *r)
 	return (found);
 }
 
+/* Return whether the lines that the file has are evidently more than a header. */
+static bool
+has_records(const struct realign *r)
+{
+	return (r->has_series ||
+	    r->start >= progress_start(&r->source->wanted->p) + SAMPLE_MAX ||
+	    r->leading >= BANNER_MAX);
+}
+
 /* Return whether the file is the generation without its end, as after a power cut.
  * Otherwise a program may have emptied it and printed the same banner again. */
 static bool
@@ -165,8 +174,7 @@ is_shortened(struct realign *r)
 
 	if ((r->common < p->head.end && r->leading == 0) || is_header(r))
 		return (false);
-	return (r->has_series || r->start >= progress_start(p) + SAMPLE_MAX ||
-	    r->leading >= BANNER_MAX ||
+	return (has_records(r) ||
 	    (r->leading >= CONVINCING && 2 * r->leading >= r->entries));
 }
 
@@ -182,21 +190,24 @@ conclude(struct realign *r)
 
 	if (r->cut_short && !same && !s->suspect_is_live &&
 	    (r->common > progress_start(p)) &&
-	    file_info_is(&s->live, p->inode, p->birth))
-		return ((struct alignment){ALIGN_COPY, content_size(r->file)});
+	    file_info_is(&s->live, p->inode, p->birth) &&
+	    (r->leading > 1 || has_records(r)) && !is_header(r))
+		return ((struct alignment){ALIGN_COPY, content_size(r->file),
+		    false});
 	/* An edit has removed lines, but kept the last ones. */
 	if (distinct && r->matched >= 2 && !r->in_step &&
 	    (r->run >= CONVINCING ||
 		(r->run > 0 && !same && 2 * r->matched > r->entries)))
-		return ((struct alignment){ALIGN_FOUND, r->offset});
+		return ((struct alignment){ALIGN_FOUND, r->offset, false});
 	if ((distinct || r->common <= p->head.end) && is_shortened(r)) {
 		(void)source_skip_hole(s, r->file, &r->common);
-		return ((struct alignment){ALIGN_FOUND, r->common});
+		return ((struct alignment){ALIGN_FOUND, r->common,
+		    !same && !has_records(r)});
 	}
 	return (
 	    (struct alignment){r->run > 0 || has_last_line(r) ? ALIGN_SIMILAR :
 								ALIGN_DIFFERENT,
-		r->common});
+		r->common, false});
 }
 
 /* Collect the generation's ledgers, newest first, back to one at whose start the
@@ -265,8 +276,9 @@ realign(const struct stored_log *log, const struct source *source,
 		if (status == BK_ENOLEDGER)
 			status = BK_OK;
 	}
-	*result = status == BK_OK ? conclude(&r) :
-				    (struct alignment){ALIGN_DIFFERENT, 0};
+	*result = status == BK_OK ?
+	    conclude(&r) :
+	    (struct alignment){.result = ALIGN_DIFFERENT};
 	bk_buf_fini(&r.window);
 	free(r.ranges);
 	return (status);

@@ -57,6 +57,42 @@ source_membership(const struct source *s, const char *name)
 }
 
 bool
+is_same_file(const struct generation *g, const struct candidate *c)
+{
+	return (file_info_is(&c->file->info, g->p.inode, g->p.birth));
+}
+
+bool
+has_related_name(const struct candidate *c)
+{
+	return (c->relation != RELATION_NONE || c->shaped || c->trusted ||
+	    c->held || c->live);
+}
+
+bool
+has_likely_name(const struct source *s, const struct candidate *c)
+{
+	const char *name = path_name(c->file->path), *base = path_name(s->path);
+	int64_t birth = c->file->info.birth;
+
+	return (c->relation >= RELATION_LIKELY || c->shaped || c->trusted ||
+	    c->held ||
+	    (c->relation == RELATION_POSSIBLE &&
+		names_plain_length(name) == strlen(base) &&
+		strncmp(name, base, strlen(base)) == 0) ||
+	    (c->relation == RELATION_POSSIBLE &&
+		!names_is_series(s->horizon.shape) &&
+		(birth == 0 || birth > s->horizon.created)));
+}
+
+bool
+is_copy_of_live(const struct scan *scan, const struct candidate *c)
+{
+	return (scan->live != NULL &&
+	    mark_is_prefix(c->file, content_size(c->file), scan->live->file));
+}
+
+bool
 is_duty(const struct source *s, const struct candidate *c)
 {
 	return (c->membership == MEMBER_MATCH &&
@@ -329,6 +365,19 @@ add_if_same(void *arg, const struct directory *d,
 		(void)add_entry(q->scan, d, e->name);
 }
 
+static void
+learn_from_link(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct source *s = arg;
+
+	(void)d;
+	if (file_info_is(&e->info, s->live.inode, s->live.birth) &&
+	    strcmp(e->name, target_name(s)) != 0 &&
+	    strcmp(e->name, path_name(s->path)) != 0)
+		(void)source_learn_shape(s, e->name);
+}
+
 /* Add the listed files that have a related name or the inode of a generation. */
 static void
 add_related(struct scan *scan, struct directory *d)
@@ -338,6 +387,11 @@ add_related(struct scan *scan, struct directory *d)
 	directory_find_related(d, path_name(s->path), add_if_related, scan);
 	if (strcmp(path_name(s->path), target_name(s)) != 0)
 		directory_find_related(d, target_name(s), add_if_related, scan);
+	/* rotatelogs makes the path a hard link to its newest file, whose own name then
+	 * shows how the others are named. */
+	if (s->live.nlinks > 1 && s->horizon.shape == 0)
+		directory_find(d, KEY_INODE, s->live.inode, "", 0,
+		    learn_from_link, scan->s);
 	for (size_t i = 0; i < s->n; i++) {
 		struct query q = {.scan = scan, .g = s->generations[i]};
 

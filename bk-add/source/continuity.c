@@ -1,7 +1,7 @@
 /*
  * continuity.c - warns unless it is proven that no generation was missed.
  *
- * locate.c reports a known generation that is gone with unread lines. This file
+ * missing.c reports a known generation that is gone with unread lines. This file
  * deals with generations that came and went without ever being seen. Each of the
  * following proves that there were none:
  *
@@ -89,9 +89,8 @@ count_gaps(const struct scan *scan)
 	return (missing);
 }
 
-/* Return whether a rotator may still be shifting the numbers, which leaves a gap. */
-static bool
-may_be_shifting(const struct scan *scan)
+bool
+scan_may_be_shifting(const struct scan *scan)
 {
 	const struct watcher *w = &scan->s->watcher;
 
@@ -113,10 +112,16 @@ is_anchor(const struct scan *scan, const struct generation *g)
 		if (c->file->encoding == ENCODING_UNSUPPORTED &&
 		    c->file->info.mtime == g->p.mtime)
 			return (true);
+	/* The file that was seen empty may have been truncated more than once. */
+	if (g->was_empty && g->copied)
+		return (false);
 	if (g->shape == 0 || g->guessed == 0 || g->file == NULL)
 		return (g->shape != 0);
-	if (!s->after_downtime && content_size(g->file) <= g->guessed)
+	if (!s->after_downtime && !s->arrivals.incomplete &&
+	    content_size(g->file) <= g->guessed)
 		return (true);
+	if (g->guessed <= g->p.head.end && generation_has_header(s, g))
+		return (false);
 	for (size_t i = 0; i < s->n; i++)
 		if (s->generations[i] != g && s->generations[i]->file != NULL &&
 		    mark_is_prefix(g->file, g->guessed,
@@ -189,7 +194,9 @@ find_change(const struct scan *scan)
 		change.had_file = true;
 		change.had_lines |= !g->was_empty;
 		if (g->live) {
-			change.proven |= !g->was_empty;
+			/* After a truncation, it may only have the same header. */
+			change.proven |= !g->was_empty &&
+			    (g->guessed == 0 || change.found == 0);
 		} else if (g->named && g->file != NULL &&
 		    names_is_crash_remnant(path_name(g->file->path))) {
 			has_remnant = true;
@@ -263,7 +270,7 @@ scan_check_continuity(struct scan *scan, bool skipped)
 	struct change change = find_change(scan);
 	long missing = s->after_downtime ? count_gaps(scan) : 0;
 
-	if (missing > 0 && may_be_shifting(scan)) {
+	if (missing > 0 && scan_may_be_shifting(scan)) {
 		scan->failed = true;
 		return;
 	}

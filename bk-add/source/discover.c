@@ -59,7 +59,7 @@ was_live(const struct source *s, const struct candidate *c)
 
 	return ((c->shaped || c->relation == RELATION_EVIDENT) &&
 	    file_was_moved(info) && !seems_compressed(c) && info->birth != 0 &&
-	    info->birth <= s->live.birth);
+	    (s->live.inode == 0 || info->birth <= s->live.birth));
 }
 
 /* Return whether `c` was written after everything that is accounted for. */
@@ -127,7 +127,9 @@ scan_include_successors(struct scan *scan)
 static bool
 has_rotated_name(const struct source *s, const struct candidate *c)
 {
+	/* The scan may have learned the shape after it had listed the file. */
 	return (c->held || c->shaped || c->trusted || is_duty(s, c) ||
+	    source_shape(s, path_name(c->file->path)) == s->horizon.shape ||
 	    c->relation >= (names_is_series(s->horizon.shape) ?
 				   RELATION_EVIDENT :
 				   RELATION_LIKELY));
@@ -206,6 +208,16 @@ has_original(const struct scan *scan, const struct candidate *c)
 	return (false);
 }
 
+/* Return whether `path` is `plain` with the suffix of a compressor. */
+static bool
+is_compressed_name(const char *path, const char *plain)
+{
+	size_t len = names_plain_length(path);
+
+	return (path[len] != '\0' && len == strlen(plain) &&
+	    strncmp(path, plain, len) == 0);
+}
+
 /* Return whether `c` has no lines besides those of the generation `g`. Short
  * files with the same content can also be distinct generations. */
 static bool
@@ -232,15 +244,28 @@ is_copy_of(const struct source *s, const struct generation *g,
 	if (c->info.mtime == info->mtime ||
 	    (g->live && c->info.mtime > info->mtime))
 		return (true);
-	/* A rotator deletes an original, or gives it a temporary name. */
+	/* A rotator deletes an original, gives it a temporary name, or compresses it. */
 	if (!g->live && size == content_size(g->file) &&
 	    (!g->named || !candidate->named ||
+		is_compressed_name(g->file->path, c->path) ||
 		source_shape(s, path_name(c->path)) !=
 		    source_shape(s, path_name(g->file->path))))
 		return (true);
 	return ((!mark_is_repeated(&g->p.head, c, size) ||
 		    mark_starts_series(&g->p.head, g->file)) &&
 	    (size >= SAMPLE_MAX || (g->live && c->info.mtime > info->birth)));
+}
+
+/* Return whether `c` starts with the stored part of a rotated file that is being read.
+ * That part may be a header, and the reader prevents a comparison with the rest or a
+ * change of the file. */
+static bool
+must_await_reader(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	return (g->busy && !g->live && g->p.offset >= SAMPLE_MAX &&
+	    generation_matches(s, &g->p, c->file) &&
+	    mark_matches(&g->p.seen, c->file, source_key(s, &g->p)));
 }
 
 /* Return whether `c` holds a known generation. If it has more of that than the
@@ -253,13 +278,12 @@ is_known(struct scan *scan, struct candidate *c)
 	for (size_t i = s->n; i > 0 && i + COMPARED_MAX > s->n; i--) {
 		struct generation *g = s->generations[i - 1];
 
-		if (g->file == NULL || g->busy || g->p.head.len == 0) {
-			if (g->busy && g->p.offset >= SAMPLE_MAX &&
-			    generation_matches(s, &g->p, c->file))
-				return (true);
-			if (!g->busy || content_is_compressed(g->file))
-				continue;
-		}
+		if (g->file == NULL || g->p.head.len == 0)
+			continue;
+		if (must_await_reader(s, g, c))
+			return (scan->failed = true);
+		if (g->busy && content_is_compressed(g->file))
+			continue;
 		if (is_copy_of(s, g, c)) {
 			/* The new file is already deleted, so record the shape of
 			 * its copy. It shows how the other files are named. */
@@ -451,10 +475,12 @@ examine(struct scan *scan, struct candidate *c)
 		skip(s, c,
 		    "has appeared with a modification time before that of "
 		    "stored lines; store it with bk-add");
-	} else if (is_foreign(s, c)) {
-		skip(s, c, NULL);
-	} else {
+	} else if (!is_foreign(s, c)) {
 		add_generation(scan, c);
+	} else if (scan_may_be_shifting(scan)) {
+		scan->failed = true; /* The renames are not in order yet. */
+	} else {
+		skip(s, c, NULL);
 	}
 }
 

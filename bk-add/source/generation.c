@@ -108,6 +108,16 @@ generation_is_uniform(const struct progress *p, struct content *c)
 }
 
 bool
+generation_has_header(const struct source *s, const struct generation *g)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i] != g &&
+		    s->generations[i]->p.head.hash == g->p.head.hash)
+			return (true);
+	return (false);
+}
+
+bool
 source_verify(struct source *s, struct generation *g)
 {
 	const struct bk_encrypt_key *key = source_key(s, &g->p);
@@ -189,7 +199,9 @@ mark_growth(struct source *s, struct generation *g)
 	if (p->head.len == 0 && head.len > 0) {
 		p->head = head;
 		p->offset = MAX(p->offset, progress_start(p));
-		g->started = p->offset > progress_start(p);
+		/* The horizon allows for the live file, but for no other that was empty. */
+		g->started =
+		    p->offset > progress_start(p) || (g->started && !g->live);
 	}
 	p->seen = p->head.len > 0 ? seen : (struct mark){0};
 	p->mtime = g->file->info.mtime;
@@ -201,6 +213,7 @@ generation_update(struct source *s, struct generation *g)
 {
 	struct content *c = g->file;
 	struct file_info before = c->info;
+	struct progress old = g->p;
 	bool had_head = g->p.head.len > 0, changed;
 
 	if (content_stat(c) == -1 || c->info.nlinks != before.nlinks)
@@ -214,16 +227,18 @@ generation_update(struct source *s, struct generation *g)
 		source_cannot_read(s, c->path);
 		return (true);
 	}
-	/* A file that was copied, truncated and given the same header again only
-	 * seems to have grown. */
-	if (g->live)
-		watch_read_events(s->watch);
-	if (g->live && s->rescan)
-		return (false);
 	if (changed)
 		g->changed = bk_clock_now();
 	if (!mark_growth(s, g))
 		return (false);
+	/* A file that was copied, truncated and given the same header again only seems
+	 * to have grown. That may have happened until the moment at which it was read. */
+	if (g->live && had_head)
+		watch_read_events(s->watch);
+	if (g->live && had_head && s->rescan) {
+		g->p = old;
+		return (false);
+	}
 	if (!changed && g->p.head.len == 0)
 		return (true);
 	/* The earlier content of a file without marks may have been copied away

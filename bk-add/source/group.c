@@ -96,7 +96,7 @@ has_time_of_finished(const struct source *s, const struct candidate *c)
 /* Return whether the matching file `c` is a later copy of the start of the live file,
  * whatever its name says. A header alone proves nothing. */
 static bool
-is_copy_of_live(const struct source *s, const struct candidate *c)
+is_later_copy(const struct source *s, const struct candidate *c)
 {
 	const struct generation *g = s->n > 0 ? s->generations[s->n - 1] : NULL;
 	int64_t size;
@@ -123,8 +123,12 @@ fate_of(const struct source *s, const struct candidate *c)
 		return (FATE_COPY);
 	if (!c->named || c->membership == MEMBER_SOURCE)
 		return (FATE_NONE);
+	/* A compressor may just have created the file. */
+	if (info->size == 0 && c->relation != RELATION_NONE &&
+	    seems_compressed(c))
+		return (FATE_EMPTY);
 	if (!source_names_version(s, path_name(c->file->path)))
-		return (c->relation != RELATION_NONE && is_copy_of_live(s, c) ?
+		return (c->relation != RELATION_NONE && is_later_copy(s, c) ?
 			FATE_COPY :
 			FATE_NONE);
 	if (info->size == 0)

@@ -2,60 +2,16 @@
  * locate.c - finds the file that holds each known generation.
  *
  * A generation first keeps its file if that still has its content. The others
- * then take the files that match their marks best. A generation that is still
- * missing may have been shortened or edited, so likely files are compared with
- * the stored lines. Only if that fails is the generation reported as lost.
+ * then take the files that match their marks best. missing.c deals with the rest.
  */
 #include "bk-add/source/source_impl.h"
 
 #include "base/clock.h"
 #include "base/log.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-
-/* A copy may seem older than its original by this much, because some programs
- * round times and the original may be written after it was copied. */
-#define COPY_SLACK (2 * BK_SECOND)
-/* Before a generation counts as lost, the directories must be unchanged for
- * DIRECTORY_QUIET, and new compressed files for COMPRESSED_QUIET. */
-#define DIRECTORY_QUIET (250 * BK_MS)
-#define COMPRESSED_QUIET BK_SECOND
-/* The number of rotated files that are compared with the log. */
-#define SUSPECTS_MAX 2
-
-static bool
-is_same_file(const struct generation *g, const struct candidate *c)
-{
-	return (file_info_is(&c->file->info, g->p.inode, g->p.birth));
-}
-
-static bool
-has_related_name(const struct candidate *c)
-{
-	return (c->relation != RELATION_NONE || c->shaped || c->trusted ||
-	    c->held || c->live);
-}
-
-/* Return whether the name alone suggests a rotated version of the file. The first
- * rotation may choose any possible name that is new. */
-static bool
-has_likely_name(const struct source *s, const struct candidate *c)
-{
-	const char *name = path_name(c->file->path), *base = path_name(s->path);
-	int64_t birth = c->file->info.birth;
-
-	return (c->relation >= RELATION_LIKELY || c->shaped || c->trusted ||
-	    c->held ||
-	    (c->relation == RELATION_POSSIBLE &&
-		names_plain_length(name) == strlen(base) &&
-		strncmp(name, base, strlen(base)) == 0) ||
-	    (c->relation == RELATION_POSSIBLE &&
-		!names_is_series(s->horizon.shape) &&
-		(birth == 0 || birth > s->horizon.created)));
-}
 
 static void
 set_place(struct source *s, struct generation *g, const struct candidate *c)
@@ -95,7 +51,7 @@ take_back_file(struct scan *scan, struct generation *g)
 static int64_t
 known_length(const struct progress *p)
 {
-	return (MAX(p->offset, p->seen.len > 0 ? p->seen.end : 0));
+	return (MAX(p->offset, p->seen.len > 0 ? p->seen.end : p->head.end));
 }
 
 void
@@ -139,6 +95,8 @@ keep_file(struct scan *scan, struct generation *g)
 	if (content_stat(g->file) == -1 ||
 	    ((g->file->fd != -1 || g->file->info.mtime != g->p.mtime) &&
 		!source_verify(scan->s, g))) {
+		if (g->live && g->guessed == 0)
+			g->guessed = known_length(&g->p);
 		g->lost = true;
 		if (!g->busy) {
 			content_free(g->file);
@@ -154,8 +112,8 @@ keep_file(struct scan *scan, struct generation *g)
 	}
 	set_place(scan->s, g, c);
 	/* Update the marks to cover the last writes before the rotation, because
-	 * copies are recognized by them. */
-	if (g->file != NULL && !g->live)
+	 * copies are recognized by them. The same holds for the first line of the live file. */
+	if (g->file != NULL && (!g->live || g->p.head.len == 0))
 		(void)generation_update(scan->s, g);
 }
 
@@ -206,6 +164,10 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 		return (false);
 	uniform &=
 	    !p->rotated || c->live || content_size(c->file) != p->seen.end;
+	/* A finished file may have had only the header, with which later ones start too. */
+	if (p->rotated && (uniform || g->file != NULL) &&
+	    generation_has_header(s, g) && content_size(c->file) > p->seen.end)
+		return (false);
 	if (c->live)
 		return (!uniform ||
 		    (end <= p->head.end && !p->rotated &&
@@ -281,10 +243,12 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 
 	if (is_same_file(g, c) || length > HEADER_MAX)
 		return (false);
+	if (!has_seen_bytes(s, g, c->file))
+		length = MAX(g->p.offset, g->p.head.end);
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *other = s->generations[i];
 
-		if (!other->named && known_length(&other->p) > length &&
+		if (known_length(&other->p) > length &&
 		    score_file(scan, other, c) > 1 &&
 		    !mark_is_repeated(&other->p.head, c->file,
 			known_length(&other->p)))
@@ -293,27 +257,82 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 	return (false);
 }
 
-/* Return whether the rotated file `c` shows that the live file was copied,
- * truncated and filled again, although it still matches the generation. */
+/* Return whether the rotated file `c` is new, and starts as the live generation does. */
+static bool
+may_be_copy_of_live(const struct scan *scan, const struct generation *g,
+    const struct candidate *c)
+{
+	const struct source *s = scan->s;
+	const struct file_info *info = &c->file->info;
+
+	return (!c->taken && !c->live && has_likely_name(s, c) &&
+	    info->mtime >= g->p.mtime &&
+	    (info->birth == 0 || s->recycles ||
+		(info->birth > s->horizon.created &&
+		    info->birth >= s->live.birth)) &&
+	    generation_matches(s, &g->p, c->file) &&
+	    (has_seen_bytes(s, g, c->file) ||
+		!has_seen_bytes(s, g, scan->live->file)) &&
+	    !has_better_claim(scan, g, c));
+}
+
+/* Return whether such a file shows that the live file was copied, truncated and filled
+ * again, although it still matches the generation. */
 static bool
 shows_truncation(const struct scan *scan, const struct generation *g,
     const struct candidate *c)
 {
-	const struct file_info *info = &c->file->info;
+	struct content *live = scan->live->file;
 	int64_t size;
 
-	if (c->taken || c->live || !has_likely_name(scan->s, c) ||
-	    info->mtime < g->p.mtime || info->mtime > scan->s->live.mtime ||
-	    (info->birth != 0 && info->birth <= scan->s->horizon.created &&
-		!scan->s->recycles) ||
-	    !generation_matches(scan->s, &g->p, c->file))
+	if (c->file->info.mtime > live->info.mtime)
 		return (false);
 	size = content_size(c->file);
-	/* Only a modified file can have been given the same header again. */
-	return ((scan->s->live.mtime != g->p.mtime &&
+	/* Only a file that was modified after the copy was made can have been given the
+	 * same header again. */
+	return ((live->info.mtime != g->p.mtime &&
+		    c->file->info.birth <= live->info.mtime &&
 		    mark_is_repeated(&g->p.head, c->file, size) &&
-		    !mark_starts_series(&g->p.head, scan->live->file)) ||
-	    !mark_is_prefix(c->file, size, scan->live->file));
+		    !mark_starts_series(&g->p.head, live)) ||
+	    !mark_is_prefix(c->file, size, live));
+}
+
+/* Return whether the rotator has used the file of `g`, which no longer matches, for other
+ * lines. A file that was at the path may just have been truncated, unless the path is a
+ * link to one of the rotator's files. */
+static bool
+was_reused(const struct scan *scan, const struct generation *g)
+{
+	const struct candidate *c = scan_find(scan, g->p.inode, g->p.birth);
+
+	return (c != NULL && c->file->encoding == ENCODING_PLAIN && g->lost &&
+	    g->p.birth != 0 && g->p.head.len > 0 &&
+	    (scan->s->live.nlinks > 1 ||
+		(g->p.rotated && progress_left(&g->p) <= 0 &&
+		    g->p.inode != scan->s->horizon.inode)));
+}
+
+/* Warn if `c` lacks lines that were seen but not stored. Return false
+ * instead if the listing may have missed a better file. */
+static bool
+accept_shorter(struct scan *scan, const struct generation *g,
+    const struct candidate *c)
+{
+	struct source *s = scan->s;
+	const struct progress *p = &g->p;
+
+	if (progress_left(p) <= 0 || has_seen_bytes(s, g, c->file))
+		return (true);
+	if (scan->may_retry && !scan_is_current(scan))
+		return (false);
+	s->horizon.pending = true;
+	if (source_note_loss(s))
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log: cannot resume at byte %" PRId64
+		    " of the input file, whose next lines are gone; continuing in %s",
+		    s->path, p->offset + (p->before_delim ? p->delim_len : 0),
+		    c->file->path);
+	return (true);
 }
 
 /* Give `g` the best file, if there is one. With `same`, accept only its own file
@@ -336,13 +355,7 @@ find_file(struct scan *scan, struct generation *g, bool same)
 		if (c != best && !c->given && !c->live && c->named)
 			content_close(c->file);
 	}
-	if (same && best == NULL && g->p.rotated && g->p.birth != 0)
-		for (size_t i = 0; i < scan->n; i++)
-			scan->s->recycles |= is_same_file(g, &scan->files[i]) &&
-			    g->p.head.len > 0 && progress_left(&g->p) <= 0 &&
-			    g->lost &&
-			    scan->files[i].file->encoding == ENCODING_PLAIN &&
-			    g->p.inode != scan->s->horizon.inode;
+	scan->s->recycles |= same && best == NULL && was_reused(scan, g);
 	if (best == NULL || (same && !has_seen_bytes(scan->s, g, best->file)))
 		return;
 	/* An application may still write to a deleted file that is open, so
@@ -358,211 +371,53 @@ find_file(struct scan *scan, struct generation *g, bool same)
 			    path_name(best->file->path));
 	} else if (g->busy) {
 		g->lost = best->taken = true;
-	} else {
+	} else if (accept_shorter(scan, g, best)) {
 		scan_assign(scan, g, best);
 	}
 }
 
 /* Move a live generation to its copy if the file was truncated unnoticed. That
- * happens if the new content starts like all the old content. */
+ * happens if the new content starts like all the old content. `before` is the
+ * generation's progress at the start of the scan. */
 static void
 check_live(struct scan *scan, struct generation *g, struct progress before)
 {
+	struct source *s = scan->s;
 	struct generation old = {.p = before};
+	bool is_doubtful = false;
 
-	if (scan->s->single || before.head.len == 0)
+	if (s->single || before.head.len == 0 ||
+	    content_stat(scan->live->file) == -1)
 		return;
 	for (struct candidate *c = scan->files; c < scan->files + scan->n;
 	     c++) {
-		if (!shows_truncation(scan, &old, c))
+		if (!may_be_copy_of_live(scan, &old, c))
 			continue;
-		if (!(g->lost = g->busy)) {
-			scan->live->taken = false;
-			/* The marks of `g` already describe the new content. A line
-			 * that is repeated is not a header. */
-			if (c->file->info.mtime != before.mtime &&
-			    (before.offset <= before.head.end ||
-				!generation_is_uniform(&before, c->file)))
-				g->guessed = known_length(&before);
-			scan_assign(scan, g, c);
+		if (!shows_truncation(scan, &old, c)) {
+			/* A compressor may have renewed the time. */
+			is_doubtful |=
+			    seems_compressed(c) && !is_copy_of_live(scan, c);
+			continue;
 		}
+		if ((g->lost = g->busy))
+			return;
+		scan->live->taken = false;
+		/* The marks of `g` already describe the new content. A line that is
+		 * repeated is not a header. */
+		if (c->file->info.mtime != before.mtime &&
+		    (before.offset <= before.head.end ||
+			!generation_is_uniform(&before, c->file)))
+			g->guessed = known_length(&before);
+		scan_assign(scan, g, c);
 		return;
 	}
-}
-
-/* The functions below decide about generations that no file matches. */
-
-static bool
-is_rotator_active(struct scan *scan)
-{
-	const struct watcher *w = &scan->s->watcher;
-	int64_t now = bk_wall_ms() * BK_MS;
-
-	for (size_t i = 0; i < w->ndirectories; i++)
-		if (llabs(now - w->directories[i]->info.ctime) <
-		    DIRECTORY_QUIET)
-			return (true);
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (!c->taken && content_is_compressed(c->file) &&
-		    llabs(now - c->file->info.ctime) < COMPRESSED_QUIET)
-			return (true);
-	return (false);
-}
-
-/* Return whether `c` is a copy of the live file, which was not truncated. */
-static bool
-is_copy_of_live(const struct scan *scan, const struct candidate *c)
-{
-	return (scan->live != NULL &&
-	    mark_is_prefix(c->file, content_size(c->file), scan->live->file));
-}
-
-/* Return the next file to compare with the stored lines of `g`, or NULL. */
-static struct candidate *
-next_suspect(struct scan *scan, const struct generation *g)
-{
-	const struct progress *p = &g->p;
-	struct candidate *c;
-	size_t n = 0;
-
-	if (p->head.len == 0 || p->offset <= progress_start(p))
-		return (NULL);
-	for (c = scan->files; c < scan->files + scan->n && n < SUSPECTS_MAX;
-	     c++)
-		if (!c->taken && !c->live &&
-		    (is_same_file(g, c) ||
-			(!p->rotated && has_likely_name(scan->s, c) &&
-			    c->file->info.mtime >= p->mtime - COPY_SLACK)) &&
-		    mark_matches(&p->head, c->file, source_key(scan->s, p)) &&
-		    (is_same_file(g, c) || !is_copy_of_live(scan, c)) &&
-		    n++ == g->suspects)
-			return (c);
-	c = scan->live;
-	return (n == g->suspects && !p->rotated && c != NULL && !c->taken &&
-		    c->file->info.size > 0 ?
-		c :
-		NULL);
-}
-
-/* Return the length of the header that the rotated file `c` shares with the next
- * one, or 0. Skip files that never differ from `c`, because they may be copies. */
-static int64_t
-shared_header(const struct scan *scan, const struct candidate *c)
-{
-	int64_t end = -1;
-
-	for (const struct candidate *next = c + 1;
-	     next < scan->files + scan->n && end == -1; next++) {
-		if (next->taken || next->live ||
-		    !has_likely_name(scan->s, next))
-			continue;
-		if (content_open(next->file) == 0 &&
-		    next->file->encoding != ENCODING_UNSUPPORTED)
-			end = mark_first_difference(c->file, next->file);
-		if (next->named)
-			content_close(next->file);
-	}
-	return (MAX(end, 0));
-}
-
-/* Return whether lines may have passed through a file that was empty when it
- * was last seen, and of which there is no trace. */
-static bool
-vanished_empty(const struct scan *scan, const struct progress *p)
-{
-	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (!c->live && has_related_name(c) &&
-		    (c->file->info.size > 0 || scan->live != NULL) &&
-		    c->file->info.mtime >= p->mtime - COPY_SLACK)
-			return (false);
-	return (p->birth != 0);
-}
-
-static void
-report_lost(struct scan *scan, const struct progress *p)
-{
-	struct source *s = scan->s;
-
-	if (p->rotated ? progress_left(p) <= 0 :
-			 p->head.len == 0 && !vanished_empty(scan, p))
+	/* The listing may lack the copy if a rotator has been at work since. */
+	watch_read_events(s->watch);
+	if (g->p.mtime == before.mtime)
 		return;
-	if (!source_note_loss(s))
-		return;
-	bk_log(BK_LOG_WARNING,
-	    "%s: lines may be missing from the log or repeated: cannot resume "
-	    "at byte %" PRId64 " of the input file, which was edited, "
-	    "truncated, deleted or moved (see --rotated); storing its newer "
-	    "versions from the beginning",
-	    s->path, p->offset + (p->before_delim ? p->delim_len : 0));
-}
-
-/* Stop searching for the lost generation `g` and return true, or return false
- * if a later scan or a comparison with the log may still find it. */
-static bool
-end_search(struct scan *scan, struct generation *g)
-{
-	struct source *s = scan->s;
-	struct candidate *c;
-
-	if (g->busy ||
-	    (scan->may_retry && (!g->p.rotated || progress_left(&g->p) > 0) &&
-		g->file == NULL && g->p.head.len > 0 &&
-		is_rotator_active(scan)))
-		return (false);
-	if ((c = next_suspect(scan, g)) != NULL) {
-		if (!c->live && !is_same_file(g, c))
-			g->header = MAX(g->header, shared_header(scan, c));
-		c->given = true;
-		s->suspect = c->file;
-		s->suspect_is_live = c->live;
-		s->wanted = g;
-		return (false);
-	}
-	if (g->file == NULL) {
-		report_lost(scan, &g->p);
-		/* An empty file may have been filled and compressed. */
-		s->horizon.pending |= g->p.head.len == 0 && g->p.inode != 0;
-		g->p.seen = (struct mark){.end = g->p.offset};
-		g->started = true;
-	}
-	g->lost = false;
-	g->p.rotated = true;
-	return (true);
-}
-
-void
-source_realigned(struct source *s, const struct alignment *a)
-{
-	struct generation *g = s->wanted;
-	struct content *c = s->suspect;
-
-	assert(g != NULL && c != NULL);
-	s->suspect = NULL;
-	s->rescan = true;
-	if (a->result < ALIGN_FOUND) {
-		if (a->result == ALIGN_SIMILAR && g->file != NULL)
-			bk_log(BK_LOG_WARNING,
-			    "%s: lines may be repeated in the log: the file was "
-			    "edited; storing it again from the beginning",
-			    s->path);
-		g->suspects++;
-		g->header = MAX(g->header, a->offset);
-		content_free(c);
-		return;
-	}
-	if (a->result == ALIGN_FOUND)
-		bk_log(BK_LOG_WARNING,
-		    "%s: the file was shortened or edited; continuing at byte "
-		    "%" PRId64 ", after the lines that the log already has",
-		    c->path, a->offset);
-	s->modified = true;
-	g->p.offset = a->offset;
-	g->p.before_delim = false;
-	g->p.mtime = 0;
-	g->p.head = g->p.last = (struct mark){0};
-	g->named = true;
-	g->live = s->suspect_is_live;
-	generation_attach(s, g, c);
+	s->horizon.pending |= is_doubtful || s->events != scan->events;
+	if (is_doubtful)
+		g->guessed = known_length(&before);
 }
 
 bool
@@ -580,14 +435,14 @@ scan_locate(struct scan *scan)
 	}
 	for (i = s->n; i-- > 0;) {
 		struct generation *g = s->generations[i];
-		struct progress p = g->p;
 
+		if (live == NULL && scan->live != NULL &&
+		    is_same_file(g, scan->live)) {
+			live = g;
+			before = g->p;
+		}
 		if (g->file == NULL)
 			find_file(scan, g, true);
-		if (g->live) {
-			live = g;
-			before = p;
-		}
 	}
 	/* If generations look alike, the last live one is the likeliest to
 	 * still exist. */
@@ -606,7 +461,7 @@ scan_locate(struct scan *scan)
 			find_file(scan, g, false);
 		}
 	}
-	if (live != NULL)
+	if (live != NULL && live->live)
 		check_live(scan, live, before);
 	/* The newest name shows how the rotator is configured now. */
 	for (i = 0; i < s->n; i++)
@@ -618,7 +473,7 @@ scan_locate(struct scan *scan)
 		g->lost &= !s->single || g->busy;
 		if (g->lost &&
 		    ((scan->may_retry && !scan_is_current(scan)) ||
-			!end_search(scan, g)))
+			!scan_end_search(scan, g)))
 			return (false);
 	}
 	return (true);

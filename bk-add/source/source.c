@@ -109,9 +109,14 @@ discover(struct scan *scan)
 	watch_read_events(s->watch);
 	scan->failed |= s->arrivals.written != before.written ||
 	    s->arrivals.moved != before.moved ||
-	    s->arrivals.seen != before.seen;
-	if (!scan->failed && s->horizon.pending)
-		scan_check_continuity(scan, skipped);
+	    s->arrivals.seen != before.seen ||
+	    (scan->may_retry && !scan_is_current(scan));
+	if (scan->failed || !s->horizon.pending)
+		return;
+	scan_check_continuity(scan, skipped);
+	/* A proof is void if it has compared files that were just being deleted. */
+	scan->failed |=
+	    !s->reported && scan->may_retry && !scan_is_current(scan);
 }
 
 /* A logger that counts upwards writes to the newest file, which it never renames.
@@ -141,11 +146,10 @@ conclude(struct scan *scan)
 
 	if (source_may_have_forgotten(s))
 		scan_check_forgotten(scan);
-	if (s->group != NULL && s->n > 0)
-		mark_active(s);
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
-	s->arrivals = (struct arrivals){
+	/* The first scan opens the file before it can receive events. */
+	s->arrivals = (struct arrivals){.incomplete = !same_file && !s->scanned,
 	    .occupant = same_file ? OCCUPANT_KNOWN : s->arrivals.occupant};
 	s->after_downtime = s->reported = s->witnessed = false;
 	for (size_t i = 0; i < s->n; i++) {
@@ -177,6 +181,20 @@ log_scan(const struct scan *scan)
 	}
 }
 
+/* Time in which this process stands still, or waits for the log, does not show that a
+ * directory keeps changing. */
+static void
+count_wait(struct source *s, int64_t now)
+{
+	s->waited += MIN(now - s->last_scan, SETTLE_TIMEOUT / 8);
+	s->last_scan = now;
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i]->busy && s->generations[i]->lost)
+			s->waited = 0;
+	if (s->settled)
+		s->waited = 0;
+}
+
 static void
 scan_once(struct source *s)
 {
@@ -189,6 +207,7 @@ scan_once(struct source *s)
 	events = s->events;
 	if (s->settled)
 		s->unsettled_since = now;
+	count_wait(s, now);
 	/* The first listing must include the files that may hold a generation
 	 * whose own file is gone. */
 	for (size_t i = 0; i < s->n; i++) {
@@ -199,7 +218,8 @@ scan_once(struct source *s)
 			    g->file->info.nlinks == 0 || !source_verify(s, g);
 	}
 	scan_init(&scan, s);
-	scan.may_retry = now - s->unsettled_since < SETTLE_TIMEOUT;
+	scan.events = events;
+	scan.may_retry = s->waited < SETTLE_TIMEOUT;
 	if (!s->scanned)
 		set_first_horizon(s, &scan);
 	if (s->first_scan)
@@ -214,6 +234,8 @@ scan_once(struct source *s)
 		discover(&scan);
 	if ((s->settled &= !scan.failed))
 		conclude(&scan);
+	if (s->group != NULL && s->n > 0)
+		mark_active(s);
 	group_record(&scan);
 	log_scan(&scan);
 	s->scanned = true;
@@ -443,6 +465,9 @@ has_witnessed(const struct source *s, const struct position *p)
 {
 	const struct progress *last = &p->generations[p->n - 1];
 
+	/* The files of a logger that counts upwards do not pass through the path. */
+	if (s->group != NULL && live_generation(s) == NULL)
+		return (false);
 	for (size_t i = 0; i < s->n && s->settled && !s->lost_early; i++)
 		if (s->generations[i]->p.inode == last->inode &&
 		    s->generations[i]->p.birth == last->birth &&
@@ -502,6 +527,7 @@ source_seek(struct source *s, const struct position *p, bool single)
 		s->generations[i]->scanned = 0;
 	s->lost_early = false;
 	s->unsettled_since = bk_clock_now();
+	s->waited = 0;
 	source_refresh(s, true);
 }
 

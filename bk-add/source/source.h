@@ -154,9 +154,11 @@ struct source {
 	/* The inode of the last file that was written too late to be stored. */
 	uint64_t forgotten;
 	int warned; /* The errno of the last warning about a file. */
-	/* Monotonic times: when `settled` became false, and until when inotify
-	 * is not trusted. */
-	int64_t unsettled_since, poll_until;
+	/* Monotonic times: when `settled` became false, when the last scan began, and
+	 * until when inotify is not trusted. */
+	int64_t unsettled_since, last_scan, poll_until;
+	/* How long the scans have waited for a rotator to finish. */
+	int64_t waited;
 	/* File times: of the directories at the last complete scan, of the
 	 * newest file that was skipped with a warning, and the earliest one of a
 	 * file that cannot be opened yet. */
@@ -202,6 +204,8 @@ struct alignment {
 	} result;
 	/* Where to continue, or else the end of the common start. */
 	int64_t offset;
+	/* True if the lines before `offset` may be the header of another generation. */
+	bool is_doubtful;
 };
 
 void source_realigned(struct source *s, const struct alignment *a);

@@ -5,6 +5,10 @@
 #include "bk-add/source/names.h"
 #include "bk-add/source/source.h"
 
+/* A copy may seem older than its original by this much, because some programs
+ * round times and the original may be written after it was copied. */
+#define COPY_SLACK (2 * BK_SECOND)
+
 /* A file that may hold a generation. */
 struct candidate {
 	struct content *file;
@@ -27,9 +31,10 @@ struct scan {
 	size_t n;
 	/* A hash table of the files by inode. A slot is an index plus 1, or 0. */
 	size_t *slots, nslots;
-	bool may_retry; /* True if the result can wait for a later scan. */
-	bool widened;   /* True once scan_add_young() has run. */
-	bool failed;    /* True if the list is incomplete for lack of memory. */
+	uint64_t events; /* s->events at the start of the scan. */
+	bool may_retry;  /* True if the result can wait for a later scan. */
+	bool widened;    /* True once scan_add_young() has run. */
+	bool failed; /* True if the list is incomplete for lack of memory. */
 };
 
 /* candidates.c */
@@ -45,6 +50,13 @@ struct candidate *scan_find(const struct scan *scan, uint64_t inode,
     int64_t birth);
 /* Return how the file `name` beside the source relates to the pattern. */
 enum membership source_membership(const struct source *s, const char *name);
+bool is_same_file(const struct generation *g, const struct candidate *c);
+bool has_related_name(const struct candidate *c);
+/* Return whether the name alone suggests a rotated version of the file. The first
+ * rotation may choose any possible name that is new. */
+bool has_likely_name(const struct source *s, const struct candidate *c);
+/* Return whether `c` is a copy of the live file, which was not truncated. */
+bool is_copy_of_live(const struct scan *scan, const struct candidate *c);
 /* Return whether the source must account for `c`; see group.h. */
 bool is_duty(const struct source *s, const struct candidate *c);
 bool seems_compressed(const struct candidate *c);
@@ -74,6 +86,8 @@ bool generation_matches(const struct source *s, const struct progress *p,
     struct content *c);
 /* Return whether `p` consists of one line or of copies of it in `c`. */
 bool generation_is_uniform(const struct progress *p, struct content *c);
+/* Return whether another generation has the same first line, which is thus a header. */
+bool generation_has_header(const struct source *s, const struct generation *g);
 /* Return whether `c` is a copy of the generation's open file, which was then deleted
  * and written again. */
 bool generation_has_outgrown(const struct generation *g, struct content *c);
@@ -83,10 +97,13 @@ void generation_attach(struct source *s, struct generation *g,
 /* Note the growth of the file. Return false if the source needs a scan. */
 bool generation_update(struct source *s, struct generation *g);
 
-/* locate.c, discover.c and continuity.c, the steps of a scan */
+/* locate.c, missing.c, discover.c and continuity.c, the steps of a scan */
 
 /* Find the file of each known generation. Return false if that is undecided. */
 bool scan_locate(struct scan *scan);
+/* Stop searching for the lost generation `g` and return true, or return false
+ * if a later scan or a comparison with the log may still find it. */
+bool scan_end_search(struct scan *scan, struct generation *g);
 /* Hand the candidate's file to the generation. */
 void scan_assign(struct scan *scan, struct generation *g, struct candidate *c);
 /* Add the live file as a generation, if it is new. */
@@ -105,6 +122,8 @@ bool source_may_have_forgotten(const struct source *s);
 void scan_check_forgotten(struct scan *scan);
 /* Count an event about the source's path. */
 void arrivals_note(struct arrivals *a, uint32_t mask);
+/* Return whether a rotator may still be shifting the numbers, and the scan can wait. */
+bool scan_may_be_shifting(const struct scan *scan);
 /* Warn unless it is certain that no generation has come and gone since the last
  * complete scan. `skipped` is the result of scan_discover_rotated(). */
 void scan_check_continuity(struct scan *scan, bool skipped);

@@ -30,7 +30,8 @@ ship() {
 }
 
 @test "each line is stored exactly once with the seeds that once failed" {
-	ship logrotate 305 313 5009 119676 119701
+	ship logrotate 305 313 5009 119676 119701 467749022
+	ship rotatelogs 2045854925
 	ship svlogd 5010
 }
 
