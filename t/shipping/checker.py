@@ -12,6 +12,7 @@ import subprocess
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from itertools import takewhile
 from pathlib import Path
 
 from process import Failure
@@ -74,6 +75,8 @@ class File:
 
     lines: list[bytes] = field(default_factory=list)
     has_header: bool = False
+    # The file was empty. Its number is unused, as if a file with lines had been deleted.
+    leaves_gap: bool = False
 
 
 class Checker:
@@ -126,6 +129,8 @@ class Checker:
             self.required &= lines_in(self.path.parent.rglob(f"{self.path.name}*"))
         # svlogd keeps the file of a crash, @TIME.u, even when it deletes newer ones.
         self.has_doubt |= self.newest in lines_in(self.path.parent.glob("@*.u"))
+        later = takewhile(lambda file: self.newest not in file.lines, self.files[::-1])
+        self.has_doubt |= any(file.leaves_gap for file in later)
         if open_file is not None:
             self.required |= set(open_file.lines) - self.untraceable - self.lost
 

@@ -50,6 +50,8 @@ class Rotator(ABC):
     starts_new_file_after_crash = False
     # The rotator takes a rotated name with any suffix for its own, and renames that file.
     claims_longer_names = False
+    # The rotator deletes an empty file, and leaves its number unused.
+    skips_number = False
     # The pattern that --match must have, if the files need one.
     pattern_of_files: str | None = None
 
@@ -239,6 +241,7 @@ class Log4j(PipedRotator):
             ("app.log.%d{yyyy-MM-dd}", "max")])
         self.pattern += cycle(seed, ["", ".gz"])
         self.claims_longer_names = "%i" in self.pattern and self.pattern.endswith(".gz")
+        self.skips_number = index == "min"
         step(f"Log4j 2 with: filePattern={self.pattern} fileIndex={index} max={keep}")
         self.start("java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                    "shipping.Application", str(self.path), f"{LOGS}/{self.pattern}",

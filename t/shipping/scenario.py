@@ -102,6 +102,7 @@ class Scenario:
         self.rotator.rotate()
         await_later_file_time()
         step("rotate")
+        file.leaves_gap = self.rotator.skips_number and not file.lines
         self.tail = []
         if self.rotator.starts_new_file:
             self.checker.files.append(File())
