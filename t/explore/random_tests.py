@@ -35,6 +35,9 @@ def all_tests(build: str) -> list[Test]:
              is_linked=True, is_in_memory=True),
         Test("powerloss/bookie", seed_after(f"{build}/t/powerloss", "bookie", "200"),
              is_in_memory=True),
+        Test("shipping/races",
+             lambda seed: [f"{build}/t/histories", "races", str(seed), "200"],
+             is_linked=True),
         *(Test(f"shipping/{name}", seed_after("t/shipping/run", name))
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
         Test("failover", seed_after("t/failover/run")),

@@ -12,8 +12,8 @@
 #include <sys/inotify.h>
 #include <sys/param.h>
 
-#define FILES 32
-#define EVENTS 256
+#define FILES 64
+#define EVENTS 128
 #define NOTIFY_FD FILES /* The descriptor of a file is its index. */
 #define DIRECTORIES 2
 
@@ -22,7 +22,7 @@ static const char *const directories[DIRECTORIES] = {"/logs/", "/old/"};
 static struct {
 	struct disk_file files[FILES];
 	int64_t changed[DIRECTORIES];
-	bool watched[DIRECTORIES], overflow;
+	bool watched[DIRECTORIES], overflow, trace;
 	struct event {
 		int wd;
 		uint32_t mask, cookie, len;
@@ -67,10 +67,15 @@ notify(struct disk_file *f, uint32_t mask)
 	f->info.ctime = tick();
 	if (*f->path == '\0')
 		return;
-	if (mask != IN_MODIFY)
+	if (mask != IN_MODIFY && mask != IN_ATTRIB)
 		disk.changed[e.wd] = f->info.ctime;
 	(void)strlcpy(e.name, basename(f->path), sizeof(e.name));
-	assert(disk.nevents < EVENTS);
+	if (disk.trace)
+		printf("#       %.3f s: event %#x, %s, inode %d, %d bytes\n",
+		    (double)bk_clock_now() / BK_SECOND, mask, e.name,
+		    (int)f->info.inode, (int)f->info.size);
+	if (disk.nevents == EVENTS)
+		disk_overflow();
 	if (disk.watched[e.wd] && !disk.overflow)
 		disk.events[disk.nevents++] = e;
 }
@@ -78,9 +83,11 @@ notify(struct disk_file *f, uint32_t mask)
 /* The functions below change the disk. */
 
 void
-disk_reset(void)
+disk_reset(bool trace)
 {
-	memset(&disk, 0, sizeof(disk));
+	for (size_t i = 0; i < FILES; i++)
+		*disk.files[i].path = '\0';
+	disk.trace = trace;
 	disk.changed[0] = disk.changed[1] = tick();
 }
 
@@ -102,11 +109,12 @@ disk_create(const char *path)
 	while (*f->path != '\0' || f->descriptors > 0)
 		f++;
 	assert(f < disk.files + FILES);
-	*f = (struct disk_file){
-	    .info = {.inode = (uint64_t)(f - disk.files) + 10, .nlinks = 1}};
+	f->info = (struct file_info){.inode = (uint64_t)(f - disk.files) + 10,
+	    .nlinks = 1};
 	(void)strlcpy(f->path, path, sizeof(f->path));
 	notify(f, IN_CREATE);
 	f->info.birth = f->info.mtime = f->info.ctime;
+	race_within_step();
 	return (f);
 }
 
@@ -116,6 +124,15 @@ disk_truncate(struct disk_file *f, int64_t size)
 	f->info.size = size;
 	notify(f, IN_MODIFY);
 	f->info.mtime = f->info.ctime;
+	race_within_step();
+}
+
+void
+disk_set_mtime(struct disk_file *f, int64_t mtime)
+{
+	f->info.mtime = mtime;
+	notify(f, IN_ATTRIB);
+	race_within_step();
 }
 
 void
@@ -133,6 +150,7 @@ disk_rename(struct disk_file *f, const char *path)
 	notify(f, IN_MOVED_FROM);
 	(void)strlcpy(f->path, path, sizeof(f->path));
 	notify(f, IN_MOVED_TO);
+	race_within_step();
 }
 
 void
@@ -141,6 +159,7 @@ disk_delete(struct disk_file *f)
 	notify(f, IN_DELETE);
 	*f->path = '\0';
 	f->info.nlinks = 0;
+	race_within_step();
 }
 
 void
@@ -169,10 +188,17 @@ disk_open_descriptors(void)
 
 /* The functions below implement fs.h. */
 
+static struct disk_file *
+look_up(const char *path)
+{
+	loop_count_call();
+	return (disk_find(path));
+}
+
 int
 fs_stat(const char *path, enum fs_type type, struct file_info *info)
 {
-	const struct disk_file *f = disk_find(path);
+	const struct disk_file *f = look_up(path);
 	int i = find_directory(path);
 
 	errno = f == NULL && i == -1 ? ENOENT : EINVAL;
@@ -187,16 +213,16 @@ fs_stat(const char *path, enum fs_type type, struct file_info *info)
 char *
 fs_resolve(const char *path)
 {
+	bool exists = look_up(path) != NULL || find_directory(path) != -1;
+
 	errno = ENOENT;
-	return (disk_find(path) != NULL || find_directory(path) != -1 ?
-		strdup(path) :
-		NULL);
+	return (exists ? strdup(path) : NULL);
 }
 
 int
 fs_open(const char *path)
 {
-	struct disk_file *f = disk_find(path);
+	struct disk_file *f = look_up(path);
 
 	errno = ENOENT;
 	if (f == NULL)
@@ -228,6 +254,7 @@ fs_is_scarce(int fd)
 int
 fs_stat_open(int fd, struct file_info *info)
 {
+	loop_count_call();
 	*info = disk.files[fd].info;
 	return (0);
 }
@@ -237,6 +264,7 @@ fs_read(int fd, void *data, size_t len, int64_t offset)
 {
 	const struct disk_file *f = &disk.files[fd];
 
+	loop_count_call();
 	assert(f->descriptors > 0);
 	if (offset >= f->info.size)
 		return (0);
@@ -266,6 +294,7 @@ fs_list(const char *path,
 {
 	int directory = find_directory(path);
 
+	loop_count_call();
 	for (struct disk_file *f = disk.files; f < disk.files + FILES; f++)
 		if (*f->path != '\0' && parent_of(f) == directory &&
 		    each(arg, basename(f->path), &f->info) == -1)
@@ -278,6 +307,7 @@ void
 fs_glob(const char *pattern,
     void (*each)(void *arg, const char *path, int error), void *arg)
 {
+	loop_count_call();
 	if (find_directory(pattern) != -1)
 		each(arg, pattern, 0);
 	for (struct disk_file *f = disk.files; f < disk.files + FILES; f++)
@@ -312,9 +342,11 @@ fs_notify_remove(int fd, int wd)
 ssize_t
 fs_notify_read(int fd, void *events, size_t len)
 {
-	size_t size = disk.overflow ? sizeof(struct inotify_event) :
-				      disk.nevents * sizeof(*disk.events);
+	size_t size;
 
+	loop_count_call();
+	size = disk.overflow ? sizeof(struct inotify_event) :
+			       disk.nevents * sizeof(*disk.events);
 	assert(fd == NOTIFY_FD && size <= len);
 	memcpy(events, disk.events, size);
 	disk.nevents = 0;

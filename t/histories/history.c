@@ -5,6 +5,7 @@
 #include "t/histories/world.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <zstd.h>
@@ -12,7 +13,7 @@
 #define LIVE "/logs/app.log"
 #define HEADER "time,text"
 /* -F catches up within this time, even if it has to poll. */
-#define CATCH_UP (16 * BK_SECOND)
+#define CATCH_UP (60 * BK_SECOND)
 
 /* What the application has written between two rotations. */
 struct version {
@@ -41,6 +42,8 @@ static struct history {
 	/* True after a step that may cause a warning although no line is lost. */
 	bool unusual;
 	bool has_late_line;
+	/* True if a race has rotated a file that had only the header. */
+	bool has_bare_header;
 	/* True if the last run found no line in the current file. */
 	bool saw_empty;
 	/* True if notifications were lost since the last run. */
@@ -48,7 +51,7 @@ static struct history {
 
 	struct options o;
 	struct shipping all;
-	struct fileset *files; /* NULL unless the shipper is running. */
+	struct fileset *files;
 	bool done, hangs;
 	int warnings;
 	bool warned_missing, warned_repeated;
@@ -79,19 +82,7 @@ on_changed(void *arg)
 }
 
 static void
-stop_shipper(void)
-{
-	if (h.files == NULL)
-		return;
-	fileset_free(h.files);
-	watch_free(h.all.watch);
-	bk_timer_free(h.all.changed);
-	h.files = NULL;
-	assert(disk_open_descriptors() == 0);
-}
-
-static void
-start_shipper(void)
+shipper_main(void)
 {
 	h.all = (struct shipping){.o = &h.o, .watch = watch_new()};
 	h.files = fileset_new(&h.all);
@@ -102,19 +93,35 @@ start_shipper(void)
 	if (h.setting->matches)
 		logs_announce(h.files);
 	bk_timer_set(h.all.changed, 0);
+	(void)loop_dispatch(&h.done);
+	fileset_free(h.files);
+	watch_free(h.all.watch);
+	bk_timer_free(h.all.changed);
+	assert(disk_open_descriptors() == 0);
+}
+
+static bool
+start_shipper(void)
+{
+	if (loop_is_alive())
+		return (false);
+	loop_spawn(shipper_main);
+	return (true);
 }
 
 static bool
 run(void)
 {
-	if (h.files == NULL)
-		start_shipper();
-	h.hangs |= loop_run(CATCH_UP, &h.done) == h.o.follow;
-	if (h.done)
-		stop_shipper();
+	(void)logs_set_outage(false);
+	if (!h.o.follow && loop_is_alive())
+		loop_run(CATCH_UP, INT_MAX);
+	(void)start_shipper();
+	loop_run(CATCH_UP, INT_MAX);
+	h.hangs |= loop_is_alive() != h.o.follow;
 	for (struct version *v = h.versions; v <= h.versions + h.current; v++)
 		v->seen |= v->file != NULL && v->has_line;
-	h.saw_empty = !h.versions[h.current].seen;
+	/* In a race, the shipper may see the next file while that is empty. */
+	h.saw_empty = !h.versions[h.current].seen || h.setting->seed != 0;
 	h.has_lost_events = false;
 	return (true);
 }
@@ -122,16 +129,22 @@ run(void)
 static bool
 kill_shipper(void)
 {
-	bool was_running = h.files != NULL;
+	bool was_running = loop_is_alive();
 
-	stop_shipper();
+	loop_kill();
 	return (was_running);
+}
+
+static bool
+start_outage(void)
+{
+	return (logs_set_outage(true));
 }
 
 static bool
 lose_events(void)
 {
-	if (h.files == NULL || h.has_lost_events)
+	if (!loop_is_alive() || h.has_lost_events)
 		return (false);
 	disk_overflow();
 	return (h.has_lost_events = true);
@@ -213,10 +226,15 @@ static bool
 write_header(void)
 {
 	struct version *v = open_current();
+	char text[DATA_MAX] = HEADER "\n";
+	size_t len = strlen(text);
 
 	if (v->file->info.size > 0)
 		return (false);
-	disk_append(v->file, HEADER "\n", strlen(HEADER "\n"));
+	for (int i = 0; h.setting->long_header && len <= SAMPLE_MAX; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len,
+		    "# column %d of the table that follows\n", i);
+	disk_append(v->file, text, len);
 	h.headers++;
 	return (v->has_header = v->has_line = true);
 }
@@ -242,6 +260,8 @@ write_other(void)
 
 	if (disk_find("/logs/app2.log.1") != NULL)
 		return (false);
+	/* In a race, the shipper may have seen only an empty file. */
+	h.unusual |= f != NULL && h.setting->seed != 0 && h.setting->matches;
 	if (f != NULL)
 		disk_rename(f, "/logs/app2.log.1");
 	f = disk_create("/logs/app2.log");
@@ -258,7 +278,7 @@ shift(void)
 	const char *base =
 	    h.setting->rotator == BY_MOVING ? "/old/app.log" : LIVE;
 
-	for (int n = HISTORY_MAX; n > 0; n--)
+	for (int n = h.current; n > 0; n--)
 		for (int compressed = 0; compressed <= 1; compressed++) {
 			struct disk_file *f =
 			    disk_find(numbered(base, n, compressed));
@@ -279,6 +299,12 @@ rotate(void)
 	if (f == NULL ||
 	    (h.setting->rotator == BY_COUNTING && f->info.size == 0))
 		return (false);
+	/* In a race, a header without lines may be taken for an early copy. Nothing
+	 * distinguishes a long one from such a copy. */
+	if (h.setting->seed != 0 && v->has_header &&
+	    last_line(h.current) == NULL)
+		h.unusual |= h.has_bare_header =
+		    !h.setting->long_header || !write_line();
 	h.current++;
 	if (h.setting->rotator == BY_COUNTING) {
 		h.counter++;
@@ -310,9 +336,17 @@ compress(void)
 	disk_append(v->file, data,
 	    ZSTD_compress(data, sizeof(data), plain->data,
 		(size_t)plain->info.size, 1));
-	v->file->info.mtime = plain->info.mtime;
+	if (!h.setting->renews_time)
+		disk_set_mtime(v->file, plain->info.mtime);
 	disk_delete(plain);
 	return (v->compressed = true);
+}
+
+/* In a race, the rotator keeps a file. It takes two to show where a long header ends. */
+static int
+files_to_keep(void)
+{
+	return (h.setting->seed == 0 ? 0 : 1 + h.setting->long_header);
 }
 
 static bool
@@ -323,14 +357,17 @@ delete_oldest(void)
 
 	while (v < end && v->file == NULL)
 		v++;
-	if (v == end)
+	if (end - v <= files_to_keep())
 		return (false);
 	disk_delete(v->file);
 	v->file = NULL;
 	/* If the shipper last saw an empty file, only a copy with lines can show that the
 	 * file was filled and truncated since. */
 	for (; v < end; v++)
-		has_trace |= v->file != NULL && v->has_line;
+		has_trace |= v->file != NULL &&
+		    (h.setting->seed != 0 ?
+			    last_line((int)(v - h.versions)) != NULL :
+			    v->has_line);
 	for (int i = 0; i < h.nlines && !has_trace; i++)
 		h.lines[i].untraceable |= h.lines[i].version < h.current;
 	return (h.unusual = true);
@@ -396,6 +433,12 @@ shorten(void)
 	    (size = f->info.size - (int64_t)strlen(line->text) -
 		    line->complete) == 0)
 		return (false);
+	/* A file with only a header may be a new one. The races do not judge that. */
+	if (h.setting->seed != 0 &&
+	    (line == h.lines || line[-1].version != h.current || line[-1].cut))
+		return (false);
+	if (h.setting->seed != 0)
+		loop_kill();
 	disk_truncate(f, size);
 	return (h.unusual = line->cut = line->untraceable = true);
 }
@@ -419,6 +462,8 @@ static const struct step {
     {'R', "run the shipper", run},
     {'K', "kill the shipper", kill_shipper},
     {'N', "lose the notifications until the next run", lose_events},
+    {'S', "start the shipper", start_shipper},
+    {'U', "make the logs unavailable until the next run", start_outage},
 };
 
 static bool
@@ -431,8 +476,10 @@ perform(const char *letters)
 			step++;
 		if (h.explain)
 			printf("#   %s\n", step->text);
-		loop_pass(BK_SECOND / 7);
-		if (!step->perform())
+		if (h.setting->seed == 0)
+			loop_pass(BK_SECOND / 7);
+		race_between_steps();
+		if (!step->perform() && h.setting->seed == 0)
 			return (false);
 	}
 	return (true);
@@ -480,6 +527,14 @@ must_store_header(int version)
 		last_line(version) != NULL));
 }
 
+/* After a race, the shipper may know a rotated file only by its header. It may not
+ * recognize that file once it is compressed, and then stores the header again. */
+static bool
+may_repeat_header(void)
+{
+	return (h.has_bare_header || (h.setting->seed != 0 && h.has_late_line));
+}
+
 static enum verdict
 judge(void)
 {
@@ -503,7 +558,8 @@ judge(void)
 	}
 	for (int i = 0; i <= h.current; i++)
 		visible_headers += must_store_header(i);
-	if (logs_count(HEADER) > h.headers && !h.warned_repeated)
+	if (logs_count(HEADER) > h.headers && !h.warned_repeated &&
+	    !may_repeat_header())
 		return (broken("stored twice without a warning", HEADER));
 	if (logs_count(HEADER) < visible_headers)
 		return (broken("readable, but not stored", HEADER));
@@ -532,21 +588,27 @@ history_play(const struct setting *setting, const char *letters, bool explain)
 		    .delim_len = 1,
 		    .max = 1024}}};
 	bk_log_to(on_message, NULL);
-	bk_log_level(explain ? BK_LOG_INFO : BK_LOG_WARNING);
+	bk_log_level(explain ? BK_LOG_DEBUG : BK_LOG_WARNING);
 	loop_reset();
-	disk_reset();
+	race_reset(setting->seed);
+	disk_reset(explain && setting->seed != 0);
 	(void)open_current();
+	if (setting->starts_with_header)
+		(void)write_header();
 	if (perform(setting->starts_empty ? "R" : "lR") && perform(letters)) {
 		/* A pattern cannot select a file that does not exist. The second run must
 		 * repeat nothing. */
-		(void)perform(h.versions[h.current].file == NULL ? "lR" : "R");
-		stop_shipper();
+		(void)perform(
+		    h.versions[h.current].file == NULL || setting->seed != 0 ?
+			"lR" :
+			"R");
+		loop_kill();
 		(void)perform("R");
 		verdict = judge();
 	}
 	if (explain)
 		logs_print();
-	stop_shipper();
+	loop_kill();
 	logs_reset();
 	return (verdict);
 }

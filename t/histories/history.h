@@ -15,6 +15,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 enum rotator {
 	BY_RENAMING, /* app.log becomes app.log.1, which becomes app.log.2. */
@@ -29,11 +30,19 @@ struct setting {
 	bool follows;      /* -F instead of --resume. */
 	bool matches;      /* --match 'app*' instead of the file's path. */
 	bool starts_empty; /* The first run sees an empty file. */
+	bool starts_with_header;
+	bool long_header; /* The header is longer than the shipper's marks. */
+	bool
+	    renews_time; /* A compressed file has the time of its compression. */
+	/* Unless this is 0, it determines how the shipper races with the steps. An
+	 * impossible step is then left out. */
+	uint64_t seed;
 };
 
-/* Each step of a history is one of these letters; see `steps` in history.c. */
+/* Each step of a history is one of these letters; see `steps` in history.c. "S" and
+ * "U" are further steps for races. */
 #define HISTORY_STEPS "lhpLrzdDesoRKN"
-#define HISTORY_MAX 12
+#define HISTORY_MAX 40
 
 enum verdict {
 	VERDICT_IMPOSSIBLE, /* The last step cannot happen, or changes nothing. */

@@ -13,8 +13,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LEDGERS 64
-#define LINES 256
+#define LEDGERS 256
+#define LINES 8192
+#define SHORT_LINE 16
 
 static struct {
 	struct ledger {
@@ -28,6 +29,7 @@ static struct {
 	} lines[LINES];
 	int64_t nledgers;
 	size_t nlines;
+	bool outage;
 } logs;
 
 struct shipper {
@@ -38,7 +40,12 @@ struct shipper {
 	struct bk_timer *timer;
 	struct ledger *ledger; /* The open ledger, or NULL. */
 	enum shipper_state state;
-	bool seeking;
+	enum {
+		PHASE_SEEK,
+		PHASE_SEEKING,
+		PHASE_OPEN
+	} phase;          /* Before it runs. */
+	int64_t response; /* When the logs respond, or 0 without a request. */
 	void (*changed)(void *arg);
 	void *arg;
 };
@@ -49,6 +56,16 @@ logs_reset(void)
 	while (logs.nledgers > 0)
 		bk_ledger_meta_fini(&logs.ledgers[--logs.nledgers].m);
 	logs.nlines = 0;
+	logs.outage = false;
+}
+
+bool
+logs_set_outage(bool outage)
+{
+	bool before = logs.outage;
+
+	logs.outage = outage;
+	return (outage != before);
 }
 
 void
@@ -76,8 +93,9 @@ void
 logs_print(void)
 {
 	for (struct line *l = logs.lines; l < logs.lines + logs.nlines; l++)
-		printf("#   stored in %s: %s\n", logs.ledgers[l->ledger_id].log,
-		    l->text);
+		if (strlen(l->text) <= SHORT_LINE)
+			printf("#   stored in %s: %s\n",
+			    logs.ledgers[l->ledger_id].log, l->text);
 }
 
 /* The functions below implement stored.h. */
@@ -141,21 +159,21 @@ start_ledger(struct shipper *sh)
 		abort();
 }
 
+/* Store the oldest pending line. */
 static void
-store(struct shipper *sh, const struct bk_input_item *item)
+store(struct shipper *sh)
 {
-	struct bk_bytes text = item->cut.payload;
+	struct bk_pending_item *item =
+	    bk_pending_at(sh->pending, bk_pending_popped(sh->pending));
+	struct bk_bytes text = bk_pending_payload_of(sh->pending, item);
 	struct line *line = &logs.lines[logs.nlines++];
 
 	assert(logs.nlines <= LINES && text.len < NAME_SIZE);
-	if (follow_needs_ledger(sh->follow))
-		start_ledger(sh);
 	*line = (struct line){.ledger_id = sh->ledger - logs.ledgers};
 	memcpy(line->text, text.data, text.len);
 	sh->ledger->m.length += (int64_t)text.len;
-	if (bk_pending_push(sh->pending, item, line->ledger_id,
-		++sh->ledger->m.last_entry) == -1)
-		abort();
+	item->ledger_id = line->ledger_id;
+	item->id = ++sh->ledger->m.last_entry;
 	follow_stored(sh->follow, 1);
 	(void)bk_pending_pop(sh->pending, 1);
 }
@@ -192,24 +210,82 @@ seek(struct shipper *sh)
 	    (last == NULL || !follow_end_if_idle(sh->follow)));
 }
 
+/* Return whether the logs have responded to the shipper's next request. If not, work()
+ * is called again later. Most lines of a long header are sent together. */
+static bool
+has_response(struct shipper *sh, bool is_quick)
+{
+	int64_t now = bk_clock_now();
+
+	if (sh->response == 0)
+		sh->response = now + (is_quick ? 0 : race_latency());
+	if (logs.outage)
+		sh->response = now + 100 * BK_MS;
+	if (sh->response > now) {
+		bk_timer_set(sh->timer, sh->response - now);
+		return (false);
+	}
+	sh->response = 0;
+	return (true);
+}
+
+static void
+open_log(struct shipper *sh)
+{
+	if (sh->phase == PHASE_SEEK && has_response(sh, false)) {
+		sh->phase = PHASE_SEEKING;
+		if (!seek(sh)) {
+			set_state(sh, SHIPPER_ENDED);
+			return;
+		}
+		sh->phase = PHASE_OPEN;
+	}
+	if (sh->phase == PHASE_OPEN && has_response(sh, false)) {
+		start_ledger(sh);
+		set_state(sh, SHIPPER_RUNNING);
+	} else if (logs.outage && sh->state == SHIPPER_STARTING) {
+		set_state(sh, SHIPPER_WAITING);
+	}
+}
+
+/* Return whether no line is pending any more. */
+static bool
+drain(struct shipper *sh)
+{
+	const struct bk_pending_item *item = bk_pending_first(sh->pending);
+
+	if (item == NULL)
+		return (true);
+	if (follow_needs_ledger(sh->follow)) {
+		if (!has_response(sh, false))
+			return (false);
+		start_ledger(sh);
+	}
+	if (!has_response(sh, item->len > SHORT_LINE && race_below(50) > 0))
+		return (false);
+	store(sh);
+	return (true);
+}
+
 static void
 work(void *arg)
 {
 	struct shipper *sh = arg;
 	struct bk_input_item item = {0};
-	enum bk_input_result result;
+	enum bk_input_result result = BK_INPUT_ITEM;
 
-	if (sh->state == SHIPPER_STARTING && !sh->seeking) {
-		sh->seeking = true;
-		if (seek(sh))
-			start_ledger(sh);
-		set_state(sh,
-		    sh->ledger != NULL ? SHIPPER_RUNNING : SHIPPER_ENDED);
-	}
+	if (sh->state == SHIPPER_STARTING || sh->state == SHIPPER_WAITING)
+		open_log(sh);
 	if (sh->state != SHIPPER_RUNNING)
 		return;
-	while ((result = follow_next(sh->follow, &item)) == BK_INPUT_ITEM)
-		store(sh, &item);
+	while (result == BK_INPUT_ITEM) {
+		if (!drain(sh))
+			return;
+		result = follow_next(sh->follow, &item);
+		if (result == BK_INPUT_ITEM &&
+		    bk_pending_push(sh->pending, &item, -1, -1) == -1)
+			abort();
+	}
 	if (result != BK_INPUT_WAIT ||
 	    (sh->o.match != NULL && sh->o.follow && follow_is_gone(sh->follow)))
 		set_state(sh, SHIPPER_ENDED);

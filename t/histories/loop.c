@@ -2,6 +2,7 @@
 #include "t/histories/world.h"
 
 #include "base/clock.h"
+#include "env/context.h"
 #include "env/fiber.h"
 
 #include <assert.h>
@@ -26,6 +27,15 @@ static struct bk_fd {
 	void *arg;
 	int what;
 } watched;
+
+static struct process {
+	void (*fn)(void); /* NULL if there is no process. */
+	struct bk_context context, caller;
+	/* The end of its turn, and the number of calls that it may still make. */
+	int64_t end;
+	int calls;
+	bool killed;
+} process;
 
 static TAILQ_HEAD(, bk_timer) timers = TAILQ_HEAD_INITIALIZER(timers);
 static int64_t now;
@@ -71,12 +81,16 @@ fire(struct bk_timer *t)
 	copy.cb(copy.arg);
 }
 
-bool
-loop_run(int64_t ns, const bool *done)
+static void
+yield(void)
 {
-	int64_t end = now + ns;
+	bk_context_switch(&process.context, &process.caller);
+}
 
-	while (!*done) {
+bool
+loop_dispatch(const bool *done)
+{
+	while (!*done && !process.killed) {
 		struct bk_timer *t, *first = NULL;
 
 		if (watched.what != 0 && disk_has_events()) {
@@ -86,13 +100,65 @@ loop_run(int64_t ns, const bool *done)
 		TAILQ_FOREACH(t, &timers, link)
 			if (first == NULL || t->due < first->due)
 				first = t;
-		if (first == NULL || MAX(now, first->due) > end) {
-			now = MAX(now, end);
-			break;
-		}
-		fire(first);
+		if (first == NULL || MAX(now, first->due) > process.end)
+			yield();
+		else
+			fire(first);
 	}
 	return (*done);
+}
+
+void
+loop_count_call(void)
+{
+	while (!process.killed && process.calls-- <= 0)
+		yield();
+}
+
+static void
+process_main(void *arg)
+{
+	(void)arg;
+	process.fn();
+	process.fn = NULL;
+	bk_context_exit(&process.context, &process.caller);
+}
+
+void
+loop_spawn(void (*fn)(void))
+{
+	assert(!loop_is_alive());
+	process = (struct process){.fn = fn};
+	if (bk_context_init(&process.context, process_main, NULL) == -1)
+		abort();
+}
+
+bool
+loop_is_alive(void)
+{
+	return (process.fn != NULL);
+}
+
+void
+loop_run(int64_t ns, int calls)
+{
+	process.end = now + ns;
+	process.calls = calls;
+	if (loop_is_alive()) {
+		bk_context_switch(&process.caller, &process.context);
+		if (!loop_is_alive()) {
+			bk_context_fini(&process.context);
+			return;
+		}
+	}
+	now = MAX(now, process.end);
+}
+
+void
+loop_kill(void)
+{
+	process.killed = true;
+	loop_run(0, 0);
 }
 
 int64_t
@@ -180,9 +246,8 @@ enum bk_status
 __wrap_bk_event_wait(struct bk_env *env, struct bk_event *event, int64_t ns)
 {
 	(void)env;
-	return (loop_run(MIN(ns, 60 * BK_SECOND), &event->occurred) ?
-		BK_OK :
-		BK_ETIMEOUT);
+	assert(ns == BK_FOREVER);
+	return (loop_dispatch(&event->occurred) ? BK_OK : BK_ETIMEOUT);
 }
 
 void

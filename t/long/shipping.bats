@@ -34,6 +34,10 @@ ship() {
 	ship counter 40
 }
 
+@test "the rules hold in 50,000 races of the shipper with a rotator" {
+	"$build/t/histories" races 1 50000
+}
+
 @test "every history of up to five steps follows the rules" {
 	HISTORY_LENGTH=5 "$build/t/histories"
 }

@@ -3,16 +3,20 @@
  * in memory; see t/histories/history.h.
  *
  * $HISTORY_LENGTH sets the number of steps. "histories SETTING STEPS" explains one
- * history, as a failure does.
+ * history, as a failure does. "histories races SEED N" plays N longer random histories,
+ * in which the shipper races with the steps, and explains the history if N is 1.
  */
 #include "t/histories/history.h"
+#include "t/histories/world.h"
 #include "t/lib/tap.h"
 
+#include <bsd/string.h>
 #include <stdlib.h>
 
 #define SETTINGS (8 * NROTATORS)
 /* The number of failures that are printed per setting. */
 #define EXPLAINED_MAX 2
+#define RACES 1000
 
 struct search {
 	int number;
@@ -78,12 +82,77 @@ test_setting(int number, size_t length)
 	is_int(s.verdicts[VERDICT_BROKEN], 0, "histories that break a rule");
 }
 
+static bool
+is_one_in(unsigned n)
+{
+	return (race_below(n) == 0);
+}
+
+/* Choose a setting and the steps of a day on a busy machine. */
+static void
+draw_race(uint64_t seed, struct setting *setting, char steps[HISTORY_MAX + 1])
+{
+	static const char *const choices[] = {"l", "l", "l", "r", "r", "r", "z",
+	    "d", "L", "s", "o", "R", "S", "S", "K", "KS", "U"};
+	char rotation[8] = "r";
+	size_t length;
+
+	race_reset(seed);
+	*setting = setting_of((int)race_below(8 * BY_MOVING));
+	setting->matches |= setting->rotator == BY_COUNTING;
+	setting->starts_empty = false;
+	setting->starts_with_header = is_one_in(2);
+	setting->long_header = is_one_in(3);
+	setting->renews_time = is_one_in(2);
+	setting->seed = seed;
+	for (const char *step = "zdhl"; *step != '\0'; step++)
+		if (*step == 'h' ? setting->starts_with_header : is_one_in(2))
+			rotation[strlen(rotation)] = *step;
+	length = 3 + race_below(HISTORY_MAX - 7);
+	for (*steps = '\0'; strlen(steps) < length;) {
+		const char *choice =
+		    choices[race_below(sizeof(choices) / sizeof(*choices))];
+
+		(void)strlcat(steps, *choice == 'r' ? rotation : choice,
+		    HISTORY_MAX + 1);
+	}
+}
+
+static enum verdict
+play_race(uint64_t seed, bool explain)
+{
+	char steps[HISTORY_MAX + 1];
+	struct setting s;
+
+	draw_race(seed, &s, steps);
+	if (explain)
+		printf("# rotator %d%s%s%s%s, steps %s\n", s.rotator,
+		    s.follows ? ", -F" : "", s.matches ? ", --match" : "",
+		    s.long_header ? ", long header" : "",
+		    s.renews_time ? ", new times" : "", steps);
+	return (history_play(&s, steps, explain));
+}
+
+static void
+test_races(uint64_t first, uint64_t n)
+{
+	tap_case("the rules hold while the shipper races with the rotator");
+	for (uint64_t seed = first; seed < first + n; seed++)
+		ok(play_race(seed, n == 1) != VERDICT_BROKEN,
+		    "histories races %" PRIu64 " 1", seed);
+}
+
 int
 main(int argc, char **argv)
 {
 	const char *text = getenv("HISTORY_LENGTH");
 	size_t length = text != NULL ? strtoul(text, NULL, 10) : 3;
 
+	if (argc == 4) {
+		test_races(strtoull(argv[2], NULL, 10),
+		    strtoull(argv[3], NULL, 10));
+		return (tap_done());
+	}
 	if (argc == 3) {
 		struct setting setting =
 		    setting_of((int)strtol(argv[1], NULL, 10) % SETTINGS);
@@ -93,5 +162,6 @@ main(int argc, char **argv)
 	}
 	for (int i = 0; i < SETTINGS; i++)
 		test_setting(i, length < HISTORY_MAX ? length : HISTORY_MAX);
+	test_races(1, RACES);
 	return (tap_done());
 }
