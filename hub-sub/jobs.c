@@ -122,8 +122,8 @@ keeps_order(const struct exec *e)
 
 /* The functions below manage jobs. A job is one message to be processed. */
 
-/* Return whether a job keeps its topic from delivering more. A retry that waits for a
- * slot does not, or else a few bad jobs could take turns for ever. */
+/* Return whether a job counts against the limit of its topic. Unless the order is kept, a
+ * waiting retry does not, or else a few bad jobs could occupy the slots for ever. */
 static bool
 holds_back(const struct job *j)
 {

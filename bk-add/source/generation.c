@@ -199,7 +199,8 @@ mark_growth(struct source *s, struct generation *g)
 	if (p->head.len == 0 && head.len > 0) {
 		p->head = head;
 		p->offset = MAX(p->offset, progress_start(p));
-		/* The horizon allows for the live file, but for no other that was empty. */
+		/* A rotated file that was empty stays in the position, because the horizon
+		 * may have passed it. */
 		g->started =
 		    p->offset > progress_start(p) || (g->started && !g->live);
 	}

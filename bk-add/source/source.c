@@ -114,7 +114,7 @@ discover(struct scan *scan)
 	if (scan->failed || !s->horizon.pending)
 		return;
 	scan_check_continuity(scan, skipped);
-	/* A proof is void if it has compared files that were just being deleted. */
+	/* The check proves nothing if files were deleted while it compared them. */
 	scan->failed |=
 	    !s->reported && scan->may_retry && !scan_is_current(scan);
 }
@@ -181,8 +181,8 @@ log_scan(const struct scan *scan)
 	}
 }
 
-/* Time in which this process stands still, or waits for the log, does not show that a
- * directory keeps changing. */
+/* Update s->waited. Leave out the time in which this process was suspended or waited for
+ * the log, because that does not show that a directory keeps changing. */
 static void
 count_wait(struct source *s, int64_t now)
 {

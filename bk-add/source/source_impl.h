@@ -34,7 +34,7 @@ struct scan {
 	uint64_t events; /* s->events at the start of the scan. */
 	bool may_retry;  /* True if the result can wait for a later scan. */
 	bool widened;    /* True once scan_add_young() has run. */
-	bool failed; /* True if the list is incomplete for lack of memory. */
+	bool failed;     /* True if the scan must be repeated. */
 };
 
 /* candidates.c */

@@ -32,8 +32,8 @@ struct setting {
 	bool starts_empty; /* The first run sees an empty file. */
 	bool starts_with_header;
 	bool long_header; /* The header is longer than the shipper's marks. */
-	bool
-	    renews_time; /* A compressed file has the time of its compression. */
+	/* A compressed file has the time of its compression. */
+	bool renews_time;
 	/* Unless this is 0, it determines how the shipper races with the steps. An
 	 * impossible step is then left out. */
 	uint64_t seed;
