@@ -202,7 +202,7 @@ conclude(struct realign *r)
 	if ((distinct || r->common <= p->head.end) && is_shortened(r)) {
 		(void)source_skip_hole(s, r->file, &r->common);
 		return ((struct alignment){ALIGN_FOUND, r->common,
-		    !same && !has_records(r)});
+		    !same && !s->suspect_is_live && !has_records(r)});
 	}
 	return (
 	    (struct alignment){r->run > 0 || has_last_line(r) ? ALIGN_SIMILAR :

@@ -76,10 +76,7 @@ has_likely_name(const struct source *s, const struct candidate *c)
 	int64_t birth = c->file->info.birth;
 
 	return (c->relation >= RELATION_LIKELY || c->shaped || c->trusted ||
-	    c->held ||
-	    (c->relation == RELATION_POSSIBLE &&
-		names_plain_length(name) == strlen(base) &&
-		strncmp(name, base, strlen(base)) == 0) ||
+	    c->held || names_is_compressed(name, base) ||
 	    (c->relation == RELATION_POSSIBLE &&
 		!names_is_series(s->horizon.shape) &&
 		(birth == 0 || birth > s->horizon.created)));

@@ -208,16 +208,6 @@ has_original(const struct scan *scan, const struct candidate *c)
 	return (false);
 }
 
-/* Return whether `path` is `plain` with the suffix of a compressor. */
-static bool
-is_compressed_name(const char *path, const char *plain)
-{
-	size_t len = names_plain_length(path);
-
-	return (path[len] != '\0' && len == strlen(plain) &&
-	    strncmp(path, plain, len) == 0);
-}
-
 /* Return whether `c` has no lines besides those of the generation `g`. Short
  * files with the same content can also be distinct generations. */
 static bool
@@ -247,7 +237,8 @@ is_copy_of(const struct source *s, const struct generation *g,
 	/* A rotator deletes an original, gives it a temporary name, or compresses it. */
 	if (!g->live && size == content_size(g->file) &&
 	    (!g->named || !candidate->named ||
-		is_compressed_name(g->file->path, c->path) ||
+		names_is_compressed(path_name(g->file->path),
+		    path_name(c->path)) ||
 		source_shape(s, path_name(c->path)) !=
 		    source_shape(s, path_name(g->file->path))))
 		return (true);

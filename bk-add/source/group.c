@@ -124,8 +124,8 @@ fate_of(const struct source *s, const struct candidate *c)
 	if (!c->named || c->membership == MEMBER_SOURCE)
 		return (FATE_NONE);
 	/* A compressor may just have created the file. */
-	if (info->size == 0 && c->relation != RELATION_NONE &&
-	    seems_compressed(c))
+	if (info->size == 0 &&
+	    names_is_compressed(path_name(c->file->path), path_name(s->path)))
 		return (FATE_EMPTY);
 	if (!source_names_version(s, path_name(c->file->path)))
 		return (c->relation != RELATION_NONE && is_later_copy(s, c) ?

@@ -165,7 +165,10 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	uniform &=
 	    !p->rotated || c->live || content_size(c->file) != p->seen.end;
 	/* A finished file may have had only the header, with which later ones start too. */
-	if (p->rotated && (uniform || g->file != NULL) &&
+	if (p->rotated &&
+	    (uniform ||
+		(g->file != NULL && !g->replaced &&
+		    content_is_compressed(c->file))) &&
 	    generation_has_header(s, g) && content_size(c->file) > p->seen.end)
 		return (false);
 	if (c->live)
@@ -248,7 +251,8 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *other = s->generations[i];
 
-		if (known_length(&other->p) > length &&
+		if (other->p.id != g->p.id &&
+		    known_length(&other->p) > length &&
 		    score_file(scan, other, c) > 1 &&
 		    !mark_is_repeated(&other->p.head, c->file,
 			known_length(&other->p)))
@@ -312,8 +316,26 @@ was_reused(const struct scan *scan, const struct generation *g)
 		    g->p.inode != scan->s->horizon.inode)));
 }
 
-/* Warn if `c` lacks lines that were seen but not stored. Return false
- * instead if the listing may have missed a better file. */
+/* Return whether `c` may be a later generation that only shares a header with `g`. If it
+ * is the generation's own file, that takes a rotation, which leaves a new file. */
+static bool
+may_share_header(const struct scan *scan, const struct generation *g,
+    const struct candidate *c)
+{
+	const struct source *s = scan->s;
+
+	for (struct candidate *other = scan->files;
+	     other < scan->files + scan->n; other++)
+		if (other != c && !other->live && !other->taken &&
+		    has_likely_name(s, other) &&
+		    other->file->info.birth > s->horizon.created &&
+		    mark_matches(&g->p.head, other->file, source_key(s, &g->p)))
+			return (true);
+	return (!is_same_file(g, c) && generation_has_header(s, g));
+}
+
+/* Warn if such a file lacks bytes that were seen but not stored. Return false instead if
+ * the listing may have missed a better file. */
 static bool
 accept_shorter(struct scan *scan, const struct generation *g,
     const struct candidate *c)
@@ -321,7 +343,9 @@ accept_shorter(struct scan *scan, const struct generation *g,
 	struct source *s = scan->s;
 	const struct progress *p = &g->p;
 
-	if (progress_left(p) <= 0 || has_seen_bytes(s, g, c->file))
+	if (progress_left(p) <= 0 ||
+	    (p->key_id != -1 && source_key(s, p) == NULL) ||
+	    has_seen_bytes(s, g, c->file) || !may_share_header(scan, g, c))
 		return (true);
 	if (scan->may_retry && !scan_is_current(scan))
 		return (false);

@@ -40,6 +40,15 @@ names_plain_length(const char *name)
 	return (strlen(name));
 }
 
+bool
+names_is_compressed(const char *name, const char *plain)
+{
+	size_t len = names_plain_length(name);
+
+	return (name[len] != '\0' && len == strlen(plain) &&
+	    strncmp(name, plain, len) == 0);
+}
+
 static bool
 is_letter(char c)
 {

@@ -47,6 +47,8 @@ uint64_t names_shape(const char *name, const char *const bases[2]);
 bool names_is_series(uint64_t shape);
 /* Return the length of `name` without the suffix of a compression program. */
 size_t names_plain_length(const char *name);
+/* Return whether `name` is `plain` with such a suffix. */
+bool names_is_compressed(const char *name, const char *plain);
 /* Return whether `name` is that of a file which svlogd found after a crash. svlogd may
  * keep such a file while it deletes newer ones. */
 bool names_is_crash_remnant(const char *name);

@@ -238,6 +238,39 @@ rotate_to() {
 	has 113
 }
 
+@test "-F repeats no row if a mirror delivers the rest of a file after its successor" {
+	(echo id && seq 10) >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 ends_with 10
+	printf 'id\n16\n' >copy
+	mv copy "$file"
+	wait_until 60 ends_with 16
+	(echo id && seq 15) >copy
+	mv copy "$file.1"
+	wait_until 60 ends_with 15
+	bk-read log | grep -vx id | sort -n | cmp - <(seq 16)
+}
+
+@test "a withheld last line may be rewritten or dropped without a report of a loss" {
+	(seq 20 && printf ']') >"$file"
+	resume
+	(seq 21 && printf ']') >"$file"
+	resume
+	seq 22 >copy
+	mv copy "$file"
+	resume
+	has 22
+}
+
+@test "a change of the key while a last line is withheld causes no report of a loss" {
+	bk-ledger keygen old
+	bk-ledger keygen new
+	printf '1\n2\n3' >"$file"
+	resume --seal old
+	printf '0\n' >>"$file"
+	run -0 bk-add --resume --seal new log "$file"
+}
+
 @test "-F warns if files were rotated and deleted while it could not look" {
 	echo 1 >"$file"
 	start w bk-add -F log "$file"
