@@ -97,12 +97,13 @@ enable_all_units() {
 	END
 	chmod +x /etc/bk/sub-jobs
 	echo 'OPTIONS=--max-tries 2 --dead-letter dead' >/etc/bk/sub-jobs.env
-	# Each reload of systemd takes seconds, and the page's commands cause one anyway.
-	systemctl -q enable --no-reload {bk-bookied,hub-relay}.socket
 	follow quoted 'One machine' 'systemctl enable'
+	systemctl -q enable {bk-bookied,hub-relay}.socket
+	systemctl restart bk-cluster
 	hub-sub -s jobs -c 0 jobs
 	hub-sub -s audit -c 0 jobs
 	units=(bk-replicate bk-compact.timer bk-add@app bk-journal hub-sub@jobs "$@")
+	# A reload of systemd takes seconds, and the page's command causes one anyway.
 	systemctl -q enable --no-reload "${units[@]}"
 	follow quoted 'Collecting logs from many machines' 'systemctl enable'
 	systemctl start "${units[@]}"
