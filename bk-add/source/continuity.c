@@ -98,7 +98,7 @@ scan_may_be_shifting(const struct scan *scan)
 		if (llabs(bk_wall_ms() * BK_MS -
 			w->directories[i]->info.ctime) < SHIFT_PAUSE)
 			return (true);
-	return (false);
+	return (scan->may_retry && !scan_is_current(scan));
 }
 
 /* Return whether the known generation `g` is certainly in a rotated file. A header

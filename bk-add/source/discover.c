@@ -340,6 +340,21 @@ skip(struct source *s, struct candidate *c, const char *loss)
 		    s->path, c->file->path, loss);
 }
 
+/* Return whether `g` was begun after `c`. A late write changes the modification time, so
+ * prefer the birth times of files that were written in place. */
+static bool
+is_younger(const struct generation *g, const struct candidate *c)
+{
+	const struct file_info *info = &c->file->info;
+
+	if (g->file == NULL || content_is_compressed(g->file) ||
+	    seems_compressed(c) || info->birth == 0 ||
+	    info->birth == g->p.birth || info->birth > info->mtime ||
+	    g->p.birth > g->p.mtime)
+		return (g->p.mtime > info->mtime);
+	return (g->p.birth > info->birth);
+}
+
 /* Add a generation after the started and the older ones. */
 static void
 add_generation(struct scan *scan, struct candidate *c)
@@ -351,7 +366,7 @@ add_generation(struct scan *scan, struct candidate *c)
 	while (at > 0 &&
 	    (g = s->generations[at - 1],
 		g->live ? g->fresh || !is_successor(s, c) :
-			  (!g->started && g->p.mtime > c->file->info.mtime)))
+			  (!g->started && is_younger(g, c))))
 		at--;
 	if ((g = generation_insert(s, at)) == NULL) {
 		scan->failed = true;

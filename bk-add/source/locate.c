@@ -449,7 +449,9 @@ scan_locate(struct scan *scan)
 {
 	struct source *s = scan->s;
 	struct progress before = {0};
-	struct generation *live = NULL;
+	struct generation *live = NULL,
+			  *newest = s->n > 0 ? s->generations[s->n - 1] : NULL;
+	struct progress known = newest != NULL ? newest->p : before;
 	size_t i;
 
 	for (i = 0; i < s->n; i++) {
@@ -487,6 +489,10 @@ scan_locate(struct scan *scan)
 	}
 	if (live != NULL && live->live)
 		check_live(scan, live, before);
+	/* A rotator that reuses its files may have given one the same header again. */
+	if (s->recycles && newest != NULL && !newest->live &&
+	    newest->guessed == 0 && newest->p.mtime != known.mtime)
+		newest->guessed = known_length(&known);
 	/* The newest name shows how the rotator is configured now. */
 	for (i = 0; i < s->n; i++)
 		if (names_is_series(s->generations[i]->shape))

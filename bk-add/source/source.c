@@ -124,12 +124,17 @@ discover(struct scan *scan)
 static void
 mark_active(struct source *s)
 {
-	struct generation *last = s->generations[s->n - 1],
-			  *live = live_generation(s);
+	struct generation *last = NULL, *live = live_generation(s);
 
-	if (last->live || !last->named || last->file == NULL ||
-	    content_is_compressed(last->file) ||
-	    file_was_moved(&last->file->info) ||
+	for (size_t i = 0; i < s->n; i++) {
+		struct generation *g = s->generations[i];
+
+		if (g->live ||
+		    (g->named && g->file != NULL &&
+			!content_is_compressed(g->file)))
+			last = g;
+	}
+	if (last == NULL || last->live || file_was_moved(&last->file->info) ||
 	    source_membership(s, path_name(last->file->path)) != MEMBER_MATCH)
 		return;
 	last->p.rotated = false;
@@ -234,7 +239,7 @@ scan_once(struct source *s)
 		discover(&scan);
 	if ((s->settled &= !scan.failed))
 		conclude(&scan);
-	if (s->group != NULL && s->n > 0)
+	if (s->group != NULL)
 		mark_active(s);
 	group_record(&scan);
 	log_scan(&scan);
@@ -399,6 +404,11 @@ source_concerns(struct source *s, const char *name, uint32_t mask)
 		known = s->generations[i]->named &&
 		    s->generations[i]->file != NULL &&
 		    strcmp(name, path_name(s->generations[i]->file->path)) == 0;
+	/* A file that left the path empty and is written late would be counted in place of
+	 * one that is lost. */
+	s->arrivals.incomplete |= mask == IN_MODIFY && !known &&
+	    s->arrivals.seen && name[names_plain_length(name)] == '\0' &&
+	    source_names_version(s, name);
 	if (mask == IN_MODIFY ?
 		known || !is_unexpected_write(s, name) :
 		!known && source_relation(s, name) == RELATION_NONE)

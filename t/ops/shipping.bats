@@ -31,7 +31,7 @@ ship() {
 
 @test "each line is stored exactly once with the seeds that once failed" {
 	ship logrotate 305 313 5009 119676 119701 467749022
-	ship rotatelogs 2045854925
+	ship rotatelogs 583868241 2045854925
 	ship svlogd 5010
 }
 
