@@ -170,3 +170,15 @@ survives_downgrade() {
 	[[ $output = *'does not support --since'* ]]
 	[ "$(timeout 60 hub-sub -s x -c 1 news)" = one ]
 }
+
+@test "--max-tries warns that an old hub stores no try counts, and still applies" {
+	start_bookies 3
+	old start_hub h1 --shards 2
+	hub-sub -s x -c 0 t
+	hub-pub -m bad t
+	run -0 timeout 60 hub-sub -s x -c 1 --max-tries 2 --retry-delay 1ms \
+	    --dead-letter dead t -- sh -c 'echo >>ran; false'
+	[ "$(grep -c 'does not store try counts' <<<"$output")" -eq 1 ]
+	[ "$(wc -l <ran)" -eq 2 ]
+	[ "$(timeout 60 hub-sub -s dead-letter -c 1 dead)" = bad ]
+}

@@ -86,6 +86,21 @@ is_below() {
 	[ "$(bk-ledger compact --status --bookie "$id" -o '%b\n')" = "$id" ]
 }
 
+# bats test_tags=slow,store:local
+@test "compaction resumes by itself when a pause ends" {
+	start_bookies 1 --gc-interval 100ms
+	head -c 5M /dev/urandom | bk-add --raw -E 1 -W 1 -A 1 gone
+	bk-add -E 1 -W 1 -A 1 -m line kept
+	stop b1
+	start_bookie b1 --gc-interval 100ms
+	bk-ledger compact --pause 1h
+	bk-ledger delete -y gone
+	run ! is_below 1000000 log_bytes b1
+	bk-ledger compact --pause 2s
+	wait_until 60 is_below 100000 log_bytes b1
+	[ "$(bk-read kept)" = line ]
+}
+
 @test "compact --pause and --rate change the bookie's compaction settings" {
 	start_bookies 1
 	bk-ledger compact --pause 1h

@@ -90,3 +90,18 @@ load ../../lib/shell/jobs
 	wait_until 60 lag_is 0
 	[ "$(xargs <ran)" = '1 2' ]
 }
+
+@test "a worker finishes its job after the subscription was removed" {
+	minimal_region
+	publish_backlog 1
+	start a hub-sub -s x --shared t -- "${record[@]}" "$await_go; touch finished"
+	wait_until 60 has_lines 1 ran
+	sub -s x -y --force --unsubscribe t
+	wait_until 60 test -s a.log
+	touch go
+	await a
+	[ "$status" -ne 0 ]
+	[ "$status" -lt 128 ]
+	[ -e finished ]
+	prints_nothing hub-relay --list subscriptions
+}

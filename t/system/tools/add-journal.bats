@@ -253,6 +253,18 @@ resume_unprivileged() (
 	says '1 2 3'
 }
 
+@test "unread boots with unrelated sequence numbers are stored in the order of their times" {
+	local n
+	mkdir copy
+	for n in 1 2 3 4; do
+		rm -rf journal/log/journal/*
+		reboot_journald
+		cp "$(archive_with $n)" copy
+	done
+	resume -- -D copy -t test
+	says '1 2 3 4'
+}
+
 @test "continuing in the journal of several machines causes a warning" {
 	reboot_journald
 	journal_say 1

@@ -163,10 +163,29 @@ test_encrypted_journal(void)
 	world_fini(&w);
 }
 
+static void
+test_corrupt_log(void)
+{
+	struct world w;
+
+	tap_case("a corrupt log does not stop the retention of another");
+	world_init(&w);
+	mem_put(w.meta, "/ledgers-bk/names/corrupt", "?");
+	for (int64_t id = 1; id <= LEDGERS; id++)
+		put_closed_ledger(&w.other, id, BOOKIE, NULL);
+	(void)put_log(&w.other, "log", (struct bk_chain){.keep_count = KEPT}, 1,
+	    LEDGERS);
+	run_passes(&w, 3);
+	is_int(count_existing(&w, 1, LEDGERS), KEPT, "the limit is applied");
+	is_int(w.warnings, 0, "the report is left to bk-ledger status");
+	world_fini(&w);
+}
+
 int
 main(void)
 {
 	test_refused_request();
 	test_encrypted_journal();
+	test_corrupt_log();
 	return (tap_done());
 }

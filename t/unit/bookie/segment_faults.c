@@ -164,7 +164,7 @@ test_failed_removal(void)
 	begin("closing fails if a flushed segment cannot be emptied");
 	f.journal->checkpoint = journal_begin_flush(f.journal);
 	f.journal->current->is_damaged = true; /* It is then set aside. */
-	arm(DISK_RENAME, NULL, EIO);
+	arm(DISK_RENAME, FIRST, EIO);
 	is_int(journal_fixture_close(&f), -1, "the failure is reported");
 	disk_fault_disarm();
 
