@@ -37,9 +37,9 @@
 /*
  * That size after a complete entry which consisted of long runs of messages.
  * Larger entries compress faster, and subscribers read most of such an entry
- * anyway. The ledger writer compresses only entries of up to 128 KiB.
+ * anyway. The size is moderate, because damage makes a whole entry unreadable.
  */
-#define LOG_BULK_ENTRY_SIZE ((size_t)120 * 1024)
+#define LOG_BULK_ENTRY_SIZE ((size_t)96 * 1024)
 #define LOG_IN_FLIGHT_OWN 4
 /*
  * The limit on unacknowledged bytes for all logs of the hub together. It is
