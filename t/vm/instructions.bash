@@ -87,6 +87,8 @@ enable_all_units() {
 	local units
 	begin
 	rm -rf /var/lib/private/hub-sub-jobs saved
+	# bk-journal need not ship the entries of the earlier steps.
+	journalctl -q --rotate --vacuum-size=1
 	: >published
 	: >/var/log/app.log
 	cat >/etc/bk/sub-jobs <<-'END'
