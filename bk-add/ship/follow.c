@@ -341,6 +341,7 @@ static enum outcome
 end_compressed(struct follow *f, bool damaged)
 {
 	struct generation *g = f->reader->g;
+	struct sample end;
 
 	if (damaged && bk_clock_now() < g->changed + SOURCE_GRACE)
 		return (wait_until(f, g->changed + SOURCE_GRACE));
@@ -352,7 +353,10 @@ end_compressed(struct follow *f, bool damaged)
 		    "%" PRId64 " of the content",
 		    g->file->path, f->reader->offset);
 	}
-	g->p.seen = (struct mark){.end = f->reader->offset};
+	/* The stored part may be only a header, so the end must identify the content. */
+	g->p.seen = sample_read(&end, g->file, 0, f->reader->offset) ?
+	    mark_of(&end, source_key(&f->source, &g->p)) :
+	    (struct mark){.end = f->reader->offset};
 	return (PROGRESS);
 }
 

@@ -263,6 +263,21 @@ report_remnants(struct source *s)
 	}
 }
 
+/* Files can come and go between the scans that precede a complete one. */
+static void
+report_later_gaps(const struct source *s, const struct change *change)
+{
+	for (size_t i = 1; i < s->n; i++) {
+		const struct generation *g = s->generations[i];
+
+		if (g->fresh && g->follows_gap && g->file != NULL &&
+		    s->generations[i - 1]->fresh)
+			bk_log(BK_LOG_WARNING,
+			    "%s: lines may be missing from the log before %s too: %s",
+			    s->path, g->file->path, cause_of_doubt(change));
+	}
+}
+
 void
 scan_check_continuity(struct scan *scan, bool skipped)
 {
@@ -279,10 +294,12 @@ scan_check_continuity(struct scan *scan, bool skipped)
 
 	if (missing == 0 && (change.rotated || skipped) &&
 	    has_lost_track(scan, &change)) {
-		if (source_note_loss(s))
-			bk_log(BK_LOG_WARNING,
-			    "%s: lines may be missing from the log: %s",
-			    s->path, cause_of_doubt(&change));
+		if (!source_note_loss(s))
+			return;
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log: %s", s->path,
+		    cause_of_doubt(&change));
+		report_later_gaps(s, &change);
 		return;
 	}
 	if (s->blocked == BK_FOREVER)

@@ -372,9 +372,14 @@ add_generation(struct scan *scan, struct candidate *c)
 		scan->failed = true;
 		return;
 	}
+	g->follows_gap = true;
+	while (at-- > 0)
+		g->follows_gap &= !s->generations[at]->named;
 	scan_assign(scan, g, c);
-	if (c->named)
+	/* The rotator may delete the file before this scan ends. */
+	if (c->named && s->n > OPEN_MAX)
 		content_close(c->file);
+	generation_rest(g);
 }
 
 /* Return whether `c` may be a rotated file that has no known generation beside it

@@ -24,8 +24,6 @@
 #define KEEP_OPEN (60 * BK_SECOND)
 /* How long an unread file stays open while another process may be storing it. */
 #define KEEP_OPEN_WAITING (3600 * BK_SECOND)
-/* The number of unread rotated files that are kept open. */
-#define OPEN_MAX 64
 /* The number of recent generations that are remembered without a file, because a
  * mirror may still deliver it. */
 #define REMEMBERED 4
@@ -49,10 +47,22 @@ bool
 source_note_loss(struct source *s)
 {
 	s->reported = true;
-	s->lost_early |= !s->positioned;
+	s->early_losses += !s->positioned;
 	s->incomplete |= s->positioned;
 	s->modified |= s->positioned;
 	return (s->positioned);
+}
+
+static void
+report_early_losses(struct source *s)
+{
+	for (; s->early_losses > 0; s->early_losses--) {
+		s->incomplete = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log: the file was "
+		    "truncated or deleted while the log was unavailable",
+		    s->path);
+	}
 }
 
 static struct generation *
@@ -151,6 +161,11 @@ conclude(struct scan *scan)
 
 	if (source_may_have_forgotten(s))
 		scan_check_forgotten(scan);
+	/* If the position continues without a gap, another process has stored those files. */
+	if (s->positioned && s->reported)
+		report_early_losses(s);
+	if (s->positioned)
+		s->early_losses = 0;
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
 	/* The first scan opens the file before it can receive events. */
@@ -444,13 +459,7 @@ restart(struct source *s)
 {
 	struct generation *live = live_generation(s);
 
-	if (s->lost_early) {
-		s->incomplete = true;
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: the file was "
-		    "truncated or deleted while the log was unavailable",
-		    s->path);
-	}
+	report_early_losses(s);
 	if (live != NULL) {
 		live->p.offset = progress_start(&live->p);
 		live->p.before_delim = false;
@@ -478,7 +487,7 @@ has_witnessed(const struct source *s, const struct position *p)
 	/* The files of a logger that counts upwards do not pass through the path. */
 	if (s->group != NULL && live_generation(s) == NULL)
 		return (false);
-	for (size_t i = 0; i < s->n && s->settled && !s->lost_early; i++)
+	for (size_t i = 0; i < s->n && s->settled && s->early_losses == 0; i++)
 		if (s->generations[i]->p.inode == last->inode &&
 		    s->generations[i]->p.birth == last->birth &&
 		    !s->generations[i]->live)
@@ -535,7 +544,6 @@ source_seek(struct source *s, const struct position *p, bool single)
 		restart(s);
 	for (size_t i = 0; i < s->n; i++)
 		s->generations[i]->scanned = 0;
-	s->lost_early = false;
 	s->unsettled_since = bk_clock_now();
 	s->waited = 0;
 	source_refresh(s, true);

@@ -43,6 +43,8 @@ struct generation {
 	bool replaced;
 	/* True if the last complete scan did not know the generation. */
 	bool fresh;
+	/* True if all older generations had been deleted when it was found. */
+	bool follows_gap;
 	/* True if it had no first line at the last complete scan. */
 	bool was_empty;
 	/* True if it is compressed, and its start cannot be decompressed. */
@@ -147,8 +149,8 @@ struct source {
 	/* True if the rotator reuses a fixed set of files. */
 	bool recycles;
 	bool suspect_is_live;
-	/* True if a file was lost before the position was known. */
-	bool lost_early;
+	/* The number of losses that were noticed before the position was known. */
+	int early_losses;
 	/* True if a loss was reported since the last complete scan. */
 	bool reported;
 	/* The inode of the last file that was written too late to be stored. */

@@ -9,6 +9,9 @@
  * round times and the original may be written after it was copied. */
 #define COPY_SLACK (2 * BK_SECOND)
 
+/* The number of unread rotated files that are kept open. */
+#define OPEN_MAX 64
+
 /* A file that may hold a generation. */
 struct candidate {
 	struct content *file;

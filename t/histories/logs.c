@@ -248,22 +248,21 @@ open_log(struct shipper *sh)
 	}
 }
 
-/* Return whether no line is pending any more. */
+/* Store the pending lines. Return false if that takes longer. */
 static bool
 drain(struct shipper *sh)
 {
-	const struct bk_pending_item *item = bk_pending_first(sh->pending);
+	const struct bk_pending_item *item;
 
-	if (item == NULL)
-		return (true);
-	if (follow_needs_ledger(sh->follow)) {
-		if (!has_response(sh, false))
+	while ((item = bk_pending_first(sh->pending)) != NULL) {
+		if (!has_response(sh,
+			item->len > SHORT_LINE && race_below(50) > 0))
 			return (false);
-		start_ledger(sh);
+		if (follow_needs_ledger(sh->follow))
+			start_ledger(sh);
+		else
+			store(sh);
 	}
-	if (!has_response(sh, item->len > SHORT_LINE && race_below(50) > 0))
-		return (false);
-	store(sh);
 	return (true);
 }
 
@@ -272,20 +271,20 @@ work(void *arg)
 {
 	struct shipper *sh = arg;
 	struct bk_input_item item = {0};
-	enum bk_input_result result = BK_INPUT_ITEM;
+	enum bk_input_result result;
 
 	if (sh->state == SHIPPER_STARTING || sh->state == SHIPPER_WAITING)
 		open_log(sh);
 	if (sh->state != SHIPPER_RUNNING)
 		return;
-	while (result == BK_INPUT_ITEM) {
+	do {
 		if (!drain(sh))
 			return;
-		result = follow_next(sh->follow, &item);
-		if (result == BK_INPUT_ITEM &&
-		    bk_pending_push(sh->pending, &item, -1, -1) == -1)
-			abort();
-	}
+		while (
+		    (result = follow_next(sh->follow, &item)) == BK_INPUT_ITEM)
+			if (bk_pending_push(sh->pending, &item, -1, -1) == -1)
+				abort();
+	} while (bk_pending_first(sh->pending) != NULL);
 	if (result != BK_INPUT_WAIT ||
 	    (sh->o.match != NULL && sh->o.follow && follow_is_gone(sh->follow)))
 		set_state(sh, SHIPPER_ENDED);
