@@ -28,9 +28,10 @@ def cycle(seed: int, choices: Sequence[T]) -> T:
     return choices[seed % len(choices)]
 
 
-def ends_with(path: Path, data: bytes) -> bool:
+def satisfies(path: Path, test: Callable[[bytes], bool]) -> bool:
+    """A rotator may rename the file at any moment."""
     try:
-        return path.read_bytes().endswith(data)
+        return test(path.read_bytes())
     except FileNotFoundError:
         return False
 
@@ -173,7 +174,8 @@ class PipedRotator(Rotator):
 
     def write(self, data: bytes) -> None:
         self.send(data)
-        wait_until(lambda: ends_with(self.path, data), "the rotator to write the lines")
+        wait_until(lambda: satisfies(self.path, lambda text: text.endswith(data)),
+                   "the rotator to write the lines")
 
 
 class Svlogd(PipedRotator):
@@ -209,7 +211,7 @@ class Svlogd(PipedRotator):
 
     def await_new_file(self) -> None:
         """svlogd deletes old files last, and then sleeps until it has input."""
-        wait_until(lambda: self.path.exists() and self.path.read_bytes() == b""
+        wait_until(lambda: satisfies(self.path, lambda text: not text)
                    and self.is_idle(), "svlogd to start a new file")
 
 
