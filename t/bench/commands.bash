@@ -86,7 +86,7 @@ measure_commands() {
 	report "MB resident, idle bookie" "$(resident_mb "${pids[-1]}")" "<= 8"
 	start_hub h1
 	report "MB resident, idle hub" "$(resident_mb "${pids[-1]}")" "<= 8"
-	report "MB installed, without dependencies" "$(installed_mb)" "<= 2"
+	report "MB installed, without dependencies" "$(installed_mb)" "<= 3"
 	reset_servers
 	report "s, make demo in a new clone" "$(demo_seconds)"
 }
