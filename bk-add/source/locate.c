@@ -171,6 +171,12 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 		    content_is_compressed(c->file))) &&
 	    generation_has_header(s, g) && content_size(c->file) > p->seen.end)
 		return (false);
+	/* A compressor creates its copy before it deletes the original. */
+	if (repeated && g->file != NULL && g->file->info.nlinks == 0 &&
+	    content_is_compressed(c->file) &&
+	    c->file->info.birth > g->file->info.ctime && mtime != p->mtime &&
+	    generation_has_header(s, g))
+		return (false);
 	if (c->live)
 		return (!uniform ||
 		    (end <= p->head.end && !p->rotated &&
