@@ -13,7 +13,7 @@ setup() {
 	cp -r "$top/t/explore" tree/t/
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
 	for name in t/{shipping,failover,operator,queues}/run \
-	    build/t/{cluster,powerloss,read_ahead,hub_{jobs,promise,regions,requests}}; do
+	    build/t/{cluster,histories,powerloss,read_ahead,hub_{jobs,promise,regions,requests}}; do
 		replace "$name"
 	done
 }
@@ -73,11 +73,11 @@ column_of() {
 	PYTHONPATH=tree/t/explore run -0 python3 -B -c '
 import explore
 search = explore.Search(explore.select_tests(["shipping", "operator"], False), {})
-for _ in range(410):
+for _ in range(492):
     tally = search.next_test()
     tally.seconds += 10 if tally.test.name == "operator" else 0.25
 search.print_counts()'
-	[ "$(column_of operator 4)" -eq 100 ]
+	[ "$(column_of operator 4)" -eq 120 ]
 	[ "$(column_of shipping/svlogd 4)" -eq 20 ]
 	[ "$(column_of shipping/log4j 4)" -eq 20 ]
 }
