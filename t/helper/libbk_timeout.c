@@ -2,6 +2,7 @@
  * libbk_timeout.c - makes libbk's calls wait during an outage, each in its own
  * thread. The test begins the outage at the step "ready".
  */
+#include "api/appender_impl.h"
 #include "t/helper/libbk.h"
 
 #include <pthread.h>
@@ -202,6 +203,30 @@ expiry(void)
 	bk_disconnect(patient);
 }
 
+/* The hub client normally gives up before a topic's appender does. No setting
+ * changes that order, so this scenario shortens the appender's own limit. */
+static void
+late_response(void)
+{
+	uint64_t before, after, ticket;
+
+	c = connect_with("timeout 5min");
+	MUST(bk_publish(c, "topic", "x", 1, &before));
+	MUST(bk_write_topic(c, "topic", NULL, &topic));
+	topic->timeout = BK_MS;
+	pause_at("ready");
+	EXPECT(BK_UNKNOWN, append_text(topic, "late", NULL));
+	CHECK(strstr(bk_error(), "timed out waiting for a response") != NULL);
+	pause_at("expired");
+	/* The hub responds to the late message before this one. */
+	MUST(bk_publish(c, "topic", "x", 1, &after));
+	CHECK(after == before + 2);
+	EXPECT(BK_UNKNOWN, bk_durable(topic, &ticket));
+	CHECK(ticket == 0);
+	EXPECT(BK_UNKNOWN, bk_appender_close(topic));
+	bk_disconnect(c);
+}
+
 /* The functions below test that calls survive a shorter outage. */
 
 static struct writer {
@@ -262,7 +287,7 @@ int
 main(int argc, char **argv)
 {
 	static const struct scenario scenarios[] = {{"expiry", expiry},
-	    {"survival", survival}, {0}};
+	    {"late-response", late_response}, {"survival", survival}, {0}};
 
 	(void)argc;
 	return (run_scenario(scenarios, argv));

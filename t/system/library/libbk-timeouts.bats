@@ -52,6 +52,18 @@ finish_survival() {
 }
 
 # bats test_tags=slow,store:local
+@test "a hub's late response does not change the outcome of an expired entry" {
+	start_hub h1 --shards 1
+	start_scenario caller libbk_timeout late-response
+	await_step caller ready
+	suspend_process h1
+	resume_scenario caller
+	await_step caller expired
+	kill -CONT "${pid[h1]}"
+	finish_scenario caller
+}
+
+# bats test_tags=slow,store:local
 @test "appenders with any settings, and streams, survive a restart of all bookies" {
 	start_scenario writers libbk_timeout survival
 	await_step writers ready

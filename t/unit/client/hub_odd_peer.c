@@ -38,6 +38,14 @@ on_ended(void *arg, enum bk_status status)
 	errx(1, "the subscription has ended: %s", bk_status_name(status));
 }
 
+static int
+on_holding(void *arg, struct bk_buf *list)
+{
+	(void)arg;
+	return (bk_hub_outcome_put(list, BK_HUB_LEVEL_2,
+	    &(struct bk_hub_outcome){.id = 2, .kind = BK_OUTCOME_HELD}));
+}
+
 static bool
 is_set(const void *flag)
 {
@@ -73,6 +81,7 @@ subscribe(const char *name, unsigned role)
 {
 	static const struct bk_hub_sub_events events = {.ready = on_ready,
 	    .message = on_message,
+	    .holding = on_holding,
 	    .ended = on_ended};
 
 	tap_case("%s", name);
@@ -188,11 +197,43 @@ test_message_without_id(void)
 	end();
 }
 
+static bool
+next_is(struct bk_cursor *c, uint64_t id, enum bk_hub_outcome_kind kind)
+{
+	struct bk_hub_outcome o;
+
+	return (bk_hub_outcome_next(c, BK_HUB_LEVEL_2, &o) && o.id == id &&
+	    o.kind == kind);
+}
+
+static void
+test_unsent_outcomes(void)
+{
+	const struct bk_hub_outcome done = {.id = 1, .kind = BK_OUTCOME_DONE};
+	struct bk_buf list = {0};
+	struct bk_cursor c;
+
+	features = BK_HUB_LEVEL_2;
+	intercept = serve_level_1;
+	subscribe("a worker that subscribes again includes its unsent outcomes",
+	    BK_ROLE_WORKER);
+	is_int(bk_hub_report(sub, &done), 0, "an acknowledgement is accepted");
+	is_int(bk_hub_outcomes_of_subscribe(sub, &list), 0,
+	    "the outcomes are listed");
+	bk_cursor_init(&c, bk_buf_head(&list), bk_buf_len(&list));
+	ok(next_is(&c, 1, BK_OUTCOME_DONE), "the acknowledgement comes first");
+	ok(next_is(&c, 2, BK_OUTCOME_HELD), "the unfinished message follows");
+	bk_buf_fini(&list);
+	bk_hub_sub_free(sub);
+	end();
+}
+
 int
 main(void)
 {
 	test_deliveries();
 	test_message_without_id();
 	test_level_1();
+	test_unsent_outcomes();
 	return (tap_done());
 }

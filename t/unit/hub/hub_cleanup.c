@@ -320,6 +320,30 @@ test_unused_topics(void)
 	end();
 }
 
+static void
+test_large_snapshot(void)
+{
+	enum { SUBSCRIBED = 160 };
+	char name[BK_TOPIC_MAX];
+
+	begin("a large snapshot is not written again for few unused topics");
+	for (int i = 0; i < SUBSCRIBED; i++) {
+		(void)snprintf(name, sizeof(name), "%0900d", i);
+		create_subscription(name);
+	}
+	publish_many(pub, "single", 1);
+	rig_advance(&hub, 5 * MINUTE);
+	ok(hub.shard->checkpoint.size > 64 << 10, "the last snapshot is large");
+	is_int(topics(), SUBSCRIBED + 1, "a single unused topic stays");
+	for (int i = 0; i < SUBSCRIBED / 10; i++) {
+		(void)snprintf(name, sizeof(name), "unused%d", i);
+		publish_many(pub, name, 1);
+	}
+	rig_advance(&hub, 5 * MINUTE);
+	is_int(topics(), SUBSCRIBED, "many unused topics are removed");
+	end();
+}
+
 /* Begin a case with the unreachable remote region "far". */
 static void
 begin_with_region(const char *name)
@@ -534,6 +558,7 @@ main(void)
 	test_full_disks();
 	test_slow_reader();
 	test_unused_topics();
+	test_large_snapshot();
 	test_lagging_region();
 	test_pending_deletion();
 	test_region_state();
