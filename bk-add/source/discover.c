@@ -340,17 +340,24 @@ skip(struct source *s, struct candidate *c, const char *loss)
 		    s->path, c->file->path, loss);
 }
 
+/* Return whether the file was created and written under its present name. */
+static bool
+is_in_place(const struct file_info *info)
+{
+	return (info->birth != 0 && info->birth <= info->mtime &&
+	    !file_was_moved(info));
+}
+
 /* Return whether `g` was begun after `c`. A late write changes the modification time, so
- * prefer the birth times of files that were written in place. */
+ * prefer the birth times, unless a file may have been truncated before it was renamed. */
 static bool
 is_younger(const struct generation *g, const struct candidate *c)
 {
 	const struct file_info *info = &c->file->info;
 
 	if (g->file == NULL || content_is_compressed(g->file) ||
-	    seems_compressed(c) || info->birth == 0 ||
-	    info->birth == g->p.birth || info->birth > info->mtime ||
-	    g->p.birth > g->p.mtime)
+	    seems_compressed(c) || !is_in_place(&g->file->info) ||
+	    !is_in_place(info) || info->birth == g->p.birth)
 		return (g->p.mtime > info->mtime);
 	return (g->p.birth > info->birth);
 }
