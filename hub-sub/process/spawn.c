@@ -213,6 +213,9 @@ make_group(void)
 		return (pid);
 	if ((pid = vfork()) == 0)
 		_exit(lead_group(NULL));
+	/* Under valgrind and QEMU, vfork() returns before the child has run. */
+	if (pid != -1)
+		(void)setpgid(pid, pid);
 	return (pid);
 }
 

@@ -72,6 +72,15 @@ confirmation without a terminal; use -y to confirm" ]
 	[ "$(sub -s x --lag t)" = 0 ]
 }
 
+# bats test_tags=store:local
+@test "a command starts at its first try if vfork() does not wait for the child" {
+	minimal_region
+	publish_backlog 1
+	timeout 60 env LD_PRELOAD="$build/t/preload/plain_fork.so" \
+	    hub-sub -s x -c 1 t -- printenv HUB_DELIVERY >ran
+	[ "$(<ran)" = 1 ]
+}
+
 @test "SIGTERM waits for the running command and starts no other" {
 	minimal_region
 	publish_backlog 2
