@@ -29,10 +29,14 @@
  *   assignment.c      tells whether this process still has a message
  *   command.c         supervises the running commands
  *   dead_letter.c     publishes failed messages
+ *   job.c             creates and ends jobs, which are messages that can fail
+ *   job_retry.c       puts off the jobs that cannot run now
+ *   job_dead_letter.c gives jobs up
  *
  *   One group processes the messages and finishes the run:
  *   output.c          the destination that writes to standard output
  *   ack_fd.c          reads the acknowledgements of --ack=fd:N
+ *   job_try.c         starts tries and handles their results
  *   jobs.c            the destination that tries and retries messages
  *   close.c           closes the subscriptions
  *
@@ -185,9 +189,9 @@ struct run {
 	/* number of messages left before --count is reached, or -1 */
 	int64_t left;
 	uint64_t taken;
-	uint64_t tries; /* the tries that jobs.c has started */
-	int suspects;   /* jobs that run alone, or are about to; see jobs.c */
-	struct slowdown slowdown; /* jobs.c changes it */
+	uint64_t tries;           /* the tries that job_try.c has started */
+	int suspects;             /* jobs that run alone, or are about to */
+	struct slowdown slowdown; /* the jobs change it */
 	/* The bytes of messages that wait in jobs.c and in output.c. */
 	size_t waiting_bytes, output_bytes;
 	/* The backlog of all topics when hub-sub subscribed, in messages. The
