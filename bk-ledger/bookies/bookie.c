@@ -117,8 +117,7 @@ set_mode(struct bk_runtime *s, const char *id, bool readonly)
 	    readonly ? "did not become read-only; check that it is a "
 		       "bk-bookied and accepts admin commands" :
 		       "still read-only after the read-only flag was "
-		       "cleared; see the bookie's log for the cause, such as "
-		       "a full disk");
+		       "cleared; run 'bk-ledger status' for the cause");
 	return (EX_UNAVAILABLE);
 }
 

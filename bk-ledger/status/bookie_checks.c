@@ -9,6 +9,7 @@
 
 #include "loop/rpc/rpc.h"
 #include "meta/bookie/admin_cmd.h"
+#include "meta/hub/hub_tree.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -181,6 +182,9 @@ report_readonly(const struct survey *v, const struct bookie_item *b,
 	if (b->on_demand)
 		health_fix_ledger(h, "compact", NULL,
 		    "if that fails, see bookie.log in the state directory");
+	else if (strcmp(why, "set by the operator") == 0)
+		fix_bookie_unit(v, "restart", b->id,
+		    "on its machine; first remove any 'read-only' setting");
 	else if (why[0] != '\0')
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this cause");
@@ -260,6 +264,21 @@ fix_add_instance(const struct survey *v)
 	health_fix(v->health, command, "adds a bookie on this machine");
 }
 
+/* Advise a restore. Once a hub has created its region in the new store, a dump is
+ * refused, and the restore must start again with an empty store. */
+static void
+fix_lost_metadata(const struct survey *v)
+{
+	struct bk_region region;
+
+	if (bk_region_open(&v->runtime->tree, NULL, &region) == BK_ENONODE)
+		health_fix_ledger(v->health, "load <ledgers.dump", NULL,
+		    "instead, if the metadata was lost");
+	else
+		health_fix(v->health, "man bk-operate",
+		    "if the metadata was lost, see RESTORING METADATA");
+}
+
 /* Report that the cluster has fewer bookies than a new ledger needs, even
  * counting those that are down. */
 static void
@@ -280,8 +299,7 @@ report_too_few(const struct survey *v)
 		health_fix(h, "systemctl start bk-bookied",
 		    "on another machine");
 	if (!v->runtime->demand && v->bookies.n == 0)
-		health_fix_ledger(h, "load <ledgers.dump", NULL,
-		    "instead, if the metadata was lost");
+		fix_lost_metadata(v);
 	if (v->need.log[0] == '\0' || v->bookies.n == 0)
 		return;
 	/* Suggest settings that fit the existing bookies, keeping the log's

@@ -58,6 +58,13 @@ fix_lock(struct health *h, const char *reason)
 }
 
 static void
+fix_restore(struct health *h)
+{
+	health_fix(h, "man bk-operate",
+	    "if the cluster existed before, see RESTORING METADATA");
+}
+
+static void
 report_store(struct health *h, enum bk_status status, const char *reason)
 {
 	bool is_zookeeper = bk_common.cluster != NULL &&
@@ -69,8 +76,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	if (strstr(reason, "'bk-ledger cluster init'") != NULL) {
 		health_fix_ledger(h, "cluster init", NULL,
 		    "if the URI is right");
-		health_fix(h, "man bk-operate",
-		    "if the cluster existed before, see RESTORING METADATA");
+		fix_restore(h);
 	} else if (is_zookeeper &&
 	    (bk_response_lost(status) || status == BK_ETIMEOUT))
 		health_fix(h, "systemctl restart zookeeper",
@@ -81,6 +87,9 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	else if (!fix_lock(h, reason))
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this error");
+	/* BK_ENOLEDGER means that the embedded store does not exist. */
+	if (status == BK_ENOLEDGER)
+		fix_restore(h);
 }
 
 /* Print the report although a corrupt store has crashed LMDB. */

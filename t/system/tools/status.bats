@@ -303,6 +303,30 @@ run_fix() {
 }
 
 # bats test_tags=store:local
+@test "the fix for a bookie with the setting read-only names that setting" {
+	new_cluster
+	start_bookie b1 --instance second --id b1 --read-only
+	has_problem bookies 'b1 is read-only'
+	[ "$fix" = 'systemctl restart bk-bookied@second' ]
+	jq -e '.fix_note | test("read-only. setting")' problem
+}
+
+# bats test_tags=store:local
+@test "status refers to the restore procedure if an embedded store is missing" {
+	has_problem metadata 'does not exist' --cluster "local:$dir/lost"
+	jq -e '.alternative_note | test("RESTORING METADATA")' problem
+}
+
+# bats test_tags=store:local
+@test "status does not advise loading a dump once a hub has used the new store" {
+	new_cluster
+	start hub hub-relay --listen 127.0.0.1:0
+	wait_until 60 eval 'bk-ledger dump | grep ^region'
+	has_problem bookies 'has 0 bookie'
+	jq -e '.alternative_note | test("RESTORING METADATA")' problem
+}
+
+# bats test_tags=store:local
 @test "the printed command frees a nearly full disk" {
 	new_cluster
 	one_copy
