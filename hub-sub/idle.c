@@ -61,7 +61,7 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	idle->was_busy |= status == BK_EUNREACHABLE;
 }
 
-/* A frozen connection is as silent as an empty topic. Query the hub of each durable
+/* A frozen connection is as silent as an empty topic. Query the hub of each
  * subscription once, and return true when all have responded. */
 static bool
 hubs_have_responded(struct idle *idle)
@@ -72,7 +72,7 @@ hubs_have_responded(struct idle *idle)
 		return (idle->queries == 0);
 	idle->has_queried = true;
 	TAILQ_FOREACH(t, &idle->run->topics, next)
-		if (t->state == TOPIC_ACTIVE && bk_hub_keeps_jobs(t->sub) &&
+		if (t->state == TOPIC_ACTIVE && bk_hub_can_query(t->sub) &&
 		    bk_hub_query_position(t->sub, on_response, idle) == 0)
 			idle->queries++;
 	return (idle->queries == 0);

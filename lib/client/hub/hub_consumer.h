@@ -65,8 +65,11 @@ bool bk_hub_keeps_jobs(const struct bk_hub_sub *s);
 int bk_hub_report(struct bk_hub_sub *s, const struct bk_hub_outcome *o);
 /* Write the reported outcomes to the socket of `s` before returning. */
 void bk_hub_report_now(struct bk_hub_sub *s);
-/* Ask a hub that keeps jobs for the fields `consumed`, `finished` and `last` of a
- * subscription. Return 0, or -1 with errno. */
+/* Return whether `s`, which may be NULL, is attached to a hub that supports
+ * bk_hub_query_position(). That is true of every hub that keeps jobs. */
+bool bk_hub_can_query(const struct bk_hub_sub *s);
+/* Ask the hub for the fields `consumed`, `finished` and `last` of a subscription.
+ * They are 0 for a temporary one. Return 0, or -1 with errno. */
 int bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg);
 /* Return true if the hubs are known to have stored every acknowledgement. */
 bool bk_hub_acks_stored(const struct bk_hub *h);

@@ -101,6 +101,14 @@ bk_hub_outcomes_of_subscribe(const struct bk_hub_sub *s, struct bk_buf *list)
 	return (s->events->holding(s->arg, list));
 }
 
+bool
+bk_hub_can_query(const struct bk_hub_sub *s)
+{
+	return (s != NULL &&
+	    (s->state == BK_SUB_ATTACHED || s->state == BK_SUB_SUSPENDED) &&
+	    s->route->link->features >= BK_HUB_LEVEL_2);
+}
+
 int
 bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg)
 {

@@ -125,6 +125,22 @@ contents() {
 	ran_is '1 1,2 1'
 }
 
+# bats test_tags=slow
+@test "--idle-exit does not take a frozen hub for an empty topic" {
+	minimal_region
+	hub-pub -m 1 t
+	mkfifo output
+	start a sh -c 'exec hub-sub -n 1 --idle-exit 1s t 1<>output'
+	# The unread newline keeps hub-sub busy until the hub is frozen.
+	read -r -n 1 <output
+	suspend_process h1
+	read -r <output
+	wait_until 60 test -s a.log
+	kill -CONT "${pid[h1]}"
+	await a
+	[ "$status" -eq 0 ]
+}
+
 @test "--idle-exit waits for running jobs and unread output, but not for a late retry" {
 	minimal_region
 	prints_nothing sub --idle-exit 10ms t
