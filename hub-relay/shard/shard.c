@@ -449,6 +449,7 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 		shard_fail(s, BK_ECANCELED);
 		return;
 	}
+	job_table_hand_over(topics_jobs(s->topics));
 	positions_flush(s);
 	how.shard = claim_shard(s->claim) + 1;
 	how.stores = !s->is_read_only;

@@ -45,7 +45,8 @@ int
 job_record_put(const struct job *j, struct bk_buf *out)
 {
 	unsigned flags = (j->state == JOB_HELD ? FLAG_HELD : 0U) |
-	    (j->started ? FLAG_STARTED : 0U) | (j->alone ? FLAG_ALONE : 0U) |
+	    (j->started ? FLAG_STARTED : 0U) |
+	    (job_stays_alone(j) ? FLAG_ALONE : 0U) |
 	    (j->suspect ? FLAG_SUSPECT : 0U) |
 	    (j->orphaned ? FLAG_ORPHANED : 0U);
 	const uint64_t numbers[] = {j->id,

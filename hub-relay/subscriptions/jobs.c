@@ -184,6 +184,24 @@ jobs_touch(struct job_list *l, struct job *j)
 		l->table->changed(l->table->arg, l->topic, l->subscriber);
 }
 
+bool
+job_stays_alone(const struct job *j)
+{
+	return (j->alone &&
+	    (j->orphaned || (j->state != JOB_SENT && j->state != JOB_HELD)));
+}
+
+void
+job_table_hand_over(struct job_table *t)
+{
+	struct job_list *l;
+	struct job *j;
+
+	LIST_FOREACH(l, &t->lists, next)
+		JOBS_FOREACH(j, l)
+			j->alone = job_stays_alone(j);
+}
+
 void
 job_set_state(struct job_list *l, struct job *j, enum job_state state)
 {
@@ -198,8 +216,9 @@ job_set_state(struct job_list *l, struct job *j, enum job_state state)
 	l->nsent += state == JOB_SENT;
 	l->nsent -= j->state == JOB_SENT;
 	l->ndone += state == JOB_DONE;
-	/* The log does not tell the other states apart. */
-	if (state == JOB_DONE || state == JOB_HELD || j->state == JOB_HELD)
+	/* The log tells the other states apart only through job_stays_alone(). */
+	if (state == JOB_DONE || state == JOB_HELD || j->state == JOB_HELD ||
+	    j->alone)
 		jobs_touch(l, j);
 	j->state = (uint8_t)state;
 	j->due_ms = 0;

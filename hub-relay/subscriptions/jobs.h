@@ -122,6 +122,13 @@ void jobs_end_delays(struct job_list *l);
 /* Note that a list must be logged. `j` is the changed job, or NULL. */
 void jobs_touch(struct job_list *l, struct job *j);
 
+/* Return the value of `alone` for the shard's next owner. That hub will not see how a
+ * connected consumer ends, and cannot tell a death from a planned stop. It counts such
+ * an end as a try only the second time, because the job may be what stops the hubs. */
+bool job_stays_alone(const struct job *j);
+/* Apply job_stays_alone() to all jobs, before the hub disconnects their consumers. */
+void job_table_hand_over(struct job_table *t);
+
 void job_set_state(struct job_list *l, struct job *j, enum job_state state);
 /* Give a job to the client `holder`. If another client began a try and never
  * reported its result, that client has died; see `orphaned`. */

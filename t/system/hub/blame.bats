@@ -100,6 +100,42 @@ load ../../lib/shell/jobs
 	done
 }
 
+# end_during_outage NAME: ends the consumers NAME.t1 and NAME.t2 while no hub runs.
+end_during_outage() {
+	local topic
+	stop h1
+	for topic in t1 t2; do
+		kill -TERM "${pid[$1.$topic]}"
+		wait_until 60 grep -q 'shutting down' "$1.$topic.log"
+		stop "$1.$topic" KILL
+	done
+	start_hub h1
+}
+
+# bats test_tags=slow
+@test "the first end of a consumer that no hub sees costs its job no try" {
+	minimal_region
+	local name topic n=0 options=(-s x --wait --max-tries 1 --dead-letter dead)
+	local -A mode=([t1]=--shared [t2]=--attach)
+	publish_backlog 1 t1
+	publish_backlog 1 t2
+	for name in a b; do
+		for topic in t1 t2; do
+			start $name.$topic hub-sub -v "${options[@]}" "${mode[$topic]}" $topic -- \
+			    "${record[@]}" 'exec sleep 1000'
+		done
+		wait_until 60 has_lines $((n += 2)) ran
+		# A response shows that the hub has read the reports of the starts.
+		lag_is 1 t1
+		lag_is 1 t2
+		end_during_outage $name
+	done
+	# The second one counts, because a job may bring down the hub's machine.
+	sub "${options[@]}" --drain t1 t2 -- "${record[@]}" :
+	ran_is '1 1,1 1,1 1,1 1'
+	[ "$(dead_letters)" = 1,1 ]
+}
+
 @test "SIGHUP ends a consumer and its job at once, and costs the job no try" {
 	minimal_region
 	local mode
