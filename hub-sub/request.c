@@ -14,6 +14,7 @@
 #include "hub-sub/hint.h"
 #include "hub-sub/print.h"
 #include "hub-sub/receive.h"
+#include "hub-sub/span.h"
 #include "hub-sub/start.h"
 #include "hub-sub/state.h"
 #include "hub-sub/survey_verdict.h"
@@ -25,11 +26,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sysexits.h>
 
 static const struct bk_hub_sub_events sub_events, worker_events,
-    position_events, range_events;
+    position_events, range_events, scan_events;
 
 static void
 fail(struct topic *t, enum bk_status status)
@@ -76,18 +76,31 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 		refused(t, errno);
 }
 
-/* For -n, ask for the topic's first or last id, without creating anything. */
+/* For -n, ask for the topic's retained ids, without creating anything. */
 static void
 query_range(struct topic *t)
 {
 	struct bk_hub_sub_params p = {
 	    .mode = BK_HUB_CREATE_OR_ATTACH,
 	    .flags = BK_SUB_LIVE | BK_SUB_QUIET | BK_SUB_EXISTING,
-	    .seek =
-		t->run->o->number == NUMBER_SKIP ? BK_SEEK_START : BK_SEEK_NONE,
+	    .seek = BK_SEEK_START,
 	};
 
 	subscribe(t, &p, &range_events);
+}
+
+/* For -n, read the messages that may have been deleted; see span.h. */
+static void
+start_scan(struct topic *t)
+{
+	struct bk_hub_sub_params p = {
+	    .mode = BK_HUB_CREATE_OR_ATTACH,
+	    .flags = BK_SUB_LIVE | BK_SUB_EXISTING,
+	    .seek = BK_SEEK_ID,
+	    .seek_to = t->span->scanned + 1,
+	};
+
+	subscribe(t, &p, &scan_events);
 }
 
 /* Subscribe and start receiving messages. With --peek or without -s, use a
@@ -274,7 +287,37 @@ on_position(void *arg, enum bk_status status,
 	topic_end(t, 0);
 }
 
-/* The hub moves a seek that lies outside the retained messages to the nearest end. */
+/* Subscribe at the position for -n. A topic that does not exist has no span. */
+static void
+deliver_span(struct topic *t)
+{
+	if (t->span != NULL)
+		t->seen = span_position(t->span, t->run->o);
+	t->positioned = true;
+	span_free(t->span);
+	t->span = NULL;
+	bk_hub_sub_free(t->sub);
+	t->sub = NULL;
+	start_delivery(t);
+}
+
+/* End a query or a scan for -n that has failed. */
+static void
+span_failed(struct topic *t, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	span_free(t->span);
+	t->span = NULL;
+	if (status == BK_ENOENTRY) {
+		deliver_span(t);
+		return;
+	}
+	start_responded(t);
+	if (status != BK_EUNREACHABLE ||
+	    !start_again_later(t, status, response))
+		fail(t, status);
+}
+
 static void
 on_range(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
@@ -282,21 +325,65 @@ on_range(void *arg, enum bk_status status,
 	struct topic *t = arg;
 	const struct options *o = t->run->o;
 
-	if (status != BK_OK && status != BK_ENOENTRY) {
-		start_responded(t);
-		if (status != BK_EUNREACHABLE ||
-		    !start_again_later(t, status, response))
-			fail(t, status);
-		return;
+	if (status != BK_OK) {
+		span_failed(t, status, response);
+	} else if ((t->span = span_new(response)) == NULL) {
+		span_failed(t, BK_ENOMEM, NULL);
+	} else if ((o->subscriber == NULL || o->task == TASK_PEEK) &&
+	    span_begin_scan(t->span, o)) {
+		bk_hub_sub_free(t->sub);
+		start_scan(t);
+	} else {
+		deliver_span(t);
 	}
-	if (status == BK_OK && o->number == NUMBER_SKIP)
-		t->seen = MIN(response->consumed + o->seek_to, response->last);
-	else if (status == BK_OK)
-		t->seen = response->last - MIN(o->seek_to, response->last);
-	t->positioned = true;
-	bk_hub_sub_free(t->sub);
-	t->sub = NULL;
-	start_delivery(t);
+}
+
+/* Handle the result of span_add() or span_skip(). Return true if the scan goes on. */
+static bool
+continue_scan(struct topic *t, int result)
+{
+	if (result == -1)
+		span_failed(t, BK_ENOMEM, NULL);
+	else if (t->span->scanned >= t->span->scan_end)
+		deliver_span(t);
+	else
+		return (true);
+	return (false);
+}
+
+static void
+on_scan_ready(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct topic *t = arg;
+
+	if (status != BK_OK)
+		span_failed(t, status, response);
+	else
+		(void)continue_scan(t, span_skip(t->span, response->consumed));
+}
+
+static bool
+on_scan_message(void *arg, const struct bk_hub_response *delivery)
+{
+	struct topic *t = arg;
+
+	return (continue_scan(t, span_add(t->span, delivery->message.id)));
+}
+
+static void
+on_scan_skipped(void *arg, uint64_t received, uint64_t last)
+{
+	struct topic *t = arg;
+
+	(void)received;
+	(void)continue_scan(t, span_skip(t->span, last));
+}
+
+static void
+on_scan_ended(void *arg, enum bk_status status)
+{
+	span_failed(arg, status, NULL);
 }
 
 /* Warn that --since may miss messages, because the hub has already deleted the
@@ -433,4 +520,11 @@ static const struct bk_hub_sub_events range_events = {
     .ready = on_range,
     .message = receive_message,
     .ended = on_ended,
+};
+
+static const struct bk_hub_sub_events scan_events = {
+    .ready = on_scan_ready,
+    .message = on_scan_message,
+    .skipped = on_scan_skipped,
+    .ended = on_scan_ended,
 };

@@ -17,6 +17,7 @@
  *   conf/, process/   the options, and the processes of the commands
  *   ack_tracker.c     turns finished messages into a position
  *   slowdown.c        spaces out the tries while different jobs keep failing
+ *   span.c            counts the retained messages for -n
  *   print.c, hint.c   format the messages and the warnings
  *   state.c           decides when the run ends
  *   topic.c           creates, ends and frees topics
@@ -67,6 +68,7 @@ struct destination;
 struct idle;
 struct matches;
 struct run;
+struct span;
 struct survey;
 struct topic_list;
 struct worker;
@@ -124,6 +126,7 @@ struct topic {
 	/* For --peek: the ranges of acknowledged ids that lie ahead, in the
 	 * encoding of bk_hub_response.jobs, or NULL. */
 	struct bk_buf *finished;
+	struct span *span; /* NULL unless -n is finding its position */
 	/* tracks the unfinished messages, which may finish in any order */
 	struct ack_tracker *tracker;
 	/* true once the topic is in the table that ack_fd.c uses to find topics

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
+#include "hub-sub/span.h"
 #include "hub-sub/state.h"
 
 #include <assert.h>
@@ -40,6 +41,7 @@ topic_free(struct topic *t)
 {
 	bk_hub_sub_free(t->sub);
 	ack_tracker_free(t->tracker);
+	span_free(t->span);
 	free(t->filter);
 	if (t->finished != NULL)
 		bk_buf_fini(t->finished);

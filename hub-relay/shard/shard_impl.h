@@ -547,6 +547,10 @@ uint64_t watermark_next_needed(void *arg, uint32_t topic, uint64_t id);
  * although an older message is still needed. `ledger` is deferral.first_ledger. */
 bool watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed,
     uint32_t ledger);
+/* Append the first and last id of each range after the id `consumed` that a topic no
+ * longer needs, as varints. */
+void watermark_put_holes(struct shard *s, uint32_t topic, uint64_t consumed,
+    struct bk_buf *out);
 /* Prepare a subscription's seek to the position `consumed`, for which
  * watermark_has_holes() is true, so that it will not expect the deleted messages.
  * Return the frontier for position_set(). */

@@ -448,7 +448,8 @@ mark_open(const struct request *q, bool created)
 /* Send the success response, with the effective consume position and the topic's
  * last id. `jobs` has the ids of the jobs that a worker keeps, and is freed. A
  * position query also gets the finished jobs, and the number of the subscriber's
- * patterns that cover the topic. Unless `now` is true, the response waits for the
+ * patterns that cover the topic. A query for the oldest message gets the ids that may
+ * have been deleted after it. Unless `now` is true, the response waits for the
  * log. */
 static void
 respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs,
@@ -474,6 +475,9 @@ respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs,
 	if (is_position_query(q->r)) {
 		n = match_count(q->s, q->subscriber, q->r->topic);
 		outcomes_put_finished(&b, jobs);
+	} else if (q->is_transient && q->quiet && q->r->seek == BK_SEEK_START &&
+	    has_holes(q, q->consumed)) {
+		watermark_put_holes(q->s, q->topic, q->consumed, jobs);
 	}
 	if (n > 0) {
 		bk_be32_put(patterns, n);

@@ -132,6 +132,20 @@ watermark_has_holes(struct shard *s, uint32_t topic, uint64_t consumed,
 	    is_compacted(claim_at(s->claim), ledger));
 }
 
+void
+watermark_put_holes(struct shard *s, uint32_t topic, uint64_t consumed,
+    struct bk_buf *out)
+{
+	uint64_t first = watermark(s, topic);
+
+	for (uint64_t id = consumed + 1, next;
+	     id < first && bk_buf_len(out) < BK_HUB_JOBS_MAX; id = next + 1)
+		if ((next = watermark_next_needed(s, topic, id)) > id &&
+		    (bk_buf_put_varint(out, id) == -1 ||
+			bk_buf_put_varint(out, next - 1) == -1))
+			return;
+}
+
 uint64_t
 watermark_avoid_holes(struct shard *s, struct sub_key m, uint64_t consumed)
 {

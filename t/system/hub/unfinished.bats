@@ -62,6 +62,37 @@ peeked() {
 }
 
 # bats test_tags=slow
+@test "-n does not count the deleted messages between unfinished jobs" {
+	minimal_region
+	sub -s x -c 0 t
+	publish_jobs 200
+	fail_jobs '2|5|100' --retry-delay 1h
+	wait_until 60 lag_is 3
+	stop a
+	wait_until 60 stores_less_than 100000
+	stop h1
+	start_hub h1
+	bk-ledger compact
+	[ "$(peeked)" = '2 5 100' ]
+	[ "$(peeked -n 2)" = '5 100' ]
+	[ "$(peeked -n 9)" = '2 5 100' ]
+	[ "$(peeked -n +2)" = 100 ]
+	prints_nothing sub --peek -n +3 t
+	[ "$(sub -n 2 -c 2 -o '%i\n' t | xargs)" = '5 100' ]
+	[ "$(sub -s y -n 2 --drain -o '%i\n' t | xargs)" = '5 100' ]
+	# Finished messages that are not deleted yet can be read, but a subscription
+	# cannot return to them.
+	seq 2 | hub-pub t
+	sub -s y --drain t
+	sub -s x --shared -c 2 t
+	[ "$(peeked)" = '2 5 100 201 202' ]
+	[ "$(peeked -n 1)" = 202 ]
+	[ "$(peeked -n 3)" = '100 201 202' ]
+	[ "$(peeked -n +4)" = 202 ]
+	[ "$(sub -s z -n 1 --drain -o '%i\n' t)" = 100 ]
+}
+
+# bats test_tags=slow
 @test "a seek repeats the finished jobs that are still stored, after any compaction" {
 	minimal_region
 	stop h1
