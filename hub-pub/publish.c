@@ -184,6 +184,18 @@ count_responses(struct publish *p, size_t n)
 	}
 }
 
+static void
+mark_stored(const struct bk_pending_items *pending, uintptr_t tag, size_t n,
+    uint64_t id)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct bk_pending_item *item = bk_pending_at(pending, tag + i);
+
+		item->stored = true;
+		item->id = (int64_t)(id + i);
+	}
+}
+
 /* Mark `n` messages as stored, and remove the stored messages from the front of
  * the pending queue. */
 static void
@@ -194,12 +206,11 @@ on_stored(void *arg, uintptr_t tag, size_t n, uint64_t id)
 	uint64_t first = bk_pending_popped(pending), end = first;
 
 	p->sent = true;
-	for (size_t i = 0; i < n; i++) {
-		struct bk_pending_item *item = bk_pending_at(pending, tag + i);
-
-		item->stored = true;
-		item->id = (int64_t)(id + i);
-	}
+	/* The oldest messages leave the queue at once, and only -o reads their ids. */
+	if (tag == (uintptr_t)first && p->o->feed.format == NULL)
+		end += n;
+	else
+		mark_stored(pending, tag, n, id);
 	while (end < bk_pending_pushed(pending) &&
 	    bk_pending_at(pending, end)->stored)
 		end++;
