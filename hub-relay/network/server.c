@@ -24,6 +24,9 @@
 #define OUT_HIGH ((size_t)8 << 20)
 #define OUT_LOW ((size_t)16 * 1024)
 #define OUT_ALL ((size_t)256 << 20)
+/* A bulk publisher is read several times in one loop iteration, so that the
+ * bookies get several entries in one write. */
+#define EXTRA_READS 3
 
 /* Resume reading, delivery and replication on a connection, unless its output
  * queue is still full. */
@@ -176,6 +179,7 @@ server_new(struct hub *hub, size_t max_connections)
 		{
 		    .max_frame = BK_HUB_FRAME_MAX,
 		    .out_high = OUT_HIGH,
+		    .extra_reads = EXTRA_READS,
 		    .frame_timeout = FRAME_LIMIT,
 		},
 	    .events = &events,

@@ -1,9 +1,9 @@
 /*
  * conn.c - a connection that carries length-prefixed frames.
  *
- * The socket is read once per loop iteration (inq.c). Output is collected
- * during the iteration and written at its end (outq.c). What the kernel does
- * not accept stays queued until the socket is writable.
+ * By default, the socket is read once per loop iteration (inq.c). Output is
+ * collected during the iteration and written at its end (outq.c). What the
+ * kernel does not accept stays queued until the socket is writable.
  *
  * Every connection ends through terminate(). In a graceful close, the
  * connection discards further input, flushes its output, sends FIN and waits
@@ -453,6 +453,16 @@ handle_input_result(struct bk_conn *c, enum bk_inq_result r)
 	return (false);
 }
 
+static void
+read_in(struct bk_conn *c)
+{
+	int left = c->secure == NULL ? c->config->extra_reads : 0;
+
+	while (handle_input_result(c, process_input(c, false)) && left-- > 0 &&
+	    c->in.expects_more && !c->paused && !c->finishing)
+		continue;
+}
+
 /* The event loop calls the functions below. */
 
 /* At the end of a loop iteration, deliver the input that was buffered during a
@@ -478,7 +488,7 @@ on_event(void *arg, int fd, int what)
 	if (what == BK_WRITABLE)
 		write_out(c);
 	else
-		(void)handle_input_result(c, process_input(c, false));
+		read_in(c);
 }
 
 /* The functions below implement conn.h. */

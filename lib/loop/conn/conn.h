@@ -43,6 +43,10 @@ struct bk_conn_config {
 	 * exceeded it, drained() is called when the queue falls below half of
 	 * it. */
 	size_t out_high;
+	/* How many further reads may follow a read that filled its buffer, within
+	 * one loop iteration. They make the owner's writes fewer and larger.
+	 * Encrypted connections do not use them. */
+	int extra_reads;
 	/* Time limit (ns) to complete a started frame, or 0 for none. */
 	int64_t frame_timeout;
 	/* Time limit (ns) for queued output to make progress, or 0 for none. */

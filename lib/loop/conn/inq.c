@@ -24,6 +24,7 @@ bk_inq_init(struct bk_inq *q, size_t max_frame)
 	bk_buf_init(&q->buffered);
 	q->max_frame = max_frame;
 	q->frames = 0;
+	q->expects_more = false;
 }
 
 void
@@ -169,10 +170,12 @@ bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 {
 	struct bk_scratch *shared = bk_scratch();
 	struct iovec iov[2] = {{NULL, 0}};
-	size_t capacity;
+	enum bk_inq_result r;
+	size_t capacity, rest;
 	ssize_t n;
 	bool ends;
 
+	q->expects_more = false;
 	if (shared == NULL)
 		return (BK_INQ_FAILED);
 	iov[1] = (struct iovec){shared->frames, sizeof(shared->frames)};
@@ -189,8 +192,11 @@ bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 	if ((size_t)n < capacity)
 		capacity = (size_t)n;
 	bk_buf_commit(&q->buffered, capacity);
-	return (deliver_and_buffer(q, shared->frames, (size_t)n - capacity,
-	    frame, arg));
+	rest = (size_t)n - capacity;
+	r = deliver_and_buffer(q, shared->frames, rest, frame, arg);
+	q->expects_more = rest == sizeof(shared->frames) &&
+	    (bk_buf_len(&q->buffered) == 0 || missing(q) > 0);
+	return (r);
 }
 
 enum bk_inq_result

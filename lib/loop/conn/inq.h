@@ -18,6 +18,9 @@ struct bk_inq {
 	struct bk_buf buffered;
 	size_t max_frame; /* Frame size limit, including the length prefix. */
 	uint64_t frames;  /* Total frames delivered. */
+	/* The last bk_inq_read() filled the shared buffer, and left no
+	 * complete frame buffered. */
+	bool expects_more;
 };
 
 enum bk_inq_result {

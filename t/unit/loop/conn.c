@@ -78,6 +78,33 @@ test_pause(struct bk_loop *loop)
 }
 
 static void
+test_extra_reads(struct bk_loop *loop)
+{
+	/* These frames need two reads, and fit into the socket's buffer. */
+	struct bk_buf frames = some_frames(100, 30);
+	struct bk_buf want = payloads(&frames);
+	struct side s;
+
+	tap_case("extra reads happen in one iteration, but not during a pause");
+	for (unsigned pause_at = 0; pause_at <= 4; pause_at += 4) {
+		side_open(&s, loop, 0);
+		s.config.extra_reads = 3;
+		s.pause_at = pause_at;
+		is_int(write(s.peer, bk_buf_head(&frames), bk_buf_len(&frames)),
+		    bk_buf_len(&frames), "the peer sends all frames");
+		run_once(&s);
+		is_int(s.frames, pause_at > 0 ? pause_at : 100,
+		    "one iteration delivers the frames up to a pause");
+		bk_conn_pause(s.conn, false);
+		run_until(&s, s.frames == 100);
+		ok(same(&s.got, &want), "nothing is lost");
+		side_fini(&s);
+	}
+	bk_buf_fini(&frames);
+	bk_buf_fini(&want);
+}
+
+static void
 test_invalid_prefix(struct bk_loop *loop)
 {
 	static const struct {
@@ -226,6 +253,7 @@ main(void)
 	test_fragmented_input(loop);
 	test_large_frames(loop);
 	test_pause(loop);
+	test_extra_reads(loop);
 	test_invalid_prefix(loop);
 	test_drained(loop);
 	test_push(loop);
