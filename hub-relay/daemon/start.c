@@ -212,6 +212,9 @@ set_up_clients(struct relay *r)
 	/* Compress log entries at the fast level. Most messages are deleted
 	 * soon, so speed matters more than the compressed size. */
 	r->hub.runtime->client.compress_fast = true;
+	/* The event loop is the hub's busiest thread. It should not take over the
+	 * compression whenever a worker briefly waits for a processor. */
+	r->hub.runtime->client.compress_backlog = LOG_IN_FLIGHT_BYTES / 3;
 	return (status);
 }
 

@@ -94,6 +94,9 @@ struct bk_client {
 	/* If true, writers compress for speed rather than size; see
 	 * bk_zstd.fast. */
 	bool compress_fast;
+	/* How many bytes may wait for each compression thread before the event
+	 * loop compresses a batch itself, or 0 for a few batches. */
+	size_t compress_backlog;
 	/* The event loop that `env` runs on, or NULL. If it is set, writers may
 	 * compress large batches on worker threads, which report back to this
 	 * loop. */

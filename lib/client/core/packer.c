@@ -3,13 +3,14 @@
 
 #include <sched.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Maximum number of compression threads. More would be idle, because the event
  * loop fills batches only about as fast as three threads compress them. */
 #define WORKERS_MAX 3
 /* A worker thread accepts up to JOBS_PER_WORKER jobs of any size. It accepts
  * further jobs only while the estimated size of its queue stays within
- * QUEUE_BYTES. */
+ * QUEUE_BYTES or the client's compress_backlog, whichever is larger. */
 #define JOBS_PER_WORKER 4
 #define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
 /* The most finished jobs that are kept, with their buffers, for reuse. */
@@ -233,7 +234,8 @@ submit(struct bk_packer *p, struct bk_pack_job *job)
 			w = &p->workers[i];
 	if (p->nworkers == 0 || bytes < BULK_BYTES ||
 	    (w->jobs >= JOBS_PER_WORKER &&
-		(size_t)(w->jobs + 1) * bytes > QUEUE_BYTES) ||
+		(size_t)(w->jobs + 1) * bytes >
+		    MAX(QUEUE_BYTES, p->c->compress_backlog)) ||
 	    (w->thread == NULL &&
 		(w->thread = bk_worker_thread_new(p->c->thread_loop)) == NULL))
 		return (false);
