@@ -14,7 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* log_full() is true when this many bytes wait to be sent to the bookies. */
+/* log_full() is true when this many bytes wait to be sent to the bookies, except
+ * around a rollover. */
 #define QUEUED_MAX ((size_t)1 << 20)
 /*
  * Move a finished entry to a smaller buffer if more than this many bytes are
@@ -112,7 +113,7 @@ log_end_entry(struct log *l)
 	k->ticket = l->tickets;
 	STAILQ_INSERT_TAIL(&l->waiting, k, queue);
 	l->waiting_bytes += len;
-	l->was_full = l->was_full || log_full(l);
+	l->was_full = l->was_full || l->waiting_bytes >= QUEUED_MAX;
 	bk_buf_init(&l->out);
 	l->nrecords = l->nsingles = 0;
 }
@@ -184,10 +185,21 @@ log_stored(const struct log *l)
 	return (l->stored);
 }
 
+/* A rollover sends nothing until the old ledger's entries are stored. Entries
+ * may meanwhile queue in the part of the in-flight limit that is unused, so that
+ * publishers need not wait for that sync. */
+static bool
+may_queue_for_rollover(const struct log *l)
+{
+	return (l->nsent > 0 && l->next != NULL &&
+	    l->next->state == LEDGER_READY &&
+	    l->load->in_flight + l->waiting_bytes < LOG_IN_FLIGHT_BYTES);
+}
+
 bool
 log_full(const struct log *l)
 {
-	return (l->waiting_bytes >= QUEUED_MAX);
+	return (l->waiting_bytes >= QUEUED_MAX && !may_queue_for_rollover(l));
 }
 
 /* Functions that send entries to the bookies. */

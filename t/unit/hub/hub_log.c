@@ -97,6 +97,33 @@ test_in_flight(void)
 }
 
 static void
+test_rollover_queue(void)
+{
+	struct sim_cluster *c = sim_cluster_new(2, 3);
+	struct owner o = {.roll = 4 * LOG_ENTRY_SIZE};
+	const size_t limit = LOG_IN_FLIGHT_BYTES / LOG_ENTRY_SIZE;
+	size_t n = 0;
+
+	tap_case("a rollover queues entries up to the in-flight limit");
+	(void)owner_open(&o, c, "a");
+	for (int i = 0; i < 3; i++)
+		owner_put(&o, LOG_ENTRY_SIZE);
+	ok(owner_settled(&o), "three quarters of a ledger are stored");
+	owner_put(&o, 1);
+	ok(owner_settled(&o), "a further record starts the next ledger");
+	owner_rest(&o, BK_SECOND);
+	for (; n < 1000 && !log_full(o.log); n++)
+		owner_put(&o, LOG_ENTRY_SIZE);
+	is_int(n, limit, "the log becomes full at that limit");
+	ok(cache_load(o.cache)->in_flight < 2 * LOG_ENTRY_SIZE,
+	    "the old ledger gets only the entry that fills it");
+	ok(owner_settled(&o), "the records are stored");
+	is_int(o.rooms, 1, "drained() is called once");
+	owner_drop(&o);
+	sim_cluster_free(c);
+}
+
+static void
 test_roll(void)
 {
 	struct sim_cluster *c = sim_cluster_new(3, 3);
@@ -319,6 +346,7 @@ main(void)
 	test_batching();
 	test_backpressure();
 	test_in_flight();
+	test_rollover_queue();
 	test_roll();
 	test_fenced();
 	test_reads();
