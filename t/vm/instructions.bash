@@ -46,6 +46,12 @@ advice() {
 	    on && ++i == n { print $2 }' report
 }
 
+# refers_to_restore PROBLEM: the second fix is the restore procedure of bk-operate(7).
+refers_to_restore() {
+	[ "$(advice "$1" 2)" = 'man bk-operate' ]
+	grep -q 'see RESTORING METADATA$' report
+}
+
 # refers PROBLEM TEXT: status advises reading bk-trouble(7), which has this text.
 refers() {
 	[ "$(advice "$1")" = 'man bk-trouble' ]

@@ -19,7 +19,7 @@ bk-ledger cluster --cluster zk://zk1/other
 follow display "$title" 1
 display "$title" 3 >>/etc/bk/config
 # The guest has no other address.
-printf '%s 127.0.0.1\n' advertise bk-bookied@{b2,3183}.advertise >>/etc/bk/config
+printf '%s 127.0.0.1\n' advertise bk-bookied@{b2,3183,3184}.advertise >>/etc/bk/config
 systemctl start bk-bookied bk-bookied@b2
 systemctl -q enable --now bk-bookied@3183
 systemctl start bk-cluster
@@ -31,6 +31,26 @@ systemctl stop zookeeper
 follow advice 'Connection refused'
 within 600 eval '! reports "cluster zk:"'
 works
+
+# A bookie is retired while it is cut off, and then returns without a cookie.
+retire_suspended() {
+	local pid id=127.0.0.1:3184
+	pid=$(pid_of bk-bookied@3184)
+	kill -STOP "$pid"
+	within 180 eval "bk-ledger bookies -o '%i %s\n' | grep -x '$id down'"
+	follow advice "bookie $id is down" 2
+	kill -CONT "$pid"
+}
+systemctl -q enable --now bk-bookied@3184
+bk-ledger dump >ledgers.dump
+retire_suspended
+# The open ledgers of the running writers may differ from the dump by now.
+follow advice 'has no cookie' 2 || [ $? -eq 73 ]
+recovers
+retire_suspended
+follow advice 'has no cookie'
+runs bk-bookied{,@b2,@3183}
+recovers
 
 title='Securing a running cluster'
 restart_all_units() {
@@ -51,6 +71,21 @@ follow display "$title" 5
 reload_daemons
 follow display "$title" 6
 works
+
+# The bookies do not know an administrator's new key, and log the line that admits it.
+mkdir -p ~/.config/bk
+bk-bookied --keygen ~/.config/bk/key
+echo "key-file $HOME/.config/bk/key" >~/.config/bk/config
+refers 'this program has no access' 'the side that refuses logs the line'
+admit_key() {
+	journalctl -q -u bk-bookied -o cat -g 'unknown peer key' -n 1 |
+	    sed 's/.*add this line to .*: NAME /operator /' | grep '^operator ' >>/etc/bk/peers
+}
+within 180 admit_key
+reload_daemons
+recovers
+stores app /var/log/app.log
+rm -r ~/.config/bk
 
 # zk_shell COMMAND...: runs commands of ZooKeeper's shell with the cluster's password.
 zk_shell() {
