@@ -33,6 +33,7 @@ ship() {
 	ship logrotate 305 313 5009 119676 119701 467749022
 	ship rotatelogs 583868241 2045854925
 	ship svlogd 5010
+	ship counter 1651375363
 }
 
 # bk-add prints these notices if it happens to start in the middle of a rotation.

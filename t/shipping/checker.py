@@ -93,6 +93,7 @@ class Checker:
         # The state at the previous check.
         self.stored: list[bytes] = []
         self.newest: bytes | None = None
+        self.active: set[bytes] = set()
         self.lost: set[bytes] = set()
         self.has_shown_rotated_file = False
         self.had_doubt = False
@@ -129,10 +130,21 @@ class Checker:
             self.required &= lines_in(self.path.parent.rglob(f"{self.path.name}*"))
         # svlogd keeps the file of a crash, @TIME.u, even when it deletes newer ones.
         self.has_doubt |= self.newest in lines_in(self.path.parent.glob("@*.u"))
+        self.has_doubt |= not self.active <= self.on_disk
         later = takewhile(lambda file: self.newest not in file.lines, self.files[::-1])
         self.has_doubt |= any(file.leaves_gap for file in later)
         if open_file is not None:
             self.required |= set(open_file.lines) - self.untraceable - self.lost
+
+    def active_late_lines(self) -> set[bytes]:
+        """Return the late lines at the path, if no other file was written after them.
+
+        A logger that counts upwards then still seems to use its first file, so nothing
+        proves that this file had no further lines when it was deleted.
+        """
+        last = max(self.path.parent.glob(f"{self.path.name}*"), default=None,
+                   key=lambda path: path.lstat().st_mtime_ns)
+        return self.late & lines_in([self.path]) if last == self.path else set()
 
     def problem(self, stored: list[bytes], warnings: list[str]) -> str | None:
         """Raise Failure for a wrong result. Describe an incomplete one."""
@@ -207,6 +219,7 @@ class Checker:
         self.had_doubt, self.had_loss, self.lost = has_doubt, has_loss, lost
         self.power_was_cut = False
         self.stored = stored
+        self.active = self.active_late_lines()
         present = [line for line in self.written()
                    if line in self.required and line in self.on_disk]
         self.newest = present[-1] if present else self.newest
