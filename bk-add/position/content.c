@@ -152,6 +152,16 @@ content_open(struct content *c)
 	return (0);
 }
 
+void
+content_take_descriptor(struct content *c, struct content *from)
+{
+	if (c->fd != -1 || from->fd == -1)
+		return;
+	c->fd = from->fd;
+	from->fd = -1;
+	c->encoding = detect_encoding(c);
+}
+
 bool
 content_is_compressed(const struct content *c)
 {

@@ -30,6 +30,8 @@ void content_free(struct content *c);
 /* Open the file unless it is open. Return 0, or -1 with errno, which is ESTALE
  * if its path now leads to another file or to none. */
 int content_open(struct content *c);
+/* If `c` is closed, give it the descriptor of `from`, which is the same file. */
+void content_take_descriptor(struct content *c, struct content *from);
 /* Release the descriptor and the buffers. The next read opens the file again. */
 void content_close(struct content *c);
 /* Close the file if the process is running out of descriptors. */

@@ -124,6 +124,17 @@ belongs_to_other(const struct source *s, const struct candidate *c)
 
 /* The functions below keep the list of candidates. */
 
+void
+candidate_close(const struct candidate *c)
+{
+	if (c->given || !c->named)
+		return;
+	if (c->held)
+		content_close_if_scarce(c->file);
+	else
+		content_close(c->file);
+}
+
 /* Return the slot of a file, or the free slot for it. */
 static size_t *
 find_slot(const struct scan *scan, uint64_t inode, int64_t birth)
@@ -226,8 +237,10 @@ add_held(struct scan *scan)
 		struct candidate *c =
 		    scan_find(scan, file->info.inode, file->info.birth);
 
-		if (c != NULL)
+		if (c != NULL) {
 			c->held = true;
+			content_take_descriptor(c->file, file);
+		}
 		if (c == NULL && content_stat(file) == 0)
 			(void)append(scan,
 			    (struct candidate){.file = file, .held = true});

@@ -101,8 +101,22 @@ scan_may_be_shifting(const struct scan *scan)
 	return (scan->may_retry && !scan_is_current(scan));
 }
 
-/* Return whether the known generation `g` is certainly in a rotated file. A header
- * that other generations share identifies nothing. */
+/* Return whether other generations share the bytes that identified the file of `g`. */
+static bool
+was_guessed_by_header(const struct source *s, const struct generation *g)
+{
+	if (g->guessed <= g->p.head.end && generation_has_header(s, g))
+		return (true);
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i] != g && s->generations[i]->file != NULL &&
+		    mark_is_prefix(g->file, g->guessed,
+			s->generations[i]->file))
+			return (true);
+	return (false);
+}
+
+/* Return whether the known generation `g` is certainly in a rotated file, and older than
+ * all unread ones. */
 static bool
 is_anchor(const struct scan *scan, const struct generation *g)
 {
@@ -112,6 +126,8 @@ is_anchor(const struct scan *scan, const struct generation *g)
 		if (c->file->encoding == ENCODING_UNSUPPORTED &&
 		    c->file->info.mtime == g->p.mtime)
 			return (true);
+	if (g->may_follow_unread)
+		return (false);
 	/* The file that was seen empty may have been truncated more than once. */
 	if (g->was_empty && g->copied)
 		return (false);
@@ -120,14 +136,7 @@ is_anchor(const struct scan *scan, const struct generation *g)
 	if (!s->after_downtime && !s->arrivals.incomplete &&
 	    content_size(g->file) <= g->guessed)
 		return (true);
-	if (g->guessed <= g->p.head.end && generation_has_header(s, g))
-		return (false);
-	for (size_t i = 0; i < s->n; i++)
-		if (s->generations[i] != g && s->generations[i]->file != NULL &&
-		    mark_is_prefix(g->file, g->guessed,
-			s->generations[i]->file))
-			return (false);
-	return (true);
+	return (!was_guessed_by_header(s, g));
 }
 
 /* Return whether a rotated file that was last modified between the time `deleted` and
@@ -196,7 +205,8 @@ find_change(const struct scan *scan)
 		if (g->live) {
 			/* After a truncation, it may only have the same header. */
 			change.proven |= !g->was_empty &&
-			    (g->guessed == 0 || change.found == 0);
+			    (g->guessed == 0 || change.found == 0 ||
+				!was_guessed_by_header(s, g));
 		} else if (g->named && g->file != NULL &&
 		    names_is_crash_remnant(path_name(g->file->path))) {
 			has_remnant = true;

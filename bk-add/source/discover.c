@@ -234,6 +234,10 @@ is_copy_of(const struct source *s, const struct generation *g,
 	if (c->info.mtime == info->mtime ||
 	    (g->live && c->info.mtime > info->mtime))
 		return (true);
+	/* A later file may have only the same header, and still be written. */
+	if (size == g->p.head.end && generation_has_header(s, g) && !g->live &&
+	    !seems_compressed(candidate) && c->info.birth > info->mtime)
+		return (false);
 	/* A rotator deletes an original, gives it a temporary name, or compresses it. */
 	if (!g->live && size == content_size(g->file) &&
 	    (!g->named || !candidate->named ||
@@ -269,6 +273,11 @@ is_known(struct scan *scan, struct candidate *c)
 	for (size_t i = s->n; i > 0 && i + COMPARED_MAX > s->n; i--) {
 		struct generation *g = s->generations[i - 1];
 
+		/* The live file may have been filled and copied since it was seen empty. */
+		if (g->live && g->p.head.len == 0 && scan->may_retry &&
+		    content_stat(g->file) == 0 &&
+		    g->file->info.mtime != g->p.mtime)
+			return (scan->failed = true);
 		if (g->file == NULL || g->p.head.len == 0)
 			continue;
 		if (must_await_reader(s, g, c))
@@ -535,8 +544,7 @@ scan_discover_rotated(struct scan *scan)
 		if (c->fate == FATE_WARNED && s->positioned &&
 		    c->file->info.mtime < s->blocked)
 			newest = MAX(newest, c->file->info.mtime);
-		if (!c->given && c->named)
-			content_close(c->file);
+		candidate_close(c);
 	}
 	s->skipped = newest;
 	return (skipped);

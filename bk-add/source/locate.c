@@ -171,9 +171,10 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 		    content_is_compressed(c->file))) &&
 	    generation_has_header(s, g) && content_size(c->file) > p->seen.end)
 		return (false);
-	/* A compressor creates its copy before it deletes the original. */
+	/* A rotator creates its copy before it deletes the original. A mirror may first
+	 * replace the live file. */
 	if (repeated && g->file != NULL && g->file->info.nlinks == 0 &&
-	    content_is_compressed(c->file) &&
+	    (p->rotated || content_is_compressed(c->file)) &&
 	    c->file->info.birth > g->file->info.ctime && mtime != p->mtime &&
 	    generation_has_header(s, g))
 		return (false);
@@ -257,9 +258,14 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *other = s->generations[i];
 
-		if (other->p.id != g->p.id &&
-		    known_length(&other->p) > length &&
-		    score_file(scan, other, c) > 1 &&
+		if (other->p.id == g->p.id || known_length(&other->p) <= length)
+			continue;
+		/* A power cut may have shortened the other generation's file. Only a copy of the
+		 * live file can have overwritten it. */
+		if (other->lost && is_same_file(other, c) && !c->live &&
+		    other->p.birth != 0 && scan->live == NULL)
+			return (true);
+		if (score_file(scan, other, c) > 1 &&
 		    !mark_is_repeated(&other->p.head, c->file,
 			known_length(&other->p)))
 			return (true);
@@ -382,8 +388,8 @@ find_file(struct scan *scan, struct generation *g, bool same)
 			best = c;
 			best_score = score;
 		}
-		if (c != best && !c->given && !c->live && c->named)
-			content_close(c->file);
+		if (c != best && !c->live)
+			candidate_close(c);
 	}
 	scan->s->recycles |= same && best == NULL && was_reused(scan, g);
 	if (best == NULL || (same && !has_seen_bytes(scan->s, g, best->file)))
@@ -443,10 +449,11 @@ check_live(struct scan *scan, struct generation *g, struct progress before)
 	}
 	/* The listing may lack the copy if a rotator has been at work since. */
 	watch_read_events(s->watch);
-	if (g->p.mtime == before.mtime)
+	if (g->p.mtime == before.mtime ||
+	    (!is_doubtful && s->events == scan->events))
 		return;
-	s->horizon.pending |= is_doubtful || s->events != scan->events;
-	if (is_doubtful)
+	s->horizon.pending = true;
+	if (g->guessed == 0)
 		g->guessed = known_length(&before);
 }
 

@@ -48,6 +48,17 @@ has_first_line(const struct scan *scan, const struct progress *p,
 	    mark_matches(&p->head, c->file, source_key(scan->s, p)));
 }
 
+/* Return whether `c` is the file of `g`, or was made by compressing the live file. */
+static bool
+is_own_file(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	return (is_same_file(g, c) ||
+	    (!g->p.rotated && c->file->info.mtime >= g->p.mtime - COPY_SLACK &&
+		names_is_compressed(path_name(c->file->path),
+		    path_name(s->path))));
+}
+
 /* Return the next file to compare with the stored lines of `g`, or NULL. Its own file
  * comes first. */
 static struct candidate *
@@ -59,12 +70,14 @@ next_suspect(struct scan *scan, const struct generation *g)
 
 	if (p->head.len == 0 || p->offset <= progress_start(p))
 		return (NULL);
-	c = scan_find(scan, p->inode, p->birth);
-	if (c != NULL && has_first_line(scan, p, c) && n++ == g->suspects)
-		return (c);
+	for (c = scan->files; c < scan->files + scan->n; c++)
+		if (is_own_file(scan->s, g, c) && has_first_line(scan, p, c) &&
+		    n++ == g->suspects)
+			return (c);
 	for (c = scan->files;
 	     c < scan->files + scan->n && n < SUSPECTS_MAX && !p->rotated; c++)
-		if (!is_same_file(g, c) && has_likely_name(scan->s, c) &&
+		if (!is_own_file(scan->s, g, c) &&
+		    has_likely_name(scan->s, c) &&
 		    c->file->info.mtime >= p->mtime - COPY_SLACK &&
 		    has_first_line(scan, p, c) && !is_copy_of_live(scan, c) &&
 		    n++ == g->suspects)
@@ -91,8 +104,7 @@ shared_header(const struct scan *scan, const struct candidate *c)
 		if (content_open(next->file) == 0 &&
 		    next->file->encoding != ENCODING_UNSUPPORTED)
 			end = mark_first_difference(c->file, next->file);
-		if (next->named)
-			content_close(next->file);
+		candidate_close(next);
 	}
 	return (MAX(end, 0));
 }
@@ -128,6 +140,18 @@ report_lost(struct scan *scan, const struct progress *p)
 	    s->path, p->offset + (p->before_delim ? p->delim_len : 0));
 }
 
+/* Mark the end of a range of `c`. The mark is empty if the file is compressed or short. */
+static struct mark
+mark_before(struct content *c, int64_t start, int64_t end,
+    const struct bk_encrypt_key *key)
+{
+	struct sample s;
+
+	return (!content_is_compressed(c) && sample_read(&s, c, start, end) ?
+		mark_of(&s, key) :
+		(struct mark){0});
+}
+
 bool
 scan_end_search(struct scan *scan, struct generation *g)
 {
@@ -145,6 +169,8 @@ scan_end_search(struct scan *scan, struct generation *g)
 		c->given = true;
 		s->suspect = c->file;
 		s->suspect_is_live = c->live;
+		s->suspect_end =
+		    mark_before(c->file, 0, c->file->info.size, NULL);
 		s->wanted = g;
 		return (false);
 	}
@@ -169,6 +195,8 @@ source_realigned(struct source *s, const struct alignment *a)
 {
 	struct generation *g = s->wanted;
 	struct content *c = s->suspect;
+	const struct bk_encrypt_key *key;
+	struct mark head, last = {0};
 
 	assert(g != NULL && c != NULL);
 	s->suspect = NULL;
@@ -189,6 +217,15 @@ source_realigned(struct source *s, const struct alignment *a)
 			content_free(c);
 		return;
 	}
+	key = source_key(s, &g->p);
+	head = mark_matches(&g->p.head, c, key) ? g->p.head : (struct mark){0};
+	if (head.len > 0)
+		last = mark_before(c, progress_start(&g->p), a->offset, key);
+	/* The result and the marks are void if the file was truncated in the meantime. */
+	if (!mark_matches(&s->suspect_end, c, NULL)) {
+		content_free(c);
+		return;
+	}
 	if (a->result == ALIGN_FOUND)
 		bk_log(BK_LOG_WARNING,
 		    "%s: the file was shortened or edited; continuing at byte "
@@ -203,7 +240,8 @@ source_realigned(struct source *s, const struct alignment *a)
 	g->p.offset = a->offset;
 	g->p.before_delim = false;
 	g->p.mtime = 0;
-	g->p.head = g->p.last = (struct mark){0};
+	g->p.head = head;
+	g->p.last = last;
 	g->named = true;
 	g->live = s->suspect_is_live;
 	generation_attach(s, g, c);

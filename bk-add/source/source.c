@@ -148,7 +148,7 @@ mark_active(struct source *s)
 	    source_membership(s, path_name(last->file->path)) != MEMBER_MATCH)
 		return;
 	last->p.rotated = false;
-	if (live != NULL && !live->p.rotated && live->p.mtime <= last->p.birth)
+	if (live != NULL && !live->p.rotated && live->p.mtime <= last->p.mtime)
 		live->p.rotated = true;
 }
 
@@ -170,12 +170,14 @@ conclude(struct scan *scan)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
 	/* The first scan opens the file before it can receive events. */
 	s->arrivals = (struct arrivals){.incomplete = !same_file && !s->scanned,
-	    .occupant = same_file ? OCCUPANT_KNOWN : s->arrivals.occupant};
+	    .occupant = same_file || s->events == scan->events ?
+		OCCUPANT_KNOWN :
+		s->arrivals.occupant};
 	s->after_downtime = s->reported = s->witnessed = false;
 	for (size_t i = 0; i < s->n; i++) {
 		struct generation *g = s->generations[i];
 
-		g->fresh = false;
+		g->fresh = g->may_follow_unread = false;
 		g->guessed = 0;
 		g->was_empty = g->p.head.len == 0;
 	}
@@ -505,7 +507,8 @@ load(struct source *s, const struct position *p)
 	s->arrivals = (struct arrivals){.incomplete = true};
 	while (s->n > 0) {
 		g = s->generations[s->n - 1];
-		if (g->file != NULL && !g->named &&
+		/* A file may be deleted before the next scan opens it again. */
+		if (g->file != NULL && (!g->named || g->file->fd != -1) &&
 		    BK_ARRAY_GROW(s->held, s->nheld) == 0) {
 			s->held[s->nheld++] = g->file;
 			g->file = NULL;
@@ -525,6 +528,8 @@ load(struct source *s, const struct position *p)
 		g->started = g->lost = true;
 		g->fresh = false;
 		g->was_empty = g->p.head.len == 0;
+		g->may_follow_unread = p->horizon.pending && i > p->current &&
+		    g->p.offset <= progress_start(&g->p);
 		s->after_downtime = !g->p.rotated;
 		/* Whatever was written to an empty file is unknown. */
 		s->horizon.pending |= !g->p.rotated && g->p.head.len == 0;

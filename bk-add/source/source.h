@@ -45,6 +45,8 @@ struct generation {
 	bool fresh;
 	/* True if all older generations had been deleted when it was found. */
 	bool follows_gap;
+	/* True if the loaded position may have left out unread older generations. */
+	bool may_follow_unread;
 	/* True if it had no first line at the last complete scan. */
 	bool was_empty;
 	/* True if it is compressed, and its start cannot be decompressed. */
@@ -149,6 +151,8 @@ struct source {
 	/* True if the rotator reuses a fixed set of files. */
 	bool recycles;
 	bool suspect_is_live;
+	struct mark
+	    suspect_end; /* The end of `suspect` before the comparison. */
 	/* The number of losses that were noticed before the position was known. */
 	int early_losses;
 	/* True if a loss was reported since the last complete scan. */

@@ -134,12 +134,29 @@ play_race(uint64_t seed, bool explain)
 }
 
 static void
+check_race(uint64_t seed, bool explain)
+{
+	ok(play_race(seed, explain) != VERDICT_BROKEN,
+	    "histories races %" PRIu64 " 1", seed);
+}
+
+static void
 test_races(uint64_t first, uint64_t n)
 {
 	tap_case("the rules hold while the shipper races with the rotator");
 	for (uint64_t seed = first; seed < first + n; seed++)
-		ok(play_race(seed, n == 1) != VERDICT_BROKEN,
-		    "histories races %" PRIu64 " 1", seed);
+		check_race(seed, n == 1);
+}
+
+static void
+test_failed_races(void)
+{
+	static const uint64_t seeds[] = {5883, 14070, 5012259, 5041147, 5044187,
+	    5060034, 5149199, 5195636, 5215744, 5233142, 5523552, 1869599945};
+
+	tap_case("the rules hold in the races that once broke them");
+	for (size_t i = 0; i < sizeof(seeds) / sizeof(*seeds); i++)
+		check_race(seeds[i], false);
 }
 
 int
@@ -163,5 +180,6 @@ main(int argc, char **argv)
 	for (int i = 0; i < SETTINGS; i++)
 		test_setting(i, length < HISTORY_MAX ? length : HISTORY_MAX);
 	test_races(1, RACES);
+	test_failed_races();
 	return (tap_done());
 }
