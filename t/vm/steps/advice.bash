@@ -90,4 +90,9 @@ within 180 has_line mail first
 bk-add -F mail third.log &
 follow advice 'ships nothing to log mail'
 within 180 stores mail.guest.third.log third.log
+# A second shipper of the same file is not needed.
+bk-add -F mail first.log &
+follow advice 'ships nothing to log mail' 2
+recovers
+stores mail first.log
 save_and_reboot

@@ -91,23 +91,36 @@ rm /srv/data/filler
 works
 [ -s "${logs[0]}" ]
 
-# An entry rots in an entry log that is mostly deleted. Random data is stored as it is.
-{ head -c 9k /dev/urandom; echo rotten; head -c 9k /dev/urandom; } >kept
-head -c 200k /dev/urandom >deleted
-for file in deleted kept deleted; do
-	bk-add -E 3 -W 3 -A 3 --raw $file $file
-done
-systemctl stop bk-replicate bk-bookied@b3
-found=$(grep -Hboa rotten /srv/data/current/*.log)
-IFS=: read -r file offset _ <<<"$found"
-echo ROTTEN | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
+# rot LOG: an entry of this new log rots on b3, in an entry log that is mostly deleted.
+rot() {
+	local found file offset
+	# Random data is stored as it is.
+	{ head -c 9k /dev/urandom; echo "rotten $1"; head -c 9k /dev/urandom; } >"$1"
+	head -c 200k /dev/urandom >deleted
+	for file in deleted "$1" deleted; do
+		bk-add -E 3 -W 3 -A 3 --raw "$file" "$file"
+	done
+	systemctl stop bk-replicate bk-bookied@b3
+	found=$(grep -Hboa "rotten $1" /srv/data/current/*.log)
+	IFS=: read -r file offset _ <<<"$found"
+	echo ROTTEN | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
+	systemctl start bk-bookied@b3
+	bk-ledger delete -y deleted
+	exits 1 bk-ledger compact
+}
+rot first
+follow advice 'bookie b3 cannot compact' 2
+systemctl stop bk-bookied@b3
+umount /srv/data
+mount -t tmpfs -o size=48m,uid=bk,mode=700 none /srv/data
 systemctl start bk-bookied@b3
+follow advice 'too few copies'
+recovers
+rot second
 systemctl -q enable --now bk-bookied@b4
-bk-ledger delete -y deleted
-exits 1 bk-ledger compact
 follow advice 'bookie b3 cannot compact'
 systemctl start bk-replicate
-for file in kept large; do
+for file in first second large; do
 	bk-read --raw $file | cmp - $file
 done
 save_and_reboot
