@@ -347,7 +347,7 @@ may_share_header(const struct scan *scan, const struct generation *g,
 }
 
 /* Warn if such a file lacks bytes that were seen but not stored. Return false instead if
- * the listing may have missed a better file. */
+ * the listing may have missed a better file, or if the file has just been truncated. */
 static bool
 accept_shorter(struct scan *scan, const struct generation *g,
     const struct candidate *c)
@@ -359,7 +359,8 @@ accept_shorter(struct scan *scan, const struct generation *g,
 	    (p->key_id != -1 && source_key(s, p) == NULL) ||
 	    has_seen_bytes(s, g, c->file) || !may_share_header(scan, g, c))
 		return (true);
-	if (scan->may_retry && !scan_is_current(scan))
+	if (scan->may_retry &&
+	    (!scan_is_current(scan) || !generation_matches(s, p, c->file)))
 		return (false);
 	s->horizon.pending = true;
 	if (source_note_loss(s))
