@@ -377,7 +377,13 @@ $(1): $(2) $(call archives_of,$(1))
 	$$(call link_program,$(3))
 endef
 
+# gold links the many unit tests three times as fast. It cannot pack relocations or read
+# the linker script of "make coverage".
+gold := $(if $(COVER),,$(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && \
+	echo -fuse-ld=gold))
+
 define unit_program
+$(call unit,$(1)): private LDFLAGS := $$(gold) $$(filter-out $$(pack_relocations),$$(LDFLAGS))
 $(call unit,$(1)): $(call object,$(1)) $(call unit_archives,$(1))
 	$$(link_program)
 endef
