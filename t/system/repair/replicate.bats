@@ -64,9 +64,12 @@ each_has_entries() {
 
 # bats test_tags=memcheck
 @test "replicate restores the replicas of a lost bookie byte for byte" {
-	start_cluster 4
+	start_cluster 3
 	seq 1 20000 >lines
 	bk-add -E 3 -W 3 -A 3 lines-of-log <lines
+	# The spare starts only now, or bk-add would use it to replace a bookie that
+	# valgrind has slowed down.
+	start_bookie b4 --session-timeout 5s
 	id=$(bk-ledger list -o '%l\n')
 	mapfile -t original < <(members lines-of-log)
 	lose "${original[0]}"
