@@ -368,7 +368,25 @@ start_zookeeper() {
 	ZK=127.0.0.1:$(free_port)
 	export ZK ZK_HOME=$home
 	write_zookeeper "$home" "$ZK"
-	restart_zookeeper
+	restart_zookeeper || return
+	# Only setup_file makes the archive, so that no test case is delayed.
+	[[ -n ${BATS_TEST_TMPDIR:-} || -e $ZK_ARCHIVE ]] || archive_zookeeper_classes
+}
+
+# Some tests export run_zookeeper, which needs these variables.
+export ZK_JARS=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
+export ZK_ARCHIVE=$top/build/zookeeper.jsa
+
+# Stores the classes that the server has loaded in a class data sharing archive, which
+# halves the CPU time of later starts. Java ignores an archive that is out of date.
+archive_zookeeper_classes() {
+	local new=$ZK_ARCHIVE.$BASHPID
+	# The server may still be writing the last line.
+	sed '$d' "$ZK_HOME/classes" >"$ZK_HOME/archived"
+	if java -Xshare:dump -Xmx128m -XX:+UseSerialGC -XX:SharedArchiveFile="$new" \
+	    -XX:SharedClassListFile="$ZK_HOME/archived" -cp "$ZK_JARS" >/dev/null; then
+		mv -f "$new" "$ZK_ARCHIVE"
+	fi
 }
 
 # write_zookeeper FOLDER HOST:PORT: writes the configuration of a server.
@@ -389,13 +407,13 @@ write_zookeeper() {
 # the server has no worker threads for its sockets, does not verify its bytecode and
 # does not log a stack trace for each client that disconnects.
 run_zookeeper() {
-	local jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
-	local log=-Dorg.slf4j.simpleLogger
+	local log=-Dorg.slf4j.simpleLogger classes=-XX:DumpLoadedClassList=$1/classes
+	[ ! -e "$ZK_ARCHIVE" ] || classes=-XX:SharedArchiveFile=$ZK_ARCHIVE
 	unset GLIBC_TUNABLES
 	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
-	    -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote \
-	    -Dzookeeper.forceSync=no -Dzookeeper.nio.numWorkerThreads=0 -cp "$jars" \
-	    $log.defaultLogLevel=warn \
+	    -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote "$classes" \
+	    -Dzookeeper.forceSync=no -Dzookeeper.nio.numWorkerThreads=0 \
+	    -cp "$ZK_JARS" $log.defaultLogLevel=warn \
 	    $log.log.org.apache.zookeeper.server.NIOServerCnxn=error \
 	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 }
