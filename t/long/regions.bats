@@ -11,6 +11,8 @@ load ../lib/shell/faults
 load ../lib/shell/hubs
 load ../lib/shell/regions
 
+use_small_pages
+
 PAUSE=0.2
 regions=(ams fra lhr)
 # Hubs advertise 127.0.0.1 to their clients. That address is local to each

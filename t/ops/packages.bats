@@ -42,8 +42,8 @@ as() {
 }
 
 @test "lintian reports no error or warning" {
-	run --separate-stderr -0 lintian --allow-root --fail-on error,warning \
-	    "$top"/build/deb/*.changes
+	run --separate-stderr -0 env -u GLIBC_TUNABLES \
+	    lintian --allow-root --fail-on error,warning "$top"/build/deb/*.changes
 	[ -z "$output" ]
 }
 

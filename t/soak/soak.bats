@@ -9,6 +9,8 @@
 load ../lib/shell/common
 load ../lib/shell/faults
 
+use_small_pages
+
 # The file "finished" ends the background loops.
 teardown() {
 	touch finished

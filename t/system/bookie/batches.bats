@@ -5,6 +5,8 @@
 load ../../lib/shell/common
 load ../../lib/shell/damage
 
+use_small_pages
+
 setup() {
 	enter_own_folder
 }

@@ -4,6 +4,8 @@
 
 load ../../lib/shell/common
 
+use_small_pages
+
 setup() {
 	enter_own_folder
 	new_cluster

@@ -6,6 +6,8 @@
 load ../../lib/shell/common
 load ../../lib/shell/frames
 
+use_small_pages
+
 setup() {
 	enter_own_folder
 	new_cluster

@@ -8,6 +8,8 @@
 load ../../lib/shell/common
 load ../../lib/shell/faults
 
+use_small_pages
+
 setup() {
 	enter_own_folder
 	export BK_CLUSTER=local:$dir/cluster

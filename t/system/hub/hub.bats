@@ -105,6 +105,7 @@ open_connection_is_served() {
 
 # bats test_tags=slow
 @test "a subscriber that does not read blocks no other and uses bounded memory" {
+	use_small_pages
 	local max_rss=300000 # In KiB. Sanitizers retain freed memory.
 	[[ $build != */san ]] || max_rss=1000000
 	region

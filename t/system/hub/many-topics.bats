@@ -8,6 +8,8 @@
 load ../../lib/shell/common
 load ../../lib/shell/hubs
 
+use_small_pages
+
 # hub-sub starts up to 16,384 topics at once, and parks none before they respond.
 TOPICS=30000
 

@@ -372,6 +372,7 @@ hub_uses_under() {
 
 # bats test_tags=slow
 @test "idle topics cost the hub no more with shared workers" {
+	use_small_pages
 	minimal_region
 	local before name
 	sub -s x -c 0 --match 't*'

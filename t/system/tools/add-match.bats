@@ -521,6 +521,7 @@ calls() {
 
 # bats test_tags=slow,store:zk
 @test "1,000 files take one session and 100 MB, and are left alone while idle" {
+	use_small_pages
 	seq -f 'a line of a log file with the number %.0f' 4000 >lines
 	tee logs/{1..1000}.log <lines >/dev/null
 	start add bash -c 'ulimit -Sn 1024; exec "$@"' bash \

@@ -4,6 +4,8 @@
 # shellcheck disable=SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
 
+use_small_pages
+
 setup() {
 	enter_own_folder
 	export TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1
