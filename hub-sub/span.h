@@ -2,7 +2,7 @@
  * span.h - finds the position at which -n begins, among ids that may have gaps.
  *
  * A hub may delete the finished messages between unfinished jobs. It lists those ids,
- * and a durable subscription passes over all of them. A temporary subscription also
+ * and a durable subscription skips all of them. A temporary subscription also
  * gets the ones that are not deleted yet, so it must scan them to find the real gaps.
  */
 #ifndef SUB_SPAN_H

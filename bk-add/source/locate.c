@@ -346,8 +346,9 @@ may_share_header(const struct scan *scan, const struct generation *g,
 	return (!is_same_file(g, c) && generation_has_header(s, g));
 }
 
-/* Warn if such a file lacks bytes that were seen but not stored. Return false instead if
- * the listing may have missed a better file, or if the file has just been truncated. */
+/* Warn if `c` may only share a header with `g`, and lacks bytes that were seen but not
+ * stored. Return false instead if the listing may have missed a better file, or if `c`
+ * has just been truncated. */
 static bool
 accept_shorter(struct scan *scan, const struct generation *g,
     const struct candidate *c)

@@ -140,7 +140,8 @@ report_lost(struct scan *scan, const struct progress *p)
 	    s->path, p->offset + (p->before_delim ? p->delim_len : 0));
 }
 
-/* Mark the end of a range of `c`. The mark is empty if the file is compressed or short. */
+/* Return a mark of the bytes before `end`. The mark is empty if `c` is compressed or
+ * ends earlier. */
 static struct mark
 mark_before(struct content *c, int64_t start, int64_t end,
     const struct bk_encrypt_key *key)

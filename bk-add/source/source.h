@@ -130,7 +130,7 @@ struct source {
 	struct horizon horizon;
 	struct file_info live; /* The file at `path`; zero if there is none. */
 	char *target;          /* `path` without symbolic links. */
-	/* Files that were at `path` and are not yet assigned to a generation. */
+	/* Files that were at `path` or had a generation, and now have none. */
 	struct content **held;
 	size_t nheld;
 	bool scanned, positioned, rescan;
@@ -151,8 +151,8 @@ struct source {
 	/* True if the rotator reuses a fixed set of files. */
 	bool recycles;
 	bool suspect_is_live;
-	struct mark
-	    suspect_end; /* The end of `suspect` before the comparison. */
+	/* The end of `suspect` before the comparison. */
+	struct mark suspect_end;
 	/* The number of losses that were noticed before the position was known. */
 	int early_losses;
 	/* True if a loss was reported since the last complete scan. */

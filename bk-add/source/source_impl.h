@@ -20,7 +20,7 @@ struct candidate {
 	/* FATE_NONE unless the scan has decided about the file. */
 	enum fate fate;
 	bool live, named;
-	bool held;    /* True if it has been at the source's path. */
+	bool held;    /* True if it comes from source.held. */
 	bool trusted; /* True if --rotated names it. */
 	bool shaped;  /* True if its name has the shape of a rotated file. */
 	bool taken;   /* True if it is accounted for. */

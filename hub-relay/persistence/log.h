@@ -75,7 +75,7 @@ struct log_events {
 	 * sequence numbers up to and including `ticket` are stored, and `e`
 	 * holds the last of them. The entry may be packed. */
 	void (*stored)(void *arg, uint64_t ticket, const struct log_entry *e);
-	/* Called when backpressure ends, after log_full() was true. */
+	/* Called when backpressure ends, after log_full() may have been true. */
 	void (*drained)(void *arg);
 	/* The log has failed for good. BK_EFENCED means that the shard has
 	 * another owner. BK_ECLOSED means that another process, possibly a new

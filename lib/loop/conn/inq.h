@@ -18,7 +18,7 @@ struct bk_inq {
 	struct bk_buf buffered;
 	size_t max_frame; /* Frame size limit, including the length prefix. */
 	uint64_t frames;  /* Total frames delivered. */
-	/* The last bk_inq_read() filled the shared buffer, and left no
+	/* True if the last bk_inq_read() filled the shared buffer, and left no
 	 * complete frame buffered. */
 	bool expects_more;
 };
