@@ -1,0 +1,93 @@
+/* follow_impl.h - the declarations that the parts of follow.h share. */
+#ifndef ADD_FOLLOW_IMPL_H
+#define ADD_FOLLOW_IMPL_H
+
+#include "bk-add/ship/follow.h"
+
+/* The pause after a failure to read a file or the log. */
+#define ERROR_PAUSE (2 * BK_SECOND)
+
+/* The state that is needed only while a generation is being read. */
+struct reader {
+	struct generation *g;
+	struct bk_splitter *splitter;
+	int64_t offset; /* Where the next read starts. */
+	/* The offset at which to give the other generations a turn. */
+	int64_t limit;
+	bool contested; /* True if one of them was waiting at the last limit. */
+	bool ended;     /* True if nothing more may be read. */
+	/* While a hole at `offset` is being skipped, this is the offset that was
+	 * reached, and otherwise -1. */
+	int64_t skipped;
+	struct sample stored; /* The last bytes that were stored. */
+};
+
+struct follow {
+	const struct options *o;
+	struct source source;
+	struct reader *reader;
+	struct bk_runtime *runtime;
+	struct bk_ingest *feed;
+	struct bk_event *settled; /* Set while follow_settle() waits. */
+
+	struct bk_fiber *realign;
+	int realign_failures;
+	int64_t realign_due;
+	int64_t ledger_id, entry_id; /* The last entry that was stored. */
+	/* The generation that the log's current ledger can continue, or 0, and
+	 * the offset at which it does. */
+	uint64_t ledger_generation;
+	int64_t ledger_offset;
+
+	/* True if the last entry that was returned had no delimiter. */
+	bool unterminated;
+	/* True if inotify has reported a change since the last refresh. */
+	bool notified;
+	/* True from a seek until the next line is requested. */
+	bool stale;
+	bool needs_ledger, stopping, complete;
+	int exit;
+};
+
+/* The result of an attempt to obtain more input. */
+enum outcome { PROGRESS, AT_END, NOT_YET, FAILED };
+
+static inline enum outcome
+follow_wait_until(struct follow *f, int64_t due)
+{
+	watch_schedule(f->source.watch, &f->source.watcher, due);
+	return (NOT_YET);
+}
+
+/* follow_choose.c */
+
+/* Return whether all that is left of `g` is a line without a delimiter. */
+bool follow_has_fragment(const struct follow *f, const struct generation *g);
+bool follow_has_successor(const struct source *s, const struct generation *g,
+    bool unread);
+/* Return the monotonic time from which a last line without a delimiter counts as
+ * complete, or BK_FOREVER. */
+int64_t follow_fragment_due(const struct follow *f, const struct generation *g);
+/* Set *next to the generation to read and return PROGRESS, if there is one. */
+enum outcome follow_choose(struct follow *f, struct generation **next);
+/* Postpone the next return to `g`. */
+void follow_postpone(struct generation *g);
+
+/* follow_read.c */
+
+enum outcome follow_fail(struct follow *f, int status);
+bool follow_is_drained(const struct follow *f);
+void follow_mark_stored(struct follow *f);
+void follow_close_reader(struct follow *f);
+/* Read the bytes before the stored offset of `g`, and move that offset past the
+ * delimiter of the last entry, or past a hole. Return false if the file has changed. */
+bool follow_read_stored(struct follow *f, struct generation *g,
+    struct sample *stored);
+enum outcome follow_obtain_more(struct follow *f);
+
+/* follow_report.c */
+
+/* Report what remains when there is nothing more to read. */
+void follow_report_rest(struct follow *f);
+
+#endif

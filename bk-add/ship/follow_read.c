@@ -1,0 +1,262 @@
+/*
+ * follow_read.c - reads the bytes of one generation.
+ *
+ * The reader never passes the size that source.h has seen, and checks after each
+ * read that the file still has those bytes. It therefore returns nothing from a
+ * file that was truncated and written again.
+ */
+#include "bk-add/ship/follow_impl.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+enum outcome
+follow_fail(struct follow *f, int status)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", f->o->resume,
+	    errno == EINVAL ? "not a regular file" : strerror(errno));
+	f->exit = status;
+	return (FAILED);
+}
+
+bool
+follow_is_drained(const struct follow *f)
+{
+	return (f->feed == NULL ||
+	    bk_pending_first(bk_ingest_pending(f->feed)) == NULL);
+}
+
+void
+follow_mark_stored(struct follow *f)
+{
+	struct reader *r = f->reader;
+
+	if (r != NULL && r->stored.len > 0)
+		r->g->p.last =
+		    mark_of(&r->stored, source_key(&f->source, &r->g->p));
+}
+
+void
+follow_close_reader(struct follow *f)
+{
+	if (f->reader == NULL)
+		return;
+	follow_mark_stored(f);
+	f->reader->g->busy = false;
+	generation_rest(f->reader->g);
+	bk_splitter_free(f->reader->splitter);
+	free(f->reader);
+	f->reader = NULL;
+}
+
+bool
+follow_read_stored(struct follow *f, struct generation *g,
+    struct sample *stored)
+{
+	const struct bk_framing_spec *framing = f->source.framing;
+	struct progress *p = &g->p;
+	int64_t end;
+	bool skip;
+
+	if (p->offset >= g->hole_start && p->offset < g->hole_end) {
+		p->offset = g->hole_end;
+		p->before_delim = false;
+	}
+	end = p->offset + (int64_t)framing->delim_len;
+	skip = p->before_delim &&
+	    sample_read(stored, g->file, p->offset, end) &&
+	    memcmp(stored->data, framing->delim, framing->delim_len) == 0;
+	if (!sample_read(stored, g->file, progress_start(p),
+		skip ? end : p->offset) ||
+	    !source_verify(&f->source, g))
+		return (false);
+	p->before_delim &= end > p->seen.end && !skip;
+	p->offset = stored->end;
+	return (true);
+}
+
+/* Handle a failure to read `g`. The other generations are still read. */
+static enum outcome
+read_failed(struct follow *f, struct generation *g, int error)
+{
+	g->scanned = 0;
+	errno = error;
+	if (error == ESTALE) {
+		f->source.rescan = true;
+		f->source.settled = false;
+		return (follow_wait_until(f, 0));
+	}
+	if (g->live && !f->o->follow)
+		return (follow_fail(f, EX_IOERR));
+	source_cannot_read(&f->source, g->file->path);
+	g->retry = f->o->follow ? bk_clock_now() + ERROR_PAUSE : BK_FOREVER;
+	return (PROGRESS);
+}
+
+static enum outcome
+open_reader(struct follow *f, struct generation *g)
+{
+	struct bk_framing_spec framing = *f->source.framing;
+	struct reader *r = calloc(1, sizeof(*r));
+
+	framing.split = true;
+	if (r == NULL || (r->splitter = bk_splitter_new(&framing)) == NULL) {
+		free(r);
+		return (follow_fail(f, EX_OSERR));
+	}
+	errno = ESTALE;
+	if (content_open(g->file) == -1 ||
+	    !follow_read_stored(f, g, &r->stored)) {
+		int error =
+		    errno == EIO || errno == EACCES || errno == EBADMSG ?
+		    errno :
+		    ESTALE;
+
+		bk_splitter_free(r->splitter);
+		free(r);
+		return (read_failed(f, g, error));
+	}
+	f->reader = r;
+	r->g = g;
+	r->offset = g->scanned = g->p.offset;
+	r->limit = g->p.seen.end;
+	r->skipped = -1;
+	g->started = g->busy = true;
+	f->needs_ledger =
+	    g->p.id != f->ledger_generation || g->p.offset != f->ledger_offset;
+	return (PROGRESS);
+}
+
+/* Handle the end of a compressed file, or of its readable part. */
+static enum outcome
+end_compressed(struct follow *f, bool damaged)
+{
+	struct generation *g = f->reader->g;
+	struct sample end;
+
+	if (damaged && bk_clock_now() < g->changed + SOURCE_GRACE)
+		return (follow_wait_until(f, g->changed + SOURCE_GRACE));
+	if (damaged) {
+		f->source.incomplete = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log or damaged: the "
+		    "compressed data is corrupt or incomplete at or before byte "
+		    "%" PRId64 " of the content",
+		    g->file->path, f->reader->offset);
+	}
+	/* The stored part may be only a header, so the end must identify the content. */
+	g->p.seen = sample_read(&end, g->file, 0, f->reader->offset) ?
+	    mark_of(&end, source_key(&f->source, &g->p)) :
+	    (struct mark){.end = f->reader->offset};
+	return (PROGRESS);
+}
+
+/* Find the end of a hole, in steps between which the event loop runs. The next reader
+ * continues there in a new ledger, because a ledger holds a contiguous range. */
+static enum outcome
+skip_hole(struct follow *f)
+{
+	struct reader *r = f->reader;
+	struct generation *g = r->g;
+	uint8_t byte;
+
+	if (!content_skip_hole(g->file, &r->skipped))
+		return (follow_wait_until(f, 0));
+	r->ended = true;
+	if (r->skipped == r->offset || !source_verify(&f->source, g))
+		return (read_failed(f, g, ESTALE));
+	g->hole_start = r->offset;
+	g->hole_end = MIN(r->skipped, g->p.seen.end);
+	bk_splitter_eof(r->splitter);
+	if (g->hole_reported ||
+	    content_read(g->file, &byte, 1, g->hole_end) != 1)
+		return (PROGRESS);
+	g->hole_reported = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: skipping a hole of %" PRId64 " NUL bytes at byte %" PRId64
+	    ", and any further holes",
+	    g->file->path, g->hole_end - g->hole_start, g->hole_start);
+	return (PROGRESS);
+}
+
+static enum outcome
+read_more(struct follow *f)
+{
+	struct reader *r = f->reader;
+	struct generation *g = r->g;
+	size_t space, len;
+	uint8_t *to = bk_splitter_reserve(r->splitter, &space);
+	ssize_t n;
+
+	if (to == NULL)
+		return (follow_fail(f, EX_OSERR));
+	n = content_read(g->file, to,
+	    (size_t)MIN((int64_t)space, g->p.seen.end - r->offset), r->offset);
+	if (content_is_compressed(g->file) &&
+	    (n == 0 || (n == -1 && errno == EBADMSG)))
+		return (end_compressed(f, n == -1));
+	if (n <= 0 || !source_verify(&f->source, g)) {
+		r->ended = true;
+		return (read_failed(f, g, n == -1 ? errno : ESTALE));
+	}
+	len = (size_t)n;
+	if (content_find_hole(g->file, to, &len, r->offset) &&
+	    r->offset + (int64_t)len < g->p.seen.end)
+		r->skipped = r->offset + (int64_t)len;
+	bk_splitter_commit(r->splitter, len);
+	g->scanned = r->offset += (int64_t)len;
+	generation_rest(g);
+	return (PROGRESS);
+}
+
+/* Let a rotated file that keeps growing yield to the newer ones. */
+static void
+end_turn(struct follow *f)
+{
+	struct reader *r = f->reader;
+	bool contested =
+	    !r->g->live && follow_has_successor(&f->source, r->g, true);
+
+	if (contested && r->contested && r->g->due <= bk_clock_now())
+		follow_postpone(r->g);
+	r->contested = contested;
+}
+
+enum outcome
+follow_obtain_more(struct follow *f)
+{
+	struct reader *r = f->reader;
+	struct generation *next = NULL;
+	enum outcome outcome = PROGRESS;
+
+	if (r != NULL && !r->ended) {
+		if (r->skipped != -1)
+			return (skip_hole(f));
+		if (r->offset < MIN(r->limit, r->g->p.seen.end))
+			return (read_more(f));
+		end_turn(f);
+	}
+	if (r == NULL || !r->ended)
+		outcome = follow_choose(f, &next);
+	if (r == NULL)
+		return (next != NULL ? open_reader(f, next) : outcome);
+	if (next == r->g) {
+		if ((r->limit = next->p.seen.end) <= r->offset) {
+			bk_splitter_eof(r->splitter);
+			r->ended = true;
+		}
+		return (PROGRESS);
+	}
+	if (!follow_is_drained(f))
+		return (NOT_YET);
+	follow_close_reader(f);
+	if (!f->source.settled)
+		(void)follow_wait_until(f, 0);
+	return (PROGRESS);
+}
