@@ -32,8 +32,8 @@ uint32_t cache_new_key(struct cache *c);
 
 /* The state that all logs with the same cache share to write their entries. */
 struct log_load {
-	size_t
-	    in_flight; /* bytes sent to the bookies but not yet acknowledged */
+	/* The bytes that wait to be sent, and those that wait for acknowledgement. */
+	size_t waiting, in_flight;
 	unsigned ncreating;          /* ledgers that are being created */
 	TAILQ_HEAD(, log) uncreated; /* logs that wait to create a ledger */
 	/* The time that cache_pack_from() has set. */

@@ -113,6 +113,7 @@ log_end_entry(struct log *l)
 	k->ticket = l->tickets;
 	STAILQ_INSERT_TAIL(&l->waiting, k, queue);
 	l->waiting_bytes += len;
+	l->load->waiting += len;
 	l->was_full = l->was_full || l->waiting_bytes >= QUEUED_MAX;
 	bk_buf_init(&l->out);
 	l->nrecords = l->nsingles = 0;
@@ -193,7 +194,7 @@ may_queue_for_rollover(const struct log *l)
 {
 	return (l->nsent > 0 && l->next != NULL &&
 	    l->next->state == LEDGER_READY &&
-	    l->load->in_flight + l->waiting_bytes < LOG_IN_FLIGHT_BYTES);
+	    l->load->in_flight + l->load->waiting < LOG_IN_FLIGHT_BYTES);
 }
 
 bool
@@ -227,6 +228,7 @@ send_one(struct log *l, struct log_ledger *to)
 	k->entry.pos = (struct bk_shard_position){to->number, (uint32_t)entry};
 	STAILQ_REMOVE_HEAD(&l->waiting, queue);
 	l->waiting_bytes -= len;
+	l->load->waiting -= len;
 	STAILQ_INSERT_TAIL(&l->sent, k, queue);
 	l->nsent++;
 	l->load->in_flight += len;
@@ -432,6 +434,7 @@ log_free(struct log *l)
 	log_ledgers_free(l);
 	(void)drop_all(&l->waiting);
 	l->load->in_flight -= drop_all(&l->sent);
+	l->load->waiting -= l->waiting_bytes;
 	bk_buf_fini(&l->out);
 	l->client->env->ops->timer_free(l->wake_timer);
 	bk_free_when_unpinned(&l->pins, l);

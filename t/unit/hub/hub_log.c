@@ -92,6 +92,8 @@ test_in_flight(void)
 	o.log = NULL;
 	is_int(cache_load(o.cache)->in_flight, LOG_IN_FLIGHT_BYTES,
 	    "the entries of a freed log no longer count");
+	is_int(cache_load(o.cache)->waiting, 0,
+	    "neither do its queued entries");
 	owner_drop(&o);
 	sim_cluster_free(c);
 }
@@ -112,9 +114,11 @@ test_rollover_queue(void)
 	owner_put(&o, 1);
 	ok(owner_settled(&o), "a further record starts the next ledger");
 	owner_rest(&o, BK_SECOND);
+	cache_load(o.cache)->waiting += LOG_IN_FLIGHT_BYTES / 4;
 	for (; n < 1000 && !log_full(o.log); n++)
 		owner_put(&o, LOG_ENTRY_SIZE);
-	is_int(n, limit, "the log becomes full at that limit");
+	is_int(n, limit - limit / 4,
+	    "the log uses the part that other logs leave");
 	ok(cache_load(o.cache)->in_flight < 2 * LOG_ENTRY_SIZE,
 	    "the old ledger gets only the entry that fills it");
 	ok(owner_settled(&o), "the records are stored");
