@@ -72,7 +72,7 @@ is_new(const struct source *s, const struct candidate *c)
 	    info->mtime < s->horizon.modified)
 		return (false);
 	if (c->held)
-		return (true);
+		return (!c->named || !is_forgotten(s, c));
 	return (info->mtime != s->skipped && c->membership != MEMBER_SOURCE &&
 	    (info->birth == 0 || info->birth > s->horizon.created ||
 		info->inode == s->horizon.inode || s->recycles ||

@@ -165,12 +165,14 @@ scan_end_search(struct scan *scan, struct generation *g)
 		is_rotator_active(scan)))
 		return (false);
 	if ((c = next_suspect(scan, g)) != NULL) {
-		s->suspect_end =
-		    mark_before(c->file, 0, c->file->info.size, NULL);
-		/* The file has been truncated since it was listed. */
-		if (s->suspect_end.len == 0 &&
-		    !content_is_compressed(c->file) && scan->may_retry)
-			return (false);
+		s->suspect_end = (struct mark){0};
+		if (scan->may_retry && !content_is_compressed(c->file)) {
+			s->suspect_end =
+			    mark_before(c->file, 0, c->file->info.size, NULL);
+			/* The file has been truncated since it was listed. */
+			if (s->suspect_end.len == 0)
+				return (false);
+		}
 		if (!c->live && !is_same_file(g, c))
 			g->header = MAX(g->header, shared_header(scan, c));
 		c->given = true;

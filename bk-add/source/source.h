@@ -151,7 +151,8 @@ struct source {
 	/* True if the rotator reuses a fixed set of files. */
 	bool recycles;
 	bool suspect_is_live;
-	/* The end of `suspect` before the comparison. */
+	/* The end of `suspect` before the comparison. It is empty if the result must be
+	 * accepted in any case, because the file keeps changing. */
 	struct mark suspect_end;
 	/* The number of losses that were noticed before the position was known. */
 	int early_losses;
