@@ -172,7 +172,11 @@ def cut_off(source: Region, other: Region, rng: random.Random) -> None:
         region.output_of("hub-sub", "-s", "stopped", "-c", "0", "events")
     publish(source, "events", 0, 1)
     await_backlog(other, "stopped", 1)
-    await_link_backlog(source, 0)
+    # A moving shard is missing from the figures, which would hide its backlog.
+    command = source.hubs[0].command
+    shards = int(command[command.index("--shards") + 1])
+    await_link(source, lambda f: f["shards"] == shards and f["backlog"] == 0,
+               "no backlog")
     source.link.process.stop(signal.SIGKILL)
     began = time.monotonic()
     publish(source, "events", 1, 1)
