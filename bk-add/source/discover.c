@@ -357,6 +357,21 @@ is_in_place(const struct file_info *info)
 	    !file_was_moved(info));
 }
 
+/* Return whether `c` is compressed and has a higher number than the plain file of `g`. It
+ * is then the older one, even if the compressor has renewed its time. */
+static bool
+was_compressed_first(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	const char *base = path_name(s->path);
+	long n;
+
+	return (g->named && g->file != NULL &&
+	    !content_is_compressed(g->file) && seems_compressed(c) &&
+	    (n = names_counter(path_name(g->file->path), base)) >= 0 &&
+	    n < names_counter(path_name(c->file->path), base));
+}
+
 /* Return whether `g` was begun after `c`. A late write changes the modification time, so
  * prefer the birth times, unless a file may have been truncated before it was renamed. */
 static bool
@@ -381,8 +396,10 @@ add_generation(struct scan *scan, struct candidate *c)
 
 	while (at > 0 &&
 	    (g = s->generations[at - 1],
-		g->live ? g->fresh || !is_successor(s, c) :
-			  (!g->started && is_younger(g, c))))
+		g->live ?
+		    g->fresh || !is_successor(s, c) :
+		    (!g->started &&
+			(is_younger(g, c) || was_compressed_first(s, g, c)))))
 		at--;
 	if ((g = generation_insert(s, at)) == NULL) {
 		scan->failed = true;
