@@ -386,6 +386,21 @@ is_younger(const struct generation *g, const struct candidate *c)
 	return (g->p.birth > info->birth);
 }
 
+/* Return whether `g` is to be read after the new file `c`. A time that a compressor has
+ * renewed does not show that `c` continues the live file. */
+static bool
+belongs_after(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	const struct file_info *info = &c->file->info;
+
+	if (g->live)
+		return (g->fresh || !is_successor(s, c) ||
+		    (seems_compressed(c) && info->birth <= info->mtime));
+	return (
+	    !g->started && (is_younger(g, c) || was_compressed_first(s, g, c)));
+}
+
 /* Add a generation after the started and the older ones. */
 static void
 add_generation(struct scan *scan, struct candidate *c)
@@ -394,12 +409,7 @@ add_generation(struct scan *scan, struct candidate *c)
 	struct generation *g;
 	size_t at = s->n;
 
-	while (at > 0 &&
-	    (g = s->generations[at - 1],
-		g->live ?
-		    g->fresh || !is_successor(s, c) :
-		    (!g->started &&
-			(is_younger(g, c) || was_compressed_first(s, g, c)))))
+	while (at > 0 && belongs_after(s, s->generations[at - 1], c))
 		at--;
 	if ((g = generation_insert(s, at)) == NULL) {
 		scan->failed = true;
