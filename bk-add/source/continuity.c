@@ -129,7 +129,7 @@ is_anchor(const struct scan *scan, const struct generation *g)
 	if (g->may_follow_unread)
 		return (false);
 	/* The file that was seen empty may have been truncated more than once. */
-	if (g->was_empty && g->copied)
+	if (g->was_empty && (g->copied || s->recycles))
 		return (false);
 	if (g->shape == 0 || g->guessed == 0 || g->file == NULL)
 		return (g->shape != 0);
