@@ -46,6 +46,15 @@ advice() {
 	    on && ++i == n { print $2 }' report
 }
 
+# check_restored: runs the check that follows a restore, and the repairs that it advises.
+# Stopping all units at once can leave a writer's last entry with only one copy.
+check_restored() {
+	! follow display 'After either procedure' 2 >findings || return 0
+	cat findings
+	follow sed -n 's/.*mend: \(bk-ledger replicate .*\)/\1/p' findings
+	follow display 'After either procedure' 2
+}
+
 # refers_to_restore PROBLEM: the second fix is the restore procedure of bk-operate(7).
 refers_to_restore() {
 	[ "$(advice "$1" 2)" = 'man bk-operate' ]

@@ -34,9 +34,9 @@ within 180 eval 'bk-ledger dump | grep ^region >/dev/null'
 refers_to_restore 'has 0 bookie'
 follow display 'RESTORING METADATA'
 follow display 'From a dump' 3
-for n in 1 2 3; do
-	follow display 'After either procedure' $n
-done
+follow display 'After either procedure' 1
+check_restored
+follow display 'After either procedure' 3
 works
 
 echo 'bk-bookied@b2.read-only yes' >>/etc/bk/config

@@ -27,9 +27,9 @@ refers 'metadata store.*corrupt' 'restore the latest dump'
 follow display 'RESTORING METADATA'
 no_daemon_runs
 follow display 'From a dump' 3
-for n in 1 2 3; do
-	follow display 'After either procedure' $n
-done
+follow display 'After either procedure' 1
+check_restored
+follow display 'After either procedure' 3
 works
 runuser -u nobody -g bk-users -- bk-add -m member other
 
@@ -45,7 +45,7 @@ rm -r /var/lib/bk-cluster/store
 cp -a /srv/copy /var/lib/bk-cluster/store
 follow display 'From a copy of the files'
 follow display 'After either procedure' 1
-follow display 'After either procedure' 2
+check_restored
 exits 1 bk-ledger compact
 follow advice 'bookie local keeps .* no metadata'
 prints late bk-read late
