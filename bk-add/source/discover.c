@@ -57,6 +57,14 @@ was_live(const struct source *s, const struct candidate *c)
 {
 	const struct file_info *info = &c->file->info;
 
+	/* While a file has a temporary name, the rotator may be about to copy it. */
+	for (size_t i = 0; i < s->n && s->live.inode == 0 && !c->held; i++) {
+		const struct generation *g = s->generations[i];
+
+		if (g->named && g->shape != 0 && !names_is_series(g->shape) &&
+		    !g->copied && g->p.head.len > 0 && g->p.birth < info->birth)
+			return (false);
+	}
 	return ((c->shaped || c->relation == RELATION_EVIDENT) &&
 	    file_was_moved(info) && !seems_compressed(c) && info->birth != 0 &&
 	    (s->live.inode == 0 || info->birth <= s->live.birth));

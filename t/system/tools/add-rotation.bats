@@ -699,3 +699,21 @@ reuse() {
 	[[ $output = *'lines may be missing from the log'* ]]
 	bk-read log | sort -n | cmp - <(seq 10; seq 31 60)
 }
+
+@test "a copy of a renamed file is not stored, even if it was first seen empty" {
+	seq 10 >"$file"
+	resume
+	tick
+	# logrotate's renamecopy sets the mode of the copy before it fills it.
+	mv "$file" "$file.tmp"
+	: >"$file.1"
+	tick
+	chmod 640 "$file.1"
+	resume
+	cat "$file.tmp" >>"$file.1"
+	rm "$file.tmp"
+	tick
+	seq 11 20 >"$file"
+	resume
+	has 20
+}
