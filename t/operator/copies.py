@@ -26,7 +26,8 @@ Copies = dict[int, dict[str, bytes]]
 @dataclass
 class Ledger:
     id: int
-    last: int  # -1 unless the ledger is closed
+    is_closed: bool
+    last: int  # -1 if the ledger is open or empty
     write_quorum: int
     fragments: list[tuple[int, list[str]]]  # first entry id and ensemble
 
@@ -44,7 +45,8 @@ def list_ledgers() -> list[Ledger]:
     # A hub or retention may delete a ledger between the two commands.
     if shown.returncode not in (0, 66):
         raise Failure(f"bk-ledger show exited {shown.returncode}: {shown.stderr}")
-    return [Ledger(item["ledger"], item["last"] if item["state"] == "CLOSED" else -1,
+    return [Ledger(item["ledger"], item["state"] == "CLOSED",
+                   item["last"] if item["state"] == "CLOSED" else -1,
                    item["write"], [(s["first"], s["bookies"]) for s in item["segments"]])
             for item in map(json.loads, shown.stdout.splitlines())]
 
@@ -115,8 +117,8 @@ def verify_copies(writers: list[Writer], acknowledged: set[bytes],
         copies = find_copies(ledger)
         last = ends.get(ledger.id, -1)
         for entry, holders in copies.items():
-            if 0 <= ledger.last < entry:
-                continue  # Recovery has discarded this entry.
+            if ledger.is_closed and entry > ledger.last:
+                continue  # The writer or a recovery has discarded this entry.
             lines = acknowledged.intersection(LINE.findall(b"".join(holders.values())))
             if lines:
                 unseen -= lines
