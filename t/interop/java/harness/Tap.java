@@ -149,8 +149,7 @@ public final class Tap extends RunListener {
         StringWriter text = new StringWriter();
         reason.printStackTrace(new PrintWriter(text));
         text.toString().lines()
-            .filter(line -> !line.contains("org.junit.")
-                && !line.contains("jdk.internal."))
+            .filter(line -> !line.matches("\tat .*(org\\.junit|jdk\\.internal)\\..*"))
             .limit(40).forEach(line -> out.println("#   " + line));
         for (Processes.Child child : Processes.all()) {
             out.println("# --- " + child);
