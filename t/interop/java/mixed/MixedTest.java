@@ -148,7 +148,7 @@ public class MixedTest {
         List<Integer> before = javas.stream()
             .map(bookie -> bookie.process().messages().length()).toList();
         String id = createByUs();
-        assertEquals("", cluster().run(lines(20000), "bk-add", id).ok().messages());
+        cluster().run(lines(20000), "bk-add", id).ok();
         assertArrayEquals(lines(20000), readByUs(Long.parseLong(id)));
         cluster().run(null, "bk-ledger", "replicate", id).ok();
         cluster().run(null, "bk-ledger", "check", "--deep", id).ok();
@@ -159,6 +159,9 @@ public class MixedTest {
             assertTrue(log,
                 log.lines().filter(line -> !line.startsWith("\t")).count() < 20);
         }
+        // This input is small, because bk-add rightly reports a bookie that falls behind.
+        assertEquals("",
+            cluster().run(lines(200), "bk-add", createByUs()).ok().messages());
     }
 
     @Test
