@@ -144,9 +144,11 @@ class Scenario:
         names = [prefix + name.removeprefix("app") if prefix else name + ".err"
                  for name in ours[-3:]]
         step(f"another program writes {' '.join(names)}")
+        # bk-add would rightly warn about a matching file that leaves for such a name.
+        is_shipped = prefix is None and self.rotator.pattern_of_files is not None
         for path in (LOGS / name for name in names):
             # A new file is created by a rotation of that program's current file.
-            current = path if path.exists() else LOGS / names[-1]
+            current = path if is_shipped or path.exists() else LOGS / names[-1]
             with open(current, "ab") as output:
                 if output.tell() == 0:
                     output.write(joined(self.checker.header))
