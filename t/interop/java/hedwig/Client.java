@@ -150,6 +150,22 @@ final class Client implements AutoCloseable {
         return listen(topic, subscriber, new Inbox());
     }
 
+    /**
+     * Like receive(), for hubs that may be rebalancing. A hub closes the connection
+     * when it releases a topic, and Apache's client then leaves it to the application
+     * to repeat a request whose outcome is uncertain.
+     */
+    Inbox receiveDuringMoves(String topic, String subscriber,
+            SubscriptionOptions.Builder options) throws Exception {
+        try {
+            subscribe(bytes(topic), bytes(subscriber), options.build());
+        } catch (PubSubException.UncertainStateException e) {
+            options.setCreateOrAttach(CreateOrAttach.CREATE_OR_ATTACH);
+            return receiveDuringMoves(topic, subscriber, options);
+        }
+        return listen(topic, subscriber, new Inbox());
+    }
+
     Inbox listen(String topic, String subscriber, Inbox inbox) throws Exception {
         subscriber().startDelivery(bytes(topic), bytes(subscriber), inbox);
         return inbox;

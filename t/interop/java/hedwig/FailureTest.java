@@ -93,7 +93,7 @@ public class FailureTest extends HedwigTest {
         Client client = client();
         client.subscriber().addSubscriptionListener(
             (name, subscriber, event) -> events.add(event));
-        client.receive(topic, "s", Client.options(CreateOrAttach.CREATE)
+        client.receiveDuringMoves(topic, "s", Client.options(CreateOrAttach.CREATE)
             .setEnableResubscribe(false));
         client.publish(topic, "x");
         for (Server hub : CLUSTER.hubs()) {
@@ -102,7 +102,8 @@ public class FailureTest extends HedwigTest {
         }
         Wait.until(60, "the client gets an event", () -> !events.isEmpty());
         assertEquals(List.of(SubscriptionEvent.TOPIC_MOVED), events);
-        Inbox inbox = client().receive(topic, "s");
+        Inbox inbox = client().receiveDuringMoves(topic, "s",
+            Client.options(CreateOrAttach.CREATE_OR_ATTACH));
         assertEquals(List.of("x"), inbox.await(1));
     }
 

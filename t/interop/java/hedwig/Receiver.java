@@ -38,7 +38,7 @@ final class Receiver {
     }
 
     Inbox subscribe(String topic, CreateOrAttach how) throws Exception {
-        Inbox inbox = client.receive(topic, "s", Client.options(how));
+        Inbox inbox = client.receiveDuringMoves(topic, "s", Client.options(how));
         inboxes.put(topic, inbox);
         return inbox;
     }
