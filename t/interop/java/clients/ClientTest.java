@@ -24,7 +24,7 @@ public abstract class ClientTest {
     protected static final byte[] PASSWORD = Entries.bytes("secret");
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public String protocol;

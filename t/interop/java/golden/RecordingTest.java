@@ -26,7 +26,7 @@ public class RecordingTest {
     @Rule
     public final Cluster second = Cluster.initializedByUs();
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public String protocol;

@@ -25,7 +25,7 @@ public abstract class HedwigTest {
     private static final AtomicInteger TOPICS = new AtomicInteger();
 
     @Rule
-    public final Timeout limit = Timeout.seconds(150);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public String mode;

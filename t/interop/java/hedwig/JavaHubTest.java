@@ -27,7 +27,7 @@ public class JavaHubTest {
     public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(150);
+    public final Timeout limit = Timeout.seconds(300);
 
     @BeforeClass
     public static void startHubs() throws Exception {

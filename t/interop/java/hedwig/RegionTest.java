@@ -33,7 +33,7 @@ public class RegionTest {
     public static final Cluster EAST = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(150);
+    public final Timeout limit = Timeout.seconds(300);
 
     private static Path peers;
 

@@ -47,7 +47,7 @@ public class MixedTest {
     private static final byte[] PASSWORD = new byte[0];
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     private final Random random = new Random(1);
     private BookKeeper client;

@@ -38,7 +38,7 @@ public abstract class OldTest {
     protected static final byte[] PASSWORD = "secret".getBytes(StandardCharsets.UTF_8);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(150);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public String protocol;

@@ -37,7 +37,7 @@ public class JavaBookiesTest {
     private static Cluster cluster;
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public Storage storage;

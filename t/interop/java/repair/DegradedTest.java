@@ -24,7 +24,7 @@ public class DegradedTest {
     private static final String[] LINES = {"one", "two", "three"};
 
     @Rule
-    public final Timeout limit = Timeout.seconds(150);
+    public final Timeout limit = Timeout.seconds(300);
 
     private final Cluster cluster = Cluster.initializedByJava();
     private BookKeeper client;

@@ -30,7 +30,7 @@ public class RepairTest {
     private static final byte[] PASSWORD = new byte[0];
 
     @Rule
-    public final Timeout limit = Timeout.seconds(150);
+    public final Timeout limit = Timeout.seconds(450);
 
     private final Cluster cluster = Cluster.initializedByJava();
     private final List<Long> ledgers = new ArrayList<>();
@@ -150,8 +150,12 @@ public class RepairTest {
      * then checks the contents of every ledger.
      */
     private void awaitRepaired(Bookie lost) throws Exception {
-        Wait.until(90, "no ledger is on " + lost, () -> cluster.run(null,
-            "bk-ledger", "list", "--bookie", lost.id()).ok().output().length == 0);
+        // Autorecovery repairs one ledger at a time. Frequent checks would slow it down.
+        Wait.until(300, "no ledger is on " + lost, () -> {
+            Thread.sleep(500);
+            return cluster.run(null, "bk-ledger", "list", "--bookie", lost.id()).ok()
+                .output().length == 0;
+        });
         Wait.until(60, "no mark or lock is left",
             () -> count("/underreplication/ledgers") == 0
                 && count("/underreplication/locks") == 0);

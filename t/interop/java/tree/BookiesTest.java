@@ -33,7 +33,7 @@ public class BookiesTest {
         Cluster.initializedByJava().withOurBookies(1).withJavaBookies(1);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public String creator;

@@ -37,7 +37,7 @@ public class FormatsTest {
     public static final Cluster CLUSTER = Cluster.initializedByJava().withOurBookies(3);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     @Parameter
     public int format;

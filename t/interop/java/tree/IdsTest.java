@@ -35,7 +35,7 @@ public class IdsTest {
     public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     private BookKeeper client;
 

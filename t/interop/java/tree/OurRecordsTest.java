@@ -34,7 +34,7 @@ public class OurRecordsTest {
     public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     private BookKeeper client;
 

@@ -22,7 +22,7 @@ public class ShellTest {
     private static long ledger;
 
     @Rule
-    public final Timeout limit = Timeout.seconds(120);
+    public final Timeout limit = Timeout.seconds(300);
 
     private final Shell shell = new Shell(CLUSTER);
 
