@@ -54,6 +54,17 @@ list_counters(const struct scan *scan, bool exists[COUNTERS])
 			exists[n] = true;
 }
 
+/* Return whether an earlier run has stored lines of the live file. That run has then
+ * examined the last rotation. */
+static bool
+has_stored_live(const struct source *s)
+{
+	const struct generation *g = s->generations[s->n - 1];
+
+	return (g->live && !g->fresh && g->guessed == 0 &&
+	    g->p.offset > progress_start(&g->p));
+}
+
 /* Count the numbers that no file has between those of the last started
  * generation and the newer ones, as when app.log.2 is missing between app.log.3
  * and app.log.1. */
@@ -81,7 +92,7 @@ count_gaps(const struct scan *scan)
 		high = MAX(high, n);
 	}
 	/* A first rotation is numbered 1, whichever way the numbers run. */
-	if (low == 2 && high == 2 &&
+	if (low == 2 && high == 2 && !has_stored_live(s) &&
 	    (s->group == NULL || s->generations[s->n - 1]->live))
 		low = 0;
 	for (n = low + 1; n < high; n++)
@@ -122,12 +133,12 @@ is_anchor(const struct scan *scan, const struct generation *g)
 {
 	const struct source *s = scan->s;
 
+	if (g->may_follow_unread)
+		return (false);
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
 		if (c->file->encoding == ENCODING_UNSUPPORTED &&
 		    c->file->info.mtime == g->p.mtime)
 			return (true);
-	if (g->may_follow_unread)
-		return (false);
 	/* The file that was seen empty may have been truncated more than once. */
 	if (g->was_empty && (g->copied || s->recycles))
 		return (false);

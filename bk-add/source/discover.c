@@ -186,8 +186,8 @@ differs_at_start(const struct candidate *c, const struct candidate *original)
 	    c->file->encoding != ENCODING_UNSUPPORTED &&
 	    mark_differs(c->file, original->file, SAMPLE_MAX);
 
-	if (!original->given && !original->live)
-		content_close(original->file);
+	if (!original->live)
+		candidate_close(original);
 	return (differs);
 }
 
@@ -357,12 +357,11 @@ skip(struct source *s, struct candidate *c, const char *loss)
 		    s->path, c->file->path, loss);
 }
 
-/* Return whether the file was created and written under its present name. */
+/* Return whether the file has a birth time that precedes its content. */
 static bool
-is_in_place(const struct file_info *info)
+was_written_after_birth(const struct file_info *info)
 {
-	return (info->birth != 0 && info->birth <= info->mtime &&
-	    !file_was_moved(info));
+	return (info->birth != 0 && info->birth <= info->mtime);
 }
 
 /* Return whether `c` is compressed and has a higher number than the plain file of `g`. It
@@ -381,15 +380,17 @@ was_compressed_first(const struct source *s, const struct generation *g,
 }
 
 /* Return whether `g` was begun after `c`. A late write changes the modification time, so
- * prefer the birth times, unless a file may have been truncated before it was renamed. */
+ * prefer the birth times. If the older file was renamed after its last write, however, it
+ * may have been truncated and filled again. */
 static bool
 is_younger(const struct generation *g, const struct candidate *c)
 {
 	const struct file_info *info = &c->file->info;
 
 	if (g->file == NULL || content_is_compressed(g->file) ||
-	    seems_compressed(c) || !is_in_place(&g->file->info) ||
-	    !is_in_place(info) || info->birth == g->p.birth)
+	    seems_compressed(c) || !was_written_after_birth(&g->file->info) ||
+	    !was_written_after_birth(info) || info->birth == g->p.birth ||
+	    file_was_moved(g->p.birth < info->birth ? &g->file->info : info))
 		return (g->p.mtime > info->mtime);
 	return (g->p.birth > info->birth);
 }

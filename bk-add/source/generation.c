@@ -181,6 +181,7 @@ mark_growth(struct source *s, struct generation *g)
 	struct sample end;
 
 	(void)content_open(g->file);
+	g->marked_size = g->file->info.size;
 	if (!content_is_compressed(g->file))
 		seen.end = content_data_end(g->file,
 		    p->seen.len > 0 ? p->seen.end : 0);
@@ -222,7 +223,7 @@ generation_update(struct source *s, struct generation *g)
 	changed = c->info.mtime != g->p.mtime || c->info.size != before.size;
 	if (!changed && g->blank == 0 &&
 	    (c->info.size == g->p.seen.end || content_is_compressed(c) ||
-		(!had_head && (g->live || c->info.size == 0))))
+		(!had_head && c->info.size == (g->live ? g->marked_size : 0))))
 		return (true);
 	if (content_open(c) == -1 && errno != ESTALE) {
 		source_cannot_read(s, c->path);

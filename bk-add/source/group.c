@@ -94,7 +94,8 @@ has_time_of_finished(const struct source *s, const struct candidate *c)
 }
 
 /* Return whether the matching file `c` is a later copy of the start of the live file,
- * whatever its name says. A header alone proves nothing. */
+ * whatever its name says. A header alone proves nothing. The first run gives a log to each
+ * such file that it finds at its start, so a later run need not compare the times. */
 static bool
 is_later_copy(const struct source *s, const struct candidate *c)
 {
@@ -103,7 +104,7 @@ is_later_copy(const struct source *s, const struct candidate *c)
 
 	if (g == NULL || !g->live || g->file == NULL || g->p.head.len == 0 ||
 	    c->membership != MEMBER_MATCH || c->file->info.size == 0 ||
-	    c->file->info.mtime <= s->group->first_run ||
+	    (!s->resumed && c->file->info.mtime <= s->group->first_run) ||
 	    !mark_is_prefix(g->file, g->p.head.end, c->file))
 		return (false);
 	size = content_size(c->file);
@@ -164,8 +165,8 @@ group_record(struct scan *scan)
 		    .size = c->file->info.size,
 		    .source = s,
 		    .fate = fate_of(s, c)};
-		if (!c->given && !c->live && !c->held && c->named)
-			content_close(c->file);
+		if (!c->live)
+			candidate_close(c);
 		s->nrecords +=
 		    RB_INSERT(records, &s->group->records, r) == NULL;
 		s->awaits_content |= r->fate == FATE_EMPTY;
@@ -187,9 +188,11 @@ source_fate(struct source *s, const char *path, const struct file_info *info)
 {
 	const struct record *r = own_record(s, info);
 
-	/* A copy may have grown since the last scan. */
-	s->rescan |=
-	    r == NULL || (r->fate == FATE_COPY && r->size != info->size);
+	/* A file that has grown since the last scan may have become a copy, or ceased to
+	 * be one. */
+	s->rescan |= r == NULL ||
+	    (r->size != info->size &&
+		(r->fate == FATE_COPY || r->fate == FATE_NONE));
 	source_refresh(s, true);
 	r = own_record(s, info);
 	if (r != NULL && r->fate == FATE_READ && s->positioned)

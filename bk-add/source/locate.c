@@ -260,9 +260,9 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 
 		if (other->p.id == g->p.id || known_length(&other->p) <= length)
 			continue;
-		/* A power cut may have shortened the other generation's file. Only a copy of the
-		 * live file can have overwritten it. */
-		if (other->lost && is_same_file(other, c) && !c->live &&
+		/* `c` is the other generation's own file, perhaps shortened by a power cut. Only
+		 * a copy of the live file could have overwritten it, and there is no live file. */
+		if (other->lost && is_same_file(other, c) &&
 		    other->p.birth != 0 && scan->live == NULL)
 			return (true);
 		if (score_file(scan, other, c) > 1 &&

@@ -48,15 +48,17 @@ has_first_line(const struct scan *scan, const struct progress *p,
 	    mark_matches(&p->head, c->file, source_key(scan->s, p)));
 }
 
-/* Return whether `c` is the file of `g`, or was made by compressing the live file. */
+/* Return whether `c` is the file of `g`, or seems to have replaced it when the live file
+ * was compressed. */
 static bool
-is_own_file(const struct source *s, const struct generation *g,
+is_own_file(const struct scan *scan, const struct generation *g,
     const struct candidate *c)
 {
 	return (is_same_file(g, c) ||
 	    (!g->p.rotated && c->file->info.mtime >= g->p.mtime - COPY_SLACK &&
 		names_is_compressed(path_name(c->file->path),
-		    path_name(s->path))));
+		    path_name(scan->s->path)) &&
+		!is_copy_of_live(scan, c)));
 }
 
 /* Return the next file to compare with the stored lines of `g`, or NULL. Its own file
@@ -71,13 +73,12 @@ next_suspect(struct scan *scan, const struct generation *g)
 	if (p->head.len == 0 || p->offset <= progress_start(p))
 		return (NULL);
 	for (c = scan->files; c < scan->files + scan->n; c++)
-		if (is_own_file(scan->s, g, c) && has_first_line(scan, p, c) &&
+		if (is_own_file(scan, g, c) && has_first_line(scan, p, c) &&
 		    n++ == g->suspects)
 			return (c);
 	for (c = scan->files;
 	     c < scan->files + scan->n && n < SUSPECTS_MAX && !p->rotated; c++)
-		if (!is_own_file(scan->s, g, c) &&
-		    has_likely_name(scan->s, c) &&
+		if (!is_own_file(scan, g, c) && has_likely_name(scan->s, c) &&
 		    c->file->info.mtime >= p->mtime - COPY_SLACK &&
 		    has_first_line(scan, p, c) && !is_copy_of_live(scan, c) &&
 		    n++ == g->suspects)
@@ -197,6 +198,17 @@ scan_end_search(struct scan *scan, struct generation *g)
 	return (true);
 }
 
+/* Dispose of a compared file. A deleted one may hold another generation, and cannot be
+ * found again. */
+static void
+release_suspect(struct source *s, struct content *c)
+{
+	if (c->info.nlinks == 0 && BK_ARRAY_GROW(s->held, s->nheld) == 0)
+		s->held[s->nheld++] = c;
+	else
+		content_free(c);
+}
+
 void
 source_realigned(struct source *s, const struct alignment *a)
 {
@@ -208,6 +220,15 @@ source_realigned(struct source *s, const struct alignment *a)
 	assert(g != NULL && c != NULL);
 	s->suspect = NULL;
 	s->rescan = true;
+	key = source_key(s, &g->p);
+	head = mark_matches(&g->p.head, c, key) ? g->p.head : (struct mark){0};
+	if (head.len > 0 && a->result >= ALIGN_FOUND)
+		last = mark_before(c, progress_start(&g->p), a->offset, key);
+	/* The result and the marks are void if the file was truncated in the meantime. */
+	if (!mark_matches(&s->suspect_end, c, NULL)) {
+		release_suspect(s, c);
+		return;
+	}
 	if (a->result < ALIGN_FOUND) {
 		if (a->result == ALIGN_SIMILAR && g->file != NULL)
 			bk_log(BK_LOG_WARNING,
@@ -216,21 +237,7 @@ source_realigned(struct source *s, const struct alignment *a)
 			    s->path);
 		g->suspects++;
 		g->header = MAX(g->header, a->offset);
-		/* A deleted file may hold another generation, and cannot be found again. */
-		if (c->info.nlinks == 0 &&
-		    BK_ARRAY_GROW(s->held, s->nheld) == 0)
-			s->held[s->nheld++] = c;
-		else
-			content_free(c);
-		return;
-	}
-	key = source_key(s, &g->p);
-	head = mark_matches(&g->p.head, c, key) ? g->p.head : (struct mark){0};
-	if (head.len > 0)
-		last = mark_before(c, progress_start(&g->p), a->offset, key);
-	/* The result and the marks are void if the file was truncated in the meantime. */
-	if (!mark_matches(&s->suspect_end, c, NULL)) {
-		content_free(c);
+		release_suspect(s, c);
 		return;
 	}
 	if (a->result == ALIGN_FOUND)

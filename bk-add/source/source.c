@@ -168,7 +168,8 @@ conclude(struct scan *scan)
 		s->early_losses = 0;
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
-	/* The first scan opens the file before it can receive events. */
+	/* The first scan opens the file before it can receive events. If a scan has read no
+	 * event, those about a new file at the path are still queued, and will count it. */
 	s->arrivals = (struct arrivals){.incomplete = !same_file && !s->scanned,
 	    .occupant = same_file || s->events == scan->events ?
 		OCCUPANT_KNOWN :
@@ -542,6 +543,7 @@ source_seek(struct source *s, const struct position *p, bool single)
 	content_free(s->suspect);
 	s->suspect = NULL;
 	s->single = single;
+	s->resumed = p != NULL;
 	s->positioned = s->rescan = true;
 	if (p != NULL)
 		load(s, p);

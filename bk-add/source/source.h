@@ -54,6 +54,9 @@ struct generation {
 	/* While the NUL bytes before the first line are being skipped, this is the
 	 * offset that was reached, and otherwise 0. */
 	int64_t blank;
+	/* The size of the file when its marks were last updated. A write within one tick of
+	 * the clock changes only the size. */
+	int64_t marked_size;
 	/* The length of a first line that has no delimiter yet. */
 	int64_t unfinished;
 	/* names_shape() of the rotated file in which the last scan found the
@@ -130,7 +133,8 @@ struct source {
 	struct horizon horizon;
 	struct file_info live; /* The file at `path`; zero if there is none. */
 	char *target;          /* `path` without symbolic links. */
-	/* Files that were at `path` or had a generation, and now have none. */
+	/* Open files that no generation owns. They are kept for the next scan, because they
+	 * may be deleted. */
 	struct content **held;
 	size_t nheld;
 	bool scanned, positioned, rescan;
@@ -139,6 +143,7 @@ struct source {
 	/* True if nothing can have been missed before the next complete scan,
 	 * although a position was just loaded. */
 	bool witnessed;
+	bool resumed;    /* True if the log had a position for the source. */
 	bool first_scan; /* True until the first scan without a position. */
 	/* The source's part of group->records. */
 	struct record *records;
@@ -151,8 +156,8 @@ struct source {
 	/* True if the rotator reuses a fixed set of files. */
 	bool recycles;
 	bool suspect_is_live;
-	/* The end of `suspect` before the comparison. It is empty if the result must be
-	 * accepted in any case, because the file keeps changing. */
+	/* A mark of the end of `suspect`, which reveals a truncation during the comparison.
+	 * It is empty if the file is compressed or the scan cannot be repeated. */
 	struct mark suspect_end;
 	/* The number of losses that were noticed before the position was known. */
 	int early_losses;

@@ -51,7 +51,8 @@ void scan_fini(struct scan *scan);
 /* Return the candidate with this inode and birth time, or NULL. */
 struct candidate *scan_find(const struct scan *scan, uint64_t inode,
     int64_t birth);
-/* Close the file of `c`, unless it may be needed after its deletion. */
+/* Close the file of `c`, unless it has another owner or no name. Close a held file only
+ * if descriptors are scarce. */
 void candidate_close(const struct candidate *c);
 /* Return how the file `name` beside the source relates to the pattern. */
 enum membership source_membership(const struct source *s, const char *name);

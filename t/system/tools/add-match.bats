@@ -317,6 +317,22 @@ is_quiet() {
 	has a.app.log 1 2 3 4
 }
 
+# bats test_tags=slow,store:local
+@test "a copy that is made while the first run waits for bookies gets no log" {
+	seq 3 >logs/app.log
+	stop b1
+	start add bk-add -F -v --match 'logs/*' 'a.%f'
+	wait_until 60 grep -q waiting add.log
+	tick
+	cp logs/app.log logs/app.1.log
+	tick
+	start_bookies 1
+	wait_until 60 grep -q 'app.1.log: a copy' add.log
+	stop add
+	resume 'logs/*'
+	[ "$(logs)" = a.app.log ]
+}
+
 # is_later FILE: a change that is made now gets a later time than the file has.
 is_later() {
 	touch now

@@ -717,3 +717,63 @@ reuse() {
 	resume
 	has 20
 }
+
+@test "a gap in the numbers is not reported again by the next run" {
+	echo 1 >"$file"
+	resume
+	mv "$file" "$file.1"
+	: >"$file"
+	resume
+	start add bk-add -F -vv log "$file"
+	wait_until 60 grep -q 'up to byte 1, ' add.log
+	# Log4j shifts the numbers, but deletes an empty file instead of renaming it.
+	kill -STOP "${pid[add]}"
+	mv "$file.1" "$file.2"
+	rm "$file"
+	echo 2 >"$file"
+	kill -CONT "${pid[add]}"
+	wait_until 60 has 2
+	stop add
+	resume
+}
+
+@test "a compressed copy of an edited file does not take the file's place" {
+	seq 1000 >"$file"
+	resume
+	tick
+	sed -i 500d "$file"
+	gzip -k "$file"
+	echo 1001 >>"$file"
+	run -0 bk-add --resume log "$file"
+	[[ $output = *"$file: the file was shortened or edited"* ]]
+	has 1001
+}
+
+@test "a late write does not change the order of renamed files" {
+	echo 1 >"$file"
+	resume
+	rotate_to app.log.3 2
+	rotate_to app.log.2 4
+	tick
+	rotate_to app.log.1 5
+	echo 3 >>"$file.2"
+	resume
+	has 5
+}
+
+@test "a first line is stored even if it leaves the time of the empty file unchanged" {
+	echo 1 >"$file"
+	start add bk-add -F -vv log "$file"
+	wait_until 60 has 1
+	mv "$file" "$file.1"
+	: >"$file"
+	touch -r "$file" time
+	wait_until 60 grep -q "up to byte 0, in inode $(stat -c %i "$file") ($file)\$" add.log
+	kill -STOP "${pid[add]}"
+	echo 2 >>"$file"
+	touch -r time "$file"
+	mv "$file.1" "$file.2"
+	mv "$file.2" "$file.1"
+	kill -CONT "${pid[add]}"
+	wait_until 60 has 2
+}
