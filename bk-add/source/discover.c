@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A new file is compared with this many recent generations. */
+/* A new file is compared with this many recent generations, and with those whose files
+ * have lost their names. */
 #define COMPARED_MAX 8
 
 void
@@ -278,9 +279,11 @@ is_known(struct scan *scan, struct candidate *c)
 {
 	struct source *s = scan->s;
 
-	for (size_t i = s->n; i > 0 && i + COMPARED_MAX > s->n; i--) {
+	for (size_t i = s->n; i > 0; i--) {
 		struct generation *g = s->generations[i - 1];
 
+		if (g->named && i + COMPARED_MAX <= s->n)
+			continue;
 		/* The live file may have been filled and copied since it was seen empty. */
 		if (g->live && g->p.head.len == 0 && scan->may_retry &&
 		    content_stat(g->file) == 0 &&
@@ -547,6 +550,24 @@ examine(struct scan *scan, struct candidate *c)
 	}
 }
 
+/* Return whether a file that the scan has left out has grown since it was examined. A
+ * rotator may have completed this copy, and then emptied the live file. */
+static bool
+has_growing_copy(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+	struct file_info now;
+
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (!c->taken && !c->live && c->named &&
+		    c->file->info.mtime >= s->horizon.modified &&
+		    c->membership != MEMBER_SOURCE && has_rotated_name(s, c) &&
+		    fs_stat(c->file->path, FS_FILE, &now) == 0 &&
+		    now.size != c->file->info.size)
+			return (true);
+	return (false);
+}
+
 bool
 scan_discover_rotated(struct scan *scan)
 {
@@ -583,5 +604,6 @@ scan_discover_rotated(struct scan *scan)
 		candidate_close(c);
 	}
 	s->skipped = newest;
+	scan->failed |= scan->may_retry && has_growing_copy(scan);
 	return (skipped);
 }

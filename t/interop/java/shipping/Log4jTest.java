@@ -17,10 +17,13 @@ public class Log4jTest {
     @Parameter
     public int seed;
 
-    /** These seeds number the files downwards, date them, and number them upwards. */
+    /**
+     * The first seeds number the files downwards, date them, and number them upwards. The last
+     * one once failed.
+     */
     @Parameters(name = "seed {0}")
     public static List<Integer> seeds() {
-        return List.of(1, 2, 5);
+        return List.of(1, 2, 5, 1908889076);
     }
 
     @Test
