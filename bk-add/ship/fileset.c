@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/conf/log_name.h"
+#include "bk-add/source/names.h"
 
 #include <fnmatch.h>
 #include <search.h>
@@ -123,6 +124,27 @@ on_found(void *arg, const char *path, const struct file_info *info,
 	}
 	file_set_info(f, info, is_link);
 	f->last_scan = set->scan;
+}
+
+static bool
+may_be_version(struct file *f, struct file *other)
+{
+	return (names_relation(f->base, other->base) >= RELATION_LIKELY ||
+	    names_is_compressed(f->base, other->base));
+}
+
+/* A source reports the loss of its own file, or of a rotated one, itself. */
+static void
+on_missed(void *arg, char *path)
+{
+	struct file f = {.set = arg, .path = path, .base = basename(path)};
+
+	if (file_find(f.set, path) == NULL &&
+	    file_find_namesake(&f, may_be_version) == NULL)
+		bk_log(BK_LOG_WARNING,
+		    "%s: the lines of this file are not stored: it was deleted before "
+		    "it could be opened",
+		    path);
 }
 
 static bool
@@ -333,7 +355,8 @@ fileset_new(struct shipping *all)
 	TAILQ_INIT(&set->due);
 	TAILQ_INIT(&set->waiters);
 	if (all->o->match != NULL) {
-		set->pattern = pattern_new(all->watch, all->o, scan, set);
+		set->pattern =
+		    pattern_new(all->watch, all->o, scan, on_missed, set);
 		if (set->pattern != NULL) {
 			scan(set);
 			if (set->numbers == 0 && all->o->follow)

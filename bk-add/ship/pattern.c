@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "bk-add/ship/unseen.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -48,7 +49,9 @@ struct pattern {
 	/* The numbers of errors in the current scan and in the previous one. */
 	size_t nerrors, nreported;
 	bool has_event;
+	struct unseen unseen;
 	void (*changed)(void *arg);
+	void (*missed)(void *arg, char *path);
 	void *arg;
 };
 
@@ -131,6 +134,21 @@ report_error(struct pattern *p, const char *path, const char *what, int error)
 
 /* The functions below decide when to scan. */
 
+/* Pass an event to the set of unseen files, and report the loss of such a file. */
+static void
+track_unseen(struct pattern *p, const char *name, uint32_t mask)
+{
+	char path[PATH_MAX + NAME_MAX];
+
+	if (mask != IN_CREATE && RB_EMPTY(&p->unseen))
+		return;
+	(void)snprintf(path, sizeof(path), "%s%s",
+	    p->n > 1 ? p->watcher.event_directory->path : "", name);
+	if (fnmatch(p->text, path, FNM_PATHNAME | FNM_PERIOD) == 0 &&
+	    !pattern_excludes(p, path) && unseen_note(&p->unseen, path, mask))
+		p->missed(p->arg, path);
+}
+
 static bool
 concerns(void *arg, const char *name, uint32_t mask)
 {
@@ -138,6 +156,7 @@ concerns(void *arg, const char *name, uint32_t mask)
 
 	if (name == NULL)
 		return (true);
+	track_unseen(p, name, mask);
 	for (size_t i = 0; (mask & IN_MODIFY) == 0 && i < p->n; i++)
 		if (fnmatch(p->components[i], name, FNM_PERIOD) == 0)
 			return (p->has_event = true);
@@ -323,13 +342,14 @@ pattern_scan(struct pattern *p,
 		qsort(e.paths.all, e.paths.n, sizeof(*e.paths.all), by_length);
 	for (size_t i = 0; i < e.paths.n; i++) {
 		const char *path = e.paths.all[i];
+		bool is_link = fs_stat(path, FS_NOT_LINK, &info) != 0;
 
-		if (fs_stat(path, FS_NOT_LINK, &info) == 0)
-			found(p->arg, path, &info, false);
-		else if (fs_stat(path, FS_FILE, &info) == 0)
-			found(p->arg, path, &info, true);
-		else
+		if (is_link && fs_stat(path, FS_FILE, &info) != 0) {
 			skip_path(p, path);
+			continue;
+		}
+		unseen_remove(&p->unseen, path);
+		found(p->arg, path, &info, is_link);
 	}
 	paths_clear(&e.paths);
 	now = bk_clock_now();
@@ -397,7 +417,8 @@ parse(struct pattern *p, const char *text)
 
 struct pattern *
 pattern_new(struct watch *w, const struct options *o,
-    void (*changed)(void *arg), void *arg)
+    void (*changed)(void *arg), void (*missed)(void *arg, char *path),
+    void *arg)
 {
 	struct pattern *p = malloc(sizeof(*p));
 
@@ -408,6 +429,7 @@ pattern_new(struct watch *w, const struct options *o,
 	    .cwd = fs_resolve("."),
 	    .watcher = {.concerns = concerns, .wake = wake, .arg = p},
 	    .changed = changed,
+	    .missed = missed,
 	    .arg = arg};
 	watch_add(w, &p->watcher);
 	if (parse(p, o->match))
@@ -424,6 +446,7 @@ pattern_free(struct pattern *p)
 	watch_remove(p->watch, &p->watcher);
 	release(p, p->watcher.directories, p->watcher.ndirectories);
 	paths_clear(&p->dangling);
+	unseen_clear(&p->unseen);
 	free(p->components);
 	free(p->split);
 	free(p->cwd);

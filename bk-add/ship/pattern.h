@@ -8,10 +8,12 @@
 struct pattern;
 
 /* Use the patterns of --match and --exclude. Once the watch is started, changed(arg)
- * runs whenever another scan may have a different result. Return NULL if out of
+ * runs whenever another scan may have a different result. missed(arg, path) runs if a
+ * matching file was created, written and deleted between two scans. Return NULL if out of
  * memory. */
 struct pattern *pattern_new(struct watch *w, const struct options *o,
-    void (*changed)(void *arg), void *arg);
+    void (*changed)(void *arg), void (*missed)(void *arg, char *path),
+    void *arg);
 void pattern_free(struct pattern *p);
 
 /* Call found() for each regular file that matches, shortest path first. Return

@@ -222,6 +222,7 @@ notify(struct watch *w, struct subscription *key, const char *name,
 		if (watcher->last_event == w->nevents)
 			continue;
 		watcher->last_event = w->nevents;
+		watcher->event_directory = key->directory;
 		if (watcher->concerns(watcher->arg, name, mask))
 			set_due(w, watcher, 0);
 	}

@@ -23,6 +23,8 @@ struct watcher {
 	bool (*concerns)(void *arg, const char *name, uint32_t mask);
 	void (*wake)(void *arg);
 	void *arg;
+	/* While concerns() runs with a name, this is the directory of that file. */
+	const struct directory *event_directory;
 
 	/* The remaining members are private. */
 	RB_ENTRY(watcher) by_due;

@@ -333,6 +333,22 @@ is_quiet() {
 	[ "$(logs)" = a.app.log ]
 }
 
+# bats test_tags=slow,store:local
+@test "a file that is written and deleted between two scans is named in a warning" {
+	echo 1 >logs/app.log
+	start add bk-add -F --match 'logs/*' --exclude '*.tmp' 'a.%f'
+	wait_until 60 has a.app.log 1
+	kill -STOP "${pid[add]}"
+	echo 2 | tee logs/{brief.log,excluded.tmp,renamed,app.log.1} >/dev/null
+	: >logs/empty.log
+	mv logs/renamed logs/other.log
+	rm logs/{brief.log,excluded.tmp,app.log.1,empty.log}
+	kill -CONT "${pid[add]}"
+	wait_until 60 has a.other.log 2
+	[[ $(<add.log) = 'bk-add: logs/brief.log: the lines of this file are not stored'* ]]
+	[ "$(wc -l <add.log)" = 1 ]
+}
+
 # is_later FILE: a change that is made now gets a later time than the file has.
 is_later() {
 	touch now
