@@ -36,12 +36,12 @@ struct target_writer_events {
  * logged. For `lock_owner`, see bk_named_log_writer_open().
  *
  * Set `again` when reopening the log after a failure. --fence is then ignored.
- * Also, --keep-count does not count the new ledger separately, so that
- * reopening does not make an old ledger expire.
+ * With `again` or `continues`, --keep-count does not count the new ledger separately,
+ * so that it does not make an old ledger expire.
  */
 enum bk_status target_writer_open(struct bk_runtime *s, const struct options *o,
-    bool again, const struct target_writer_events *events, void *arg,
-    char lock_owner[BK_LOCK_OWNER_SIZE], struct target_writer **w);
+    bool again, bool continues, const struct target_writer_events *events,
+    void *arg, char lock_owner[BK_LOCK_OWNER_SIZE], struct target_writer **w);
 void target_writer_free(struct target_writer *w);
 /* Return the id of the named log, or -1 for a single ledger. */
 int64_t target_writer_chain_id(const struct target_writer *w);

@@ -15,6 +15,9 @@ struct tracker {
 	/* If the run has nothing to store or record, end the input and return
 	 * true. May be NULL. */
 	bool (*end_if_idle)(void *arg);
+	/* Return whether the run has no entry to store, and only renews its position. May
+	 * be NULL. */
+	bool (*only_records)(void *arg);
 	/* Record the position in `next`, the metadata of a new ledger. Return
 	 * BK_EVERSION if the result of search() is out of date. */
 	enum bk_status (*describe)(void *arg,

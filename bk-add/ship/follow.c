@@ -284,12 +284,17 @@ follow_alias(struct follow *f, const struct position *p)
 }
 
 bool
-follow_end_if_idle(struct follow *f)
+follow_is_idle(struct follow *f)
 {
 	struct generation *g;
 
-	f->complete = !f->o->follow && !f->source.modified &&
-	    follow_choose(f, &g) == AT_END;
+	return (!f->o->follow && follow_choose(f, &g) == AT_END);
+}
+
+bool
+follow_end_if_idle(struct follow *f)
+{
+	f->complete = !f->source.modified && follow_is_idle(f);
 	f->stopping |= f->complete;
 	if (f->complete)
 		follow_report_rest(f);

@@ -40,8 +40,10 @@ enum fate follow_fate(struct follow *f, const char *path,
 /* Return whether the file is absent, and no version of it is open or unread, or can
  * grow. */
 bool follow_is_gone(const struct follow *f);
-/* If --resume has no new lines to store, end the input and return true. Always
- * return false with -F. Call follow_seek() first. */
+/* Return whether --resume has no new lines to store. Always return false with -F. Call
+ * follow_seek() first. */
+bool follow_is_idle(struct follow *f);
+/* If that is so and the stored position is up to date, end the input and return true. */
 bool follow_end_if_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);

@@ -56,6 +56,14 @@ end_if_idle(void *arg)
 	    resume_is_recorded(sh->resume) && follow_end_if_idle(sh->follow));
 }
 
+static bool
+only_records(void *arg)
+{
+	struct shipper *sh = arg;
+
+	return (resume_is_recorded(sh->resume) && follow_is_idle(sh->follow));
+}
+
 static enum bk_status
 describe(void *arg, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
@@ -143,6 +151,7 @@ start_storing(struct shipper *sh)
 {
 	static const struct tracker tracker = {.search = search,
 	    .end_if_idle = end_if_idle,
+	    .only_records = only_records,
 	    .describe = describe,
 	    .needs_ledger = needs_ledger,
 	    .stored = stored,

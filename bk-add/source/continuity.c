@@ -323,6 +323,8 @@ scan_check_continuity(struct scan *scan, bool skipped)
 		report_later_gaps(s, &change);
 		return;
 	}
+	if (s->reported && s->positioned)
+		report_later_gaps(s, &change);
 	if (s->blocked == BK_FOREVER)
 		missing = MAX(missing, s->arrivals.written - change.found);
 	if (missing > 0 && source_note_loss(s))

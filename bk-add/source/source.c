@@ -152,6 +152,24 @@ mark_active(struct source *s)
 		live->p.rotated = true;
 }
 
+/* Return whether the stored position must be renewed even without new lines, before the
+ * rotator deletes the files that prove continuity. That is so after the second rotation, or
+ * after the first if the file was empty. */
+static bool
+is_position_aging(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+	const struct generation *live = live_generation(s);
+	size_t n = 0;
+
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		n += !c->live && (c->taken || c->shaped) &&
+		    c->file->info.mtime >= s->horizon.modified;
+	for (size_t i = 0; i < s->n; i++)
+		n += !s->generations[i]->fresh && s->generations[i]->was_empty;
+	return (s->after_downtime && live != NULL && live->fresh && n > 1);
+}
+
 /* Make the result of a complete scan the basis for the next one. */
 static void
 conclude(struct scan *scan)
@@ -174,6 +192,7 @@ conclude(struct scan *scan)
 	    .occupant = same_file || s->events == scan->events ?
 		OCCUPANT_KNOWN :
 		s->arrivals.occupant};
+	s->modified |= is_position_aging(scan);
 	s->after_downtime = s->reported = s->witnessed = false;
 	for (size_t i = 0; i < s->n; i++) {
 		struct generation *g = s->generations[i];

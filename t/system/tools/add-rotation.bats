@@ -777,3 +777,54 @@ reuse() {
 	kill -CONT "${pid[add]}"
 	wait_until 60 has 2
 }
+
+@test "an idle file that is checked after each rotation causes no warning" {
+	local method
+	chmod 755 logs
+	for method in create copytruncate compress; do
+		file=logs/$method.log
+		echo "$method" >"$file"
+		printf '%s\n' "$dir/$file {" 'rotate 2' create "$method" '}' >logrotate.conf
+		chmod 644 logrotate.conf
+		for _ in {1..7}; do
+			resume
+			tick
+			PATH=$PATH:/usr/sbin logrotate -f -s logrotate.state logrotate.conf
+		done
+	done
+	[ "$(bk-read log | xargs)" = 'create copytruncate compress' ]
+}
+
+@test "a gap after a deleted file that is still open has a warning of its own" {
+	echo 1 >"$file"
+	resume
+	rotate_to app.log.1 2
+	rotate_to app.log.1 3
+	rm "$file.1"
+	# bk-add stops when it has opened the file, but not yet listed the directory.
+	start add strace -f -o calls -e trace=inotify_add_watch \
+	    -e inject=inotify_add_watch:signal=STOP:when=1 bk-add -F log "$file"
+	wait_until 60 grep -qs 'stopped by SIGSTOP' calls
+	rotate_to app.log.1 4
+	rotate_to app.log.1 5
+	rotate_to app.log.1 6
+	kill -CONT "$(awk '{ print $1; exit }' calls)"
+	wait_until 60 ends_with 6
+	[ "$(bk-read log | xargs)" = '1 3 5 6' ]
+	grep -q 'cannot resume at byte' add.log
+	grep -q 'missing from the log before .*/app.log.1 too' add.log
+}
+
+@test "a ledger that only records rotations does not count towards --keep-count" {
+	echo 1 >"$file"
+	resume
+	bk-ledger set --keep-count 2 log
+	for name in app.log-2030010{1..5}; do
+		mv "$file" "logs/$name"
+		tick
+		: >"$file"
+		resume
+	done
+	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -gt 2 ]
+	has 1
+}
