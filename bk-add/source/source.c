@@ -87,17 +87,22 @@ directories_changed(const struct source *s)
 	return (newest);
 }
 
-/* Place the horizon after all files that exist at the first start. */
+/* Place the horizon after all files that exist at the first start. If the live file has been
+ * rotated since it was opened, its successors do not belong to those. */
 static void
 set_first_horizon(struct source *s, const struct scan *scan)
 {
 	struct horizon *h = &s->horizon;
+	bool has_left = scan->live != NULL && !source_has_same_file(s);
 
 	h->created = directories_changed(s);
 	h->inode = s->live.inode;
 	h->modified = scan->live != NULL ? s->live.mtime : h->created;
+	if (has_left)
+		h->created = s->live.birth;
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (!c->live) {
+		if (!c->live &&
+		    (!has_left || c->file->info.birth <= s->live.birth)) {
 			h->modified = MAX(h->modified, c->file->info.mtime + 1);
 			h->created = MAX(h->created, c->file->info.birth);
 		}
