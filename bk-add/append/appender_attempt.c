@@ -168,16 +168,16 @@ static enum step
 open_writer(struct appender *a, const struct target_writer_events *events)
 {
 	char lock_owner[BK_LOCK_OWNER_SIZE];
-	bool continues = a->tracker != NULL &&
-	    a->tracker->only_records != NULL &&
-	    a->tracker->only_records(a->input);
+	bool continues = a->was_open ||
+	    (a->tracker != NULL && a->tracker->only_records != NULL &&
+		a->tracker->only_records(a->input));
 	enum bk_status status;
 
 	assert(a->writer == NULL && !appender_has_in_flight(a));
 	a->lock_session = 0;
 	appender_unwatch_lock(a);
-	status = target_writer_open(a->s, a->o, a->was_open, continues, events,
-	    a, lock_owner, &a->writer);
+	status = target_writer_open(a->s, a->o, a->o->fence && !a->was_open,
+	    continues, events, a, lock_owner, &a->writer);
 	if (status == BK_OK)
 		return (STEP_WRITE);
 	if (bk_fiber_check(a->s->env) != BK_OK)

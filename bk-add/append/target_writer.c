@@ -132,7 +132,7 @@ open_ledger(struct target_writer *w)
 }
 
 static enum bk_status
-open_name(struct target_writer *w, bool again, bool continues,
+open_name(struct target_writer *w, bool fence, bool continues,
     char lock_owner[BK_LOCK_OWNER_SIZE])
 {
 	const struct bk_framing_spec *framing = &w->o->feed.input.framing;
@@ -141,8 +141,8 @@ open_name(struct target_writer *w, bool again, bool continues,
 	    .ledger = w->o->params,
 	    .stream = framing->how == BK_FRAME_RAW ||
 		(framing->how == BK_FRAME_WHOLE && framing->split),
-	    .fence = w->o->fence && !again,
-	    .continues = again || continues,
+	    .fence = fence,
+	    .continues = continues,
 	    .roll_bytes = w->o->roll_size,
 	    .roll_age = w->o->roll_time,
 	    .keep_bytes = w->o->keep_size,
@@ -157,7 +157,7 @@ open_name(struct target_writer *w, bool again, bool continues,
 }
 
 enum bk_status
-target_writer_open(struct bk_runtime *s, const struct options *o, bool again,
+target_writer_open(struct bk_runtime *s, const struct options *o, bool fence,
     bool continues, const struct target_writer_events *events, void *arg,
     char lock_owner[BK_LOCK_OWNER_SIZE], struct target_writer **result)
 {
@@ -172,7 +172,7 @@ target_writer_open(struct bk_runtime *s, const struct options *o, bool again,
 	    .o = o,
 	    .events = *events,
 	    .arg = arg};
-	status = o->is_name ? open_name(w, again, continues, lock_owner) :
+	status = o->is_name ? open_name(w, fence, continues, lock_owner) :
 			      open_ledger(w);
 	if (status == BK_OK)
 		*result = w;

@@ -35,12 +35,11 @@ struct target_writer_events {
  * Open the log or ledger, blocking. A failure to open a single ledger is also
  * logged. For `lock_owner`, see bk_named_log_writer_open().
  *
- * Set `again` when reopening the log after a failure. --fence is then ignored.
- * With `again` or `continues`, --keep-count does not count the new ledger separately,
+ * With `fence`, the log is taken from another writer. With `continues`, --keep-count does not count the new ledger separately,
  * so that it does not make an old ledger expire.
  */
 enum bk_status target_writer_open(struct bk_runtime *s, const struct options *o,
-    bool again, bool continues, const struct target_writer_events *events,
+    bool fence, bool continues, const struct target_writer_events *events,
     void *arg, char lock_owner[BK_LOCK_OWNER_SIZE], struct target_writer **w);
 void target_writer_free(struct target_writer *w);
 /* Return the id of the named log, or -1 for a single ledger. */

@@ -11,10 +11,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/conf/log_name.h"
-#include "bk-add/source/names.h"
 
 #include <fnmatch.h>
+#include <limits.h>
 #include <search.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sysexits.h>
@@ -126,23 +127,35 @@ on_found(void *arg, const char *path, const struct file_info *info,
 	f->last_scan = set->scan;
 }
 
+/* Return whether a compressor has replaced `path` by a matching file. */
 static bool
-may_be_version(struct file *f, struct file *other)
+was_compressed(const struct fileset *set, const char *path)
 {
-	return (names_relation(f->base, other->base) >= RELATION_LIKELY ||
-	    names_is_compressed(f->base, other->base));
+	static const char *const suffixes[] = {".gz", ".zst"};
+	char compressed[PATH_MAX];
+	struct file_info info;
+
+	for (size_t i = 0; i < sizeof(suffixes) / sizeof(*suffixes); i++) {
+		(void)snprintf(compressed, sizeof(compressed), "%s%s", path,
+		    suffixes[i]);
+		if (pattern_accepts(set->pattern, compressed) &&
+		    fs_stat(compressed, FS_FILE, &info) == 0)
+			return (true);
+	}
+	return (false);
 }
 
-/* A source reports the loss of its own file, or of a rotated one, itself. */
+/* A file that is named after another one may be a rotator's temporary copy. */
 static void
 on_missed(void *arg, char *path)
 {
 	struct file f = {.set = arg, .path = path, .base = basename(path)};
 
 	if (file_find(f.set, path) == NULL &&
-	    file_find_namesake(&f, may_be_version) == NULL)
+	    file_find_namesake(&f, is_any) == NULL &&
+	    !was_compressed(f.set, path))
 		bk_log(BK_LOG_WARNING,
-		    "%s: the lines of this file are not stored: it was deleted before "
+		    "%s: lines may be missing from the log: the file was deleted before "
 		    "it could be opened",
 		    path);
 }

@@ -140,7 +140,7 @@ track_unseen(struct pattern *p, const char *name, uint32_t mask)
 {
 	char path[PATH_MAX + NAME_MAX];
 
-	if (mask != IN_CREATE && RB_EMPTY(&p->unseen))
+	if (!p->o->follow || (mask != IN_CREATE && RB_EMPTY(&p->unseen)))
 		return;
 	(void)snprintf(path, sizeof(path), "%s%s",
 	    p->n > 1 ? p->watcher.event_directory->path : "", name);

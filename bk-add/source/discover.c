@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A new file is compared with this many recent generations, and with those whose files
- * have lost their names. */
+/* A new file is compared with this many recent generations. A compressed one is also compared
+ * with those whose files have lost their names. */
 #define COMPARED_MAX 8
 
 void
@@ -282,7 +282,8 @@ is_known(struct scan *scan, struct candidate *c)
 	for (size_t i = s->n; i > 0; i--) {
 		struct generation *g = s->generations[i - 1];
 
-		if (g->named && i + COMPARED_MAX <= s->n)
+		if (i + COMPARED_MAX <= s->n &&
+		    (g->named || !seems_compressed(c)))
 			continue;
 		/* The live file may have been filled and copied since it was seen empty. */
 		if (g->live && g->p.head.len == 0 && scan->may_retry &&

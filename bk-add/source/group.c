@@ -188,11 +188,10 @@ source_fate(struct source *s, const char *path, const struct file_info *info)
 {
 	const struct record *r = own_record(s, info);
 
-	/* A file that has grown since the last scan may have become a copy, or ceased to
-	 * be one. */
+	/* Since the last scan, an empty file may have become a copy, or a copy may have
+	 * gained other lines. */
 	s->rescan |= r == NULL ||
-	    (r->size != info->size &&
-		(r->fate == FATE_COPY || r->fate == FATE_NONE));
+	    (r->size != info->size && (r->fate == FATE_COPY || r->size == 0));
 	source_refresh(s, true);
 	r = own_record(s, info);
 	if (r != NULL && r->fate == FATE_READ && s->positioned)

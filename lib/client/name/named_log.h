@@ -34,9 +34,9 @@ struct bk_named_log_params {
 	 * new ledgers on its own, so that retention cannot delete the start
 	 * alone. */
 	bool stream;
-	/* Set this when reopening the log after a failure. Retention then
-	 * counts the new ledger and the log's last ledger as one ledger, so
-	 * that reopening does not make an old ledger expire; see BK_RUN_KEY. */
+	/* Set this when reopening the log after a failure, or only to record a position.
+	 * Retention then counts the new ledger and the log's last ledger as one ledger, so
+	 * that no old ledger expires; see BK_RUN_KEY. */
 	bool continues;
 	/* start a new ledger after this many payload bytes; 0 selects the log's
 	 * setting, or else an automatic limit */

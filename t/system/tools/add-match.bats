@@ -338,14 +338,17 @@ is_quiet() {
 	echo 1 >logs/app.log
 	start add bk-add -F --match 'logs/*' --exclude '*.tmp' 'a.%f'
 	wait_until 60 has a.app.log 1
-	kill -STOP "${pid[add]}"
-	echo 2 | tee logs/{brief.log,excluded.tmp,renamed,app.log.1} >/dev/null
+	suspend_process add
+	echo 2 | tee logs/{brief.log,excluded.tmp,renamed,packed} >/dev/null
+	cp logs/app.log logs/app.1.log
+	gzip logs/packed
 	: >logs/empty.log
 	mv logs/renamed logs/other.log
-	rm logs/{brief.log,excluded.tmp,app.log.1,empty.log}
+	rm logs/{brief.log,excluded.tmp,app.1.log,empty.log}
 	kill -CONT "${pid[add]}"
 	wait_until 60 has a.other.log 2
-	[[ $(<add.log) = 'bk-add: logs/brief.log: the lines of this file are not stored'* ]]
+	wait_until 60 has a.packed.gz 2
+	[[ $(<add.log) = 'bk-add: logs/brief.log: lines may be missing'* ]]
 	[ "$(wc -l <add.log)" = 1 ]
 }
 

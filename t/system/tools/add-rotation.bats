@@ -725,9 +725,9 @@ reuse() {
 	: >"$file"
 	resume
 	start add bk-add -F -vv log "$file"
-	wait_until 60 grep -q 'up to byte 1, ' add.log
+	wait_until 60 grep -q 'up to byte 1, .*)$' add.log
 	# Log4j shifts the numbers, but deletes an empty file instead of renaming it.
-	kill -STOP "${pid[add]}"
+	suspend_process add
 	mv "$file.1" "$file.2"
 	rm "$file"
 	echo 2 >"$file"
@@ -769,7 +769,7 @@ reuse() {
 	: >"$file"
 	touch -r "$file" time
 	wait_until 60 grep -q "up to byte 0, in inode $(stat -c %i "$file") ($file)\$" add.log
-	kill -STOP "${pid[add]}"
+	suspend_process add
 	echo 2 >>"$file"
 	touch -r time "$file"
 	mv "$file.1" "$file.2"
