@@ -187,9 +187,9 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
 	/* logrotate gives a compressed copy the time of the original. */
-	if (p->rotated && seen && p->seen.len > 0 &&
-	    p->seen.end <= HEADER_MAX && content_is_compressed(c->file) &&
-	    (!repeated || mtime >= s->horizon.modified) &&
+	if (seen && p->seen.len > 0 && p->seen.end <= HEADER_MAX &&
+	    content_is_compressed(c->file) &&
+	    ((p->rotated && !repeated) || mtime >= s->horizon.modified) &&
 	    content_size(c->file) == p->seen.end)
 		return (true);
 	return (mtime >= p->mtime ||

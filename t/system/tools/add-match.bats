@@ -352,6 +352,25 @@ is_quiet() {
 	[ "$(wc -l <add.log)" = 1 ]
 }
 
+# bats test_tags=slow,store:local
+@test "a copy that seemed to be the active file is recognized after its compression" {
+	seq 3 >logs/app.log
+	touch -d '1 minute ago' logs/app.log
+	resume 'logs/*'
+	tick
+	# logrotate's renamecopy gives the compressed copy the time of the original.
+	mv logs/app.log original
+	cp original logs/app.log.1
+	start add bk-add -F -v --match 'logs/*' 'a.%f'
+	wait_until 60 grep -q 'app.log.1: read as a version' add.log
+	stop add
+	gzip logs/app.log.1
+	touch -r original logs/app.log.1.gz
+	echo 4 >logs/app.log
+	resume 'logs/*'
+	has a.app.log 1 2 3 4
+}
+
 # is_later FILE: a change that is made now gets a later time than the file has.
 is_later() {
 	touch now
