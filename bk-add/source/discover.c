@@ -217,6 +217,14 @@ has_original(const struct scan *scan, const struct candidate *c)
 	return (false);
 }
 
+/* Return whether `c` is compressed, and was not given the time of its original. */
+static bool
+has_renewed_time(const struct candidate *c)
+{
+	return (
+	    seems_compressed(c) && c->file->info.birth <= c->file->info.mtime);
+}
+
 /* Return whether `c` has no lines besides those of the generation `g`. Short
  * files with the same content can also be distinct generations. */
 static bool
@@ -231,8 +239,10 @@ is_copy_of(const struct source *s, const struct generation *g,
 		return (true);
 	if (!mark_is_prefix(g->file, g->p.head.end, c))
 		return (false);
-	/* A mirror can deliver the rotated file before the new live file. */
+	/* A mirror can deliver the rotated file before the new live file. If the live file
+	 * may have been truncated, a time that a compressor has renewed does not show that. */
 	if (g->live && c->info.mtime > info->mtime &&
+	    (g->guessed == 0 || !has_renewed_time(candidate)) &&
 	    !generation_is_uniform(&g->p, c) &&
 	    mark_is_prefix(g->file, g->p.seen.end, c))
 		return (true);
@@ -260,14 +270,20 @@ is_copy_of(const struct source *s, const struct generation *g,
 	    (size >= SAMPLE_MAX || (g->live && c->info.mtime > info->birth)));
 }
 
-/* Return whether `c` starts with the stored part of a rotated file that is being read.
- * That part may be a header, and the reader prevents a comparison with the rest or a
- * change of the file. */
+/* Return whether `c` starts with the stored part of a rotated file that is being read, or
+ * is named like the original of that file. The stored part may be a header, and the reader
+ * prevents a comparison with the rest or a change of the file. */
 static bool
 must_await_reader(const struct source *s, const struct generation *g,
     const struct candidate *c)
 {
-	return (g->busy && !g->live && g->p.offset >= SAMPLE_MAX &&
+	if (!g->busy || g->live)
+		return (false);
+	if (g->named &&
+	    names_is_compressed(path_name(g->file->path),
+		path_name(c->file->path)))
+		return (true);
+	return (g->p.offset >= SAMPLE_MAX &&
 	    generation_matches(s, &g->p, c->file) &&
 	    mark_matches(&g->p.seen, c->file, source_key(s, &g->p)));
 }
@@ -405,11 +421,8 @@ static bool
 belongs_after(const struct source *s, const struct generation *g,
     const struct candidate *c)
 {
-	const struct file_info *info = &c->file->info;
-
 	if (g->live)
-		return (g->fresh || !is_successor(s, c) ||
-		    (seems_compressed(c) && info->birth <= info->mtime));
+		return (g->fresh || !is_successor(s, c) || has_renewed_time(c));
 	return (
 	    !g->started && (is_younger(g, c) || was_compressed_first(s, g, c)));
 }

@@ -154,7 +154,7 @@ test_failed_races(void)
 	static const uint64_t seeds[] = {5883, 14070, 5012259, 5041147, 5044187,
 	    5060034, 5149199, 5195636, 5215744, 5233142, 5315580, 5440359,
 	    5523552, 5683341, 5872354, 500029930, 500039759, 700033864,
-	    700037188, 1869599945};
+	    700037188, 800002097, 800007514, 1869599945};
 
 	tap_case("the rules hold in the races that once broke them");
 	for (size_t i = 0; i < sizeof(seeds) / sizeof(*seeds); i++)
