@@ -207,6 +207,18 @@ has_seen_bytes(const struct source *s, const struct generation *g,
 	    mark_matches(&g->p.seen, c, source_key(s, &g->p)));
 }
 
+/* Return whether `c` was written too early to be a copy of the rotated generation `p`. A
+ * compressed copy may have the time of the live file, which is older than a plain copy. */
+static bool
+is_too_old(const struct source *s, const struct progress *p,
+    const struct candidate *c)
+{
+	int64_t mtime = c->file->info.mtime;
+
+	return (mtime < p->mtime - COPY_SLACK &&
+	    (mtime < s->horizon.modified || !seems_compressed(c)));
+}
+
 /* Return 0 if `c` does not hold the generation, and otherwise a score. Each
  * criterion of the score outweighs all the later ones together. */
 static int
@@ -231,7 +243,7 @@ score_file(const struct scan *scan, const struct generation *g,
 		return (0);
 	if (!same && !scan->s->single && p->rotated &&
 	    (c->live ? g != scan->s->generations[scan->s->n - 1] :
-		       !g->lost && c->file->info.mtime < p->mtime - COPY_SLACK))
+		       !g->lost && is_too_old(scan->s, p, c)))
 		return (0);
 	if (!generation_matches(scan->s, p, c->file))
 		return (0);

@@ -828,3 +828,27 @@ reuse() {
 	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -gt 2 ]
 	has 1
 }
+
+# bats test_tags=slow
+@test "a compressed copy with the original's time replaces a deleted copy as proof" {
+	seq 1000 >"$file"
+	touch -d '1 minute ago' "$file" original
+	stop b1
+	start add bk-add -F -vv log "$file"
+	wait_until 60 grep -q waiting add.log
+	suspend_process add
+	cp "$file" "$file-20301231"
+	: >"$file"
+	# No scan is complete while a compressor seems to be at work.
+	printf '\x1f\x8b\x08 is incomplete' >"$file-20301230.gz"
+	kill -CONT "${pid[add]}"
+	wait_until 60 grep -q '20301231)' add.log
+	suspend_process add
+	rm "$file-20301230.gz"
+	gzip "$file-20301231"
+	touch -r original "$file-20301231.gz"
+	kill -CONT "${pid[add]}"
+	start_bookies 1
+	wait_until 60 has 1000
+	run -1 grep 'last known rotated file' add.log
+}
