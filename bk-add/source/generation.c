@@ -80,6 +80,17 @@ is_finished(const struct progress *p, struct content *c)
 		content_read(c, end, sizeof(end), p->seen.end - 1) == 1));
 }
 
+/* Return whether another generation was last written in the same tick as `p`. */
+static bool
+shares_time(const struct source *s, const struct progress *p)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i]->p.id != p->id &&
+		    s->generations[i]->p.mtime == p->mtime)
+			return (true);
+	return (false);
+}
+
 bool
 generation_matches(const struct source *s, const struct progress *p,
     struct content *c)
@@ -96,7 +107,8 @@ generation_matches(const struct source *s, const struct progress *p,
 	if (!mark_matches(&p->head, c, key))
 		return (false);
 	/* Small generations can follow each other within one tick of the clock. */
-	return ((p->seen.end > COMPARED_SIZE && is_finished(p, c)) ||
+	return ((p->seen.end > COMPARED_SIZE && is_finished(p, c) &&
+		    !shares_time(s, p)) ||
 	    (mark_matches(&p->last, c, key) &&
 		sample_read(&end, c, MAX(0, p->offset - 1), p->offset)));
 }

@@ -31,7 +31,7 @@ ship() {
 
 @test "each line is stored exactly once with the seeds that once failed" {
 	ship logrotate 305 313 5009 119676 119701 467749022 716193489 1742495295 49032178
-	ship logrotate 1564013851
+	ship logrotate 1564013851 1881590450
 	ship rotatelogs 583868241 2045854925
 	ship svlogd 5010 721503509
 	ship counter 1651375363

@@ -852,3 +852,17 @@ reuse() {
 	wait_until 60 has 1000
 	run -1 grep 'last known rotated file' add.log
 }
+
+@test "compressed files with one time and one header are not confused" {
+	{ echo header; seq 50000; } >"$file"
+	resume
+	rotate_to app.log.1 header
+	seq 50001 50010 >>"$file"
+	touch -r "$file" "$file.1"
+	resume
+	mv "$file.1" "$file.2"
+	rotate_to app.log.1 header
+	gzip "$file".[12]
+	resume
+	bk-read log | grep -v header | cmp - <(seq 50010)
+}
