@@ -34,7 +34,7 @@ ship() {
 	ship logrotate 1564013851 1881590450
 	ship rotatelogs 583868241 2045854925
 	ship svlogd 5010 721503509
-	ship counter 1651375363
+	ship counter 1599348601 1651375363
 }
 
 # bk-add prints these notices if it happens to start in the middle of a rotation.

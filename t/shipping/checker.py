@@ -142,9 +142,10 @@ class Checker:
         A logger that counts upwards then still seems to use its first file, so nothing
         proves that this file had no further lines when it was deleted.
         """
-        last = max(self.path.parent.glob(f"{self.path.name}*"), default=None,
-                   key=lambda path: path.lstat().st_mtime_ns)
-        return self.late & lines_in([self.path]) if last == self.path else set()
+        times = {path: path.lstat().st_mtime_ns
+                 for path in self.path.parent.glob(f"{self.path.name}*")}
+        is_last = self.path in times and times[self.path] == max(times.values())
+        return self.late & lines_in([self.path]) if is_last else set()
 
     def problem(self, stored: list[bytes], warnings: list[str]) -> str | None:
         """Raise Failure for a wrong result. Describe an incomplete one."""
