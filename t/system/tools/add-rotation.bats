@@ -718,6 +718,7 @@ reuse() {
 	has 20
 }
 
+# bats test_tags=slow
 @test "a gap in the numbers is not reported again by the next run" {
 	echo 1 >"$file"
 	resume
@@ -778,6 +779,7 @@ reuse() {
 	wait_until 60 has 2
 }
 
+# bats test_tags=slow
 @test "an idle file that is checked after each rotation causes no warning" {
 	local method
 	chmod 755 logs
@@ -795,6 +797,7 @@ reuse() {
 	[ "$(bk-read log | xargs)" = 'create copytruncate compress' ]
 }
 
+# bats test_tags=slow
 @test "a gap after a deleted file that is still open has a warning of its own" {
 	echo 1 >"$file"
 	resume
@@ -815,6 +818,7 @@ reuse() {
 	grep -q 'missing from the log before .*/app.log.1 too' add.log
 }
 
+# bats test_tags=slow
 @test "a ledger that only records rotations does not count towards --keep-count" {
 	echo 1 >"$file"
 	resume
@@ -853,6 +857,7 @@ reuse() {
 	run -1 grep 'last known rotated file' add.log
 }
 
+# bats test_tags=slow
 @test "compressed files with one time and one header are not confused" {
 	{ echo header; seq 50000; } >"$file"
 	resume
