@@ -144,7 +144,7 @@ class Scenario:
         names = [prefix + name.removeprefix("app") if prefix else name + ".err"
                  for name in ours[-3:]]
         step(f"another program writes {' '.join(names)}")
-        # bk-add would rightly warn about a matching file that leaves for an unrelated name.
+        # bk-add would rightly warn if a matching file left for an unrelated name.
         is_shipped = prefix is None and self.rotator.pattern_of_files is not None
         is_shipped |= self.shipper.uses_match and any("@" in name for name in names)
         for path in (LOGS / name for name in names):
