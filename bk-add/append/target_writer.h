@@ -35,8 +35,8 @@ struct target_writer_events {
  * Open the log or ledger, blocking. A failure to open a single ledger is also
  * logged. For `lock_owner`, see bk_named_log_writer_open().
  *
- * With `fence`, the log is taken from another writer. With `continues`, --keep-count does not count the new ledger separately,
- * so that it does not make an old ledger expire.
+ * With `fence`, the log is taken from another writer. With `continues`, --keep-count does
+ * not count the new ledger separately, so that it does not make an old ledger expire.
  */
 enum bk_status target_writer_open(struct bk_runtime *s, const struct options *o,
     bool fence, bool continues, const struct target_writer_events *events,

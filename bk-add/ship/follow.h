@@ -43,7 +43,8 @@ bool follow_is_gone(const struct follow *f);
 /* Return whether --resume has no new lines to store. Always return false with -F. Call
  * follow_seek() first. */
 bool follow_is_idle(struct follow *f);
-/* If follow_is_idle() is true and the stored position needs no update, end the input and return true. */
+/* If follow_is_idle() is true and the stored position needs no update, end the input and
+ * return true. */
 bool follow_end_if_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);

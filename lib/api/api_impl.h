@@ -28,7 +28,8 @@ struct bk_api_settings {
 	struct bk_password password;
 	bool has_password;
 	struct bk_keyring *keyring;
-	/* What this struct owns; the rest is inherited from the connection. */
+	/* This struct owns `password_file`, and `keyring` if `owns_keyring` is true. Other
+	 * values are inherited from the connection. */
 	struct bk_buf password_file;
 	bool owns_keyring;
 };
