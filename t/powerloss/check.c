@@ -362,11 +362,17 @@ check_fenced(struct wire_client *c, const struct ack *p)
 void
 check_served(const char *socket, const struct acks *p, size_t size)
 {
+	struct bk_request info = {.op = BK_OP_BOOKIE_INFO, .version = 3};
+	struct bk_response resp;
 	struct wire_client c;
 	size_t i;
 
 	if (!wire_open(&c, socket))
 		check_failed("cannot connect to the bookie");
+	/* The socket listens before the bookie has started. Only a response proves
+	 * the start in a state without acknowledged entries. */
+	if (!wire_send(&c, &info) || !wire_receive(&c, &resp))
+		check_failed("the bookie does not respond");
 	for (i = 0; i < p->n && p->list[i].at <= size; i++) {
 		if (p->list[i].kind == ACK_ENTRY)
 			check_read(&c, &p->list[i]);
