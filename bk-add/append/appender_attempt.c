@@ -17,6 +17,7 @@
  */
 #include "bk-add/append/appender_impl.h"
 
+#include "base/log.h"
 #include "bk-add/append/read_back.h"
 
 #include <assert.h>
@@ -105,8 +106,26 @@ settle_in_flight(struct appender *a)
 	return (BK_OK);
 }
 
-/* Run the tracker's search. Set *idle if that has ended the input, because it has
- * nothing new. Opening the log would then only add an empty ledger. */
+static enum tracker_work
+work_to_do(const struct appender *a)
+{
+	if (a->was_open || a->o->fence || a->tracker == NULL ||
+	    a->tracker->work == NULL)
+		return (WORK_ENTRIES);
+	return (a->tracker->work(a->input));
+}
+
+static enum step
+end_idle(struct appender *a)
+{
+	a->tracker->end(a->input);
+	waiting_end(a->waiting);
+	a->status = BK_OK;
+	return (STEP_END_UNOPENED);
+}
+
+/* Run the tracker's search. Set *idle if the input has nothing new. Opening the log
+ * would then only add an empty ledger. */
 static enum bk_status
 search(struct appender *a, bool *idle)
 {
@@ -116,9 +135,7 @@ search(struct appender *a, bool *idle)
 	 * read the file from another position. Reset a->sent, so that sending
 	 * continues with the oldest entry that is still pending. */
 	a->sent = bk_pending_popped(a->pending);
-	*idle = status == BK_OK && !a->was_open && !a->o->fence &&
-	    a->tracker->end_if_idle != NULL &&
-	    a->tracker->end_if_idle(a->input);
+	*idle = status == BK_OK && work_to_do(a) == WORK_NONE;
 	return (status);
 }
 
@@ -168,9 +185,7 @@ static enum step
 open_writer(struct appender *a, const struct target_writer_events *events)
 {
 	char lock_owner[BK_LOCK_OWNER_SIZE];
-	bool continues = a->was_open ||
-	    (a->tracker != NULL && a->tracker->only_records != NULL &&
-		a->tracker->only_records(a->input));
+	bool continues = a->was_open || work_to_do(a) != WORK_ENTRIES;
 	enum bk_status status;
 
 	assert(a->writer == NULL && !appender_has_in_flight(a));
@@ -185,6 +200,13 @@ open_writer(struct appender *a, const struct target_writer_events *events)
 	/* Another writer has made the result of the search stale. */
 	if (status == BK_EVERSION && a->tracker != NULL)
 		return (STEP_ATTEMPT);
+	/* The stored position is still valid, so a later run can renew it. */
+	if (work_to_do(a) != WORK_ENTRIES) {
+		bk_log(BK_LOG_INFO,
+		    "%s: there are no new lines, and the position was not renewed: %s",
+		    a->o->target, bk_runtime_status_text(a->s, status));
+		return (end_idle(a));
+	}
 	/* Opening the log can fail with BK_EFENCED merely because a response
 	 * was lost. With --wait, treat that error as a version conflict
 	 * (BK_EVERSION), so that the open is retried. */
@@ -204,11 +226,8 @@ appender_attempt(struct appender *a, const struct target_writer_events *events)
 		status = prepare(a, &idle);
 	if (status != BK_OK || bk_fiber_cancelled())
 		return (prepare_failed(a, status));
-	if (idle) {
-		waiting_end(a->waiting);
-		a->status = BK_OK;
-		return (STEP_END_UNOPENED);
-	}
+	if (idle)
+		return (end_idle(a));
 	if (!must_wait(a))
 		return (open_writer(a, events));
 	if (appender_is_all_stored(a))

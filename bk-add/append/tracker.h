@@ -7,17 +7,23 @@
 
 #include "client/ledger/writer.h"
 
+enum tracker_work {
+	WORK_NONE,
+	WORK_POSITION, /* The input has no new entry, but a newer position. */
+	WORK_ENTRIES,
+};
+
 struct tracker {
 	/* Find the position in the log, and move the input there. This runs
 	 * before each attempt to open the log, without the writer lock. It
 	 * blocks. */
 	enum bk_status (*search)(void *arg);
-	/* If the run has nothing to store or record, end the input and return
-	 * true. May be NULL. */
-	bool (*end_if_idle)(void *arg);
-	/* Return whether the run has no entry to store, and only renews its position. May
-	 * be NULL. */
-	bool (*only_records)(void *arg);
+	/* Return what the run has to write after search(). If this is NULL, it
+	 * always has entries. */
+	enum tracker_work (*work)(void *arg);
+	/* End the input without opening the log. This follows a result of work()
+	 * other than WORK_ENTRIES. */
+	void (*end)(void *arg);
 	/* Record the position in `next`, the metadata of a new ledger. Return
 	 * BK_EVERSION if the result of search() is out of date. */
 	enum bk_status (*describe)(void *arg,

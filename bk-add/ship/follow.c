@@ -292,13 +292,16 @@ follow_is_idle(struct follow *f)
 }
 
 bool
-follow_end_if_idle(struct follow *f)
+follow_is_position_old(const struct follow *f)
 {
-	f->complete = !f->source.modified && follow_is_idle(f);
-	f->stopping |= f->complete;
-	if (f->complete)
-		follow_report_rest(f);
-	return (f->complete);
+	return (f->source.modified);
+}
+
+void
+follow_end_idle(struct follow *f)
+{
+	f->complete = f->stopping = true;
+	follow_report_rest(f);
 }
 
 enum fate

@@ -43,9 +43,10 @@ bool follow_is_gone(const struct follow *f);
 /* Return whether --resume has no new lines to store. Always return false with -F. Call
  * follow_seek() first. */
 bool follow_is_idle(struct follow *f);
-/* If follow_is_idle() is true and the stored position needs no update, end the input and
- * return true. */
-bool follow_end_if_idle(struct follow *f);
+/* Return whether the stored position needs an update. */
+bool follow_is_position_old(const struct follow *f);
+/* End the input, after follow_is_idle() has returned true. */
+void follow_end_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
 /* Ask the reader to end the input without waiting for the end of the file. */

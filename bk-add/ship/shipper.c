@@ -47,21 +47,22 @@ search(void *arg)
 	return (resume_search(sh->resume));
 }
 
-static bool
-end_if_idle(void *arg)
+static enum tracker_work
+work(void *arg)
 {
 	struct shipper *sh = arg;
 
-	return (
-	    resume_is_recorded(sh->resume) && follow_end_if_idle(sh->follow));
+	if (!resume_is_recorded(sh->resume) || !follow_is_idle(sh->follow))
+		return (WORK_ENTRIES);
+	return (follow_is_position_old(sh->follow) ? WORK_POSITION : WORK_NONE);
 }
 
-static bool
-only_records(void *arg)
+static void
+end(void *arg)
 {
 	struct shipper *sh = arg;
 
-	return (resume_is_recorded(sh->resume) && follow_is_idle(sh->follow));
+	follow_end_idle(sh->follow);
 }
 
 static enum bk_status
@@ -150,8 +151,8 @@ static bool
 start_storing(struct shipper *sh)
 {
 	static const struct tracker tracker = {.search = search,
-	    .end_if_idle = end_if_idle,
-	    .only_records = only_records,
+	    .work = work,
+	    .end = end,
 	    .describe = describe,
 	    .needs_ledger = needs_ledger,
 	    .stored = stored,

@@ -205,9 +205,14 @@ seek(struct shipper *sh)
 		if (lines.len > 0)
 			p.generations[p.current].last = mark_of(&lines, NULL);
 	}
-	return (follow_seek(sh->follow, last != NULL ? &p : NULL, false) &&
-	    follow_settle(sh->follow) == BK_OK &&
-	    (last == NULL || !follow_end_if_idle(sh->follow)));
+	if (!follow_seek(sh->follow, last != NULL ? &p : NULL, false) ||
+	    follow_settle(sh->follow) != BK_OK)
+		return (false);
+	if (last == NULL || !follow_is_idle(sh->follow) ||
+	    follow_is_position_old(sh->follow))
+		return (true);
+	follow_end_idle(sh->follow);
+	return (false);
 }
 
 /* Return whether the logs have responded to the shipper's next request. If not, work()

@@ -871,3 +871,23 @@ reuse() {
 	resume
 	bk-read log | grep -v header | cmp - <(seq 50010)
 }
+
+@test "a run without new lines succeeds if no bookie can record the rotations" {
+	echo 1 >"$file"
+	resume
+	for name in app.log-2030010{1,2}; do
+		tick
+		mv "$file" "logs/$name"
+		: >"$file"
+	done
+	stop b1
+	start_bookie b1 --read-only
+	resume
+	resume --wait
+	echo 2 >"$file"
+	run -69 bk-add --resume log "$file"
+	stop b1
+	start_bookie b1
+	resume
+	has 2
+}
