@@ -109,8 +109,7 @@ settle_in_flight(struct appender *a)
 static enum tracker_work
 work_to_do(const struct appender *a)
 {
-	if (a->was_open || a->o->fence || a->tracker == NULL ||
-	    a->tracker->work == NULL)
+	if (a->was_open || a->tracker == NULL || a->tracker->work == NULL)
 		return (WORK_ENTRIES);
 	return (a->tracker->work(a->input));
 }
@@ -135,7 +134,7 @@ search(struct appender *a, bool *idle)
 	 * read the file from another position. Reset a->sent, so that sending
 	 * continues with the oldest entry that is still pending. */
 	a->sent = bk_pending_popped(a->pending);
-	*idle = status == BK_OK && work_to_do(a) == WORK_NONE;
+	*idle = status == BK_OK && !a->o->fence && work_to_do(a) == WORK_NONE;
 	return (status);
 }
 
@@ -201,7 +200,7 @@ open_writer(struct appender *a, const struct target_writer_events *events)
 	if (status == BK_EVERSION && a->tracker != NULL)
 		return (STEP_ATTEMPT);
 	/* The stored position is still valid, so a later run can renew it. */
-	if (work_to_do(a) != WORK_ENTRIES) {
+	if (!a->o->fence && work_to_do(a) != WORK_ENTRIES) {
 		bk_log(BK_LOG_INFO,
 		    "%s: there are no new lines, and the position was not renewed: %s",
 		    a->o->target, bk_runtime_status_text(a->s, status));

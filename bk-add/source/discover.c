@@ -239,8 +239,8 @@ is_copy_of(const struct source *s, const struct generation *g,
 		return (true);
 	if (!mark_is_prefix(g->file, g->p.head.end, c))
 		return (false);
-	/* A mirror can deliver the rotated file before the new live file. If the live file
-	 * may have been truncated, a time that a compressor has renewed does not show that. */
+	/* A mirror can deliver the rotated file before the new live file. After a possible
+	 * truncation, a newer time may come from a compressor instead of a mirror. */
 	if (g->live && c->info.mtime > info->mtime &&
 	    (g->guessed == 0 || !has_renewed_time(candidate)) &&
 	    !generation_is_uniform(&g->p, c) &&

@@ -187,7 +187,8 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
 	/* logrotate gives a compressed copy the time of the original. */
-	if (seen && p->seen.len > 0 && p->seen.end <= HEADER_MAX &&
+	if (seen && p->seen.len > 0 &&
+	    (p->seen.end <= HEADER_MAX || p->offset < SAMPLE_MAX) &&
 	    content_is_compressed(c->file) &&
 	    ((p->rotated && !repeated) || mtime >= s->horizon.modified) &&
 	    content_size(c->file) == p->seen.end)
@@ -208,7 +209,7 @@ has_seen_bytes(const struct source *s, const struct generation *g,
 }
 
 /* Return whether `c` was written too early to be a copy of the rotated generation `p`. A
- * compressed copy may have the time of the live file, which is older than a plain copy. */
+ * compressed copy may keep the live file's time, which precedes that of a plain copy. */
 static bool
 is_too_old(const struct source *s, const struct progress *p,
     const struct candidate *c)

@@ -191,9 +191,9 @@ conclude(struct scan *scan)
 		s->early_losses = 0;
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
-	/* The first scan opens the file before it can receive events, and a later one may have
-	 * read those of files that it has not seen. If a scan has read no event, those about a
-	 * new file at the path are still queued, and will count it. */
+	/* The first scan opens the file before it can receive events. A later scan may have
+	 * consumed events for files that it did not list. If a scan has read no event, those
+	 * about a new file at the path are still queued, and will count it. */
 	s->arrivals = (struct arrivals){.incomplete = !same_file &&
 		(!s->scanned || s->events != scan->events),
 	    .occupant = same_file || s->events == scan->events ?

@@ -264,12 +264,15 @@ reuse() {
 		resume
 	done
 	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -gt 2 ]
+	resume --fence
+	resume --fence
 	has 1
 }
 
-# bats test_tags=slow
-@test "a compressed copy with the original's time replaces a deleted copy as proof" {
-	seq 1000 >"$file"
+# compress_unread_copy N: while bk-add waits for a bookie, a file of N lines is copied and
+# truncated. The copy is then compressed, and gets the time of the original.
+compress_unread_copy() {
+	seq "$1" >"$file"
 	touch -d '1 minute ago' "$file" original
 	stop b1
 	start add bk-add -F -vv log "$file"
@@ -287,8 +290,18 @@ reuse() {
 	touch -r original "$file-20301231.gz"
 	kill -CONT "${pid[add]}"
 	start_bookies 1
-	wait_until 60 has 1000
+	wait_until 60 has "$1"
 	run -1 grep 'last known rotated file' add.log
+}
+
+# bats test_tags=slow
+@test "a compressed copy with the original's time replaces a deleted copy as proof" {
+	compress_unread_copy 1000
+}
+
+# bats test_tags=slow
+@test "a large compressed copy with the original's time also serves as proof" {
+	compress_unread_copy 300000
 }
 
 @test "a run without new lines succeeds if no bookie can record the rotations" {
