@@ -371,11 +371,13 @@ accept_shorter(struct scan *scan, const struct generation *g,
 
 	if (progress_left(p) <= 0 ||
 	    (p->key_id != -1 && source_key(s, p) == NULL) ||
-	    has_seen_bytes(s, g, c->file) || !may_share_header(scan, g, c))
+	    has_seen_bytes(s, g, c->file))
 		return (true);
 	if (scan->may_retry &&
 	    (!scan_is_current(scan) || !generation_matches(s, p, c->file)))
 		return (false);
+	if (!may_share_header(scan, g, c))
+		return (true);
 	s->horizon.pending = true;
 	if (source_note_loss(s))
 		bk_log(BK_LOG_WARNING,
