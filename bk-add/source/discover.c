@@ -416,13 +416,14 @@ is_younger(const struct generation *g, const struct candidate *c)
 }
 
 /* Return whether `g` is to be read after the new file `c`. A time that a compressor has
- * renewed does not show that `c` continues the live file. */
+ * renewed does not show that `c` continues the live file, and that file may have been written since the scan listed it. */
 static bool
 belongs_after(const struct source *s, const struct generation *g,
     const struct candidate *c)
 {
 	if (g->live)
-		return (g->fresh || !is_successor(s, c) || has_renewed_time(c));
+		return (g->fresh || !is_successor(s, c) ||
+		    g->p.mtime >= c->file->info.mtime || has_renewed_time(c));
 	return (
 	    !g->started && (is_younger(g, c) || was_compressed_first(s, g, c)));
 }
