@@ -103,6 +103,16 @@ counts() {
 	run -1 pgrep -f "$dir/tree"
 }
 
+@test "each job has its own session, in which job control works" {
+	program one "cut -d ' ' -f 6 /proc/self/stat >>sessions" \
+	    'sleep 1000 & kill -TSTP $!' \
+	    'until grep -q "^State:.T" /proc/$!/status; do :; done' \
+	    'kill -KILL $!' 'echo "ok 1 - a"' 'echo 1..1'
+	program two '. build/t/one'
+	[ "$(counts)" = "2 passed, 0 failed" ]
+	[ "$(sort -u tree/sessions | wc -l)" = 2 ]
+}
+
 @test "a test that does not exist is a usage error" {
 	program one 'echo 1..0'
 	run -64 tree/t/run nonesuch
@@ -223,7 +233,7 @@ counts() {
 	mkdir -p tree/t/{interop,acceptance,system/hub}
 	printf '#!/bin/sh\n' >tree/t/interop/run
 	chmod +x tree/t/interop/run
-	for file in hub/failover other; do
+	for file in hub/failover hub/sub other; do
 		{
 			printf '# %s: local zk\n' stores
 			tagged_case "${file#*/}-quick" unrelated
@@ -243,13 +253,14 @@ counts() {
 
 	tree/t/run -l ci | grep -F .bats | sort >selected
 	diff selected - <<-END
+		local t/system/hub/sub.bats slow
 		local t/system/other.bats slow
 		memcheck-local t/system/lenient.bats memcheck
 		san-local t/system/hub/failover.bats quick
 		san-local t/system/hub/failover.bats slow
-		san-local t/system/lenient.bats quick
-		san-local t/system/other.bats quick
+		san-local t/system/hub/sub.bats quick
 		zk t/system/hub/failover.bats
+		zk t/system/hub/sub.bats
 		zk t/system/only.bats
 		zk t/system/other.bats specific
 	END

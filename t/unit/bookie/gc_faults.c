@@ -9,6 +9,7 @@
  * The test includes the source, to report a restore at an exact moment.
  *
  * suite: slow
+ * files: in memory
  */
 #include "bk-bookied/cluster/gc.c"
 #include "meta/hub/hub_tree.h"

@@ -6,6 +6,7 @@
  * storage would otherwise remove files that it still needs.
  *
  * suite: slow
+ * files: in memory
  */
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/filenames.h"

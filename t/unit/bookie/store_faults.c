@@ -8,6 +8,7 @@
  * start must succeed and have all acknowledged entries and fences.
  *
  * suite: slow
+ * files: in memory
  * limit: 300 s
  */
 #include "t/lib/disk_fault.h"
