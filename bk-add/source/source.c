@@ -506,13 +506,24 @@ restart(struct source *s)
 	}
 }
 
+/* Return whether unread generations, which `p` does not record, may precede its
+ * generation number `i`. */
+static bool
+may_follow_unread(const struct position *p, size_t i)
+{
+	return (p->horizon.pending && i > p->current &&
+	    p->generations[i].offset <= progress_start(&p->generations[i]));
+}
+
 /* Return whether this process has watched the file, without noticing a loss, since
- * the newest generation of `p` was at the path. */
+ * a generation of `p` was at the path that precedes all unread ones. */
 static bool
 has_witnessed(const struct source *s, const struct position *p)
 {
 	const struct progress *last = &p->generations[p->n - 1];
 
+	while (may_follow_unread(p, (size_t)(last - p->generations)))
+		last--;
 	/* The files of a logger that counts upwards do not pass through the path. */
 	if (s->group != NULL && live_generation(s) == NULL)
 		return (false);
@@ -555,8 +566,7 @@ load(struct source *s, const struct position *p)
 		g->started = g->lost = true;
 		g->fresh = false;
 		g->was_empty = g->p.head.len == 0;
-		g->may_follow_unread = p->horizon.pending && i > p->current &&
-		    g->p.offset <= progress_start(&g->p);
+		g->may_follow_unread = may_follow_unread(p, i);
 		s->after_downtime = !g->p.rotated;
 		/* Whatever was written to an empty file is unknown. */
 		s->horizon.pending |= !g->p.rotated && g->p.head.len == 0;
