@@ -16,7 +16,7 @@ load ../lib/shell/common
 
 @test "the seeds that once failed pass" {
 	local seed seeds=(1489091 1704935)
-	[ "$store" = local ] || seeds=(102 114638)
+	[ "$store" = local ] || seeds=(102 114638 994055602)
 	for seed in "${seeds[@]}"; do
 		TMPDIR=$dir "$top/t/operator/run" "$seed" >steps 2>&1 3>&- 4>&- ||
 		    fail "$(cat steps)"

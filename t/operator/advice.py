@@ -9,6 +9,7 @@ import re
 import time
 from typing import NamedTuple
 
+from archive import halve_archive
 from cluster import Bookie, Cluster, Server
 from copies import acknowledged_lines, list_ledgers, verify_copies
 from process import (Failure, check_survivors, output_of, postpone, run_as_step, step,
@@ -91,7 +92,18 @@ class Operator:
             return ""
         if was_tried and ADD_BOOKIE.search(problem.fix_note):
             self.cluster.add_bookie()
+        # Only the repair of a bookie's own entries may leave a disk this full.
+        if (was_tried and bookie and bookie.has_lost_data
+                and "which logs to truncate" in problem.alternative_note):
+            self.truncate_largest_log(problem.alternative)
         return problem.fix
+
+    def truncate_largest_log(self, listing: str) -> None:
+        """Type the command that lists the sizes of the logs, and halve the largest."""
+        rows = [line.split("\t") for line in type_as_step(listing).stdout.splitlines()]
+        if max(rows, key=lambda row: int(row[1]))[0] != "archive":
+            raise Failure(f"'{listing}' shows a larger log than the archive")
+        self.follow(halve_archive(), 1)
 
     def bookie_in(self, text: str) -> Bookie | None:
         return next((bookie for bookie in self.cluster.bookies

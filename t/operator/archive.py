@@ -28,5 +28,15 @@ def fill_disks(cluster: Cluster, seed: int) -> None:
              f"{bookie.disk.used_share():.0%} of its disk")
 
 
+def halve_archive() -> str:
+    """Return the command that deletes the older ledgers, and expect only the rest."""
+    rows = [line.split("\t")
+            for line in output_of("bk-ledger", "list", "archive").splitlines()]
+    half = len(rows) // 2
+    path = Path("archive")
+    path.write_bytes(path.read_bytes()[sum(int(row[3]) for row in rows[:half]):])
+    return f"bk-ledger truncate --before {rows[half][0]} archive"
+
+
 def verify_archive() -> None:
     output_of("sh", "-c", "bk-read --raw archive | cmp - archive")
