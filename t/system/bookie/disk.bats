@@ -28,7 +28,7 @@ fill_until_failure() {
 fill() {
 	[ -p input ] || mkfifo input
 	start add bk-add -o '%s\n' "$1" input
-	exec 7>input
+	exec 7<>input # This does not block if the writer has already failed.
 	echo first >&7
 	wait_until 60 test -s add.out
 	"${2:-true}"
@@ -147,6 +147,8 @@ has_acked() {
 	bk-ledger close big
 	has_acked "$(wc -l <acked)"
 	bk-ledger delete -y big
+	# The restarted bookie may also be writable until its first flush fills the disk.
+	wait_until 60 grep -q 'entry logs that hold no live data' b1.log
 	wait_until 60 mode_is writable
 	fill big
 	bk-ledger delete -y big
