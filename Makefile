@@ -190,8 +190,8 @@ archives_of = $(call archives,$(if $(filter hub_%,$(notdir $(1))),hub-relay,$(if
 	$(filter export,$(notdir $(1))),bk-ledger,bk-bookied)))
 test_archives = $(call archives,bk-bookied bk-ledger)
 
-.PHONY: all wire tests benches html demo check check-all check-rest check-unit \
-	check-bats check-ops check-recipes check-interop check-deep check-long \
+.PHONY: all wire tests system-tests benches html demo check check-all check-rest \
+	check-unit check-bats check-ops check-recipes check-interop check-deep check-long \
 	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
 	fuzzers lint print-warnings format install install-programs install-library \
 	uninstall check-vm explore coverage dist deb clean FORCE
@@ -203,7 +203,9 @@ all: $(private) $(private_shared) $(programs:%=$(BUILD)/bin/%) wire $(libbk_file
 
 wire: $(BUILD)/lib/libbkwire.a $(wire_headers:lib/%=$(BUILD)/include/bkwire/%)
 
-tests: all $(units) $(helpers) $(cluster) $(powerloss) $(preloads)
+tests: system-tests $(units) $(powerloss)
+
+system-tests: all $(helpers) $(cluster) $(preloads)
 
 benches: all $(benches) $(BUILD)/t/helper/wan
 
@@ -484,7 +486,9 @@ check-all: prepare-java
 	$(run_tests) quick slow ops acceptance interop
 
 # With "make check", this runs every test case; t/README describes the selection.
-check-rest: prepare-deep prepare-java
+check-rest: prepare-java
+	@$(parallel) fuzz
+	@$(parallel) system-tests SAN=1
 	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) ci
 
 check-unit: prepare-quick

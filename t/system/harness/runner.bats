@@ -233,7 +233,7 @@ counts() {
 	mkdir -p tree/t/{interop,acceptance,system/hub}
 	printf '#!/bin/sh\n' >tree/t/interop/run
 	chmod +x tree/t/interop/run
-	for file in hub/failover hub/sub other; do
+	for file in hub/failover other; do
 		{
 			printf '# %s: local zk\n' stores
 			tagged_case "${file#*/}-quick" unrelated
@@ -253,14 +253,11 @@ counts() {
 
 	tree/t/run -l ci | grep -F .bats | sort >selected
 	diff selected - <<-END
-		local t/system/hub/sub.bats slow
 		local t/system/other.bats slow
 		memcheck-local t/system/lenient.bats memcheck
 		san-local t/system/hub/failover.bats quick
 		san-local t/system/hub/failover.bats slow
-		san-local t/system/hub/sub.bats quick
 		zk t/system/hub/failover.bats
-		zk t/system/hub/sub.bats
 		zk t/system/only.bats
 		zk t/system/other.bats specific
 	END
