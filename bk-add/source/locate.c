@@ -342,21 +342,25 @@ was_reused(const struct scan *scan, const struct generation *g)
 }
 
 /* Return whether `c` may be a later generation that only shares a header with `g`. If it
- * is the generation's own file, that takes a rotation, which leaves a new file. */
+ * is the generation's own file, that takes a rotation, which leaves a new file or
+ * reuses a rotated one. */
 static bool
 may_share_header(const struct scan *scan, const struct generation *g,
     const struct candidate *c)
 {
 	const struct source *s = scan->s;
+	bool reuses = s->recycles || s->live.nlinks > 1;
 
 	for (struct candidate *other = scan->files;
 	     other < scan->files + scan->n; other++)
 		if (other != c && !other->live && !other->taken &&
 		    has_likely_name(s, other) &&
-		    other->file->info.birth > s->horizon.created &&
+		    (reuses || other->file->info.birth > s->horizon.created) &&
 		    mark_matches(&g->p.head, other->file, source_key(s, &g->p)))
 			return (true);
-	return (!is_same_file(g, c) && generation_has_header(s, g));
+	return (
+	    (!is_same_file(g, c) || (g->p.rotated && (c->live || reuses))) &&
+	    generation_has_header(s, g));
 }
 
 /* Warn if `c` may only share a header with `g`, and lacks bytes that were seen but not
