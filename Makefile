@@ -511,7 +511,7 @@ check-deep: prepare-deep
 	$(run_tests) sim powerloss fuzz san
 
 check-long: prepare-java prepare-deep
-	$(run_tests) long powerloss-all zk t/ops/endurance.bats sim fuzz san
+	$(run_tests) long powerloss-all zk acceptance ops sim fuzz san
 
 check-vm:
 	@.ci/install build deb vm
