@@ -516,7 +516,7 @@ may_follow_unread(const struct position *p, size_t i)
 }
 
 /* Return whether this process has watched the file, without noticing a loss, since
- * a generation of `p` was at the path that precedes all unread ones. */
+ * the path held a generation of `p` that precedes all unread ones. */
 static bool
 has_witnessed(const struct source *s, const struct position *p)
 {
