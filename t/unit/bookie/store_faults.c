@@ -67,7 +67,8 @@ run_loop(void)
 static bool
 is_acknowledged(enum bk_status status, uint64_t position)
 {
-	while (status == BK_OK && f.synced < position && !f.is_readonly)
+	while (status == BK_OK && f.synced < position &&
+	    !store_readonly(f.store, NULL))
 		run_loop();
 	if (status != BK_OK && disk_fault_failed() == 0)
 		note_violation("refused without a fault", -1, status);
