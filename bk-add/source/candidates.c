@@ -379,12 +379,16 @@ static void
 learn_from_link(void *arg, const struct directory *d,
     const struct directory_entry *e)
 {
-	struct source *s = arg;
+	struct scan *scan = arg;
+	struct source *s = scan->s;
 
 	(void)d;
-	if (file_info_is(&e->info, s->live.inode, s->live.birth) &&
-	    strcmp(e->name, target_name(s)) != 0 &&
-	    strcmp(e->name, path_name(s->path)) != 0)
+	if (!file_info_is(&e->info, s->live.inode, s->live.birth) ||
+	    strcmp(e->name, target_name(s)) == 0 ||
+	    strcmp(e->name, path_name(s->path)) == 0)
+		return;
+	scan->has_link = true;
+	if (s->horizon.shape == 0)
 		(void)source_learn_shape(s, e->name);
 }
 
@@ -399,9 +403,9 @@ add_related(struct scan *scan, struct directory *d)
 		directory_find_related(d, target_name(s), add_if_related, scan);
 	/* rotatelogs makes the path a hard link to its newest file, whose own name then
 	 * shows how the others are named. */
-	if (s->live.nlinks > 1 && s->horizon.shape == 0)
+	if (s->live.nlinks > 1)
 		directory_find(d, KEY_INODE, s->live.inode, "", 0,
-		    learn_from_link, scan->s);
+		    learn_from_link, scan);
 	for (size_t i = 0; i < s->n; i++) {
 		struct query q = {.scan = scan, .g = s->generations[i]};
 

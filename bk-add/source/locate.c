@@ -341,15 +341,15 @@ was_reused(const struct scan *scan, const struct generation *g)
 		    g->p.inode != scan->s->horizon.inode)));
 }
 
-/* Return whether `c` may be a later generation that only shares a header with `g`. If it
- * is the generation's own file, that takes a rotation, which leaves a new file or
- * reuses a rotated one. */
+/* Return whether `c` may be a later generation that only shares a header with `g`. If `c`
+ * is the generation's own file, this requires evidence of a rotation: a new rotated file,
+ * or a rotator that reuses its files. */
 static bool
 may_share_header(const struct scan *scan, const struct generation *g,
     const struct candidate *c)
 {
 	const struct source *s = scan->s;
-	bool reuses = s->recycles || s->live.nlinks > 1;
+	bool reuses = s->recycles || scan->has_link;
 
 	for (struct candidate *other = scan->files;
 	     other < scan->files + scan->n; other++)

@@ -38,6 +38,8 @@ struct scan {
 	bool may_retry;  /* True if the result can wait for a later scan. */
 	bool widened;    /* True once scan_add_young() has run. */
 	bool failed;     /* True if the scan must be repeated. */
+	/* True if a listed directory has another name for the live file. */
+	bool has_link;
 };
 
 /* candidates.c */

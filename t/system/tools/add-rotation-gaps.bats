@@ -323,3 +323,15 @@ compress_unread_copy() {
 	resume
 	has 2
 }
+
+@test "a hard link in a backup does not turn a rewritten last line into a loss" {
+	printf 'header\nold\n' >"$file.1"
+	tick
+	printf 'header\n1\nprogress 10%%' >"$file"
+	cp -al logs backup
+	resume
+	truncate -s 9 "$file"
+	echo 2 >>"$file"
+	resume
+	[ "$(bk-read log)" = $'header\n1\n2' ]
+}
