@@ -202,7 +202,7 @@ open_writer(struct appender *a, const struct target_writer_events *events)
 	/* The stored position is still valid, so a later run can renew it. */
 	if (!a->o->fence && work_to_do(a) != WORK_ENTRIES) {
 		bk_log(BK_LOG_INFO,
-		    "%s: there are no new lines, and the position was not renewed: %s",
+		    "%s: no new lines to store; cannot update the stored position: %s",
 		    a->o->target, bk_runtime_status_text(a->s, status));
 		return (end_idle(a));
 	}

@@ -18,11 +18,11 @@ struct tracker {
 	 * before each attempt to open the log, without the writer lock. It
 	 * blocks. */
 	enum bk_status (*search)(void *arg);
-	/* Return what the run has to write after search(). If this is NULL, it
-	 * always has entries. */
+	/* Return what the run has to write after search(). A NULL pointer
+	 * stands for WORK_ENTRIES. */
 	enum tracker_work (*work)(void *arg);
-	/* End the input without opening the log. This follows a result of work()
-	 * other than WORK_ENTRIES. */
+	/* End the input without opening the log. This is called only after
+	 * work() has returned WORK_NONE or WORK_POSITION. */
 	void (*end)(void *arg);
 	/* Record the position in `next`, the metadata of a new ledger. Return
 	 * BK_EVERSION if the result of search() is out of date. */

@@ -292,7 +292,7 @@ follow_is_idle(struct follow *f)
 }
 
 bool
-follow_is_position_old(const struct follow *f)
+follow_needs_update(const struct follow *f)
 {
 	return (f->source.modified);
 }

@@ -44,7 +44,7 @@ bool follow_is_gone(const struct follow *f);
  * follow_seek() first. */
 bool follow_is_idle(struct follow *f);
 /* Return whether the stored position needs an update. */
-bool follow_is_position_old(const struct follow *f);
+bool follow_needs_update(const struct follow *f);
 /* End the input, after follow_is_idle() has returned true. */
 void follow_end_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */

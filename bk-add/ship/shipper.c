@@ -54,7 +54,7 @@ work(void *arg)
 
 	if (!resume_is_recorded(sh->resume) || !follow_is_idle(sh->follow))
 		return (WORK_ENTRIES);
-	return (follow_is_position_old(sh->follow) ? WORK_POSITION : WORK_NONE);
+	return (follow_needs_update(sh->follow) ? WORK_POSITION : WORK_NONE);
 }
 
 static void

@@ -416,8 +416,8 @@ is_younger(const struct generation *g, const struct candidate *c)
 }
 
 /* Return whether `g` is to be read after the new file `c`. A time that a compressor has
- * renewed does not show that `c` continues the live file. The live file may also have
- * been written since the scan listed it. */
+ * renewed does not show that `c` continues the live file. The generation's own time
+ * counts too, because the live file may have been written since the scan listed it. */
 static bool
 belongs_after(const struct source *s, const struct generation *g,
     const struct candidate *c)

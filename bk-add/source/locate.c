@@ -186,6 +186,8 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	if (!has_likely_name(scan->s, c) &&
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);
+	if (mtime >= p->mtime)
+		return (true);
 	/* logrotate gives a compressed copy the time of the original. */
 	if (seen && p->seen.len > 0 &&
 	    (p->seen.end <= HEADER_MAX || p->offset < SAMPLE_MAX) &&
@@ -193,11 +195,10 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 	    ((p->rotated && !repeated) || mtime >= s->horizon.modified) &&
 	    content_size(c->file) == p->seen.end)
 		return (true);
-	return (mtime >= p->mtime ||
-	    (uniform ?
-		    mtime == p->mtime - p->mtime % BK_SECOND :
-		    mtime >= p->mtime - COPY_SLACK || p->offset >= SAMPLE_MAX ||
-			p->mtime > bk_wall_ms() * BK_MS));
+	if (uniform)
+		return (mtime == p->mtime - p->mtime % BK_SECOND);
+	return (mtime >= p->mtime - COPY_SLACK || p->offset >= SAMPLE_MAX ||
+	    p->mtime > bk_wall_ms() * BK_MS);
 }
 
 static bool

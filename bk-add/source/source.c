@@ -192,8 +192,9 @@ conclude(struct scan *scan)
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
 	/* The first scan opens the file before it can receive events. A later scan may have
-	 * consumed events for files that it did not list. If a scan has read no event, those
-	 * about a new file at the path are still queued, and will count it. */
+	 * consumed events for files that it did not list. If this scan has read no event, the
+	 * events for a new file at the path are still queued, and the file is counted when
+	 * they are read. */
 	s->arrivals = (struct arrivals){.incomplete = !same_file &&
 		(!s->scanned || s->events != scan->events),
 	    .occupant = same_file || s->events == scan->events ?
@@ -506,8 +507,8 @@ restart(struct source *s)
 	}
 }
 
-/* Return whether unread generations, which `p` does not record, may precede its
- * generation number `i`. */
+/* Return whether generation `i` of `p` may follow unread generations that `p` does not
+ * record. */
 static bool
 may_follow_unread(const struct position *p, size_t i)
 {
@@ -515,8 +516,8 @@ may_follow_unread(const struct position *p, size_t i)
 	    p->generations[i].offset <= progress_start(&p->generations[i]));
 }
 
-/* Return whether this process has watched the file, without noticing a loss, since
- * the path held a generation of `p` that precedes all unread ones. */
+/* Return whether this process has watched the path, without noticing a loss, since
+ * it held the newest generation of `p` that follows no unread one. */
 static bool
 has_witnessed(const struct source *s, const struct position *p)
 {

@@ -209,7 +209,7 @@ seek(struct shipper *sh)
 	    follow_settle(sh->follow) != BK_OK)
 		return (false);
 	if (last == NULL || !follow_is_idle(sh->follow) ||
-	    follow_is_position_old(sh->follow))
+	    follow_needs_update(sh->follow))
 		return (true);
 	follow_end_idle(sh->follow);
 	return (false);

@@ -29,7 +29,10 @@ def fill_disks(cluster: Cluster, seed: int) -> None:
 
 
 def halve_archive() -> str:
-    """Return the command that deletes the older ledgers, and expect only the rest."""
+    """Return the command that deletes the older half of the ledgers.
+
+    Their data is removed from the expected content.
+    """
     rows = [line.split("\t")
             for line in output_of("bk-ledger", "list", "archive").splitlines()]
     half = len(rows) // 2

@@ -147,7 +147,8 @@ has_acked() {
 	bk-ledger close big
 	has_acked "$(wc -l <acked)"
 	bk-ledger delete -y big
-	# The restarted bookie may also be writable until its first flush fills the disk.
+	# Wait for garbage collection, because a restarted bookie can be writable before
+	# it has freed any space.
 	wait_until 60 grep -q 'entry logs that hold no live data' b1.log
 	wait_until 60 mode_is writable
 	fill big
