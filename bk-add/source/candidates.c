@@ -299,10 +299,13 @@ add_rotated(void *arg, const char *path, int error)
 
 	if (error != 0)
 		return;
-	if (fs_stat(path, FS_DIRECTORY, &info) == 0)
+	if (fs_stat(path, FS_DIRECTORY, &info) == 0) {
 		add_directory(scan, path);
-	else if ((c = add_file(scan, path)) != NULL)
+	} else if ((c = add_file(scan, path)) != NULL) {
 		c->trusted = true;
+		scan->has_link |= c->live && scan->s->live.nlinks > 1 &&
+		    strcmp(path_name(path), path_name(scan->s->path)) != 0;
+	}
 }
 
 static int

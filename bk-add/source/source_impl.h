@@ -38,7 +38,7 @@ struct scan {
 	bool may_retry;  /* True if the result can wait for a later scan. */
 	bool widened;    /* True once scan_add_young() has run. */
 	bool failed;     /* True if the scan must be repeated. */
-	/* True if a listed directory has another name for the live file. */
+	/* True if a hard link to the live file is among the listed files. */
 	bool has_link;
 };
 
