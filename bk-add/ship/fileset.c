@@ -336,8 +336,10 @@ fileset_finish(struct fileset *set)
 
 	if (set->numbers == set->ignored && !o->follow &&
 	    set->status == EX_OK) {
-		bk_log(BK_LOG_ERROR, "%s: no file matches this pattern",
-		    o->resume);
+		bk_log(BK_LOG_ERROR, "%s: no file matches this pattern%s",
+		    o->resume,
+		    o->nexcluded > 0 ? ", except any that --exclude names" :
+				       "");
 		return (EX_NOINPUT);
 	}
 	RB_FOREACH(f, file_paths, &set->paths) {
