@@ -138,7 +138,7 @@ void bk_usage(const char *fmt, ...)
  * log how to quote it. Call this after reporting a bad operand. bk_usage() calls
  * it too. */
 void bk_opt_suggest_quotes(void);
-/* Return whether `operand` could be the rest of an option's size or time. */
+/* Return whether `operand` could be the rest of an option's size, time or count. */
 bool bk_opt_may_be_value(const char *operand);
 
 /* Warn if `text` contains a byte order mark or a carriage return, and return

@@ -24,6 +24,8 @@
 #include "env/env.h"
 
 #include <bsd/string.h>
+#include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 /* A retention size from this many bytes on is plausible without a unit. */
@@ -42,12 +44,15 @@ static struct {
 	bool only_warns;
 } split;
 
-/* The words that follow a size or time without a unit. Each may be a unit that is
- * not accepted, as in "--older 1 month". */
+/* The words that follow a number and may be meant as its unit, although the option
+ * does not accept them, as in "--older 1 month" or "--count 7 days". */
 static struct {
 	const char *words[8];
 	size_t n;
 } after_number;
+
+/* True if the command line gives a retention limit. */
+static bool has_retention;
 
 /* Return whether `text` is a size or time of the kind that the option's
  * type allows. In a list of limits, only the last one is examined. */
@@ -79,6 +84,39 @@ bk_opt_is_bare_number(const char *text)
 	    strpbrk(text, "123456789") != NULL);
 }
 
+/* Return whether `word` may be meant as the unit of the option's `value`. Any word may
+ * be the unit of a size or time. A count has no unit, so only a known one is suspect. */
+static bool
+may_be_unit(const struct bk_opt *o, const char *value, const char *word)
+{
+	char text[sizeof(split.value)];
+	const char *why;
+	int64_t n;
+
+	if (!bk_opt_is_bare_number(value))
+		return (false);
+	if (bk_opt_type_has(o->arg, BK_TYPE_SIZE | BK_TYPE_TIME))
+		return (true);
+	(void)snprintf(text, sizeof(text), "1 %s", word);
+	return (o->kind == BK_OPT_INT &&
+	    (bk_parse_time(text, &n, &why) == 0 ||
+		bk_parse_size(text, &n, &why) == 0));
+}
+
+/* Return whether `text` is a number that is followed only by letters, such as "12hrs". */
+static bool
+has_quantity_form(const char *text)
+{
+	if (!isdigit((unsigned char)*text))
+		return (false);
+	text += strspn(text, "0123456789.");
+	if (text[-1] == '.')
+		return (false);
+	while (isalpha((unsigned char)*text))
+		text++;
+	return (*text == '\0');
+}
+
 void
 bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 {
@@ -89,8 +127,8 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 		bk_usage("option --%s: '%s' is ambiguous; write --%s=%s, "
 			 "or put -- before it if it is a name",
 		    o->name, *rest, o->name, *rest);
-	if (value != NULL && *rest != NULL && bk_opt_is_bare_number(value) &&
-	    bk_opt_type_has(o->arg, BK_TYPE_SIZE | BK_TYPE_TIME) &&
+	has_retention |= (o->flags & BK_OPT_RETENTION) != 0;
+	if (value != NULL && *rest != NULL && may_be_unit(o, value, *rest) &&
 	    after_number.n <
 		sizeof(after_number.words) / sizeof(*after_number.words))
 		after_number.words[after_number.n++] = *rest;
@@ -132,7 +170,7 @@ is_split(void)
 bool
 bk_opt_may_be_value(const char *operand)
 {
-	return (is_split() ||
+	return (is_split() || (has_retention && has_quantity_form(operand)) ||
 	    bk_is_among(operand, after_number.words, after_number.n));
 }
 

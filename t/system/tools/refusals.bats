@@ -91,6 +91,22 @@ mix() {
 	[ "$(bk-ledger compact --status -o '%S')" != paused ]
 }
 
+@test "truncate skips no missing operand that could be the rest of its limit" {
+	local limit
+	populate
+	snapshot >before
+	for limit in 'older 1ms 12h' 'older 1ms 1.5hrs' 'size 1B 500M' 'size 1B and 2G' \
+	    'count 1 k' 'count 1 weeks'; do
+		# shellcheck disable=SC2086 # several words
+		refused 66 bk-ledger truncate -y --$limit a
+	done
+	run -66 bk-ledger truncate -y --size 1B 2030-01-01 20300101.log a
+	run -66 bk-ledger truncate -y --count 1 typo days
+	run -66 bk-ledger delete -y 12h b
+	[ "$(bk-read a days | xargs)" = '3 3' ]
+	run -66 bk-read b
+}
+
 @test "a removal reports a missing operand and goes on" {
 	populate
 	run -66 --separate-stderr bk-ledger truncate -y --count 1 a typo days
