@@ -99,10 +99,10 @@ has_time_of_finished(const struct source *s, const struct candidate *c)
 static bool
 is_later_copy(const struct source *s, const struct candidate *c)
 {
-	const struct generation *g = s->n > 0 ? s->generations[s->n - 1] : NULL;
+	const struct generation *g = live_generation(s);
 	int64_t size;
 
-	if (g == NULL || !g->live || g->file == NULL || g->p.head.len == 0 ||
+	if (g == NULL || g->file == NULL || g->p.head.len == 0 ||
 	    c->membership != MEMBER_MATCH || c->file->info.size == 0 ||
 	    (!s->resumed && c->file->info.mtime <= s->group->first_run) ||
 	    !mark_is_prefix(g->file, g->p.head.end, c->file))

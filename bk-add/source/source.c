@@ -65,7 +65,7 @@ report_early_losses(struct source *s)
 	}
 }
 
-static struct generation *
+struct generation *
 live_generation(const struct source *s)
 {
 	for (size_t i = s->n; i-- > 0;)

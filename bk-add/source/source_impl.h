@@ -147,6 +147,8 @@ bool group_reads_elsewhere(const struct source *s,
 
 /* source.c */
 
+/* Return the generation whose file is at the path, or NULL. */
+struct generation *live_generation(const struct source *s);
 /* Note that lines may be lost. Return whether the caller must warn about it. */
 bool source_note_loss(struct source *s);
 
