@@ -32,6 +32,13 @@
 #define PAUSE_MAX (60 * BK_SECOND)
 #define BOOKIES_MAX 4096
 
+enum need {
+	/* The ledger was in the first listing, so it may be too old for a check. */
+	NEEDS_AGE,
+	NEEDS_CHECK,
+	NEEDS_NOTHING, /* The ledger is settled. */
+};
+
 struct refill {
 	struct bk_client *c;
 	struct refill_options options;
@@ -39,8 +46,7 @@ struct refill {
 	struct bk_event wake;
 	int64_t oldest_ms; /* Ledgers closed before this time are skipped. */
 	int64_t *ids;      /* All ledgers, in ascending order. */
-	/* settled[i] is true if ids[i] needs no more checks. */
-	bool *settled;
+	enum need *needs;  /* One for each id; NULL before the first listing. */
 	size_t n;
 	struct bk_log_ratelimit unreadable_log, failure_log;
 };
@@ -112,9 +118,10 @@ refill_fragment(struct refill *r, int64_t id, const struct check_result *found,
 	bk_runs_fini(&result.lost);
 }
 
-/* Set *old if the ledger was closed before r->oldest_ms. */
+/* Settle the ledger if it was closed before r->oldest_ms. The metadata store's clock
+ * may be wrong, so the creation time from the writer's clock must agree. */
 static enum bk_status
-check_age(const struct refill *r, int64_t id, bool *old)
+check_age(const struct refill *r, int64_t id, enum need *need)
 {
 	struct bk_node_stat stat;
 	struct bk_ledger_meta m;
@@ -122,56 +129,60 @@ check_age(const struct refill *r, int64_t id, bool *old)
 	    bk_ledger_stat(r->c->tree, id, BK_NO_WATCH, &m, &stat);
 
 	if (status == BK_OK)
-		*old = m.state == BK_LEDGER_CLOSED && stat.modified_ms != 0 &&
-		    stat.modified_ms < r->oldest_ms;
+		*need = m.state == BK_LEDGER_CLOSED && stat.modified_ms != 0 &&
+			stat.modified_ms < r->oldest_ms &&
+			(!m.has_ctime || m.ctime_ms < r->oldest_ms) ?
+		    NEEDS_NOTHING :
+		    NEEDS_CHECK;
 	bk_ledger_meta_fini(&m);
 	return (status);
 }
 
 static enum bk_status
-refill_ledger(struct refill *r, int64_t id, bool *settled)
+refill_ledger(struct refill *r, int64_t id, enum need *need)
 {
 	static const struct replica_check_options options = {.deep = false};
 	struct check_result *found;
-	enum bk_status status = check_age(r, id, settled);
+	enum bk_status status =
+	    *need == NEEDS_AGE ? check_age(r, id, need) : BK_OK;
 
-	if (status != BK_OK || *settled ||
+	if (status != BK_OK || *need == NEEDS_NOTHING ||
 	    (status = replica_check_run(r->c, id, &options, &found)) != BK_OK)
 		return (status);
-	*settled =
-	    found->nfragments == 0 && found->meta.state == BK_LEDGER_CLOSED;
+	if (found->nfragments == 0 && found->meta.state == BK_LEDGER_CLOSED)
+		*need = NEEDS_NOTHING;
 	for (size_t i = 0; i < found->nfragments && !bk_fiber_cancelled(); i++)
 		refill_fragment(r, id, found, &found->fragments[i]);
 	check_result_free(found);
 	return (BK_OK);
 }
 
-/* Replace r->ids with a new list of all ledgers. A ledger that needed no more
- * checks keeps that state in r->settled. */
+/* Replace r->ids with a new list of all ledgers. A known ledger keeps its state. One that
+ * appears after the first listing is new, whatever the clocks say. */
 static enum bk_status
 list_ledgers(struct refill *r)
 {
-	bool *settled;
+	enum need *needs, unknown = r->needs == NULL ? NEEDS_AGE : NEEDS_CHECK;
 	int64_t *ids;
 	size_t n;
 	enum bk_status status = bk_all_ledgers(r->c->tree, &ids, &n);
 
 	if (status != BK_OK)
 		return (status);
-	if ((settled = calloc(n + 1, sizeof(*settled))) == NULL) {
+	if ((needs = calloc(n + 1, sizeof(*needs))) == NULL) {
 		free(ids);
 		return (BK_ENOMEM);
 	}
 	for (size_t i = 0, old = 0; i < n; i++) {
 		while (old < r->n && r->ids[old] < ids[i])
 			old++;
-		settled[i] =
-		    old < r->n && r->ids[old] == ids[i] && r->settled[old];
+		needs[i] = old < r->n && r->ids[old] == ids[i] ? r->needs[old] :
+								 unknown;
 	}
 	free(r->ids);
-	free(r->settled);
+	free(r->needs);
 	r->ids = ids;
-	r->settled = settled;
+	r->needs = needs;
 	r->n = n;
 	return (BK_OK);
 }
@@ -188,8 +199,8 @@ run_pass(struct refill *r)
 		return;
 	for (size_t i = r->n;
 	     i-- > 0 && !bk_response_lost(status) && status != BK_ECANCELED;)
-		if (!r->settled[i])
-			status = refill_ledger(r, r->ids[i], &r->settled[i]);
+		if (r->needs[i] != NEEDS_NOTHING)
+			status = refill_ledger(r, r->ids[i], &r->needs[i]);
 }
 
 static void
@@ -237,6 +248,6 @@ refill_free(struct refill *r)
 		return;
 	bk_fiber_cancel(&r->fiber);
 	free(r->ids);
-	free(r->settled);
+	free(r->needs);
 	free(r);
 }
