@@ -50,6 +50,7 @@ log_list(struct shard *s, struct job_list *l, bool all)
 {
 	uint64_t consumed = topics_consumed(s->topics, l->topic,
 	    topics_sub_find(s->topics, l->topic, l->subscriber));
+	int64_t now_ms = shard_clock_ms(s);
 	struct bk_buf jobs = {0};
 
 	for (size_t i = 0; i < l->n; i++) {
@@ -58,7 +59,7 @@ log_list(struct shard *s, struct job_list *l, bool all)
 
 		if (j->id > consumed &&
 		    (is_done ? j->dirty && j->logged : j->dirty || all) &&
-		    job_record_put(j, &jobs) == -1) {
+		    job_record_put(j, now_ms, &jobs) == -1) {
 			shard_fail(s, BK_ENOMEM);
 			bk_buf_fini(&jobs);
 			return;
@@ -160,17 +161,19 @@ job_log_replay_tries(struct shard *s, const struct record *r,
 	return (BK_OK);
 }
 
-/* A job's times are on the clock of an earlier owner. If that clock had already
- * passed `now_ms`, shift them, so that the job does not wait for the difference. */
+/* A job's times are on the clock of an earlier owner, which may have been ahead. The job
+ * therefore waits no longer than its record says. The records of older hubs lack that
+ * wait, so their times are shifted if the log shows that the clock had passed `now_ms`. */
 static void
 adjust_times(struct job *j, int64_t latest_ms, int64_t now_ms)
 {
 	int64_t ahead_ms = MAX(latest_ms, (int64_t)j->since * 1000) - now_ms;
 
-	if (ahead_ms <= 0)
-		return;
-	if (j->due_ms != 0)
+	if (j->delay_ms > 0)
+		j->due_ms = MIN(j->due_ms, now_ms + j->delay_ms);
+	else if (j->due_ms != 0 && ahead_ms > 0)
 		j->due_ms = MAX(j->due_ms - ahead_ms, now_ms);
+	j->delay_ms = 0;
 	j->since = MIN(j->since, (uint32_t)(now_ms / 1000));
 }
 

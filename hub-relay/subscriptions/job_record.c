@@ -1,7 +1,11 @@
 /* job_record.c - encodes and decodes jobs, as sequences of varints. */
 #include "hub-relay/subscriptions/job_record.h"
 
+#include <sys/param.h>
+
 #define VERSION 1
+/* The bits of the flags from this one upwards hold the wait. Older hubs ignore them. */
+#define WAIT_SHIFT 8
 
 enum {
 	FLAG_DONE = 1, /* no further fields follow */
@@ -41,10 +45,20 @@ job_record_get_head(struct bk_cursor *c, struct job_record_head *head)
 	return (c->failed ? BK_EBADMETA : BK_OK);
 }
 
-int
-job_record_put(const struct job *j, struct bk_buf *out)
+/* Return the time until the job is due, which is at least 1, or 0 if it has no such time. */
+static uint64_t
+wait_of(const struct job *j, int64_t now_ms)
 {
-	unsigned flags = (j->state == JOB_HELD ? FLAG_HELD : 0U) |
+	return (j->due_ms != 0 ?
+		(uint64_t)MIN(MAX(j->due_ms - now_ms, 1), UINT32_MAX) :
+		0);
+}
+
+int
+job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out)
+{
+	uint64_t flags = wait_of(j, now_ms) << WAIT_SHIFT |
+	    (j->state == JOB_HELD ? FLAG_HELD : 0U) |
 	    (j->started ? FLAG_STARTED : 0U) |
 	    (job_stays_alone(j) ? FLAG_ALONE : 0U) |
 	    (j->suspect ? FLAG_SUSPECT : 0U) |
@@ -71,6 +85,7 @@ job_record_get(struct bk_cursor *c, struct job *j)
 		j->alone = (flags & FLAG_ALONE) != 0;
 		j->suspect = (flags & FLAG_SUSPECT) != 0;
 		j->orphaned = (flags & FLAG_ORPHANED) != 0;
+		j->delay_ms = (uint32_t)(flags >> WAIT_SHIFT);
 		j->holder = (uint32_t)bk_cursor_varint(c);
 		j->since = (uint32_t)bk_cursor_varint(c);
 		j->tries = (uint32_t)bk_cursor_varint(c);

@@ -12,11 +12,12 @@ struct job_record_head {
 
 /* The put functions append to `out`, and return 0, or -1 when out of memory. */
 int job_record_put_head(const struct job_record_head *head, struct bk_buf *out);
-int job_record_put(const struct job *j, struct bk_buf *out);
+int job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out);
 /* Return BK_OK, BK_EBADMETA, or BK_ENEWER for an unknown version. */
 enum bk_status job_record_get_head(struct bk_cursor *c,
     struct job_record_head *head);
-/* Decode one job, and return false if it is malformed. */
+/* Decode one job, and return false if it is malformed. Its `delay_ms` is the time that it
+ * still had to wait when it was encoded, or 0 if that is unknown. */
 bool job_record_get(struct bk_cursor *c, struct job *j);
 
 #endif

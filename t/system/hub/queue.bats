@@ -87,6 +87,23 @@ has_two_owners() {
 	[ "$(sub -s x --shared --drain t)" = 1 ]
 }
 
+@test "a retry does not wait for a clock that was wrong only during a later try" {
+	minimal_region
+	publish_backlog 1
+	start a hub-sub -s x --shared --retry-delay 300ms,300ms t -- false
+	wait_until 60 grep -q retrying a.log
+	stop a
+	stop h1
+	LD_PRELOAD=$build/t/preload/clock_jump.so start_hub h1
+	start a hub-sub -s x --shared --retry-delay 300ms,300ms t -- false
+	wait_until 60 grep -q retrying a.log
+	stop a
+	stop h1
+	start_hub h1
+	start a hub-sub -s x --shared t
+	wait_until 30 grep -qx 1 a.out
+}
+
 @test "messages that a filter skips count as finished" {
 	minimal_region
 	sub -s x -c 0 --where k=1 t

@@ -100,9 +100,10 @@ jobs(void)
 
 	bk_buf_init(&b);
 	if (job_record_put_head(&(struct job_record_head){1, 2}, &b) == -1 ||
-	    job_record_put(&held, &b) == -1 || job_record_put(&alone, &b) == -1)
+	    job_record_put(&held, 2, &b) == -1 ||
+	    job_record_put(&alone, 2, &b) == -1)
 		errx(1, "cannot encode jobs");
-	format_put("jobs of a subscription", job_record_put(&done, &b), &b);
+	format_put("jobs of a subscription", job_record_put(&done, 2, &b), &b);
 }
 
 static void
