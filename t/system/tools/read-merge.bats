@@ -143,8 +143,11 @@ prints() {
 	for i in {1..60}; do
 		bk-add "app.$i" large
 	done
+	# The slow clock stretches the request timeout, because a busy machine may need
+	# longer than that for the first entries of all logs.
+	unset FAKETIME_DONT_FAKE_MONOTONIC
 	measure() {
-		ASAN_OPTIONS=${ASAN_OPTIONS-}:quarantine_size_mb=0 \
+		ASAN_OPTIONS=${ASAN_OPTIONS-}:quarantine_size_mb=0 with_clock '+0 x0.1' \
 		    /usr/bin/time -f %M -o "$1" bk-read --match 'app.*' "${@:2}" | cksum
 	}
 	[ "$(measure merged --merge)" = "$(measure in-turn)" ]
