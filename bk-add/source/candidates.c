@@ -289,6 +289,18 @@ add_parent(struct scan *scan, const char *path)
 	free(real);
 }
 
+/* Note whether `path`, which leads to the live file, is another hard link to it. */
+static void
+note_link(struct scan *scan, const char *path)
+{
+	const struct source *s = scan->s;
+	char *real = s->live.nlinks > 1 ? fs_resolve(path) : NULL;
+
+	scan->has_link |=
+	    real != NULL && s->target != NULL && strcmp(real, s->target) != 0;
+	free(real);
+}
+
 /* Add a directory or file that --rotated names. */
 static void
 add_rotated(void *arg, const char *path, int error)
@@ -303,8 +315,8 @@ add_rotated(void *arg, const char *path, int error)
 		add_directory(scan, path);
 	} else if ((c = add_file(scan, path)) != NULL) {
 		c->trusted = true;
-		scan->has_link |= c->live && scan->s->live.nlinks > 1 &&
-		    strcmp(path_name(path), path_name(scan->s->path)) != 0;
+		if (c->live)
+			note_link(scan, path);
 	}
 }
 
@@ -384,14 +396,14 @@ learn_from_link(void *arg, const struct directory *d,
 {
 	struct scan *scan = arg;
 	struct source *s = scan->s;
+	char path[PATH_MAX + NAME_MAX + 1];
 
-	(void)d;
-	if (!file_info_is(&e->info, s->live.inode, s->live.birth) ||
-	    strcmp(e->name, target_name(s)) == 0 ||
-	    strcmp(e->name, path_name(s->path)) == 0)
+	if (!file_info_is(&e->info, s->live.inode, s->live.birth))
 		return;
-	scan->has_link = true;
-	if (s->horizon.shape == 0)
+	(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
+	note_link(scan, path);
+	if (s->horizon.shape == 0 && strcmp(e->name, target_name(s)) != 0 &&
+	    strcmp(e->name, path_name(s->path)) != 0)
 		(void)source_learn_shape(s, e->name);
 }
 

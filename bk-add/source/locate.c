@@ -337,7 +337,7 @@ was_reused(const struct scan *scan, const struct generation *g)
 
 	return (c != NULL && c->file->encoding == ENCODING_PLAIN && g->lost &&
 	    g->p.birth != 0 && g->p.head.len > 0 &&
-	    (scan->s->live.nlinks > 1 ||
+	    (scan->has_link ||
 		(g->p.rotated && progress_left(&g->p) <= 0 &&
 		    g->p.inode != scan->s->horizon.inode)));
 }

@@ -335,3 +335,59 @@ compress_unread_copy() {
 	resume
 	[ "$(bk-read log)" = $'header\n1\n2' ]
 }
+
+@test "the target of a symbolic link does not count as a hard link of the rotator" {
+	local target=$file file=logs/current.log
+	printf 'header\nold\n' >"$target.1"
+	tick
+	printf 'header\n1\nprogress 10%%' >"$target"
+	ln -s app.log "$file"
+	cp -al logs backup
+	resume --rotated "$target*"
+	truncate -s 9 "$target"
+	echo 2 >>"$target"
+	resume --rotated "$target*"
+	[ "$(bk-read log)" = $'header\n1\n2' ]
+}
+
+@test "-F does not mistake a truncated file with a link in a backup for a reused file" {
+	printf 'header\nold\n' >"$file.2"
+	tick
+	printf 'header\n1\n' >"$file"
+	cp -al logs backup
+	start w bk-add -F log "$file"
+	wait_until 60 ends_with 1
+	suspend_process w
+	cp "$file" "$file.1"
+	tick
+	printf 'header\n2\nprogress 10%%' >"$file"
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with 2
+	suspend_process w
+	truncate -s 9 "$file"
+	echo 3 >>"$file"
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with 3
+	run -1 grep 'may be missing' w.log
+}
+
+@test "a reused file is noticed if its link in another directory has the same name" {
+	local rotated suffix
+	for rotated in 'store/*' store; do
+		rm -rf store "$file"
+		mkdir store
+		printf 'header\nold\n' | tee store/app.log.1 >store/app.log.2
+		tick
+		printf 'header\npart' >store/app.log
+		ln store/app.log "$file"
+		bk-add --resume --rotated "$rotated" "log${#rotated}" "$file"
+		printf 'ial\nlost\n' >>"$file"
+		for suffix in .1 .2 ''; do
+			tick
+			printf 'header\nnew%s\n' "$suffix" >"store/app.log$suffix"
+			ln -f "store/app.log$suffix" "$file"
+		done
+		run -1 bk-add --resume --rotated "$rotated" "log${#rotated}" "$file"
+		[[ $output = *'lines may be missing from the log'* ]]
+	done
+}
