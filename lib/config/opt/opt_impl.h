@@ -40,6 +40,8 @@ int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
 void bk_opt_resolve_operands(const struct bk_program *p, char **operands,
     int n);
 
+/* Return whether `word` is a unit of size or time, including months and years. */
+bool bk_opt_is_unit(const char *word);
 /* Return whether `text`, or its last comma-separated part, is a nonzero number
  * without a unit. */
 bool bk_opt_is_bare_number(const char *text);

@@ -2,6 +2,7 @@
 #include "config/opt/opt.h"
 
 #include "base/text.h"
+#include "config/opt/opt_impl.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -15,6 +16,8 @@
 #define HOUR (3600 * SECOND)
 #define DIGITS "0123456789"
 #define TOO_LARGE "is too large"
+/* These units of time are refused, because their length varies. */
+#define CALENDAR_UNITS "mo month months y yr year years"
 
 struct unit {
 	const char *name; /* The spelling used in output. */
@@ -136,6 +139,15 @@ scale_term(const struct term *t, int64_t scale, int64_t *sum, const char **why)
 	return (0);
 }
 
+bool
+bk_opt_is_unit(const char *word)
+{
+	struct term t = {.unit = word, .nunit = strlen(word)};
+
+	return (find_scale(&t, sizes) != 0 || find_scale(&t, times) != 0 ||
+	    is_listed(t.unit, t.nunit, CALENDAR_UNITS));
+}
+
 int
 bk_parse_size(const char *text, int64_t *bytes, const char **why)
 {
@@ -172,8 +184,7 @@ bk_parse_time(const char *text, int64_t *ns, const char **why)
 			    "is ambiguous: M can mean minutes or months; "
 			    "write minutes as in 5min, and months in "
 			    "days, as in 150d"));
-		if (is_listed(t.unit, t.nunit,
-			"mo month months y yr year years"))
+		if (is_listed(t.unit, t.nunit, CALENDAR_UNITS))
 			return (refuse(why,
 			    "is ambiguous: months and years vary in "
 			    "length; write a number of days, such as 30d"));

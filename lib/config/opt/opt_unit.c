@@ -84,37 +84,35 @@ bk_opt_is_bare_number(const char *text)
 	    strpbrk(text, "123456789") != NULL);
 }
 
-/* Return whether `word` may be meant as the unit of the option's `value`. Any word may
- * be the unit of a size or time. A count has no unit, so only a known one is suspect. */
+/* Return whether `text` consists of numbers that are each followed only by letters,
+ * such as "12hrs" and "1h30m". */
 static bool
-may_be_unit(const struct bk_opt *o, const char *value, const char *word)
+has_quantity_form(const char *text)
 {
-	char text[sizeof(split.value)];
-	const char *why;
-	int64_t n;
+	while (isdigit((unsigned char)*text)) {
+		text += strspn(text, "0123456789.");
+		if (text[-1] == '.')
+			return (false);
+		while (isalpha((unsigned char)*text))
+			text++;
+		if (*text == '\0')
+			return (true);
+	}
+	return (false);
+}
 
+/* Return whether `word` may be meant as the rest of the option's `value`. Any word may
+ * be the unit of a size or time. A count has no unit, so only a known unit or another
+ * quantity is suspect. */
+static bool
+may_continue(const struct bk_opt *o, const char *value, const char *word)
+{
 	if (!bk_opt_is_bare_number(value))
 		return (false);
 	if (bk_opt_type_has(o->arg, BK_TYPE_SIZE | BK_TYPE_TIME))
 		return (true);
-	(void)snprintf(text, sizeof(text), "1 %s", word);
 	return (o->kind == BK_OPT_INT &&
-	    (bk_parse_time(text, &n, &why) == 0 ||
-		bk_parse_size(text, &n, &why) == 0));
-}
-
-/* Return whether `text` is a number that is followed only by letters, such as "12hrs". */
-static bool
-has_quantity_form(const char *text)
-{
-	if (!isdigit((unsigned char)*text))
-		return (false);
-	text += strspn(text, "0123456789.");
-	if (text[-1] == '.')
-		return (false);
-	while (isalpha((unsigned char)*text))
-		text++;
-	return (*text == '\0');
+	    (bk_opt_is_unit(word) || has_quantity_form(word)));
 }
 
 void
@@ -128,7 +126,7 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 			 "or put -- before it if it is a name",
 		    o->name, *rest, o->name, *rest);
 	has_retention |= (o->flags & BK_OPT_RETENTION) != 0;
-	if (value != NULL && *rest != NULL && may_be_unit(o, value, *rest) &&
+	if (value != NULL && *rest != NULL && may_continue(o, value, *rest) &&
 	    after_number.n <
 		sizeof(after_number.words) / sizeof(*after_number.words))
 		after_number.words[after_number.n++] = *rest;

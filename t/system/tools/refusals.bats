@@ -96,7 +96,8 @@ mix() {
 	populate
 	snapshot >before
 	for limit in 'older 1ms 12h' 'older 1ms 1.5hrs' 'size 1B 500M' 'size 1B and 2G' \
-	    'count 1 k' 'count 1 weeks'; do
+	    'older 1ms 12h30m' 'size 1B 1G500M' 'count 1 k' 'count 1 weeks' \
+	    'count 1 month' 'count 1 years' 'count 1 12h'; do
 		# shellcheck disable=SC2086 # several words
 		refused 66 bk-ledger truncate -y --$limit a
 	done
