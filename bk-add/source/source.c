@@ -516,8 +516,8 @@ may_follow_unread(const struct position *p, size_t i)
 	    p->generations[i].offset <= progress_start(&p->generations[i]));
 }
 
-/* Return whether this process has watched the path, without noticing a loss, since
- * it held the newest generation of `p` that follows no unread one. */
+/* Return whether this process has watched the path without noticing a loss, from
+ * the time when the path held the last generation of `p` that follows no unread one. */
 static bool
 has_witnessed(const struct source *s, const struct position *p)
 {

@@ -45,7 +45,7 @@ job_record_get_head(struct bk_cursor *c, struct job_record_head *head)
 	return (c->failed ? BK_EBADMETA : BK_OK);
 }
 
-/* Return the time until the job is due, which is at least 1, or 0 if it has no such time. */
+/* Return the milliseconds until the job is due (at least 1), or 0 if it has no due time. */
 static uint64_t
 wait_of(const struct job *j, int64_t now_ms)
 {

@@ -43,11 +43,13 @@ struct job {
 	uint64_t id;
 	int64_t due_ms;
 	struct job_load *load;
-	uint32_t size;     /* bytes that the job adds to `load` */
-	uint32_t holder;   /* client id of the latest consumer */
-	uint32_t since;    /* Unix time of the first delivery, in seconds */
-	uint32_t tries;    /* tries that have failed */
-	uint32_t delay_ms; /* the retry delay if the running try fails */
+	uint32_t size;   /* bytes that the job adds to `load` */
+	uint32_t holder; /* client id of the latest consumer */
+	uint32_t since;  /* Unix time of the first delivery, in seconds */
+	uint32_t tries;  /* tries that have failed */
+	/* The retry delay if the running try fails. In a decoded record, it is the wait
+	 * that was left when the record was written. */
+	uint32_t delay_ms;
 	/* Deliveries to workers, except those that were returned untouched. */
 	uint32_t deliveries;
 	/* The job_bit() of each worker in which a try has failed. */
