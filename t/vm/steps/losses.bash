@@ -17,16 +17,27 @@ enable_all_units bk-bookied@b2
 works
 
 # lose_store [UNIT...]: the store's files vanish, and a bookie and these units start.
+# The bookies have not yet collected a log that was deleted just before the dump.
 lose_store() {
+	bk-add -E 2 -W 2 -A 2 -m brief brief
 	follow display 'RESTORING METADATA'
+	bk-ledger delete -y brief
 	bk-ledger dump >ledgers.dump
 	rm -r /var/lib/bk-cluster/store/*
 	refers_to_restore 'does not exist'
 	systemctl start --no-block bk-bookied@b2 "$@"
 }
+
+# After a restore, the bookies cannot tell a deleted ledger from one that the dump lacks.
+resume_after_restore() {
+	follow display 'After either procedure' 3
+	follow advice 'bookie local keeps .* no metadata' 2
+	follow advice 'bookie b2 keeps .* no metadata' 2
+}
+
 lose_store
 follow advice 'has 0 bookie' 2
-follow display 'After either procedure' 3
+resume_after_restore
 works
 # A hub has used the new store, so loading the dump is not enough.
 lose_store hub-relay
@@ -36,7 +47,7 @@ follow display 'RESTORING METADATA'
 follow display 'From a dump' 3
 follow display 'After either procedure' 1
 check_restored
-follow display 'After either procedure' 3
+resume_after_restore
 works
 
 echo 'bk-bookied@b2.read-only yes' >>/etc/bk/config
