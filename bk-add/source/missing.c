@@ -165,7 +165,11 @@ scan_end_search(struct scan *scan, struct generation *g)
 		g->file == NULL && g->p.head.len > 0 &&
 		is_rotator_active(scan)))
 		return (false);
-	if ((c = next_suspect(scan, g)) != NULL) {
+	c = next_suspect(scan, g);
+	/* The search has overlooked any file that was renamed meanwhile. */
+	if (scan->may_retry && !scan_is_current(scan))
+		return (false);
+	if (c != NULL) {
 		s->suspect_end = (struct mark){0};
 		if (scan->may_retry && !content_is_compressed(c->file)) {
 			s->suspect_end =
