@@ -60,6 +60,27 @@ add() {
 	bk-add -E 1 -W 1 -A 1 "$@"
 }
 
+recorded() {
+	tree-check "$BK_CLUSTER" get -bk/generations/one
+}
+
+record_differs() {
+	local record
+	record=$(recorded) && [ "$record" != "$1" ]
+}
+
+# crash NAME: kills the bookie once the metadata store has recorded the earlier adds. The
+# bookie records them in the background, and its first update may have been under way.
+crash() {
+	local record
+	for _ in 1 2; do
+		record=$(recorded)
+		add -m line padding
+		wait_until 60 record_differs "$record"
+	done
+	stop "$1" KILL
+}
+
 has_address() {
 	[ "$(bk-ledger bookies -o '%s %a' "$1")" = "up 127.0.0.1:${port[$2]}" ]
 }
@@ -90,7 +111,7 @@ has_no_client() {
 	seq 100000 | add earlier
 	copy_running original clone
 	seq 100 | add numbers
-	stop original KILL
+	crash original
 	is_refused clone 74 'older copy.*--accept-damage'
 	start_machine original
 	bk-read numbers | cmp - <(seq 100)
@@ -117,7 +138,7 @@ has_no_client() {
 	echo first | add log
 	copy_running original old
 	echo second | add log
-	stop original KILL
+	crash original
 	mkdir mixed
 	cp -a old/journal original/data mixed
 	is_refused mixed 74 'older copy.*--accept-damage'
