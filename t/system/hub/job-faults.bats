@@ -37,6 +37,35 @@ load ../../lib/shell/jobs
 	    'dead-topic=first,dead-id=1,dead-subscriber=x,dead-reason=exit status 65' ]
 }
 
+has_published() {
+	kill -USR1 "${pid[h1]}"
+	grep -q "\"published\":$1," h1.log
+}
+
+# The right to publish is withdrawn while the dead letter waits for the bookie.
+@test "a message stays unacknowledged if the hub refuses its dead letter" {
+	local hub=(start_hub h1 --key-file key --peers-file peers)
+	minimal_region
+	stop h1
+	bk-bookied --keygen key
+	printf '127.0.0.1:%s plain\n' "${port[b1]}" >peers
+	echo '* plain subscribe=* publish=*' >>peers
+	"${hub[@]}"
+	sub -s dead-letter -c 0 dead
+	publish_backlog 1
+	start a hub-sub -s x --wait --dead-letter dead t -- "${record[@]}" "$await_go; exit 65"
+	wait_until 60 has_lines 1 ran
+	suspend_process b1
+	touch go
+	wait_until 60 has_published 2
+	stop h1 KILL
+	kill -CONT "${pid[b1]}"
+	sed -i 's/publish=.*/publish=t/' peers
+	"${hub[@]}"
+	wait_until 60 grep 'dead: permission denied; message 1 .* stays unacknowledged' a.log
+	lag_is 1
+}
+
 @test "dead letters that exceed the window of a publisher are all stored" {
 	minimal_region
 	sub -s x -c 0 t

@@ -77,6 +77,35 @@ has_all_topics() {
 	wait_until 120 has_all_topics
 }
 
+has_topics() {
+	[ "$(metric "$1" topics)" -gt 0 ]
+}
+
+# has_finished MESSAGE: this message of each topic is processed and acknowledged.
+has_finished() {
+	[ "$(grep " $1\$" w.out | sort -u | wc -l)" -eq "$TOPICS" ] &&
+	    [ "$(hub-sub -s y --lag --topics topics | awk '{ n += $NF } END { print n }')" = 0 ]
+}
+
+# Each hub sends the idle worker a message, so the worker must queue the second one.
+# bats test_tags=slow,store:local
+@test "a worker loses no message that it has queued when the hubs die" {
+	TOPICS=24
+	region 2
+	wait_until 150 has_topics h2
+	sed 's/$/ first/' topics | hub-pub -i '%t %s'
+	start w hub-sub -s y --shared --wait --topics topics -- \
+	    sh -c 'echo "$HUB_TOPIC $(cat)"'
+	wait_until 120 has_finished first
+	suspend_process w
+	sed 's/$/ second/' topics | hub-pub -i '%t %s'
+	stop h1 KILL
+	stop h2 KILL
+	kill -CONT "${pid[w]}"
+	start_hub h1
+	wait_until 120 has_finished second
+}
+
 # The kinds of job. A good one records its success, unless its worker is broken.
 write_job() {
 	cat >job <<-'END'

@@ -377,6 +377,14 @@ test_incomplete_batches(void)
 	    BK_OK, "the ledger is closed");
 	ok(bk_lost_length_is_unknown(&m), "its length is not trusted");
 	length = m.length;
+	for (int i = 0; i < BOOKIES; i++)
+		sim_bookie_faults(w.c->bookies[i])->broken = 1000;
+	is_int(bk_position_measure(&w.p->client, w.a.ledger_id, &keyring, true,
+		   &m),
+	    BK_OK, "a shipper may go on if the last entry is unreadable");
+	is_int(m.length, length, "the length is then unchanged");
+	for (int i = 0; i < BOOKIES; i++)
+		sim_bookie_faults(w.c->bookies[i])->broken = 0;
 	is_int(bk_position_measure(&w.p->client, w.a.ledger_id, &keyring, false,
 		   &m),
 	    BK_OK, "a dry run measures it");

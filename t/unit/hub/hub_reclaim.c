@@ -473,6 +473,69 @@ test_damaged_record(void)
 	end_checked(s, r);
 }
 
+struct read_back {
+	struct owner *o;
+	struct bk_buf payload;
+};
+
+static void
+on_read_back(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct read_back *back = arg;
+
+	if (status == BK_OK &&
+	    bk_buf_put(&back->payload, entry->payload.data,
+		entry->payload.len) != 0)
+		status = BK_ENOMEM;
+	owner_done(back->o, status);
+}
+
+static struct bk_buf
+read_back(struct indexed_log *s, struct bk_shard_position pos)
+{
+	struct read_back back = {.o = &s->o};
+
+	(void)sim_checked(log_read(s->o.log, pos, on_read_back, &back));
+	is_int(owner_wait(&s->o), BK_OK, "the entry is read");
+	return (back.payload);
+}
+
+static void
+test_undecodable_entry(void)
+{
+	struct indexed_log *s =
+	    begin_consumed("a copy keeps a needed entry that cannot be decoded",
+		0);
+	struct sim_cluster *c = s->o.c;
+	struct reclaim *r = new_reclaim(s);
+	struct bk_shard_position pos;
+	struct bk_buf before, after;
+	struct cached_entry *k;
+
+	publish(s, 6, 10);
+	publish_some(s, 1000);
+	(void)indexed_log_snapshot(s);
+	consume(s);
+	pos = s->positions[6][1];
+	k = sim_checked(cache_find(s->o.cache, s->o.log->cache_key, pos));
+	/* The second byte of an entry is reserved, and must be 0. */
+	k->data[k->entry.payload.data - k->data + 1] = 1;
+	before = read_back(s, pos);
+	is_int(run(s, r), BK_OK, "the pass succeeds");
+	ok(claim_at(s->o.claim)->ledgers[0].copy, "the ledger is copied");
+	reclaim_free(r);
+	indexed_log_drop(s);
+	is_int(indexed_log_open(s, c, "b"), BK_OK, "a new owner has no cache");
+	after = read_back(s, pos);
+	ok(bk_bytes_equal(bk_buf_content(&before), bk_buf_content(&after)),
+	    "the entry is unchanged");
+	bk_buf_fini(&before);
+	bk_buf_fini(&after);
+	indexed_log_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
 int
 main(void)
 {
@@ -487,6 +550,7 @@ main(void)
 	test_rewind("a subscriber may be moved back into the gaps of a copy",
 	    10);
 	test_damaged_record();
+	test_undecodable_entry();
 	test_random_crashes();
 	return (tap_done());
 }
