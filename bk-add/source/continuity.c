@@ -127,9 +127,9 @@ was_guessed_by_header(const struct source *s, const struct generation *g)
 }
 
 /* Return whether the known generation `g` is certainly in a rotated file, and older than
- * all unread ones. */
+ * all unread ones. `is_alone` says that the scan has found no new rotated file. */
 static bool
-is_anchor(const struct scan *scan, const struct generation *g)
+is_anchor(const struct scan *scan, const struct generation *g, bool is_alone)
 {
 	const struct source *s = scan->s;
 
@@ -144,7 +144,8 @@ is_anchor(const struct scan *scan, const struct generation *g)
 		return (false);
 	if (g->shape == 0 || g->guessed == 0 || g->file == NULL)
 		return (g->shape != 0);
-	if (!s->after_downtime && !s->arrivals.incomplete &&
+	/* After several rotations, any of the files may have had only the header. */
+	if (is_alone && !s->after_downtime && !s->arrivals.incomplete &&
 	    content_size(g->file) <= g->guessed)
 		return (true);
 	return (!was_guessed_by_header(s, g));
@@ -197,8 +198,11 @@ find_change(const struct scan *scan)
 {
 	const struct source *s = scan->s;
 	struct change change = {0};
-	bool has_remnant = false;
+	bool has_remnant = false, is_alone = true;
 
+	for (size_t i = 0; i < s->n; i++)
+		is_alone &=
+		    !s->generations[i]->fresh || s->generations[i]->live;
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *g = s->generations[i];
 
@@ -221,7 +225,7 @@ find_change(const struct scan *scan)
 		} else if (g->named && g->file != NULL &&
 		    names_is_crash_remnant(path_name(g->file->path))) {
 			has_remnant = true;
-		} else if (is_anchor(scan, g)) {
+		} else if (is_anchor(scan, g, is_alone)) {
 			change.proven = true;
 		} else if (g->file == NULL && g->p.head.len > 0 &&
 		    !change.kept) {
