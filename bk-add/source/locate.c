@@ -229,6 +229,8 @@ score_file(const struct scan *scan, const struct generation *g,
 {
 	const struct progress *p = &g->p;
 	bool same = is_same_file(g, c), newer = c->file->info.mtime >= p->mtime;
+	bool is_superseded = !scan->s->single && p->rotated &&
+	    g != scan->s->generations[scan->s->n - 1];
 	bool seen;
 
 	if (c->taken)
@@ -244,20 +246,35 @@ score_file(const struct scan *scan, const struct generation *g,
 		    (!has_related_name(c) || (c->live && p->rotated)))))
 		return (0);
 	if (!same && !scan->s->single && p->rotated &&
-	    (c->live ? g != scan->s->generations[scan->s->n - 1] :
-		       !g->lost && is_too_old(scan->s, p, c)))
+	    (c->live ? is_superseded : !g->lost && is_too_old(scan->s, p, c)))
 		return (0);
 	if (!generation_matches(scan->s, p, c->file))
 		return (0);
 	seen = has_seen_bytes(scan->s, g, c->file);
+	/* A rotated file that returns to the path with other content was reused. */
+	if (!seen && c->live && is_superseded)
+		return (0);
 	if (!same && !may_be_copy(scan, g, c, seen))
 		return (0);
 	return (1 + 16 * seen + 8 * same + 4 * !c->live +
 	    2 * has_likely_name(scan->s, c) + newer);
 }
 
-/* Return whether `g` may be known only by a header, and `c` has more than that of
- * another generation. */
+/* Return whether `c` is the file of a generation that follows `g`. That holds even if a
+ * power cut has since shortened the file. */
+static bool
+is_file_of_later(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	for (size_t i = s->n; i-- > 0 && s->generations[i]->p.id != g->p.id;)
+		if (s->generations[i]->p.birth != 0 &&
+		    is_same_file(s->generations[i], c))
+			return (true);
+	return (false);
+}
+
+/* Return whether `g` may be known only by a header, and `c` belongs to a later generation
+ * or has more than a header of another one. */
 static bool
 has_better_claim(const struct scan *scan, const struct generation *g,
     const struct candidate *c)
@@ -265,7 +282,11 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 	const struct source *s = scan->s;
 	int64_t length = known_length(&g->p);
 
-	if (is_same_file(g, c) || length > HEADER_MAX)
+	if (length > HEADER_MAX)
+		return (false);
+	if (is_file_of_later(s, g, c))
+		return (true);
+	if (is_same_file(g, c))
 		return (false);
 	if (!has_seen_bytes(s, g, c->file))
 		length = MAX(g->p.offset, g->p.head.end);

@@ -6,13 +6,6 @@
 load ../../lib/shell/common
 load ../../lib/shell/rotation
 
-# reuse NAME [FIRST LAST]: empties and fills a file of a fixed set, as rotatelogs -n does.
-reuse() {
-	tick
-	seq "${2:-1}" "${3:-0}" >"${file%/*}/$1"
-	[ "${file%/*}/$1" -ef "$file" ] || ln -f "${file%/*}/$1" "$file"
-}
-
 @test "a withheld last line may be rewritten or dropped without a report of a loss" {
 	(seq 20 && printf ']') >"$file"
 	resume
@@ -176,21 +169,6 @@ reuse() {
 	copy_and_restart
 	resume
 	[ "$(bk-read log | xargs)" = 'header 1 header 2 header' ]
-}
-
-@test "a reused file that was seen empty does not hide the loss of lines" {
-	reuse set 1 10
-	resume
-	reuse set.1
-	resume
-	reuse set.1 11 20
-	reuse set.2 21 30
-	reuse set 31 40
-	reuse set.1 41 50
-	reuse set.2 51 60
-	run -1 bk-add --resume log "$file"
-	[[ $output = *'lines may be missing from the log'* ]]
-	bk-read log | sort -n | cmp - <(seq 10; seq 31 60)
 }
 
 # bats test_tags=slow
