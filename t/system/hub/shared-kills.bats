@@ -127,14 +127,25 @@ write_job() {
 # begin_job_worker NAME: starts the worker "broken", or "j" and its number of jobs.
 begin_job_worker() {
 	local jobs=${1#j}
-	start "$1" hub-sub -s x --shared -j "${jobs/broken/2}" --topics topics --timeout 2s \
-	    --max-tries 4 --retry-delay 100ms --dead-letter dead -- ./job "$1"
+	start "$1" hub-sub -s x --shared -j "${jobs/broken/2}" --topics topics \
+	    "${timeout[@]}" --max-tries 4 --retry-delay 100ms --dead-letter dead -- ./job "$1"
 }
 
 # handles_signals NAME: the worker catches SIGCHLD, and so it also handles SIGTERM.
 handles_signals() {
 	(($(awk '/^Name:/ { ours = $2 == "hub-sub" }
 	    /^SigCgt:/ { print ours ? "0x" $2 : 0 }' "/proc/${pid[$1]}/status") >> 16 & 1))
+}
+
+restart_gracefully() {
+	echo "restarting $1"
+	[[ $1 = h? ]] || wait_until 60 handles_signals "$1"
+	stop "$1"
+	[ "$status" -eq 0 ] || fail "$1 exited $status"
+	case $1 in
+	h?) start_hub "$1" ;;
+	*) begin_job_worker "$1" ;;
+	esac
 }
 
 # supervise CONDITION...: restarts the workers that have died, and tests CONDITION.
@@ -172,7 +183,7 @@ check_outcomes() {
 
 # bats test_tags=slow,store:local
 @test "every good job succeeds and exactly the bad ones become dead letters" {
-	local name number=0 victims=(h1 h2 j1 j3 j4 broken) first bad=(hanging)
+	local name number=0 victims=(h1 h2 j1 j3 j4 broken) first timeout=()
 	region 2
 	write_job
 	: >succeeded
@@ -184,21 +195,24 @@ check_outcomes() {
 	begin_job_worker broken
 	first=$RANDOM
 	for i in {0..5}; do
-		publish_jobs failing rejected "${bad[@]}"
-		bad=()
+		publish_jobs failing rejected
 		wait_until 60 has_succeeded $((10 + RANDOM % 25))
-		name=${victims[(first + i * 5) % 6]}
-		echo "restarting $name"
-		[[ $name = h? ]] || wait_until 60 handles_signals "$name"
-		stop "$name"
-		[ "$status" -eq 0 ] || fail "$name exited $status"
-		case $name in
-		h?) start_hub "$name" ;;
-		*) begin_job_worker "$name" ;;
-		esac
+		restart_gracefully "${victims[(first + i * 5) % 6]}"
 	done
 	check_outcomes
 	prints_nothing uniq -d <(sort succeeded)
+
+	# From here on, a good job may run twice, because a busy machine can make it time out.
+	timeout=(--timeout 2s)
+	for name in j1 j3 j4 broken; do
+		restart_gracefully $name
+	done
+	publish_jobs hanging
+	for i in 0 1; do
+		wait_until 60 has_succeeded $((20 - 20 * i))
+		restart_gracefully "${victims[RANDOM % 6]}"
+	done
+	check_outcomes
 	hub-sub -s dead-letter --peek dead >letters
 	prints_nothing uniq -d <(sort letters)
 
