@@ -251,7 +251,8 @@ score_file(const struct scan *scan, const struct generation *g,
 	if (!generation_matches(scan->s, p, c->file))
 		return (0);
 	seen = has_seen_bytes(scan->s, g, c->file);
-	/* A rotated file that returns to the path with other content was reused. */
+	/* If a rotated file is back at the path without the bytes that were seen, the
+	 * rotator has reused it. */
 	if (!seen && c->live && is_superseded)
 		return (0);
 	if (!same && !may_be_copy(scan, g, c, seen))
@@ -260,21 +261,26 @@ score_file(const struct scan *scan, const struct generation *g,
 	    2 * has_likely_name(scan->s, c) + newer);
 }
 
-/* Return whether `c` is the file of a generation that follows `g`. That holds even if a
- * power cut has since shortened the file. */
+/* Return whether `c` is the inode of a generation after `g` that was still being written
+ * when it was last seen. The content is not compared, because a power cut may have
+ * shortened that file. */
 static bool
 is_file_of_later(const struct source *s, const struct generation *g,
     const struct candidate *c)
 {
-	for (size_t i = s->n; i-- > 0 && s->generations[i]->p.id != g->p.id;)
-		if (s->generations[i]->p.birth != 0 &&
-		    is_same_file(s->generations[i], c))
+	for (size_t i = s->n; i-- > 0 && s->generations[i]->p.id != g->p.id;) {
+		const struct generation *later = s->generations[i];
+
+		if (!later->p.rotated && later->p.birth != 0 &&
+		    is_same_file(later, c))
 			return (true);
+	}
 	return (false);
 }
 
-/* Return whether `g` may be known only by a header, and `c` belongs to a later generation
- * or has more than a header of another one. */
+/* Return whether another generation has a better claim to `c` than `g`, whose known bytes
+ * may be only a header. It has if it is the later user of the inode, or if it matches more
+ * of `c`. */
 static bool
 has_better_claim(const struct scan *scan, const struct generation *g,
     const struct candidate *c)
@@ -284,10 +290,8 @@ has_better_claim(const struct scan *scan, const struct generation *g,
 
 	if (length > HEADER_MAX)
 		return (false);
-	if (is_file_of_later(s, g, c))
-		return (true);
 	if (is_same_file(g, c))
-		return (false);
+		return (g->p.rotated && is_file_of_later(s, g, c));
 	if (!has_seen_bytes(s, g, c->file))
 		length = MAX(g->p.offset, g->p.head.end);
 	for (size_t i = 0; i < s->n; i++) {

@@ -79,3 +79,52 @@ has_scanned() {
 	wait_until 60 ends_with 5
 	bk-read log | grep -v header | diff - <(seq 5)
 }
+
+@test "a reused file that had only the header does not hide the files that follow it" {
+	reuse_with_header set
+	resume
+	reuse_with_header set.1 1
+	resume
+	reuse_with_header set
+	resume
+	reuse_with_header set.1 2
+	reuse_with_header set 3
+	run bk-add --resume log "$file"
+	bk-read log | grep -v header | sort | diff - <(seq 3)
+}
+
+@test "a file that was reused while the path returned to a bare header is stored" {
+	reuse_with_header set
+	resume
+	reuse_with_header set.1 1
+	resume
+	reuse_with_header set
+	reuse_with_header set.1 2
+	reuse_with_header set
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'lines may be missing from the log'* ]]
+	bk-read log | grep -v header | diff - <(seq 2)
+}
+
+# shift_by_copying LINE: overwrites each rotated file with the next newer one.
+shift_by_copying() {
+	local i
+	for i in 2 1; do
+		tick
+		[ ! -e "$file.$i" ] || cp "$file.$i" "$file.$((i + 1))"
+	done
+	copy_and_restart
+	echo "$1" >>"$file"
+}
+
+@test "a rotator that shifts its files with cp causes no repeats" {
+	printf 'header\n1\n' >"$file"
+	resume
+	for i in 2 3 4; do
+		shift_by_copying $i
+	done
+	resume
+	shift_by_copying 5
+	resume
+	bk-read log | grep -v header | sort | diff - <(seq 5)
+}
