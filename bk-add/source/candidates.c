@@ -289,7 +289,8 @@ add_parent(struct scan *scan, const char *path)
 	free(real);
 }
 
-/* Note whether `path`, which leads to the live file, is another hard link to it. */
+/* Set `has_link` if `path`, which leads to the live file, is a second hard link to it
+ * rather than the source's own path or a symbolic link. */
 static void
 note_link(struct scan *scan, const char *path)
 {

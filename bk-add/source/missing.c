@@ -166,7 +166,7 @@ scan_end_search(struct scan *scan, struct generation *g)
 		is_rotator_active(scan)))
 		return (false);
 	c = next_suspect(scan, g);
-	/* The search has overlooked any file that was renamed meanwhile. */
+	/* The search may have missed a file that was renamed meanwhile, so scan again. */
 	if (scan->may_retry && !scan_is_current(scan))
 		return (false);
 	if (c != NULL) {

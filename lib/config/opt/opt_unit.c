@@ -84,8 +84,8 @@ bk_opt_is_bare_number(const char *text)
 	    strpbrk(text, "123456789") != NULL);
 }
 
-/* Return whether `text` consists of numbers that are each followed only by letters,
- * such as "12hrs" and "1h30m". */
+/* Return whether `text` consists of numbers with optional units, such as "12",
+ * "12hrs" and "1h30m". */
 static bool
 has_quantity_form(const char *text)
 {
