@@ -126,10 +126,22 @@ was_guessed_by_header(const struct source *s, const struct generation *g)
 	return (false);
 }
 
-/* Return whether the known generation `g` is certainly in a rotated file, and older than
- * all unread ones. `is_alone` says that the scan has found no new rotated file. */
+/* Return whether inotify has watched the directory since the last complete scan, and
+ * neither it nor this scan shows more than one rotation. */
 static bool
-is_anchor(const struct scan *scan, const struct generation *g, bool is_alone)
+has_rotated_once(const struct source *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i]->fresh && !s->generations[i]->live)
+			return (false);
+	return (!s->after_downtime && !s->arrivals.incomplete &&
+	    s->arrivals.copies <= 1);
+}
+
+/* Return whether the known generation `g` is certainly in a rotated file, and older than
+ * all unread ones. */
+static bool
+is_anchor(const struct scan *scan, const struct generation *g)
 {
 	const struct source *s = scan->s;
 
@@ -144,9 +156,8 @@ is_anchor(const struct scan *scan, const struct generation *g, bool is_alone)
 		return (false);
 	if (g->shape == 0 || g->guessed == 0 || g->file == NULL)
 		return (g->shape != 0);
-	/* After several rotations, any of the files may have had only the header. */
-	if (is_alone && !s->after_downtime && !s->arrivals.incomplete &&
-	    content_size(g->file) <= g->guessed)
+	/* After several rotations, a later copy may also have had only the header. */
+	if (has_rotated_once(s) && content_size(g->file) <= g->guessed)
 		return (true);
 	return (!was_guessed_by_header(s, g));
 }
@@ -191,6 +202,8 @@ struct change {
 	bool proven;    /* True if a known generation proves continuity. */
 	bool moved;     /* True if one was moved to an unknown place. */
 	bool had_lines; /* True if one had a first line. */
+	bool
+	    guessed; /* True if only a header has identified the file of one. */
 };
 
 static struct change
@@ -198,11 +211,8 @@ find_change(const struct scan *scan)
 {
 	const struct source *s = scan->s;
 	struct change change = {0};
-	bool has_remnant = false, is_alone = true;
+	bool has_remnant = false;
 
-	for (size_t i = 0; i < s->n; i++)
-		is_alone &=
-		    !s->generations[i]->fresh || s->generations[i]->live;
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *g = s->generations[i];
 
@@ -225,7 +235,7 @@ find_change(const struct scan *scan)
 		} else if (g->named && g->file != NULL &&
 		    names_is_crash_remnant(path_name(g->file->path))) {
 			has_remnant = true;
-		} else if (is_anchor(scan, g, is_alone)) {
+		} else if (is_anchor(scan, g)) {
 			change.proven = true;
 		} else if (g->file == NULL && g->p.head.len > 0 &&
 		    !change.kept) {
@@ -233,6 +243,8 @@ find_change(const struct scan *scan)
 			 * file that is open may have a copy that is not matched yet. */
 			change.proven = has_remnant = false;
 			change.deleted = g->p.mtime;
+		} else if (g->file != NULL && g->guessed > 0) {
+			change.guessed = true;
 		}
 		change.moved |= g->file != NULL && !g->named && g->shape == 0 &&
 		    g->file->info.nlinks > 0;
@@ -265,6 +277,11 @@ cause_of_doubt(const struct change *change)
 	if (!change->had_lines)
 		return ("the file was empty when it was last seen, so nothing "
 			"shows whether all its rotated versions still exist");
+	if (change->guessed && change->deleted == 0)
+		return (
+		    "only a header identifies the last known file, so nothing "
+		    "shows whether all its rotated versions still exist; keep "
+		    "more rotated files");
 	return ("the last known rotated file is deleted, and newer ones may be "
 		"too; keep more rotated files");
 }

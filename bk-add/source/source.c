@@ -433,6 +433,14 @@ is_unexpected_write(const struct source *s, const char *name)
 	    (membership == MEMBER_NOT && source_may_have_forgotten(s)));
 }
 
+/* Return whether `name` is that of an uncompressed rotated file. */
+static bool
+is_plain_version(const struct source *s, const char *name)
+{
+	return (name[names_plain_length(name)] == '\0' &&
+	    source_names_version(s, name));
+}
+
 bool
 source_concerns(struct source *s, const char *name, uint32_t mask)
 {
@@ -443,8 +451,9 @@ source_concerns(struct source *s, const char *name, uint32_t mask)
 	else if (strcmp(name,
 		     path_name(s->target != NULL ? s->target : s->path)) == 0)
 		arrivals_note(&s->arrivals, mask);
-	else
-		known = strcmp(name, path_name(s->path)) == 0;
+	else if (!(known = strcmp(name, path_name(s->path)) == 0))
+		s->arrivals.copies +=
+		    mask == IN_CREATE && is_plain_version(s, name);
 	for (size_t i = s->n; i-- > 0 && !known;)
 		known = s->generations[i]->named &&
 		    s->generations[i]->file != NULL &&
@@ -452,8 +461,7 @@ source_concerns(struct source *s, const char *name, uint32_t mask)
 	/* A file that left the path empty and is written late would be counted in place of
 	 * one that is lost. */
 	s->arrivals.incomplete |= mask == IN_MODIFY && !known &&
-	    s->arrivals.seen && name[names_plain_length(name)] == '\0' &&
-	    source_names_version(s, name);
+	    s->arrivals.seen && is_plain_version(s, name);
 	if (mask == IN_MODIFY ?
 		known || !is_unexpected_write(s, name) :
 		!known && source_relation(s, name) == RELATION_NONE)
@@ -516,8 +524,8 @@ may_follow_unread(const struct position *p, size_t i)
 	    p->generations[i].offset <= progress_start(&p->generations[i]));
 }
 
-/* Return whether this process has watched the path without noticing a loss, from
- * the time when the path held the last generation of `p` that follows no unread one. */
+/* Return whether this process has watched the path, and noticed no loss, since the path
+ * held the newest generation of `p` that has no unread predecessor. */
 static bool
 has_witnessed(const struct source *s, const struct position *p)
 {

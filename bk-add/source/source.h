@@ -98,6 +98,8 @@ struct arrivals {
 	/* The numbers of files that came and left again: those that were written to
 	 * meanwhile, and those that only may have had lines when they came. */
 	long written, moved;
+	/* The number of uncompressed files that were created with a rotated name. */
+	long copies;
 };
 
 struct source {

@@ -37,7 +37,7 @@ class Gap:
         if count := re.search(r"files were deleted before they were read: (\d+)", text):
             return not self.has_partial_file and self.whole_files <= int(count[1])
         if re.search("the last known rotated file is deleted|svlogd may have deleted"
-                     "|was empty when it was last seen", text):
+                     "|was empty when it was last seen|only a header identifies", text):
             return not self.has_partial_file
         return re.search("cannot resume at byte|while the log was unavailable",
                          text) is not None

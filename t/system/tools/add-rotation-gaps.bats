@@ -369,3 +369,18 @@ compress_unread_copy() {
 		[[ $output = *'lines may be missing from the log'* ]]
 	done
 }
+
+@test "-F warns if a copy with only the header has replaced one with lines" {
+	echo header >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 ends_with header
+	suspend_process w
+	echo lost >>"$file"
+	copy_and_restart
+	rm "$file.1"
+	copy_and_restart
+	echo next >>"$file"
+	kill -CONT "${pid[w]}"
+	wait_until 60 ends_with next
+	grep -q 'may be missing.*only a header identifies' w.log
+}
