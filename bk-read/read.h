@@ -259,7 +259,7 @@ int sources_list(struct run *run);
 void sources_read_next(struct run *run);
 void sources_free(struct run *run);
 
-/* Makes `status` the exit status, unless it is 0. */
+/* Makes `status` the exit status. A `status` of 0 does not erase an earlier failure. */
 void run_record_status(struct run *run, int status);
 /* Stops reading, and skips any remaining operands. */
 void run_stop(struct run *run);

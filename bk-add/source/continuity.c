@@ -202,8 +202,8 @@ struct change {
 	bool proven;    /* True if a known generation proves continuity. */
 	bool moved;     /* True if one was moved to an unknown place. */
 	bool had_lines; /* True if one had a first line. */
-	bool
-	    guessed; /* True if only a header has identified the file of one. */
+	/* True if only a header identifies the file of a known generation. */
+	bool guessed;
 };
 
 static struct change

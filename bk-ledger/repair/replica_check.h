@@ -32,7 +32,7 @@ enum member_fault {
 	/* The bookie has all its entries, but every replica is in the same
 	 * rack. */
 	FAULT_MISPLACED,
-	/* The bookie has all its entries, but member_check.in_limbo is true. */
+	/* The bookie has all its entries, but reports that it may have lost some. */
 	FAULT_LIMBO,
 	FAULT_MISSING_ENTRIES, /* Some entries are missing or unreadable. */
 	FAULT_BAD_DIGEST,      /* Some entries have an invalid digest. */

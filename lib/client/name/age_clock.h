@@ -47,7 +47,7 @@ enum bk_status bk_age_clock_record_lag(const struct bk_tree *tree,
 /* Return the time before which data is known to be older than `age_ms`. */
 int64_t bk_age_clock_cutoff(const struct bk_age_clock *clock, int64_t age_ms);
 
-/* The warning for a delay. Its argument is the delay in seconds (long long). */
+/* The format of the warning about a clock jump. It takes the seconds as a long long. */
 #define BK_CLOCK_JUMP_WARNING \
 	"the clock of the metadata store has jumped ahead by %lld s; that time " \
 	"does not count towards time limits, so data may be kept longer; if the " \

@@ -16,7 +16,7 @@
 #include <limits.h>
 
 #define BK_CONFIG_SYSTEM "/etc/bk/config"
-/* The defaults of BK_CONFIG_SYSTEM. The service bk-cluster creates this file. */
+/* The service bk-cluster creates this file. BK_CONFIG_SYSTEM overrides its settings. */
 #define BK_CONFIG_MACHINE "/var/lib/bk-cluster/config"
 #define BK_BOOKIE_PORT "3181"
 #define BK_HUB_PORT "4080"
