@@ -274,8 +274,9 @@ warn_about_age(const char *number, const char *unit)
 	}
 }
 
+/* `typed` holds the `ntyped` operands of the command line. */
 static int
-delete_all(struct operands *list)
+delete_all(struct operands *list, char *const *typed, int ntyped)
 {
 	/* The prompt needs the bookies for the sizes of open ledgers. */
 	struct bk_runtime *s =
@@ -283,6 +284,8 @@ delete_all(struct operands *list)
 	int status = operands_match(list, s, &opt.match), n = (int)list->n;
 	char **operands = list->texts;
 
+	if (status == EX_OK && !has_age)
+		status = bk_operands_check_misplaced(s, typed, ntyped);
 	if (status != EX_OK)
 		return (status);
 	if (!opt.dry_run)
@@ -345,12 +348,12 @@ command_delete(int argc, char **argv)
 		    opt.match.values[0]);
 	else if (asks() && !bk_can_confirm())
 		operand_confirm("delete", argv + i, argc - i, NULL);
-	for (; i < argc && status == EX_OK; i++)
-		status = strcmp(argv[i], "-") == 0 ?
+	for (int k = i; k < argc && status == EX_OK; k++)
+		status = strcmp(argv[k], "-") == 0 ?
 		    read_operands(&list) :
-		    operands_add(&list, argv[i]);
+		    operands_add(&list, argv[k]);
 	if (status == EX_OK)
-		status = delete_all(&list);
+		status = delete_all(&list, argv + i, argc - i);
 	operands_fini(&list);
 	return (status);
 }

@@ -393,6 +393,8 @@ command_truncate(int argc, char **argv)
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, argv + i, argc - i);
 	n = argc - i;
+	if ((status = bk_operands_check_misplaced(s, argv + i, n)) != EX_OK)
+		return (status);
 	status = bk_operands_check_removal(s, argv + i, &n, check_log);
 	if (n > 0 && asks)
 		operand_confirm("truncate", argv + i, n,

@@ -2,6 +2,7 @@
 #include "connect/operand.h"
 
 #include "base/log.h"
+#include "client/name/log_remains.h"
 #include "client/name/named_log.h"
 #include "config/opt/opt.h"
 
@@ -101,13 +102,34 @@ bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
 	return (status);
 }
 
-/* A missing operand is a usage error if it could be the rest of a value, as in
+/* A missing operand stops the removal if it could be the rest of a value, as in
  * "--older 1h 30m". The removal would otherwise apply a shorter limit. */
 static bool
 can_skip(struct bk_runtime *s, const struct bk_operand *t)
 {
 	return (s != NULL && !bk_opt_may_be_value(t->text) &&
 	    look_up(s, t) == (t->is_name ? BK_ENONAME : BK_ENOLEDGER));
+}
+
+int
+bk_operands_check_misplaced(struct bk_runtime *s, char *const *operands, int n)
+{
+	for (int i = 0; i < n; i++) {
+		const char *what =
+		    bk_opt_resemblance(i > 0 ? operands[i - 1] : NULL,
+			operands[i]);
+		struct bk_operand t;
+
+		if (what == NULL || !bk_operand_parse(operands[i], &t) ||
+		    !can_skip(s, &t) ||
+		    bk_log_remains_list(&s->tree, t.text, NULL, NULL) == BK_OK)
+			continue;
+		bk_log(BK_LOG_ERROR,
+		    "'%s' is not an existing log, and looks like %s; nothing was changed",
+		    t.text, what);
+		return (EX_USAGE);
+	}
+	return (EX_OK);
 }
 
 int

@@ -37,6 +37,10 @@ int bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
  * failure, also report that the other operands were left unchanged. */
 int bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *check);
+/* Report an error and return EX_USAGE if a removal would skip an operand of the command
+ * line that looks like an option or a limit. Otherwise return 0. */
+int bk_operands_check_misplaced(struct bk_runtime *s, char *const *operands,
+    int n);
 /* Like bk_operands_check(), for a removal. Move the operands to be removed to
  * the front, and set *n to their number. A missing operand is left out and makes
  * the result EX_NOINPUT. Any other failure sets *n to 0. */

@@ -140,6 +140,9 @@ void bk_usage(const char *fmt, ...)
 void bk_opt_suggest_quotes(void);
 /* Return whether `operand` could be the rest of an option's size, time or count. */
 bool bk_opt_may_be_value(const char *operand);
+/* If `operand` looks like an option or a limit, return a phrase that says which, such
+ * as "an option". Otherwise return NULL. `previous` is the operand before it, or NULL. */
+const char *bk_opt_resemblance(const char *previous, const char *operand);
 
 /* Warn if `text` contains a byte order mark or a carriage return, and return
  * whether it does. `what` names the text in the warning. */

@@ -103,9 +103,33 @@ mix() {
 	done
 	run -66 bk-ledger truncate -y --size 1B 2030-01-01 20300101.log a
 	run -66 bk-ledger truncate -y --count 1 typo days
-	run -66 bk-ledger delete -y 12h b
 	[ "$(bk-read a days | xargs)" = '3 3' ]
-	run -66 bk-read b
+}
+
+@test "a removal refuses a missing operand that looks like an option or a limit" {
+	local word
+	populate
+	snapshot >before
+	for word in 30d 1h30m 1.5GiB 10k 6mo 0s $'5\u00b5s' $'\u2014dry-run' $'\u2013n' \
+	    $'\u2212n' $'\u2011-dry-run' $'\uff0dn' $'\u00a0-n'; do
+		mix "$word" a b days
+		refused 64 bk-ledger delete -y "${operands[@]}"
+		[[ $output = *"'$word' is not an existing log"*'nothing was changed' ]]
+		refused 64 bk-ledger truncate -y --count 1 "${operands[@]}"
+	done
+	refused 64 bk-ledger delete -y a older 30d
+	refused 64 bk-ledger delete -y a 1000 GB
+	refused 64 bk-ledger delete -y --match 'a*' 30d
+}
+
+@test "a removal accepts existing and listed logs that are named like an option or a limit" {
+	populate
+	bk-add -m x 30d
+	bk-add -m x $'\u2013n'
+	run -0 bk-ledger delete -y 30d $'\u2013n'
+	run -66 bk-ledger delete -y 2fa 30d.log $'x\u2013n' weeks 999999 a
+	run -66 bk-ledger delete -y - <<<$'30d\nb'
+	[ "$(bk-ledger list --names -o '%n ')" = 'busy days ' ]
 }
 
 @test "a removal reports a missing operand and goes on" {
