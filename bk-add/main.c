@@ -4,6 +4,7 @@
 #include "bk-add/conf/hint.h"
 #include "bk-add/ship/ship.h"
 #include "config/opt/complete.h"
+#include "daemon/inetd.h"
 
 static int
 run_stream(const struct options *o)
@@ -26,6 +27,7 @@ main(int argc, char **argv)
 	struct options o;
 	int status;
 
+	bk_inetd_begin_receiver("bk-add");
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
 	status = o.resume != NULL ? ship_run(&o) : run_stream(&o);

@@ -1,5 +1,4 @@
 /* main.c - hub-pub, which publishes its input as messages to a topic. */
-#include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "daemon/inetd.h"
 #include "hub-pub/publish.h"
@@ -17,9 +16,9 @@ main(int argc, char **argv)
 	struct options o;
 	int status;
 
+	bk_inetd_begin_receiver("hub-pub");
 	bk_complete_set_source(bk_complete_from_hubs);
 	options_parse(&o, argc, argv);
-	(void)bk_inetd_begin(bk_common.verbose > 0);
 	status = tasks[o.task](&o);
 	if (o.task == TASK_KEEP || o.task == TASK_PROBE)
 		bk_warn_ignored_stdin(

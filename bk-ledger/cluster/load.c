@@ -19,6 +19,7 @@
 
 #include "base/log.h"
 #include "config/opt/common.h"
+#include "daemon/inetd.h"
 #include "meta/chain/chain.h"
 #include "meta/store/node.h"
 
@@ -477,6 +478,7 @@ command_load(int argc, char **argv)
 	struct bk_runtime *s;
 	int status;
 
+	bk_inetd_begin_receiver(program.name);
 	if (bk_opt_parse(&program, argc, argv) != argc)
 		bk_usage("load takes no operands; it reads standard input");
 	s = connect_cluster(NEED_STORE_IF_ANY);

@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "config/opt/common.h"
+#include "daemon/inetd.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -218,8 +219,10 @@ command_import(int argc, char **argv)
 		       "input",
 	    .examples = examples,
 	    .opts = opts};
-	int i = bk_opt_parse(&program, argc, argv);
+	int i;
 
+	bk_inetd_begin_receiver(program.name);
+	i = bk_opt_parse(&program, argc, argv);
 	if (argc - i != 1)
 		bk_usage("expected one log name; the export is read from "
 			 "standard input");

@@ -3,6 +3,7 @@
 
 #include "base/blocking.h"
 #include "base/log_repeats.h"
+#include "base/stderr.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -11,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 static struct {
 	const char *program;
@@ -19,6 +19,8 @@ static struct {
 	bool show_severity;
 	bk_log_fn *fn;
 	void *arg;
+	bk_log_fn *_Atomic filter;
+	void *filter_arg;
 } state = {.program = "bk", .max = BK_LOG_WARNING};
 
 static struct log_repeats
@@ -59,7 +61,14 @@ bk_log_to(bk_log_fn *fn, void *arg)
 	state.arg = arg;
 }
 
-/* A single write(2) keeps the lines of several processes from interleaving. */
+void
+bk_log_filter(bk_log_fn *fn, void *arg)
+{
+	if (fn != NULL)
+		state.filter_arg = arg;
+	state.filter = fn;
+}
+
 void
 bk_log_to_stderr(enum bk_severity severity, const char *line)
 {
@@ -77,8 +86,7 @@ bk_log_to_stderr(enum bk_severity severity, const char *line)
 		out[n - 1] = '\n';
 	}
 	bk_blocking_begin();
-	/* Ignore a failed write, because there is nowhere to report it. */
-	(void)!write(STDERR_FILENO, out, (size_t)n);
+	bk_stderr_write(out, (size_t)n);
 	bk_blocking_end();
 }
 
@@ -112,14 +120,25 @@ hide_credentials(char *line)
 	}
 }
 
-static void
-write_line(void *arg, enum bk_severity severity, const char *line)
+void
+bk_log_deliver(enum bk_severity severity, const char *line)
 {
-	(void)arg;
 	if (state.fn != NULL)
 		state.fn(state.arg, severity, line);
 	else
 		bk_log_to_stderr(severity, line);
+}
+
+static void
+write_line(void *arg, enum bk_severity severity, const char *line)
+{
+	bk_log_fn *filter = state.filter;
+
+	(void)arg;
+	if (filter != NULL)
+		filter(state.filter_arg, severity, line);
+	else
+		bk_log_deliver(severity, line);
 }
 
 static int64_t

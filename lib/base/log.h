@@ -42,6 +42,11 @@ void bk_log_to(bk_log_fn *fn, void *arg);
 /* Write a line as the default does. A callback may pass lines on to this. */
 void bk_log_to_stderr(enum bk_severity severity, const char *line);
 
+/* Pass lines to fn before they reach their destination. NULL removes the filter. */
+void bk_log_filter(bk_log_fn *fn, void *arg);
+/* Send a line to its destination. A filter calls this for the lines that it keeps. */
+void bk_log_deliver(enum bk_severity severity, const char *line);
+
 /* From now on, replace floods of similar errors and warnings by summaries; see
  * log_repeats.h. Services call this. The event loop calls bk_log_tick(), which
  * writes the summaries that are due. The others are written at exit. */

@@ -253,7 +253,7 @@ struct attempts {
 	char error[1024]; /* The last error of the current attempt. */
 };
 
-/* Log callback that keeps retries from repeating the same diagnostics. It saves
+/* Log filter that keeps retries from repeating the same diagnostics. It saves
  * the last error of each connection attempt instead of printing it, and prints
  * the other lines only during the first attempt. Lines from other threads are
  * always printed. */
@@ -265,10 +265,10 @@ keep_error(void *arg, enum bk_severity severity, const char *line)
 
 	if (connecting && severity == BK_LOG_ERROR) {
 		if (*a->error != '\0' && !a->repeated)
-			bk_log_to_stderr(BK_LOG_ERROR, a->error);
+			bk_log_deliver(BK_LOG_ERROR, a->error);
 		(void)strlcpy(a->error, line, sizeof(a->error));
 	} else if (!connecting || !a->repeated) {
-		bk_log_to_stderr(severity, line);
+		bk_log_deliver(severity, line);
 	}
 }
 
@@ -292,9 +292,9 @@ bk_runtime_open(const struct bk_runtime_config *config,
 		return (open_once(config, runtime));
 	for (;; a.repeated = true) {
 		*a.error = '\0';
-		bk_log_to(keep_error, &a);
+		bk_log_filter(keep_error, &a);
 		status = open_once(config, runtime);
-		bk_log_to(NULL, NULL);
+		bk_log_filter(NULL, NULL);
 		waited = bk_clock_now() - began;
 		if (!bk_waiting_can_help(status) || waited >= config->wait)
 			break;

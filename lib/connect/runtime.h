@@ -39,9 +39,7 @@ struct bk_runtime_config {
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
 	/* The value of --wait in ns, or 0: how long bk_runtime_open() retries
 	 * while the metadata store is unavailable. A nonzero value also logs
-	 * each reconnection as a warning, which shows without -v. Retrying
-	 * resets the log callback (bk_log_to()), so a program that has its own
-	 * callback must pass 0. */
+	 * each reconnection as a warning, which shows without -v. */
 	int64_t wait;
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
 	int64_t session_timeout;

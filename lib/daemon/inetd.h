@@ -14,6 +14,11 @@
  * stays on standard error regardless. */
 bool bk_inetd_begin(bool keep);
 
+/* Like bk_inetd_begin(), for a program that stores its standard input. With -v, the
+ * sender also gets the log lines that follow the end of its input. Call this before
+ * parsing the options, which can log warnings. */
+void bk_inetd_begin_receiver(const char *program);
+
 /* Return whether standard input and standard error are the same socket. */
 bool bk_inetd_has_stderr(void);
 

@@ -1,7 +1,7 @@
 /* logging.c - writes a daemon's log lines to standard error or syslog. */
 #include "daemon/logging.h"
 
-#include "base/log.h"
+#include "base/stderr.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -71,14 +71,12 @@ to_stderr(void *arg, enum bk_severity severity, const char *line)
 		put_time(time, sizeof(time));
 	n = snprintf(out, sizeof(out), "%s%s%s: %s: %s\n", level, time,
 	    bk_log_program(), severities[severity].word, line);
-	/* Write the whole line in one call. Ignore a failure, because there is
-	 * nowhere to report it. */
-	if (n > 0 && write(STDERR_FILENO, out, (size_t)n) == -1)
-		return;
+	if (n > 0)
+		bk_stderr_write(out, (size_t)n);
 }
 
-static void
-to_syslog(void *arg, enum bk_severity severity, const char *line)
+void
+bk_logging_write_syslog(void *arg, enum bk_severity severity, const char *line)
 {
 	(void)arg;
 	syslog(severities[severity].priority, "%s: %s",
@@ -89,7 +87,7 @@ void
 bk_logging_to_syslog(void)
 {
 	openlog(bk_log_program(), LOG_PID, LOG_DAEMON);
-	bk_log_to(to_syslog, NULL);
+	bk_log_to(bk_logging_write_syslog, NULL);
 }
 
 void

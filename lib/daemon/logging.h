@@ -6,6 +6,8 @@
 #ifndef BK_LOGGING_H
 #define BK_LOGGING_H
 
+#include "base/log.h"
+
 #include <stdbool.h>
 
 struct bk_logging_config {
@@ -19,5 +21,7 @@ void bk_logging_init(const struct bk_logging_config *config);
 /* Log to syslog from now on. Use this when standard error is closed or is the
  * socket of a client. */
 void bk_logging_to_syslog(void);
+/* The callback that bk_logging_to_syslog() installs. It ignores `arg`. */
+bk_log_fn bk_logging_write_syslog;
 
 #endif

@@ -353,8 +353,8 @@ on_signal(struct bk_ingest *f, int signo)
 {
 	bool again = f->signo != 0;
 
-	/* SIGPIPE and SIGXFSZ come from failed writes, including writes of log
-	 * messages. They do not count as a second request to stop. */
+	/* SIGPIPE and SIGXFSZ come from failed writes. They do not count as a
+	 * second request to stop. */
 	if (signo == SIGPIPE || signo == SIGXFSZ) {
 		again = false;
 	} else {

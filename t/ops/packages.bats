@@ -61,7 +61,7 @@ as() {
 	    bk-journal.service bk-ship@app.service bk-bookied@b2.service \
 	    bk-cluster.service bk-compact.timer hub-sub@jobs.service \
 	    bk-bookied.socket bk-replicate.service hub-relay.service \
-	    hub-relay.socket /tmp/wrong.service
+	    hub-relay.socket bk-receive.socket bk-receive@1.service /tmp/wrong.service
 	[[ $output = *wrong.service:* ]]
 	run grep -e bk- -e hub- <<<"$output"
 	[ "$status" -eq 1 ] || fail "$output"
