@@ -18,6 +18,7 @@
 #include "bk-add/append/appender_impl.h"
 
 #include "base/log.h"
+#include "bk-add/append/limits_check.h"
 #include "bk-add/append/read_back.h"
 
 #include <assert.h>
@@ -223,6 +224,8 @@ appender_attempt(struct appender *a, const struct target_writer_events *events)
 
 	if (a->o->wait != 0 || a->tracker != NULL)
 		status = prepare(a, &idle);
+	if (status == BK_OK && !a->limits_checked)
+		a->limits_checked = limits_check(&a->s->client, a->o);
 	if (status != BK_OK || bk_fiber_cancelled())
 		return (prepare_failed(a, status));
 	if (idle)

@@ -45,7 +45,8 @@ struct appender {
 	struct target_writer *writer;
 	/* The retry loop runs in the state OPENING. */
 	enum { OPENING, WRITING, ENDED } state;
-	bool was_open; /* True once the log has been open. */
+	bool was_open;       /* True once the log has been open. */
+	bool limits_checked; /* True once limits_check() has succeeded. */
 	/* Number of input items passed to a writer so far. It is also the index
 	 * in `pending` of the next item to send. */
 	uint64_t sent;

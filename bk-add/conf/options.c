@@ -407,6 +407,10 @@ options_parse(struct options *o, int argc, char **argv)
 	o->roll_time = given.roll_time;
 	o->keep_size = given.keep_size;
 	o->keep_time = given.keep_time;
+	o->has_keep_size =
+	    bk_opt_find(&program, "keep-size")->origin == BK_FROM_LINE;
+	o->has_keep_time =
+	    bk_opt_find(&program, "keep-time")->origin == BK_FROM_LINE;
 	if (given.window != NULL)
 		bk_window_configure(given.window, &o->window_entries,
 		    &o->window_bytes);

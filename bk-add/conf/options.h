@@ -42,6 +42,8 @@ struct options {
 	int ready_fd; /* The descriptor of --ready-fd, or -1. */
 	int64_t roll_size, roll_time;
 	int64_t keep_size, keep_time; /* The limits of a new log, or 0. */
+	bool has_keep_size,
+	    has_keep_time; /* The option is given, even as "none". */
 	/* Limits on the unacknowledged entries and bytes; 0 selects the
 	 * default. */
 	size_t window_entries, window_bytes;

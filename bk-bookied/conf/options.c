@@ -184,6 +184,9 @@ parse(struct options *o, struct bk_common *reloaded)
 			 "digits, '.', '_', '-' and ':'");
 	if (o->keygen != NULL && (o->test || o->dry_run))
 		bk_usage("--keygen cannot be combined with -n or -t");
+	if (!o->inspect)
+		bk_opt_warn_ignored((const char *[]){"live", NULL},
+		    "without --inspect");
 	return (0);
 }
 

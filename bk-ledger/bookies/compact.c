@@ -280,7 +280,8 @@ check_options(void)
 	if ((opt.status || opt.pause >= 0) && opt.rate >= 0)
 		bk_usage("--rate cannot be used with --pause or --status");
 	if (!opt.status)
-		bk_opt_warn_ignored((const char *[]){"format", "json", NULL},
+		bk_opt_warn_ignored((const char *[]){"format", "json", "human",
+					NULL},
 		    "without --status");
 	for (size_t i = 0; i < opt.bookies.n; i++)
 		if (!bk_bookie_id_valid(opt.bookies.values[i]))

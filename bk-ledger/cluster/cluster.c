@@ -293,7 +293,8 @@ command_cluster(int argc, char **argv)
 	if (ends != (opt.id != NULL))
 		bk_usage("destroy and --id ID must be used together");
 	if (i < argc)
-		bk_opt_warn_ignored((const char *[]){"verify", NULL},
+		bk_opt_warn_ignored((const char *[]){"verify", "json", "format",
+					"human", NULL},
 		    "with an operand");
 	if (opt.force && !protects)
 		bk_usage("--force applies only to protect");

@@ -85,6 +85,9 @@ rows_open(const struct rows_column *columns, size_t n,
 	o->columns = columns;
 	o->ncolumns = n;
 	o->style = *style;
+	if (style->json && style->format != NULL)
+		bk_opt_warn_ignored((const char *[]){"format", NULL},
+		    "with -J");
 	if (style->format != NULL)
 		o->format = parse_format(columns, n, style->format);
 	o->table = rows_is_table(style);

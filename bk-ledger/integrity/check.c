@@ -442,6 +442,10 @@ command_check(int argc, char **argv)
 
 	if (opt.now && i < argc)
 		bk_usage("--now takes no operands");
+	if (opt.now)
+		bk_opt_warn_ignored((const char *[]){"deep", "json", "format",
+					"human", NULL},
+		    "with --now");
 	s = require_cluster(opt.now ? NEED_REGISTRY : NEED_ALL_BOOKIES,
 	    argc - i, argv + i);
 	if (opt.now)

@@ -181,6 +181,28 @@ run_cluster_wide(struct bk_runtime *s)
 	return (code != EX_OK ? code : status);
 }
 
+static void
+warn_ignored_options(void)
+{
+	bool switches = opt.on || opt.off > 0;
+
+	if (opt.follow) {
+		bk_opt_warn_ignored((const char *[]){"dry-run", "wait", "json",
+					NULL},
+		    "with --follow");
+		return;
+	}
+	bk_opt_warn_ignored((const char *[]){"check-every", "ready-fd", NULL},
+	    "without --follow");
+	if (opt.status || switches)
+		bk_opt_warn_ignored((const char *[]){"jobs", "deep", "grace",
+					"rate", "wait", NULL},
+		    "with --status, --on or --off");
+	if (switches || (!opt.status && !opt.dry_run))
+		bk_opt_warn_ignored((const char *[]){"json", NULL},
+		    "except with --status or the dry run of a repair");
+}
+
 int
 command_replicate(int argc, char **argv)
 {
@@ -238,6 +260,7 @@ command_replicate(int argc, char **argv)
 		bk_usage("use only one of --follow, --status, --on and --off");
 	if (cluster_wide && i < argc)
 		bk_usage("--follow, --status, --on and --off take no operands");
+	warn_ignored_options();
 	operand_require_all(argv + i, argc - i);
 	s = require_cluster(cluster_wide ? NEED_REGISTRY : NEED_ALL_BOOKIES,
 	    argc - i, argv + i);

@@ -182,6 +182,49 @@ list_log_ledgers(struct bk_runtime *s, const char *name)
 	return (code);
 }
 
+/* What the ledgers of one named log have shown so far. */
+struct log_match {
+	struct bk_runtime *s;
+	bool has_open, has_matching;
+};
+
+static void
+match_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct log_match *match = arg;
+
+	match->has_open |= m->state != BK_LEDGER_CLOSED;
+	match->has_matching |= matches_filters(match->s, id, m);
+}
+
+/* Return whether the filters select the log. If its ledgers cannot be read, report that,
+ * set *code and return false, because the list may be the input of "delete". */
+static bool
+log_matches_filters(struct bk_runtime *s, const char *name, int *code)
+{
+	struct log_match match = {.s = s};
+	bool needs_ledger = opt.open || opt.bookie != NULL;
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int result;
+
+	if (!needs_ledger && !opt.closed)
+		return (true);
+	if ((status = named_log_ledger_ids(s, name, &ids, &n)) == BK_ENONAME)
+		return (false);
+	result = status == BK_OK ?
+	    ledger_read_each(s, ids, n, match_ledger, &match) :
+	    bk_runtime_fail(status, "%s", name);
+	free(ids);
+	if (result != EX_OK) {
+		*code = result;
+		return (false);
+	}
+	return (!(opt.closed && match.has_open) &&
+	    (!needs_ledger || match.has_matching));
+}
+
 /* List all named logs, or only the log `only` if that is not NULL. */
 static int
 list_named_logs(struct bk_runtime *s, const char *only)
@@ -191,13 +234,15 @@ list_named_logs(struct bk_runtime *s, const char *only)
 	struct bk_chain chain;
 	enum bk_status status;
 	struct rows *o;
+	int code = EX_OK;
 
 	if ((status = bk_named_logs_list(&s->client, &names)) != BK_OK)
 		return (bk_runtime_fail(status, "cannot list the named logs"));
 	o = rows_open(name_columns, COUNT(name_columns), &opt.style);
 	for (size_t i = 0; i < names.nchildren; i++) {
 		if ((only == NULL || strcmp(names.children[i], only) == 0) &&
-		    named_log_chain(s, names.children[i], &chain) == BK_OK) {
+		    named_log_chain(s, names.children[i], &chain) == BK_OK &&
+		    log_matches_filters(s, names.children[i], &code)) {
 			rows_text(o, 'n', names.children[i]);
 			rows_text(o, 'S', named_log_state(&chain));
 			rows_int(o, 'N', (int64_t)(chain.count - chain.first));
@@ -207,7 +252,7 @@ list_named_logs(struct bk_runtime *s, const char *only)
 		}
 	}
 	bk_node_fini(&names);
-	return (rows_close(o, EX_OK));
+	return (rows_close(o, code));
 }
 
 int
@@ -252,10 +297,6 @@ command_list(int argc, char **argv)
 	if (opt.names && (opt.older > 0 || opt.orphans))
 		bk_usage("--older and --orphans select ledgers, and cannot be "
 			 "used with --names");
-	if (opt.names)
-		bk_opt_warn_ignored((const char *[]){"open", "closed", "bookie",
-					NULL},
-		    "with --names");
 	s = require_cluster(NEED_STORE, argc - i, argv + i);
 	if (opt.names)
 		status = list_named_logs(s, argv[i]);

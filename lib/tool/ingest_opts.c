@@ -19,8 +19,12 @@ bk_ingest_configure(const struct bk_ingest_opts *given, size_t max,
 
 	bk_framing_configure(&given->framing, max, &in->framing);
 	in->message = given->message;
-	if (in->message != NULL)
+	if (in->message != NULL) {
 		in->framing.how = BK_FRAME_WHOLE;
+		bk_opt_warn_ignored((const char *[]){"null", "delimiter",
+					"framed", "raw", NULL},
+		    "with -m");
+	}
 	spec->tee = given->tee;
 	spec->unacked = given->unacked;
 	if (spec->tee && given->format != NULL)

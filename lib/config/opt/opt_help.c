@@ -96,7 +96,8 @@ void
 bk_opt_warn_ignored(const char *const *names, const char *when)
 {
 	for (; *names != NULL; names++)
-		if (bk_opt_find(program, *names)->origin == BK_FROM_LINE)
+		if (bk_opt_exists(*names) &&
+		    bk_opt_find(program, *names)->origin == BK_FROM_LINE)
 			bk_log(BK_LOG_WARNING, "option --%s has no effect %s",
 			    *names, when);
 }

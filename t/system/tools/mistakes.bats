@@ -115,8 +115,6 @@ on_terminal() {
 	[[ $output = *'--keep-time has no effect without the name of a log'* ]]
 	run -0 bk-ledger create --digest hmac web
 	[[ $output = *'--digest has no effect on a named log'* ]]
-	run -0 bk-ledger list --names --open
-	[[ $output = *'--open has no effect with --names'* ]]
 	run -64 bk-ledger list --names --older 30d
 	[ "$(bk-ledger list --names -o %n web)" = web ]
 }
