@@ -95,7 +95,7 @@ read_sources(struct run *run)
 	run->out = output_open(run->s->loop, o, run_next_round, failed, run);
 	if (run->out == NULL)
 		return (bk_runtime_fail(BK_ESYS, "standard output"));
-	if (o->cursor != NULL && !o->verify &&
+	if (o->cursor != NULL &&
 	    (run->checkpoint = checkpoint_new(run)) == NULL) {
 		run->status = bk_runtime_fail(BK_ENOMEM, "%s", o->cursor);
 		run->stop = true;
@@ -131,7 +131,7 @@ read_sources(struct run *run)
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(error));
 		return (EX_IOERR);
 	}
-	if (o->cursor == NULL || o->verify || run->left != 0)
+	if (o->cursor == NULL || run->left != 0)
 		return (run->status);
 	/* The --count limit may have been reached before some operands were
 	 * read. Save their starting positions in the cursor file, so that the

@@ -12,8 +12,10 @@
 #include "format/topic_name.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 
 #define TOKENS "sSRlencbT"
@@ -224,6 +226,36 @@ read_password(struct options *o)
 		exit(bk_runtime_fail(status, "%s", failed));
 }
 
+static void __attribute__((noreturn))
+refuse_cursor(const char *path, const char *why)
+{
+	bk_log(BK_LOG_ERROR, "cursor %s: %s", path, why);
+	exit(EX_IOERR);
+}
+
+/* Returns the path that an update of the cursor replaces, or NULL for the null device.
+ * Exits if the update would replace any other special file. */
+static const char *
+resolve_cursor(const char *path)
+{
+	static char target[PATH_MAX];
+	struct stat st, null;
+
+	if (*path == '\0')
+		refuse_cursor(path, strerror(ENOENT));
+	if (lstat(path, &st) == -1 || S_ISREG(st.st_mode) ||
+	    stat(path, &st) == -1)
+		return (path);
+	if (S_ISCHR(st.st_mode) && stat("/dev/null", &null) == 0 &&
+	    st.st_rdev == null.st_rdev)
+		return (NULL);
+	if (!S_ISREG(st.st_mode))
+		refuse_cursor(path, "not a regular file");
+	if (realpath(path, target) == NULL)
+		refuse_cursor(path, strerror(errno));
+	return (target);
+}
+
 /* Removes duplicate operands. The cursor file holds one position per log or
  * ledger, so two readers of the same one would overwrite each other's
  * position. */
@@ -300,12 +332,8 @@ options_parse(struct options *o, int argc, char **argv)
 	o->recover = given.recover;
 	o->unconfirmed = given.unconfirmed;
 	o->bookie = given.bookie;
-	o->cursor = given.cursor;
-	if (o->cursor != NULL && *o->cursor == '\0' && !o->verify) {
-		bk_log(BK_LOG_ERROR, "cursor %s: %s", o->cursor,
-		    strerror(ENOENT));
-		exit(EX_IOERR);
-	}
+	if (given.cursor != NULL && !o->verify)
+		o->cursor = resolve_cursor(given.cursor);
 	o->count = given.count;
 	parse_several(o);
 	parse_position(o);

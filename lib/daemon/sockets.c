@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -171,13 +172,35 @@ bk_sockets_close(struct bk_sockets *s)
 	s->n = 0;
 }
 
+/* O_NONBLOCK keeps a FIFO without a reader from blocking the daemon. */
+static int
+write_names(const struct bk_sockets *s, const char *path)
+{
+	int fd = open(path,
+	    O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
+	    0666);
+	bool written = true;
+
+	if (fd == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", path,
+		    errno == ENXIO ? "is a socket, or a FIFO without a reader" :
+				     strerror(errno));
+		return (EX_CANTCREAT);
+	}
+	for (size_t i = 0; i < s->n && written; i++)
+		written = dprintf(fd, "%s\n", s->names[i]) > 0;
+	if (close(fd) == 0 && written)
+		return (0);
+	bk_log(BK_LOG_ERROR, "%s: %s", path, strerror(errno));
+	return (EX_IOERR);
+}
+
 int
 bk_sockets_write_file(const struct bk_sockets *s, const char *path)
 {
 	char temporary[PATH_MAX];
-	FILE *f;
-	size_t i;
-	bool written = true;
+	struct stat st;
+	int status;
 
 	if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
 	    (int)sizeof(temporary)) {
@@ -186,16 +209,16 @@ bk_sockets_write_file(const struct bk_sockets *s, const char *path)
 		    sizeof(temporary) - sizeof(".new"));
 		return (EX_CONFIG);
 	}
-	if ((f = fopen(temporary, "we")) == NULL) {
-		bk_log(BK_LOG_ERROR, "%s: %s", temporary, strerror(errno));
-		return (EX_CANTCREAT);
+	/* A rename would replace a device, a FIFO or a link such as /dev/stdout. */
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode) &&
+	    !S_ISDIR(st.st_mode))
+		return (write_names(s, path));
+	if ((status = write_names(s, temporary)) == 0 &&
+	    rename(temporary, path) == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", path, strerror(errno));
+		status = EX_IOERR;
 	}
-	for (i = 0; i < s->n; i++)
-		written = fprintf(f, "%s\n", s->names[i]) > 0 && written;
-	written = fclose(f) == 0 && written;
-	if (written && rename(temporary, path) == 0)
-		return (0);
-	bk_log(BK_LOG_ERROR, "%s: %s", path, strerror(errno));
-	(void)unlink(temporary);
-	return (EX_IOERR);
+	if (status == EX_IOERR)
+		(void)unlink(temporary);
+	return (status);
 }
