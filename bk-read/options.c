@@ -338,9 +338,9 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_several(o);
 	parse_position(o);
 	if (o->verify)
-		bk_opt_warn_ignored((const char *[]){"cursor", "bookie",
-					"format", "json", "null", "delimiter",
-					"framed", "raw", NULL},
+		bk_opt_warn_ignored((const char *[]){"cursor", "count",
+					"bookie", "format", "json", "null",
+					"delimiter", "framed", "raw", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

@@ -185,7 +185,7 @@ parse(struct options *o, struct bk_common *reloaded)
 	if (o->keygen != NULL && (o->test || o->dry_run))
 		bk_usage("--keygen cannot be combined with -n or -t");
 	if (!o->inspect)
-		bk_opt_warn_ignored((const char *[]){"live", NULL},
+		bk_opt_warn_ignored((const char *[]){"live", "json", NULL},
 		    "without --inspect");
 	return (0);
 }

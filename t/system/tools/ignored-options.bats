@@ -70,6 +70,7 @@ ignores() {
 @test "an option that the command's mode does not use causes a warning" {
 	ignores --delimiter=, bk-add -m a,b app
 	ignores --json bk-read --verify app
+	ignores --count=1 bk-read --verify app
 	ignores --bookie=b2 bk-read --verify app
 	ignores --format=%l bk-ledger list -J
 	ignores --json bk-ledger cluster set lost-delay=1h
@@ -78,6 +79,7 @@ ignores() {
 	ignores --json bk-ledger replicate --rate 1M
 	ignores --rate=1M bk-ledger replicate -J --status
 	ignores --live bk-bookied -t --data new
+	ignores --json bk-bookied -t --data new
 	start service with_ready_fd service.ready bk-ledger replicate --follow -n --ready-fd 5
 	await_ready service
 	grep 'option --dry-run has no effect with --follow' service.log
