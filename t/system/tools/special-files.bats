@@ -12,7 +12,7 @@ setup() {
 @test "a cursor may be a symbolic link, but not a FIFO" {
 	start_bookies 2
 	bk-add -m one app
-	run -74 timeout 20 bk-read --cursor fifo app
+	run -74 timeout -s KILL 20 bk-read --cursor fifo app
 	[[ $output = 'bk-read: cursor fifo: not a regular file' && -p fifo ]]
 	: >cursor
 	ln -s cursor link
