@@ -22,6 +22,10 @@
 	    .env = "HUB"}
 /* clang-format on */
 
+/* Warn about the common options on the command line that a client of the hubs does not
+ * use. `hub` is the value of --hub, or NULL. */
+void bk_hubs_warn_ignored(const char *hub);
+
 struct bk_hubs_config {
 	/* The event loop to use, or NULL for one that the client owns. */
 	struct bk_loop *loop;

@@ -15,6 +15,16 @@ bk_can_confirm(void)
 	return (isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
 }
 
+bool
+bk_is_interactive(void)
+{
+	/* The call fails for a terminal without job control, as under su -c. */
+	pid_t foreground = tcgetpgrp(STDIN_FILENO);
+
+	return (
+	    bk_can_confirm() && (foreground == -1 || foreground == getpgrp()));
+}
+
 void
 bk_confirm(bool yes, const char *fmt, ...)
 {

@@ -1,0 +1,17 @@
+/* sub_settings.h - prints the settings with which a subscription discards messages. */
+#ifndef BK_SUB_SETTINGS_H
+#define BK_SUB_SETTINGS_H
+
+#include "wire/hedwig/hedwig.h"
+
+/* Return the headers that the filter requires, as an encoded Map, which may be empty. */
+struct bk_bytes bk_sub_filter(const struct bk_hub_prefs *p);
+/* Return whether there is a filter or a bound. */
+bool bk_sub_discards(const struct bk_hub_prefs *p);
+/* Append text such as "--where a=1 --bound 5". The caller must escape it. */
+void bk_sub_settings_put_text(const struct bk_hub_prefs *p, struct bk_buf *out);
+/* Append those of the JSON members "where" and "bound" that are set, each after a
+ * comma. */
+void bk_sub_settings_put_json(const struct bk_hub_prefs *p, struct bk_buf *out);
+
+#endif
