@@ -19,5 +19,7 @@ void hint_moved(const struct topic *t, const struct bk_hub_response *position);
  * that is in use (BK_EHELD) or does not exist (BK_ENOENTRY). Do nothing for any
  * other status. `name` is a topic or a pattern. */
 void hint_waiting(struct run *r, struct bk_bytes name, enum bk_status status);
+/* Warn about a stored filter or bound that the command line does not repeat. */
+void hint_inherited(const struct topic *t, const struct bk_hub_prefs *stored);
 
 #endif

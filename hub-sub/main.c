@@ -3,7 +3,9 @@
 #include "config/opt/complete.h"
 #include "config/opt/opt.h"
 #include "daemon/inetd.h"
+#include "hub-sub/conf/ignored.h"
 #include "hub-sub/conf/topic_list.h"
+#include "hub-sub/discard.h"
 #include "hub-sub/hint.h"
 #include "hub-sub/run.h"
 #include "hub-sub/survey.h"
@@ -50,9 +52,12 @@ main(int argc, char **argv)
 	if (getpid() == 1)
 		allow_hangup();
 	hint_operands(&o);
+	ignored_warn(&o);
 	status = topic_list_load(&o, &names);
 	if (status == 0)
 		status = survey_run(&o, &names);
+	if (status == 0)
+		status = discard_confirm(&o, &names);
 	if (status == 0)
 		status = run_topics(&o, &names, NULL);
 	bk_buf_fini(&names);

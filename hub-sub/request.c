@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
+#include "format/sub_settings.h"
 #include "hub-sub/conf/patterns.h"
 #include "hub-sub/drain.h"
 #include "hub-sub/hint.h"
@@ -133,8 +134,11 @@ start_delivery(struct topic *t)
 		p.mode = BK_HUB_CREATE_OR_ATTACH;
 		p.flags = BK_SUB_LIVE;
 	}
-	if (o->task == TASK_PEEK)
+	/* --peek filters the messages itself, because it must see the last one. */
+	if (o->task == TASK_PEEK) {
 		p.flags |= BK_SUB_EXISTING;
+		p.prefs.has_filter = p.prefs.has_options = false;
+	}
 	if (o->count == 0)
 		p.flags |= BK_SUB_QUIET;
 	if (t->positioned) {
@@ -203,18 +207,21 @@ request_begin(struct topic *t)
 
 /* The functions below handle the hub client's subscription callbacks. */
 
-/* Copy the subscription's filter, so that --peek shows only the messages that
- * the subscriber would get. */
+/* Set the filter of --peek, replacing any earlier one. Return 0, or -1 when out of
+ * memory. */
 static int
 copy_filter(struct topic *t, const struct bk_hub_prefs *prefs)
 {
-	if (!prefs->has_filter || prefs->filter.len == 0 ||
-	    prefs->options.len == 0)
+	struct bk_bytes filter = bk_sub_filter(prefs);
+
+	free(t->filter);
+	t->filter = NULL;
+	if (filter.len == 0)
 		return (0);
-	if ((t->filter = malloc(prefs->options.len)) == NULL)
+	if ((t->filter = malloc(filter.len)) == NULL)
 		return (-1);
-	memcpy(t->filter, prefs->options.data, prefs->options.len);
-	t->filter_len = prefs->options.len;
+	memcpy(t->filter, filter.data, filter.len);
+	t->filter_len = filter.len;
 	return (0);
 }
 
@@ -266,6 +273,7 @@ on_position(void *arg, enum bk_status status,
 		return;
 	}
 	if (t->run->o->task == TASK_PEEK) {
+		hint_inherited(t, &response->prefs);
 		t->seen = response->consumed;
 		t->positioned = true;
 		status = copy_filter(t, &response->prefs) == 0 &&
@@ -440,6 +448,9 @@ on_ready(void *arg, enum bk_status status,
 		status = BK_EEXIST;
 	if (status == BK_OK && r->drain != NULL && !bk_hub_keeps_jobs(t->sub))
 		status = BK_EBADVERSION;
+	if (status == BK_OK && r->o->task == TASK_PEEK &&
+	    r->o->prefs.has_filter && copy_filter(t, &r->o->prefs) == -1)
+		status = BK_ENOMEM;
 	if (status != BK_OK) {
 		fail(t, status);
 		return;
@@ -447,6 +458,7 @@ on_ready(void *arg, enum bk_status status,
 	if (response->not_kept)
 		warn_incomplete(t, response->consumed);
 	hint_moved(t, response);
+	hint_inherited(t, &response->prefs);
 	t->last = response->last;
 	t->expects_last = r->o->subscriber == NULL &&
 	    bk_buf_len(&r->o->where) == 0 && response->consumed < t->last;

@@ -4,16 +4,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* An iterator over the gaps. `first` and `last` are those of the current gap. */
-struct gap {
-	struct bk_cursor cursor;
-	uint64_t first, last;
-};
-
-static struct gap
-gaps_of(const struct span *s)
+struct span_gap
+span_gaps(const struct span *s)
 {
-	struct gap g = {.last = s->before};
+	struct span_gap g = {.last = s->before};
 
 	bk_cursor_init(&g.cursor, bk_buf_head(&s->gaps), bk_buf_len(&s->gaps));
 	return (g);
@@ -21,7 +15,7 @@ gaps_of(const struct span *s)
 
 /* Move to the next gap. Return false at the end, and at a malformed gap. */
 static bool
-next_gap(const struct span *s, struct gap *g)
+next_gap(const struct span *s, struct span_gap *g)
 {
 	uint64_t first = bk_cursor_varint(&g->cursor);
 	uint64_t last = bk_cursor_varint(&g->cursor);
@@ -58,17 +52,35 @@ span_free(struct span *s)
 	free(s);
 }
 
+bool
+span_has(const struct span *s, struct span_gap *g, uint64_t id)
+{
+	while (g->last < id)
+		if (!next_gap(s, g))
+			return (true);
+	return (id < g->first);
+}
+
+uint64_t
+span_count(const struct span *s, uint64_t after, uint64_t last)
+{
+	uint64_t count = last - after;
+
+	for (struct span_gap g = span_gaps(s); next_gap(s, &g);)
+		if (g.last > after && g.first <= last)
+			count -= MIN(g.last, last) - MAX(g.first - 1, after);
+	return (count);
+}
+
 uint64_t
 span_position(const struct span *s, const struct options *o)
 {
-	uint64_t count = s->last - s->before, position, skip;
-	struct gap g;
+	uint64_t count = span_count(s, s->before, s->last), position, skip;
+	struct span_gap g;
 
-	for (g = gaps_of(s); next_gap(s, &g);)
-		count -= g.last - g.first + 1;
 	skip = MIN(o->seek_to, count);
 	position = s->before + (o->number == NUMBER_SKIP ? skip : count - skip);
-	for (g = gaps_of(s); next_gap(s, &g) && g.first - 1 <= position;)
+	for (g = span_gaps(s); next_gap(s, &g) && g.first - 1 <= position;)
 		position += g.last - g.first + 1;
 	return (position);
 }
@@ -79,7 +91,7 @@ bool
 span_begin_scan(struct span *s, const struct options *o)
 {
 	uint64_t position = span_position(s, o);
-	struct gap g = gaps_of(s);
+	struct span_gap g = span_gaps(s);
 
 	while (next_gap(s, &g))
 		continue;

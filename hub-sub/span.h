@@ -19,11 +19,23 @@ struct span {
 	uint64_t scanned, scan_end;
 };
 
-/* Create a span from the response to a seek to the oldest message. Return NULL when
- * out of memory. */
+/* An iterator over the gaps. `first` and `last` are those of the current gap. */
+struct span_gap {
+	struct bk_cursor cursor;
+	uint64_t first, last;
+};
+
+/* Create a span from the response to a seek to the oldest message. The response to a
+ * position query gives the span of the backlog. Return NULL when out of memory. */
 struct span *span_new(const struct bk_hub_response *response);
 /* Free a span, which may be NULL. */
 void span_free(struct span *s);
+/* Return an iterator that is before the first gap. */
+struct span_gap span_gaps(const struct span *s);
+/* Return whether `id` is in no gap. The calls with one iterator need ascending ids. */
+bool span_has(const struct span *s, struct span_gap *g, uint64_t id);
+/* Count the messages above the id `after`, up to and including `last`. */
+uint64_t span_count(const struct span *s, uint64_t after, uint64_t last);
 /* Return the id after which -n begins. */
 uint64_t span_position(const struct span *s, const struct options *o);
 /* Forget the gaps and return true if a scan could change the position. The caller

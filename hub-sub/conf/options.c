@@ -279,9 +279,9 @@ parse_where(struct options *o)
 
 	if (given.where.n == 0)
 		return;
-	if (o->task != TASK_READ)
-		bk_usage("--where cannot be combined with --peek, --lag or "
-			 "--unsubscribe");
+	if (given.lag || given.unsubscribe)
+		bk_usage(
+		    "--where cannot be combined with --lag or --unsubscribe");
 	p->has_filter = p->has_options = true;
 	if (given.where.n == 1 && given.where.values[0][0] == '\0')
 		return;

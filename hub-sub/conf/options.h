@@ -100,6 +100,13 @@ options_consume(const struct options *o)
 	return (o->task == TASK_READ && o->count != 0);
 }
 
+/* Return whether -n or --since chooses the position. */
+static inline bool
+options_move_implicitly(const struct options *o)
+{
+	return (o->number != NUMBER_NONE || o->seek == BK_SEEK_TIME);
+}
+
 /* Return whether a message can fail and be tried again; see jobs.h. */
 static inline bool
 options_has_jobs(const struct options *o)

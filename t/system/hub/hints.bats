@@ -50,7 +50,7 @@ is_connected() { hub-relay --list topic "$1" | grep -q 'yes$'; }
 	seq 3 | hub-pub t
 	prints_nothing on_terminal -s x --since 1h -c 0 t
 	wait_until 60 prints_nothing sub --peek --since 1s t
-	run -0 on_terminal -s x --since 1s -c 0 t
+	run -0 on_terminal -y -s x --since 1s -c 0 t
 	[[ $output = *'t: --since skipped the unacknowledged messages 1 to 3;'* ]]
 	[ "$(sub -s x --lag t)" -eq 0 ]
 }

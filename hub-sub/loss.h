@@ -1,0 +1,22 @@
+/* loss.h - counts the waiting messages that -n, --since, --bound and --where discard. */
+#ifndef SUB_LOSS_H
+#define SUB_LOSS_H
+
+#include "hub-sub/conf/options.h"
+
+struct loss {
+	const struct options *o;
+	struct bk_hubs *hubs;
+	int64_t deadline; /* for reading messages, in monotonic ns */
+
+	/* The totals of all topics. */
+	uint64_t messages, backlog;
+	uint64_t of_others; /* what --bound takes from other subscribers */
+	bool is_upper_bound;
+	bool narrows_filter; /* of a subscription that exists */
+};
+
+/* Add one topic to the totals, and change nothing in the hubs. The call blocks. */
+enum bk_status loss_count(struct loss *l, struct bk_bytes topic);
+
+#endif
