@@ -2,6 +2,7 @@
 #include "hub-pub/hint.h"
 
 #include "base/log.h"
+#include "config/opt/opt.h"
 #include "format/topic_name.h"
 
 #include <inttypes.h>
@@ -70,4 +71,29 @@ hint_operands(const struct options *o)
 		    "option --keep: a number without a unit keeps %" PRId64
 		    " messages; for days, add the unit d",
 		    o->keep.count);
+}
+
+void
+hint_ignored(const struct options *o)
+{
+	static const char *const framing[] = {"delimiter", "framed", "null",
+	    "raw", NULL};
+	static const char *const input[] = {"header", "input", "skip-empty",
+	    "split", "whole", "window", NULL};
+	static const char *const output[] = {"format", "tee", "unacked", NULL};
+	const char *when =
+	    o->task == TASK_KEEP ? "with --keep" : "with --probe";
+
+	if (o->task == TASK_KEEP || o->task == TASK_PROBE) {
+		bk_opt_warn_ignored(framing, when);
+		bk_opt_warn_ignored(input, when);
+		bk_opt_warn_ignored(output, when);
+	}
+	if (o->task == TASK_KEEP)
+		bk_opt_warn_ignored((const char *[]){"seal", NULL}, when);
+	if (o->task == TASK_DRY_RUN)
+		bk_opt_warn_ignored(output, "with -n");
+	if (o->feed.input.message != NULL)
+		bk_opt_warn_ignored(framing, "with -m");
+	bk_hubs_warn_ignored(o->hubs.hub);
 }

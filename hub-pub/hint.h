@@ -5,5 +5,7 @@
 #include "hub-pub/options.h"
 
 void hint_operands(const struct options *o);
+/* Warn about options that have no effect in combination with others. */
+void hint_ignored(const struct options *o);
 
 #endif

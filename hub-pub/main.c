@@ -1,6 +1,7 @@
 /* main.c - hub-pub, which publishes its input as messages to a topic. */
 #include "config/opt/complete.h"
 #include "daemon/inetd.h"
+#include "hub-pub/hint.h"
 #include "hub-pub/publish.h"
 #include "tool/ignored_input.h"
 
@@ -19,6 +20,7 @@ main(int argc, char **argv)
 	bk_inetd_begin_receiver("hub-pub");
 	bk_complete_set_source(bk_complete_from_hubs);
 	options_parse(&o, argc, argv);
+	hint_ignored(&o);
 	status = tasks[o.task](&o);
 	if (o.task == TASK_KEEP || o.task == TASK_PROBE)
 		bk_warn_ignored_stdin(

@@ -32,7 +32,7 @@ static struct {
 	struct bk_ingest_opts feed;
 	struct bk_opt_list headers;
 	const char *line, *window, *keep, *wait, *hub, *keyring_file;
-	bool dry_run, probe, json;
+	bool dry_run, probe, json, yes;
 } given;
 
 static struct bk_opt table[] = {
@@ -70,6 +70,8 @@ static struct bk_opt table[] = {
 	.help = "print the round-trip time of a test message in ms"},
     {0, "keep", BK_OPT_TEXT, .value = &given.keep, .arg = "RULE",
 	.help = "set the topic's retention: 7d, 100M, 1000 or none"},
+    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.yes,
+	.help = "do not ask for confirmation"},
     {0, "split", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.split,
 	.help = "split input that exceeds the message size limit"},
     {0, "skip-empty", BK_OPT_FLAG, BK_OPT_HIDDEN,
@@ -295,6 +297,7 @@ options_parse(struct options *o, int argc, char **argv)
 	int first = bk_opt_parse(&program, argc, argv), status;
 
 	memset(o, 0, sizeof(*o));
+	o->yes = given.yes;
 	parse_task(o);
 	parse_input_format(o);
 	parse_headers(&o->headers);

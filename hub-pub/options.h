@@ -20,6 +20,7 @@ struct options {
 	struct bk_buf headers;
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hub_retention keep;
+	bool yes;
 	struct bk_hubs_config hubs;
 };
 

@@ -257,7 +257,8 @@ run(struct publish *p)
 	const struct bk_hub_events events = {
 	    .published = on_published,
 	    .published_run = on_stored,
-	    .not_kept = isatty(STDERR_FILENO) ? on_not_kept : NULL,
+	    .not_kept =
+		p->o->json || isatty(STDERR_FILENO) ? on_not_kept : NULL,
 	    .writable = on_ready,
 	};
 	enum bk_status status = bk_hubs_open(&p->o->hubs, &events, p, &p->hubs);

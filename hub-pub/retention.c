@@ -5,7 +5,14 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
+#include "config/opt/confirm.h"
+#include "format/format.h"
 #include "format/retention_rule.h"
+#include "hub-pub/expiry.h"
+
+#include <inttypes.h>
+
+static const struct bk_hub_events no_events;
 
 /* The result of a query, with the topic's state if the response has it. */
 struct result {
@@ -28,32 +35,25 @@ query(struct bk_hubs *hubs, const struct bk_hub_request *request,
 	return (r->no_topic ? BK_OK : status);
 }
 
+/* Return whether the rule `k` may release messages that the topic's rule has kept. */
 static bool
-is_set(const struct bk_hub_retention *k)
+is_lowered(const struct bk_hub_retention *k, const struct bk_hub_topic_state *t)
 {
-	return (k->age_ms != 0 || k->bytes != 0 || k->count != 0);
+	const struct bk_hub_retention *old = &t->keep;
+
+	return (rule_is_set(old) && t->last != 0 &&
+	    (!rule_is_set(k) || limit_is_stricter(k->age_ms, old->age_ms) ||
+		limit_is_stricter(k->bytes, old->bytes) ||
+		limit_is_stricter(k->count, old->count)));
 }
 
-static bool
-is_stricter(int64_t limit, int64_t old)
-{
-	return (limit != 0 && (old == 0 || limit < old));
-}
-
-/* Warn if the new rule may release messages that the old one has kept. */
 static void
-warn_if_lowered(const struct options *o, const struct bk_hub_topic_state *t)
+warn_lowered(const struct options *o, const struct bk_hub_retention *old)
 {
-	const struct bk_hub_retention *old = &t->keep, *k = &o->keep;
 	struct bk_buf was = {0}, now = {0};
 
-	if (!is_set(old) || t->last == 0 ||
-	    (is_set(k) && !is_stricter(k->age_ms, old->age_ms) &&
-		!is_stricter(k->bytes, old->bytes) &&
-		!is_stricter(k->count, old->count)))
-		return;
 	bk_put_retention_rule(&was, old);
-	bk_put_retention_rule(&now, k);
+	bk_put_retention_rule(&now, &o->keep);
 	bk_log(BK_LOG_WARNING,
 	    "%s: the retention rule changes from %.*s to %.*s; messages that "
 	    "only the old rule kept will be deleted",
@@ -63,8 +63,34 @@ warn_if_lowered(const struct options *o, const struct bk_hub_topic_state *t)
 	bk_buf_fini(&now);
 }
 
+/* Ask if the new rule gives up stored messages, and exit if the user declines. The
+ * client cannot run during the question, so it is replaced; *hubs is NULL if that fails. */
 static enum bk_status
-set_rule(const struct options *o, struct bk_hubs *hubs)
+confirm_expiry(const struct options *o, struct bk_hubs **hubs, struct result *r)
+{
+	const struct bk_hub_request request = {.type = BK_HUB_REQ_TOPIC,
+	    .topic = bk_text_bytes(o->topic)};
+	struct bk_buf name = {0};
+	struct expiry e;
+
+	/* The search for the oldest message fails in a damaged topic. */
+	if (query(*hubs, &request, r) != BK_OK)
+		r->topic.first = 0;
+	e = expiry_predict(o, *hubs, &r->topic);
+	if (e.released == 0)
+		return (BK_OK);
+	bk_hubs_close(*hubs);
+	(void)bk_put_escaped(&name, request.topic);
+	bk_confirm(false,
+	    "delete %s%" PRIu64 " of the %" PRIu64 " retained messages of %.*s",
+	    e.precision, e.released, e.retained, (int)bk_buf_len(&name),
+	    (const char *)bk_buf_head(&name));
+	bk_buf_fini(&name);
+	return (bk_hubs_open(&o->hubs, &no_events, NULL, hubs));
+}
+
+static enum bk_status
+set_rule(const struct options *o, struct bk_hubs **hubs)
 {
 	struct bk_hub_request request = {
 	    .topic = bk_text_bytes(o->topic),
@@ -72,30 +98,34 @@ set_rule(const struct options *o, struct bk_hubs *hubs)
 	    .omits_first = true,
 	};
 	struct result r = {0};
-	enum bk_status status = query(hubs, &request, &r);
+	enum bk_status status = query(*hubs, &request, &r);
 
 	if (status != BK_OK)
 		return (status == BK_EOUTCOME ? BK_EUNREACHABLE : status);
-	if (r.no_topic && !is_set(&o->keep)) {
+	if (r.no_topic && !rule_is_set(&o->keep)) {
 		bk_log(BK_LOG_WARNING, "%s: no such topic", o->topic);
 		return (BK_OK);
 	}
-	warn_if_lowered(o, &r.topic);
+	if (is_lowered(&o->keep, &r.topic)) {
+		warn_lowered(o, &r.topic.keep);
+		if (!o->yes && bk_is_interactive() &&
+		    (status = confirm_expiry(o, hubs, &r)) != BK_OK)
+			return (status);
+	}
 	request.type = BK_HUB_REQ_SET_RETENTION;
 	request.keep = o->keep;
-	return (query(hubs, &request, &r));
+	return (query(*hubs, &request, &r));
 }
 
 int
 keep(const struct options *o)
 {
-	const struct bk_hub_events events = {0};
 	struct bk_hubs *hubs;
-	enum bk_status status = bk_hubs_open(&o->hubs, &events, NULL, &hubs);
+	enum bk_status status = bk_hubs_open(&o->hubs, &no_events, NULL, &hubs);
 
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	if ((status = set_rule(o, hubs)) != BK_OK)
+	if ((status = set_rule(o, &hubs)) != BK_OK && hubs != NULL)
 		bk_log(BK_LOG_ERROR, "%s: %s", o->topic,
 		    bk_hubs_status_text(hubs, status));
 	bk_hubs_close(hubs);

@@ -39,6 +39,7 @@ contents() {
 
 @test "hub-pub -J takes the topic from each line, unless an operand gives it" {
 	minimal_region
+	sub -s x -c 0 $'odd\xff' 'a, b'
 	hub-pub -m one $'odd\xff'
 	hub-pub -m two 'a, b'
 	sub --peek -J $'odd\xff' 'a, b' >saved
