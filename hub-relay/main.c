@@ -2,6 +2,7 @@
 #include "config/keys/trust_config.h"
 #include "daemon/process.h"
 #include "hub-relay/admin/delete.h"
+#include "hub-relay/admin/ignored.h"
 #include "hub-relay/admin/list.h"
 #include "hub-relay/admin/wipe.h"
 #include "hub-relay/daemon/proxy.h"
@@ -19,6 +20,7 @@ main(int argc, char **argv)
 	bk_daemon_preinit("hub-relay", &in);
 	options_parse(&options, argc, argv);
 	bk_daemon_init(&options.run, &in);
+	ignored_warn(&options, in.how == BK_START_INETD_NOWAIT);
 	if (options.keygen != NULL)
 		return (bk_keygen(options.keygen));
 	if (options.test)

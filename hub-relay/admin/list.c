@@ -13,6 +13,7 @@
 #include "connect/runtime.h"
 #include "format/bar.h"
 #include "format/format.h"
+#include "format/sub_settings.h"
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
@@ -39,10 +40,9 @@ list_header(const struct options *o, const char *text)
 		(void)printf("%s\n", text);
 }
 
-/* End a line. On a terminal, first add a bar graph that shows the ratio of
- * `part` to `all`. */
+/* On a terminal, add a bar graph that shows the ratio of `part` to `all`. */
 static void
-put_end(const struct options *o, uint64_t part, uint64_t all,
+put_bar(const struct options *o, uint64_t part, uint64_t all,
     struct bk_buf *out)
 {
 	char bar[BK_BAR_SIZE];
@@ -51,7 +51,6 @@ put_end(const struct options *o, uint64_t part, uint64_t all,
 		bk_bar((int64_t)part, (int64_t)all, bar);
 		(void)bk_buf_printf(out, "\t%s", bar);
 	}
-	(void)bk_buf_put(out, "\n", 1);
 }
 
 void
@@ -89,7 +88,8 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 	if (!o->json) {
 		(void)bk_buf_printf(out, "%s\t%s\t%" PRId64 "\t%s\t%" PRIu32,
 		    address, h->host, h->pid, h->id, shards);
-		put_end(o, shards, nshards, out);
+		put_bar(o, shards, nshards, out);
+		(void)bk_buf_put(out, "\n", 1);
 		list_print(out);
 		return;
 	}
@@ -304,15 +304,18 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 		(void)bk_buf_printf(out, "\t%" PRIu64 "\t%" PRIu64 "\t%s",
 		    s->consumed, t->last - s->consumed - s->finished,
 		    s->connected ? "yes" : "no");
-		put_end(o, t->last - s->consumed - s->finished,
+		put_bar(o, t->last - s->consumed - s->finished,
 		    t->last + 1 - t->first, out);
+		list_end_subscription(bk_text_bytes(o->topic), s, out);
 		return;
 	}
 	(void)bk_json_name(out, first ? "{" : ",{", "subscriber", s->name);
 	(void)bk_buf_printf(out,
-	    ",\"consumed\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"connected\":%s}",
+	    ",\"consumed\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"connected\":%s",
 	    s->consumed, t->last - s->consumed - s->finished,
 	    s->connected ? "true" : "false");
+	bk_sub_settings_put_json(&s->prefs, out);
+	(void)bk_buf_put(out, "}", 1);
 }
 
 enum bk_status

@@ -48,6 +48,11 @@ int list_regions(const struct options *o, struct query *a);
  * in `out`. Return false if the page is malformed. */
 bool list_put_subscriptions(const struct options *o, struct bk_cursor *rows,
     struct bk_buf *out);
+/* End a subscription's line in a table. Its filter and bound follow the columns on a
+ * terminal. Programs rely on the number of columns, so the settings otherwise go to
+ * bk_announce(). */
+void list_end_subscription(struct bk_bytes topic,
+    const struct bk_hub_sub_state *s, struct bk_buf *out);
 /* Print the retention policy of o->topic. Return the exit status. */
 int list_retention(const struct options *o, struct query *a);
 /* Append a comma and the JSON member "retention", which describes the retention

@@ -2,15 +2,39 @@
 #include "hub-relay/admin/list_impl.h"
 
 #include "base/clock.h"
+#include "config/opt/confirm.h"
 #include "format/format.h"
+#include "format/sub_settings.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 static const char *const kinds[] = {
     [BK_KIND_NAMED] = "named",
     [BK_KIND_MATCHED] = "matched",
     [BK_KIND_PATTERN] = "pattern",
 };
+
+void
+list_end_subscription(struct bk_bytes topic, const struct bk_hub_sub_state *s,
+    struct bk_buf *out)
+{
+	struct bk_buf text = {0};
+
+	bk_sub_settings_put_text(&s->prefs, &text);
+	if (bk_buf_len(&text) > 0 && isatty(STDOUT_FILENO)) {
+		(void)bk_buf_put_u8(out, '\t');
+		(void)bk_put_escaped(out, bk_buf_content(&text));
+	} else if (bk_buf_len(&text) > 0) {
+		bk_announce(
+		    "%.*s: %.*s: the subscription has the stored setting %.*s",
+		    (int)topic.len, (const char *)topic.data, (int)s->name.len,
+		    (const char *)s->name.data, (int)bk_buf_len(&text),
+		    (const char *)bk_buf_head(&text));
+	}
+	(void)bk_buf_put_u8(out, '\n');
+	bk_buf_fini(&text);
+}
 
 static void
 put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
@@ -26,11 +50,12 @@ put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
 		(void)bk_put_time(out, s->oldest_ms);
 	else
 		(void)bk_buf_put(out, "-", 1);
-	(void)bk_buf_printf(out, "\t%s\t%s\t%s\n", s->connected ? "yes" : "no",
+	(void)bk_buf_printf(out, "\t%s\t%s\t%s", s->connected ? "yes" : "no",
 	    kinds[s->kind],
 	    s->kind == BK_KIND_PATTERN ? "-" :
 		s->shared              ? "yes" :
 					 "no");
+	list_end_subscription(s->topic, s, out);
 }
 
 static void
@@ -57,10 +82,12 @@ put_object(const struct bk_hub_sub_state *s, int64_t now_ms, struct bk_buf *out)
 	}
 	(void)bk_buf_printf(out, ",\"connected\":%s,\"kind\":\"%s\"",
 	    s->connected ? "true" : "false", kinds[s->kind]);
-	(void)bk_buf_printf(out, ",\"shared\":%s}\n",
+	(void)bk_buf_printf(out, ",\"shared\":%s",
 	    s->kind == BK_KIND_PATTERN ? "null" :
 		s->shared              ? "true" :
 					 "false");
+	bk_sub_settings_put_json(&s->prefs, out);
+	(void)bk_buf_printf(out, "}\n");
 }
 
 bool

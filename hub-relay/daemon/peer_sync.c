@@ -73,9 +73,37 @@ warn_of_unlinked(const struct remotes *rs)
 	}
 }
 
+static bool
+has_limits(const struct bk_hub_peers *p, int64_t keep_ms, int64_t keep_bytes)
+{
+	return (p->keep_ms == keep_ms && p->keep_bytes == keep_bytes);
+}
+
+/* Warn when the limits of another hub begin to override this hub's own. */
+static void
+warn_of_limits(struct peer_sync *p, const struct bk_hub_peers *limits)
+{
+	const struct remotes *rs = p->hub->remotes;
+	bool is_logged = p->inherits_limits &&
+	    has_limits(limits, rs->keep_ms, (int64_t)rs->keep_bytes);
+	char age[32], size[32];
+
+	p->inherits_limits =
+	    !has_limits(limits, p->own.keep_ms, p->own.keep_bytes);
+	if (!p->inherits_limits || is_logged)
+		return;
+	bk_print_time(age, sizeof(age),
+	    MIN(limits->keep_ms, INT64_MAX / BK_MS) * BK_MS);
+	bk_print_size(size, sizeof(size), limits->keep_bytes);
+	bk_log(BK_LOG_WARNING,
+	    "using --peer-keep %s and --peer-keep-size %s of hub %s on %s, "
+	    "because this hub has no --peer option",
+	    age, size, limits->hub.id, limits->hub.host);
+}
+
 /* A hub that names no peer takes the limits of the backlog from another hub too. */
 static void
-apply(const struct peer_sync *p)
+apply(struct peer_sync *p)
 {
 	const struct bk_hub_peers *limits = &p->own;
 
@@ -88,6 +116,7 @@ apply(const struct peer_sync *p)
 		if (bk_buf_len(&limits->peers) == 0)
 			limits = &p->stored.of[i];
 	}
+	warn_of_limits(p, limits);
 	p->hub->remotes->keep_ms = limits->keep_ms;
 	p->hub->remotes->keep_bytes = (uint64_t)limits->keep_bytes;
 	warn_of_unlinked(p->hub->remotes);

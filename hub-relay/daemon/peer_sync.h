@@ -24,6 +24,7 @@ struct peer_sync {
 	struct bk_hub_peers own;
 	bool is_stored;                  /* the store has the current `own` */
 	struct bk_hub_peers_list stored; /* as last read, including this hub */
+	bool inherits_limits; /* other limits apply than those of `own` */
 	struct absent_hub *absent;
 	size_t nabsent;
 	struct bk_event changed;

@@ -148,6 +148,9 @@ put_topic(struct page *p, uint32_t topic, uint32_t i)
 		}
 		row.name = intern_text(s->hub->names, subs[i].name);
 		b = backlog_of(s->topics, topic, &subs[i], bound);
+		p->failed |=
+		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
+			&row.prefs) != BK_OK;
 		row.consumed = b.consumed;
 		row.finished = backlog_finished(&b);
 		row.lag = backlog_count(&b);
@@ -204,6 +207,8 @@ put_patterns(struct page *p, uint64_t skip)
 			continue;
 		row.topic = bk_text_bytes(pattern->glob);
 		row.name = intern_text(s->hub->names, pattern->subscriber);
+		p->failed |= bk_hub_prefs_decode(match_prefs(s, pattern),
+				 &row.prefs) != BK_OK;
 		row.connected = watch_is_connected(s, pattern);
 		p->failed |= bk_hub_sub_state_put(&row, &p->rows) == -1;
 	}
