@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "config/opt/confirm.h"
+#include "config/opt/opt.h"
 #include "hub-sub/survey_verdict.h"
 
 #include <inttypes.h>
@@ -43,6 +44,16 @@ confirm_removal(const struct survey *s)
 		    o->subscriber, s->subscriptions, s->messages);
 }
 
+static bool
+has_suspect_operand(const struct options *o)
+{
+	for (size_t i = 0; i < o->ntopics; i++)
+		if (bk_opt_resemblance(i > 0 ? o->topics[i - 1] : NULL,
+			o->topics[i]) != NULL)
+			return (true);
+	return (false);
+}
+
 static int
 survey_removal(struct survey *s, struct bk_buf *names)
 {
@@ -50,7 +61,8 @@ survey_removal(struct survey *s, struct bk_buf *names)
 	bool is_refused = !o->yes && !bk_can_confirm();
 	int status;
 
-	if (o->yes && o->force && !bk_log_shows(BK_LOG_WARNING))
+	if (o->yes && o->force && !bk_log_shows(BK_LOG_WARNING) &&
+	    !has_suspect_operand(o))
 		return (0);
 	/* If confirmation is impossible, report only that error. The log level
 	 * BK_LOG_NOTICE hides the errors and warnings of the survey. */

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "client/core/error_rank.h"
+#include "config/opt/opt.h"
 #include "hub-sub/conf/patterns.h"
 #include "hub-sub/topic.h"
 #include "wire/hedwig/hedwig_match.h"
@@ -47,6 +48,27 @@ count_removal(struct survey *s, const struct topic *t, uint64_t lag)
 	    (int)t->len, (const char *)t->name, lag);
 }
 
+/* Report a topic without a subscription if it is an operand that looks like an option
+ * or a limit, and return whether it is. */
+static bool
+report_misplaced(const struct options *o, const struct topic *t)
+{
+	for (size_t i = 0; i < o->ntopics; i++) {
+		const char *what;
+
+		if (!bk_bytes_equal(topic_name(t),
+			bk_text_bytes(o->topics[i])) ||
+		    (what = bk_opt_resemblance(i > 0 ? o->topics[i - 1] : NULL,
+			 o->topics[i])) == NULL)
+			continue;
+		bk_log(BK_LOG_ERROR,
+		    "'%s' is not a subscribed topic, and looks like %s; nothing was changed",
+		    o->topics[i], what);
+		return (true);
+	}
+	return (false);
+}
+
 int
 survey_topic(const struct topic *t, enum bk_status status,
     const struct bk_hub_response *position)
@@ -71,6 +93,9 @@ survey_topic(const struct topic *t, enum bk_status status,
 	}
 	if (!is_named && (status == BK_OK || status == BK_ENOENTRY))
 		return (0);
+	if (status == BK_ENOENTRY && o->task == TASK_UNSUBSCRIBE &&
+	    report_misplaced(o, t))
+		return (EX_USAGE);
 	if ((status = survey_verdict(r, status)) != BK_OK)
 		topic_report(r, topic_name(t), status, NULL);
 	return (bk_status_exit(status));

@@ -84,6 +84,11 @@ topics() { hub-relay --list topics | sort | xargs; }
 
 @test "--unsubscribe reports a missing subscription and removes the others" {
 	sub -s x -c 0 a b c d
+	run -64 sub -s x -y --unsubscribe a 30d
+	run -64 sub -s x -qy --force --unsubscribe $'\u2014lag' a
+	sub -s x --lag a
+	sub -s x -c 0 30d
+	sub -s x -y --unsubscribe 30d
 	run -66 sub -s x -y --unsubscribe a typo b
 	[ "$(grep -c typo <<<"$output")" -eq 1 ]
 	run -66 sub -s x -y --unsubscribe c --match 'typo.*'
