@@ -93,7 +93,5 @@ hint_ignored(const struct options *o)
 		bk_opt_warn_ignored((const char *[]){"seal", NULL}, when);
 	if (o->task == TASK_DRY_RUN)
 		bk_opt_warn_ignored(output, "with -n");
-	if (o->feed.input.message != NULL)
-		bk_opt_warn_ignored(framing, "with -m");
 	bk_hubs_warn_ignored(o->hubs.hub);
 }

@@ -22,7 +22,6 @@
 
 #include <string.h>
 #include <sysexits.h>
-#include <unistd.h>
 
 static struct {
 	int64_t ensemble, write, ack;
@@ -86,8 +85,7 @@ log_quorum_apply(int64_t ensemble, int64_t write, int64_t ack,
 static bool
 asks(void)
 {
-	return (!opt.yes && !opt.dry_run && isatty(STDIN_FILENO) &&
-	    isatty(STDERR_FILENO) && bk_can_confirm());
+	return (!opt.yes && !opt.dry_run && bk_is_interactive());
 }
 
 /* Say how much of a log the new limits delete at once. */

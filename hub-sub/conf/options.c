@@ -117,8 +117,8 @@ static struct bk_opt table[] = {
 
 static const char *const examples[] = {
     "hub-sub -s billing orders -- ./charge",
-    "hub-sub -s copy --seek start --where type=new -o '%i %s\\n' orders",
-    "hub-sub -s copy --unsubscribe orders",
+    "hub-sub -s billing --peek --where type=new -o '%i %s\\n' orders",
+    "hub-sub -s billing --unsubscribe orders",
     NULL,
 };
 

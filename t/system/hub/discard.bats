@@ -68,6 +68,13 @@ asks_nothing() {
 	asks_nothing 'hub-sub -s x -c 0 --seek end --where a=b t'
 }
 
+@test "bk-ledger set does not ask a background job either" {
+	bk-add -m 1 app
+	bk-add -m 2 app
+	asks 'change the limits of app' 'bk-ledger set --keep-count 1 app'
+	asks_nothing 'set -m; bk-ledger set --keep-count 1 app & wait $!'
+}
+
 @test "the stated number is what the subscriber then misses, for random options" {
 	minimal_region
 	local round i stated filters=("''" a=0 a=1 b=0) options
