@@ -4,6 +4,7 @@
  */
 #include "bk-add/append/feeder.h"
 
+#include "bk-add/append/admission.h"
 #include "bk-add/conf/hint.h"
 #include "config/opt/common.h"
 #include "tool/ignored_input.h"
@@ -97,10 +98,12 @@ feeder_connect(const struct options *o, struct waiting *w,
 	};
 	enum bk_status status;
 
+	admission_wait(w);
 	if (config.wait != 0) {
 		int64_t attempt = waiting_begin(w);
 
 		config.timeout = MIN(attempt, BK_META_TIMEOUT);
+		config.wait = MAX(waiting_left(w), 1);
 	}
 	if ((status = bk_runtime_open(&config, s)) == BK_ENONODE) {
 		(void)bk_runtime_fail_no_store(o->target);

@@ -60,13 +60,33 @@ survives_outage() {
 	survives_outage syslog.out
 }
 
-# bats test_tags=extra
-@test "the socket unit's command stores concurrent senders through an outage" {
+start_socket_unit() {
 	grep -x Accept=yes "$etc/bk-receive.socket"
 	start systemd systemd-socket-activate --accept --inetd -l "127.0.0.1:$at" \
 	    -E BK_CONFIG -E HOME -E "$(sed -n 's/^Environment=//p' "$etc/bk-receive@.service")" \
 	    sh -c "$(sed -n 's,^ExecStart=[^ ]*/,exec ,p' "$etc/bk-receive@.service")"
+}
+
+# bats test_tags=extra
+@test "the socket unit's command stores concurrent senders through an outage" {
+	start_socket_unit
 	survives_outage systemd.log
+}
+
+# bats test_tags=extra
+@test "more waiting senders than the store admits clients do not lock out the bookie" {
+	local i
+	start_socket_unit
+	wait_until 60 listens "$at"
+	stop b1
+	for i in {1..140}; do echo "$i" >"/dev/tcp/127.0.0.1/$at"; done
+	wait_until 60 has_lines systemd.log 140 'waiting'
+	run -1 serve close timeout 60 bk-add --wait=1s received <<<late
+	[[ $output = *'exit status '@(69|75). ]]
+	start_bookie b1
+	wait_until 240 has_entries 140
+	bk-read received | sort -n | cmp - <(seq 140)
+	run -1 grep READERS_FULL systemd.log b1.log
 }
 
 # serve close|shutdown COMMAND...: sends standard input over TCP, and ends the connection
