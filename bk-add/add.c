@@ -92,6 +92,9 @@ run(struct add *a)
 		f->appender = appender_new(a->s, f->o, f->feed, &f->waiting,
 		    f->o->journal ? &journal_tracker : NULL, a->journal);
 	if (f->appender != NULL) {
+		if (a->journal != NULL)
+			journal_on_checkpoint(a->journal, appender_roll,
+			    f->appender);
 		a->s->failed = appender_store_failed;
 		a->s->arg = f->appender;
 		bk_ingest_run(f->feed);

@@ -21,6 +21,9 @@ void appender_free(struct appender *a);
 /* The callback `failed` of the runtime, for the appender `arg`. The appender
  * gives up if the store is embedded, because its bookies then exit too. */
 void appender_store_failed(void *arg, enum bk_status status);
+/* Make the appender `arg` start a new ledger if the log is open, so that its tracker
+ * can record a position. All entries must be stored. */
+void appender_roll(void *arg);
 
 /* The input reader calls these functions, through struct bk_ingest_ops, to add
  * one entry, add a batch, close the log, and stop early. */

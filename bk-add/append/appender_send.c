@@ -67,6 +67,15 @@ appender_extend(struct appender *a, struct bk_payloads *more)
 	a->sent += more->count;
 }
 
+void
+appender_roll(void *arg)
+{
+	struct appender *a = arg;
+
+	if (a->state == WRITING)
+		target_writer_roll(a->writer);
+}
+
 int
 appender_resend(struct appender *a)
 {

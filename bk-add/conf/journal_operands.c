@@ -22,7 +22,9 @@ enum effect {
 	SOURCE,
 	FILES,
 	MERGE,
+	OTHER_ROOT,
 	/* These options filter the entries. */
+	MATCH,
 	FILTER,
 	GREP,
 	UNTIL,
@@ -32,6 +34,7 @@ enum effect {
 	BOOT,
 	LINES,
 	/* These options are never passed on. */
+	FIELDS,
 	OUTPUT,
 	FOLLOW,
 	NOTHING,
@@ -46,9 +49,9 @@ static const struct journal_option {
 } table[] = {
     {"directory", 'D', VALUE, FILES},
     {"file", 'i', VALUE, FILES},
-    {"image", 0, VALUE, SOURCE},
+    {"image", 0, VALUE, OTHER_ROOT},
     {"image-policy", 0, VALUE, SOURCE},
-    {"machine", 'M', VALUE, SOURCE},
+    {"machine", 'M', VALUE, OTHER_ROOT},
     {"merge", 'm', NO_VALUE, MERGE},
     {"namespace", 0, VALUE, SOURCE},
     {"root", 0, VALUE, SOURCE},
@@ -56,17 +59,17 @@ static const struct journal_option {
     {"user", 0, NO_VALUE, SOURCE},
 
     {"case-sensitive", 0, OPTIONAL, FILTER},
-    {"dmesg", 'k', NO_VALUE, FILTER},
+    {"dmesg", 'k', NO_VALUE, MATCH},
     {"exclude-identifier", 'T', VALUE, FILTER},
-    {"facility", 0, VALUE, FILTER},
+    {"facility", 0, VALUE, MATCH},
     {"grep", 'g', VALUE, GREP},
-    {"identifier", 't', VALUE, FILTER},
-    {"output-fields", 0, VALUE, FILTER},
-    {"priority", 'p', VALUE, FILTER},
+    {"identifier", 't', VALUE, MATCH},
+    {"output-fields", 0, VALUE, FIELDS},
+    {"priority", 'p', VALUE, MATCH},
     {"truncate-newline", 0, NO_VALUE, FILTER},
-    {"unit", 'u', VALUE, FILTER},
+    {"unit", 'u', VALUE, MATCH},
     {"until", 'U', VALUE, UNTIL},
-    {"user-unit", 0, VALUE, FILTER},
+    {"user-unit", 0, VALUE, MATCH},
 
     {"after-cursor", 0, VALUE, CURSOR},
     {"boot", 'b', OPTIONAL, BOOT},
@@ -192,7 +195,10 @@ words_of(struct journal_operands *j, enum effect effect, const char *value)
 	case SOURCE:
 	case FILES:
 	case MERGE:
+	case OTHER_ROOT:
 		return (&j->source);
+	case MATCH:
+		return (&j->matches);
 	case FILTER:
 	case GREP:
 	case UNTIL:
@@ -227,11 +233,15 @@ take(struct parser *p, const struct journal_option *option, const char *value)
 		bk_usage(
 		    "journalctl's option --%s cannot be used with --journal: %s",
 		    option->name, why);
+	if (effect == FIELDS)
+		add_word(&j->fields, "", value, NULL);
 	if ((words = words_of(j, effect, value)) == NULL)
 		return;
 	add_word(words, "--", option->name, value);
 	j->names_files |= effect == FILES;
 	j->merges |= effect == MERGE;
+	j->has_other_root |= effect == OTHER_ROOT;
+	j->has_end |= effect == UNTIL;
 	j->greps |= effect == GREP;
 	j->counts_back |= effect == LINES;
 	p->has_cursor |= effect == CURSOR;
@@ -293,7 +303,7 @@ journal_operands_parse(struct journal_operands *j, const char *const *operands,
 
 		/* No match starts with a hyphen, so "--" has no effect. */
 		if (word[0] != '-' || word[1] == '\0')
-			add_word(&j->filter, "", word, NULL);
+			add_word(&j->matches, "", word, NULL);
 		else if (word[1] != '-')
 			parse_letters(&p, word + 1);
 		else if (word[2] != '\0')
@@ -316,6 +326,8 @@ void
 journal_operands_fini(struct journal_operands *j)
 {
 	words_fini(&j->source);
+	words_fini(&j->matches);
 	words_fini(&j->filter);
+	words_fini(&j->fields);
 	words_fini(&j->start);
 }

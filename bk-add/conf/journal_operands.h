@@ -17,7 +17,13 @@ struct words {
 };
 
 struct journal_operands {
-	struct words source, filter, start;
+	struct words source, start;
+	/* The filters for which journalctl uses its indexes, and the other ones. */
+	struct words matches, filter;
+	struct words fields; /* The values of --output-fields. */
+	bool has_end;        /* True with --until. */
+	/* True with --machine or --image, whose files only journalctl can reach. */
+	bool has_other_root;
 	/* True if the start is a number of entries before the end. */
 	bool counts_back;
 	bool greps;  /* True if journalctl exits 1 when no entry matches. */

@@ -4,7 +4,75 @@
  */
 #include "bk-add/journal/cursor.h"
 
+#include "bk-add/journal/stamp.h"
 #include "client/name/named_log.h"
+
+#include <bsd/string.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define SEARCHED_KEY "bk.journal.searched"
+
+static uint64_t
+hash_operands(const struct journal_operands *j)
+{
+	const struct words *lists[] = {&j->source, &j->matches, &j->filter};
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
+		for (size_t k = 0; k < lists[i]->n; k++)
+			hash = 31 * hash + text_hash(lists[i]->all[k]);
+	return (hash);
+}
+
+enum bk_status
+cursor_record(struct bk_ledger_meta *m, const struct options *o,
+    const struct journal_progress *p)
+{
+	struct bk_buf value = {0};
+	int failed = 0;
+
+	if (p->has_moved && p->at.has_boots) {
+		failed = bk_buf_printf(&value, "%s\n%" PRIx64 " %" PRIx64,
+		    p->at.stored, hash_operands(&o->operands), p->at.rank);
+		for (size_t i = 0; i < p->at.nboots; i++)
+			failed |=
+			    bk_buf_printf(&value, " %" PRIx64, p->at.boots[i]);
+		failed |= bk_ledger_meta_set_custom(m, SEARCHED_KEY,
+		    bk_buf_head(&value), bk_buf_len(&value));
+	}
+	bk_buf_fini(&value);
+	return (failed != 0 ?
+		BK_ENOMEM :
+		bk_journal_record(m, p->has_moved ? &p->shipped : &p->at));
+}
+
+static enum bk_status
+read_searched(const struct bk_ledger_meta *m, const struct options *o,
+    struct journal_progress *p)
+{
+	const struct bk_custom *key = bk_ledger_meta_custom(m, SEARCHED_KEY);
+	struct bk_journal_position *at = &p->at;
+	char *text, *rest;
+
+	if (key == NULL || key->len == 0 || m->last_entry >= 0)
+		return (BK_OK);
+	if ((rest = text = strndup((const char *)key->value, key->len)) == NULL)
+		return (BK_ENOMEM);
+	(void)strsep(&rest, "\n");
+	if (rest != NULL &&
+	    strtoull(rest, &rest, 16) == hash_operands(&o->operands)) {
+		p->shipped = *at;
+		p->has_moved = at->has_boots = true;
+		(void)strlcpy(at->stored, text, sizeof(at->stored));
+		at->rank = strtoull(rest, &rest, 16);
+		for (at->nboots = 0;
+		     *rest == ' ' && at->nboots < BK_JOURNAL_BOOTS;)
+			at->boots[at->nboots++] = strtoull(rest + 1, &rest, 16);
+	}
+	free(text);
+	return (BK_OK);
+}
 
 /* Open the newest ledger that has the key. Leave *reader NULL if there is none,
  * or if the last ledger is open. Opening the log recovers that ledger, and the
@@ -43,20 +111,22 @@ find_ledger(struct bk_runtime *s, const struct options *o,
 
 enum bk_status
 cursor_search(struct bk_runtime *s, const struct options *o,
-    struct bk_journal_position *found, struct last_ledger *seen)
+    struct journal_progress *found, struct last_ledger *seen)
 {
 	struct bk_named_log_reader *log;
 	struct bk_reader *reader = NULL;
 	enum bk_status status =
 	    bk_named_log_reader_open(&s->client, o->target, &log);
 
-	*found = (struct bk_journal_position){0};
+	memset(found, 0, sizeof(*found));
 	*seen = (struct last_ledger){0};
 	if (status == BK_OK)
 		status = find_ledger(s, o, log, seen, &reader);
 	if (reader != NULL)
 		status = bk_journal_read_end(reader, o->params.keyring,
-		    o->feed.input.framing.max, found);
+		    o->feed.input.framing.max, &found->at);
+	if (reader != NULL && status == BK_OK)
+		status = read_searched(bk_reader_meta(reader), o, found);
 	bk_reader_free(reader);
 	bk_named_log_reader_free(log);
 	return (status == BK_ENONAME ? BK_OK : status);

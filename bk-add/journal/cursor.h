@@ -9,6 +9,10 @@
  * else. All parts but the last have the maximum size. In those ledgers, the key
  * also has the cursor of the oversized entry, and the number of its parts in earlier
  * ledgers.
+ *
+ * The key "bk.journal.searched" holds the position up to which the filters have found
+ * nothing more to store. It applies only to the same filters, and only while its ledger
+ * is empty.
  */
 #ifndef ADD_JOURNAL_CURSOR_H
 #define ADD_JOURNAL_CURSOR_H
@@ -23,9 +27,20 @@ struct last_ledger {
 	int64_t created, last_entry;
 };
 
+struct journal_progress {
+	struct bk_journal_position at; /* Where reading continues. */
+	/* True if `at` has moved since the last stored entry. `shipped` is then the
+	 * position at that entry. */
+	bool has_moved;
+	struct bk_journal_position shipped;
+};
+
 /* Search the log for the position, blocking. */
 enum bk_status cursor_search(struct bk_runtime *s, const struct options *o,
-    struct bk_journal_position *found, struct last_ledger *seen);
+    struct journal_progress *found, struct last_ledger *seen);
+/* Record the position in the metadata of a new ledger. */
+enum bk_status cursor_record(struct bk_ledger_meta *m, const struct options *o,
+    const struct journal_progress *p);
 /* Return whether the result of a search is valid for a log whose last ledger is
  * `last`, which may be NULL. */
 bool cursor_search_is_current(const struct last_ledger *seen,

@@ -19,6 +19,10 @@ extern const struct tracker journal_tracker;
 struct journal *journal_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed);
 void journal_free(struct journal *j);
+/* Set the function that starts a new ledger, which records how far the filters have
+ * searched. */
+void journal_on_checkpoint(struct journal *j, void (*roll)(void *arg),
+    void *arg);
 
 /* Get the next entry, as bk_input_next() does. */
 enum bk_input_result journal_next(struct journal *j,

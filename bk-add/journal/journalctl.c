@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #define READ_SIZE 65536
-#define MORE_MAX 8 /* The most arguments that a caller adds. */
 
 enum bk_input_result
 journalctl_fail(struct journalctl *c, int status, const char *why)
@@ -23,6 +22,13 @@ journalctl_fail(struct journalctl *c, int status, const char *why)
 	bk_log(BK_LOG_ERROR, "journalctl: cannot read the journal: %s", why);
 	c->exit = status;
 	return (BK_INPUT_BAD);
+}
+
+enum bk_status
+journalctl_out_of_memory(struct journalctl *c)
+{
+	(void)journalctl_fail(c, EX_OSERR, strerror(ENOMEM));
+	return (BK_ESYS);
 }
 
 /* The functions below start the process. */
@@ -45,21 +51,24 @@ command(const struct journal_operands *j, int with, const char *const *more)
 	static const char *const debug[] = {"env", "SYSTEMD_LOG_LEVEL=debug",
 	    "SYSTEMD_LOG_TARGET=console", "SYSTEMD_LOG_COLOR=0"};
 	size_t n = (sizeof(debug) + sizeof(fixed)) / sizeof(*fixed);
-	const char **to,
-	    **argv = calloc(n + j->source.n + j->filter.n + j->start.n +
-		    MORE_MAX + 2,
-		sizeof(*argv));
+	const char **to, **argv;
 
+	for (size_t i = 0; more[i] != NULL; i++)
+		n++;
+	argv = calloc(n + j->source.n + j->matches.n + j->filter.n +
+		j->start.n + 2,
+	    sizeof(*argv));
 	if (argv == NULL)
 		return (NULL);
 	to = mempcpy(argv, debug, (with & WITH_DEBUG) != 0 ? sizeof(debug) : 0);
 	to = mempcpy(to, fixed, sizeof(fixed));
 	to = append(to, &j->source, (with & WITHOUT_SOURCE) == 0);
 	to = append(to, &j->filter, (with & WITH_FILTER) != 0);
+	to = append(to, &j->matches, (with & WITH_MATCHES) != 0);
+	while (*more != NULL)
+		*to++ = *more++;
 	*to++ = "--boot=all";
-	to = append(to, &j->start, (with & WITH_START) != 0);
-	for (size_t i = 0; i < MORE_MAX && more[i] != NULL; i++)
-		*to++ = more[i];
+	(void)append(to, &j->start, (with & WITH_START) != 0);
 	return (argv);
 }
 
@@ -67,6 +76,7 @@ command(const struct journal_operands *j, int with, const char *const *more)
 static int
 spawn(struct journalctl *c, const char **argv, int fd)
 {
+	bool debugs = (c->with & WITH_DEBUG) != 0;
 	posix_spawn_file_actions_t actions;
 	int error =
 	    argv == NULL ? ENOMEM : posix_spawn_file_actions_init(&actions);
@@ -74,9 +84,12 @@ spawn(struct journalctl *c, const char **argv, int fd)
 	if (error != 0)
 		return (error);
 	error = posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
-	if (error == 0 && (c->debugs || c->errors != -1))
+	if (error == 0 && (debugs || c->errors != -1))
 		error = posix_spawn_file_actions_adddup2(&actions,
-		    c->debugs ? fd : c->errors, STDERR_FILENO);
+		    debugs ? fd : c->errors, STDERR_FILENO);
+	if (error == 0 && (c->with & WITH_FILE) != 0)
+		error = posix_spawn_file_actions_adddup2(&actions, c->file,
+		    STDIN_FILENO);
 	if (error == 0)
 		error = posix_spawnp(&c->child, argv[0], &actions, NULL,
 		    (char *const *)argv, environ);
@@ -139,8 +152,7 @@ journalctl_start(struct journalctl *c, int with, const char *const *more)
 	int error;
 
 	journalctl_stop(c);
-	c->debugs = (with & WITH_DEBUG) != 0;
-	c->may_exit_1 = c->operands->greps && (with & WITH_FILTER) != 0;
+	c->with = with;
 	if ((error = start(c, argv)) != 0)
 		(void)journalctl_fail(c,
 		    error == ENOENT ? EX_NOINPUT : EX_OSERR, strerror(error));
@@ -150,50 +162,58 @@ journalctl_start(struct journalctl *c, int with, const char *const *more)
 
 /* The functions below end the process. */
 
-/* Log the diagnostics of the process, and return whether there were any. Those of a
- * successful process, such as a note about a truncated file, are logged only once,
- * because every later process repeats them. */
-static bool
-relay_errors(struct journalctl *c, bool failed)
+static void
+log_notes(struct journalctl *c)
 {
-	char text[4096], *rest = text, *line;
-	ssize_t n =
-	    c->errors != -1 ? pread(c->errors, text, sizeof(text) - 1, 0) : 0;
-
-	if (n <= 0 || (!failed && c->has_shown_notes))
-		return (n > 0);
-	c->has_shown_notes = true;
-	text[n] = '\0';
-	while ((line = strsep(&rest, "\n")) != NULL)
-		if (*line != '\0')
-			bk_log(failed ? BK_LOG_ERROR : BK_LOG_WARNING,
+	for (char *line, *rest = c->notes;
+	     (line = strsep(&rest, "\n")) != NULL;)
+		if (*line != '\0') {
+			c->has_shown_notes = true;
+			bk_log(c->has_failed ? BK_LOG_ERROR : BK_LOG_WARNING,
 			    "journalctl: %s", line);
-	return (true);
+		}
 }
 
-/* Wait for the process, which has ended or is killed. Return whether it succeeded. */
-static bool
+enum bk_input_result
+journalctl_report(struct journalctl *c)
+{
+	log_notes(c);
+	return (journalctl_fail(c, EX_IOERR, "the command has failed"));
+}
+
+/* Wait for the process, which has ended or is killed. The diagnostics of a successful
+ * process, such as a note about a truncated file, are logged only once, because every
+ * later process repeats them. */
+static void
 reap(struct journalctl *c, bool kill_it)
 {
 	int status = 0;
-	bool has_errors;
+	bool found_nothing;
+	ssize_t n;
 
 	if (kill_it)
 		(void)kill(c->child, SIGKILL);
 	while (waitpid(c->child, &status, 0) == -1 && errno == EINTR)
 		continue;
-	has_errors = relay_errors(c, !kill_it && status != 0);
+	n = c->errors != -1 ?
+	    pread(c->errors, c->notes, sizeof(c->notes) - 1, 0) :
+	    0;
+	c->notes[n > 0 ? n : 0] = '\0';
 	close_descriptors(c);
-	return (status == 0 || c->debugs ||
-	    (c->may_exit_1 && !has_errors && WIFEXITED(status) &&
-		WEXITSTATUS(status) == 1));
+	found_nothing = c->operands->greps && (c->with & WITH_FILTER) != 0 &&
+	    n <= 0 && WIFEXITED(status) && WEXITSTATUS(status) == 1;
+	c->has_failed = !kill_it &&
+	    (bk_buf_len(&c->output) > 0 ||
+		(status != 0 && (c->with & WITH_DEBUG) == 0 && !found_nothing));
+	if (!c->has_failed && !c->has_shown_notes && (c->with & MAY_FAIL) == 0)
+		log_notes(c);
 }
 
 void
 journalctl_stop(struct journalctl *c)
 {
 	if (c->child != 0)
-		(void)reap(c, true);
+		reap(c, true);
 	bk_buf_fini(&c->output);
 	c->scanned = 0;
 }
@@ -219,8 +239,9 @@ read_more(struct journalctl *c)
 		bk_fd_want(c->watch, BK_READABLE);
 		return (BK_INPUT_WAIT);
 	}
-	if (!reap(c, false) || bk_buf_len(&c->output) > 0)
-		return (journalctl_fail(c, EX_IOERR, "the command has failed"));
+	reap(c, false);
+	if (c->has_failed && (c->with & MAY_FAIL) == 0)
+		return (journalctl_report(c));
 	return (BK_INPUT_END);
 }
 
@@ -242,6 +263,18 @@ journalctl_peek(struct journalctl *c, struct bk_bytes *line)
 		c->scanned = line->len;
 		result = read_more(c);
 	}
+	return (result);
+}
+
+enum bk_input_result
+journalctl_peek_entry(struct journalctl *c, struct bk_bytes *line,
+    struct stamp *entry)
+{
+	enum bk_input_result result = journalctl_peek(c, line);
+
+	if (result == BK_INPUT_ITEM && !stamp_of_entry(entry, *line))
+		return (journalctl_fail(c, EX_IOERR,
+		    "the command has printed a line that is not an entry"));
 	return (result);
 }
 
@@ -284,7 +317,7 @@ journalctl_query(struct journalctl *c, int with, const char *const *more,
 		else if (result == BK_INPUT_WAIT)
 			status = bk_event_wait(c->s->env, &c->has_output,
 			    BK_FOREVER);
-		else if (each(arg, line))
+		else if (each == NULL || each(arg, line))
 			journalctl_consume(c, line.len + 1);
 		else
 			break;

@@ -3,6 +3,7 @@
 #define ADD_JOURNALCTL_H
 
 #include "bk-add/conf/options.h"
+#include "bk-add/journal/stamp.h"
 #include "connect/runtime.h"
 #include "env/fiber.h"
 
@@ -15,6 +16,10 @@ enum {
 	WITHOUT_SOURCE = 4,
 	/* The output includes the debug messages, and the exit status is ignored. */
 	WITH_DEBUG = 8,
+	WITH_MATCHES = 16,
+	WITH_FILE = 32, /* Standard input is the descriptor `file`. */
+	/* A failure only sets `has_failed`, and no diagnostics are logged. */
+	MAY_FAIL = 64,
 };
 
 /* A sequence of journalctl processes, of which at most one runs at a time. */
@@ -25,9 +30,11 @@ struct journalctl {
 	const struct journal_operands *operands;
 	void (*readable)(void *arg);
 	void *arg;
+	int file;
 
 	/* The exit status for a failure, which has been logged, or 0. */
 	int exit;
+	bool has_failed; /* True if the last process has failed. */
 	/* The unread output. The caller may change the line at its start. */
 	struct bk_buf output;
 
@@ -38,7 +45,9 @@ struct journalctl {
 	struct bk_fd *watch;
 	/* The number of bytes of `output` that are known to have no newline. */
 	size_t scanned;
-	bool debugs, may_exit_1, has_shown_notes;
+	int with;
+	char notes[1024]; /* The diagnostics of the last process. */
+	bool has_shown_notes;
 	/* True while journalctl_query() waits for `has_output`. */
 	bool querying;
 	struct bk_event has_output;
@@ -53,16 +62,23 @@ void journalctl_stop(struct journalctl *c);
  * succeeded. */
 enum bk_input_result journalctl_peek(struct journalctl *c,
     struct bk_bytes *line);
+/* Like journalctl_peek(), but fail unless the line is an entry. */
+enum bk_input_result journalctl_peek_entry(struct journalctl *c,
+    struct bk_bytes *line, struct stamp *entry);
 void journalctl_consume(struct journalctl *c, size_t len);
 /* Return whether the process has printed all that it has found, and is idle. */
 bool journalctl_is_waiting(const struct journalctl *c);
 /* Run journalctl, and pass its lines to each() until that returns false. This blocks.
- * The result is BK_ESYS after a failure. */
+ * `each` may be NULL. The result is BK_ESYS after a failure. */
 enum bk_status journalctl_query(struct journalctl *c, int with,
     const char *const *more, bool (*each)(void *arg, struct bk_bytes line),
     void *arg);
 /* Log a failure and set c->exit. Return BK_INPUT_BAD. */
 enum bk_input_result journalctl_fail(struct journalctl *c, int status,
     const char *why);
+/* Call journalctl_fail() for the last process, after logging its diagnostics. */
+enum bk_input_result journalctl_report(struct journalctl *c);
+/* Call journalctl_fail() for a lack of memory. Return BK_ESYS. */
+enum bk_status journalctl_out_of_memory(struct journalctl *c);
 
 #endif

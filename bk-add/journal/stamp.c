@@ -1,6 +1,8 @@
 /* stamp.c - parses and compares journal cursors, which are lists of "LETTER=HEX;". */
 #include "bk-add/journal/stamp.h"
 
+#include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,9 +45,62 @@ stamp_of_entry(struct stamp *stamp, struct bk_bytes entry)
 bool
 stamp_is_before(const struct stamp *a, const struct stamp *b)
 {
-	return (strcmp(a->sequence, b->sequence) == 0 ?
+	return (stamp_same_sequence(a, b) ? a->number < b->number :
+					    a->realtime < b->realtime);
+}
+
+bool
+stamp_precedes(const struct stamp *a, const struct stamp *b)
+{
+	return (a->monotonic == b->monotonic || stamp_same_sequence(a, b) ?
 		a->number < b->number :
-		a->realtime < b->realtime);
+		stamp_is_older(a, b));
+}
+
+bool
+stamp_is_older(const struct stamp *a, const struct stamp *b)
+{
+	return (a->monotonic < b->monotonic);
+}
+
+bool
+stamp_same_boot(const struct stamp *a, const struct stamp *b)
+{
+	return (strcmp(a->boot, b->boot) == 0);
+}
+
+bool
+stamp_same_sequence(const struct stamp *a, const struct stamp *b)
+{
+	return (strcmp(a->sequence, b->sequence) == 0);
+}
+
+bool
+stamp_same_content(const struct stamp *a, const struct stamp *b)
+{
+	return (a->hash == b->hash && a->monotonic == b->monotonic &&
+	    a->realtime == b->realtime && stamp_same_boot(a, b));
+}
+
+void
+stamp_start_at(const struct stamp *entry, struct bk_journal_position *p)
+{
+	(void)snprintf(p->stored, sizeof(p->stored),
+	    "s=%s;i=%" PRIx64 ";b=%s;m=%" PRIx64 ";t=%" PRIx64
+	    ";x=%" PRIx64 START_AT,
+	    entry->sequence, entry->number, entry->boot, entry->monotonic,
+	    entry->realtime, entry->hash);
+	p->rank = 0;
+}
+
+uint64_t
+text_hash(const char *text)
+{
+	static const uint8_t key[crypto_shorthash_KEYBYTES];
+	uint8_t hash[crypto_shorthash_BYTES];
+
+	(void)crypto_shorthash(hash, (const uint8_t *)text, strlen(text), key);
+	return (bk_be64_get(hash));
 }
 
 void
@@ -61,7 +116,7 @@ static bool
 skips_simultaneous(struct skipper *k, const struct stamp *entry)
 {
 	const struct stamp *p = &k->position;
-	bool comparable = strcmp(entry->sequence, p->sequence) == 0;
+	bool comparable = stamp_same_sequence(entry, p);
 
 	k->left -= k->left > 0;
 	if (comparable && entry->number < p->number)
@@ -81,7 +136,8 @@ skipper_skips(struct skipper *k, const struct stamp *entry)
 {
 	const struct stamp *p = &k->position;
 
-	if (k->active && strcmp(entry->boot, p->boot) == 0 &&
+	if (k->active && stamp_same_boot(entry, p) &&
+	    !(stamp_same_sequence(entry, p) && entry->number > p->number) &&
 	    (entry->monotonic < p->monotonic ||
 		(entry->monotonic == p->monotonic &&
 		    skips_simultaneous(k, entry))))

@@ -12,8 +12,8 @@
 
 #define ID_SIZE 33 /* The size of a 128-bit id in hexadecimal. */
 
-/* bk-add appends one of these to the cursor at which a first run starts. journalctl
- * ignores them. */
+/* bk-add appends one of these to the cursor of a position whose entry it has not
+ * stored. journalctl ignores them. */
 #define START_AT ";a=1"
 #define START_AFTER ";a=2"
 
@@ -28,6 +28,19 @@ bool stamp_parse(struct stamp *stamp, const char *cursor);
 bool stamp_of_entry(struct stamp *stamp, struct bk_bytes entry);
 /* Return whether `a` seems to have been written before `b`, in another boot. */
 bool stamp_is_before(const struct stamp *a, const struct stamp *b);
+/* Return whether `a` was written before `b`, in the same boot. */
+bool stamp_precedes(const struct stamp *a, const struct stamp *b);
+/* Return whether `a` has a lower monotonic time than `b`. */
+bool stamp_is_older(const struct stamp *a, const struct stamp *b);
+bool stamp_same_boot(const struct stamp *a, const struct stamp *b);
+bool stamp_same_sequence(const struct stamp *a, const struct stamp *b);
+/* Return whether two entries differ at most in their sequence and number. */
+bool stamp_same_content(const struct stamp *a, const struct stamp *b);
+/* Make reading start at `entry`. No stored entry may have the same time. */
+void stamp_start_at(const struct stamp *entry, struct bk_journal_position *p);
+
+/* Return the hash by which positions record a boot id or an operand. */
+uint64_t text_hash(const char *text);
 
 /* Passes over the entries up to a position, which journalctl may print again. */
 struct skipper {

@@ -72,12 +72,15 @@ setup() {
 		echo "$n" >>logs/app.log
 		(with_journal env PATH="$($tool printenv PATH)" \
 		    bk-add --resume --journal entries -- -t test)
+		(with_journal env PATH="$($tool printenv PATH)" \
+		    bk-add --resume --journal merged -- --merge -t test)
 		$tool bk-add --resume --match 'logs/*' '%f'
 	done
+	bk-read merged | jq -r .MESSAGE | cmp - <(seq $n)
 	bk-read entries | jq -r .MESSAGE | cmp - <(seq $n)
 	# The first run ignores the file that is already rotated.
 	bk-read app.log | cmp - <(seq 2 $n)
-	[ "$(bk-ledger logs -o '%n\n' | xargs)" = 'app.log entries' ]
+	[ "$(bk-ledger logs -o '%n\n' | xargs)" = 'app.log entries merged' ]
 }
 
 @test "workers of each release retry and give up jobs on the hubs of each release" {

@@ -11,12 +11,13 @@ with_journal() {
 	    exec "$@"' sh "$@"
 }
 
+# start_journald: its uptime is ahead by $UPTIME_AHEAD seconds, if that is set.
 start_journald() {
 	mkdir -p journal/{log/journal,run/systemd/journald.conf.d}
 	printf '%s\n' '[Journal]' ReadKMsg=no Audit=no ForwardToWall=no RateLimitBurst=0 \
 	    >journal/run/systemd/journald.conf.d/test.conf
 	SYSTEMD_LOG_TARGET=console start journald with_journal unshare --net \
-	    /lib/systemd/systemd-journald
+	    ${UPTIME_AHEAD:+--time --monotonic "$UPTIME_AHEAD"} /lib/systemd/systemd-journald
 	wait_until 60 journal_has 'Journal started'
 }
 

@@ -7,25 +7,7 @@
 load ../../lib/shell/common
 load ../../lib/shell/damage
 load ../../lib/shell/journal
-
-setup() {
-	enter_own_folder
-	new_cluster
-	start_bookies 1
-	mkdir -p "$XDG_CONFIG_HOME/bk"
-	echo 'ensemble 1' >"$XDG_CONFIG_HOME/bk/config"
-	start_journald
-}
-
-# resume [ARGUMENT...]: stores the new entries of the journal.
-resume() (
-	with_journal bk-add --resume --journal log "$@"
-)
-
-# messages: prints the stored messages of the test.
-messages() {
-	bk-read log | jq -r 'select(.SYSLOG_IDENTIFIER == "test") | .MESSAGE' | xargs
-}
+load add-journal
 
 # send_field FILE: adds an entry whose field DATA has the content of the file.
 send_field() {
@@ -126,11 +108,6 @@ socket.send_fds(s, [], [fd])' "$1")
 	[[ $output = *'cannot read the journal'* ]]
 }
 
-# says TEXT: these are the stored messages of the test.
-says() {
-	[ "$(messages 2>/dev/null)" = "$1" ]
-}
-
 @test "-F stores the end of each earlier boot" {
 	reboot_journald
 	journal_say 1
@@ -178,14 +155,6 @@ says() {
 	journal_say 4
 	run resume -- -t test
 	says 4
-}
-
-# archive_with TEXT: rotates the journal so that a file ends with this message, and
-# prints the path of that file.
-archive_with() {
-	journal_say "$1"
-	journal_ctl --rotate
-	grep -rlaF "MESSAGE=$1" journal/log
 }
 
 # resume_unprivileged: is like resume, but file permissions apply.

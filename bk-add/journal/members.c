@@ -1,0 +1,175 @@
+/* members.c - splits, decodes, sorts and selects the members of a JSON object. */
+#include "bk-add/journal/members.h"
+
+#include "base/array.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* *rest always starts with the bracket or comma that precedes its first member. */
+bool
+members_next(struct bk_bytes *rest, struct bk_bytes *member)
+{
+	size_t i, depth = 0;
+	bool quoted = false;
+
+	if (rest->len <= 2)
+		return (false);
+	for (i = 1; i + 1 < rest->len; i++) {
+		uint8_t c = rest->data[i];
+
+		if (c == '\\' && i + 2 < rest->len)
+			i++;
+		else if (c == '"')
+			quoted = !quoted;
+		else if (!quoted && c == ',' && depth == 0)
+			break;
+		else if (!quoted)
+			depth += (size_t)((c == '[') - (c == ']'));
+	}
+	*member = (struct bk_bytes){rest->data + 1, i - 1};
+	*rest = (struct bk_bytes){rest->data + i, rest->len - i};
+	return (true);
+}
+
+static bool
+has_name(struct bk_bytes member, const char *name, size_t len)
+{
+	return (member.len > len + 3 && member.data[0] == '"' &&
+	    memcmp(member.data + 1, name, len) == 0 &&
+	    memcmp(member.data + 1 + len, "\":", 2) == 0);
+}
+
+/* A quote inside a string is escaped, so no value can be mistaken for a name. */
+struct bk_bytes
+members_get(struct bk_bytes object, const char *name)
+{
+	const uint8_t *end = object.data + object.len;
+	struct bk_bytes value = {0};
+	size_t len = strlen(name);
+
+	for (const uint8_t *at = object.data + 1; at < end &&
+	     (at = memmem(at, (size_t)(end - at), name, len)) != NULL;
+	     at++)
+		if (has_name((struct bk_bytes){at - 1, (size_t)(end - at) + 1},
+			name, len)) {
+			struct bk_bytes rest = {at + len + 1,
+			    (size_t)(end - at) - len - 1};
+
+			(void)members_next(&rest, &value);
+			break;
+		}
+	return (value);
+}
+
+bool
+members_is_list(struct bk_bytes value)
+{
+	return (
+	    value.len > 2 && value.data[0] == '[' && !isdigit(value.data[1]));
+}
+
+/* journalctl prints a value as an array of bytes if it has a control character other
+ * than a newline or a tab. */
+static char
+unescape(char letter)
+{
+	if (letter == 'n')
+		return ('\n');
+	if (letter == 't')
+		return ('\t');
+	return (letter);
+}
+
+bool
+members_decode(struct bk_bytes value, char *text, size_t size)
+{
+	const char *from = (const char *)value.data;
+	size_t n = 0;
+
+	if (value.len < 2 || (*from != '"' && *from != '['))
+		return (false);
+	for (size_t i = 1; i + 1 < value.len && n < size; i++) {
+		unsigned byte = 0;
+
+		if (*from == '[') {
+			for (; i < value.len && isdigit(value.data[i]); i++)
+				byte = 10 * byte + value.data[i] - '0';
+			text[n++] = (char)byte;
+		} else if (from[i] == '\\') {
+			text[n++] = unescape(from[++i]);
+		} else {
+			text[n++] = from[i];
+		}
+	}
+	if (n == size)
+		return (false);
+	text[n] = '\0';
+	return (strlen(text) == n);
+}
+
+static int
+compare_members(const void *left, const void *right)
+{
+	const struct bk_bytes *a = left, *b = right;
+
+	return (memcmp(a->data, b->data, MIN(a->len, b->len)));
+}
+
+bool
+members_sort(uint8_t *object, size_t len)
+{
+	uint8_t *copy = malloc(len), *to = object + 1;
+	struct bk_bytes rest = {copy, len}, member, *members = NULL;
+	size_t n = 0;
+	bool failed = false;
+
+	if (copy == NULL)
+		return (false);
+	memcpy(copy, object, len);
+	while (members_next(&rest, &member) &&
+	    !(failed = BK_ARRAY_GROW(members, n) == -1))
+		members[n++] = member;
+	if (n > 0)
+		qsort(members, n, sizeof(*members), compare_members);
+	for (size_t i = 0; i < n; i++) {
+		to = mempcpy(to, members[i].data, members[i].len);
+		*to++ = i + 1 < n ? ',' : '}';
+	}
+	free(members);
+	free(copy);
+	return (!failed);
+}
+
+static bool
+is_in_list(struct bk_bytes member, const char *names)
+{
+	for (size_t len; *names != '\0'; names += len + (names[len] == ','))
+		if (has_name(member, names, len = strcspn(names, ",")))
+			return (true);
+	return (false);
+}
+
+size_t
+members_select(uint8_t *object, size_t len, const struct words *fields)
+{
+	struct bk_bytes rest = {object, len}, member;
+	size_t n = 1;
+
+	while (members_next(&rest, &member)) {
+		bool keeps = is_in_list(member, "_BOOT_ID") ||
+		    (member.len > 3 && memcmp(member.data, "\"__", 3) == 0);
+
+		for (size_t i = 0; i < fields->n; i++)
+			keeps |= is_in_list(member, fields->all[i]);
+		if (keeps) {
+			memmove(object + n, member.data, member.len + 1);
+			n += member.len + 1;
+		}
+	}
+	object[n - 1] = '}';
+	memmove(object + len - n, object, n);
+	return (len - n);
+}

@@ -1,0 +1,278 @@
+#!/usr/bin/env bats
+# bk-add --journal stores what plain journalctl prints after a power cut, a reverted
+# snapshot or a vacuum, and does not read old entries again.
+# stores: local
+# bats file_tags=root,extra
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+load ../../lib/shell/journal
+load add-journal
+
+# say_all FIRST LAST: adds these numbers as entries.
+say_all() {
+	seq "$1" "$2" | journal_send
+	wait_until 60 journal_has "$2"
+}
+
+# say_other TEXT: adds an entry that the filter "-t test" omits.
+say_other() {
+	(with_journal systemd-cat -t other <<<"$1")
+	wait_until 60 journal_has "$1"
+}
+
+# lose_pages SEED OLD NEW: prints the file NEW as after a power cut, with some pages as
+# they are in OLD. For every third seed, that includes the index of the first boot.
+lose_pages() {
+	python3 -c '
+import random, sys
+seed = int(sys.argv[1])
+random.seed(seed)
+old, new = (bytearray(open(name, "rb").read()) for name in sys.argv[2:])
+pages = [at for at in range(0, len(old), 4096) if old[at:at + 4096] != new[at:at + 4096]]
+index = (new.find(b"_BOOT_ID=") - 16) // 4096 * 4096
+objects = [at for at in pages if at >= index]
+lost = random.sample(pages, 3) + random.sample(objects, random.randrange(3))
+lost += [[index], objects[random.randrange(len(objects)):], []][seed % 3]
+for at in lost:
+    new[at:at + 4096] = old[at:at + 4096]
+sys.stdout.buffer.write(new)' "$@"
+}
+
+# has_printed LOG CONDITION: the log has each entry of the file "printed" that meets the
+# condition of jq, and has neither another kind of entry nor a duplicate.
+has_printed() {
+	bk-read "$1" | jq -es --slurpfile printed printed "all($2) and
+	    (map(.__CURSOR) | length == (unique | length) and
+	    (\$printed | map(select($2).__CURSOR)) - . == [])"
+}
+
+@test "each entry that survives a power cut is stored once, with and without filters" {
+	local seed file version
+	reboot_journald
+	say_all 1 100
+	file=$(echo journal/log/journal/*/system.journal)
+	journal_ctl --sync
+	mkdir synced cut
+	cp "$file" synced
+	say_all 101 200
+	say_other omitted
+	reboot_journald
+	say_all 201 300
+	stop journald KILL
+	mv "$file" written
+	start_journald
+	reboot_journald
+	say_all 301 310
+	cp "$file" cut
+	for seed in $(seq "${JOURNAL_SEEDS:-6}"); do
+		echo "seed $seed"
+		lose_pages "$seed" synced/system.journal written >cut/system@0-0.journal~
+		for version in synced cut cut; do
+			bk-add --resume --journal "all$seed" -- -D $version
+			bk-add --resume --journal "some$seed" -- -D $version -t test -g '[02468]$'
+		done
+		# An entry that is torn within its cursor has no fields, and appears only in JSON.
+		journalctl -q -D cut -o json | grep -vF ';x=0"' >printed
+		has_printed "all$seed" true
+		has_printed "some$seed" '.SYSLOG_IDENTIFIER == "test" and (.MESSAGE // "" | test("[02468]$"))'
+	done
+}
+
+@test "filters select the same entries and fields as in journalctl" {
+	local filter n=0 state
+	reboot_journald
+	(with_journal python3 -c '
+import socket
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+for i, a in enumerate([b"x", b"x\nA=y", b"x) OR (A=y", b"\"A\":\"x\"\t\\", b"\xff", b"\xc3\xa9", b""] * 3):
+    unit = [b"web.service", b"web2.service", b"a\\x2db.mount"][i % 3]
+    s.sendto(b"MESSAGE=m%d\nA=%s\nPRIORITY=%d\nOBJECT_SYSTEMD_UNIT=%s\nSYSLOG_FACILITY=%d\n"
+        % (i, a, i % 8, unit, i % 4), "/run/systemd/journal/socket")')
+	wait_until 60 journal_has m20
+	for state in active archived; do
+		[ $state = active ] || journal_ctl --rotate
+		for filter in A=x 'A=y|+|PRIORITY=0|A=x' 'A=x) OR (A=y' $'A="A":"x"\t\\' $'A=\xff|A=\xc3\xa9|A=' \
+		    '-u|web|-p|2..5' '-u|w*' '-u|a\x2db.mount|--facility=mail' '-p3|-g|m1|--output-fields=A,_PID'; do
+			echo "$state: $filter"
+			LC_ALL=C IFS='|' read -ra operands <<<"$filter"
+			n=$((n + 1))
+			(with_journal bk-add --resume --journal "log$n" -- "${operands[@]}") 2>>errors
+			journal_ctl --all -o json "${operands[@]}" | jq -cS . >expected
+			[ -s expected ]
+			bk-read "log$n" | jq -cS . | cmp - expected
+		done
+	done
+	[ ! -s errors ]
+}
+
+# take_snapshot: copies the journal, and lets a day of uptime pass.
+take_snapshot() {
+	stop journald
+	cp -a journal snapshot
+	UPTIME_AHEAD=86400 restart_journald
+}
+
+restart_journald() {
+	rm journal/run/systemd/journal/stdout
+	start_journald
+	wait_until 60 test -S journal/run/systemd/journal/stdout
+}
+
+revert() {
+	stop journald
+	rm -r journal/log/journal/*
+	cp -a snapshot/log/journal/* journal/log/journal
+	cp snapshot/boot_id journal
+	restart_journald
+}
+
+@test "each entry after a revert is stored once, whatever the uptime and the boot" {
+	reboot_journald
+	journal_say 1
+	take_snapshot
+	say_all 2 1200
+	resume
+	revert
+	journal_say 1201
+	run -1 resume
+	[[ $output = *'journal entries may be missing'* ]]
+	reboot_journald
+	journal_say 1202
+	resume
+	revert
+	journal_say 1203
+	run -1 resume
+	# The uptime passes that of the position, and the boot ends before it is read.
+	revert
+	journal_say 1204
+	reboot_journald
+	journal_say 1205
+	run -1 resume
+	run -0 resume
+	says "$(seq -s ' ' 1205)"
+}
+
+@test "-F stores the entries after a revert" {
+	reboot_journald
+	journal_say 1
+	start add with_journal bk-add -F --journal log -- -t test
+	take_snapshot
+	journal_say 2
+	say_other undone
+	wait_until 60 says '1 2'
+	suspend_process add
+	revert
+	journal_say 3
+	kill -CONT "${pid[add]}"
+	journal_say 4
+	wait_until 60 says '1 2 3 4'
+}
+
+@test "the entries after a revert are stored although the log has expired" {
+	reboot_journald
+	journal_say 1
+	take_snapshot
+	journal_say 2
+	resume
+	bk-ledger set --keep-time 1ms log
+	bk-ledger compact
+	bk-ledger set --keep-time 0 log
+	revert
+	journal_say 3
+	run -1 resume
+	says 3
+}
+
+@test "a file that is absent for a while, or present twice, causes no duplicates" {
+	local file
+	mkdir copy
+	reboot_journald
+	journal_say 1
+	say_other omitted
+	journal_ctl --rotate
+	file=$(archive_with 2)
+	cp journal/log/journal/*/*@* copy
+	cp "$file" copy/twice.journal
+	resume -- -D copy -t test
+	rm copy/twice.journal "copy/${file##*/}"
+	run -1 resume -- -D copy -t test
+	cp "$file" "$(archive_with 3)" copy
+	resume -- -D copy -t test
+	says '1 2 3'
+}
+
+vacuum() {
+	journal_ctl --rotate
+	journal_ctl -q --vacuum-size=1
+}
+
+@test "a vacuum is reported only if it deletes entries that were not searched" {
+	reboot_journald
+	journal_say 1
+	resume -- -t test
+	reboot_journald
+	say_other searched
+	resume -- -t test
+	vacuum
+	journal_say 2
+	run -0 resume -- -t test
+	[ -z "$output" ]
+	journal_say lost
+	vacuum
+	say_other later
+	run -1 resume -- -t test
+	[[ $output = *'journal entries may be missing'* ]]
+	run -0 resume -- -t test
+	says '1 2'
+}
+
+has_ledgers() {
+	[ "$(bk-ledger list log | wc -l)" -ge "$1" ]
+}
+
+@test "a killed -F has recorded its search, and old entries are not searched again" {
+	reboot_journald
+	journal_say 1
+	say_other old
+	start add with_journal bk-add -F --journal log -- -g '^[0-9]$'
+	wait_until 60 has_ledgers 2
+	journal_ctl --rotate
+	say_other new
+	wait_until 60 has_ledgers 3
+	stop add KILL
+	# This journalctl also records the entries that it passes over.
+	mkdir bin
+	cat >bin/journalctl <<-EOF
+		#!/bin/sh
+		$(command -v journalctl) "\$@" --grep=. >>searched 2>/dev/null
+		exec $(command -v journalctl) "\$@"
+	EOF
+	chmod +x bin/journalctl
+	journal_say 2
+	PATH=$PWD/bin:$PATH resume -- -g '^[0-9]$'
+	says '1 2'
+	grep -q '"MESSAGE":"2"' searched
+	run -1 grep '"MESSAGE":"old"' searched
+}
+
+@test "-F keeps the order of the files of several users across a flush and rotations" {
+	local round user senders
+	reboot_journald volatile
+	start add with_journal bk-add -F --journal log
+	for round in --flush --rotate --rotate; do
+		senders=()
+		for user in 0 4242 4243; do
+			seq 300 |
+			    (with_journal setpriv --reuid $user logger -u /run/systemd/journal/dev-log) &
+			senders+=($!)
+		done
+		journal_ctl $round
+		wait "${senders[@]}"
+	done
+	journal_say last
+	wait_until 60 says last
+	ls journal/log/journal/*/user-4242*
+	cmp <(bk-read log | jq -c '[._PID, .MESSAGE]') <(journal_ctl -o json | jq -c '[._PID, .MESSAGE]')
+	[ ! -s add.log ]
+}
