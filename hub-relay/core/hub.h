@@ -44,7 +44,7 @@ struct hub_latency { /* latency histograms, in ns */
 
 struct hub {
 	/* The jumps of the store's clock, as read before the latest claim. */
-	struct bk_clock_jumps clock_jumps;
+	struct bk_timeline timeline;
 	/* Event loop, metadata store and bookie client. */
 	struct bk_runtime *runtime;
 	/* A ledger client that can write to read-only bookies, or NULL. When

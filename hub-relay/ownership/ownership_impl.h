@@ -253,7 +253,7 @@ void orphans_scan(struct ownership *o);
 
 /* store_clock.c */
 /* Read the history of the store's clock before a shard is claimed, and then update
- * hub.clock_jumps for the claim `c`. These functions block, and the second fails
+ * hub.timeline for the claim `c`. These functions block, and the second fails
  * only if it is cancelled. */
 enum bk_status store_clock_read(const struct ownership *o,
     struct bk_age_clock *clock);

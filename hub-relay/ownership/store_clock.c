@@ -4,7 +4,8 @@
  * A shard's clock starts from the store's and then follows the monotonic clock.
  * It therefore lags after the store's clock is set ahead, or the machine is
  * suspended. To the shard's next owner, the messages would look older than they
- * are, so the hub records the lag for as long as it lasts.
+ * are, or younger if the store's clock was set back. The hub therefore records the
+ * shard's clock in the timeline for as long as the two differ.
  */
 #include "base/clock.h"
 #include "base/log.h"
@@ -14,8 +15,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A recorded lag lasts for two of these intervals. */
-#define COMPARE_TICKS (BK_CLOCK_LAG_LASTS_MS / 2000)
+/* A record of a shard's clock lasts for two of these intervals. */
+#define COMPARE_TICKS (BK_CLOCK_MARGIN_MS / 2000)
 #define TOLERANCE_MS 5000
 #define DAY_MS INT64_C(86400000)
 
@@ -34,7 +35,7 @@ local_offset_ms(void)
 }
 
 static void
-use_jumps(struct ownership *o, struct bk_age_clock clock)
+use_jumps(struct ownership *o, const struct bk_age_clock *clock)
 {
 	int64_t recent_ms;
 
@@ -42,10 +43,9 @@ use_jumps(struct ownership *o, struct bk_age_clock clock)
 		o->store_clock.offset_ms = local_offset_ms();
 		o->store_clock.wait = COMPARE_TICKS;
 	}
-	o->hub->clock_jumps = clock.hub_jumps;
+	o->hub->timeline = clock->timeline;
 	/* Only the measured jumps of the last day deserve a warning. */
-	clock.jumps.gap = (struct bk_clock_jump){0};
-	recent_ms = bk_clock_jumps_within(&clock.jumps, clock.store_ms, DAY_MS);
+	recent_ms = bk_age_clock_jumped(clock, DAY_MS);
 	if (recent_ms > o->store_clock.warned_jumps_ms)
 		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
 		    (long long)(recent_ms / 1000));
@@ -71,44 +71,61 @@ store_clock_set_jumps(struct ownership *o, const struct bk_age_clock *before,
 		status = read_clock(o, BK_CLOCK_CONFIRM, &clock);
 	if (status == BK_ECANCELED)
 		return (status);
-	use_jumps(o, status == BK_OK ? clock : *before);
+	use_jumps(o, status == BK_OK ? &clock : before);
 	return (BK_OK);
 }
 
+/* Return how far the clock of shard `i` is behind `store_ms`. Return 0 if the two
+ * agree, or if this hub does not own the shard. */
 static int64_t
-largest_lag_ms(const struct ownership *o, int64_t store_ms)
+lag_of(const struct ownership *o, uint32_t i, int64_t store_ms)
 {
-	int64_t lag_ms = 0;
+	int64_t lag_ms = o->slots[i].state == SLOT_OURS ?
+	    store_ms - shard_clock_ms(o->slots[i].shard) :
+	    0;
 
-	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
-		if (o->slots[i].state == SLOT_OURS)
-			lag_ms = MAX(lag_ms,
-			    store_ms - shard_clock_ms(o->slots[i].shard));
-	return (lag_ms);
+	return (llabs(lag_ms) > TOLERANCE_MS ? lag_ms : 0);
 }
 
-/* After a failure, the next comparison records the lag. */
+static void
+add_shard_clocks(void *arg, struct bk_timeline *t, int64_t store_ms)
+{
+	const struct ownership *o = arg;
+
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (lag_of(o, i, store_ms) != 0)
+			bk_timeline_add_hub(t, store_ms,
+			    shard_opened_ms(o->slots[i].shard),
+			    shard_clock_ms(o->slots[i].shard));
+}
+
+/* After a failure, the next comparison records the clocks. */
 static void
 compare_clocks(void *arg)
 {
 	struct ownership *o = arg;
 	struct bk_age_clock clock;
-	struct bk_clock_jump lag;
+	int64_t largest_ms = 0;
+	bool differs = false;
 
 	if (read_clock(o, BK_CLOCK_CONFIRM, &clock) != BK_OK)
 		return;
-	lag = (struct bk_clock_jump){.at_ms =
-					 clock.store_ms + BK_CLOCK_LAG_LASTS_MS,
-	    .size_ms = largest_lag_ms(o, clock.store_ms)};
-	if (lag.size_ms <= TOLERANCE_MS ||
-	    bk_age_clock_record_lag(o->tree, lag) != BK_OK ||
-	    lag.size_ms <= o->store_clock.warned_lag_ms + TOLERANCE_MS)
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++) {
+		int64_t lag_ms = lag_of(o, i, clock.store_ms);
+
+		differs |= lag_ms != 0;
+		largest_ms = MAX(largest_ms, lag_ms);
+	}
+	if (!differs ||
+	    bk_age_clock_amend(o->tree, o->hub->runtime->client.embedded,
+		add_shard_clocks, o) != BK_OK ||
+	    largest_ms <= o->store_clock.warned_lag_ms + TOLERANCE_MS)
 		return;
-	o->store_clock.warned_lag_ms = lag.size_ms;
+	o->store_clock.warned_lag_ms = largest_ms;
 	bk_log(BK_LOG_WARNING,
 	    "the times of new messages are %lld s behind the clock of the "
 	    "metadata store; if that clock is right, restart this hub",
-	    (long long)(lag.size_ms / 1000));
+	    (long long)(largest_ms / 1000));
 }
 
 void

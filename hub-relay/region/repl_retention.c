@@ -173,8 +173,9 @@ exceeds_limits(const struct replication *rp, const struct region_state *f)
 	for (size_t i = 0; i < node->nledgers; i++)
 		ledgers += node->ledgers[i].first >= f->confirmed.ledger &&
 		    node->ledgers[i].first >= f->mark_ledger;
-	return ((rs->keep_ms != 0 &&
-		    f->behind_ms < shard_cutoff_ms(rp->shard, rs->keep_ms)) ||
+	return (
+	    (rs->keep_ms != 0 &&
+		shard_age(rp->shard, f->behind_ms).least_ms > rs->keep_ms) ||
 	    (rs->keep_bytes != 0 && ledgers * size > rs->keep_bytes));
 }
 

@@ -294,10 +294,8 @@ shard_is_reclaiming(const struct shard *s)
 int64_t
 shard_next_expiry(const struct shard *s, int64_t recent_ms)
 {
-	int64_t now_ms = shard_clock_ms(s) - s->ahead_ms;
-	int64_t next = s->state == SHARD_SERVING ?
-	    retention_next_expiry(s->retention, now_ms - recent_ms) :
-	    INT64_MAX;
-
-	return (next == INT64_MAX ? next : next - now_ms);
+	if (s->state != SHARD_SERVING)
+		return (INT64_MAX);
+	return (retention_next_expiry(s->retention, shard_retention_clock(s),
+	    recent_ms));
 }

@@ -120,9 +120,10 @@ bool shard_is_serving(const struct shard *s);
 /* Return the current time by the clock that timestamps messages, in ms since
  * the Unix epoch. */
 int64_t shard_clock_ms(const struct shard *s);
-/* Return the time on that clock before which data is known to be older than
- * `age_ms`; see age_clock.h. */
-int64_t shard_cutoff_ms(const struct shard *s, int64_t age_ms);
+/* Return the time that this clock showed when the hub opened the shard. */
+int64_t shard_opened_ms(const struct shard *s);
+/* Return the age of a date that any owner of the shard gave; see age_clock.h. */
+struct bk_age shard_age(const struct shard *s, int64_t date_ms);
 /* Append a record to the log and return its sequence number (ticket). When out
  * of memory, return 0 and fail the shard, because the state in memory would no
  * longer match the log. */

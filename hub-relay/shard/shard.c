@@ -34,10 +34,10 @@ set_clock(struct shard *s)
 {
 	int64_t offset = claim_clock_offset(s->claim);
 
-	s->jumps = s->hub->clock_jumps;
+	s->timeline = s->hub->timeline;
 	s->ahead_ms = offset > 0 ? offset : 0;
-	s->epoch_ms =
-	    bk_wall_ms() + offset - bk_now(s->hub->runtime->env) / BK_MS;
+	s->opened_ms = bk_wall_ms() + offset;
+	s->epoch_ms = s->opened_ms - bk_now(s->hub->runtime->env) / BK_MS;
 }
 
 static void

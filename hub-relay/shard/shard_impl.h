@@ -323,7 +323,8 @@ struct shard {
 	 * is not ahead. */
 	int64_t ahead_ms;
 	/* The jumps of the store's clock before the shard was opened. */
-	struct bk_clock_jumps jumps;
+	struct bk_timeline timeline;
+	int64_t opened_ms; /* the first value of shard_clock_ms() */
 
 	struct response_queue responses;
 	struct positions positions;
@@ -418,6 +419,8 @@ const char *shard_end_text(const struct shard *s);
 /* Call the shard's drained() callback, which lets paused clients send requests
  * again. `arg` is the shard. */
 void shard_drained(void *arg);
+/* Return shard_age() in the form that retention.h needs. */
+struct retention_clock shard_retention_clock(const struct shard *s);
 
 /* Return true if the subscriber is a hub of a remote region. */
 bool is_remote_subscriber(struct bk_bytes subscriber);

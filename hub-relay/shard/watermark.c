@@ -55,14 +55,11 @@ first_retained(const struct shard *s, uint32_t topic)
 {
 	const struct watermarks *w = &s->watermarks;
 	const struct topic *t = topics_at(s->topics, topic);
-	int64_t age_ms;
 	uint64_t id;
 
 	if (!t->has_policy)
 		return (t->last + 1);
-	age_ms = topics_policy(s->topics, topic).age_ms;
-	id = retention_first_id(s->retention, topic,
-	    shard_cutoff_ms(s, age_ms) + age_ms);
+	id = retention_first_id(s->retention, topic, shard_retention_clock(s));
 	/* A new topic's ids start above topics_floor(), so this skips only the
 	 * messages of a removed topic with the same number. */
 	if (topic < w->removed_cap && id <= w->removed[topic])

@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 
+#include <float.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -98,20 +99,55 @@ add(struct retention *k, uint32_t topic)
 	return (&k->items[i]);
 }
 
-/* Append a sample to a topic's history. If the history is full, first drop
- * every second sample but keep the oldest. Return 0, or -1 when out of
- * memory. */
+/* Return the distance between two samples, as a share of the policy's limits. */
+static double
+distance(const struct mark *a, const struct mark *b,
+    struct retention_policy policy)
+{
+	double share = 0, ms = (double)b->time_ms - (double)a->time_ms;
+
+	if (policy.age_ms != 0)
+		share += (ms < 0 ? -ms : ms) / (double)policy.age_ms;
+	if (policy.bytes != 0)
+		share += (double)(b->bytes - a->bytes) / (double)policy.bytes;
+	return (share);
+}
+
+/* Drop the sample that is closest to its neighbours, relative to its age. */
+static void
+drop_mark(struct topic_marks *q, struct retention_policy policy)
+{
+	uint32_t best = 1;
+	double least = 0;
+
+	for (uint32_t i = 1; i + 1 < q->n; i++) {
+		const struct mark *m = &q->marks[i];
+		double gap =
+		    distance(m - 1, m, policy) + distance(m, m + 1, policy);
+
+		gap /= 1 + distance(m, &q->marks[q->n - 1], policy);
+		/* The next sample would date this one's messages too early. */
+		if (m[1].time_ms < m->time_ms)
+			gap = DBL_MAX;
+		if (i == 1 || gap < least) {
+			least = gap;
+			best = i;
+		}
+	}
+	q->n--;
+	memmove(&q->marks[best], &q->marks[best + 1],
+	    (q->n - best) * sizeof(*q->marks));
+}
+
+/* Append a sample to a topic's history. Return 0, or -1 when out of memory. */
 static int
-push_mark(struct topic_marks *q, const struct mark *m)
+push_mark(const struct retention *k, struct topic_marks *q,
+    const struct mark *m)
 {
 	struct mark *marks;
-	uint32_t i;
 
-	if (q->n == MARKS) {
-		for (i = 1; i <= MARKS / 2; i++)
-			q->marks[i] = q->marks[2 * i - 1];
-		q->n = MARKS / 2 + 1;
-	}
+	if (q->n == MARKS)
+		drop_mark(q, topics_policy(k->topics, q->topic));
 	if ((marks = reallocarray(q->marks, q->n + 1, sizeof(*marks))) == NULL)
 		return (-1);
 	q->marks = marks;
@@ -133,12 +169,19 @@ retention_record(struct retention *k, uint32_t topic, uint64_t id,
 	}
 	if (q == NULL && (q = add(k, topic)) == NULL)
 		return (-1);
+	/* After a silence, this message must not date the ones before it. */
+	if (policy.age_ms != 0 && q->n > 0 && q->marks[q->n - 1].id + 1 < id &&
+	    q->marks[q->n - 1].bytes < q->bytes &&
+	    time_ms - q->newest_ms > policy.age_ms / STEPS &&
+	    push_mark(k, q, &(struct mark){id - 1, q->bytes, q->newest_ms}) ==
+		-1)
+		return (-1);
 	q->bytes += bytes;
 	/* If the clock went backwards, add a sample with the previous message's
 	 * timestamp. Otherwise the messages since the last sample would be
 	 * dated by the new, earlier time and would expire too soon. */
 	if (time_ms < q->newest_ms &&
-	    push_mark(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
+	    push_mark(k, q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
 		return (-1);
 	q->newest_ms = time_ms;
 	last = q->n == 0 ? NULL : &q->marks[q->n - 1];
@@ -147,7 +190,7 @@ retention_record(struct retention *k, uint32_t topic, uint64_t id,
 		time_ms - last->time_ms >= policy.age_ms / STEPS) ||
 	    (policy.bytes != 0 &&
 		q->bytes - last->bytes >= (uint64_t)policy.bytes / STEPS))
-		return (push_mark(q, &(struct mark){id, q->bytes, time_ms}));
+		return (push_mark(k, q, &(struct mark){id, q->bytes, time_ms}));
 	return (0);
 }
 
@@ -179,24 +222,28 @@ retention_forget(struct retention *k, uint32_t topic)
 
 /* Return how many of a topic's samples, starting with the oldest, have expired
  * by age. Counting stops at the first unexpired sample, unless that sample's
- * time is in the future. Such a time results from a change of the clock, and
+ * age is uncertain. Such an age results from a change of the clock, and
  * must not delay the expiry of later samples. */
 static uint32_t
-count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
+count_expired(const struct topic_marks *q, int64_t age_ms,
+    struct retention_clock clock)
 {
 	uint32_t i, n = 0;
 
 	for (i = 0; i < q->n; i++) {
-		if (now_ms - q->marks[i].time_ms > age_ms)
+		struct bk_age age = clock.age(clock.arg, q->marks[i].time_ms);
+
+		if (age.least_ms > age_ms)
 			n = i + 1;
-		else if (q->marks[i].time_ms <= now_ms)
+		else if (age.most_ms <= age_ms)
 			break;
 	}
 	return (n);
 }
 
 uint64_t
-retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
+retention_first_id(struct retention *k, uint32_t topic,
+    struct retention_clock clock)
 {
 	struct retention_policy policy = topics_policy(k->topics, topic);
 	uint64_t last = topics_at(k->topics, topic)->last, first = 0;
@@ -208,9 +255,9 @@ retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
 		    topics_count_back(k->topics, topic, (uint64_t)policy.count);
 	if (q == NULL)
 		return (first);
-	i = policy.age_ms != 0 ? count_expired(q, policy.age_ms, now_ms) : 0;
+	i = policy.age_ms != 0 ? count_expired(q, policy.age_ms, clock) : 0;
 	if (policy.age_ms != 0 && i == q->n &&
-	    now_ms - q->newest_ms > policy.age_ms)
+	    clock.age(clock.arg, q->newest_ms).least_ms > policy.age_ms)
 		return (last + 1);
 	while (policy.bytes != 0 && i < q->n &&
 	    q->bytes - q->marks[i].bytes >= (uint64_t)policy.bytes)
@@ -251,7 +298,8 @@ retention_all_older(const struct retention *k, uint32_t topic, uint64_t first,
 }
 
 int64_t
-retention_next_expiry(const struct retention *k, int64_t after_ms)
+retention_next_expiry(const struct retention *k, struct retention_clock clock,
+    int64_t recent_ms)
 {
 	int64_t next = INT64_MAX;
 
@@ -263,10 +311,11 @@ retention_next_expiry(const struct retention *k, int64_t after_ms)
 		     j++) {
 			int64_t time_ms =
 			    j < q->n ? q->marks[j].time_ms : q->newest_ms;
+			int64_t left_ms =
+			    age_ms - clock.age(clock.arg, time_ms).least_ms;
 
-			if (time_ms >= after_ms - age_ms &&
-			    time_ms < next - age_ms)
-				next = time_ms + age_ms;
+			if (left_ms >= -recent_ms && left_ms < next)
+				next = left_ms;
 		}
 	}
 	return (next);
@@ -317,7 +366,7 @@ retention_load(struct retention *k, struct bk_cursor *saved)
 			m.id = bk_cursor_u64(saved);
 			m.bytes = bk_cursor_u64(saved);
 			m.time_ms = (int64_t)bk_cursor_u64(saved);
-			if (push_mark(q, &m) == -1)
+			if (push_mark(k, q, &m) == -1)
 				return (BK_ENOMEM);
 		}
 	}

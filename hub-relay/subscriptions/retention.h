@@ -13,8 +13,15 @@
 #include "hub-relay/subscriptions/topics.h"
 
 #include "base/status.h"
+#include "client/name/timeline.h"
 
 struct retention;
+
+/* The function that gives the present age of a message's time. */
+struct retention_clock {
+	struct bk_age (*age)(const void *arg, int64_t time_ms);
+	const void *arg;
+};
 
 struct retention *retention_new(const struct topics *topics);
 void retention_free(struct retention *k);
@@ -30,14 +37,15 @@ void retention_forget(struct retention *k, uint32_t topic);
 uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
 /* Return the oldest message id that the topic's policy retains. */
 uint64_t retention_first_id(struct retention *k, uint32_t topic,
-    int64_t now_ms);
+    struct retention_clock clock);
 /* Return true if the recorded history shows that all of the topic's messages
  * with ids below `first` were stored before time_ms. */
 bool retention_all_older(const struct retention *k, uint32_t topic,
     uint64_t first, int64_t time_ms);
-/* Return the earliest time after `after_ms` at which an age limit lets further
- * messages expire, or INT64_MAX. */
-int64_t retention_next_expiry(const struct retention *k, int64_t after_ms);
+/* Return the time until an age limit lets further messages expire, or INT64_MAX.
+ * It is negative if some have expired within the last `recent_ms`. */
+int64_t retention_next_expiry(const struct retention *k,
+    struct retention_clock clock, int64_t recent_ms);
 
 /* Append the recorded history of all topics to a snapshot, or load it from one.
  * The topics must be loaded first. */

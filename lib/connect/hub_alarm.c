@@ -26,7 +26,7 @@ local_path(const char *dir, const char *name, char path[PATH_MAX])
 void
 bk_hub_alarm_set(int64_t delay_ms)
 {
-	struct timespec times[2] = {{.tv_nsec = UTIME_NOW},
+	struct timespec times[2] = {{.tv_sec = (time_t)(bk_wall_ms() / 1000)},
 	    {.tv_sec = (time_t)(bk_wall_ms() / 1000 + delay_ms / 1000 + 2)}};
 	char *dir = bk_local_dir(), path[PATH_MAX];
 	bool has_path = local_path(dir, ALARM, path);
@@ -50,7 +50,9 @@ is_due(const char *dir, const char *store_dir)
 
 	return (local_path(dir, "store", path) &&
 	    strcmp(path, store_dir) == 0 && local_path(dir, ALARM, path) &&
-	    stat(path, &st) == 0 && st.st_mtime <= bk_wall_ms() / 1000);
+	    stat(path, &st) == 0 &&
+	    (st.st_mtime <= bk_wall_ms() / 1000 ||
+		st.st_atime > bk_wall_ms() / 1000));
 }
 
 void

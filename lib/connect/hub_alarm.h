@@ -4,7 +4,8 @@
  * Only a hub can free expired messages, but the local one exits when it is idle.
  * It therefore leaves the time at which it is next needed, and a local bookie
  * starts it then. The time is the modification time of an empty file, so that it
- * can be set on a full disk.
+ * can be set on a full disk. The access time says when the alarm was set; the alarm
+ * is also due if the clock goes back beyond that.
  */
 #ifndef BK_HUB_ALARM_H
 #define BK_HUB_ALARM_H

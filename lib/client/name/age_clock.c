@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/proc.h"
+#include "client/name/clock_codec.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
 
@@ -20,6 +21,13 @@
 
 /* Concurrent readings make each other's writes fail. */
 #define ATTEMPTS 10
+
+struct request {
+	const struct bk_tree *tree;
+	bool embedded;
+	bk_timeline_amend *amend; /* may be NULL */
+	void *arg;
+};
 
 static int64_t
 hash_text(const char *text)
@@ -55,13 +63,13 @@ begin_reading(bool embedded)
 
 /* Read the store's clock into `r`, and add the reading to `h` and to the node. */
 static enum bk_status
-take_reading(const struct bk_tree *tree, const char *path,
+take_reading(const struct request *q, const char *path,
     const struct bk_node *node, struct bk_clock_reading *r,
     struct bk_clock_history *h)
 {
-	char text[BK_CLOCK_HISTORY_TEXT];
+	struct bk_buf text = {0};
 	struct bk_node_stat stat = {0};
-	enum bk_status status = bk_node_set(tree->meta, path, node->data,
+	enum bk_status status = bk_node_set(q->tree->meta, path, node->data,
 	    node->stat.version, &stat);
 
 	if (status != BK_OK)
@@ -70,17 +78,25 @@ take_reading(const struct bk_tree *tree, const char *path,
 	r->ended_ms = bk_uptime_ms();
 	r->local_ms = bk_host_ms();
 	bk_clock_history_add(h, r);
-	bk_clock_history_encode(h, text);
-	status = bk_node_set(tree->meta, path, bk_text_bytes(text),
-	    stat.version, NULL);
+	if (q->amend != NULL) {
+		/* A span needs the present moment, which a gap leaves open. */
+		bk_clock_history_close_gap(h);
+		q->amend(q->arg, &h->timeline, r->store_ms);
+	}
+	status = bk_clock_history_encode(h, &text) == -1 ?
+	    BK_ENOMEM :
+	    bk_node_set(q->tree->meta, path, bk_buf_content(&text),
+		stat.version, NULL);
+	bk_buf_fini(&text);
 	/* The reading is valid even if another machine has stored its own. */
-	return (status == BK_EVERSION ? BK_OK : status);
+	return (status == BK_EVERSION && q->amend == NULL ? BK_OK : status);
 }
 
 static enum bk_status
-read_once(const struct bk_tree *tree, bool embedded,
-    enum bk_clock_access access, struct bk_age_clock *clock)
+read_once(const struct request *q, enum bk_clock_access access,
+    struct bk_age_clock *clock)
 {
+	const struct bk_tree *tree = q->tree;
 	char path[BK_PATH_MAX + 1];
 	struct bk_clock_history h;
 	struct bk_clock_reading r;
@@ -103,20 +119,21 @@ read_once(const struct bk_tree *tree, bool embedded,
 		return (status);
 	status = BK_OK;
 	bk_clock_history_decode(node.data, &h);
-	r = begin_reading(embedded);
+	r = begin_reading(q->embedded);
 	if (access == BK_CLOCK_CONTINUE && h.nwitnesses > 0)
 		access = BK_CLOCK_WATCH;
 	if (access == BK_CLOCK_CONFIRM ||
 	    (access == BK_CLOCK_WATCH && bk_clock_history_is_due(&h, &r)))
-		status = take_reading(tree, path, &node, &r, &h);
-	else if (embedded)
+		status = take_reading(q, path, &node, &r, &h);
+	else if (q->embedded)
 		bk_clock_history_add(&h, &r);
 	bk_node_fini(&node);
-	*clock = (struct bk_age_clock){.store_ms = r.store_ms,
-	    .now_ms = MIN(r.store_ms, MIN(r.local_ms, bk_wall_ms())),
-	    .jumps = h.jumps,
-	    .hub_jumps = bk_clock_history_with_lags(&h),
-	    .offset_ms = bk_clock_history_offset(&h, &r)};
+	clock->store_ms = r.store_ms;
+	clock->now_ms = MIN(r.store_ms, MIN(r.local_ms, bk_wall_ms()));
+	clock->offset_ms = bk_clock_history_offset(&h, &r);
+	clock->gap_ms = h.gap.size_ms;
+	bk_clock_history_close_gap(&h);
+	clock->timeline = h.timeline;
 	return (status);
 }
 
@@ -124,45 +141,59 @@ enum bk_status
 bk_age_clock_read(const struct bk_tree *tree, bool embedded,
     enum bk_clock_access access, struct bk_age_clock *clock)
 {
+	const struct request q = {.tree = tree, .embedded = embedded};
 	enum bk_status status = BK_EVERSION;
 
 	for (int i = 0; i < ATTEMPTS && status == BK_EVERSION; i++)
-		status = read_once(tree, embedded, access, clock);
+		status = read_once(&q, access, clock);
 	/* A client that may not write, for example, can still estimate. */
 	if (access == BK_CLOCK_WATCH && status != BK_OK &&
 	    status != BK_ECANCELED && !bk_response_lost(status))
-		status = read_once(tree, embedded, BK_CLOCK_ESTIMATE, clock);
+		status = read_once(&q, BK_CLOCK_ESTIMATE, clock);
 	return (status);
 }
 
 enum bk_status
-bk_age_clock_record_lag(const struct bk_tree *tree, struct bk_clock_jump lag)
+bk_age_clock_amend(const struct bk_tree *tree, bool embedded,
+    bk_timeline_amend *amend, void *arg)
 {
-	char path[BK_PATH_MAX + 1], text[BK_CLOCK_HISTORY_TEXT];
+	const struct request q = {tree, embedded, amend, arg};
 	enum bk_status status = BK_EVERSION;
-	struct bk_clock_history h;
-	struct bk_node node;
+	struct bk_age_clock clock;
 
-	bk_tree_path(tree, path, "-bk/names");
-	for (int i = 0; i < ATTEMPTS && status == BK_EVERSION; i++) {
-		status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
-		if (status != BK_OK)
-			break;
-		bk_clock_history_decode(node.data, &h);
-		bk_clock_history_add_lag(&h, lag);
-		bk_clock_history_encode(&h, text);
-		status = bk_node_set(tree->meta, path, bk_text_bytes(text),
-		    node.stat.version, NULL);
-		bk_node_fini(&node);
-	}
+	for (int i = 0; i < ATTEMPTS && status == BK_EVERSION; i++)
+		status = read_once(&q, BK_CLOCK_CONFIRM, &clock);
 	return (status);
 }
 
-int64_t
-bk_age_clock_cutoff(const struct bk_age_clock *clock, int64_t age_ms)
+struct bk_age
+bk_age_clock_age(const struct bk_age_clock *clock, int64_t date_ms)
 {
-	int64_t proven = clock->store_ms -
-	    bk_clock_jumps_within(&clock->jumps, clock->store_ms, age_ms);
+	struct bk_age age =
+	    bk_timeline_age(&clock->timeline, clock->store_ms, date_ms, false);
 
-	return (MAX(MIN(proven, clock->now_ms), 0) - age_ms);
+	return (bk_age_limit(age, date_ms, clock->store_ms, clock->now_ms));
+}
+
+int64_t
+bk_age_clock_date(const struct bk_age_clock *clock, int64_t store_ms,
+    int64_t writer_ms)
+{
+	if (writer_ms < 0 || writer_ms > clock->store_ms ||
+	    (writer_ms <= store_ms && store_ms <= clock->store_ms))
+		return (store_ms);
+	return (bk_age_clock_age(clock, writer_ms).least_ms <
+		    bk_age_clock_age(clock, store_ms).least_ms ?
+		writer_ms :
+		store_ms);
+}
+
+int64_t
+bk_age_clock_jumped(const struct bk_age_clock *clock, int64_t period_ms)
+{
+	int64_t size_ms =
+	    bk_timeline_jumped(&clock->timeline, clock->store_ms, period_ms) -
+	    clock->gap_ms;
+
+	return (size_ms > BK_CLOCK_TOLERANCE_MS ? size_ms : 0);
 }

@@ -4,8 +4,8 @@
  * Data is dated by the metadata store's clock. If that clock jumps forward, all
  * earlier data looks older than it is. The machines that apply time limits
  * therefore compare it with their monotonic clocks, and record its jumps in the
- * store. A jump does not count towards a time limit until as much time as the
- * limit has passed since the jump. All earlier data has then really expired.
+ * store. The age of data is the time that has passed without those jumps; see
+ * timeline.h. A pause of a virtual machine looks like a jump.
  *
  * A machine that has just booted cannot measure the time since the last reading,
  * and its wall clock may be the store's own. With ZooKeeper, that gap is treated
@@ -31,21 +31,35 @@ enum bk_clock_access {
 };
 
 struct bk_age_clock {
-	int64_t store_ms; /* the store's time */
-	int64_t now_ms;   /* the earlier of that and this machine's time */
-	struct bk_clock_jumps jumps;
-	struct bk_clock_jumps hub_jumps; /* those, and the lags of hubs */
-	int64_t offset_ms;               /* see bk_clock_history_offset() */
+	int64_t store_ms;  /* the store's time */
+	int64_t now_ms;    /* the earlier of that and this machine's time */
+	int64_t offset_ms; /* see bk_clock_history_offset() */
+	int64_t gap_ms; /* the size of the newest jump, if it is only a gap */
+	struct bk_timeline timeline;
 };
 
 /* Read the clock. This function blocks. */
 enum bk_status bk_age_clock_read(const struct bk_tree *tree, bool embedded,
     enum bk_clock_access access, struct bk_age_clock *clock);
-/* Record the lag of a hub's clock; see struct bk_clock_history. This blocks. */
-enum bk_status bk_age_clock_record_lag(const struct bk_tree *tree,
-    struct bk_clock_jump lag);
-/* Return the time before which data is known to be older than `age_ms`. */
-int64_t bk_age_clock_cutoff(const struct bk_age_clock *clock, int64_t age_ms);
+/* Read the store's clock, and store the spans that `amend` adds to its timeline.
+ * This function blocks, and may call `amend` several times. */
+typedef void bk_timeline_amend(void *arg, struct bk_timeline *t,
+    int64_t now_ms);
+enum bk_status bk_age_clock_amend(const struct bk_tree *tree, bool embedded,
+    bk_timeline_amend *amend, void *arg);
+
+/* Return the age of a date of the store. This machine's clock limits it too. */
+struct bk_age bk_age_clock_age(const struct bk_age_clock *clock,
+    int64_t date_ms);
+/* Return the date of an event that both the store and a writer have dated. The
+ * more recent one counts, so that one wrong clock makes nothing look old. A
+ * writer's date is ignored if it is negative or in the future. */
+int64_t bk_age_clock_date(const struct bk_age_clock *clock, int64_t store_ms,
+    int64_t writer_ms);
+/* Return how far the store's clock has jumped ahead in the last `period_ms`. An
+ * unconfirmed gap does not count, because one follows every reboot. */
+int64_t bk_age_clock_jumped(const struct bk_age_clock *clock,
+    int64_t period_ms);
 
 /* The format of the warning about a clock jump. It takes the seconds as a long long. */
 #define BK_CLOCK_JUMP_WARNING \

@@ -7,28 +7,16 @@
 #ifndef BK_CLOCK_HISTORY_H
 #define BK_CLOCK_HISTORY_H
 
-#include "base/buf.h"
+#include "client/name/timeline.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BK_CLOCK_JUMPS_MAX 8
 #define BK_CLOCK_WITNESSES_MAX 16
-#define BK_CLOCK_HISTORY_TEXT 4096
-/* A hub records its lag for this long in advance. */
-#define BK_CLOCK_LAG_LASTS_MS 120000
 
 /* The store's clock advanced by `size_ms` too much, and then showed `at_ms`. */
 struct bk_clock_jump {
 	int64_t at_ms, size_ms;
-};
-
-struct bk_clock_jumps {
-	struct bk_clock_jump list[BK_CLOCK_JUMPS_MAX]; /* oldest first */
-	size_t n;
-	/* The time that no machine has measured or confirmed, if any. It is newer
-	 * than the jumps in `list`. */
-	struct bk_clock_jump gap;
 };
 
 /* A machine that has read the store's clock, and its last reading. */
@@ -38,12 +26,11 @@ struct bk_clock_witness {
 };
 
 struct bk_clock_history {
-	struct bk_clock_jumps jumps;
-	/* Until `at_ms`, a hub may have dated messages `size_ms` too early. Each
-	 * lag is later and smaller than the one before it. */
-	struct bk_clock_jump lags[BK_CLOCK_JUMPS_MAX];
-	size_t nlags;
-	/* The first machine whose wall clock confirmed jumps.gap, or 0. */
+	struct bk_timeline timeline;
+	/* The time that no machine has measured or confirmed, if any. It is newer
+	 * than the jumps in the timeline. */
+	struct bk_clock_jump gap;
+	/* The first machine whose wall clock confirmed the gap, or 0. */
 	int64_t gap_boot, gap_host;
 	/* The witness with the oldest reading comes first. */
 	struct bk_clock_witness witnesses[BK_CLOCK_WITNESSES_MAX];
@@ -69,20 +56,7 @@ bool bk_clock_history_is_due(const struct bk_clock_history *h,
  * or 0 if it has none. */
 int64_t bk_clock_history_offset(const struct bk_clock_history *h,
     const struct bk_clock_reading *r);
-/* Return the total size of the jumps within `age_ms` before the time `now_ms`. */
-int64_t bk_clock_jumps_within(const struct bk_clock_jumps *jumps,
-    int64_t now_ms, int64_t age_ms);
-
-/* Record that a hub dates messages `lag.size_ms` too early until `lag.at_ms`. */
-void bk_clock_history_add_lag(struct bk_clock_history *h,
-    struct bk_clock_jump lag);
-/* Return the jumps that apply to messages, which include the lags of hubs. */
-struct bk_clock_jumps bk_clock_history_with_lags(
-    const struct bk_clock_history *h);
-
-void bk_clock_history_encode(const struct bk_clock_history *h,
-    char text[BK_CLOCK_HISTORY_TEXT]);
-/* Lines that are unknown or malformed are ignored. */
-void bk_clock_history_decode(struct bk_bytes data, struct bk_clock_history *h);
+/* Move the gap into the timeline, as a jump. */
+void bk_clock_history_close_gap(struct bk_clock_history *h);
 
 #endif

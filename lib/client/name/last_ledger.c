@@ -132,12 +132,25 @@ read_log(struct last_ledger *l, const char *name)
 	return (l->id != -1 ? read_ledger(l) : BK_OK);
 }
 
-/* Return whether `time_ms` is beyond the age limit by this host's clock. */
-static bool
-seems_old(const struct last_ledger *l, int64_t time_ms)
+/* Find out whether `time_ms` is beyond the age limit by this host's clock. */
+static enum bk_status
+seems_old(const struct last_ledger *l, int64_t time_ms, bool *is_old)
 {
-	return (l->reaches_last &&
-	    time_ms < MIN(bk_host_ms(), bk_wall_ms()) - l->age_ms);
+	int64_t now_ms = MIN(bk_host_ms(), bk_wall_ms());
+	struct bk_age_clock clock;
+	enum bk_status status;
+
+	*is_old = false;
+	if (!l->reaches_last ||
+	    (time_ms >= now_ms - l->age_ms &&
+		time_ms <= now_ms + BK_CLOCK_MARGIN_MS))
+		return (BK_OK);
+	status = bk_age_clock_read(l->c->tree, l->c->embedded,
+	    BK_CLOCK_ESTIMATE, &clock);
+	if (status == BK_OK)
+		*is_old =
+		    bk_age_clock_age(&clock, time_ms).least_ms > l->age_ms;
+	return (status);
 }
 
 /* Like seems_old(), but let the metadata store's clock confirm it. */
@@ -148,25 +161,32 @@ check_age(const struct last_ledger *l, int64_t time_ms, bool *is_old)
 	struct bk_ledger_times times;
 	struct bk_age_clock clock;
 	enum bk_status status;
+	struct bk_age start;
+	int64_t started_ms;
 
+	if ((status = seems_old(l, time_ms, is_old)) != BK_OK || !*is_old)
+		return (status);
 	*is_old = false;
-	if (!seems_old(l, time_ms))
-		return (BK_OK);
 	status = bk_age_clock_read(l->c->tree, l->c->embedded,
 	    l->level > BK_EXPIRE_PREVIEW ? BK_CLOCK_CONFIRM : BK_CLOCK_ESTIMATE,
 	    &clock);
 	if (status != BK_OK)
 		return (status);
+	started_ms = bk_age_clock_date(&clock, l->stat.created_ms,
+	    m->has_ctime ? m->ctime_ms : -1);
+	start = bk_age_clock_age(&clock, started_ms);
 	/* A ledger cannot have ended before it was started. */
-	time_ms = MAX(time_ms,
-	    bk_ledger_started_ms(l->stat.created_ms,
-		m->has_ctime ? m->ctime_ms : -1, clock.store_ms));
+	if ((time_ms < started_ms ? start.least_ms : start.most_ms) <=
+	    l->age_ms)
+		return (BK_OK);
 	/* If the store's clock went back, only the writer's can date the end. */
-	if (m->state == BK_LEDGER_CLOSED && l->stat.modified_ms < time_ms &&
+	if (m->state == BK_LEDGER_CLOSED && time_ms < started_ms &&
 	    bk_ledger_times_get(m, &times))
-		time_ms =
-		    bk_ledger_started_ms(time_ms, times.max_ms, clock.store_ms);
-	*is_old = time_ms < bk_age_clock_cutoff(&clock, l->age_ms);
+		time_ms = bk_age_clock_date(&clock, time_ms, times.max_ms);
+	/* The store's clock may have jumped since an open ledger was created. */
+	if (l->newest >= 0)
+		time_ms = bk_age_clock_date(&clock, time_ms, l->newest_ms);
+	*is_old = bk_age_clock_age(&clock, time_ms).least_ms > l->age_ms;
 	return (BK_OK);
 }
 
@@ -204,14 +224,16 @@ static enum bk_status
 close_abandoned(struct last_ledger *l, bool *expired)
 {
 	int64_t created_ms = l->stat.created_ms, ctime_ms = l->meta.ctime_ms;
-	enum bk_status status = BK_OK;
+	enum bk_status status;
+	bool is_old;
 
 	if (l->level == BK_EXPIRE_PREVIEW)
 		return (check_age(l, created_ms, expired));
 	/* A ledger from a backup may list the wrong bookies. */
 	if (l->level < BK_EXPIRE_RECOVER || bk_is_restored_open(&l->meta))
 		return (BK_OK);
-	if (seems_old(l, created_ms) && (status = read_newest(l)) != BK_OK)
+	if ((status = seems_old(l, created_ms, &is_old)) != BK_OK ||
+	    (is_old && (status = read_newest(l)) != BK_OK))
 		return (status);
 	/* Convert the writer's time to the store's. A ledger whose writer stores
 	 * no timestamps, or had a clock that went back, cannot be dated. */
@@ -282,11 +304,16 @@ static enum bk_status
 find_expired(struct last_ledger *l, bool *expired)
 {
 	const struct bk_ledger_meta *m = &l->meta;
+	enum bk_status status;
+	bool is_old;
 
 	if (m->state != BK_LEDGER_CLOSED)
 		return (close_abandoned(l, expired));
-	if (m->last_entry < 0 || !seems_old(l, l->stat.modified_ms))
+	if (m->last_entry < 0)
 		return (BK_OK);
+	if ((status = seems_old(l, l->stat.modified_ms, &is_old)) != BK_OK ||
+	    !is_old)
+		return (status);
 	if (bk_ledger_meta_custom(m, BK_JOURNAL_KEY) != NULL) {
 		if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL)
 			return (BK_ESEALED);

@@ -204,6 +204,8 @@ struct bk_expiry {
 	int64_t age_ms; /* the age limit that was applied, or 0 */
 	/* how much a jump of the store's clock delays that limit (age_clock.h) */
 	int64_t delay_ms;
+	/* how far the date of a ledger that such a jump keeps is past the limit */
+	int64_t overdue_ms;
 };
 
 /*
@@ -218,14 +220,6 @@ struct bk_expiry {
  */
 enum bk_status bk_named_log_find_expired(struct bk_client *c, const char *name,
     const struct bk_retention *limits, bool dry_run, struct bk_expiry *expiry);
-/*
- * Return the time at which a ledger was started, given the store's time of its
- * creation. The writer recorded its own time, and the later of the two counts, so
- * that one slow clock makes no ledger look old. A writer's time after `now_ms` is
- * ignored, because it is certainly wrong.
- */
-int64_t bk_ledger_started_ms(int64_t created_ms, int64_t writer_ms,
-    int64_t now_ms);
 /* Remove the ledgers before `position` from a named log, then delete them. The
  * last ledger is never removed. Also finish an interrupted truncation. */
 enum bk_status bk_named_log_truncate(struct bk_client *c, const char *name,

@@ -53,7 +53,9 @@ struct summary {
 struct scan {
 	const struct bk_tree *tree;
 	bool embedded;
-	int64_t delay_ms; /* see struct bk_expiry */
+	int64_t delay_ms, overdue_ms; /* see struct bk_expiry */
+	/* The range of the future dates that the clock's history lacks, or zeros. */
+	int64_t unknown_from_ms, unknown_to_ms;
 	struct bk_retention limits;
 	struct bk_named_log_reader *reader;
 	struct bk_chain chain; /* the log's metadata when the scan began */
@@ -185,56 +187,113 @@ apply_count(struct scan *scan)
 	return (BK_OK);
 }
 
-int64_t
-bk_ledger_started_ms(int64_t created_ms, int64_t writer_ms, int64_t now_ms)
-{
-	return (writer_ms <= now_ms ? MAX(created_ms, writer_ms) : created_ms);
-}
-
 /* Return when a ledger was started, and thus when the previous ledger ended. The
  * node of a copied ledger only shows when the copy was made. */
 static int64_t
-begun_ms(const struct summary *s, int64_t now_ms)
+begun_ms(const struct summary *s, const struct bk_age_clock *clock)
 {
 	if (s->is_copied && s->writer_ms >= 0)
 		return (MIN(s->writer_ms, s->created_ms));
-	return (bk_ledger_started_ms(s->created_ms, s->writer_ms, now_ms));
+	return (bk_age_clock_date(clock, s->created_ms, s->writer_ms));
+}
+
+/* The start or the end of a ledger. */
+struct event {
+	int64_t date_ms;
+	struct bk_age age;
+};
+
+/* Find the age of a date, and note the date if it has none. */
+static struct event
+date_event(struct scan *scan, const struct bk_age_clock *clock, int64_t date_ms)
+{
+	struct event e = {date_ms, bk_age_clock_age(clock, date_ms)};
+
+	/* A slow clock on this machine makes ordinary dates look like the future. */
+	if (e.age.most_ms == BK_AGE_UNKNOWN &&
+	    date_ms > clock->now_ms + clock->offset_ms + BK_CLOCK_MARGIN_MS) {
+		if (scan->unknown_to_ms == 0 || date_ms < scan->unknown_from_ms)
+			scan->unknown_from_ms = date_ms;
+		scan->unknown_to_ms = MAX(scan->unknown_to_ms, date_ms);
+	}
+	return (e);
+}
+
+/* Return whether `e` looks older than an event before it, so its date is wrong. */
+static bool
+is_misdated(struct event e, struct event before)
+{
+	return (e.date_ms < before.date_ms &&
+	    (e.age.most_ms > before.age.most_ms ||
+		before.age.most_ms == BK_AGE_UNKNOWN));
+}
+
+/* Return whether the entries before `e` have expired. If they have not, although
+ * their date says so, note by how much. */
+static bool
+check_expiry(struct scan *scan, const struct bk_age_clock *clock,
+    struct event e)
+{
+	if (e.age.least_ms > scan->limits.age_ms) {
+		scan->overdue_ms = 0;
+		return (true);
+	}
+	if (clock->now_ms - e.date_ms > scan->limits.age_ms)
+		scan->overdue_ms = MAX(scan->overdue_ms,
+		    clock->now_ms - e.date_ms - scan->limits.age_ms);
+	return (false);
 }
 
 /*
- * Advance *keep to the newest ledger that was started before the cutoff time;
- * all entries of the earlier ledgers are older still. Advance it further if that
- * ledger was also closed by then. Ignore a start time that
- * is in the future or precedes that of an earlier ledger, because it comes from
- * a wrong clock. In a trial, `keep` is not the scan's own position, and the
- * first expired ledger ends the search.
+ * Advance *keep to the newest ledger whose start is older than the limit; all
+ * entries of the earlier ledgers are older still. Advance it further if the end of
+ * a ledger is that old too. The search continues past a ledger whose age is
+ * uncertain. In a trial, `keep` is not the scan's own position, and the first
+ * expired ledger ends the search.
  */
 static enum bk_status
 scan_ages(struct scan *scan, const struct bk_age_clock *clock, uint64_t *keep)
 {
-	int64_t cutoff = bk_age_clock_cutoff(clock, scan->limits.age_ms);
-	int64_t now_ms = clock->store_ms, begun, latest = 0;
+	struct event latest = {0}, begun, closed;
 	enum bk_status status;
 	struct summary s;
 
 	scan->next_len = 2;
+	scan->overdue_ms = scan->unknown_to_ms = 0;
 	for (uint64_t at = *keep; at < scan->chain.count; at++) {
+		bool is_last = at + 1 == scan->chain.count, is_recent;
+
 		if ((status = examine(scan, at, true, &s)) != BK_OK)
 			return (status);
-		begun = s.status == BK_OK ? begun_ms(&s, now_ms) : -1;
-		if (begun < latest || begun > now_ms)
+		if (s.status != BK_OK)
 			continue;
-		if (begun >= cutoff)
-			break;
-		*keep = at;
-		if (s.closed_ms >= begun && s.closed_ms < cutoff &&
-		    at + 1 < scan->chain.count)
-			*keep = at + 1;
-		latest = begun;
-		if (keep != &scan->keep && *keep > scan->keep)
+		begun = date_event(scan, clock, begun_ms(&s, clock));
+		closed = date_event(scan, clock, s.closed_ms);
+		if (is_misdated(begun, latest))
+			continue;
+		if (begun.age.least_ms > scan->limits.age_ms)
+			latest = begun;
+		if (at > *keep && check_expiry(scan, clock, begun))
+			*keep = at;
+		is_recent = begun.age.most_ms <= scan->limits.age_ms;
+		if (s.closed_ms != 0 && !is_misdated(closed, begun) &&
+		    (!is_last || s.length > 0) &&
+		    check_expiry(scan, clock, closed) && !is_recent)
+			*keep = is_last ? at : at + 1;
+		if (is_recent || (keep != &scan->keep && *keep > scan->keep))
 			break;
 	}
 	return (BK_OK);
+}
+
+static void
+add_unknown_dates(void *arg, struct bk_timeline *t, int64_t now_ms)
+{
+	const struct scan *scan = arg;
+
+	if (scan->unknown_to_ms > now_ms)
+		bk_timeline_add_found(t, now_ms,
+		    MAX(scan->unknown_from_ms, now_ms), scan->unknown_to_ms);
 }
 
 static enum bk_status
@@ -243,16 +302,11 @@ read_clock(struct scan *scan, enum bk_clock_access access,
 {
 	enum bk_status status =
 	    bk_age_clock_read(scan->tree, scan->embedded, access, clock);
-	struct bk_clock_jumps measured;
 
-	if (status != BK_OK)
-		return (status);
-	/* An unconfirmed gap follows every reboot, and deserves no warning. */
-	measured = clock->jumps;
-	measured.gap = (struct bk_clock_jump){0};
-	scan->delay_ms = bk_clock_jumps_within(&measured, clock->store_ms,
-	    scan->limits.age_ms);
-	return (BK_OK);
+	if (status == BK_OK)
+		scan->delay_ms =
+		    bk_age_clock_jumped(clock, scan->limits.age_ms);
+	return (status);
 }
 
 /* Watch the clock even if nothing can expire yet, to notice its later jumps. */
@@ -267,9 +321,15 @@ apply_age(struct scan *scan, bool dry_run)
 		return (BK_OK);
 	status = read_clock(scan, dry_run ? BK_CLOCK_ESTIMATE : BK_CLOCK_WATCH,
 	    &clock);
-	if (status != BK_OK || scan->keep + 1 >= scan->chain.count)
+	if (status != BK_OK)
 		return (status);
 	status = scan_ages(scan, &clock, dry_run ? &scan->keep : &trial);
+	/* Dates without an age count from now. If this fails, the next scan retries. */
+	if (status == BK_OK && !dry_run && trial <= scan->keep &&
+	    scan->unknown_to_ms != 0 &&
+	    bk_age_clock_amend(scan->tree, scan->embedded, add_unknown_dates,
+		scan) == BK_ECANCELED)
+		return (BK_ECANCELED);
 	if (status != BK_OK || trial <= scan->keep)
 		return (status);
 	status = read_clock(scan, BK_CLOCK_CONFIRM, &clock);
@@ -365,6 +425,7 @@ bk_named_log_find_expired(struct bk_client *c, const char *name,
 		expiry->count = scan->chain.count;
 		expiry->age_ms = scan->limits.age_ms;
 		expiry->delay_ms = scan->delay_ms;
+		expiry->overdue_ms = scan->overdue_ms;
 		expiry->reaches_last = scan->reaches_last;
 		expiry->needs_truncation =
 		    scan->keep > scan->chain.first || scan->chain.undeleted > 0;

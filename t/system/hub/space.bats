@@ -176,3 +176,20 @@ is_gone() { prints_nothing hub-sub --peek "$1"; }
 	touch "$due"
 	wait_until 60 grep -q serving "$XDG_STATE_HOME/bk/hub.log"
 }
+
+# bats test_tags=store:local,slow
+@test "the local hub is started again after jumps of the clock" {
+	local hub due=$XDG_STATE_HOME/bk/hub.due
+	seq 3 >app.log
+	start shipper bk-add -F app app.log
+	hub-pub --keep 1d t
+	hub-pub -m kept t
+	hub=$(hub-relay --list hubs | cut -f 3)
+	kill "$hub"
+	wait_until 60 has_ended "$hub"
+	: >"$XDG_STATE_HOME/bk/hub.log"
+	# This hub is 40 days ahead, and must still set the alarm for the message.
+	LD_PRELOAD=$build/t/preload/clock_jump.so hub-relay --idle-exit 1s
+	[ -e "$due" ]
+	wait_until 60 grep -q serving "$XDG_STATE_HOME/bk/hub.log"
+}

@@ -1,19 +1,51 @@
 /* clock_history.c - tests the detection of jumps of the store's clock. */
-#include "client/name/clock_history.h"
+#include "client/name/clock_codec.h"
 #include "t/lib/tap.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #define MINUTE INT64_C(60000)
-#define DAY (1440 * MINUTE)
+#define HOUR (60 * MINUTE)
+#define DAY (24 * HOUR)
 #define EPOCH (20000 * DAY)
 #define STEPS 200
+
+/* Release 0.2.0 wrote this for a machine that ran for the first 8 hours of the days
+ * 0 to 89, and was paused otherwise. Its hub was started on day 85. */
+static const char paused[] = "j 1735084800000 4723200000\n"
+			     "j 1735171200000 57600000\n"
+			     "j 1735257600000 57600000\n"
+			     "j 1735344000000 57600000\n"
+			     "j 1735430400000 57600000\n"
+			     "j 1735516800000 57600000\n"
+			     "j 1735603200000 57600000\n"
+			     "j 1735689600000 57600000\n"
+			     "l 1735718520000 230400000\n"
+			     "w 1 0 2592000000 1735718400000 1735718400000\n";
+
+/* Pass the history through its stored form. Release 0.2.0 drops the timeline. */
+static void
+store(struct bk_clock_history *h, bool drops_timeline)
+{
+	struct bk_buf text = {0};
+	struct bk_bytes kept;
+	const uint8_t *end;
+
+	if (bk_clock_history_encode(h, &text) == -1)
+		abort();
+	kept = bk_buf_content(&text);
+	if (drops_timeline && (end = memchr(kept.data, 'c', kept.len)) != NULL)
+		kept.len = (size_t)(end - kept.data);
+	bk_clock_history_decode(kept, h);
+	bk_buf_fini(&text);
+}
 
 /* Add a reading of `machine` at the true time `now`, through the stored form. */
 static void
 add(struct bk_clock_history *h, int64_t machine, int64_t now,
     int64_t store_error, int64_t local_error)
 {
-	char text[BK_CLOCK_HISTORY_TEXT];
-
 	bk_clock_history_add(h,
 	    &(struct bk_clock_reading){.boot = machine,
 		.host = machine % 10,
@@ -21,34 +53,44 @@ add(struct bk_clock_history *h, int64_t machine, int64_t now,
 		.ended_ms = now,
 		.store_ms = EPOCH + now + store_error,
 		.local_ms = EPOCH + now + local_error});
-	bk_clock_history_encode(h, text);
-	bk_clock_history_decode(bk_text_bytes(text), h);
+	store(h, false);
 }
 
 static int64_t
 delay(const struct bk_clock_history *h, int64_t store_ms, int64_t age_ms)
 {
-	return (bk_clock_jumps_within(&h->jumps, EPOCH + store_ms, age_ms));
+	struct bk_clock_history closed = *h;
+
+	bk_clock_history_close_gap(&closed);
+	return (bk_timeline_jumped(&closed.timeline, EPOCH + store_ms, age_ms));
 }
 
+static int64_t
+age_of(const struct bk_clock_history *h, int64_t store_ms, int64_t date,
+    bool by_hub)
+{
+	struct bk_clock_history closed = *h;
+
+	bk_clock_history_close_gap(&closed);
+	return (bk_timeline_age(&closed.timeline, EPOCH + store_ms,
+	    EPOCH + date, by_hub)
+		    .least_ms);
+}
+
+/* Record a hub that has dated messages `size_ms` too early for a day. */
 static void
 add_lag(struct bk_clock_history *h, int64_t until, int64_t size_ms)
 {
-	char text[BK_CLOCK_HISTORY_TEXT];
-
-	bk_clock_history_add_lag(h,
-	    (struct bk_clock_jump){EPOCH + until, size_ms});
-	bk_clock_history_encode(h, text);
-	bk_clock_history_decode(bk_text_bytes(text), h);
+	bk_timeline_add_hub(&h->timeline, EPOCH + until,
+	    EPOCH + until - size_ms - DAY, EPOCH + until - size_ms);
+	store(h, false);
 }
 
-/* Return the delay for messages that are kept for 30 days. */
+/* Return by how much a message is younger than its date says. */
 static int64_t
-hub_delay(const struct bk_clock_history *h, int64_t store_ms)
+hub_delay(const struct bk_clock_history *h, int64_t date)
 {
-	struct bk_clock_jumps jumps = bk_clock_history_with_lags(h);
-
-	return (bk_clock_jumps_within(&jumps, EPOCH + store_ms, 30 * DAY));
+	return (1000 * DAY - date - age_of(h, 1000 * DAY, date, true));
 }
 
 static int64_t
@@ -65,25 +107,124 @@ expires_early(uint64_t seed)
 {
 	int64_t born[STEPS], dated[STEPS], now = 0, error = 0;
 	int64_t age = (1 + pick(&seed, 300)) * MINUTE;
-	struct bk_clock_history h = {0};
+	struct bk_clock_history h = {0}, closed;
 
 	for (int i = 0; i < STEPS; i++) {
-		int64_t machine = 1 + pick(&seed, 3), store;
+		int64_t machine = 1 + pick(&seed, 3);
 
 		now += (1 + pick(&seed, 10)) * MINUTE;
 		if (i > 0 && pick(&seed, 10) == 0)
 			error = error != 0 ? 0 : (1 + pick(&seed, 60)) * DAY;
 		add(&h, machine, now, error, machine == 1 ? error : 0);
 		born[i] = now;
-		dated[i] = store = now + error;
-		store -= delay(&h, store, age);
-		if (machine != 1 && store > now)
-			store = now;
+		dated[i] = now + error;
+		if (pick(&seed, 50) == 0)
+			store(&h, true);
+		closed = h;
+		bk_clock_history_close_gap(&closed);
 		for (int j = 0; j < i; j++)
-			if (dated[j] < store - age && now - born[j] <= age)
+			if (now - born[j] <= age &&
+			    bk_timeline_age(&closed.timeline, EPOCH + dated[i],
+				EPOCH + dated[j], false)
+				    .least_ms > age)
 				return (true);
 	}
 	return (false);
+}
+
+static void
+test_lags(void)
+{
+	struct bk_clock_history h = {0};
+
+	tap_case("the lag of a hub delays the expiry of its messages");
+	add_lag(&h, 10 * DAY, 5 * MINUTE);
+	add_lag(&h, 11 * DAY, 5 * MINUTE);
+	add_lag(&h, 20 * DAY, 2 * MINUTE);
+	is_int(hub_delay(&h, 10 * DAY), 5 * MINUTE, "the first lag");
+	is_int(hub_delay(&h, 19 * DAY), 2 * MINUTE, "the second lag");
+	is_int(hub_delay(&h, 21 * DAY), 0, "after that");
+	is_int(age_of(&h, 21 * DAY, 10 * DAY, false), 11 * DAY,
+	    "the age in a log");
+
+	tap_case("a correction cancels the lag that a wrong clock caused");
+	add(&h, 1, 60 * DAY, 0, 0);
+	add(&h, 1, 60 * DAY + MINUTE, 40 * DAY, 40 * DAY);
+	add_lag(&h, 100 * DAY + MINUTE, 40 * DAY);
+	add(&h, 1, 60 * DAY + 2 * MINUTE, 0, 0);
+	is_int(hub_delay(&h, 60 * DAY), 0, "the delay");
+
+	tap_case("a full list of lags still covers each of them");
+	for (int64_t i = 1; i <= 300; i++)
+		add_lag(&h, (100 + i) * DAY, (310 - i) * MINUTE);
+	add(&h, 1, 400 * DAY, 0, 0);
+	for (int pass = 0; pass < 2; pass++, store(&h, true))
+		for (int64_t i = 1; i <= 300; i++)
+			ok(hub_delay(&h, (99 + i) * DAY) >= (310 - i) * MINUTE,
+			    "lag %" PRId64, i);
+}
+
+static void
+test_paused_client(void)
+{
+	struct bk_clock_history h = {0};
+
+	tap_case("the pause of one machine delays nothing while another runs");
+	add(&h, 1, 0, 0, 0);
+	add(&h, 2, 0, 0, 0);
+	add(&h, 1, DAY, 0, 0);
+	add(&h, 2, MINUTE, DAY, DAY);
+	add(&h, 1, DAY + MINUTE, 0, 0);
+	is_int(age_of(&h, DAY + MINUTE, 0, false), DAY + MINUTE, "the age");
+}
+
+static void
+test_corrections(void)
+{
+	struct bk_clock_history h = {0};
+
+	tap_case("the correction of an unnoticed jump makes nothing look old");
+	add(&h, 1, DAY, 40 * DAY, 40 * DAY);
+	add(&h, 1, 2 * DAY, 0, 0);
+	is_int(age_of(&h, 2 * DAY, 0, false), 2 * DAY, "before the jump");
+	is_int(age_of(&h, 2 * DAY, 41 * DAY, false), DAY, "after it");
+
+	tap_case("a correction during a reboot makes nothing look old");
+	add(&h, 1, 3 * DAY, -400 * DAY, 0);
+	add(&h, 11, 4 * DAY, 0, 0);
+	add(&h, 12, 4 * DAY, 0, 0);
+	is_int(age_of(&h, 4 * DAY, -397 * DAY, false), 0, "the age");
+}
+
+static void
+test_old_history(void)
+{
+	struct bk_clock_history h;
+	struct bk_buf text = {0};
+
+	tap_case("a history of release 0.2.0 stays readable for that release");
+	bk_clock_history_decode(bk_text_bytes(paused), &h);
+	ok(bk_clock_history_encode(&h, &text) == 0 &&
+		bk_buf_len(&text) > strlen(paused) &&
+		memcmp(bk_buf_head(&text), paused, strlen(paused)) == 0,
+	    "its lines are unchanged");
+	bk_buf_fini(&text);
+
+	tap_case("the merged jumps of release 0.2.0 age out");
+	is_int(age_of(&h, 89 * DAY + 8 * HOUR, 85 * DAY + 40 * HOUR, true), 0,
+	    "the newest message");
+	for (int64_t day = 90; day < 120; day++) {
+		add(&h, 1, day * 8 * HOUR, day * 16 * HOUR, day * 16 * HOUR);
+		for (int64_t born = 0; born < day; born++) {
+			int64_t age = age_of(&h, day * DAY, born * DAY, false);
+
+			/* Release 0.2.0 merged the nights before day 82. */
+			ok(age <= (day - born) * DAY &&
+				age >=
+				    (day - (born > 82 ? born : 82)) * 8 * HOUR,
+			    "day %" PRId64 " on day %" PRId64, born, day);
+		}
+	}
 }
 
 int
@@ -110,37 +251,17 @@ main(void)
 	add(&h, 12, DAY + 3 * MINUTE, 0, 0);
 	is_int(delay(&h, DAY + 3 * MINUTE, 30 * DAY), 0, "another machine");
 
-	tap_case(
-	    "the largest recent lag of a hub delays the expiry of messages");
-	h = (struct bk_clock_history){0};
-	add_lag(&h, 10 * DAY, 5 * MINUTE);
-	add_lag(&h, 11 * DAY, 5 * MINUTE);
-	add_lag(&h, 20 * DAY, 2 * MINUTE);
-	is_int(hub_delay(&h, 40 * DAY), 5 * MINUTE, "while both are recent");
-	is_int(hub_delay(&h, 42 * DAY), 2 * MINUTE, "while one is recent");
-	is_int(hub_delay(&h, 51 * DAY), 0, "after that");
-	is_int(delay(&h, 21 * DAY, 30 * DAY), 0, "the delay of logs");
-
-	tap_case("a correction cancels the lag that a wrong clock caused");
-	add(&h, 1, 60 * DAY, 0, 0);
-	add(&h, 1, 60 * DAY + MINUTE, 40 * DAY, 40 * DAY);
-	add_lag(&h, 100 * DAY + 3 * MINUTE, 40 * DAY);
-	add(&h, 1, 60 * DAY + 2 * MINUTE, 0, 0);
-	is_int(hub_delay(&h, 61 * DAY), 0, "the delay");
-
-	tap_case("a full list of lags still covers each of them");
-	for (int64_t i = 1; i <= 20; i++)
-		add_lag(&h, (100 + i) * DAY, (30 - i) * MINUTE);
-	for (int64_t i = 1; i <= 20; i++)
-		ok(hub_delay(&h, (129 + i) * DAY) >= (30 - i) * MINUTE,
-		    "lag %" PRId64, i);
+	test_lags();
+	test_paused_client();
+	test_corrections();
+	test_old_history();
 
 	tap_case("malformed lines are ignored");
 	bk_clock_history_decode(
 	    bk_text_bytes(
 		"j 1\nj -1 5\nx 1 2\nj 1 99999999999999999999\nj 7 9"),
 	    &h);
-	is_int(h.jumps.n, 1, "the number of jumps");
+	is_int(h.timeline.n, 1, "the number of jumps");
 
 	tap_case("random jumps of one clock make nothing expire early");
 	for (uint64_t seed = 1; seed <= 500; seed++)

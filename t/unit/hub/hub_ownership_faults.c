@@ -110,7 +110,7 @@ set_jumps(void *arg)
 	const struct bk_age_clock before = {.offset_ms =
 						claim_clock_offset(claim) +
 		HOUR_MS,
-	    .hub_jumps = {.list = {{.at_ms = 1, .size_ms = HOUR_MS}}, .n = 1}};
+	    .timeline = {.offset_ms = HOUR_MS}};
 
 	(void)arg;
 	clock_status = store_clock_set_jumps(owner, &before, claim);
@@ -130,7 +130,8 @@ test_clock_reading(void)
 	ok(fiber != NULL, "the hub waits for the metadata store");
 	bk_fiber_cancel(&fiber);
 	is_int(clock_status, BK_ECANCELED, "the cancellation is reported");
-	is_int(owner->hub->clock_jumps.n, 0, "the hub's jumps are unchanged");
+	is_int(owner->hub->timeline.offset_ms, 0,
+	    "the hub's jumps are unchanged");
 
 	tap_case(
 	    "a claim uses the earlier reading if the store refuses another");
@@ -138,7 +139,7 @@ test_clock_reading(void)
 	mem_store_plan(world.c->store, refuse_path, NULL);
 	set_jumps(NULL);
 	is_int(clock_status, BK_OK, "the claim succeeds");
-	is_int(owner->hub->clock_jumps.list[0].size_ms, HOUR_MS,
+	is_int(owner->hub->timeline.offset_ms, HOUR_MS,
 	    "the hub has the jump of the earlier reading");
 	end();
 }

@@ -11,6 +11,22 @@
 
 static const uint8_t key[16];
 
+static struct bk_age
+age_at(const void *now_ms, int64_t time_ms)
+{
+	static const struct bk_timeline steady;
+
+	return (
+	    bk_timeline_age(&steady, *(const int64_t *)now_ms, time_ms, true));
+}
+
+static uint64_t
+first_id_at(struct retention *k, uint32_t topic, int64_t now_ms)
+{
+	return (retention_first_id(k, topic,
+	    (struct retention_clock){age_at, &now_ms}));
+}
+
 /* Record 1000 messages of 100 bytes, one per second. Return the id of the
  * oldest message that `rule` retains at time now_s. If `again` is true, save
  * and reload the retention state before the query. */
@@ -43,7 +59,7 @@ first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 		k = other;
 		bk_buf_fini(&saved);
 	}
-	first = retention_first_id(k, t, now_s * 1000);
+	first = first_id_at(k, t, now_s * 1000);
 	retention_free(k);
 	topics_free(topics);
 	intern_free(names);
@@ -79,8 +95,7 @@ test_damaged_marks(void)
 	(void)topics_set_policy(topics, t,
 	    &(struct retention_policy){.age_ms = 1});
 	topics_at(topics, t)->last = 1;
-	ok(retention_first_id(k, t, 1000000) <= 1,
-	    "an undated message is kept");
+	ok(first_id_at(k, t, 1000000) <= 1, "an undated message is kept");
 	(void)retention_record(k, t, 0, 0, 0);
 	(void)retention_record(k, t, 1, 1000, 100);
 	(void)retention_save(k, &saved);
@@ -144,7 +159,7 @@ first_with_times(const int64_t seconds[3], int64_t now_s)
 		topics_at(topics, t)->last = id;
 		(void)retention_record(k, t, id, seconds[id - 1] * 1000, 100);
 	}
-	first = retention_first_id(k, t, now_s * 1000);
+	first = first_id_at(k, t, now_s * 1000);
 	retention_free(k);
 	topics_free(topics);
 	intern_free(names);
@@ -167,6 +182,21 @@ test_wrong_clocks(void)
 	    "a timestamp in the future expires nothing");
 	is_int(first_with_times(fast, 1200), 4,
 	    "a timestamp in the future does not block expiry");
+
+	tap_case("a message after a silence does not keep the earlier ones");
+	is_int(first_with_times((int64_t[]){1000, 1001, 1090}, 1102), 3,
+	    "the oldest id");
+
+	tap_case("messages that were held back for ten limits expire evenly");
+	for (int64_t now_s = 200; now_s <= 1000; now_s += 100) {
+		int64_t first =
+		    (int64_t)first_kept(&(struct retention_policy){.age_ms =
+								       100000},
+			now_s, false);
+
+		ok(first <= now_s - 100 && first > now_s - 100 - 1000 / 8,
+		    "at %" PRId64 " s", now_s);
+	}
 }
 
 static void
