@@ -29,6 +29,9 @@ enum bk_status check_bookies(struct survey *v);
 enum bk_status check_disk(struct survey *v);
 enum bk_status check_collection(struct survey *v);
 
+/* Note the time limits that a jump of the clock holds back (expiry_check.c). */
+enum bk_status check_expiry(struct survey *v);
+
 /* Check that no ledger lacks replicas, and that automatic repair runs
  * (repair_checks.c). */
 enum bk_status check_replicas(struct survey *v);

@@ -148,6 +148,16 @@ health_unknown(struct health *h, enum health_check check, const char *fmt, ...)
 }
 
 void
+health_note(struct health *h, enum health_check check, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	put_line(&h->findings[check].summary, fmt, ap);
+	va_end(ap);
+}
+
+void
 health_number(struct health *h, enum health_check check, const char *key,
     int64_t value)
 {

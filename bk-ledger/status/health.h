@@ -45,6 +45,9 @@ void health_summary(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 void health_unknown(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
+/* Append text to the summary of a check, and leave its state unchanged. */
+void health_note(struct health *h, enum health_check check, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
 /* Add "key": value to the results of `check` in the JSON output. */
 void health_number(struct health *h, enum health_check check, const char *key,
     int64_t value);

@@ -3,7 +3,8 @@
  * changes the result of the raw system call.
  *
  * The clock is 40 days ahead, unless CLOCK_OFFSET_FILE names a file. That file holds
- * the offset in seconds as a native 64-bit integer, and may change at any time.
+ * the offset in seconds as a native 64-bit integer, and may change at any time. A second
+ * integer may follow, which is added to the time since boot.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -16,8 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
-static const int64_t default_offset = INT64_C(40) * 86400;
-static const volatile int64_t *offset = &default_offset;
+static const int64_t default_offset[2] = {INT64_C(40) * 86400, 0};
+static const volatile int64_t *offset = default_offset;
 
 __attribute__((constructor)) static void
 map_offset(void)
@@ -30,7 +31,7 @@ map_offset(void)
 		return;
 	if ((fd = open(path, O_RDONLY)) == -1)
 		abort();
-	map = mmap(NULL, sizeof(*offset), PROT_READ, MAP_SHARED, fd, 0);
+	map = mmap(NULL, sizeof(default_offset), PROT_READ, MAP_SHARED, fd, 0);
 	if (map == MAP_FAILED)
 		abort();
 	offset = map;
@@ -41,7 +42,9 @@ static void
 shift(clockid_t id, struct timespec *now)
 {
 	if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)
-		now->tv_sec += (time_t)*offset;
+		now->tv_sec += (time_t)offset[0];
+	else if (id == CLOCK_BOOTTIME)
+		now->tv_sec += (time_t)offset[1];
 }
 
 long

@@ -262,3 +262,98 @@ has_expired() {
 	start_hub h1
 	[ "$(hub-sub --peek topic)" = message ]
 }
+
+# pass HOURS RUNNING_HOURS: advances the wall clock and the uptime of own_machine.
+pass() {
+	perl -e 'print pack "qq", @ARGV' -- $((wall += $1 * 3600)) $((up += $2 * 3600)) 1<>offset
+}
+
+# own_machine: makes the bookie, bk-add and bk-ledger obey "pass".
+own_machine() {
+	stop b1
+	wall=0 up=0
+	pass 0 0
+	export CLOCK_OFFSET_FILE=$dir/offset
+	# The test runner must keep the true time.
+	bk-add() { with_jump command bk-add "$@"; }
+	bk-ledger() { with_jump command bk-ledger "$@"; }
+	with_jump start_bookie b1 --gc-interval 1h
+}
+
+held_logs() {
+	bk-ledger status -J | jq '.collection.expiry_held_logs // 0'
+}
+
+# bats test_tags=store:local
+@test "a machine that is paused each night expires entries by its running time" {
+	own_machine
+	bk-ledger create --keep-time 100h log
+	bk-ledger create --keep-time 365d other
+	bk-add -m 1 other
+	for day in {1..20}; do
+		bk-add -m "$day" log
+		pass 24 8
+		[ "$day" -ne 3 ] || [ "$(held_logs)" -eq 0 ]
+	done
+	compacts_to "$(seq 9 20)"
+	run -0 bk-ledger status
+	[[ $output = *'expiry is held back in 1 log(s)'*'(log is 67'* ]]
+	pass 101 101
+	[ "$(held_logs)" -eq 0 ]
+	compacts_to ''
+}
+
+# bats test_tags=store:local
+@test "entries that a wrong clock dated expire on time after its correction" {
+	own_machine
+	for error in 9000 -9000; do
+		bk-ledger create --keep-time 7d log
+		bk-add -m 1 log
+		pass $((24 + error)) 24
+		bk-add -m 2 log
+		pass $((1 - error)) 1
+		compacts_to "$(seq 2)"
+		pass 166 166
+		compacts_to 2
+		pass 2 2
+		compacts_to ''
+		bk-ledger delete -y log
+	done
+}
+
+# bats test_tags=store:local
+@test "future dates that the clock's history lacks count from their discovery" {
+	own_machine
+	pass 9000 0
+	bk-add -m 1 log
+	bk-add -m 2 log
+	pass -9000 0
+	bk-ledger set --keep-time 7d log
+	compacts_to "$(seq 2)"
+	pass 167 167
+	compacts_to "$(seq 2)"
+	pass 2 2
+	compacts_to ''
+}
+
+# bats test_tags=store:local
+@test "messages expire by the running time after jumps in both directions" {
+	own_machine
+	for jump in -9000 20000; do
+		with_jump start_hub h1 --shards 1
+		hub-pub --keep 7d "topic$jump"
+		hub-pub -m message "topic$jump"
+		stop h1
+		pass $((167 + jump)) 167
+		with_jump start_hub h1
+		[ "$(hub-sub --peek "topic$jump")" = message ]
+		stop h1
+		pass 2 2
+		with_jump start_hub h1
+		has_expired "topic$jump"
+		bk-ledger status >"status$jump"
+		stop h1
+	done
+	run -1 grep 'expiry of topics' status-9000
+	grep -q 'do not count towards the expiry of topics' status20000
+}
