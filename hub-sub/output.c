@@ -6,6 +6,9 @@
  * (see ack_fd.h). The kernel does not signal that a pipe has been read. The
  * amount of unread data is therefore polled after each write, and then at
  * growing intervals.
+ *
+ * An interruption takes the unread messages back out of a pipe. The consumer then has
+ * to read only the rest of the message that it has begun.
  */
 #include "hub-sub/output.h"
 
@@ -36,8 +39,7 @@
 #define HIGH_WATER (1 << 20)
 /* The output pipe may be enlarged to PIPE_CAPACITY bytes once hub-sub has
  * produced PIPE_GROW_AFTER bytes of output, or to PIPE_CAPACITY_FAST if that took
- * less than a second. A slow consumer could not empty the larger pipe within
- * FINISH_TIMEOUT. */
+ * less than a second. */
 #define PIPE_CAPACITY (128 << 10)
 #define PIPE_CAPACITY_FAST (1 << 20)
 #define PIPE_GROW_AFTER (16 << 20)
@@ -45,7 +47,8 @@
 #define POLL_MAX (100 * BK_MS)
 /* A fast consumer's messages are acknowledged in this many parts per window. */
 #define ACKS_PER_WINDOW 4
-/* How long the consumer has to drain the pipe after a signal or an error. */
+/* How long the consumer has to finish after an error. After a signal, the time
+ * starts again whenever the consumer makes progress. */
 #define FINISH_TIMEOUT (5 * BK_SECOND)
 
 /* A message in the output that has not been acknowledged yet. */
@@ -65,12 +68,13 @@ struct output {
 	/* True if accept_bodies() may be used: each message is
 	 * printed as its body and one delimiter byte, and --ack is not fd:N. */
 	bool lines;
+	bool recalls; /* unread output can be taken back */
 	/* Reader of the message ids that the consumer acknowledges with --ack
 	 * fd:N, or NULL in the other modes. */
 	struct ack_fd *acks;
 	/* Ring buffer of the unacknowledged messages. With --ack fd:N, a
-	 * message leaves the ring as soon as it is written, because ack_fd.c
-	 * tracks it from then on. */
+	 * message leaves the ring as soon as it cannot be withdrawn, because
+	 * ack_fd.c tracks it from then on. */
 	struct pending_message *ring;
 	/* index of the oldest message, number of messages, and size of the ring
 	 * (a power of two, or 0) */
@@ -93,6 +97,9 @@ struct output {
 	bool finishing, finished;
 	/* when shutdown stops waiting for the consumer, in monotonic ns */
 	int64_t give_up;
+	/* The bytes read and the ids awaited when shutdown last checked them. */
+	int64_t last_consumed;
+	size_t last_awaited;
 };
 
 static struct run *
@@ -184,7 +191,7 @@ should_wait(const struct output *o, int64_t taken)
 static bool
 acknowledge_complete(struct output *o)
 {
-	int64_t taken = o->ack == ACK_READ ?
+	int64_t taken = o->ack == ACK_READ || o->recalls ?
 	    bk_async_stdout_consumed(o->stream) :
 	    bk_async_stdout_written(o->stream);
 	const struct pending_message *m;
@@ -223,15 +230,16 @@ acknowledge_complete(struct output *o)
 	return (true);
 }
 
-/* Remove from the output buffer the messages of which no byte has been written
- * yet. They stay unacknowledged, so the hub will deliver them to the next
- * consumer. */
+/* Withdraw the messages of which no byte has been read or, if the output cannot be
+ * taken back, written. They stay unacknowledged, so the hub will deliver them to the
+ * next consumer. */
 static void
-withdraw_unwritten(struct output *o)
+withdraw_unread(struct output *o)
 {
 	struct bk_buf *out = o->buf;
 	const struct pending_message *last;
 
+	bk_async_stdout_recall(o->stream);
 	for (; o->count > 0; o->count--, o->withdrawn++) {
 		last = &o->ring[(o->first + o->count - 1) & (o->cap - 1)];
 		if (o->put - last->start > bk_buf_len(out))
@@ -247,12 +255,51 @@ awaits_ids(const struct output *o)
 	return (o->acks != NULL && ack_fd_pending(o->acks) > o->withdrawn);
 }
 
+/* Return true if a message in the output is unacknowledged or, with --ack=fd:N, not
+ * completely written. */
+static bool
+awaits_consumer(const struct output *o)
+{
+	if (o->ack == ACK_FD)
+		return (awaits_ids(o) || !bk_async_stdout_empty(o->stream));
+	return (o->count > 0);
+}
+
 static bool
 all_done(const struct output *o)
 {
 	return (o->failed ||
-	    (o->count == 0 && bk_async_stdout_empty(o->stream) &&
-		!awaits_ids(o)));
+	    (!awaits_consumer(o) && bk_async_stdout_empty(o->stream)));
+}
+
+/* Return true if the consumer has read or acknowledged more since the last call. */
+static bool
+has_progressed(struct output *o)
+{
+	int64_t consumed = bk_async_stdout_consumed(o->stream);
+	size_t awaited = o->acks != NULL ? ack_fd_pending(o->acks) : 0;
+	bool progressed =
+	    consumed > o->last_consumed || awaited < o->last_awaited;
+
+	o->last_consumed = consumed;
+	o->last_awaited = awaited;
+	return (progressed);
+}
+
+/* Stop waiting for the consumer, and leave it as little output as possible. */
+static void
+abandon_consumer(struct output *o)
+{
+	withdraw_unread(o);
+	bk_async_stdout_flush(o->stream);
+	if (!o->failed)
+		(void)acknowledge_complete(o);
+	if (!o->failed && awaits_consumer(o))
+		bk_log(BK_LOG_WARNING,
+		    "standard output: timed out waiting for the reader; messages "
+		    "that it may still process, but that will be delivered again: %zu",
+		    o->acks != NULL ? ack_fd_pending(o->acks) - o->withdrawn :
+				      o->count);
 }
 
 static void
@@ -260,9 +307,13 @@ check_finished(struct output *o)
 {
 	if (!o->finishing || o->finished)
 		return;
+	if (run_of(o)->signalled && awaits_consumer(o) && has_progressed(o))
+		o->give_up = bk_clock_now() + FINISH_TIMEOUT;
 	if (!all_done(o) && bk_clock_now() < o->give_up)
 		return;
 	o->finished = true;
+	if (!all_done(o))
+		abandon_consumer(o);
 	close_begin(run_of(o));
 }
 
@@ -280,7 +331,7 @@ end_closed(struct output *o)
 	}
 	o->closed = false;
 	/* It is not an error if the consumer exits after the last message. */
-	if (o->finishing && o->count == 0 && !awaits_ids(o))
+	if (o->finishing && !awaits_consumer(o))
 		check_finished(o);
 	else
 		close_after_broken_pipe(r);
@@ -402,7 +453,7 @@ finish(struct destination *d, bool all)
 	struct output *o = (struct output *)d;
 
 	if (d->run->interrupted)
-		withdraw_unwritten(o);
+		withdraw_unread(o);
 	o->finishing = true;
 	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_TIMEOUT;
 	o->pause = POLL_MIN;
@@ -610,6 +661,8 @@ output_new(struct run *r)
 		return (NULL);
 	}
 	o->buf = bk_async_stdout_buf(o->stream);
+	o->recalls = (o->ack == ACK_READ || o->ack == ACK_FD) &&
+	    bk_async_stdout_allow_recall(o->stream);
 	o->lines = o->ack != ACK_FD && !printer->json &&
 	    printer->format == NULL && printer->framing.how == BK_FRAME_DELIM &&
 	    printer->framing.delim_len == 1;

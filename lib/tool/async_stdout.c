@@ -4,6 +4,7 @@
 #include "tool/async_stdout.h"
 
 #include "base/blocking.h"
+#include "tool/pipe_recall.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,6 +34,7 @@ struct bk_async_stdout {
 	struct bk_fd *writable; /* Waits until fd is writable. */
 	struct bk_timer *flush_timer;
 	struct bk_buf buf;
+	struct bk_pipe_history *history; /* NULL unless a recall is allowed */
 	size_t high;
 	/* Byte counts of the output. `written` bytes were written to fd,
 	 * `consumed` bytes are known to have been read by the receiving
@@ -168,6 +170,7 @@ bk_async_stdout_free(struct bk_async_stdout *o)
 		(void)close(o->hangup);
 	bk_timer_free(o->flush_timer);
 	bk_buf_fini(&o->buf);
+	free(o->history);
 	free(o);
 }
 
@@ -225,6 +228,9 @@ write_buf(const struct bk_async_stdout *o)
 static void
 drop_written(struct bk_async_stdout *o, size_t n)
 {
+	if (o->history != NULL)
+		bk_pipe_history_add(o->history,
+		    (struct bk_bytes){bk_buf_head(&o->buf), n});
 	if (n == bk_buf_len(&o->buf) && o->buf.cap / 2 <= o->high)
 		o->buf.start = o->buf.end = 0;
 	else
@@ -281,6 +287,22 @@ bk_async_stdout_finish(struct bk_async_stdout *o)
 			fail(o, errno);
 	}
 	return (o->error);
+}
+
+bool
+bk_async_stdout_allow_recall(struct bk_async_stdout *o)
+{
+	if (o->own != -1)
+		o->history = bk_pipe_history_new();
+	return (o->history != NULL);
+}
+
+void
+bk_async_stdout_recall(struct bk_async_stdout *o)
+{
+	if (o->history != NULL && o->error == 0)
+		o->written -=
+		    (int64_t)bk_pipe_recall(o->history, o->fd, &o->buf);
 }
 
 int64_t

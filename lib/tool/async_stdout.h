@@ -49,6 +49,14 @@ bool bk_async_stdout_empty(const struct bk_async_stdout *o);
  * this or an earlier failure. */
 int bk_async_stdout_finish(struct bk_async_stdout *o);
 
+/* Prepare for bk_async_stdout_recall(), before any output. Returns false if the
+ * output is not a pipe that this process can reopen, or if memory runs out. */
+bool bk_async_stdout_allow_recall(struct bk_async_stdout *o);
+/* If possible, move the unread bytes of a pipe back to the front of the buffer, so
+ * that they no longer count as written; see pipe_recall.h. The caller then shortens
+ * the buffer and flushes it. */
+void bk_async_stdout_recall(struct bk_async_stdout *o);
+
 /* Returns the number of bytes written so far. */
 int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
 /*

@@ -1,0 +1,133 @@
+/*
+ * pipe_recall.c - opens a pipe for reading through /proc, and empties it.
+ *
+ * The kernel locks a pipe for a whole read(), so a single call gets exactly the bytes
+ * that the real reader has not got. Other processes may write to the same pipe, so its
+ * content is first inspected with tee() and compared with the history.
+ */
+#include "tool/pipe_recall.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+/* The largest pipe that Linux allows by default. */
+#define HISTORY_SIZE ((size_t)1 << 20)
+
+struct bk_pipe_history {
+	size_t end; /* the index in `ring` after the newest byte */
+	size_t len;
+	uint8_t ring[HISTORY_SIZE];
+};
+
+struct bk_pipe_history *
+bk_pipe_history_new(void)
+{
+	return (calloc(1, sizeof(struct bk_pipe_history)));
+}
+
+void
+bk_pipe_history_add(struct bk_pipe_history *h, struct bk_bytes written)
+{
+	for (size_t done = 0, n; done < written.len; done += n) {
+		n = MIN(written.len - done, HISTORY_SIZE - h->end);
+		memcpy(h->ring + h->end, written.data + done, n);
+		h->end = (h->end + n) % HISTORY_SIZE;
+	}
+	h->len = MIN(h->len + written.len, HISTORY_SIZE);
+}
+
+static bool
+ends_with(const struct bk_pipe_history *h, const uint8_t *data, size_t len)
+{
+	size_t start = (h->end - len) % HISTORY_SIZE;
+	size_t n = MIN(len, HISTORY_SIZE - start);
+
+	return (len <= h->len && memcmp(data, h->ring + start, n) == 0 &&
+	    memcmp(data + n, h->ring, len - n) == 0);
+}
+
+/* Copy the content of a pipe without removing it. Return its length, or -1. */
+static ssize_t
+peek(int from, uint8_t *to, int capacity)
+{
+	ssize_t n = -1;
+	int copy[2];
+
+	if (pipe2(copy, O_CLOEXEC | O_NONBLOCK) == -1)
+		return (-1);
+	if (fcntl(copy[1], F_SETPIPE_SZ, capacity) != -1 &&
+	    tee(from, copy[1], (size_t)capacity, SPLICE_F_NONBLOCK) > 0)
+		n = read(copy[0], to, (size_t)capacity);
+	(void)close(copy[0]);
+	(void)close(copy[1]);
+	return (n);
+}
+
+/* Empty the pipe into `to` if it holds only the end of the history. Return the number
+ * of bytes. */
+static size_t
+take(const struct bk_pipe_history *h, int fd, uint8_t *to, int capacity)
+{
+	char path[32];
+	ssize_t n;
+	int from;
+
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	if ((from = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) == -1)
+		return (0);
+	n = peek(from, to, capacity);
+	if (n > 0 && ends_with(h, to, (size_t)n))
+		n = read(from, to, (size_t)capacity);
+	else
+		n = 0;
+	(void)close(from);
+	return (n > 0 ? (size_t)n : 0);
+}
+
+/* Write bytes back to the pipe that was just emptied. This waits only if another
+ * writer has filled the pipe meanwhile, because that writer's bytes must not be lost. */
+static void
+put_back(int fd, const uint8_t *data, size_t len)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t n = write(fd, data + done, len - done);
+
+		if (n > 0)
+			done += (size_t)n;
+		else if (errno == EAGAIN || errno == EINTR)
+			(void)poll(&(struct pollfd){fd, POLLOUT, 0}, 1, -1);
+		else
+			return;
+	}
+}
+
+size_t
+bk_pipe_recall(struct bk_pipe_history *h, int fd, struct bk_buf *out)
+{
+	int capacity = fcntl(fd, F_GETPIPE_SZ);
+	struct bk_buf all = {0};
+	size_t n;
+
+	if (capacity <= 0 ||
+	    bk_buf_reserve(&all, (size_t)capacity + bk_buf_len(out)) == NULL)
+		return (0);
+	n = take(h, fd, all.data, capacity);
+	/* Another process may have written just after the inspection. */
+	if (!ends_with(h, all.data, n)) {
+		put_back(fd, all.data, n);
+		n = 0;
+	}
+	h->end = (h->end - n) % HISTORY_SIZE;
+	h->len -= n;
+	all.end = n;
+	(void)bk_buf_put(&all, bk_buf_head(out), bk_buf_len(out));
+	bk_buf_fini(out);
+	*out = all;
+	return (n);
+}
