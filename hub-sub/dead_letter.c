@@ -9,12 +9,20 @@
 #include <string.h>
 
 /* The most bytes that the headers below add to a message. */
-#define ORIGIN_MAX (BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + 256)
+#define ORIGIN_MAX (2 * BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + 256)
 
-/* The headers that record where a dead letter came from, and why. */
-enum { DEAD_TOPIC, DEAD_ID, DEAD_SUBSCRIBER, DEAD_REASON, NKEYS };
+/* The headers that record where a dead letter came from and why, and the topic to
+ * which hub-sub moved it. */
+enum {
+	DEAD_TOPIC,
+	DEAD_ID,
+	DEAD_SUBSCRIBER,
+	DEAD_REASON,
+	DEAD_STORED_IN,
+	NKEYS
+};
 static const char *const keys[NKEYS] = {"dead-topic", "dead-id",
-    "dead-subscriber", "dead-reason"};
+    "dead-subscriber", "dead-reason", "dead-stored-in"};
 
 static size_t
 key_index(struct bk_bytes key)
@@ -42,6 +50,38 @@ find_header(const struct bk_hub_message *m, size_t i, struct bk_bytes *value)
 	return (false);
 }
 
+/* Set *topic to the topic to which hub-sub last moved a dead letter, or return false.
+ * Releases up to 0.2.0 do not update that header when they move a dead letter on, but
+ * they put it before DEAD_REASON, where it does not count. */
+static bool
+find_stored_in(const struct bk_hub_message *m, struct bk_bytes *topic)
+{
+	struct bk_bytes map = bk_hub_properties(m->header), key;
+	bool after_reason = false;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, map.data, map.len);
+	while (bk_hub_map_next(&c, &key, topic)) {
+		if (key_index(key) == DEAD_STORED_IN)
+			return (after_reason);
+		after_reason |= key_index(key) == DEAD_REASON;
+	}
+	return (false);
+}
+
+/* Return true if a dead letter is in a topic to which hub-sub did not move it. Without
+ * DEAD_STORED_IN, that is known only of its original topic. */
+static bool
+is_republished(const struct topic *t, const struct bk_hub_message *m)
+{
+	struct bk_bytes topic;
+
+	if (find_stored_in(m, &topic))
+		return (!bk_bytes_equal(topic, topic_name(t)));
+	return (find_header(m, DEAD_TOPIC, &topic) &&
+	    bk_bytes_equal(topic, topic_name(t)));
+}
+
 /* Return true if a pattern has brought a dead letter to a subscriber that sets
  * messages aside itself, and that is not the one which retains dead letters. */
 static bool
@@ -51,19 +91,30 @@ is_stray(const struct topic *t, const struct bk_hub_message *m)
 	struct bk_bytes unused;
 
 	return (o->dead_letter != NULL && o->npatterns > 0 &&
-	    find_header(m, DEAD_REASON, &unused) &&
+	    find_header(m, DEAD_REASON, &unused) && !is_republished(t, m) &&
 	    patterns_count(o, topic_name(t)) > 0 &&
 	    !options_retain_dead_letters(o));
 }
 
 bool
-dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m)
+dead_letter_is_echo(struct dead_letter_log *log, const struct topic *t,
+    const struct bk_hub_message *m)
 {
-	struct bk_bytes origin;
+	struct bk_bytes origin, unused;
 
-	return (t->is_skipped ||
-	    (is_stray(t, m) && find_header(m, DEAD_TOPIC, &origin) &&
-		patterns_count(t->run->o, origin) > 0));
+	if (t->is_skipped)
+		return (true);
+	if (!is_stray(t, m) || !find_header(m, DEAD_TOPIC, &origin) ||
+	    patterns_count(t->run->o, origin) == 0)
+		return (false);
+	if (!find_stored_in(m, &unused))
+		bk_log_ratelimited(&log->echoes, bk_clock_now(), BK_LOG_WARNING,
+		    "%.*s: message %" PRIu64
+		    ": skipped, because it is a dead letter "
+		    "of topic %.*s; to run it again, publish it to that topic",
+		    (int)t->len, (const char *)t->name, m->id, (int)origin.len,
+		    (const char *)origin.data);
+	return (true);
 }
 
 bool
@@ -125,9 +176,20 @@ dead_letter_retain(const struct run *r, bk_hub_done_cb *cb, void *arg)
 	    bk_text_bytes(DEAD_LETTER_SUBSCRIBER), cb, arg));
 }
 
+/* Return true if a dead letter gets DEAD_STORED_IN, which only patterns need. */
+static bool
+needs_stored_in(const struct options *o, const struct bk_hub_message *m,
+    struct bk_bytes origin)
+{
+	struct bk_bytes unused;
+
+	return (o->npatterns > 0 || find_header(m, DEAD_STORED_IN, &unused) ||
+	    bk_bytes_equal(origin, bk_text_bytes(o->dead_letter)));
+}
+
 /* Encode the header of a dead letter. It has the message's properties, unless they
  * might make it too large, and each of `keys` once. A message that was a dead
- * letter before keeps its values. With --seal, the header also marks the body as
+ * letter before keeps its origin. With --seal, the header also marks the body as
  * encrypted. */
 static int
 encode_header(const struct topic *t, const struct bk_hub_message *m,
@@ -148,7 +210,7 @@ encode_header(const struct topic *t, const struct bk_hub_message *m,
 	while (r == 0 && fits && bk_hub_map_next(&c, &key, &value))
 		if (key_index(key) == NKEYS)
 			r = bk_hub_map_put(&map, key, value);
-	for (size_t i = 0; r == 0 && i < NKEYS; i++) {
+	for (size_t i = 0; r == 0 && i <= DEAD_REASON; i++) {
 		if (find_header(m, i, &value) &&
 		    (fits || value.len <= BK_TOPIC_MAX))
 			values[i] = value;
@@ -156,6 +218,9 @@ encode_header(const struct topic *t, const struct bk_hub_message *m,
 			r = bk_hub_map_put(&map, bk_text_bytes(keys[i]),
 			    values[i]);
 	}
+	if (r == 0 && needs_stored_in(t->run->o, m, values[DEAD_TOPIC]))
+		r = bk_hub_map_put(&map, bk_text_bytes(keys[DEAD_STORED_IN]),
+		    bk_text_bytes(t->run->o->dead_letter));
 	if (r == 0)
 		r = bk_hub_header_put(header, bk_buf_content(&map));
 	if (r == 0 && t->run->o->keyring != NULL)

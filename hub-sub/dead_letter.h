@@ -10,7 +10,7 @@
 struct dead_letter_log {
 	uint64_t moved; /* the number of dead letters stored */
 	bool loop_reported, foreign_reported;
-	struct bk_log_ratelimit errors;
+	struct bk_log_ratelimit errors, echoes;
 };
 
 /* Return whether a failed message of a topic may become a dead letter. A
@@ -18,8 +18,10 @@ struct dead_letter_log {
  * forever. The first such refusal is logged. */
 bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
 /* Return true if a message is a dead letter that a pattern has brought to a
- * subscriber that gets the original message too, or that writes to its topic. */
-bool dead_letter_is_echo(const struct topic *t, const struct bk_hub_message *m);
+ * subscriber that gets the original message too, or that writes to its topic. A dead
+ * letter that was published again is an ordinary message. */
+bool dead_letter_is_echo(struct dead_letter_log *log, const struct topic *t,
+    const struct bk_hub_message *m);
 /* Return true if the subscriber "dead-letter" has received a dead letter of another
  * region. This region has processed the original message itself. The first such
  * message is logged. */

@@ -87,7 +87,7 @@ accept_message(struct destination *d, struct topic *t,
 		    (int)t->len, (char *)t->name);
 		e->warned = true;
 	}
-	if (dead_letter_is_echo(t, &j->message) ||
+	if (dead_letter_is_echo(&e->dead_letters, t, &j->message) ||
 	    dead_letter_is_foreign(&e->dead_letters, t, &j->message)) {
 		d->run->left += d->run->left >= 0;
 		job_end(j, BK_OUTCOME_DONE, 0);
