@@ -15,12 +15,13 @@
 #define FAILED_MAX ((size_t)48 << 20)
 
 /* Return whether a job counts against the limit of its topic. Unless the order is kept, a
- * waiting retry does not, or else a few bad jobs could occupy the slots for ever. */
+ * retry does not, or else bad jobs could keep new ones from arriving. */
 static bool
 holds_back(const struct job *j)
 {
-	return (keeps_order(j->e) ||
-	    (j->state != PAUSED && (j->state != READY || j->status == -1)));
+	return (keeps_order(j->e) || j->state == READY ||
+	    (j->state == RUNNING && j->tries == 0) ||
+	    (j->state == DEAD_LETTER && j->tries <= 1));
 }
 
 /* Add a job to the totals of its state, or subtract it if `sign` is -1. Then tell
@@ -37,10 +38,12 @@ account(const struct job *j, int sign)
 	assert(sign > 0 || e->bytes[j->state] >= j->size);
 	e->bytes[j->state] += (size_t)sign * j->size;
 	e->nrunning += j->state == RUNNING ? sign : 0;
+	e->nretrying += j->state == RUNNING && j->tries > 0 ? sign : 0;
 	r->suspects += j->suspect && j->state <= RUNNING ? sign : 0;
 	j->topic->njobs += holds_back(j) ? sign : 0;
 	assert(e->nrunning >= 0 && r->suspects >= 0 && j->topic->njobs >= 0);
-	failed = e->bytes[PAUSED] + e->bytes[DEAD_LETTER];
+	failed = e->bytes[PAUSED] + e->bytes[DUE] + e->bytes[HELD_BACK] +
+	    e->bytes[DEAD_LETTER];
 	r->waiting_bytes = e->bytes[READY] + (failed > FAILED_MAX ? failed : 0);
 	bk_hub_set_queued(r->hubs->hub, r->waiting_bytes + r->output_bytes);
 }
@@ -70,9 +73,17 @@ job_set_state(struct job *j, enum job_state state)
 }
 
 void
-job_clear_suspicion(struct job *j)
+job_end_wait(struct job *j)
+{
+	job_set_state(j, j->tries > 0 && !j->suspect ? DUE : READY);
+}
+
+void
+job_count_failure(struct job *j)
 {
 	account(j, -1);
+	j->tries++;
+	j->delivery++;
 	j->suspect = false;
 	account(j, 1);
 }

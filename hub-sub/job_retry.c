@@ -1,6 +1,6 @@
 /*
- * job_retry.c - puts off the jobs that cannot run now: after a failure, while the hub
- * is disconnected, and during a slowdown.
+ * job_retry.c - puts off the jobs that cannot run now: after a failure, and while the
+ * hub is disconnected.
  */
 #include "hub-sub/jobs_impl.h"
 
@@ -10,14 +10,11 @@
 #include "hub-sub/topic.h"
 
 #include <sys/param.h>
-#include <sysexits.h>
 
 /* While hub-sub is disconnected from the hub, a job waits before it runs its
  * command. This is the longest interval between its checks of the
  * connection. */
 #define RECONNECT_POLL_MAX BK_SECOND
-/* Limits the rate at which a worker hands back retries in a slowdown. */
-#define HAND_BACK_PAUSE (10 * BK_MS)
 
 /* Keep a job in this process, and retry it after `delay`. */
 static void
@@ -33,11 +30,17 @@ pause_job(struct job *j, int64_t delay)
 	}
 }
 
+bool
+job_waits_in_hub(const struct job *j)
+{
+	return (
+	    j->e->base.run->worker != NULL && bk_hub_keeps_jobs(j->topic->sub));
+}
+
 void
 job_retry(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 {
-	if (j->e->base.run->worker != NULL &&
-	    bk_hub_keeps_jobs(j->topic->sub)) {
+	if (job_waits_in_hub(j)) {
 		job_end(j, kind, delay);
 		return;
 	}
@@ -85,58 +88,4 @@ job_may_proceed(struct job *j)
 	else if (assignment != ASSIGNMENT_HELD)
 		job_skip(j, assignment);
 	return (assignment == ASSIGNMENT_HELD);
-}
-
-static void
-pause_tries(struct exec *e, int64_t time)
-{
-	e->base.run->slowdown.paused = true;
-	bk_timer_set(e->pause_timer, time);
-}
-
-void
-jobs_pause_if_slowed(struct exec *e)
-{
-	const struct slowdown *s = &e->base.run->slowdown;
-
-	if (slowdown_is_active(s))
-		pause_tries(e,
-		    slowdown_pause(s, options_of(e)->max_tries,
-			bk_clock_now()));
-}
-
-/* A rejection is the job's own failure, whatever the other jobs do. */
-void
-job_slow_down_after(const struct job *j)
-{
-	struct exec *e = j->e;
-	struct slowdown *s = &e->base.run->slowdown;
-	uint64_t key = (uint64_t)(uintptr_t)j->topic << 20 ^ j->message.id;
-
-	if (j->status == EX_DATAERR)
-		return;
-	if (slowdown_note_failure(s, key, j->tries, options_of(e)->max_tries,
-		bk_clock_now()) &&
-	    j->status != EX_TEMPFAIL)
-		bk_log_ratelimited(&e->slowdowns, bk_clock_now(),
-		    BK_LOG_WARNING,
-		    "%u different messages have failed without a success in "
-		    "between; slowing down until a message succeeds",
-		    s->njobs);
-	jobs_pause_if_slowed(e);
-}
-
-bool
-job_postpone_retry(struct job *j)
-{
-	struct exec *e = j->e;
-	int64_t wait = slowdown_retry_wait(&e->base.run->slowdown, j->tries,
-	    options_of(e)->max_tries, bk_clock_now());
-
-	if (wait == 0)
-		return (false);
-	if (e->base.run->worker != NULL)
-		pause_tries(e, HAND_BACK_PAUSE);
-	job_retry(j, BK_OUTCOME_RETURNED, wait);
-	return (true);
 }

@@ -19,6 +19,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 /* A command that SIGTERM, SIGINT or SIGHUP has ended fails only after this delay,
@@ -29,27 +30,31 @@
  * broken. */
 #define LAST_TRY_WAIT (10 * BK_SECOND)
 
-/* Return the delay after a message has failed `tries` times. */
+/* Return the delay after a message has failed `tries` times. It varies by up to a
+ * quarter within the limits of --retry-delay, so that jobs that fail together are not
+ * retried together. */
 static int64_t
 retry_delay(const struct options *o, uint32_t tries)
 {
-	int64_t delay = o->once ? 0 : o->delay_first;
+	int64_t delay = o->delay_first;
 
+	if (o->once)
+		return (0);
 	for (; tries > 1 && delay > 0 && delay < o->delay_max; tries--)
 		delay = delay > o->delay_max / 2 ? o->delay_max : 2 * delay;
-	return (delay);
+	return (random_time(MAX(delay - delay / 4, o->delay_first),
+	    delay + MIN(delay / 4, o->delay_max - delay)));
 }
 
 static void
 fail(struct job *j)
 {
 	struct exec *e = j->e;
-	int64_t delay = retry_delay(options_of(e), ++j->tries);
+	int64_t delay = retry_delay(options_of(e), j->tries + 1);
 	char what[64];
 
-	j->delivery++;
-	job_clear_suspicion(j);
-	job_slow_down_after(j);
+	job_note_failure(j);
+	job_count_failure(j);
 	if (job_is_dead(j)) {
 		job_report(j, BK_OUTCOME_TRIED, 0);
 		job_start_dead_letter(j);
@@ -83,7 +88,7 @@ job_end_try(struct job *j)
 		run_end(e->base.run, j->status);
 	}
 	if (j->status == 0) {
-		slowdown_note_success(&e->base.run->slowdown);
+		job_note_success(j);
 		job_end(j, BK_OUTCOME_DONE, 0);
 	} else if (e->finished ||
 	    (e->base.run->interrupted && j->status != EX_DATAERR &&
@@ -157,14 +162,14 @@ job_report_start(const struct job *j, bool may_return)
 	bool alone = j->suspect ||
 	    (e->reader == NULL ? o->jobs == 1 :
 				 o->shared && o->prefs.window == 1);
-	int64_t delay = retry_delay(o, j->tries + 1);
+	int64_t delay = may_return ? LAST_TRY_WAIT : 0;
 
-	if (o->max_tries != 0 && j->tries + 1 >= o->max_tries)
-		delay = may_return ? LAST_TRY_WAIT : 0;
-	if (e->reader == NULL || o->max_tries != 0)
-		job_report(j,
-		    alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
-		    delay);
+	if (e->reader != NULL && o->max_tries == 0)
+		return;
+	if (o->max_tries == 0 || j->tries + 1 < o->max_tries)
+		delay = retry_delay(o, j->tries + 1);
+	job_report(j, alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
+	    delay);
 }
 
 static void
@@ -174,14 +179,12 @@ run_job(struct job *j)
 	const struct options *o = options_of(e);
 	int error, status;
 
-	assert(j->state == READY && !e->dropping);
+	assert((j->state == READY || j->state == DUE) && !e->dropping);
 	assert(e->nrunning == 0 ||
 	    (!j->suspect && (e->reader != NULL || e->nrunning < o->jobs)));
 	assert(!e->base.run->slowdown.paused);
-	jobs_pause_if_slowed(e);
-	if (j->tries > 0)
-		e->base.run->slowdown.retried = bk_clock_now();
-	e->base.run->tries++;
+	e->due_next = j->state == READY;
+	job_note_start(j);
 	job_report_start(j, true);
 	if (e->reader == NULL && j->topic->sub != NULL)
 		bk_hub_report_now(j->topic->sub);
@@ -201,6 +204,16 @@ run_job(struct job *j)
 		run_abort(e->base.run, status);
 }
 
+/* New jobs and retries take turns, so that neither waits for all of the others. */
+static struct job *
+next_job(const struct exec *e)
+{
+	struct job *ready = TAILQ_FIRST(&e->jobs[READY]);
+	struct job *due = TAILQ_FIRST(&e->jobs[DUE]);
+
+	return (ready == NULL || (due != NULL && e->due_next) ? due : ready);
+}
+
 void
 jobs_run_ready(struct exec *e)
 {
@@ -208,8 +221,8 @@ jobs_run_ready(struct exec *e)
 	struct job *j;
 
 	while (!e->dropping && !e->base.run->slowdown.paused &&
-	    (j = TAILQ_FIRST(&e->jobs[READY])) != NULL) {
-		if (job_postpone_retry(j))
+	    (j = next_job(e)) != NULL) {
+		if (job_hold_back(j))
 			continue;
 		running = TAILQ_FIRST(&e->jobs[RUNNING]);
 		if (running != NULL && j->suspect && !running->suspect)

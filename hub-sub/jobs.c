@@ -39,12 +39,11 @@ check_finished(struct exec *e)
 }
 
 static void
-on_pause_over(void *arg)
+on_slowdown_timer(void *arg)
 {
 	struct exec *e = arg;
 
-	e->base.run->slowdown.paused = false;
-	run_wake_worker(e->base.run);
+	jobs_release_next(e);
 	jobs_run_ready(e);
 }
 
@@ -62,7 +61,7 @@ on_timer(void *arg)
 	} else if (j->dead) {
 		job_start_dead_letter(j);
 	} else {
-		job_set_state(j, READY);
+		job_end_wait(j);
 	}
 	jobs_run_ready(e);
 }
@@ -113,6 +112,8 @@ finish(struct destination *d, bool all)
 	e->dropping |= !all;
 	while (e->dropping &&
 	    ((j = TAILQ_FIRST(&e->jobs[READY])) != NULL ||
+		(j = TAILQ_FIRST(&e->jobs[DUE])) != NULL ||
+		(j = TAILQ_FIRST(&e->jobs[HELD_BACK])) != NULL ||
 		(j = TAILQ_FIRST(&e->jobs[PAUSED])) != NULL))
 		job_end(j, BK_OUTCOME_RETURNED, 0);
 	e->finishing = true;
@@ -159,7 +160,8 @@ is_busy(const struct destination *d)
 	const struct exec *e = (const struct exec *)d;
 
 	return (e->nrunning > 0 || !TAILQ_EMPTY(&e->jobs[READY]) ||
-	    jobs_are_publishing(d) || d->run->slowdown.paused);
+	    !TAILQ_EMPTY(&e->jobs[DUE]) || jobs_are_publishing(d) ||
+	    d->run->slowdown.paused);
 }
 
 static void
@@ -175,7 +177,7 @@ exec_free(struct destination *d)
 			job_free(j);
 	if (e->reader != NULL)
 		e->reader->ops->free(e->reader);
-	bk_timer_free(e->pause_timer);
+	bk_timer_free(e->slowdown_timer);
 	free(e);
 }
 
@@ -192,12 +194,13 @@ jobs_new(struct run *r)
 	struct exec *e = calloc(1, sizeof(*e));
 
 	if (e == NULL ||
-	    (e->pause_timer = bk_timer_new(r->hubs->loop, on_pause_over, e)) ==
-		NULL) {
+	    (e->slowdown_timer = bk_timer_new(r->hubs->loop, on_slowdown_timer,
+		 e)) == NULL) {
 		free(e);
 		return (NULL);
 	}
 	e->base = (struct destination){&ops, r};
+	r->slowdown.max_tries = r->o->max_tries;
 	e->on_timer = on_timer;
 	e->on_job_ended = check_finished;
 	e->suspect_wait = SUSPECT_WAIT;
@@ -209,7 +212,7 @@ jobs_new(struct run *r)
 		e->reader = output_new(r);
 	if (e->commands != NULL || e->reader != NULL)
 		return (&e->base);
-	bk_timer_free(e->pause_timer);
+	bk_timer_free(e->slowdown_timer);
 	free(e);
 	return (NULL);
 }

@@ -7,7 +7,8 @@
  * the message is acknowledged. With --dead-letter, the job becomes DEAD_LETTER if
  * it is rejected or has failed --max-tries times, and is acknowledged once the
  * dead-letter topic has stored it. After any other failure, a worker hands the
- * job back to the hub. A subscription's only consumer keeps it PAUSED instead.
+ * job back to the hub. A subscription's only consumer keeps it PAUSED instead. The
+ * job is DUE after its delay, and HELD_BACK while a slowdown does not allow its retry.
  */
 #ifndef SUB_JOBS_IMPL_H
 #define SUB_JOBS_IMPL_H
@@ -19,7 +20,7 @@
 #include "hub-sub/run.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
-enum job_state { READY, RUNNING, PAUSED, DEAD_LETTER, NSTATES };
+enum job_state { READY, RUNNING, PAUSED, DUE, HELD_BACK, DEAD_LETTER, NSTATES };
 
 struct job {
 	struct command command; /* must be the first member */
@@ -31,6 +32,7 @@ struct job {
 	uint32_t tries;                /* tries that have failed */
 	uint32_t delivery;             /* the number that the next try shows */
 	uint32_t attachment;           /* see assignment_check() */
+	uint64_t serial;               /* see struct slowdown_try */
 	/* The exit status of the last try, or -1 if none ended in this process. */
 	int status;
 	struct bk_timer *timer; /* created on first use */
@@ -50,6 +52,8 @@ struct exec {
 	struct jobs jobs[NSTATES];
 	size_t bytes[NSTATES]; /* total size of the jobs in each state */
 	int64_t nrunning;
+	int64_t nretrying; /* the running jobs that have failed before */
+	bool due_next;     /* READY and DUE jobs take turns */
 	/* Exactly one of these two processes the messages. */
 	struct commands *commands;
 	struct destination *reader;
@@ -57,7 +61,7 @@ struct exec {
 	void (*on_timer)(void *arg);
 	void (*on_job_ended)(struct exec *e);
 	int64_t suspect_wait;
-	struct bk_timer *pause_timer; /* ends a pause of the slowdown */
+	struct bk_timer *slowdown_timer; /* calls jobs_release_next() */
 	struct dead_letter_log dead_letters;
 	struct bk_log_ratelimit failures, losses, spawn_errors, slowdowns;
 	bool warned; /* the user was warned that a hub keeps no try counts */
@@ -87,7 +91,10 @@ keeps_order(const struct exec *e)
 
 /* Change a job's state, and cancel its timer. */
 void job_set_state(struct job *j, enum job_state state);
-void job_clear_suspicion(struct job *j);
+/* Queue a job that is PAUSED or HELD_BACK for its next try. */
+void job_end_wait(struct job *j);
+/* Count a failed try, which also shows that the job kills no consumer. */
+void job_count_failure(struct job *j);
 /* Start a job's timer unless it is running. Return false if out of memory. */
 bool job_start_timer(struct job *j, int64_t delay);
 /* Create a job, with a copy of the message in the same allocation. */
@@ -107,6 +114,8 @@ void job_end(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay);
 
 /* job_retry.c */
 
+/* Return true if a job goes back to the hub to wait for its retry. */
+bool job_waits_in_hub(const struct job *j);
 /* Retry a job after `delay`: through the hub if other workers may take it, and
  * otherwise in this process. */
 void job_retry(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay);
@@ -118,13 +127,17 @@ void job_skip(struct job *j, enum assignment assignment);
 /* Return true if a job may start a try or publish its dead letter now. Otherwise
  * the job has been postponed or freed. */
 bool job_may_proceed(struct job *j);
-/* Begin a pause if the slowdown is active. */
-void jobs_pause_if_slowed(struct exec *e);
-/* Tell the slowdown that a try has failed. */
-void job_slow_down_after(const struct job *j);
-/* Put off a retry that the slowdown does not allow yet, and return true. The job then
- * leaves its slot to an untried one. */
-bool job_postpone_retry(struct job *j);
+
+/* job_slowdown.c */
+
+/* Tell the slowdown about a try, before j->tries counts it. */
+void job_note_start(struct job *j);
+void job_note_success(const struct job *j);
+void job_note_failure(const struct job *j);
+/* Put off a retry that the slowdown does not allow yet, and return true. */
+bool job_hold_back(struct job *j);
+/* End a pause, or queue one held-back job if the slowdown allows its try now. */
+void jobs_release_next(struct exec *e);
 
 /* job_dead_letter.c */
 
@@ -146,7 +159,7 @@ void job_command_ended(struct command *c);
 /* Tell the hub that a try is running. `may_return` is false once this process is
  * closing its subscriptions. */
 void job_report_start(const struct job *j, bool may_return);
-/* Start the READY jobs, in order, as far as the limits allow. */
+/* Start the READY and DUE jobs, as far as the limits allow. */
 void jobs_run_ready(struct exec *e);
 
 #endif

@@ -16,7 +16,7 @@
  *
  *   conf/, process/   the options, and the processes of the commands
  *   ack_tracker.c     turns finished messages into a position
- *   slowdown.c        spaces out the tries while different jobs keep failing
+ *   slowdown.c        holds back retries while different jobs keep failing
  *   span.c            counts the retained messages for -n
  *   print.c, hint.c   format the messages and the warnings
  *   state.c           decides when the run ends
@@ -32,6 +32,7 @@
  *   dead_letter.c     publishes failed messages
  *   job.c             creates and ends jobs, which are messages that can fail
  *   job_retry.c       puts off the jobs that cannot run now
+ *   job_slowdown.c    applies the slowdown to the jobs
  *   job_dead_letter.c gives jobs up
  *
  *   One group processes the messages and finishes the run:

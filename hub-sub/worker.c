@@ -221,7 +221,7 @@ credit(const struct worker *w)
 
 	if (r->ending || r->slowdown.paused)
 		return (0);
-	if (slowdown_is_active(&r->slowdown) && window > w->ntaken)
+	if (slowdown_holds_all(&r->slowdown) && window > w->ntaken)
 		return (w->ntaken + 1);
 	if (r->left >= 0 && r->left < (int64_t)window - w->ntaken)
 		return ((uint32_t)r->left + w->ntaken);

@@ -311,6 +311,10 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 	    !j->started && j->deliveries > 0) {
 		j->deliveries--;
 	}
+	/* Other workers must not leave a retry to one that holds it back. */
+	if (o->kind == BK_OUTCOME_RETURNED && o->delay_ms > 0 &&
+	    j->failed_in != 0)
+		j->failed_in |= job_bit(j->holder);
 	j->started = j->alone = false;
 	if (o->kind == BK_OUTCOME_TRIED || j->state == JOB_LOADED ||
 	    (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_SENT))

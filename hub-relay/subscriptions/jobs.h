@@ -52,7 +52,7 @@ struct job {
 	uint32_t delay_ms;
 	/* Deliveries to workers, except those that were returned untouched. */
 	uint32_t deliveries;
-	/* The job_bit() of each worker in which a try has failed. */
+	/* The job_bit() of each worker in which a try has failed or was put off. */
 	uint32_t failed_in;
 	uint8_t state; /* enum job_state; change it with job_set_state() */
 	/* The holder has begun a try, and is processing nothing else. */

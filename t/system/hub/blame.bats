@@ -50,6 +50,76 @@ load ../../lib/shell/jobs
 	done
 }
 
+# bats test_tags=slow
+@test "a block of bad jobs does not hold up a good one, and then becomes dead letters" {
+	minimal_region
+	local mode options
+	for mode in --shared --attach; do
+		publish_backlog 151 "t$mode"
+		options=(-s x "$mode" -j 8 --drain --max-tries 3 --dead-letter "dead$mode"
+		    "t$mode" -- grep -qx 151)
+		# Only one of two workers sees the success.
+		[ $mode != --shared ] || start a hub-sub "${options[@]}"
+		sub "${options[@]}" 2>log
+		sub --peek "dead$mode" | sort -n | cmp - <(seq 150)
+	done
+}
+
+@test "the retries that a success releases take turns with new jobs" {
+	minimal_region
+	publish_backlog 110
+	sub -s x -j 2 --drain --max-tries 2 --retry-delay 1ms --dead-letter dead t -- \
+	    "${record[@]}" '[ "$m" -gt 100 ]' 2>log
+	[ "$(sed '/^110 /q' ran | grep -c ' 2$')" -lt 90 ]
+}
+
+# bats test_tags=slow
+@test "held-back retries leave the window to new jobs, also after restarts" {
+	minimal_region
+	local worker=(hub-sub -s x -j 2 t -- "${record[@]}" 'exit 1')
+	publish_backlog 100
+	start a "${worker[@]}"
+	wait_until 60 grep -qx '100 1' ran
+	stop a
+	start a "${worker[@]}"
+	hub-pub -m second t
+	wait_until 60 grep -qx 'second 1' ran
+	stop h1
+	start_hub h1
+	hub-pub -m third t
+	wait_until 60 grep -qx 'third 1' ran
+}
+
+@test "with --max-tries 1, an outage holds back first tries too" {
+	minimal_region
+	local mode
+	for mode in --shared -j2; do
+		: >ran
+		touch down
+		publish_backlog 60 "t$mode"
+		start a hub-sub -s x $mode --drain --max-tries 1 --dead-letter "dead$mode" \
+		    "t$mode" -- "${record[@]}" '[ ! -e down ]'
+		wait_until 60 has_lines 10 ran
+		rm down
+		await a
+		grep -q 'all tries are slowing down' a.log
+		[ "$(sub --peek "dead$mode" | wc -l)" -le 20 ]
+	done
+}
+
+@test "retry delays vary within the limits of --retry-delay" {
+	minimal_region
+	publish_backlog 1
+	for _ in 1 2 3; do
+		start a hub-sub -s x --retry-delay 10h,11h t -- false
+		wait_until 60 grep -q 'retrying in' a.log
+		stop a
+		sed -n 's/.*retrying in \(.*\) s$/\1/p' a.log >>delays
+	done
+	awk '$1 < 36000 || $1 > 39600 { exit 1 }' delays
+	grep -qvx '36000.0\|39600.0' delays
+}
+
 @test "a few bad jobs that are always due again do not keep untried jobs waiting" {
 	minimal_region
 	local mode
