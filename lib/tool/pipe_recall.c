@@ -4,8 +4,15 @@
  * The kernel locks a pipe for a whole read(), so a single call gets exactly the bytes
  * that the real reader has not got. Other processes may write to the same pipe, so its
  * content is first inspected with tee() and compared with the history.
+ *
+ * Copying all output to the history would slow it down, so the inner blocks of a large
+ * write are kept only as checksums. If the reader has stopped within such a block, its
+ * rest cannot be checked. The next block vouches for it, because no other writer can
+ * get into the middle of a non-blocking write.
  */
 #include "tool/pipe_recall.h"
+
+#include "crypto/digest.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,13 +23,17 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#define BLOCK ((size_t)4096)
 /* The largest pipe that Linux allows by default. */
 #define HISTORY_SIZE ((size_t)1 << 20)
+#define NBLOCKS (HISTORY_SIZE / BLOCK + 1)
 
+/* The arrays are rings of the latest blocks. */
 struct bk_pipe_history {
-	size_t end; /* the index in `ring` after the newest byte */
-	size_t len;
-	uint8_t ring[HISTORY_SIZE];
+	uint64_t written; /* bytes since the last recall */
+	bool is_copied[NBLOCKS];
+	uint32_t checksums[NBLOCKS];
+	uint8_t copies[NBLOCKS][BLOCK];
 };
 
 struct bk_pipe_history *
@@ -35,21 +46,35 @@ void
 bk_pipe_history_add(struct bk_pipe_history *h, struct bk_bytes written)
 {
 	for (size_t done = 0, n; done < written.len; done += n) {
-		n = MIN(written.len - done, HISTORY_SIZE - h->end);
-		memcpy(h->ring + h->end, written.data + done, n);
-		h->end = (h->end + n) % HISTORY_SIZE;
+		size_t i = (size_t)(h->written / BLOCK % NBLOCKS);
+		size_t at = (size_t)(h->written % BLOCK);
+
+		n = MIN(written.len - done, BLOCK - at);
+		h->is_copied[i] = at > 0 || written.len - done < 2 * BLOCK;
+		if (h->is_copied[i])
+			memcpy(h->copies[i] + at, written.data + done, n);
+		else
+			h->checksums[i] = bk_crc32c(0, written.data + done, n);
+		h->written += n;
 	}
-	h->len = MIN(h->len + written.len, HISTORY_SIZE);
 }
 
 static bool
 ends_with(const struct bk_pipe_history *h, const uint8_t *data, size_t len)
 {
-	size_t start = (h->end - len) % HISTORY_SIZE;
-	size_t n = MIN(len, HISTORY_SIZE - start);
+	bool same = len <= MIN(h->written, HISTORY_SIZE);
 
-	return (len <= h->len && memcmp(data, h->ring + start, n) == 0 &&
-	    memcmp(data + n, h->ring, len - n) == 0);
+	for (size_t n; same && len > 0; data += n, len -= n) {
+		size_t i = (size_t)((h->written - len) / BLOCK % NBLOCKS);
+		size_t at = (size_t)((h->written - len) % BLOCK);
+
+		n = MIN(len, BLOCK - at);
+		if (h->is_copied[i])
+			same = memcmp(h->copies[i] + at, data, n) == 0;
+		else if (at == 0)
+			same = h->checksums[i] == bk_crc32c(0, data, n);
+	}
+	return (same);
 }
 
 /* Copy the content of a pipe without removing it. Return its length, or -1. */
@@ -123,8 +148,8 @@ bk_pipe_recall(struct bk_pipe_history *h, int fd, struct bk_buf *out)
 		put_back(fd, all.data, n);
 		n = 0;
 	}
-	h->end = (h->end - n) % HISTORY_SIZE;
-	h->len -= n;
+	if (n > 0)
+		h->written = 0;
 	all.end = n;
 	(void)bk_buf_put(&all, bk_buf_head(out), bk_buf_len(out));
 	bk_buf_fini(out);

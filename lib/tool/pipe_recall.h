@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 
-/* A copy of the latest bytes that this process has written to a pipe. */
+/* A record of the latest bytes that this process has written to a pipe. */
 struct bk_pipe_history;
 
 /* Return NULL if out of memory. Release the result with free(). */
