@@ -45,8 +45,9 @@ struct checkpoint {
 	/* Queue of cursor positions (struct mark) that cannot be saved until
 	 * their entries have been read from standard output, oldest first. */
 	struct bk_buf marks;
-	bool unsaved; /* Some log or ledger has a position to save. */
-	int status;   /* Exit status of the first failure. */
+	int64_t pruned; /* Offset of the last mark that left the queue. */
+	bool unsaved;   /* Some log or ledger has a position to save. */
+	int status;     /* Exit status of the first failure. */
 	/* Bytes of standard output that the receiving process had read at the
 	 * last check, or -1. Used to detect that it has stopped reading. */
 	int64_t stall_offset;
@@ -91,6 +92,7 @@ prune(struct checkpoint *c, int64_t offset)
 		struct mark m = mark_at(c, 0);
 
 		set_consumed(c, &m);
+		c->pruned = m.offset;
 		bk_buf_consume(&c->marks, sizeof(struct mark));
 	}
 }
@@ -193,20 +195,19 @@ on_timer(void *arg)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
 }
 
-/* Finishes writing any partly written entry, saves the cursor, and terminates
- * the process with the same signal. */
+/* Takes the unread entries back from a pipe, completes any entry that the consumer
+ * has begun, saves the cursor, and terminates the process with the same signal. */
 static void
 on_signal(void *arg, int signo)
 {
 	struct checkpoint *c = arg;
-	int64_t end = output_written(c->run->out);
+	int64_t end = c->pruned, written;
 
-	for (size_t i = 0; i < count_marks(c); i++) {
-		if (mark_at(c, i).offset >= end) {
-			end = mark_at(c, i).offset;
-			break;
-		}
-	}
+	output_recall(c->run->out);
+	written = output_written(c->run->out);
+	for (size_t i = 0; i < count_marks(c) && end < written; i++)
+		end = mark_at(c, i).offset;
+	end = MAX(end, written);
 	/* Stop reading first, because output_end_at() discards queued entries.
 	 * Printing later entries after that would leave a gap in the output. */
 	run_stop(c->run);

@@ -132,7 +132,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->lines = !o->printer.json && o->printer.format == NULL &&
 	    o->printer.framing.how == BK_FRAME_DELIM &&
 	    o->printer.framing.delim_len == 1;
-	/* Do not enlarge the pipe if --cursor is given. After a signal, the
+	/* Do not enlarge the pipe if --cursor is given. After SIGKILL, the
 	 * next run repeats the entries that were still in the pipe, so a small
 	 * pipe means fewer duplicates. */
 	out->grow_pipe = o->cursor == NULL;
@@ -142,6 +142,8 @@ output_open(struct bk_loop *loop, const struct options *o,
 		free(out);
 		return (NULL);
 	}
+	if (o->cursor != NULL)
+		(void)bk_async_stdout_allow_recall(out->async_stdout);
 	out->buf = bk_async_stdout_buf(out->async_stdout);
 	return (out);
 }
@@ -238,6 +240,12 @@ output_consumed(const struct output *out)
 	/* Some sockets cannot report how much data is unread. Assume then that
 	 * everything written was consumed. */
 	return (n != -1 ? n : output_written(out));
+}
+
+void
+output_recall(struct output *out)
+{
+	bk_async_stdout_recall(out->async_stdout);
 }
 
 void

@@ -91,6 +91,8 @@ bool output_flush(struct output *out);
 int64_t output_queued(const struct output *out);
 int64_t output_written(const struct output *out);
 int64_t output_consumed(const struct output *out);
+/* If possible, takes the unread output back from a pipe, and queues it again. */
+void output_recall(struct output *out);
 /* Discards the queued output beyond byte `offset`. Then blocks until the
  * consumer has read the remaining output or the deadline passes. */
 void output_end_at(struct output *out, int64_t offset, int64_t deadline);

@@ -85,6 +85,15 @@ ledger() {
 	[ "$(bk-read -c 1 -o %e --cursor cursor log)" = 1 ]
 }
 
+@test "a consumer that goes on after SIGTERM gets no entry twice" {
+	backlog | add
+	piped_reader --cursor cursor
+	stop reader
+	cat <&7 >>got
+	bk-read --cursor cursor log >>got
+	backlog | cmp - got
+}
+
 @test "entries left unread in a pipe are printed by the next run" {
 	seq 5 | add
 	piped_reader -F --cursor cursor
