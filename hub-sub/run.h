@@ -48,6 +48,8 @@
  *
  *   run.c             sets up the run, and runs the main loop
  *   survey.c          a run that only checks, before the real one
+ *   loss.c            counts the messages that the options would discard
+ *   discard.c         asks before they are discarded
  *   main.c            the program
  */
 #ifndef SUB_RUN_H
