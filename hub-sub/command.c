@@ -30,7 +30,7 @@
 struct commands {
 	struct run *run;
 	void (*ended)(struct command *c);
-	TAILQ_HEAD(, command) running;
+	TAILQ_HEAD(command_list, command) running;
 	struct bk_signal *child, *interrupt;
 	struct bk_fd *reports; /* watches the reaper's socket */
 	int terminal;          /* the controlling terminal, or -1 */
@@ -38,7 +38,7 @@ struct commands {
 	 * terminal, or 0. */
 	pid_t borrower;
 	pid_t borrowing_group; /* the process group of `borrower` */
-	struct bk_timer *terminal_timer, *notice_timer;
+	struct bk_timer *terminal_timer, *notice_timer, *collect_timer;
 	bool interrupted; /* SIGINT has arrived */
 };
 
@@ -238,18 +238,32 @@ reap_orphans(struct commands *all)
 	}
 }
 
+/* A command that starts during this call waits for its own SIGCHLD. Otherwise a long
+ * queue of quick commands would keep the event loop from running. */
+static void
+collect_all(void *arg)
+{
+	struct commands *all = arg;
+	const struct command *last = TAILQ_LAST(&all->running, command_list);
+	struct command *c, *next;
+
+	for (c = TAILQ_FIRST(&all->running); c != NULL; c = next) {
+		next = c == last ? NULL : TAILQ_NEXT(c, next);
+		if (collect(c))
+			report_if_ended(c);
+	}
+	if (getpid() == 1)
+		reap_orphans(all);
+}
+
+/* The loop calls this once for each signal, but one round collects all commands. */
 static void
 on_child(void *arg, int signo)
 {
 	struct commands *all = arg;
-	struct command *c, *next;
 
 	(void)signo;
-	TAILQ_FOREACH_SAFE(c, &all->running, next, next)
-		if (collect(c))
-			report_if_ended(c);
-	if (getpid() == 1)
-		reap_orphans(all);
+	bk_timer_set(all->collect_timer, 0);
 }
 
 static void
@@ -350,13 +364,14 @@ commands_new(struct run *r, void (*ended)(struct command *c))
 	all->terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	all->terminal_timer = bk_timer_new(loop, lend_terminal, all);
 	all->notice_timer = bk_timer_new(loop, report_waiting, all);
+	all->collect_timer = bk_timer_new(loop, collect_all, all);
 	all->child = bk_signal_new(loop, SIGCHLD, on_child, all);
 	all->interrupt = bk_signal_new(loop, SIGINT, on_interrupt, all);
 	all->reports =
 	    bk_fd_new(loop, r->reaper.fd, BK_READABLE, on_report, all);
 	if (all->terminal_timer != NULL && all->notice_timer != NULL &&
-	    all->child != NULL && all->interrupt != NULL &&
-	    all->reports != NULL)
+	    all->collect_timer != NULL && all->child != NULL &&
+	    all->interrupt != NULL && all->reports != NULL)
 		return (all);
 	commands_free(all);
 	errno = ENOMEM;
@@ -376,6 +391,7 @@ commands_free(struct commands *all)
 		(void)close(all->terminal);
 	bk_timer_free(all->terminal_timer);
 	bk_timer_free(all->notice_timer);
+	bk_timer_free(all->collect_timer);
 	bk_signal_free(all->child);
 	bk_signal_free(all->interrupt);
 	bk_fd_free(all->reports);

@@ -67,10 +67,12 @@ load ../../lib/shell/jobs
 
 @test "the retries that a success releases take turns with new jobs" {
 	minimal_region
-	publish_backlog 110
-	sub -s x -j 2 --drain --max-tries 2 --retry-delay 1ms --dead-letter dead t -- \
-	    "${record[@]}" '[ "$m" -gt 100 ]' 2>log
-	[ "$(sed '/^110 /q' ran | grep -c ' 2$')" -lt 90 ]
+	publish_backlog 540
+	# With this window, the speed of the hub does not matter.
+	sub -s x -j 8 --window 1000 --drain --max-tries 2 --retry-delay 1ms \
+	    --dead-letter dead t -- \
+	    sh -c 'echo "$HUB_ID $HUB_DELIVERY"; [ "$HUB_ID" -gt 500 ]' >ran 2>log
+	[ "$(sed '/^540 /q' ran | grep -c ' 2$')" -lt 250 ]
 }
 
 # bats test_tags=slow
