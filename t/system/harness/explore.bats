@@ -13,7 +13,8 @@ setup() {
 	cp -r "$top/t/explore" tree/t/
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
 	for name in t/{shipping,failover,operator,queues}/run \
-	    build/t/{cluster,histories,powerloss,read_ahead,hub_{jobs,promise,regions,requests}}; do
+	    build/t/{clock_random,cluster,histories,powerloss,read_ahead} \
+	    build/t/hub_{jobs,promise,regions,requests}; do
 		replace "$name"
 	done
 }
