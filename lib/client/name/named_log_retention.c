@@ -219,12 +219,30 @@ date_event(struct scan *scan, const struct bk_age_clock *clock, int64_t date_ms)
 	return (e);
 }
 
-/* Return whether `e` looks older than an event before it, so its date is wrong. */
-static bool
-is_misdated(struct event e, struct event before)
+static struct event
+date_start(struct scan *scan, const struct bk_age_clock *clock,
+    const struct summary *s)
 {
+	struct event e = date_event(scan, clock, begun_ms(s, clock));
+
+	/* A copy has its writer's date, however often the store's clock showed it. */
+	if (s->is_copied && e.date_ms <= clock->store_ms)
+		e.age.most_ms = e.age.least_ms;
+	return (e);
+}
+
+/* Return whether `e` looks older than an event before it, so its date is wrong. If
+ * that event has a future date, the clock has been set back, and the most recent time
+ * at which it showed the date of `e` counts. */
+static bool
+is_misdated(const struct bk_age_clock *clock, struct event e,
+    struct event before)
+{
+	int64_t age_ms =
+	    before.date_ms > clock->store_ms ? e.age.least_ms : e.age.most_ms;
+
 	return (e.date_ms < before.date_ms &&
-	    (e.age.most_ms > before.age.most_ms ||
+	    (age_ms > before.age.most_ms ||
 		before.age.most_ms == BK_AGE_UNKNOWN));
 }
 
@@ -267,16 +285,16 @@ scan_ages(struct scan *scan, const struct bk_age_clock *clock, uint64_t *keep)
 			return (status);
 		if (s.status != BK_OK)
 			continue;
-		begun = date_event(scan, clock, begun_ms(&s, clock));
+		begun = date_start(scan, clock, &s);
 		closed = date_event(scan, clock, s.closed_ms);
-		if (is_misdated(begun, latest))
+		if (is_misdated(clock, begun, latest))
 			continue;
 		if (begun.age.least_ms > scan->limits.age_ms)
 			latest = begun;
 		if (at > *keep && check_expiry(scan, clock, begun))
 			*keep = at;
 		is_recent = begun.age.most_ms <= scan->limits.age_ms;
-		if (s.closed_ms != 0 && !is_misdated(closed, begun) &&
+		if (s.closed_ms != 0 && !is_misdated(clock, closed, begun) &&
 		    (!is_last || s.length > 0) &&
 		    check_expiry(scan, clock, closed) && !is_recent)
 			*keep = is_last ? at : at + 1;

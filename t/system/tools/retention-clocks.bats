@@ -357,3 +357,37 @@ held_logs() {
 	run -1 grep 'expiry of topics' status-9000
 	grep -q 'do not count towards the expiry of topics' status20000
 }
+
+# bats test_tags=store:local
+@test "a ledger that was open during a step back does not stop the expiry" {
+	own_machine
+	pass 9000 0
+	bk-ledger create --keep-time 7d log
+	has_entry() { [ "$(bk-read log)" = 1 ]; }
+	{
+		echo 1
+		wait_until 60 has_entry
+		bk-ledger compact >&2
+		pass -8999 1
+	} | bk-add log
+	# The pipeline has not changed the variables of this shell.
+	pass -8999 1
+	bk-add -m 2 log
+	pass 167 167
+	bk-add -m 3 log
+	compacts_to "$(seq 3)"
+	pass 2 2
+	compacts_to 3
+}
+
+# bats test_tags=store:local
+@test "a slow writer's imported ledger expires no earlier one after a step back" {
+	bk-add -m 1 old
+	with_clock -50d bk-add -m 2 old
+	bk-ledger export old >old.export
+	with_jump bk-ledger create --keep-time 7d other
+	with_jump bk-ledger compact
+	bk-ledger compact
+	bk-ledger import --keep-time 7d log <old.export
+	compacts_to "$(seq 2)"
+}
