@@ -254,6 +254,7 @@ output_end_at(struct output *out, int64_t offset, int64_t deadline)
 	struct pollfd hangup = {.fd = STDOUT_FILENO};
 
 	out->buf->end -= (size_t)(output_queued(out) - offset);
+	bk_async_stdout_end_recall(out->async_stdout);
 	while (out->error == 0 && output_consumed(out) < offset &&
 	    bk_clock_now() < deadline && poll(&hangup, 1, 5) <= 0)
 		bk_async_stdout_flush(out->async_stdout);

@@ -247,6 +247,7 @@ withdraw_unread(struct output *o)
 		out->end -= (size_t)(o->put - last->start);
 		o->put = last->start;
 	}
+	bk_async_stdout_end_recall(o->stream);
 }
 
 static bool

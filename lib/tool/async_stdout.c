@@ -305,6 +305,20 @@ bk_async_stdout_recall(struct bk_async_stdout *o)
 		    (int64_t)bk_pipe_recall(o->history, o->fd, &o->buf);
 }
 
+void
+bk_async_stdout_end_recall(struct bk_async_stdout *o)
+{
+	ssize_t n;
+
+	/* If the reader has gone, a write would raise SIGPIPE. */
+	if (o->history == NULL || o->error != 0 || bk_async_stdout_empty(o) ||
+	    poll(&(struct pollfd){.fd = o->fd}, 1, 0) == 1 ||
+	    (n = write_buf(o)) == -1)
+		return;
+	o->written += n;
+	drop_written(o, (size_t)n);
+}
+
 int64_t
 bk_async_stdout_written(const struct bk_async_stdout *o)
 {

@@ -56,6 +56,9 @@ bool bk_async_stdout_allow_recall(struct bk_async_stdout *o);
  * that they no longer count as written; see pipe_recall.h. The caller then shortens
  * the buffer and flushes it. */
 void bk_async_stdout_recall(struct bk_async_stdout *o);
+/* Write what the caller has left in the buffer after a recall, as far as it fits into
+ * the pipe. This runs no callback; the next flush reports any error. */
+void bk_async_stdout_end_recall(struct bk_async_stdout *o);
 
 /* Returns the number of bytes written so far. */
 int64_t bk_async_stdout_written(const struct bk_async_stdout *o);

@@ -74,6 +74,20 @@ signal_stop() {
 	sub -s x --drain t | cmp - <(tail -n +3 input)
 }
 
+@test "a second signal tears no message, even if there is no hub to wait for" {
+	minimal_region
+	publish_lines 3 1000
+	start_piped
+	head -c 500 <&7 >got
+	stop h1
+	local signal
+	for signal in STOP TERM INT CONT; do
+		kill -$signal "${pid[a]}"
+	done
+	await a
+	cat got - <&7 | cmp - <(head -n 1 input)
+}
+
 @test "a stop takes nothing from a pipe that holds the output of another writer" {
 	minimal_region
 	publish_backlog 3

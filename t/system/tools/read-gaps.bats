@@ -94,6 +94,16 @@ ledger() {
 	backlog | cmp - got
 }
 
+@test "a stop leaves another writer's line in the pipe, even if it equals the last entry" {
+	add -m same
+	piped_reader -F --cursor cursor
+	is_saved() { cp cursor copy && prints_nothing bk-read --cursor copy log; }
+	wait_until 60 is_saved
+	echo same >pipe
+	stop reader
+	[ "$(cat <&7)" = same ]
+}
+
 @test "entries left unread in a pipe are printed by the next run" {
 	seq 5 | add
 	piped_reader -F --cursor cursor
