@@ -31,7 +31,6 @@ on_signal(void *arg, int signo)
 
 	if (!r->signalled && !r->closing && options_has_jobs(r->o))
 		jobs_withdraw_tries(r->destination);
-	bk_log(BK_LOG_INFO, "received a signal; shutting down");
 	if (signo != SIGTERM)
 		r->signo = signo;
 	if (r->closing)
@@ -41,6 +40,8 @@ on_signal(void *arg, int signo)
 	else
 		run_interrupt(r);
 	r->signalled = true;
+	/* With 2>&1, no output could be taken back from the pipe after this line. */
+	bk_log(BK_LOG_INFO, "received a signal; shutting down");
 }
 
 /* SIGHUP does not wait for the running jobs, but it withdraws their tries. */

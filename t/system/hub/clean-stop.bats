@@ -88,6 +88,20 @@ signal_stop() {
 	cat got - <&7 | cmp - <(head -n 1 input)
 }
 
+@test "hub-sub's own notice of a stop does not keep the messages in the pipe" {
+	local line
+	minimal_region
+	publish_lines 200 1000
+	mkfifo pipe
+	start a sh -c 'exec hub-sub -v -s x t >pipe 2>&1'
+	exec 7<pipe
+	until [[ $line = 0* ]]; do read -r -t 60 -u 7 line; done
+	wait_until 60 lag_is 199
+	stop a
+	run -1 grep ^0 <&7
+	lag_is 199
+}
+
 @test "a stop takes nothing from a pipe that holds the output of another writer" {
 	minimal_region
 	publish_backlog 3
