@@ -233,7 +233,8 @@ take(struct parser *p, const struct journal_option *option, const char *value)
 		bk_usage(
 		    "journalctl's option --%s cannot be used with --journal: %s",
 		    option->name, why);
-	if (effect == FIELDS)
+	if (effect == FIELDS && value != NULL &&
+	    value[strspn(value, ",")] != '\0')
 		add_word(&j->fields, "", value, NULL);
 	if ((words = words_of(j, effect, value)) == NULL)
 		return;
@@ -314,7 +315,7 @@ journal_operands_parse(struct journal_operands *j, const char *const *operands,
 		    "journalctl's option --lines cannot be combined with a cursor in --journal");
 }
 
-static void
+void
 words_fini(struct words *w)
 {
 	while (w->n > 0)

@@ -16,6 +16,8 @@ struct words {
 	size_t n;
 };
 
+void words_fini(struct words *w);
+
 struct journal_operands {
 	struct words source, start;
 	/* The filters for which journalctl uses its indexes, and the other ones. */

@@ -1,6 +1,8 @@
 /* boots.c - orders the boots of the journal, and finds the first entry. */
 #include "bk-add/journal/boots.h"
 
+#include "base/array.h"
+
 #include <bsd/string.h>
 #include <stdio.h>
 
@@ -84,13 +86,18 @@ add_finished(struct bk_journal_position *p, const char *id)
 void
 boots_finish(const struct boots *b, size_t n, struct bk_journal_position *p)
 {
-	struct stamp at;
-
 	forget_absent(b, p);
 	for (size_t i = 0; i < n; i++)
 		add_finished(p, b->all[i].boot);
-	/* The position's own boot is not in the plan if the journal has lost it. */
-	if (stamp_parse(&at, p->stored) && !stamp_same_boot(&at, &b->all[n]))
+}
+
+void
+boots_finish_absent(const struct boots *b, const char *cursor,
+    struct bk_journal_position *p)
+{
+	struct stamp at;
+
+	if (stamp_parse(&at, cursor) && !has_boot(b, text_hash(at.boot)))
 		add_finished(p, at.boot);
 }
 
@@ -205,7 +212,7 @@ boots_infer(struct outline *o, const struct journal_operands *operands,
 		boots_mark(p, operands, at.boot);
 }
 
-/* The functions below find the start of the first run. */
+/* The functions below query journalctl. */
 
 static bool
 keep_last(void *cursor, struct bk_bytes line)
@@ -240,5 +247,45 @@ boots_find_start(struct journalctl *c, struct bk_journal_position *p)
 	if (*p->stored != '\0')
 		(void)strlcat(p->stored,
 		    *first != '\0' ? START_AT : START_AFTER, BK_CURSOR_SIZE);
+	return (status);
+}
+
+static bool
+on_boot(void *arg, struct bk_bytes line)
+{
+	struct outline *o = arg;
+
+	if (line.len != ID_SIZE - 1)
+		return (true);
+	if ((o->is_stale = BK_ARRAY_GROW(o->boots, o->nboots) == -1))
+		return (false);
+	o->boots[o->nboots] = (struct stamp){0};
+	memcpy(o->boots[o->nboots++].boot, line.data, line.len);
+	return (true);
+}
+
+enum bk_status
+boots_query(struct outline *o, struct journalctl *c,
+    const struct bk_journal_position *p)
+{
+	enum bk_status status = journalctl_query(c, 0,
+	    (const char *[]){"--field=_BOOT_ID", NULL}, on_boot, o);
+
+	if (o->is_stale)
+		return (journalctl_out_of_memory(c));
+	for (size_t i = 0; i < o->nboots && status == BK_OK; i++) {
+		char option[ID_SIZE + 8], cursor[BK_CURSOR_SIZE] = "";
+		struct stamp last, *boot = &o->boots[i];
+
+		if (is_running(boot->boot) ||
+		    (p->has_boots && boots_is_finished(p, boot->boot)))
+			continue;
+		(void)snprintf(option, sizeof(option), "--boot=%s", boot->boot);
+		status = journalctl_query(c, 0,
+		    (const char *[]){option, "--lines=1", BRIEF, NULL},
+		    keep_last, cursor);
+		if (stamp_parse(&last, cursor) && stamp_same_boot(&last, boot))
+			*boot = last;
+	}
 	return (status);
 }

@@ -23,6 +23,10 @@ const char *boots_running(void);
  * BK_ESYS if journalctl has failed. */
 enum bk_status boots_find_start(struct journalctl *c,
     struct bk_journal_position *p);
+/* Add the boots to an opaque outline. Only those that must be sorted get more than
+ * their id. This blocks too. */
+enum bk_status boots_query(struct outline *o, struct journalctl *c,
+    const struct bk_journal_position *p);
 /* Discard the list of finished boots of a position from the log, if it is unusable. */
 void boots_validate(struct bk_journal_position *p,
     const struct journal_operands *operands);
@@ -38,6 +42,9 @@ struct boots boots_plan(struct outline *o, const struct bk_journal_position *p);
 bool boots_is_finished(const struct bk_journal_position *p, const char *id);
 /* Record in `p` that the first `n` boots of the plan are finished. */
 void boots_finish(const struct boots *b, size_t n,
+    struct bk_journal_position *p);
+/* Record in `p` that the boot of `cursor` is finished, if the journal has lost it. */
+void boots_finish_absent(const struct boots *b, const char *cursor,
     struct bk_journal_position *p);
 void boots_reopen(struct bk_journal_position *p, const char *id);
 

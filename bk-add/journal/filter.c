@@ -7,7 +7,6 @@
 #include "bk-add/journal/filter.h"
 
 #include "base/array.h"
-#include "base/log.h"
 #include "bk-add/journal/members.h"
 
 #include <fnmatch.h>
@@ -18,6 +17,8 @@
 #define LABEL "Journal filter: "
 #define PLACEHOLDER "bk-operand-"
 #define DEPTH_MAX 16
+/* journalctl cuts a message at 2 KiB, so it translates only this many units at a time. */
+#define UNITS_MAX 3
 
 struct term {
 	enum term_kind {
@@ -37,11 +38,16 @@ starts_with(const char *text, const char *prefix)
 }
 
 static bool
+is_unit(const char *operand)
+{
+	return (starts_with(operand, "--unit=") ||
+	    starts_with(operand, "--user-unit="));
+}
+
+static bool
 is_pattern(const char *operand)
 {
-	return ((starts_with(operand, "--unit=") ||
-		    starts_with(operand, "--user-unit=")) &&
-	    strpbrk(operand, "*?[") != NULL);
+	return (is_unit(operand) && strpbrk(operand, "*?[") != NULL);
 }
 
 /* Return the value for which an operand needs a placeholder, or NULL. */
@@ -146,20 +152,20 @@ parse(struct filter *f, char *text)
 static bool
 on_message(void *arg, struct bk_bytes line)
 {
-	struct filter *f = arg;
+	char **text = arg;
 	const char *label = memmem(line.data, line.len, LABEL, strlen(LABEL));
 
-	if (label != NULL && f->text == NULL)
-		f->text = strndup(label,
+	if (label != NULL && *text == NULL)
+		*text = strndup(label,
 		    line.len - (size_t)(label - (const char *)line.data));
 	return (true);
 }
 
-/* Return the operand `i` with its placeholder, from malloc(), or NULL. */
+/* Return the operand `i`, from malloc(), or NULL. A placeholder replaces `value`, unless
+ * that is NULL. */
 static char *
-with_placeholder(const char *operand, size_t i)
+with_placeholder(const char *operand, const char *value, size_t i)
 {
-	const char *value = replaced_value(operand);
 	char *result;
 
 	if (value == NULL)
@@ -171,59 +177,89 @@ with_placeholder(const char *operand, size_t i)
 		result);
 }
 
+/* Get the expression for one group of units and all other matches. If `text` is NULL,
+ * only let journalctl check all operands. */
 static enum bk_status
-query(struct filter *f, struct journalctl *c)
+query(struct journalctl *c, size_t group, char **text)
 {
-	const struct words *matches = &f->operands->matches;
+	const struct words *matches = &c->operands->matches;
 	char **more = calloc(matches->n + 2, sizeof(*more)),
 	     lines[] = "--lines=0";
 	enum bk_status status = BK_OK;
+	size_t n = 0, units = 0;
 
 	if (more == NULL)
 		return (journalctl_out_of_memory(c));
-	for (size_t i = 0; i < matches->n && status == BK_OK; i++)
-		if ((more[i] = with_placeholder(matches->all[i], i)) == NULL)
+	for (size_t i = 0; i < matches->n && status == BK_OK; i++) {
+		const char *operand = matches->all[i];
+		const char *value = text != NULL || is_pattern(operand) ?
+		    replaced_value(operand) :
+		    NULL;
+
+		if (text != NULL && is_unit(operand) &&
+		    units++ / UNITS_MAX != group)
+			continue;
+		if ((more[n++] = with_placeholder(operand, value, i)) == NULL)
 			status = journalctl_out_of_memory(c);
-	more[matches->n] = lines;
-	if (status == BK_OK && matches->n > 0)
-		status = journalctl_query(c, WITH_DEBUG,
-		    (const char *const *)more, on_message, f);
+	}
+	more[n] = lines;
 	if (status == BK_OK)
-		status = journalctl_query(c, WITH_FILTER,
-		    (const char *const *)more, NULL, NULL);
-	for (size_t i = 0; i < matches->n; i++)
-		free(more[i]);
+		status =
+		    journalctl_query(c, text != NULL ? WITH_DEBUG : WITH_FILTER,
+			(const char *const *)more,
+			text != NULL ? on_message : NULL, text);
+	while (n > 0)
+		free(more[--n]);
 	free(more);
 	return (status);
 }
 
-enum bk_status
-filter_load(struct filter *f, struct journalctl *c)
+/* An entry must belong to any of the units, so the groups are alternatives. */
+static enum bk_status
+translate(struct filter *f, struct journalctl *c, size_t groups)
 {
-	enum bk_status status;
+	if ((f->texts.all = calloc(groups, sizeof(*f->texts.all))) == NULL)
+		return (journalctl_out_of_memory(c));
+	f->texts.n = groups;
+	for (size_t i = 0; i < groups; i++) {
+		char **text = &f->texts.all[i];
+		enum bk_status status = query(c, i, text);
 
-	filter_fini(f);
-	*f = (struct filter){.operands = c->operands, .value_size = PATH_MAX};
-	if ((status = query(f, c)) != BK_OK || c->operands->matches.n == 0)
-		return (status);
-	if (f->text != NULL && strcmp(f->text, LABEL "none") == 0)
-		return (BK_OK);
-	if (f->text == NULL || !parse(f, f->text + strlen(LABEL))) {
-		f->n = 0;
-		bk_log(BK_LOG_WARNING,
-		    "journalctl: cannot interpret the filter, so it depends on the "
-		    "journal's indexes and may omit entries after a power cut");
+		if (status != BK_OK || *text == NULL ||
+		    !parse(f, *text + strlen(LABEL)) ||
+		    (i > 0 && !add_term(f, (struct term){.kind = TERM_OR}))) {
+			f->n = 0;
+			f->is_unknown =
+			    *text == NULL || strcmp(*text, LABEL "none") != 0;
+			return (status);
+		}
 	}
 	return ((f->value = malloc(f->value_size)) != NULL ?
 		BK_OK :
 		journalctl_out_of_memory(c));
 }
 
+enum bk_status
+filter_load(struct filter *f, struct journalctl *c)
+{
+	const struct words *matches = &c->operands->matches;
+	enum bk_status status;
+	size_t units = 0;
+
+	filter_fini(f);
+	*f = (struct filter){.operands = c->operands, .value_size = PATH_MAX};
+	if ((status = query(c, 0, NULL)) != BK_OK || matches->n == 0)
+		return (status);
+	for (size_t i = 0; i < matches->n; i++)
+		units += is_unit(matches->all[i]);
+	return (translate(f, c, units == 0 ? 1 : (units - 1) / UNITS_MAX + 1));
+}
+
 void
 filter_fini(struct filter *f)
 {
 	free(f->terms);
-	free(f->text);
+	words_fini(&f->texts);
 	free(f->value);
 }
 
@@ -235,7 +271,7 @@ bool
 filter_uses_indexes(const struct filter *f, bool is_archived)
 {
 	if (f->n == 0)
-		return (f->operands->matches.n > 0);
+		return (f->is_unknown);
 	return (is_archived && !f->has_pattern &&
 	    !bk_is_among("--user", (const char *const *)f->operands->source.all,
 		f->operands->source.n));
@@ -266,8 +302,8 @@ matches_field(struct filter *f, const struct term *t, struct bk_bytes entry)
 bool
 filter_matches(struct filter *f, struct bk_bytes entry)
 {
-	uint64_t stack =
-	    1; /* Each bit is a result, and the lowest is the newest. */
+	/* Each bit is a result, and the lowest is the newest. */
+	uint64_t stack = 1;
 
 	for (size_t i = 0; i < f->n; i++) {
 		const struct term *t = &f->terms[i];

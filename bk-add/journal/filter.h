@@ -14,8 +14,9 @@ struct filter {
 	/* The expression in postfix order. It is empty if it is unknown. */
 	struct term *terms;
 	size_t n;
-	char *text;  /* The message, into which the terms point. */
-	char *value; /* Space for the value of one field. */
+	bool is_unknown;
+	struct words texts; /* The messages, into which the terms point. */
+	char *value;        /* Space for the value of one field. */
 	size_t value_size;
 	bool has_pattern;
 };

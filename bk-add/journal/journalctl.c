@@ -51,7 +51,7 @@ command(const struct journal_operands *j, int with, const char *const *more)
 	static const char *const debug[] = {"env", "SYSTEMD_LOG_LEVEL=debug",
 	    "SYSTEMD_LOG_TARGET=console", "SYSTEMD_LOG_COLOR=0"};
 	size_t n = (sizeof(debug) + sizeof(fixed)) / sizeof(*fixed);
-	const char **to, **argv;
+	const char **to, **argv, *boot = "--boot=all";
 
 	for (size_t i = 0; more[i] != NULL; i++)
 		n++;
@@ -65,9 +65,10 @@ command(const struct journal_operands *j, int with, const char *const *more)
 	to = append(to, &j->source, (with & WITHOUT_SOURCE) == 0);
 	to = append(to, &j->filter, (with & WITH_FILTER) != 0);
 	to = append(to, &j->matches, (with & WITH_MATCHES) != 0);
-	while (*more != NULL)
-		*to++ = *more++;
-	*to++ = "--boot=all";
+	for (; *more != NULL; *to++ = *more++)
+		if (strncmp(*more, "--boot=", strlen("--boot=")) == 0)
+			boot = *more;
+	*to++ = boot;
 	(void)append(to, &j->start, (with & WITH_START) != 0);
 	return (argv);
 }
@@ -158,6 +159,12 @@ journalctl_start(struct journalctl *c, int with, const char *const *more)
 		    error == ENOENT ? EX_NOINPUT : EX_OSERR, strerror(error));
 	free(argv);
 	return (error == 0);
+}
+
+bool
+journalctl_is_running(const struct journalctl *c)
+{
+	return (c->child != 0);
 }
 
 /* The functions below end the process. */

@@ -56,6 +56,7 @@ struct journalctl {
 /* Start journalctl with JSON output. `more` is a NULL-terminated list of further
  * arguments. Return false after a failure. */
 bool journalctl_start(struct journalctl *c, int with, const char *const *more);
+bool journalctl_is_running(const struct journalctl *c);
 /* Kill the process if there is one, and discard its output. */
 void journalctl_stop(struct journalctl *c);
 /* Get the next line, without consuming it. BK_INPUT_END means that the process has

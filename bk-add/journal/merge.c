@@ -1,10 +1,16 @@
 /* merge.c - runs journalctl on the spans of a boot, and merges the output. */
 #include "bk-add/journal/merge.h"
 
+#include "base/clock.h"
+
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+
+/* How long a follower may be silent. journald wakes it at most 250 ms after a write. */
+#define FOLLOWER_TIME (500 * BK_MS)
 
 struct span_reader {
 	const struct span *span;
@@ -21,7 +27,19 @@ struct span_reader {
 	/* The next entry. Before HAS_ENTRY, no entry that is to come precedes it. */
 	struct stamp next;
 	bool uses_indexes;
+
+	/* True while the file's follower replaces `child`. It must print the first intact
+	 * entry from `row` on, and do so by the deadline, unless that is 0. */
+	bool follows;
+	uint64_t row;
+	int64_t deadline;
 };
+
+static struct journalctl *
+process_of(struct span_reader *r)
+{
+	return (r->follows ? &r->span->file->follower : &r->child);
+}
 
 /* The functions below read one span. Those that return BK_INPUT_ITEM have made
  * progress. */
@@ -39,14 +57,19 @@ end_reader(struct span_reader *r)
 static enum bk_input_result
 spawn(struct span_reader *r, int with, bool seeks)
 {
-	char cursor[BK_CURSOR_SIZE];
+	char cursor[BK_CURSOR_SIZE], file[PATH_MAX + 8];
 
 	(void)snprintf(cursor, sizeof(cursor), "--cursor=s=%s;i=%" PRIx64,
 	    r->next.sequence, r->next.number);
-	r->child.file = r->table.fd;
-	return (journalctl_start(&r->child,
+	/* journalctl cannot follow its standard input. */
+	(void)snprintf(file, sizeof(file), "--file=%s",
+	    r->follows ? r->span->file->path : "-");
+	process_of(r)->file = r->table.fd;
+	return (journalctl_start(process_of(r),
 		    with | WITHOUT_SOURCE | WITH_FILE | MAY_FAIL,
-		    (const char *[]){"--file=-", seeks ? cursor : NULL, NULL}) ?
+		    (const char *[]){file, seeks ? cursor : NULL,
+			r->follows ? "--follow" : NULL, "--merge", "--no-tail",
+			NULL}) ?
 		BK_INPUT_ITEM :
 		BK_INPUT_BAD);
 }
@@ -57,7 +80,12 @@ start_reader(struct merge *m, struct span_reader *r)
 	if (!outline_open(m->outline, r->span, &r->table))
 		return (end_reader(r));
 	r->uses_indexes = filter_uses_indexes(m->filter, r->table.is_archived);
-	r->state = r->uses_indexes ? READING : SEEKING;
+	r->follows &= !r->table.is_archived;
+	r->state = r->uses_indexes || r->follows ? READING : SEEKING;
+	if (r->follows && journalctl_is_running(process_of(r)))
+		return (BK_INPUT_ITEM);
+	if (r->follows)
+		*process_of(r) = r->child;
 	return (
 	    spawn(r, r->uses_indexes ? WITH_FILTER | WITH_MATCHES : 0, true));
 }
@@ -118,6 +146,46 @@ read_line(struct merge *m, struct span_reader *r)
 	return (BK_INPUT_ITEM);
 }
 
+/* A follower can miss a rotation or a wake-up, so each of its lines is compared with the
+ * table. If it errs, an ordinary process reads the rest. */
+static enum bk_input_result
+follow_line(struct merge *m, struct span_reader *r)
+{
+	struct journalctl *c = process_of(r);
+	enum bk_input_result result;
+	struct bk_bytes line;
+	struct stamp entry;
+
+	r->row = table_next(&r->table, r->row, r->span->end, &r->next);
+	if (r->row == r->span->end || stamp_precedes(&m->last, &r->next)) {
+		/* A vacuum erases the rows of a file even if it is open. */
+		m->outline->is_stale |= r->row == r->span->end &&
+		    r->next.number != r->span->last.number;
+		return (end_reader(r));
+	}
+	if ((result = journalctl_peek(c, &line)) == BK_INPUT_WAIT &&
+	    r->deadline == 0)
+		r->deadline = bk_clock_now() + FOLLOWER_TIME;
+	if (result == BK_INPUT_BAD ||
+	    (result == BK_INPUT_WAIT && bk_clock_now() < r->deadline))
+		return (result);
+	if (result != BK_INPUT_ITEM || !stamp_of_entry(&entry, line) ||
+	    entry.number != r->next.number ||
+	    !stamp_same_content(&entry, &r->next)) {
+		journalctl_stop(c);
+		r->follows = false;
+		r->state = SEEKING;
+		return (spawn(r, 0, true));
+	}
+	r->row++;
+	r->deadline = 0;
+	if (filter_matches(m->filter, line))
+		r->state = HAS_ENTRY;
+	else
+		journalctl_consume(c, line.len + 1);
+	return (BK_INPUT_ITEM);
+}
+
 /* The functions below merge the spans. */
 
 /* Return whether `entry` precedes all entries that have the time of `key`. */
@@ -128,52 +196,89 @@ precedes_time_of(const struct stamp *entry, const struct stamp *key)
 	    entry->monotonic != key->monotonic && stamp_precedes(entry, key));
 }
 
-/* Find the first entry to read, and return whether the span has one. */
 static bool
-find_first(struct merge *m, const struct span *s, const struct stamp *from,
-    struct stamp *first)
+is_at_or_before(const struct stamp *entry, const struct stamp *key)
 {
-	struct table t;
-	uint64_t row;
+	return (!stamp_precedes(key, entry));
+}
 
-	*first = s->first;
-	if (!stamp_same_boot(first, from) || !precedes_time_of(first, from))
+/* Find the first entry of a reader, and return whether its span has one. */
+static bool
+find_first(struct merge *m, struct span_reader *r, table_test *skips,
+    const struct stamp *key)
+{
+	const struct span *s = r->span;
+	struct table t;
+
+	r->next = s->first;
+	r->row = s->row;
+	if (!stamp_same_boot(&s->first, key) || !skips(&s->first, key))
 		return (true);
-	if (precedes_time_of(&s->last, from) ||
-	    !outline_open(m->outline, s, &t))
+	if (skips(&s->last, key) || !outline_open(m->outline, s, &t))
 		return (false);
-	row = table_skip(&t, s->row, s->end, precedes_time_of, from);
-	row = table_next(&t, row, s->end, first);
+	r->row = table_skip(&t, s->row, s->end, skips, key);
+	r->row = table_next(&t, r->row, s->end, &r->next);
 	table_close(&t);
-	return (row < s->end);
+	return (r->row < s->end);
+}
+
+/* Create the readers, which start after `key` if they follow, and else at its time.
+ * Return whether all of them start at a later time. */
+static bool
+create_readers(struct merge *m, const struct stamp *key, bool follow)
+{
+	const struct journalctl *c = m->parent;
+	bool are_later = true;
+
+	m->n = 0;
+	for (size_t i = 0; i < m->outline->nspans; i++) {
+		struct span_reader *r = &m->readers[m->n];
+
+		*r = (struct span_reader){.span = &m->outline->spans[i],
+		    .table.fd = -1,
+		    .follows = follow,
+		    .child = {.s = c->s,
+			.operands = c->operands,
+			.readable = c->readable,
+			.arg = c->arg}};
+		if (stamp_same_boot(&r->span->first, &m->last) &&
+		    find_first(m, r,
+			follow ? is_at_or_before : precedes_time_of, key)) {
+			are_later &= stamp_is_older(key, &r->next);
+			m->n++;
+		}
+	}
+	return (are_later);
+}
+
+/* A process that omits entries does not show how far it has searched. */
+bool
+merge_can_follow(const struct merge *m)
+{
+	return (m->follows && m->parent->operands->filter.n == 0 &&
+	    !filter_uses_indexes(m->filter, false));
 }
 
 bool
-merge_start(struct merge *m, const struct stamp *from, const struct stamp *last)
+merge_start(struct merge *m, const struct stamp *from,
+    const struct stamp *reached, const struct stamp *last)
 {
-	const struct journalctl *c = m->parent;
 	struct outline *o = m->outline;
+	bool follows = merge_can_follow(m) &&
+	    m->fingerprint == o->fingerprint &&
+	    stamp_same_boot(reached, last) &&
+	    from->monotonic == reached->monotonic &&
+	    outline_find(o, reached) == ENTRY_PRESENT;
 
 	merge_stop(m);
 	m->last = *last;
+	m->fingerprint = o->fingerprint;
 	if ((m->readers = calloc(o->nspans + 1, sizeof(*m->readers))) == NULL) {
 		(void)journalctl_out_of_memory(m->parent);
 		return (false);
 	}
-	for (size_t i = 0; i < o->nspans; i++) {
-		const struct span *s = &o->spans[i];
-		struct stamp first;
-
-		if (stamp_same_boot(&s->first, last) &&
-		    find_first(m, s, from, &first))
-			m->readers[m->n++] = (struct span_reader){.span = s,
-			    .table.fd = -1,
-			    .next = first,
-			    .child = {.s = c->s,
-				.operands = c->operands,
-				.readable = c->readable,
-				.arg = c->arg}};
-	}
+	if (!follows || !create_readers(m, reached, true))
+		(void)create_readers(m, from, false);
 	return (true);
 }
 
@@ -209,8 +314,8 @@ drop_copies(const struct merge *m, const struct stamp *entry)
 		    (stamp_same_sequence(&r->next, entry) &&
 			r->next.number != entry->number))
 			continue;
-		(void)journalctl_peek(&r->child, &line);
-		journalctl_consume(&r->child, line.len + 1);
+		(void)journalctl_peek(process_of(r), &line);
+		journalctl_consume(process_of(r), line.len + 1);
 		r->state = READING;
 	}
 }
@@ -228,13 +333,16 @@ merge_next(struct merge *m, struct journalctl **source, struct stamp *entry)
 		if (r->state == HAS_ENTRY) {
 			r->state = READING;
 			drop_copies(m, &r->next);
-			*source = &r->child;
+			*source = process_of(r);
 			*entry = r->next;
 			break;
 		}
-		result = r->state == UNSTARTED ? start_reader(m, r) :
-						 read_line(m, r);
-		m->parent->exit = r->child.exit;
+		if (r->state == UNSTARTED)
+			result = start_reader(m, r);
+		else
+			result =
+			    r->follows ? follow_line(m, r) : read_line(m, r);
+		m->parent->exit = process_of(r)->exit;
 	}
 	return (result);
 }

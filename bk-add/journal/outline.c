@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <sysexits.h>
 
 #define PATH_LABEL "File path: "
 /* How often a listed file may fail to open although its directory has not changed. */
@@ -67,11 +66,13 @@ drop_spans(struct outline *o, const struct outline_file *f)
 	o->nspans = kept;
 }
 
-/* Drop the files that are not marked as listed, and unmark the others. */
+/* Stop the followers, drop the files that are not marked as listed, and unmark the
+ * others. */
 static void
 sweep(struct outline *o)
 {
 	for (struct outline_file *f, **link = &o->files; (f = *link) != NULL;) {
+		journalctl_stop(&f->follower);
 		if (f->is_listed) {
 			f->is_listed = false;
 			link = &f->next;
@@ -135,11 +136,16 @@ list_files(struct outline *o, struct journalctl *c)
 	enum bk_status status;
 
 	o->fingerprint = fingerprint(o);
-	status = journalctl_query(c, 0, (const char *[]){"--header", NULL},
-	    on_header, &l);
+	/* A vacuum during the listing causes diagnostics, or even a failure. */
+	status = journalctl_query(c, MAY_FAIL,
+	    (const char *[]){"--header", NULL}, on_header, &l);
 	sweep(o);
 	if (l.failed)
 		return (journalctl_out_of_memory(c));
+	if (status == BK_OK && c->has_failed && !outline_has_rotated(o)) {
+		(void)journalctl_report(c);
+		return (BK_ESYS);
+	}
 	if (status == BK_OK &&
 	    (c->operands->names_files || c->operands->merges))
 		status = journalctl_query(c, MAY_FAIL,
@@ -155,8 +161,7 @@ list_files(struct outline *o, struct journalctl *c)
  * errno. */
 
 static int
-add_spans(struct outline *o, const struct outline_file *f,
-    const struct table *t)
+add_spans(struct outline *o, struct outline_file *f, const struct table *t)
 {
 	struct span s = {.file = f};
 
@@ -229,33 +234,53 @@ collect_boots(struct outline *o)
 	return (0);
 }
 
+/* Check once that journalctl prints a single file. A script in its place may not. */
+static enum bk_status
+probe(struct outline *o, struct journalctl *c)
+{
+	enum bk_status status;
+	struct table t;
+
+	if (o->prints_files || o->files == NULL ||
+	    table_open(&t, o->files->path) != 0)
+		return (BK_OK);
+	c->file = t.fd;
+	status = journalctl_query(c, WITHOUT_SOURCE | WITH_FILE | MAY_FAIL,
+	    (const char *[]){"--file=-", "--lines=0", NULL}, NULL, NULL);
+	o->prints_files = status == BK_OK && !c->has_failed;
+	table_close(&t);
+	return (status);
+}
+
 enum bk_status
 outline_update(struct outline *o, struct journalctl *c)
 {
-	int error = 0;
+	int error, failures = c->operands->has_other_root ? FAILURES_MAX : 0;
 
-	o->is_opaque |= c->operands->has_other_root;
-	if (c->operands->has_other_root)
-		return (BK_OK);
-	for (int failures = 0; failures < FAILURES_MAX; o->is_stale = true) {
-		bool lists = o->is_stale;
+	for (; failures < FAILURES_MAX; o->is_stale = true) {
+		bool lists = o->is_stale || o->is_opaque;
 		enum bk_status status = lists ? list_files(o, c) : BK_OK;
 
-		if (status != BK_OK)
+		if (status != BK_OK || (status = probe(o, c)) != BK_OK)
 			return (status);
 		/* The second pass finds every entry that precedes one of the first. */
 		if ((error = examine_files(o, lists)) == 0 &&
 		    (error = collect_boots(o)) == 0)
 			error = examine_files(o, false);
+		if (error == ENOMEM)
+			return (journalctl_out_of_memory(c));
 		if (outline_has_rotated(o))
 			continue;
-		o->is_opaque |= error == ENOTSUP;
-		if (error == 0 || o->is_opaque)
+		if (error == 0 && (o->prints_files || o->files == NULL))
 			return (BK_OK);
 		failures++;
 	}
-	(void)journalctl_fail(c, EX_IOERR, strerror(error));
-	return (BK_ESYS);
+	sweep(o);
+	o->nboots = 0;
+	o->fingerprint = 0;
+	o->is_opaque = true;
+	o->is_stale = o->is_behind = false;
+	return (BK_OK);
 }
 
 bool

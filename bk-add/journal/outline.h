@@ -15,12 +15,14 @@ struct outline_file {
 	char *path;
 	struct table seen; /* The closed table, as of the last update. */
 	bool is_listed;
+	/* merge.c may leave this process running until the files are listed again. */
+	struct journalctl follower;
 	struct outline_file *next;
 };
 
 /* The entries of one boot in one file. */
 struct span {
-	const struct outline_file *file;
+	struct outline_file *file;
 	uint64_t row, end;
 	struct stamp first, last;
 };
@@ -34,8 +36,10 @@ struct outline {
 	struct stamp *boots;
 	size_t nboots;
 
-	/* True if only journalctl can read the files. */
+	/* True if only journalctl can read the files. There are then no spans. */
 	bool is_opaque;
+	bool
+	    prints_files; /* True once journalctl has accepted a single file. */
 	bool has_several_machines;
 	bool is_stale;
 	bool is_behind; /* True if `boots` is older than the spans. */

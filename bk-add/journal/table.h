@@ -12,8 +12,8 @@
 #include "bk-add/journal/stamp.h"
 
 #define TABLE_HEADER_SIZE 208
-#define TABLE_ARRAYS \
-	64 /* Each array is at least twice as long as the previous one. */
+/* Each array is at least twice as long as the previous one. */
+#define TABLE_ARRAYS 64
 
 struct table {
 	int fd;

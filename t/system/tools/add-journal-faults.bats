@@ -93,7 +93,8 @@ for i, a in enumerate([b"x", b"x\nA=y", b"x) OR (A=y", b"\"A\":\"x\"\t\\", b"\xf
 	for state in active archived; do
 		[ $state = active ] || journal_ctl --rotate
 		for filter in A=x 'A=y|+|PRIORITY=0|A=x' 'A=x) OR (A=y' $'A="A":"x"\t\\' $'A=\xff|A=\xc3\xa9|A=' \
-		    '-u|web|-p|2..5' '-u|w*' '-u|a\x2db.mount|--facility=mail' '-p3|-g|m1|--output-fields=A,_PID'; do
+		    '-u|web|-p|2..5' '-u|w*' '-u|a\x2db.mount|--facility=mail' '-p3|-g|m1|--output-fields=A,_PID' \
+		    '-p7|--output-fields=' "-uweb2|-p5|$(printf -- '-uunit%s|' {1..8})-uweb"; do
 			echo "$state: $filter"
 			LC_ALL=C IFS='|' read -ra operands <<<"$filter"
 			n=$((n + 1))
@@ -242,13 +243,7 @@ has_ledgers() {
 	wait_until 60 has_ledgers 3
 	stop add KILL
 	# This journalctl also records the entries that it passes over.
-	mkdir bin
-	cat >bin/journalctl <<-EOF
-		#!/bin/sh
-		$(command -v journalctl) "\$@" --grep=. >>searched 2>/dev/null
-		exec $(command -v journalctl) "\$@"
-	EOF
-	chmod +x bin/journalctl
+	wrap_journalctl "$(command -v journalctl) \"\$@\" --grep=. >>searched 2>/dev/null"
 	journal_say 2
 	PATH=$PWD/bin:$PATH resume -- -g '^[0-9]$'
 	says '1 2'
@@ -274,5 +269,101 @@ has_ledgers() {
 	wait_until 60 says last
 	ls journal/log/journal/*/user-4242*
 	cmp <(bk-read log | jq -c '[._PID, .MESSAGE]') <(journal_ctl -o json | jq -c '[._PID, .MESSAGE]')
+	[ ! -s add.log ]
+}
+
+# wrap_journalctl LINE...: makes bin/journalctl a script that runs these lines first.
+wrap_journalctl() {
+	mkdir -p bin
+	printf '%s\n' '#!/bin/bash' "$@" "exec $(command -v journalctl) \"\$@\"" >bin/journalctl
+	chmod +x bin/journalctl
+}
+
+@test "files that only journalctl can open are read boot by boot, despite a wrong clock" {
+	local log
+	local -A operand=([log]=--machine=guest [wrapped]=--quiet)
+	# shellcheck disable=SC2016 # for the script
+	wrap_journalctl 'exec </dev/null' 'set -- "${@/--machine=guest/--quiet}"'
+	reboot_journald
+	journal_say 1
+	for log in log wrapped; do
+		PATH=$PWD/bin:$PATH run -0 with_journal bk-add --resume --journal $log -- "${operand[$log]}"
+		[[ $output = *'only through the indexes'* ]]
+	done
+	journal_say 2
+	LD_PRELOAD=$(clock_preload) FAKETIME=-1d FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 \
+	    reboot_journald volatile
+	journal_say 3
+	for log in log wrapped; do
+		PATH=$PWD/bin:$PATH run -0 with_journal bk-add --resume --journal $log -- "${operand[$log]}"
+		[ -z "$output" ]
+		[ "$(bk-read $log | jq -r .MESSAGE | grep -x . | xargs)" = '1 2 3' ]
+	done
+	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- --machine=guest
+	journal_say 4
+	wait_until 60 says '1 2 3 4'
+	[ ! -s add.log ]
+}
+
+@test "earlier boots that appear late are stored if the filter has found nothing since" {
+	reboot_journald
+	journal_say 1
+	resume -- -t test
+	journal_say 2
+	reboot_journald
+	journal_say 3
+	reboot_journald volatile
+	mv journal/log/journal unmounted
+	run -1 resume -- -t test
+	(with_journal bk-add --resume --journal new -- -t test)
+	mv unmounted journal/log/journal
+	journal_say 4
+	resume -- -t test
+	says '1 2 3 4'
+	(with_journal bk-add --resume --journal new -- -t test)
+	bk-read new | jq -r .MESSAGE | cmp - <(seq 4)
+}
+
+# ship_next: adds the next number, and waits until -F has stored it.
+ship_next() {
+	journal_send <<<$((++count))
+	wait_until 60 says "$(seq -s ' ' $count)"
+}
+
+ships_without_process() {
+	cp started before
+	ship_next && cmp -s started before
+}
+
+@test "-F starts no process for each entry, and replaces one that has stalled" {
+	local count=0
+	# shellcheck disable=SC2016 # for the script
+	wrap_journalctl 'echo $$ >>started'
+	reboot_journald
+	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
+	ship_next
+	wait_until 60 ships_without_process
+	# The periodic listing may just have ended the process.
+	kill -STOP "$(tail -n 1 started)" || :
+	ship_next
+	[ ! -s add.log ]
+}
+
+@test "-F of a part of the journal does not report the vacuum of a file that it has read" {
+	reboot_journald
+	journal_say 1
+	(with_journal setpriv --reuid 4242 logger -u /run/systemd/journal/dev-log omitted)
+	wait_until 60 journal_has omitted
+	mkdir part
+	journal_ctl --rotate
+	cp journal/log/journal/*/system@* part
+	start add with_journal bk-add -F --journal log -- -D part -t other
+	wait_until 60 has_ledgers 2
+	say_other later
+	mkdir next
+	cp "$(archive_with 2)" next
+	mv next/* part/system@*
+	wait_until 60 has_ledgers 3
+	bk-read log | jq -e '.MESSAGE == "later"'
 	[ ! -s add.log ]
 }

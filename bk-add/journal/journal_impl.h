@@ -1,0 +1,123 @@
+/*
+ * journal_impl.h - the state and the steps of the reader of the journal.
+ *
+ * A round updates the outline of the journal, checks that the journal still has the
+ * position's entry, and reads the boots that boots.h has planned. -F starts another
+ * round whenever the files change. A step that returns BK_INPUT_ITEM has made progress.
+ */
+#ifndef ADD_JOURNAL_IMPL_H
+#define ADD_JOURNAL_IMPL_H
+
+#include "base/clock.h"
+#include "bk-add/journal/boots.h"
+#include "bk-add/journal/cursor.h"
+#include "bk-add/journal/files.h"
+#include "bk-add/journal/journal.h"
+#include "bk-add/journal/merge.h"
+
+/* How often -F examines the known files, and how often journalctl looks for others. */
+#define POLL_TIME (200 * BK_MS)
+#define LIST_TIME (10 * BK_SECOND)
+
+struct journal {
+	const struct options *o;
+	struct bk_runtime *s;
+	struct bk_ingest *feed;
+	/* Resumes reading after an acknowledgement, and at the end of a round. */
+	struct bk_timer *wake;
+	struct last_ledger last; /* What the latest search saw. */
+	struct journal_progress progress;
+
+	void (*roll)(void *arg);
+	void *roll_arg;
+	/* True if the position has moved since it was recorded. */
+	bool is_unsaved;
+	/* The fingerprint of the outline at the last checkpoint. */
+	uint64_t saved_fingerprint;
+
+	enum {
+		MUST_PLAN,
+		PLANNING,
+		MUST_START,
+		READING,
+		MUST_END,
+		IDLE,
+		COMPLETE
+	} state;
+	struct bk_fiber *planner;
+	struct outline outline;
+	struct boots boots;
+	struct journal_files files;
+	size_t boot; /* The index of the boot that is being read. */
+	/* The last entry of the last boot that was read to its end. */
+	struct stamp reached;
+	struct stamp
+	    previous; /* The last entry of a stream that is followed. */
+	int64_t round_start, next_poll, next_list;
+
+	struct journalctl child;
+	struct filter filter;
+	struct merge merge;
+	struct skipper skipper;
+	/* The process whose next line is being stored, or NULL. */
+	struct journalctl *source;
+	size_t returned; /* Bytes of its output that are in the last item. */
+
+	/* True once an entry of this boot has been returned in this round. */
+	bool has_entered;
+	/* A warning is due if the journal lacks the position's entry, or if the position
+	 * has been rewound for that reason. */
+	bool is_lost, has_rewound;
+	/* True if -F has read the position's file after it was archived, and has kept
+	 * up since. The deletion of that file is then no loss. */
+	bool may_vanish;
+	/* True once reading has reached the position. A stream then follows without a
+	 * gap. */
+	bool has_streamed;
+	/* True once a ledger was described since the search. */
+	bool has_ledger;
+	bool in_parts; /* True until the last part has been returned. */
+	bool draining, needs_ledger, stopping, has_reported_loss,
+	    has_warned_of_limit;
+};
+
+/* Return whether stream.c reads the journal, instead of merge.c. */
+static inline bool
+journal_is_streamed(const struct journal *j)
+{
+	return (j->outline.is_opaque || j->outline.has_several_machines);
+}
+
+/* Return whether all boots are read at once, because they may overlap. */
+static inline bool
+journal_mixes_boots(const struct journal *j)
+{
+	return (j->outline.has_several_machines ||
+	    (j->outline.is_opaque && j->o->operands.merges));
+}
+
+/* Return whether all entries are stored. If not, resume when they are. */
+bool journal_is_drained(struct journal *j);
+
+/* Start to plan a round, once all entries are stored. */
+enum bk_input_result plan_start(struct journal *j);
+/* Update the outline, and adapt the position to the way in which it is read. This
+ * blocks. */
+enum bk_status plan_update_outline(struct journal *j);
+/* Return the position, for a change. All entries must be stored. */
+struct bk_journal_position *plan_move_position(struct journal *j);
+/* Record in the position that the boots before the current one are finished. */
+void plan_finish_boots(struct journal *j);
+
+/* Find the next entry that is not stored, or the rest of an oversized one. */
+enum bk_input_result round_next_line(struct journal *j, struct bk_bytes *line);
+/* Record the position in the log if it has moved without a stored entry. */
+void round_checkpoint(struct journal *j);
+
+/* Start j->child on the current boot, or end the round. */
+enum bk_input_result stream_start(struct journal *j);
+/* Get the stamp of the next line of j->child. BK_INPUT_END means that j->state has
+ * changed instead. */
+enum bk_input_result stream_next(struct journal *j, struct stamp *entry);
+
+#endif

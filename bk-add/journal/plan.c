@@ -1,0 +1,233 @@
+/* plan.c - checks the position against the journal, and plans a round from it. */
+#include "bk-add/journal/journal_impl.h"
+
+#include "base/log.h"
+#include "bk-add/journal/rewind.h"
+
+#include <errno.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+/* The functions below move the position without storing an entry. */
+
+struct bk_journal_position *
+plan_move_position(struct journal *j)
+{
+	struct journal_progress *p = &j->progress;
+
+	if (!p->has_moved)
+		p->shipped = p->at;
+	p->has_moved = j->is_unsaved = true;
+	return (&p->at);
+}
+
+void
+plan_finish_boots(struct journal *j)
+{
+	struct bk_journal_position *at = plan_move_position(j);
+
+	boots_finish(&j->boots, j->boot, at);
+	boots_mark(at, &j->o->operands, j->boots.all[j->boot].boot);
+}
+
+static void
+return_to_shipped(struct journal *j)
+{
+	if (j->progress.has_moved)
+		j->progress.at = j->progress.shipped;
+	j->progress.has_moved = false;
+	j->reached = (struct stamp){0};
+}
+
+/* Return whether the position was rewound for an entry that was only unavailable. */
+static bool
+has_shipped_returned(struct journal *j)
+{
+	const struct journal_progress *p = &j->progress;
+	struct stamp at, shipped;
+
+	if (!p->has_moved || !stamp_parse(&shipped, p->shipped.stored))
+		return (false);
+	(void)stamp_parse(&at, p->at.stored);
+	return ((stamp_same_boot(&at, &shipped) ?
+			stamp_precedes(&at, &shipped) :
+			!boots_is_finished(&p->at, shipped.boot)) &&
+	    outline_find(&j->outline, &shipped) != ENTRY_ABSENT);
+}
+
+/* Return whether the filters have searched past a boot that has appeared only since. It
+ * can still be read in its turn, because no entry of a later boot is stored. */
+static bool
+has_passed_boot(const struct journal *j)
+{
+	const struct journal_progress *p = &j->progress;
+	struct stamp at, shipped;
+
+	(void)stamp_parse(&shipped, p->shipped.stored);
+	if (!p->has_moved || !p->at.has_boots ||
+	    !stamp_parse(&at, p->at.stored) || stamp_same_boot(&at, &shipped) ||
+	    boots_is_finished(&p->shipped, at.boot))
+		return (false);
+	for (size_t i = 0; i < j->outline.nboots; i++) {
+		const struct stamp *boot = &j->outline.boots[i];
+
+		if (!stamp_same_boot(boot, &at) &&
+		    !boots_is_finished(&p->at, boot->boot) &&
+		    (stamp_same_boot(boot, &shipped) ||
+			strcmp(at.boot, boots_running()) == 0))
+			return (true);
+	}
+	return (false);
+}
+
+/* Check that the journal continues from the position, and rewind that if it does not. */
+static enum bk_status
+check_position(struct journal *j)
+{
+	struct stamp at;
+
+	if (has_shipped_returned(j) || has_passed_boot(j)) {
+		return_to_shipped(j);
+		j->has_rewound = false;
+	}
+	if (!stamp_parse(&at, j->progress.at.stored) ||
+	    outline_find(&j->outline, &at) != ENTRY_ABSENT ||
+	    j->outline.is_stale || outline_has_successor(&j->outline, &at))
+		return (BK_OK);
+	if (!rewind_is_needed(&j->outline, &j->progress.at))
+		return (BK_OK);
+	j->has_rewound = j->needs_ledger = true;
+	return_to_shipped(j);
+	return (
+	    rewind_position(j->s, j->o, &j->outline, plan_move_position(j)));
+}
+
+/* The functions below plan a round. Those that return a status block. */
+
+/* A dependence on the indexes is reported only by the run that starts the log. */
+static void
+warn_of_limit(struct journal *j)
+{
+	const char *limit = NULL;
+
+	if (j->outline.has_several_machines && *j->progress.at.stored != '\0')
+		limit =
+		    "the journal has several machines, so entries that arrive late or "
+		    "have a slow clock are skipped; ship each machine's files to its own log";
+	else if (!j->last.exists &&
+	    (j->outline.is_opaque || filter_uses_indexes(&j->filter, false)))
+		limit =
+		    "this journal or filter can be read only through the indexes of "
+		    "journalctl, which may omit entries after a power cut";
+	if (limit != NULL && !j->has_warned_of_limit)
+		bk_log(BK_LOG_WARNING, "%s: %s", j->o->target, limit);
+	j->has_warned_of_limit |= limit != NULL;
+}
+
+/* Warn of the entries that this round may miss. */
+static enum bk_status
+check_sources(struct journal *j)
+{
+	if (j->files.log == NULL)
+		j->files = (struct journal_files){.log = j->o->target,
+		    .stored_until = (int64_t)MIN(j->skipper.position.realtime,
+					INT64_MAX / 1000) *
+			1000,
+		    .known_until = j->last.exists ?
+			(MIN(j->last.created, bk_wall_ms()) + 1) * BK_MS :
+			INT64_MAX};
+	warn_of_limit(j);
+	return (journal_files_check(&j->files, &j->child, &j->progress.at));
+}
+
+enum bk_status
+plan_update_outline(struct journal *j)
+{
+	enum bk_status status = outline_update(&j->outline, &j->child);
+
+	if (status == BK_OK && j->outline.is_opaque && !journal_mixes_boots(j))
+		status = boots_query(&j->outline, &j->child, &j->progress.at);
+	if (status == BK_OK && journal_mixes_boots(j)) {
+		j->needs_ledger |= j->progress.at.has_boots;
+		j->progress.at.has_boots = false;
+		j->progress.at.nboots = 0;
+	} else if (status == BK_OK) {
+		boots_infer(&j->outline, &j->o->operands, &j->progress.at);
+	}
+	return (status);
+}
+
+/* Return whether the journal has lost entries that follow the position. */
+static bool
+locate_position(struct journal *j)
+{
+	struct stamp *at = &j->skipper.position;
+	enum presence presence = outline_find(&j->outline, at);
+	bool is_lost = j->skipper.active && presence == ENTRY_ABSENT &&
+	    !j->outline.is_stale &&
+	    !boots_is_finished(&j->progress.at, at->boot) &&
+	    !outline_has_successor(&j->outline, at);
+
+	/* The sequence number may now belong to another entry. */
+	if (presence == ENTRY_RENUMBERED || is_lost)
+		*at->sequence = '\0';
+	return (is_lost);
+}
+
+static enum bk_status
+plan_round(struct journal *j)
+{
+	bool lists = j->outline.is_stale || bk_clock_now() >= j->next_list;
+	enum bk_status status;
+
+	if (lists) {
+		j->outline.is_stale = true;
+		j->next_list = bk_clock_now() + LIST_TIME;
+	}
+	if ((status = plan_update_outline(j)) == BK_OK &&
+	    !journal_is_streamed(j))
+		status = check_position(j);
+	else if (status == BK_OK && has_passed_boot(j))
+		return_to_shipped(j);
+	if (status != BK_OK)
+		return (status);
+	skipper_init(&j->skipper, &j->progress.at);
+	j->boots = boots_plan(&j->outline, &j->progress.at);
+	j->boot = 0;
+	j->is_lost = !journal_is_streamed(j) && locate_position(j);
+	return (lists ? check_sources(j) : BK_OK);
+}
+
+static void
+plan(void *arg)
+{
+	struct journal *j = arg;
+	enum bk_status status =
+	    bk_fiber_cancelled() ? BK_ECANCELED : plan_round(j);
+
+	if (bk_fiber_cancelled())
+		return;
+	j->state = MUST_START;
+	if (status != BK_OK && j->child.exit == 0) {
+		bk_log(j->o->follow ? BK_LOG_WARNING : BK_LOG_ERROR,
+		    "%s: cannot compare the log with the journal: %s",
+		    j->o->target, bk_status_text(status));
+		j->child.exit = j->o->follow ? 0 : EX_TEMPFAIL;
+		j->next_poll = bk_clock_now() + LIST_TIME;
+		j->state = IDLE;
+	}
+	bk_timer_set(j->wake, 0);
+}
+
+enum bk_input_result
+plan_start(struct journal *j)
+{
+	if (!journal_is_drained(j))
+		return (BK_INPUT_WAIT);
+	j->state = PLANNING;
+	j->round_start = bk_clock_now();
+	j->next_poll = j->round_start + POLL_TIME;
+	if (bk_fiber_start(j->s->env, &j->planner, plan, j) != BK_OK)
+		return (journalctl_fail(&j->child, EX_OSERR, strerror(ENOMEM)));
+	return (BK_INPUT_WAIT);
+}

@@ -1,0 +1,241 @@
+/* round.c - reads the planned boots, and waits for the next round. */
+#include "bk-add/journal/journal_impl.h"
+
+#include "base/log.h"
+#include "bk-add/journal/members.h"
+
+#include <unistd.h>
+
+/* The least time between two rounds that must start processes for a filter. */
+#define SEARCH_TIME BK_SECOND
+/* A poll that is this late may have missed a whole file. */
+#define LATE_TIME (2 * BK_SECOND)
+
+void
+round_checkpoint(struct journal *j)
+{
+	if (!j->progress.has_moved || !j->is_unsaved || j->roll == NULL)
+		return;
+	j->is_unsaved = false;
+	j->saved_fingerprint = j->outline.fingerprint;
+	j->roll(j->roll_arg);
+}
+
+/* Sequence numbers prove that a vacuum has deleted nothing unread only if the files of
+ * all users are read. */
+static bool
+may_vanish(const struct journal *j)
+{
+	const struct outline *o = &j->outline;
+
+	if (geteuid() == 0 && j->o->operands.source.n == 0)
+		return (false);
+	for (size_t i = 0; i < o->nspans; i++)
+		if (!o->spans[i].file->seen.is_archived &&
+		    stamp_same_boot(&o->spans[i].last, &j->reached) &&
+		    !stamp_is_older(&o->spans[i].last, &j->reached))
+			return (false);
+	return (j->may_vanish || !(j->is_lost || j->has_rewound));
+}
+
+/* -F records its position after each rotation, before a vacuum can overtake it. */
+static enum bk_input_result
+end_round(struct journal *j)
+{
+	if (!j->o->follow || j->saved_fingerprint != j->outline.fingerprint)
+		round_checkpoint(j);
+	j->may_vanish = may_vanish(j);
+	j->state = j->o->follow ? IDLE : COMPLETE;
+	return (BK_INPUT_ITEM);
+}
+
+static enum bk_input_result
+await_change(struct journal *j)
+{
+	int64_t now = bk_clock_now();
+
+	if (now >= j->next_poll) {
+		j->may_vanish &= now < j->next_poll + LATE_TIME;
+		if (now >= j->next_list ||
+		    (outline_has_changed(&j->outline) &&
+			(j->outline.is_stale || merge_can_follow(&j->merge) ||
+			    now >= j->round_start + SEARCH_TIME)))
+			return (plan_start(j));
+		j->next_poll = now + POLL_TIME;
+	}
+	bk_timer_set(j->wake, j->next_poll - now);
+	return (BK_INPUT_WAIT);
+}
+
+static void
+warn_of_gap(struct journal *j)
+{
+	bool has_gap = (j->is_lost || j->has_rewound) && !j->may_vanish;
+
+	j->is_lost = j->has_rewound = j->may_vanish = false;
+	if (!has_gap)
+		return;
+	j->has_reported_loss = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: journal entries may be missing: the journal no longer has the "
+	    "last entry that was read; continuing with the unread ones that it has",
+	    j->o->target);
+}
+
+static enum bk_input_result
+start_boot(struct journal *j)
+{
+	const struct stamp *last;
+
+	if (j->outline.is_stale)
+		return (plan_start(j));
+	if (j->boot == j->boots.unread)
+		return (end_round(j));
+	last = &j->boots.all[j->boot];
+	if (stamp_same_content(last, &j->reached) &&
+	    last->number == j->reached.number) {
+		j->boot++;
+		return (BK_INPUT_ITEM);
+	}
+	j->state = READING;
+	return (
+	    merge_start(&j->merge, &j->skipper.position, &j->reached, last) ?
+		BK_INPUT_ITEM :
+		BK_INPUT_BAD);
+}
+
+/* Move the position past the entries that the filters have omitted. Those that --until
+ * omits may be wanted later. */
+static enum bk_input_result
+end_boot(struct journal *j)
+{
+	const struct stamp *last = &j->boots.all[j->boot];
+	struct stamp at;
+
+	merge_stop(&j->merge);
+	if (j->outline.is_stale)
+		return (plan_start(j));
+	if (!journal_is_drained(j))
+		return (BK_INPUT_WAIT);
+	(void)stamp_parse(&at, j->progress.at.stored);
+	if (!j->o->operands.has_end &&
+	    (!stamp_same_boot(&at, last) || stamp_is_older(&at, last))) {
+		warn_of_gap(j);
+		plan_finish_boots(j);
+		/* An absent boot may return with unread entries, unless it was finished
+		 * before a rewind. */
+		if (boots_is_finished(&j->progress.shipped, at.boot))
+			boots_finish_absent(&j->boots, j->progress.at.stored,
+			    &j->progress.at);
+		stamp_start_at(last, &j->progress.at);
+	} else if (stamp_is_older(last, &at) && stamp_same_boot(&at, last) &&
+	    strcmp(at.boot, boots_running()) == 0) {
+		/* New entries cannot be told from those that have expired in the log. */
+		j->is_lost &= !j->has_reported_loss;
+		j->has_rewound = false;
+		warn_of_gap(j);
+	}
+	j->reached = *last;
+	j->boot++;
+	j->state = MUST_START;
+	return (BK_INPUT_ITEM);
+}
+
+/* Prepare to store the first entry of a boot in this round. Each boot starts a ledger,
+ * whose position lists the earlier boots as finished. */
+static void
+enter_boot(struct journal *j)
+{
+	struct bk_journal_position *at = plan_move_position(j);
+	const struct bk_journal_position *shipped = &j->progress.shipped;
+
+	if (journal_is_streamed(j))
+		j->is_lost = !j->skipper.found && !j->has_streamed;
+	if (!journal_mixes_boots(j)) {
+		plan_finish_boots(j);
+		boots_finish_absent(&j->boots, at->stored, at);
+		boots_finish_absent(&j->boots, shipped->stored, at);
+	}
+	j->needs_ledger |= at->has_boots != shipped->has_boots ||
+	    at->nboots != shipped->nboots ||
+	    memcmp(at->boots, shipped->boots,
+		at->nboots * sizeof(*at->boots)) != 0;
+	j->progress.has_moved = false;
+	j->has_entered = true;
+	warn_of_gap(j);
+}
+
+static enum bk_input_result
+next_of_merge(struct journal *j, struct journalctl **source,
+    struct stamp *entry)
+{
+	enum bk_input_result result = merge_next(&j->merge, source, entry);
+
+	if (result == BK_INPUT_END)
+		j->state = MUST_END;
+	else if (result == BK_INPUT_WAIT && j->o->follow)
+		bk_timer_set(j->wake, POLL_TIME);
+	return (result);
+}
+
+/* Examine the next entry, and set j->source if it must be stored. */
+static enum bk_input_result
+read_entry(struct journal *j)
+{
+	const struct words *fields = &j->o->operands.fields;
+	struct journalctl *source = &j->child;
+	struct bk_bytes line;
+	struct stamp entry;
+	enum bk_input_result result = journal_is_streamed(j) ?
+	    stream_next(j, &entry) :
+	    next_of_merge(j, &source, &entry);
+
+	if (result != BK_INPUT_ITEM)
+		return (result == BK_INPUT_END ? BK_INPUT_ITEM : result);
+	(void)journalctl_peek(source, &line);
+	if (skipper_skips(&j->skipper, &entry)) {
+		journalctl_consume(source, line.len + 1);
+	} else {
+		if (!j->has_entered)
+			enter_boot(j);
+		if (fields->n > 0)
+			journalctl_consume(source,
+			    members_select(bk_buf_head(&source->output),
+				line.len, fields));
+		j->source = source;
+	}
+	j->has_streamed |= j->skipper.found || j->has_entered;
+	return (result);
+}
+
+enum bk_input_result
+round_next_line(struct journal *j, struct bk_bytes *line)
+{
+	enum bk_input_result result =
+	    j->child.exit == 0 ? BK_INPUT_ITEM : BK_INPUT_BAD;
+
+	while (result == BK_INPUT_ITEM && j->source == NULL)
+		switch (j->state) {
+		case MUST_PLAN:
+			return (plan_start(j));
+		case PLANNING:
+			return (BK_INPUT_WAIT);
+		case MUST_START:
+			j->has_entered = false;
+			result = journal_is_streamed(j) ? stream_start(j) :
+							  start_boot(j);
+			break;
+		case READING:
+			result = read_entry(j);
+			break;
+		case MUST_END:
+			result = end_boot(j);
+			break;
+		case IDLE:
+			return (await_change(j));
+		case COMPLETE:
+			return (BK_INPUT_END);
+		}
+	return (result == BK_INPUT_ITEM ? journalctl_peek(j->source, line) :
+					  result);
+}
