@@ -25,7 +25,7 @@ remove_cluster() {
 	stop b1
 	stop b2
 	rm -rf b? store east holes jobs journal key loss moved numbers.times packed \
-	    patterns sealed.export sealed-batches shipped spare tries
+	    patterns sealed.export sealed-batches searched shipped spare tries
 }
 
 # Checks the parts of a sample that a move, a restore and an import have written.
@@ -96,6 +96,13 @@ ship() {
 	[ $count -ge 2 ]
 }
 
+# Only the record of the search shows that a vacuum of the first boot is no loss.
+check_searched() {
+	rm "$(grep -rla MESSAGE=5 journal)"
+	run -0 bk-add --resume --journal searched -- -D journal MESSAGE=1 MESSAGE=11
+	[ "$(bk-read searched | jq -r .MESSAGE | xargs)" = '1 11' ]
+}
+
 @test "bk-add --journal continues exactly where each earlier release stopped" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
@@ -107,6 +114,7 @@ ship() {
 			[[ $output != *journal* ]]
 		done
 		bk-read boots | jq -r .MESSAGE | cmp - <(seq 15)
+		[ ! -e searched ] || check_searched
 		remove_cluster
 		count=$((count + 1))
 	done
