@@ -11,6 +11,8 @@
 
 /* How long a follower may be silent. journald wakes it at most 250 ms after a write. */
 #define FOLLOWER_TIME (500 * BK_MS)
+/* A new follower gets longer, or a busy machine would replace it in every round. */
+#define STARTUP_TIME (2 * BK_SECOND)
 
 struct span_reader {
 	const struct span *span;
@@ -84,8 +86,10 @@ start_reader(struct merge *m, struct span_reader *r)
 	r->state = r->uses_indexes || r->follows ? READING : SEEKING;
 	if (r->follows && journalctl_is_running(process_of(r)))
 		return (BK_INPUT_ITEM);
-	if (r->follows)
+	if (r->follows) {
 		*process_of(r) = r->child;
+		r->deadline = bk_clock_now() + STARTUP_TIME;
+	}
 	return (
 	    spawn(r, r->uses_indexes ? WITH_FILTER | WITH_MATCHES : 0, true));
 }

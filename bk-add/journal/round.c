@@ -55,7 +55,9 @@ await_change(struct journal *j)
 	int64_t now = bk_clock_now();
 
 	if (now >= j->next_poll) {
-		j->may_vanish &= now < j->next_poll + LATE_TIME;
+		if (now >= j->next_poll + LATE_TIME &&
+		    outline_has_rotated(&j->outline))
+			j->may_vanish = false;
 		if (now >= j->next_list ||
 		    (outline_has_changed(&j->outline) &&
 			(j->outline.is_stale || merge_can_follow(&j->merge) ||

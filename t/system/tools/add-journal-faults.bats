@@ -326,7 +326,8 @@ wrap_journalctl() {
 
 # ship_next: adds the next number, and waits until -F has stored it.
 ship_next() {
-	journal_send <<<$((++count))
+	count=$((count + 1))
+	journal_send <<<$count
 	wait_until 60 says "$(seq -s ' ' $count)"
 }
 
