@@ -112,6 +112,7 @@ search(void *arg)
 	bk_fiber_cancel(&j->planner);
 	journalctl_stop(&j->child);
 	merge_stop(&j->merge);
+	tail_stop(&j->tail);
 	bk_ingest_discard(j->feed);
 	j->source = NULL;
 	j->returned = 0;
@@ -219,6 +220,7 @@ journal_new(struct bk_runtime *s, const struct options *o,
 		.operands = &o->operands,
 		.readable = resume,
 		.arg = j}};
+	j->tail = (struct tail){.child = j->child, .filter = &j->filter};
 	if (j->wake != NULL)
 		return (j);
 	free(j);
@@ -233,6 +235,7 @@ journal_free(struct journal *j)
 	bk_fiber_cancel(&j->planner);
 	journalctl_stop(&j->child);
 	merge_stop(&j->merge);
+	tail_stop(&j->tail);
 	outline_fini(&j->outline);
 	filter_fini(&j->filter);
 	journal_files_fini(&j->files);

@@ -14,6 +14,7 @@
 #include "bk-add/journal/files.h"
 #include "bk-add/journal/journal.h"
 #include "bk-add/journal/merge.h"
+#include "bk-add/journal/tail.h"
 
 /* How often -F examines the known files, and how often journalctl looks for others. */
 #define POLL_TIME (200 * BK_MS)
@@ -58,6 +59,9 @@ struct journal {
 	struct journalctl child;
 	struct filter filter;
 	struct merge merge;
+	struct tail tail;
+	bool
+	    reads_tail; /* True while `tail` supplies entries, before `merge` does. */
 	struct skipper skipper;
 	/* The process whose next line is being stored, or NULL. */
 	struct journalctl *source;

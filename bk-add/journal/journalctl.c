@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define READ_SIZE 65536
+#define LARGE_PIPE_SIZE (1 << 20)
 
 enum bk_input_result
 journalctl_fail(struct journalctl *c, int status, const char *why)
@@ -132,6 +133,8 @@ start(struct journalctl *c, const char **argv)
 	if (pipe2(ends, O_CLOEXEC) == -1)
 		return (errno);
 	c->fd = ends[0];
+	if ((c->with & WITH_LARGE_PIPE) != 0)
+		(void)fcntl(c->fd, F_SETPIPE_SZ, LARGE_PIPE_SIZE);
 	/* Without this file, the diagnostics go to standard error. */
 	c->errors = memfd_create("journalctl", MFD_CLOEXEC);
 	error = spawn(c, argv, ends[1]);

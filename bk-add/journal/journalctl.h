@@ -20,6 +20,8 @@ enum {
 	WITH_FILE = 32, /* Standard input is the descriptor `file`. */
 	/* A failure only sets `has_failed`, and no diagnostics are logged. */
 	MAY_FAIL = 64,
+	WITH_LARGE_PIPE =
+	    128, /* The process can run far ahead of its reader. */
 };
 
 /* A sequence of journalctl processes, of which at most one runs at a time. */

@@ -37,6 +37,7 @@ return_to_shipped(struct journal *j)
 		j->progress.at = j->progress.shipped;
 	j->progress.has_moved = false;
 	j->reached = (struct stamp){0};
+	tail_stop(&j->tail);
 }
 
 /* Return whether the position was rewound for an entry that was only unavailable. */
@@ -168,6 +169,9 @@ locate_position(struct journal *j)
 	    !boots_is_finished(&j->progress.at, at->boot) &&
 	    !outline_has_successor(&j->outline, at);
 
+	/* A running journalctl may overlook the files that a flush has created. */
+	if (presence == ENTRY_RENUMBERED)
+		tail_stop(&j->tail);
 	/* The sequence number may now belong to another entry. */
 	if (presence == ENTRY_RENUMBERED || is_lost)
 		*at->sequence = '\0';
@@ -195,6 +199,11 @@ plan_round(struct journal *j)
 	j->boots = boots_plan(&j->outline, &j->progress.at);
 	j->boot = 0;
 	j->is_lost = !journal_is_streamed(j) && locate_position(j);
+	if (journal_is_streamed(j))
+		tail_stop(&j->tail);
+	else if (lists && j->o->follow)
+		tail_start(&j->tail);
+	tail_advance(&j->tail, j->progress.at.stored);
 	return (lists ? check_sources(j) : BK_OK);
 }
 

@@ -54,6 +54,7 @@ await_change(struct journal *j)
 {
 	int64_t now = bk_clock_now();
 
+	tail_advance(&j->tail, j->progress.at.stored);
 	if (now >= j->next_poll) {
 		if (now >= j->next_poll + LATE_TIME &&
 		    outline_has_rotated(&j->outline))
@@ -100,6 +101,9 @@ start_boot(struct journal *j)
 		return (BK_INPUT_ITEM);
 	}
 	j->state = READING;
+	j->reads_tail = j->is_lost && stamp_same_boot(last, &j->tail.passed);
+	if (j->reads_tail)
+		j->is_lost = false;
 	return (
 	    merge_start(&j->merge, &j->skipper.position, &j->reached, last) ?
 		BK_INPUT_ITEM :
@@ -167,13 +171,34 @@ enter_boot(struct journal *j)
 	warn_of_gap(j);
 }
 
+/* Find the next deleted entry. After the last one, decide whether any is lost. */
+static bool
+next_of_tail(struct journal *j, struct stamp *entry)
+{
+	if (!j->reads_tail)
+		return (false);
+	if (tail_next(&j->tail, &j->outline, entry)) {
+		j->skipper.active = false;
+		return (true);
+	}
+	j->reads_tail = false;
+	j->is_lost = !tail_has_closed_gap(&j->tail, &j->outline);
+	if (j->has_entered)
+		warn_of_gap(j);
+	return (false);
+}
+
 static enum bk_input_result
 next_of_merge(struct journal *j, struct journalctl **source,
     struct stamp *entry)
 {
-	enum bk_input_result result = merge_next(&j->merge, source, entry);
+	enum bk_input_result result;
 
-	if (result == BK_INPUT_END)
+	if (next_of_tail(j, entry)) {
+		*source = &j->tail.child;
+		return (BK_INPUT_ITEM);
+	}
+	if ((result = merge_next(&j->merge, source, entry)) == BK_INPUT_END)
 		j->state = MUST_END;
 	else if (result == BK_INPUT_WAIT && j->o->follow)
 		bk_timer_set(j->wake, POLL_TIME);

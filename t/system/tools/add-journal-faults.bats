@@ -368,3 +368,52 @@ ships_without_process() {
 	bk-read log | jq -e '.MESSAGE == "later"'
 	[ ! -s add.log ]
 }
+
+# follow_and_suspend: starts -F, and suspends it once it has stored the first number. Its
+# journalctl for the newest entries goes on, and has the process id $tail.
+follow_and_suspend() {
+	# shellcheck disable=SC2016 # for the script
+	wrap_journalctl '[[ $* != *"--follow --lines=0"* ]] || echo $$ >tail'
+	reboot_journald
+	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
+	wait_until 60 test -s tail
+	tail=$(<tail)
+	wait_until 60 has_caught_up "$tail"
+	journal_say 1
+	wait_until 60 says 1
+	suspend_process add
+}
+
+# has_caught_up PID: this journalctl is waiting for further entries.
+has_caught_up() {
+	[[ $(cut -d ' ' -f 2,3 "/proc/$1/stat") = '(journalctl) S' ]]
+}
+
+@test "-F stores the entries that a vacuum deletes right after their arrival" {
+	follow_and_suspend
+	seq 2 199 | journal_send
+	wait_until 60 journal_has 199
+	say_other omitted
+	journal_ctl --rotate
+	journal_say 200
+	wait_until 60 has_caught_up "$tail"
+	journal_ctl --vacuum-size=1
+	run -1 journal_has 199
+	kill -CONT "${pid[add]}"
+	wait_until 60 says "$(seq -s ' ' 200)"
+	[ ! -s add.log ]
+}
+
+@test "-F still warns if a vacuum deletes entries before any journalctl has read them" {
+	follow_and_suspend
+	journal_say 2
+	journal_ctl --rotate
+	wait_until 60 has_caught_up "$tail"
+	kill -STOP "$tail"
+	journal_say 3
+	journal_ctl --rotate --vacuum-size=1
+	journal_say 4
+	kill -CONT "$tail" "${pid[add]}"
+	wait_until 60 says '1 2 4'
+	[ "$(grep -c 'entries may be missing' add.log)" -eq 1 ]
+}
