@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east holes jobs journal key loss moved numbers.times packed \
+	rm -rf b? store east holes jobs journal jumped key loss moved numbers.times packed \
 	    patterns sealed.export sealed-batches searched shipped spare tries
 }
 
@@ -44,6 +44,13 @@ check_transfers() {
 	bk-ledger delete -y restored defaults
 }
 
+# The first ledger is dated 40 years back, but the history shows that the clock jumped.
+check_jumped() {
+	local -x BK_CLUSTER=local:$dir/jumped
+	prints_nothing bk-ledger truncate -n --older 10000d log
+	[ "$(bk-ledger truncate -n --older 1ms log | wc -l)" -eq 1 ]
+}
+
 @test "the ledgers of each earlier release can be read and appended to" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
@@ -60,6 +67,7 @@ check_transfers() {
 		[ ! -e sealed-batches ] ||
 		    bk-read --seal key -n +7 sealed-batches | cmp - <(seq 8 5000)
 		[ ! -e moved ] || check_transfers
+		[ ! -e jumped ] || check_jumped
 		bk-read --verify numbers bytes open
 		bk-ledger check
 		remove_cluster
