@@ -373,11 +373,11 @@ ships_without_process() {
 # journalctl for the newest entries goes on, and has the process id $tail.
 follow_and_suspend() {
 	# shellcheck disable=SC2016 # for the script
-	wrap_journalctl '[[ $* != *"--follow --lines=0"* ]] || echo $$ >tail'
+	wrap_journalctl '[[ $* != *"--follow --lines=0"* ]] || echo $$ >tail.pid'
 	reboot_journald
 	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
-	wait_until 60 test -s tail
-	tail=$(<tail)
+	wait_until 60 test -s tail.pid
+	tail=$(<tail.pid)
 	wait_until 60 has_caught_up "$tail"
 	journal_say 1
 	wait_until 60 says 1

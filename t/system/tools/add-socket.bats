@@ -37,13 +37,13 @@ survives_outage() {
 	wait_until 60 listens "$at"
 	stop b1
 	for sender in a b c d; do
-		lines_of $sender >$sender
-		start $sender socat -u "OPEN:$sender" "TCP:127.0.0.1:$at"
+		lines_of $sender >$sender.in
+		start $sender socat -u "OPEN:$sender.in" "TCP:127.0.0.1:$at"
 	done
 	wait_until 60 has_lines "$1" 4 'received: waiting'
 	start_bookie b1
 	wait_until 120 has_entries 24000
-	bk-read received | sort -s -k 1,1 | cmp - <(cat a b c d)
+	bk-read received | sort -s -k 1,1 | cmp - <(cat {a..d}.in)
 }
 
 # bats test_tags=root,extra
