@@ -131,7 +131,7 @@ struct parser {
 	bool follow, has_cursor;
 };
 
-/* Append the concatenation of `prefix`, `name`, and "=value" unless that is NULL. */
+/* Append the word PREFIXNAME=VALUE, or PREFIXNAME if `value` is NULL. */
 static void
 add_word(struct words *w, const char *prefix, const char *name,
     const char *value)

@@ -13,7 +13,7 @@
 
 #define MOVED "moved"
 
-/* The file counts even if a crash leaves it empty. */
+/* The file marks the store as moved even if a crash leaves the file empty. */
 int
 bk_lmdb_mark_moved(const char *dir, const char *uri)
 {
