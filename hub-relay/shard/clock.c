@@ -28,15 +28,16 @@ shard_clock_set_ms(const struct shard *s)
 	return (s->set_ms);
 }
 
-void
+bool
 shard_start_clock(struct shard *s)
 {
 	int64_t offset = claim_clock_offset(s->claim);
 
-	s->timeline = s->hub->timeline;
+	s->timeline = bk_timeline_copy(&s->hub->timeline);
 	s->ahead_ms = offset > 0 ? offset : 0;
 	s->set_ms = s->opened_ms = bk_wall_ms() + offset;
 	s->epoch_ms = s->opened_ms - bk_now(s->hub->runtime->env) / BK_MS;
+	return (s->timeline != NULL);
 }
 
 /* Move the clock, and keep the remaining delays and reservations of all jobs. */
@@ -83,16 +84,22 @@ shard_follow_clock(struct shard *s, int64_t epoch_ms)
 	 * only to undo its own jumps. */
 	int64_t step_ms = MAX(epoch_ms - s->epoch_ms, -s->jumped_ms);
 	int64_t before_ms;
+	struct bk_timeline *larger;
 
 	if (llabs(step_ms) <= SHARD_CLOCK_TOLERANCE_MS)
 		return;
+	/* The next comparison of the clocks tries again. */
+	if ((larger = bk_timeline_copy(s->timeline)) == NULL)
+		return;
+	free(s->timeline);
+	s->timeline = larger;
 	before_ms = shard_clock_ms(s);
 	move_clock(s, step_ms);
 	s->jumped_ms += step_ms;
 	s->highest_ms = MAX(s->highest_ms, before_ms);
 	s->set_ms = before_ms + step_ms;
 	s->ahead_ms = MAX(s->set_ms - bk_wall_ms(), 0);
-	bk_timeline_step(&s->timeline,
+	bk_timeline_step(s->timeline,
 	    (struct bk_clock_step){.before_ms = before_ms,
 		.after_ms = s->set_ms});
 }
@@ -112,8 +119,7 @@ struct bk_age
 shard_age(const struct shard *s, int64_t date_ms)
 {
 	int64_t now_ms = shard_clock_ms(s), local_ms = now_ms - s->ahead_ms;
-	struct bk_age age =
-	    bk_timeline_age(&s->timeline, now_ms, date_ms, true);
+	struct bk_age age = bk_timeline_age(s->timeline, now_ms, date_ms, true);
 
 	/* A local clock that was behind may have been corrected. */
 	if (s->ahead_ms > 0)

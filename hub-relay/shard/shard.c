@@ -293,8 +293,7 @@ shard_open(struct hub *hub, struct claim *claim,
 	s->arg = arg;
 	s->observer = hub->observer;
 	LIST_INIT(&s->deferred);
-	shard_start_clock(s);
-	if (!create_parts(s)) {
+	if (!shard_start_clock(s) || !create_parts(s)) {
 		s->claim = NULL;
 		shard_free(s);
 		return (NULL);
@@ -337,6 +336,7 @@ shard_free(struct shard *s)
 	ops->timer_free(s->ending);
 	bk_buf_fini(&s->scratch);
 	bk_buf_fini(&s->scratch2);
+	free(s->timeline);
 	free(s);
 }
 

@@ -325,7 +325,7 @@ struct shard {
 	int64_t ahead_ms;
 	/* The jumps of the store's clock before the shard was opened, and those
 	 * of shard_clock_ms() since. */
-	struct bk_timeline timeline;
+	struct bk_timeline *timeline;
 	int64_t opened_ms;   /* the first value of shard_clock_ms() */
 	int64_t set_ms;      /* its value after the last jump, or opened_ms */
 	int64_t highest_ms;  /* its highest value before any jump, or 0 */
@@ -433,7 +433,8 @@ void shard_forget_topic(struct shard *s, uint32_t topic);
 
 /* clock.c */
 
-void shard_start_clock(struct shard *s);
+/* Return false if there is not enough memory. */
+bool shard_start_clock(struct shard *s);
 /* Return shard_age() in the form that retention.h needs. */
 struct retention_clock shard_retention_clock(const struct shard *s);
 

@@ -23,11 +23,21 @@ uses_under_8_mb() {
 	[ "$kb" -lt 8192 ]
 }
 
-@test "an idle bookie and an idle hub each use less than 8 MB of memory" {
+idle_daemons_are_small() {
 	stop_filling_memory
 	region
 	bk-add -m hi t
 	hub-pub -m hi t
 	uses_under_8_mb b1
 	uses_under_8_mb h1
+}
+
+# bats test_tags=store:local
+@test "an idle bookie and an idle hub each use less than 8 MB of memory" {
+	idle_daemons_are_small
+}
+
+# bats test_tags=store:zk
+@test "the same limit holds on ZooKeeper, where a hub has more shards" {
+	idle_daemons_are_small
 }

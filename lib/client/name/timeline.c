@@ -6,6 +6,18 @@
 #include <string.h>
 #include <sys/param.h>
 
+struct bk_timeline *
+bk_timeline_copy(const struct bk_timeline *t)
+{
+	size_t used =
+	    offsetof(struct bk_timeline, spans) + t->n * sizeof(t->spans[0]);
+	struct bk_timeline *copy = malloc(used + sizeof(t->spans[0]));
+
+	if (copy != NULL)
+		memcpy(copy, t, used);
+	return (copy);
+}
+
 static void
 remove_span(struct bk_timeline *t, size_t i)
 {

@@ -56,6 +56,10 @@ struct bk_clock_step {
 	int64_t before_ms, after_ms, passed_ms, unseen_ms;
 };
 
+/* Return an allocated copy, or NULL. To save memory, the copy is truncated: it has
+ * space for only one more span, and must not be copied by assignment. */
+struct bk_timeline *bk_timeline_copy(const struct bk_timeline *t);
+
 /* In these functions, `now_ms` is the present date of the store's clock. */
 
 void bk_timeline_step(struct bk_timeline *t, struct bk_clock_step step);
