@@ -7,6 +7,8 @@
 #include "meta/chain/chain.h"
 
 #include <errno.h>
+#include <event2/event.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #define DEFAULT_TIMEOUT (60 * BK_SECOND)
@@ -123,6 +125,16 @@ bk_api_need_runtime(struct bk_api_call *call)
 	return (result);
 }
 
+/* Return whether the dynamic linker has bound libevent's names to another library, which
+ * can happen if libbk was built without libevent's archive. libev defines only the first
+ * of these two functions. */
+static bool
+is_libevent_shadowed(void)
+{
+	return (strtoul(event_get_version(), NULL, 10) !=
+	    event_get_version_number() >> 24);
+}
+
 int
 bk_connect(const char *settings, struct bk_connection **connection)
 {
@@ -131,6 +143,11 @@ bk_connect(const char *settings, struct bk_connection **connection)
 	int result;
 
 	*connection = NULL;
+	if (is_libevent_shadowed())
+		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
+		    "libev or a similar library hides the functions of "
+		    "libevent; rebuild libbk with libevent_core.a, or load "
+		    "libevent_core first"));
 	if ((why = bk_isolation_init()) != NULL)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
 		    "cannot initialize the library: %s", why));
