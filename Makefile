@@ -16,8 +16,8 @@
 # V=1 prints the commands. DEV=1 enables all warnings and makes them errors. SAN=1
 # builds with sanitizers into build/san. CC, CFLAGS, LDFLAGS and LDLIBS work as usual.
 # DEBUG_INFO= omits the debugging information, which saves a quarter of the build's time.
-# musl lacks makecontext(), so it needs LDLIBS=-lucontext. EMBEDDED= links libbk with
-# shared dependencies, for a system whose archives are not position-independent.
+# musl lacks makecontext(), so it needs LDLIBS=-lucontext. libbk(3) describes the
+# variables EMBEDDED and LICENSES.
 #
 # Sources are found by folder, so a new file needs no change here:
 #   lib/LAYER/[PART/]*.c, lib/LAYER/*.proto       the programs' private library
@@ -121,9 +121,20 @@ endif
 long_size := $(shell echo __SIZEOF_LONG__ | $(CC) $(CFLAGS) -E -P -)
 large_files = $(if $(filter 4,$(long_size)),-D_FILE_OFFSET_BITS=64)
 
+# Link-time optimization applies to the programs. libbk and the tests rename or wrap
+# symbols, which needs machine code, so each object must contain that too. With a
+# compiler that cannot produce both, the optimization is turned off.
+ifneq ($(filter -flto%,$(CC) $(CPPFLAGS) $(CFLAGS)),)
+machine_code := $(shell $(CC) -Werror -flto -ffat-lto-objects -S -o /dev/null -x c \
+	/dev/null 2>/dev/null && echo -ffat-lto-objects || echo -fno-lto)
+$(BUILD)/t/%: private LIBS += -fno-lto
+endif
+remove_lto = -R '.gnu.lto_*' -R '.gnu.debuglto_*' -R .llvm.lto
+
 gen = $(BUILD)/gen
 compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
-	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(CFLAGS)) -fPIC -pthread
+	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(CFLAGS) $(machine_code)) \
+	-fPIC -pthread
 # Each library keeps only the functions and data that its users can reach.
 sections = -ffunction-sections -fdata-sections
 link = $(CC) $(sanitize) $(sanitize_ldflags) $(counters_ldflags) $(CFLAGS) $(LDFLAGS) \
@@ -318,14 +329,22 @@ redirected = stdin stderr exit sigaction srandom srand48 random drand48 \
 	crc32_iscsi crc32_gzip_refl
 isolation = $(call object,lib/api/isolation.c)
 
+no_libevent = warning: libbk does not include libevent_core.a, so it will not work in \
+	programs that use libev; see "Included libraries" in libbk(3)
+
+$(BUILD)/embedded: FORCE
+	$(call update,$(strip $(embedded_archives)))
+
 $(BUILD)/libbk.o $(BUILD)/libbk-shared.o: $(api_objects) $(private) lib/api/bk.map \
-    lib/api/prelink.ld $(embedded_archives)
+    lib/api/prelink.ld $(embedded_archives) $(BUILD)/embedded
+	$(if $(filter %/libevent_core.a,$^),,@echo '$@: $(no_libevent)' >&2)
 	$(call step,LINK) $(LD) -r --gc-sections --force-group-allocation \
 	    $(public:%=-u %) -o $@.used $(filter-out $(isolation),$(api_objects)) $(private) \
 	    $(if $(filter %-shared.o,$@),$(embedded_archives),$(static_archives))
 	@$(OBJCOPY) $(foreach s,$(redirected),--redefine-sym $s=bk_isolated_$s) $@.used
 	@$(LD) -r --force-group-allocation -T lib/api/prelink.ld -o $@ $@.used $(isolation)
 	@rm $@.used
+	@$(OBJCOPY) $(remove_lto) $@
 	@$(NM) -uP $@ | cut -d' ' -f1 >$@.imports
 	@$(OBJCOPY) --strip-unneeded-symbols=$@.imports $(public:%=-G %) $@
 
@@ -340,7 +359,7 @@ $(libbk_shared): $(BUILD)/libbk-shared.o
 $(BUILD)/lib/libbk.so: $(libbk_shared)
 	@ln -sf $(soname) $@
 
-$(BUILD)/lib/pkgconfig/bk.pc: lib/api/bk.pc.in Makefile
+$(BUILD)/lib/pkgconfig/bk.pc: lib/api/bk.pc.in Makefile $(BUILD)/embedded
 	@mkdir -p $(@D)
 	$(call step,SED) sed 's|@VERSION@|$(VERSION)|; s|@LIBS@|$(strip $(static_libs) \
 	    $(if $(COVER),-lgcov))|' $< >$@
@@ -604,7 +623,8 @@ place = $(strip \
 page_place = $(MANDIR)/man$(subst .,,$(suffix $(1)))/$(notdir $(1)).gz
 
 # The installed text files, as SOURCE:DESTINATION.
-texts = README:$(DOCDIR)/README $(completion).zsh:$(ZSHDIR)/_bk \
+texts = README:$(DOCDIR)/README LICENSE:$(DOCDIR)/LICENSE \
+	$(completion).zsh:$(ZSHDIR)/_bk \
 	$(foreach p,$(programs),$(completion).bash:$(BASHDIR)/$p \
 	    $(completion).fish:$(FISHDIR)/$p.fish) \
 	$(foreach f,$(pages),$f:$(call page_place,$f)) \
@@ -657,8 +677,13 @@ install-programs: all $(relinked)
 
 public_libdir = $(DESTDIR)$(PUBLIC_LIBDIR)
 
-# "install -s" would remove the symbols that a program needs from the archive.
+# A missing licence notice stops only a staged installation, which is meant for
+# distribution. "install -s" would remove the symbols that a program needs from the
+# archive.
 install-library: all
+	@notices=$$(lib/api/notices $$(cat $(BUILD)/embedded)) $(if $(DESTDIR),&&,;) \
+	    printf '%s\n' "$$notices" | \
+	    $(INSTALL) -D -m 644 /dev/stdin $(DESTDIR)$(DOCDIR)/NOTICES
 	$(INSTALL_PROGRAM) -D -m 644 $(libbk_shared) $(public_libdir)/$(soname)
 	ln -sf $(soname) $(public_libdir)/libbk.so
 	$(INSTALL) -m 644 $(libbk) $(public_libdir)/libbk.a
@@ -684,7 +709,7 @@ endef
 
 uninstall:
 	$(if $(is_live),$(stop_units))
-	rm -f $(addprefix $(DESTDIR),$(LIBDIR)/libbkprivate.so $(binaries)) \
+	rm -f $(addprefix $(DESTDIR),$(LIBDIR)/libbkprivate.so $(binaries) $(DOCDIR)/NOTICES) \
 	    $(addprefix $(public_libdir)/,$(soname) libbk.so libbk.a pkgconfig/bk.pc)
 	$(remove_old_library)
 	@for pair in $(texts) $(library_texts) $(page_links); do \

@@ -11,8 +11,9 @@ setup_file() {
 	export fresh=$BATS_FILE_TMPDIR/fresh
 	env -u GLIBC_TUNABLES mmdebstrap --quiet --variant=apt \
 	    --aptopt='Acquire::Retries "5"' bookworm "$fresh" >&2 &
-	# Optimization changes nothing in the packaging, and triples the compile time.
-	DEB_BUILD_OPTIONS=noopt env -u MAKEFLAGS -u GLIBC_TUNABLES \
+	# Optimization changes nothing in the packaging, and triples the compile time. The
+	# flags for link-time optimization are those that Ubuntu sets.
+	DEB_BUILD_OPTIONS='noopt optimize=+lto' env -u MAKEFLAGS -u GLIBC_TUNABLES \
 	    make -s -C "$top" deb >"$BATS_FILE_TMPDIR/log" 2>&1 || {
 		tail -n 40 "$BATS_FILE_TMPDIR/log"
 		return 1
@@ -73,6 +74,17 @@ as() {
 	cc -I. -o "$fresh/tmp/hello" hello.c -L. -lbk
 	inside useradd --create-home ann
 	as ann '/tmp/hello; [ "$(bk-read greetings)" = hello ]'
+}
+
+@test "both packages of libbk have the notice of each package that they were built with" {
+	local package source
+	for package in libbk1 libbk-dev; do
+		inside dpkg-query -W -f '${Built-Using}' $package | tr , '\n' >sources
+		grep zookeeper sources
+		while read -r source _ || [ -n "$source" ]; do
+			grep -xE "==== (lib)?${source#lib} ====" "$fresh/usr/share/doc/$package/NOTICES"
+		done <sources
+	done
 }
 
 # with_bookie SCRIPT: runs the script as the user bk while a bookie of the
