@@ -93,7 +93,7 @@ struct bk_item_batch {
 
 /* Diagnostics. */
 
-/* Return the version of the library, such as "0.2.0". */
+/* Return the version of the library, such as "0.3.0". */
 const char *bk_version(void);
 /* Return a short, static description of a result. */
 const char *bk_strerror(int result);
