@@ -13,6 +13,9 @@
 #
 # t/README describes the other test targets.
 #
+# ZooKeeper's C client is used if it is found, also through CPPFLAGS and LDFLAGS.
+# ZOOKEEPER=yes makes its absence an error, and ZOOKEEPER=no leaves it out.
+#
 # V=1 prints the commands. DEV=1 enables all warnings and makes them errors. SAN=1
 # builds with sanitizers into build/san. CC, CFLAGS, LDFLAGS and LDLIBS work as usual.
 # DEBUG_INFO= omits the debugging information, which saves a quarter of the build's time.
@@ -65,7 +68,7 @@ sanitize = -fsanitize=address,undefined -fno-sanitize-recover=all
 # These options, and static linking, halve the time that each process needs
 # to start and to search for leaks. With its symbols hidden, gcc's libubsan also
 # writes its reports to log_path, as libasan does.
-sanitize_ldflags := -no-pie $(if $(findstring clang,$(shell $(CC) --version)),, \
+sanitize_ldflags := -no-pie $(if $(findstring clang,$(shell $(CC) --version 2>/dev/null)),, \
 	-static-libubsan -Xlinker --exclude-libs=libubsan.a)
 endif
 # "make coverage" sets COVER. Only the product's sources get counters, and the tests that
@@ -103,9 +106,34 @@ warnings = -Wall -Wextra -Wpedantic -Wshadow -Wconversion \
 frame_limit = $(if $(SAN)$(filter t/%,$<),,-Wframe-larger-than=73728)
 endif
 
+# Other software keeps an address in the environment variable ZOOKEEPER.
+ifeq ($(origin ZOOKEEPER),command line)
+$(if $(filter-out yes no,$(ZOOKEEPER)),$(error ZOOKEEPER must be yes or no))
+endif
+ifeq ($(ZOOKEEPER),no)
+zookeeper_probe = no ZOOKEEPER=no is set
+else
+zookeeper_probe := $(shell NM='$(NM)' LDLIBS='$(LDLIBS)' lib/meta/zk/find-client $(CC) \
+	$(filter-out -fsanitize%,$(CPPFLAGS) $(CFLAGS) $(LDFLAGS)) 2>/dev/null)
+endif
+with_zookeeper = $(filter yes,$(firstword $(zookeeper_probe)))
+zookeeper_libs = $(if $(with_zookeeper),$(filter -%,$(zookeeper_probe)))
+zookeeper_archives = $(if $(with_zookeeper),$(filter %.a,$(zookeeper_probe)))
+zookeeper_embedded = $(patsubst lib%.a,%,$(notdir $(zookeeper_archives)))
+# report_zookeeper TEXT: a command that explains why the client is not used.
+report_zookeeper = printf '%s\n' >&2 '$(1): $(wordlist 2,99,$(zookeeper_probe)).' \
+	"A cluster of several machines needs ZooKeeper's single-threaded C client 3.7 or later."
+# These sources include the client's header.
+zookeeper_sources = $(patsubst %,t/unit/meta/%.c,meta_zk zk_dial zk_log) $(patsubst \
+	%,lib/meta/zk/%.c,meta_zk zk_acl zk_drive zk_log zk_request zk_response \
+	zk_session zk_verify)
+omitted_sources := $(if $(with_zookeeper),,$(zookeeper_sources))
+
 packages = libevent_core libevent_extra libprotobuf-c libsodium libbsd libmd \
 	libisal libzstd jansson lmdb
-LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) -lzookeeper_st -pthread $(LDLIBS)
+LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) $(zookeeper_libs) -pthread $(LDLIBS)
+# Exporting the variable would run pkg-config before .ci/install has installed it.
+unexport LIBS
 
 # Prints one short line for a build step, or its command if V=1.
 ifeq ($(V),1)
@@ -118,7 +146,7 @@ step =
 endif
 
 # A 32-bit system needs this definition for files and disks above 2 GiB.
-long_size := $(shell echo __SIZEOF_LONG__ | $(CC) $(CFLAGS) -E -P -)
+long_size := $(shell echo __SIZEOF_LONG__ | $(CC) $(CFLAGS) -E -P - 2>/dev/null)
 large_files = $(if $(filter 4,$(long_size)),-D_FILE_OFFSET_BITS=64)
 
 # Link-time optimization applies to the programs. libbk and the tests rename or wrap
@@ -142,7 +170,7 @@ link = $(CC) $(sanitize) $(sanitize_ldflags) $(counters_ldflags) $(CFLAGS) $(LDF
 
 # Sources and the files that are built from them.
 
-sources = $(wildcard $(1)/*.c $(1)/*/*.c)
+sources = $(filter-out $(omitted_sources),$(wildcard $(1)/*.c $(1)/*/*.c))
 all_sources := $(foreach d,$(PROGRAMS) lib/* t/*,$(call sources,$d))
 # "make fuzz" sets this variable to patterns for the sources that it needs.
 selected = %
@@ -212,7 +240,9 @@ test_archives = $(call archives,bk-bookied bk-ledger)
 .SECONDARY:
 .DELETE_ON_ERROR:
 
-all: $(private) $(private_shared) $(programs:%=$(BUILD)/bin/%) wire $(libbk_files)
+all: $(gen)/with_zookeeper.h $(private) $(private_shared) $(programs:%=$(BUILD)/bin/%) \
+    wire $(libbk_files)
+	$(if $(with_zookeeper),,@$(call report_zookeeper,Built without ZooKeeper))
 
 wire: $(BUILD)/lib/libbkwire.a $(wire_headers:lib/%=$(BUILD)/include/bkwire/%)
 
@@ -255,6 +285,20 @@ $(BUILD)/command: FORCE
 
 $(gen)/version.h: FORCE
 	$(call update,$(hash)define BK_VERSION "$(VERSION)")
+
+$(gen)/with_zookeeper.h: FORCE
+	$(if $(filter-out $(with_zookeeper),$(filter yes,$(ZOOKEEPER))), \
+	    @$(call report_zookeeper,Cannot build with ZOOKEEPER=yes); exit 69)
+	$(call update,$(hash)define BK_WITH_ZOOKEEPER $(if $(with_zookeeper),1,0))
+
+$(call object,$(filter lib/meta/open.c %/cluster_uri.c %/opt_help.c,$(all_sources))): \
+    $(gen)/with_zookeeper.h
+
+# This file changes when another client is found.
+$(BUILD)/zookeeper-client: FORCE
+	$(call update,$(zookeeper_libs) $(zookeeper_archives))
+
+$(call object,$(zookeeper_sources)) $(BUILD)/lib/pkgconfig/bk.pc: $(BUILD)/zookeeper-client
 
 -include $(shell find $(BUILD)/obj $(gen) -name '*.d' 2>/dev/null)
 
@@ -318,9 +362,10 @@ public = $(shell grep -o '\<bk_[a-z0-9_]*' lib/api/bk.map)
 # The object includes these dependencies if they have archives; see lib/api/isolation.h.
 # To stay small, libbk.a omits those whose names no unrelated library uses. libbsd comes
 # first, so that it does not replace functions of libc for the others.
-EMBEDDED = bsd md event_core zookeeper_st jansson lmdb protobuf-c sodium zstd
+EMBEDDED = bsd md event_core $(zookeeper_embedded) jansson lmdb protobuf-c sodium zstd
 embedded_static = $(filter-out lmdb protobuf-c sodium zstd,$(EMBEDDED))
-archive_of = $(wildcard $(shell $(CC) $(LDFLAGS) -print-file-name=lib$(1).a))
+archive_of = $(or $(filter %/lib$(1).a,$(zookeeper_archives)), \
+	$(wildcard $(shell $(CC) $(LDFLAGS) -print-file-name=lib$(1).a 2>/dev/null)))
 embedded_archives := $(foreach l,$(EMBEDDED),$(call archive_of,$l))
 static_archives = $(filter $(foreach l,$(embedded_static),%/lib$l.a),$(embedded_archives))
 static_libs = $(filter-out -lisal -levent_extra \
@@ -495,6 +540,11 @@ parallel = $(MAKE) --no-print-directory \
 	$(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 run_tests = BUILD=$(BUILD) t/run $(RUN_OPTIONS)
 
+# Only "make demo" and "make check" can do without ZooKeeper.
+check-rest check-release check-long check-vm check-all check-unit check-bats check-ops \
+    check-recipes check-interop check-deep explore coverage soak bench lint \
+    deb: export ZOOKEEPER = yes
+
 demo:
 	@.ci/install build
 	@$(parallel) all
@@ -576,7 +626,7 @@ explore:
 
 # The default omits the tests that use only other builds of the programs, or Apache's.
 coverage: TESTS = quick slow acceptance sim powerloss $(filter-out \
-	$(patsubst %,t/ops/%.bats,abi fibers html install libraries packages), \
+	$(patsubst %,t/ops/%.bats,abi fibers html install libraries packages zookeeper-client), \
 	$(wildcard t/ops/*.bats))
 coverage:
 	@.ci/install build test full
@@ -739,8 +789,9 @@ dist:
 	    gzip -9n >build/$(release).$$$$ && \
 	    mv build/$(release).$$$$ build/$(release).tar.gz
 
-deb: dist
+deb:
 	.ci/install build deb
+	@$(MAKE) --no-print-directory dist
 	rm -rf build/deb
 	mkdir build/deb
 	tar xf build/$(release).tar.gz -C build/deb

@@ -1,6 +1,7 @@
 /* open.c - open the metadata store backend that a cluster URI selects. */
 #include "meta/store/meta.h"
 #include "meta/store/meta_stores.h"
+#include "with_zookeeper.h"
 
 struct bk_meta *
 bk_meta_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
@@ -9,10 +10,15 @@ bk_meta_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 {
 	struct bk_meta *m;
 
+#if BK_WITH_ZOOKEEPER
 	if (uri->kind == BK_CLUSTER_ZK)
 		m = bk_meta_zk_open(loop, uri, config, status, why);
 	else
 		m = bk_meta_lmdb_open(loop, uri, config, status, why);
+#else
+	/* bk_cluster_uri_parse() has refused any other kind of URI. */
+	m = bk_meta_lmdb_open(loop, uri, config, status, why);
+#endif
 	if (m == NULL)
 		return (NULL);
 	m->on_state = on_state;

@@ -7,6 +7,7 @@
 #include "config/opt/common.h"
 #include "config/opt/opt_impl.h"
 #include "version.h"
+#include "with_zookeeper.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -198,8 +199,9 @@ void
 bk_opt_version(const struct bk_program *p)
 {
 	printf("%s %s\nbookie protocols 2 and 3; ledger metadata 1 to 3; "
-	       "crc32c by %s\n",
-	    p->name, BK_VERSION, crc_path());
+	       "crc32c by %s%s\n",
+	    p->name, BK_VERSION, crc_path(),
+	    BK_WITH_ZOOKEEPER ? "" : "; built without ZooKeeper");
 	exit(bk_close_stdout());
 }
 

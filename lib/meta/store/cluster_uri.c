@@ -7,6 +7,7 @@
  */
 #include "base/buf.h"
 #include "meta/store/meta.h"
+#include "with_zookeeper.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -243,15 +244,21 @@ int
 bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
     const char **why)
 {
+	bool is_zk = strncasecmp(text, "zk:", 3) == 0 ||
+	    strncasecmp(text, "zk+", 3) == 0;
+	bool is_pulsar =
+	    strncasecmp(text, PULSAR_SCHEME, strlen(PULSAR_SCHEME)) == 0;
 	int r = -1;
 
 	memset(uri, 0, sizeof(*uri));
 	if (strlen(text) > TEXT_MAX)
 		*why = "the cluster URI is longer than 20000 bytes";
-	else if (strncasecmp(text, "zk", 2) == 0 && strchr(":+", text[2]) &&
-	    text[2] != '\0')
+	else if (!BK_WITH_ZOOKEEPER && (is_zk || is_pulsar))
+		*why = "built without ZooKeeper; use local:DIR, or rebuild "
+		       "with ZooKeeper's C client 3.7 or later";
+	else if (is_zk)
 		r = parse_zk(text + 2, uri, why);
-	else if (strncasecmp(text, PULSAR_SCHEME, strlen(PULSAR_SCHEME)) == 0)
+	else if (is_pulsar)
 		r = parse_pulsar(text + strlen(PULSAR_SCHEME), uri, why);
 	else if (strncasecmp(text, "local:", 6) == 0)
 		r = parse_local(text + 6, uri, why);

@@ -13,11 +13,11 @@
 #include "meta/store/meta_queue.h"
 #include "meta/store/watch_table.h"
 #include "meta/zk/zk_acl.h"
+#include "meta/zk/zk_client.h"
 #include "meta/zk/zk_hosts.h"
 #include "meta/zk/zk_limits.h"
 
 #include <sys/types.h>
-#include <zookeeper/zookeeper.h>
 
 /* The maximum number of requests that may await a response from ZooKeeper at
  * once. A higher limit would add latency without raising throughput. */

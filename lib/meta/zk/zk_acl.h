@@ -11,8 +11,7 @@
 #define BK_ZK_ACL_H
 
 #include "meta/store/meta_call.h"
-
-#include <zookeeper/zookeeper.h>
+#include "meta/zk/zk_client.h"
 
 struct meta_zk;
 

@@ -6,11 +6,11 @@
 
 #include "base/log.h"
 #include "loop/core/loop.h"
+#include "meta/zk/zk_client.h"
 
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <zookeeper/zookeeper.h>
 
 #define REMEMBERED 16
 #define INTERVAL (60 * BK_SECOND)

@@ -1,6 +1,7 @@
 /* cluster_uri.c - tests of valid and invalid cluster URIs. */
 #include "meta/store/meta.h"
 #include "t/lib/tap.h"
+#include "with_zookeeper.h"
 
 #include <stdlib.h>
 
@@ -78,8 +79,8 @@ test_too_many_hosts(void)
 	test_invalid_uri(text, "too many hosts");
 }
 
-int
-main(void)
+static void
+test_zk_uris(void)
 {
 	test_zk_uri("zk://h/ledgers", "h:2181", "/ledgers", NULL);
 	test_zk_uri("zk://h1:2181,h2:2182/ledgers", "h1:2181,h2:2182",
@@ -100,13 +101,6 @@ main(void)
 	test_zk_uri("metadata-store:zk:h?a=/b", "h:2181", "/ledgers", NULL);
 	test_zk_uri("metadata-store:zk:h/p/q?a=b", "h:2181", "/p/q/ledgers",
 	    NULL);
-	test_local_uri("local:/var/lib/bk", "/var/lib/bk");
-	test_local_uri("LOCAL:here", "here");
-
-	test_invalid_uri("", "invalid cluster URI");
-	test_invalid_uri("zk", "invalid cluster URI");
-	test_invalid_uri("zks://h/l", "invalid cluster URI");
-	test_invalid_uri("etcd://h/l", "invalid cluster URI");
 	test_invalid_uri("metadata-store:oxia://h/l", "unsupported metadata");
 	test_invalid_uri("metadata-store:zk://h/l", "unsupported metadata");
 	test_invalid_uri("metadata-store:zk:", "missing host");
@@ -131,8 +125,23 @@ main(void)
 	test_invalid_uri("zk://[]/l", "invalid host");
 	test_invalid_uri("zk://[::1]2/l", "invalid port");
 	test_invalid_uri("zk://::1/l", "invalid host");
+	test_too_many_hosts();
+}
+
+int
+main(void)
+{
+	if (BK_WITH_ZOOKEEPER)
+		test_zk_uris();
+	else
+		test_invalid_uri("zk://h/l", "built without ZooKeeper");
+	test_local_uri("local:/var/lib/bk", "/var/lib/bk");
+	test_local_uri("LOCAL:here", "here");
+	test_invalid_uri("", "invalid cluster URI");
+	test_invalid_uri("zk", "invalid cluster URI");
+	test_invalid_uri("zks://h/l", "invalid cluster URI");
+	test_invalid_uri("etcd://h/l", "invalid cluster URI");
 	test_invalid_uri("local:", "missing directory");
 	test_long_uri();
-	test_too_many_hosts();
 	return (tap_done());
 }

@@ -668,7 +668,9 @@ main(int argc, char **argv)
 		return (c.meta == NULL ? 1 : meta_hold(&c, argv[2]));
 	}
 	test_embedded();
-	test_zookeeper();
+	/* t/run sets this variable if the client or the server is absent. */
+	if (getenv("BK_TEST_ZOOKEEPER_LACKS") == NULL)
+		test_zookeeper();
 	bk_loop_free(loop);
 	return (tap_done());
 }

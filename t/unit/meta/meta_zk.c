@@ -2,6 +2,7 @@
  * meta_zk.c - tests specific to ZooKeeper: lost connections, expired sessions,
  * credentials and path limits.
  *
+ * needs: ZooKeeper server
  * limit: 240 s
  */
 #include "t/lib/fixtures/zk_world.h"

@@ -1,6 +1,8 @@
 /*
  * zk_dial.c - tests of the reasons given when no ZooKeeper connection can be
  * made: the server is absent, silent, not ZooKeeper, or requires TLS or SASL.
+ *
+ * needs: ZooKeeper server
  */
 #include "t/lib/fixtures/zk_world.h"
 #include "t/lib/free_port.h"

@@ -1,4 +1,8 @@
-/* zk_log.c - tests of forwarding the ZooKeeper client's log lines. */
+/*
+ * zk_log.c - tests of forwarding the ZooKeeper client's log lines.
+ *
+ * needs: ZooKeeper client
+ */
 #include "meta/zk/zk_log.h"
 #include "base/log.h"
 #include "t/lib/tap.h"
