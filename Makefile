@@ -581,12 +581,12 @@ check-rest: prepare-full
 check-release: prepare-java
 	@$(parallel) fuzz
 	@$(parallel) system-tests SAN=1
-	@.ci/install lint
+	@.ci/install lint apache
 	.ci/lint
 	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) release
 
 check-long: prepare-java prepare-deep
-	@.ci/install recipes
+	@.ci/install recipes apache
 	$(run_tests) long powerloss-all zk acceptance ops recipes sim fuzz san
 
 check-vm:
@@ -596,6 +596,7 @@ check-vm:
 # These targets are shorthands for suites of t/run. The targets above include their cases.
 
 check-all: prepare-java
+	@.ci/install apache
 	$(run_tests) quick slow ops acceptance interop
 
 check-unit: prepare-quick
@@ -605,6 +606,7 @@ check-bats: prepare-full
 	$(run_tests) system
 
 check-ops: prepare-java
+	@.ci/install apache
 	$(run_tests) ops acceptance
 
 check-recipes: prepare-full

@@ -13,7 +13,7 @@ setup() {
 	start_hub h1
 }
 
-# bats test_tags=quick
+# bats test_tags=quick,zk-client
 @test "a signal handler interrupts each kind of call, and the handles stay usable" {
 	start_silent_store
 	start_scenario caller libbk_interrupt outage "$nowhere"$'\ntimeout 1h'
