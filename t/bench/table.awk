@@ -4,9 +4,9 @@
 # result, reference, the reference's result and the target. The target, such as ">= 2",
 # applies to the ratio if there is a reference and to the result otherwise.
 #
-# Runs that differ only in their results become one row, which shows the medians and the
-# 95% confidence interval of the runs' geometric mean. The verdict is "unclear" unless
-# the row's value and that whole interval are on the same side of the target.
+# Runs that differ only in their results become one row. Its results and its ratio are
+# geometric means, and its interval is the 95% confidence interval of that same mean. The
+# verdict is "unclear" unless the whole interval is on one side of the target.
 
 function line(name, text, result, reference, other, ratio, target, verdict, spread,  s) {
 	s = sprintf("%-13s %-39s %10s  %-16s %10s %5s  %-7s %-7s  %s", name, text,
@@ -15,18 +15,15 @@ function line(name, text, result, reference, other, ratio, target, verdict, spre
 	print s
 }
 
-function rounded(value, digits) {
-	return sprintf(value >= 10 ^ (digits - 1) ? "%.0f" : "%." digits "g", value)
+# A value and its interval must be rounded alike, which preserves their order.
+function rounded(value, is_ratio) {
+	return sprintf(is_ratio ? "%.2f" : value >= 1000 ? "%.0f" : "%.4g", value)
 }
 
-function median(values, row,  n, i, k, sorted) {
-	n = runs[row]
-	for (i = 1; i <= n; i++) {
-		for (k = i; k > 1 && sorted[k - 1] > values[row, i]; k--)
-			sorted[k] = sorted[k - 1]
-		sorted[k] = values[row, i]
-	}
-	return (sorted[int((n + 1) / 2)] + sorted[int(n / 2) + 1]) / 2
+function mean(values, row,  i, sum) {
+	for (i = 1; i <= runs[row]; i++)
+		sum += values[row, i]
+	return sum / runs[row]
 }
 
 # Returns the 97.5% quantile of Student's t distribution. Above ten degrees of freedom
@@ -36,18 +33,12 @@ function student(degrees,  quantiles) {
 	return degrees <= 10 ? quantiles[degrees] : 1.96 + 2.7 / degrees
 }
 
-# Sets low and high to the confidence interval of a row that has several runs.
-function estimate(row,  n, i, logs, mean, squares, margin) {
+# Returns half the width of the confidence interval around a row's mean logarithm.
+function margin(row, centre,  n, i, squares) {
 	n = runs[row]
-	for (i = 1; i <= n; i++) {
-		logs[i] = log(results[row, i] / others[row, i])
-		mean += logs[i] / n
-	}
 	for (i = 1; i <= n; i++)
-		squares += (logs[i] - mean) ^ 2
-	margin = student(n - 1) * sqrt(squares / (n - 1) / n)
-	low = exp(mean - margin)
-	high = exp(mean + margin)
+		squares += (log_results[row, i] - log_others[row, i] - centre) ^ 2
+	return n == 1 ? 0 : student(n - 1) * sqrt(squares / (n - 1) / n)
 }
 
 # The tolerance absorbs the rounding errors of log() and exp().
@@ -58,26 +49,27 @@ function meets(value, target,  words) {
 	return value <= words[2] * (1 + 1e-9)
 }
 
-function judge(value, target,  votes) {
+function judge(low, high, target,  votes) {
 	if (target == "")
 		return ""
-	votes = meets(value, target) + meets(low, target) + meets(high, target)
-	return votes == 3 ? "met" : votes == 0 ? "MISSED" : "unclear"
+	votes = meets(low, target) + meets(high, target)
+	return votes == 2 ? "met" : votes == 0 ? "MISSED" : "unclear"
 }
 
-function print_row(row,  field, result, other, value, spread) {
+function print_row(row,  field, is_ratio, result, other, centre, low, high, spread) {
 	split(row, field, FS)
-	result = median(results, row)
-	other = median(others, row)
-	low = high = value = result / other
-	if (runs[row] > 1) {
-		estimate(row)
-		spread = runs[row] ": " rounded(low, 3) " to " rounded(high, 3)
-	}
-	line(field[1], field[2], rounded(result, 4), field[3],
-	    field[3] == "" ? "" : rounded(other, 4),
-	    field[3] == "" ? "" : sprintf("%.2f", value), field[4],
-	    judge(value, field[4]), spread)
+	is_ratio = field[3] != ""
+	result = mean(log_results, row)
+	other = mean(log_others, row)
+	centre = result - other
+	low = exp(centre - margin(row, centre))
+	high = exp(centre + margin(row, centre))
+	if (runs[row] > 1)
+		spread = runs[row] ": " rounded(low, is_ratio) " to " rounded(high, is_ratio)
+	line(field[1], field[2], rounded(exp(result)), field[3],
+	    is_ratio ? rounded(exp(other)) : "",
+	    is_ratio ? rounded(exp(centre), is_ratio) : "", field[4],
+	    judge(low, high, field[4]), spread)
 }
 
 BEGIN { FS = "\t" }
@@ -86,8 +78,8 @@ BEGIN { FS = "\t" }
 	key = $1 FS $2 FS $4 FS $6
 	if (++runs[key] == 1)
 		order[++rows] = key
-	results[key, runs[key]] = $3 + 0
-	others[key, runs[key]] = $4 == "" ? 1 : $5 + 0
+	log_results[key, runs[key]] = log($3)
+	log_others[key, runs[key]] = $4 == "" ? 0 : log($5)
 }
 
 END {

@@ -26,22 +26,48 @@ verdict() {
 }
 
 @test "a benchmark row has a verdict only if the interval of its runs supports it" {
-	[ "$(verdict '<= 25' 21 19 20)" = '20 <= 25 met 3: 17.6 to 22.6' ]
-	[ "$(verdict '<= 15' 21 19 20)" = '20 <= 15 MISSED 3: 17.6 to 22.6' ]
-	[ "$(verdict '<= 22' 21 19 20)" = '20 <= 22 unclear 3: 17.6 to 22.6' ]
-	[ "$(verdict '>= 22' 21 19 20)" = '20 >= 22 unclear 3: 17.6 to 22.6' ]
-	[ "$(verdict '' 21 19 20)" = '20 3: 17.6 to 22.6' ]
+	[ "$(verdict '<= 25' 21 19 20)" = '19.98 <= 25 met 3: 17.65 to 22.63' ]
+	[ "$(verdict '<= 15' 21 19 20)" = '19.98 <= 15 MISSED 3: 17.65 to 22.63' ]
+	[ "$(verdict '<= 22' 21 19 20)" = '19.98 <= 22 unclear 3: 17.65 to 22.63' ]
+	[ "$(verdict '>= 22' 21 19 20)" = '19.98 >= 22 unclear 3: 17.65 to 22.63' ]
+	[ "$(verdict '' 21 19 20)" = '19.98 3: 17.65 to 22.63' ]
 	[ "$(verdict '<= 10' 10 10 10)" = '10 <= 10 met 3: 10 to 10' ]
 	# Every run meets the target, but the next one may well miss it.
-	[[ $(verdict '<= 3' 0.18 2.65 0.80) = '0.8 <= 3 unclear '* ]]
-	# One extreme run moves the interval away from the median.
-	[[ $(verdict '<= 9.9' 10 10 10 10 10 10 1 1 1 1 1) = '10 <= 9.9 unclear '* ]]
+	[[ $(verdict '<= 3' 0.18 2.65 0.80) = '0.7253 <= 3 unclear '* ]]
 }
 
 @test "a benchmark row compares each run with the reference of the same round" {
 	[ "$(verdict '>= 2' 30/10 300/100 3000/1000 9/3)" = \
-	    '165 peer 55 3.00 >= 2 met 4: 3 to 3' ]
+	    '124.9 peer 41.62 3.00 >= 2 met 4: 3.00 to 3.00' ]
 	[[ $(verdict '>= 2' 30/1000 300/100 3000/10) = '300 peer 100 3.00 >= 2 unclear '* ]]
+}
+
+# Reads rows of the table, and prints those whose value is outside their interval or
+# whose target has no verdict.
+inconsistent_rows() {
+	perl -ne 'print if / [<>]= \S++(?! +(met|MISSED|unclear)\b)/;
+	    next unless / \d+: /;
+	    my ($value, $low, $high) = /([\d.]+) +(?:[<>]= \S+ +\w+ +)?\d+: (\S+) to (\S+)$/;
+	    print unless defined $value && $low <= $value && $value <= $high'
+}
+
+@test "random benchmark rows show geometric means that lie inside their intervals" {
+	# A description holds the row's expected value, computed as the root of a product.
+	perl -e 'srand 1;
+	    for my $row (1 .. 3000) {
+		my ($size, $noise, $product) = (10 ** (rand(9) - 1), 10 ** -rand 6, 1);
+		my $peer = $row % 2 ? "peer" : "";
+		my $other = $size * 10 ** (rand(3) - 2);
+		my $vary = sub { $_[0] * (1 + $noise * rand(rand() < 0.3 ? 10 : 0.1)) };
+		my @runs = map [$vary->($size), $peer ? $vary->($other) : 1], 0 .. 1 + rand 20;
+		$product *= $_->[0] / $_->[1] for @runs;
+		my $mean = $product ** (1 / @runs);
+		print "$row\t$mean\t$_->[0]\t$peer\t$_->[1]\t>= 2\n" for @runs;
+	    }' | awk -f "$top/t/bench/table.awk" | tail -n +2 >table
+	[ "$(grep -c ' to ' table)" = 3000 ]
+	inconsistent_rows <table | diff /dev/null -
+	perl -ane 'print if $F[3] eq "peer" ? abs($F[5] - $F[1]) > 0.00501 :
+	    abs($F[2] / $F[1] - 1) > 0.000501' table | diff /dev/null -
 }
 
 # Copies t/bench/run into a tree whose measurements are named one to four.
@@ -92,7 +118,7 @@ recorded_rows() { sed '1,/^Name /d' t/bench/RESULTS | tr -s ' ' | paste -sd '|';
 	END
 	runs() { t/bench/run one | awk '$1 == "one" { print $2, $(NF - 4), $(NF - 3) }'; }
 	[ "$(runs | paste -sd '|')" = \
-	    'never unclear 9:|at-once met 3:|later met 4:|untargeted 5 3:' ]
+	    'never unclear 9:|at-once met 3:|later met 4:|untargeted 7.937 3:' ]
 	[ "$(BENCH_REPEAT=0 runs | paste -sd '|')" = \
-	    'never unclear 3:|at-once met 3:|later unclear 3:|untargeted 5 3:' ]
+	    'never unclear 3:|at-once met 3:|later unclear 3:|untargeted 7.937 3:' ]
 }
