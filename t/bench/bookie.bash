@@ -130,8 +130,7 @@ measure_ledgers() {
 }
 
 # bk-read prints an access log from a restarted bookie whose files are not in the page
-# cache. The reference reads the log's own file, also uncached. The second row repeats
-# bk-read, which then needs no disk.
+# cache. The reference reads the log's own file, also uncached.
 measure_cold_read() {
 	local file=$dir/access.log size cold
 	local -x BK_CLUSTER=local:$dir/store
@@ -149,7 +148,6 @@ measure_cold_read() {
 		cold=$(read_speed "$size")
 		compare "bytes/s, bk-read of an uncached log" "raw pread" \
 		    "$cold" "$("$tools/raw_read" "$file" "$size" | first)" ">= 0.3"
-		compare "the same" "from the cache" "$cold" "$(read_speed "$size")" ""
 	done
 	prints "$file" "$bin/bk-read" log || die "read-back"
 }

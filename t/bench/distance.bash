@@ -78,12 +78,11 @@ round_trips() {
 	    'BEGIN {n = (far - near) / rtt; printf "%.1f\n", n < 1 ? 1 : n}'
 }
 
-# trips_row KEY DESCRIPTION [TARGET]
+# trips_row KEY DESCRIPTION TARGET
 trips_row() {
-	report "$2" "$(round_trips "${elapsed[$1,0]}" "${elapsed[$1,$rtt]}")" "${3-}"
+	report "$2" "$(round_trips "${elapsed[$1,0]}" "${elapsed[$1,$rtt]}")" "$3"
 }
 
-# Times the commands that have a counterpart in kcat.
 time_transfers() {
 	local lines
 	lines=$(wc -l <"$dir/large")
@@ -92,7 +91,7 @@ time_transfers() {
 	clock add-large "$bin/bk-add" "large-$pass" "$dir/large"
 	clock read-large prints "$dir/large" "$bin/bk-read" "large-$pass"
 	"$bin/hub-sub" --hub "$distant_hub" -s s -c 0 "$pass" || die "hub-sub"
-	clock publish "$bin/hub-pub" --hub "$distant_hub" "$pass" "$dir/large"
+	"$bin/hub-pub" --hub "$distant_hub" "$pass" "$dir/large" || die "hub-pub"
 	clock receive prints "$dir/large" \
 	    "$bin/hub-sub" --hub "$distant_hub" -s s -c "$lines" "$pass"
 }
@@ -108,7 +107,6 @@ time_all_commands() {
 	clock read-ledgers prints "$dir/numbers" "$bin/bk-read" hourly
 	clock export prints "$dir/exported" "$bin/bk-ledger" export hourly
 	clock read-logs prints "$dir/numbers" "$bin/bk-read" --match 'app.*' -o '%s\n'
-	clock merge-logs prints "$dir/numbers" "$bin/bk-read" --match 'app.*' -o '%s\n' --merge
 	clock import import_copy
 	clock delete "$bin/bk-ledger" delete -q -y copy
 	clock check "$bin/bk-ledger" check
@@ -136,67 +134,11 @@ measure_round_trips() {
 		trips_row read-ledgers "bk-read, 100 ledgers" "<= 25"
 		trips_row export "bk-ledger export, 100 ledgers" "<= 30"
 		trips_row read-logs "bk-read, 100 logs in turn" "<= 40"
-		trips_row merge-logs "bk-read --merge, 100 logs"
 		trips_row import "bk-ledger import, 100 ledgers" "<= 100"
 		trips_row delete "bk-ledger delete, 100 ledgers" "<= 30"
 		trips_row check "bk-ledger check, 200 ledgers" "<= 50"
 		trips_row status "bk-ledger status, 200 ledgers" "<= 30"
-		trips_row publish "hub-pub, 108 MB"
 		trips_row receive "hub-sub, 108 MB" "<= 40"
-	done
-	reset_servers
-}
-
-# Times kcat on existing topics, and then our commands.
-time_both_sides() {
-	local codec
-	clock kcat-add-line produce -t lines -l "$dir/line"
-	clock kcat-read-line prints "$dir/line" kcat -b "$broker" -q -C -t single -o 0 -c 1
-	for codec in lz4 zstd; do
-		echo first | produce -t "$codec-$pass" || die "Kafka cannot create a topic"
-		clock "write-$codec" produce -t "$codec-$pass" -z $codec -l "$dir/large"
-		clock "read-$codec" prints "$dir/large" consume "$codec-$pass"
-	done
-	time_transfers
-}
-
-# faster_codec write|read: prints the key of Kafka's best run over the slow link.
-faster_codec() {
-	printf '%s %s\n' "${elapsed[$1-lz4,$rtt]}" "$1-lz4" \
-	    "${elapsed[$1-zstd,$rtt]}" "$1-zstd" | minimum | second
-}
-
-# distant_row TEXT KAFKA_KEY PROGRAM KEY: compares two times over the slow link.
-distant_row() {
-	compare "ms for Kafka to $1" "$3" "${elapsed[$2,$rtt]}" "${elapsed[$4,$rtt]}" ""
-}
-
-measure_kafka_wan() {
-	local routes=() proxy='' distant_hub broker advertised writing reading
-	local -A elapsed
-	local -x BK_CLUSTER
-	start_distant_cluster
-	advertised=127.0.0.1:$(t/lib/shell/free-port)
-	start_brokers
-	routes+=("${advertised#*:}" "${broker#*:}")
-	broker=$advertised
-	set_delay 0
-	await_brokers
-	produce -t single -l "$dir/line" || die "Kafka's first run"
-	produce -t lines -z lz4 -l "$dir/large" || die "Kafka's first run"
-	while next_round 3; do
-		both_passes time_both_sides
-		writing=$(faster_codec write) reading=$(faster_codec read)
-		trips_row kcat-add-line "round trips, kcat writes one line"
-		trips_row kcat-read-line "round trips, kcat reads one line"
-		trips_row "$writing" "round trips, kcat writes 108 MB"
-		trips_row "$reading" "round trips, kcat reads 108 MB"
-		distant_row "write one line" kcat-add-line bk-add add-line
-		distant_row "read one line" kcat-read-line bk-read read-line
-		distant_row "write 108 MB" "$writing" bk-add add-large
-		distant_row "read 108 MB" "$reading" bk-read read-large
-		distant_row "write 108 MB" "$writing" hub-pub publish
-		distant_row "read 108 MB" "$reading" hub-sub receive
 	done
 	reset_servers
 }

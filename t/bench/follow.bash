@@ -24,6 +24,11 @@ time_followed_lines() {
 	wait
 }
 
+# Stops the on-demand bookies, which would otherwise stay until they are idle.
+stop_local_bookies() {
+	"$bin/bk-ledger" bookies -o '%p\n' | grep -x '[1-9][0-9]*' | xargs -r kill
+}
+
 measure_follow() {
 	local times printed stored
 	local -x HOME XDG_STATE_HOME XDG_CONFIG_HOME

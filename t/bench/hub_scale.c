@@ -7,7 +7,6 @@
  *
  * - subscribe: subscribe each subscriber to each topic.
  * - publish: publish MESSAGES messages to the topics in rotation.
- * - deliver: like publish, with all subscribers of all topics connected.
  * - read: the first subscriber of each topic reads its backlog, MESSAGES in
  *   total.
  *
@@ -393,25 +392,6 @@ leave(void)
 }
 
 static double
-measure_deliver(void)
-{
-	struct phase p = {make_publish, published, opt.messages};
-	uint64_t before, i;
-	double seconds;
-
-	(void)attach();
-	before = run.delivered;
-	run.expected += opt.messages * opt.subscribers;
-	seconds = carry_out(&p);
-	for (i = 0; i < opt.topics * opt.subscribers; i++)
-		if (run.stored[i / opt.subscribers] > run.had[i])
-			errx(1, "topic %llu: a message is missing",
-			    (unsigned long long)(i / opt.subscribers));
-	leave();
-	return ((double)(run.delivered - before) / seconds);
-}
-
-static double
 measure_read(void)
 {
 	double seconds;
@@ -432,7 +412,6 @@ static const struct {
 } modes[] = {
     {"subscribe", measure_subscribe},
     {"publish", measure_publish},
-    {"deliver", measure_deliver},
     {"read", measure_read},
 };
 

@@ -10,7 +10,6 @@ subscriptions=$((topics * 10))
 PATH=$PATH:/usr/sbin # nats-server
 hub=                 # the process id of the hub that owns all topics
 hub_address=
-nats_bytes=          # nats-server's memory with as many subscriptions
 
 # start_hub NAME [OPTION...]: sets $address and appends the process id to $pids.
 start_hub() {
@@ -65,8 +64,7 @@ need_hub() {
 
 resident() { awk '/^VmRSS/ {printf "%.0f\n", $2 * 1024}' "/proc/$1/status"; }
 
-# nats ARGS...: runs nats_load against a new server. Prints the rate and the
-# server's resident memory.
+# nats ARGS...: runs nats_load against a new server, and prints the rate.
 nats() {
 	local port pid rate
 	port=$(t/lib/shell/free-port)
@@ -77,33 +75,25 @@ nats() {
 		    >/dev/null 2>&1 && break
 		sleep 0.05
 	done
-	rate=$("$tools/nats_load" "$@" "$port") && echo "$rate $(resident $pid)"
+	rate=$("$tools/nats_load" "$@" "$port") && echo "$rate"
 	kill -9 $pid
 	wait $pid 2>/dev/null
 	[ -n "$rate" ] || die "nats_load $*"
 }
 
-# nats-server subscribes fastest with one connection, because several contend.
-nats_subscribe() { nats -c 1 -n "$subscriptions" subscribe; }
-
 measure_hub_memory() {
-	local bytes
 	need_hub
-	bytes=$(resident "$hub")
-	[ -n "$nats_bytes" ] || nats_bytes=$(nats_subscribe | second)
-	report "bytes per topic, 10 idle subscriptions" $((bytes / topics)) "<= 400"
-	compare "the same" nats-server $((bytes / topics)) $((nats_bytes / topics)) ""
+	report "bytes per topic, 10 idle subscriptions" $(($(resident "$hub") / topics)) "<= 400"
 }
 
+# nats-server subscribes fastest with one connection, because several contend.
 measure_subscribe() {
-	local rate theirs
+	local rate
 	while next_round 3; do
 		build
-		theirs=$(nats_subscribe)
 		compare "durable subscriptions/s" nats-server \
-		    "$rate" "$(first <<<"$theirs")" ">= 1"
+		    "$rate" "$(nats -c 1 -n "$subscriptions" subscribe)" ">= 1"
 	done
-	nats_bytes=$(second <<<"$theirs")
 }
 
 # fan_out TOPIC: publishes $dir/messages with hub-pub while ten hub-sub processes
@@ -150,17 +140,13 @@ share_out() {
 }
 
 # Both sides deliver the lines of an access log through one topic to ten subscribers.
-# The second row spreads pieces of the log over a tenth of the topics instead, so that
-# they cannot be batched.
 measure_deliver() {
 	need_hub
 	access_log "$topics" >"$dir/messages"
 	while next_round 3; do
 		compare "deliveries/s, 1 to 10, log lines" nats-server \
 		    "$(fan_out "fan-out-$round")" \
-		    "$(nats -f "$dir/messages" deliver | first)" ">= 1"
-		report "the same over $((topics / 10)) topics, 128 B" \
-		    "$(scale -t $((topics / 10)) -n "$topics" deliver)"
+		    "$(nats -f "$dir/messages" deliver)" ">= 1"
 		report "deliveries/s, shared by 2 workers" "$(share_out "shared-$round")"
 	done
 }
@@ -190,14 +176,4 @@ take_over() {
 	read -r ms <&"${driver[0]}" || die "take-over"
 	wait "$driver_PID" "$hub" 2>/dev/null
 	hub=${pids[-1]} hub_address=$address
-}
-
-measure_failover() {
-	local ms
-	need_hub
-	while next_round 3; do
-		take_over "h$((round + 1))"
-		report "ms until publishing resumes" "$(first <<<"$ms")"
-		report "ms until delivery resumes" "$(second <<<"$ms")"
-	done
 }

@@ -58,6 +58,16 @@ duration() {
 	awk -v us=$((${EPOCHREALTIME/[.,]/} - began)) 'BEGIN {print us / 1000}'
 }
 
+# median_ms COMMAND...: prints the median duration of 11 runs.
+median_ms() {
+	local began
+	for _ in $(seq 11); do
+		began=${EPOCHREALTIME/[.,]/}
+		"$@" >/dev/null 2>&1 </dev/null || die "$*"
+		echo $((${EPOCHREALTIME/[.,]/} - began))
+	done | median | awk '{printf "%.1f\n", $1 / 1000}'
+}
+
 # per_second MS: prints the rate at which the access log's lines were processed.
 per_second() { awk -v n="$access_lines" -v ms="$1" 'BEGIN {print n * 1000 / ms}'; }
 

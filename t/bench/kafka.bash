@@ -11,8 +11,7 @@ copies=1
 acks=1
 
 # start_broker ID: starts a broker of the cluster whose controller, broker 1, listens
-# on $controller. Sets $broker to its address. If $advertised is set, the broker tells
-# its clients to use that address instead.
+# on $controller. Sets $broker to its address.
 start_broker() {
 	local home=$dir/kafka$1 roles=broker listeners
 	broker=127.0.0.1:$(t/lib/shell/free-port)
@@ -24,7 +23,7 @@ start_broker() {
 	    "controller.quorum.voters=1@$controller" "log.dirs=$home/data" \
 	    log.flush.interval.messages=1 offsets.topic.replication.factor=1 \
 	    "default.replication.factor=$copies" "min.insync.replicas=$acks" \
-	    "advertised.listeners=PLAINTEXT://${advertised:-$broker}" >"$home/properties"
+	    "advertised.listeners=PLAINTEXT://$broker" >"$home/properties"
 	java -cp "$path" kafka.tools.StorageTool format -c "$home/properties" \
 	    -t AAAAAAAAAAAAAAAAAAAAbw >"$home/log" 2>&1 ||
 	    die "Kafka: $(tail -n 3 "$home/log")"
@@ -133,8 +132,6 @@ start_warm_kafka() {
 
 # access_rows TEXT PUB_TARGET SUB_TARGET CODEC...: compares all four commands with Kafka.
 access_rows() {
-	local broker
-	start_warm_kafka
 	start_bookies hub
 	start_hub h1 --cluster "local:$dir/store-hub" -E "$copies" -W "$copies" -A "$acks"
 	start_bookies access
@@ -146,24 +143,12 @@ access_rows() {
 		kafka_row read "$1" hub-sub "$3"
 	done
 	disk_row access "each copy"
-	reset_servers
 }
 
-measure_kafka() { access_rows "1 copy" ">= 2.3" ">= 3" none lz4 zstd; }
-
-# Three replicas with an ack quorum of two. Kafka's topics have three replicas, of
-# which two must be in sync. Uncompressed topics, Kafka's slowest, are left out.
-measure_kafka3() {
-	local copies=3 acks=2
-	access_rows "3 copies" ">= 2" ">= 2.7" lz4 zstd
-}
-
-# Uses the machine's own logs, and ten access logs in one file. That file takes minutes,
-# so it has one round and its times have no target.
-measure_kafka_inputs() {
-	local broker
-	start_warm_kafka
+# Compares bk-add and bk-read with Kafka on the machine's own logs.
+machine_rows() {
 	machine_log >"$dir/machine.log"
+	sync "$dir/machine.log"
 	start_bookies machine
 	while next_round 3; do
 		kafka_round machine none lz4 zstd
@@ -171,11 +156,21 @@ measure_kafka_inputs() {
 		kafka_row read /var/log bk-read ">= 3"
 	done
 	disk_row machine /var/log
-	repeated 10 "$dir/access.log" >"$dir/large.log"
-	start_bookies large
-	kafka_round large lz4 zstd
-	kafka_row write "10 access logs" bk-add ""
-	kafka_row read "10 access logs" bk-read ""
-	disk_row large "10 access logs"
+}
+
+measure_kafka() {
+	local broker
+	start_warm_kafka
+	access_rows "1 copy" ">= 2.3" ">= 3" none lz4 zstd
+	machine_rows
+	reset_servers
+}
+
+# Three replicas with an ack quorum of two. Kafka's topics have three replicas, of
+# which two must be in sync. Uncompressed topics, Kafka's slowest, are left out.
+measure_kafka3() {
+	local copies=3 acks=2 broker
+	start_warm_kafka
+	access_rows "3 copies" ">= 2" ">= 2.7" lz4 zstd
 	reset_servers
 }

@@ -2,63 +2,11 @@
 # of journal replay. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# create_ledgers FIRST N: creates metadata, so that garbage collection keeps them.
-create_ledgers() {
-	local id
-	for ((id = $1; id < $1 + $2; id++)); do
-		"$bin/bk-ledger" create --cluster "local:$dir/store" --id "$id" \
-		    -E 1 -W 1 -A 1 >/dev/null || die "create $id"
-	done
-}
-
 # Prints half of the bookie's highest rate of adds.
 half_speed() {
 	local rate
 	rate=$("$tools/adds" -b 9000 "$address" | first)
 	echo $((rate / 2))
-}
-
-# paced_adds FIRST_LEDGER RATE: prints the p99.9 latency of a minute of adds.
-paced_adds() {
-	"$tools/adds" -b "$1" -r "$2" -n $(($2 * 60)) -o 1000000 "$address" | fourth
-}
-
-# paced_raw RATE: prints the p99.9 latency of 15 seconds of raw group commit.
-paced_raw() { "$tools/journal_raw" "$dir/raw" 128 $(($1 * 15)) "$1" | fourth; }
-
-# Adds run while compaction deletes half of 10 million entries and copies the rest,
-# and then again without compaction. The last row shows what the disk does by itself
-# when a file of an entry log's size is deleted once a second. A single stall of the
-# disk decides these results, so they have no target.
-measure_compaction() {
-	local rate during without raw deleting i
-	reset_servers
-	start_bookie b1
-	create_ledgers 1000 400
-	create_ledgers 2000 200
-	create_ledgers 3000 400
-	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
-	rate=$(half_speed)
-	"$bin/bk-ledger" compact --cluster "local:$dir/store" &
-	during=$(paced_adds 1000 "$rate") || die adds
-	wait $! || die compact
-	without=$(paced_adds 3000 "$rate") || die adds
-	compare "p99.9 us, adds during compaction" "no compaction" \
-	    "$during" "$without" ""
-
-	reset_servers
-	for i in {1..10}; do
-		dd if=/dev/urandom of="$dir/file$i" bs=1M count=40 iflag=fullblock \
-		    conv=fsync status=none || die dd
-	done
-	sleep 5
-	raw=$(paced_raw "$rate")
-	compare "the same" "raw group commit" "$during" "$raw" ""
-	for i in {1..10}; do sleep 1; rm "$dir/file$i"; done &
-	deleting=$(paced_raw "$rate")
-	wait $!
-	compare "p99.9 us, raw commits, files deleted" "none deleted" \
-	    "$deleting" "$raw" ""
 }
 
 # On a virtual machine, the disk can stall for 0.3 s a few seconds after much of the
@@ -74,7 +22,7 @@ uncache_and_settle() {
 # read bypasses the page cache: filling the cache can stall a virtual disk for 0.3 s,
 # which would make the reference too easy to beat.
 measure_backlog() {
-	local ours raw bytes rate readers first
+	local ours raw rate readers first
 	reset_servers
 	start_bookie b1
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
@@ -89,7 +37,6 @@ measure_backlog() {
 		done
 		ours=$("$tools/adds" -b "${round}5000" -r "$rate" -n $((rate * 10)) \
 		    -o 1000000 "$address" | third)
-		bytes=$(($(received "${readers[@]}") / 10))
 		stop "${readers[@]}"
 		uncache_and_settle b1
 		find "$dir/b1" -name '*.log' -print0 | xargs -0 -I{} \
@@ -98,15 +45,7 @@ measure_backlog() {
 		wait $! || die 'cannot read the entry logs'
 		compare "p99 us, adds with 4 backlog readers" "raw group commit" \
 		    "$ours" "$raw" "<= 2"
-		report "bytes/s that those readers get meanwhile" "$bytes"
 	done
-}
-
-# received PID...: prints how many bytes the running processes have read.
-received() {
-	local pid
-	for pid; do cat "/proc/$pid/io"; done |
-	    awk '/^rchar/ {n += $2} END {printf "%.0f\n", n}'
 }
 
 # Divides the journal's size by the time that a killed bookie needs to become ready.
