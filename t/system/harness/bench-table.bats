@@ -70,40 +70,83 @@ inconsistent_rows() {
 	    abs($F[2] / $F[1] - 1) > 0.000501' table | diff /dev/null -
 }
 
-# Copies t/bench/run into a tree whose measurements are named one to four.
+# Copies t/bench/run into a repository whose measurements are named one to four.
 sample_benchmarks() {
 	mkdir -p t/bench t/lib/shell build/t/bench
-	cp "$top"/t/bench/{run,table.awk} t/bench
+	cp "$top"/t/bench/{run,results.bash,table.awk} t/bench
 	cp "$top/t/lib/shell/reap" t/lib/shell
 	install /dev/null build/t/bench/adds
-	export BENCH_DIR=$PWD
+	export BENCH_DIR=$PWD BENCH_REPEAT=9000
 	cat >t/bench/sample.bash <<-'END'
 	measurements=(one two three four) topics=1 access_lines=1
 	kill_bookies() { :; }
-	measure_one() { report rate 1; }
-	measure_two() { report rate 2; die broken; }
-	measure_three() { report rate "$(echo 3; die broken)"; }
-	measure_four() { report rate 4; }
+	measure_one() { report rate "1${DIGIT-}"; }
+	measure_two() { report rate 2; ${FAULT-}; }
+	measure_three() { report rate "$(echo 3; ${FAULT-})"; }
+	measure_four() { report rate "4${DIGIT-}"; }
 	END
 	printf '%s\n' 'Commit:   abc, measured on 2001-02-03 by "make bench"' \
 	    'Name  Measurement' 'one rate 10' 'four rate 40' >t/bench/RESULTS
+	git init -q
+	commit_tree
 }
 
-recorded_rows() { sed '1,/^Name /d' t/bench/RESULTS | tr -s ' ' | paste -sd '|'; }
+commit_tree() {
+	git add t
+	git -c user.name=test -c user.email=test@example.org commit -q -m sample
+}
 
-@test "a failed benchmark is marked, and the others are still recorded" {
+rows() { sed '1,/^Name /d' | tr -s ' ' | paste -sd '|'; }
+recorded_rows() { rows <t/bench/RESULTS; }
+
+@test "a failed benchmark is marked, and the results are replaced once it succeeds" {
 	sample_benchmarks
-	run -1 t/bench/run -w
-	[ "$(recorded_rows)" = \
+	FAULT='die broken' run -1 --separate-stderr t/bench/run -w
+	[ "$(rows <<<"$output")" = \
 	    'one rate 1|two rate 2|two FAILED|three rate 3|three FAILED|four rate 4' ]
+	[[ $stderr = *'run: t/bench/run -w two three' ]]
+	git diff --exit-code
+	t/bench/run -w two three
+	[ "$(recorded_rows)" = 'one rate 1|two rate 2|three rate 3|four rate 4' ]
 }
 
-@test "a partial benchmark run keeps the other rows and names their commit" {
+@test "benchmark results combine only the rows of one commit" {
 	sample_benchmarks
-	t/bench/run -w four
-	t/bench/run -w four
-	[ "$(recorded_rows)" = \
-	    'one rate 10|one (commit abc, measured on 2001-02-03)|four rate 4' ]
+	measured=$(git rev-parse --short=8 HEAD)
+	t/bench/run -w
+	# A commit of the results themselves does not change what is measured.
+	commit_tree
+	rm -r build/bench
+	DIGIT=5 t/bench/run -w four
+	[ "$(recorded_rows)" = 'one rate 1|two rate 2|three rate 3|four rate 45' ]
+	grep "^Commit: *$measured," t/bench/RESULTS
+
+	touch t/change
+	commit_tree
+	DIGIT=6 t/bench/run -w one
+	git diff --exit-code
+	t/bench/run -w two three four
+	[ "$(recorded_rows)" = 'one rate 16|two rate 2|three rate 3|four rate 4' ]
+	grep "^Commit: *$(git rev-parse --short=8 HEAD)," t/bench/RESULTS
+}
+
+@test "benchmark results do not combine the rows of two machines" {
+	sample_benchmarks
+	t/bench/run -w
+	sed -i 's/^Hardware: /&1/' t/bench/RESULTS
+	commit_tree
+	DIGIT=5 t/bench/run -w four
+	git diff --exit-code
+}
+
+@test "a benchmark of a reduced size or of uncommitted changes is not recorded" {
+	sample_benchmarks
+	BENCH_LINES=10 run -1 t/bench/run -w
+	[[ $output = *'cannot record a trial'* ]]
+	echo >>t/bench/sample.bash
+	run -1 t/bench/run -w
+	[[ $output = *'not committed'* ]]
+	git diff --exit-code t/bench/RESULTS
 }
 
 @test "a benchmark is repeated while a row is unclear, within its limits" {
