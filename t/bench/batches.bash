@@ -20,14 +20,14 @@ search_ms() { # NAME ENTRIES
 measure_growth() {
 	local n add=() read=() search=() bookie=()
 	local -x BK_CLUSTER=local:$dir/store
+	link_access_log "$work/growth1"
+	repeated 10 "$work/growth1" >"$work/growth10" || die "cannot write the log"
 	while next_round 3; do
 		for n in 1 10; do
 			reset_servers
-			link_access_log "$dir/one"
-			repeated $n "$dir/one" >"$dir/input"
 			sync
 			start_bookie b1
-			add[n]=$(usage "$bin/bk-add" -E 1 -W 1 -A 1 log "$dir/input")
+			add[n]=$(usage "$bin/bk-add" -E 1 -W 1 -A 1 log "$work/growth$n")
 			read[n]=$(usage "$bin/bk-read" log)
 			search[n]=$(search_ms log $((n * access_lines)))
 			bookie[n]=$(peak "${pids[-1]}")
@@ -39,6 +39,7 @@ measure_growth() {
 		growth "peak kB, bk-read" "${read[10]#* }" "${read[1]#* }" "<= 1.5"
 		growth "peak kB, bookie" "${bookie[10]}" "${bookie[1]}" "<= 3"
 	done
+	rm "$work"/growth{1,10}
 	sleep 30
 	report "MB resident, bookie 30 s after that" \
 	    "$(resident_mb "${pids[-1]}")" "<= 8"

@@ -23,8 +23,8 @@ measure_merge() {
 			sleep 0.01
 		done
 	done
-	access_log "$access_lines" |
-	    awk -v to="$dir/input" '{print >(to int(NR / 100) % 100)}'
+	link_access_log "$dir/access.log"
+	awk -v to="$dir/input" '{print >(to int(NR / 100) % 100)}' "$dir/access.log"
 	for fd in "${inputs[@]}"; do exec {fd}>&-; done
 	for i in "${writers[@]}"; do wait "$i" || die "bk-add"; done
 	while next_round 5; do

@@ -165,3 +165,21 @@ recorded_rows() { rows <t/bench/RESULTS; }
 	[ "$(BENCH_REPEAT=0 runs | paste -sd '|')" = \
 	    'never unclear 3:|at-once met 3:|later unclear 3:|untargeted 7.937 3:' ]
 }
+
+@test "concurrent benchmarks overlap only each other, and one can fail alone" {
+	sample_benchmarks
+	cat >>t/bench/sample.bash <<-'END'
+	concurrent=(one two)
+	measure_one() { echo "$dir" >meeting; die broken; }
+	measure_two() {
+		read -r other <meeting
+		while [ -e "$other" ]; do sleep 0.05; done
+		report folders "$(find "$work" -name '*.data' | wc -l)"
+	}
+	measure_three() { report folders "$(find "$work" -name '*.data' | wc -l)"; }
+	END
+	mkfifo meeting
+	run -1 --separate-stderr t/bench/run one two three
+	[ "$(rows <<<"$output" | tr '|' '\n' | sort | paste -sd '|')" = \
+	    'one FAILED|three folders 1|two folders 1' ]
+}

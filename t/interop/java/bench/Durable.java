@@ -23,7 +23,7 @@ import peer.Clients;
 /**
  * Measures durable adds of 128 bytes to 400 ledgers on one bookie, with 2000
  * adds outstanding, and prints adds per second. Afterwards it kills and restarts
- * the bookie and checks that all acknowledged entries survived.
+ * our bookie and checks that all acknowledged entries survived.
  *
  * <p>Arguments: the bookie and the client (each "java" or "ours"), the protocol
  * ("v2" or "v3"), and the duration in seconds.
@@ -67,11 +67,20 @@ public final class Durable {
         int seconds = Integer.parseInt(args[3]);
         Result result = isOurs ? ours(bookie, args[2], seconds)
             : java(cluster, args[2], seconds);
+        if (args[0].equals("ours")) {
+            readBack(cluster, bookie, isOurs, args[2], result);
+        }
+        System.out.println(result.rate());
+        cluster.end();
+    }
+
+    private static void readBack(Cluster cluster, Bookie bookie, boolean isOurClient,
+            String protocol, Result result) throws Exception {
         bookie.kill();
-        cluster.awaitUnregistered(bookie.id());
+        cluster.unregister(bookie.id());
         bookie.start();
-        if (isOurs) {
-            adds(bookie, args[2], "-R", "-n", Long.toString(result.count()));
+        if (isOurClient) {
+            adds(bookie, protocol, "-R", "-n", Long.toString(result.count()));
         } else {
             long kept = kept(cluster);
             if (kept < result.count()) {
@@ -79,8 +88,6 @@ public final class Durable {
                     + kept + " kept");
             }
         }
-        System.out.println(result.rate());
-        cluster.end();
     }
 
     /** Generates the load with Apache's BenchThroughputLatency. */
