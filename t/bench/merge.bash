@@ -12,16 +12,12 @@ measure_merge() {
 	start_bookie b1
 	# The writers start one by one, since they share the embedded store's lock.
 	for i in {0..99}; do
-		mkfifo "$dir/input$i"
-		one_copy bk-add "app.$i" <"$dir/input$i" &
+		mkfifo "$dir"/{input,ready}"$i"
+		one_copy bk-add --ready-fd 5 "app.$i" <"$dir/input$i" 5>"$dir/ready$i" &
 		writers+=($!)
 		exec {fd}>"$dir/input$i"
 		inputs+=("$fd")
-		echo first >&"$fd"
-		until "$bin/bk-ledger" show "app.$i" >/dev/null 2>&1; do
-			kill -0 "${writers[-1]}" || die "bk-add"
-			sleep 0.01
-		done
+		read -r <"$dir/ready$i" || die "bk-add"
 	done
 	link_access_log "$dir/access.log"
 	awk -v to="$dir/input" '{print >(to int(NR / 100) % 100)}' "$dir/access.log"
