@@ -147,17 +147,17 @@ time_left(const struct gc *g)
 static void
 publish(struct gc *g, const struct gc_found *c)
 {
-	bool is_new = c->held != g->found.held ||
-	    strcmp(c->held_why, g->found.held_why) != 0;
+	bool is_new =
+	    c->held != g->found.held || c->held_why != g->found.held_why;
 
 	g->found = *c;
 	if (!is_new || c->held == 0)
 		return;
-	if (strcmp(c->held_why, "damaged") == 0)
+	if (c->held_why == BK_GC_DAMAGED)
 		bk_log(BK_LOG_ERROR,
 		    "garbage collection: skipped because the metadata "
 		    "store is damaged");
-	else if (strcmp(c->held_why, "replaced") == 0)
+	else if (c->held_why == BK_GC_REPLACED)
 		bk_log(BK_LOG_ERROR,
 		    "garbage collection: skipped because the metadata "
 		    "store is empty or belongs to another cluster");
@@ -167,13 +167,13 @@ publish(struct gc *g, const struct gc_found *c)
 		    "metadata, because %s; load a dump that has them, or "
 		    "delete them with 'bk-ledger compact --confirm'",
 		    c->held,
-		    strcmp(c->held_why, "restored") == 0 ?
+		    c->held_why == BK_GC_RESTORED ?
 			"the metadata may have been restored from a backup" :
 			"named logs or hubs still use these ledgers");
 }
 
 static void
-hold(struct pass *p, int64_t ledger_id, const char *why)
+hold(struct pass *p, int64_t ledger_id, enum bk_gc_cause why)
 {
 	if (p->counts.held++ == 0)
 		p->counts.held_why = why;
@@ -242,7 +242,7 @@ remove_absent(struct pass *p)
 		if (p->is_in_use[i])
 			status = bk_ledger_was_forced(p->gc->config.tree, id);
 		if (status == BK_ENONODE) {
-			hold(p, id, "removed");
+			hold(p, id, BK_GC_REMOVED);
 			status = BK_OK;
 		} else if (next_step(p, status,
 			       "check the under-replication locks"))
@@ -314,7 +314,7 @@ note_looked_up(void *arg, struct bk_visit *v)
 	if (v->status == BK_ENOLEDGER) {
 		ids_add(is_suspect ? &p->suspect : &p->absent, v->id);
 		if (is_suspect)
-			hold(p, v->id, "restored");
+			hold(p, v->id, BK_GC_RESTORED);
 		return (BK_OK);
 	}
 	if (v->status != BK_OK)
@@ -400,7 +400,8 @@ report_failure(const struct pass *p, enum bk_status status)
 	publish(p->gc,
 	    &(struct gc_found){.held = p->local.n,
 		.held_bytes = stats.live_bytes + stats.memtable_bytes,
-		.held_why = status == BK_ECONFIG ? "replaced" : "damaged"});
+		.held_why =
+		    status == BK_ECONFIG ? BK_GC_REPLACED : BK_GC_DAMAGED});
 }
 
 /* Run a pass. If it is complete, remember the ledgers that it found deleted, so
@@ -409,7 +410,7 @@ static enum bk_status
 run_pass(struct gc *g)
 {
 	struct pass p = {g, "start a pass", g->began,
-	    .counts.held_why = "none"};
+	    .counts.held_why = BK_GC_NONE};
 	struct store_stats stats;
 	enum bk_status status;
 
@@ -490,7 +491,6 @@ gc_open(const struct history_config *config)
 	if (g == NULL)
 		return (NULL);
 	g->config = *config;
-	g->found.held_why = "none";
 	if ((g->history = history_new(config, on_suspected, g)) != NULL)
 		return (g);
 	gc_free(g);

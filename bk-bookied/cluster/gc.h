@@ -8,6 +8,8 @@
 
 #include "bk-bookied/cluster/history.h"
 
+#include "format/gc_cause.h"
+
 #include <stdint.h>
 
 struct gc;
@@ -49,12 +51,7 @@ struct gc_found {
 	 */
 	size_t held;
 	uint64_t held_bytes;
-	/*
-	 * Why the ledgers counted in `held` are kept. The value says what
-	 * happened to the cluster's metadata: "restored", "removed", "replaced"
-	 * or "damaged". It is "none" if no ledger is kept.
-	 */
-	const char *held_why;
+	enum bk_gc_cause held_why;
 };
 const struct gc_found *gc_found(const struct gc *g);
 

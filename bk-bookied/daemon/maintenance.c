@@ -76,12 +76,13 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	    " held_bytes=%" PRIu64 " held_why=%s journal_total=%" PRId64
 	    " journal_free=%" PRId64 " cert_left=%" PRId64
 	    " cert_lifetime=%" PRId64 " cert_is_ca=%d unrestored=%zu"
-	    " overwritten=%zu readonly_why=%s",
+	    " overwritten=%zu readonly_set=%d readonly_why=%s",
 	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
 	    c.set_aside, c.rate, c.pause / BK_SECOND, found->removed,
-	    found->waiting, found->held, found->held_bytes, found->held_why,
-	    total, free_bytes, cert.left, cert.lifetime, cert.is_ca, unrestored,
-	    overwritten, why);
+	    found->waiting, found->held, found->held_bytes,
+	    bk_gc_cause_name(found->held_why), total, free_bytes, cert.left,
+	    cert.lifetime, cert.is_ca, unrestored, overwritten,
+	    store_is_set_readonly(u->store), why);
 }
 
 static void

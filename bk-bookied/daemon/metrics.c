@@ -106,7 +106,7 @@ put_collection(struct bk_metrics *m, const struct gc_found *found)
 	    "Bytes that garbage collection holds back.", found->held_bytes);
 	bk_metrics_info(m, "gc_held_why",
 	    "Reason why garbage collection holds ledgers back.",
-	    found->held_why);
+	    bk_gc_cause_name(found->held_why));
 }
 
 static void

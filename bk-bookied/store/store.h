@@ -279,6 +279,7 @@ int store_limbo_end(struct store *s, int64_t ledger_id);
 
 /* Turn the operator's read-only setting on or off. */
 void store_set_readonly(struct store *s, bool readonly);
+bool store_is_set_readonly(const struct store *s);
 bool store_readonly(const struct store *s, const char **why);
 /* Return whether high-priority adds can be stored. A read-only bookie accepts
  * them as long as it can flush its memtables. */

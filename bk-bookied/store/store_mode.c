@@ -135,6 +135,12 @@ store_set_readonly(struct store *s, bool readonly)
 }
 
 bool
+store_is_set_readonly(const struct store *s)
+{
+	return (s->is_readonly);
+}
+
+bool
 store_readonly(const struct store *s, const char **why)
 {
 	const char *reason;

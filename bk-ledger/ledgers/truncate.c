@@ -149,46 +149,54 @@ check_closed_ledger(struct bk_runtime *s, const char *name, int64_t id,
 		    name, is_large ? "size" : "older", (long long)id);
 }
 
+enum limit { LIMIT_NONE, LIMIT_OLDER, LIMIT_SIZE, LIMIT_COUNT, LIMIT_BEFORE };
+static const char *const limit_options[] = {
+    [LIMIT_OLDER] = "older",
+    [LIMIT_SIZE] = "size",
+    [LIMIT_COUNT] = "count",
+    [LIMIT_BEFORE] = "before",
+};
+
 /*
- * Return the name of the option (--older, --size, --count or --before) that
+ * Return the limit (--older, --size, --count or --before) that
  * cannot be met because it selects entries of the log's open last ledger, which
- * is never deleted. Return NULL if there is no such option or the ledger is
+ * is never deleted. Return LIMIT_NONE if there is none or the ledger is
  * closed. If the bookies report the open ledger's length, store its id and
  * length in `keep`.
  */
-static const char *
+static enum limit
 check_last_ledger(struct bk_runtime *s, const char *name, int64_t id,
     struct bk_retention *keep)
 {
-	const char *unmet = NULL;
+	enum limit unmet = LIMIT_NONE;
 	struct bk_ledger_meta m;
 	struct open_ledger size;
 	bool is_open, is_old;
 
 	if (ledger_read(s, id, &m, NULL) != BK_OK)
-		return (NULL);
+		return (LIMIT_NONE);
 	is_open = m.state != BK_LEDGER_CLOSED;
 	is_old = opt.older > 0 && m.has_ctime &&
 	    m.ctime_ms < bk_wall_ms() - keep->age_ms;
 	if (!is_open)
 		check_closed_ledger(s, name, id, m.length, is_old);
 	if (is_old)
-		unmet = "older";
+		unmet = LIMIT_OLDER;
 	else if (opt.count == 0)
-		unmet = "count";
+		unmet = LIMIT_COUNT;
 	else if (opt.before_entry > 0 && opt.before_ledger == id)
-		unmet = "before";
+		unmet = LIMIT_BEFORE;
 	bk_ledger_meta_fini(&m);
-	if (!is_open || (unmet == NULL && opt.size < 0))
-		return (NULL);
+	if (!is_open || (unmet == LIMIT_NONE && opt.size < 0))
+		return (LIMIT_NONE);
 	/* If the bookies do not respond, assume that the ledger has entries. */
 	if (open_ledger_measure(s, id, &size) != BK_OK)
 		return (unmet);
 	keep->open_id = id;
 	keep->open_bytes = size.length;
 	if (opt.size >= 0 && size.length > opt.size)
-		return ("size");
-	return (size.entries > 0 ? unmet : NULL);
+		return (LIMIT_SIZE);
+	return (size.entries > 0 ? unmet : LIMIT_NONE);
 }
 
 /* Ask the log's writer to start a new ledger. A failure is ignored, because the
@@ -246,7 +254,7 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 {
 	struct bk_retention keep = given_limits();
 	int64_t last = p->ledgers[p->n - 1].ledger_id;
-	const char *unmet = check_last_ledger(s, name, last, &keep);
+	enum limit unmet = check_last_ledger(s, name, last, &keep);
 	enum bk_status status = select_expired(s, name, &keep, opt.dry_run, p);
 
 	if (status == BK_OK && !opt.dry_run)
@@ -255,15 +263,14 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 		return (bk_runtime_fail(status, "%s", name));
 	for (size_t i = 0; i < p->drop; i++)
 		(void)printf("%lld\n", (long long)p->ledgers[i].ledger_id);
-	if (unmet == NULL)
+	if (unmet == LIMIT_NONE)
 		return (EX_OK);
 	bk_log(BK_LOG_WARNING,
 	    "%s: cannot meet --%s, because ledger %lld is still open and "
 	    "cannot be deleted; try again later, or set automatic retention "
 	    "with 'bk-ledger set'",
-	    name, unmet, (long long)last);
-	if (!opt.dry_run &&
-	    (strcmp(unmet, "older") == 0 || strcmp(unmet, "size") == 0))
+	    name, limit_options[unmet], (long long)last);
+	if (!opt.dry_run && (unmet == LIMIT_OLDER || unmet == LIMIT_SIZE))
 		request_rollover(s, name);
 	return (EX_OK);
 }

@@ -7,6 +7,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/reply_fields.h"
 
+#include "format/gc_cause.h"
 #include "loop/rpc/rpc.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/hub/hub_tree.h"
@@ -162,6 +163,18 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	}
 }
 
+/* Return whether the operator has made the bookie read-only. Releases up to 0.2.0
+ * send only the text `why`. */
+static bool
+is_set_readonly(const char *reply, const char *why)
+{
+	char value[REPLY_FIELD_SIZE];
+
+	if (reply_field(reply, "readonly_set", value))
+		return (value[0] == '1');
+	return (strcmp(why, "set by the operator") == 0);
+}
+
 /* Report a read-only bookie and the reason for that state. The reason comes
  * from `reply`, the bookie's response to a compaction status query, which is ""
  * if there was no response. Skip the causes that other checks report: an admin
@@ -182,7 +195,7 @@ report_readonly(const struct survey *v, const struct bookie_item *b,
 	if (b->on_demand)
 		health_fix_ledger(h, "compact", NULL,
 		    "if that fails, see bookie.log in the state directory");
-	else if (strcmp(why, "set by the operator") == 0)
+	else if (is_set_readonly(reply, why))
 		fix_bookie_unit(v, "restart", b->id,
 		    "on its machine; first remove any 'read-only' setting");
 	else if (why[0] != '\0')
@@ -457,15 +470,17 @@ static void
 report_held(struct health *h, const char *id, const char *reply)
 {
 	char why[REPLY_FIELD_SIZE] = "", bytes[32];
+	enum bk_gc_cause cause;
 
 	(void)reply_field(reply, "held_why", why);
+	cause = bk_gc_cause_parse(why);
 	health_problem(h, HEALTH_COLLECTION,
 	    "bookie %s keeps %" PRId64 " ledger(s) that have no metadata (%s; "
 	    "cause: %s)",
 	    id, reply_field_number(reply, "held"),
 	    health_size(h, reply_field_number(reply, "held_bytes"), bytes),
 	    why[0] != '\0' ? why : "unknown");
-	if (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0) {
+	if (cause == BK_GC_REPLACED || cause == BK_GC_DAMAGED) {
 		health_fix(h, "man bk-operate", "see RESTORING METADATA");
 		return;
 	}

@@ -26,9 +26,6 @@
 #define LOGS_TIMEOUT (2 * BK_SECOND)
 #define RETRY_TIMEOUT (3 * BK_SECOND)
 #define REASON_SIZE 1001
-/* In the error message about a locked metadata store, this text precedes the
- * process id of the lock's owner. */
-#define LOCK_OWNER "held by pid "
 
 /* Log callback that saves the latest error message in the buffer `arg`. The
  * message then appears in the report instead of on standard error. */
@@ -39,22 +36,14 @@ keep_reason(void *arg, enum bk_severity severity, const char *line)
 		(void)strlcpy(arg, line, REASON_SIZE);
 }
 
-/* If the error message `reason` gives the pid of a process that has locked the
- * embedded metadata store, that process may be suspended. Suggest "kill -CONT
- * PID" as a fix, and return true. */
-static bool
-fix_lock(struct health *h, const char *reason)
+/* Suggest resuming the process that has locked the embedded metadata store. */
+static void
+fix_lock(struct health *h, long pid)
 {
-	const char *owner = strstr(reason, LOCK_OWNER);
-	long pid =
-	    owner != NULL ? strtol(owner + strlen(LOCK_OWNER), NULL, 10) : 0;
 	char command[40];
 
-	if (pid <= 0)
-		return (false);
 	(void)snprintf(command, sizeof(command), "kill -CONT %ld", pid);
 	health_fix(h, command, "if that process is suspended");
-	return (true);
 }
 
 static void
@@ -65,7 +54,8 @@ fix_restore(struct health *h)
 }
 
 static void
-report_store(struct health *h, enum bk_status status, const char *reason)
+report_store(struct health *h, enum bk_status status, const char *reason,
+    struct bk_store_failure failure)
 {
 	bool is_zookeeper = bk_common.cluster != NULL &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0;
@@ -73,7 +63,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	health_summary(h, HEALTH_METADATA, "cannot be used");
 	health_problem(h, HEALTH_METADATA, "%s",
 	    reason[0] != '\0' ? reason : bk_status_brief(status));
-	if (strstr(reason, "'bk-ledger cluster init'") != NULL) {
+	if (failure.lacks_tree) {
 		health_fix_ledger(h, "cluster init", NULL,
 		    "if the URI is right");
 		fix_restore(h);
@@ -84,7 +74,9 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	else if (status == BK_ENOLEDGER || status == BK_ECONFIG)
 		health_fix_ledger(h, "config", NULL,
 		    "shows where the settings come from");
-	else if (!fix_lock(h, reason))
+	else if (failure.lock_owner != 0)
+		fix_lock(h, failure.lock_owner);
+	else
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this error");
 	/* BK_ENOLEDGER means that the embedded store does not exist. */
@@ -96,7 +88,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 static int
 report_crash(void *health, const char *reason)
 {
-	report_store(health, BK_EDAMAGE, reason);
+	report_store(health, BK_EDAMAGE, reason, (struct bk_store_failure){0});
 	(void)health_finish(health);
 	(void)fflush(stdout);
 	return (EXIT_PROBLEM);
@@ -231,10 +223,12 @@ check_cluster(struct survey *v)
 static void
 check_all(struct health *h)
 {
+	struct bk_store_failure failure = {0};
 	const struct bk_runtime_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
-	    .need_any = true};
+	    .need_any = true,
+	    .failure = &failure};
 	struct survey v = {.health = h};
 	char reason[REASON_SIZE] = "";
 	enum bk_status status;
@@ -257,9 +251,9 @@ check_all(struct health *h)
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this error");
 	} else if (status != BK_OK) {
-		report_store(h, status, reason);
+		report_store(h, status, reason, failure);
 	} else if ((status = check_cluster(&v)) != BK_OK) {
-		report_store(h, status, "");
+		report_store(h, status, "", failure);
 	}
 	bk_runtime_close(v.runtime);
 	bookie_list_fini(&v.bookies);

@@ -20,6 +20,7 @@
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/network/handover_queue.h"
 #include "hub-relay/ownership/ownership.h"
+#include "hub-relay/region/link_reason.h"
 #include "hub-relay/region/links.h"
 #include "hub-relay/shard/shard.h"
 #include "hub-relay/sharing/sharing.h"
@@ -274,8 +275,7 @@ serve_replication(const struct incoming *in)
 
 	if (r->type == BK_HUB_REQ_FOLLOW && !is_region(c, r->relay)) {
 		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
-		    "the peers file there says another key of this "
-		    "region, or none");
+		    LINK_OTHER_KEY);
 		return;
 	}
 	client_mark_hub(c);

@@ -7,6 +7,7 @@
 #include "hub-relay/region/links_impl.h"
 
 #include "hub-relay/core/region_wire.h"
+#include "hub-relay/region/link_reason.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -60,9 +61,9 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct link *k = arg;
 
 	if (k->is_refused)
-		what = "serves only peers that it knows";
+		what = LINK_DENIED;
 	else if (why == BK_CONN_CLOSED)
-		what = "sent what is no answer";
+		what = LINK_BAD_RESPONSE;
 	lost(k, what);
 }
 
@@ -142,11 +143,11 @@ link_tick(struct link *k, int64_t now, bool wanted)
 	if (k->dialer.conn == NULL) {
 		if (wanted && k->dialer.dial == NULL && now >= k->dialer.due &&
 		    bk_dialer_connect_address(&k->dialer, k->address) == -1)
-			lost(k, "no such address");
+			lost(k, LINK_BAD_ADDRESS);
 	} else if (!wanted) {
 		lost(k, NULL);
 	} else if (now - k->progressed > SILENCE && !k->is_paused) {
-		lost(k, "does not answer");
+		lost(k, LINK_SILENT);
 	} else if (now - k->queried >= QUERY_INTERVAL) {
 		query_owners(k, now);
 	}

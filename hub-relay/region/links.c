@@ -11,6 +11,7 @@
 #include "hub-relay/region/links_impl.h"
 
 #include "hub-relay/ownership/ownership.h"
+#include "hub-relay/region/link_reason.h"
 #include "hub-relay/region/replication.h"
 #include "hub-relay/shard/shard.h"
 #include "wire/hedwig/hedwig_regions.h"
@@ -236,10 +237,10 @@ check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 	const struct bk_region *self = &rl->links->hub->region;
 
 	if (!bk_bytes_equal(bk_text_bytes(rl->remote->name), o->region))
-		return ("the region there has another name");
+		return (LINK_OTHER_NAME);
 	if (o->nshards != self->nshards ||
 	    memcmp(o->key.data, self->key, sizeof(self->key)) != 0)
-		return ("its topics are spread otherwise over its shards");
+		return (LINK_OTHER_SHARDS);
 	return (NULL);
 }
 

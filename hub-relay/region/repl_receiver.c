@@ -16,6 +16,7 @@
 #include "hub-relay/region/replication_impl.h"
 
 #include "base/log.h"
+#include "hub-relay/region/link_reason.h"
 #include "wire/hedwig/hedwig_delivery.h"
 
 #include <assert.h>
@@ -256,7 +257,7 @@ handle_accept(struct repl_receiver *f, const struct region_msg *r)
 {
 	if (!bk_bytes_equal(bk_text_bytes(f->remote->name), r->region) ||
 	    r->instance.len != sizeof(f->region->instance) - 1) {
-		end(f, BK_HUB_UNEXPECTED, "the region there has another name");
+		end(f, BK_HUB_UNEXPECTED, LINK_OTHER_NAME);
 		return (false);
 	}
 	f->is_new_term =
@@ -426,7 +427,7 @@ repl_receiver_receive(struct repl_receiver *f, const struct bk_hub_response *r)
 	}
 	if (region_msg_decode(r->result, &relay) != BK_OK ||
 	    (f->is_open && !receive_items(f, &relay))) {
-		end(f, BK_HUB_UNEXPECTED, "no region speaks like that");
+		end(f, BK_HUB_UNEXPECTED, LINK_MALFORMED);
 		return (false);
 	}
 	return (f->is_open || handle_accept(f, &relay));

@@ -16,6 +16,7 @@
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/packed_entry.h"
 #include "hub-relay/region/interest.h"
+#include "hub-relay/region/link_reason.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -282,8 +283,7 @@ repl_sources_tick(struct replication *rp)
 		if (f->remote->is_configured)
 			repl_source_resume(f);
 		else
-			repl_source_end(f, BK_HUB_UNEXPECTED,
-			    "no --peer of that name here");
+			repl_source_end(f, BK_HUB_UNEXPECTED, LINK_NO_PEER);
 }
 
 bool

@@ -8,20 +8,17 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/region/interest.h"
+#include "hub-relay/region/link_reason.h"
 #include "hub-relay/region/repl_source_impl.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define RESTORED \
-	"it was restored, and lacks messages that were sent here: " \
-	"start a hub there with --restored"
 #define TOO_MANY_TOPICS \
 	"too many topics are requested for replication: their names need more than 1 GiB"
 #define TOO_MANY_PATTERNS \
 	"more than 65536 patterns are requested for replication"
-#define MALFORMED "no region speaks like that"
 /* Limit on the topic patterns that a remote shard may request. It must be well
  * above PATTERNS_MAX, the limit on stored pattern subscriptions, because the
  * remote shard also requests the temporary patterns of its connected clients.
@@ -49,11 +46,11 @@ check_region(const struct replication *rp, const struct region_msg *req)
 
 	if (rp->hub->remotes == NULL ||
 	    remotes_find(rp->hub->remotes, req->region) == NULL)
-		return ("no --peer of that name here");
+		return (LINK_NO_PEER);
 	if (req->nshards != self->nshards ||
 	    req->key.len != sizeof(self->key) ||
 	    memcmp(req->key.data, self->key, sizeof(self->key)) != 0)
-		return ("its topics are spread otherwise over its shards");
+		return (LINK_OTHER_SHARDS);
 	return (NULL);
 }
 
@@ -231,7 +228,7 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 	    !has_same_history(rp, req))
 		region->is_ahead = true;
 	if (region->is_ahead)
-		refuse(f, RESTORED);
+		refuse(f, LINK_RESTORED);
 	else if ((f->interest = interest_new(rp->hub->key,
 		      &f->remote->interest_bytes)) == NULL)
 		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
@@ -281,7 +278,7 @@ apply_pattern(struct repl_source *f, const struct region_item *item)
 	}
 	if (!pattern_text_valid(item->topic) ||
 	    !pattern_text_valid(item->grant))
-		refuse(f, MALFORMED);
+		refuse(f, LINK_MALFORMED);
 	else if (f->npatterns++ >= WANTED_PATTERNS_MAX)
 		refuse_over_limit(f, TOO_MANY_PATTERNS);
 	else if (pattern_add(&f->patterns, item->topic, item->grant) == NULL)
@@ -307,7 +304,7 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 			interest_remove(f->interest, item.topic);
 		} else if (!has_messages_up_to(f->rp, &item)) {
 			f->region->is_ahead = true;
-			refuse(f, RESTORED);
+			refuse(f, LINK_RESTORED);
 			return;
 		} else if (interest_add(f->interest, item.topic, item.last) ==
 		    -1) {
@@ -320,7 +317,7 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 		}
 	}
 	if (items.failed) {
-		client_end(f->client, MALFORMED);
+		client_end(f->client, LINK_MALFORMED);
 		return;
 	}
 	/* A list of wanted topics may span several INTEREST requests. Pause the
@@ -350,7 +347,7 @@ repl_source_request(void *arg, struct client *c, const struct bk_hub_request *r)
 	struct region_msg relay;
 
 	if (region_msg_decode(r->relay, &relay) != BK_OK) {
-		client_end(c, MALFORMED);
+		client_end(c, LINK_MALFORMED);
 	} else if (r->type == BK_HUB_REQ_FOLLOW && f == NULL) {
 		handle_follow(rp, c, r->txn_id, &relay);
 	} else if (f != NULL && r->type == BK_HUB_REQ_INTEREST) {

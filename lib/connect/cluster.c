@@ -71,7 +71,8 @@ open_tree(struct bk_cluster *c)
 		if (status == BK_OK || status == BK_EEXIST)
 			status = bk_tree_open(&c->tree, c->uri->layout);
 	}
-	if (status == BK_ENONODE && !is_embedded)
+	c->lacks_tree = status == BK_ENONODE && !is_embedded;
+	if (c->lacks_tree)
 		return (fail(c, BK_ECONFIG,
 		    "does not exist; create it with 'bk-ledger cluster init'"));
 	if (status == BK_ECONFIG)
@@ -88,6 +89,7 @@ bk_cluster_open(struct bk_cluster *c, struct bk_loop *loop)
 
 	assert(c->tree.meta == NULL && !c->is_open);
 	c->connected = (struct bk_event){0};
+	c->lacks_tree = false;
 	c->reason[0] = '\0';
 	(void)strlcpy(c->tree.root, c->uri->root, sizeof(c->tree.root));
 	if ((status = open_store(c, loop)) == BK_OK)

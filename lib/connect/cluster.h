@@ -28,6 +28,7 @@ struct bk_cluster {
 
 	struct bk_tree tree; /* tree.meta is the store, or NULL. */
 	bool created;        /* bk_cluster_open() has created the tree. */
+	bool lacks_tree;     /* ZooKeeper has no tree at the root of the URI. */
 	char reason[1000];   /* Why bk_cluster_open() has failed. */
 	struct bk_event connected;
 	bool is_open;

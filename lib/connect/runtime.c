@@ -153,6 +153,24 @@ on_connected(void *arg)
 		bk_runtime_watch_bookies(in);
 }
 
+/* Return the process that holds the writer lock of the embedded store in `dir`, or 0.
+ * The caller must not hold that lock, because closing the file would release it. */
+static long
+find_lock_owner(const char *dir)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	char path[PATH_MAX];
+	bool is_locked;
+	int fd;
+
+	(void)snprintf(path, sizeof(path), "%s/writer", dir);
+	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+		return (0);
+	is_locked = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+	(void)close(fd);
+	return (is_locked ? MAX(lock.l_pid, 0) : 0);
+}
+
 static enum bk_status
 open_cluster(struct bk_runtime_impl *in)
 {
@@ -175,6 +193,11 @@ open_cluster(struct bk_runtime_impl *in)
 	c->arg = in;
 	status = bk_cluster_open(c, in->s.loop);
 	bk_fiber_unlimit(outer);
+	if (status != BK_OK && in->config.failure != NULL)
+		*in->config.failure = (struct bk_store_failure){c->lacks_tree,
+		    status == BK_EHELD && in->s.local ?
+			find_lock_owner(in->uri.dir) :
+			0};
 	if (status != BK_OK)
 		return (status == BK_ENONODE ? status :
 					       fail(in, status, c->reason));

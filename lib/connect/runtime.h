@@ -11,6 +11,13 @@
 #include "loop/core/loop.h"
 #include "meta/bookie/registry.h"
 
+/* Details of a failure to open the metadata store. */
+struct bk_store_failure {
+	bool lacks_tree; /* The cluster has not been created in ZooKeeper. */
+	long
+	    lock_owner; /* The process that has locked the embedded store, or 0. */
+};
+
 struct bk_runtime_config {
 	/* The event loop to use, or NULL for one that the runtime owns. */
 	struct bk_loop *loop;
@@ -50,6 +57,8 @@ struct bk_runtime_config {
 	/* Limits on a writer's unacknowledged entries and bytes; 0 selects the
 	 * default. */
 	size_t window_entries, window_bytes;
+	/* Filled in if the metadata store cannot be opened. May be NULL. */
+	struct bk_store_failure *failure;
 };
 
 struct bk_runtime {

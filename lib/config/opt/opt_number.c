@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "config/opt/opt_impl.h"
+#include "config/opt/timestamp_impl.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -170,12 +171,11 @@ bk_parse_size(const char *text, int64_t *bytes, const char **why)
 }
 
 int
-bk_parse_time(const char *text, int64_t *ns, const char **why)
+bk_duration_scan(const char *text, int64_t *ns, const char **why)
 {
 	int64_t sum = 0, scale, previous = INT64_MAX;
 	struct term t;
 
-	*why = "is not a time like 100ms, 5s, 10m, 30d";
 	do {
 		if (read_term(&text, &t, why) == -1)
 			return (-1);
@@ -201,6 +201,13 @@ bk_parse_time(const char *text, int64_t *ns, const char **why)
 	} while (*text != '\0');
 	*ns = sum;
 	return (0);
+}
+
+int
+bk_parse_time(const char *text, int64_t *ns, const char **why)
+{
+	*why = "is not a time like 100ms, 5s, 10m, 30d";
+	return (bk_duration_scan(text, ns, why));
 }
 
 int

@@ -12,6 +12,9 @@
 #include <strings.h>
 #include <time.h>
 
+#define NOT_A_TIMESTAMP \
+	"is not a time like 10m, '2 hours ago', yesterday, 03:00, " \
+	"'2026-12-24 03:00' or @SECONDS"
 #define TEXT_MAX 128
 #define DAY 86400
 #define NS_PER_MS 1000000
@@ -130,16 +133,14 @@ parse_relative(char *text, int64_t now_ms, int64_t *ms, const char **why)
 		    "is ambiguous: a number needs a unit, as in 10m; write a "
 		    "time of day as HH:MM, a date as YYYY-MM-DD, and Unix time "
 		    "as @SECONDS"));
+	*why = NOT_A_TIMESTAMP;
 	if (now && !ahead && !back) {
 		if (*text != '\0')
-			return (refuse(why, BK_NOT_A_TIMESTAMP));
-	} else if (bk_parse_time(text, &ns, why) != 0) {
-		/* If the text does not look like a duration at all, replace the
-		 * duration parser's error with the general message about time
-		 * formats. */
-		if (strchr(text, ':') != NULL ||
-		    strncmp(*why, "is not", 6) == 0)
-			*why = BK_NOT_A_TIMESTAMP;
+			return (-1);
+	} else if (bk_duration_scan(text, &ns, why) != 0) {
+		/* A text with a colon is not meant as a duration. */
+		if (strchr(text, ':') != NULL)
+			*why = NOT_A_TIMESTAMP;
 		return (ahead || back ? -1 : 1);
 	}
 	*ms = now_ms + (ahead ? ns : -ns) / NS_PER_MS;
@@ -279,23 +280,17 @@ bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
 {
 	char copy[TEXT_MAX], *text = normalize(typed, copy);
 	struct bk_date_fields fields;
-	const char *date_why;
 	int result;
 
 	if (text == NULL)
-		return (refuse(why, BK_NOT_A_TIMESTAMP));
+		return (refuse(why, NOT_A_TIMESTAMP));
 	text = strip_brackets(text);
 	if (skip_prefix(&text, "@"))
 		return (parse_epoch(text, ms, why));
 	if ((result = parse_relative(text, now_ms, ms, why)) != 1)
 		return (result);
-	if (scan_date(text, &fields, &date_why) == 0)
+	if (scan_date(text, &fields, why) == 0)
 		return (from_fields(&fields, now_ms, ms, why));
-	/* The text is neither a relative time nor a date. Report the date
-	 * parser's error if it is specific; otherwise keep the error of the
-	 * relative time parser. */
-	if (strcmp(date_why, BK_NOT_A_TIMESTAMP) != 0)
-		*why = date_why;
 	return (-1);
 }
 

@@ -3,10 +3,7 @@
 #define BK_TIMESTAMP_IMPL_H
 
 #include <stdbool.h>
-
-#define BK_NOT_A_TIMESTAMP \
-	"is not a time like 10m, '2 hours ago', yesterday, 03:00, " \
-	"'2026-12-24 03:00' or @SECONDS"
+#include <stdint.h>
 
 struct bk_date_fields {
 	/* Each of these is -1 if it was not given. January is 1, Sunday is 0. */
@@ -20,8 +17,10 @@ struct bk_date_fields {
 };
 
 /* Split lower-case text into its parts, which may come in any order. Whether
- * the date exists is not checked. Returns 0, or -1 with a static reason in
- * *why. */
+ * the date exists is not checked. Returns 0 or -1. *why is replaced only
+ * if the text resembles a date, so that a specific reason is known. */
 int bk_date_scan(const char *text, struct bk_date_fields *f, const char **why);
+/* Like bk_parse_time(), but replace *why only if the text resembles a duration. */
+int bk_duration_scan(const char *text, int64_t *ns, const char **why);
 
 #endif

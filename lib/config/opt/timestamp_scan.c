@@ -364,7 +364,7 @@ is_complete(struct scanner *s)
 int
 bk_date_scan(const char *text, struct bk_date_fields *f, const char **why)
 {
-	struct scanner s = {text, f, BK_NOT_A_TIMESTAMP};
+	struct scanner s = {text, f, NULL};
 	bool valid = true;
 
 	*f = (struct bk_date_fields){.year = -1,
@@ -376,6 +376,7 @@ bk_date_scan(const char *text, struct bk_date_fields *f, const char **why)
 	while (valid && *(s.at += strspn(s.at, " ,()")) != '\0')
 		valid = scan_part(&s);
 	valid = valid && is_complete(&s);
-	*why = s.why;
+	if (s.why != NULL)
+		*why = s.why;
 	return (valid ? 0 : -1);
 }

@@ -14,8 +14,12 @@ setup() {
 # bats test_tags=slow
 @test "a store locked by a stopped process exits 75 and names the process" {
 	hold_store
+	# With -v, the message goes to standard error instead of into the report.
+	start report bk-ledger status -Jv
 	run --separate-stderr -75 bk-ledger list
 	[[ $stderr == *"write lock, held by pid ${pid[holder]} (stopped)"* ]]
+	await report
+	[ "$(jq -r '.problems[].fix' report.out)" = "kill -CONT ${pid[holder]}" ]
 	kill -KILL "${pid[holder]}"
 	wait_until 60 bk-ledger list
 }

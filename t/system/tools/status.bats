@@ -437,3 +437,13 @@ run_fix() {
 	[[ $output =~ writable\ +[0-9.]+[MGT]\  ]]
 	[[ $(bk-ledger bookies "$(id_of b1)") =~ writable$'\t'[0-9]+$ ]]
 }
+
+# bats test_tags=store:zk
+@test "the fix for a cluster that was never created does not depend on the message" {
+	new_cluster
+	local option
+	for option in -J -Jv; do
+		BK_CLUSTER=$BK_CLUSTER-absent run --separate-stderr -1 bk-ledger status "$option"
+		[ "$(jq -r '.problems[].fix' <<<"$output")" = 'bk-ledger cluster init' ]
+	done
+}
