@@ -17,6 +17,9 @@
 /* Report at most this many malformed lines, so that a file that is not a dump
  * does not flood the terminal. */
 #define BAD_LINES_REPORTED 3
+/* The longest line has the largest node in base64. The rest is ample for its kind and
+ * key, and for what an editor may add. */
+#define LINE_MAX_BYTES ((size_t)BK_NODE_MAX / 3 * 4 + 4096)
 
 int
 dump_node_path(const struct bk_tree *t, const char *kind, const char *key,
@@ -133,19 +136,46 @@ parse_line(const struct bk_tree *t, char *line, struct dump_input *in,
 	return (EX_OK);
 }
 
+/* Read a line with its newline, but stop after LINE_MAX_BYTES + 1 bytes. Return the
+ * length, which is 0 at the end of the input. */
+static size_t
+read_line(char line[LINE_MAX_BYTES + 2])
+{
+	size_t len = 0;
+	int c = 0;
+
+	while (c != '\n' && len <= LINE_MAX_BYTES &&
+	    (c = getc_unlocked(stdin)) != EOF)
+		line[len++] = (char)c;
+	line[len] = '\0';
+	return (len);
+}
+
+static int
+refuse_long_line(struct dump_input *in)
+{
+	bk_log(BK_LOG_ERROR,
+	    "line %" PRIu64
+	    ": the line is too long; check that this is the right file",
+	    in->read);
+	in->stopped = true;
+	return (EX_DATAERR);
+}
+
 int
 dump_input_read(const struct bk_tree *t, struct dump_input *in)
 {
 	uint8_t *data = malloc(BK_NODE_MAX);
-	char *line = NULL;
-	size_t cap = 0;
+	char *line = malloc(LINE_MAX_BYTES + 2);
+	bool has_memory = data != NULL && line != NULL;
+	size_t len;
 	int status = EX_OK, code;
 
 	*in = (struct dump_input){.lines = STAILQ_HEAD_INITIALIZER(in->lines)};
-	while (
-	    data != NULL && !in->stopped && getline(&line, &cap, stdin) > 0) {
+	while (has_memory && !in->stopped && (len = read_line(line)) > 0) {
 		in->read++;
-		code = parse_line(t, line, in, data);
+		code = len > LINE_MAX_BYTES ? refuse_long_line(in) :
+					      parse_line(t, line, in, data);
 		status = code != EX_OK ? code : status;
 	}
 	if (in->bad > BAD_LINES_REPORTED)
@@ -153,8 +183,8 @@ dump_input_read(const struct bk_tree *t, struct dump_input *in)
 		    "%" PRIu64 " of %" PRIu64 " input lines are not in the "
 		    "dump format",
 		    in->bad, in->read);
-	if (data == NULL || (!in->stopped && !feof(stdin))) {
-		status = bk_runtime_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
+	if (!has_memory || (!in->stopped && !feof(stdin))) {
+		status = bk_runtime_fail(has_memory ? BK_ESYS : BK_ENOMEM,
 		    "standard input");
 		in->stopped = true;
 	}

@@ -220,7 +220,8 @@ static int
 read_operands(struct operands *list)
 {
 	int status = EX_OK;
-	struct bk_text text = {.comments = BK_COMMENTS_NONE};
+	struct bk_text text = {.comments = BK_COMMENTS_NONE,
+	    .max = BK_TEXT_FILE_MAX};
 	struct bk_operand t;
 	char *line;
 
