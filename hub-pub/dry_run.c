@@ -6,6 +6,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
+#include "base/printable.h"
 #include "config/opt/opt.h"
 #include "tool/tally.h"
 
@@ -33,8 +34,10 @@ show_hubs(const struct options *o)
 	if (status != BK_OK)
 		return (status);
 	printf("hubs");
-	for (size_t i = 0; i < hubs->naddresses; i++)
-		printf(" %s", hubs->addresses[i]);
+	for (size_t i = 0; i < hubs->naddresses; i++) {
+		putchar(' ');
+		bk_print_printable(stdout, hubs->addresses[i], "");
+	}
 	putchar('\n');
 	bk_hubs_close(hubs);
 	return (BK_OK);

@@ -64,6 +64,7 @@ main(int argc, char **argv)
 		status = run_topics(&o, &names, &queries);
 	bk_buf_fini(&names);
 	options_fini(&o);
+	print_lag_end();
 	/* Flush stdio, which --lag uses for its output. */
 	status_of_output = bk_close_stdout();
 	return (status_of_output != 0 ? status_of_output : status);

@@ -9,6 +9,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
+#include "base/printable.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
@@ -51,7 +52,8 @@ process_file(const struct options *o, enum phase phase, const char *dir,
 	if (phase == CHECK_LOGS || !filename_is_index(name, &low, &high))
 		return (EX_OK);
 	if (o->dry_run || disk_remove(dir, name) == 0) {
-		(void)printf("%s/%s\n", dir, name);
+		bk_print_printable(stdout, dir, "/");
+		(void)puts(name);
 		return (EX_OK);
 	}
 	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name, strerror(errno));

@@ -1,6 +1,8 @@
 /* row.c - prints rows of text or JSON on standard output. */
 #include "bk-bookied/offline/row.h"
 
+#include "base/printable.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -33,10 +35,12 @@ row_text(struct row *r, const char *name, const char *value)
 {
 	if (r == NULL)
 		return;
-	if (r->is_json)
+	if (r->is_json) {
 		(void)json_object_set_new(r->object, name, json_string(value));
-	else
-		(void)printf("\t%s", value);
+	} else {
+		(void)putchar('\t');
+		bk_print_printable(stdout, value, "");
+	}
 }
 
 /* In text output, a flag is printed as its name if set, and otherwise

@@ -13,6 +13,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
+#include "base/printable.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/conf/options.h"
@@ -196,10 +197,10 @@ static void
 print_dirs(const struct paths *p)
 {
 	for (size_t i = 0; i < p->ndata; i++)
-		(void)printf("%s\n", p->data_current[i]);
+		bk_print_printable(stdout, p->data_current[i], "\n");
 	for (size_t i = 0; i < p->njournal; i++)
 		if (strcmp(p->journal[i], p->data[0]) != 0)
-			(void)printf("%s\n", p->journal_current[i]);
+			bk_print_printable(stdout, p->journal_current[i], "\n");
 }
 
 static int

@@ -23,6 +23,7 @@
 #include "base/log.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
+#include "format/table.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -158,9 +159,9 @@ mode_text(const struct bookie_item *b)
 	return (b->writable ? "writable" : "read-only");
 }
 
-/* Print a number of bytes, with a unit if the output is a terminal. */
+/* Append a number of bytes, with a unit if the output is a terminal. */
 static void
-print_size(const char *name, int64_t bytes)
+put_size(struct bk_buf *lines, const char *name, int64_t bytes)
 {
 	char text[24];
 
@@ -168,24 +169,31 @@ print_size(const char *name, int64_t bytes)
 		bk_human_size(bytes, text);
 	else
 		(void)snprintf(text, sizeof(text), "%" PRId64, bytes);
-	(void)printf("%s\t%s\n", name, text);
+	(void)bk_buf_printf(lines, "%s\t%s\n", name, text);
 }
 
 static void
 print_bookie(const struct bookie_item *b, const char *ordered)
 {
-	(void)printf("bookie\t%s\nstate\t%s\n", b->id, bookie_state(b));
-	if (b->registered)
-		(void)printf("mode\t%s\naddress\t%s\n", mode_text(b),
-		    b->address);
-	if (b->pid > 0)
-		(void)printf("pid\t%" PRId64 "\n", b->pid);
-	if (b->responded) {
-		print_size("free", b->free);
-		print_size("total", b->total);
+	struct bk_buf lines = {0};
+
+	(void)bk_buf_printf(&lines, "bookie\t%s\nstate\t%s\n", b->id,
+	    bookie_state(b));
+	if (b->registered) {
+		(void)bk_buf_printf(&lines, "mode\t%s\naddress\t",
+		    mode_text(b));
+		bk_table_put(&lines, b->address, '\n');
 	}
-	(void)printf("cookie\t%s\nordered\t%s\n", b->has_cookie ? "yes" : "no",
-	    ordered);
+	if (b->pid > 0)
+		(void)bk_buf_printf(&lines, "pid\t%" PRId64 "\n", b->pid);
+	if (b->responded) {
+		put_size(&lines, "free", b->free);
+		put_size(&lines, "total", b->total);
+	}
+	(void)bk_buf_printf(&lines, "cookie\t%s\nordered\t%s\n",
+	    b->has_cookie ? "yes" : "no", ordered);
+	bk_table_print(&lines);
+	bk_buf_fini(&lines);
 }
 
 /* Return `value` as a JSON integer if it is known. Otherwise return NULL, which

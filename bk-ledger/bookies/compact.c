@@ -17,9 +17,11 @@
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log.h"
+#include "base/printable.h"
 #include "bk-ledger/common/rows.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
+#include "format/gc_cause.h"
 #include "tool/progress.h"
 
 #include <inttypes.h>
@@ -80,15 +82,17 @@ report_problems(const char *bookie, const char *text)
 	int64_t held = reply_field_number(text, "held");
 	int64_t damaged = reply_field_number(text, "damaged");
 	char why[REPLY_FIELD_SIZE] = "";
+	enum bk_gc_cause cause;
 
 	(void)reply_field(text, "held_why", why);
-	if (held > 0 && strcmp(why, "replaced") == 0)
+	cause = bk_gc_cause_parse(why);
+	if (held > 0 && cause == BK_GC_REPLACED)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: garbage collection was skipped, because "
 		    "the metadata store is empty or belongs to another "
 		    "cluster; see RESTORING METADATA in bk-operate(7)",
 		    bookie);
-	else if (held > 0 && strcmp(why, "damaged") == 0)
+	else if (held > 0 && cause == BK_GC_DAMAGED)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: garbage collection was skipped, because "
 		    "the metadata store is damaged; see RESTORING "
@@ -167,7 +171,7 @@ compact_bookies(struct bk_runtime *s, const char *const *ids, size_t n,
 
 	for (size_t i = 0; i < n; now.n = ++i) {
 		if (opt.dry_run) {
-			(void)printf("%s\n", ids[i]);
+			bk_print_printable(stdout, ids[i], "\n");
 			continue;
 		}
 		code = compact_bookie(s, ids[i], o);

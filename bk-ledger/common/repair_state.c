@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "bk-ledger/common/rows.h"
 #include "env/ahead.h"
+#include "format/table.h"
 #include "meta/underrep/underrep.h"
 
 #include <bsd/string.h>
@@ -121,27 +122,28 @@ read_mark(struct bk_runtime *s, int64_t id, struct mark *m)
 }
 
 static void
-print_state(const struct repair_state *r)
+put_state(struct bk_buf *lines, const struct repair_state *r)
 {
 	char text[ROWS_TIME];
 
 	time_text(r->until_ms, text);
-	(void)printf("repair\t%s%s%s\n", r->off ? "off" : "on",
+	(void)bk_buf_printf(lines, "repair\t%s%s%s\n", r->off ? "off" : "on",
 	    text[0] != '\0' ? " until " : "", text);
-	(void)printf("auditor\t%s\n", r->auditor);
+	(void)bk_buf_printf(lines, "auditor\t%s\n", r->auditor);
 	if (r->delay_s >= 0)
-		(void)printf("lost-delay\t%" PRId64 "\n", r->delay_s);
+		(void)bk_buf_printf(lines, "lost-delay\t%" PRId64 "\n",
+		    r->delay_s);
 	time_text(r->checked_ms, text);
-	(void)printf("checked\t%s\n", text);
+	(void)bk_buf_printf(lines, "checked\t%s\n", text);
 }
 
 static void
-print_mark(int64_t id, const struct mark *m)
+put_mark(struct bk_buf *lines, int64_t id, const struct mark *m)
 {
 	char text[ROWS_TIME];
 
 	time_text(m->ctime_ms, text);
-	(void)printf("ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
+	(void)bk_buf_printf(lines, "ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
 	    m->lock_owner[0] != '\0' ? "by " : "waiting", m->lock_owner,
 	    m->missing, text);
 }
@@ -208,6 +210,7 @@ repair_state_print(struct bk_runtime *s, bool json)
 	int64_t *ids = NULL;
 	struct repair_state state;
 	struct mark mark;
+	struct bk_buf lines = {0};
 	enum bk_status status = repair_state_read(s, bk_wall_ms(), &state);
 	json_t *object = NULL, *list = NULL;
 	size_t i, n = 0;
@@ -224,7 +227,7 @@ repair_state_print(struct bk_runtime *s, bool json)
 		object = state_json(&state);
 		list = json_array();
 	} else {
-		print_state(&state);
+		put_state(&lines, &state);
 	}
 	for (i = 0; i < n; i++) {
 		if (read_mark(s, ids[i], &mark) != BK_OK)
@@ -233,9 +236,11 @@ repair_state_print(struct bk_runtime *s, bool json)
 			(void)json_array_append_new(list,
 			    mark_json(ids[i], &mark));
 		else
-			print_mark(ids[i], &mark);
+			put_mark(&lines, ids[i], &mark);
 	}
 	free(ids);
+	bk_table_print(&lines);
+	bk_buf_fini(&lines);
 	if (json) {
 		(void)json_object_set_new(object, "marked", list);
 		code = print_json(object);

@@ -4,10 +4,11 @@
  */
 #include "bk-ledger/common/rows.h"
 
-#include "base/array.h"
 #include "base/buf.h"
 #include "base/log.h"
+#include "base/printable.h"
 #include "format/format.h"
+#include "format/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,9 +31,7 @@ struct rows {
 	size_t ncolumns;
 	struct rows_style style;
 	struct bk_format *format;
-	bool table;        /* Rows are buffered to align the columns. */
-	struct cell *rows; /* The buffered cells, ncolumns per row. */
-	size_t nrows, cap;
+	bool table; /* All rows stay in `buf`, to align the columns. */
 	struct cell row[ROWS_COLUMNS_MAX];
 	struct bk_buf buf;
 };
@@ -191,9 +190,11 @@ value_of(void *arg, char letter, struct bk_value *v)
 	bk_value_text(v, cell_text(o, i, &o->row[i], number));
 }
 
+/* Append a line of tab-separated cells, or the header if `row` is NULL. */
 static void
-put_tabs(struct rows *o)
+put_tabs(struct rows *o, const struct cell *row)
 {
+	const char *text;
 	char number[24];
 	bool first = true;
 	size_t i;
@@ -203,7 +204,10 @@ put_tabs(struct rows *o)
 			continue;
 		if (!first)
 			put(o, "\t");
-		put(o, cell_text(o, i, &o->row[i], number));
+		text = row == NULL ? o->columns[i].name :
+				     cell_text(o, i, &row[i], number);
+		if (bk_put_printable(&o->buf, bk_text_bytes(text)) != 0)
+			no_memory();
 		first = false;
 	}
 	put(o, "\n");
@@ -218,112 +222,34 @@ flush(struct rows *o)
 	bk_buf_consume(&o->buf, bk_buf_len(&o->buf));
 }
 
-/* Buffer the current row until all column widths are known. */
-static void
-keep_row(struct rows *o)
-{
-	if (BK_ARRAY_RESERVE(o->rows, o->cap, (o->nrows + 1) * o->ncolumns) ==
-	    -1)
-		no_memory();
-	memcpy(&o->rows[o->nrows * o->ncolumns], o->row,
-	    o->ncolumns * sizeof(*o->row));
-	o->nrows++;
-	memset(o->row, 0, sizeof(o->row));
-}
-
 void
 rows_emit(struct rows *o)
 {
 	size_t i;
 
-	if (o->table) {
-		keep_row(o);
-		return;
-	}
+	if (o->table && bk_buf_len(&o->buf) == 0)
+		put_tabs(o, NULL);
 	if (o->style.json)
 		put_json(o);
 	else if (o->format == NULL)
-		put_tabs(o);
+		put_tabs(o, o->row);
 	else if (bk_format_put(o->format, value_of, o, &o->buf) != 0)
 		no_memory();
 	for (i = 0; i < o->ncolumns; i++)
 		free(o->row[i].text);
 	memset(o->row, 0, sizeof(o->row));
-	if (bk_buf_len(&o->buf) >= FLUSH_BYTES)
+	if (!o->table && bk_buf_len(&o->buf) >= FLUSH_BYTES)
 		flush(o);
-}
-
-/* Count the UTF-8 continuation bytes of a text, which take no column on the
- * screen. */
-static size_t
-continuation_bytes(const char *text)
-{
-	size_t n = 0;
-
-	for (; *text != '\0'; text++)
-		n += ((unsigned char)*text & 0xc0) == 0x80;
-	return (n);
-}
-
-/* Append one aligned line of the table, or the header if row is NULL. */
-static void
-put_aligned(struct rows *o, const struct cell *row, const size_t *width)
-{
-	char number[24];
-	const char *text;
-	size_t i, last = 0;
-
-	for (i = 0; i < o->ncolumns; i++)
-		if (!o->columns[i].hidden)
-			last = i;
-	for (i = 0; i < o->ncolumns; i++) {
-		if (o->columns[i].hidden)
-			continue;
-		text = row == NULL ? o->columns[i].name :
-				     cell_text(o, i, &row[i], number);
-		if (bk_buf_printf(&o->buf, "%-*s%s",
-			i == last ? 0 :
-				    (int)(width[i] + continuation_bytes(text)),
-			text, i == last ? "\n" : "  ") != 0)
-			no_memory();
-	}
-}
-
-static void
-put_table(struct rows *o)
-{
-	size_t width[ROWS_COLUMNS_MAX], r, i, n;
-	const char *text;
-	char number[24];
-
-	for (i = 0; i < o->ncolumns; i++)
-		width[i] = strlen(o->columns[i].name);
-	for (r = 0; r < o->nrows; r++) {
-		for (i = 0; i < o->ncolumns; i++) {
-			text = cell_text(o, i, &o->rows[r * o->ncolumns + i],
-			    number);
-			n = strlen(text) - continuation_bytes(text);
-			width[i] = n > width[i] ? n : width[i];
-		}
-	}
-	if (o->nrows > 0)
-		put_aligned(o, NULL, width);
-	for (r = 0; r < o->nrows; r++)
-		put_aligned(o, &o->rows[r * o->ncolumns], width);
 }
 
 int
 rows_close(struct rows *o, int status)
 {
-	size_t i;
 	int closed;
 
 	if (o->table)
-		put_table(o);
+		bk_table_print(&o->buf);
 	flush(o);
-	for (i = 0; i < o->nrows * o->ncolumns; i++)
-		free(o->rows[i].text);
-	free(o->rows);
 	bk_format_free(o->format);
 	bk_buf_fini(&o->buf);
 	free(o);

@@ -13,9 +13,11 @@
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/ledgers/map.h"
 
+#include "base/printable.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "format/format.h"
+#include "format/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -37,10 +39,16 @@ print_name(const char *name)
 }
 
 static void
+put_name(struct bk_buf *lines, const char *name)
+{
+	(void)bk_buf_printf(lines, opt.terminal ? "%-12s" : "%s\t", name);
+}
+
+static void
 print_text(const char *name, const char *value)
 {
 	print_name(name);
-	(void)printf("%s\n", value);
+	bk_print_printable(stdout, value, "\n");
 }
 
 static void
@@ -103,41 +111,40 @@ segment_range(const struct bk_ledger_meta *m, size_t i, char out[48])
 static void
 print_segments(const struct bk_ledger_meta *m)
 {
+	struct bk_buf lines = {0};
 	char range[48];
-	size_t i;
-	int k;
 
-	for (i = 0; i < m->nfragments; i++) {
+	for (size_t i = 0; i < m->nfragments; i++) {
 		segment_range(m, i, range);
-		print_name("segment");
-		(void)printf("%s\t", range);
-		for (k = 0; k < m->ensemble_size; k++)
-			(void)printf("%s%s", k == 0 ? "" : ",",
-			    m->fragments[i].bookies[k]);
-		(void)printf("\n");
+		put_name(&lines, "segment");
+		bk_table_put(&lines, range, '\t');
+		for (int k = 0; k < m->ensemble_size; k++)
+			bk_table_put(&lines, m->fragments[i].bookies[k],
+			    k + 1 < m->ensemble_size ? ',' : '\n');
 	}
+	bk_table_print(&lines);
+	bk_buf_fini(&lines);
 }
 
 /* Print custom metadata: UTF-8 values as quoted strings, others in base64. */
 static void
 print_custom(const struct bk_ledger_meta *m)
 {
-	struct bk_buf text;
-	size_t i;
+	struct bk_buf lines = {0};
 
-	for (i = 0; i < m->ncustom; i++) {
+	for (size_t i = 0; i < m->ncustom; i++) {
 		struct bk_bytes v = {m->custom[i].value, m->custom[i].len};
 
-		bk_buf_init(&text);
+		put_name(&lines, "property");
+		bk_table_put(&lines, m->custom[i].key, '\t');
 		if (bk_utf8_valid(v))
-			(void)bk_json_string(&text, v);
+			(void)bk_json_string(&lines, v);
 		else
-			(void)bk_put_base64(&text, v);
-		print_name("property");
-		(void)printf("%s\t%.*s\n", m->custom[i].key,
-		    (int)bk_buf_len(&text), (char *)bk_buf_head(&text));
-		bk_buf_fini(&text);
+			(void)bk_put_base64(&lines, v);
+		(void)bk_buf_put_u8(&lines, '\n');
 	}
+	bk_table_print(&lines);
+	bk_buf_fini(&lines);
 }
 
 static void
@@ -317,6 +324,7 @@ print_named_log(struct bk_runtime *s, const char *name,
     size_t n)
 {
 	char lock_owner[LOCK_OWNER_TEXT];
+	struct bk_buf lines = {0};
 	size_t i;
 
 	print_text("name", name);
@@ -334,10 +342,12 @@ print_named_log(struct bk_runtime *s, const char *name,
 	print_amount("keep-time", BK_OPT_TIME, c->keep_age_ms, "none");
 	print_amount("keep-count", BK_OPT_INT, c->keep_count, "none");
 	for (i = 0; i < n; i++) {
-		print_name("ledger");
-		(void)printf("%" PRIu64 "\t%" PRId64 "\n", ledgers[i].position,
-		    ledgers[i].ledger_id);
+		put_name(&lines, "ledger");
+		(void)bk_buf_printf(&lines, "%" PRIu64 "\t%" PRId64 "\n",
+		    ledgers[i].position, ledgers[i].ledger_id);
 	}
+	bk_table_print(&lines);
+	bk_buf_fini(&lines);
 }
 
 static void

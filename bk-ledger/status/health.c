@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "base/printable.h"
 #include "config/opt/opt.h"
 #include "format/format.h"
 
@@ -77,9 +78,7 @@ put_line(struct bk_buf *out, const char *fmt, va_list ap)
 	char text[1024];
 
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	for (char *p = text; *p != '\0'; p++)
-		if (iscntrl((unsigned char)*p))
-			*p = '?';
+	bk_replace_controls(text);
 	put(out, text);
 }
 
@@ -88,6 +87,7 @@ static void
 put_word(struct bk_buf *out, const char *word)
 {
 	bool is_plain = word[0] != '\0';
+	const char *control_end = word;
 	char piece[16];
 
 	for (const char *p = word; *p != '\0'; p++)
@@ -96,7 +96,9 @@ put_word(struct bk_buf *out, const char *word)
 			is_plain = false;
 	put(out, is_plain ? " " : " '");
 	for (const char *p = word; *p != '\0'; p++) {
-		if (iscntrl((unsigned char)*p))
+		if (p >= control_end)
+			control_end = p + bk_control_length(bk_text_bytes(p));
+		if (p < control_end)
 			(void)snprintf(piece, sizeof(piece), "'$'\\%03o''",
 			    (unsigned)(unsigned char)*p);
 		else

@@ -95,7 +95,7 @@ confirm_and_delete(const struct options *o, struct query *a)
 		deleted = request_deletion(a, o->topic);
 	if (deleted == BK_OK) {
 		(void)bk_buf_put(&name, "\n", 1);
-		list_print(&name);
+		list_print(o, &name);
 	} else {
 		status = report_failure(a, o->topic, deleted);
 	}

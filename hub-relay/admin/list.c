@@ -14,6 +14,7 @@
 #include "format/bar.h"
 #include "format/format.h"
 #include "format/sub_settings.h"
+#include "format/table.h"
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
@@ -34,10 +35,10 @@ is_terminal_table(const struct options *o)
 }
 
 void
-list_header(const struct options *o, const char *text)
+list_header(const struct options *o, const char *text, struct bk_buf *out)
 {
 	if (is_terminal_table(o))
-		(void)printf("%s\n", text);
+		(void)bk_buf_printf(out, "%s\n", text);
 }
 
 /* On a terminal, add a bar graph that shows the ratio of `part` to `all`. */
@@ -54,9 +55,11 @@ put_bar(const struct options *o, uint64_t part, uint64_t all,
 }
 
 void
-list_print(struct bk_buf *out)
+list_print(const struct options *o, struct bk_buf *out)
 {
-	if (bk_buf_len(out) > 0)
+	if (!o->json)
+		bk_table_print(out);
+	else if (bk_buf_len(out) > 0)
 		(void)fwrite(bk_buf_head(out), 1, bk_buf_len(out), stdout);
 	bk_buf_consume(out, bk_buf_len(out));
 }
@@ -86,11 +89,12 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 		(void)snprintf(address, sizeof(address), "unix:%s",
 		    h->unix_path);
 	if (!o->json) {
-		(void)bk_buf_printf(out, "%s\t%s\t%" PRId64 "\t%s\t%" PRIu32,
-		    address, h->host, h->pid, h->id, shards);
+		bk_table_put(out, address, '\t');
+		bk_table_put(out, h->host, '\t');
+		(void)bk_buf_printf(out, "%" PRId64 "\t%s\t%" PRIu32, h->pid,
+		    h->id, shards);
 		put_bar(o, shards, nshards, out);
 		(void)bk_buf_put(out, "\n", 1);
-		list_print(out);
 		return;
 	}
 	(void)bk_buf_printf(out, "{\"hub\":\"%s\",\"address\":", h->id);
@@ -103,7 +107,6 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 	if (h->version[0] != '\0')
 		(void)bk_json_string(out, bk_text_bytes(h->version));
 	(void)bk_buf_printf(out, "%s}\n", h->version[0] != '\0' ? "" : "null");
-	list_print(out);
 }
 
 /* The owner of each shard, according to its node in the metadata store. */
@@ -161,11 +164,12 @@ put_hubs(const struct options *o, const struct bk_hub_list *hubs,
 	struct bk_buf out = {0};
 	size_t i;
 
-	list_header(o, "address\thost\tpid\thub\tshards\tload");
+	list_header(o, "address\thost\tpid\thub\tshards\tload", &out);
 	for (i = 0; i < bk_hub_list_count(hubs); i++) {
 		h = bk_hub_list_at(hubs, i);
 		put_hub(o, h, shards_of(owners, h->id), owners->nshards, &out);
 	}
+	list_print(o, &out);
 	bk_buf_fini(&out);
 }
 
@@ -242,7 +246,11 @@ list_pages(const struct options *o, struct query *a, enum bk_hub_type query,
 	struct bk_cursor items;
 	struct bk_buf out = {0};
 	enum bk_status status;
+	/* The widths of the columns depend on all pages. */
+	bool aligns = query == BK_HUB_REQ_SUBSCRIPTIONS && is_terminal_table(o);
 
+	if (aligns)
+		list_header(o, SUBSCRIPTIONS_HEADER, &out);
 	do {
 		if ((status = list_query(a, &r)) == BK_OK)
 			status = bk_hub_topics_page_decode(bk_buf_content(
@@ -253,10 +261,12 @@ list_pages(const struct options *o, struct query *a, enum bk_hub_type query,
 		bk_cursor_init(&items, page.names.data, page.names.len);
 		if (!put_page(o, &items, &out))
 			status = BK_EPROTO;
-		list_print(&out);
+		if (!aligns)
+			list_print(o, &out);
 		r.shard = page.shard;
 		r.cursor = page.next;
 	} while (status == BK_OK && r.cursor != 0 && !ferror(stdout));
+	list_print(o, &out);
 	bk_buf_fini(&out);
 	if (status == BK_EBADREQ && query == BK_HUB_REQ_SUBSCRIPTIONS) {
 		bk_log(BK_LOG_ERROR,
@@ -405,7 +415,7 @@ list_topic(const struct options *o, struct query *a)
 		    ",\"last\":%" PRIu64 ",\"subscriptions\":[",
 		    t.shard, t.first, t.last);
 	}
-	list_header(o, "subscriber\tconsumed\tlag\tconnected\tbehind");
+	list_header(o, "subscriber\tconsumed\tlag\tconnected\tbehind", &out);
 	bk_cursor_init(&subs, t.subs.data, t.subs.len);
 	for (; bk_hub_sub_state_next(&subs, &s); first = false)
 		put_sub(o, &t, &s, first, &out);
@@ -415,7 +425,7 @@ list_topic(const struct options *o, struct query *a)
 		list_put_retention(&out, &t.keep);
 		(void)bk_buf_printf(&out, "}\n");
 	}
-	list_print(&out);
+	list_print(o, &out);
 	bk_buf_fini(&out);
 	return (EX_OK);
 }
@@ -456,7 +466,6 @@ list_from_hubs(const struct options *o, struct query *a)
 		return (list_regions(o, a));
 	if (strcmp(o->list, "topics") == 0)
 		return (list_pages(o, a, BK_HUB_REQ_TOPICS, put_topics));
-	list_header(o, SUBSCRIPTIONS_HEADER);
 	return (
 	    list_pages(o, a, BK_HUB_REQ_SUBSCRIPTIONS, list_put_subscriptions));
 }

@@ -25,8 +25,8 @@ int list_with_hubs(const struct options *o,
  * true. Return EX_OK, or the exit status after logging the error. */
 int list_topic_state(struct query *a, const char *topic, bool with_first,
     struct bk_hub_topic_state *t);
-/* Print a table's header line if the output is a table on a terminal. */
-void list_header(const struct options *o, const char *text);
+/* Append a table's header line if the output is a table on a terminal. */
+void list_header(const struct options *o, const char *text, struct bk_buf *out);
 
 /* Send a request and wait for the response, which stays in a->result until the
  * next query. bk_hub_send_query() describes which hub gets the request. */
@@ -38,8 +38,9 @@ enum bk_status list_owners(struct query *a, struct bk_hub_owners *owners);
  * owner. */
 struct bk_bytes list_owner_address(const struct bk_hub_owners *owners,
     uint32_t shard);
-/* Write the buffer `out` to standard output, and empty the buffer. */
-void list_print(struct bk_buf *out);
+/* Write the buffer `out` to standard output, and empty the buffer. On a terminal,
+ * the columns of a table are aligned. */
+void list_print(const struct options *o, struct bk_buf *out);
 
 /* Print the replication status of each remote region. Return the exit
  * status. */

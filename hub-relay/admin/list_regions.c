@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "connect/runtime.h"
 #include "format/format.h"
+#include "format/table.h"
 #include "hub-relay/core/remote.h"
 #include "wire/hedwig/hedwig_regions.h"
 
@@ -200,11 +201,13 @@ put(const struct options *o, const struct region_total *s, uint32_t nshards,
 		    " of %" PRIu32 " shards are moving or unavailable",
 		    s->name, nshards - a->shards, nshards);
 	if (!o->json) {
-		(void)printf("%s\t%s\t%" PRIu32 "/%" PRIu32 "\t%" PRIu64
-			     "\t%" PRIu64 "\t%" PRId64 "\t%" PRIu64 "\t%" PRIu64
-			     "\n",
-		    s->name, s->state, a->followed, a->shards, a->received,
-		    a->sent, a->lag_ms, a->repeated, a->lost);
+		bk_table_put(out, s->name, '\t');
+		bk_table_put(out, s->state, '\t');
+		(void)bk_buf_printf(out,
+		    "%" PRIu32 "/%" PRIu32 "\t%" PRIu64 "\t%" PRIu64
+		    "\t%" PRId64 "\t%" PRIu64 "\t%" PRIu64 "\n",
+		    a->followed, a->shards, a->received, a->sent, a->lag_ms,
+		    a->repeated, a->lost);
 		return;
 	}
 	(void)bk_buf_printf(out, "{\"region\":");
@@ -219,7 +222,6 @@ put(const struct options *o, const struct region_total *s, uint32_t nshards,
 	    a->shards, a->followed, a->received, a->sent, a->lag_ms,
 	    a->repeated, a->lost, a->backlog,
 	    a->shards < nshards ? ",\"incomplete\":true" : "");
-	list_print(out);
 }
 
 int
@@ -236,9 +238,11 @@ list_regions(const struct options *o, struct query *a)
 	if (status == EX_OK)
 		list_header(o,
 		    "region\tstate\tshards\treceived\tsent\tlag ms\trepeated"
-		    "\tlost");
+		    "\tlost",
+		    &out);
 	for (i = 0; i < totals->n && status == EX_OK; i++)
 		put(o, &totals->of[i], totals->nshards, &out);
+	list_print(o, &out);
 	bk_buf_fini(&out);
 	free(totals);
 	return (status);

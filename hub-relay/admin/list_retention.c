@@ -46,7 +46,7 @@ list_retention(const struct options *o, struct query *a)
 		bk_put_retention_rule(&out, &t.keep);
 		(void)bk_buf_put(&out, "\n", 1);
 	}
-	list_print(&out);
+	list_print(o, &out);
 	bk_buf_fini(&out);
 	return (EX_OK);
 }

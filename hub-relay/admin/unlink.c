@@ -8,6 +8,7 @@
 #include "hub-relay/admin/unlink.h"
 
 #include "base/log.h"
+#include "base/printable.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "connect/rights.h"
@@ -114,7 +115,7 @@ unlink_command(const struct options *o)
 	if (status == EX_OK && !o->dry_run)
 		status = end_link(s, o, &list);
 	if (status == EX_OK)
-		(void)printf("%s\n", o->unlink);
+		bk_print_printable(stdout, o->unlink, "\n");
 	bk_hub_peers_list_fini(&list);
 	bk_runtime_close(s);
 	closed = bk_close_stdout();

@@ -9,6 +9,7 @@
 #include "hub-relay/admin/wipe.h"
 
 #include "base/log.h"
+#include "base/printable.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "connect/rights.h"
@@ -139,7 +140,7 @@ wipe_region(struct bk_runtime *s, const struct options *o)
 		return (status);
 	if (!o->dry_run && (status = remove_region(s, &region)) != EX_OK)
 		return (status);
-	(void)printf("%s\n", region.name);
+	bk_print_printable(stdout, region.name, "\n");
 	return (EX_OK);
 }
 

@@ -3,6 +3,7 @@
 
 #include "format/headers.h"
 #include "format/json.h"
+#include "format/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -127,6 +128,9 @@ print_message(const struct options *o, const struct topic *t,
 	    out));
 }
 
+/* The lines of --lag for a terminal, which are aligned once all are known. */
+static struct bk_buf lag_table;
+
 void
 print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 {
@@ -151,6 +155,17 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 		}
 		(void)bk_buf_printf(&out, "%" PRIu64 "\n", lag);
 	}
-	(void)fwrite(bk_buf_head(&out), 1, bk_buf_len(&out), stdout);
+	if (!o->printer.json && isatty(STDOUT_FILENO))
+		(void)bk_buf_put(&lag_table, bk_buf_head(&out),
+		    bk_buf_len(&out));
+	else
+		(void)fwrite(bk_buf_head(&out), 1, bk_buf_len(&out), stdout);
 	bk_buf_fini(&out);
+}
+
+void
+print_lag_end(void)
+{
+	bk_table_print(&lag_table);
+	bk_buf_fini(&lag_table);
 }

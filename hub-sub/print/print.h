@@ -12,6 +12,8 @@ int print_message(const struct options *o, const struct topic *t,
     const struct bk_hub_response *delivery, struct bk_buf *out);
 /* Print a topic's number of unacknowledged messages on standard output. */
 void print_lag(const struct options *o, const struct topic *t, uint64_t lag);
+/* Print the lines that print_lag() has kept to align them on a terminal. */
+void print_lag_end(void);
 /* Return the number of this delivery attempt, counted from 1. */
 int64_t delivery_count(const struct bk_hub_response *delivery);
 

@@ -3,6 +3,7 @@
 
 #include "base/blocking.h"
 #include "base/log_repeats.h"
+#include "base/printable.h"
 #include "base/stderr.h"
 
 #include <errno.h>
@@ -88,16 +89,6 @@ bk_log_to_stderr(enum bk_severity severity, const char *line)
 	bk_blocking_begin();
 	bk_stderr_write(out, (size_t)n);
 	bk_blocking_end();
-}
-
-/* Replace control characters. A logged name can contain any byte, and must not
- * split the line or send escape sequences to a terminal. */
-static void
-replace_controls(char *line)
-{
-	for (; *line != '\0'; line++)
-		if ((unsigned char)*line < ' ' || *line == 0x7f)
-			*line = '?';
 }
 
 /* Replace the "user:password" of each URI with "***", because a diagnostic
@@ -206,7 +197,7 @@ bk_vlog(enum bk_severity severity, const char *fmt, va_list ap)
 
 	if (bk_log_shows(severity)) {
 		(void)vsnprintf(line, sizeof(line), fmt, ap);
-		replace_controls(line);
+		bk_replace_controls(line);
 		hide_credentials(line);
 		if (is_admitted(severity, line))
 			write_line(NULL, severity, line);

@@ -2,6 +2,7 @@
 #include "config/opt/confirm.h"
 
 #include "base/log.h"
+#include "base/printable.h"
 #include "config/opt/opt.h"
 
 #include <stdarg.h>
@@ -40,7 +41,7 @@ bk_confirm(bool yes, const char *fmt, ...)
 		bk_usage("%s: cannot ask for confirmation without a terminal; "
 			 "use -y to confirm",
 		    what);
-	(void)fprintf(stderr, "%s? [y/N] ", what);
+	bk_print_printable(stderr, what, "? [y/N] ");
 	clearerr(stdin); /* The user may have ended a list with Ctrl-D. */
 	if (fgets(answer, sizeof(answer), stdin) == NULL ||
 	    (answer[0] != 'y' && answer[0] != 'Y'))

@@ -1,0 +1,17 @@
+/*
+ * table.h - prints lines of tab-separated cells, in aligned columns on a terminal.
+ *
+ * A cell must not contain a tab or a newline; see printable.h.
+ */
+#ifndef BK_TABLE_H
+#define BK_TABLE_H
+
+#include "base/buf.h"
+
+/* Write `lines` to standard output, and empty the buffer. On a terminal, spaces replace
+ * the tabs, and control characters are escaped. Other outputs get the bytes unchanged. */
+void bk_table_print(struct bk_buf *lines);
+/* Append `text` with its control characters escaped, and then the separator `end`. */
+void bk_table_put(struct bk_buf *lines, const char *text, char end);
+
+#endif
