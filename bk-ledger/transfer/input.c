@@ -29,7 +29,8 @@ input_init(struct input *in, struct bk_loop *loop, const char *name,
 	const struct bk_progress_work work = {name, what, bk_progress_copy,
 	    &in->state, false};
 
-	*in = (struct input){.loop = loop};
+	/* Until input arrives, its producer may be showing a prompt. */
+	*in = (struct input){.loop = loop, .state.resting = true};
 	in->watch = bk_fd_new(loop, STDIN_FILENO, 0, on_readable, in);
 	in->progress = bk_progress_new(loop, &work);
 }
@@ -73,6 +74,7 @@ fill(struct input *in)
 	}
 	if (n > 0) {
 		bk_buf_commit(&in->d.input, (size_t)n);
+		in->state.resting = false;
 	} else if (n == -1) {
 		bk_log(BK_LOG_ERROR, "standard input: %s", strerror(errno));
 		in->code = to != NULL ? EX_IOERR : EX_OSERR;

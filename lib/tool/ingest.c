@@ -302,6 +302,10 @@ look(void *arg, struct bk_progress_state *now)
 	now->all_bytes = f->ops.next != NULL ? 0 : bk_input_size(f->input);
 	if (now->all_bytes > 0)
 		now->bytes = bk_input_read(f->input) - f->bytes_waiting;
+	/* The user may be typing the input, or answering a prompt of its producer. */
+	else if (f->ops.next == NULL && f->spec->input.message == NULL)
+		now->resting = bk_input_read(f->input) == 0 ||
+		    (f->spec->input.nfiles == 0 && isatty(STDIN_FILENO));
 }
 
 /* The functions below handle signals and events on standard output. */

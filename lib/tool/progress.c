@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/log.h"
+#include "base/printable.h"
 #include "config/opt/common.h"
 
 #include <inttypes.h>
@@ -12,6 +13,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <termios.h>
 #include <unistd.h>
 
 #define PERIOD (500 * BK_MS)
@@ -22,7 +24,8 @@
 /* Interval between rate samples. A displayed rate is the average over the last
  * one to two intervals. */
 #define RATE_PERIOD (5 * BK_SECOND)
-#define COLUMNS 80 /* Used if the terminal width is unknown. */
+#define TARGET_MAX 255 /* A longer name is shortened. */
+#define COLUMNS 80     /* Used if the terminal width is unknown. */
 /* An estimated remaining time of this many seconds or more is not shown. */
 #define LEFT_MAX 8640000
 /* A lower rate of items per second is not shown, because it would read 0.0. */
@@ -140,8 +143,14 @@ put_singular(struct bk_buf *line, const char *what)
 static void
 put_count(struct bk_buf *line, const struct view *v, bool with_target)
 {
-	if (with_target)
-		(void)bk_buf_printf(line, "%.255s: ", v->work->target);
+	if (with_target) {
+		const char *target = v->work->target;
+
+		(void)bk_put_printable(line,
+		    (struct bk_bytes){(const uint8_t *)target,
+			strnlen(target, TARGET_MAX)});
+		(void)bk_buf_printf(line, ": ");
+	}
 	(void)bk_buf_printf(line, "%" PRIu64, v->now.n);
 	if (v->now.total > 0)
 		(void)bk_buf_printf(line, " of %" PRIu64, v->now.total);
@@ -231,14 +240,18 @@ columns(void)
 	return (size.ws_col);
 }
 
-/* Return whether another job, such as the shell, owns the terminal's current line.
- * The user can move a job to the background and back at any time. */
+/* Return whether another process owns the terminal's current line: another job is in
+ * the foreground, or a line is being read without echo, as for a password. Both can
+ * change at any time. */
 static bool
-is_in_background(void)
+is_line_taken(void)
 {
 	pid_t foreground = tcgetpgrp(STDERR_FILENO);
+	struct termios mode;
 
-	return (foreground != -1 && foreground != getpgrp());
+	return ((foreground != -1 && foreground != getpgrp()) ||
+	    (tcgetattr(STDERR_FILENO, &mode) == 0 &&
+		(mode.c_lflag & (ICANON | ECHO)) == ICANON));
 }
 
 void
@@ -246,7 +259,7 @@ bk_progress_hide(struct bk_progress *p)
 {
 	if (p == NULL || !p->drawn)
 		return;
-	if (!is_in_background())
+	if (!is_line_taken())
 		(void)fputs("\r\033[K", stderr);
 	p->drawn = false;
 }
@@ -284,7 +297,7 @@ on_timer(void *arg)
 		bk_timer_set(p->timer, FIRST_DRAW - WARM_UP);
 		return;
 	}
-	if (v.now.resting || is_in_background())
+	if (v.now.resting || is_line_taken())
 		bk_progress_hide(p);
 	else
 		draw(p, &v);

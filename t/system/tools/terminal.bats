@@ -68,7 +68,7 @@ on_terminal() {
 	run -0 bk-ledger bookies
 	[[ ! $output =~ $bar ]]
 	run -0 on_terminal '' hub-relay --list hubs
-	[[ ${lines[1]} == *$'\t##########\r' ]]
+	[[ ${lines[1]} == *$'  ##########\r' ]]
 	hub-sub -s x -c 0 t
 	hub-sub -s y -c 0 t
 	seq 4 | hub-pub t
@@ -76,8 +76,8 @@ on_terminal() {
 	# The acknowledgements may reach the hub after hub-sub has exited.
 	wait_until 60 eval "hub-relay --list topic t | grep -q $'^x\t2\t2\tno'"
 	run -0 on_terminal '' hub-relay --list topic t
-	[[ $output == *$'x\t2\t2\tno\t#####-----\r'* ]]
-	[[ $output == *$'y\t0\t4\tno\t##########\r'* ]]
+	[[ $output == *$'x           2         2    no         #####-----\r'* ]]
+	[[ $output == *$'y           0         4    no         ##########\r'* ]]
 	run -0 hub-relay --list topic t
 	[[ ! $output =~ $bar ]]
 }
@@ -187,4 +187,61 @@ shows_progress() {
 reports_progress() {
 	kill -USR1 "${pid[add]}"
 	grep -q "^bk-add: $1" add.log
+}
+
+# is_aligned COMMAND...: the command prints several lines and no tab on a terminal, and
+# every column of the first line begins at the same position in all lines.
+is_aligned() {
+	on_terminal '' "$@" >screen || return
+	cat screen
+	awk '/\t/ { exit 1 }
+	    NR == 1 { for (i = 1; i < length($0); i++) if (substr($0, i, 3) ~ /  [^ ]/) at[++n] = i }
+	    { for (k in at) if (substr($0, at[k], 3) !~ /  [^ ]/) exit 1 }
+	    END { if (NR < 2 || n == 0) exit 1 }' screen
+}
+
+@test "all listings are aligned on a terminal, and keep their tabs in a pipe" {
+	local command long=a-name-that-is-longer-than-any-heading
+	start_hub h1 --region here --peer "there=unix:$dir/nobody"
+	hub-sub -q -s x -c 0 t "$long"
+	hub-sub -q -s "$long" -c 0 t
+	for command in 'hub-relay --list '{hubs,subscriptions,regions,'topic t'} \
+	    "hub-sub -s x --lag t $long" \
+	    'bk-ledger '{bookies,"bookie 127.0.0.1:${port[b1]}",'replicate --status'}; do
+		is_aligned "$command" -q
+		$command >piped
+		[ -s piped ]
+		run -1 grep -v $'\t' piped
+	done
+}
+
+@test "the prompt of --unsubscribe escapes control characters" {
+	start_hub h1
+	local subscriber=$'s\e[2J\\' topic=$'t\n\xc2\x9bé'
+	hub-sub -s "$subscriber" -c 0 "$topic"
+	echo 'hub-sub -s "$(cat subscriber)" --unsubscribe "$(cat topic)"' >session
+	echo "$subscriber" >subscriber
+	echo "$topic" >topic
+	run -1 on_terminal 'expect {\[y/N\] }; send "n\r"' sh session
+	[[ $output == *'unsubscribe s\x1b[2J\ from t\n\xc2\x9bé? [y/N]'* ]]
+}
+
+# bats test_tags=slow
+@test "no progress line covers a prompt before the first input arrives" {
+	start_hub h1
+	bk-add -m line old
+	bk-ledger export old >exported
+	# The readers get their input after a later command has drawn three lines.
+	cat >session <<-'END'
+		late() { until [ -e enough ]; do sleep 0.1; done; cat "$1"; }
+		late config | bk-add early-log &
+		late config | hub-pub early-topic &
+		late exported | bk-ledger import early-copy &
+		{ echo line; late config; } | bk-add busy
+		wait
+	END
+	run -0 on_terminal 'expect -re {(busy: 1 entry.*){3}}
+	    send_user ANSWERED; exec touch enough' sh session
+	[[ $output == *ANSWERED* && ${output%%ANSWERED*} != *$'\r'early-* ]]
+	[ "$(bk-read early-copy)" = line ]
 }

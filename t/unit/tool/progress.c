@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #define TIMEOUT (20 * BK_SECOND)
@@ -125,6 +126,37 @@ test_other_lines(struct bk_progress *p)
 }
 
 static void
+toggle_echo(void)
+{
+	struct termios mode;
+
+	if (tcgetattr(STDERR_FILENO, &mode) == -1)
+		err(1, "terminal mode");
+	mode.c_lflag ^= ECHO;
+	if (tcsetattr(STDERR_FILENO, TCSANOW, &mode) == -1)
+		err(1, "terminal mode");
+}
+
+static void
+test_password(const int *looks)
+{
+	bool never = false;
+
+	tap_case("the progress line leaves a password prompt alone");
+	(void)screen("\033[K");
+	toggle_echo();
+	(void)fputs("Password:", stderr);
+	for (int before = *looks; *looks == before;)
+		(void)bk_loop_run_until(loop, &never,
+		    bk_clock_now() + 20 * BK_MS);
+	(void)fputs("answered", stderr);
+	toggle_echo();
+	ok(ends_in(screen("answered"), "Password:"), "the prompt is intact");
+	ok(strncmp(screen("\033[K"), "\rnumbers: ", 10) == 0,
+	    "the line returns afterwards");
+}
+
+static void
 test_silence(const struct bk_progress_work *work)
 {
 	struct bk_progress *p;
@@ -196,7 +228,9 @@ main(void)
 	p = bk_progress_new(loop, &work);
 	test_widths();
 	test_other_lines(p);
+	test_password(&looks);
 	bk_progress_free(p);
+	(void)screen("\r\033[K");
 	test_silence(&work);
 	test_zeros();
 	bk_loop_free(loop);
