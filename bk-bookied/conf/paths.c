@@ -47,7 +47,7 @@ paths_state_dir(void)
 	if (dir == NULL && errno == 0)
 		bk_log(BK_LOG_ERROR,
 		    "cannot determine the state directory; set HOME or "
-		    "XDG_STATE_HOME, or use --cluster and --data");
+		    "XDG_STATE_HOME, or use --cluster and --data" BK_SERVICE_ADVICE);
 	else if (dir == NULL)
 		bk_log(BK_LOG_ERROR, "out of memory");
 	return (dir);

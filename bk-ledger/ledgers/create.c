@@ -218,7 +218,7 @@ command_create(int argc, char **argv)
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "create",
-	    .usage = "[OPTION...] [NAME]",
+	    .usage = "[OPTION...] [NEW-NAME]",
 	    .purpose = "create an empty ledger and print its id, or create the "
 		       "named log NAME",
 	    .examples = examples,

@@ -84,6 +84,7 @@ static int
 parse(struct options *o, struct bk_common *reloaded)
 {
 	static struct bk_opt opts[64];
+	static struct bk_opt_list unlinked;
 	static const struct bk_program program = {
 	    .name = "hub-relay",
 	    .usage = "[-t] [OPTION]... | --list WHAT | --delete [-y] TOPIC",
@@ -150,7 +151,7 @@ parse(struct options *o, struct bk_common *reloaded)
 		.help = "generate a key for --key-file and exit"},
 	    {0, "restored", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->restored,
 		.help = "declare that the region was restored from a backup"},
-	    {0, "unlink", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->unlink,
+	    {0, "unlink", BK_OPT_LIST, BK_OPT_HIDDEN, &unlinked,
 		.arg = "REGION", .help = "end the link to a retired region"},
 	    {0, "wipe", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->wipe,
 		.help = "delete the region with all its topics"},
@@ -179,6 +180,11 @@ parse(struct options *o, struct bk_common *reloaded)
 	first = bk_opt_parse(&program, argument_count, arguments);
 	bk_memory_fit_default(&program, 1);
 	bk_reload_init(&program, live);
+	if (unlinked.n > 1)
+		bk_usage(
+		    "--unlink can be given only once; run one command for each region");
+	if (unlinked.n == 1)
+		o->unlink = unlinked.values[0];
 	parse_operands(o, arguments + first, argument_count - first);
 	return (0);
 }

@@ -75,7 +75,7 @@ local_address(int *status)
 	if (dir == NULL && errno == 0) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot determine the state directory; set HOME or "
-		    "XDG_STATE_HOME, or use --cluster");
+		    "XDG_STATE_HOME, or use --cluster" BK_SERVICE_ADVICE);
 		*status = EX_CONFIG;
 	}
 	if (dir != NULL && asprintf(&home, "%s/hub", dir) != -1) {

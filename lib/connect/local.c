@@ -68,7 +68,7 @@ no_dir(const char *dir, const char *why)
 {
 	bk_log(BK_LOG_ERROR,
 	    "state directory%s%s: %s; set XDG_STATE_HOME, or name a cluster "
-	    "in BK_CLUSTER",
+	    "in BK_CLUSTER" BK_SERVICE_ADVICE,
 	    *dir != '\0' ? " " : "", dir, why);
 	return (BK_ECONFIG);
 }

@@ -93,4 +93,8 @@ const char *bk_local_name(int number, char name[16]);
  * Returns the helper's pid, or -1 with errno. */
 pid_t bk_local_spawn(const char *dir, int number, int *report);
 
+/* Ends a message about an unusable state directory. A system service has no home. */
+#define BK_SERVICE_ADVICE \
+	"; for a service, start bk-cluster or name a cluster in /etc/bk/config"
+
 #endif

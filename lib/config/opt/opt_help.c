@@ -145,17 +145,31 @@ print_option(const struct bk_opt *o)
 		printf("      %-22s %s\n", left, o->help);
 }
 
+/* The parts of --help in which an option can appear. */
+enum part { PART_NONE, PART_DESCRIBED, PART_BRIEF, PART_COMMON };
+
+static enum part
+part_of(const struct bk_opt *o)
+{
+	if (o->value == &bk_common.config || o->value == &bk_common.cluster ||
+	    o->value == &bk_common.quiet || o->value == &bk_common.verbose)
+		return (PART_COMMON);
+	if ((o->flags & BK_OPT_BRIEF) != 0)
+		return (PART_BRIEF);
+	return ((o->flags & BK_OPT_HIDDEN) != 0 ? PART_NONE : PART_DESCRIBED);
+}
+
 static void
-print_brief_options(const struct bk_program *p)
+print_names(const struct bk_program *p, enum part part, const char *label)
 {
 	char text[NAME_MAX_BYTES];
 	int column = 0;
 
 	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
-		if ((o->flags & BK_OPT_BRIEF) == 0)
+		if (part_of(o) != part)
 			continue;
 		format_option(o, text);
-		column += printf(column == 0 ? "Also:" : ",");
+		column += printf("%s", column == 0 ? label : ",");
 		/* Leave room for a blank, a letter and the next comma. */
 		if (column + (int)strlen(text) + 5 > HELP_COLUMNS)
 			column = printf("\n     ") - 1;
@@ -173,9 +187,10 @@ bk_opt_help(const struct bk_program *p)
 	print_name(stdout, p);
 	printf(" %s\n%s\n", p->usage, p->purpose);
 	for (const struct bk_opt *o = p->opts; o->name != NULL; o++)
-		if ((o->flags & (BK_OPT_HIDDEN | BK_OPT_BRIEF)) == 0)
+		if (part_of(o) == PART_DESCRIBED)
 			print_option(o);
-	print_brief_options(p);
+	print_names(p, PART_BRIEF, "Also:");
+	print_names(p, PART_COMMON, "Common:");
 	printf("All options: man %s. Examples:\n", p->name);
 	for (const char *const *e = p->examples; *e != NULL; e++)
 		printf("  %s\n", *e);

@@ -112,7 +112,7 @@ is_connected() { hub-relay --list topic "$1" | grep -q 'yes$'; }
 
 @test "--help names the options for workers and for housekeeping" {
 	run -0 hub-sub --help
-	[[ $output = *'--ack WHEN'*'--retry-delay'*'--wait[=TIME]'* ]]
+	[[ $output = *'--ack MODE'*'--retry-delay'*'--wait[=TIME]'* ]]
 	run -0 hub-relay --help
 	[[ $output = *'--delete [-y]'*'--list retention'* ]]
 }

@@ -230,3 +230,72 @@ referred() {
 	[ "$words" -gt 0 ]
 	[ "$words" -le 68000 ] || fail "the manual has $words words"
 }
+
+# accepts_keywords PROGRAM...: no keyword that is offered for an option is refused. Every
+# other argument is valid, so that the program checks the keyword.
+accepts_keywords() {
+	local option word
+	for option in $("$1" --complete | awk '/^--/ && NF > 1 && $2 !~ /^(FILE|DIR|N|SIZE|TIME)$/ { print $1 }'); do
+		wait_until 60 eval "$1 --complete -- $option= >offered"
+		while read -r word; do
+			echo "$option=$word" >>tried
+			run "$@" --cluster "local:$dir/absent" "$option=$word" </dev/null
+			[[ $status = 66 || $output = *'standard output is not a'* ]] ||
+			    fail "$option=$word: $output" || return
+		done < <(grep -o '^[a-z]\+' offered)
+	done
+}
+
+@test "completion offers only keywords that the option accepts" {
+	accepts_keywords hub-sub -s x t
+	accepts_keywords hub-pub t
+	accepts_keywords bk-add t
+	accepts_keywords bk-read t
+	grep -x -e --ack=sync tried
+	grep -x -e --until=today tried
+}
+
+@test "completion offers no existing log to create" {
+	bk-ledger create -q app
+	wait_until 60 offers app bk-ledger show a
+	prints_nothing candidates bk-ledger create a
+}
+
+@test "backup and restore suggest the commands that copy entries" {
+	run -64 bk-ledger backup app
+	[[ ${lines[0]} = *'did you mean export?' ]]
+	run -64 bk-ledger restore app
+	[[ ${lines[0]} = *'did you mean import?' ]]
+}
+
+has_common_line() {
+	"$@" --help | grep -Fx 'Common: -C|--config FILE, --cluster URI, -q|--quiet, -v|--verbose'
+}
+
+@test "--help has one line for the common options, and describes the main ones" {
+	local program
+	for program in bk-{add,read,bookied} hub-{pub,sub,relay}; do
+		has_common_line "$program"
+	done
+	has_common_line bk-ledger list
+	[ "$(bk-add --help | grep -cE '^ +--(match|journal|keep-time) .*  [a-z]')" = 3 ]
+	[ "$(hub-sub --help | grep -cE '^ +(--lag|--drain|-n,) .*  [a-z]')" = 3 ]
+	hub-sub --help | grep '^  hub-sub' >examples
+	grep -e --peek examples
+	run -1 grep -e --where examples
+}
+
+@test "hub-relay refuses a repeated --unlink" {
+	run -64 hub-relay -y --unlink east --unlink west
+	[[ ${lines[0]} = *'--unlink can be given only once'* ]]
+}
+
+@test "a program without a usable state directory names the remedy for a service" {
+	local command
+	for command in 'bk-add t' 'hub-sub --shared -s x t -- true' 'hub-pub t' \
+	    'bk-ledger compact' 'bk-ledger replicate --follow'; do
+		# shellcheck disable=SC2086 # a program and its arguments
+		XDG_STATE_HOME=/dev/null run -78 timeout 60 $command <<<line
+		[[ $output = *'start bk-cluster or name a cluster in /etc/bk/config'* ]]
+	done
+}
