@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Runs the examples of the README in order, in one initially empty home directory, and
-# compares their output with the README. Ids, sizes and paths are matched by pattern.
+# compares their output with the README. Paths are matched by pattern.
 # limit: 300 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of common.bash
@@ -31,8 +31,17 @@ teardown_file() {
 }
 
 @test "each example in the README has a test" {
-	# t/ops/libraries.bats runs the last example.
-	[ "$(grep -c '^```sh' "$top/README")" -eq 7 ]
+	[ "$(grep -c '^```.' "$top/README")" -eq 5 ]
+}
+
+@test "the README has at most 120 lines, and runs bk-add in the first 12" {
+	[ "$(wc -l <"$top/README")" -le 120 ]
+	head -n 12 "$top/README" | grep '^\$ .*bk-add '
+}
+
+@test "the README lists every manual page except those of single functions" {
+	diff <(cd "$top/man" && printf '%s\n' *.[124-8] libbk.3 | sort) \
+	    <(sed -nE 's/^    ([a-z-]+)\(([1-8])\) .*/\1.\2/p' "$top/README" | sort)
 }
 
 @test "lines are stored and read back without any configuration" {
@@ -46,22 +55,32 @@ teardown_file() {
 	echo 'kill $!; wait $!' >>script
 	run -0 bash -e script
 	[ "$output" = "$(cat app.log)" ]
+	[ "$(bk-ledger logs -o '%a' app)" -eq $((30 * 86400000)) ]
 }
 
-@test "several files are shipped to their own logs, and merged" {
+@test "inetd stores the lines that arrive on a port" {
+	readme_block 3 | diff - <(grep -v '^#' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ')
+	inetd_stores "$(readme_block 3)"
+}
+
+# Runs the command that the text of the cron example quotes.
+prints_both_files() {
+	[ "$(grep -oP '"\Kbk-read --match[^"]*' "$top/README" | bash | sort)" = "$(cat web/*)" ]
+}
+
+# bats test_tags=root
+@test "cron ships each file to a log that is named after the host and the file" {
 	mkdir web
 	echo 'the first line of access.log' >web/access.log
 	echo 'the first line of error.log' >web/error.log
-	readme_block 3 | sed "s,/var/log/,$dir/," >printed
-	run_printed
-}
-
-@test "a write completes although a bookie is killed" {
-	readme_block 4 >printed
-	commands <printed >script
-	run -0 --separate-stderr bash -e script
-	patterns <printed >want
-	matches "$output"
+	{
+		cron_environment
+		readme_block 4 | sed "s,/var/log/,$dir/,; s,/usr/local/bin,$build/bin,"
+	} >cron.tab
+	start_cron cron.tab
+	wait_until 120 prints_both_files
+	stop cron
+	bk-read --match 'web.?*.error.log' | cmp - web/error.log
 }
 
 @test "a subscriber runs a command for a message published earlier" {
@@ -70,19 +89,7 @@ teardown_file() {
 	readme_block 5 | commands >script
 	start pubsub bash script
 	wait_until 60 grep -qx '{"id":1}' charged
-	[ "$(cat pubsub.out)" = 1 ]
+	readme_block 5 | grep -v '^\$ ' | diff - pubsub.out
 	# shellcheck disable=SC2016 # for the inner shell
 	wait_until 60 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
-}
-
-@test "a new ZooKeeper cluster lists its three bookies" {
-	start_zookeeper
-	readme_block 6 | sed "s,zk1\,zk2\,zk3/ledgers,$ZK/cluster," >printed
-	grep -v bk-bookied printed | commands | sed '$d' >script
-	export BK_CLUSTER=zk://$ZK/cluster
-	bash -e script
-	start_bookies 3
-	run -0 bash -ec "$(commands <printed | tail -n 1)"
-	patterns <printed >want
-	matches "$output"
 }

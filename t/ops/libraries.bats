@@ -45,11 +45,11 @@ install_all() {
 	[ "$(./a.out)" = '00000014020200000000000000000007000000000000002a 7:42' ]
 }
 
-@test "the README's program has ten lines, and runs against the installed library" {
+@test "C: the recipe has ten lines, and runs against the installed library" {
 	install_all
 	readme_program >hello.c
 	[ "$(wc -l <hello.c)" -le 10 ]
-	readme_block 7 >printed
+	display bk-recipes.7 C 2 >printed
 	export PKG_CONFIG_PATH=$dir/usr/lib/pkgconfig LD_LIBRARY_PATH=$dir/usr/lib
 	PATH=$dir/usr/bin:${PATH//"$build/bin:"/}
 	run_printed

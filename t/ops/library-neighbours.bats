@@ -12,7 +12,7 @@ setup_file() {
 	install_library "$BATS_FILE_TMPDIR/prefix"
 }
 
-# with_libev: prints the README's program, which also runs the event loop of libev.
+# with_libev: prints the manual's program, which also runs the event loop of libev.
 with_libev() {
 	readme_program | sed '1i #include <ev.h>
 	    /^int main/a ev_run(ev_default_loop(0), EVRUN_NOWAIT);'
@@ -110,7 +110,7 @@ build_impostor() {
 }
 
 # bats test_tags=store:local
-@test "valgrind finds no error or leak in the README's program on the local cluster" {
+@test "valgrind finds no error or leak in the manual's program on the local cluster" {
 	# shellcheck disable=SC2046 # a list of options
 	readme_program | cc -x c - $(pkg-config --cflags --libs bk)
 	run -0 valgrind -q --error-exitcode=1 --leak-check=full ./a.out

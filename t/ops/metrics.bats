@@ -53,11 +53,14 @@ is_ready() {
 		get $name metrics >metrics.txt
 		promtool check metrics <metrics.txt >problems 2>&1
 		[ ! -s problems ]
+		sed -n 's/^# TYPE \([^ ]*\) histogram$/\1/p' metrics.txt >>histograms
 		sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' metrics.txt
 	done | sort -u >exported
 	mandoc -T ascii -O width=200 "$top/man/bk-metrics.7" | sed 's/.\x08//g' |
 	    sed -nE 's/^ *((bk|process)_[a-z_]+)( .*|$)/\1/p' | sort >documented
 	diff exported documented
+	grep -B 1 ^Histogram: "$top/man/bk-metrics.7" | sed -n 's/^\.It Li //p' | sort |
+	    diff - <(sort -u histograms)
 }
 
 @test "/ready and /live report the state of a daemon, and other paths fail" {

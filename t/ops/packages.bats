@@ -69,7 +69,7 @@ as() {
 }
 
 @test "a program built with libbk-dev runs with libbk1, and starts a local cluster" {
-	awk '/^```/ { on = $0 == "```c"; next } on' "$top/README" >hello.c
+	sed -n '/^#include <bk.h>/,/^}/p' "$top/man/bk-recipes.7" >hello.c
 	cp "$fresh/usr/include/bk.h" "$fresh/usr/lib/$(cc -print-multiarch)/libbk.so" .
 	cc -I. -o "$fresh/tmp/hello" hello.c -L. -lbk
 	inside useradd --create-home ann

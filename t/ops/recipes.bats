@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Runs the recipes of bk-recipes(7) with the real programs. The recipes that need a
-# mail server or a database are tested in t/recipes.
+# mail server or a database are tested in t/recipes, and the C program in libraries.bats.
 # limit: 300 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of common.bash
@@ -30,7 +30,7 @@ stand_in() {
 @test "each recipe has a test" {
 	diff <(sed -n 's/^\.Ss //p' "$top/man/bk-recipes.7" | sort) \
 	    <(sed -n 's/^@test "\([^":]*\): .*" {$/\1/p' "$top/t/ops/recipes.bats" \
-		"$top"/t/recipes/*.bats | sort -u)
+		"$top"/t/recipes/*.bats <(grep '"C: ' "$top/t/ops/libraries.bats") | sort -u)
 }
 
 # run_recipe [N]: runs a display that shows its output, and compares the output. The
@@ -185,6 +185,50 @@ run_recipe() {
 	[ "$(bk-read backup | xargs)" = 'saved skipped' ]
 }
 
+@test "Nightly cleanup: only old ledgers are deleted, and nothing is printed" {
+	recipe >lines
+	crontab -n lines
+	for text in old new; do bk-add -q -m $text events; done
+	sed -n 's/^0 4 \* \* \* //p' lines >script
+	run -0 bash -e script
+	[ -z "$output" ]
+	[ "$(bk-read events | xargs)" = 'old new' ]
+	sed -i s/30d/1ms/ script
+	keeps_only_new() {
+		bash -e script >printed && [ "$(bk-read events)" = new ]
+	}
+	wait_until 60 keeps_only_new
+	[ ! -s printed ]
+}
+
+@test "jq: the waiting messages are printed and consumed" {
+	hub-sub -s report -c 0 sales
+	printf '{"amount": %s}\n' 1 2 3 | hub-pub sales
+	recipe >script
+	run -0 --separate-stderr bash -e -o pipefail script
+	[ "$output" = "$(seq 3)" ]
+	[ "$(hub-sub -s report --lag sales)" = 0 ]
+}
+
+@test "Receiving lines on a port: the inetd line stores them" {
+	inetd_stores "$(recipe 2)"
+}
+
+# systemd-socket-activate takes the place of systemd, with the values of the named unit.
+@test "Receiving lines on a port: the socket unit stores them" {
+	local at unit
+	at=$(free_port)
+	unit=$top/bk-add/etc/$(recipe 1 | sed -n 's/^systemctl enable --now //p')
+	start systemd systemd-socket-activate --accept --inetd -E XDG_STATE_HOME \
+	    -l "$(sed -n "s/:5140$/:$at/; s/^ListenStream=//p" "$unit")" \
+	    -E "$(sed -n 's/^Environment=//p' "${unit%.*}@.service")" \
+	    sh -c "$(sed -n 's,^ExecStart=[^ ]*/,exec ,p' "${unit%.*}@.service")"
+	wait_until 60 listens "$at"
+	recipe 1 | sed "1d; s/:5140$/:$at/" >script
+	bash -e script
+	wait_until 60 has hello received
+}
+
 @test "git: a push starts a build for the branch" {
 	export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=x GIT_AUTHOR_EMAIL=x \
 	    GIT_COMMITTER_NAME=x GIT_COMMITTER_EMAIL=x
@@ -314,11 +358,6 @@ arrives_by_tls() {
 	    sed 's/| hub-pub/| BK_CLUSTER=$ams hub-pub/' >script
 	ams=${cluster[ams]} fra=${cluster[fra]} run -0 --separate-stderr bash -e script
 	[ "$output" = "$(tail -n 1 printed)" ]
-}
-
-# listens PORT: succeeds if a TCP socket is listening on PORT.
-listens() {
-	grep -q ":$(printf %04X "$1") 00000000:0000 0A" /proc/net/tcp
 }
 
 # send PORT: sends standard input to PORT, and prints the response.

@@ -70,7 +70,7 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 13
+	has_displays bk-tour.7 15
 	start_zookeeper
 	display bk-tour.7 'Creating the cluster' 1 | sed "s,//one\,two\,three/,//$ZK/," \
 	    >printed
@@ -106,11 +106,14 @@ is_written() {
 	wait_until 60 bookies_are 3
 	display bk-tour.7 'Losing a machine' 2 >printed
 	output_matches_page
+	service repair 'Losing a machine' 3
 
 	service hub 'Topics in the cluster' 1 --listen 127.0.0.1:0
 	part Topics >printed
 	wait_until 60 hub-pub --probe health
 	output_matches_page
+	display bk-tour.7 'Topics in the cluster' 2 >printed
+	wait_until 120 output_matches_page || fail "$(cat report)"
 }
 
 @test "with one of three machines down, a writer and a hub start" {

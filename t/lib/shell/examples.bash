@@ -3,9 +3,9 @@
 # output. Load this file after common.bash.
 # shellcheck shell=bash disable=SC2016,SC2154 # inner shells; variables of lib
 
-# readme_block N: prints the README's Nth fenced block of shell commands.
+# readme_block N: prints the README's Nth fenced block.
 readme_block() {
-	awk -v n="$1" '/^```sh/ {if (++i == n) on = 1; next}
+	awk -v n="$1" '/^```./ {if (++i == n) on = 1; next}
 	    /^```/ {on = 0} on' "$top/README"
 }
 
@@ -71,12 +71,10 @@ commands() {
 }
 
 # patterns: converts each output line of the example on standard input to an extended
-# regular expression in which home paths, sizes, ids and the cluster root may vary.
+# regular expression in which home paths and ledger ids may vary.
 patterns() {
 	grep -v '^\$ ' | sed -E 's/[][().*+?^{}|\\]/\\&/g
-	    s/~[^ ]*/[^ ]*/g; s/[0-9]+G/[0-9.]+[KMGT]/g
-	    s/[0-9a-f]{8}-[0-9a-f-]+/[0-9a-f-]{36}/
-	    s/^13:/[0-9]+:/; s,/ledgers,/[a-z0-9-]+,'
+	    s/~[^ ]*/[^ ]*/g; s/^13:/[0-9]+:/'
 }
 
 # run_printed: runs the example in the file "printed" in one shell, and checks that it
@@ -96,6 +94,23 @@ matches() {
 		grep -qxE -- "$pattern" <<<"$1" || fail "missing output line: $pattern"
 	done <want
 	[ "$(grep -c . <<<"$1")" -eq "$(grep -c . want)" ] || fail "unexpected output: $1"
+}
+
+# inetd_stores LINE: runs inetd with this line for port 5140, but on a free port, as the
+# current user and on the test's cluster. What a client sends must reach the log "received".
+inetd_stores() {
+	local at
+	at=$(free_port)
+	printf '#!/bin/sh\nPATH="%s" XDG_STATE_HOME="%s" exec bk-add "$@"\n' \
+	    "$PATH" "$XDG_STATE_HOME" >inetd-add
+	chmod +x inetd-add
+	sed "s/:5140 /:$at /; s/nobody:bk-users/$(id -un)/
+	    s,/[^ ]*/bin/bk-add,$PWD/inetd-add," <<<"$1" >inetd.conf
+	start inetd /usr/sbin/inetd -i "$PWD/inetd.conf"
+	wait_until 60 listens "$at"
+	echo 'through inetd' | socat -t 120 - "TCP:127.0.0.1:$at"
+	[ "$(bk-read -n 1 received)" = 'through inetd' ]
+	stop inetd
 }
 
 # start_cron FILE: starts cron, as the job "cron", with FILE as its only crontab and a

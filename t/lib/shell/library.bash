@@ -22,6 +22,7 @@ code_block() {
 	awk -v start="\`\`\`$1" '/^```/ { on = $0 == start; next } on' "$2"
 }
 
+# Prints the C program of bk-recipes(7).
 readme_program() {
-	code_block c "$top/README"
+	sed -n '/^#include <bk.h>/,/^}/p' "$top/man/bk-recipes.7"
 }

@@ -48,7 +48,7 @@ survives_outage() {
 
 # bats test_tags=root,extra
 @test "the inetd line stores concurrent senders through an outage, and warns in syslog" {
-	grep -xF "$(grep -v '^#' "$etc/inetd.conf" | tr '\t' ' ')" "$top/man/bk-add.1"
+	grep -xF "$(grep -v '^#' "$etc/inetd.conf" | tr '\t' ' ')" "$top/man/bk-recipes.7"
 	mkdir dev
 	start syslog socat -u UNIX-RECV:dev/log -
 	wait_until 60 test -S dev/log

@@ -186,19 +186,11 @@ make_old() {
 	[ "$output" = first ]
 }
 
-@test "bk(7) examples: a log file is followed, and an order is processed" {
-	# t/acceptance/readme.bats runs the commands of the third example.
-	has_blocks bk.7 3
-	echo 'an ERROR' >app.log
-	# grep prints at once on a terminal, but here its output is a file.
-	echo 'grep() { command grep --line-buffered "$@"; }' >follow.sh
-	page_block bk.7 1 | commands >>follow.sh
-	start follow bash follow.sh
-	wait_until 60 grep -qx 'an ERROR' follow.out
-
+@test "bk(7) example: an order is processed" {
+	has_blocks bk.7 1
 	printf '#!/bin/sh\ncat >>charged\n' >charge
 	chmod +x charge
-	page_block bk.7 2 | commands >script
+	page_block bk.7 1 | commands >script
 	start orders bash -e script
 	wait_until 60 grep -qx '{"id":1}' charged
 }
