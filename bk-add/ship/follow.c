@@ -368,11 +368,13 @@ follow_end_idle(struct follow *f)
 enum fate
 follow_fate(struct follow *f, const char *path, const struct file_info *info)
 {
+	bool may_scan = !source_awaits_log(&f->source);
 	enum fate fate = source_fate(&f->source, path, info);
 
 	continue_checks(f);
 	/* The scan may have found new lines. */
-	(void)follow_wait_until(f, 0);
+	if (may_scan)
+		(void)follow_wait_until(f, 0);
 	return (fate);
 }
 

@@ -192,7 +192,9 @@ source_fate(struct source *s, const char *path, const struct file_info *info)
 	 * gained other lines. */
 	s->rescan |= r == NULL ||
 	    (r->size != info->size && (r->fate == FATE_COPY || r->size == 0));
-	source_refresh(s, true);
+	/* An outage may be long, so leave its scans to source_schedule(). */
+	if (!source_awaits_log(s))
+		source_refresh(s, true);
 	r = own_record(s, info);
 	if (r != NULL && r->fate == FATE_READ && s->positioned)
 		return (FATE_READ);

@@ -240,6 +240,15 @@ log_scan(const struct scan *scan)
 	}
 }
 
+bool
+source_awaits_log(const struct source *s)
+{
+	for (size_t i = 0; i < s->n && !s->settled; i++)
+		if (s->generations[i]->busy && s->generations[i]->lost)
+			return (true);
+	return (false);
+}
+
 /* Update s->waited. Leave out the time in which this process was suspended or waited for
  * the log, because that does not show that a directory keeps changing. */
 static void
@@ -247,10 +256,7 @@ count_wait(struct source *s, int64_t now)
 {
 	s->waited += MIN(now - s->last_scan, SETTLE_TIMEOUT / 8);
 	s->last_scan = now;
-	for (size_t i = 0; i < s->n; i++)
-		if (s->generations[i]->busy && s->generations[i]->lost)
-			s->waited = 0;
-	if (s->settled)
+	if (s->settled || source_awaits_log(s))
 		s->waited = 0;
 }
 

@@ -216,6 +216,8 @@ bool source_concerns(struct source *s, const char *name, uint32_t mask);
 void source_refresh(struct source *s, bool notified);
 /* Return whether all generations and their first lines have been found. */
 bool source_is_ready(const struct source *s);
+/* Return whether the scans stay incomplete until the log has stored the pending lines. */
+bool source_awaits_log(const struct source *s);
 /* Return the time since the last write to any of the files, or 0 if there is none. */
 int64_t source_idle_time(const struct source *s);
 /* Schedule the watcher for the next source_refresh(). */
