@@ -83,6 +83,18 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	return (BK_UPDATE_WRITE);
 }
 
+/* A writer with an outdated list of bookies can choose one that the auditor has already
+ * handled as lost, and can close the ledger before the adds to that bookie time out. */
+static bool
+is_absent(const struct bk_writer *w, const struct bk_pipeline_member *m)
+{
+	const struct bk_candidates *all = &w->c->candidates;
+
+	if (m->state == BK_MEMBER_DOWN)
+		return (m->why != BK_EREADONLY);
+	return (m->inflight > 0 && !all->known(all->arg, m->id));
+}
+
 /* Mark the closed ledger as under-replicated if a bookie that is down lacks its
  * last entries. An open ledger is not marked, because Apache's replication worker
  * would fence its writer. A read-only bookie is left to the repair service, which
@@ -102,8 +114,7 @@ mark_missing_replicas(struct bk_writer *w)
 	for (int i = 0; i < w->meta.ensemble_size; i++) {
 		const struct bk_pipeline_member *m = &w->pipeline.members[i];
 
-		if (m->state == BK_MEMBER_DOWN && m->why != BK_EREADONLY &&
-		    m->highest < w->meta.last_entry)
+		if (is_absent(w, m) && m->highest < w->meta.last_entry)
 			down[n++] = last->bookies[i];
 	}
 	if (n == 0 || w->meta.last_entry < last->first_entry)

@@ -184,6 +184,25 @@ repeat_slow_seeds(void)
 }
 
 static void
+repeat_life_seeds(void)
+{
+	static const struct {
+		uint64_t seed;
+		const char *name;
+	} cases[] = {
+	    {63000474, "a close marks a ledger whose new bookie was long lost"},
+	};
+	char text[200];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		tap_case("life seed %" PRIu64 ": %s", cases[i].seed,
+		    cases[i].name);
+		(void)life_run(cases[i].seed, false, text);
+		is_str(text, "", "it satisfies all invariants");
+	}
+}
+
+static void
 repeat_hub_seeds(void)
 {
 	static const struct {
@@ -237,6 +256,7 @@ main(int argc, char **argv)
 			try_mutant((enum mutant)m);
 	} else if (argc == 2 && strcmp(argv[1], "regressions") == 0) {
 		repeat_slow_seeds();
+		repeat_life_seeds();
 		repeat_hub_seeds();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
