@@ -172,6 +172,8 @@ repeat_slow_seeds(void)
 	    {65000014, "expired polls do not keep returning an entry"},
 	    {65002000, "a short read does not displace a longer one"},
 	    {72001343, "a writer keeps a replacement when the rate drops"},
+	    {61001399, "every bookie returns a small entry to a poll"},
+	    {64001695, "a poll and a READ_LAC return the same entry"},
 	};
 	char text[200];
 

@@ -14,6 +14,8 @@
 #define BURSTS 10 /* Slow input appears in this many parts. */
 /* The headers of an entry's request and response. */
 #define ENTRY_OVERHEAD 128
+/* The largest entry that our bookies send in response to a follower's poll. */
+#define POLLED_ENTRY_MAX 2048
 /* A writer's first budget. A batch is rarely smaller than a quarter of it. */
 #define FIRST_BUDGET ((int64_t)128 * 1024)
 /* A reader may lose this time to a slow bookie, however much it reads. */
@@ -119,16 +121,20 @@ read_overhead(const struct run *r)
 }
 
 /* An entry proves the LAC. At first, every bookie sends one. For each advance, so does
- * one bookie, or every bookie that lacks the extensions. */
+ * the response to one READ_LAC. The response to each bookie's poll has the entry too, if
+ * the entry is small or the bookie lacks the extensions. */
 static int64_t
 follow_overhead(const struct run *r)
 {
 	int64_t advances =
 	    BURSTS + 4 * volume(r) / r->world.ledgers / FIRST_BUDGET;
 	int e = r->params.ensemble_size;
+	int64_t proofs = some_entries(r, advances), polled = proofs;
 
-	return (some_entries(r, 1) * e +
-	    some_entries(r, advances) * (r->is_apache ? e : 1));
+	if (!r->is_apache)
+		polled =
+		    MIN(polled, advances * r->world.ledgers * POLLED_ENTRY_MAX);
+	return ((some_entries(r, 1) + polled) * e + proofs);
 }
 
 /* The batches that precede a bookie's first refusal are sent to it again. */
