@@ -89,6 +89,8 @@ size_t sim_bookie_requests(const struct sim_bookie *b, enum bk_op op);
 uint64_t sim_bookie_received(const struct sim_bookie *b);
 /* Return how many records the journal has got. In-memory model only. */
 uint64_t sim_bookie_records(const struct sim_bookie *b);
+/* Return the number of index files of a running bookie. Real storage only. */
+uint64_t sim_bookie_index_files(const struct sim_bookie *b);
 bool sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id);
 /* Return whether the bookie has acknowledged the entry. */
 bool sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,

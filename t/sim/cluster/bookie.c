@@ -580,3 +580,12 @@ sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id)
 	store_ledger(b->store, ledger_id, &l);
 	return (l.fenced);
 }
+
+uint64_t
+sim_bookie_index_files(const struct sim_bookie *b)
+{
+	struct store_stats stats;
+
+	store_stats(b->store, &stats);
+	return (stats.index_files);
+}

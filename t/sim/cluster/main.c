@@ -174,6 +174,8 @@ repeat_slow_seeds(void)
 	    {72001343, "a writer keeps a replacement when the rate drops"},
 	    {61001399, "every bookie returns a small entry to a poll"},
 	    {64001695, "a poll and a READ_LAC return the same entry"},
+	    {72018519, "a slow disk has seven index files"},
+	    {66000308, "a striped ledger is read through several index files"},
 	};
 	char text[200];
 

@@ -302,7 +302,18 @@ read_past_slow_bookie(struct run *r)
 	read_in_turn(r, &j);
 }
 
-/* One batch takes well under the timeout, but a full response would exceed it. */
+/* A lookup reads one batch, and a page of each index file twice. The simulated disk has
+ * no page cache, so shorten its delay if these reads could exceed the timeout. */
+static void
+limit_lookup_time(struct sim_bookie *b)
+{
+	struct sim_bookie_faults *faults = sim_bookie_faults(b);
+	int64_t reads = 1 + 2 * (int64_t)sim_bookie_index_files(b);
+
+	faults->read_max = MIN(faults->read_max, BK_REQUEST_TIMEOUT / reads);
+}
+
+/* One batch takes less than the timeout, but a full response would exceed it. */
 static void
 read_from_slow_disks(struct run *r)
 {
@@ -322,6 +333,8 @@ read_from_slow_disks(struct run *r)
 		sim_cluster_start(r->c, b);
 	}
 	sim_cluster_advance(r->c, 10 * BK_SECOND);
+	for (int b = 0; b < r->c->nbookies; b++)
+		limit_lookup_time(r->c->bookies[b]);
 	slow_job_start(&j, w, "reading in turn", volume(r));
 	for (int i = 0; i < w->ledgers; i++)
 		j.idle += (r->entries[i] + 2) * READS_PER_ENTRY * delay;
