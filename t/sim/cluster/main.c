@@ -195,6 +195,9 @@ repeat_life_seeds(void)
 		const char *name;
 	} cases[] = {
 	    {63000474, "a close marks a ledger whose new bookie was long lost"},
+	    {71003381,
+		"a ledger expires although the store postdated its start"},
+	    {53003833, "an empty ledger with a postdated start expires"},
 	};
 	char text[200];
 

@@ -1,6 +1,7 @@
 /* checks.c - checks that no entry is deleted early, and what a run has cost. */
 #include "t/sim/life/life.h"
 
+#include "client/ledger/ledger_times.h"
 #include "meta/chain/chain.h"
 
 #include <ctype.h>
@@ -36,6 +37,32 @@ life_metadata(const struct life *l, int64_t id, struct bk_ledger_meta *m)
 
 	return (read_node(l, id, &data, &stat) &&
 	    bk_ledger_meta_decode(data, m, NULL) == BK_OK);
+}
+
+bool
+life_has_misdated(struct life *l)
+{
+	struct bk_ledger_times times;
+	struct bk_node_stat stat;
+	struct bk_ledger_meta m;
+	struct bk_bytes data;
+	bool found = false;
+
+	for (int id = 0; id < LIFE_LEDGER_IDS && l->ages_from > 0; id++) {
+		int64_t end_ms;
+
+		if (!read_node(l, id, &data, &stat) ||
+		    !life_metadata(l, id, &m))
+			continue;
+		end_ms = stat.modified_ms;
+		if (bk_ledger_times_get(&m, &times))
+			end_ms = MAX(end_ms, times.max_ms);
+		l->is_misdated[id] |= m.state == BK_LEDGER_CLOSED &&
+		    end_ms < MAX(stat.created_ms, m.ctime_ms);
+		found |= l->is_misdated[id];
+		bk_ledger_meta_fini(&m);
+	}
+	return (found);
 }
 
 /* A small step of a clock cannot be told from drift or a late reading. */

@@ -324,6 +324,8 @@ grow_old(struct life *l)
 	for (int i = 0; i < l->nlogs; i++)
 		longest = MAX(longest, l->logs[i].keep_age);
 	step = longest / 5 * 2;
+	/* Note the wrong dates before retention renews them. */
+	(void)life_has_misdated(l);
 	for (int i = 0; i < 3 && step > 0; i++)
 		live(l, step);
 	/* Future dates are found once the earlier ledgers have expired. Retention must
@@ -332,6 +334,9 @@ grow_old(struct life *l)
 	for (int i = 0; i < 5 && step > 0 && sim_now(l->sim) + step < end; i++)
 		life_pass(l, step);
 	life_pass(l, MAX(end - sim_now(l->sim), 0));
+	/* The limit may count twice for such a ledger; see bk-ledger(1). */
+	for (int i = 0; i < 3 && step > 0 && life_has_misdated(l); i++)
+		life_pass(l, step);
 	life_settle(l);
 	for (int i = 0; i < l->nlogs; i++)
 		feed(&l->logs[i], 1, true);

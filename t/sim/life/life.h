@@ -31,6 +31,7 @@
 #define LIFE_CHECK_INTERVAL (7 * DAY)
 #define LIFE_CLUSTER "zk://store/ledgers"
 #define LIFE_BOOKIES 5
+#define LIFE_LEDGER_IDS 256
 #define LIFE_LOGS 3
 #define LIFE_ENTRIES 512 /* The most entries of one log. */
 #define LIFE_ENTRY_MAX 2000
@@ -128,6 +129,7 @@ struct life {
 	int64_t ages_from;
 	/* The value of `ages_from` when the bookies last had time to react. */
 	int64_t noticed;
+	bool is_misdated[LIFE_LEDGER_IDS]; /* See life_has_misdated(). */
 	int nfaults; /* Each fault and each lost write counts once. */
 	int replacements, lost_disks;
 	/* How often a writer's own machine was unplugged. */
@@ -190,6 +192,9 @@ void life_heal(struct life *l);
 
 /* checks.c: life_observe() notes and judges the changes of the ledgers. */
 void life_observe(struct life *l);
+/* Return whether a ledger remains whose closing was dated before its start, at this
+ * call or an earlier one. */
+bool life_has_misdated(struct life *l);
 /* Return the age from which the log's time limit may delete an entry. */
 int64_t life_least_age(const struct life *l, const struct log *g);
 /* Fail unless a limit of the log allows that entry i is gone. */
