@@ -208,6 +208,15 @@ is_worth_waiting(const struct bk_pipeline_member *m, double rate)
 		rate * BACKLOG_TICKS * BK_PIPELINE_TICK / BK_SECOND);
 }
 
+/* Rates are averaged, so they understate a new lead for seconds. Return whether `rate` is
+ * less than half of `other`, also in relation to their peaks. A slowdown of the client's
+ * link would have lowered both alike. */
+static bool
+is_falling_behind(double rate, double peak, double other, double other_peak)
+{
+	return (2 * rate < other && 2 * rate * other_peak < other * peak);
+}
+
 /* Compare the member with the bookies that are receiving adds too, from any writer. Once
  * they have finished, a lead of BK_SAMPLE_TIME keeps counting until the member speeds up. */
 static void
@@ -215,19 +224,27 @@ count_overtaken(struct bk_pipeline_member *m, const struct bk_flow *own)
 {
 	const struct bk_pipeline *p = m->pipeline;
 	struct bk_flow fastest = {0};
+	uint32_t lead_min = bk_pipeline_ticks(BK_SAMPLE_TIME);
+	double fastest_peak = 0;
 
 	for (int i = 0; i < p->quorum.ensemble_size; i++) {
 		struct bk_flow other =
 		    bk_flow_of(p->env, p->members[i].peer, BK_UPLOAD);
 
 		if (i != m->position && other.in_flight >= BUSY_BYTES &&
-		    other.rate > fastest.rate)
+		    other.rate > fastest.rate) {
 			fastest = other;
+			fastest_peak = MAX(p->members[i].peak_rate, other.rate);
+		}
 	}
-	if (fastest.in_flight > 0)
-		m->overtaken =
-		    bk_outpaces(&fastest, own) ? m->overtaken + 1 : 0;
-	else if (m->overtaken >= bk_pipeline_ticks(BK_SAMPLE_TIME))
+	if (bk_outpaces(&fastest, own))
+		m->overtaken++;
+	else if (is_falling_behind(own->rate, m->peak_rate, fastest.rate,
+		     fastest_peak))
+		m->overtaken = MIN(m->overtaken + 1, lead_min);
+	else if (fastest.in_flight > 0)
+		m->overtaken = 0;
+	else if (m->overtaken >= lead_min)
 		m->overtaken = m->outpaced > 0 ? m->overtaken + 1 : 0;
 }
 

@@ -155,6 +155,7 @@ repeat_slow_seeds(void)
 	    {53010151, "a read behind long polls is not passed over"},
 	    {53003207, "a close leaves a bookie that begins to lag"},
 	    {62002233, "a close leaves a bookie that has lagged only briefly"},
+	    {2079, "a close leaves a bookie that lags just after a fast start"},
 	    {61001738, "a 3/2/2 writer keeps its bookies when the rate drops"},
 	    {61002355, "a 3/1/1 writer keeps its bookies when the rate drops"},
 	    {53000071, "the only replica has a slow disk"},
