@@ -26,10 +26,7 @@ make_cert() {
 
 # issue CA NAME DAYS EXTENSION: like make_cert, with any extension.
 issue() {
-	openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$2" \
-	    -addext "$4" -keyout "$2.key" 2>/dev/null |
-	    openssl x509 -req -CA "$1.pem" -CAkey "$1.key" -days "$3" \
-	    -copy_extensions copy -out "$2.pem" 2>/dev/null
+	make_cert "$1" "$2" "" "$3" "$4"
 }
 
 # reload NAME: sends SIGHUP, waits for the result and sets $said to the new log lines.
