@@ -410,6 +410,14 @@ segment_is_name(const char *name, uint64_t *epoch)
 	return (parse_name(name, epoch, &unfinished) && !unfinished);
 }
 
+bool
+segment_is_unfinished_name(const char *name, uint64_t *epoch)
+{
+	bool unfinished;
+
+	return (parse_name(name, epoch, &unfinished) && unfinished);
+}
+
 enum bk_status
 segment_scan(const char *dir, struct segment_list *list, char why[SEGMENT_WHY])
 {

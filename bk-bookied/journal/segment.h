@@ -108,6 +108,9 @@ enum bk_status segment_open(const char *dir, uint64_t epoch, struct segment **s,
 /* Return whether name is a segment's file name, and extract its epoch. */
 bool segment_is_name(const char *name, uint64_t *epoch);
 
+/* Return whether `name` is that of a segment that is being prepared, and set its epoch. */
+bool segment_is_unfinished_name(const char *name, uint64_t *epoch);
+
 /* Open all segments in `dir` and insert them into `list`, sorted by epoch.
  * Remove any half-created segment that a crash left. Return BK_OK, BK_ECONFIG
  * (newer format or duplicate epoch), BK_ESYS or BK_ENOMEM. On failure, write a

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 /* Return the type of a file, such as "index" or "journal", judging by its
  * name. */
@@ -166,6 +167,12 @@ inspect_file(const struct inspect *i, const char *path)
 		return (inspect_index(i, dir, low, high));
 	if (segment_is_name(name, &epoch))
 		return (inspect_journal(i, dir, epoch));
+	/* The pattern journal.* also matches an unfinished segment. It has no
+	 * records, unless the bookie has finished and renamed it since. */
+	if (segment_is_unfinished_name(name, &epoch))
+		return (access(path, F_OK) == 0 ?
+			EX_OK :
+			inspect_journal(i, dir, epoch));
 	if (strcmp(name, FILENAME_COOKIE) == 0)
 		return (inspect_text(path));
 	if (strcmp(name, FILENAME_MANIFEST) == 0)

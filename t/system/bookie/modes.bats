@@ -72,8 +72,11 @@ first_log() {
 @test "--inspect reads the journal of a running bookie" {
 	start_bookie b1
 	seq 1 100 | bk-add -E 1 -W 1 -A 1 numbers
-	# The pattern omits journal.*.new, a segment that is still being prepared.
-	run -0 run_mode --inspect -J "$dir"/b1/journal/current/journal.*[0-9a-f]
+	# The pattern also matches a segment that is still being prepared.
+	unfinished=$dir/b1/journal/current/journal.00000000000000ff.new
+	run -66 run_mode --inspect "$unfinished"
+	touch "$unfinished"
+	run -0 run_mode --inspect -J "$dir"/b1/journal/current/journal.*
 	[ "$(jq -s 'map(select(.kind == "entry")) | length' <<<"$output")" -eq 100 ]
 	jq -e -s 'map(select(.kind == "batch")) | length > 0' <<<"$output"
 }

@@ -244,12 +244,13 @@ three_up() {
 	new_cluster
 	start_bookie b1
 	echo hi | bk-add -E 1 -W 1 -A 1 t
-	stop b1
+	# A clean exit would leave the journal empty.
+	stop b1 KILL
 	page_block bk-bookied.8 4 | commands |
 	    sed "s,/srv/bk/current/journal,$dir/b1/journal/current/journal,
 	    s,/srv/bk,$dir/b1/data," >script
 	run -0 bash -e script
-	jq -e . <<<"$output" >/dev/null
+	jq -es 'any(.kind == "entry")' <<<"$output"
 }
 
 # subscribed TOPIC: creates the subscription "x" on TOPIC.
