@@ -59,9 +59,11 @@ load ../../lib/shell/hubs
 	begin_load
 	for _ in 1 2 3; do
 		bk-ledger list -o '%l\n' >ledgers
-		# The hub may delete some of these ledgers in the meantime.
-		xargs bk-ledger recover <ledgers 2>failed ||
+		# The hub may delete some of these ledgers in the meantime. A command with
+		# a missing operand recovers nothing, so each ledger gets its own.
+		xargs -n 1 bk-ledger recover <ledgers >closed 2>failed ||
 		    run ! grep -v 'no such ledger' failed
+		grep -q CLOSED closed
 		await_messages 600
 	done
 	end_load
