@@ -22,6 +22,10 @@ export PATH
 
 declare -gA pid port
 
+# The locale also affects how bash parses the test cases, so setup would be too late.
+export LC_ALL=C.UTF-8
+unset LANGUAGE
+
 # Nothing writes to this pipe, so a read with a timeout sleeps without a new process.
 idle_pipe=${BATS_RUN_TMPDIR:-$PWD}/idle
 [ -p "$idle_pipe" ] || mkfifo "$idle_pipe"
@@ -74,7 +78,7 @@ enter_own_folder() {
 	# Every run makes the same random choices, unless $SEED selects others. A subshell
 	# draws a new seed, so it must not use $RANDOM without assigning it first.
 	RANDOM=${SEED:-1}
-	export HOME=$dir/home LC_ALL=C.UTF-8
+	export HOME=$dir/home
 	export XDG_STATE_HOME=$HOME/state XDG_CONFIG_HOME=$HOME/config
 	unset BK_CLUSTER BK_CONFIG BK_PASSWORD_FILE HUB XDG_RUNTIME_DIR \
 	    NOTIFY_SOCKET LISTEN_FDS LISTEN_PID LISTEN_FDNAMES JOURNAL_STREAM
@@ -156,6 +160,19 @@ wait_until() {
 prints_nothing() {
 	local output
 	output=$("$@") && [ -z "$output" ]
+}
+
+# Makes "jq -e" fail on empty input, as it does since jq 1.7. Otherwise, the check of a
+# command's output would pass if the command crashed.
+jq() {
+	local results
+	if [[ ! " $* " =~ \ (-[a-zA-Z]*e[a-zA-Z]*|--exit-status)\  ]]; then
+		command jq "$@"
+		return
+	fi
+	results=$(command jq "$@") || return
+	[ -n "$results" ] || return 4
+	printf '%s\n' "$results"
 }
 
 # start NAME COMMAND...: runs the command in the background, with standard output in

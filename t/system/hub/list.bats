@@ -84,7 +84,7 @@ lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort e
 	printf 't0 %s 150 no named\n' x y >>expected
 	sed 's/.*/& idle 0 no named\n& late 0 no named\n& behind 1 no named/' many >>expected
 	lists_exactly
-	list -J | jq -es 'all((.lag > 0) == (.oldest != null))'
+	list -J | jq -es 'length > 0 and all((.lag > 0) == (.oldest != null))'
 }
 
 # bats test_tags=store:local

@@ -62,7 +62,7 @@ fence_in_flight() {
 
 first_bookie_has() {
 	kill -USR1 "${pid[b1]}"
-	grep '^{' b1.log | tail -n 1 | jq -e ".adds >= $1" | grep -q true
+	grep '^{' b1.log | tail -n 1 | jq -e ".adds >= $1" >/dev/null
 }
 
 @test "bk-add stores each line of a pipe once although a repair fences it" {

@@ -20,8 +20,8 @@ load ../../lib/shell/common
 		await $job
 		[ "$status" -eq 1 ]
 		jq -r .copies $job.out | diff - expected
-		jq -es --arg b "$frozen" \
-		    'all(.lacking == "" and .unknown == $b and (.mend | test("lose") | not))' $job.out
+		jq -es --arg b "$frozen" 'length > 0 and
+		    all(.lacking == "" and .unknown == $b and (.mend | test("lose") | not))' $job.out
 	done
 	await map
 	grep -x "$frozen  *?????" map.out

@@ -147,8 +147,8 @@ offers() {
 @test "each setting has a description, and options of one run are not settings" {
 	bk-ledger config -J >settings
 	[ -s settings ]
-	jq -es 'all(.setting and .value and .origin and .programs and .effect)' \
-	    settings
+	jq -es 'length > 0 and
+	    all(.setting and .value and .origin and .programs and .effect)' settings
 	echo 'pidfile /run/pid' >config
 	run -78 bk-bookied -t -C config
 }
