@@ -6,11 +6,11 @@
 # bats file_tags=root,release
 
 load ../lib/shell/common
+load ../lib/shell/debian
 
 setup_file() {
 	export fresh=$BATS_FILE_TMPDIR/fresh
-	env -u GLIBC_TUNABLES mmdebstrap --quiet --variant=apt \
-	    --aptopt='Acquire::Retries "5"' bookworm "$fresh" >&2 &
+	new_debian bookworm &
 	# Optimization changes nothing in the packaging, and triples the compile time. The
 	# flags for link-time optimization are those that Ubuntu sets.
 	DEB_BUILD_OPTIONS='noopt optimize=+lto' env -u MAKEFLAGS -u GLIBC_TUNABLES \
