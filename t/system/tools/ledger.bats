@@ -86,7 +86,8 @@ lock_owner() {
 	[[ ${lines[1]} =~ ^127.0.0.1:[0-9]+\ +#{60,}$ ]]
 	[[ ${lines[3]} =~ ^copies\ +2{60,}$ ]]
 	[ "${#lines[@]}" -eq 5 ]
-	stop b2 KILL
+	# A killed bookie would stay registered in ZooKeeper, and be drawn as unknown.
+	stop b2
 	run -0 bk-ledger show --map numbers
 	grep -Eqx "127.0.0.1:${port[b1]} +#{60,}" <<<"$output"
 	grep -Eqx "127.0.0.1:${port[b2]} +!{60,}" <<<"$output"
