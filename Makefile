@@ -56,6 +56,8 @@ INSTALL_PROGRAM = $(INSTALL) -s
 PKG_CONFIG = pkg-config
 NM = nm
 OBJCOPY = objcopy
+# protobuf-c 1.5.1 deprecates protoc-c in favour of its plugin for protoc.
+PROTOC = $(if $(shell command -v protoc),protoc,protoc-c)
 
 # Sanitizer reports need only line numbers, and -g1 compiles a third faster than -g.
 sanitize_cflags = -O1 -g1 -fno-omit-frame-pointer
@@ -274,7 +276,7 @@ $(gen)/%.pb-c.o: $(gen)/%.pb-c.c $(BUILD)/command
 
 $(gen)/%.pb-c.c $(gen)/%.pb-c.h: lib/%.proto
 	@mkdir -p $(gen)
-	$(call step,PROTOC) protoc-c -Ilib --c_out=$(gen) $<
+	$(call step,PROTOC) $(PROTOC) -Ilib --c_out=$(gen) $<
 
 # Writes its argument to the target only if the content differs.
 update = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@
