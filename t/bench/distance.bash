@@ -142,3 +142,51 @@ measure_round_trips() {
 	done
 	reset_servers
 }
+
+# Times kcat on existing topics, and then our commands.
+time_both_sides() {
+	local codec
+	clock kcat-add-line produce -t lines -l "$dir/line"
+	clock kcat-read-line prints "$dir/line" kcat -b "$broker" -q -C -t single -o 0 -c 1
+	for codec in lz4 zstd; do
+		echo first | produce -t "$codec-$pass" || die "Kafka cannot create a topic"
+		clock "write-$codec" produce -t "$codec-$pass" -z $codec -l "$dir/large"
+		clock "read-$codec" prints "$dir/large" consume "$codec-$pass"
+	done
+	time_transfers
+}
+
+# faster_codec write|read: prints the key of Kafka's best run over the slow link.
+faster_codec() {
+	printf '%s %s\n' "${elapsed[$1-lz4,$rtt]}" "$1-lz4" \
+	    "${elapsed[$1-zstd,$rtt]}" "$1-zstd" | minimum | second
+}
+
+# distant_row TEXT KAFKA_KEY PROGRAM KEY: compares two times over the slow link.
+distant_row() {
+	compare "ms for Kafka to $1" "$3" "${elapsed[$2,$rtt]}" "${elapsed[$4,$rtt]}" ""
+}
+
+measure_kafka_wan() {
+	local routes=() proxy='' distant_hub broker advertised writing reading
+	local -A elapsed
+	local -x BK_CLUSTER
+	start_distant_cluster
+	advertised=127.0.0.1:$(t/lib/shell/free-port)
+	start_brokers
+	routes+=("${advertised#*:}" "${broker#*:}")
+	broker=$advertised
+	set_delay 0
+	await_brokers
+	produce -t single -l "$dir/line" || die "Kafka's first run"
+	produce -t lines -z lz4 -l "$dir/large" || die "Kafka's first run"
+	while next_round 3; do
+		both_passes time_both_sides
+		writing=$(faster_codec write) reading=$(faster_codec read)
+		distant_row "write one line" kcat-add-line bk-add add-line
+		distant_row "read one line" kcat-read-line bk-read read-line
+		distant_row "write 108 MB" "$writing" bk-add add-large
+		distant_row "read 108 MB" "$reading" bk-read read-large
+	done
+	reset_servers
+}

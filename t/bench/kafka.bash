@@ -11,7 +11,8 @@ copies=1
 acks=1
 
 # start_broker ID: starts a broker of the cluster whose controller, broker 1, listens
-# on $controller. Sets $broker to its address.
+# on $controller. Sets $broker to its address. If $advertised is set, the broker tells
+# its clients to use that address instead.
 start_broker() {
 	local home=$dir/kafka$1 roles=broker listeners
 	broker=127.0.0.1:$(t/lib/shell/free-port)
@@ -23,7 +24,7 @@ start_broker() {
 	    "controller.quorum.voters=1@$controller" "log.dirs=$home/data" \
 	    log.flush.interval.messages=1 offsets.topic.replication.factor=1 \
 	    "default.replication.factor=$copies" "min.insync.replicas=$acks" \
-	    "advertised.listeners=PLAINTEXT://$broker" >"$home/properties"
+	    "advertised.listeners=PLAINTEXT://${advertised:-$broker}" >"$home/properties"
 	java -cp "$path" kafka.tools.StorageTool format -c "$home/properties" \
 	    -t AAAAAAAAAAAAAAAAAAAAbw >"$home/log" 2>&1 ||
 	    die "Kafka: $(tail -n 3 "$home/log")"
