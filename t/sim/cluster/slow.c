@@ -303,14 +303,16 @@ read_past_slow_bookie(struct run *r)
 }
 
 /* A lookup reads one batch, and a page of each index file twice. The simulated disk has
- * no page cache, so shorten its delay if these reads could exceed the timeout. */
-static void
+ * no page cache, so shorten its delay if these reads could exceed the timeout. Return
+ * the resulting delay. */
+static int64_t
 limit_lookup_time(struct sim_bookie *b)
 {
 	struct sim_bookie_faults *faults = sim_bookie_faults(b);
 	int64_t reads = 1 + 2 * (int64_t)sim_bookie_index_files(b);
 
 	faults->read_max = MIN(faults->read_max, BK_REQUEST_TIMEOUT / reads);
+	return (faults->read_max);
 }
 
 /* One batch takes less than the timeout, but a full response would exceed it. */
@@ -333,8 +335,12 @@ read_from_slow_disks(struct run *r)
 		sim_cluster_start(r->c, b);
 	}
 	sim_cluster_advance(r->c, 10 * BK_SECOND);
-	for (int b = 0; b < r->c->nbookies; b++)
-		limit_lookup_time(r->c->bookies[b]);
+	delay = 0;
+	for (int b = 0; b < r->c->nbookies; b++) {
+		int64_t limited = limit_lookup_time(r->c->bookies[b]);
+
+		delay = MAX(delay, limited);
+	}
 	slow_job_start(&j, w, "reading in turn", volume(r));
 	for (int i = 0; i < w->ledgers; i++)
 		j.idle += (r->entries[i] + 2) * READS_PER_ENTRY * delay;
