@@ -10,6 +10,7 @@
 #include "connect/runtime_impl.h"
 #include "loop/core/lookup.h"
 #include "loop/rpc/rpc.h"
+#include "meta/lmdb/lmdb_lock.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -153,24 +154,6 @@ on_connected(void *arg)
 		bk_runtime_watch_bookies(in);
 }
 
-/* Return the process that holds the writer lock of the embedded store in `dir`, or 0.
- * The caller must not hold that lock, because closing the file would release it. */
-static long
-find_lock_owner(const char *dir)
-{
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	char path[PATH_MAX];
-	bool is_locked;
-	int fd;
-
-	(void)snprintf(path, sizeof(path), "%s/writer", dir);
-	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) == -1)
-		return (0);
-	is_locked = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-	(void)close(fd);
-	return (is_locked ? MAX(lock.l_pid, 0) : 0);
-}
-
 static enum bk_status
 open_cluster(struct bk_runtime_impl *in)
 {
@@ -196,7 +179,7 @@ open_cluster(struct bk_runtime_impl *in)
 	if (status != BK_OK && in->config.failure != NULL)
 		*in->config.failure = (struct bk_store_failure){c->lacks_tree,
 		    status == BK_EHELD && in->s.local ?
-			find_lock_owner(in->uri.dir) :
+			bk_lmdb_find_writer(in->uri.dir) :
 			0};
 	if (status != BK_OK)
 		return (status == BK_ENONODE ? status :

@@ -14,8 +14,8 @@
 /* Details of a failure to open the metadata store. */
 struct bk_store_failure {
 	bool lacks_tree; /* The cluster has not been created in ZooKeeper. */
-	long
-	    lock_owner; /* The process that has locked the embedded store, or 0. */
+	/* The process that has locked the embedded store, or 0. */
+	long lock_owner;
 };
 
 struct bk_runtime_config {

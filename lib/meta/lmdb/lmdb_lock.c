@@ -6,6 +6,8 @@
  * writers. The writer lock is a POSIX record lock instead. A process can poll
  * that lock until a timeout, and can ask the kernel which process holds it.
  */
+#include "meta/lmdb/lmdb_lock.h"
+
 #include "base/buf.h"
 #include "base/proc.h"
 #include "loop/core/loop.h"
@@ -13,6 +15,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -138,22 +141,46 @@ bk_lmdb_unlock(struct bk_lmdb *store)
 	(void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
 
+/* Query the locks on the whole file. Return a process that either holds the writer
+ * lock or is waiting for it, or 0. */
+static pid_t
+locking_process(int fd)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+
+	if (fcntl(fd, F_GETLK, &lock) == -1 || lock.l_type == F_UNLCK)
+		return (0);
+	return (lock.l_pid > 0 ? lock.l_pid : 0);
+}
+
+long
+bk_lmdb_find_writer(const char *dir)
+{
+	char path[PATH_MAX];
+	pid_t pid;
+	int fd;
+
+	(void)snprintf(path, sizeof(path), "%s/writer", dir);
+	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+		return (0);
+	pid = locking_process(fd);
+	(void)close(fd);
+	return (pid);
+}
+
 const char *
 bk_lmdb_lock_owner(struct bk_lmdb *store)
 {
 	static _Thread_local char text[64];
-	/* Query the locks on the whole file. This finds a process that either
-	 * holds the writer lock or is waiting for it. */
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	pid_t pid = locking_process(store->writer_fd);
 	struct bk_process p;
 	bool is_stopped;
 
-	if (fcntl(store->writer_fd, F_GETLK, &lock) == -1 ||
-	    lock.l_type == F_UNLCK)
+	if (pid == 0)
 		return ("another writer");
 	is_stopped =
-	    bk_proc_stat(lock.l_pid, &p) && (p.state == 'T' || p.state == 't');
-	(void)snprintf(text, sizeof(text), "pid %ld%s", (long)lock.l_pid,
+	    bk_proc_stat(pid, &p) && (p.state == 'T' || p.state == 't');
+	(void)snprintf(text, sizeof(text), "pid %ld%s", (long)pid,
 	    is_stopped ? " (stopped)" : "");
 	return (text);
 }
