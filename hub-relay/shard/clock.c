@@ -77,6 +77,22 @@ shard_is_waking(const struct shard *s)
 	return (s->ticks < s->awake_tick);
 }
 
+/* Add a jump to the timeline, which must grow first. Return false without memory. */
+static bool
+record_jump(struct shard *s, int64_t before_ms, int64_t after_ms)
+{
+	struct bk_timeline *larger = bk_timeline_copy(s->timeline);
+
+	if (larger == NULL)
+		return (false);
+	bk_timeline_step(larger,
+	    (struct bk_clock_step){.before_ms = before_ms,
+		.after_ms = after_ms});
+	free(s->timeline);
+	s->timeline = larger;
+	return (true);
+}
+
 void
 shard_follow_clock(struct shard *s, int64_t epoch_ms)
 {
@@ -84,24 +100,18 @@ shard_follow_clock(struct shard *s, int64_t epoch_ms)
 	 * only to undo its own jumps. */
 	int64_t step_ms = MAX(epoch_ms - s->epoch_ms, -s->jumped_ms);
 	int64_t before_ms;
-	struct bk_timeline *larger;
 
 	if (llabs(step_ms) <= SHARD_CLOCK_TOLERANCE_MS)
 		return;
-	/* The next comparison of the clocks tries again. */
-	if ((larger = bk_timeline_copy(s->timeline)) == NULL)
-		return;
-	free(s->timeline);
-	s->timeline = larger;
 	before_ms = shard_clock_ms(s);
+	/* After a failure, the next comparison of the clocks tries again. */
+	if (!record_jump(s, before_ms, before_ms + step_ms))
+		return;
 	move_clock(s, step_ms);
 	s->jumped_ms += step_ms;
 	s->highest_ms = MAX(s->highest_ms, before_ms);
 	s->set_ms = before_ms + step_ms;
 	s->ahead_ms = MAX(s->set_ms - bk_wall_ms(), 0);
-	bk_timeline_step(s->timeline,
-	    (struct bk_clock_step){.before_ms = before_ms,
-		.after_ms = s->set_ms});
 }
 
 /* Return the part of a date's age that this hub has certainly measured itself. */
