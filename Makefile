@@ -288,7 +288,13 @@ $(BUILD)/command: FORCE
 $(gen)/version.h: FORCE
 	$(call update,$(hash)define BK_VERSION "$(VERSION)")
 
+# An installation must not drop the client just because sudo has reset the environment.
+keep_zookeeper = ! grep -qs ' 1$$' $@ || { $(call report_zookeeper,The build used \
+	ZooKeeper; install with the same variables or with ZOOKEEPER=no); exit 69; }
+
 $(gen)/with_zookeeper.h: FORCE
+	$(if $(with_zookeeper)$(filter no,$(ZOOKEEPER)),, \
+	    $(if $(filter install%,$(MAKECMDGOALS)),@$(keep_zookeeper)))
 	$(if $(filter-out $(with_zookeeper),$(filter yes,$(ZOOKEEPER))), \
 	    @$(call report_zookeeper,Cannot build with ZOOKEEPER=yes); exit 69)
 	$(call update,$(hash)define BK_WITH_ZOOKEEPER $(if $(with_zookeeper),1,0))
@@ -630,8 +636,8 @@ explore:
 
 # The default omits the tests that use only other builds of the programs, or Apache's.
 coverage: TESTS = quick slow acceptance sim powerloss $(filter-out \
-	$(patsubst %,t/ops/%.bats,abi fibers html install libraries packages zookeeper-client), \
-	$(wildcard t/ops/*.bats))
+	$(patsubst %,t/ops/%.bats,abi debian-13 fibers html install libraries packagers packages \
+	zookeeper-client),$(wildcard t/ops/*.bats))
 coverage:
 	@.ci/install build test full
 	@$(parallel) tests COVER=1

@@ -83,6 +83,7 @@ refuses_everywhere() {
 	run -0 make_tree
 	[[ ${lines[-2]} = 'Built without ZooKeeper: zookeeper.h was not found'* ]]
 	[[ ${lines[-1]} = *' 3.7 or later.' ]]
+	grep -F '3.7 or later' "$top/README"
 	[ "$(grep -c '^CC ' <<<"$output")" -le 5 ]
 	for program in "$build"/bin/*; do
 		[ "$("${program##*/}" --version)" = "$("$program" --version); built without ZooKeeper" ]
@@ -119,6 +120,17 @@ configure() {
 	hide_header
 	run -2 configure ZOOKEEPER=yes
 	[[ ${lines[0]} = 'Cannot build with ZOOKEEPER=yes: zookeeper.h was not found'* ]]
+}
+
+@test "make install refuses to drop the client that the build has used" {
+	local install=(-o install install)
+	unset ZOOKEEPER
+	[ "$(configure)" = 1 ]
+	hide_header
+	run -2 configure "${install[@]}"
+	[[ ${lines[0]} = *'install with the same variables'* ]]
+	[ "$(configure "${install[@]}" ZOOKEEPER=no)" = 0 ]
+	[ "$(configure "${install[@]}")" = 0 ]
 }
 
 # archive NAME CODE: creates libNAME.a.
@@ -190,12 +202,15 @@ script() {
 }
 
 @test "without dpkg or root, .ci/install accepts the absence of ZooKeeper and Java" {
+	unset ZOOKEEPER
 	commands_without java 'dpkg*' 'apt*'
 	hide_header
 	prints_nothing env PATH="$dir/bin" "$top/.ci/install" build test
 	script bin/dpkg-query 'case $4 in *zookeeper* | *jre*) ;; *) echo installed ;; esac'
 	script bin/id 'echo 1000'
 	prints_nothing env PATH="$dir/bin" "$top/.ci/install" build test
+	run -69 env PATH="$dir/bin" ZOOKEEPER=yes "$top/.ci/install" build
+	[[ $output = 'missing packages: libzookeeper-st-dev '* ]]
 }
 
 # Creates a tree without sources, on a system without a compiler.
