@@ -219,8 +219,8 @@ command_create(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "create",
 	    .usage = "[OPTION...] [NEW-NAME]",
-	    .purpose = "create an empty ledger and print its id, or create the "
-		       "named log NAME",
+	    .purpose = "create an empty ledger and print its id, or create a "
+		       "named log",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv);
