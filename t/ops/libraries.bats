@@ -47,7 +47,7 @@ install_all() {
 
 @test "C: the recipe has ten lines, and runs against the installed library" {
 	install_all
-	readme_program >hello.c
+	recipe_program >hello.c
 	[ "$(wc -l <hello.c)" -le 10 ]
 	display bk-recipes.7 C 2 >printed
 	export PKG_CONFIG_PATH=$dir/usr/lib/pkgconfig LD_LIBRARY_PATH=$dir/usr/lib
@@ -60,7 +60,7 @@ install_all() {
 	nm usr/lib/arch/libbk.a >symbols
 	grep -w malloc symbols
 	nm "$build/lib/libbk.a" | grep -w bk_buf_put
-	{ readme_program; echo 'void bk_buf_put(void) { __builtin_abort(); }'; } >hello.c
+	{ recipe_program; echo 'void bk_buf_put(void) { __builtin_abort(); }'; } >hello.c
 	rm usr/lib/arch/libbk.so*
 	# shellcheck disable=SC2046 # a list of options
 	cc hello.c $(PKG_CONFIG_PATH=usr/lib/arch/pkgconfig pkg-config --static --cflags --libs bk)

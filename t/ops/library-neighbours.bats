@@ -14,7 +14,7 @@ setup_file() {
 
 # with_libev: prints the manual's program, which also runs the event loop of libev.
 with_libev() {
-	readme_program | sed '1i #include <ev.h>
+	recipe_program | sed '1i #include <ev.h>
 	    /^int main/a ev_run(ev_default_loop(0), EVRUN_NOWAIT);'
 }
 
@@ -54,7 +54,7 @@ build_impostor() {
 # bats test_tags=store:local
 @test "a program with libev loads libbk with dlopen" {
 	# shellcheck disable=SC2046 # a list of options
-	readme_program | cc -shared -fPIC -Dmain=hello -o plugin.so -x c - \
+	recipe_program | cc -shared -fPIC -Dmain=hello -o plugin.so -x c - \
 	    $(pkg-config --cflags --libs bk)
 	cc -x c - -lev <<-'END'
 		#include <dlfcn.h>
@@ -112,7 +112,7 @@ build_impostor() {
 # bats test_tags=store:local
 @test "valgrind finds no error or leak in the manual's program on the local cluster" {
 	# shellcheck disable=SC2046 # a list of options
-	readme_program | cc -x c - $(pkg-config --cflags --libs bk)
+	recipe_program | cc -x c - $(pkg-config --cflags --libs bk)
 	run -0 valgrind -q --error-exitcode=1 --leak-check=full ./a.out
 	[ -z "$output" ]
 	[ "$(bk-read greetings)" = hello ]

@@ -40,6 +40,13 @@ setup() {
 	done
 }
 
+@test "status gives the same fix for a read-only bookie of either release" {
+	old start_bookie b1 --read-only
+	new start_bookie b2 --read-only
+	run -1 bk-ledger status
+	[ "$(grep -c "first remove any 'read-only' setting" <<<"$output")" -eq 2 ]
+}
+
 @test "the releases take turns at shipping a dormant file" {
 	local n=0 tool
 	start_bookies 3

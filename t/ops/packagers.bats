@@ -27,7 +27,7 @@ copy_build() {
 
 # hello LIBRARY...: links and runs a program that appends to the log "greetings".
 hello() {
-	readme_program >hello.c
+	recipe_program >hello.c
 	cc hello.c -I"$top/lib/api" -Lcopy/lib -Wl,-rpath,"$dir/copy/lib",--no-as-needed "$@" &&
 	    ./a.out
 }
@@ -103,4 +103,10 @@ builds_with() {
 	echo 'packaged terms' | gzip >own/share/licenses/jansson/COPYING.gz
 	"${install[@]}" DESTDIR="$dir/root"
 	grep -x 'packaged terms' root/usr/local/share/doc/bk/NOTICES
+}
+
+@test "the manual says when to rebuild libbk, and how to upgrade from each version" {
+	grep 'security update .* rebuilt' "$top/man/libbk.3"
+	sed -n '2,$s/^bk (\(.*\)).*/\1/p' "$top/.debian/changelog" | grep . >earlier
+	sed -n 's/^\.Ss From \([0-9]\)/\1/p' "$top/man/bk-operate.7" | diff earlier -
 }

@@ -7,6 +7,7 @@
 
 load ../lib/shell/common
 load ../lib/shell/debian
+load ../lib/shell/library
 
 setup_file() {
 	export fresh=$BATS_FILE_TMPDIR/fresh
@@ -69,7 +70,7 @@ as() {
 }
 
 @test "a program built with libbk-dev runs with libbk1, and starts a local cluster" {
-	sed -n '/^#include <bk.h>/,/^}/p' "$top/man/bk-recipes.7" >hello.c
+	recipe_program >hello.c
 	cp "$fresh/usr/include/bk.h" "$fresh/usr/lib/$(cc -print-multiarch)/libbk.so" .
 	cc -I. -o "$fresh/tmp/hello" hello.c -L. -lbk
 	inside useradd --create-home ann

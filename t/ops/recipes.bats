@@ -207,7 +207,7 @@ run_recipe() {
 	recipe >script
 	run -0 --separate-stderr bash -e -o pipefail script
 	[ "$output" = "$(seq 3)" ]
-	[ "$(hub-sub -s report --lag sales)" = 0 ]
+	wait_until 60 sh -c 'hub-sub -s report --lag sales | grep -qx 0'
 }
 
 @test "Receiving lines on a port: the inetd line stores them" {

@@ -23,6 +23,6 @@ code_block() {
 }
 
 # Prints the C program of bk-recipes(7).
-readme_program() {
+recipe_program() {
 	sed -n '/^#include <bk.h>/,/^}/p' "$top/man/bk-recipes.7"
 }
