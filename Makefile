@@ -667,6 +667,15 @@ format:
 
 # Installation. PROGRAM/etc holds units, alerts, dashboards and example files.
 
+# make splits a name at blanks, so "make uninstall" would remove other files. A tilde
+# would be expanded in only some of the commands.
+directories = DESTDIR PREFIX BINDIR SBINDIR MANDIR DOCDIR LIBDIR PUBLIC_LIBDIR INCLUDEDIR \
+	UNITDIR DATADIR BASHDIR ZSHDIR FISHDIR
+ifneq ($(filter install% uninstall,$(MAKECMDGOALS)),)
+$(foreach d,$(directories),$(if $(word 2,x$($d)x)$(filter ~%,$($d)), \
+	$(error $d must not contain a blank or begin with a tilde)))
+endif
+
 shipped = $(wildcard $(PROGRAMS:%=%/etc/*))
 pages = $(wildcard man/*.[124-8])
 library_pages = $(wildcard man/*.3)

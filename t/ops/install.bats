@@ -42,6 +42,19 @@ make_target() {
 	prints_nothing find root ! -type d -o -name bk
 }
 
+@test "make install and uninstall refuse a directory with a blank or a tilde" {
+	local target setting
+	echo precious >my
+	for target in uninstall install install-library; do
+		for setting in "DESTDIR=$dir/my $dir/stage" "PREFIX=/my $dir/stage" 'PREFIX=~/x'; do
+			run -2 make_target $target DESTDIR="$dir/" "$setting"
+			[[ $output = *"${setting%%=*} must not contain a blank"* ]]
+		done
+	done
+	[ "$(<my)" = precious ]
+	[ ! -e stage ]
+}
+
 @test "create-cluster.sh fails if it cannot read the configuration" {
 	sed "s|/usr/local/bin/||; s|/etc/bk/|$dir/|; s|^dir=.*|dir=$dir/cluster|" \
 	    "$top/bk-bookied/etc/create-cluster.sh" >create
