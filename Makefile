@@ -751,12 +751,13 @@ public_libdir = $(DESTDIR)$(PUBLIC_LIBDIR)
 # archive.
 install-library: all
 	@notices=$$(lib/api/notices $$(cat $(BUILD)/embedded)) $(if $(DESTDIR),&&,;) \
-	    printf '%s\n' "$$notices" | \
-	    $(INSTALL) -D -m 644 /dev/stdin $(DESTDIR)$(DOCDIR)/NOTICES
+	    printf '%s\n' "$$notices" | gzip -9n | \
+	    $(INSTALL) -D -m 644 /dev/stdin $(DESTDIR)$(DOCDIR)/NOTICES.gz
 	$(INSTALL_PROGRAM) -D -m 644 $(libbk_shared) $(public_libdir)/$(soname)
 	ln -sf $(soname) $(public_libdir)/libbk.so
 	$(INSTALL) -m 644 $(libbk) $(public_libdir)/libbk.a
-	$(if $(filter -s,$(INSTALL_PROGRAM)),$(OBJCOPY) --strip-unneeded $(public_libdir)/libbk.a)
+	$(if $(filter -s,$(INSTALL_PROGRAM)),$(OBJCOPY) --strip-unneeded -R .comment \
+	    $(public_libdir)/libbk.a)
 	sed -e 's|^libdir=.*|libdir=$(PUBLIC_LIBDIR)|' \
 	    -e 's|^includedir=.*|includedir=$(INCLUDEDIR)|' $(BUILD)/lib/pkgconfig/bk.pc | \
 	    $(INSTALL) -D -m 644 /dev/stdin $(public_libdir)/pkgconfig/bk.pc
@@ -778,7 +779,7 @@ endef
 
 uninstall:
 	$(if $(is_live),$(stop_units))
-	rm -f $(addprefix $(DESTDIR),$(LIBDIR)/libbkprivate.so $(binaries) $(DOCDIR)/NOTICES) \
+	rm -f $(addprefix $(DESTDIR),$(LIBDIR)/libbkprivate.so $(binaries) $(DOCDIR)/NOTICES.gz) \
 	    $(addprefix $(public_libdir)/,$(soname) libbk.so libbk.a pkgconfig/bk.pc)
 	$(remove_old_library)
 	@for pair in $(texts) $(library_texts) $(page_links); do \

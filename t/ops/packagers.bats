@@ -70,9 +70,9 @@ builds_with() {
 }
 
 @test "the installation has the whole notice of each library whose code is in libbk" {
-	local archive package included=0 notices
+	local archive package included=0
 	install_library "$dir/root"
-	notices=root/share/doc/bk/NOTICES
+	zcat root/share/doc/bk/NOTICES.gz >notices
 	nm -P --defined-only "$build/lib/libbk.so" | cut -d' ' -f1 >symbols
 	while read -r package; do
 		# OpenSSL is loaded at run time, but shares a few names with libsodium.
@@ -80,11 +80,11 @@ builds_with() {
 		for archive in $(dpkg -L "$package" | grep '\.a$'); do
 			nm -gP --defined-only "$archive" 2>/dev/null
 		done | cut -d' ' -f1 | grep -xFf symbols >/dev/null || continue
-		run -1 grep -vxFf $notices "/usr/share/doc/$package/copyright"
+		run -1 grep -vxFf notices "/usr/share/doc/$package/copyright"
 		included=$((included + 1))
 	done < <(sed '/^$/q' "$top/.debian/control" | grep -o '[a-z0-9-]*-dev\b')
 	[ $included -ge 8 ]
-	run -1 grep -vxFf $notices /usr/share/common-licenses/Apache-2.0
+	run -1 grep -vxFf notices /usr/share/common-licenses/Apache-2.0
 }
 
 @test "a missing notice stops only a staged installation, and can be supplied" {
@@ -99,10 +99,10 @@ builds_with() {
 	[[ $output = *'notice was not found'* ]]
 	echo 'supplied terms' >'my notices/jansson/LICENSE'
 	"${install[@]}" DESTDIR="$dir/root" LICENSES="$dir/my notices"
-	grep -x 'supplied terms' root/usr/local/share/doc/bk/NOTICES
+	zgrep -x 'supplied terms' root/usr/local/share/doc/bk/NOTICES.gz
 	echo 'packaged terms' | gzip >own/share/licenses/jansson/COPYING.gz
 	"${install[@]}" DESTDIR="$dir/root"
-	grep -x 'packaged terms' root/usr/local/share/doc/bk/NOTICES
+	zgrep -x 'packaged terms' root/usr/local/share/doc/bk/NOTICES.gz
 }
 
 @test "the manual says when to rebuild libbk, and how to upgrade from each version" {

@@ -83,7 +83,8 @@ as() {
 		inside dpkg-query -W -f '${Built-Using}' $package | tr , '\n' >sources
 		grep zookeeper sources
 		while read -r source _ || [ -n "$source" ]; do
-			grep -xE "==== (lib)?${source#lib} ====" "$fresh/usr/share/doc/$package/NOTICES"
+			zgrep -xE "==== (lib)?${source#lib} ====" \
+			    "$fresh/usr/share/doc/$package/NOTICES.gz"
 		done <sources
 	done
 }
