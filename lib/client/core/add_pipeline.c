@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* After FUTILE_MIN replacements in a row that stored nothing, each further one doubles the
+/* After FUTILE_MIN futile replacements in a row, each further one doubles the
  * delay before the next. The delay stops growing after FUTILE_MAX of them. */
 #define FUTILE_MIN 2
 #define FUTILE_MAX 10
@@ -302,7 +302,7 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	for (int64_t n = p->units.tail; n < p->units.end; n++)
 		bk_pipeline_unit(p, n)->acked &= ~bk_pipeline_bit(m);
 	bk_env_cancel(p->env, &m->probe);
-	p->futile = m->highest < 0 ? p->futile + 1 : 0;
+	p->futile = bk_pipeline_was_prompt(m) ? 0 : p->futile + 1;
 	p->replaced_at = p->tick;
 	free(m->id);
 	*m = (struct bk_pipeline_member){

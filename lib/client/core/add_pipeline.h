@@ -223,7 +223,7 @@ struct bk_pipeline {
 	uint64_t *write_sets;
 	uint64_t down;      /* bit mask of failed bookies */
 	uint64_t replacing; /* bit mask of bookies being replaced */
-	/* How many bookies in a row were replaced before they had stored anything, and the
+	/* How many bookies in a row were replaced without having been prompt, and the
 	 * tick of the last replacement. */
 	uint32_t futile, replaced_at;
 	/* bit mask of the bookies on new connections; their responses do not
@@ -349,7 +349,7 @@ void bk_pipeline_verified(struct bk_pipeline *p, int64_t time);
 void bk_pipeline_connect(struct bk_pipeline *p);
 
 /* Check now whether the failed bookies respond again, without waiting for their
- * backoff. */
+ * backoff, and forget the futile replacements. */
 void bk_pipeline_retry(struct bk_pipeline *p);
 
 /* Return whether some pending entry cannot reach its ack quorum, because too
@@ -471,6 +471,9 @@ void bk_pipeline_check_budget(struct bk_pipeline_member *m);
 bool bk_pipeline_measure(struct bk_pipeline *p);
 /* Mark each bookie as down that has stalled or is much slower than the others. */
 void bk_pipeline_fail_late_members(struct bk_pipeline *p);
+/* Return whether the member has stored an entry, and the last acknowledgement took less than
+ * half of request_timeout. */
+bool bk_pipeline_was_prompt(const struct bk_pipeline_member *m);
 /* Timer callback: resume sending to the bookies that were overloaded. */
 void bk_pipeline_resume(void *arg);
 

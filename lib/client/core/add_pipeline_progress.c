@@ -2,7 +2,7 @@
  * add_pipeline_progress.c - decides when new entries wait for a member (bookie) of the
  * ensemble, and when that member counts as failed instead.
  *
- * A member is late if an add has stalled for request_timeout; see bk_env_ops.stalled. A
+ * A member is late if an add has stalled for timeout_ticks(); see bk_env_ops.stalled. A
  * late member fails only if another member has stored the overdue entry or a later entry.
  * A pause of the whole machine or network therefore causes no bookie to be replaced. After
  * a further replace_timeout, a late member fails regardless.
@@ -34,6 +34,8 @@
 #define BUSY_BYTES 1024
 /* The link counts as full if the ack quorum needs this long for a unit. */
 #define FULL_LINK_TICKS 3
+/* The wait for a bookie that is tried again stops growing at this time. */
+#define RETRY_TIMEOUT_MAX (20 * BK_SECOND)
 
 /* Return for how many ticks a member may fall behind without being to blame. On a full
  * link, the other members may have crowded it out. New entries wait that long, which
@@ -374,16 +376,45 @@ can_do_without(const struct bk_pipeline *p, uint64_t positions)
 		(size_t)needed, true, spares) == (size_t)needed);
 }
 
+bool
+bk_pipeline_was_prompt(const struct bk_pipeline_member *m)
+{
+	const struct bk_pipeline *p = m->pipeline;
+
+	return (m->highest >= 0 &&
+	    2 * p->latency < bk_pipeline_ticks(p->c->request_timeout));
+}
+
+/* Return the ticks after which a member is late. A replacement restarts the pending adds, so
+ * two slow bookies could replace each other without storing any. While the ack quorum waits
+ * for a bookie that has failed before, the timeout therefore doubles with each futile
+ * replacement. A prompt acknowledgement restores the usual timeout. */
+static uint32_t
+timeout_ticks(const struct bk_pipeline_member *m)
+{
+	const struct bk_pipeline *p = m->pipeline;
+	int64_t timeout = p->c->request_timeout;
+
+	if (bk_pipeline_was_prompt(m) || m->oldest < p->units.head ||
+	    !bk_placement_has_failed(p->c, m->id))
+		return (bk_pipeline_ticks(timeout));
+	for (uint32_t i = 0; i < p->futile && timeout < RETRY_TIMEOUT_MAX; i++)
+		timeout = MIN(2 * timeout, RETRY_TIMEOUT_MAX);
+	return (bk_pipeline_ticks(timeout));
+}
+
 void
 bk_pipeline_fail_late_members(struct bk_pipeline *p)
 {
-	uint32_t limit = bk_pipeline_ticks(p->c->request_timeout), stalled = 0;
+	uint32_t extension = bk_pipeline_ticks(p->c->replace_timeout);
 	uint32_t excused = shared_silence(p);
 	int64_t overdue = INT64_MAX, stored = -1;
 	uint64_t late = 0, silent = 0;
+	bool is_extension_over = false;
 
 	for (int i = 0; i < p->quorum.ensemble_size; i++) {
 		const struct bk_pipeline_member *m = &p->members[i];
+		uint32_t limit = timeout_ticks(m);
 		bool is_silent = m->stalled >= limit + excused;
 
 		if ((is_silent || is_too_slow(m, limit)) &&
@@ -392,13 +423,12 @@ bk_pipeline_fail_late_members(struct bk_pipeline *p)
 			silent |= is_silent ? bk_pipeline_bit(m) : 0;
 			overdue =
 			    MIN(overdue, bk_pipeline_unit(p, m->oldest)->first);
-			stalled = MAX(stalled, m->stalled);
+			is_extension_over |= m->stalled >= limit + extension;
 		} else if (m->state != BK_MEMBER_DOWN) {
 			stored = MAX(stored, m->highest);
 		}
 	}
-	if (stored < overdue &&
-	    stalled < limit + bk_pipeline_ticks(p->c->replace_timeout))
+	if (stored < overdue && !is_extension_over)
 		return;
 	/* A slow bookie is better than none. */
 	if (late != silent && !can_do_without(p, late))

@@ -351,8 +351,6 @@ bk_client_bookies_changed(struct bk_client *c)
 		if (w->events.close_requested != NULL && !w->close_running &&
 		    !w->closed && could_keep_more_copies(w))
 			w->events.close_requested(w->arg);
-		if (w->pipeline.down == 0)
-			continue;
 		bk_pipeline_retry(&w->pipeline);
 		start_change(w);
 	}

@@ -319,6 +319,84 @@ test_slow(void)
 	end(&w, "slow, all needed");
 }
 
+/* Write ten entries with an ack quorum of all three members. Return a bit mask of the spare
+ * and one member, which can only replace each other. A fifth bookie is stopped. */
+static unsigned
+begin_with_one_spare(struct world *w)
+{
+	begin(w, 5, 3, 3, 3);
+	sim_cluster_kill(w->c, 4, false, false);
+	sim_cluster_advance(w->c, MINUTE);
+	w->p->client.add_timeout = 2 * MINUTE; /* as in the programs */
+	w->a.entries = 10;
+	sim_writer_start(&w->a);
+	ok(all_acked(w, MINUTE), "the first entries are acknowledged");
+	return (0xfU & ~(1U << sim_writer_member(&w->a, 0)) &
+	    ~(1U << sim_writer_member(&w->a, 1)));
+}
+
+static void
+test_slow_spare(int seconds)
+{
+	struct world w;
+	unsigned pair;
+
+	tap_case("a member and its spare both need %d s for a sync", seconds);
+	pair = begin_with_one_spare(&w);
+	for (int i = 0; i < 4; i++) {
+		struct sim_bookie_faults *f =
+		    sim_bookie_faults(w.c->bookies[i]);
+
+		if ((pair >> i & 1) != 0)
+			f->sync_min = f->sync_max = seconds * BK_SECOND;
+	}
+	for (int entries = 11; entries <= 20; entries++) {
+		sim_writer_more(&w.a, entries);
+		ok(all_acked(&w, MINUTE), "the next entry is acknowledged");
+	}
+	ok(w.a.replaced <= 6, "%u replacements are few", w.a.replaced);
+	end(&w, "slow spare");
+}
+
+static void
+test_frozen_spare(int seconds)
+{
+	int64_t pause = seconds * BK_SECOND;
+	struct world w;
+	unsigned pair;
+
+	tap_case("one of two frozen bookies resumes after %d s", seconds);
+	pair = begin_with_one_spare(&w);
+	for (int i = 0; i < 4; i++)
+		if ((pair >> i & 1) != 0)
+			sim_bookie_pause(w.c->bookies[i],
+			    sim_now(w.c->sim) +
+				(pair >> i == 1 ? pause : 10 * MINUTE));
+	sim_writer_more(&w.a, 11);
+	ok(all_acked(&w, pause + 21 * BK_SECOND),
+	    "the writer returns to that bookie within 21 s");
+	end(&w, "frozen spare");
+}
+
+static void
+test_new_spare(void)
+{
+	struct world w;
+	unsigned pair;
+
+	tap_case("a new bookie ends the wait for two frozen ones");
+	pair = begin_with_one_spare(&w);
+	for (int i = 0; i < 4; i++)
+		if ((pair >> i & 1) != 0)
+			sim_bookie_pause(w.c->bookies[i],
+			    sim_now(w.c->sim) + 10 * MINUTE);
+	sim_writer_more(&w.a, 11);
+	sim_cluster_advance(w.c, 35 * BK_SECOND);
+	sim_cluster_start(w.c, 4);
+	ok(all_acked(&w, 3 * BK_SECOND), "the writer uses it at once");
+	end(&w, "new spare");
+}
+
 static void
 test_read_only(void)
 {
@@ -390,6 +468,11 @@ main(void)
 	test_without_spare();
 	test_no_quorum();
 	test_slow();
+	for (int seconds = 2; seconds <= 8; seconds *= 2)
+		test_slow_spare(seconds);
+	for (int seconds = 5; seconds <= 95; seconds += 15)
+		test_frozen_spare(seconds);
+	test_new_spare();
 	test_read_only();
 	test_two_failures();
 	return (tap_done());
