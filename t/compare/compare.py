@@ -33,13 +33,15 @@ LIST_TOPICS = """hub-relay --list subscriptions | sort
     hub-relay -J --list topic news
     hub-sub --peek -J --match '*' | sort"""
 
-# These values differ between two runs of the same programs, or between machines.
+# These values differ between two runs of the same programs, between machines, or with
+# every release.
 VARYING = [
     (r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"),
     (r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "UUID"),
     (r'\b[0-9a-f]{16}\b|(?<="hub":")[0-9a-f]+\b', "NUMBER"),
     (r'(?<!_size":)(?<!_ms":)-?\b\d{8,}', "NUMBER"),
     (r'"host":"[^"]*"', '"host":"HOST"'),
+    (r'"version":"\d+\.\d+\.\d+"', '"version":"VERSION"'),
     (r"free on b[123]", "free on BOOKIE"),
     (r'\b(pid"?[:\t]|id":\d+,"age_ms":)\d+', r"\1NUMBER"),
     (r'\bb[123](([,\t]|",")b[123])+\b', "BOOKIES"),
