@@ -364,3 +364,9 @@ all_received() {
 		echo "# $name: the longest pause was $(cat $name.pause) ms" >&3
 	done
 }
+
+# Every cluster has an edited /etc/bk/config. If the packaged file changes too, even in a
+# comment, dpkg stops the upgrade with a question. The checksum is that of 0.2.0.
+@test "the packaged configuration file is that of the earlier releases" {
+	[ "$(cksum <"$top/bk-bookied/etc/config")" = '2649390980 557' ]
+}
