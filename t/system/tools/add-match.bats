@@ -497,7 +497,9 @@ calls() {
 	mkdir "logs/$1"
 	eval "tee logs/$1/job-{1..$1}x.log" <<<line >/dev/null
 	tick
-	strace -c -U calls -e trace=%file,getdents64 -o summary \
+	# LeakSanitizer fails under strace.
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
+	    strace -c -U calls -e trace=%file,getdents64 -o summary \
 	    bk-add --resume -n --match "logs/$1/*" 'a.%f' >/dev/null
 	awk '$2 == "total" { print $1 }' summary
 }
