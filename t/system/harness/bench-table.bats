@@ -159,7 +159,7 @@ recorded_rows() { rows <t/bench/RESULTS; }
 		while next_round 3; do report untargeted $((round % 2 ? 5 : 20)); done
 	}
 	END
-	runs() { t/bench/run one | awk '$1 == "one" { print $2, $(NF - 4), $(NF - 3) }'; }
+	runs() { t/bench/run one | sed '1,/^Name /d' | awk '{ print $2, $(NF - 4), $(NF - 3) }'; }
 	[ "$(runs | paste -sd '|')" = \
 	    'never unclear 9:|at-once met 3:|later met 4:|untargeted 7.937 3:' ]
 	[ "$(BENCH_REPEAT=0 runs | paste -sd '|')" = \
