@@ -92,22 +92,23 @@ read_node(struct slot *s, struct bk_shard *shard)
 	struct bk_node node;
 
 	(void)bk_shard_path(tree, slot_number(s), path);
+	/* The flag is set before each call, so that an event during the call clears it. */
+	s->watched = true;
 	status = bk_node_get(tree->meta, path, sets_watch ? watch : BK_NO_WATCH,
 	    &node);
 	if (status == BK_ENONODE) {
 		/* Unlike a read, this call sets a watch even on a missing node,
 		 * so the hub learns when the node is created. */
+		s->watched = sets_watch = true;
 		status = bk_node_exists(tree->meta, path, watch, NULL);
-		s->watched = status == BK_OK || status == BK_ENONODE;
-		return (status == BK_OK      ? BK_EEXIST :
-			status == BK_ENONODE ? BK_OK :
-					       status);
+		if (status == BK_OK || status == BK_ENONODE)
+			return (status == BK_OK ? BK_EEXIST : BK_OK);
 	}
-	if (status != BK_OK)
+	if (status != BK_OK) {
+		if (sets_watch)
+			s->watched = false;
 		return (status);
-	/* Do not set the flag for an earlier watch. It may have fired during the
-	 * read, and a watch fires only once. */
-	s->watched |= sets_watch;
+	}
 	status = bk_shard_decode(node.data, shard);
 	bk_node_fini(&node);
 	return (status);
