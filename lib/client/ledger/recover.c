@@ -228,10 +228,17 @@ attempt_until_deadline(struct bk_recovery *rec)
 {
 	struct bk_client *c = rec->c;
 	int64_t deadline = bk_now(c->env) + c->replace_timeout;
+	bool may_extend = true;
 	enum bk_status status;
 
-	while (
-	    is_retryable(status = attempt(rec)) && bk_now(c->env) < deadline) {
+	while (is_retryable(status = attempt(rec))) {
+		/* One read can outlast the deadline. Another bookie may have returned
+		 * meanwhile, so a failure while reading allows one more attempt. */
+		if (bk_now(c->env) >= deadline) {
+			if (rec->ring == NULL || !may_extend)
+				break;
+			may_extend = false;
+		}
 		reset(rec);
 		if (c->candidates.need != NULL)
 			c->candidates.need(c->candidates.arg);

@@ -4,6 +4,7 @@
 # stores: local zk
 
 load ../../lib/shell/common
+load ../../lib/shell/faults
 
 setup() {
 	enter_own_folder
@@ -111,6 +112,35 @@ first_bookie_has() {
 	fence-for-repair "$(bk-ledger list -o '%S %l\n' | awk '$1 == "OPEN" { print $2 }')"
 	seq 101 200 | hub-pub orders
 	hub-sub -s billing -c 200 orders | cmp - <(seq 200)
+}
+
+# bats test_tags=slow
+@test "a repair and the writer recover a long tail together although syncs are slow" {
+	local slow=fdatasync:delay_enter=2500000
+	head -c 2850000 /dev/urandom | base64 >lines
+	start_writer bk-add "${quorum[@]}" app
+	echo 1 >&7
+	wait_until 60 has_lines 1
+	stop b3
+	suspend_process b2
+	cat lines >&7
+	wait_until 60 first_bookie_has 50001
+	suspend_process writer
+	kill -CONT "${pid[b2]}"
+	with_fault b1 $slow with_fault b2 $slow fence_and_end_writer
+	bk-read app | cmp - <(echo 1 && cat lines)
+}
+
+fence_and_end_writer() {
+	start repair fence-for-repair "$(open_ledger)" 7>&-
+	wait_until 60 is_in_recovery
+	kill -CONT "${pid[writer]}"
+	await repair
+	[ "$status" -eq 0 ] && end_writer
+}
+
+is_in_recovery() {
+	[ "$(bk-ledger list app -o '%S\n')" != OPEN ]
 }
 
 # stops_after COMMAND...: the command gets the id of the writer's ledger, and stops it.

@@ -9,6 +9,7 @@
 #define MINUTE (60 * BK_SECOND)
 #define KEY 99
 #define SIZE 200
+#define TAIL 200
 
 struct world {
 	struct sim_cluster *c;
@@ -229,6 +230,81 @@ test_hung_bookie(void)
 	end(&w, "zombie");
 }
 
+/* Leave TAIL unconfirmed entries on one of three bookies. Another bookie is dead. */
+static void
+begin_with_long_tail(struct world *w)
+{
+	begin(w, 3, 3, 3, 2, 0);
+	sim_cluster_kill(w->c, 2, false, false);
+	sim_bookie_faults(w->c->bookies[1])->broken = 1000;
+	sim_writer_more(&w->a, TAIL);
+	sim_cluster_advance(w->c, 500 * BK_MS);
+	sim_writer_stop(&w->a);
+	sim_bookie_faults(w->c->bookies[1])->broken = 0;
+}
+
+static void
+slow_down_syncs(struct world *w, int bookie, int seconds)
+{
+	struct sim_bookie_faults *f = sim_bookie_faults(w->c->bookies[bookie]);
+
+	f->sync_min = f->sync_max = seconds * BK_SECOND;
+}
+
+static void
+test_slow_syncs(int first, int second)
+{
+	struct world w;
+
+	tap_case("a recovery finishes with syncs of %d and %d s", first,
+	    second);
+	begin_with_long_tail(&w);
+	slow_down_syncs(&w, 0, first);
+	slow_down_syncs(&w, 1, second);
+	ok(recovers(&w), "the recovery succeeds");
+	is_int(w.r.last_entry, TAIL - 1, "all entries are kept");
+	is_int(count_under_replicated(&w, 2), 0,
+	    "each entry is on an ack quorum");
+	end(&w, "slow syncs");
+}
+
+/* Start a recovery, and freeze one of its two bookies while it reads. */
+static void
+freeze_during_reads(struct world *w)
+{
+	struct bk_bytes entry;
+
+	begin_with_long_tail(w);
+	sim_bookie_faults(w->c->bookies[0])->no_extensions = true;
+	sim_recovery_start(&w->r);
+	while (!w->r.ended &&
+	    !sim_bookie_holds(w->c->bookies[1], w->a.ledger_id, 0, &entry))
+		sim_cluster_advance(w->c, BK_MS / 10);
+	sim_bookie_pause(w->c->bookies[0], sim_now(w->c->sim) + 10 * MINUTE);
+}
+
+static void
+test_frozen_during_reads(void)
+{
+	struct world w;
+
+	tap_case("a recovery fails if a bookie that it needs freezes");
+	freeze_during_reads(&w);
+	ok(sim_cluster_run(w.c, &w.r.ended, 25 * BK_SECOND),
+	    "the recovery ends within 25 s");
+	is_int(w.r.status, BK_EUNDECIDED, "the end of the ledger is unknown");
+	end(&w, "frozen");
+
+	tap_case("a recovery turns from a frozen bookie to a restarted one");
+	freeze_during_reads(&w);
+	sim_cluster_advance(w.c, 3 * BK_SECOND);
+	sim_cluster_start(w.c, 2);
+	ok(sim_cluster_run(w.c, &w.r.ended, 15 * BK_SECOND),
+	    "the recovery ends within 15 s");
+	is_int(w.r.status, BK_OK, "the recovery succeeds");
+	end(&w, "restarted");
+}
+
 static void
 test_few_replicas(void)
 {
@@ -419,6 +495,11 @@ main(void)
 	test_dead_bookies(3, 3, 2, 2, false);
 	test_dead_bookies(2, 2, 1, 1, false);
 	test_hung_bookie();
+	for (int seconds = 2; seconds <= 8; seconds *= 2)
+		test_slow_syncs(seconds, seconds);
+	test_slow_syncs(0, 2);
+	test_slow_syncs(2, 0);
+	test_frozen_during_reads();
 	test_few_replicas();
 	test_spare();
 	test_interrupted();
