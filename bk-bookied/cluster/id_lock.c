@@ -132,8 +132,11 @@ read_record(struct id_lock *c)
 	enum bk_status status;
 
 	bk_meta_unwatch(c->meta, on_watch, c);
+	c->is_watching = true; /* An event during the call clears the flag. */
 	status = bk_node_get(c->meta, c->path, (struct bk_watch){on_watch, c},
 	    &node);
+	if (status != BK_OK)
+		c->is_watching = false;
 	/* Create a missing record, unless the store no longer knows this bookie. */
 	if (status == BK_ENONODE &&
 	    (status = bk_cookie_read(c->config.tree, c->config.bookie_id,
@@ -146,7 +149,7 @@ read_record(struct id_lock *c)
 		lose(c);
 	c->config.found = g;
 	c->version = node.stat.version;
-	c->is_known = c->is_watching = true;
+	c->is_known = true;
 	bk_node_fini(&node);
 	return (BK_OK);
 }

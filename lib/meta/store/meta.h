@@ -99,7 +99,8 @@ enum bk_watch_event {
 	BK_WATCH_SESSION, /* the session ended; set the watch again */
 };
 
-/* A watch callback. A watch fires at most once and must then be set again. */
+/* A watch callback. A watch fires at most once and must then be set again.
+ * It may fire before the call that sets it has completed. */
 typedef void bk_watch_cb(void *arg, enum bk_watch_event event,
     const char *path);
 

@@ -224,7 +224,7 @@ repeat_hub_seeds(void)
 	    {961, "a subscriber leaves a hub without the store"},
 	    {1292, "a remote region leaves a hub without the store"},
 	    {224, "two unreachable bookies rarely replace each other"},
-	    {2421, "a hub renews a watch that ends during the read"},
+	    {2421, "a hub renews a watch that fires during the read"},
 	};
 	char text[200];
 

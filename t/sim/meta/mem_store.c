@@ -2,8 +2,8 @@
  * mem_store.c - the server side of the simulated metadata store. A request
  * travels to the server and is executed there, and its response travels back.
  * The requests of each client execute in order, and its responses and watch
- * notifications arrive in the order in which they were sent. Only those that
- * were held back during a disconnection can be overtaken.
+ * notifications arrive in the order in which they were sent. However, a response or
+ * notification that was held back during a disconnection can be overtaken.
  */
 #include "t/sim/meta/mem_store.h"
 
