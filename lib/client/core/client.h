@@ -169,6 +169,13 @@ bk_client_outage_timeout(const struct bk_client *c)
 	return (c->outlasts_outages ? c->add_timeout : c->replace_timeout);
 }
 
+/* Return the timeout of a read that may wait for a bookie's journal, as an add does. */
+static inline int64_t
+bk_client_sync_timeout(const struct bk_client *c)
+{
+	return (c->request_timeout + c->replace_timeout);
+}
+
 /* Call this whenever the list of registered bookies changes. Each writer with a
  * failed ensemble member then tries again to reach or replace that member. */
 void bk_client_bookies_changed(struct bk_client *c);

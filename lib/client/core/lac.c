@@ -24,6 +24,7 @@ struct bk_lac_query {
 	int64_t ledger_id;
 	struct bk_quorum quorum;
 	struct bk_digester digester;
+	int64_t timeout;
 	bool fence;
 	/* If true, accept data loss: a bookie that is unregistered or has
 	 * damaged data is assumed to have no entries. */
@@ -153,7 +154,7 @@ send_request(struct member *m)
 	}
 	if (m->peer != NULL)
 		m->ticket = q->c->env->ops->send(q->c->env, m->peer, &req,
-		    q->c->request_timeout, on_response, m);
+		    q->timeout, on_response, m);
 }
 
 static void
@@ -179,6 +180,8 @@ bk_lac_query_new(const struct bk_lac_config *config)
 	if (q == NULL)
 		return (NULL);
 	q->c = config->c;
+	q->timeout = config->awaits_sync ? bk_client_sync_timeout(q->c) :
+					   q->c->request_timeout;
 	q->lose = config->lose;
 	q->ledger_id = config->ledger_id;
 	q->quorum = config->quorum;

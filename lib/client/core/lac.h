@@ -26,6 +26,8 @@ struct bk_lac_config {
 	/* If true, accept data loss: a bookie that is unregistered or has
 	 * damaged data is assumed to have no entries. */
 	bool lose;
+	/* If true, the requests time out after bk_client_sync_timeout(). */
+	bool awaits_sync;
 };
 
 /* The result of a query. Only data with a valid digest contributes to it. */

@@ -111,7 +111,7 @@ ask_permission(struct bk_recovery *rec)
 	    bk_permission_for_ledger(&rec->meta, BK_INTENT_RECOVER);
 	enum bk_status status;
 
-	assert(!rec->permitted && rec->meta.state != BK_LEDGER_CLOSED);
+	assert(rec->meta.state != BK_LEDGER_CLOSED);
 	config.fence = &rec->ledger.quorum;
 	status = bk_permission_ask(rec->c, &config);
 	if (status != BK_ETIMEOUT && status != BK_EUNREACHABLE)
@@ -132,6 +132,7 @@ fence(struct bk_recovery *rec)
 	    .digester = &rec->ledger.digester,
 	    .fence_key = rec->ledger.key,
 	    .lose = rec->lose,
+	    .awaits_sync = rec->is_last_attempt,
 	};
 	enum bk_status status;
 
@@ -223,21 +224,28 @@ is_retryable(enum bk_status status)
 	    status == BK_ETIMEOUT);
 }
 
+/* Allow one attempt after the deadline if enough bookies respond. One may have become
+ * reachable during a long read, or slow syncs may have delayed their fences. */
+static bool
+allows_last_attempt(struct bk_recovery *rec)
+{
+	return (!rec->is_last_attempt && rec->fence != NULL &&
+	    ask_permission(rec) == BK_OK);
+}
+
 static enum bk_status
 attempt_until_deadline(struct bk_recovery *rec)
 {
 	struct bk_client *c = rec->c;
 	int64_t deadline = bk_now(c->env) + c->replace_timeout;
-	bool may_extend = true;
 	enum bk_status status;
 
 	while (is_retryable(status = attempt(rec))) {
-		/* One read can outlast the deadline. Another bookie may have returned
-		 * meanwhile, so a failure while reading allows one more attempt. */
 		if (bk_now(c->env) >= deadline) {
-			if (rec->ring == NULL || !may_extend)
+			if (status != BK_EUNDECIDED ||
+			    !allows_last_attempt(rec))
 				break;
-			may_extend = false;
+			rec->is_last_attempt = true;
 		}
 		reset(rec);
 		if (c->candidates.need != NULL)
@@ -245,6 +253,8 @@ attempt_until_deadline(struct bk_recovery *rec)
 		if ((status = bk_sleep(c->env, RETRY_DELAY)) != BK_OK)
 			return (status);
 	}
+	if (status == BK_EUNDECIDED && bk_fiber_cancelled())
+		return (BK_ECANCELED);
 	if (status == BK_EUNDECIDED && !rec->lose && rec->fence != NULL &&
 	    bk_is_restored_open(&rec->meta))
 		bk_log(BK_LOG_ERROR,

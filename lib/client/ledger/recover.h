@@ -18,7 +18,8 @@
  * selects the one stored in the metadata.
  *
  * If too few bookies respond, the recovery requests that local bookies be
- * started and retries for replace_timeout. It then fails, typically with
+ * started and retries for replace_timeout. If enough respond by then, a last attempt
+ * follows, whose fence waits for slow syncs. The recovery then fails, typically with
  * EUNDECIDED or ENOTENOUGH. If it had begun to fence, the ledger stays
  * IN_RECOVERY until a later recovery succeeds.
  *

@@ -56,6 +56,7 @@ struct bk_recovery {
 	/* true once the bookies have agreed to the recovery, or need not be
 	 * asked */
 	bool permitted;
+	bool is_last_attempt;     /* see allows_last_attempt() */
 	struct bk_event progress; /* see bk_recover_step() */
 	/* periodic timer that detects slow replicas while reads are pending */
 	struct bk_timer *ticker;

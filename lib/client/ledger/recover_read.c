@@ -9,6 +9,10 @@
  * others if it fails or is slow. Entries are read ahead but evaluated in order,
  * and those after the first absent entry are ignored.
  *
+ * A bookie holds such a read until it has synced the entries that this or another
+ * recovery has written back. Reads therefore have a long timeout. Otherwise each
+ * attempt would write the entries again and time out again.
+ *
  * Reads ask for batches, because a batch carries the entries' timestamps and
  * often contains many of the following entries. Bookies that do not support
  * batches are tried later, and get one read per entry.
@@ -257,16 +261,6 @@ on_response(void *arg, const struct bk_response *resp)
 		try_all_replicas(f);
 }
 
-/* A bookie responds to a fencing read only after it has synced the entries that this or
- * another recovery has written back. A read therefore waits as long as an add. A new
- * attempt would not help, because it would write the entries again. */
-static int64_t
-read_timeout(const struct bk_recovery *rec, int position)
-{
-	return (rec->c->request_timeout +
-	    (is_given_up(rec, position) ? 0 : rec->c->replace_timeout));
-}
-
 static void
 try_next_replica(struct bk_recover_fetch *f)
 {
@@ -307,8 +301,7 @@ try_next_replica(struct bk_recover_fetch *f)
 	assert(f->tried <= rec->ledger.quorum.write_quorum);
 	if (peer != NULL)
 		request->ticket = rec->c->env->ops->send(rec->c->env, peer,
-		    &req, read_timeout(rec, request->position), on_response,
-		    request);
+		    &req, bk_client_sync_timeout(rec->c), on_response, request);
 	if (request->ticket == 0)
 		record_response(f, request->position, BK_EUNREACHABLE);
 }

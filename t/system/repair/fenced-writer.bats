@@ -117,7 +117,7 @@ first_bookie_has() {
 # bats test_tags=slow
 @test "a repair and the writer recover a long tail together although syncs are slow" {
 	local slow=fdatasync:delay_enter=2500000
-	head -c 2850000 /dev/urandom | base64 >lines
+	head -c $((50000 * 57)) /dev/urandom | base64 >lines # 57 bytes per line
 	start_writer bk-add "${quorum[@]}" app
 	echo 1 >&7
 	wait_until 60 has_lines 1
@@ -127,20 +127,20 @@ first_bookie_has() {
 	wait_until 60 first_bookie_has 50001
 	suspend_process writer
 	kill -CONT "${pid[b2]}"
-	with_fault b1 $slow with_fault b2 $slow fence_and_end_writer
+	with_fault b1 $slow with_fault b2 $slow recover_together
+	end_writer
 	bk-read app | cmp - <(echo 1 && cat lines)
 }
 
-fence_and_end_writer() {
+recover_together() {
 	start repair fence-for-repair "$(open_ledger)" 7>&-
-	wait_until 60 is_in_recovery
+	wait_until 60 recovery_has_begun
 	kill -CONT "${pid[writer]}"
-	await repair
-	[ "$status" -eq 0 ] && end_writer
+	wait_until 300 has_ended "${pid[repair]}" && await repair && [ "$status" -eq 0 ]
 }
 
-is_in_recovery() {
-	[ "$(bk-ledger list app -o '%S\n')" != OPEN ]
+recovery_has_begun() {
+	[[ $(bk-ledger list app -o '%S\n') =~ IN_RECOVERY|CLOSED ]]
 }
 
 # stops_after COMMAND...: the command gets the id of the writer's ledger, and stops it.

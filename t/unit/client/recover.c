@@ -268,6 +268,29 @@ test_slow_syncs(int first, int second)
 	end(&w, "slow syncs");
 }
 
+static void
+test_slow_fence(void)
+{
+	struct sim_recovery other;
+	struct world w;
+
+	tap_case("a recovery waits for the slow syncs of another recovery");
+	begin_with_long_tail(&w);
+	for (int i = 0; i < 2; i++) {
+		slow_down_syncs(&w, i, 4);
+		sim_bookie_faults(w.c->bookies[i])->no_extensions = true;
+	}
+	other = (struct sim_recovery){.process = sim_process_new(w.c, 3),
+	    .ledger_id = w.a.ledger_id};
+	sim_recovery_start(&other);
+	sim_cluster_advance(w.c, 10 * BK_SECOND);
+	sim_recovery_start(&w.r);
+	ok(sim_cluster_run(w.c, &w.r.ended, 5 * MINUTE), "the recovery ends");
+	is_int(w.r.last_entry, TAIL - 1, "all entries are kept");
+	sim_recovery_stop(&other);
+	end(&w, "slow fence");
+}
+
 /* Start a recovery, and freeze one of its two bookies while it reads. */
 static void
 freeze_during_reads(struct world *w)
@@ -292,16 +315,19 @@ test_frozen_during_reads(void)
 	freeze_during_reads(&w);
 	ok(sim_cluster_run(w.c, &w.r.ended, 25 * BK_SECOND),
 	    "the recovery ends within 25 s");
-	is_int(w.r.status, BK_EUNDECIDED, "the end of the ledger is unknown");
+	ok(w.r.status == BK_EUNDECIDED || w.r.status == BK_ENOTENOUGH,
+	    "the recovery reports too few bookies");
 	end(&w, "frozen");
 
-	tap_case("a recovery turns from a frozen bookie to a restarted one");
+	tap_case("a recovery switches from a frozen bookie to a restarted one");
 	freeze_during_reads(&w);
 	sim_cluster_advance(w.c, 3 * BK_SECOND);
 	sim_cluster_start(w.c, 2);
 	ok(sim_cluster_run(w.c, &w.r.ended, 15 * BK_SECOND),
 	    "the recovery ends within 15 s");
 	is_int(w.r.status, BK_OK, "the recovery succeeds");
+	is_int(count_under_replicated(&w, 2), 0,
+	    "each entry is on an ack quorum");
 	end(&w, "restarted");
 }
 
@@ -499,6 +525,7 @@ main(void)
 		test_slow_syncs(seconds, seconds);
 	test_slow_syncs(0, 2);
 	test_slow_syncs(2, 0);
+	test_slow_fence();
 	test_frozen_during_reads();
 	test_few_replicas();
 	test_spare();
