@@ -89,7 +89,7 @@ on_opened(void *arg, enum bk_status status)
 		shard_free(s->shard);
 		s->shard = NULL;
 		/* A damaged log says nothing about this hub. */
-		if (!log_is_damage(status))
+		if (!log_is_damage(status) && !s->spans_outage)
 			o->unable_since = bk_clock_now();
 		failed(s, status);
 		return;
@@ -97,6 +97,7 @@ on_opened(void *arg, enum bk_status status)
 	note_progress(s);
 	o->ntaking--;
 	s->state = SLOT_OURS;
+	s->spans_outage = false;
 	bk_log(BK_LOG_DEBUG,
 	    "shard %u: now served by this hub, in epoch %" PRIu64,
 	    slot_number(s), s->epoch);
@@ -130,7 +131,8 @@ on_lost(void *arg, enum bk_status status)
 	    bk_status_text(status));
 	if (status == BK_EFENCED)
 		s->retake_after = bk_clock_now() + AFTER_LOSS;
-	if (status == BK_EOUTCOME || status == BK_ETIMEOUT)
+	if ((status == BK_EOUTCOME || status == BK_ETIMEOUT) &&
+	    !s->spans_outage)
 		o->unable_since = bk_clock_now();
 	s->state = SLOT_OTHER;
 	slot_changed(s);
@@ -214,6 +216,7 @@ open_shard(struct slot *s, struct claim *c)
 		return (BK_ENOMEM);
 	}
 	s->state = SLOT_OPENING;
+	s->spans_outage = false;
 	note_progress(s);
 	notify_former_owner(s);
 	return (BK_OK);

@@ -105,8 +105,13 @@ fitness_restored(void *arg, unsigned outage)
 	if (outage >= OUTAGE_TICKS) {
 		o->unable_since = 0;
 		o->handover_ticks = 0;
-		for (uint32_t i = 0; i < o->hub->region.nshards; i++)
-			o->slots[i].not_before = 0;
+		for (uint32_t i = 0; i < o->hub->region.nshards; i++) {
+			struct slot *s = &o->slots[i];
+
+			s->not_before = 0;
+			s->spans_outage =
+			    s->shard != NULL && shard_claim(s->shard) == NULL;
+		}
 	}
 	ping_responder_set(&o->pings, ownership_takes_shards(o));
 	ownership_decide_all(o);

@@ -51,6 +51,9 @@ struct slot {
 	 * be read again. */
 	bool again;
 	bool watched;
+	/* The shard was opening or failing when an outage of the bookies ended. Its
+	 * failure is then no evidence against this hub. */
+	bool spans_outage;
 
 	struct bk_fiber *taker; /* runs in the state SLOT_TAKING */
 	struct shard *shard;

@@ -225,6 +225,7 @@ repeat_hub_seeds(void)
 	    {1292, "a remote region leaves a hub without the store"},
 	    {224, "two unreachable bookies rarely replace each other"},
 	    {2421, "a hub renews a watch that fires during the read"},
+	    {1385480806, "a hub accepts shards soon after an outage"},
 	};
 	char text[200];
 
