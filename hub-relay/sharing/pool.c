@@ -114,11 +114,14 @@ pool_derive(const struct pool *base, struct client *c, bool with)
 struct client *
 pool_with(struct client *c, uint32_t id, const struct attachment *a)
 {
+	static uint64_t last_serial;
 	struct worker *w = worker_open(c);
 	struct pool *p;
 
 	if (w == NULL)
 		return (NULL);
+	if (w->serial == 0)
+		w->serial = ++last_serial;
 	if (w->id == 0)
 		w->id = id != 0 ? id : (uint32_t)((uintptr_t)c >> 4) | 1;
 	p = pool_derive(a != NULL ? pool_of(a) : NULL, c, true);

@@ -14,6 +14,8 @@ struct worker {
 	struct client *client;
 	uint32_t id;
 	uint32_t credit; /* limit on load.count */
+	uint64_t
+	    serial; /* the order in which the workers first joined a pool */
 	struct job_load load;
 	uint32_t failures; /* tries that have failed since the last success */
 	int64_t active_ms; /* when the worker last joined or took a job */
@@ -75,14 +77,14 @@ worker_of(struct client *c)
 	return (client_streams(c)->worker);
 }
 
-/* Workers take turns in the order of their ids. Addresses only break ties, so that a
- * simulation repeats. */
+/* Workers take turns in the order of their ids. A worker that reconnects can briefly have
+ * two connections with one id. Addresses are not compared, so that a simulation repeats. */
 static inline bool
 member_precedes(struct client *a, struct client *b)
 {
-	uint32_t x = worker_of(a)->id, y = worker_of(b)->id;
+	const struct worker *x = worker_of(a), *y = worker_of(b);
 
-	return (x != y ? x < y : (uintptr_t)a < (uintptr_t)b);
+	return (x->id != y->id ? x->id < y->id : x->serial < y->serial);
 }
 
 static inline struct pool *
