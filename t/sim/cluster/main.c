@@ -226,6 +226,7 @@ repeat_hub_seeds(void)
 	    {224, "two unreachable bookies rarely replace each other"},
 	    {2421, "a hub renews a watch that fires during the read"},
 	    {1385480806, "a hub accepts shards soon after an outage"},
+	    {848044950, "twenty ledgers are marked for repair"},
 	};
 	char text[200];
 

@@ -82,9 +82,12 @@ count_node(void *arg, const char *path)
 	struct bk_ledger_meta m;
 	struct bk_bytes data;
 
-	/* The repair service may still have a mark and a lock for each ledger. */
-	if (strncmp(name, "urL", 3) == 0)
+	/* The repair service may still have a mark and a lock for each ledger. In Apache's
+	 * layout, each mark has a parent of its own, which counts only if it is left empty. */
+	if (strncmp(name, "urL", 3) == 0) {
+		c->others -= strstr(path, "/underreplication/ledgers/") != NULL;
 		return;
+	}
 	if (name[0] != 'L' || !isdigit((unsigned char)name[1])) {
 		c->others++;
 	} else if (mem_get(c->life->store, path, &data, &stat) &&
