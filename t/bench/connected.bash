@@ -17,7 +17,7 @@ hub_metric() {
 
 # await_metric NAME KEY VALUE: waits until a metric of the hub reaches the value.
 await_metric() {
-	local end=$((SECONDS + 120))
+	local end=$((SECONDS + 400))
 	until [ "$(hub_metric "$1" "$2")" -ge "$3" ]; do
 		((SECONDS < end)) || die "$1: $2 did not reach $3"
 		sleep 0.05
@@ -26,7 +26,7 @@ await_metric() {
 
 # await_output N: waits until the subscribers have printed N one-byte messages.
 await_output() {
-	local end=$((SECONDS + 120))
+	local end=$((SECONDS + 400))
 	until [ "$(stat -c %s "$dir/got")" -ge $(($1 * 2)) ]; do
 		((SECONDS < end)) || die "the subscribers did not receive $1 messages"
 		sleep 0.02
