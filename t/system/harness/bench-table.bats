@@ -183,3 +183,18 @@ recorded_rows() { rows <t/bench/RESULTS; }
 	[ "$(rows <<<"$output" | tr '|' '\n' | sort | paste -sd '|')" = \
 	    'one FAILED|three folders 1|two folders 1' ]
 }
+
+@test "the committed results describe one commit and every measurement" {
+	results=$top/t/bench/RESULTS
+	[[ $(grep -iw commit: "$results") =~ ^Commit:\ +[0-9a-f]+,\ measured[^:]*$ ]]
+	sed '1,/^Name  /d' "$results" >table
+	run -1 grep -E 'FAILED|\(commit ' table
+	inconsistent_rows <table | diff /dev/null -
+	cut -d' ' -f1 table | sort -u >measured
+	# "figures" draws graphs instead of rows.
+	sed -n '/^measure_figures/d; s/^measure_\(\w*\)().*/\1/p' "$top"/t/bench/*.bash |
+	    sort | diff - measured
+	# The method quotes only measurements, verdicts and the row "ack".
+	grep -oE '"[a-z0-9_]+"' "$results" | tr -d '"' | grep -vxE 'met|unclear|ack' |
+	    sort -u | comm -23 - measured | diff /dev/null -
+}
