@@ -126,3 +126,34 @@ setup() {
 		stop h1
 	done
 }
+
+# misread_abbreviations COMMAND...: prints each abbreviation of the release whose option the
+# current program does not name. Without its value, or with a needless one, an option
+# causes an error that has its full name.
+misread_abbreviations() {
+	local name value prefix i
+	old "$@" --complete | grep '^--' >before
+	new "$@" --complete | grep '^--' | grep -vxFf before >added || return 0
+	while read -r name value; do
+		for ((i = 3; i < ${#name}; i++)); do
+			prefix=${name:0:i}
+			grep -q "^$prefix" added && [ "$(grep -c "^$prefix" before)" -eq 1 ] || continue
+			[ -n "$value" ] || prefix+==x
+			old "$@" "$prefix" 2>expected || true
+			new "$@" "$prefix" 2>&1 | cmp -s - expected || echo "$* $prefix"
+		done
+	done <before
+}
+
+@test "the abbreviations of the release keep their meaning" {
+	local program command
+	for program in bk-add bk-read bk-bookied hub-pub hub-sub hub-relay; do
+		misread_abbreviations $program
+	done >misread
+	old bk-ledger --complete -- '' | cut -f1 | grep '^[a-z]' >commands
+	grep -qx replicate commands
+	while read -r command; do
+		misread_abbreviations bk-ledger "$command"
+	done <commands >>misread
+	diff /dev/null misread
+}

@@ -6,6 +6,7 @@
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "config/opt/config_table.h"
+#include "config/opt/opt_getopt.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/opt_type.h"
 #include "config/opt/profile.h"
@@ -13,7 +14,6 @@
 #include "loop/core/loop.h"
 #include "meta/lmdb/lmdb_guard.h"
 
-#include <assert.h>
 #include <err.h>
 #include <errno.h>
 #include <getopt.h>
@@ -24,10 +24,6 @@
 #include <strings.h>
 #include <sysexits.h>
 #include <unistd.h>
-
-/* getopt_long(3) returns LONG_BASE plus the table index for a long option,
- * which cannot collide with a letter. */
-#define LONG_BASE 256
 
 struct bk_opt *
 bk_opt_find(const struct bk_program *p, const char *name)
@@ -182,50 +178,6 @@ bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
 	return (0);
 }
 
-static const struct option *
-long_options(const struct bk_program *p)
-{
-	struct option *options;
-	size_t n = 0;
-
-	while (p->opts[n].name != NULL)
-		n++;
-	options = calloc(n + 1, sizeof(*options));
-	if (options == NULL)
-		err(EX_OSERR, "options");
-	for (size_t i = 0; i < n; i++) {
-		const struct bk_opt *o = &p->opts[i];
-
-		assert((o->flags & BK_OPT_CONFIG) == 0 ||
-		    bk_setting_find(o->name) != NULL);
-		options[i].name = o->name;
-		options[i].val = LONG_BASE + (int)i;
-		options[i].has_arg = o->kind == BK_OPT_OPTTEXT ?
-		    optional_argument :
-		    o->arg != NULL ? required_argument :
-				     no_argument;
-	}
-	return (options);
-}
-
-/* Build the option string for getopt. The leading ":" distinguishes a missing
- * value from an unknown option. */
-static void
-short_options(const struct bk_program *p, char text[2 * 256 + 2])
-{
-	size_t n = 0;
-
-	text[n++] = ':';
-	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
-		if (o->letter == 0)
-			continue;
-		text[n++] = o->letter;
-		if (o->arg != NULL)
-			text[n++] = ':';
-	}
-	text[n] = '\0';
-}
-
 static void __attribute__((noreturn))
 unknown_option(const struct bk_program *p, const char *arg, int letter)
 {
@@ -254,13 +206,13 @@ missing_value(const struct bk_program *p, int c)
 static void
 parse_command_line(const struct bk_program *p, int argc, char **argv)
 {
-	const struct option *options = long_options(p);
+	struct option *options = bk_opt_long_options(p);
 	char letters[2 * 256 + 2];
 	const char *why;
 	struct bk_opt *o;
 	int c;
 
-	short_options(p, letters);
+	bk_opt_short_options(p, letters);
 	opterr = 0;
 	/* Fully reset getopt, which may have parsed another table. */
 	optind = 0;
@@ -277,7 +229,7 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 			bk_usage("option --%s: '%s' %s", o->name,
 			    optarg != NULL ? optarg : "", why);
 	}
-	free((void *)(uintptr_t)options);
+	free(options);
 }
 
 static int

@@ -77,6 +77,10 @@ struct bk_opt {
 	 * both 0, the range is taken from the table in settings.c; an option
 	 * that is not in that table accepts any non-negative value. */
 	int64_t min, max;
+	/* The minor version of the release that added the option, such as 4 for
+	 * 0.4.0, or 0 for the releases up to 0.3.0. An abbreviation that fits
+	 * several options selects the oldest, so a new option breaks no script. */
+	int added;
 	/* Where the value came from; set by the parser. */
 	enum bk_opt_origin origin;
 	/* Location of the value, such as "/etc/bk/config:3"; set by the

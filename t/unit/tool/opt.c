@@ -11,8 +11,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-static bool null;
-static int64_t number, size, wait_time;
+static bool null, numerator;
+static int64_t number, numeral, size, wait_time;
 static const char *raw, *password;
 static struct bk_opt_list peers;
 
@@ -28,6 +28,10 @@ static struct bk_opt opts[] = {
     {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &password,
 	.arg = "FILE", .help = "secret", .env = "BK_PASSWORD_FILE"},
     {'p', "peer", BK_OPT_LIST, .value = &peers, .arg = "X", .help = "who"},
+    {0, "numeral", BK_OPT_INT, .value = &numeral, .arg = "N", .help = "newer",
+	.added = 4},
+    {0, "numerator", BK_OPT_FLAG, .value = &numerator, .help = "newest",
+	.added = 5},
     BK_COMMON_OPTS,
     BK_OPT_END,
 };
@@ -262,6 +266,20 @@ test_numbers(void)
 	is_int(bk_parse_int(" 1", 0, 20, &n), -1, "not with a blank");
 }
 
+static void
+test_abbreviations(void)
+{
+	tap_case("an abbreviation keeps its meaning when options are added");
+	number = numeral = 0;
+	PARSE("--num", "2");
+	ok(number == 2 && numeral == 0, "--num is still --number");
+	PARSE("--numera=3");
+	ok(number == 2 && numeral == 3, "--numera is still --numeral");
+	PARSE("--numerat");
+	ok(numerator, "the newest option can be abbreviated too");
+	is_int(CHILD(2, "--nu", "1"), EX_USAGE, "--nu stays ambiguous");
+}
+
 int
 main(void)
 {
@@ -269,6 +287,7 @@ main(void)
 	unsetenv("BK_PASSWORD_FILE");
 	setenv("XDG_CONFIG_HOME", "/nonexistent", 1);
 	test_command_line();
+	test_abbreviations();
 	test_precedence();
 	test_usage();
 	test_help();
