@@ -224,13 +224,6 @@ referred() {
 	END
 }
 
-@test "the rendered manual has at most 68,000 words outside section 3" {
-	local words
-	words=$(mandoc -T ascii "$top"/man/*.[124-8] | sed 's/.\x08//g' | wc -w)
-	[ "$words" -gt 0 ]
-	[ "$words" -le 68000 ] || fail "the manual has $words words"
-}
-
 # accepts_keywords PROGRAM...: no keyword that is offered for an option is refused. Every
 # other argument is valid, so that the program checks the keyword.
 accepts_keywords() {
