@@ -1,10 +1,10 @@
 /* peer.c - finds the credentials, address and liveness of a socket's peer. */
 #include "daemon/peer.h"
 #include "base/shared_dir.h"
+#include "loop/core/tcp_info.h"
 
 #include <arpa/inet.h>
 #include <bsd/string.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -75,10 +75,9 @@ bool
 bk_peer_probe(int fd)
 {
 	struct tcp_info info;
-	socklen_t len = sizeof(info);
 
 	keep_alive(fd, 1, 1, KEEPALIVE_COUNT);
-	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == -1)
+	if (!BK_TCP_INFO_HAS(bk_tcp_info(fd, &info), tcpi_last_ack_recv))
 		return (true);
 	return (info.tcpi_retransmits < KEEPALIVE_COUNT ||
 	    info.tcpi_last_ack_recv < KEEPALIVE_COUNT * 1000);

@@ -12,8 +12,8 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
+#include "loop/core/tcp_info.h"
+
 #include <sys/param.h>
 #include <sys/socket.h>
 
@@ -124,12 +124,11 @@ bk_hub_progress_silence(struct bk_hub_link *link, int64_t now)
 static bool
 is_in_network(const struct bk_hub_link *link)
 {
-	struct tcp_info info = {0};
-	socklen_t len = sizeof(info);
+	struct tcp_info info;
 
 	return (link->progress.delivered < link->query_end &&
-	    getsockopt(bk_conn_fd(link->dialer.conn), IPPROTO_TCP, TCP_INFO,
-		&info, &len) == 0 &&
+	    BK_TCP_INFO_HAS(bk_tcp_info(bk_conn_fd(link->dialer.conn), &info),
+		tcpi_unacked) &&
 	    info.tcpi_unacked > 0);
 }
 

@@ -3,12 +3,10 @@
 
 #include "env/env.h"
 #include "loop/core/addr.h"
+#include "loop/core/tcp_info.h"
 
 #include <limits.h>
-#include <linux/tcp.h>
-#include <netinet/in.h>
 #include <sys/param.h>
-#include <sys/socket.h>
 
 #define QUEUE_DELAY_MAX_US 400000
 #define NARROW_DELAY_US 150000
@@ -125,10 +123,9 @@ limit_output(struct bk_throttle *t, int fd, int window,
 void
 bk_throttle_start(struct bk_throttle *t, int fd)
 {
-	struct tcp_info info = {0};
-	socklen_t len = sizeof(info);
+	struct tcp_info info;
 
-	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0)
+	if (BK_TCP_INFO_HAS(bk_tcp_info(fd, &info), tcpi_snd_mss))
 		t->packet = info.tcpi_snd_mss;
 }
 
@@ -145,11 +142,25 @@ bk_throttle_burst(const struct bk_throttle *t, const struct bk_meter *adds)
 	return (MAX(bytes / t->packet, BURST_PACKETS_MIN) * t->packet);
 }
 
+/* Linux counts the delivered packets only since 4.18. Derive that count from the packets
+ * that were sent for the first time and are no longer outstanding. It must not decrease
+ * when the kernel splits a packet or the peer withdraws an acknowledgement. */
+static uint32_t
+derive_delivered(const struct bk_throttle *t, const struct tcp_info *info)
+{
+	uint32_t delivered = info->tcpi_data_segs_out -
+	    info->tcpi_total_retrans - info->tcpi_unacked + info->tcpi_sacked;
+
+	return (
+	    (int32_t)(delivered - t->delivered) > 0 ? delivered : t->delivered);
+}
+
 static void
 count_packets(struct bk_throttle *t, struct bk_uplink *u,
     const struct tcp_info *info)
 {
 	t->has_sent = info->tcpi_delivered != t->delivered;
+	/* Before Linux 5.4, this count stays 0, and only complete input is progress. */
 	t->has_received = info->tcpi_rcv_ooopack != t->reordered;
 	u->bytes +=
 	    (double)(info->tcpi_delivered - t->delivered) * info->tcpi_snd_mss;
@@ -168,7 +179,8 @@ count_packets(struct bk_throttle *t, struct bk_uplink *u,
 }
 
 /* Return whether the output waits on this machine, for the pacing rate or for room in a
- * queue. The kernel of a frozen bookie would close its window instead. */
+ * queue. The kernel of a frozen bookie would close its window instead. Before Linux 5.4,
+ * the window reads as 0, so the result is false. */
 static bool
 is_held_back(const struct tcp_info *info)
 {
@@ -188,6 +200,7 @@ is_congested(const struct bk_throttle *t, const struct bk_uplink *u,
 		return (false);
 	if (!t->has_sent)
 		return (is_held_back(info));
+	/* Before Linux 4.9, the socket's rate reads as 0, and the average decides alone. */
 	return (has_lost && (double)info->tcpi_delivery_rate < CROWDED_RATE);
 }
 
@@ -232,21 +245,26 @@ void
 bk_throttle_update(struct bk_throttle *t, int fd, struct bk_uplink *uplink,
     const struct bk_meter *meters, bool is_slow, int64_t now)
 {
-	struct tcp_info info = {0};
-	socklen_t len = sizeof(info);
+	struct tcp_info info;
+	size_t len = bk_tcp_info(fd, &info);
 	const struct bk_meter *reads = &meters[BK_DOWNLOAD];
 	uint32_t retransmitted = t->retransmitted;
 	int input = 0, output = 0;
 	int64_t delay_us, wait_us;
 
-	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == -1)
+	if (!BK_TCP_INFO_HAS(len, tcpi_rcv_rtt))
 		return;
-	count_packets(t, uplink, &info);
 	if (reads->requests > 0)
 		input = window_for(reads->bytes,
 		    info.tcpi_rcv_rtt - reads->latency / 1000,
 		    info.tcpi_rcv_mss, is_slow);
 	limit_input(t, fd, input);
+	/* Before Linux 4.6, the output cannot be measured, and is not limited. */
+	if (!BK_TCP_INFO_HAS(len, tcpi_data_segs_out))
+		return;
+	if (!BK_TCP_INFO_HAS(len, tcpi_delivered))
+		info.tcpi_delivered = derive_delivered(t, &info);
+	count_packets(t, uplink, &info);
 	delay_us = (int64_t)info.tcpi_rtt - info.tcpi_min_rtt;
 	wait_us = measure_wait(t, &info, now);
 	/* A window that followed each connection's own rate would keep a slow one slow. */

@@ -6,6 +6,7 @@
 
 #include <linux/tcp.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #define PACKET 1448
@@ -21,12 +22,19 @@ static struct client {
 	int64_t now;
 } c;
 
+/* The size of the simulated kernel's struct tcp_info. */
+static socklen_t info_size = sizeof(struct tcp_info);
+
 int
 getsockopt(int fd, int level, int name, void *value, socklen_t *len)
 {
 	(void)level;
 	if (name != TCP_INFO)
 		return (-1);
+	/* Every packet that was sent is delivered, lost or outstanding. */
+	c.infos[fd].tcpi_data_segs_out = c.infos[fd].tcpi_delivered +
+	    c.infos[fd].tcpi_total_retrans + c.infos[fd].tcpi_unacked;
+	*len = MIN(*len, info_size);
 	memcpy(value, &c.infos[fd], *len);
 	return (0);
 }
@@ -183,6 +191,31 @@ test_kernel_timeout(void)
 	is_int(c.timeouts[2], 10000, "the timeout after the crowding");
 }
 
+static void
+test_old_kernel(const char *name, socklen_t size, bool counts_packets)
+{
+	tap_case("%s", name);
+	info_size = size;
+	begin();
+	run(5, SOCKETS, 200, 0);
+	is_int(c.pacing[0], 0, "a link without a queue is not paced");
+	ok(c.throttles[0].has_sent == counts_packets,
+	    "progress is seen if the kernel counts packets");
+
+	c.infos[2].tcpi_unacked = c.infos[2].tcpi_snd_wnd = 0;
+	run(1, 2, 200, 0);
+	ok(!c.throttles[2].is_crowded, "a frozen bookie has no excuse");
+
+	begin();
+	for (int fd = 0; fd < SOCKETS; fd++) {
+		c.infos[fd].tcpi_rtt = 2000000;
+		c.infos[fd].tcpi_unacked = 200;
+	}
+	run(3, SOCKETS, 10, 0);
+	is_int(c.pacing[0], counts_packets ? 100 * PACKET / 2 : 0,
+	    "a deep queue halves the rate, if that rate is known");
+}
+
 int
 main(void)
 {
@@ -190,5 +223,10 @@ main(void)
 	test_start();
 	test_crowding();
 	test_kernel_timeout();
+	test_old_kernel("the TCP_INFO of Linux 4.19 suffices", 224, true);
+	test_old_kernel("the TCP_INFO of Linux 4.15 suffices", 192, true);
+	test_old_kernel("the TCP_INFO of Linux 4.6 suffices", 160, true);
+	test_old_kernel("Linux 4.4 gets no limit on its output", 144, false);
+	test_old_kernel("Linux 3.10 gets no limit on its output", 104, false);
 	return (tap_done());
 }
