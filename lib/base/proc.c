@@ -41,13 +41,14 @@ bk_proc_stat(pid_t pid, struct bk_process *p)
 	(void)bk_proc_read(pid, "stat", text, sizeof(text));
 	p->id = (pid_t)strtol(text, NULL, 10);
 	/* Field 2 is the command name in parentheses, and may contain any byte.
-	 * Fields 3 to 6 and 22 are therefore counted from the last ')'. */
+	 * Fields 3 to 6, 8 and 22 are therefore counted from the last ')'. */
 	rest = strrchr(text, ')');
 	return (rest != NULL &&
 	    sscanf(rest,
-		") %c %d %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
+		") %c %d %d %d %*s %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
 		"%*s %*s %*s %llu",
-		&p->state, &p->parent, &p->group, &p->session, &p->start) == 5);
+		&p->state, &p->parent, &p->group, &p->session, &p->foreground,
+		&p->start) == 6);
 }
 
 bool

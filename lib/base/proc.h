@@ -12,6 +12,7 @@
 struct bk_process {
 	pid_t id; /* must be the first member */
 	pid_t parent, group, session;
+	pid_t foreground;         /* the group that has its terminal, or -1 */
 	char state;               /* for example, 'Z' for a zombie */
 	unsigned long long start; /* in clock ticks since boot */
 };

@@ -3,11 +3,13 @@
 
 #include "base/log.h"
 #include "base/printable.h"
+#include "base/proc.h"
 #include "config/opt/opt.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 bool
@@ -16,14 +18,41 @@ bk_can_confirm(void)
 	return (isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
 }
 
+/*
+ * Return whether sudo would give its terminal to the process `group`, which is in the
+ * background there. sudo runs a command on a new terminal, below a monitor process
+ * that leads the session. In a pipeline, the monitor keeps that terminal until the
+ * command reads it. The command then gets it if sudo itself is in the foreground.
+ */
+static bool
+gets_terminal_from_sudo(pid_t group)
+{
+	struct bk_process command, monitor, sudo;
+	char name[32];
+
+	if (!bk_proc_stat(group, &command) ||
+	    command.parent != command.session ||
+	    command.foreground != command.session)
+		return (false);
+	/* /proc may hide the processes of root. A question then loses no data. */
+	if (!bk_proc_stat(command.parent, &monitor) ||
+	    !bk_proc_stat(monitor.parent, &sudo))
+		return (getenv("SUDO_COMMAND") != NULL);
+	(void)bk_proc_read(monitor.id, "comm", name, sizeof(name));
+	return (strncmp(name, "sudo", strlen("sudo")) == 0 &&
+	    (sudo.foreground == sudo.group ||
+		gets_terminal_from_sudo(sudo.group)));
+}
+
 bool
 bk_is_interactive(void)
 {
 	/* The call fails for a terminal without job control, as under su -c. */
 	pid_t foreground = tcgetpgrp(STDIN_FILENO);
 
-	return (
-	    bk_can_confirm() && (foreground == -1 || foreground == getpgrp()));
+	return (bk_can_confirm() &&
+	    (foreground == -1 || foreground == getpgrp() ||
+		gets_terminal_from_sudo(getpgrp())));
 }
 
 void

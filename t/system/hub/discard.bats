@@ -75,6 +75,29 @@ asks_nothing() {
 	asks_nothing 'set -m; bk-ledger set --keep-count 1 app & wait $!'
 }
 
+# In a pipeline, sudo starts the command in the background of a terminal of its own.
+# bats test_tags=root,extra
+@test "every program asks in a pipeline under sudo, but not in a background job of sudo" {
+	minimal_region
+	publish_backlog 20
+	hub-pub --keep 30d t
+	bk-add -m 1 app
+	bk-add -m 2 app
+	local sudo='set -o pipefail; sudo -E env "PATH=$PATH"'
+	asks 'change the limits of app' "$sudo bk-ledger set --keep-count 1 app | cat"
+	asks 'change the limits of app' "$sudo sh -c 'bk-ledger set --keep-count 1 app; exit' | cat"
+	asks 'discard 15 of the 20 ' "$sudo hub-sub -s x -n 5 -c 0 t | cat"
+	asks '' "$sudo hub-pub --keep 1 t | cat"
+	[ "$(bk-read app | xargs)" = '1 2' ]
+	lag_is 20
+	run -0 answer y "$sudo hub-sub -s x -n 18 -c 0 t | cat"
+	lag_is 18
+	asks_nothing "set -m; $sudo hub-sub -s x -n 17 -c 0 t | cat & wait \$!"
+	asks_nothing "$sudo bash -c 'set -m; hub-sub -s x -n 16 -c 0 t & wait \$!'"
+	asks_nothing "$sudo hub-sub -s x -n 15 -c 0 t </dev/null | cat"
+	lag_is 15
+}
+
 @test "the stated number is what the subscriber then misses, for random options" {
 	minimal_region
 	local round i stated filters=("''" a=0 a=1 b=0) options
