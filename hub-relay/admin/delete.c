@@ -5,6 +5,7 @@
 #include "config/opt/confirm.h"
 #include "format/format.h"
 #include "hub-relay/admin/list_impl.h"
+#include "hub-relay/admin/region_guard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -74,15 +75,27 @@ describe_content(const struct bk_hub_topic_state *t, char *text, size_t size)
 }
 
 static int
+check_region(const struct options *o, struct query *a)
+{
+	struct bk_hub_owners owners;
+	enum bk_status status = list_owners(a, &owners);
+
+	if (status != BK_OK)
+		return (report_failure(a, o->topic, status));
+	return (region_guard(o, owners.region));
+}
+
+static int
 confirm_and_delete(const struct options *o, struct query *a)
 {
 	struct bk_hub_topic_state t;
 	struct bk_buf name = {0};
 	char content[128];
 	enum bk_status deleted = BK_OK;
-	int status = list_topic_state(a, o->topic, false, &t);
+	int status = o->has_region_option ? check_region(o, a) : EX_OK;
 
-	if (status != EX_OK)
+	if (status != EX_OK ||
+	    (status = list_topic_state(a, o->topic, false, &t)) != EX_OK)
 		return (status);
 	(void)bk_put_escaped(&name, bk_text_bytes(o->topic));
 	describe_content(&t, content, sizeof(content));

@@ -8,7 +8,7 @@
 static const char *const server_options[] = {"ack-quorum", "advertise",
     "daemon", "ensemble", "idle-exit", "ledger-size", "listen",
     "max-connections", "memory", "metrics", "peer", "peer-address", "peer-keep",
-    "peer-keep-size", "pidfile", "ports-file", "ready-fd", "region", "restored",
+    "peer-keep-size", "pidfile", "ports-file", "ready-fd", "restored",
     "session-timeout", "shards", "user", "write-quorum", NULL};
 
 static void
@@ -46,6 +46,8 @@ ignored_warn(const struct options *o, bool forwards)
 	if (is_client || o->keygen != NULL || o->list != NULL || o->wipe ||
 	    o->unlink != NULL)
 		bk_opt_warn_ignored(server_options, when);
+	if (o->keygen != NULL || o->list != NULL || (is_client && !o->delete))
+		warn("region", when);
 	if (o->list == NULL)
 		warn("json", "without --list");
 	if (is_client)

@@ -12,6 +12,7 @@
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "connect/rights.h"
+#include "hub-relay/admin/region_guard.h"
 #include "meta/hub/hub_peers.h"
 #include "meta/store/node.h"
 
@@ -73,6 +74,18 @@ read_link(struct bk_runtime *s, const char *region,
 }
 
 static int
+check_region(struct bk_runtime *s, const struct options *o)
+{
+	struct bk_region region;
+	enum bk_status status = bk_region_open(&s->tree, NULL, &region);
+
+	if (status != BK_OK)
+		return (bk_runtime_fail(status,
+		    "cannot read the region's metadata"));
+	return (region_guard(o, bk_text_bytes(region.name)));
+}
+
+static int
 end_link(struct bk_runtime *s, const struct options *o,
     struct bk_hub_peers_list *list)
 {
@@ -112,6 +125,8 @@ unlink_command(const struct options *o)
 	if (opened != BK_OK)
 		return (bk_status_exit(opened));
 	status = read_link(s, o->unlink, &list);
+	if (status == EX_OK && o->has_region_option)
+		status = check_region(s, o);
 	if (status == EX_OK && !o->dry_run)
 		status = end_link(s, o, &list);
 	if (status == EX_OK)

@@ -13,6 +13,7 @@
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "connect/rights.h"
+#include "hub-relay/admin/region_guard.h"
 #include "meta/hub/hub_peers.h"
 #include "meta/store/node.h"
 
@@ -123,7 +124,8 @@ wipe_region(struct bk_runtime *s, const struct options *o)
 	if (opened != BK_OK)
 		return (bk_runtime_fail(opened,
 		    "cannot read the region's metadata"));
-	if ((status = check_no_hubs(s)) != EX_OK)
+	if ((status = region_guard(o, bk_text_bytes(region.name))) != EX_OK ||
+	    (status = check_no_hubs(s)) != EX_OK)
 		return (status);
 	if (!o->dry_run &&
 	    (status = bk_require_log(s, BK_INTENT_MANAGE, NULL)) != EX_OK)

@@ -185,6 +185,8 @@ parse(struct options *o, struct bk_common *reloaded)
 		    "--unlink can be given only once; run one command for each region");
 	if (unlinked.n == 1)
 		o->unlink = unlinked.values[0];
+	o->has_region_option =
+	    bk_opt_find(&program, "region")->origin == BK_FROM_LINE;
 	parse_operands(o, arguments + first, argument_count - first);
 	return (0);
 }

@@ -15,6 +15,7 @@ struct options {
 	/* Region name, or NULL to use the name that is stored in the
 	 * cluster. */
 	const char *region;
+	bool has_region_option;   /* `region` is from the command line */
 	struct bk_opt_list peers; /* remote regions; see remote.h */
 	/* HOST:PORT at which remote regions reach this hub. */
 	const char *peer_address;

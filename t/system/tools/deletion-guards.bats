@@ -79,6 +79,29 @@ wipe() {
 	hub-pub -m message topic
 }
 
+@test "hub-relay deletes nothing in another region than --region names" {
+	start_hub hub --shards 1 --region live
+	hub-sub -s x -c 0 topic spare
+	hub-pub -m message topic
+	run -78 hub-relay --delete --region test -y topic
+	[[ $output = *'--region test does not match the cluster, whose region is live'* ]]
+	[ "$(hub-relay --delete --region live -y spare 2>&1)" = spare ]
+	[ "$(hub-sub -s x --lag topic)" = 1 ]
+	stop hub
+	start_hub hub --peer "far=unix:$dir/none"
+	stop hub
+	bk-ledger dump >before
+	run -78 hub-relay --unlink far --region test -y
+	run -78 hub-relay --wipe --region test -n
+	run -78 hub-relay --wipe --region test -y
+	bk-ledger dump | cmp - before
+	[ "$(hub-relay --unlink far --region live -y 2>&1)" = far ]
+	[ "$(hub-relay --wipe --region live -n 2>&1)" = live ]
+	# To rename a region, an operator changes the setting and then wipes the old region.
+	echo 'region renamed' >renamed.conf
+	[ "$(hub-relay -C renamed.conf --wipe -y)" = live ]
+}
+
 @test "truncate --size prompts for no ledger because of an unfinished one" {
 	start_writer
 	prompt bk-ledger truncate --size 5B log
