@@ -127,26 +127,37 @@ drop_selected(struct bk_runtime *s, const char *name, const struct plan *p)
 	return (status);
 }
 
-/* The last ledger of a named log is never deleted. Warn if that ledger, which
- * is closed, exceeds --size or --older. Do not warn about --older if the log
- * has been ended. An ended log gets no further ledger, so a periodic job would
- * repeat the warning forever. */
+/* Warn if the log's last ledger, which is closed, exceeds --size or --older. */
 static void
-check_closed_ledger(struct bk_runtime *s, const char *name, int64_t id,
-    int64_t length, bool is_old)
+report_closed_ledger(struct bk_runtime *s, const char *name,
+    const struct plan *p)
 {
-	bool is_large = opt.size >= 0 && length > opt.size;
-	struct bk_chain chain;
+	int64_t id = p->ledgers[p->n - 1].ledger_id, expired = -1;
+	struct bk_ledger_meta m;
+	bool is_closed, is_large;
 
-	if (is_large ||
-	    (is_old && length > 0 &&
-		named_log_chain(s, name, &chain) == BK_OK &&
-		chain.state != BK_CHAIN_ENDED))
+	if (ledger_read(s, id, &m, NULL) != BK_OK)
+		return;
+	is_closed = m.state == BK_LEDGER_CLOSED;
+	is_large = opt.size >= 0 && m.length > opt.size;
+	bk_ledger_meta_fini(&m);
+	if (!is_closed)
+		return;
+	if (is_large)
 		bk_log(BK_LOG_WARNING,
-		    "%s: cannot meet --%s, because the last ledger, %lld, is "
+		    "%s: cannot meet --size, because the last ledger, %lld, is "
 		    "always kept; it can be deleted once a writer has started "
 		    "a newer ledger",
-		    name, is_large ? "size" : "older", (long long)id);
+		    name, (long long)id);
+	if (bk_last_ledger_expire(&s->client, name, &p->expiry,
+		BK_EXPIRE_PREVIEW, &expired) == BK_ESEALED)
+		bk_log(BK_LOG_WARNING, "%s: %s", name, BK_LAST_LEDGER_SEALED);
+	else if (expired != -1)
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot meet --older, because truncate never deletes the last "
+		    "ledger, %lld, although it has expired; to delete it too, set a "
+		    "limit with 'bk-ledger set --keep-time'",
+		    name, (long long)id);
 }
 
 enum limit { LIMIT_NONE, LIMIT_OLDER, LIMIT_SIZE, LIMIT_COUNT, LIMIT_BEFORE };
@@ -165,8 +176,7 @@ static const char *const limit_options[] = {
  * length in `keep`.
  */
 static enum limit
-check_last_ledger(struct bk_runtime *s, const char *name, int64_t id,
-    struct bk_retention *keep)
+check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep)
 {
 	enum limit unmet = LIMIT_NONE;
 	struct bk_ledger_meta m;
@@ -178,8 +188,6 @@ check_last_ledger(struct bk_runtime *s, const char *name, int64_t id,
 	is_open = m.state != BK_LEDGER_CLOSED;
 	is_old = opt.older > 0 && m.has_ctime &&
 	    m.ctime_ms < bk_wall_ms() - keep->age_ms;
-	if (!is_open)
-		check_closed_ledger(s, name, id, m.length, is_old);
 	if (is_old)
 		unmet = LIMIT_OLDER;
 	else if (opt.count == 0)
@@ -254,7 +262,7 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 {
 	struct bk_retention keep = given_limits();
 	int64_t last = p->ledgers[p->n - 1].ledger_id;
-	enum limit unmet = check_last_ledger(s, name, last, &keep);
+	enum limit unmet = check_open_ledger(s, last, &keep);
 	enum bk_status status = select_expired(s, name, &keep, opt.dry_run, p);
 
 	if (status == BK_OK && !opt.dry_run)
@@ -263,13 +271,17 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 		return (bk_runtime_fail(status, "%s", name));
 	for (size_t i = 0; i < p->drop; i++)
 		(void)printf("%lld\n", (long long)p->ledgers[i].ledger_id);
-	if (unmet == LIMIT_NONE)
+	if (unmet == LIMIT_NONE) {
+		if (opt.older > 0 || opt.size >= 0)
+			report_closed_ledger(s, name, p);
 		return (EX_OK);
+	}
 	bk_log(BK_LOG_WARNING,
 	    "%s: cannot meet --%s, because ledger %lld is still open and "
 	    "cannot be deleted; try again later, or set automatic retention "
-	    "with 'bk-ledger set'",
-	    name, limit_options[unmet], (long long)last);
+	    "with 'bk-ledger set%s'",
+	    name, limit_options[unmet], (long long)last,
+	    unmet == LIMIT_OLDER ? " --keep-time" : "");
 	if (!opt.dry_run && (unmet == LIMIT_OLDER || unmet == LIMIT_SIZE))
 		request_rollover(s, name);
 	return (EX_OK);

@@ -115,21 +115,31 @@ is_silent() {
 	wait_until 60 has_started 2
 	finish_writer
 	bk-add -m closed log
-	run -0 --separate-stderr bk-ledger truncate -y --older 1ms --size 6B log
+	run -0 --separate-stderr bk-ledger truncate -y --older 1h --size 6B log
 	[ -z "$stderr" ]
 }
 
-@test "truncate warns about a closed last ledger, but not about the age of a finished log" {
+keeps_expired_ledger() {
+	bk-ledger truncate "$@" log 2>&1 | grep 'log: cannot meet --older, .*last ledger.*--keep-time'
+}
+
+@test "truncate warns about a closed last ledger that exceeds a limit" {
 	start_writer
 	kilobytes 20 | send
 	bk-ledger close "$(bk-ledger list -o %l log)"
-	run -0 bk-ledger truncate -y --older 1ms log
-	[[ $output = *"log: cannot meet --older, because the last ledger"* ]]
+	wait_until 60 keeps_expired_ledger -y --older 1ms
 	bk-add --fence -m finished log
 	run -0 bk-ledger truncate -y --older 1ms --size 7B log
 	[[ $output = *"log: cannot meet --size, because the last ledger"* ]]
-	is_silent --older 1ms --size 8B
+	is_silent --older 1h --size 8B
+	wait_until 60 keeps_expired_ledger -y --older 1ms
+	keeps_expired_ledger -n --older 1ms
+	is_silent -q --older 1ms
 	log_is finished
+	bk-ledger set -y --keep-time 1ms log
+	bk-ledger compact
+	log_is ''
+	is_silent --older 1ms
 }
 
 @test "repeated truncation alone bounds the log of a running writer" {
