@@ -363,13 +363,10 @@ create_cookies(struct check *k)
 {
 	enum bk_status status = forget_renamed(k);
 
-	/*
-	 * Delete the generation record that an earlier bookie with this id may
-	 * have left. The new bookie has no generation yet, so its directories
-	 * would otherwise be mistaken for an old backup.
-	 */
+	/* Without a generation record, the bookie looks for the ledgers of an
+	 * earlier bookie with this id; see limbo_search.h. */
 	if (status == BK_OK)
-		status = generation_remove(k->tree, k->subject->bookie_id);
+		status = generation_set_aside(k->tree, k->subject->bookie_id);
 	if (status == BK_OK)
 		status = write_cookies(k);
 	if (status == BK_OK)

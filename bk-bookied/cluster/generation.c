@@ -12,6 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The former generation has the record of this id, which no bookie can have. */
+#define FORMER_ID "%s~former"
+
 void
 generation_path(const struct bk_tree *tree, const char *bookie_id,
     char path[BK_PATH_MAX + 1])
@@ -43,6 +46,7 @@ generation_decode(struct bk_bytes data, struct generation *g)
 	    *text != '\0' ? strsep(&text, " ") : GENERATION_NO_OWNER,
 	    sizeof(g->owner));
 	g->is_challenged = text != NULL && *text == '?';
+	g->exists = data.len > 0;
 }
 
 bool
@@ -99,7 +103,7 @@ generation_read(const struct bk_tree *tree, const char *bookie_id,
 	return (check(bookie_id, status));
 }
 
-enum bk_status
+static enum bk_status
 generation_remove(const struct bk_tree *tree, const char *bookie_id)
 {
 	char path[BK_PATH_MAX + 1];
@@ -119,7 +123,7 @@ generation_rename(const struct bk_tree *tree, const char *old_id,
 	struct generation g;
 	enum bk_status status = generation_read(tree, old_id, &g);
 
-	if (status != BK_OK || g.number == 0 ||
+	if (status != BK_OK || !g.exists ||
 	    (status = generation_remove(tree, new_id)) != BK_OK)
 		return (status);
 	generation_path(tree, new_id, path);
@@ -127,4 +131,41 @@ generation_rename(const struct bk_tree *tree, const char *old_id,
 	    bk_node_create_path(tree->meta, path, generation_encode(&g, text),
 		BK_NODE_PERSISTENT, NULL));
 	return (status == BK_OK ? generation_remove(tree, old_id) : status);
+}
+
+enum bk_status
+generation_set_aside(const struct bk_tree *tree, const char *bookie_id)
+{
+	char former[BK_PATH_MAX + 1];
+	struct generation g;
+	enum bk_status status = generation_read(tree, bookie_id, &g);
+
+	if (status != BK_OK || !g.exists)
+		return (status);
+	(void)snprintf(former, sizeof(former), FORMER_ID, bookie_id);
+	return (g.number == 0 ? generation_remove(tree, bookie_id) :
+				generation_rename(tree, bookie_id, former));
+}
+
+enum bk_status
+generation_read_former(const struct bk_tree *tree, const char *bookie_id,
+    uint64_t *number)
+{
+	char former[BK_PATH_MAX + 1];
+	struct generation g;
+	enum bk_status status;
+
+	(void)snprintf(former, sizeof(former), FORMER_ID, bookie_id);
+	status = generation_read(tree, former, &g);
+	*number = g.number;
+	return (status);
+}
+
+void
+generation_remove_former(const struct bk_tree *tree, const char *bookie_id)
+{
+	char former[BK_PATH_MAX + 1];
+
+	(void)snprintf(former, sizeof(former), FORMER_ID, bookie_id);
+	(void)generation_remove(tree, former);
 }

@@ -24,6 +24,7 @@ struct generation {
 	/* Another process asks the owner to show that it is alive, by writing
 	 * the record again without this flag. */
 	bool is_challenged;
+	bool exists; /* The record was decoded from a node. */
 };
 
 void generation_path(const struct bk_tree *tree, const char *bookie_id,
@@ -33,7 +34,7 @@ struct bk_bytes generation_encode(const struct generation *g,
     char text[GENERATION_TEXT_SIZE]);
 /* Decode the node's text. Missing fields are 0 or GENERATION_NO_OWNER. */
 void generation_decode(struct bk_bytes data, struct generation *g);
-/* Compare two records, ignoring is_challenged. */
+/* Compare two records, ignoring the flags. */
 bool generation_equal(const struct generation *a, const struct generation *b);
 /* Return the generation for a process that takes over from `number`. */
 uint64_t generation_after(uint64_t number);
@@ -43,7 +44,15 @@ uint64_t generation_after(uint64_t number);
 /* Read a bookie's record. A missing node counts as an empty one. */
 enum bk_status generation_read(const struct bk_tree *tree,
     const char *bookie_id, struct generation *g);
-enum bk_status generation_remove(const struct bk_tree *tree,
+/* Remove the record of an earlier bookie with this id, so that a new bookie's
+ * directories are not mistaken for an old copy. Its generation is kept as the
+ * id's former one, which the new bookie must exceed. */
+enum bk_status generation_set_aside(const struct bk_tree *tree,
+    const char *bookie_id);
+/* Read the id's former generation, which is 0 if there is none. */
+enum bk_status generation_read_former(const struct bk_tree *tree,
+    const char *bookie_id, uint64_t *number);
+void generation_remove_former(const struct bk_tree *tree,
     const char *bookie_id);
 /* Move the record of a renamed bookie to its new id, unless that was done. */
 enum bk_status generation_rename(const struct bk_tree *tree, const char *old_id,

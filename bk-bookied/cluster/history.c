@@ -447,6 +447,15 @@ history_narrow(struct history *h, struct ids local, struct ids kept)
 }
 
 enum bk_status
+history_exists(const struct bk_tree *tree, const char *bookie_id)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, NODE_PATH, bookie_id);
+	return (bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL));
+}
+
+enum bk_status
 history_rename(const struct bk_tree *tree, const char *old_id,
     const char *new_id)
 {

@@ -68,6 +68,9 @@ bool history_is_suspect(const struct history *h, int64_t ledger_id);
  */
 void history_narrow(struct history *h, struct ids local, struct ids kept);
 
+/* Return BK_OK if the bookie has a history node, and BK_ENONODE if not, blocking. */
+enum bk_status history_exists(const struct bk_tree *tree,
+    const char *bookie_id);
 /* Copy the history node of a renamed bookie to its new id, blocking. */
 enum bk_status history_rename(const struct bk_tree *tree, const char *old_id,
     const char *new_id);

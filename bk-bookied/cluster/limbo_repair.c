@@ -18,6 +18,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-bookied/cluster/own_ids.h"
 #include "bk-bookied/cluster/surplus.h"
 #include "bk-bookied/store/store.h"
 #include "client/core/lost.h"
@@ -210,7 +211,7 @@ check_ledger(struct limbo_repair *s, int64_t id)
 /* Functions that find the ledgers that have this bookie in an ensemble. */
 
 struct search {
-	const char *bookie_id;
+	struct own_ids own;
 	int64_t *ids;
 	size_t n, cap;
 };
@@ -220,9 +221,8 @@ note_if_member(void *arg, struct bk_visit *v)
 {
 	struct search *found = arg;
 
-	if (v->status != BK_OK ||
-	    !bk_ledger_meta_has_bookie(&v->meta, found->bookie_id))
-		return (v->status);
+	if (!own_ids_listed(&found->own, v))
+		return (BK_OK);
 	if (BK_ARRAY_RESERVE(found->ids, found->cap, found->n + 1) == -1)
 		return (BK_ENOMEM);
 	found->ids[found->n++] = v->id;
@@ -230,20 +230,21 @@ note_if_member(void *arg, struct bk_visit *v)
 }
 
 /* Any ledger may have lost entries, even one that this bookie has no record of.
- * So search the ledgers in the metadata store instead of the local ones. Without
- * the sync, the list could omit recently created ledgers. */
+ * So search the ledgers in the metadata store instead of the local ones. */
 static enum bk_status
 narrow_limbo(struct limbo_repair *s)
 {
 	const struct bk_tree *tree = s->config.tree;
-	struct search found = {.bookie_id = s->config.bookie_id};
-	enum bk_status status = bk_node_sync(tree->meta, tree->root);
+	struct search found = {0};
+	enum bk_status status =
+	    own_ids_read(&found.own, tree, s->config.bookie_id);
 
 	if (status == BK_OK)
 		status = bk_all_ledgers_visit(tree, note_if_member, &found);
 	if (status == BK_OK &&
 	    store_limbo_narrow(s->config.store, found.ids, found.n) == 0)
 		limbo_repair_wake(s);
+	own_ids_fini(&found.own);
 	free(found.ids);
 	return (status);
 }

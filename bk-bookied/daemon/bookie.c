@@ -11,6 +11,7 @@
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_lock.h"
 #include "bk-bookied/cluster/limbo_repair.h"
+#include "bk-bookied/cluster/limbo_search.h"
 #include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/cluster/restriction.h"
 #include "bk-bookied/conf/apache.h"
@@ -65,6 +66,7 @@ stop_tasks(struct bookie *b)
 	b->expiry = NULL;
 	if (b->gc != NULL)
 		gc_stop(b->gc);
+	limbo_search_stop(b->limbo_search);
 	limbo_repair_stop(b->limbo_repair);
 	bk_fiber_cancel(&b->id_check);
 	admin_commands_free(b->commands);
@@ -393,6 +395,7 @@ finish(struct bookie *b)
 	close_storage(b);
 	id_lock_free(b->id_lock);
 	gc_free(b->gc);
+	limbo_search_free(b->limbo_search);
 	limbo_repair_free(b->limbo_repair);
 	bk_watchdog_free(b->watchdog);
 	idle_free(b->idle);

@@ -34,6 +34,7 @@ struct bookie {
 	struct admin_socket *admin;
 	struct gc *gc;
 	struct expiry *expiry;
+	struct limbo_search *limbo_search;
 	struct limbo_repair *limbo_repair;
 	struct idle *idle;
 	struct admin_commands *commands;

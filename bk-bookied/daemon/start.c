@@ -11,6 +11,7 @@
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_check.h"
 #include "bk-bookied/cluster/limbo_repair.h"
+#include "bk-bookied/cluster/limbo_search.h"
 #include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/cluster/old_store.h"
 #include "bk-bookied/cluster/predecessor.h"
@@ -503,6 +504,20 @@ await_claim(struct bookie *b)
 				  generation_failed(b->identity.id, status));
 }
 
+static int
+search_limbo(struct bookie *b)
+{
+	struct limbo_search_config config = {
+	    .tree = membership_tree(b->membership),
+	    .store = b->store,
+	    .bookie_id = b->identity.id,
+	    .id_lock = b->id_lock,
+	    .is_resumed = b->generation.exists,
+	};
+
+	return (exit_status(limbo_search_start(&config, &b->limbo_search)));
+}
+
 /* Take over the id from its previous process, and then start a new generation,
  * which outdates every copy of the directories. In the opposite order, a copy
  * that fails to get the id would look newer than the original. */
@@ -533,6 +548,8 @@ lock_id(struct bookie *b)
 	status = await_claim(b);
 	if (b->is_stopping || (status != BK_OK && !is_unwritable(status)))
 		return (exit_status(status));
+	if (b->generation.number == 0)
+		return (search_limbo(b));
 	store_advance(b->store, generation_after(generation));
 	if (status == BK_OK)
 		status = await_claim(b);

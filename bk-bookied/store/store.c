@@ -433,7 +433,7 @@ store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *out)
 	const struct ledger_extra *extra;
 
 	*out = (struct store_ledger){.last_entry = -1, .lac = -1};
-	out->in_limbo = store_in_limbo(s, l);
+	out->in_limbo = store_in_limbo(s, ledger_id, l);
 	if (l == NULL)
 		return;
 	out->unsynced = store_force(s, ledger_id);

@@ -272,6 +272,13 @@ int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
  * entries). Only the ledgers stored on this bookie and the ledgers in `ids`
  * stay in limbo. Return -1 if the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
+/* Treat these ledgers, and no longer those of the previous call, as in limbo.
+ * That is stored only for a ledger that a request creates meanwhile. The ids must
+ * ascend, and must stay valid until the next call or store_close(). */
+void store_set_unchecked(struct store *s, const int64_t *ids, size_t n);
+/* Put ledgers in limbo, even if this bookie has no record of them. Return -1 if
+ * the call must be retried. */
+int store_limbo_begin(struct store *s, const int64_t *ids, size_t n);
 /* Take a closed ledger out of limbo. The caller must have verified that this
  * bookie has all the entries that it should have. Return -1 if the call must be
  * retried. */

@@ -106,7 +106,7 @@ check_ledger(struct store *s, const struct store_add *add,
 		return (BK_OK);
 	if (l->fenced)
 		return (BK_EFENCED);
-	return (store_in_limbo(s, l) && !add->verifies ? BK_EIO : BK_OK);
+	return (store_in_limbo(s, l->id, l) && !add->verifies ? BK_EIO : BK_OK);
 }
 
 /* An entry that is being added, and how it relates to the stored copy. */

@@ -107,8 +107,16 @@ authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
 		return (tombstone_status);
 	}
 	if (l == NULL || l->deleted || l->key == 0) {
-		if (!recovery && (s->limbo_all || (l != NULL && !l->deleted)))
+		bool is_unchecked = store_is_unchecked(s, ledger_id);
+
+		if (!recovery &&
+		    (s->limbo_all || is_unchecked ||
+			(l != NULL && !l->deleted)))
 			return (BK_EIO);
+		/* After a restart, the ledger would pass for a new one. */
+		if (is_unchecked && store_limbo_begin(s, &ledger_id, 1) == -1)
+			return (store_append_error(s));
+		*found = ledgers_find(s->ledgers, ledger_id);
 		return (adopt_key(s, ledger_id, key, recovery, found));
 	}
 	if (keys_match(ledgers_keys(s->ledgers), l->key, key))
@@ -128,7 +136,8 @@ store_authorize_add(struct store *s, const struct store_add *add,
 	return (authorize_ledger(s, (int64_t)id, add->master_key,
 	    add->recovery ||
 		(add->verifies &&
-		    store_in_limbo(s, ledgers_find(s->ledgers, (int64_t)id))),
+		    store_in_limbo(s, (int64_t)id,
+			ledgers_find(s->ledgers, (int64_t)id))),
 	    BK_EFENCED, found, position));
 }
 

@@ -91,6 +91,9 @@ struct store {
 	/* True if any ledger may have lost entries on this bookie, even a
 	 * ledger that is not in the table `ledgers`. */
 	bool limbo_all;
+	/* The ledgers that count as in limbo for now; see store_set_unchecked(). */
+	const int64_t *unchecked;
+	size_t nunchecked;
 	/* The time of the last recovery add, by ledger id modulo the size. */
 	int64_t recovery_times[STORE_RECOVERY_SLOTS];
 
@@ -248,9 +251,11 @@ void store_cancel_sync(struct store *s);
 
 /* Functions in store_limbo.c. */
 
-/* Return whether this bookie may have lost entries of ledger `l`. Pass NULL for
- * a ledger that is not in the ledger table. */
-bool store_in_limbo(const struct store *s, const struct ledger *l);
+/* Return whether this bookie may have lost entries of a ledger. `l` is its entry
+ * in the ledger table, or NULL if it has none. */
+bool store_in_limbo(const struct store *s, int64_t ledger_id,
+    const struct ledger *l);
+bool store_is_unchecked(const struct store *s, int64_t ledger_id);
 /* Set or clear the limbo flag of a ledger, or of all ledgers if `ledger_id` is
  * STATE_ALL. Setting the flag of an unknown ledger creates that ledger. The
  * change becomes durable through the journal or, during replay, with the next

@@ -15,10 +15,34 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool
-store_in_limbo(const struct store *s, const struct ledger *l)
+void
+store_set_unchecked(struct store *s, const int64_t *ids, size_t n)
 {
-	return (s->limbo_all || (l != NULL && l->limbo));
+	s->unchecked = ids;
+	s->nunchecked = n;
+}
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	const int64_t *x = a, *y = b;
+
+	return ((*x > *y) - (*x < *y));
+}
+
+bool
+store_is_unchecked(const struct store *s, int64_t ledger_id)
+{
+	return (s->nunchecked > 0 &&
+	    bsearch(&ledger_id, s->unchecked, s->nunchecked, sizeof(ledger_id),
+		compare_ids) != NULL);
+}
+
+bool
+store_in_limbo(const struct store *s, int64_t ledger_id, const struct ledger *l)
+{
+	return (s->limbo_all || (l != NULL && l->limbo) ||
+	    store_is_unchecked(s, ledger_id));
 }
 
 static void
@@ -60,6 +84,18 @@ store_set_limbo(struct store *s, int64_t ledger_id, bool limbo)
 	if (s->journal != NULL)
 		l->changed = (uint32_t)s->last_position;
 	store_save_state(s, l);
+	return (0);
+}
+
+int
+store_limbo_begin(struct store *s, const int64_t *ids, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (store_set_limbo(s, ids[i], true) == -1)
+			return (-1);
+		if (s->events.entered_limbo != NULL)
+			s->events.entered_limbo(s->arg, ids[i], ids[i]);
+	}
 	return (0);
 }
 

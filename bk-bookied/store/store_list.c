@@ -257,7 +257,7 @@ begin(struct list_job *c)
 	const struct ledger *l = ledgers_find(s->ledgers, c->ledger_id);
 	uint32_t ref;
 
-	c->in_limbo = store_in_limbo(s, l);
+	c->in_limbo = store_in_limbo(s, c->ledger_id, l);
 	if (l == NULL || l->deleted)
 		return (c->in_limbo ? BK_EUNKNOWNSTATE : BK_ENOLEDGER);
 	c->min_log = store_min_log(s, l);

@@ -108,8 +108,7 @@ store_check_position(struct store *s, const struct store_config *c,
 {
 	uint64_t position = journal_synced(s->journal);
 
-	if (c->generation == 0 ||
-	    manifest_generation(s->manifest) != c->generation ||
+	if (manifest_generation(s->manifest) != c->generation ||
 	    position >= c->position)
 		return (BK_OK);
 	(void)snprintf(s->verify.why, sizeof(s->verify.why),

@@ -151,13 +151,14 @@ store_entry_release(struct store_entry *entry)
  * or the entry id is out of range, store an error in *entry and return true. If
  * *entry_id is -1, replace it by the ledger's last entry id. */
 static bool
-from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
-    struct store_entry *entry)
+from_ledger(const struct store *s, int64_t ledger_id, const struct ledger *l,
+    int64_t *entry_id, struct store_entry *entry)
 {
 	if (l == NULL || l->deleted) {
 		result_status(entry,
-		    s->limbo_all && l == NULL ? BK_EUNKNOWNSTATE :
-						BK_ENOLEDGER);
+		    l == NULL && store_in_limbo(s, ledger_id, l) ?
+			BK_EUNKNOWNSTATE :
+			BK_ENOLEDGER);
 		return (true);
 	}
 	if (*entry_id == -1)
@@ -165,7 +166,7 @@ from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
 	if (*entry_id <= l->last_entry && *entry_id >= 0)
 		return (false);
 	result_status(entry,
-	    store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
+	    store_in_limbo(s, ledger_id, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
 	return (true);
 }
 
@@ -224,7 +225,7 @@ lookup_status(struct store *s, const struct ledger *l,
 		return (BK_OK);
 	if (result == LOOKUP_FAILED || lookup->is_damaged)
 		return (BK_EIO);
-	return (store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
+	return (store_in_limbo(s, l->id, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
 }
 
 static bool
@@ -258,7 +259,7 @@ from_any_source(struct store *s, int64_t ledger_id, struct waiter *w,
 {
 	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
 
-	if (from_ledger(s, l, &w->entry_id, entry) ||
+	if (from_ledger(s, ledger_id, l, &w->entry_id, entry) ||
 	    from_memtables(s, l, w, entry))
 		return (true);
 	return (!w->wants_batches &&

@@ -30,6 +30,15 @@ bk_renamed_read(const struct bk_tree *tree, const char *old,
 }
 
 enum bk_status
+bk_renamed_list(const struct bk_tree *tree, struct bk_node *old)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, "%s", "-bk/renamed");
+	return (bk_node_children(tree->meta, path, BK_NO_WATCH, old));
+}
+
+enum bk_status
 bk_renamed_remove(const struct bk_tree *tree, const char *old)
 {
 	char path[BK_PATH_MAX + 1];

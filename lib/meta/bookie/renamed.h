@@ -21,6 +21,9 @@ enum bk_status bk_renamed_create(const struct bk_tree *tree, const char *old,
  * if no rename is recorded. */
 enum bk_status bk_renamed_read(const struct bk_tree *tree, const char *old,
     struct bk_node *new);
+/* List the old ids of all renamed bookies as the children of `old`. Return
+ * BK_ENONODE if no bookie was ever renamed. */
+enum bk_status bk_renamed_list(const struct bk_tree *tree, struct bk_node *old);
 /* Delete the node that maps the bookie id `old` to its new id. Return
  * BK_ENONODE if there was no such node. */
 enum bk_status bk_renamed_remove(const struct bk_tree *tree, const char *old);
