@@ -85,7 +85,8 @@ wipe() {
 	hub-pub -m message topic
 	run -78 hub-relay --delete --region test -y topic
 	[[ $output = *'--region test does not match the cluster, whose region is live'* ]]
-	[ "$(hub-relay --delete --region live -y spare 2>&1)" = spare ]
+	run -0 hub-relay --delete --region live -y spare
+	[[ ${lines[-1]} = spare && $output != *warning* ]]
 	[ "$(hub-sub -s x --lag topic)" = 1 ]
 	stop hub
 	start_hub hub --peer "far=unix:$dir/none"
@@ -95,8 +96,8 @@ wipe() {
 	run -78 hub-relay --wipe --region test -n
 	run -78 hub-relay --wipe --region test -y
 	bk-ledger dump | cmp - before
-	[ "$(hub-relay --unlink far --region live -y 2>&1)" = far ]
-	[ "$(hub-relay --wipe --region live -n 2>&1)" = live ]
+	[ "$(hub-relay --unlink far --region live -y)" = far ]
+	[ "$(hub-relay --wipe --region live -n)" = live ]
 	# To rename a region, an operator changes the setting and then wipes the old region.
 	echo 'region renamed' >renamed.conf
 	[ "$(hub-relay -C renamed.conf --wipe -y)" = live ]
