@@ -126,14 +126,18 @@ needs_whole_batch(const struct fragment_copy *p, uint64_t positions,
 static void
 pace(struct fragment_copy *p, uint64_t positions, int64_t bytes)
 {
-	int64_t earliest;
+	int64_t earliest, *shared = p->config.rate_clock;
 
 	if (p->config.rate == 0)
 		return;
 	earliest = bk_now(p->env) - RATE_CREDIT;
+	if (shared != NULL)
+		earliest = MAX(earliest, *shared);
 	p->resume_at = MAX(p->resume_at, earliest) +
 	    (int64_t)((double)bytes * __builtin_popcountll(positions) *
 		(double)BK_SECOND / (double)p->config.rate);
+	if (shared != NULL)
+		*shared = p->resume_at;
 }
 
 /* If entry p->next starts a compressed batch that the target bookies can take
@@ -248,6 +252,8 @@ fragment_copy_run(const struct fragment_copy_config *config,
 	p->env = config->c->env;
 	p->next = result->next;
 	p->result = result;
+	if (config->rate_clock != NULL)
+		p->resume_at = *config->rate_clock;
 	if (copy_sources_init(p) == 0 && copy_targets_init(p) == 0)
 		status = copy_all(p);
 	copy_sources_fini(p);

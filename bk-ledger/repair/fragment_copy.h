@@ -34,6 +34,9 @@ struct fragment_copy_config {
 	bool background;
 	/* Bytes to write per second, before compression; 0 for no limit. */
 	int64_t rate;
+	/* If not NULL, all copies with the same pointer share the rate. They keep the
+	 * time of their next read in this variable, which starts at 0. */
+	int64_t *rate_clock;
 };
 
 struct fragment_copy_result {

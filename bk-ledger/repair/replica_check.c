@@ -342,12 +342,15 @@ read_metadata(struct replica_check *k)
 {
 	struct check_result *r = k->result = calloc(1, sizeof(*r));
 	const struct bk_ledger_meta *m;
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 
 	if (r == NULL)
 		return (BK_ENOMEM);
-	status = bk_ledger_read(k->c->tree, k->ledger_id, BK_NO_WATCH, &r->meta,
-	    &r->version);
+	if (k->options.proposed == NULL)
+		status = bk_ledger_read(k->c->tree, k->ledger_id, BK_NO_WATCH,
+		    &r->meta, &r->version);
+	else if (bk_ledger_meta_copy(&r->meta, k->options.proposed) != 0)
+		status = BK_ENOMEM;
 	if (status != BK_OK)
 		return (status);
 	m = &r->meta;

@@ -107,6 +107,9 @@ struct replica_check_options {
 	/* If not 0, stop waiting for a bookie once one of its responses has been
 	 * arriving for this long. Its unverified replicas are then unknown. */
 	int64_t response_limit;
+	/* If not NULL, check the bookies against this metadata of a closed ledger, and
+	 * not against the stored one. */
+	const struct bk_ledger_meta *proposed;
 	/* If not NULL, a recent result for the same ledger. The samples that it
 	 * found intact are not read again. */
 	const struct check_result *previous;
