@@ -7,6 +7,7 @@
 
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/store/store.h"
+#include "bk-bookied/store/store_location.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/opt.h"
 #include "meta/bookie/admin_cmd.h"
@@ -61,6 +62,7 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	const struct gc_found *found = gc_found(u->gc);
 	struct bk_tls_expiry cert = bk_trust_config_expiry();
 	struct store_compaction c;
+	char location[STORE_LOCATION_SIZE];
 	const char *why = "";
 	int64_t total, free_bytes;
 	size_t unrestored, overwritten;
@@ -69,6 +71,7 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	store_journal_disk(u->store, &total, &free_bytes);
 	store_file_faults(u->store, &unrestored, &overwritten);
 	(void)store_readonly(u->store, &why);
+	store_location(u->store, location);
 	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
@@ -76,12 +79,12 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	    " held_bytes=%" PRIu64 " held_why=%s journal_total=%" PRId64
 	    " journal_free=%" PRId64 " cert_left=%" PRId64
 	    " cert_lifetime=%" PRId64 " cert_is_ca=%d unrestored=%zu"
-	    " overwritten=%zu readonly_set=%d readonly_why=%s",
+	    " overwritten=%zu%s readonly_set=%d readonly_why=%s",
 	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
 	    c.set_aside, c.rate, c.pause / BK_SECOND, found->removed,
 	    found->waiting, found->held, found->held_bytes,
 	    bk_gc_cause_name(found->held_why), total, free_bytes, cert.left,
-	    cert.lifetime, cert.is_ca, unrestored, overwritten,
+	    cert.lifetime, cert.is_ca, unrestored, overwritten, location,
 	    store_is_set_readonly(u->store), why);
 }
 

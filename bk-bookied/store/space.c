@@ -371,6 +371,12 @@ space_dir(const struct space *sp, size_t i)
 	return (sp->dirs[i].dir);
 }
 
+uint64_t
+space_device(const struct space *sp, size_t i)
+{
+	return (sp->dirs[i].device);
+}
+
 const char *
 space_choose(struct space *sp)
 {

@@ -42,6 +42,8 @@ void space_close(struct space *sp);
 
 size_t space_ndirs(const struct space *sp);
 const char *space_dir(const struct space *sp, size_t i);
+/* Return the device number of that directory's file system. */
+uint64_t space_device(const struct space *sp, size_t i);
 /* Choose the data directory for a new file. Directories that are not full are
  * used in rotation. If all are full, choose the one with the most free
  * space. */
