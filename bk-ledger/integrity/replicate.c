@@ -187,8 +187,7 @@ warn_ignored_options(void)
 	bool switches = opt.on || opt.off > 0;
 
 	if (opt.follow) {
-		bk_opt_warn_ignored((const char *[]){"dry-run", "wait", "json",
-					NULL},
+		bk_opt_warn_ignored((const char *[]){"wait", "json", NULL},
 		    "with --follow");
 		return;
 	}
@@ -260,6 +259,9 @@ command_replicate(int argc, char **argv)
 		bk_usage("use only one of --follow, --status, --on and --off");
 	if (cluster_wide && i < argc)
 		bk_usage("--follow, --status, --on and --off take no operands");
+	if (opt.follow && opt.dry_run)
+		bk_usage("--follow has no dry run; use -n without --follow to "
+			 "list what needs repair");
 	warn_ignored_options();
 	operand_require_all(argv + i, argc - i);
 	s = require_cluster(cluster_wide ? NEED_REGISTRY : NEED_ALL_BOOKIES,

@@ -80,8 +80,10 @@ ignores() {
 	ignores --rate=1M bk-ledger replicate -J --status
 	ignores --live bk-bookied -t --data new
 	ignores --json bk-bookied -t --data new
-	start service with_ready_fd service.ready bk-ledger replicate --follow -n --ready-fd 5
+	start service with_ready_fd service.ready bk-ledger replicate --follow --wait 1s --ready-fd 5
 	await_ready service
-	grep 'option --dry-run has no effect with --follow' service.log
+	grep 'option --wait has no effect with --follow' service.log
+	run -64 timeout 60 bk-ledger replicate --follow -n
+	[[ $output = *'--follow has no dry run'* ]]
 	ignores --deep bk-ledger check --now
 }
