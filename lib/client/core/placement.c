@@ -51,6 +51,19 @@ bk_placement_mark_failed(struct bk_client *c, const char *id)
 	s->since = bk_now(c->env);
 }
 
+void
+bk_placement_mark_slow(struct bk_client *c, const char *id)
+{
+	int64_t since = bk_now(c->env) - EXCLUDE_TIME;
+	struct bk_recent_failure *s = find_failure(c, id);
+
+	if (s != NULL && s->since >= since)
+		return;
+	bk_placement_mark_failed(c, id);
+	if ((s = find_failure(c, id)) != NULL)
+		s->since = since;
+}
+
 bool
 bk_placement_has_failed(struct bk_client *c, const char *id)
 {

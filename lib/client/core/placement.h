@@ -54,6 +54,9 @@ enum bk_status bk_placement_set_ensemble(struct bk_ledger_meta *m,
 /* Record that a bookie has just failed, so that it is chosen last for the next
  * minute. */
 void bk_placement_mark_failed(struct bk_client *c, const char *id);
+/* Like bk_placement_mark_failed(), for a bookie that is only slow. It can be chosen
+ * as a spare at once if there is no other. */
+void bk_placement_mark_slow(struct bk_client *c, const char *id);
 /* Return whether such a failure is on record, however old it is. */
 bool bk_placement_has_failed(struct bk_client *c, const char *id);
 /* Forget a bookie's failure because it is responding again. */
