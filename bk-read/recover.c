@@ -21,6 +21,9 @@ recover_last(struct reading *r, const struct ledger_list *p)
 		status = bk_recover_and_stop(&r->s->client,
 		    p->items[p->n - 1].ledger_id, r->walk.password, NULL, NULL);
 	while (reading_retry(r, status));
+	/* The error message names this ledger. */
+	if (status != BK_OK)
+		r->walk.ledger_id = p->items[p->n - 1].ledger_id;
 	return (status);
 }
 

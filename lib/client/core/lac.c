@@ -216,6 +216,12 @@ bk_lac_query_wait(struct bk_lac_query *q, struct bk_lac_result *result)
 	return (status == BK_OK ? q->why : status);
 }
 
+uint64_t
+bk_lac_query_responders(const struct bk_lac_query *q)
+{
+	return (q->known);
+}
+
 void
 bk_lac_query_free(struct bk_lac_query *q)
 {

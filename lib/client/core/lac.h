@@ -51,6 +51,8 @@ struct bk_lac_query *bk_lac_query_new(const struct bk_lac_config *config);
  * continue afterwards, so that slow bookies are fenced too. */
 enum bk_status bk_lac_query_wait(struct bk_lac_query *q,
     struct bk_lac_result *result);
+/* Return a bit mask of the ensemble positions that have given a usable response. */
+uint64_t bk_lac_query_responders(const struct bk_lac_query *q);
 /* Cancel the pending requests and free the query. Accepts NULL. */
 void bk_lac_query_free(struct bk_lac_query *q);
 

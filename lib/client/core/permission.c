@@ -94,6 +94,8 @@ bk_permission_ask(struct bk_client *c,
 		status = bk_event_wait(env, &q.decided, BK_FOREVER);
 	for (int i = 0; i < config->nbookies; i++)
 		bk_env_cancel(env, &q.members[i].ticket);
+	if (config->agreed != NULL)
+		*config->agreed = q.agreed;
 	return (status == BK_OK ? verdict(&q) : status);
 }
 

@@ -25,6 +25,8 @@ struct bk_permission_config {
 	/* If not NULL, `bookies` is an ensemble with these quorum sizes, and
 	 * fencing the bookies that agree must be enough to stop its writer. */
 	const struct bk_quorum *fence;
+	/* If not NULL, this gets a bit mask of the bookies that have agreed. */
+	uint64_t *agreed;
 };
 
 /*

@@ -109,13 +109,16 @@ ask_permission(struct bk_recovery *rec)
 {
 	struct bk_permission_config config =
 	    bk_permission_for_ledger(&rec->meta, BK_INTENT_RECOVER);
+	uint64_t agreed;
 	enum bk_status status;
 
 	assert(rec->meta.state != BK_LEDGER_CLOSED);
 	config.fence = &rec->ledger.quorum;
+	config.agreed = &agreed;
 	status = bk_permission_ask(rec->c, &config);
 	if (status != BK_ETIMEOUT && status != BK_EUNREACHABLE)
 		return (status);
+	bk_recover_set_missing(rec, bk_recover_last_fragment(rec), ~agreed);
 	/* A recovery that accepts data loss needs no response from any
 	 * bookie. */
 	return (rec->lose ? BK_OK : BK_EUNDECIDED);
@@ -141,6 +144,8 @@ fence(struct bk_recovery *rec)
 		return (BK_ENOMEM);
 	status = bk_lac_query_wait(rec->fence, &rec->found);
 	rec->lossy = rec->found.lossy;
+	bk_recover_set_missing(rec, config.fragment,
+	    status == BK_OK ? 0 : ~bk_lac_query_responders(rec->fence));
 	if (status == BK_OK || status == BK_EUA || status == BK_ECANCELED ||
 	    bk_error_is_refusal(status))
 		return (status);
@@ -181,7 +186,10 @@ transfer(struct bk_recovery *rec)
 {
 	enum bk_status status = fence(rec);
 
-	return (status == BK_OK ? rewrite_tail(rec) : status);
+	if (status == BK_OK && (status = rewrite_tail(rec)) != BK_OK)
+		bk_recover_set_missing(rec, bk_recover_last_fragment(rec),
+		    rec->silent | (rec->has_pipeline ? rec->pipeline.down : 0));
+	return (status);
 }
 
 /* A recovery that is cut short starts from the beginning, so on a slow link it would
@@ -279,6 +287,8 @@ recover(struct bk_recovery *rec, int64_t *last_entry, int64_t *length)
 	rec->grace = env->ops->timer_new(env, bk_recover_grace_over, rec);
 	if (rec->ticker != NULL && rec->grace != NULL)
 		status = attempt_until_deadline(rec);
+	if (is_retryable(status))
+		bk_recover_report_missing(rec);
 	if (last_entry != NULL)
 		*last_entry = status == BK_OK ? rec->meta.last_entry : -1;
 	if (length != NULL)

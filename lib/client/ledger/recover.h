@@ -20,8 +20,8 @@
  * If too few bookies respond, the recovery requests that local bookies be
  * started and retries for replace_timeout. If enough respond by then, a last attempt
  * follows, whose fence waits for slow syncs. The recovery then fails, typically with
- * EUNDECIDED or ENOTENOUGH. If it had begun to fence, the ledger stays
- * IN_RECOVERY until a later recovery succeeds.
+ * EUNDECIDED or ENOTENOUGH, and logs the bookies that it lacked. If it had begun to
+ * fence, the ledger stays IN_RECOVERY until a later recovery succeeds.
  *
  * *last_entry and *length describe the closed ledger, even if another client
  * closed it first. After an error they are -1 and 0. Either may be NULL.

@@ -137,8 +137,11 @@ read_length(struct bk_recovery *rec)
 		    !bk_lost_is_damage(r.status) &&
 		    candidates->known(candidates->arg, id);
 	}
-	if (!rec->lose || may_exist)
+	if (!rec->lose || may_exist) {
+		bk_recover_set_missing(rec, s,
+		    bk_quorum_write_set(q, rec->confirmed_lac));
 		return (BK_EUNDECIDED);
+	}
 	rec->lossy = true;
 	rec->length = 0;
 	return (BK_OK);

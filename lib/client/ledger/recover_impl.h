@@ -61,6 +61,7 @@ struct bk_recovery {
 	/* periodic timer that detects slow replicas while reads are pending */
 	struct bk_timer *ticker;
 	struct bk_timer *grace;
+	char missing[512]; /* see bk_recover_set_missing() */
 
 	/* The remaining fields describe one attempt and are reset for the
 	 * next. */
@@ -157,6 +158,14 @@ int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
  * available. */
 void bk_recover_replace_members(struct bk_recovery *rec);
 void bk_recover_add_stop(struct bk_recovery *rec);
+
+/* recover_missing.c */
+/* Record for the error message that the bookies at these ensemble positions of `f`
+ * have failed the latest step. This replaces any earlier record. */
+void bk_recover_set_missing(struct bk_recovery *rec,
+    const struct bk_fragment *f, uint64_t positions);
+/* Log those bookies, if there are any. */
+void bk_recover_report_missing(const struct bk_recovery *rec);
 
 /* recover_close.c */
 /* Close the ledger, with the length taken from the header of its last entry. If
