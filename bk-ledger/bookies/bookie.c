@@ -4,8 +4,8 @@
  * The command prints the bookie's state or cookie, sets its admin flags, or
  * calls the modules that scrub, retire or rename it. It can also delete the
  * cookie, which is the bookie's identity record in the metadata store. Deletion
- * is meant only for a permanently lost bookie, because a bookie cannot start
- * once its cookie is deleted.
+ * is meant only for a permanently lost bookie, because its directories are
+ * refused once its cookie is deleted.
  */
 #include "bk-ledger/bookies/known.h"
 #include "bk-ledger/bookies/rename.h"

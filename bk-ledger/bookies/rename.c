@@ -3,6 +3,8 @@
  *
  * The steps are:
  *
+ * - Check that no ledger needs an earlier bookie with the new id. The renamed
+ *   bookie would deny that bookie's entries.
  * - Write a rename record that maps the old id to the new id.
  * - Create a cookie for the new id and delete the old cookie, so that the
  *   bookie can no longer start under its old id.
@@ -71,6 +73,40 @@ move_cookie(struct renaming *r, struct bk_bytes cookie, bool resumed)
 	if (status != BK_OK && status != BK_EEXIST)
 		return (status);
 	return (bk_cookie_remove(tree, r->old));
+}
+
+static bool
+is_renamed_to(const struct renaming *r, const char *old, const char *new)
+{
+	struct bk_node node;
+	bool is = bk_renamed_read(&r->runtime->tree, old, &node) == BK_OK &&
+	    bk_bytes_equal(node.data, bk_text_bytes(new));
+
+	bk_node_fini(&node);
+	return (is);
+}
+
+static enum bk_status
+check_ledger(void *arg, struct bk_visit *v)
+{
+	struct renaming *r = arg;
+
+	if (v->status != BK_OK ||
+	    !bk_ledger_meta_needs_bookie(&v->meta, r->new))
+		return (BK_OK);
+	r->ledger_id = v->id;
+	return (BK_EEXIST);
+}
+
+/* Return BK_EEXIST and set r->ledger_id if a ledger needs another bookie with the new
+ * id. After an interrupted rename in either direction, both ids mean this bookie. */
+static enum bk_status
+check_unused(struct renaming *r)
+{
+	if (is_renamed_to(r, r->old, r->new) ||
+	    is_renamed_to(r, r->new, r->old))
+		return (BK_OK);
+	return (bk_all_ledgers_visit(&r->runtime->tree, check_ledger, r));
 }
 
 /* Move the bookie's cookie to the new id. Return BK_EEXIST if that id is in use
@@ -162,8 +198,15 @@ rename_bookie(struct bk_runtime *s, const char *old, const char *new, bool dry)
 	}
 	if (dry)
 		return (change_ledgers(&r));
-	status = change_identity(&r);
-	if (status == BK_EEXIST)
+	if ((status = check_unused(&r)) == BK_OK)
+		status = change_identity(&r);
+	if (status == BK_EEXIST && r.ledger_id >= 0)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: cannot rename it to %s: that id is in use by "
+		    "ledger %" PRId64 "; choose another id, or first run "
+		    "'bk-ledger bookie --retire --wait %s'",
+		    old, new, r.ledger_id, new);
+	else if (status == BK_EEXIST)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: cannot rename it to %s: that id is in "
 		    "use, or the bookie was already renamed to another id",
