@@ -1,6 +1,7 @@
 /*
  * daemons.c - the bookie and the repair service. The bookie's components are
- * connected as in bk-bookied/daemon, without its cookies, id lock and commands.
+ * connected as in bk-bookied/daemon, without its commands. Only a machine with an
+ * identity has cookies and the id lock.
  */
 #include "t/sim/life/life.h"
 
@@ -14,6 +15,7 @@
 #include "bk-bookied/store/store.h"
 #include "bk-ledger/integrity/repair_service.h"
 #include "t/sim/image.h"
+#include "t/sim/life/identity.h"
 
 #include <bsd/string.h>
 
@@ -56,8 +58,18 @@ on_synced(void *arg, uint64_t position)
 {
 	struct bookie *b = arg;
 
-	if (serves(b))
-		server_synced(b->server, position);
+	if (!serves(b))
+		return;
+	server_synced(b->server, position);
+	sim_identity_synced(b->machine->identity, position);
+}
+
+static void
+on_advanced(void *arg, uint64_t generation)
+{
+	struct bookie *b = arg;
+
+	sim_identity_advanced(b->machine->identity, generation);
 }
 
 static void
@@ -149,9 +161,10 @@ open_store(struct bookie *b, struct bk_loop *loop)
 	    .failed = on_failed,
 	    .ledger_changed = on_changed,
 	    .entered_limbo = on_limbo,
+	    .advanced = on_advanced,
 	    .ledger_added = on_added};
 	struct machine *m = b->machine;
-	const struct store_config config = {.journal_dirs = &dir,
+	struct store_config config = {.journal_dirs = &dir,
 	    .njournal_dirs = 1,
 	    .ledger_dirs = &dir,
 	    .nledger_dirs = 1,
@@ -162,14 +175,19 @@ open_store(struct bookie *b, struct bk_loop *loop)
 	    .accept_damage = m->has_new_disk,
 	    .lost_dir = m->has_new_disk ? dir : NULL};
 	struct store_replay replay;
+	enum bk_status status;
 	const char *why;
 
-	if (store_open(loop, &config, &events, b, &b->store, &replay, &why) !=
-	    BK_OK) {
-		on_failed(b, why);
+	if (!sim_identity_check(m->identity, membership_tree(b->membership),
+		&config))
 		return (false);
-	}
-	if (node_current()->dead)
+	status =
+	    store_open(loop, &config, &events, b, &b->store, &replay, &why);
+	if (status == BK_EDAMAGE && m->identity != NULL)
+		sim_identity_refuse(m->identity, why);
+	else if (status != BK_OK)
+		on_failed(b, why);
+	if (status != BK_OK || node_current()->dead)
 		return (false);
 	m->has_new_disk = false;
 	return (true);
@@ -188,7 +206,8 @@ serve(struct bookie *b, struct bk_loop *loop)
 	b->gc = sim_checked(gc_open(&(struct history_config){tree, b->store,
 	    m->name, membership_instance(b->membership), dir}));
 	gc_set_schedule(b->gc, GC_INTERVAL, true);
-	if (gc_start(b->gc) != BK_OK)
+	if (!sim_identity_lock(m->identity, b->store) ||
+	    gc_start(b->gc) != BK_OK)
 		return;
 	b->server = sim_checked(server_new(loop, b->store,
 	    &(struct server_config){.tree = tree,
@@ -203,7 +222,7 @@ serve(struct bookie *b, struct bk_loop *loop)
 	    &(struct limbo_repair_config){tree, b->store, m->name}));
 	b->expiry =
 	    sim_checked(expiry_start(loop, tree, NULL, GC_INTERVAL, true));
-	(void)strlcpy(info.endpoints[0].host, m->name,
+	(void)strlcpy(info.endpoints[0].host, m->port.host->name,
 	    sizeof(info.endpoints[0].host));
 	if (membership_register(b->membership, m->name, &info,
 		store_readonly(b->store, NULL), false) == BK_OK) {
@@ -232,12 +251,14 @@ life_bookie(struct program *p)
 		serve(&b, p->loop);
 		expiry_free(b.expiry);
 		gc_stop(b.gc);
+		sim_identity_stop(p->machine->identity);
 		limbo_repair_stop(b.limbo);
 		store_stats(b.store, &stats);
 		p->machine->life->stored_bytes += stats.add_bytes;
 	}
 	store_close(b.store);
 	server_free(b.server);
+	sim_identity_release(p->machine->identity);
 	gc_free(b.gc);
 	limbo_repair_free(b.limbo);
 	membership_close(b.membership);

@@ -235,8 +235,8 @@ set_up(struct life *l, int64_t span)
 		add_log(l, span);
 }
 
-static void
-feed(struct log *g, int entries, bool must_close)
+void
+life_feed(struct log *g, int entries, bool must_close)
 {
 	g->unsent += MIN(entries, LIFE_ENTRIES - g->n - g->unsent);
 	g->must_close = must_close;
@@ -290,7 +290,7 @@ take_step(struct life *l, int64_t longest)
 	int entries =
 	    sim_chance(s, 600) ? (int)sim_magnitude(l->sim, 1, BURST_MAX) : 0;
 
-	feed(g, entries, sim_chance(s, 300));
+	life_feed(g, entries, sim_chance(s, 300));
 	if (g->exists && !g->has_limits && sim_chance(s, 300))
 		g->setter->is_wanted = true;
 	life_pass(l, sim_magnitude(l->sim, BK_MS / 4, BK_SECOND));
@@ -339,17 +339,14 @@ grow_old(struct life *l)
 		life_pass(l, step);
 	life_settle(l);
 	for (int i = 0; i < l->nlogs; i++)
-		feed(&l->logs[i], 1, true);
+		life_feed(&l->logs[i], 1, true);
 	recover(l);
 }
 
-uint64_t
-life_run(uint64_t seed, bool verbose, char fault[200])
+struct life *
+life_new(uint64_t seed, bool verbose, char fault[200])
 {
 	struct life *l = sim_checked(calloc(1, sizeof(*l)));
-	struct bk_env *world;
-	int64_t span, steps;
-	uint64_t history;
 
 	fault[0] = '\0';
 	l->fault = fault;
@@ -357,10 +354,45 @@ life_run(uint64_t seed, bool verbose, char fault[200])
 	l->sim = sim_new(seed);
 	sodium_use_sim(l->sim);
 	l->net = sim_net_new(l->sim);
-	world = sim_env_new(l->net, 3);
-	l->store = mem_store_new(world);
+	l->world = sim_env_new(l->net, 3);
+	l->store = mem_store_new(l->world);
 	bk_log_to(on_log, l);
 	bk_log_level(BK_LOG_INFO);
+	return (l);
+}
+
+void
+life_stop(struct life *l)
+{
+	for (int i = l->nprograms; i-- > 0;)
+		program_kill(&l->programs[i]);
+	advance(l, MINUTE);
+}
+
+uint64_t
+life_free(struct life *l)
+{
+	uint64_t history = sim_history(l->sim);
+
+	node_doze(NULL, 0);
+	bk_log_to(NULL, NULL);
+	bk_log_level(BK_LOG_WARNING);
+	for (int i = 0; i < l->nbookies; i++)
+		image_free(l->machines[i].disk);
+	mem_store_free(l->store);
+	sim_env_free(l->world);
+	sim_net_free(l->net);
+	sim_free(l->sim);
+	free(l);
+	return (history);
+}
+
+uint64_t
+life_run(uint64_t seed, bool verbose, char fault[200])
+{
+	struct life *l = life_new(seed, verbose, fault);
+	int64_t span, steps;
+
 	span = sim_magnitude(l->sim, HOUR, 170 * DAY);
 	steps = sim_magnitude(l->sim, 5, 30);
 	set_up(l, span);
@@ -370,25 +402,12 @@ life_run(uint64_t seed, bool verbose, char fault[200])
 			recover(l);
 	}
 	for (int i = 0; i < l->nlogs; i++)
-		feed(&l->logs[i], 0, sim_chance(l->sim, 500));
+		life_feed(&l->logs[i], 0, sim_chance(l->sim, 500));
 	life_pass(l, BK_SECOND);
 	recover(l);
 	if (fault[0] == '\0')
 		grow_old(l);
-	for (int i = l->nprograms; i-- > 0;)
-		program_kill(&l->programs[i]);
-	advance(l, MINUTE);
+	life_stop(l);
 	life_check_cost(l);
-	history = sim_history(l->sim);
-	node_doze(NULL, 0);
-	bk_log_to(NULL, NULL);
-	bk_log_level(BK_LOG_WARNING);
-	for (int i = 0; i < l->nbookies; i++)
-		image_free(l->machines[i].disk);
-	mem_store_free(l->store);
-	sim_env_free(world);
-	sim_net_free(l->net);
-	sim_free(l->sim);
-	free(l);
-	return (history);
+	return (life_free(l));
 }

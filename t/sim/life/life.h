@@ -49,6 +49,8 @@ struct machine {
 	struct listener port;
 	struct image *disk; /* NULL unless the machine has a bookie. */
 	bool has_new_disk;
+	/* NULL unless the bookie checks its files at startup; see identity.h. */
+	struct sim_identity *identity;
 	bool lacks_store;           /* It has no route to the metadata store. */
 	int64_t sync_max, read_max; /* The speed of the disk, in ns. */
 	struct store *store; /* The ledger storage, while the bookie serves. */
@@ -103,6 +105,7 @@ struct log {
 struct life {
 	struct sim *sim;
 	struct sim_net *net;
+	struct bk_env *world; /* Runs the metadata store. */
 	struct mem_store *store;
 	bool verbose;
 	char *fault; /* The first violation, or "". It has 200 bytes. */
@@ -144,6 +147,11 @@ struct life {
 
 /* life.c: the arguments and the result of life_run() are as for scenario_run(). */
 uint64_t life_run(uint64_t seed, bool verbose, char fault[200]);
+/* Begin a run without machines. life_stop() kills all programs, and life_free() then
+ * returns the hash of the run's events. */
+struct life *life_new(uint64_t seed, bool verbose, char fault[200]);
+void life_stop(struct life *l);
+uint64_t life_free(struct life *l);
 void life_fail(struct life *l, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void life_trace(const struct life *l, const char *fmt, ...)
@@ -155,6 +163,8 @@ void life_add_machine(struct life *l, struct machine *m, bool is_slow);
 void life_add_bookie(struct machine *m);
 struct program *life_add_program(struct machine *m, const char *name,
     void (*run)(struct program *), struct log *g);
+/* Have the log's writer add more entries, and close the log if `must_close`. */
+void life_feed(struct log *g, int entries, bool must_close);
 /* Let time pass. Periodic tasks run only at the end of a long period. */
 void life_pass(struct life *l, int64_t ns);
 
