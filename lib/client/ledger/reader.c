@@ -67,16 +67,34 @@ timers_new(struct bk_reader *r)
 	return (r->notify == NULL || r->ticker == NULL ? -1 : 0);
 }
 
+/* Return whether `after` can be the ledger `before` with its number of copies raised. */
+static bool
+is_raised(const struct bk_ledger_meta *before,
+    const struct bk_ledger_meta *after)
+{
+	return (after->state == BK_LEDGER_CLOSED &&
+	    before->write_quorum == before->ensemble_size &&
+	    after->write_quorum == after->ensemble_size &&
+	    after->write_quorum > before->write_quorum &&
+	    after->ctime_ms == before->ctime_ms &&
+	    (before->state != BK_LEDGER_CLOSED ||
+		after->last_entry == before->last_entry));
+}
+
 enum bk_status
 bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_ledger_meta copy;
 
-	/* These sizes never change, so this is another ledger with the same id. */
 	if (m->ensemble_size != r->quorum.ensemble_size ||
-	    m->write_quorum != r->quorum.write_quorum)
-		return (BK_ENOLEDGER);
+	    m->write_quorum != r->quorum.write_quorum) {
+		if (is_raised(m, &r->meta))
+			return (BK_OK);
+		/* Otherwise, this is another ledger with the same id. */
+		if (!is_raised(&r->meta, m))
+			return (BK_ENOLEDGER);
+	}
 	if (version < r->version)
 		return (BK_OK);
 	if (version > r->version) {
@@ -85,6 +103,10 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 		bk_ledger_meta_fini(&r->meta);
 		r->meta = copy;
 		r->version = version;
+		r->quorum.ensemble_size = m->ensemble_size;
+		r->quorum.write_quorum = m->write_quorum;
+		free(r->ensemble);
+		r->ensemble = NULL;
 		r->ensemble_of = SIZE_MAX;
 	}
 	if (r->closed)

@@ -82,6 +82,9 @@ struct bk_fetch {
 	struct bk_replica *from;
 	struct bk_read_unit unit;
 	int nrequests;
+	/* The size of `requests`. It is below the write quorum if the ledger has gained
+	 * copies since the fetch began. */
+	int capacity;
 	/* one request per replica, in the order in which the replicas are
 	 * tried */
 	struct bk_fetch_request requests[];

@@ -355,13 +355,31 @@ bk_range_overloaded(struct bk_reader *r)
 	return (r->tick - range->stuck_since < OVERLOAD_TICKS);
 }
 
+/* Retry the failed fetches whose entries have replicas that they did not try. A new fetch
+ * takes the place of one that is too small for all replicas. */
+static void
+retry_moved(struct bk_reader *r)
+{
+	struct bk_fetch *f, *next;
+
+	TAILQ_FOREACH_SAFE(f, &r->window.fetches, link, next) {
+		if (f->state != BK_FETCH_FAILED || !bk_fetch_moved(f))
+			continue;
+		if (f->capacity < r->quorum.write_quorum) {
+			bk_window_drop(f);
+			r->window.stale = true;
+		} else {
+			bk_fetch_restart(f);
+		}
+	}
+}
+
 static void
 reread_metadata(void *arg)
 {
 	struct bk_reader *r = arg;
 	struct bk_range *range = &r->range;
 	struct bk_ledger_meta m;
-	struct bk_fetch *f;
 	int32_t version;
 	enum bk_status status =
 	    bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, &m, &version);
@@ -375,10 +393,8 @@ reread_metadata(void *arg)
 		range->status = status;
 	} else {
 		range->refreshing = false;
-		TAILQ_FOREACH(f, &r->window.fetches, link)
-			if (f->state == BK_FETCH_FAILED &&
-			    range->only == NULL && bk_fetch_moved(f))
-				bk_fetch_restart(f);
+		if (range->only == NULL)
+			retry_moved(r);
 	}
 	bk_reader_notify(r);
 }

@@ -200,7 +200,7 @@ bk_replicas_order(struct bk_fetch *f)
 	}
 	for (enum rank rank = RANK_BATCHES; rank < NRANKS; rank++)
 		for (int i = 0; i < q->write_quorum; i++)
-			if (ranks[i] == rank)
+			if (ranks[i] == rank && f->nrequests < f->capacity)
 				add_request(f, reps[i]);
 	avoid_slow_replica(f);
 	return (0);

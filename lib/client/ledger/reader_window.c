@@ -180,7 +180,9 @@ new_fetch(struct bk_reader *r, int64_t entry_id)
 
 	if (f == NULL)
 		return (NULL);
-	*f = (struct bk_fetch){.reader = r, .entry_id = entry_id};
+	*f = (struct bk_fetch){.reader = r,
+	    .entry_id = entry_id,
+	    .capacity = r->quorum.write_quorum};
 	if (bk_replicas_order(f) != 0) {
 		free(f);
 		return (NULL);

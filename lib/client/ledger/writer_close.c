@@ -63,10 +63,11 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (w->status != BK_OK)
 		return (BK_UPDATE_STOP);
 	/* The ledger may already be closed at the right entry, by a recovery or
-	 * by an earlier attempt whose response was lost. */
+	 * by an earlier attempt whose response was lost. It may have gained
+	 * copies since. */
 	if (m->state == BK_LEDGER_CLOSED && m->last_entry == bk_writer_lac(w) &&
 	    m->length == bk_writer_length(w) &&
-	    m->ensemble_size == w->meta.ensemble_size)
+	    m->ensemble_size >= w->meta.ensemble_size)
 		return (BK_UPDATE_DONE);
 	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
