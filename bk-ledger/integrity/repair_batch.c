@@ -75,6 +75,17 @@ on_fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
 }
 
 static void
+on_raised(void *arg, int from, int to)
+{
+	const struct job *j = arg;
+
+	if (bk_common.verbose > 0)
+		bk_log(BK_LOG_INFO,
+		    "ledger %" PRId64 ": raised from %d to %d copies",
+		    j->ledger_id, from, to);
+}
+
+static void
 on_lost(void *arg, int64_t first, int64_t last)
 {
 	const struct job *j = arg;
@@ -99,6 +110,7 @@ on_waiting(void *arg, enum bk_status why)
 
 static const struct ledger_repair_events events = {
     .fragment_repaired = on_fragment_repaired,
+    .raised = on_raised,
     .lost = on_lost,
     .waiting = on_waiting,
 };
@@ -131,6 +143,26 @@ report_locked(struct bk_runtime *s, const struct job *j)
 }
 
 static int
+report_unraised(const struct job *j)
+{
+	int copies = j->all->options->replicate.copies;
+
+	if (j->status == BK_ENOTCLOSED)
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": cannot add copies while it is open; "
+		    "run this command again when its writer has finished, or "
+		    "after: bk-ledger recover %" PRId64,
+		    j->ledger_id, j->ledger_id);
+	else
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": too few bookies are writable and have "
+		    "disk space for %d copies; free space or start another "
+		    "bookie",
+		    j->ledger_id, copies);
+	return (j->status == BK_ENOTCLOSED ? EX_TEMPFAIL : EX_UNAVAILABLE);
+}
+
+static int
 report_failure(struct bk_runtime *s, const struct job *j)
 {
 	enum bk_status status = j->status;
@@ -138,6 +170,10 @@ report_failure(struct bk_runtime *s, const struct job *j)
 
 	if (r->refusal.status != BK_OK)
 		return (report_refusal(s, j->ledger_id, &r->refusal));
+	if (r->raise_failed &&
+	    (status == BK_ENOTCLOSED || status == BK_ENOTENOUGH ||
+		r->lacks_space))
+		return (report_unraised(j));
 	switch (status) {
 	case BK_EHELD:
 		return (report_locked(s, j));

@@ -1,6 +1,7 @@
 /*
  * replicate.c - "bk-ledger replicate": repairs under-replicated ledgers, once
- * or as a service. It also shows, enables and disables cluster-wide repair.
+ * or as a service, or raises their number of copies. It also shows, enables and
+ * disables cluster-wide repair.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -10,6 +11,7 @@
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/check.h"
+#include "bk-ledger/integrity/copies.h"
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/integrity/repair_service.h"
 
@@ -24,7 +26,7 @@
 
 static struct {
 	bool deep, dry_run, follow, status, on;
-	int64_t jobs, rate, grace, wait, off, check_every, ready_fd;
+	int64_t copies, jobs, rate, grace, wait, off, check_every, ready_fd;
 	struct rows_style style;
 } opt = {
     .jobs = 4,
@@ -42,7 +44,8 @@ init_batch_options(struct repair_batch_options *o)
 		{
 		    .check = {.deep = opt.deep,
 			.exhaustive = !opt.follow,
-			.placement = !opt.follow},
+			.placement = !opt.follow && opt.copies == 0},
+		    .copies = (int)opt.copies,
 		    .grace = opt.grace,
 		    .lock_wait = opt.wait,
 		    .rate = opt.rate,
@@ -147,6 +150,19 @@ repair_operands(struct bk_runtime *s, char **operands, int n)
 }
 
 static int
+raise_operands(struct bk_runtime *s, char **operands, int n)
+{
+	int status = bk_operands_check(s, operands, n, bk_operand_exists);
+	struct repair_batch_options o;
+
+	if (status != EX_OK)
+		return (status);
+	init_batch_options(&o);
+	return (
+	    copies_raise(s, operands, n, &o, opt.dry_run ? &opt.style : NULL));
+}
+
+static int
 run_service(struct bk_runtime *s)
 {
 	struct repair_batch_options o;
@@ -206,11 +222,15 @@ int
 command_replicate(int argc, char **argv)
 {
 	static const char *const examples[] = {"bk-ledger replicate numbers",
+	    "bk-ledger replicate --copies 3",
 	    "bk-ledger replicate --follow --rate 50M",
 	    "bk-ledger replicate --off=2h", NULL};
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "only list the under-replicated fragments"},
+		.help = "only list what lacks copies"},
+	    {0, "copies", BK_OPT_INT, .value = &opt.copies, .arg = "N",
+		.help = "raise the ledgers that have fewer copies to N",
+		.min = 1, .max = BK_ENSEMBLE_MAX, .added = 4},
 	    {'j', "jobs", BK_OPT_INT, .value = &opt.jobs, .arg = "N",
 		.help = "repair N ledgers at a time (default 4)", .min = 1,
 		.max = 64},
@@ -257,6 +277,9 @@ command_replicate(int argc, char **argv)
 
 	if (opt.follow + opt.status + opt.on + (opt.off > 0) > 1)
 		bk_usage("use only one of --follow, --status, --on and --off");
+	if (cluster_wide && opt.copies > 0)
+		bk_usage(
+		    "--copies cannot be used with --follow, --status, --on or --off");
 	if (cluster_wide && i < argc)
 		bk_usage("--follow, --status, --on and --off take no operands");
 	if (opt.follow && opt.dry_run)
@@ -274,6 +297,8 @@ command_replicate(int argc, char **argv)
 		rights_for_operands(s, BK_INTENT_RECOVER, argv + i, argc - i);
 	if (cluster_wide)
 		status = run_cluster_wide(s);
+	else if (opt.copies > 0)
+		status = raise_operands(s, argv + i, argc - i);
 	else if (opt.dry_run)
 		status =
 		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);

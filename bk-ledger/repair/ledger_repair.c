@@ -84,7 +84,7 @@ may_bypass_lock(const struct ledger_repair *r)
 {
 	char owner[BK_OWNER_MAX];
 
-	return (!r->options.lose &&
+	return (!r->options.lose && r->options.copies == 0 &&
 	    bk_underrep_lock_owner(r->c->tree, r->ledger_id, owner) == BK_OK &&
 	    strstr(owner, LEDGER_REPAIR_PID) == NULL);
 }
@@ -156,10 +156,8 @@ start_round(struct ledger_repair *r)
 	return (bk_ledger_keys_derive(&r->found->meta, NULL, &r->ledger));
 }
 
-/* Copy the missing replicas of the current fragment as planned, and return
- * whether that succeeded. */
-static bool
-copy_fragment(struct ledger_repair *r)
+bool
+ledger_repair_copy(struct ledger_repair *r)
 {
 	const struct fragment_copy_config config = {
 	    .c = r->c,
@@ -224,7 +222,7 @@ repair_fragments(struct ledger_repair *r)
 
 	for (; status == BK_OK && r->at < r->found->nfragments; r->at++) {
 		if (ledger_repair_plan(r) && restrict_plan(r) &&
-		    copy_fragment(r) &&
+		    ledger_repair_copy(r) &&
 		    (!r->locked ||
 			(status = bk_underrep_check_lock(r->c->tree,
 			     r->ledger_id)) == BK_OK))
@@ -298,7 +296,7 @@ conclude_round(struct ledger_repair *r)
 	r->rounds += progress;
 	if (closing && !r->writer_notified) {
 		r->notified_end = last_faulty_fragment(r)->last;
-		ledger_repair_notify_writer(r);
+		(void)ledger_repair_notify_writer(r);
 		return (BK_OK);
 	}
 	if (progress)
@@ -331,10 +329,36 @@ run_rounds(struct ledger_repair *r)
 	return (status == BK_ENOLEDGER ? BK_OK : status);
 }
 
+static bool
+has_too_few_copies(const struct ledger_repair *r)
+{
+	return (r->found != NULL &&
+	    r->found->quorum.write_quorum < r->options.copies);
+}
+
+/* Only an intact ledger is raised, and the rounds that follow verify the new copies. */
+static enum bk_status
+repair_and_raise(struct ledger_repair *r)
+{
+	enum bk_status status;
+
+	for (int steps = 0;
+	     (status = run_rounds(r)) == BK_OK && has_too_few_copies(r);
+	     steps++) {
+		if (steps == ROUNDS_MAX)
+			return (BK_EVERSION);
+		if ((status = ledger_repair_raise(r)) != BK_OK)
+			break;
+		end_round(r);
+		r->refilled = -1;
+	}
+	return (status);
+}
+
 static enum bk_status
 repair_and_unmark(struct ledger_repair *r)
 {
-	enum bk_status status = run_rounds(r);
+	enum bk_status status = repair_and_raise(r);
 
 	end_round(r);
 	if (status != BK_OK || !r->marked)

@@ -19,6 +19,9 @@
  * however, before one of them can be replaced or leave limbo. The repair asks
  * the writer to close it. If the writer is gone, or has not done so within the
  * grace period, the repair recovers the ledger, which fences the writer.
+ *
+ * On request, the repair then raises the ledger's number of copies; see
+ * ledger_repair_raise.c.
  */
 #ifndef LEDGER_LEDGER_REPAIR_H
 #define LEDGER_LEDGER_REPAIR_H
@@ -48,6 +51,9 @@ struct ledger_repair_options {
 	/* If true, entries without any replica are recorded as lost and
 	 * skipped. */
 	bool lose;
+	/* If the write quorum is lower, add bookies until the ledger has this many
+	 * copies. */
+	int copies;
 	int64_t rate; /* Bytes written per second; 0 for no limit. */
 };
 
@@ -58,6 +64,8 @@ struct ledger_repair_events {
 	 * replaced. */
 	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
 	    const char *from, const char *to);
+	/* The metadata now lists `to` copies of each entry instead of `from`. */
+	void (*raised)(void *arg, int from, int to);
 	/* Entries [first, last] have no replica left, and are now recorded as
 	 * lost in the ledger metadata. */
 	void (*lost)(void *arg, int64_t first, int64_t last);
@@ -84,6 +92,8 @@ struct ledger_repair_result {
 	bool end_is_unknown;
 	/* The status BK_ENOSPACE refers to the bookies, not to the metadata store. */
 	bool lacks_space;
+	/* The ledger was intact, but could not be given options.copies copies. */
+	bool raise_failed;
 	/* A bookie that the latest replica check was not permitted to access,
 	 * if any. */
 	struct refusal refusal;
@@ -104,6 +114,8 @@ struct ledger_repair_result {
  * - BK_ENOENTRY, BK_EDIGEST: result->entry has no intact replica
  * - BK_EUNREACHABLE, BK_ETIMEOUT, BK_EIO: replicas cannot be read now
  * - BK_ENOTCLOSED: a bookie misses or refuses the entries of a running writer
+ *   or, with result->raise_failed, a writer that may be running keeps it open
+ * - BK_EINVAL: options->copies exceeds the write quorum of a striped ledger
  * - BK_ESESSION: the lock was lost
  * - any other error of the metadata store or of ledger recovery
  */

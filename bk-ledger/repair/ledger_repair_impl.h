@@ -74,9 +74,24 @@ const char *ledger_repair_member(const struct ledger_repair *r, int position);
 bool ledger_repair_plan(struct ledger_repair *r);
 void ledger_repair_clear_plan(struct ledger_repair *r);
 
-/* Ask the ledger's writer to close it, and set r->writer_deadline. The call
- * blocks. */
-void ledger_repair_notify_writer(struct ledger_repair *r);
+/* Copy the entries of the current fragment to r->targets, and return whether that
+ * succeeded. An error is stored in r->failure. */
+bool ledger_repair_copy(struct ledger_repair *r);
+
+enum ledger_writer {
+	LEDGER_WRITER_ASKED,
+	LEDGER_WRITER_GONE,
+	LEDGER_WRITER_UNKNOWN /* The ledger belongs to no named log or hub. */
+};
+
+/* Ask the ledger's writer to close it, and set r->writer_deadline. A further call
+ * only finds out whether the writer still runs. The call blocks. */
+enum ledger_writer ledger_repair_notify_writer(struct ledger_repair *r);
+
+/* Take the next step towards options.copies for a ledger that the latest check found
+ * intact: close it, or else add the copies. The ledger must be checked again
+ * afterwards. */
+enum bk_status ledger_repair_raise(struct ledger_repair *r);
 
 /* Record the replacement bookies in the ledger metadata, blocking. An error is
  * stored in r->failure. */

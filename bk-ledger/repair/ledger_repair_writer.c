@@ -42,6 +42,8 @@ notify_log_writer(struct ledger_repair *r, const char *log, int64_t chain)
 	(void)bk_writer_lock_read(r->c->tree, chain, BK_NO_WATCH, &holder);
 	if (!holder.is_alive)
 		return (BK_ENONODE);
+	if (r->writer_notified)
+		return (BK_OK);
 	memset(&settings, -1, sizeof(settings));
 	settings.roll_requested = BK_ROLL_FOR_REPAIR;
 	status = bk_named_log_set(r->c, log, &settings);
@@ -88,12 +90,13 @@ notify_hub(struct ledger_repair *r, uint32_t number)
 	return (status);
 }
 
-void
+enum ledger_writer
 ledger_repair_notify_writer(struct ledger_repair *r)
 {
 	const struct bk_ledger_meta *m = &r->found->meta;
 	int64_t chain = bk_ledger_meta_number(m, BK_CHAIN_KEY);
 	int64_t shard = bk_ledger_meta_number(m, BK_SHARD_KEY);
+	enum ledger_writer writer = LEDGER_WRITER_ASKED;
 	enum bk_status status = BK_OK;
 	char log[BK_NAME_MAX + 1];
 
@@ -104,6 +107,8 @@ ledger_repair_notify_writer(struct ledger_repair *r)
 		status = notify_log_writer(r, log, chain);
 	else if (shard >= 0)
 		status = notify_hub(r, (uint32_t)shard);
+	else
+		writer = LEDGER_WRITER_UNKNOWN;
 	/* If the response was lost, the request may not have been stored, so
 	 * send it again later. */
 	r->writer_notified = !bk_response_lost(status);
@@ -111,5 +116,7 @@ ledger_repair_notify_writer(struct ledger_repair *r)
 		/* End the grace period, because the ledger has no writer. */
 		r->writer_deadline = bk_now(r->c->env);
 		r->notified_end = INT64_MAX;
+		writer = LEDGER_WRITER_GONE;
 	}
+	return (writer);
 }

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "meta/codec/ledger_meta_codec.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -137,6 +138,35 @@ bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment, int position,
 	free(*slot);
 	*slot = copy;
 	return (0);
+}
+
+int
+bk_ledger_meta_enlarge(struct bk_ledger_meta *m, int n,
+    const char *const *bookies)
+{
+	struct bk_ledger_meta other = {.ensemble_size = m->ensemble_size + n};
+	const char *members[BK_ENSEMBLE_MAX];
+	int rc = 0;
+
+	assert(n > 0 && other.ensemble_size <= BK_ENSEMBLE_MAX);
+	for (size_t f = 0; f < m->nfragments && rc == 0; f++) {
+		for (int i = 0; i < other.ensemble_size; i++)
+			members[i] = i < m->ensemble_size ?
+			    m->fragments[f].bookies[i] :
+			    *bookies++;
+		rc = bk_ledger_meta_append(&other, m->fragments[f].first_entry,
+		    members);
+	}
+	if (rc == 0) {
+		struct bk_fragment *enlarged = other.fragments;
+
+		other.fragments = m->fragments;
+		other.ensemble_size = m->ensemble_size;
+		m->fragments = enlarged;
+		m->ensemble_size += n;
+	}
+	bk_ledger_meta_fini(&other);
+	return (rc);
 }
 
 size_t

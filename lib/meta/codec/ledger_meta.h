@@ -103,6 +103,10 @@ int bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
 /* Replace one bookie of a fragment. Return 0, or -1 when out of memory. */
 int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment,
     int position, const char *bookie);
+/* Append `n` bookies to every ensemble. `bookies` has n ids for each fragment. Return 0,
+ * or -1 when out of memory, which leaves the ensembles unchanged. */
+int bk_ledger_meta_enlarge(struct bk_ledger_meta *m, int n,
+    const char *const *bookies);
 /* Return the index of the last fragment that starts at or before `entry`.
  * Return 0 if there is no such fragment. */
 size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,

@@ -1,0 +1,260 @@
+/*
+ * copies.c - selects the ledgers that have too few copies, and lists or raises them.
+ * repair/ledger_repair_raise.c raises each one.
+ */
+#include "bk-ledger/integrity/copies.h"
+
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/ownership.h"
+
+#include "base/array.h"
+#include "base/log.h"
+#include "meta/hub/hub_tree.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+#define EXIT_REFUSED EX_NOPERM
+
+struct candidate {
+	int64_t id;
+	int64_t chain_id; /* The id of the ledger's named log, or -1. */
+	int64_t length;
+	int copies;
+	enum bk_ledger_state state;
+	bool is_of_hub;
+};
+
+struct selection {
+	struct bk_runtime *runtime;
+	int copies;
+	struct candidate *ledgers;
+	size_t n;
+	int code; /* The exit status of the latest error. */
+};
+
+static void
+note_code(struct selection *k, int code)
+{
+	if (code != EX_OK)
+		k->code = code;
+}
+
+static void
+consider(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct selection *k = arg;
+
+	if (m->write_quorum >= k->copies)
+		return;
+	if (m->write_quorum < m->ensemble_size) {
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": cannot add copies to a striped "
+		    "ledger (ensemble size %d, write quorum %d)",
+		    id, m->ensemble_size, m->write_quorum);
+		k->code = EXIT_REFUSED;
+	} else if (BK_ARRAY_GROW(k->ledgers, k->n) != 0) {
+		k->code = bk_runtime_fail(BK_ENOMEM, "ledger %" PRId64, id);
+	} else {
+		k->ledgers[k->n++] = (struct candidate){.id = id,
+		    .chain_id = ledger_chain_id(m),
+		    .length = m->length,
+		    .copies = m->write_quorum,
+		    .state = m->state,
+		    .is_of_hub = bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0};
+	}
+}
+
+/* Select from one ledger or named log, or from all ledgers if `operand` is NULL. */
+static void
+select_from(struct selection *k, const char *operand)
+{
+	struct bk_runtime *s = k->runtime;
+	enum bk_status status;
+	int64_t *ids = NULL;
+	size_t n;
+
+	if (operand == NULL) {
+		status = ledger_list_all(s, &ids, &n);
+	} else {
+		struct bk_operand t = bk_operand_require(operand);
+
+		if (!t.is_name) {
+			note_code(k,
+			    ledger_read_each(s, &t.ledger_id, 1, consider, k));
+			return;
+		}
+		status = named_log_ledger_ids(s, t.text, &ids, &n);
+	}
+	note_code(k,
+	    status == BK_OK ?
+		ledger_read_each(s, ids, n, consider, k) :
+		bk_runtime_fail(status, "%s",
+		    operand != NULL ? operand : "cannot list the ledgers"));
+	free(ids);
+}
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	const struct candidate *x = a, *y = b;
+
+	return (ledger_id_compare(&x->id, &y->id));
+}
+
+/* The repair lock belongs to the session, so it would not keep two jobs of this process
+ * away from one ledger. */
+static void
+remove_duplicates(struct selection *k)
+{
+	size_t n = 1;
+
+	qsort(k->ledgers, k->n, sizeof(*k->ledgers), compare_ids);
+	for (size_t i = 1; i < k->n; i++)
+		if (k->ledgers[i].id != k->ledgers[n - 1].id)
+			k->ledgers[n++] = k->ledgers[i];
+	k->n = n;
+}
+
+/* Warn if the log's settings ask for fewer copies. Return whether it has such settings
+ * at all. */
+static bool
+check_settings(const struct selection *k, int64_t chain_id)
+{
+	struct bk_chain_snapshot at;
+	const char *name;
+
+	if (bk_chain_read(&k->runtime->tree, chain_id, BK_NO_WATCH, &at) !=
+		BK_OK ||
+	    at.chain.ensemble_size == 0)
+		return (false);
+	if (at.chain.write_quorum < k->copies &&
+	    (name = ownership_chain_name(k->runtime, chain_id)) != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "%s: the log's settings give new ledgers only %d of %d "
+		    "copies; to change that, run: bk-ledger set -E %d -W %d "
+		    "-A %d %s",
+		    name, at.chain.write_quorum, k->copies, k->copies,
+		    k->copies, MAX(at.chain.ack_quorum, 2), name);
+	return (true);
+}
+
+/* This command changes no settings, so say where new ledgers will have fewer copies. */
+static void
+warn_of_new_ledgers(const struct selection *k)
+{
+	int by_default = k->runtime->client.write_quorum;
+	int64_t *chains = calloc(k->n, sizeof(*chains));
+	bool uses_default = false;
+
+	if (chains == NULL)
+		return;
+	for (size_t i = 0; i < k->n; i++) {
+		chains[i] = k->ledgers[i].chain_id;
+		uses_default |= k->ledgers[i].is_of_hub;
+	}
+	qsort(chains, k->n, sizeof(*chains), ledger_id_compare);
+	for (size_t i = 0; i < k->n; i++)
+		if (chains[i] >= 0 && (i == 0 || chains[i] != chains[i - 1]))
+			uses_default |= !check_settings(k, chains[i]);
+	free(chains);
+	if (uses_default && by_default < k->copies)
+		bk_log(BK_LOG_WARNING,
+		    "by default, new ledgers get only %d of %d copies; the "
+		    "settings 'ensemble' and 'write-quorum' change that",
+		    by_default, k->copies);
+}
+
+static int
+list_selection(const struct selection *k, const struct rows_style *style)
+{
+	static const struct rows_column columns[] = {
+	    {'l', "ledger", false, false},
+	    {'S', "state", false, false},
+	    {'k', "copies", false, false},
+	    {'L', "length", true, false},
+	    {'n', "name", false, false},
+	};
+	struct rows *out =
+	    rows_open(columns, sizeof(columns) / sizeof(*columns), style);
+
+	for (size_t i = 0; i < k->n; i++) {
+		const struct candidate *c = &k->ledgers[i];
+		const char *name = c->chain_id >= 0 ?
+		    ownership_chain_name(k->runtime, c->chain_id) :
+		    NULL;
+
+		rows_int(out, 'l', c->id);
+		rows_text(out, 'S', bk_ledger_state_name(c->state));
+		rows_int(out, 'k', c->copies);
+		if (c->state == BK_LEDGER_CLOSED)
+			rows_int(out, 'L', c->length);
+		if (name != NULL)
+			rows_text(out, 'n', name);
+		rows_emit(out);
+	}
+	return (rows_close(out, EX_OK));
+}
+
+static int
+raise_selection(const struct selection *k,
+    const struct repair_batch_options *options)
+{
+	int64_t *ids = calloc(k->n, sizeof(*ids));
+	int code;
+
+	if (ids == NULL)
+		return (bk_runtime_fail(BK_ENOMEM, "cannot list the ledgers"));
+	for (size_t i = 0; i < k->n; i++)
+		ids[i] = k->ledgers[i].id;
+	code = repair_batch_run(k->runtime, ids, k->n, options);
+	free(ids);
+	return (code);
+}
+
+static bool
+has_enough_bookies(struct selection *k)
+{
+	size_t running = bk_registry_count(k->runtime->registry);
+
+	if (running >= (size_t)k->copies)
+		return (true);
+	bk_log(BK_LOG_ERROR,
+	    "%d copies need as many bookies, but the cluster has %zu running; "
+	    "start more bookies",
+	    k->copies, running);
+	k->code = EX_UNAVAILABLE;
+	return (false);
+}
+
+int
+copies_raise(struct bk_runtime *s, char *const *operands, int n,
+    const struct repair_batch_options *options,
+    const struct rows_style *dry_run)
+{
+	struct selection k = {.runtime = s,
+	    .copies = options->replicate.copies};
+	bool is_possible = false;
+
+	if (n == 0)
+		select_from(&k, NULL);
+	for (int i = 0; i < n; i++)
+		select_from(&k, operands[i]);
+	if (k.n > 0) {
+		remove_duplicates(&k);
+		is_possible = has_enough_bookies(&k);
+	}
+	if (is_possible)
+		warn_of_new_ledgers(&k);
+	if (dry_run != NULL)
+		note_code(&k, list_selection(&k, dry_run));
+	else if (is_possible)
+		note_code(&k, raise_selection(&k, options));
+	free(k.ledgers);
+	return (k.code);
+}
