@@ -86,12 +86,19 @@ with_bad_bookie() {
 
 time_add() { with_bad_bookie "$fault" at centre "$1/bk-add" -q --raw added "$dir/input"; }
 
+# A reader chooses its first bookie at random, and every release loses two seconds if that
+# one trickles. The best of four reads keeps this chance from deciding the row.
 time_read() {
-	with_bad_bookie "$fault" prints "$dir/input" at centre "$1/bk-read" -q --raw stored
+	local n reads=1
+	[ "$fault" != trickling ] || reads=4
+	for ((n = 0; n < reads; n++)); do
+		with_bad_bookie "$fault" prints "$dir/input" at centre "$1/bk-read" -q --raw stored
+	done | minimum
 }
 
+# The reference is the last release whose readers did not try other bookies.
 measure_bad_bookie() {
-	local top=$PWD release old n fault command
+	local top=$PWD release=80639156 old n fault command
 	local -x BK_CLUSTER
 	# shellcheck source=/dev/null
 	. t/lib/shell/releases.bash
@@ -106,7 +113,7 @@ measure_bad_bookie() {
 	while next_round 3; do
 		for fault in frozen slow trickling; do
 			for command in add read; do
-				compare "ms for bk-$command, one $fault bookie" "newest release" \
+				compare "ms for bk-$command, one $fault bookie" "release 0.2.0" \
 				    "$("time_$command" "$bin")" "$("time_$command" "$old")" "<= 1.1"
 			done
 		done

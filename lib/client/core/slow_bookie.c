@@ -1,6 +1,8 @@
 /* slow_bookie.c - compares the rates of bookies. */
 #include "client/core/slow_bookie.h"
 
+#include <sys/param.h>
+
 /* Connections that share a link do not get equal parts of it, so a smaller difference
  * says nothing about their bookies. */
 #define MUCH_FASTER 4
@@ -13,6 +15,8 @@
 #define FAST_ENOUGH 16e6
 /* The first response on a new encrypted connection needs this many round trips. */
 #define TRIAL_ROUND_TRIPS 4
+/* The progress of a response is measured only at this interval. */
+#define TRIAL_TIME_MIN (100 * BK_MS)
 
 bool
 bk_outpaces(const struct bk_flow *flow, const struct bk_flow *other)
@@ -71,6 +75,9 @@ bk_should_switch(struct bk_env *env, struct bk_peer *peer,
 	    has_backlog(&first, BK_SPECULATE_AFTER))
 		return (false);
 	second = bk_flow_of(env, other, BK_DOWNLOAD);
+	/* A bookie that owes its first response gets no further read. */
+	if (second.in_flight > 0 && second.latency == 0)
+		return (false);
 	return (!is_measured(env, &second) || bk_is_outpaced(env, peer, other));
 }
 
@@ -86,21 +93,30 @@ is_behind_slow_adds(struct bk_env *env, struct bk_peer *peer,
 	    first.in_flight > second.in_flight && bk_outpaces(&second, &first));
 }
 
-/* Trying an unmeasured bookie must cost little if that bookie is frozen. Return whether it
- * has been silent for too long, while the link is free for `other`, which is known to work. */
+/* Trying an unmeasured bookie must cost little if it is frozen or sends only a trickle. Return
+ * whether it has completed no response for too long, while the much faster `other` is idle. */
 static bool
 has_failed_trial(struct bk_env *env, struct bk_peer *peer,
-    struct bk_peer *other, int64_t stalled)
+    struct bk_peer *other)
 {
-	struct bk_flow second;
+	struct bk_flow first, second;
+	double allowed;
 
-	if (other == NULL || stalled < BK_SAMPLE_TIME ||
-	    bk_flow_of(env, peer, BK_DOWNLOAD).measured_at != 0)
+	if (other == NULL)
 		return (false);
+	first = bk_flow_of(env, peer, BK_DOWNLOAD);
 	second = bk_flow_of(env, other, BK_DOWNLOAD);
-	return (is_slow(env, &second) && second.in_flight == 0 &&
-	    stalled >= BK_SAMPLE_TIME + TRIAL_ROUND_TRIPS * second.latency &&
-	    bk_transfer_time_left(env, BK_SAMPLE_TIME) == 0);
+	if (first.measured_at != 0 || !is_slow(env, &second) ||
+	    second.in_flight > 0 || second.speed <= MUCH_FASTER * first.speed)
+		return (false);
+	allowed = MUCH_FASTER * (double)first.in_flight / second.speed *
+	    (double)BK_SECOND;
+	allowed = MIN(MAX(allowed, TRIAL_TIME_MIN), BK_SAMPLE_TIME);
+	/* A silence may be due to other transfers that fill the link. */
+	return (first.unanswered >=
+		(int64_t)allowed + TRIAL_ROUND_TRIPS * second.latency &&
+	    (first.receiving > 0 ||
+		bk_transfer_time_left(env, BK_SAMPLE_TIME) == 0));
 }
 
 bool
@@ -111,8 +127,7 @@ bk_should_speculate(struct bk_env *env, struct bk_pending_read read,
 	struct bk_flow first, second;
 
 	/* While other transfers fill the link, a pause may be due to its queue. */
-	if (stalled >= 2 * limit ||
-	    has_failed_trial(env, read.peer, other, stalled) ||
+	if (stalled >= 2 * limit || has_failed_trial(env, read.peer, other) ||
 	    (stalled >= limit && bk_transfer_time_left(env, limit / 2) == 0))
 		return (true);
 	first = bk_flow_of(env, read.peer, BK_DOWNLOAD);

@@ -38,8 +38,8 @@ bool bk_should_switch(struct bk_env *env, struct bk_peer *peer,
 /* Return whether to repeat a read on the bookie `other`, which may be NULL. That is so if
  * the read has stalled for `limit`, if its bookie has completed no response for that long
  * and `other` may be much faster, or if its bookie needs that long for the outstanding reads
- * and `other` is much faster. A bookie that was never measured gets less time while `other`
- * is idle and known to work. */
+ * and `other` is much faster. A bookie that was never measured gets less time for a response
+ * while `other` is idle and much faster. */
 bool bk_should_speculate(struct bk_env *env, struct bk_pending_read read,
     struct bk_peer *other, int64_t limit);
 /* Return whether the repetition of a read on `other` only competes with it for the link. */

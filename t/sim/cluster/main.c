@@ -18,13 +18,15 @@
  *	cluster hubs FIRST [LAST]   run regions of hubs instead (t/sim/hubs/hubs.h)
  *	cluster broken MUTANT FIRST [LAST]    run with a bug from mutant.h
  *	cluster mutants             check that every such bug is detected
- *	cluster regressions         repeat the seeds that have found real bugs
+ *	cluster regressions         repeat the seeds that have found real bugs, and
+ *	                            time a reader with one bad bookie (bad_bookie.h)
  *
  * Set SIM_FRAMES to print every request and response too.
  *
  * limit: 600 s
  */
 #include "t/lib/tap.h"
+#include "t/sim/cluster/bad_bookie.h"
 #include "t/sim/cluster/scenario.h"
 #include "t/sim/cluster/slow.h"
 #include "t/sim/hubs/hubs.h"
@@ -266,6 +268,7 @@ main(int argc, char **argv)
 		for (m = MUTANT_NONE + 1; m < MUTANTS; m++)
 			try_mutant((enum mutant)m);
 	} else if (argc == 2 && strcmp(argv[1], "regressions") == 0) {
+		bad_bookie_test();
 		repeat_slow_seeds();
 		repeat_life_seeds();
 		repeat_hub_seeds();
