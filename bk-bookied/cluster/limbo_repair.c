@@ -46,8 +46,9 @@ struct limbo_repair {
 	/* bk_underrep_open() has succeeded, so ledgers can be marked as
 	 * under-replicated. */
 	bool can_mark;
-	size_t repaired; /* Ledgers that left limbo in this pass. */
-	unsigned nreads; /* Reads since the fiber last waited. */
+	struct own_ids own; /* Valid during a pass. */
+	size_t repaired;    /* Ledgers that left limbo in this pass. */
+	unsigned nreads;    /* Reads since the fiber last waited. */
 	bool reads_batches;
 	/* The entry to read. A read of batches advances it to the last of the
 	 * consecutive entries that were found intact. */
@@ -194,7 +195,8 @@ check_ledger(struct limbo_repair *s, int64_t id)
 	if (status == BK_OK)
 		status = check_entries(s, id, &m);
 	if (status == BK_OK && m.state == BK_LEDGER_CLOSED &&
-	    !is_discarded(c, id, &m) && store_limbo_end(c->store, id) == 0)
+	    !own_ids_await_rename(&s->own, &m) && !is_discarded(c, id, &m) &&
+	    store_limbo_end(c->store, id) == 0)
 		s->repaired++;
 	bk_ledger_meta_fini(&m);
 	if (status == BK_ENOENTRY &&
@@ -211,7 +213,7 @@ check_ledger(struct limbo_repair *s, int64_t id)
 /* Functions that find the ledgers that have this bookie in an ensemble. */
 
 struct search {
-	struct own_ids own;
+	const struct own_ids *own;
 	int64_t *ids;
 	size_t n, cap;
 };
@@ -221,7 +223,7 @@ note_if_member(void *arg, struct bk_visit *v)
 {
 	struct search *found = arg;
 
-	if (!own_ids_listed(&found->own, v))
+	if (!own_ids_listed(found->own, v))
 		return (BK_OK);
 	if (BK_ARRAY_RESERVE(found->ids, found->cap, found->n + 1) == -1)
 		return (BK_ENOMEM);
@@ -234,17 +236,13 @@ note_if_member(void *arg, struct bk_visit *v)
 static enum bk_status
 narrow_limbo(struct limbo_repair *s)
 {
-	const struct bk_tree *tree = s->config.tree;
-	struct search found = {0};
+	struct search found = {.own = &s->own};
 	enum bk_status status =
-	    own_ids_read(&found.own, tree, s->config.bookie_id);
+	    bk_all_ledgers_visit(s->config.tree, note_if_member, &found);
 
-	if (status == BK_OK)
-		status = bk_all_ledgers_visit(tree, note_if_member, &found);
 	if (status == BK_OK &&
 	    store_limbo_narrow(s->config.store, found.ids, found.n) == 0)
 		limbo_repair_wake(s);
-	own_ids_fini(&found.own);
 	free(found.ids);
 	return (status);
 }
@@ -264,10 +262,14 @@ run_pass(struct limbo_repair *s)
 	if ((all || n > 0) && !s->can_mark)
 		s->can_mark =
 		    (status = bk_underrep_open(s->config.tree)) == BK_OK;
+	if ((all || n > 0) && status == BK_OK)
+		status =
+		    own_ids_read(&s->own, s->config.tree, s->config.bookie_id);
 	if (all && status == BK_OK)
 		status = narrow_limbo(s);
 	for (size_t i = 0; !all && i < n && status == BK_OK; i++)
 		status = check_ledger(s, ids[i]);
+	own_ids_fini(&s->own);
 	free(ids);
 	if (s->repaired > 0 && status != BK_ECANCELED)
 		bk_log(BK_LOG_INFO,

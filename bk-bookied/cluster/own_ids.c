@@ -64,15 +64,22 @@ own_ids_fini(struct own_ids *own)
 {
 	free(own->ids);
 	bk_node_fini(&own->renamed);
+	*own = (struct own_ids){0};
 }
 
 bool
 own_ids_listed(const struct own_ids *own, const struct bk_visit *v)
 {
-	if (v->status != BK_OK)
-		return (true);
-	for (size_t i = 0; i < own->n; i++)
-		if (bk_ledger_meta_has_bookie(&v->meta, own->ids[i]))
+	return (v->status != BK_OK ||
+	    bk_ledger_meta_has_bookie(&v->meta, own->ids[0]) ||
+	    own_ids_await_rename(own, &v->meta));
+}
+
+bool
+own_ids_await_rename(const struct own_ids *own, const struct bk_ledger_meta *m)
+{
+	for (size_t i = 1; i < own->n; i++)
+		if (bk_ledger_meta_has_bookie(m, own->ids[i]))
 			return (true);
 	return (false);
 }

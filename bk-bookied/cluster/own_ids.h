@@ -10,7 +10,7 @@
 #include "meta/store/node.h"
 
 struct own_ids {
-	const char **ids;
+	const char **ids; /* The present id comes first. */
 	size_t n;
 	struct bk_node renamed; /* Holds the text of the former ids. */
 };
@@ -24,5 +24,8 @@ void own_ids_fini(struct own_ids *own);
 /* Return whether a ledger has one of the ids in an ensemble. A ledger whose
  * metadata is corrupt may have, so the result is then true. */
 bool own_ids_listed(const struct own_ids *own, const struct bk_visit *v);
+/* Return whether an interrupted rename has yet to change this ledger. */
+bool own_ids_await_rename(const struct own_ids *own,
+    const struct bk_ledger_meta *m);
 
 #endif

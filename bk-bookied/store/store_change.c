@@ -156,6 +156,26 @@ store_raise_lac(struct store *s, struct ledger *l, int64_t lac)
 
 /* Functions that fence a ledger or store its explicit LAC. */
 
+static enum bk_status
+set_fence(struct store *s, struct ledger *l, uint64_t *position)
+{
+	enum bk_status status;
+
+	if (store_prepare_state(s) == -1)
+		return (store_no_memory(s));
+	*position =
+	    store_append(s, JOURNAL_FENCE, l->id, (struct bk_bytes){0}, true);
+	if (*position == 0) {
+		status = store_append_error(s);
+		return (status == BK_EREADONLY ? BK_EIO : status);
+	}
+	l->fenced = 1;
+	l->changed = (uint32_t)*position;
+	store_save_state(s, l);
+	s->events.ledger_changed(s->arg, l->id, true, false);
+	return (BK_OK);
+}
+
 enum bk_status
 store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
     uint64_t *position)
@@ -176,19 +196,7 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 		*position = store_required_position(s, l);
 		return (BK_OK);
 	}
-	if (store_prepare_state(s) == -1)
-		return (store_no_memory(s));
-	*position = store_append(s, JOURNAL_FENCE, ledger_id,
-	    (struct bk_bytes){0}, true);
-	if (*position == 0) {
-		status = store_append_error(s);
-		return (status == BK_EREADONLY ? BK_EIO : status);
-	}
-	l->fenced = 1;
-	l->changed = (uint32_t)*position;
-	store_save_state(s, l);
-	s->events.ledger_changed(s->arg, ledger_id, true, false);
-	return (BK_OK);
+	return (set_fence(s, l, position));
 }
 
 enum bk_status
@@ -336,8 +344,8 @@ store_discard(struct store *s, int64_t ledger_id)
 }
 
 /* Take a ledger out of limbo. Fence it first, because the bookie may have lost
- * an earlier fence along with the entries. If the ledger has no master key,
- * this bookie holds none of its data, so remove the ledger instead. */
+ * an earlier fence along with the entries. If the ledger has neither a master key
+ * nor entries, this bookie holds none of its data, so remove the ledger instead. */
 int
 store_limbo_end(struct store *s, int64_t ledger_id)
 {
@@ -346,11 +354,9 @@ store_limbo_end(struct store *s, int64_t ledger_id)
 
 	if (l == NULL || l->deleted || !l->limbo)
 		return (0);
-	if (l->key == 0)
+	if (l->key == 0 && l->last_entry < 0)
 		return (store_remove(s, ledger_id) == BK_OK ? 0 : -1);
-	if (!l->fenced &&
-	    store_fence(s, ledger_id,
-		keys_get(ledgers_keys(s->ledgers), l->key), &position) != BK_OK)
+	if (!l->fenced && set_fence(s, l, &position) != BK_OK)
 		return (-1);
 	return (store_set_limbo(s, ledger_id, false));
 }

@@ -231,6 +231,39 @@ test_limbo_without_key(void)
 }
 
 static void
+test_limbo_after_lost_key(void)
+{
+	begin(
+	    "the end of the limbo keeps the entries of a ledger without a key");
+	is_int(st_add(&f, 1, 0), BK_OK, "an entry is stored");
+	is_int(store_set_limbo(f.store, 1, true), 0, "the ledger is in limbo");
+	ledgers_drop_key(f.store->ledgers, ledgers_find(f.store->ledgers, 1));
+	is_int(store_limbo_end(f.store, 1), 0, "the limbo ends");
+	is_int(st_check(&f, 1, 0), BK_OK, "the entry is still stored");
+	ok(st_add(&f, 1, 1) != BK_OK, "the old writer cannot add");
+	st_fini(&f);
+}
+
+static void
+test_unchecked_ledgers(void)
+{
+	static const int64_t ids[] = {1, 3};
+
+	begin("an unchecked ledger is in limbo, and stays so if it is created");
+	store_set_unchecked(f.store, ids, 2);
+	is_int(st_check(&f, 1, 0), BK_EUNKNOWNSTATE, "no entry is denied");
+	is_int(st_add(&f, 1, 0), BK_EIO, "an add is refused");
+	is_int(st_add(&f, 2, 0), BK_OK, "another ledger accepts adds");
+	is_int(st_fence(&f, 3), BK_OK, "a fence creates a ledger");
+	store_set_unchecked(f.store, NULL, 0);
+	is_int(st_check(&f, 1, 0), BK_ENOLEDGER, "a checked ledger is absent");
+	st_reopen(&f);
+	is_int(st_check(&f, 3, 0), BK_EUNKNOWNSTATE,
+	    "the created ledger is still in limbo");
+	st_fini(&f);
+}
+
+static void
 test_undurable_removal(void)
 {
 	begin("a repeated flush keeps a ledger whose removal is not durable");
@@ -284,6 +317,8 @@ main(void)
 	test_malformed();
 	test_failed_journal();
 	test_limbo_without_key();
+	test_limbo_after_lost_key();
+	test_unchecked_ledgers();
 	test_stuck_flush();
 	test_undurable_removal();
 	test_flush_above_mark();
