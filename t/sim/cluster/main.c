@@ -16,6 +16,7 @@
  *	cluster life FIRST [LAST]   run only unattended clusters (t/sim/life/life.h)
  *	cluster slow FIRST [LAST]   run only jobs on slow links (slow.h)
  *	cluster hubs FIRST [LAST]   run regions of hubs instead (t/sim/hubs/hubs.h)
+ *	cluster disks FIRST [LAST]  run lost and restored disks (t/sim/life/disks.h)
  *	cluster broken MUTANT FIRST [LAST]    run with a bug from mutant.h
  *	cluster mutants             check that every such bug is detected
  *	cluster regressions         repeat the seeds that have found real bugs, and
@@ -30,6 +31,7 @@
 #include "t/sim/cluster/scenario.h"
 #include "t/sim/cluster/slow.h"
 #include "t/sim/hubs/hubs.h"
+#include "t/sim/life/disks.h"
 #include "t/sim/life/life.h"
 #include "t/sim/mutant.h"
 
@@ -44,7 +46,17 @@
 /* So many consecutive seeds include every kind of run. */
 #define KIND_PERIOD 8
 
-static bool only_lives, only_slow, only_hubs;
+/* The kinds of run that the first argument can select. */
+static const struct kind {
+	const char *name;
+	uint64_t (*run)(uint64_t seed, bool verbose, char fault[200]);
+} kinds[] = {
+    {"life", life_run},
+    {"slow", slow_run},
+    {"hubs", hubs_run},
+    {"disks", disks_run},
+};
+static const struct kind *only;
 
 void __wrap_heap_trim(void);
 
@@ -70,12 +82,12 @@ number(const char *text)
 static uint64_t
 run_seed(uint64_t seed, bool verbose, char fault[200])
 {
-	if (only_hubs)
-		return (hubs_run(seed, verbose, fault));
-	if (only_slow || mutant_is(MUTANT_TIMEOUT_BY_AGE) ||
-	    (!only_lives && mutant == MUTANT_NONE && seed % KIND_PERIOD == 7))
+	if (only != NULL)
+		return (only->run(seed, verbose, fault));
+	if (mutant_is(MUTANT_TIMEOUT_BY_AGE) ||
+	    (mutant == MUTANT_NONE && seed % KIND_PERIOD == 7))
 		return (slow_run(seed, verbose, fault));
-	if (only_lives || (mutant == MUTANT_NONE && seed % 2 == 1))
+	if (mutant == MUTANT_NONE && seed % 2 == 1)
 		return (life_run(seed, verbose, fault));
 	return (scenario_run(seed, verbose, fault));
 }
@@ -99,11 +111,8 @@ try_seeds(uint64_t first, uint64_t last)
 			continue;
 		failed++;
 		ok(false, "seed %" PRIu64 ": %s", seed, text);
-		printf("# to reproduce: build/t/cluster %s%" PRIu64 "\n",
-		    only_lives    ? "life " :
-			only_slow ? "slow " :
-			only_hubs ? "hubs " :
-				    "",
+		printf("# to reproduce: build/t/cluster %s%s%" PRIu64 "\n",
+		    only != NULL ? only->name : "", only != NULL ? " " : "",
 		    seed);
 	}
 	ok(failed == 0, "no seed from %" PRIu64 " to %" PRIu64 " fails", first,
@@ -250,10 +259,10 @@ main(int argc, char **argv)
 	(void)mallopt(M_MMAP_THRESHOLD, 32 << 20);
 	(void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
 #endif
-	only_lives = argc > 2 && strcmp(argv[1], "life") == 0;
-	only_slow = argc > 2 && strcmp(argv[1], "slow") == 0;
-	only_hubs = argc > 2 && strcmp(argv[1], "hubs") == 0;
-	if (only_lives || only_slow || only_hubs) {
+	for (size_t i = 0; argc > 2 && i < sizeof(kinds) / sizeof(*kinds); i++)
+		if (strcmp(argv[1], kinds[i].name) == 0)
+			only = &kinds[i];
+	if (only != NULL) {
 		argc--;
 		argv++;
 	}
@@ -278,7 +287,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | hubs] [broken MUTANT] FIRST [LAST] | mutants | regressions");
+		    "usage: cluster [life | slow | hubs | disks] [broken MUTANT] FIRST [LAST] | mutants | regressions");
 	}
 	return (tap_done());
 }

@@ -126,7 +126,8 @@ survey_garbage(struct survey *s, const struct machine *b)
 				note(s, b->name, "is in limbo for the open",
 				    ids[i]);
 		} else if (!bk_ledger_meta_needs_bookie(&m, b->name)) {
-			if (state.last_entry >= 0)
+			/* Restored files keep such copies until the operator confirms. */
+			if (state.last_entry >= 0 && b->identity == NULL)
 				note(s, b->name, "keeps a surplus copy of",
 				    ids[i]);
 		} else if (state.in_limbo) {
