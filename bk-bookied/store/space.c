@@ -14,8 +14,10 @@
 #include "bk-bookied/io/dirlock.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
+#include "bk-bookied/journal/segment.h"
 #include "env/env.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -517,6 +519,42 @@ space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
 		*free_bytes += (int64_t)p.avail;
 	}
 	return (0);
+}
+
+static uint64_t
+segment_bytes(const char *dir)
+{
+	DIR *d = opendir(dir);
+	const struct dirent *e;
+	uint64_t bytes = 0, epoch;
+	struct stat st;
+
+	if (d == NULL)
+		return (0);
+	while ((e = readdir(d)) != NULL)
+		if ((segment_is_name(e->d_name, &epoch) ||
+			segment_is_unfinished_name(e->d_name, &epoch)) &&
+		    fstatat(dirfd(d), e->d_name, &st, 0) == 0)
+			bytes += (uint64_t)st.st_size;
+	(void)closedir(d);
+	return (bytes);
+}
+
+uint64_t
+space_shared_journal(const struct space *sp)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = sp->ndata; i < sp->ndirs; i++) {
+		size_t k = 0;
+
+		while (
+		    k < sp->ndata && sp->dirs[k].device != sp->dirs[i].device)
+			k++;
+		if (k < sp->ndata)
+			bytes += segment_bytes(sp->dirs[i].dir);
+	}
+	return (bytes);
 }
 
 void

@@ -80,6 +80,8 @@ int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);
 /* Return how many bytes can be written before the data disks reach the fraction
  * `share` of the usage that makes them full. */
 uint64_t space_below(const struct space *sp, double share);
+/* Return the size of the journal segments that share a file system with the data. */
+uint64_t space_shared_journal(const struct space *sp);
 /* Get the total and free bytes of the journal directory that has the most free
  * space. Both are 0 if no journal directory can be measured. */
 void space_journal_usage(const struct space *sp, int64_t *total,

@@ -1,4 +1,4 @@
-/* store_location.h - identifies the machine and the file systems that hold the entries. */
+/* store_location.h - describes the machine and the file systems that hold the entries. */
 #ifndef BOOKIE_STORE_LOCATION_H
 #define BOOKIE_STORE_LOCATION_H
 
@@ -7,10 +7,15 @@
 struct store;
 
 /*
- * Format the fields " boot=ID device0=N device1=N ..." for the reply to an admin
- * command. ID identifies the running kernel, and each N the file system of a data
- * directory within that kernel. Containers see the same values as their host. The
- * text is empty if the kernel has no id, and omits the devices that do not fit.
+ * Format these fields for the reply to an admin command, each after a space:
+ *
+ * - data_free: the free bytes of the data disks
+ * - data_journal: the bytes that the journal takes on those disks
+ * - boot: the id of the running kernel
+ * - device0, device1, ...: the file system of each data directory within that kernel
+ *
+ * Containers see the same ids as their host. Fields that are unknown or do not fit are
+ * omitted.
  */
 void store_location(const struct store *s, char text[STORE_LOCATION_SIZE]);
 
