@@ -37,6 +37,7 @@ static struct {
 	const char *cookie, *rename;
 	bool read_only, writable, scrub, retire, wait, force, accept_damage;
 	bool yes, dry_run, json;
+	int64_t rate;
 } opt;
 
 static int
@@ -266,7 +267,8 @@ check_rights(struct bk_runtime *s)
 static int
 run(struct bk_runtime *s, const char *id)
 {
-	const struct retire_options retire = {opt.wait, opt.force, opt.dry_run};
+	const struct retire_options retire = {opt.wait, opt.force, opt.dry_run,
+	    opt.rate};
 
 	if ((opt.retire || opt.read_only || opt.writable ||
 		(opt.scrub && opt.dry_run)) &&
@@ -313,6 +315,9 @@ command_bookie(int argc, char **argv)
 		.help = "change the id of a stopped bookie; keep its data"},
 	    {0, "wait", BK_OPT_FLAG, .value = &opt.wait,
 		.help = "with --retire: copy the data now, then stop it"},
+	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
+		.help = "with --wait: copy at most SIZE bytes per second",
+		.added = 4},
 	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
 		.help = "with --retire: even if writers then lack bookies"},
 	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
@@ -351,6 +356,8 @@ command_bookie(int argc, char **argv)
 		bk_usage("'%s' is not a valid bookie id", opt.rename);
 	if (opt.wait && !opt.retire)
 		bk_usage("--wait requires --retire");
+	if (opt.rate > 0 && !opt.wait)
+		bk_usage("--rate requires --retire --wait");
 	if (opt.force && !opt.retire)
 		bk_usage("--force requires --retire");
 	if (!bk_bookie_id_valid(argv[i]))

@@ -32,7 +32,10 @@ struct retirement {
 	struct bk_runtime *runtime;
 	const char *bookie;
 	struct retire_check check;
-	/* When the bookie's retire flag was set. If the stored time changes,
+	int64_t rate, rate_clock;
+	/* The admin flag that keeps new ledgers off the bookie. */
+	unsigned flag;
+	/* When that flag was set. If the stored time changes,
 	 * another process has cleared the flag and set it again. */
 	int64_t flag_set_ms;
 	/* True if the files of a local bookie may be erased instead of moved
@@ -66,21 +69,22 @@ catch_signals(void)
 			(void)sigaction(signals[i], &sa, NULL);
 }
 
-/* Get the time at which the bookie's retire flag was set. Return BK_ENONODE if
+/* Get the time at which the bookie's admin flag was set. Return BK_ENONODE if
  * the flag is not set. */
 static enum bk_status
-read_flag_time(struct bk_runtime *s, const char *bookie, int64_t *set_ms)
+read_flag_time(struct bk_runtime *s, const char *bookie, unsigned flag,
+    int64_t *set_ms)
 {
 	struct bk_node_stat stat = {0};
 	enum bk_status status =
-	    bk_admin_flag_stat(&s->tree, bookie, BK_ADMIN_FLAG_RETIRE, &stat);
+	    bk_admin_flag_stat(&s->tree, bookie, flag, &stat);
 
 	*set_ms = stat.created_ms;
 	return (status);
 }
 
 /* Return whether to abort the retirement. That is necessary if a signal has
- * arrived, if the retire flag cannot be read, or if another process has cleared
+ * arrived, if r->flag cannot be read, or if another process has cleared
  * the flag. A flag that was cleared and then set again counts as cleared. */
 static bool
 must_stop(void *arg)
@@ -91,7 +95,7 @@ must_stop(void *arg)
 
 	if (caught != 0)
 		return (true);
-	status = read_flag_time(r->runtime, r->bookie, &set_ms);
+	status = read_flag_time(r->runtime, r->bookie, r->flag, &set_ms);
 	if (status != BK_OK && status != BK_ENONODE) {
 		(void)bk_runtime_fail(status, "bookie %s", r->bookie);
 		return (true);
@@ -140,6 +144,7 @@ move_ledgers(struct retirement *r)
 		    .check = {.avoid = &r->bookie, .navoid = 1},
 		    .grace = LEDGER_REPAIR_GRACE,
 		    .lock_wait = 2 * LEDGER_REPAIR_GRACE,
+		    .rate = r->rate,
 		},
 	    .jobs = JOBS,
 	    .target = r->bookie,
@@ -259,20 +264,27 @@ replace_local(struct retirement *r)
 	return (code);
 }
 
+static void
+report_cancelled(const char *bookie)
+{
+	bk_log(BK_LOG_WARNING,
+	    "bookie %s: retirement cancelled; the bookie stays in the cluster",
+	    bookie);
+}
+
 enum bk_status
 retire_cancel(struct bk_runtime *s, const char *bookie)
 {
 	int64_t set_ms;
-	enum bk_status status = read_flag_time(s, bookie, &set_ms);
+	enum bk_status status =
+	    read_flag_time(s, bookie, BK_ADMIN_FLAG_RETIRE, &set_ms);
 
 	if (status != BK_OK)
 		return (status == BK_ENONODE ? BK_OK : status);
 	status = admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, false);
 	if (status != BK_OK)
 		return (status);
-	bk_log(BK_LOG_WARNING,
-	    "bookie %s: retirement cancelled; the bookie stays in the cluster",
-	    bookie);
+	report_cancelled(bookie);
 	/* If the bookie is down, leave its ledgers marked as under-replicated,
 	 * because they still need repair. */
 	if (bk_registry_find(s->registry, bookie) == NULL)
@@ -280,19 +292,19 @@ retire_cancel(struct bk_runtime *s, const char *bookie)
 	return (repair_state_unmark(s, bookie, set_ms));
 }
 
-/* Begin the retirement: make the bookie read-only, and mark its ledgers as
- * under-replicated. */
+/* Make the bookie read-only with this admin flag. With the retire flag, also mark its
+ * ledgers as under-replicated. */
 static int
-begin(struct retirement *r)
+begin(struct retirement *r, unsigned flag)
 {
 	struct bk_runtime *s = r->runtime;
 	bool is_running = bk_registry_find(s->registry, r->bookie) != NULL;
-	enum bk_status status =
-	    admin_flags_set(s, r->bookie, BK_ADMIN_FLAG_RETIRE, true);
+	enum bk_status status = admin_flags_set(s, r->bookie, flag, true);
 	int code;
 
+	r->flag = flag;
 	if (status == BK_OK)
-		status = read_flag_time(s, r->bookie, &r->flag_set_ms);
+		status = read_flag_time(s, r->bookie, r->flag, &r->flag_set_ms);
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "bookie %s", r->bookie));
 	if (is_running && !admin_await_mode(s, r->bookie, true)) {
@@ -303,14 +315,38 @@ begin(struct retirement *r)
 		return (EX_UNAVAILABLE);
 	}
 	/* Check again that the cluster can do without this bookie, now that its
-	 * retire flag is set. If two bookies begin to retire at the same time,
+	 * flag is set. If two bookies begin to retire at the same time,
 	 * the first check for each bookie assumes that the other bookie
 	 * stays. */
 	if ((code = retire_check(s, &r->check)) != EX_OK)
 		return (code);
-	if ((status = mark_all(s, r->bookie)) != BK_OK)
+	if (flag == BK_ADMIN_FLAG_RETIRE &&
+	    (status = mark_all(s, r->bookie)) != BK_OK)
 		return (bk_runtime_fail(status, "bookie %s", r->bookie));
 	return (must_stop(r) ? EX_TEMPFAIL : EX_OK);
+}
+
+/* Move the ledgers before the repair services learn of the retirement, and then set the
+ * retire flag. `flags` are the admin flags that the bookie had before. */
+static int
+begin_with_limit(struct retirement *r, unsigned flags)
+{
+	int code = begin(r, BK_ADMIN_FLAG_READ_ONLY);
+	enum bk_status status = BK_OK;
+
+	if (code == EX_OK)
+		code = move_ledgers(r);
+	if (code == EX_OK)
+		code = begin(r, BK_ADMIN_FLAG_RETIRE);
+	if (flags == 0 && !r->flag_cleared)
+		status = admin_flags_set(r->runtime, r->bookie,
+		    BK_ADMIN_FLAG_READ_ONLY, false);
+	if (status != BK_OK)
+		return (bk_runtime_fail(status, "bookie %s", r->bookie));
+	if (code != EX_OK && r->flag != BK_ADMIN_FLAG_RETIRE &&
+	    !r->flag_cleared)
+		report_cancelled(r->bookie);
+	return (code);
 }
 
 /* Cancel the retirement after a failure. `flags` are the admin flags that the
@@ -336,7 +372,8 @@ retire_bookie(struct bk_runtime *s, const char *bookie,
 {
 	struct retirement r = {.runtime = s,
 	    .bookie = bookie,
-	    .check = {bookie, o->force, BK_LOG_ERROR}};
+	    .check = {bookie, o->force, BK_LOG_ERROR},
+	    .rate = o->rate};
 	enum bk_status status;
 	unsigned flags;
 	int code;
@@ -351,7 +388,10 @@ retire_bookie(struct bk_runtime *s, const char *bookie,
 	if ((status = admin_flags_read(s, bookie, &flags)) != BK_OK)
 		return (bk_runtime_fail(status, "bookie %s", bookie));
 	catch_signals();
-	if ((code = begin(&r)) == EX_OK && o->wait)
+	code = o->rate > 0 && (flags & BK_ADMIN_FLAG_RETIRE) == 0 ?
+	    begin_with_limit(&r, flags) :
+	    begin(&r, BK_ADMIN_FLAG_RETIRE);
+	if (code == EX_OK && o->wait)
 		code = move_ledgers(&r);
 	if (code == EX_OK && o->wait)
 		code = retire_is_local(s, bookie) ? replace_local(&r) :

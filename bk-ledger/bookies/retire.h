@@ -12,12 +12,17 @@ struct retire_options {
 	 * ledgers whose metadata may have been lost. */
 	bool force;
 	bool dry_run; /* Only print the ledgers that depend on the bookie. */
+	/* With `wait`: the bytes to copy per second in total; 0 for no limit. */
+	int64_t rate;
 };
 
 /*
  * Set the retire flag, which makes the bookie read-only, and mark all its
  * ledgers as under-replicated so that the repair services move them. Return an
  * exit status.
+ *
+ * The repair services would ignore a rate limit. With one, the bookie is therefore only
+ * read-only while this process moves the ledgers, and gets the retire flag afterwards.
  *
  * If the cluster cannot do without the bookie, change nothing. If this call
  * sets the flag and then fails to move the ledgers, or a signal interrupts it,
