@@ -7,6 +7,7 @@
 #ifndef LEDGER_COMMAND_H
 #define LEDGER_COMMAND_H
 
+int command_balance(int argc, char **argv);
 int command_bookie(int argc, char **argv);
 int command_bookies(int argc, char **argv);
 int command_check(int argc, char **argv);

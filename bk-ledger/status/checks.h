@@ -29,6 +29,9 @@ enum bk_status check_bookies(struct survey *v);
 enum bk_status check_disk(struct survey *v);
 enum bk_status check_collection(struct survey *v);
 
+/* Note uneven disks that moving ledgers would relieve (balance_check.c). */
+enum bk_status check_balance(struct survey *v);
+
 /* Note the time limits that a jump of the clock holds back (expiry_check.c). */
 enum bk_status check_expiry(struct survey *v);
 

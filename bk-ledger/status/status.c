@@ -193,7 +193,7 @@ check_cluster(struct survey *v)
 	static enum bk_status (*const steps[])(struct survey *) = {check_access,
 	    check_zookeeper, check_own_certificate, read_cluster, check_bookies,
 	    check_disk, check_services_and_replicas, check_collection,
-	    check_expiry, check_store};
+	    check_balance, check_expiry, check_store};
 	struct bk_runtime *s = v->runtime;
 	enum bk_status status = BK_OK;
 

@@ -1,16 +1,16 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Helpers for a bookie on a small disk that a test can fill. Load after common.
 
-# small_disk SIZE: mounts a file system of that size on b1 in a private mount
-# namespace, in which all later bookies run. The test reaches the file system
-# through the path $disk. Compression is turned off, so that the disk fills at the
-# rate of the input.
+# small_disk SIZE [FOLDER...]: mounts a file system of that size on b1, and one on each
+# FOLDER, in a private mount namespace, in which all later bookies run. The test reaches
+# the first file system through the path $disk. Compression is turned off, so that the
+# disk fills at the rate of the input.
 small_disk() {
-	mkdir -p b1 bin "$XDG_CONFIG_HOME/bk"
+	mkdir -p b1 "${@:2}" bin "$XDG_CONFIG_HOME/bk"
 	echo 'compression none' >>"$XDG_CONFIG_HOME/bk/config"
 	start disk unshare --user --map-root-user --mount sh -c \
-	    "mount -t tmpfs -o size=$1 none b1 && echo mounted &&
-	    exec tail -f /dev/null"
+	    "for d in b1 ${*:2}; do mount -t tmpfs -o size=$1 none \$d || exit; done
+	    echo mounted && exec tail -f /dev/null"
 	wait_until 60 grep -qx mounted disk.out
 	cat >bin/bk-bookied <<-END
 		#!/bin/sh

@@ -1,0 +1,117 @@
+/* report.c - the wording of the summaries, which -q suppresses. */
+#include "bk-ledger/balance/report.h"
+
+#include "base/log.h"
+#include "config/opt/opt.h"
+
+static const char *const reasons[BALANCE_NO_OBSTACLE] = {
+    [BALANCE_NO_DATA] = "too little of its data is in closed ledgers whose "
+			"bookies are all up and have all copies",
+    [BALANCE_READ_ONLY] = "the bookies on the emptier disks are read-only",
+    [BALANCE_HAS_COPY] = "the writable bookies on the emptier disks already "
+			 "store its ledgers; add a bookie",
+    [BALANCE_SPREAD] = "a move would leave the copies of a ledger in fewer "
+		       "racks, machines or disks; add a bookie in its rack",
+    [BALANCE_TOO_LARGE] = "its ledgers are so large that a move would only "
+			  "reverse the difference",
+    [BALANCE_NO_ROOM] = "the emptier disks have no room for its ledgers; add "
+			"a bookie",
+};
+
+static enum bk_severity
+summary_severity(void)
+{
+	return (bk_log_shows(BK_LOG_WARNING) ? BK_LOG_NOTICE : BK_LOG_INFO);
+}
+
+void
+balance_report_excuses(const struct balance_survey *v)
+{
+	for (size_t i = 0; i < v->model.nbookies; i++) {
+		const struct surveyed_bookie *b = &v->bookies[i];
+
+		/* A local bookie that has never run has no disk yet. */
+		if (b->excuse != NULL &&
+		    (b->item->has_cookie || b->item->registered))
+			bk_log(BK_LOG_WARNING,
+			    "bookie %s: is left out of the balancing, because "
+			    "it %s",
+			    b->item->id, b->excuse);
+	}
+}
+
+/* Return the bookie with the most data on this disk. */
+static const char *
+name_disk(const struct balance_survey *v, size_t disk)
+{
+	const struct surveyed_bookie *best = NULL;
+
+	for (size_t i = 0; i < v->model.nbookies; i++)
+		if (v->model.bookies[i].domain[BALANCE_DISK] == disk &&
+		    (best == NULL || v->bookies[i].assigned > best->assigned))
+			best = &v->bookies[i];
+	return (best != NULL ? best->item->id : "");
+}
+
+static void
+report_obstacle(const struct balance_survey *v, const struct balance_plan *plan)
+{
+	if (reasons[plan->obstacle] != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: its disk stays %.0f%% full, because %s",
+		    name_disk(v, plan->after.fullest), plan->after.high,
+		    reasons[plan->obstacle]);
+}
+
+static void
+report_no_moves(const struct balance_survey *v, const struct balance_plan *plan)
+{
+	if (plan->obstacle == BALANCE_ONE_DISK)
+		bk_log(summary_severity(), "nothing to move: %s",
+		    plan->before.fullest == SIZE_MAX ?
+			"no bookie is available" :
+			"the available bookies are all on one file system");
+	else
+		bk_log(summary_severity(),
+		    "nothing to move: the disks are %.0f%% to %.0f%% full, %s",
+		    plan->before.low, plan->before.high,
+		    plan->obstacle == BALANCE_EVEN ? "which is even enough" :
+						     "but no move would help");
+	report_obstacle(v, plan);
+}
+
+void
+balance_report_plan(const struct balance_survey *v,
+    const struct balance_plan *plan, bool is_dry_run)
+{
+	char size[16];
+
+	if (plan->nmoves == 0) {
+		report_no_moves(v, plan);
+		return;
+	}
+	bk_human_size(plan->bytes, size);
+	bk_log(summary_severity(),
+	    "the disks are %.0f%% to %.0f%% full; %s %zu copies of ledgers (%s) "
+	    "to reach %.0f%% to %.0f%%",
+	    plan->before.low, plan->before.high,
+	    is_dry_run ? "would move" : "moving", plan->nmoves, size,
+	    plan->after.low, plan->after.high);
+	if (is_dry_run)
+		report_obstacle(v, plan);
+}
+
+void
+balance_report_outcome(const struct balance_survey *v,
+    const struct balance_plan *next, const struct balance_outcome *outcome)
+{
+	char size[16];
+
+	bk_human_size(outcome->bytes, size);
+	bk_log(summary_severity(),
+	    "moved %zu copies of ledgers (%s); the disks are %.0f%% to %.0f%% "
+	    "full",
+	    outcome->moved, size, next->before.low, next->before.high);
+	if (next->nmoves == 0 && outcome->postponed == 0)
+		report_obstacle(v, next);
+}

@@ -1,0 +1,17 @@
+/* report.h - tells the user on standard error what balancing does, and why it stops. */
+#ifndef LEDGER_BALANCE_REPORT_H
+#define LEDGER_BALANCE_REPORT_H
+
+#include "bk-ledger/balance/moves.h"
+
+/* Warn about each bookie that takes no part. */
+void balance_report_excuses(const struct balance_survey *v);
+/* Summarize a plan, or say why it is empty. A dry run also says why the disks would stay
+ * uneven. */
+void balance_report_plan(const struct balance_survey *v,
+    const struct balance_plan *plan, bool is_dry_run);
+/* Summarize the moves that were made. `v` and `next` describe the cluster afterwards. */
+void balance_report_outcome(const struct balance_survey *v,
+    const struct balance_plan *next, const struct balance_outcome *outcome);
+
+#endif

@@ -1,0 +1,271 @@
+#!/usr/bin/env bats
+# "bk-ledger balance" on bookies that each have a small file system.
+# stores: local
+# limit: 240 s
+
+# shellcheck disable=SC2004,SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+load ../../lib/shell/disks
+
+setup() {
+	enter_own_folder
+	new_cluster
+	small_disk 64m b2 b3 b4 b5 b6
+}
+
+id_of() {
+	echo "127.0.0.1:${port[$1]}"
+}
+
+# used FOLDER: prints the percentage of the folder's file system that is in use.
+used() {
+	stat -f -c '%b %a' "$disk/../$1" | awk '{ print int(100 - 100 * $2 / $1) }'
+}
+
+# within POINTS FOLDER...: the usage of the file systems differs by at most POINTS.
+within() {
+	local name
+	for name in "${@:2}"; do
+		used "$name"
+	done | sort -n | tee /dev/stderr |
+	    awk -v most="$1" 'NR == 1 { low = $1 } END { exit $1 - low > most }'
+}
+
+# add N SIZE OPTION...: appends N ledgers of random data to "log" and to the file "data".
+add() {
+	local i
+	for ((i = 0; i < $1; i++)); do
+		head -c "$2" /dev/urandom | tee -a data | bk-add -q --raw "${@:3}" log
+	done
+}
+
+# Starts b1 with 24 ledgers of 1 MiB, and an empty b2.
+one_full_one_empty() {
+	start_bookie b1
+	add 24 1M -E 1 -W 1 -A 1
+	start_bookie b2 "$@"
+}
+
+count_on() {
+	bk-ledger bookie --retire -n "$(id_of "$1")" 2>/dev/null | wc -l
+}
+
+has_ledgers() {
+	[ "$(count_on "$1")" -ge "$2" ]
+}
+
+is_intact() {
+	bk-read --raw log | cmp - data
+	bk-ledger check --deep
+}
+
+moves_nothing() {
+	bk-ledger dump | grep ^ledger >before
+	run -0 bk-ledger balance
+	[[ $output == *"nothing to move: "*"$1"* ]]
+	bk-ledger dump | grep ^ledger | cmp - before
+	run bk-ledger status
+	[[ $output != *balance* ]]
+}
+
+# bats test_tags=slow
+@test "three empty bookies relieve three that are 77% full, and a second run moves nothing" {
+	start_bookies 3
+	while [ "$(used b1)" -lt 77 ]; do
+		add 1 1M -E 3 -W 3 -A 3
+	done
+	for name in b4 b5 b6; do
+		start_bookie "$name"
+	done
+	run bk-ledger status
+	grep "^disk	ok	.*'bk-ledger balance' would relieve" <<<"$output"
+	before=$status
+
+	bk-ledger balance -n >plan
+	[ "$(count_on b4)" -eq 0 ]
+	bk-ledger balance -v 2>moved
+	[ "$(grep -c 'moved from bookie' moved)" -eq "$(wc -l <plan)" ]
+	within 10 b{1..6}
+	is_intact
+	moves_nothing 'even enough'
+	[ "$status" -eq "$before" ]
+}
+
+# bats test_tags=quick
+@test "bookies on one file system count as one" {
+	start_bookie b1
+	add 12 2M -E 1 -W 1 -A 1
+	mkdir "$disk/more" "$disk/../b2/more"
+	ln -s b1/more beside
+	start_bookie beside
+	moves_nothing 'all on one file system'
+
+	ln -s b2/more twin
+	start_bookie b2
+	start_bookie twin
+	run -0 --separate-stderr bk-ledger balance -n -o '%f %t\n'
+	[ "${#lines[@]}" -eq 6 ]
+	[[ $output != *"$(id_of beside)"* ]]
+	[[ $output == *"$(id_of b2)"* && $output == *"$(id_of twin)"* ]]
+}
+
+@test "a killed run is completed by the next, which frees the space and moves no more" {
+	one_full_one_empty
+	start first bk-ledger balance --rate 2M
+	wait_until 60 has_ledgers b2 3
+	stop first KILL
+	is_intact
+	bk-ledger balance
+	[ "$(count_on b1)" -eq 12 ]
+	[ "$(du -sm "$disk/data" | cut -f 1)" -le 15 ]
+	is_intact
+	moves_nothing 'even enough'
+}
+
+@test "space that is not freed yet causes no further moves, and a later run frees it" {
+	one_full_one_empty
+	bk-ledger compact --pause 1h --bookie "$(id_of b1)"
+	bk-ledger bookie --read-only "$(id_of b1)"
+	run -0 bk-ledger balance
+	[[ $output == *"while its compaction is paused"* ]]
+	[ "$(du -sm "$disk/data" | cut -f 1)" -ge 24 ]
+	prints_nothing bk-ledger balance -qn
+	bk-ledger compact --pause 0 --bookie "$(id_of b1)"
+	moves_nothing 'even enough'
+	[ "$(du -sm "$disk/data" | cut -f 1)" -le 15 ]
+}
+
+@test "of two runs at once, one waits and moves nothing; SIGUSR1 shows the progress" {
+	one_full_one_empty
+	start first bk-ledger balance --rate 4M
+	wait_until 60 has_ledgers b2 1
+	kill -STOP "${pid[b2]}"
+	kill -USR1 "${pid[first]}"
+	start second bk-ledger balance
+	wait_until 60 grep -q 'waiting for .* which is balancing' second.log
+	kill -CONT "${pid[b2]}"
+	await first
+	[ "$status" -eq 0 ]
+	grep 'of 12 copies moved' first.log
+	await second
+	grep 'nothing to move' second.log
+	[ "$(count_on b1)" -eq 12 ]
+}
+
+@test "a full bookie becomes writable, and ledgers can move back to it" {
+	one_full_one_empty
+	fill_disk
+	wait_until 60 eval "bk-ledger bookies | grep -q read-only"
+	bk-ledger balance
+	[ "$(count_on b1)" -eq 0 ]
+	wait_until 60 eval "! bk-ledger bookies | grep -q read-only"
+	moves_nothing 'too little of its data is in closed ledgers'
+	rm "$disk/fill"
+	bk-ledger balance
+	has_ledgers b1 11
+	bk-ledger compact
+	is_intact
+	bk-ledger status
+}
+
+@test "no ledger moves to a read-only bookie, or into the rack of its other copy" {
+	start_bookie b1 --rack east
+	start_bookie b2 --rack west
+	add 12 2M -E 2 -W 2 -A 2
+	start_bookie b3 --rack west
+	bk-ledger bookie --read-only "$(id_of b3)"
+	moves_nothing 'the bookies on the emptier disks are read-only'
+	bk-ledger bookie --writable "$(id_of b3)"
+	bk-ledger balance
+	[ "$(count_on b1) $(count_on b2) $(count_on b3)" = '12 6 6' ]
+	moves_nothing 'fewer racks'
+}
+
+@test "ledgers that are deleted or lose a bookie during a run are skipped" {
+	one_full_one_empty
+	mapfile -t ids < <(bk-ledger balance -qn -o '%l\n')
+	start run bk-ledger balance --rate 2M
+	wait_until 60 has_ledgers b2 1
+	bk-ledger delete -y --force "${ids[4]}"
+	wait_until 60 has_ledgers b2 5
+	stop b2 KILL
+	await run
+	[ "$status" -eq 75 ]
+	[ "$(grep -c 'skipping the moves that need it' run.log)" -eq 1 ]
+	run -1 grep "ledger ${ids[4]}\\b" run.log
+	start_bookie b2
+	bk-ledger balance
+	bk-ledger check --deep
+	moves_nothing 'even enough'
+}
+
+@test "striped, encrypted, password-protected and hub ledgers move under a reader" {
+	start_bookies 3
+	echo secret >password
+	bk-ledger keygen key
+	seq 100000 >numbers
+	bk-add -q -E 3 -W 2 -A 2 striped <numbers
+	bk-add -q --seal key sealed <numbers
+	bk-add -q --password-file password guarded <numbers
+	start_hub h1
+	hub-sub -q -s me -c 0 topic
+	head -n 1000 numbers | hub-pub topic
+	stop h1
+	add 1 12M -E 2 -W 2 -A 2 --window 100
+	mkfifo pipe
+	start reader sh -c 'exec bk-read --raw log >pipe'
+	exec 7<pipe
+	dd bs=1 count=1 <&7 >got
+	for name in b1 b2 b3; do
+		head -c 30M /dev/zero >"$disk/../$name/fill"
+	done
+	for name in b4 b5 b6; do
+		start_bookie "$name"
+	done
+
+	bk-ledger balance
+	[ "$(count_on b1) $(count_on b2) $(count_on b3)" = '0 0 0' ]
+	cat <&7 >>got
+	cmp got data
+	for name in b1 b2 b3; do
+		stop "$name"
+	done
+	is_intact
+	bk-read striped | cmp - numbers
+	bk-read --seal key sealed | cmp - numbers
+	bk-read --password-file password guarded | cmp - numbers
+	start_hub h1
+	hub-sub -q -s me -c 1000 topic | cmp - <(head -n 1000 numbers)
+}
+
+@test "the plan counts compressed sizes" {
+	start_bookie b1
+	add 12 2M -E 1 -W 1 -A 1
+	start_bookie b2
+	rm "$XDG_CONFIG_HOME/bk/config"
+	bk-ledger bookie --read-only "$(id_of b1)"
+	yes | head -c 100M | bk-add -q --raw -E 1 -W 1 -A 1 repeats
+	stop b2
+	start_bookie b2
+	bk-ledger balance
+	[ "$(count_on b1)" -le 7 ]
+}
+
+# Timing can only make the commands slower.
+@test "--rate limits all jobs together, and also a retirement beside the repair service" {
+	one_full_one_empty
+	SECONDS=0
+	bk-ledger balance --rate 2M
+	[ "$SECONDS" -ge 5 ]
+
+	start repair bk-ledger replicate --follow
+	start retire bk-ledger bookie --retire --wait --rate 100K "$(id_of b1)"
+	wait_until 60 eval "bk-ledger bookies | grep -q read-only"
+	stop retire
+	wait_until 60 eval "! bk-ledger bookies | grep -q read-only"
+	SECONDS=0
+	bk-ledger bookie --retire --wait --rate 2M "$(id_of b1)"
+	[ "$SECONDS" -ge 5 ]
+	[ "$(bk-ledger bookies | wc -l)" -eq 1 ]
+	is_intact
+}
