@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* The former generation has the record of this id, which no bookie can have. */
 #define FORMER_ID "%s~former"
@@ -148,16 +149,22 @@ generation_set_aside(const struct bk_tree *tree, const char *bookie_id)
 }
 
 enum bk_status
-generation_read_former(const struct bk_tree *tree, const char *bookie_id,
-    uint64_t *number)
+generation_read_floor(const struct bk_tree *tree, const char *bookie_id,
+    uint64_t *floor)
 {
-	char former[BK_PATH_MAX + 1];
+	char former[BK_PATH_MAX + 1], path[BK_PATH_MAX + 1];
+	struct bk_node_stat stat = {0};
 	struct generation g;
 	enum bk_status status;
 
+	generation_path(tree, bookie_id, path);
+	status = check(bookie_id,
+	    bk_node_exists(tree->meta, path, BK_NO_WATCH, &stat));
+	if (status != BK_OK)
+		return (status);
 	(void)snprintf(former, sizeof(former), FORMER_ID, bookie_id);
 	status = generation_read(tree, former, &g);
-	*number = g.number;
+	*floor = MAX(g.number, (uint64_t)MAX(stat.modified_ms, 0));
 	return (status);
 }
 

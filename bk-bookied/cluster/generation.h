@@ -49,9 +49,11 @@ enum bk_status generation_read(const struct bk_tree *tree,
  * id's former one, which the new bookie must exceed. */
 enum bk_status generation_set_aside(const struct bk_tree *tree,
     const char *bookie_id);
-/* Read the id's former generation, which is 0 if there is none. */
-enum bk_status generation_read_former(const struct bk_tree *tree,
-    const char *bookie_id, uint64_t *number);
+/* Read the number that the first generation of this id must exceed, even if the
+ * bookie's clock is behind. That is the former generation, which may have been lost,
+ * and at least the metadata store's time when the record was last written. */
+enum bk_status generation_read_floor(const struct bk_tree *tree,
+    const char *bookie_id, uint64_t *floor);
 void generation_remove_former(const struct bk_tree *tree,
     const char *bookie_id);
 /* Move the record of a renamed bookie to its new id, unless that was done. */

@@ -107,15 +107,14 @@ examine_batch(struct limbo_search *s)
 	return (BK_OK);
 }
 
-/* Start a generation that also outdates the files of the id's previous bookie,
- * whose clock may have been ahead. */
+/* Start a generation that also outdates the files of the id's previous bookie. */
 static enum bk_status
 start_generation(struct limbo_search *s)
 {
 	const struct limbo_search_config *c = &s->config;
-	uint64_t former;
+	uint64_t floor;
 	enum bk_status status =
-	    generation_read_former(c->tree, c->bookie_id, &former);
+	    generation_read_floor(c->tree, c->bookie_id, &floor);
 
 	if (status != BK_OK)
 		return (status);
@@ -129,10 +128,10 @@ start_generation(struct limbo_search *s)
 				 "directories are up to date" :
 				 "the directories are new");
 	store_advance(c->store,
-	    generation_after(MAX(former, store_generation(c->store))));
+	    generation_after(MAX(floor, store_generation(c->store))));
 	ids_fini(&s->unchecked);
 	/* The lock repeats a failed write by itself. */
-	if (id_lock_flush(c->id_lock) == BK_OK && former != 0)
+	if (id_lock_flush(c->id_lock) == BK_OK)
 		generation_remove_former(c->tree, c->bookie_id);
 	return (BK_OK);
 }
