@@ -37,8 +37,11 @@ struct job {
 struct batch {
 	struct bk_runtime *runtime;
 	const struct repair_batch_options *options;
-	const int64_t *ids;
 	size_t n;
+	/* The ledgers that the first pass has left to the second. */
+	int64_t *postponed;
+	size_t npostponed;
+	bool is_first_pass, is_aborted, has_warned;
 	/* Array with one element per concurrent repair (options->jobs). */
 	struct job *jobs;
 	struct bk_progress *progress;
@@ -123,7 +126,7 @@ run_job(void *arg)
 
 	j->status = ledger_repair_run(&m->runtime->client, j->ledger_id,
 	    &m->options->replicate, &events, j, &j->result);
-	m->ended++;
+	m->ended += !j->result.is_postponed;
 	m->copied += j->result.bytes;
 	bk_event_signal(&j->done);
 }
@@ -295,30 +298,58 @@ await_job(struct batch *m, struct job *j)
 	return (status == BK_OK);
 }
 
-/* Repair all ledgers of the batch, options->jobs at a time, and report the
- * results in the order of m->ids. */
+static void
+warn_of_unsampled(struct batch *m, const struct job *j)
+{
+	if (j->result.unsampled[0] == '\0' || m->has_warned ||
+	    m->options->replicate.ignores_slow)
+		return;
+	m->has_warned = true;
+	bk_log(BK_LOG_WARNING,
+	    "bookie %s is slow, so only its lists of entries are checked; to "
+	    "read its copies too, run: bk-ledger replicate --deep",
+	    j->result.unsampled);
+}
+
+/* Repair the ledgers, options->jobs at a time, and report the results in order. */
 static int
-run_jobs(struct batch *m)
+run_jobs(struct batch *m, const int64_t *ids, size_t n)
 {
 	size_t njobs = (size_t)m->options->jobs, begun = 0;
 	int code = EX_OK;
 
-	for (size_t i = 0; i < m->n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		struct job *j = &m->jobs[i % njobs];
 
-		while (begun < m->n && begun < i + njobs) {
-			start_job(m, &m->jobs[begun % njobs], m->ids[begun]);
+		while (begun < n && begun < i + njobs) {
+			start_job(m, &m->jobs[begun % njobs], ids[begun]);
 			begun++;
 		}
 		if (!await_job(m, j)) {
 			for (size_t k = 0; k < njobs; k++)
 				bk_fiber_cancel(&m->jobs[k].fiber);
+			m->is_aborted = true;
 			return (EX_TEMPFAIL);
 		}
-		if (j->status != BK_OK)
+		warn_of_unsampled(m, j);
+		if (j->result.is_postponed)
+			m->postponed[m->npostponed++] = j->ledger_id;
+		else if (j->status != BK_OK)
 			code = report_failure(m->runtime, j);
 	}
 	return (code);
+}
+
+static int
+run_passes(struct batch *m, const int64_t *ids)
+{
+	int code = run_jobs(m, ids, m->n), later;
+
+	if (m->is_aborted)
+		return (code);
+	m->is_first_pass = false;
+	later = run_jobs(m, m->postponed, m->npostponed);
+	return (later != EX_OK ? later : code);
 }
 
 int
@@ -326,7 +357,10 @@ repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *options)
 {
 	struct repair_batch_options o = *options;
-	struct batch m = {.runtime = s, .options = &o, .ids = ids, .n = n};
+	struct batch m = {.runtime = s,
+	    .options = &o,
+	    .n = n,
+	    .is_first_pass = true};
 	const struct bk_progress_work work = {
 	    .target = o.target,
 	    .what = "ledgers repaired",
@@ -334,18 +368,29 @@ repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
 	    .arg = &m,
 	};
 	enum bk_status status = bk_underrep_open(&s->tree);
+	struct delays *delays = delays_new(&s->client, NULL);
 	int code;
 
 	m.jobs = calloc((size_t)o.jobs, sizeof(*m.jobs));
-	if (m.jobs == NULL || status != BK_OK) {
-		free(m.jobs);
-		return (bk_runtime_fail(m.jobs == NULL ? BK_ENOMEM : status,
-		    "cannot access the list of under-replicated ledgers"));
-	}
+	m.postponed = calloc(n + 1, sizeof(*m.postponed));
+	if (m.jobs == NULL || m.postponed == NULL || delays == NULL)
+		status = BK_ENOMEM;
 	o.replicate.who = repair_process_name();
-	m.progress = bk_progress_new(s->loop, &work);
-	code = run_jobs(&m);
-	bk_progress_free(m.progress);
+	/* Before entries are given up, every bookie must be asked. */
+	if (!o.replicate.lose) {
+		o.replicate.check.delays = delays;
+		o.replicate.postpones = &m.is_first_pass;
+	}
+	if (status == BK_OK) {
+		m.progress = bk_progress_new(s->loop, &work);
+		code = run_passes(&m, ids);
+		bk_progress_free(m.progress);
+	} else {
+		code = bk_runtime_fail(status,
+		    "cannot access the list of under-replicated ledgers");
+	}
+	delays_free(delays);
+	free(m.postponed);
 	free(m.jobs);
 	return (code);
 }

@@ -1,6 +1,7 @@
 /*
  * repair_batch.h - repairs a list of ledgers, several at a time, and blocks
- * until all have finished. Each failure is reported on standard error.
+ * until all have finished. Each failure is reported on standard error. The work
+ * that has to wait for a slow or silent bookie comes last.
  */
 #ifndef LEDGER_REPAIR_BATCH_H
 #define LEDGER_REPAIR_BATCH_H
@@ -12,8 +13,8 @@
 #include <stddef.h>
 
 struct repair_batch_options {
-	/* Options for each repair. repair_batch_run() sets replicate.who, the
-	 * process name in the repair lock, itself. */
+	/* Options for each repair. repair_batch_run() sets replicate.who,
+	 * replicate.postpones and replicate.check.delays itself. */
 	struct ledger_repair_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
 	const char *target; /* Label for the progress display. */

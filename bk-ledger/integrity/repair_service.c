@@ -33,6 +33,7 @@ struct service {
 	struct bk_runtime *runtime;
 	char who[128];
 	struct auditor_options audit;
+	struct delays *delays;
 	struct auditor *auditor;
 	struct repair_worker *worker;
 	struct refill *refill;
@@ -196,6 +197,14 @@ on_refilled(int64_t ledger_id, int64_t entries)
 	    ledger_id, entries);
 }
 
+static void
+on_slow_bookie(const char *id)
+{
+	bk_log(BK_LOG_INFO,
+	    "bookie %s is slow; the repairs that can do without it come first",
+	    id);
+}
+
 /* The functions below handle events from the metadata session. */
 
 static void
@@ -257,6 +266,7 @@ stop_service(struct service *s)
 	refill_free(s->refill);
 	repair_worker_free(s->worker);
 	auditor_free(s->auditor);
+	delays_free(s->delays);
 }
 
 static int
@@ -268,7 +278,7 @@ start_service(struct service *s, const struct repair_service_options *o)
 	    .interval = INTERVAL,
 	    .wall = bk_wall_ms,
 	};
-	const struct refill_options refill = {
+	struct refill_options refill = {
 	    .interval =
 		o->replicate.grace > BK_SECOND ? o->replicate.grace : BK_SECOND,
 	    .rate = o->replicate.rate,
@@ -276,6 +286,10 @@ start_service(struct service *s, const struct repair_service_options *o)
 	    .copied = on_refilled,
 	};
 
+	if ((s->delays = delays_new(&s->runtime->client, on_slow_bookie)) ==
+	    NULL)
+		return (-1);
+	work.replicate.check.delays = refill.delays = s->delays;
 	(void)strlcpy(s->who, repair_process_name(), sizeof(s->who));
 	s->audit = (struct auditor_options){
 	    .who = s->who,
@@ -283,6 +297,7 @@ start_service(struct service *s, const struct repair_service_options *o)
 	    .audit_interval = DAY,
 	    .check_interval = o->check_interval,
 	    .wall = bk_wall_ms,
+	    .delays = s->delays,
 	};
 	work.replicate.who = s->who;
 	s->auditor =

@@ -12,6 +12,7 @@
 #ifndef LEDGER_AUDIT_H
 #define LEDGER_AUDIT_H
 
+#include "bk-ledger/repair/delays.h"
 #include "bk-ledger/repair/outages.h"
 
 struct audit_options {
@@ -20,6 +21,7 @@ struct audit_options {
 	const char *only;
 	/* If not NULL, bookies that may still return do not count as lost. */
 	const struct outages *outages;
+	struct delays *delays; /* For a full check; may be NULL. */
 	/* The wall-clock time to record when marking a ledger as
 	 * under-replicated. */
 	int64_t now_ms;

@@ -3,8 +3,9 @@
  *
  * One fiber runs in every repair service. It follows the cluster's lost-delay
  * setting and the outages of the bookies (outages.h). A second fiber runs only
- * while this process is elected, and runs one audit or check at a time. None
- * starts while repair is switched off.
+ * while this process is elected, and runs the audits. It starts each full check in a
+ * third fiber, so that a slow bookie delays no audit. Neither starts while repair is
+ * switched off.
  */
 #include "bk-ledger/repair/auditor.h"
 
@@ -39,14 +40,14 @@ struct auditor {
 	 * events->bookies_down(). */
 	size_t reported_down;
 
-	struct bk_fiber *scheduler;
+	struct bk_fiber *scheduler, *checker;
 	struct bk_event observed; /* Wakes the scheduler. */
 	bool audit_requested;     /* An immediate audit was requested. */
 	/* The losses up to this time have been audited. */
 	int64_t audited_until;
 	int64_t next_audit;
 	/* When to start the next check of the replicas of all ledgers; 0 until
-	 * the time of the previous check has been read. */
+	 * the time of the previous check has been read, and BK_FOREVER during a check. */
 	int64_t next_check;
 };
 
@@ -86,23 +87,46 @@ run_audit(struct auditor *a, const struct audit_options *o)
 	return (status);
 }
 
+static struct audit_options
+audit_options_of(struct auditor *a)
+{
+	return ((struct audit_options){.outages = &a->outages,
+	    .delays = a->options->delays,
+	    .now_ms = a->options->wall(),
+	    .unreadable = unreadable,
+	    .arg = a});
+}
+
 /* Do not record a check that skipped a bookie, because a later refill relies on that
  * record. */
-static enum bk_status
-run_full_check(struct auditor *a, const struct audit_options *o)
+static void
+run_full_check(void *arg)
 {
+	struct auditor *a = arg;
+	struct audit_options o = audit_options_of(a);
 	struct audit_result result;
-	enum bk_status status = full_check_run(a->c, o, &result);
+	enum bk_status status = full_check_run(a->c, &o, &result);
 
-	if (status != BK_ECANCELED)
-		a->events->checked(a->arg, status, result.ledgers,
-		    result.marked);
-	if (status != BK_OK)
-		return (status);
-	a->next_check = bk_now(a->c->env) + a->options->check_interval;
-	if (result.unseen > 0)
-		return (BK_OK);
-	return (bk_underrep_set_last_check(a->c->tree, a->options->wall()));
+	if (status == BK_ECANCELED)
+		return;
+	a->events->checked(a->arg, status, result.ledgers, result.marked);
+	if (status == BK_OK && result.unseen == 0)
+		(void)bk_underrep_set_last_check(a->c->tree,
+		    a->options->wall());
+	a->next_check = bk_now(a->c->env) +
+	    (status == BK_OK ? a->options->check_interval : RETRY_DELAY);
+	bk_event_signal(&a->observed);
+}
+
+static enum bk_status
+start_full_check(struct auditor *a)
+{
+	enum bk_status status =
+	    bk_fiber_start(a->c->env, &a->checker, run_full_check, a);
+
+	if (status == BK_OK)
+		a->next_check = BK_FOREVER;
+	return (status);
 }
 
 /* Schedule the next replica check of all ledgers. The time of the previous check
@@ -134,10 +158,7 @@ audit_due(const struct auditor *a)
 static enum bk_status
 run_next(struct auditor *a)
 {
-	struct audit_options o = {.outages = &a->outages,
-	    .now_ms = a->options->wall(),
-	    .unreadable = unreadable,
-	    .arg = a};
+	struct audit_options o = audit_options_of(a);
 	struct bk_env *env = a->c->env;
 	int64_t left = MIN(audit_due(a), a->next_check) - bk_now(env);
 	struct bk_underrep_switch s;
@@ -160,7 +181,7 @@ run_next(struct auditor *a)
 		return (BK_EHELD);
 	if (audit_due(a) <= bk_now(env))
 		return (run_audit(a, &o));
-	return (a->next_check <= bk_now(env) ? run_full_check(a, &o) : BK_OK);
+	return (a->next_check <= bk_now(env) ? start_full_check(a) : BK_OK);
 }
 
 static void
@@ -287,6 +308,7 @@ on_election(void *arg, bool auditor)
 	struct auditor *a = arg;
 
 	bk_fiber_cancel(&a->scheduler);
+	bk_fiber_cancel(&a->checker);
 	a->is_auditor = auditor;
 	a->events->elected(a->arg, auditor);
 	if (!auditor)
@@ -340,6 +362,7 @@ auditor_free(struct auditor *a)
 		return;
 	bk_election_free(a->election);
 	bk_fiber_cancel(&a->scheduler);
+	bk_fiber_cancel(&a->checker);
 	bk_fiber_cancel(&a->observer);
 	bk_meta_unwatch(a->c->tree->meta, on_delay_watch, a);
 	outages_fini(&a->outages);

@@ -21,6 +21,7 @@ struct auditor_options {
 	int64_t audit_interval; /* In nanoseconds. */
 	int64_t check_interval; /* In nanoseconds; 0 disables full checks. */
 	int64_t (*wall)(void);  /* Returns milliseconds since the epoch. */
+	struct delays *delays;  /* For the full checks; may be NULL. */
 };
 
 struct auditor_events {

@@ -225,12 +225,14 @@ copy_all(struct fragment_copy *p)
 	enum bk_status status;
 	int64_t pause;
 
+	copy_drop_known_slow(p);
 	while (start_more(p, &pause) || p->nwrites > 0) {
 		status = bk_event_wait(p->env, &p->progress, pause);
 		if (status == BK_ETIMEOUT)
 			status = bk_fiber_check(p->env);
 		if (status != BK_OK)
 			return (status);
+		copy_drop_slow(p);
 	}
 	copy_write_lac(p);
 	return (p->failure != BK_OK ? p->failure : p->skipped);

@@ -37,6 +37,13 @@ struct fragment_copy_config {
 	/* If not NULL, all copies with the same pointer share the rate. They keep the
 	 * time of their next read in this variable, which starts at 0. */
 	int64_t *rate_clock;
+	/* If not NULL, the copy avoids the slow sources in this record, and reports its
+	 * waits for the targets to it. */
+	struct delays *delays;
+	/* If not NULL, this returns whether the copy may continue without the target for
+	 * an ensemble position, which is slow. */
+	bool (*may_drop)(void *arg, int position);
+	void *arg;
 };
 
 struct fragment_copy_result {
@@ -46,14 +53,16 @@ struct fragment_copy_result {
 	int64_t next;       /* The first entry whose copy has not started. */
 	int64_t entry;      /* The first unreadable entry, or -1. */
 	const char *target; /* A bookie on which a write failed, or NULL. */
+	/* Bit mask of the positions whose targets were dropped, and still lack entries. */
+	uint64_t dropped;
 	/* The entries that were skipped because no replica exists. They are
 	 * recorded only if config.lose is true. */
 	struct bk_runs lost;
 };
 
 /* Copy the replicas, blocking, and keep *result up to date meanwhile. BK_OK means
- * that every entry was copied, except those in result->lost. The caller frees
- * result->lost in every case. */
+ * that every entry was copied, except those in result->lost, to every target that is not
+ * in result->dropped. The caller frees result->lost in every case. */
 enum bk_status fragment_copy_run(const struct fragment_copy_config *config,
     struct fragment_copy_result *result);
 

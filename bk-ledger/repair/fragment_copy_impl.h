@@ -18,6 +18,9 @@ struct copy_source {
 	struct bk_scan *scan;
 	/* The last entry for which this bookie was the second source, or -1. */
 	int64_t speculated;
+	/* What was known about the bookie when the copy began, from best to worst. A
+	 * bookie that is being retired was not checked, but is usable. */
+	enum { SOURCE_USABLE, SOURCE_SLOW, SOURCE_ABSENT } health;
 	/* The outcome of the latest read from this bookie, listed from best to
 	 * worst. SOURCE_NO_TIME means that the entry was intact but had no
 	 * timestamp. */
@@ -44,6 +47,7 @@ struct copy_target {
 	struct copy_count count;
 	/* Total size of the entries in `builder`. */
 	int64_t bytes;
+	int64_t kept_up_at; /* When the bookie last caused no delay. */
 };
 
 struct copy_write;
@@ -53,6 +57,7 @@ struct fragment_copy {
 	const struct bk_quorum *quorum;
 	struct bk_env *env;
 	struct bk_event progress; /* See copy_continue(). */
+	int64_t began;
 	int64_t next; /* The first entry whose copy has not started. */
 	/* The copy reads nothing before this time, because of the rate limit or
 	 * a failed read. */
@@ -119,6 +124,10 @@ void copy_targets_fini(struct fragment_copy *p);
  * the number and the total size of the writes in flight are below their
  * limits, and each target's budget has room. */
 bool copy_may_write(const struct fragment_copy *p);
+/* Return when the oldest pending write for this position began, or the present time. */
+int64_t copy_oldest_write(const struct fragment_copy *p, int position);
+/* Cancel the writes for this position, and copy nothing more to its target. */
+void copy_drop_target(struct fragment_copy *p, int position);
 /* Return the uncompressed size of an entry in bytes, including its header and
  * digest. */
 int64_t copy_entry_size(const struct fragment_copy *p,
@@ -141,5 +150,12 @@ void copy_flush(struct fragment_copy *p);
  * are in limbo, without waiting for their responses. They may have lost it, and
  * readers would then miss the last entries. */
 void copy_write_lac(struct fragment_copy *p);
+
+/* The functions below are in fragment_copy_slow.c. */
+
+/* Drop the targets that are known to be slow, if config.may_drop agrees. Call the first
+ * function when the copy begins, and the second after each wait. */
+void copy_drop_known_slow(struct fragment_copy *p);
+void copy_drop_slow(struct fragment_copy *p);
 
 #endif

@@ -41,16 +41,16 @@ source_id(const struct fragment_copy *p, int position)
 }
 
 /* Rank the bookie at this ensemble position as a source for an entry; a lower
- * number is better. Healthy bookies come first, then unresponsive or lost ones.
- * Bookies whose replica is known to be missing or corrupt come last. */
+ * number is better. Usable bookies come first, then slow ones, and then unresponsive or
+ * lost ones. Bookies whose replica is known to be missing or corrupt come last. */
 static int
 rank(const struct fragment_copy *p, int position, int64_t entry)
 {
 	const struct member_check *m = &p->config.fragment->members[position];
-	int health = 0;
+	int health = (int)p->sources[position].health;
 
-	if (m->all || bk_runs_contain(&m->missing, entry))
-		health = m->fault >= FAULT_UNRESPONSIVE ? 1 : 2;
+	if (!m->all && bk_runs_contain(&m->missing, entry))
+		health = SOURCE_ABSENT + 1;
 	return (health * (SOURCE_DOWN + 1) + (int)p->sources[position].state);
 }
 
@@ -311,9 +311,30 @@ copy_read(struct fragment_copy *p, struct bk_scan **from)
 	return (true);
 }
 
+static void
+assess_source(struct copy_source *s)
+{
+	const struct fragment_copy_config *c = &s->copy->config;
+	const struct member_check *m = &c->fragment->members[s->position];
+	const struct bk_candidates *candidates = &c->c->candidates;
+	const char *id = source_id(s->copy, s->position);
+
+	if (m->fault == FAULT_LOST ? !candidates->known(candidates->arg, id) :
+				     m->all && !m->is_skipped)
+		s->health = SOURCE_ABSENT;
+	else if (m->is_skipped || delays_lags(c->delays, id, BK_DOWNLOAD))
+		s->health = SOURCE_SLOW;
+}
+
 int
 copy_sources_init(struct fragment_copy *p)
 {
+	const struct member_check *members = p->config.fragment->members;
+
+	/* A bookie may be retired because it is faulty, so begin with another. */
+	while (p->preferred + 1 < p->quorum->ensemble_size &&
+	    members[p->preferred].fault == FAULT_LOST)
+		p->preferred++;
 	for (int i = 0; i < p->quorum->ensemble_size; i++) {
 		struct copy_source *s = &p->sources[i];
 		const struct bk_scan_config config = {
@@ -333,6 +354,7 @@ copy_sources_init(struct fragment_copy *p)
 		s->copy = p;
 		s->position = i;
 		s->speculated = -1;
+		assess_source(s);
 		if ((s->scan = bk_scan_new(&config)) == NULL)
 			return (-1);
 	}

@@ -28,6 +28,7 @@ struct copy_write {
 	LIST_ENTRY(copy_write) link;
 	struct fragment_copy *copy;
 	int position;
+	int64_t began;
 	struct bk_request req;
 	struct bk_buf body;
 	struct copy_count count;
@@ -135,6 +136,7 @@ start_write(struct fragment_copy *p, struct copy_write *draft, int built)
 	}
 	*w = *draft;
 	w->copy = p;
+	w->began = bk_now(p->env);
 	w->req.flags = BK_REQ_RECOVERY | BK_REQ_KEY;
 	w->req.ledger_id = p->config.ledger_id;
 	w->req.master_key = (struct bk_bytes){keys->key, sizeof(keys->key)};
@@ -301,6 +303,34 @@ copy_may_write(const struct fragment_copy *p)
 			return (false);
 	}
 	return (p->nwrites < p->limit.now && p->write_bytes < WINDOW_BYTES);
+}
+
+int64_t
+copy_oldest_write(const struct fragment_copy *p, int position)
+{
+	int64_t oldest = bk_now(p->env);
+	const struct copy_write *w;
+
+	LIST_FOREACH(w, &p->writes, link)
+		if (w->position == position && w->began < oldest)
+			oldest = w->began;
+	return (oldest);
+}
+
+void
+copy_drop_target(struct fragment_copy *p, int position)
+{
+	struct copy_write *w, *next;
+
+	LIST_FOREACH_SAFE(w, &p->writes, link, next)
+		if (w->position == position)
+			free_write(w);
+	bk_batch_builder_fini(&p->targets[position].builder);
+	p->targets[position] = (struct copy_target){0};
+	p->target_mask &= ~(UINT64_C(1) << position);
+	p->replaces = false;
+	for (int i = 0; i < p->quorum->ensemble_size; i++)
+		p->replaces |= p->targets[i].replacement;
 }
 
 /* A read-only bookie gets its own entries back only through high-priority adds.

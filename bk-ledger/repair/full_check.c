@@ -78,10 +78,10 @@ has_unseen_copies(const struct check_result *c)
  * period. *has_failed records that a bookie has stayed silent for that long, so that
  * its other ledgers cause no further wait. */
 static enum bk_status
-check_with_grace(struct bk_client *c, int64_t id, bool *has_failed,
-    struct check_result **found)
+check_with_grace(struct bk_client *c, int64_t id, struct delays *delays,
+    bool *has_failed, struct check_result **found)
 {
-	static const struct replica_check_options plain = {.deep = false};
+	const struct replica_check_options plain = {.delays = delays};
 	enum bk_status status = replica_check_run(c, id, &plain, found);
 
 	if (status != BK_OK || *has_failed || !check_result_has_unknown(*found))
@@ -117,8 +117,8 @@ count_missing(const struct check_result *c)
 /* A writer ends a fragment once the ack quorum has its entries, so further copies may
  * be in transit. Repeat the check for as long as fewer of them are missing. */
 static enum bk_status
-await_copies(struct bk_client *c, int64_t id, bool *has_failed,
-    struct check_result **found)
+await_copies(struct bk_client *c, int64_t id, struct delays *delays,
+    bool *has_failed, struct check_result **found)
 {
 	enum bk_status status = BK_OK;
 	uint64_t before = UINT64_MAX, n;
@@ -128,7 +128,8 @@ await_copies(struct bk_client *c, int64_t id, bool *has_failed,
 		before = n;
 		check_result_free(*found);
 		if ((status = bk_sleep(c->env, TRANSIT_TIME)) == BK_OK)
-			status = check_with_grace(c, id, has_failed, found);
+			status =
+			    check_with_grace(c, id, delays, has_failed, found);
 	}
 	return (status);
 }
@@ -139,12 +140,13 @@ check_ledger(struct bk_client *c, int64_t id, const struct audit_options *o,
 {
 	const char *ids[BK_ENSEMBLE_MAX];
 	struct check_result *found;
-	enum bk_status status = check_with_grace(c, id, has_failed, &found);
+	enum bk_status status =
+	    check_with_grace(c, id, o->delays, has_failed, &found);
 	size_t n;
 
 	/* After the first real loss, waiting would only delay the repairs. */
 	if (status == BK_OK && result->marked == 0)
-		status = await_copies(c, id, has_failed, &found);
+		status = await_copies(c, id, o->delays, has_failed, &found);
 	if (status == BK_ENOMEM || status == BK_ESTORE ||
 	    status == BK_ECANCELED)
 		return (status);

@@ -37,6 +37,8 @@
 
 #define RECHECK_INTERVAL BK_SECOND
 #define ROUNDS_MAX 6
+/* Up to this round, a member that was set aside is not replaced for lacking entries. */
+#define SET_ASIDE_ROUNDS 3
 
 const struct fragment *
 ledger_repair_fragment(const struct ledger_repair *r)
@@ -101,6 +103,9 @@ take_lock(struct ledger_repair *r)
 		status = bk_underrep_read(tree, r->ledger_id, &mark);
 		r->marked = status == BK_OK;
 		r->mark_version = mark.version;
+		r->is_marked_for_others = r->marked &&
+		    !ledger_repair_lists_only_avoided(r, mark.missing,
+			mark.nmissing);
 		bk_mark_fini(&mark);
 		if (status != BK_OK && status != BK_ENONODE)
 			return (status);
@@ -108,6 +113,13 @@ take_lock(struct ledger_repair *r)
 		r->locked = status == BK_OK;
 		if (status == BK_EHELD && may_bypass_lock(r))
 			return (BK_OK);
+		/* The lock's owner may now be busy with a slow member. */
+		if (status == BK_EHELD && r->options.ignores_slow &&
+		    ledger_repair_has_moved(r)) {
+			r->has_ended = true;
+			r->marked = false;
+			return (BK_OK);
+		}
 		left = lock_wait_left(r);
 	} while (status == BK_EHELD && left > 0 &&
 	    (status = wait_for(r, BK_EHELD, RECHECK_INTERVAL / 4, left)) ==
@@ -134,11 +146,13 @@ start_round(struct ledger_repair *r)
 	enum bk_status status;
 
 	options.previous = previous;
+	options.skips_slow = ledger_repair_postpones(r);
 	r->found = NULL;
 	end_round(r);
 	r->at = 0;
 	r->copied = r->must_close = r->unresponsive = r->retry_spare = false;
 	r->open_member_lost = r->needs_lock = false;
+	r->has_set_aside = r->has_postponed = false;
 	r->failure = BK_OK;
 	(void)bk_ledger_path(r->c->tree, r->ledger_id, path);
 	if ((status = bk_node_sync(r->c->tree->meta, path)) == BK_OK)
@@ -153,6 +167,9 @@ start_round(struct ledger_repair *r)
 		r->silent_since = bk_now(r->c->env);
 	r->result->entry = -1;
 	r->result->refusal = r->found->refusal;
+	if (r->found->unsampled != NULL)
+		(void)strlcpy(r->result->unsampled, r->found->unsampled,
+		    sizeof(r->result->unsampled));
 	return (bk_ledger_keys_derive(&r->found->meta, NULL, &r->ledger));
 }
 
@@ -168,6 +185,9 @@ ledger_repair_copy(struct ledger_repair *r)
 	    .targets = (const char *const *)r->targets,
 	    .lose = r->options.lose,
 	    .rate = r->options.rate,
+	    .delays = r->options.check.delays,
+	    .may_drop = ledger_repair_may_drop,
+	    .arg = r,
 	};
 	enum bk_status status;
 
@@ -177,6 +197,8 @@ ledger_repair_copy(struct ledger_repair *r)
 	r->copying = false;
 	r->result->copied += r->copy.copied;
 	r->result->bytes += r->copy.bytes;
+	if (r->copy.dropped != 0 && !ledger_repair_remove_dropped(r))
+		return (false);
 	if (status == BK_OK || r->copy.target != NULL)
 		r->refilled = MAX(r->refilled, config.fragment->last);
 	if (status == BK_OK)
@@ -294,6 +316,9 @@ conclude_round(struct ledger_repair *r)
 	int64_t left = end - bk_now(r->c->env);
 
 	r->rounds += progress;
+	if (r->has_set_aside && r->write_failure == BK_OK &&
+	    r->rounds < SET_ASIDE_ROUNDS)
+		r->refilled = -1;
 	if (closing && !r->writer_notified) {
 		r->notified_end = last_faulty_fragment(r)->last;
 		(void)ledger_repair_notify_writer(r);
@@ -306,24 +331,36 @@ conclude_round(struct ledger_repair *r)
 	if (closing || (r->unresponsive && left > 0))
 		return (wait_for(r, closing ? BK_ENOTCLOSED : BK_EUNREACHABLE,
 		    RECHECK_INTERVAL, left));
+	if (r->has_postponed ||
+	    (r->has_set_aside && !r->options.ignores_slow)) {
+		r->result->is_postponed = true;
+		return (BK_ETIMEOUT);
+	}
 	if (r->needs_lock)
 		return ((left = lock_wait_left(r)) > 0 ?
 			wait_for(r, BK_EHELD, RECHECK_INTERVAL, left) :
 			BK_EHELD);
-	return (wait_for_spare(r));
+	if (!r->has_set_aside || r->failure != BK_OK)
+		return (wait_for_spare(r));
+	/* The mark may be a reminder of the member that was set aside. */
+	r->marked &= !r->is_marked_for_others;
+	r->has_ended = true;
+	return (BK_OK);
 }
 
 static enum bk_status
 run_rounds(struct ledger_repair *r)
 {
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 
-	while ((status = start_round(r)) == BK_OK && r->found->nfragments > 0) {
+	while (!r->has_ended && (status = start_round(r)) == BK_OK &&
+	    r->found->nfragments > 0) {
 		if (r->rounds > ROUNDS_MAX)
 			return (BK_EIO);
 		if ((status = repair_fragments(r)) != BK_OK ||
 		    (status = conclude_round(r)) != BK_OK ||
-		    (!r->locked && (status = take_lock(r)) != BK_OK))
+		    (!r->locked && !r->has_ended &&
+			(status = take_lock(r)) != BK_OK))
 			return (status);
 	}
 	return (status == BK_ENOLEDGER ? BK_OK : status);

@@ -37,13 +37,22 @@
 struct ledger_repair_options {
 	struct replica_check_options check;
 	/* Nanoseconds to wait for an unresponsive bookie to respond, or for the
-	 * ledger's writer to close the ledger. */
+	 * ledger's writer to close the ledger. With check.delays, the wait for a silent
+	 * bookie counts for all ledgers. */
 	int64_t grace;
 	/* If not NULL, a bookie that is down is replaced only once it counts as
 	 * lost; see outages.h. */
 	const struct outages *outages;
-	/* If true, an unresponsive bookie is not replaced even after `grace`. */
+	/* If true, an unresponsive bookie is not replaced even after `grace`, unless it
+	 * has been silent for the lost-delay. */
 	bool keep_unresponsive;
+	/* While this points to true, the repair does only the work that needs no slow or
+	 * silent bookie; see result->is_postponed. It may be NULL. This option and the
+	 * next need check.delays. */
+	const bool *postpones;
+	/* If true, the task is to replace the bookies in check.avoid. Other members that
+	 * are slow or do not respond are then left as they are. */
+	bool ignores_slow;
 	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
 	/* The name of this process, stored in the repair lock. It must contain
 	 * LEDGER_REPAIR_PID. */
@@ -94,6 +103,10 @@ struct ledger_repair_result {
 	bool lacks_space;
 	/* The ledger was intact, but could not be given options.copies copies. */
 	bool raise_failed;
+	/* The status is BK_ETIMEOUT, because options->postpones has left work undone. */
+	bool is_postponed;
+	/* A slow bookie from which a check read no sample, or "". */
+	char unsampled[256];
 	/* A bookie that the latest replica check was not permitted to access,
 	 * if any. */
 	struct refusal refusal;

@@ -27,6 +27,9 @@ struct ledger_repair {
 	bool locked; /* This repair has taken the repair lock. */
 	bool marked;
 	int32_t mark_version;
+	bool
+	    is_marked_for_others; /* The mark lists a bookie that is not avoided. */
+	bool has_ended; /* The faults that remain are not this repair's task. */
 	/* One bit for each reason already passed to events->waiting, so that no
 	 * reason is reported twice. */
 	uint64_t reported_waits;
@@ -53,13 +56,18 @@ struct ledger_repair {
 	/* A bookie was not replaced, because that requires the repair lock. */
 	bool needs_lock;
 	bool unresponsive; /* A registered bookie does not respond. */
-	/* A write to a target bookie failed, so the repair tries again with
-	 * another spare bookie. */
+	/* A target bookie has failed or was dropped, so the repair tries again, if
+	 * necessary with another spare bookie. */
 	bool retry_spare;
+	bool has_set_aside; /* A slow or silent member was not repaired. */
+	bool
+	    has_postponed; /* A copy from or to a slow bookie was not started. */
 
 	/* State of the fragment being repaired. targets[i] is the bookie that
 	 * receives the entries of ensemble position i, or NULL. */
 	char *targets[BK_ENSEMBLE_MAX];
+	/* Bit mask of the positions for which another good spare is available. */
+	uint64_t has_other_spare;
 	bool copying;
 	struct fragment_copy_result copy;
 };
@@ -72,7 +80,24 @@ const char *ledger_repair_member(const struct ledger_repair *r, int position);
 /* Choose the bookies that receive the missing replicas of the current fragment.
  * Return false if there is nothing to copy. */
 bool ledger_repair_plan(struct ledger_repair *r);
+void ledger_repair_clear_target(struct ledger_repair *r, int position);
 void ledger_repair_clear_plan(struct ledger_repair *r);
+
+/* Return whether options.postpones is in force. */
+bool ledger_repair_postpones(const struct ledger_repair *r);
+/* The callback fragment_copy_config.may_drop. */
+bool ledger_repair_may_drop(void *arg, int position);
+/* Remove the targets that the copy has dropped, and return whether any is left. */
+bool ledger_repair_remove_dropped(struct ledger_repair *r);
+/* Choose a spare that is not in `taken`, and prefer one that responds promptly. The call
+ * blocks, and the caller frees the id. Return NULL if there is none. */
+char *ledger_repair_draw_spare(struct ledger_repair *r, int position,
+    const char *const *taken, size_t n);
+/* Return whether all of these bookies are in options.check.avoid. */
+bool ledger_repair_lists_only_avoided(const struct ledger_repair *r,
+    char *const *ids, size_t n);
+/* Return whether the ledger no longer needs any of those bookies, blocking. */
+bool ledger_repair_has_moved(const struct ledger_repair *r);
 
 /* Copy the entries of the current fragment to r->targets, and return whether that
  * succeeded. An error is stored in r->failure. */

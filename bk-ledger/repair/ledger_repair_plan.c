@@ -9,7 +9,8 @@
  * - it is still faulty after entries were copied back to it; or
  * - all replicas are in the same rack as this bookie.
  *
- * A replacement must have space for the whole fragment; see repair_space.h.
+ * A replacement must have space for the whole fragment; see repair_space.h. One that
+ * is slow or silent is chosen last; see ledger_repair_slow.c.
  *
  * No bookie is replaced in an open fragment, because its writer could add
  * entries that the copy would miss. The ledger is closed first.
@@ -23,24 +24,29 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* A running writer adds entries during each copy. If a bookie keeps missing
  * them, the repair of the open fragment stops after this many rounds. */
 #define OPEN_ROUNDS_MAX 3
 
 void
-ledger_repair_clear_plan(struct ledger_repair *r)
+ledger_repair_clear_target(struct ledger_repair *r, int position)
 {
-	int i;
-
-	for (i = 0; i < BK_ENSEMBLE_MAX; i++) {
-		repair_space_release(&r->targets[i]);
-		free(r->targets[i]);
-		r->targets[i] = NULL;
-	}
+	repair_space_release(&r->targets[position]);
+	free(r->targets[position]);
+	r->targets[position] = NULL;
 }
 
-enum action { NOTHING, REFILL, REPLACE, MOVE };
+void
+ledger_repair_clear_plan(struct ledger_repair *r)
+{
+	for (int i = 0; i < BK_ENSEMBLE_MAX; i++)
+		ledger_repair_clear_target(r, i);
+	r->has_other_spare = 0;
+}
+
+enum action { NOTHING, SET_ASIDE, REFILL, REPLACE, MOVE };
 
 /* Return whether the bookie is down, but not yet for the lost-delay. */
 static bool
@@ -55,11 +61,32 @@ may_return(const struct ledger_repair *r, int position)
 }
 
 static enum action
+choose_for_unresponsive(struct ledger_repair *r, int position)
+{
+	const struct ledger_repair_options *o = &r->options;
+	int64_t silence = delays_silent_for(o->check.delays,
+	    ledger_repair_member(r, position));
+
+	if (ledger_repair_fragment(r)->members[position].is_skipped ||
+	    o->ignores_slow ||
+	    (ledger_repair_postpones(r) && silence < o->grace))
+		return (SET_ASIDE);
+	if (MAX(silence, bk_now(r->c->env) - r->silent_since) < o->grace) {
+		r->unresponsive = true;
+		return (NOTHING);
+	}
+	if (!o->keep_unresponsive ||
+	    (o->outages != NULL && silence >= o->outages->delay))
+		return (REPLACE);
+	r->failure = bk_error_most_informative(r->failure, BK_EUNREACHABLE);
+	return (NOTHING);
+}
+
+static enum action
 choose_action(struct ledger_repair *r, int position)
 {
 	const struct member_check *m =
 	    &ledger_repair_fragment(r)->members[position];
-	int64_t now = bk_now(r->c->env);
 
 	switch (m->fault) {
 	case FAULT_NONE:
@@ -72,13 +99,7 @@ choose_action(struct ledger_repair *r, int position)
 		return (bk_runs_next(&m->missing, 0) > r->refilled ? REFILL :
 								     REPLACE);
 	case FAULT_UNRESPONSIVE:
-		if (now - r->silent_since < r->options.grace) {
-			r->unresponsive = true;
-			return (NOTHING);
-		}
-		if (!r->options.keep_unresponsive)
-			return (REPLACE);
-		break;
+		return (choose_for_unresponsive(r, position));
 	case FAULT_LOST:
 		if (!may_return(r, position))
 			return (REPLACE);
@@ -104,8 +125,9 @@ choose_open_action(struct ledger_repair *r, int position)
 	    &ledger_repair_fragment(r)->members[position];
 	enum action action = choose_action(r, position);
 
+	if (action == SET_ASIDE)
+		return (action);
 	if (m->fault == FAULT_UNRESPONSIVE) {
-		r->unresponsive = true;
 		r->failure =
 		    bk_error_most_informative(r->failure, BK_EUNREACHABLE);
 	} else if (action == REPLACE || m->in_limbo) {
@@ -189,17 +211,28 @@ member_is_full(struct ledger_repair *r, int position)
 static bool
 find_spare(struct ledger_repair *r, int position)
 {
-	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
+	const char *taken[2 * BK_ENSEMBLE_MAX];
 	size_t n = list_taken(r, taken), nfull = 0;
-	char *full[BK_ENSEMBLE_MAX];
+	char *full[BK_ENSEMBLE_MAX], *spare;
+	bool is_postponed = false;
 
-	while (bk_placement_choose(r->c, taken, n, 1, true, &spare) == 1 &&
-	    !try_spare(r, position, spare, &full[nfull]) && full[nfull] != NULL)
+	while (
+	    (spare = ledger_repair_draw_spare(r, position, taken, n)) != NULL) {
+		is_postponed = ledger_repair_postpones(r) &&
+		    delays_lags(r->options.check.delays, spare, BK_UPLOAD);
+		if (is_postponed ||
+		    try_spare(r, position, spare, &full[nfull]) ||
+		    full[nfull] == NULL)
+			break;
 		taken[n++] = full[nfull++];
+		free(spare);
+	}
+	free(spare);
 	for (size_t i = 0; i < nfull; i++)
 		free(full[i]);
-	if (r->targets[position] != NULL)
-		return (true);
+	r->has_postponed |= is_postponed;
+	if (r->targets[position] != NULL || is_postponed)
+		return (!is_postponed);
 	r->result->lacks_space = nfull > 0 || member_is_full(r, position);
 	r->failure = r->result->lacks_space ? BK_ENOSPACE : BK_ENOTENOUGH;
 	return (false);
@@ -254,6 +287,9 @@ ledger_repair_plan(struct ledger_repair *r)
 				    choose_open_action(r, i)) {
 		case NOTHING:
 			break;
+		case SET_ASIDE:
+			r->has_set_aside = true;
+			break;
 		case REFILL:
 			any =
 			    set_target(r, i, ledger_repair_member(r, i)) || any;
@@ -268,6 +304,11 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
+	if (any && ledger_repair_postpones(r) &&
+	    fragment_needs_unknown(r->c, r->found, f)) {
+		r->has_postponed = true;
+		return (false);
+	}
 	/* Do not start a copy with options.lose if the repair will fail anyway
 	 * for lack of a spare bookie. Such a copy would permanently record
 	 * unreadable entries as lost. */

@@ -5,6 +5,9 @@
  * never checked again. Each pass lists all ledgers and visits the unsettled
  * ones, one at a time and newest first. After a failure, the ledger is tried
  * again in the next pass.
+ *
+ * A pass leaves out the work that would have to wait for a slow bookie. A second fiber
+ * does that work, while further passes serve the other bookies.
  */
 #include "bk-ledger/repair/refill.h"
 
@@ -36,13 +39,14 @@ enum need {
 	/* The ledger was in the first listing, so it may be too old for a check. */
 	NEEDS_AGE,
 	NEEDS_CHECK,
-	NEEDS_NOTHING, /* The ledger is settled. */
+	NEEDS_PATIENCE, /* The latest pass left out a slow bookie. */
+	NEEDS_NOTHING,  /* The ledger is settled. */
 };
 
 struct refill {
 	struct bk_client *c;
 	struct refill_options options;
-	struct bk_fiber *fiber;
+	struct bk_fiber *fiber, *slow_fiber;
 	struct bk_event wake;
 	int64_t oldest_ms; /* Ledgers closed before this time are skipped. */
 	int64_t *ids;      /* All ledgers, in ascending order. */
@@ -60,6 +64,14 @@ is_writable(const struct refill *r, const char *id)
 	size_t n = all->writable(all->arg, ids, BOOKIES_MAX);
 
 	return (bk_is_among(id, ids, MIN(n, BOOKIES_MAX)));
+}
+
+static bool
+always(void *arg, int position)
+{
+	(void)arg;
+	(void)position;
+	return (true);
 }
 
 static void
@@ -81,10 +93,11 @@ report(struct refill *r, int64_t id, enum bk_status status,
 		r->options.copied(id, result->copied);
 }
 
-/* Copy the entries that the fragment's writable bookies lack. */
-static void
+/* Copy the entries that the fragment's writable bookies lack. Return false if
+ * `skips_slow` has left work undone. */
+static bool
 refill_fragment(struct refill *r, int64_t id, const struct check_result *found,
-    const struct fragment *f)
+    const struct fragment *f, bool skips_slow)
 {
 	char *const *members = found->meta.fragments[f->fragment_index].bookies;
 	const char *targets[BK_ENSEMBLE_MAX];
@@ -98,10 +111,12 @@ refill_fragment(struct refill *r, int64_t id, const struct check_result *found,
 	    .targets = targets,
 	    .background = true,
 	    .rate = r->options.rate,
+	    .delays = r->options.delays,
+	    .may_drop = skips_slow ? always : NULL,
 	};
 	struct fragment_copy_result result;
 	enum bk_status status;
-	bool any = false;
+	bool any = false, skipped = false;
 
 	for (int i = 0; i < found->quorum.ensemble_size; i++) {
 		bool lacks = f->members[i].fault == FAULT_MISSING_ENTRIES ||
@@ -110,12 +125,15 @@ refill_fragment(struct refill *r, int64_t id, const struct check_result *found,
 		targets[i] =
 		    lacks && is_writable(r, members[i]) ? members[i] : NULL;
 		any = any || targets[i] != NULL;
+		skipped |= f->members[i].is_skipped;
 	}
-	if (!any || bk_ledger_keys_derive(&found->meta, NULL, &keys) != BK_OK)
-		return;
+	if (!any || (skipped && fragment_needs_unknown(r->c, found, f)) ||
+	    bk_ledger_keys_derive(&found->meta, NULL, &keys) != BK_OK)
+		return (!skipped);
 	if ((status = fragment_copy_run(&config, &result)) != BK_ECANCELED)
 		report(r, id, status, &result);
 	bk_runs_fini(&result.lost);
+	return (!skipped && result.dropped == 0);
 }
 
 /* Settle the ledger if it was closed before r->oldest_ms. The metadata store's clock
@@ -139,9 +157,11 @@ check_age(const struct refill *r, int64_t id, enum need *need)
 }
 
 static enum bk_status
-refill_ledger(struct refill *r, int64_t id, enum need *need)
+refill_ledger(struct refill *r, int64_t id, bool skips_slow, enum need *need)
 {
-	static const struct replica_check_options options = {.deep = false};
+	const struct replica_check_options options = {.delays =
+							  r->options.delays,
+	    .skips_slow = skips_slow};
 	struct check_result *found;
 	enum bk_status status =
 	    *need == NEEDS_AGE ? check_age(r, id, need) : BK_OK;
@@ -149,10 +169,14 @@ refill_ledger(struct refill *r, int64_t id, enum need *need)
 	if (status != BK_OK || *need == NEEDS_NOTHING ||
 	    (status = replica_check_run(r->c, id, &options, &found)) != BK_OK)
 		return (status);
-	if (found->nfragments == 0 && found->meta.state == BK_LEDGER_CLOSED)
-		*need = NEEDS_NOTHING;
+	*need =
+	    found->nfragments == 0 && found->meta.state == BK_LEDGER_CLOSED ?
+	    NEEDS_NOTHING :
+	    NEEDS_CHECK;
 	for (size_t i = 0; i < found->nfragments && !bk_fiber_cancelled(); i++)
-		refill_fragment(r, id, found, &found->fragments[i]);
+		if (!refill_fragment(r, id, found, &found->fragments[i],
+			skips_slow))
+			*need = NEEDS_PATIENCE;
 	check_result_free(found);
 	return (BK_OK);
 }
@@ -205,20 +229,75 @@ extend_history(struct refill *r)
 	return (BK_OK);
 }
 
+static bool
+is_switched_on(const struct refill *r)
+{
+	struct bk_underrep_switch s;
+
+	return (bk_underrep_switch(r->c->tree, bk_wall_ms(), &s) == BK_OK &&
+	    !s.off);
+}
+
+/* Return the number of ledgers whose ids are below `id`. */
+static size_t
+count_below(const struct refill *r, int64_t id)
+{
+	size_t low = 0, high = r->n;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (r->ids[middle] < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (low);
+}
+
+/* Visit the ledgers that need a slow bookie, newest first. A pass may replace r->ids
+ * during any wait, so the position is looked up again. */
+static void
+run_slow_pass(void *arg)
+{
+	struct refill *r = arg;
+
+	for (size_t i = r->n; i-- > 0;) {
+		int64_t id = r->ids[i];
+		enum need need = r->needs[i];
+
+		if (need != NEEDS_PATIENCE)
+			continue;
+		if (!is_switched_on(r) ||
+		    refill_ledger(r, id, false, &need) == BK_ECANCELED)
+			return;
+		i = count_below(r, id);
+		if (need == NEEDS_NOTHING && i < r->n && r->ids[i] == id)
+			r->needs[i] = need;
+	}
+}
+
 /* A failure of the metadata store or of its session ends the pass. */
 static void
 run_pass(struct refill *r)
 {
-	struct bk_underrep_switch s;
 	enum bk_status status = BK_OK;
+	bool has_slow_work = false;
 
-	if (bk_underrep_switch(r->c->tree, bk_wall_ms(), &s) != BK_OK ||
-	    s.off || extend_history(r) != BK_OK || list_ledgers(r) != BK_OK)
+	if (!is_switched_on(r) || extend_history(r) != BK_OK ||
+	    list_ledgers(r) != BK_OK)
 		return;
 	for (size_t i = r->n;
-	     i-- > 0 && !bk_response_lost(status) && status != BK_ECANCELED;)
+	     i-- > 0 && !bk_response_lost(status) && status != BK_ECANCELED;) {
 		if (r->needs[i] != NEEDS_NOTHING)
-			status = refill_ledger(r, r->ids[i], &r->needs[i]);
+			status =
+			    refill_ledger(r, r->ids[i], true, &r->needs[i]);
+		has_slow_work |= r->needs[i] == NEEDS_PATIENCE;
+	}
+	/* Without memory for the fiber, the next pass tries again. */
+	if (has_slow_work && r->slow_fiber == NULL)
+		(void)bk_fiber_start(r->c->env, &r->slow_fiber, run_slow_pass,
+		    r);
 }
 
 static void
@@ -265,6 +344,7 @@ refill_free(struct refill *r)
 	if (r == NULL)
 		return;
 	bk_fiber_cancel(&r->fiber);
+	bk_fiber_cancel(&r->slow_fiber);
 	free(r->ids);
 	free(r->needs);
 	free(r);

@@ -14,12 +14,13 @@
 #ifndef LEDGER_REFILL_H
 #define LEDGER_REFILL_H
 
-#include "client/core/client.h"
+#include "bk-ledger/repair/delays.h"
 
 struct refill_options {
 	int64_t interval;     /* The shortest pause between passes, in ns. */
 	int64_t rate;         /* Bytes written per second; 0 for no limit. */
 	bool has_full_checks; /* The auditor checks all ledgers periodically. */
+	struct delays *delays; /* May be NULL. */
 	/* Called after missing entries were copied to bookies. */
 	void (*copied)(int64_t ledger_id, int64_t entries);
 };

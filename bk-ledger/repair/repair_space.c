@@ -123,15 +123,18 @@ repair_space_needed(struct bk_client *c, int64_t ledger_id,
 	    .ledger_id = ledger_id};
 	struct bk_response r;
 
-	for (int i = 0; i < m->ensemble_size; i++)
-		if ((f->members[i].fault <= FAULT_LIMBO ||
-			(f->members[i].fault == FAULT_LOST &&
-			    c->candidates.known(c->candidates.arg,
-				members[i]))) &&
-		    ask(c, members[i], &req, &r) &&
+	/* A bookie that is being retired may be slow or frozen, so it is asked last. */
+	for (int n = 0; n < 2 * m->ensemble_size; n++) {
+		int i = n % m->ensemble_size;
+		bool may_ask = n == i ? f->members[i].fault <= FAULT_LIMBO :
+					f->members[i].fault == FAULT_LOST &&
+			c->candidates.known(c->candidates.arg, members[i]);
+
+		if (may_ask && ask(c, members[i], &req, &r) &&
 		    (r.present & BK_RESP_TOTAL) != 0)
 			return (to_bytes((double)r.total_space *
 			    fragment_share(found, f, members[i])));
+	}
 	return (to_bytes((double)m->length * fragment_share(found, f, NULL) *
 	    m->write_quorum / m->ensemble_size));
 }

@@ -4,6 +4,7 @@
  * Each scan checks that automatic repair is enabled, and lists the
  * under-replicated ledgers. It then starts a repair job for each ledger, a
  * limited number at a time. The next scan does not wait for those jobs.
+ * A second fiber starts the jobs for the postponed ledgers.
  */
 #include "bk-ledger/repair/repair_worker.h"
 
@@ -22,15 +23,18 @@ struct job {
 	struct repair_worker *worker;
 	struct bk_fiber *fiber; /* NULL while the job is idle. */
 	int64_t ledger_id;
+	bool was_postponed; /* The job continues a postponed repair. */
+	bool postpones;     /* See struct ledger_repair_options. */
 };
 
-/* The retry schedule of a ledger whose repair failed. */
+/* The retry schedule of a ledger whose repair failed or was postponed. */
 struct backoff {
 	int64_t ledger_id;
 	int64_t pause, until;
 	/* Since when every repair has failed for an unreachable bookie, or
 	 * BK_FOREVER. */
 	int64_t unreachable_since;
+	bool is_postponed;
 };
 
 struct repair_worker {
@@ -38,10 +42,10 @@ struct repair_worker {
 	struct repair_worker_options options;
 	const struct repair_worker_events *events;
 	void *arg;
-	struct bk_fiber *fiber;
-	struct bk_event wake, job_ended;
-	bool off;
-	struct job jobs[REPAIR_WORKER_JOBS_MAX];
+	struct bk_fiber *fiber, *resumer;
+	struct bk_event wake, job_ended, may_resume;
+	bool off, is_scanning;
+	struct job jobs[2 * REPAIR_WORKER_JOBS_MAX];
 	struct backoff failed[BACKOFF_SLOTS];
 	size_t nfailed;
 	unsigned retries; /* Calls of repair_worker_retry(). */
@@ -78,7 +82,7 @@ new_backoff(struct repair_worker *w)
 
 static void
 update_backoff(struct repair_worker *w, int64_t ledger_id,
-    enum bk_status status)
+    enum bk_status status, bool is_postponed)
 {
 	struct backoff *f = find_backoff(w, ledger_id);
 	int64_t now = bk_now(w->c->env);
@@ -90,8 +94,10 @@ update_backoff(struct repair_worker *w, int64_t ledger_id,
 	}
 	if (f == NULL) {
 		f = new_backoff(w);
-		*f = (struct backoff){ledger_id, 0, 0, BK_FOREVER};
+		*f = (struct backoff){ledger_id, 0, 0, BK_FOREVER, false};
 	}
+	if ((f->is_postponed = is_postponed))
+		return;
 	if (status == BK_EHELD) {
 		f->until = now + w->options.interval;
 		return;
@@ -123,11 +129,12 @@ may_try(struct repair_worker *w, int64_t ledger_id)
 	const struct backoff *f = find_backoff(w, ledger_id);
 	int i;
 
-	for (i = 0; i < w->options.jobs; i++)
+	for (i = 0; i < 2 * w->options.jobs; i++)
 		if (w->jobs[i].fiber != NULL &&
 		    w->jobs[i].ledger_id == ledger_id)
 			return (false);
-	return (f == NULL || f->until <= bk_now(w->c->env));
+	return (
+	    f == NULL || (!f->is_postponed && f->until <= bk_now(w->c->env)));
 }
 
 /* The functions below start and finish repair jobs. */
@@ -160,6 +167,7 @@ run_job(void *arg)
 	o.check.navoid = retiring.nchildren;
 	o.keep_unresponsive = is_within_delay(w, j->ledger_id);
 	o.lock_wait = 0;
+	o.postpones = &j->postpones;
 	if (status == BK_OK)
 		status = ledger_repair_run(w->c, j->ledger_id, &o, &job_events,
 		    j, &result);
@@ -168,34 +176,77 @@ run_job(void *arg)
 		return;
 	/* A retry that was requested during the repair must not wait. */
 	if (status == BK_OK || retries == w->retries)
-		update_backoff(w, j->ledger_id, status);
-	w->events->done(w->arg, j->ledger_id, status, &result);
+		update_backoff(w, j->ledger_id, status, result.is_postponed);
+	else if (result.is_postponed)
+		bk_event_signal(&w->wake);
+	if (!result.is_postponed)
+		w->events->done(w->arg, j->ledger_id, status, &result);
 	bk_event_signal(&w->job_ended);
+	bk_event_signal(&w->may_resume);
 }
 
-static struct job *
-find_idle_job(struct repair_worker *w)
+static int
+count_jobs(const struct repair_worker *w, bool was_postponed)
 {
-	for (int i = 0; i < w->options.jobs; i++)
-		if (w->jobs[i].fiber == NULL)
-			return (&w->jobs[i]);
-	return (NULL);
+	int n = 0;
+
+	for (int i = 0; i < 2 * w->options.jobs; i++)
+		n += w->jobs[i].fiber != NULL &&
+		    w->jobs[i].was_postponed == was_postponed;
+	return (n);
+}
+
+/* Fewer than options.jobs jobs of this kind must be running. */
+static enum bk_status
+start_job(struct repair_worker *w, int64_t ledger_id, bool was_postponed)
+{
+	struct job *j = w->jobs;
+
+	assert(count_jobs(w, was_postponed) < w->options.jobs);
+	while (j->fiber != NULL)
+		j++;
+	*j = (struct job){.worker = w,
+	    .ledger_id = ledger_id,
+	    .was_postponed = was_postponed,
+	    .postpones = !was_postponed};
+	return (bk_fiber_start(w->c->env, &j->fiber, run_job, j));
 }
 
 /* Wait for an idle job, and let it repair the ledger. */
 static enum bk_status
-start_job(struct repair_worker *w, int64_t ledger_id)
+start_in_turn(struct repair_worker *w, int64_t ledger_id)
 {
 	enum bk_status status;
-	struct job *j;
 
-	while ((j = find_idle_job(w)) == NULL)
+	while (count_jobs(w, false) == w->options.jobs)
 		if ((status = bk_event_wait(w->c->env, &w->job_ended,
 			 BK_FOREVER)) != BK_OK)
 			return (status);
-	j->worker = w;
-	j->ledger_id = ledger_id;
-	return (bk_fiber_start(w->c->env, &j->fiber, run_job, j));
+	return (start_job(w, ledger_id, false));
+}
+
+static bool
+has_idle_job(const struct repair_worker *w)
+{
+	return (!w->off && !w->is_scanning &&
+	    count_jobs(w, false) + count_jobs(w, true) < w->options.jobs);
+}
+
+static void
+resume_postponed(void *arg)
+{
+	struct repair_worker *w = arg;
+
+	while (bk_event_wait(w->c->env, &w->may_resume, BK_FOREVER) == BK_OK)
+		for (size_t i = 0; i < w->nfailed && has_idle_job(w); i++) {
+			struct backoff *f = &w->failed[i];
+
+			if (!f->is_postponed)
+				continue;
+			/* Without memory for the job, the next scan tries again. */
+			f->is_postponed = false;
+			(void)start_job(w, f->ledger_id, true);
+		}
 }
 
 /* Shuffle the ledgers, so that several workers rarely compete for one lock. */
@@ -228,9 +279,12 @@ scan(struct repair_worker *w)
 		return (BK_OK);
 	status = bk_underrep_list(w->c->tree, &ids, &n);
 	shuffle(w->c->env, ids, n);
+	w->is_scanning = true;
 	for (size_t i = 0; status == BK_OK && i < n; i++)
 		if (may_try(w, ids[i]))
-			status = start_job(w, ids[i]);
+			status = start_in_turn(w, ids[i]);
+	w->is_scanning = false;
+	bk_event_signal(&w->may_resume);
 	free(ids);
 	return (status);
 }
@@ -251,8 +305,13 @@ run_scans(void *arg)
 void
 repair_worker_retry(struct repair_worker *w)
 {
-	for (size_t i = 0; i < w->nfailed; i++)
+	for (size_t i = 0; i < w->nfailed; i++) {
 		w->failed[i].until = w->failed[i].pause = 0;
+		w->failed[i].is_postponed = false;
+	}
+	/* A ledger that waits for a slow bookie may now have lost another copy. */
+	for (int i = 0; i < 2 * w->options.jobs; i++)
+		w->jobs[i].postpones = true;
 	w->retries++;
 	bk_event_signal(&w->wake);
 }
@@ -271,8 +330,9 @@ repair_worker_new(struct bk_client *c,
 	w->options = *options;
 	w->events = events;
 	w->arg = arg;
-	if (bk_fiber_start(c->env, &w->fiber, run_scans, w) != BK_OK) {
-		free(w);
+	if (bk_fiber_start(c->env, &w->fiber, run_scans, w) != BK_OK ||
+	    bk_fiber_start(c->env, &w->resumer, resume_postponed, w) != BK_OK) {
+		repair_worker_free(w);
 		return (NULL);
 	}
 	return (w);
@@ -284,7 +344,8 @@ repair_worker_free(struct repair_worker *w)
 	if (w == NULL)
 		return;
 	bk_fiber_cancel(&w->fiber);
-	for (int i = 0; i < w->options.jobs; i++)
+	bk_fiber_cancel(&w->resumer);
+	for (int i = 0; i < 2 * w->options.jobs; i++)
 		bk_fiber_cancel(&w->jobs[i].fiber);
 	free(w);
 }

@@ -6,7 +6,10 @@
  * prevent two workers from repairing the same ledger. A failed repair is
  * retried after 10 seconds, and the delay doubles each time up to 5 minutes.
  * A registered bookie that does not respond is replaced only after it has made
- * the repairs of a ledger fail for the lost-delay.
+ * the repairs of a ledger fail, or has been silent, for the lost-delay.
+ *
+ * Work that has to wait for a slow or silent bookie is postponed until jobs are idle. Such
+ * jobs do not count towards the limit when other repairs arrive.
  */
 #ifndef LEDGER_REPAIR_WORKER_H
 #define LEDGER_REPAIR_WORKER_H
@@ -15,7 +18,8 @@
 
 struct repair_worker_options {
 	/* Options for each repair. The worker sets replicate.check.avoid,
-	 * replicate.keep_unresponsive and replicate.lock_wait itself. */
+	 * replicate.keep_unresponsive, replicate.lock_wait and replicate.postpones
+	 * itself. */
 	struct ledger_repair_options replicate;
 	int jobs;         /* Concurrent repairs, 1 to REPAIR_WORKER_JOBS_MAX. */
 	int64_t interval; /* Nanoseconds between polls for ledgers to repair. */

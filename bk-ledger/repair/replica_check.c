@@ -25,7 +25,7 @@
  * applies only to a deep check, which reads the entries. */
 #define LIGHT_ENTRIES 4096
 #define LIGHT_BYTES (64 * 1024)
-/* The interval at which options.response_limit is tested. */
+/* The interval at which a waiting check looks for slow bookies. */
 #define LIMIT_POLL (250 * BK_MS)
 
 static bool
@@ -89,10 +89,12 @@ replica_check_send(struct replica_check_bookie *b, const struct bk_request *req,
 		return;
 	if (b->peer != NULL)
 		b->ticket = env->ops->send(env, b->peer, req, timeout, cb, b);
-	if (b->ticket != 0)
-		b->check->pending++;
-	else
+	if (b->ticket == 0) {
 		b->unresponsive = true;
+		return;
+	}
+	b->check->pending++;
+	b->step = STEP_BUSY;
 }
 
 void
@@ -101,6 +103,8 @@ replica_check_responded(struct replica_check_bookie *b, enum bk_status status)
 	assert(b->ticket != 0 && b->check->pending > 0);
 	b->ticket = 0;
 	replica_check_record_refusal(b, status);
+	replica_check_end_step(b,
+	    status != BK_ETIMEOUT && status != BK_EUNREACHABLE);
 	if (--b->check->pending == 0)
 		bk_event_signal(&b->check->responded);
 }
@@ -113,14 +117,15 @@ exceeds_response_limit(const struct replica_check_bookie *b)
 	int64_t limit = b->check->options.response_limit;
 	struct bk_flow flow;
 
-	if (b->peer == NULL || (b->ticket == 0 && b->scan == NULL))
+	if (limit == 0 || b->peer == NULL ||
+	    (b->ticket == 0 && b->scan == NULL))
 		return (false);
 	flow = bk_flow_of(b->check->c->env, b->peer, BK_DOWNLOAD);
 	return (flow.receiving >= limit && flow.stalled < limit / 2);
 }
 
-static void
-abandon_slow_bookie(struct replica_check_bookie *b)
+void
+replica_check_abandon(struct replica_check_bookie *b)
 {
 	struct replica_check *k = b->check;
 
@@ -132,6 +137,7 @@ abandon_slow_bookie(struct replica_check_bookie *b)
 	bk_scan_free(b->scan);
 	b->scan = NULL;
 	b->unresponsive = b->is_slow = true;
+	b->step = STEP_IDLE;
 }
 
 enum bk_status
@@ -140,14 +146,16 @@ replica_check_await_response(struct replica_check *k)
 	struct bk_env *env = k->c->env;
 	enum bk_status status;
 
-	if (k->options.response_limit == 0)
+	if (k->options.response_limit == 0 && k->options.delays == NULL)
 		return (bk_event_wait(env, &k->responded, BK_FOREVER));
 	status = bk_event_wait(env, &k->responded, LIMIT_POLL);
+	if (status == BK_OK || status == BK_ETIMEOUT)
+		replica_check_skip_straggler(k);
 	if (status != BK_ETIMEOUT)
 		return (status);
 	for (size_t i = 0; i < k->nbookies; i++)
 		if (exceeds_response_limit(&k->bookies[i]))
-			abandon_slow_bookie(&k->bookies[i]);
+			replica_check_abandon(&k->bookies[i]);
 	return (bk_fiber_check(env));
 }
 
@@ -284,8 +292,10 @@ find_or_add_bookie(struct replica_check *k, const char *id)
 	b->reads_all = k->options.deep;
 	b->lost = !candidates->known(candidates->arg, id) ||
 	    bk_is_among(id, k->options.avoid, k->options.navoid);
-	if (!b->lost)
+	if (!b->lost) {
 		b->peer = k->c->env->ops->peer(k->c->env, id);
+		replica_check_recall_delays(b);
+	}
 	return (k->nbookies++);
 }
 
@@ -453,6 +463,7 @@ replica_check_run(struct bk_client *c, int64_t ledger_id,
 	if ((status = examine(&k)) == BK_OK && has_missed_list(&k))
 		status = examine(&k);
 	if (status == BK_OK) {
+		replica_check_report_silence(&k);
 		finalize_result(&k);
 		*result = k.result;
 		k.result = NULL;

@@ -22,6 +22,8 @@
 #ifndef LEDGER_REPLICA_CHECK_H
 #define LEDGER_REPLICA_CHECK_H
 
+#include "bk-ledger/repair/delays.h"
+
 #include "client/core/client.h"
 #include "client/core/runs.h"
 #include "quorum/quorum.h"
@@ -53,6 +55,8 @@ struct member_check {
 	 * lost entries of the ledger. Until the ledger is closed, that bookie
 	 * accepts no new entries and cannot help a recovery to find the end. */
 	bool in_limbo;
+	/* True if the bookie is unresponsive only because of options.skips_slow. */
+	bool is_skipped;
 };
 
 struct fragment {
@@ -92,6 +96,9 @@ struct check_result {
 	/* True if a bookie was unresponsive, not just slower than
 	 * options.response_limit allows. */
 	bool has_silent;
+	/* A slow bookie that was judged by its entry list alone, or NULL. The id points
+	 * into `meta`. */
+	const char *unsampled;
 };
 
 struct replica_check_options {
@@ -107,6 +114,11 @@ struct replica_check_options {
 	/* If not 0, stop waiting for a bookie once one of its responses has been
 	 * arriving for this long. Its unverified replicas are then unknown. */
 	int64_t response_limit;
+	/* If not NULL, the check reports its waits to this record. It does not ask a
+	 * silent bookie, and reads no sample from a slow one. */
+	struct delays *delays;
+	/* Do not wait at all for a bookie that lags according to `delays`. */
+	bool skips_slow;
 	/* If not NULL, check the bookies against this metadata of a closed ledger, and
 	 * not against the stored one. */
 	const struct bk_ledger_meta *proposed;
@@ -138,6 +150,10 @@ int fragment_min_replicas(const struct check_result *c,
  * set *range to the first and the last of them. */
 bool fragment_find_unreadable(const struct check_result *c,
     const struct fragment *f, struct bk_run *range);
+/* Return whether the fragment has entries that only a skipped or unresponsive bookie can
+ * supply. A running bookie that is being retired counts as a source. */
+bool fragment_needs_unknown(const struct bk_client *client,
+    const struct check_result *c, const struct fragment *f);
 /* Return whether a recovery has begun, but cannot find the end of the ledger
  * because too many bookies of the open fragment `f` are in limbo. */
 bool fragment_end_is_unknown(const struct check_result *c,

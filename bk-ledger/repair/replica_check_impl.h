@@ -25,8 +25,12 @@ struct replica_check_bookie {
 	bool lost; /* The bookie is not registered, or is being retired. */
 	bool unresponsive; /* A request got no usable response. */
 	/* True if the bookie counts as unresponsive only because it exceeded
-	 * options.response_limit. */
+	 * options.response_limit, or is skipped. */
 	bool is_slow;
+	bool is_skipped; /* See options.skips_slow. */
+	bool is_silent;  /* Its latest request in this check went unanswered. */
+	/* The bookie's part in the current step; see replica_check_slow.c. */
+	enum { STEP_IDLE, STEP_BUSY, STEP_DONE } step;
 	/* True once the bookie's list of entry ids is stored in `have`. */
 	bool listed;
 	/* The result of the request for that list. */
@@ -66,6 +70,8 @@ struct replica_check {
 	bool all_reported;
 	/* How often the check has started again to wait for adds in flight. */
 	int restarts;
+	/* When the current step began, and when a bookie last completed it. */
+	int64_t step_began, others_ended;
 
 	/* While the check runs, the result lists the healthy fragments too.
 	 * They are removed at the end. */
@@ -105,13 +111,26 @@ void replica_check_send(struct replica_check_bookie *b,
 /* Call this first in the callback of replica_check_send(). */
 void replica_check_responded(struct replica_check_bookie *b,
     enum bk_status status);
-/* Block until a bookie responds, or exceeds options.response_limit. The call may also
- * return earlier. */
+/* Stop waiting for a slow bookie. */
+void replica_check_abandon(struct replica_check_bookie *b);
+/* Block until a bookie responds or is abandoned. The call may also return earlier. */
 enum bk_status replica_check_await_response(struct replica_check *k);
 /* Block until no request is pending. */
 enum bk_status replica_check_wait(struct replica_check *k);
 /* Return the fragment that contains the end of the ledger. */
 struct fragment *replica_check_last_fragment(const struct replica_check *k);
+
+/* Leave the bookie out of the check if options.delays and options.skips_slow say so. */
+void replica_check_recall_delays(struct replica_check_bookie *b);
+/* Call these before the bookies get a round of requests, and when one has ended its part. */
+void replica_check_begin_step(struct replica_check *k);
+void replica_check_end_step(struct replica_check_bookie *b, bool has_responded);
+/* Call this periodically during a step. */
+void replica_check_skip_straggler(struct replica_check *k);
+/* Return whether the bookie is slow, and its entry list must do without a sample. */
+bool replica_check_skips_sample(struct replica_check_bookie *b);
+/* Report the bookies that have not responded to options.delays. */
+void replica_check_report_silence(const struct replica_check *k);
 
 /* Ask the bookies of an open fragment for their last entries, blocking. */
 enum bk_status replica_check_find_end(struct replica_check *k);

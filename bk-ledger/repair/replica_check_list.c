@@ -190,6 +190,7 @@ collect_lists(struct replica_check *k)
 {
 	enum bk_status status;
 
+	replica_check_begin_step(k);
 	for (size_t i = 0; i < k->nbookies; i++)
 		request_list(&k->bookies[i]);
 	for (int tries = 1;

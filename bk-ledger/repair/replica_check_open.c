@@ -59,6 +59,7 @@ replica_check_find_end(struct replica_check *k)
 	enum bk_status status;
 
 	k->all_reported = true;
+	replica_check_begin_step(k);
 	for (int p = 0; must_query && p < k->result->quorum.ensemble_size; p++)
 		replica_check_send(replica_check_bookie_at(k, f->fragment_index,
 				       p),

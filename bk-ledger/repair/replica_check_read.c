@@ -186,7 +186,9 @@ read_bookie(struct replica_check_bookie *b)
 	int64_t entry;
 
 	while (k->failure == BK_OK && !b->lost && !b->unresponsive &&
-	    (entry = next_entry(b, b->next)) >= 0) {
+	    (entry = next_entry(b, b->next)) >= 0 &&
+	    !replica_check_skips_sample(b)) {
+		b->step = STEP_BUSY;
 		if (b->scan == NULL && (b->scan = new_scan(b)) == NULL) {
 			k->failure = BK_ENOMEM;
 			break;
@@ -217,11 +219,12 @@ read_bookie(struct replica_check_bookie *b)
 	bk_scan_free(b->scan);
 	b->scan = NULL;
 	b->next = last_entry(k->result) + 1;
+	replica_check_end_step(b, !b->unresponsive);
 	return (true);
 }
 
 /* If a bookie did not answer a request, record all its replicas as unknown. The
- * faults that a slow bookie has already shown are kept. */
+ * faults that a slow bookie has already shown are kept, unless it is skipped. */
 static void
 mark_unresponsive(struct replica_check *k)
 {
@@ -236,8 +239,10 @@ mark_unresponsive(struct replica_check *k)
 			    replica_check_bookie_at(k, s, p);
 
 			if (!b->unresponsive ||
-			    (b->is_slow && m->fault != FAULT_NONE))
+			    (b->is_slow && !b->is_skipped &&
+				m->fault != FAULT_NONE))
 				continue;
+			m->is_skipped = b->is_skipped;
 			r->has_silent |= !b->is_slow;
 			m->fault = FAULT_UNRESPONSIVE;
 			m->all = true;
@@ -263,6 +268,7 @@ replica_check_read(struct replica_check *k)
 	enum bk_status status =
 	    k->reconnecting ? bk_sleep(k->c->env, RECONNECT_DELAY) : BK_OK;
 
+	replica_check_begin_step(k);
 	while (status == BK_OK) {
 		bool done = true;
 

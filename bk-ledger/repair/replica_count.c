@@ -111,6 +111,27 @@ fragment_find_unreadable(const struct check_result *c, const struct fragment *f,
 	return (range->first <= range->last);
 }
 
+bool
+fragment_needs_unknown(const struct bk_client *client,
+    const struct check_result *c, const struct fragment *f)
+{
+	const struct bk_candidates *candidates = &client->candidates;
+	char *const *ids = c->meta.fragments[f->fragment_index].bookies;
+	struct member_check members[BK_ENSEMBLE_MAX];
+	struct fragment sources = *f;
+	struct bk_run range;
+
+	for (int p = 0; p < c->quorum.ensemble_size; p++) {
+		members[p] = f->members[p];
+		if (members[p].fault == FAULT_LOST)
+			members[p].all =
+			    !candidates->known(candidates->arg, ids[p]);
+	}
+	sources.members = members;
+	return (fragment_members(c, f, FAULT_UNRESPONSIVE) != 0 &&
+	    fragment_find_unreadable(c, &sources, &range));
+}
+
 /* Return whether too few bookies can show where the ledger ends. Those in limbo
  * cannot, nor those with a fault above `tolerated`. */
 static bool
