@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # "bk-ledger balance" on bookies that each have a small file system.
-# stores: local
+# stores: local zk
 # limit: 240 s
 
 # shellcheck disable=SC2004,SC2030,SC2031,SC2154 # variables of bats and common.bash
@@ -241,12 +241,10 @@ moves_nothing() {
 @test "the plan counts compressed sizes" {
 	start_bookie b1
 	add 12 2M -E 1 -W 1 -A 1
-	start_bookie b2
 	rm "$XDG_CONFIG_HOME/bk/config"
+	start_bookie b2
 	bk-ledger bookie --read-only "$(id_of b1)"
 	yes | head -c 100M | bk-add -q --raw -E 1 -W 1 -A 1 repeats
-	stop b2
-	start_bookie b2
 	bk-ledger balance
 	[ "$(count_on b1)" -le 7 ]
 }
