@@ -17,6 +17,7 @@
  *	cluster slow FIRST [LAST]   run only jobs on slow links (slow.h)
  *	cluster hubs FIRST [LAST]   run regions of hubs instead (t/sim/hubs/hubs.h)
  *	cluster disks FIRST [LAST]  run lost and restored disks (t/sim/life/disks.h)
+ *	cluster growth FIRST [LAST] run clusters that gain machines (t/sim/life/growth.h)
  *	cluster broken MUTANT FIRST [LAST]    run with a bug from mutant.h
  *	cluster mutants             check that every such bug is detected
  *	cluster regressions         repeat the seeds that have found real bugs, and
@@ -32,6 +33,7 @@
 #include "t/sim/cluster/slow.h"
 #include "t/sim/hubs/hubs.h"
 #include "t/sim/life/disks.h"
+#include "t/sim/life/growth.h"
 #include "t/sim/life/life.h"
 #include "t/sim/mutant.h"
 
@@ -55,6 +57,7 @@ static const struct kind {
     {"slow", slow_run},
     {"hubs", hubs_run},
     {"disks", disks_run},
+    {"growth", growth_run},
 };
 static const struct kind *only;
 
@@ -287,7 +290,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | hubs | disks] [broken MUTANT] FIRST [LAST] | mutants | regressions");
+		    "usage: cluster [life | slow | hubs | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions");
 	}
 	return (tap_done());
 }

@@ -144,6 +144,9 @@ life_writer(struct program *p)
 		params.ledger.ensemble_size = 3;
 		params.ledger.write_quorum = params.ledger.ack_quorum = 2;
 	}
+	if (g->copies > 0)
+		r->client.ensemble_size = r->client.write_quorum =
+		    r->client.ack_quorum = g->copies;
 	g->runs++;
 	status = bk_named_log_writer_open(&r->client, &params, &events, &w,
 	    owner, &out);

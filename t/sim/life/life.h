@@ -92,6 +92,7 @@ struct log {
 	int64_t keep_age, keep_bytes, keep_count, roll_age;
 	bool has_limits; /* The limits have been stored. */
 	bool is_striped;
+	int copies; /* If not 0, the default quorum sizes of the next writer. */
 	struct program *writer, *setter, *reader;
 	int runs;    /* How many writers have tried to open the log. */
 	bool exists; /* One of them has succeeded. */
