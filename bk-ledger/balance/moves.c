@@ -2,7 +2,8 @@
  * moves.c - runs the moves of a plan.
  *
  * One job makes all moves of a ledger in the planned order, and stops at the first
- * failure, because the racks of a later move may depend on an earlier one.
+ * failure, because the racks of a later move may depend on an earlier one. Moves
+ * to a slow bookie are put off until all others have been made.
  */
 #include "bk-ledger/balance/moves.h"
 
@@ -38,6 +39,10 @@ struct runner {
 	/* The moves of each ledger form a list. `first` is indexed by ledger, and `next`
 	 * by move. */
 	size_t *first, *next;
+	/* In the second pass, each ledger continues with the move that is put off. */
+	bool *is_put_off, is_second_pass;
+	int32_t *versions; /* The current metadata version of each ledger. */
+	struct delays *delays;
 	bool *has_failed; /* One for each bookie. */
 	LIST_HEAD(, job) jobs;
 	struct bk_progress_state ended; /* It includes the skipped moves. */
@@ -62,6 +67,13 @@ needs_failed_bookie(const struct runner *r, size_t ledger)
 		if (r->has_failed[l->members[i]])
 			return (true);
 	return (false);
+}
+
+static void
+report_slow(const char *bookie)
+{
+	bk_log(BK_LOG_WARNING,
+	    "bookie %s: is slow; any moves to it are made last", bookie);
 }
 
 static void
@@ -109,9 +121,10 @@ report(struct runner *r, const struct ledger_move *m, enum bk_status status)
 }
 
 static enum bk_status
-make_move(struct runner *r, const struct balance_move *planned,
-    int32_t *version)
+make_move(struct runner *r, size_t index)
 {
+	const struct balance_move *planned = &r->plan->moves[index];
+	int32_t *version = &r->versions[planned->ledger];
 	struct job j =
 	    {.move = {.ledger_id = r->survey->model.ledgers[planned->ledger].id,
 		 .version = *version,
@@ -119,7 +132,9 @@ make_move(struct runner *r, const struct balance_move *planned,
 		 .to = bookie_id(r, planned->to),
 		 .who = repair_process_name(),
 		 .rate = r->rate,
-		 .rate_clock = &r->rate_clock},
+		 .rate_clock = &r->rate_clock,
+		 .delays = r->delays,
+		 .is_patient = r->is_second_pass},
 		.bytes = planned->bytes};
 	enum bk_status status;
 
@@ -127,7 +142,8 @@ make_move(struct runner *r, const struct balance_move *planned,
 	status = ledger_move_run(&r->runtime->client, &j.move);
 	LIST_REMOVE(&j, link);
 	*version = j.move.version;
-	if (status != BK_ECANCELED)
+	r->is_put_off[index] = j.move.copy.dropped != 0;
+	if (status != BK_ECANCELED && !r->is_put_off[index])
 		report(r, &j.move, status);
 	return (status);
 }
@@ -146,24 +162,27 @@ count_move(struct runner *r, const struct balance_move *m,
 		r->outcome->postponed--;
 }
 
-/* Make all moves of a ledger, if the move with this index is its first. */
+/* Make the remaining moves of a ledger, if they begin with the move at this index. */
 static enum bk_status
 move_ledger(void *arg, size_t index)
 {
 	struct runner *r = arg;
 	size_t ledger = r->plan->moves[index].ledger;
-	int32_t version = r->survey->model.ledgers[ledger].version;
 	enum bk_status status;
 
-	if (r->first[ledger] != index)
+	if (r->is_second_pass ? !r->is_put_off[index] :
+				r->first[ledger] != index)
 		return (BK_OK);
+	r->is_put_off[index] = false;
 	if (needs_failed_bookie(r, ledger))
 		status = BK_EUNREACHABLE;
 	else if ((status = balance_check_lock(&r->runtime->tree)) != BK_OK)
 		return (status);
 	for (size_t i = index; i != NONE; i = r->next[i]) {
 		if (status == BK_OK)
-			status = make_move(r, &r->plan->moves[i], &version);
+			status = make_move(r, i);
+		if (r->is_put_off[i])
+			break;
 		count_move(r, &r->plan->moves[i], status);
 	}
 	return (bk_fiber_check(r->runtime->env));
@@ -197,8 +216,10 @@ run_moves(struct runner *r)
 
 	if (status != BK_OK)
 		return (status);
-	for (size_t i = 0; i < r->survey->model.nledgers; i++)
+	for (size_t i = 0; i < r->survey->model.nledgers; i++) {
 		r->first[i] = NONE;
+		r->versions[i] = r->survey->model.ledgers[i].version;
+	}
 	for (size_t i = plan->nmoves; i-- > 0;) {
 		r->next[i] = r->first[plan->moves[i].ledger];
 		r->first[plan->moves[i].ledger] = i;
@@ -206,6 +227,10 @@ run_moves(struct runner *r)
 	progress = bk_progress_new(r->runtime->loop, &work);
 	status =
 	    bk_fiber_each(r->runtime->env, plan->nmoves, JOBS, move_ledger, r);
+	r->is_second_pass = true;
+	if (status == BK_OK)
+		status = bk_fiber_each(r->runtime->env, plan->nmoves, JOBS,
+		    move_ledger, r);
 	bk_progress_free(progress);
 	return (status);
 }
@@ -223,6 +248,9 @@ balance_make_moves(struct bk_runtime *s, const struct balance_survey *v,
 	    .rate = rate,
 	    .first = calloc(v->model.nledgers + 1, sizeof(size_t)),
 	    .next = calloc(plan->nmoves + 1, sizeof(size_t)),
+	    .is_put_off = calloc(plan->nmoves + 1, sizeof(bool)),
+	    .versions = calloc(v->model.nledgers + 1, sizeof(int32_t)),
+	    .delays = delays_new(&s->client, report_slow),
 	    .has_failed = calloc(v->model.nbookies + 1, sizeof(bool)),
 	    .ended = {.total = plan->nmoves,
 		.all_bytes = (uint64_t)plan->bytes},
@@ -230,10 +258,14 @@ balance_make_moves(struct bk_runtime *s, const struct balance_survey *v,
 	enum bk_status status = BK_ENOMEM;
 
 	*outcome = (struct balance_outcome){.postponed = plan->nmoves};
-	if (r.first != NULL && r.next != NULL && r.has_failed != NULL)
+	if (r.first != NULL && r.next != NULL && r.is_put_off != NULL &&
+	    r.versions != NULL && r.delays != NULL && r.has_failed != NULL)
 		status = run_moves(&r);
 	free(r.first);
 	free(r.next);
+	free(r.is_put_off);
+	free(r.versions);
+	delays_free(r.delays);
 	free(r.has_failed);
 	return (status);
 }

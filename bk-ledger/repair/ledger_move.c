@@ -71,6 +71,8 @@ judge_member(struct mover *v, const struct fragment *f, int position)
 	case FAULT_BAD_DIGEST:
 		return (mark(v, id));
 	case FAULT_UNRESPONSIVE:
+		if (f->members[position].is_skipped)
+			return (BK_OK);
 		return (
 		    v->found->has_silent ? blame(v, id, BK_ETIMEOUT) : BK_OK);
 	case FAULT_LOST:
@@ -84,8 +86,10 @@ judge_member(struct mover *v, const struct fragment *f, int position)
 static enum bk_status
 check_ledger(struct mover *v)
 {
-	const struct replica_check_options options = {
-	    .response_limit = RESPONSE_LIMIT};
+	const struct replica_check_options options = {.response_limit =
+							  RESPONSE_LIMIT,
+	    .delays = v->move->delays,
+	    .skips_slow = true};
 	const struct bk_tree *tree = v->c->tree;
 	const struct check_result *found;
 	enum bk_status status = bk_node_sync(tree->meta, tree->root);
@@ -143,6 +147,15 @@ propose(struct mover *v)
 	return (BK_OK);
 }
 
+static bool
+may_drop(void *arg, int position)
+{
+	const struct ledger_move *move = arg;
+
+	(void)position;
+	return (!move->is_patient);
+}
+
 static enum bk_status
 copy_fragment(struct mover *v, const struct fragment *f, int position)
 {
@@ -157,6 +170,9 @@ copy_fragment(struct mover *v, const struct fragment *f, int position)
 	    .targets = targets,
 	    .rate = move->rate,
 	    .rate_clock = move->rate_clock,
+	    .delays = move->delays,
+	    .may_drop = may_drop,
+	    .arg = move,
 	};
 	enum bk_status status;
 
@@ -166,6 +182,8 @@ copy_fragment(struct mover *v, const struct fragment *f, int position)
 	move->copying = NULL;
 	move->done += f->last - f->first + 1;
 	bk_runs_fini(&move->copy.lost);
+	if (status == BK_OK && move->copy.dropped != 0)
+		return (BK_ETIMEOUT);
 	if (status != BK_OK && move->copy.target != NULL)
 		return (blame(v, move->to, status));
 	if (move->copy.entry >= 0 &&

@@ -13,7 +13,7 @@
 #include "bk-ledger/repair/fragment_copy.h"
 
 struct ledger_move {
-	/* The caller zeroes the struct and sets the members up to `rate_clock`. */
+	/* The caller zeroes the struct and sets the members up to `is_patient`. */
 	int64_t ledger_id;
 	/* The version of the metadata for which the move was chosen. A successful move
 	 * updates it. */
@@ -21,6 +21,8 @@ struct ledger_move {
 	const char *from, *to;     /* `to` must not be in the ledger yet. */
 	const char *who;           /* See struct ledger_repair_options. */
 	int64_t rate, *rate_clock; /* See struct fragment_copy_config. */
+	struct delays *delays;
+	bool is_patient; /* Continue even if `to` is slow. */
 
 	char culprit[256]; /* The bookie that made the move fail, or "". */
 	/* The entry ids of the fragments to copy, and how many of them are in finished
@@ -38,6 +40,7 @@ struct ledger_move {
  * - BK_EVERSION: its metadata has changed
  * - BK_EHELD: another process is repairing it
  * - BK_ENOENTRY: it lacks entries, and is now marked as under-replicated
+ * - BK_ETIMEOUT with m->copy.dropped: the new bookie is slow
  * - BK_ESESSION: the lock was lost
  * - any error of m->culprit or of the metadata store
  */
