@@ -34,8 +34,9 @@ struct manifest_file {
 	 * number of an entry log. */
 	uint64_t number;
 	uint32_t size;
-	/* For an entry log, the random initial value of its checksums. A
-	 * different seed reveals that the file was replaced. */
+	/* For an entry log, the random initial value of its checksums. For a
+	 * journal segment, its fingerprint, or 0 if an earlier release listed it.
+	 * A different value reveals that the file was replaced. */
 	uint32_t seed;
 	/* For a journal segment, the offset of its last synced batch. Startup
 	 * checks that this batch still exists. */

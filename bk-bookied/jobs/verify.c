@@ -103,7 +103,8 @@ check_segment(struct verify *v, const struct manifest_file *f, const char *dir,
 
 	if (status != BK_OK)
 		return (status);
-	if (s->state != SEGMENT_USED) {
+	if (s->state != SEGMENT_USED ||
+	    (f->seed != 0 && f->seed != segment_fingerprint(s))) {
 		status = mismatch(v, dir, name,
 		    "the header is corrupt or belongs to another file");
 	} else if (f->last_batch != 0 && window_init(&w, BATCH_MAX) == -1) {

@@ -14,6 +14,7 @@
 #include "base/dir.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
+#include "bk-bookied/io/keyed_hash.h"
 #include "bk-bookied/io/presence.h"
 
 #include <errno.h>
@@ -217,6 +218,12 @@ segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 	if (write_header(s, true) == -1)
 		return (-1);
 	return (disk_rename(s->dir, old, new));
+}
+
+uint32_t
+segment_fingerprint(const struct segment *s)
+{
+	return (seeded_crc32c(0, s->key, sizeof(s->key)) | 1);
 }
 
 bool

@@ -92,6 +92,9 @@ int segment_write(struct segment *s, const void *batch, size_t len,
  * empty. Return 0, or -1 with errno set, after which the segment must not be
  * used. */
 int segment_recycle(struct segment *s, uint64_t epoch, uint64_t base);
+/* Return a nonzero checksum of the segment's random key. It distinguishes the
+ * segment from one with the same epoch in another journal. */
+uint32_t segment_fingerprint(const struct segment *s);
 /* Return whether the file has been deleted, renamed, replaced or truncated. */
 bool segment_is_lost(const struct segment *s);
 /* Remove the file, durably, and free the segment. A damaged file is renamed to

@@ -161,7 +161,8 @@ list_segment(struct spares *p, struct segment *s)
 	s->listed = (struct manifest_file){.kind = MANIFEST_SEGMENT,
 	    .is_damaged = s->is_damaged,
 	    .number = s->epoch,
-	    .size = (uint32_t)s->size};
+	    .size = (uint32_t)s->size,
+	    .seed = segment_fingerprint(s)};
 	while (strcmp(p->config.dirs[s->listed.dir], s->dir) != 0)
 		s->listed.dir++;
 	return (manifest_put(p->config.manifest, &s->listed));
