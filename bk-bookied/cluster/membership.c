@@ -7,6 +7,7 @@
  */
 #include "bk-bookied/cluster/membership.h"
 #include "base/log.h"
+#include "base/path.h"
 #include "connect/cluster.h"
 
 #include <inttypes.h>
@@ -234,10 +235,14 @@ static enum bk_status
 begin_registration(struct membership *s, const char *id,
     const struct bk_service_info *info, bool readonly, bool stays)
 {
+	struct bk_service_info own = *info;
 	struct bk_buf payload = {0};
 
 	s->stays = stays;
-	if (bk_service_info_encode(info, &payload) == 0)
+	if (stays && membership_is_local(s))
+		(void)bk_absolute_path(s->uri.dir, own.store,
+		    sizeof(own.store));
+	if (bk_service_info_encode(&own, &payload) == 0)
 		s->registration = bk_registration_new(&s->cluster.tree, id,
 		    bk_buf_content(&payload),
 		    stays ? BK_NODE_PERSISTENT : BK_NODE_EPHEMERAL, readonly,

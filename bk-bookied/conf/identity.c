@@ -1,5 +1,6 @@
 /* identity.c - builds the advertised endpoints and derives the bookie id. */
 #include "bk-bookied/conf/identity.h"
+#include "base/path.h"
 #include "daemon/advertise.h"
 #include "version.h"
 
@@ -35,13 +36,15 @@ static int
 add_unix_endpoint(struct identity *i, const struct identity_subject *s,
     const char **why)
 {
+	char path[sizeof(i->info.endpoints[0].host)];
 	size_t n;
 
 	for (n = 0; n < s->nnames; n++) {
 		if (!is_unix(s->names[n]))
 			continue;
-		if (add_endpoint(&i->info, "bookie-unix",
-			s->names[n] + strlen(UNIX_PREFIX), 0) == -1) {
+		if (!bk_absolute_path(s->names[n] + strlen(UNIX_PREFIX), path,
+			sizeof(path)) ||
+		    add_endpoint(&i->info, "bookie-unix", path, 0) == -1) {
 			*why = "the path of the Unix socket is too long";
 			return (-1);
 		}

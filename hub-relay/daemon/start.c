@@ -6,6 +6,7 @@
  * it is ready once its own shards are serving.
  */
 #include "base/log.h"
+#include "base/path.h"
 #include "base/shared_dir.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
@@ -401,8 +402,8 @@ init_self(struct relay *r)
 	r->self.reclaims = r->self.unpacks = r->self.expects_holes = true;
 	for (i = 0; i < r->sockets.n; i++)
 		if (strncmp(r->sockets.names[i], "unix:", 5) == 0)
-			(void)strlcpy(r->self.unix_path,
-			    r->sockets.names[i] + 5, sizeof(r->self.unix_path));
+			(void)bk_absolute_path(r->sockets.names[i] + 5,
+			    r->self.unix_path, sizeof(r->self.unix_path));
 	if (r->options->peer_address != NULL)
 		(void)strlcpy(r->self.outside, r->options->peer_address,
 		    sizeof(r->self.outside));

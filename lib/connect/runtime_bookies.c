@@ -260,6 +260,43 @@ list_bookies(struct bk_runtime_impl *in)
 	return (status);
 }
 
+/* Return whether a local bookie is registered with a socket that does not exist.
+ * If `must_listen` is true, it must also listen in the state directory. */
+static bool
+has_displaced_bookie(const struct bk_runtime_impl *in, bool must_listen)
+{
+	char name[16];
+
+	for (int i = 1; i <= BK_LOCAL_BOOKIES; i++) {
+		const struct bk_bookie_info *b =
+		    find_bookie(in, bk_local_name(i, name));
+
+		if (b != NULL && b->service != NULL &&
+		    bk_service_endpoint(b->service) == NULL &&
+		    (!must_listen || bk_local_is_up(&in->local, i)))
+			return (true);
+	}
+	return (false);
+}
+
+/* If the state directory was moved while its bookies were running, they notice
+ * that and exit within seconds. Wait for them, and start new ones. */
+static void
+replace_displaced(struct bk_runtime_impl *in)
+{
+	struct bk_env *env = bk_loop_env(in->s.loop);
+	int64_t outer;
+
+	if (!has_displaced_bookie(in, true))
+		return;
+	outer = bk_fiber_limit(env, bk_runtime_step_limit(in));
+	while (has_displaced_bookie(in, false) &&
+	    bk_sleep(env, REGISTRY_POLL) == BK_OK)
+		continue;
+	bk_fiber_unlimit(outer);
+	bk_runtime_revive_bookies(&in->s);
+}
+
 enum bk_status
 bk_runtime_open_bookies(struct bk_runtime_impl *in)
 {
@@ -270,6 +307,8 @@ bk_runtime_open_bookies(struct bk_runtime_impl *in)
 		status = start_missing(in);
 	if (status == BK_OK)
 		status = list_bookies(in);
+	if (status == BK_OK && needs && in->s.demand)
+		replace_displaced(in);
 	if (status == BK_OK && needs)
 		bk_activate_bookie(bk_loop_env(in->s.loop), in->config.cluster,
 		    in->s.registry);

@@ -2,13 +2,13 @@
  * gives to each daemon. */
 #include "daemon/clash.h"
 
+#include "base/path.h"
 #include "config/opt/config_table.h"
 #include "loop/core/addr.h"
 
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define DAEMONS_MAX 64
 #define RESERVATIONS_MAX 512
@@ -86,27 +86,6 @@ add_daemon(struct reservations *c, const char *who)
 		    (struct reservation){who, BOUND, port, NULL});
 }
 
-/* Compare the files if both exist, and otherwise the components of the paths. */
-static bool
-is_same_path(const char *a, const char *b)
-{
-	struct stat sa, sb;
-	size_t n;
-
-	if (stat(a, &sa) == 0 && stat(b, &sb) == 0)
-		return (sa.st_dev == sb.st_dev && sa.st_ino == sb.st_ino);
-	if ((*a == '/') != (*b == '/'))
-		return (false);
-	for (; *a != '\0' || *b != '\0'; a += n, b += n) {
-		a += strspn(a, "/");
-		b += strspn(b, "/");
-		n = strcspn(a, "/");
-		if (n != strcspn(b, "/") || memcmp(a, b, n) != 0)
-			return (false);
-	}
-	return (true);
-}
-
 static bool
 resolve_alike(const char *host_a, const char *host_b)
 {
@@ -152,7 +131,7 @@ overlap(const struct reservation *a, const struct reservation *b)
 	uint16_t port_a, port_b;
 
 	if (a->kind == DIRECTORY)
-		return (is_same_path(a->value, b->value));
+		return (bk_same_path(a->value, b->value));
 	if (a->kind == ID || bk_addr_unix_path(a->value) != NULL)
 		return (strcmp(a->value, b->value) == 0);
 	return (bk_addr_split(a->value, host_a, sizeof(host_a), &port_a) == 0 &&

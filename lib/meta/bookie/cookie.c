@@ -179,6 +179,13 @@ index_dirs_of(const struct bk_cookie *c)
 }
 
 bool
+bk_cookie_same_owner(const struct bk_cookie *a, const struct bk_cookie *b)
+{
+	return (same(a->instance_id, b->instance_id) &&
+	    same(a->bookie_id, b->bookie_id));
+}
+
+bool
 bk_cookie_matches(const struct bk_cookie *stored, const struct bk_cookie *ours,
     const char **why)
 {

@@ -185,7 +185,10 @@ update_service(struct bk_registry *r, const char *id, struct bk_bytes data,
 	if (b == NULL)
 		return;
 	b->info.is_persistent = stat->owner == 0;
-	if (bk_service_info_decode(data, id, &service) == BK_OK)
+	/* An ephemeral registration ends when a copy of its store is opened. */
+	if (bk_service_info_decode(data, id, &service) == BK_OK &&
+	    !(b->info.is_persistent &&
+		bk_service_is_foreign(&service, r->tree->meta->dir)))
 		set_service(r, b, &service);
 	else
 		set_service(r, b, NULL);

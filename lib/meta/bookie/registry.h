@@ -39,6 +39,9 @@ struct bk_service_info {
 	char rack[128];
 	/* Property "bk.version": the bookie's release, or "" if unknown. */
 	char version[32];
+	/* Property "bk.store": the absolute path of the embedded metadata store
+	 * with which the bookie has registered, or "". */
+	char store[1024];
 };
 
 /* The encoder appends to `out` and returns 0, or -1 when out of memory. The
@@ -48,6 +51,9 @@ int bk_service_info_encode(const struct bk_service_info *info,
     struct bk_buf *out);
 enum bk_status bk_service_info_decode(struct bk_bytes data,
     const char *bookie_id, struct bk_service_info *info);
+/* Return whether a registration in the embedded store `dir` was copied from
+ * another store that still exists. Its endpoints then belong to that cluster. */
+bool bk_service_is_foreign(const struct bk_service_info *info, const char *dir);
 /* Choose the endpoint to connect to. Prefer the first "bookie-unix" endpoint
  * whose socket exists on this host. Otherwise return the first "bookie-rpc"
  * endpoint, or NULL if there is none. */
@@ -77,6 +83,8 @@ int bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out);
  * uninitialized c. Return BK_OK, BK_EBADMETA or BK_ENOMEM. After BK_OK, free c
  * with bk_cookie_fini(). */
 enum bk_status bk_cookie_decode(struct bk_bytes text, struct bk_cookie *c);
+/* Return whether both cookies belong to the same bookie of the same cluster. */
+bool bk_cookie_same_owner(const struct bk_cookie *a, const struct bk_cookie *b);
 /* Return whether both cookies have the same bookie id, directories and instance
  * id. If not, *why names the field that differs. */
 bool bk_cookie_matches(const struct bk_cookie *stored,

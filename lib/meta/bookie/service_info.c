@@ -3,6 +3,8 @@
  * registration, and choose an endpoint from it.
  */
 #include "meta/bookie/registry.h"
+
+#include "base/path.h"
 #include "meta/ledger.pb-c.h"
 #include "meta/ledger/tree.h"
 
@@ -17,7 +19,8 @@
 #define PID_KEY "pid"
 #define RACK_KEY "rack"
 #define VERSION_KEY "bk.version"
-#define PROPERTIES 3
+#define STORE_KEY "bk.store"
+#define PROPERTIES 4
 #define NUMBER_SIZE 24
 #define PORT_MAX 65535
 
@@ -63,6 +66,8 @@ fill_properties(const struct bk_service_info *info,
 		fill_property(&p[n++], RACK_KEY, info->rack);
 	if (info->version[0] != '\0')
 		fill_property(&p[n++], VERSION_KEY, info->version);
+	if (info->store[0] != '\0')
+		fill_property(&p[n++], STORE_KEY, info->store);
 	return (n);
 }
 
@@ -73,7 +78,7 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	Bk__BookieServiceInfoFormat__Endpoint *endpoint_list[BK_ENDPOINTS_MAX];
 	Bk__BookieServiceInfoFormat__Property properties[PROPERTIES];
 	Bk__BookieServiceInfoFormat__Property *property_list[PROPERTIES] =
-	    {&properties[0], &properties[1], &properties[2]};
+	    {&properties[0], &properties[1], &properties[2], &properties[3]};
 	Bk__BookieServiceInfoFormat message =
 	    BK__BOOKIE_SERVICE_INFO_FORMAT__INIT;
 	char number[NUMBER_SIZE];
@@ -130,8 +135,12 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
 	char key[NUMBER_SIZE], value[sizeof(info->rack)];
 	int64_t pid;
 
-	if (!copy_text(&from->key, key, sizeof(key)) ||
-	    !copy_text(&from->value, value, sizeof(value)))
+	if (!copy_text(&from->key, key, sizeof(key)))
+		return;
+	if (strcmp(key, STORE_KEY) == 0 &&
+	    !copy_text(&from->value, info->store, sizeof(info->store)))
+		memset(info->store, 0, sizeof(info->store));
+	if (!copy_text(&from->value, value, sizeof(value)))
 		return;
 	if (strcmp(key, RACK_KEY) == 0)
 		(void)strlcpy(info->rack, value, sizeof(info->rack));
@@ -205,6 +214,15 @@ bk_service_info_decode(struct bk_bytes data, const char *bookie_id,
 	from_message(message, info);
 	bk__bookie_service_info_format__free_unpacked(message, NULL);
 	return (BK_OK);
+}
+
+bool
+bk_service_is_foreign(const struct bk_service_info *info, const char *dir)
+{
+	struct stat st;
+
+	return (dir != NULL && stat(info->store, &st) == 0 &&
+	    !bk_same_path(info->store, dir));
 }
 
 static bool

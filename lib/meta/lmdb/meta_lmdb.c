@@ -452,6 +452,7 @@ bk_meta_lmdb_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 		return (NULL);
 	}
 	m->batch.store = m->store;
+	m->q.base.dir = m->store->dir;
 	*status = start(m, config, why);
 	if (*status != BK_OK) {
 		lmdb_close(&m->q.base);

@@ -190,6 +190,7 @@ struct bk_meta_ops {
 struct bk_meta {
 	const struct bk_meta_ops *ops;
 	const char *kind; /* "zookeeper", "embedded", "simulated" */
+	const char *dir;  /* The directory of an embedded store, or NULL. */
 	/* Called when the connection state changes. May be NULL. */
 	bk_meta_state_cb *on_state;
 	void *state_arg;
