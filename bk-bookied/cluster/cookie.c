@@ -10,10 +10,12 @@
  */
 #include "bk-bookied/cluster/cookie.h"
 #include "base/log.h"
+#include "bk-bookied/cluster/cookie_paths.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/generation.h"
 #include "bk-bookied/cluster/history.h"
-#include "config/opt/config.h"
+#include "bk-bookied/cluster/layout.h"
+#include "bk-bookied/conf/paths.h"
 #include "meta/bookie/renamed.h"
 
 #include <errno.h>
@@ -31,40 +33,19 @@ struct check {
 	const char *without; /* One directory that has no cookie, or NULL. */
 	const char *problem; /* What is wrong with that directory. */
 	const char *data;    /* A directory that holds data, or NULL. */
+	/* The greatest difference between a cookie's paths and the configured ones,
+	 * and the last cookie that differs that much. */
+	enum paths_change change;
+	struct bk_cookie former;
 };
 
 /* Return directory number i, counting the journal directories first. */
 static const char *
 dir_at(const struct cookie_subject *s, size_t i)
 {
-	return (i < s->njournal_dirs ? s->journal_dirs[i] :
-				       s->ledger_dirs[i - s->njournal_dirs]);
-}
+	const struct paths *p = s->paths;
 
-/* Join `dirs` into a cookie's directory list. The names are separated by commas
- * ("A,B"). If `counted` is true, they are separated by tabs and preceded by
- * their count ("2\tA\tB"). Return NULL if memory runs out. */
-static char *
-join(const char *const *dirs, size_t n, bool counted)
-{
-	struct bk_buf b;
-	size_t i;
-	int r = 0;
-
-	bk_buf_init(&b);
-	if (counted)
-		r = bk_buf_printf(&b, "%zu\t", n);
-	for (i = 0; r == 0 && i < n; i++)
-		r = bk_buf_printf(&b, "%s%s",
-		    i == 0      ? "" :
-			counted ? "\t" :
-				  ",",
-		    dirs[i]);
-	if (r == 0)
-		r = bk_buf_put_u8(&b, '\0');
-	if (r != 0)
-		bk_buf_fini(&b);
-	return ((char *)b.data);
+	return (i < p->njournal ? p->journal[i] : p->data[i - p->njournal]);
 }
 
 static enum bk_status
@@ -74,13 +55,10 @@ build_expected(struct check *k)
 
 	k->expected.layout_version = 5;
 	k->expected.bookie_id = strdup(s->bookie_id);
-	k->expected.journal_dirs =
-	    join(s->journal_dirs, s->njournal_dirs, false);
-	k->expected.ledger_dirs = join(s->ledger_dirs, s->nledger_dirs, true);
 	if (s->instance_id != NULL)
 		k->expected.instance_id = strdup(s->instance_id);
-	if (k->expected.bookie_id == NULL || k->expected.journal_dirs == NULL ||
-	    k->expected.ledger_dirs == NULL ||
+	if (k->expected.bookie_id == NULL ||
+	    cookie_paths_set(&k->expected, s->paths) == -1 ||
 	    (s->instance_id != NULL && k->expected.instance_id == NULL)) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot prepare the bookie's cookie (identity record): "
@@ -90,53 +68,26 @@ build_expected(struct check *k)
 	return (BK_OK);
 }
 
-/*
- * Return whether each name in `list`, a cookie's directory list, refers to the
- * directory at the same position in `dirs`. A name need not be spelled exactly
- * like its directory; see bk_config_means_dir().
- */
 static bool
-list_matches_dirs(const char *list, const char *separator,
-    const char *const *dirs, size_t n)
+matches(const struct check *k, const struct bk_cookie *c)
 {
-	for (size_t i = 0; i < n; i++) {
-		struct bk_bytes name = {(const uint8_t *)list, 0};
-
-		/* A directory name in a cookie may be the unparsed rest of a
-		 * configuration line such as "data = DIR", so it can start with
-		 * "=" and a tab. Skip these leading characters, so that the tab
-		 * is not taken for the separator between two names. */
-		name.len = strspn(list, "=: \t");
-		name.len +=
-		    strcspn(list + name.len, i + 1 < n ? separator : "");
-		if (!bk_bytes_equal(name, bk_text_bytes(dirs[i])) &&
-		    !bk_config_means_dir(name, dirs[i]))
-			return (false);
-		list += name.len + (list[name.len] != '\0');
-	}
-	return (true);
+	return (bk_cookie_same_owner(c, &k->expected) &&
+	    cookie_paths_count(c) == k->subject->paths->ndata);
 }
 
-/* Return whether cookie `c` matches the cookie that this bookie expects. A
- * directory name in `c` may have been copied from a configuration line without
- * removing the "=". Such a name still matches the plain directory name. */
-static bool
-matches(const struct check *k, const struct bk_cookie *c, const char **why)
+/* Compare the paths of a matching cookie. This may take over the contents of
+ * `c`, which the caller must still free. */
+static void
+note_paths(struct check *k, struct bk_cookie *c)
 {
-	const struct cookie_subject *s = k->subject;
-	struct bk_cookie moved = *c;
-	char count[32];
-	size_t len =
-	    (size_t)snprintf(count, sizeof(count), "%zu\t", s->nledger_dirs);
+	enum paths_change change = cookie_paths_compare(c, k->subject->paths);
 
-	if (list_matches_dirs(c->journal_dirs, ",", s->journal_dirs,
-		s->njournal_dirs))
-		moved.journal_dirs = k->expected.journal_dirs;
-	if (strncmp(c->ledger_dirs, count, len) == 0 &&
-	    list_matches_dirs(c->ledger_dirs + len, "\t", s->ledger_dirs,
-		s->nledger_dirs))
-		moved.ledger_dirs = k->expected.ledger_dirs;
-	return (bk_cookie_matches(&moved, &k->expected, why));
+	if (change < k->change)
+		return;
+	k->change = change;
+	bk_cookie_fini(&k->former);
+	k->former = *c;
+	*c = (struct bk_cookie){0};
 }
 
 static const char *
@@ -145,20 +96,10 @@ or_none(const char *text)
 	return (text != NULL ? text : "none");
 }
 
-/* Return a cookie's list of data directories without the count before it. */
-static const char *
-uncounted(const char *list)
-{
-	const char *tab = strchr(list, '\t');
-
-	return (tab != NULL ? tab + 1 : list);
-}
-
 /* Log why cookie `c` does not match: it names another cluster, another bookie
- * or other directories. */
+ * or another number of data directories. */
 static enum bk_status
-mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
-    const char *why)
+mismatch(const struct check *k, const char *where, const struct bk_cookie *c)
 {
 	const struct bk_cookie *expected = &k->expected;
 
@@ -177,10 +118,10 @@ mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
 	else
 		bk_log(BK_LOG_ERROR,
 		    "%s: the cookie does not match the configured "
-		    "directories (%s); it lists the journal in '%s' and the data "
-		    "in '%s'",
-		    where, why, or_none(c->journal_dirs),
-		    uncounted(or_none(c->ledger_dirs)));
+		    "directories (found %zu data directories, expected %zu); "
+		    "it lists %s",
+		    where, k->subject->paths->ndata, cookie_paths_count(c),
+		    cookie_paths_text(c));
 	return (BK_ECONFIG);
 }
 
@@ -218,17 +159,16 @@ write_file(const char *dir, const struct bk_cookie *c)
  * bookie was renamed, and otherwise report the mismatch. */
 static enum bk_status
 handle_mismatch(const struct check *k, const char *dir,
-    const struct bk_cookie *c, const char *why)
+    const struct bk_cookie *c)
 {
 	struct bk_cookie renamed = *c;
-	const char *other;
 	enum bk_status status;
 	char path[PATH_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/current/VERSION", dir);
 	renamed.bookie_id = k->expected.bookie_id;
-	if (!matches(k, &renamed, &other) || !was_renamed(k, c->bookie_id))
-		return (mismatch(k, path, c, why));
+	if (!matches(k, &renamed) || !was_renamed(k, c->bookie_id))
+		return (mismatch(k, path, c));
 	bk_log(BK_LOG_INFO,
 	    "%s: bookie %s was renamed to %s; updating the cookie", dir,
 	    c->bookie_id, k->expected.bookie_id);
@@ -237,14 +177,14 @@ handle_mismatch(const struct check *k, const char *dir,
 	if (status == BK_OK)
 		status = history_rename(k->tree, c->bookie_id,
 		    k->expected.bookie_id);
-	return (status == BK_OK ? write_file(dir, &k->expected) : status);
+	return (status == BK_OK ? write_file(dir, &renamed) : status);
 }
 
 static enum bk_status
 check_file(struct check *k, const char *dir)
 {
+	const struct paths *p = k->subject->paths;
 	struct cookiefile f;
-	const char *why = "";
 	enum bk_status status = cookiefile_read(dir, &f);
 	bool is_invalid = status == BK_ECONFIG;
 
@@ -252,9 +192,13 @@ check_file(struct check *k, const char *dir)
 		status = BK_OK;
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
-	else if (f.exists && !matches(k, &f.cookie, &why))
-		status = handle_mismatch(k, dir, &f.cookie, why);
+	else if (f.exists && !matches(k, &f.cookie))
+		status = handle_mismatch(k, dir, &f.cookie);
+	if (status == BK_OK && f.exists && dir == p->data[0])
+		status = layout_check_unshared(p, &f.cookie);
 	if (f.exists)
+		note_paths(k, &f.cookie);
+	if (f.exists || (f.has_data && layout_is_split_off(p, dir)))
 		k->nwith++;
 	else if (k->without == NULL) {
 		k->without = dir;
@@ -274,7 +218,7 @@ check_file(struct check *k, const char *dir)
 static enum bk_status
 check_stored(struct check *k)
 {
-	const char *id = k->subject->bookie_id, *why = "";
+	const char *id = k->subject->bookie_id;
 	char where[320];
 	struct bk_cookie stored;
 	struct bk_node node;
@@ -286,8 +230,9 @@ check_stored(struct check *k)
 		if (status == BK_OK) {
 			(void)snprintf(where, sizeof(where),
 			    "cookie of bookie %s in the metadata store", id);
-			if (!matches(k, &stored, &why))
-				status = mismatch(k, where, &stored, why);
+			if (!matches(k, &stored))
+				status = mismatch(k, where, &stored);
+			note_paths(k, &stored);
 			bk_cookie_fini(&stored);
 		} else
 			bk_log(BK_LOG_ERROR,
@@ -398,7 +343,15 @@ check_complete(struct check *k, const char **lost)
 	/* A retired bookie can return, with what its other disks still hold. */
 	is_known = k->stored ||
 	    (k->nwith > 0 && bk_bookie_has_run(k->tree, id) == BK_OK);
-	if (k->without != NULL && is_known)
+	if (k->without != NULL && is_known && k->change == PATHS_MOVED)
+		bk_log(BK_LOG_ERROR,
+		    "%s/current/VERSION: %s, but bookie %s is not new, and last "
+		    "ran with %s; check that the disk is mounted and that the files "
+		    "were moved to %s/current; if they are lost, run 'bk-ledger "
+		    "bookie --accept-damage %s'",
+		    k->without, k->problem, id, cookie_paths_text(&k->former),
+		    k->without, id);
+	else if (k->without != NULL && is_known)
 		bk_log(BK_LOG_ERROR,
 		    "%s/current/VERSION: %s, but bookie %s is not new; check "
 		    "that the disk is mounted; if it was replaced or is damaged, "
@@ -426,26 +379,55 @@ check_init(struct check *k, const struct bk_tree *tree,
 	*k = (struct check){
 	    .tree = tree,
 	    .subject = subject,
-	    .ndirs = subject->njournal_dirs + subject->nledger_dirs,
+	    .ndirs = subject->paths->njournal + subject->paths->ndata,
 	};
 	return (build_expected(k));
 }
 
+static void
+check_fini(struct check *k)
+{
+	bk_cookie_fini(&k->expected);
+	bk_cookie_fini(&k->former);
+}
+
+/* If the operator accepts damage, the ledger storage handles missing files. */
+static enum bk_status
+check_move(const struct check *k)
+{
+	const struct cookie_subject *s = k->subject;
+	enum bk_status status = s->accepts_damage ?
+	    BK_OK :
+	    layout_check_files(s->paths, &k->former);
+
+	if (status == BK_OK)
+		bk_log(BK_LOG_INFO,
+		    "bookie %s: its directories have changed; it last ran with %s",
+		    s->bookie_id, cookie_paths_text(&k->former));
+	return (status);
+}
+
 enum bk_status
 cookie_check(const struct bk_tree *tree, const struct cookie_subject *subject,
-    const char **lost)
+    struct cookie_findings *found)
 {
 	struct check k;
 	enum bk_status status = check_init(&k, tree, subject);
 
-	*lost = NULL;
+	*found = (struct cookie_findings){0};
 	for (size_t i = 0; status == BK_OK && i < k.ndirs; i++)
 		status = check_file(&k, dir_at(subject, i));
 	if (status == BK_OK)
 		status = check_stored(&k);
 	if (status == BK_OK)
-		status = check_complete(&k, lost);
-	bk_cookie_fini(&k.expected);
+		status = layout_check_distinct(subject->paths,
+		    k.change == PATHS_MOVED);
+	if (status == BK_OK)
+		status = check_complete(&k, &found->lost_dir);
+	if (status == BK_OK && k.change == PATHS_MOVED)
+		status = check_move(&k);
+	found->has_old_paths = k.change != PATHS_SAME;
+	check_fini(&k);
 	return (status);
 }
 
@@ -459,6 +441,34 @@ cookie_restore(const struct bk_tree *tree, const struct cookie_subject *subject)
 		status = check_stored(&k);
 	if (status == BK_OK)
 		status = write_cookies(&k);
-	bk_cookie_fini(&k.expected);
+	check_fini(&k);
 	return (status);
+}
+
+/* The journal directories come first, because one that has no cookie yet is
+ * accepted only while the data directory's cookie has the old paths. */
+void
+cookie_update_paths(const struct bk_tree *tree,
+    const struct cookie_subject *subject)
+{
+	struct check k;
+	struct bk_buf b = {0};
+	enum bk_status status = check_init(&k, tree, subject);
+
+	if (status == BK_OK && bk_cookie_encode(&k.expected, &b) != 0)
+		status = BK_ENOMEM;
+	for (size_t i = 0; status == BK_OK && i < k.ndirs; i++)
+		if (cookiefile_write(dir_at(subject, i), bk_buf_content(&b)) ==
+		    -1)
+			status = errno == ENOSPC ? BK_ENOSPACE : BK_ESYS;
+	if (status == BK_OK)
+		status =
+		    bk_cookie_set(tree, subject->bookie_id, bk_buf_content(&b));
+	if (status != BK_OK && status != BK_ECANCELED)
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: cannot record the new paths of its directories in "
+		    "its cookies: %s; the next start tries again",
+		    subject->bookie_id, bk_status_text(status));
+	bk_buf_fini(&b);
+	check_fini(&k);
 }

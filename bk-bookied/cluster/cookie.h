@@ -2,7 +2,8 @@
  * cookie.h - verifies that a bookie's directories belong to it.
  *
  * A cookie records the bookie's id, directories and cluster. The copy in the
- * metadata store must match DIR/current/VERSION in every directory. A bookie
+ * metadata store and DIR/current/VERSION in every directory must agree on the id,
+ * the cluster and the number of data directories; for the paths, see layout.h. A bookie
  * without any cookie is new. Every other inconsistency is reported, and is repaired only
  * if the operator accepts the damage, because a directory that lost its cookie may also
  * have lost entries.
@@ -13,31 +14,38 @@
 #include "base/status.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 
 struct bk_tree;
+struct paths;
 
 struct cookie_subject {
 	const char *bookie_id;
-	const char *const *journal_dirs;
-	size_t njournal_dirs;
-	const char *const *ledger_dirs;
-	size_t nledger_dirs;
+	const struct paths *paths;
 	const char *instance_id; /* The cluster's instance id, or NULL. */
 	bool must_be_new;        /* Fail with BK_EEXIST if the bookie exists. */
 	bool accepts_damage;     /* A directory may have lost its cookie. */
 };
 
+struct cookie_findings {
+	/* If the subject accepts damage, a directory whose cookie is missing there
+	 * or in the metadata store. Otherwise NULL. */
+	const char *lost_dir;
+	bool has_old_paths; /* A cookie has other paths than the subject. */
+};
+
 /* Validate the cookies, or create the directories and cookies of a new bookie.
- * If subject->accepts_damage is true, *lost may get a directory whose
- * cookie is missing there or in the metadata store; otherwise it is NULL. This
- * blocks. Return BK_OK, BK_ECONFIG for an inconsistency, or another error. Failures
- * are logged. */
+ * This blocks. Return BK_OK, BK_ECONFIG for an inconsistency, or another error.
+ * Failures are logged. */
 enum bk_status cookie_check(const struct bk_tree *tree,
-    const struct cookie_subject *subject, const char **lost);
+    const struct cookie_subject *subject, struct cookie_findings *found);
 /* Write the cookies again after cookie_check() has found one lost. The ledger
  * storage must first have recorded the loss, which the cookies would hide. */
 enum bk_status cookie_restore(const struct bk_tree *tree,
+    const struct cookie_subject *subject);
+/* Record the subject's paths in all cookies, because earlier releases insist on
+ * them. The bookie must have locked its id, so that a copy cannot do this. A
+ * failure is only logged, and the next start tries again. */
+void cookie_update_paths(const struct bk_tree *tree,
     const struct cookie_subject *subject);
 
 #endif

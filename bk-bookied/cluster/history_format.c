@@ -2,6 +2,7 @@
 #include "bk-bookied/cluster/history_format.h"
 
 #include "base/log.h"
+#include "bk-bookied/io/filenames.h"
 #include "config/opt/opt.h"
 
 #include <errno.h>
@@ -10,8 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define FILE_NAME "HISTORY"
 
 void
 history_node_encode(const struct history_node *n, char text[HISTORY_TEXT_SIZE])
@@ -68,7 +67,7 @@ void
 history_file_read(int dir, int64_t *confirmed, struct range *newer)
 {
 	char copy[3 * HISTORY_NUMBER_SIZE] = "", *text = copy;
-	int fd = openat(dir, FILE_NAME, O_RDONLY | O_CLOEXEC);
+	int fd = openat(dir, FILENAME_HISTORY, O_RDONLY | O_CLOEXEC);
 	int64_t sequence;
 	struct range r;
 
@@ -87,7 +86,8 @@ void
 history_file_write(int dir, int64_t confirmed, struct range newer)
 {
 	char text[3 * HISTORY_NUMBER_SIZE];
-	int fd = openat(dir, FILE_NAME, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	int fd =
+	    openat(dir, FILENAME_HISTORY, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
 	(void)snprintf(text, sizeof(text),
 	    "%019" PRId64 " %019" PRId64 " %019" PRId64 "\n", confirmed,
@@ -95,6 +95,6 @@ history_file_write(int dir, int64_t confirmed, struct range newer)
 	if (fd == -1)
 		return;
 	if (pwrite(fd, text, strlen(text), 0) == -1)
-		bk_log(BK_LOG_DEBUG, FILE_NAME ": %s", strerror(errno));
+		bk_log(BK_LOG_DEBUG, FILENAME_HISTORY ": %s", strerror(errno));
 	(void)close(fd);
 }

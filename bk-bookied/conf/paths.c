@@ -1,8 +1,10 @@
 /* paths.c - derives directory and socket names from the options. */
 #include "bk-bookied/conf/paths.h"
 #include "base/log.h"
+#include "base/path.h"
 #include "base/shared_dir.h"
 #include "bk-bookied/conf/options.h"
+#include "bk-bookied/io/filenames.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
 #include "connect/local.h"
@@ -79,6 +81,52 @@ copy(const struct bk_opt_list *list, char ***names, char ***current, size_t *n)
 	return (0);
 }
 
+bool
+paths_has_file(const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+
+	return (snprintf(path, sizeof(path), "%s/%s", dir, name) < PATH_MAX &&
+	    access(path, F_OK) == 0);
+}
+
+static void
+move_to_front(char **names, size_t i)
+{
+	char *name = names[i];
+
+	memmove(names + 1, names, i * sizeof(*names));
+	names[0] = name;
+}
+
+/* Return the index of the data directory that was the first one when the bookie
+ * last ran. Its history file identifies it even if the manifest is lost. */
+static size_t
+find_first(const struct paths *p)
+{
+	static const char *const marks[] = {FILENAME_MANIFEST,
+	    FILENAME_HISTORY};
+
+	for (size_t k = 0; k < sizeof(marks) / sizeof(*marks); k++)
+		for (size_t i = 0; i < p->ndata; i++)
+			if (paths_has_file(p->data_current[i], marks[k]))
+				return (i);
+	return (0);
+}
+
+static void
+restore_order(struct paths *p, bool shares_journal)
+{
+	size_t first = find_first(p);
+
+	move_to_front(p->data, first);
+	move_to_front(p->data_current, first);
+	if (!shares_journal)
+		return;
+	move_to_front(p->journal, first);
+	move_to_front(p->journal_current, first);
+}
+
 /* If only --journal or only --data is given, use its directories for both. */
 static int
 copy_dirs(struct paths *p, const struct options *o)
@@ -93,6 +141,8 @@ copy_dirs(struct paths *p, const struct options *o)
 	status = copy(journal, &p->journal, &p->journal_current, &p->njournal);
 	if (status == 0)
 		status = copy(data, &p->data, &p->data_current, &p->ndata);
+	if (status == 0)
+		restore_order(p, journal == data);
 	return (status);
 }
 
@@ -231,13 +281,31 @@ paths_current(const struct paths *p, size_t i)
 			       p->journal_current[i - p->ndata]);
 }
 
+static bool
+contains(char *const *dirs, size_t n, const char *dir)
+{
+	for (size_t i = 0; i < n; i++)
+		if (bk_same_path(dirs[i], dir))
+			return (true);
+	return (false);
+}
+
 bool
 paths_is_data(const struct paths *p, const char *dir)
 {
-	for (size_t i = 0; i < p->ndata; i++)
-		if (strcmp(p->data[i], dir) == 0)
-			return (true);
-	return (false);
+	return (contains(p->data, p->ndata, dir));
+}
+
+bool
+paths_is_journal(const struct paths *p, const char *dir)
+{
+	return (contains(p->journal, p->njournal, dir));
+}
+
+const char *
+paths_store_dir(const struct paths *p)
+{
+	return (p->is_local ? p->cluster + strlen(LOCAL_PREFIX) : NULL);
 }
 
 bool
@@ -302,6 +370,5 @@ paths_explain_unwritable(const struct paths *p)
 	for (size_t i = 0; i < p->ndata; i++)
 		explain_dir(p->data[i], p->data_current[i]);
 	if (p->is_local)
-		explain_dir(p->cluster + strlen(LOCAL_PREFIX),
-		    p->cluster + strlen(LOCAL_PREFIX));
+		explain_dir(paths_store_dir(p), paths_store_dir(p));
 }

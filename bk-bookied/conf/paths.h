@@ -22,6 +22,8 @@ struct paths {
 	char **journal;         /* Journal directories as configured. */
 	char **journal_current; /* DIR/current for each journal directory. */
 	size_t njournal;
+	/* Data directories. The one with the manifest comes first, wherever the
+	 * configuration lists it. */
 	char **data;
 	char **data_current;
 	size_t ndata;
@@ -34,8 +36,12 @@ void paths_fini(struct paths *p);
  * the data directories come first. paths_current() returns its DIR/current. */
 const char *paths_dir(const struct paths *p, size_t i);
 const char *paths_current(const struct paths *p, size_t i);
-/* Return whether dir is spelled exactly like one of the data directories. */
+/* Return whether `dir` is one of the data or journal directories, however it is
+ * spelled. */
 bool paths_is_data(const struct paths *p, const char *dir);
+bool paths_is_journal(const struct paths *p, const char *dir);
+/* Return the directory of the embedded metadata store, or NULL for ZooKeeper. */
+const char *paths_store_dir(const struct paths *p);
 /* After a failed start, log the remedy for each directory that this process
  * cannot write to. */
 void paths_explain_unwritable(const struct paths *p);
@@ -48,6 +54,7 @@ void paths_explain_unwritable(const struct paths *p);
 char *paths_state_dir(void);
 /* Return "a/b", which the caller frees, or NULL if memory runs out. */
 char *paths_join(const char *a, const char *b);
+bool paths_has_file(const char *dir, const char *name);
 
 /* Return whether the metadata store is embedded and does not exist yet. */
 bool paths_lack_store(const struct paths *p);

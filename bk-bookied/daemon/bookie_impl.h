@@ -5,6 +5,7 @@
 #ifndef BOOKIE_IMPL_H
 #define BOOKIE_IMPL_H
 
+#include "bk-bookied/cluster/cookie.h"
 #include "bk-bookied/cluster/generation.h"
 #include "bk-bookied/conf/identity.h"
 #include "bk-bookied/conf/options.h"
@@ -43,8 +44,7 @@ struct bookie {
 	bool must_be_new;
 	/* The metadata store allows this start although data may be lost. */
 	bool is_damage_accepted;
-	const char
-	    *lost_dir; /* A directory that has lost its cookie, or NULL. */
+	struct cookie_findings cookies;
 	bool is_serving;
 	bool is_stopping;
 	bool operator_readonly;

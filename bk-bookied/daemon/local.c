@@ -11,9 +11,12 @@
 #include "daemon/process.h"
 #include "loop/listen/listen.h"
 
+#include <bsd/string.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -189,17 +192,30 @@ start_all(const struct options *o, const char *cluster, const char *state)
 	return (0);
 }
 
-/* Return DIR for the cluster "local:DIR/store". The bookies' directories are
- * created in DIR. */
+static bool
+has_bookies(const char *dir)
+{
+	return (paths_has_file(dir, "b1/current"));
+}
+
+/* Return the directory of the bookies, which is DIR for the cluster
+ * "local:DIR/store". Existing bookies are also found beside the target of a link,
+ * and inside the store, where earlier releases put them after a trailing slash. */
 static char *
 state_dir_of(const char *cluster)
 {
-	const char *dir = cluster + strlen("local:");
-	const char *slash = strrchr(dir, '/');
+	const char *store = cluster + strlen("local:");
+	char copy[PATH_MAX], real[PATH_MAX];
+	const char *parent, *real_parent;
 
-	if (slash == NULL)
-		return (strdup("."));
-	return (strndup(dir, (size_t)(slash - dir)));
+	(void)strlcpy(copy, store, sizeof(copy));
+	parent = dirname(copy);
+	if (has_bookies(store))
+		return (strdup(store));
+	if (has_bookies(parent) || realpath(store, real) == NULL)
+		return (strdup(parent));
+	real_parent = dirname(real);
+	return (strdup(has_bookies(real_parent) ? real_parent : parent));
 }
 
 static int

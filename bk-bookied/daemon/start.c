@@ -334,10 +334,7 @@ subject_of(const struct bookie *b)
 {
 	return ((struct cookie_subject){
 	    .bookie_id = b->identity.id,
-	    .journal_dirs = (const char *const *)b->paths.journal,
-	    .njournal_dirs = b->paths.njournal,
-	    .ledger_dirs = (const char *const *)b->paths.data,
-	    .nledger_dirs = b->paths.ndata,
+	    .paths = &b->paths,
 	    .instance_id = membership_instance(b->membership),
 	    .must_be_new = b->must_be_new,
 	    .accepts_damage = accepts_damage(b),
@@ -349,11 +346,11 @@ check_cookies(struct bookie *b)
 {
 	const struct cookie_subject subject = subject_of(b);
 	const struct paths *p = &b->paths;
-	enum bk_status status = cookie_check(membership_tree(b->membership),
-	    &subject, &b->lost_dir);
+	enum bk_status status =
+	    cookie_check(membership_tree(b->membership), &subject, &b->cookies);
 
-	for (size_t i = 0; b->lost_dir != NULL && i < p->ndata + p->njournal;
-	     i++)
+	for (size_t i = 0;
+	     b->cookies.lost_dir != NULL && i < p->ndata + p->njournal; i++)
 		if (bk_new_dirs_make(paths_current(p, i)) == -1) {
 			bk_log(BK_LOG_ERROR, "%s: %s", paths_dir(p, i),
 			    strerror(errno));
@@ -363,6 +360,17 @@ check_cookies(struct bookie *b)
 		old_store_retire(b->loop, membership_tree(b->membership),
 		    bk_common.cluster, b->paths.data[0]);
 	return (exit_status(status));
+}
+
+/* This step precedes watch_files(), which would restore the old cookies. */
+static int
+record_paths(struct bookie *b)
+{
+	const struct cookie_subject subject = subject_of(b);
+
+	if (b->cookies.has_old_paths)
+		cookie_update_paths(membership_tree(b->membership), &subject);
+	return (0);
 }
 
 static int
@@ -384,7 +392,7 @@ settle_damage(struct bookie *b)
 	const struct bk_tree *tree = membership_tree(b->membership);
 	enum bk_status status;
 
-	if (b->lost_dir != NULL &&
+	if (b->cookies.lost_dir != NULL &&
 	    (status = cookie_restore(tree, &subject)) != BK_OK)
 		return (exit_status(status));
 	if (b->is_damage_accepted &&
@@ -452,7 +460,7 @@ open_store(struct bookie *b)
 	    .high_mark = (double)o->disk_full / 100,
 	    .low_mark = (double)o->disk_resume / 100,
 	    .accept_damage = accepts_damage(b),
-	    .lost_dir = b->lost_dir,
+	    .lost_dir = b->cookies.lost_dir,
 	    .generation = b->generation.number,
 	    .position = b->generation.position,
 	    .compact_rate = (uint64_t)o->compact_rate,
@@ -762,10 +770,10 @@ bookie_start(struct bookie *b)
 	    bind_sockets, open_web, check_guards, find_identity,
 	    watch_stop_signals, check_dirs, check_ports_file, join_cluster,
 	    await_address, read_acceptance, check_cookies, read_generation,
-	    open_store, settle_damage, watch_files, lock_id, start_collection,
-	    start_server, check_ids, start_limbo_repair, start_admin_commands,
-	    publish_restriction, start_expiry, register_bookie,
-	    start_idle_timer, report_ready};
+	    open_store, settle_damage, lock_id, record_paths, watch_files,
+	    start_collection, start_server, check_ids, start_limbo_repair,
+	    start_admin_commands, publish_restriction, start_expiry,
+	    register_bookie, start_idle_timer, report_ready};
 	size_t i;
 	int status = 0;
 

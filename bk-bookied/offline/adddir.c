@@ -8,7 +8,10 @@
 #include "bk-bookied/offline/offline.h"
 
 #include "base/log.h"
+#include "base/path.h"
+#include "bk-bookied/cluster/cookie_paths.h"
 #include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/offline/locks.h"
 #include "bk-bookied/offline/offline_meta.h"
@@ -41,18 +44,15 @@ append_dir(const char *list, const char *dir)
 	return (text);
 }
 
+/* Return whether `c` lists the new directory after the configured ones. */
 static bool
-has_dir(const char *list, const char *dir)
+lists_new_dir(const struct adding *a, const struct bk_cookie *c)
 {
-	size_t len = strlen(dir);
+	char last[PATH_MAX];
 
-	while ((list = strchr(list, '\t')) != NULL) {
-		list++;
-		if (strncmp(list, dir, len) == 0 &&
-		    (list[len] == '\t' || list[len] == '\0'))
-			return (true);
-	}
-	return (false);
+	return (cookie_paths_count(c) == a->paths->ndata + 1 &&
+	    cookie_paths_data(c, a->paths->ndata, last) &&
+	    bk_same_path(last, a->dir));
 }
 
 static int
@@ -71,7 +71,8 @@ find_old(struct adding *a)
 {
 	struct cookiefile f;
 
-	for (size_t i = 0; i < a->paths->ndata; i++) {
+	for (size_t i = 0;
+	     !paths_is_data(a->paths, a->dir) && i < a->paths->ndata; i++) {
 		if (cookiefile_read(a->paths->data[i], &f) != BK_OK)
 			return (refuse(a->paths->data[i],
 			    "cannot read the cookie in current/VERSION",
@@ -81,7 +82,7 @@ find_old(struct adding *a)
 			    "not a bookie directory (current/VERSION is "
 			    "missing)",
 			    EX_CONFIG));
-		if (!has_dir(f.cookie.ledger_dirs, a->dir)) {
+		if (!lists_new_dir(a, &f.cookie)) {
 			a->old = f.cookie;
 			return (EX_OK);
 		}
@@ -91,14 +92,22 @@ find_old(struct adding *a)
 	    EX_CANTCREAT));
 }
 
+/* The new cookie has the configured paths, which may differ from the old ones. */
 static int
 make_new(struct adding *a)
 {
-	a->new = a->old;
-	a->new.ledger_dirs = append_dir(a->old.ledger_dirs, a->dir);
-	if (a->journals_too &&
-	    asprintf(&a->new.journal_dirs, "%s,%s", a->old.journal_dirs,
-		a->dir) == -1)
+	struct bk_cookie now = {0};
+	int r = cookie_paths_set(&now, a->paths);
+
+	a->new.bookie_id = a->old.bookie_id;
+	a->new.instance_id = a->old.instance_id;
+	if (r == 0) {
+		a->new.ledger_dirs = append_dir(now.ledger_dirs, a->dir);
+		r = asprintf(&a->new.journal_dirs,
+		    a->journals_too ? "%s,%s" : "%s", now.journal_dirs, a->dir);
+	}
+	bk_cookie_fini(&now);
+	if (r == -1)
 		a->new.journal_dirs = NULL;
 	if (a->new.ledger_dirs == NULL || a->new.journal_dirs == NULL)
 		return (refuse("cookie", "out of memory", EX_OSERR));
@@ -108,10 +117,8 @@ make_new(struct adding *a)
 static bool
 is_old_or_new(const struct adding *a, const struct bk_cookie *c)
 {
-	const char *why;
-
-	return (bk_cookie_matches(c, &a->old, &why) ||
-	    bk_cookie_matches(c, &a->new, &why));
+	return (bk_cookie_same_owner(c, &a->old) &&
+	    (cookie_paths_count(c) == a->paths->ndata || lists_new_dir(a, c)));
 }
 
 static int
@@ -123,9 +130,11 @@ check_file(const struct adding *a, const char *dir, bool is_added)
 	if (cookiefile_read(dir, &f) != BK_OK)
 		return (refuse(dir, "cannot read the cookie in current/VERSION",
 		    EX_CONFIG));
-	if (f.exists ? !is_old_or_new(a, &f.cookie) : !is_added)
+	if (f.exists ? !is_old_or_new(a, &f.cookie) :
+		       !is_added && !layout_is_split_off(a->paths, dir))
 		status = refuse(dir,
-		    "the cookie is missing or belongs to another bookie",
+		    "the cookie is missing, belongs to another bookie or lists "
+		    "another number of data directories",
 		    EX_CONFIG);
 	else if (is_added && f.has_data)
 		status =
@@ -144,6 +153,11 @@ check_files(const struct adding *a)
 		status = check_file(a, p->data[i], false);
 	for (size_t i = 0; status == EX_OK && i < p->njournal; i++)
 		status = check_file(a, p->journal[i], false);
+	if (status == EX_OK &&
+	    cookie_paths_compare(&a->old, p) == PATHS_MOVED &&
+	    (layout_check_distinct(p, true) != BK_OK ||
+		layout_check_files(p, &a->old) != BK_OK))
+		status = EX_CONFIG;
 	return (status);
 }
 
@@ -212,6 +226,9 @@ check_stored(const struct adding *a, struct offline_meta *m)
 		    "same --data and --journal options that the bookie runs "
 		    "with",
 		    EX_CONFIG);
+	else
+		status =
+		    bk_status_exit(layout_check_original(a->paths, &stored));
 	bk_cookie_fini(&stored);
 	return (status);
 }
@@ -242,20 +259,15 @@ adddir_run(const struct options *o, const struct paths *p)
 	    .paths = p,
 	    .journals_too = o->journal.n == 0};
 	struct offline_locks locks;
-	int status;
+	int status = offline_lock(p, &locks);
 
-	if (a.dir[0] != '/')
-		return (refuse(a.dir, "--add-dir requires an absolute path",
-		    EX_USAGE));
-	status = offline_lock(p, &locks);
 	if (status != EX_OK)
 		return (status);
 	status = find_old(&a);
 	if (status == EX_OK) {
 		status = add(&a, o);
 		free(a.new.ledger_dirs);
-		if (a.journals_too)
-			free(a.new.journal_dirs);
+		free(a.new.journal_dirs);
 		bk_cookie_fini(&a.old);
 	}
 	offline_unlock(&locks);

@@ -9,6 +9,7 @@
 #include "base/dir.h"
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"
@@ -427,8 +428,11 @@ check_run(const struct paths *p)
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
 		check_cookie(&c, p->data[i]);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->njournal; i++)
-		if (!paths_is_data(p, p->journal[i]))
+		if (!paths_is_data(p, p->journal[i]) &&
+		    !layout_is_split_off(p, p->journal[i]))
 			check_cookie(&c, p->journal[i]);
+	if (c.status != EX_NOINPUT && layout_check_together(p) != BK_OK)
+		c.status = 1;
 	if (c.status != EX_NOINPUT && check_listed(p, &c) != EX_OK)
 		c.status = 1;
 	for (size_t i = 0; i < c.nfiles; i++)

@@ -10,6 +10,7 @@
 #include "base/dir.h"
 #include "base/log.h"
 #include "base/printable.h"
+#include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
@@ -176,7 +177,9 @@ rebuild_run(const struct options *o, const struct paths *p)
 
 	if (status != EX_OK)
 		return (status);
-	status = process_dirs(o, CHECK_LOGS, p);
+	status = bk_status_exit(layout_check_together(p));
+	if (status == EX_OK)
+		status = process_dirs(o, CHECK_LOGS, p);
 	/*
 	 * Do not rebuild the index files if a file that the manifest lists is
 	 * missing or damaged. Only the existing index can tell which ledgers

@@ -13,8 +13,10 @@
 
 #include "base/dir.h"
 #include "base/log.h"
+#include "base/path.h"
 #include "base/printable.h"
 #include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/disk.h"
@@ -89,6 +91,23 @@ check_owner(const struct paths *p, const char *id, const char *instance)
 		}
 	}
 	return (EX_OK);
+}
+
+static int
+check_original(struct offline_meta *m, const struct paths *p, const char *id)
+{
+	struct bk_cookie stored;
+	struct bk_node node;
+	enum bk_status status = BK_OK;
+
+	if (bk_cookie_read(membership_tree(m->membership), id, &node) ==
+		BK_OK &&
+	    bk_cookie_decode(node.data, &stored) == BK_OK) {
+		status = layout_check_original(p, &stored);
+		bk_cookie_fini(&stored);
+	}
+	bk_node_fini(&node);
+	return (bk_status_exit(status));
 }
 
 static uint64_t
@@ -199,7 +218,7 @@ print_dirs(const struct paths *p)
 	for (size_t i = 0; i < p->ndata; i++)
 		bk_print_printable(stdout, p->data_current[i], "\n");
 	for (size_t i = 0; i < p->njournal; i++)
-		if (strcmp(p->journal[i], p->data[0]) != 0)
+		if (!bk_same_path(p->journal[i], p->data[0]))
 			bk_print_printable(stdout, p->journal_current[i], "\n");
 }
 
@@ -211,6 +230,8 @@ wipe(const struct options *o, const struct paths *p, const char *id)
 
 	if (status == EX_OK)
 		status = check_owner(p, id, membership_instance(m.membership));
+	if (status == EX_OK)
+		status = check_original(&m, p, id);
 	if (status == EX_OK)
 		status = check_unneeded(&m, id);
 	if (status == EX_OK)

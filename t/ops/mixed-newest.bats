@@ -40,6 +40,23 @@ setup() {
 	done
 }
 
+@test "a bookie of the old release can move, and return to that release" {
+	old start_bookie b1
+	seq 10 | bk-add -E 1 -W 1 -A 1 log
+	stop b1 KILL
+	mkdir larger
+	mv b1 larger
+	dir=$dir/larger new start_bookie b1
+	seq 11 20 | bk-add log
+	stop b1 KILL
+	dir=$dir/larger old start_bookie b1
+	seq 21 30 | bk-add log
+	stop b1 KILL
+	mv larger/b1 .
+	new start_bookie b1
+	bk-read log | cmp - <(seq 30)
+}
+
 @test "status gives the same fix for a read-only bookie of either release" {
 	old start_bookie b1 --read-only
 	new start_bookie b2 --read-only

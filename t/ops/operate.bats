@@ -8,7 +8,7 @@ load ../lib/shell/examples
 # localize: replaces the page's addresses and directories with those of the test.
 localize() {
 	sed "s,//zk1\,zk2\,zk3/,//$ZK/,; s,/etc/bk/config,$dir/config,
-	    s,/srv/,$dir/srv/,; s,-\([ou]\) bk ,-\1 $(id -un) ,
+	    s,/srv/,$dir/srv/,g; s,-\([ou]\) bk ,-\1 $(id -un) ,
 	    s,10\.0\.0\.2:3181,127.0.0.1:${port[b2]:-},
 	    s,10\.0\.0\.4:3181,127.0.0.1:${port[b4]:-},"
 }
@@ -77,6 +77,25 @@ mode_of() {
 	bk-ledger check
 }
 
+@test "a bookie moves to a larger disk, and its journal to a disk of its own" {
+	local step
+	new_cluster
+	port[b1]=$(free_port)
+	mkdir -p srv/larger
+	echo "data $dir/srv/data2" >config
+	ln -s config b1.config
+	bookie b1
+	for step in 1 2; do
+		echo $step | bk-add -E 1 -W 1 -A 1 app
+		stop b1 KILL
+		run_display 'Moving to a larger disk' $step
+		bookie b1
+		bk-read app | cmp - <(seq $step)
+	done
+	[ -e srv/fast/current/VERSION ]
+	[ ! -e srv/data2 ]
+}
+
 @test "a dump restores a deleted log, and an exported log can be imported" {
 	seq 1 1000 | bk-add -q app
 	run_display 'BACKING UP' 1
@@ -104,7 +123,8 @@ mode_of() {
 	# t/system/meta/move.bats runs the two displays of the move to ZooKeeper.
 	# t/vm/steps/restore.bash runs the three that stop and start units, and
 	# t/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
-	has_displays bk-operate.7 33
+	# t/system/tools/moved-state.bats runs the move of the local cluster.
+	has_displays bk-operate.7 36
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

@@ -76,6 +76,30 @@ check_jumped() {
 	[ $count -ge 3 ]
 }
 
+@test "the directories of each earlier release can be moved, but not without their journal" {
+	local archive b
+	for archive in "$top"/t/upgrade/*.tar.zst; do
+		echo "${archive##*/}"
+		mkdir sample
+		tar x --zstd -f "$archive" -C sample
+		export BK_CLUSTER=local:$dir/sample/store
+		mkdir -p sample/empty/current
+		cp sample/b1/current/VERSION sample/empty/current
+		run -78 timeout 60 bk-bookied --id b1 --data sample/b1 --journal sample/empty
+		[[ $output = *'do not belong together'* ]]
+		for b in b1 b2; do
+			start $b with_ready_fd $b.ready bk-bookied --id $b \
+			    --data "$dir/sample/$b/" --ready-fd 5
+		done
+		await_ready b1
+		await_ready b2
+		bk-read numbers | cmp - <(seq 400)
+		stop b1 KILL
+		stop b2 KILL
+		rm -r sample
+	done
+}
+
 # ship [OPTION...] NAME: resumes the sample's file as t/upgrade/make did.
 ship() {
 	run -0 env LD_PRELOAD="$build/t/preload/fixed_hostname.so" \
