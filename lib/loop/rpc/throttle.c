@@ -33,6 +33,8 @@
 /* A loss with less delay than this is not due to a full queue. */
 #define OVERFLOW_DELAY_US 20000
 #define OVERFLOW_MEMORY (3 * BK_SECOND)
+/* The shares keep the queue short, so a socket may not meet it again for a while. */
+#define QUEUED_MEMORY (10 * BK_SECOND)
 /* On a faster link, each connection has enough packets under way to recover by itself. */
 #define SHARED_RATE_MAX 2.5e6
 /* The shares add up to more than the measured rate, so that this rate can grow. */
@@ -106,7 +108,9 @@ limit_output(struct bk_throttle *t, int fd, int window,
     const struct tcp_info *info, const struct bk_uplink *u)
 {
 	double packets = packets_in_network(info);
-	double limit = u->share > 0 ? u->share : UINT_MAX;
+	bool shares_link =
+	    t->queued_at != 0 && u->began_at - t->queued_at < QUEUED_MEMORY;
+	double limit = u->share > 0 && shares_link ? u->share : UINT_MAX;
 	unsigned rate;
 
 	if (window > 0)
@@ -155,6 +159,20 @@ derive_delivered(const struct bk_throttle *t, const struct tcp_info *info)
 	    (int32_t)(delivered - t->delivered) > 0 ? delivered : t->delivered);
 }
 
+/* Return whether the socket's own packets are delayed or lost as in the queue that has
+ * overflowed. The least round-trip time may include that queue, so a loss counts too. */
+static bool
+meets_queue(const struct bk_throttle *t, const struct bk_uplink *u,
+    const struct tcp_info *info)
+{
+	if (info->tcpi_total_retrans != t->retransmitted &&
+	    (info->tcpi_ca_state == TCP_CA_Loss ||
+		info->tcpi_rtt > OVERFLOW_DELAY_US))
+		return (true);
+	return ((int64_t)info->tcpi_rtt - info->tcpi_min_rtt >
+	    MAX(u->overflow_delay_us / 2, OVERFLOW_DELAY_US));
+}
+
 static void
 count_packets(struct bk_throttle *t, struct bk_uplink *u,
     const struct tcp_info *info)
@@ -167,8 +185,12 @@ count_packets(struct bk_throttle *t, struct bk_uplink *u,
 	/* After a retransmission timeout, TCP resends what was lost long ago. */
 	if (t->has_sent && info->tcpi_ca_state != TCP_CA_Loss &&
 	    info->tcpi_total_retrans != t->retransmitted &&
-	    info->tcpi_rtt > info->tcpi_min_rtt + OVERFLOW_DELAY_US)
+	    info->tcpi_rtt > info->tcpi_min_rtt + OVERFLOW_DELAY_US) {
 		u->overflowed_at = u->began_at;
+		u->overflow_delay_us = info->tcpi_rtt - info->tcpi_min_rtt;
+	}
+	if (u->overflowed_at != 0 && meets_queue(t, u, info))
+		t->queued_at = u->began_at;
 	if (info->tcpi_notsent_bytes > 0 && t->period != u->began_at) {
 		t->period = u->began_at;
 		u->senders++;

@@ -6,6 +6,8 @@
  * queue is deep, one large entry can fill it for longer than a session lasts, so the throttle
  * limits the bytes in the network. If the queue is shallow, one connection can lose its
  * packets for many seconds, so the throttle gives each an equal share of the link's rate.
+ * A connection that does not pass through that queue is not limited, because the narrow link
+ * may be that of one bookie.
  */
 #ifndef BK_THROTTLE_H
 #define BK_THROTTLE_H
@@ -24,7 +26,8 @@ struct bk_uplink {
 	double bytes;
 	unsigned senders;
 	int64_t overflowed_at; /* When a router's queue last dropped packets. */
-	double rate;           /* The link's estimated bytes per second. */
+	int64_t overflow_delay_us; /* The delay in that queue. */
+	double rate;               /* The link's estimated bytes per second. */
 	/* The bytes per second that each connection may send, or 0 for no limit. */
 	double share;
 	/* The average bytes per second of a sender in the previous period. */
@@ -47,6 +50,8 @@ struct bk_throttle {
 	uint32_t timed_until;
 	/* The value of bk_uplink.began_at when the socket last had output. */
 	int64_t period;
+	/* The value of bk_uplink.began_at when its packets last met that queue, or 0. */
+	int64_t queued_at;
 	/* The payload of a full packet, or 0 if the socket does not use TCP. */
 	size_t packet;
 	bool is_paced, is_timeout_extended;

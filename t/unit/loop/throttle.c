@@ -137,6 +137,22 @@ test_start(void)
 }
 
 static void
+test_shares(void)
+{
+	tap_case(
+	    "only the sockets that meet an overflowing queue share its rate");
+	begin();
+	c.infos[0].tcpi_rtt = c.infos[1].tcpi_rtt = 100000;
+	for (int fd = 0; fd < SOCKETS; fd++)
+		c.infos[fd].tcpi_unacked = 2;
+	run(3, 1, 2, 1);
+	ok(c.pacing[0] > 0 && c.pacing[0] < 20 * PACKET,
+	    "the socket that loses packets gets a share");
+	is_int(c.pacing[1], c.pacing[0], "so does one with the same delay");
+	is_int(c.pacing[2], 0, "the socket of a healthy bookie is not paced");
+}
+
+static void
 test_crowding(void)
 {
 	const struct bk_throttle *silent = &c.throttles[2];
@@ -221,6 +237,7 @@ main(void)
 {
 	test_pacing();
 	test_start();
+	test_shares();
 	test_crowding();
 	test_kernel_timeout();
 	test_old_kernel("the TCP_INFO of Linux 4.19 suffices", 224, true);
