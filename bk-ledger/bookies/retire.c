@@ -143,6 +143,7 @@ move_ledgers(struct retirement *r)
 		{
 		    .check = {.avoid = &r->bookie, .navoid = 1},
 		    .grace = LEDGER_REPAIR_GRACE,
+		    .ignores_slow = true,
 		    .lock_wait = 2 * LEDGER_REPAIR_GRACE,
 		    .rate = r->rate,
 		},
