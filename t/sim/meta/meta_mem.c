@@ -290,8 +290,11 @@ mem_client_new(struct mem_store *s, bk_meta_state_cb *on_state, void *arg)
 {
 	struct client *c = mem_checked(calloc(1, sizeof(*c)));
 
-	c->base = (struct bk_meta){&mem_ops, "simulated", on_state, arg,
-	    s->env != NULL ? s->env : &s->own_env};
+	c->base = (struct bk_meta){.ops = &mem_ops,
+	    .kind = "simulated",
+	    .on_state = on_state,
+	    .state_arg = arg,
+	    .env = s->env != NULL ? s->env : &s->own_env};
 	c->store = s;
 	c->session = ++s->sessions;
 	TAILQ_INIT(&c->waiting);
