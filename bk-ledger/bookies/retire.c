@@ -146,6 +146,7 @@ move_ledgers(struct retirement *r)
 		    .ignores_slow = true,
 		    .lock_wait = 2 * LEDGER_REPAIR_GRACE,
 		    .rate = r->rate,
+		    .rate_clock = &r->rate_clock,
 		},
 	    .jobs = JOBS,
 	    .target = r->bookie,

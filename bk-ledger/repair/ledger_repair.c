@@ -185,6 +185,7 @@ ledger_repair_copy(struct ledger_repair *r)
 	    .targets = (const char *const *)r->targets,
 	    .lose = r->options.lose,
 	    .rate = r->options.rate,
+	    .rate_clock = r->options.rate_clock,
 	    .delays = r->options.check.delays,
 	    .may_drop = ledger_repair_may_drop,
 	    .arg = r,

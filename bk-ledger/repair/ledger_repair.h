@@ -63,7 +63,8 @@ struct ledger_repair_options {
 	/* If the write quorum is lower, add bookies until the ledger has this many
 	 * copies. */
 	int copies;
-	int64_t rate; /* Bytes written per second; 0 for no limit. */
+	int64_t rate;        /* Bytes written per second; 0 for no limit. */
+	int64_t *rate_clock; /* See struct fragment_copy_config. */
 };
 
 struct ledger_repair_events {
