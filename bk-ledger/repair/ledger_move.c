@@ -23,6 +23,7 @@ struct mover {
 	struct check_result *found; /* The ledger before the move. */
 	struct bk_ledger_meta proposed;
 	struct bk_ledger_keys keys;
+	uint64_t session; /* The session that holds the lock. */
 };
 
 static enum bk_status
@@ -289,7 +290,11 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 
 	if (has_same_ensembles(m, &v->proposed))
 		return (BK_UPDATE_DONE);
-	if (!has_same_ensembles(m, &v->found->meta))
+	/* The update is retried in a new session. The new bookie may then have freed the
+	 * copy, which no lock protected. */
+	if (bk_meta_session(v->c->tree->meta) != v->session)
+		*status = BK_ESESSION;
+	else if (!has_same_ensembles(m, &v->found->meta))
 		*status = BK_EVERSION;
 	else if (replace_bookie(v->move, m) < 0)
 		*status = BK_ENOMEM;
@@ -302,11 +307,12 @@ static enum bk_status
 write_metadata(struct mover *v)
 {
 	struct ledger_move *move = v->move;
-	enum bk_status status =
-	    bk_underrep_check_lock(v->c->tree, move->ledger_id);
 	struct bk_ledger_meta m;
+	enum bk_status status;
 	int32_t version = -1;
 
+	v->session = bk_meta_session(v->c->tree->meta);
+	status = bk_underrep_check_lock(v->c->tree, move->ledger_id);
 	if (status != BK_OK)
 		return (status == BK_EHELD || status == BK_ENONODE ?
 			BK_ESESSION :

@@ -111,6 +111,7 @@ take_lock(struct ledger_repair *r)
 			return (status);
 		status = bk_underrep_lock(tree, r->ledger_id, r->options.who);
 		r->locked = status == BK_OK;
+		r->session = bk_meta_session(tree->meta);
 		if (status == BK_EHELD && may_bypass_lock(r))
 			return (BK_OK);
 		/* The lock's owner may now be busy with a slow member. */

@@ -24,7 +24,8 @@ struct ledger_repair {
 	/* Missing entries up to this id have been copied once. A bookie that
 	 * still lacks one of them is replaced. */
 	int64_t refilled;
-	bool locked; /* This repair has taken the repair lock. */
+	bool locked;      /* This repair has taken the repair lock. */
+	uint64_t session; /* The metadata session in which it did. */
 	bool marked;
 	int32_t mark_version;
 	bool

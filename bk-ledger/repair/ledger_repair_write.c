@@ -80,7 +80,14 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if ((*status = apply_targets(r, m, &changed)) != BK_OK ||
 	    (*status = apply_lost(r, m, &changed)) != BK_OK)
 		return (BK_UPDATE_STOP);
-	return (changed ? BK_UPDATE_WRITE : BK_UPDATE_DONE);
+	if (!changed)
+		return (BK_UPDATE_DONE);
+	/* The update is retried in a new session. A replacement may then have freed its
+	 * copy, which no lock protected. */
+	if (bk_meta_session(r->c->tree->meta) == r->session)
+		return (BK_UPDATE_WRITE);
+	*status = BK_ESESSION;
+	return (BK_UPDATE_STOP);
 }
 
 static void
