@@ -269,7 +269,10 @@ remove_surplus(struct pass *p)
 	for (size_t i = 0;
 	     i < p->surplus.n && next_step(p, status, "check a surplus copy");
 	     i++) {
-		if (ids_find(&g->surplus, p->surplus.id[i]) == NULL) {
+		/* A copy that was added since the previous pass is a new one. */
+		if (ids_find(&g->surplus, p->surplus.id[i]) == NULL ||
+		    store_recovery_time(g->config.store, p->surplus.id[i]) >=
+			p->last_began) {
 			p->counts.waiting++;
 			continue;
 		}
