@@ -1,7 +1,7 @@
 /*
  * daemons.c - the bookie and the repair service. The bookie's components are
- * connected as in bk-bookied/daemon, without its commands. Only a machine with an
- * identity has cookies and the id lock.
+ * connected as in bk-bookied/daemon. It takes admin commands only if the run asks for that,
+ * and only a machine with an identity has cookies and the id lock.
  */
 #include "t/sim/life/life.h"
 
@@ -11,6 +11,7 @@
 #include "bk-bookied/cluster/id_check.h"
 #include "bk-bookied/cluster/limbo_repair.h"
 #include "bk-bookied/cluster/membership.h"
+#include "bk-bookied/daemon/admin_commands.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
 #include "bk-ledger/integrity/repair_service.h"
@@ -32,6 +33,7 @@ struct bookie {
 	struct gc *gc;
 	struct expiry *expiry;
 	struct limbo_repair *limbo;
+	struct admin_commands *commands;
 };
 
 void
@@ -152,6 +154,14 @@ on_accept(void *arg, int fd)
 	(void)bk_conn_set_adopt(server_connections(b->server), fd);
 }
 
+/* No run sets an admin flag. */
+static void
+on_flags(void *arg, unsigned flags)
+{
+	(void)arg;
+	(void)flags;
+}
+
 static bool
 open_store(struct bookie *b, struct bk_loop *loop)
 {
@@ -222,6 +232,10 @@ serve(struct bookie *b, struct bk_loop *loop)
 	    &(struct limbo_repair_config){tree, b->store, m->name}));
 	b->expiry =
 	    sim_checked(expiry_start(loop, tree, NULL, GC_INTERVAL, true));
+	if (m->life->has_admin_commands)
+		b->commands = sim_checked(admin_commands_new(loop,
+		    &(struct admin_commands_config){tree, m->name, b->store,
+			b->gc, on_flags, NULL, b}));
 	(void)strlcpy(info.endpoints[0].host, m->port.host->name,
 	    sizeof(info.endpoints[0].host));
 	if (membership_register(b->membership, m->name, &info,
@@ -251,6 +265,7 @@ life_bookie(struct program *p)
 		serve(&b, p->loop);
 		expiry_free(b.expiry);
 		gc_stop(b.gc);
+		admin_commands_free(b.commands);
 		sim_identity_stop(p->machine->identity);
 		limbo_repair_stop(b.limbo);
 		store_stats(b.store, &stats);

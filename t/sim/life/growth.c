@@ -2,7 +2,6 @@
 #include "t/sim/life/growth.h"
 
 #include "base/log.h"
-#include "config/opt/common.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,8 +74,9 @@ set_up(struct growth *g)
 
 	life_init_store(l);
 	growth_watch(g);
-	l->nfaults =
-	    1; /* The commands rightly report what they cannot do yet. */
+	l->has_admin_commands = true;
+	/* The commands rightly report what they cannot do yet. */
+	l->nfaults = 1;
 	l->nbookies = (int)sim_between(l->sim, 4, LIFE_BOOKIES);
 	g->nold = (int)sim_between(l->sim, 1, 3);
 	g->copies = sim_chance(l->sim, 750) ? 3 : 2;
@@ -204,6 +204,7 @@ take_step(struct growth *g)
 		write_some(g);
 	if (sim_chance(s, 300))
 		wake_reader(g);
+	growth_stir_disks(g);
 	if (!sh->program->is_wanted)
 		start_command(sh, draw_command(s));
 	growth_pass(g, sim_magnitude(s, 5 * BK_MS, 3 * BK_SECOND));
@@ -212,6 +213,7 @@ take_step(struct growth *g)
 	life_disturb(l);
 	if (sim_chance(s, 100))
 		life_pass(l, COLLECTION_TIME);
+	growth_doubt_copies(g);
 	growth_pass(g, sim_magnitude(s, BK_MS, 12 * BK_SECOND));
 }
 
@@ -257,6 +259,8 @@ complete(struct growth *g, const struct growth_command *command)
 
 	start_command(sh, command);
 	await_command(g, sh);
+	growth_doubt_copies(g);
+	growth_pass(g, 0);
 	if (sh->exit_status == 0 && command->verify != NULL)
 		command->verify(g);
 	changes = g->changes;
@@ -311,10 +315,9 @@ growth_run(uint64_t seed, bool verbose, char fault[200])
 {
 	struct growth *g = sim_checked(calloc(1, sizeof(*g)));
 	struct life *l = g->life = life_new(seed, verbose, fault);
-	bool was_quiet = bk_common.quiet;
 
 	/* A progress line would make the run depend on the terminal. */
-	bk_common.quiet = true;
+	(void)unsetenv("TERM");
 	set_up(g);
 	write_early_data(g);
 	grow(g);
@@ -327,6 +330,5 @@ growth_run(uint64_t seed, bool verbose, char fault[200])
 	life_stop(l);
 	growth_unwatch(g);
 	free(g);
-	bk_common.quiet = was_quiet;
 	return (life_free(l));
 }

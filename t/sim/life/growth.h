@@ -47,6 +47,8 @@ struct growth_ledger {
 	/* For each fragment, one bit for each machine that was given its entries and
 	 * has not been examined yet. */
 	unsigned unverified[GROWTH_FRAGMENTS];
+	/* The machines that were found to have them, and are still listed. */
+	unsigned verified[GROWTH_FRAGMENTS];
 };
 
 struct growth {
@@ -54,6 +56,8 @@ struct growth {
 	int nold;   /* The number of bookies before the growth. */
 	int copies; /* The number of copies that the operator wants. */
 	struct growth_shell shells[GROWTH_SHELLS];
+	/* For each bookie, the percentage of its disk that other programs use. */
+	int other_data[LIFE_BOOKIES];
 
 	struct program *reader;
 	struct bk_event reader_wake;
@@ -71,12 +75,20 @@ uint64_t growth_run(uint64_t seed, bool verbose, char fault[200]);
 /* growth_commands.c: the list ends with an element without a name. */
 extern const struct growth_command growth_commands[];
 
+/* growth_balance.c: "bk-ledger balance", as an element of that list. */
+int growth_balance(struct growth *g, struct bk_runtime *r);
+void growth_verify_balance(struct growth *g);
+/* Let other programs fill or free some disks, so that ledgers move back and forth. */
+void growth_stir_disks(struct growth *g);
+
 /* growth_reader.c: the program's `arg` is the struct growth. */
 void growth_reader(struct program *p);
 
 /* growth_checks.c */
 void growth_watch(struct growth *g);
 void growth_unwatch(struct growth *g);
+/* Examine all copies again at the next growth_pass(), in case a bookie has freed one. */
+void growth_doubt_copies(struct growth *g);
 /* Like life_pass() for a short time, but check each change of a ledger at once. */
 void growth_pass(struct growth *g, int64_t ns);
 

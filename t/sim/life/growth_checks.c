@@ -114,10 +114,16 @@ verify(struct life *l, struct growth_ledger *k, int64_t id)
 			    b->state != RUNNING || b->store == NULL)
 				continue;
 			k->unverified[f] &= ~(1U << i);
-			if (range.first <= range.last &&
-			    bk_fragment_has_bookie(m, &m->fragments[f],
-				b->name) &&
-			    !has_entries(l, i, id, range))
+			k->verified[f] &= ~(1U << i);
+			if (range.first > range.last ||
+			    !bk_fragment_has_bookie(m, &m->fragments[f],
+				b->name))
+				continue;
+			if (has_entries(l, i, id, range))
+				k->verified[f] |= 1U << i;
+			else if (k->has_changed) /* Time has passed. */
+				k->unverified[f] |= 1U << i;
+			else
 				life_fail(l,
 				    "safety: ledger %" PRId64
 				    " lists %s, which lacks entries",
@@ -170,6 +176,15 @@ check_ledgers(struct growth *g)
 		}
 		verify(g->life, k, id);
 	}
+}
+
+void
+growth_doubt_copies(struct growth *g)
+{
+	for (int id = 0; id < GROWTH_LEDGER_IDS; id++)
+		for (int f = 0; f < GROWTH_FRAGMENTS; f++)
+			g->ledgers[id].unverified[f] |=
+			    g->ledgers[id].verified[f];
 }
 
 void

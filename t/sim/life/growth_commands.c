@@ -67,5 +67,6 @@ verify_copies(struct growth *g)
 const struct growth_command growth_commands[] = {
     {"replicate --copies", run_copies, verify_copies},
     {"replicate", run_repair, NULL},
+    {"balance", growth_balance, growth_verify_balance},
     {NULL, NULL, NULL},
 };

@@ -114,6 +114,7 @@ struct life {
 	/* The bookies' machines come first, then a client's and the store's. */
 	struct machine machines[LIFE_BOOKIES + 2];
 	int nbookies;
+	bool has_admin_commands; /* The bookies execute them. */
 	unsigned boots;
 	struct machine *store_machine, *bad_clock;
 	/* The bookies come first, in the order of their machines. */
