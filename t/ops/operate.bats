@@ -49,6 +49,7 @@ mode_of() {
 	port[b4]=$(free_port)
 	sed "s,$dir/srv,$dir/b4," config >b4.config
 	bookie b4
+	run_display 'Adding machines'
 	stop b2
 	cp b2.config config
 	run_display 'Adding a disk'
@@ -124,7 +125,7 @@ mode_of() {
 	# t/vm/steps/restore.bash runs the three that stop and start units, and
 	# t/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
 	# t/system/tools/moved-state.bats runs the move of the local cluster.
-	has_displays bk-operate.7 36
+	has_displays bk-operate.7 37
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders
