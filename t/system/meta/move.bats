@@ -22,7 +22,7 @@ start_moved_bookies() {
 	local b line
 	for b in b1 b2 b3; do
 		line=$(display bk-operate.7 "$title" 2 |
-		    sed "s,~/.local/state/bk,$state,; s/b1/$b/g; s/10.0.0.1:3181/127.0.0.1:0/")
+		    sed "s/b1/$b/g; s,~/.local/state/bk,$state,; s/10.0.0.1:3181/127.0.0.1:0/")
 		start $b sh -c "exec $line"
 	done
 	wait_until 60 sh -c '[ "$(bk-ledger bookies | grep -c writable)" -eq 3 ]'
