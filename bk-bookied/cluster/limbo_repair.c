@@ -177,6 +177,22 @@ is_discarded(const struct limbo_repair_config *c, int64_t id,
 	    !bk_ledger_meta_needs_bookie(m, c->bookie_id));
 }
 
+/* End the limbo of a complete ledger. The storage forgets a ledger of which it has
+ * nothing. If the ledger was closed as empty, its writer may still run, so first
+ * restore the fence, which discarding does without the master key. */
+static bool
+end_limbo(const struct limbo_repair_config *c, int64_t id,
+    const struct bk_ledger_meta *m)
+{
+	struct store_ledger l;
+
+	store_ledger(c->store, id, &l);
+	if (m->last_entry < 0 && l.known && !l.fenced && l.last_entry < 0 &&
+	    store_discard(c->store, id) != BK_OK)
+		return (false);
+	return (store_limbo_end(c->store, id) == 0);
+}
+
 /* Check one ledger. A deleted one is skipped, and left to garbage collection. */
 static enum bk_status
 check_ledger(struct limbo_repair *s, int64_t id)
@@ -196,7 +212,7 @@ check_ledger(struct limbo_repair *s, int64_t id)
 		status = check_entries(s, id, &m);
 	if (status == BK_OK && m.state == BK_LEDGER_CLOSED &&
 	    !own_ids_await_rename(&s->own, &m) && !is_discarded(c, id, &m) &&
-	    store_limbo_end(c->store, id) == 0)
+	    end_limbo(c, id, &m))
 		s->repaired++;
 	bk_ledger_meta_fini(&m);
 	if (status == BK_ENOENTRY &&
