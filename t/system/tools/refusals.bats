@@ -194,6 +194,7 @@ mix() {
 			bk-ledger create --property typo
 			bk-ledger create -E 1 -W 2
 			bk-ledger cluster init -n
+			bk-ledger balance -n
 			bk-ledger compact -n
 			bk-ledger load -n
 			bk-ledger load <../input

@@ -112,6 +112,7 @@ unchanged() {
 		bk-ledger delete -y a.log b.log
 		bk-ledger delete -y --force $closed
 		bk-ledger delete -y $id
+		bk-ledger balance
 		bk-ledger compact
 		bk-ledger compact --pause 1h
 		bk-ledger replicate

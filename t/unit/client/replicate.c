@@ -550,6 +550,41 @@ test_lost_lock(void)
 	teardown(&w, "lock lost");
 }
 
+static struct mem_plan
+lose_first_update(void *arg, const struct mem_call *call)
+{
+	bool *has_lost = arg;
+
+	if (*has_lost || strcmp(call->op, "set") != 0)
+		return ((struct mem_plan){.fate = MEM_DO});
+	*has_lost = true;
+	return ((struct mem_plan){.fate = MEM_LOSE_REQUEST});
+}
+
+/* Without the lock, the spare may free its copy before the metadata lists it. */
+static void
+test_lock_lost_in_update(void)
+{
+	bool has_lost = false;
+	struct world w;
+	int dead;
+
+	tap_case("a repair does not retry its update in a new session");
+	setup(&w, 5, 3, 3, 2, 100, true);
+	dead = sim_writer_member(&w.a, 0);
+	sim_cluster_kill(w.c, dead, false, false);
+	sim_cluster_advance(w.c, BK_SECOND);
+	mem_store_plan(w.c->store, lose_first_update, &has_lost);
+	start(&w, &w.one);
+	ok(sim_cluster_run(w.c, &has_lost, MINUTE), "the update is sent");
+	mem_client_expire(w.one.process->tree.meta);
+	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
+	ok(w.one.status != BK_OK, "the repair fails");
+	ok(is_member(&w, dead), "the ledger metadata is unchanged");
+	is_int(run(&w, &w.one), BK_OK, "the next repair succeeds");
+	teardown(&w, "lock lost in the update");
+}
+
 static void
 test_no_spare(void)
 {
@@ -905,6 +940,7 @@ main(void)
 	test_gap_without_list(BK_EIO, 4, 0, 3799);
 	test_killed_repair();
 	test_lost_lock();
+	test_lock_lost_in_update();
 	test_no_spare();
 	test_samples_once();
 	test_unanswered_list();
