@@ -25,6 +25,17 @@ groups:
             A new ledger needs 3 bookies by default, so writers may fail. Find
             the missing bookies with bk-ledger bookies.
 
+      - alert: BookieSlow
+        expr: bk_cluster_bookie_slow == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Bookie {{ $labels.bookie }} is much slower than the others"
+          description: >-
+            Clients avoid this bookie where they can. bk-ledger status shows
+            whether its network link or its disk is slow.
+
       - alert: LedgersUnderreplicated
         expr: bk_cluster_underreplicated_ledgers > 0
         for: 30m

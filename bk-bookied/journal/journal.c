@@ -91,6 +91,12 @@ journal_sync_latency(const struct journal *j, struct bk_hist *times)
 	syncer_latency(j->syncer, times);
 }
 
+int64_t
+journal_recent_sync_time(const struct journal *j)
+{
+	return (syncer_recent_time(j->syncer));
+}
+
 /* Functions that open and close the journal. */
 
 static _Thread_local char why_text[SEGMENT_WHY];

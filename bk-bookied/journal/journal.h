@@ -213,5 +213,7 @@ bool journal_can_recycle(const struct journal *j);
 int64_t journal_blocked_since(const struct journal *j);
 /* Copy the histogram of sync latencies since startup, in nanoseconds. */
 void journal_sync_latency(const struct journal *j, struct bk_hist *times);
+/* Return bk_recent_times_min() of the sync latencies. */
+int64_t journal_recent_sync_time(const struct journal *j);
 
 #endif

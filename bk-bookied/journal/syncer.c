@@ -9,6 +9,7 @@
  * as durable only once a flush has stored its records.
  */
 #include "bk-bookied/journal/syncer.h"
+#include "base/recent_times.h"
 #include "base/thread.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
@@ -57,6 +58,7 @@ struct syncer {
 	int64_t last_start;
 	int64_t sync_ns;        /* Moving average of the sync time. */
 	struct bk_hist latency; /* Histogram of the sync times. */
+	struct bk_recent_times recent;
 	atomic_uint_fast64_t synced;
 	atomic_uint_fast64_t flushed; /* See syncer_set_flushed(). */
 	STAILQ_HEAD(, slot) pool;
@@ -217,6 +219,7 @@ note_written(struct syncer *y, struct slot *slot, int64_t began)
 
 	y->sync_ns += (took - y->sync_ns) / 8;
 	bk_hist_add(&y->latency, (uint64_t)took);
+	bk_recent_times_add(&y->recent, took, began + took);
 	y->last_start = began;
 	y->full = false;
 	atomic_store_explicit(&y->synced, slot->number, memory_order_release);
@@ -454,6 +457,17 @@ syncer_latency(struct syncer *y, struct bk_hist *latency)
 	(void)pthread_mutex_lock(&y->lock);
 	*latency = y->latency;
 	(void)pthread_mutex_unlock(&y->lock);
+}
+
+int64_t
+syncer_recent_time(struct syncer *y)
+{
+	int64_t ns;
+
+	(void)pthread_mutex_lock(&y->lock);
+	ns = bk_recent_times_min(&y->recent, bk_clock_now());
+	(void)pthread_mutex_unlock(&y->lock);
+	return (ns);
 }
 
 /* Functions that start and stop the syncer. */

@@ -81,5 +81,7 @@ void syncer_set_flushed(struct syncer *y, uint64_t position);
 int64_t syncer_writing_since(struct syncer *y);
 /* Copy the histogram of write and sync times per batch, in nanoseconds. */
 void syncer_latency(struct syncer *y, struct bk_hist *times);
+/* Return bk_recent_times_min() of those times. */
+int64_t syncer_recent_time(struct syncer *y);
 
 #endif

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+/* The most padding that a response to BOOKIE_INFO returns. */
+#define PADDING_MAX 65536
+
 static const char auth_disabled[] = "AuthDisabledPlugin";
 
 /* Handle BK_OP_FORCE: respond once all earlier changes to the ledger are
@@ -37,6 +40,13 @@ bookie_info(struct client *c, const struct bk_request *req)
 		resp.spare_space = store_repair_space(c->server->store, true);
 		resp.refill_space = store_repair_space(c->server->store, false);
 		resp.present |= BK_RESP_REPAIR;
+	}
+	if (req->requested_info & BK_INFO_TIMES)
+		store_disk_times(c->server->store, &resp.sync_ns,
+		    &resp.read_ns);
+	if (req->body.len > 0 && req->body.len <= PADDING_MAX) {
+		resp.body = req->body;
+		resp.present |= BK_RESP_BODY;
 	}
 	respond(c, &resp, 0);
 	return (SERVED);

@@ -363,5 +363,9 @@ struct store_stats {
 void store_stats(const struct store *s, struct store_stats *f);
 /* Copy the histogram of journal sync latencies, in nanoseconds. */
 void store_sync_times(const struct store *s, struct bk_hist *times);
+/* Get bk_recent_times_min() of the journal syncs and of the reads from the disk. The
+ * time that a read waits for other reads does not count. */
+void store_disk_times(const struct store *s, int64_t *sync_ns,
+    int64_t *read_ns);
 
 #endif

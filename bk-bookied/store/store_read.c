@@ -14,6 +14,8 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/recent_times.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,6 +51,7 @@ struct read_job {
 	struct lookup lookup;
 	enum lookup_result result;
 	struct loaded_extent *found;
+	int64_t duration; /* How long the disk read took. */
 	/* Used only by store_read_batches(): the highest entry id and the most
 	 * bytes to return, and the batches that were read. */
 	int64_t last;
@@ -61,6 +64,7 @@ struct store_reads {
 	struct read_job *table;
 	struct bk_zstd zstd; /* Compression context for the reader thread. */
 	size_t nwaiting;
+	struct bk_recent_times durations;
 };
 
 struct store_reads *
@@ -86,6 +90,13 @@ store_reads_trim(struct store *s)
 	cache_clear(s->cache);
 	if (r->table == NULL)
 		bk_zstd_fini(&r->zstd);
+}
+
+void
+store_disk_times(const struct store *s, int64_t *sync_ns, int64_t *read_ns)
+{
+	*sync_ns = journal_recent_sync_time(s->journal);
+	*read_ns = bk_recent_times_min(&s->reads->durations, bk_clock_now());
 }
 
 /* Functions that fill in and release the result of a read. */
@@ -300,6 +311,7 @@ static void
 read_job_run(struct bk_job *job)
 {
 	struct read_job *g = (struct read_job *)(void *)job;
+	int64_t began = bk_clock_now();
 
 	g->result = lookup_entry(&g->lookup, &g->found);
 	if (g->result == LOOKUP_FOUND && g->lookup.is_raw &&
@@ -307,6 +319,7 @@ read_job_run(struct bk_job *job)
 	    lookup_batches(&g->lookup, g->found, g->last, g->max_size,
 		&g->batches) == -1)
 		bk_buf_fini(&g->batches);
+	g->duration = bk_clock_now() - began;
 }
 
 /* Start the disk read for the first read in the queue. */
@@ -425,6 +438,9 @@ read_job_done(struct bk_job *job)
 {
 	struct read_job *g = (struct read_job *)(void *)job;
 
+	if (g->job.was_run && g->result == LOOKUP_FOUND)
+		bk_recent_times_add(&g->s->reads->durations, g->duration,
+		    bk_clock_now());
 	serve_first(g);
 	loaded_extent_unref(g->found);
 	bk_buf_fini(&g->batches);

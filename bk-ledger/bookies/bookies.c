@@ -1,5 +1,5 @@
 /* bookies.c - "bk-ledger bookies": lists the bookies and their status. */
-#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 
@@ -16,13 +16,32 @@ static struct {
 } opt;
 
 static const struct rows_column columns[] = {
-    {'i', "bookie", false, false}, {'s', "state", false, false},
-    {'m', "mode", false, false}, {'f', "free", true, false},
-    {'T', "total", true, true}, {'a', "address", false, true},
-    {'p', "pid", false, true}, {'v', "version", false, true},
-    {'u', "used", false, false}, /* Usage bar, shown only in tables. */
+    {'i', "bookie", false, false},
+    {'s', "state", false, false},
+    {'m', "mode", false, false},
+    {'f', "free", true, false},
+    {'T', "total", true, true},
+    {'a', "address", false, true},
+    {'p', "pid", false, true},
+    {'v', "version", false, true},
+    {'r', "response_ms", false, true},
+    {'d', "disk_ms", false, true},
 };
-#define NCOLUMNS (sizeof(columns) / sizeof(*columns))
+/* A terminal also shows the times and a usage bar. */
+static const struct rows_column table_columns[] = {
+    {'i', "bookie", false, false},
+    {'s', "state", false, false},
+    {'m', "mode", false, false},
+    {'f', "free", true, false},
+    {'T', "total", true, true},
+    {'a', "address", false, true},
+    {'p', "pid", false, true},
+    {'v', "version", false, true},
+    {'r', "response_ms", false, false},
+    {'d', "disk_ms", false, false},
+    {'u', "used", false, false},
+};
+#define COUNT(array) (sizeof(array) / sizeof(*(array)))
 
 static void
 put_bookie(struct rows *o, const struct bookie_item *b, bool with_bar)
@@ -44,6 +63,10 @@ put_bookie(struct rows *o, const struct bookie_item *b, bool with_bar)
 		rows_int(o, 'p', b->pid);
 	if (b->version[0] != '\0')
 		rows_text(o, 'v', b->version);
+	if (b->times[BOOKIE_RESPONSE] > 0)
+		rows_int(o, 'r', bookie_time_ms(b->times[BOOKIE_RESPONSE]));
+	if (bookie_disk_time(b) > 0)
+		rows_int(o, 'd', bookie_time_ms(bookie_disk_time(b)));
 	if (with_bar && b->total > 0 && b->free >= 0) {
 		bk_bar(b->total - b->free, b->total, bar);
 		rows_text(o, 'u', bar);
@@ -74,7 +97,11 @@ list_bookies(struct bk_runtime *s, char **names, int n)
 
 	if (got != BK_OK)
 		return (bk_runtime_fail(got, "cannot list the bookies"));
-	o = rows_open(columns, table ? NCOLUMNS : NCOLUMNS - 1, &opt.style);
+	o = table ? rows_open(table_columns, COUNT(table_columns), &opt.style) :
+		    rows_open(columns, COUNT(columns), &opt.style);
+	if ((rows_prints(o, 'r') || rows_prints(o, 'd')) &&
+	    (got = bookie_speed_measure(s->env, &l)) != BK_OK)
+		status = bk_runtime_fail(got, "cannot time the bookies");
 	for (k = 0; k < l.n; k++)
 		if (is_selected(l.item[k].id, names, n))
 			put_bookie(o, &l.item[k], table);

@@ -4,7 +4,7 @@
  * The output suits the textfile collector of the Prometheus node exporter. With
  * --http, the command serves a single HTTP request under inetd.
  */
-#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
@@ -70,6 +70,34 @@ size_bytes(const struct bookie_item *b)
 }
 
 static void
+put_times(struct bk_metrics *m, const struct bookie_list *l, const char *name,
+    const char *help, enum bookie_time kind)
+{
+	bk_metrics_labeled_gauge(m, name, help);
+	for (size_t i = 0; i < l->n; i++)
+		if (l->item[i].times[kind] > 0)
+			bk_metrics_time_sample(m, "bookie", l->item[i].id,
+			    l->item[i].times[kind]);
+}
+
+static void
+put_speed(struct bk_metrics *m, const struct bookie_list *l)
+{
+	put_times(m, l, "bookie_response_seconds",
+	    "Time for a request and a response of 16 KiB each.",
+	    BOOKIE_RESPONSE);
+	put_times(m, l, "bookie_sync_seconds",
+	    "Shortest of the bookie's last three journal syncs.", BOOKIE_SYNC);
+	put_times(m, l, "bookie_read_seconds",
+	    "Shortest of the bookie's last three disk reads.", BOOKIE_READ);
+	bk_metrics_labeled_gauge(m, "bookie_slow",
+	    "1 if the bookie is much slower than the others.");
+	for (size_t i = 0; i < l->n; i++)
+		bk_metrics_sample(m, "bookie", l->item[i].id,
+		    bookie_is_slow(l, &l->item[i]));
+}
+
+static void
 put_metrics(void *arg, struct bk_metrics *m)
 {
 	const struct cluster *c = arg;
@@ -84,6 +112,7 @@ put_metrics(void *arg, struct bk_metrics *m)
 	    "Usable free space on the bookie's data disks.", free_bytes);
 	put_each(m, l, "bookie_size_bytes",
 	    "Total size of the bookie's data disks.", size_bytes);
+	put_speed(m, l);
 	bk_metrics_gauge(m, "ledgers", "Number of ledgers in the cluster.",
 	    c->ledgers);
 	bk_metrics_gauge(m, "underreplicated_ledgers",
@@ -102,6 +131,8 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 		return (status);
 	status = repair_state_list_marked(s, &ids, &c.marked);
 	free(ids);
+	if (status == BK_OK)
+		status = bookie_speed_measure(s->env, &c.bookies);
 	if (status == BK_OK &&
 	    (status = ledger_list_all(s, &ids, &c.ledgers)) == BK_OK) {
 		free(ids);

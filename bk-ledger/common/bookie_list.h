@@ -10,6 +10,14 @@
 
 #include "connect/runtime.h"
 
+/* The times that describe a bookie's speed; see bookie_speed.h. */
+enum bookie_time {
+	BOOKIE_RESPONSE, /* A request and a response of 16 KiB each. */
+	BOOKIE_SYNC,     /* A sync of the journal. */
+	BOOKIE_READ,     /* A read from a data disk. */
+	BOOKIE_TIMES
+};
+
 struct bookie_item {
 	char id[256];
 	bool has_cookie;
@@ -25,6 +33,8 @@ struct bookie_item {
 	int64_t pid;         /* 0 if unknown. */
 	char version[32];    /* The bookie's release, or "" if unknown. */
 	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */
+	/* In nanoseconds, or 0 if unknown. bookie_speed_measure() sets them. */
+	int64_t times[BOOKIE_TIMES];
 	/* The members below are set by bookie_list_read_all(), but not by
 	 * bookie_list_read(). */
 	unsigned flags; /* The admin flags, a mask of BK_ADMIN_FLAG_* bits. */

@@ -93,6 +93,17 @@ rows_open(const struct rows_column *columns, size_t n,
 	return (o);
 }
 
+bool
+rows_prints(const struct rows *o, char letter)
+{
+	if (o->format != NULL && !o->style.json)
+		return (bk_format_uses(o->format, letter));
+	for (size_t i = 0; i < o->ncolumns; i++)
+		if (o->columns[i].letter == letter)
+			return (o->style.json || !o->columns[i].hidden);
+	return (false);
+}
+
 static struct cell *
 cell(struct rows *o, char letter)
 {

@@ -58,6 +58,8 @@ struct rows;
  * is invalid, the program exits with EX_USAGE. */
 struct rows *rows_open(const struct rows_column *columns, size_t n,
     const struct rows_style *style);
+/* Return whether the output includes the column with this letter. */
+bool rows_prints(const struct rows *o, char letter);
 /* Set a cell of the current row by its column letter. Text is copied. An unset
  * cell is empty, or null in JSON. */
 void rows_int(struct rows *o, char letter, int64_t value);

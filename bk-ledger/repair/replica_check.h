@@ -114,6 +114,10 @@ struct replica_check_options {
 	/* If not 0, stop waiting for a bookie once one of its responses has been
 	 * arriving for this long. Its unverified replicas are then unknown. */
 	int64_t response_limit;
+	/* Bookies that are known to be slow, and are not asked. Their replicas are
+	 * unknown. */
+	const char *const *slow;
+	size_t nslow;
 	/* If not NULL, the check reports its waits to this record. It does not ask a
 	 * silent bookie, and reads no sample from a slow one. */
 	struct delays *delays;

@@ -8,6 +8,8 @@
 
 #include "bk-ledger/repair/delays.h"
 
+#include "base/array.h"
+
 #define TIME_FACTOR 4
 
 void
@@ -27,6 +29,8 @@ replica_check_recall_delays(struct replica_check_bookie *b)
 		b->unresponsive = true;
 	else if (o->skips_slow && delays_lags(o->delays, b->id, BK_DOWNLOAD))
 		b->unresponsive = b->is_slow = b->is_skipped = true;
+	else if (bk_is_among(b->id, o->slow, o->nslow))
+		b->unresponsive = b->is_slow = true;
 }
 
 /* Return the only bookie that has not completed the step, or NULL. */

@@ -32,6 +32,10 @@ enum bk_status check_collection(struct survey *v);
 /* Note uneven disks that moving ledgers would relieve (balance_check.c). */
 enum bk_status check_balance(struct survey *v);
 
+/* Check that no bookie is much slower than the others (speed_check.c). */
+enum bk_status check_response_times(struct survey *v);
+void check_disk_times(const struct survey *v);
+
 /* Note the time limits that a jump of the clock holds back (expiry_check.c). */
 enum bk_status check_expiry(struct survey *v);
 

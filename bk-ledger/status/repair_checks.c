@@ -10,10 +10,12 @@
  * A request does not time out while its response arrives, so a response that is too
  * slow also starts the time limit. The replicas on that bookie are unknown, which is
  * not a problem. A ledger that the limit cuts off is a problem, because it may lack
- * replicas on any bookie.
+ * replicas on any bookie. A bookie that has been reported for its response time is not
+ * asked at all, so that it cannot use up the limit.
  */
 #include "bk-ledger/status/checks.h"
 
+#include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/repair/check_queue.h"
@@ -29,7 +31,8 @@
 #define CHECK_TIMEOUT (5 * BK_SECOND)
 /* Shorter than CHECK_TIMEOUT, so that the findings on the other bookies count. */
 #define RESPONSE_LIMIT (4 * BK_SECOND)
-#define HEAVY 32 /* Large ledgers checked concurrently. */
+#define HEAVY 32    /* Large ledgers checked concurrently. */
+#define SLOW_MAX 64 /* Further slow bookies are asked like any other. */
 /* Automatic repair can be switched off until a given time. If a repair service
  * is running but repair is still off this many milliseconds after that time,
  * that is reported as a problem. */
@@ -84,6 +87,18 @@ is_only_slow(enum bk_status status, const struct check_result *c)
 	    status == BK_OK && !c->has_silent && c->refusal.status == BK_OK);
 }
 
+/* Store the ids of the bookies that respond slowly, and return their number. */
+static size_t
+list_slow(const struct bookie_list *l, const char *ids[SLOW_MAX])
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < l->n && n < SLOW_MAX; i++)
+		if (bookie_is_slow_at(l, &l->item[i], BOOKIE_RESPONSE))
+			ids[n++] = l->item[i].id;
+	return (n);
+}
+
 /* Check the replicas of the ledgers, newest first, and store the results in
  * `verdicts` and `causes`. Return whether an error or the time limit left a
  * ledger unchecked. */
@@ -94,11 +109,15 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
 	bool is_limited = health_has_problem(v->health), failed = false;
+	const char *slow[SLOW_MAX];
 	struct check_queue q = {.client = &v->runtime->client,
 	    .ids = v->ledgers,
 	    .n = v->nledgers,
 	    .backwards = true,
-	    .options = {.exhaustive = true, .response_limit = RESPONSE_LIMIT},
+	    .options = {.exhaustive = true,
+		.response_limit = RESPONSE_LIMIT,
+		.slow = slow,
+		.nslow = list_slow(&v->bookies, slow)},
 	    .heavy = HEAVY};
 
 	/* The embedded store's short timeout suits readers, which can try another

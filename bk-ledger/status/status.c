@@ -4,6 +4,7 @@
  * This file checks the metadata store and runs the other checks. After the
  * first error of the store, the remaining checks are skipped.
  */
+#include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/status/checks.h"
@@ -98,8 +99,11 @@ static enum bk_status
 read_bookies(void *arg)
 {
 	struct survey *v = arg;
+	enum bk_status status = bookie_list_read_all(v->runtime, &v->bookies);
 
-	return (bookie_list_read_all(v->runtime, &v->bookies));
+	if (status != BK_OK)
+		return (status);
+	return (bookie_speed_measure(v->runtime->env, &v->bookies));
 }
 
 static enum bk_status
@@ -174,6 +178,27 @@ check_services_and_replicas(struct survey *v)
 	return (deferred != BK_OK ? deferred : status);
 }
 
+static enum bk_status
+read_disk_times(void *arg)
+{
+	struct survey *v = arg;
+
+	return (bookie_speed_update_disks(v->runtime->env, &v->bookies));
+}
+
+/* The check of replicas has made the bookies read, so their disks can now be compared. */
+static enum bk_status
+check_storage(struct survey *v)
+{
+	struct pending_check collection = {check_collection, v};
+	const struct bk_step steps[] = {{read_disk_times, v},
+	    {run_check, &collection}};
+	enum bk_status status = bk_run_together(v->runtime->env, steps, 2);
+
+	check_disk_times(v);
+	return (status);
+}
+
 /* Check that the metadata store still responds. If it has stopped responding,
  * the earlier checks may have mistaken its timeouts for slow bookies. */
 static enum bk_status
@@ -192,8 +217,8 @@ check_cluster(struct survey *v)
 	 * reports the damaged files that the bookies find during the check of replicas. */
 	static enum bk_status (*const steps[])(struct survey *) = {check_access,
 	    check_zookeeper, check_own_certificate, read_cluster, check_bookies,
-	    check_disk, check_services_and_replicas, check_collection,
-	    check_balance, check_expiry, check_store};
+	    check_response_times, check_disk, check_services_and_replicas,
+	    check_storage, check_balance, check_expiry, check_store};
 	struct bk_runtime *s = v->runtime;
 	enum bk_status status = BK_OK;
 

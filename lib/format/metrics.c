@@ -233,6 +233,19 @@ bk_metrics_sample(struct bk_metrics *m, const char *label, const char *which,
 	PRINT(m, " %" PRIu64 "\n", value);
 }
 
+void
+bk_metrics_time_sample(struct bk_metrics *m, const char *label,
+    const char *which, int64_t ns)
+{
+	if (m->object != NULL) {
+		set(m, m->each, which, json_real(seconds((uint64_t)ns)));
+		return;
+	}
+	PRINT(m, "%s_%s%s", m->prefix, m->name, m->suffix);
+	put_label(m, label, which);
+	PRINT(m, " %.6f\n", seconds((uint64_t)ns));
+}
+
 int
 bk_metrics_text(bk_metrics_cb *list, void *arg, struct bk_buf *out)
 {

@@ -61,5 +61,8 @@ void bk_metrics_labeled_counter(struct bk_metrics *m, const char *name,
     const char *help);
 void bk_metrics_sample(struct bk_metrics *m, const char *label,
     const char *which, uint64_t value);
+/* Like bk_metrics_sample(), for a metric whose name ends in "seconds". */
+void bk_metrics_time_sample(struct bk_metrics *m, const char *label,
+    const char *which, int64_t ns);
 
 #endif

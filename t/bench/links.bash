@@ -87,10 +87,10 @@ with_bad_bookie() {
 time_add() { with_bad_bookie "$fault" at centre "$1/bk-add" -q --raw added "$dir/input"; }
 
 # A reader chooses its first bookie at random, and every release loses two seconds if that
-# one trickles. The best of four reads keeps this chance from deciding the row.
+# one is frozen or trickles. The best of four reads keeps this chance from deciding those rows.
 time_read() {
 	local n reads=1
-	[ "$fault" != trickling ] || reads=4
+	[ "$fault" = slow ] || reads=4
 	for ((n = 0; n < reads; n++)); do
 		with_bad_bookie "$fault" prints "$dir/input" at centre "$1/bk-read" -q --raw stored
 	done | minimum

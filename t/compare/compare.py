@@ -42,6 +42,8 @@ VARYING = [
     (r'(?<!_size":)(?<!_ms":)-?\b\d{8,}', "NUMBER"),
     (r'"host":"[^"]*"', '"host":"HOST"'),
     (r'"version":"\d+\.\d+\.\d+"', '"version":"VERSION"'),
+    (r'"response_ms":\d+,"disk_ms":(\d+|null)', '"response_ms":NUMBER,"disk_ms":NUMBER'),
+    (r"bk_cluster_bookie_\w+_seconds\{.*\n", ""),
     (r"free on b[123]", "free on BOOKIE"),
     (r'\b(pid"?[:\t]|id":\d+,"age_ms":)\d+', r"\1NUMBER"),
     (r'\bb[123](([,\t]|",")b[123])+\b', "BOOKIES"),

@@ -82,9 +82,14 @@ enum {
 	BK_REQ_VERIFIES = 1 << 12,
 };
 
-/* Bits of requested_info in a BOOKIE_INFO request. BK_INFO_REPAIR is an
- * extension of the protocol, which other bookies ignore. */
-enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2, BK_INFO_REPAIR = 1 << 16 };
+/* Bits of requested_info in a BOOKIE_INFO request. Those from BK_INFO_REPAIR on
+ * are extensions of the protocol, which other bookies ignore. */
+enum {
+	BK_INFO_TOTAL = 1,
+	BK_INFO_FREE = 2,
+	BK_INFO_REPAIR = 1 << 16,
+	BK_INFO_TIMES = 1 << 17,
+};
 
 /* What a client is about to do, and the rights that a bookie requires for it.
  * The numbers are those on the wire. */
@@ -110,7 +115,8 @@ struct bk_request {
 	int64_t entry_id;
 	struct bk_bytes master_key;
 	/* For ADD, the entry. For WRITE_LAC, the encoded LAC with its
-	 * digest. */
+	 * digest. For BOOKIE_INFO, padding that the bookie returns, which is an
+	 * extension of the protocol. */
 	struct bk_bytes body;
 	/* For WRITE_LAC, the same last add confirmed value that is encoded in
 	 * `body`. It is only informational. */
@@ -176,7 +182,8 @@ struct bk_response {
 	/* The returned data, which depends on the operation. For READ it is the
 	 * requested entry, and for READ_LAC the last entry. For LIST it is the
 	 * encoded list of stored entry ids. For BATCH_READ it is the entries,
-	 * each preceded by its size as an i32. */
+	 * each preceded by its size as an i32. For BOOKIE_INFO it is the
+	 * request's padding. */
 	struct bk_bytes body;
 	int64_t max_lac;
 	int64_t lac_time_ms; /* Unix time of the last LAC update */
@@ -186,6 +193,9 @@ struct bk_response {
 	/* The bytes that a repair may copy to the bookie in place of another
 	 * bookie, and to restore the bookie's own entries. */
 	int64_t spare_space, refill_space;
+	/* For BK_INFO_TIMES: how long the bookie's recent journal syncs and disk
+	 * reads took at least, or 0 if that is unknown. */
+	int64_t sync_ns, read_ns;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
 	/* The encoded v3 header of the request. The server copies it here,

@@ -8,9 +8,9 @@
 /* The bit for a field number in a mask of the fields seen so far. */
 #define SEEN(number) (1u << (number))
 
-/* The fields of a permission query in BOOKIE_INFO. ADD_BATCH uses lower
- * numbers, and 2000, in the same message. */
-enum { F_INTENT = 3000, F_NAME };
+/* The fields of a permission query and of the padding in BOOKIE_INFO.
+ * ADD_BATCH uses lower numbers, and 2000, in the same message. */
+enum { F_INTENT = 3000, F_NAME, F_PADDING };
 
 static enum bk_status
 finish(const struct bk_cursor *c, unsigned seen, unsigned required)
@@ -165,10 +165,10 @@ decode_number(struct bk_bytes bytes, bool required, int64_t *number)
 	return (finish(&c, seen, required ? SEEN(1) : 0));
 }
 
-/* Decode a permission query. An unknown intent is treated as the one that needs
- * the admin right. */
+/* Decode a permission query or padding. An unknown intent is treated as the one
+ * that needs the admin right. */
 static void
-decode_intent(struct bk_bytes bytes, struct bk_request *req)
+decode_info_extensions(struct bk_bytes bytes, struct bk_request *req)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -181,6 +181,8 @@ decode_intent(struct bk_bytes bytes, struct bk_request *req)
 			    BK_INTENT_ADMINISTER;
 		else if (bk_pb_is(&f, F_NAME, BK_PB_BYTES))
 			req->name = f.bytes;
+		else if (bk_pb_is(&f, F_PADDING, BK_PB_BYTES))
+			req->body = f.bytes;
 }
 
 /*
@@ -193,7 +195,7 @@ decode_info(struct bk_bytes bytes, struct bk_request *req)
 	struct bk_request add = *req;
 
 	if (decode_add(bytes, BK_V3_EXTENSION, &add) != BK_OK) {
-		decode_intent(bytes, req);
+		decode_info_extensions(bytes, req);
 		return (decode_number(bytes, false, &req->requested_info));
 	}
 	*req = add;
@@ -348,6 +350,8 @@ encode_message(const struct bk_request *req, struct bk_v3_parts *m)
 			bk_v3_put_int(m, F_INTENT, req->intent);
 		if (req->intent != BK_INTENT_NONE && req->name.len > 0)
 			bk_v3_put_body(m, F_NAME, req->name);
+		else if (req->body.len > 0)
+			bk_v3_put_body(m, F_PADDING, req->body);
 		break;
 	case BK_OP_START_TLS:
 		break;

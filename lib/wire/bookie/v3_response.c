@@ -8,6 +8,9 @@
 #define F_FOLLOWED (BK_V3_EXTENSION + 4) /* in the response to any add */
 #define F_SPARE_SPACE (BK_V3_EXTENSION + 5)
 #define F_REFILL_SPACE (BK_V3_EXTENSION + 6)
+#define F_SYNC_TIME (BK_V3_EXTENSION + 7)
+#define F_READ_TIME (BK_V3_EXTENSION + 8)
+#define F_PADDING (BK_V3_EXTENSION + 9)
 
 /* Decode a response field whose meaning depends on the operation. The caller
  * handles the fields that all operations share: 1 (status), 2 (ledger id) and 3
@@ -61,6 +64,13 @@ decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 		resp->present |= BK_RESP_REPAIR;
 	} else if (bk_pb_is(f, F_REFILL_SPACE, BK_PB_VARINT)) {
 		resp->refill_space = (int64_t)f->varint;
+	} else if (bk_pb_is(f, F_SYNC_TIME, BK_PB_VARINT)) {
+		resp->sync_ns = (int64_t)f->varint;
+	} else if (bk_pb_is(f, F_READ_TIME, BK_PB_VARINT)) {
+		resp->read_ns = (int64_t)f->varint;
+	} else if (bk_pb_is(f, F_PADDING, BK_PB_BYTES)) {
+		resp->body = f->bytes;
+		resp->present |= BK_RESP_BODY;
 	} else if (f->number == 2) {
 		resp->total_space = (int64_t)f->varint;
 		resp->present |= BK_RESP_TOTAL;
@@ -162,6 +172,12 @@ encode_info(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_int(m, F_SPARE_SPACE, resp->spare_space);
 		bk_v3_put_int(m, F_REFILL_SPACE, resp->refill_space);
 	}
+	if (resp->sync_ns != 0)
+		bk_v3_put_int(m, F_SYNC_TIME, resp->sync_ns);
+	if (resp->read_ns != 0)
+		bk_v3_put_int(m, F_READ_TIME, resp->read_ns);
+	if ((resp->present & BK_RESP_BODY) != 0)
+		bk_v3_put_body(m, F_PADDING, resp->body);
 }
 
 static void

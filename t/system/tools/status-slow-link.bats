@@ -5,27 +5,33 @@
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
-# Starts three bookies. Clients reach b1 through a proxy.
+# Starts three bookies. Clients reach b1 and b3 through proxies.
 setup() {
+	local b
 	enter_own_folder
 	new_cluster
-	port[b1]=$(free_port) port[wan]=$(free_port)
-	start_link
-	start_bookie b1 --advertise "127.0.0.1:${port[wan]}"
+	for b in b1 b3; do
+		port[$b]=$(free_port) port[to-$b]=$(free_port)
+		link_to $b
+		start_bookie $b --advertise "127.0.0.1:${port[to-$b]}"
+	done
 	start_bookie b2
-	start_bookie b3
 }
 
-start_link() {
-	start wan wan "$@" "${port[wan]}" "${port[b1]}"
-	wait_until 60 test -s wan.out
+# link_to BOOKIE [OPTION...]: starts the bookie's proxy, or replaces it.
+link_to() {
+	[ -z "${pid[to-$1]-}" ] || stop "to-$1"
+	rm -f "to-$1.out"
+	start "to-$1" wan "${@:2}" "${port[to-$1]}" "${port[$1]}"
+	wait_until 60 test -s "to-$1.out"
 }
 
-# slow_down: limits the link to b1 to 2 kB per second. In each case, reading all samples
-# from b1 would then take over two minutes.
+# slow_down BOOKIE...: limits each link to 2 kB per second. In each case, reading all samples
+# from such a bookie would then take over two minutes. One slow bookie is a problem in
+# itself, but two of three are not.
 slow_down() {
-	stop wan
-	start_link -r 2000 -w 200
+	local b
+	for b; do link_to "$b" -r 2000 -w 200; done
 }
 
 # add_entries BYTES COUNT [OPTION...]: writes a log with a copy on every bookie.
@@ -44,7 +50,7 @@ report() {
 
 @test "replicas that arrive too slowly are unknown, and not a problem" {
 	add_entries 800000 1
-	slow_down
+	slow_down b1 b3
 	report 0 '.replicas | .state == "unknown" and .checked == 0 and .underreplicated == 0'
 }
 
@@ -53,7 +59,7 @@ report() {
 	stop b2
 	rm -r b2
 	start_bookie b2 --accept-damage
-	slow_down
+	slow_down b1
 	report 1 '.replicas | .state == "problem" and .underreplicated == 1'
 }
 
@@ -69,7 +75,9 @@ report() {
 	# More ledgers than status checks at once.
 	add_entries 8 140 --roll-size 1
 	add_entries 800000 1
-	slow_down
+	slow_down b1
+	report 1 '.replicas | .state == "problem" and .ledgers > 140'
+	slow_down b3
 	report 1 '.replicas | .state == "problem" and .ledgers > 140'
 }
 
@@ -77,14 +85,14 @@ report() {
 	# No single response is slow.
 	add_entries 5000 60 --roll-size 1
 	bk-ledger replicate --off 1h
-	slow_down
+	slow_down b1 b3
 	report 1 '.replicas.state == "unknown" and [.problems[].check] == ["repair"]'
 }
 
 @test "a pause of two seconds in a transfer is not a problem" {
 	add_entries 30000 1
-	stop wan
-	# The proxy holds back the first 16 kB of the response for two seconds.
-	start_link -r 8000
+	# The proxies hold back the first 16 kB of the response for two seconds.
+	link_to b1 -r 8000
+	link_to b3 -r 8000
 	report 0 '.replicas.state != "problem"'
 }
