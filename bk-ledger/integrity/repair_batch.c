@@ -306,7 +306,7 @@ warn_of_unsampled(struct batch *m, const struct job *j)
 		return;
 	m->has_warned = true;
 	bk_log(BK_LOG_WARNING,
-	    "bookie %s is slow, so only its lists of entries are checked; to "
+	    "bookie %s responds slowly, so only its lists of entries are checked; to "
 	    "read its copies too, run: bk-ledger replicate --deep",
 	    j->result.unsampled);
 }

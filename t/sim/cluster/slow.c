@@ -487,14 +487,30 @@ repair_ledgers(void *arg)
 {
 	static const struct ledger_repair_events events = {
 	    .fragment_repaired = check_repaired};
-	static const struct ledger_repair_options options =
-	    {.grace = LEDGER_REPAIR_GRACE, .who = "simulator"};
 	struct run *r = arg;
+	bool postpones;
+	const struct ledger_repair_options options =
+	    {.check = {.delays = sim_checked(
+			   delays_new(&r->repair.process->client, NULL))},
+		.postpones = &postpones,
+		.grace = LEDGER_REPAIR_GRACE,
+		.who = "simulator"};
 	struct ledger_repair_result result;
 
-	for (int i = 0; i < r->world.ledgers && r->repair_status == BK_OK; i++)
-		r->repair_status = ledger_repair_run(&r->repair.process->client,
-		    r->writers[i].ledger_id, &options, &events, r, &result);
+	for (int i = 0; i < r->world.ledgers && r->repair_status == BK_OK;
+	     i++) {
+		postpones = true;
+		do {
+			r->repair_status =
+			    ledger_repair_run(&r->repair.process->client,
+				r->writers[i].ledger_id, &options, &events, r,
+				&result);
+			postpones = false;
+			/* A bookie may look slow only if the rate drops during its
+			 * response. Otherwise a postponed repair is a failure. */
+		} while (result.is_postponed && r->world.drops);
+	}
+	delays_free(options.check.delays);
 	r->is_repaired = true;
 }
 

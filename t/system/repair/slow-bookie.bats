@@ -101,7 +101,7 @@ start_service() { start service exec_at centre bk-ledger replicate --follow --gr
 	start_at centre spare
 	stop b2
 	run -0 near timeout 90 bk-ledger replicate
-	[[ $output = *'bookie slow is slow, so only its lists of entries are checked'* ]]
+	[[ $output = *'bookie slow responds slowly, so only its lists of entries are checked'* ]]
 	is_unused b2
 	has_all spare
 }
