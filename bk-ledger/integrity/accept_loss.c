@@ -33,8 +33,7 @@ is_closed(struct bk_runtime *s, int64_t id)
 static enum bk_status
 close_with_loss(struct bk_runtime *s, int64_t id, bool *gave_up)
 {
-	enum bk_status status =
-	    bk_recover_and_stop(&s->client, id, NULL, NULL, NULL);
+	enum bk_status status = bk_recover_before_loss(&s->client, id);
 	int64_t last;
 
 	if (status == BK_OK)

@@ -287,7 +287,7 @@ recover(struct bk_recovery *rec, int64_t *last_entry, int64_t *length)
 	rec->grace = env->ops->timer_new(env, bk_recover_grace_over, rec);
 	if (rec->ticker != NULL && rec->grace != NULL)
 		status = attempt_until_deadline(rec);
-	if (is_retryable(status))
+	if (is_retryable(status) && !rec->is_quiet)
 		bk_recover_report_missing(rec);
 	if (last_entry != NULL)
 		*last_entry = status == BK_OK ? rec->meta.last_entry : -1;
@@ -320,6 +320,17 @@ bk_recover_and_stop(struct bk_client *c, int64_t ledger_id,
 	    .stop = true};
 
 	return (recover(&rec, last_entry, length));
+}
+
+enum bk_status
+bk_recover_before_loss(struct bk_client *c, int64_t ledger_id)
+{
+	struct bk_recovery rec = {.c = c,
+	    .ledger_id = ledger_id,
+	    .stop = true,
+	    .is_quiet = true};
+
+	return (recover(&rec, NULL, NULL));
 }
 
 enum bk_status

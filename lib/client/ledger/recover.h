@@ -34,6 +34,9 @@ enum bk_status bk_recover(struct bk_client *c, int64_t ledger_id,
 #define BK_STOP_KEY "bk.stop"
 enum bk_status bk_recover_and_stop(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, int64_t *last_entry, int64_t *length);
+/* Like bk_recover_and_stop(), for a caller that continues with bk_recover_lossy() if
+ * bookies are lacking. They are not logged. */
+enum bk_status bk_recover_before_loss(struct bk_client *c, int64_t ledger_id);
 /*
  * Like bk_recover_and_stop(), but accept data loss in two cases. A bookie that is
  * unregistered and does not respond counts as empty, so entries that only it

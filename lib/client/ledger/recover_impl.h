@@ -53,6 +53,7 @@ struct bk_recovery {
 	bool lose;       /* accept data loss; see bk_recover_lossy() */
 	bool stop;       /* see bk_recover_and_stop() */
 	bool check_only; /* see bk_recover_check() */
+	bool is_quiet;   /* see bk_recover_before_loss() */
 	/* true once the bookies have agreed to the recovery, or need not be
 	 * asked */
 	bool permitted;
