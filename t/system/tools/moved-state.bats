@@ -57,12 +57,13 @@ in_copy() {
 	XDG_STATE_HOME=$dir/link/ bk-read app | cmp - <(seq 20)
 }
 
-@test "the local cluster survives the renaming of a home directory while it runs" {
-	fill
+@test "the local cluster survives the renaming of a home directory while its bookies run" {
+	seq 10 | bk-add -q app
 	mv home renamed
 	export HOME=$dir/renamed XDG_STATE_HOME=$dir/renamed/state
 	bk-read app | cmp - <(seq 10)
-	is_whole
+	seq 11 20 | bk-add app
+	bk-read app | cmp - <(seq 20)
 	[ ! -e home ]
 }
 
