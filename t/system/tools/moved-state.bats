@@ -34,9 +34,10 @@ is_whole() {
 	bk-ledger check
 }
 
-copy_state() {
+# copy_of DIR: makes the directory "copy". cp fails if a server renames a file meanwhile.
+copy_of() {
 	rm -rf copy
-	cp -a "$XDG_STATE_HOME" copy
+	cp -a "$1" copy
 }
 
 in_copy() {
@@ -73,8 +74,7 @@ in_copy() {
 	bk-read app >/dev/null
 	hub-sub -s other --drain news
 	servers >original
-	# A server may rename a file while cp runs.
-	wait_until 60 copy_state
+	wait_until 60 copy_of "$XDG_STATE_HOME"
 	in_copy servers >copied || :
 	run -1 grep -xFf original copied
 	in_copy is_whole
@@ -102,11 +102,27 @@ in_copy() {
 	export BK_CLUSTER=local:$dir/original/store
 	start_bookie b1 --stay-listed
 	echo first | bk-add -E 1 -W 1 -A 1 app
-	cp -a original copy
+	wait_until 60 copy_of original
 	run ! timeout 60 bk-read --cluster "local:$dir/copy/store" app
 	[[ $output != *first* ]]
 	ln -s original link
 	[ "$(bk-read --cluster local:link/store/ app)" = first ]
+}
+
+@test "a copied store does not reach the hub that a socket starts for the original" {
+	export BK_CLUSTER=local:$dir/original/store
+	start_bookies 2
+	port[hub]=$(free_port)
+	start hub systemd-socket-activate -l "127.0.0.1:${port[hub]}" --fdname=hub \
+	    -E GLIBC_TUNABLES -E BK_CLUSTER -E HOME "$(command -v hub-relay)"
+	wait_until 60 listens "${port[hub]}"
+	HUB=tcp://127.0.0.1:${port[hub]} hub-sub -s reader --drain news
+	wait_until 60 copy_of original
+	start publisher hub-pub --cluster "local:$dir/copy/store" -m copy news
+	wait_until 60 grep -q 'no hub' publisher.log
+	stop publisher KILL
+	echo original | hub-pub news
+	[ "$(hub-sub -s reader --drain news)" = original ]
 }
 
 @test "a cluster that was started with relative paths is reachable from elsewhere, and moves" {
