@@ -5,6 +5,7 @@
 #include "meta/bookie/registry.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -13,7 +14,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bk_cookie c, again;
 	struct bk_buf out;
-	const char *why;
 
 	if (bk_cookie_decode((struct bk_bytes){data, size}, &c) != BK_OK)
 		return (0);
@@ -22,7 +22,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    bk_cookie_decode((struct bk_bytes){bk_buf_head(&out),
 				 bk_buf_len(&out)},
 		&again) != BK_OK ||
-	    !bk_cookie_matches(&c, &again, &why))
+	    !bk_cookie_same_owner(&c, &again) ||
+	    strcmp(c.journal_dirs, again.journal_dirs) != 0 ||
+	    strcmp(c.ledger_dirs, again.ledger_dirs) != 0 ||
+	    (c.index_dirs != NULL &&
+		strcmp(c.index_dirs, again.index_dirs) != 0))
 		abort();
 	bk_buf_fini(&out);
 	bk_cookie_fini(&c);

@@ -172,35 +172,11 @@ same(const char *a, const char *b)
 	return (strcmp(a, b) == 0);
 }
 
-static const char *
-index_dirs_of(const struct bk_cookie *c)
-{
-	return (c->index_dirs != NULL ? c->index_dirs : c->ledger_dirs);
-}
-
 bool
 bk_cookie_same_owner(const struct bk_cookie *a, const struct bk_cookie *b)
 {
 	return (same(a->instance_id, b->instance_id) &&
 	    same(a->bookie_id, b->bookie_id));
-}
-
-bool
-bk_cookie_matches(const struct bk_cookie *stored, const struct bk_cookie *ours,
-    const char **why)
-{
-	*why = NULL;
-	if (!same(stored->instance_id, ours->instance_id))
-		*why = "instance id";
-	else if (!same(stored->bookie_id, ours->bookie_id))
-		*why = "bookie id";
-	else if (!same(stored->journal_dirs, ours->journal_dirs))
-		*why = "journal directories";
-	else if (!same(stored->ledger_dirs, ours->ledger_dirs))
-		*why = "ledger directories";
-	else if (!same(index_dirs_of(stored), index_dirs_of(ours)))
-		*why = "index directories";
-	return (*why == NULL);
 }
 
 enum bk_status

@@ -85,10 +85,6 @@ int bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out);
 enum bk_status bk_cookie_decode(struct bk_bytes text, struct bk_cookie *c);
 /* Return whether both cookies belong to the same bookie of the same cluster. */
 bool bk_cookie_same_owner(const struct bk_cookie *a, const struct bk_cookie *b);
-/* Return whether both cookies have the same bookie id, directories and instance
- * id. If not, *why names the field that differs. */
-bool bk_cookie_matches(const struct bk_cookie *stored,
-    const struct bk_cookie *ours, const char **why);
 
 /* The following functions block. */
 

@@ -128,35 +128,19 @@ test_matching(void)
 	char id[] = "b", other[] = "x", dirs[] = "1\t/l";
 	struct bk_cookie ours = {5, id, id, dirs, NULL, id};
 	struct bk_cookie stored = ours;
-	const char *why;
 
-	tap_case("a cookie mismatch names the field that differs");
-	ok(bk_cookie_matches(&stored, &ours, &why) && why == NULL,
-	    "a cookie matches itself");
+	tap_case(
+	    "a cookie's owner is its bookie and cluster, whatever its paths");
 	stored.layout_version = 4;
-	stored.index_dirs = dirs;
-	ok(bk_cookie_matches(&stored, &ours, &why),
-	    "index directories default to ledger directories");
-	stored.index_dirs = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why),
-	    "index directories differ");
-	is_str(why, "index directories", "the field named");
-	stored.ledger_dirs = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why),
-	    "ledger directories differ");
-	is_str(why, "ledger directories", "the field named");
-	stored.journal_dirs = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why),
-	    "journal directories differ");
-	is_str(why, "journal directories", "the field named");
+	stored.journal_dirs = stored.ledger_dirs = stored.index_dirs = other;
+	ok(bk_cookie_same_owner(&stored, &ours), "only the paths differ");
 	stored.bookie_id = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "bookie ids differ");
-	is_str(why, "bookie id", "the field named");
+	ok(!bk_cookie_same_owner(&stored, &ours), "bookie ids differ");
+	stored.bookie_id = id;
 	stored.instance_id = NULL;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "instance ids differ");
-	is_str(why, "instance id", "the instance id is checked first");
-	ours = stored;
-	ok(bk_cookie_matches(&stored, &ours, &why),
+	ok(!bk_cookie_same_owner(&stored, &ours), "instance ids differ");
+	ours.instance_id = NULL;
+	ok(bk_cookie_same_owner(&stored, &ours),
 	    "two absent instance ids match");
 }
 
