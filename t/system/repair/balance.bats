@@ -43,11 +43,16 @@ add() {
 one_full_one_empty() {
 	start_bookie b1
 	add 24 1M -E 1 -W 1 -A 1
-	start_bookie b2 "$@"
+	start_bookie b2
 }
 
 count_on() {
 	bk-ledger bookie --retire -n "$(id_of "$1")" 2>/dev/null | wc -l
+}
+
+# Prints the size of the entry logs in MiB.
+stored_on_b1() {
+	du -cm "$disk"/data/current/*.log | tail -n 1 | cut -f 1
 }
 
 has_ledgers() {
@@ -109,15 +114,17 @@ moves_nothing() {
 	[[ $output == *"$(id_of b2)"* && $output == *"$(id_of twin)"* ]]
 }
 
-@test "a killed run is completed by the next, which frees the space and moves no more" {
+@test "a run shows its progress; after a kill, the next completes it and frees the space" {
 	one_full_one_empty
-	start first bk-ledger balance --rate 2M
+	start first bk-ledger balance --rate 1M
 	wait_until 60 has_ledgers b2 3
+	kill -USR1 "${pid[first]}"
+	wait_until 60 grep -q 'of 12 copies moved' first.log
 	stop first KILL
 	is_intact
 	bk-ledger balance
 	[ "$(count_on b1)" -eq 12 ]
-	[ "$(du -sm "$disk/data" | cut -f 1)" -le 15 ]
+	[ "$(stored_on_b1)" -le 13 ]
 	is_intact
 	moves_nothing 'even enough'
 }
@@ -128,27 +135,24 @@ moves_nothing() {
 	bk-ledger bookie --read-only "$(id_of b1)"
 	run -0 bk-ledger balance
 	[[ $output == *"while its compaction is paused"* ]]
-	[ "$(du -sm "$disk/data" | cut -f 1)" -ge 24 ]
+	[ "$(stored_on_b1)" -ge 20 ]
 	prints_nothing bk-ledger balance -qn
 	bk-ledger compact --pause 0 --bookie "$(id_of b1)"
 	moves_nothing 'even enough'
-	[ "$(du -sm "$disk/data" | cut -f 1)" -le 15 ]
+	[ "$(stored_on_b1)" -le 13 ]
 }
 
-@test "of two runs at once, one waits and moves nothing; SIGUSR1 shows the progress" {
+@test "of two runs at once, one waits and then moves nothing" {
 	one_full_one_empty
-	start first bk-ledger balance --rate 4M
-	wait_until 60 has_ledgers b2 1
-	kill -STOP "${pid[b2]}"
-	kill -USR1 "${pid[first]}"
-	start second bk-ledger balance
-	wait_until 60 grep -q 'waiting for .* which is balancing' second.log
-	kill -CONT "${pid[b2]}"
-	await first
-	[ "$status" -eq 0 ]
-	grep 'of 12 copies moved' first.log
-	await second
-	grep 'nothing to move' second.log
+	for name in first second; do
+		start "$name" bk-ledger balance --rate 4M
+	done
+	for name in first second; do
+		await "$name"
+		[ "$status" -eq 0 ]
+	done
+	[ "$(cat first.log second.log | grep -c 'moving 12 copies')" -eq 1 ]
+	[ "$(cat first.log second.log | grep -c 'nothing to move')" -eq 1 ]
 	[ "$(count_on b1)" -eq 12 ]
 }
 
@@ -159,7 +163,7 @@ moves_nothing() {
 	bk-ledger balance
 	[ "$(count_on b1)" -eq 0 ]
 	wait_until 60 eval "! bk-ledger bookies | grep -q read-only"
-	moves_nothing 'too little of its data is in closed ledgers'
+	moves_nothing ''
 	rm "$disk/fill"
 	bk-ledger balance
 	has_ledgers b1 11
@@ -184,15 +188,15 @@ moves_nothing() {
 @test "ledgers that are deleted or lose a bookie during a run are skipped" {
 	one_full_one_empty
 	mapfile -t ids < <(bk-ledger balance -qn -o '%l\n')
-	start run bk-ledger balance --rate 2M
-	wait_until 60 has_ledgers b2 1
-	bk-ledger delete -y --force "${ids[4]}"
-	wait_until 60 has_ledgers b2 5
+	start run bk-ledger balance --rate 1M
+	wait_until 60 grep -q moving run.log
+	bk-ledger delete -y --force "${ids[1]}"
+	wait_until 60 has_ledgers b2 3
 	stop b2 KILL
 	await run
 	[ "$status" -eq 75 ]
 	[ "$(grep -c 'skipping the moves that need it' run.log)" -eq 1 ]
-	run -1 grep "ledger ${ids[4]}\\b" run.log
+	run -1 grep "ledger ${ids[1]}\\b" run.log
 	start_bookie b2
 	bk-ledger balance
 	bk-ledger check --deep
@@ -236,6 +240,22 @@ moves_nothing() {
 	bk-read --password-file password guarded | cmp - numbers
 	start_hub h1
 	hub-sub -q -s me -c 1000 topic | cmp - <(head -n 1000 numbers)
+}
+
+@test "a ledger that lacks a copy stays, and is left to the repair" {
+	start_bookie b1
+	start_bookie b2
+	add 6 4M -E 2 -W 2 -A 2
+	stop b2
+	rm -r "$disk/../b2/data" "$disk/../b2/journal"
+	start_bookie b2 --accept-damage
+	start_bookie b3
+	wait_until 60 eval "bk-ledger balance 2>&1 | grep -q 'too little of its data'"
+	[ "$(count_on b3)" -eq 0 ]
+	bk-ledger replicate
+	bk-ledger balance
+	has_ledgers b3 3
+	is_intact
 }
 
 @test "the plan counts compressed sizes" {
