@@ -139,14 +139,14 @@ crash_writer() {
 # bats test_tags=store:local
 @test "a ledger that was closed as empty still refuses its writer after the limbo" {
 	launch
-	ledger=$(bk-ledger create -E 1 -W 1 -A 1)
-	bk-ledger close "$ledger"
+	empty=$(bk-ledger create -E 1 -W 1 -A 1)
+	bk-ledger close "$empty"
 	stop b1
 	rm -r b1
 	bk-ledger bookie --cookie delete -y b1
 	launch
 	wait_until 60 grep -q 'no longer in limbo' b1.log
-	expect "127.0.0.1:${port[b1]}" "$(add2 "$ledger" 0)" "$(added2 104 "$ledger" 0)"
+	expect "127.0.0.1:${port[b1]}" "$(add2 "$empty" 0)" "$(added2 104 "$empty" 0)"
 }
 
 # bats test_tags=store:local
