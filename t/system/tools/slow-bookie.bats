@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # bk-ledger status, bookies and metrics show a bookie that is much slower than the others.
+# bats file_tags=slow
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
