@@ -154,6 +154,27 @@ list_excluded(const struct raise *k, size_t fragment_index,
 	return (n);
 }
 
+/* Return a copy of the id of a writable bookie, or NULL. A bookie that is slow, or does
+ * not respond now, is chosen last. */
+static char *
+draw(const struct ledger_repair *r, const char *const *excluded, size_t n)
+{
+	struct delays *delays = r->options.check.delays;
+	const char *chosen;
+	char *id = NULL;
+
+	do {
+		free(id);
+		delays_avoid_lagging(delays);
+		if (bk_placement_choose(r->c, excluded, n, 1, false, &chosen) ==
+		    0)
+			return (NULL);
+		id = strdup(chosen);
+	} while (id != NULL && !delays_lags(delays, id, BK_UPLOAD) &&
+	    !delays_responds(delays, id) && delays_lags(delays, id, BK_UPLOAD));
+	return (id);
+}
+
 /* Store in *slot a further bookie for the fragment that has space for `bytes`. That is -1
  * if the fragment has no entries. */
 static enum bk_status
@@ -161,22 +182,18 @@ choose_bookie(const struct raise *k, size_t fragment_index, int64_t bytes,
     char **slot)
 {
 	struct ledger_repair *r = k->repair;
-	const char *excluded[3 * BK_ENSEMBLE_MAX], *id;
+	const char *excluded[3 * BK_ENSEMBLE_MAX];
 	size_t n = list_excluded(k, fragment_index, excluded), nfull = 0;
 	enum bk_status status = BK_ENOTENOUGH;
-	char *full[BK_ENSEMBLE_MAX];
+	char *full[BK_ENSEMBLE_MAX], *id;
 
-	while (n <= BK_ENSEMBLE_MAX &&
-	    bk_placement_choose(r->c, excluded, n, 1, false, &id) == 1) {
-		char *copy = strdup(id);
-
-		if (copy == NULL || bytes < 0 ||
-		    repair_space_reserve(r->c, copy, bytes, slot)) {
-			*slot = copy;
-			status = copy != NULL ? BK_OK : BK_ENOMEM;
+	while (n <= BK_ENSEMBLE_MAX && (id = draw(r, excluded, n)) != NULL) {
+		if (bytes < 0 || repair_space_reserve(r->c, id, bytes, slot)) {
+			*slot = id;
+			status = BK_OK;
 			break;
 		}
-		excluded[n++] = full[nfull++] = copy;
+		excluded[n++] = full[nfull++] = id;
 		status = BK_ENOSPACE;
 	}
 	r->result->lacks_space = status == BK_ENOSPACE;
@@ -254,6 +271,8 @@ copy_to(struct ledger_repair *r, char *const *bookies, int n)
 {
 	bool is_copied;
 
+	/* The copy must not drop a slow target, whose id it does not own. */
+	assert(r->has_other_spare == 0);
 	memcpy(r->targets, bookies, (size_t)n * sizeof(*bookies));
 	is_copied = ledger_repair_copy(r);
 	memset(r->targets, 0, sizeof(r->targets));
