@@ -82,6 +82,8 @@ add_ledger(struct bk_runtime *s, int64_t id, const char *user,
 		p.write_quorum = m.write_quorum;
 		p.ack_quorum = m.ack_quorum;
 		raise_need(need, p, user, "");
+		if (bk_ledger_meta_number(&m, BK_SHARD_KEY) >= 0)
+			need->hub_copies = m.write_quorum;
 		bk_ledger_meta_fini(&m);
 	} else {
 		raise_need(need, default_sizes(s), "a new log", "");
@@ -98,6 +100,12 @@ log_sizes(const struct bk_runtime *s, const struct bk_chain *c)
 	    .write_quorum = c->write_quorum,
 	    .ack_quorum = c->ack_quorum,
 	    .allow_degraded = c->allow_degraded != 0});
+}
+
+int
+ensemble_need_log_copies(const struct bk_runtime *s, const struct bk_chain *c)
+{
+	return (log_sizes(s, c).write_quorum);
 }
 
 struct log_needs {

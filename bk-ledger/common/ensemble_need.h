@@ -46,6 +46,8 @@ struct ensemble_need {
 	/* The name of an object, such as "log app", whose ensemble size is
 	 * unknown because its metadata is corrupt, or "". */
 	char corrupt[BK_NAME_MAX + 32];
+	/* The write quorum of the hubs' newest ledger, or 0 if they have none. */
+	int hub_copies;
 	/* Number of named logs that were not read before the deadline. */
 	size_t skipped_logs;
 };
@@ -65,5 +67,8 @@ enum bk_status ensemble_need_read(struct bk_runtime *s, int64_t deadline,
  * from the ledger `newest`, or the defaults if that is -1. */
 enum bk_status ensemble_need_complete(struct bk_runtime *s, int64_t newest,
     struct ensemble_need *need);
+/* Return the number of copies that a new ledger of this named log gets. */
+int ensemble_need_log_copies(const struct bk_runtime *s,
+    const struct bk_chain *c);
 
 #endif

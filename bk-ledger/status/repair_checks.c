@@ -19,6 +19,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/repair/check_queue.h"
+#include "bk-ledger/status/few_copies.h"
 #include "bk-ledger/status/repair_cause.h"
 
 #include "base/clock.h"
@@ -100,11 +101,11 @@ list_slow(const struct bookie_list *l, const char *ids[SLOW_MAX])
 }
 
 /* Check the replicas of the ledgers, newest first, and store the results in
- * `verdicts` and `causes`. Return whether an error or the time limit left a
+ * `verdicts`, `causes` and `few`. Return whether an error or the time limit left a
  * ledger unchecked. */
 static bool
 check_ledgers(const struct survey *v, enum verdict *verdicts,
-    struct repair_causes *causes)
+    struct repair_causes *causes, struct few_copies *few)
 {
 	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
@@ -137,6 +138,8 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 		is_limited |= verdicts[at] != INTACT;
 		if (verdicts[at] == UNDER_REPLICATED)
 			repair_causes_add(causes, v->ledgers[at], c);
+		if (status == BK_OK)
+			few_copies_add(few, &c->meta);
 		check_result_free(c);
 	}
 	return (failed);
@@ -170,6 +173,7 @@ check_replicas(struct survey *v)
 	struct health *h = v->health;
 	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
 	size_t checked = 0, n = 0, lost = 0;
+	struct few_copies few = {.survey = v};
 	struct repair_causes causes;
 	enum bk_status status;
 	bool failed;
@@ -178,7 +182,7 @@ check_replicas(struct survey *v)
 		free(verdicts);
 		return (BK_ENOMEM);
 	}
-	failed = check_ledgers(v, verdicts, &causes);
+	failed = check_ledgers(v, verdicts, &causes, &few);
 	repair_causes_fini(&causes);
 	status = add_marks(v, verdicts);
 	for (size_t i = 0; i < v->nledgers; i++) {
@@ -191,8 +195,10 @@ check_replicas(struct survey *v)
 			    "ledger %" PRId64, v->ledgers[i]);
 	}
 	free(verdicts);
-	if (status != BK_OK)
+	if (status != BK_OK) {
+		few_copies_fini(&few);
 		return (status);
+	}
 	if (checked == v->nledgers)
 		health_summary(h, HEALTH_REPLICAS,
 		    "%zu of %zu ledger(s) under-replicated", n, v->nledgers);
@@ -203,6 +209,8 @@ check_replicas(struct survey *v)
 	health_number(h, HEALTH_REPLICAS, "ledgers", (int64_t)v->nledgers);
 	health_number(h, HEALTH_REPLICAS, "checked", (int64_t)checked);
 	health_number(h, HEALTH_REPLICAS, "underreplicated", (int64_t)n);
+	few_copies_report(&few);
+	few_copies_fini(&few);
 	if (lost > 0) {
 		health_problem(h, HEALTH_REPLICAS,
 		    "%zu ledger(s) have entries with no available copy", lost);

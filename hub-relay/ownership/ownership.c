@@ -437,6 +437,7 @@ ownership_new(struct hub *hub, const struct bk_hub_info *self,
 	o->tree = &hub->runtime->tree;
 	o->self = *self;
 	o->self.answers_pings = true;
+	o->self.copies = hub->runtime->client.write_quorum;
 	o->pings = (struct ping_responder){.tree = o->tree, .id = o->self.id};
 	o->events = *events;
 	o->arg = arg;

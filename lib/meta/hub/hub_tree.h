@@ -89,6 +89,8 @@ struct bk_hub_info {
 	 * unfinished ones. */
 	bool expects_holes;
 	bool answers_pings; /* see bk_hub_ping_path() */
+	/* The write quorum of its new ledgers when it started, or 0 if unknown. */
+	int64_t copies;
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
