@@ -174,3 +174,28 @@ misread_abbreviations() {
 	done <commands >>misread
 	diff /dev/null misread
 }
+
+@test "the release's reader, hub and bookies use the ledgers that --copies has raised" {
+	head -c 12M /dev/urandom | base64 >lines
+	old start_bookie b1
+	old bk-add -E 1 -W 1 -A 1 log <lines
+	old start_hub hub -E 1 -W 1 -A 1
+	old hub-sub -s early --drain news
+	seq 100 | old hub-pub news
+	old start_bookie b2
+	old start_bookie b3
+	mkfifo output
+	old start reader sh -c 'exec bk-read log >output'
+	exec 8<output
+	read -r first <&8
+	bk-ledger replicate --copies 3
+	{ echo "$first"; cat <&8; } | cmp - lines
+	old hub-sub -s early --peek news | cmp - <(seq 100)
+	stop hub
+	bk-ledger replicate --copies 3
+	old bk-ledger check --deep
+	stop b1
+	old bk-read log | cmp - lines
+	old start_hub hub -E 2 -W 2 -A 2
+	old hub-sub -s early --drain news | cmp - <(seq 100)
+}

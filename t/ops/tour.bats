@@ -70,7 +70,7 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 15
+	has_displays bk-tour.7 16
 	start_zookeeper
 	display bk-tour.7 'Creating the cluster' 1 | sed "s,//one\,two\,three/,//$ZK/," \
 	    >printed
@@ -107,6 +107,8 @@ is_written() {
 	display bk-tour.7 'Losing a machine' 2 >printed
 	output_matches_page
 	service repair 'Losing a machine' 3
+	part 'Giving old data more copies' >printed
+	output_matches_page
 
 	service hub 'Topics in the cluster' 1 --listen 127.0.0.1:0
 	part Topics >printed

@@ -54,6 +54,15 @@ setup() {
 	bk-add --resume app input
 	bk-read app | cmp - input
 	bk-ledger check
+	run bk-ledger status
+	[[ $output = *'1 ledger(s) of app have fewer copies than new ones'* ]]
+	display bk-operate.7 "$title" 4 >script
+	bash -e script
+	run bk-ledger status
+	[[ $output = *'0 of 2 ledger(s) under-replicated'$'\n'* ]]
+	for b in b1 b2 b3; do
+		bk-read --bookie $b app | cmp - input
+	done
 }
 
 @test "an incomplete move is refused, and a moved bookie retires the store itself" {
