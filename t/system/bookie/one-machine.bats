@@ -31,10 +31,14 @@ newest_copies() {
 	start shipper bk-add -F app app.log
 	bk-read --wait -F -c 1 app
 	[ "$(newest_copies)" -eq 1 ]
+	bk-ledger status -J | jq -e '.healthy and .replicas.few_copies == null'
 	launch b2 bk-bookied --instance b2
 	wait_until 60 eval '[ "$(newest_copies)" -eq 2 ]'
 	echo more >>app.log
 	[ "$(bk-read -F -c 2 app | xargs)" = 'line more' ]
+	bk-ledger status | grep -F "run 'bk-ledger replicate --copies 2 app'"
+	bk-ledger replicate --copies 2
+	[ "$(bk-ledger list -o '%W\n' app | sort -u)" = 2 ]
 }
 
 @test "a log that was created with one bookie keeps two copies once there are two" {
