@@ -3,11 +3,11 @@
 
 #include <sys/param.h>
 
-/* The first request is smaller, so that it costs a narrow link little. */
-#define FIRST_PADDING 4096
+/* The padding doubles with each request, so that it costs a narrow link little. */
+#define FIRST_PADDING 2048
 #define PADDING 16384
-/* The later requests together exceed the burst that a rate limit usually allows. */
-#define REQUESTS_MAX 4
+/* So many requests together exceed the burst that a rate limit usually allows. */
+#define REQUESTS_MAX 5
 /* No further request follows one whose padding caused this delay, or after this time. */
 #define DELAY_MAX (50 * BK_MS)
 #define MEASUREMENT_TIME (150 * BK_MS)
@@ -153,7 +153,7 @@ measure(struct bk_env *env, struct bookie_item *b)
 	     bk_now(env) - began < MEASUREMENT_TIME &&
 	     bk_fiber_check(env) == BK_OK;
 	     i++) {
-		int padding = i == 0 ? FIRST_PADDING : PADDING;
+		int padding = MIN(FIRST_PADDING << i, PADDING);
 		int64_t ns = time_request(env, b, (size_t)padding);
 
 		if (ns == 0)

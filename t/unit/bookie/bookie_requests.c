@@ -133,6 +133,9 @@ test_v3_examples(void)
 	    "00000017 0a06 0803 1008 1809 1000 ca060a 0800 10c0843d "
 	    "1880b518",
 	    "v3: GET_BOOKIE_INFO succeeds");
+	exchange(fd, "00000011 0a06 0803 1008 1809 ca0606 d2bb01 02 abcd",
+	    "00000014 0a06 0803 1008 1809 1000 ca0607 0800 8a3f 02 abcd",
+	    "v3: GET_BOOKIE_INFO returns its padding");
 	exchange(fd, "0000000d 0a06 0803 100a 180a da0602 0805",
 	    "00000011 0a06 0803 100a 180a 1000 da0604 0800 1005",
 	    "v3: FORCE_LEDGER succeeds");
