@@ -136,6 +136,9 @@ test_v3_examples(void)
 	exchange(fd, "00000011 0a06 0803 1008 1809 ca0606 d2bb01 02 abcd",
 	    "00000014 0a06 0803 1008 1809 1000 ca0607 0800 8a3f 02 abcd",
 	    "v3: GET_BOOKIE_INFO returns its padding");
+	exchange(fd, "0000000f 0a06 0803 1008 1809 ca0604 08808008",
+	    "00000015 0a06 0803 1008 1809 1000 ca0608 0800 f83e05 803f07",
+	    "v3: GET_BOOKIE_INFO returns the times of the disks");
 	exchange(fd, "0000000d 0a06 0803 100a 180a da0602 0805",
 	    "00000011 0a06 0803 100a 180a 1000 da0604 0800 1005",
 	    "v3: FORCE_LEDGER succeeds");
