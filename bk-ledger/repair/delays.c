@@ -15,9 +15,11 @@
 #define LAG_MAX (1500 * BK_MS)
 #define LAG_DECAY 2
 #define SLOW_LIFETIME (60 * BK_SECOND)
-/* Connections that share a link do not get equal parts of it. */
-#define MUCH_FASTER 4
+/* Connections that share a link get very unequal parts of it, and many links are faster in
+ * one direction. */
+#define MUCH_FASTER 10
 #define FAST_ENOUGH 4e6 /* Bytes per second. */
+#define ADDS_MEMORY (5 * BK_SECOND)
 #define STALL_MIN BK_SECOND
 #define PROBE_PAUSE BK_SECOND
 #define SPARE_WAIT BK_SECOND
@@ -124,8 +126,10 @@ is_outpaced(struct bk_env *env, struct bk_peer *peer,
 	double speed = bk_flow_of(env, peer, direction).speed;
 	struct bk_flow adds = bk_flow_of(env, peer, BK_UPLOAD);
 
-	/* Reads may wait behind this process's own adds. */
-	if (adds.unanswered > 0)
+	/* Reads may have waited behind this process's own adds. */
+	if (adds.unanswered > 0 ||
+	    (adds.measured_at != 0 &&
+		bk_now(env) - adds.measured_at < ADDS_MEMORY))
 		speed = MAX(speed, adds.speed);
 	return (speed < FAST_ENOUGH &&
 	    (rival == NULL ||
@@ -233,6 +237,9 @@ probe(void *arg)
 	while (c->candidates.known(c->candidates.arg, b->id)) {
 		if (ping(c, b->id)) {
 			end_silence(b);
+			/* Undo delays_avoid_lagging(). */
+			if (!delays_is_slow(b->all, b->id, BK_UPLOAD))
+				bk_placement_mark_healthy(c, b->id);
 			return;
 		}
 		if (bk_fiber_cancelled())
