@@ -169,7 +169,8 @@ moves_nothing() {
 	has_ledgers b1 11
 	bk-ledger compact
 	is_intact
-	bk-ledger status
+	run bk-ledger status
+	grep '^replicas	ok' <<<"$output"
 }
 
 @test "no ledger moves to a read-only bookie, or into the rack of its other copy" {
