@@ -120,17 +120,21 @@ has_stalled(struct bk_env *env, struct bk_peer *peer)
 }
 
 static bool
+has_recent_adds(struct bk_env *env, struct bk_peer *peer)
+{
+	struct bk_flow adds = bk_flow_of(env, peer, BK_UPLOAD);
+
+	return (adds.unanswered > 0 ||
+	    (adds.measured_at != 0 &&
+		bk_now(env) - adds.measured_at < ADDS_MEMORY));
+}
+
+static bool
 is_outpaced(struct bk_env *env, struct bk_peer *peer,
     enum bk_direction direction, struct bk_peer *rival)
 {
 	double speed = bk_flow_of(env, peer, direction).speed;
-	struct bk_flow adds = bk_flow_of(env, peer, BK_UPLOAD);
 
-	/* Reads may have waited behind this process's own adds. */
-	if (adds.unanswered > 0 ||
-	    (adds.measured_at != 0 &&
-		bk_now(env) - adds.measured_at < ADDS_MEMORY))
-		speed = MAX(speed, adds.speed);
 	return (speed < FAST_ENOUGH &&
 	    (rival == NULL ||
 		bk_flow_of(env, rival, BK_DOWNLOAD).speed >
@@ -166,6 +170,9 @@ delays_note_wait(struct delays *d, const char *id, enum bk_direction direction,
 	env = d->c->env;
 	if ((peer = env->ops->peer(env, id)) == NULL)
 		return (false);
+	/* A read may have waited behind this process's own adds. */
+	if (has_recent_adds(env, peer))
+		direction = BK_UPLOAD;
 	if (has_stalled(env, peer)) {
 		delays_note_silence(d, id);
 		/* A pause says nothing about how fast the bookie sends afterwards. */

@@ -27,7 +27,7 @@ replica_check_recall_delays(struct replica_check_bookie *b)
 
 	if (delays_silent_for(o->delays, b->id) >= 0)
 		b->unresponsive = true;
-	else if (o->skips_slow && delays_lags(o->delays, b->id, BK_DOWNLOAD))
+	else if (o->skips_slow && delays_lags(o->delays, b->id, BK_UPLOAD))
 		b->unresponsive = b->is_slow = b->is_skipped = true;
 	else if (bk_is_among(b->id, o->slow, o->nslow))
 		b->unresponsive = b->is_slow = true;
@@ -114,7 +114,7 @@ replica_check_skip_straggler(struct replica_check *k)
 	struct replica_check_bookie *b = report_straggler(k);
 
 	if (b == NULL || !k->options.skips_slow ||
-	    !delays_lags(k->options.delays, b->id, BK_DOWNLOAD))
+	    !delays_lags(k->options.delays, b->id, BK_UPLOAD))
 		return;
 	replica_check_abandon(b);
 	b->is_skipped = true;
