@@ -154,12 +154,13 @@ misread_abbreviations() {
 	while read -r name value; do
 		for ((i = 3; i < ${#name}; i++)); do
 			prefix=${name:0:i}
-			grep -q "^$prefix" added && [ "$(grep -c "^$prefix" before)" -eq 1 ] || continue
-			[ -n "$value" ] || prefix+==x
+			grep -q "^$prefix" added || continue
+			[ "$(grep -c "^$prefix" before)" -eq 1 ] || continue
+			[ -n "$value" ] || prefix+='=x'
 			old "$@" "$prefix" 2>expected || true
 			new "$@" "$prefix" 2>&1 | cmp -s - expected || echo "$* $prefix"
 		done
-	done <before
+	done <<<"$(<before)"
 }
 
 @test "the abbreviations of the release keep their meaning" {
