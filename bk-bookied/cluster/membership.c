@@ -12,6 +12,11 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
+
+/* A change of the free space is advertised if it exceeds both of these fractions. */
+#define CHANGE_OF_FREE 8
+#define CHANGE_OF_TOTAL 100
 
 struct membership {
 	struct membership_config config;
@@ -20,6 +25,7 @@ struct membership {
 	char *instance;
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
+	struct bk_service_info info; /* What the registration advertises. */
 	bool stays; /* The registration remains after the session ends. */
 	/* Startup blocks on this until the first attempt to register the bookie
 	 * has ended. */
@@ -235,14 +241,16 @@ static enum bk_status
 begin_registration(struct membership *s, const char *id,
     const struct bk_service_info *info, bool readonly, bool stays)
 {
-	struct bk_service_info own = *info;
+	int64_t free_space = s->info.free_space;
 	struct bk_buf payload = {0};
 
+	s->info = *info;
+	s->info.free_space = free_space;
 	s->stays = stays;
 	if (stays && membership_is_local(s))
-		(void)bk_absolute_path(s->uri.dir, own.store,
-		    sizeof(own.store));
-	if (bk_service_info_encode(&own, &payload) == 0)
+		(void)bk_absolute_path(s->uri.dir, s->info.store,
+		    sizeof(s->info.store));
+	if (bk_service_info_encode(&s->info, &payload) == 0)
 		s->registration = bk_registration_new(&s->cluster.tree, id,
 		    bk_buf_content(&payload),
 		    stays ? BK_NODE_PERSISTENT : BK_NODE_EPHEMERAL, readonly,
@@ -281,6 +289,24 @@ membership_set_readonly(struct membership *s, bool readonly)
 {
 	if (s->registration != NULL)
 		bk_registration_mode(s->registration, readonly);
+}
+
+void
+membership_set_space(struct membership *s, int64_t free_bytes, int64_t total)
+{
+	int64_t advertised = s->info.free_space;
+	struct bk_buf payload = {0};
+
+	if (s->registration != NULL && advertised > 0 &&
+	    llabs(free_bytes - advertised) <=
+		MAX(advertised / CHANGE_OF_FREE, total / CHANGE_OF_TOTAL))
+		return;
+	/* A client would take 0 for an unknown amount. */
+	s->info.free_space = MAX(free_bytes, 1);
+	if (s->registration != NULL &&
+	    bk_service_info_encode(&s->info, &payload) == 0)
+		bk_registration_update(s->registration, &payload);
+	bk_buf_fini(&payload);
 }
 
 /* A failure is ignored, because closing the session removes the bookie's

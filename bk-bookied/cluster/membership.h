@@ -58,6 +58,10 @@ enum bk_status membership_register(struct membership *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */
 void membership_set_readonly(struct membership *s, bool readonly);
+/* Advertise that `free_bytes` of the disks' `total` bytes are left for entries. Every
+ * client reads the registration again after a change, so small changes are ignored. */
+void membership_set_space(struct membership *s, int64_t free_bytes,
+    int64_t total);
 /* Deregister the bookie, blocking. A registration that stays is kept. */
 void membership_deregister(struct membership *s);
 

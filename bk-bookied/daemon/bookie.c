@@ -130,6 +130,18 @@ update_mode(struct bookie *b)
 		    store_readonly(b->store, NULL));
 }
 
+void
+bookie_advertise_space(void *arg)
+{
+	struct bookie *b = arg;
+	int64_t total, unused;
+
+	if (b->membership != NULL && b->store != NULL && !b->is_stopping &&
+	    store_space(b->store, &total, &unused) == 0)
+		membership_set_space(b->membership,
+		    store_repair_space(b->store, false), total);
+}
+
 static void
 on_synced(void *arg, uint64_t position)
 {
@@ -218,6 +230,7 @@ const struct store_events bookie_store_events = {
     .entered_limbo = on_entered_limbo,
     .advanced = on_advanced,
     .ledger_added = on_ledger_added,
+    .space_checked = bookie_advertise_space,
 };
 
 void

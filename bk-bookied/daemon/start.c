@@ -696,10 +696,11 @@ stays_listed(const struct bookie *b)
 static int
 register_bookie(struct bookie *b)
 {
-	enum bk_status status = membership_register(b->membership,
-	    b->identity.id, &b->identity.info, store_readonly(b->store, NULL),
-	    stays_listed(b));
+	enum bk_status status;
 
+	bookie_advertise_space(b);
+	status = membership_register(b->membership, b->identity.id,
+	    &b->identity.info, store_readonly(b->store, NULL), stays_listed(b));
 	return (exit_status(status));
 }
 

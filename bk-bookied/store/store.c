@@ -72,6 +72,8 @@ on_space_checked(void *arg)
 	journal_tick(s->journal);
 	store_trim_if_due(s);
 	store_update(s);
+	if (s->events.space_checked != NULL)
+		s->events.space_checked(s->arg);
 }
 
 /* Functions that open the ledger storage. */

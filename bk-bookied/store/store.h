@@ -86,6 +86,8 @@ struct store_events {
 	void (*advanced)(void *arg, uint64_t generation);
 	/* A request has created a ledger on this bookie. May be NULL. */
 	void (*ledger_added)(void *arg, int64_t ledger_id);
+	/* Called after each periodic check of the disk usage. May be NULL. */
+	void (*space_checked)(void *arg);
 };
 
 struct store_replay { /* Summary of the journal replay. */

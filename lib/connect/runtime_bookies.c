@@ -68,6 +68,14 @@ rack_of(void *arg, const char *id)
 					 NULL);
 }
 
+static int64_t
+free_space_of(void *arg, const char *id)
+{
+	const struct bk_bookie_info *b = find_bookie(arg, id);
+
+	return (b != NULL && b->service != NULL ? b->service->free_space : 0);
+}
+
 /* Return whether the directory of the embedded metadata store was removed or
  * replaced. The bookies' paths may then belong to a new cluster, which uses the
  * same ledger ids for other ledgers. */
@@ -367,6 +375,7 @@ bk_runtime_open_client(struct bk_runtime_impl *in)
 	c->candidates.writable = list_writable;
 	c->candidates.known = is_known;
 	c->candidates.rack = rack_of;
+	c->candidates.free_space = free_space_of;
 	if (in->s.demand && in->config.need_all)
 		c->candidates.need = need;
 	if (in->s.local) {

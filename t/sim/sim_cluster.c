@@ -213,7 +213,7 @@ sim_process_new(struct sim_cluster *c, unsigned version)
 	p->client.env = p->env;
 	p->client.tree = &p->tree;
 	p->client.candidates =
-	    (struct bk_candidates){p, writable, known, need, NULL};
+	    (struct bk_candidates){p, writable, known, .need = need};
 	p->client.request_timeout = BK_SECOND;
 	p->client.add_timeout = 60 * BK_SECOND;
 	p->client.wire_version = version;

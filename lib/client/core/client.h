@@ -31,6 +31,9 @@ struct bk_candidates {
 	/* Return the rack that the bookie advertises, or NULL or "" if it is
 	 * unknown. The function pointer may be NULL. */
 	const char *(*rack)(void *arg, const char *id);
+	/* Return the free bytes that the bookie advertises, or 0 if they are
+	 * unknown. The function pointer may be NULL. */
+	int64_t (*free_space)(void *arg, const char *id);
 };
 
 struct bk_writer;

@@ -1,7 +1,8 @@
-/* placement.c - chooses bookies by their health and rack. */
+/* placement.c - chooses bookies by their health, rack and free space. */
 #include "client/core/placement.h"
 
 #include "base/array.h"
+#include "client/core/placement_weight.h"
 
 #include <bsd/string.h>
 #include <string.h>
@@ -9,12 +10,6 @@
 #define CANDIDATES_MAX 1024
 #define EXCLUDE_TIME BK_SECOND
 #define AVOID_TIME (60 * BK_SECOND)
-
-static uint64_t
-random_below(void *arg, uint64_t bound)
-{
-	return (bk_random_below(arg, bound));
-}
 
 static struct bk_recent_failure *
 find_failure(struct bk_client *c, const char *id)
@@ -149,8 +144,8 @@ rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
 /* Choose one of the candidate bookies in `fit`. Prefer a rack that none of the
  * bookies in `members` uses. */
 static const char *
-choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
-    const char *const *members, size_t nmembers)
+choose_in_new_rack(const struct bk_weights *w, const char *const *fit,
+    size_t nfit, const char *const *members, size_t nmembers)
 {
 	const char *some[CANDIDATES_MAX];
 	size_t i, n, slot, last = nmembers > 0 ? nmembers - 1 : 0;
@@ -165,19 +160,20 @@ choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
 
 		for (i = n = 0; i < nfit; i++)
 			if (step == 2 ||
-			    !rack_in_use(c, rack_of(c, fit[i]), members + from,
-				nmembers - from))
+			    !rack_in_use(w->client, rack_of(w->client, fit[i]),
+				members + from, nmembers - from))
 				some[n++] = fit[i];
-		if (bk_ensemble_choose(some, n, members, nmembers, 1,
-			random_below, c->env, &slot) == 1)
+		if (bk_weights_choose(w, some, n, members, nmembers, 1,
+			&slot) == 1)
 			return (some[slot]);
 	}
 	return (NULL);
 }
 
 static size_t
-choose_across_racks(struct bk_client *c, const char *const *fit, size_t nfit,
-    const char *const *exclude, size_t nexclude, size_t n, const char **out)
+choose_across_racks(const struct bk_weights *w, const char *const *fit,
+    size_t nfit, const char *const *exclude, size_t nexclude, size_t n,
+    const char **out)
 {
 	const char *members[3 * BK_ENSEMBLE_MAX];
 	size_t found;
@@ -186,7 +182,7 @@ choose_across_racks(struct bk_client *c, const char *const *fit, size_t nfit,
 		memcpy(members, exclude, nexclude * sizeof(*members));
 	for (found = 0; found < n; found++) {
 		out[found] =
-		    choose_in_new_rack(c, fit, nfit, members, nexclude + found);
+		    choose_in_new_rack(w, fit, nfit, members, nexclude + found);
 		if (out[found] == NULL)
 			break;
 		members[nexclude + found] = out[found];
@@ -203,6 +199,7 @@ choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
 	const char *fit[CANDIDATES_MAX];
 	size_t chosen[BK_ENSEMBLE_MAX];
 	size_t i, found, nfit = 0;
+	struct bk_weights w;
 
 	for (i = 0; i < count; i++) {
 		const struct bk_recent_failure *s = find_failure(c, all[i]);
@@ -210,11 +207,11 @@ choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
 		if (s == NULL || bk_now(c->env) - s->since >= grace)
 			fit[nfit++] = all[i];
 	}
+	bk_weights_init(&w, c, all, count);
 	if (several_racks(c, fit, nfit))
-		return (choose_across_racks(c, fit, nfit, exclude, nexclude, n,
+		return (choose_across_racks(&w, fit, nfit, exclude, nexclude, n,
 		    out));
-	found = bk_ensemble_choose(fit, nfit, exclude, nexclude, n,
-	    random_below, c->env, chosen);
+	found = bk_weights_choose(&w, fit, nfit, exclude, nexclude, n, chosen);
 	for (i = 0; i < found; i++)
 		out[i] = fit[chosen[i]];
 	return (found);

@@ -2,7 +2,8 @@
  * placement.h - chooses the bookies of a new ensemble and the replacements for
  * failed ones.
  *
- * The choice is random among the writable bookies. Bookies that failed in the
+ * The choice is random among the writable bookies, and favours free space
+ * (placement_weight.h). Bookies that failed in the
  * last minute are chosen last. If the bookies advertise more than one rack,
  * each new member comes from a rack that the ensemble does not use yet. If
  * there is no such rack, the new member comes from a different rack than the

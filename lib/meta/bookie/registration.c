@@ -5,7 +5,7 @@
  * the bookie's node from the other list. If an earlier process's session still
  * owns the node, the registration waits until the node disappears.
  *
- * A watch event, a new session or a switch between writable and read-only
+ * A watch event, a new session, a new payload or a switch between writable and read-only
  * starts another round after the current one. During such a switch the bookie
  * may briefly be in both lists, but it is never missing from both.
  */
@@ -24,6 +24,10 @@ struct bk_registration {
 	const struct bk_tree *tree;
 	char *id;
 	struct bk_buf payload;
+	struct bk_buf update; /* The payload for the next round, or empty. */
+	bool is_outdated;     /* The node may have an earlier payload. */
+	/* True until BK_OK is reported for a new node, mode or session. */
+	bool is_new;
 	enum bk_node_kind kind;
 	bool readonly; /* True to register as read-only, false as writable. */
 	struct bk_fiber *fiber;
@@ -60,6 +64,21 @@ replace_persistent(struct bk_registration *r, const char *path, int32_t version)
 	return (status == BK_OK || status == BK_EEXIST ? BK_EVERSION : status);
 }
 
+/* Store a changed payload in the bookie's own node. The node stays usable with its
+ * old payload, so a full or locked store is not an error. */
+static enum bk_status
+update_node(struct bk_registration *r, const char *path, int32_t version)
+{
+	enum bk_status status;
+
+	if (!r->is_outdated)
+		return (BK_OK);
+	status = bk_node_set(r->tree->meta, path, bk_buf_content(&r->payload),
+	    version, NULL);
+	r->is_outdated = status != BK_OK;
+	return (status == BK_ENOSPACE || status == BK_EHELD ? BK_OK : status);
+}
+
 /* Check the owner of the bookie's node, and take over a persistent node. Return
  * BK_EEXIST if another session owns the node, and BK_EVERSION or BK_ENONODE if
  * the node has changed. */
@@ -79,10 +98,13 @@ take_node(struct bk_registration *r, const char *path)
 	if (status != BK_OK)
 		return (status);
 	if (stat.owner != 0)
-		return (
-		    stat.owner == bk_meta_session(meta) ? BK_OK : BK_EEXIST);
+		return (stat.owner == bk_meta_session(meta) ?
+			update_node(r, path, stat.version) :
+			BK_EEXIST);
 	if (!is_persistent)
 		return (replace_persistent(r, path, stat.version));
+	if (!r->is_new)
+		return (update_node(r, path, stat.version));
 	return (bk_node_set(meta, path, bk_buf_content(&r->payload),
 	    stat.version, NULL));
 }
@@ -96,10 +118,18 @@ run_round(struct bk_registration *r)
 	enum bk_status status;
 
 	r->again.occurred = false;
+	if (bk_buf_len(&r->update) > 0) {
+		bk_buf_fini(&r->payload);
+		r->payload = r->update;
+		r->update = (struct bk_buf){0};
+		r->is_outdated = true;
+	}
 	node_path(r, r->readonly, path);
 	node_path(r, !r->readonly, other);
 	status = bk_node_create(meta, path, bk_buf_content(&r->payload),
 	    r->kind, NULL);
+	r->is_new |= status == BK_OK;
+	r->is_outdated &= status != BK_OK;
 	if (status == BK_ENONODE) {
 		status = bk_registry_create_lists(r->tree);
 		return (status == BK_OK ? BK_EVERSION : status);
@@ -123,7 +153,7 @@ register_main(void *arg)
 	struct bk_registration *r = arg;
 	struct bk_meta *meta = r->tree->meta;
 	enum bk_status status, reported = BK_OK;
-	bool unwritable, retries;
+	bool unwritable, retries, repeats;
 
 	while ((status = run_round(r)) != BK_ECANCELED) {
 		if (status == BK_EVERSION)
@@ -131,16 +161,19 @@ register_main(void *arg)
 		unwritable = status == BK_ENOSPACE || status == BK_EHELD;
 		retries = bk_response_lost(status) ||
 		    (status == BK_EEXIST && r->kind == BK_NODE_PERSISTENT);
-		/* A wait is reported only when it begins. */
-		if (!retries &&
-		    (status != reported ||
-			!(unwritable || status == BK_EEXIST))) {
+		/* A wait is reported only when it begins, and an update of the
+		 * payload is not reported. */
+		repeats = status == reported &&
+		    (status == BK_OK ? !r->is_new :
+				       unwritable || status == BK_EEXIST);
+		if (!retries && !repeats) {
 			if (status == BK_EEXIST)
 				bk_log(BK_LOG_INFO,
 				    "bookie %s: still registered by an earlier "
 				    "session; waiting for that session to expire",
 				    r->id);
 			reported = status;
+			r->is_new &= status != BK_OK;
 			r->state(r->arg, status);
 		}
 		if (bk_fiber_cancelled())
@@ -179,7 +212,7 @@ bk_registration_new(const struct bk_tree *tree, const char *bookie_id,
 	if (r == NULL)
 		return (NULL);
 	*r = (struct bk_registration){tree, strdup(bookie_id), .kind = kind,
-	    .readonly = readonly, .state = state, .arg = arg};
+	    .is_new = true, .readonly = readonly, .state = state, .arg = arg};
 	if (r->id != NULL &&
 	    (payload.len == 0 ||
 		bk_buf_put(&r->payload, payload.data, payload.len) == 0) &&
@@ -200,8 +233,18 @@ bk_registration_mode(struct bk_registration *r, bool readonly)
 }
 
 void
+bk_registration_update(struct bk_registration *r, struct bk_buf *payload)
+{
+	bk_buf_fini(&r->update);
+	r->update = *payload;
+	*payload = (struct bk_buf){0};
+	bk_event_signal(&r->again);
+}
+
+void
 bk_registration_renew(struct bk_registration *r)
 {
+	r->is_new = true;
 	bk_event_signal(&r->again);
 }
 
@@ -238,5 +281,6 @@ bk_registration_free(struct bk_registration *r)
 	bk_meta_unwatch(r->tree->meta, bk_watch_signal, &r->again);
 	free(r->id);
 	bk_buf_fini(&r->payload);
+	bk_buf_fini(&r->update);
 	free(r);
 }

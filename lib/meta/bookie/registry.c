@@ -168,6 +168,7 @@ set_service(struct bk_registry *r, struct bookie *b,
 		b->info.service = NULL;
 		return;
 	}
+	b->service.free_space = service->free_space;
 	if (had && memcmp(&b->service, service, sizeof(*service)) == 0)
 		return;
 	b->service = *service;

@@ -39,6 +39,9 @@ struct bk_service_info {
 	char rack[128];
 	/* Property "bk.version": the bookie's release, or "" if unknown. */
 	char version[32];
+	/* Property "bk.free": roughly how many more bytes the bookie can store, or 0
+	 * if unknown. A change does not cause the registry's changed() callback. */
+	int64_t free_space;
 	/* Property "bk.store": the absolute path of the embedded metadata store
 	 * with which the bookie has registered, or "". */
 	char store[1024];
@@ -192,6 +195,9 @@ struct bk_registration *bk_registration_new(const struct bk_tree *tree,
 /* Register the bookie as read-only or as writable. The new node is created
  * before the old one is deleted, so the bookie stays listed. */
 void bk_registration_mode(struct bk_registration *r, bool readonly);
+/* Replace the payload with the contents of `payload`, which is left empty. state() is
+ * not called for this. A full or locked store keeps the old payload for now. */
+void bk_registration_update(struct bk_registration *r, struct bk_buf *payload);
 /* Register the bookie again. Call this after BK_META_NEW_SESSION, because the
  * node disappeared with the old session. */
 void bk_registration_renew(struct bk_registration *r);

@@ -14,13 +14,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #define PID_KEY "pid"
 #define RACK_KEY "rack"
 #define VERSION_KEY "bk.version"
 #define STORE_KEY "bk.store"
-#define PROPERTIES 4
+#define FREE_KEY "bk.free"
+#define PROPERTIES 5
 #define NUMBER_SIZE 24
 #define PORT_MAX 65535
 
@@ -52,22 +54,26 @@ fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 }
 
 /* Fill p with the properties that are set, and return how many there are.
- * `number` is the buffer for the formatted pid. */
+ * `pid` and `free_space` are the buffers for the formatted numbers. */
 static size_t
 fill_properties(const struct bk_service_info *info,
-    Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_SIZE])
+    Bk__BookieServiceInfoFormat__Property *p, char pid[NUMBER_SIZE],
+    char free_space[NUMBER_SIZE])
 {
 	size_t n = 0;
 
-	(void)snprintf(number, NUMBER_SIZE, "%" PRId64, info->pid);
+	(void)snprintf(pid, NUMBER_SIZE, "%" PRId64, info->pid);
+	(void)snprintf(free_space, NUMBER_SIZE, "%" PRId64, info->free_space);
 	if (info->pid != 0)
-		fill_property(&p[n++], PID_KEY, number);
+		fill_property(&p[n++], PID_KEY, pid);
 	if (info->rack[0] != '\0')
 		fill_property(&p[n++], RACK_KEY, info->rack);
 	if (info->version[0] != '\0')
 		fill_property(&p[n++], VERSION_KEY, info->version);
 	if (info->store[0] != '\0')
 		fill_property(&p[n++], STORE_KEY, info->store);
+	if (info->free_space != 0)
+		fill_property(&p[n++], FREE_KEY, free_space);
 	return (n);
 }
 
@@ -78,10 +84,11 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	Bk__BookieServiceInfoFormat__Endpoint *endpoint_list[BK_ENDPOINTS_MAX];
 	Bk__BookieServiceInfoFormat__Property properties[PROPERTIES];
 	Bk__BookieServiceInfoFormat__Property *property_list[PROPERTIES] =
-	    {&properties[0], &properties[1], &properties[2], &properties[3]};
+	    {&properties[0], &properties[1], &properties[2], &properties[3],
+		&properties[4]};
 	Bk__BookieServiceInfoFormat message =
 	    BK__BOOKIE_SERVICE_INFO_FORMAT__INIT;
-	char number[NUMBER_SIZE];
+	char pid[NUMBER_SIZE], free_space[NUMBER_SIZE];
 	uint8_t *dest;
 	size_t len;
 
@@ -92,7 +99,8 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	message.endpoints = endpoint_list;
 	message.n_endpoints = info->nendpoints;
 	message.properties = property_list;
-	message.n_properties = fill_properties(info, properties, number);
+	message.n_properties =
+	    fill_properties(info, properties, pid, free_space);
 	len = bk__bookie_service_info_format__get_packed_size(&message);
 	if (len == 0)
 		return (0);
@@ -133,7 +141,6 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
     struct bk_service_info *info)
 {
 	char key[NUMBER_SIZE], value[sizeof(info->rack)];
-	int64_t pid;
 
 	if (!copy_text(&from->key, key, sizeof(key)))
 		return;
@@ -146,10 +153,10 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
 		(void)strlcpy(info->rack, value, sizeof(info->rack));
 	if (strcmp(key, VERSION_KEY) == 0)
 		(void)strlcpy(info->version, value, sizeof(info->version));
-	if (strcmp(key, PID_KEY) != 0)
-		return;
-	pid = bk_digits_value(value);
-	info->pid = pid > 0 ? pid : 0;
+	if (strcmp(key, PID_KEY) == 0)
+		info->pid = MAX(bk_digits_value(value), 0);
+	if (strcmp(key, FREE_KEY) == 0)
+		info->free_space = MAX(bk_digits_value(value), 0);
 }
 
 /* Copy the endpoints and properties from a decoded registration. An endpoint

@@ -3,6 +3,8 @@
 #include "t/lib/tap.h"
 #include "t/sim/sim_cluster.h"
 
+#include <stdlib.h>
+
 #define TURNS 200
 
 /* Bookie bN is in rack N mod nracks. If nracks is 0, no rack is advertised. */
@@ -58,6 +60,91 @@ test_misplaced(struct bk_client *client)
 	    "without racks nothing is misplaced");
 }
 
+#define MIB INT64_C(1048576)
+#define LEDGERS 3000
+
+static int64_t free_mib[6];
+
+static int64_t
+free_space(void *arg, const char *id)
+{
+	(void)arg;
+	return (free_mib[id[1] - '0'] * MIB);
+}
+
+/* Set the free space of the six bookies, and count the new ledgers of each. */
+static void
+place(struct bk_client *client, const int64_t mib[6], size_t copies,
+    int counts[6])
+{
+	const char *out[6];
+	int wrong = 0;
+
+	memcpy(free_mib, mib, sizeof(free_mib));
+	memset(counts, 0, 6 * sizeof(*counts));
+	for (int turn = 0; turn < LEDGERS; turn++) {
+		unsigned seen = 0;
+
+		wrong += bk_placement_choose(client, NULL, 0, copies, false,
+			     out) != copies;
+		for (size_t i = 0; i < copies; i++) {
+			counts[out[i][1] - '0']++;
+			seen |= 1U << (out[i][1] - '0');
+		}
+		wrong += __builtin_popcount(seen) != (int)copies ||
+		    (nracks > 0 && spread(out, copies) != (int)copies);
+	}
+	is_int(wrong, 0,
+	    "each ensemble has distinct bookies in distinct racks");
+}
+
+/* Store ledgers of 1 MiB, and return how many fit before a bookie is full. */
+static int
+fill(struct bk_client *client)
+{
+	const char *out[3];
+
+	for (int n = 0;; n++) {
+		(void)bk_placement_choose(client, NULL, 0, 3, false, out);
+		for (size_t i = 0; i < 3; i++)
+			if (--free_mib[out[i][1] - '0'] == 0)
+				return (n);
+	}
+}
+
+static void
+test_free_space(struct bk_client *client)
+{
+	const int64_t grown[] = {150, 150, 150, 920, 920, 920};
+	int n[6];
+
+	client->candidates.free_space = free_space;
+	tap_case("new bookies relieve the old ones");
+	place(client, grown, 3, n);
+	ok(n[0] + n[1] + n[2] < LEDGERS * 3 / 4,
+	    "the old ones get less than a quarter");
+	ok(fill(client) * 3 > (150 + 920) * 3 * 9 / 10,
+	    "no bookie is full before nine tenths of the free space are used");
+
+	tap_case("one empty bookie does not get all new ledgers");
+	place(client, (int64_t[]){1, 1, 1, 1, 1, INT64_MAX / MIB}, 3, n);
+	ok(n[5] > LEDGERS * 6 / 10 && n[5] < LEDGERS * 8 / 10,
+	    "it gets more than its half, but not all");
+
+	tap_case(
+	    "a bookie that advertises no free space gets an average share");
+	place(client, (int64_t[]){0, 0, 0, 500, 500, 500}, 3, n);
+	ok(abs(n[0] + n[1] + n[2] - LEDGERS * 3 / 2) < LEDGERS / 10, "it does");
+
+	tap_case("racks take precedence over free space");
+	nracks = 3;
+	place(client, (int64_t[]){900, 900, 5, 100, 900, 5}, 3, n);
+	is_int(n[2] + n[5], LEDGERS, "the full rack has a copy of each ledger");
+	ok(n[0] > 4 * n[3], "free space decides within a rack");
+	nracks = 0;
+	client->candidates.free_space = NULL;
+}
+
 int
 main(void)
 {
@@ -72,6 +159,7 @@ main(void)
 	is_int((int64_t)bk_placement_choose(client, NULL, 0, 3, false, out), 3,
 	    "three of six bookies are chosen");
 	test_misplaced(client);
+	test_free_space(client);
 
 	tap_case("an ensemble is spread across racks");
 	nracks = 3;

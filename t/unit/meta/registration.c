@@ -361,10 +361,45 @@ test_close(void)
 	}
 }
 
+/* Replace the payload, and return whether the node then has it. */
+static bool
+updates(struct own *o, const char *path, const char *text)
+{
+	struct bk_buf payload = {0};
+	struct bk_node_stat stat;
+	struct bk_bytes data;
+
+	(void)bk_buf_put(&payload, text, strlen(text));
+	bk_registration_update(o->r, &payload);
+	(void)lists_of(o);
+	return (mem_get(o->f.store, path, &data, &stat) &&
+	    bk_bytes_equal(data, bk_text_bytes(text)));
+}
+
+static void
+test_update(void)
+{
+	struct own o;
+
+	tap_case("a new payload is stored with one write, and is not reported");
+	own_init(&o, false);
+	is_str(lists_of(&o), "w", "the bookie registers");
+	fixture_clear(&o.f);
+	ok(updates(&o, "/ledgers/available/b", "second"), "the node changes");
+	is_int(o.f.ntrace, 1, "that takes one write");
+	is_int(o.nregistered, 1, "only the registration was reported");
+	bk_registration_mode(o.r, true);
+	ok(updates(&o, "/ledgers/available/readonly/b", "third"),
+	    "the payload can change together with the mode");
+	is_int(o.nregistered, 2, "the new mode is reported");
+	own_fini(&o);
+}
+
 int
 main(void)
 {
 	test_modes();
+	test_update();
 	test_read_only_start();
 	test_lost_responses();
 	test_session_expiry();
