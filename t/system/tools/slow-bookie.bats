@@ -12,7 +12,7 @@ setup() {
 	enter_own_folder
 	new_cluster
 	for b in b1 b2 b3; do
-		port[$b]=$(free_port) port[to-$b]=$(free_port)
+		port["$b"]=$(free_port) port["to-$b"]=$(free_port)
 		link_to $b
 		boot $b
 	done

@@ -11,7 +11,7 @@ setup() {
 	enter_own_folder
 	new_cluster
 	for b in b1 b3; do
-		port[$b]=$(free_port) port[to-$b]=$(free_port)
+		port["$b"]=$(free_port) port["to-$b"]=$(free_port)
 		link_to $b
 		start_bookie $b --advertise "127.0.0.1:${port[to-$b]}"
 	done
