@@ -10,7 +10,7 @@
 #define REQUESTS_MAX 5
 /* No further request follows one whose padding caused this delay, or after this time. */
 #define DELAY_MAX (50 * BK_MS)
-#define MEASUREMENT_TIME (150 * BK_MS)
+#define MEASUREMENT_TIME (100 * BK_MS)
 /* A response that takes longer counts as if it had arrived by then. */
 #define WAIT_MAX (2 * BK_SECOND)
 
