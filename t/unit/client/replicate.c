@@ -1,4 +1,5 @@
 /* replicate.c - tests the repair of a single ledger in a simulated cluster. */
+#include "bk-ledger/repair/ledger_move.h"
 #include "bk-ledger/repair/ledger_repair.h"
 #include "client/core/lost.h"
 #include "t/lib/tap.h"
@@ -585,6 +586,46 @@ test_lock_lost_in_update(void)
 	teardown(&w, "lock lost in the update");
 }
 
+/* Move the ledger from its first member to the only other bookie. */
+static void
+move_ledger(void *arg)
+{
+	struct world *w = arg;
+	struct ledger_move move = {.ledger_id = w->a.ledger_id, .who = "test"};
+	struct bk_ledger_meta m;
+	int spare = 0;
+
+	if (!sim_cluster_metadata(w->c, move.ledger_id, &m, &move.version))
+		abort();
+	while (is_member(w, spare))
+		spare++;
+	move.from = m.fragments[0].bookies[0];
+	move.to = sim_bookie_id(w->c->bookies[spare]);
+	w->one.status = ledger_move_run(&w->one.process->client, &move);
+	w->one.ended = true;
+	bk_ledger_meta_fini(&m);
+}
+
+static void
+test_lock_lost_in_move(void)
+{
+	bool has_lost = false;
+	struct world w;
+	int source;
+
+	tap_case("a move does not retry its update in a new session");
+	setup(&w, 4, 3, 3, 2, 100, true);
+	source = sim_writer_member(&w.a, 0);
+	mem_store_plan(w.c->store, lose_first_update, &has_lost);
+	sim_process_run(w.one.process, &w.one.fiber, move_ledger, &w);
+	ok(sim_cluster_run(w.c, &has_lost, MINUTE), "the update is sent");
+	mem_client_expire(w.one.process->tree.meta);
+	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
+	is_int(w.one.status, BK_ESESSION, "the move fails");
+	ok(is_member(&w, source), "the ledger metadata is unchanged");
+	teardown(&w, "lock lost in a move");
+}
+
 static void
 test_no_spare(void)
 {
@@ -941,6 +982,7 @@ main(void)
 	test_killed_repair();
 	test_lost_lock();
 	test_lock_lost_in_update();
+	test_lock_lost_in_move();
 	test_no_spare();
 	test_samples_once();
 	test_unanswered_list();
