@@ -5,21 +5,18 @@
 #include "bk-ledger/integrity/copies.h"
 
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
+#include "bk-ledger/integrity/operand_ledgers.h"
 
 #include "base/array.h"
 #include "base/log.h"
+#include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <sysexits.h>
-
-#define EXIT_REFUSED EX_NOPERM
 
 struct candidate {
 	int64_t id;
@@ -27,7 +24,7 @@ struct candidate {
 	int64_t length;
 	int copies;
 	enum bk_ledger_state state;
-	bool is_of_hub;
+	bool belongs_to_hub;
 };
 
 struct selection {
@@ -57,7 +54,7 @@ consider(void *arg, int64_t id, const struct bk_ledger_meta *m)
 		    "ledger %" PRId64 ": cannot add copies to a striped "
 		    "ledger (ensemble size %d, write quorum %d)",
 		    id, m->ensemble_size, m->write_quorum);
-		k->code = EXIT_REFUSED;
+		k->code = EX_NOPERM;
 	} else if (BK_ARRAY_GROW(k->ledgers, k->n) != 0) {
 		k->code = bk_runtime_fail(BK_ENOMEM, "ledger %" PRId64, id);
 	} else {
@@ -66,59 +63,30 @@ consider(void *arg, int64_t id, const struct bk_ledger_meta *m)
 		    .length = m->length,
 		    .copies = m->write_quorum,
 		    .state = m->state,
-		    .is_of_hub = bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0};
+		    .belongs_to_hub =
+			bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0};
 	}
 }
 
-/* Select from one ledger or named log, or from all ledgers if `operand` is NULL. */
+/* Select from the operands, or from all ledgers if there is no operand. */
 static void
-select_from(struct selection *k, const char *operand)
+select_ledgers(struct selection *k, char *const *operands, int noperands)
 {
 	struct bk_runtime *s = k->runtime;
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 	int64_t *ids = NULL;
 	size_t n;
 
-	if (operand == NULL) {
+	if (noperands == 0)
 		status = ledger_list_all(s, &ids, &n);
-	} else {
-		struct bk_operand t = bk_operand_require(operand);
-
-		if (!t.is_name) {
-			note_code(k,
-			    ledger_read_each(s, &t.ledger_id, 1, consider, k));
-			return;
-		}
-		status = named_log_ledger_ids(s, t.text, &ids, &n);
-	}
+	else
+		note_code(k,
+		    operand_ledgers_list(s, operands, noperands, &ids, &n));
 	note_code(k,
 	    status == BK_OK ?
 		ledger_read_each(s, ids, n, consider, k) :
-		bk_runtime_fail(status, "%s",
-		    operand != NULL ? operand : "cannot list the ledgers"));
+		bk_runtime_fail(status, "cannot list the ledgers"));
 	free(ids);
-}
-
-static int
-compare_ids(const void *a, const void *b)
-{
-	const struct candidate *x = a, *y = b;
-
-	return (ledger_id_compare(&x->id, &y->id));
-}
-
-/* The repair lock belongs to the session, so it would not keep two jobs of this process
- * away from one ledger. */
-static void
-remove_duplicates(struct selection *k)
-{
-	size_t n = 1;
-
-	qsort(k->ledgers, k->n, sizeof(*k->ledgers), compare_ids);
-	for (size_t i = 1; i < k->n; i++)
-		if (k->ledgers[i].id != k->ledgers[n - 1].id)
-			k->ledgers[n++] = k->ledgers[i];
-	k->n = n;
 }
 
 /* Warn if the log's settings ask for fewer copies. Return whether it has such settings
@@ -156,7 +124,7 @@ warn_of_new_ledgers(const struct selection *k)
 		return;
 	for (size_t i = 0; i < k->n; i++) {
 		chains[i] = k->ledgers[i].chain_id;
-		uses_default |= k->ledgers[i].is_of_hub;
+		uses_default |= k->ledgers[i].belongs_to_hub;
 	}
 	qsort(chains, k->n, sizeof(*chains), ledger_id_compare);
 	for (size_t i = 0; i < k->n; i++)
@@ -239,16 +207,10 @@ copies_raise(struct bk_runtime *s, char *const *operands, int n,
 {
 	struct selection k = {.runtime = s,
 	    .copies = options->replicate.copies};
-	bool is_possible = false;
+	bool is_possible;
 
-	if (n == 0)
-		select_from(&k, NULL);
-	for (int i = 0; i < n; i++)
-		select_from(&k, operands[i]);
-	if (k.n > 0) {
-		remove_duplicates(&k);
-		is_possible = has_enough_bookies(&k);
-	}
+	select_ledgers(&k, operands, n);
+	is_possible = k.n > 0 && has_enough_bookies(&k);
 	if (is_possible)
 		warn_of_new_ledgers(&k);
 	if (dry_run != NULL)

@@ -6,16 +6,15 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/check.h"
 #include "bk-ledger/integrity/copies.h"
+#include "bk-ledger/integrity/operand_ledgers.h"
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/integrity/repair_service.h"
 
-#include "base/array.h"
 #include "config/opt/common.h"
 #include "connect/protection.h"
 
@@ -54,71 +53,6 @@ init_batch_options(struct repair_batch_options *o)
 	    .jobs = (int)opt.jobs,
 	    .target = "replicate",
 	};
-}
-
-/* The ledgers of all operands. They form one batch, so that the command waits for a
- * faulty bookie only once. */
-struct selection {
-	int64_t *ids;
-	size_t n, capacity;
-};
-
-static enum bk_status
-select_ids(struct selection *k, const int64_t *ids, size_t n)
-{
-	if (BK_ARRAY_RESERVE(k->ids, k->capacity, k->n + n) != 0)
-		return (BK_ENOMEM);
-	for (size_t i = 0; i < n; i++)
-		k->ids[k->n++] = ids[i];
-	return (BK_OK);
-}
-
-static int
-select_named_log(struct bk_runtime *s, const char *name, struct selection *k)
-{
-	enum bk_status status;
-	int64_t *ids;
-	size_t n;
-
-	if ((status = named_log_ledger_ids(s, name, &ids, &n)) == BK_OK) {
-		status = select_ids(k, ids, n);
-		free(ids);
-	}
-	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "%s", name));
-}
-
-static int
-select_operand(struct bk_runtime *s, const char *operand, struct selection *k)
-{
-	struct bk_operand t = bk_operand_require(operand);
-	struct bk_ledger_meta m;
-	enum bk_status status;
-
-	if (t.is_name)
-		return (select_named_log(s, t.text, k));
-	if ((status = ledger_read(s, t.ledger_id, &m, NULL)) == BK_OK) {
-		bk_ledger_meta_fini(&m);
-		status = select_ids(k, &t.ledger_id, 1);
-	}
-	return (status == BK_OK ?
-		EX_OK :
-		bk_runtime_fail(status, "ledger %s", operand));
-}
-
-static int
-repair_selection(struct bk_runtime *s, struct selection *k,
-    const struct repair_batch_options *o)
-{
-	size_t n = 1;
-
-	if (k->n == 0)
-		return (EX_OK);
-	/* The lock belongs to the session, so it would not keep two jobs apart. */
-	qsort(k->ids, k->n, sizeof(*k->ids), ledger_id_compare);
-	for (size_t i = 1; i < k->n; i++)
-		if (k->ids[i] != k->ids[n - 1])
-			k->ids[n++] = k->ids[i];
-	return (repair_batch_run(s, k->ids, n, o));
 }
 
 /* Repair the ledgers that are marked as under-replicated but are not in `ids`,
@@ -165,21 +99,28 @@ repair_all(struct bk_runtime *s, const struct repair_batch_options *o)
 	return (code != EX_OK ? code : unlisted_code);
 }
 
+/* All operands form one batch, so that the command waits for a faulty bookie only once. */
+static int
+repair_given(struct bk_runtime *s, char **operands, int noperands,
+    const struct repair_batch_options *o)
+{
+	int64_t *ids;
+	size_t n;
+	int listed = operand_ledgers_list(s, operands, noperands, &ids, &n);
+	int code = n > 0 ? repair_batch_run(s, ids, n, o) : EX_OK;
+
+	free(ids);
+	return (code != EX_OK ? code : listed);
+}
+
 static int
 repair_operands(struct bk_runtime *s, char **operands, int n)
 {
 	struct repair_batch_options o;
-	struct selection k = {0};
-	int i, status = EX_OK, code;
+	int status, code;
 
 	init_batch_options(&o);
-	for (i = 0; i < n; i++) {
-		code = select_operand(s, operands[i], &k);
-		status = code != EX_OK ? code : status;
-	}
-	code = n == 0 ? repair_all(s, &o) : repair_selection(s, &k, &o);
-	status = code != EX_OK ? code : status;
-	free(k.ids);
+	status = n == 0 ? repair_all(s, &o) : repair_given(s, operands, n, &o);
 	code = bk_close_stdout();
 	return (code != EX_OK ? code : status);
 }
