@@ -97,8 +97,8 @@ find_mean(const struct balance_model *m)
 
 /* The functions below test one move. */
 
-static bool
-has_member(const struct balance_ledger *l, size_t bookie)
+bool
+balance_has_member(const struct balance_ledger *l, size_t bookie)
 {
 	for (size_t i = 0; i < l->nfragments * l->ensemble_size; i++)
 		if (l->members[i] == bookie)
@@ -175,7 +175,7 @@ test_move(const struct planner *p, const struct stage *stage,
 	if (!m->bookies[to].is_writable || target->size == 0 ||
 	    (gap = usage(source) - usage(target)) <= stage->tolerance)
 		return (BALANCE_READ_ONLY);
-	if (has_member(&m->ledgers[r->ledger], to) ||
+	if (balance_has_member(&m->ledgers[r->ledger], to) ||
 	    (!stage->may_rework && is_rework(p, r, to)))
 		return (BALANCE_HAS_COPY);
 	if (narrows_spread(m, r, to))

@@ -102,6 +102,9 @@ struct balance_plan {
 	enum balance_obstacle obstacle; /* It applies after the moves. */
 };
 
+/* Return whether a fragment of the ledger lists the bookie with this index. */
+bool balance_has_member(const struct balance_ledger *l, size_t bookie);
+
 /* Make a plan. The model serves as working space, so that afterwards only its bookies'
  * domains and its ledgers' ids and versions are as before. Return 0, or -1 if out of
  * memory. */

@@ -189,15 +189,6 @@ measure_ledgers(struct surveyor *u)
 	return (BK_OK);
 }
 
-static bool
-is_member(const struct balance_ledger *l, size_t bookie)
-{
-	for (size_t i = 0; i < l->nfragments * l->ensemble_size; i++)
-		if (l->members[i] == bookie)
-			return (true);
-	return (false);
-}
-
 static enum bk_status
 add_replicas(struct surveyor *u)
 {
@@ -213,7 +204,8 @@ add_replicas(struct surveyor *u)
 		if (b == NONE || u->survey->bookies[b].excuse != NULL)
 			continue;
 		m->bookies[b].assigned += share->bytes;
-		if (share->tag != NONE && is_member(&m->ledgers[share->tag], b))
+		if (share->tag != NONE &&
+		    balance_has_member(&m->ledgers[share->tag], b))
 			m->replicas[m->nreplicas++] =
 			    (struct balance_replica){share->tag, b,
 				share->bytes};

@@ -43,14 +43,6 @@ position_of(const struct bk_ledger_meta *m, size_t index, const char *bookie)
 	return (-1);
 }
 
-static int64_t
-last_entry_of(const struct bk_ledger_meta *m, size_t index)
-{
-	return (index + 1 < m->nfragments ?
-		m->fragments[index + 1].first_entry - 1 :
-		m->last_entry);
-}
-
 /* Leave a damaged ledger to the repair. */
 static enum bk_status
 mark(struct mover *v, const char *bookie)
@@ -123,13 +115,13 @@ replace_bookie(const struct ledger_move *move, struct bk_ledger_meta *m)
 
 	for (size_t i = 0; i < m->nfragments; i++) {
 		int position = position_of(m, i, move->from);
+		struct fragment f = fragment_of_closed(m, i, NULL);
 
 		if (position < 0)
 			continue;
 		if (bk_ledger_meta_replace(m, i, position, move->to) != 0)
 			return (-1);
-		entries +=
-		    last_entry_of(m, i) - m->fragments[i].first_entry + 1;
+		entries += f.last - f.first + 1;
 	}
 	return (entries);
 }
@@ -204,12 +196,7 @@ copy_fragments(struct mover *v)
 
 	for (size_t i = 0; i < m->nfragments && status == BK_OK; i++) {
 		int position = position_of(m, i, v->move->from);
-		struct fragment f = {.fragment_index = i,
-		    .key = m->fragments[i].first_entry,
-		    .first = m->fragments[i].first_entry,
-		    .last = last_entry_of(m, i),
-		    .closed = true,
-		    .members = healthy};
+		struct fragment f = fragment_of_closed(m, i, healthy);
 
 		/* The check has a result only for fragments with a slow bookie or one
 		 * in limbo. */

@@ -41,8 +41,7 @@ struct raise {
 	/* The bookies that a write has failed on. */
 	char *failed[BK_ENSEMBLE_MAX];
 	size_t nfailed;
-	uint64_t session; /* The session that holds the lock. */
-	int32_t version;  /* The latest known version of the metadata. */
+	int32_t version; /* The latest known version of the metadata. */
 };
 
 /* The functions below close the ledger. */
@@ -110,27 +109,12 @@ added_to(const struct raise *k, size_t fragment_index)
 	return (&k->added[fragment_index * (size_t)k->more]);
 }
 
-static struct fragment
-describe(const struct bk_ledger_meta *m, size_t index,
-    struct member_check *members)
-{
-	const struct bk_fragment *s = &m->fragments[index];
-
-	return ((struct fragment){.fragment_index = index,
-	    .key = s->first_entry,
-	    .first = s->first_entry,
-	    .last = index + 1 < m->nfragments ? s[1].first_entry - 1 :
-						m->last_entry,
-	    .closed = true,
-	    .members = members});
-}
-
 static int64_t
 space_needed(const struct raise *k, size_t fragment_index)
 {
 	const struct ledger_repair *r = k->repair;
 	struct member_check intact[BK_ENSEMBLE_MAX] = {0};
-	struct fragment f = describe(k->meta, fragment_index, intact);
+	struct fragment f = fragment_of_closed(k->meta, fragment_index, intact);
 
 	return (f.last < f.first ?
 		-1 :
@@ -154,6 +138,14 @@ list_excluded(const struct raise *k, size_t fragment_index,
 	return (n);
 }
 
+/* Probe a bookie that is not known to lag, and return whether that shows it to lag. */
+static bool
+turns_out_to_lag(struct delays *delays, const char *id)
+{
+	return (!delays_lags(delays, id, BK_UPLOAD) &&
+	    !delays_responds(delays, id) && delays_lags(delays, id, BK_UPLOAD));
+}
+
 /* Return a copy of the id of a writable bookie, or NULL. A bookie that is slow, or does
  * not respond now, is chosen last. */
 static char *
@@ -170,8 +162,7 @@ draw(const struct ledger_repair *r, const char *const *excluded, size_t n)
 		    0)
 			return (NULL);
 		id = strdup(chosen);
-	} while (id != NULL && !delays_lags(delays, id, BK_UPLOAD) &&
-	    !delays_responds(delays, id) && delays_lags(delays, id, BK_UPLOAD));
+	} while (id != NULL && turns_out_to_lag(delays, id));
 	return (id);
 }
 
@@ -244,8 +235,8 @@ list_passes(const struct raise *k)
 
 		if (members == NULL)
 			return (BK_ENOMEM);
-		c->fragments[c->nfragments] =
-		    describe(k->meta, c->nfragments / passes, members);
+		c->fragments[c->nfragments] = fragment_of_closed(k->meta,
+		    c->nfragments / passes, members);
 	}
 	return (BK_OK);
 }
@@ -333,7 +324,7 @@ enlarge(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (k->version != r->found->version)
 		return (BK_UPDATE_DONE);
 	*status = BK_ESESSION;
-	if (bk_meta_session(r->c->tree->meta) != k->session)
+	if (bk_meta_session(r->c->tree->meta) != r->session)
 		return (BK_UPDATE_STOP);
 	*status = BK_ENOMEM;
 	if (bk_ledger_meta_enlarge(m, k->more, (const char *const *)k->added) !=
@@ -350,7 +341,6 @@ write_metadata(struct raise *k)
 	struct bk_ledger_meta m;
 	enum bk_status status;
 
-	k->session = bk_meta_session(r->c->tree->meta);
 	status = bk_underrep_check_lock(r->c->tree, r->ledger_id);
 	if (status != BK_OK)
 		return (status == BK_EHELD || status == BK_ENONODE ?

@@ -139,6 +139,9 @@ struct replica_check_options {
 	void *arg;
 };
 
+/* Describe a fragment of a closed ledger, with `members` as the state of its bookies. */
+struct fragment fragment_of_closed(const struct bk_ledger_meta *m, size_t index,
+    struct member_check *members);
 /* Return whether the bookie at this ensemble position should store the entry
  * but is not known to have it. */
 bool fragment_lacks(const struct bk_quorum *q, const struct fragment *f,

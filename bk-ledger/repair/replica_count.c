@@ -11,6 +11,21 @@ struct count {
 	struct bk_run unreadable;
 };
 
+struct fragment
+fragment_of_closed(const struct bk_ledger_meta *m, size_t index,
+    struct member_check *members)
+{
+	const struct bk_fragment *f = &m->fragments[index];
+
+	return ((struct fragment){.fragment_index = index,
+	    .key = f->first_entry,
+	    .first = f->first_entry,
+	    .last = index + 1 < m->nfragments ? f[1].first_entry - 1 :
+						m->last_entry,
+	    .closed = true,
+	    .members = members});
+}
+
 bool
 fragment_lacks(const struct bk_quorum *q, const struct fragment *f,
     int position, int64_t entry)
