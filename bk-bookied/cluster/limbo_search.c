@@ -30,9 +30,9 @@ struct limbo_search {
 	struct own_ids own;
 	/* The files have had a generation, so they may be an older copy.
 	 * Otherwise they began empty. */
-	bool is_used;
-	bool
-	    is_restored; /* The metadata store has lost the history node too. */
+	bool had_generation;
+	/* The metadata store has lost the history node too, as in a restore. */
+	bool is_restored;
 	/* The ledgers that have not been examined yet, in ascending order. */
 	struct ids unchecked;
 	size_t nlimbo; /* The ledgers that the search has put in limbo. */
@@ -46,11 +46,12 @@ is_at_risk(const struct limbo_search *s, const struct bk_visit *v)
 {
 	if (!own_ids_listed(&s->own, v))
 		return (false);
-	if (!s->is_used || v->status != BK_OK)
+	if (!s->had_generation || v->status != BK_OK)
 		return (true);
 	/* A restore deprives all bookies of their records at once, and no
-	 * recovery could finish if they were all in limbo. None has to be: the
-	 * recovery of a restored ledger needs the response of every bookie. */
+	 * recovery could finish if they were all in limbo. Limbo is not
+	 * needed either, because the recovery of a restored ledger needs a response
+	 * from every bookie. */
 	if (v->meta.state != BK_LEDGER_CLOSED)
 		return (!bk_is_restored_open(&v->meta));
 	return (!s->is_restored);
@@ -124,9 +125,10 @@ start_generation(struct limbo_search *s)
 		    "ledgers are in limbo until 'bk-ledger replicate' has "
 		    "repaired them",
 		    c->bookie_id, s->nlimbo,
-		    s->is_used ? "the metadata store cannot confirm that the "
-				 "directories are up to date" :
-				 "the directories are new");
+		    s->had_generation ?
+			"the metadata store cannot confirm that the "
+			"directories are up to date" :
+			"the directories are new");
 	store_advance(c->store,
 	    generation_after(MAX(floor, store_generation(c->store))));
 	ids_fini(&s->unchecked);
@@ -212,17 +214,17 @@ list_unchecked(struct limbo_search *s)
 	enum bk_status status;
 
 	/* These files were written before bookies had generations. */
-	if (!s->is_used && !c->is_resumed && has_entries(c->store))
+	if (!s->had_generation && !c->is_resumed && has_entries(c->store))
 		return (BK_OK);
 	status = own_ids_read(&s->own, c->tree, c->bookie_id);
-	if (status == BK_OK && s->is_used) {
+	if (status == BK_OK && s->had_generation) {
 		status = history_exists(c->tree, c->bookie_id);
 		s->is_restored = status == BK_ENONODE;
 	}
 	if (status == BK_OK || s->is_restored)
 		status =
 		    bk_all_ledgers(c->tree, &s->unchecked.id, &s->unchecked.n);
-	if (!s->is_used)
+	if (!s->had_generation)
 		omit_stored(s);
 	store_set_unchecked(c->store, s->unchecked.id, s->unchecked.n);
 	return (status);
@@ -239,7 +241,7 @@ limbo_search_start(const struct limbo_search_config *config,
 	if (s != NULL) {
 		s->config = *config;
 		s->env = config->tree->meta->env;
-		s->is_used = store_generation(config->store) != 0;
+		s->had_generation = store_generation(config->store) != 0;
 		status = list_unchecked(s);
 	}
 	/* The background search repeats a step that fails here. */

@@ -21,8 +21,8 @@ struct own_ids {
 enum bk_status own_ids_read(struct own_ids *own, const struct bk_tree *tree,
     const char *bookie_id);
 void own_ids_fini(struct own_ids *own);
-/* Return whether a ledger has one of the ids in an ensemble. A ledger whose
- * metadata is corrupt may have, so the result is then true. */
+/* Return whether a ledger has one of the ids in an ensemble. The result is also
+ * true if the ledger's metadata is corrupt. */
 bool own_ids_listed(const struct own_ids *own, const struct bk_visit *v);
 /* Return whether an interrupted rename has yet to change this ledger. */
 bool own_ids_await_rename(const struct own_ids *own,

@@ -73,9 +73,9 @@ extern const struct admin_socket_events bookie_admin_events;
 extern const struct bk_web_pages bookie_pages;
 void bookie_session_failed(void *arg, enum bk_status status);
 void bookie_signal(void *arg, int signo);
-/* Shut down because the idle timeout has expired. */
 /* Pass the free space of the data disks on to the registration. */
 void bookie_advertise_space(void *arg);
+/* Shut down because the idle timeout has expired. */
 void bookie_idle_exit(void *arg);
 /* Apply the admin flags (read-only, retire) after they have changed in the
  * metadata store. */

@@ -52,7 +52,7 @@ dry_run(struct bk_runtime *s)
 		code = bk_runtime_fail(status, "cannot balance the disks");
 	code = rows_close(o, code);
 	if (status == BK_OK) {
-		balance_report_excuses(&w.survey);
+		balance_report_exclusions(&w.survey);
 		balance_report_plan(&w.survey, &w.plan, true);
 	}
 	balance_view_fini(&w);

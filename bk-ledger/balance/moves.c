@@ -3,7 +3,7 @@
  *
  * One job makes all moves of a ledger in the planned order, and stops at the first
  * failure, because the racks of a later move may depend on an earlier one. Moves
- * to a slow bookie are put off until all others have been made.
+ * to a slow bookie are postponed until all others have been made.
  */
 #include "bk-ledger/balance/moves.h"
 
@@ -39,13 +39,13 @@ struct runner {
 	/* The moves of each ledger form a list. `first` is indexed by ledger, and `next`
 	 * by move. */
 	size_t *first, *next;
-	/* In the second pass, each ledger continues with the move that is put off. */
-	bool *is_put_off, is_second_pass;
+	/* In the second pass, each ledger continues with the move that is postponed. */
+	bool *is_postponed, is_second_pass;
 	int32_t *versions; /* The current metadata version of each ledger. */
 	struct delays *delays;
 	bool *has_failed; /* One for each bookie. */
 	LIST_HEAD(, job) jobs;
-	struct bk_progress_state ended; /* It includes the skipped moves. */
+	struct bk_progress_state ended; /* The made and the skipped moves. */
 };
 
 static const char *
@@ -73,30 +73,30 @@ static void
 report_slow(const char *bookie)
 {
 	bk_log(BK_LOG_WARNING,
-	    "bookie %s: is slow; any moves to it are made last", bookie);
+	    "bookie %s is slow; any moves to it are made last", bookie);
 }
 
 static void
-report_culprit(struct runner *r, const struct ledger_move *m,
+report_failed_bookie(struct runner *r, const struct ledger_move *m,
     enum bk_status status)
 {
 	for (size_t b = 0; b < r->survey->model.nbookies; b++) {
 		if (r->has_failed[b] ||
-		    strcmp(bookie_id(r, b), m->culprit) != 0)
+		    strcmp(bookie_id(r, b), m->failed_bookie) != 0)
 			continue;
 		r->has_failed[b] = true;
 		bk_log(BK_LOG_WARNING,
 		    "bookie %s: skipping the moves that need it, because the "
 		    "move of ledger %" PRId64 " failed: %s",
-		    m->culprit, m->ledger_id, bk_status_text(status));
+		    m->failed_bookie, m->ledger_id, bk_status_text(status));
 	}
 }
 
 static void
 report(struct runner *r, const struct ledger_move *m, enum bk_status status)
 {
-	if (m->culprit[0] != '\0')
-		report_culprit(r, m, status);
+	if (m->failed_bookie[0] != '\0')
+		report_failed_bookie(r, m, status);
 	else if (status == BK_ENOENTRY)
 		bk_log(BK_LOG_WARNING,
 		    "ledger %" PRId64 ": not moved, because it lacks replicas; "
@@ -134,7 +134,7 @@ make_move(struct runner *r, size_t index)
 		 .rate = r->rate,
 		 .rate_clock = &r->rate_clock,
 		 .delays = r->delays,
-		 .is_patient = r->is_second_pass},
+		 .waits_for_slow = r->is_second_pass},
 		.bytes = planned->bytes};
 	enum bk_status status;
 
@@ -142,8 +142,8 @@ make_move(struct runner *r, size_t index)
 	status = ledger_move_run(&r->runtime->client, &j.move);
 	LIST_REMOVE(&j, link);
 	*version = j.move.version;
-	r->is_put_off[index] = j.move.copy.dropped != 0;
-	if (status != BK_ECANCELED && !r->is_put_off[index])
+	r->is_postponed[index] = j.move.copy.dropped != 0;
+	if (status != BK_ECANCELED && !r->is_postponed[index])
 		report(r, &j.move, status);
 	return (status);
 }
@@ -159,7 +159,7 @@ count_move(struct runner *r, const struct balance_move *m,
 		r->outcome->bytes += m->bytes;
 	}
 	if (status == BK_OK || status == BK_ENOLEDGER)
-		r->outcome->postponed--;
+		r->outcome->skipped--;
 }
 
 /* Make the remaining moves of a ledger, if they begin with the move at this index. */
@@ -170,10 +170,10 @@ move_ledger(void *arg, size_t index)
 	size_t ledger = r->plan->moves[index].ledger;
 	enum bk_status status;
 
-	if (r->is_second_pass ? !r->is_put_off[index] :
+	if (r->is_second_pass ? !r->is_postponed[index] :
 				r->first[ledger] != index)
 		return (BK_OK);
-	r->is_put_off[index] = false;
+	r->is_postponed[index] = false;
 	if (needs_failed_bookie(r, ledger))
 		status = BK_EUNREACHABLE;
 	else if ((status = balance_check_lock(&r->runtime->tree)) != BK_OK)
@@ -181,7 +181,7 @@ move_ledger(void *arg, size_t index)
 	for (size_t i = index; i != NONE; i = r->next[i]) {
 		if (status == BK_OK)
 			status = make_move(r, i);
-		if (r->is_put_off[i])
+		if (r->is_postponed[i])
 			break;
 		count_move(r, &r->plan->moves[i], status);
 	}
@@ -248,7 +248,7 @@ balance_make_moves(struct bk_runtime *s, const struct balance_survey *v,
 	    .rate = rate,
 	    .first = calloc(v->model.nledgers + 1, sizeof(size_t)),
 	    .next = calloc(plan->nmoves + 1, sizeof(size_t)),
-	    .is_put_off = calloc(plan->nmoves + 1, sizeof(bool)),
+	    .is_postponed = calloc(plan->nmoves + 1, sizeof(bool)),
 	    .versions = calloc(v->model.nledgers + 1, sizeof(int32_t)),
 	    .delays = delays_new(&s->client, report_slow),
 	    .has_failed = calloc(v->model.nbookies + 1, sizeof(bool)),
@@ -257,13 +257,13 @@ balance_make_moves(struct bk_runtime *s, const struct balance_survey *v,
 	};
 	enum bk_status status = BK_ENOMEM;
 
-	*outcome = (struct balance_outcome){.postponed = plan->nmoves};
-	if (r.first != NULL && r.next != NULL && r.is_put_off != NULL &&
+	*outcome = (struct balance_outcome){.skipped = plan->nmoves};
+	if (r.first != NULL && r.next != NULL && r.is_postponed != NULL &&
 	    r.versions != NULL && r.delays != NULL && r.has_failed != NULL)
 		status = run_moves(&r);
 	free(r.first);
 	free(r.next);
-	free(r.is_put_off);
+	free(r.is_postponed);
 	free(r.versions);
 	delays_free(r.delays);
 	free(r.has_failed);

@@ -8,7 +8,7 @@ struct balance_outcome {
 	size_t moved;
 	int64_t bytes;
 	/* The moves that were not made although their ledger still exists. */
-	size_t postponed;
+	size_t skipped;
 	int code; /* The exit status for a failure that waiting cannot cure. */
 };
 

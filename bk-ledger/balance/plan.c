@@ -3,7 +3,7 @@
  *
  * A pass offers each replica once to the emptiest disk that may take it. The next offer
  * is always the largest remaining replica of the fullest disk. Each stage repeats
- * passes until one moves nothing. That happens, because every move lowers the variance
+ * passes until one moves nothing. That must happen, because every move lowers the variance
  * of the disks' usage.
  */
 #include "bk-ledger/balance/plan.h"

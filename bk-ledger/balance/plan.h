@@ -28,7 +28,7 @@ struct balance_disk {
 	int64_t room; /* The bytes that may be copied to the disk. */
 };
 
-/* The things that can fail together with all their bookies. */
+/* The kinds of failure domain. All bookies of one domain can fail together. */
 enum balance_domain {
 	BALANCE_RACK,
 	BALANCE_MACHINE,

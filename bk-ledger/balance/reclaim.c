@@ -2,7 +2,7 @@
  * reclaim.c - sends the admin command "compact" to one bookie after another.
  *
  * A bookie frees a copy only under the ledger's repair lock, and skips the ledger if
- * another has that lock. Concurrent commands would therefore leave copies behind.
+ * another process has that lock. Concurrent commands would therefore leave copies behind.
  */
 #include "bk-ledger/balance/reclaim.h"
 
@@ -25,7 +25,8 @@ surplus_of(const struct surveyed_bookie *b, const char *reply)
 	int64_t bytes = reply_field_number(reply, "needed") -
 	    reply_field_number(reply, "held_bytes") - b->assigned;
 
-	return (b->excuse == NULL && bytes > b->item->total / SURPLUS_DIVISOR ?
+	return (
+	    b->exclusion == NULL && bytes > b->item->total / SURPLUS_DIVISOR ?
 		bytes :
 		0);
 }
@@ -60,7 +61,7 @@ balance_reclaim(struct bk_runtime *s, const struct balance_survey *v)
 	int result = EX_OK, code;
 
 	for (size_t i = 0; i < v->model.nbookies; now.n = ++i)
-		if (v->bookies[i].excuse == NULL &&
+		if (v->bookies[i].exclusion == NULL &&
 		    (code = compact(s, v->bookies[i].item->id, reply)) != EX_OK)
 			result = code;
 	bk_progress_free(progress);
@@ -85,7 +86,7 @@ reclaim_rest(struct bk_runtime *s, const struct surveyed_bookie *b)
 
 	if (reply_field_number(b->reply, "pause") > 0) {
 		bk_log(BK_LOG_WARNING,
-		    "bookie %s: keeps the space of the moved ledgers while its "
+		    "bookie %s: cannot free the moved ledgers while its "
 		    "compaction is paused; run 'bk-ledger compact --bookie %s'",
 		    id, id);
 		return (EX_OK);
@@ -95,7 +96,7 @@ reclaim_rest(struct bk_runtime *s, const struct surveyed_bookie *b)
 		return (code);
 	bk_human_size(surplus_of(b, reply), size);
 	bk_log(BK_LOG_WARNING,
-	    "bookie %s: still keeps %s of ledgers that have left it; run "
+	    "bookie %s: has not freed %s of ledgers that have moved; run "
 	    "'bk-ledger status', and see the bookie's diagnostic log",
 	    id, size);
 	return (EX_OK);

@@ -25,18 +25,17 @@ summary_severity(void)
 }
 
 void
-balance_report_excuses(const struct balance_survey *v)
+balance_report_exclusions(const struct balance_survey *v)
 {
 	for (size_t i = 0; i < v->model.nbookies; i++) {
 		const struct surveyed_bookie *b = &v->bookies[i];
 
 		/* A local bookie that has never run has no disk yet. */
-		if (b->excuse != NULL &&
+		if (b->exclusion != NULL &&
 		    (b->item->has_cookie || b->item->registered))
 			bk_log(BK_LOG_WARNING,
-			    "bookie %s: is left out of the balancing, because "
-			    "it %s",
-			    b->item->id, b->excuse);
+			    "bookie %s: left out of the balancing, because it %s",
+			    b->item->id, b->exclusion);
 	}
 }
 
@@ -112,6 +111,6 @@ balance_report_outcome(const struct balance_survey *v,
 	    "moved %zu copies of ledgers (%s); the disks are %.0f%% to %.0f%% "
 	    "full",
 	    outcome->moved, size, next->before.low, next->before.high);
-	if (next->nmoves == 0 && outcome->postponed == 0)
+	if (next->nmoves == 0 && outcome->skipped == 0)
 		report_obstacle(v, next);
 }

@@ -4,8 +4,8 @@
 
 #include "bk-ledger/balance/moves.h"
 
-/* Warn about each bookie that takes no part. */
-void balance_report_excuses(const struct balance_survey *v);
+/* Warn about each bookie that is left out. */
+void balance_report_exclusions(const struct balance_survey *v);
 /* Summarize a plan, or say why it is empty. A dry run also says why the disks would stay
  * uneven. */
 void balance_report_plan(const struct balance_survey *v,

@@ -64,7 +64,7 @@ carry_out(struct bk_runtime *s, const struct balance_view *w, int64_t rate)
 	enum bk_status status;
 	int code;
 
-	balance_report_excuses(&w->survey);
+	balance_report_exclusions(&w->survey);
 	balance_report_plan(&w->survey, &w->plan, false);
 	if (w->plan.obstacle == BALANCE_ONE_DISK)
 		return (EX_OK);
@@ -79,11 +79,11 @@ carry_out(struct bk_runtime *s, const struct balance_view *w, int64_t rate)
 
 		code = code != EX_OK ? code : concluded;
 	}
-	if (outcome.postponed == 0)
+	if (outcome.skipped == 0)
 		return (code);
 	bk_log(BK_LOG_ERROR,
 	    "%zu of %zu planned moves were not made; run this command again",
-	    outcome.postponed, w->plan.nmoves);
+	    outcome.skipped, w->plan.nmoves);
 	return (outcome.code != EX_OK ? outcome.code : EX_TEMPFAIL);
 }
 

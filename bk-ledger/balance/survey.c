@@ -35,7 +35,7 @@ is_retiring(const struct bookie_item *b)
 }
 
 static const char *
-find_excuse(const struct bookie_item *b)
+find_exclusion(const struct bookie_item *b)
 {
 	if (!b->registered || b->refused)
 		return ("is down");
@@ -60,23 +60,23 @@ query_bookie(void *arg, size_t i)
 	int64_t outer;
 
 	b->item = &u->list->item[i];
-	if ((b->excuse = find_excuse(b->item)) != NULL)
+	if ((b->exclusion = find_exclusion(b->item)) != NULL)
 		return (BK_OK);
 	outer = bk_fiber_limit(s->env, 2 * QUERY_TIMEOUT);
 	status = bk_admin_cmd_send(&s->tree, b->item->id, "compact", "status",
 	    QUERY_TIMEOUT, NULL, NULL, b->reply);
 	bk_fiber_unlimit(outer);
 	if (status == BK_ENONODE)
-		b->excuse = "is not a bk-bookied";
+		b->exclusion = "is not a bk-bookied";
 	else if (status == BK_ETIMEOUT || status == BK_EUNREACHABLE)
-		b->excuse = "does not respond";
+		b->exclusion = "does not respond";
 	else if (status != BK_OK)
 		return (status);
 	else if (bookie_is_usable(b->item))
 		b->room = repair_space_query(&s->client, b->item->id).spare;
 	if (b->room == INT64_MAX)
-		b->excuse = "does not respond";
-	if (b->excuse != NULL)
+		b->exclusion = "does not respond";
+	if (b->exclusion != NULL)
 		b->reply[0] = '\0';
 	return (bk_fiber_check(s->env));
 }
@@ -173,7 +173,7 @@ measure_ledgers(struct surveyor *u)
 	for (size_t i = 0; i < usage->nbookies; i++) {
 		size_t b = index_of(u, usage->bookies[i].id);
 
-		if (b == NONE || u->survey->bookies[b].excuse != NULL)
+		if (b == NONE || u->survey->bookies[b].exclusion != NULL)
 			usage->bookies[i].problem = BK_EUNREACHABLE;
 	}
 	if ((status = disk_usage_measure(usage, u->runtime)) != BK_OK)
@@ -181,9 +181,9 @@ measure_ledgers(struct surveyor *u)
 	for (size_t i = 0; i < usage->nbookies; i++) {
 		size_t b = index_of(u, usage->bookies[i].id);
 
-		if (b != NONE && u->survey->bookies[b].excuse == NULL &&
+		if (b != NONE && u->survey->bookies[b].exclusion == NULL &&
 		    usage->bookies[i].problem != BK_OK)
-			u->survey->bookies[b].excuse =
+			u->survey->bookies[b].exclusion =
 			    "does not report the sizes of its ledgers";
 	}
 	return (BK_OK);
@@ -201,7 +201,7 @@ add_replicas(struct surveyor *u)
 		const struct disk_share *share = &u->usage.shares[i];
 		size_t b = index_of(u, u->usage.bookies[share->bookie].id);
 
-		if (b == NONE || u->survey->bookies[b].excuse != NULL)
+		if (b == NONE || u->survey->bookies[b].exclusion != NULL)
 			continue;
 		m->bookies[b].assigned += share->bytes;
 		if (share->tag != NONE &&
@@ -236,7 +236,7 @@ describe_disks(struct balance_survey *v)
 		struct balance_disk *d =
 		    &m->disks[m->bookies[i].domain[BALANCE_DISK]];
 
-		if (b->excuse != NULL)
+		if (b->exclusion != NULL)
 			continue;
 		if (b->item->total > d->size) {
 			d->size = b->item->total;
@@ -252,7 +252,7 @@ describe_disks(struct balance_survey *v)
 		struct balance_disk *d =
 		    &m->disks[m->bookies[i].domain[BALANCE_DISK]];
 
-		if (b->excuse != NULL)
+		if (b->exclusion != NULL)
 			continue;
 		b->assigned = m->bookies[i].assigned;
 		d->used += b->assigned +

@@ -20,10 +20,10 @@
 
 struct surveyed_bookie {
 	const struct bookie_item *item;
-	const char *excuse; /* Why the bookie takes no part, or NULL. */
+	const char *exclusion; /* Why the bookie is left out, or NULL. */
 	/* Its reply to a query of the compaction status, or "". */
 	char reply[BK_ADMIN_CMD_TEXT_MAX + 1];
-	/* As in the model, which planning changes. */
+	/* The free capacity and the assigned bytes before planning changes the model. */
 	int64_t room, assigned;
 };
 

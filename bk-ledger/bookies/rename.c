@@ -4,7 +4,7 @@
  * The steps are:
  *
  * - Check that no ledger needs an earlier bookie with the new id. The renamed
- *   bookie would deny that bookie's entries.
+ *   bookie would report that the earlier bookie's entries do not exist.
  * - Write a rename record that maps the old id to the new id.
  * - Create a cookie for the new id and delete the old cookie, so that the
  *   bookie can no longer start under its old id.

@@ -9,8 +9,8 @@
 /* A write also needs a sync, so it may take longer than a read. */
 #define WRITE_TIME (2 * DELAYS_WAIT_MIN)
 /* What a replacement has received is wasted if it is dropped. It therefore gets
- * 1/PATIENCE_DIVISOR of the copy's duration to recover. */
-#define PATIENCE_DIVISOR 4
+ * 1/CATCH_UP_DIVISOR of the copy's duration to catch up. */
+#define CATCH_UP_DIVISOR 4
 
 static struct bk_peer *
 fastest_source(const struct fragment_copy *p, const struct bk_peer *target)
@@ -48,7 +48,7 @@ is_too_slow(struct fragment_copy *p, int position, int64_t now)
 	}
 	return (delays_is_slow(p->config.delays, id, BK_UPLOAD) &&
 	    (!t->replacement ||
-		now - t->kept_up_at >= (now - p->began) / PATIENCE_DIVISOR));
+		now - t->kept_up_at >= (now - p->began) / CATCH_UP_DIVISOR));
 }
 
 static void

@@ -27,9 +27,10 @@ struct mover {
 };
 
 static enum bk_status
-blame(struct mover *v, const char *bookie, enum bk_status status)
+bookie_failed(struct mover *v, const char *bookie, enum bk_status status)
 {
-	(void)strlcpy(v->move->culprit, bookie, sizeof(v->move->culprit));
+	(void)strlcpy(v->move->failed_bookie, bookie,
+	    sizeof(v->move->failed_bookie));
 	return (status);
 }
 
@@ -66,10 +67,11 @@ judge_member(struct mover *v, const struct fragment *f, int position)
 	case FAULT_UNRESPONSIVE:
 		if (f->members[position].is_skipped)
 			return (BK_OK);
-		return (
-		    v->found->has_silent ? blame(v, id, BK_ETIMEOUT) : BK_OK);
+		return (v->found->has_silent ?
+			bookie_failed(v, id, BK_ETIMEOUT) :
+			BK_OK);
 	case FAULT_LOST:
-		return (blame(v, id, BK_EUNREACHABLE));
+		return (bookie_failed(v, id, BK_EUNREACHABLE));
 	default:
 		return (BK_OK);
 	}
@@ -97,7 +99,8 @@ check_ledger(struct mover *v)
 	    found->meta.state != BK_LEDGER_CLOSED)
 		return (BK_EVERSION);
 	if (found->refusal.status != BK_OK)
-		return (blame(v, found->refusal.bookie, found->refusal.status));
+		return (bookie_failed(v, found->refusal.bookie,
+		    found->refusal.status));
 	for (size_t i = 0; i < found->nfragments; i++)
 		for (int p = 0; p < found->meta.ensemble_size; p++)
 			if ((status = judge_member(v, &found->fragments[i],
@@ -146,7 +149,7 @@ may_drop(void *arg, int position)
 	const struct ledger_move *move = arg;
 
 	(void)position;
-	return (!move->is_patient);
+	return (!move->waits_for_slow);
 }
 
 static enum bk_status
@@ -178,7 +181,7 @@ copy_fragment(struct mover *v, const struct fragment *f, int position)
 	if (status == BK_OK && move->copy.dropped != 0)
 		return (BK_ETIMEOUT);
 	if (status != BK_OK && move->copy.target != NULL)
-		return (blame(v, move->to, status));
+		return (bookie_failed(v, move->to, status));
 	if (move->copy.entry >= 0 &&
 	    (bk_status_is_absent(status) || status == BK_EDIGEST))
 		return (mark(v, move->from));
@@ -218,7 +221,7 @@ judge_target(struct mover *v, const struct check_result *r)
 		    position_of(&r->meta, f->fragment_index, v->move->to);
 
 		if (position >= 0 && f->members[position].fault > FAULT_LIMBO)
-			return (blame(v, v->move->to,
+			return (bookie_failed(v, v->move->to,
 			    f->members[position].all ? BK_EUNREACHABLE :
 						       BK_EIO));
 	}

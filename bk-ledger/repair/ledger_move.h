@@ -13,7 +13,7 @@
 #include "bk-ledger/repair/fragment_copy.h"
 
 struct ledger_move {
-	/* The caller zeroes the struct and sets the members up to `is_patient`. */
+	/* The caller zeroes the struct and sets the members up to `waits_for_slow`. */
 	int64_t ledger_id;
 	/* The version of the metadata for which the move was chosen. A successful move
 	 * updates it. */
@@ -22,9 +22,10 @@ struct ledger_move {
 	const char *who;           /* See struct ledger_repair_options. */
 	int64_t rate, *rate_clock; /* See struct fragment_copy_config. */
 	struct delays *delays;
-	bool is_patient; /* Continue even if `to` is slow. */
+	bool waits_for_slow; /* Continue even if `to` is slow. */
 
-	char culprit[256]; /* The bookie that made the move fail, or "". */
+	char
+	    failed_bookie[256]; /* The bookie that made the move fail, or "". */
 	/* The entry ids of the fragments to copy, and how many of them are in finished
 	 * fragments. */
 	int64_t all, done;
@@ -42,7 +43,7 @@ struct ledger_move {
  * - BK_ENOENTRY: it lacks entries, and is now marked as under-replicated
  * - BK_ETIMEOUT with m->copy.dropped: the new bookie is slow
  * - BK_ESESSION: the lock was lost
- * - any error of m->culprit or of the metadata store
+ * - any error of m->failed_bookie or of the metadata store
  */
 enum bk_status ledger_move_run(struct bk_client *c, struct ledger_move *m);
 /* Return the copied fraction of a running move, from 0 to 1. */

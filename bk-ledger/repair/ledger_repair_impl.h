@@ -25,11 +25,11 @@ struct ledger_repair {
 	 * still lacks one of them is replaced. */
 	int64_t refilled;
 	bool locked;      /* This repair has taken the repair lock. */
-	uint64_t session; /* The metadata session in which it did. */
+	uint64_t session; /* The metadata session that took the lock. */
 	bool marked;
 	int32_t mark_version;
-	bool
-	    is_marked_for_others; /* The mark lists a bookie that is not avoided. */
+	/* The mark lists a bookie that is not in options.check.avoid. */
+	bool is_marked_for_others;
 	bool has_ended; /* The faults that remain are not this repair's task. */
 	/* One bit for each reason already passed to events->waiting, so that no
 	 * reason is reported twice. */
@@ -61,8 +61,8 @@ struct ledger_repair {
 	 * necessary with another spare bookie. */
 	bool retry_spare;
 	bool has_set_aside; /* A slow or silent member was not repaired. */
-	bool
-	    has_postponed; /* A copy from or to a slow bookie was not started. */
+	/* A copy from or to a slow bookie was not started. */
+	bool has_postponed;
 
 	/* State of the fragment being repaired. targets[i] is the bookie that
 	 * receives the entries of ensemble position i, or NULL. */

@@ -1,8 +1,8 @@
 /*
  * ledger_repair_raise.c - raises the number of copies of one ledger.
  *
- * The ledger must be closed. The recovery of an open ledger would count the new
- * bookies as witnesses that its last entries were never written.
+ * The ledger must be closed. The new bookies could lack the last entries of an open
+ * ledger, and a recovery would conclude that those entries were never written.
  *
  * Each fragment keeps its bookies, so a reader with the old metadata still finds
  * every entry. The steps are:

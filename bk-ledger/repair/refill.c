@@ -39,8 +39,8 @@ enum need {
 	/* The ledger was in the first listing, so it may be too old for a check. */
 	NEEDS_AGE,
 	NEEDS_CHECK,
-	NEEDS_PATIENCE, /* The latest pass left out a slow bookie. */
-	NEEDS_NOTHING,  /* The ledger is settled. */
+	NEEDS_SLOW_PASS, /* The latest pass left out a slow bookie. */
+	NEEDS_NOTHING,   /* The ledger is settled. */
 };
 
 struct refill {
@@ -176,7 +176,7 @@ refill_ledger(struct refill *r, int64_t id, bool skips_slow, enum need *need)
 	for (size_t i = 0; i < found->nfragments && !bk_fiber_cancelled(); i++)
 		if (!refill_fragment(r, id, found, &found->fragments[i],
 			skips_slow))
-			*need = NEEDS_PATIENCE;
+			*need = NEEDS_SLOW_PASS;
 	check_result_free(found);
 	return (BK_OK);
 }
@@ -266,7 +266,7 @@ run_slow_pass(void *arg)
 		int64_t id = r->ids[i];
 		enum need need = r->needs[i];
 
-		if (need != NEEDS_PATIENCE)
+		if (need != NEEDS_SLOW_PASS)
 			continue;
 		if (!is_switched_on(r) ||
 		    refill_ledger(r, id, false, &need) == BK_ECANCELED)
@@ -292,7 +292,7 @@ run_pass(struct refill *r)
 		if (r->needs[i] != NEEDS_NOTHING)
 			status =
 			    refill_ledger(r, r->ids[i], true, &r->needs[i]);
-		has_slow_work |= r->needs[i] == NEEDS_PATIENCE;
+		has_slow_work |= r->needs[i] == NEEDS_SLOW_PASS;
 	}
 	/* Without memory for the fiber, the next pass tries again. */
 	if (has_slow_work && r->slow_fiber == NULL)

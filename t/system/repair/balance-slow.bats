@@ -34,7 +34,7 @@ has_third() {
 	shape_link far 128
 	start run exec_at centre bk-ledger balance
 	wait_until 60 has_third new
-	grep 'bookie slow: is slow' run.log
+	grep 'bookie slow is slow' run.log
 	shape_link far 100000
 	await run
 	[ "$status" -eq 0 ]
