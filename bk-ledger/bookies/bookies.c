@@ -15,33 +15,30 @@ static struct {
 	struct rows_style style;
 } opt;
 
-static const struct rows_column columns[] = {
-    {'i', "bookie", false, false},
-    {'s', "state", false, false},
-    {'m', "mode", false, false},
-    {'f', "free", true, false},
-    {'T', "total", true, true},
-    {'a', "address", false, true},
-    {'p', "pid", false, true},
-    {'v', "version", false, true},
-    {'r', "response_ms", false, true},
-    {'d', "disk_ms", false, true},
-};
-/* A terminal also shows the times and a usage bar. */
-static const struct rows_column table_columns[] = {
-    {'i', "bookie", false, false},
-    {'s', "state", false, false},
-    {'m', "mode", false, false},
-    {'f', "free", true, false},
-    {'T', "total", true, true},
-    {'a', "address", false, true},
-    {'p', "pid", false, true},
-    {'v', "version", false, true},
-    {'r', "response_ms", false, false},
-    {'d', "disk_ms", false, false},
-    {'u', "used", false, false},
-};
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
+/* A table on a terminal also shows the two times and, in the last column, a usage bar. */
+static struct rows *
+open_rows(bool table)
+{
+	static struct rows_column columns[] = {
+	    {'i', "bookie", false, false},
+	    {'s', "state", false, false},
+	    {'m', "mode", false, false},
+	    {'f', "free", true, false},
+	    {'T', "total", true, true},
+	    {'a', "address", false, true},
+	    {'p', "pid", false, true},
+	    {'v', "version", false, true},
+	    {'r', "response_ms", false, true},
+	    {'d', "disk_ms", false, true},
+	    {'u', "used", false, false},
+	};
+	size_t n = sizeof(columns) / sizeof(*columns);
+
+	for (size_t i = 0; i < n; i++)
+		if (columns[i].letter == 'r' || columns[i].letter == 'd')
+			columns[i].hidden = !table;
+	return (rows_open(columns, table ? n : n - 1, &opt.style));
+}
 
 static void
 put_bookie(struct rows *o, const struct bookie_item *b, bool with_bar)
@@ -97,8 +94,7 @@ list_bookies(struct bk_runtime *s, char **names, int n)
 
 	if (got != BK_OK)
 		return (bk_runtime_fail(got, "cannot list the bookies"));
-	o = table ? rows_open(table_columns, COUNT(table_columns), &opt.style) :
-		    rows_open(columns, COUNT(columns), &opt.style);
+	o = open_rows(table);
 	if ((rows_prints(o, 'r') || rows_prints(o, 'd')) &&
 	    (got = bookie_speed_measure(s->env, &l)) != BK_OK)
 		status = bk_runtime_fail(got, "cannot time the bookies");
