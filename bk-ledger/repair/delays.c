@@ -307,5 +307,5 @@ delays_avoid_lagging(const struct delays *d)
 		return;
 	LIST_FOREACH(b, &d->bookies, link)
 		if (delays_lags(d, b->id, BK_UPLOAD))
-			bk_placement_mark_slow(d->c, b->id);
+			bk_placement_mark_slow(d->c, b->id, b->prober != NULL);
 }

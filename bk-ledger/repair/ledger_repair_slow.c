@@ -80,8 +80,9 @@ ledger_repair_draw_spare(struct ledger_repair *r, int position,
 		char *id;
 
 		delays_avoid_lagging(delays);
-		found = bk_placement_choose(r->c, taken, n,
-		    delays != NULL ? 2 : 1, true, spares);
+		found = delays != NULL ?
+		    bk_placement_choose_spare(r->c, taken, n, spares) :
+		    bk_placement_choose(r->c, taken, n, 1, true, spares);
 		if (found == 0 || (id = strdup(spares[0])) == NULL)
 			return (NULL);
 		r->has_other_spare &= ~bit;

@@ -10,7 +10,11 @@
 
 #include "base/array.h"
 
+#include <sys/param.h>
+
 #define TIME_FACTOR 4
+/* A bookie's distance excuses its round-trip time, up to this limit. */
+#define TRAVEL_MAX (300 * BK_MS)
 
 void
 replica_check_begin_step(struct replica_check *k)
@@ -76,6 +80,16 @@ find_rival(const struct replica_check *k, struct bk_peer **rival)
 	return (*rival != NULL);
 }
 
+/* Return the part of a step's duration that the bookie's distance explains. */
+static int64_t
+travel_time(const struct replica_check_bookie *b)
+{
+	struct bk_flow flow =
+	    bk_flow_of(b->check->c->env, b->peer, BK_DOWNLOAD);
+
+	return (MIN(flow.latency, TRAVEL_MAX));
+}
+
 /* Report the wait for the straggler, and return that bookie. Return NULL if the check is
  * not waiting for one. */
 static struct replica_check_bookie *
@@ -88,6 +102,9 @@ report_straggler(const struct replica_check *k)
 
 	if (k->options.delays == NULL || bk_now(k->c->env) <= due ||
 	    (b = find_straggler(k)) == NULL || !find_rival(k, &rival))
+		return (NULL);
+	due += travel_time(b);
+	if (bk_now(k->c->env) <= due)
 		return (NULL);
 	delays_note_wait(k->options.delays, b->id, BK_DOWNLOAD, due, rival);
 	return (b);

@@ -47,6 +47,7 @@ struct bk_recent_failure {
 	int64_t since;
 	/* true once a writer has reported that it continues without the bookie */
 	bool reported;
+	enum { BK_BOOKIE_FAILED, BK_BOOKIE_SILENT, BK_BOOKIE_SLOW } kind;
 };
 
 /* A bookie that does not support batches. It refused a batch on the connection

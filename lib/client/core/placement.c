@@ -44,19 +44,23 @@ bk_placement_mark_failed(struct bk_client *c, const char *id)
 	 * again. */
 	(void)strlcpy(s->id, id, sizeof(s->id));
 	s->since = bk_now(c->env);
+	s->kind = BK_BOOKIE_FAILED;
 }
 
 void
-bk_placement_mark_slow(struct bk_client *c, const char *id)
+bk_placement_mark_slow(struct bk_client *c, const char *id, bool is_silent)
 {
-	int64_t since = bk_now(c->env) - EXCLUDE_TIME;
+	int64_t now = bk_now(c->env);
 	struct bk_recent_failure *s = find_failure(c, id);
 
-	if (s != NULL && s->since >= since)
+	if (s != NULL && s->kind == BK_BOOKIE_FAILED &&
+	    now - s->since < AVOID_TIME)
 		return;
 	bk_placement_mark_failed(c, id);
-	if ((s = find_failure(c, id)) != NULL)
-		s->since = since;
+	if ((s = find_failure(c, id)) == NULL)
+		return;
+	s->since = now - EXCLUDE_TIME;
+	s->kind = is_silent ? BK_BOOKIE_SILENT : BK_BOOKIE_SLOW;
 }
 
 bool
@@ -126,16 +130,26 @@ several_racks(const struct bk_client *c, const char *const *ids, size_t n)
 	return (false);
 }
 
+/* Return whether a member counts as using its rack. */
+static bool
+keeps_copy(struct bk_client *c, const char *id)
+{
+	const struct bk_recent_failure *s;
+
+	if (id == NULL || !c->candidates.known(c->candidates.arg, id))
+		return (false);
+	s = find_failure(c, id);
+	return (s == NULL || s->kind != BK_BOOKIE_FAILED);
+}
+
 static bool
 rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
     size_t n)
 {
-	const struct bk_candidates *candidates = &c->candidates;
 	size_t i;
 
 	for (i = 0; i < n; i++)
-		if (members[i] != NULL && find_failure(c, members[i]) == NULL &&
-		    candidates->known(candidates->arg, members[i]) &&
+		if (keeps_copy(c, members[i]) &&
 		    strcmp(rack_of(c, members[i]), rack) == 0)
 			return (true);
 	return (false);
@@ -268,25 +282,78 @@ bk_placement_is_writable(struct bk_client *c, const char *id)
 
 /* The functions below check the rack placement of an existing ensemble. */
 
-const char *
-bk_placement_other_rack(struct bk_client *c, const char *member,
-    const char *const *members, size_t n)
+/* Choose a bookie outside `rack` that is not in `members`. It is a slow one if
+ * `wants_slow` is true, and otherwise a healthy one. */
+static const char *
+choose_outside(struct bk_client *c, const char *rack,
+    const char *const *members, size_t n, bool wants_slow)
 {
-	const char *all[CANDIDATES_MAX], *rack = rack_of(c, member);
+	const char *all[CANDIDATES_MAX];
 	size_t i, found = 0, count;
 
 	count = c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
 	if (count > CANDIDATES_MAX)
 		count = CANDIDATES_MAX;
-	for (i = 0; i < count; i++)
+	for (i = 0; i < count; i++) {
+		const struct bk_recent_failure *s = find_failure(c, all[i]);
+
 		if (rack_of(c, all[i])[0] != '\0' &&
 		    strcmp(rack_of(c, all[i]), rack) != 0 &&
-		    find_failure(c, all[i]) == NULL &&
+		    (wants_slow ? s != NULL && s->kind == BK_BOOKIE_SLOW :
+				  s == NULL) &&
 		    !bk_is_among(all[i], members, n))
 			all[found++] = all[i];
+	}
 	if (rack[0] == '\0' || found == 0)
 		return (NULL);
 	return (all[bk_random_below(c->env, found)]);
+}
+
+const char *
+bk_placement_other_rack(struct bk_client *c, const char *member,
+    const char *const *members, size_t n)
+{
+	const char *rack = rack_of(c, member);
+	const char *id = choose_outside(c, rack, members, n, false);
+
+	return (id != NULL ? id : choose_outside(c, rack, members, n, true));
+}
+
+/* Return the rack that has all the remaining copies, or "" if there is none. */
+static const char *
+only_rack(struct bk_client *c, const char *const *members, size_t n)
+{
+	const char *rack = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		if (!keeps_copy(c, members[i]))
+			continue;
+		if (rack != NULL && strcmp(rack, rack_of(c, members[i])) != 0)
+			return ("");
+		rack = rack_of(c, members[i]);
+	}
+	return (rack != NULL ? rack : "");
+}
+
+size_t
+bk_placement_choose_spare(struct bk_client *c, const char *const *members,
+    size_t n, const char *out[2])
+{
+	const char *rack = only_rack(c, members, n), *slow;
+	const char *taken[BK_ENSEMBLE_MAX + 1];
+	size_t found = bk_placement_choose(c, members, n, 2, true, out);
+
+	if (found == 0 || rack[0] == '\0')
+		return (found);
+	if (strcmp(rack_of(c, out[0]), rack) == 0) {
+		if ((slow = choose_outside(c, rack, members, n, true)) == NULL)
+			return (found);
+		out[0] = slow;
+	}
+	memcpy(taken, members, n * sizeof(*taken));
+	taken[n] = out[0];
+	out[1] = choose_outside(c, rack, taken, n + 1, false);
+	return (out[1] != NULL ? 2 : 1);
 }
 
 /* Return whether all bookies of the write set that starts at position `first`

@@ -26,6 +26,14 @@
 size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
     size_t nexclude, size_t n, bool spare, const char **out);
 
+/*
+ * Choose a spare for an ensemble, and return the number of ids stored in `out`. The second
+ * is a bookie that would serve as well. If the remaining `members` are all in one rack,
+ * even a slow bookie in another rack is preferred to any in theirs.
+ */
+size_t bk_placement_choose_spare(struct bk_client *c,
+    const char *const *members, size_t n, const char *out[2]);
+
 /* Return BK_OK if at least n bookies are writable. Otherwise return ENOTENOUGH,
  * and store the required and actual numbers in c->needed and c->writable for
  * the error message. */
@@ -36,7 +44,7 @@ bool bk_placement_is_writable(struct bk_client *c, const char *id);
 
 /* Return a writable bookie that is not in `members` and is in a different rack
  * from the bookie `member`. Return NULL if there is none or the racks are
- * unknown. */
+ * unknown. A slow bookie is chosen last. */
 const char *bk_placement_other_rack(struct bk_client *c, const char *member,
     const char *const *members, size_t n);
 /* Return a bit mask of the bookies in an ensemble that should be replaced,
@@ -55,9 +63,10 @@ enum bk_status bk_placement_set_ensemble(struct bk_ledger_meta *m,
 /* Record that a bookie has just failed, so that it is chosen last for the next
  * minute. */
 void bk_placement_mark_failed(struct bk_client *c, const char *id);
-/* Like bk_placement_mark_failed(), for a bookie that is only slow. It can be chosen
- * as a spare at once if there is no other. */
-void bk_placement_mark_slow(struct bk_client *c, const char *id);
+/* Like bk_placement_mark_failed(), for a bookie that is only slow or silent. It can be
+ * chosen as a spare at once if there is no other, and still counts as using its rack. */
+void bk_placement_mark_slow(struct bk_client *c, const char *id,
+    bool is_silent);
 /* Return whether such a failure is on record, however old it is. */
 bool bk_placement_has_failed(struct bk_client *c, const char *id);
 /* Forget a bookie's failure because it is responding again. */

@@ -60,6 +60,50 @@ test_misplaced(struct bk_client *client)
 	    "without racks nothing is misplaced");
 }
 
+/* Return how often the spare for b0 and `member` is in the rack of the odd bookies. */
+static int
+count_odd_spares(struct bk_client *client, const char *member, size_t expected)
+{
+	const char *members[] = {"b0:3181", member}, *out[2];
+	int odd = 0, wrong = 0;
+
+	for (int turn = 0; turn < TURNS; turn++) {
+		wrong += bk_placement_choose_spare(client, members, 2, out) !=
+		    expected;
+		odd += (out[0][1] - '0') % 2;
+	}
+	is_int(wrong, 0, "only a spare that serves as well is an alternative");
+	return (odd);
+}
+
+static void
+test_slow_spares(struct bk_client *client)
+{
+	static const char *const together[] = {"b0:3181", "b2:3181"};
+
+	tap_case("a second rack matters more than the speed of a spare");
+	nracks = 2;
+	bk_placement_mark_failed(client, "b1:3181");
+	is_int(count_odd_spares(client, "b1:3181", 2), TURNS,
+	    "a healthy spare in the other rack is chosen");
+	bk_placement_mark_slow(client, "b3:3181", false);
+	bk_placement_mark_slow(client, "b5:3181", false);
+	is_int(count_odd_spares(client, "b1:3181", 1), TURNS,
+	    "a slow spare in the other rack is chosen");
+	ok(bk_placement_other_rack(client, together[0], together, 2) != NULL,
+	    "a misplaced copy can move to a slow bookie");
+	is_int(count_odd_spares(client, "b3:3181", 2), 0,
+	    "a healthy spare is chosen if a slow member is in the other rack");
+	bk_placement_mark_slow(client, "b3:3181", true);
+	bk_placement_mark_slow(client, "b5:3181", true);
+	is_int(count_odd_spares(client, "b1:3181", 2), 0,
+	    "a silent spare in the other rack is not chosen");
+	bk_placement_mark_healthy(client, "b1:3181");
+	bk_placement_mark_healthy(client, "b3:3181");
+	bk_placement_mark_healthy(client, "b5:3181");
+	nracks = 0;
+}
+
 #define MIB INT64_C(1048576)
 #define LEDGERS 3000
 
@@ -159,6 +203,7 @@ main(void)
 	is_int((int64_t)bk_placement_choose(client, NULL, 0, 3, false, out), 3,
 	    "three of six bookies are chosen");
 	test_misplaced(client);
+	test_slow_spares(client);
 	test_free_space(client);
 
 	tap_case("an ensemble is spread across racks");
