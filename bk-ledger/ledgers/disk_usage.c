@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WINDOW 16 /* Concurrent queries. */
+/* Concurrent queries. They need only the index, so round trips take most of the time. */
+#define WINDOW 256
 
 double
 disk_usage_of_fragment(const struct bk_ledger_meta *m, size_t index)
