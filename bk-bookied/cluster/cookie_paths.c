@@ -99,6 +99,19 @@ compare_name(struct bk_bytes name, const char *dir)
 		PATHS_MOVED);
 }
 
+/* Remove the name of `dir` from *list. An unchanged name may contain the separator. */
+static struct bk_bytes
+take_name_of(const char **list, const char *separator, const char *dir)
+{
+	struct bk_bytes name = {(const uint8_t *)*list, strlen(dir)};
+
+	if (strncmp(*list, dir, name.len) != 0 ||
+	    (*list)[name.len] != *separator)
+		return (take_name(list, separator));
+	*list += name.len + (*separator != '\0');
+	return (name);
+}
+
 static enum paths_change
 compare_list(const char *list, const char *separator, char *const *dirs,
     size_t n)
@@ -106,9 +119,9 @@ compare_list(const char *list, const char *separator, char *const *dirs,
 	enum paths_change most = PATHS_SAME;
 
 	for (size_t i = 0; i < n; i++) {
-		enum paths_change change =
-		    compare_name(take_name(&list, i + 1 < n ? separator : ""),
-			dirs[i]);
+		struct bk_bytes name =
+		    take_name_of(&list, i + 1 < n ? separator : "", dirs[i]);
+		enum paths_change change = compare_name(name, dirs[i]);
 
 		most = MAX(most, change);
 	}

@@ -41,6 +41,13 @@ is_refused() {
 	start_bookie b1 --data "$dir/b1/more"
 }
 
+@test "a comma in a journal's path is not taken for a move" {
+	start_bookie b1 --journal "$dir/b1/a,b" --journal "$dir/b1/c"
+	stop b1
+	start_bookie b1 --journal "$dir/b1/a,b" --journal "$dir/b1/c"
+	run -1 grep 'directories have changed' b1.log
+}
+
 @test "a bookie refuses the directories of another bookie id" {
 	start_bookie b1
 	stop b1
