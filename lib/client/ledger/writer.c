@@ -192,6 +192,7 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 {
 	struct bk_ledger_meta copy;
 
+	assert(m->ensemble_size == w->meta.ensemble_size);
 	if (bk_ledger_meta_copy(&copy, m) != 0) {
 		bk_writer_fail(w, BK_ENOMEM);
 		return;

@@ -53,11 +53,26 @@ bk_writer_times(const struct bk_writer *w, struct bk_ledger_times *t)
 	return (true);
 }
 
+static void
+set_closed(const struct bk_writer *w, struct bk_ledger_meta *m)
+{
+	struct bk_ledger_times times;
+
+	m->state = BK_LEDGER_CLOSED;
+	m->last_entry = bk_writer_lac(w);
+	m->length = bk_writer_length(w);
+	m->ctoken = 0;
+	/* The summary must not include the times of abandoned entries. Without
+	 * it, a search examines the ledger's entries. */
+	if (bk_pipeline_pending(&w->pipeline) == 0 &&
+	    bk_writer_times(w, &times))
+		(void)bk_ledger_times_set(m, &times);
+}
+
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_writer *w = arg;
-	struct bk_ledger_times times;
 
 	*status = BK_ECANCELED;
 	if (w->status != BK_OK)
@@ -72,15 +87,7 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
 	assert(bk_pipeline_pending(&w->pipeline) == 0 || w->pipeline.stopped);
-	m->state = BK_LEDGER_CLOSED;
-	m->last_entry = bk_writer_lac(w);
-	m->length = bk_writer_length(w);
-	m->ctoken = 0;
-	/* The summary must not include the times of abandoned entries. Without
-	 * it, a search examines the ledger's entries. */
-	if (bk_pipeline_pending(&w->pipeline) == 0 &&
-	    bk_writer_times(w, &times))
-		(void)bk_ledger_times_set(m, &times);
+	set_closed(w, m);
 	return (BK_UPDATE_WRITE);
 }
 
@@ -126,6 +133,22 @@ mark_missing_replicas(struct bk_writer *w)
 	bk_fiber_unlimit(outer);
 }
 
+/* Take over the stored metadata of the closed ledger. If the ledger has gained copies,
+ * keep the writer's own ensemble, whose size its arrays have. */
+static void
+finish_close(struct bk_writer *w, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	if (m->ensemble_size != w->meta.ensemble_size) {
+		set_closed(w, &w->meta);
+		w->closed = true;
+		return;
+	}
+	bk_writer_adopt_meta(w, m, version);
+	w->closed = true;
+	mark_missing_replicas(w);
+}
+
 static void
 store_close(void *arg)
 {
@@ -139,11 +162,8 @@ store_close(void *arg)
 		   status = bk_writer_update(w, mark_closed, &m, &version)) &&
 	    w->status == BK_OK && bk_sleep(w->c->env, RETRY_DELAY) == BK_OK)
 		bk_ledger_meta_fini(&m);
-	if (status == BK_OK && w->status == BK_OK) {
-		bk_writer_adopt_meta(w, &m, version);
-		w->closed = true;
-		mark_missing_replicas(w);
-	}
+	if (status == BK_OK && w->status == BK_OK)
+		finish_close(w, &m, version);
 	bk_ledger_meta_fini(&m);
 	if (bk_fiber_cancelled() || w->status != BK_OK)
 		return;

@@ -225,6 +225,17 @@ repeat_life_seeds(void)
 }
 
 static void
+repeat_growth_seed(void)
+{
+	char text[200];
+
+	tap_case(
+	    "growth seed 3059: a writer closes a ledger that has gained copies");
+	(void)growth_run(3059, false, text);
+	is_str(text, "", "it satisfies all invariants");
+}
+
+static void
 repeat_hub_seeds(void)
 {
 	static const struct {
@@ -283,6 +294,7 @@ main(int argc, char **argv)
 		bad_bookie_test();
 		repeat_slow_seeds();
 		repeat_life_seeds();
+		repeat_growth_seed();
 		repeat_hub_seeds();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
