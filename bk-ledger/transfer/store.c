@@ -15,6 +15,7 @@
 #include "client/name/named_log_params.h"
 #include "crypto/encrypt.h"
 #include "env/ahead.h"
+#include "meta/ledger/closing_time.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -316,6 +317,7 @@ relabel(const struct store *st, struct bk_ledger_meta *m)
 
 	bk_ledger_meta_remove_custom(m, BK_TIMES_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSE_KEY);
+	bk_ledger_meta_remove_custom(m, BK_CLOSED_AT_KEY);
 	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	while (
 	    run >= 0 && start > 0 && st->positions[start - 1] >= (uint64_t)run)

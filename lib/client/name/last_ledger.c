@@ -16,6 +16,7 @@
 #include "client/name/shipper_state.h"
 #include "client/name/writer_lock.h"
 #include "crypto/encrypt.h"
+#include "meta/ledger/closing_time.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -343,6 +344,7 @@ static enum bk_status
 find_expired(struct last_ledger *l, bool *expired)
 {
 	const struct bk_ledger_meta *m = &l->meta;
+	int64_t closed_ms = bk_closing_time(m, &l->stat);
 	enum bk_status status;
 	bool is_old;
 
@@ -350,8 +352,7 @@ find_expired(struct last_ledger *l, bool *expired)
 		return (close_abandoned(l, expired));
 	if (m->last_entry < 0)
 		return (BK_OK);
-	if ((status = seems_old(l, l->stat.modified_ms, &is_old)) != BK_OK ||
-	    !is_old)
+	if ((status = seems_old(l, closed_ms, &is_old)) != BK_OK || !is_old)
 		return (status);
 	if (bk_ledger_meta_custom(m, BK_JOURNAL_KEY) != NULL) {
 		if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL)
@@ -359,7 +360,7 @@ find_expired(struct last_ledger *l, bool *expired)
 		if (l->level == BK_EXPIRE_METADATA)
 			return (BK_OK);
 	}
-	return (check_age(l, l->stat.modified_ms, expired));
+	return (check_age(l, closed_ms, expired));
 }
 
 enum bk_status

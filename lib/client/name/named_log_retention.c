@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "client/ledger/ledger_times.h"
 #include "client/name/age_clock.h"
+#include "meta/ledger/closing_time.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -51,7 +52,7 @@ struct summary {
 	bool in_stream;
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
-	/* when the node of a closed ledger last changed, or else 0 */
+	/* the store's date of the closing, or 0 if the ledger is open */
 	int64_t closed_ms;
 	/* the writer's times of the creation and of the newest entry, or -1 */
 	int64_t writer_ms, newest_ms;
@@ -98,7 +99,7 @@ summarize(const struct bk_retention *limits, struct summary *s,
 		s->length = limits->open_bytes;
 	s->created_ms = created_ms;
 	if (m->state == BK_LEDGER_CLOSED)
-		s->closed_ms = stat->modified_ms;
+		s->closed_ms = bk_closing_time(m, stat);
 	s->writer_ms = m->has_ctime ? m->ctime_ms : -1;
 	s->newest_ms = bk_ledger_times_get(m, &times) ? times.max_ms : -1;
 	s->is_copied = bk_ledger_meta_custom(m, BK_COPIED_KEY) != NULL;
@@ -334,7 +335,7 @@ may_span_reset(const struct bk_age_clock *clock, struct event begun,
 }
 
 /* Return whether a closed ledger appears to have ended within the limit. The store's
- * date is the second choice, because a repair renews it. */
+ * date is the second choice, because a repair by another program renews it. */
 static bool
 has_recent_end(const struct scan *scan, const struct bk_age_clock *clock,
     const struct summary *s)

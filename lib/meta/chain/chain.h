@@ -117,9 +117,6 @@ int bk_chain_page_path(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1]);
 
-/* The key in a ledger's custom metadata that holds the chain id of the named
- * log to which the ledger belongs. */
-#define BK_CHAIN_KEY "bk.chain"
 /* The key in a ledger's custom metadata that holds the name of the log for
  * which the ledger was created. Bookies use the name for access control,
  * because a client's permissions can be limited to certain logs. */

@@ -122,11 +122,16 @@ enum bk_status bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id,
 enum bk_status bk_ledger_stat(const struct bk_tree *tree, int64_t ledger_id,
     struct bk_watch w, struct bk_ledger_meta *m, struct bk_node_stat *stat);
 
+/* The key in a ledger's custom metadata that holds the chain id of the named
+ * log to which the ledger belongs. */
+#define BK_CHAIN_KEY "bk.chain"
+
 /*
  * Update the metadata of a ledger by compare-and-set. Start from *m and *version,
  * or read them first if *version is -1; `m` must be initialized in either case.
  * After a version conflict or a lost response, read the metadata again and repeat.
- * Version conflicts are retried without limit.
+ * Version conflicts are retried without limit. A closed ledger of a named log is
+ * always read first, and keeps its closing time; see closing_time.h.
  *
  * On each attempt, decide() gets a private copy of the
  * metadata, which it may modify. It returns:

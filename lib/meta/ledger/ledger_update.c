@@ -8,6 +8,7 @@
  * retried without limit. Lost responses are retried until the tree's retry
  * timeout expires.
  */
+#include "meta/ledger/closing_time.h"
 #include "meta/ledger/tree.h"
 
 /* Write the new metadata. Like Apache's client, reset the creation token
@@ -37,28 +38,31 @@ enum bk_status
 bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
     bk_update_fn *decide, void *arg, struct bk_ledger_meta *m, int32_t *version)
 {
+	struct bk_node_stat stat = {0};
 	struct bk_retry retry = {0};
 	struct bk_ledger_meta next;
 	enum bk_status status;
 	enum bk_update what;
-	int32_t found;
 
-	for (bool stale = *version == -1;; stale = true) {
+	for (bool stale = *version == -1 || bk_closing_time_matters(m);;
+	     stale = true) {
 		if (stale) {
-			status = bk_ledger_read(tree, ledger_id, BK_NO_WATCH,
-			    &next, &found);
+			status = bk_ledger_stat(tree, ledger_id, BK_NO_WATCH,
+			    &next, &stat);
 			if (status != BK_OK) {
 				bk_ledger_meta_fini(&next);
 				return (status);
 			}
 			bk_ledger_meta_fini(m);
 			*m = next;
-			*version = found;
+			*version = stat.version;
 		}
 		if (bk_ledger_meta_copy(&next, m) != 0)
 			return (BK_ENOMEM);
 		status = BK_ECANCELED;
-		if ((what = decide(arg, &next, &status)) == BK_UPDATE_WRITE &&
+		if ((what = decide(arg, &next, &status)) == BK_UPDATE_WRITE)
+			bk_closing_time_save(m, &stat, &next);
+		if (what == BK_UPDATE_WRITE &&
 		    (status = write_meta(tree, ledger_id, &next, version)) ==
 			BK_OK) {
 			bk_ledger_meta_fini(m);

@@ -66,7 +66,8 @@ begin(const char *name, struct dates *ledgers, int n)
 		int32_t version = -1;
 
 		store_lag = ledgers[i].store_start;
-		put_closed_ledger(&process->tree, 100 + i, "b0:3181", NULL);
+		put_closed_ledger(&process->tree, 100 + i, "b0:3181",
+		    (const char *[]){BK_CHAIN_KEY, NULL});
 		store_lag = ledgers[i].store_end;
 		bk_ledger_meta_init(&m);
 		require(bk_ledger_update(&process->tree, 100 + i, set_dates,
@@ -342,9 +343,57 @@ test_uncertain_start(const char *name, struct dates successor)
 	sim_cluster_free(cluster);
 }
 
+static enum bk_update
+set_bookie(void *bookie, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	*status = BK_OK;
+	if (bk_ledger_meta_replace(m, 0, 0, bookie) != 0)
+		err(1, "ledger");
+	return (BK_UPDATE_WRITE);
+}
+
+/* Move the first ledger to another bookie, so many days ago by the store's clock. */
+static void
+move(int days, char *bookie)
+{
+	struct bk_ledger_meta m;
+	int32_t version;
+
+	store_lag = days;
+	require(bk_ledger_read(&process->tree, 100, BK_NO_WATCH, &m, &version));
+	require(bk_ledger_update(&process->tree, 100, set_bookie, bookie, &m,
+	    &version));
+	bk_ledger_meta_fini(&m);
+	store_lag = 0;
+}
+
+static void
+test_moves(const char *name, struct dates *ledgers, int n)
+{
+	begin(name, ledgers, n);
+	move(3, (char[]){"b1:3181"});
+	move(1, (char[]){"b2:3181"});
+	is_int(expired(11), 0, "a limit above its age keeps it");
+	is_int(expired(9), 1, "a limit below its age deletes it");
+	sim_cluster_free(cluster);
+}
+
 int
 main(void)
 {
+	test_moves("moves do not change the age of a last ledger",
+	    (struct dates[]){{20, 10, 20, 0}}, 1);
+	test_moves(
+	    "moves do not change the age of a ledger with a new successor",
+	    (struct dates[]){{20, 10, 20, 10}, {5, 4, 5, 4}}, 2);
+
+	begin("a move saves no closing time from a clock that was set back",
+	    (struct dates[]){{25, 115, 25, 0}}, 1);
+	move(3, (char[]){"b1:3181"});
+	is_int(expired(4), 0, "the age counts from the move");
+	is_int(expired(2), 1, "the ledger expires in the end");
+	sim_cluster_free(cluster);
+
 	begin("ledgers expire after the store's slow clock is corrected",
 	    (struct dates[]){{115, 114, 15, 0}, {110, 110, 10, 0}}, 2);
 	require(bk_age_clock_amend(&process->tree, false, add_steps, NULL));

@@ -1,0 +1,56 @@
+/* closing_time.c - keeps the date of a ledger's closing across changes of its bookies. */
+#include "meta/ledger/closing_time.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+bool
+bk_closing_time_matters(const struct bk_ledger_meta *m)
+{
+	return (m->state == BK_LEDGER_CLOSED &&
+	    bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL);
+}
+
+/* A saved date outside the node's lifetime, or before the writer's date of the start,
+ * comes from another store or a wrong clock. Retention corrects such a date by rewriting
+ * the node, so the node's own date must count then. */
+int64_t
+bk_closing_time(const struct bk_ledger_meta *m, const struct bk_node_stat *stat)
+{
+	int64_t saved_ms = bk_ledger_meta_number(m, BK_CLOSED_AT_KEY);
+
+	if (saved_ms <= 0 || saved_ms < stat->created_ms ||
+	    saved_ms > stat->modified_ms ||
+	    (m->has_ctime && saved_ms < m->ctime_ms))
+		return (stat->modified_ms);
+	return (saved_ms);
+}
+
+static bool
+has_same_bookies(const struct bk_ledger_meta *a, const struct bk_ledger_meta *b)
+{
+	if (a->nfragments != b->nfragments ||
+	    a->ensemble_size != b->ensemble_size)
+		return (false);
+	for (size_t i = 0; i < a->nfragments; i++)
+		for (int p = 0; p < a->ensemble_size; p++)
+			if (strcmp(a->fragments[i].bookies[p],
+				b->fragments[i].bookies[p]) != 0)
+				return (false);
+	return (true);
+}
+
+void
+bk_closing_time_save(const struct bk_ledger_meta *m,
+    const struct bk_node_stat *stat, struct bk_ledger_meta *next)
+{
+	char text[24];
+
+	if (!bk_closing_time_matters(m) || has_same_bookies(m, next))
+		return;
+	(void)snprintf(text, sizeof(text), "%" PRId64,
+	    bk_closing_time(m, stat));
+	(void)bk_ledger_meta_set_custom(next, BK_CLOSED_AT_KEY, text,
+	    strlen(text));
+}

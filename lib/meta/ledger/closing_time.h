@@ -1,0 +1,26 @@
+/*
+ * closing_time.h - the metadata store's date of the closing of a ledger.
+ *
+ * That date is the modification time of the ledger's node, until a repair or a move
+ * changes the ledger's bookies. Such a change therefore saves the date in the custom
+ * metadata, so that it does not postpone the ledger's expiry.
+ */
+#ifndef BK_CLOSING_TIME_H
+#define BK_CLOSING_TIME_H
+
+#include "meta/ledger/ledger_tree.h"
+
+/* The key of the custom metadata. Its value is in Unix milliseconds. */
+#define BK_CLOSED_AT_KEY "bk.closed.at"
+
+/* Return whether `m` is a closed ledger of a named log. Only those expire. */
+bool bk_closing_time_matters(const struct bk_ledger_meta *m);
+/* Return when the closed ledger `m`, whose node has this `stat`, was closed. */
+int64_t bk_closing_time(const struct bk_ledger_meta *m,
+    const struct bk_node_stat *stat);
+/* Save the closing time of `m` in `next`, if that has other bookies. If it cannot be
+ * saved, the ledger only expires later. */
+void bk_closing_time_save(const struct bk_ledger_meta *m,
+    const struct bk_node_stat *stat, struct bk_ledger_meta *next);
+
+#endif
