@@ -96,6 +96,42 @@ or_none(const char *text)
 	return (text != NULL ? text : "none");
 }
 
+/* Return a directory whose cookie names this bookie, or NULL. */
+static const char *
+find_own_dir(const struct check *k)
+{
+	const char *own = NULL;
+	struct cookiefile f;
+
+	for (size_t i = 0; own == NULL && i < k->ndirs; i++) {
+		const char *dir = dir_at(k->subject, i);
+
+		if (cookiefile_read(dir, &f) == BK_OK && f.exists &&
+		    bk_cookie_same_owner(&f.cookie, &k->expected))
+			own = dir;
+		cookiefile_fini(&f);
+	}
+	return (own);
+}
+
+/* Another id helps only if no directory belongs to the present one. */
+static void
+report_other_bookie(const struct check *k, const char *where, const char *owner)
+{
+	const char *own = find_own_dir(k);
+
+	if (own != NULL)
+		bk_log(BK_LOG_ERROR,
+		    "%s: belongs to bookie %s, but this bookie's id is %s, and "
+		    "%s has that id; check the paths and the mounts",
+		    where, owner, k->expected.bookie_id, own);
+	else
+		bk_log(BK_LOG_ERROR,
+		    "%s: belongs to bookie %s, but this bookie's id is %s; "
+		    "if its address has changed, start it with --id %s",
+		    where, owner, k->expected.bookie_id, owner);
+}
+
 /* Log why cookie `c` does not match: it names another cluster, another bookie
  * or another number of data directories. */
 static enum bk_status
@@ -111,10 +147,7 @@ mismatch(const struct check *k, const char *where, const struct bk_cookie *c)
 		    where, or_none(c->instance_id),
 		    or_none(expected->instance_id));
 	else if (strcmp(c->bookie_id, expected->bookie_id) != 0)
-		bk_log(BK_LOG_ERROR,
-		    "%s: belongs to bookie %s, but this bookie's id is %s; "
-		    "if its address has changed, start it with --id %s",
-		    where, c->bookie_id, expected->bookie_id, c->bookie_id);
+		report_other_bookie(k, where, c->bookie_id);
 	else
 		bk_log(BK_LOG_ERROR,
 		    "%s: the cookie does not match the configured "

@@ -126,8 +126,9 @@ fill_two_disks() {
 	stop other
 	mv other disks
 	serves KILL --journal disks/j --data disks/a
-	refuses 'belongs to bookie 127' --journal disks/journal --data disks/a
-	refuses 'belongs to bookie 127' --journal disks/j --data disks/data
+	refuses 'belongs to bookie 127.*disks/a has that id' --journal disks/journal --data disks/a
+	refuses 'belongs to bookie 127.*disks/j has that id' --journal disks/j --data disks/data
+	refuses 'start it with --id 127' --journal disks/journal --data disks/data
 	run -78 bk-bookied --rebuild-index --accept-damage --journal disks/journal --data disks/a
 	run -1 bk-bookied --check --journal disks/journal --data disks/a
 	[[ $output = *'belongs to another bookie'* ]]
