@@ -5,8 +5,9 @@
 #include "config/opt/opt.h"
 
 static const char *const reasons[BALANCE_NO_OBSTACLE] = {
-    [BALANCE_NO_DATA] = "too little of its data is in closed ledgers whose "
-			"bookies are all up and have all copies",
+    [BALANCE_NO_DATA] = "too little of its data can move; other programs' "
+			"files stay, and so do ledgers that are open, lack a "
+			"copy or use a bookie that is down",
     [BALANCE_READ_ONLY] = "the bookies on the emptier disks are read-only",
     [BALANCE_HAS_COPY] = "the writable bookies on the emptier disks already "
 			 "store its ledgers; add a bookie",

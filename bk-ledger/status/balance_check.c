@@ -35,34 +35,60 @@ reported_range(const struct bookie_list *l)
 
 /* A survey reads all ledger metadata, so it runs only if the disks differ. Its errors
  * are left to the other checks. */
-enum bk_status
-check_balance(struct survey *v)
+static const struct balance_forecast *
+forecast(struct survey *v)
 {
 	struct balance_range range = reported_range(&v->bookies);
+	struct balance_forecast *f = &v->balance;
 	struct balance_plan plan = {0};
 	struct balance_survey survey;
 	enum bk_status status;
 	int64_t outer;
 
+	if (f->is_made)
+		return (f);
+	*f = (struct balance_forecast){.is_made = true, .bytes = -1};
 	if (range.high - range.low <= BALANCE_TOLERANCE)
-		return (BK_OK);
+		return (f);
 	outer = bk_fiber_limit(v->runtime->env, SURVEY_TIMEOUT);
 	status = balance_survey_read(v->runtime, &v->bookies, &survey);
 	bk_fiber_unlimit(outer);
+	f->is_late = status == BK_ETIMEOUT;
 	if (status == BK_OK && balance_plan_make(&survey.model, &plan) == 0 &&
 	    plan.nmoves > 0) {
+		f->bytes = plan.bytes;
+		f->high = plan.after.high;
+	}
+	free(plan.moves);
+	balance_survey_fini(&survey);
+	return (f);
+}
+
+bool
+balance_would_reach(struct survey *v, double percent)
+{
+	const struct balance_forecast *f = forecast(v);
+
+	return (f->bytes >= 0 && f->high < percent);
+}
+
+enum bk_status
+check_balance(struct survey *v)
+{
+	struct balance_range range = reported_range(&v->bookies);
+	const struct balance_forecast *f = forecast(v);
+
+	if (f->bytes >= 0) {
 		health_note(v->health, HEALTH_DISK,
 		    "; the disks are %.0f%% to %.0f%% full, and 'bk-ledger "
 		    "balance' would relieve the fuller ones",
 		    range.low, range.high);
 		health_number(v->health, HEALTH_DISK, "balance_bytes",
-		    plan.bytes);
-	} else if (status == BK_ETIMEOUT)
+		    f->bytes);
+	} else if (f->is_late)
 		health_note(v->health, HEALTH_DISK,
 		    "; the disks are %.0f%% to %.0f%% full, and 'bk-ledger "
 		    "balance -n' shows whether moving ledgers helps",
 		    range.low, range.high);
-	free(plan.moves);
-	balance_survey_fini(&survey);
 	return (BK_OK);
 }

@@ -40,10 +40,17 @@ is_nearly_full(const struct bookie_item *b)
 	return (free_percent(b->free, b->total) < FREE_PERCENT_MIN);
 }
 
+/* Balancing includes a compaction. */
 static void
-fix_space(struct health *h)
+fix_space(struct survey *v)
 {
-	health_fix_ledger(h, "compact", NULL, "");
+	struct health *h = v->health;
+
+	if (balance_would_reach(v, 100 - FREE_PERCENT_MIN))
+		health_fix_ledger(h, "balance", NULL,
+		    "moves ledgers to emptier disks");
+	else
+		health_fix_ledger(h, "compact", NULL, "");
 	health_fix_ledger(h, "du", NULL, "shows which logs to truncate");
 }
 
@@ -369,7 +376,7 @@ check_bookies(struct survey *v)
 	if (full > 0) {
 		health_problem(h, HEALTH_BOOKIES,
 		    "%d bookie(s) are read-only for lack of disk space", full);
-		fix_space(h);
+		fix_space(v);
 	}
 	health_summary(h, HEALTH_BOOKIES,
 	    "%d of %zu up, %d writable, %d needed%s", up, l->n, writable,
@@ -407,7 +414,7 @@ check_disk(struct survey *v)
 		    "bookie %s has only %s of %s free", b->id,
 		    health_size(h, b->free, left),
 		    health_size(h, b->total, total));
-		fix_space(h);
+		fix_space(v);
 	}
 	if (fullest == NULL) {
 		health_unknown(h, HEALTH_DISK,

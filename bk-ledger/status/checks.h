@@ -12,6 +12,15 @@
 #include "bk-ledger/common/ensemble_need.h"
 #include "bk-ledger/status/health.h"
 
+/* What "bk-ledger balance" would do. It is worked out when a check first needs it. */
+struct balance_forecast {
+	bool is_made;
+	bool is_late;  /* The survey did not finish in time. */
+	int64_t bytes; /* The size of the moves, or -1 if there are none. */
+	double
+	    high; /* The usage of the fullest disk after the moves, in percent. */
+};
+
 /* The cluster state and the report, which all checks of "bk-ledger status"
  * share. */
 struct survey {
@@ -21,6 +30,7 @@ struct survey {
 	int64_t *ledgers; /* All ledger ids, in ascending order. */
 	size_t nledgers;
 	struct ensemble_need need;
+	struct balance_forecast balance;
 };
 
 /* Check that the bookies run, have free disk space, and reclaim the space of
@@ -31,6 +41,8 @@ enum bk_status check_collection(struct survey *v);
 
 /* Note uneven disks that moving ledgers would relieve (balance_check.c). */
 enum bk_status check_balance(struct survey *v);
+/* Return whether moving ledgers would leave every disk less than `percent` full. */
+bool balance_would_reach(struct survey *v, double percent);
 
 /* Check that no bookie is much slower than the others (speed_check.c). */
 enum bk_status check_response_times(struct survey *v);

@@ -160,6 +160,8 @@ moves_nothing() {
 	one_full_one_empty
 	fill_disk
 	wait_until 60 eval "bk-ledger bookies | grep -q read-only"
+	run -1 bk-ledger status
+	grep -A 1 'read-only for lack of disk space' <<<"$output" | grep '^fix	bk-ledger balance'
 	bk-ledger balance
 	[ "$(count_on b1)" -eq 0 ]
 	wait_until 60 eval "! bk-ledger bookies | grep -q read-only"
@@ -257,6 +259,14 @@ moves_nothing() {
 	bk-ledger balance
 	has_ledgers b3 3
 	is_intact
+}
+
+@test "a disk that other files fill is explained" {
+	start_bookie b1
+	start_bookie b2
+	head -c 30M /dev/zero >"$disk/other"
+	run -0 bk-ledger balance
+	[[ $output == *"other programs' files stay"* ]]
 }
 
 @test "the plan counts compressed sizes" {
