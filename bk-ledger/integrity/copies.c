@@ -14,6 +14,7 @@
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sysexits.h>
@@ -33,6 +34,7 @@ struct selection {
 	struct candidate *ledgers;
 	size_t n;
 	int code; /* The exit status of the latest error. */
+	bool has_warned_of_hub;
 };
 
 static void
@@ -138,6 +140,75 @@ warn_of_new_ledgers(const struct selection *k)
 		    by_default, k->copies);
 }
 
+/* Return the copies that the settings give to new ledgers of a log, or of the hubs if
+ * `chain_id` is -1. */
+static int
+configured_copies(struct bk_runtime *s, int64_t chain_id)
+{
+	struct bk_chain_snapshot at;
+
+	if (chain_id >= 0 &&
+	    bk_chain_read(&s->tree, chain_id, BK_NO_WATCH, &at) == BK_OK &&
+	    at.chain.ensemble_size > 0)
+		return (at.chain.write_quorum);
+	return (s->client.write_quorum);
+}
+
+/* Warn of a ledger that follows a selected open one, and has fewer copies although the
+ * settings ask for enough. Its writer must have settings of its own. */
+static void
+check_successor(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct selection *k = arg;
+	bool of_hub = bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0;
+	int64_t chain_id = ledger_chain_id(m);
+	const struct bk_custom *log = bk_ledger_meta_custom(m, BK_NAME_KEY);
+	char name[BK_NAME_MAX + 1] = "hubs";
+	bool follows = false;
+
+	if (m->state == BK_LEDGER_CLOSED || m->write_quorum >= k->copies ||
+	    (of_hub ? k->has_warned_of_hub : chain_id < 0 || log == NULL))
+		return;
+	for (const struct candidate *c = k->ledgers; c < k->ledgers + k->n;
+	     c++) {
+		if (c->id == id)
+			return;
+		follows |= c->state != BK_LEDGER_CLOSED &&
+		    c->chain_id == chain_id && c->belongs_to_hub == of_hub;
+	}
+	if (!follows || configured_copies(k->runtime, chain_id) < k->copies)
+		return;
+	k->has_warned_of_hub |= of_hub;
+	if (!of_hub)
+		(void)snprintf(name, sizeof(name), "%.*s", (int)log->len,
+		    (const char *)log->value);
+	bk_log(BK_LOG_WARNING,
+	    "%s: the new ledger %" PRId64 " has only %d of %d copies; "
+	    "restart the %s with -E %d -W %d, and run this command again",
+	    name, id, m->write_quorum, k->copies, of_hub ? "hub" : "writer",
+	    k->copies, k->copies);
+}
+
+static void
+warn_of_successors(struct selection *k)
+{
+	int64_t oldest_open = INT64_MAX, *ids = NULL;
+	size_t n, first = 0;
+
+	for (size_t i = 0; i < k->n; i++)
+		if (k->ledgers[i].state != BK_LEDGER_CLOSED)
+			oldest_open = MIN(oldest_open, k->ledgers[i].id);
+	if (oldest_open != INT64_MAX &&
+	    ledger_list_all(k->runtime, &ids, &n) == BK_OK) {
+		while (first < n && ids[first] <= oldest_open)
+			first++;
+		if (first < n)
+			(void)ledger_read_each(k->runtime, ids + first,
+			    n - first, check_successor, k);
+	}
+	free(ids);
+}
+
 static int
 list_selection(const struct selection *k, const struct rows_style *style)
 {
@@ -213,10 +284,13 @@ copies_raise(struct bk_runtime *s, char *const *operands, int n,
 	is_possible = k.n > 0 && has_enough_bookies(&k);
 	if (is_possible)
 		warn_of_new_ledgers(&k);
-	if (dry_run != NULL)
+	if (dry_run != NULL) {
 		note_code(&k, list_selection(&k, dry_run));
-	else if (is_possible)
+	} else if (is_possible) {
 		note_code(&k, raise_selection(&k, options));
+		if (k.code == EX_OK)
+			warn_of_successors(&k);
+	}
 	free(k.ledgers);
 	return (k.code);
 }

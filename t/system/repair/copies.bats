@@ -120,6 +120,20 @@ is_quiet() {
 }
 
 # bats test_tags=store:local
+has_expired() {
+	bk-ledger truncate -n --older 5s app 2>&1 | grep 'it has expired'
+}
+
+@test "neither new copies nor a move postpone the expiry of a log" {
+	add_single app input
+	add_bookies b2 b3
+	wait_until 60 has_expired
+	bk-ledger replicate --copies 2 app
+	has_expired
+	bk-ledger bookie --retire --wait --force "$(id_of b1)"
+	has_expired
+}
+
 @test "the new copies go to other racks" {
 	stop b1
 	for b in b1 b2 b3 b4; do start_bookie $b --rack /one; done
@@ -179,7 +193,7 @@ is_quiet() {
 	suspend_process follower
 	add 11 20
 	run -0 bk-ledger replicate --copies 3
-	[ -z "$output" ]
+	[[ ${#lines[@]} = 1 && $output = *'app: the new ledger '*' has only 1 of 3 copies; restart'* ]]
 	[ "$(bk-ledger list -o '%S %W\n' app | head -n 1)" = 'CLOSED 3' ]
 	stop b1
 	kill -CONT "${pid[follower]}"
@@ -251,6 +265,15 @@ is_quiet() {
 	stop b1
 	hub-pub -m 2002 news
 	hub-sub -s early --drain news | cmp - <(seq 1 2002)
+}
+
+@test "a hub that continues with fewer copies because of its options is named" {
+	start_hub hub -E 1 -W 1 -A 1
+	hub-sub -s early --drain news
+	hub-pub news <input
+	add_bookies b2
+	run -0 bk-ledger replicate --copies 2
+	[[ $output = *'has only 1 of 2 copies; restart the hub with -E 2 -W 2'* ]]
 }
 
 has_first_entry() {
