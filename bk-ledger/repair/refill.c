@@ -38,6 +38,8 @@
 enum need {
 	/* The ledger was in the first listing, so it may be too old for a check. */
 	NEEDS_AGE,
+	/* Its dates are old. It needs a check only if a lower id proves to be recent. */
+	NEEDS_ORDER,
 	NEEDS_CHECK,
 	NEEDS_SLOW_PASS, /* The latest pass left out a slow bookie. */
 	NEEDS_NOTHING,   /* The ledger is settled. */
@@ -49,8 +51,10 @@ struct refill {
 	struct bk_fiber *fiber, *slow_fiber;
 	struct bk_event wake;
 	int64_t oldest_ms; /* Ledgers closed before this time are skipped. */
-	int64_t *ids;      /* All ledgers, in ascending order. */
-	enum need *needs;  /* One for each id; NULL before the first listing. */
+	int64_t
+	    recent_id; /* The lowest id of a ledger that was created since. */
+	int64_t *ids;  /* All ledgers, in ascending order. */
+	enum need *needs; /* One for each id; NULL before the first listing. */
 	size_t n;
 	struct bk_log_ratelimit unreadable_log, failure_log;
 };
@@ -136,10 +140,11 @@ refill_fragment(struct refill *r, int64_t id, const struct check_result *found,
 	return (!skipped && result.dropped == 0);
 }
 
-/* Settle the ledger if it was closed before r->oldest_ms. The metadata store's clock
- * may be wrong, so the creation time from the writer's clock must agree. */
+/* Skip the ledger if it was closed before r->oldest_ms. The metadata store's clock
+ * may be wrong, so the creation time from the writer's clock must agree. Both may be
+ * the same clock, so the order of the ids must agree too. */
 static enum bk_status
-check_age(const struct refill *r, int64_t id, enum need *need)
+check_age(struct refill *r, int64_t id, enum need *need)
 {
 	struct bk_node_stat stat;
 	struct bk_ledger_meta m;
@@ -150,8 +155,11 @@ check_age(const struct refill *r, int64_t id, enum need *need)
 		*need = m.state == BK_LEDGER_CLOSED && stat.modified_ms != 0 &&
 			stat.modified_ms < r->oldest_ms &&
 			(!m.has_ctime || m.ctime_ms < r->oldest_ms) ?
-		    NEEDS_NOTHING :
+		    NEEDS_ORDER :
 		    NEEDS_CHECK;
+	if (status == BK_OK && stat.created_ms >= r->oldest_ms && m.has_ctime &&
+	    m.ctime_ms >= r->oldest_ms)
+		r->recent_id = MIN(r->recent_id, id);
 	bk_ledger_meta_fini(&m);
 	return (status);
 }
@@ -166,7 +174,7 @@ refill_ledger(struct refill *r, int64_t id, bool skips_slow, enum need *need)
 	enum bk_status status =
 	    *need == NEEDS_AGE ? check_age(r, id, need) : BK_OK;
 
-	if (status != BK_OK || *need == NEEDS_NOTHING ||
+	if (status != BK_OK || (*need == NEEDS_ORDER && id < r->recent_id) ||
 	    (status = replica_check_run(r->c, id, &options, &found)) != BK_OK)
 		return (status);
 	*need =
@@ -325,6 +333,7 @@ refill_new(struct bk_client *c, const struct refill_options *options)
 	r->c = c;
 	r->options = *options;
 	r->oldest_ms = bk_wall_ms() - HISTORY_MS;
+	r->recent_id = INT64_MAX;
 	if (bk_fiber_start(c->env, &r->fiber, run_passes, r) != BK_OK) {
 		free(r);
 		return (NULL);

@@ -225,13 +225,12 @@ repeat_life_seeds(void)
 }
 
 static void
-repeat_growth_seed(void)
+repeat_growth_seed(uint64_t seed, const char *name)
 {
 	char text[200];
 
-	tap_case(
-	    "growth seed 3059: a writer closes a ledger that has gained copies");
-	(void)growth_run(3059, false, text);
+	tap_case("growth seed %" PRIu64 ": %s", seed, name);
+	(void)growth_run(seed, false, text);
 	is_str(text, "", "it satisfies all invariants");
 }
 
@@ -294,7 +293,10 @@ main(int argc, char **argv)
 		bad_bookie_test();
 		repeat_slow_seeds();
 		repeat_life_seeds();
-		repeat_growth_seed();
+		repeat_growth_seed(3059,
+		    "a writer closes a ledger that has gained copies");
+		repeat_growth_seed(3360,
+		    "a ledger is refilled although both of its dates are old");
 		repeat_hub_seeds();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
