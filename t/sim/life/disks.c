@@ -17,16 +17,23 @@
 
 /* The checks. */
 
+/* A closed ledger needs an entry only on the bookies of the entry's fragment. */
 static bool
-lists_victim(const struct disks *d, int64_t ledger_id)
+lists_victim(const struct disks *d, const struct entry *e)
 {
+	const struct bk_fragment *f;
 	struct bk_ledger_meta m;
 	bool is_listed;
 
-	if (!life_metadata(d->life, ledger_id, &m))
+	if (!life_metadata(d->life, e->ledger_id, &m))
 		return (false);
-	is_listed = bk_ledger_meta_needs_bookie(&m, d->victim->name) ||
-	    bk_ledger_meta_needs_bookie(&m, d->old_id);
+	f = &m.fragments[bk_ledger_meta_find_fragment(&m, e->entry_id)];
+	if (m.state == BK_LEDGER_CLOSED)
+		is_listed = bk_fragment_has_bookie(&m, f, d->victim->name) ||
+		    bk_fragment_has_bookie(&m, f, d->old_id);
+	else
+		is_listed = bk_ledger_meta_needs_bookie(&m, d->victim->name) ||
+		    bk_ledger_meta_needs_bookie(&m, d->old_id);
 	bk_ledger_meta_fini(&m);
 	return (is_listed);
 }
@@ -60,7 +67,7 @@ check_limbo(const struct disks *d)
 
 		store_ledger(d->victim->store, e->ledger_id, &l);
 		if (d->was_held[i] && l.last_entry < e->entry_id &&
-		    !l.in_limbo && lists_victim(d, e->ledger_id))
+		    !l.in_limbo && lists_victim(d, e))
 			life_fail(d->life,
 			    "safety: %s denies the lost entry %" PRId64
 			    ":%" PRId64,
