@@ -25,7 +25,7 @@ remove_cluster() {
 	stop b1
 	stop b2
 	rm -rf b? store east holes jobs journal jumped key loss moved numbers.times packed \
-	    patterns sealed.export sealed-batches searched shipped spare tries
+	    patterns raised sealed.export sealed-batches searched shipped spare tries
 }
 
 # Checks the parts of a sample that a move, a restore and an import have written.
@@ -51,6 +51,13 @@ check_jumped() {
 	[ "$(bk-ledger truncate -n --older 1ms log | wc -l)" -eq 1 ]
 }
 
+# The ledger was written with one copy, and got a second one later.
+check_raised() {
+	bk-read --bookie b1 raised | cmp - <(seq 10)
+	bk-read --bookie b2 raised | cmp - <(seq 10)
+	bk-ledger show "$(bk-ledger list -o %l raised)" | grep -F bk.closed.at
+}
+
 @test "the ledgers of each earlier release can be read and appended to" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
@@ -68,6 +75,7 @@ check_jumped() {
 		    bk-read --seal key -n +7 sealed-batches | cmp - <(seq 8 5000)
 		[ ! -e moved ] || check_transfers
 		[ ! -e jumped ] || check_jumped
+		[ ! -e raised ] || check_raised
 		bk-read --verify numbers bytes open
 		bk-ledger check
 		remove_cluster
