@@ -88,7 +88,7 @@ time_read(struct slow_world *w, const struct sim_writer *writer,
 	return (ms);
 }
 
-void
+int
 bad_bookie_test(void)
 {
 	struct slow_world w = {.c = sim_cluster_new(1, BOOKIES),
@@ -126,4 +126,5 @@ bad_bookie_test(void)
 	}
 	sim_cluster_free(w.c);
 	bk_log_to(NULL, NULL);
+	return (tap_done());
 }

@@ -7,7 +7,7 @@
 #ifndef T_BAD_BOOKIE_H
 #define T_BAD_BOOKIE_H
 
-/* Run the test cases. */
-void bad_bookie_test(void);
+/* Run the test cases, print their plan, and return the exit status. */
+int bad_bookie_test(void);
 
 #endif

@@ -20,8 +20,8 @@
  *	cluster growth FIRST [LAST] run clusters that gain machines (t/sim/life/growth.h)
  *	cluster broken MUTANT FIRST [LAST]    run with a bug from mutant.h
  *	cluster mutants             check that every such bug is detected
- *	cluster regressions         repeat the seeds that have found real bugs, and
- *	                            time a reader with one bad bookie (bad_bookie.h)
+ *	cluster regressions         repeat the seeds that have found real bugs
+ *	cluster bad_bookie          bound the time that one bad bookie costs a reader
  *
  * Set SIM_FRAMES to print every request and response too.
  *
@@ -286,11 +286,12 @@ main(int argc, char **argv)
 		argc -= 2;
 		argv += 2;
 	}
+	if (argc == 2 && strcmp(argv[1], "bad_bookie") == 0)
+		return (bad_bookie_test());
 	if (argc == 2 && strcmp(argv[1], "mutants") == 0) {
 		for (m = MUTANT_NONE + 1; m < MUTANTS; m++)
 			try_mutant((enum mutant)m);
 	} else if (argc == 2 && strcmp(argv[1], "regressions") == 0) {
-		bad_bookie_test();
 		repeat_slow_seeds();
 		repeat_life_seeds();
 		repeat_growth_seed(3059,
@@ -304,7 +305,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | hubs | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions");
+		    "usage: cluster [life | slow | hubs | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie");
 	}
 	return (tap_done());
 }
