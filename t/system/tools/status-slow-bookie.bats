@@ -59,7 +59,8 @@ add_lines() {
 }
 
 @test "a bookie with a long delay is named, and its time is shown" {
-	link_to b1 -d 300
+	# The proxy rounds its times down, so 300 ms each way could be less than 600 ms.
+	link_to b1 -d 310
 	names bookies '^bookie b1 is slow: it responds'
 	bk-ledger bookies -J b1 | jq -e '.state == "up" and .response_ms >= 600'
 	(($(bk-ledger bookies -o %r b1) >= 600))
