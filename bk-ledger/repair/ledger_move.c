@@ -258,33 +258,18 @@ verify_target(struct mover *v)
 	return (status);
 }
 
-static bool
-has_same_ensembles(const struct bk_ledger_meta *a,
-    const struct bk_ledger_meta *b)
-{
-	if (a->nfragments != b->nfragments ||
-	    a->ensemble_size != b->ensemble_size)
-		return (false);
-	for (size_t i = 0; i < a->nfragments; i++)
-		for (int p = 0; p < a->ensemble_size; p++)
-			if (strcmp(a->fragments[i].bookies[p],
-				b->fragments[i].bookies[p]) != 0)
-				return (false);
-	return (true);
-}
-
 static enum bk_update
 update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct mover *v = arg;
 
-	if (has_same_ensembles(m, &v->proposed))
+	if (bk_ledger_meta_same_ensembles(m, &v->proposed))
 		return (BK_UPDATE_DONE);
 	/* The update is retried in a new session. The new bookie may then have freed the
 	 * copy, which no lock protected. */
 	if (bk_meta_session(v->c->tree->meta) != v->session)
 		*status = BK_ESESSION;
-	else if (!has_same_ensembles(m, &v->found->meta))
+	else if (!bk_ledger_meta_same_ensembles(m, &v->found->meta))
 		*status = BK_EVERSION;
 	else if (replace_bookie(v->move, m) < 0)
 		*status = BK_ENOMEM;

@@ -214,6 +214,21 @@ bk_ledger_meta_needs_bookie(const struct bk_ledger_meta *m, const char *bookie)
 }
 
 bool
+bk_ledger_meta_same_ensembles(const struct bk_ledger_meta *a,
+    const struct bk_ledger_meta *b)
+{
+	if (a->nfragments != b->nfragments ||
+	    a->ensemble_size != b->ensemble_size)
+		return (false);
+	for (size_t i = 0; i < a->nfragments; i++)
+		for (int p = 0; p < a->ensemble_size; p++)
+			if (strcmp(a->fragments[i].bookies[p],
+				b->fragments[i].bookies[p]) != 0)
+				return (false);
+	return (true);
+}
+
+bool
 bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m, const char *bookie)
 {
 	for (size_t i = 0; i < m->nfragments; i++)

@@ -125,6 +125,9 @@ bool bk_fragment_has_bookie(const struct bk_ledger_meta *m,
     const struct bk_fragment *s, const char *bookie);
 bool bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m,
     const char *bookie);
+/* Return whether each fragment has the same bookies, in the same order, in both. */
+bool bk_ledger_meta_same_ensembles(const struct bk_ledger_meta *a,
+    const struct bk_ledger_meta *b);
 /* Add or replace a custom metadata key. Return 0, or -1 with errno set to
  * ENOMEM, or to E2BIG if there would be more than BK_CUSTOM_MAX keys. */
 int bk_ledger_meta_set_custom(struct bk_ledger_meta *m, const char *key,

@@ -27,27 +27,14 @@ bk_closing_time(const struct bk_ledger_meta *m, const struct bk_node_stat *stat)
 	return (saved_ms);
 }
 
-static bool
-has_same_bookies(const struct bk_ledger_meta *a, const struct bk_ledger_meta *b)
-{
-	if (a->nfragments != b->nfragments ||
-	    a->ensemble_size != b->ensemble_size)
-		return (false);
-	for (size_t i = 0; i < a->nfragments; i++)
-		for (int p = 0; p < a->ensemble_size; p++)
-			if (strcmp(a->fragments[i].bookies[p],
-				b->fragments[i].bookies[p]) != 0)
-				return (false);
-	return (true);
-}
-
 void
 bk_closing_time_save(const struct bk_ledger_meta *m,
     const struct bk_node_stat *stat, struct bk_ledger_meta *next)
 {
 	char text[24];
 
-	if (!bk_closing_time_matters(m) || has_same_bookies(m, next))
+	if (!bk_closing_time_matters(m) ||
+	    bk_ledger_meta_same_ensembles(m, next))
 		return;
 	(void)snprintf(text, sizeof(text), "%" PRId64,
 	    bk_closing_time(m, stat));
