@@ -149,6 +149,23 @@ generation_set_aside(const struct bk_tree *tree, const char *bookie_id)
 }
 
 enum bk_status
+generation_supersede(const struct bk_tree *tree, const char *old_id,
+    const char *bookie_id)
+{
+	char former[BK_PATH_MAX + 1];
+	struct generation old, kept;
+	enum bk_status status = generation_read(tree, old_id, &old);
+
+	(void)snprintf(former, sizeof(former), FORMER_ID, bookie_id);
+	if (status != BK_OK || !old.exists ||
+	    (status = generation_read(tree, former, &kept)) != BK_OK)
+		return (status);
+	return (old.number > kept.number ?
+		generation_rename(tree, old_id, former) :
+		generation_remove(tree, old_id));
+}
+
+enum bk_status
 generation_read_floor(const struct bk_tree *tree, const char *bookie_id,
     uint64_t *floor)
 {

@@ -49,6 +49,11 @@ enum bk_status generation_read(const struct bk_tree *tree,
  * id's former one, which the new bookie must exceed. */
 enum bk_status generation_set_aside(const struct bk_tree *tree,
     const char *bookie_id);
+/* Remove the record that a rename from `old_id` has left behind, because the bookie
+ * started on other directories. It would otherwise vouch for the old ones if they
+ * returned. The greater generation is kept as the former one of `bookie_id`. */
+enum bk_status generation_supersede(const struct bk_tree *tree,
+    const char *old_id, const char *bookie_id);
 /* Read the number that the first generation of this id must exceed, even if the
  * bookie's clock is behind. That is the former generation, which may have been lost,
  * and at least the metadata store's time when the record was last written. */

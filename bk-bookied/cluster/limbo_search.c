@@ -217,6 +217,9 @@ list_unchecked(struct limbo_search *s)
 	if (!s->had_generation && !c->is_resumed && has_entries(c->store))
 		return (BK_OK);
 	status = own_ids_read(&s->own, c->tree, c->bookie_id);
+	for (size_t i = 1; i < s->own.n && status == BK_OK; i++)
+		status =
+		    generation_supersede(c->tree, s->own.ids[i], c->bookie_id);
 	if (status == BK_OK && s->had_generation) {
 		status = history_exists(c->tree, c->bookie_id);
 		s->is_restored = status == BK_ENONODE;

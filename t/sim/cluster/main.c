@@ -235,6 +235,17 @@ repeat_growth_seed(uint64_t seed, const char *name)
 }
 
 static void
+repeat_disks_seed(void)
+{
+	char text[200];
+
+	tap_case(
+	    "disks seed 1149437366: a disk from before a rename is not trusted");
+	(void)disks_run(1149437366, false, text);
+	is_str(text, "", "it satisfies all invariants");
+}
+
+static void
 repeat_hub_seeds(void)
 {
 	static const struct {
@@ -298,6 +309,7 @@ main(int argc, char **argv)
 		    "a writer closes a ledger that has gained copies");
 		repeat_growth_seed(3360,
 		    "a ledger is refilled although both of its dates are old");
+		repeat_disks_seed();
 		repeat_hub_seeds();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
