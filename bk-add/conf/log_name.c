@@ -1,12 +1,12 @@
 /* log_name.c - expands %h and %f in the name of a log. */
 #include "bk-add/conf/log_name.h"
 
-#include <limits.h>
+#include "bk-add/conf/host.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #define HASH_DIGITS 16
 /* The length of an altered value that keeps only one byte of the original. */
@@ -69,7 +69,7 @@ bool
 log_name_expand(const char *format, const char *file,
     char name[BK_NAME_MAX + 1])
 {
-	char host[HOST_NAME_MAX + 1] = "";
+	const char *host = host_name();
 	size_t len = 0, nvalues = 0, fixed = strlen(format), room;
 	/* With dots in both values, the border between them would be unclear. */
 	bool dotless = strstr(format, "%f") != NULL;
@@ -82,7 +82,6 @@ log_name_expand(const char *format, const char *file,
 	}
 	if (fixed + nvalues * VALUE_MIN > BK_NAME_MAX)
 		return (false);
-	(void)gethostname(host, sizeof(host) - 1);
 	room = BK_NAME_MAX - fixed;
 	for (const char *p = format; *p != '\0'; p++) {
 		if (*p != '%') {

@@ -2,6 +2,7 @@
 #include "bk-add/conf/options.h"
 
 #include "base/log.h"
+#include "bk-add/conf/host.h"
 #include "bk-add/conf/log_name.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
@@ -24,7 +25,7 @@ static struct {
 	struct bk_ingest_opts feed;
 	const char *window, *digest, *password_file, *keyring_file, *wait;
 	struct bk_opt_list matches, rotations, excluded;
-	const char *rotated, *match;
+	const char *rotated, *match, *host;
 	bool dry_run, fence, resume, follow, journal;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 	int64_t keep_size, keep_time, ready_fd;
@@ -43,6 +44,8 @@ static struct bk_opt table[] = {
 	.help = "with -F or --resume: store the systemd journal"},
     {0, "rotated", BK_OPT_LIST, BK_OPT_HIDDEN, &given.rotations, .arg = "GLOB",
 	.help = "also look for rotated files in this directory or glob"},
+    {0, "host", BK_OPT_TEXT, BK_OPT_BRIEF, &given.host, .arg = "NAME",
+	.help = "use NAME as the host name in %h and in positions", .added = 4},
     {0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME, &given.wait,
 	.arg = "TIME",
 	.help = "wait for the current writer and through outages"},
@@ -378,6 +381,9 @@ options_parse(struct options *o, int argc, char **argv)
 	memset(o, 0, sizeof(*o));
 	if (first == argc)
 		bk_usage("missing ledger id or log name");
+	if (given.host != NULL && !host_set_name(given.host))
+		bk_opt_invalid("host", given.host,
+		    "is not a host name; use up to 64 letters, digits, '.', '_' and '-'");
 	given.match = parse_pattern("match", &given.matches);
 	given.rotated = parse_pattern("rotated", &given.rotations);
 	parse_excluded(o);

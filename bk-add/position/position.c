@@ -11,6 +11,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "bk-add/conf/host.h"
 #include "client/core/lost.h"
 #include "client/name/shipper_state.h"
 
@@ -61,15 +62,14 @@ struct table {
 void
 position_key(const char *path, char key[POSITION_KEY_SIZE])
 {
-	char host[HOST_NAME_MAX + 1] = "", cwd[PATH_MAX] = "";
-	char text[sizeof(host) + 2 * PATH_MAX + 2];
+	char cwd[PATH_MAX] = "";
+	char text[HOST_NAME_MAX + 2 * PATH_MAX + 3];
 
-	(void)gethostname(host, sizeof(host) - 1);
 	while (strncmp(path, "./", 2) == 0 && path[2] != '/')
 		path += 2;
 	if (*path != '/' && getcwd(cwd, sizeof(cwd)) == NULL)
 		*cwd = '\0';
-	(void)snprintf(text, sizeof(text), "%s:%s%s%s", host, cwd,
+	(void)snprintf(text, sizeof(text), "%s:%s%s%s", host_name(), cwd,
 	    strlen(cwd) > 1 ? "/" : "", path);
 	(void)snprintf(key, POSITION_KEY_SIZE, BK_FILE_KEY_PREFIX "%016" PRIx64,
 	    mark_hash(bk_text_bytes(text), NULL));

@@ -1,0 +1,15 @@
+/* host.h - the name that identifies this machine in log names and stored positions. */
+#ifndef ADD_HOST_H
+#define ADD_HOST_H
+
+#include <stdbool.h>
+
+#define HOST_MAX 64
+
+/* Return the name that host_set_name() has set, or else the system's host name. */
+const char *host_name(void);
+/* Replace the system's host name. `name` must stay allocated. Return false if it is
+ * empty or too long, or has a character that host names do not have. */
+bool host_set_name(const char *name);
+
+#endif
