@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/conf/log_name.h"
+#include "bk-add/loss/loss.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -57,8 +58,10 @@ open_file(struct file *f)
 		f->shipper = shipper_new(set->all,
 		    set->pattern != NULL ? &set->group : NULL, f->path, f->log,
 		    on_shipper_changed, f);
-	if (f->shipper != NULL)
-		follow_observe(shipper_reader(f->shipper), on_refreshed, f);
+	if (f->shipper == NULL)
+		return;
+	follow_observe(shipper_reader(f->shipper), on_refreshed, f);
+	follow_count_lines(shipper_reader(f->shipper), &set->stored_lines);
 }
 
 /* The functions below find the first run of the pattern. */
@@ -179,7 +182,7 @@ on_missed(void *arg, char *path)
 	if (file_find(f.set, path) == NULL &&
 	    file_find_namesake(&f, is_any) == NULL &&
 	    !was_compressed(f.set, path))
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log: the file was deleted before "
 		    "it could be opened",
 		    path);

@@ -91,6 +91,7 @@ struct fileset {
 	struct known_logs logs; /* The names of all logs. */
 	uint64_t scan, numbers; /* The numbers of scans and files so far. */
 	uint64_t ignored; /* How many of those files turned out not to match. */
+	uint64_t stored_lines; /* The lines that all shippers have stored. */
 	bool started, stopping;
 	int status; /* The exit status of a failure that concerns no shipper. */
 };

@@ -80,6 +80,7 @@ run_realign(void *arg)
 static void
 continue_checks(struct follow *f)
 {
+	follow_note_growth(f);
 	source_schedule(&f->source);
 	if (f->source.suspect != NULL && f->realign == NULL &&
 	    f->runtime != NULL && f->exit == 0 &&
@@ -235,10 +236,18 @@ follow_stored(struct follow *f, size_t n)
 	f->ledger_id = last->ledger_id;
 	f->entry_id = last->id;
 	f->last_stored = bk_clock_now();
+	if (f->stored_lines != NULL)
+		*f->stored_lines += n;
 	if (bk_pending_pushed(pending) == end) {
 		f->notified = true;
 		(void)follow_wait_until(f, 0);
 	}
+}
+
+void
+follow_count_lines(struct follow *f, uint64_t *total)
+{
+	f->stored_lines = total;
 }
 
 bool

@@ -75,6 +75,15 @@ bool follow_is_parked(const struct follow *f);
 /* Continue the input and return true if the parked reader has new lines. */
 bool follow_unpark(struct follow *f);
 
+/* The input that is not known to be stored; see struct census. */
+struct backlog {
+	int64_t bytes, age;
+};
+
+struct backlog follow_backlog(const struct follow *f);
+/* Add each line that is stored from now on to *total. */
+void follow_count_lines(struct follow *f, uint64_t *total);
+
 /* A deleted file that occupies space because a reader keeps it open. */
 struct deleted_file {
 	struct follow *follow;

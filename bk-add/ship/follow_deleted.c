@@ -2,7 +2,7 @@
 #include "bk-add/ship/follow_impl.h"
 
 #include "base/clock.h"
-#include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -114,7 +114,7 @@ report_release(struct source *s, struct content *c, int64_t start)
 		(void)snprintf(lines, sizeof(lines), "%" PRId64 " lines, ",
 		    count_lines(s->framing, c, start));
 	s->incomplete = s->modified = true;
-	bk_log(BK_LOG_WARNING,
+	loss_warn(
 	    "%s: lines %s missing from the log: the file system is short of space, so "
 	    "the deleted file %s was released; unread: %s%" PRId64
 	    " bytes from byte %" PRId64,

@@ -22,6 +22,14 @@ struct reader {
 	struct sample stored; /* The last bytes that were stored. */
 };
 
+#define GROWTHS_MAX 8
+
+/* A record that a generation had reached the offset `end` at a monotonic time. */
+struct growth {
+	uint64_t generation;
+	int64_t end, time;
+};
+
 struct follow {
 	const struct options *o;
 	struct source source;
@@ -51,6 +59,9 @@ struct follow {
 	void *observer_arg;
 	/* The monotonic time at which a line was last stored. */
 	int64_t last_stored;
+	uint64_t *stored_lines;             /* See follow_count_lines(). */
+	struct growth growths[GROWTHS_MAX]; /* Oldest first. */
+	size_t ngrowths;
 	int exit;
 };
 
@@ -63,6 +74,11 @@ follow_wait_until(struct follow *f, int64_t due)
 	watch_schedule(f->source.watch, &f->source.watcher, due);
 	return (NOT_YET);
 }
+
+/* follow_backlog.c */
+
+/* Remember the present sizes of the files that have unstored lines. */
+void follow_note_growth(struct follow *f);
 
 /* follow_choose.c */
 

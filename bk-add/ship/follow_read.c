@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -144,7 +145,7 @@ end_compressed(struct follow *f, bool damaged)
 		return (follow_wait_until(f, g->changed + SOURCE_GRACE));
 	if (damaged) {
 		f->source.incomplete = true;
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log or damaged: the "
 		    "compressed data is corrupt or incomplete at or before byte "
 		    "%" PRId64 " of the content",

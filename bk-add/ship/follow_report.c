@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -33,7 +34,7 @@ static void
 report_undecodable(struct follow *f, struct generation *g)
 {
 	g->rest_reported = f->source.incomplete = true;
-	bk_log(BK_LOG_WARNING,
+	loss_warn(
 	    "%s: lines are missing from the log: the file cannot be decompressed; it is "
 	    "corrupt or incomplete, or needs too much memory",
 	    g->file->path);

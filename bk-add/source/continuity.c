@@ -18,6 +18,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <stdlib.h>
 #include <sys/inotify.h>
@@ -331,7 +332,7 @@ report_remnants(struct source *s)
 		    !names_is_crash_remnant(path_name(g->file->path)))
 			continue;
 		s->incomplete = true;
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log: svlogd may have "
 		    "deleted the files that followed %s",
 		    s->path, g->file->path);
@@ -347,7 +348,7 @@ report_later_gaps(const struct source *s, const struct change *change)
 
 		if (g->fresh && g->follows_gap && g->file != NULL &&
 		    s->generations[i - 1]->fresh)
-			bk_log(BK_LOG_WARNING,
+			loss_warn(
 			    "%s: lines may be missing from the log before %s too: %s",
 			    s->path, g->file->path, cause_of_doubt(change));
 	}
@@ -378,8 +379,7 @@ scan_check_continuity(struct scan *scan, bool skipped)
 		}
 		if (!source_note_loss(s))
 			return;
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: %s", s->path,
+		loss_warn("%s: lines may be missing from the log: %s", s->path,
 		    cause_of_doubt(&change));
 		report_later_gaps(s, &change);
 		return;
@@ -389,7 +389,7 @@ scan_check_continuity(struct scan *scan, bool skipped)
 	if (s->blocked == BK_FOREVER)
 		missing = MAX(missing, s->arrivals.written - change.found);
 	if (missing > 0 && source_note_loss(s))
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log: rotated files were "
 		    "deleted before they were read: %ld",
 		    s->path, missing);

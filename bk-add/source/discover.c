@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -372,7 +373,7 @@ skip(struct source *s, struct candidate *c, const char *loss)
 		    "if it is a rotated version, store it with bk-add",
 		    s->path, c->file->path);
 	else if (source_note_loss(s))
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines are missing from the log: the rotated file %s %s",
 		    s->path, c->file->path, loss);
 }
@@ -504,7 +505,7 @@ scan_check_forgotten(struct scan *scan)
 			continue;
 		s->skipped = info->mtime;
 		if (info->inode != s->forgotten && source_note_loss(s))
-			bk_log(BK_LOG_WARNING,
+			loss_warn(
 			    "%s: lines may be missing from the log: %s is still "
 			    "being written after more than %d rotations; make "
 			    "the application reopen its log file",

@@ -7,7 +7,7 @@
 #include "bk-add/source/source_impl.h"
 
 #include "base/clock.h"
-#include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -421,7 +421,7 @@ accept_shorter(struct scan *scan, const struct generation *g,
 		return (true);
 	s->horizon.pending = true;
 	if (source_note_loss(s))
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log: cannot resume at byte %" PRId64
 		    " of the input file, whose next lines are gone; continuing in %s",
 		    s->path, p->offset + (p->before_delim ? p->delim_len : 0),

@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -140,7 +141,7 @@ report_lost(struct scan *scan, const struct generation *g)
 	}
 	if (!source_note_loss(s))
 		return;
-	bk_log(BK_LOG_WARNING,
+	loss_warn(
 	    "%s: lines may be missing from the log or repeated: cannot resume "
 	    "at byte %" PRId64 " of the input file, which was edited, "
 	    "truncated, deleted or moved (see --rotated); storing its newer "
@@ -259,7 +260,7 @@ source_realigned(struct source *s, const struct alignment *a)
 		    "%" PRId64 ", after the lines that the log already has",
 		    c->path, a->offset);
 	if (a->is_doubtful && source_note_loss(s))
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log: %s may instead be a newer "
 		    "version with the same header",
 		    s->path, c->path);

@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -58,9 +59,8 @@ report_early_losses(struct source *s)
 {
 	for (; s->early_losses > 0; s->early_losses--) {
 		s->incomplete = true;
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: the file was "
-		    "truncated or deleted while the log was unavailable",
+		loss_warn("%s: lines may be missing from the log: the file was "
+			  "truncated or deleted while the log was unavailable",
 		    s->path);
 	}
 }
