@@ -218,7 +218,7 @@ has_space(const struct space *sp, const struct dir_state *p)
 }
 
 /* Return the size of a file, or 0 if it does not exist. */
-static double
+static uint64_t
 file_size(const char *dir, const char *name)
 {
 	char path[PATH_MAX];
@@ -226,25 +226,32 @@ file_size(const char *dir, const char *name)
 
 	if (disk_path(path, dir, name) == -1 || stat(path, &st) == -1)
 		return (0);
-	return ((double)st.st_size);
+	return ((uint64_t)st.st_size);
+}
+
+/* Return the size of an entry log that may still have its temporary name. */
+static uint64_t
+log_size(const char *dir, uint32_t number)
+{
+	char name[FILENAME_SIZE], temporary[FILENAME_SIZE];
+	uint64_t size;
+
+	filename_log(name, number);
+	filename_temporary(temporary, name);
+	/* Another thread renames the file, so the order matters. */
+	size = file_size(dir, temporary);
+	return (size > 0 ? size : file_size(dir, name));
 }
 
 /* Return the part of p->usage that the output of a compaction takes. */
 static double
 copy_usage(const struct space *sp, const struct dir_state *p)
 {
-	char name[FILENAME_SIZE], temporary[FILENAME_SIZE];
-	double size;
-
 	if (sp->copy_dir == NULL || sp->copy_dir->device != p->device ||
 	    p->avail == 0)
 		return (0);
-	filename_log(name, sp->copy_log);
-	filename_temporary(temporary, name);
-	/* Another thread renames the file, so the order matters. */
-	if ((size = file_size(sp->copy_dir->dir, temporary)) == 0)
-		size = file_size(sp->copy_dir->dir, name);
-	return (size / (double)p->avail * (1 - p->usage));
+	return ((double)log_size(sp->copy_dir->dir, sp->copy_log) /
+	    (double)p->avail * (1 - p->usage));
 }
 
 static void
@@ -434,6 +441,23 @@ space_set_copy(struct space *sp, const char *dir, uint32_t log)
 	sp->copy_log = log;
 }
 
+bool
+space_get_copy(const struct space *sp, uint32_t *log)
+{
+	*log = sp->copy_log;
+	return (sp->copy_dir != NULL);
+}
+
+uint64_t
+space_log_size(const struct space *sp, uint32_t log)
+{
+	uint64_t size = 0;
+
+	for (size_t i = 0; i < sp->ndata && size == 0; i++)
+		size = log_size(sp->dirs[i].dir, log);
+	return (size);
+}
+
 void
 space_freed(struct space *sp)
 {
@@ -535,7 +559,7 @@ segment_bytes(const char *dir)
 		if ((segment_is_name(e->d_name, &epoch) ||
 			segment_is_unfinished_name(e->d_name, &epoch)) &&
 		    fstatat(dirfd(d), e->d_name, &st, 0) == 0)
-			bytes += (uint64_t)st.st_size;
+			bytes += (uint64_t)st.st_blocks * DEV_BSIZE;
 	(void)closedir(d);
 	return (bytes);
 }

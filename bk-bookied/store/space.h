@@ -80,6 +80,10 @@ int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);
 /* Return how many bytes can be written before the data disks reach the fraction
  * `share` of the usage that makes them full. */
 uint64_t space_below(const struct space *sp, double share);
+/* Get the log that space_set_copy() has named, and return whether there is one. */
+bool space_get_copy(const struct space *sp, uint32_t *log);
+/* Return the present size of an entry log's file, even if it is still being written. */
+uint64_t space_log_size(const struct space *sp, uint32_t log);
 /* Return the size of the journal segments that share a file system with the data. */
 uint64_t space_shared_journal(const struct space *sp);
 /* Get the total and free bytes of the journal directory that has the most free

@@ -10,7 +10,8 @@ struct store;
  * Format these fields for the reply to an admin command, each after a space:
  *
  * - data_free: the free bytes of the data disks
- * - data_journal: the bytes that the journal takes on those disks
+ * - data_own: the bytes that the journal and the entry logs take on those disks at the
+ *   same moment, including the logs that are being written or freed
  * - boot: the id of the running kernel
  * - device0, device1, ...: the file system of each data directory within that kernel
  *

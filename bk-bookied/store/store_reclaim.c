@@ -44,10 +44,12 @@ remove_log(struct task *task, uint32_t number)
 	if (logs_remove(task->s->logs, number, &fd) == -1)
 		return (-1);
 	size = fd == -1 || task->is_space_tight ? 0 : disk_orphan_size(fd);
+	task->s->tasks->unfreed_bytes = size;
 	while (size > FREE_STEP && pause_now(&task->s->pause) == 0 &&
 	    disk_shrink(fd, size -= FREE_STEP))
-		continue;
+		task->s->tasks->unfreed_bytes = size;
 	disk_close(fd);
+	task->s->tasks->unfreed_bytes = 0;
 	return (0);
 }
 

@@ -3,15 +3,18 @@
  *
  * The environment variable SLOW_DISK names a prefix. Syncs are slow while the file
  * PREFIX.sync exists. Reads are slow while PREFIX.read exists, and always miss the
- * page cache.
+ * page cache. An entry log is not completed while PREFIX.flush exists.
+ *
+ * No data is really synced, so that the load on the machine's disk has no effect.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/syscall.h>
+#include <string.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -32,9 +35,18 @@ is_slow(const char *operation)
 int
 fdatasync(int fd)
 {
+	(void)fd;
 	if (is_slow("sync"))
 		(void)poll(NULL, 0, DELAY_MS);
-	return ((int)syscall(SYS_fdatasync, fd));
+	return (0);
+}
+
+int
+rename(const char *from, const char *to)
+{
+	while (strstr(from, ".log.new") != NULL && is_slow("flush"))
+		(void)poll(NULL, 0, DELAY_MS);
+	return (renameat(AT_FDCWD, from, AT_FDCWD, to));
 }
 
 ssize_t

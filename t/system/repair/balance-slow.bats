@@ -16,8 +16,9 @@ start_at() {
 	await_ready "$2"
 }
 
+# A file that a bookie is just deleting can change the plan by one ledger.
 has_third() {
-	[ "$(at centre bk-ledger list --bookie "$1" | wc -l)" -eq 8 ]
+	[[ $(at centre bk-ledger list --bookie "$1" | wc -l) == [789] ]]
 }
 
 @test "the moves to a slow bookie do not delay the others, and are made last" {
@@ -34,7 +35,7 @@ has_third() {
 	shape_link far 128
 	start run exec_at centre bk-ledger balance
 	wait_until 60 has_third new
-	grep 'bookie slow is slow' run.log
+	wait_until 60 grep 'bookie slow is slow' run.log
 	shape_link far 100000
 	await run
 	[ "$status" -eq 0 ]

@@ -39,9 +39,9 @@ add() {
 	done
 }
 
-# Starts b1 with 24 ledgers of 1 MiB, and an empty b2.
+# one_full_one_empty [OPTION...]: starts b1 with 24 ledgers of 1 MiB, and an empty b2.
 one_full_one_empty() {
-	start_bookie b1
+	start_bookie b1 "$@"
 	add 24 1M -E 1 -W 1 -A 1
 	start_bookie b2
 }
@@ -59,6 +59,23 @@ has_ledgers() {
 	[ "$(count_on "$1")" -ge "$2" ]
 }
 
+# A file that a bookie is just deleting looks like another program's. On such small disks,
+# that can change a plan by one ledger.
+b1_has_half() {
+	[[ $(count_on b1) == 1[123] ]]
+}
+
+b1_has_freed_space() {
+	[ "$(stored_on_b1)" -le $(($(count_on b1) + 2)) ]
+}
+
+# The report differs if a busy machine delays the survey of "status", so callers retry.
+status_matches() {
+	run bk-ledger status
+	# shellcheck disable=SC2053 # a pattern
+	[[ $output == $1 ]]
+}
+
 is_intact() {
 	bk-read --raw log | cmp - data
 	bk-ledger check --deep
@@ -69,31 +86,30 @@ moves_nothing() {
 	run -0 bk-ledger balance
 	[[ $output == *"nothing to move: "*"$1"* ]]
 	bk-ledger dump | grep ^ledger | cmp - before
-	run bk-ledger status
-	[[ $output != *balance* ]]
+	wait_until 60 status_matches '!(*balance*)'
 }
 
 # bats test_tags=slow
 @test "three empty bookies relieve three that are 77% full, and a second run moves nothing" {
 	start_bookies 3
-	while [ "$(used b1)" -lt 77 ]; do
-		add 1 1M -E 3 -W 3 -A 3
-	done
+	add 44 1M -E 3 -W 3 -A 3
 	for name in b4 b5 b6; do
 		start_bookie "$name"
 	done
-	run bk-ledger status
+	wait_until 60 status_matches '*would relieve*'
 	grep "^disk	ok	.*'bk-ledger balance' would relieve" <<<"$output"
-	before=$status
 
 	bk-ledger balance -n >plan
 	[ "$(count_on b4)" -eq 0 ]
 	bk-ledger balance -v 2>moved
-	[ "$(grep -c 'moved from bookie' moved)" -eq "$(wc -l <plan)" ]
-	within 10 b{1..6}
+	moves=$(grep -c 'moved from bookie' moved)
+	grep "moving $moves copies" moved
+	planned=$(wc -l <plan)
+	((moves >= planned - 1 && moves <= planned + 1))
+	wait_until 60 within 10 b{1..6}
 	is_intact
 	moves_nothing 'even enough'
-	[ "$status" -eq "$before" ]
+	grep '^disk	ok' <<<"$output"
 }
 
 # bats test_tags=quick
@@ -114,32 +130,45 @@ moves_nothing() {
 	[[ $output == *"$(id_of b2)"* && $output == *"$(id_of twin)"* ]]
 }
 
+# bats test_tags=store:local
+@test "an entry log that is being written is not taken for another program's file" {
+	SLOW_DISK=$dir/slow LD_PRELOAD=$build/t/preload/slow_disk.so start_bookies 2 --ballast 0
+	touch slow.flush
+	bk-ledger bookie --read-only "$(id_of b2)"
+	add 1 3M -E 1 -W 1 -A 1
+	wait_until 60 eval 'find "$disk/data" -name "*.log.new" -size +1500k | grep .'
+	# With 3 MiB of other files on b2, both disks are equally full.
+	head -c 3M /dev/zero >"$disk/../b2/other"
+	wait_until 60 eval 'bk-ledger balance -n 2>&1 | tee plan.log | grep " 5% to 5%"'
+}
+
 @test "a run shows its progress; after a kill, the next completes it and frees the space" {
 	one_full_one_empty
-	start first bk-ledger balance --rate 1M
-	wait_until 60 has_ledgers b2 3
+	start first bk-ledger balance --rate 512K
+	wait_until 60 has_ledgers b2 1
 	kill -USR1 "${pid[first]}"
-	wait_until 60 grep -q 'of 12 copies moved' first.log
+	wait_until 60 grep -q 'of 1[123] copies moved' first.log
 	stop first KILL
 	is_intact
 	bk-ledger balance
-	[ "$(count_on b1)" -eq 12 ]
-	[ "$(stored_on_b1)" -le 13 ]
+	b1_has_half
+	wait_until 60 b1_has_freed_space
 	is_intact
 	moves_nothing 'even enough'
 }
 
 @test "space that is not freed yet causes no further moves, and a later run frees it" {
-	one_full_one_empty
+	# By default, a bookie with little space collects the moved ledgers by itself.
+	one_full_one_empty --gc-interval 1h
 	bk-ledger compact --pause 1h --bookie "$(id_of b1)"
 	bk-ledger bookie --read-only "$(id_of b1)"
 	run -0 bk-ledger balance
 	[[ $output == *"while its compaction is paused"* ]]
-	[ "$(stored_on_b1)" -ge 20 ]
+	run -1 b1_has_freed_space
 	prints_nothing bk-ledger balance -qn
 	bk-ledger compact --pause 0 --bookie "$(id_of b1)"
 	moves_nothing 'even enough'
-	[ "$(stored_on_b1)" -le 13 ]
+	wait_until 60 b1_has_freed_space
 }
 
 @test "of two runs at once, one waits and then moves nothing" {
@@ -151,16 +180,17 @@ moves_nothing() {
 		await "$name"
 		[ "$status" -eq 0 ]
 	done
-	[ "$(cat first.log second.log | grep -c 'moving 12 copies')" -eq 1 ]
+	[ "$(cat first.log second.log | grep -c 'moving 1[123] copies')" -eq 1 ]
 	[ "$(cat first.log second.log | grep -c 'nothing to move')" -eq 1 ]
-	[ "$(count_on b1)" -eq 12 ]
+	b1_has_half
 }
 
 @test "a full bookie becomes writable, and ledgers can move back to it" {
 	one_full_one_empty
 	fill_disk
 	wait_until 60 eval "bk-ledger bookies | grep -q read-only"
-	run -1 bk-ledger status
+	wait_until 60 status_matches '*fix	bk-ledger balance*'
+	[ "$status" -eq 1 ]
 	grep -A 1 'read-only for lack of disk space' <<<"$output" | grep '^fix	bk-ledger balance'
 	bk-ledger balance
 	[ "$(count_on b1)" -eq 0 ]
@@ -171,8 +201,7 @@ moves_nothing() {
 	has_ledgers b1 11
 	bk-ledger compact
 	is_intact
-	run bk-ledger status
-	grep '^replicas	ok' <<<"$output"
+	wait_until 60 status_matches '*replicas	ok*'
 }
 
 @test "no ledger moves to a read-only bookie, or into the rack of its other copy" {
@@ -191,10 +220,10 @@ moves_nothing() {
 @test "ledgers that are deleted or lose a bookie during a run are skipped" {
 	one_full_one_empty
 	mapfile -t ids < <(bk-ledger balance -qn -o '%l\n')
-	start run bk-ledger balance --rate 1M
+	start run bk-ledger balance --rate 512K
 	wait_until 60 grep -q moving run.log
 	bk-ledger delete -y --force "${ids[1]}"
-	wait_until 60 has_ledgers b2 3
+	wait_until 60 has_ledgers b2 1
 	stop b2 KILL
 	await run
 	[ "$status" -eq 75 ]
@@ -284,7 +313,7 @@ moves_nothing() {
 @test "--rate limits all jobs together, and also a retirement beside the repair service" {
 	one_full_one_empty
 	SECONDS=0
-	bk-ledger balance --rate 2M
+	bk-ledger balance --rate 1800K
 	[ "$SECONDS" -ge 5 ]
 
 	start repair bk-ledger replicate --follow
@@ -293,7 +322,7 @@ moves_nothing() {
 	stop retire
 	wait_until 60 eval "! bk-ledger bookies | grep -q read-only"
 	SECONDS=0
-	bk-ledger bookie --retire --wait --rate 2M "$(id_of b1)"
+	bk-ledger bookie --retire --wait --rate 1800K "$(id_of b1)"
 	[ "$SECONDS" -ge 5 ]
 	[ "$(bk-ledger bookies | wc -l)" -eq 1 ]
 	is_intact
