@@ -119,11 +119,11 @@ is_quiet() {
 	prints_nothing bk-read empty
 }
 
-# bats test_tags=store:local
 has_expired() {
 	bk-ledger truncate -n --older 5s app 2>&1 | grep 'it has expired'
 }
 
+# bats test_tags=store:local
 @test "neither new copies nor a move postpone the expiry of a log" {
 	add_single app input
 	add_bookies b2 b3

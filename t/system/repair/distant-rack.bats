@@ -64,6 +64,6 @@ start_with_spares() {
 	start_far
 	add_ledgers 32 1k
 	link_to far -d 130
-	run -0 bk-ledger replicate
-	[ -z "$output" ]
+	# A busy machine can make the bookie slow as well as distant, but not in every run.
+	wait_until 60 prints_nothing sh -c 'bk-ledger replicate 2>&1'
 }

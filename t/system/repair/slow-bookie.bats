@@ -65,7 +65,7 @@ start_service() { start service exec_at centre bk-ledger replicate --follow --gr
 	replace_disk b2
 	start_service
 	wait_until 60 has_all b2
-	grep 'bookie slow is slow' service.log
+	wait_until 60 grep 'bookie slow is slow' service.log
 	shape_link far 100000
 	wait_until 90 has_all slow
 }

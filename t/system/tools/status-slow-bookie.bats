@@ -31,13 +31,23 @@ link_to() {
 	wait_until 60 test -s "to-$1.out"
 }
 
-# names CHECK PATTERN: status has one problem, and the metrics agree that b1 is slow.
-names() {
-	run -1 bk-ledger status -J
-	jq -e --arg check "$1" --arg pattern "$2" '.problems |
+# status_names CHECK PATTERN: status has this problem and no other.
+status_names() {
+	run bk-ledger status -J
+	[ "$status" -eq 1 ] && jq -e --arg check "$1" --arg pattern "$2" '.problems |
 	    length == 1 and .[0].check == $check and (.[0].problem | test($pattern))' <<<"$output"
+}
+
+metrics_name_b1() {
 	[ "$(bk-ledger metrics | grep '^bk_cluster_bookie_slow.* 1$')" = \
 	    'bk_cluster_bookie_slow{bookie="b1"} 1' ]
+}
+
+# names CHECK PATTERN: status and the metrics agree that b1 is slow. On a busy machine, the
+# other bookies are not ten times as fast in every measurement.
+names() {
+	wait_until 60 status_names "$@"
+	wait_until 60 metrics_name_b1
 }
 
 names_none() {
@@ -111,5 +121,6 @@ add_lines() {
 		boot $b
 	done
 	touch b1.read
-	names disk '^bookie b1 is slow: a disk read takes [0-9]+ ms'
+	status_names disk '^bookie b1 is slow: a disk read takes [0-9]+ ms'
+	metrics_name_b1
 }

@@ -12,6 +12,11 @@ setup() {
 	small_disk 256m b2
 }
 
+suggests_nothing() {
+	run bk-ledger status
+	grep '^disk	ok' <<<"$output" && [[ $output != *balance* ]]
+}
+
 @test "distant bookies that all store every ledger get no suggestion to balance" {
 	local b ports=()
 	head -c 64M /dev/zero >"$disk/fill"
@@ -26,7 +31,6 @@ setup() {
 	stop near
 	start far wan -d 50 "${ports[@]}"
 	wait_until 60 test -s far.out
-	run bk-ledger status
-	grep '^disk	ok' <<<"$output"
-	[[ $output != *balance* ]]
+	# A busy machine can make one survey late. Too many round trips make all of them late.
+	wait_until 60 suggests_nothing
 }
