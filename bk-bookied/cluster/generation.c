@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-bookied/cluster/own_ids.h"
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree.h"
 
@@ -163,6 +164,34 @@ generation_supersede(const struct bk_tree *tree, const char *old_id,
 	return (old.number > kept.number ?
 		generation_rename(tree, old_id, former) :
 		generation_remove(tree, old_id));
+}
+
+/* Return BK_EEXIST if an id from which the bookie was renamed still has its record. */
+static enum bk_status
+check_former_ids(const struct bk_tree *tree, const char *bookie_id)
+{
+	struct generation old = {0};
+	struct own_ids own;
+	enum bk_status status =
+	    check(bookie_id, own_ids_read_vacant(&own, tree, bookie_id));
+
+	for (size_t i = 1; i < own.n && status == BK_OK && !old.exists; i++)
+		status = generation_read(tree, own.ids[i], &old);
+	own_ids_fini(&own);
+	return (old.exists ? BK_EEXIST : status);
+}
+
+enum bk_status
+generation_read_own(const struct bk_tree *tree, const char *bookie_id,
+    struct generation *g)
+{
+	enum bk_status status = generation_read(tree, bookie_id, g);
+
+	if (status != BK_OK || g->number == 0 ||
+	    (status = check_former_ids(tree, bookie_id)) != BK_EEXIST)
+		return (status);
+	status = generation_set_aside(tree, bookie_id);
+	return (status == BK_OK ? generation_read(tree, bookie_id, g) : status);
 }
 
 enum bk_status

@@ -1,6 +1,7 @@
 /* own_ids.c - follows the records of renamed bookies back from the present id. */
 #include "bk-bookied/cluster/own_ids.h"
 
+#include "meta/bookie/registry.h"
 #include "meta/bookie/renamed.h"
 
 #include <stdlib.h>
@@ -14,9 +15,22 @@ is_own(const struct own_ids *own, struct bk_bytes id)
 	return (false);
 }
 
+static enum bk_status
+add_id(struct own_ids *own, const struct bk_tree *tree, const char *id,
+    bool only_vacant)
+{
+	enum bk_status status =
+	    only_vacant ? bk_cookie_read(tree, id, NULL) : BK_ENONODE;
+
+	if (status != BK_ENONODE)
+		return (status);
+	own->ids[own->n++] = id;
+	return (BK_OK);
+}
+
 /* Add each id that was renamed to one of the ids found so far. */
 static enum bk_status
-add_former(struct own_ids *own, const struct bk_tree *tree)
+add_former(struct own_ids *own, const struct bk_tree *tree, bool only_vacant)
 {
 	enum bk_status status = BK_OK;
 	struct bk_node new;
@@ -28,7 +42,7 @@ add_former(struct own_ids *own, const struct bk_tree *tree)
 			continue;
 		status = bk_renamed_read(tree, old, &new);
 		if (status == BK_OK && is_own(own, new.data))
-			own->ids[own->n++] = old;
+			status = add_id(own, tree, old, only_vacant);
 		else if (status == BK_ENONODE)
 			status = BK_OK;
 		bk_node_fini(&new);
@@ -36,9 +50,9 @@ add_former(struct own_ids *own, const struct bk_tree *tree)
 	return (status);
 }
 
-enum bk_status
-own_ids_read(struct own_ids *own, const struct bk_tree *tree,
-    const char *bookie_id)
+static enum bk_status
+read_ids(struct own_ids *own, const struct bk_tree *tree, const char *bookie_id,
+    bool only_vacant)
 {
 	enum bk_status status = bk_node_sync(tree->meta, tree->root);
 
@@ -54,9 +68,23 @@ own_ids_read(struct own_ids *own, const struct bk_tree *tree,
 	status = BK_OK;
 	for (size_t known = 0; known < own->n && status == BK_OK;) {
 		known = own->n;
-		status = add_former(own, tree);
+		status = add_former(own, tree, only_vacant);
 	}
 	return (status);
+}
+
+enum bk_status
+own_ids_read(struct own_ids *own, const struct bk_tree *tree,
+    const char *bookie_id)
+{
+	return (read_ids(own, tree, bookie_id, false));
+}
+
+enum bk_status
+own_ids_read_vacant(struct own_ids *own, const struct bk_tree *tree,
+    const char *bookie_id)
+{
+	return (read_ids(own, tree, bookie_id, true));
 }
 
 void

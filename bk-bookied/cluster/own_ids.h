@@ -20,6 +20,10 @@ struct own_ids {
  * own_ids_fini() even after a failure. */
 enum bk_status own_ids_read(struct own_ids *own, const struct bk_tree *tree,
     const char *bookie_id);
+/* Like own_ids_read(), but stop at a former id that has a cookie, because another bookie
+ * may have taken that id since. */
+enum bk_status own_ids_read_vacant(struct own_ids *own,
+    const struct bk_tree *tree, const char *bookie_id);
 void own_ids_fini(struct own_ids *own);
 /* Return whether a ledger has one of the ids in an ensemble. The result is also
  * true if the ledger's metadata is corrupt. */

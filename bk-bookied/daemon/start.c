@@ -407,7 +407,7 @@ settle_damage(struct bookie *b)
 static int
 read_generation(struct bookie *b)
 {
-	return (exit_status(generation_read(membership_tree(b->membership),
+	return (exit_status(generation_read_own(membership_tree(b->membership),
 	    b->identity.id, &b->generation)));
 }
 

@@ -221,6 +221,29 @@ load_dump(struct disks *d)
 	complete(d, run_mark_restored);
 }
 
+/* Create what an earlier bookie with the victim's new id has left behind. An older disk of
+ * the victim serves as that bookie's disk. */
+static void
+add_earlier_bookie(struct disks *d)
+{
+	struct life *l = d->life;
+	bool has_disk = d->plot == PLOT_EARLIER_DISK && d->round == 0;
+	char path[64];
+
+	life_trace(l, "an earlier bookie had the id %s", d->victim->name);
+	(void)snprintf(path, sizeof(path), "/ledgers-bk/generations/%s",
+	    d->victim->name);
+	/* Its clock may have been far ahead. */
+	mem_put(l->store, path,
+	    has_disk || sim_chance(l->sim, 500) ? "2" : "9000000000000");
+	if (!has_disk)
+		return;
+	(void)snprintf(path, sizeof(path), "/ledgers-bk/history/%s",
+	    d->victim->name);
+	mem_put(l->store, path, "");
+	sim_identity_label_disk(d->victim);
+}
+
 /* The command may be killed once it has moved the cookie. */
 static void
 rename_victim(struct disks *d)
@@ -231,6 +254,8 @@ rename_victim(struct disks *d)
 	memcpy(d->old_id, d->victim->name, sizeof(d->old_id));
 	d->victim->name[strlen(d->victim->name)] = 'r';
 	life_trace(l, "%s is renamed to %s", d->old_id, d->victim->name);
+	if (d->reuses_ids)
+		add_earlier_bookie(d);
 	(void)snprintf(cookie, sizeof(cookie), "/ledgers/cookies/%s",
 	    d->old_id);
 	if (sim_chance(l->sim, 500)) {

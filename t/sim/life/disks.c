@@ -162,7 +162,8 @@ cause_outage(struct disks *d)
 	struct life *l = d->life;
 
 	write_entries(d, sim_chance(l->sim, 300));
-	if (d->backup == NULL || sim_chance(l->sim, 300))
+	if (d->backup == NULL ||
+	    (d->plot != PLOT_OLD_DISK_RETURNS && sim_chance(l->sim, 300)))
 		disks_back_up(d);
 	switch_off(d->laggard);
 	write_entries(d, false);
@@ -222,7 +223,7 @@ heal(struct disks *d)
 }
 
 static void
-play_round(struct disks *d)
+choose_fates(struct disks *d)
 {
 	struct life *l = d->life;
 
@@ -230,6 +231,21 @@ play_round(struct disks *d)
 	    DISK_EMPTY :
 	    (enum disk_fate)sim_random(l->sim, DISK_FATES);
 	d->records = (enum record_fate)sim_random(l->sim, RECORD_FATES);
+	if (d->plot == PLOT_OLD_DISK_RETURNS) {
+		d->disk = d->round == 0 ? DISK_EMPTY : DISK_OLDER;
+		d->records = d->round == 0 ? RECORDS_RENAMED : RECORDS_KEPT;
+	} else if (d->plot == PLOT_EARLIER_DISK && d->round == 0) {
+		d->disk = DISK_OLDER;
+		d->records = RECORDS_RENAMED;
+	}
+}
+
+static void
+play_round(struct disks *d)
+{
+	struct life *l = d->life;
+
+	choose_fates(d);
 	life_trace(l, "a round begins: disk %d, records %d", d->disk,
 	    d->records);
 	cause_outage(d);
@@ -326,11 +342,15 @@ set_up(struct disks *d)
 uint64_t
 disks_run(uint64_t seed, bool verbose, char fault[200])
 {
-	struct disks d = {.life = life_new(seed, verbose, fault)};
+	struct disks d = {.life = life_new(seed, verbose, fault),
+	    .plot = (int)(seed % 10),
+	    .reuses_ids = seed % 2 == 1};
+	int rounds;
 
 	set_up(&d);
-	for (int n = 1 + sim_chance(d.life->sim, 500);
-	     n > 0 && fault[0] == '\0'; n--)
+	rounds = 1 +
+	    (d.plot == PLOT_OLD_DISK_RETURNS || sim_chance(d.life->sim, 500));
+	for (; d.round < rounds && fault[0] == '\0'; d.round++)
 		play_round(&d);
 	life_stop(d.life);
 	if (d.backup != NULL)

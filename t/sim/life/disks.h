@@ -42,6 +42,16 @@ enum record_fate {
 	RECORD_FATES
 };
 
+/* Sequences of procedures that are too rare to be left to chance. The last digit of the
+ * seed selects one. */
+enum disks_plot {
+	/* The victim is renamed to the id of an earlier bookie, and starts on an empty
+	 * disk. Its old disk returns in the second round. */
+	PLOT_OLD_DISK_RETURNS = 3,
+	/* After such a rename, the victim starts on the earlier bookie's disk. */
+	PLOT_EARLIER_DISK = 7,
+};
+
 struct disks {
 	struct life *life;
 	struct sim_identity identities[DISKS_BOOKIES];
@@ -49,6 +59,8 @@ struct disks {
 	struct log *log;
 	struct program *command, *repairer;
 
+	int plot, round;
+	bool reuses_ids; /* Each new id has the records of an earlier bookie. */
 	enum disk_fate disk;
 	enum record_fate records;
 	struct image

@@ -40,6 +40,19 @@ open_cookie(const struct machine *m, const char *dir, bool create)
 	return (image_open(m->disk, path, create, create));
 }
 
+void
+sim_identity_label_disk(struct machine *m)
+{
+	for (int i = 0; i < SIM_IDENTITY_DIRS; i++) {
+		struct file *f = open_cookie(m, sim_identity_dirs[i], true);
+
+		(void)image_write(m->disk, f, m->name, ID_SIZE, 0);
+		image_sync(f, UINT64_MAX);
+		image_close(m->disk, f);
+		image_sync_dir(m->disk, sim_identity_dirs[i], UINT64_MAX);
+	}
+}
+
 /* Write the cookie to every directory, and then to the metadata store. */
 static bool
 write_cookies(const struct sim_identity *id)
@@ -52,14 +65,8 @@ write_cookies(const struct sim_identity *id)
 	struct bk_buf text = {0};
 	enum bk_status status = BK_ENOMEM;
 
-	for (int i = 0; i < SIM_IDENTITY_DIRS && !node_current()->dead; i++) {
-		struct file *f = open_cookie(m, sim_identity_dirs[i], true);
-
-		(void)image_write(m->disk, f, m->name, ID_SIZE, 0);
-		image_sync(f, UINT64_MAX);
-		image_close(m->disk, f);
-		image_sync_dir(m->disk, sim_identity_dirs[i], UINT64_MAX);
-	}
+	if (!node_current()->dead)
+		sim_identity_label_disk(m);
 	if (bk_cookie_encode(&cookie, &text) == 0)
 		status =
 		    bk_cookie_create(id->tree, m->name, bk_buf_content(&text));
@@ -135,7 +142,8 @@ sim_identity_check(struct sim_identity *id, const struct bk_tree *tree,
 	config->journal_dirs = &sim_identity_dirs[SIM_IDENTITY_DIRS - 1];
 	config->accept_damage = id->accepts_damage;
 	if (!check_cookies(id, &config->lost_dir) ||
-	    generation_read(tree, id->machine->name, &id->generation) != BK_OK)
+	    generation_read_own(tree, id->machine->name, &id->generation) !=
+		BK_OK)
 		return (false);
 	id->has_lost_cookie = config->lost_dir != NULL;
 	config->generation = id->generation.number;

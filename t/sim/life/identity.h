@@ -34,6 +34,8 @@ struct sim_identity {
 
 /* Attach the identity to a machine with an empty disk. */
 void sim_identity_init(struct sim_identity *id, struct machine *m);
+/* Write a cookie with the machine's name to each of its directories. */
+void sim_identity_label_disk(struct machine *m);
 
 /* Check the cookies and complete `config`. Return false if the bookie must exit. */
 bool sim_identity_check(struct sim_identity *id, const struct bk_tree *tree,

@@ -230,6 +230,55 @@ crash_writer() {
 	start_bookie other --id other --ballast 0
 }
 
+# Renames a bookie that has an open ledger to b1, the id of an earlier bookie. The folders
+# "earlier" and "old" have the directories of the two.
+rename_to_used_id() {
+	launch
+	stop b1
+	mv b1 earlier
+	bk-ledger bookie --cookie delete -y b1
+	start_bookie b1 --id old --ballast 0
+	ledger=$(bk-ledger create -E 1 -W 1 -A 1)
+	stop b1
+	mv b1 old
+	mkdir b1
+	bk-ledger bookie --rename b1 old
+}
+
+# bats test_tags=store:local
+@test "after a rename to a used id and a start on a new disk, the old disk is refused" {
+	rename_to_used_id
+	stays_in_limbo --accept-damage
+	stop b1
+	restore old
+	is_refused 74
+}
+
+# bats test_tags=store:local
+@test "after a rename to a used id, the disk of that id's earlier bookie is in limbo" {
+	rename_to_used_id
+	restore earlier
+	stays_in_limbo
+}
+
+# bats test_tags=store:local
+@test "a renamed bookie is intact, even after another one was renamed to its old id" {
+	rename_to_used_id
+	restore old
+	launch
+	stop b1
+	start_bookie other --id other --ballast 0
+	stop other
+	bk-ledger bookie --rename old other
+	for _ in 1 2; do
+		launch
+		reads_as 402 "$ledger" 0
+		stop b1
+		start_bookie other --id old --ballast 0
+		stop other
+	done
+}
+
 # bats test_tags=store:local
 @test "a ledger with corrupt metadata is in limbo, but does not keep others there" {
 	store_entry
@@ -252,7 +301,8 @@ crash_writer() {
 
 	port[b1]=$(free_port)
 	rm -r b1
-	launch --id new
+	# On a busy machine, a short session timeout would cause warnings.
+	start_bookie b1 --id new --ballast 0
 	echo line | bk-add -E 1 -W 1 -A 1 log
 	[ "$(bk-read log)" = line ]
 	wait_until 60 has_generation new
