@@ -67,7 +67,7 @@ int64_t bookie_gc_interval(const struct options *o);
 /* The HTTP health checks that mimic Apache's bookie, defined in probes.c. */
 extern const struct bk_web_probe bookie_probes[BK_WEB_PROBES];
 
-/* The callbacks in bookie.c that start.c passes to the components. */
+/* The callbacks in bookie.c that the startup passes to the components. */
 extern const struct store_events bookie_store_events;
 extern const struct admin_socket_events bookie_admin_events;
 extern const struct bk_web_pages bookie_pages;
