@@ -91,9 +91,10 @@ bool ledger_repair_may_drop(void *arg, int position);
 /* Remove the targets that the copy has dropped, and return whether any is left. */
 bool ledger_repair_remove_dropped(struct ledger_repair *r);
 /* Choose a spare that is not in `taken`, and prefer one that responds promptly. The call
- * blocks, and the caller frees the id. Return NULL if there is none. */
-char *ledger_repair_draw_spare(struct ledger_repair *r, int position,
-    const char *const *taken, size_t n);
+ * blocks, and the caller frees the id. Return NULL if there is none. Otherwise *has_other
+ * says whether another spare would serve as well. */
+char *ledger_repair_draw_spare(const struct ledger_repair *r,
+    const char *const *taken, size_t n, bool *has_other);
 /* Return whether all of these bookies are in options.check.avoid. */
 bool ledger_repair_lists_only_avoided(const struct ledger_repair *r,
     char *const *ids, size_t n);

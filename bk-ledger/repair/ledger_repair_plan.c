@@ -214,10 +214,10 @@ find_spare(struct ledger_repair *r, int position)
 	const char *taken[2 * BK_ENSEMBLE_MAX];
 	size_t n = list_taken(r, taken), nfull = 0;
 	char *full[BK_ENSEMBLE_MAX], *spare;
-	bool is_postponed = false;
+	bool is_postponed = false, has_other = false;
 
-	while (
-	    (spare = ledger_repair_draw_spare(r, position, taken, n)) != NULL) {
+	while ((spare = ledger_repair_draw_spare(r, taken, n, &has_other)) !=
+	    NULL) {
 		is_postponed = ledger_repair_postpones(r) &&
 		    delays_lags(r->options.check.delays, spare, BK_UPLOAD);
 		if (is_postponed ||
@@ -230,6 +230,7 @@ find_spare(struct ledger_repair *r, int position)
 	free(spare);
 	for (size_t i = 0; i < nfull; i++)
 		free(full[i]);
+	r->has_other_spare |= (uint64_t)has_other << position;
 	r->has_postponed |= is_postponed;
 	if (r->targets[position] != NULL || is_postponed)
 		return (!is_postponed);

@@ -138,34 +138,6 @@ list_excluded(const struct raise *k, size_t fragment_index,
 	return (n);
 }
 
-/* Probe a bookie that is not known to lag, and return whether that shows it to lag. */
-static bool
-turns_out_to_lag(struct delays *delays, const char *id)
-{
-	return (!delays_lags(delays, id, BK_UPLOAD) &&
-	    !delays_responds(delays, id) && delays_lags(delays, id, BK_UPLOAD));
-}
-
-/* Return a copy of the id of a writable bookie, or NULL. A bookie that is slow, or does
- * not respond now, is chosen last. */
-static char *
-draw(const struct ledger_repair *r, const char *const *excluded, size_t n)
-{
-	struct delays *delays = r->options.check.delays;
-	const char *chosen;
-	char *id = NULL;
-
-	do {
-		free(id);
-		delays_avoid_lagging(delays);
-		if (bk_placement_choose(r->c, excluded, n, 1, false, &chosen) ==
-		    0)
-			return (NULL);
-		id = strdup(chosen);
-	} while (id != NULL && turns_out_to_lag(delays, id));
-	return (id);
-}
-
 /* Store in *slot a further bookie for the fragment that has space for `bytes`. That is -1
  * if the fragment has no entries. */
 static enum bk_status
@@ -177,8 +149,11 @@ choose_bookie(const struct raise *k, size_t fragment_index, int64_t bytes,
 	size_t n = list_excluded(k, fragment_index, excluded), nfull = 0;
 	enum bk_status status = BK_ENOTENOUGH;
 	char *full[BK_ENSEMBLE_MAX], *id;
+	bool has_other;
 
-	while (n <= BK_ENSEMBLE_MAX && (id = draw(r, excluded, n)) != NULL) {
+	while (n <= BK_ENSEMBLE_MAX &&
+	    (id = ledger_repair_draw_spare(r, excluded, n, &has_other)) !=
+		NULL) {
 		if (bytes < 0 || repair_space_reserve(r->c, id, bytes, slot)) {
 			*slot = id;
 			status = BK_OK;

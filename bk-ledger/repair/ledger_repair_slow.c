@@ -68,11 +68,10 @@ ledger_repair_remove_dropped(struct ledger_repair *r)
 }
 
 char *
-ledger_repair_draw_spare(struct ledger_repair *r, int position,
-    const char *const *taken, size_t n)
+ledger_repair_draw_spare(const struct ledger_repair *r,
+    const char *const *taken, size_t n, bool *has_other)
 {
 	struct delays *delays = r->options.check.delays;
-	uint64_t bit = UINT64_C(1) << position;
 	const char *spares[2];
 
 	for (int draws = 1;; draws++) {
@@ -85,11 +84,10 @@ ledger_repair_draw_spare(struct ledger_repair *r, int position,
 		    bk_placement_choose(r->c, taken, n, 1, true, spares);
 		if (found == 0 || (id = strdup(spares[0])) == NULL)
 			return (NULL);
-		r->has_other_spare &= ~bit;
-		if (found == 1 || delays_lags(delays, spares[1], BK_UPLOAD))
-			return (id);
-		r->has_other_spare |= bit;
-		if (draws == SPARE_DRAWS || delays_responds(delays, id))
+		*has_other =
+		    found > 1 && !delays_lags(delays, spares[1], BK_UPLOAD);
+		if (!*has_other || draws == SPARE_DRAWS ||
+		    delays_responds(delays, id))
 			return (id);
 		free(id);
 	}

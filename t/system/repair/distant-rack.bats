@@ -59,6 +59,16 @@ start_with_spares() {
 	[ "$(count_on far)" -eq 6 ]
 }
 
+@test "--copies uses a slow bookie if all copies would otherwise be in one rack" {
+	start_in home b1
+	start_in home b2
+	add_ledgers 6 1M
+	start_in home near
+	start_far -d 10 -r 400000
+	bk-ledger replicate -j 2 --copies 3
+	[ "$(count_on far)" -eq 6 ]
+}
+
 @test "replicate checks a bookie that is merely distant like any other" {
 	start_in home b1
 	start_far
