@@ -206,6 +206,8 @@ crash_writer() {
 	start_bookie b2
 	bk-read --recover log | cmp - <(seq 500)
 	run -1 grep limbo b1.log b2.log b3.log
+	bk-ledger replicate
+	bk-read --bookie "127.0.0.1:${port[b1]}" log | cmp - <(seq 500)
 }
 
 # bats test_tags=store:local
