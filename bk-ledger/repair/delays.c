@@ -298,6 +298,8 @@ delays_responds(struct delays *d, const char *id)
 	return (responded);
 }
 
+/* A bookie whose probe is still under way counts only as slow. A short pause must not
+ * cost a ledger its second rack. */
 void
 delays_avoid_lagging(const struct delays *d)
 {
@@ -307,5 +309,5 @@ delays_avoid_lagging(const struct delays *d)
 		return;
 	LIST_FOREACH(b, &d->bookies, link)
 		if (delays_lags(d, b->id, BK_UPLOAD))
-			bk_placement_mark_slow(d->c, b->id, b->prober != NULL);
+			bk_placement_mark_slow(d->c, b->id, b->is_silent);
 }

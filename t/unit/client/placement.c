@@ -1,5 +1,6 @@
 /* placement.c - tests the choice of bookies, with and without racks. */
 #include "client/core/placement.h"
+#include "bk-ledger/repair/delays.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_cluster.h"
 
@@ -102,6 +103,25 @@ test_slow_spares(struct bk_client *client)
 	bk_placement_mark_healthy(client, "b3:3181");
 	bk_placement_mark_healthy(client, "b5:3181");
 	nracks = 0;
+}
+
+static void
+test_paused_spare(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 4);
+	struct bk_client *client = &sim_process_new(c, 3)->client;
+	struct delays *delays = delays_new(client, NULL);
+
+	tap_case("a spare that has only paused still provides the second rack");
+	client->candidates.rack = rack;
+	nracks = 2;
+	bk_placement_mark_failed(client, "b1:3181");
+	delays_note_silence(delays, "b3:3181");
+	delays_avoid_lagging(delays);
+	is_int(count_odd_spares(client, "b1:3181", 1), TURNS,
+	    "it is chosen while its probe is under way");
+	delays_free(delays);
+	sim_cluster_free(c);
 }
 
 #define MIB INT64_C(1048576)
@@ -243,5 +263,6 @@ main(void)
 	is_int((int64_t)bk_placement_choose(client, NULL, 0, 4, false, out), 4,
 	    "a recently failed bookie is chosen if all are needed");
 	sim_cluster_free(c);
+	test_paused_spare();
 	return (tap_done());
 }
