@@ -9,14 +9,53 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-static const enum bk_watch_kind kinds[] = {BK_WATCH_NODE, BK_WATCH_LIST};
-#define NKINDS (sizeof(kinds) / sizeof(kinds[0]))
-
 struct bk_watch_path {
 	UT_hash_handle hh;
 	struct bk_watch_list list;
 	char path[];
 };
+
+/* Order the watches by callback, and then by address. If `a` is set on no path, it
+ * is a search key, and matches any watch with its callback. */
+static int
+compare_callbacks(const struct bk_watch_entry *a,
+    const struct bk_watch_entry *b)
+{
+	uintptr_t x = (uintptr_t)a->watch.arg, y = (uintptr_t)b->watch.arg;
+
+	if (x == y) {
+		x = (uintptr_t)a->watch.fn;
+		y = (uintptr_t)b->watch.fn;
+	}
+	if (x == y && a->set_on != NULL) {
+		x = (uintptr_t)a;
+		y = (uintptr_t)b;
+	}
+	return ((x > y) - (x < y));
+}
+
+RB_PROTOTYPE(bk_watch_callbacks, bk_watch_entry, by_callback, compare_callbacks)
+RB_GENERATE(bk_watch_callbacks, bk_watch_entry, by_callback, compare_callbacks)
+
+/* Return any watch with this callback, or NULL. */
+static struct bk_watch_entry *
+find_callback(struct bk_watches *t, bk_watch_cb *fn, void *arg)
+{
+	struct bk_watch_entry key = {.watch = {fn, arg}};
+
+	return (RB_FIND(bk_watch_callbacks, &t->callbacks, &key));
+}
+
+static void
+set_callback(struct bk_watches *t, struct bk_watch_entry *entry,
+    struct bk_watch watch)
+{
+	if (entry->watch.fn != NULL)
+		(void)RB_REMOVE(bk_watch_callbacks, &t->callbacks, entry);
+	entry->watch = watch;
+	if (watch.fn != NULL)
+		(void)RB_INSERT(bk_watch_callbacks, &t->callbacks, entry);
+}
 
 void
 bk_watches_init(struct bk_watches *t)
@@ -37,6 +76,7 @@ unlink_entry(struct bk_watches *t, struct bk_watch_path *p,
     struct bk_watch_entry *entry)
 {
 	TAILQ_REMOVE(&p->list, entry, next);
+	entry->set_on = NULL;
 	t->n--;
 	t->bytes -= strlen(entry->path);
 }
@@ -112,26 +152,6 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/*
- * If a disabled watch of this kind exists on the path, reuse its entry for the
- * new watch and return the entry. Otherwise return NULL.
- *
- * A disabled watch was canceled by its user, but the ZooKeeper server still
- * holds it. The server keeps one watch per path and kind, so reusing the entry
- * avoids counting that watch twice.
- */
-static struct bk_watch_entry *
-reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
-    const struct bk_watch *watch)
-{
-	struct bk_watch_entry *entry;
-
-	entry = find_entry(p, kind, &BK_NO_WATCH);
-	if (entry != NULL)
-		entry->watch = *watch;
-	return (entry);
-}
-
 int
 bk_watches_add(struct bk_watches *t, const char *path, enum bk_watch_kind kind,
     struct bk_watch watch, const struct bk_watch_seen *seen)
@@ -148,8 +168,10 @@ bk_watches_add(struct bk_watches *t, const char *path, enum bk_watch_kind kind,
 	if (p == NULL)
 		return (-1);
 	entry = find_entry(p, kind, &watch);
+	/* The ZooKeeper server still holds a disabled watch. It keeps one watch per
+	 * path and kind, so reusing the entry avoids counting that watch twice. */
 	if (entry == NULL)
-		entry = reuse_disabled(p, kind, &watch);
+		entry = find_entry(p, kind, &BK_NO_WATCH);
 	if (entry == NULL) {
 		entry = calloc(1, sizeof(*entry) + len + 1);
 		if (entry == NULL) {
@@ -158,65 +180,53 @@ bk_watches_add(struct bk_watches *t, const char *path, enum bk_watch_kind kind,
 			return (-1);
 		}
 		memcpy(entry->path, path, len + 1);
-		entry->watch = watch;
+		entry->set_on = p;
 		entry->kind = kind;
 		TAILQ_INSERT_TAIL(&p->list, entry, next);
 		t->n++;
 		t->bytes += len;
 	}
+	set_callback(t, entry, watch);
 	entry->seen = *seen;
 	return (0);
 }
 
 static void
-drop_fired(struct bk_watches *t, const struct bk_watch *watch)
+drop_entry(struct bk_watches *t, struct bk_watch_entry *entry)
 {
-	struct bk_watch_entry *entry, *next;
+	struct bk_watch_path *p = entry->set_on;
 
-	TAILQ_FOREACH_SAFE(entry, &t->fired, next, next) {
-		if (same_watch(&entry->watch, watch)) {
-			TAILQ_REMOVE(&t->fired, entry, next);
-			free(entry);
-		}
+	set_callback(t, entry, BK_NO_WATCH);
+	if (p == NULL) {
+		TAILQ_REMOVE(&t->fired, entry, next);
+	} else {
+		unlink_entry(t, p, entry);
+		if (TAILQ_EMPTY(&p->list))
+			drop_path(t, p);
 	}
+	free(entry);
 }
 
 void
 bk_watches_drop(struct bk_watches *t, bk_watch_cb *fn, void *arg)
 {
-	const struct bk_watch watch = {fn, arg};
-	struct bk_watch_path *p, *next_path;
 	struct bk_watch_entry *entry;
 
-	HASH_ITER(hh, t->paths, p, next_path) {
-		for (size_t i = 0; i < NKINDS; i++) {
-			entry = find_entry(p, kinds[i], &watch);
-			if (entry != NULL) {
-				unlink_entry(t, p, entry);
-				free(entry);
-			}
-		}
-		if (TAILQ_EMPTY(&p->list))
-			drop_path(t, p);
-	}
-	drop_fired(t, &watch);
+	while ((entry = find_callback(t, fn, arg)) != NULL)
+		drop_entry(t, entry);
 }
 
 void
 bk_watches_retire(struct bk_watches *t, bk_watch_cb *fn, void *arg)
 {
-	const struct bk_watch watch = {fn, arg};
-	struct bk_watch_path *p, *next_path;
 	struct bk_watch_entry *entry;
 
-	HASH_ITER(hh, t->paths, p, next_path) {
-		for (size_t i = 0; i < NKINDS; i++) {
-			entry = find_entry(p, kinds[i], &watch);
-			if (entry != NULL)
-				entry->watch = BK_NO_WATCH;
-		}
+	while ((entry = find_callback(t, fn, arg)) != NULL) {
+		if (entry->set_on != NULL)
+			set_callback(t, entry, BK_NO_WATCH);
+		else
+			drop_entry(t, entry);
 	}
-	drop_fired(t, &watch);
 }
 
 static bool
@@ -304,8 +314,10 @@ bk_watches_deliver(struct bk_watches *t)
 	if (entry == NULL)
 		return (false);
 	TAILQ_REMOVE(&t->fired, entry, next);
-	if (entry->watch.fn != NULL)
+	if (entry->watch.fn != NULL) {
+		(void)RB_REMOVE(bk_watch_callbacks, &t->callbacks, entry);
 		entry->watch.fn(entry->watch.arg, entry->event, entry->path);
+	}
 	free(entry);
 	return (true);
 }

@@ -12,6 +12,7 @@
 #include "meta/store/meta.h"
 
 #include <bsd/sys/queue.h>
+#include <bsd/sys/tree.h>
 
 enum bk_watch_kind { BK_WATCH_NODE, BK_WATCH_LIST };
 
@@ -25,8 +26,12 @@ struct bk_watch_seen {
 	uint64_t children;
 };
 
+struct bk_watch_path;
+
 struct bk_watch_entry {
 	TAILQ_ENTRY(bk_watch_entry) next;
+	RB_ENTRY(bk_watch_entry) by_callback;
+	struct bk_watch_path *set_on; /* NULL once the watch has fired. */
 	struct bk_watch watch;
 	enum bk_watch_kind kind;
 	/* The event that fired the watch, to be passed to its callback. */
@@ -36,12 +41,13 @@ struct bk_watch_entry {
 };
 TAILQ_HEAD(bk_watch_list, bk_watch_entry);
 
-struct bk_watch_path;
-
 struct bk_watches {
 	/* Hash table (uthash) of the watches, keyed by path. */
 	struct bk_watch_path *paths;
 	struct bk_watch_list fired;
+	/* The enabled watches, set or fired. Removing those of one callback
+	 * thus does not have to visit the others. */
+	RB_HEAD(bk_watch_callbacks, bk_watch_entry) callbacks;
 	size_t n;     /* Number of watches that are set and have not fired. */
 	size_t bytes; /* total path length of the watches that are set */
 };
