@@ -136,6 +136,8 @@ struct bk_env_ops {
 struct bk_env {
 	const struct bk_env_ops *ops;
 	struct bk_fiber *fibers; /* The fibers that have not ended. */
+	struct bk_fiber *spares; /* Ended fibers that can be used again. */
+	size_t nfibers, nspares;
 };
 
 static inline int64_t

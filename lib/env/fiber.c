@@ -6,19 +6,26 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
+
+/* A new stack costs five system calls and several page faults, which is more than
+ * most fibers spend on their work. Ended fibers are therefore kept for reuse, but
+ * only in proportion to the others, so that an idle env has none. */
+#define SPARES_PER_FIBER 4
+#define SPARES_MAX 128
 
 struct bk_fiber {
 	struct bk_env *env;
-	struct bk_fiber *next, **link; /* The list in env->fibers. */
+	struct bk_fiber *next, **link; /* In env->fibers or env->spares. */
 	struct bk_fiber **handle;      /* The owner's pointer, or NULL. */
-	bk_fiber_fn *fn;
+	bk_fiber_fn *fn;               /* NULL once the fiber has ended. */
 	void *arg;
 	struct bk_context context;
 	/* Where the fiber returns to when it waits. NULL unless it runs. */
 	struct bk_context *resumer;
 	struct bk_timer *timer; /* Resumes the fiber. */
 	int64_t deadline;       /* Set by bk_fiber_limit(). */
-	bool cancelled, ended;
+	bool cancelled;
 };
 
 /* The innermost running fiber, or NULL on the thread's own stack. */
@@ -53,17 +60,48 @@ deadline_after(struct bk_env *env, int64_t ns)
 	return (ns < limit - now ? now + ns : limit);
 }
 
-static void
-fiber_free(struct bk_fiber *f)
+static struct bk_fiber *
+take_spare(struct bk_env *env)
 {
-	assert(f->ended && f->resumer == NULL);
+	struct bk_fiber *f = env->spares;
+
+	env->spares = f->next;
+	env->nspares--;
+	return (f);
+}
+
+/* Let a spare leave fiber_main(), and free it. */
+static void
+spare_free(struct bk_fiber *f)
+{
+	struct bk_context here = {0};
+
+	assert(f->fn == NULL);
+	f->resumer = &here;
+	bk_context_switch(&here, &f->context);
+	f->resumer = NULL;
+	bk_env_timer_free(f->env, f->timer);
+	bk_context_fini(&f->context);
+	free(f);
+}
+
+static void
+make_spare(struct bk_fiber *f)
+{
+	struct bk_env *env = f->env;
+
+	assert(f->fn == NULL && f->resumer == NULL);
 	if (f->handle != NULL)
 		*f->handle = NULL;
 	if ((*f->link = f->next) != NULL)
 		f->next->link = f->link;
-	bk_env_timer_free(f->env, f->timer);
-	bk_context_fini(&f->context);
-	free(f);
+	env->nfibers--;
+	env->ops->timer_stop(f->timer);
+	f->next = env->spares;
+	env->spares = f;
+	env->nspares++;
+	while (env->nspares > MIN(SPARES_PER_FIBER * env->nfibers, SPARES_MAX))
+		spare_free(take_spare(env));
 }
 
 /* Run the fiber until it waits or ends. */
@@ -80,8 +118,8 @@ resume(void *arg)
 	bk_context_switch(&here, &f->context);
 	current = outer;
 	f->resumer = NULL;
-	if (f->ended)
-		fiber_free(f);
+	if (f->fn == NULL)
+		make_spare(f);
 }
 
 static void
@@ -89,20 +127,20 @@ fiber_main(void *arg)
 {
 	struct bk_fiber *f = arg;
 
-	assert(current == f && f->resumer != NULL);
-	f->fn(f->arg);
-	f->ended = true;
+	while (f->fn != NULL) {
+		assert(current == f && f->resumer != NULL);
+		f->fn(f->arg);
+		f->fn = NULL;
+		bk_context_switch(&f->context, f->resumer);
+	}
 	bk_context_exit(&f->context, f->resumer);
 }
 
-/* Return a fiber that has not started, or NULL if out of memory. */
 static struct bk_fiber *
-fiber_new(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
-    void *arg)
+spare_new(struct bk_env *env)
 {
 	struct bk_fiber *f = calloc(1, sizeof(*f));
 
-	assert(handle == NULL || *handle == NULL);
 	if (f == NULL)
 		return (NULL);
 	f->timer = env->ops->timer_new(env, resume, f);
@@ -113,6 +151,21 @@ fiber_new(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
 		return (NULL);
 	}
 	f->env = env;
+	return (f);
+}
+
+/* Return a fiber that has not started, or NULL if out of memory. */
+static struct bk_fiber *
+fiber_new(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
+    void *arg)
+{
+	struct bk_fiber *f =
+	    env->spares != NULL ? take_spare(env) : spare_new(env);
+
+	assert(handle == NULL || *handle == NULL);
+	if (f == NULL)
+		return (NULL);
+	f->cancelled = false;
 	f->fn = fn;
 	f->arg = arg;
 	f->deadline = BK_FOREVER;
@@ -122,6 +175,7 @@ fiber_new(struct bk_env *env, struct bk_fiber **handle, bk_fiber_fn *fn,
 		f->next->link = &f->next;
 	f->link = &env->fibers;
 	env->fibers = f;
+	env->nfibers++;
 	return (f);
 }
 

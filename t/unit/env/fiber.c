@@ -94,6 +94,31 @@ test_cancellation(void)
 }
 
 static void
+leave_limit(void *arg)
+{
+	(void)bk_fiber_limit(env, 0);
+	cancel_self(arg);
+}
+
+static void
+test_reuse(void)
+{
+	struct job lasting = {0}, first = {0}, second = {0};
+
+	tap_case("a reused fiber inherits neither a cancellation nor a limit");
+	(void)bk_fiber_run(env, &lasting.fiber, wait_twice, &lasting);
+	(void)bk_fiber_run(env, &first.fiber, leave_limit, &first);
+	is_int(env->nspares, 1, "the ended fiber is kept");
+	(void)bk_fiber_run(env, &second.fiber, wait_twice, &second);
+	is_int(env->nspares, 0, "it is used again");
+	bk_event_complete(&second.go, BK_OK);
+	is_int(second.steps, 1, "its wait succeeds");
+	bk_fiber_cancel(&second.fiber);
+	bk_fiber_cancel(&lasting.fiber);
+	is_int(env->nspares, 0, "an idle env keeps no stack");
+}
+
+static void
 test_limit(void)
 {
 	int64_t outer, inner;
@@ -278,6 +303,7 @@ main(int argc, char **argv)
 	env = bk_loop_env(loop);
 	test_events();
 	test_cancellation();
+	test_reuse();
 	test_limit();
 	test_each();
 	test_interruption();
