@@ -274,6 +274,7 @@ shipper_new(struct shipping *all, struct source_group *group, const char *path,
 	sh->o = *all->o;
 	sh->o.resume = path;
 	sh->o.target = sh->o.feed.target = name;
+	sh->o.feed.input.framing.frees_buffer = all->o->match != NULL;
 	sh->feeder.o = sh->feeder.waiting.o = &sh->o;
 	if ((sh->follow = follow_new(all->watch, group, &sh->o)) != NULL)
 		return (sh);

@@ -24,6 +24,7 @@ struct bk_splitter {
 	 * when an oversized entry is split. */
 	bool begun;
 	bool eof;
+	bool short_read; /* True if the last read left space unused. */
 	/* With BK_FRAME_WHOLE, true once the only entry has been returned. */
 	bool done;
 };
@@ -106,6 +107,7 @@ void
 bk_splitter_commit(struct bk_splitter *c, size_t len)
 {
 	bk_buf_commit(&c->buf, len);
+	c->short_read = len < READ_SIZE;
 }
 
 void
@@ -251,8 +253,8 @@ next_raw(struct bk_splitter *c, struct bk_split_entry *cut)
 	return (emit_entry(c, cut, 0, len, 0, true));
 }
 
-enum bk_status
-bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
+static enum bk_status
+next_entry(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	switch (c->spec.how) {
 	case BK_FRAME_DELIM:
@@ -265,6 +267,31 @@ bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
 		return (next_raw(c, cut));
 	}
 	return (BK_EINVAL);
+}
+
+/* Move the partial entry, if any, to a buffer that just fits. */
+static void
+shrink(struct bk_splitter *c)
+{
+	struct bk_buf small = {0};
+	size_t len = bk_buf_len(&c->buf);
+
+	c->short_read = false;
+	if (len > c->buf.cap / 4 ||
+	    bk_buf_put(&small, bk_buf_head(&c->buf), len) == -1)
+		return;
+	bk_buf_fini(&c->buf);
+	c->buf = small;
+}
+
+enum bk_status
+bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
+{
+	enum bk_status status = next_entry(c, cut);
+
+	if (status == BK_ENOENTRY && c->short_read && c->spec.frees_buffer)
+		shrink(c);
+	return (status);
 }
 
 size_t

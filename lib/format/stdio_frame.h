@@ -34,6 +34,9 @@ struct bk_framing_spec {
 	size_t max; /* Size limit of an entry. */
 	bool split; /* Split oversized entries instead of failing. */
 	bool skip_empty;
+	/* Free the splitter's read buffer whenever the input pauses. This is for a
+	 * program with many inputs. */
+	bool frees_buffer;
 };
 
 /* Parse a delimiter, which may contain the escapes \n \t \r \0 \\ \xNN. Returns
@@ -43,7 +46,8 @@ int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
 /* One entry from the input stream. */
 struct bk_split_entry {
 	/* The entry's bytes in the splitter's buffer. They are valid until the
-	 * next bk_splitter_reserve(). */
+	 * next bk_splitter_reserve() or, with `frees_buffer`, until
+	 * bk_splitter_next() returns BK_ENOENTRY. */
 	struct bk_bytes payload;
 	uint64_t number; /* Line or frame number of the entry, starting at 1. */
 	/* False if no delimiter follows this data in the input. That is the

@@ -254,8 +254,9 @@ void
 bk_ingest_pop_many(struct bk_ingest *f, size_t n)
 {
 	size_t step = f->root->out != NULL ? 1 : n;
+	uint64_t waiting = f->bytes_waiting;
 
-	for (; n > 0; n -= step) {
+	for (size_t i = 0; i < n; i += step) {
 		uint64_t bytes;
 
 		if (f->root->out != NULL)
@@ -267,10 +268,8 @@ bk_ingest_pop_many(struct bk_ingest *f, size_t n)
 		if (f->root != f)
 			f->root->nstored += step;
 	}
-	if (f->root->nchildren > 1) {
-		bk_pending_trim(f->pending);
-		bk_ingest_schedule_turns(f);
-	}
+	if (f->root->nchildren > 1)
+		bk_ingest_child_stored(f, n, waiting - f->bytes_waiting);
 }
 
 void
@@ -531,6 +530,7 @@ bk_ingest_free(struct bk_ingest *f)
 		bk_ingest_schedule_turns(f);
 	}
 	bk_timer_free(f->turns);
+	bk_timer_free(f->trim);
 	bk_progress_free(f->progress);
 	bk_async_stdout_free(f->out);
 	bk_input_free(f->input);
@@ -562,7 +562,9 @@ bk_ingest_start(struct bk_ingest *f, struct bk_loop *loop)
 		.prints = f->out != NULL});
 	f->next_slice = bk_timer_new(loop, bk_ingest_pump, f);
 	f->turns = bk_timer_new(loop, bk_ingest_give_turns, f);
-	if (f->signals == NULL || f->next_slice == NULL || f->turns == NULL)
+	f->trim = bk_timer_new(loop, bk_ingest_trim_heap, f);
+	if (f->signals == NULL || f->next_slice == NULL || f->turns == NULL ||
+	    f->trim == NULL)
 		return (-1);
 	return (bk_input_start(f->input, loop, bk_ingest_pump, f));
 }

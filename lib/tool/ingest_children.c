@@ -6,6 +6,7 @@
  */
 #include "tool/ingest_impl.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 
 /* No turn starts while the unacknowledged items take this much memory. */
@@ -13,6 +14,11 @@
 /* The most children that may be in the middle of their input, and thus hold
  * read buffers. */
 #define READERS_MAX 32
+/* The children's lasting allocations lie between the buffers of a burst, so glibc
+ * keeps that memory unless it is asked to return it. That happens TRIM_DELAY after
+ * the children have freed TRIM_BYTES. */
+#define TRIM_BYTES ((uint64_t)1024 * 1024)
+#define TRIM_DELAY (3 * BK_SECOND)
 
 static uint64_t
 load(const struct bk_ingest *f)
@@ -73,6 +79,30 @@ bk_ingest_schedule_turns(struct bk_ingest *f)
 {
 	if (f->root != f)
 		bk_timer_set(f->root->turns, 0);
+}
+
+void
+bk_ingest_trim_heap(void *arg)
+{
+	struct bk_ingest *parent = arg;
+
+	parent->freed = 0;
+#ifdef __GLIBC__
+	(void)malloc_trim(0);
+#endif
+}
+
+void
+bk_ingest_child_stored(struct bk_ingest *f, size_t n, uint64_t bytes)
+{
+	struct bk_ingest *parent = f->root;
+	bool is_scheduled = parent->freed >= TRIM_BYTES;
+
+	bk_pending_trim(f->pending);
+	bk_ingest_schedule_turns(f);
+	parent->freed += bytes + n * sizeof(struct bk_pending_item);
+	if (!is_scheduled && parent->freed >= TRIM_BYTES)
+		bk_timer_set(parent->trim, TRIM_DELAY);
 }
 
 void

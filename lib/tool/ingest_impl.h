@@ -69,6 +69,9 @@ struct bk_ingest {
 	bool is_active;
 	bool is_parent;         /* True once a child has been added. */
 	struct bk_timer *turns; /* Timer for bk_ingest_give_turns(). */
+	struct bk_timer *trim;  /* Timer for bk_ingest_trim_heap(). */
+	uint64_t
+	    freed; /* The bytes that the children have freed since it ran. */
 	bool wants_turn, stalled;
 	bool reading; /* True if the last read returned an item. */
 };
@@ -83,6 +86,10 @@ void bk_ingest_give_turns(void *arg);
 void bk_ingest_set_active(struct bk_ingest *f, bool active);
 /* If `f` is a child, have bk_ingest_give_turns() called soon. */
 void bk_ingest_schedule_turns(struct bk_ingest *f);
+/* Note that the child `f` has stored `n` items with `bytes` bytes in all. */
+void bk_ingest_child_stored(struct bk_ingest *f, size_t n, uint64_t bytes);
+/* Return free memory to the system. `arg` is the parent. */
+void bk_ingest_trim_heap(void *arg);
 
 /* Act on all queued signals. */
 void bk_ingest_handle_signals(struct bk_ingest *f);

@@ -103,8 +103,8 @@ static int
 reserve(struct bk_pending_items *p, size_t n)
 {
 	while (p->count + n > p->cap) {
-		struct bk_pending_item *ring = bk_ring_grow(p->ring,
-		    sizeof(*ring), &p->first, &p->cap, 64);
+		struct bk_pending_item *ring =
+		    bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->cap, 4);
 
 		if (ring == NULL)
 			return (-1);

@@ -269,8 +269,11 @@ bk_pipeline_trim(struct bk_pipeline *p)
 		p->units.tail++;
 		moved = true;
 	}
-	if (moved && bk_pipeline_empty(p))
-		p->events->idle(p->arg);
+	if (!moved || !bk_pipeline_empty(p))
+		return;
+	/* The buffer fits the longest entry, and a client may have many idle writers. */
+	bk_buf_fini(&p->scratch);
+	p->events->idle(p->arg);
 }
 
 void

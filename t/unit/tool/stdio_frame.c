@@ -62,10 +62,15 @@ try(const char *what, const struct bk_framing_spec *spec, const char *in,
     size_t len, const char *want)
 {
 	static const size_t steps[] = {1, 2, 3, 7, 1000};
+	struct bk_framing_spec freeing = *spec;
 
-	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++)
+	freeing.frees_buffer = true;
+	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
 		is_str(cut(spec, in, len, steps[i]), want, "%s, %zu at a time",
 		    what, steps[i]);
+		is_str(cut(&freeing, in, len, steps[i]), want,
+		    "%s, with frees_buffer", what);
+	}
 }
 
 #define TRY(what, spec, in, want) try(what, spec, in, sizeof(in) - 1, want)
