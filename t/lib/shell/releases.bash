@@ -1,14 +1,16 @@
 # Runs the programs of an earlier release, which is built from the Git history into
 # build/upgrade, once. $release is its commit, by default that of the newest release.
+# With $optimized set, it gets its default compiler flags, in a folder of its own.
 # Load after common.bash.
 # shellcheck shell=bash disable=SC2154
 
 release=${release:-$(<"$top/t/upgrade/newest-release")}
-old=$top/build/upgrade/$release/build/bin
+old=$top/build/upgrade/$release${optimized:+-optimized}/build/bin
 
 # Several test files may need the same release at the same time.
 build_release() {
-	local source=${old%/build/bin} lock
+	local source=${old%/build/bin} lock flags=CFLAGS=-O0
+	[ -z "${optimized-}" ] || flags=DEBUG_INFO=
 	mkdir -p "$source"
 	exec {lock}>"$source.lock"
 	flock "$lock"
@@ -17,7 +19,7 @@ build_release() {
 		    flock "${source%/*}" git -C "$top" fetch -q --unshallow ||
 		    git -C "$top" cat-file -e "$release"
 		git -C "$top" archive "$release" | tar x -C "$source"
-		env -i PATH="$PATH" make -s -C "$source" -j2 CFLAGS=-O0 all
+		env -i PATH="$PATH" make -s -C "$source" -j2 "$flags" all
 		touch "$source/built"
 	fi
 	exec {lock}>&-
