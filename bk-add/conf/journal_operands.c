@@ -4,11 +4,11 @@
  */
 #include "bk-add/conf/journal_operands.h"
 
-#include "base/array.h"
 #include "base/log.h"
 #include "config/opt/opt.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +38,7 @@ enum effect {
 	OUTPUT,
 	FOLLOW,
 	NOTHING,
+	EXCLUDE,
 	REFUSED,
 };
 
@@ -60,7 +61,7 @@ static const struct journal_option {
 
     {"case-sensitive", 0, OPTIONAL, FILTER},
     {"dmesg", 'k', NO_VALUE, MATCH},
-    {"exclude-identifier", 'T', VALUE, FILTER},
+    {"exclude-identifier", 'T', VALUE, EXCLUDE},
     {"facility", 0, VALUE, MATCH},
     {"grep", 'g', VALUE, GREP},
     {"identifier", 't', VALUE, MATCH},
@@ -131,17 +132,53 @@ struct parser {
 	bool follow, has_cursor;
 };
 
-/* Append the word PREFIXNAME=VALUE, or PREFIXNAME if `value` is NULL. */
-static void
-add_word(struct words *w, const char *prefix, const char *name,
-    const char *value)
+void
+words_add(struct words *w, const char *format, ...)
 {
-	if (BK_ARRAY_GROW(w->all, w->n) == -1 ||
-	    asprintf(&w->all[w->n++], "%s%s%s%s", prefix, name,
-		value != NULL ? "=" : "", value != NULL ? value : "") == -1) {
+	char **all = reallocarray(w->all, w->n + 2, sizeof(*all));
+	va_list arguments;
+	bool failed;
+
+	va_start(arguments, format);
+	failed = all == NULL || vasprintf(&all[w->n], format, arguments) == -1;
+	va_end(arguments);
+	if (failed) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
 		exit(EX_OSERR);
 	}
+	all[++w->n] = NULL;
+	w->all = all;
+}
+
+static bool
+starts_with(const char *text, const char *prefix)
+{
+	return (strncmp(text, prefix, strlen(prefix)) == 0);
+}
+
+bool
+journal_match_is_unit(const char *match)
+{
+	return (starts_with(match, "--unit=") ||
+	    starts_with(match, "--user-unit="));
+}
+
+bool
+journal_match_is_pattern(const char *match)
+{
+	return (journal_match_is_unit(match) && strpbrk(match, "*?[") != NULL);
+}
+
+const char *
+journal_match_text(const char *match)
+{
+	const char *equals = strchr(match, '=');
+
+	if (equals == NULL || *match == '/' ||
+	    (*match == '-' && !journal_match_is_pattern(match) &&
+		!starts_with(match, "--identifier=")))
+		return (NULL);
+	return (equals + 1);
 }
 
 /* Return whether journalctl takes the next operand as an optional value. */
@@ -166,6 +203,10 @@ objection(const struct parser *p, enum effect effect, const char *value)
 	case REFUSED:
 		return ("an operand may only select a journal, filter its "
 			"entries or choose the first one");
+	case EXCLUDE:
+		return (
+		    "journalctl ignores it for JSON, so the excluded entries would be stored; "
+		    "select the wanted ones with -t or -u");
 	case OUTPUT:
 		return (strcmp(value, "json") != 0 ?
 			"entries are always stored as JSON" :
@@ -235,10 +276,18 @@ take(struct parser *p, const struct journal_option *option, const char *value)
 		    option->name, why);
 	if (effect == FIELDS && value != NULL &&
 	    value[strspn(value, ",")] != '\0')
-		add_word(&j->fields, "", value, NULL);
+		words_add(&j->fields, "%s", value);
 	if ((words = words_of(j, effect, value)) == NULL)
 		return;
-	add_word(words, "--", option->name, value);
+	words_add(words, "--%s%s%s", option->name, value != NULL ? "=" : "",
+	    value != NULL ? value : "");
+	/* --user without --system changes the meaning of --unit. */
+	if (effect == SOURCE && option->value == NO_VALUE)
+		words_add(&j->context, "--%s", option->name);
+	/* journalctl fails if all units are patterns that match nothing in its files. */
+	if (journal_match_is_pattern(words->all[words->n - 1]))
+		words_add(&j->context, "--%s=bk-no-such-unit.service",
+		    option->name);
 	j->names_files |= effect == FILES;
 	j->merges |= effect == MERGE;
 	j->has_other_root |= effect == OTHER_ROOT;
@@ -269,7 +318,7 @@ parse_long(struct parser *p, const char *name)
 	if (found != NULL)
 		take(p, found, name[len] == '=' ? name + len + 1 : NULL);
 	else
-		add_word(&p->j->filter, "--", name, NULL);
+		words_add(&p->j->filter, "--%s", name);
 }
 
 static void
@@ -281,7 +330,7 @@ parse_letters(struct parser *p, const char *letters)
 		while (o < TABLE_END && o->letter != *letters)
 			o++;
 		if (o == TABLE_END) {
-			add_word(&p->j->filter, "-", letters, NULL);
+			words_add(&p->j->filter, "-%s", letters);
 			return;
 		}
 		take(p, o,
@@ -304,7 +353,7 @@ journal_operands_parse(struct journal_operands *j, const char *const *operands,
 
 		/* No match starts with a hyphen, so "--" has no effect. */
 		if (word[0] != '-' || word[1] == '\0')
-			add_word(&j->matches, "", word, NULL);
+			words_add(&j->matches, "%s", word);
 		else if (word[1] != '-')
 			parse_letters(&p, word + 1);
 		else if (word[2] != '\0')
@@ -328,6 +377,7 @@ journal_operands_fini(struct journal_operands *j)
 {
 	words_fini(&j->source);
 	words_fini(&j->matches);
+	words_fini(&j->context);
 	words_fini(&j->filter);
 	words_fini(&j->fields);
 	words_fini(&j->start);

@@ -10,18 +10,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Arguments for journalctl. */
+/* Arguments for journalctl. NULL follows the last one. */
 struct words {
 	char **all;
 	size_t n;
 };
 
+/* Append a word. Exit if out of memory. */
+void words_add(struct words *w, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 void words_fini(struct words *w);
 
 struct journal_operands {
 	struct words source, start;
 	/* The filters for which journalctl uses its indexes, and the other ones. */
 	struct words matches, filter;
+	/* These words accompany `matches`, so that they also work on single files. */
+	struct words context;
 	struct words fields; /* The values of --output-fields. */
 	bool has_end;        /* True with --until. */
 	/* True with --machine or --image, whose files only journalctl can reach. */
@@ -39,5 +44,11 @@ struct journal_operands {
 void journal_operands_parse(struct journal_operands *j,
     const char *const *operands, bool follow);
 void journal_operands_fini(struct journal_operands *j);
+
+/* The functions below examine a word of `matches`. */
+bool journal_match_is_unit(const char *match);
+bool journal_match_is_pattern(const char *match);
+/* Return its value if that is a pattern or arbitrary text, and otherwise NULL. */
+const char *journal_match_text(const char *match);
 
 #endif

@@ -13,27 +13,10 @@
 /* With this option, journalctl prints little besides the cursors. */
 #define BRIEF "--output-fields=_BOOT_ID"
 
-const char *
-boots_running(void)
-{
-	static char running[ID_SIZE];
-	FILE *file = *running == '\0' ?
-	    fopen("/proc/sys/kernel/random/boot_id", "re") :
-	    NULL;
-
-	for (int c, n = 0;
-	     file != NULL && n < ID_SIZE - 1 && (c = getc(file)) != EOF;)
-		if (c != '-')
-			running[n++] = (char)c;
-	if (file != NULL)
-		(void)fclose(file);
-	return (running);
-}
-
 static bool
 is_running(const char *id)
 {
-	return (*id != '\0' && strcmp(id, boots_running()) == 0);
+	return (*id != '\0' && strcmp(id, stamp_running_boot()) == 0);
 }
 
 /* The functions below keep the list of finished boots. */

@@ -17,8 +17,6 @@ struct boots {
 	size_t n, unread;
 };
 
-/* Return the id of the boot that this machine is running, or "". */
-const char *boots_running(void);
 /* Set the position to the start that the operands select. This blocks, and returns
  * BK_ESYS if journalctl has failed. */
 enum bk_status boots_find_start(struct journalctl *c,

@@ -2,31 +2,26 @@
 #include "bk-add/journal/files.h"
 
 #include "base/array.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/fs/fs.h"
 #include "bk-add/journal/boots.h"
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define FAILED "Failed to open journal file "
-#define OPENED "File "
-#define OPENED_END " added."
+#define OPENED "*File * added."
 
 struct check {
 	struct journal_files *f;
-	bool finds_new;
-	/* If no file is known, the whole journal was copied or restored. */
-	bool has_known_file;
 	bool has_failure; /* True if a file could not be opened. */
 	bool reports;     /* True if such a file causes a warning. */
-	char **new_files;
-	size_t n;
 };
 
 /* Return whether `path` belongs to the journal of the system or of a user, and this
@@ -89,90 +84,62 @@ on_failed(struct check *k, char *text)
 		report(k->f, text, colon + 2);
 }
 
-/* Handle the text "PATH added.". */
-static void
-on_opened(struct check *k, char *text)
-{
-	char *end = strrchr(text, ' ');
-	struct file_info info;
-
-	if (end == NULL || strcmp(end, OPENED_END) != 0)
-		return;
-	*end = '\0';
-	if (fs_stat(text, FS_FILE, &info) != 0)
-		return;
-	if (info.birth <= k->f->known_until)
-		k->has_known_file = true;
-	else if (BK_ARRAY_GROW(k->new_files, k->n) == 0 &&
-	    (k->new_files[k->n] = strdup(text)) != NULL)
-		k->n++;
-}
-
 static bool
 on_message(void *arg, struct bk_bytes line)
 {
 	struct check *k = arg;
-	char text[2 * PATH_MAX];
+	char text[2 * PATH_MAX], *failed;
 
 	(void)snprintf(text, sizeof(text), "%.*s", (int)line.len,
 	    (const char *)line.data);
-	if (strncmp(text, FAILED, strlen(FAILED)) == 0)
-		on_failed(k, text + strlen(FAILED));
-	else if (k->finds_new && strncmp(text, OPENED, strlen(OPENED)) == 0)
-		on_opened(k, text + strlen(OPENED));
+	if ((failed = strstr(text, FAILED)) != NULL)
+		on_failed(k, failed + strlen(FAILED));
+	k->f->has_messages = true;
+	k->f->has_opened |= fnmatch(OPENED, text, 0) == 0;
 	return (true);
 }
 
-static bool
-until_entry(void *stamp, struct bk_bytes line)
+/* Warn of each new file that ends in a finished boot. If no file is known, the whole
+ * journal was copied or restored. */
+static void
+check_new_files(struct journal_files *f, const struct outline *o,
+    const struct bk_journal_position *p)
 {
-	return (!stamp_of_entry(stamp, line));
-}
+	int64_t oldest = INT64_MAX, newest = 0;
 
-/* Warn if a new file ends in a finished boot. */
-static enum bk_status
-check_new_file(struct journal_files *f, struct journalctl *c,
-    const struct bk_journal_position *p, const char *path)
-{
-	char option[PATH_MAX + 8];
-	struct stamp last = {0};
-	enum bk_status status;
+	for (const struct outline_file *e = o->files; e != NULL; e = e->next) {
+		oldest = MIN(oldest, e->birth);
+		newest = MAX(newest, e->birth);
+	}
+	for (size_t i = 0; oldest <= f->known_until && i < o->nspans; i++) {
+		const struct span *s = &o->spans[i];
 
-	(void)snprintf(option, sizeof(option), "--file=%s", path);
-	status = journalctl_query(c, WITH_DEBUG | WITHOUT_SOURCE,
-	    (const char *[]){option, "--lines=1", NULL}, until_entry, &last);
-	if (*last.boot != '\0' && boots_is_finished(p, last.boot))
-		report(f, path,
-		    "the file has arrived after its boot was finished, and is not read");
-	return (status);
+		if (s->file->birth > f->known_until &&
+		    (i + 1 == o->nspans || s[1].file != s->file) &&
+		    boots_is_finished(p, s->last.boot))
+			report(f, s->file->path,
+			    "the file has arrived after its boot was finished, and is not read");
+	}
+	f->known_until = newest;
 }
 
 enum bk_status
 journal_files_check(struct journal_files *f, struct journalctl *c,
-    const struct bk_journal_position *p)
+    const struct outline *o, const struct bk_journal_position *p)
 {
 	static const char *const nothing[] = {"--lines=0", NULL};
-	/* journald itself never adds a file to an earlier boot. */
-	struct check k = {.f = f,
-	    .finds_new = c->operands->names_files && p->nboots > 0};
-	int64_t now = bk_wall_ms() * BK_MS;
+	struct check k = {.f = f};
 	enum bk_status status =
 	    journalctl_query(c, WITH_DEBUG, nothing, on_message, &k);
 
+	/* journald itself never adds a file to an earlier boot. */
+	if (c->operands->names_files)
+		check_new_files(f, o, p);
 	/* A file that journald is just creating fails only once. */
-	k.finds_new = false;
 	k.reports = true;
 	if (status == BK_OK && k.has_failure)
 		status =
 		    journalctl_query(c, WITH_DEBUG, nothing, on_message, &k);
-	for (size_t i = 0; i < k.n; i++) {
-		if (status == BK_OK && k.has_known_file)
-			status = check_new_file(f, c, p, k.new_files[i]);
-		free(k.new_files[i]);
-	}
-	free(k.new_files);
-	if (status == BK_OK)
-		f->known_until = now;
 	return (status);
 }
 

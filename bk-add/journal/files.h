@@ -7,8 +7,7 @@
 #ifndef ADD_JOURNAL_FILES_H
 #define ADD_JOURNAL_FILES_H
 
-#include "bk-add/journal/journalctl.h"
-#include "client/name/shipper_state.h"
+#include "bk-add/journal/outline.h"
 
 struct journal_files {
 	/* The caller sets these members. The times are in nanoseconds. */
@@ -21,12 +20,15 @@ struct journal_files {
 	uint64_t
 	    *reported; /* The inodes of the files that warnings have named. */
 	size_t nreported;
+	/* Whether a check has seen any debug message, and one about an opened file. */
+	bool has_messages, has_opened;
 };
 
 /* Warn once of each file that cannot be opened, or that has arrived after its boot was
  * finished in `p`. This blocks. */
 enum bk_status journal_files_check(struct journal_files *f,
-    struct journalctl *c, const struct bk_journal_position *p);
+    struct journalctl *c, const struct outline *o,
+    const struct bk_journal_position *p);
 void journal_files_fini(struct journal_files *f);
 
 #endif

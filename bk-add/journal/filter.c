@@ -1,78 +1,23 @@
 /*
- * filter.c - parses and evaluates expressions such as "((A=1 OR A=2) AND B=3)".
+ * filter.c - evaluates expressions such as "((A=1 OR A=2) AND B=3)".
  *
  * journalctl does not quote the values, and expands a pattern of units through an index.
  * It therefore gets a placeholder for each such value, with the number of its operand.
  */
 #include "bk-add/journal/filter.h"
 
-#include "base/array.h"
 #include "bk-add/journal/members.h"
 
+#include <bsd/string.h>
 #include <fnmatch.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define LABEL "Journal filter: "
 #define PLACEHOLDER "bk-operand-"
 #define DEPTH_MAX 16
-/* journalctl cuts a message at 2 KiB, so it translates only this many units at a time. */
+/* journalctl cuts a message at this size, so it translates few units at a time. */
+#define MESSAGE_SIZE 2048
 #define UNITS_MAX 3
-
-struct term {
-	enum term_kind {
-		TERM_NONE,
-		TERM_EQUALS,
-		TERM_PATTERN,
-		TERM_AND,
-		TERM_OR
-	} kind;
-	const char *field, *value;
-};
-
-static bool
-starts_with(const char *text, const char *prefix)
-{
-	return (strncmp(text, prefix, strlen(prefix)) == 0);
-}
-
-static bool
-is_unit(const char *operand)
-{
-	return (starts_with(operand, "--unit=") ||
-	    starts_with(operand, "--user-unit="));
-}
-
-static bool
-is_pattern(const char *operand)
-{
-	return (is_unit(operand) && strpbrk(operand, "*?[") != NULL);
-}
-
-/* Return the value for which an operand needs a placeholder, or NULL. */
-static const char *
-replaced_value(const char *operand)
-{
-	const char *equals = strchr(operand, '=');
-
-	if (equals == NULL || *operand == '/' ||
-	    (*operand == '-' && !is_pattern(operand) &&
-		!starts_with(operand, "--identifier=")))
-		return (NULL);
-	return (equals + 1);
-}
-
-/* The functions below parse the expression. They return false if they cannot. */
-
-static bool
-add_term(struct filter *f, struct term term)
-{
-	if (BK_ARRAY_GROW(f->terms, f->n) == -1)
-		return (false);
-	f->terms[f->n++] = term;
-	return (true);
-}
 
 /* Decode the C escapes that the name of a unit or a path can need. */
 static bool
@@ -89,232 +34,156 @@ unescape(char *text)
 	return (true);
 }
 
-static bool
-add_match(struct filter *f, char *text)
+/* The next two functions return 1 if the entry matches, 0 if it does not, and -1 if the
+ * text is malformed. */
+
+static int
+evaluate_match(struct filter *f, char *text, struct bk_bytes entry)
 {
-	const struct words *matches = &f->operands->matches;
-	struct term t = {.kind = TERM_EQUALS, .field = strsep(&text, "=")};
+	struct bk_bytes list = members_get(entry, strsep(&text, "=")),
+			value = list;
+	const char *wanted = text;
+	bool is_pattern = false, is_list = members_is_list(list);
 
 	if (text == NULL || !unescape(text))
-		return (false);
-	t.value = text;
-	if (starts_with(text, PLACEHOLDER)) {
+		return (-1);
+	if (strncmp(text, PLACEHOLDER, strlen(PLACEHOLDER)) == 0) {
 		size_t i = strtoul(text + strlen(PLACEHOLDER), NULL, 10);
 
-		if (i >= matches->n ||
-		    (t.value = replaced_value(matches->all[i])) == NULL)
-			return (false);
-		if (is_pattern(matches->all[i]))
-			t.kind = TERM_PATTERN;
+		if (i >= f->matches->n ||
+		    (wanted = journal_match_text(f->matches->all[i])) == NULL)
+			return (-1);
+		is_pattern = journal_match_is_pattern(f->matches->all[i]);
 	}
-	f->has_pattern |= t.kind == TERM_PATTERN;
-	f->value_size += strlen(t.value);
-	return (add_term(f, t));
+	for (bool first = true; is_list ? members_next(&list, &value) : first;
+	     first = false)
+		if (members_decode(value, f->value, f->value_size) &&
+		    (is_pattern ? fnmatch(wanted, f->value, FNM_NOESCAPE) :
+				  strcmp(wanted, f->value)) == 0)
+			return (1);
+	return (0);
 }
 
-static bool
-parse(struct filter *f, char *text)
+static int
+evaluate(struct filter *f, const char *expression, struct bk_bytes entry)
 {
-	/* The operator of each open parenthesis that awaits its right operand. */
-	enum term_kind pending[DEPTH_MAX] = {TERM_NONE};
-	size_t depth = 0;
+	/* In each open parenthesis, a result r becomes (r | set) & ~clear. */
+	int set[DEPTH_MAX] = {0}, clear[DEPTH_MAX] = {0}, result;
+	char copy[MESSAGE_SIZE], *text = copy;
 
-	while (text != NULL) {
+	(void)strlcpy(copy, expression, sizeof(copy));
+	for (size_t depth = 0; text != NULL;) {
 		char *word = strsep(&text, " "),
 		     *end = word + strcspn(word, ")");
 		size_t opens = strspn(word, "("), closes = strspn(end, ")");
 
 		depth += opens;
 		if (depth >= DEPTH_MAX || closes > depth || end[closes] != '\0')
-			return (false);
+			return (-1);
 		*end = '\0';
-		if (!add_match(f, word + opens))
-			return (false);
+		if ((result = evaluate_match(f, word + opens, entry)) == -1)
+			return (-1);
 		for (size_t i = 0; i <= closes; i++) {
-			struct term t = {.kind = pending[depth - i]};
-
-			if (t.kind != TERM_NONE && !add_term(f, t))
-				return (false);
-			pending[depth - i] = TERM_NONE;
+			result = (result | set[depth - i]) & ~clear[depth - i];
+			set[depth - i] = clear[depth - i] = 0;
 		}
 		depth -= closes;
 		if ((word = strsep(&text, " ")) == NULL)
-			return (depth == 0);
-		if (strcmp(word, "AND") != 0 && strcmp(word, "OR") != 0)
-			return (false);
-		pending[depth] = *word == 'A' ? TERM_AND : TERM_OR;
+			return (depth == 0 ? result : -1);
+		if (strcmp(word, "OR") == 0)
+			set[depth] = result;
+		else if (strcmp(word, "AND") == 0)
+			clear[depth] = !result;
+		else
+			break;
 	}
-	return (false);
-}
-
-/* The functions below query journalctl. */
-
-static bool
-on_message(void *arg, struct bk_bytes line)
-{
-	char **text = arg;
-	const char *label = memmem(line.data, line.len, LABEL, strlen(LABEL));
-
-	if (label != NULL && *text == NULL)
-		*text = strndup(label,
-		    line.len - (size_t)(label - (const char *)line.data));
-	return (true);
-}
-
-/* Return the operand `i`, from malloc(), or NULL. A placeholder replaces `value`, unless
- * that is NULL. */
-static char *
-with_placeholder(const char *operand, const char *value, size_t i)
-{
-	char *result;
-
-	if (value == NULL)
-		return (strdup(operand));
-	/* A pattern can match slices, which journalctl looks for in more fields. */
-	return (asprintf(&result, "%.*s" PLACEHOLDER "%zu.slice",
-		    (int)(value - operand), operand, i) == -1 ?
-		NULL :
-		result);
-}
-
-/* Get the expression for one group of units and all other matches. If `text` is NULL,
- * only let journalctl check all operands. */
-static enum bk_status
-query(struct journalctl *c, size_t group, char **text)
-{
-	const struct words *matches = &c->operands->matches;
-	char **more = calloc(matches->n + 2, sizeof(*more)),
-	     lines[] = "--lines=0";
-	enum bk_status status = BK_OK;
-	size_t n = 0, units = 0;
-
-	if (more == NULL)
-		return (journalctl_out_of_memory(c));
-	for (size_t i = 0; i < matches->n && status == BK_OK; i++) {
-		const char *operand = matches->all[i];
-		const char *value = text != NULL || is_pattern(operand) ?
-		    replaced_value(operand) :
-		    NULL;
-
-		if (text != NULL && is_unit(operand) &&
-		    units++ / UNITS_MAX != group)
-			continue;
-		if ((more[n++] = with_placeholder(operand, value, i)) == NULL)
-			status = journalctl_out_of_memory(c);
-	}
-	more[n] = lines;
-	if (status == BK_OK)
-		status =
-		    journalctl_query(c, text != NULL ? WITH_DEBUG : WITH_FILTER,
-			(const char *const *)more,
-			text != NULL ? on_message : NULL, text);
-	while (n > 0)
-		free(more[--n]);
-	free(more);
-	return (status);
-}
-
-/* An entry must belong to any of the units, so the groups are alternatives. */
-static enum bk_status
-translate(struct filter *f, struct journalctl *c, size_t groups)
-{
-	if ((f->texts.all = calloc(groups, sizeof(*f->texts.all))) == NULL)
-		return (journalctl_out_of_memory(c));
-	f->texts.n = groups;
-	for (size_t i = 0; i < groups; i++) {
-		char **text = &f->texts.all[i];
-		enum bk_status status = query(c, i, text);
-
-		if (status != BK_OK || *text == NULL ||
-		    !parse(f, *text + strlen(LABEL)) ||
-		    (i > 0 && !add_term(f, (struct term){.kind = TERM_OR}))) {
-			f->n = 0;
-			f->is_unknown =
-			    *text == NULL || strcmp(*text, LABEL "none") != 0;
-			return (status);
-		}
-	}
-	return ((f->value = malloc(f->value_size)) != NULL ?
-		BK_OK :
-		journalctl_out_of_memory(c));
-}
-
-enum bk_status
-filter_load(struct filter *f, struct journalctl *c)
-{
-	const struct words *matches = &c->operands->matches;
-	enum bk_status status;
-	size_t units = 0;
-
-	filter_fini(f);
-	*f = (struct filter){.operands = c->operands, .value_size = PATH_MAX};
-	if ((status = query(c, 0, NULL)) != BK_OK || matches->n == 0)
-		return (status);
-	for (size_t i = 0; i < matches->n; i++)
-		units += is_unit(matches->all[i]);
-	return (translate(f, c, units == 0 ? 1 : (units - 1) / UNITS_MAX + 1));
-}
-
-void
-filter_fini(struct filter *f)
-{
-	free(f->terms);
-	words_fini(&f->texts);
-	free(f->value);
-}
-
-/* The functions below apply the expression. */
-
-/* On a single file, journalctl refuses a pattern that matches no unit, and it lacks the
- * option --user, which changes the meaning of --unit. */
-bool
-filter_uses_indexes(const struct filter *f, bool is_archived)
-{
-	if (f->n == 0)
-		return (f->is_unknown);
-	return (is_archived && !f->has_pattern &&
-	    !bk_is_among("--user", (const char *const *)f->operands->source.all,
-		f->operands->source.n));
-}
-
-static bool
-matches_value(struct filter *f, const struct term *t, struct bk_bytes value)
-{
-	return (members_decode(value, f->value, f->value_size) &&
-	    (t->kind == TERM_PATTERN ?
-		    fnmatch(t->value, f->value, FNM_NOESCAPE) :
-		    strcmp(t->value, f->value)) == 0);
-}
-
-static bool
-matches_field(struct filter *f, const struct term *t, struct bk_bytes entry)
-{
-	struct bk_bytes value = members_get(entry, t->field), element;
-
-	if (!members_is_list(value))
-		return (matches_value(f, t, value));
-	while (members_next(&value, &element))
-		if (matches_value(f, t, element))
-			return (true);
-	return (false);
+	return (-1);
 }
 
 bool
 filter_matches(struct filter *f, struct bk_bytes entry)
 {
-	/* Each bit is a result, and the lowest is the newest. */
-	uint64_t stack = 1;
+	for (size_t i = 0; i < f->texts.n; i++)
+		if (evaluate(f, f->texts.all[i], entry) == 1)
+			return (true);
+	return (f->texts.n == 0);
+}
 
-	for (size_t i = 0; i < f->n; i++) {
-		const struct term *t = &f->terms[i];
+/* The functions below query journalctl. */
 
-		if (t->kind == TERM_AND)
-			stack = (stack >> 1) & (stack | ~UINT64_C(1));
-		else if (t->kind == TERM_OR)
-			stack = (stack >> 1) | (stack & 1);
+static bool
+until_expression(void *arg, struct bk_bytes line)
+{
+	struct filter *f = arg;
+	const uint8_t *at = memmem(line.data, line.len, LABEL, strlen(LABEL));
+
+	if (at == NULL)
+		return (true);
+	at += strlen(LABEL);
+	line = (struct bk_bytes){at, line.len - (size_t)(at - line.data)};
+	if (!bk_bytes_equal(line, bk_text_bytes("none")))
+		words_add(&f->texts, "%.*s", (int)line.len, (const char *)at);
+	f->translated++;
+	return (false);
+}
+
+/* Get the expression for one group of units and all other matches. */
+static enum bk_status
+translate(struct filter *f, struct journalctl *c, size_t group)
+{
+	struct words more = {0};
+	enum bk_status status;
+
+	words_add(&more, "--lines=0");
+	for (size_t i = 0, units = 0; i < f->matches->n; i++) {
+		const char *match = f->matches->all[i];
+		const char *text = journal_match_text(match);
+
+		if (journal_match_is_unit(match) &&
+		    units++ / UNITS_MAX != group)
+			continue;
+		/* A pattern can match slices, which journalctl looks for in more fields. */
+		if (text != NULL)
+			words_add(&more, "%.*s" PLACEHOLDER "%zu.slice",
+			    (int)(text - match), match, i);
 		else
-			stack =
-			    stack << 1 | (matches_field(f, t, entry) ? 1 : 0);
+			words_add(&more, "%s", match);
 	}
-	return ((stack & 1) != 0);
+	words_add(&more, "--boot=all"); /* --dmesg implies the running boot. */
+	status = journalctl_query(c, WITH_DEBUG, (const char *const *)more.all,
+	    until_expression, f);
+	words_fini(&more);
+	return (status);
+}
+
+enum bk_status
+filter_load(struct filter *f, struct journalctl *c)
+{
+	enum bk_status status = journalctl_query(c, WITH_FILTER | WITH_MATCHES,
+	    (const char *[]){"--lines=0", NULL}, NULL, NULL);
+	size_t units = 0, groups = 0;
+
+	filter_fini(f);
+	*f = (struct filter){.matches = &c->operands->matches,
+	    .value_size = MESSAGE_SIZE};
+	for (size_t i = 0; i < f->matches->n; i++) {
+		f->value_size += strlen(f->matches->all[i]);
+		units += journal_match_is_unit(f->matches->all[i]);
+		if (status == BK_OK && (i == 0 || units > groups * UNITS_MAX))
+			status = translate(f, c, groups++);
+	}
+	if ((f->value = malloc(f->value_size)) == NULL)
+		return (journalctl_out_of_memory(c));
+	f->is_unknown = f->lacks_message = f->translated < groups;
+	for (size_t i = 0; i < f->texts.n; i++)
+		f->is_unknown |=
+		    evaluate(f, f->texts.all[i], bk_text_bytes("{}")) == -1;
+	return (status);
+}
+
+void
+filter_fini(struct filter *f)
+{
+	words_fini(&f->texts);
+	free(f->value);
 }

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "bk-add/journal/members.h"
+#include "daemon/process.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -215,12 +216,14 @@ journal_new(struct bk_runtime *s, const struct options *o,
 	    .merge = {.parent = &j->child,
 		.outline = &j->outline,
 		.filter = &j->filter,
-		.follows = o->follow},
+		.tail = &j->tail},
 	    .child = {.s = s,
 		.operands = &o->operands,
 		.readable = resume,
 		.arg = j}};
-	j->tail = (struct tail){.child = j->child, .filter = &j->filter};
+	j->tail.child = j->child;
+	/* Each user has a file, and all of them are read at once. */
+	(void)bk_daemon_raise_descriptors();
 	if (j->wake != NULL)
 		return (j);
 	free(j);

@@ -52,9 +52,10 @@ struct journal {
 	size_t boot; /* The index of the boot that is being read. */
 	/* The last entry of the last boot that was read to its end. */
 	struct stamp reached;
+	bool is_settled; /* True if two rounds have ended at that entry. */
 	struct stamp
 	    previous; /* The last entry of a stream that is followed. */
-	int64_t round_start, next_poll, next_list;
+	int64_t next_poll, next_list;
 
 	struct journalctl child;
 	struct filter filter;
@@ -81,8 +82,8 @@ struct journal {
 	/* True once a ledger was described since the search. */
 	bool has_ledger;
 	bool in_parts; /* True until the last part has been returned. */
-	bool draining, needs_ledger, stopping, has_reported_loss,
-	    has_warned_of_limit;
+	bool draining, needs_ledger, stopping, has_reported_loss;
+	unsigned warned; /* A bit for each limit that a warning has named. */
 };
 
 /* Return whether stream.c reads the journal, instead of merge.c. */

@@ -14,6 +14,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#define SORT_SIZE \
+	(32 << 20) /* The most output that is held back for sorting. */
 #define READ_SIZE 65536
 #define LARGE_PIPE_SIZE (1 << 20)
 
@@ -34,54 +36,45 @@ journalctl_out_of_memory(struct journalctl *c)
 
 /* The functions below start the process. */
 
-static const char **
-append(const char **to, const struct words *w, bool wanted)
+static void
+append(struct words *to, const struct words *w, bool wanted)
 {
 	for (size_t i = 0; wanted && i < w->n; i++)
-		*to++ = w->all[i];
-	return (to);
+		words_add(to, "%s", w->all[i]);
 }
 
-/* Return the command line, from malloc(), or NULL. The last --boot wins, and --dmesg
- * implies one. */
-static const char **
+/* Return the command line. The last --boot wins, and --dmesg implies one. */
+static struct words
 command(const struct journal_operands *j, int with, const char *const *more)
 {
 	static const char *const fixed[] = {"journalctl", "--output=json",
-	    "--all", "--quiet", "--no-pager"};
+	    "--all", "--quiet", "--no-pager", NULL};
 	static const char *const debug[] = {"env", "SYSTEMD_LOG_LEVEL=debug",
-	    "SYSTEMD_LOG_TARGET=console", "SYSTEMD_LOG_COLOR=0"};
-	size_t n = (sizeof(debug) + sizeof(fixed)) / sizeof(*fixed);
-	const char **to, **argv, *boot = "--boot=all";
+	    "SYSTEMD_LOG_TARGET=console", "SYSTEMD_LOG_COLOR=0", NULL};
+	struct words argv = {0};
 
-	for (size_t i = 0; more[i] != NULL; i++)
-		n++;
-	argv = calloc(n + j->source.n + j->matches.n + j->filter.n +
-		j->start.n + 2,
-	    sizeof(*argv));
-	if (argv == NULL)
-		return (NULL);
-	to = mempcpy(argv, debug, (with & WITH_DEBUG) != 0 ? sizeof(debug) : 0);
-	to = mempcpy(to, fixed, sizeof(fixed));
-	to = append(to, &j->source, (with & WITHOUT_SOURCE) == 0);
-	to = append(to, &j->filter, (with & WITH_FILTER) != 0);
-	to = append(to, &j->matches, (with & WITH_MATCHES) != 0);
-	for (; *more != NULL; *to++ = *more++)
-		if (strncmp(*more, "--boot=", strlen("--boot=")) == 0)
-			boot = *more;
-	*to++ = boot;
-	(void)append(to, &j->start, (with & WITH_START) != 0);
+	for (size_t i = 0; (with & WITH_DEBUG) != 0 && debug[i] != NULL; i++)
+		words_add(&argv, "%s", debug[i]);
+	for (size_t i = 0; fixed[i] != NULL; i++)
+		words_add(&argv, "%s", fixed[i]);
+	append(&argv, &j->source, (with & WITH_FILE) == 0);
+	append(&argv, &j->filter, (with & WITH_FILTER) != 0);
+	append(&argv, &j->context, (with & WITH_MATCHES) != 0);
+	append(&argv, &j->matches, (with & WITH_MATCHES) != 0);
+	words_add(&argv, "--boot=all");
+	while (*more != NULL)
+		words_add(&argv, "%s", *more++);
+	append(&argv, &j->start, (with & WITH_START) != 0);
 	return (argv);
 }
 
 /* Start the process with its output going to `fd`. Return 0 or an errno. */
 static int
-spawn(struct journalctl *c, const char **argv, int fd)
+spawn(struct journalctl *c, char **argv, int fd)
 {
 	bool debugs = (c->with & WITH_DEBUG) != 0;
 	posix_spawn_file_actions_t actions;
-	int error =
-	    argv == NULL ? ENOMEM : posix_spawn_file_actions_init(&actions);
+	int error = posix_spawn_file_actions_init(&actions);
 
 	if (error != 0)
 		return (error);
@@ -93,8 +86,8 @@ spawn(struct journalctl *c, const char **argv, int fd)
 		error = posix_spawn_file_actions_adddup2(&actions, c->file,
 		    STDIN_FILENO);
 	if (error == 0)
-		error = posix_spawnp(&c->child, argv[0], &actions, NULL,
-		    (char *const *)argv, environ);
+		error = posix_spawnp(&c->child, argv[0], &actions, NULL, argv,
+		    environ);
 	(void)posix_spawn_file_actions_destroy(&actions);
 	return (error);
 }
@@ -126,7 +119,7 @@ close_descriptors(struct journalctl *c)
 
 /* Return 0 or an errno. */
 static int
-start(struct journalctl *c, const char **argv)
+start(struct journalctl *c, char **argv)
 {
 	int ends[2], error;
 
@@ -152,22 +145,16 @@ start(struct journalctl *c, const char **argv)
 bool
 journalctl_start(struct journalctl *c, int with, const char *const *more)
 {
-	const char **argv = command(c->operands, with, more);
+	struct words argv = command(c->operands, with, more);
 	int error;
 
 	journalctl_stop(c);
 	c->with = with;
-	if ((error = start(c, argv)) != 0)
+	if ((error = start(c, argv.all)) != 0)
 		(void)journalctl_fail(c,
 		    error == ENOENT ? EX_NOINPUT : EX_OSERR, strerror(error));
-	free(argv);
+	words_fini(&argv);
 	return (error == 0);
-}
-
-bool
-journalctl_is_running(const struct journalctl *c)
-{
-	return (c->child != 0);
 }
 
 /* The functions below end the process. */
@@ -213,7 +200,7 @@ reap(struct journalctl *c, bool kill_it)
 	found_nothing = c->operands->greps && (c->with & WITH_FILTER) != 0 &&
 	    n <= 0 && WIFEXITED(status) && WEXITSTATUS(status) == 1;
 	c->has_failed = !kill_it &&
-	    (bk_buf_len(&c->output) > 0 ||
+	    (bk_buf_len(&c->output) > c->complete ||
 		(status != 0 && (c->with & WITH_DEBUG) == 0 && !found_nothing));
 	if (!c->has_failed && !c->has_shown_notes && (c->with & MAY_FAIL) == 0)
 		log_notes(c);
@@ -225,12 +212,12 @@ journalctl_stop(struct journalctl *c)
 	if (c->child != 0)
 		reap(c, true);
 	bk_buf_fini(&c->output);
-	c->scanned = 0;
+	c->complete = c->ready = c->sorted = 0;
 }
 
 /* The functions below read the output. */
 
-/* Read more output. Return BK_INPUT_ITEM if there was any. */
+/* Read more output, or its end. Return BK_INPUT_ITEM in both cases. */
 static enum bk_input_result
 read_more(struct journalctl *c)
 {
@@ -241,6 +228,10 @@ read_more(struct journalctl *c)
 		return (journalctl_fail(c, EX_OSERR, strerror(ENOMEM)));
 	if ((n = read(c->fd, to, READ_SIZE)) > 0) {
 		bk_buf_commit(&c->output, (size_t)n);
+		c->reads++;
+		if ((to = memrchr(to, '\n', (size_t)n)) != NULL)
+			c->complete =
+			    (size_t)(to + 1 - bk_buf_head(&c->output));
 		return (BK_INPUT_ITEM);
 	}
 	if (n == -1 && errno != EAGAIN && errno != EINTR)
@@ -252,27 +243,65 @@ read_more(struct journalctl *c)
 	reap(c, false);
 	if (c->has_failed && (c->with & MAY_FAIL) == 0)
 		return (journalctl_report(c));
-	return (BK_INPUT_END);
+	c->ready = c->has_failed ? 0 : c->complete;
+	return (BK_INPUT_ITEM);
+}
+
+/* Return the complete line that has the byte at `offset`. */
+static struct bk_bytes
+line_at(const struct journalctl *c, size_t offset)
+{
+	const uint8_t *head = bk_buf_content(&c->output).data;
+	const uint8_t *from = memrchr(head, '\n', offset);
+	const uint8_t *end = memchr(head + offset, '\n', c->complete - offset);
+
+	from = from != NULL ? from + 1 : head;
+	return ((struct bk_bytes){from, (size_t)(end - from)});
+}
+
+/* Insert the next line among the sorted ones. If its time differs, they are ready. */
+static enum bk_input_result
+sort_line(struct journalctl *c)
+{
+	struct bk_bytes line = line_at(c, c->sorted);
+	size_t to = c->sorted, len = line.len + 1;
+	struct stamp entry, before;
+	uint8_t *spare, *head;
+
+	for (bool valid = stamp_of_entry(&entry, line); to > 0;
+	     to -= line.len + 1) {
+		line = line_at(c, to - 1);
+		if (!valid || to > SORT_SIZE ||
+		    !stamp_of_entry(&before, line) ||
+		    before.monotonic != entry.monotonic)
+			c->ready = to;
+		if (c->ready > 0 || before.number <= entry.number)
+			break;
+	}
+	if ((spare = bk_buf_reserve(&c->output, len)) == NULL)
+		return (journalctl_fail(c, EX_OSERR, strerror(ENOMEM)));
+	head = bk_buf_head(&c->output);
+	memcpy(spare, head + c->sorted, len);
+	memmove(head + to + len, head + to, c->sorted - to);
+	memcpy(head + to, spare, len);
+	c->sorted += len;
+	return (BK_INPUT_ITEM);
 }
 
 enum bk_input_result
 journalctl_peek(struct journalctl *c, struct bk_bytes *line)
 {
 	enum bk_input_result result = BK_INPUT_ITEM;
-	const uint8_t *end = NULL;
 
-	while (result == BK_INPUT_ITEM) {
-		*line = bk_buf_content(&c->output);
-		if (line->len > c->scanned)
-			end = memchr(line->data + c->scanned, '\n',
-			    line->len - c->scanned);
-		if (end != NULL) {
-			c->scanned = line->len = (size_t)(end - line->data);
-			break;
-		}
-		c->scanned = line->len;
-		result = read_more(c);
-	}
+	while (c->ready == 0 && result == BK_INPUT_ITEM)
+		if (c->sorted == c->complete)
+			result = c->child != 0 ? read_more(c) : BK_INPUT_END;
+		else if ((c->with & WITH_SORTING) != 0)
+			result = sort_line(c);
+		else
+			c->ready = c->sorted = c->complete;
+	if (result == BK_INPUT_ITEM)
+		*line = line_at(c, 0);
 	return (result);
 }
 
@@ -292,7 +321,9 @@ void
 journalctl_consume(struct journalctl *c, size_t len)
 {
 	bk_buf_consume(&c->output, len);
-	c->scanned -= len < c->scanned ? len : c->scanned;
+	c->complete -= len;
+	c->sorted -= len;
+	c->ready -= len;
 }
 
 bool

@@ -13,11 +13,14 @@ enum {
 	/* By default, a command gets only the operands that select the journal. */
 	WITH_FILTER = 1,
 	WITH_START = 2,
-	WITHOUT_SOURCE = 4,
+	/* Entries with equal times are sorted by their numbers. Across sequences,
+	 * journalctl orders them by their hashes. */
+	WITH_SORTING = 4,
 	/* The output includes the debug messages, and the exit status is ignored. */
 	WITH_DEBUG = 8,
 	WITH_MATCHES = 16,
-	WITH_FILE = 32, /* Standard input is the descriptor `file`. */
+	WITH_FILE =
+	    32, /* `file` is standard input, and replaces the journal. */
 	/* A failure only sets `has_failed`, and no diagnostics are logged. */
 	MAY_FAIL = 64,
 	WITH_LARGE_PIPE =
@@ -36,17 +39,19 @@ struct journalctl {
 
 	/* The exit status for a failure, which has been logged, or 0. */
 	int exit;
+	pid_t child;     /* The running process, or 0. */
 	bool has_failed; /* True if the last process has failed. */
 	/* The unread output. The caller may change the line at its start. */
 	struct bk_buf output;
+	uint64_t reads; /* How often `output` has grown. */
 
 	/* The remaining members are private. */
-	pid_t child;
 	int fd;     /* The pipe of its output. */
 	int errors; /* The file that collects its diagnostics. */
 	struct bk_fd *watch;
-	/* The number of bytes of `output` that are known to have no newline. */
-	size_t scanned;
+	/* The lengths of the complete lines in `output`, of those that are ready for the
+	 * caller, and of those that are sorted. */
+	size_t complete, ready, sorted;
 	int with;
 	char notes[1024]; /* The diagnostics of the last process. */
 	bool has_shown_notes;
@@ -58,7 +63,6 @@ struct journalctl {
 /* Start journalctl with JSON output. `more` is a NULL-terminated list of further
  * arguments. Return false after a failure. */
 bool journalctl_start(struct journalctl *c, int with, const char *const *more);
-bool journalctl_is_running(const struct journalctl *c);
 /* Kill the process if there is one, and discard its output. */
 void journalctl_stop(struct journalctl *c);
 /* Get the next line, without consuming it. BK_INPUT_END means that the process has

@@ -1,16 +1,14 @@
 /*
  * merge.h - reads the entries of one boot from all files, in the order of their times.
  *
- * Each file is printed by a journalctl of its own, which starts at a sequence number.
- * That needs neither an index nor the wall clock. A process starts only when its first
- * entry is due, so few run at once. With -F, the process of a growing file stays for the
- * next rounds as its follower.
+ * -F takes entries from the tail while they are exactly the next rows of the tables.
+ * Otherwise readers search the files. Each starts only when its first entry is due.
  */
 #ifndef ADD_JOURNAL_MERGE_H
 #define ADD_JOURNAL_MERGE_H
 
-#include "bk-add/journal/filter.h"
-#include "bk-add/journal/outline.h"
+#include "bk-add/journal/reader.h"
+#include "bk-add/journal/tail.h"
 
 struct merge {
 	/* The caller sets these members. `parent` is the model for the processes, and
@@ -18,20 +16,22 @@ struct merge {
 	struct journalctl *parent;
 	struct outline *outline;
 	struct filter *filter;
-	bool follows;
+	struct tail *tail;
 
 	/* One reader for each span that has entries to read. */
-	struct span_reader *readers;
+	struct reader *readers;
 	size_t n;
 	struct stamp last;
 	uint64_t fingerprint; /* That of the outline at the start. */
+	/* Whether the search waits for the tail, whether the tail can replace it, and
+	 * whether the wait has timed out. */
+	bool waits, follows, has_timed_out;
+	int64_t silent_since; /* When the tail ran out of entries, or 0. */
 };
 
-/* Return whether the operands allow followers. */
-bool merge_can_follow(const struct merge *m);
 /* Prepare to read the boot of `last` up to that entry. If `from` is in the same boot,
  * start at the first entry that has its time, or after `reached`, the end of the last
- * complete merge, if all new entries have later times. Return false after a failure. */
+ * complete merge, if that entry is stored. Return false after a failure. */
 bool merge_start(struct merge *m, const struct stamp *from,
     const struct stamp *reached, const struct stamp *last);
 /* Find the next entry that passes the filter. It is the next line of *source, which the

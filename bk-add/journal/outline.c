@@ -2,6 +2,7 @@
 #include "bk-add/journal/outline.h"
 
 #include "base/array.h"
+#include "bk-add/fs/fs.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -66,13 +67,11 @@ drop_spans(struct outline *o, const struct outline_file *f)
 	o->nspans = kept;
 }
 
-/* Stop the followers, drop the files that are not marked as listed, and unmark the
- * others. */
+/* Drop the files that are not marked as listed, and unmark the others. */
 static void
 sweep(struct outline *o)
 {
 	for (struct outline_file *f, **link = &o->files; (f = *link) != NULL;) {
-		journalctl_stop(&f->follower);
 		if (f->is_listed) {
 			f->is_listed = false;
 			link = &f->next;
@@ -107,6 +106,28 @@ directory_len(const struct outline_file *f)
 	return ((size_t)(basename(f->path) - f->path));
 }
 
+bool
+outline_same_directory(const struct outline_file *a,
+    const struct outline_file *b)
+{
+	return (directory_len(a) == directory_len(b) &&
+	    strncmp(a->path, b->path, directory_len(a)) == 0);
+}
+
+/* The directory of a namespace is named MACHINE-ID.NAMESPACE. */
+static struct bk_bytes
+namespace_of(const struct outline_file *f)
+{
+	const char *name = f->path + directory_len(f);
+
+	for (name -= name > f->path; name > f->path && name[-1] != '/';)
+		name--;
+	name = strspn(name, "0123456789abcdef") == ID_SIZE - 1 ?
+	    name + ID_SIZE - 1 :
+	    "";
+	return ((struct bk_bytes){(const uint8_t *)name, strcspn(name, "/")});
+}
+
 static uint64_t
 fingerprint(const struct outline *o)
 {
@@ -117,9 +138,7 @@ fingerprint(const struct outline *o)
 		size_t len = directory_len(f);
 		char path[PATH_MAX];
 
-		while (first != f &&
-		    (directory_len(first) != len ||
-			strncmp(first->path, f->path, len) != 0))
+		while (first != f && !outline_same_directory(first, f))
 			first = first->next;
 		if (first != f)
 			continue;
@@ -151,6 +170,10 @@ list_files(struct outline *o, struct journalctl *c)
 		status = journalctl_query(c, MAY_FAIL,
 		    (const char *[]){"--field=_MACHINE_ID", NULL}, on_machine,
 		    &l);
+	for (const struct outline_file *f = o->files; f != NULL; f = f->next)
+		o->has_several_namespaces |=
+		    !bk_bytes_equal(namespace_of(f), namespace_of(o->files));
+	o->may_have_copies = c->operands->names_files;
 	o->has_several_machines = l.machines > 1;
 	o->is_opaque = o->files == NULL && l.lines > 0;
 	o->is_stale = status != BK_OK;
@@ -182,6 +205,26 @@ add_spans(struct outline *o, struct outline_file *f, const struct table *t)
 	return (0);
 }
 
+/* journald appends "~" to the name of a file that was not closed cleanly. A file is being
+ * written if it has grown in place, or ends in the running boot and is not a copy. A copy
+ * is newer than its last entry. */
+static void
+judge_indexes(struct outline_file *f, const struct table *t, bool may_be_copy)
+{
+	struct file_info info = {0};
+	struct stamp last;
+	bool is_written = fs_stat(f->path, FS_FILE, &info) == 0 &&
+	    table_get(t, t->n - 1, &last) &&
+	    ((f->seen.n > 0 && t->n > f->seen.n && info.birth == f->birth) ||
+		(strcmp(last.boot, stamp_running_boot()) == 0 &&
+		    (!may_be_copy ||
+			(uint64_t)info.birth / 1000 <= last.realtime)));
+
+	f->birth = info.birth;
+	f->is_sound =
+	    f->path[strlen(f->path) - 1] != '~' && (t->is_synced || is_written);
+}
+
 static int
 examine_file(struct outline *o, struct outline_file *f)
 {
@@ -192,6 +235,7 @@ examine_file(struct outline *o, struct outline_file *f)
 	    (t.size != f->seen.size || t.n != f->seen.n ||
 		memcmp(t.header, f->seen.header, sizeof(t.header)) != 0)) {
 		o->is_behind = true;
+		judge_indexes(f, &t, o->may_have_copies);
 		drop_spans(o, f);
 		error = add_spans(o, f, &t);
 	}
@@ -245,7 +289,7 @@ probe(struct outline *o, struct journalctl *c)
 	    table_open(&t, o->files->path) != 0)
 		return (BK_OK);
 	c->file = t.fd;
-	status = journalctl_query(c, WITHOUT_SOURCE | WITH_FILE | MAY_FAIL,
+	status = journalctl_query(c, WITH_FILE | MAY_FAIL,
 	    (const char *[]){"--file=-", "--lines=0", NULL}, NULL, NULL);
 	o->prints_files = status == BK_OK && !c->has_failed;
 	table_close(&t);

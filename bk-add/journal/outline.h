@@ -15,8 +15,8 @@ struct outline_file {
 	char *path;
 	struct table seen; /* The closed table, as of the last update. */
 	bool is_listed;
-	/* merge.c may leave this process running until the files are listed again. */
-	struct journalctl follower;
+	bool is_sound; /* True if its indexes are trusted. */
+	int64_t birth; /* As in struct file_info. */
 	struct outline_file *next;
 };
 
@@ -38,9 +38,9 @@ struct outline {
 
 	/* True if only journalctl can read the files. There are then no spans. */
 	bool is_opaque;
-	bool
-	    prints_files; /* True once journalctl has accepted a single file. */
-	bool has_several_machines;
+	bool prints_files; /* True once journalctl has accepted one file. */
+	bool cannot_share; /* True if it has lately failed on several files. */
+	bool has_several_machines, has_several_namespaces, may_have_copies;
 	bool is_stale;
 	bool is_behind; /* True if `boots` is older than the spans. */
 	/* A hash of the directories of the files, which changes at each rotation. */
@@ -56,6 +56,8 @@ bool outline_has_rotated(const struct outline *o);
 bool outline_has_changed(struct outline *o);
 void outline_fini(struct outline *o);
 
+bool outline_same_directory(const struct outline_file *a,
+    const struct outline_file *b);
 /* Open the file of a span. Return false if the outline is stale. */
 bool outline_open(struct outline *o, const struct span *s, struct table *t);
 /* Look for an entry by its boot, times and hash. */

@@ -75,7 +75,7 @@ has_passed_boot(const struct journal *j)
 		if (!stamp_same_boot(boot, &at) &&
 		    !boots_is_finished(&p->at, boot->boot) &&
 		    (stamp_same_boot(boot, &shipped) ||
-			strcmp(at.boot, boots_running()) == 0))
+			strcmp(at.boot, stamp_running_boot()) == 0))
 			return (true);
 	}
 	return (false);
@@ -105,30 +105,49 @@ check_position(struct journal *j)
 
 /* The functions below plan a round. Those that return a status block. */
 
-/* A dependence on the indexes is reported only by the run that starts the log. */
+/* Warn once of each limit. A dependence on the indexes is reported only by the run that
+ * starts the log. */
 static void
-warn_of_limit(struct journal *j)
+warn_of_limits(struct journal *j)
 {
-	const char *limit = NULL;
+	const struct outline *o = &j->outline;
+	bool is_empty = o->is_opaque ?
+	    j->files.has_messages && !j->files.has_opened :
+	    o->files == NULL;
+	const struct {
+		bool applies;
+		const char *text;
+	} limits[] = {
+	    {is_empty,
+		"no journal files were found; check the operands, and in a "
+		"container, mount /etc/machine-id with the journal"},
+	    {o->has_several_machines,
+		"the journal has several machines, so entries that arrive late or "
+		"have a slow clock are skipped; ship each machine's files to its own log"},
+	    {o->has_several_namespaces,
+		"the journal has several namespaces, so entries that arrive late are "
+		"skipped; ship each namespace to its own log"},
+	    {j->filter.lacks_message || (!is_empty && !j->files.has_opened),
+		"an expected debug message of journalctl is missing, so entries of "
+		"unreadable or damaged files may be omitted; let it obey SYSTEMD_LOG_LEVEL"},
+	    {!j->last.exists && (o->is_opaque || j->filter.is_unknown),
+		"this journal or filter can be read only through the indexes of "
+		"journalctl, which may omit entries after a power cut"}};
 
-	if (j->outline.has_several_machines && *j->progress.at.stored != '\0')
-		limit =
-		    "the journal has several machines, so entries that arrive late or "
-		    "have a slow clock are skipped; ship each machine's files to its own log";
-	else if (!j->last.exists &&
-	    (j->outline.is_opaque || filter_uses_indexes(&j->filter, false)))
-		limit =
-		    "this journal or filter can be read only through the indexes of "
-		    "journalctl, which may omit entries after a power cut";
-	if (limit != NULL && !j->has_warned_of_limit)
-		bk_log(BK_LOG_WARNING, "%s: %s", j->o->target, limit);
-	j->has_warned_of_limit |= limit != NULL;
+	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++)
+		if (limits[i].applies && (j->warned & 1U << i) == 0) {
+			j->warned |= 1U << i;
+			bk_log(BK_LOG_WARNING, "%s: %s", j->o->target,
+			    limits[i].text);
+		}
 }
 
 /* Warn of the entries that this round may miss. */
 static enum bk_status
 check_sources(struct journal *j)
 {
+	enum bk_status status;
+
 	if (j->files.log == NULL)
 		j->files = (struct journal_files){.log = j->o->target,
 		    .stored_until = (int64_t)MIN(j->skipper.position.realtime,
@@ -137,8 +156,11 @@ check_sources(struct journal *j)
 		    .known_until = j->last.exists ?
 			(MIN(j->last.created, bk_wall_ms()) + 1) * BK_MS :
 			INT64_MAX};
-	warn_of_limit(j);
-	return (journal_files_check(&j->files, &j->child, &j->progress.at));
+	status = journal_files_check(&j->files, &j->child, &j->outline,
+	    &j->progress.at);
+	if (status == BK_OK)
+		warn_of_limits(j);
+	return (status);
 }
 
 enum bk_status
@@ -234,8 +256,7 @@ plan_start(struct journal *j)
 	if (!journal_is_drained(j))
 		return (BK_INPUT_WAIT);
 	j->state = PLANNING;
-	j->round_start = bk_clock_now();
-	j->next_poll = j->round_start + POLL_TIME;
+	j->next_poll = bk_clock_now() + POLL_TIME;
 	if (bk_fiber_start(j->s->env, &j->planner, plan, j) != BK_OK)
 		return (journalctl_fail(&j->child, EX_OSERR, strerror(ENOMEM)));
 	return (BK_INPUT_WAIT);

@@ -171,9 +171,9 @@ rewind_by_clock(struct walk *w)
 	if (!stamp_parse(&at, w->at.stored))
 		return;
 	start = at;
-	if (boots_is_finished(&w->at, boots_running()) &&
-	    strcmp(at.boot, boots_running()) != 0) {
-		memcpy(start.boot, boots_running(), ID_SIZE);
+	if (boots_is_finished(&w->at, stamp_running_boot()) &&
+	    strcmp(at.boot, stamp_running_boot()) != 0) {
+		memcpy(start.boot, stamp_running_boot(), ID_SIZE);
 		start.monotonic = UINT64_MAX;
 	}
 	for (size_t i = 0; i < w->journal->nspans; i++) {

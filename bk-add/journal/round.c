@@ -6,8 +6,6 @@
 
 #include <unistd.h>
 
-/* The least time between two rounds that must start processes for a filter. */
-#define SEARCH_TIME BK_SECOND
 /* A poll that is this late may have missed a whole file. */
 #define LATE_TIME (2 * BK_SECOND)
 
@@ -59,10 +57,8 @@ await_change(struct journal *j)
 		if (now >= j->next_poll + LATE_TIME &&
 		    outline_has_rotated(&j->outline))
 			j->may_vanish = false;
-		if (now >= j->next_list ||
-		    (outline_has_changed(&j->outline) &&
-			(j->outline.is_stale || merge_can_follow(&j->merge) ||
-			    now >= j->round_start + SEARCH_TIME)))
+		j->outline.cannot_share &= now < j->next_list;
+		if (now >= j->next_list || outline_has_changed(&j->outline))
 			return (plan_start(j));
 		j->next_poll = now + POLL_TIME;
 	}
@@ -89,18 +85,22 @@ static enum bk_input_result
 start_boot(struct journal *j)
 {
 	const struct stamp *last;
+	bool is_reached;
 
 	if (j->outline.is_stale)
 		return (plan_start(j));
 	if (j->boot == j->boots.unread)
 		return (end_round(j));
 	last = &j->boots.all[j->boot];
-	if (stamp_same_content(last, &j->reached) &&
-	    last->number == j->reached.number) {
+	/* journald indexes an entry after adding it, so the last is searched twice. */
+	is_reached = stamp_same_content(last, &j->reached) &&
+	    last->number == j->reached.number;
+	if (is_reached && j->is_settled) {
 		j->boot++;
 		return (BK_INPUT_ITEM);
 	}
 	j->state = READING;
+	j->is_settled = is_reached;
 	j->reads_tail = j->is_lost && stamp_same_boot(last, &j->tail.passed);
 	if (j->reads_tail)
 		j->is_lost = false;
@@ -135,7 +135,7 @@ end_boot(struct journal *j)
 			    &j->progress.at);
 		stamp_start_at(last, &j->progress.at);
 	} else if (stamp_is_older(last, &at) && stamp_same_boot(&at, last) &&
-	    strcmp(at.boot, boots_running()) == 0) {
+	    strcmp(at.boot, stamp_running_boot()) == 0) {
 		/* New entries cannot be told from those that have expired in the log. */
 		j->is_lost &= !j->has_reported_loss;
 		j->has_rewound = false;

@@ -93,6 +93,23 @@ stamp_start_at(const struct stamp *entry, struct bk_journal_position *p)
 	p->rank = 0;
 }
 
+const char *
+stamp_running_boot(void)
+{
+	static char running[ID_SIZE];
+	FILE *file = *running == '\0' ?
+	    fopen("/proc/sys/kernel/random/boot_id", "re") :
+	    NULL;
+
+	for (int c, n = 0;
+	     file != NULL && n < ID_SIZE - 1 && (c = getc(file)) != EOF;)
+		if (c != '-')
+			running[n++] = (char)c;
+	if (file != NULL)
+		(void)fclose(file);
+	return (running);
+}
+
 uint64_t
 text_hash(const char *text)
 {

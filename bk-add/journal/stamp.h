@@ -39,6 +39,8 @@ bool stamp_same_content(const struct stamp *a, const struct stamp *b);
 /* Make reading start at `entry`. No stored entry may have the same time. */
 void stamp_start_at(const struct stamp *entry, struct bk_journal_position *p);
 
+/* Return the id of the boot that this machine is running, or "". */
+const char *stamp_running_boot(void);
 /* Return the hash by which positions record a boot id or an operand. */
 uint64_t text_hash(const char *text);
 

@@ -33,7 +33,7 @@ enum {
 };
 
 enum { TYPE_ENTRY = 3, TYPE_ARRAY = 6 };
-enum { STATE_ARCHIVED = 2 };
+enum { STATE_OFFLINE = 0, STATE_ARCHIVED = 2 };
 /* The lower flags select the compression and the hash function. */
 enum { FLAG_COMPACT = 16, FLAGS_KNOWN = 31 };
 
@@ -98,6 +98,8 @@ read_header(struct table *t)
 	t->size = st.st_size;
 	t->row_size = (flags & FLAG_COMPACT) != 0 ? 4 : 8;
 	t->is_archived = t->header[HEADER_STATE] == STATE_ARCHIVED;
+	t->is_synced =
+	    t->is_archived || t->header[HEADER_STATE] == STATE_OFFLINE;
 	(void)sodium_bin2hex(t->file_id, ID_SIZE, t->header + HEADER_FILE_ID,
 	    ID_BYTES);
 	return (flags > FLAGS_KNOWN ? ENOTSUP : 0);

@@ -22,7 +22,9 @@ struct table {
 	int64_t size;
 	/* True if journald has synced the file and will never change it. */
 	bool is_archived;
-	uint64_t n; /* The number of rows. */
+	bool
+	    is_synced; /* True if journald has not written since its last sync. */
+	uint64_t n;    /* The number of rows. */
 
 	/* The remaining members are private. */
 	size_t row_size, narrays;

@@ -1,19 +1,15 @@
-/* tail.c - supplies deleted entries from the output of journalctl --follow. */
+/* tail.c - supplies entries from the output of journalctl --follow. */
 #include "bk-add/journal/tail.h"
 
-/* If possible, the process also prints the entries that the matches omit, because only
- * an unbroken sequence shows that nothing is lost. */
 void
 tail_start(struct tail *t)
 {
-	int with = WITH_FILTER | WITH_LARGE_PIPE | MAY_FAIL;
-
-	if (filter_uses_indexes(t->filter, false))
-		with |= WITH_MATCHES;
-	if (!journalctl_is_running(&t->child) &&
-	    !journalctl_start(&t->child, with,
+	if ((t->child.child == 0 || t->missed != 0) &&
+	    !journalctl_start(&t->child,
+		WITH_FILTER | WITH_MATCHES | WITH_LARGE_PIPE | MAY_FAIL,
 		(const char *[]){"--follow", "--lines=0", NULL}))
 		tail_stop(t);
+	t->missed = 0;
 }
 
 void
@@ -32,15 +28,18 @@ is_later(const struct stamp *a, const struct stamp *b)
 					 stamp_is_older(b, a)));
 }
 
-/* Get the first entry after t->passed, without waiting. */
-static bool
-peek(struct tail *t, struct bk_bytes *line, struct stamp *entry)
+bool
+tail_peek(struct tail *t, struct stamp *entry)
 {
-	while (journalctl_is_running(&t->child) &&
-	    journalctl_peek(&t->child, line) == BK_INPUT_ITEM) {
-		if (stamp_of_entry(entry, *line) && is_later(entry, &t->passed))
+	for (struct bk_bytes line;
+	     journalctl_peek(&t->child, &line) == BK_INPUT_ITEM;) {
+		bool is_entry = stamp_of_entry(entry, line);
+
+		if (is_entry && entry->number == t->missed)
+			t->missed = 0;
+		if (is_entry && is_later(entry, &t->passed))
 			return (true);
-		journalctl_consume(&t->child, line->len + 1);
+		journalctl_consume(&t->child, line.len + 1);
 	}
 	return (false);
 }
@@ -49,14 +48,13 @@ void
 tail_advance(struct tail *t, const char *cursor)
 {
 	struct stamp position, unused;
-	struct bk_bytes line;
 
 	(void)stamp_parse(&position, cursor);
 	if (!is_later(&t->passed, &position)) {
 		t->passed = position;
 		t->has_gap = false;
 	}
-	(void)peek(t, &line, &unused);
+	(void)tail_peek(t, &unused);
 }
 
 static bool
@@ -72,17 +70,11 @@ precedes_files(const struct outline *o, const struct stamp *entry)
 bool
 tail_next(struct tail *t, const struct outline *o, struct stamp *entry)
 {
-	struct bk_bytes line;
-
-	while (peek(t, &line, entry) && precedes_files(o, entry)) {
-		t->has_gap |= entry->number != t->passed.number + 1;
-		t->passed = *entry;
-		if (filter_uses_indexes(t->filter, false) ||
-		    filter_matches(t->filter, line))
-			return (true);
-		journalctl_consume(&t->child, line.len + 1);
-	}
-	return (false);
+	if (!tail_peek(t, entry) || !precedes_files(o, entry))
+		return (false);
+	t->has_gap |= entry->number != t->passed.number + 1;
+	t->passed = *entry;
+	return (true);
 }
 
 bool

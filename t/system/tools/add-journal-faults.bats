@@ -15,12 +15,6 @@ say_all() {
 	wait_until 60 journal_has "$2"
 }
 
-# say_other TEXT: adds an entry that the filter "-t test" omits.
-say_other() {
-	(with_journal systemd-cat -t other <<<"$1")
-	wait_until 60 journal_has "$1"
-}
-
 # lose_pages SEED OLD NEW: prints the file NEW as after a power cut, with some pages as
 # they are in OLD. For every third seed, that includes the index of the first boot.
 lose_pages() {
@@ -90,8 +84,9 @@ for i, a in enumerate([b"x", b"x\nA=y", b"x) OR (A=y", b"\"A\":\"x\"\t\\", b"\xf
     s.sendto(b"MESSAGE=m%d\nA=%s\nPRIORITY=%d\nOBJECT_SYSTEMD_UNIT=%s\nSYSLOG_FACILITY=%d\n"
         % (i, a, i % 8, unit, i % 4), "/run/systemd/journal/socket")')
 	wait_until 60 journal_has m20
-	for state in active archived; do
-		[ $state = active ] || journal_ctl --rotate
+	for state in active archived unclean; do
+		[ $state != archived ] || journal_ctl --rotate
+		[ $state != unclean ] || find journal/log -name '*@*.journal' -exec mv {} {}~ \;
 		for filter in A=x 'A=y|+|PRIORITY=0|A=x' 'A=x) OR (A=y' $'A="A":"x"\t\\' $'A=\xff|A=\xc3\xa9|A=' \
 		    '-u|web|-p|2..5' '-u|w*' '-u|a\x2db.mount|--facility=mail' '-p3|-g|m1|--output-fields=A,_PID' \
 		    '-p7|--output-fields=' "-uweb2|-p5|$(printf -- '-uunit%s|' {1..8})-uweb"; do
@@ -228,10 +223,6 @@ vacuum() {
 	says '1 2'
 }
 
-has_ledgers() {
-	[ "$(bk-ledger list log | wc -l)" -ge "$1" ]
-}
-
 @test "a killed -F has recorded its search, and old entries are not searched again" {
 	reboot_journald
 	journal_say 1
@@ -270,13 +261,6 @@ has_ledgers() {
 	ls journal/log/journal/*/user-4242*
 	cmp <(bk-read log | jq -c '[._PID, .MESSAGE]') <(journal_ctl -o json | jq -c '[._PID, .MESSAGE]')
 	[ ! -s add.log ]
-}
-
-# wrap_journalctl LINE...: makes bin/journalctl a script that runs these lines first.
-wrap_journalctl() {
-	mkdir -p bin
-	printf '%s\n' '#!/bin/bash' "$@" "exec $(command -v journalctl) \"\$@\"" >bin/journalctl
-	chmod +x bin/journalctl
 }
 
 @test "files that only journalctl can open are read boot by boot, despite a wrong clock" {
@@ -337,16 +321,19 @@ ships_without_process() {
 }
 
 @test "-F starts no process for each entry, and replaces one that has stalled" {
-	local count=0
+	local count=0 tail
 	# shellcheck disable=SC2016 # for the script
-	wrap_journalctl 'echo $$ >>started'
+	wrap_journalctl 'echo $$ >>started' '[[ $* != *--follow* ]] || echo $$ >tail.pid'
 	reboot_journald
 	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
 	ship_next
 	wait_until 60 ships_without_process
-	# The periodic listing may just have ended the process.
-	kill -STOP "$(tail -n 1 started)" || :
+	tail=$(<tail.pid)
+	# The periodic listing may just have replaced the process.
+	kill -STOP "$tail" || :
 	ship_next
+	ship_next
+	wait_until 60 test ! -e "/proc/$tail"
 	[ ! -s add.log ]
 }
 
@@ -369,19 +356,26 @@ ships_without_process() {
 	[ ! -s add.log ]
 }
 
-# follow_and_suspend: starts -F, and suspends it once it has stored the first number. Its
-# journalctl for the newest entries goes on, and has the process id $tail.
+# follow_and_suspend [OPERAND...]: starts -F, and suspends it once it has stored the first
+# number. Its journalctl for the newest entries goes on, and has the process id $tail.
 follow_and_suspend() {
 	# shellcheck disable=SC2016 # for the script
 	wrap_journalctl '[[ $* != *"--follow --lines=0"* ]] || echo $$ >tail.pid'
 	reboot_journald
-	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
+	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- "$@"
 	wait_until 60 test -s tail.pid
 	tail=$(<tail.pid)
 	wait_until 60 has_caught_up "$tail"
 	journal_say 1
 	wait_until 60 says 1
-	suspend_process add
+	wait_until 60 suspend_with_tail
+}
+
+# On a busy machine, -F may be replacing that journalctl.
+suspend_with_tail() {
+	kill -CONT "${pid[add]}"
+	tail=$(<tail.pid)
+	has_caught_up "$tail" && suspend_process add && has_caught_up "$tail"
 }
 
 # has_caught_up PID: this journalctl is waiting for further entries.
@@ -389,8 +383,9 @@ has_caught_up() {
 	[[ $(cut -d ' ' -f 2,3 "/proc/$1/stat") = '(journalctl) S' ]]
 }
 
-@test "-F stores the entries that a vacuum deletes right after their arrival" {
-	follow_and_suspend
+# ships_despite_vacuum [OPERAND...]: -F stores entries that are deleted while it is suspended.
+ships_despite_vacuum() {
+	follow_and_suspend "$@"
 	seq 2 199 | journal_send
 	wait_until 60 journal_has 199
 	say_other omitted
@@ -401,11 +396,20 @@ has_caught_up() {
 	run -1 journal_has 199
 	kill -CONT "${pid[add]}"
 	wait_until 60 says "$(seq -s ' ' 200)"
+}
+
+@test "-F stores the entries that a vacuum deletes right after their arrival" {
+	ships_despite_vacuum
 	[ ! -s add.log ]
 }
 
+@test "-F with a filter stores them too, but cannot tell omitted entries from lost ones" {
+	ships_despite_vacuum -t test
+	[ "$(grep -c 'entries may be missing' add.log)" -eq 1 ]
+}
+
 @test "-F still warns if a vacuum deletes entries before any journalctl has read them" {
-	follow_and_suspend
+	follow_and_suspend -t test
 	journal_say 2
 	journal_ctl --rotate
 	wait_until 60 has_caught_up "$tail"

@@ -32,3 +32,20 @@ archive_with() {
 	journal_ctl --rotate
 	grep -rlaF "MESSAGE=$1" journal/log
 }
+
+# say_other TEXT: adds an entry that the filter "-t test" omits.
+say_other() {
+	(with_journal systemd-cat -t other <<<"$1")
+	wait_until 60 journal_has "$1"
+}
+
+has_ledgers() {
+	[ "$(bk-ledger list log | wc -l)" -ge "$1" ]
+}
+
+# wrap_journalctl LINE...: makes bin/journalctl a script that runs these lines first.
+wrap_journalctl() {
+	mkdir -p bin
+	printf '%s\n' '#!/bin/bash' "$@" "exec $(command -v journalctl) \"\$@\"" >bin/journalctl
+	chmod +x bin/journalctl
+}

@@ -234,7 +234,7 @@ resume_unprivileged() (
 	says '1 2 3 4'
 }
 
-@test "continuing in the journal of several machines causes a warning" {
+@test "the journal of several machines causes a warning in every run" {
 	reboot_journald
 	journal_say 1
 	resume -- --merge
@@ -246,6 +246,41 @@ resume_unprivileged() (
 	run -0 resume -- --merge
 	[[ $output = *'the journal has several machines'* ]]
 	says '1 2'
+	run -0 with_journal bk-add --resume --journal new -- --merge
+	[[ $output = *'the journal has several machines'* ]]
+}
+
+@test "several namespaces cause a warning, but one does not" {
+	local file operand
+	reboot_journald
+	file=$(archive_with 1)
+	mkdir "${file%/*}.app"
+	mv "$file" "${file%/*}.app"
+	run -0 resume -- --namespace=app
+	[ -z "$output" ]
+	for operand in '--namespace=*' --namespace=+app '--file=/var/log/journal/*/*'; do
+		run -0 resume -- "$operand"
+		[[ $output = *'the journal has several namespaces'* ]]
+	done
+}
+
+@test "a journal without files causes one warning" {
+	mkdir empty
+	run -0 resume -- -D empty -t test
+	[[ $output = *'no journal files were found'* && ${#lines[@]} = 1 ]]
+}
+
+@test "a missing debug message of journalctl causes a warning in every run" {
+	local text
+	journal_say 1
+	for text in ' added' 'Journal filter'; do
+		wrap_journalctl "[ -z \"\$SYSTEMD_LOG_LEVEL\" ] || exec 2> >(grep -v '$text')"
+		PATH=$PWD/bin:$PATH run -0 resume -- -t test
+		[[ $output = *'debug message of journalctl is missing'* ]]
+	done
+	says 1
+	SYSTEMD_LOG_LOCATION=1 run -0 resume -- -t test --no-hostname --utc -x
+	[ -z "$output" ]
 }
 
 @test "a flush to disk repeats none of the entries, even if they are identical" {
@@ -313,7 +348,7 @@ has_messages() {
 @test "an operand that cannot work is refused before the log is created" {
 	local operands
 	for operands in '-o short' -r --show-cursor --cursor-file=x --list-boots '-n +5' -f \
-	    --vacuum-time=1s -qN --since '--file -' '-n 1 -c x'; do
+	    --vacuum-time=1s -qN --since '--file -' '-n 1 -c x' '-T sudo' --exclude-id=sudo; do
 		# shellcheck disable=SC2086 # several words
 		run -64 resume -- $operands
 	done

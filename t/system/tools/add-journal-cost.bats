@@ -1,0 +1,146 @@
+#!/usr/bin/env bats
+# bk-add --journal lets journalctl filter and merge the files whose indexes are sound.
+# stores: local
+# bats file_tags=root,extra
+
+# shellcheck disable=SC2016,SC2030,SC2031,SC2154 # scripts; variables of bats and common.bash
+load ../../lib/shell/common
+load ../../lib/shell/journal
+load add-journal
+
+# say_as_users USERS FIRST LAST: that many users take turns to add these numbers.
+say_as_users() {
+	(with_journal python3 -c '
+import os, socket, struct, sys
+users, first, last = map(int, sys.argv[1:])
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+s.connect("/run/systemd/journal/socket")
+for i in range(first, last + 1):
+    sender = struct.pack("3i", os.getpid(), 4000 + i % users, 0)
+    s.sendmsg([b"SYSLOG_IDENTIFIER=test\nMESSAGE=%d\n" % i],
+        [(socket.SOL_SOCKET, socket.SCM_CREDENTIALS, sender)])' "$@")
+	wait_until 60 journal_has "$3"
+}
+
+# record_output: makes bin/journalctl copy its output to the file "printed".
+record_output() {
+	wrap_journalctl 'exec > >(exec tee -a printed)'
+}
+
+@test "journalctl does not print the entries that a filter omits" {
+	record_output
+	reboot_journald
+	say_other omitted
+	journal_say 1
+	reboot_journald
+	say_other omitted2
+	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
+	journal_say 2
+	wait_until 60 says '1 2'
+	say_other omitted3
+	journal_say 3
+	wait_until 60 says '1 2 3'
+	wait_until 60 grep -q '"MESSAGE":"3"' printed
+	run -1 grep omitted printed
+	[ ! -s add.log ]
+}
+
+@test "-F finds a unit that starts to match a pattern, without printing other entries" {
+	record_output
+	reboot_journald
+	say_other omitted
+	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -u 'web*'
+	wait_until 60 has_ledgers 2
+	printf '%s\n' MESSAGE=1 SYSLOG_IDENTIFIER=test OBJECT_SYSTEMD_UNIT=web1.service |
+	    (with_journal logger --journald)
+	wait_until 60 says 1
+	run -1 grep omitted printed
+	[ ! -s add.log ]
+}
+
+@test "the files of all users share one process per boot, despite a wrong clock" {
+	wrap_journalctl '[[ $* != *--cursor* ]] || echo >>searches'
+	reboot_journald
+	say_as_users 8 1 20
+	resume -- -t test
+	say_as_users 8 21 40
+	PATH=$PWD/bin:$PATH resume -- -t test
+	[ "$(wc -l <searches)" = 1 ]
+	say_as_users 3 41 50
+	reboot_journald
+	say_as_users 5 51 60
+	LD_PRELOAD=$(clock_preload) FAKETIME=-1d FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 \
+	    reboot_journald
+	say_as_users 3 61 70
+	run -0 resume -- -t test
+	[ -z "$output" ]
+	says "$(seq -s ' ' 70)"
+}
+
+@test "files are read one by one if journalctl cannot share them, despite a low soft limit" {
+	wrap_journalctl '[[ $* != */proc/self/fd/* ]] || exit 1'
+	reboot_journald
+	say_as_users 12 1 36
+	PATH=$PWD/bin:$PATH run -0 with_journal prlimit --nofile=40: bk-add --resume --journal log
+	[ -z "$output" ]
+	says "$(seq -s ' ' 36)"
+}
+
+@test "simultaneous entries of several users keep their order, and are stored once" {
+	reboot_journald
+	say_as_users 3 1 30
+	stop journald
+	# Give each file its own sequence, and each entry the times of the first.
+	journal_ctl -o json -t test | python3 -c '
+import json, struct, sys
+times = [struct.pack("<2Q", int(e["__REALTIME_TIMESTAMP"]), int(e["__MONOTONIC_TIMESTAMP"]))
+    for e in map(json.loads, sys.stdin)]
+for name in sys.argv[1:]:
+    data = bytearray(open(name, "rb").read())
+    data[72:88] = data[24:40]
+    for time in times:
+        data = data.replace(time, times[0])
+    open(name, "wb").write(data)' journal/log/journal/*/user-*
+	[ "$(journal_ctl -o cat -t test)" != "$(seq 30)" ]
+	resume -- -t test MESSAGE={1..14}
+	resume -- -t test
+	resume -- -t test
+	says "$(seq -s ' ' 30)"
+}
+
+@test "a vacuum of one of the files that a process shares is reported" {
+	reboot_journald
+	say_as_users 2 1 2
+	resume -- -t test
+	say_as_users 2 3 6
+	journal_ctl --rotate
+	wrap_journalctl '[[ $* != *--cursor* ]] || rm -f /var/log/journal/*/user-4000@*'
+	PATH=$PWD/bin:$PATH run -1 resume -- -t test
+	[[ $output = *'journal entries may be missing'* ]]
+	says '1 2 3 5'
+}
+
+# lose_index FILE: erases the hash table of the fields' values, and marks the file as open.
+lose_index() {
+	python3 -c '
+import os, struct, sys
+fd = os.open(sys.argv[1], os.O_RDWR)
+offset, size = struct.unpack("<2Q", os.pread(fd, 16, 104))
+os.pwrite(fd, bytes(size), offset)
+os.pwrite(fd, b"\1", 16)' "$1"
+}
+
+@test "the indexes of an open file are not used in a copy or after a reboot" {
+	reboot_journald
+	journal_say 1
+	stop journald KILL
+	lose_index journal/log/journal/*/system.journal
+	prints_nothing journal_ctl -q -t test
+	mkdir copy
+	cp journal/log/journal/*/system.journal copy
+	(with_journal bk-add --resume --journal copied -- -D copy -t test)
+	[ "$(bk-read copied | jq -r .MESSAGE)" = 1 ]
+	cat /proc/sys/kernel/random/uuid >journal/boot_id
+	resume -- -t test
+	says 1
+}
