@@ -2,9 +2,9 @@
 #include "bk-add/journal/files.h"
 
 #include "base/array.h"
-#include "base/log.h"
 #include "bk-add/fs/fs.h"
 #include "bk-add/journal/boots.h"
+#include "bk-add/loss/loss.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -62,8 +62,8 @@ report(struct journal_files *f, const char *path, const char *why)
 			return;
 	if (BK_ARRAY_GROW(f->reported, f->nreported) == 0)
 		f->reported[f->nreported++] = info.inode;
-	bk_log(BK_LOG_WARNING, "%s: journal entries may be missing: %s: %s",
-	    f->log, path, why);
+	loss_warn("%s: journal entries may be missing: %s: %s", f->log, path,
+	    why);
 }
 
 /* Handle the text "PATH: REASON". */

@@ -17,8 +17,7 @@ struct journal_files {
 	/* A file that was created before this time has been examined. */
 	int64_t known_until;
 
-	uint64_t
-	    *reported; /* The inodes of the files that warnings have named. */
+	uint64_t *reported; /* The inodes that warnings have named. */
 	size_t nreported;
 	/* Whether a check has seen any debug message, and one about an opened file. */
 	bool has_messages, has_opened;

@@ -53,16 +53,14 @@ struct journal {
 	/* The last entry of the last boot that was read to its end. */
 	struct stamp reached;
 	bool is_settled; /* True if two rounds have ended at that entry. */
-	struct stamp
-	    previous; /* The last entry of a stream that is followed. */
+	struct stamp previous; /* The last entry of a followed stream. */
 	int64_t next_poll, next_list;
 
 	struct journalctl child;
 	struct filter filter;
 	struct merge merge;
 	struct tail tail;
-	bool
-	    reads_tail; /* True while `tail` supplies entries, before `merge` does. */
+	bool reads_tail; /* True while `tail` supplies deleted entries. */
 	struct skipper skipper;
 	/* The process whose next line is being stored, or NULL. */
 	struct journalctl *source;

@@ -23,8 +23,7 @@ enum {
 	    32, /* `file` is standard input, and replaces the journal. */
 	/* A failure only sets `has_failed`, and no diagnostics are logged. */
 	MAY_FAIL = 64,
-	WITH_LARGE_PIPE =
-	    128, /* The process can run far ahead of its reader. */
+	WITH_LARGE_PIPE = 128, /* The process can run far ahead. */
 };
 
 /* A sequence of journalctl processes, of which at most one runs at a time. */

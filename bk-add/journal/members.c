@@ -4,6 +4,7 @@
 #include "base/array.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -46,21 +47,15 @@ has_name(struct bk_bytes member, const char *name, size_t len)
 struct bk_bytes
 members_get(struct bk_bytes object, const char *name)
 {
-	const uint8_t *end = object.data + object.len;
-	struct bk_bytes value = {0};
-	size_t len = strlen(name);
+	char key[128]; /* The name of a field has at most 64 bytes. */
+	size_t len = (size_t)snprintf(key, sizeof(key), "\"%.100s\":", name);
+	struct bk_bytes rest = {0}, value = {0};
 
-	for (const uint8_t *at = object.data + 1; at < end &&
-	     (at = memmem(at, (size_t)(end - at), name, len)) != NULL;
-	     at++)
-		if (has_name((struct bk_bytes){at - 1, (size_t)(end - at) + 1},
-			name, len)) {
-			struct bk_bytes rest = {at + len + 1,
-			    (size_t)(end - at) - len - 1};
-
-			(void)members_next(&rest, &value);
-			break;
-		}
+	if ((rest.data = memmem(object.data, object.len, key, len)) != NULL) {
+		rest.data += len - 1;
+		rest.len = object.len - (size_t)(rest.data - object.data);
+		(void)members_next(&rest, &value);
+	}
 	return (value);
 }
 

@@ -1,11 +1,13 @@
 /* round.c - reads the planned boots, and waits for the next round. */
 #include "bk-add/journal/journal_impl.h"
 
-#include "base/log.h"
 #include "bk-add/journal/members.h"
+#include "bk-add/loss/loss.h"
 
 #include <unistd.h>
 
+/* The pause after a search with results, which limits the processes of a filter. */
+#define SEARCH_PAUSE (800 * BK_MS)
 /* A poll that is this late may have missed a whole file. */
 #define LATE_TIME (2 * BK_SECOND)
 
@@ -75,7 +77,7 @@ warn_of_gap(struct journal *j)
 	if (!has_gap)
 		return;
 	j->has_reported_loss = true;
-	bk_log(BK_LOG_WARNING,
+	loss_warn(
 	    "%s: journal entries may be missing: the journal no longer has the "
 	    "last entry that was read; continuing with the unread ones that it has",
 	    j->o->target);
@@ -202,6 +204,9 @@ next_of_merge(struct journal *j, struct journalctl **source,
 		j->state = MUST_END;
 	else if (result == BK_INPUT_WAIT && j->o->follow)
 		bk_timer_set(j->wake, POLL_TIME);
+	else if (!j->merge.waits && !j->merge.has_timed_out &&
+	    j->o->operands.matches.n + j->o->operands.filter.n > 0)
+		j->next_poll = bk_clock_now() + SEARCH_PAUSE;
 	return (result);
 }
 
