@@ -69,7 +69,7 @@ struct position {
 	/* True if the length of the file's last ledger is unknown. The position
 	 * is then that of its first entry, so resuming stores its lines again. */
 	bool repeats_ledger;
-	/* The Unix time in seconds at which the live file had long been idle, or 0. */
+	/* The Unix time in seconds at which the live file had been idle for days, or 0. */
 	int64_t idle_at;
 };
 

@@ -39,6 +39,27 @@ on_shipper_changed(void *arg)
 	bk_timer_set(f->set->all->changed, 0);
 }
 
+/* At the descriptor limit, close a dormant file in favour of one that is being written. */
+static void
+provide_descriptor(struct file *f)
+{
+	struct follow *reader = shipper_reader(f->shipper);
+	struct file *other;
+
+	while (follow_lacks_descriptor(reader) &&
+	    (other = TAILQ_FIRST(&f->set->dormant)) != NULL) {
+		struct content *file =
+		    follow_live_file(shipper_reader(other->shipper));
+
+		file_enlist(other, NULL);
+		if (file != NULL && file->fd != -1) {
+			content_close(file);
+			(void)content_open(follow_live_file(reader));
+			return;
+		}
+	}
+}
+
 static void
 on_refreshed(void *arg)
 {
@@ -47,6 +68,8 @@ on_refreshed(void *arg)
 	file_note_deleted(f);
 	if (f->state == DORMANT)
 		on_shipper_changed(f);
+	else
+		provide_descriptor(f);
 }
 
 static void
@@ -263,6 +286,7 @@ finish(struct file *f, int status)
 {
 	f->set->shipping -= f->state == ACTIVE;
 	f->state = FINISHED;
+	file_enlist(f, NULL);
 	f->status = status;
 	f->pause =
 	    status == EX_OK ? 0 : bk_backoff(&f->pause, RETRY_MIN, RETRY_MAX);
@@ -300,6 +324,7 @@ deactivate(struct file *f)
 	bk_log(BK_LOG_INFO, "%s: dormant; released the log %s", f->path,
 	    f->log);
 	f->state = DORMANT;
+	file_enlist(f, &f->set->dormant);
 	file_schedule(f, 0);
 }
 
@@ -310,11 +335,14 @@ check_dormant(struct file *f)
 
 	if (!follow_is_parked(reader) || follow_is_gone(reader)) {
 		finish(f, EX_OK);
-	} else if (follow_unpark(reader)) {
-		bk_log(BK_LOG_INFO, "%s: active again", f->path);
-		f->state = DUE;
-		file_enlist(f, &f->set->due);
+		return;
 	}
+	if (follow_unpark(reader))
+		bk_log(BK_LOG_INFO, "%s: active again", f->path);
+	else if (!follow_is_renewal_due(reader))
+		return;
+	f->state = DUE;
+	file_enlist(f, &f->set->due);
 }
 
 static bool
@@ -482,6 +510,7 @@ fileset_new(struct shipping *all)
 	    .arg = set,
 	    .first_run = bk_wall_ms() * BK_MS};
 	TAILQ_INIT(&set->due);
+	TAILQ_INIT(&set->dormant);
 	TAILQ_INIT(&set->waiters);
 	TAILQ_INIT(&set->holders);
 	set->space = (struct watcher){.wake = fileset_check_space, .arg = set};

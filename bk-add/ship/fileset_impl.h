@@ -79,6 +79,8 @@ struct fileset {
 	/* All files, in the order of their next steps. */
 	struct file_queue queue;
 	struct file_list due; /* The sources that must start. */
+	/* The dormant sources that have not given up their descriptors, oldest first. */
+	struct file_list dormant;
 	/* The files whose decision waits until `locating` is 0. */
 	struct file_list waiters;
 	/* The numbers of sources that are shipping, that are making their first

@@ -162,6 +162,23 @@ follow_unpark(struct follow *f)
 	return (!f->parked);
 }
 
+struct content *
+follow_live_file(const struct follow *f)
+{
+	const struct generation *g = live_generation(&f->source);
+
+	return (g != NULL ? g->file : NULL);
+}
+
+bool
+follow_lacks_descriptor(const struct follow *f)
+{
+	const struct content *file = follow_live_file(f);
+
+	return (file != NULL && file->fd == -1 && f->source.error == 0 &&
+	    source_idle_time(&f->source) < SOURCE_DORMANT);
+}
+
 void
 follow_observe(struct follow *f, void (*observer)(void *arg), void *arg)
 {
@@ -277,6 +294,7 @@ follow_position(struct follow *f, struct position *p)
 		    s->generations[i]->due <= bk_clock_now())
 			follow_postpone(s->generations[i]);
 	source_position(s, g, p);
+	follow_note_position(f, NULL);
 	/* A ledger must record the first line of its generation. */
 	f->ledger_generation = g != NULL && g->p.head.len > 0 ? g->p.id : 0;
 	f->ledger_offset = g != NULL ? g->p.offset : 0;
@@ -315,6 +333,7 @@ follow_seek(struct follow *f, const struct position *p, bool single)
 	    (s->error != ENOENT || (p == NULL && s->n == 0 && !f->o->follow)))
 		return (follow_fail(f, EX_NOINPUT) != FAILED);
 	source_seek(s, p, single);
+	follow_note_position(f, p);
 	if (f->o->follow && f->o->match == NULL && is_absent(f))
 		bk_log(BK_LOG_WARNING,
 		    "%s: the file does not exist yet; waiting for it",
@@ -355,19 +374,16 @@ follow_is_idle(struct follow *f)
 {
 	struct generation *g;
 
-	return (f->o->follow ? may_park(f, SOURCE_DORMANT) :
+	return (f->o->follow ? f->parked || may_park(f, SOURCE_DORMANT) :
 			       follow_choose(f, &g) == AT_END);
-}
-
-bool
-follow_needs_update(const struct follow *f)
-{
-	return (f->source.modified);
 }
 
 void
 follow_end_idle(struct follow *f)
 {
+	/* A renewal that has failed is left to the next rotation or run. */
+	f->source.modified = false;
+	follow_note_position(f, NULL);
 	f->parked = f->o->follow;
 	if (!f->parked)
 		f->complete = f->stopping = true;

@@ -47,6 +47,8 @@ bool follow_is_gone(const struct follow *f);
 bool follow_is_idle(struct follow *f);
 /* Return whether the stored position needs an update. */
 bool follow_needs_update(const struct follow *f);
+/* Return whether -F must now start a ledger for that update, because no line has come. */
+bool follow_is_renewal_due(struct follow *f);
 /* End the input, after follow_is_idle() has returned true. */
 void follow_end_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
@@ -74,6 +76,11 @@ bool follow_park(struct follow *f, int64_t idle);
 bool follow_is_parked(const struct follow *f);
 /* Continue the input and return true if the parked reader has new lines. */
 bool follow_unpark(struct follow *f);
+
+/* Return the file at the path, or NULL. */
+struct content *follow_live_file(const struct follow *f);
+/* Return whether that file is closed although it is not dormant. */
+bool follow_lacks_descriptor(const struct follow *f);
 
 /* The input that is not known to be stored; see struct census. */
 struct backlog {

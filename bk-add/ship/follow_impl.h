@@ -46,6 +46,10 @@ struct follow {
 	 * the offset at which it does. */
 	uint64_t ledger_generation;
 	int64_t ledger_offset;
+	/* The newest generation at the last position, and whether it was rotated then. */
+	uint64_t recorded_generation;
+	bool is_rotation_recorded;
+	int64_t renewal_due; /* The monotonic time for a new position, or 0. */
 
 	/* True if the last entry that was returned had no delimiter. */
 	bool unterminated;
@@ -105,6 +109,11 @@ void follow_close_reader(struct follow *f);
 bool follow_read_stored(struct follow *f, struct generation *g,
     struct sample *stored);
 enum outcome follow_obtain_more(struct follow *f);
+
+/* follow_renew.c */
+
+/* Note that the log has the position `p`, or the present one if `p` is NULL. */
+void follow_note_position(struct follow *f, const struct position *p);
 
 /* follow_report.c */
 

@@ -151,6 +151,7 @@ end_compressed(struct follow *f, bool damaged)
 		    "%" PRId64 " of the content",
 		    g->file->path, f->reader->offset);
 	}
+	f->source.modified = true;
 	/* The stored part may be only a header, so the end must identify the content. */
 	g->p.seen = sample_read(&end, g->file, 0, f->reader->offset) ?
 	    mark_of(&end, source_key(&f->source, &g->p)) :

@@ -115,6 +115,8 @@ next_line(void *arg, struct bk_input_item *item)
 	struct shipper *sh = arg;
 	enum bk_input_result result = follow_next(sh->follow, item);
 
+	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
+		appender_roll(sh->feeder.appender);
 	/* With --match, a new shipper starts if the file returns. */
 	if (result == BK_INPUT_WAIT && sh->o.match != NULL && sh->o.follow &&
 	    follow_is_gone(sh->follow))

@@ -38,7 +38,6 @@ arrivals_note(struct arrivals *a, uint32_t mask)
 	if ((mask & (IN_CREATE | IN_DELETE | IN_MOVE)) == 0)
 		return;
 	a->has_deletion |= mask == IN_DELETE && !a->seen;
-	a->has_replacement = mask == IN_MOVED_TO && !a->seen;
 	a->seen = true;
 	a->written += a->occupant == OCCUPANT_WRITTEN;
 	a->moved += a->occupant == OCCUPANT_MOVED;
@@ -230,6 +229,10 @@ find_change(const struct scan *scan)
 		    g->fresh && !g->live && (g->p.head.len > 0 || g->blank > 0);
 		change.rotated |= g->fresh || (g->shape != 0 && g->guessed > 0);
 		change.kept |= !g->fresh && g->live;
+		/* Only its time identifies an empty file that has been compressed. */
+		change.proven |= g->fresh && g->shape != 0 &&
+		    g->p.head.len == 0 && g->p.mtime == s->horizon.modified &&
+		    g->p.mtime > change.deleted;
 		if (g->fresh || g->p.inode == 0)
 			continue;
 		change.had_file = true;
@@ -278,8 +281,9 @@ has_lost_track(const struct scan *scan, const struct change *change)
 /* Return whether one rotation of an empty file or one reuse of a dormant file explains the
  * change. A file that was only renamed would have kept its inode. */
 static bool
-is_single_step(const struct source *s, const struct change *change)
+is_single_step(const struct scan *scan, const struct change *change)
 {
+	const struct source *s = scan->s;
 	const struct generation *rotated = NULL;
 
 	if (s->arrivals.written + s->arrivals.moved > 0 ||
@@ -294,9 +298,12 @@ is_single_step(const struct source *s, const struct change *change)
 	}
 	if (rotated == NULL)
 		return (s->retired);
+	/* A logger that counts upwards has left the path for a new file. */
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (scan->live == NULL && is_duty(s, c) && !seems_compressed(c))
+			return (false);
 	return (!change->had_lines && !change->moved && rotated->named &&
 	    rotated->file != NULL &&
-	    (s->group == NULL || live_generation(s) != NULL) &&
 	    (change->kept || content_is_compressed(rotated->file)) &&
 	    names_counter(path_name(rotated->file->path), path_name(s->path)) <=
 		1);
@@ -370,7 +377,7 @@ scan_check_continuity(struct scan *scan, bool skipped)
 
 	if (missing == 0 && (change.rotated || skipped) &&
 	    has_lost_track(scan, &change)) {
-		if (!skipped && is_single_step(s, &change)) {
+		if (!skipped && is_single_step(scan, &change)) {
 			s->modified = true;
 			bk_log(BK_LOG_INFO,
 			    "%s: assuming that the empty or dormant file was rotated only once",

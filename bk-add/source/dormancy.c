@@ -1,23 +1,25 @@
 /*
  * dormancy.c - decides whether a file is dormant: stored, and idle for a long time.
  *
- * Such a file needs no descriptor, and its reuse or deletion is no sign of a loss.
+ * The reuse of such a file is no sign of a loss to the process that has watched it. A later
+ * run has not, so it needs a position that found the file unchanged for days.
  */
 #include "bk-add/source/source_impl.h"
 
 #include "base/clock.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
-/* A stored position shows for this many seconds that its file is dormant. After that, a
- * file that is named after a weekday may have been reused twice. */
-#define TRUSTED_SECONDS (12 * 86400)
+/* A file that is unchanged for this long is not just quiet for a night or a weekend. */
+#define UNUSED_SECONDS (4 * 86400)
+/* A position shows that for this long. After a week, a file that is named after a weekday
+ * may have been reused twice. */
+#define TRUSTED_SECONDS (7 * 86400)
 
 static bool
-is_idle(const struct generation *g)
+is_idle_for(const struct generation *g, int64_t time)
 {
-	return (bk_clock_now() - g->written >= SOURCE_DORMANT);
+	return (bk_clock_now() - g->written >= time);
 }
 
 int64_t
@@ -31,19 +33,6 @@ source_idle_time(const struct source *s)
 	return (last != INT64_MIN ? bk_clock_now() - last : 0);
 }
 
-/* Keep the path without links, which still leads to the file after a link has moved. */
-static void
-close_dormant(const struct source *s, struct content *c)
-{
-	char *path = s->target != NULL ? strdup(s->target) : NULL;
-
-	if (path != NULL) {
-		free(c->path);
-		c->path = path;
-	}
-	content_close(c);
-}
-
 void
 dormancy_update(struct source *s, struct generation *g)
 {
@@ -51,22 +40,18 @@ dormancy_update(struct source *s, struct generation *g)
 	    !s->settled)
 		return;
 	if (!g->live) {
-		/* The application may still write to the rotated file. */
-		if (g->dormant)
-			(void)content_open(g->file);
 		g->dormant = false;
-	} else if (!is_idle(g)) {
+	} else if (!is_idle_for(g, SOURCE_DORMANT)) {
 		watch_schedule(s->watch, &s->watcher,
 		    g->written + SOURCE_DORMANT);
 	} else if (progress_left(&g->p) <= 0 || g->scanned >= g->p.seen.end) {
 		if (!g->dormant) {
-			s->modified |=
-			    g->p.head.len > 0 && !s->has_idle_position;
+			s->modified |= g->p.head.len > 0 &&
+			    !s->has_idle_position &&
+			    is_idle_for(g, UNUSED_SECONDS * BK_SECOND);
 			s->arrivals.has_write = false;
 		}
 		g->dormant = true;
-		if (s->group != NULL)
-			close_dormant(s, g->file);
 	}
 }
 
@@ -75,7 +60,7 @@ dormancy_save(const struct source *s, struct position *p)
 {
 	const struct generation *g = live_generation(s);
 
-	if (g != NULL && is_idle(g))
+	if (g != NULL && is_idle_for(g, UNUSED_SECONDS * BK_SECOND))
 		p->idle_at = bk_wall_ms() / 1000;
 }
 
@@ -84,9 +69,11 @@ dormancy_load(struct source *s, const struct position *p)
 {
 	struct generation *g = s->n > 0 ? s->generations[s->n - 1] : NULL;
 
-	/* If more is stored than was seen, the file has grown since it was idle. */
-	s->has_idle_position =
-	    g != NULL && p->idle_at != 0 && progress_left(&g->p) >= 0;
+	/* If more is stored than was seen, the file has grown since it was idle.
+	 * Release 0.3.0 sets `idle_at` after only an hour. */
+	s->has_idle_position = g != NULL && p->idle_at != 0 &&
+	    progress_left(&g->p) >= 0 &&
+	    p->idle_at - g->p.mtime / BK_SECOND >= UNUSED_SECONDS;
 	if (s->has_idle_position && !g->p.rotated)
 		g->dormant = bk_wall_ms() / 1000 - p->idle_at < TRUSTED_SECONDS;
 }
@@ -96,7 +83,7 @@ dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 {
 	const struct arrivals *a = &scan->s->arrivals;
 
-	if (!g->dormant || progress_left(&g->p) > 0)
+	if (!g->dormant || a->has_overflow || progress_left(&g->p) > 0)
 		return (false);
 	/* A newer rotated file shows that more has happened. */
 	for (const struct candidate *c = scan->files; c < scan->files + scan->n;
@@ -111,6 +98,5 @@ dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 	if (scan->live != NULL && !a->has_deletion)
 		return (false);
 	/* Only a process that was watching knows that no write preceded a deletion. */
-	return (!scan->s->after_downtime && !a->has_overflow &&
-	    !(a->has_write && a->seen));
+	return (!scan->s->after_downtime && !(a->has_write && a->seen));
 }

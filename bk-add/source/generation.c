@@ -349,6 +349,22 @@ generation_has_outgrown(const struct generation *g, struct content *c)
 	    mark_is_prefix(c, size, g->file));
 }
 
+/* Mark the end of the compressed file of `g` if all of it is stored. */
+static void
+mark_if_finished(struct source *s, struct generation *g)
+{
+	struct progress *p = &g->p;
+	int64_t end = p->offset + (p->before_delim ? p->delim_len : 0);
+	struct sample last;
+	uint8_t next;
+
+	if (content_read(g->file, &next, 1, end) != 0 ||
+	    !sample_read(&last, g->file, 0, content_size(g->file)))
+		return;
+	p->seen = mark_of(&last, source_key(s, p));
+	s->modified = true;
+}
+
 void
 generation_attach(struct source *s, struct generation *g, struct content *c)
 {
@@ -365,7 +381,6 @@ generation_attach(struct source *s, struct generation *g, struct content *c)
 	g->scanned = g->header = g->hole_end = 0;
 	g->changed = monotonic_time(c->info.ctime);
 	g->written = monotonic_time(c->info.mtime);
-	s->modified |= g->dormant && !g->live;
 	g->dormant &= g->live && c->info.mtime == p->mtime;
 	g->deleted = 0;
 	p->inode = c->info.inode;
@@ -378,6 +393,8 @@ generation_attach(struct source *s, struct generation *g, struct content *c)
 	p->key_id = current_key_id(s);
 	p->seen = (struct mark){0};
 	(void)mark_growth(s, g);
+	if (content_is_compressed(c) && p->offset > progress_start(p))
+		mark_if_finished(s, g);
 	if (p->last.len == 0 && p->offset > progress_start(p) &&
 	    sample_read(&last, c, progress_start(p), p->offset))
 		p->last = mark_of(&last, source_key(s, p));

@@ -136,16 +136,6 @@ may_be_renamed_copy(const struct scan *scan, const struct progress *p,
 	    (c->relation != RELATION_NONE || !belongs_to_other(s, c)));
 }
 
-/* Return whether one file was renamed to the path of `g`, which has no descriptor to show that. */
-static bool
-was_replaced_dormant(const struct source *s, const struct generation *g)
-{
-	const struct arrivals *a = &s->arrivals;
-
-	return (g->dormant && a->has_replacement && !a->has_write &&
-	    !a->has_overflow && a->written + a->moved == 0);
-}
-
 /* Return whether the generation may have moved to another inode, the candidate
  * `c`, whose content matches. A short match is weak evidence, because generations
  * and the files of other programs may start alike. */
@@ -192,8 +182,7 @@ may_be_copy(const struct scan *scan, const struct generation *g,
 		return (!uniform ||
 		    (end <= p->head.end && !p->rotated &&
 			(g->file != NULL ? g->file->info.nlinks == 0 :
-					   mtime == p->mtime ||
-				    was_replaced_dormant(s, g))));
+					   mtime == p->mtime)));
 	if (!has_likely_name(scan->s, c) &&
 	    !may_be_renamed_copy(scan, p, c, uniform))
 		return (false);

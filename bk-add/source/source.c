@@ -157,31 +157,21 @@ mark_active(struct source *s)
 		live->p.rotated = true;
 }
 
-/* Return whether the stored position must be renewed even without new lines, before the
- * rotator deletes the files that prove continuity. That is so after the second rotation, or
- * after the first if the file was empty or copied. */
+/* Return whether the empty live file was copied and truncated since the last position. It
+ * keeps its generation in such a rotation. */
 static bool
-is_position_aging(const struct scan *scan)
+was_copied_empty(const struct scan *scan)
 {
-	const struct source *s = scan->s;
-	const struct generation *live = live_generation(s);
-	size_t n = 0;
+	const struct generation *live = live_generation(scan->s);
+	int64_t recorded = scan->s->horizon.modified;
 
+	if (live == NULL || !live->was_empty || live->p.mtime <= recorded)
+		return (false);
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		n += !c->live && (c->taken || c->shaped) &&
-		    c->file->info.mtime >= s->horizon.modified;
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
-		n += !g->fresh &&
-		    (g->was_empty ||
-			(g->copied && g->file != NULL &&
-			    !content_is_compressed(g->file)));
-	}
-	/* An empty file keeps its generation when it is copied and truncated. */
-	return (s->after_downtime && live != NULL && n > 1 &&
-	    (live->fresh ||
-		(live->was_empty && live->p.mtime > s->horizon.modified)));
+		if (!c->live && has_likely_name(scan->s, c) &&
+		    c->file->info.mtime >= recorded)
+			return (true);
+	return (false);
 }
 
 /* Make the result of a complete scan the basis for the next one. */
@@ -209,7 +199,7 @@ conclude(struct scan *scan)
 	    .occupant = same_file || s->events == scan->events ?
 		OCCUPANT_KNOWN :
 		s->arrivals.occupant};
-	s->modified |= is_position_aging(scan);
+	s->modified |= was_copied_empty(scan);
 	s->after_downtime = s->reported = s->witnessed = s->retired = false;
 	for (size_t i = 0; i < s->n; i++) {
 		struct generation *g = s->generations[i];

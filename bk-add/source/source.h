@@ -112,8 +112,6 @@ struct arrivals {
 	long written, moved;
 	/* The number of uncompressed files that were created with a rotated name. */
 	long copies;
-	/* True if the only change is that a file was renamed over the known one. */
-	bool has_replacement;
 };
 
 struct source {
@@ -214,6 +212,8 @@ bool source_concerns(struct source *s, const char *name, uint32_t mask);
 /* Look for growth and rotation. `notified` is true if inotify reported a
  * change. */
 void source_refresh(struct source *s, bool notified);
+/* Return the generation whose file is at the path, or NULL. */
+struct generation *live_generation(const struct source *s);
 /* Return whether all generations and their first lines have been found. */
 bool source_is_ready(const struct source *s);
 /* Return whether the scans stay incomplete until the log has stored the pending lines. */

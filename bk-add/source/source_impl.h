@@ -138,7 +138,7 @@ void scan_check_continuity(struct scan *scan, bool skipped);
 
 /* dormancy.c */
 
-/* Set g->dormant, and close or open the file accordingly. */
+/* Set g->dormant. */
 void dormancy_update(struct source *s, struct generation *g);
 void dormancy_save(const struct source *s, struct position *p);
 void dormancy_load(struct source *s, const struct position *p);
@@ -157,8 +157,6 @@ bool group_reads_elsewhere(const struct source *s,
 
 /* source.c */
 
-/* Return the generation whose file is at the path, or NULL. */
-struct generation *live_generation(const struct source *s);
 /* Note that lines may be lost. Return whether the caller must warn about it. */
 bool source_note_loss(struct source *s);
 

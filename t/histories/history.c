@@ -48,16 +48,16 @@ static struct history {
 	bool has_bare_header;
 	/* True if the last run found no line in the current file. */
 	bool saw_empty;
-	/* True if the last run may have found the current file dormant. */
-	bool saw_dormant;
-	int idle_lines; /* The number of lines at the last long pause, plus 1. */
+	/* The numbers of lines at the last pause of hours and of days, plus 1. */
+	int idle_lines, retired_lines;
+	int run_lines; /* The same for the last run. */
 	/* True if notifications were lost since the last run. */
 	bool has_lost_events;
 
 	struct options o;
 	struct shipping all;
 	struct fileset *files;
-	bool done, hangs, holds_idle_file;
+	bool done, hangs, mishandles_idle_file;
 	int steps;
 	int warnings;
 	int warned_missing;  /* The number of warnings about missing lines. */
@@ -153,21 +153,44 @@ run(void)
 	/* In a race, the shipper may see the next file while that is empty. */
 	h.saw_empty = !h.versions[h.current].seen || h.setting->seed != 0;
 	h.has_lost_events = false;
-	h.saw_dormant = h.idle_lines == h.nlines + 1;
+	h.run_lines = h.nlines + 1;
 	return (true);
 }
 
 static bool
-stay_idle(void)
+stay_idle_for(int64_t time)
 {
 	(void)run();
-	loop_pass(2 * SOURCE_DORMANT);
+	loop_pass(time);
 	h.idle_lines = h.nlines + 1;
 	(void)run();
-	h.holds_idle_file |= h.setting->matches &&
+	h.mishandles_idle_file |= h.setting->matches && h.setting->follows &&
 	    h.setting->rotator != BY_MOVING && !h.unusual &&
-	    disk_open_descriptors() + logs_count_open() > 0;
+	    (logs_count_open() > 0 ||
+		(disk_find(LIVE) != NULL && disk_open_descriptors() == 0));
 	return (true);
+}
+
+static bool
+stay_idle_for_hours(void)
+{
+	return (stay_idle_for(2 * SOURCE_DORMANT));
+}
+
+static bool
+stay_idle_for_days(void)
+{
+	h.retired_lines = h.nlines + 1;
+	return (stay_idle_for(5 * 86400 * BK_SECOND));
+}
+
+/* Return whether the shipper may assume that the current file has no unread lines. */
+static bool
+is_known_idle(void)
+{
+	return (h.run_lines == h.retired_lines ||
+	    (h.run_lines == h.idle_lines && loop_is_alive() &&
+		!h.has_lost_events));
 }
 
 static bool
@@ -359,7 +382,8 @@ rotate(void)
 	} else {
 		disk_rename(f, shift());
 	}
-	(void)open_current();
+	if (!h.setting->creates_nothing)
+		(void)open_current();
 	return (true);
 }
 
@@ -397,8 +421,8 @@ static bool
 delete_oldest(void)
 {
 	struct version *v = h.versions, *end = v + h.current;
-	bool has_trace =
-	    h.setting->rotator != BY_COPYING || !(h.saw_empty || h.saw_dormant);
+	bool has_trace = h.setting->rotator != BY_COPYING ||
+	    !(h.saw_empty || is_known_idle());
 
 	while (v < end && v->file == NULL)
 		v++;
@@ -461,7 +485,7 @@ empty_current(void)
 	disk_truncate(f, 0);
 	/* The next lines may start with the same header. */
 	discard_current(h.versions[h.current].seen &&
-	    has_stored_line(h.current) && !h.saw_dormant);
+	    has_stored_line(h.current) && !is_known_idle());
 	h.versions[h.current].file = f;
 	return (true);
 }
@@ -532,7 +556,10 @@ static const struct step {
     {'N', "lose the notifications until the next run", lose_events},
     {'S', "start the shipper", start_shipper},
     {'U', "make the logs unavailable until the next run", start_outage},
-    {'I', "run the shipper before and after a long pause", stay_idle},
+    {'I', "run the shipper before and after two idle hours",
+	stay_idle_for_hours},
+    {'W', "run the shipper before and after five idle days",
+	stay_idle_for_days},
     {'F', "fill the disk", disk_fill},
     {'<', "store the first line again", repeat_first},
     {'>', "store the last line again", repeat_last},
@@ -697,9 +724,9 @@ judge(void)
 		    broken("repeated without a warning of its own", HEADER));
 	if (logs_count(HEADER) < visible_headers)
 		return (broken("readable, but not stored", HEADER));
-	if (h.holds_idle_file)
+	if (h.mishandles_idle_file)
 		return (broken("a dormant file",
-		    "has a descriptor or an open log"));
+		    "has an open log or no descriptor"));
 	if (h.hangs)
 		return (
 		    broken("the shipper", "has ended early or has not ended"));

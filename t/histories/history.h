@@ -13,7 +13,7 @@
  *    gap between stored lines needs its own warning.
  * 4. Ordinary rotation causes no warning.
  * 5. The numbers of ledgers and of disk accesses are proportional to that of steps.
- * 6. With --match, a dormant file has no descriptor and no open log.
+ * 6. With --match, a dormant file keeps its descriptor, and has no open log.
  */
 #ifndef T_HISTORIES_HISTORY_H
 #define T_HISTORIES_HISTORY_H
@@ -39,6 +39,7 @@ struct setting {
 	bool long_header; /* The header is longer than the shipper's marks. */
 	/* A compressed file has the time of its compression. */
 	bool renews_time;
+	bool creates_nothing; /* A rename leaves no new file at the path. */
 	/* The judge gets only the first warning. This tests the judge itself. */
 	bool drops_warnings;
 	/* Unless this is 0, it determines how the shipper races with the steps. An
@@ -47,9 +48,9 @@ struct setting {
 };
 
 /* Each step of a history is one of these letters; see `steps` in history.c. "S", "U",
- * "I" and "F" are further steps for races, and "<", ">" and "!" test the judge. */
+ * "I", "W" and "F" are further steps for races, and "<", ">" and "!" test the judge. */
 #define HISTORY_STEPS "lhpLrzdDesoRKN"
-#define HISTORY_MAX 40
+#define HISTORY_MAX 100
 
 enum verdict {
 	VERDICT_IMPOSSIBLE, /* The last step cannot happen, or changes nothing. */

@@ -314,6 +314,8 @@ work(void *arg)
 			if (bk_pending_push(sh->pending, &item, -1, -1) == -1)
 				abort();
 	} while (bk_pending_first(sh->pending) != NULL);
+	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
+		start_ledger(sh);
 	if (result != BK_INPUT_WAIT ||
 	    (sh->o.match != NULL && sh->o.follow && follow_is_gone(sh->follow)))
 		set_state(sh, SHIPPER_ENDED);

@@ -28,3 +28,15 @@ resume() {
 holds() {
 	find "/proc/${pid[add]}/fd" -lname "*$1" | grep -q .
 }
+
+# Sets the array "skipping" to the start of a command for which skip_time lets time pass.
+prepare_skips() {
+	skip_time 0
+	# shellcheck disable=SC2034 # for the caller
+	skipping=(env "TIME_SKIP_FILE=$dir/time-skips" "LD_PRELOAD=$build/t/preload/time_skip.so")
+}
+
+# skip_time SECONDS [PID]
+skip_time() {
+	python3 -B "$top/t/shipping/time_skip.py" "$@"
+}

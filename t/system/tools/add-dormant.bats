@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A dormant file has no descriptor, which must cause no silent loss, repetition or false alarm.
+# A dormant file gives up its log, which must cause no silent loss, repetition or false alarm.
 # stores: local
 
 load ../../lib/shell/common
@@ -11,7 +11,7 @@ follow_dormant() {
 	start add bk-add -vv -F --match "$1" 'a.%f'
 	wait_until 60 has 1
 	wait_until 60 grep -q 'released the log' add.log
-	wait_until 60 eval '! holds /x.log'
+	holds /x.log
 }
 
 @test "a file that wakes during an outage keeps its deleted versions" {
@@ -29,16 +29,113 @@ follow_dormant() {
 	wait_until 60 has 5
 }
 
-@test "a dormant file that is rotated into an unknown directory causes a warning" {
+@test "a dormant file that is rotated into an unknown directory is finished there" {
 	echo 1 >logs/x.log
 	follow_dormant 'logs/*.log' logs/x.log
-	# Without a new file at the path, bk-add would treat the move as a deletion.
-	suspend_process add
 	mv logs/x.log elsewhere
 	echo 2 >logs/x.log
-	kill -CONT "${pid[add]}"
 	wait_until 60 has 2
-	grep -q 'may be missing.*--rotated' add.log
+	echo 3 >>elsewhere
+	wait_until 60 has 3
+	run -1 grep -E 'missing|repeated' add.log
+}
+
+@test "a late write to a deleted dormant file is stored" {
+	echo 1 >logs/x.log
+	follow_dormant 'logs/*.log' logs/x.log
+	# shellcheck disable=SC2094 # The file is deleted while it is open.
+	{
+		rm logs/x.log
+		wait_until 60 grep -q '(no name)$' add.log
+		echo 2
+	} >>logs/x.log
+	wait_until 60 has 2
+}
+
+@test "the unterminated last line of a dormant file is stored when the file is deleted" {
+	printf '1\n2' >logs/x.log
+	follow_dormant 'logs/*.log' logs/x.log
+	rm logs/x.log
+	wait_until 60 has 2
+}
+
+has_released() {
+	[ "$(grep -c 'released the log' add.log)" -ge "$1" ]
+}
+
+@test "at the descriptor limit, a dormant file gives its descriptor to a busy one" {
+	for n in {1..60}; do
+		echo "$n" >"logs/old$n-file"
+	done
+	touch -d '2 hours ago' logs/*
+	start add prlimit --nofile=100 bk-add -vv -F --match 'logs/*' 'a.%f'
+	wait_until 120 has_released 60
+	echo 61 >logs/new
+	wait_until 60 has 61
+	# shellcheck disable=SC2094 # The file is deleted while it is open.
+	{
+		rm logs/new
+		wait_until 60 grep -q '(no name)$' add.log
+		echo 62
+	} >>logs/new
+	for n in {1..60}; do
+		echo $((62 + n)) >>"logs/old$n-file"
+	done
+	wait_until 120 has 122
+}
+
+@test "a run reports a file that was emptied, unless an earlier run saw it idle for four days" {
+	echo 1 >logs/weekend
+	echo 2 >logs/Mon
+	touch -d '95 hours ago' logs/weekend
+	touch -d '97 hours ago' logs/Mon
+	resume 'logs/*'
+	echo 3 >logs/weekend
+	echo 4 >logs/Mon
+	run -1 bk-add --resume --match 'logs/*' 'a.%f'
+	[[ $output == *'weekend: lines may be missing'* && $output != *Mon* ]]
+	has 4
+}
+
+@test "nightly runs are silent about files that are named after weekdays" {
+	local days=(Mon Tue Wed Thu Fri Sat Sun)
+	prepare_skips
+	for n in {1..16}; do
+		echo "$n" >"logs/${days[n % 7]}"
+		run -0 "${skipping[@]}" bk-add --resume --match 'logs/*' 'a.%f'
+		[ -z "$output" ]
+		skip_time 86400
+	done
+	has 16
+}
+
+# has_more_ledgers LOG N
+has_more_ledgers() {
+	[ "$(count_ledgers "$1")" -gt "$2" ]
+}
+
+count_ledgers() {
+	bk-ledger list -o '%n\n' | grep -cx "$1"
+}
+
+@test "-F records a rotation that brings no line, so a restart after a kill is silent" {
+	echo 1 >logs/x.log
+	follow_dormant 'logs/*.log' logs/x.log
+	echo 2 >logs/busy.log
+	wait_until 60 has 2
+	for name in x busy; do
+		n=$(count_ledgers "a.$name.log")
+		: >empty
+		suspend_process add
+		mv "logs/$name.log"{,.1}
+		mv empty "logs/$name.log"
+		kill -CONT "${pid[add]}"
+		wait_until 60 has_more_ledgers "a.$name.log" "$n"
+	done
+	stop add KILL
+	rm logs/*.1
+	resume 'logs/*.log'
+	has 2
 }
 
 @test "a dormant file is still read after the link to its directory has moved" {
@@ -69,16 +166,25 @@ follow_dormant() {
 	wait_until 60 has 2
 }
 
-@test "no warning follows when empty copies push the last lines out of the rotation" {
+@test "no rule of logrotate causes a warning if a run follows each rotation of a quiet file" {
+	local rule name n=0 names=()
 	chmod 755 logs
-	printf '%s\n' "$dir/logs/*.log {" 'rotate 3' copytruncate compress delaycompress '}' >conf
+	for rule in {create,nocreate,copytruncate},{nocompress,compress,compress\,delaycompress}; do
+		for name in logs/{empty,filled}-"${rule//,/-}"-file.log; do
+			names+=("$name")
+			: >"$name"
+			[[ $name == *empty* ]] || echo $((++n)) >"$name"
+			printf '%s\n' "$dir/$name {" missingok 'rotate 3' "${rule//,/$'\n'}" '}'
+		done
+	done >conf
 	chmod 644 conf
-	echo 1 >logs/dormant.log
-	touch -d '2 hours ago' logs/dormant.log
-	echo 2 >logs/active.log
-	for _ in {1..7}; do
-		resume 'logs/*.log'
+	resume 'logs/*.log'
+	for _ in {1..12}; do
+		for name in "${names[@]}"; do
+			((RANDOM % 4)) || echo $((++n)) >>"$name"
+		done
 		PATH=$PATH:/usr/sbin logrotate -f -s logrotate.state conf
+		resume 'logs/*.log'
 	done
-	has 2
+	has "$n"
 }

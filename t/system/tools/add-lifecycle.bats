@@ -11,7 +11,7 @@ has_expired() {
 	bk-read --match 'a.*' >unexpired && [ ! -s unexpired ]
 }
 
-@test "a dormant file has no lock or descriptor, and wakes when it is written or rotated" {
+@test "a dormant file has no lock, and wakes when it is written or rotated" {
 	echo 1 >logs/x.log
 	echo 2 >logs/y.log
 	touch -d '2 hours ago' logs/*
@@ -19,7 +19,6 @@ has_expired() {
 	wait_until 60 has 2
 	bk-add --wait=60s -m 3 a.x.log
 	bk-add --wait=60s -m 4 a.y.log
-	wait_until 60 eval '! holds "/logs/?.log"'
 	suspend_process add
 	echo 5 >>logs/x.log
 	echo 6 >>logs/y.log
@@ -49,12 +48,12 @@ has_expired() {
 
 @test "a dormant file that may have been reused twice causes a warning" {
 	echo 1 >logs/Mon.log
-	touch -d '2 hours ago' logs/Mon.log
+	touch -d '5 days ago' logs/Mon.log
 	resume 'logs/*'
 	echo 2 >logs/Mon.log
 	run -0 bk-add --resume -n --match 'logs/*' 'a.%f'
 	[ "$output" = 'bytes 2' ]
-	LD_PRELOAD=$(clock_preload) FAKETIME=+14d run -1 bk-add --resume -n --match 'logs/*' 'a.%f'
+	LD_PRELOAD=$(clock_preload) FAKETIME=+8d run -1 bk-add --resume -n --match 'logs/*' 'a.%f'
 	[[ $output = *'may be missing'* ]]
 }
 
@@ -179,11 +178,13 @@ rotate_to() {
 @test "-F removes the log of a deleted file, and makes a new one if the file returns" {
 	echo 1 | tee logs/{x,y}
 	touch -d '2 hours ago' logs/*
-	start add bk-add -F -T --keep-time 1s --match 'logs/*' 'a.%f'
+	prepare_skips
+	start add "${skipping[@]}" bk-add -vv -F -T --keep-time 1s --match 'logs/*' 'a.%f'
 	wait_until 60 sh -c '[ "$(wc -l <add.out)" = 2 ]'
 	wait_until 60 has_expired
-	wait_until 60 eval '! holds /logs/x'
 	rm logs/x
+	wait_until 60 grep -q '(no name)$' add.log
+	skip_time 61 "${pid[add]}"
 	wait_until 60 has_logs a.y
 	echo 2 >logs/x
 	wait_until 60 grep -qx 2 add.out

@@ -5,6 +5,7 @@
  * $HISTORY_LENGTH sets the number of steps. "histories SETTING STEPS" explains one
  * history, as a failure does. "histories races SEED N" plays N longer random histories,
  * in which the shipper races with the steps, and explains the history if N is 1.
+ * "histories nights SEED N" does the same for a shipper that runs after each rotation.
  *
  * suite: slow
  */
@@ -20,6 +21,9 @@
 /* The number of failures that are printed per setting. */
 #define EXPLAINED_MAX 2
 #define RACES 1000
+#define RACE_STEPS 40
+#define NIGHTLY_SEEDS 600
+#define NIGHTS 10
 /* The races from this seed on also have long pauses and a full disk. */
 #define LONG_LIVED (UINT64_C(1) << 31)
 
@@ -116,7 +120,7 @@ draw_race(uint64_t seed, struct setting *setting, char steps[HISTORY_MAX + 1])
 	for (const char *step = "zdhl"; *step != '\0'; step++)
 		if (*step == 'h' ? setting->starts_with_header : is_one_in(2))
 			rotation[strlen(rotation)] = *step;
-	length = 3 + race_below(HISTORY_MAX - 7);
+	length = 3 + race_below(RACE_STEPS - 7);
 	for (*steps = '\0'; strlen(steps) < length;) {
 		const char *choice =
 		    choices[race_below(sizeof(choices) / sizeof(*choices))];
@@ -124,7 +128,7 @@ draw_race(uint64_t seed, struct setting *setting, char steps[HISTORY_MAX + 1])
 		if (seed >= LONG_LIVED && is_one_in(6))
 			choice = is_one_in(4) ? "FU" : "I";
 		(void)strlcat(steps, *choice == 'r' ? rotation : choice,
-		    HISTORY_MAX + 1);
+		    RACE_STEPS + 1);
 	}
 }
 
@@ -174,21 +178,89 @@ test_failed_races(void)
 		check_race(seeds[i], false);
 }
 
+/* Choose a rotator's options, and the nights of an application that is often quiet. */
+static void
+draw_nights(uint64_t seed, struct setting *s, char steps[HISTORY_MAX + 1])
+{
+	int kept, plain, rotated = 0;
+	bool exists = true;
+
+	race_reset(seed);
+	*s = setting_of((int)race_below(8 * BY_COUNTING));
+	s->creates_nothing = s->rotator == BY_RENAMING && is_one_in(2);
+	kept = 2 + (int)race_below(3);
+	plain = is_one_in(3) ? NIGHTS : (int)race_below(2);
+	/* An empty file that is compressed later and gets a new time looks like a further one. */
+	s->renews_time = plain == 0 && is_one_in(3);
+	for (int night = 0; night < NIGHTS; night++) {
+		if (is_one_in(3))
+			exists = (*steps++ = 'l');
+		if (is_one_in(3))
+			*steps++ = "RIW"[race_below(3)];
+		if (s->follows && is_one_in(4))
+			*steps++ = 'K';
+		if (exists) {
+			*steps++ = 'r';
+			if (++rotated > plain)
+				*steps++ = 'z';
+			if (rotated > kept)
+				*steps++ = 'd';
+			exists = !s->creates_nothing;
+		}
+		if (is_one_in(5))
+			exists = (*steps++ = 'l');
+		*steps++ = 'R';
+	}
+	*steps = '\0';
+}
+
+static void
+test_nights(uint64_t first, uint64_t n)
+{
+	char steps[HISTORY_MAX + 1];
+	struct setting s;
+
+	tap_case("a shipper that runs after every rotation raises no alarm");
+	for (uint64_t seed = first; seed < first + n; seed++) {
+		draw_nights(seed, &s, steps);
+		ok(history_play(&s, steps, n == 1) == VERDICT_QUIET,
+		    "histories nights %" PRIu64 " 1: rotator %d%s%s, steps %s",
+		    seed, s.rotator, s.follows ? ", -F" : "",
+		    s.matches ? ", --match" : "", steps);
+	}
+}
+
 static void
 test_alarms(void)
 {
 	tap_case(
-	    "only the reuse of a file that is not dormant causes a warning");
+	    "the reuse of a file is silent only if the file was known to be idle");
 	for (int i = 0; i < 8; i += 2) {
 		struct setting s = setting_of(i);
 
-		is_int(history_play(&s, "IelIeRlIel", false), VERDICT_QUIET,
-		    "setting %d: a dormant file", i);
+		is_int(history_play(&s, "IelIeRlIel", false),
+		    s.follows ? VERDICT_QUIET : VERDICT_CAUTIOUS,
+		    "setting %d: a file that was idle for hours", i);
+		is_int(history_play(&s, "WelWeRlWel", false), VERDICT_QUIET,
+		    "setting %d: a file that was idle for days", i);
 		is_int(history_play(&s, "IlRel", false), VERDICT_CAUTIOUS,
 		    "setting %d: a file that is active again", i);
 		is_int(history_play(&s, "IlD", false), VERDICT_QUIET,
 		    "setting %d: a last line before a deletion", i);
 	}
+}
+
+static void
+test_counting_from_empty(void)
+{
+	const struct setting s = {.rotator = BY_COUNTING,
+	    .matches = true,
+	    .starts_empty = true};
+
+	tap_case(
+	    "the second file of a logger that counts is not taken for a first rotation");
+	is_int(history_play(&s, "lrlrzzd", false), VERDICT_QUIET,
+	    "the loss is reported");
 }
 
 static void
@@ -235,7 +307,9 @@ main(int argc, char **argv)
 	size_t length = text != NULL ? strtoul(text, NULL, 10) : 3;
 
 	if (argc == 4) {
-		test_races(strtoull(argv[2], NULL, 10),
+		(strcmp(argv[1], "nights") == 0 ?
+			test_nights :
+			test_races)(strtoull(argv[2], NULL, 10),
 		    strtoull(argv[3], NULL, 10));
 		return (tap_done());
 	}
@@ -250,8 +324,10 @@ main(int argc, char **argv)
 		test_setting(i, length < HISTORY_MAX ? length : HISTORY_MAX);
 	test_races(1, RACES / test_stride());
 	test_races(LONG_LIVED, RACES / 4 / test_stride());
+	test_nights(1, NIGHTLY_SEEDS / test_stride());
 	test_alarms();
 	test_failed_races();
+	test_counting_from_empty();
 	test_two_gaps();
 	test_two_repetitions();
 	return (tap_done());
