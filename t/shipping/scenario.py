@@ -4,6 +4,7 @@ In each episode, either bk-add -F runs or nothing does. The application writes, 
 rotator rotates, and faults occur. The episode ends when -F has caught up, or with a
 run of --resume. Then checker.py judges the stored lines and the warnings. With a
 faultless seed, nothing is killed and no file is deleted, so there must be no warning.
+Half as many further episodes each follow an idle period of hours or days.
 
 The seed determines every step, but not how far bk-add gets between two steps. A
 failure may therefore take several runs to repeat. The script "run" provides the empty
@@ -28,20 +29,10 @@ from process import (TIMEOUT, Failure, Process, check_survivors, exit_on_signals
                      kill_all, step, wait_until)
 from rotators import LOGS, MANY, ROTATORS
 from shipper import NO_FILE_YET, Shipper, warnings_among
+from time_skip import await_later_file_time
 
 CATCH_UP_SECONDS = float(os.environ.get("CATCH_UP_SECONDS", TIMEOUT))
 LINE_SIZE = 40  # on average
-
-
-def await_later_file_time() -> None:
-    """Wait until a new modification time differs from all earlier ones."""
-    def file_time() -> int:
-        Path("tick").touch()
-        return Path("tick").stat().st_mtime_ns
-
-    before = file_time()
-    while file_time() == before:
-        time.sleep(0.001)
 
 
 def joined(lines: list[bytes]) -> bytes:
@@ -55,6 +46,7 @@ class Scenario:
         self.bookies = [Bookie(name) for name in ("b1", "b2", "b3")]
         self.is_faultless = is_faultless(seed)
         self.outages = 0
+        self.idle_periods = 0
         self.costs = Costs(os.environ["BK_CLUSTER"])
         kept = MANY if self.is_faultless else rng.choice([2, 3, MANY, MANY])
         self.rotator = ROTATORS[rotator](seed, kept)
@@ -281,8 +273,13 @@ class Scenario:
                           **({} if self.is_faultless else faults)})
         self.check()
 
+    def stay_idle(self) -> None:
+        self.idle_periods += 1
+        self.shipper.stay_idle(self.rng.choice([2, 9, 30, 5 * 24, 20 * 24]))
+        self.check()
+
     def check_costs(self) -> None:
-        """Each run of bk-add, each file and each outage may start a ledger in a log."""
+        """Each run of bk-add, file, outage and idle period may start a ledger in a log."""
         runs = [p.child.returncode for p in Process.all if p.name == "bk-add"]
         files = len(self.checker.files) + len(self.foreign_files)
         logs = 1 + len(self.foreign_files) * self.shipper.uses_match
@@ -290,13 +287,16 @@ class Scenario:
         self.costs.sample(bookie.process for bookie in self.bookies)
         self.costs.check(faults=self.outages + runs.count(-signal.SIGKILL),
                          records=records, size=records * LINE_SIZE,
-                         ledgers=logs * (len(runs) + self.outages) + 2 * files
-                         + 2 * len(self.checker.late), owners=logs + len(self.bookies))
+                         ledgers=logs * (len(runs) + self.outages + self.idle_periods)
+                         + 2 * files + 2 * len(self.checker.late),
+                         owners=logs + len(self.bookies))
 
     def run(self, episodes: int) -> None:
         self.begin()
-        for episode in range(1, episodes + 1):
+        for episode in range(1, episodes + episodes // 2 + 1):
             step(f"EPISODE {episode}")
+            if episode > episodes:
+                self.stay_idle()
             self.run_episode()
         step("END: a last run must repeat nothing")
         self.shipper.stop(signal.SIGTERM)

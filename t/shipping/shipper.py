@@ -8,6 +8,7 @@ from pathlib import Path
 
 from process import Failure, Process, attempt, output_of, step
 from rotators import LOGS, Rotator
+from time_skip import SKIP_FILE, skip_time
 
 NO_FILE_YET = "does not exist yet|no file matches this pattern yet"
 # These messages are about the cluster, or about a file that is yet to be created.
@@ -37,12 +38,14 @@ class Shipper:
         self.process: Process | None = None
         self.messages_seen = 0
         Path("bk-add.log").touch()
+        skip_time(0)
 
     def start(self, *options: str) -> Process:
         self.stop(signal.SIGKILL)
         command = ["bk-add", *options, *self.operands]
         step(shlex.join(command).replace(str(LOGS), "logs"))
-        self.process = Process("bk-add", *command)
+        self.process = Process("bk-add", "env", f"TIME_SKIP_FILE={SKIP_FILE.absolute()}",
+                               f"LD_PRELOAD={os.environ['SKIP_PRELOAD']}", *command)
         self.process.may_exit = "--resume" in options
         return self.process
 
@@ -53,6 +56,14 @@ class Shipper:
 
     def is_running(self) -> bool:
         return self.process is not None and self.process.is_running()
+
+    def stay_idle(self, hours: int) -> None:
+        """Let the time pass."""
+        step(f"stay idle for {hours} hours")
+        if self.process is None or not self.is_running():
+            skip_time(hours * 3600)
+            return
+        skip_time(hours * 3600, self.process.child.pid)
 
     def stored(self) -> list[bytes]:
         """Return the lines of the application's log.
