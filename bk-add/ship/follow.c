@@ -273,6 +273,27 @@ follow_needs_ledger(const struct follow *f)
 	return (f->needs_ledger);
 }
 
+/* Choose the generation for a ledger that starts without a line. An application writes to
+ * a renamed file until it has begun the next one. */
+static struct generation *
+likely_to_grow(const struct follow *f)
+{
+	const struct source *s = &f->source;
+	struct generation *newest = NULL;
+
+	for (size_t i = 0; i < s->n; i++) {
+		struct generation *g = s->generations[i];
+
+		if (g->p.id == f->ledger_generation && g->file != NULL &&
+		    !g->copied && !content_is_compressed(g->file) &&
+		    !follow_has_successor(s, g, false))
+			return (g);
+		if (g->started || s->settled)
+			newest = g;
+	}
+	return (newest);
+}
+
 void
 follow_position(struct follow *f, struct position *p)
 {
@@ -281,9 +302,7 @@ follow_position(struct follow *f, struct position *p)
 	struct sample stored;
 
 	if (g == NULL && follow_choose(f, &g) != PROGRESS)
-		for (size_t i = 0; i < s->n; i++)
-			if (s->generations[i]->started || s->settled)
-				g = s->generations[i];
+		g = likely_to_grow(f);
 	if (f->reader == NULL && g != NULL && g->file != NULL) {
 		(void)follow_read_stored(f, g, &stored);
 		generation_rest(g);

@@ -41,8 +41,10 @@ follow_needs_update(const struct follow *f)
 bool
 follow_is_renewal_due(struct follow *f)
 {
+	struct generation *g;
+
 	if (!f->o->follow || f->stopping || f->reader != NULL ||
-	    !f->source.settled || !follow_needs_update(f))
+	    !follow_needs_update(f) || follow_choose(f, &g) != AT_END)
 		return (false);
 	/* The next line of a busy file starts a ledger anyway. */
 	if (f->renewal_due == 0)

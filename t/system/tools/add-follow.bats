@@ -238,13 +238,15 @@ head_hash() {
 	bk-read log | cmp - "$file"
 }
 
-@test "--resume adds no ledger if there is no new line" {
+@test "--resume adds no ledger if there is no new line, except one for a rotation" {
 	seq 3 >"$file"
 	resume
 	resume
+	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -eq 1 ]
 	rotate create
 	resume
-	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -eq 1 ]
+	resume
+	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -eq 2 ]
 }
 
 # bats test_tags=store:local,slow
