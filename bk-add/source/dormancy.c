@@ -56,12 +56,13 @@ dormancy_update(struct source *s, struct generation *g)
 }
 
 void
-dormancy_save(const struct source *s, struct position *p)
+dormancy_save(struct source *s, struct position *p)
 {
 	const struct generation *g = live_generation(s);
 
 	if (g != NULL && is_idle_for(g, UNUSED_SECONDS * BK_SECOND))
 		p->idle_at = bk_wall_ms() / 1000;
+	s->has_idle_position = p->idle_at != 0;
 }
 
 void

@@ -438,8 +438,13 @@ source_schedule(struct source *s)
 	for (size_t i = 0; i < s->n; i++) {
 		const struct generation *g = s->generations[i];
 
-		often |= g->file != NULL && !g->named &&
-		    now - g->changed < KEEP_OPEN;
+		if (g->file == NULL || g->named || now - g->changed > KEEP_OPEN)
+			continue;
+		/* A cleanup may delete thousands of dormant files at once. */
+		often |= g->file->info.nlinks > 0 ||
+		    now - g->written < SOURCE_DORMANT;
+		watch_schedule(s->watch, &s->watcher,
+		    g->changed + KEEP_OPEN + BK_MS);
 	}
 	watch_poll(s->watch, &s->watcher, often);
 	if (s->settled && !source_is_ready(s))

@@ -179,7 +179,7 @@ struct source {
 	bool reported;
 	/* True if a dormant file was reused or deleted since then. */
 	bool retired;
-	/* True if the loaded position has a valid `idle_at`. */
+	/* True if the last position has a valid `idle_at`. */
 	bool has_idle_position;
 	/* The inode of the last file that was written too late to be stored. */
 	uint64_t forgotten;

@@ -140,7 +140,7 @@ void scan_check_continuity(struct scan *scan, bool skipped);
 
 /* Set g->dormant. */
 void dormancy_update(struct source *s, struct generation *g);
-void dormancy_save(const struct source *s, struct position *p);
+void dormancy_save(struct source *s, struct position *p);
 void dormancy_load(struct source *s, const struct position *p);
 /* Return whether `g`, which no file holds, was reused or deleted while it was dormant. */
 bool dormancy_explains_loss(const struct scan *scan,

@@ -118,6 +118,19 @@ count_ledgers() {
 	bk-ledger list -o '%n\n' | grep -cx "$1"
 }
 
+@test "an old file gets only one ledger" {
+	echo 1 >logs/old.log
+	touch -d '30 days ago' logs/old.log
+	echo 2 >logs/x.log
+	start add bk-add -v -F --match 'logs/*.log' 'a.%f'
+	wait_until 60 has 2
+	wait_until 60 has_released 1
+	# A renewal for the old file would be due before the one for this rotation.
+	mv logs/x.log{,.1}
+	wait_until 60 has_more_ledgers a.x.log 1
+	[ "$(count_ledgers a.old.log)" -eq 1 ]
+}
+
 @test "-F records a rotation that brings no line, so a restart after a kill is silent" {
 	echo 1 >logs/x.log
 	follow_dormant 'logs/*.log' logs/x.log
