@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/journal/journal.h"
+#include "bk-add/monitor/journal_stats.h"
 #include "tool/async_stdout.h"
 
 #include <errno.h>
@@ -18,6 +19,8 @@ struct add {
 	struct bk_runtime *s;
 	struct bk_loop *loop;    /* Used only if no runtime is opened. */
 	struct journal *journal; /* NULL without --journal */
+	struct presence *presence;
+	struct exporter *exporter;
 };
 
 static void
@@ -25,6 +28,7 @@ stop(void *arg)
 {
 	struct add *a = arg;
 
+	presence_signal(a->presence);
 	if (a->journal != NULL)
 		journal_stop(a->journal);
 	if (a->f.appender != NULL)
@@ -76,21 +80,42 @@ run_without_log(struct add *a)
 	bk_ingest_run(a->f.feed);
 }
 
+/* Return NULL with errno on failure. */
+static struct appender *
+start_appender(struct add *a)
+{
+	struct feeder *f = &a->f;
+	const struct tracker *tracker = NULL;
+
+	if (bk_ingest_start(f->feed, a->s->loop) == -1 ||
+	    exporter_attach(a->exporter, a->s->loop) == -1)
+		return (NULL);
+	if (f->o->journal) {
+		if ((a->journal = journal_new(a->s, f->o, f->feed)) == NULL)
+			return (NULL);
+		a->presence =
+		    presence_new(a->s, f->o, f->feed, journal_stats_has_log, f);
+		tracker = journal_stats_tracker(a->presence);
+	}
+	return (appender_new(a->s, f->o, f->feed, &f->waiting, tracker,
+	    a->journal));
+}
+
 static void
 run(struct add *a)
 {
 	struct feeder *f = &a->f;
-	enum bk_status status = feeder_connect(f->o, &f->waiting, &a->s);
+	enum bk_status status = BK_ENOMEM;
 
+	if (exporter_start(a->exporter) == 0)
+		status = feeder_connect(f->o, &f->waiting, &a->s);
+	else
+		(void)bk_runtime_fail(status, "%s", f->o->target);
 	if (status != BK_OK) {
 		bk_ingest_opened(f->feed, status);
 		return;
 	}
-	if (bk_ingest_start(f->feed, a->s->loop) == 0 &&
-	    (!f->o->journal ||
-		(a->journal = journal_new(a->s, f->o, f->feed)) != NULL))
-		f->appender = appender_new(a->s, f->o, f->feed, &f->waiting,
-		    f->o->journal ? &journal_tracker : NULL, a->journal);
+	f->appender = start_appender(a);
 	if (f->appender != NULL) {
 		if (a->journal != NULL)
 			journal_on_checkpoint(a->journal, appender_roll,
@@ -116,8 +141,12 @@ add_run(const struct options *o)
 	ops.stop = stop;
 	ops.next = o->journal ? next_journal_entry : NULL;
 	ops.has_rest = has_rest;
-	if ((status = bk_ingest_new(&o->feed, &ops, &a, &a.f.feed)) != 0)
+	if ((status = exporter_new(o->metrics, journal_stats_collect, &a.f,
+		 &a.exporter)) != 0 ||
+	    (status = bk_ingest_new(&o->feed, &ops, &a, &a.f.feed)) != 0) {
+		exporter_free(a.exporter);
 		return (status);
+	}
 	if (is_first_file_unreadable(o))
 		run_without_log(&a);
 	else
@@ -126,9 +155,12 @@ add_run(const struct options *o)
 	signo = bk_ingest_signal(a.f.feed);
 	if (a.journal != NULL && (status == 0 || journal_exit(a.journal) > 1))
 		status = journal_exit(a.journal);
+	exporter_free(a.exporter);
+	presence_end(a.presence, status);
 	appender_free(a.f.appender);
 	journal_free(a.journal);
 	bk_ingest_free(a.f.feed);
+	presence_close(a.presence);
 	bk_runtime_close(a.s);
 	bk_loop_free(a.loop);
 	if (signo != 0)

@@ -25,7 +25,7 @@ static struct {
 	struct bk_ingest_opts feed;
 	const char *window, *digest, *password_file, *keyring_file, *wait;
 	struct bk_opt_list matches, rotations, excluded;
-	const char *rotated, *match, *host;
+	const char *rotated, *match, *host, *metrics;
 	bool dry_run, fence, resume, follow, journal;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 	int64_t keep_size, keep_time, ready_fd;
@@ -46,6 +46,9 @@ static struct bk_opt table[] = {
 	.help = "also look for rotated files in this directory or glob"},
     {0, "host", BK_OPT_TEXT, BK_OPT_BRIEF, &given.host, .arg = "NAME",
 	.help = "use NAME as the host name in %h and in positions", .added = 4},
+    /* This is not a setting, because all runs would compete for the address. */
+    {0, "metrics", BK_OPT_TEXT, BK_OPT_BRIEF, &given.metrics, .arg = "ADDR",
+	.help = "with -F or --resume: serve /metrics over HTTP", .added = 4},
     {0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME, &given.wait,
 	.arg = "TIME",
 	.help = "wait for the current writer and through outages"},
@@ -318,6 +321,8 @@ parse_resume(struct options *o)
 	if (!given.resume && !given.follow) {
 		if (given.match != NULL || given.journal)
 			bk_usage("--match and --journal need --resume or -F");
+		if (given.metrics != NULL)
+			bk_usage("--metrics needs --resume or -F");
 		return;
 	}
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
@@ -327,6 +332,7 @@ parse_resume(struct options *o)
 	o->follow = given.follow && !given.dry_run;
 	o->journal = given.journal;
 	o->rotated = given.rotated;
+	o->metrics = given.dry_run ? NULL : given.metrics;
 	if (o->journal) {
 		if (given.match != NULL || o->rotated != NULL || given.dry_run)
 			bk_usage("--match, --rotated and -n cannot be used "

@@ -35,6 +35,7 @@ struct options {
 	bool follow;
 	/* The directory or pattern given with --rotated, or NULL. */
 	const char *rotated;
+	const char *metrics; /* The address of --metrics, or NULL. */
 
 	/* Settings for new ledgers. An omitted ensemble or quorum size is 0. */
 	struct bk_ledger_params params;

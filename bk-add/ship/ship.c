@@ -8,6 +8,9 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "bk-add/append/feeder.h"
+#include "bk-add/monitor/exporter.h"
+#include "bk-add/monitor/presence.h"
+#include "bk-add/ship/census.h"
 #include "bk-add/ship/orphans.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
@@ -34,6 +37,8 @@ struct ship {
 	struct shipping all;
 	struct fileset *files;
 	struct bk_loop *own_loop; /* Used only if there is no runtime. */
+	struct presence *presence;
+	struct exporter *exporter;
 	struct bk_fiber *lister;
 	bool listing;  /* True until the existing logs are known. */
 	bool sweeping; /* True while `lister` removes finished logs. */
@@ -43,11 +48,38 @@ struct ship {
 	void *closed_arg;
 };
 
+static struct shipper_stats
+collect_stats(void *arg)
+{
+	struct ship *p = arg;
+	struct census c;
+
+	fileset_census(p->files, &c);
+	return ((struct shipper_stats){.unread_bytes = c.unread_bytes,
+	    .unread_age = c.unread_age,
+	    .waiting = -1,
+	    .stored_lines = c.stored_lines,
+	    .has_files = true,
+	    .active_files = c.files[CENSUS_ACTIVE],
+	    .dormant_files = c.files[CENSUS_DORMANT],
+	    .waiting_files = c.files[CENSUS_WAITING],
+	    .failed_files = c.files[CENSUS_FAILED]});
+}
+
+static bool
+has_logs(void *arg)
+{
+	struct shipper_stats s = collect_stats(arg);
+
+	return (s.active_files + s.dormant_files > 0);
+}
+
 static void
 on_changed(void *arg)
 {
 	struct ship *p = arg;
 
+	presence_update(p->presence);
 	if (p->listing || p->done || fileset_advance(p->files) || p->sweeping)
 		return;
 	p->done = true;
@@ -68,6 +100,15 @@ stop(void *arg)
 	bk_fiber_cancel(&p->lister);
 	fileset_stop(p->files);
 	bk_timer_set(p->all.changed, 0);
+}
+
+static void
+on_signal(void *arg)
+{
+	struct ship *p = arg;
+
+	presence_signal(p->presence);
+	stop(p);
 }
 
 static enum bk_input_result
@@ -260,7 +301,8 @@ start(struct ship *p)
 	enum bk_status status;
 
 	if ((all->watch = watch_new()) == NULL ||
-	    (p->files = fileset_new(all)) == NULL)
+	    (p->files = fileset_new(all)) == NULL ||
+	    exporter_start(p->exporter) == -1)
 		return (out_of_memory(all->o));
 	status = all->o->dry_run ?
 	    connect_to_read(&all->s) :
@@ -270,6 +312,7 @@ start(struct ship *p)
 	loop = all->s != NULL ? all->s->loop : (p->own_loop = bk_loop_new());
 	if (loop == NULL || bk_ingest_start(all->feed, loop) == -1 ||
 	    watch_start(all->watch, loop) == -1 ||
+	    exporter_attach(p->exporter, loop) == -1 ||
 	    (all->changed = bk_timer_new(loop, on_changed, p)) == NULL)
 		return (out_of_memory(all->o));
 	if (all->s != NULL) {
@@ -277,6 +320,8 @@ start(struct ship *p)
 		all->s->arg = p;
 		all->open_max = all->s->local ? 0 : open_logs_max(all->s);
 		p->listing = all->o->match != NULL;
+		p->presence =
+		    presence_new(all->s, all->o, all->feed, has_logs, p);
 	}
 	if (!p->listing)
 		bk_timer_set(all->changed, 0);
@@ -318,14 +363,19 @@ int
 ship_run(const struct options *o)
 {
 	const struct bk_ingest_ops ops = {.close = close_all,
-	    .stop = stop,
+	    .stop = on_signal,
 	    .next = await_files,
 	    .has_rest = has_rest};
 	struct ship p = {.all = {.o = o, .waiting.o = o}};
-	int signo, status = bk_ingest_new(&o->feed, &ops, &p, &p.all.feed);
+	int signo,
+	    status = exporter_new(o->metrics, collect_stats, &p, &p.exporter);
 
-	if (status != EX_OK)
+	if (status != EX_OK ||
+	    (status = bk_ingest_new(&o->feed, &ops, &p, &p.all.feed)) !=
+		EX_OK) {
+		exporter_free(p.exporter);
 		return (status);
+	}
 	raise_descriptor_limit();
 	bk_ingest_opened(p.all.feed, start(&p));
 	bk_ingest_run(p.all.feed);
@@ -334,11 +384,14 @@ ship_run(const struct options *o)
 	bk_fiber_cancel(&p.lister);
 	if (p.all.s != NULL)
 		p.all.s->failed = NULL;
+	exporter_free(p.exporter);
+	presence_end(p.presence, status);
 	fileset_free(p.files);
 	bk_node_fini(&p.all.hosts.names);
 	watch_free(p.all.watch);
 	bk_timer_free(p.all.changed);
 	bk_ingest_free(p.all.feed);
+	presence_close(p.presence);
 	bk_runtime_close(p.all.s);
 	bk_loop_free(p.own_loop);
 	if (signo != 0)

@@ -5,9 +5,10 @@
  * cluster-wide setting, and "destroy" deletes its metadata. "restored" skips
  * the ledger ids that may have been issued since a backup was taken, and
  * "protect" restricts the ZooKeeper nodes to given credentials. "moved" retires
- * an embedded store after a move to ZooKeeper.
+ * an embedded store after a move to ZooKeeper, and "dismiss" forgets dead shippers.
  */
 #include "bk-ledger/cluster/destroy.h"
+#include "bk-ledger/cluster/dismiss.h"
 #include "bk-ledger/cluster/id_counter.h"
 #include "bk-ledger/cluster/moved.h"
 #include "bk-ledger/cluster/protect.h"
@@ -273,7 +274,7 @@ command_cluster(int argc, char **argv)
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "cluster",
-	    .usage = "[-ny] [init|protect|restored|moved|destroy|set] [ARG]",
+	    .usage = "[init|protect|restored|moved|destroy|dismiss|set] [ARG]",
 	    .purpose = "show, create, configure or destroy the cluster",
 	    .examples = examples,
 	    .opts = opts};
@@ -283,13 +284,15 @@ command_cluster(int argc, char **argv)
 	bool restores = argc - i == 1 && strcmp(argv[i], "restored") == 0;
 	bool ends = argc - i == 1 && strcmp(argv[i], "destroy") == 0;
 	bool moves = argc - i == 2 && strcmp(argv[i], "moved") == 0;
+	bool dismisses = argc - i == 2 && strcmp(argv[i], "dismiss") == 0;
 	bool protects = i < argc && strcmp(argv[i], "protect") == 0;
 	struct bk_runtime *s;
 
 	if (i < argc && !protects && !inits && !sets && !restores && !ends &&
-	    !moves)
-		bk_usage("invalid operands; expected none, init, protect, set "
-			 "lost-delay=TIME, restored, moved URI or destroy");
+	    !moves && !dismisses)
+		bk_usage(
+		    "invalid operands; expected none, init, protect, set "
+		    "lost-delay=TIME, restored, moved URI, dismiss HOST or destroy");
 	if (ends != (opt.id != NULL))
 		bk_usage("destroy and --id ID must be used together");
 	if (i < argc)
@@ -302,13 +305,16 @@ command_cluster(int argc, char **argv)
 		return (protect_cluster(argv + i + 1, opt.force, opt.dry_run));
 	if (inits)
 		return (init());
-	s = require_cluster(NEED_REGISTRY, moves, argv + i);
+	s = require_cluster(NEED_REGISTRY, moves || dismisses,
+	    argv + i + dismisses);
 	if (i < argc && !opt.dry_run)
 		rights_for_cluster(s, BK_INTENT_ADMINISTER);
 	if (ends)
 		status = destroy_cluster(s, opt.id, opt.yes, opt.dry_run);
 	else if (moves)
 		status = moved_retire_store(s, argv[i + 1], opt.dry_run);
+	else if (dismisses)
+		status = dismiss_shippers(s, argv[i + 1], opt.dry_run);
 	else if (restores)
 		status = finish_restore(s);
 	else

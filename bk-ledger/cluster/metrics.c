@@ -7,6 +7,7 @@
 #include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/dead_shippers.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 
@@ -28,6 +29,7 @@ static struct {
 
 struct cluster {
 	struct bookie_list bookies;
+	struct shipper_list shippers;
 	size_t ledgers, marked;
 };
 
@@ -98,6 +100,17 @@ put_speed(struct bk_metrics *m, const struct bookie_list *l)
 }
 
 static void
+put_shippers(struct bk_metrics *m, const struct shipper_list *l)
+{
+	bk_metrics_labeled_gauge(m, "shipper_dead",
+	    "1 for each bk-add -F that has died and not returned.");
+	for (size_t i = 0; i < l->n; i++)
+		if (l->items[i].condition >= SHIPPER_DEAD)
+			bk_metrics_sample(m, "shipper", l->items[i].record.name,
+			    1);
+}
+
+static void
 put_metrics(void *arg, struct bk_metrics *m)
 {
 	const struct cluster *c = arg;
@@ -113,6 +126,7 @@ put_metrics(void *arg, struct bk_metrics *m)
 	put_each(m, l, "bookie_size_bytes",
 	    "Total size of the bookie's data disks.", size_bytes);
 	put_speed(m, l);
+	put_shippers(m, &c->shippers);
 	bk_metrics_gauge(m, "ledgers", "Number of ledgers in the cluster.",
 	    c->ledgers);
 	bk_metrics_gauge(m, "underreplicated_ledgers",
@@ -133,12 +147,15 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 	free(ids);
 	if (status == BK_OK)
 		status = bookie_speed_measure(s->env, &c.bookies);
+	if (status == BK_OK)
+		status = shipper_list_find_dead(s, &c.shippers);
 	if (status == BK_OK &&
 	    (status = ledger_list_all(s, &ids, &c.ledgers)) == BK_OK) {
 		free(ids);
 		if (bk_metrics_text(put_metrics, &c, out) == -1)
 			status = BK_ENOMEM;
 	}
+	shipper_list_fini(&c.shippers);
 	bookie_list_fini(&c.bookies);
 	return (status);
 }

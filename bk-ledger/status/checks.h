@@ -31,6 +31,7 @@ struct survey {
 	size_t nledgers;
 	struct ensemble_need need;
 	struct balance_forecast balance;
+	bool has_waiting_shippers;
 };
 
 /* Check that the bookies run, have free disk space, and reclaim the space of
@@ -77,5 +78,7 @@ enum bk_status check_hubs(struct survey *v);
 
 /* Check that no "bk-add -F" waits for another writer (shipper_check.c). */
 enum bk_status check_shippers(struct survey *v);
+/* Warn about each one that has died, and delete obsolete records of such shippers. */
+enum bk_status check_dead_shippers(struct survey *v);
 
 #endif

@@ -29,7 +29,7 @@ static const char *const names[HEALTH_CHECKS] = {"metadata", "bookies", "disk",
     "replicas", "repair", "collection", "hubs", "shippers"};
 
 struct finding {
-	bool is_known, has_problem;
+	bool is_known, has_problem, has_warning;
 	struct bk_buf summary;
 	/* The check's numeric results as JSON members, each preceded by a
 	 * comma. */
@@ -42,7 +42,7 @@ struct problem {
 	struct bk_buf text;
 	struct bk_buf command[FIXES], note[FIXES];
 	int nfixes;
-	bool is_shown;
+	bool is_warning, is_shown;
 };
 
 struct health {
@@ -54,6 +54,7 @@ struct health {
 	struct finding findings[HEALTH_CHECKS];
 	struct problem *problems;
 	size_t nproblems;
+	size_t nwarnings; /* The number of those that are only warnings. */
 };
 
 static void
@@ -177,16 +178,35 @@ health_size(const struct health *h, int64_t bytes, char text[32])
 	return (text);
 }
 
+static struct problem *
+add_problem(struct health *h, enum health_check check, const char *kind)
+{
+	require_memory(BK_ARRAY_GROW(h->problems, h->nproblems) == 0);
+	h->problems[h->nproblems] =
+	    (struct problem){.check = check, .kind = kind};
+	return (&h->problems[h->nproblems++]);
+}
+
 void
 health_problem(struct health *h, enum health_check check, const char *fmt, ...)
 {
-	struct problem *p;
+	struct problem *p = add_problem(h, check, fmt);
 	va_list ap;
 
-	require_memory(BK_ARRAY_GROW(h->problems, h->nproblems) == 0);
-	p = &h->problems[h->nproblems++];
-	*p = (struct problem){.check = check, .kind = fmt};
 	h->findings[check].has_problem = true;
+	va_start(ap, fmt);
+	put_line(&p->text, fmt, ap);
+	va_end(ap);
+}
+
+void
+health_warning(struct health *h, enum health_check check, const char *fmt, ...)
+{
+	struct problem *p = add_problem(h, check, fmt);
+	va_list ap;
+
+	h->findings[check].has_warning = p->is_warning = true;
+	h->nwarnings++;
 	va_start(ap, fmt);
 	put_line(&p->text, fmt, ap);
 	va_end(ap);
@@ -195,7 +215,7 @@ health_problem(struct health *h, enum health_check check, const char *fmt, ...)
 bool
 health_has_problem(const struct health *h)
 {
-	return (h->nproblems > 0);
+	return (h->nproblems > h->nwarnings);
 }
 
 size_t
@@ -282,8 +302,10 @@ health_fix_append(struct health *h, const char *syntax, const char *word)
 static int
 count_checks(const struct health *h)
 {
-	return (h->findings[HEALTH_SHIPPERS].has_problem ? HEALTH_CHECKS :
-							   HEALTH_SHIPPERS);
+	const struct finding *f = &h->findings[HEALTH_SHIPPERS];
+
+	return (
+	    f->has_problem || f->has_warning ? HEALTH_CHECKS : HEALTH_SHIPPERS);
 }
 
 static const char *
@@ -291,6 +313,8 @@ state_of(const struct finding *f)
 {
 	if (f->has_problem)
 		return ("problem");
+	if (f->has_warning)
+		return ("warning");
 	return (f->is_known ? "ok" : "unknown");
 }
 
@@ -374,7 +398,7 @@ choose_problems(struct health *h)
 static void
 print_problem(const struct health *h, const struct problem *p)
 {
-	print_column(h, "problem", LABEL_WIDTH);
+	print_column(h, p->is_warning ? "warning" : "problem", LABEL_WIDTH);
 	print_buf(&p->text);
 	(void)putchar('\n');
 	for (int i = 0; i < p->nfixes; i++) {
@@ -428,10 +452,35 @@ print_member(const char *key, const struct bk_buf *text)
 	bk_buf_fini(&out);
 }
 
+/* Print a member that lists either the warnings or the other problems. */
+static void
+print_array(const struct health *h, const char *key, bool warnings)
+{
+	const char *separator = "";
+
+	(void)printf(",\"%s\":[", key);
+	for (size_t i = 0; i < h->nproblems; i++) {
+		const struct problem *p = &h->problems[i];
+
+		if (p->is_warning != warnings)
+			continue;
+		(void)printf("%s{\"check\":\"%s\"", separator, names[p->check]);
+		print_member("problem", &p->text);
+		print_member("fix", &p->command[0]);
+		print_member("fix_note", &p->note[0]);
+		print_member("alternative", &p->command[1]);
+		print_member("alternative_note", &p->note[1]);
+		(void)putchar('}');
+		separator = ",";
+	}
+	(void)putchar(']');
+}
+
 static void
 print_json(const struct health *h)
 {
-	(void)printf("{\"healthy\":%s", h->nproblems == 0 ? "true" : "false");
+	(void)printf("{\"healthy\":%s",
+	    health_has_problem(h) ? "false" : "true");
 	for (int i = 0; i < count_checks(h); i++) {
 		const struct finding *f = &h->findings[i];
 
@@ -441,26 +490,16 @@ print_json(const struct health *h)
 		print_buf(&f->numbers);
 		(void)putchar('}');
 	}
-	(void)printf(",\"problems\":[");
-	for (size_t i = 0; i < h->nproblems; i++) {
-		const struct problem *p = &h->problems[i];
-
-		(void)printf("%s{\"check\":\"%s\"", i > 0 ? "," : "",
-		    names[p->check]);
-		print_member("problem", &p->text);
-		print_member("fix", &p->command[0]);
-		print_member("fix_note", &p->note[0]);
-		print_member("alternative", &p->command[1]);
-		print_member("alternative_note", &p->note[1]);
-		(void)putchar('}');
-	}
-	(void)printf("]}\n");
+	print_array(h, "problems", false);
+	if (h->nwarnings > 0)
+		print_array(h, "warnings", true);
+	(void)printf("}\n");
 }
 
 bool
 health_finish(struct health *h)
 {
-	bool healthy = h->nproblems == 0;
+	bool healthy = !health_has_problem(h);
 
 	if (h->style.json)
 		print_json(h);

@@ -20,7 +20,7 @@ enum health_check {
 	HEALTH_REPAIR,
 	HEALTH_COLLECTION,
 	HEALTH_HUBS,
-	HEALTH_SHIPPERS, /* This check is printed only if it has a problem. */
+	HEALTH_SHIPPERS, /* This check is printed only if it has a finding. */
 	HEALTH_CHECKS
 };
 
@@ -58,6 +58,10 @@ const char *health_size(const struct health *h, int64_t bytes, char text[32]);
  * one kind. If not all problems fit on the screen, the first of each kind has
  * priority. */
 void health_problem(struct health *h, enum health_check check, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
+/* Likewise record a finding that leaves the cluster healthy. The functions below treat it
+ * as a problem, except health_has_problem() and health_finish(). */
+void health_warning(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 /*
  * Attach a suggested command to the most recently recorded problem. A second

@@ -1,11 +1,13 @@
-/* shipper_check.c - reports the shippers that wait for another writer. */
+/* shipper_check.c - reports the shippers that wait for another writer, or are dead. */
 #include "bk-ledger/status/checks.h"
 
+#include "bk-ledger/common/dead_shippers.h"
 #include "client/name/named_log.h"
 #include "meta/chain/waiter.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -133,9 +135,52 @@ check_shippers(struct survey *v)
 		status = bk_fiber_each(v->runtime->env, scan.list.nchildren,
 		    WIDTH, check_record, &scan);
 	bk_node_fini(&scan.list);
-	if (bk_buf_len(&scan.reported) > 0)
+	v->has_waiting_shippers = bk_buf_len(&scan.reported) > 0;
+	if (v->has_waiting_shippers)
 		health_summary(v->health, HEALTH_SHIPPERS,
 		    "waiting for another writer");
 	bk_buf_fini(&scan.reported);
 	return (store_error(status));
+}
+
+static void
+report_dead(struct health *h, const struct shipper_item *item)
+{
+	const struct bk_shipper_record *r = &item->record;
+	char since[48] = "";
+
+	if (item->absent_ms > 0)
+		(void)snprintf(since, sizeof(since), " for %" PRId64 " s",
+		    item->absent_ms / 1000);
+	if (item->condition == SHIPPER_CRASHING)
+		health_warning(h, HEALTH_SHIPPERS,
+		    "shipper %s has been failing%s, despite %" PRId64
+		    " restarts",
+		    r->name, since, r->restarts);
+	else
+		health_warning(h, HEALTH_SHIPPERS,
+		    "shipper %s has been dead or cut off%s", r->name, since);
+	health_fix_ledger(h, "cluster dismiss", r->name,
+	    "if it is gone for good; otherwise start it again");
+}
+
+enum bk_status
+check_dead_shippers(struct survey *v)
+{
+	struct shipper_list list;
+	enum bk_status status = shipper_list_find_dead(v->runtime, &list);
+	int64_t dead = 0;
+
+	for (size_t i = 0; i < list.n; i++)
+		if (list.items[i].condition >= SHIPPER_DEAD) {
+			report_dead(v->health, &list.items[i]);
+			dead++;
+		}
+	if (dead > 0) {
+		health_summary(v->health, HEALTH_SHIPPERS, "%s%" PRId64 " dead",
+		    v->has_waiting_shippers ? "; " : "", dead);
+		health_number(v->health, HEALTH_SHIPPERS, "dead", dead);
+	}
+	shipper_list_fini(&list);
+	return (status);
 }

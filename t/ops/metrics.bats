@@ -28,6 +28,15 @@ start_cluster() {
 	wait_until 60 eval 'get cluster metrics >/dev/null'
 }
 
+# Starts the shipper "add", which has a line to store but cannot reach its cluster.
+start_late_shipper() {
+	echo line >app.txt
+	http[add]=127.0.0.1:$(free_port)
+	start add bk-add -F --cluster "zk://127.0.0.1:$(free_port)/ledgers" \
+	    --metrics "${http[add]}" app app.txt
+	wait_until 60 eval 'get add metrics >/dev/null'
+}
+
 # find_metrics_address NAME: sets ${http[NAME]} to the address in the daemon's
 # log.
 find_metrics_address() {
@@ -49,7 +58,8 @@ is_ready() {
 	start_cluster
 	kill -USR2 "${pid[b2]}"
 	wait_until 60 grep -q read-only b2.log
-	for name in b2 h1 cluster; do
+	start_late_shipper
+	for name in b2 h1 cluster add; do
 		get $name metrics >metrics.txt
 		promtool check metrics <metrics.txt >problems 2>&1
 		[ ! -s problems ]
@@ -139,13 +149,14 @@ start_prometheus() {
 	local file
 	for file in "$top"/*/etc/prometheus-alerts.yml; do
 		promtool check rules "$file"
-		sed 's/ for: .*/ for: 1s/' "$file" >"$(basename "${file%/etc/*}").yml"
+		sed 's/ for: .*/ for: 1s/; /bk_shipper/s/> 300/> 1/' "$file" >"$(basename "${file%/etc/*}").yml"
 	done
 	{
 		echo 'global: {scrape_interval: 500ms, evaluation_interval: 500ms}'
 		page_block bk-metrics.7 1 | commands | sed "
 		    s/bookie1:8000/${http[b1]}/; s/bookie2:8000/${http[b2]}/
 		    s/bookie3:8000/${http[b3]}/; s/hub1:8001/${http[h1]}/
+		    s/web1:8003/${http[add]}/
 		    s/bookie1:8002/${http[cluster]}/; s,/etc/prometheus/,,"
 	} >prometheus.yml
 	promtool check config prometheus.yml
@@ -190,6 +201,11 @@ is_up() {
 	hub-sub -s x -c 0 news
 	start subscriber hub-sub -s x --ack=write news
 	start generate_load generate_load
+	start_late_shipper
+	# The record of this shipper gets a time far from the present.
+	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-add -F -T app app.txt
+	wait_until 60 test -s dead.out
+	stop dead KILL
 	start_prometheus
 	jq -r '.panels[].targets[].expr' "$top"/*/etc/grafana-dashboard.json |
 	    sed 's/\$__rate_interval/10s/g; s/\$instance/.+/g' >queries
@@ -204,4 +220,6 @@ is_up() {
 	wait_until 60 is_up b2
 	wait_until 60 fires BookiesTooFew
 	wait_until 60 fires RegionCutOff
+	wait_until 60 fires ShipperDead "${http[cluster]}"
+	wait_until 60 fires ShipperLate "${http[add]}"
 }

@@ -96,6 +96,35 @@ run_recipe() {
 	wait_until 60 grep -qx 'another ERROR' grows.out
 }
 
+# bats test_tags=root
+@test "A container: the shipper continues under a new host name" {
+	mkdir app
+	recipe | sed "s,/var/log/,$dir/," >entry
+	for n in 1 2; do
+		echo "$n" >>app/x.log
+		NODE=node start container unshare --uts sh -c "hostname made$n; exec sh entry"
+		wait_until 60 has "$n" app.node.x.log
+		stop container
+		[ "$status" = 0 ]
+	done
+	[ "$(bk-read app.node.x.log)" = "$(seq 2)" ]
+}
+
+@test "A dead shipper: it is named until its host is dismissed" {
+	new_cluster
+	start_bookies 2
+	echo line >shop.log
+	start add bk-add -F --host web1 shop shop.log
+	wait_until 60 has line shop
+	recipe 1 >check
+	prints_nothing sh check
+	stop add KILL
+	run -0 env LD_PRELOAD="$build/t/preload/clock_jump.so" sh check
+	[[ $output = "shipper shop@web1:$dir/shop.log has been dead"* ]]
+	recipe 2 | sh
+	prints_nothing env LD_PRELOAD="$build/t/preload/clock_jump.so" sh check
+}
+
 @test "A period of time: recent entries are shown, and yesterday's are archived" {
 	# The shared cluster already has a log "app", with entries of today.
 	export XDG_STATE_HOME=$dir/state TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1

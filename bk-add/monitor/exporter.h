@@ -1,0 +1,34 @@
+/* exporter.h - serves the metrics of a shipper over HTTP, for --metrics. */
+#ifndef ADD_EXPORTER_H
+#define ADD_EXPORTER_H
+
+#include "loop/core/loop.h"
+
+struct exporter;
+
+/* Times are in nanoseconds. A negative value is unknown, and is not served. */
+struct shipper_stats {
+	int64_t unread_bytes, unread_age;
+	int64_t
+	    waiting; /* For how long the whole run has been unable to write. */
+	uint64_t stored_lines;
+	bool
+	    has_files; /* False for the journal, which lacks the counts below. */
+	int64_t active_files, dormant_files, waiting_files, failed_files;
+};
+
+typedef struct shipper_stats shipper_stats_fn(void *arg);
+
+/* Listen on `address`. Return 0, or an exit status after logging an error. If `address` is
+ * NULL, so is *exporter, which the other functions accept. */
+int exporter_new(const char *address, shipper_stats_fn *stats, void *arg,
+    struct exporter **exporter);
+/* Serve the present result of stats() from a thread, while the caller connects to the
+ * cluster and has no event loop. Return -1 if out of resources. */
+int exporter_start(struct exporter *e);
+/* From now on, call stats() from `loop` for each request. Return -1 likewise. */
+int exporter_attach(struct exporter *e, struct bk_loop *loop);
+/* Call this before freeing the loop. */
+void exporter_free(struct exporter *e);
+
+#endif

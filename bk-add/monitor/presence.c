@@ -1,0 +1,315 @@
+/* presence.c - writes, renews and removes the record of this shipper. */
+#include "bk-add/monitor/presence.h"
+
+#include "base/log.h"
+#include "base/printable.h"
+#include "bk-add/conf/host.h"
+#include "bk-add/conf/log_name.h"
+#include "client/name/named_log.h"
+#include "meta/chain/shipper_record.h"
+
+#include <limits.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* How often the record is renewed. A run that lasts this long is steady. */
+#define PERIOD (10 * BK_SECOND)
+/* How long the removal of the record may delay the exit. */
+#define REMOVAL_TIMEOUT (3 * BK_SECOND)
+#define ID_BYTES 8
+
+struct presence {
+	struct bk_runtime *s;
+	const struct options *o;
+	const struct bk_ingest *feed;
+	bool (*has_logs)(void *arg);
+	void *arg;
+
+	char id[2 * ID_BYTES + 1], process[BK_LOCK_OWNER_SIZE];
+	char path[BK_PATH_MAX + 1], running[BK_PATH_MAX + 1];
+	char *logs;
+	struct bk_buf name;
+	struct bk_shipper_record record;
+
+	struct bk_fiber *keeper;
+	struct bk_event wake, removed;
+	int64_t started;
+	bool has_inherited, has_warned, has_signal, had_logs;
+	bool is_leaving; /* True once the record is to be removed. */
+};
+
+/* The functions below identify the shipper. */
+
+/* Append `text`, and escape the bytes that a terminal or Prometheus would not accept. */
+static int
+put_escaped(struct bk_buf *out, const char *text)
+{
+	bool is_utf8 = bk_utf8_valid(bk_text_bytes(text));
+	int failed = 0;
+
+	for (const char *p = text; *p != '\0'; p++)
+		is_utf8 &= bk_control_length(bk_text_bytes(p)) < 2;
+	for (const uint8_t *p = (const uint8_t *)text; *p != '\0'; p++)
+		failed |= *p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8) ?
+		    bk_buf_printf(out, "\\x%02x", *p) :
+		    bk_buf_put(out, p, 1);
+	return (failed);
+}
+
+static int
+put_name(struct presence *p)
+{
+	const char *source = p->o->journal ? "journal" : p->o->resume;
+	char cwd[PATH_MAX] = "", *text;
+	bool is_relative = !p->o->journal && *source != '/' &&
+	    getcwd(cwd, sizeof(cwd)) != NULL;
+	int failed;
+
+	while (strncmp(source, "./", 2) == 0)
+		source += 1 + strspn(source + 1, "/");
+	if (asprintf(&text, "%s@%s:%s%s%s", p->logs, host_name(),
+		is_relative && cwd[1] != '\0' ? cwd : "",
+		is_relative ? "/" : "", source) == -1)
+		return (-1);
+	failed = put_escaped(&p->name, text);
+	free(text);
+	return (failed | bk_buf_put(&p->name, "", 1));
+}
+
+/* A log has one writer, so all its shippers use one id and replace each other's
+ * record. Patterns with the same log name can have different logs, however. */
+static bool
+identify(struct presence *p)
+{
+	const struct options *o = p->o;
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	const char *key;
+
+	p->logs = o->match != NULL ? log_name_glob(o->name_format, "") :
+				     strdup(o->target);
+	if (p->logs == NULL || put_name(p) != 0)
+		return (false);
+	bk_lock_owner_self(0, p->process);
+	p->record =
+	    (struct bk_shipper_record){.name =
+					   (const char *)bk_buf_head(&p->name),
+		.host = host_name(),
+		.logs = p->logs,
+		.process = p->process};
+	key = o->match != NULL ? p->record.name : p->logs;
+	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)key,
+	    strlen(key), NULL, 0);
+	(void)sodium_bin2hex(p->id, sizeof(p->id), hash, ID_BYTES);
+	bk_tree_path(&p->s->tree, p->path, BK_SHIPPER_RECORD, p->id);
+	bk_tree_path(&p->s->tree, p->running, BK_SHIPPER_RUNNING, p->id);
+	return (true);
+}
+
+/* The functions below run in the fiber `keeper`. */
+
+/* Continue the record of a dead predecessor, so that a crash loop shows. */
+static enum bk_status
+inherit(struct presence *p)
+{
+	struct bk_shipper_record old;
+	struct bk_node node;
+	enum bk_status status =
+	    bk_node_get(p->s->meta, p->path, BK_NO_WATCH, &node);
+
+	if (bk_shipper_record_decode(node.data, &old)) {
+		p->record.restarts = old.restarts + 1;
+		p->record.steady_ms =
+		    old.restarts > 0 ? old.steady_ms : node.stat.modified_ms;
+	}
+	bk_node_fini(&node);
+	p->has_inherited = status == BK_OK || status == BK_ENONODE;
+	return (p->has_inherited ? BK_OK : status);
+}
+
+static enum bk_status
+write_record(struct presence *p)
+{
+	struct bk_buf data = {0};
+	enum bk_status status = BK_ENOMEM;
+
+	if (bk_clock_now() - p->started >= PERIOD)
+		p->record.restarts = p->record.steady_ms = 0;
+	p->record.has_logs = p->has_logs(p->arg);
+	p->had_logs |= p->record.has_logs;
+	if (bk_shipper_record_encode(&p->record, &data) == 0)
+		status = bk_node_set(p->s->meta, p->path, bk_buf_content(&data),
+		    BK_ANY_VERSION, NULL);
+	if (status == BK_ENONODE)
+		status = bk_node_create_path(p->s->meta, p->path,
+		    bk_buf_content(&data), BK_NODE_PERSISTENT, NULL);
+	bk_buf_fini(&data);
+	return (status == BK_EEXIST ? BK_OK : status);
+}
+
+/* The node of an earlier session or of another process serves just as well, until the
+ * watch reports that it is gone. */
+static enum bk_status
+show_running(struct presence *p)
+{
+	struct bk_meta *m = p->s->meta;
+	enum bk_status status = bk_node_exists(m, p->running,
+	    (struct bk_watch){bk_watch_signal, &p->wake}, NULL);
+
+	if (status == BK_ENONODE)
+		status = bk_node_create(m, p->running, (struct bk_bytes){0},
+		    BK_NODE_EPHEMERAL, NULL);
+	return (status == BK_EEXIST ? BK_OK : status);
+}
+
+/* Return the time until the next renewal. Outages are reported elsewhere. */
+static int64_t
+renew(struct presence *p)
+{
+	enum bk_status status = p->has_inherited ? BK_OK : inherit(p);
+
+	if (status == BK_OK && (status = write_record(p)) == BK_OK)
+		status = show_running(p);
+	if (status == BK_OK)
+		bk_log(BK_LOG_DEBUG, "%s: registered %s logs", p->record.name,
+		    p->record.has_logs ? "with" : "without");
+	if (status == BK_ENONODE || bk_waiting_can_help(status))
+		return (BK_SECOND);
+	if (status != BK_OK && status != BK_ECANCELED && !p->has_warned) {
+		p->has_warned = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot register the shipper, so 'bk-ledger status' cannot "
+		    "tell whether it runs: %s",
+		    p->o->target, bk_status_text(status));
+	}
+	return (PERIOD);
+}
+
+static void
+keep(void *arg)
+{
+	struct presence *p = arg;
+	enum bk_status status = BK_OK;
+
+	while (status != BK_ECANCELED)
+		status = bk_event_wait(p->s->env, &p->wake, renew(p));
+}
+
+static void
+remove_record(void *arg)
+{
+	struct presence *p = arg;
+	enum bk_status status;
+
+	do {
+		status = bk_node_exists(p->s->meta, p->path, BK_NO_WATCH, NULL);
+		if (status == BK_OK)
+			status = bk_shipper_record_remove(&p->s->tree, p->id);
+	} while (bk_waiting_can_help(status) &&
+	    bk_sleep(p->s->env, BK_SECOND) == BK_OK);
+	bk_event_complete(&p->removed, status == BK_ENONODE ? BK_OK : status);
+}
+
+/* The functions below begin and end the run. */
+
+static void
+leave(struct presence *p)
+{
+	if (!p->is_leaving)
+		p->is_leaving = bk_fiber_start(p->s->env, &p->keeper,
+				    remove_record, p) == BK_OK;
+}
+
+static void
+presence_free(struct presence *p)
+{
+	bk_fiber_cancel(&p->keeper);
+	bk_meta_unwatch(p->s->meta, bk_watch_signal, &p->wake);
+	bk_buf_fini(&p->name);
+	free(p->logs);
+	free(p);
+}
+
+struct presence *
+presence_new(struct bk_runtime *s, const struct options *o,
+    const struct bk_ingest *feed, bool (*has_logs)(void *arg), void *arg)
+{
+	struct presence *p;
+
+	if (o->dry_run || (o->resume == NULL && !o->journal) ||
+	    (p = malloc(sizeof(*p))) == NULL)
+		return (NULL);
+	*p = (struct presence){.s = s,
+	    .o = o,
+	    .feed = feed,
+	    .has_logs = has_logs,
+	    .arg = arg,
+	    .started = bk_clock_now()};
+	if (identify(p) &&
+	    (!o->follow ||
+		bk_fiber_start(s->env, &p->keeper, keep, p) == BK_OK))
+		return (p);
+	presence_free(p);
+	return (NULL);
+}
+
+void
+presence_update(struct presence *p)
+{
+	if (p == NULL || !p->o->follow || p->had_logs || !p->has_logs(p->arg))
+		return;
+	p->had_logs = true;
+	bk_event_signal(&p->wake);
+}
+
+/* The removal begins at once, because a supervisor may kill a shipper that then waits too
+ * long for the bookies. */
+void
+presence_signal(struct presence *p)
+{
+	int signo;
+
+	if (p == NULL || !p->o->follow)
+		return;
+	p->has_signal = true;
+	signo = bk_ingest_signal(p->feed); /* This is 0 for SIGTERM. */
+	if (signo == 0 || signo == SIGINT || signo == SIGHUP)
+		leave(p);
+}
+
+/* Return whether a first run has failed at once, as after a mistake in the command. */
+static bool
+has_never_shipped(const struct presence *p)
+{
+	return (p->has_inherited && p->record.restarts == 0 && !p->had_logs &&
+	    !p->has_signal && bk_clock_now() - p->started < PERIOD);
+}
+
+void
+presence_end(struct presence *p, int exit_status)
+{
+	if (p == NULL || p->is_leaving)
+		return;
+	bk_fiber_cancel(&p->keeper);
+	if (p->o->follow ? has_never_shipped(p) : exit_status <= EXIT_FAILURE)
+		leave(p);
+}
+
+void
+presence_close(struct presence *p)
+{
+	enum bk_status status = BK_OK;
+
+	if (p == NULL)
+		return;
+	if (p->is_leaving)
+		status = bk_event_wait(p->s->env, &p->removed, REMOVAL_TIMEOUT);
+	if (status != BK_OK && p->has_signal && !p->has_warned)
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot record the stop: %s; 'bk-ledger status' may report "
+		    "the shipper as dead until it runs again or is dismissed",
+		    p->o->target, bk_status_text(status));
+	presence_free(p);
+}

@@ -1,0 +1,40 @@
+/* dismiss.c - forgets the shippers that will not return. */
+#include "bk-ledger/cluster/dismiss.h"
+
+#include "bk-ledger/common/dead_shippers.h"
+
+#include "base/log.h"
+#include "base/printable.h"
+
+#include <sysexits.h>
+
+int
+dismiss_shippers(struct bk_runtime *s, const char *which, bool dry_run)
+{
+	struct shipper_list list;
+	enum bk_status status = shipper_list_read(s, &list);
+	bool found = false;
+
+	for (size_t i = 0; status == BK_OK && i < list.n; i++) {
+		const struct shipper_item *item = &list.items[i];
+
+		if (item->condition != SHIPPER_ABSENT ||
+		    (strcmp(which, item->record.host) != 0 &&
+			strcmp(which, item->record.name) != 0))
+			continue;
+		found = true;
+		if (!dry_run)
+			status = bk_shipper_record_remove(&s->tree, item->id);
+		if (status == BK_OK)
+			bk_print_printable(stdout, item->record.name, "\n");
+	}
+	shipper_list_fini(&list);
+	if (status != BK_OK)
+		return (bk_runtime_fail(status, "cannot dismiss %s", which));
+	if (!found)
+		bk_log(BK_LOG_ERROR,
+		    "%s: no dead shipper has this host or name; 'bk-ledger status' "
+		    "lists the dead shippers",
+		    which);
+	return (found ? EX_OK : EX_NOINPUT);
+}

@@ -1,0 +1,58 @@
+/* shipper_record.c - encodes, decodes and deletes the record of a shipper. */
+#include "meta/chain/shipper_record.h"
+
+#include "meta/chain/waiter.h"
+
+#include <inttypes.h>
+
+#define FORMAT "bkshipper 1"
+
+/* Like that of a waiter, the record is a series of NUL-terminated strings. */
+enum { VERSION, NAME, HOST, LOGS, PROCESS, HAS_LOGS, RESTARTS, STEADY };
+
+int
+bk_shipper_record_encode(const struct bk_shipper_record *r, struct bk_buf *out)
+{
+	const char *texts[] = {FORMAT, r->name, r->host, r->logs, r->process};
+	const int64_t numbers[] = {r->has_logs, r->restarts, r->steady_ms};
+	int failed = 0;
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		failed |= bk_buf_put(out, texts[i], strlen(texts[i]) + 1);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
+		failed |= bk_buf_printf(out, "%" PRId64 "%c", numbers[i], '\0');
+	return (failed);
+}
+
+bool
+bk_shipper_record_decode(struct bk_bytes data, struct bk_shipper_record *r)
+{
+	const char *fields[STEADY + 1];
+
+	for (size_t i = 0; i <= STEADY; i++)
+		if ((fields[i] = bk_waiter_field(data, i)) == NULL)
+			return (false);
+	*r = (struct bk_shipper_record){.name = fields[NAME],
+	    .host = fields[HOST],
+	    .logs = fields[LOGS],
+	    .process = fields[PROCESS],
+	    .has_logs = bk_digits_value(fields[HAS_LOGS]) == 1,
+	    .restarts = bk_digits_value(fields[RESTARTS]),
+	    .steady_ms = bk_digits_value(fields[STEADY])};
+	return (strcmp(fields[VERSION], FORMAT) == 0 && r->restarts >= 0 &&
+	    r->restarts < INT64_MAX && r->steady_ms >= 0);
+}
+
+enum bk_status
+bk_shipper_record_remove(const struct bk_tree *tree, const char *id)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(tree, path, BK_SHIPPER_RUNNING, id);
+	if ((status = bk_tree_delete(tree, path, BK_ANY_VERSION)) != BK_OK)
+		return (status);
+	bk_tree_path(tree, path, BK_SHIPPER_RECORD, id);
+	status = bk_tree_delete(tree, path, BK_ANY_VERSION);
+	return (status == BK_ENOTEMPTY ? BK_OK : status);
+}
