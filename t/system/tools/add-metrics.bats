@@ -93,3 +93,14 @@ shows() {
 	wait_until 60 shows stored_lines_total 2
 	wait_until 60 shows waiting_seconds 0
 }
+
+# bats test_tags=root
+@test "a warning about missing journal entries is counted" {
+	start_journald
+	(with_journal bk-add --resume --journal log)
+	stop journald
+	rm -r journal/run/log
+	start_journald
+	start add with_journal bk-add -F --metrics "unix:$dir/http" --journal log
+	wait_until 60 shows loss_warnings_total 1
+}
