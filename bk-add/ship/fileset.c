@@ -21,8 +21,10 @@
 #include <sysexits.h>
 
 /* The most logs that are being opened at a time. More would only queue up in
- * the metadata store, and time out. */
+ * the metadata store, and time out. The embedded store commits their writes together,
+ * so there a larger group is cheaper. */
 #define STARTING_MAX 16
+#define STARTING_MAX_EMBEDDED 64
 /* Bounds of the pause after which -F starts a failed shipper again. */
 #define RETRY_MIN (10 * BK_SECOND)
 #define RETRY_MAX (3600 * BK_SECOND)
@@ -420,6 +422,14 @@ step(struct file *f)
 		file_decide(f);
 }
 
+static size_t
+starting_max(const struct fileset *set)
+{
+	const struct bk_runtime *s = set->all->s;
+
+	return (s != NULL && s->local ? STARTING_MAX_EMBEDDED : STARTING_MAX);
+}
+
 bool
 fileset_advance(struct fileset *set)
 {
@@ -434,7 +444,7 @@ fileset_advance(struct fileset *set)
 		due = f != NULL ? f->due : BK_FOREVER;
 		if (due <= now)
 			step(f);
-		else if (!set->stopping && set->starting < STARTING_MAX &&
+		else if (!set->stopping && set->starting < starting_max(set) &&
 		    !is_full(set) && !TAILQ_EMPTY(&set->due))
 			start(TAILQ_FIRST(&set->due));
 		else

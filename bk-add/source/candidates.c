@@ -277,14 +277,17 @@ add_directory(struct scan *scan, const char *path)
 	}
 }
 
+/* Add the directory of `path`. `resolved` is a path without symbolic links, or NULL. */
 static void
-add_parent(struct scan *scan, const char *path)
+add_parent(struct scan *scan, const char *path, const char *resolved)
 {
-	char copy[PATH_MAX], *real;
+	char copy[PATH_MAX], *real = NULL;
 	const char *parent;
 
 	(void)snprintf(copy, sizeof(copy), "%s", path);
-	real = fs_resolve(parent = dirname(copy));
+	parent = dirname(copy);
+	if (resolved == NULL || strcmp(path, resolved) != 0)
+		real = fs_resolve(parent);
 	add_directory(scan, real != NULL ? real : parent);
 	free(real);
 }
@@ -607,9 +610,9 @@ scan_init(struct scan *scan, struct source *s)
 	s->watcher.directories = NULL;
 	s->watcher.ndirectories = 0;
 	open_live(scan);
-	add_parent(scan, s->path);
+	add_parent(scan, s->path, target);
 	if (s->target != NULL)
-		add_parent(scan, s->target);
+		add_parent(scan, s->target, target);
 	if (s->rotated != NULL && !s->single)
 		fs_glob(s->rotated, add_rotated, scan);
 	/* A link may have pointed to another directory before. */
