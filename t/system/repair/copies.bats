@@ -74,8 +74,10 @@ is_quiet() {
 	bk-ledger dump >before
 	run -0 --separate-stderr bk-ledger replicate -n --copies 3 other
 	[[ $output = *$'\tCLOSED\t1\t6893\tother' ]]
+	[[ $stderr = *'release 0.3.0 or earlier cannot use the new copies'* ]]
 	bk-ledger dump | cmp - before
-	bk-ledger replicate --copies 3 app app
+	run -0 bk-ledger replicate --copies 3 app app
+	[ "$(grep -c 'release 0.3.0 or earlier cannot use' <<<"$output")" -eq 1 ]
 	[ "$(sizes app), $(sizes other)" = '3/3, 1/1' ]
 	bk-ledger dump >before
 	for n in 3 2 1; do
@@ -193,7 +195,7 @@ has_expired() {
 	suspend_process follower
 	add 11 20
 	run -0 bk-ledger replicate --copies 3
-	[[ ${#lines[@]} = 1 && $output = *'app: the new ledger '*' has only 1 of 3 copies; restart'* ]]
+	[[ ${#lines[@]} = 2 && $output = *'app: the new ledger '*' has only 1 of 3 copies; restart'* ]]
 	[ "$(bk-ledger list -o '%S %W\n' app | head -n 1)" = 'CLOSED 3' ]
 	stop b1
 	kill -CONT "${pid[follower]}"
