@@ -130,6 +130,14 @@ boots_validate(struct bk_journal_position *p,
 
 /* The functions below make the plan. */
 
+/* Return whether `a` seems to have been written before `b`, in another boot. */
+static bool
+is_before(const struct stamp *a, const struct stamp *b)
+{
+	return (stamp_same_sequence(a, b) ? a->number < b->number :
+					    a->realtime < b->realtime);
+}
+
 /* Return whether `a` must be read before `b`, given the position `at`. */
 static bool
 precedes(const struct stamp *a, const struct stamp *b, const struct stamp *at)
@@ -138,7 +146,7 @@ precedes(const struct stamp *a, const struct stamp *b, const struct stamp *at)
 		return (strcmp(a->boot, at->boot) == 0);
 	if (is_running(a->boot) || is_running(b->boot))
 		return (is_running(b->boot));
-	return (stamp_is_before(a, b));
+	return (is_before(a, b));
 }
 
 /* Move the boot `i` to its place among the unread ones. The order need not be
@@ -170,8 +178,7 @@ boots_plan(struct outline *o, const struct bk_journal_position *p)
 			continue;
 		/* Leaving the running boot would finish it. */
 		if (stamp_same_boot(boot, &at) || is_running(boot->boot) ||
-		    !(is_running(at.boot) ||
-			(infers && stamp_is_before(boot, &at))))
+		    !(is_running(at.boot) || (infers && is_before(boot, &at))))
 			insert_unread(&b, i, &at);
 	}
 	return (b);

@@ -137,10 +137,9 @@ journal_files_check(struct journal_files *f, struct journalctl *c,
 		check_new_files(f, o, p);
 	/* A file that journald is just creating fails only once. */
 	k.reports = true;
-	if (status == BK_OK && k.has_failure)
-		status =
-		    journalctl_query(c, WITH_DEBUG, nothing, on_message, &k);
-	return (status);
+	if (status != BK_OK || !k.has_failure)
+		return (status);
+	return (journalctl_query(c, WITH_DEBUG, nothing, on_message, &k));
 }
 
 void

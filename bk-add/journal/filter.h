@@ -1,5 +1,5 @@
 /*
- * filter.h - applies the matches among the operands to a file whose indexes may be damaged.
+ * filter.h - applies the matches among the operands without the indexes of the journal.
  *
  * journalctl translates options such as --unit into an expression of fields, which
  * depends on its version, and prints that as a debug message.
@@ -12,8 +12,7 @@
 struct filter {
 	const struct words *matches;
 	struct words texts; /* The expressions, which are alternatives. */
-	size_t
-	    translated; /* The number of debug messages with an expression. */
+	size_t translated;  /* The number of messages with an expression. */
 	bool is_unknown, lacks_message;
 	char *value; /* Space for the value of one field. */
 	size_t value_size;

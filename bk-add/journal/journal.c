@@ -215,13 +215,12 @@ journal_new(struct bk_runtime *s, const struct options *o,
 	    .state = PLANNING,
 	    .merge = {.parent = &j->child,
 		.outline = &j->outline,
-		.filter = &j->filter,
 		.tail = &j->tail},
 	    .child = {.s = s,
 		.operands = &o->operands,
 		.readable = resume,
 		.arg = j}};
-	j->tail.child = j->child;
+	j->tail = (struct tail){.child = j->child, .filter = &j->filter};
 	/* Each user has a file, and all of them are read at once. */
 	(void)bk_daemon_raise_descriptors();
 	if (j->wake != NULL)

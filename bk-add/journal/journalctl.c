@@ -14,8 +14,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define SORT_SIZE \
-	(32 << 20) /* The most output that is held back for sorting. */
+#define SORT_SIZE (32 << 20) /* The most output that waits for sorting. */
 #define READ_SIZE 65536
 #define LARGE_PIPE_SIZE (1 << 20)
 

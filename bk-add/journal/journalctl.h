@@ -19,8 +19,7 @@ enum {
 	/* The output includes the debug messages, and the exit status is ignored. */
 	WITH_DEBUG = 8,
 	WITH_MATCHES = 16,
-	WITH_FILE =
-	    32, /* `file` is standard input, and replaces the journal. */
+	WITH_FILE = 32, /* `file`, as standard input, replaces the journal. */
 	/* A failure only sets `has_failed`, and no diagnostics are logged. */
 	MAY_FAIL = 64,
 	WITH_LARGE_PIPE = 128, /* The process can run far ahead. */

@@ -35,14 +35,6 @@ members_next(struct bk_bytes *rest, struct bk_bytes *member)
 	return (true);
 }
 
-static bool
-has_name(struct bk_bytes member, const char *name, size_t len)
-{
-	return (member.len > len + 3 && member.data[0] == '"' &&
-	    memcmp(member.data + 1, name, len) == 0 &&
-	    memcmp(member.data + 1 + len, "\":", 2) == 0);
-}
-
 /* A quote inside a string is escaped, so no value can be mistaken for a name. */
 struct bk_bytes
 members_get(struct bk_bytes object, const char *name)
@@ -68,16 +60,6 @@ members_is_list(struct bk_bytes value)
 
 /* journalctl prints a value as an array of bytes if it has a control character other
  * than a newline or a tab. */
-static char
-unescape(char letter)
-{
-	if (letter == 'n')
-		return ('\n');
-	if (letter == 't')
-		return ('\t');
-	return (letter);
-}
-
 bool
 members_decode(struct bk_bytes value, char *text, size_t size)
 {
@@ -87,17 +69,16 @@ members_decode(struct bk_bytes value, char *text, size_t size)
 	if (value.len < 2 || (*from != '"' && *from != '['))
 		return (false);
 	for (size_t i = 1; i + 1 < value.len && n < size; i++) {
-		unsigned byte = 0;
+		unsigned byte = *from == '[' ? 0 : value.data[i];
 
 		if (*from == '[') {
 			for (; i < value.len && isdigit(value.data[i]); i++)
 				byte = 10 * byte + value.data[i] - '0';
-			text[n++] = (char)byte;
-		} else if (from[i] == '\\') {
-			text[n++] = unescape(from[++i]);
-		} else {
-			text[n++] = from[i];
+		} else if (byte == '\\') {
+			byte = value.data[++i];
+			byte = byte == 'n' ? '\n' : byte == 't' ? '\t' : byte;
 		}
+		text[n++] = (char)byte;
 	}
 	if (n == size)
 		return (false);
@@ -142,7 +123,9 @@ static bool
 is_in_list(struct bk_bytes member, const char *names)
 {
 	for (size_t len; *names != '\0'; names += len + (names[len] == ','))
-		if (has_name(member, names, len = strcspn(names, ",")))
+		if ((len = strcspn(names, ",")) + 3 < member.len &&
+		    memcmp(member.data + 1, names, len) == 0 &&
+		    memcmp(member.data + 1 + len, "\":", 2) == 0)
 			return (true);
 	return (false);
 }

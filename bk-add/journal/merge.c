@@ -10,12 +10,11 @@
 /* A search confirms the silence of the tail after this time. */
 #define SILENCE_TIME BK_SECOND
 
-/* Return whether `entry` precedes all entries that have the time of `key`. */
+/* Return whether `e` precedes all entries that have the time of `key`. */
 static bool
-precedes_time_of(const struct stamp *entry, const struct stamp *key)
+precedes_time_of(const struct stamp *e, const struct stamp *key)
 {
-	return (
-	    entry->monotonic != key->monotonic && stamp_precedes(entry, key));
+	return (e->monotonic != key->monotonic && stamp_precedes(e, key));
 }
 
 static bool
@@ -82,7 +81,9 @@ merge_start(struct merge *m, const struct stamp *from,
 	merge_stop(m);
 	m->waits =
 	    m->fingerprint == o->fingerprint && stamp_same_boot(reached, last);
-	m->follows = m->waits && from->kind == STAMP_STORED &&
+	m->follows = m->waits &&
+	    (from->kind == STAMP_STORED ||
+		stamp_same_content(from, &m->tail->omitted)) &&
 	    stamp_same_content(from, reached) &&
 	    from->number == reached->number &&
 	    outline_find(o, reached) == ENTRY_PRESENT;
@@ -200,7 +201,8 @@ follow(struct merge *m, const struct stamp *next, struct stamp *entry)
 	if (tail_peek(m->tail, entry)) {
 		m->silent_since = 0;
 		m->waits = m->follows && entry->number == next->number &&
-		    stamp_same_content(entry, next);
+		    stamp_same_content(entry, next) &&
+		    m->tail->nomitted <= TAIL_FLOOD;
 		return (m->waits ? BK_INPUT_ITEM : BK_INPUT_END);
 	}
 	if (m->silent_since == 0)
@@ -225,7 +227,11 @@ merge_next(struct merge *m, struct journalctl **source, struct stamp *entry)
 			return (BK_INPUT_END);
 		if (m->waits &&
 		    (result = follow(m, &r->next, entry)) != BK_INPUT_END) {
-			*source = &m->tail->child;
+			*source = m->tail->omits ? NULL : &m->tail->child;
+			if (result == BK_INPUT_ITEM && *source == NULL) {
+				m->tail->passed = *entry;
+				pass_entry(m, entry);
+			}
 		} else if (r->state == HAS_ENTRY) {
 			r->state = PRINTING;
 			*source = &r->child;
@@ -236,7 +242,7 @@ merge_next(struct merge *m, struct journalctl **source, struct stamp *entry)
 		} else {
 			if (r->state == UNSTARTED)
 				share_process(m, r);
-			result = reader_step(r, m->outline, m->filter);
+			result = reader_step(r, m->outline, m->tail->filter);
 			m->parent->exit = r->child.exit;
 		}
 	}

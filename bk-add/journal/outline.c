@@ -362,12 +362,6 @@ outline_open(struct outline *o, const struct span *s, struct table *t)
 }
 
 static bool
-has_lower_number(const struct stamp *entry, const struct stamp *key)
-{
-	return (entry->number < key->number);
-}
-
-static bool
 has_number(const struct span *s, const struct stamp *entry)
 {
 	return (stamp_same_sequence(&s->first, entry) &&
@@ -380,7 +374,7 @@ find_in_span(const struct table *t, const struct span *s,
     const struct stamp *entry)
 {
 	uint64_t row = has_number(s, entry) ?
-	    table_skip(t, s->row, s->end, has_lower_number, entry) :
+	    table_skip(t, s->row, s->end, stamp_precedes, entry) :
 	    s->end;
 	struct stamp found;
 

@@ -6,8 +6,6 @@
 
 #include <unistd.h>
 
-/* The pause after a search with results, which limits the processes of a filter. */
-#define SEARCH_PAUSE (800 * BK_MS)
 /* A poll that is this late may have missed a whole file. */
 #define LATE_TIME (2 * BK_SECOND)
 
@@ -54,6 +52,11 @@ await_change(struct journal *j)
 {
 	int64_t now = bk_clock_now();
 
+	/* After a rotation, the tail may have the only copy of an entry. */
+	if ((j->tail.nomitted > TAIL_FLOOD ||
+		(now >= j->next_poll && now >= j->next_list)) &&
+	    !outline_has_rotated(&j->outline))
+		tail_renew(&j->tail);
 	tail_advance(&j->tail, j->progress.at.stored);
 	if (now >= j->next_poll) {
 		if (now >= j->next_poll + LATE_TIME &&
@@ -184,7 +187,8 @@ next_of_tail(struct journal *j, struct stamp *entry)
 		return (true);
 	}
 	j->reads_tail = false;
-	j->is_lost = !tail_has_closed_gap(&j->tail, &j->outline);
+	j->is_lost = j->tail.has_gap ||
+	    !outline_has_successor(&j->outline, &j->tail.passed);
 	if (j->has_entered)
 		warn_of_gap(j);
 	return (false);
@@ -204,9 +208,6 @@ next_of_merge(struct journal *j, struct journalctl **source,
 		j->state = MUST_END;
 	else if (result == BK_INPUT_WAIT && j->o->follow)
 		bk_timer_set(j->wake, POLL_TIME);
-	else if (!j->merge.waits && !j->merge.has_timed_out &&
-	    j->o->operands.matches.n + j->o->operands.filter.n > 0)
-		j->next_poll = bk_clock_now() + SEARCH_PAUSE;
 	return (result);
 }
 

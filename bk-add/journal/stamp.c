@@ -43,13 +43,6 @@ stamp_of_entry(struct stamp *stamp, struct bk_bytes entry)
 }
 
 bool
-stamp_is_before(const struct stamp *a, const struct stamp *b)
-{
-	return (stamp_same_sequence(a, b) ? a->number < b->number :
-					    a->realtime < b->realtime);
-}
-
-bool
 stamp_precedes(const struct stamp *a, const struct stamp *b)
 {
 	return (a->monotonic == b->monotonic || stamp_same_sequence(a, b) ?

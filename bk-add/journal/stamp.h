@@ -26,8 +26,6 @@ struct stamp {
 /* Return false if the cursor has no boot id, or the entry has no such cursor. */
 bool stamp_parse(struct stamp *stamp, const char *cursor);
 bool stamp_of_entry(struct stamp *stamp, struct bk_bytes entry);
-/* Return whether `a` seems to have been written before `b`, in another boot. */
-bool stamp_is_before(const struct stamp *a, const struct stamp *b);
 /* Return whether `a` was written before `b`, in the same boot. */
 bool stamp_precedes(const struct stamp *a, const struct stamp *b);
 /* Return whether `a` has a lower monotonic time than `b`. */

@@ -22,9 +22,8 @@ struct table {
 	int64_t size;
 	/* True if journald has synced the file and will never change it. */
 	bool is_archived;
-	bool
-	    is_synced; /* True if journald has not written since its last sync. */
-	uint64_t n;    /* The number of rows. */
+	bool is_synced; /* True if no write has followed the last sync. */
+	uint64_t n;     /* The number of rows. */
 
 	/* The remaining members are private. */
 	size_t row_size, narrays;

@@ -4,12 +4,30 @@
 void
 tail_start(struct tail *t)
 {
-	if ((t->child.child == 0 || t->missed != 0) &&
+	t->filters |= t->filter->is_unknown;
+	if (t->child.child == 0 &&
 	    !journalctl_start(&t->child,
-		WITH_FILTER | WITH_MATCHES | WITH_LARGE_PIPE | MAY_FAIL,
+		WITH_FILTER | WITH_LARGE_PIPE | MAY_FAIL |
+		    (t->filters ? WITH_MATCHES : 0),
 		(const char *[]){"--follow", "--lines=0", NULL}))
 		tail_stop(t);
-	t->missed = 0;
+}
+
+void
+tail_renew(struct tail *t)
+{
+	uint64_t n =
+	    t->filters ? t->passed.number - t->renewed_at : t->nomitted;
+	bool filters = n > TAIL_FLOOD || t->filter->is_unknown;
+
+	if (t->child.child != 0 && (t->missed != 0 || filters != t->filters)) {
+		t->filters = filters;
+		journalctl_stop(&t->child);
+		tail_start(t);
+	}
+	if (t->nomitted <= TAIL_FLOOD)
+		t->renewed_at = t->passed.number;
+	t->missed = t->nomitted = 0;
 }
 
 void
@@ -37,8 +55,13 @@ tail_peek(struct tail *t, struct stamp *entry)
 
 		if (is_entry && entry->number == t->missed)
 			t->missed = 0;
+		t->omits =
+		    is_entry && !t->filters && !filter_matches(t->filter, line);
 		if (is_entry && is_later(entry, &t->passed))
 			return (true);
+		if (t->omits)
+			t->omitted = *entry;
+		t->nomitted += t->omits;
 		journalctl_consume(&t->child, line.len + 1);
 	}
 	return (false);
@@ -70,15 +93,11 @@ precedes_files(const struct outline *o, const struct stamp *entry)
 bool
 tail_next(struct tail *t, const struct outline *o, struct stamp *entry)
 {
-	if (!tail_peek(t, entry) || !precedes_files(o, entry))
-		return (false);
-	t->has_gap |= entry->number != t->passed.number + 1;
-	t->passed = *entry;
-	return (true);
-}
-
-bool
-tail_has_closed_gap(const struct tail *t, const struct outline *o)
-{
-	return (!t->has_gap && outline_has_successor(o, &t->passed));
+	while (tail_peek(t, entry) && precedes_files(o, entry)) {
+		t->has_gap |= entry->number != t->passed.number + 1;
+		t->passed = *entry;
+		if (!t->omits)
+			return (true);
+	}
+	return (false);
 }

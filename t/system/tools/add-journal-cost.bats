@@ -22,12 +22,26 @@ for i in range(first, last + 1):
 	wait_until 60 journal_has "$3"
 }
 
-# record_output: makes bin/journalctl copy its output to the file "printed".
+# record_output: makes bin/journalctl add its arguments to the file "started". If it does
+# not follow, or has a filter, it copies its output to the file "printed".
 record_output() {
-	wrap_journalctl 'exec > >(exec tee -a printed)'
+	wrap_journalctl 'echo "$*" >>started' \
+	    '[[ $* = *"--no-pager --boot=all --follow"* ]] || exec > >(exec tee -a printed)'
 }
 
-@test "journalctl does not print the entries that a filter omits" {
+# flood_starts_filter: adds omitted entries, and checks that a follower has had a filter.
+flood_starts_filter() {
+	grep -qE -- '--(identifier|unit)=.*--follow' started && return
+	seq -f 'omitted %g' 1500 | (with_journal systemd-cat -t other)
+	journal_ctl --sync
+	return 1
+}
+
+follows_without_filter() {
+	[[ $(grep -e --follow started | tail -n 1) = *'--no-pager --boot=all --follow'* ]]
+}
+
+@test "journalctl filters a backlog, and new entries for as long as a flood lasts" {
 	record_output
 	reboot_journald
 	say_other omitted
@@ -37,23 +51,36 @@ record_output() {
 	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
 	journal_say 2
 	wait_until 60 says '1 2'
+	wait_until 60 flood_starts_filter
 	say_other omitted3
 	journal_say 3
 	wait_until 60 says '1 2 3'
-	wait_until 60 grep -q '"MESSAGE":"3"' printed
+	wait_until 120 follows_without_filter
+	say_other omitted4
+	journal_say 4
+	wait_until 60 says '1 2 3 4'
+	[ "$(bk-read log | wc -l)" = 4 ]
+	wait_until 60 grep -q '"MESSAGE":"1"' printed
 	run -1 grep omitted printed
 	[ ! -s add.log ]
 }
 
-@test "-F finds a unit that starts to match a pattern, without printing other entries" {
+# ships_unit NUMBER: -F stores the first entry of the unit webNUMBER.
+ships_unit() {
+	printf '%s\n' "MESSAGE=$1" SYSLOG_IDENTIFIER=test "OBJECT_SYSTEMD_UNIT=web$1.service" |
+	    (with_journal logger --journald)
+	wait_until 60 says "$(seq -s ' ' "$1")"
+}
+
+@test "-F finds a unit that starts to match a pattern, even during a flood" {
 	record_output
 	reboot_journald
 	say_other omitted
 	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -u 'web*'
 	wait_until 60 has_ledgers 2
-	printf '%s\n' MESSAGE=1 SYSLOG_IDENTIFIER=test OBJECT_SYSTEMD_UNIT=web1.service |
-	    (with_journal logger --journald)
-	wait_until 60 says 1
+	ships_unit 1
+	wait_until 60 flood_starts_filter
+	ships_unit 2
 	run -1 grep omitted printed
 	[ ! -s add.log ]
 }

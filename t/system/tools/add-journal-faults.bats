@@ -317,6 +317,7 @@ ship_next() {
 
 ships_without_process() {
 	cp started before
+	say_other "omitted $count"
 	ship_next && cmp -s started before
 }
 
@@ -403,9 +404,9 @@ ships_despite_vacuum() {
 	[ ! -s add.log ]
 }
 
-@test "-F with a filter stores them too, but cannot tell omitted entries from lost ones" {
+@test "-F with a filter stores them too, and does not report the omitted ones as lost" {
 	ships_despite_vacuum -t test
-	[ "$(grep -c 'entries may be missing' add.log)" -eq 1 ]
+	[ ! -s add.log ]
 }
 
 @test "-F still warns if a vacuum deletes entries before any journalctl has read them" {
