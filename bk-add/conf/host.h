@@ -9,7 +9,7 @@
 /* Return the name that host_set_name() has set, or else the system's host name. */
 const char *host_name(void);
 /* Replace the system's host name. `name` must stay allocated. Return false if it is
- * empty or too long, or has a character that host names do not have. */
+ * empty or too long, starts with a hyphen, or has an invalid character. */
 bool host_set_name(const char *name);
 
 #endif

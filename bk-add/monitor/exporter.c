@@ -1,4 +1,4 @@
-/* exporter.c - the metrics of bk-add, and the life of their HTTP server. */
+/* exporter.c - formats the metrics of bk-add, and starts and stops their HTTP server. */
 #include "bk-add/monitor/exporter.h"
 
 #include "base/thread.h"

@@ -9,11 +9,11 @@ struct exporter;
 /* Times are in nanoseconds. A negative value is unknown, and is not served. */
 struct shipper_stats {
 	int64_t unread_bytes, unread_age;
-	int64_t
-	    waiting; /* For how long the whole run has been unable to write. */
+	/* How long the whole run has been unable to write. */
+	int64_t waiting;
 	uint64_t stored_lines;
-	bool
-	    has_files; /* False for the journal, which lacks the counts below. */
+	/* False for the journal, which lacks the counts below. */
+	bool has_files;
 	int64_t active_files, dormant_files, waiting_files, failed_files;
 };
 
@@ -26,7 +26,7 @@ int exporter_new(const char *address, shipper_stats_fn *stats, void *arg,
 /* Serve the present result of stats() from a thread, while the caller connects to the
  * cluster and has no event loop. Return -1 if out of resources. */
 int exporter_start(struct exporter *e);
-/* From now on, call stats() from `loop` for each request. Return -1 likewise. */
+/* From now on, call stats() from `loop` for each request. Return -1 on failure. */
 int exporter_attach(struct exporter *e, struct bk_loop *loop);
 /* Call this before freeing the loop. */
 void exporter_free(struct exporter *e);

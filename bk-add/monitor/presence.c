@@ -110,7 +110,7 @@ identify(struct presence *p)
 
 /* The functions below run in the fiber `keeper`. */
 
-/* Continue the record of a dead predecessor, so that a crash loop shows. */
+/* Continue the record of a dead predecessor, so that a crash loop can be detected. */
 static enum bk_status
 inherit(struct presence *p)
 {
@@ -149,8 +149,8 @@ write_record(struct presence *p)
 	return (status == BK_EEXIST ? BK_OK : status);
 }
 
-/* The node of an earlier session or of another process serves just as well, until the
- * watch reports that it is gone. */
+/* Create the ephemeral node, unless an earlier session or another process has done so.
+ * The watch reports when the node is deleted. */
 static enum bk_status
 show_running(struct presence *p)
 {

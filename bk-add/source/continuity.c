@@ -298,7 +298,7 @@ is_single_step(const struct scan *scan, const struct change *change)
 	}
 	if (rotated == NULL)
 		return (s->retired);
-	/* A logger that counts upwards has left the path for a new file. */
+	/* A logger that numbers its files upwards has moved on to a new path. */
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
 		if (scan->live == NULL && is_duty(s, c) && !seems_compressed(c))
 			return (false);

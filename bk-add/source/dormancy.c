@@ -1,8 +1,8 @@
 /*
  * dormancy.c - decides whether a file is dormant: stored, and idle for a long time.
  *
- * The reuse of such a file is no sign of a loss to the process that has watched it. A later
- * run has not, so it needs a position that found the file unchanged for days.
+ * A process that has watched such a file does not report its reuse as a loss. A later run
+ * does, unless the stored position records that the file was unchanged for days.
  */
 #include "bk-add/source/source_impl.h"
 
@@ -12,8 +12,8 @@
 
 /* A file that is unchanged for this long is not just quiet for a night or a weekend. */
 #define UNUSED_SECONDS (4 * 86400)
-/* A position shows that for this long. After a week, a file that is named after a weekday
- * may have been reused twice. */
+/* How long a position's `idle_at` is trusted. After a week, a file that is named after a
+ * weekday may have been reused twice. */
 #define TRUSTED_SECONDS (7 * 86400)
 
 static bool

@@ -46,8 +46,8 @@ enum bk_status generation_read(const struct bk_tree *tree,
     const char *bookie_id, struct generation *g);
 /* Read the record against which a starting bookie checks its files, after the cookies
  * were checked. That check moves the record of a renamed bookie whose directories it finds.
- * If the record is still under the old id, any under the present id may be an earlier
- * bookie's, and is set aside. */
+ * If the record is still under the old id, a record under the present id may belong to an
+ * earlier bookie, and is set aside. */
 enum bk_status generation_read_own(const struct bk_tree *tree,
     const char *bookie_id, struct generation *g);
 /* Remove the record of an earlier bookie with this id, so that a new bookie's

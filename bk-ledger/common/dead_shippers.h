@@ -28,10 +28,10 @@ struct shipper_list {
 	size_t n;
 };
 
-/* Read the records, and change nothing. No shipper is then worse than absent. The caller
- * frees the list even after an error. */
+/* Read the records, and change nothing. No shipper is marked as dead or crashing. The
+ * caller frees the list even after an error. */
 enum bk_status shipper_list_read(struct bk_runtime *s, struct shipper_list *l);
-/* Do the same, and then find the dead and crashing shippers. Delete the records of those
+/* Read the records, and find the dead and crashing shippers. Delete the records of those
  * whose logs have all been deleted or have had a later writer. */
 enum bk_status shipper_list_find_dead(struct bk_runtime *s,
     struct shipper_list *l);

@@ -78,7 +78,7 @@ enum bk_status check_hubs(struct survey *v);
 
 /* Check that no "bk-add -F" waits for another writer (shipper_check.c). */
 enum bk_status check_shippers(struct survey *v);
-/* Warn about each one that has died, and delete obsolete records of such shippers. */
+/* Warn about each "bk-add -F" that has died, and delete obsolete shipper records. */
 enum bk_status check_dead_shippers(struct survey *v);
 
 #endif

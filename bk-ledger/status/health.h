@@ -59,7 +59,7 @@ const char *health_size(const struct health *h, int64_t bytes, char text[32]);
  * priority. */
 void health_problem(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
-/* Likewise record a finding that leaves the cluster healthy. The functions below treat it
+/* Record a finding that leaves the cluster healthy. The functions below treat it
  * as a problem, except health_has_problem() and health_finish(). */
 void health_warning(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));

@@ -10,7 +10,7 @@
 
 /* A new stack costs five system calls and several page faults, which is more than
  * most fibers spend on their work. Ended fibers are therefore kept for reuse, but
- * only in proportion to the others, so that an idle env has none. */
+ * only in proportion to the live ones, so that an idle env has none. */
 #define SPARES_PER_FIBER 4
 #define SPARES_MAX 128
 

@@ -70,8 +70,7 @@ struct bk_ingest {
 	bool is_parent;         /* True once a child has been added. */
 	struct bk_timer *turns; /* Timer for bk_ingest_give_turns(). */
 	struct bk_timer *trim;  /* Timer for bk_ingest_trim_heap(). */
-	uint64_t
-	    freed; /* The bytes that the children have freed since it ran. */
+	uint64_t freed;         /* Bytes freed since the last trim. */
 	bool wants_turn, stalled;
 	bool reading; /* True if the last read returned an item. */
 };

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The memory of bk-add -F --match follows the lines in flight, not the number of files.
+# The memory of bk-add -F --match depends on the lines in flight, not on the number of files.
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common

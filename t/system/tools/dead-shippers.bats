@@ -139,7 +139,7 @@ has_no_record() {
 	wait_until 60 eval 'are_dead && ! bk-ledger cluster -n dismiss web1'
 }
 
-@test "a shipper without files is named, and its odd name stays text" {
+@test "a shipper without files is named, and special characters in its name are escaped" {
 	start add bk-add -vv -F --host web1 --match $'logs/"\'\n\xff$(touch run)*' 'a.%f'
 	wait_until 60 grep -qa 'registered without logs' add.log
 	stop add KILL
