@@ -110,9 +110,13 @@ is_later_ledger(const struct scan *scan, int64_t id, int64_t seen_ms)
 	return (is_later);
 }
 
+/* What has become of the logs of an absent shipper. A lock alone does not prove a later
+ * writer, because a recovery takes it too. */
+enum succession { ABANDONED, LOCKED, SUCCEEDED };
+
 /* After an error, the log counts as abandoned. */
-static bool
-has_later_writer(const struct scan *scan, const char *log, int64_t seen_ms)
+static enum succession
+examine_log(const struct scan *scan, const char *log, int64_t seen_ms)
 {
 	const struct bk_tree *tree = &scan->s->tree;
 	struct bk_lock_holder holder;
@@ -121,29 +125,33 @@ has_later_writer(const struct scan *scan, const char *log, int64_t seen_ms)
 
 	if (bk_named_log_lookup(tree, log, &id) != BK_OK ||
 	    bk_writer_lock_read(tree, id, BK_NO_WATCH, &holder) != BK_OK)
-		return (false);
-	return (holder.is_alive ||
-	    (bk_chain_open(tree, id, &at) == BK_OK &&
-		(id = bk_chain_last_ledger(&at)) != -1 &&
-		is_later_ledger(scan, id, seen_ms)));
+		return (ABANDONED);
+	if (bk_chain_open(tree, id, &at) == BK_OK &&
+	    (id = bk_chain_last_ledger(&at)) != -1 &&
+	    is_later_ledger(scan, id, seen_ms))
+		return (SUCCEEDED);
+	return (holder.is_alive ? LOCKED : ABANDONED);
 }
 
-static bool
-is_obsolete(const struct scan *scan, const struct shipper_item *item)
+static enum succession
+examine_logs(const struct scan *scan, const struct shipper_item *item)
 {
 	const struct bk_shipper_record *r = &item->record;
+	enum succession least = SUCCEEDED, one;
 	bool had_logs = r->has_logs;
 
-	for (size_t i = 0; i < scan->names.nchildren; i++) {
+	for (size_t i = 0; i < scan->names.nchildren && least != ABANDONED;
+	     i++) {
 		const char *log = scan->names.children[i];
 
 		if (fnmatch(r->logs, log, 0) != 0)
 			continue;
-		if (!has_later_writer(scan, log, item->node.stat.modified_ms))
-			return (false);
+		if ((one = examine_log(scan, log,
+			 item->node.stat.modified_ms)) < least)
+			least = one;
 		had_logs |= strcmp(r->logs, log) == 0;
 	}
-	return (had_logs);
+	return (had_logs ? least : ABANDONED);
 }
 
 static bool
@@ -176,13 +184,16 @@ classify(void *arg, size_t i)
 	const struct bk_shipper_record *r = &item->record;
 	int64_t seen_ms = item->node.stat.modified_ms;
 	bool crashes = r->restarts >= CRASH_LOOP;
+	enum succession logs = ABANDONED;
 
 	item->absent_ms = scan->now_ms - (crashes ? r->steady_ms : seen_ms);
 	if (!is_suspect(item) || llabs(item->absent_ms) < GRACE_MS)
 		return (BK_OK);
-	if (item->condition == SHIPPER_ABSENT && is_obsolete(scan, item))
+	if (item->condition == SHIPPER_ABSENT)
+		logs = examine_logs(scan, item);
+	if (logs == SUCCEEDED)
 		discard(scan->s, item);
-	else
+	else if (logs == ABANDONED)
 		item->condition = crashes ? SHIPPER_CRASHING : SHIPPER_DEAD;
 	return (BK_OK);
 }

@@ -139,6 +139,18 @@ has_no_record() {
 	wait_until 60 eval 'are_dead && ! bk-ledger cluster -n dismiss web1'
 }
 
+@test "a process that only locks the log hides the finding, but does not clear it" {
+	ship app logs/x
+	stop add KILL
+	pass 61
+	mkfifo input
+	start idle sh -c 'exec bk-add --ready-fd 1 app <>input'
+	wait_until 60 test -s idle.out
+	are_dead
+	stop idle
+	are_dead "app@web1:$dir/logs/x"
+}
+
 @test "a shipper without files is named, and special characters in its name are escaped" {
 	start add bk-add -vv -F --host web1 --match $'logs/"\'\n\xff$(touch run)*' 'a.%f'
 	wait_until 60 grep -qa 'registered without logs' add.log
@@ -170,7 +182,7 @@ crash_is_reported() {
 }
 
 @test "a command that fails at once leaves no record" {
-	run ! bk-add -F --host web1 app logs
+	run -66 bk-add -F --host web1 app logs
 	has_no_record
 }
 
