@@ -86,13 +86,15 @@ moves_nothing() {
 	run -0 bk-ledger balance
 	[[ $output == *"nothing to move: "*"$1"* ]]
 	bk-ledger dump | grep ^ledger | cmp - before
-	wait_until 60 status_matches '!(*balance*)'
+	wait_until 60 status_matches '*disk	@(ok|problem)*'
+	[[ $output != *balance* ]]
 }
 
 # bats test_tags=slow
-@test "three empty bookies relieve three that are 77% full, and a second run moves nothing" {
+@test "three empty bookies relieve three that are nearly full, and a second run moves nothing" {
 	start_bookies 3
 	add 44 1M -E 3 -W 3 -A 3
+	[ "$(used b1)" -ge 68 ]
 	for name in b4 b5 b6; do
 		start_bookie "$name"
 	done

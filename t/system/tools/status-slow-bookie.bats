@@ -122,5 +122,5 @@ add_lines() {
 	done
 	touch b1.read
 	status_names disk '^bookie b1 is slow: a disk read takes [0-9]+ ms'
-	metrics_name_b1
+	wait_until 60 metrics_name_b1
 }
