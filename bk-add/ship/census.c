@@ -1,41 +1,42 @@
 /* census.c - sums up the state of all shipped files. */
 #include "bk-add/ship/census.h"
 
-#include "bk-add/loss/loss.h"
 #include "bk-add/ship/fileset_impl.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
 static void
-count_state(const struct file *f, struct census *c)
+count_state(const struct file *f, struct shipper_stats *stats)
 {
 	if (f->state == DORMANT)
-		c->files[CENSUS_DORMANT]++;
+		stats->dormant_files++;
 	else if (f->state == ACTIVE &&
 	    shipper_state(f->shipper) == SHIPPER_RUNNING)
-		c->files[CENSUS_ACTIVE]++;
+		stats->active_files++;
 	else if (f->status > EXIT_FAILURE)
-		c->files[CENSUS_FAILED]++;
+		stats->failed_files++;
 	else if (f->state != FINISHED)
-		c->files[CENSUS_WAITING]++;
+		stats->waiting_files++;
 }
 
-void
-fileset_census(struct fileset *set, struct census *c)
+struct shipper_stats
+fileset_census(struct fileset *set)
 {
+	struct shipper_stats stats = {.waiting = -1,
+	    .stored_lines = set->stored_lines,
+	    .has_files = true};
 	struct file *f;
 
-	*c = (struct census){.stored_lines = set->stored_lines,
-	    .loss_warnings = loss_warnings()};
 	RB_FOREACH(f, file_paths, &set->paths) {
 		struct backlog backlog;
 
 		if (f->shipper == NULL || f->state == ACCOUNTED)
 			continue;
-		count_state(f, c);
+		count_state(f, &stats);
 		backlog = follow_backlog(shipper_reader(f->shipper));
-		c->unread_bytes += backlog.bytes;
-		c->unread_age = MAX(c->unread_age, backlog.age);
+		stats.unread_bytes += backlog.bytes;
+		stats.unread_age = MAX(stats.unread_age, backlog.age);
 	}
+	return (stats);
 }

@@ -46,17 +46,19 @@ static void
 provide_descriptor(struct file *f)
 {
 	struct follow *reader = shipper_reader(f->shipper);
+	struct content *own = follow_live_file(reader);
 	struct file *other;
 
-	while (follow_lacks_descriptor(reader) &&
-	    (other = TAILQ_FIRST(&f->set->dormant)) != NULL) {
+	if (own == NULL || own->fd != -1 || follow_is_quiet(reader))
+		return;
+	while ((other = TAILQ_FIRST(&f->set->dormant)) != NULL) {
 		struct content *file =
 		    follow_live_file(shipper_reader(other->shipper));
 
 		file_enlist(other, NULL);
 		if (file != NULL && file->fd != -1) {
 			content_close(file);
-			(void)content_open(follow_live_file(reader));
+			(void)content_open(own);
 			return;
 		}
 	}
@@ -274,6 +276,7 @@ end_start(struct file *f)
 		shipper_state(f->shipper) == SHIPPER_RUNNING) {
 		free(f->predecessor.log);
 		f->predecessor.log = NULL;
+		set->has_shipped = true;
 	}
 	set->starting -= f->starting;
 	set->locating -= f->locating;
@@ -326,7 +329,6 @@ deactivate(struct file *f)
 	bk_log(BK_LOG_INFO, "%s: dormant; released the log %s", f->path,
 	    f->log);
 	f->state = DORMANT;
-	file_enlist(f, &f->set->dormant);
 	file_schedule(f, 0);
 }
 
@@ -339,6 +341,9 @@ check_dormant(struct file *f)
 		finish(f, EX_OK);
 		return;
 	}
+	/* evict() also releases the logs of files that are not idle yet. */
+	if (f->list == NULL && follow_is_quiet(reader))
+		file_enlist(f, &f->set->dormant);
 	if (follow_unpark(reader))
 		bk_log(BK_LOG_INFO, "%s: active again", f->path);
 	else if (!follow_is_renewal_due(reader))
@@ -459,6 +464,12 @@ fileset_advance(struct fileset *set)
 		bk_timer_set(set->all->changed, due - now);
 	return (is_endless(set) || set->shipping > 0 ||
 	    (due != BK_FOREVER && !set->stopping));
+}
+
+bool
+fileset_has_shipped(const struct fileset *set)
+{
+	return (set->has_shipped);
 }
 
 void

@@ -41,6 +41,8 @@ void fileset_prune(struct fileset *set);
 /* Start the shippers that are due, and finish those that have ended. Call this
  * whenever all->changed fires. Return whether any work remains. */
 bool fileset_advance(struct fileset *set);
+/* Return whether any shipper has got past its start. */
+bool fileset_has_shipped(const struct fileset *set);
 /* Start no more shippers. */
 void fileset_stop(struct fileset *set);
 /* Pass on a failure of the metadata store; see appender_store_failed(). */

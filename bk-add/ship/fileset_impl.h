@@ -79,7 +79,7 @@ struct fileset {
 	/* All files, in the order of their next steps. */
 	struct file_queue queue;
 	struct file_list due; /* The sources that must start. */
-	/* The dormant sources that have not given up their descriptors, oldest first. */
+	/* The dormant sources that may give up their descriptors, oldest first. */
 	struct file_list dormant;
 	/* The files whose decision waits until `locating` is 0. */
 	struct file_list waiters;
@@ -94,7 +94,7 @@ struct fileset {
 	uint64_t scan, numbers; /* The numbers of scans and files so far. */
 	uint64_t ignored; /* How many of those files turned out not to match. */
 	uint64_t stored_lines; /* The lines that all shippers have stored. */
-	bool started, stopping;
+	bool started, stopping, has_shipped;
 	int status; /* The exit status of a failure that concerns no shipper. */
 };
 

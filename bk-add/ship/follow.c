@@ -167,16 +167,13 @@ follow_live_file(const struct follow *f)
 {
 	const struct generation *g = live_generation(&f->source);
 
-	return (g != NULL ? g->file : NULL);
+	return (g != NULL && f->source.error == 0 ? g->file : NULL);
 }
 
 bool
-follow_lacks_descriptor(const struct follow *f)
+follow_is_quiet(const struct follow *f)
 {
-	const struct content *file = follow_live_file(f);
-
-	return (file != NULL && file->fd == -1 && f->source.error == 0 &&
-	    source_idle_time(&f->source) < SOURCE_DORMANT);
+	return (source_idle_time(&f->source) >= SOURCE_DORMANT);
 }
 
 void

@@ -77,12 +77,13 @@ bool follow_is_parked(const struct follow *f);
 /* Continue the input and return true if the parked reader has new lines. */
 bool follow_unpark(struct follow *f);
 
-/* Return the file at the path, or NULL. */
+/* Return the file at the path, or NULL if that is absent or unreadable. */
 struct content *follow_live_file(const struct follow *f);
-/* Return whether that file is closed although it is not dormant. */
-bool follow_lacks_descriptor(const struct follow *f);
+/* Return whether no version of the file was written for the time SOURCE_DORMANT. */
+bool follow_is_quiet(const struct follow *f);
 
-/* The input that is not known to be stored; see struct census. */
+/* The input that is not known to be stored, without a withheld last line. A compressed
+ * file counts with its size on disk. The age is a lower bound, in nanoseconds. */
 struct backlog {
 	int64_t bytes, age;
 };

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "bk-add/loss/loss.h"
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"
 #include "client/name/lock_probe.h"
@@ -422,7 +423,7 @@ seek(const struct search *search)
 		return (follow_seek(r->follow, NULL, false) ? BK_OK : BK_ESYS);
 	}
 	if (search->has_namesake && *r->found_key == '\0')
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: lines may be missing from the log if the host name or the path has "
 		    "changed: the position of a file with this name fits no file here, so "
 		    "older rotated files are not stored",
@@ -500,7 +501,7 @@ try_other_host(void *arg, char *log)
 		set_base(r, &run->own->found);
 	} else if (run->status == BK_OK && status != BK_OK &&
 	    bk_waiting_can_help(status)) {
-		bk_log(BK_LOG_WARNING,
+		loss_warn(
 		    "%s: rotated lines may be missing from the log if this host wrote %s under a former name: %s",
 		    r->o->resume, log, bk_status_text(status));
 	}

@@ -15,6 +15,7 @@
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
+#include "daemon/process.h"
 #include "meta/ledger/tree.h"
 #include "meta/zk/zk_limits.h"
 #include "tool/async_stdout.h"
@@ -23,7 +24,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/resource.h>
 #include <sysexits.h>
 
 #define WIDTH 32 /* The number of logs that are looked up at once. */
@@ -52,18 +52,8 @@ static struct shipper_stats
 collect_stats(void *arg)
 {
 	struct ship *p = arg;
-	struct census c;
 
-	fileset_census(p->files, &c);
-	return ((struct shipper_stats){.unread_bytes = c.unread_bytes,
-	    .unread_age = c.unread_age,
-	    .waiting = -1,
-	    .stored_lines = c.stored_lines,
-	    .has_files = true,
-	    .active_files = c.files[CENSUS_ACTIVE],
-	    .dormant_files = c.files[CENSUS_DORMANT],
-	    .waiting_files = c.files[CENSUS_WAITING],
-	    .failed_files = c.files[CENSUS_FAILED]});
+	return (fileset_census(p->files));
 }
 
 static bool
@@ -78,9 +68,14 @@ static void
 on_changed(void *arg)
 {
 	struct ship *p = arg;
+	bool has_work;
 
-	presence_update(p->presence);
-	if (p->listing || p->done || fileset_advance(p->files) || p->sweeping)
+	if (p->listing || p->done)
+		return;
+	has_work = fileset_advance(p->files);
+	if (fileset_has_shipped(p->files))
+		presence_update(p->presence);
+	if (has_work || p->sweeping)
 		return;
 	p->done = true;
 	if (p->closed != NULL)
@@ -330,19 +325,6 @@ start(struct ship *p)
 	return (BK_OK);
 }
 
-/* Each file is kept open, so that it can be finished after it is deleted. If this
- * fails, the files beyond the limit are open only while they are read. */
-static void
-raise_descriptor_limit(void)
-{
-	struct rlimit limit;
-
-	if (getrlimit(RLIMIT_NOFILE, &limit) == -1)
-		return;
-	limit.rlim_cur = limit.rlim_max;
-	(void)setrlimit(RLIMIT_NOFILE, &limit);
-}
-
 static int
 finish(struct ship *p)
 {
@@ -376,7 +358,8 @@ ship_run(const struct options *o)
 		exporter_free(p.exporter);
 		return (status);
 	}
-	raise_descriptor_limit();
+	/* Each file is kept open, so that it can be finished after it is deleted. */
+	(void)bk_daemon_raise_descriptors();
 	bk_ingest_opened(p.all.feed, start(&p));
 	bk_ingest_run(p.all.feed);
 	status = finish(&p);
