@@ -90,6 +90,8 @@ feeder_connect(const struct options *o, struct waiting *w,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
 	    .first_log = o->is_name ? o->target : NULL,
+	    /* The renewal of the shipper's record must not delay its lines. */
+	    .own_thread = o->follow,
 	    .need_all = true,
 	    .need_bookies = o->is_name,
 	    .wait = o->wait,

@@ -13,12 +13,13 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 /* How often the record is renewed. A run that lasts this long is steady. */
 #define PERIOD (10 * BK_SECOND)
 /* How long the removal of the record may delay the exit. */
-#define REMOVAL_TIMEOUT (3 * BK_SECOND)
+#define REMOVAL_TIMEOUT (5 * BK_SECOND)
 #define ID_BYTES 8
 
 struct presence {
@@ -36,7 +37,7 @@ struct presence {
 
 	struct bk_fiber *keeper;
 	struct bk_event wake, removed;
-	int64_t started;
+	int64_t started, removal_deadline;
 	bool has_inherited, has_warned, has_signal, had_logs;
 	bool is_leaving; /* True once the record is to be removed. */
 };
@@ -217,9 +218,11 @@ remove_record(void *arg)
 static void
 leave(struct presence *p)
 {
-	if (!p->is_leaving)
-		p->is_leaving = bk_fiber_start(p->s->env, &p->keeper,
-				    remove_record, p) == BK_OK;
+	if (p->is_leaving)
+		return;
+	p->removal_deadline = bk_clock_now() + REMOVAL_TIMEOUT;
+	p->is_leaving =
+	    bk_fiber_start(p->s->env, &p->keeper, remove_record, p) == BK_OK;
 }
 
 static void
@@ -305,7 +308,8 @@ presence_close(struct presence *p)
 	if (p == NULL)
 		return;
 	if (p->is_leaving)
-		status = bk_event_wait(p->s->env, &p->removed, REMOVAL_TIMEOUT);
+		status = bk_event_wait(p->s->env, &p->removed,
+		    MAX(p->removal_deadline - bk_clock_now(), BK_MS));
 	if (status != BK_OK && p->has_signal && !p->has_warned)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot record the stop: %s; 'bk-ledger status' may report "
