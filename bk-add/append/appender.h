@@ -24,6 +24,8 @@ void appender_store_failed(void *arg, enum bk_status status);
 /* Make the appender `arg` start a new ledger if the log is open, so that its tracker
  * can record a position. All entries must be stored. */
 void appender_roll(void *arg);
+/* Like appender_roll(), but postpone the new ledger during an outage. */
+void appender_roll_when_possible(struct appender *a);
 
 /* The input reader calls these functions, through struct bk_ingest_ops, to add
  * one entry, add a batch, close the log, and stop early. */

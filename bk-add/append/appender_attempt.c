@@ -115,6 +115,14 @@ work_to_do(const struct appender *a)
 	return (a->tracker->work(a->input));
 }
 
+static bool
+is_optional(const struct appender *a)
+{
+	return (!a->was_open && a->tracker != NULL &&
+	    a->tracker->is_optional != NULL &&
+	    a->tracker->is_optional(a->input));
+}
+
 static enum step
 end_idle(struct appender *a)
 {
@@ -150,6 +158,9 @@ prepare(struct appender *a, bool *idle)
 	while (status == BK_OK && !*idle && (status = probe(a)) == BK_OK) {
 		if (appender_has_in_flight(a)) {
 			status = settle_in_flight(a);
+		} else if (is_optional(a) &&
+		    (must_wait(a) || a->probe.chain_id == -1)) {
+			*idle = true;
 		} else if (must_wait(a)) {
 			break;
 		} else if (!searched && !appender_is_all_stored(a)) {
@@ -170,6 +181,8 @@ prepare_failed(struct appender *a, enum bk_status status)
 {
 	if (bk_fiber_check(a->s->env) != BK_OK)
 		return (STEP_GIVE_UP);
+	if (is_optional(a))
+		return (end_idle(a));
 	appender_set_failure(a, status, "");
 	if (status != BK_EEXIST)
 		return (STEP_PAUSE);

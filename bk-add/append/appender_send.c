@@ -76,6 +76,13 @@ appender_roll(void *arg)
 		target_writer_roll(a->writer);
 }
 
+void
+appender_roll_when_possible(struct appender *a)
+{
+	if (a->state == WRITING)
+		target_writer_roll_when_possible(a->writer);
+}
+
 int
 appender_resend(struct appender *a)
 {

@@ -206,6 +206,13 @@ target_writer_roll(struct target_writer *w)
 	bk_named_log_writer_roll(w->name);
 }
 
+void
+target_writer_roll_when_possible(struct target_writer *w)
+{
+	assert(w->name != NULL);
+	bk_named_log_writer_roll_when_possible(w->name);
+}
+
 int
 target_writer_add(struct target_writer *w, struct bk_bytes payload,
     int64_t *ledger_id, int64_t *entry_id)

@@ -46,6 +46,8 @@ void target_writer_free(struct target_writer *w);
 int64_t target_writer_chain_id(const struct target_writer *w);
 /* Make the next entry the first of a new ledger of the named log. */
 void target_writer_roll(struct target_writer *w);
+/* See bk_named_log_writer_roll_when_possible(). */
+void target_writer_roll_when_possible(struct target_writer *w);
 /* Queue an entry and set *ledger_id and *entry_id to its position. The return
  * value is that of bk_writer_add(). */
 int target_writer_add(struct target_writer *w, struct bk_bytes payload,

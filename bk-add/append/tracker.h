@@ -21,8 +21,11 @@ struct tracker {
 	/* Return what the run has to write after search(). A NULL pointer
 	 * stands for WORK_ENTRIES. */
 	enum tracker_work (*work)(void *arg);
-	/* End the input without opening the log. This is called only after
-	 * work() has returned WORK_NONE or WORK_POSITION. */
+	/* Return whether the run only renews a position. It then neither creates the
+	 * log nor waits for it. May be NULL. */
+	bool (*is_optional)(void *arg);
+	/* End the input without opening the log. This is called only if the run is
+	 * optional, or after work() has returned WORK_NONE or WORK_POSITION. */
 	void (*end)(void *arg);
 	/* Record the position in `next`, the metadata of a new ledger. Return
 	 * BK_EVERSION if the result of search() is out of date. */

@@ -89,6 +89,7 @@ open_file(struct file *f)
 		return;
 	follow_observe(shipper_reader(f->shipper), on_refreshed, f);
 	follow_count_lines(shipper_reader(f->shipper), &set->stored_lines);
+	provide_descriptor(f);
 }
 
 /* The functions below find the first run of the pattern. */

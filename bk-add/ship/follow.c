@@ -150,6 +150,21 @@ follow_is_parked(const struct follow *f)
 	return (f->parked && !f->stopping);
 }
 
+/* Keep the path without links, which still leads to the file after a link has moved. */
+static void
+pin_live_file(struct follow *f)
+{
+	struct content *file = follow_live_file(f);
+	const char *target = f->source.target;
+	char *path;
+
+	if (file == NULL || target == NULL || !f->source.settled ||
+	    (path = strdup(target)) == NULL)
+		return;
+	free(file->path);
+	file->path = path;
+}
+
 bool
 follow_unpark(struct follow *f)
 {
@@ -159,6 +174,8 @@ follow_unpark(struct follow *f)
 	if (outcome == AT_END)
 		follow_report_rest(f);
 	f->parked = outcome != PROGRESS && f->exit == 0;
+	if (f->parked)
+		pin_live_file(f);
 	return (!f->parked);
 }
 
@@ -398,6 +415,7 @@ void
 follow_end_idle(struct follow *f)
 {
 	/* A renewal that has failed is left to the next rotation or run. */
+	f->source.has_idle_position |= f->source.modified;
 	f->source.modified = false;
 	follow_note_position(f, NULL);
 	f->parked = f->o->follow;

@@ -7,6 +7,7 @@
 #include "bk-add/ship/follow_impl.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 
 static const struct generation *
 newest_generation(const struct source *s)
@@ -54,5 +55,6 @@ follow_is_renewal_due(struct follow *f)
 		return (false);
 	}
 	f->renewal_due = 0;
+	bk_log(BK_LOG_DEBUG, "%s: renewing the stored position", f->o->resume);
 	return (true);
 }

@@ -57,6 +57,14 @@ work(void *arg)
 	return (follow_needs_update(sh->follow) ? WORK_POSITION : WORK_NONE);
 }
 
+static bool
+is_optional(void *arg)
+{
+	struct shipper *sh = arg;
+
+	return (follow_is_parked(sh->follow));
+}
+
 static void
 end(void *arg)
 {
@@ -116,7 +124,7 @@ next_line(void *arg, struct bk_input_item *item)
 	enum bk_input_result result = follow_next(sh->follow, item);
 
 	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
-		appender_roll(sh->feeder.appender);
+		appender_roll_when_possible(sh->feeder.appender);
 	/* With --match, a new shipper starts if the file returns. */
 	if (result == BK_INPUT_WAIT && sh->o.match != NULL && sh->o.follow &&
 	    follow_is_gone(sh->follow))
@@ -154,6 +162,7 @@ start_storing(struct shipper *sh)
 {
 	static const struct tracker tracker = {.search = search,
 	    .work = work,
+	    .is_optional = is_optional,
 	    .end = end,
 	    .describe = describe,
 	    .needs_ledger = needs_ledger,

@@ -42,15 +42,13 @@ dormancy_update(struct source *s, struct generation *g)
 	if (!g->live) {
 		g->dormant = false;
 	} else if (!is_idle_for(g, SOURCE_DORMANT)) {
+		s->has_idle_position = false;
 		watch_schedule(s->watch, &s->watcher,
 		    g->written + SOURCE_DORMANT);
 	} else if (progress_left(&g->p) <= 0 || g->scanned >= g->p.seen.end) {
-		if (!g->dormant) {
-			s->modified |= g->p.head.len > 0 &&
-			    !s->has_idle_position &&
-			    is_idle_for(g, UNUSED_SECONDS * BK_SECOND);
-			s->arrivals.has_write = false;
-		}
+		s->modified |= g->p.head.len > 0 && !s->has_idle_position &&
+		    is_idle_for(g, UNUSED_SECONDS * BK_SECOND);
+		s->arrivals.has_write &= g->dormant;
 		g->dormant = true;
 	}
 }

@@ -142,11 +142,13 @@ struct source {
 	int error;
 	/* True if the source accounts for another matching file that can grow. */
 	bool has_plain_version;
+	char *target; /* `path` without symbolic links. */
+	/* True if the position has a valid `idle_at`, or storing that has failed. */
+	bool has_idle_position;
 
 	/* The remaining members are private. */
 	struct horizon horizon;
 	struct file_info live; /* The file at `path`; zero if there is none. */
-	char *target;          /* `path` without symbolic links. */
 	/* Open files that no generation owns. They are kept for the next scan, because they
 	 * may be deleted. */
 	struct content **held;
@@ -179,8 +181,6 @@ struct source {
 	bool reported;
 	/* True if a dormant file was reused or deleted since then. */
 	bool retired;
-	/* True if the last position has a valid `idle_at`. */
-	bool has_idle_position;
 	/* The inode of the last file that was written too late to be stored. */
 	uint64_t forgotten;
 	int warned; /* The errno of the last warning about a file. */

@@ -112,6 +112,9 @@ void bk_named_log_writer_extend(struct bk_named_log_writer *w,
  * this to store new custom metadata before its next entry. Until the new ledger
  * exists, adds fail with EAGAIN. The log must be open. */
 void bk_named_log_writer_roll(struct bk_named_log_writer *w);
+/* Like bk_named_log_writer_roll(), but keep using the current ledger until the metadata
+ * store responds and enough bookies are writable. */
+void bk_named_log_writer_roll_when_possible(struct bk_named_log_writer *w);
 /* Like bk_writer_abandon(). A rollover that is in progress is not retried. */
 void bk_named_log_writer_abandon(struct bk_named_log_writer *w);
 /* Wait for the pending adds, close the ledger and release the lock. Also mark

@@ -77,8 +77,8 @@ has_too_few_copies(const struct bk_named_log_writer *w)
 static bool
 is_automatic_due(const struct bk_named_log_writer *w, int64_t now)
 {
-	return (is_due(&w->ledger, now) || is_clock_set_back(w) ||
-	    has_too_few_copies(w) ||
+	return (w->wants_roll || is_due(&w->ledger, now) ||
+	    is_clock_set_back(w) || has_too_few_copies(w) ||
 	    w->settings.roll_requested == BK_ROLL_FOR_REPAIR);
 }
 
@@ -276,7 +276,7 @@ bk_named_log_reset_meters(struct bk_named_log_writer *w)
 		restart(&w->run, now);
 	if (!bk_named_log_continues_run(w))
 		w->run_position = w->settings.count - 1;
-	w->postponed = false;
+	w->postponed = w->wants_roll = false;
 	set_age_timer(w, now);
 }
 
@@ -307,4 +307,12 @@ bk_named_log_writer_roll(struct bk_named_log_writer *w)
 	w->outdated = true;
 	if (bk_named_log_has_ledger(w))
 		bk_named_log_next_ledger(w, ROLL_REQUEST);
+}
+
+void
+bk_named_log_writer_roll_when_possible(struct bk_named_log_writer *w)
+{
+	w->wants_roll = true;
+	if (w->step == WRITING)
+		bk_named_log_set_timer(w, 0);
 }

@@ -103,6 +103,8 @@ struct bk_named_log_writer {
 	enum bk_roll_cause cause; /* why the newest ledger was started */
 	/* true if an automatic rollover is due, but could not be started */
 	bool postponed;
+	/* true if the caller has asked for an automatic rollover */
+	bool wants_roll;
 	/* Timer that limits the PROBING step, or fires when the ledger reaches
 	 * its age limit. */
 	struct bk_timer *timer;

@@ -70,7 +70,12 @@ has_released() {
 	touch -d '2 hours ago' logs/*
 	start add prlimit --nofile=100 bk-add -vv -F --match 'logs/*' 'a.%f'
 	wait_until 120 has_released 60
-	echo 61 >logs/new
+	suspend_process b1
+	touch a{1..5}
+	echo 61 >new
+	mv a{1..5} new logs
+	wait_until 60 holds /logs/new
+	kill -CONT "${pid[b1]}"
 	wait_until 60 has 61
 	# shellcheck disable=SC2094 # The file is deleted while it is open.
 	{
@@ -131,6 +136,36 @@ count_ledgers() {
 	[ "$(count_ledgers a.old.log)" -eq 1 ]
 }
 
+@test "a rotation without a line neither revives a deleted log nor waits for another writer" {
+	echo 1 | tee logs/{deleted,locked}.log
+	touch -d '2 hours ago' logs/*
+	start add bk-add -v -F --match 'logs/*.log' 'a.%f'
+	wait_until 60 has_released 2
+	bk-ledger delete -y a.deleted.log
+	mkfifo input
+	start other sh -c 'exec bk-add --ready-fd 1 a.locked.log <>input'
+	wait_until 60 test -s other.out
+	mv logs/deleted.log{,.1}
+	mv logs/locked.log{,.1}
+	wait_until 60 has_released 4
+	has_logs a.locked.log
+}
+
+@test "-F records that a file was idle for four days, so its reuse after a stop is silent" {
+	echo 1 >logs/Mon
+	touch -d '2 hours ago' logs/Mon
+	prepare_skips
+	start add "${skipping[@]}" bk-add -v -F --match 'logs/*' 'a.%f'
+	wait_until 60 has_released 1
+	skip_time $((4 * 86400)) "${pid[add]}"
+	wait_until 60 has_more_ledgers a.Mon 1
+	stop add
+	echo 2 >logs/Mon
+	run -0 "${skipping[@]}" bk-add --resume --match 'logs/*' 'a.%f'
+	[[ $output != *missing* ]]
+	has 2
+}
+
 @test "-F records a rotation that brings no line, so a restart after a kill is silent" {
 	echo 1 >logs/x.log
 	follow_dormant 'logs/*.log' logs/x.log
@@ -160,6 +195,7 @@ count_ledgers() {
 	ln -sfn v2 logs/current
 	echo 2 >>logs/v1/x.log
 	wait_until 60 has 3
+	run -1 grep missing add.log
 }
 
 @test "a dormant file of one line continues in a longer copy that replaces it" {

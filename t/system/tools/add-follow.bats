@@ -415,6 +415,21 @@ head_hash() {
 	has 5
 }
 
+# bats test_tags=store:zk
+@test "a rotation during an outage of ZooKeeper does not stop the lines of the renamed file" {
+	echo 1 >"$file"
+	start w bk-add -vv -F -T log "$file"
+	wait_until 60 grep -qx 1 w.out
+	kill -STOP "$ZK_PID"
+	mv "$file"{,.1}
+	: >"$file"
+	result=0
+	wait_until 60 grep -q 'renewing the stored position' w.log &&
+	    echo 2 >>"$file.1" && wait_until 60 grep -qx 2 w.out || result=$?
+	kill -CONT "$ZK_PID"
+	[ "$result" -eq 0 ]
+}
+
 @test "-F follows copytruncate even if the application does not append" {
 	exec 7>"$file"
 	seq 2000 >&7
