@@ -36,10 +36,11 @@ struct presence {
 	struct bk_shipper_record record;
 
 	struct bk_fiber *keeper;
-	struct bk_event wake, removed;
+	struct bk_event wake, left;
 	int64_t started, removal_deadline;
 	bool has_inherited, has_warned, has_signal, had_logs;
-	bool is_leaving; /* True once the record is to be removed. */
+	bool
+	    is_leaving; /* True once the record is to be removed, or written for the last time. */
 };
 
 /* The functions below identify the shipper. */
@@ -138,8 +139,6 @@ write_record(struct presence *p)
 
 	if (bk_clock_now() - p->started >= PERIOD)
 		p->record.restarts = p->record.steady_ms = 0;
-	p->record.has_logs = p->has_logs(p->arg);
-	p->had_logs |= p->record.has_logs;
 	if (bk_shipper_record_encode(&p->record, &data) == 0)
 		status = bk_node_set(p->s->meta, p->path, bk_buf_content(&data),
 		    BK_ANY_VERSION, NULL);
@@ -171,7 +170,12 @@ renew(struct presence *p)
 {
 	enum bk_status status = p->has_inherited ? BK_OK : inherit(p);
 
-	if (status == BK_OK && (status = write_record(p)) == BK_OK)
+	if (status == BK_OK) {
+		p->record.has_logs = p->has_logs(p->arg);
+		p->had_logs |= p->record.has_logs;
+		status = write_record(p);
+	}
+	if (status == BK_OK)
 		status = show_running(p);
 	if (status == BK_OK)
 		bk_log(BK_LOG_DEBUG, "%s: registered %s logs", p->record.name,
@@ -210,19 +214,39 @@ remove_record(void *arg)
 			status = bk_shipper_record_remove(&p->s->tree, p->id);
 	} while (bk_waiting_can_help(status) &&
 	    bk_sleep(p->s->env, BK_SECOND) == BK_OK);
-	bk_event_complete(&p->removed, status == BK_ENONODE ? BK_OK : status);
+	bk_event_complete(&p->left, status == BK_ENONODE ? BK_OK : status);
+}
+
+/* A failure without a log or a dead predecessor has interrupted no shipping, as after a
+ * mistake in a new command. Any other failure must leave a record. */
+static void
+record_failed_start(void *arg)
+{
+	struct presence *p = arg;
+	enum bk_status status = p->has_inherited ? BK_OK : inherit(p);
+	int64_t id;
+
+	if (status == BK_OK && p->record.restarts == 0 && p->o->match == NULL) {
+		status = bk_named_log_lookup(&p->s->tree, p->logs, &id);
+		p->record.has_logs = true;
+	}
+	if (status == BK_ENONAME)
+		remove_record(p);
+	else
+		bk_event_complete(&p->left,
+		    status == BK_OK ? write_record(p) : status);
 }
 
 /* The functions below begin and end the run. */
 
 static void
-leave(struct presence *p)
+leave(struct presence *p, void (*last_step)(void *arg))
 {
 	if (p->is_leaving)
 		return;
 	p->removal_deadline = bk_clock_now() + REMOVAL_TIMEOUT;
 	p->is_leaving =
-	    bk_fiber_start(p->s->env, &p->keeper, remove_record, p) == BK_OK;
+	    bk_fiber_start(p->s->env, &p->keeper, last_step, p) == BK_OK;
 }
 
 static void
@@ -279,15 +303,7 @@ presence_signal(struct presence *p)
 	p->has_signal = true;
 	signo = bk_ingest_signal(p->feed); /* This is 0 for SIGTERM. */
 	if (signo == 0 || signo == SIGINT || signo == SIGHUP)
-		leave(p);
-}
-
-/* Return whether a first run has failed at once, as after a mistake in the command. */
-static bool
-has_never_shipped(const struct presence *p)
-{
-	return (p->has_inherited && p->record.restarts == 0 && !p->had_logs &&
-	    !p->has_signal && bk_clock_now() - p->started < PERIOD);
+		leave(p, remove_record);
 }
 
 void
@@ -296,8 +312,10 @@ presence_end(struct presence *p, int exit_status)
 	if (p == NULL || p->is_leaving)
 		return;
 	bk_fiber_cancel(&p->keeper);
-	if (p->o->follow ? has_never_shipped(p) : exit_status <= EXIT_FAILURE)
-		leave(p);
+	if (!p->o->follow && exit_status <= EXIT_FAILURE)
+		leave(p, remove_record);
+	else if (p->o->follow && !p->had_logs && !p->has_signal)
+		leave(p, record_failed_start);
 }
 
 void
@@ -308,7 +326,7 @@ presence_close(struct presence *p)
 	if (p == NULL)
 		return;
 	if (p->is_leaving)
-		status = bk_event_wait(p->s->env, &p->removed,
+		status = bk_event_wait(p->s->env, &p->left,
 		    MAX(p->removal_deadline - bk_clock_now(), BK_MS));
 	if (status != BK_OK && p->has_signal && !p->has_warned)
 		bk_log(BK_LOG_WARNING,

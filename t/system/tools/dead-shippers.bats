@@ -186,6 +186,16 @@ crash_is_reported() {
 	has_no_record
 }
 
+@test "a shipper that fails at once is named if its log exists" {
+	ship app logs/x
+	stop add
+	rm logs/x
+	mkdir logs/x
+	run -66 bk-add -F --host web1 app logs/x
+	pass 61
+	are_dead "app@web1:$dir/logs/x"
+}
+
 # bats test_tags=root
 @test "the shipper of the journal is named after a kill, and not after a stop" {
 	start_journald
