@@ -9,7 +9,9 @@
 static void
 count_state(const struct file *f, struct shipper_stats *stats)
 {
-	if (f->state == DORMANT)
+	if (follow_is_blocked(shipper_reader(f->shipper)))
+		stats->failed_files++;
+	else if (f->state == DORMANT)
 		stats->dormant_files++;
 	else if (f->state == ACTIVE &&
 	    shipper_state(f->shipper) == SHIPPER_RUNNING)
@@ -28,6 +30,9 @@ fileset_census(struct fileset *set)
 	    .has_files = true};
 	struct file *f;
 
+	if (set->pattern != NULL)
+		stats.failed_files =
+		    (int64_t)pattern_count_errors(set->pattern);
 	RB_FOREACH(f, file_paths, &set->paths) {
 		struct backlog backlog;
 

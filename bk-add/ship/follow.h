@@ -89,6 +89,8 @@ struct backlog {
 };
 
 struct backlog follow_backlog(const struct follow *f);
+/* Return whether the file, a rotated version or their directory cannot be read. */
+bool follow_is_blocked(const struct follow *f);
 /* Add each line that is stored from now on to *total. */
 void follow_count_lines(struct follow *f, uint64_t *total);
 

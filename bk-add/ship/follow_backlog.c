@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 
+#include <errno.h>
 #include <sys/param.h>
 
 static int64_t
@@ -90,4 +91,13 @@ follow_backlog(const struct follow *f)
 		if (is_unstored(s, &f->growths[i]))
 			oldest = MIN(oldest, f->growths[i].time);
 	return ((struct backlog){bytes, now - oldest});
+}
+
+bool
+follow_is_blocked(const struct follow *f)
+{
+	const struct source *s = &f->source;
+
+	return (
+	    (s->error != 0 && s->error != ENOENT) || s->blocked != BK_FOREVER);
 }

@@ -486,6 +486,12 @@ pattern_scan(struct pattern *p,
 	return (p->nerrors == 0);
 }
 
+size_t
+pattern_count_errors(const struct pattern *p)
+{
+	return (p->nerrors);
+}
+
 void
 pattern_each_directory(const struct pattern *p,
     void (*each)(void *arg, const char *prefix, const struct directory *d),

@@ -21,6 +21,8 @@ void pattern_free(struct pattern *p);
 bool pattern_scan(struct pattern *p,
     void (*found)(void *arg, const char *path, const struct file_info *info,
 	bool is_link));
+/* Return the number of paths that the last scan could not examine. */
+size_t pattern_count_errors(const struct pattern *p);
 /* Call each() for the directories in which the last scan looked for files.
  * `prefix` is what the path of a matching file has before its base name. */
 void pattern_each_directory(const struct pattern *p,

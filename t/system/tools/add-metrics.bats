@@ -44,6 +44,24 @@ shows() {
 	[ ! -e http ]
 }
 
+@test "a file or a directory that has become unreadable counts as failed" {
+	local restrict=()
+	((EUID != 0)) || restrict=(setpriv '--bounding-set=-dac_override,-dac_read_search')
+	mkdir logs/open
+	echo 1 >logs/open/x
+	start add "${restrict[@]}" bk-add -F --metrics "unix:$dir/http" --match 'logs/*/?' 'a.%f'
+	wait_until 60 shows stored_lines_total 1
+	shows 'files{state="failed"}' 0
+	mv logs/open/x{,.1}
+	(umask 777 && echo 2 >logs/open/x)
+	wait_until 60 shows 'files{state="failed"}' 1
+	mkdir -m 0 logs/closed
+	wait_until 60 shows 'files{state="failed"}' 2
+	chmod 700 logs/closed logs/open/x
+	wait_until 60 shows stored_lines_total 2
+	wait_until 60 shows 'files{state="failed"}' 0
+}
+
 @test "a warning about missing lines is counted" {
 	seq 3 >logs/x
 	bk-add --resume a.x logs/x
