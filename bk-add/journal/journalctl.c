@@ -8,7 +8,6 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <sysexits.h>
@@ -191,9 +190,7 @@ reap(struct journalctl *c, bool kill_it)
 		(void)kill(c->child, SIGKILL);
 	while (waitpid(c->child, &status, 0) == -1 && errno == EINTR)
 		continue;
-	n = c->errors != -1 ?
-	    pread(c->errors, c->notes, sizeof(c->notes) - 1, 0) :
-	    0;
+	n = pread(c->errors, c->notes, sizeof(c->notes) - 1, 0);
 	c->notes[n > 0 ? n : 0] = '\0';
 	close_descriptors(c);
 	found_nothing = c->operands->greps && (c->with & WITH_FILTER) != 0 &&

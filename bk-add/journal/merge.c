@@ -79,7 +79,7 @@ merge_start(struct merge *m, const struct stamp *from,
 	struct outline *o = m->outline;
 
 	merge_stop(m);
-	m->waits =
+	m->waits = m->tail->child.child != 0 &&
 	    m->fingerprint == o->fingerprint && stamp_same_boot(reached, last);
 	m->follows = m->waits &&
 	    (from->kind == STAMP_STORED ||

@@ -6,12 +6,15 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
 #define PATH_LABEL "File path: "
+/* The name of a directory of journald starts with a machine id. */
+#define JOURNALD_FILES "/log/journal/????????????????????????????????*/*"
 /* How often a listed file may fail to open although its directory has not changed. */
 #define FAILURES_MAX 3
 
@@ -173,7 +176,6 @@ list_files(struct outline *o, struct journalctl *c)
 	for (const struct outline_file *f = o->files; f != NULL; f = f->next)
 		o->has_several_namespaces |=
 		    !bk_bytes_equal(namespace_of(f), namespace_of(o->files));
-	o->may_have_copies = c->operands->names_files;
 	o->has_several_machines = l.machines > 1;
 	o->is_opaque = o->files == NULL && l.lines > 0;
 	o->is_stale = status != BK_OK;
@@ -205,20 +207,19 @@ add_spans(struct outline *o, struct outline_file *f, const struct table *t)
 	return (0);
 }
 
-/* journald appends "~" to the name of a file that was not closed cleanly. A file is being
- * written if it has grown in place, or ends in the running boot and is not a copy. A copy
- * is newer than its last entry. */
+/* journald appends "~" to the name of a file that was not closed cleanly. It is writing
+ * the files in its own directories that end in the running boot. Elsewhere, even a file
+ * that grows may be a copy. */
 static void
-judge_indexes(struct outline_file *f, const struct table *t, bool may_be_copy)
+judge_indexes(struct outline_file *f, const struct table *t)
 {
 	struct file_info info = {0};
 	struct stamp last;
 	bool is_written = fs_stat(f->path, FS_FILE, &info) == 0 &&
+	    (fnmatch("/run" JOURNALD_FILES, f->path, FNM_PATHNAME) == 0 ||
+		fnmatch("/var" JOURNALD_FILES, f->path, FNM_PATHNAME) == 0) &&
 	    table_get(t, t->n - 1, &last) &&
-	    ((f->seen.n > 0 && t->n > f->seen.n && info.birth == f->birth) ||
-		(strcmp(last.boot, stamp_running_boot()) == 0 &&
-		    (!may_be_copy ||
-			(uint64_t)info.birth / 1000 <= last.realtime)));
+	    strcmp(last.boot, stamp_running_boot()) == 0;
 
 	f->birth = info.birth;
 	f->is_sound =
@@ -235,7 +236,7 @@ examine_file(struct outline *o, struct outline_file *f)
 	    (t.size != f->seen.size || t.n != f->seen.n ||
 		memcmp(t.header, f->seen.header, sizeof(t.header)) != 0)) {
 		o->is_behind = true;
-		judge_indexes(f, &t, o->may_have_copies);
+		judge_indexes(f, &t);
 		drop_spans(o, f);
 		error = add_spans(o, f, &t);
 	}

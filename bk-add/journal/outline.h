@@ -40,7 +40,7 @@ struct outline {
 	bool is_opaque;
 	bool prints_files; /* True once journalctl has accepted one file. */
 	bool cannot_share; /* True if it has lately failed on several files. */
-	bool has_several_machines, has_several_namespaces, may_have_copies;
+	bool has_several_machines, has_several_namespaces;
 	bool is_stale;
 	bool is_behind; /* True if `boots` is older than the spans. */
 	/* A hash of the directories of the files, which changes at each rotation. */

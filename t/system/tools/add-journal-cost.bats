@@ -171,3 +171,48 @@ os.pwrite(fd, b"\1", 16)' "$1"
 	resume -- -t test
 	says 1
 }
+
+@test "the indexes of an open copy are not used after it has grown in place" {
+	reboot_journald
+	journal_say 1
+	journal_ctl --sync
+	mkdir copy
+	cp journal/log/journal/*/system.journal copy
+	(with_journal bk-add --resume --journal same-boot -- -D copy -t test)
+	wrap_journalctl '[[ $* != *--follow* ]] || exit 1'
+	PATH=$PWD/bin:$PATH start add bk-add -F --journal log -- -D copy -t test
+	wait_until 60 says 1
+	journal_say 2
+	stop journald KILL
+	cp journal/log/journal/*/system.journal damaged
+	lose_index damaged
+	# The header comes last, so that -F finds the new entry only when it is complete.
+	dd if=damaged of=copy/system.journal conv=notrunc bs=4096 skip=1 seek=1
+	dd if=damaged of=copy/system.journal conv=notrunc bs=4096 count=1
+	(with_journal bk-add --resume --journal same-boot -- -D copy -t test)
+	bk-read same-boot | jq -r .MESSAGE | tee stored
+	wait_until 60 says '1 2'
+	seq 2 | cmp - stored
+}
+
+@test "journalctl filters the open files of journald's own directory if -D names it" {
+	record_output
+	reboot_journald
+	say_other omitted
+	journal_say 1
+	PATH=$PWD/bin:$PATH resume -- -D /var/log/journal/ -t test
+	says 1
+	wait_until 60 grep -q '"MESSAGE":"1"' printed
+	run -1 grep omitted printed
+}
+
+@test "--resume ends if sharing fails after a boot whose last entry is omitted" {
+	wrap_journalctl '[[ $* != */proc/self/fd/* ]] || exit 1'
+	reboot_journald
+	journal_say 1
+	say_other omitted
+	reboot_journald
+	say_as_users 2 2 5
+	PATH=$PWD/bin:$PATH run -0 with_journal timeout 60 bk-add --resume --journal log -- -t test
+	says '1 2 3 4 5'
+}
