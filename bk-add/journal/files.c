@@ -7,7 +7,6 @@
 #include "bk-add/loss/loss.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
@@ -18,14 +17,8 @@
 #define FAILED "Failed to open journal file "
 #define OPENED "*File * added."
 
-struct check {
-	struct journal_files *f;
-	bool has_failure; /* True if a file could not be opened. */
-	bool reports;     /* True if such a file causes a warning. */
-};
-
 /* Return whether `path` belongs to the journal of the system or of a user, and this
- * process may read no file of that journal. That is normal for an ordinary user. */
+ * process may read no file of that journal. That does not count as a loss. */
 static bool
 is_private(const char *path)
 {
@@ -68,7 +61,7 @@ report(struct journal_files *f, const char *path, const char *why)
 
 /* Handle the text "PATH: REASON". */
 static void
-on_failed(struct check *k, char *text)
+on_failed(struct journal_files *f, char *text)
 {
 	char *colon = strrchr(text, ':');
 	struct file_info info;
@@ -76,26 +69,29 @@ on_failed(struct check *k, char *text)
 	if (colon == NULL || colon[1] != ' ')
 		return;
 	*colon = '\0';
-	if (fs_stat(text, FS_FILE, &info) != 0 ||
-	    info.ctime < k->f->stored_until || is_private(text))
+	if (fs_stat(text, FS_FILE, &info) != 0)
 		return;
-	k->has_failure = true;
-	if (k->reports)
-		report(k->f, text, colon + 2);
+	if (is_private(text)) {
+		f->has_private = true;
+	} else if (info.ctime >= f->stored_until) {
+		f->has_failure = true;
+		if (f->reports)
+			report(f, text, colon + 2);
+	}
 }
 
 static bool
 on_message(void *arg, struct bk_bytes line)
 {
-	struct check *k = arg;
+	struct journal_files *f = arg;
 	char text[2 * PATH_MAX], *failed;
 
 	(void)snprintf(text, sizeof(text), "%.*s", (int)line.len,
 	    (const char *)line.data);
 	if ((failed = strstr(text, FAILED)) != NULL)
-		on_failed(k, failed + strlen(FAILED));
-	k->f->has_messages = true;
-	k->f->has_opened |= fnmatch(OPENED, text, 0) == 0;
+		on_failed(f, failed + strlen(FAILED));
+	f->has_messages = true;
+	f->has_opened |= fnmatch(OPENED, text, 0) == 0;
 	return (true);
 }
 
@@ -128,18 +124,18 @@ journal_files_check(struct journal_files *f, struct journalctl *c,
     const struct outline *o, const struct bk_journal_position *p)
 {
 	static const char *const nothing[] = {"--lines=0", NULL};
-	struct check k = {.f = f};
-	enum bk_status status =
-	    journalctl_query(c, WITH_DEBUG, nothing, on_message, &k);
+	enum bk_status status;
 
+	f->has_failure = f->reports = false;
+	status = journalctl_query(c, WITH_DEBUG, nothing, on_message, f);
 	/* journald itself never adds a file to an earlier boot. */
 	if (c->operands->names_files)
 		check_new_files(f, o, p);
 	/* A file that journald is just creating fails only once. */
-	k.reports = true;
-	if (status != BK_OK || !k.has_failure)
+	f->reports = true;
+	if (status != BK_OK || !f->has_failure)
 		return (status);
-	return (journalctl_query(c, WITH_DEBUG, nothing, on_message, &k));
+	return (journalctl_query(c, WITH_DEBUG, nothing, on_message, f));
 }
 
 void

@@ -21,6 +21,10 @@ struct journal_files {
 	size_t nreported;
 	/* Whether a check has seen any debug message, and one about an opened file. */
 	bool has_messages, has_opened;
+	/* True if the whole journal of the system or of a user is unreadable. */
+	bool has_private;
+	bool has_failure; /* True if this check cannot open another file. */
+	bool reports;     /* True if such a file causes a warning. */
 };
 
 /* Warn once of each file that cannot be opened, or that has arrived after its boot was

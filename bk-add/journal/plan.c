@@ -93,9 +93,8 @@ check_position(struct journal *j)
 	}
 	if (!stamp_parse(&at, j->progress.at.stored) ||
 	    outline_find(&j->outline, &at) != ENTRY_ABSENT ||
-	    j->outline.is_stale || outline_has_successor(&j->outline, &at))
-		return (BK_OK);
-	if (!rewind_is_needed(&j->outline, &j->progress.at))
+	    j->outline.is_stale || outline_has_successor(&j->outline, &at) ||
+	    !rewind_is_needed(&j->outline, &j->progress.at))
 		return (BK_OK);
 	j->has_rewound = j->needs_ledger = true;
 	return_to_shipped(j);
@@ -121,6 +120,9 @@ warn_of_limits(struct journal *j)
 	    {is_empty,
 		"no journal files were found; check the operands, and in a "
 		"container, mount /etc/machine-id with the journal"},
+	    {j->files.has_private,
+		"no permission to read a part of the journal, so its entries are skipped; "
+		"join the group systemd-journal, or select a part with --user or --system"},
 	    {o->has_several_machines,
 		"the journal has several machines, so entries that arrive late or "
 		"have a slow clock are skipped; ship each machine's files to its own log"},

@@ -422,3 +422,26 @@ ships_despite_vacuum() {
 	wait_until 60 says '1 2 4'
 	[ "$(grep -c 'entries may be missing' add.log)" -eq 1 ]
 }
+
+@test "a user who cannot read the system's journal is warned in each run, except with --user" {
+	reboot_journald
+	journal_say hidden
+	(with_journal setpriv --reuid 4242 logger -u /run/systemd/journal/dev-log -t test own)
+	wait_until 60 journal_has own
+	chmod a+rx journal/log journal/log/journal{,/*}
+	wrap_journalctl \
+	    "exec setpriv --reuid 4242 --regid 4242 --clear-groups $(command -v journalctl) \"\$@\""
+	chmod 0 journal/log/journal/*/system.journal
+	chmod a+r journal/log/journal/*/user-4242.journal
+	local add=(with_journal setpriv '--bounding-set=-dac_override,-dac_read_search'
+	    bk-add --resume --journal)
+	for _ in 1 2; do
+		PATH=$PWD/bin:$PATH run -0 "${add[@]}" log
+		[[ $output = *'no permission to read a part of the journal'* ]]
+		[ ${#lines[@]} = 1 ]
+	done
+	says own
+	PATH=$PWD/bin:$PATH run -0 "${add[@]}" mine -- --user
+	[ -z "$output" ]
+	[ "$(bk-read mine | jq -r .MESSAGE)" = own ]
+}

@@ -180,13 +180,14 @@ resume_unprivileged() (
 	run -0 resume_unprivileged
 }
 
-@test "the unreadable journal of another user is no loss" {
+@test "the unreadable journal of another user causes a warning, but is no loss" {
 	local file
 	reboot_journald
 	file=$(archive_with one)
 	install -m 0 "$file" "${file%/*}/user-4242.journal"
 	run -0 resume_unprivileged
-	[ -z "$output" ]
+	[[ $output = *'no permission to read a part of the journal'* ]]
+	[ ${#lines[@]} = 1 ]
 	says one
 }
 
