@@ -279,7 +279,7 @@ class Scenario:
         self.check()
 
     def check_costs(self) -> None:
-        """Each run of bk-add, file, outage and idle period may start a ledger in a log."""
+        """Each run, file, outage and idle period may start a ledger in a log."""
         runs = [p.child.returncode for p in Process.all if p.name == "bk-add"]
         files = len(self.checker.files) + len(self.foreign_files)
         logs = 1 + len(self.foreign_files) * self.shipper.uses_match

@@ -34,8 +34,9 @@ compare_callbacks(const struct bk_watch_entry *a,
 	return ((x > y) - (x < y));
 }
 
-RB_PROTOTYPE(bk_watch_callbacks, bk_watch_entry, by_callback, compare_callbacks)
-RB_GENERATE(bk_watch_callbacks, bk_watch_entry, by_callback, compare_callbacks)
+/* RB_GENERATE_STATIC needs the macro __unused, which libbsd does not define. */
+RB_GENERATE_INTERNAL(bk_watch_callbacks, bk_watch_entry, by_callback,
+    compare_callbacks, __attribute__((unused)) static)
 
 /* Return any watch with this callback, or NULL. */
 static struct bk_watch_entry *
