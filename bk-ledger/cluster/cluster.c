@@ -274,7 +274,7 @@ command_cluster(int argc, char **argv)
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "cluster",
-	    .usage = "[init|protect|restored|moved|destroy|dismiss|set] [ARG]",
+	    .usage = "[init|protect|restored|moved|destroy|dismiss|set] ...",
 	    .purpose = "show, create, configure or destroy the cluster",
 	    .examples = examples,
 	    .opts = opts};
