@@ -1,0 +1,25 @@
+/* regex.h - the regular expressions of options, which PCRE2 matches against bytes. */
+#ifndef BK_REGEX_H
+#define BK_REGEX_H
+
+#include "base/buf.h"
+
+#include <stdbool.h>
+
+/* A compiled expression. Only one thread at a time may use it. */
+struct bk_regex;
+
+/* Compile the value of the long option `option`, or exit with a usage error.
+ * "^" and "$" match at each line. */
+struct bk_regex *bk_regex_option(const char *option, const char *pattern,
+    bool ignore_case);
+void bk_regex_free(struct bk_regex *r);
+
+/* Search `text` from the offset `from`. Returns 1 with the first match in *match,
+ * 0 if there is none, or -1 if the search failed, for example at a limit of PCRE2. */
+int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
+    struct bk_bytes *match);
+/* Return the reason for the last failure of bk_regex_find(). */
+const char *bk_regex_error(const struct bk_regex *r);
+
+#endif
