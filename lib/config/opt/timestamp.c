@@ -13,7 +13,7 @@
 #include <time.h>
 
 #define NOT_A_TIMESTAMP \
-	"is not a time like 10m, '2 hours ago', yesterday, 03:00, " \
+	"is not a time like 10m, '2 hours ago', yesterday, monday, 03:00, " \
 	"'2026-12-24 03:00' or @SECONDS"
 #define TEXT_MAX 128
 #define DAY 86400
@@ -114,7 +114,8 @@ parse_epoch(const char *text, int64_t *ms, const char **why)
  * Returns 0 on success, -1 on error, or 1 if the caller should try to parse the
  * text as a date instead. */
 static int
-parse_relative(char *text, int64_t now_ms, int64_t *ms, const char **why)
+parse_relative(char *text, int64_t now_ms, bool upcoming, int64_t *ms,
+    const char **why)
 {
 	size_t len = strlen(text);
 	bool ago = len > 4 && strcasecmp(text + len - 4, " ago") == 0;
@@ -143,7 +144,7 @@ parse_relative(char *text, int64_t now_ms, int64_t *ms, const char **why)
 			*why = NOT_A_TIMESTAMP;
 		return (ahead || back ? -1 : 1);
 	}
-	*ms = now_ms + (ahead ? ns : -ns) / NS_PER_MS;
+	*ms = now_ms + (ahead || (upcoming && !back) ? ns : -ns) / NS_PER_MS;
 	return (0);
 }
 
@@ -156,23 +157,61 @@ local_time(time_t t)
 	return (tm);
 }
 
+/* Return the date and time at `now`, in the time zone of the fields. */
+static struct tm
+present_for(const struct bk_date_fields *f, time_t now)
+{
+	struct tm tm = local_time(now);
+
+	now += f->offset;
+	if (f->has_offset)
+		(void)gmtime_r(&now, &tm);
+	return (tm);
+}
+
+/* For fields without a date, return the number of days from today to the day that they
+ * specify. `upcoming` selects the next occurrence of a weekday or a time of day. */
+static int
+days_from_today(const struct bk_date_fields *f, const struct tm *now,
+    bool upcoming)
+{
+	int ahead = (f->weekday - now->tm_wday + 7) % 7;
+	bool has_passed = f->hour * 3600 + f->minute * 60 + f->second <
+	    now->tm_hour * 3600 + now->tm_min * 60 + now->tm_sec;
+
+	if (f->has_day_word)
+		return (f->days_ahead);
+	if (f->weekday == -1)
+		return (upcoming && has_passed ? 1 : 0);
+	if (f->direction != 0)
+		upcoming = f->direction > 0;
+	else if (ahead == 0 && !(upcoming && has_passed))
+		return (0);
+	if (!upcoming)
+		return (ahead - 7);
+	return (ahead == 0 ? 7 : ahead);
+}
+
 /* Set *midnight to the Unix time of 00:00 UTC on the calendar day that the
  * parsed fields `f` specify. The caller adds the time of day and applies the
  * time zone. */
 static int
-find_day(const struct bk_date_fields *f, time_t now, time_t *midnight,
-    const char **why)
+find_day(const struct bk_date_fields *f, time_t now, bool upcoming,
+    time_t *midnight, const char **why)
 {
-	struct tm today = local_time(now), tm;
+	struct tm today = present_for(f, now), tm;
 
-	now += f->offset;
-	if (f->has_offset)
-		(void)gmtime_r(&now, &today);
 	tm = (struct tm){
 	    .tm_year = f->year != -1 ? f->year - 1900 : today.tm_year,
 	    .tm_mon = f->month != -1 ? f->month - 1 : today.tm_mon,
-	    .tm_mday = f->day != -1 ? f->day : today.tm_mday + f->days_ahead,
+	    .tm_mday = f->day != -1 ?
+		f->day :
+		today.tm_mday + days_from_today(f, &today, upcoming),
 	};
+	if (upcoming && f->year == -1 && f->day != -1 &&
+	    (tm.tm_mon != today.tm_mon ? tm.tm_mon < today.tm_mon :
+					 tm.tm_mday < today.tm_mday))
+		tm.tm_year++;
 	/* timegm() normalizes an invalid date, such as February 30, instead of
 	 * failing. Detect that by comparing the day and month afterwards. */
 	*midnight = timegm(&tm);
@@ -247,13 +286,13 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 }
 
 static int
-from_fields(const struct bk_date_fields *f, int64_t now_ms, int64_t *ms,
-    const char **why)
+from_fields(const struct bk_date_fields *f, int64_t now_ms, bool upcoming,
+    int64_t *ms, const char **why)
 {
 	time_t t;
 
 	tzset();
-	if (find_day(f, (time_t)(now_ms / 1000), &t, why) != 0)
+	if (find_day(f, (time_t)(now_ms / 1000), upcoming, &t, why) != 0)
 		return (-1);
 	if (f->hour != -1)
 		t += f->hour * 3600 + f->minute * 60 + f->second;
@@ -274,8 +313,8 @@ scan_date(char *text, struct bk_date_fields *f, const char **why)
 	return (bk_date_scan(text, f, why));
 }
 
-int
-bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
+static int
+parse(const char *typed, int64_t now_ms, bool upcoming, int64_t *ms,
     const char **why)
 {
 	char copy[TEXT_MAX], *text = normalize(typed, copy);
@@ -287,11 +326,25 @@ bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
 	text = strip_brackets(text);
 	if (skip_prefix(&text, "@"))
 		return (parse_epoch(text, ms, why));
-	if ((result = parse_relative(text, now_ms, ms, why)) != 1)
+	if ((result = parse_relative(text, now_ms, upcoming, ms, why)) != 1)
 		return (result);
 	if (scan_date(text, &fields, why) == 0)
-		return (from_fields(&fields, now_ms, ms, why));
+		return (from_fields(&fields, now_ms, upcoming, ms, why));
 	return (-1);
+}
+
+int
+bk_parse_timestamp(const char *text, int64_t now_ms, int64_t *ms,
+    const char **why)
+{
+	return (parse(text, now_ms, false, ms, why));
+}
+
+int
+bk_parse_upcoming(const char *text, int64_t now_ms, int64_t *ms,
+    const char **why)
+{
+	return (parse(text, now_ms, true, ms, why));
 }
 
 bool
@@ -303,5 +356,5 @@ bk_timestamp_is_time_of_day(const char *typed)
 
 	return (text != NULL &&
 	    scan_date(strip_brackets(text), &f, &why) == 0 && f.day == -1 &&
-	    !f.has_day_word);
+	    f.weekday == -1 && !f.has_day_word);
 }

@@ -13,6 +13,10 @@
  * 0, or -1 with a thread-local reason in *why, to print after the value. */
 int bk_parse_timestamp(const char *text, int64_t now_ms, int64_t *ms,
     const char **why);
+/* Parse a time for which something is scheduled. A duration counts ahead, and a time
+ * of day, a weekday or a date without a year means its next occurrence. */
+int bk_parse_upcoming(const char *text, int64_t now_ms, int64_t *ms,
+    const char **why);
 
 /* Return whether `text` is a time of day without a day, such as "03:00". */
 bool bk_timestamp_is_time_of_day(const char *text);

@@ -11,6 +11,7 @@ struct bk_date_fields {
 	int minute, second, ms;
 	bool has_day_word; /* "today", "yesterday" or "tomorrow" was given. */
 	int days_ahead;    /* -1 for yesterday, 0 for today, 1 for tomorrow. */
+	int direction;     /* -1 for "last", 1 for "next", and otherwise 0. */
 	bool has_offset;
 	int offset;   /* Seconds east of UTC. */
 	char zone[8]; /* An abbreviation such as "cet", or "". */

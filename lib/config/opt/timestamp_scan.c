@@ -306,6 +306,20 @@ scan_zone(struct scanner *s)
 	return (true);
 }
 
+/* Scan the weekday after "last" or "next". */
+static bool
+scan_directed_weekday(struct scanner *s, int direction)
+{
+	int weekday;
+
+	s->at += *s->at == ' ';
+	if ((weekday = take_name(s, weekdays)) == -1)
+		return (refuse(s,
+		    "needs a weekday after 'last' or 'next', as in 'last monday'"));
+	s->f->direction = direction;
+	return (set_once(&s->f->weekday, weekday));
+}
+
 static bool
 scan_word(struct scanner *s)
 {
@@ -314,6 +328,10 @@ scan_word(struct scanner *s)
 
 	if (take_word(s, "at"))
 		return (true);
+	if (take_word(s, "last"))
+		return (scan_directed_weekday(s, -1));
+	if (take_word(s, "next"))
+		return (scan_directed_weekday(s, 1));
 	if (take_word(s, "noon"))
 		return (set_once(&f->hour, 12));
 	if (take_word(s, "midnight"))
@@ -352,13 +370,13 @@ is_complete(struct scanner *s)
 	const struct bk_date_fields *f = s->f;
 
 	if (f->month != -1 && f->day != -1)
-		return (!f->has_day_word);
-	if (f->month != -1 || f->weekday != -1)
+		return (!f->has_day_word && f->direction == 0);
+	if (f->month != -1 || (f->weekday != -1 && f->has_day_word))
 		return (refuse(s,
 		    "is ambiguous: it does not specify one day; write the date "
 		    "as YYYY-MM-DD"));
 	return (f->year == -1 && f->day == -1 &&
-	    (f->has_day_word || f->hour != -1));
+	    (f->has_day_word || f->weekday != -1 || f->hour != -1));
 }
 
 int

@@ -13,6 +13,9 @@
  * and occurs twice when it ends. */
 #define CUBA "CST5CDT,M3.2.0/0,M11.1.0/1"
 
+static int (*parse)(const char *, int64_t, int64_t *,
+    const char **) = bk_parse_timestamp;
+
 static void
 parses(const char *text, const char *want)
 {
@@ -20,8 +23,7 @@ parses(const char *text, const char *want)
 	const char *why = "";
 	int64_t ms;
 
-	if (!ok(bk_parse_timestamp(text, NOW, &ms, &why) == 0, "'%s' %s", text,
-		why))
+	if (!ok(parse(text, NOW, &ms, &why) == 0, "'%s' %s", text, why))
 		return;
 	ok(bk_put_time(&got, ms) == 0 && bk_buf_put_u8(&got, 0) == 0,
 	    "the time is formatted");
@@ -35,8 +37,7 @@ refuses(const char *text, const char *reason)
 	const char *why = "";
 	int64_t ms;
 
-	if (is_int(bk_parse_timestamp(text, NOW, &ms, &why), -1,
-		"'%s' is refused", text))
+	if (is_int(parse(text, NOW, &ms, &why), -1, "'%s' is refused", text))
 		ok(strstr(why, reason) != NULL, "'%s' %s", text, why);
 }
 
@@ -124,6 +125,48 @@ test_calendar(void)
 }
 
 static void
+test_weekdays(void)
+{
+	tap_case("a weekday is the most recent one, which may be today");
+	EACH(parses, "2026-12-20T23:00:00.000Z", "monday", "Mon",
+	    "last monday");
+	EACH(parses, "2026-12-22T01:00:00.000Z", "last tuesday 02:00",
+	    "tues 2am", "02:00 LAST Tue.", "tuesday at 02:00");
+	parses("sunday", "2026-12-26T23:00:00.000Z");
+	parses("sunday 09:00", "2026-12-27T08:00:00.000Z");
+	parses("sunday UTC", "2026-12-20T00:00:00.000Z");
+
+	tap_case("'last' and 'next' never mean today");
+	parses("last sunday", "2026-12-19T23:00:00.000Z");
+	parses("last saturday", "2026-12-25T23:00:00.000Z");
+	parses("next sunday", "2027-01-02T23:00:00.000Z");
+	parses("next monday", "2026-12-27T23:00:00.000Z");
+	EACH(refuses, "needs a weekday", "last", "last week", "next 03:00");
+	EACH(refuses, "is not a time like", "monday 3", "mon tue",
+	    "last thu 2026-12-24");
+}
+
+static void
+test_upcoming(void)
+{
+	tap_case("a scheduled time is the next occurrence");
+	parse = bk_parse_upcoming;
+	EACH(parses, "2026-12-26T23:40:00.250Z", "10m", "in 10 minutes");
+	EACH(parses, "2026-12-27T08:00:00.000Z", "09:00", "sunday 09:00",
+	    "dec 27 9am");
+	EACH(parses, "2026-12-27T23:00:00.000Z", "midnight", "monday",
+	    "tomorrow");
+	EACH(parses, "2027-01-02T23:00:00.000Z", "sunday", "sunday 00:00",
+	    "jan 3");
+
+	tap_case("a scheduled time that is explicitly in the past stays there");
+	parses("10m ago", "2026-12-26T23:20:00.250Z");
+	EACH(parses, "2026-12-25T23:00:00.000Z", "yesterday", "last saturday",
+	    "2026-12-26");
+	parse = bk_parse_timestamp;
+}
+
+static void
 test_clock_changes(void)
 {
 	tap_case(
@@ -162,8 +205,8 @@ test_refusals(void)
 	EACH(refuses, "a number needs a unit", "10", "0300", "2026", "20261224",
 	    "1798081200", "3.30", "-5", "5 ago");
 	EACH(refuses, "not a complete date", "12/24", "2026-12");
-	EACH(refuses, "does not specify one day", "monday", "Dec 2026",
-	    "fri 03:00");
+	EACH(refuses, "does not specify one day", "Dec 2026", "fri dec",
+	    "monday today");
 	EACH(refuses, "months and years vary", "1 month ago", "2y");
 	refuses("5M", "minutes or months");
 	refuses("1h30", "each part needs a unit");
@@ -197,6 +240,8 @@ main(void)
 	setenv("TZ", EUROPE, 1);
 	test_relative();
 	test_calendar();
+	test_weekdays();
+	test_upcoming();
 	test_clock_changes();
 	test_refusals();
 	return (tap_done());
