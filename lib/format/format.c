@@ -12,9 +12,10 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "config/opt/opt.h"
+#include "format/time_format.h"
 
 static const char *const encodings[] = {"", "hex", "b64", "json", "iso",
-    "local"};
+    "local", "%..."};
 
 static _Thread_local char problem[256];
 
@@ -58,6 +59,14 @@ parse_encoding(const char **text, struct bk_piece *p)
 	const char *name = *text + 1;
 	size_t len = strcspn(name, "}");
 
+	if (p->letter == 'T' && name[len] == '}' &&
+	    memchr(name, '%', len) != NULL) {
+		p->encoding = BK_STRFTIME;
+		p->time_format =
+		    bk_time_format_parse(name, len, problem, sizeof(problem));
+		*text = name + len + 1;
+		return (p->time_format != NULL ? 0 : -1);
+	}
 	for (size_t i = BK_HEX; i <= (p->letter == 'T' ? BK_LOCAL : BK_ISO);
 	     i++)
 		if (strlen(encodings[i]) == len && name[len] == '}' &&
@@ -70,7 +79,9 @@ parse_encoding(const char **text, struct bk_piece *p)
 	    "unknown encoding '{%.*s'; expected {hex}, {b64}, {json} or "
 	    "{iso}%s",
 	    len < 20 ? (int)len + 1 : 20, name,
-	    p->letter == 'T' ? ", or {local} for local time" : "");
+	    p->letter == 'T' ?
+		", or {local} for local time, or a strftime format such as {%F %H}" :
+		"");
 	return (-1);
 }
 
@@ -182,6 +193,8 @@ bk_format_free(struct bk_format *f)
 	if (f == NULL)
 		return;
 	bk_buf_fini(&f->literals);
+	for (size_t i = 0; i < f->npieces; i++)
+		bk_time_format_free(f->pieces[i].time_format);
 	free(f->pieces);
 	free(f);
 }
@@ -265,6 +278,8 @@ put_int(struct bk_buf *out, const struct bk_piece *p, int64_t n)
 		return (bk_buf_printf(out, "%llx", (unsigned long long)n));
 	if (p->encoding == BK_ISO)
 		return (bk_put_time(out, n));
+	if (p->encoding == BK_STRFTIME)
+		return (bk_time_format_put(p->time_format, n, out));
 	if (p->encoding != BK_LOCAL)
 		return (bk_put_number(out, n));
 	bk_local_time(n, true, text);
@@ -289,6 +304,7 @@ put_value(struct bk_buf *out, const struct bk_piece *p,
 		return (bk_json_string(out, v->bytes));
 	case BK_ISO:
 	case BK_LOCAL:
+	case BK_STRFTIME:
 		warn_encoding(p);
 		break;
 	case BK_PLAIN:

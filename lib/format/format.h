@@ -49,7 +49,8 @@ bool bk_format_uses(const struct bk_format *f, char letter);
  * - {hex}, {b64} and {json} encode the value. {json} replaces invalid UTF-8
  *   with U+FFFD.
  * - {iso} prints milliseconds since the epoch as 2009-02-13T23:31:30.123Z, and
- *   %T{local} prints them in the local time zone.
+ *   %T{local} prints them in the local time zone. %T{%F %H} formats the local
+ *   time with strftime(3).
  */
 typedef void bk_value_fn(void *arg, char letter, struct bk_value *v);
 int bk_format_put(const struct bk_format *f, bk_value_fn *value, void *arg,

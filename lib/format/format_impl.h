@@ -7,7 +7,15 @@
 
 #include "format/format.h"
 
-enum bk_encoding { BK_PLAIN, BK_HEX, BK_BASE64, BK_JSON, BK_ISO, BK_LOCAL };
+enum bk_encoding {
+	BK_PLAIN,
+	BK_HEX,
+	BK_BASE64,
+	BK_JSON,
+	BK_ISO,
+	BK_LOCAL,
+	BK_STRFTIME
+};
 
 /* One part of a compiled format: literal text followed by a token such as %s.
  * `letter` is 0 if no token follows. */
@@ -16,6 +24,7 @@ struct bk_piece {
 	size_t from, len;
 	char letter;
 	enum bk_encoding encoding;
+	struct bk_time_format *time_format; /* For BK_STRFTIME. */
 };
 
 struct bk_format {

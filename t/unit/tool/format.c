@@ -70,7 +70,7 @@ static void
 refuses(const char *text, const char *want)
 {
 	const char *why = "";
-	struct bk_format *f = bk_format_parse(text, "es", &why);
+	struct bk_format *f = bk_format_parse(text, "esT", &why);
 
 	ok(f == NULL, "%s is rejected", text);
 	ok(strstr(why, want) != NULL, "the reason is: %s", why);
@@ -97,6 +97,17 @@ test_formats(void)
 	FORMATS("%n|%n{json}", &plain, "|null");
 	FORMATS("%T{iso} %T", &plain, "2009-02-13T23:31:30.123Z 1234567890123");
 	FORMATS("\\x41\\t\\0\\\\", &plain, "A\t\0\\");
+
+	tap_case("a time can be printed in a strftime format, in local time");
+	setenv("TZ", "CET-1", 1);
+	FORMATS("%T{%F %H} %T{%-d.%m.\\t%T%z %%}%T{%s}", &plain,
+	    "2009-02-14 00 14.02.\t00:31:30+0100 %1234567890");
+	refuses("%T{%H", "'{%H';");
+	refuses("%e{%H}", "'{%H}';");
+	refuses("%T{%S.%3N}", "'%3N'");
+	refuses("%T{%H%}", "'%'");
+	refuses("%T{%H\\0}", "escape");
+	refuses("%T{%9999Y}", "too long");
 
 	tap_case("invalid format strings are rejected");
 	refuses("%x", "%x");
