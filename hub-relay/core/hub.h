@@ -90,6 +90,8 @@ struct hub {
 	/* Finished messages after an unfinished job must be kept, because a running
 	 * hub of an earlier release would report them as lost. */
 	bool avoids_holes;
+	/* A running hub of the region cannot read an upgraded shard. */
+	bool has_earlier_hub;
 	/* Number of log readers (struct catchup) that serve lagging
 	 * subscribers, in all shards. */
 	size_t catchups;

@@ -11,6 +11,7 @@
 #include "hub-relay/ownership/ownership_impl.h"
 
 #include "hub-relay/persistence/log.h"
+#include "hub-relay/persistence/record.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -58,6 +59,12 @@ accepts_shards(const struct ownership *o, const char *id)
 	return (is_alive(o, id) && peers_state(o->peers, id) != PEER_LEAVING);
 }
 
+static bool
+is_earlier(const struct bk_hub_info *h)
+{
+	return (h->log_version < ENTRY_VERSION_UPGRADED);
+}
+
 /* Return how many other hubs have priority over this hub for acquiring the
  * shard. */
 static unsigned
@@ -67,12 +74,15 @@ rank(const struct slot *s)
 	bool last =
 	    fitness_is_draining(o) || strcmp(s->released_by, o->self.id) == 0;
 	uint64_t ours = score(s, o->self.id);
+	bool is_upgraded = s->shard != NULL && shard_is_upgraded(s->shard);
 	unsigned before = 0;
 	size_t i;
 
 	for (i = 0; i < bk_hub_list_count(o->list); i++) {
 		const char *id = bk_hub_list_at(o->list, i)->id;
 
+		if (is_upgraded && is_earlier(bk_hub_list_at(o->list, i)))
+			continue;
 		if (strcmp(id, o->self.id) != 0 &&
 		    strcmp(id, s->released_by) != 0 && accepts_shards(o, id) &&
 		    (last || score(s, id) > ours))
@@ -291,10 +301,22 @@ notify_former_owner(struct slot *s)
 }
 
 static void
+find_earlier_hubs(const struct ownership *o)
+{
+	o->hub->has_earlier_hub = false;
+	for (size_t i = 0; i < bk_hub_list_count(o->list); i++) {
+		const struct bk_hub_info *h = bk_hub_list_at(o->list, i);
+
+		o->hub->has_earlier_hub |= is_earlier(h) && is_alive(o, h->id);
+	}
+}
+
+static void
 on_peer_changed(void *arg, const char *id)
 {
 	struct ownership *o = arg;
 
+	find_earlier_hubs(o);
 	ownership_decide_all(o);
 	ownership_notify_all(o, id);
 }
@@ -400,6 +422,7 @@ on_list(void *arg)
 	decide_holes(o);
 	o->list_changed = bk_clock_now();
 	peers_update(o->peers, o->list);
+	find_earlier_hubs(o);
 	if (o->registered && o->left == NULL &&
 	    bk_hub_list_find(o->list, o->self.id) == NULL)
 		ownership_register(o);
@@ -437,6 +460,7 @@ ownership_new(struct hub *hub, const struct bk_hub_info *self,
 	o->tree = &hub->runtime->tree;
 	o->self = *self;
 	o->self.answers_pings = true;
+	o->self.log_version = ENTRY_VERSION_UPGRADED;
 	o->self.copies = hub->runtime->client.write_quorum;
 	o->pings = (struct ping_responder){.tree = o->tree, .id = o->self.id};
 	o->events = *events;

@@ -95,7 +95,8 @@ log_end_entry(struct log *l)
 	l->is_packed |=
 	    l->padding > 0 && len >= LOG_ENTRY_SIZE && log_may_upgrade(l);
 	if (l->is_packed || l->padding > 0)
-		k->data[0] = ENTRY_VERSION_PACKED;
+		k->data[0] = l->is_upgraded ? ENTRY_VERSION_UPGRADED :
+					      ENTRY_VERSION_PACKED;
 	l->needs_version_2 = false;
 	l->padding = 0;
 	l->entry_limit = LOG_ENTRY_SIZE;
@@ -123,6 +124,18 @@ void
 log_require_version_2(struct log *l)
 {
 	l->needs_version_2 = true;
+}
+
+void
+log_upgrade(struct log *l)
+{
+	l->is_upgraded = l->is_packed = true;
+}
+
+bool
+log_is_upgraded(const struct log *l)
+{
+	return (l->is_upgraded);
 }
 
 bool

@@ -159,6 +159,10 @@ void log_require_version_2(struct log *l);
 /* Return true if the log may use a newer format without need, because no hub of an
  * earlier release has to read it; see cache_pack_from(). */
 bool log_may_upgrade(const struct log *l);
+/* Use format version 4 for the entry that will hold the next record, and for all later
+ * entries, even under other owners. Every replay by an earlier hub then fails. */
+void log_upgrade(struct log *l);
+bool log_is_upgraded(const struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);
 uint64_t log_tickets(const struct log *l); /* number of records appended */

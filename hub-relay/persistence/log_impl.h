@@ -65,7 +65,8 @@ struct log {
 	 * has runs, once cache_pack_from() allows it. It never ends, so that the
 	 * replay of an earlier hub refuses the shard, whichever snapshot it uses. */
 	bool is_packed;
-	int64_t since; /* when the first record was appended to `out` */
+	bool is_upgraded; /* see log_upgrade(); this implies is_packed */
+	int64_t since;    /* when the first record was appended to `out` */
 	uint64_t tickets, stored;
 
 	struct entry_queue waiting; /* complete entries that are not sent yet */

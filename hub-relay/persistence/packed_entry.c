@@ -95,8 +95,7 @@ entry_unpack(struct bk_bytes *payload, uint8_t **copy)
 	    .end = ENTRY_HEAD};
 
 	*copy = NULL;
-	if (payload->len < ENTRY_HEAD ||
-	    payload->data[0] != ENTRY_VERSION_PACKED)
+	if (payload->len < ENTRY_HEAD || !entry_version_packs(payload->data[0]))
 		return (true);
 	if ((out.data = malloc(out.cap)) == NULL)
 		return (false);

@@ -57,7 +57,20 @@ static const unsigned fields[] = {
     [REC_PATTERN] = HAS_ID | HAS_NAME | HAS_BODY,
     [REC_JOBS] = HAS_ID | HAS_NAME | HAS_BODY, /* the id is always 0 */
     [REC_BACKLOG] = HAS_ID | HAS_NAME | HAS_BODY,
+    [REC_DELAY] =
+	HAS_TOPIC | HAS_ID | HAS_PRODUCER | HAS_NUMBER | HAS_TIME | HAS_BODY,
+    [REC_DUE] = HAS_ID,
+    [REC_CANCEL] = HAS_TOPIC | HAS_ID | HAS_PRODUCER | HAS_NUMBER | HAS_TIME,
 };
+
+/* Return the number under which a type of record is stored. */
+static uint8_t
+stored_type(unsigned type)
+{
+	return (
+	    (uint8_t)(type == REC_JOBS || type == REC_BACKLOG ? REC_PATTERN :
+								type));
+}
 
 /* Encode the numeric fields at p and return their size. */
 static size_t
@@ -114,7 +127,7 @@ record_put(const struct record *r, struct bk_buf *out)
 	if (start == NULL)
 		return (-1);
 	at = start;
-	*at++ = (uint8_t)MIN(r->type, REC_PATTERN);
+	*at++ = stored_type(r->type);
 	at += bk_varint_put(at, len);
 	memcpy(at, numbers, n);
 	at = put_bytes(put_bytes(at + n, name), body);
@@ -144,7 +157,7 @@ entry_open_stored(struct entry_reader *e, struct bk_bytes payload)
 
 	bk_cursor_init(&e->at, payload.data, payload.len);
 	version = bk_cursor_u8(&e->at);
-	e->is_packed = version == ENTRY_VERSION_PACKED;
+	e->is_packed = entry_version_packs(version);
 	if (!e->at.failed && !e->is_packed && version != ENTRY_VERSION_PLAIN &&
 	    version != ENTRY_VERSION_PATTERNS)
 		return (BK_ENEWER);
@@ -276,7 +289,9 @@ entry_next(struct entry_reader *e, struct record *r)
 	}
 	type = bk_cursor_u8(&e->at);
 	bytes = bk_cursor_bytes(&e->at, bk_cursor_varint(&e->at));
-	if (e->at.failed || type < REC_TOPIC || type > REC_PATTERN)
+	if (e->at.failed || type < REC_TOPIC ||
+	    type >= sizeof(fields) / sizeof(*fields) ||
+	    type != stored_type(type))
 		return (BK_EBADMETA);
 	r->type = type;
 	if (!get_fields(bytes, r))

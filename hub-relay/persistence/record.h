@@ -9,7 +9,8 @@
  *
  * An entry is written with version 2 only if it has a record stored as REC_PATTERN, so
  * that hubs without pattern support can read all others. packed_entry.h describes
- * version 3.
+ * version 3. Version 4 has the same layout, and keeps earlier hubs away from a shard
+ * whose records they would misread; see log_upgrade().
  */
 #ifndef HUB_RECORD_H
 #define HUB_RECORD_H
@@ -24,6 +25,7 @@
 #define ENTRY_VERSION_PLAIN 1
 #define ENTRY_VERSION_PATTERNS 2
 #define ENTRY_VERSION_PACKED 3
+#define ENTRY_VERSION_UPGRADED 4
 
 enum record_type {
 	/* A new topic. Fields: topic, name, id (the last message id assigned)
@@ -74,7 +76,27 @@ enum record_type {
 	 * repl_backlog.h. It is stored as a REC_PATTERN with the id 0, no name and a
 	 * body, which earlier hubs ignore. */
 	REC_BACKLOG,
+
+	/* The remaining types require log_upgrade(). */
+
+	/* A delayed message. Fields: topic, id (its delay id), producer, number,
+	 * time_ms and body; see delays/codec.h. */
+	REC_DELAY,
+	/* A delayed message waits no longer. Unless it was lost, its REC_MSG precedes
+	 * this record in the same entry. Field: id. */
+	REC_DUE,
+	/* A topic's delayed messages from `id` to `number` were cancelled. Further
+	 * fields: topic, producer and time_ms. */
+	REC_CANCEL,
 };
+
+/* Return whether an entry of this version may contain runs of messages. */
+static inline bool
+entry_version_packs(uint8_t version)
+{
+	return (version == ENTRY_VERSION_PACKED ||
+	    version == ENTRY_VERSION_UPGRADED);
+}
 
 struct stored_run;
 

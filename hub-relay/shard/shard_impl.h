@@ -9,6 +9,7 @@
  *   clock.c        dates messages and finds their ages
  *   health.c       detects read-only and unresponsive bookies
  *   responses.c    responses that wait for the log
+ *   upgrade.c      raises the format of the log when a request needs that
  *   job_log.c      logs and replays job lists
  *   positions.c    CONSUME and FLUSH, and logging of consume positions
  *   prefs.c        merges subscription preferences
@@ -484,6 +485,12 @@ void responses_trim(struct shard *s);
  * lost. */
 void responses_fail(struct shard *s);
 void responses_fini(struct shard *s);
+
+/* upgrade.c */
+
+/* Prepare the log for a record that hubs of earlier releases must not replay. If the
+ * shard is read-only or such a hub is running, refuse the request and return false. */
+bool shard_upgrade(struct shard *s, struct client *c, uint64_t txn_id);
 
 /* job_log.c */
 

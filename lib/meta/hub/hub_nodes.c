@@ -194,6 +194,9 @@ bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out)
 	    put_text(out, "unpacks", h->unpacks ? "1" : "") == 0 &&
 	    put_text(out, "holes", h->expects_holes ? "1" : "") == 0 &&
 	    put_text(out, "pings", h->answers_pings ? "1" : "") == 0 &&
+	    (h->log_version <= 0 ||
+		bk_buf_printf(out, "format %" PRId64 "\n", h->log_version) ==
+		    0) &&
 	    (h->copies <= 0 ||
 		bk_buf_printf(out, "copies %" PRId64 "\n", h->copies) == 0))
 		return (0);
@@ -220,6 +223,8 @@ parse_hub_field(struct bk_hub_info *h, const char *key, const char *value)
 		h->pid = bk_digits_value(value);
 	if (strcmp(key, "copies") == 0)
 		h->copies = bk_digits_value(value);
+	if (strcmp(key, "format") == 0)
+		h->log_version = bk_digits_value(value);
 	h->reclaims |= strcmp(key, "reclaims") == 0;
 	h->unpacks |= strcmp(key, "unpacks") == 0;
 	h->expects_holes |= strcmp(key, "holes") == 0;

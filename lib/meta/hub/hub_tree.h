@@ -88,6 +88,8 @@ struct bk_hub_info {
 	/* The hub does not report a loss if finished messages are missing between
 	 * unfinished ones. */
 	bool expects_holes;
+	/* The newest version of shard log entries that it reads, or 0 below 4. */
+	int64_t log_version;
 	bool answers_pings; /* see bk_hub_ping_path() */
 	/* The write quorum of its new ledgers when it started, or 0 if unknown. */
 	int64_t copies;

@@ -281,7 +281,7 @@ test_entry_header(void)
 	head[0] = 2;
 	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}), BK_OK,
 	    "version 2 is accepted");
-	head[0] = 4;
+	head[0] = 5;
 	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}), BK_ENEWER,
 	    "an unknown version gives BK_ENEWER");
 	head[0] = 1;
