@@ -1,0 +1,54 @@
+/*
+ * index_search.h - uses the word indexes of a named log to find the entries that
+ * may contain some texts.
+ *
+ * An index is only a hint. All entries without a usable index are candidates, and
+ * the caller must check every candidate.
+ */
+#ifndef BK_INDEX_SEARCH_H
+#define BK_INDEX_SEARCH_H
+
+#include "client/core/runs.h"
+#include "client/name/named_log.h"
+
+struct bk_index_search;
+
+/* Everything that the members point to must outlive the search. */
+struct bk_index_query {
+	struct bk_client *client;
+	int64_t chain_id;
+	const struct bk_password *password; /* See bk_reader_open(). */
+	struct bk_keyring *keyring;         /* The decryption keys, or NULL. */
+	/* An entry matches if it contains each text between word boundaries. The
+	 * case of ASCII letters does not matter. */
+	const struct bk_bytes *texts;
+	size_t ntexts;
+};
+
+/* Begin to list the log's indexes, without blocking. Return NULL if memory runs
+ * out. */
+struct bk_index_search *bk_index_search_new(const struct bk_index_query *query);
+/* No call on the search may be in progress. Accepts NULL. */
+void bk_index_search_free(struct bk_index_search *s);
+
+/* Return whether the texts contain a word by which an index can skip entries. */
+bool bk_index_search_has_keys(const struct bk_index_search *s);
+
+/*
+ * Replace `candidates` with the entries of `ledger` that must be read. `meta` is the
+ * ledger's metadata. Entries that were given up as lost are candidates, so that they
+ * are reported. If no index applies, the only run is 0 to BK_ENTRY_ID_MAX.
+ *
+ * The call blocks while it reads indexes, which it does for many neighbouring
+ * ledgers at once. Only one call may be in progress. It fails only with BK_ENOMEM
+ * or an error of bk_fiber_check().
+ */
+enum bk_status bk_index_search_ledger(struct bk_index_search *s,
+    struct bk_named_log_ledger ledger, const struct bk_ledger_meta *meta,
+    struct bk_runs *candidates);
+
+/* Return the bytes of the closed ledgers for which bk_index_search_ledger() has
+ * found no usable index. */
+int64_t bk_index_search_unindexed(const struct bk_index_search *s);
+
+#endif
