@@ -2,7 +2,8 @@
  * main.c - the entry point of bk-read, which prints the entries of each named
  * log or ledger on its command line.
  */
-#include "bk-read/merge.h"
+#include "bk-read/select/walk.h"
+#include "bk-read/sources.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -22,10 +23,10 @@
 #define EXIT_GAP 1 /* Exit status if entries are missing. */
 
 static bool
-is_caught_up(const struct run *run)
+is_caught_up(const struct sources *all)
 {
-	for (size_t i = 0; i < run->started; i++)
-		if (!run->readings[i]->caught_up)
+	for (size_t i = 0; i < all->started; i++)
+		if (!all->items[i]->select.reading.caught_up)
 			return (false);
 	return (true);
 }
@@ -40,80 +41,99 @@ is_caught_up(const struct run *run)
 static void
 failed(void *arg)
 {
-	struct run *run = arg;
+	struct sources *all = arg;
 
-	run_stop(run);
-	if (output_error(run->out) != EPIPE)
+	run_stop(&all->run);
+	if (output_error(all->printer.out) != EPIPE)
 		return;
-	if (run->checkpoint != NULL && is_caught_up(run) &&
-	    output_consumed(run->out) == output_queued(run->out)) {
-		(void)checkpoint_save(run->checkpoint);
-		if (run->complete)
+	if (all->printer.checkpoint != NULL && is_caught_up(all) &&
+	    output_consumed(all->printer.out) ==
+		output_queued(all->printer.out)) {
+		(void)checkpoint_save(all->printer.checkpoint);
+		if (all->complete)
 			return;
 	}
 	bk_end_by_sigpipe();
 }
 
+/* Continues after the output buffer was full, or a log has used up its turn. */
+static void
+resume_printing(void *arg)
+{
+	struct sources *all = arg;
+
+	if (all->run.stop || print_is_full(&all->printer))
+		return;
+	if (all->merge != NULL)
+		merge_print(all->merge);
+	else
+		print_next_round(&all->printer);
+}
+
 static void
 get_progress(void *arg, struct bk_progress_state *now)
 {
-	const struct run *run = arg;
+	const struct sources *all = arg;
 
-	now->n = (uint64_t)run->nread;
-	now->total = (uint64_t)run->ntotal;
-	now->bytes = (uint64_t)run->nbytes;
+	now->n = (uint64_t)all->run.nread;
+	now->total = (uint64_t)all->run.ntotal;
+	now->bytes = (uint64_t)all->run.nbytes;
 }
 
 /* Reads the next source, or all of them at once. Then waits until the output has
  * been read from standard output, and saves the cursor file. */
 static void
-read_next_sources(struct run *run)
+read_next_sources(struct sources *all)
 {
-	size_t first = run->started;
+	size_t first = all->started;
 
-	sources_read_next(run);
-	run->complete = run->stop || run->started == run->n;
-	if (run->checkpoint != NULL && first < run->n)
-		run_record_status(run,
-		    checkpoint_finish(run->checkpoint,
-			run->readings[first]->source));
+	sources_read_next(all);
+	all->complete = all->run.stop || all->started == all->run.n;
+	if (all->printer.checkpoint != NULL && first < all->run.n)
+		run_record_status(&all->run,
+		    checkpoint_finish(all->printer.checkpoint,
+			all->items[first]->select.source.name));
 }
 
 static int
-read_sources(struct run *run)
+read_sources(struct sources *all)
 {
-	const struct options *o = run->o;
+	const struct options *o = all->run.o;
 	const struct bk_progress_work work = {
 	    .target = o->target,
 	    .what = "entries read",
 	    .look = get_progress,
-	    .arg = run,
+	    .arg = all,
 	    .prints = true,
 	};
 	int error;
 
-	run->out = output_open(run->s->loop, o, run_next_round, failed, run);
-	if (run->out == NULL)
+	all->printer.out =
+	    output_open(all->run.s->loop, o, resume_printing, failed, all);
+	if (all->printer.out == NULL)
 		return (bk_runtime_fail(BK_ESYS, "standard output"));
 	if (o->cursor != NULL &&
-	    (run->checkpoint = checkpoint_new(run)) == NULL) {
-		run->status = bk_runtime_fail(BK_ENOMEM, "%s", o->cursor);
-		run->stop = true;
+	    (all->printer.checkpoint =
+		    checkpoint_new(&all->run, all->printer.out)) == NULL) {
+		all->run.status = bk_runtime_fail(BK_ENOMEM, "%s", o->cursor);
+		all->run.stop = true;
 	}
-	for (size_t i = 0; o->recover && i < run->n && !run->stop; i++) {
-		run_record_status(run, check_source(run->readings[i]));
-		run->stop |= run->status != EX_OK;
+	for (size_t i = 0; o->recover && i < all->run.n && !all->run.stop;
+	     i++) {
+		run_record_status(&all->run,
+		    check_source(&all->items[i]->select));
+		all->run.stop |= all->run.status != EX_OK;
 	}
-	run->progress = bk_progress_new(run->s->loop, &work);
-	ahead_init(run);
-	while (!run->complete && !run->stop && (run->n > 0 || o->discovers))
-		read_next_sources(run);
-	ahead_cancel(run);
-	if (run->status == EX_OK && run->gap)
-		run->status = EXIT_GAP;
-	if (run->status == EX_NOINPUT || run->started < run->n)
+	all->run.progress = bk_progress_new(all->run.s->loop, &work);
+	while (!all->complete && !all->run.stop &&
+	    (all->run.n > 0 || o->discovers))
+		read_next_sources(all);
+	sources_cancel_ahead(all);
+	if (all->run.status == EX_OK && all->run.gap)
+		all->run.status = EXIT_GAP;
+	if (all->run.status == EX_NOINPUT || all->started < all->run.n)
 		bk_opt_suggest_quotes();
-	if (run->status == EX_OK && run->nread == 0 && !o->verify &&
+	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
 	    !o->follow && o->since > bk_wall_ms())
 		bk_log(BK_LOG_WARNING, "%s",
 		    o->since_is_time_of_day ?
@@ -121,28 +141,28 @@ read_sources(struct run *run)
 			"future; for an earlier day, add a date or 'yesterday'" :
 			"no entries match, because the time of --since is in the "
 			"future");
-	bk_timer_stop(run->round);
-	checkpoint_free(run->checkpoint);
-	run->checkpoint = NULL;
-	bk_progress_free(run->progress);
-	error = output_close(run->out);
-	run->out = NULL;
+	bk_timer_stop(all->printer.round);
+	checkpoint_free(all->printer.checkpoint);
+	all->printer.checkpoint = NULL;
+	bk_progress_free(all->run.progress);
+	error = output_close(all->printer.out);
+	all->printer.out = NULL;
 	if (error != 0) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(error));
 		return (EX_IOERR);
 	}
-	if (o->cursor == NULL || run->left != 0)
-		return (run->status);
+	if (o->cursor == NULL || all->run.left != 0)
+		return (all->run.status);
 	/* The --count limit may have been reached before some operands were
 	 * read. Save their starting positions in the cursor file, so that the
 	 * next run can detect whether truncation has removed entries from those
 	 * logs in the meantime. */
-	for (size_t i = 0; i < run->n; i++)
-		if (i >= run->started || run->readings[i]->interrupted ||
-		    (o->merge && !run->readings[i]->printed))
-			run_record_status(run,
-			    save_unread_source(run->readings[i]));
-	return (run->status);
+	for (size_t i = 0; i < all->run.n; i++)
+		if (i >= all->started || all->items[i]->select.interrupted ||
+		    (o->merge && !sources_has_printed(all->items[i])))
+			run_record_status(&all->run,
+			    save_unread_source(&all->items[i]->select));
+	return (all->run.status);
 }
 
 /* -c 0 prints nothing, so there is normally no work to do. With --cursor and
@@ -156,20 +176,21 @@ reads_nothing(const struct options *o)
 
 /* Finds the sources to read. Returns an exit status. */
 static int
-prepare(struct run *run)
+prepare(struct sources *all)
 {
-	const struct options *o = run->o;
+	const struct options *o = all->run.o;
 	int code;
 
-	run->left = o->count;
-	run->stop = reads_nothing(o);
-	run->round = bk_timer_new(run->s->loop, run_next_round, run);
-	if (run->round == NULL)
+	all->run.left = o->count;
+	all->run.stop = reads_nothing(o);
+	all->printer.round =
+	    bk_timer_new(all->run.s->loop, resume_printing, all);
+	if (all->printer.round == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
-	if ((code = sources_list(run)) != EX_OK)
+	if ((code = sources_list(all)) != EX_OK)
 		return (code);
-	if (o->merge && run->concurrent > 1 &&
-	    (run->merge = merge_new(run)) == NULL)
+	if (o->merge && all->run.concurrent > 1 &&
+	    (all->merge = merge_new(&all->printer)) == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	return (EX_OK);
 }
@@ -218,7 +239,7 @@ main(int argc, char **argv)
 {
 	struct options o;
 	struct bk_runtime_config config;
-	struct run run = {.o = &o};
+	struct sources all = {.run.o = &o};
 	enum bk_status status;
 	int code;
 
@@ -233,21 +254,21 @@ main(int argc, char **argv)
 	    .need_all = o.verify,
 	    .wait = o.follow ? o.wait_for : 0,
 	};
-	status = open_runtime(&config, &o, &run.s);
+	status = open_runtime(&config, &o, &all.run.s);
 	if (status == BK_ENONODE && o.wait && reads_nothing(&o))
 		return (EX_OK);
 	if (status == BK_ENONODE)
 		return (bk_runtime_fail_no_store(o.target));
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	code = o.recover && !o.wait ?
-	    bk_operands_check(run.s, o.sources, o.nsources, bk_operand_exists) :
-	    EX_OK;
-	if (code == EX_OK && (code = prepare(&run)) == EX_OK)
-		code = read_sources(&run);
-	merge_free(run.merge);
-	bk_timer_free(run.round);
-	bk_runtime_close(run.s);
-	sources_free(&run);
+	code = o.recover && !o.wait ? bk_operands_check(all.run.s, o.sources,
+					  o.nsources, bk_operand_exists) :
+				      EX_OK;
+	if (code == EX_OK && (code = prepare(&all)) == EX_OK)
+		code = read_sources(&all);
+	merge_free(all.merge);
+	bk_timer_free(all.printer.round);
+	bk_runtime_close(all.run.s);
+	sources_free(&all);
 	return (code);
 }

@@ -4,11 +4,12 @@
  * The operands come first, followed by the logs that --match selects, in the
  * order of their names. With -F, one more fiber keeps looking for new logs.
  */
-#include "bk-read/merge.h"
-#include "bk-read/window.h"
+#include "bk-read/sources.h"
 
 #include "base/array.h"
 #include "base/log.h"
+#include "bk-read/select/ahead.h"
+#include "bk-read/select/walk.h"
 #include "crypto/rights.h"
 
 #include <assert.h>
@@ -23,121 +24,149 @@
 #define LIST_PAUSE (250 * BK_MS)
 #define PAUSE_PER_LOG (BK_MS / 4)
 
-static void
-init_reading(struct reading *r, struct run *run, const char *source)
+static struct merge_log *
+merge_stage(struct pipeline *p)
 {
-	*r = (struct reading){.run = run,
+	return (&p->select.reading.filter.merge);
+}
+
+static void
+init_pipeline(struct pipeline *p, struct sources *all, const char *name)
+{
+	struct run *run = &all->run;
+	struct selection *s = &p->select;
+
+	p->all = all;
+	*s = (struct selection){.run = run,
+	    .o = run->o,
+	    .window = {.o = run->o, .since = run->o->since},
+	    .walk = &s->reading.walk};
+	source_init(&s->source, run, name);
+	s->reading = (struct reading){.run = run,
 	    .o = run->o,
 	    .s = run->s,
-	    .source = source,
-	    .since = run->o->since};
+	    .source = &s->source,
+	    .window = &s->window,
+	    .health = &all->health};
+	s->reading.filter = (struct filter){.o = run->o,
+	    .source = &s->source,
+	    .window = &s->window,
+	    .merge.source = &s->source};
+	print_init(&merge_stage(p)->print, &s->source, &all->printer);
+}
+
+bool
+sources_has_printed(struct pipeline *p)
+{
+	return (merge_stage(p)->print.position.printed);
 }
 
 static int
 compare_sources(const void *a, const void *b)
 {
-	return (strcmp(((const struct reading *)a)->source,
-	    ((const struct reading *)b)->source));
+	return (strcmp(((const struct pipeline *)a)->select.source.name,
+	    ((const struct pipeline *)b)->select.source.name));
 }
 
-static struct reading *
-find_source(const struct run *run, const char *source)
+static struct pipeline *
+find_source(const struct sources *all, const char *source)
 {
-	struct reading key = {.source = source};
-	struct reading **found = tfind(&key, &run->by_name, compare_sources);
+	struct pipeline key = {.select.source.name = source};
+	struct pipeline **found = tfind(&key, &all->by_name, compare_sources);
 
 	return (found != NULL ? *found : NULL);
 }
 
 /* Returns NULL when out of memory. */
-static struct reading *
-add_source(struct run *run, const char *source)
+static struct pipeline *
+add_source(struct sources *all, const char *source)
 {
 	size_t size = strlen(source) + 1;
-	struct reading *r;
+	struct pipeline *p;
 
-	if (BK_ARRAY_GROW(run->readings, run->n) != 0 ||
-	    (r = calloc(1, sizeof(*r) + size)) == NULL)
+	if (BK_ARRAY_GROW(all->items, all->run.n) != 0 ||
+	    (p = calloc(1, sizeof(*p) + size)) == NULL)
 		return (NULL);
-	init_reading(r, run, memcpy(r + 1, source, size));
-	r->index = run->n;
-	run->readings[run->n++] = r;
-	if (run->o->follow || run->o->merge)
-		run->concurrent = MAX(run->n, run->concurrent);
-	return (tsearch(r, &run->by_name, compare_sources) != NULL ? r : NULL);
+	init_pipeline(p, all, memcpy(p + 1, source, size));
+	all->items[all->run.n++] = p;
+	if (all->run.o->follow || all->run.o->merge)
+		all->run.concurrent = MAX(all->run.n, all->run.concurrent);
+	return (tsearch(p, &all->by_name, compare_sources) != NULL ? p : NULL);
 }
 
 /* The functions below run the fibers. */
 
-static void find_new_logs(struct reading *finder);
+static void find_new_logs(struct pipeline *finder);
 
 static void
-read_source(struct reading *r)
+read_source(struct pipeline *p)
 {
-	if (r->run->stop)
-		r->interrupted = true;
+	if (p->all->run.stop)
+		p->select.interrupted = true;
 	else
-		run_record_status(r->run, walk_source(r));
-	bk_walk_close(&r->walk);
-	merge_leave(r);
-	r->caught_up = true;
+		run_record_status(&p->all->run, walk_source(&p->select));
+	bk_walk_close(p->select.walk);
+	merge_leave(merge_stage(p));
+	p->select.reading.caught_up = true;
 }
 
 static void
 fiber_main(void *arg)
 {
-	struct reading *r = arg;
+	struct pipeline *p = arg;
 
-	assert(r->has_fiber && r->run->nfibers > 0);
-	if (r == r->run->finder)
-		find_new_logs(r);
+	assert(p->has_fiber && p->all->nfibers > 0);
+	if (p == p->all->finder)
+		find_new_logs(p);
 	else
-		read_source(r);
-	r->has_fiber = false;
-	r->run->nfibers--;
-	bk_event_signal(&r->run->fiber_ended);
+		read_source(p);
+	p->has_fiber = false;
+	p->all->nfibers--;
+	bk_event_signal(&p->all->fiber_ended);
 }
 
 /* The fiber is never cancelled. It ends by itself after run_stop(), so that it
  * can record its position. */
 static void
-start_fiber(struct reading *r)
+start_fiber(struct pipeline *p)
 {
-	struct run *run = r->run;
+	struct sources *all = p->all;
 
-	assert(!r->has_fiber);
-	r->has_fiber = true;
-	run->nfibers++;
-	if (bk_fiber_detach(run->s->env, fiber_main, r) == BK_OK)
+	assert(!p->has_fiber);
+	p->has_fiber = true;
+	all->nfibers++;
+	if (bk_fiber_detach(all->run.s->env, fiber_main, p) == BK_OK)
 		return;
-	r->has_fiber = false;
-	run->nfibers--;
+	p->has_fiber = false;
+	all->nfibers--;
 	bk_log(BK_LOG_ERROR,
 	    "cannot read %zu logs at once: out of memory; raise the limits on "
 	    "address space and vm.max_map_count, or read fewer logs",
-	    run->n);
-	run->status = EX_OSERR;
-	run_stop(run);
-	merge_leave(r);
+	    all->run.n);
+	all->run.status = EX_OSERR;
+	run_stop(&all->run);
+	merge_leave(merge_stage(p));
 }
 
 static void
-start_source(struct reading *r)
+start_source(struct pipeline *p)
 {
-	struct run *run = r->run;
+	struct sources *all = p->all;
 
-	if (!run->stop && run->merge != NULL && !merge_join(r)) {
-		run->status = bk_runtime_fail(BK_ENOMEM, "%s", r->source);
-		run_stop(run);
+	if (!all->run.stop && all->merge != NULL &&
+	    !merge_join(all->merge, merge_stage(p))) {
+		all->run.status =
+		    bk_runtime_fail(BK_ENOMEM, "%s", p->select.source.name);
+		run_stop(&all->run);
 	}
-	if (!run->stop)
-		start_fiber(r);
+	if (!all->run.stop)
+		start_fiber(p);
 }
 
 /* The functions below find the logs that match the patterns of --match. */
 
 struct listing {
-	struct reading *finder;
+	struct pipeline *finder;
 	bool follows; /* The fibers are running, so a new log starts at once. */
 	bool *used;   /* Whether each pattern has matched a log. */
 	size_t nlogs; /* The number of logs in the cluster. */
@@ -146,7 +175,7 @@ struct listing {
 static bool
 matches(const struct listing *l, const char *name)
 {
-	const struct options *o = l->finder->o;
+	const struct options *o = l->finder->select.o;
 	bool found = false;
 
 	for (size_t i = 0; i < o->npatterns; i++) {
@@ -164,23 +193,23 @@ matches(const struct listing *l, const char *name)
 static enum bk_status
 add_match(const struct listing *l, const char *name)
 {
-	struct run *run = l->finder->run;
-	struct reading *r = find_source(run, name);
+	struct sources *all = l->finder->all;
+	struct pipeline *p = find_source(all, name);
 
-	if (r == NULL) {
-		if ((r = add_source(run, name)) == NULL)
+	if (p == NULL) {
+		if ((p = add_source(all, name)) == NULL)
 			return (BK_ENOMEM);
-		r->matched = true;
-	} else if (r->deleted && !r->has_fiber) {
-		r->done = r->following = false;
-		r->since = r->o->since;
+		p->select.matched = true;
+	} else if (p->select.deleted && !p->has_fiber) {
+		p->select.reading.done = p->select.reading.following = false;
+		p->select.window.since = p->select.o->since;
 	} else {
 		return (BK_OK);
 	}
 	if (l->follows) {
-		r->is_new = true;
-		run->started = run->n;
-		start_source(r);
+		p->select.is_new = true;
+		all->started = all->run.n;
+		start_source(p);
 	}
 	return (BK_OK);
 }
@@ -192,8 +221,9 @@ list_matches(struct listing *l)
 	enum bk_status status;
 
 	do
-		status = bk_named_logs_list(&l->finder->s->client, &logs);
-	while (reading_retry(l->finder, status));
+		status =
+		    bk_named_logs_list(&l->finder->all->run.s->client, &logs);
+	while (reading_retry(&l->finder->select.reading, status));
 	l->nlogs = logs.nchildren;
 	for (size_t i = 0; status == BK_OK && i < logs.nchildren; i++)
 		if (matches(l, logs.children[i]))
@@ -205,47 +235,48 @@ list_matches(struct listing *l)
 static void
 pause_listing(const struct listing *l)
 {
-	reading_sleep(l->finder,
+	reading_sleep(&l->finder->select.reading,
 	    LIST_PAUSE + (int64_t)l->nlogs * PAUSE_PER_LOG);
 }
 
 static int
-report_listing(const struct reading *finder, enum bk_status status)
+report_listing(const struct pipeline *finder, enum bk_status status)
 {
-	return (bk_runtime_fail(status, "%s", finder->source));
+	return (bk_runtime_fail(status, "%s", finder->select.source.name));
 }
 
 static void
-find_new_logs(struct reading *finder)
+find_new_logs(struct pipeline *finder)
 {
 	struct listing l = {finder, .follows = true};
 	enum bk_status status = BK_OK;
 
-	finder->following = true;
-	while (
-	    status == BK_OK && !finder->run->stop && !window_expired(finder)) {
+	finder->select.reading.following = true;
+	while (status == BK_OK && !finder->all->run.stop &&
+	    !window_expired(&finder->select.window)) {
 		pause_listing(&l);
 		status = list_matches(&l);
 	}
-	if (status != BK_OK && !finder->run->stop) {
-		finder->run->status = report_listing(finder, status);
-		run_stop(finder->run);
+	if (status != BK_OK && !finder->all->run.stop) {
+		finder->all->run.status = report_listing(finder, status);
+		run_stop(&finder->all->run);
 	}
 }
 
 /* Adds the logs that match now. Unless -F will look for more, a pattern without
  * a match is an error, and --wait waits for a match. */
 static int
-add_matches(struct run *run)
+add_matches(struct sources *all)
 {
-	const struct options *o = run->o;
-	struct listing l = {run->finder, .used = calloc(o->npatterns, 1)};
+	const struct options *o = all->run.o;
+	struct listing l = {all->finder, .used = calloc(o->npatterns, 1)};
 	int64_t began = bk_clock_now();
 	enum bk_status status = l.used != NULL ? list_matches(&l) : BK_ENOMEM;
 
-	while (status == BK_OK && o->wait && !o->discovers && !run->stop &&
+	while (status == BK_OK && o->wait && !o->discovers && !all->run.stop &&
 	    memchr(l.used, 0, o->npatterns) != NULL &&
-	    bk_clock_now() - began < o->wait_for && !window_expired(l.finder)) {
+	    bk_clock_now() - began < o->wait_for &&
+	    !window_expired(&l.finder->select.window)) {
 		pause_listing(&l);
 		status = list_matches(&l);
 	}
@@ -255,44 +286,86 @@ add_matches(struct run *run)
 		bk_log(o->discovers ? BK_LOG_INFO : BK_LOG_ERROR,
 		    "%s: no log matches this pattern", o->patterns[i]);
 		if (!o->discovers)
-			run->status = EX_NOINPUT;
+			all->run.status = EX_NOINPUT;
 	}
 	free(l.used);
 	return (status == BK_OK ? EX_OK : report_listing(l.finder, status));
 }
 
-int
-sources_list(struct run *run)
-{
-	const struct options *o = run->o;
+/* The functions below open the sources ahead, and read them. */
 
-	/* Logs that appear later must find the others taking turns. */
-	run->concurrent = o->discovers ? 2 : 1;
-	for (int i = 0; i < o->nsources; i++)
-		if (add_source(run, o->sources[i]) == NULL)
-			return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
-	if (o->npatterns == 0)
-		return (EX_OK);
-	if ((run->finder = calloc(1, sizeof(*run->finder))) == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
-	init_reading(run->finder, run, o->patterns[0]);
-	return (add_matches(run));
+static enum bk_status
+open_early(void *item)
+{
+	return (ahead_open(item));
 }
 
 void
-sources_read_next(struct run *run)
+sources_cancel_ahead(struct sources *all)
 {
-	if (run->concurrent == 1) {
-		ahead_take_source(run);
-		read_source(run->readings[run->started++]);
+	struct selection *s;
+
+	while ((s = bk_ahead_drop(&all->ahead)) != NULL)
+		bk_walk_close(s->walk);
+}
+
+/* Blocks until the next source has been opened, if that is possible. */
+static void
+take_opened(struct sources *all)
+{
+	struct bk_ahead *queue = &all->ahead;
+
+	if (all->run.n < 2 || all->run.o->recover)
+		return;
+	if (bk_ahead_has_stalled(queue, output_take_stall(all->printer.out)) ||
+	    bk_ahead_is_outdated(queue))
+		sources_cancel_ahead(all);
+	while (bk_ahead_has_room(queue) &&
+	    all->started + queue->count < all->run.n) {
+		struct pipeline *p = all->items[all->started + queue->count];
+
+		bk_ahead_start(queue, &p->job, &p->select);
+	}
+	(void)bk_ahead_take(queue);
+}
+
+int
+sources_list(struct sources *all)
+{
+	const struct options *o = all->run.o;
+
+	STAILQ_INIT(&all->run.sources);
+	STAILQ_INIT(&all->printer.logs);
+	all->printer.run = &all->run;
+	bk_ahead_init(&all->ahead, all->run.s->env, BK_AHEAD_WIDTH, open_early);
+	/* Logs that appear later must find the others taking turns. */
+	all->run.concurrent = o->discovers ? 2 : 1;
+	for (int i = 0; i < o->nsources; i++)
+		if (add_source(all, o->sources[i]) == NULL)
+			return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+	if (o->npatterns == 0)
+		return (EX_OK);
+	if ((all->finder = calloc(1, sizeof(*all->finder))) == NULL)
+		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+	init_pipeline(all->finder, all, o->patterns[0]);
+	return (add_matches(all));
+}
+
+void
+sources_read_next(struct sources *all)
+{
+	if (all->run.concurrent == 1) {
+		take_opened(all);
+		read_source(all->items[all->started++]);
 		return;
 	}
-	while (run->started < run->n)
-		start_source(run->readings[run->started++]);
-	if (run->o->discovers && !run->stop)
-		start_fiber(run->finder);
-	while (run->nfibers > 0)
-		(void)bk_event_wait(run->s->env, &run->fiber_ended, BK_FOREVER);
+	while (all->started < all->run.n)
+		start_source(all->items[all->started++]);
+	if (all->run.o->discovers && !all->run.stop)
+		start_fiber(all->finder);
+	while (all->nfibers > 0)
+		(void)bk_event_wait(all->run.s->env, &all->fiber_ended,
+		    BK_FOREVER);
 }
 
 static void
@@ -302,11 +375,11 @@ keep_node(void *node)
 }
 
 void
-sources_free(struct run *run)
+sources_free(struct sources *all)
 {
-	tdestroy(run->by_name, keep_node);
-	for (size_t i = 0; i < run->n; i++)
-		free(run->readings[i]);
-	free(run->readings);
-	free(run->finder);
+	tdestroy(all->by_name, keep_node);
+	for (size_t i = 0; i < all->run.n; i++)
+		free(all->items[i]);
+	free(all->items);
+	free(all->finder);
 }

@@ -25,6 +25,7 @@ bk_walk_expect(struct bk_walk *w, int64_t *ids, size_t n, bool reads_entries,
 
 	bk_readers_ahead_free(w->ahead);
 	w->ahead = NULL;
+	w->expects_all = false;
 	if (n > 0)
 		w->ahead = bk_readers_ahead_new(w->client, &plan);
 	else
@@ -160,7 +161,7 @@ bk_walk_next_ledger(struct bk_walk *w, uint64_t index,
 		chain = bk_named_log_reader_chain(w->chain);
 		if ((status == BK_OK ? ledger->position : chain->first) > index)
 			w->ops->truncated(w->arg);
-		if (status != BK_ENOENTRY || (w->stop != NULL && *w->stop) ||
+		if (status != BK_ENOENTRY || bk_walk_is_stopped(w) ||
 		    w->follow == BK_FOLLOW_NONE ||
 		    (w->follow == BK_FOLLOW_WRITER &&
 			chain->state != BK_CHAIN_WRITING))

@@ -75,8 +75,24 @@ struct bk_walk {
 	struct bk_readers_ahead *ahead; /* see bk_walk_expect(); may be NULL */
 	struct bk_reader *kept;         /* see bk_walk_keep_ledger(), or NULL */
 	int64_t kept_id;
+	/* The owner has announced all ledgers. bk_walk_expect() clears this. */
+	bool expects_all;
 	int64_t opened_at, kept_opened_at; /* of `reader` and `kept` */
 };
+
+static inline bool
+bk_walk_is_stopped(const struct bk_walk *w)
+{
+	return (w->stop != NULL && *w->stop);
+}
+
+/* Call this before and after a read that does not go through ops->read. */
+static inline void
+bk_walk_announce(const struct bk_walk *w, bool begins)
+{
+	if (w->ops->probing != NULL)
+		w->ops->probing(w->arg, begins);
+}
 
 /* Return whether an error means that bookies or the metadata store are
  * unavailable, so that a later retry may succeed. */

@@ -35,12 +35,10 @@ probe(struct bk_walk *w, int64_t entry, struct bk_keyring *keyring)
 	enum bk_status status;
 
 	do {
-		if (w->ops->probing != NULL)
-			w->ops->probing(w->arg, true);
+		bk_walk_announce(w, true);
 		status = bk_reader_scan(w->reader, entry, entry, &options,
 		    got_probed, w);
-		if (w->ops->probing != NULL)
-			w->ops->probing(w->arg, false);
+		bk_walk_announce(w, false);
 	} while (w->ops->retry(w->arg, status));
 	if (bk_reader_closed(w->reader) && entry > bk_reader_lac(w->reader))
 		return (BK_ENOENTRY);
@@ -202,7 +200,7 @@ read_run(struct bk_walk *w, int64_t last)
 static bool
 is_finished(const struct bk_walk *w, int64_t limit)
 {
-	return ((w->stop != NULL && *w->stop) || w->next > limit ||
+	return (bk_walk_is_stopped(w) || w->next > limit ||
 	    (bk_reader_closed(w->reader) &&
 		w->next > bk_reader_lac(w->reader)));
 }

@@ -1,10 +1,10 @@
 /*
- * time_search.c - tests bk-read's search by time on a model of a named log. The
+ * time_search.c - tests the search by time on a model of a named log. The
  * model replaces the bookies and the metadata store, and counts the requests.
  */
 /* The library's function of this name is linked too, for its other users. */
 #define bk_node_get model_node_get
-#include "bk-read/search.c"
+#include "client/name/log_ranges_time.c"
 
 #include "meta/chain/chain.h"
 #include "t/lib/tap.h"
@@ -34,11 +34,20 @@ static struct model {
 static bool summaries;
 #define KIND (summaries ? "with summaries" : "without summaries")
 
-static struct options options = {.by_time = true};
-static struct bk_runtime runtime;
+static bool
+never_retry(void *arg, enum bk_status status)
+{
+	(void)arg, (void)status;
+	return (false);
+}
+
+static const struct bk_walk_ops ops = {.retry = never_retry};
 static struct bk_tree tree;
-static struct run run;
-static struct reading reading = {.o = &options, .s = &runtime, .run = &run};
+static struct bk_client client = {.tree = &tree};
+static struct bk_walk walk = {.client = &client, .ops = &ops};
+static struct {
+	int64_t since, until;
+} period;
 
 static int64_t
 true_time(int64_t ledger, int64_t entry)
@@ -89,13 +98,13 @@ metadata_of(int64_t id)
 	return (&m);
 }
 
-/* The functions below replace those that search.c calls. */
+/* The functions below replace those that the search calls. */
 
 const struct bk_ledger_meta *
 bk_reader_meta(const struct bk_reader *r)
 {
 	(void)r;
-	return (metadata_of(reading.walk.ledger_id));
+	return (metadata_of(walk.ledger_id));
 }
 
 /* The ledgers of a named log are never read whole. */
@@ -105,25 +114,6 @@ bk_reader_scan(struct bk_reader *r, int64_t first, int64_t last,
 {
 	(void)r, (void)first, (void)last, (void)o, (void)each, (void)arg;
 	abort();
-}
-
-void
-merge_read_begin(struct reading *r)
-{
-	(void)r;
-}
-
-void
-merge_read_end(struct reading *r)
-{
-	(void)r;
-}
-
-bool
-window_expired(const struct reading *r)
-{
-	(void)r;
-	return (true);
 }
 
 int
@@ -155,14 +145,6 @@ bk_node_get(struct bk_meta *meta, const char *path, struct bk_watch watch,
 	return (BK_OK);
 }
 
-bool
-reading_retry(struct reading *r, enum bk_status status)
-{
-	(void)r;
-	(void)status;
-	return (false);
-}
-
 enum bk_status
 bk_walk_last(struct bk_walk *w, int64_t *last)
 {
@@ -184,12 +166,17 @@ bk_walk_probe(struct bk_walk *w, int64_t entry)
 }
 
 enum bk_status
-find_span(struct reading *r, const struct ledger_list *p, size_t i,
-    struct span *span)
+bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id)
 {
 	model.requests++;
-	r->walk.ledger_id = p->items[i].ledger_id;
-	return (search_entries(r, p, i, 0, span));
+	w->ledger_id = ledger_id;
+	return (BK_OK);
+}
+
+void
+bk_walk_close_ledger(struct bk_walk *w)
+{
+	(void)w;
 }
 
 /* The functions below run searches and check their results. */
@@ -206,31 +193,32 @@ count_inside(int64_t ledger, int64_t first, int64_t end)
 	int64_t n = 0;
 
 	for (int64_t e = first; e < end; e++)
-		n += writer_time(ledger, e) >= reading.since &&
-		    writer_time(ledger, e) < options.until;
+		n += writer_time(ledger, e) >= period.since &&
+		    writer_time(ledger, e) < period.until;
 	return (n);
 }
 
 static struct result
 search(int64_t since, int64_t until)
 {
-	struct ledger_list p = {.n = model.n, .end = model.n, .last_size = -1};
+	struct bk_log_ranges p = {&walk, since, until, .n = model.n,
+	    .end = model.n, .last_size = -1};
 	struct result result = {0, 0};
-	struct span span;
+	struct bk_entry_span span;
 
 	if ((p.items = calloc(p.n, sizeof(*p.items))) == NULL)
 		abort();
 	for (size_t i = 0; i < p.n; i++)
-		p.items[i] = (struct source_ledger){.position = i,
+		p.items[i] = (struct bk_listed_ledger){.position = i,
 		    .ledger_id = (int64_t)i};
-	reading.since = since;
-	options.until = until;
+	period.since = since;
+	period.until = until;
 	model.requests = 0;
-	is_int(search_ledgers(&reading, &p), BK_OK, "ledgers are searched");
+	is_int(bk_ranges_narrow(&p, false), BK_OK, "ledgers are searched");
 	for (size_t i = p.first; i < p.end; i++) {
-		if (search_excludes(&p, i))
+		if (bk_ranges_excludes(&p, i))
 			continue;
-		is_int(find_span(&reading, &p, i, &span), BK_OK,
+		is_int(bk_ranges_span(&p, i, &span), BK_OK,
 		    "entries are searched");
 		result.found += span.end - span.first;
 		result.inside += count_inside((int64_t)i, span.first, span.end);
@@ -350,7 +338,6 @@ test_cost(void)
 int
 main(void)
 {
-	runtime.client.tree = &tree;
 	test_windows();
 	test_wrong_clocks();
 	summaries = true;

@@ -18,7 +18,7 @@
  * of the other logs are then delayed by DELAY_MS, because an entry becomes
  * readable only some time after it was added.
  */
-#include "bk-read/merge.h"
+#include "bk-read/merge/merge.h"
 
 #include "base/array.h"
 #include "base/clock.h"
@@ -53,7 +53,7 @@ struct item {
 
 struct merged {
 	struct merge *m;
-	struct reading *r;
+	struct merge_log *in;
 	struct bk_buf queue;
 	size_t heap_index;
 	int64_t expected; /* The log's key while its queue is empty. */
@@ -80,6 +80,7 @@ struct node {
 
 struct merge {
 	struct run *run;
+	struct printer *printer;
 	struct node *heap;
 	size_t nheap, capacity;
 	size_t nlogs, nidle, nreads;
@@ -157,7 +158,7 @@ update(struct merged *l)
 
 		if (i == NOT_IN_HEAP || key != m->heap[i].key)
 			sift(m, i == NOT_IN_HEAP ? m->nheap++ : i,
-			    (struct node){key, l->r->index, l});
+			    (struct node){key, l->in->source->index, l});
 		return;
 	}
 	bk_buf_fini(&l->queue);
@@ -192,7 +193,7 @@ release_read(struct merged *l)
 	if (next != NULL) {
 		TAILQ_REMOVE(&l->m->waiters, next, link);
 		next->awaits_read = false;
-		bk_event_signal(&next->r->wake);
+		bk_event_signal(&next->in->source->wake);
 	}
 }
 
@@ -260,12 +261,12 @@ print_first(struct merged *l)
 	struct cursor cursor;
 
 	assert(item.entry_id != -1 && l->heap_index == 0);
-	(void)print_entry(l->r, &e, item.ledger_id, item.lac);
+	(void)print_entry(&l->in->print, &e, item.ledger_id, item.lac);
 	bk_buf_consume(&l->queue, sizeof(item) + item.len);
 	while (!is_empty(l) && first_item(l).entry_id == -1) {
 		memcpy(&cursor, bk_buf_head(&l->queue) + sizeof(item),
 		    sizeof(cursor));
-		checkpoint_record(l->r, cursor);
+		print_advance(&l->in->print, cursor, false);
 		bk_buf_consume(&l->queue, sizeof(item) + sizeof(cursor));
 	}
 	if (is_empty(l) && l->queue.cap > 2 * l->m->queue_bytes)
@@ -280,7 +281,7 @@ merge_print(struct merge *m)
 		bool waits = is_empty(l);
 
 		if (!waits) {
-			if (output_full(m->run->out) ||
+			if (print_is_full(m->printer) ||
 			    is_delayed(m, m->heap[0].key))
 				return;
 			print_first(l);
@@ -290,10 +291,10 @@ merge_print(struct merge *m)
 		    l->queue.end - l->queue.start <= PAUSE_BYTES / 4) {
 			l->paused = false;
 			compact(&l->queue);
-			bk_reader_resume(l->r->walk.reader);
+			source_resume(l->in->source);
 		}
 		if (l->ended ? is_empty(l) : l->refused > 0 && may_refill(l))
-			bk_event_signal(&l->r->wake);
+			bk_event_signal(&l->in->source->wake);
 		if (waits)
 			return;
 	}
@@ -302,10 +303,11 @@ merge_print(struct merge *m)
 /* The functions below queue entries. */
 
 static void
-out_of_memory(struct reading *r)
+out_of_memory(struct merge_log *in)
 {
-	r->run->status = bk_runtime_fail(BK_ENOMEM, "%s", r->source);
-	run_stop(r->run);
+	in->source->run->status =
+	    bk_runtime_fail(BK_ENOMEM, "%s", in->source->name);
+	run_stop(in->source->run);
 }
 
 static void
@@ -314,7 +316,7 @@ enqueue(struct merged *l, const struct item *item, const void *data)
 	uint8_t *to = bk_buf_reserve(&l->queue, sizeof(*item) + item->len);
 
 	if (to == NULL) {
-		out_of_memory(l->r);
+		out_of_memory(l->in);
 		return;
 	}
 	memcpy(to, item, sizeof(*item));
@@ -338,7 +340,7 @@ bookie_index(struct merged *l, const char *id)
 		    (m->bookies[i] = strdup(id)) != NULL)
 			m->nbookies++;
 		else
-			out_of_memory(l->r);
+			out_of_memory(l->in);
 	}
 	l->bookie = id;
 	return (l->bookie_index = i);
@@ -349,24 +351,25 @@ bookie_index(struct merged *l, const char *id)
 static int64_t
 estimate_time(struct merged *l)
 {
-	const struct bk_ledger_meta *meta = bk_reader_meta(l->r->walk.reader);
+	const struct bk_ledger_meta *meta =
+	    bk_reader_meta(l->in->source->reader);
 
 	if (!l->m->warned_untimed && l->m->run->n > 1) {
 		l->m->warned_untimed = true;
 		bk_log(BK_LOG_WARNING,
 		    "%s: some entries have no timestamp, so --merge sorts them "
 		    "by the creation time of their ledger",
-		    l->r->source);
+		    l->in->source->name);
 	}
 	return (MAX(l->previous, meta->has_ctime ? meta->ctime_ms : INT64_MIN));
 }
 
 enum offer
-merge_offer(struct reading *r, const struct bk_read_entry *e)
+merge_enqueue(struct merge_log *in, const struct bk_read_entry *e)
 {
-	struct merged *l = r->merged;
-	struct item item = {e->entry_id, r->walk.ledger_id,
-	    bk_reader_lac(r->walk.reader), e->time_ms,
+	struct merged *l = in->merged;
+	struct item item = {e->entry_id, in->source->ledger_id,
+	    bk_reader_lac(in->source->reader), e->time_ms,
 	    e->time_ms != BK_TIME_UNKNOWN ? e->time_ms : estimate_time(l),
 	    bookie_index(l, e->bookie), (uint32_t)e->payload.len};
 	bool first = is_empty(l);
@@ -394,15 +397,21 @@ merge_offer(struct reading *r, const struct bk_read_entry *e)
 	return (OFFER_PAUSE);
 }
 
-bool
-merge_defer_cursor(struct reading *r, struct cursor cursor)
+void
+merge_advance(struct merge_log *in, struct cursor cursor, bool save)
 {
 	struct item item = {.entry_id = -1, .len = sizeof(cursor)};
 
-	if (r->merged == NULL || is_empty(r->merged))
-		return (false);
-	enqueue(r->merged, &item, &cursor);
-	return (true);
+	if (in->merged == NULL || is_empty(in->merged))
+		print_advance(&in->print, cursor, save);
+	else
+		enqueue(in->merged, &item, &cursor);
+}
+
+void
+merge_drain(struct merge_log *in)
+{
+	print_drain(&in->print);
 }
 
 /* The functions below decide when a log reads. */
@@ -411,32 +420,35 @@ merge_defer_cursor(struct reading *r, struct cursor cursor)
  * arrived during the pause could be of any size. That would be slow for entries
  * without a time, which need a request each. */
 void
-merge_limit_read(struct reading *r, struct bk_read_options *options)
+merge_limit_read(struct merge_log *in, struct bk_read_options *options)
 {
-	struct merged *l = r->merged;
+	struct merged *l = in->merged;
 
+	if (l == NULL)
+		return;
 	l->may_pause = l->m->nlogs <= PAUSED_MAX && !l->untimed;
 	options->window_entries = l->may_pause ? 1 : 0;
 	options->window_bytes = l->m->queue_bytes / (l->may_pause ? 1 : 4);
 }
 
 void
-merge_read_begin(struct reading *r)
+merge_read_begin(struct merge_log *in)
 {
-	struct merged *l = r->merged;
-	struct merge *m = r->run->merge;
+	struct merged *l = in->merged;
+	struct merge *m;
 
 	if (l == NULL)
 		return;
-	while (l->refused > 0 && !may_refill(l) && !r->run->stop)
-		reading_suspend(r, BK_FOREVER);
+	m = l->m;
+	while (l->refused > 0 && !may_refill(l) && !in->source->run->stop)
+		source_suspend(in->source, BK_FOREVER);
 	l->refused = 0;
 	l->bookie = NULL;
-	while (m->nreads >= READS_MAX && !r->run->stop) {
+	while (m->nreads >= READS_MAX && !in->source->run->stop) {
 		if (!l->awaits_read)
 			TAILQ_INSERT_TAIL(&m->waiters, l, link);
 		l->awaits_read = true;
-		reading_suspend(r, BK_FOREVER);
+		source_suspend(in->source, BK_FOREVER);
 	}
 	if (l->awaits_read)
 		TAILQ_REMOVE(&m->waiters, l, link);
@@ -447,13 +459,13 @@ merge_read_begin(struct reading *r)
 }
 
 void
-merge_read_end(struct reading *r)
+merge_read_end(struct merge_log *in)
 {
-	if (r->merged == NULL)
+	if (in->merged == NULL)
 		return;
-	bk_reader_cancel(r->walk.reader);
-	r->merged->paused = false;
-	release_read(r->merged);
+	bk_reader_cancel(in->source->reader);
+	in->merged->paused = false;
+	release_read(in->merged);
 }
 
 static void
@@ -468,16 +480,16 @@ on_idle(void *arg)
 }
 
 void
-merge_wait_begin(struct reading *r)
+merge_wait_begin(struct merge_log *in)
 {
-	if (r->merged != NULL && r->o->follow)
-		bk_timer_set(r->merged->idle_timer, IDLE_AFTER);
+	if (in->merged != NULL && in->source->run->o->follow)
+		bk_timer_set(in->merged->idle_timer, IDLE_AFTER);
 }
 
 void
-merge_wait_end(struct reading *r)
+merge_wait_end(struct merge_log *in)
 {
-	struct merged *l = r->merged;
+	struct merged *l = in->merged;
 
 	if (l == NULL)
 		return;
@@ -502,52 +514,53 @@ count_logs(struct merge *m, size_t n)
 }
 
 bool
-merge_join(struct reading *r)
+merge_join(struct merge *m, struct merge_log *in)
 {
-	struct merge *m = r->run->merge;
 	struct merged *l = calloc(1, sizeof(*l));
 
 	if (l == NULL ||
 	    BK_ARRAY_RESERVE(m->heap, m->capacity, m->nlogs + 1) != 0 ||
-	    (l->idle_timer = bk_timer_new(r->s->loop, on_idle, l)) == NULL) {
+	    (l->idle_timer = bk_timer_new(m->run->s->loop, on_idle, l)) ==
+		NULL) {
 		free(l);
 		return (false);
 	}
 	l->m = m;
-	l->r = r;
+	l->in = in;
 	bk_buf_init(&l->queue);
 	l->heap_index = NOT_IN_HEAP;
 	l->expected = l->previous = INT64_MIN;
-	r->merged = l;
+	in->merged = l;
 	count_logs(m, m->nlogs + 1);
 	update(l);
 	return (true);
 }
 
 void
-merge_leave(struct reading *r)
+merge_leave(struct merge_log *in)
 {
-	struct merged *l = r->merged;
+	struct merged *l = in->merged;
 
 	if (l == NULL)
 		return;
 	l->ended = true;
 	update(l);
 	merge_print(l->m);
-	while (!is_empty(l) && !r->run->stop)
-		reading_suspend(r, BK_FOREVER);
+	while (!is_empty(l) && !in->source->run->stop)
+		source_suspend(in->source, BK_FOREVER);
 	bk_buf_fini(&l->queue);
 	update(l);
 	assert(l->heap_index == NOT_IN_HEAP && !l->awaits_read);
 	count_logs(l->m, l->m->nlogs - 1);
 	bk_timer_free(l->idle_timer);
 	free(l);
-	r->merged = NULL;
+	in->merged = NULL;
 }
 
 struct merge *
-merge_new(struct run *run)
+merge_new(struct printer *printer)
 {
+	struct run *run = printer->run;
 	struct merge *m = calloc(1, sizeof(*m));
 
 	if (m == NULL ||
@@ -556,6 +569,7 @@ merge_new(struct run *run)
 		return (NULL);
 	}
 	m->run = run;
+	m->printer = printer;
 	m->released = m->delayed = INT64_MIN;
 	TAILQ_INIT(&m->waiters);
 	return (m);

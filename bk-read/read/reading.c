@@ -1,10 +1,9 @@
-/* wait.c - waits for requests to complete, and retries them during outages. */
-#include "bk-read/merge.h"
+/* reading.c - waits for requests to complete, and retries them during outages. */
+#include "bk-read/read/reading.h"
 
 #include "base/log.h"
 
 #include <sys/param.h>
-#include <sysexits.h>
 
 /* Bounds of the pause between two attempts during an outage. */
 #define PAUSE_MIN (100 * BK_MS)
@@ -13,29 +12,11 @@
 /* With -f and -F, how long to keep retrying during an outage that starts after
  * reading has begun. A longer --wait overrides this limit. */
 #define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
-
-void
-run_record_status(struct run *run, int status)
-{
-	if (status != EX_OK)
-		run->status = status;
-}
-
-void
-run_stop(struct run *run)
-{
-	run->stop = true;
-	for (size_t i = 0; i < run->n; i++)
-		bk_event_signal(&run->readings[i]->wake);
-	if (run->finder != NULL)
-		bk_event_signal(&run->finder->wake);
-}
-
-void
-reading_suspend(struct reading *r, int64_t duration)
-{
-	(void)bk_event_wait(r->s->env, &r->wake, duration);
-}
+/* While waiting for the time of --until, read the wall clock at this interval.
+ * Timers use the monotonic clock, so they would miss a jump of the wall
+ * clock. The interval grows by as much for every LOGS_PER_CHECK logs. */
+#define CLOCK_CHECK_MS 1000
+#define LOGS_PER_CHECK 32
 
 void
 reading_done(void *arg, enum bk_status status)
@@ -44,14 +25,14 @@ reading_done(void *arg, enum bk_status status)
 
 	r->done = true;
 	r->status = status;
-	bk_event_signal(&r->wake);
+	bk_event_signal(&r->source->wake);
 }
 
 enum bk_status
 reading_wait(struct reading *r)
 {
 	while (!r->done)
-		reading_suspend(r, BK_FOREVER);
+		source_suspend(r->source, BK_FOREVER);
 	r->done = false;
 	return (r->status);
 }
@@ -63,7 +44,7 @@ enum bk_status
 reading_wait_or_stop(struct reading *r)
 {
 	while (!r->done && !r->run->stop)
-		reading_suspend(r, BK_FOREVER);
+		source_suspend(r->source, BK_FOREVER);
 	return (r->done ? reading_wait(r) : BK_ECANCELED);
 }
 
@@ -72,10 +53,10 @@ reading_sleep(struct reading *r, int64_t duration)
 {
 	int64_t deadline = bk_clock_now() + duration;
 
-	merge_wait_begin(r);
+	filter_waiting(&r->filter, true);
 	while (!r->run->stop && bk_clock_now() < deadline)
-		reading_suspend(r, deadline - bk_clock_now());
-	merge_wait_end(r);
+		source_suspend(r->source, deadline - bk_clock_now());
+	filter_waiting(&r->filter, false);
 }
 
 static bool
@@ -97,13 +78,13 @@ restart_local_bookies(struct reading *r)
 		return (false);
 	/* Several logs may notice the outage at once, but only one of them at a
 	 * time may restart the bookies. */
-	if (r->run->restarting) {
+	if (r->health->restarting) {
 		reading_sleep(r, PAUSE_MIN);
 		return (!r->run->stop);
 	}
-	r->outage.restarted = r->run->restarting = true;
+	r->outage.restarted = r->health->restarting = true;
 	restarted = bk_runtime_restart_bookies(r->s) == BK_OK;
-	r->run->restarting = false;
+	r->health->restarting = false;
 	r->outage.restart_at =
 	    restarted ? bk_clock_now() + RESTART_INTERVAL : BK_FOREVER;
 	return (restarted);
@@ -138,7 +119,7 @@ wait_out(struct reading *r, enum bk_status status)
 	if (!o->logged && !is_store_outage(status)) {
 		o->logged = true;
 		bk_log(BK_LOG_WARNING, "%s: ledger %lld: %s; trying again",
-		    r->source, (long long)r->walk.ledger_id,
+		    r->source->name, (long long)r->walk.ledger_id,
 		    status == BK_EUNREACHABLE || status == BK_ETIMEOUT ?
 			"its bookies are not responding" :
 			bk_status_text(status));
@@ -154,7 +135,7 @@ reading_progressed(struct reading *r)
 		bk_log(BK_LOG_WARNING,
 		    "%s: the outage is over: the cluster responds again, and "
 		    "reading continues",
-		    r->source);
+		    r->source->name);
 	r->outage = (struct outage){0};
 }
 
@@ -174,4 +155,20 @@ reading_retry(struct reading *r, enum bk_status status)
 	}
 	return ((!is_store_outage(status) && restart_local_bookies(r)) ||
 	    wait_out(r, status));
+}
+
+enum bk_status
+reading_wait_in_window(struct reading *r)
+{
+	int64_t left;
+	int64_t check =
+	    CLOCK_CHECK_MS * (1 + (int64_t)r->run->concurrent / LOGS_PER_CHECK);
+
+	filter_waiting(&r->filter, true);
+	while (!r->done && !r->run->stop && !r->window->past_until &&
+	    (left = window_time_left(r->window)) > 0)
+		source_suspend(r->source,
+		    left == INT64_MAX ? BK_FOREVER : MIN(left, check) * BK_MS);
+	filter_waiting(&r->filter, false);
+	return (r->done ? reading_wait(r) : BK_ECANCELED);
 }

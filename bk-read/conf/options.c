@@ -1,5 +1,5 @@
 /* options.c - parses and validates the command line of bk-read. */
-#include "bk-read/read.h"
+#include "bk-read/conf/options.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -9,6 +9,7 @@
 #include "config/opt/opt.h"
 #include "config/opt/timestamp.h"
 #include "connect/operand.h"
+#include "connect/runtime.h"
 #include "format/topic_name.h"
 
 #include <errno.h>

@@ -9,7 +9,7 @@
  * There is one exception: if the consumer stops reading, checkpoint_finish()
  * may save a position beyond the unread entries.
  */
-#include "bk-read/merge.h"
+#include "bk-read/print/checkpoint.h"
 
 #include "base/backoff.h"
 #include "base/log.h"
@@ -36,18 +36,20 @@ static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
 
 struct mark {
 	int64_t offset;
-	struct reading *r;
+	struct checkpoint_log *log;
 	struct cursor cursor;
 };
 
 struct checkpoint {
 	struct run *run;
+	struct output *out;
 	/* Queue of cursor positions (struct mark) that cannot be saved until
 	 * their entries have been read from standard output, oldest first. */
 	struct bk_buf marks;
 	int64_t pruned; /* Offset of the last mark that left the queue. */
-	bool unsaved;   /* Some log or ledger has a position to save. */
-	int status;     /* Exit status of the first failure. */
+	/* The list of the sources that have a position to save. */
+	struct checkpoint_log *unsaved;
+	int status; /* Exit status of the first failure. */
 	/* Bytes of standard output that the receiving process had read at the
 	 * last check, or -1. Used to detect that it has stopped reading. */
 	int64_t stall_offset;
@@ -78,8 +80,11 @@ mark_at(const struct checkpoint *c, size_t i)
 static void
 set_consumed(struct checkpoint *c, const struct mark *m)
 {
-	m->r->unsaved = m->cursor;
-	c->unsaved = true;
+	if (m->log->unsaved.kind == CURSOR_NONE) {
+		m->log->next_unsaved = c->unsaved;
+		c->unsaved = m->log;
+	}
+	m->log->unsaved = m->cursor;
 }
 
 /* Record that the consumer has read the output up to byte `offset`. The cursor
@@ -98,22 +103,18 @@ prune(struct checkpoint *c, int64_t offset)
 }
 
 static int
-write_unsaved(struct run *run)
+write_unsaved(const struct checkpoint *c)
 {
+	const struct run *run = c->run;
 	struct cursor_update *updates = calloc(run->n, sizeof(*updates));
 	size_t n = 0;
 	int status;
 
 	if (updates == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "%s", run->o->cursor));
-	for (size_t i = 0; i < run->n; i++) {
-		struct reading *r = run->readings[i];
-
-		if (r->unsaved.kind != CURSOR_NONE)
-			updates[n++] =
-			    (struct cursor_update){r->source, r->unsaved};
-		r->unsaved.kind = CURSOR_NONE;
-	}
+	for (struct checkpoint_log *l = c->unsaved; l != NULL;
+	     l = l->next_unsaved)
+		updates[n++] = (struct cursor_update){l->source, l->unsaved};
 	status = cursor_write(run->o->cursor, updates, n);
 	free(updates);
 	return (status);
@@ -124,11 +125,12 @@ checkpoint_save(struct checkpoint *c)
 {
 	struct run *run = c->run;
 
-	prune(c, output_consumed(run->out));
-	if (c->unsaved && c->status == EX_OK)
+	prune(c, output_consumed(c->out));
+	if (c->unsaved != NULL && c->status == EX_OK)
 		c->status =
-		    output_sync(run->out) == 0 ? write_unsaved(run) : EX_IOERR;
-	c->unsaved = false;
+		    output_sync(c->out) == 0 ? write_unsaved(c) : EX_IOERR;
+	for (; c->unsaved != NULL; c->unsaved = c->unsaved->next_unsaved)
+		c->unsaved->unsaved.kind = CURSOR_NONE;
 	if (c->status != EX_OK)
 		run_stop(run);
 	return (c->status);
@@ -139,7 +141,7 @@ checkpoint_save(struct checkpoint *c)
 static bool
 is_stalled(struct checkpoint *c)
 {
-	struct output *out = c->run->out;
+	struct output *out = c->out;
 	int64_t offset = output_consumed(out), now = bk_clock_now();
 
 	if (offset != c->stall_offset) {
@@ -161,8 +163,8 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 	int64_t pause = 0;
 	bool in_pipeline = false;
 
-	while (count_marks(c) > 0 && output_error(run->out) == 0 &&
-	    output_consumed(run->out) < output_queued(run->out)) {
+	while (count_marks(c) > 0 && output_error(c->out) == 0 &&
+	    output_consumed(c->out) < output_queued(c->out)) {
 		bool stalled = !in_pipeline && is_stalled(c);
 
 		if (stalled && bk_stdout_feeds_pipeline()) {
@@ -177,7 +179,7 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 			    "cursor %s past the entries still buffered there, "
 			    "so the next run will skip them",
 			    source, run->o->cursor);
-			prune(c, output_written(run->out));
+			prune(c, output_written(c->out));
 			break;
 		}
 		(void)bk_sleep(run->s->env,
@@ -203,55 +205,45 @@ on_signal(void *arg, int signo)
 	struct checkpoint *c = arg;
 	int64_t end = c->pruned, written;
 
-	output_recall(c->run->out);
-	written = output_written(c->run->out);
+	output_recall(c->out);
+	written = output_written(c->out);
 	for (size_t i = 0; i < count_marks(c) && end < written; i++)
 		end = mark_at(c, i).offset;
 	end = MAX(end, written);
 	/* Stop reading first, because output_end_at() discards queued entries.
 	 * Printing later entries after that would leave a gap in the output. */
 	run_stop(c->run);
-	output_end_at(c->run->out, end, bk_clock_now() + SIGNAL_GRACE);
+	output_end_at(c->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);
 	bk_end_by_signal(signo);
 }
 
 void
-checkpoint_advance(struct reading *r, struct cursor cursor)
+checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
+    struct cursor cursor)
 {
-	if (r->run->checkpoint == NULL)
-		return;
-	r->at = cursor;
-	if (!merge_defer_cursor(r, cursor))
-		checkpoint_record(r, cursor);
-}
-
-void
-checkpoint_record(struct reading *r, struct cursor cursor)
-{
-	struct checkpoint *c = r->run->checkpoint;
 	struct mark m;
 
-	if (c == NULL || output_error(c->run->out) != 0)
+	if (c == NULL || output_error(c->out) != 0)
 		return;
-	m = (struct mark){output_queued(c->run->out), r, cursor};
-	if (count_marks(c) == 0 && !c->unsaved)
+	m = (struct mark){output_queued(c->out), log, cursor};
+	if (count_marks(c) == 0 && c->unsaved == NULL)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
 	/* A position can normally be saved only once the consumer has read the
 	 * output before it. Nothing has been printed from this log or ledger
 	 * yet, so its position can be saved without waiting. */
-	if (!r->printed) {
+	if (!log->printed) {
 		set_consumed(c, &m);
 	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
-		c->status = bk_runtime_fail(BK_ENOMEM, "%s", r->source);
+		c->status = bk_runtime_fail(BK_ENOMEM, "%s", log->source);
 		run_stop(c->run);
 	} else if (count_marks(c) % PRUNE_EVERY == 0) {
-		prune(c, output_consumed(c->run->out));
+		prune(c, output_consumed(c->out));
 	}
 }
 
 struct checkpoint *
-checkpoint_new(struct run *run)
+checkpoint_new(struct run *run, struct output *out)
 {
 	struct checkpoint *c = calloc(1, sizeof(*c));
 	struct sigaction inherited;
@@ -260,6 +252,7 @@ checkpoint_new(struct run *run)
 	if (c == NULL)
 		return (NULL);
 	c->run = run;
+	c->out = out;
 	c->stall_offset = -1;
 	bk_buf_init(&c->marks);
 	c->timer = bk_timer_new(run->s->loop, on_timer, c);

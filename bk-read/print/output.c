@@ -1,5 +1,5 @@
 /* output.c - formats entries and queues them for standard output. */
-#include "bk-read/read.h"
+#include "bk-read/print/output.h"
 
 #include "base/clock.h"
 #include "format/json.h"

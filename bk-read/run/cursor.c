@@ -20,7 +20,7 @@
  * but keeps them. It may leave a continuation line below the wrong source. That
  * is harmless, because CHAIN then does not match.
  */
-#include "bk-read/read.h"
+#include "bk-read/run/cursor.h"
 
 #include "base/log.h"
 #include "base/own_file.h"

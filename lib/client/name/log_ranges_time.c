@@ -1,5 +1,5 @@
 /*
- * search.c - finds the ledgers and entries in a time window by binary search.
+ * log_ranges_time.c - finds the ledgers and entries in a time window by bisection.
  *
  * Timestamps can decrease from one ledger to the next if a clock was wrong. The
  * search therefore bisects only ledgers whose metadata says that their
@@ -13,9 +13,7 @@
  * the window. Any other ledger is read whole, unless its summary gives the same
  * guarantee.
  */
-#include "bk-read/window.h"
-
-#include "bk-read/merge.h"
+#include "client/name/log_ranges.h"
 
 #include "base/log.h"
 #include "client/core/lost.h"
@@ -65,11 +63,12 @@ decode_lifetime(const struct bk_node *node, struct lifetime *life)
 
 /* Reads the times in a ledger's metadata into *life. Returns BK_ENOLEDGER
  * if the ledger was deleted or its metadata is corrupt. That is not logged
- * here; walk.c reports such a ledger if it lies within the time window. */
+ * here; the reader reports such a ledger if it lies within the time window. */
 static enum bk_status
-read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
+read_lifetime(const struct bk_log_ranges *p, int64_t ledger_id,
+    struct lifetime *life)
 {
-	const struct bk_tree *tree = r->s->client.tree;
+	const struct bk_tree *tree = p->walk->client->tree;
 	char path[BK_PATH_MAX + 1];
 	struct bk_node node;
 	enum bk_status status;
@@ -79,7 +78,7 @@ read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
 		return (BK_ENOLEDGER);
 	do
 		status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
-	while (reading_retry(r, status));
+	while (p->walk->ops->retry(p->walk->arg, status));
 	if (status == BK_OK)
 		status = decode_lifetime(&node, life);
 	bk_node_fini(&node);
@@ -87,15 +86,14 @@ read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
 								status);
 }
 
-/* The functions below search the entries of r->walk.reader. */
+/* The functions below search the entries of p->walk->reader. */
 
-/* The state of a search for one boundary of the time window (--since or
- * --until) within a range of entries. */
+/* The state of a search for one boundary of the time window (`since` or
+ * `until`) within a range of entries. */
 struct scan {
-	struct reading *r;
+	const struct bk_log_ranges *p;
 	const struct bk_runs *lost;
-	const struct ledger_list *list;
-	size_t index; /* Index of the ledger in `list`. */
+	size_t index; /* Index of the ledger in `p`. */
 	/* Id of the entry at which the search starts: the first entry of the
 	 * range in a forward search, and the last in a backward search. */
 	int64_t origin;
@@ -107,29 +105,29 @@ struct scan {
 enum side { OUTSIDE, INSIDE, UNKNOWN };
 
 /* Reads the entry that is `distance` entries from s->origin, and sets *side by
- * comparing its timestamp with --since (in a forward search) or --until (in a
+ * comparing its timestamp with `since` (in a forward search) or `until` (in a
  * backward search). A missing or damaged entry yields UNKNOWN. That is not an
  * error here; it becomes one only if the entry has to be printed. */
 static enum bk_status
 classify(const struct scan *s, int64_t distance, enum side *side)
 {
-	struct reading *r = s->r;
+	const struct bk_log_ranges *p = s->p;
 	int64_t entry = s->origin + s->direction * distance;
 	enum bk_status status;
 
 	*side = UNKNOWN;
 	if (bk_runs_contain(s->lost, entry))
 		return (BK_OK);
-	if ((status = bk_walk_probe(&r->walk, entry)) != BK_OK)
+	if ((status = bk_walk_probe(p->walk, entry)) != BK_OK)
 		return (status == BK_ENOENTRY || bk_lost_is_damage(status) ?
 			BK_OK :
 			status);
-	if (r->walk.probed_time == BK_TIME_UNKNOWN)
+	if (p->walk->probed_time == BK_TIME_UNKNOWN)
 		return (BK_OK);
 	if (s->direction > 0)
-		*side = r->walk.probed_time < r->since ? OUTSIDE : INSIDE;
+		*side = p->walk->probed_time < p->since ? OUTSIDE : INSIDE;
 	else
-		*side = r->walk.probed_time >= r->o->until ? OUTSIDE : INSIDE;
+		*side = p->walk->probed_time >= p->until ? OUTSIDE : INSIDE;
 	return (BK_OK);
 }
 
@@ -164,22 +162,22 @@ classify_near(const struct scan *s, int64_t *distance, int64_t limit,
 
 /*
  * Returns whether the metadata shows that ledger `i` was closed before the time
- * of --since. A ledger is closed before the next ledger is created, so the next
+ * of `since`. A ledger is closed before the next ledger is created, so the next
  * ledger's creation time also serves as a bound. That bound is ignored if it is
  * earlier than this ledger's creation time, because the next writer's clock was
  * then behind.
  */
 static bool
-ends_before_window(struct reading *r, const struct ledger_list *p, size_t i)
+ends_before_window(const struct bk_log_ranges *p, size_t i)
 {
 	struct lifetime life, next;
 
-	if (read_lifetime(r, r->walk.ledger_id, &life) != BK_OK)
+	if (read_lifetime(p, p->walk->ledger_id, &life) != BK_OK)
 		return (false);
-	return (life.latest < r->since ||
+	return (life.latest < p->since ||
 	    (i + 1 < p->n &&
-		read_lifetime(r, p->items[i + 1].ledger_id, &next) == BK_OK &&
-		next.created >= life.created && next.created < r->since));
+		read_lifetime(p, p->items[i + 1].ledger_id, &next) == BK_OK &&
+		next.created >= life.created && next.created < p->since));
 }
 
 /* Returns whether the ledger's creation and closing times put all of it outside
@@ -187,11 +185,11 @@ ends_before_window(struct reading *r, const struct ledger_list *p, size_t i)
 static bool
 is_outside_by_metadata(const struct scan *s)
 {
-	const struct bk_ledger_meta *m = bk_reader_meta(s->r->walk.reader);
+	const struct bk_ledger_meta *m = bk_reader_meta(s->p->walk->reader);
 
 	if (s->direction > 0)
-		return (ends_before_window(s->r, s->list, s->index));
-	return (m->has_ctime && m->ctime_ms >= s->r->o->until);
+		return (ends_before_window(s->p, s->index));
+	return (m->has_ctime && m->ctime_ms >= s->p->until);
 }
 
 /* Sets *outside to how many of the `n` entries that start at s->origin are
@@ -229,19 +227,19 @@ count_outside(const struct scan *s, int64_t n, int64_t *outside)
 
 /* Narrows *span, in a ledger whose timestamps ascend. */
 static enum bk_status
-bisect_entries(struct scan s, struct span *span)
+bisect_entries(struct scan s, struct bk_entry_span *span)
 {
 	enum bk_status status = BK_OK;
 	int64_t before = 0, after = 0;
 
 	s.origin = span->first;
 	s.direction = 1;
-	if (s.r->since != INT64_MIN)
+	if (s.p->since != INT64_MIN)
 		status = count_outside(&s, span->end - span->first, &before);
 	span->first += before;
 	s.origin = span->end - 1;
 	s.direction = -1;
-	if (status == BK_OK && s.r->o->until != INT64_MAX)
+	if (status == BK_OK && s.p->until != INT64_MAX)
 		status = count_outside(&s, span->end - span->first, &after);
 	span->end -= after;
 	span->cut = after > 0;
@@ -250,8 +248,8 @@ bisect_entries(struct scan s, struct span *span)
 
 /* The state of reading all timestamps of a ledger. */
 struct survey {
-	struct reading *r;
-	struct span found;
+	const struct bk_log_ranges *p;
+	struct bk_entry_span found;
 };
 
 static bool
@@ -260,10 +258,10 @@ survey_entry(void *arg, const struct bk_read_entry *e)
 	struct survey *s = arg;
 	bool known = e->time_ms != BK_TIME_UNKNOWN;
 
-	if (known && e->time_ms < s->r->since) {
+	if (known && e->time_ms < s->p->since) {
 		if (s->found.first == e->entry_id)
 			s->found.first = s->found.end = e->entry_id + 1;
-	} else if (!known || e->time_ms < s->r->o->until) {
+	} else if (!known || e->time_ms < s->p->until) {
 		s->found.end = e->entry_id + 1;
 	}
 	return (true);
@@ -273,48 +271,49 @@ survey_entry(void *arg, const struct bk_read_entry *e)
  * the span includes the unread entries, so that printing reports the error. If a
  * key is missing, the stored timestamps decide. */
 static void
-survey_entries(struct reading *r, struct span *span)
+survey_entries(const struct bk_log_ranges *p, struct bk_entry_span *span)
 {
 	struct bk_read_options options = {.unconfirmed = true,
-	    .bookie = r->o->bookie};
-	struct survey s = {r, {span->first, span->first, false}};
+	    .bookie = p->walk->bookie};
+	struct survey s = {p, {span->first, span->first, false}};
 	enum bk_status status;
 
-	if (bk_ledger_meta_custom(bk_reader_meta(r->walk.reader),
+	if (bk_ledger_meta_custom(bk_reader_meta(p->walk->reader),
 		BK_ENCRYPT_MARK) != NULL)
-		options.keyring = r->o->keyring;
-	merge_read_begin(r);
-	status = bk_reader_scan(r->walk.reader, span->first, span->end - 1,
+		options.keyring = p->walk->keyring;
+	bk_walk_announce(p->walk, true);
+	status = bk_reader_scan(p->walk->reader, span->first, span->end - 1,
 	    &options, survey_entry, &s);
 	if (status == BK_ENOKEY) {
 		options.keyring = NULL;
-		s.found = (struct span){span->first, span->first, false};
-		status = bk_reader_scan(r->walk.reader, span->first,
+		s.found =
+		    (struct bk_entry_span){span->first, span->first, false};
+		status = bk_reader_scan(p->walk->reader, span->first,
 		    span->end - 1, &options, survey_entry, &s);
 	}
 	if (status != BK_OK)
 		s.found.end = span->end;
-	merge_read_end(r);
+	bk_walk_announce(p->walk, false);
 	s.found.cut = s.found.end < span->end;
 	*span = s.found;
 }
 
-/* Returns whether the entries of r->walk.reader must be read one by one. If the last
+/* Returns whether the entries of p->walk->reader must be read one by one. If the last
  * entry has no timestamp, the writer stores none, and reading is useless. */
 static bool
-needs_survey(struct reading *r, const struct span *span)
+needs_survey(const struct bk_log_ranges *p, const struct bk_entry_span *span)
 {
-	return (!bk_ledger_times_ascend(bk_reader_meta(r->walk.reader)) &&
+	return (!bk_ledger_times_ascend(bk_reader_meta(p->walk->reader)) &&
 	    span->first < span->end &&
-	    (bk_walk_probe(&r->walk, span->end - 1) != BK_OK ||
-		r->walk.probed_time != BK_TIME_UNKNOWN));
+	    (bk_walk_probe(p->walk, span->end - 1) != BK_OK ||
+		p->walk->probed_time != BK_TIME_UNKNOWN));
 }
 
 enum bk_status
-search_entries(struct reading *r, const struct ledger_list *p, size_t i,
-    int64_t first, struct span *span)
+bk_ranges_search(const struct bk_log_ranges *p, size_t i, int64_t first,
+    struct bk_entry_span *span)
 {
-	const struct bk_ledger_meta *m = bk_reader_meta(r->walk.reader);
+	const struct bk_ledger_meta *m = bk_reader_meta(p->walk->reader);
 	struct bk_runs lost = {NULL, 0, 0};
 	enum bk_status status = bk_lost_read(m, &lost) == 0 ? BK_OK : BK_ENOMEM;
 	struct bk_ledger_times t;
@@ -323,17 +322,18 @@ search_entries(struct reading *r, const struct ledger_list *p, size_t i,
 	if (i + 1 == p->n && p->last_size >= 0)
 		last = p->last_size - 1;
 	else if (status == BK_OK)
-		status = bk_walk_last(&r->walk, &last);
-	*span = (struct span){.first = MIN(first, last + 1), .end = last + 1};
+		status = bk_walk_last(p->walk, &last);
+	*span = (struct bk_entry_span){.first = MIN(first, last + 1),
+	    .end = last + 1};
 	if (status == BK_OK &&
-	    (!bk_ledger_times_get(m, &t) || t.min_ms < r->since ||
-		t.max_ms >= r->o->until)) {
-		if (needs_survey(r, span))
-			survey_entries(r, span);
+	    (!bk_ledger_times_get(m, &t) || t.min_ms < p->since ||
+		t.max_ms >= p->until)) {
+		if (needs_survey(p, span))
+			survey_entries(p, span);
 		else
-			status = bisect_entries((struct scan){r, &lost, p,
-						    .index = i},
-			    span);
+			status =
+			    bisect_entries((struct scan){p, &lost, .index = i},
+				span);
 	}
 	bk_runs_fini(&lost);
 	return (status);
@@ -341,38 +341,38 @@ search_entries(struct reading *r, const struct ledger_list *p, size_t i,
 
 /* The functions below search the ledgers of a named log. */
 
-static enum ledger_age
-age_of(const struct reading *r, const struct bk_ledger_times *t)
+static enum bk_ledger_age
+age_of(const struct bk_log_ranges *p, const struct bk_ledger_times *t)
 {
-	if (t->max_ms < r->since)
-		return (LEDGER_TOO_OLD);
-	return (t->min_ms >= r->o->until ? LEDGER_TOO_NEW : LEDGER_MAY_MATCH);
+	if (t->max_ms < p->since)
+		return (BK_AGE_TOO_OLD);
+	return (t->min_ms >= p->until ? BK_AGE_TOO_NEW : BK_AGE_MAY_MATCH);
 }
 
 /* Among the ledgers from `low` up to `high`, whose timestamps ascend, finds
  * those that have the given age, and marks them. They are the first ones if
- * `age` is LEDGER_TOO_OLD, and otherwise the last ones. */
+ * `age` is BK_AGE_TOO_OLD, and otherwise the last ones. */
 static enum bk_status
-bisect_ledgers(struct reading *r, struct ledger_list *p, size_t low,
-    size_t high, enum ledger_age age)
+bisect_ledgers(struct bk_log_ranges *p, size_t low, size_t high,
+    enum bk_ledger_age age)
 {
-	bool old = age == LEDGER_TOO_OLD;
+	bool old = age == BK_AGE_TOO_OLD;
 	struct lifetime life;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 		enum bk_status status =
-		    read_lifetime(r, p->items[middle].ledger_id, &life);
+		    read_lifetime(p, p->items[middle].ledger_id, &life);
 		size_t i = middle;
 		bool found;
 
 		/* Judge a deleted ledger by its neighbour nearer the window. */
 		while (status == BK_ENOLEDGER && (old ? ++i < high : i-- > low))
-			status = read_lifetime(r, p->items[i].ledger_id, &life);
+			status = read_lifetime(p, p->items[i].ledger_id, &life);
 		if (status != BK_OK && status != BK_ENOLEDGER)
 			return (status);
 		found =
-		    life.times.ascending > 0 && age_of(r, &life.times) == age;
+		    life.times.ascending > 0 && age_of(p, &life.times) == age;
 		if (found && old)
 			while (low <= i)
 				p->items[low++].age = age;
@@ -390,97 +390,115 @@ bisect_ledgers(struct reading *r, struct ledger_list *p, size_t low,
 /* Marks the ledgers whose timestamps ascend up to ledger *i, which has the
  * summary `t`. Sets *i to the first of them. */
 static enum bk_status
-judge_ascending(struct reading *r, struct ledger_list *p, size_t *i,
+judge_ascending(struct bk_log_ranges *p, size_t *i,
     const struct bk_ledger_times *t)
 {
 	size_t last = *i;
-	enum ledger_age age = p->items[last].age = age_of(r, t);
+	enum bk_ledger_age age = p->items[last].age = age_of(p, t);
 	enum bk_status status = BK_OK;
 
 	while (*i > 0 &&
 	    p->items[last].position - p->items[*i - 1].position <
 		(uint64_t)t->ascending)
 		p->items[--*i].age =
-		    age == LEDGER_TOO_OLD ? age : LEDGER_MAY_MATCH;
-	if (age != LEDGER_TOO_OLD && r->since != INT64_MIN)
-		status = bisect_ledgers(r, p, *i, last, LEDGER_TOO_OLD);
-	if (status == BK_OK && age == LEDGER_TOO_NEW)
-		status = bisect_ledgers(r, p, *i, last, LEDGER_TOO_NEW);
+		    age == BK_AGE_TOO_OLD ? age : BK_AGE_MAY_MATCH;
+	if (age != BK_AGE_TOO_OLD && p->since != INT64_MIN)
+		status = bisect_ledgers(p, *i, last, BK_AGE_TOO_OLD);
+	if (status == BK_OK && age == BK_AGE_TOO_NEW)
+		status = bisect_ledgers(p, *i, last, BK_AGE_TOO_NEW);
 	return (status);
 }
 
 /* Judges ledger `i`, which has no summary, by its entries. If they cannot be
  * read, the times in the metadata decide, so that damage far from the window
  * does not make the search fail. */
-static enum ledger_age
-judge_entries(struct reading *r, const struct ledger_list *p, size_t i,
+static enum bk_ledger_age
+judge_entries(const struct bk_log_ranges *p, size_t i,
     const struct lifetime *life)
 {
-	struct span span;
-	enum bk_status status = find_span(r, p, i, &span);
-	bool too_new = life->created >= r->o->until;
+	struct bk_entry_span span;
+	enum bk_status status = bk_ranges_span(p, i, &span);
+	bool too_new = life->created >= p->until;
 
 	if (status == BK_OK && span.first < span.end)
-		return (LEDGER_MAY_MATCH);
+		return (BK_AGE_MAY_MATCH);
 	if (status == BK_OK && span.cut)
-		return (span.first > 0 ? LEDGER_MAY_MATCH : LEDGER_TOO_NEW);
+		return (span.first > 0 ? BK_AGE_MAY_MATCH : BK_AGE_TOO_NEW);
 	if (status == BK_OK)
-		return (LEDGER_TOO_OLD);
-	if (!too_new && !ends_before_window(r, p, i))
-		return (LEDGER_MAY_MATCH);
-	if (status != BK_ENOLEDGER && !r->run->stop)
+		return (BK_AGE_TOO_OLD);
+	if (!too_new && !ends_before_window(p, i))
+		return (BK_AGE_MAY_MATCH);
+	if (status != BK_ENOLEDGER && !bk_walk_is_stopped(p->walk))
 		bk_log(BK_LOG_WARNING,
 		    "%s: ledger %lld: %s; skipping it, because it is outside "
 		    "the period unless its writer's clock was wrong",
-		    r->source, (long long)p->items[i].ledger_id,
+		    p->walk->name, (long long)p->items[i].ledger_id,
 		    bk_status_text(status));
-	return (too_new ? LEDGER_TOO_NEW : LEDGER_TOO_OLD);
+	return (too_new ? BK_AGE_TOO_NEW : BK_AGE_TOO_OLD);
 }
 
 /* Sets the age of every ledger, from the newest to the oldest. */
 static enum bk_status
-judge_ledgers(struct reading *r, struct ledger_list *p)
+judge_ledgers(struct bk_log_ranges *p)
 {
 	enum bk_status status = BK_OK;
 	struct lifetime life;
 
-	for (size_t i = p->n; status == BK_OK && !r->run->stop && i-- > 0;) {
-		status = read_lifetime(r, p->items[i].ledger_id, &life);
+	for (size_t i = p->n;
+	     status == BK_OK && !bk_walk_is_stopped(p->walk) && i-- > 0;) {
+		status = read_lifetime(p, p->items[i].ledger_id, &life);
 		if (status == BK_ENOLEDGER) {
 			if (i + 1 < p->n &&
-			    p->items[i + 1].age == LEDGER_TOO_OLD)
-				p->items[i].age = LEDGER_TOO_OLD;
+			    p->items[i + 1].age == BK_AGE_TOO_OLD)
+				p->items[i].age = BK_AGE_TOO_OLD;
 			status = BK_OK;
 		} else if (status == BK_OK && life.times.ascending > 0) {
-			status = judge_ascending(r, p, &i, &life.times);
+			status = judge_ascending(p, &i, &life.times);
 		} else if (status == BK_OK &&
-		    (i + 1 < p->n || r->o->until != INT64_MAX)) {
-			p->items[i].age = judge_entries(r, p, i, &life);
+		    (i + 1 < p->n || p->until != INT64_MAX)) {
+			p->items[i].age = judge_entries(p, i, &life);
 		}
 	}
 	return (status);
 }
 
 enum bk_status
-search_ledgers(struct reading *r, struct ledger_list *p)
+bk_ranges_narrow(struct bk_log_ranges *p, bool keeps_end)
 {
 	enum bk_status status;
 
-	if (p->n < 2 || (r->since == INT64_MIN && r->o->until == INT64_MAX))
+	if (p->n < 2 || (p->since == INT64_MIN && p->until == INT64_MAX))
 		return (BK_OK);
-	if ((status = judge_ledgers(r, p)) != BK_OK)
+	if ((status = judge_ledgers(p)) != BK_OK)
 		return (status);
-	while (p->first + 1 < p->n && p->items[p->first].age == LEDGER_TOO_OLD)
+	while (p->first + 1 < p->n && p->items[p->first].age == BK_AGE_TOO_OLD)
 		p->first++;
-	/* A follower goes on to the last ledger, to wait for entries there. */
-	while (p->end > p->first + 1 && (!r->o->follow || window_expired(r)) &&
-	    p->items[p->end - 1].age == LEDGER_TOO_NEW)
+	while (p->end > p->first + 1 && !keeps_end &&
+	    p->items[p->end - 1].age == BK_AGE_TOO_NEW)
 		p->end--;
 	return (BK_OK);
 }
 
 bool
-search_excludes(const struct ledger_list *p, size_t i)
+bk_ranges_excludes(const struct bk_log_ranges *p, size_t i)
 {
-	return (i + 1 < p->end && p->items[i].age != LEDGER_MAY_MATCH);
+	return (i + 1 < p->end && p->items[i].age != BK_AGE_MAY_MATCH);
+}
+
+enum bk_status
+bk_ranges_span(const struct bk_log_ranges *p, size_t i,
+    struct bk_entry_span *span)
+{
+	enum bk_status status;
+
+	*span = (struct bk_entry_span){0};
+	if (bk_ranges_excludes(p, i)) {
+		span->cut = p->items[i].age == BK_AGE_TOO_NEW;
+		return (BK_OK);
+	}
+	if ((status = bk_walk_open_ledger(p->walk, p->items[i].ledger_id)) ==
+	    BK_OK)
+		status = bk_ranges_search(p, i, 0, span);
+	bk_walk_close_ledger(p->walk);
+	return (status);
 }

@@ -14,7 +14,7 @@
  * the bookie's replicas are reported without being requested, in all ledgers,
  * until RETRY_AFTER has passed.
  */
-#include "bk-read/read.h"
+#include "bk-read/read/verify.h"
 
 #include "base/log.h"
 #include "client/core/credentials.h"
@@ -162,11 +162,11 @@ examine(struct verify *v, const struct bk_scan_result *replica,
 }
 
 static struct silent_bookie *
-find_silent(struct run *run, const struct bk_peer *peer)
+find_silent(struct bookie_health *health, const struct bk_peer *peer)
 {
-	for (size_t i = 0; i < run->nsilent; i++)
-		if (run->silent[i].peer == peer)
-			return (&run->silent[i]);
+	for (size_t i = 0; i < health->nsilent; i++)
+		if (health->silent[i].peer == peer)
+			return (&health->silent[i]);
 	return (NULL);
 }
 
@@ -175,10 +175,10 @@ static const struct bk_scan_result *
 get_replica(const struct member *m, int64_t entry)
 {
 	static const struct bk_scan_result timeout = {.status = BK_ETIMEOUT};
-	struct run *run = m->v->r->run;
-	const struct bk_client *c = &run->s->client;
+	struct bookie_health *health = m->v->r->health;
+	const struct bk_client *c = &m->v->r->s->client;
 	const struct bk_peer *peer = bk_scan_pending(m->scan).peer;
-	struct silent_bookie *s = find_silent(run, peer);
+	struct silent_bookie *s = find_silent(health, peer);
 	const struct bk_scan_result *r;
 
 	if (s != NULL &&
@@ -189,11 +189,11 @@ get_replica(const struct member *m, int64_t entry)
 		return (NULL);
 	if (r->status != BK_ETIMEOUT) {
 		if (s != NULL)
-			*s = run->silent[--run->nsilent];
+			*s = health->silent[--health->nsilent];
 	} else if (s != NULL) {
 		s->last_timeout = bk_now(c->env);
-	} else if (run->nsilent < BK_ENSEMBLE_MAX) {
-		run->silent[run->nsilent++] = (struct silent_bookie){peer,
+	} else if (health->nsilent < BK_ENSEMBLE_MAX) {
+		health->silent[health->nsilent++] = (struct silent_bookie){peer,
 		    bk_now(c->env), bk_now(c->env)};
 	}
 	return (r);

@@ -1,0 +1,48 @@
+/* options.h - the command line of bk-read. */
+#ifndef READ_OPTIONS_H
+#define READ_OPTIONS_H
+
+#include "client/name/log_walk.h"
+#include "format/printer.h"
+
+struct options {
+	struct bk_printer printer; /* How to format each entry. */
+	bool follow, follow_name, verify, recover, unconfirmed, wait, merge;
+	const char *bookie; /* Read only from this bookie, unless NULL. */
+	const char *cursor; /* Path of the cursor file, or NULL. */
+	int64_t from, to;   /* Bounds of --range; 0 and INT64_MAX by default. */
+	bool has_position;  /* --from was given. */
+	struct bk_entry_position position;
+	/* -n N: print only the last N entries. -1 if not given. */
+	int64_t last;
+	bool by_time; /* --since or --until was given. */
+	/* The values of --since and --until in milliseconds since the epoch;
+	 * INT64_MIN and INT64_MAX by default. */
+	int64_t since, until;
+	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
+	/* With --since or --until, the number of matching entries that -n +N
+	 * skips. Without those options, -n +N sets `from` instead. */
+	int64_t skip;
+	int64_t count;    /* Value of --count, or -1 for no limit. */
+	int64_t wait_for; /* Limit of --wait in ns; see bk_opt_wait(). */
+	struct bk_password password;
+	bool has_password;
+	struct bk_keyring *keyring; /* Decryption keys from --seal, or NULL. */
+	char **sources;
+	int nsources;
+	const char **patterns; /* The values of --match. */
+	size_t npatterns;
+	bool several;       /* There may be more than one source. */
+	bool discovers;     /* Logs that are created later are read too. */
+	const char *target; /* The first operand or pattern, for messages. */
+};
+
+/* Parses the command line into *o. Exits after --help or --version, and on a
+ * usage error. */
+void options_parse(struct options *o, int argc, char **argv);
+
+/* Returns true and sets *ledger_id if the operand is a ledger id, or returns false
+ * if it is a log name. Exits with a usage error if it is neither. */
+bool options_parse_source(const char *source, int64_t *ledger_id);
+
+#endif

@@ -1,0 +1,29 @@
+/* filter.h - the stage that decides which of the entries that were read are printed. */
+#ifndef READ_FILTER_H
+#define READ_FILTER_H
+
+#include "bk-read/merge/merge.h"
+#include "bk-read/run/window.h"
+
+/* The state of one source. */
+struct filter {
+	const struct options *o;
+	struct source *source;
+	struct window *window;
+	struct cursor at; /* The last position that was passed on. */
+	struct merge_log merge;
+};
+
+/* Drops an entry of the current read, or passes it on. */
+enum offer filter_offer(struct filter *f, const struct bk_read_entry *e);
+/* Passes on a position for the cursor file, if there is one; see print_advance(). */
+void filter_advance(struct filter *f, struct cursor cursor, bool save);
+/* Adds the needs of this and the later stages to the options of a read. */
+void filter_prepare_read(struct filter *f, struct bk_read_options *options);
+/* These pass on the beginning and the end of each read and each wait; see merge.h. */
+void filter_reading(struct filter *f, bool begins);
+void filter_waiting(struct filter *f, bool begins);
+/* See print_drain(). */
+void filter_drain(struct filter *f);
+
+#endif

@@ -1,0 +1,33 @@
+/* checkpoint.h - saves the cursor file periodically and on SIGHUP, SIGINT and SIGTERM. */
+#ifndef READ_CHECKPOINT_H
+#define READ_CHECKPOINT_H
+
+#include "bk-read/print/output.h"
+#include "bk-read/run/cursor.h"
+#include "bk-read/run/run.h"
+
+/* The state of one source. Its owner sets the first two members. */
+struct checkpoint_log {
+	const char *source;
+	bool printed; /* At least one entry was queued for output. */
+	/* The position to write to the cursor file next, or CURSOR_NONE. */
+	struct cursor unsaved;
+	struct checkpoint_log *next_unsaved;
+};
+
+/* Returns NULL when out of memory. */
+struct checkpoint *checkpoint_new(struct run *run, struct output *out);
+void checkpoint_free(struct checkpoint *c);
+/* Queues a position for the cursor file. It is saved once the process that reads
+ * standard output has read everything printed so far. `c` may be NULL. */
+void checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
+    struct cursor cursor);
+/* Writes to the cursor file the position of the last entry that the receiving
+ * process has read from bk-read's standard output. Returns an exit status. */
+int checkpoint_save(struct checkpoint *c);
+/* Waits until the process that reads standard output has read all of it, then
+ * saves the cursor file as checkpoint_save() does. `source` is the log name or
+ * ledger id to show in error messages. */
+int checkpoint_finish(struct checkpoint *c, const char *source);
+
+#endif

@@ -1,0 +1,41 @@
+/* output.h - formats entries and writes them to standard output. */
+#ifndef READ_OUTPUT_H
+#define READ_OUTPUT_H
+
+#include "bk-read/conf/options.h"
+#include "loop/core/loop.h"
+
+struct output;
+
+/* failed() is called when a write fails or the reader closes the pipe (EPIPE);
+ * output_error() gives the reason. */
+struct output *output_open(struct bk_loop *loop, const struct options *o,
+    void (*drained)(void *arg), void (*failed)(void *arg), void *arg);
+/* Queues an entry for standard output. Returns false if the caller must pause
+ * until the drained() callback reports free space in the buffer. */
+bool output_put(struct output *out, const struct bk_read_entry *e,
+    int64_t ledger_id, const char *name, int64_t lac);
+bool output_full(const struct output *out);
+/* Returns the longest time for which the buffer was full since the last call. */
+int64_t output_take_stall(struct output *out);
+/* Writes as much as possible without blocking. Returns whether output remains. */
+bool output_flush(struct output *out);
+/* Byte counts for standard output. output_queued() counts all formatted bytes,
+ * and output_written() those written to the descriptor. output_consumed() is a
+ * lower bound of the bytes that the consumer has read from a pipe or socket. */
+int64_t output_queued(const struct output *out);
+int64_t output_written(const struct output *out);
+int64_t output_consumed(const struct output *out);
+/* If possible, takes the unread output back from a pipe, and queues it again. */
+void output_recall(struct output *out);
+/* Discards the queued output beyond byte `offset`. Then blocks until the
+ * consumer has read the remaining output or the deadline passes. */
+void output_end_at(struct output *out, int64_t offset, int64_t deadline);
+/* Syncs the output if it is a file. Returns 0, or -1 after an error, which
+ * output_error() then returns. */
+int output_sync(struct output *out);
+int output_error(const struct output *out); /* An errno value, or 0. */
+/* Writes the remaining output and frees out. Returns 0 or an errno value. */
+int output_close(struct output *out);
+
+#endif

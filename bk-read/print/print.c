@@ -1,0 +1,99 @@
+/* print.c - prints entries, and lets the logs take turns. */
+#include "bk-read/print/print.h"
+
+#define DRAIN_INTERVAL (10 * BK_MS)
+
+void
+print_init(struct print_log *l, struct source *source, struct printer *p)
+{
+	*l = (struct print_log){.printer = p,
+	    .source = source,
+	    .position.source = source->name};
+	STAILQ_INSERT_TAIL(&p->logs, l, link);
+}
+
+void
+print_next_round(struct printer *p)
+{
+	struct print_log *l;
+
+	STAILQ_FOREACH(l, &p->logs, link) {
+		if (p->run->concurrent == 1 || l->turn_bytes >= TURN_BYTES)
+			source_resume(l->source);
+		l->turn_bytes = 0;
+	}
+}
+
+/* Logs that are read at once take turns to print about TURN_BYTES each. Adds an
+ * entry of `size` bytes to this log's count for its current turn. Returns false
+ * if the log must pause so that the other logs can print. */
+static bool
+turn_continues(struct print_log *l, int64_t size)
+{
+	/* Count one extra byte per entry, so that a log of empty entries also
+	 * reaches TURN_BYTES and pauses. */
+	l->turn_bytes += size + 1;
+	if (l->turn_bytes < TURN_BYTES)
+		return (true);
+	bk_timer_set(l->printer->round, 0);
+	return (false);
+}
+
+bool
+print_entry(struct print_log *l, const struct bk_read_entry *e,
+    int64_t ledger_id, int64_t lac)
+{
+	struct run *run = l->printer->run;
+	bool has_capacity =
+	    output_put(l->printer->out, e, ledger_id, l->source->log, lac);
+
+	l->position.printed = true;
+	if (l->printer->checkpoint != NULL)
+		checkpoint_record(l->printer->checkpoint, &l->position,
+		    (struct cursor){CURSOR_AFTER, .id = ledger_id,
+			.index = e->entry_id});
+	run->nread++;
+	run->nbytes += (int64_t)e->payload.len;
+	if (run->left > 0 && --run->left == 0)
+		run_stop(run);
+	return (has_capacity && !run->stop);
+}
+
+bool
+print_in_turn(struct print_log *l, const struct bk_read_entry *e)
+{
+	struct run *run = l->printer->run;
+	int64_t before =
+	    run->concurrent > 1 ? output_queued(l->printer->out) : 0;
+	bool more = print_entry(l, e, l->source->ledger_id,
+	    bk_reader_lac(l->source->reader));
+
+	if (run->concurrent == 1 || run->stop)
+		return (more);
+	return (turn_continues(l, output_queued(l->printer->out) - before));
+}
+
+bool
+print_is_full(const struct printer *p)
+{
+	return (output_full(p->out));
+}
+
+void
+print_advance(struct print_log *l, struct cursor cursor, bool save)
+{
+	checkpoint_record(l->printer->checkpoint, &l->position, cursor);
+	if (save)
+		(void)checkpoint_save(l->printer->checkpoint);
+}
+
+void
+print_drain(struct print_log *l)
+{
+	struct printer *p = l->printer;
+
+	if (p->run->concurrent > 1 || p->out == NULL)
+		return;
+	while (!p->run->stop && output_flush(p->out))
+		source_suspend(l->source, DRAIN_INTERVAL);
+}

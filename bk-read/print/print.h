@@ -1,0 +1,49 @@
+/* print.h - the last stage, which prints and counts entries and records their positions. */
+#ifndef READ_PRINT_H
+#define READ_PRINT_H
+
+#include "bk-read/print/checkpoint.h"
+
+/* Logs that are read at once take turns to print, so that a busy log cannot
+ * starve the others. Each may print about this many bytes per turn, even if
+ * another log has already filled the output buffer. */
+#define TURN_BYTES (32 * 1024)
+
+struct printer {
+	struct run *run;
+	struct output *out;
+	/* Updates the cursor file; NULL if none is being updated. */
+	struct checkpoint *checkpoint;
+	/* Fires when a log has used up its turn; see print_next_round(). */
+	struct bk_timer *round;
+	STAILQ_HEAD(, print_log) logs;
+};
+
+/* The state of one source. */
+struct print_log {
+	struct printer *printer;
+	struct source *source;
+	int64_t turn_bytes; /* Bytes printed in the current turn. */
+	struct checkpoint_log position;
+	STAILQ_ENTRY(print_log) link;
+};
+
+void print_init(struct print_log *l, struct source *source, struct printer *p);
+/* Prints an entry, and records its position. Returns false if reading must pause
+ * or stop. */
+bool print_entry(struct print_log *l, const struct bk_read_entry *e,
+    int64_t ledger_id, int64_t lac);
+/* Like print_entry(), for an entry of the current read. It also pauses a log whose
+ * turn is over. */
+bool print_in_turn(struct print_log *l, const struct bk_read_entry *e);
+/* Resumes the logs that print_in_turn() has paused. */
+void print_next_round(struct printer *p);
+bool print_is_full(const struct printer *p);
+/* Records a position up to which all entries have been printed. If `save` is true,
+ * the cursor file is updated at once. */
+void print_advance(struct print_log *l, struct cursor cursor, bool save);
+/* Waits until the output so far is written, so that an error message follows it.
+ * Logs that are read at once have no such order. */
+void print_drain(struct print_log *l);
+
+#endif

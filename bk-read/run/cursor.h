@@ -1,0 +1,47 @@
+/* cursor.h - the positions in the cursor file. */
+#ifndef READ_CURSOR_H
+#define READ_CURSOR_H
+
+#include "meta/chain/chain.h"
+
+/* The position at which the next run of bk-read resumes (see cursor.c). */
+struct cursor {
+	enum { CURSOR_NONE, CURSOR_AFTER, CURSOR_START, CURSOR_ORIGIN } kind;
+	/*
+	 * The meaning of `id` and `index` depends on `kind`:
+	 *
+	 * - CURSOR_AFTER: `id` is a ledger id, and `index` is the last entry
+	 *   that was consumed from that ledger.
+	 * - CURSOR_START: `id` is the named log's id, and `index` is the
+	 *   position in that log of the next ledger to read.
+	 * - CURSOR_ORIGIN: reading has not begun, so -n and --range still
+	 *   apply. `id` is the named log's id, and `index` is the position of
+	 *   its oldest ledger. The next run uses these two values only to
+	 *   detect truncation.
+	 */
+	int64_t id, index;
+	/* If the cursor is at the end of a closed ledger, these are the id of
+	 * the named log and the position of its next ledger. Otherwise both are
+	 * 0. */
+	int64_t chain, successor;
+};
+/* Placeholder id in a cursor that was saved before its named log existed. It
+ * matches any log that is later created under that name. */
+#define ANY_CHAIN INT64_MAX
+/* A special entry id for the cursor. It records that bk-read has already
+ * reported the loss of this ledger's last entries, so that the next run does
+ * not report it again. */
+#define LOST_END_ENTRY (INT64_MAX - 1)
+/* Reads the saved position of the named log or ledger `source` from the cursor
+ * file. If the file does not exist, c->kind is CURSOR_NONE. This function and
+ * cursor_write() report errors and return an exit status. */
+int cursor_read(const char *path, const char *source, struct cursor *c);
+struct cursor_update {
+	const char *source;
+	struct cursor cursor;
+};
+/* Atomically updates the positions of `n` different sources in the cursor file,
+ * and sorts `updates`. All other positions in the file are kept. */
+int cursor_write(const char *path, struct cursor_update *updates, size_t n);
+
+#endif

@@ -1,0 +1,65 @@
+/*
+ * run.h - what the stages of bk-read share.
+ *
+ * A source is a named log or a single ledger. Each source has a pipeline, whose
+ * stages are the folders select, read, filter, merge and print. A stage contains
+ * the state of the next one, and passes entries and cursor positions to it.
+ *
+ * With -f, -F or --merge, all sources are read at once, each in its own fiber.
+ * Otherwise they are read one by one.
+ */
+#ifndef READ_RUN_H
+#define READ_RUN_H
+
+#include "bk-read/conf/options.h"
+#include "connect/runtime.h"
+#include "tool/progress.h"
+
+struct source {
+	struct run *run;
+	const char *name; /* The operand, or the name that --match has found. */
+	const char *log;  /* The same, or NULL for a single ledger. */
+	size_t index;     /* The place in the order of the sources. */
+	/* The reader that is delivering entries, or NULL, and its ledger. */
+	struct bk_reader *reader;
+	int64_t ledger_id;
+	struct bk_event wake; /* Makes source_suspend() return. */
+	STAILQ_ENTRY(source) link;
+};
+
+struct run {
+	const struct options *o;
+	struct bk_runtime *s;
+	struct bk_progress *progress;
+	STAILQ_HEAD(, source) sources;
+	size_t n;          /* Number of logs and ledgers to read. */
+	size_t concurrent; /* Number of those that are read at once. */
+	/* How many more entries --count allows, or -1 for no limit. */
+	int64_t left;
+	int64_t nread, nbytes; /* Entries and payload bytes output. */
+	/* Number of entries that this run expects to print, for the progress
+	 * display, or 0 if unknown. */
+	int64_t ntotal;
+	int status; /* Exit status of the last failure. */
+	/* True once the warning about entries without a timestamp was logged,
+	 * so that it is not repeated. */
+	bool warned_untimed;
+	bool gap; /* Entries were missing, so exit with status 1. */
+	/* True once run_stop() has told all sources to stop reading. */
+	bool stop;
+};
+
+/* Makes `status` the exit status. A `status` of 0 does not erase an earlier failure. */
+void run_record_status(struct run *run, int status);
+/* Stops reading, and skips any remaining operands. */
+void run_stop(struct run *run);
+
+/* Adds a source to those that run_stop() wakes. The name is not copied. */
+void source_init(struct source *source, struct run *run, const char *name);
+/* Blocks until source->wake is signalled or `duration` ns have passed. It may return
+ * early, so the caller must check its condition again. */
+void source_suspend(struct source *source, int64_t duration);
+/* Continues the read that a stage has paused. */
+void source_resume(struct source *source);
+
+#endif

@@ -1,0 +1,96 @@
+/*
+ * ahead.c - opens the next logs and ledgers before their turn.
+ *
+ * Nothing here is reported. A log that could not be opened early is opened again
+ * in its turn, and a ledger's error is returned when the walk reaches it.
+ */
+#include "bk-read/select/ahead.h"
+
+#include "bk-read/select/start.h"
+#include "env/ahead.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* Returns whether the options select each ledger from its first entry on. */
+static bool
+reads_whole_ledgers(const struct options *o)
+{
+	return (o->from == 0 && !o->verify && o->bookie == NULL);
+}
+
+/* Returns whether reading is known to begin with the first entry of the log. */
+static bool
+reads_whole_log(const struct options *o)
+{
+	return (reads_whole_ledgers(o) && o->cursor == NULL && o->last < 0 &&
+	    !o->by_time && !o->has_position && !o->recover);
+}
+
+/* Takes over `ids`, which may be NULL. Logs that are read at once share the limit
+ * on the ledgers that are open. */
+static void
+expect(struct selection *s, int64_t *ids, size_t n, bool reads_entries)
+{
+	size_t width = BK_AHEAD_WIDTH / s->run->concurrent;
+
+	bk_walk_expect(s->walk, ids, width > 1 && ids != NULL ? n : 0,
+	    reads_entries, width);
+}
+
+void
+ahead_of_reading(struct selection *s, const struct bk_log_ranges *p,
+    const struct start *b)
+{
+	int64_t *ids;
+	size_t n = 0;
+
+	if (s->walk->expects_all)
+		return;
+	/* Without -f or -F, the walk has already opened the last ledger. */
+	ids = calloc(p->n + 1, sizeof(*ids));
+	for (size_t i = b->at.ledger + (b->at.entry > 0);
+	     ids != NULL && i < p->end; i++)
+		if (!bk_ranges_excludes(p, i) && (i + 1 < p->n || s->o->follow))
+			ids[n++] = p->items[i].ledger_id;
+	expect(s, ids, n, reads_whole_ledgers(s->o));
+}
+
+void
+ahead_of_log(struct selection *s, const struct bk_log_ranges *p)
+{
+	/* Without -f or -F, the walk first finds the end of the last ledger. */
+	size_t first = s->o->follow ? 0 : p->n - 1;
+	int64_t *ids;
+
+	if (s->walk->ahead != NULL || p->n == 0 || s->o->recover ||
+	    (s->o->follow && !reads_whole_log(s->o)))
+		return;
+	ids = calloc(p->n, sizeof(*ids));
+	for (size_t i = 0; ids != NULL && i < p->n; i++)
+		ids[i] = p->items[(first + i) % p->n].ledger_id;
+	expect(s, ids, reads_whole_log(s->o) ? p->n : 1, reads_whole_log(s->o));
+	s->walk->expects_all = reads_whole_log(s->o);
+}
+
+enum bk_status
+ahead_open(struct selection *s)
+{
+	struct bk_log_ranges p = {.n = 0};
+	enum bk_status status = BK_OK;
+
+	reading_init_walk(&s->reading);
+	if (s->walk->name != NULL)
+		status = bk_named_log_reader_open(s->walk->client,
+		    s->walk->name, &s->walk->chain);
+	/* A log of several pages is listed in its turn, because that needs
+	 * requests whose failures must be reported. */
+	if (status == BK_OK &&
+	    (s->walk->chain == NULL ||
+		bk_named_log_reader_chain(s->walk->chain)->count <=
+		    BK_CHAIN_PAGE) &&
+	    list_ledgers(s, &p) == BK_OK)
+		ahead_of_log(s, &p);
+	bk_ranges_fini(&p);
+	return (status);
+}

@@ -1,0 +1,36 @@
+/* selection.h - the state of the first stage, which chooses the entries to read. */
+#ifndef READ_SELECTION_H
+#define READ_SELECTION_H
+
+#include "bk-read/read/entries.h"
+#include "client/name/log_ranges.h"
+
+/* The state of one source. */
+struct selection {
+	struct run *run;
+	const struct options *o;
+	struct source source;
+	struct window window;
+	struct bk_walk *walk; /* The walk of `reading`. */
+	bool matched;         /* The log was selected by --match. */
+	/* True if the source was created after bk-read started. */
+	bool is_new;
+	bool reported_expired; /* Expired ledgers have been reported. */
+	bool deleted;      /* The matched log has been reported as deleted. */
+	bool bad_position; /* The position of --from is not in the log. */
+	/* The last ledger has entries that its writer has left unconfirmed. */
+	bool unconfirmed_end;
+	/* True if reading was stopped before this log or ledger had a position
+	 * to save in the cursor file. */
+	bool interrupted;
+	struct reading reading;
+};
+
+struct start {
+	struct bk_range_start at;
+	/* Total number of entries in the ledgers before at.ledger. */
+	int64_t counted;
+	int64_t from; /* Number of entries to skip at the log's start. */
+};
+
+#endif

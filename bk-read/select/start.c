@@ -1,0 +1,346 @@
+/*
+ * start.c - lists the ledgers to read for an operand, and finds the first entry
+ * to read.
+ */
+#include "bk-read/select/start.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "client/core/lost.h"
+#include "env/ahead.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum bk_status
+list_ledgers(struct selection *s, struct bk_log_ranges *p)
+{
+	*p = (struct bk_log_ranges){.walk = s->walk,
+	    .since = s->window.since,
+	    .until = s->o->until,
+	    .width = BK_AHEAD_WIDTH / s->run->concurrent,
+	    .last_size = -1};
+	return (bk_ranges_list(p));
+}
+
+static enum bk_status
+search_ledgers(const struct selection *s, struct bk_log_ranges *p)
+{
+	p->since = s->window.since;
+	return (
+	    bk_ranges_narrow(p, s->o->follow && !window_expired(&s->window)));
+}
+
+/* Sets b->counted to the number of entries before b->at.ledger, which is needed to
+ * apply --range. */
+static enum bk_status
+count_preceding(struct selection *s, const struct bk_log_ranges *p,
+    struct start *b)
+{
+	enum bk_status status = BK_OK;
+	int64_t n;
+
+	if (b->from == 0 && s->o->to == INT64_MAX)
+		return (BK_OK);
+	bk_ranges_expect(p, 0, b->at.ledger, false);
+	for (size_t i = 0; status == BK_OK && i < b->at.ledger; i++) {
+		status = bk_ranges_count(p, i, &n);
+		b->counted += n;
+	}
+	return (status);
+}
+
+static int64_t
+chain_id(const struct selection *s)
+{
+	return (s->walk->chain != NULL ?
+		bk_named_log_reader_chain(s->walk->chain)->id :
+		0);
+}
+
+/* Returns the cursor that makes reading resume at `entry` of ledger `i`. The
+ * list `p` may be empty if `i` and `entry` are both 0. */
+static struct cursor
+position_before(const struct selection *s, const struct bk_log_ranges *p,
+    size_t i, int64_t entry)
+{
+	if (entry > 0)
+		return ((struct cursor){CURSOR_AFTER,
+		    .id = p->items[i].ledger_id, .index = entry - 1});
+	return ((struct cursor){CURSOR_START, .id = chain_id(s),
+	    .index = p->n > 0 ? (int64_t)p->items[i].position : 0});
+}
+
+/* Returns a cursor that is positioned after the first `skip` entries. If there
+ * are fewer entries, or they cannot be counted, returns a cursor that means
+ * "reading has not begun" (CURSOR_ORIGIN). The next run of bk-read then tries
+ * again to skip the entries. */
+static struct cursor
+position_after(struct selection *s, const struct bk_log_ranges *p, int64_t skip)
+{
+	struct cursor origin = position_before(s, p, 0, 0);
+	int64_t n;
+
+	if (skip == 0)
+		return (origin);
+	bk_ranges_expect(p, 0, p->n, false);
+	for (size_t i = 0; i < p->n && bk_ranges_count(p, i, &n) == BK_OK;
+	     i++) {
+		if (skip < n || (skip == n && i + 1 == p->n))
+			return (position_before(s, p, i, skip));
+		skip -= n;
+	}
+	origin.kind = CURSOR_ORIGIN;
+	return (origin);
+}
+
+/* Sets *b to the first entry within --since and --until that -n +N does not skip. */
+static enum bk_status
+start_in_window(struct selection *s, const struct bk_log_ranges *p,
+    struct start *b)
+{
+	enum bk_status status;
+
+	b->from = s->o->from;
+	s->window.skip = s->o->skip;
+	status = bk_ranges_first(p, &s->window.skip, &b->at);
+	return (status == BK_OK ? count_preceding(s, p, b) : status);
+}
+
+enum bk_status
+find_position(struct selection *s, struct bk_named_log_ledger *ledger)
+{
+	enum bk_status status = bk_walk_locate(s->walk, s->o->position, ledger);
+
+	s->bad_position = status == BK_ENOENTRY ||
+	    (status == BK_ENOLEDGER && s->walk->chain != NULL);
+	return (status);
+}
+
+static enum bk_status
+start_at_position(struct selection *s, const struct bk_log_ranges *p,
+    struct start *b)
+{
+	struct bk_named_log_ledger ledger;
+	enum bk_status status = find_position(s, &ledger);
+
+	if (status != BK_OK)
+		return (status);
+	while (b->at.ledger < p->n &&
+	    p->items[b->at.ledger].position != ledger.position)
+		b->at.ledger++;
+	b->at.entry = s->o->position.entry_id;
+	/* The ledger may have been appended after the list was made. */
+	s->bad_position = b->at.ledger == p->n;
+	return (s->bad_position ? BK_ENOENTRY : BK_OK);
+}
+
+/* Sets *b to the first entry that --from, -n N, --since or --until selects. With
+ * --cursor, also sets *at to the cursor for that entry. If the entry does not
+ * exist yet, the cursor's kind is CURSOR_ORIGIN, which means that reading has
+ * not begun. */
+static enum bk_status
+start_at_selection(struct selection *s, const struct bk_log_ranges *p,
+    int64_t last, struct start *b, struct cursor *at)
+{
+	enum bk_status status;
+
+	if (s->o->has_position)
+		status = start_at_position(s, p, b);
+	else if (last >= 0)
+		status = bk_ranges_last(p, last, &b->at);
+	else
+		status = start_in_window(s, p, b);
+	if (status != BK_OK || s->o->cursor == NULL)
+		return (status);
+	if (s->window.skip > 0 || s->window.since > bk_wall_ms()) {
+		*at = position_before(s, p, 0, 0);
+		at->kind = CURSOR_ORIGIN;
+	} else if (b->from - b->counted > b->at.entry) {
+		*at = position_after(s, p, b->from);
+	} else {
+		*at = position_before(s, p, b->at.ledger, b->at.entry);
+	}
+	return (BK_OK);
+}
+
+enum bk_status
+find_first_position(struct selection *s, struct bk_log_ranges *p,
+    struct cursor *at)
+{
+	struct start b = {0};
+	enum bk_status status = BK_OK;
+
+	if (s->o->last < 0 && !s->o->by_time && !s->o->has_position)
+		*at = position_after(s, p, s->o->from);
+	else if ((status = search_ledgers(s, p)) == BK_OK)
+		status = start_at_selection(s, p, s->o->last, &b, at);
+	return (status);
+}
+
+int64_t
+count_remaining(struct selection *s, const struct bk_log_ranges *p,
+    const struct start *b)
+{
+	int64_t n = 0, first = b->from, end = b->counted;
+
+	if (s->o->by_time)
+		return (0);
+	if (p->n > 1)
+		bk_ranges_expect(p, b->at.ledger, p->n, false);
+	for (size_t i = b->at.ledger; i < p->n; i++) {
+		if (bk_ranges_count(p, i, &n) != BK_OK)
+			return (0);
+		if (i == b->at.ledger)
+			first += b->counted + MIN(b->at.entry, n);
+		end += n;
+	}
+	n = MIN(end - 1, s->o->to) + 1 - first;
+	return (MAX(s->run->left >= 0 ? MIN(n, s->run->left) : n, 0));
+}
+
+/* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. A cursor
+ * beyond the last confirmed entry is accepted if a bookie has its entry,
+ * because an earlier run may have seen more confirmed entries than this run
+ * does. */
+static enum bk_status
+check_cursor(struct selection *s, const struct cursor *at)
+{
+	enum bk_status status = bk_walk_open_ledger(s->walk, at->id);
+
+	if (status == BK_OK && at->index > bk_reader_lac(s->walk->reader) &&
+	    !bk_walk_end_is_lost(s->walk))
+		status = bk_walk_probe(s->walk, at->index);
+	bk_walk_keep_ledger(s->walk);
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static bool
+holds_cursor(const struct selection *s, const struct bk_listed_ledger *ledger,
+    const struct cursor *at)
+{
+	if (at->kind == CURSOR_AFTER)
+		return (ledger->ledger_id == at->id);
+	return (
+	    chain_id(s) == at->id && ledger->position == (uint64_t)at->index);
+}
+
+static enum bk_status
+start_at_cursor(struct selection *s, const struct bk_log_ranges *p,
+    const struct cursor *at, struct start *b)
+{
+	const struct bk_listed_ledger unwritten = {.ledger_id = -1};
+	enum bk_status status;
+
+	/* Check whether truncation removed the cursor's ledger after it was
+	 * fully read. If the named log now starts with the next ledger, no
+	 * unread entries were lost. */
+	if (at->successor > 0 && at->chain == chain_id(s) && p->n > 0 &&
+	    p->items[0].position == (uint64_t)at->successor)
+		return (BK_OK);
+	while (b->at.ledger < p->n &&
+	    !holds_cursor(s, &p->items[b->at.ledger], at))
+		b->at.ledger++;
+	if (b->at.ledger == p->n &&
+	    (p->n > 0 || !holds_cursor(s, &unwritten, at))) {
+		bk_log(BK_LOG_ERROR,
+		    "%s: the ledger recorded in cursor %s no longer "
+		    "exists, so entries may be missing; reading from the "
+		    "oldest entry",
+		    s->source.name, s->o->cursor);
+		s->run->gap = true;
+		b->at.ledger = 0;
+		return (BK_OK);
+	}
+	if ((status = count_preceding(s, p, b)) != BK_OK ||
+	    at->kind != CURSOR_AFTER)
+		return (status);
+	if ((status = check_cursor(s, at)) != BK_ENOENTRY) {
+		b->at.entry = at->index + 1;
+		return (status);
+	}
+	bk_log(BK_LOG_ERROR,
+	    "%s: cursor %s is at entry %lld, beyond the end of ledger %lld; "
+	    "reading that ledger from its start",
+	    s->source.name, s->o->cursor, (long long)at->index,
+	    (long long)at->id);
+	s->run->gap = true;
+	/* The cursor points beyond the end of the ledger, so reset it now, even
+	 * if the ledger is empty. Otherwise the ledger could grow past the old
+	 * cursor, and the next run would skip entries. */
+	reading_advance(&s->reading, position_before(s, p, b->at.ledger, 0));
+	return (BK_OK);
+}
+
+/* Returns whether the command-line options, instead of the cursor, select the
+ * first entry. That is so if the cursor says that reading has not begun
+ * (CURSOR_ORIGIN), and the named log has lost no ledgers since the cursor was
+ * saved. */
+static bool
+is_intact_origin(const struct selection *s, const struct bk_log_ranges *p,
+    const struct cursor *at)
+{
+	struct cursor oldest = position_before(s, p, 0, 0);
+
+	return (at->kind == CURSOR_ORIGIN && at->index == oldest.index &&
+	    (at->id == oldest.id || at->id == ANY_CHAIN));
+}
+
+/* Sets p->last_size and s->unconfirmed_end. A failure is ignored, so that the
+ * earlier ledgers can still be printed. The error is reported when reading
+ * reaches the last ledger. */
+static void
+find_end(struct selection *s, struct bk_log_ranges *p)
+{
+	int64_t last = -1;
+	enum bk_status status =
+	    bk_walk_open_ledger(s->walk, p->items[p->n - 1].ledger_id);
+
+	if (status == BK_OK && !s->o->verify &&
+	    !bk_is_restored_open(bk_reader_meta(s->walk->reader)))
+		status = bk_walk_confirm_end(s->walk, &s->unconfirmed_end);
+	if (status == BK_OK)
+		status = bk_walk_last(s->walk, &last);
+	if (status == BK_OK)
+		bk_walk_keep_ledger(s->walk);
+	bk_walk_close_ledger(s->walk);
+	if (status == BK_OK || status == BK_ENOLEDGER)
+		p->last_size = last + 1;
+}
+
+enum bk_status
+find_start(struct selection *s, struct bk_log_ranges *p,
+    const struct cursor *at, int64_t last, struct start *b)
+{
+	bool resumes = at->kind != CURSOR_NONE && !is_intact_origin(s, p, at);
+	struct cursor first;
+	enum bk_status status;
+	int64_t n;
+
+	*b = (struct start){0};
+	if (!s->o->follow && p->n > 0)
+		find_end(s, p);
+	if (resumes && at->kind != CURSOR_ORIGIN)
+		s->window.since = INT64_MIN;
+	if ((status = search_ledgers(s, p)) != BK_OK)
+		return (status);
+	if (resumes)
+		return (start_at_cursor(s, p, at, b));
+	if (last >= 0 || s->o->by_time || s->o->has_position) {
+		status = start_at_selection(s, p, last, b, &first);
+		/* Save the starting position now, so that the next run
+		 * continues from it even if this run prints nothing. */
+		if (status == BK_OK && s->o->cursor != NULL)
+			reading_save(&s->reading, first);
+		return (status);
+	}
+	b->from = s->o->from;
+	/* Save the starting position even though this run of bk-read may print
+	 * nothing. The next run needs it to detect that the log was truncated
+	 * in between. */
+	if (s->o->cursor != NULL &&
+	    (b->from > 0 || p->n == 0 ||
+		(bk_ranges_count(p, 0, &n) == BK_OK && n == 0)))
+		reading_advance(&s->reading, position_after(s, p, b->from));
+	return (BK_OK);
+}

@@ -1,0 +1,495 @@
+/*
+ * walk.c - reads the ledgers of a named log in order, or a single ledger.
+ *
+ * With -f or -F, it also waits for new ledgers. Each step is one blocking
+ * call, which returns at once if ahead.c has already done its work.
+ */
+#include "bk-read/select/walk.h"
+
+#include "base/log.h"
+#include "bk-read/select/ahead.h"
+#include "bk-read/select/recover.h"
+#include "bk-read/select/start.h"
+#include "config/keys/keyring_file.h"
+#include "config/opt/opt.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+/* Pause between attempts to open a missing log or ledger. To limit the load on
+ * the metadata store, the pause is multiplied by the number of logs being
+ * followed, up to POLL_INTERVAL_MAX. */
+#define POLL_INTERVAL (100 * BK_MS)
+#define POLL_INTERVAL_MAX BK_SECOND
+
+static bool
+is_missing(enum bk_status status)
+{
+	return (status == BK_ENOLEDGER || status == BK_ENONAME);
+}
+
+/* Opens the named log or ledger, waiting up to `timeout` for it to be
+ * created. */
+static enum bk_status
+await_source(struct selection *s, int64_t timeout)
+{
+	int64_t since = bk_clock_now();
+	int64_t pause = POLL_INTERVAL * (int64_t)s->run->concurrent;
+	enum bk_status status;
+
+	while (is_missing(status = bk_walk_open(s->walk)) && !s->run->stop &&
+	    bk_clock_now() - since < timeout && !window_expired(&s->window))
+		reading_sleep(&s->reading, MIN(pause, POLL_INTERVAL_MAX));
+	return (status);
+}
+
+/* Expired entries are a gap only for a reader that resumes at a cursor. */
+static void
+report_expired(struct selection *s)
+{
+	if (!s->reported_expired)
+		bk_log(BK_LOG_WARNING,
+		    "%s: skipping ledgers that expired or were deleted "
+		    "after the metadata was backed up, starting with "
+		    "ledger %" PRId64,
+		    s->source.name, s->walk->ledger_id);
+	s->reported_expired = true;
+}
+
+static void
+report_unconfirmed_end(const struct selection *s)
+{
+	bk_log(BK_LOG_ERROR,
+	    "%s: the end of ledger %" PRId64 " is unconfirmed, so acknowledged "
+	    "entries may have been omitted; if its writer has crashed, read "
+	    "with --recover",
+	    s->source.name, s->walk->ledger_id);
+}
+
+/* Handles the deletion of the named log: waits until a new log with the same
+ * name exists, and opens it. For --match, sources.c does the waiting. */
+static enum bk_status
+reopen_name(struct selection *s)
+{
+	if (s->matched)
+		return (BK_ENONAME);
+	bk_log(BK_LOG_ERROR,
+	    "%s: the log was deleted or replaced; waiting for a new log "
+	    "with this name, to read it from the start",
+	    s->source.name);
+	bk_walk_close(s->walk);
+	return (await_source(s, BK_FOREVER));
+}
+
+/* Returns whether a deleted log had an age limit and was read up to an empty last ledger.
+ * bk-add deletes such logs routinely. */
+static bool
+has_expired(const struct selection *s, uint64_t position)
+{
+	const struct bk_chain *chain = s->walk->chain != NULL ?
+	    bk_named_log_reader_chain(s->walk->chain) :
+	    NULL;
+
+	return (chain != NULL && chain->keep_age_ms > 0 &&
+	    position == chain->count && s->walk->next == 0);
+}
+
+/* With -f or -F, waits until the named log has a ledger at `position`. Returns
+ * BK_ENOENTRY if there is nothing more to follow. */
+static enum bk_status
+next_ledger(struct selection *s, uint64_t position,
+    struct bk_named_log_ledger *ledger)
+{
+	enum bk_status status;
+
+	if (!s->o->follow)
+		return (BK_ENOENTRY);
+	do {
+		status = bk_walk_next_ledger(s->walk, position, ledger);
+		if (status == BK_ENONAME && s->o->follow_name) {
+			s->deleted = s->matched && has_expired(s, position);
+			s->reading.caught_up = true;
+			position = 0;
+			status = reopen_name(s);
+		} else if (status == BK_ECANCELED && !s->run->stop) {
+			/* The time of --until has passed. List the ledgers one
+			 * last time, because a writer may have added some while
+			 * output was blocked. */
+			s->walk->follow = BK_FOLLOW_NONE;
+			bk_walk_close(s->walk);
+			status = bk_walk_open(s->walk);
+		} else {
+			break;
+		}
+	} while (status == BK_OK);
+	return (is_missing(status) && window_expired(&s->window) ? BK_ENOENTRY :
+								   status);
+}
+
+/* If this ledger is closed and fully read, records in the cursor which ledger
+ * of the named log comes next. The next run can then tell that it has missed no
+ * entries, even if truncation has deleted this ledger. */
+static void
+record_successor(struct selection *s, const struct bk_named_log_ledger *ledger)
+{
+	struct cursor at = s->reading.filter.at;
+	int64_t end = bk_walk_end_is_lost(s->walk) ?
+	    LOST_END_ENTRY :
+	    bk_reader_lac(s->walk->reader);
+	bool at_end = at.kind == CURSOR_START ?
+	    at.index == (int64_t)ledger->position && end == -1 :
+	    at.kind == CURSOR_AFTER && at.id == ledger->ledger_id &&
+		at.index == end;
+
+	if (!at_end || !bk_reader_closed(s->walk->reader))
+		return;
+	at.chain = bk_named_log_reader_chain(s->walk->chain)->id;
+	at.successor = (int64_t)ledger->position + 1;
+	if (at.chain != s->reading.filter.at.chain ||
+	    at.successor != s->reading.filter.at.successor)
+		reading_advance(&s->reading, at);
+}
+
+/* Reads ledger `i` from s->walk->next up to the entry `limit`, within the time window.
+ * Without -f or -F, entries that were added after bk-read started are
+ * omitted. */
+static enum bk_status
+read_selected(struct selection *s, const struct bk_log_ranges *p, size_t i,
+    int64_t limit)
+{
+	enum bk_status status;
+	struct bk_entry_span span = {0};
+
+	if (s->o->by_time) {
+		if ((status = bk_ranges_search(p, i, s->walk->next, &span)) !=
+		    BK_OK)
+			return (status);
+		s->walk->next = MAX(s->walk->next, span.first);
+		s->window.final_from = s->o->cursor != NULL ? 0 : span.end;
+		span.cut &= !window_is_ongoing(&s->window);
+		s->window.too_new = span.cut ? span.end : -1;
+		if (span.cut)
+			limit = MIN(limit, span.end - 1);
+	}
+	status = i + 1 == p->n && p->last_size >= 0 ?
+	    bk_walk_read_to(s->walk, MIN(p->last_size - 1, limit)) :
+	    read_ledger(&s->reading, limit);
+	s->window.past_until |= span.cut;
+	if (status != BK_ECANCELED || s->run->stop)
+		return (status);
+	if (s->window.past_until)
+		return (BK_OK);
+	/* The time of --until has passed. The reader's last confirmed entry may
+	 * be out of date, for example if output was blocked. Open the ledger
+	 * again to update it, and read the remaining entries. */
+	bk_walk_close_ledger(s->walk);
+	if ((status = bk_walk_open_ledger(s->walk, s->walk->ledger_id)) !=
+	    BK_OK)
+		return (status);
+	status = read_ledger(&s->reading, limit);
+	s->window.past_until |= !bk_reader_closed(s->walk->reader);
+	return (status == BK_ECANCELED ? BK_OK : status);
+}
+
+/* Warns if the entry at which --until ends reading is dated in the future. Later
+ * entries may then be within the window. */
+static void
+check_window_end(struct selection *s)
+{
+	if (s->window.too_new >= 0 &&
+	    bk_walk_probe(s->walk, s->window.too_new) == BK_OK &&
+	    window_is_future(s->walk->probed_time))
+		bk_log(BK_LOG_WARNING,
+		    "%s: --until stops at an entry that is dated in the "
+		    "future; to find matching entries after it, read without "
+		    "-f, -F and --cursor",
+		    s->source.name);
+}
+
+/* Reads the selected entries of one ledger and advances `b` to the next
+ * ledger. */
+static enum bk_status
+read_source_ledger(struct selection *s, const struct bk_log_ranges *p,
+    const struct bk_named_log_ledger *ledger, struct start *b)
+{
+	int64_t first = b->from - b->counted, limit = s->o->to - b->counted;
+	int64_t lac = -1;
+	bool goes_on;
+	enum bk_status status = bk_walk_open_ledger(s->walk, ledger->ledger_id);
+
+	s->walk->next = MAX(b->at.entry, first);
+	s->window.past_until = false;
+	if (status == BK_OK) {
+		s->reading.following = s->o->follow;
+		status = read_selected(s, p, b->at.ledger, limit);
+	}
+	/* The ledger after a closed one may match, if a clock was set back. */
+	goes_on = status == BK_OK && s->window.past_until &&
+	    bk_reader_closed(s->walk->reader) &&
+	    window_uses_own_clock(&s->window);
+	if (status == BK_OK && s->window.past_until && !s->run->stop &&
+	    !goes_on &&
+	    (s->o->cursor != NULL ||
+		(s->o->follow && b->at.ledger + 1 >= p->n)))
+		check_window_end(s);
+	if (s->walk->reader != NULL)
+		lac = bk_reader_lac(s->walk->reader);
+	if (status == BK_OK && !s->run->stop && !s->window.past_until &&
+	    limit > lac) {
+		if (first <= lac + 1)
+			report_lost_end(&s->reading);
+		report_restored_end(&s->reading);
+	}
+	if (status == BK_OK && !s->run->stop && !s->window.past_until &&
+	    s->unconfirmed_end && b->at.ledger + 1 == p->n &&
+	    limit >= p->last_size)
+		report_unconfirmed_end(s);
+	if (s->walk->reader != NULL && s->walk->chain != NULL)
+		record_successor(s, ledger);
+	if (status == BK_ENOLEDGER && s->walk->chain != NULL) {
+		if (s->walk->expired &&
+		    s->reading.filter.at.kind != CURSOR_AFTER)
+			report_expired(s);
+		else
+			report_gap(&s->reading, lac);
+		status = BK_OK;
+	}
+	/*
+	 * Add this ledger's entry count to b->counted. The count is normally
+	 * the LAC (id of the last confirmed entry) plus 1. If reading stopped
+	 * at the end of --range in an open ledger, the known LAC may be lower
+	 * than the last entry read. In that case, count the entries up to the
+	 * end of --range.
+	 */
+	b->counted += s->walk->reader != NULL &&
+		!bk_reader_closed(s->walk->reader) && s->walk->next > limit ?
+	    limit + 1 :
+	    lac + 1;
+	b->at.entry = 0;
+	b->at.ledger++;
+	s->window.past_until &= !goes_on;
+	bk_walk_close_ledger(s->walk);
+	return (status);
+}
+
+/*
+ * Returns whether --until ends reading before ledger `i`.
+ *
+ * An entry that is newer than --until does not normally end reading, because a
+ * later ledger may still match if its writer's clock is behind. With --cursor,
+ * such an entry does end reading. The cursor would otherwise move past the
+ * unprinted entry, and the next run would skip it.
+ */
+static bool
+is_after_window(const struct selection *s, const struct bk_log_ranges *p,
+    size_t i)
+{
+	if (i >= p->end)
+		return (p->end < p->n || s->window.past_until);
+	return (s->window.past_until && s->o->cursor != NULL);
+}
+
+/* Returns whether the next ledger need not be opened. --range has to count its
+ * entries, and --cursor has to stop at the first entry that is too new. */
+static bool
+may_skip(const struct selection *s, const struct bk_log_ranges *p,
+    const struct start *b)
+{
+	return (bk_ranges_excludes(p, b->at.ledger) && b->from == 0 &&
+	    s->o->to == INT64_MAX && s->o->cursor == NULL);
+}
+
+static enum bk_status
+walk_ledgers(struct selection *s, const struct bk_log_ranges *p,
+    struct start *b)
+{
+	uint64_t position = p->n > 0 ? p->items[b->at.ledger].position : 0;
+	struct bk_named_log_ledger ledger;
+	enum bk_status status = BK_OK;
+
+	ahead_of_reading(s, p, b);
+	while (status == BK_OK && !s->run->stop && b->counted <= s->o->to &&
+	    !is_after_window(s, p, b->at.ledger)) {
+		if (b->at.ledger < p->n) {
+			ledger =
+			    (struct bk_named_log_ledger){p->items[b->at.ledger]
+							     .position,
+				p->items[b->at.ledger].ledger_id};
+			if (ledger.position != position)
+				report_gap(&s->reading, -1);
+		} else if ((status = next_ledger(s, position, &ledger)) !=
+		    BK_OK) {
+			return (status == BK_ENOENTRY ? BK_OK : status);
+		}
+		position = ledger.position + 1;
+		if (may_skip(s, p, b)) {
+			b->at.ledger++;
+			b->at.entry = 0;
+		} else {
+			status = read_source_ledger(s, p, &ledger, b);
+		}
+	}
+	return (status);
+}
+
+static int
+report_error(struct selection *s, enum bk_status status)
+{
+	reading_drain(&s->reading);
+	if (s->bad_position) {
+		bk_log(BK_LOG_ERROR, "%s: position %" PRId64 ":%" PRId64 " %s",
+		    s->source.name, s->o->position.ledger_id,
+		    s->o->position.entry_id,
+		    status == BK_ENOLEDGER ?
+			"was deleted by truncation; to read the remaining "
+			"entries, omit --from" :
+			"is not in this log or ledger");
+		return (EX_NOINPUT);
+	}
+	if (s->walk->chain != NULL || s->walk->name == NULL)
+		if (status != BK_ENOLEDGER && status != BK_ENONAME &&
+		    status != BK_EUA && status != BK_ESTORE &&
+		    status != BK_ESESSION) {
+			bk_log(BK_LOG_ERROR, "%s: ledger %lld entry %lld: %s",
+			    s->source.name, (long long)s->walk->ledger_id,
+			    (long long)s->walk->next,
+			    bk_decrypt_status_text(s->o->keyring, status));
+			if (status == BK_EIO)
+				bk_log(BK_LOG_ERROR,
+				    "%s: cannot read an intact replica; to "
+				    "see how to repair the ledger, run: "
+				    "bk-ledger check --deep %lld",
+				    s->source.name,
+				    (long long)s->walk->ledger_id);
+			return (bk_status_exit(status));
+		}
+	return (s->walk->name != NULL ?
+		bk_runtime_fail(status, "%s", s->source.name) :
+		bk_runtime_fail(status, "ledger %s", s->source.name));
+}
+
+static enum bk_status
+walk(struct selection *s, const struct cursor *at)
+{
+	struct bk_log_ranges p = {.n = 0};
+	struct start b;
+	int64_t last = s->o->last;
+	enum bk_status status = bk_walk_open(s->walk);
+
+	if (is_missing(status) && s->o->wait && !s->matched) {
+		bk_log(BK_LOG_INFO,
+		    "%s: does not exist yet; waiting for it to be created",
+		    s->source.name);
+		status = await_source(s, s->o->wait_for);
+		s->is_new = true;
+	}
+	/* All entries of a new log or ledger are new. With -f or -F, print them
+	 * all regardless of -n. */
+	if (s->is_new && s->o->follow && last >= 0)
+		last = INT64_MAX;
+	if (status == BK_OK)
+		s->deleted = false;
+	if (status == BK_OK)
+		status = list_ledgers(s, &p);
+	if (status == BK_OK) {
+		ahead_of_log(s, &p);
+		status = recover_last(s, &p);
+	}
+	if (status == BK_OK)
+		status = find_start(s, &p, at, last, &b);
+	if (status == BK_OK && s->o->follow)
+		bk_log(BK_LOG_INFO, "%s: following new entries",
+		    s->source.name);
+	/* Counting the entries requires opening every ledger, so count them
+	 * only if progress is displayed. */
+	if (status == BK_OK && !s->o->follow && s->run->n == 1 &&
+	    bk_progress_is_visible(s->run->progress))
+		s->run->ntotal = count_remaining(s, &p, &b);
+	if (status == BK_OK && s->run->left != 0)
+		status = walk_ledgers(s, &p, &b);
+	bk_ranges_fini(&p);
+	return (status);
+}
+
+int
+walk_source(struct selection *s)
+{
+	struct cursor at = {.kind = CURSOR_NONE};
+	enum bk_status status;
+	int code;
+
+	reading_init_walk(&s->reading);
+	if (s->o->cursor != NULL &&
+	    (code = cursor_read(s->o->cursor, s->source.name, &at)) != EX_OK)
+		return (code);
+	s->reading.filter.at = at;
+	status = walk(s, &at);
+	bk_walk_close_ledger(s->walk);
+	s->interrupted =
+	    s->run->stop && s->reading.filter.at.kind == CURSOR_NONE;
+	code = status == BK_OK || s->run->stop ||
+		(s->deleted && is_missing(status)) ?
+	    EX_OK :
+	    report_error(s, status);
+	s->deleted = s->matched && is_missing(status);
+	bk_walk_close(s->walk);
+	/* If an outage made this log fail under -F, stop reading all logs and
+	 * exit, so that a supervisor can restart bk-read. Otherwise the other
+	 * logs would keep the process running while this one goes unread. */
+	if (s->o->follow_name && bk_is_outage(status))
+		run_stop(s->run);
+	return (code);
+}
+
+int
+check_source(struct selection *s)
+{
+	struct bk_log_ranges p = {.n = 0};
+	enum bk_status status;
+	int code = EX_OK;
+
+	reading_init_walk(&s->reading);
+	if ((status = bk_walk_open(s->walk)) == BK_OK &&
+	    (status = list_ledgers(s, &p)) == BK_OK)
+		status = recover_check(s, &p);
+	if (status != BK_OK && !s->run->stop &&
+	    !(is_missing(status) && s->o->wait))
+		code = report_error(s, status);
+	bk_ranges_fini(&p);
+	bk_walk_close(s->walk);
+	return (code);
+}
+
+int
+save_unread_source(struct selection *s)
+{
+	struct bk_log_ranges p = {.last_size = -1};
+	struct cursor at;
+	enum bk_status status;
+	int code;
+
+	reading_init_walk(&s->reading);
+	/* Clear the completion flag, which an earlier, canceled request may
+	 * have set. */
+	s->reading.done = false;
+	code = cursor_read(s->o->cursor, s->source.name, &at);
+	if (code != EX_OK || at.kind != CURSOR_NONE)
+		return (code);
+	if (is_missing(status = bk_walk_open(s->walk))) {
+		at = (struct cursor){CURSOR_ORIGIN, .id = ANY_CHAIN};
+		status = BK_OK;
+	} else if (status == BK_OK && (status = list_ledgers(s, &p)) == BK_OK) {
+		status = find_first_position(s, &p, &at);
+	}
+	code = status == BK_OK ?
+	    cursor_write(s->o->cursor,
+		&(struct cursor_update){s->source.name, at}, 1) :
+	    report_error(s, status);
+	bk_ranges_fini(&p);
+	bk_walk_close(s->walk);
+	return (code);
+}
