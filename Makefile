@@ -132,8 +132,9 @@ zookeeper_sources = $(patsubst %,t/unit/meta/%.c,meta_zk zk_dial zk_log) $(patsu
 omitted_sources := $(if $(with_zookeeper),,$(zookeeper_sources))
 
 packages = libevent_core libevent_extra libprotobuf-c libsodium libbsd libmd \
-	libisal libzstd jansson lmdb libpcre2-8
-LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) $(zookeeper_libs) -pthread $(LDLIBS)
+	libisal libzstd jansson lmdb libpcre2-8 liblzma
+# libbz2 has no file for pkg-config.
+LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) -lbz2 $(zookeeper_libs) -pthread $(LDLIBS)
 # Exporting the variable would run pkg-config before .ci/install has installed it.
 unexport LIBS
 
@@ -376,7 +377,7 @@ archive_of = $(or $(filter %/lib$(1).a,$(zookeeper_archives)), \
 	$(wildcard $(shell $(CC) $(LDFLAGS) -print-file-name=lib$(1).a 2>/dev/null)))
 embedded_archives := $(foreach l,$(EMBEDDED),$(call archive_of,$l))
 static_archives = $(filter $(foreach l,$(embedded_static),%/lib$l.a),$(embedded_archives))
-static_libs = $(filter-out -lisal -levent_extra -lpcre2-8 \
+static_libs = $(filter-out -lisal -levent_extra -lpcre2-8 -llzma -lbz2 \
 	$(patsubst lib%.a,-l%,$(notdir $(static_archives))),$(LIBS))
 redirected = stdin stderr exit sigaction srandom srand48 random drand48 \
 	crc32_iscsi crc32_gzip_refl

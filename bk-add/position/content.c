@@ -1,10 +1,13 @@
-/* content.c - reads plain, gzip and zstd files through one interface. */
+/* content.c - reads plain and compressed files through one interface. */
 #include "bk-add/position/content.h"
 
+#include "format/file_magic.h"
 #include "loop/core/loop.h"
 
+#include <bzlib.h>
 #include <errno.h>
 #include <isa-l/igzip_lib.h>
+#include <lzma.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -19,12 +22,15 @@
 #define SKIP_MAX (4 << 20)
 /* The pause after a search of unused space is this many times as long as the search. */
 #define SEARCH_PAUSE 200
+/* The memory limit for an xz file. The highest preset needs 65 MiB. */
+#define XZ_MEMORY_MAX (256 << 20)
 
 struct decoder {
 	ZSTD_DStream *zstd;
 	struct inflate_state gzip;
-	/* True between two gzip members or zstd frames, where the file may
-	 * end. */
+	lzma_stream xz;
+	bz_stream bzip2;
+	/* True between two compressed streams, where the file may end. */
 	bool at_boundary;
 	bool corrupt;
 	int64_t in_offset; /* File offset of the next compressed read. */
@@ -48,11 +54,14 @@ content_new(const char *path, const struct file_info *info)
 	return (NULL);
 }
 
-static void
-drop_decoder(struct content *c)
+void
+content_drop_decoder(struct content *c)
 {
-	if (c->decoder != NULL)
-		(void)ZSTD_freeDStream(c->decoder->zstd);
+	if (c->decoder == NULL)
+		return;
+	(void)ZSTD_freeDStream(c->decoder->zstd);
+	lzma_end(&c->decoder->xz);
+	(void)BZ2_bzDecompressEnd(&c->decoder->bzip2);
 	free(c->decoder);
 	c->decoder = NULL;
 }
@@ -60,7 +69,7 @@ drop_decoder(struct content *c)
 void
 content_close(struct content *c)
 {
-	drop_decoder(c);
+	content_drop_decoder(c);
 	if (c->fd != -1)
 		fs_close(c->fd);
 	c->fd = -1;
@@ -86,31 +95,23 @@ content_free(struct content *c)
 static enum encoding
 detect_encoding(const struct content *c)
 {
-	static const struct {
-		size_t offset;
-		const char *magic;
-		enum encoding encoding;
-	} formats[] = {
-	    {0, "\x1f\x8b\x08", ENCODING_GZIP},
-	    {0, "\x28\xb5\x2f\xfd", ENCODING_ZSTD},
-	    {0, "\x50\x2a\x4d\x18", ENCODING_ZSTD}, /* as written by pzstd */
-	    {0, "\xfd\x37zXZ", ENCODING_UNSUPPORTED},
-	    {4, "1AY&SY", ENCODING_UNSUPPORTED},           /* bzip2 */
-	    {0, "\x04\x22\x4d\x18", ENCODING_UNSUPPORTED}, /* lz4 */
-	    {0, "PK\x03\x04", ENCODING_UNSUPPORTED},
-	    {0, "\x1f\x9d\x90", ENCODING_UNSUPPORTED}, /* compress */
-	    {0, "LZIP\x01", ENCODING_UNSUPPORTED},
-	    {0, "\x89LZO", ENCODING_UNSUPPORTED},
-	};
-	const char *suffix = strrchr(c->path, '.');
-	char start[16] = "";
+	static const char *const names[] = {[ENCODING_GZIP] = "gzip",
+	    [ENCODING_ZSTD] = "zstd",
+	    [ENCODING_XZ] = "xz",
+	    [ENCODING_BZIP2] = "bzip2"};
+	const char *suffix = strrchr(c->path, '.'), *name;
+	uint8_t start[BK_FILE_MAGIC_SIZE];
+	ssize_t n = fs_read(c->fd, start, sizeof(start), 0);
+	enum encoding e = ENCODING_GZIP;
 
-	if (fs_read(c->fd, start, sizeof(start), 0) <= 0)
+	if (n <= 0)
 		return (ENCODING_PLAIN);
-	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++)
-		if (memcmp(start + formats[i].offset, formats[i].magic,
-			strlen(formats[i].magic)) == 0)
-			return (formats[i].encoding);
+	name = bk_file_compression((struct bk_bytes){start, (size_t)n});
+	if (name != NULL) {
+		while (e < ENCODING_UNSUPPORTED && strcmp(name, names[e]) != 0)
+			e++;
+		return (e);
+	}
 	/* These two formats have no magic number. */
 	if (suffix != NULL &&
 	    (strcmp(suffix, ".br") == 0 || strcmp(suffix, ".lzma") == 0))
@@ -172,8 +173,31 @@ content_is_compressed(const struct content *c)
 	return (c->encoding > ENCODING_PLAIN);
 }
 
+static bool
+has_decoder(const struct content *c)
+{
+	return (
+	    content_is_compressed(c) && c->encoding != ENCODING_UNSUPPORTED);
+}
+
+bool
+content_is_read_raw(const struct content *c)
+{
+	return (c->fd != -1 && !has_decoder(c) &&
+	    detect_encoding(c) != ENCODING_PLAIN);
+}
+
 /* The functions below decompress. Each step consumes d->in and extends
  * d->out. */
+
+/* Skip the NUL bytes that may follow a stream. Return whether input remains. */
+static bool
+skip_padding(struct decoder *d)
+{
+	while (d->in_start < d->in_end && d->in[d->in_start] == '\0')
+		d->in_start++;
+	return (d->in_start < d->in_end);
+}
 
 static void
 step_gzip(struct decoder *d)
@@ -181,10 +205,7 @@ step_gzip(struct decoder *d)
 	struct inflate_state *z = &d->gzip;
 
 	if (d->at_boundary) {
-		/* gzip(1) accepts NUL bytes as padding after a member. */
-		while (d->in_start < d->in_end && d->in[d->in_start] == '\0')
-			d->in_start++;
-		if (d->in_start == d->in_end)
+		if (!skip_padding(d))
 			return;
 		isal_inflate_init(z);
 		z->crc_flag = ISAL_GZIP;
@@ -215,6 +236,55 @@ step_zstd(struct decoder *d)
 	d->out_len = out.pos;
 }
 
+static void
+step_xz(struct decoder *d)
+{
+	lzma_stream *z = &d->xz;
+	lzma_ret result = LZMA_OK;
+
+	if (d->at_boundary) {
+		if (!skip_padding(d))
+			return;
+		result = lzma_stream_decoder(z, XZ_MEMORY_MAX, 0);
+	}
+	z->next_in = d->in + d->in_start;
+	z->avail_in = d->in_end - d->in_start;
+	z->next_out = d->out + d->out_len;
+	z->avail_out = sizeof(d->out) - d->out_len;
+	if (result == LZMA_OK)
+		result = lzma_code(z, LZMA_RUN);
+	d->in_start = d->in_end - z->avail_in;
+	d->out_len = sizeof(d->out) - z->avail_out;
+	d->at_boundary = result == LZMA_STREAM_END;
+	/* LZMA_BUF_ERROR means that the rest of the file is not written yet. */
+	d->corrupt =
+	    !d->at_boundary && result != LZMA_OK && result != LZMA_BUF_ERROR;
+}
+
+static void
+step_bzip2(struct decoder *d)
+{
+	bz_stream *z = &d->bzip2;
+	int result = BZ_OK;
+
+	if (d->at_boundary) {
+		if (!skip_padding(d))
+			return;
+		(void)BZ2_bzDecompressEnd(z);
+		result = BZ2_bzDecompressInit(z, 0, 0);
+	}
+	z->next_in = (char *)d->in + d->in_start;
+	z->avail_in = (unsigned)(d->in_end - d->in_start);
+	z->next_out = (char *)d->out + d->out_len;
+	z->avail_out = (unsigned)(sizeof(d->out) - d->out_len);
+	if (result == BZ_OK)
+		result = BZ2_bzDecompress(z);
+	d->in_start = d->in_end - z->avail_in;
+	d->out_len = sizeof(d->out) - z->avail_out;
+	d->at_boundary = result == BZ_STREAM_END;
+	d->corrupt = !d->at_boundary && result != BZ_OK;
+}
+
 /* Decompress more of the file. Return 1, 0 at its end, or -1 with errno. */
 static int
 decode_more(struct content *c)
@@ -237,8 +307,12 @@ decode_more(struct content *c)
 		}
 		if (c->encoding == ENCODING_GZIP)
 			step_gzip(d);
-		else
+		else if (c->encoding == ENCODING_ZSTD)
 			step_zstd(d);
+		else if (c->encoding == ENCODING_XZ)
+			step_xz(d);
+		else
+			step_bzip2(d);
 	}
 	if (d->out_len > kept)
 		return (1);
@@ -254,7 +328,7 @@ read_compressed(struct content *c, uint8_t *data, size_t len, int64_t offset)
 	int more = 1;
 
 	if (c->decoder != NULL && offset < c->decoder->out_offset)
-		drop_decoder(c);
+		content_drop_decoder(c);
 	if (c->decoder == NULL) {
 		if ((c->decoder = calloc(1, sizeof(*c->decoder))) == NULL)
 			return (-1);
@@ -284,7 +358,7 @@ content_read(struct content *c, void *data, size_t len, int64_t offset)
 {
 	if (content_open(c) == -1)
 		return (-1);
-	if (c->encoding == ENCODING_GZIP || c->encoding == ENCODING_ZSTD)
+	if (has_decoder(c))
 		return (read_compressed(c, data, len, offset));
 	return (fs_read(c->fd, data, len, offset));
 }
@@ -294,8 +368,7 @@ content_size(struct content *c)
 {
 	uint8_t byte;
 
-	if (content_open(c) == -1 ||
-	    (c->encoding != ENCODING_GZIP && c->encoding != ENCODING_ZSTD))
+	if (content_open(c) == -1 || !has_decoder(c))
 		return (c->info.size);
 	(void)read_compressed(c, &byte, 1, INT64_MAX / 2);
 	return (c->decoder == NULL ?

@@ -1,6 +1,6 @@
 /*
  * content.h - reads a regular file at any offset, and decompresses it if it is
- * in gzip or zstd format.
+ * in gzip, zstd, xz or bzip2 format.
  */
 #ifndef ADD_CONTENT_H
 #define ADD_CONTENT_H
@@ -12,7 +12,9 @@ enum encoding {
 	ENCODING_PLAIN,
 	ENCODING_GZIP,
 	ENCODING_ZSTD,
-	ENCODING_UNSUPPORTED, /* Another compression format, such as xz. */
+	ENCODING_XZ,
+	ENCODING_BZIP2,
+	ENCODING_UNSUPPORTED, /* Another compression format, such as lz4. */
 };
 
 struct content {
@@ -37,11 +39,15 @@ int content_open(struct content *c);
 void content_take_descriptor(struct content *c, struct content *from);
 /* Release the descriptor and the buffers. The next read opens the file again. */
 void content_close(struct content *c);
+/* Release the buffers for decompression, which may be large. */
+void content_drop_decoder(struct content *c);
 /* Close the file if the process is running out of descriptors. */
 void content_close_if_scarce(struct content *c);
 /* Update c->info. Return 0, or -1 with errno as for content_open(). */
 int content_stat(struct content *c);
 bool content_is_compressed(const struct content *c);
+/* Return whether the open file is compressed, but is read as it is. */
+bool content_is_read_raw(const struct content *c);
 /*
  * Read `len` bytes at `offset` of the uncompressed content. Return their number,
  * which is smaller only if no more can be read, or -1 with errno. EBADMSG means

@@ -187,7 +187,7 @@ on_found(void *arg, const char *path, const struct file_info *info,
 static bool
 was_compressed(const struct fileset *set, const char *path)
 {
-	static const char *const suffixes[] = {".gz", ".zst"};
+	static const char *const suffixes[] = {".gz", ".zst", ".xz", ".bz2"};
 	char compressed[PATH_MAX];
 	struct file_info info;
 

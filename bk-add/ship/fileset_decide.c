@@ -404,7 +404,7 @@ decide_unclaimed(struct file *f)
 	} else if (is_unsupported(f)) {
 		bk_log(BK_LOG_WARNING,
 		    "%s: the lines of this file are not stored: it is compressed in a "
-		    "format other than gzip or zstd; see --exclude",
+		    "format other than gzip, zstd, xz or bzip2; see --exclude",
 		    f->path);
 		f->status = f->set->all->o->follow ? 0 : EXIT_FAILURE;
 		set_accounted(f);

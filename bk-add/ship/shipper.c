@@ -4,6 +4,7 @@
  */
 #include "bk-add/ship/shipper.h"
 
+#include "base/log.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/ship/resume.h"
 
@@ -20,6 +21,7 @@ struct shipper {
 	enum shipper_state state;
 	void (*changed)(void *arg);
 	void *arg;
+	bool has_reported_raw;
 	int status; /* The exit status of a failure outside the feeder. */
 };
 
@@ -73,12 +75,26 @@ end(void *arg)
 	follow_end_idle(sh->follow);
 }
 
+static void
+warn_if_raw(struct shipper *sh)
+{
+	const struct content *file = follow_live_file(sh->follow);
+
+	if (sh->has_reported_raw || file == NULL || !content_is_read_raw(file))
+		return;
+	sh->has_reported_raw = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: splitting compressed data into lines; decompress the file first",
+	    sh->o.resume);
+}
+
 static enum bk_status
 describe(void *arg, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
 {
 	struct shipper *sh = arg;
 
+	warn_if_raw(sh);
 	return (resume_describe(sh->resume, previous, next));
 }
 

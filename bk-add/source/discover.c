@@ -543,7 +543,7 @@ skip_undecodable(struct scan *scan, struct candidate *c)
 			c->fate = FATE_COPY;
 		else
 			skip(scan->s, c,
-			    "was compressed in a format other than gzip or zstd");
+			    "was compressed in a format other than gzip, zstd, xz or bzip2");
 	} else if (llabs(bk_wall_ms() * BK_MS - c->file->info.ctime) <
 	    SOURCE_GRACE) {
 		scan->failed = true; /* It may still be being written. */

@@ -5,6 +5,7 @@
 #include "tool/input.h"
 
 #include "base/log.h"
+#include "format/file_magic.h"
 #include "tool/pipe_readers.h"
 
 #include <ctype.h>
@@ -38,7 +39,8 @@ struct bk_input {
 	/* Total size of the input in bytes (0 if unknown), and the number of
 	 * bytes read so far. */
 	uint64_t size, nread;
-	bool eof; /* The current input file has ended. */
+	bool eof;      /* The current input file has ended. */
+	bool has_data; /* The current input file has yielded data. */
 	bool stopping, aborted;
 	int exit;
 };
@@ -260,6 +262,7 @@ open_file(const char *path)
 static int
 open_source(struct bk_input *in)
 {
+	in->has_data = false;
 	in->splitter = bk_splitter_new(&in->spec->framing);
 	if (in->splitter == NULL)
 		return (EX_OSERR);
@@ -289,6 +292,18 @@ limit(const struct bk_input *in, size_t space)
 	return (in->stopping && needs < space ? needs : space);
 }
 
+static void
+warn_if_compressed(const struct bk_input *in, struct bk_bytes start)
+{
+	const char *format = bk_file_compression(start);
+	const char *file = source_file(in->spec, in->source);
+
+	if (format != NULL && in->spec->framing.how == BK_FRAME_DELIM)
+		bk_log(BK_LOG_WARNING,
+		    "%s: splitting compressed data (%s) into lines; decompress it first, or use --raw",
+		    strcmp(file, "-") == 0 ? "standard input" : file, format);
+}
+
 static int
 read_some(struct bk_input *in)
 {
@@ -300,6 +315,9 @@ read_some(struct bk_input *in)
 		return (0);
 	if (n == -1)
 		return (-1);
+	if (!in->has_data)
+		warn_if_compressed(in, (struct bk_bytes){to, (size_t)n});
+	in->has_data = true;
 	bk_splitter_commit(in->splitter, (size_t)n);
 	in->nread += (size_t)n;
 	if (n == 0) {

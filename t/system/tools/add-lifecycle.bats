@@ -318,7 +318,7 @@ rotate_to() {
 	echo 1 >logs/x
 	touch -d '2 hours ago' logs/x
 	bk-add --resume a.x logs/x
-	printf '\xfd7zXZ\0' >logs/x.1.xz
+	printf '\x04\x22\x4d\x18' >logs/x.1.lz4
 	echo 3 >logs/x
 	run -1 bk-add --resume a.x logs/x
 	[[ $output = *missing* ]]

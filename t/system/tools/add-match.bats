@@ -417,7 +417,7 @@ tick() {
 	cp logs/app.log logs/app.log-20301231
 	ln -s new.log logs/link
 	mkdir logs/folder
-	printf '\xfd7zXZ\0' >logs/other.xz
+	printf '\x04\x22\x4d\x18' >logs/other.lz4
 	run -1 bk-add --resume -n -v --exclude '*.txt' --match 'logs/*' 'a.%f'
 	[[ $output = *'logs/app.log: read into the log a.app.log'* ]]
 	[[ $output = *'logs/new.log: read into the log a.new.log'* ]]
@@ -427,7 +427,7 @@ tick() {
 	[[ $output = *'logs/link: a copy'* ]]
 	[[ $output = *'logs/folder: not a regular file'* ]]
 	[[ $output = *'logs/skipped.txt: left out by --exclude, unless a shipped file'* ]]
-	[[ $output = *'logs/other.xz: the lines of this file are not stored'* ]]
+	[[ $output = *'logs/other.lz4: the lines of this file are not stored'* ]]
 	[[ $output = *'bytes 12'* ]]
 }
 

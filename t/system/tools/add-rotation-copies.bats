@@ -29,13 +29,13 @@ load ../../lib/shell/rotation
 	echo 1 >"$file"
 	resume
 	rotate_to app.log.3 lost
-	printf '\xfd7zXZ\0' >"$file.2.xz"
+	printf '\x04\x22\x4d\x18' >"$file.2.lz4"
 	tick
 	echo 2 | gzip | head -c -4 >"$file.1.gz"
 	tick
 	echo 3 >"$file"
 	run -1 bk-add --resume log "$file"
-	[[ $output = *'app.log.2.xz was compressed in a format'* ]]
+	[[ $output = *'app.log.2.lz4 was compressed in a format'* ]]
 	[[ $output = *'app.log.1.gz: '*'corrupt or incomplete'* ]]
 	resume
 	has 3

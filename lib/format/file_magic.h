@@ -1,0 +1,13 @@
+/* file_magic.h - recognizes compressed files by their first bytes. */
+#ifndef BK_FILE_MAGIC_H
+#define BK_FILE_MAGIC_H
+
+#include "base/buf.h"
+
+#define BK_FILE_MAGIC_SIZE 16 /* This many bytes identify every format. */
+
+/* Return the name of the compression format of a file that begins with `start`, such as
+ * "gzip", or NULL if it has none. */
+const char *bk_file_compression(struct bk_bytes start);
+
+#endif
