@@ -27,6 +27,7 @@ static struct {
 	struct bk_opt_list matches, rotations, excluded;
 	const char *rotated, *match, *host, *metrics;
 	bool dry_run, fence, resume, follow, journal;
+	bool history;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 	int64_t keep_size, keep_time, ready_fd;
 } given = {.ready_fd = -1};
@@ -42,6 +43,9 @@ static struct bk_opt table[] = {
 	.help = "with --match: leave out these files; repeatable"},
     {0, "journal", BK_OPT_FLAG, .value = &given.journal,
 	.help = "with -F or --resume: store the systemd journal"},
+    {0, "history", BK_OPT_FLAG, BK_OPT_BRIEF, &given.history,
+	.help = "with -F or --resume: store older rotated files too",
+	.added = 4},
     {0, "rotated", BK_OPT_LIST, BK_OPT_HIDDEN, &given.rotations, .arg = "GLOB",
 	.help = "also look for rotated files in this directory or glob"},
     {0, "host", BK_OPT_TEXT, BK_OPT_BRIEF, &given.host, .arg = "NAME",
@@ -318,6 +322,10 @@ parse_resume(struct options *o)
 	    (*given.rotated == '\0' || (!given.resume && !given.follow)))
 		bk_usage("--rotated needs a directory or pattern, and applies "
 			 "only to --resume and -F");
+	if (given.history &&
+	    (given.journal || (!given.resume && !given.follow)))
+		bk_usage(
+		    "--history applies only to the files of --resume and -F");
 	if (!given.resume && !given.follow) {
 		if (given.match != NULL || given.journal)
 			bk_usage("--match and --journal need --resume or -F");
@@ -331,6 +339,7 @@ parse_resume(struct options *o)
 			    conflicts[i]);
 	o->follow = given.follow && !given.dry_run;
 	o->journal = given.journal;
+	o->history = given.history;
 	o->rotated = given.rotated;
 	o->metrics = given.dry_run ? NULL : given.metrics;
 	if (o->journal) {

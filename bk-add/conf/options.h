@@ -33,6 +33,7 @@ struct options {
 	bool journal;
 	struct journal_operands operands;
 	bool follow;
+	bool history; /* True with --history. */
 	/* The directory or pattern given with --rotated, or NULL. */
 	const char *rotated;
 	const char *metrics; /* The address of --metrics, or NULL. */

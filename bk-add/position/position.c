@@ -33,7 +33,11 @@ enum { FLAG_PENDING = 1, FLAG_REPEATS = 2 };
 #define PROGRESS_FIELDS 18
 #define HEADER_FIELDS 9
 #define FIELDS_MAX (HEADER_FIELDS + POSITION_GENERATIONS * PROGRESS_FIELDS)
-#define TEXT_MAX (FIELDS_MAX * 21 + 1)
+/* This word and the members of struct past may follow the fields. Earlier releases stop
+ * reading at the word, so it needs no new version. */
+#define PAST_WORD " past"
+#define PAST_FIELDS 4
+#define TEXT_MAX ((FIELDS_MAX + 1 + PAST_FIELDS) * 21 + 1)
 
 /* Limits on the carried positions that have a key of their own. The others are
  * packed into one compressed value, which has limits before and after
@@ -46,6 +50,7 @@ enum { FLAG_PENDING = 1, FLAG_REPEATS = 2 };
 struct fields {
 	int64_t v[FIELDS_MAX];
 	size_t n;
+	struct past past;
 };
 
 /* The encoded positions of a ledger. */
@@ -102,6 +107,12 @@ parse_fields(struct bk_bytes bytes, struct fields *f)
 		if (end == at)
 			break;
 	}
+	if (strncmp(at, PAST_WORD, strlen(PAST_WORD)) != 0)
+		return;
+	f->past.first_run = strtoll(at + strlen(PAST_WORD), &at, 10);
+	f->past.first_live = strtoll(at, &at, 10);
+	f->past.is_imported = strtoll(at, &at, 10) != 0;
+	f->past.oldest = strtoll(at, NULL, 10);
 }
 
 static struct bk_bytes
@@ -112,6 +123,11 @@ print_fields(const struct fields *f, char text[TEXT_MAX])
 	for (size_t i = 0; i < f->n; i++)
 		len += (size_t)snprintf(text + len, TEXT_MAX - len,
 		    "%s%" PRId64, i > 0 ? " " : "", f->v[i]);
+	if (f->past.first_run != 0)
+		len += (size_t)snprintf(text + len, TEXT_MAX - len,
+		    PAST_WORD " %" PRId64 " %" PRId64 " %d %" PRId64,
+		    f->past.first_run, f->past.first_live, f->past.is_imported,
+		    f->past.oldest);
 	return ((struct bk_bytes){(const uint8_t *)text, len});
 }
 
@@ -159,7 +175,7 @@ encode(const struct position *p, struct fields *f)
 
 	assert(p->current < p->n);
 	*f = (struct fields){{BK_POSITION_VERSION, (int64_t)p->id},
-	    BK_POSITION_INODE};
+	    BK_POSITION_INODE, h->past};
 	put_progress(f, &p->generations[p->current]);
 	memcpy(f->v + f->n, rest, sizeof(rest));
 	f->n += HEADER_FIELDS - BK_POSITION_INODE;
@@ -199,7 +215,8 @@ decode_v2(const struct fields *f, struct position *p)
 	p->n = (f->n - HEADER_FIELDS) / PROGRESS_FIELDS;
 	p->current = (size_t)v[0];
 	p->horizon = (struct horizon){v[1], v[2], (uint64_t)v[3],
-	    (v[4] & FLAG_PENDING) != 0, (uint64_t)v[5], (uint64_t)v[6]};
+	    (v[4] & FLAG_PENDING) != 0, (uint64_t)v[5], (uint64_t)v[6],
+	    f->past};
 	p->repeats_ledger = (v[4] & FLAG_REPEATS) != 0;
 	p->idle_at = v[4] / IDLE_UNIT;
 	if (f->n != HEADER_FIELDS + p->n * PROGRESS_FIELDS ||
@@ -410,16 +427,16 @@ position_carry(const struct bk_ledger_meta *previous,
 	return (status);
 }
 
-static enum bk_status
-remove_position(struct bk_ledger_meta *m, const char *key)
+enum bk_status
+position_remove(struct bk_ledger_meta *m, const char *key)
 {
-	const struct bk_custom *packed =
-	    bk_ledger_meta_custom(m, BK_POSITIONS_KEY);
+	const struct bk_custom *packed;
 	struct table t = {0};
-	enum bk_status status =
-	    packed != NULL ? table_unpack(&t, m, packed) : BK_OK;
+	enum bk_status status = BK_OK;
 
 	bk_ledger_meta_remove_custom(m, key);
+	if ((packed = bk_ledger_meta_custom(m, BK_POSITIONS_KEY)) != NULL)
+		status = table_unpack(&t, m, packed);
 	for (size_t i = 0; i < t.n && status == BK_OK; i++)
 		if (strcmp(t.rows[i].key, key) == 0) {
 			t.rows[i] = t.rows[--t.n];
@@ -430,8 +447,8 @@ remove_position(struct bk_ledger_meta *m, const char *key)
 }
 
 enum bk_status
-position_set_source(struct bk_ledger_meta *m, const char *key,
-    const char *old_key, const struct position *p)
+position_set(struct bk_ledger_meta *m, const char *key,
+    const struct position *p)
 {
 	struct fields f;
 	char buffer[TEXT_MAX];
@@ -439,13 +456,20 @@ position_set_source(struct bk_ledger_meta *m, const char *key,
 
 	encode(p, &f);
 	text = print_fields(&f, buffer);
+	return (bk_ledger_meta_set_custom(m, key, text.data, text.len) == 0 ?
+		BK_OK :
+		BK_ENOMEM);
+}
+
+enum bk_status
+position_set_source(struct bk_ledger_meta *m, const char *key,
+    const char *old_key, const struct position *p)
+{
 	if ((*old_key != '\0' && strcmp(old_key, key) != 0 &&
-		remove_position(m, old_key) != BK_OK) ||
-	    bk_ledger_meta_set_custom(m, BK_SOURCE_KEY, key, strlen(key)) !=
-		0 ||
-	    bk_ledger_meta_set_custom(m, key, text.data, text.len) != 0)
+		position_remove(m, old_key) != BK_OK) ||
+	    bk_ledger_meta_set_custom(m, BK_SOURCE_KEY, key, strlen(key)) != 0)
 		return (BK_ENOMEM);
-	return (BK_OK);
+	return (position_set(m, key, p));
 }
 
 enum bk_status

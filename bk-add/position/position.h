@@ -44,6 +44,17 @@ struct progress {
 	struct mark head, last, seen;
 };
 
+/* What is known about the rotated files that precede the first run. */
+struct past {
+	/* They were last modified before this time, which is 0 if it is unknown. */
+	int64_t first_run;
+	int64_t
+	    first_live; /* The modification time of the live file at the first run. */
+	/* True if --history has stored all that were last modified at or after `oldest`. */
+	bool is_imported;
+	int64_t oldest;
+};
+
 /* What is known about the files that are not recorded as generations. */
 struct horizon {
 	/* No unread generation was last modified before `modified`, or created
@@ -55,6 +66,7 @@ struct horizon {
 	bool pending;
 	uint64_t shape; /* names_shape() of the rotated files, or 0. */
 	uint64_t name;  /* The hash of the file's own name, or 0. */
+	struct past past;
 };
 
 struct position {
@@ -96,6 +108,10 @@ bool position_find(const struct bk_ledger_meta *m, bool source_only,
  * the metadata of the new ledger `next`. Return BK_OK or BK_ENOMEM. */
 enum bk_status position_carry(const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next);
+/* Set or remove one position in the metadata of a new ledger. */
+enum bk_status position_set(struct bk_ledger_meta *m, const char *key,
+    const struct position *p);
+enum bk_status position_remove(struct bk_ledger_meta *m, const char *key);
 /* Record that the entries of the new ledger `m` come from the file with the key
  * `key`, starting at `p`. Remove the position under `old_key`, which may be
  * empty. Return BK_OK or BK_ENOMEM. */

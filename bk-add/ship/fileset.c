@@ -136,6 +136,7 @@ fileset_each_log(struct fileset *set, const char *const *names, size_t n,
 void
 fileset_note_run(struct fileset *set, int64_t time)
 {
+	set->has_run_before = true;
 	set->group.first_run = MIN(set->group.first_run, time);
 }
 
@@ -436,6 +437,17 @@ starting_max(const struct fileset *set)
 	return (s != NULL && s->local ? STARTING_MAX_EMBEDDED : STARTING_MAX);
 }
 
+static void
+report_left_out(struct shipping *all)
+{
+	if (all->left_out > 0 && all->reports_left_out)
+		bk_log(BK_LOG_WARNING,
+		    "%s: leaving out %zu older file%s; --history stores those that the log lacks",
+		    all->o->resume, all->left_out,
+		    all->left_out == 1 ? "" : "s");
+	all->left_out = 0;
+}
+
 bool
 fileset_advance(struct fileset *set)
 {
@@ -456,6 +468,8 @@ fileset_advance(struct fileset *set)
 		else
 			break;
 	}
+	if (set->starting == 0 && TAILQ_EMPTY(&set->due))
+		report_left_out(set->all);
 	if (is_endless(set) && is_full(set) && !TAILQ_EMPTY(&set->due)) {
 		if (set->next_eviction <= now)
 			evict(set);
@@ -538,7 +552,7 @@ fileset_new(struct shipping *all)
 	set->space = (struct watcher){.wake = fileset_check_space, .arg = set};
 	watch_add(all->watch, &set->space);
 	if (all->o->match != NULL) {
-		set->pattern =
+		all->pattern = set->pattern =
 		    pattern_new(all->watch, all->o, scan, on_missed, set);
 		if (set->pattern != NULL) {
 			scan(set);

@@ -113,8 +113,28 @@ set_accounted(struct file *f)
 
 /* The functions below add the sources that have no file at present. */
 
+/* Return whether --history needs the source `path` to store the file `rotated`, which cannot
+ * get a log of its own. */
+static bool
+has_history(const struct fileset *set, const char *path, const char *rotated)
+{
+	char plain[PATH_MAX + NAME_MAX];
+	struct file_info info;
+
+	(void)snprintf(plain, sizeof(plain), "%.*s%s",
+	    (int)(basename(path) - path), path, rotated);
+	if (!set->all->o->history ||
+	    names_relation(rotated, basename(path)) != RELATION_EVIDENT ||
+	    fs_stat(plain, FS_FILE, &info) != 0 || info.size == 0 ||
+	    pattern_accepts(set->pattern, plain) ||
+	    pattern_excludes(set->pattern, plain))
+		return (false);
+	plain[names_plain_length(plain)] = '\0';
+	return (!pattern_accepts(set->pattern, plain));
+}
+
 /* Add `path` as the source of the file `rotated`, and return it, if the names fit
- * and its log exists. Otherwise return NULL. */
+ * and it has a log or a history. Otherwise return NULL. */
 static struct file *
 try_absent_source(struct fileset *set, const char *path, const char *rotated)
 {
@@ -126,7 +146,7 @@ try_absent_source(struct fileset *set, const char *path, const char *rotated)
 	    file_find(set, path) != NULL)
 		return (NULL);
 	fileset_name_log(set, path, name);
-	if (!fileset_has_log(set, name) ||
+	if ((!fileset_has_log(set, name) && !has_history(set, path, rotated)) ||
 	    (source = file_add(set, path)) == NULL)
 		return (NULL);
 	make_source(source, true);
@@ -260,13 +280,14 @@ is_other_match(struct file *f, struct file *other)
 	return (!other->matches_plain);
 }
 
-/* Return whether such a file is older than the first run, or may be a version of a
+/* Return whether such a file is older than a first run without --history, or may be a version of a
  * matching file, which then decides about it. */
 static bool
 is_ignored(struct file *f)
 {
 	return (f->matches_plain && !fileset_has_log(f->set, f->log) &&
-	    (f->info.mtime <= f->set->group.first_run ||
+	    ((f->info.mtime <= f->set->group.first_run &&
+		 !f->set->all->o->history) ||
 		file_find_namesake(f, is_other_match) != NULL));
 }
 
@@ -422,6 +443,8 @@ file_decide(struct file *f)
 	enum fate fate;
 
 	if (is_ignored(f)) {
+		set->all->left_out += !set->has_run_before &&
+		    file_find_namesake(f, is_other_match) == NULL;
 		set->ignored++;
 		file_remove(f);
 		return;

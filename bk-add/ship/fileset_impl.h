@@ -94,6 +94,7 @@ struct fileset {
 	uint64_t scan, numbers; /* The numbers of scans and files so far. */
 	uint64_t ignored; /* How many of those files turned out not to match. */
 	uint64_t stored_lines; /* The lines that all shippers have stored. */
+	bool has_run_before; /* True once fileset_note_run() has been called. */
 	bool started, stopping, has_shipped;
 	int status; /* The exit status of a failure that concerns no shipper. */
 };

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/history/versions.h"
 #include "bk-add/ship/realign.h"
 #include "env/fiber.h"
 
@@ -308,6 +309,16 @@ likely_to_grow(const struct follow *f)
 	return (newest);
 }
 
+/* Return the generation at which the source continues after the files of --history. */
+static struct generation *
+next_after_history(struct follow *f)
+{
+	struct generation *g;
+
+	return (
+	    follow_choose_in_source(f, &g) == PROGRESS ? g : likely_to_grow(f));
+}
+
 void
 follow_position(struct follow *f, struct position *p)
 {
@@ -326,7 +337,8 @@ follow_position(struct follow *f, struct position *p)
 		if (s->generations[i]->p.id == f->ledger_generation &&
 		    s->generations[i]->due <= bk_clock_now())
 			follow_postpone(s->generations[i]);
-	source_position(s, g, p);
+	source_position(s, follow_is_importing(f) ? next_after_history(f) : g,
+	    p);
 	follow_note_position(f, NULL);
 	/* A ledger must record the first line of its generation. */
 	f->ledger_generation = g != NULL && g->p.head.len > 0 ? g->p.id : 0;
@@ -363,9 +375,15 @@ follow_seek(struct follow *f, const struct position *p, bool single)
 	source_refresh(s, true);
 	errno = s->error;
 	if (s->error != 0 &&
-	    (s->error != ENOENT || (p == NULL && s->n == 0 && !f->o->follow)))
+	    (s->error != ENOENT ||
+		(p == NULL && s->n == 0 && !f->o->follow &&
+		    (f->history == NULL || !source_may_continue(s, NULL)))))
 		return (follow_fail(f, EX_NOINPUT) != FAILED);
 	source_seek(s, p, single);
+	if (p == NULL)
+		versions_note_first_run(s);
+	if (f->history != NULL)
+		history_reset(f->history);
 	follow_note_position(f, p);
 	if (f->o->follow && f->o->match == NULL && is_absent(f))
 		bk_log(BK_LOG_WARNING,
@@ -393,7 +411,7 @@ follow_settle(struct follow *f)
 enum alias
 follow_alias(struct follow *f, const struct position *p)
 {
-	return (source_alias(&f->source, p));
+	return (versions_alias(&f->source, p));
 }
 
 bool
@@ -440,8 +458,8 @@ follow_fate(struct follow *f, const char *path, const struct file_info *info)
 bool
 follow_is_gone(const struct follow *f)
 {
-	return (
-	    is_absent(f) && f->source.settled && !f->source.has_plain_version);
+	return (is_absent(f) && f->source.settled &&
+	    !f->source.has_plain_version && !follow_is_importing(f));
 }
 
 struct follow *
@@ -480,6 +498,18 @@ void
 follow_set_runtime(struct follow *f, struct bk_runtime *s)
 {
 	f->runtime = s;
+}
+
+void
+follow_set_history(struct follow *f, struct history *h)
+{
+	f->history = h;
+}
+
+struct source *
+follow_source(struct follow *f)
+{
+	return (&f->source);
 }
 
 void

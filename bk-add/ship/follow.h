@@ -10,6 +10,7 @@
 #include "connect/runtime.h"
 
 struct follow;
+struct history;
 
 /* Create a reader for the file o->resume, and open that file. Return NULL if out
  * of memory. `group` is NULL without --match. */
@@ -21,6 +22,9 @@ void follow_free(struct follow *f);
 void follow_set_feed(struct follow *f, struct bk_ingest *feed);
 /* Set the runtime through which a changed file is compared with the log. */
 void follow_set_runtime(struct follow *f, struct bk_runtime *s);
+/* Make the reader store the files of `h` first. Free the reader before `h`. */
+void follow_set_history(struct follow *f, struct history *h);
+struct source *follow_source(struct follow *f);
 
 /* Return how a position of another path or host refers to the file. */
 enum alias follow_alias(struct follow *f, const struct position *p);

@@ -90,6 +90,8 @@ follow_backlog(const struct follow *f)
 	for (size_t i = 0; i < f->ngrowths; i++)
 		if (is_unstored(s, &f->growths[i]))
 			oldest = MIN(oldest, f->growths[i].time);
+	if (f->history != NULL)
+		bytes += history_unstored(f->history, false);
 	return ((struct backlog){bytes, now - oldest});
 }
 

@@ -36,7 +36,7 @@ bool
 follow_has_successor(const struct source *s, const struct generation *g,
     bool unread)
 {
-	for (size_t i = s->n; s->generations[--i] != g;)
+	for (size_t i = s->n; i > 0 && s->generations[--i] != g;)
 		if (unread ? has_unread(s->generations[i]) :
 			     s->generations[i]->p.head.len > 0)
 			return (true);
@@ -56,7 +56,7 @@ follow_fragment_due(const struct follow *f, const struct generation *g)
 }
 
 enum outcome
-follow_choose(struct follow *f, struct generation **next)
+follow_choose_in_source(struct follow *f, struct generation **next)
 {
 	const struct source *s = &f->source;
 	int64_t now = bk_clock_now(), due;
@@ -89,6 +89,29 @@ follow_choose(struct follow *f, struct generation **next)
 	if (*next != NULL)
 		return (PROGRESS);
 	return (source_is_ready(s) ? AT_END : NOT_YET);
+}
+
+enum outcome
+follow_choose(struct follow *f, struct generation **next)
+{
+	struct generation *g;
+
+	*next = NULL;
+	while (follow_is_importing(f)) {
+		if (!history_current(f->history, &g))
+			return (follow_wait_until(f,
+			    bk_clock_now() + HISTORY_PAUSE));
+		if (g == NULL)
+			break;
+		if (has_unread(g) || follow_has_fragment(f, g)) {
+			*next = g;
+			return (PROGRESS);
+		}
+		if (g->busy)
+			return (NOT_YET);
+		history_advance(f->history);
+	}
+	return (follow_choose_in_source(f, next));
 }
 
 void

@@ -2,6 +2,7 @@
 #ifndef ADD_FOLLOW_IMPL_H
 #define ADD_FOLLOW_IMPL_H
 
+#include "bk-add/history/history.h"
 #include "bk-add/ship/follow.h"
 
 /* The pause after a failure to read a file or the log. */
@@ -33,6 +34,7 @@ struct growth {
 struct follow {
 	const struct options *o;
 	struct source source;
+	struct history *history; /* NULL without --history. */
 	struct reader *reader;
 	struct bk_runtime *runtime;
 	struct bk_ingest *feed;
@@ -79,6 +81,12 @@ follow_wait_until(struct follow *f, int64_t due)
 	return (NOT_YET);
 }
 
+static inline bool
+follow_is_importing(const struct follow *f)
+{
+	return (f->history != NULL && !history_is_finished(f->history));
+}
+
 /* follow_backlog.c */
 
 /* Remember the present sizes of the files that have unstored lines. */
@@ -95,6 +103,9 @@ bool follow_has_successor(const struct source *s, const struct generation *g,
 int64_t follow_fragment_due(const struct follow *f, const struct generation *g);
 /* Set *next to the generation to read and return PROGRESS, if there is one. */
 enum outcome follow_choose(struct follow *f, struct generation **next);
+/* Like follow_choose(), but ignore the files of --history. */
+enum outcome follow_choose_in_source(struct follow *f,
+    struct generation **next);
 /* Postpone the next return to `g`. */
 void follow_postpone(struct generation *g);
 

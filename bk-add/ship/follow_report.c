@@ -85,7 +85,8 @@ last_line_end(const struct follow *f, struct generation *g)
 int64_t
 follow_unstored(struct follow *f)
 {
-	int64_t total = 0;
+	int64_t total =
+	    f->history != NULL ? history_unstored(f->history, true) : 0;
 
 	for (size_t i = 0; i < f->source.n; i++) {
 		struct generation *g = f->source.generations[i];

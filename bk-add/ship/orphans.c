@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "bk-add/conf/log_name.h"
+#include "bk-add/history/history.h"
 #include "bk-add/source/names.h"
 #include "client/name/named_log.h"
 
@@ -62,7 +63,8 @@ on_position(void *arg, const char *key, const struct position *p)
 	struct visit *v = arg;
 	const struct survey *s = v->log->survey;
 
-	(void)key;
+	if (history_is_key(key))
+		return (false);
 	v->npositions++;
 	if (!s->removes && (!v->log->is_used || v->origin.moves > 0))
 		fileset_note_origin(s->set, v->log->name, &v->origin,

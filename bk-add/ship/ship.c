@@ -25,6 +25,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 #define WIDTH 32 /* The number of logs that are looked up at once. */
 /* An open log has three watches. This is a generous length of their paths below the root. */
@@ -358,6 +359,7 @@ ship_run(const struct options *o)
 		exporter_free(p.exporter);
 		return (status);
 	}
+	p.all.reports_left_out = !o->history && isatty(STDERR_FILENO);
 	/* Each file is kept open, so that it can be finished after it is deleted. */
 	(void)bk_daemon_raise_descriptors();
 	bk_ingest_opened(p.all.feed, start(&p));

@@ -6,6 +6,9 @@
 
 #include "base/log.h"
 #include "bk-add/append/feeder.h"
+#include "bk-add/history/history.h"
+#include "bk-add/history/versions.h"
+#include "bk-add/ship/pattern.h"
 #include "bk-add/ship/resume.h"
 
 #include <stdlib.h>
@@ -17,11 +20,12 @@ struct shipper {
 	struct options o;
 	struct follow *follow;
 	struct resume *resume;
+	struct history *history; /* NULL without --history. */
 	struct bk_fiber *dry_run;
 	enum shipper_state state;
 	void (*changed)(void *arg);
 	void *arg;
-	bool has_reported_raw;
+	bool has_reported_raw, has_counted_older;
 	int status; /* The exit status of a failure outside the feeder. */
 };
 
@@ -39,14 +43,50 @@ fail(struct shipper *sh, enum bk_status status)
 	set_state(sh, SHIPPER_ENDED);
 }
 
+/* The functions below handle the files that precede the first run. */
+
+static bool
+is_excluded(void *arg, const char *path)
+{
+	const struct shipping *all = arg;
+
+	return (all->pattern != NULL && pattern_excludes(all->pattern, path));
+}
+
+static void
+count_older(void *arg, const char *path, const struct file_info *info,
+    bool is_certain)
+{
+	struct shipping *all = arg;
+
+	(void)info;
+	all->left_out += is_certain && !is_excluded(all, path);
+}
+
+static enum bk_status
+search_older(struct shipper *sh)
+{
+	struct source *s = follow_source(sh->follow);
+
+	if (sh->history != NULL)
+		return (history_search(sh->history, sh->all->s, sh->o.target));
+	if (sh->all->reports_left_out && s->positioned && !s->resumed &&
+	    !sh->has_counted_older) {
+		sh->has_counted_older = true;
+		(void)versions_each_older(s, count_older, sh->all);
+	}
+	return (BK_OK);
+}
+
 /* The functions below implement struct tracker. */
 
 static enum bk_status
 search(void *arg)
 {
 	struct shipper *sh = arg;
+	enum bk_status status = resume_search(sh->resume);
 
-	return (resume_search(sh->resume));
+	return (status == BK_OK ? search_older(sh) : status);
 }
 
 static enum tracker_work
@@ -93,9 +133,12 @@ describe(void *arg, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
 {
 	struct shipper *sh = arg;
+	enum bk_status status = resume_describe(sh->resume, previous, next);
 
 	warn_if_raw(sh);
-	return (resume_describe(sh->resume, previous, next));
+	if (status == BK_OK && sh->history != NULL)
+		status = history_describe(sh->history, next);
+	return (status);
 }
 
 static bool
@@ -139,6 +182,9 @@ next_line(void *arg, struct bk_input_item *item)
 	struct shipper *sh = arg;
 	enum bk_input_result result = follow_next(sh->follow, item);
 
+	if (result != BK_INPUT_ITEM && sh->history != NULL &&
+	    history_take_record_request(sh->history))
+		appender_roll(sh->feeder.appender);
 	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
 		appender_roll_when_possible(sh->feeder.appender);
 	/* With --match, a new shipper starts if the file returns. */
@@ -220,7 +266,7 @@ static void
 dry_run(void *arg)
 {
 	struct shipper *sh = arg;
-	enum bk_status status = resume_search(sh->resume);
+	enum bk_status status = search(sh);
 
 	if (!bk_fiber_cancelled())
 		count_unstored(sh, status);
@@ -241,7 +287,8 @@ shipper_start(struct shipper *sh, bool may_fence,
 		resume_inherit(sh->resume, from, &sh->all->hosts);
 	if (s == NULL)
 		count_unstored(sh,
-		    follow_seek(sh->follow, NULL, false) ? BK_OK : BK_ESYS);
+		    follow_seek(sh->follow, NULL, false) ? search_older(sh) :
+							   BK_ESYS);
 	else if (sh->resume == NULL ||
 	    (sh->o.dry_run ?
 		    bk_fiber_start(s->env, &sh->dry_run, dry_run, sh) != BK_OK :
@@ -303,9 +350,15 @@ shipper_new(struct shipping *all, struct source_group *group, const char *path,
 	sh->o.target = sh->o.feed.target = name;
 	sh->o.feed.input.framing.frees_buffer = all->o->match != NULL;
 	sh->feeder.o = sh->feeder.waiting.o = &sh->o;
-	if ((sh->follow = follow_new(all->watch, group, &sh->o)) != NULL)
+	sh->follow = follow_new(all->watch, group, &sh->o);
+	if (sh->follow != NULL && sh->o.history) {
+		sh->history =
+		    history_new(follow_source(sh->follow), is_excluded, all);
+		follow_set_history(sh->follow, sh->history);
+	}
+	if (sh->follow != NULL && (sh->history != NULL || !sh->o.history))
 		return (sh);
-	free(sh);
+	shipper_free(sh);
 	return (NULL);
 }
 
@@ -317,6 +370,7 @@ shipper_free(struct shipper *sh)
 	release_log(sh);
 	resume_free(sh->resume);
 	follow_free(sh->follow);
+	history_free(sh->history);
 	free(sh);
 }
 

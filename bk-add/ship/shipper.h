@@ -7,6 +7,7 @@
 #include "bk-add/ship/follow.h"
 #include "bk-add/ship/other_hosts.h"
 
+struct pattern;
 struct shipper;
 
 enum shipper_state {
@@ -29,6 +30,10 @@ struct shipping {
 	size_t open_max;  /* The most logs that can be open at once, or 0. */
 	int64_t unstored; /* The sum of the results of a dry run. */
 	struct other_hosts hosts;
+	const struct pattern *pattern; /* NULL without --match. */
+	/* The older files that first runs have left out and that are not reported yet. */
+	size_t left_out;
+	bool reports_left_out;
 };
 
 /* Open the file `path` for the log `name`. Both strings must outlive the

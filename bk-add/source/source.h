@@ -17,6 +17,7 @@
 
 #include "bk-add/position/position.h"
 #include "bk-add/source/group.h"
+#include "bk-add/source/names.h"
 #include "bk-add/source/watch.h"
 #include "format/stdio_frame.h"
 
@@ -225,6 +226,21 @@ void source_schedule(struct source *s);
 /* Return whether the file of `g` still has the content that was seen in it. If
  * not, the next source_refresh() searches for that content. */
 bool source_verify(struct source *s, struct generation *g);
+enum relation source_relation(const struct source *s, const char *name);
+/* Return how the file `name` beside the source relates to the pattern. */
+enum membership source_membership(const struct source *s, const char *name);
+/* Return whether the name alone says that a file is a rotated version. */
+bool source_names_version(const struct source *s, const char *name);
+/* Return whether rotated files may have been dropped from the position. */
+bool source_may_have_forgotten(const struct source *s);
+/* Insert a generation before the index `at`. Return NULL if out of memory. */
+struct generation *generation_insert(struct source *s, size_t at);
+/* Return whether `c` has the stored content of `p`. */
+bool generation_matches(const struct source *s, const struct progress *p,
+    struct content *c);
+/* Make `g` continue in `c`, which it then owns. */
+void generation_attach(struct source *s, struct generation *g,
+    struct content *c);
 /* Close the file of `g` if descriptors are scarce and it can be opened again. */
 void generation_rest(struct generation *g);
 /* Warn that the file `path` cannot be read because of errno. */

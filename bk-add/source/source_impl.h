@@ -2,7 +2,6 @@
 #ifndef ADD_SOURCE_IMPL_H
 #define ADD_SOURCE_IMPL_H
 
-#include "bk-add/source/names.h"
 #include "bk-add/source/source.h"
 
 /* A copy may seem older than its original by this much, because some programs
@@ -45,7 +44,6 @@ struct scan {
 /* candidates.c */
 
 const char *path_name(const char *path);
-enum relation source_relation(const struct source *s, const char *name);
 uint64_t source_shape(const struct source *s, const char *name);
 /* List the files that may hold generations of `s`. */
 void scan_init(struct scan *scan, struct source *s);
@@ -56,8 +54,6 @@ struct candidate *scan_find(const struct scan *scan, uint64_t inode,
 /* Close the file of `c`, unless it has another owner or no name. Close a held file only
  * if descriptors are scarce. */
 void candidate_close(const struct candidate *c);
-/* Return how the file `name` beside the source relates to the pattern. */
-enum membership source_membership(const struct source *s, const char *name);
 bool is_same_file(const struct generation *g, const struct candidate *c);
 bool has_related_name(const struct candidate *c);
 /* Return whether the name alone suggests a rotated version of the file. The first
@@ -68,8 +64,6 @@ bool is_copy_of_live(const struct scan *scan, const struct candidate *c);
 /* Return whether the source must account for `c`; see group.h. */
 bool is_duty(const struct source *s, const struct candidate *c);
 bool seems_compressed(const struct candidate *c);
-/* Return whether the name alone says that a file is a rotated version. */
-bool source_names_version(const struct source *s, const char *name);
 /* Return whether another file has a better claim to the name of `c` than the
  * source, as web2.log has to web2.log.1. */
 bool belongs_to_other(const struct source *s, const struct candidate *c);
@@ -86,12 +80,7 @@ bool scan_is_current(const struct scan *scan);
 
 /* generation.c */
 
-/* Insert a generation before the index `at`. Return NULL if out of memory. */
-struct generation *generation_insert(struct source *s, size_t at);
 void generation_remove(struct source *s, size_t at);
-/* Return whether `c` has the stored content of `p`. */
-bool generation_matches(const struct source *s, const struct progress *p,
-    struct content *c);
 /* Return whether `p` consists of one line or of copies of it in `c`. */
 bool generation_is_uniform(const struct progress *p, struct content *c);
 /* Return whether another generation has the same first line, which is thus a header. */
@@ -99,9 +88,6 @@ bool generation_has_header(const struct source *s, const struct generation *g);
 /* Return whether `c` is a copy of the generation's open file, which was then deleted
  * and written again. */
 bool generation_has_outgrown(const struct generation *g, struct content *c);
-/* Make `g` continue in `c`, which it then owns. */
-void generation_attach(struct source *s, struct generation *g,
-    struct content *c);
 /* Note the growth of the file. Return false if the source needs a scan. */
 bool generation_update(struct source *s, struct generation *g);
 
@@ -124,8 +110,6 @@ void scan_include_successors(struct scan *scan);
  * examine only the source's duties. Return whether a file that may be such a
  * generation was left out. */
 bool scan_discover_rotated(struct scan *scan);
-/* Return whether rotated files may have been dropped from the position. */
-bool source_may_have_forgotten(const struct source *s);
 /* Warn about late writes to rotated files that are too old to be recorded. */
 void scan_check_forgotten(struct scan *scan);
 /* Count an event about the source's path. */
