@@ -199,8 +199,21 @@ is_compressed_form(struct content *c, struct content *original)
 	return (result);
 }
 
-/* Return whether a file that the source reads starts with all of `g`. Short files with the
- * same content can also be distinct. */
+/* Return whether it can be no coincidence if the file of `own` starts with all of `g`. */
+static bool
+may_be_copy(const struct generation *g, const struct generation *own)
+{
+	struct content *c = g->file;
+
+	/* A truncation after the copy would have modified the live file. */
+	if (own->live ?
+		c->info.mtime > own->p.mtime :
+		content_is_compressed(c) && has_time(&c->info, own->p.mtime))
+		return (true);
+	return (g->p.last.len == SAMPLE_MAX &&
+	    !mark_is_repeated(&g->p.head, c, g->p.last.end));
+}
+
 static bool
 is_copy_of_generation(const struct source *s, struct generation *g)
 {
@@ -210,9 +223,7 @@ is_copy_of_generation(const struct source *s, struct generation *g)
 
 		if (own->file == NULL || own->p.head.hash != g->p.head.hash)
 			continue;
-		is_copy = (g->p.last.len == SAMPLE_MAX ||
-			      (content_is_compressed(g->file) &&
-				  has_time(&g->file->info, own->p.mtime))) &&
+		is_copy = may_be_copy(g, own) &&
 		    !mark_differs(g->file, own->file, SAMPLE_MAX) &&
 		    mark_is_prefix(g->file, content_size(g->file), own->file);
 		files_rest(own);
@@ -285,7 +296,7 @@ files_list(struct history *h)
 	if (!all.must_repeat && all.doubtful != NULL && !is_imported) {
 		h->s->modified = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: leaving out %zu older file%s that may belong to another program, such as %s; see --rotated",
+		    "%s: leaving out %zu older file%s that may belong to another program, such as %s; see --history in bk-add(1)",
 		    h->s->path, all.ndoubtful, all.ndoubtful == 1 ? "" : "s",
 		    all.doubtful);
 	}

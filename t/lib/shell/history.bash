@@ -1,0 +1,61 @@
+# Helpers for the tests of bk-add --history. Load after rotation.bash.
+# shellcheck shell=bash disable=SC2154
+
+# older NAME DAYS [COMPRESSOR]: writes standard input to a file of that age in logs.
+older() {
+	"${3:-cat}" >"logs/$1"
+	touch -d "$2 days ago" "logs/$1"
+}
+
+# make_history N: writes the lines 1 to 6 N to five rotated files and the current one.
+make_history() {
+	local i suffixes=(5.bz2 4.xz 3.zst 2.gz 1) tools=(bzip2 xz zstd gzip cat)
+	for i in 0 1 2 3 4; do
+		seq $((i * $1 + 1)) $(((i + 1) * $1)) |
+		    XZ_OPT=-0 older "app.log.${suffixes[i]}" $((5 - i)) "${tools[i]}"
+	done
+	seq $((5 * $1 + 1)) $((6 * $1)) >"$file"
+}
+
+# rotate DIRECTIVE...: runs logrotate.
+rotate() {
+	printf '%s\n' "$PWD/$file {" 'rotate 99' "$@" '}' >rotate.conf
+	chmod go-w rotate.conf logs
+	tick
+	/usr/sbin/logrotate -f -s rotate.state rotate.conf
+	tick
+}
+
+# expire: deletes all lines of the log.
+expire() {
+	bk-add log </dev/null
+	bk-ledger truncate -qy --count 1 log
+	prints_nothing bk-read log
+}
+
+print_to_pipe() {
+	[ -z "${descriptors-}" ] || ulimit -n "$descriptors"
+	exec "$@" >acks {acks}>&-
+}
+
+# start_import N OPTION...: starts the process "add", and returns when it has stored N lines.
+# Nothing reads its further acknowledgements, so it stalls a few hundred lines later.
+start_import() {
+	local lines=$1
+	shift
+	[ -z "${acks-}" ] || exec {acks}>&-
+	rm -f acks
+	mkfifo acks
+	exec {acks}<>acks
+	start add print_to_pipe bk-add --history --window 50 -o "$(printf %4000s '')" "$@" log "$file"
+	timeout 120 head -c $((lines * 4000)) <&"$acks" >/dev/null
+}
+
+# finish_import: lets that process continue, and waits for its end.
+finish_import() {
+	start drain dd if=acks of=/dev/null bs=64k
+	await add
+	local result=$status
+	stop drain
+	return "$result"
+}

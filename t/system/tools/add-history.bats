@@ -1,0 +1,245 @@
+#!/usr/bin/env bats
+# bk-add --history stores the rotated files that precede the first run, each line once.
+# stores: local
+# sanitizers
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+load ../../lib/shell/rotation
+load ../../lib/shell/history
+
+on_terminal() {
+	TERM=dumb script -qec "$1" /dev/null </dev/null
+}
+
+# bats test_tags=quick
+@test "--history stores files of every format once, oldest first, even after they expire" {
+	make_history 100
+	run -0 bk-add -n --resume --history log "$file"
+	[ "$output" = "bytes $(seq 600 | wc -c)" ]
+	resume --history
+	has 600
+	bk-ledger list >ledgers
+	resume --history
+	bk-ledger list | cmp - ledgers
+	expire
+	rotate create compress
+	echo new >>"$file"
+	resume --history
+	bk-add --resume log "$file.4.xz"
+	[ "$(bk-read log)" = new ]
+}
+
+@test "--history can be added after the shipped files have expired and left the position" {
+	local i
+	seq 10 | older app.log-20200101.gz 9 gzip
+	echo first | older app.log 8
+	seq 11 20 | older app.log-20200102 7
+	resume
+	for i in {10..49}; do
+		rotate_to "app.log-20${i}0301" "shipped $i"
+		resume
+	done
+	gzip logs/*0301
+	expire
+	resume --history
+	has 20
+	resume --history
+	has 20
+}
+
+@test "files that are stored one by one are repeated by no later run" {
+	local name
+	make_history 100
+	touch -d '1 hour ago' "$file"
+	for name in "$file".{5.bz2,4.xz,3.zst,2.gz,1} "$file"; do
+		bk-add --resume log "$name"
+	done
+	has 600
+	mv "$file.1" "$file.6"
+	gzip "$file.6"
+	bk-add --resume log "$file.6.gz"
+	resume --history
+	has 600
+}
+
+@test "a first run on a terminal says how many older files it leaves out" {
+	make_history 10
+	run -0 on_terminal "bk-add --resume log $file"
+	[[ $output = *'leaving out 5 older files; --history'* ]]
+	run -0 on_terminal "bk-add --resume log $file"
+	[[ $output != *leaving* ]]
+	run -0 on_terminal "bk-add --resume --match '$file*' 'a.%f'"
+	[[ $output = *'leaving out 5 older files; --history'* ]]
+	run -0 on_terminal "bk-add --resume --history --match '$file*' 'a.%f'"
+	[[ $output != *leaving* ]]
+	bk-read --match 'a.*' | cmp - <(seq 51 60; seq 50)
+}
+
+@test "--match gives each file its own history, even if it has no current version" {
+	make_history 10
+	seq 3 | older app-2-20200101.log.gz 3 gzip
+	echo 4 >logs/app-2.log
+	seq 5 | older gone.log.2.gz 3 gzip
+	seq 6 | older 2020-01-01.log.gz 3 gzip
+	echo secret | older app.log.6 9
+	for _ in 1 2; do
+		run -0 bk-add --resume --history --match 'logs/*.log' --exclude '*.6' 'a.%f'
+		[ -z "$output" ]
+	done
+	bk-read a.app.log | cmp - <(seq 60)
+	bk-read a.app-2.log | cmp - <(seq 4)
+	bk-read a.gone.log | cmp - <(seq 5)
+	[ "$(bk-read --match 'a.*' | wc -l)" -eq 75 ]
+}
+
+@test "names order the files of a copied directory, and times those of other names" {
+	local i name
+	for i in 1 2 3; do
+		echo $i >"logs/down.$((12 - i))"
+		echo $i | older "up.$i" $((9 - i))
+		echo $i | older "dated-2020-0$i-01.gz" $i gzip
+		echo $i | older "european-0$((9 - i)).0$i.2020" $((9 - i))
+	done
+	touch -d yesterday logs/down.*
+	for name in down up dated european; do
+		echo 4 >logs/$name
+		bk-add --resume --history $name logs/$name
+		bk-read $name | cmp - <(seq 4)
+	done
+}
+
+@test "files with the same lines are all stored, but a copy is not" {
+	yes same | head -n 1000 >same
+	older app.log.3.gz 3 gzip <same
+	older app.log.2 2 <same
+	older app.log.1 1 <same
+	gzip -k "$file.2"
+	gzip <same | head -c 12 >"$file.1.gz"
+	ln "$file.1" "$file.7"
+	bzip2 </dev/null >"$file.4.bz2"
+	cp same "$file"
+	bk-add --resume log "$file.3.gz"
+	resume --history
+	[ "$(bk-read log | wc -l)" -eq 4000 ]
+	seq 5000 | older copied.1 1
+	seq 6000 >logs/copied
+	bk-add --resume --history copied logs/copied
+	bk-read copied | cmp - <(seq 6000)
+}
+
+@test "a file that cannot be decompressed stops no other, and is stored once it is repaired" {
+	printf '1\n2' | older app.log.3 3
+	printf '\x04\x22\x4d\x18' | older app.log.2.lz4 2
+	seq 3 4 | xz | head -c -4 | older app.log.1.xz 1
+	echo 5 >"$file"
+	run -1 bk-add --resume --history log "$file"
+	[[ $output = *'2.lz4: this older file is not stored'*'1.xz: '*'corrupt or incomplete'* ]]
+	has 5
+	rm "$file.2.lz4"
+	echo 6 | older app.log.2 2
+	resume --history
+	has 6
+}
+
+@test "files with doubtful names or in another directory need --rotated" {
+	mkdir logs/old
+	echo 1 >"$file"
+	echo 2 | older app.1.log 1
+	echo 3 | older old/app.log.1.gz 2 gzip
+	run -0 bk-add --resume --history log "$file"
+	[[ $output = *'1 older file that may belong to another program'*app.1.log* ]]
+	resume --history
+	has 1
+	resume --history --rotated 'logs/app.*.log'
+	resume --history --rotated logs/old
+	has 3
+}
+
+@test "-F continues with new lines, including those of the newest imported file" {
+	make_history 10
+	start add bk-add -F --history log "$file"
+	wait_until 60 has 60
+	echo 61 >>"$file.1"
+	wait_until 60 has 61
+	rotate_to app.log.0 62
+	wait_until 60 has 62
+	stop add
+	[ "$status" -eq 0 ]
+	expire
+	rm "$file.1"
+	file=$PWD/logs/../$file resume --history --host renamed
+	prints_nothing bk-read log
+}
+
+@test "files that are deleted during the import are stored, or reported after a kill" {
+	make_history 2000
+	start_import 10 --resume
+	stop add KILL
+	bk-ledger close log
+	rm "$file.5.bz2"
+	start_import 10 --resume
+	rm "$file".*
+	finish_import || echo $? >failure
+	[ "$(<failure)" -eq 1 ]
+	grep -q 'an older file was deleted before all of it was stored' add.log
+	bk-read log | awk '$1 > 2000' | cmp - <(seq 2001 12000)
+	resume --history
+}
+
+@test "an import of more files than descriptors survives a kill and a rotation" {
+	local i
+	for i in {0..79}; do
+		seq $((i * 50 + 1)) $((i * 50 + 50)) | older "app.log.$((80 - i)).gz" $((80 - i)) gzip
+	done
+	echo 4001 >"$file"
+	start_import 1700 --resume
+	stop add KILL
+	descriptors=64 start_import 10 --resume
+	rotate create compress
+	finish_import
+	resume --history
+	has 4001
+	run -0 bk-ledger show "$(bk-read -o '%l\n' log | tail -n 1)"
+	[ "$(awk '$2 ~ /^bk.file./' <<<"$output" | wc -l)" -eq 2 ]
+}
+
+@test "an encrypted import continues after a kill and an outage" {
+	bk-ledger keygen key
+	make_history 1000
+	start_import 1100 --resume --seal key
+	stop add KILL
+	start_import 1000 --resume --wait --seal key
+	stop b1 KILL
+	start_bookie b1
+	finish_import
+	bk-read --seal key log | cmp - <(seq 6000)
+}
+
+@test "--resume reads xz and bzip2 files of several streams" {
+	local tool
+	for tool in xz bzip2; do
+		(seq 30000 | $tool -1 && seq 30001 30010 | $tool -1) >logs/$tool
+		bk-add --resume $tool logs/$tool
+		bk-read $tool | cmp - <(seq 30010)
+	done
+}
+
+@test "every run that splits compressed data into lines warns" {
+	seq 10 | gzip >data.gz
+	run -0 bk-add plain <(echo text) data.gz
+	[[ $output = *'data.gz: splitting compressed data (gzip) into lines'* ]]
+	run -0 bk-add plain < <(seq 10 | xz)
+	[[ $output = *'standard input: splitting compressed data (xz)'* ]]
+	run -0 bk-add --raw plain data.gz
+	[ -z "$output" ]
+	printf '\x04\x22\x4d\x18\n' >"$file"
+	run -0 bk-add --resume log "$file"
+	[[ $output = *'app.log: splitting compressed data'* ]]
+}
+
+@test "--history is refused without a file to ship" {
+	run -64 bk-add --history log "$file"
+	run -64 bk-add --history --resume --journal log
+	run -66 bk-add --history --resume log "$file"
+}
