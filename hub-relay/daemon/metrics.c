@@ -74,6 +74,12 @@ put_shards(struct bk_metrics *m, const struct hub *hub)
 	bk_metrics_gauge(m, "oldest_job_seconds",
 	    "Time since the oldest unfinished job was first delivered.",
 	    age_ms > 0 ? (uint64_t)age_ms / 1000 : 0);
+	bk_metrics_gauge(m, "delayed_messages",
+	    "Delayed messages that have not joined their topics.",
+	    f.in.delayed);
+	bk_metrics_gauge(m, "delayed_overdue_seconds",
+	    "Time for which the first waiting message has been due.",
+	    (uint64_t)f.in.overdue_ms / 1000);
 	bk_metrics_gauge(m, "topic_bytes",
 	    "Memory used by topics and subscriptions.", f.in.bytes);
 }
@@ -84,6 +90,10 @@ put_messages(struct bk_metrics *m, const struct hub_counters *c)
 	bk_metrics_counter(m, "published", "Messages published.", c->published);
 	bk_metrics_counter(m, "publish_bytes", "Bytes of messages published.",
 	    c->publish_bytes);
+	bk_metrics_counter(m, "delayed", "Delayed messages accepted.",
+	    c->delayed);
+	bk_metrics_counter(m, "delayed_cancelled",
+	    "Delayed messages cancelled.", c->cancelled);
 	bk_metrics_counter(m, "duplicates",
 	    "Duplicate messages that were already stored.", c->duplicates);
 	bk_metrics_counter(m, "delivered", "Messages sent to subscribers.",

@@ -275,6 +275,12 @@ reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done, void *arg)
 }
 
 void
+reclaim_keep_delays(struct reclaim *r, const struct delays *delays)
+{
+	r->delays = delays;
+}
+
+void
 reclaim_set_mode(struct reclaim *r, struct reclaim_mode mode)
 {
 	r->mode = mode;

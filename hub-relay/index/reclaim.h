@@ -27,6 +27,7 @@
  */
 #define RECLAIM_MIN (16 << 10)
 
+struct delays;
 struct reclaim;
 
 struct reclaim_mode {
@@ -67,6 +68,9 @@ void reclaim_free(struct reclaim *r);
  * when out of memory. Only one pass may run at a time. A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
+/* Also keep the records of all messages in `delays`, including those that have ended.
+ * The table must not be purged during a pass. */
+void reclaim_keep_delays(struct reclaim *r, const struct delays *delays);
 /* Set the options for all following reclamation passes. Initially, every field
  * of the mode is zero. */
 void reclaim_set_mode(struct reclaim *r, struct reclaim_mode mode);

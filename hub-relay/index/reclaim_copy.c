@@ -104,6 +104,17 @@ filter_index(const struct reclaim *r, const struct record *rec,
 	return (rc);
 }
 
+static bool
+is_needed_message(const struct reclaim *r, const struct record *rec)
+{
+	const struct index_hit hit = {.first = rec->id, .last = rec->id};
+
+	if (rec->type == REC_DELAY)
+		return (r->delays != NULL &&
+		    delays_find(r->delays, rec->id) != NULL);
+	return (rec->type == REC_MSG && is_live(r, rec->topic, &hit));
+}
+
 static int
 filter_entry(const struct reclaim *r, const struct log_entry *entry,
     struct bk_buf *out)
@@ -120,11 +131,9 @@ filter_entry(const struct reclaim *r, const struct log_entry *entry,
 		return (-1);
 	bk_buf_commit(out, ENTRY_HEAD);
 	while (rc == 0 && entry_next(&e, &rec) == BK_OK) {
-		struct index_hit hit = {.first = rec.id, .last = rec.id};
-
 		if (rec.type == REC_INDEX)
 			rc = filter_index(r, &rec, out);
-		else if (rec.type == REC_MSG && is_live(r, rec.topic, &hit))
+		else if (is_needed_message(r, &rec))
 			rc = record_put(&rec, out);
 		else
 			continue;

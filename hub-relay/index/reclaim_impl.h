@@ -3,6 +3,7 @@
 #define HUB_RECLAIM_IMPL_H
 
 #include "env/fiber.h"
+#include "hub-relay/delays/table.h"
 #include "hub-relay/index/reclaim.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -52,6 +53,7 @@ struct reclaim {
 	struct index *index;
 	reclaim_needed_fn *needed;
 	void *needed_arg;
+	const struct delays *delays; /* may be NULL */
 	/* The running pass, and its callback. */
 	struct bk_fiber *pass;
 	bk_done_cb *done;

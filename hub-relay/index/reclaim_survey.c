@@ -100,6 +100,23 @@ count_needed(const struct reclaim *r, uint32_t topic,
 	return (range.first <= hit->last ? n + hit->last - range.first + 1 : n);
 }
 
+/* Keep the entry at `pos`, and add `n` of its messages to the totals of its ledger. */
+static void
+count_live(struct reclaim *r, struct bk_shard_position pos, uint64_t n,
+    size_t bytes)
+{
+	const struct bk_shard *node = claim_at(r->claim);
+	const struct bk_shard_ledger *g = bk_shard_find(node, pos.ledger);
+	struct survey *s = &r->survey;
+
+	if (cover_ledgers(r) != 0 || add_live_pos(s, pos) != 0) {
+		s->status = BK_ENOMEM;
+	} else if (g != NULL) {
+		s->ledgers[g - node->ledgers].messages += n;
+		s->ledgers[g - node->ledgers].live += bytes;
+	}
+}
+
 /*
  * `hit` describes a topic's messages in one log entry, and `bytes` is their
  * size. Add the needed part to the totals of its ledger. Return true if the index
@@ -109,22 +126,29 @@ static bool
 count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
     size_t bytes)
 {
-	const struct bk_shard *node = claim_at(r->claim);
-	const struct bk_shard_ledger *g = bk_shard_find(node, hit->pos.ledger);
-	struct survey *s = &r->survey;
 	uint64_t n = count_needed(r, topic, hit);
-	struct usage *u;
 
 	if (n == 0)
 		return (follows_live(r, topic, hit));
-	if (cover_ledgers(r) != 0 || add_live_pos(s, hit->pos) != 0) {
-		s->status = BK_ENOMEM;
-	} else if (g != NULL) {
-		u = &s->ledgers[g - node->ledgers];
-		u->messages += n;
-		u->live += (size_t)(bytes * n / (hit->last - hit->first + 1));
-	}
+	count_live(r, hit->pos, n,
+	    (size_t)(bytes * n / (hit->last - hit->first + 1)));
 	return (true);
+}
+
+/* Count the delayed messages, which the index does not list. */
+static void
+count_delayed(struct reclaim *r, const struct delays *t)
+{
+	for (size_t i = 0, end; i < t->nplaced; i = end) {
+		struct bk_shard_position pos = t->items[i].pos;
+		size_t bytes = 0;
+
+		for (end = i; end < t->nplaced &&
+		     pos_compare(t->items[end].pos, pos) == 0;
+		     end++)
+			bytes += t->items[end].size;
+		count_live(r, pos, end - i, bytes);
+	}
 }
 
 /* Functions that determine the needed and unneeded bytes of each ledger. */
@@ -257,6 +281,8 @@ end_search(struct reclaim *r)
 	r->from = at_end ? 0 : s->next;
 	r->result.more = low < reclaim_end(r);
 	index_prune(r->index, examine_open_hit, r);
+	if (r->delays != NULL)
+		count_delayed(r, r->delays);
 	if (s->status != BK_OK || cover_ledgers(r) != 0)
 		return (BK_ENOMEM);
 	sort_positions(&s->live);

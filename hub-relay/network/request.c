@@ -346,6 +346,9 @@ static const struct handler {
 
     [BK_HUB_REQ_OWNERS] = {ANYONE, serve_owners},
     [BK_HUB_REQ_CHECK] = {PUBLISH, serve_at_owner},
+    [BK_HUB_REQ_DELAYED] = {SUBSCRIBE, serve_at_owner},
+    /* A client that may only publish must not remove the messages of others. */
+    [BK_HUB_REQ_CANCEL] = {PUBLISH | SUBSCRIBE, serve_at_owner},
     [BK_HUB_REQ_RESUME] = {SUBSCRIBE, serve_at_owner},
     [BK_HUB_REQ_CREDIT] = {ANYONE, serve_credit},
     [BK_HUB_REQ_HEARTBEAT] = {ANYONE, serve_heartbeat},

@@ -563,6 +563,9 @@ ownership_stats(const struct ownership *o, struct ownership_stats *f)
 		f->in.behind += one.behind;
 		f->in.bytes += one.bytes;
 		f->in.jobs += one.jobs;
+		f->in.delayed += one.delayed;
+		if (f->in.overdue_ms < one.overdue_ms)
+			f->in.overdue_ms = one.overdue_ms;
 		if (one.oldest.oldest_ms != 0 &&
 		    (f->in.oldest.oldest_ms == 0 ||
 			one.oldest.oldest_ms < f->in.oldest.oldest_ms))

@@ -187,6 +187,15 @@ cache_demote(struct cache *c, uint32_t key, struct bk_shard_position pos)
 	}
 }
 
+void
+cache_evict(struct cache *c, uint32_t key, struct bk_shard_position pos)
+{
+	struct cached_entry *k = entry_at(c, key, pos);
+
+	if (k != NULL)
+		evict(c, k);
+}
+
 struct cache *
 cache_new(size_t bytes)
 {

@@ -63,5 +63,7 @@ struct cached_entry *cache_find(struct cache *c, uint32_t key,
     struct bk_shard_position pos);
 /* Make the entry at a position, if it is cached, the next one to be evicted. */
 void cache_demote(struct cache *c, uint32_t key, struct bk_shard_position pos);
+/* Remove the entry at a position, if it is cached. */
+void cache_evict(struct cache *c, uint32_t key, struct bk_shard_position pos);
 
 #endif

@@ -167,6 +167,13 @@ log_put(struct log *l)
 	return (l->tickets);
 }
 
+void
+log_put_pair(struct log *l)
+{
+	l->nsingles += 2;
+	count_records(l, 2);
+}
+
 size_t
 log_room(const struct log *l)
 {

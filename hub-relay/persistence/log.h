@@ -147,6 +147,8 @@ void log_replay_from(struct log *l, struct bk_shard_position from,
  * fit. A record may have up to BK_HUB_FRAME_MAX bytes. */
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
+/* Like log_put(), for two records that must be stored together or not at all. */
+void log_put_pair(struct log *l);
 /* Return how many more bytes of records will complete the entry that holds the
  * last record, or 0 if that entry has ended. */
 size_t log_room(const struct log *l);
@@ -207,6 +209,8 @@ const struct log_entry *log_cached(struct log *l, struct bk_shard_position pos);
 /* Note that an entry will probably not be read again, so that the cache evicts it
  * before any other. */
 void log_demote(struct log *l, struct bk_shard_position pos);
+/* Remove an entry from the cache at once. */
+void log_evict(struct log *l, struct bk_shard_position pos);
 /* Cancel a read, so that its callback is not called. r may be NULL. */
 void log_read_cancel(struct log_read *r);
 /* Return the position that follows the given one in a sequential scan. */

@@ -598,6 +598,12 @@ log_demote(struct log *l, struct bk_shard_position pos)
 }
 
 void
+log_evict(struct log *l, struct bk_shard_position pos)
+{
+	cache_evict(l->cache, l->cache_key, pos);
+}
+
+void
 log_read_cancel(struct log_read *r)
 {
 	if (r == NULL)

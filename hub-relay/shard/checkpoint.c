@@ -14,6 +14,8 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "hub-relay/delays/codec.h"
+
 #include <assert.h>
 
 /* A new snapshot is due only when the log has grown by this many times the size
@@ -49,6 +51,7 @@ write_snapshot(struct shard *s)
 	cp->pos.ledger = 0;
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (retention_save(s->retention, &s->scratch2) == -1 ||
+	    delays_save(&s->delays, shard_clock_ms(s), &s->scratch2) == -1 ||
 	    index_save(s->index, &s->scratch2) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;

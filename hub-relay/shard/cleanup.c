@@ -27,6 +27,7 @@
 #include "hub-relay/persistence/ledger.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 /* Minimum seconds between two passes that free log space, and also between two
  * switches to a new ledger (rollovers). */
@@ -134,6 +135,7 @@ begin_pass(struct shard *s, bool delete_only)
 	c->heads[0] = s->marks.head;
 	positions_apply_bounds(s);
 	positions_flush(s);
+	delays_purge(&s->delays);
 	if (watermarks_compute(s) == -1) {
 		step_failed(s, BK_ENOMEM);
 		return;
@@ -294,8 +296,15 @@ shard_is_reclaiming(const struct shard *s)
 int64_t
 shard_next_expiry(const struct shard *s, int64_t recent_ms)
 {
+	int64_t next_ms, due_in_ms;
+
 	if (s->state != SHARD_SERVING)
 		return (INT64_MAX);
-	return (retention_next_expiry(s->retention, shard_retention_clock(s),
-	    recent_ms));
+	next_ms = retention_next_expiry(s->retention, shard_retention_clock(s),
+	    recent_ms);
+	if (s->delays.nwaiting == 0)
+		return (next_ms);
+	due_in_ms = delays_earliest(&s->delays) - shard_clock_ms(s);
+	/* The longer a message has been stuck, the later the next attempt. */
+	return (MIN(next_ms, due_in_ms < 0 ? -due_in_ms : due_in_ms));
 }

@@ -108,6 +108,7 @@ shard_follow_clock(struct shard *s, int64_t epoch_ms)
 	if (!record_jump(s, before_ms, before_ms + step_ms))
 		return;
 	move_clock(s, step_ms);
+	delays_follow_jump(&s->delays, step_ms);
 	s->jumped_ms += step_ms;
 	s->highest_ms = MAX(s->highest_ms, before_ms);
 	s->set_ms = before_ms + step_ms;
@@ -125,10 +126,10 @@ measured_age(const struct shard *s, int64_t date_ms, int64_t now_ms)
 	return (now_ms - s->jumped_ms - s->opened_ms);
 }
 
-struct bk_age
-shard_age(const struct shard *s, int64_t date_ms)
+static struct bk_age
+age_at(const struct shard *s, int64_t date_ms, int64_t now_ms)
 {
-	int64_t now_ms = shard_clock_ms(s), local_ms = now_ms - s->ahead_ms;
+	int64_t local_ms = now_ms - s->ahead_ms;
 	struct bk_age age = bk_timeline_age(s->timeline, now_ms, date_ms, true);
 
 	/* A local clock that was behind may have been corrected. */
@@ -137,6 +138,20 @@ shard_age(const struct shard *s, int64_t date_ms)
 	age = bk_age_limit(age, date_ms, now_ms, MIN(local_ms, now_ms));
 	age.least_ms = MAX(age.least_ms, measured_age(s, date_ms, now_ms));
 	return (age);
+}
+
+struct bk_age
+shard_age(const struct shard *s, int64_t date_ms)
+{
+	return (age_at(s, date_ms, shard_clock_ms(s)));
+}
+
+int64_t
+shard_convert_date(const struct shard *s, int64_t date_ms)
+{
+	int64_t now_ms = shard_clock_ms(s);
+
+	return (now_ms - age_at(s, date_ms, now_ms).least_ms);
 }
 
 static struct bk_age

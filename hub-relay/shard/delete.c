@@ -77,15 +77,19 @@ deletion_find(struct shard *s, uint32_t topic)
 }
 
 bool
+delete_blocks(struct shard *s, uint32_t topic)
+{
+	const struct deletion *d = deletion_find(s, topic);
+
+	return (d != NULL && d->blocking);
+}
+
+bool
 delete_refuses(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
 {
-	const struct deletion *d;
-
-	if (LIST_EMPTY(&s->deletions))
-		return (false);
-	d = deletion_find(s, topics_find(s->topics, r->topic));
-	if (d == NULL || !d->blocking)
+	if (LIST_EMPTY(&s->deletions) ||
+	    !delete_blocks(s, topics_find(s->topics, r->topic)))
 		return (false);
 	respond_code(s, c, r->txn_id, BK_HUB_DOWN,
 	    "the topic is being deleted");
@@ -155,6 +159,7 @@ remove_topic(struct shard *s, uint32_t topic)
 	s->observer->interest_changed(s->observer_arg, topic, false);
 	s->hub->counters.unsubscribed += nsubs;
 	watermarks_note_removal(s, topic);
+	delays_forget_topic(&s->delays, topic);
 	shard_forget_topic(s, topic);
 	topics_hold(s->topics, topic);
 	s->cleanup.due = true;

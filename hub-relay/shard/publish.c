@@ -94,6 +94,37 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 	return (commit(s, t, r, message_record_put(r, m, log_out(s->log))));
 }
 
+void
+publish_due(struct shard *s, const struct delayed *d, struct bk_hub_message *m)
+{
+	struct topic *t = topics_at(s->topics, d->topic);
+	struct record r = {.type = REC_MSG,
+	    .topic = d->topic,
+	    .id = t->last + 1,
+	    .time_ms = shard_clock_ms(s)};
+	const struct record end = {.type = REC_DUE, .id = d->id};
+	struct bk_buf *out;
+	size_t size, before;
+
+	m->id = r.id;
+	m->time_ms = r.time_ms;
+	m->region = bk_text_bytes(s->hub->region.name);
+	s->observer->publishing(s->observer_arg, 1);
+	out = log_out(s->log);
+	before = bk_buf_len(out);
+	if (stamp(s, &r, m) == -1 ||
+	    (size = message_record_put(&r, m, out)) == 0 ||
+	    record_put(&end, out) == -1) {
+		out->end = out->start + before;
+		shard_fail(s, BK_ENOMEM);
+		return;
+	}
+	log_put_pair(s->log);
+	s->hub->counters.published++;
+	s->hub->counters.publish_bytes += m->body.len;
+	(void)note_message(s, t, &r, size);
+}
+
 /* Append the messages that fit the template of the message `r` as one run, up to
  * the id `last`. Advance r->id past them. Return 0, or -1 when out of memory. */
 static int
@@ -181,6 +212,23 @@ store(struct shard *s, struct batch *b, uint32_t n)
 	return (id);
 }
 
+/* Like store(), but for delayed messages. Return the first delay id. */
+static uint64_t
+store_delayed(struct shard *s, struct batch *b, uint32_t n)
+{
+	struct record r = {.topic = b->topic,
+	    .producer = b->request->producer,
+	    .time_ms = shard_clock_ms(s)};
+
+	for (uint32_t i = 0; i < n; i++, advance(b)) {
+		r.number = b->number;
+		if (delay_log_put(s, &r, b->request->due, &b->next) == -1)
+			return (0);
+	}
+	s->hub->counters.delayed += n;
+	return (r.id - n + 1);
+}
+
 /* Return true if storing the next message would put the producer's messages out
  * of order. That happens if the producer sent it while the previous message was
  * still unacknowledged, and the previous message was not stored. */
@@ -200,7 +248,10 @@ static uint64_t
 store_or_refuse(struct shard *s, struct client *c, struct batch *b, uint32_t n)
 {
 	uint64_t txn_id = b->request->txn_id, id = 0;
+	bool is_delayed = b->request->due.kind != BK_DUE_NOW;
 
+	if (is_delayed && !shard_upgrade(s, c, txn_id))
+		return (0);
 	if (s->is_read_only)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 	else if (overtakes(s, b))
@@ -208,7 +259,8 @@ store_or_refuse(struct shard *s, struct client *c, struct batch *b, uint32_t n)
 		    "the hub refused the message, because the "
 		    "publisher's previous message was not stored and "
 		    "must be resent first");
-	else if ((id = store(s, b, n)) == 0)
+	else if ((id = is_delayed ? store_delayed(s, b, n) : store(s, b, n)) ==
+	    0)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, NO_MEMORY);
 	return (id);
 }

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 
 /* Load the part of a snapshot that the snapshot loader treats as opaque: the
- * state of the retention policies, followed by the message index. */
+ * state of the retention policies, the delayed messages and the message index. */
 static enum bk_status
 load_extra(void *arg, struct bk_bytes saved)
 {
@@ -24,7 +24,8 @@ load_extra(void *arg, struct bk_bytes saved)
 	enum bk_status status;
 
 	bk_cursor_init(&at, saved.data, saved.len);
-	if ((status = retention_load(s->retention, &at)) != BK_OK)
+	if ((status = retention_load(s->retention, &at)) != BK_OK ||
+	    (status = delay_log_load(s, &at)) != BK_OK)
 		return (status);
 	return (
 	    index_load(s->index, (struct bk_bytes){at.p, bk_cursor_left(&at)}));
@@ -47,6 +48,7 @@ replay_fini(struct shard *s)
 {
 	snapshot_loader_free(s->replay.loader);
 	free(s->replay.early);
+	free(s->replay.early_delays);
 	free(s->replay.history);
 	s->replay = (struct replay){.loader = NULL};
 }
@@ -97,6 +99,8 @@ apply_before_snapshot(struct shard *s, const struct record *r,
 		s->observer->replay_skipped(s->observer_arg, pos);
 		return (add_early(&s->replay, r, pos));
 	}
+	if (r->type == REC_DELAY)
+		return (delay_log_replay_early(s, r, pos));
 	if (r->type != REC_SNAP || pos_compare(pos, s->start.snapshot) < 0)
 		return (BK_OK);
 	s->checkpoint.size += r->body.len;
@@ -235,6 +239,10 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		return (job_log_replay(s, r));
 	if (r->type == REC_PATTERN)
 		return (match_replay(s, r));
+	if (r->type == REC_DUE) {
+		delays_end(&s->delays, delays_find(&s->delays, r->id));
+		return (BK_OK);
+	}
 	if (is_replication_state(r))
 		return (s->observer->replay_state(s->observer_arg, r));
 	if (!topics_has(s->topics, r->topic))
@@ -246,6 +254,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		 * topic that was in use, which requires this delay; see
 		 * delete.c. */
 		watermarks_note_removal(s, r->topic);
+		delays_forget_topic(&s->delays, r->topic);
 		shard_forget_topic(s, r->topic);
 		topics_hold(s->topics, r->topic);
 		return (BK_OK);
@@ -257,6 +266,10 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		return (change_sub(s, r));
 	case REC_MSG:
 		return (apply_message(s, r, pos));
+	case REC_DELAY:
+		return (delay_log_replay(s, r, pos));
+	case REC_CANCEL:
+		return (delay_log_cancel(s, r, &(uint64_t){0}));
 	case REC_KEEP:
 		return (apply_policy(s, r));
 	default:

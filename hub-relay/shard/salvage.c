@@ -108,7 +108,8 @@ check_reuse(struct shard *s, uint32_t topic, uint64_t end)
 {
 	const struct topic *t = topics_at(s->topics, topic);
 	struct topic_history *h = &s->replay.history[topic];
-	bool in_use = t->nsubs != 0 || t->has_policy;
+	bool in_use = t->nsubs != 0 || t->has_policy ||
+	    delays_count(&s->delays, topic) > 0;
 
 	if (in_use && !h->unseen)
 		h->idle_from = s->replay.offset;
@@ -137,6 +138,8 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	p->lost = gap->pos;
 	s->observer->replay_skipped(s->observer_arg, gap->pos);
 	topics_raise_floor(t, topics_floor(t) + ids);
+	if (log_is_upgraded(s->log))
+		s->delays.last_id += ids;
 	for (uint32_t i = topics_next(t, 0); i != TOPIC_NONE;
 	     i = topics_next(t, i + 1)) {
 		uint64_t last = topics_at(t, i)->last;
@@ -200,6 +203,7 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 static void
 forget_stale(struct shard *s, uint32_t topic)
 {
+	delays_forget_topic(&s->delays, topic);
 	if (topics_has(s->topics, topic))
 		shard_forget_topic(s, topic);
 }
@@ -221,7 +225,7 @@ quarantine(struct shard *s, uint32_t topic)
 	    "be mixed with those of a newer topic; moving them to a "
 	    "lost+found topic",
 	    (int)name.len, (const char *)name.data);
-	forget_stale(s, topic);
+	shard_forget_topic(s, topic);
 	if ((status = restore_topic(s, topic, first - 1)) != BK_OK)
 		return (status);
 	t = topics_at(s->topics, topic);
@@ -238,6 +242,8 @@ quarantine(struct shard *s, uint32_t topic)
 static enum bk_status
 resolve_topic(struct shard *s, const struct record *r)
 {
+	if (!topics_has(s->topics, r->topic) && r->type == REC_DELAY)
+		return (restore_topic(s, r->topic, 0));
 	if (!topics_has(s->topics, r->topic))
 		return (r->type == REC_MSG ?
 			restore_topic(s, r->topic, r->id - 1) :
@@ -277,6 +283,8 @@ salvage_record(struct shard *s, const struct record *r)
 		    p->history[r->topic].last_known));
 	case REC_SUB:
 	case REC_KEEP:
+	case REC_DELAY:
+	case REC_CANCEL:
 		return (resolve_topic(s, r));
 	default:
 		return (BK_OK);

@@ -56,6 +56,12 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	case BK_HUB_REQ_CLOSE:
 		close_subscription(s, c, r);
 		break;
+	case BK_HUB_REQ_DELAYED:
+		list_delayed(s, c, r);
+		break;
+	case BK_HUB_REQ_CANCEL:
+		cancel_delayed(s, c, r);
+		break;
 	case BK_HUB_REQ_CHECK:
 		check_retained(s, c, r);
 		break;

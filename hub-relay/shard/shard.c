@@ -30,6 +30,7 @@ static void
 free_workers(struct shard *s)
 {
 	sampling_fini(s);
+	due_stop(s);
 	deliver_free(s->deliver);
 	s->deliver = NULL;
 	reclaim_free(s->cleanup.reclaim);
@@ -136,6 +137,8 @@ dispatch_entry(struct shard *s, const struct log_entry *entry)
 			status = index_and_deliver(s, entry, r, n);
 			record_drop_run(&r[n - 1]);
 			n = 0;
+		} else if (r[n].type == REC_DELAY) {
+			delays_place(&s->delays, r[n].id, entry->pos);
 		} else if (r[n].type == REC_INDEX) {
 			status = index_and_deliver(s, entry, r, n);
 			if (status == BK_OK)
@@ -153,6 +156,7 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 {
 	struct shard *s = arg;
 	struct bk_shard_position previous = s->marks.head;
+	size_t nplaced = s->delays.nplaced;
 	enum bk_status status;
 
 	if (s->state == SHARD_OVER)
@@ -165,6 +169,7 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 		return;
 	}
 	s->marks.head = entry->pos;
+	due_stored(s, entry, s->delays.nplaced - nplaced);
 	s->observer->stored(s->observer_arg, ticket, previous, entry);
 	responses_stored(s, ticket);
 	positions_stored(s, ticket);
@@ -183,6 +188,13 @@ const char *
 shard_error(const struct shard *s)
 {
 	return (s->error);
+}
+
+static void
+report_opened(struct shard *s)
+{
+	s->opened = true;
+	s->events.opened(s->arg, BK_OK);
 }
 
 static bk_done_cb on_searched;
@@ -213,11 +225,12 @@ on_replayed(void *arg, enum bk_status status)
 	s->unused.end = s->unused.checked = s->marks.head;
 	s->cleanup.due = true;
 	s->state = SHARD_SERVING;
-	s->opened = true;
 	s->served_since = bk_now(s->hub->runtime->env);
 	health_update(s);
 	s->observer->opened(s->observer_arg);
-	s->events.opened(s->arg, BK_OK);
+	/* The first client of a hub that starts on demand must find the messages that
+	 * became due while no hub ran. */
+	due_start(s, report_opened);
 }
 
 /* The search for an older, complete snapshot has ended. Discard the topics that
@@ -252,13 +265,15 @@ create_parts(struct shard *s)
 
 	s->ending = env->ops->timer_new(env, report_failure, s);
 	s->retry_timer = env->ops->timer_new(env, deferred_retry, s);
+	s->due.timer = env->ops->timer_new(env, due_advance, s);
 	s->topics = topics_new(s->hub->names, s->hub->key);
 	s->producers = producers_new();
 	s->retention = retention_new(s->topics);
 	s->log = log_new(&s->hub->runtime->client, s->claim, s->hub->cache,
 	    &events, s);
-	if (s->ending == NULL || s->retry_timer == NULL || s->topics == NULL ||
-	    s->producers == NULL || s->retention == NULL || s->log == NULL)
+	if (s->ending == NULL || s->retry_timer == NULL ||
+	    s->due.timer == NULL || s->topics == NULL || s->producers == NULL ||
+	    s->retention == NULL || s->log == NULL)
 		return (false);
 	if (s->hub->ledger_size != 0)
 		log_roll_at(s->log, s->hub->ledger_size);
@@ -270,11 +285,13 @@ create_parts(struct shard *s)
 		return (false);
 	s->cleanup.reclaim = reclaim_new(&s->hub->runtime->client, s->claim,
 	    s->log, s->index, watermark_needed, s);
+	if (s->cleanup.reclaim == NULL)
+		return (false);
+	reclaim_keep_delays(s->cleanup.reclaim, &s->delays);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
-	return (s->cleanup.reclaim != NULL && s->observer_arg != NULL &&
-	    replay_begin(s) == 0);
+	return (s->observer_arg != NULL && replay_begin(s) == 0);
 }
 
 struct shard *
@@ -328,11 +345,13 @@ shard_free(struct shard *s)
 	free(s->watermarks.first);
 	free(s->watermarks.jobs);
 	free(s->watermarks.removed);
+	delays_fini(&s->delays);
 	retention_free(s->retention);
 	producers_free(s->producers);
 	topics_free(s->topics);
 	claim_free(s->claim);
 	ops->timer_free(s->retry_timer);
+	ops->timer_free(s->due.timer);
 	ops->timer_free(s->ending);
 	bk_buf_fini(&s->scratch);
 	bk_buf_fini(&s->scratch2);
@@ -465,6 +484,8 @@ shard_stats(const struct shard *s, struct shard_stats *f)
 	*f = (struct shard_stats){
 	    .topics = topics_count(s->topics),
 	    .subscriptions = s->subscriptions,
+	    .delayed = s->delays.nwaiting,
+	    .overdue_ms = due_lateness(s),
 	    .attached = deliver_count(s->deliver),
 	    .behind = deliver_behind(s->deliver),
 	    .bytes = sizeof(*s) + topics_bytes(s->topics) +

@@ -104,8 +104,9 @@ void shard_tick(struct shard *s);
  * shard_is_reclaiming() returns true until that has finished or failed. */
 void shard_reclaim(struct shard *s);
 bool shard_is_reclaiming(const struct shard *s);
-/* Return the milliseconds until further messages expire by age, or INT64_MAX. The
- * result is negative if some have expired within the last `recent_ms`. */
+/* Return the milliseconds until further messages expire by age or a delayed one is due,
+ * or INT64_MAX. The result is negative if some have expired within the last
+ * `recent_ms`. */
 int64_t shard_next_expiry(const struct shard *s, int64_t recent_ms);
 /* Return this hub's ownership record of the shard (claim.h), or NULL if the
  * shard is not serving. */
@@ -117,6 +118,8 @@ void shard_release(struct shard *s, bk_done_cb *done, void *arg);
 
 struct shard_stats {
 	size_t topics, subscriptions, attached, behind, bytes;
+	size_t delayed;     /* delayed messages that wait */
+	int64_t overdue_ms; /* how long the first of them has been due */
 	size_t
 	    jobs; /* messages that were delivered as jobs and are unfinished */
 	/* The job that was first delivered longest ago, at the time `oldest_ms`.

@@ -11,6 +11,7 @@
  *   responses.c    responses that wait for the log
  *   upgrade.c      raises the format of the log when a request needs that
  *   job_log.c      logs and replays job lists
+ *   delay_log.c    logs and replays delayed messages
  *   positions.c    CONSUME and FLUSH, and logging of consume positions
  *   prefs.c        merges subscription preferences
  *   workers.c      decides whether a worker may join a shared subscription
@@ -33,7 +34,9 @@
  *   delete.c       DELETE
  *   query.c        TOPIC, TOPICS and SET_RETENTION
  *   query_subs.c   SUBSCRIPTIONS
+ *   delay_query.c  DELAYED and CANCEL
  * Upkeep:
+ *   due.c          publishes the delayed messages that are due
  *   sampling.c     finds the age and size of backlogs, for monitoring
  *   unused.c       removes unused topics
  * + checkpoint.c   snapshots and index records
@@ -52,6 +55,7 @@
 #include "env/fiber.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/index/reclaim.h"
+#include "hub-relay/shard/delay_impl.h"
 #include "hub-relay/shard/match_impl.h"
 #include "hub-relay/shard/observer.h"
 #include "hub-relay/subscriptions/backlog.h"
@@ -155,6 +159,8 @@ struct replay {
 	struct snapshot_loader *loader;
 	struct early_message *early;
 	size_t n_early, size;
+	struct early_delay *early_delays;
+	size_t n_early_delays;
 	/* Position of the last lost log entry. The ledger is 0 if no entry was
 	 * lost. */
 	struct bk_shard_position lost;
@@ -357,6 +363,8 @@ struct shard {
 	/* The topic deletions that are waiting for remote regions. */
 	LIST_HEAD(, deletion) deletions;
 	struct matching matching;
+	struct delays delays;
+	struct due due;
 	struct watermarks watermarks;
 	struct sampling sampling;
 	struct cleanup cleanup;
@@ -429,13 +437,16 @@ void shard_drained(void *arg);
 
 /* Return true if the subscriber is a hub of a remote region. */
 bool is_remote_subscriber(struct bk_bytes subscriber);
-/* Remove a topic and all state that refers to its number. */
+/* Remove a topic and all state that refers to its number, except delayed messages. */
 void shard_forget_topic(struct shard *s, uint32_t topic);
 
 /* clock.c */
 
 /* Return false if there is not enough memory. */
 bool shard_start_clock(struct shard *s);
+/* Convert a date that any owner of the shard gave to the present clock. Only the time
+ * that is known to have passed lies between the result and now. */
+int64_t shard_convert_date(const struct shard *s, int64_t date_ms);
 /* Return shard_age() in the form that retention.h needs. */
 struct retention_clock shard_retention_clock(const struct shard *s);
 
@@ -707,10 +718,15 @@ void check_retained(struct shard *s, struct client *c,
 
 /* publish.c */
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
+/* Append the delayed message `d`, with the body and header in `m`, to its topic. */
+void publish_due(struct shard *s, const struct delayed *d,
+    struct bk_hub_message *m);
 
 /* delete.c */
 void delete_topic(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
+/* Return true if a topic must get no messages, because it is about to be deleted. */
+bool delete_blocks(struct shard *s, uint32_t topic);
 /* Refuse a PUBLISH and return true if its topic is about to be deleted. */
 bool delete_refuses(struct shard *s, struct client *c,
     const struct bk_hub_request *r);

@@ -1,5 +1,5 @@
 /*
- * unused.c - removes topics without subscribers or a retention policy.
+ * unused.c - removes topics without subscribers, delayed messages or a retention policy.
  *
  * Removal takes two steps. A topic is first marked as idle, and any use clears
  * the mark. The next snapshot then removes the topics that are still marked.
@@ -39,6 +39,8 @@ is_removable(const struct shard *s, uint32_t topic)
 {
 	const struct topic *t = topics_at(s->topics, topic);
 
+	if (delays_count(&s->delays, topic) > 0)
+		return (false);
 	return (is_unused(t) || (!t->has_policy && match_is_idle(s, topic)));
 }
 
@@ -84,7 +86,7 @@ unused_remove(struct shard *s, bool regular)
 	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1)) {
 		t = topics_at(s->topics, i);
-		if (!is_unused(t)) {
+		if (!is_unused(t) || delays_count(&s->delays, i) > 0) {
 			if (t->idle && is_removable(s, i) &&
 			    match_release(s, i))
 				remove_topic(s, i);

@@ -5,8 +5,8 @@
  * sequence number per topic, so that hub-relay can discard duplicates.
  *
  * A message joins the last request of its route if that request has the same
- * topic and has not been sent. If the hub does not support such batches, each
- * message is sent as a request of its own.
+ * topic and due time, and has not been sent. If the hub does not support such
+ * batches, each message is sent as a request of its own.
  *
  * A hash table has one 64-bit value for each topic hash. The high bits are the
  * last sequence number assigned, and the low 16 bits count the unacknowledged
@@ -227,11 +227,13 @@ has_space(const struct bk_hub_call *c, size_t size)
 /* Return whether a message for `topic`, with `size` bytes of body and header,
  * can be added to the request `c`. `c` may be NULL. */
 static bool
-can_join(const struct bk_hub_call *c, struct bk_bytes topic, size_t size)
+can_join(const struct bk_hub_call *c, struct bk_bytes topic,
+    struct bk_hub_due due, size_t size)
 {
 	return (c != NULL && c->kind == BK_CALL_PUBLISH && c->publish.open &&
 	    c->route != NULL && TAILQ_NEXT(c, next) == NULL &&
 	    c->publish.count < BK_HUB_PUBLISH_MAX && has_space(c, size) &&
+	    c->publish.due.kind == due.kind && c->publish.due.ms == due.ms &&
 	    bk_bytes_equal(topic,
 		(struct bk_bytes){bk_buf_head(&c->content), c->topic_len}));
 }
@@ -267,7 +269,7 @@ join(struct bk_hub *h, struct bk_hub_call *c, struct bk_bytes body,
  * else queue a new request. Return 0, or -1 if out of memory. */
 static int
 enqueue(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
-    struct bk_bytes header, void *tag)
+    struct bk_bytes header, struct bk_hub_due due, void *tag)
 {
 	struct bk_hub_route *route;
 	struct bk_hub_call *c;
@@ -275,15 +277,16 @@ enqueue(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 
 	/* Try the previous message's request first. Consecutive messages for
 	 * one topic then avoid hashing the topic name. */
-	if (can_join(h->newest, topic, body.len + header.len))
+	if (can_join(h->newest, topic, due, body.len + header.len))
 		return (join(h, h->newest, body, header, tag));
 	if ((route = bk_hub_route_of(h, topic, &hash)) == NULL)
 		return (-1);
 	c = TAILQ_LAST(&route->calls, bk_hub_calls);
-	if (can_join(c, topic, body.len + header.len))
+	if (can_join(c, topic, due, body.len + header.len))
 		return (join(h, c, body, header, tag));
 	if ((c = call_new(h, topic, body, header, tag)) == NULL)
 		return (-1);
+	c->publish.due = due;
 	if (bk_hub_publish_number(h, c, hash) == -1) {
 		bk_hub_call_free(h, c);
 		return (-1);
@@ -297,6 +300,14 @@ int
 bk_hub_publish(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
     struct bk_bytes header, void *tag)
 {
+	return (bk_hub_publish_at(h, topic, body, header,
+	    (struct bk_hub_due){BK_DUE_NOW, 0}, tag));
+}
+
+int
+bk_hub_publish_at(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
+    struct bk_bytes header, struct bk_hub_due due, void *tag)
+{
 	size_t size = topic.len + body.len + header.len;
 
 	if (topic.len == 0 || topic.len > BK_TOPIC_MAX ||
@@ -309,7 +320,7 @@ bk_hub_publish(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 		errno = EAGAIN;
 		return (-1);
 	}
-	if (enqueue(h, topic, body, header, tag) == -1) {
+	if (enqueue(h, topic, body, header, due, tag) == -1) {
 		errno = ENOMEM;
 		return (-1);
 	}
@@ -397,6 +408,7 @@ bk_hub_publish_split(struct bk_hub_call *c)
 	first->tried = c->tried;
 	first->queued_at = c->queued_at;
 	first->route = c->route;
+	first->publish.due = c->publish.due;
 	first->publish.hash = c->publish.hash;
 	first->publish.number = c->publish.number;
 	TAILQ_INSERT_BEFORE(c, first, next);
@@ -429,6 +441,7 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_hub_link *link)
 	r->more = items_of(c);
 	bk_hub_item_take(&r->more, &r->message);
 	r->number = c->publish.number;
+	r->due = c->publish.due;
 	r->producer = r->number != 0 ? h->producer : 0;
 	r->follows = r->number != 0 && has_pending_predecessor(h, c);
 	r->asks_kept = h->events.not_kept != NULL &&

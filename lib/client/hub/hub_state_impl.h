@@ -85,6 +85,7 @@ struct bk_hub_call {
 			/* sequence number of the first message; 0 with Java
 			 * hubs */
 			uint64_t number;
+			struct bk_hub_due due;
 			uint32_t count; /* number of messages */
 			/* true until the request is first sent; until then,
 			 * more messages may be added to it */

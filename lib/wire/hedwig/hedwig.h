@@ -194,6 +194,20 @@ struct bk_hub_retention {
 	int64_t age_ms, bytes, count;
 };
 
+/* The time at which a published message joins its topic. */
+enum bk_hub_due_kind {
+	BK_DUE_NOW,
+	BK_DUE_AFTER, /* `ms` after the hub has accepted the message */
+	BK_DUE_AT,    /* at the Unix time `ms` */
+};
+#define BK_HUB_DUE_MAX (INT64_C(1) << 48) /* the highest `ms` */
+struct bk_hub_due {
+	enum bk_hub_due_kind kind;
+	int64_t ms;
+};
+/* Set *due from untrusted numbers. Return false unless they describe a delay. */
+bool bk_hub_due_decode(uint64_t kind, uint64_t ms, struct bk_hub_due *due);
+
 struct bk_hub_request {
 	enum bk_hub_type type;
 	uint64_t txn_id;
@@ -235,6 +249,9 @@ struct bk_hub_request {
 	 * message will not be kept.
 	 */
 	bool asks_kept;
+	/* Extension: when the messages join the topic. A hub without delays finds no
+	 * message in a delayed PUBLISH, and so rejects it as malformed. */
+	struct bk_hub_due due;
 
 	/* Fields for SUBSCRIBE. */
 	enum bk_hub_mode mode;

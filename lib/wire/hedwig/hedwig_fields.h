@@ -48,6 +48,9 @@ enum { /* fields of PubSubRequest */
 	F_REQ_FOLLOWS = 1012,
 	F_REQ_MORE = 1020, /* bytes: further messages of a batched PUBLISH */
 	F_REQ_ASKS_KEPT = 1021,
+	F_REQ_DELAYED = 1022, /* bytes: takes the place of F_REQ_PUBLISH */
+	F_REQ_DUE_KIND = 1023,
+	F_REQ_DUE_MS = 1024,
 	F_REQ_GRANT = 1030,
 	F_REQ_LEVEL = 1031,
 	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
@@ -167,6 +170,13 @@ enum { /* result of BK_HUB_REQ_OWNERS */
 	F_OWNERS_BOOKIE_OUTAGE = 10,
 	F_OWNERS_BLOCKED = 11,
 	F_OWNERS_STALE = 12,
+};
+
+enum { /* result of BK_HUB_REQ_DELAYED: one F_DELAYED_ONE per message */
+	F_DELAYED_ONE = 1,
+	F_DELAYED_DUE = 1,
+	F_DELAYED_UNREADABLE = 2,
+	F_DELAYED_MESSAGE = 3,
 };
 
 enum { /* result of BK_HUB_REQ_TOPIC */

@@ -15,6 +15,8 @@ struct outer {
 	unsigned op;
 	uint64_t query;
 	uint64_t seek;
+	uint64_t due_kind, due_ms;
+	struct bk_bytes delayed;
 	uint64_t cursor, grant;
 	struct bk_bytes relay;
 	struct bk_bytes parts[PARTS];
@@ -57,6 +59,12 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		break;
 	case F_REQ_ASKS_KEPT:
 		r->asks_kept = v != 0;
+		break;
+	case F_REQ_DUE_KIND:
+		o->due_kind = v;
+		break;
+	case F_REQ_DUE_MS:
+		o->due_ms = v;
 		break;
 	case F_REQ_FOLLOWS:
 		r->follows = v != 0;
@@ -119,6 +127,8 @@ set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		r->topic = bytes;
 	} else if (number == F_REQ_MORE) {
 		r->more = bytes;
+	} else if (number == F_REQ_DELAYED) {
+		o->delayed = bytes;
 	} else if (number == F_REQ_TRIED) {
 		r->tried = bytes;
 		r->ntried++;
@@ -322,6 +332,9 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	    !o.has_txn || r->topic.data == NULL)
 		return (BK_EPROTO);
 	part = o.parts[part_of[o.op] - F_REQ_PUBLISH];
+	if (o.op == OP_PUBLISH && o.delayed.data != NULL &&
+	    bk_hub_due_decode(o.due_kind, o.due_ms, &r->due))
+		part = o.delayed;
 	r->type = type_of(r, &o, part.data != NULL);
 	if (part.data != NULL)
 		status = part_decode(part, o.op, r);

@@ -20,13 +20,17 @@ publish_write(const struct bk_hub_request *r, uint8_t *p)
 	struct bk_pb_part message;
 	size_t expect = r->message.body.len + r->message.header.len + 3;
 
-	p = bk_pb_begin(&publish, p, F_REQ_PUBLISH, expect + 3);
+	p = bk_pb_begin(&publish, p,
+	    r->due.kind == BK_DUE_NOW ? F_REQ_PUBLISH : F_REQ_DELAYED,
+	    expect + 3);
 	p = bk_pb_begin(&message, p, F_PUBLISH_MESSAGE, expect);
 	p = bk_hub_message_write(&r->message, p);
 	p = bk_pb_end(&publish, bk_pb_end(&message, p));
 	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
 	p = bk_hub_put_nonzero(p, F_REQ_NUMBER, r->number);
 	p = bk_hub_put_nonzero(p, F_REQ_FOLLOWS, r->follows);
+	p = bk_hub_put_nonzero(p, F_REQ_DUE_KIND, r->due.kind);
+	p = bk_hub_put_nonzero(p, F_REQ_DUE_MS, (uint64_t)r->due.ms);
 	if (r->more.len > 0)
 		p += bk_pb_put_bytes(p, F_REQ_MORE, r->more);
 	return (bk_hub_put_nonzero(p, F_REQ_ASKS_KEPT, r->asks_kept));
@@ -84,6 +88,10 @@ static uint8_t *
 query_write(const struct bk_hub_request *r, uint8_t *p)
 {
 	p = bk_hub_put_uint(p, F_REQ_QUERY, bk_hub_types[r->type].query);
+	if (r->type == BK_HUB_REQ_CANCEL) {
+		p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+		p = bk_hub_put_nonzero(p, F_REQ_NUMBER, r->number);
+	}
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);

@@ -16,6 +16,9 @@ const struct bk_hub_type_info bk_hub_types[BK_HUB_NTYPES] = {
 
     [BK_HUB_REQ_OWNERS] = {OP_PUBLISH, 1, BK_TO_ANY, 0, false},
     [BK_HUB_REQ_CHECK] = {OP_SUBSCRIBE, 0, BK_TO_TOPIC, 0, false},
+    /* A hub without delays rejects the next two as malformed. */
+    [BK_HUB_REQ_DELAYED] = {OP_PUBLISH, 31, BK_TO_TOPIC, 3, false},
+    [BK_HUB_REQ_CANCEL] = {OP_PUBLISH, 32, BK_TO_TOPIC, 3, false},
     [BK_HUB_REQ_RESUME] = {OP_SUBSCRIBE, 0, BK_TO_TOPIC, 1, false},
     [BK_HUB_REQ_CREDIT] = {OP_PUBLISH, 11, BK_TO_ANY, 1, true},
     [BK_HUB_REQ_HEARTBEAT] = {OP_PUBLISH, 13, BK_TO_ANY, 1, true},

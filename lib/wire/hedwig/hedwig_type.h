@@ -36,6 +36,14 @@ enum bk_hub_type {
 	 * not know this type serves it as a SUBSCRIBE.
 	 */
 	BK_HUB_REQ_CHECK,
+	/* List a topic's delayed messages from the delay id `cursor` on; see
+	 * hedwig_delay.h. The response's `last` is the id after which the list
+	 * continues, or 0 at its end. */
+	BK_HUB_REQ_DELAYED,
+	/* Cancel a topic's delayed messages with the ids from `cursor` to `number`.
+	 * `producer` is a random id of the request. The response's `finished` is the
+	 * number of cancelled messages. */
+	BK_HUB_REQ_CANCEL,
 	/* Attach to the subscriptions in `resume`; see hedwig_resume.h. */
 	BK_HUB_REQ_RESUME,
 	/* Let the hub deliver `credit_bytes` more bytes on this connection. */

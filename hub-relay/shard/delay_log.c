@@ -1,0 +1,109 @@
+/* delay_log.c - logs and replays delayed messages and their cancellation. */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/array.h"
+#include "hub-relay/delays/codec.h"
+
+/* The estimated size of a REC_DELAY without its body. */
+#define RECORD_COST 24
+
+/* Add the message of a REC_DELAY to the table. A delay counts from `since_ms`. */
+static int
+add(struct shard *s, const struct record *r, struct bk_hub_due due,
+    int64_t since_ms)
+{
+	const struct delayed d = {
+	    .id = r->id,
+	    .due_ms = due.kind == BK_DUE_AT ? due.ms : since_ms + due.ms,
+	    .topic = r->topic,
+	    .size = (r->body.len + RECORD_COST) & DELAYED_SIZE_MAX,
+	    .is_dated = due.kind == BK_DUE_AT,
+	};
+
+	if (delays_add(&s->delays, &d) == -1)
+		return (-1);
+	if (r->producer == 0)
+		return (0);
+	return (producers_record(s->producers, r->topic, r->producer, r->number,
+	    r->id, r->time_ms));
+}
+
+int
+delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
+    const struct bk_hub_message *m)
+{
+	int rc;
+
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
+	rc = delay_body_put(due, m, &s->scratch);
+	r->type = REC_DELAY;
+	r->id = s->delays.last_id + 1;
+	r->body = bk_buf_content(&s->scratch);
+	if (rc == 0 && add(s, r, due, r->time_ms) == 0 && shard_put(s, r) != 0)
+		return (0);
+	shard_fail(s, BK_ENOMEM);
+	return (-1);
+}
+
+/* The count is remembered like the id of a producer's first message, so that a resent
+ * request gets the same response, even from another hub, and cancels nothing newer. */
+enum bk_status
+delay_log_cancel(struct shard *s, const struct record *r, uint64_t *n)
+{
+	*n = delays_cancel(&s->delays, r->topic,
+	    (struct id_range){r->id, r->number});
+	if (*n > 0 && r->producer != 0 &&
+	    producers_record(s->producers, r->topic, r->producer, 1, *n,
+		r->time_ms) == -1)
+		return (BK_ENOMEM);
+	return (BK_OK);
+}
+
+enum bk_status
+delay_log_replay_early(struct shard *s, const struct record *r,
+    struct bk_shard_position pos)
+{
+	struct replay *p = &s->replay;
+
+	if (BK_ARRAY_GROW(p->early_delays, p->n_early_delays) == -1)
+		return (BK_ENOMEM);
+	p->early_delays[p->n_early_delays++] = (struct early_delay){r->id, pos};
+	return (BK_OK);
+}
+
+enum bk_status
+delay_log_replay(struct shard *s, const struct record *r,
+    struct bk_shard_position pos)
+{
+	struct bk_hub_message m;
+	struct bk_hub_due due;
+
+	if (!delay_body_get(r->body, &due, &m) || r->time_ms > BK_HUB_DUE_MAX ||
+	    r->id == 0 || delays_seek(&s->delays, r->id) < s->delays.n)
+		return (BK_EBADMETA);
+	if (add(s, r, due, shard_convert_date(s, r->time_ms)) == -1)
+		return (BK_ENOMEM);
+	delays_place(&s->delays, r->id, pos);
+	return (BK_OK);
+}
+
+enum bk_status
+delay_log_load(struct shard *s, struct bk_cursor *at)
+{
+	const struct replay *p = &s->replay;
+	int64_t saved_ms = 0;
+	enum bk_status status =
+	    delays_load(&s->delays, s->topics, at, &saved_ms);
+
+	if (status != BK_OK || s->delays.n == 0)
+		return (status);
+	/* The snapshot has no position for a message that was still being stored. If its
+	 * entry is lost, it gets a later one, and is found missing when it is due. */
+	for (size_t i = 0; i < p->n_early_delays; i++)
+		delays_place(&s->delays, p->early_delays[i].id,
+		    p->early_delays[i].pos);
+	delays_place(&s->delays, UINT64_MAX, s->marks.head);
+	delays_follow_jump(&s->delays,
+	    shard_convert_date(s, saved_ms) - saved_ms);
+	return (BK_OK);
+}
