@@ -109,8 +109,10 @@ costs_check(const struct site *s)
 	struct census c = {.life = &s->life};
 
 	mem_walk(s->life.store, count_node, &c);
+	/* A delayed message is stored twice. */
 	FOREACH(m, w->messages, w->nmessages)
-		bytes += (int64_t)m->size + MESSAGE_OVERHEAD;
+		bytes += ((int64_t)m->size + MESSAGE_OVERHEAD) *
+		    (m->delay.time != 0 ? 2 : 1);
 	FOREACH(t, s->tenures, w->nshards) {
 		claims += (int64_t)t->epoch;
 		listed += t->listed;

@@ -247,10 +247,16 @@ episodes_run(struct world *w)
 		run_episode(w);
 	if (episodes == 0 || sim_chance(w->sim, 150))
 		pass(w, sim_between(w->sim, 0, 2 * MINUTE));
+	/* The delayed messages must no longer change while they are listed. */
+	w->has_delays = false;
+	settle(w);
 	FOREACH(s, w->sites, w->nsites)
 		s->historian.program->is_wanted = true;
 	w->serves_from = MAX(w->serves_from, sim_now(w->sim));
 	w->ncomplete = 0;
 	settle(w);
+	FOREACH(s, w->sites, w->nsites)
+		while (!s->has_listed && !has_failed(w))
+			advance(w, BK_SECOND);
 	costs_check_moves(w, episodes == 0 ? 1 : 2, "without a fault");
 }

@@ -149,6 +149,7 @@ hubs_run(uint64_t seed, bool verbose, char fault[200])
 	w->nsites = 1 + sim_chance(w->sim, 300);
 	w->nshards = (int)sim_between(w->sim, 1, SHARDS);
 	w->ledger_size = sim_magnitude(w->sim, 2 << 10, 1 << 20);
+	w->has_delays = seed % 4 != 0;
 	bk_common.cluster = LIFE_CLUSTER;
 	bk_log_to(on_log, w);
 	bk_log_level(verbose ? BK_LOG_DEBUG : BK_LOG_WARNING);
@@ -166,6 +167,7 @@ hubs_run(uint64_t seed, bool verbose, char fault[200])
 	episodes_run(w);
 	FOREACH(s, w->sites, w->nsites) {
 		messages_check_order(s);
+		delays_check_end(s);
 		costs_check(s);
 	}
 	history = sim_history(w->sim);

@@ -23,8 +23,8 @@ number_of(const struct message *m)
 	return ((int)(m - world_of(m)->messages));
 }
 
-static void
-fail(const struct message *m, const char *kind, const char *what,
+void
+message_fail(const struct message *m, const char *kind, const char *what,
     const char *where)
 {
 	life_fail(world_of(m)->life, "%s: message %d of %s for t%d %s %s", kind,
@@ -69,13 +69,14 @@ note_id(struct message *m, struct site *s, uint64_t id)
 	struct message **ids = s->by_id[m->topic];
 
 	if (id == 0 || id > MESSAGES) {
-		fail(m, "safety", "has an impossible id in", s->name);
+		message_fail(m, "safety", "has an impossible id in", s->name);
 		return;
 	}
 	if (m->ids[s->number] != 0 && m->ids[s->number] != id)
-		fail(m, "safety", "is stored twice in", s->name);
+		message_fail(m, "safety", "is stored twice in", s->name);
 	if (ids[id] != NULL && ids[id] != m)
-		fail(m, "safety", "has the id of another message in", s->name);
+		message_fail(m, "safety", "has the id of another message in",
+		    s->name);
 	m->ids[s->number] = id;
 	ids[id] = m;
 }
@@ -88,16 +89,20 @@ message_published(struct message *m, enum bk_status status, uint64_t id)
 	life_trace(w->life, "message %d has the result %s", number_of(m),
 	    bk_status_name(status));
 	if (m->state != PENDING)
-		fail(m, "safety", "has the second result",
+		message_fail(m, "safety", "has the second result",
 		    bk_status_name(status));
 	if (status == BK_OK) {
 		m->state = ACKNOWLEDGED;
-		note_id(m, m->publisher->site, id);
+		m->delay.id = id;
+		m->delay.accepted = sim_now(w->sim);
+		if (m->delay.time == 0)
+			note_id(m, m->publisher->site, id);
 		return;
 	}
 	m->state = status == BK_EOUTCOME ? UNKNOWN : REFUSED;
 	if (sim_now(w->sim) >= w->serves_from)
-		fail(m, "progress", "fails with", bk_status_name(status));
+		message_fail(m, "progress", "fails with",
+		    bk_status_name(status));
 }
 
 void
@@ -110,8 +115,8 @@ messages_abandon(const struct user *u)
 			m->state = UNKNOWN;
 }
 
-static struct message *
-identify(struct world *w, struct bk_bytes got)
+struct message *
+message_identify(struct world *w, struct bk_bytes got)
 {
 	uint8_t body[BODY_MAX];
 	struct message *m;
@@ -129,7 +134,7 @@ void
 message_delivered(struct reading *r, const struct bk_hub_message *got)
 {
 	struct world *w = r->user->site->world;
-	struct message *m = identify(w, got->body);
+	struct message *m = message_identify(w, got->body);
 	const char *name = r->user->machine.name;
 	int64_t date = (got->time_ms - SIM_EPOCH_MS) * BK_MS;
 
@@ -142,12 +147,13 @@ message_delivered(struct reading *r, const struct bk_hub_message *got)
 	life_trace(w->life, "%s gets message %d as t%d:%" PRIu64, name,
 	    number_of(m), r->topic, got->id);
 	note_id(m, r->user->site, got->id);
+	delay_check_delivery(m, date, name);
 	if (is_worker(r->user)) {
 		m->is_worked[r->user->site->number] = true;
 		return;
 	}
 	if (got->id <= r->last)
-		fail(m, "safety", "is repeated for", name);
+		message_fail(m, "safety", "is repeated for", name);
 	if (got->id > r->highest + 1)
 		life_fail(w->life,
 		    "safety: t%d:%" PRIu64 " is gone before %s has read it",
@@ -155,7 +161,7 @@ message_delivered(struct reading *r, const struct bk_hub_message *got)
 	if (!w->had_wrong_clock &&
 	    (date < m->sent - DATE_TOLERANCE ||
 		date > sim_now(w->sim) + DATE_TOLERANCE))
-		fail(m, "safety", "has a wrong date for", name);
+		message_fail(m, "safety", "has a wrong date for", name);
 	r->last = got->id;
 	r->highest = MAX(r->highest, got->id);
 }
@@ -177,7 +183,7 @@ waiting_user(const struct site *s, const struct message *m)
 {
 	if (m->state == PENDING && m->publisher->site == s)
 		return (m->publisher);
-	if (m->ids[0] == 0 && m->ids[1] == 0)
+	if (m->ids[0] == 0 && m->ids[1] == 0 && !delay_is_expected(m))
 		return (NULL);
 	FOREACH(u, s->subscribers, s->nsubscribers)
 		if (!has_read(u, m))
@@ -191,7 +197,9 @@ waiting_user(const struct site *s, const struct message *m)
 static bool
 is_complete(const struct world *w, const struct message *m)
 {
-	int64_t latest = sim_now(w->sim) - PROMPTLY;
+	/* After a fault, a hub may be unable to prove that any time has passed. */
+	int64_t latest = sim_now(w->sim) - PROMPTLY -
+	    (m->state == PENDING ? 0 : m->delay.time);
 	bool is_done = true;
 
 	FOREACH(s, w->sites, w->nsites) {
@@ -201,7 +209,8 @@ is_complete(const struct world *w, const struct message *m)
 		if (u != NULL && m->sent < latest &&
 		    w->serves_from <
 			latest - (s == m->publisher->site ? 0 : LINK_TIMEOUT))
-			fail(m, "progress", "is overdue at", u->machine.name);
+			message_fail(m, "progress", "is overdue at",
+			    u->machine.name);
 	}
 	return (is_done);
 }
@@ -227,12 +236,12 @@ messages_check_order(const struct site *s)
 		uint64_t id = m->ids[s->number];
 
 		if (id != 0 && m->state == REFUSED)
-			fail(m, "safety", "was refused but is stored in",
-			    s->name);
+			message_fail(m, "safety",
+			    "was refused but is stored in", s->name);
 		if (id != 0 && id < *last)
-			fail(m, "safety", "overtakes an earlier one in",
+			message_fail(m, "safety", "overtakes an earlier one in",
 			    s->name);
-		if (m->state == ACKNOWLEDGED)
+		if (m->state == ACKNOWLEDGED && m->delay.time == 0)
 			*last = id;
 	}
 	for (int t = 0; t < TOPICS; t++) {
@@ -244,7 +253,7 @@ messages_check_order(const struct site *s)
 			int home = m->publisher->site->number;
 
 			if (m->ids[home] < last[home])
-				fail(m, "safety",
+				message_fail(m, "safety",
 				    "has left its region's order in", s->name);
 			last[home] = m->ids[home];
 		}

@@ -10,6 +10,12 @@
 
 static const char *const topics[TOPICS] = {"t0", "t1", "t2", "t3"};
 
+struct bk_bytes
+topic_name(int topic)
+{
+	return (bk_text_bytes(topics[topic]));
+}
+
 static void
 on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 {
@@ -87,9 +93,9 @@ publish(const struct user *u, struct bk_hub *h, int topic)
 	struct message *m = message_new(u, topic, body);
 
 	if (m != NULL &&
-	    bk_hub_publish(h, bk_text_bytes(topics[topic]),
+	    bk_hub_publish_at(h, topic_name(topic),
 		(struct bk_bytes){body, m->size}, (struct bk_bytes){0},
-		m) == -1)
+		delay_choose(m), m) == -1)
 		err(1, "bk_hub_publish");
 }
 
@@ -105,6 +111,8 @@ publisher_main(struct program *p)
 		for (int t = 0; t < TOPICS; t++)
 			for (; u->unsent[t] > 0; u->unsent[t]--)
 				publish(u, h, t);
+		if (u->site->world->has_delays)
+			delays_cancel_some(u, h);
 	} while (await_work(u));
 	bk_hub_free(h);
 	messages_abandon(u);
@@ -212,6 +220,8 @@ subscriber_main(struct program *p)
 	    bk_hub_set_consumer(h, is_worker(u) ? BK_ROLE_WORKER : 0, ignore,
 		u) == -1)
 		err(1, "bk_hub_set_consumer");
+	if (is_historian(u))
+		delays_list(u->site, h);
 	if (is_worker(u))
 		bk_hub_set_credit(h,
 		    (uint32_t)sim_between(u->site->world->sim, 1, 8));

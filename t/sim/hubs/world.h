@@ -75,8 +75,19 @@ struct site {
 	bool has_workers;      /* The subscribers share one subscription. */
 	struct user historian; /* Reads the retained messages in the end. */
 	int nrules;            /* The retention rules that have been stored. */
+	bool has_listed; /* The historian has listed the delayed messages. */
 	struct tenure tenures[SHARDS];
 	struct message *by_id[TOPICS][MESSAGES + 1];
+};
+
+struct delay {
+	int64_t time; /* 0 if the message is not delayed. */
+	bool is_dated;
+	bool is_unwanted; /* Its publisher will try to cancel it. */
+	enum { KEPT, IN_DOUBT, CANCELLED } fate;
+	uint64_t id;
+	int64_t accepted;
+	bool is_listed;
 };
 
 struct message {
@@ -84,6 +95,7 @@ struct message {
 	int topic;
 	size_t size;
 	int64_t sent;
+	struct delay delay;
 	enum { PENDING, ACKNOWLEDGED, REFUSED, UNKNOWN } state;
 	bool is_worked[SITES]; /* A worker has received it. */
 	uint64_t ids[SITES];   /* 0 until a client has seen the id. */
@@ -97,6 +109,7 @@ struct world {
 	struct site sites[SITES];
 	int nsites, nshards;
 	int64_t ledger_size, began;
+	bool has_delays;  /* Publishers delay and cancel some messages. */
 	bool has_started; /* Every hub has been ready. */
 
 	struct message messages[MESSAGES];
@@ -126,11 +139,16 @@ void host_check_rules(const struct hub_host *h);
 void publisher_main(struct program *p);
 void publisher_feed(struct user *u, int topic, int n);
 void subscriber_main(struct program *p);
+struct bk_bytes topic_name(int topic);
 bool is_worker(const struct user *u);
 
 /* messages.c: message_new() fills `body`, or returns NULL if the table is full. */
 struct message *message_new(const struct user *u, int topic,
     uint8_t body[BODY_MAX]);
+/* Return the message that has this body, or NULL. */
+struct message *message_identify(struct world *w, struct bk_bytes got);
+void message_fail(const struct message *m, const char *kind, const char *what,
+    const char *where);
 void message_published(struct message *m, enum bk_status status, uint64_t id);
 void message_delivered(struct reading *r, const struct bk_hub_message *got);
 /* The publisher's process has ended without the results of its last messages. */
@@ -138,6 +156,17 @@ void messages_abandon(const struct user *u);
 /* Fail if a message is overdue. Return whether all messages are complete. */
 bool messages_check_progress(struct world *w);
 void messages_check_order(const struct site *s);
+
+/* delays.c */
+struct bk_hub_due delay_choose(struct message *m);
+/* Return whether a delayed message must reach the subscribers before the run ends. */
+bool delay_is_expected(const struct message *m);
+void delay_check_delivery(const struct message *m, int64_t date,
+    const char *where);
+/* These two functions block. */
+void delays_cancel_some(const struct user *u, struct bk_hub *h);
+void delays_list(struct site *s, struct bk_hub *h);
+void delays_check_end(const struct site *s);
 
 /* faults.c */
 enum {
