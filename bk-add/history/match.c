@@ -88,7 +88,9 @@ find_known(struct history *h, struct generation *g, enum evidence evidence)
 		    progress_left(&g->p) <= 0)
 			(void)record_progress(h, &g->p);
 	}
-	files_rest(g);
+	/* Reading continues where the decoder has arrived. */
+	if (best == NULL || progress_left(&g->p) <= 0)
+		files_rest(g);
 }
 
 bool

@@ -181,7 +181,7 @@ versions_each_older(struct source *s, versions_cb *each, void *arg)
 /* The functions below recognize the positions of rotated files that were stored one by one. */
 
 struct name_search {
-	const struct source *s;
+	const char *base;
 	uint64_t hash;
 	bool found;
 };
@@ -196,7 +196,7 @@ compare_name(void *arg, const struct directory *d,
 
 	(void)d;
 	search->found |=
-	    source_relation(search->s, e->name) >= RELATION_LIKELY &&
+	    names_relation(e->name, search->base) >= RELATION_LIKELY &&
 	    (mark_hash(name, NULL) == search->hash ||
 		mark_hash(plain, NULL) == search->hash);
 }
@@ -205,19 +205,19 @@ compare_name(void *arg, const struct directory *d,
 static bool
 is_position_of_version(const struct source *s, const struct position *p)
 {
-	struct name_search search = {s, p->horizon.name, false};
+	/* The position of a symbolic link may have the name of a former target, which is a
+	 * version of the link's name. */
+	struct name_search search = {basename(s->target != NULL ? s->target :
+								  s->path),
+	    p->horizon.name, false};
 
-	/* The position of a symbolic link has the name of a former target. */
-	if (s->target != NULL &&
-	    strcmp(basename(s->target), basename(s->path)) != 0)
-		return (false);
 	for (size_t i = 0; i < p->n; i++)
 		if (file_info_is(&s->live, p->generations[i].inode,
 			p->generations[i].birth))
 			return (false);
 	for (size_t i = 0; i < s->watcher.ndirectories; i++)
-		directory_find_related(s->watcher.directories[i],
-		    basename(s->path), compare_name, &search);
+		directory_find_related(s->watcher.directories[i], search.base,
+		    compare_name, &search);
 	return (search.found);
 }
 

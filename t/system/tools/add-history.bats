@@ -216,6 +216,17 @@ on_terminal() {
 	bk-read --seal key log | cmp - <(seq 6000)
 }
 
+@test "a run that takes the log over continues the import" {
+	make_history 1000
+	start_import 1100 --resume
+	start waiting bk-add --resume --history --wait log "$file"
+	bk-add --resume --history --fence log "$file"
+	await waiting
+	[ "$status" -eq 0 ]
+	stop add KILL
+	has 6000
+}
+
 @test "--resume reads xz and bzip2 files of several streams" {
 	local tool
 	for tool in xz bzip2; do
