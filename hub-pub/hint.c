@@ -6,6 +6,7 @@
 #include "format/topic_name.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -63,7 +64,7 @@ hint_operands(const struct options *o)
 		return;
 	if (bk_topic_has_wildcard(bk_text_bytes(o->topic)))
 		bk_topic_warn_wildcard(bk_text_bytes(o->topic));
-	if (o->task == TASK_PUBLISH || o->task == TASK_DRY_RUN)
+	if (options_read_input(o))
 		hint_input_as_topic(o->topic, &o->feed.input);
 	if (o->keep.count > 1 && o->keep.count <= DAYS_LIKE_MAX &&
 	    o->keep.age_ms == 0 && o->keep.bytes == 0)
@@ -80,18 +81,19 @@ hint_ignored(const struct options *o)
 	    "raw", NULL};
 	static const char *const input[] = {"header", "input", "skip-empty",
 	    "split", "whole", "window", NULL};
-	static const char *const output[] = {"format", "tee", "unacked", NULL};
-	const char *when =
-	    o->task == TASK_KEEP ? "with --keep" : "with --probe";
+	static const char *const output[] = {"tee", "unacked", NULL};
+	char when[32];
 
-	if (o->task == TASK_KEEP || o->task == TASK_PROBE) {
+	(void)snprintf(when, sizeof(when), "with %s", task_option(o->task));
+	if (!options_read_input(o)) {
 		bk_opt_warn_ignored(framing, when);
 		bk_opt_warn_ignored(input, when);
-		bk_opt_warn_ignored(output, when);
 	}
-	if (o->task == TASK_KEEP)
+	if (o->task != TASK_PUBLISH && o->task != TASK_LIST)
+		bk_opt_warn_ignored((const char *[]){"format", NULL}, when);
+	if (o->task != TASK_PUBLISH)
+		bk_opt_warn_ignored(output, when);
+	if (o->task == TASK_KEEP || o->task == TASK_CANCEL)
 		bk_opt_warn_ignored((const char *[]){"seal", NULL}, when);
-	if (o->task == TASK_DRY_RUN)
-		bk_opt_warn_ignored(output, "with -n");
 	bk_hubs_warn_ignored(o->hubs.hub);
 }

@@ -13,6 +13,8 @@ main(int argc, char **argv)
 	    [TASK_DRY_RUN] = dry_run,
 	    [TASK_PROBE] = probe,
 	    [TASK_KEEP] = keep,
+	    [TASK_LIST] = list_delayed,
+	    [TASK_CANCEL] = cancel_delayed,
 	};
 	struct options o;
 	int status;
@@ -22,9 +24,8 @@ main(int argc, char **argv)
 	options_parse(&o, argc, argv);
 	hint_ignored(&o);
 	status = tasks[o.task](&o);
-	if (o.task == TASK_KEEP || o.task == TASK_PROBE)
-		bk_warn_ignored_stdin(
-		    o.task == TASK_KEEP ? "--keep" : "--probe");
+	if (!options_read_input(&o))
+		bk_warn_ignored_stdin(task_option(o.task));
 	else
 		bk_warn_replaced_stdin(&o.feed.input);
 	options_fini(&o);

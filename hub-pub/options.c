@@ -1,10 +1,13 @@
 /* options.c - parses and checks the command line of hub-pub. */
 #include "hub-pub/options.h"
 
+#include "base/clock.h"
+#include "base/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/keys/keyring_file.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
+#include "config/opt/timestamp.h"
 #include "format/headers.h"
 #include "format/topic_name.h"
 #include "hub-pub/hint.h"
@@ -15,7 +18,8 @@
 #include <strings.h>
 #include <sys/param.h>
 
-#define TOKENS "tisShR"   /* letters allowed after % in the -o format */
+#define TOKENS "tisShR" /* letters allowed after % in the -o format */
+#define LIST_TOKENS TOKENS "T"
 #define LINE_TOKENS "tsh" /* letters allowed after % in the -i format */
 /* Maximum length of an input line with -i. It is twice the maximum size of a
  * body and its headers, because the line may also hold a topic, and escaped or
@@ -32,7 +36,8 @@ static struct {
 	struct bk_ingest_opts feed;
 	struct bk_opt_list headers;
 	const char *line, *window, *keep, *wait, *hub, *keyring_file;
-	bool dry_run, probe, json, yes;
+	const char *delay, *at, *cancel;
+	bool dry_run, probe, list, json, yes;
 } given;
 
 static struct bk_opt table[] = {
@@ -56,6 +61,14 @@ static struct bk_opt table[] = {
 	.help = "read the JSON lines that hub-sub -J prints"},
     {'H', "header", BK_OPT_LIST, .value = &given.headers, .arg = "NAME=VALUE",
 	.help = "add this header to every message"},
+    {0, "delay", BK_OPT_TEXT, .value = &given.delay, .arg = "TIME",
+	.help = "publish after TIME, such as 10m or 30d", .added = 4},
+    {0, "at", BK_OPT_TEXT, .value = &given.at, .arg = "WHEN",
+	.help = "publish at WHEN, such as 'monday 09:00'", .added = 4},
+    {0, "list", BK_OPT_FLAG, BK_OPT_BRIEF, &given.list,
+	.help = "list the topic's delayed messages", .added = 4},
+    {0, "cancel", BK_OPT_TEXT, BK_OPT_BRIEF, &given.cancel, .arg = "IDS",
+	.help = "cancel delayed messages: 7,10-12 or all", .added = 4},
     {'o', "format", BK_OPT_TEXT, .value = &given.feed.format, .arg = "FORMAT",
 	.help = "print FORMAT for each stored message: %i %s\\n"},
     {'T', "tee", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.tee,
@@ -195,10 +208,10 @@ parse_input_format(struct options *o)
 {
 	const char *why;
 
-	o->json = given.json;
-	if (o->json &&
-	    (given.line != NULL || given.probe || given.keep != NULL))
-		bk_usage("-J cannot be combined with -i, --probe or --keep");
+	o->json = given.json && o->task != TASK_LIST;
+	if (o->json && (given.line != NULL || !options_read_input(o)))
+		bk_usage("-J cannot be combined with %s",
+		    given.line != NULL ? "-i" : task_option(o->task));
 	if (given.line == NULL)
 		return;
 	o->line = bk_format_parse(given.line, LINE_TOKENS, &why);
@@ -214,7 +227,7 @@ parse_topic(struct options *o, int first, int argc, char **argv)
 {
 	o->feed.target = "topics";
 	if (o->line != NULL && bk_format_uses(o->line, 't') &&
-	    o->task != TASK_PROBE && o->task != TASK_KEEP)
+	    options_read_input(o))
 		return (first);
 	if (first == argc && o->json)
 		return (first);
@@ -227,8 +240,11 @@ parse_topic(struct options *o, int first, int argc, char **argv)
 static void
 parse_task(struct options *o)
 {
-	if (given.probe + given.dry_run + (given.keep != NULL) > 1)
-		bk_usage("--probe, --keep and -n cannot be combined");
+	if (given.probe + given.dry_run + (given.keep != NULL) + given.list +
+		(given.cancel != NULL) >
+	    1)
+		bk_usage(
+		    "--list, --cancel, --probe, --keep and -n cannot be combined");
 	if (given.probe)
 		o->task = TASK_PROBE;
 	else if (given.dry_run)
@@ -236,7 +252,66 @@ parse_task(struct options *o)
 	else if (given.keep != NULL) {
 		o->task = TASK_KEEP;
 		parse_retention(given.keep, &o->keep);
+	} else if (given.list) {
+		o->task = TASK_LIST;
+		bk_printer_configure(&(struct bk_printer_opts){.format =
+								   given.feed
+								       .format,
+					 .json = given.json},
+		    LIST_TOKENS, &o->printer);
+		given.feed.format = NULL;
+	} else if (given.cancel != NULL) {
+		o->task = TASK_CANCEL;
+		bk_id_list_option("cancel", given.cancel, &o->cancel);
 	}
+}
+
+static struct bk_hub_due
+parse_delay(const char *text)
+{
+	const char *why;
+	int64_t ns;
+
+	if (bk_parse_time(text, &ns, &why) == -1)
+		bk_usage("option --delay: '%s' %s", text, why);
+	return (
+	    (struct bk_hub_due){BK_DUE_AFTER, ns / BK_MS + (ns % BK_MS != 0)});
+}
+
+/* A past time is no error, because a script's deadline may pass while it runs. */
+static struct bk_hub_due
+parse_date(const char *text)
+{
+	int64_t now_ms = bk_wall_ms(), ms;
+	char date[BK_LOCAL_TIME];
+	const char *why;
+
+	if (bk_parse_upcoming(text, now_ms, &ms, &why) == -1)
+		bk_usage("option --at: '%s' %s", text, why);
+	if (ms > BK_HUB_DUE_MAX)
+		bk_usage("option --at: '%s' is too far in the future", text);
+	bk_local_time(ms, false, date);
+	if (ms / 1000 < now_ms / 1000)
+		bk_log(BK_LOG_WARNING,
+		    "option --at: %s is in the past, so the messages are due at once",
+		    date);
+	else
+		bk_log(BK_LOG_INFO, "the messages are due at %s", date);
+	return ((struct bk_hub_due){BK_DUE_AT, MAX(ms, 0)});
+}
+
+static void
+parse_due(struct options *o)
+{
+	if (given.delay == NULL && given.at == NULL)
+		return;
+	if (given.delay != NULL && given.at != NULL)
+		bk_usage("options --delay and --at are mutually exclusive");
+	if (!options_read_input(o))
+		bk_usage("--delay and --at cannot be combined with %s",
+		    task_option(o->task));
+	o->due =
+	    given.at != NULL ? parse_date(given.at) : parse_delay(given.delay);
 }
 
 static void
@@ -285,10 +360,9 @@ parse_input(struct options *o, const char *const *files, size_t nfiles)
 	if (options_parse_lines(o) && given.feed.framing.raw != NULL)
 		bk_usage("%s parses lines and cannot be combined with --raw",
 		    o->json ? "-J" : "-i");
-	if ((o->task == TASK_PROBE || o->task == TASK_KEEP) &&
-	    (nfiles > 0 || f->input.message != NULL))
-		bk_usage("--probe and --keep cannot be combined with input "
-			 "files or -m");
+	if (!options_read_input(o) && (nfiles > 0 || f->input.message != NULL))
+		bk_usage("%s cannot be combined with input files or -m",
+		    task_option(o->task));
 }
 
 void
@@ -299,6 +373,7 @@ options_parse(struct options *o, int argc, char **argv)
 	memset(o, 0, sizeof(*o));
 	o->yes = given.yes;
 	parse_task(o);
+	parse_due(o);
 	parse_input_format(o);
 	parse_headers(&o->headers);
 	first = parse_topic(o, first, argc, argv);
@@ -318,5 +393,7 @@ options_fini(struct options *o)
 {
 	bk_format_free(o->feed.format);
 	bk_format_free(o->line);
+	bk_printer_fini(&o->printer);
+	bk_id_list_fini(&o->cancel);
 	bk_buf_fini(&o->headers);
 }

@@ -2,12 +2,21 @@
 #ifndef PUB_OPTIONS_H
 #define PUB_OPTIONS_H
 
+#include "config/opt/id_list.h"
 #include "connect/hubs.h"
+#include "format/printer.h"
 #include "tool/ingest.h"
 
 struct bk_keyring;
 
-enum task { TASK_PUBLISH, TASK_DRY_RUN, TASK_PROBE, TASK_KEEP };
+enum task {
+	TASK_PUBLISH,
+	TASK_DRY_RUN,
+	TASK_PROBE,
+	TASK_KEEP,
+	TASK_LIST,
+	TASK_CANCEL
+};
 
 struct options {
 	enum task task;
@@ -20,6 +29,9 @@ struct options {
 	struct bk_buf headers;
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hub_retention keep;
+	struct bk_hub_due due;
+	struct bk_printer printer; /* the output of --list */
+	struct bk_id_list cancel;
 	bool yes;
 	struct bk_hubs_config hubs;
 };
@@ -29,6 +41,26 @@ static inline bool
 options_parse_lines(const struct options *o)
 {
 	return (o->line != NULL || o->json);
+}
+
+static inline bool
+options_read_input(const struct options *o)
+{
+	return (o->task == TASK_PUBLISH || o->task == TASK_DRY_RUN);
+}
+
+/* Return the option that selects a task other than TASK_PUBLISH. */
+static inline const char *
+task_option(enum task task)
+{
+	static const char *const names[] = {[TASK_PUBLISH] = "",
+	    [TASK_DRY_RUN] = "-n",
+	    [TASK_PROBE] = "--probe",
+	    [TASK_KEEP] = "--keep",
+	    [TASK_LIST] = "--list",
+	    [TASK_CANCEL] = "--cancel"};
+
+	return (names[task]);
 }
 
 /* Parse the command line. A usage error exits the program. */

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <string.h>
 #include <sysexits.h>
-#include <unistd.h>
 
 struct publish {
 	const struct options *o;
@@ -59,8 +58,8 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 		return (bk_ingest_reject(p->feed, item, why));
 	if (message_encrypt(p->o, &m) == -1)
 		return (-1);
-	if (bk_hub_publish(p->hubs->hub, m.topic, m.body, m.header,
-		(void *)(uintptr_t)number) == 0) {
+	if (bk_hub_publish_at(p->hubs->hub, m.topic, m.body, m.header,
+		p->o->due, (void *)(uintptr_t)number) == 0) {
 		p->npending++;
 		return (0);
 	}
@@ -169,7 +168,9 @@ fail(struct publish *p, enum bk_status status)
 {
 	if (!p->failed)
 		bk_log(BK_LOG_ERROR, "%s: %s", p->o->feed.target,
-		    bk_hubs_status_text(p->hubs, status));
+		    status == BK_EBADREQ && p->o->due.kind != BK_DUE_NOW ?
+			NO_DELAYS :
+			bk_hubs_status_text(p->hubs, status));
 	p->failed = true;
 	bk_ingest_failed(p->feed, status);
 }
@@ -257,8 +258,7 @@ run(struct publish *p)
 	const struct bk_hub_events events = {
 	    .published = on_published,
 	    .published_run = on_stored,
-	    .not_kept =
-		p->o->json || isatty(STDERR_FILENO) ? on_not_kept : NULL,
+	    .not_kept = on_not_kept,
 	    .writable = on_ready,
 	};
 	enum bk_status status = bk_hubs_open(&p->o->hubs, &events, p, &p->hubs);

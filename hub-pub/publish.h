@@ -7,6 +7,10 @@
 
 #include "hub-pub/options.h"
 
+/* The meaning of BK_EBADREQ for a request that concerns delayed messages. */
+#define NO_DELAYS \
+	"a running hub does not support delayed messages; upgrade or stop it"
+
 /* Publish the input. */
 int publish(const struct options *o);
 /* Perform a dry run (-n): count the messages in the input and list the hubs,
@@ -17,5 +21,8 @@ int dry_run(const struct options *o);
 int probe(const struct options *o);
 /* Set the topic's retention policy. */
 int keep(const struct options *o);
+/* List or cancel the topic's delayed messages. */
+int list_delayed(const struct options *o);
+int cancel_delayed(const struct options *o);
 
 #endif

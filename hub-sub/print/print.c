@@ -86,15 +86,7 @@ put_members(void *arg, struct bk_buf *out)
 		return (-1);
 	if (p->o->ack == ACK_FD && put_ack(p->topic, m->id, out) == -1)
 		return (-1);
-	if (m->header.len > 0 &&
-	    (bk_buf_printf(out, "\"headers\":") == -1 ||
-		bk_headers_put_json(m->header, out) == -1 ||
-		bk_buf_put_u8(out, ',') == -1))
-		return (-1);
-	if (m->header.len > 0 && !bk_headers_json_is_exact(m->header) &&
-	    (bk_buf_printf(out, "\"headers_b64\":") == -1 ||
-		bk_headers_put_base64(m->header, out) == -1 ||
-		bk_buf_put_u8(out, ',') == -1))
+	if (bk_headers_put_members(m->header, out) == -1)
 		return (-1);
 	if (bk_json_number(out, "delivery",
 		(int64_t)delivery_count(p->delivery)) == -1)

@@ -161,3 +161,19 @@ bk_headers_put_base64(struct bk_bytes header, struct bk_buf *out)
 			return (-1);
 	return (bk_buf_put_u8(out, ']'));
 }
+
+int
+bk_headers_put_members(struct bk_bytes header, struct bk_buf *out)
+{
+	if (header.len > 0 &&
+	    (bk_buf_printf(out, "\"headers\":") == -1 ||
+		bk_headers_put_json(header, out) == -1 ||
+		bk_buf_put_u8(out, ',') == -1))
+		return (-1);
+	if (header.len > 0 && !bk_headers_json_is_exact(header) &&
+	    (bk_buf_printf(out, "\"headers_b64\":") == -1 ||
+		bk_headers_put_base64(header, out) == -1 ||
+		bk_buf_put_u8(out, ',') == -1))
+		return (-1);
+	return (0);
+}

@@ -29,5 +29,8 @@ bool bk_headers_json_is_exact(struct bk_bytes header);
 /* Append the properties as a JSON array of [NAME,VALUE] pairs in base64. Return 0, or
  * -1 when out of memory. */
 int bk_headers_put_base64(struct bk_bytes header, struct bk_buf *out);
+/* Append the JSON members "headers" and "headers_b64" as far as a message needs them,
+ * each with a comma. Return 0, or -1 when out of memory. */
+int bk_headers_put_members(struct bk_bytes header, struct bk_buf *out);
 
 #endif

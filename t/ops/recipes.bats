@@ -240,6 +240,20 @@ run_recipe() {
 	[ ! -s printed ]
 }
 
+@test "A reminder: only the reminder that was not cancelled is sent" {
+	stand_in mail 'echo "$2 to $3: $(cat)" >>sent'
+	recipe 1 >script
+	recipe 2 >>script
+	bash -e script
+	[ "$(hub-pub --list -o %s reminders)" = 'Send the weekly report' ]
+	hub-pub --cancel all -y reminders
+	hub-pub --delay 1ms -m 'Due now' reminders
+	recipe 3 >script
+	start mailer bash -e script
+	wait_until 60 test -s sent
+	[ "$(cat sent)" = 'Reminder to ann@example.org: Due now' ]
+}
+
 @test "jq: the waiting messages are printed and consumed" {
 	hub-sub -s report -c 0 sales
 	printf '{"amount": %s}\n' 1 2 3 | hub-pub sales

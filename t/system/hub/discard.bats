@@ -189,7 +189,6 @@ asks_nothing() {
 	prints_nothing hub-pub -J ruled saved
 	prints_nothing hub-pub -J subscribed saved
 	prints_nothing hub-pub -J matched saved
-	prints_nothing hub-pub bare saved
 }
 
 @test "an option that has no effect causes a warning and no failure" {

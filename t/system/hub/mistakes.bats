@@ -162,6 +162,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 		run -0 sub -s x -c 0 t "$operand"
 		[[ $output = *"$operand: the operand is taken as a topic"* ]]
 	done
+	hub-pub --keep 1d a.log
 	run -0 --separate-stderr sh -c 'hub-pub a.log a.log && cat a.log | hub-pub a.log &&
 	    hub-pub --keep 1000 users && hub-sub -s x -c 0 orders users'
 	[ -z "$(said)" ]

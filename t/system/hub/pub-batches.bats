@@ -104,13 +104,16 @@ on_terminal() {
 	hub-sub -s x -c 8000 t | cmp - in
 }
 
-@test "on a terminal, hub-pub warns once that a topic keeps nothing" {
+@test "hub-pub warns once that a topic keeps nothing, even without a terminal" {
 	seq 20000 >in
 	run -0 on_terminal hub-pub t in
 	[[ $output = 'hub-pub: t: the topic has no subscriber and no retention rule'* ]]
 	[ "${#lines[@]}" -eq 1 ]
 	run -0 --separate-stderr hub-pub t in
-	[ -z "$output$(said)" ]
+	[ -z "$output" ]
+	[ "$(said | grep -c 'messages are not kept')" -eq 1 ]
+	run -0 hub-pub --delay 1h -m x t
+	[[ $output = *'messages are not kept'* ]]
 	run -0 on_terminal hub-pub -q -m x t
 	[ -z "$output" ]
 
