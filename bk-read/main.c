@@ -2,6 +2,7 @@
  * main.c - the entry point of bk-read, which prints the entries of each named
  * log or ledger on its command line.
  */
+#include "bk-read/explain.h"
 #include "bk-read/select/walk.h"
 #include "bk-read/sources.h"
 
@@ -16,6 +17,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -75,9 +77,16 @@ get_progress(void *arg, struct bk_progress_state *now)
 {
 	const struct sources *all = arg;
 
-	now->n = (uint64_t)all->run.nread;
 	now->total = (uint64_t)all->run.ntotal;
-	now->bytes = (uint64_t)all->run.nbytes;
+	if (all->run.sieve == NULL) {
+		now->n = (uint64_t)all->run.nread;
+		now->bytes = (uint64_t)all->run.nbytes;
+		return;
+	}
+	now->n = (uint64_t)bk_sieve_progress(all->run.sieve);
+	now->resting = is_caught_up(all) ||
+	    (all->printer.shares_terminal &&
+		!output_is_at_rest(all->printer.out));
 }
 
 /* Reads the next source, or all of them at once. Then waits until the output has
@@ -101,10 +110,10 @@ read_sources(struct sources *all)
 	const struct options *o = all->run.o;
 	const struct bk_progress_work work = {
 	    .target = o->target,
-	    .what = "entries read",
+	    .what = o->matcher != NULL ? "entries searched" : "entries read",
 	    .look = get_progress,
 	    .arg = all,
-	    .prints = true,
+	    .prints = !all->printer.shares_terminal,
 	};
 	int error;
 
@@ -134,13 +143,8 @@ read_sources(struct sources *all)
 	if (all->run.status == EX_NOINPUT || all->started < all->run.n)
 		bk_opt_suggest_quotes();
 	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
-	    !o->follow && o->since > bk_wall_ms())
-		bk_log(BK_LOG_WARNING, "%s",
-		    o->since_is_time_of_day ?
-			"no entries match, because the time of --since is in the "
-			"future; for an earlier day, add a date or 'yesterday'" :
-			"no entries match, because the time of --since is in the "
-			"future");
+	    !o->follow && o->by_time)
+		explain_empty_period(all);
 	bk_timer_stop(all->printer.round);
 	checkpoint_free(all->printer.checkpoint);
 	all->printer.checkpoint = NULL;
@@ -179,6 +183,7 @@ static int
 prepare(struct sources *all)
 {
 	const struct options *o = all->run.o;
+	struct stat out;
 	int code;
 
 	all->run.left = o->count;
@@ -187,6 +192,13 @@ prepare(struct sources *all)
 	    bk_timer_new(all->run.s->loop, resume_printing, all);
 	if (all->printer.round == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+	if (o->matcher != NULL &&
+	    (all->run.sieve = bk_sieve_new(all->run.s->loop, &matcher_ops,
+		 o->matcher)) == NULL)
+		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+	/* A search can be silent for long, so its progress appears between the matches. */
+	all->printer.shares_terminal = o->matcher != NULL &&
+	    fstat(STDOUT_FILENO, &out) == 0 && S_ISCHR(out.st_mode);
 	if ((code = sources_list(all)) != EX_OK)
 		return (code);
 	if (o->merge && all->run.concurrent > 1 &&
@@ -237,7 +249,7 @@ first_log(const struct options *o)
 int
 main(int argc, char **argv)
 {
-	struct options o;
+	static struct options o;
 	struct bk_runtime_config config;
 	struct sources all = {.run.o = &o};
 	enum bk_status status;
@@ -267,6 +279,8 @@ main(int argc, char **argv)
 	if (code == EX_OK && (code = prepare(&all)) == EX_OK)
 		code = read_sources(&all);
 	merge_free(all.merge);
+	bk_sieve_free(all.run.sieve);
+	matcher_free(o.matcher);
 	bk_timer_free(all.printer.round);
 	bk_runtime_close(all.run.s);
 	sources_free(&all);

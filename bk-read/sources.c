@@ -105,7 +105,7 @@ read_source(struct pipeline *p)
 		p->select.interrupted = true;
 	else
 		run_record_status(&p->all->run, walk_source(&p->select));
-	bk_walk_close(p->select.walk);
+	walk_close(&p->select);
 	merge_leave(merge_stage(p));
 	p->select.reading.caught_up = true;
 }
@@ -306,7 +306,7 @@ sources_cancel_ahead(struct sources *all)
 	struct selection *s;
 
 	while ((s = bk_ahead_drop(&all->ahead)) != NULL)
-		bk_walk_close(s->walk);
+		walk_close(s);
 }
 
 /* Blocks until the next source has been opened, if that is possible. */

@@ -18,6 +18,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 #define TOKENS "sSRlencbT"
 
@@ -26,7 +27,8 @@ static struct {
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
-	struct bk_opt_list match;
+	bool ignore_case;
+	struct bk_opt_list match, find, grep;
 	int64_t count;
 } given = {.count = -1};
 
@@ -47,6 +49,12 @@ static struct bk_opt table[] = {
 	.help = "start at WHEN: 10m, today, 03:00, 2026-12-24"},
     {0, "until", BK_OPT_TEXT, .value = &given.until, .arg = "WHEN",
 	.help = "stop before WHEN, even with -f or -F"},
+    {0, "find", BK_OPT_LIST, .value = &given.find, .arg = "TEXT",
+	.help = "print the entries that have TEXT as whole words", .added = 4},
+    {0, "grep", BK_OPT_LIST, .value = &given.grep, .arg = "REGEX",
+	.help = "print the entries that match REGEX (PCRE2)", .added = 4},
+    {'i', "ignore-case", BK_OPT_FLAG, .value = &given.ignore_case,
+	.help = "ignore the case of letters in TEXT and REGEX", .added = 4},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
 	.help = "read the logs whose names match, such as 'app.*'"},
     {0, "merge", BK_OPT_FLAG, .value = &given.merge,
@@ -85,7 +93,7 @@ static struct bk_opt table[] = {
 };
 
 static const char *const examples[] = {
-    "bk-read -f app | grep ERROR",
+    "bk-read -F -n 10 --find ERROR app",
     "bk-read -J -n 3 numbers | jq -r .payload",
     NULL,
 };
@@ -200,11 +208,40 @@ parse_window(struct options *o)
 		    given.until);
 }
 
+/* Returns whether payloads go as plain text to a terminal that may show colours. */
+static bool
+may_colour(void)
+{
+	const char *refusal = getenv("NO_COLOR"), *term = getenv("TERM");
+	const struct bk_printer_opts *p = &given.print;
+
+	return ((refusal == NULL || *refusal == '\0') &&
+	    (term == NULL || strcmp(term, "dumb") != 0) && !p->json &&
+	    !p->framing.framed && !given.raw &&
+	    (p->format == NULL || strstr(p->format, "%s{") == NULL) &&
+	    isatty(STDOUT_FILENO));
+}
+
+static void
+parse_search(struct options *o)
+{
+	if (given.find.n + given.grep.n == 0) {
+		bk_opt_warn_ignored((const char *[]){"ignore-case", NULL},
+		    "without --find or --grep");
+	} else if (!given.verify) {
+		o->matcher =
+		    matcher_new(given.find, given.grep, given.ignore_case);
+		if (o->matcher == NULL)
+			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+		o->colours = may_colour();
+	}
+}
+
 static void
 parse_number(struct options *o)
 {
 	const char *n = given.number;
-	int64_t *skip = o->by_time ? &o->skip : &o->from;
+	int64_t *skip = o->by_time || o->matcher != NULL ? &o->skip : &o->from;
 
 	o->last = -1;
 	if (n == NULL)
@@ -322,6 +359,7 @@ options_parse(struct options *o, int argc, char **argv)
 	bk_printer_configure(&given.print, TOKENS, &o->printer);
 	parse_range(o);
 	parse_window(o);
+	parse_search(o);
 	parse_number(o);
 	o->wait = given.wait != NULL;
 	o->wait_for = bk_opt_wait(given.wait);
@@ -339,9 +377,10 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_several(o);
 	parse_position(o);
 	if (o->verify)
-		bk_opt_warn_ignored((const char *[]){"cursor", "count",
-					"bookie", "format", "json", "null",
-					"delimiter", "framed", "raw", NULL},
+		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
+					"grep", "bookie", "format", "json",
+					"null", "delimiter", "framed", "raw",
+					NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

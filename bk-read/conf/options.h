@@ -2,6 +2,7 @@
 #ifndef READ_OPTIONS_H
 #define READ_OPTIONS_H
 
+#include "bk-read/match/matcher.h"
 #include "client/name/log_walk.h"
 #include "format/printer.h"
 
@@ -20,8 +21,10 @@ struct options {
 	 * INT64_MIN and INT64_MAX by default. */
 	int64_t since, until;
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
-	/* With --since or --until, the number of matching entries that -n +N
-	 * skips. Without those options, -n +N sets `from` instead. */
+	struct matcher *matcher;   /* NULL without --find and --grep. */
+	bool colours;              /* Matches are shown in colour. */
+	/* With a period or a search, the number of matching entries that -n +N skips.
+ * Otherwise -n +N sets `from` instead. */
 	int64_t skip;
 	int64_t count;    /* Value of --count, or -1 for no limit. */
 	int64_t wait_for; /* Limit of --wait in ns; see bk_opt_wait(). */

@@ -3,6 +3,8 @@
 
 #include "base/log.h"
 
+#include <sysexits.h>
+
 static void
 warn_untimed(const struct filter *f)
 {
@@ -23,6 +25,35 @@ position_after(const struct filter *f, const struct bk_read_entry *e)
 	    .index = e->entry_id});
 }
 
+static void
+report_failure(const struct filter *f, const struct bk_read_entry *e)
+{
+	bk_log(BK_LOG_ERROR,
+	    "%s: entry %lld:%lld was not searched, and may match: %s; simplify the expression",
+	    f->source->name, (long long)f->source->ledger_id,
+	    (long long)e->entry_id, matcher_explain(f->o->matcher, e->payload));
+	run_record_status(f->source->run, EX_DATAERR);
+}
+
+void
+filter_skip_time(struct filter *f, int64_t time_ms)
+{
+	merge_skip(&f->merge, time_ms);
+}
+
+/* Moves the cursor and the merge past entries that the search has not selected. */
+static enum offer
+skip_unmatched(struct filter *f, const struct bk_read_entry *e)
+{
+	if (e->match == BK_MATCH_FAILED)
+		report_failure(f, e);
+	/* Until -n +N has skipped all its matches, the next run must start afresh. */
+	if (f->window->skip == 0)
+		filter_advance(f, position_after(f, e), false);
+	filter_skip_time(f, e->time_ms);
+	return (OFFER_DROPPED);
+}
+
 enum offer
 filter_offer(struct filter *f, const struct bk_read_entry *e)
 {
@@ -30,6 +61,8 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 
 	if (f->o->by_time && !window_admits(f->window, e))
 		return (OFFER_DROPPED);
+	if (e->match != BK_MATCH)
+		return (skip_unmatched(f, e));
 	if (f->window->skip > 0) {
 		f->window->skip--;
 		return (OFFER_DROPPED);
@@ -54,6 +87,7 @@ filter_advance(struct filter *f, struct cursor cursor, bool save)
 void
 filter_prepare_read(struct filter *f, struct bk_read_options *options)
 {
+	options->sieve = f->source->run->sieve;
 	merge_limit_read(&f->merge, options);
 }
 

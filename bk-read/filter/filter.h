@@ -16,6 +16,8 @@ struct filter {
 
 /* Drops an entry of the current read, or passes it on. */
 enum offer filter_offer(struct filter *f, const struct bk_read_entry *e);
+/* Passes on the time of an entry that does not match. */
+void filter_skip_time(struct filter *f, int64_t time_ms);
 /* Passes on a position for the cursor file, if there is one; see print_advance(). */
 void filter_advance(struct filter *f, struct cursor cursor, bool save);
 /* Adds the needs of this and the later stages to the options of a read. */

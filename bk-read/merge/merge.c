@@ -58,6 +58,11 @@ struct merged {
 	size_t heap_index;
 	int64_t expected; /* The log's key while its queue is empty. */
 	int64_t previous; /* The key of the entry that was queued last. */
+	/* The latest time that a search has skipped since then. The next key is no lower, so
+ * the matches are printed in the order that they have without the search. */
+	int64_t skipped;
+	bool
+	    ends_with_cursor; /* The item that was queued last is a position. */
 	/* The size of the item that did not fit into the queue, or 0. */
 	size_t refused;
 	bool idle, ended;
@@ -323,6 +328,7 @@ enqueue(struct merged *l, const struct item *item, const void *data)
 	if (item->len > 0)
 		memcpy(to + sizeof(*item), data, item->len);
 	l->queue.end += sizeof(*item) + item->len;
+	l->ends_with_cursor = item->entry_id == -1;
 }
 
 static uint32_t
@@ -374,12 +380,13 @@ merge_enqueue(struct merge_log *in, const struct bk_read_entry *e)
 	    bookie_index(l, e->bookie), (uint32_t)e->payload.len};
 	bool first = is_empty(l);
 
-	l->expected = item.key;
+	l->expected = item.key = MAX(item.key, l->skipped);
 	if (first)
 		update(l);
 	if (fits(l, sizeof(item) + item.len)) {
 		enqueue(l, &item, e->payload.data);
 		l->previous = item.key;
+		l->skipped = INT64_MIN;
 	} else {
 		l->refused = sizeof(item) + item.len;
 	}
@@ -404,8 +411,29 @@ merge_advance(struct merge_log *in, struct cursor cursor, bool save)
 
 	if (in->merged == NULL || is_empty(in->merged))
 		print_advance(&in->print, cursor, save);
+	else if (in->merged->ends_with_cursor)
+		memcpy(in->merged->queue.data + in->merged->queue.end -
+			sizeof(cursor),
+		    &cursor, sizeof(cursor));
 	else
 		enqueue(in->merged, &item, &cursor);
+}
+
+void
+merge_skip(struct merge_log *in, int64_t time_ms)
+{
+	struct merged *l = in->merged;
+
+	if (l == NULL || time_ms == BK_TIME_UNKNOWN || time_ms <= l->skipped)
+		return;
+	/* A skipped entry from the future must not hold back a follower's next match. */
+	if (l->m->run->o->follow)
+		time_ms = MIN(time_ms, bk_wall_ms());
+	l->expected = l->skipped = time_ms;
+	if (is_empty(l)) {
+		update(l);
+		merge_print(l->m);
+	}
 }
 
 void
@@ -429,6 +457,11 @@ merge_limit_read(struct merge_log *in, struct bk_read_options *options)
 	l->may_pause = l->m->nlogs <= PAUSED_MAX && !l->untimed;
 	options->window_entries = l->may_pause ? 1 : 0;
 	options->window_bytes = l->m->queue_bytes / (l->may_pause ? 1 : 4);
+	/* A search rarely pauses, so a few logs may read ahead as usual. */
+	if (options->sieve != NULL && l->m->nlogs <= READS_MAX) {
+		options->window_entries = 0;
+		options->window_bytes = run_read_ahead(l->m->run);
+	}
 }
 
 void
@@ -529,7 +562,7 @@ merge_join(struct merge *m, struct merge_log *in)
 	l->in = in;
 	bk_buf_init(&l->queue);
 	l->heap_index = NOT_IN_HEAP;
-	l->expected = l->previous = INT64_MIN;
+	l->expected = l->previous = l->skipped = INT64_MIN;
 	in->merged = l;
 	count_logs(m, m->nlogs + 1);
 	update(l);

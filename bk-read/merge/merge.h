@@ -55,6 +55,8 @@ void merge_drain(struct merge_log *in);
 
 /* The functions below do nothing for a log that is not being merged. */
 
+/* Notes that a search has skipped entries up to this time. */
+void merge_skip(struct merge_log *in, int64_t time_ms);
 /* Waits until the log's queued entries are printed, and removes the log. */
 void merge_leave(struct merge_log *in);
 /* These calls enclose each read of entries. The first waits until the read may

@@ -46,7 +46,8 @@ struct checkpoint {
 	/* Queue of cursor positions (struct mark) that cannot be saved until
 	 * their entries have been read from standard output, oldest first. */
 	struct bk_buf marks;
-	int64_t pruned; /* Offset of the last mark that left the queue. */
+	uint64_t npruned; /* The number of marks that have left the queue. */
+	int64_t pruned;   /* Offset of the last mark that left the queue. */
 	/* The list of the sources that have a position to save. */
 	struct checkpoint_log *unsaved;
 	int status; /* Exit status of the first failure. */
@@ -98,6 +99,7 @@ prune(struct checkpoint *c, int64_t offset)
 
 		set_consumed(c, &m);
 		c->pruned = m.offset;
+		c->npruned++;
 		bk_buf_consume(&c->marks, sizeof(struct mark));
 	}
 }
@@ -237,9 +239,28 @@ checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
 	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
 		c->status = bk_runtime_fail(BK_ENOMEM, "%s", log->source);
 		run_stop(c->run);
-	} else if (count_marks(c) % PRUNE_EVERY == 0) {
-		prune(c, output_consumed(c->out));
+	} else {
+		log->last_mark = c->npruned + count_marks(c);
+		if (count_marks(c) % PRUNE_EVERY == 0)
+			prune(c, output_consumed(c->out));
 	}
+}
+
+void
+checkpoint_advance(struct checkpoint *c, struct checkpoint_log *log,
+    struct cursor cursor)
+{
+	size_t i;
+
+	if (c == NULL || log->last_mark <= c->npruned ||
+	    output_error(c->out) != 0) {
+		checkpoint_record(c, log, cursor);
+		return;
+	}
+	i = (size_t)(log->last_mark - c->npruned - 1);
+	memcpy(c->marks.data + c->marks.start + i * sizeof(struct mark) +
+		offsetof(struct mark, cursor),
+	    &cursor, sizeof(cursor));
 }
 
 struct checkpoint *

@@ -13,6 +13,8 @@ struct checkpoint_log {
 	/* The position to write to the cursor file next, or CURSOR_NONE. */
 	struct cursor unsaved;
 	struct checkpoint_log *next_unsaved;
+	/* The serial number of its last queued position, counted from 1. */
+	uint64_t last_mark;
 };
 
 /* Returns NULL when out of memory. */
@@ -21,6 +23,10 @@ void checkpoint_free(struct checkpoint *c);
 /* Queues a position for the cursor file. It is saved once the process that reads
  * standard output has read everything printed so far. `c` may be NULL. */
 void checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
+    struct cursor cursor);
+/* The same, if the source has printed nothing since its previous position. That one is
+ * replaced, so skipping entries takes no memory. */
+void checkpoint_advance(struct checkpoint *c, struct checkpoint_log *log,
     struct cursor cursor);
 /* Writes to the cursor file the position of the last entry that the receiving
  * process has read from bk-read's standard output. Returns an exit status. */

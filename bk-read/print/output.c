@@ -2,6 +2,7 @@
 #include "bk-read/print/output.h"
 
 #include "base/clock.h"
+#include "bk-read/print/highlight.h"
 #include "format/json.h"
 #include "tool/async_stdout.h"
 
@@ -34,8 +35,12 @@ struct output {
 	bool lines;     /* Payloads are printed with a one-byte delimiter. */
 	bool grow_pipe; /* Enlarge the pipe when the buffer first fills. */
 	bool names;     /* JSON objects include the name of the log. */
+	struct matcher *colours; /* Finds what to show in colour, or is NULL. */
+	struct bk_buf coloured;
+	bool in_line; /* The output does not end with a newline. */
 	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
+	struct bk_bytes text; /* Its payload, with any colours. */
 	int64_t ledger_id, lac;
 	const char *name;
 };
@@ -70,7 +75,7 @@ value_of(void *arg, char letter, struct bk_value *v)
 
 	switch (letter) {
 	case 's':
-		bk_value_bytes(v, out->entry->payload);
+		bk_value_bytes(v, out->text);
 		break;
 	case 'S':
 	case 'R':
@@ -129,7 +134,9 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
-	out->lines = !o->printer.json && o->printer.format == NULL &&
+	out->colours = o->colours ? o->matcher : NULL;
+	out->lines = !o->colours && !o->printer.json &&
+	    o->printer.format == NULL &&
 	    o->printer.framing.how == BK_FRAME_DELIM &&
 	    o->printer.framing.delim_len == 1;
 	/* Do not enlarge the pipe if --cursor is given. After SIGKILL, the
@@ -182,12 +189,18 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	out->ledger_id = ledger_id;
 	out->name = name;
 	out->lac = lac;
-	if (bk_printer_put(&out->printer, out, e->payload, b) == -1) {
+	out->text = e->payload;
+	if (out->colours != NULL && len > 0 &&
+	    highlight(out->colours, e->payload, &out->coloured))
+		out->text = bk_buf_content(&out->coloured);
+	if (bk_printer_put(&out->printer, out, out->text, b) == -1) {
 		b->end = b->start + before;
 		out->error = ENOMEM;
 		out->failed(out->arg);
 		return (false);
 	}
+	if (b->end > b->start)
+		out->in_line = b->data[b->end - 1] != '\n';
 	bk_async_stdout_schedule(out->async_stdout);
 	if (!output_full(out))
 		return (true);
@@ -196,6 +209,12 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	if (out->grow_pipe)
 		grow_pipe(out);
 	return (false);
+}
+
+bool
+output_is_at_rest(const struct output *out)
+{
+	return (!out->in_line && bk_async_stdout_empty(out->async_stdout));
 }
 
 bool
@@ -288,6 +307,7 @@ output_close(struct output *out)
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);
+	bk_buf_fini(&out->coloured);
 	bk_printer_fini(&out->printer);
 	free(out);
 	return (error);

@@ -16,6 +16,8 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
 bool output_full(const struct output *out);
+/* Returns whether all output is written, and its last line is complete. */
+bool output_is_at_rest(const struct output *out);
 /* Returns the longest time for which the buffer was full since the last call. */
 int64_t output_take_stall(struct output *out);
 /* Writes as much as possible without blocking. Returns whether output remains. */

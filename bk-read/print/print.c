@@ -1,6 +1,10 @@
 /* print.c - prints entries, and lets the logs take turns. */
 #include "bk-read/print/print.h"
 
+/* Logs that are read at once take turns to print, so that a busy log cannot
+ * starve the others. Each may print about this many bytes per turn, even if
+ * another log has already filled the output buffer. */
+#define TURN_BYTES (32 * 1024)
 #define DRAIN_INTERVAL (10 * BK_MS)
 
 void
@@ -44,7 +48,11 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
     int64_t ledger_id, int64_t lac)
 {
 	struct run *run = l->printer->run;
-	bool has_capacity =
+	bool has_capacity;
+
+	if (l->printer->shares_terminal)
+		bk_progress_hide(run->progress);
+	has_capacity =
 	    output_put(l->printer->out, e, ledger_id, l->source->log, lac);
 
 	l->position.printed = true;
@@ -82,7 +90,7 @@ print_is_full(const struct printer *p)
 void
 print_advance(struct print_log *l, struct cursor cursor, bool save)
 {
-	checkpoint_record(l->printer->checkpoint, &l->position, cursor);
+	checkpoint_advance(l->printer->checkpoint, &l->position, cursor);
 	if (save)
 		(void)checkpoint_save(l->printer->checkpoint);
 }

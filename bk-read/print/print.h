@@ -4,11 +4,6 @@
 
 #include "bk-read/print/checkpoint.h"
 
-/* Logs that are read at once take turns to print, so that a busy log cannot
- * starve the others. Each may print about this many bytes per turn, even if
- * another log has already filled the output buffer. */
-#define TURN_BYTES (32 * 1024)
-
 struct printer {
 	struct run *run;
 	struct output *out;
@@ -16,6 +11,8 @@ struct printer {
 	struct checkpoint *checkpoint;
 	/* Fires when a log has used up its turn; see print_next_round(). */
 	struct bk_timer *round;
+	bool
+	    shares_terminal; /* Entries and the progress line appear together. */
 	STAILQ_HEAD(, print_log) logs;
 };
 

@@ -4,13 +4,10 @@
 #include "base/log.h"
 #include "bk-read/read/verify.h"
 #include "client/core/lost.h"
+#include "client/ledger/ledger_times.h"
 
 #include <inttypes.h>
-#include <sys/param.h>
 #include <sysexits.h>
-
-/* Total bytes to read ahead, divided among the logs that are read at once. */
-#define READ_AHEAD (4 * 1024 * 1024)
 
 /* Advances the read position past an entry that was reported as lost. */
 static void
@@ -31,7 +28,9 @@ got_entry(void *arg, const struct bk_read_entry *e)
 
 	if (r->run->stop)
 		return (false);
-	reading_progressed(r);
+	r->excluded = e->match == BK_MATCH_EXCLUDED;
+	if (!r->excluded)
+		reading_progressed(r);
 	if ((offer = filter_offer(&r->filter, e)) == OFFER_REFUSED) {
 		/* End this read. The next one starts at this entry. */
 		reading_done(r, BK_OK);
@@ -53,6 +52,21 @@ announce_read(void *arg, bool begins)
 	r->source->ledger_id = r->walk.ledger_id;
 }
 
+/* The next ledger may begin with older entries, so the order of a merge depends on the
+ * time at which this one ends, even if an index has excluded that entry. */
+static void
+pass_excluded_time(struct reading *r)
+{
+	int64_t last = r->walk.next - 1;
+	struct bk_ledger_times t;
+
+	if (last == bk_reader_lac(r->walk.reader) &&
+	    bk_ledger_times_get(bk_reader_meta(r->walk.reader), &t))
+		filter_skip_time(&r->filter, t.max_ms);
+	else if (bk_walk_probe(&r->walk, last) == BK_OK)
+		filter_skip_time(&r->filter, r->walk.probed_time);
+}
+
 /* Prints or verifies the entries from r->walk.next to `last`. */
 static enum bk_status
 read_run(void *arg, int64_t last, struct bk_read_options *options)
@@ -60,8 +74,7 @@ read_run(void *arg, int64_t last, struct bk_read_options *options)
 	struct reading *r = arg;
 	enum bk_status status;
 
-	options->window_bytes =
-	    MAX(READ_AHEAD / r->run->concurrent, TURN_BYTES);
+	options->window_bytes = run_read_ahead(r->run);
 	if (r->o->verify) {
 		if (verify_entries(r, r->walk.next, last) != EX_OK)
 			r->run->gap = true;
@@ -74,6 +87,8 @@ read_run(void *arg, int64_t last, struct bk_read_options *options)
 	    reading_done, r);
 	status = reading_wait_or_stop(r);
 	announce_read(r, false);
+	if (status == BK_OK && r->excluded && r->o->merge)
+		pass_excluded_time(r);
 	return (status);
 }
 

@@ -1,7 +1,14 @@
 /* run.c - suspends, resumes and stops the sources. */
 #include "bk-read/run/run.h"
 
+#include <sys/param.h>
 #include <sysexits.h>
+
+/* Total bytes to read ahead, divided among the logs that are read at once. A search
+ * needs more, to keep its threads busy. */
+#define READ_AHEAD ((size_t)4 * 1024 * 1024)
+#define SEARCH_AHEAD (2 * READ_AHEAD)
+#define READ_AHEAD_MIN ((size_t)32 * 1024)
 
 void
 run_record_status(struct run *run, int status)
@@ -38,4 +45,12 @@ source_resume(struct source *source)
 {
 	if (source->reader != NULL)
 		bk_reader_resume(source->reader);
+}
+
+size_t
+run_read_ahead(const struct run *run)
+{
+	size_t total = run->sieve != NULL ? SEARCH_AHEAD : READ_AHEAD;
+
+	return (MAX(total / run->concurrent, READ_AHEAD_MIN));
 }

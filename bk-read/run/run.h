@@ -31,6 +31,7 @@ struct run {
 	const struct options *o;
 	struct bk_runtime *s;
 	struct bk_progress *progress;
+	struct bk_sieve *sieve; /* Applies --find and --grep, or is NULL. */
 	STAILQ_HEAD(, source) sources;
 	size_t n;          /* Number of logs and ledgers to read. */
 	size_t concurrent; /* Number of those that are read at once. */
@@ -44,6 +45,7 @@ struct run {
 	/* True once the warning about entries without a timestamp was logged,
 	 * so that it is not repeated. */
 	bool warned_untimed;
+	bool suggested_index;
 	bool gap; /* Entries were missing, so exit with status 1. */
 	/* True once run_stop() has told all sources to stop reading. */
 	bool stop;
@@ -61,5 +63,8 @@ void source_init(struct source *source, struct run *run, const char *name);
 void source_suspend(struct source *source, int64_t duration);
 /* Continues the read that a stage has paused. */
 void source_resume(struct source *source);
+
+/* Returns how many bytes each source may read ahead. */
+size_t run_read_ahead(const struct run *run);
 
 #endif

@@ -6,6 +6,7 @@
  */
 #include "bk-read/select/ahead.h"
 
+#include "bk-read/select/lookup.h"
 #include "bk-read/select/start.h"
 #include "env/ahead.h"
 
@@ -35,7 +36,10 @@ expect(struct selection *s, int64_t *ids, size_t n, bool reads_entries)
 	size_t width = BK_AHEAD_WIDTH / s->run->concurrent;
 
 	bk_walk_expect(s->walk, ids, width > 1 && ids != NULL ? n : 0,
-	    reads_entries, width);
+	    reads_entries && s->o->matcher == NULL, width);
+	/* A search prefetches only its candidates; see bk_ranges_restrict(). */
+	if (s->o->matcher != NULL && s->walk->ahead != NULL)
+		bk_readers_ahead_widen(s->walk->ahead);
 }
 
 void
@@ -89,8 +93,10 @@ ahead_open(struct selection *s)
 	    (s->walk->chain == NULL ||
 		bk_named_log_reader_chain(s->walk->chain)->count <=
 		    BK_CHAIN_PAGE) &&
-	    list_ledgers(s, &p) == BK_OK)
+	    list_ledgers(s, &p) == BK_OK) {
+		lookup_begin(s, &p);
 		ahead_of_log(s, &p);
+	}
 	bk_ranges_fini(&p);
 	return (status);
 }

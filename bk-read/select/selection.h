@@ -23,6 +23,8 @@ struct selection {
 	/* True if reading was stopped before this log or ledger had a position
 	 * to save in the cursor file. */
 	bool interrupted;
+	struct bk_index_search *index; /* See lookup.h; may be NULL. */
+	int64_t search_began;
 	struct reading reading;
 };
 

@@ -19,6 +19,7 @@ list_ledgers(struct selection *s, struct bk_log_ranges *p)
 	    .since = s->window.since,
 	    .until = s->o->until,
 	    .width = BK_AHEAD_WIDTH / s->run->concurrent,
+	    .search_bytes = run_read_ahead(s->run),
 	    .last_size = -1};
 	return (bk_ranges_list(p));
 }
@@ -100,10 +101,13 @@ start_in_window(struct selection *s, const struct bk_log_ranges *p,
     struct start *b)
 {
 	enum bk_status status;
+	int64_t none = 0;
 
 	b->from = s->o->from;
 	s->window.skip = s->o->skip;
-	status = bk_ranges_first(p, &s->window.skip, &b->at);
+	/* In a search, only the filter can count what to skip. */
+	status = bk_ranges_first(p,
+	    s->o->matcher != NULL ? &none : &s->window.skip, &b->at);
 	return (status == BK_OK ? count_preceding(s, p, b) : status);
 }
 
@@ -147,6 +151,8 @@ start_at_selection(struct selection *s, const struct bk_log_ranges *p,
 
 	if (s->o->has_position)
 		status = start_at_position(s, p, b);
+	else if (last >= 0 && s->o->matcher != NULL)
+		status = bk_ranges_last_matches(p, s->run->sieve, last, &b->at);
 	else if (last >= 0)
 		status = bk_ranges_last(p, last, &b->at);
 	else
@@ -171,7 +177,8 @@ find_first_position(struct selection *s, struct bk_log_ranges *p,
 	struct start b = {0};
 	enum bk_status status = BK_OK;
 
-	if (s->o->last < 0 && !s->o->by_time && !s->o->has_position)
+	if (s->o->last < 0 && !s->o->by_time && s->o->skip == 0 &&
+	    !s->o->has_position)
 		*at = position_after(s, p, s->o->from);
 	else if ((status = search_ledgers(s, p)) == BK_OK)
 		status = start_at_selection(s, p, s->o->last, &b, at);
@@ -184,7 +191,7 @@ count_remaining(struct selection *s, const struct bk_log_ranges *p,
 {
 	int64_t n = 0, first = b->from, end = b->counted;
 
-	if (s->o->by_time)
+	if (s->o->by_time || (s->o->matcher != NULL && s->o->last >= 0))
 		return (0);
 	if (p->n > 1)
 		bk_ranges_expect(p, b->at.ledger, p->n, false);
@@ -196,7 +203,10 @@ count_remaining(struct selection *s, const struct bk_log_ranges *p,
 		end += n;
 	}
 	n = MIN(end - 1, s->o->to) + 1 - first;
-	return (MAX(s->run->left >= 0 ? MIN(n, s->run->left) : n, 0));
+	return (MAX(s->run->left >= 0 && s->o->matcher == NULL ?
+		MIN(n, s->run->left) :
+		n,
+	    0));
 }
 
 /* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. A cursor
@@ -326,7 +336,8 @@ find_start(struct selection *s, struct bk_log_ranges *p,
 		return (status);
 	if (resumes)
 		return (start_at_cursor(s, p, at, b));
-	if (last >= 0 || s->o->by_time || s->o->has_position) {
+	if (last >= 0 || s->o->by_time || s->o->skip > 0 ||
+	    s->o->has_position) {
 		status = start_at_selection(s, p, last, b, &first);
 		/* Save the starting position now, so that the next run
 		 * continues from it even if this run prints nothing. */

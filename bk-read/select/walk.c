@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "bk-read/select/ahead.h"
+#include "bk-read/select/lookup.h"
 #include "bk-read/select/recover.h"
 #include "bk-read/select/start.h"
 #include "config/keys/keyring_file.h"
@@ -175,6 +176,9 @@ read_selected(struct selection *s, const struct bk_log_ranges *p, size_t i,
 		if (span.cut)
 			limit = MIN(limit, span.end - 1);
 	}
+	if (s->o->matcher != NULL &&
+	    (status = bk_ranges_restrict(p, i)) != BK_OK)
+		return (status);
 	status = i + 1 == p->n && p->last_size >= 0 ?
 	    bk_walk_read_to(s->walk, MIN(p->last_size - 1, limit)) :
 	    read_ledger(&s->reading, limit);
@@ -396,6 +400,7 @@ walk(struct selection *s, const struct cursor *at)
 	if (status == BK_OK)
 		status = list_ledgers(s, &p);
 	if (status == BK_OK) {
+		lookup_begin(s, &p);
 		ahead_of_log(s, &p);
 		status = recover_last(s, &p);
 	}
@@ -428,6 +433,8 @@ walk_source(struct selection *s)
 		return (code);
 	s->reading.filter.at = at;
 	status = walk(s, &at);
+	if (status == BK_OK)
+		lookup_advise(s);
 	bk_walk_close_ledger(s->walk);
 	s->interrupted =
 	    s->run->stop && s->reading.filter.at.kind == CURSOR_NONE;
@@ -476,6 +483,8 @@ save_unread_source(struct selection *s)
 	/* Clear the completion flag, which an earlier, canceled request may
 	 * have set. */
 	s->reading.done = false;
+	/* The run has stopped, but finding the position may need a search. */
+	s->walk->stop = NULL;
 	code = cursor_read(s->o->cursor, s->source.name, &at);
 	if (code != EX_OK || at.kind != CURSOR_NONE)
 		return (code);
@@ -492,4 +501,11 @@ save_unread_source(struct selection *s)
 	bk_ranges_fini(&p);
 	bk_walk_close(s->walk);
 	return (code);
+}
+
+void
+walk_close(struct selection *s)
+{
+	lookup_end(s);
+	bk_walk_close(s->walk);
 }

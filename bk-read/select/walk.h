@@ -16,4 +16,7 @@ int check_source(struct selection *s);
  */
 int save_unread_source(struct selection *s);
 
+/* Closes the log or ledger, whether or not it was read. */
+void walk_close(struct selection *s);
+
 #endif

@@ -7,13 +7,45 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sysexits.h>
+
+/* The most memory for backtracking in one match, in each thread. */
+#define STACK_FIRST ((size_t)32 * 1024)
+#define STACK_MAX ((size_t)8 * 1024 * 1024)
 
 struct bk_regex {
 	pcre2_code *code;
+	bool is_copy; /* `code` belongs to another struct. */
+	/* The expression has machine code, and its subjects need no check for UTF-8. */
+	bool is_direct;
 	pcre2_match_data *match;
+	pcre2_match_context *context;
+	pcre2_jit_stack *stack;
 	PCRE2_UCHAR error[128];
 };
+
+struct bk_regex *
+bk_regex_copy(const struct bk_regex *r)
+{
+	struct bk_regex *copy = malloc(sizeof(*copy));
+
+	if (copy == NULL)
+		return (NULL);
+	*copy = (struct bk_regex){.code = r->code,
+	    .is_copy = true,
+	    .is_direct = r->is_direct,
+	    .match = pcre2_match_data_create(1, NULL),
+	    .context = pcre2_match_context_create(NULL),
+	    .stack = pcre2_jit_stack_create(STACK_FIRST, STACK_MAX, NULL)};
+	if (copy->match == NULL || copy->context == NULL) {
+		bk_regex_free(copy);
+		return (NULL);
+	}
+	pcre2_jit_stack_assign(copy->context, NULL, copy->stack);
+	(void)pcre2_set_heap_limit(copy->context, STACK_MAX / 1024);
+	return (copy);
+}
 
 struct bk_regex *
 bk_regex_option(const char *option, const char *pattern, bool ignore_case)
@@ -31,14 +63,16 @@ bk_regex_option(const char *option, const char *pattern, bool ignore_case)
 	if (compiled.code == NULL)
 		bk_usage("option --%s: '%s': %s at offset %zu", option, pattern,
 		    (char *)compiled.error, offset);
-	/* PCRE2 uses its interpreter if the system forbids executable memory. */
-	(void)pcre2_jit_compile(compiled.code, PCRE2_JIT_COMPLETE);
-	if ((compiled.match = pcre2_match_data_create(1, NULL)) == NULL ||
-	    (r = malloc(sizeof(*r))) == NULL) {
+	/* PCRE2 uses its interpreter if the system forbids executable memory. A leading verb,
+ * such as (*UTF), can set options that pcre2_jit_match() ignores. */
+	compiled.is_direct =
+	    pcre2_jit_compile(compiled.code, PCRE2_JIT_COMPLETE) == 0 &&
+	    strncmp(pattern, "(*", 2) != 0;
+	if ((r = bk_regex_copy(&compiled)) == NULL) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		exit(EX_OSERR);
 	}
-	*r = compiled;
+	r->is_copy = false;
 	return (r);
 }
 
@@ -48,7 +82,10 @@ bk_regex_free(struct bk_regex *r)
 	if (r == NULL)
 		return;
 	pcre2_match_data_free(r->match);
-	pcre2_code_free(r->code);
+	pcre2_match_context_free(r->context);
+	pcre2_jit_stack_free(r->stack);
+	if (!r->is_copy)
+		pcre2_code_free(r->code);
 	free(r);
 }
 
@@ -57,14 +94,10 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match)
 {
 	PCRE2_SPTR subject = text.len > 0 ? text.data : (PCRE2_SPTR) "";
-	const size_t *span = pcre2_get_ovector_pointer(r->match);
-	int result =
-	    pcre2_match(r->code, subject, text.len, from, 0, r->match, NULL);
+	const size_t *span;
+	int result = (r->is_direct ? pcre2_jit_match : pcre2_match)(r->code,
+	    subject, text.len, from, 0, r->match, r->context);
 
-	/* The interpreter backtracks on the heap, so it can handle a longer text. */
-	if (result == PCRE2_ERROR_JIT_STACKLIMIT)
-		result = pcre2_match(r->code, subject, text.len, from,
-		    PCRE2_NO_JIT, r->match, NULL);
 	if (result == PCRE2_ERROR_NOMATCH)
 		return (0);
 	if (result < 0) {
@@ -72,6 +105,7 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 		    sizeof(r->error));
 		return (-1);
 	}
+	span = pcre2_get_ovector_pointer(r->match);
 	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
 	return (1);
 }

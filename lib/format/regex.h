@@ -13,6 +13,8 @@ struct bk_regex;
  * "^" and "$" match at each line. */
 struct bk_regex *bk_regex_option(const char *option, const char *pattern,
     bool ignore_case);
+/* Return a copy for another thread, or NULL if out of memory. `r` must outlive it. */
+struct bk_regex *bk_regex_copy(const struct bk_regex *r);
 void bk_regex_free(struct bk_regex *r);
 
 /* Search `text` from the offset `from`. Returns 1 with the first match in *match,

@@ -214,6 +214,7 @@ bk_reader_free(struct bk_reader *r)
 	bk_env_timer_free(r->c->env, r->notify);
 	bk_env_timer_free(r->c->env, r->ticker);
 	bk_replicas_free(r);
+	bk_runs_fini(&r->candidates);
 	bk_ledger_meta_fini(&r->meta);
 	bk_free_when_unpinned(&r->pins, r);
 }

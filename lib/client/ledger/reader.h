@@ -18,6 +18,8 @@
 
 struct bk_reader;
 struct bk_keyring;
+struct bk_runs;
+struct bk_sieve;
 
 /*
  * Open a ledger: read its metadata, check the password and find the LAC. A NULL
@@ -46,6 +48,17 @@ const struct bk_ledger_meta *bk_reader_meta(const struct bk_reader *r);
 /* Return the ledger id to which the encrypted entries of a ledger are bound. */
 int64_t bk_encrypted_for(const struct bk_ledger_meta *m, int64_t ledger_id);
 
+/* The result of a search; see `sieve` in struct bk_read_options. */
+enum bk_match {
+	BK_MATCH,        /* Without a search, every entry has this result. */
+	BK_MATCH_FAILED, /* The test could not decide. */
+	/* This entry does not match, and neither do those that were omitted before it. Its
+ * payload may be missing. */
+	BK_NO_MATCH,
+	/* The same, because of bk_reader_restrict(). Only entry_id is known. */
+	BK_MATCH_EXCLUDED,
+};
+
 /* An entry and the bookie that supplied it. Valid only during the callback. */
 struct bk_read_entry {
 	int64_t entry_id;
@@ -55,6 +68,7 @@ struct bk_read_entry {
 	 * an entry of a decrypted batch, this is the authenticated time. */
 	int64_t time_ms;
 	const char *bookie;
+	enum bk_match match;
 };
 
 /* Called from the event loop for each entry, in ascending order. Return false
@@ -74,6 +88,9 @@ struct bk_read_options {
 	/* Bytes to read ahead, counted before decompression; 0 selects 4 MiB. An
 	 * entry or batch larger than this limit can still be read. */
 	size_t window_bytes;
+	/* Search the entries, unless NULL; see sieve.h. Of consecutive entries that do not
+ * match, all but the last may be omitted. */
+	struct bk_sieve *sieve;
 };
 
 /*
@@ -102,6 +119,10 @@ enum bk_status bk_reader_scan(struct bk_reader *r, int64_t first, int64_t last,
 /* Begin to fetch the ledger's first entries for a later read that starts there.
  * Return false if the client's other prefetches leave no room for them now. */
 bool bk_reader_prefetch(struct bk_reader *r);
+/* Let later searches and prefetches fetch only the entries in `candidates`, because
+ * no others match. The reader takes over the set, and leaves it empty. */
+void bk_reader_restrict(struct bk_reader *r, struct bk_runs *candidates);
+bool bk_reader_is_restricted(const struct bk_reader *r);
 void bk_reader_resume(struct bk_reader *r);
 /* End the current read, if there is one, without calling its callbacks. Free all
  * entries that were fetched. Do not call this from a callback of the read. */

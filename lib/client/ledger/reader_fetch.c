@@ -205,7 +205,7 @@ take_response(struct bk_fetch *f, struct bk_replica *rep,
 	/* If the response is a single entry that will be delivered right away,
 	 * use it in place instead of copying it. */
 	due = unit.nbatches == 0 && !wait && f->entry_id == r->range.head &&
-	    !r->range.paused && !r->range.refreshing;
+	    !r->range.paused && !r->range.refreshing && r->range.sieve == NULL;
 	if (!due && bk_read_unit_copy(&unit) != 0)
 		return (BK_ENOMEM);
 	if (f->from != NULL)
@@ -266,6 +266,7 @@ bk_fetch_reject(struct bk_fetch *f, enum bk_status status)
 	for (int i = 0; i < f->nrequests; i++)
 		if (f->requests[i].replica == f->from)
 			request_failed(&f->requests[i], status);
+	bk_search_drop(f);
 	bk_read_unit_fini(&f->unit);
 	f->from = NULL;
 	f->state = BK_FETCH_PENDING;

@@ -7,9 +7,11 @@
 #include "client/core/credentials.h"
 #include "client/core/encrypted_batch.h"
 #include "client/core/lac.h"
+#include "client/core/runs.h"
 #include "client/core/watch.h"
 #include "client/ledger/reader.h"
 #include "client/ledger/reader_unit.h"
+#include "client/ledger/sieve.h"
 #include "env/fiber.h"
 
 /* Most lanes of a reader. A lane is the set of entry ids that are stored on the
@@ -81,6 +83,7 @@ struct bk_fetch {
 	/* the bookie whose response is stored in `unit`, or NULL */
 	struct bk_replica *from;
 	struct bk_read_unit unit;
+	struct bk_sieve_job *search; /* searches `unit`; may be NULL */
 	int nrequests;
 	/* The size of `requests`. It is below the write quorum if the ledger has gained
 	 * copies since the fetch began. */
@@ -144,7 +147,12 @@ struct bk_range {
 	int64_t first;
 	int64_t carrier; /* the entry that was visited last, or -1 */
 	int visits;
+	/* In a search, `each` tests an entry and passes it to `found`. */
+	struct bk_sieve *sieve;
+	bk_entry_cb *found;
+	bool sparse; /* only the reader's `candidates` are fetched */
 	bk_entry_cb *each;
+	void *each_arg;
 	bk_done_cb *done;
 	void *arg;
 };
@@ -211,6 +219,10 @@ struct bk_reader {
 	/* Ensemble position of the bookie to try first. It is used only if the
 	 * write quorum equals the ensemble size. */
 	unsigned preferred;
+
+	/* see bk_reader_restrict() */
+	bool restricted;
+	struct bk_runs candidates;
 
 	struct bk_range range;
 	struct bk_fiber *refresher; /* runs while range.refreshing is true */
@@ -333,6 +345,20 @@ void bk_range_advance(struct bk_reader *r);
 bool bk_range_overloaded(struct bk_reader *r);
 void bk_range_notify(struct bk_reader *r);
 void bk_range_tick(struct bk_reader *r);
+
+/* reader_search.c */
+/* Turn the read that r->range describes into a search. */
+void bk_search_begin(struct bk_reader *r, struct bk_sieve *sieve);
+/* Return the first id from `id` on that the read must fetch, or INT64_MAX. */
+int64_t bk_search_next(const struct bk_reader *r, int64_t id);
+/* Start searching the responses that will be delivered soon. */
+void bk_search_ahead(struct bk_reader *r);
+/* Deliver the next result, if the next entry is excluded or the search of its fetch `f`
+ * has a result for it. Return whether it did. The caller must pin the reader. */
+bool bk_search_skip(struct bk_reader *r);
+bool bk_search_deliver(struct bk_reader *r, struct bk_fetch *f);
+/* End the search of a fetch. If it was running, the response is no longer usable. */
+void bk_search_drop(struct bk_fetch *f);
 
 /* reader_wait.c */
 void bk_follow_notify(struct bk_reader *r);

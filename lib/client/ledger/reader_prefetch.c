@@ -14,13 +14,25 @@
 /* Waste at most one prefetched byte per WASTE_RATIO bytes read. */
 #define WASTE_RATIO 32
 
+static uint64_t
+count_wanted(const struct bk_reader *r)
+{
+	const struct bk_runs *c = &r->candidates;
+	uint64_t n = r->restricted ? 0 : (uint64_t)r->lac + 1;
+
+	for (size_t i = 0; i < c->n && c->run[i].first <= r->lac; i++)
+		n += (uint64_t)(MIN(c->run[i].last, r->lac) - c->run[i].first) +
+		    1;
+	return (n);
+}
+
 /* Return the bytes that a prefetch is expected to get if it asks for `limit`. A bookie
  * returns at least a whole entry or batch. */
 static size_t
 expected_size(const struct bk_reader *r, size_t limit)
 {
 	limit = MAX(limit, MAX(r->entry_size, BK_BATCH_PAYLOAD_MAX));
-	return ((size_t)MIN(MIN((uint64_t)r->lac + 1, limit) * r->entry_size +
+	return ((size_t)MIN(MIN(count_wanted(r), limit) * r->entry_size +
 		LEDGER_OVERHEAD,
 	    limit));
 }
@@ -31,7 +43,7 @@ bk_reader_prefetch(struct bk_reader *r)
 	struct bk_client *c = r->c;
 	size_t budget, size;
 
-	if (r->range.active || r->lac < 0)
+	if (r->range.active || count_wanted(r) == 0)
 		return (true);
 	budget =
 	    MIN(bk_flow_of(c->env, NULL, BK_DOWNLOAD).budget, BK_WINDOW_BYTES);
@@ -47,6 +59,7 @@ bk_reader_prefetch(struct bk_reader *r)
 		.window_bytes = size < budget / 2 ? 8 * size : size},
 	    NULL, NULL, NULL);
 	r->range.paused = true;
+	r->range.sparse = r->restricted;
 	r->prefetched = size;
 	c->prefetched += size;
 	return (true);

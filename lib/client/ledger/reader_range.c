@@ -211,7 +211,7 @@ deliver_run(struct bk_reader *r, const struct bk_fetch *f,
 		} else if (!resolve_next(&r->decryptor, e, entry)) {
 			return;
 		}
-		more = range->each(range->arg, entry);
+		more = range->each(range->each_arg, entry);
 		if (r->pins.freed)
 			return;
 		range->head++;
@@ -249,7 +249,7 @@ deliver(struct bk_reader *r, struct bk_fetch *f)
 		entry.time_ms = e.time_ms;
 		if (entry.header.lac > r->lac)
 			bk_reader_raise_lac(r, entry.header.lac);
-		more = range->each(range->arg, &entry);
+		more = range->each(range->each_arg, &entry);
 		if (r->pins.freed)
 			break;
 		range->paused = !more;
@@ -308,6 +308,33 @@ clamp(struct bk_reader *r)
 		r->range.last = r->lac;
 }
 
+static bool
+may_deliver(const struct bk_range *range)
+{
+	return (!range->paused && !range->refreshing &&
+	    range->status == BK_OK && range->head <= range->last);
+}
+
+/* Deliver the results of a search for as long as they are at hand. Return false if the
+ * callback freed the reader. */
+static bool
+deliver_results(struct bk_reader *r)
+{
+	struct bk_fetch *f;
+
+	bk_search_ahead(r);
+	bk_pin(&r->pins);
+	while (!r->pins.freed && may_deliver(&r->range))
+		if (!bk_search_skip(r) &&
+		    ((f = find_source(r)) == NULL ||
+			f->state != BK_FETCH_READY || !bk_search_deliver(r, f)))
+			break;
+	if (!bk_unpin(&r->pins, r))
+		return (false);
+	bk_search_ahead(r);
+	return (true);
+}
+
 void
 bk_range_advance(struct bk_reader *r)
 {
@@ -315,8 +342,11 @@ bk_range_advance(struct bk_reader *r)
 	struct bk_fetch *f;
 
 	clamp(r);
-	while (!range->paused && !range->refreshing && range->status == BK_OK &&
-	    range->head <= range->last && (f = find_source(r)) != NULL) {
+	for (;;) {
+		if (range->sieve != NULL && !deliver_results(r))
+			return;
+		if (!may_deliver(range) || (f = find_source(r)) == NULL)
+			break;
 		if (f->state == BK_FETCH_FAILED && f->status == BK_ESEAL &&
 		    range->head < range->first &&
 		    range->refreshed == range->head) {
@@ -329,7 +359,8 @@ bk_range_advance(struct bk_reader *r)
 			head_failed(r, f);
 			return;
 		}
-		if (f->state != BK_FETCH_READY)
+		if (f->state != BK_FETCH_READY ||
+		    bk_sieve_job_is_running(f->search))
 			break;
 		if (!deliver(r, f))
 			return;
@@ -466,9 +497,12 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 	    .keyring = o->keyring,
 	    .encrypted_for = bk_encrypted_for(bk_reader_meta(r), r->ledger_id),
 	    .each = each,
+	    .each_arg = arg,
 	    .done = done,
 	    .arg = arg,
 	};
+	if (o->sieve != NULL)
+		bk_search_begin(r, o->sieve);
 	if (last == INT64_MAX && !range->to_the_end)
 		range->last = r->lac;
 	else if (last > r->lac && o->unconfirmed && r->closed)

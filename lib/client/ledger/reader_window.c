@@ -23,6 +23,7 @@
 #define OPEN_ENDED_FETCHES 16
 /* Initial and maximum number of entries to ask a bookie for in one request. */
 #define SPAN_FIRST 1024
+#define SPAN_FIRST_SEARCH 16384
 #define SPAN_MAX (1 << 20)
 /* A read request asks for enough bytes for this many batches, if the read-ahead
  * limit allows. Consecutive requests usually overlap by one batch, so smaller
@@ -139,6 +140,22 @@ next_to_fetch(struct bk_window *w, uint64_t head)
 	return (id);
 }
 
+/* Like next_to_fetch(), but pass over the entries that a search has excluded. */
+static uint64_t
+next_wanted(struct bk_reader *r, uint64_t head)
+{
+	struct bk_window *w = &r->window;
+	uint64_t id, next;
+
+	while ((id = next_to_fetch(w, head)) <= (uint64_t)r->range.last &&
+	    r->range.sparse &&
+	    (next = (uint64_t)bk_search_next(r, (int64_t)id)) > id)
+		for (unsigned lane = 0; lane < w->nlanes; lane++)
+			w->unclaimed[lane] = MAX(w->unclaimed[lane],
+			    first_in_lane(w, lane, next));
+	return (id);
+}
+
 /* The functions below start fetches, which read entries from the bookies ahead
  * of their delivery. */
 
@@ -146,6 +163,24 @@ static struct bk_flow
 flow_of(const struct bk_reader *r, const struct bk_replica *rep)
 {
 	return (bk_flow_of(r->c->env, rep->peer, BK_DOWNLOAD));
+}
+
+/* Return how many entries to ask a bookie for, from `entry_id` on. */
+static int64_t
+span_of(const struct bk_reader *r, const struct bk_replica *rep,
+    int64_t entry_id)
+{
+	int64_t span = rep->span;
+
+	/* A search needs many entries for its first result. */
+	if (span == 0)
+		span = r->range.sparse || r->range.sieve != NULL ?
+		    SPAN_FIRST_SEARCH :
+		    SPAN_FIRST;
+	if (r->range.sparse)
+		span = MIN(span,
+		    bk_runs_skip(&r->candidates, entry_id) - entry_id);
+	return (MAX(span, 1));
 }
 
 /* Choose the range of entries and the number of bytes that a new fetch
@@ -157,7 +192,7 @@ plan(struct bk_fetch *f)
 	struct bk_window *w = &r->window;
 	const struct bk_replica *rep = f->requests[0].replica;
 	uint64_t lane = bk_window_lane(w, f->entry_id);
-	int64_t span = rep->span != 0 ? rep->span : SPAN_FIRST;
+	int64_t span = span_of(r, rep, f->entry_id);
 	int64_t last = f->entry_id + MIN(span - 1, r->range.last - f->entry_id);
 
 	for (const struct bk_fetch *g = w->scan;
@@ -269,11 +304,11 @@ int
 bk_window_fill(struct bk_reader *r)
 {
 	struct bk_window *w = &r->window;
-	uint64_t id, head = (uint64_t)r->range.head;
+	uint64_t id, head = (uint64_t)bk_search_next(r, r->range.head);
 	struct bk_fetch *f;
 
 	retry_overloaded(r);
-	while ((id = next_to_fetch(w, head)) <= (uint64_t)r->range.last &&
+	while ((id = next_wanted(r, head)) <= (uint64_t)r->range.last &&
 	    (id == head || w->count < w->limit.now)) {
 		if ((f = new_fetch(r, (int64_t)id)) == NULL)
 			return (-1);
@@ -300,6 +335,7 @@ bk_window_drop(struct bk_fetch *f)
 	w->bytes -= f->size;
 	w->nbackoff -= f->state == BK_FETCH_BACKOFF;
 	bk_fetch_cancel(f);
+	bk_search_drop(f);
 	bk_read_unit_fini(&f->unit);
 	free(f);
 }
@@ -475,8 +511,10 @@ bk_window_close(struct bk_reader *r, bool keep)
 		next = TAILQ_NEXT(f, link);
 		if (!keep || f->state != BK_FETCH_READY ||
 		    f->unit.nbatches == 0 || f->entry_id > head ||
-		    f->unit.last < head)
+		    f->unit.last < head || bk_sieve_job_is_running(f->search))
 			bk_window_drop(f);
+		else
+			bk_search_drop(f);
 	}
 	bk_buf_fini(&r->scratch);
 	if (!keep || !bk_decryptor_has(&r->decryptor, head))

@@ -131,3 +131,22 @@ bk_readers_ahead_free(struct bk_readers_ahead *a)
 	free(a->plan.ids);
 	free(a);
 }
+
+void
+bk_readers_ahead_widen(struct bk_readers_ahead *a)
+{
+	bk_ahead_widen(&a->queue);
+	fill(a);
+}
+
+void
+bk_readers_ahead_visit(struct bk_readers_ahead *a,
+    bool (*visit)(void *arg, int64_t ledger_id, struct bk_reader *reader),
+    void *arg)
+{
+	struct opening *o = bk_ahead_first(&a->queue);
+
+	while (o != NULL &&
+	    (o->reader == NULL || visit(arg, o->ledger_id, o->reader)))
+		o = bk_ahead_next(&o->job);
+}

@@ -29,6 +29,8 @@ bk_ranges_list(struct bk_log_ranges *p)
 void
 bk_ranges_fini(struct bk_log_ranges *p)
 {
+	for (size_t i = 0; i < p->n; i++)
+		bk_runs_fini(&p->items[i].found);
 	free(p->items);
 }
 

@@ -1,13 +1,14 @@
 /*
- * log_ranges.h - chooses the ledgers and entries of a log by time or count, without
- * reading the others.
+ * log_ranges.h - chooses the ledgers and entries of a log by time, count or content,
+ * without reading the others.
  *
  * The functions use the requests of a walk, and those that return a status block.
- * Except for bk_ranges_search(), they need a walk that has no open ledger.
+ * Unless stated otherwise, they need a walk that has no open ledger.
  */
 #ifndef BK_LOG_RANGES_H
 #define BK_LOG_RANGES_H
 
+#include "client/core/runs.h"
 #include "client/name/log_walk.h"
 
 /* How the entries of a ledger compare with the period. */
@@ -19,6 +20,9 @@ struct bk_listed_ledger {
 	uint64_t position;
 	int64_t ledger_id;
 	enum bk_ledger_age age;
+	/* The entries that may match, if bk_ranges_last_matches() has searched the ledger.
+ * Otherwise the set is empty. */
+	struct bk_runs found;
 };
 
 /* The ledgers that a named log has now, or the one ledger given by id. The owner
@@ -28,8 +32,15 @@ struct bk_log_ranges {
 	/* The period in Unix milliseconds, which includes `since` and excludes `until`.
  * INT64_MIN and INT64_MAX set no limit. */
 	int64_t since, until;
-	size_t width;      /* The most ledgers to open at once. */
+	size_t width; /* The most ledgers to open at once. */
+	/* The read-ahead limit of a backward search, or 0 for the default. */
+	size_t search_bytes;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
+	/* Sets `candidates` to the entries of a closed ledger that may match a search. It may
+ * block, and may be NULL. */
+	enum bk_status (*look_up)(void *arg, struct bk_named_log_ledger ledger,
+	    const struct bk_ledger_meta *meta, struct bk_runs *candidates);
+	void *look_up_arg;
 
 	struct bk_listed_ledger *items;
 	size_t n;
@@ -82,5 +93,19 @@ enum bk_status bk_ranges_span(const struct bk_log_ranges *p, size_t i,
  * p->n if the ledger was added after the list was made. */
 enum bk_status bk_ranges_search(const struct bk_log_ranges *p, size_t i,
     int64_t first, struct bk_entry_span *span);
+
+/* Lower *oldest and raise *newest to the times of the log's entries. Return false if
+ * these times are unknown. */
+bool bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
+    int64_t *newest);
+
+/* The functions below are in log_ranges_match.c. */
+
+/* Restrict the walk's open ledger, which has the index `i`, to the entries that may
+ * match. Begin to fetch those of the ledgers that were opened ahead. */
+enum bk_status bk_ranges_restrict(const struct bk_log_ranges *p, size_t i);
+/* Like bk_ranges_last(), but count only the entries that match. */
+enum bk_status bk_ranges_last_matches(const struct bk_log_ranges *p,
+    struct bk_sieve *sieve, int64_t wanted, struct bk_range_start *b);
 
 #endif

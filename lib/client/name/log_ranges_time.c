@@ -326,6 +326,7 @@ bk_ranges_search(const struct bk_log_ranges *p, size_t i, int64_t first,
 	*span = (struct bk_entry_span){.first = MIN(first, last + 1),
 	    .end = last + 1};
 	if (status == BK_OK &&
+	    (p->since != INT64_MIN || p->until != INT64_MAX) &&
 	    (!bk_ledger_times_get(m, &t) || t.min_ms < p->since ||
 		t.max_ms >= p->until)) {
 		if (needs_survey(p, span))
@@ -501,4 +502,47 @@ bk_ranges_span(const struct bk_log_ranges *p, size_t i,
 		status = bk_ranges_search(p, i, 0, span);
 	bk_walk_close_ledger(p->walk);
 	return (status);
+}
+
+/* Sets *t from the first and the last entry of a ledger that has no summary. */
+static bool
+probe_times(struct bk_walk *w, int64_t ledger_id, struct bk_ledger_times *t)
+{
+	int64_t last = -1;
+	bool known = bk_walk_open_ledger(w, ledger_id) == BK_OK &&
+	    bk_ledger_times_ascend(bk_reader_meta(w->reader)) &&
+	    bk_walk_last(w, &last) == BK_OK;
+
+	*t = (struct bk_ledger_times){.min_ms = INT64_MAX, .max_ms = INT64_MIN};
+	if (known && last >= 0)
+		known = bk_walk_probe(w, 0) == BK_OK &&
+		    (t->min_ms = w->probed_time) != BK_TIME_UNKNOWN &&
+		    bk_walk_probe(w, last) == BK_OK &&
+		    (t->max_ms = w->probed_time) != BK_TIME_UNKNOWN;
+	bk_walk_close_ledger(w);
+	return (known);
+}
+
+bool
+bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
+    int64_t *newest)
+{
+	struct lifetime life;
+	struct bk_ledger_times *t = &life.times;
+
+	for (size_t i = p->n; i-- > 0;) {
+		const struct bk_listed_ledger *l = &p->items[i];
+
+		if (read_lifetime(p, l->ledger_id, &life) != BK_OK ||
+		    (t->max_ms == 0 && !probe_times(p->walk, l->ledger_id, t)))
+			return (false);
+		*oldest = MIN(*oldest, t->min_ms);
+		*newest = MAX(*newest, t->max_ms);
+		/* Of ledgers whose times ascend, only the first and the last matter. */
+		while (i > 1 &&
+		    l->position - p->items[i - 2].position <
+			(uint64_t)t->ascending)
+			i--;
+	}
+	return (true);
 }

@@ -1,0 +1,70 @@
+/* explain.c - compares an empty period with the times of the logs. */
+#include "bk-read/explain.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "bk-read/select/start.h"
+
+#include <unistd.h>
+
+/* See bk_ranges_extent(). */
+static bool
+add_extent(struct selection *s, int64_t *oldest, int64_t *newest)
+{
+	struct bk_log_ranges p = {.n = 0};
+	bool known;
+
+	reading_init_walk(&s->reading);
+	known = bk_walk_open(s->walk) == BK_OK &&
+	    list_ledgers(s, &p) == BK_OK &&
+	    bk_ranges_extent(&p, oldest, newest);
+	bk_ranges_fini(&p);
+	bk_walk_close(s->walk);
+	return (known);
+}
+
+static void
+compare_with_logs(struct sources *all)
+{
+	const struct options *o = all->run.o;
+	int64_t oldest = INT64_MAX, newest = INT64_MIN;
+	char text[BK_LOCAL_TIME];
+
+	for (size_t i = 0; i < all->run.n; i++) {
+		struct selection *s = &all->items[i]->select;
+
+		/* A saved position overrides --since. */
+		if (s->window.since != o->since ||
+		    !add_extent(s, &oldest, &newest) ||
+		    (oldest < o->until && newest >= o->since))
+			return;
+	}
+	if (oldest > newest)
+		return;
+	bk_local_time(newest < o->since ? newest : oldest, false, text);
+	if (newest < o->since)
+		bk_log(BK_LOG_WARNING,
+		    "no entries match, because the period begins after the newest entry, which is dated %s",
+		    text);
+	else
+		bk_log(BK_LOG_WARNING,
+		    "no entries match, because the period ends before the oldest entry, which is dated %s; entries have the time of storing unless bk-add had --line-time",
+		    text);
+}
+
+void
+explain_empty_period(struct sources *all)
+{
+	const struct options *o = all->run.o;
+
+	if (o->since > bk_wall_ms())
+		bk_log(BK_LOG_WARNING, "%s",
+		    o->since_is_time_of_day ?
+			"no entries match, because the time of --since is in the "
+			"future; for an earlier day, add a date or 'yesterday'" :
+			"no entries match, because the time of --since is in the "
+			"future");
+	else if (!all->run.stop && bk_log_shows(BK_LOG_WARNING) &&
+	    isatty(STDERR_FILENO))
+		compare_with_logs(all);
+}

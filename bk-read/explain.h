@@ -1,0 +1,10 @@
+/* explain.h - says why a period has no entries. */
+#ifndef READ_EXPLAIN_H
+#define READ_EXPLAIN_H
+
+#include "bk-read/sources.h"
+
+/* Call this after a successful run that has printed nothing. */
+void explain_empty_period(struct sources *all);
+
+#endif

@@ -1,0 +1,68 @@
+/* literal.c - searches for a fixed text at many offsets at once. */
+#include "bk-read/match/literal.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+/* The bit in which the two cases of an ASCII letter differ. */
+#define CASE_BIT 0x20
+
+/* The compiler uses the processor's vector instructions for these types. */
+typedef uint8_t byte_vector __attribute__((vector_size(16)));
+typedef uint64_t word_vector __attribute__((vector_size(16)));
+#define BLOCK (2 * sizeof(byte_vector))
+
+static uint8_t
+lower(uint8_t c)
+{
+	return (c >= 'A' && c <= 'Z' ? c | CASE_BIT : c);
+}
+
+static inline bool
+occurs_at(const uint8_t *p, struct bk_bytes wanted, bool ignore_case)
+{
+	for (size_t i = 0; i < wanted.len; i++)
+		if (p[i] != wanted.data[i] &&
+		    (!ignore_case || lower(p[i]) != lower(wanted.data[i])))
+			return (false);
+	return (true);
+}
+
+/* Returns whether the first, the middle and the last byte of `wanted` fit at any of the
+ * BLOCK offsets from `p` on, apart from the bits in `ignored`. */
+static inline bool
+may_occur(const uint8_t *p, struct bk_bytes wanted, uint8_t ignored)
+{
+	size_t middle = wanted.len / 2, last = wanted.len - 1;
+	word_vector any = {0};
+
+	for (size_t i = 0; i < BLOCK; i += sizeof(byte_vector)) {
+		byte_vector a, b, c;
+
+		memcpy(&a, p + i, sizeof(a));
+		memcpy(&b, p + i + middle, sizeof(b));
+		memcpy(&c, p + i + last, sizeof(c));
+		a = (a ^ wanted.data[0]) | (b ^ wanted.data[middle]) |
+		    (c ^ wanted.data[last]);
+		any |= (word_vector)((a | ignored) == ignored);
+	}
+	return ((any[0] | any[1]) != 0);
+}
+
+size_t
+literal_find(struct bk_bytes text, struct bk_bytes wanted, bool ignore_case)
+{
+	size_t at = 0,
+	       end = text.len >= wanted.len ? text.len - wanted.len + 1 : 0;
+	uint8_t ignored = ignore_case ? CASE_BIT : 0;
+
+	while (at < end) {
+		while (at + BLOCK <= end &&
+		    !may_occur(text.data + at, wanted, ignored))
+			at += BLOCK;
+		for (size_t stop = MIN(at + BLOCK, end); at < stop; at++)
+			if (occurs_at(text.data + at, wanted, ignore_case))
+				return (at);
+	}
+	return (text.len);
+}

@@ -1,0 +1,15 @@
+/* literal.h - finds a fixed text in bytes, and in a regular expression. */
+#ifndef READ_LITERAL_H
+#define READ_LITERAL_H
+
+#include "base/buf.h"
+
+/* Returns the offset of the first occurrence of `wanted`, which must not be empty, or
+ * text.len if there is none. Only the case of ASCII letters can be ignored. */
+size_t literal_find(struct bk_bytes text, struct bk_bytes wanted,
+    bool ignore_case);
+/* Finds a text that each match of a valid expression contains. Copies at most `size`
+ * bytes of it to `out`, and returns their number, which is 0 if no such text is known. */
+size_t literal_of_regex(const char *pattern, uint8_t *out, size_t size);
+
+#endif

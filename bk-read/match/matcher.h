@@ -1,0 +1,26 @@
+/* matcher.h - tests payloads against --find and --grep. */
+#ifndef READ_MATCHER_H
+#define READ_MATCHER_H
+
+#include "client/ledger/sieve.h"
+#include "config/opt/opt.h"
+
+/* Only one thread at a time may use a matcher. */
+struct matcher;
+
+/* The operations of a sieve whose state is a matcher. */
+extern const struct bk_sieve_ops matcher_ops;
+
+/* Exits with a usage error if a text or an expression is invalid. Returns NULL when out
+ * of memory. The strings are not copied. */
+struct matcher *matcher_new(struct bk_opt_list texts,
+    struct bk_opt_list expressions, bool ignore_case);
+void matcher_free(struct matcher *m); /* Accepts NULL. */
+/* Returns the texts of --find, and their number in *n. */
+const struct bk_bytes *matcher_texts(const struct matcher *m, size_t *n);
+/* Returns why the test of this payload fails. */
+const char *matcher_explain(struct matcher *m, struct bk_bytes payload);
+/* Sets marks[i] for each byte i of the payload that is part of a match. */
+void matcher_mark(struct matcher *m, struct bk_bytes payload, bool *marks);
+
+#endif

@@ -1,0 +1,40 @@
+/* highlight.c - encloses matches in the escape sequences of a terminal. */
+#include "bk-read/print/highlight.h"
+
+#include <stdlib.h>
+
+#define BOLD_RED "\033[01;31m"
+#define NORMAL "\033[m"
+
+static bool
+continues_character(uint8_t c)
+{
+	return ((c & 0xc0) == 0x80);
+}
+
+bool
+highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out)
+{
+	bool *marks = calloc(payload.len + 1, sizeof(*marks));
+	bool ok = marks != NULL;
+
+	out->start = out->end = 0;
+	if (ok)
+		matcher_mark(m, payload, marks);
+	for (size_t at = 0, end; ok && at < payload.len; at = end) {
+		/* An escape sequence must not split a character of UTF-8. */
+		end = at + 1;
+		while (end < payload.len &&
+		    (marks[end] == marks[at] ||
+			continues_character(payload.data[end])))
+			end++;
+		ok =
+		    (!marks[at] ||
+			bk_buf_put(out, BOLD_RED, sizeof(BOLD_RED) - 1) == 0) &&
+		    bk_buf_put(out, payload.data + at, end - at) == 0 &&
+		    (!marks[at] ||
+			bk_buf_put(out, NORMAL, sizeof(NORMAL) - 1) == 0);
+	}
+	free(marks);
+	return (ok);
+}

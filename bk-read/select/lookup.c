@@ -1,0 +1,62 @@
+/* lookup.c - connects the word index to the choice of ranges. */
+#include "bk-read/select/lookup.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "client/index/index_builder.h"
+#include "client/index/index_search.h"
+
+#include <unistd.h>
+
+#define SLOW_SEARCH (500 * BK_MS)
+
+static enum bk_status
+look_up(void *index, struct bk_named_log_ledger ledger,
+    const struct bk_ledger_meta *meta, struct bk_runs *candidates)
+{
+	return (bk_index_search_ledger(index, ledger, meta, candidates));
+}
+
+void
+lookup_begin(struct selection *s, struct bk_log_ranges *p)
+{
+	const struct bk_walk *w = s->walk;
+	struct bk_index_query query = {.client = w->client,
+	    .password = w->password,
+	    .keyring = w->keyring};
+
+	if (s->o->matcher == NULL || w->chain == NULL || w->bookie != NULL)
+		return;
+	query.chain_id = bk_named_log_reader_chain(w->chain)->id;
+	query.texts = matcher_texts(s->o->matcher, &query.ntexts);
+	if (s->index == NULL && query.ntexts > 0)
+		s->index = bk_index_search_new(&query);
+	if (s->index != NULL && !bk_index_search_has_keys(s->index))
+		lookup_end(s);
+	p->look_up = s->index != NULL ? look_up : NULL;
+	p->look_up_arg = s->index;
+	s->search_began = bk_clock_now();
+}
+
+void
+lookup_advise(struct selection *s)
+{
+	if (s->index == NULL || s->o->follow || s->run->suggested_index ||
+	    bk_clock_now() - s->search_began < SLOW_SEARCH ||
+	    bk_index_search_unindexed(s->index) < BK_INDEX_MIN_BYTES ||
+	    !isatty(STDERR_FILENO))
+		return;
+	s->run->suggested_index = true;
+	reading_drain(&s->reading);
+	bk_log(BK_LOG_WARNING,
+	    "%s: to make --find faster, run: bk-ledger index %s%s",
+	    s->source.name, s->o->keyring != NULL ? "--seal FILE " : "",
+	    s->source.name);
+}
+
+void
+lookup_end(struct selection *s)
+{
+	bk_index_search_free(s->index);
+	s->index = NULL;
+}

@@ -1,0 +1,221 @@
+#!/usr/bin/env bats
+# bk-read --find and --grep.
+# sanitizers
+
+# shellcheck disable=SC2154 # variables of bats and of common.bash
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	export TZ=UTC LC_ALL=C TERM=xterm FAKETIME_DONT_FAKE_MONOTONIC=1
+	unset NO_COLOR
+	new_cluster
+	start_bookie b1
+	mkdir -p "$XDG_CONFIG_HOME/bk"
+	printf '%s 1\n' ensemble write-quorum ack-quorum >"$XDG_CONFIG_HOME/bk/config"
+}
+
+# add NAME MINUTE ENTRY...: adds a ledger whose entries have that time.
+add() {
+	printf '%s\n' "${@:3}" | with_clock "2020-06-15 01:$2:00" bk-add -q "$1"
+}
+
+# prints WANT ARGUMENT...: bk-read prints the words of WANT and no warning.
+prints() {
+	run -0 --separate-stderr bk-read "${@:2}"
+	[ "${lines[*]}" = "$1" ] || fail "${*:2}: got '${lines[*]}', want '$1'" || return
+	[ -z "$stderr" ] || fail "${*:2}: $stderr"
+}
+
+# on_terminal COMMAND: prints what a shell command shows on a terminal.
+on_terminal() {
+	script -qec "$1" /dev/null </dev/null | tr -d '\r'
+}
+
+# random_lines N: prints lines whose words also form across the ends of lines.
+random_lines() {
+	awk -v n="$1" -v seed="${SEED:-1}" 'BEGIN {
+		srand(seed)
+		k = split("ab,a,b,AB,_, , ,-,.,1,\303\244,ba", part, ",")
+		for (i = 0; i < n; i++) {
+			line = i % 9001 ? "" : "rare "
+			for (j = int(rand() * 12); j > 0; j--)
+				line = line part[1 + int(rand() * k)]
+			print line (i % 3 ? "" : " " rand() rand() rand())
+		}
+	}'
+}
+
+# bats test_tags=quick
+@test "--find and --grep select the same entries as grep" {
+	random_lines 30000 >input
+	bk-add log input
+	for text in ab a 'ab ab' -a- .1 _ ä rare; do
+		bk-read --find="$text" log | cmp - <(grep -wF -e "$text" input)
+		bk-read -i --find="$text" log | cmp - <(grep -iwF -e "$text" input)
+	done
+	for regex in '^ab' 'ab$' '^$' '' 'abab?a' 'rare|ABAB' '(?i)abab' 'ab{0}a' '\x61bb' \
+	    '(rare)?ab\.' '[]ab]a-' '\Aab\z' 'ab(?!.)' '[[:digit:]ab]1' 'ba*+\b'; do
+		bk-read --grep "$regex" log | cmp - <(grep -P "$regex" input)
+		bk-read -i --grep "$regex" log | cmp - <(grep -iP "$regex" input)
+	done
+	bk-read --find ab --find 1 --grep ^b --grep '\d$' log |
+		cmp - <(grep -w ab input | grep -w 1 | grep '^b.*[0-9]$')
+	prints '' --find absent log
+}
+
+@test "a search works on encrypted, striped and uncompressed ledgers, and with HMAC" {
+	start_bookie b2
+	start_bookie b3
+	(umask 077 && printf 'bk-seal-1 %064d\n' 7 >key)
+	random_lines 40000 >input
+	n=0
+	for how in -q '-E3 -W2 -A2' --digest=hmac --compression=none; do
+		for seal in -q --seal=key; do
+			log=log$((++n))
+			# shellcheck disable=SC2086 # several options
+			bk-add $how $seal $log input
+			bk-read $seal --grep '' $log | cmp - input
+			bk-read $seal --find ab $log | cmp - <(grep -w ab input)
+			bk-read $seal --find rare -n 4 $log | cmp - <(grep rare input | tail -n 4)
+			bk-read $seal --find ab -c 1 $log | cmp - <(grep -wm1 ab input)
+			bk-read $seal --find ab --range 5000:29999 $log |
+				cmp - <(sed -n 5001,30000p input | grep -w ab)
+		done
+	done
+	run -77 bk-read --find absent log2
+	printf 'bk-seal-1 %064d\n' 8 >key
+	run -77 bk-read --seal key --find absent log2
+	run -77 bk-read --seal key -n 1 --find absent log2
+}
+
+@test "entries may have several lines and any bytes" {
+	printf 'one\ntwo\nthree;x\0\377two\0;tw;o;' | bk-add -d ';' log
+	prints '0 1' --find two -o '%e\n' log
+	prints 0 --grep '^two$' -o '%e\n' log
+	prints 1 --grep '\x00\xff' -o '%e\n' log
+	bk-read -J --find three log | jq -e '.payload == "one\ntwo\nthree"'
+}
+
+@test "-n and -c count matches, within the other selections" {
+	add log 10 x-1 y x-2
+	add log 20 y y
+	add log 30 x-3 x-4 y
+	prints 'x-2 x-3 x-4' --find x -n 3 log
+	prints 'x-1 x-2 x-3 x-4' --find x -n 9 log
+	prints '' --find x -n 0 log
+	prints x-4 --find x -n +3 log
+	prints 'x-2 x-3' --find x -n 3 -c 2 log
+	prints x-2 --find x -n 1 --until '2020-06-15 01:25' log
+	prints 'x-3 x-4' --find x -n 3 --since '2020-06-15 01:15' log
+	prints x-4 --find x -n +1 --since '2020-06-15 01:15' log
+	prints 'x-2 x-3' --find x --range 1:5 log
+	position=$(bk-read --find x-2 -o %l:%e log)
+	prints 'x-2 x-3 x-4' --find x --from "$position" log
+	prints x-2 --find x -n 1 "${position%:*}"
+}
+
+@test "the cursor passes the entries that do not match, but no unprinted match" {
+	add log 10 x-1 y x-2 y
+	add other 10 x-8 x-9 y
+	prints x-1 --find x -c 1 --cursor cursor log
+	prints x-2 --find x --cursor cursor log
+	prints '' --find x -n +3 --cursor skip log
+	prints x-2 --find x -n 1 -c 1 --cursor both log other
+	prints x-9 --find x --cursor both log other
+	add log 20 x-3 x-4
+	prints 'x-3 x-4' --cursor cursor log
+	prints x-4 --find x -n +3 --cursor skip log
+	prints '' --find z --until '2020-06-15 01:15' --cursor until log
+	prints 'x-3 x-4' --cursor until log
+}
+
+@test "-F prints new matches while a merged log has none" {
+	add app.a 10 x-1 x-2 y
+	start noise sh -c 'while echo y; do sleep 0.01; done | bk-add app.b'
+	start reader bk-read -F -n 1 --find x --merge --match 'app.*' --cursor cursor
+	wait_until 60 grep -q x-2 reader.out
+	printf '%s\n' y x-3 y | bk-add app.a
+	wait_until 60 grep -qx "app.a $(bk-read -n 1 -o '%l %e' app.a)" cursor
+	[ "$(xargs <reader.out)" = 'x-2 x-3' ]
+}
+
+@test "a search does not change the order of --merge" {
+	add a 10 x-1
+	add a 40 y
+	add a 20 x-2
+	add b 30 x-3 y
+	add b 50 x-4
+	add c 15 y
+	prints 'x-1 y x-3 y y x-2 x-4' --merge a b c
+	prints 'x-1 x-3 x-2 x-4' --merge --find x a b c
+	prints 'x-1 x-3 x-2 x-4' --merge --find x -n 2 a b c
+}
+
+@test "a search reports a missing ledger unless it starts after it" {
+	add log 10 x-1
+	add log 20 y
+	add log 30 x-2
+	bk-ledger delete -y --force "$(bk-read --find y -o %l log)"
+	prints x-2 --find x -n 1 log
+	for option in -q -n2; do
+		run -1 --separate-stderr bk-read --find x $option log
+		[ "${lines[*]}" = 'x-1 x-2' ]
+		[[ $stderr == *skipped* ]]
+	done
+}
+
+@test "a bad search exits 64, and an entry beyond the limits of PCRE2 is reported" {
+	run -64 bk-read --grep '(' log
+	run -64 bk-read --find '' log
+	run -64 bk-read --find $'a\nb' log
+	add log 10 00 "$(printf %060d 1)" 000
+	for option in -q -n2; do
+		run -65 --separate-stderr bk-read --grep '^(0+)+$' $option log
+		[ "${lines[*]}" = '00 000' ]
+		[[ $stderr == *':1 was not searched'*limit* ]]
+	done
+}
+
+@test "a terminal shows the matches in colour" {
+	add log 10 'ab abc 12'
+	on=$'\e[01;31m' off=$'\e[m'
+	[ "$(on_terminal "bk-read -q --find ab --grep '\d' -o '%S %s' log")" = \
+	    "9 ${on}ab$off abc ${on}12$off" ]
+	[ "$(NO_COLOR=1 on_terminal 'bk-read -q --find ab log')" = 'ab abc 12' ]
+	[ "$(on_terminal 'bk-read -q --find ab -o %s{json} log')" = '"ab abc 12"' ]
+	on_terminal 'bk-read -q --find ab -J log' | jq -e '.payload == "ab abc 12"'
+}
+
+@test "a terminal shows the progress of a search that waits" {
+	add log 10 x
+	suspend_process b1
+	start reader script -qfec 'bk-read -f --wait --find x log' /dev/null
+	wait_until 60 grep -q 'entries searched' reader.out
+	kill -CONT "${pid[b1]}"
+	await reader
+	[ "$status" -eq 0 ]
+}
+
+@test "a slow --find suggests an index on a terminal" {
+	awk 'BEGIN { for (i = 0; i < 7000; i++) printf "%s%10000s\n", i % 10 ? "y" : "x", "" }' |
+		bk-add log
+	slowly='| { read -r line; sleep 0.6; wc -l; }'
+	[[ $(on_terminal "bk-read --find x log $slowly") == *'run: bk-ledger index log'* ]]
+	[ "$(on_terminal "bk-read --grep x log $slowly")" = 699 ]
+	[ "$(sh -c "bk-read --find x log $slowly" 2>&1)" = 699 ]
+}
+
+@test "a terminal is told if an empty period lies outside the times of the logs" {
+	add a 30 x
+	add a 10 x
+	add a 20 x
+	add b 50 x
+	export TERM=dumb
+	day=2020-06-15T01
+	[[ $(on_terminal "bk-read --until $day:10 a b") == *'before the oldest'*01:10:00* ]]
+	[[ $(on_terminal "bk-read --since $day:31 a") == *'after the newest'*01:30:00* ]]
+	prints_nothing on_terminal "bk-read --since $day:31 --until $day:40 a b"
+	prints_nothing on_terminal "bk-read --since $day:30 --find y a"
+	prints '' --since $day:31 a
+}
