@@ -1,11 +1,14 @@
 /* dry_run.c - "bk-add -n": counts the input and lists the writable bookies. */
 #include "bk-add/add.h"
+#include "bk-add/append/time_preview.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
 #include "connect/runtime.h"
 #include "tool/tally.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 static void
@@ -27,6 +30,34 @@ show_bookies(const struct bk_runtime *s, const struct options *o)
 	putchar('\n');
 }
 
+static int
+note_time(void *arg, const struct bk_input_item *item, const char **why)
+{
+	struct time_preview *previews = arg;
+
+	(void)why;
+	time_preview_add(&previews[item->source], item->splitter, &item->cut);
+	return (0);
+}
+
+static int
+count_input(const struct bk_input_spec *in)
+{
+	size_t n = MAX(in->nfiles, 1);
+	struct time_preview *previews;
+	int status;
+
+	if (!in->framing.line_time)
+		return (bk_tally(in, "entries", NULL, NULL));
+	if ((previews = calloc(n, sizeof(*previews))) == NULL)
+		return (bk_runtime_fail(BK_ENOMEM, "%s", "--line-time"));
+	status = bk_tally(in, "entries", note_time, previews);
+	for (size_t i = 0; i < n && status == EX_OK; i++)
+		time_preview_print(&previews[i], n > 1 ? in->files[i] : NULL);
+	free(previews);
+	return (status);
+}
+
 int
 dry_run(const struct options *o)
 {
@@ -36,7 +67,7 @@ dry_run(const struct options *o)
 	    .bookies = true,
 	};
 	struct bk_runtime *s;
-	int status = bk_tally(&o->feed.input, "entries", NULL, NULL);
+	int status = count_input(&o->feed.input);
 	enum bk_status opened;
 
 	if (status != EX_OK)

@@ -55,6 +55,9 @@ static struct bk_opt table[] = {
 	.help = "publish each FILE, or all input, as one message"},
     {0, "raw", BK_OPT_OPTTEXT, BK_OPT_BRIEF, &given.feed.framing.raw,
 	.arg = "SIZE", .help = "publish binary input in chunks as it arrives"},
+    {0, "multiline", BK_OPT_OPTTEXT, BK_OPT_BRIEF,
+	&given.feed.framing.multiline, .arg = "REGEX",
+	.help = "publish a stack trace with the line before it", .added = 4},
     {'i', "input", BK_OPT_TEXT, .value = &given.line, .arg = "FORMAT",
 	.help = "parse each line by FORMAT, such as '%t\\t%s'"},
     {'J', "json", BK_OPT_FLAG, BK_OPT_BRIEF, &given.json,
@@ -357,6 +360,9 @@ parse_input(struct options *o, const char *const *files, size_t nfiles)
 	    TOKENS, f);
 	f->input.skips_blank = o->json;
 	f->keep = f->format != NULL;
+	if (o->json && f->input.framing.multiline)
+		bk_usage(
+		    "-J reads one message from each line and cannot be combined with --multiline");
 	if (options_parse_lines(o) && given.feed.framing.raw != NULL)
 		bk_usage("%s parses lines and cannot be combined with --raw",
 		    o->json ? "-J" : "-i");
@@ -392,6 +398,7 @@ void
 options_fini(struct options *o)
 {
 	bk_format_free(o->feed.format);
+	bk_framing_fini(&o->feed.input.framing);
 	bk_format_free(o->line);
 	bk_printer_fini(&o->printer);
 	bk_id_list_fini(&o->cancel);

@@ -356,6 +356,7 @@ appender_new(struct bk_runtime *s, const struct options *o,
 		return (NULL);
 	*a = (struct appender){.s = s,
 	    .o = o,
+	    .times.o = o,
 	    .feed = feed,
 	    .pending = bk_ingest_pending(feed),
 	    .tracker = tracker,
@@ -388,6 +389,7 @@ appender_free(struct appender *a)
 void
 appender_close(struct appender *a, bk_done_cb *cb, void *arg)
 {
+	time_order_end(&a->times);
 	a->closed = cb;
 	a->closed_arg = arg;
 	close_if_due(a);

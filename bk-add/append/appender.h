@@ -29,7 +29,7 @@ void appender_roll_when_possible(struct appender *a);
 
 /* The input reader calls these functions, through struct bk_ingest_ops, to add
  * one entry, add a batch, close the log, and stop early. */
-int appender_add(struct appender *a, struct bk_bytes payload,
+int appender_add(struct appender *a, const struct bk_split_entry *cut,
     int64_t *ledger_id, int64_t *entry_id);
 void appender_extend(struct appender *a, struct bk_payloads *more);
 void appender_close(struct appender *a, bk_done_cb *cb, void *arg);

@@ -13,6 +13,7 @@
 
 #include "bk-add/append/appender.h"
 #include "bk-add/append/target_writer.h"
+#include "bk-add/append/time_order.h"
 #include "bk-add/append/wait_notice.h"
 #include "env/fiber.h"
 
@@ -55,6 +56,7 @@ struct appender {
 	 * again. A new ledger that the input needs for its next entry is
 	 * deferred until then. */
 	bool rewound, roll_deferred;
+	struct time_order times;
 
 	bk_done_cb *closed; /* The callback of appender_close(), or NULL. */
 	void *closed_arg;

@@ -5,6 +5,7 @@
 #include "bk-add/append/appender_impl.h"
 
 #include "bk-add/position/position.h"
+#include "client/ledger/ledger_times.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -29,8 +30,8 @@ needs_ledger(const struct appender *a)
 }
 
 static int
-send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
-    int64_t *entry_id)
+send_entry(struct appender *a, struct bk_bytes payload, int64_t time_ms,
+    int64_t *ledger_id, int64_t *entry_id)
 {
 	assert(a->state == WRITING && a->writer != NULL);
 	a->rewound &= a->sent < bk_pending_pushed(a->pending);
@@ -38,7 +39,8 @@ send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
 		a->roll_deferred = false;
 		target_writer_roll(a->writer);
 	}
-	if (target_writer_add(a->writer, payload, ledger_id, entry_id) == -1)
+	if (target_writer_add(a->writer, payload, time_ms, ledger_id,
+		entry_id) == -1)
 		return (-1);
 	/* A new ledger id means that the log has rolled over. A rollover
 	 * requires the writer lock, so record that this process has the lock in
@@ -50,14 +52,37 @@ send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
 	return (0);
 }
 
-int
-appender_add(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
-    int64_t *entry_id)
+static int
+send_dated(struct appender *a, const struct bk_split_entry *cut,
+    int64_t *ledger_id, int64_t *entry_id)
 {
-	if (a->state == WRITING && a->sent == bk_pending_pushed(a->pending))
-		return (send_entry(a, payload, ledger_id, entry_id));
-	errno = EAGAIN;
-	return (-1);
+	const struct bk_entry_time *time = &cut->time;
+	struct bk_entry_time found;
+	int64_t ms;
+
+	if (time->ms == 0) {
+		found = time_of_message(a->o, cut->payload);
+		time = &found;
+	}
+	ms = time_order_choose(&a->times, time);
+	if (send_entry(a, cut->payload, ms, ledger_id, entry_id) == -1)
+		return (-1);
+	time_order_accept(&a->times, time);
+	bk_ingest_set_time(a->feed, ms);
+	return (0);
+}
+
+int
+appender_add(struct appender *a, const struct bk_split_entry *cut,
+    int64_t *ledger_id, int64_t *entry_id)
+{
+	if (a->state != WRITING || a->sent != bk_pending_pushed(a->pending)) {
+		errno = EAGAIN;
+		return (-1);
+	}
+	if (a->o->feed.input.framing.line_time)
+		return (send_dated(a, cut, ledger_id, entry_id));
+	return (send_entry(a, cut->payload, 0, ledger_id, entry_id));
 }
 
 void
@@ -91,7 +116,7 @@ appender_resend(struct appender *a)
 		    bk_pending_at(a->pending, a->sent);
 
 		if (send_entry(a, bk_pending_payload_of(a->pending, item),
-			&item->ledger_id, &item->id) == -1)
+			item->time_ms, &item->ledger_id, &item->id) == -1)
 			return (-1);
 	}
 	return (0);
@@ -134,6 +159,9 @@ appender_describe(void *arg, const struct bk_ledger_meta *previous,
 	struct appender *a = arg;
 	enum bk_status status = position_carry(previous, next);
 
+	if (a->o->feed.input.framing.line_time &&
+	    bk_ledger_mark_line_times(next, 0) == -1)
+		return (BK_ENOMEM);
 	if (status != BK_OK || a->tracker == NULL ||
 	    (a->state == OPENING && appender_is_all_stored(a)))
 		return (status);

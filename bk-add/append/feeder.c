@@ -22,8 +22,7 @@ add_entry(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 		errno = ENOENT;
 		return (-1);
 	}
-	return (
-	    appender_add(f->appender, item->cut.payload, ledger_id, entry_id));
+	return (appender_add(f->appender, &item->cut, ledger_id, entry_id));
 }
 
 static void

@@ -12,6 +12,7 @@
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/permission.h"
+#include "client/ledger/ledger_times.h"
 #include "client/ledger/reader.h"
 #include "client/name/named_log.h"
 #include "crypto/encrypt.h"
@@ -71,6 +72,8 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	if (bk_ledger_meta_set_custom(m, BK_WRITER_KEY, c->self,
 		strlen(c->self)) == 0 &&
+	    (!c->o->feed.input.framing.line_time ||
+		bk_ledger_mark_line_times(m, 0) == 0) &&
 	    (c->o->params.keyring == NULL ||
 		bk_ledger_meta_set_custom(m, BK_ENCRYPT_MARK,
 		    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)) == 0))

@@ -215,13 +215,19 @@ target_writer_roll_when_possible(struct target_writer *w)
 
 int
 target_writer_add(struct target_writer *w, struct bk_bytes payload,
-    int64_t *ledger_id, int64_t *entry_id)
+    int64_t time_ms, int64_t *ledger_id, int64_t *entry_id)
 {
 	w->has_entries = true;
+	if (w->name != NULL && time_ms != 0)
+		return (bk_named_log_writer_add_at(w->name, payload, time_ms,
+		    ledger_id, entry_id));
 	if (w->name != NULL)
 		return (bk_named_log_writer_add(w->name, payload.data,
 		    payload.len, ledger_id, entry_id));
 	*ledger_id = w->o->ledger_id;
+	if (time_ms != 0)
+		return (
+		    bk_writer_add_at(w->ledger, payload, time_ms, entry_id));
 	return (bk_writer_add(w->ledger, payload.data, payload.len, entry_id));
 }
 

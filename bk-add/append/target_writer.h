@@ -49,9 +49,9 @@ void target_writer_roll(struct target_writer *w);
 /* See bk_named_log_writer_roll_when_possible(). */
 void target_writer_roll_when_possible(struct target_writer *w);
 /* Queue an entry and set *ledger_id and *entry_id to its position. The return
- * value is that of bk_writer_add(). */
+ * value is that of bk_writer_add(). `time_ms` is 0 without --line-time. */
 int target_writer_add(struct target_writer *w, struct bk_bytes payload,
-    int64_t *ledger_id, int64_t *entry_id);
+    int64_t time_ms, int64_t *ledger_id, int64_t *entry_id);
 /* Fast path: right after a successful target_writer_add(), queue as many
  * payloads of `more` as fit into the current batch; see
  * bk_writer_extend(). */

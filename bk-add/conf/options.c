@@ -53,6 +53,12 @@ static struct bk_opt table[] = {
     /* This is not a setting, because all runs would compete for the address. */
     {0, "metrics", BK_OPT_TEXT, BK_OPT_BRIEF, &given.metrics, .arg = "ADDR",
 	.help = "with -F or --resume: serve /metrics over HTTP", .added = 4},
+    {0, "line-time", BK_OPT_OPTTEXT, .value = &given.feed.framing.line_time,
+	.arg = "FORMAT", .help = "give each entry the time in its line",
+	.added = 4},
+    {0, "multiline", BK_OPT_OPTTEXT, .value = &given.feed.framing.multiline,
+	.arg = "REGEX", .help = "store a stack trace with the line before it",
+	.added = 4},
     {0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME, &given.wait,
 	.arg = "TIME",
 	.help = "wait for the current writer and through outages"},
@@ -60,11 +66,11 @@ static struct bk_opt table[] = {
 	.help = "store TEXT as one entry instead of reading input"},
     {'0', "null", BK_OPT_FLAG, .value = &given.feed.framing.null,
 	.help = "input entries end with NUL instead of newline"},
-    {'d', "delimiter", BK_OPT_TEXT, .value = &given.feed.framing.delim,
+    {'d', "delimiter", BK_OPT_TEXT, BK_OPT_BRIEF, &given.feed.framing.delim,
 	.arg = "DELIM",
 	.help = "input entries end with DELIM: \\n"
 		" \\t \\0 \\xNN"},
-    {'r', "framed", BK_OPT_FLAG, .value = &given.feed.framing.framed,
+    {'r', "framed", BK_OPT_FLAG, BK_OPT_BRIEF, &given.feed.framing.framed,
 	.help = "each input entry has a 4-byte length prefix"},
     {'w', "whole", BK_OPT_FLAG, .value = &given.feed.framing.whole,
 	.help = "store each FILE, or all input, as one entry"},
@@ -346,6 +352,10 @@ parse_resume(struct options *o)
 		if (given.match != NULL || o->rotated != NULL || given.dry_run)
 			bk_usage("--match, --rotated and -n cannot be used "
 				 "with --journal");
+		if (in->framing.time_format != NULL ||
+		    in->framing.record_start != NULL)
+			bk_usage(
+			    "with --journal, --line-time and --multiline take no value, because the journal has its own times and records");
 		journal_operands_parse(&o->operands, in->files, o->follow);
 		return;
 	}
@@ -447,5 +457,6 @@ void
 options_fini(struct options *o)
 {
 	bk_format_free(o->feed.format);
+	bk_framing_fini(&o->feed.input.framing);
 	journal_operands_fini(&o->operands);
 }

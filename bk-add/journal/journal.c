@@ -5,6 +5,7 @@
  */
 #include "bk-add/journal/journal_impl.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "bk-add/journal/members.h"
 #include "daemon/process.h"
@@ -74,6 +75,21 @@ choose_ledger(struct journal *j, struct bk_bytes *line)
 	return (BK_INPUT_ITEM);
 }
 
+/* Date the entry `line` by its cursor, which has the time in microseconds. */
+static void
+date_entry(struct journal *j, struct bk_bytes line)
+{
+	char cursor[BK_CURSOR_SIZE];
+	const char *field =
+	    bk_journal_cursor(line, cursor) ? strstr(cursor, ";t=") : NULL;
+
+	if (j->o->follow)
+		j->dater.finder.context.now_ms = bk_wall_ms();
+	j->time = bk_line_dater_next(&j->dater,
+	    field != NULL ? (int64_t)(strtoull(field + 3, NULL, 16) / 1000) :
+			    0);
+}
+
 enum bk_input_result
 journal_next(struct journal *j, struct bk_input_item *item)
 {
@@ -91,14 +107,20 @@ journal_next(struct journal *j, struct bk_input_item *item)
 		round_checkpoint(j);
 		return (BK_INPUT_END);
 	}
-	if ((result = round_next_line(j, &line)) != BK_INPUT_ITEM ||
+	result = round_next_line(j, &line);
+	if (j->state == IDLE)
+		bk_line_dater_set_live(&j->dater);
+	if (result == BK_INPUT_ITEM && !j->in_parts &&
+	    j->o->feed.input.framing.line_time)
+		date_entry(j, line);
+	if (result != BK_INPUT_ITEM ||
 	    (result = choose_ledger(j, &line)) != BK_INPUT_ITEM)
 		return (result);
 	j->in_parts &= line.len >= max;
 	line.len = MIN(line.len, max);
 	j->returned = line.len + !j->in_parts;
 	*item = (struct bk_input_item){
-	    .cut = {.payload = line, .ended = !j->in_parts}};
+	    .cut = {.payload = line, .ended = !j->in_parts, .time = j->time}};
 	return (BK_INPUT_ITEM);
 }
 

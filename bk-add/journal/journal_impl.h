@@ -15,6 +15,7 @@
 #include "bk-add/journal/journal.h"
 #include "bk-add/journal/merge.h"
 #include "bk-add/journal/tail.h"
+#include "format/line_dater.h"
 
 /* How often -F examines the known files, and how often journalctl looks for others. */
 #define POLL_TIME (200 * BK_MS)
@@ -24,6 +25,8 @@ struct journal {
 	const struct options *o;
 	struct bk_runtime *s;
 	struct bk_ingest *feed;
+	struct bk_line_dater dater;
+	struct bk_entry_time time; /* The time of the current entry. */
 	/* Resumes reading after an acknowledgement, and at the end of a round. */
 	struct bk_timer *wake;
 	struct last_ledger last; /* What the latest search saw. */

@@ -206,6 +206,8 @@ follow_next(struct follow *f, struct bk_input_item *item)
 {
 	enum outcome outcome = f->exit == 0 ? PROGRESS : FAILED;
 
+	if (f->stopping && follow_last_record(f, &item->cut))
+		return (emit(f, item));
 	if (f->stopping || f->parked)
 		return (BK_INPUT_END);
 	/* A line without a delimiter must be the last entry of its ledger (see

@@ -4,6 +4,7 @@
 
 #include "bk-add/history/history.h"
 #include "bk-add/ship/follow.h"
+#include "format/line_dater.h"
 
 /* The pause after a failure to read a file or the log. */
 #define ERROR_PAUSE (2 * BK_SECOND)
@@ -17,6 +18,7 @@ struct reader {
 	int64_t limit;
 	bool contested; /* True if one of them was waiting at the last limit. */
 	bool ended;     /* True if nothing more may be read. */
+	bool awaits_record_end;
 	/* While a hole at `offset` is being skipped, this is the offset that was
 	 * reached, and otherwise -1. */
 	int64_t skipped;
@@ -36,6 +38,9 @@ struct follow {
 	struct source source;
 	struct history *history; /* NULL without --history. */
 	struct reader *reader;
+	/* What --line-time and --multiline know of the generation `dated_generation`. */
+	struct bk_line_dater dater;
+	uint64_t dated_generation;
 	struct bk_runtime *runtime;
 	struct bk_ingest *feed;
 	struct bk_event *settled; /* Set while follow_settle() waits. */
@@ -119,6 +124,8 @@ void follow_close_reader(struct follow *f);
  * delimiter of the last entry, or past a hole. Return false if the file has changed. */
 bool follow_read_stored(struct follow *f, struct generation *g,
     struct sample *stored);
+/* Get the record that waits for more lines at the end of the file, if there is one. */
+bool follow_last_record(struct follow *f, struct bk_split_entry *cut);
 enum outcome follow_obtain_more(struct follow *f);
 
 /* follow_renew.c */

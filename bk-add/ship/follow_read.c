@@ -100,6 +100,18 @@ read_failed(struct follow *f, struct generation *g, int error)
 	return (PROGRESS);
 }
 
+/* A reader ends whenever the file pauses, so the state of the times must outlast it. */
+static void
+continue_times(struct follow *f)
+{
+	const struct generation *g = f->reader->g;
+
+	bk_splitter_use_dater(f->reader->splitter, &f->dater);
+	if (f->dated_generation != g->p.id)
+		bk_line_dater_begin_file(&f->dater);
+	f->dated_generation = g->p.id;
+}
+
 static enum outcome
 open_reader(struct follow *f, struct generation *g)
 {
@@ -128,6 +140,7 @@ open_reader(struct follow *f, struct generation *g)
 	r->offset = g->scanned = g->p.offset;
 	r->limit = g->p.seen.end;
 	r->skipped = -1;
+	continue_times(f);
 	g->started = g->busy = true;
 	f->needs_ledger =
 	    g->p.id != f->ledger_generation || g->p.offset != f->ledger_offset;
@@ -226,6 +239,7 @@ read_more(struct follow *f)
 		else
 			r->skipped = r->offset + (int64_t)len;
 	}
+	f->dater.finder.context.modified_ms = g->file->info.mtime / BK_MS;
 	bk_splitter_commit(r->splitter, len);
 	g->scanned = r->offset += (int64_t)len;
 	generation_rest(g);
@@ -245,6 +259,45 @@ end_turn(struct follow *f)
 	r->contested = contested;
 }
 
+/* Handle the end of the file's present content. Return AT_END unless a record is
+ * withheld and must be awaited or returned first. */
+static enum outcome
+reach_end(struct follow *f)
+{
+	struct reader *r = f->reader;
+	size_t withheld = bk_splitter_withheld(r->splitter);
+	bool is_live = f->o->follow && r->g->live;
+	int64_t due;
+
+	if (withheld == 0) {
+		if (is_live)
+			bk_line_dater_set_live(&f->dater);
+		return (AT_END);
+	}
+	if (is_live && !r->g->lost &&
+	    (due = bk_splitter_idle(r->splitter)) > bk_clock_now()) {
+		r->awaits_record_end = true;
+		return (follow_wait_until(f, due));
+	}
+	/* A last line without a delimiter may still join its record. */
+	if (bk_splitter_rest(r->splitter).len > withheld &&
+	    r->g->file != NULL &&
+	    follow_fragment_due(f, r->g) <= bk_clock_now())
+		return (AT_END);
+	(void)bk_splitter_flush(r->splitter);
+	return (PROGRESS);
+}
+
+bool
+follow_last_record(struct follow *f, struct bk_split_entry *cut)
+{
+	struct reader *r = f->reader;
+
+	return (r != NULL && r->awaits_record_end &&
+	    bk_splitter_flush(r->splitter) &&
+	    bk_splitter_next(r->splitter, cut) == BK_OK);
+}
+
 enum outcome
 follow_obtain_more(struct follow *f)
 {
@@ -253,10 +306,14 @@ follow_obtain_more(struct follow *f)
 	enum outcome outcome = PROGRESS;
 
 	if (r != NULL && !r->ended) {
+		r->awaits_record_end = false;
 		if (r->skipped != -1)
 			return (skip_hole(f));
 		if (r->offset < MIN(r->limit, r->g->p.seen.end))
 			return (read_more(f));
+		if (r->offset >= r->g->p.seen.end &&
+		    (outcome = reach_end(f)) != AT_END)
+			return (outcome);
 		end_turn(f);
 	}
 	if (r == NULL || !r->ended)
@@ -270,6 +327,8 @@ follow_obtain_more(struct follow *f)
 		}
 		return (PROGRESS);
 	}
+	if (bk_splitter_flush(r->splitter))
+		return (PROGRESS);
 	if (!follow_is_drained(f))
 		return (NOT_YET);
 	follow_close_reader(f);

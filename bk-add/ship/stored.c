@@ -3,6 +3,8 @@
 
 #include "client/name/named_log.h"
 
+#include <string.h>
+
 enum bk_status
 stored_each_ledger(const struct stored_log *log,
     bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
@@ -31,6 +33,7 @@ stored_each_ledger(const struct stored_log *log,
 }
 
 struct line_callback {
+	const struct bk_framing_spec *framing;
 	void (*each)(void *arg, struct bk_bytes line);
 	void *arg;
 };
@@ -39,8 +42,22 @@ static bool
 on_entry(void *arg, const struct bk_read_entry *entry)
 {
 	const struct line_callback *callback = arg;
+	const struct bk_framing_spec *f = callback->framing;
+	struct bk_bytes rest = entry->payload;
+	const uint8_t *end;
 
-	callback->each(callback->arg, entry->payload);
+	/* An earlier run may have used --multiline, even if this one does not. */
+	while (rest.len > 0 &&
+	    (end = memmem(rest.data, rest.len, f->delim, f->delim_len)) !=
+		NULL) {
+		size_t len = (size_t)(end - rest.data);
+
+		callback->each(callback->arg,
+		    (struct bk_bytes){rest.data, len});
+		rest = (struct bk_bytes){end + f->delim_len,
+		    rest.len - len - f->delim_len};
+	}
+	callback->each(callback->arg, rest);
 	return (true);
 }
 
@@ -48,7 +65,8 @@ enum bk_status
 stored_each_line(const struct stored_log *log, int64_t ledger_id,
     void (*each)(void *arg, struct bk_bytes line), void *arg)
 {
-	struct line_callback callback = {each, arg};
+	struct line_callback callback = {&log->o->feed.input.framing, each,
+	    arg};
 	struct bk_read_options options = {0};
 	struct bk_reader *reader;
 	enum bk_status status = bk_reader_open(&log->s->client, ledger_id,

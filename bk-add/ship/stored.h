@@ -24,7 +24,7 @@ struct stored_log {
 enum bk_status stored_each_ledger(const struct stored_log *log,
     bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
     void *arg);
-/* Call each() for the entries of a ledger, in order. */
+/* Call each() for the lines of a ledger, in order. A record has several. */
 enum bk_status stored_each_line(const struct stored_log *log, int64_t ledger_id,
     void (*each)(void *arg, struct bk_bytes line), void *arg);
 

@@ -3,6 +3,8 @@
 
 #include "base/log.h"
 #include "config/opt/opt.h"
+#include "format/regex.h"
+#include "format/time_syntax.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,6 +44,32 @@ parse_chunk_size(const char *raw, struct bk_framing_spec *f)
 	f->chunk = (size_t)size;
 }
 
+static void
+parse_line_time(const char *format, struct bk_framing_spec *f)
+{
+	const char *why;
+
+	if (f->how == BK_FRAME_RAW)
+		bk_usage("--line-time cannot be used with --raw");
+	f->line_time = true;
+	if (*format == '\0')
+		return;
+	if ((why = bk_time_check_custom(format)) != NULL)
+		bk_usage("option --line-time: '%s' %s", format, why);
+	f->time_format = format;
+}
+
+static void
+parse_multiline(const char *pattern, struct bk_framing_spec *f)
+{
+	if (f->how != BK_FRAME_DELIM)
+		bk_usage(
+		    "--multiline joins lines, so it cannot be used with -r, -w or --raw");
+	f->multiline = true;
+	if (*pattern != '\0')
+		f->record_start = bk_regex_option("multiline", pattern, false);
+}
+
 void
 bk_framing_configure(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f)
@@ -64,6 +92,16 @@ bk_framing_configure(const struct bk_framing_opts *given, size_t max,
 		f->how = BK_FRAME_WHOLE;
 	else
 		parse_delimiter(given, f);
+	if (given->line_time != NULL)
+		parse_line_time(given->line_time, f);
+	if (given->multiline != NULL)
+		parse_multiline(given->multiline, f);
+}
+
+void
+bk_framing_fini(struct bk_framing_spec *f)
+{
+	bk_regex_free(f->record_start);
 }
 
 const char *

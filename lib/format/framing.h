@@ -12,6 +12,8 @@
 struct bk_framing_opts {
 	const char *delim; /* The delimiter from -d, or NULL. */
 	const char *raw;   /* The value of --raw[=SIZE], or NULL. */
+	/* The values of these options, which may be empty, or NULL. */
+	const char *line_time, *multiline;
 	bool null, framed, whole, split, skip_empty;
 };
 
@@ -19,6 +21,7 @@ struct bk_framing_opts {
  * message, in bytes. Exits on a usage error. */
 void bk_framing_configure(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f);
+void bk_framing_fini(struct bk_framing_spec *f);
 
 /* Parse the value of --window, N[,BYTES], which limits the unacknowledged
  * entries or messages and their total size. *bytes is unchanged if BYTES is

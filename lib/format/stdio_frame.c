@@ -5,6 +5,7 @@
 #include "format/stdio_frame.h"
 
 #include "format/format.h"
+#include "format/splitter_impl.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,22 +13,6 @@
 /* Bytes to read at once: twice the default capacity of a pipe. */
 #define READ_SIZE 131072
 #define LENGTH_SIZE 4
-
-struct bk_splitter {
-	struct bk_framing_spec spec;
-	struct bk_buf buf;
-	/* Bytes at the start of `buf` that were already searched for a
-	 * delimiter. */
-	size_t scanned;
-	uint64_t number; /* Number of the current entry, starting at 1. */
-	/* True if part of the current entry was already returned, as happens
-	 * when an oversized entry is split. */
-	bool begun;
-	bool eof;
-	bool short_read; /* True if the last read left space unused. */
-	/* With BK_FRAME_WHOLE, true once the only entry has been returned. */
-	bool done;
-};
 
 int
 bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len)
@@ -80,6 +65,13 @@ bk_splitter_new(const struct bk_framing_spec *spec)
 		return (NULL);
 	c->spec = *spec;
 	c->number = 1;
+	if (!spec->line_time && !spec->multiline)
+		return (c);
+	if ((c->log = calloc(1, sizeof(*c->log))) == NULL) {
+		free(c);
+		return (NULL);
+	}
+	bk_splitter_use_dater(c, &c->log->own_dater);
 	return (c);
 }
 
@@ -89,6 +81,7 @@ bk_splitter_free(struct bk_splitter *c)
 	if (c == NULL)
 		return;
 	bk_buf_fini(&c->buf);
+	free(c->log);
 	free(c);
 }
 
@@ -108,12 +101,16 @@ bk_splitter_commit(struct bk_splitter *c, size_t len)
 {
 	bk_buf_commit(&c->buf, len);
 	c->short_read = len < READ_SIZE;
+	if (c->log != NULL)
+		bk_splitter_note_input(c, len);
 }
 
 void
 bk_splitter_eof(struct bk_splitter *c)
 {
 	c->eof = true;
+	if (c->log != NULL)
+		bk_splitter_note_input(c, 0);
 }
 
 /* Return the next entry in *cut and consume it from the buffer. The entry
@@ -128,6 +125,8 @@ emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
 	cut->payload.len = len;
 	cut->number = c->number;
 	cut->ended = ended;
+	cut->more_lines = 0;
+	cut->time = (struct bk_entry_time){0};
 	c->buf.start += head + len + tail;
 	c->scanned = 0;
 	c->begun = !ended;
@@ -198,7 +197,7 @@ next_delim(struct bk_splitter *c, struct bk_split_entry *cut)
 			return (too_big(c, cut));
 		if (end == NULL)
 			break;
-		if (!is_skipped(c, len))
+		if (!is_skipped(c, len) || s->multiline)
 			return (emit_entry(c, cut, 0, len, s->delim_len, true));
 		(void)emit_entry(c, cut, 0, len, s->delim_len, true);
 	}
@@ -269,6 +268,30 @@ next_entry(struct bk_splitter *c, struct bk_split_entry *cut)
 	return (BK_EINVAL);
 }
 
+/* Like next_entry(), with records and times. */
+static enum bk_status
+next_log_entry(struct bk_splitter *c, struct bk_split_entry *cut)
+{
+	bool begun = c->begun;
+	enum bk_status status;
+	int64_t line_ms = 0;
+
+	do {
+		if (c->spec.multiline && !begun &&
+		    bk_splitter_next_record(c, cut, &line_ms))
+			continue;
+		if (c->log->record.len > 0)
+			return (BK_ENOENTRY);
+		if ((status = next_entry(c, cut)) != BK_OK)
+			return (status);
+		if (c->spec.line_time && !begun)
+			line_ms = bk_splitter_find_time(c, cut->payload);
+	} while (!begun && is_skipped(c, cut->payload.len));
+	cut->time = c->spec.line_time ? bk_splitter_date(c, line_ms) :
+					(struct bk_entry_time){0};
+	return (BK_OK);
+}
+
 /* Move the partial entry, if any, to a buffer that just fits. */
 static void
 shrink(struct bk_splitter *c)
@@ -287,7 +310,8 @@ shrink(struct bk_splitter *c)
 enum bk_status
 bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
 {
-	enum bk_status status = next_entry(c, cut);
+	enum bk_status status =
+	    c->log != NULL ? next_log_entry(c, cut) : next_entry(c, cut);
 
 	if (status == BK_ENOENTRY && c->short_read && c->spec.frees_buffer)
 		shrink(c);
@@ -302,7 +326,8 @@ bk_splitter_peek(const struct bk_splitter *c, struct bk_bytes *lines,
 	const uint8_t *at = bk_buf_head(&c->buf), *end;
 	size_t left = bk_buf_len(&c->buf), n = 0;
 
-	if (s->how != BK_FRAME_DELIM || s->delim_len != 1 || c->begun)
+	if (s->how != BK_FRAME_DELIM || s->delim_len != 1 || c->begun ||
+	    c->log != NULL)
 		return (0);
 	while (n < max && left > 0 &&
 	    (end = memchr(at, s->delim[0], left)) != NULL) {
@@ -340,7 +365,7 @@ bk_splitter_needs(const struct bk_splitter *c)
 {
 	size_t have = bk_buf_len(&c->buf);
 
-	if (c->eof || (have == 0 && !c->begun))
+	if (c->eof || (have == bk_splitter_withheld(c) && !c->begun))
 		return (0);
 	switch (c->spec.how) {
 	case BK_FRAME_DELIM:

@@ -26,6 +26,9 @@ enum bk_framing {
 	BK_FRAME_RAW,
 };
 
+struct bk_line_dater;
+struct bk_regex;
+
 struct bk_framing_spec {
 	enum bk_framing how;
 	char delim[BK_DELIM_MAX];
@@ -37,11 +40,32 @@ struct bk_framing_spec {
 	/* Free the splitter's read buffer whenever the input pauses. This is for a
 	 * program with many inputs. */
 	bool frees_buffer;
+	bool line_time;          /* Give each entry the time in its line. */
+	bool multiline;          /* Join lines into records. */
+	const char *time_format; /* NULL selects the built-in formats. */
+	/* Matches the first line of a record. If NULL, a line with a time is one. */
+	struct bk_regex *record_start;
 };
 
 /* Parse a delimiter, which may contain the escapes \n \t \r \0 \\ \xNN. Returns
  * 0, or -1 if it is empty, too long or has an unknown escape. */
 int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
+
+enum bk_time_origin {
+	BK_TIME_OWN,
+	BK_TIME_MISSING,  /* The line has no time, but the input has had one. */
+	BK_TIME_NONE_YET, /* The input has had no time so far. */
+	BK_TIME_FUTURE,   /* The line's time was replaced. */
+};
+
+/* The time that --line-time proposes for an entry. */
+struct bk_entry_time {
+	int64_t ms; /* Unix time, or 0 if the entry has not been dated. */
+	enum bk_time_origin origin;
+	bool begins_file;
+	/* True if the time jumps ahead, and the next line does not confirm it. */
+	bool is_outlier;
+};
 
 /* One entry from the input stream. */
 struct bk_split_entry {
@@ -54,6 +78,8 @@ struct bk_split_entry {
 	 * case for an unterminated last line. It is also the case for all but
 	 * the last part of an oversized entry that is being split. */
 	bool ended;
+	uint32_t more_lines; /* The lines of a record after its first. */
+	struct bk_entry_time time;
 };
 
 /* Append an entry with its length prefix or delimiter. A delimiter is added
@@ -107,5 +133,22 @@ struct bk_bytes bk_splitter_rest(const struct bk_splitter *c);
  * entry, or 0 if no entry has started. A program uses this to stop at an entry
  * boundary and leave the remaining input to another process. */
 size_t bk_splitter_needs(const struct bk_splitter *c);
+
+/* The functions below matter only with spec->line_time or spec->multiline.
+ * bk_splitter_peek() finds nothing then. */
+
+/* Report that the input is a file. Its modification time, which may be 0, supplies
+ * missing years. */
+void bk_splitter_begin_file(struct bk_splitter *c, int64_t modified_ms);
+/* Keep what is known of the input's times in *d, which outlives the splitter. */
+void bk_splitter_use_dater(struct bk_splitter *c, struct bk_line_dater *d);
+const struct bk_line_dater *bk_splitter_dater(const struct bk_splitter *c);
+/* Report that no input is available. Return the monotonic time at which to call
+ * bk_splitter_flush() if that lasts, or BK_FOREVER. */
+int64_t bk_splitter_idle(struct bk_splitter *c);
+/* Return the size of the complete lines that wait for the end of their record. */
+size_t bk_splitter_withheld(const struct bk_splitter *c);
+/* Make bk_splitter_next() return those lines. Return false if there are none. */
+bool bk_splitter_flush(struct bk_splitter *c);
 
 #endif

@@ -85,6 +85,7 @@ queue_item(struct bk_ingest *f, int64_t ledger_id, int64_t id)
 	if (bk_pending_push(f->pending, &f->next_item, ledger_id, id) == -1)
 		return (-1);
 	f->has_next_item = false;
+	f->next_item.cut.time.ms = 0;
 	f->bytes_waiting += f->next_item.cut.payload.len;
 	return (0);
 }
@@ -101,7 +102,8 @@ extend(struct bk_ingest *f)
 	struct bk_payloads more = {lines, 0, SIZE_MAX};
 	size_t offered;
 
-	if (f->ops.extend == NULL || splitter == NULL || f->closing)
+	if (f->ops.extend == NULL || splitter == NULL || f->closing ||
+	    f->spec->input.framing.line_time)
 		return (0);
 	if (f->extend_pause > 0) {
 		f->extend_pause--;
@@ -231,6 +233,12 @@ struct bk_pending_items *
 bk_ingest_pending(const struct bk_ingest *f)
 {
 	return (f->pending);
+}
+
+void
+bk_ingest_set_time(struct bk_ingest *f, int64_t time_ms)
+{
+	f->next_item.cut.time.ms = time_ms;
 }
 
 static void

@@ -153,6 +153,8 @@ int bk_ingest_reject(const struct bk_ingest *f,
 /* Return the queue of entries or messages that were passed to ops.add() and not
  * yet removed by bk_ingest_pop(). */
 struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
+/* During ops.add(), set the time with which the item enters that queue. */
+void bk_ingest_set_time(struct bk_ingest *f, int64_t time_ms);
 /* Remove the oldest entry or message, which must be acknowledged, from the
  * pending queue. Print it if -o or -T was given. If an item is acknowledged out
  * of order, the caller sets its `stored` flag and waits to remove it until it

@@ -48,8 +48,10 @@ save_pending(struct bk_ingest *f)
 			continue;
 		}
 		save_item(f, item->source,
-		    (struct bk_split_entry){bk_pending_payload(f->pending),
-			item->number, item->ended});
+		    (struct bk_split_entry){.payload =
+						bk_pending_payload(f->pending),
+			.number = item->number,
+			.ended = item->ended});
 		(void)bk_pending_pop(f->pending, 1);
 	}
 }

@@ -21,8 +21,9 @@ bk_ingest_configure(const struct bk_ingest_opts *given, size_t max,
 	in->message = given->message;
 	if (in->message != NULL) {
 		in->framing.how = BK_FRAME_WHOLE;
+		in->framing.multiline = false;
 		bk_opt_warn_ignored((const char *[]){"null", "delimiter",
-					"framed", "raw", NULL},
+					"framed", "raw", "multiline", NULL},
 		    "with -m");
 	}
 	spec->tee = given->tee;

@@ -34,6 +34,7 @@ struct bk_input {
 	struct bk_fd *watch; /* NULL if the source cannot be polled. */
 	/* Schedules the reads of a file that cannot be polled. */
 	struct bk_timer *timer;
+	struct bk_timer *idle; /* Ends a record when no more lines come. */
 	/* Line or frame number of the last entry or message returned. */
 	uint64_t number;
 	/* Total size of the input in bytes (0 if unknown), and the number of
@@ -47,6 +48,7 @@ struct bk_input {
 
 static void on_readable(void *arg, int fd, int what);
 static void read_and_notify(void *arg);
+static void on_idle(void *arg);
 
 struct bk_input *
 bk_input_new(const struct bk_input_spec *spec)
@@ -82,6 +84,7 @@ bk_input_free(struct bk_input *in)
 		return;
 	close_source(in);
 	bk_timer_free(in->timer);
+	bk_timer_free(in->idle);
 	free(in);
 }
 
@@ -191,7 +194,8 @@ bk_input_start(struct bk_input *in, struct bk_loop *loop,
 	in->arg = arg;
 	find_size(in);
 	in->timer = bk_timer_new(loop, read_and_notify, in);
-	return (in->timer == NULL ? -1 : 0);
+	in->idle = bk_timer_new(loop, on_idle, in);
+	return (in->timer == NULL || in->idle == NULL ? -1 : 0);
 }
 
 static const char *
@@ -262,6 +266,8 @@ open_file(const char *path)
 static int
 open_source(struct bk_input *in)
 {
+	struct stat st;
+
 	in->has_data = false;
 	in->splitter = bk_splitter_new(&in->spec->framing);
 	if (in->splitter == NULL)
@@ -270,6 +276,9 @@ open_source(struct bk_input *in)
 		return (load_message(in) == -1 ? EX_OSERR : 0);
 	if ((in->fd = open_file(source_file(in->spec, in->source))) == -1)
 		return (EX_NOINPUT);
+	if (in->spec->framing.line_time && fstat(in->fd, &st) == 0)
+		bk_splitter_begin_file(in->splitter,
+		    S_ISREG(st.st_mode) ? (int64_t)st.st_mtime * 1000 : 0);
 	if (in->loop == NULL)
 		return (0);
 	/* A regular file cannot be polled (EPERM), so a timer drives its
@@ -351,16 +360,45 @@ on_readable(void *arg, int fd, int what)
 	(void)fd;
 	(void)what;
 	bk_fd_want(in->watch, 0);
+	bk_timer_stop(in->idle);
 	read_and_notify(in);
+}
+
+static bool
+is_readable(const struct bk_input *in)
+{
+	return (poll(&(struct pollfd){in->fd, POLLIN, 0}, 1, 0) == 1);
+}
+
+static void
+on_idle(void *arg)
+{
+	struct bk_input *in = arg;
+
+	if (in->watch == NULL || is_readable(in) ||
+	    !bk_splitter_flush(in->splitter))
+		return;
+	/* A read would move the record while the caller still needs it. */
+	bk_fd_want(in->watch, 0);
+	in->ready(in->arg);
 }
 
 static void
 wait_for_more(struct bk_input *in)
 {
-	if (in->watch != NULL)
-		bk_fd_want(in->watch, BK_READABLE);
-	else
+	const struct bk_framing_spec *f = &in->spec->framing;
+	int64_t due, now;
+
+	if (in->watch == NULL) {
 		bk_timer_set(in->timer, 0);
+		return;
+	}
+	bk_fd_want(in->watch, BK_READABLE);
+	if ((!f->line_time && !f->multiline) || is_readable(in) ||
+	    (due = bk_splitter_idle(in->splitter)) == BK_FOREVER)
+		return;
+	now = bk_clock_now();
+	bk_timer_set(in->idle, due > now ? due - now : 0);
 }
 
 /* Log an error for an oversized or truncated entry or message, and stop
@@ -423,7 +461,7 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 		if (status == BK_OK) {
 			item->source = in->source;
 			item->splitter = in->splitter;
-			in->number = item->cut.number;
+			in->number = item->cut.number + item->cut.more_lines;
 			if (in->spec->skips_blank &&
 			    is_blank(item->cut.payload))
 				continue;
@@ -433,8 +471,11 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 			return (refuse(in, status, item->cut.number));
 		if (in->splitter != NULL && !in->eof) {
 			if (in->stopping &&
-			    bk_splitter_needs(in->splitter) == 0)
+			    bk_splitter_needs(in->splitter) == 0) {
+				if (bk_splitter_flush(in->splitter))
+					continue;
 				return (BK_INPUT_END);
+			}
 			wait_for_more(in);
 			return (BK_INPUT_WAIT);
 		}

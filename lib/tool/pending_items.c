@@ -131,6 +131,7 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
 		.source = (uint32_t)item->source,
 		.payload = copy,
 		.number = item->cut.number,
+		.time_ms = item->cut.time.ms,
 		.len = payload->len,
 		.offset = p->pushed_bytes,
 		.ended = item->cut.ended};

@@ -15,6 +15,7 @@ struct bk_pending_item {
 	 * acknowledgement. */
 	int64_t id;
 	uint64_t number;
+	int64_t time_ms;        /* The time to send again with --line-time. */
 	const uint8_t *payload; /* The queue's copy, or NULL. */
 	size_t len;             /* Length of the payload. */
 	/* Position of the payload in the concatenation of all payloads that

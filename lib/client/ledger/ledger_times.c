@@ -55,3 +55,30 @@ bk_ledger_times_ascend(const struct bk_ledger_meta *m)
 	return (bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL ||
 	    (bk_ledger_times_get(m, &t) && t.ascending > 0));
 }
+
+bool
+bk_ledger_has_line_times(const struct bk_ledger_meta *m)
+{
+	return (bk_ledger_meta_custom(m, BK_LINE_TIMES_KEY) != NULL);
+}
+
+int
+bk_ledger_mark_line_times(struct bk_ledger_meta *m, int64_t closed_ms)
+{
+	char text[TEXT_SIZE];
+
+	(void)snprintf(text, sizeof(text), "%" PRId64, closed_ms);
+	return (bk_ledger_meta_set_custom(m, BK_LINE_TIMES_KEY, text,
+	    strlen(text)));
+}
+
+int64_t
+bk_ledger_stored_ms(const struct bk_ledger_meta *m)
+{
+	int64_t closed_ms = bk_ledger_meta_number(m, BK_LINE_TIMES_KEY);
+	struct bk_ledger_times t;
+
+	if (bk_ledger_has_line_times(m))
+		return (closed_ms > 0 ? closed_ms : -1);
+	return (bk_ledger_times_get(m, &t) ? t.max_ms : -1);
+}

@@ -14,6 +14,9 @@
 
 /* The key of the custom metadata. Its value is "MIN MAX ASCENDING". */
 #define BK_TIMES_KEY "bk.times"
+/* This key marks a ledger whose timestamps come from its entries' text, and so can
+ * precede its creation. The value is the time at which its writer closed it, or 0. */
+#define BK_LINE_TIMES_KEY "bk.line-times"
 
 struct bk_ledger_times {
 	/* The lowest and the highest timestamp, in Unix milliseconds. */
@@ -31,5 +34,11 @@ int bk_ledger_times_set(struct bk_ledger_meta *m,
     const struct bk_ledger_times *t);
 /* Return whether timestamps are known never to decrease within the ledger. */
 bool bk_ledger_times_ascend(const struct bk_ledger_meta *m);
+
+bool bk_ledger_has_line_times(const struct bk_ledger_meta *m);
+/* Return 0, or -1 as bk_ledger_meta_set_custom() does. */
+int bk_ledger_mark_line_times(struct bk_ledger_meta *m, int64_t closed_ms);
+/* Return the writer's time by which all entries were stored, or -1 if unknown. */
+int64_t bk_ledger_stored_ms(const struct bk_ledger_meta *m);
 
 #endif

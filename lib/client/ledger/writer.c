@@ -381,8 +381,8 @@ is_window_full(struct bk_writer *w, size_t stored)
 	    bk_pipeline_congested(p));
 }
 
-int
-bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
+static inline int
+add(struct bk_writer *w, const void *payload, size_t len, int64_t time_ms,
     int64_t *entry_id)
 {
 	size_t stored = len + overhead(w);
@@ -391,7 +391,7 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 		.entry_id = w->pipeline.next,
 		.lac = bk_writer_lac(w)},
 	    .payload = {payload, len},
-	    .time_ms = w->pipeline.time_ms,
+	    .time_ms = time_ms,
 	};
 
 	if (w->status != BK_OK || w->closing) {
@@ -417,6 +417,28 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 	return (0);
 }
 
+int
+bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
+    int64_t *entry_id)
+{
+	return (add(w, payload, len, w->pipeline.time_ms, entry_id));
+}
+
+int
+bk_writer_add_at(struct bk_writer *w, struct bk_bytes payload, int64_t time_ms,
+    int64_t *entry_id)
+{
+	if (time_ms < w->pipeline.time_ms) {
+		errno = ERANGE;
+		return (-1);
+	}
+	w->pipeline.stamps = false;
+	if (add(w, payload.data, payload.len, time_ms, entry_id) == -1)
+		return (-1);
+	bk_writer_set_time(w, time_ms);
+	return (0);
+}
+
 void
 bk_writer_set_time(struct bk_writer *w, int64_t time_ms)
 {
@@ -433,6 +455,8 @@ bk_writer_set_time(struct bk_writer *w, int64_t time_ms)
 int64_t
 bk_writer_clock_lag(const struct bk_writer *w)
 {
+	if (!w->pipeline.stamps)
+		return (0);
 	return (w->pipeline.time_ms - w->c->env->ops->wall_ms(w->c->env));
 }
 

@@ -137,6 +137,10 @@ bool bk_writer_times(const struct bk_writer *w, struct bk_ledger_times *t);
 /* Give the following entries this timestamp instead of the current time. It may
  * be BK_TIME_UNKNOWN. */
 void bk_writer_set_time(struct bk_writer *w, int64_t time_ms);
+/* Like bk_writer_add(), with the given timestamp. Fail with ERANGE if that is before
+ * the previous entry's. */
+int bk_writer_add_at(struct bk_writer *w, struct bk_bytes payload,
+    int64_t time_ms, int64_t *entry_id);
 /* Return by how many milliseconds the clock is behind the last entry's
  * timestamp. The result is positive only if the clock was set back. */
 int64_t bk_writer_clock_lag(const struct bk_writer *w);

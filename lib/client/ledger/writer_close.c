@@ -67,6 +67,9 @@ set_closed(const struct bk_writer *w, struct bk_ledger_meta *m)
 	if (bk_pipeline_pending(&w->pipeline) == 0 &&
 	    bk_writer_times(w, &times))
 		(void)bk_ledger_times_set(m, &times);
+	if (bk_ledger_has_line_times(m))
+		(void)bk_ledger_mark_line_times(m,
+		    w->c->env->ops->wall_ms(w->c->env));
 }
 
 static enum bk_update

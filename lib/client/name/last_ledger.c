@@ -161,12 +161,10 @@ static enum bk_status
 check_age(struct last_ledger *l, int64_t time_ms, bool *is_old)
 {
 	const struct bk_ledger_meta *m = &l->meta;
-	struct bk_ledger_times times;
 	struct bk_age_clock clock;
 	enum bk_status status;
 	struct bk_age start;
-	int64_t started_ms;
-	bool has_times = bk_ledger_times_get(m, &times);
+	int64_t started_ms, stored_ms = bk_ledger_stored_ms(m);
 
 	if ((status = seems_old(l, time_ms, is_old)) != BK_OK || !*is_old)
 		return (status);
@@ -177,7 +175,7 @@ check_age(struct last_ledger *l, int64_t time_ms, bool *is_old)
 	if (status != BK_OK)
 		return (status);
 	l->now_ms = clock.now_ms;
-	if (bk_age_clock_is_recent(&clock, MAX(m->ctime_ms, times.max_ms),
+	if (bk_age_clock_is_recent(&clock, MAX(m->ctime_ms, stored_ms),
 		l->age_ms))
 		return (BK_OK);
 	started_ms = bk_age_clock_date(&clock, l->stat.created_ms,
@@ -188,8 +186,7 @@ check_age(struct last_ledger *l, int64_t time_ms, bool *is_old)
 	    l->age_ms)
 		return (BK_OK);
 	/* The store's clock may have been behind when the ledger was closed. */
-	if (has_times)
-		time_ms = bk_age_clock_date(&clock, time_ms, times.max_ms);
+	time_ms = bk_age_clock_date(&clock, time_ms, stored_ms);
 	/* Even a future date shows how long after the start its entry was added. */
 	if (l->newest >= 0 && l->newest_ms > clock.store_ms &&
 	    start.least_ms - l->age_ms <= l->newest_ms - m->ctime_ms)
@@ -256,7 +253,7 @@ static enum bk_status
 close_abandoned(struct last_ledger *l, bool *expired)
 {
 	int64_t created_ms = l->stat.created_ms, ctime_ms = l->meta.ctime_ms;
-	bool is_old, ends_in_future = false;
+	bool is_old, must_close = false;
 	enum bk_status status;
 
 	if (l->level == BK_EXPIRE_PREVIEW)
@@ -269,17 +266,21 @@ close_abandoned(struct last_ledger *l, bool *expired)
 		return (status);
 	/* Convert the writer's time to the store's. A ledger whose writer stores
 	 * no timestamps, or had a clock that went back, cannot be dated. */
-	if (l->newest >= 0 && l->newest_ms != BK_TIME_UNKNOWN &&
+	if (l->newest >= 0 && bk_ledger_has_line_times(&l->meta)) {
+		/* The entries may have been stored long after their times. */
+		status = check_age(l, created_ms, &must_close);
+		if (status == BK_OK && !must_close)
+			status = check_future(l, l->newest_ms, &must_close);
+	} else if (l->newest >= 0 && l->newest_ms != BK_TIME_UNKNOWN &&
 	    ctime_ms >= 0 && l->newest_ms >= ctime_ms &&
 	    l->newest_ms - ctime_ms < INT64_MAX - created_ms) {
 		int64_t end_ms = created_ms + (l->newest_ms - ctime_ms);
 
 		status = check_age(l, end_ms, expired);
 		if (status == BK_OK && !*expired)
-			status = check_future(l, end_ms, &ends_in_future);
+			status = check_future(l, end_ms, &must_close);
 	}
-	if (status != BK_OK ||
-	    (!*expired && !ends_in_future && !l->writer_ended))
+	if (status != BK_OK || (!*expired && !must_close && !l->writer_ended))
 		return (status);
 	if ((status = bk_recover(l->c, l->id, NULL, NULL, NULL)) == BK_OK)
 		status = read_ledger(l);

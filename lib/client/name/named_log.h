@@ -103,6 +103,11 @@ int64_t bk_named_log_writer_chain_id(const struct bk_named_log_writer *w);
  * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
+/* Like bk_named_log_writer_add(), with the given timestamp. One that is before the
+ * previous entry's starts a new ledger. A writer uses only one of the two functions. */
+int bk_named_log_writer_add_at(struct bk_named_log_writer *w,
+    struct bk_bytes payload, int64_t time_ms, int64_t *ledger_id,
+    int64_t *entry_id);
 /* Like bk_writer_extend(), for the log's current ledger. It stops before an
  * entry that would bring the ledger to its rollover size. */
 void bk_named_log_writer_extend(struct bk_named_log_writer *w,

@@ -89,7 +89,6 @@ summarize(const struct bk_retention *limits, struct summary *s,
     const struct bk_ledger_meta *m, const struct bk_node_stat *stat)
 {
 	int64_t created_ms = stat->created_ms;
-	struct bk_ledger_times times;
 
 	s->run_position = bk_ledger_meta_number(m, BK_RUN_KEY);
 	s->in_stream = bk_ledger_meta_custom(m, BK_STREAM_KEY) != NULL;
@@ -101,7 +100,7 @@ summarize(const struct bk_retention *limits, struct summary *s,
 	if (m->state == BK_LEDGER_CLOSED)
 		s->closed_ms = bk_closing_time(m, stat);
 	s->writer_ms = m->has_ctime ? m->ctime_ms : -1;
-	s->newest_ms = bk_ledger_times_get(m, &times) ? times.max_ms : -1;
+	s->newest_ms = bk_ledger_stored_ms(m);
 	s->is_copied = bk_ledger_meta_custom(m, BK_COPIED_KEY) != NULL;
 }
 

@@ -302,16 +302,12 @@ refuse_add(struct bk_named_log_writer *w)
 	return (w->step == PROBING || w->step == ROLLING ? EAGAIN : EPIPE);
 }
 
-int
-bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
-    size_t len, int64_t *ledger_id, int64_t *entry_id)
+/* Handle the result of passing an entry of `len` bytes to the current ledger. */
+static int
+finish_add(struct bk_named_log_writer *w, int result, size_t len,
+    int64_t *ledger_id)
 {
-	bk_named_log_check_clock(w);
-	if (w->step != WRITING) {
-		errno = refuse_add(w);
-		return (-1);
-	}
-	if (bk_writer_add(w->writer, payload, len, entry_id) != 0) {
+	if (result != 0) {
 		/* The ledger's writer has failed, but the log may continue. */
 		if (errno == EPIPE) {
 			bk_named_log_note_waiting_add(w);
@@ -322,6 +318,36 @@ bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
 	*ledger_id = bk_writer_ledger(w->writer);
 	bk_named_log_count_entry(w, len);
 	return (0);
+}
+
+int
+bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
+    size_t len, int64_t *ledger_id, int64_t *entry_id)
+{
+	bk_named_log_check_clock(w);
+	if (w->step != WRITING) {
+		errno = refuse_add(w);
+		return (-1);
+	}
+	return (finish_add(w, bk_writer_add(w->writer, payload, len, entry_id),
+	    len, ledger_id));
+}
+
+int
+bk_named_log_writer_add_at(struct bk_named_log_writer *w,
+    struct bk_bytes payload, int64_t time_ms, int64_t *ledger_id,
+    int64_t *entry_id)
+{
+	if (w->step == WRITING) {
+		int result =
+		    bk_writer_add_at(w->writer, payload, time_ms, entry_id);
+
+		if (result == 0 || errno != ERANGE)
+			return (finish_add(w, result, payload.len, ledger_id));
+		bk_named_log_next_ledger(w, ROLL_AUTOMATIC);
+	}
+	errno = refuse_add(w);
+	return (-1);
 }
 
 void

@@ -438,3 +438,12 @@ expires() {
 	run -77 resume --password-file wrong
 	[ "$(bk-ledger list log | wc -l)" -eq 1 ]
 }
+
+@test "--line-time gives each entry the journal's time" {
+	journal_say '2020-01-01T00:00:00Z one'
+	journal_say two
+	resume --line-time --multiline
+	says '2020-01-01T00:00:00Z one two'
+	diff <(bk-read -J log | jq .ts) <(bk-read log | jq -r '.__REALTIME_TIMESTAMP[:-3]' |
+	    awk '$1 > newest { newest = $1 } { print newest }')
+}

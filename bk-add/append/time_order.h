@@ -1,0 +1,36 @@
+/* time_order.h - keeps the times of --line-time ascending within each ledger. */
+#ifndef ADD_TIME_ORDER_H
+#define ADD_TIME_ORDER_H
+
+#include "bk-add/conf/options.h"
+
+/* The most ledgers that steps back in time may start within a minute. */
+#define TIME_STEPS_MAX 10
+
+/* Zero the struct, and set `o`, to initialize it. */
+struct time_order {
+	const struct options *o;
+	int64_t previous_ms;
+	/* The monotonic times at which the latest steps stop counting. */
+	int64_t steps[TIME_STEPS_MAX];
+	unsigned oldest_step;
+	unsigned
+	    untimed; /* The number of consecutive entries without a time. */
+	bool
+	    lacks_times; /* True if the current input has had no time so far. */
+	bool warned_untimed, warned_moved;
+};
+
+/* Return the time to store for an entry. If that is before the previous one, the
+ * entry must start a ledger. The call is repeated until the entry is accepted. */
+int64_t time_order_choose(struct time_order *t,
+    const struct bk_entry_time *time);
+/* Note that the entry was accepted, and warn if times are missing. */
+void time_order_accept(struct time_order *t, const struct bk_entry_time *time);
+/* Warn if the input has ended without any time. */
+void time_order_end(struct time_order *t);
+/* Date an entry that came through no splitter, such as a datagram. */
+struct bk_entry_time time_of_message(const struct options *o,
+    struct bk_bytes payload);
+
+#endif

@@ -1,0 +1,73 @@
+/* time_syntax.h - parses the ways in which log files write a time. */
+#ifndef BK_TIME_SYNTAX_H
+#define BK_TIME_SYNTAX_H
+
+#include "base/buf.h"
+
+#include <stdbool.h>
+
+enum bk_time_syntax {
+	BK_SYNTAX_NONE,
+	BK_SYNTAX_ISO,
+	BK_SYNTAX_ISO_BASIC,
+	BK_SYNTAX_SLASHES,
+	BK_SYNTAX_SYSLOG,
+	BK_SYNTAX_CTIME,
+	BK_SYNTAX_ACCESS,
+	BK_SYNTAX_DAY_FIRST,
+	BK_SYNTAX_KLOG,
+	BK_SYNTAX_UNIX,
+	BK_SYNTAX_CUSTOM, /* A format for strptime(). */
+};
+
+/* A time as it is written. Unix time is a number of seconds on 1970-01-01. */
+struct bk_written_time {
+	int64_t second;
+	int year; /* 0 if the year is missing. */
+	int month, day, hour, minute, ms;
+	int offset; /* The zone, in seconds east of UTC. */
+	bool has_offset;
+};
+
+/* What one input's previous times say about the next. Zero it to initialize it. */
+struct bk_time_context {
+	/* The text of the last time up to its minutes, which is rarely parsed again. */
+	uint8_t head[24], head_len, head_syntax;
+	struct bk_written_time head_time;
+	/* An hour of local time, and the zone's offsets a day before and after it. */
+	int64_t local_hour;
+	int offsets[2];
+	int64_t previous_ms;
+	int64_t now_ms;      /* The caller keeps this close to the present. */
+	int64_t modified_ms; /* When the input file was last written, or 0. */
+};
+
+/* Parse the time at the start of `text`. `syntax` is not BK_SYNTAX_CUSTOM. */
+bool bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
+    struct bk_time_context *c, struct bk_written_time *t);
+const char *bk_time_syntax_name(enum bk_time_syntax syntax);
+
+/* Like bk_time_parse(), with a format for strptime() in which %f is a fraction. */
+bool bk_time_parse_custom(const char *format, struct bk_bytes text,
+    struct bk_written_time *t);
+/* Return NULL if the format is usable, and otherwise the reason. */
+const char *bk_time_check_custom(const char *format);
+
+/* Return the Unix time in milliseconds, or 0 if the date does not exist or is not
+ * after 1970 began. This supplies a missing year or zone. */
+int64_t bk_time_resolve(const struct bk_written_time *t,
+    struct bk_time_context *c);
+
+static inline bool
+bk_time_is_digit(int c)
+{
+	return (c >= '0' && c <= '9');
+}
+
+static inline bool
+bk_time_is_letter(int c)
+{
+	return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+}
+
+#endif

@@ -1,0 +1,170 @@
+#!/usr/bin/env bats
+# bk-add --line-time gives each entry the time in its line.
+# stores: local
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	echo 'ensemble 1' >config
+	export BK_CONFIG=$dir/config TZ=UTC
+	start_bookie b1
+}
+
+# The lines are dated in seconds after this time.
+base=1600000000
+log=log
+
+# dated SECONDS...: prints a line for each time.
+dated() {
+	local s
+	for s; do printf '%(%FT%T)TZ event\n' $((base + s)); done
+}
+
+# stored [OPTION...]: prints the times of the log, in the form that dated takes.
+stored() { bk-read -J "$@" "$log" | jq "(.ts - ${base}000) / 1000" | xargs; }
+
+ledgers() { bk-read -o '%l\n' "$log" | uniq | wc -l; }
+
+has_entries() { [ "$(bk-read -o '%e\n' "$log" | wc -l)" -eq "$1" ]; }
+
+last_is_after() { (($(bk-read -J -n 1 "$log" | jq .ts) >= $1 * 1000)); }
+
+# bats test_tags=quick
+@test "a period selects the lines that were written in it" {
+	{ echo '# header'; dated 10 20; echo 'expired on 2019-01-01T00:00:00Z'; dated 15 30; } >in
+	prints_nothing bk-add --line-time log in
+	[ "$(stored)" = '10 10 20 20 20 30' ]
+	[ "$(stored --since @$((base + 11)) --until @$((base + 30)))" = '20 20 20' ]
+	bk-read log | cmp - in
+}
+
+@test "a wild time does not displace the following lines" {
+	dated 0 90000 1 -90000 2 | prints_nothing bk-add --line-time log
+	[ "$(stored)" = '0 90000 1 -90000 2' ]
+	[ "$(ledgers)" -eq 3 ]
+}
+
+@test "steps back start at most ten ledgers a minute, and cause one warning" {
+	local i began=$SECONDS
+	for i in {1..100}; do dated "$i" 90000; done >in
+	dated 101 5000 5001 >>in
+	run -0 bk-add --line-time log in
+	[[ $output = *'times were moved'*'out of order'* && $output != *$'\n'* ]]
+	(($(ledgers) >= 11 && $(ledgers) <= 11 + (SECONDS - began) / 60 * 10))
+	[ "$(stored -n 3)" = '101 5000 5001' ]
+}
+
+@test "files can be imported in any order" {
+	local i
+	for i in {10..24}; do dated "-${i}000" >"in$i"; done
+	prints_nothing bk-add --line-time log in??
+	[ "$(stored)" = "$(echo -{10..24}000)" ]
+	[ "$(stored --until @$((base - 22000)))" = '-23000 -24000' ]
+}
+
+@test "a future time in a backlog gets the previous time" {
+	dated 1 4000000000 4000000000 2 >in
+	run -0 bk-add --line-time log in
+	[[ $output = *'dated in the future'* && $output != *$'\n'* ]]
+	[ "$(stored)" = '1 1 1 2' ]
+}
+
+@test "input without times gets the time of storing, and one warning" {
+	local began=$EPOCHSECONDS n
+	for n in 2 5000; do
+		run -0 bk-add --line-time log <(seq "$n")
+		[[ $output = *'no time found'* && $output != *$'\n'* ]]
+		last_is_after "$began"
+	done
+}
+
+@test "times do not freeze when a followed file changes its format" {
+	local began=$EPOCHSECONDS
+	{ dated 1; echo backlog; } >app.log
+	start add bk-add -F --line-time --match '*p.log' 'l%f'
+	log=lapp.log
+	wait_until 60 has_entries 2
+	[ "$(stored)" = '1 1' ]
+	echo 'new format, about 2019-01-01T00:00:00Z' >>app.log
+	wait_until 60 last_is_after "$began"
+	mv app.log app.log.1
+	seq -f "{\"ts\":$((base / 10))%g}" 5 6 >app.log
+	wait_until 60 has_entries 5
+	[ "$(stored -n 2)" = '5 6' ]
+}
+
+says_untimed_line() { echo untimed >&7 && last_is_after "$1"; }
+
+@test "times do not freeze when a pipe changes its format" {
+	mkfifo pipe
+	start add bk-add --line-time log pipe
+	exec 7>pipe
+	dated 1 >&7
+	wait_until 60 says_untimed_line "$EPOCHSECONDS"
+	[ "$(stored -c 1)" = 1 ]
+}
+
+@test "entries that are sent again keep their times" {
+	dated 1000 >app.log
+	start add bk-add -F --line-time log app.log
+	wait_until 60 has_entries 1
+	stop b1 KILL
+	{ dated 1001 999; echo trace; dated 5 6; } >next
+	cat next >>app.log
+	wait_until 120 grep -q 'waiting' add.log
+	start_bookie b1
+	wait_until 120 has_entries 6
+	[ "$(stored)" = '1000 1001 1001 1001 5 6' ]
+}
+
+@test "-n shows the format and the first and last time" {
+	local want=$'time-format ISO 8601\nfirst-time 2020-09-13T12:26:41.000+00:00\nlast-time 2020-09-13T12:26:43.000+00:00'
+	dated 1 2 3 >in
+	echo text >other
+	[[ $(bk-add -n --line-time log <in) = *"$want"* ]]
+	[[ $(bk-add -n --line-time log in other) = *"$want"$'\nfile other\ntime-format none\n'* ]]
+	[[ $(bk-add -n --line-time -F --match 'i?' %f) = file*in$'\n'"$want"$'\nbytes 81' ]]
+	run -66 bk-read log
+}
+
+@test "retention counts from the time of storing" {
+	dated 1000 1 | bk-add --line-time --keep-time 1d log
+	dated 2 | bk-add --line-time log
+	bk-ledger truncate -y --older 1h log
+	[ "$(stored)" = '1000 1 2' ]
+	stop b1
+	start_bookie b1 --gc-interval 100ms
+	dated 3 >app.log
+	start add bk-add -F --line-time log app.log
+	wait_until 60 has_entries 4
+	stop add KILL
+	bk-ledger set --keep-time 200ms log
+	wait_until 60 prints_nothing bk-read log
+}
+
+@test "--seal rounds the times down to seconds" {
+	bk-ledger keygen key
+	printf '%s x\n' $base.{250,750} $((base + 1)).5 | bk-add --line-time --seal key log
+	[ "$(stored --seal key)" = '0 0 1' ]
+	[ "$(stored --seal key --since @$((base + 1)))" = 1 ]
+}
+
+@test "a single ledger keeps its times in order" {
+	log=$(bk-ledger create)
+	run -0 bk-add --line-time "$log" <(dated 1000 1 1001)
+	[[ $output = *'times were moved'* ]]
+	[ "$(stored)" = '1000 1000 1001' ]
+}
+
+@test "a format selects other times, and a wrong one is refused" {
+	bk-add --line-time='%d.%m.%Y %T.%f' -m 'INFO 13.09.2020 12:26:41.5 x' log
+	[ "$(stored)" = 1.5 ]
+	run -64 bk-add --line-time=iso log
+	[[ $output = *'has no month and day'* ]]
+	run -64 bk-add --line-time='%F %Q' log
+	run -64 bk-add --line-time --raw log
+	run -64 bk-add --line-time=%s --resume --journal log
+}
