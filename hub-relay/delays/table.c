@@ -30,7 +30,8 @@ delays_fini(struct delays *t)
 static bool
 precedes(const struct delays *t, uint32_t a, uint32_t b)
 {
-	int64_t due_a = t->items[a].due_ms, due_b = t->items[b].due_ms;
+	int64_t due_a = delays_due(t, &t->items[a]);
+	int64_t due_b = delays_due(t, &t->items[b]);
 
 	return (due_a != due_b ? due_a < due_b : a < b);
 }
@@ -121,6 +122,13 @@ delays_follow_jump(struct delays *t, int64_t step_ms)
 	for (size_t i = 0; i < t->n; i++)
 		if (!t->items[i].is_dated)
 			t->items[i].due_ms += step_ms;
+	rebuild_queue(t);
+}
+
+void
+delays_set_date_lag(struct delays *t, int64_t lag_ms)
+{
+	t->date_lag_ms = lag_ms;
 	rebuild_queue(t);
 }
 

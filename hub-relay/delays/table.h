@@ -36,11 +36,19 @@ struct delays {
 	size_t nplaced; /* the first `nplaced` items have a log position */
 	size_t nwaiting;
 	uint64_t last_id;
-	uint32_t *queue; /* a binary heap of indexes into `items` */
+	int64_t date_lag_ms; /* see delays_set_date_lag() */
+	uint32_t *queue;     /* a binary heap of indexes into `items` */
 	size_t nqueued, queue_size;
 	struct delay_topic *topics; /* indexed by topic number */
 	size_t ntopics;
 };
+
+/* Return the time of the shard's clock from which a message may be published. */
+static inline int64_t
+delays_due(const struct delays *t, const struct delayed *d)
+{
+	return (d->due_ms + (d->is_dated ? t->date_lag_ms : 0));
+}
 
 void delays_fini(struct delays *t);
 
@@ -80,5 +88,7 @@ bool delays_is_suspended(const struct delays *t, uint32_t topic);
 void delays_resume(struct delays *t);
 /* Keep the remaining delays after the shard's clock has jumped by `step_ms`. */
 void delays_follow_jump(struct delays *t, int64_t step_ms);
+/* Let a date count as reached only when the shard's clock is `lag_ms` beyond it. */
+void delays_set_date_lag(struct delays *t, int64_t lag_ms);
 
 #endif

@@ -126,10 +126,10 @@ measured_age(const struct shard *s, int64_t date_ms, int64_t now_ms)
 	return (now_ms - s->jumped_ms - s->opened_ms);
 }
 
-static struct bk_age
-age_at(const struct shard *s, int64_t date_ms, int64_t now_ms)
+struct bk_age
+shard_age(const struct shard *s, int64_t date_ms)
 {
-	int64_t local_ms = now_ms - s->ahead_ms;
+	int64_t now_ms = shard_clock_ms(s), local_ms = now_ms - s->ahead_ms;
 	struct bk_age age = bk_timeline_age(s->timeline, now_ms, date_ms, true);
 
 	/* A local clock that was behind may have been corrected. */
@@ -140,18 +140,15 @@ age_at(const struct shard *s, int64_t date_ms, int64_t now_ms)
 	return (age);
 }
 
-struct bk_age
-shard_age(const struct shard *s, int64_t date_ms)
-{
-	return (age_at(s, date_ms, shard_clock_ms(s)));
-}
-
+/* Unlike shard_age(), this ignores a local clock that is behind. The next snapshot stores
+ * the result, so one hub with a wrong clock would restart all delays for good. */
 int64_t
 shard_convert_date(const struct shard *s, int64_t date_ms)
 {
 	int64_t now_ms = shard_clock_ms(s);
+	struct bk_age age = bk_timeline_age(s->timeline, now_ms, date_ms, true);
 
-	return (now_ms - age_at(s, date_ms, now_ms).least_ms);
+	return (now_ms - MAX(age.least_ms, measured_age(s, date_ms, now_ms)));
 }
 
 static struct bk_age

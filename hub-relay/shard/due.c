@@ -7,16 +7,18 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "hub-relay/delays/fetch.h"
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 /* A message waits this much longer, because the clocks of two owners of a shard, and
  * that of the publisher, never agree exactly. */
-#define MARGIN_MS 20
+#define MARGIN_MS 100
 /* The timer runs at least this often, to notice that the shard's clock has moved. */
 #define CHECK_MS 500
 #define RETRY_DELAY (2 * BK_SECOND)
@@ -109,7 +111,8 @@ time_left(struct shard *s, int64_t now_ms)
 {
 	const struct delayed *d = delays_first(&s->delays);
 
-	return (d == NULL ? INT64_MAX : d->due_ms + MARGIN_MS - now_ms);
+	return (d == NULL ? INT64_MAX :
+			    delays_due(&s->delays, d) + MARGIN_MS - now_ms);
 }
 
 /* Without memory, no round starts, and the timer tries again. */
@@ -126,6 +129,18 @@ start_round(struct shard *s, int64_t now_ms)
 		due_stop(s);
 }
 
+/* A date must be reached by this machine's clock too. The shard's clock may have started
+ * while the store's was ahead, and then stays ahead even after that is corrected. */
+static void
+compare_clocks(struct shard *s, int64_t now_ms)
+{
+	int64_t lead_ms = now_ms - bk_wall_ms();
+
+	lead_ms = MAX(lead_ms, 0);
+	if (llabs(lead_ms - s->delays.date_lag_ms) > MARGIN_MS / 2)
+		delays_set_date_lag(&s->delays, lead_ms);
+}
+
 void
 due_advance(void *arg)
 {
@@ -138,6 +153,7 @@ due_advance(void *arg)
 	if (!shard_is_serving(s))
 		return;
 	if (d->fetch == NULL) {
+		compare_clocks(s, now_ms);
 		if (d->resume_at != 0 && now >= d->resume_at) {
 			d->resume_at = 0;
 			delays_resume(&s->delays);

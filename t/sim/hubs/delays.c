@@ -11,6 +11,9 @@
 #define LONG_DELAY (400 * DAY)
 #define COMMON_DELAY (5 * BK_SECOND)
 #define LATENESS BK_SECOND
+/* How exactly and how often a hub compares a wrong clock with the others. */
+#define CLOCK_ERROR BK_SECOND
+#define CLOCK_INTERVAL MINUTE
 
 struct bk_hub_due
 delay_choose(struct message *m)
@@ -46,6 +49,17 @@ delay_is_expected(const struct message *m)
 	return (must_survive(m) && m->delay.time != LONG_DELAY);
 }
 
+/* After a fault, a hub may be unable to prove that any time has passed. */
+int64_t
+delay_allowance(const struct message *m)
+{
+	if (m->state == PENDING)
+		return (0);
+	if (m->delay.is_dated && m->publisher->site->world->had_wrong_clock)
+		return (m->delay.time + CLOCK_INTERVAL);
+	return (m->delay.time);
+}
+
 void
 delay_check_delivery(const struct message *m, int64_t date, const char *where)
 {
@@ -54,8 +68,8 @@ delay_check_delivery(const struct message *m, int64_t date, const char *where)
 
 	if (d->time == 0)
 		return;
-	if (sim_now(w->sim) < m->sent + d->time &&
-	    !(d->is_dated && w->had_wrong_clock))
+	if (sim_now(w->sim) + (w->had_wrong_clock ? CLOCK_ERROR : 0) <
+	    m->sent + d->time)
 		message_fail(m, "safety", "arrives early at", where);
 	if (w->nfaults == 0 && m->state == ACKNOWLEDGED &&
 	    date > d->accepted + d->time + LATENESS)

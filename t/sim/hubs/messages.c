@@ -197,9 +197,7 @@ waiting_user(const struct site *s, const struct message *m)
 static bool
 is_complete(const struct world *w, const struct message *m)
 {
-	/* After a fault, a hub may be unable to prove that any time has passed. */
-	int64_t latest = sim_now(w->sim) - PROMPTLY -
-	    (m->state == PENDING ? 0 : m->delay.time);
+	int64_t latest = sim_now(w->sim) - PROMPTLY - delay_allowance(m);
 	bool is_done = true;
 
 	FOREACH(s, w->sites, w->nsites) {

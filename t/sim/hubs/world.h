@@ -161,6 +161,8 @@ void messages_check_order(const struct site *s);
 struct bk_hub_due delay_choose(struct message *m);
 /* Return whether a delayed message must reach the subscribers before the run ends. */
 bool delay_is_expected(const struct message *m);
+/* Return how much longer than others a message may take once the hubs serve again. */
+int64_t delay_allowance(const struct message *m);
 void delay_check_delivery(const struct message *m, int64_t date,
     const char *where);
 /* These two functions block. */
