@@ -207,3 +207,14 @@ pass_days() {
 	wait_until 60 is_due
 	[ "$(receive 1 t)" = reminder ]
 }
+
+@test "an idle local hub sets the bookies' alarm for its next delayed message" {
+	local hub
+	hub-pub -q --delay 2d -m reminder t
+	hub=$(hub-relay --list hubs | cut -f 3)
+	kill "$hub"
+	wait_until 60 has_ended "$hub"
+	hub-relay --idle-exit 1s
+	due=$(stat -c %Y "$XDG_STATE_HOME/bk/hub.due")
+	[ $(((due - EPOCHSECONDS + 1800) / 3600)) -eq 48 ]
+}
