@@ -21,8 +21,9 @@ struct command {
 };
 
 static const struct command commands[] = {
-    {"status", "show whether the cluster is healthy, and how to fix it",
+    {"status", "show the cluster's health and fixes, or Prometheus metrics",
 	command_status},
+    {"metrics", NULL, command_metrics},
     {"logs", "list named logs with sizes and times, or list ledgers",
 	command_logs},
     {"list", NULL, command_list},
@@ -40,6 +41,8 @@ static const struct command commands[] = {
     {"delete", "delete ledgers or named logs", command_delete},
     {"export", "copy a named log to a file, and back", command_export},
     {"import", NULL, command_import},
+    {"index", "index the words of named logs for bk-read --find",
+	command_index},
     {"compact", "reclaim the disk space of deleted ledgers", command_compact},
     {"check", "find missing or corrupt replicas", command_check},
     {"replicate", "repair under-replicated ledgers", command_replicate},
@@ -53,8 +56,6 @@ static const struct command commands[] = {
     {"dump", "back up and restore the metadata, without the entries",
 	command_dump},
     {"load", NULL, command_load},
-    {"metrics", "print cluster metrics in Prometheus text format",
-	command_metrics},
     {"keygen", "generate an encryption key for --seal", command_keygen},
     {"config", "validate settings and show where they come from",
 	command_config},

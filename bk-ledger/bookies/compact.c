@@ -2,7 +2,7 @@
  * compact.c - "bk-ledger compact": reclaims disk space.
  *
  * The command first truncates each named log according to its retention policy,
- * and makes the hubs delete the ledgers that they no longer need. It then sends
+ * deletes leftover indexes, and makes the hubs delete unneeded ledgers. It then sends
  * an admin command to each bookie in turn, which makes the bookie collect
  * deleted ledgers and compact its entry logs. This suits a nightly cron(8) job.
  * Options show the status of compaction, limit its rate or pause it.
@@ -14,6 +14,7 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/reply_fields.h"
 #include "bk-ledger/common/rights.h"
+#include "bk-ledger/ledgers/index.h"
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log.h"
@@ -245,8 +246,11 @@ run_all(struct bk_runtime *s, struct rows *o)
 	int status = compacts() ? apply_retention(s) : EX_OK;
 	int code;
 
-	if (compacts() && !opt.dry_run)
+	if (compacts() && !opt.dry_run) {
+		if ((code = index_remove_leftovers(s)) != EX_OK)
+			status = code;
 		compact_hubs(s);
+	}
 	code = compact_all(s, o);
 	return (code != EX_OK ? code : status);
 }

@@ -21,6 +21,7 @@ int command_du(int argc, char **argv);
 int command_dump(int argc, char **argv);
 int command_export(int argc, char **argv);
 int command_import(int argc, char **argv);
+int command_index(int argc, char **argv);
 int command_keygen(int argc, char **argv);
 int command_list(int argc, char **argv);
 int command_load(int argc, char **argv);

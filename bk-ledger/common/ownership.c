@@ -6,6 +6,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 
+#include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
 
 #include <bsd/string.h>
@@ -113,6 +114,18 @@ ownership_find_shard(struct bk_runtime *s, int64_t ledger_id,
 }
 
 static const char *
+describe_index(struct bk_runtime *s, int64_t chain_id)
+{
+	static char text[BK_NAME_MAX + 16];
+	const char *name = ownership_chain_name(s, chain_id);
+
+	if (name == NULL)
+		return (NULL);
+	(void)snprintf(text, sizeof(text), "the index of %s", name);
+	return (text);
+}
+
+static const char *
 find_owner(struct bk_runtime *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
@@ -123,6 +136,8 @@ find_owner(struct bk_runtime *s, int64_t ledger_id,
 	size_t i, n;
 	bool found = false;
 
+	if (bk_index_chain_id(m) >= 0)
+		return (describe_index(s, bk_index_chain_id(m)));
 	if (chain < 0)
 		return (ownership_find_shard(s, ledger_id, m));
 	if (ownership_chain_is_orphan(s, chain))

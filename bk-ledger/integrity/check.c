@@ -24,6 +24,7 @@
 #include "client/core/lost.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
+#include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/underrep/underrep.h"
 #include "tool/progress.h"
@@ -319,6 +320,9 @@ report_ledger(struct checking *k, const struct slot *slot,
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
+	/* An index is only a hint, so its faults count only if it is an operand. */
+	if (!k->must_exist && bk_index_chain_id(&slot->result->meta) >= 0)
+		return (EX_OK);
 	if (slot->result->refusal.status != BK_OK)
 		return (report_refusal(k->runtime, slot->ledger_id,
 		    &slot->result->refusal));

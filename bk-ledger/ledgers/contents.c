@@ -9,6 +9,7 @@
 #include "meta/ledger/all_ledgers.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define WIDTH 8 /* Ledgers that are measured at once. */
 
@@ -25,6 +26,7 @@ describe(void *arg, struct bk_visit *v)
 	p->open = v->meta.state != BK_LEDGER_CLOSED;
 	p->entries = v->meta.last_entry + 1;
 	p->length = v->meta.length;
+	p->is_indexable = bk_index_source_init(&p->source, v->id, &v->meta);
 	(void)bk_ledger_times_get(&v->meta, &times);
 	p->first_ms = times.min_ms;
 	p->last_ms = times.max_ms;
@@ -88,7 +90,7 @@ contents_need_bookies(const struct log_contents *c)
 struct measurement {
 	struct bk_runtime *s;
 	struct log_contents *c;
-	bool unconfirmed;
+	bool unconfirmed, has_timed_out;
 };
 
 static enum bk_status
@@ -122,7 +124,7 @@ measure_part(void *arg, size_t i)
 void
 contents_measure(struct bk_runtime *s, struct log_contents *c, bool unconfirmed)
 {
-	struct measurement m = {s, c, unconfirmed};
+	struct measurement m = {.s = s, .c = c, .unconfirmed = unconfirmed};
 	enum bk_status status =
 	    bk_fiber_each(s->env, c->n, WIDTH, measure_part, &m);
 
@@ -137,36 +139,54 @@ keep_time(void *ms, const struct bk_read_entry *e)
 	return (true);
 }
 
-static int64_t
-entry_time(struct bk_runtime *s, const struct log_part *p, int64_t entry)
+/* Without a summary, read both ends. Times ascend within a ledger of a named log. */
+static enum bk_status
+read_times(void *arg, size_t i)
 {
 	const struct bk_read_options options = {.unconfirmed = true};
-	int64_t ms = BK_TIME_UNKNOWN;
+	struct measurement *m = arg;
+	/* The last ledger comes first, so that a timeout cannot exclude it. */
+	struct log_part *p = &m->c->parts[(i + m->c->n - 1) % m->c->n];
+	enum bk_status status;
 	struct bk_reader *r;
 
-	if (bk_reader_open(&s->client, p->ledger.ledger_id, NULL, &r) == BK_OK)
-		(void)bk_reader_scan(r, entry, entry, &options, keep_time, &ms);
+	if (!has_entries(p) || p->first_ms != BK_TIME_UNKNOWN ||
+	    m->has_timed_out)
+		return (BK_OK);
+	if ((status = bk_reader_open(&m->s->client, p->ledger.ledger_id, NULL,
+		 &r)) == BK_OK &&
+	    (status = bk_reader_scan(r, 0, 0, &options, keep_time,
+		 &p->first_ms)) != BK_ETIMEOUT)
+		status = bk_reader_scan(r, p->entries - 1, p->entries - 1,
+		    &options, keep_time, &p->last_ms);
+	m->has_timed_out |= status == BK_ETIMEOUT;
 	bk_reader_free(r);
-	return (ms);
+	return (BK_OK);
 }
 
 void
-contents_times(struct bk_runtime *s, const struct log_contents *c,
-    int64_t *first_ms, int64_t *last_ms)
+contents_times(struct bk_runtime *s, struct log_contents *c, int64_t *first_ms,
+    int64_t *last_ms)
 {
 	const struct log_part *first = NULL, *last = NULL;
+	struct measurement m = {.s = s, .c = c};
 
+	*first_ms = *last_ms = BK_TIME_UNKNOWN;
+	if (bk_fiber_each(s->env, c->n, WIDTH, read_times, &m) != BK_OK)
+		return;
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++) {
 		if (!has_entries(p))
 			continue;
 		first = first != NULL ? first : p;
 		last = p;
+		if (p->first_ms != BK_TIME_UNKNOWN &&
+		    (p == first || p->first_ms < *first_ms))
+			*first_ms = p->first_ms;
+		*last_ms = MAX(*last_ms, p->last_ms);
 	}
-	*first_ms = *last_ms = BK_TIME_UNKNOWN;
-	if (first == NULL)
-		return;
-	if ((*first_ms = first->first_ms) == BK_TIME_UNKNOWN)
-		*first_ms = entry_time(s, first, 0);
-	if ((*last_ms = last->last_ms) == BK_TIME_UNKNOWN)
-		*last_ms = entry_time(s, last, last->entries - 1);
+	/* If an end of the log has no time, that end of the period is unknown. */
+	if (first != NULL && first->first_ms == BK_TIME_UNKNOWN)
+		*first_ms = BK_TIME_UNKNOWN;
+	if (last != NULL && last->last_ms == BK_TIME_UNKNOWN)
+		*last_ms = BK_TIME_UNKNOWN;
 }

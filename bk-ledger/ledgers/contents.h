@@ -5,6 +5,7 @@
 #ifndef LEDGER_CONTENTS_H
 #define LEDGER_CONTENTS_H
 
+#include "client/index/index_format.h"
 #include "client/name/named_log.h"
 #include "connect/runtime.h"
 
@@ -15,8 +16,10 @@ struct log_part {
 	enum bk_status status;
 	bool open;
 	int64_t entries, length;
-	/* The times of the first and last entry, or BK_TIME_UNKNOWN. */
+	/* The times of the oldest and newest entry, or BK_TIME_UNKNOWN. */
 	int64_t first_ms, last_ms;
+	bool is_indexable; /* See bk_index_source_init(). */
+	struct bk_index_source source;
 };
 
 struct log_contents {
@@ -35,8 +38,9 @@ bool contents_need_bookies(const struct log_contents *c);
  * unconfirmed entries, and whether restored ledgers have expired. */
 void contents_measure(struct bk_runtime *s, struct log_contents *c,
     bool unconfirmed);
-/* Find the times of the log's first and last entry. */
-void contents_times(struct bk_runtime *s, const struct log_contents *c,
+/* Find the lowest and the highest time of the log's entries. Any ledger may have
+ * them, because a later ledger can hold older lines. */
+void contents_times(struct bk_runtime *s, struct log_contents *c,
     int64_t *first_ms, int64_t *last_ms);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
+#include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
 
 #include <stdlib.h>
@@ -65,6 +66,8 @@ age_ns(const struct bk_ledger_meta *m)
 static bool
 is_orphan(struct bk_runtime *s, int64_t id, const struct bk_ledger_meta *m)
 {
+	if (bk_index_chain_id(m) >= 0)
+		return (ownership_chain_is_orphan(s, bk_index_chain_id(m)));
 	if (ledger_chain_id(m) >= 0)
 		return (ownership_chain_is_orphan(s, ledger_chain_id(m)));
 	return (bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0 &&

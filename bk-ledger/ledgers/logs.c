@@ -4,6 +4,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/ledgers/contents.h"
+#include "bk-ledger/ledgers/index_usage.h"
 
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
@@ -20,7 +21,7 @@
 static struct rows_style style;
 static struct bk_opt_list match;
 
-static const struct rows_column columns[] = {
+static struct rows_column columns[] = {
     {'n', "name", false, false},
     {'e', "entries", false, false},
     {'L', "size", true, false},
@@ -35,13 +36,18 @@ static const struct rows_column columns[] = {
     {'a', "keep_time_ms", false, true},
     {'s', "keep_size", true, true},
     {'c', "keep_count", false, true},
+    {'i', "indexed", true, true},
+    {'I', "index_size", true, true},
 };
+
+#define NCOLUMNS (sizeof(columns) / sizeof(*columns))
 
 struct log {
 	struct bk_runtime *s;
 	const char *name;
 	enum bk_status status;
 	struct log_contents contents;
+	struct index_usage index;
 	int64_t first_ms, last_ms;
 	char writer[LOCK_OWNER_TEXT];
 };
@@ -51,7 +57,9 @@ read_log(void *logs, size_t i)
 {
 	struct log *l = (struct log *)logs + i;
 
-	if ((l->status = contents_read(l->s, l->name, &l->contents)) == BK_OK)
+	if ((l->status = contents_read(l->s, l->name, &l->contents)) == BK_OK &&
+	    (l->status = index_usage_read(l->s, &l->contents, &l->index)) ==
+		BK_OK)
 		named_log_lock_owner(l->s, &l->contents.chain, l->writer);
 	return (BK_OK);
 }
@@ -137,6 +145,8 @@ put_log(struct rows *o, const struct log *l)
 		rows_text(o, 'h', l->writer);
 	rows_text(o, 'S', named_log_state(&c->chain));
 	rows_int(o, 'N', (int64_t)c->n);
+	rows_int(o, 'i', l->index.indexed);
+	rows_int(o, 'I', l->index.size);
 	rows_emit(o);
 	return (code);
 }
@@ -156,6 +166,18 @@ examine(struct bk_runtime *s, struct log *logs, size_t n)
 	return (bk_fiber_each(s->env, n, WIDTH, measure_log, logs));
 }
 
+/* A table gets the columns of the index if a log has one. The columns that scripts
+ * read stay the same. */
+static struct rows *
+open_rows(const struct log *logs, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (logs[i].index.size > 0 && rows_is_table(&style))
+			columns[NCOLUMNS - 2].hidden =
+			    columns[NCOLUMNS - 1].hidden = false;
+	return (rows_open(columns, NCOLUMNS, &style));
+}
+
 /* `listed` is true if the names come from the metadata store, so that a missing
  * log was only deleted meanwhile. */
 static int
@@ -168,11 +190,11 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
 
 	if (logs == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "logs"));
-	o = rows_open(columns, sizeof(columns) / sizeof(*columns), &style);
 	for (size_t i = 0; i < n; i++)
 		logs[i] = (struct log){.s = s, .name = names[i]};
 	if ((status = examine(s, logs, n)) != BK_OK)
 		code = bk_runtime_fail(status, "cannot examine the named logs");
+	o = open_rows(logs, n);
 	for (struct log *l = logs; l < logs + n; l++) {
 		if (status == BK_OK && (l->status != BK_ENONAME || !listed)) {
 			one = l->status == BK_OK ?

@@ -24,8 +24,10 @@
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
 #include "client/core/error_rank.h"
+#include "client/core/lost.h"
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"
+#include "meta/chain/index_nodes.h"
 #include "meta/store/node.h"
 #include "meta/underrep/underrep.h"
 
@@ -166,6 +168,7 @@ start_round(struct ledger_repair *r)
 		r->silent_since = 0;
 	else if (r->silent_since == 0)
 		r->silent_since = bk_now(r->c->env);
+	r->is_index = bk_index_chain_id(&r->found->meta) >= 0;
 	r->result->entry = -1;
 	r->result->refusal = r->found->refusal;
 	if (r->found->unsampled != NULL)
@@ -394,12 +397,25 @@ repair_and_raise(struct ledger_repair *r)
 	return (status);
 }
 
+/* An index can be built again, so one with an unreadable entry is not worth an
+ * operator's attention. A bookie that is merely slow proves nothing. */
+static bool
+is_lost_index(const struct ledger_repair *r, enum bk_status status)
+{
+	return (r->is_index && r->result->refusal.status == BK_OK &&
+	    (r->result->entry >= 0 || r->result->end_is_unknown) &&
+	    (bk_lost_is_damage(status) || status == BK_ENOENTRY ||
+		status == BK_EUNREACHABLE || status == BK_EUNDECIDED));
+}
+
 static enum bk_status
 repair_and_unmark(struct ledger_repair *r)
 {
 	enum bk_status status = repair_and_raise(r);
 
 	end_round(r);
+	if (is_lost_index(r, status))
+		status = bk_ledger_remove(r->c->tree, r->ledger_id);
 	if (status != BK_OK || !r->marked)
 		return (status);
 	status = bk_underrep_unmark(r->c->tree, r->ledger_id, r->mark_version);

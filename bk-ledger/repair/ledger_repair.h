@@ -20,6 +20,8 @@
  * the writer to close it. If the writer is gone, or has not done so within the
  * grace period, the repair recovers the ledger, which fences the writer.
  *
+ * A word index with an entry that cannot be read is deleted instead.
+ *
  * On request, the repair then raises the ledger's number of copies; see
  * ledger_repair_raise.c.
  */

@@ -8,6 +8,7 @@
 struct ledger_repair {
 	struct bk_client *c;
 	int64_t ledger_id;
+	bool is_index; /* The ledger is a word index of a named log. */
 	struct ledger_repair_options options;
 	const struct ledger_repair_events *events;
 	void *arg;

@@ -24,6 +24,7 @@
 
 #include "base/clock.h"
 #include "bk-ledger/common/rows.h"
+#include "meta/chain/index_nodes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -39,8 +40,16 @@
  * that is reported as a problem. */
 #define RESUME_MS 60000
 
-/* The result of checking the replicas of one ledger. */
-enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, NO_COPY, CORRUPT_METADATA };
+/* The result of checking the replicas of one ledger. A word index is EXPENDABLE
+ * whatever its state, because no search depends on it. */
+enum verdict {
+	UNCHECKED,
+	INTACT,
+	EXPENDABLE,
+	UNDER_REPLICATED,
+	NO_COPY,
+	CORRUPT_METADATA
+};
 
 /* Turn the result of a replica check into a verdict. If a bookie timed out or
  * denied access, the ledger counts as unchecked, because the bookie may well
@@ -74,7 +83,8 @@ static enum verdict
 judge_result(enum bk_status status, const struct check_result *c)
 {
 	if (status == BK_OK)
-		return (judge(c));
+		return (
+		    bk_index_chain_id(&c->meta) >= 0 ? EXPENDABLE : judge(c));
 	if (status == BK_EBADMETA)
 		return (CORRUPT_METADATA);
 	return (status == BK_ENOLEDGER ? INTACT : UNCHECKED);
@@ -135,7 +145,8 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 			failed = true;
 		else if (verdicts[at] == UNCHECKED && !is_limited)
 			deadline = bk_now(env) + CHECK_TIMEOUT;
-		is_limited |= verdicts[at] != INTACT;
+		is_limited |=
+		    verdicts[at] != INTACT && verdicts[at] != EXPENDABLE;
 		if (verdicts[at] == UNDER_REPLICATED)
 			repair_causes_add(causes, v->ledgers[at], c);
 		if (status == BK_OK)
@@ -159,8 +170,8 @@ add_marks(const struct survey *v, enum verdict *verdicts)
 		    sizeof(*ids), ledger_id_compare);
 
 		if (found != NULL &&
-		    verdicts[found - v->ledgers] != CORRUPT_METADATA &&
-		    verdicts[found - v->ledgers] != NO_COPY)
+		    (verdicts[found - v->ledgers] == UNCHECKED ||
+			verdicts[found - v->ledgers] == INTACT))
 			verdicts[found - v->ledgers] = UNDER_REPLICATED;
 	}
 	free(ids);

@@ -23,6 +23,15 @@ bk_index_source_init(struct bk_index_source *source, int64_t ledger_id,
 	    bk_ledger_meta_custom(m, BK_LOST_KEY) == NULL);
 }
 
+int64_t
+bk_index_source_share(const struct bk_index_source *source, int64_t nentries)
+{
+	if (nentries > source->last_entry)
+		return (source->length);
+	return ((int64_t)((double)source->length * (double)nentries /
+	    (double)(source->last_entry + 1)));
+}
+
 void
 bk_index_table_fini(struct bk_index_table *t)
 {

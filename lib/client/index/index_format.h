@@ -46,6 +46,9 @@ struct bk_index_table {
  * open, is empty or has lost entries. */
 bool bk_index_source_init(struct bk_index_source *source, int64_t ledger_id,
     const struct bk_ledger_meta *m);
+/* Estimate the bytes in `nentries` of the ledger's entries. */
+int64_t bk_index_source_share(const struct bk_index_source *source,
+    int64_t nentries);
 
 void bk_index_table_fini(struct bk_index_table *t);
 /* Append a block. In the same ledger, it must directly follow the previous one. Return

@@ -3,6 +3,7 @@
 
 #include "env/fiber.h"
 #include "meta/chain/chain.h"
+#include "meta/chain/index_nodes.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/ledger/tree.h"
 
@@ -20,7 +21,8 @@ struct search {
 	struct bk_node chains;
 	uint64_t *counts; /* For each chain, see read_chain(). */
 	int64_t chain_id; /* The chain that is being visited. */
-	bool keeps_page;  /* The page may list a ledger that stays. */
+	bool may_have_indexes;
+	bool keeps_page; /* The page may list a ledger that stays. */
 };
 
 /* Metadata that cannot be decoded proves nothing, so its ledgers stay. */
@@ -51,6 +53,10 @@ visit_ledger(void *arg, struct bk_visit *v)
 		s->keeps_page = true;
 		return (BK_OK);
 	}
+	/* If the indexes stay, bk_index_sweep() deletes them. */
+	if (s->deletes && s->may_have_indexes)
+		(void)bk_index_remove_before(s->tree, s->chain_id, UINT64_MAX);
+	s->may_have_indexes = false;
 	s->has_found = true;
 	if (s->each != NULL)
 		s->each(s->arg, v->id);
@@ -111,6 +117,7 @@ visit_chains(struct search *s)
 	status = bk_fiber_each(s->tree->meta->env, n, WIDTH, read_chain, s);
 	for (size_t i = 0; i < n; i++) {
 		s->chain_id = bk_digits_value(s->chains.children[i]);
+		s->may_have_indexes = true;
 		for (uint64_t at = 0; status == BK_OK && at < s->counts[i];
 		     at += BK_CHAIN_PAGE)
 			status = visit_page(s, at / BK_CHAIN_PAGE);

@@ -12,6 +12,7 @@
 #include "client/name/log_remains.h"
 #include "client/name/writer_lock.h"
 #include "env/ahead.h"
+#include "meta/chain/index_nodes.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -126,6 +127,10 @@ delete_unlisted(const struct change *c)
 	char path[BK_PATH_MAX + 1];
 	uint64_t end;
 
+	/* An index must not hold up retention. If it stays, bk_index_sweep() deletes it. */
+	if (c->oldest < c->result.first)
+		(void)bk_index_remove_before(c->tree, c->chain_id,
+		    c->result.first);
 	for (uint64_t from = c->oldest;
 	     status == BK_OK && from < c->result.first; from = end) {
 		uint64_t page = from / BK_CHAIN_PAGE;

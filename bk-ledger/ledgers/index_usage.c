@@ -1,0 +1,87 @@
+/* index_usage.c - adds up what the indexes of a log cover and occupy. */
+#include "bk-ledger/ledgers/index_usage.h"
+
+#include "client/index/index_format.h"
+#include "meta/chain/index_nodes.h"
+#include "meta/ledger/all_ledgers.h"
+
+#include <stdlib.h>
+
+struct tally {
+	const struct log_contents *contents;
+	struct bk_index_nodes nodes;
+	int64_t *entries; /* The number of indexed entries in each ledger. */
+	size_t first_part;
+	struct index_usage *usage;
+};
+
+static enum bk_status
+add_index(void *arg, struct bk_visit *v)
+{
+	struct tally *t = arg;
+	const struct log_contents *c = t->contents;
+	const struct bk_index_node *node = &t->nodes.node[v->index];
+
+	if (v->status != BK_OK)
+		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
+			BK_OK :
+			v->status);
+	if (bk_index_chain_id(&v->meta) != c->chain.id ||
+	    v->meta.last_entry < 1)
+		return (BK_OK);
+	t->usage->size += v->meta.length;
+	while (t->first_part < c->n &&
+	    c->parts[t->first_part].ledger.position < node->first.position)
+		t->first_part++;
+	for (size_t i = t->first_part;
+	     i < c->n && c->parts[i].ledger.position <= node->last.position;
+	     i++) {
+		uint64_t position = c->parts[i].ledger.position;
+
+		t->entries[i] += position == node->last.position ?
+		    node->last.entry + 1 :
+		    c->parts[i].entries;
+		t->entries[i] -=
+		    position == node->first.position ? node->first.entry : 0;
+	}
+	return (BK_OK);
+}
+
+static enum bk_status
+add_indexes(struct bk_runtime *s, struct tally *t)
+{
+	const struct log_contents *c = t->contents;
+	int64_t *ids = calloc(t->nodes.n, sizeof(*ids));
+	enum bk_status status = BK_ENOMEM;
+
+	if (ids != NULL &&
+	    (t->entries = calloc(c->n + 1, sizeof(*t->entries))) != NULL) {
+		for (size_t i = 0; i < t->nodes.n; i++)
+			ids[i] = t->nodes.node[i].ledger_id;
+		status =
+		    bk_ledgers_visit(&s->tree, ids, t->nodes.n, add_index, t);
+	}
+	for (size_t i = 0; i < c->n && status == BK_OK; i++)
+		if (c->parts[i].is_indexable)
+			t->usage->indexed +=
+			    bk_index_source_share(&c->parts[i].source,
+				t->entries[i]);
+	free(t->entries);
+	free(ids);
+	return (status);
+}
+
+enum bk_status
+index_usage_read(struct bk_runtime *s, const struct log_contents *c,
+    struct index_usage *usage)
+{
+	struct tally t = {.contents = c, .usage = usage};
+	enum bk_status status =
+	    bk_index_nodes_list(&s->tree, c->chain.id, &t.nodes);
+
+	*usage = (struct index_usage){0};
+	if (t.nodes.n > 0)
+		status = add_indexes(s, &t);
+	free(t.nodes.node);
+	return (status);
+}

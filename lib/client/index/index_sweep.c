@@ -1,0 +1,162 @@
+/*
+ * index_sweep.c - finds leftover indexes, first by their nodes and then by their
+ * ledgers. Older releases delete and truncate logs without their indexes, and a
+ * restored dump has the ledgers but not the nodes.
+ */
+#include "client/index/index_sweep.h"
+
+#include "client/core/runs.h"
+#include "client/index/index_lock.h"
+#include "meta/chain/index_nodes.h"
+#include "meta/ledger/all_ledgers.h"
+#include "meta/ledger/tree.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define WIDTH \
+	16 /* The logs, and the indexes of each, that are examined at once. */
+
+struct sweep {
+	const struct bk_tree *tree;
+	struct bk_node chains;
+	struct bk_runs listed; /* The ids of the indexes whose nodes stay. */
+};
+
+struct log {
+	struct sweep *sweep;
+	int64_t chain_id;
+	struct bk_index_nodes nodes;
+	uint64_t first,
+	    count; /* As in struct bk_chain, or 0 without a chain. */
+};
+
+/* Return BK_OK if a ledger of the segment exists, and BK_ENONODE if none does. */
+static enum bk_status
+find_ledger(const struct log *l, const struct bk_index_node *node)
+{
+	const struct bk_tree *tree = l->sweep->tree;
+	uint64_t first = MAX(l->first, node->first.position);
+	enum bk_status status = BK_ENONODE;
+	char path[BK_PATH_MAX + 1];
+	struct bk_chain_page page;
+
+	for (uint64_t end = MIN(l->count, node->last.position + 1);
+	     end > first && status == BK_ENONODE; end--) {
+		size_t slot = (size_t)((end - 1) % BK_CHAIN_PAGE);
+
+		status = bk_chain_page_read(tree, l->chain_id,
+		    (end - 1) / BK_CHAIN_PAGE, &page, NULL);
+		if (status != BK_OK)
+			continue;
+		status = BK_ENONODE;
+		if (slot < page.n && page.ledgers[slot] >= 0 &&
+		    bk_ledger_path(tree, page.ledgers[slot], path) == 0)
+			status =
+			    bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL);
+	}
+	return (status == BK_EBADMETA || status == BK_ENEWER ? BK_OK : status);
+}
+
+static enum bk_status
+sweep_node(void *arg, size_t i)
+{
+	const struct log *l = arg;
+	const struct bk_index_node *node = &l->nodes.node[i];
+	enum bk_status status = find_ledger(l, node);
+
+	if (status == BK_ENONODE)
+		return (bk_index_remove(l->sweep->tree, l->chain_id, node));
+	return (bk_runs_add(&l->sweep->listed, node->ledger_id,
+		    node->ledger_id) == 0 ?
+		status :
+		BK_ENOMEM);
+}
+
+/* The nodes are listed first, so that none is newer than the chain's record. A log with
+ * a corrupt record cannot be searched, and may have been deleted by force. */
+static enum bk_status
+sweep_log(void *arg, size_t i)
+{
+	struct sweep *s = arg;
+	struct log l = {.sweep = s,
+	    .chain_id = bk_digits_value(s->chains.children[i])};
+	enum bk_status status =
+	    bk_index_nodes_list(s->tree, l.chain_id, &l.nodes);
+	struct bk_chain_snapshot at;
+
+	if (status == BK_OK &&
+	    (status = bk_chain_open(s->tree, l.chain_id, &at)) == BK_OK) {
+		l.first = at.chain.first;
+		l.count = at.chain.count;
+	}
+	if (status == BK_OK || status == BK_ENONODE || status == BK_EBADMETA)
+		status = bk_fiber_each(s->tree->meta->env, l.nodes.n, WIDTH,
+		    sweep_node, &l);
+	if (status == BK_OK && (l.nodes.n == 0 || l.first == l.count))
+		bk_index_nodes_prune(s->tree, l.chain_id);
+	free(l.nodes.node);
+	return (status == BK_ENEWER ? BK_OK : status);
+}
+
+/* The caller has the lock, so no process is still writing the index. */
+static enum bk_status
+remove_unless_complete(const struct bk_tree *tree, int64_t chain_id, int64_t id)
+{
+	struct bk_index_nodes nodes = {0};
+	struct bk_ledger_meta m;
+	enum bk_status status = bk_ledger_read(tree, id, BK_NO_WATCH, &m, NULL);
+	size_t i = 0;
+
+	if (status == BK_OK && bk_index_chain_id(&m) == chain_id &&
+	    (status = bk_index_nodes_list(tree, chain_id, &nodes)) == BK_OK) {
+		while (i < nodes.n && nodes.node[i].ledger_id != id)
+			i++;
+		if (i == nodes.n)
+			status = bk_ledger_remove(tree, id);
+		else if (m.state != BK_LEDGER_CLOSED)
+			status =
+			    bk_index_remove(tree, chain_id, &nodes.node[i]);
+	}
+	bk_ledger_meta_fini(&m);
+	free(nodes.node);
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static enum bk_status
+sweep_ledger(void *arg, struct bk_visit *v)
+{
+	const struct sweep *s = arg;
+	int64_t chain_id =
+	    v->status == BK_OK ? bk_index_chain_id(&v->meta) : -1;
+	enum bk_status status;
+
+	if (chain_id < 0 ||
+	    (v->meta.state == BK_LEDGER_CLOSED &&
+		bk_runs_contain(&s->listed, v->id)))
+		return (BK_OK);
+	if ((status = bk_index_lock(s->tree, chain_id)) != BK_OK)
+		return (status == BK_EHELD ? BK_OK : status);
+	status = remove_unless_complete(s->tree, chain_id, v->id);
+	bk_index_unlock(s->tree, chain_id);
+	return (status);
+}
+
+enum bk_status
+bk_index_sweep(const struct bk_tree *tree)
+{
+	struct sweep s = {.tree = tree};
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(tree, path, BK_INDEXES_PATH);
+	status = bk_node_children(tree->meta, path, BK_NO_WATCH, &s.chains);
+	if (status == BK_OK)
+		status = bk_fiber_each(tree->meta->env, s.chains.nchildren,
+		    WIDTH, sweep_log, &s);
+	if (status == BK_OK || status == BK_ENONODE)
+		status = bk_all_ledgers_visit(tree, sweep_ledger, &s);
+	bk_node_fini(&s.chains);
+	bk_runs_fini(&s.listed);
+	return (status);
+}

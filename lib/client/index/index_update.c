@@ -1,0 +1,221 @@
+/* index_update.c - reads the pieces of a plan, and stores an index for each segment. */
+#include "client/index/index_update.h"
+
+#include "client/core/lost.h"
+#include "client/index/index_lock.h"
+#include "client/index/index_plan.h"
+#include "client/index/index_writer.h"
+
+struct job {
+	struct bk_index_update *update;
+	struct bk_index_plan plan;
+	const struct bk_plan_ledger
+	    *ledger;  /* The ledger that is being read. */
+	int64_t next; /* Its next entry. */
+	/* The unfinished segment, if `builder` is not NULL, and its last ledger. */
+	struct bk_index_builder *builder;
+	struct bk_index_node node;
+	struct bk_ledger_meta model;
+	bool is_out_of_memory;
+	enum bk_status read_error; /* The error of update->unreadable. */
+};
+
+static bool
+overlap(const struct bk_index_node *a, const struct bk_index_node *b)
+{
+	return (bk_index_bound_compare(a->first, b->last) <= 0 &&
+	    bk_index_bound_compare(b->first, a->last) <= 0);
+}
+
+/* Delete the indexes in `state`, but only those that overlap `within` unless it is NULL. */
+static enum bk_status
+remove_indexes(const struct job *j, enum bk_index_state state,
+    const struct bk_index_node *within)
+{
+	const struct bk_index_plan *plan = &j->plan;
+	enum bk_status status = BK_OK;
+
+	for (size_t i = 0; i < plan->nodes.n && status == BK_OK; i++)
+		if (plan->states[i] == state &&
+		    (within == NULL || overlap(&plan->nodes.node[i], within)))
+			status = bk_index_remove(j->update->client->tree,
+			    plan->chain.id, &plan->nodes.node[i]);
+	return (status);
+}
+
+/* A truncation or deletion may have come before the new index had its node. */
+static enum bk_status
+remove_if_expired(const struct job *j)
+{
+	const struct bk_tree *tree = j->update->client->tree;
+	struct bk_chain_snapshot at;
+	enum bk_status status = bk_chain_open(tree, j->plan.chain.id, &at);
+
+	if (status == BK_ENONODE ||
+	    (status == BK_OK && at.chain.state == BK_CHAIN_DELETED)) {
+		status =
+		    bk_index_remove_before(tree, j->plan.chain.id, UINT64_MAX);
+		return (status == BK_OK ? BK_ENONAME : status);
+	}
+	if (status == BK_OK && at.chain.first > j->node.last.position)
+		status =
+		    bk_index_remove_before(tree, at.chain.id, at.chain.first);
+	return (status);
+}
+
+static enum bk_status
+end_segment(struct job *j)
+{
+	const struct bk_index_update *u = j->update;
+	const struct bk_index_target target = {u->client, u->name,
+	    &j->plan.chain, &j->model, u->keyring};
+	enum bk_status status;
+
+	if (j->builder == NULL)
+		return (BK_OK);
+	if ((status = bk_index_lock(u->client->tree, j->plan.chain.id)) ==
+		BK_OK &&
+	    (status = bk_index_write(&target, j->builder, &j->node)) == BK_OK)
+		status = remove_indexes(j, BK_INDEX_UNREACHABLE, &j->node);
+	bk_index_builder_free(j->builder);
+	j->builder = NULL;
+	/* With BK_ENOLEDGER, the index was deleted while it was being written. */
+	return (status == BK_OK || status == BK_ENOLEDGER ?
+		remove_if_expired(j) :
+		status);
+}
+
+static bool
+got_entry(void *arg, const struct bk_read_entry *e)
+{
+	struct job *j = arg;
+	struct bk_index_update *u = j->update;
+	uint64_t seed;
+
+	j->node.last =
+	    (struct bk_index_bound){j->ledger->position, e->entry_id};
+	if (j->builder == NULL) {
+		u->client->env->ops->random(u->client->env, &seed,
+		    sizeof(seed));
+		j->builder = bk_index_builder_new(&u->limits, seed);
+		j->node.first = j->node.last;
+	}
+	j->is_out_of_memory = j->builder == NULL ||
+	    bk_index_builder_add(j->builder, &j->ledger->source, e->entry_id,
+		e->payload) != 0;
+	j->next = e->entry_id + 1;
+	u->entries++;
+	u->bytes += (int64_t)e->payload.len;
+	return (!j->is_out_of_memory && !bk_index_builder_is_full(j->builder));
+}
+
+/* Read up to the entry `last`, or until the segment is full. */
+static enum bk_status
+read_entries(struct job *j, int64_t last)
+{
+	const struct bk_read_options options = {
+	    .keyring = j->ledger->is_encrypted ? j->update->keyring : NULL};
+	int64_t first = j->next;
+	struct bk_reader *r;
+	enum bk_status status = bk_reader_open(j->update->client,
+	    j->ledger->source.ledger_id, NULL, &r);
+
+	if (status == BK_OK)
+		status = bk_reader_scan(r, first, last, &options, got_entry, j);
+	if (j->next > first) {
+		bk_ledger_meta_fini(&j->model);
+		if (bk_ledger_meta_copy(&j->model, bk_reader_meta(r)) != 0) {
+			bk_ledger_meta_init(&j->model);
+			j->is_out_of_memory = true;
+		}
+	}
+	bk_reader_free(r);
+	return (j->is_out_of_memory ? BK_ENOMEM : status);
+}
+
+/* Go on after an error that may concern only this ledger. One that has been deleted
+ * meanwhile needs no index. */
+static enum bk_status
+skip_ledger(struct job *j, enum bk_status why)
+{
+	if (!bk_status_is_absent(why) && !bk_lost_is_damage(why) &&
+	    why != BK_EUNREACHABLE && why != BK_ETIMEOUT && why != BK_ENOKEY &&
+	    why != BK_ESEAL)
+		return (why);
+	if (why != BK_ENOLEDGER &&
+	    (j->read_error == BK_OK || j->read_error == BK_ENOKEY)) {
+		j->read_error = why;
+		j->update->unreadable = j->ledger->source.ledger_id;
+	}
+	return (end_segment(j));
+}
+
+static enum bk_status
+index_piece(struct job *j, const struct bk_plan_piece *piece)
+{
+	enum bk_status status = BK_OK;
+
+	j->ledger = piece->ledger;
+	j->next = piece->entries.first;
+	while (status == BK_OK && j->next <= piece->entries.last) {
+		if ((status = read_entries(j, piece->entries.last)) != BK_OK)
+			return (skip_ledger(j, status));
+		if (piece->ends_run || bk_index_builder_is_full(j->builder))
+			status = end_segment(j);
+	}
+	return (status);
+}
+
+static enum bk_status
+make_plan(struct job *j)
+{
+	struct bk_index_update *u = j->update;
+	enum bk_status status;
+
+	bk_index_plan_fini(&j->plan);
+	status = bk_index_plan_make(u->client, u->name, u->keyring,
+	    u->limits.min_bytes, &j->plan);
+	u->planned_bytes = j->plan.bytes;
+	u->waiting_bytes = j->plan.waiting_bytes;
+	return (status);
+}
+
+static enum bk_status
+lock_and_build(struct job *j)
+{
+	const struct bk_tree *tree = j->update->client->tree;
+	int64_t chain_id = j->plan.chain.id;
+	enum bk_status status = bk_index_lock(tree, chain_id);
+
+	if (status != BK_OK)
+		return (status);
+	/* The previous owner of the lock may have done the work. */
+	if ((status = make_plan(j)) == BK_OK)
+		status = j->plan.chain.id == chain_id ?
+		    remove_indexes(j, BK_INDEX_USELESS, NULL) :
+		    BK_ENONAME;
+	for (size_t i = 0; i < j->plan.npieces && status == BK_OK; i++)
+		status = index_piece(j, &j->plan.pieces[i]);
+	bk_index_unlock(tree, chain_id);
+	return (status);
+}
+
+enum bk_status
+bk_index_update(struct bk_index_update *u)
+{
+	struct job j = {.update = u};
+	enum bk_status status;
+
+	u->unreadable = -1;
+	bk_ledger_meta_init(&j.model);
+	if ((status = make_plan(&j)) == BK_OK && j.plan.has_work)
+		status = lock_and_build(&j);
+	if (status != BK_OK)
+		u->unreadable = -1;
+	else if ((status = j.read_error) == BK_OK && j.plan.needs_key)
+		status = BK_ESEALED;
+	bk_index_builder_free(j.builder);
+	bk_ledger_meta_fini(&j.model);
+	bk_index_plan_fini(&j.plan);
+	return (status);
+}

@@ -1,0 +1,37 @@
+/*
+ * index_update.h - brings the word indexes of a named log up to date.
+ *
+ * An update can be killed at any moment. It then loses at most the work on one
+ * segment. It changes neither the log's ledgers nor its chain.
+ */
+#ifndef BK_INDEX_UPDATE_H
+#define BK_INDEX_UPDATE_H
+
+#include "client/index/index_builder.h"
+#include "client/ledger/reader.h"
+
+/* The caller zeroes this and sets the first group. The other members may be read
+ * during the update. */
+struct bk_index_update {
+	struct bk_client *client;
+	const char *name;
+	struct bk_keyring *keyring; /* For encrypted ledgers; may be NULL. */
+	struct bk_index_limits limits;
+
+	int64_t planned_bytes, waiting_bytes; /* See struct bk_index_plan. */
+	int64_t entries, bytes;               /* What has been read. */
+	/* The ledger that the returned error refers to, or -1. */
+	int64_t unreadable;
+};
+
+/*
+ * Delete the useless indexes and build the missing ones, blocking. A ledger that
+ * cannot be read does not keep the others from being indexed. Errors include:
+ *
+ * - BK_ENONAME: the log does not exist, or was deleted meanwhile.
+ * - BK_EHELD: another process is changing the log's indexes.
+ * - BK_ESEALED, BK_ENOKEY: the key of some ledgers is missing.
+ */
+enum bk_status bk_index_update(struct bk_index_update *u);
+
+#endif

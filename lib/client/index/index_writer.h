@@ -1,0 +1,25 @@
+/* index_writer.h - stores the index of a segment as a ledger, and registers it. */
+#ifndef BK_INDEX_WRITER_H
+#define BK_INDEX_WRITER_H
+
+#include "client/index/index_builder.h"
+#include "client/ledger/writer.h"
+#include "meta/chain/index_nodes.h"
+
+struct bk_index_target {
+	struct bk_client *client;
+	const char *name;
+	const struct bk_chain *chain;
+	/* The segment's last ledger, whose quorums, password and encryption the index
+	 * gets. */
+	const struct bk_ledger_meta *model;
+	struct bk_keyring *keyring;
+};
+
+/* Finish the builder and store its entries, blocking. The caller sets the bounds of
+ * `node`, and gets the id of the new ledger there. After a failure, that ledger is
+ * deleted if possible. */
+enum bk_status bk_index_write(const struct bk_index_target *target,
+    struct bk_index_builder *builder, struct bk_index_node *node);
+
+#endif
