@@ -1,4 +1,4 @@
-/* index_format.c - the table and the Rice-coded pages of an index. */
+/* index_format.c - the table and the pages of an index. */
 #include "client/index/index_format.h"
 
 #include "base/array.h"
@@ -11,6 +11,7 @@
 #define VERSION 1
 #define RICE_BITS 13
 #define RICE_MASK ((UINT32_C(1) << RICE_BITS) - 1)
+#define SMALL_BITS 7
 #define COUNT_SIZE 4
 
 bool
@@ -177,10 +178,27 @@ put_bits(struct bit_writer *w, uint64_t bits, unsigned n)
 	w->n %= 8;
 }
 
+/* The gaps between different keys are random, which suits a Rice code. Those between
+ * the blocks of a frequent key are small, and get a much shorter gamma code. */
+static inline void
+put_gap(struct bit_writer *w, uint32_t gap)
+{
+	unsigned zeros = gap >> RICE_BITS, width = RICE_BITS;
+	bool is_small = (gap + 1) >> SMALL_BITS == 0;
+
+	if (is_small)
+		zeros = width = 31 - (unsigned)__builtin_clz(++gap);
+	put_bits(w, is_small, 1);
+	for (; zeros >= 16; zeros -= 16)
+		put_bits(w, 0, 16);
+	gap &= (UINT32_C(1) << width) - 1;
+	put_bits(w, (uint64_t)(gap << 1 | 1) << zeros, zeros + 1 + width);
+}
+
 int
 bk_index_page_encode(const uint32_t *numbers, size_t n, struct bk_buf *out)
 {
-	size_t max_bits = n * (RICE_BITS + 1) +
+	size_t max_bits = n * (RICE_BITS + 2) +
 	    ((size_t)1 << (BK_INDEX_PAGE_BITS - RICE_BITS));
 	uint8_t *page =
 	    bk_buf_reserve(out, COUNT_SIZE + max_bits / 8 + sizeof(uint64_t));
@@ -191,14 +209,9 @@ bk_index_page_encode(const uint32_t *numbers, size_t n, struct bk_buf *out)
 		return (-1);
 	w.p = page + COUNT_SIZE;
 	for (size_t i = 0; i < n; i++) {
-		uint32_t gap = numbers[i] - next, zeros = gap >> RICE_BITS;
-
 		if (numbers[i] < next)
 			continue;
-		for (; zeros >= 16; zeros -= 16)
-			put_bits(&w, 0, 16);
-		put_bits(&w, (uint64_t)((gap & RICE_MASK) << 1 | 1) << zeros,
-		    zeros + 1 + RICE_BITS);
+		put_gap(&w, numbers[i] - next);
 		next = numbers[i] + 1;
 		count++;
 	}
@@ -218,24 +231,40 @@ peek_bits(struct bk_bytes page, size_t bit)
 	return (bits >> bit % 8);
 }
 
+/* Decode the gap at *bit, and advance *bit. Return -1 if it is malformed. */
+static int64_t
+get_gap(struct bk_bytes page, size_t *bit)
+{
+	bool is_small = (peek_bits(page, (*bit)++) & 1) != 0;
+	unsigned zeros = 0,
+		 limit = is_small ? SMALL_BITS :
+				    1U << (BK_INDEX_PAGE_BITS - RICE_BITS);
+	uint32_t bits, mask;
+
+	while (((bits = peek_bits(page, (*bit)++)) & 1) == 0)
+		if (++zeros == limit)
+			return (-1);
+	*bit += is_small ? zeros : RICE_BITS;
+	if (!is_small)
+		return (zeros << RICE_BITS | (bits >> 1 & RICE_MASK));
+	mask = (UINT32_C(1) << zeros) - 1;
+	return (mask + (bits >> 1 & mask));
+}
+
 bool
 bk_index_page_vote(const struct bk_index_table *t, struct bk_bytes page,
     uint64_t hash, uint8_t *votes)
 {
 	uint64_t base = bk_index_number_of(t, hash), number = 0;
 	size_t bit = (size_t)COUNT_SIZE * 8;
-	uint32_t bits;
+	int64_t gap;
 
 	if (page.len < COUNT_SIZE)
 		return (false);
 	for (uint32_t n = bk_be32_get(page.data); n > 0; n--, number++) {
-		for (; ((bits = peek_bits(page, bit)) & 1) == 0; bit++) {
-			if (bit / 8 >= page.len)
-				return (false);
-			number += RICE_MASK + 1;
-		}
-		number += bits >> 1 & RICE_MASK;
-		bit += RICE_BITS + 1;
+		if ((gap = get_gap(page, &bit)) < 0)
+			return (false);
+		number += (uint64_t)gap;
 		if (number >= base && number - base < t->nblocks)
 			votes[number - base]++;
 	}
