@@ -5,25 +5,27 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/rights.h"
 
 #include "base/log.h"
 #include "client/index/index_lock.h"
+#include "client/index/index_plan.h"
 #include "client/index/index_sweep.h"
 #include "client/index/index_update.h"
 #include "config/keys/keyring_file.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
-#include "connect/rights.h"
 #include "format/format.h"
 #include "meta/chain/index_nodes.h"
 #include "tool/progress.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <sys/param.h>
 #include <sysexits.h>
 
 static struct {
-	bool deletes;
+	bool deletes, dry_run;
 	const char *key_file;
 	struct bk_opt_list match;
 } opt;
@@ -66,8 +68,16 @@ announce_result(const struct bk_index_update *u)
 		bk_announce("%s: nothing to index", u->name);
 }
 
-/* A pattern may match logs with different keys, or a log that is then deleted, and a
- * cron job must not fail because of them. */
+/* A log that matched a pattern may have been deleted since. */
+static int
+exit_status(enum bk_status status, const char *name, bool is_matched)
+{
+	if (status == BK_OK || (status == BK_ENONAME && is_matched))
+		return (EX_OK);
+	return (bk_runtime_fail(status, "%s", name));
+}
+
+/* A pattern may match logs with different keys, which must not fail a cron job. */
 static int
 report_result(const struct bk_index_update *u, enum bk_status status,
     bool is_matched)
@@ -88,8 +98,8 @@ report_result(const struct bk_index_update *u, enum bk_status status,
 		return (
 		    bk_runtime_fail(status, "%s: cannot index ledger %" PRId64,
 			u->name, u->unreadable));
-	} else if (status != BK_ENONAME || !is_matched) {
-		return (bk_runtime_fail(status, "%s", u->name));
+	} else {
+		return (exit_status(status, u->name, is_matched));
 	}
 	return (EX_OK);
 }
@@ -130,36 +140,73 @@ delete_indexes(struct bk_runtime *s, const char *name, bool is_matched)
 		    name);
 		return (EX_TEMPFAIL);
 	}
-	if (status == BK_OK || (status == BK_ENONAME && is_matched))
-		return (EX_OK);
-	return (bk_runtime_fail(status, "%s", name));
+	return (exit_status(status, name, is_matched));
+}
+
+/* Print the name if the command would change the log's indexes. */
+static int
+preview(struct bk_runtime *s, const char *name, struct bk_keyring *keyring,
+    bool is_matched)
+{
+	struct bk_index_plan plan;
+	enum bk_status status = bk_index_plan_make(&s->client, name, keyring,
+	    BK_INDEX_MIN_BYTES, &plan);
+
+	if (status == BK_OK && (opt.deletes ? plan.nodes.n > 0 : plan.has_work))
+		(void)printf("%s\n", name);
+	if (status == BK_OK && plan.needs_key && !opt.deletes && !is_matched)
+		status = BK_ESEALED;
+	bk_index_plan_fini(&plan);
+	return (exit_status(status, name, is_matched));
 }
 
 /* The first `nnamed` logs are operands, and the others match a pattern. */
 static int
-run(struct bk_runtime *s, const struct operands *logs, size_t nnamed,
+run(struct bk_runtime *s, const struct operands *logs, int nnamed,
     struct bk_keyring *keyring)
 {
-	enum bk_intent intent =
-	    opt.deletes ? BK_INTENT_MANAGE : BK_INTENT_RECOVER;
-	size_t refused = 0;
-	int result = EX_OK, code;
+	int result =
+		bk_operands_check(s, logs->texts, nnamed, bk_operand_exists),
+	    code;
 
-	for (size_t i = 0; i < logs->n; i++) {
-		const char *name = logs->texts[i];
-
-		if ((code = bk_require_log(s, intent, name)) != EX_OK)
-			refused++;
+	if (result != EX_OK)
+		return (result);
+	for (int i = 0; i < (int)logs->n; i++) {
+		if (opt.dry_run)
+			code = preview(s, logs->texts[i], keyring, i >= nnamed);
 		else if (opt.deletes)
-			code = delete_indexes(s, name, i >= nnamed);
+			code = delete_indexes(s, logs->texts[i], i >= nnamed);
 		else
-			code = update_log(s, name, keyring, i >= nnamed);
+			code =
+			    update_log(s, logs->texts[i], keyring, i >= nnamed);
 		result = code != EX_OK ? code : result;
 	}
-	if (refused > 0 && refused == logs->n)
-		return (result);
-	code = index_remove_leftovers(s);
-	return (result != EX_OK ? result : code);
+	return (result);
+}
+
+/* The leftovers go first, since the disks may be full. They go even if a log is missing,
+ * since they may be its own. */
+static int
+select_and_run(struct bk_runtime *s, char **operands, int n)
+{
+	struct bk_keyring *keyring = NULL;
+	struct operands logs = {0};
+	int code = operands_select(&logs, s, operands, n, &opt.match),
+	    swept = EX_OK;
+
+	if (s != NULL && !opt.dry_run) {
+		rights_for_operands(s,
+		    opt.deletes ? BK_INTENT_MANAGE : BK_INTENT_RECOVER,
+		    logs.texts, (int)logs.n);
+		swept = index_remove_leftovers(s);
+	}
+	if (code == EX_OK && !opt.deletes && opt.key_file != NULL)
+		code = bk_keyring_open(opt.key_file, &keyring);
+	if (code == EX_OK && s != NULL)
+		code = run(s, &logs, n, keyring);
+	operands_fini(&logs);
+	bk_keyring_close(keyring);
+	return (code != EX_OK ? code : swept);
 }
 
 int
@@ -169,6 +216,8 @@ command_index(int argc, char **argv)
 	    "bk-ledger index --match '*'", "bk-ledger index --delete numbers",
 	    NULL};
 	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "only list the logs whose indexes would change"},
 	    MATCH_OPT(opt.match),
 	    {0, "delete", BK_OPT_FLAG, .value = &opt.deletes,
 		.help = "delete the indexes, and keep the logs"},
@@ -184,10 +233,9 @@ command_index(int argc, char **argv)
 		"index the words of named logs, so that bk-read --find reads less",
 	    .examples = examples,
 	    .opts = opts};
-	int i = bk_opt_parse(&program, argc, argv), selected, code = EX_OK;
-	enum cluster_need need = opt.deletes ? NEED_STORE : NEED_ALL_BOOKIES;
-	struct bk_keyring *keyring = NULL;
-	struct operands logs = {0};
+	int i = bk_opt_parse(&program, argc, argv);
+	enum cluster_need need =
+	    opt.deletes && !opt.dry_run ? NEED_STORE : NEED_ALL_BOOKIES;
 	struct bk_runtime *s;
 
 	operand_require_names(argv + i, argc - i);
@@ -199,13 +247,5 @@ command_index(int argc, char **argv)
 		    "with --delete");
 	s = opt.match.n > 0 ? connect_cluster(need) :
 			      require_cluster(need, argc - i, argv + i);
-	if (!opt.deletes && opt.key_file != NULL &&
-	    (code = bk_keyring_open(opt.key_file, &keyring)) != EX_OK)
-		return (code);
-	selected = operands_select(&logs, s, argv + i, argc - i, &opt.match);
-	if (s != NULL)
-		code = run(s, &logs, (size_t)(argc - i), keyring);
-	operands_fini(&logs);
-	bk_keyring_close(keyring);
-	return (code != EX_OK ? code : selected);
+	return (select_and_run(s, argv + i, argc - i));
 }

@@ -7,6 +7,7 @@
 load ../lib/shell/common
 load ../lib/shell/releases
 load ../lib/shell/mixed
+load ../lib/shell/index
 load ../lib/shell/journal
 
 setup_file() {
@@ -20,6 +21,10 @@ setup() {
 
 @test "old and new clients lose nothing during a rolling upgrade" {
 	survives_rolling_upgrade
+}
+
+@test "the release reads, checks and deletes an indexed log" {
+	release_ignores_index
 }
 
 @test "each release repairs from and to the bookies of the other" {

@@ -11,6 +11,7 @@ load ../lib/shell/common
 release=f1679e4
 load ../lib/shell/releases
 load ../lib/shell/mixed
+load ../lib/shell/index
 
 setup_file() {
 	build_release
@@ -25,6 +26,10 @@ id_of() { echo "127.0.0.1:${port[$1]}"; }
 
 @test "old and new clients lose nothing during a rolling upgrade" {
 	survives_rolling_upgrade
+}
+
+@test "the release reads, checks and deletes an indexed log" {
+	release_ignores_index
 }
 
 @test "each release repairs from and to the bookies of the other" {

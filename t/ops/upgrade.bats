@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east holes jobs journal jumped key loss moved numbers.times packed \
+	rm -rf b? store east holes indexed jobs journal jumped key loss moved numbers.times packed \
 	    patterns raised sealed.export sealed-batches searched shipped spare tries
 }
 
@@ -58,6 +58,15 @@ check_raised() {
 	bk-ledger show "$(bk-ledger list -o %l raised)" | grep -F bk.closed.at
 }
 
+# check_indexed [OPTION...] LOG: the index still counts as valid, and hides no line.
+check_indexed() {
+	prints_nothing bk-ledger index -n "$@"
+	bk-ledger logs -J "${*: -1}" | jq -e '.indexed == .size'
+	[ "$(bk-read -o %e -i --find number1100 "$@")" = 1099 ]
+	[ "$(bk-read -o %e --find 10.2.3.4 "$@")" = 699 ]
+	[ "$(bk-read -o '%e\n' --find line "$@" | wc -l)" -eq 1200 ]
+}
+
 @test "the ledgers of each earlier release can be read and appended to" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
@@ -75,6 +84,8 @@ check_raised() {
 		    bk-read --seal key -n +7 sealed-batches | cmp - <(seq 8 5000)
 		[ ! -e moved ] || check_transfers
 		[ ! -e jumped ] || check_jumped
+		[ ! -e indexed ] || check_indexed indexed
+		[ ! -e indexed ] || check_indexed --seal key sealed-indexed
 		[ ! -e raised ] || check_raised
 		bk-read --verify numbers bytes open
 		bk-ledger check

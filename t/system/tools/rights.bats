@@ -4,6 +4,7 @@
 # stores: zk
 
 load ../../lib/shell/common
+load ../../lib/shell/index
 
 setup() {
 	enter_own_folder
@@ -112,6 +113,8 @@ unchanged() {
 		bk-ledger delete -y a.log b.log
 		bk-ledger delete -y --force $closed
 		bk-ledger delete -y $id
+		bk-ledger index b.log
+		bk-ledger index --delete a.log b.log
 		bk-ledger balance
 		bk-ledger compact
 		bk-ledger compact --pause 1h
@@ -247,4 +250,17 @@ unchanged() {
 	kill -CONT "${pid[b2]}" "${pid[b3]}"
 	bk-ledger dump | diff before -
 	finish_writer
+}
+
+@test "an index needs the rights of its log" {
+	start_bookie b1 "${restricted[@]}"
+	padded_lines 1 1100 >lines
+	as owner bk-add b.log lines
+	as other bk-add a.log lines
+	as owner bk-ledger index b.log
+	as other bk-ledger index a.log
+	mapfile -t ids < <(index_ledgers)
+	[ "$(as owner bk-read --raw -c 1 "${ids[0]}" | head -c 4)" = bkix ]
+	refused 77 owner bk-read --raw "${ids[1]}"
+	refused 77 owner bk-ledger delete -y --force "${ids[1]}"
 }

@@ -1,0 +1,124 @@
+#!/usr/bin/env bats
+# "bk-read --find" prints what "grep -wF" prints, whatever the state of the log's
+# indexes. $SEED selects the lines and the texts.
+
+# shellcheck disable=SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+load ../../lib/shell/damage
+load ../../lib/shell/index
+
+setup() {
+	enter_own_folder
+	single_copy_cluster
+	seal=()
+}
+
+# random_lines PART COUNT: prints lines of 10 kB, and adds pieces of them to the file
+# "texts". Some pieces are whole tokens, and some begin or end anywhere.
+random_lines() {
+	# shellcheck disable=SC2016 # Perl variables
+	perl -e 'my ($seed, $part, $count) = @ARGV;
+	    srand $seed * 100 + $part;
+	    sub pick { $_[rand @_] }
+	    my @kinds = (sub { sprintf pick("%x", "%X", "Id%x", "%032x"), rand 2**32 },
+		sub { join ".", map int rand 256, 0 .. 1 + rand 4 },
+		sub { pick(qw(user User v)) . pick("", "_", "=") . int rand 3000 },
+		sub { pick("\xd0\xb4\xd0\xb0", "\xff", "+", "ERROR") . int rand 99 });
+	    my %sampled = map { $_ => 1 } 1, $count, 1 + int rand $count;
+	    open my $texts, ">>", "texts" or die;
+	    for my $n (1 .. $count) {
+		my @tokens = map pick(@kinds)->(), 0 .. 1 + rand 6;
+		my $line = join pick(" ", " ", ".", "-", "_", "/", "\t", "\xc3\xa9"), @tokens;
+		printf pick("%10000s\n", "%-10000s\n"), $line;
+		print $texts pick(@tokens, $line, substr $line, rand 3, 3 + rand 20), "\n"
+		    if $sampled{$n};
+	    }' "${SEED:-1}" "$@"
+}
+
+# append PART COUNT: stores a ledger, and keeps its lines in the file part.PART.
+append() {
+	random_lines "$@" >"part.$1"
+	bk-add "${seal[@]}" --roll-size 1G app "part.$1"
+}
+
+equals_grep() {
+	local text options matches=0
+	local -x LC_ALL=C
+	while IFS= read -r text; do
+		options=()
+		((RANDOM % 3)) || options=(-i) text=${text~~}
+		grep -ahwF "${options[@]}" -e "$text" part.* >expected || [ $? = 1 ]
+		[ ! -s expected ] || matches=$((matches + 1))
+		if ((RANDOM % 4 == 0)); then
+			options+=(-n 2)
+			tail -n 2 expected >last && mv last expected
+		fi
+		bk-read "${seal[@]}" "${options[@]}" --find="$text" app >found
+		cmp expected found || fail "the results differ for: ${options[*]} $text"
+	done <texts
+	[ "$matches" -gt 0 ]
+}
+
+@test "--find equals grep with an absent, present, partial, damaged and leftover index" {
+	append 1 3000
+	append 2 4000
+	equals_grep
+	bk-ledger index app
+	is_fully_indexed app
+	equals_grep
+	append 3 100
+	equals_grep
+	corrupt b1 bkix
+	equals_grep
+	bk-ledger index app
+	is_fully_indexed app
+	bk-ledger truncate -y --count 2 app
+	rm part.1
+	equals_grep
+	# The log loses its name but keeps its index, and a new log takes the name.
+	tree-check "$BK_CLUSTER" remove -bk/names/app
+	rm part.*
+	append 4 100
+	equals_grep
+}
+
+@test "--find equals grep with an encrypted index, and with one whose ledger is deleted" {
+	bk-ledger keygen key
+	seal=(--seal key)
+	append 1 6900
+	append 2 100
+	bk-ledger index --seal key app
+	is_fully_indexed app
+	equals_grep
+	run -77 bk-read --find absent app
+	bk-ledger delete -y --force "$(index_ledgers)"
+	equals_grep
+}
+
+# megabytes_read OPTION...: searches the log into the file "found".
+megabytes_read() {
+	sh -ec 'bk-read -o "%e " "$@" app >found; cat /proc/$$/io' sh "$@" |
+	    awk '$1 == "rchar:" { print int($2 / 1e6) }'
+}
+
+@test "an indexed search reads a small part of the log, and its cursor passes the rest" {
+	padded_lines 1 1100 | bk-add --compression none --roll-size 1G app
+	[ "$(megabytes_read --find id500)" -ge 68 ]
+	bk-ledger index app
+	for options in '' '-n 1' '--find line' '--since 2000-01-01' '--cursor cursor' '-F -c 1'; do
+		# shellcheck disable=SC2086 # a list of options
+		[ "$(megabytes_read --find id500 $options)" -lt 20 ]
+		[ "$(<found)" = '499 ' ]
+	done
+	prints_nothing bk-read --cursor cursor app
+}
+
+@test "an indexed search still reports lost entries" {
+	padded_lines 1 1100 | bk-add app
+	bk-add -m doomed app
+	bk-ledger index app
+	corrupt b1 doomed
+	give_up
+	run -1 --separate-stderr bk-read -o '%s' --find id500 app
+	[[ $output = 'line id500 '* && $stderr = *lost* ]]
+}
