@@ -14,6 +14,7 @@
 
 #include "client/core/lost.h"
 #include "meta/bookie/admin_cmd.h"
+#include "meta/chain/index_nodes.h"
 #include "quorum/quorum.h"
 #include "tool/progress.h"
 
@@ -148,7 +149,9 @@ assess_fragment(struct scan *scan, int64_t id, const struct bk_ledger_meta *m,
 	    nspares < __builtin_popcountll(
 			  absent_members(scan, m, f, BK_ADMIN_FLAG_RETIRE)))
 		scan->no_spare = id;
-	if (scan->no_source < 0 && lacks_source(scan, m, f, last))
+	/* The repair deletes a word index that it cannot read. */
+	if (scan->no_source < 0 && bk_index_chain_id(m) < 0 &&
+	    lacks_source(scan, m, f, last))
 		scan->no_source = id;
 }
 

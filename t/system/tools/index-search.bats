@@ -102,7 +102,10 @@ megabytes_read() {
 }
 
 @test "an indexed search reads a small part of the log, and its cursor passes the rest" {
-	padded_lines 1 1100 | bk-add --compression none --roll-size 1G app
+	uncompressed
+	stop b1
+	start_bookie b1
+	padded_lines 1 1100 | bk-add --roll-size 1G app
 	[ "$(megabytes_read --find id500)" -ge 68 ]
 	bk-ledger index app
 	for options in '' '-n 1' '--find line' '--since 2000-01-01' '--cursor cursor' '-F -c 1'; do

@@ -130,10 +130,10 @@ make_old() {
 		}'
 }
 
-@test "bk-ledger(1) example: the nightly compact command succeeds" {
+@test "bk-ledger(1) example: the commands of the crontab succeed" {
 	echo one | bk-add -q t
-	page_block bk-ledger.1 4 | commands | sed "s/^0 3 \* \* \* //; s,/usr/local/bin,$build/bin," >script
-	[ "$(tail -n 1 script)" = 'bk-ledger compact' ]
+	page_block bk-ledger.1 4 | commands | sed "s/^[0-9][0-9* ]*//; s,/usr/local/bin,$build/bin," >script
+	[ "$(tail -n 2 script)" = $'bk-ledger compact\nbk-ledger index --match \'*\'' ]
 	run -0 bash -e script
 }
 
