@@ -28,7 +28,7 @@
 #   PROGRAM/[PART/]*.c                            a program
 #   t/unit/PART, t/helper, t/bench, t/fuzz        one test program per file
 #   t/lib/[PART/]*.c, t/sim/[meta/]*.c            code that tests share
-#   t/sim/{cluster,life,hubs}/*.c                 the cluster simulator
+#   t/sim/{cluster,life,hubs,retry}/*.c           the cluster simulator
 #   t/histories/*.c                               the shipper's world in memory
 #   t/powerloss/*.c                               the power failure test
 
@@ -437,7 +437,7 @@ define program_archive
 $(BUILD)/$(1).a: $(call program_objects,$(1)) $(BUILD)/sources
 	$$(archive)
 endef
-$(foreach p,$(tested_programs),$(eval $(call program_archive,$p)))
+$(foreach p,$(tested_programs) hub-sub,$(eval $(call program_archive,$p)))
 
 # A program finds the library relative to its own directory. If "make install" puts
 # the library elsewhere, it links the program again.
@@ -479,14 +479,21 @@ $(BUILD)/t/histories: $(call object,t/unit/add/histories.c $(wildcard t/historie
 	$(call link_program,$(call wrap,t/histories/wrap))
 
 # The hub and the bookie have functions of the same names. The hub and its simulation
-# therefore become one object, which has a single global symbol.
-cluster_objects = $(call object,$(wildcard t/sim/cluster/*.c t/sim/life/*.c))
+# therefore become one object, in which only the entry points are global. So does hub-sub.
+cluster_objects = $(call object,$(wildcard t/sim/cluster/*.c t/sim/life/*.c) \
+	t/sim/retry/situations.c)
 hub_sim_parts = $(call object,$(wildcard t/sim/hubs/*.c) t/lib/hub_rules.c) \
 	$(BUILD)/hub-relay.a
-link_hub_sim = $(LD) -r --force-group-allocation -o $@ $(parts) && $(OBJCOPY) -G hubs_run $@
+link_hidden = $(LD) -r --force-group-allocation -o $@ $(parts) && $(OBJCOPY) $(1:%=-G %) $@
+link_hub_sim = $(call link_hidden,hubs_run retry_run)
 
 $(BUILD)/obj/t/sim/hubs.o: $(hub_sim_parts)
 	$(call step,LINK) $(link_hub_sim)
+
+$(BUILD)/obj/t/sim/consumer.o: $(call object,t/sim/retry/consumer.c) $(BUILD)/hub-sub.a
+	$(call step,LINK) $(call link_hidden,consumer_main)
+
+cluster_objects += $(BUILD)/obj/t/sim/consumer.o
 
 $(cluster): $(cluster_objects) $(BUILD)/obj/t/sim/hubs.o $(test_archives) \
     $(BUILD)/sources t/sim/cluster/wrap

@@ -40,14 +40,14 @@ on_hangup(void *session, int signo)
 /* Handle SIGHUP, unless it is ignored, as under nohup(1). Return 0, or -1 with
  * errno. */
 static int
-catch_hangup(struct run *r)
+catch_hangup(struct run *r, void (*handler)(void *session, int signo))
 {
 	struct sigaction action;
 
 	if (sigaction(SIGHUP, NULL, &action) == 0 &&
 	    action.sa_handler == SIG_IGN)
 		return (0);
-	r->sighup = bk_signal_new(r->hubs->loop, SIGHUP, on_hangup, r->session);
+	r->sighup = bk_signal_new(r->hubs->loop, SIGHUP, handler, r->session);
 	return (r->sighup == NULL ? -1 : 0);
 }
 
@@ -63,11 +63,14 @@ set_up(struct run *r)
 		return (-1);
 	if (r->o->task != TASK_READ && r->o->task != TASK_PEEK)
 		return (0);
-	if (!options_has_jobs(r->o))
+	if (options_has_jobs(r->o)) {
+		if (catch_hangup(r, on_hangup) == 0)
+			r->destination =
+			    jobs_new(r->session, r->o, r->hubs, &r->reaper);
+	} else if (r->o->subscriber == NULL || r->o->ack == ACK_NONE ||
+	    catch_hangup(r, on_signal) == 0) {
 		r->destination = output_new(r->session, r->o, loop, NULL);
-	else if (catch_hangup(r) == 0)
-		r->destination =
-		    jobs_new(r->session, r->o, r->hubs, &r->reaper);
+	}
 	return (r->destination == NULL ? -1 : 0);
 }
 

@@ -187,15 +187,14 @@ release_resources(struct attachment *a)
 }
 
 /* Each attach counts as an attempt to deliver the first unconsumed message. If
- * the subscriber detaches without having been sent that message, take the
+ * the subscriber detaches without having seen that message, take the
  * attempt off the count. */
 static void
 undo_delivery_attempt(const struct attachment *a)
 {
 	struct sub *sub;
 
-	if (a->is_transient || a->state == ATTACHMENT_EVICTED ||
-	    a->outstanding != 0)
+	if (a->is_transient || a->state == ATTACHMENT_EVICTED)
 		return;
 	sub = topics_sub_find(a->deliver->topics, a->topic, a->subscriber);
 	if (sub != NULL && sub->tries > 0)
@@ -225,6 +224,14 @@ attachment_free(struct attachment *a)
 
 void
 deliver_detach(struct attachment *a)
+{
+	if (a->outstanding == 0)
+		undo_delivery_attempt(a);
+	attachment_free(a);
+}
+
+void
+deliver_detach_unseen(struct attachment *a)
 {
 	undo_delivery_attempt(a);
 	attachment_free(a);

@@ -180,6 +180,8 @@ void attachment_report_unreadable(struct attachment *a, uint64_t id,
 void attachment_report_loss(const struct attachment *a, uint64_t first,
     uint64_t last);
 void deliver_detach(struct attachment *a);
+/* Like deliver_detach(), for a subscriber that has seen no unconsumed message. */
+void deliver_detach_unseen(struct attachment *a);
 /* deliver_evict() detaches an attachment because another connection took over
  * the subscription. The eviction is remembered while the old connection is
  * open. deliver_evicted() returns true if connection `c` lost the subscription

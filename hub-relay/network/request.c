@@ -321,6 +321,7 @@ static void
 serve_heartbeat(const struct incoming *in)
 {
 	standby_heartbeat(in->client);
+	worker_set_choice(in->client, in->request->choice);
 	worker_set_credit(in->client, in->request->credit_messages);
 }
 

@@ -725,7 +725,9 @@ close_subscription(struct shard *s, struct client *c,
 	} else {
 		if (q.sub != NULL)
 			position_flush(s, q.topic, q.subscriber);
-		if (a != NULL)
+		if (a != NULL && (r->sub_flags & BK_SUB_UNSEEN) != 0)
+			deliver_detach_unseen(a);
+		else if (a != NULL)
 			deliver_detach(a);
 		if (!s->is_read_only && q.sub != NULL &&
 		    (q.sub->flags & SUB_OPEN) != 0) {

@@ -226,6 +226,16 @@ worker_id(struct client *c)
 }
 
 void
+worker_set_choice(struct client *c, struct bk_hub_choice choice)
+{
+	struct worker *w =
+	    bk_hub_choice_is_narrow(choice) ? worker_open(c) : worker_of(c);
+
+	if (w != NULL)
+		w->choice = choice;
+}
+
+void
 worker_set_credit(struct client *c, uint64_t credit)
 {
 	struct worker *w = credit > 0 ? worker_open(c) : worker_of(c);
@@ -240,6 +250,11 @@ worker_resume(struct client *c)
 {
 	struct worker *w = worker_of(c);
 
+	if (w != NULL && w->choice.fewest_tries) {
+		while (queues_serve_fewest(w))
+			continue;
+		return;
+	}
 	for (size_t idle = 0; w != NULL && idle < w->npools;) {
 		w->turn = (w->turn + 1) % w->npools;
 		idle = queues_serve(w->pools[w->turn], w) ? 0 : idle + 1;

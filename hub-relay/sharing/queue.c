@@ -21,18 +21,26 @@
 #define LOADED_MAX ((size_t)256 * 1024)
 #define LOADED_MIN ((size_t)2048)
 #define LOADED_ALL ((size_t)32 << 20)
-/* A worker with this many unfinished bytes gets no further job. */
-#define HELD_MAX ((size_t)16 << 20)
 #define TURN_MAX 64 /* most jobs that a worker takes from one queue in a row */
-/* A failed job waits for another worker, unless that worker seems to hang. It
- * does so if it has been busy for PATIENCE_MS for each consecutive failure of the
- * first worker. A broken worker thus soon stops getting its failed jobs back. */
-#define PATIENCE_MS 10000
+/* The search for the fewest tries covers this many queues of a pool, in turn. */
+#define COMPARED_MAX 256
 #define FAILURES_MAX 60
 /* The pause between two sweeps is at least 1 ms for this many jobs. */
 #define SWEEP_JOBS_PER_MS 4096
+/* Two reloads are this far apart, and again as far for each RELOAD_JOBS jobs. */
+#define RELOAD_MS 50
+#define RELOAD_JOBS 16384
 #define READ_RETRY_MS 1000
 
+/* A loaded job that could be assigned. `job` is NULL if there is none. */
+struct candidate {
+	struct queue *queue;
+	struct messages *list;
+	struct message *message;
+	struct job *job;
+};
+
+static void offer(struct queue *q);
 static void sweep(struct queue *q);
 
 static size_t
@@ -75,41 +83,50 @@ unload(struct queue *q, struct messages *list, struct message *m)
 
 /* The functions below decide when a job is loaded. */
 
-/* Return true if a job has no consumer, and can be loaded once it is due. */
-static bool
-is_waiting(const struct job *j)
+static void
+start_sweep(struct queue *q, uint32_t most_tries)
 {
-	return (
-	    j->state == JOB_OPEN || (j->state == JOB_HELD && j->load == NULL));
+	q->cursor = 1;
+	q->due_ms = INT64_MAX;
+	q->most_tries = most_tries;
+	sweep(q);
 }
 
+/* During a sweep, only reload_for() sets the timer. */
 static void
-start_sweep(void *arg)
+on_timer(void *arg)
 {
 	struct queue *q = arg;
 
+	if (q->cursor != 0) {
+		offer(q);
+		return;
+	}
 	backlog_trim(q->source.topics, q->jobs);
-	q->cursor = 1;
-	q->due_ms = INT64_MAX;
-	sweep(q);
+	start_sweep(q, UINT32_MAX);
+}
+
+static void
+set_timer(struct queue *q, int64_t delay_ms)
+{
+	struct bk_env *env = q->source.hub->runtime->env;
+
+	if (q->timer == NULL)
+		q->timer = env->ops->timer_new(env, on_timer, q);
+	if (q->timer == NULL)
+		client_end(q->pool->client, "out of memory");
+	else
+		env->ops->timer_set(q->timer, delay_ms * BK_MS);
 }
 
 static void
 arm_timer(struct queue *q)
 {
-	struct bk_env *env = q->source.hub->runtime->env;
 	int64_t pause = (int64_t)(q->jobs->n / SWEEP_JOBS_PER_MS);
 
-	if (q->cursor != 0 || q->due_ms == INT64_MAX)
-		return;
-	if (q->timer == NULL)
-		q->timer = env->ops->timer_new(env, start_sweep, q);
-	if (q->timer == NULL)
-		client_end(q->pool->client, "out of memory");
-	else
-		env->ops->timer_set(q->timer,
-		    MAX(q->due_ms - attachment_clock(q->attachment), pause) *
-			BK_MS);
+	if (q->cursor == 0 && q->due_ms != INT64_MAX)
+		set_timer(q,
+		    MAX(q->due_ms - attachment_clock(q->attachment), pause));
 }
 
 /* Make sure that a sweep begins at the time `due_ms`, or soon after. */
@@ -127,6 +144,8 @@ queue_clock_moved(struct job_list *l, int64_t step_ms)
 {
 	if (l->queue != NULL && l->queue->due_ms != INT64_MAX)
 		l->queue->due_ms += step_ms;
+	if (l->queue != NULL)
+		l->queue->reload_ms = 0;
 }
 
 static void
@@ -135,7 +154,7 @@ load(struct queue *q, struct messages *list, struct job *j,
 {
 	struct message *m = malloc(sizeof(*m) + body.len);
 
-	assert(is_waiting(j));
+	assert(job_is_waiting(j));
 	if (m == NULL) {
 		expect(q, attachment_clock(q->attachment) + READ_RETRY_MS);
 		return;
@@ -150,36 +169,53 @@ load(struct queue *q, struct messages *list, struct job *j,
 		set_ready(q, true);
 }
 
-/* The functions below assign jobs to workers. */
-
-static bool
-can_accept(const struct worker *w)
+/* Unload retries with more than `tries` tries, until the list is half empty. */
+static void
+evict(struct queue *q, uint32_t tries)
 {
-	return (w->load.count < w->credit && w->load.bytes < HELD_MAX &&
-	    client_out(w->client) != NULL && !client_full(w->client));
+	struct messages kept = STAILQ_HEAD_INITIALIZER(kept);
+	struct message *m;
+
+	while ((m = STAILQ_FIRST(&q->again)) != NULL) {
+		struct job *j = jobs_find(q->jobs, m->id);
+
+		if (j != NULL && j->state == JOB_LOADED && j->tries > tries &&
+		    q->again_bytes > loaded_limit(q) / 2) {
+			job_set_state(q->jobs, j, JOB_OPEN);
+			unload(q, &q->again, m);
+		} else {
+			STAILQ_REMOVE_HEAD(&q->again, next);
+			STAILQ_INSERT_TAIL(&kept, m, next);
+		}
+	}
+	STAILQ_CONCAT(&q->again, &kept);
 }
 
-/* Return true if a job that has failed in the worker `w` waits for another. */
-static bool
-avoids(const struct queue *q, const struct job *j, const struct worker *w,
+/* The due jobs may not all fit in memory. If that keeps a job with fewer than `tries`
+ * tries from a worker, start to load that job in place of others. */
+static void
+reload_for(struct queue *q, const struct worker *w, uint32_t tries,
     int64_t now_ms)
 {
-	int64_t patience = (int64_t)MAX(w->failures, 1) * PATIENCE_MS;
+	uint32_t fewest;
 
-	if ((j->failed_in & job_bit(w->id)) == 0)
-		return (false);
-	for (size_t i = 0; i < q->pool->group.n; i++) {
-		const struct worker *other = worker_of(q->pool->members[i]);
-
-		if (other != w &&
-		    (j->holder == w->id ||
-			(j->failed_in & job_bit(other->id)) == 0) &&
-		    (can_accept(other) ||
-			llabs(now_ms - other->active_ms) < patience))
-			return (true);
+	if (q->cursor == 0 || q->loading ||
+	    q->again_bytes <= loaded_limit(q) / 2)
+		return;
+	if (now_ms >= q->reload_ms) {
+		q->reload_ms = now_ms +
+		    RELOAD_MS * (int64_t)(1 + q->jobs->n / RELOAD_JOBS);
+		if ((fewest = queue_fewest_unloaded(q, w, now_ms)) < tries) {
+			evict(q, fewest);
+			start_sweep(q, fewest);
+		}
 	}
-	return (false);
+	/* A sweep that waits for memory does not notice when a job becomes due. */
+	if (q->cursor != 0)
+		set_timer(q, q->reload_ms - now_ms);
 }
+
+/* The functions below assign jobs to workers. */
 
 static void
 hold(struct queue *q, struct job *j, struct worker *w, int64_t now_ms)
@@ -217,44 +253,85 @@ send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
 	}
 }
 
-/* Send a worker the first job of `list` that it may have, and return true. */
+static uint32_t
+tries_of(const struct candidate *c)
+{
+	return (c->job != NULL ? c->job->tries : UINT32_MAX);
+}
+
+/* Return true if a worker would prefer no other job to the candidate. */
 static bool
-assign_from(struct queue *q, struct messages *list, struct worker *w,
+is_best(const struct candidate *c, const struct worker *w)
+{
+	return (
+	    c->job != NULL && (!w->choice.fewest_tries || c->job->tries == 0));
+}
+
+/* Replace the candidate if `list` has a better job for a worker. */
+static void
+search(struct candidate *c, struct messages *list, const struct worker *w,
     int64_t now_ms)
 {
+	struct queue *q = c->queue;
 	struct message *m, *next;
 
-	STAILQ_FOREACH_SAFE(m, list, next, next) {
+	for (m = STAILQ_FIRST(list); m != NULL && !is_best(c, w); m = next) {
 		struct job *j = jobs_find(q->jobs, m->id);
-		/* A former holder may have finished or reclaimed the job. */
-		bool is_loaded = j != NULL && j->state == JOB_LOADED;
 
-		if (is_loaded && avoids(q, j, w, now_ms))
-			continue;
-		if (is_loaded)
-			send_job(q, j, (struct bk_bytes){m->encoded, m->len}, w,
-			    now_ms);
-		unload(q, list, m);
-		if (is_loaded)
-			return (true);
+		next = STAILQ_NEXT(m, next);
+		/* A former holder may have finished or reclaimed the job. */
+		if (j == NULL || j->state != JOB_LOADED)
+			unload(q, list, m);
+		else if ((c->job == NULL || j->tries < c->job->tries) &&
+		    worker_may_have(w, q, j, now_ms))
+			*c = (struct candidate){q, list, m, j};
 	}
-	return (false);
+}
+
+/* Return the job that a queue has for a worker. There is none while a better one is being
+ * read. The caller must call refill() afterwards. */
+static struct candidate
+choose(struct queue *q, const struct worker *w, int64_t now_ms)
+{
+	bool fresh_first = q->fresh_next || w->choice.fewest_tries;
+	struct candidate c = {.queue = q};
+	uint32_t tries;
+
+	search(&c, fresh_first ? &q->fresh : &q->again, w, now_ms);
+	search(&c, fresh_first ? &q->again : &q->fresh, w, now_ms);
+	if (is_best(&c, w) || !bk_hub_choice_is_narrow(w->choice))
+		return (c);
+	tries = tries_of(&c);
+	reload_for(q, w, tries, now_ms);
+	if (c.job != NULL &&
+	    (c.job->state != JOB_LOADED ||
+		(q->loading && q->most_tries < tries)))
+		c.job = NULL;
+	return (c);
+}
+
+static void
+send_candidate(const struct candidate *c, struct worker *w, int64_t now_ms)
+{
+	struct queue *q = c->queue;
+
+	send_job(q, c->job,
+	    (struct bk_bytes){c->message->encoded, c->message->len}, w, now_ms);
+	unload(q, c->list, c->message);
+	q->fresh_next = c->list == &q->again;
 }
 
 static bool
 assign(struct queue *q, struct worker *w, int64_t now_ms)
 {
-	struct messages *first = q->fresh_next ? &q->fresh : &q->again;
-	struct messages *second = q->fresh_next ? &q->again : &q->fresh;
+	struct candidate c;
 
-	if (!can_accept(w))
+	if (!worker_can_accept(w))
 		return (false);
-	if (assign_from(q, first, w, now_ms))
-		first = second;
-	else if (!assign_from(q, second, w, now_ms))
-		return (false);
-	q->fresh_next = first == &q->fresh;
-	return (true);
+	c = choose(q, w, now_ms);
+	if (c.job != NULL)
+		send_candidate(&c, w, now_ms);
+	return (c.job != NULL);
 }
 
 /* End a queue's turn. Reading resumes only once a list is half empty, because
@@ -276,10 +353,65 @@ next_worker(struct pool *p)
 	return (worker_of(p->members[p->turn]));
 }
 
+/* Assign a queue's loaded jobs to its workers in turn. */
+static void
+offer(struct queue *q)
+{
+	int64_t now_ms = attachment_clock(q->attachment);
+
+	for (size_t idle = 0; idle < q->pool->group.n;)
+		idle = assign(q, next_worker(q->pool), now_ms) ? 0 : idle + 1;
+	refill(q);
+}
+
+/* Set *best to the pool's queue with the best job for a worker, and *tries to the tries of
+ * that job, unless *best is at least as good. */
+static void
+compare_queues(struct pool *p, const struct worker *w, struct queue **best,
+    uint32_t *tries)
+{
+	size_t compared = 0;
+
+	for (size_t left = p->nready;
+	     left > 0 && *tries > 0 && compared < COMPARED_MAX; left--) {
+		struct queue *q = TAILQ_FIRST(&p->ready);
+		const struct candidate c =
+		    choose(q, w, attachment_clock(q->attachment));
+
+		compared += c.job != NULL;
+		if (c.job != NULL && (*best == NULL || c.job->tries < *tries)) {
+			*best = q;
+			*tries = c.job->tries;
+		}
+		refill(q);
+	}
+}
+
+bool
+queues_serve_fewest(struct worker *w)
+{
+	uint32_t tries = UINT32_MAX;
+	struct queue *best = NULL;
+	bool assigned;
+
+	if (!worker_can_accept(w))
+		return (false);
+	w->turn++;
+	for (size_t i = 0; i < w->npools; i++)
+		compare_queues(w->pools[(w->turn + i) % w->npools], w, &best,
+		    &tries);
+	if (best == NULL)
+		return (false);
+	assigned = assign(best, w, attachment_clock(best->attachment));
+	refill(best);
+	return (assigned);
+}
+
 bool
 queues_serve(struct pool *p, struct worker *w)
 {
-	for (size_t left = p->nready; left > 0 && can_accept(w); left--) {
+	for (size_t left = p->nready; left > 0 && worker_can_accept(w);
+	     left--) {
 		struct queue *q = TAILQ_FIRST(&p->ready);
 		int64_t now_ms = attachment_clock(q->attachment);
 		int n = 0;
@@ -306,9 +438,9 @@ sweep(struct queue *q)
 	now_ms = attachment_clock(q->attachment);
 	for (struct job *j = jobs_from(q->jobs, q->cursor);
 	     j != NULL && j->id < end; j = jobs_after(q->jobs, j)) {
-		if (!is_waiting(j))
+		if (!job_is_waiting(j))
 			continue;
-		if (j->due_ms > now_ms) {
+		if (j->due_ms > now_ms || j->tries > q->most_tries) {
 			expect(q, j->due_ms);
 		} else if (lookup_start(&q->lookup, j->id) == 0) {
 			q->cursor = j->id + 1;
@@ -337,7 +469,8 @@ on_lookup(struct lookup *l, enum bk_status status)
 	    (m.id == l->id || q->again_bytes < loaded_limit(q))) {
 		found |= m.id == l->id;
 		j = jobs_find(q->jobs, m.id);
-		if (j != NULL && is_waiting(j) && j->due_ms <= now_ms)
+		if (j != NULL && job_is_waiting(j) && j->due_ms <= now_ms &&
+		    j->tries <= q->most_tries)
 			load(q, &q->again, j, m.body);
 	}
 	lookup_fini(l);
@@ -348,9 +481,7 @@ on_lookup(struct lookup *l, enum bk_status status)
 		attachment_report_loss(q->attachment, l->id, l->id);
 		jobs_finish(q->jobs, l->id, l->id);
 	}
-	for (size_t idle = 0; idle < q->pool->group.n;)
-		idle = assign(q, next_worker(q->pool), now_ms) ? 0 : idle + 1;
-	refill(q);
+	offer(q);
 	sweep(q);
 }
 
@@ -390,19 +521,20 @@ take(struct attachment *a, struct job_list *l, struct job *j,
 		client_end(attachment_client(a), "out of memory");
 		return;
 	}
-	if (!is_waiting(j))
+	if (!job_is_waiting(j))
 		return;
 	/* A job that has failed may have to wait for a certain worker, so it
 	 * must not take up the space of the fresh jobs. */
 	if ((j->due_ms != 0 && j->due_ms > attachment_clock(a)) ||
-	    j->failed_in != 0) {
+	    j->failed_in != 0 || j->tries > 0) {
 		expect(q, j->due_ms);
 		return;
 	}
 	for (size_t i = 0; q->fresh_bytes == 0 && i < q->pool->group.n; i++) {
 		struct worker *w = next_worker(q->pool);
 
-		if (can_accept(w)) {
+		if (worker_can_accept(w) &&
+		    bk_hub_choice_allows(w->choice, 0)) {
 			send_job(q, j, m->body, w, attachment_clock(a));
 			return;
 		}
@@ -509,7 +641,7 @@ queue_note(struct job_list *l, struct client *c, const struct job *j,
 
 	if (l->queue == NULL)
 		return;
-	if (is_waiting(j))
+	if (job_is_waiting(j))
 		expect(l->queue, j->due_ms);
 	if (w != NULL && kind == BK_OUTCOME_DONE)
 		w->failures = 0;

@@ -1,5 +1,6 @@
 /*
  * sharing_impl.h - the state of shared subscriptions, used by these files:
+ *   choice.c decides which jobs a worker may have
  *   pool.c   workers, and the sets of workers that share subscriptions
  *   queue.c  assigns the jobs of one subscription to workers
  */
@@ -17,6 +18,7 @@ struct worker {
 	uint64_t
 	    serial; /* the order in which the workers first joined a pool */
 	struct job_load load;
+	struct bk_hub_choice choice;
 	uint32_t failures; /* tries that have failed since the last success */
 	int64_t active_ms; /* when the worker last joined or took a job */
 	struct pool **pools;
@@ -66,6 +68,9 @@ struct queue {
 	 * `cursor` is the id at which it continues, or 0 between two sweeps. */
 	uint64_t cursor;
 	int64_t due_ms; /* when the next sweep is needed */
+	/* The sweep leaves the jobs with more tries than this to the next one. */
+	uint32_t most_tries;
+	int64_t reload_ms; /* the earliest time for the next reload_for() */
 	struct bk_timer *timer;
 	struct lookup lookup;
 	bool loading; /* `lookup` is running */
@@ -93,6 +98,26 @@ pool_of(const struct attachment *a)
 	return ((struct pool *)client_group(attachment_client(a)));
 }
 
+/* Return true if a job has no consumer, and can be loaded once it is due. */
+static inline bool
+job_is_waiting(const struct job *j)
+{
+	return (
+	    j->state == JOB_OPEN || (j->state == JOB_HELD && j->load == NULL));
+}
+
+/* choice.c */
+
+/* Return true if a worker has the capacity for another job. */
+bool worker_can_accept(const struct worker *w);
+/* Return true if a worker wants a job, and the job does not wait for another worker. */
+bool worker_may_have(const struct worker *w, const struct queue *q,
+    const struct job *j, int64_t now_ms);
+/* Return the fewest tries among the due jobs that a worker may have, but that are not
+ * loaded. Return UINT32_MAX if there is no such job. */
+uint32_t queue_fewest_unloaded(const struct queue *q, const struct worker *w,
+    int64_t now_ms);
+
 /* queue.c */
 
 extern const struct job_queue_ops queue_ops;
@@ -116,5 +141,8 @@ void queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,
     struct bk_buf *kept);
 /* Assign the jobs of a pool's queues to a worker. Return true if it got any. */
 bool queues_serve(struct pool *p, struct worker *w);
+/* Assign a worker the job with the fewest tries from all of its queues. Return true if it
+ * got one. */
+bool queues_serve_fewest(struct worker *w);
 
 #endif

@@ -36,12 +36,13 @@ warn_for_reading(const struct options *o)
 		bk_opt_warn_ignored((const char *[]){"retry-delay", NULL},
 		    "with --once");
 	if (o->once)
-		bk_opt_warn_ignored((const char *[]){"count", "jobs", NULL},
+		bk_opt_warn_ignored((const char *[]){"count", "jobs", "rate",
+					NULL},
 		    "with --once");
 	if (o->count != 0)
 		return;
 	bk_opt_warn_ignored((const char *[]){"drain", "idle-exit", "max-tries",
-				"retry-delay", "timeout", NULL},
+				"rate", "retry-delay", "timeout", NULL},
 	    "with -c 0");
 	if (o->npatterns > 0 && o->mode == BK_HUB_ATTACH)
 		bk_opt_warn_ignored((const char *[]){"bound", "where", NULL},

@@ -10,6 +10,7 @@
 #include "format/headers.h"
 #include "format/topic_name.h"
 #include "hub-sub/conf/ack_mode.h"
+#include "hub-sub/conf/rate_option.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -26,7 +27,7 @@ static struct {
 	struct bk_printer_opts print;
 	struct bk_opt_list where, match;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
-	    *hub, *keyring_file, *since, *retry_delay, *number;
+	    *hub, *keyring_file, *since, *retry_delay, *number, *rate;
 	bool shared, drain;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes;
@@ -57,6 +58,8 @@ static struct bk_opt table[] = {
     {0, "retry-delay", BK_OPT_TEXT, BK_OPT_BRIEF, &given.retry_delay,
 	.arg = "MIN[,MAX]",
 	.help = "wait MIN before a retry, doubling up to MAX"},
+    {0, "rate", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.rate, .arg = "N/TIME",
+	.help = "start at most N jobs in any period of TIME", .added = 4},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
 	.help = "move messages to TOPIC on exit 65 or --max-tries"},
     {0, "seek", BK_OPT_TEXT, BK_OPT_BRIEF, &given.seek, .arg = "PLACE",
@@ -600,6 +603,8 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_command(o);
 	parse_ack(o);
 	parse_failures(o);
+	if (given.rate != NULL)
+		rate_option_parse(o, given.rate);
 	parse_drain(o);
 	parse_idle_exit(o);
 	parse_prefs(o);

@@ -88,6 +88,8 @@ struct options {
 	int64_t max_tries; /* limit of --max-tries, or 0 */
 	/* the first and the longest delay before a retry, in ns */
 	int64_t delay_first, delay_max;
+	/* --rate allows this many starts (0 for any number) in this period, in ns */
+	int64_t rate_count, rate_period;
 	const char *dead_letter;    /* topic of --dead-letter, or NULL */
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hubs_config hubs;

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "config/opt/opt.h"
+#include "hub-sub/process/reply_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +32,7 @@ struct commands {
 	const struct options *o;
 	struct bk_loop *loop;
 	struct reaper *reaper;
-	void (*ended)(struct command *c);
+	void (*ended)(struct command *c, const char *reply);
 	TAILQ_HEAD(command_list, command) running;
 	struct bk_signal *child, *interrupt;
 	struct bk_fd *reports; /* watches the reaper's socket */
@@ -41,6 +42,7 @@ struct commands {
 	pid_t borrower;
 	pid_t borrowing_group; /* the process group of `borrower` */
 	struct bk_timer *terminal_timer, *notice_timer, *collect_timer;
+	int scratch[2];   /* see reply_file_read() */
 	bool interrupted; /* SIGINT has arrived */
 };
 
@@ -150,6 +152,7 @@ forget(struct command *c)
 {
 	TAILQ_REMOVE(&c->all->running, c, next);
 	bk_timer_free(c->timer);
+	reply_file_free(c->reply);
 }
 
 int
@@ -180,11 +183,16 @@ command_describe(const struct command *c, char *text, size_t size)
 static void
 report_if_ended(struct command *c)
 {
+	char text[REPLY_MAX + 1];
+	const char *reply = "";
+
 	if (!c->exited || c->terminating)
 		return;
+	if (command_exit_status(c) != 0)
+		reply = reply_file_read(c->reply, c->all->scratch, text);
 	forget(c);
 	spawn_release(c->group, c->all->reaper);
-	c->all->ended(c);
+	c->all->ended(c, reply[0] != '\0' ? reply : NULL);
 }
 
 /* Collect a command's exit status. Return false if it is still running. */
@@ -326,6 +334,24 @@ on_report(void *arg, int fd, int what)
 		}
 }
 
+/* Start a command's process with a new reply file. Return 0 or an errno value. */
+static int
+launch(struct command *c, const struct command_input *input)
+{
+	int fd, error = 0;
+
+	if ((c->reply = reply_file_new(&fd)) == NULL)
+		return (errno);
+	c->pid =
+	    spawn(c->all->o->command, input, fd, c->all->reaper, &c->group);
+	if (c->pid == -1) {
+		error = errno;
+		reply_file_free(c->reply);
+	}
+	(void)close(fd);
+	return (error);
+}
+
 int
 command_start(struct commands *all, struct command *c,
     const struct command_input *input)
@@ -340,9 +366,7 @@ command_start(struct commands *all, struct command *c,
 	}
 	if (c->timer != NULL)
 		bk_timer_set(c->timer, all->o->timeout);
-	if ((c->pid = spawn(all->o->command, input, all->reaper, &c->group)) ==
-	    -1) {
-		error = errno;
+	if ((error = launch(c, input)) != 0) {
 		bk_timer_free(c->timer);
 		errno = error;
 		return (-1);
@@ -353,12 +377,14 @@ command_start(struct commands *all, struct command *c,
 
 struct commands *
 commands_new(struct session *s, const struct options *o, struct bk_loop *loop,
-    struct reaper *reaper, void (*ended)(struct command *c))
+    struct reaper *reaper, void (*ended)(struct command *c, const char *reply))
 {
 	struct commands *all = calloc(1, sizeof(*all));
 
-	if (all == NULL)
+	if (all == NULL || pipe2(all->scratch, O_CLOEXEC | O_NONBLOCK) == -1) {
+		free(all);
 		return (NULL);
+	}
 	all->session = s;
 	all->o = o;
 	all->loop = loop;
@@ -392,6 +418,8 @@ commands_free(struct commands *all)
 	}
 	if (all->terminal != -1)
 		(void)close(all->terminal);
+	(void)close(all->scratch[0]);
+	(void)close(all->scratch[1]);
 	bk_timer_free(all->terminal_timer);
 	bk_timer_free(all->notice_timer);
 	bk_timer_free(all->collect_timer);

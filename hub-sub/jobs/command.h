@@ -24,15 +24,16 @@ struct command {
 	pid_t pid, group; /* the command's process and process group ids */
 	struct commands *all;
 	struct bk_timer *timer; /* for --timeout, or NULL */
+	struct reply_file *reply;
 	TAILQ_ENTRY(command) next;
 };
 
 /* Create an empty set of commands. ended() is called when a command has exited.
  * For a command that has timed out, it is called only when all of the command's
- * processes have exited. Return NULL with errno on failure. */
+ * processes have exited. `reply` is the line that the command wrote to HUB_RETRY_FD, or NULL. Return NULL with errno on failure. */
 struct commands *commands_new(struct session *s, const struct options *o,
     struct bk_loop *loop, struct reaper *reaper,
-    void (*ended)(struct command *c));
+    void (*ended)(struct command *c, const char *reply));
 /* Free the set of commands without terminating them. A later call of
  * reaper_stop() terminates any that are still running. */
 void commands_free(struct commands *all);

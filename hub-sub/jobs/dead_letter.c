@@ -2,6 +2,7 @@
 #include "hub-sub/jobs/dead_letter.h"
 
 #include "client/hub/hub_encrypt.h"
+#include "client/hub/hub_retry.h"
 #include "hub-sub/conf/patterns.h"
 
 #include <inttypes.h>
@@ -10,6 +11,11 @@
 
 /* The most bytes that the headers below add to a message. */
 #define ORIGIN_MAX (2 * BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + 256)
+/* A dead letter is moved this often at once. It then waits before each move, for a time
+ * that doubles from REST_FIRST to REST_MAX. */
+#define PROMPT_MOVES 3
+#define REST_FIRST BK_SECOND
+#define REST_MAX (60 * BK_SECOND)
 
 /* The headers that record where a dead letter came from and why, and the topic to
  * which hub-sub moved it. */
@@ -171,6 +177,28 @@ dead_letter_allowed(struct dead_letters *d, const struct topic *t)
 	return (false);
 }
 
+int64_t
+dead_letter_rest(const struct bk_hub_message *m)
+{
+	uint32_t moves = bk_hub_header_moves(m->header);
+
+	if (moves < PROMPT_MOVES)
+		return (0);
+	return (bk_retry_delay(REST_FIRST, REST_MAX, moves - PROMPT_MOVES + 1));
+}
+
+void
+dead_letter_log_rest(struct dead_letters *d, const struct topic *t, uint64_t id,
+    int64_t rest)
+{
+	bk_log_ratelimited(&d->rests, bk_clock_now(), BK_LOG_WARNING,
+	    "%.*s: message %" PRIu64
+	    " may be circling between dead-letter topics; "
+	    "waiting %.1f s before moving it to %s",
+	    TOPIC_TEXT(t), id, (double)rest / (double)BK_SECOND,
+	    d->o->dead_letter);
+}
+
 int
 dead_letter_retain(const struct dead_letters *d, bk_hub_done_cb *cb, void *arg)
 {
@@ -226,6 +254,9 @@ encode_header(const struct dead_letters *d, const struct topic *t,
 		    bk_text_bytes(d->o->dead_letter));
 	if (r == 0)
 		r = bk_hub_header_put(header, bk_buf_content(&map));
+	if (r == 0)
+		r = bk_hub_header_put_moves(header,
+		    bk_hub_header_moves(m->header) + 1);
 	if (r == 0 && d->o->keyring != NULL)
 		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);

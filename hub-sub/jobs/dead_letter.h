@@ -12,7 +12,7 @@ struct dead_letters {
 	struct bk_hub *hub;
 	uint64_t moved; /* the number of dead letters stored */
 	bool loop_reported, foreign_reported;
-	struct bk_log_ratelimit errors, echoes;
+	struct bk_log_ratelimit errors, echoes, rests;
 };
 
 /* Return whether a failed message of a topic may become a dead letter. A
@@ -33,6 +33,11 @@ bool dead_letter_is_foreign(struct dead_letters *d, const struct topic *t,
  * has brought. Its topic keeps it, and publishing it again could cause a loop. */
 bool dead_letter_stays(const struct dead_letters *d, const struct topic *t,
     const struct bk_hub_message *m);
+/* Return how long a failed message waits before it is moved, or 0. A dead letter that has
+ * been moved several times may be circling between topics. */
+int64_t dead_letter_rest(const struct bk_hub_message *m);
+void dead_letter_log_rest(struct dead_letters *d, const struct topic *t,
+    uint64_t id, int64_t rest);
 /* Make sure that the dead-letter topic has a subscription, without which the hub
  * may discard its messages. Call this for every message, because an operator may
  * delete the subscription. Return 0, or -1 with errno. */

@@ -4,32 +4,33 @@
  * Each message becomes a job, which begins as READY.
  *
  *   state        event                                           next state
- *   READY, DUE   a slot is free                                  RUNNING
- *                the slowdown does not allow the retry           HELD_BACK (1)
+ *   READY, DUE   a slot is free, and pace.c allows the try       RUNNING
  *                the hub is disconnected                         PAUSED
  *   READY        the job arrives with its tries used up          DEAD_LETTER
  *                it is a dead letter that must not run           acknowledged
+ *                it has failed before, and the retry rule acts   DUE (1, 3)
  *                a suspect has waited too long to run alone      PAUSED (1)
  *   RUNNING      the command or the reader succeeds              acknowledged
  *                it rejects the job, or the last try fails       DEAD_LETTER (2)
+ *                the same, for a dead letter that is circling    PAUSED (1)
  *                it fails otherwise                              PAUSED (1)
  *                the command cannot start                        PAUSED
  *   PAUSED       the delay ends                                  DUE (3)
  *                the delay ends, and the job was given up        DEAD_LETTER
- *   HELD_BACK    the slowdown allows the retry, or ends          DUE (3)
  *   DEAD_LETTER  the dead-letter topic has stored the message    acknowledged
  *                publishing fails, or the hub is disconnected    PAUSED
  *
  *   (1) A worker of --shared returns the job to the hub, where it waits instead.
  *   (2) Without --dead-letter, this is an ordinary failure.
- *   (3) A suspect, or a job that has never failed, becomes READY.
+ *   (3) A suspect, or a job that has never failed, becomes READY. A job with one try left
+ *       becomes LAST_TRY, which is like DUE but has its own queue.
  *
  * An interruption returns the waiting jobs to the hub. A job also ends, instead of
  * starting a try or a dead letter, if another process may have it now (assignment.h).
  *
  * The hub counts the tries, and learns of each before it starts. If consumers keep
  * dying while a job runs, the hub marks it as a suspect, and it then runs alone.
- * A held-back retry takes up neither a slot nor the window.
+ * A waiting retry takes up neither a slot nor the window.
  */
 #include "hub-sub/jobs/jobs_impl.h"
 
@@ -54,11 +55,15 @@ static void on_timer(void *arg);
 
 /* The states that may follow each state. */
 static const bool transitions[NSTATES][NSTATES] = {
-    [READY] = {[RUNNING] = 1, [PAUSED] = 1, [HELD_BACK] = 1, [DEAD_LETTER] = 1},
+    [READY] = {[RUNNING] = 1,
+	[PAUSED] = 1,
+	[DUE] = 1,
+	[LAST_TRY] = 1,
+	[DEAD_LETTER] = 1},
     [RUNNING] = {[PAUSED] = 1, [DEAD_LETTER] = 1},
-    [PAUSED] = {[READY] = 1, [DUE] = 1, [DEAD_LETTER] = 1},
-    [DUE] = {[RUNNING] = 1, [PAUSED] = 1, [HELD_BACK] = 1},
-    [HELD_BACK] = {[READY] = 1, [DUE] = 1},
+    [PAUSED] = {[READY] = 1, [DUE] = 1, [LAST_TRY] = 1, [DEAD_LETTER] = 1},
+    [DUE] = {[RUNNING] = 1, [PAUSED] = 1},
+    [LAST_TRY] = {[RUNNING] = 1, [PAUSED] = 1},
     [DEAD_LETTER] = {[PAUSED] = 1, [DEAD_LETTER] = 1},
 };
 
@@ -139,7 +144,7 @@ skip(struct job *j, enum assignment assignment)
 	    0);
 }
 
-/* The functions below make a job wait, as PAUSED or HELD_BACK or in the hub. */
+/* The functions below make a job wait, in this process or in the hub. */
 
 /* Keep a job in this process, and retry it after `delay`. */
 static void
@@ -172,7 +177,9 @@ retry(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 		return;
 	}
 	if (kind == BK_OUTCOME_FAILED)
-		try_report(j, keeps_order(j->all) ? BK_OUTCOME_TRIED : kind,
+		try_report(j,
+		    keeps_order(j->all) && !j->circling ? BK_OUTCOME_TRIED :
+							  kind,
 		    delay);
 	pause_job(j, delay);
 }
@@ -203,37 +210,41 @@ may_proceed(struct job *j)
 	return (assignment == ASSIGNMENT_HELD);
 }
 
-/* Put off a retry that the slowdown does not allow yet, and return true. */
-static bool
-hold_back(struct job *j)
-{
-	struct jobs *all = j->all;
-	int64_t wait = pace_wait(j);
-
-	if (wait == 0)
-		return (false);
-	if (waits_in_hub(j)) {
-		wait +=
-		    slowdown_hand_back_delay(&all->slowdown, bk_clock_now());
-		end_job(j, BK_OUTCOME_RETURNED, wait);
-		return (true);
-	}
-	/* A job that failed in an earlier run still fills the window. */
-	if (j->state == READY && !keeps_order(all))
-		try_report(j, BK_OUTCOME_FAILED, 0);
-	if (TAILQ_EMPTY(&all->queue[HELD_BACK]))
-		bk_timer_set(all->slowdown_timer, wait);
-	set_state(j, HELD_BACK);
-	if (queue_accepts(all, j->topic))
-		topic_resume(j->topic);
-	return (true);
-}
-
-/* Queue a job that is PAUSED or HELD_BACK for its next try. */
+/* Queue a job for its next try. */
 static void
 end_wait(struct job *j)
 {
-	set_state(j, j->tries > 0 && !j->suspect ? DUE : READY);
+	if (j->tries == 0 || j->suspect)
+		set_state(j, READY);
+	else
+		set_state(j,
+		    j->tries + 1 == j->all->o->max_tries ? LAST_TRY : DUE);
+}
+
+/* While the retry rule chooses the jobs, one that arrives with failed tries must not keep
+ * others from arriving. Return true if the job has made way for them. */
+static bool
+make_way(struct job *j)
+{
+	struct jobs *all = j->all;
+
+	if (j->tries == 0 || !bk_hub_choice_is_narrow(all->limits.choice))
+		return (false);
+	if (waits_in_hub(j)) {
+		if (bk_hub_choice_allows(all->limits.choice, j->tries))
+			return (false);
+		end_job(j, BK_OUTCOME_RETURNED,
+		    bk_retry_hand_back_delay(&all->rule, bk_clock_now()));
+		return (true);
+	}
+	if (j->state != READY || j->suspect)
+		return (false);
+	if (!keeps_order(all))
+		try_report(j, BK_OUTCOME_FAILED, 0);
+	end_wait(j);
+	if (queue_accepts(all, j->topic))
+		topic_resume(j->topic);
+	return (true);
 }
 
 /* The functions below give a job up, in the state DEAD_LETTER. */
@@ -292,6 +303,27 @@ start_dead_letter(struct job *j)
 		dead_letter_failed(j, strerror(errno));
 }
 
+/* Give up a job whose try has just failed. A circling dead letter waits first, but only
+ * once: a worker or a later run that gets it back must be able to move it. */
+static void
+give_up(struct job *j)
+{
+	int64_t rest = dead_letter_rest(&j->message);
+
+	if (rest == 0 || j->all->dropping ||
+	    (j->tries > 1 && j->tries != j->all->o->max_tries)) {
+		try_report(j, BK_OUTCOME_TRIED, 0);
+		start_dead_letter(j);
+		return;
+	}
+	dead_letter_log_rest(&j->all->dead_letters, j->topic, j->message.id,
+	    rest);
+	queue_remove(j);
+	j->dead = j->circling = true;
+	queue_add(j);
+	retry(j, BK_OUTCOME_FAILED, rest);
+}
+
 void
 jobs_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 {
@@ -320,13 +352,12 @@ run_job(struct job *j)
 	const struct options *o = all->o;
 	int error, status;
 
-	assert((j->state == READY || j->state == DUE) && !all->dropping);
+	assert(!all->dropping && !all->limits.paused);
 	assert(all->nrunning == 0 ||
 	    (!j->suspect && (all->reader != NULL || all->nrunning < o->jobs)));
-	assert(!all->slowdown.paused);
 	all->due_next = j->state == READY;
 	session_note_activity(all->base.session);
-	pace_note_start(j);
+	pace_note_start(all);
 	try_report_start(j, true);
 	if (all->reader == NULL)
 		assignment_flush(j->topic);
@@ -346,17 +377,19 @@ run_job(struct job *j)
 		session_abort(all->base.session, status);
 }
 
-/* Start the READY and DUE jobs, as far as the limits allow. */
+/* Start the jobs that are due, as far as the limits allow. */
 static void
 run_ready(struct jobs *all)
 {
 	const struct job *running;
 	struct job *j;
 
-	while (!all->dropping && !all->slowdown.paused &&
-	    (j = queue_next(all)) != NULL) {
-		if (hold_back(j))
+	while (!all->dropping && (j = queue_next(all)) != NULL) {
+		if (make_way(j))
 			continue;
+		if (all->limits.paused ||
+		    !bk_hub_choice_allows(all->limits.choice, j->tries))
+			return;
 		running = TAILQ_FIRST(&all->queue[RUNNING]);
 		if (running != NULL && j->suspect && !running->suspect)
 			(void)start_timer(j, all->suspect_wait);
@@ -370,27 +403,17 @@ run_ready(struct jobs *all)
 }
 
 static void
-succeed(struct job *j)
-{
-	struct job *held;
-
-	if (pace_note_success(j))
-		while ((held = TAILQ_FIRST(&j->all->queue[HELD_BACK])) != NULL)
-			end_wait(held);
-	end_job(j, BK_OUTCOME_DONE, 0);
-}
-
-static void
 fail(struct job *j)
 {
 	struct jobs *all = j->all;
-	int64_t delay = pace_retry_delay(all->o, j->tries + 1);
+	int64_t delay = j->chosen_delay != NO_DELAY ?
+	    j->chosen_delay :
+	    pace_retry_delay(all->o, j->tries + 1);
 
-	pace_note_failure(j);
+	pace_note_end(j);
 	queue_count_failure(j);
 	if (is_dead(j)) {
-		try_report(j, BK_OUTCOME_TRIED, 0);
-		start_dead_letter(j);
+		give_up(j);
 		return;
 	}
 	if (assignment_is_lost(j->topic, j->message.id) && !all->dropping) {
@@ -416,11 +439,12 @@ end_try(struct job *j)
 		session_end(all->base.session, j->status);
 	}
 	if (j->status == 0) {
-		succeed(j);
+		pace_note_end(j);
+		end_job(j, BK_OUTCOME_DONE, 0);
 	} else if (all->finished ||
 	    (session_is_interrupted(all->base.session) &&
 		j->status != EX_DATAERR && !j->command.timed_out)) {
-		end_job(j, BK_OUTCOME_RETURNED, 0);
+		end_job(j, BK_OUTCOME_RETURNED, MAX(j->chosen_delay, 0));
 	} else {
 		fail(j);
 	}
@@ -450,11 +474,11 @@ job_arrived(struct job *j)
 }
 
 void
-job_command_ended(struct command *c)
+job_command_ended(struct command *c, const char *delay)
 {
 	struct job *j = (struct job *)c;
 
-	j->status = command_exit_status(c);
+	try_set_result(j, command_exit_status(c), delay);
 	if ((j->status != 128 + SIGTERM && j->status != 128 + SIGINT &&
 		j->status != 128 + SIGHUP) ||
 	    !start_timer(j, SIGNAL_DELAY))
@@ -462,13 +486,14 @@ job_command_ended(struct command *c)
 }
 
 bool
-job_reader_responded(struct topic *t, uint64_t id, int status)
+job_reader_responded(struct topic *t, uint64_t id, int status,
+    const char *delay)
 {
 	struct job *j = assignment_owner(t, id);
 
 	if (j == NULL || j->state != RUNNING)
 		return (false);
-	j->status = status;
+	try_set_result(j, status, delay);
 	end_try(j);
 	return (true);
 }
@@ -494,21 +519,11 @@ on_timer(void *arg)
 }
 
 void
-job_release_next(void *arg)
+job_pace_changed(void *arg)
 {
 	struct jobs *all = arg;
-	struct job *j = pace_choose_held(all);
 
-	all->slowdown.paused = false;
-	session_wake(all->base.session);
-	if (j != NULL) {
-		int64_t wait = pace_wait(j);
-
-		if (wait == 0)
-			end_wait(j);
-		bk_timer_set(all->slowdown_timer,
-		    wait > 0 ? wait : all->slowdown.pause);
-	}
+	pace_update(all, bk_clock_now());
 	run_ready(all);
 }
 
@@ -524,7 +539,7 @@ job_finish_all(struct destination *d, bool completes)
 	while (all->dropping &&
 	    ((j = TAILQ_FIRST(&all->queue[READY])) != NULL ||
 		(j = TAILQ_FIRST(&all->queue[DUE])) != NULL ||
-		(j = TAILQ_FIRST(&all->queue[HELD_BACK])) != NULL ||
+		(j = TAILQ_FIRST(&all->queue[LAST_TRY])) != NULL ||
 		(j = TAILQ_FIRST(&all->queue[PAUSED])) != NULL))
 		end_job(j, BK_OUTCOME_RETURNED, 0);
 	all->finishing = true;

@@ -72,13 +72,13 @@ static struct destination_limits
 limits(const struct destination *d)
 {
 	const struct jobs *all = (const struct jobs *)d;
+	struct destination_limits l = all->limits;
 
-	return ((struct destination_limits){.paused = all->slowdown.paused,
-	    .one_at_a_time = slowdown_holds_all(&all->slowdown),
-	    .exclusive = all->suspects > 0});
+	l.exclusive = all->suspects > 0;
+	return (l);
 }
 
-/* During a pause of the slowdown, a worker cannot know whether messages wait. */
+/* While a worker declines messages, it cannot know whether any are due. */
 static bool
 is_busy(const struct destination *d)
 {
@@ -86,7 +86,9 @@ is_busy(const struct destination *d)
 
 	return (all->nrunning > 0 || !TAILQ_EMPTY(&all->queue[READY]) ||
 	    !TAILQ_EMPTY(&all->queue[DUE]) || is_publishing(all) ||
-	    all->slowdown.paused);
+	    !TAILQ_EMPTY(&all->queue[LAST_TRY]) ||
+	    (all->o->shared &&
+		(all->limits.paused || all->limits.choice.withheld_try != 0)));
 }
 
 static void
@@ -102,7 +104,7 @@ jobs_free(struct destination *d)
 			job_free(j);
 	if (all->reader != NULL)
 		all->reader->ops->free(all->reader);
-	bk_timer_free(all->slowdown_timer);
+	bk_timer_free(all->pace_timer);
 	free(all);
 }
 
@@ -125,8 +127,8 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	    all};
 
 	if (all == NULL ||
-	    (all->slowdown_timer =
-		    bk_timer_new(hubs->loop, job_release_next, all)) == NULL) {
+	    (all->pace_timer =
+		    bk_timer_new(hubs->loop, job_pace_changed, all)) == NULL) {
 		free(all);
 		return (NULL);
 	}
@@ -134,9 +136,9 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	all->o = o;
 	all->loop = hubs->loop;
 	all->dead_letters = (struct dead_letters){.o = o, .hub = hubs->hub};
-	all->slowdown.max_tries = o->max_tries;
 	all->suspect_wait = SUSPECT_WAIT;
 	queue_init(all);
+	pace_init(all);
 	if (o->command != NULL)
 		all->commands =
 		    commands_new(s, o, hubs->loop, reaper, job_command_ended);
@@ -144,7 +146,7 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 		all->reader = output_new(s, o, hubs->loop, &owner);
 	if (all->commands != NULL || all->reader != NULL)
 		return (&all->base);
-	bk_timer_free(all->slowdown_timer);
+	bk_timer_free(all->pace_timer);
 	free(all);
 	return (NULL);
 }

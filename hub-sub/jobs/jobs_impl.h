@@ -5,11 +5,12 @@
 #ifndef SUB_JOBS_IMPL_H
 #define SUB_JOBS_IMPL_H
 
+#include "client/hub/hub_retry.h"
 #include "env/log_ratelimit.h"
 #include "hub-sub/jobs/command.h"
 #include "hub-sub/jobs/dead_letter.h"
 #include "hub-sub/jobs/jobs.h"
-#include "hub-sub/jobs/slowdown.h"
+#include "hub-sub/jobs/rate.h"
 #include "hub-sub/subscribe/assignment.h"
 
 /* How long a suspect at first waits for the running jobs to end, before it lets
@@ -17,22 +18,27 @@
 #define SUSPECT_WAIT (10 * BK_SECOND)
 #define SUSPECT_WAIT_MAX (3600 * BK_SECOND)
 
+/* Among the DUE jobs, higher numbers of tries count as equal. */
+#define RANK_MAX 255
+#define NO_DELAY (-1)
+
 /* job.c describes the states, and makes every transition. */
-enum job_state { READY, RUNNING, PAUSED, DUE, HELD_BACK, DEAD_LETTER, NSTATES };
+enum job_state { READY, RUNNING, PAUSED, DUE, LAST_TRY, DEAD_LETTER, NSTATES };
 
 struct job {
 	struct command command; /* must be the first member */
 	struct jobs *all;
-	TAILQ_ENTRY(job) next;
+	TAILQ_ENTRY(job) next, in_rank;
 	enum job_state state;
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
 	uint32_t tries;                /* tries that have failed */
 	uint32_t delivery;             /* the number that the next try shows */
 	uint32_t attachment;           /* see assignment_check() */
-	uint64_t serial;               /* see struct slowdown_try */
+	uint64_t serial; /* the order in which jobs entered their states */
 	/* The exit status of the last try, or -1 if none ended in this process. */
 	int status;
+	int64_t chosen_delay; /* the last try's own retry delay, or NO_DELAY */
 	struct bk_timer *timer; /* created on first use */
 	int64_t error_delay;    /* the next delay after an error of hub-sub */
 	int64_t offset;         /* where the last try begins in the output */
@@ -40,7 +46,9 @@ struct job {
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of trying it */
 	bool dead;
-	size_t size; /* bytes allocated for this job */
+	bool
+	    circling; /* see dead_letter_rest(); the job holds back no others */
+	size_t size;  /* bytes allocated for this job */
 	uint8_t content[];
 };
 
@@ -53,21 +61,27 @@ struct jobs {
 	TAILQ_HEAD(, job) queue[NSTATES];
 	size_t bytes[NSTATES]; /* total size of the jobs in each state */
 	int64_t nrunning;
-	int64_t nretrying; /* the running jobs that have failed before */
-	int suspects;      /* jobs that run alone, or are about to */
-	size_t topic_key;  /* finds the struct job_topic */
-	bool due_next;     /* READY and DUE jobs take turns */
+	TAILQ_HEAD(,
+	    job) ranks[RANK_MAX + 1]; /* the DUE jobs, by their tries */
+	uint64_t serial;              /* the highest serial number of a job */
+	int suspects;                 /* jobs that run alone, or are about to */
+	size_t topic_key;             /* finds the struct job_topic */
+	bool due_next;                /* READY and DUE jobs take turns */
 
 	/* Exactly one of these two processes the messages. */
 	struct commands *commands;
 	struct destination *reader;
 
-	uint64_t tries; /* the tries that have started */
-	struct slowdown slowdown;
+	/* What may start now; see pace.c. */
+	struct bk_retry rule;
+	struct rate rate;
+	struct destination_limits limits;
+	struct bk_timer *pace_timer; /* calls job_pace_changed() */
+
 	int64_t suspect_wait;
-	struct bk_timer *slowdown_timer; /* calls job_release_next() */
 	struct dead_letters dead_letters;
-	struct bk_log_ratelimit failures, losses, spawn_errors, slowdowns;
+	struct bk_log_ratelimit failures, losses, spawn_errors, slowdowns,
+	    bad_delays;
 	bool warned; /* the user was warned that a hub keeps no try counts */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
@@ -99,28 +113,20 @@ void queue_remove(struct job *j);
 /* Count a failed try, which also shows that the job kills no consumer. */
 void queue_count_failure(struct job *j);
 /* Return the job that is tried next, or NULL. New jobs and retries take turns, so that
- * neither waits for all of the others. */
+ * neither waits for all of the others, unless the retry rule chooses. The result may be
+ * a last try that the rule does not allow yet. */
 struct job *queue_next(const struct jobs *all);
 /* Return true if a topic may deliver another message. */
 bool queue_accepts(const struct jobs *all, struct topic *t);
 
-/* pace.c decides how long a try must wait. */
+/* pace.c decides when a try may start, and keeps all->limits current. */
 
-/* Return the delay after a message has failed `tries` times. It varies by up to a
- * quarter within the limits of --retry-delay, so that jobs that fail together are not
- * retried together. */
+void pace_init(struct jobs *all);
+void pace_update(struct jobs *all, int64_t now);
+void pace_note_start(struct jobs *all);
+void pace_note_end(const struct job *j);
+/* Return the delay of --retry-delay after a message has failed `tries` times. */
 int64_t pace_retry_delay(const struct options *o, uint32_t tries);
-/* Tell the slowdown about a try, before j->tries counts it. pace_note_success() returns
- * true if no try needs to be held back any more. */
-void pace_note_start(struct job *j);
-bool pace_note_success(const struct job *j);
-void pace_note_failure(const struct job *j);
-/* Return how long a job's next try must wait, or 0. Retries that are slow to fail get
- * at most half of the slots. */
-int64_t pace_wait(const struct job *j);
-/* Return the held-back job that is tried next, or NULL. The choice is random, so that
- * a block of bad jobs does not hide the end of an outage. Last tries come last. */
-struct job *pace_choose_held(const struct jobs *all);
 
 /* try.c passes a job to its command or the reader, and reports on it. */
 
@@ -135,6 +141,8 @@ void try_report(const struct job *j, enum bk_hub_outcome_kind kind,
 /* Tell the hub that a try is running. `may_return` is false once this process is
  * closing its subscriptions. */
 void try_report_start(const struct job *j, bool may_return);
+/* Record how a try has ended. `delay` is the time that it chose for its retry, or NULL. */
+void try_set_result(struct job *j, int status, const char *delay);
 /* Describe the result of a job's last try. */
 void try_describe(const struct job *j, char *text, size_t size);
 /* Warn that a try has failed, and that the next one follows after `delay`. */
@@ -145,11 +153,11 @@ void try_log_failure(const struct job *j, int64_t delay);
 /* A job has been created. */
 void job_arrived(struct job *j);
 /* A try has ended; see commands_new() and output_owner.conclude. */
-void job_command_ended(struct command *c);
-bool job_reader_responded(struct topic *t, uint64_t id, int status);
-/* The slowdown's timer has fired. End a pause, or queue one held-back job if its try is
- * allowed now. `arg` is the struct jobs. */
-void job_release_next(void *arg);
+void job_command_ended(struct command *c, const char *delay);
+bool job_reader_responded(struct topic *t, uint64_t id, int status,
+    const char *delay);
+/* A limit of pace.c has ended. `arg` is the struct jobs. */
+void job_pace_changed(void *arg);
 /* No more messages will arrive; see destination_ops.finish. */
 void job_finish_all(struct destination *d, bool completes);
 

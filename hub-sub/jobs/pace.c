@@ -1,124 +1,99 @@
 /*
- * pace.c - applies --retry-delay and the slowdown (slowdown.h) to the jobs. If even first
- * tries are held back, the process pauses, and leaves the jobs in the hub.
+ * pace.c - combines the retry rule (hub_retry.h) and --rate into the limits that the
+ * jobs and a worker's hubs obey.
  */
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log.h"
 
-#include <sodium.h>
 #include <sys/param.h>
 #include <sysexits.h>
+
+/* A worker requests the jobs that --rate lets it start within this time, so that a
+ * distant hub does not lower the rate. */
+#define PREFETCH (200 * BK_MS)
 
 int64_t
 pace_retry_delay(const struct options *o, uint32_t tries)
 {
-	int64_t delay = o->delay_first;
-
-	if (o->once)
-		return (0);
-	for (; tries > 1 && delay > 0 && delay < o->delay_max; tries--)
-		delay = delay > o->delay_max / 2 ? o->delay_max : 2 * delay;
-	return (random_time(MAX(delay - delay / 4, o->delay_first),
-	    delay + MIN(delay / 4, o->delay_max - delay)));
-}
-
-static struct slowdown_try
-try_of(const struct job *j)
-{
 	return (
-	    (struct slowdown_try){.job = (uint64_t)(uintptr_t)j->topic << 20 ^
-		    j->message.id,
-		.number = j->tries + 1,
-		.serial = j->serial});
-}
-
-static void
-pause_if_all_held(struct jobs *all)
-{
-	struct slowdown *s = &all->slowdown;
-
-	if (!slowdown_holds_all(s))
-		return;
-	s->paused = true;
-	bk_timer_set(all->slowdown_timer, slowdown_wait(s, 1, bk_clock_now()));
+	    o->once ? 0 : bk_retry_delay(o->delay_first, o->delay_max, tries));
 }
 
 void
-pace_note_start(struct job *j)
+pace_update(struct jobs *all, int64_t now)
 {
-	j->serial = ++j->all->tries;
-	slowdown_note_start(&j->all->slowdown, j->tries + 1, bk_clock_now());
-	pause_if_all_held(j->all);
+	const struct bk_retry_limits rule = bk_retry_limits(&all->rule, now);
+	struct destination_limits *l = &all->limits;
+	int64_t until = rule.until;
+
+	l->choice = rule.choice;
+	l->paused = rule.paused;
+	l->wanted = rate_allowance(&all->rate, now, PREFETCH);
+	if (rule.paused)
+		l->wanted = 0;
+	else if (rule.one_at_a_time)
+		l->wanted = MIN(l->wanted, 1);
+	if (now < all->rate.next) {
+		int64_t fetch_at = all->rate.next - PREFETCH;
+
+		l->paused = true;
+		until = MIN(until, now < fetch_at ? fetch_at : all->rate.next);
+	}
+	if (until != BK_FOREVER)
+		bk_timer_set(all->pace_timer, until - now);
+	session_wake(all->base.session);
 }
 
-bool
-pace_note_success(const struct job *j)
-{
-	struct slowdown *s = &j->all->slowdown;
-
-	slowdown_note_success(s, try_of(j));
-	if (slowdown_is_active(s))
-		return (false);
-	s->paused = false;
-	return (true);
-}
-
-/* A rejection is the job's own failure, whatever the other jobs do. */
 void
-pace_note_failure(const struct job *j)
+pace_init(struct jobs *all)
+{
+	all->rule.max_tries = (uint32_t)all->o->max_tries;
+	if (all->o->rate_count != 0)
+		rate_init(&all->rate, all->o->rate_count, all->o->rate_period);
+	pace_update(all, bk_clock_now());
+}
+
+void
+pace_note_start(struct jobs *all)
+{
+	int64_t now = bk_clock_now();
+
+	bk_retry_started(&all->rule, now);
+	rate_note_start(&all->rate, now);
+	pace_update(all, now);
+}
+
+/* A reader can report a failure only with "retry", so it postpones a job only if it
+ * also gives a time. */
+static enum bk_try_result
+result_of(const struct job *j)
+{
+	if (j->status == 0)
+		return (BK_TRY_SUCCEEDED);
+	if (j->status == EX_DATAERR)
+		return (BK_TRY_REJECTED);
+	if (j->status == EX_TEMPFAIL &&
+	    (j->all->reader == NULL || j->chosen_delay != NO_DELAY))
+		return (BK_TRY_POSTPONED);
+	return (BK_TRY_FAILED);
+}
+
+void
+pace_note_end(const struct job *j)
 {
 	struct jobs *all = j->all;
-	struct slowdown *s = &all->slowdown;
+	bool was_slow = all->limits.choice.fewest_tries;
+	int64_t now = bk_clock_now();
 
-	if (j->status == EX_DATAERR)
-		return;
-	if (slowdown_note_failure(s, try_of(j), bk_clock_now()) &&
-	    j->status != EX_TEMPFAIL)
-		bk_log_ratelimited(&all->slowdowns, bk_clock_now(),
-		    BK_LOG_WARNING,
-		    "%u different messages have failed without a success in "
-		    "between; %s are slowing down until a message succeeds%s",
-		    s->evidence.njobs,
-		    slowdown_holds_all(s) ? "all tries" : "retries",
-		    all->o->dead_letter == NULL ?
+	bk_retry_ended(&all->rule, result_of(j), now);
+	pace_update(all, now);
+	if (!was_slow && all->limits.choice.fewest_tries)
+		bk_log_ratelimited(&all->slowdowns, now, BK_LOG_WARNING,
+		    "%d tries in a row have failed; "
+		    "slowing down until a message succeeds%s",
+		    BK_RETRY_FAILURES,
+		    all->o->dead_letter == NULL || all->reader != NULL ?
 			"" :
 			"; exit status 65 sets a bad message aside at once");
-	pause_if_all_held(all);
-}
-
-int64_t
-pace_wait(const struct job *j)
-{
-	const struct jobs *all = j->all;
-	const struct slowdown *s = &all->slowdown;
-	int64_t wait;
-
-	if (!slowdown_holds(s, j->tries + 1) || slowdown_holds_all(s))
-		return (0);
-	wait = slowdown_wait(s, j->tries + 1, bk_clock_now());
-	if (all->commands != NULL && all->nretrying >= MAX(all->o->jobs / 2, 1))
-		return (MAX(wait, s->pause));
-	return (wait);
-}
-
-static bool
-has_spare_try(const struct job *j)
-{
-	return (j->tries + 1 != j->all->o->max_tries);
-}
-
-struct job *
-pace_choose_held(const struct jobs *all)
-{
-	uint32_t n = 0;
-	struct job *j;
-
-	TAILQ_FOREACH(j, &all->queue[HELD_BACK], next)
-		n += has_spare_try(j);
-	n = randombytes_uniform(n);
-	TAILQ_FOREACH(j, &all->queue[HELD_BACK], next)
-		if (has_spare_try(j) && n-- == 0)
-			return (j);
-	return (TAILQ_FIRST(&all->queue[HELD_BACK]));
 }

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define FAILED_MAX ((size_t)48 << 20)
 
@@ -20,6 +21,8 @@ queue_init(struct jobs *all)
 {
 	for (int state = 0; state < NSTATES; state++)
 		TAILQ_INIT(&all->queue[state]);
+	for (int rank = 0; rank <= RANK_MAX; rank++)
+		TAILQ_INIT(&all->ranks[rank]);
 	all->topic_key = session_reserve_topic_data(all->base.session,
 	    sizeof(struct job_topic));
 }
@@ -29,6 +32,8 @@ queue_init(struct jobs *all)
 static bool
 holds_back(const struct job *j)
 {
+	if (j->circling)
+		return (false);
 	return (keeps_order(j->all) || j->state == READY ||
 	    (j->state == RUNNING && j->tries == 0) ||
 	    (j->state == DEAD_LETTER && j->tries <= 1));
@@ -48,11 +53,10 @@ account(const struct job *j, int sign)
 	assert(sign > 0 || all->bytes[j->state] >= j->size);
 	all->bytes[j->state] += (size_t)sign * j->size;
 	all->nrunning += j->state == RUNNING ? sign : 0;
-	all->nretrying += j->state == RUNNING && j->tries > 0 ? sign : 0;
 	all->suspects += j->suspect && j->state <= RUNNING ? sign : 0;
 	topic->njobs += holds_back(j) ? sign : 0;
 	assert(all->nrunning >= 0 && all->suspects >= 0 && topic->njobs >= 0);
-	failed = all->bytes[PAUSED] + all->bytes[DUE] + all->bytes[HELD_BACK] +
+	failed = all->bytes[PAUSED] + all->bytes[DUE] + all->bytes[LAST_TRY] +
 	    all->bytes[DEAD_LETTER];
 	destination_set_queued(&all->base,
 	    all->bytes[READY] + (failed > FAILED_MAX ? failed : 0));
@@ -62,6 +66,10 @@ void
 queue_add(struct job *j)
 {
 	TAILQ_INSERT_TAIL(&j->all->queue[j->state], j, next);
+	if (j->state == DUE)
+		TAILQ_INSERT_TAIL(&j->all->ranks[MIN(j->tries, RANK_MAX)], j,
+		    in_rank);
+	j->serial = ++j->all->serial;
 	account(j, 1);
 }
 
@@ -69,6 +77,9 @@ void
 queue_remove(struct job *j)
 {
 	TAILQ_REMOVE(&j->all->queue[j->state], j, next);
+	if (j->state == DUE)
+		TAILQ_REMOVE(&j->all->ranks[MIN(j->tries, RANK_MAX)], j,
+		    in_rank);
 	account(j, -1);
 }
 
@@ -82,12 +93,31 @@ queue_count_failure(struct job *j)
 	account(j, 1);
 }
 
+/* Return the job with the fewest tries. A READY one comes first in any case, because
+ * job.c makes it DUE if it has failed before. */
+static struct job *
+fewest_tries(const struct jobs *all)
+{
+	struct job *j = TAILQ_FIRST(&all->queue[READY]);
+
+	for (int rank = 0; j == NULL && rank <= RANK_MAX; rank++)
+		j = TAILQ_FIRST(&all->ranks[rank]);
+	return (j != NULL ? j : TAILQ_FIRST(&all->queue[LAST_TRY]));
+}
+
 struct job *
 queue_next(const struct jobs *all)
 {
 	struct job *ready = TAILQ_FIRST(&all->queue[READY]);
 	struct job *due = TAILQ_FIRST(&all->queue[DUE]);
+	struct job *last = TAILQ_FIRST(&all->queue[LAST_TRY]);
 
+	if (all->limits.choice.fewest_tries)
+		return (fewest_tries(all));
+	if (last != NULL &&
+	    bk_hub_choice_allows(all->limits.choice, last->tries) &&
+	    (due == NULL || last->serial < due->serial))
+		due = last;
 	return (ready == NULL || (due != NULL && all->due_next) ? due : ready);
 }
 

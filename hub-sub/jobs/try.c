@@ -2,6 +2,7 @@
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log.h"
+#include "config/opt/opt.h"
 #include "hub-sub/print/output.h"
 #include "hub-sub/print/print.h"
 
@@ -14,6 +15,8 @@
  * before it lets another worker give the job up. Only the connection may have
  * broken. */
 #define LAST_TRY_WAIT (10 * BK_SECOND)
+/* The delay of an outcome is a 32-bit number of milliseconds. */
+#define CHOSEN_DELAY_MAX (BK_SECOND * 86400 * 49)
 
 int
 try_start(struct job *j)
@@ -75,6 +78,28 @@ try_report_start(const struct job *j, bool may_return)
 		delay = pace_retry_delay(o, j->tries + 1);
 	try_report(j, alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
 	    delay);
+}
+
+void
+try_set_result(struct job *j, int status, const char *delay)
+{
+	const char *why, *instead = "--retry-delay";
+
+	j->status = status;
+	j->chosen_delay = NO_DELAY;
+	if (delay == NULL)
+		return;
+	if (bk_parse_time(delay, &j->chosen_delay, &why) == 0) {
+		if (j->chosen_delay <= CHOSEN_DELAY_MAX)
+			return;
+		j->chosen_delay = CHOSEN_DELAY_MAX;
+		why = "is too long";
+		instead = "49d";
+	}
+	bk_log_ratelimited(&j->all->bad_delays, bk_clock_now(), BK_LOG_WARNING,
+	    "%.*s: message %llu: invalid retry delay: '%.60s' %s; using %s instead",
+	    TOPIC_TEXT(j->topic), (unsigned long long)j->message.id, delay, why,
+	    instead);
 }
 
 void

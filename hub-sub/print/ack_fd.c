@@ -23,7 +23,9 @@
 #include <uthash.h>
 
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
-#define LINE_MAX_BYTES (sodium_base64_ENCODED_LEN(BK_TOPIC_MAX, BASE64) + 32)
+#define DELAY_TEXT_MAX 64
+#define LINE_MAX_BYTES \
+	(sodium_base64_ENCODED_LEN(BK_TOPIC_MAX, BASE64) + DELAY_TEXT_MAX + 32)
 /* After the consumer has stopped reading hub-sub's output, it may still write
  * the ids of its last messages to the --ack descriptor. hub-sub keeps reading
  * the descriptor for this long. */
@@ -198,18 +200,37 @@ strip(struct bk_bytes *line, const char *prefix)
 	return (true);
 }
 
+/* Remove a line's first word and the space after it, and copy the word. Return false if
+ * there is no space, or the word is too long. */
+static bool
+strip_word(struct bk_bytes *line, char *word, size_t size)
+{
+	const uint8_t *space = memchr(line->data, ' ', line->len);
+	size_t len;
+
+	if (space == NULL || (len = (size_t)(space - line->data)) >= size)
+		return (false);
+	memcpy(word, line->data, len);
+	word[len] = '\0';
+	*line = (struct bk_bytes){space + 1, line->len - len - 1};
+	return (true);
+}
+
 /* End the try of the message that a line names. Return false if the line is
  * malformed or the message is not awaiting acknowledgement. */
 static bool
 parse_line(struct ack_fd *a, struct bk_bytes line)
 {
 	struct topic *t;
-	char text[24];
+	char text[24], delay[DELAY_TEXT_MAX];
+	bool has_delay = strip(&line, "retry=");
 	size_t len = 0;
 	int64_t id;
 	int status = 0;
 
-	if (strip(&line, "retry "))
+	if (has_delay && !strip_word(&line, delay, sizeof(delay)))
+		return (false);
+	if (has_delay || strip(&line, "retry "))
 		status = EX_TEMPFAIL;
 	else if (strip(&line, "reject "))
 		status = EX_DATAERR;
@@ -222,7 +243,8 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 	if (bk_parse_int(text, 1, INT64_MAX, &id) == -1)
 		return (false);
 	t = parse_topic(a, (struct bk_bytes){line.data + len, line.len - len});
-	while (t != NULL && !a->conclude(t, (uint64_t)id, status))
+	while (t != NULL &&
+	    !a->conclude(t, (uint64_t)id, status, has_delay ? delay : NULL))
 		t = state_of(a, t)->replaced;
 	if (t == NULL)
 		return (false);

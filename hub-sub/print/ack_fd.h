@@ -4,7 +4,7 @@
  * The consumer writes the id of each message that it has finished, one per line
  * and in any order. With several topics, a line also names the topic: it is "ID
  * TOPIC", or "ID:BASE64" with the topic name in base64. The prefix "retry " hands
- * the message back, and "reject " gives it up.
+ * the message back, "retry=TIME " also chooses its delay, and "reject " gives it up.
  */
 #ifndef SUB_ACK_FD_H
 #define SUB_ACK_FD_H
@@ -14,7 +14,8 @@
 struct ack_fd;
 
 /* Called for each line; see output_owner.conclude. */
-typedef bool ack_fd_conclude_cb(struct topic *t, uint64_t id, int status);
+typedef bool ack_fd_conclude_cb(struct topic *t, uint64_t id, int status,
+    const char *delay);
 
 /* Start reading ids from fd. changed() is called after ids arrive and at end of
  * file. Return NULL with errno on failure. */

@@ -244,6 +244,8 @@ withdraw_unread(struct output *o)
 			break;
 		out->end -= (size_t)(o->put - last->start);
 		o->put = last->start;
+		if (o->ack != ACK_FD)
+			topic_withdraw(last->topic, last->id);
 	}
 	bk_async_stdout_end_recall(o->stream);
 }
@@ -564,6 +566,21 @@ on_progressed(void *arg)
 	bk_timer_set(o->poll_timer, o->pause);
 }
 
+/* Note the messages that a consumer had not begun to read when it closed the output. */
+static void
+note_unread(struct output *o)
+{
+	uint64_t unread = (uint64_t)output_unread_from(&o->base);
+
+	for (size_t i = 0; o->ack != ACK_FD && i < o->count; i++) {
+		const struct pending_message *m =
+		    &o->ring[(o->first + i) & (o->cap - 1)];
+
+		if (m->start >= unread)
+			topic_withdraw(m->topic, m->id);
+	}
+}
+
 static void
 on_failed(void *arg, int error)
 {
@@ -583,6 +600,7 @@ on_failed(void *arg, int error)
 		ack_fd_drain(o->acks);
 	o->failed = true;
 	if (error == EPIPE || error == ECONNRESET) {
+		note_unread(o);
 		o->closed = true;
 		o->give_up = bk_clock_now() + FINISH_TIMEOUT;
 		end_closed(o);

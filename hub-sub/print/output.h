@@ -7,8 +7,10 @@
 /* With --ack=fd:N, the output leaves the acknowledgements to its owner. */
 struct output_owner {
 	/* Accept the reader's result for a message, in the form of a command's exit
-	 * status. Return false if the reader does not have the message. */
-	bool (*conclude)(struct topic *t, uint64_t id, int status);
+	 * status. `delay` is the text after "retry=", or NULL. Return false if the reader
+	 * does not have the message. */
+	bool (*conclude)(struct topic *t, uint64_t id, int status,
+	    const char *delay);
 	/* Return true while a rejected message is being set aside. */
 	bool (*is_publishing)(const void *arg);
 	const void *arg;

@@ -3,7 +3,7 @@
  */
 #include "hub-sub/process/spawn.h"
 
-#include "base/optional.h"
+#include "hub-sub/process/reply_file.h"
 #include "wire/hedwig/hedwig.h"
 
 #include <ctype.h>
@@ -16,7 +16,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -125,12 +124,10 @@ make_environment(const struct bk_buf *texts)
 static int
 make_input(struct bk_bytes text)
 {
-	int fd = memfd_create("message", MFD_CLOEXEC);
+	int fd = anonymous_file("message");
 	size_t at = 0;
 	ssize_t n;
 
-	if (fd == -1 && bk_is_unsupported(errno))
-		fd = open(P_tmpdir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 	if (fd == -1)
 		return (-1);
 	for (; at < text.len; at += (size_t)n) {
@@ -146,12 +143,36 @@ make_input(struct bk_bytes text)
 	return (-1);
 }
 
+/* Return the number under which the command gets the descriptor `reply`. Some shells
+ * accept only one digit, and scripts tend to use 3, 4 and 9 themselves. A descriptor
+ * that the command inherits from the user is not replaced. */
+static int
+reply_number(int reply)
+{
+	static const int preferred[] = {7, 6, 8, 5, 4, 9, 3};
+
+	for (size_t i = 0; i < sizeof(preferred) / sizeof(*preferred); i++) {
+		int flags = fcntl(preferred[i], F_GETFD);
+
+		if (flags == -1 || (flags & FD_CLOEXEC) != 0)
+			return (preferred[i]);
+	}
+	return (reply);
+}
+
+/* Keep a descriptor open across execve(), under the given number. */
+static bool
+pass_on(int fd, int number)
+{
+	return (dup2(fd, number) != -1 && fcntl(number, F_SETFD, 0) != -1);
+}
+
 /* The arguments and the result of execute(), which runs after vfork(). */
 struct launch {
 	char path[PATH_MAX];
 	char *const *argv;
 	char **env;
-	int input;
+	int input, reply, reply_number;
 	pid_t group;
 	const struct reaper *reaper;
 	volatile int error; /* set if the command could not be executed */
@@ -174,12 +195,13 @@ execute(struct launch *l)
 			signo == SIGUSR1))
 			(void)sigaction(signo,
 			    &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
-	if (setpgid(0, l->group) == 0 && dup2(l->input, STDIN_FILENO) != -1 &&
-	    fcntl(STDIN_FILENO, F_SETFD, 0) != -1) {
+	if (setpgid(0, l->group) == 0 && pass_on(l->input, STDIN_FILENO)) {
 		reaper_register(l->reaper, l->group);
 		(void)sigemptyset(&none);
 		(void)sigprocmask(SIG_SETMASK, &none, NULL);
-		(void)execve(l->path, l->argv, l->env);
+		/* This comes last, because it may replace the reaper's socket. */
+		if (pass_on(l->reply, l->reply_number))
+			(void)execve(l->path, l->argv, l->env);
 	}
 	l->error = errno;
 	_exit(127);
@@ -318,10 +340,13 @@ spawn_exit_status(int error)
 }
 
 pid_t
-spawn(char *const *command, const struct command_input *e,
+spawn(char *const *command, const struct command_input *e, int reply,
     const struct reaper *reaper, pid_t *group)
 {
-	struct launch l = {.argv = command, .reaper = reaper};
+	struct launch l = {.argv = command,
+	    .reply = reply,
+	    .reply_number = reply_number(reply),
+	    .reaper = reaper};
 	struct bk_buf texts = {0};
 	pid_t pid = -1;
 	int error = ENOMEM;
@@ -330,6 +355,8 @@ spawn(char *const *command, const struct command_input *e,
 	    (l.input = make_input(e->text)) == -1)
 		return (-1);
 	if (put_message(&texts, e) == 0 &&
+	    bk_buf_printf(&texts, "HUB_RETRY_FD=%d%c", l.reply_number, '\0') ==
+		0 &&
 	    (l.env = make_environment(&texts)) != NULL) {
 		pid = start(&l);
 		error = errno;

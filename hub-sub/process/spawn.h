@@ -21,13 +21,13 @@ struct command_input {
 /*
  * Start the command in a new process group, which is registered with the reaper
  * before the command runs. Return its process id and set *group, or return -1
- * with errno.
+ * with errno. The command inherits the descriptor `reply` as HUB_RETRY_FD.
  *
  * The command is not the group's leader, because setsid(1) forks and exits at
  * once when it is run as a leader. The leader is instead a child that has
  * exited and stays a zombie, which also keeps the group's id from being reused.
  */
-pid_t spawn(char *const *command, const struct command_input *e,
+pid_t spawn(char *const *command, const struct command_input *e, int reply,
     const struct reaper *reaper, pid_t *group);
 /* After a command has ended, reap the zombie child that leads its process group
  * (see spawn()). Then tell the reaper process that the command has exited. */

@@ -22,6 +22,9 @@ static bk_hub_done_cb on_closed;
 static bool
 close_topic(struct topic *t)
 {
+	/* A worker hands its messages back individually. */
+	uint64_t seen = t->session->worker == NULL ? t->seen : UINT64_MAX;
+
 	if (t->beginning || t->session->o->subscriber == NULL ||
 	    t->session->o->task != TASK_READ)
 		return (false);
@@ -29,7 +32,8 @@ close_topic(struct topic *t)
 	if (t->sub != NULL && !bk_hub_attachment(t->sub).active &&
 	    t->session->acks_stored)
 		return (false);
-	return (t->sub != NULL && bk_hub_sub_close(t->sub, on_closed, t) == 0);
+	return (t->sub != NULL &&
+	    bk_hub_sub_close_at(t->sub, seen, on_closed, t) == 0);
 }
 
 /* Return the next topic to close, or NULL. The structs of idle topics may have

@@ -9,8 +9,10 @@ struct session;
 
 /* The restrictions that a destination puts on the messages of --shared. */
 struct destination_limits {
-	bool paused;        /* the hubs must assign no message */
-	bool one_at_a_time; /* they must assign at most one further message */
+	bool paused; /* the destination takes no message now */
+	/* The hubs may assign this many further messages, or UINT32_MAX for any number. */
+	uint32_t wanted;
+	struct bk_hub_choice choice;
 	bool
 	    exclusive; /* a message runs alone, so the assigned ones must wait */
 };

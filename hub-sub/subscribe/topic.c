@@ -205,6 +205,13 @@ topic_report(const struct topic *t, enum bk_status status, const char *why)
 }
 
 void
+topic_withdraw(struct topic *t, uint64_t id)
+{
+	if (id <= t->seen)
+		t->seen = id - 1;
+}
+
+void
 topic_resume(struct topic *t)
 {
 	if (t->state != TOPIC_PAUSED)

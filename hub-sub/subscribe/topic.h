@@ -26,6 +26,8 @@ void topic_unref(struct topic *t, size_t n);
 /* Acknowledge the `n` oldest messages that the destination has of a topic. The last of
  * them has this id. */
 void topic_acknowledge(struct topic *t, uint64_t id, size_t n);
+/* During a shutdown, note that the reader will not see the messages from this id on. */
+void topic_withdraw(struct topic *t, uint64_t id);
 /* Resume delivery from a topic if the destination has paused it. */
 void topic_resume(struct topic *t);
 /* Log the failure of a subscription. If `why` is NULL, the status gives the reason. */

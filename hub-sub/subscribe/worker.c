@@ -61,7 +61,9 @@ struct worker {
 	 * No more messages are passed while that topic is
 	 * paused. */
 	struct topic *last;
-	uint32_t credit; /* the value that the hubs were given last */
+	/* The values that the hubs were given last. */
+	uint32_t credit;
+	struct bk_hub_choice choice;
 };
 
 /* The functions below track the messages that are assigned to this worker, each
@@ -215,23 +217,22 @@ limits_of(const struct worker *w)
 	const struct destination *d = w->session->destination;
 
 	if (d->ops->limits == NULL)
-		return ((struct destination_limits){0});
+		return ((struct destination_limits){.wanted = UINT32_MAX});
 	return (d->ops->limits(d));
 }
 
 /* Return how many messages each hub may assign to this worker. */
 static uint32_t
-credit(const struct worker *w)
+credit(const struct worker *w, uint32_t wanted)
 {
 	const struct session *s = w->session;
-	const struct destination_limits limits = limits_of(w);
 	uint32_t window =
 	    s->o->command != NULL ? s->o->prefs.window : w->capacity;
 
-	if (s->ending || limits.paused)
+	if (s->ending || wanted == 0)
 		return (0);
-	if (limits.one_at_a_time && window > w->ntaken)
-		return (w->ntaken + 1);
+	if (wanted < (int64_t)window - w->ntaken)
+		window = wanted + w->ntaken;
 	if (s->left >= 0 && s->left < (int64_t)window - w->ntaken)
 		return ((uint32_t)s->left + w->ntaken);
 	return (window);
@@ -240,8 +241,14 @@ credit(const struct worker *w)
 static void
 update_credit(struct worker *w)
 {
-	if (credit(w) != w->credit)
-		bk_hub_set_credit(w->session->hubs->hub, w->credit = credit(w));
+	const struct destination_limits limits = limits_of(w);
+	uint32_t now = credit(w, limits.wanted);
+
+	if (now == w->credit && bk_hub_choice_equal(limits.choice, w->choice))
+		return;
+	w->credit = now;
+	w->choice = limits.choice;
+	bk_hub_set_demand(w->session->hubs->hub, w->credit, w->choice);
 }
 
 /* Report the last outcome of a message, and free its item. The credit goes first,

@@ -254,6 +254,49 @@ run_recipe() {
 	[ "$(cat sent)" = 'Reminder to ann@example.org: Due now' ]
 }
 
+@test "A rate-limited service: a refused call is repeated when the service says" {
+	local at
+	at=$(free_port)
+	cat >service.py <<-'END'
+		import http.server, sys
+		codes = {b"good": [200], b"bad": [400], b"refused": [429, 200]}
+		class Handler(http.server.BaseHTTPRequestHandler):
+		    def do_POST(self):
+		        body = self.rfile.read(int(self.headers["Content-Length"]))
+		        self.send_response(codes[body].pop(0))
+		        self.send_header("Retry-After", "1")
+		        self.end_headers()
+		http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
+	END
+	start service python3 service.py "$at"
+	wait_until 60 listens "$at"
+	hub-sub -s sms -c 0 texts
+	printf '%s\n' good bad refused | hub-pub texts
+	recipe 2 >send
+	chmod +x send
+	recipe 1 | sed 's/--shared/& --drain --retry-delay 1h/' >script
+	SMS_URL=http://127.0.0.1:$at no_proxy='*' timeout 60 bash -e script
+	[ "$(grep -c '" 200 ' service.log)" = 2 ]
+	[ "$(hub-sub --peek texts.dead)" = bad ]
+}
+
+@test "Order per customer: a failing event holds back only its own customer" {
+	cat >apply <<-'END'
+		#!/bin/sh
+		event="$HUB_TOPIC $(cat)"
+		[ "$event" != 'customer.17 opened' ] || [ -e fixed ] || exit 1
+		echo "$event" >>applied
+	END
+	chmod +x apply
+	recipe 1 >script
+	bash -e script
+	start consumer bash -c "exec $(recipe 2)"
+	wait_until 60 test -s applied
+	touch fixed
+	wait_until 120 grep -q closed applied
+	[ "$(paste -sd, applied)" = 'customer.42 opened,customer.17 opened,customer.17 closed' ]
+}
+
 @test "jq: the waiting messages are printed and consumed" {
 	hub-sub -s report -c 0 sales
 	printf '{"amount": %s}\n' 1 2 3 | hub-pub sales

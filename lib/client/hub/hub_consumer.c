@@ -25,13 +25,14 @@ bk_hub_heartbeat_lapsed(const struct bk_hub_link *link)
 
 /* Send a heartbeat if one is due. A heartbeat also tells the hub how many
  * unacknowledged messages it may assign to this client, so send one early if
- * that limit has changed. */
+ * that limit or the choice has changed. */
 static void
 heartbeat(struct bk_hub_link *link)
 {
 	uint32_t credit = link->suspended != 0 ? 0 : link->hub->consumer.credit;
 	const struct bk_hub_request r = {.type = BK_HUB_REQ_HEARTBEAT,
-	    .credit_messages = credit};
+	    .credit_messages = credit,
+	    .choice = link->hub->consumer.choice};
 	int64_t now = bk_clock_coarse();
 
 	if (link->state != BK_LINK_IS_UP || !bk_hub_link_has_features(link))
@@ -39,11 +40,13 @@ heartbeat(struct bk_hub_link *link)
 	if (bk_hub_heartbeat_lapsed(link)) {
 		bk_conn_finish(link->dialer.conn);
 	} else if ((link->beat_at == 0 || credit != link->beat_credit ||
+		       !bk_hub_choice_equal(r.choice, link->beat_choice) ||
 		       now - link->beat_at >=
 			   BK_HUB_HEARTBEAT_INTERVAL * BK_SECOND) &&
 	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0) {
 		link->beat_at = now;
 		link->beat_credit = credit;
+		link->beat_choice = r.choice;
 	}
 }
 
@@ -172,6 +175,14 @@ bk_hub_set_credit(struct bk_hub *h, uint32_t credit)
 	h->consumer.credit = credit;
 	TAILQ_FOREACH(link, &h->links, next)
 		heartbeat(link);
+}
+
+void
+bk_hub_set_demand(struct bk_hub *h, uint32_t credit,
+    struct bk_hub_choice choice)
+{
+	h->consumer.choice = choice;
+	bk_hub_set_credit(h, credit);
 }
 
 void

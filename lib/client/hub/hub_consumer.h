@@ -73,6 +73,10 @@ bool bk_hub_can_query(const struct bk_hub_sub *s);
  * it sets `last`, and `result` is the next id to examine, as a big-endian u64. Hubs up
  * to 0.2.0 do not report that. Return 0, or -1 with errno. */
 int bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg);
+/* Like bk_hub_sub_close(), for an application that has passed on no message after the id
+ * `seen`. If it has consumed that one, the delivery of the next does not count. */
+int bk_hub_sub_close_at(struct bk_hub_sub *s, uint64_t seen,
+    bk_hub_done_cb *done, void *arg);
 /* Return true if the hubs are known to have stored every acknowledgement. */
 bool bk_hub_acks_stored(const struct bk_hub *h);
 
@@ -82,6 +86,10 @@ bool bk_hub_acks_stored(const struct bk_hub *h);
 /* Let each hub that is not suspended assign up to `credit` unacknowledged
  * messages to this client, from all subscriptions together. */
 void bk_hub_set_credit(struct bk_hub *h, uint32_t credit);
+/* Like bk_hub_set_credit(), but also tell the hubs which jobs to assign. Others can
+ * still arrive; see bk_retry_hand_back_delay(). */
+void bk_hub_set_demand(struct bk_hub *h, uint32_t credit,
+    struct bk_hub_choice choice);
 /* Suspend the hub that serves `s`. That hub then assigns no more messages to
  * this client, from any subscription. */
 void bk_hub_suspend(struct bk_hub_sub *s);

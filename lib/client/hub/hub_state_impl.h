@@ -270,6 +270,7 @@ struct bk_hub_link {
 	/* The last heartbeat allowed the hub to assign this many unacknowledged
 	 * messages to the client. */
 	uint32_t beat_credit;
+	struct bk_hub_choice beat_choice; /* that of the last heartbeat */
 	/* Nonzero while bk_hub_suspend() has stopped this hub from assigning
 	 * messages to the client. The value is a serial number, so the hub with
 	 * the lowest value has been suspended longest. */
@@ -324,6 +325,7 @@ struct bk_hub_consumer {
 	/* most unacknowledged messages that each hub may assign to this
 	 * client */
 	uint32_t credit;
+	struct bk_hub_choice choice;
 	/* number of hub suspensions so far (bk_hub_suspend()); used to give
 	 * each suspension a serial number */
 	uint64_t suspensions;

@@ -5,6 +5,7 @@
 #include "client/hub/hub_impl.h"
 
 #include "base/log.h"
+#include "client/hub/hub_consumer.h"
 
 #include <assert.h>
 
@@ -373,11 +374,19 @@ on_closed(void *arg, enum bk_status status,
 int
 bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg)
 {
+	return (bk_hub_sub_close_at(s, UINT64_MAX, done, arg));
+}
+
+int
+bk_hub_sub_close_at(struct bk_hub_sub *s, uint64_t seen, bk_hub_done_cb *done,
+    void *arg)
+{
+	bool unseen = seen <= s->consumed || seen <= s->position;
 	const struct bk_hub_request r = {
 	    .type = BK_HUB_REQ_CLOSE,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
-	    .sub_flags = BK_SUB_EXTENDED,
+	    .sub_flags = BK_SUB_EXTENDED | (unseen ? BK_SUB_UNSEEN : 0U),
 	    .consumed = s->consumed,
 	};
 

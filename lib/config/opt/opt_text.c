@@ -250,7 +250,8 @@ resolve(const struct bk_opt *o, const char *value, const char *literal,
 {
 	if (equals(o->name, "data") || equals(o->name, "journal"))
 		return (resolve_dir(value, literal, "current", why));
-	if (equals(o->name, "rate") || equals(o->name, "compact-rate"))
+	if (o->kind == BK_OPT_SIZE &&
+	    (equals(o->name, "rate") || equals(o->name, "compact-rate")))
 		return (resolve_rate(value));
 	if (equals(o->name, "cluster"))
 		return (local_dir(value) != NULL ?

@@ -149,6 +149,12 @@ enum bk_hub_seek {
 	 * in seek_to, in ms. */
 	BK_SEEK_TIME,
 };
+/* Which of the due jobs a worker wants. A zeroed struct accepts any. */
+struct bk_hub_choice {
+	bool fewest_tries; /* the job with the fewest tries comes first */
+	/* No job whose next try has this number. The first try has the number 1. */
+	uint32_t withheld_try;
+};
 /* Flags that this project adds to Hedwig's SUBSCRIBE and CLOSE requests. */
 enum {
 	BK_SUB_LIVE = 1, /* deliver without a durable subscription */
@@ -184,6 +190,9 @@ enum {
 	 * hubs ignore this flag.
 	 */
 	BK_SUB_EXISTING = 64,
+	/* In a CLOSE request: the application has seen no unconsumed message, so
+	 * their delivery does not count. Older hubs ignore this flag. */
+	BK_SUB_UNSEEN = 256,
 };
 
 /*
@@ -292,6 +301,8 @@ struct bk_hub_request {
 	/* For BK_HUB_REQ_HEARTBEAT: the limit on unacknowledged messages from
 	 * shared subscriptions. */
 	uint64_t credit_messages;
+	/* For BK_HUB_REQ_HEARTBEAT. Older hubs ignore it. */
+	struct bk_hub_choice choice;
 	uint32_t level; /* for BK_HUB_REQ_CREDIT: the client's feature level */
 	/* For BK_HUB_REQ_TOPIC: the client does not need the id of the oldest
 	 * retained message, which can be slow to find. */

@@ -1,5 +1,8 @@
-/* hedwig_consumer.c - encodes and decodes lists of outcomes. */
+/* hedwig_consumer.c - encodes and decodes outcomes, and the moves of dead letters. */
 #include "wire/hedwig/hedwig_consumer.h"
+
+#include "wire/hedwig/hedwig_codec.h"
+#include "wire/hedwig/hedwig_fields.h"
 
 static unsigned
 kind_bits(uint32_t level)
@@ -39,4 +42,26 @@ bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
 		o->delay_ms = (uint32_t)bk_cursor_varint(list);
 	}
 	return (o->id != 0 && !list->failed);
+}
+
+int
+bk_hub_header_put_moves(struct bk_buf *header, uint32_t moves)
+{
+	uint8_t field[2 * BK_VARINT_MAX];
+	const uint8_t *end = bk_hub_put_uint(field, F_HEADER_MOVES, moves);
+
+	return (bk_buf_put(header, field, (size_t)(end - field)));
+}
+
+uint32_t
+bk_hub_header_moves(struct bk_bytes header)
+{
+	struct bk_pb_field f;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, header.data, header.len);
+	while (bk_pb_next(&c, &f))
+		if (bk_pb_is(&f, F_HEADER_MOVES, BK_PB_VARINT))
+			return ((uint32_t)f.varint);
+	return (0);
 }

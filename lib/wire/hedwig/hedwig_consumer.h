@@ -54,6 +54,27 @@ enum {
 	BK_STANDBY_RETRY = 2,
 };
 
+/* Return true if a choice allows a job that has failed `tries` times. */
+static inline bool
+bk_hub_choice_allows(struct bk_hub_choice c, uint32_t tries)
+{
+	return ((uint64_t)tries + 1 != c.withheld_try);
+}
+
+/* Return true if a choice excludes or reorders jobs. */
+static inline bool
+bk_hub_choice_is_narrow(struct bk_hub_choice c)
+{
+	return (c.fewest_tries || c.withheld_try != 0);
+}
+
+static inline bool
+bk_hub_choice_equal(struct bk_hub_choice a, struct bk_hub_choice b)
+{
+	return (a.fewest_tries == b.fewest_tries &&
+	    a.withheld_try == b.withheld_try);
+}
+
 /* The most bytes in a list of outcomes or of message ids. */
 #define BK_HUB_JOBS_MAX ((size_t)512 << 10)
 
@@ -92,5 +113,11 @@ int bk_hub_outcome_put(struct bk_buf *list, uint32_t level,
  * item. */
 bool bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
     struct bk_hub_outcome *o);
+
+/* Append to an encoded MessageHeader how often its message has been moved to a
+ * dead-letter topic. Return 0, or -1 when out of memory. */
+int bk_hub_header_put_moves(struct bk_buf *header, uint32_t moves);
+/* Return that number, or 0 if the header has none. */
+uint32_t bk_hub_header_moves(struct bk_bytes header);
 
 #endif

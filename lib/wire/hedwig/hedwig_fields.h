@@ -59,6 +59,8 @@ enum { /* fields of PubSubRequest */
 	F_REQ_ROLE = 1050,
 	/* bytes: what became of individual messages */
 	F_REQ_OUTCOMES = 1052,
+	F_REQ_FEWEST_TRIES = 1053,
+	F_REQ_WITHHELD_TRY = 1054,
 	F_REQ_TRY_ID = 1070,
 	F_REQ_TRIES = 1071,
 	/* bytes: the subscriber that a query is about */
@@ -143,6 +145,8 @@ enum { /* fields of MessageHeader, Map and Map.Entry */
 	F_HEADER_PROPERTIES = 1,
 	F_HEADER_TYPE = 2,
 	F_HEADER_ENCRYPTED = 1000, /* extension: varint, 1 if encrypted */
+	F_HEADER_MOVES =
+	    1010, /* extension: varint, the moves of a dead letter */
 	F_MAP_ENTRY = 1,
 	F_ENTRY_KEY = 1,
 	F_ENTRY_VALUE = 2,

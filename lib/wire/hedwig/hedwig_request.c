@@ -78,6 +78,12 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_ROLE:
 		r->role = (unsigned)v;
 		break;
+	case F_REQ_FEWEST_TRIES:
+		r->choice.fewest_tries = v != 0;
+		break;
+	case F_REQ_WITHHELD_TRY:
+		r->choice.withheld_try = (uint32_t)v;
+		break;
 	case F_REQ_TRY_ID:
 		r->try_id = v;
 		break;

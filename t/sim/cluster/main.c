@@ -22,6 +22,7 @@
  *	cluster mutants             check that every such bug is detected
  *	cluster regressions         repeat the seeds that have found real bugs
  *	cluster bad_bookie          bound the time that one bad bookie costs a reader
+ *	cluster retry               run job queues through outages (t/sim/retry/retry.h)
  *
  * Set SIM_FRAMES to print every request and response too.
  *
@@ -36,6 +37,7 @@
 #include "t/sim/life/growth.h"
 #include "t/sim/life/life.h"
 #include "t/sim/mutant.h"
+#include "t/sim/retry/retry.h"
 
 #include <bsd/stdlib.h>
 #include <err.h>
@@ -299,6 +301,8 @@ main(int argc, char **argv)
 	}
 	if (argc == 2 && strcmp(argv[1], "bad_bookie") == 0)
 		return (bad_bookie_test());
+	if (argc == 2 && strcmp(argv[1], "retry") == 0)
+		return (retry_test());
 	if (argc == 2 && strcmp(argv[1], "mutants") == 0) {
 		for (m = MUTANT_NONE + 1; m < MUTANTS; m++)
 			try_mutant((enum mutant)m);
@@ -317,7 +321,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | hubs | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie");
+		    "usage: cluster [life | slow | hubs | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
 	}
 	return (tap_done());
 }

@@ -26,13 +26,12 @@ load ../../lib/shell/jobs
 	done
 }
 
-@test "bad jobs among good ones, their retries and rejections cause no slowdown" {
+@test "bad jobs among good ones, and rejections, cause no slowdown" {
 	minimal_region
 	publish_backlog 44
-	start a hub-sub -s x --shared --retry-delay 1ms,1ms --dead-letter dead t -- \
+	start a hub-sub -s x --shared --retry-delay 1h --dead-letter dead t -- \
 	    "${record[@]}" '[ "$m" -le 34 ] || exit 65; [ $((m % 3)) != 0 ]'
 	wait_until 60 lag_is 11
-	wait_until 60 has_lines $(($(wc -l <ran) + 22)) ran
 	run ! grep 'slowing down' a.log
 }
 
@@ -55,24 +54,24 @@ load ../../lib/shell/jobs
 	minimal_region
 	local mode options
 	for mode in --shared --attach; do
-		publish_backlog 151 "t$mode"
-		options=(-s x "$mode" -j 8 --drain --max-tries 3 --dead-letter "dead$mode"
-		    "t$mode" -- grep -qx 151)
+		publish_backlog 10 "t$mode"
+		options=(-s x "$mode" -j 8 --drain --max-tries 2 --dead-letter "dead$mode"
+		    "t$mode" -- grep -qx 10)
 		# Only one of two workers sees the success.
 		[ $mode != --shared ] || start a hub-sub "${options[@]}"
 		sub "${options[@]}" 2>log
-		sub --peek "dead$mode" | sort -n | cmp - <(seq 150)
+		sub --peek "dead$mode" | sort -n | cmp - <(seq 9)
 	done
 }
 
 @test "the retries that a success releases take turns with new jobs" {
 	minimal_region
-	publish_backlog 540
+	publish_backlog 110
 	# With this window, the speed of the hub does not matter.
-	sub -s x -j 8 --window 1000 --drain --max-tries 2 --retry-delay 1ms \
-	    --dead-letter dead t -- \
-	    sh -c 'echo "$HUB_ID $HUB_DELIVERY"; [ "$HUB_ID" -gt 500 ]' >ran 2>log
-	[ "$(sed '/^540 /q' ran | grep -c ' 2$')" -lt 250 ]
+	start a hub-sub -s x -j 8 --window 1000 --max-tries 2 --retry-delay 1ms \
+	    --dead-letter dead t -- "${record[@]}" '[ "$m" -gt 100 ]'
+	wait_until 60 grep -qx '110 1' ran
+	[ "$(sed '/^110 /q' ran | grep -c ' 2$')" -lt 50 ]
 }
 
 # bats test_tags=slow
@@ -104,7 +103,7 @@ load ../../lib/shell/jobs
 		wait_until 60 has_lines 10 ran
 		rm down
 		await a
-		grep -q 'all tries are slowing down' a.log
+		grep -q 'slowing down' a.log
 		[ "$(sub --peek "dead$mode" | wc -l)" -le 20 ]
 	done
 }

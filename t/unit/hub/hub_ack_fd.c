@@ -58,9 +58,10 @@ assignment_any(const struct topic *t)
 }
 
 static bool
-conclude(struct topic *t, uint64_t id, int status)
+conclude(struct topic *t, uint64_t id, int status, const char *delay)
 {
-	if (status != 0 || ack_tracker_owner(t->tracker, id) == NULL)
+	if (status != 0 || delay != NULL ||
+	    ack_tracker_owner(t->tracker, id) == NULL)
 		return (false);
 	(void)ack_tracker_finish(&t->tracker, id);
 	return (true);

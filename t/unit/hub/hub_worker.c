@@ -32,10 +32,12 @@ bk_hub_report(struct bk_hub_sub *s, const struct bk_hub_outcome *o)
 }
 
 void
-bk_hub_set_credit(struct bk_hub *h, uint32_t window)
+bk_hub_set_demand(struct bk_hub *h, uint32_t window,
+    struct bk_hub_choice choice)
 {
 	(void)h;
 	(void)window;
+	(void)choice;
 }
 
 void

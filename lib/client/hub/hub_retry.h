@@ -1,0 +1,60 @@
+/*
+ * hub_retry.h - the retry rule, which keeps an outage from using up the tries of jobs.
+ *
+ * From its eighth failure in a row until its next success, a consumer pauses between
+ * tries, and takes the due job with the fewest tries. Meanwhile it starts a last try only
+ * after five idle seconds.
+ *
+ * This module has no timer and does no I/O. A consumer reports the start and the end of
+ * each try, and obeys bk_retry_limits(). A worker passes the limits on to the hubs with
+ * bk_hub_set_demand(). Times are monotonic, in ns.
+ */
+#ifndef BK_HUB_RETRY_H
+#define BK_HUB_RETRY_H
+
+#include "env/env.h"
+#include "wire/hedwig/hedwig_consumer.h"
+
+#define BK_RETRY_FAILURES 8
+#define BK_RETRY_PAUSE (80 * BK_MS)
+#define BK_RETRY_IDLE (5 * BK_SECOND)
+
+enum bk_try_result {
+	BK_TRY_SUCCEEDED,
+	BK_TRY_FAILED,
+	BK_TRY_POSTPONED, /* counts only towards holding back last tries */
+	BK_TRY_REJECTED,  /* the job is bad, which says nothing about others */
+};
+
+/* The state of one consumer, however many jobs it runs at once. Zero the struct, and set
+ * `max_tries`. */
+struct bk_retry {
+	uint32_t max_tries; /* 0 if there is no limit */
+	/* The tries with these results since the last success. */
+	uint64_t failed, postponed;
+	int64_t active_at;  /* when a try last started or ended */
+	int64_t failed_at;  /* when a try last failed */
+	int64_t pause_from; /* when the current pause began */
+};
+
+struct bk_retry_limits {
+	bool paused;        /* no try may start */
+	bool one_at_a_time; /* the next start will change the limits */
+	struct bk_hub_choice choice;
+	int64_t until; /* when a limit ends by itself, or BK_FOREVER */
+};
+
+void bk_retry_started(struct bk_retry *r, int64_t now);
+void bk_retry_ended(struct bk_retry *r, enum bk_try_result result, int64_t now);
+/* Return the limits, which hold until the next try starts or ends at the latest. */
+struct bk_retry_limits bk_retry_limits(const struct bk_retry *r, int64_t now);
+
+/* Return how long a job waits after it has failed `tries` times. The delay doubles from
+ * `first` to `max`. Within these limits it varies by up to a quarter, so that jobs that
+ * fail together are not retried together. */
+int64_t bk_retry_delay(int64_t first, int64_t max, uint32_t tries);
+/* Return the delay with which a worker hands back a job that its limits exclude. A hub
+ * assigns such a job if it ignores the choice, or has not received it yet. */
+int64_t bk_retry_hand_back_delay(const struct bk_retry *r, int64_t now);
+
+#endif

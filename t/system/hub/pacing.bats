@@ -1,0 +1,130 @@
+#!/usr/bin/env bats
+# Users and jobs say when a try starts: --rate, retry=TIME and HUB_RETRY_FD.
+
+# shellcheck disable=SC2016,SC2154 # the commands expand their own variables
+load ../../lib/shell/common
+load ../../lib/shell/acceptance
+load ../../lib/shell/subs
+load ../../lib/shell/jobs
+
+# replying SCRIPT OPTION...: runs a consumer whose reader runs SCRIPT for each $id and $try.
+replying() {
+	[ -p acks ] || mkfifo acks
+	sub -s x --ack=fd:5 -o '%i %d\n' "${@:2}" 5<>acks |
+	    sh -c 'while read -r id try; do eval "$0"; done' "$1" >acks
+	return "${PIPESTATUS[0]}"
+}
+
+# takes_at_least MILLISECONDS COMMAND...
+takes_at_least() {
+	local began=${EPOCHREALTIME/[.,]/}
+	"${@:2}"
+	[ $((${EPOCHREALTIME/[.,]/} - began)) -ge $(($1 * 1000)) ]
+}
+
+@test "--rate spaces first tries and retries, whatever the slots" {
+	minimal_region
+	local mode
+	for mode in --shared --attach; do
+		publish_backlog 3
+		takes_at_least 950 sub -s x $mode -j 8 --rate 5/s --retry-delay 1ms --drain t -- \
+		    sh -c '[ "$HUB_DELIVERY" = 2 ]'
+		publish_backlog 3
+		takes_at_least 750 replying 'echo "$id"' $mode --rate '1 / 400ms' -c 3 t
+		lag_is 0
+	done
+}
+
+@test "a worker that waits for --rate leaves the jobs to others, and stops at once" {
+	minimal_region
+	publish_backlog 5
+	start a hub-sub -s x --shared -j 8 --rate 1/h t -- "${record[@]}" :
+	wait_until 60 lag_is 4
+	[ "$(sub -s x --shared --drain -o '%s %d,' t)" = '2 1,3 1,4 1,5 1,' ]
+	stop a
+	[ "$status" -eq 0 ]
+	ran_is '1 1'
+}
+
+@test "--rate refuses invalid limits, and needs jobs" {
+	local rate
+	for rate in '' 10 10/ /s 0/s -1/s 1.5/s 1/0 1/M 1/parsec 1/400d 1/s/s; do
+		run -64 hub-sub -s x --rate="$rate" t -- true
+		[[ $output == *'option --rate'* ]]
+	done
+	run -64 hub-sub -s x --rate 1/s t
+	[[ $output == *'--rate needs a command'* ]]
+}
+
+@test "a command shortens or lengthens the delay of its next retry" {
+	minimal_region
+	local mode
+	for mode in --shared --attach; do
+		publish_backlog 1
+		sub -s x $mode --drain --retry-delay 1h t -- sh -c '
+		    printf "2h\n 1 ms\r\n\n" >&$HUB_RETRY_FD; [ $HUB_DELIVERY = 3 ]'
+		publish_backlog 1
+		takes_at_least 900 sub -s x $mode --drain --retry-delay 1ms,1ms t -- sh -c '
+		    [ $HUB_DELIVERY = 2 ] || { echo 1 >/dev/fd/$HUB_RETRY_FD; exit 75; }'
+	done
+}
+
+@test "a chosen delay applies once, and an invalid one causes a warning" {
+	minimal_region
+	publish_backlog 1
+	start a hub-sub -s x --retry-delay 1h t -- sh -c '
+	    [ $HUB_DELIVERY = 1 ] || exit 1; echo 0 >&$HUB_RETRY_FD; exit 75'
+	wait_until 60 grep -q 'retrying in 3600.0 s' a.log
+	stop a
+	start a hub-sub -s x --retry-delay 1h t -- sh -c 'echo soon >&$HUB_RETRY_FD; exit 1'
+	wait_until 60 grep -q 'retrying in 3600.0 s' a.log
+	grep "invalid retry delay: 'soon'" a.log
+	stop a
+	start a hub-sub -s x t -- sh -c 'yes 50d | head -n 99999 >&$HUB_RETRY_FD; exit 1'
+	wait_until 60 grep -q 'retrying in 4233600.0 s' a.log
+	grep 'using 49d instead' a.log
+}
+
+@test "HUB_RETRY_FD replaces no inherited descriptor, and does not limit -j" {
+	minimal_region
+	publish_backlog 1
+	sub -s x --once t -- sh -c 'echo kept >&7; echo 1s >&$HUB_RETRY_FD' 7>inherited
+	[ "$(<inherited)" = kept ]
+	publish_backlog 50
+	start a prlimit --nofile=40 hub-sub -s x -j 50 t -- "${record[@]}" 'exec sleep 1000'
+	wait_until 60 has_lines 50 ran
+	stop a KILL
+}
+
+@test "a reader postpones jobs with retry=TIME, which unlike retry is not a failure" {
+	minimal_region
+	local mode
+	for mode in --shared --attach; do
+		publish_backlog 9
+		takes_at_least 450 replying '[ $try = 2 ] || printf "retry=500ms "; echo "$id t"' \
+		    $mode --drain --retry-delay 1h t 2>log
+		run ! grep 'slowing down' log
+	done
+	publish_backlog 1
+	replying '[ $try = 9 ] || printf "retry "; echo $id' --drain --retry-delay 1ms,1ms t 2>log
+	grep 'slowing down' log
+	publish_backlog 1
+	replying '[ $try = 2 ] || printf "retry=soon "; echo $id' --drain t 2>log
+	grep "invalid retry delay: 'soon'" log
+}
+
+@test "a dead letter that circles between topics slows down, and holds up no other job" {
+	minimal_region
+	sub -s x -c 0 first t u
+	hub-pub -m bad first
+	sub -s x --drain --dead-letter t first -- sh -c 'exit 65'
+	local began=$SECONDS job=("${record[@]}" '[ $m = good ] || exit 65')
+	start a hub-sub -s x --dead-letter u t -- "${job[@]}"
+	start b hub-sub -s x --shared --dead-letter t u -- "${job[@]}"
+	wait_until 60 has_lines 6 ran
+	[ $((SECONDS - began)) -ge 2 ]
+	grep 'may be circling' a.log
+	grep 'may be circling' b.log
+	hub-pub -m good t
+	wait_until 60 grep -q good ran
+}
