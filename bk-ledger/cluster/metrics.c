@@ -14,6 +14,8 @@
 #include "config/opt/common.h"
 #include "daemon/inetd.h"
 #include "format/metrics.h"
+#include "meta/chain/index_nodes.h"
+#include "meta/ledger/all_ledgers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -134,6 +136,16 @@ put_metrics(void *arg, struct bk_metrics *m)
 	    c->marked);
 }
 
+/* A damaged word index must raise no alert. */
+static enum bk_status
+discount_index(void *arg, struct bk_visit *v)
+{
+	struct cluster *c = arg;
+
+	c->marked -= v->status == BK_OK && bk_index_chain_id(&v->meta) >= 0;
+	return (bk_response_lost(v->status) ? v->status : BK_OK);
+}
+
 static enum bk_status
 gather(struct bk_runtime *s, struct bk_buf *out)
 {
@@ -144,6 +156,9 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 	if ((status = bookie_list_read(s, &c.bookies)) != BK_OK)
 		return (status);
 	status = repair_state_list_marked(s, &ids, &c.marked);
+	if (status == BK_OK)
+		status = bk_ledgers_visit(&s->tree, ids, c.marked,
+		    discount_index, &c);
 	free(ids);
 	if (status == BK_OK)
 		status = bookie_speed_measure(s->env, &c.bookies);

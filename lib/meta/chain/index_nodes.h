@@ -44,7 +44,7 @@ enum bk_status bk_index_nodes_list(const struct bk_tree *tree, int64_t chain_id,
     struct bk_index_nodes *list);
 enum bk_status bk_index_node_create(const struct bk_tree *tree,
     int64_t chain_id, const struct bk_index_node *node);
-/* Delete an index and its node. It is not an error if either is missing. */
+/* Delete an index with its node and its mark for repair. Any of them may be missing. */
 enum bk_status bk_index_remove(const struct bk_tree *tree, int64_t chain_id,
     const struct bk_index_node *node);
 /* Delete the indexes that cover only ledgers before `position`. */

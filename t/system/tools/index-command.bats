@@ -170,8 +170,12 @@ replicas_are_ok() { [[ $(bk-ledger status || :) = *$'replicas\tok'* ]]; }
 	corrupt b1 bkix
 	bk-ledger check --deep
 	run -1 bk-ledger check --deep "$id"
+	wait_until 60 eval 'bk-ledger replicate --status | grep waiting'
 	wait_until 60 replicas_are_ok
+	bk-ledger metrics | grep -x 'bk_cluster_underreplicated_ledgers 0'
 	bk-ledger index app
+	run -0 bk-ledger replicate --status
+	[[ $output != *waiting* ]]
 	ledger_is_deleted "$id"
 	is_fully_indexed app
 }
