@@ -30,7 +30,8 @@ struct command {
 
 /* Create an empty set of commands. ended() is called when a command has exited.
  * For a command that has timed out, it is called only when all of the command's
- * processes have exited. `reply` is the line that the command wrote to HUB_RETRY_FD, or NULL. Return NULL with errno on failure. */
+ * processes have exited. `reply` is the line that the command wrote to HUB_RETRY_FD,
+ * or NULL. Return NULL with errno on failure. */
 struct commands *commands_new(struct session *s, const struct options *o,
     struct bk_loop *loop, struct reaper *reaper,
     void (*ended)(struct command *c, const char *reply));

@@ -73,7 +73,7 @@ struct jobs {
 	struct destination *reader;
 
 	/* What may start now; see pace.c. */
-	struct bk_retry rule;
+	struct bk_retry_rule rule;
 	struct rate rate;
 	struct destination_limits limits;
 	struct bk_timer *pace_timer; /* calls job_pace_changed() */

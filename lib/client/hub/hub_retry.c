@@ -7,7 +7,7 @@
 #define RANDOM_STEPS 65536
 
 void
-bk_retry_started(struct bk_retry *r, int64_t now)
+bk_retry_started(struct bk_retry_rule *r, int64_t now)
 {
 	r->active_at = r->pause_from = now;
 }
@@ -15,7 +15,7 @@ bk_retry_started(struct bk_retry *r, int64_t now)
 /* A start begins a pause too, or else a consumer would fill all of its slots at once.
  * That pause is cancelled if the try does not fail. */
 void
-bk_retry_ended(struct bk_retry *r, enum bk_try_result result, int64_t now)
+bk_retry_ended(struct bk_retry_rule *r, enum bk_try_result result, int64_t now)
 {
 	if (result == BK_TRY_SUCCEEDED) {
 		r->failed = r->postponed = 0;
@@ -30,7 +30,7 @@ bk_retry_ended(struct bk_retry *r, enum bk_try_result result, int64_t now)
 }
 
 struct bk_retry_limits
-bk_retry_limits(const struct bk_retry *r, int64_t now)
+bk_retry_limits(const struct bk_retry_rule *r, int64_t now)
 {
 	struct bk_retry_limits l = {.until = BK_FOREVER};
 
@@ -73,7 +73,7 @@ bk_retry_delay(int64_t first, int64_t max, uint32_t tries)
 }
 
 int64_t
-bk_retry_hand_back_delay(const struct bk_retry *r, int64_t now)
+bk_retry_hand_back_delay(const struct bk_retry_rule *r, int64_t now)
 {
 	return (MAX(r->active_at + BK_RETRY_IDLE - now, 0) +
 	    random_time(BK_RETRY_PAUSE, BK_SECOND));

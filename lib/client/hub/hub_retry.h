@@ -28,7 +28,7 @@ enum bk_try_result {
 
 /* The state of one consumer, however many jobs it runs at once. Zero the struct, and set
  * `max_tries`. */
-struct bk_retry {
+struct bk_retry_rule {
 	uint32_t max_tries; /* 0 if there is no limit */
 	/* The tries with these results since the last success. */
 	uint64_t failed, postponed;
@@ -44,10 +44,12 @@ struct bk_retry_limits {
 	int64_t until; /* when a limit ends by itself, or BK_FOREVER */
 };
 
-void bk_retry_started(struct bk_retry *r, int64_t now);
-void bk_retry_ended(struct bk_retry *r, enum bk_try_result result, int64_t now);
+void bk_retry_started(struct bk_retry_rule *r, int64_t now);
+void bk_retry_ended(struct bk_retry_rule *r, enum bk_try_result result,
+    int64_t now);
 /* Return the limits, which hold until the next try starts or ends at the latest. */
-struct bk_retry_limits bk_retry_limits(const struct bk_retry *r, int64_t now);
+struct bk_retry_limits bk_retry_limits(const struct bk_retry_rule *r,
+    int64_t now);
 
 /* Return how long a job waits after it has failed `tries` times. The delay doubles from
  * `first` to `max`. Within these limits it varies by up to a quarter, so that jobs that
@@ -55,6 +57,6 @@ struct bk_retry_limits bk_retry_limits(const struct bk_retry *r, int64_t now);
 int64_t bk_retry_delay(int64_t first, int64_t max, uint32_t tries);
 /* Return the delay with which a worker hands back a job that its limits exclude. A hub
  * assigns such a job if it ignores the choice, or has not received it yet. */
-int64_t bk_retry_hand_back_delay(const struct bk_retry *r, int64_t now);
+int64_t bk_retry_hand_back_delay(const struct bk_retry_rule *r, int64_t now);
 
 #endif

@@ -8,6 +8,7 @@ load ../../lib/shell/subs
 load ../../lib/shell/jobs
 
 # replying SCRIPT OPTION...: runs a consumer whose reader runs SCRIPT for each $id and $try.
+# shellcheck disable=SC2094 # the file is a FIFO
 replying() {
 	[ -p acks ] || mkfifo acks
 	sub -s x --ack=fd:5 -o '%i %d\n' "${@:2}" 5<>acks |

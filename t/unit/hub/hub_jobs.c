@@ -194,6 +194,8 @@ reconnect(struct run *r, struct consumer *k)
 						BK_ROLE_WORKER};
 	k->c = rig_connect(&r->hub);
 	k->c->output_limit = chance(r, 2) * 300;
+	worker_set_choice(k->c,
+	    (struct bk_hub_choice){chance(r, 3) == 0, (uint32_t)chance(r, 6)});
 	worker_set_credit(k->c, chance(r, 8));
 }
 
