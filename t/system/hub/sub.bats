@@ -56,6 +56,7 @@ confirmation without a terminal; use -y to confirm" ]
 		HUB_HEADER_z= 2
 		HUB_ID=$id
 		HUB_REGION=$region
+		HUB_RETRY_FD=$(sed -n 's/^HUB_RETRY_FD=\([3-9]\)$/\1/p' env)
 		HUB_TOPIC=t
 	END
 }
