@@ -20,9 +20,9 @@ indexed_log() {
 }
 
 has_no_index_nodes() {
-	tree-check "$BK_CLUSTER" nodes >nodes
-	[[ $store = local ]] || sed -i "\\|^/${BK_CLUSTER##*/}-bk|!d" nodes
-	grep -q -e -bk/names nodes && ! grep -E -e '-bk/index(es|ing)/' nodes
+	tree-check "$BK_CLUSTER" nodes >paths
+	[[ $store = local ]] || sed -i "\\|^/${BK_CLUSTER##*/}-bk|!d" paths
+	grep -q -e -bk/names paths && ! grep -E -e '-bk/index(es|ing)/' paths
 }
 
 # bats test_tags=quick

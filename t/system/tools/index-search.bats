@@ -46,7 +46,7 @@ equals_grep() {
 	local -x LC_ALL=C
 	while IFS= read -r text; do
 		options=()
-		((RANDOM % 3)) || options=(-i) text=${text~~}
+		((RANDOM % 3)) || options=(-i) text=${text^^}
 		grep -ahwF "${options[@]}" -e "$text" part.* >expected || [ $? = 1 ]
 		[ ! -s expected ] || matches=$((matches + 1))
 		if ((RANDOM % 4 == 0)); then
