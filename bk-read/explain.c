@@ -33,6 +33,8 @@ compare_with_logs(struct sources *all)
 	for (size_t i = 0; i < all->run.n; i++) {
 		struct selection *s = &all->items[i]->select;
 
+		if (s->part.n > 0)
+			continue;
 		/* A saved position overrides --since. */
 		if (s->window.since != o->since ||
 		    !add_extent(s, &oldest, &newest) ||

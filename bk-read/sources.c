@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "bk-read/select/ahead.h"
+#include "bk-read/select/parts.h"
 #include "bk-read/select/walk.h"
 #include "crypto/rights.h"
 
@@ -148,6 +149,8 @@ start_fiber(struct pipeline *p)
 	merge_leave(merge_stage(p));
 }
 
+static void start_part(void *arg, struct bk_log_ranges *part);
+
 static void
 start_source(struct pipeline *p)
 {
@@ -159,8 +162,33 @@ start_source(struct pipeline *p)
 		    bk_runtime_fail(BK_ENOMEM, "%s", p->select.source.name);
 		run_stop(&all->run);
 	}
+	p->select.start_part = start_part;
+	p->select.start_part_arg = p;
 	if (!all->run.stop)
 		start_fiber(p);
+}
+
+static void
+start_part(void *arg, struct bk_log_ranges *part)
+{
+	const struct pipeline *whole = arg;
+	const struct source *log = &whole->select.source;
+	struct sources *all = whole->all;
+	struct pipeline *p = add_source(all, log->name);
+
+	if (p == NULL) {
+		bk_ranges_fini(part);
+		all->run.status = bk_runtime_fail(BK_ENOMEM, "%s", log->name);
+		run_stop(&all->run);
+		return;
+	}
+	p->select.part = *part;
+	p->select.source.index = log->index;
+	p->select.source.part = part->items[0].position;
+	p->select.unconfirmed_end =
+	    whole->select.unconfirmed_end && part->last_size >= 0;
+	all->started = all->run.n;
+	start_source(p);
 }
 
 /* The functions below find the logs that match the patterns of --match. */
@@ -338,8 +366,8 @@ sources_list(struct sources *all)
 	STAILQ_INIT(&all->printer.logs);
 	all->printer.run = &all->run;
 	bk_ahead_init(&all->ahead, all->run.s->env, BK_AHEAD_WIDTH, open_early);
-	/* Logs that appear later must find the others taking turns. */
-	all->run.concurrent = o->discovers ? 2 : 1;
+	/* Logs and parts that appear later must find the others taking turns. */
+	all->run.concurrent = o->discovers || parts_are_possible(o) ? 2 : 1;
 	for (int i = 0; i < o->nsources; i++)
 		if (add_source(all, o->sources[i]) == NULL)
 			return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
@@ -378,8 +406,10 @@ void
 sources_free(struct sources *all)
 {
 	tdestroy(all->by_name, keep_node);
-	for (size_t i = 0; i < all->run.n; i++)
+	for (size_t i = 0; i < all->run.n; i++) {
+		bk_ranges_fini(&all->items[i]->select.part);
 		free(all->items[i]);
+	}
 	free(all->items);
 	free(all->finder);
 }

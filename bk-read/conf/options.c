@@ -223,12 +223,24 @@ may_colour(void)
 }
 
 static void
+check_text(const char *text)
+{
+	if (*text == '\0')
+		bk_usage("option --find: the text is empty");
+	if (strchr(text, '\n') != NULL)
+		bk_usage(
+		    "option --find: the text contains a newline; use --grep");
+}
+
+static void
 parse_search(struct options *o)
 {
 	if (given.find.n + given.grep.n == 0) {
 		bk_opt_warn_ignored((const char *[]){"ignore-case", NULL},
 		    "without --find or --grep");
 	} else if (!given.verify) {
+		for (size_t i = 0; i < given.find.n; i++)
+			check_text(given.find.values[i]);
 		o->matcher =
 		    matcher_new(given.find, given.grep, given.ignore_case);
 		if (o->matcher == NULL)

@@ -75,11 +75,6 @@ matcher_new(struct bk_opt_list texts, struct bk_opt_list expressions,
 	for (size_t i = 0; m != NULL && i < texts.n; i++) {
 		const char *text = texts.values[i];
 
-		if (*text == '\0')
-			bk_usage("option --find: the text is empty");
-		if (strchr(text, '\n') != NULL)
-			bk_usage(
-			    "option --find: the text contains a newline; use --grep");
 		m->texts[i] =
 		    (struct bk_bytes){(const uint8_t *)text, strlen(text)};
 		require(m, text, m->texts[i].len);

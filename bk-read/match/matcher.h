@@ -11,8 +11,8 @@ struct matcher;
 /* The operations of a sieve whose state is a matcher. */
 extern const struct bk_sieve_ops matcher_ops;
 
-/* Exits with a usage error if a text or an expression is invalid. Returns NULL when out
- * of memory. The strings are not copied. */
+/* Exits with a usage error if an expression is invalid. Returns NULL when out
+ * of memory. The strings are not copied, and no text may be empty. */
 struct matcher *matcher_new(struct bk_opt_list texts,
     struct bk_opt_list expressions, bool ignore_case);
 void matcher_free(struct matcher *m); /* Accepts NULL. */

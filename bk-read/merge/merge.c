@@ -106,7 +106,11 @@ struct merge {
 static bool
 precedes(const struct node *a, const struct node *b)
 {
-	return (a->key != b->key ? a->key < b->key : a->order < b->order);
+	if (a->key != b->key)
+		return (a->key < b->key);
+	if (a->order != b->order)
+		return (a->order < b->order);
+	return (a->log->in->source->part < b->log->in->source->part);
 }
 
 static void

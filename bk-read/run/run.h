@@ -20,6 +20,8 @@ struct source {
 	const char *name; /* The operand, or the name that --match has found. */
 	const char *log;  /* The same, or NULL for a single ledger. */
 	size_t index;     /* The place in the order of the sources. */
+	/* Orders the parts of a log, which share their index. It is 0 for the first. */
+	uint64_t part;
 	/* The reader that is delivering entries, or NULL, and its ledger. */
 	struct bk_reader *reader;
 	int64_t ledger_id;

@@ -25,6 +25,11 @@ struct selection {
 	bool interrupted;
 	struct bk_index_search *index; /* See lookup.h; may be NULL. */
 	int64_t search_began;
+	/* If this source is a part of a log, its ledgers; see parts.h. */
+	struct bk_log_ranges part;
+	/* Adds a source that reads `part`, and takes that list over. */
+	void (*start_part)(void *arg, struct bk_log_ranges *part);
+	void *start_part_arg;
 	struct reading reading;
 };
 

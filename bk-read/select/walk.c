@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "bk-read/select/ahead.h"
 #include "bk-read/select/lookup.h"
+#include "bk-read/select/parts.h"
 #include "bk-read/select/recover.h"
 #include "bk-read/select/start.h"
 #include "config/keys/keyring_file.h"
@@ -414,10 +415,25 @@ walk(struct selection *s, const struct cursor *at)
 	if (status == BK_OK && !s->o->follow && s->run->n == 1 &&
 	    bk_progress_is_visible(s->run->progress))
 		s->run->ntotal = count_remaining(s, &p, &b);
+	if (status == BK_OK)
+		status = parts_split_off(s, &p, b.at.ledger);
 	if (status == BK_OK && s->run->left != 0)
 		status = walk_ledgers(s, &p, &b);
 	bk_ranges_fini(&p);
 	return (status);
+}
+
+static enum bk_status
+walk_part(struct selection *s)
+{
+	struct start b = {0};
+	enum bk_status status = bk_walk_open(s->walk);
+
+	if (status != BK_OK)
+		return (status);
+	s->part.walk = s->walk;
+	lookup_begin(s, &s->part);
+	return (walk_ledgers(s, &s->part, &b));
 }
 
 int
@@ -432,7 +448,7 @@ walk_source(struct selection *s)
 	    (code = cursor_read(s->o->cursor, s->source.name, &at)) != EX_OK)
 		return (code);
 	s->reading.filter.at = at;
-	status = walk(s, &at);
+	status = s->part.n > 0 ? walk_part(s) : walk(s, &at);
 	if (status == BK_OK)
 		lookup_advise(s);
 	bk_walk_close_ledger(s->walk);

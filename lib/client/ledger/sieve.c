@@ -150,6 +150,7 @@ judge(const struct bk_sieve_ops *ops, struct searcher *t,
 	return (ops->test(t->state, (struct bk_bytes){data, len}));
 }
 
+/* Return false if the job must stop. */
 static bool
 add_result(struct bk_sieve_job *job, const struct bk_batch_entry *e,
     enum bk_match match)
@@ -176,7 +177,8 @@ add_result(struct bk_sieve_job *job, const struct bk_batch_entry *e,
 		return (false);
 	job->results[job->nresults++] = (struct result){e->header.entry_id,
 	    e->header, e->time_ms, offset, (uint32_t)len, match};
-	return (true);
+	/* Tests that fail are slow, so the user should learn of the first at once. */
+	return (match != BK_MATCH_FAILED);
 }
 
 /* Verify the digest of an entry, and decrypt it. */

@@ -34,6 +34,29 @@ bk_ranges_fini(struct bk_log_ranges *p)
 	free(p->items);
 }
 
+bool
+bk_ranges_split(struct bk_log_ranges *p, size_t i, struct bk_log_ranges *rest)
+{
+	size_t n = p->end - i;
+	struct bk_listed_ledger *items = calloc(n, sizeof(*items));
+
+	if (items == NULL)
+		return (false);
+	for (size_t k = 0; k < n; k++) {
+		items[k] = p->items[i + k];
+		p->items[i + k].found = (struct bk_runs){0};
+	}
+	*rest = (struct bk_log_ranges){.since = p->since,
+	    .until = p->until,
+	    .width = p->width,
+	    .last_size = p->end == p->n ? p->last_size : -1,
+	    .items = items,
+	    .n = n,
+	    .end = n};
+	p->end = i;
+	return (true);
+}
+
 void
 bk_ranges_expect(const struct bk_log_ranges *p, size_t first, size_t end,
     bool backwards)

@@ -62,6 +62,10 @@ struct bk_range_start {
 /* List the ledgers of the open log. Call bk_ranges_fini() even after an error. */
 enum bk_status bk_ranges_list(struct bk_log_ranges *p);
 void bk_ranges_fini(struct bk_log_ranges *p);
+/* Move the ledgers from index `i` up to p->end to a list of their own, whose owner must
+ * then set its `walk`. Return false if out of memory. */
+bool bk_ranges_split(struct bk_log_ranges *p, size_t i,
+    struct bk_log_ranges *rest);
 /* Begin to open the ledgers from `first` up to `end`, to count their entries. */
 void bk_ranges_expect(const struct bk_log_ranges *p, size_t first, size_t end,
     bool backwards);
@@ -98,6 +102,11 @@ enum bk_status bk_ranges_search(const struct bk_log_ranges *p, size_t i,
  * these times are unknown. */
 bool bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
     int64_t *newest);
+
+/* Return the last index after `first` and before `end` at which the times may step back
+ * because they come from the lines. Return `first` if there is none. */
+size_t bk_ranges_last_step_back(const struct bk_log_ranges *p, size_t first,
+    size_t end);
 
 /* The functions below are in log_ranges_match.c. */
 

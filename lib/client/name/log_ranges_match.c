@@ -139,14 +139,14 @@ read_entries(void *arg, int64_t last, struct bk_read_options *options)
 	return (s->out_of_memory ? BK_ENOMEM : status);
 }
 
-/* The reader reports the lost entries that follow its start. It must visit them, because
- * only then does it notice which encrypted entries are lost with them. */
+/* The reader reports the lost entries that follow its start. It must visit the next entry,
+ * because only then does it notice which encrypted entries are lost with them. */
 static void
 note_lost(void *arg, int64_t last)
 {
 	struct search *s = arg;
 
-	s->out_of_memory |= bk_runs_add(s->found, s->walk.next, last) != 0;
+	s->out_of_memory |= bk_runs_add(s->found, s->walk.next, last + 1) != 0;
 }
 
 /* Search the entries from `first` up to *end. Lower *end to the match that completes the

@@ -36,6 +36,8 @@ struct lifetime {
 	/* When the metadata last changed, by the later of those two clocks, or
 	 * INT64_MAX if the ledger is open or the time is unknown. */
 	int64_t latest;
+	bool is_empty;
+	bool has_line_times; /* Its entries may be older than `created`. */
 };
 
 static enum bk_status
@@ -56,6 +58,9 @@ decode_lifetime(const struct bk_node *node, struct lifetime *life)
 			life->latest = INT64_MAX;
 		life->latest = MAX(life->latest, stat->modified_ms);
 		(void)bk_ledger_times_get(&m, &life->times);
+		life->is_empty =
+		    m.state == BK_LEDGER_CLOSED && m.last_entry < 0;
+		life->has_line_times = bk_ledger_has_line_times(&m);
 	}
 	bk_ledger_meta_fini(&m);
 	return (status);
@@ -189,7 +194,8 @@ is_outside_by_metadata(const struct scan *s)
 
 	if (s->direction > 0)
 		return (ends_before_window(s->p, s->index));
-	return (m->has_ctime && m->ctime_ms >= s->p->until);
+	return (m->has_ctime && !bk_ledger_has_line_times(m) &&
+	    m->ctime_ms >= s->p->until);
 }
 
 /* Sets *outside to how many of the `n` entries that start at s->origin are
@@ -419,7 +425,7 @@ judge_entries(const struct bk_log_ranges *p, size_t i,
 {
 	struct bk_entry_span span;
 	enum bk_status status = bk_ranges_span(p, i, &span);
-	bool too_new = life->created >= p->until;
+	bool too_new = !life->has_line_times && life->created >= p->until;
 
 	if (status == BK_OK && span.first < span.end)
 		return (BK_AGE_MAY_MATCH);
@@ -523,26 +529,74 @@ probe_times(struct bk_walk *w, int64_t ledger_id, struct bk_ledger_times *t)
 	return (known);
 }
 
+/* Returns the first of the ledgers whose times are known to ascend up to ledger `last`. */
+static size_t
+ascends_from(const struct bk_log_ranges *p, size_t last,
+    const struct bk_ledger_times *t)
+{
+	size_t i = last;
+
+	while (i > 0 &&
+	    p->items[last].position - p->items[i - 1].position <
+		(uint64_t)t->ascending)
+		i--;
+	return (i);
+}
+
 bool
 bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
     int64_t *newest)
 {
 	struct lifetime life;
-	struct bk_ledger_times *t = &life.times;
 
 	for (size_t i = p->n; i-- > 0;) {
-		const struct bk_listed_ledger *l = &p->items[i];
+		size_t last = i;
 
-		if (read_lifetime(p, l->ledger_id, &life) != BK_OK ||
-		    (t->max_ms == 0 && !probe_times(p->walk, l->ledger_id, t)))
+		if (read_lifetime(p, p->items[i].ledger_id, &life) != BK_OK)
 			return (false);
-		*oldest = MIN(*oldest, t->min_ms);
-		*newest = MAX(*newest, t->max_ms);
-		/* Of ledgers whose times ascend, only the first and the last matter. */
-		while (i > 1 &&
-		    l->position - p->items[i - 2].position <
-			(uint64_t)t->ascending)
-			i--;
+		if (life.is_empty)
+			continue;
+		if (life.times.max_ms == 0 &&
+		    !probe_times(p->walk, p->items[i].ledger_id, &life.times))
+			return (false);
+		*oldest = MIN(*oldest, life.times.min_ms);
+		*newest = MAX(*newest, life.times.max_ms);
+		i = ascends_from(p, last, &life.times);
+		for (size_t k = i; k < last; k++) {
+			if (read_lifetime(p, p->items[k].ledger_id, &life) !=
+			    BK_OK)
+				return (false);
+			if (!life.is_empty) {
+				*oldest = MIN(*oldest, life.times.min_ms);
+				break;
+			}
+		}
 	}
 	return (true);
+}
+
+size_t
+bk_ranges_last_step_back(const struct bk_log_ranges *p, size_t first,
+    size_t end)
+{
+	struct lifetime life;
+	bool precedes_line_times = false;
+
+	if (end <= first + 1)
+		return (first);
+	for (size_t i = end; i > first;
+	     i = ascends_from(p, i - 1, &life.times)) {
+		if (read_lifetime(p, p->items[i - 1].ledger_id, &life) != BK_OK)
+			continue;
+		/* A gap must stay within one part, whose reader reports it. */
+		if (i < end && (precedes_line_times || life.has_line_times) &&
+		    p->items[i].position == p->items[i - 1].position + 1)
+			return (i);
+		/* A log without summaries would need a request for each ledger. */
+		if (i < end && !life.has_line_times &&
+		    life.times.ascending == 0)
+			break;
+		precedes_line_times = life.has_line_times;
+	}
+	return (first);
 }

@@ -151,3 +151,28 @@ prints() {
 	[ "$(measure merged --merge)" = "$(measure in-turn)" ]
 	(($(cat merged) - $(cat in-turn) < 100000))
 }
+
+# import NAME LABEL MINUTE...: adds a ledger whose lines have these times.
+import() {
+	printf "2020-06-15T01:%s:00Z $2\n" "${@:3}" | bk-add -q --line-time "$1"
+}
+
+# merged ARGUMENT...: prints the minute and the label of each merged line.
+merged() {
+	bk-read --merge "$@" | cut -c 15,16,22 | xargs
+}
+
+@test "--merge sorts older lines that were imported after newer ones" {
+	import app a 30 40
+	import app b 10 30
+	import app c 50
+	import app d 20 30
+	import web e 15 30
+	[ "$(merged app)" = '10b 20d 30a 30b 30d 40a 50c' ]
+	[ "$(merged app web)" = '10b 15e 20d 30a 30b 30d 30e 40a 50c' ]
+	[ "$(merged --until 2020-06-15T01:25 app web)" = '10b 15e 20d' ]
+	[ "$(merged --since 2020-06-15T01:35 app web)" = '40a 50c' ]
+	[ "$(merged -n 3 --grep '[ad]' app)" = '20d 30d 40a' ]
+	[ "$(merged -c 2 app)" = '10b 20d' ]
+	[ "$(merged --cursor cursor app)" = '30a 40a 10b 30b 50c 20d 30d' ]
+}

@@ -4,6 +4,7 @@
 
 # shellcheck disable=SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
+load ../../lib/shell/damage
 
 setup() {
 	enter_own_folder
@@ -165,6 +166,20 @@ random_lines() {
 	done
 }
 
+@test "a search reports damaged and lost entries unless enough matches follow them" {
+	printf '%s %070000d\n' x 1 damaged 2 x 3 y 4 | bk-add log
+	corrupt b1 damaged
+	prints 2 --find x -n 1 -o %e log
+	run -74 bk-read --find x -o %e log
+	run -74 bk-read --find x -n 2 -o %e log
+	give_up
+	for option in -q -n2; do
+		run -1 --separate-stderr bk-read --find x -o %e $option log
+		[ "$output" = 02 ]
+		[[ $stderr == *'entries 1-1 were given up as lost'* ]]
+	done
+}
+
 @test "a bad search exits 64, and an entry beyond the limits of PCRE2 is reported" {
 	run -64 bk-read --grep '(' log
 	run -64 bk-read --find '' log
@@ -207,6 +222,8 @@ random_lines() {
 }
 
 @test "a terminal is told if an empty period lies outside the times of the logs" {
+	bk-add -q b </dev/null
+	add b 45 x
 	add a 30 x
 	add a 10 x
 	add a 20 x
@@ -215,6 +232,7 @@ random_lines() {
 	day=2020-06-15T01
 	[[ $(on_terminal "bk-read --until $day:10 a b") == *'before the oldest'*01:10:00* ]]
 	[[ $(on_terminal "bk-read --since $day:31 a") == *'after the newest'*01:30:00* ]]
+	[[ $(on_terminal "bk-read --until $day:10 b") == *'before the oldest'*01:45:00* ]]
 	prints_nothing on_terminal "bk-read --since $day:31 --until $day:40 a b"
 	prints_nothing on_terminal "bk-read --since $day:30 --find y a"
 	prints '' --since $day:31 a

@@ -1,0 +1,31 @@
+/* parts.c - starts a source for each part of a log. */
+#include "bk-read/select/parts.h"
+
+/* The other options depend on reading the ledgers in their order. */
+bool
+parts_are_possible(const struct options *o)
+{
+	return (o->merge && !o->follow && o->cursor == NULL && o->from == 0 &&
+	    o->to == INT64_MAX && o->skip == 0);
+}
+
+enum bk_status
+parts_split_off(struct selection *s, struct bk_log_ranges *p, size_t first)
+{
+	struct bk_log_ranges part;
+	size_t i;
+
+	if (!parts_are_possible(s->o))
+		return (BK_OK);
+	while (!s->run->stop &&
+	    (i = bk_ranges_last_step_back(p, first, p->end)) > first) {
+		if (!bk_ranges_split(p, i, &part))
+			return (BK_ENOMEM);
+		s->start_part(s->start_part_arg, &part);
+		s->walk->expects_all = s->unconfirmed_end = false;
+		while (p->end > first + 1 &&
+		    p->items[p->end - 1].age != BK_AGE_MAY_MATCH)
+			p->end--;
+	}
+	return (BK_OK);
+}
