@@ -51,7 +51,8 @@ equals_grep() {
 		[ ! -s expected ] || matches=$((matches + 1))
 		if ((RANDOM % 4 == 0)); then
 			options+=(-n 2)
-			tail -n 2 expected >last && mv last expected
+			tail -n 2 expected >last
+			mv last expected
 		fi
 		bk-read "${seal[@]}" "${options[@]}" --find="$text" app >found
 		cmp expected found || fail "the results differ for: ${options[*]} $text"
