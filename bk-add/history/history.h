@@ -32,9 +32,9 @@ void history_free(struct history *h);
 /* Start over, after source_seek(). No file may be busy. */
 void history_reset(struct history *h);
 /* After a reset, find the files that the log lacks. This blocks. `runtime` is NULL if there
- * is no metadata store. */
+ * is no metadata store. `former` is the log of the file's previous path, or NULL. */
 enum bk_status history_search(struct history *h, struct bk_runtime *runtime,
-    const char *log);
+    const char *log, const char *former);
 
 /* Set *g to the file to read, or to NULL if none is left. Return false if that is not known
  * yet; the caller then tries again after HISTORY_PAUSE. */

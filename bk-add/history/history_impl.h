@@ -34,6 +34,8 @@ struct history {
 	size_t first_page; /* The page of records[0]. */
 	size_t npages; /* No page in the log has this number or a higher one. */
 	bool needs_record;
+	/* True if another log has records, which this run must all copy. */
+	bool inherits;
 };
 
 /* Return whether a file's time is `time`. Some compressors keep only whole seconds. */

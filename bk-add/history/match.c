@@ -83,9 +83,10 @@ find_known(struct history *h, struct generation *g, enum evidence evidence)
 		g->p.rotated = true;
 		files_examine(h, g);
 		g->started = best->has_file = true;
-		/* The last run was stopped before it could record the end of the file. */
-		if (best->is_imported && progress_left(&best->p) > 0 &&
-		    progress_left(&g->p) <= 0)
+		/* The last run may have stopped before it could record the end of the file. */
+		if (h->inherits ||
+		    (best->is_imported && progress_left(&best->p) > 0 &&
+			progress_left(&g->p) <= 0))
 			(void)record_progress(h, &g->p);
 	}
 	/* Reading continues where the decoder has arrived. */

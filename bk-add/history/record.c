@@ -103,8 +103,9 @@ history_describe(struct history *h, struct bk_ledger_meta *next)
 		return (status);
 	/* The previous file has ended since the last ledger. Older pages are unchanged. */
 	last = (h->nrecords - 1) / PAGE * PAGE;
-	if (last > 0)
-		status = write_page(h, last - PAGE, false, next);
+	for (size_t i = 0; i < last && status == BK_OK; i += PAGE)
+		if (h->inherits || i + PAGE == last)
+			status = write_page(h, i, false, next);
 	return (
 	    status == BK_OK ? write_page(h, last, is_reading, next) : status);
 }

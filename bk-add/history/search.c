@@ -154,7 +154,8 @@ list_without_past(struct walk *w)
 }
 
 enum bk_status
-history_search(struct history *h, struct bk_runtime *runtime, const char *log)
+history_search(struct history *h, struct bk_runtime *runtime, const char *log,
+    const char *former)
 {
 	struct walk w = {.h = h, .runtime = runtime, .log = log};
 	const struct past *past = &h->s->horizon.past;
@@ -167,9 +168,14 @@ history_search(struct history *h, struct bk_runtime *runtime, const char *log)
 	else if ((status = list_files(&w)) == BK_OK && runtime != NULL &&
 	    (h->n > 0 || (h->s->resumed && !past->is_imported)))
 		status = walk_log(&w);
+	h->inherits = runtime != NULL && former != NULL && h->n > 0;
+	if (status == BK_OK && h->inherits)
+		status = walk_log(
+		    &(struct walk){.h = h, .runtime = runtime, .log = former});
 	if (status != BK_OK)
 		return (status);
 	match_files(h);
+	h->s->modified |= h->inherits;
 	h->state = READING;
 	for (size_t i = 0; i < h->n; i++)
 		if (progress_left(&h->files[i].p) > 0)

@@ -31,8 +31,36 @@ versions_note_first_run(struct source *s)
 		.first_live = s->live.mtime};
 }
 
+/* Return whether a file has come without a rotation, as an old one does if it is compressed
+ * or copied by hand. The source has then listed it, and knows nothing of its content. */
 static bool
-is_older(const struct source *s, const struct file_info *info)
+was_added_by_hand(struct source *s, const char *path,
+    const struct file_info *info)
+{
+	struct content *c;
+	bool result;
+
+	if (!s->settled || s->horizon.past.first_live == 0 ||
+	    s->rotated != NULL ||
+	    (info->birth != 0 ? info->birth : info->ctime) > s->listed ||
+	    (c = content_new(path, info)) == NULL)
+		return (false);
+	result = !content_is_undecodable(c);
+	for (size_t i = 0; i < s->n && result; i++) {
+		struct generation *g = s->generations[i];
+
+		if (g->file == NULL || g->p.head.len == 0)
+			continue;
+		result =
+		    mark_differs(c, g->file, SAMPLE_MAX) && source_verify(s, g);
+		generation_rest(g);
+	}
+	content_free(c);
+	return (result);
+}
+
+static bool
+is_older(struct source *s, const char *path, const struct file_info *info)
 {
 	const struct past *past = &s->horizon.past;
 
@@ -51,7 +79,8 @@ is_older(const struct source *s, const struct file_info *info)
 		    !has_time(info, past->first_live));
 	/* A file may have been written after its rotation, or by a clock that was fast. */
 	return (info->mtime < past->first_run ||
-	    (info->birth != 0 && info->birth < past->first_run));
+	    (info->birth != 0 && info->birth < past->first_run) ||
+	    was_added_by_hand(s, path, info));
 }
 
 static void
@@ -166,7 +195,7 @@ versions_each_older(struct source *s, versions_cb *each, void *arg)
 		    r[-1].info.device == r->info.device)
 			continue;
 		if (!r->has_own_log && r->info.size > 0 &&
-		    is_older(s, &r->info) && !has_other_owner(&v, r))
+		    is_older(s, r->path, &r->info) && !has_other_owner(&v, r))
 			each(arg, r->path, &r->info, r->is_certain);
 	}
 	for (size_t i = 0; i < s->watcher.ndirectories; i++)

@@ -21,6 +21,7 @@ struct shipper {
 	struct follow *follow;
 	struct resume *resume;
 	struct history *history; /* NULL without --history. */
+	const struct predecessor *from;
 	struct bk_fiber *dry_run;
 	enum shipper_state state;
 	void (*changed)(void *arg);
@@ -69,7 +70,8 @@ search_older(struct shipper *sh)
 	struct source *s = follow_source(sh->follow);
 
 	if (sh->history != NULL)
-		return (history_search(sh->history, sh->all->s, sh->o.target));
+		return (history_search(sh->history, sh->all->s, sh->o.target,
+		    sh->from->log));
 	if (sh->all->reports_left_out && s->positioned && !s->resumed &&
 	    !sh->has_counted_older) {
 		sh->has_counted_older = true;
@@ -279,6 +281,7 @@ shipper_start(struct shipper *sh, bool may_fence,
 	struct bk_runtime *s = sh->all->s;
 
 	sh->state = SHIPPER_STARTING;
+	sh->from = from;
 	sh->o.continues = sh->resume != NULL;
 	sh->o.fence &= may_fence && !sh->o.continues;
 	if (s != NULL && sh->resume == NULL)

@@ -40,6 +40,7 @@ print_to_pipe() {
 
 # start_import N OPTION...: starts the process "add", and returns when it has stored N lines.
 # Nothing reads its further acknowledgements, so it stalls a few hundred lines later.
+# $log_name replaces the name of the log, and $descriptors limits the open files.
 start_import() {
 	local lines=$1
 	shift
@@ -47,7 +48,8 @@ start_import() {
 	rm -f acks
 	mkfifo acks
 	exec {acks}<>acks
-	start add print_to_pipe bk-add --history --window 50 -o "$(printf %4000s '')" "$@" log "$file"
+	start add print_to_pipe bk-add --history --window 50 -o "$(printf %4000s '')" "$@" \
+	    "${log_name-log}" ${file:+"$file"}
 	timeout 120 head -c $((lines * 4000)) <&"$acks" >/dev/null
 }
 

@@ -32,21 +32,22 @@ choose_directives() {
 # Interrupts an import while it has old lines left.
 interrupt_import() {
 	local modes=(-F --resume)
-	start_import $((1 + RANDOM % 600)) "${modes[RANDOM % 2]}"
+	start_import $((1 + RANDOM % 600)) "${modes[RANDOM % 2]}" "${options[@]}"
 	((RANDOM % 2)) || rotate_and_write
 	stop add KILL
 	run -1 grep -E 'missing|repeated|older|ignoring' add.log
 }
 
 play() {
-	local seed=$1 written=0 directives kind
+	local seed=$1 written=0 directives kind options=()
 	echo "seed $seed"
 	RANDOM=$seed
 	rm -f logs/* rotate.state
 	truncate -s 0 old new header stored
 	choose_directives
+	((seed % 4 != 2)) || options=('--multiline=[0-8]$')
 	for _ in {1..8}; do
-		write old $((600 + RANDOM % 200))
+		write old $((700 + RANDOM % 200))
 		rotate "${directives[@]}"
 	done
 	write new 5

@@ -110,7 +110,7 @@ on_terminal() {
 }
 
 @test "files with the same lines are all stored, but a copy is not" {
-	yes same | head -n 1000 >same
+	yes alive | head -n 1000 >same
 	older app.log.3.gz 3 gzip <same
 	older app.log.2 2 <same
 	older app.log.1 1 <same
@@ -225,6 +225,86 @@ on_terminal() {
 	[ "$status" -eq 0 ]
 	stop add KILL
 	has 6000
+}
+
+@test "a file that is compressed by hand before or during the import is stored once" {
+	make_history 1000
+	resume
+	tick
+	zcat "$file.2.gz" | zstd >"$file.2.zst"
+	rm "$file.2.gz"
+	start_import 4100 --resume
+	stop add KILL
+	gzip <"$file.1" >"$file.1.gz"
+	rm "$file.1"
+	rotate_to app.log.0 6001
+	resume --history
+	bk-read log | sort -n | cmp - <(seq 6001)
+}
+
+@test "new copies of shipped files are not taken for older files" {
+	seq 5000 >"$file"
+	resume
+	rotate_to app.log.1 5001
+	resume
+	gzip <"$file.1" | head -c 3000 >"$file.1.gz"
+	cp "$file" "$file-20200101"
+	tick
+	echo 5002 >>"$file"
+	resume --history
+	has 5002
+}
+
+@test "an import continues in the new log after the directory is renamed" {
+	local step
+	make_history 1000
+	mkdir all
+	mv logs all/1
+	for step in 1 2; do
+		log_name=a.%f file='' start_import 1100 --resume --match 'all/*/*.log'
+		stop add KILL
+		mv all/$step all/$((step + 1))
+	done
+	bk-add --resume --history --match 'all/*/*.log' a.%f
+	bk-read --match 'a.*' | cmp - <(seq 6000)
+}
+
+# print_day NAME MINUTE DAYS: prints records of two lines from that many days ago.
+print_day() {
+	local day time
+	day=$(date -d "$3 days ago" +%F)
+	for time in 01:5 02:0 02:1; do
+		printf '%s\n' "$day $time$2:00 $1 failed" "  at $1"
+	done
+}
+
+has_records() {
+	[ "$(bk-read --match 'app.*' -o '%e\n' 2>/dev/null | wc -l)" -eq "$1" ]
+}
+
+@test "last week's records are found by their own times after an import" {
+	local days day
+	# In this zone, the test does not run through midnight.
+	TZ=NOON$(($(date -u +%-H) - 12))
+	export TZ
+	for days in {2..15}; do
+		print_day web 3 "$days" | older "web.log.$((days - 1)).gz" "$days" gzip
+		print_day db 7 "$days" | XZ_OPT=-0 older "db.log.$((days - 1)).xz" "$days" xz
+	done
+	print_day web 3 1 >logs/web.log
+	print_day db 7 1 >logs/db.log
+	# The history of this file follows newer lines.
+	bk-add --resume --line-time --multiline app.%h.%f logs/db.log
+	start add bk-add -F --history --line-time --multiline --match 'logs/*.log' app.%h.%f
+	wait_until 120 has_records 90
+	day=$(date -d 'last tuesday' +%F)
+	bk-read --match 'app.*' --merge --since 'last tuesday 02:00' --until 'last tuesday 02:10' |
+	    cmp - <(printf '%s\n' "$day 02:03:00 web failed" '  at web' "$day 02:07:00 db failed" '  at db')
+	for days in 1 2 15; do
+		day=$(date -d "$days days ago" +%F)
+		run -0 bk-read --match 'app.*' --since "$day 02:00" --until "$day 02:10"
+		[ "$(grep -c "^$day 02:0" <<<"$output") ${#lines[@]}" = '2 4' ]
+	done
 }
 
 @test "--resume reads xz and bzip2 files of several streams" {
