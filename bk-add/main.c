@@ -2,6 +2,7 @@
 #include "bk-add/add.h"
 
 #include "bk-add/conf/hint.h"
+#include "bk-add/listen/receiver.h"
 #include "bk-add/ship/ship.h"
 #include "config/opt/complete.h"
 #include "daemon/inetd.h"
@@ -30,7 +31,10 @@ main(int argc, char **argv)
 	bk_inetd_begin_receiver("bk-add");
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
-	status = o.resume != NULL ? ship_run(&o) : run_stream(&o);
+	if (o.listen != NULL)
+		status = receiver_run(&o);
+	else
+		status = o.resume != NULL ? ship_run(&o) : run_stream(&o);
 	options_fini(&o);
 	return (status);
 }

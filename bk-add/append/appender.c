@@ -243,8 +243,7 @@ pause_before_attempt(struct appender *a, enum step step)
 	const struct bk_client *c = &a->s->client;
 
 	if (step == STEP_AWAIT_LOCK) {
-		if (a->o->follow)
-			wait_notice_update(&a->notice, a->s, a->o, &a->probe);
+		wait_notice_update(&a->notice, a->s, a->o, &a->probe);
 		if (bk_event_wait(a->s->env, &a->lock_released, LOCK_CHECK) !=
 		    BK_OK)
 			return;

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 /* The lock of a writer whose machine has crashed lasts until its ZooKeeper
@@ -47,6 +48,18 @@ node_path(const struct wait_notice *n, const struct bk_runtime *s,
 	    n->chain_id, n->session);
 }
 
+/* A standby writer without input, or a run that reads files, holds up no sender. */
+static bool
+blocks_sender(const struct options *o)
+{
+	int unread;
+
+	return (o->listen != NULL ||
+	    (!o->journal && o->resume == NULL &&
+		bk_input_has_pipe(&o->feed.input) &&
+		ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 && unread > 0));
+}
+
 void
 wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
     const struct options *o, const struct bk_lock_probe *probe)
@@ -60,7 +73,8 @@ wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
 		(void)strlcpy(n->owner, probe->owner, sizeof(n->owner));
 		n->since = bk_clock_now();
 	}
-	if (bk_clock_now() - n->since < HANDOVER_MAX)
+	if (bk_clock_now() - n->since < HANDOVER_MAX ||
+	    (!o->follow && !blocks_sender(o)))
 		return;
 	/* Every call creates the node, because an earlier request may have
 	 * failed or its session may have expired. */
@@ -75,8 +89,10 @@ wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
 		(void)strlcpy(directory, "/", sizeof(directory));
 	if (put(&record, o->target) == 0 && put(&record, self) == 0 &&
 	    put(&record, n->owner) == 0 &&
-	    put(&record, unit != NULL ? unit : "") == 0 &&
-	    put(&record, directory) == 0 && put_arguments(&record, o) == 0)
+	    (!o->follow ||
+		(put(&record, unit != NULL ? unit : "") == 0 &&
+		    put(&record, directory) == 0 &&
+		    put_arguments(&record, o) == 0)))
 		bk_meta_create(s->meta, path, bk_buf_content(&record),
 		    BK_NODE_EPHEMERAL, bk_meta_ignore, NULL);
 	bk_buf_fini(&record);

@@ -1,4 +1,4 @@
-/* wait_notice.h - tells "bk-ledger status" that a shipper cannot get its log. */
+/* wait_notice.h - tells "bk-ledger status" that a shipper or receiver cannot get its log. */
 #ifndef ADD_WAIT_NOTICE_H
 #define ADD_WAIT_NOTICE_H
 
@@ -15,7 +15,8 @@ struct wait_notice {
 };
 
 /* Call this each time that `probe` finds the lock taken. The notice appears
- * once the same writer has kept the lock for longer than a handover takes. */
+ * once the same writer has kept the lock for longer than a handover takes. A run
+ * without -F or --listen gets it only if input is waiting in a pipe or socket. */
 void wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
     const struct options *o, const struct bk_lock_probe *probe);
 /* Withdraw the notice, if there is one. */

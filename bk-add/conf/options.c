@@ -30,6 +30,7 @@ static struct {
 	bool history;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 	int64_t keep_size, keep_time, ready_fd;
+	struct listen_options listen;
 } given = {.ready_fd = -1};
 
 static struct bk_opt table[] = {
@@ -52,12 +53,23 @@ static struct bk_opt table[] = {
 	.help = "use NAME as the host name in %h and in positions", .added = 4},
     /* This is not a setting, because all runs would compete for the address. */
     {0, "metrics", BK_OPT_TEXT, BK_OPT_BRIEF, &given.metrics, .arg = "ADDR",
-	.help = "with -F or --resume: serve /metrics over HTTP", .added = 4},
+	.help = "with -F, --resume or --listen: serve /metrics", .added = 4},
     {0, "line-time", BK_OPT_OPTTEXT, .value = &given.feed.framing.line_time,
 	.arg = "FORMAT", .help = "give each entry the time in its line",
 	.added = 4},
     {0, "multiline", BK_OPT_OPTTEXT, .value = &given.feed.framing.multiline,
 	.arg = "REGEX", .help = "store a stack trace with the line before it",
+	.added = 4},
+    /* The settings with these names belong to the daemons, and do not apply. */
+    {0, "listen", BK_OPT_LIST, .value = &given.listen.addresses, .arg = "ADDR",
+	.help = "receive on tcp://HOST:PORT, udp://... or unix:PATH",
+	.added = 4},
+    {0, "max-connections", BK_OPT_INT, BK_OPT_HIDDEN,
+	&given.listen.max_connections, .arg = "N",
+	.help = "with --listen: serve at most N connections", .min = 1,
+	.max = 1000000, .added = 4},
+    {0, "framing", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.listen.framing_name,
+	.arg = "FRAMING", .help = "with --listen: auto, lines or octets",
 	.added = 4},
     {0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME, &given.wait,
 	.arg = "TIME",
@@ -264,6 +276,9 @@ check_target_options(const struct options *o)
 {
 	if (o->is_name)
 		return;
+	if (o->listen != NULL)
+		bk_usage(
+		    "--listen applies only to named logs; a ledger cannot be reopened");
 	if (o->fence)
 		bk_usage("--fence applies only to named logs; a ledger cannot "
 			 "change its writer");
@@ -335,8 +350,9 @@ parse_resume(struct options *o)
 	if (!given.resume && !given.follow) {
 		if (given.match != NULL || given.journal)
 			bk_usage("--match and --journal need --resume or -F");
-		if (given.metrics != NULL)
-			bk_usage("--metrics needs --resume or -F");
+		if (given.metrics != NULL && o->listen == NULL)
+			bk_usage("--metrics needs --resume, -F or --listen");
+		o->metrics = given.metrics;
 		return;
 	}
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
@@ -404,6 +420,8 @@ options_parse(struct options *o, int argc, char **argv)
 	int first = bk_opt_parse(&program, argc, argv);
 
 	memset(o, 0, sizeof(*o));
+	o->listen =
+	    listen_options_check(&given.listen, &program, argc - first > 1);
 	if (first == argc)
 		bk_usage("missing ledger id or log name");
 	if (given.host != NULL && !host_set_name(given.host))
@@ -427,8 +445,9 @@ options_parse(struct options *o, int argc, char **argv)
 	    given.keyring_file != NULL ? BK_PAYLOAD_MAX - BK_ENCRYPT_OVERHEAD :
 					 BK_PAYLOAD_MAX,
 	    TOKENS, &o->feed);
-	o->wait = given.follow && given.wait == NULL ? BK_FOREVER :
-						       bk_opt_wait(given.wait);
+	o->wait = (given.follow || o->listen != NULL) && given.wait == NULL ?
+	    BK_FOREVER :
+	    bk_opt_wait(given.wait);
 	parse_resume(o);
 	/* The entries in flight may have to be sent to the log's next ledger. */
 	o->feed.keep |= o->is_name;

@@ -3,6 +3,7 @@
 #define ADD_OPTIONS_H
 
 #include "bk-add/conf/journal_operands.h"
+#include "bk-add/conf/listen_options.h"
 #include "client/ledger/writer.h"
 #include "tool/ingest.h"
 
@@ -16,6 +17,7 @@ struct options {
 	int64_t ledger_id; /* Used only if is_name is false. */
 	/* How to split the input into entries and print acknowledgements. */
 	struct bk_ingest_spec feed;
+	const struct listen_options *listen; /* NULL without --listen. */
 	bool dry_run;
 	/* Time limit of each wait for the log or the cluster. It is 0 if the
 	 * program does not wait, and BK_FOREVER if there is no limit. */

@@ -48,6 +48,16 @@ put_files(struct bk_metrics *m, const struct shipper_stats *s)
 }
 
 static void
+put_senders(struct bk_metrics *m, const struct shipper_stats *s)
+{
+	bk_metrics_gauge(m, "connections", "Number of connected senders.",
+	    s->connections);
+	bk_metrics_counter(m, "dropped_datagrams",
+	    "Datagrams dropped for lack of buffer space.",
+	    s->dropped_datagrams);
+}
+
+static void
 put_metrics(void *arg, struct bk_metrics *m)
 {
 	const struct exporter *e = arg;
@@ -74,6 +84,8 @@ put_metrics(void *arg, struct bk_metrics *m)
 	    loss_warnings());
 	if (s.has_files)
 		put_files(m, &s);
+	if (s.has_senders)
+		put_senders(m, &s);
 }
 
 static const char *

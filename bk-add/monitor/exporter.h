@@ -15,6 +15,9 @@ struct shipper_stats {
 	/* False for the journal, which lacks the counts below. */
 	bool has_files;
 	int64_t active_files, dormant_files, waiting_files, failed_files;
+	/* True for --listen, which has the counts below. */
+	bool has_senders;
+	uint64_t connections, dropped_datagrams;
 };
 
 typedef struct shipper_stats shipper_stats_fn(void *arg);

@@ -59,11 +59,20 @@ report(struct health *h, struct bk_bytes record)
 	char host[HOST_NAME_MAX + 1], stop[32], note[160];
 	long pid;
 
-	assert(log != NULL && self != NULL && unit != NULL);
+	assert(log != NULL && self != NULL);
 	if (sscanf(self, "%64s %ld", host, &pid) != 2 || pid <= 0)
 		return;
 	bk_lock_owner_text(self, waiter);
 	bk_lock_owner_text(bk_waiter_field(record, BK_WAITER_OWNER), owner);
+	if (bk_waiter_field(record, BK_WAITER_DIRECTORY) == NULL) {
+		health_problem(h, HEALTH_SHIPPERS,
+		    "%s cannot store its input in log %s, which %s is writing",
+		    waiter, log, owner);
+		health_fix(h, "man bk-add",
+		    "give each writer its own log, or let one 'bk-add --listen' serve all senders");
+		return;
+	}
+	assert(unit != NULL);
 	health_problem(h, HEALTH_SHIPPERS,
 	    "%s ships nothing to log %s, which %s is writing", waiter, log,
 	    owner);
@@ -111,7 +120,7 @@ check_record(void *arg, size_t i)
 
 	bk_tree_path(&s->tree, path, BK_WAITERS "/%s", scan->list.children[i]);
 	status = bk_node_get(s->meta, path, BK_NO_WATCH, &record);
-	if (bk_waiter_field(record.data, BK_WAITER_DIRECTORY) != NULL) {
+	if (bk_waiter_field(record.data, BK_WAITER_OWNER) != NULL) {
 		const char *self = bk_waiter_field(record.data, BK_WAITER_SELF);
 
 		if (!bk_lock_owner_dead(self) && is_new(scan, self))

@@ -59,8 +59,8 @@ teardown_file() {
 }
 
 @test "inetd stores the lines that arrive on a port" {
-	readme_block 3 | diff - <(grep -v '^#' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ')
-	inetd_stores "$(readme_block 3)"
+	readme_block 3 | diff - <(sed -n 's/^#127/127/p' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ')
+	inetd_stores "$(readme_block 3)" "received.$(uname -n)"
 }
 
 # Runs the command that the text of the cron example quotes.

@@ -147,21 +147,89 @@ run_recipe() {
 	[ "$(with_clock '2020-06-17 12:00:00' bash -e script | xargs)" = '2 Mon 00:00 1 Tue 02:00' ]
 }
 
-@test "rsyslog: each syslog message is stored once" {
-	recipe 1 >bk.conf
-	recipe 2 >bk-syslog
-	chmod +x bk-syslog
+# Starts rsyslog with bk.conf. The file "seen" gets each message after that action's queue.
+start_rsyslog() {
 	cat >rsyslog.conf <<-END
 		global(workDirectory="$dir")
 		module(load="imuxsock" SysSock.Use="off")
 		input(type="imuxsock" Socket="$dir/log")
 		include(file="$dir/bk.conf")
+		action(type="omfile" file="$dir/seen")
 	END
+	rm -f log
 	start rsyslog rsyslogd -n -f "$dir/rsyslog.conf" -i "$dir/rsyslog.pid"
 	wait_until 60 test -S log
-	for i in 1 2 3; do logger -u log -t shop "order $i"; done
-	wait_until 60 has 'shop: order 3' syslog
-	[ "$(bk-read syslog | grep -c 'shop: order')" -eq 3 ]
+}
+
+# burst_and_stop N: starts rsyslog, gives it N messages, and stops it.
+burst_and_stop() {
+	start_rsyslog
+	seq -f 'order %g' "$1" | logger -u log -t shop
+	wait_until 120 has_orders "$1" cat seen
+	stop rsyslog
+}
+
+# has_orders N COMMAND...: the command prints each of the N messages once.
+has_orders() {
+	"${@:2}" | sed -n 's/.* shop: order //p' | sort -n | cmp -s - <(seq "$1")
+}
+
+# on_port N: prints a display of the recipe, with the port $at.
+on_port() {
+	recipe "$1" | sed "s/5140/$at/g"
+}
+
+@test "rsyslog: each message of a burst is stored once, despite a restart" {
+	bk-add -q -m started syslog
+	recipe 1 >bk.conf
+	recipe 2 >bk-syslog
+	chmod +x bk-syslog
+	burst_and_stop 1500
+	start_rsyslog
+	wait_until 240 has_orders 1500 bk-read syslog
+}
+
+@test "rsyslog: forwarded messages outlast a restart while the receiver is down" {
+	at=$(free_port)
+	on_port 3 >bk.conf
+	burst_and_stop 50000
+	start receiver bk-add --listen "tcp://127.0.0.1:$at" forwarded
+	wait_until 60 listens "$at"
+	start_rsyslog
+	wait_until 240 has_orders 50000 bk-read forwarded
+}
+
+# systemd-socket-activate takes the place of systemd, with the values of the named unit.
+@test "Receiving from many senders: the unit stores in the host's log, with its options" {
+	local unit
+	at=$(free_port)
+	unit=$top/bk-add/etc/$(recipe 1 | sed -n 's/^systemctl enable --now //p')
+	grep -x Accept=no "$unit"
+	start systemd systemd-socket-activate -E XDG_STATE_HOME -E 'OPTIONS=--host web1' \
+	    -l "$(sed -n "s/:5140$/:$at/; s/^ListenStream=//p" "$unit")" \
+	    -E "$(sed -n 's/%%/%/; s/^Environment=//p' "${unit%.*}.service")" \
+	    sh -c "$(sed -n 's,^ExecStart=[^ ]*/,exec ,p' "${unit%.*}.service")"
+	wait_until 60 listens "$at"
+	on_port 1 | sed 1d | bash -e
+	wait_until 60 has hello received.web1
+}
+
+@test "Receiving from many senders: the command stores the access log of nginx" {
+	at=$(free_port)
+	start receiver bash -c "exec $(on_port 2)"
+	wait_until 60 bk-read "received.$(uname -n)"
+	cat >nginx.conf <<-END
+		daemon off; master_process off; pid nginx.pid;
+		events {}
+		http {
+			$(printf '%s_temp_path temp; ' client_body proxy fastcgi uwsgi scgi)
+			$(on_port 3)
+			server { listen unix:web; return 204; }
+		}
+	END
+	start nginx nginx -e stderr -p "$dir" -c nginx.conf
+	wait_until 60 curl -sf --noproxy '*' --unix-socket web http://localhost/page
+	wait_until 60 has '"GET /page HTTP/1.1" 204' "received.$(uname -n)"
 }
 
 @test "logger: an earlier message reaches the system log" {
@@ -307,7 +375,7 @@ run_recipe() {
 }
 
 @test "Receiving lines on a port: the inetd line stores them" {
-	inetd_stores "$(recipe 2)"
+	inetd_stores "$(recipe 2)" received
 }
 
 # systemd-socket-activate takes the place of systemd, with the values of the named unit.

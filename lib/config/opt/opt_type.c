@@ -12,6 +12,7 @@ static const struct bk_opt_type types[] = {
     {"GLOB", BK_TYPE_PATH | BK_TYPE_GLOB, BK_COMPLETE_FILES, NULL},
     {"LEDGER", BK_TYPE_OPERAND, BK_COMPLETE_LEDGERS, NULL},
     {"MIN[,MAX]", BK_TYPE_TIME, 0, NULL},
+    {"FRAMING", 0, 0, "auto|lines|octets"},
     {"MODE", 0, 0, "read|sync|write|none"},
     {"N[,BYTES]", BK_TYPE_PAIR, 0, NULL},
     {"NAME", BK_TYPE_OPERAND, BK_COMPLETE_NAMES, NULL},

@@ -18,13 +18,13 @@
 #define FIRST_FD 3 /* First descriptor that systemd passes. */
 
 static bool
-is_stream(int fd)
+has_type(int fd, int wanted)
 {
 	int type;
 	socklen_t len = sizeof(type);
 
 	return (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) == 0 &&
-	    type == SOCK_STREAM);
+	    type == wanted);
 }
 
 static bool
@@ -33,8 +33,20 @@ is_listening(int fd)
 	int on;
 	socklen_t len = sizeof(on);
 
-	return (is_stream(fd) &&
+	return (has_type(fd, SOCK_STREAM) &&
 	    getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &on, &len) == 0 && on);
+}
+
+/* A datagram socket with a peer, such as half of a pair, serves no other senders. */
+static bool
+is_receiving(int fd)
+{
+	struct sockaddr_storage ss;
+	socklen_t len = sizeof(ss);
+
+	return (is_listening(fd) ||
+	    (has_type(fd, SOCK_DGRAM) &&
+		getpeername(fd, (struct sockaddr *)&ss, &len) == -1));
 }
 
 /* Return whether fd is a connection that a server such as inetd accepted. An
@@ -46,7 +58,8 @@ is_accepted(int fd)
 	struct sockaddr_storage ss = {0};
 	socklen_t len = sizeof(ss);
 
-	if (!is_stream(fd) || getpeername(fd, (struct sockaddr *)&ss, &len))
+	if (!has_type(fd, SOCK_STREAM) ||
+	    getpeername(fd, (struct sockaddr *)&ss, &len))
 		return (false);
 	len = sizeof(ss);
 	if (getsockname(fd, (struct sockaddr *)&ss, &len) == -1)
@@ -82,7 +95,7 @@ copy_names(struct bk_inherited *in, const char *names)
 
 static int
 inherit_from_systemd(struct bk_inherited *in, const char *count,
-    const char *names, const char **why)
+    const char *names, bool (*is_server)(int fd), const char **why)
 {
 	const char *parse_error;
 	size_t n;
@@ -102,7 +115,7 @@ inherit_from_systemd(struct bk_inherited *in, const char *count,
 			       "not open";
 			return (-1);
 		}
-		if (is_listening(in->fds[i]))
+		if (is_server(in->fds[i]))
 			continue;
 		if (n != 1 || !is_accepted(in->fds[i])) {
 			*why = "LISTEN_FDS includes a descriptor that is "
@@ -124,8 +137,8 @@ is_for_us(const char *pid)
 	    parse_error == NULL);
 }
 
-int
-bk_inherited_find(struct bk_inherited *in, const char **why)
+static int
+find(struct bk_inherited *in, bool (*is_server)(int fd), const char **why)
 {
 	const char *count = getenv("LISTEN_FDS");
 	int r = 0;
@@ -134,14 +147,14 @@ bk_inherited_find(struct bk_inherited *in, const char **why)
 	in->how = BK_START_PLAIN;
 	if (count != NULL && is_for_us(getenv("LISTEN_PID")))
 		r = inherit_from_systemd(in, count, getenv("LISTEN_FDNAMES"),
-		    why);
+		    is_server, why);
 	(void)unsetenv("LISTEN_PID");
 	(void)unsetenv("LISTEN_FDS");
 	(void)unsetenv("LISTEN_FDNAMES");
 	if (r == -1 || in->how != BK_START_PLAIN)
 		return (r);
 
-	if (is_listening(STDIN_FILENO))
+	if (is_server(STDIN_FILENO))
 		in->how = BK_START_INETD_WAIT;
 	else if (is_accepted(STDIN_FILENO))
 		in->how = BK_START_INETD_NOWAIT;
@@ -152,6 +165,18 @@ bk_inherited_find(struct bk_inherited *in, const char **why)
 	if (in->how == BK_START_INETD_WAIT)
 		(void)close_on_exec(STDIN_FILENO);
 	return (0);
+}
+
+int
+bk_inherited_find(struct bk_inherited *in, const char **why)
+{
+	return (find(in, is_listening, why));
+}
+
+int
+bk_inherited_find_any(struct bk_inherited *in, const char **why)
+{
+	return (find(in, is_receiving, why));
 }
 
 void

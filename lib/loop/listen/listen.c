@@ -37,6 +37,7 @@
 /* The arguments and results of one bk_listen_bind() call. */
 struct binding {
 	const char *text;
+	int type;
 	int *fds;
 	size_t *n;
 	char *why;
@@ -142,7 +143,7 @@ listen_path(const struct binding *b, const char *path)
 {
 	int fd;
 
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	fd = socket(AF_UNIX, b->type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd == -1) {
 		report_error(b, "%s", strerror(errno));
 		return (-1);
@@ -151,14 +152,14 @@ listen_path(const struct binding *b, const char *path)
 	if (bind_path(b, fd, path) == -1)
 		return (close_all(b));
 	if ((bk_shared_dir_contains(path) && chmod(path, 0660) == -1) ||
-	    listen(fd, BACKLOG) == -1) {
+	    (b->type == SOCK_STREAM && listen(fd, BACKLOG) == -1)) {
 		report_error(b, "%s", strerror(errno));
 		return (close_all(b));
 	}
 	return (0);
 }
 
-/* The code below binds TCP sockets. */
+/* The code below binds TCP and UDP sockets. */
 
 union address {
 	struct sockaddr sa;
@@ -177,22 +178,24 @@ port_of(union address *a)
 /* Return a listening socket for one address, or -1. If `only6` is true, an IPv6
  * wildcard socket does not also accept IPv4. */
 static int
-bind_address(const struct sockaddr *sa, socklen_t len, bool only6)
+bind_address(int type, const struct sockaddr *sa, socklen_t len, bool only6)
 {
 	int v6only = only6;
 	int on = 1;
 	int fd;
 	int saved;
 
-	fd = socket(sa->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
-	    0);
+	fd = socket(sa->sa_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd == -1)
 		return (-1);
-	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+	/* With UDP, this option would let two processes bind the same port. */
+	if (type == SOCK_STREAM)
+		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (sa->sa_family == AF_INET6)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &v6only,
 		    sizeof(v6only));
-	if (bind(fd, sa, len) == 0 && listen(fd, BACKLOG) == 0)
+	if (bind(fd, sa, len) == 0 &&
+	    (type != SOCK_STREAM || listen(fd, BACKLOG) == 0))
 		return (fd);
 	saved = errno;
 	(void)close(fd);
@@ -216,10 +219,11 @@ bind_any(const struct binding *b, uint16_t port)
 	    .sin_port = htons(port)};
 	int fd;
 
-	fd = bind_address((const struct sockaddr *)&any6, sizeof(any6), false);
+	fd = bind_address(b->type, (const struct sockaddr *)&any6, sizeof(any6),
+	    false);
 	if (fd == -1 && is_absent_family(errno))
-		fd = bind_address((const struct sockaddr *)&any, sizeof(any),
-		    true);
+		fd = bind_address(b->type, (const struct sockaddr *)&any,
+		    sizeof(any), true);
 	if (fd == -1)
 		return (-1);
 	b->fds[(*b->n)++] = fd;
@@ -266,7 +270,7 @@ bind_list(const struct binding *b, const struct addrinfo *list)
 		memcpy(&a, ai->ai_addr, ai->ai_addrlen);
 		if (*port_of(&a) == 0 && *b->n > 0)
 			*port_of(&a) = chosen_port(b->fds[0]);
-		fd = bind_address(&a.sa, ai->ai_addrlen, true);
+		fd = bind_address(b->type, &a.sa, ai->ai_addrlen, true);
 		if (fd != -1)
 			b->fds[(*b->n)++] = fd;
 		else if (single || !is_absent_family(errno))
@@ -279,7 +283,7 @@ static int
 bind_host(const struct binding *b, const char *host, uint16_t port)
 {
 	const struct addrinfo hints = {.ai_family = AF_UNSPEC,
-	    .ai_socktype = SOCK_STREAM,
+	    .ai_socktype = b->type,
 	    .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
 	struct addrinfo *list;
 	char service[8];
@@ -316,7 +320,14 @@ int
 bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n, char *why,
     size_t whylen)
 {
-	const struct binding b = {text, fds, n, why, whylen};
+	return (bk_listen_bind_type(text, SOCK_STREAM, fds, n, why, whylen));
+}
+
+int
+bk_listen_bind_type(const char *text, int type, int fds[BK_LISTEN_MAX],
+    size_t *n, char *why, size_t whylen)
+{
+	const struct binding b = {text, type, fds, n, why, whylen};
 	char host[HOST_MAX];
 	uint16_t port;
 	int r;
@@ -334,7 +345,8 @@ bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n, char *why,
 	}
 	r = *host == '\0' ? bind_any(&b, port) : bind_host(&b, host, port);
 	if (r == -1 && errno == EADDRINUSE) {
-		report_in_use(&b, bk_port_owner(port));
+		report_in_use(&b,
+		    type == SOCK_STREAM ? bk_port_owner(port) : 0);
 		errno = EADDRINUSE;
 	} else if (r == -1 && *why == '\0') {
 		report_error(&b, "%s", strerror(errno));

@@ -31,6 +31,8 @@ struct bk_inherited {
  * LISTEN_FDS, LISTEN_PID and LISTEN_FDNAMES. Sets close-on-exec on listening
  * sockets and unsets the variables. Returns 0, or -1 with a message in *why. */
 int bk_inherited_find(struct bk_inherited *in, const char **why);
+/* Like bk_inherited_find(), but count bound datagram sockets as listening. */
+int bk_inherited_find_any(struct bk_inherited *in, const char **why);
 
 /*
  * Listen on an address such as "3181", ":3181", "127.0.0.1:0", "[::1]:3181" or
@@ -43,6 +45,9 @@ int bk_inherited_find(struct bk_inherited *in, const char **why);
  */
 int bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n,
     char *why, size_t whylen);
+/* Like bk_listen_bind(), for the socket type SOCK_STREAM or SOCK_DGRAM. */
+int bk_listen_bind_type(const char *text, int type, int fds[BK_LISTEN_MAX],
+    size_t *n, char *why, size_t whylen);
 /* Return whether text is a syntactically valid address for bk_listen_bind(). */
 bool bk_listen_is_address(const char *text);
 /* Format the address of a socket as "127.0.0.1:41234", "[::1]:41234" or

@@ -11,7 +11,9 @@
 /* The parent of the records, as a suffix for bk_tree_path(). */
 #define BK_WAITERS "-bk/waiting"
 
-/* A record is a series of NUL-terminated strings, in this order. */
+/* A record is a series of NUL-terminated strings, in this order. It ends after
+ * BK_WAITER_OWNER if the process reads a pipe or socket, and would lose that input in a
+ * restart. */
 enum bk_waiter_field {
 	BK_WAITER_LOG,
 	BK_WAITER_SELF,  /* The lock owner string of the shipper. */

@@ -96,20 +96,25 @@ matches() {
 	[ "$(grep -c . <<<"$1")" -eq "$(grep -c . want)" ] || fail "unexpected output: $1"
 }
 
-# inetd_stores LINE: runs inetd with this line for port 5140, but on a free port, as the
-# current user and on the test's cluster. What a client sends must reach the log "received".
+# inetd_stores LINE LOG: runs inetd with this line for port 5140, but on a free port, as the
+# current user and on the test's cluster. What a client sends must reach the log.
 inetd_stores() {
 	local at
 	at=$(free_port)
-	printf '#!/bin/sh\nPATH="%s" XDG_STATE_HOME="%s" exec bk-add "$@"\n' \
-	    "$PATH" "$XDG_STATE_HOME" >inetd-add
+	printf '#!/bin/sh\necho $$ >"%s"\nPATH="%s" XDG_STATE_HOME="%s" exec bk-add "$@"\n' \
+	    "$PWD/inetd-add.pid" "$PATH" "$XDG_STATE_HOME" >inetd-add
 	chmod +x inetd-add
 	sed "s/:5140 /:$at /; s/nobody:bk-users/$(id -un)/
 	    s,/[^ ]*/bin/bk-add,$PWD/inetd-add," <<<"$1" >inetd.conf
 	start inetd /usr/sbin/inetd -i "$PWD/inetd.conf"
 	wait_until 60 listens "$at"
 	echo 'through inetd' | socat -t 120 - "TCP:127.0.0.1:$at"
-	[ "$(bk-read -n 1 received)" = 'through inetd' ]
+	# In wait mode, the server would outlive inetd.
+	if [[ $1 = *' wait '* ]]; then
+		kill "$(<inetd-add.pid)"
+		wait_until 60 has_ended "$(<inetd-add.pid)"
+	fi
+	[ "$(bk-read -n 1 "$2")" = 'through inetd' ]
 	stop inetd
 }
 

@@ -1,0 +1,23 @@
+/* datagrams.h - the datagrams that have arrived and wait for the writer. */
+#ifndef ADD_DATAGRAMS_H
+#define ADD_DATAGRAMS_H
+
+#include "bk-add/conf/options.h"
+#include "bk-add/listen/endpoints.h"
+
+struct datagrams;
+
+/* Start reading the datagram sockets of `e`. `wake` is triggered when there is input.
+ * Return NULL if out of memory. */
+struct datagrams *datagrams_new(struct bk_loop *loop, const struct options *o,
+    const struct endpoints *e, struct bk_wake *wake);
+void datagrams_free(struct datagrams *d);
+/* Get the oldest datagram, which is valid until the next call. Return false if there is none. */
+bool datagrams_next(struct datagrams *d, struct bk_input_item *item);
+bool datagrams_are_waiting(const struct datagrams *d);
+/* Read what the sockets hold, and stop using them. */
+void datagrams_stop(struct datagrams *d);
+/* Return the number of datagrams that this process or the kernel has dropped. */
+uint64_t datagrams_dropped(struct datagrams *d);
+
+#endif

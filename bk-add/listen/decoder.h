@@ -1,0 +1,45 @@
+/*
+ * decoder.h - divides the bytes of one connection into entries, either at delimiters or by
+ * the octet counting of RFC 6587. It does no I/O, and rejects no input.
+ */
+#ifndef ADD_DECODER_H
+#define ADD_DECODER_H
+
+#include "bk-add/conf/listen_options.h"
+#include "tool/input.h"
+
+/* The most that decoder_put() takes. It is less than a splitter's buffer, so the splitter
+ * frees that buffer whenever it has no more entries. */
+#define DECODER_INPUT_MAX 65536
+
+/* The caller sets the first three members, and zeroes the others. */
+struct decoder {
+	const struct bk_framing_spec *spec;
+	const char *sender; /* The name for warnings. */
+	enum listen_framing framing;
+
+	struct bk_splitter
+	    *lines;        /* NULL unless the framing is FRAMING_LINES. */
+	struct bk_buf buf; /* The input that `lines` does not have. */
+	size_t frame_left; /* The unreturned bytes of a counted frame. */
+	bool is_flushing, has_warned;
+};
+
+void decoder_fini(struct decoder *d);
+/* Add input after decoder_next() has run out of it. Return -1 if out of memory. */
+int decoder_put(struct decoder *d, struct bk_bytes input);
+/* Make decoder_next() return an incomplete entry too. More input may follow afterwards. */
+void decoder_flush(struct decoder *d);
+/* Get the next entry, which is valid until the decoder is next changed. Return BK_OK,
+ * BK_ENOENTRY or BK_ENOMEM. */
+enum bk_status decoder_next(struct decoder *d, struct bk_input_item *item);
+/* Return the number of buffered bytes. */
+size_t decoder_buffered(const struct decoder *d);
+/* Return whether the input so far ends inside a line or frame. */
+bool decoder_is_inside_entry(const struct decoder *d);
+
+/* Return a frame or datagram without the one delimiter that may end it. */
+struct bk_bytes decoder_trim(const struct bk_framing_spec *spec,
+    struct bk_bytes message);
+
+#endif

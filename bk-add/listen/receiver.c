@@ -1,0 +1,307 @@
+/*
+ * receiver.c - feeds the entries of all connections and datagrams to one appender.
+ *
+ * The datagrams get a turn after each turn of a connection, because they cannot wait as long.
+ * SIGTERM closes the listening sockets, and the run ends once all received input is stored.
+ */
+#include "bk-add/listen/receiver.h"
+
+#include "base/log.h"
+#include "bk-add/append/feeder.h"
+#include "bk-add/listen/acceptor.h"
+#include "bk-add/listen/datagrams.h"
+#include "bk-add/monitor/exporter.h"
+#include "tool/async_stdout.h"
+
+#include <errno.h>
+#include <sysexits.h>
+
+#define DATAGRAM_TURN_BYTES 131072
+/* Senders do not repeat their input, so SIGTERM waits this long for the end of an outage. */
+#define STOP_WAIT (30 * BK_SECOND)
+
+struct receiver {
+	struct feeder f; /* This must be the first member. */
+	struct bk_runtime *s;
+	struct exporter *exporter;
+	struct endpoints endpoints;
+	/* These five exist if f.appender does. */
+	struct acceptor acceptor;
+	struct senders *senders;
+	struct datagrams *datagrams;
+	struct bk_wake *wake;
+	struct bk_timer *give_up;
+
+	size_t datagram_bytes; /* What the datagrams have used of their turn. */
+	uint64_t stored;
+	bool was_open, is_stopping, has_lost_input, is_out_of_memory;
+	bool
+	    has_stored_entries; /* The run has ended with no entry in flight. */
+};
+
+static void
+close_confirmed(struct receiver *r)
+{
+	senders_confirm(r->senders, r->stored);
+	acceptor_update(&r->acceptor);
+}
+
+/* The functions below implement struct bk_ingest_ops. */
+
+static enum bk_input_result
+next(void *arg, struct bk_input_item *item)
+{
+	struct receiver *r = arg;
+	uint64_t taken = bk_pending_pushed(bk_ingest_pending(r->f.feed));
+	enum bk_status status;
+
+	do {
+		if (r->datagram_bytes < DATAGRAM_TURN_BYTES &&
+		    datagrams_next(r->datagrams, item)) {
+			r->datagram_bytes += item->cut.payload.len + 1;
+			return (BK_INPUT_ITEM);
+		}
+		r->datagram_bytes = DATAGRAM_TURN_BYTES;
+		if ((status = senders_next(r->senders, taken, item)) == BK_OK)
+			return (BK_INPUT_ITEM);
+		if (status != BK_ENOENTRY) {
+			(void)bk_runtime_fail(status, "%s", r->f.o->target);
+			r->is_out_of_memory = true;
+			return (BK_INPUT_BAD);
+		}
+		r->datagram_bytes = 0;
+	} while (senders_are_ready(r->senders) ||
+	    datagrams_are_waiting(r->datagrams));
+	close_confirmed(r);
+	if (!r->is_stopping || senders_count(r->senders) > 0 ||
+	    r->stored < taken)
+		return (BK_INPUT_WAIT);
+	appender_stop(r->f.appender);
+	return (BK_INPUT_END);
+}
+
+static void
+stop(void *arg)
+{
+	struct receiver *r = arg;
+
+	if (r->f.appender == NULL)
+		return;
+	if (r->is_stopping || !r->was_open ||
+	    bk_ingest_signal(r->f.feed) != 0) {
+		appender_stop(r->f.appender);
+		return;
+	}
+	r->is_stopping = true;
+	datagrams_stop(r->datagrams);
+	r->has_lost_input = !acceptor_drain(&r->acceptor, &r->endpoints) &&
+	    !r->endpoints.are_inherited;
+	acceptor_fini(&r->acceptor);
+	endpoints_close(&r->endpoints);
+	senders_stop(r->senders);
+	bk_timer_set(r->give_up, STOP_WAIT);
+}
+
+static void
+report_loss(const struct receiver *r)
+{
+	bk_log(BK_LOG_ERROR,
+	    "%s: exiting with received input that is not stored",
+	    r->f.o->target);
+}
+
+static bool
+has_unread_input(const struct receiver *r)
+{
+	return (r->has_lost_input || endpoints_have_input(&r->endpoints) ||
+	    (r->f.appender != NULL &&
+		(senders_have_input(r->senders) ||
+		    datagrams_are_waiting(r->datagrams))));
+}
+
+/* This is called only if all entries that next() has returned are stored. */
+static bool
+has_rest(void *arg)
+{
+	struct receiver *r = arg;
+
+	r->has_stored_entries = true;
+	if (!has_unread_input(r))
+		return (false);
+	report_loss(r);
+	return (true);
+}
+
+/* The functions below implement struct tracker. This input has no position to record. */
+
+static enum bk_status
+search(void *arg)
+{
+	(void)arg;
+	return (BK_OK);
+}
+
+static enum bk_status
+describe(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *meta)
+{
+	(void)arg;
+	(void)previous;
+	(void)meta;
+	return (BK_OK);
+}
+
+static bool
+never(void *arg)
+{
+	(void)arg;
+	return (false);
+}
+
+static void
+on_stored(void *arg, size_t n)
+{
+	struct receiver *r = arg;
+
+	r->stored += n;
+	close_confirmed(r);
+	if (r->is_stopping)
+		bk_wake_up(r->wake);
+}
+
+static void
+on_attempted(void *arg, bool opened)
+{
+	struct receiver *r = arg;
+
+	r->was_open |= opened;
+}
+
+static const struct tracker tracker = {.search = search,
+    .describe = describe,
+    .needs_ledger = never,
+    .stored = on_stored,
+    .has_failed = never,
+    .attempted = on_attempted};
+
+/* The functions below start and end the run. */
+
+static void
+on_wake(void *arg)
+{
+	struct receiver *r = arg;
+
+	bk_ingest_resume(r->f.feed);
+}
+
+static void
+on_give_up(void *arg)
+{
+	struct receiver *r = arg;
+
+	appender_stop(r->f.appender);
+}
+
+static struct shipper_stats
+collect_stats(void *arg)
+{
+	struct receiver *r = arg;
+	struct shipper_stats s = {.unread_bytes = -1,
+	    .unread_age = -1,
+	    .stored_lines = r->stored,
+	    .has_senders = true};
+
+	if (r->f.waiting.since != 0)
+		s.waiting = bk_clock_now() - r->f.waiting.since;
+	if (r->f.appender != NULL) {
+		s.connections = senders_count(r->senders);
+		s.dropped_datagrams = datagrams_dropped(r->datagrams);
+	}
+	return (s);
+}
+
+/* Return NULL with errno on failure. */
+static struct appender *
+start(struct receiver *r)
+{
+	struct feeder *f = &r->f;
+	struct bk_loop *loop = r->s->loop;
+
+	if (bk_ingest_start(f->feed, loop) == -1 ||
+	    exporter_attach(r->exporter, loop) == -1 ||
+	    (r->wake = bk_wake_new(loop, on_wake, r)) == NULL ||
+	    (r->give_up = bk_timer_new(loop, on_give_up, r)) == NULL ||
+	    (r->senders = senders_new(loop, f->o, r->wake)) == NULL ||
+	    (r->datagrams = datagrams_new(loop, f->o, &r->endpoints,
+		 r->wake)) == NULL ||
+	    acceptor_init(&r->acceptor, loop, f->o, &r->endpoints,
+		r->senders) == -1)
+		return (NULL);
+	return (appender_new(r->s, f->o, f->feed, &f->waiting, &tracker, r));
+}
+
+static void
+run(struct receiver *r)
+{
+	struct feeder *f = &r->f;
+	enum bk_status status = BK_ENOMEM;
+
+	if (exporter_start(r->exporter) == 0)
+		status = feeder_connect(f->o, &f->waiting, &r->s);
+	else
+		(void)bk_runtime_fail(status, "%s", f->o->target);
+	if (status != BK_OK) {
+		bk_ingest_opened(f->feed, status);
+	} else if ((f->appender = start(r)) == NULL) {
+		bk_log(BK_LOG_ERROR, "%s: cannot start writing: %s",
+		    f->o->target, strerror(errno));
+		bk_ingest_opened(f->feed, BK_ENOMEM);
+	} else {
+		r->s->failed = appender_store_failed;
+		r->s->arg = f->appender;
+		bk_ingest_run(f->feed);
+		r->s->failed = NULL;
+	}
+}
+
+static void
+receiver_fini(struct receiver *r)
+{
+	exporter_free(r->exporter);
+	appender_free(r->f.appender);
+	acceptor_fini(&r->acceptor);
+	datagrams_free(r->datagrams);
+	endpoints_close(&r->endpoints);
+	senders_free(r->senders);
+	bk_wake_free(r->wake);
+	bk_timer_free(r->give_up);
+	bk_ingest_free(r->f.feed);
+	bk_runtime_close(r->s);
+}
+
+int
+receiver_run(const struct options *o)
+{
+	struct bk_ingest_ops ops = feeder_ops();
+	struct receiver r = {.f = {.o = o, .waiting.o = o}};
+	int signo = 0, status;
+
+	ops.next = next;
+	ops.stop = stop;
+	ops.has_rest = has_rest;
+	bk_log_summarize();
+	if ((status = endpoints_open(&r.endpoints, o->listen)) == 0 &&
+	    (status = exporter_new(o->metrics, collect_stats, &r,
+		 &r.exporter)) == 0 &&
+	    (status = bk_ingest_new(&o->feed, &ops, &r, &r.f.feed)) == 0) {
+		run(&r);
+		status = bk_ingest_finish(r.f.feed);
+		signo = bk_ingest_signal(r.f.feed);
+		if (!r.has_stored_entries)
+			report_loss(&r);
+	}
+	receiver_fini(&r);
+	if (signo != 0)
+		bk_end_by_signal(signo);
+	return (r.is_out_of_memory ? EX_OSERR : status);
+}

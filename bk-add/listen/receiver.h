@@ -1,0 +1,10 @@
+/* receiver.h - "bk-add --listen", which stores the input of many senders in one log. */
+#ifndef ADD_RECEIVER_H
+#define ADD_RECEIVER_H
+
+#include "bk-add/conf/options.h"
+
+/* Receive until a signal or a failure. Report errors, and return an exit status. */
+int receiver_run(const struct options *o);
+
+#endif

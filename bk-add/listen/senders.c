@@ -1,0 +1,357 @@
+/*
+ * senders.c - reads the connections in turns, and closes each once its entries are stored.
+ *
+ * A turn consists of one read and the entries that it completes. A turn begins only when the
+ * writer asks for an entry, so an outage leaves the input in the kernel, which slows the senders
+ * down. Between turns, a sender occupies memory only for its incomplete entry.
+ *
+ * An orderly close confirms that the input is stored. Until then, a socket is set to be reset
+ * when it is closed, which also holds if this process is killed.
+ */
+#include "bk-add/listen/senders.h"
+
+#include "base/log.h"
+#include "bk-add/listen/decoder.h"
+#include "bk-add/loss/loss.h"
+#include "daemon/peer.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* The limit on the incomplete entries of all senders together. */
+#define BUFFERED_MAX ((size_t)32 << 20)
+/* After a stop, a connection ends once it has been idle for a tick. If it is still busy after
+ * STOP_TICKS, it ends after the input that has arrived, plus up to OVERRUN bytes that complete
+ * the last entry. */
+#define TICK (250 * BK_MS)
+#define STOP_TICKS 8
+#define OVERRUN 8192
+
+struct sender {
+	struct senders *s;
+	LIST_ENTRY(sender) link;
+	TAILQ_ENTRY(sender) queue_link;
+	/* READY and ENDED senders are in the queues of those names. */
+	enum { IDLE, READY, ENDED } state;
+	int fd;
+	struct bk_fd *watch;
+	struct decoder decoder;
+	size_t buffered; /* This sender's part of s->buffered. */
+	bool was_active; /* Input was read since the last tick. */
+	bool must_end;   /* The connection ends once it has no input. */
+	bool is_cut_off; /* The connection ends once `allowance` is used up. */
+	size_t allowance;
+	bool is_last_turn;
+	bool is_complete; /* The input was not interrupted. */
+	uint64_t due; /* The number of stored entries that allows the close. */
+	char name[BK_PEER_NAME];
+};
+
+struct senders {
+	struct bk_loop *loop;
+	const struct options *o;
+	struct bk_wake *wake;
+	struct bk_timer *tick;
+	LIST_HEAD(, sender) all;
+	TAILQ_HEAD(, sender) ready, ended;
+	bool is_in_turn; /* The first ready sender has begun its turn. */
+	size_t count, buffered;
+	int ticks;
+	uint8_t scratch[DECODER_INPUT_MAX];
+};
+
+static void
+set_reset_on_close(int fd, bool reset)
+{
+	const struct linger linger = {.l_onoff = reset};
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger));
+}
+
+static size_t
+unread_bytes(const struct sender *c)
+{
+	int n;
+
+	return (ioctl(c->fd, FIONREAD, &n) == 0 ? (size_t)n : 0);
+}
+
+static void
+sender_free(struct sender *c)
+{
+	LIST_REMOVE(c, link);
+	c->s->count--;
+	bk_fd_free(c->watch);
+	(void)close(c->fd);
+	decoder_fini(&c->decoder);
+	free(c);
+}
+
+/* The functions below give the turns. */
+
+static void
+request_turn(struct sender *c)
+{
+	if (c->state != IDLE)
+		return;
+	c->state = READY;
+	bk_fd_want(c->watch, 0);
+	TAILQ_INSERT_TAIL(&c->s->ready, c, queue_link);
+	bk_wake_up(c->s->wake);
+}
+
+static void
+on_readable(void *arg, int fd, int what)
+{
+	(void)fd;
+	(void)what;
+	request_turn(arg);
+}
+
+/* `is_eof` is true if the sender has ended its input. Its last line then needs no delimiter. */
+static void
+end_input(struct sender *c, bool is_eof)
+{
+	bool is_truncated = decoder_is_inside_entry(&c->decoder) &&
+	    (!is_eof || c->decoder.framing == FRAMING_OCTETS);
+
+	if (is_truncated)
+		bk_log(BK_LOG_WARNING,
+		    "connection from %s: ended in the middle of a message; storing the part that has arrived",
+		    c->name);
+	c->is_last_turn = true;
+	c->is_complete = is_eof || (!is_truncated && !c->is_cut_off);
+	decoder_flush(&c->decoder);
+}
+
+static size_t
+read_size(const struct sender *c)
+{
+	if (!c->is_cut_off)
+		return (DECODER_INPUT_MAX);
+	if (c->allowance > OVERRUN)
+		return (MIN(c->allowance - OVERRUN, DECODER_INPUT_MAX));
+	return (
+	    c->allowance > 0 && decoder_is_inside_entry(&c->decoder) ? 1 : 0);
+}
+
+/* Return -1 if out of memory. */
+static int
+begin_turn(struct sender *c)
+{
+	uint8_t *data = c->s->scratch;
+	size_t size = read_size(c);
+	ssize_t n = recv(c->fd, data, MAX(size, 1), size == 0 ? MSG_PEEK : 0);
+
+	c->s->is_in_turn = true;
+	if (n > 0 && size > 0) {
+		c->was_active = true;
+		c->must_end &= c->is_cut_off;
+		c->allowance -= MIN(c->allowance, (size_t)n);
+		return (decoder_put(&c->decoder,
+		    (struct bk_bytes){data, (size_t)n}));
+	}
+	if (n != -1 || errno != EAGAIN || c->must_end)
+		end_input(c, n == 0);
+	return (0);
+}
+
+/* Give the sender with the longest incomplete entry a turn in which it hands that over. */
+static void
+flush_largest(struct senders *s)
+{
+	struct sender *c, *largest = NULL;
+
+	LIST_FOREACH(c, &s->all, link)
+		if (largest == NULL || c->buffered > largest->buffered)
+			largest = c;
+	if (largest == NULL)
+		return;
+	bk_log(BK_LOG_WARNING,
+	    "connection from %s: storing a message in parts, because the incomplete messages "
+	    "of all senders exceed %zu bytes",
+	    largest->name, BUFFERED_MAX);
+	request_turn(largest);
+	TAILQ_REMOVE(&s->ready, largest, queue_link);
+	TAILQ_INSERT_HEAD(&s->ready, largest, queue_link);
+	decoder_flush(&largest->decoder);
+	s->is_in_turn = true;
+}
+
+static void
+end_turn(struct sender *c, uint64_t taken)
+{
+	struct senders *s = c->s;
+
+	s->is_in_turn = false;
+	TAILQ_REMOVE(&s->ready, c, queue_link);
+	s->buffered -= c->buffered;
+	c->buffered = decoder_buffered(&c->decoder);
+	s->buffered += c->buffered;
+	if (c->is_last_turn) {
+		c->state = ENDED;
+		c->due = taken;
+		TAILQ_INSERT_TAIL(&s->ended, c, queue_link);
+	} else {
+		c->state = IDLE;
+		bk_fd_want(c->watch, BK_READABLE);
+	}
+	if (s->buffered > BUFFERED_MAX)
+		flush_largest(s);
+}
+
+bool
+senders_are_ready(const struct senders *s)
+{
+	return (!TAILQ_EMPTY(&s->ready));
+}
+
+enum bk_status
+senders_next(struct senders *s, uint64_t taken, struct bk_input_item *item)
+{
+	struct sender *c = TAILQ_FIRST(&s->ready);
+	enum bk_status status;
+
+	if (c == NULL)
+		return (BK_ENOENTRY);
+	if (!s->is_in_turn && begin_turn(c) == -1)
+		return (BK_ENOMEM);
+	if ((status = decoder_next(&c->decoder, item)) == BK_ENOENTRY)
+		end_turn(c, taken);
+	return (status);
+}
+
+/* The functions below end connections. */
+
+void
+senders_confirm(struct senders *s, uint64_t stored)
+{
+	struct sender *c, *next;
+
+	for (c = TAILQ_FIRST(&s->ended); c != NULL && c->due <= stored;
+	     c = next) {
+		next = TAILQ_NEXT(c, queue_link);
+		TAILQ_REMOVE(&s->ended, c, queue_link);
+		if (!c->is_complete || unread_bytes(c) > 0)
+			loss_warn(
+			    "connection from %s: interrupted while sending; its further input is not stored",
+			    c->name);
+		set_reset_on_close(c->fd, !c->is_complete);
+		sender_free(c);
+	}
+}
+
+static void
+on_tick(void *arg)
+{
+	struct senders *s = arg;
+	struct sender *c;
+
+	/* The time that the senders spend waiting for the writer does not count. */
+	bool has_progress = !senders_are_ready(s);
+
+	LIST_FOREACH(c, &s->all, link)
+		has_progress |= c->was_active;
+	s->ticks += has_progress;
+	LIST_FOREACH(c, &s->all, link) {
+		if (c->is_cut_off || (!c->was_active && unread_bytes(c) == 0)) {
+			c->must_end = true;
+			request_turn(c);
+		} else if (s->ticks >= STOP_TICKS) {
+			c->is_cut_off = true;
+			c->allowance = unread_bytes(c) + OVERRUN;
+		}
+		c->was_active = false;
+	}
+	bk_timer_set(s->tick, TICK);
+}
+
+void
+senders_stop(struct senders *s)
+{
+	struct sender *c;
+
+	LIST_FOREACH(c, &s->all, link)
+		c->was_active = false;
+	bk_timer_set(s->tick, TICK);
+}
+
+bool
+senders_have_input(const struct senders *s)
+{
+	const struct sender *c;
+
+	LIST_FOREACH(c, &s->all, link)
+		if (decoder_buffered(&c->decoder) > 0 || unread_bytes(c) > 0)
+			return (true);
+	return (false);
+}
+
+/* The functions below maintain the set of senders. */
+
+struct senders *
+senders_new(struct bk_loop *loop, const struct options *o, struct bk_wake *wake)
+{
+	struct senders *s = calloc(1, sizeof(*s));
+
+	if (s == NULL || (s->tick = bk_timer_new(loop, on_tick, s)) == NULL) {
+		free(s);
+		return (NULL);
+	}
+	s->loop = loop;
+	s->o = o;
+	s->wake = wake;
+	TAILQ_INIT(&s->ready);
+	TAILQ_INIT(&s->ended);
+	return (s);
+}
+
+void
+senders_add(struct senders *s, int fd)
+{
+	struct sender *c = calloc(1, sizeof(*c));
+
+	set_reset_on_close(fd, true);
+	if (c == NULL ||
+	    (c->watch = bk_fd_new(s->loop, fd, BK_READABLE, on_readable, c)) ==
+		NULL) {
+		bk_log(BK_LOG_ERROR, "out of memory");
+		(void)close(fd);
+		free(c);
+		return;
+	}
+	bk_peer_keep_alive(fd);
+	bk_peer_name(fd, c->name);
+	c->s = s;
+	c->fd = fd;
+	c->decoder = (struct decoder){.spec = &s->o->feed.input.framing,
+	    .sender = c->name,
+	    .framing = s->o->listen->framing};
+	LIST_INSERT_HEAD(&s->all, c, link);
+	s->count++;
+}
+
+size_t
+senders_count(const struct senders *s)
+{
+	return (s->count);
+}
+
+void
+senders_free(struct senders *s)
+{
+	struct sender *next;
+
+	if (s == NULL)
+		return;
+	for (struct sender *c = LIST_FIRST(&s->all); c != NULL; c = next) {
+		next = LIST_NEXT(c, link);
+		sender_free(c);
+	}
+	bk_timer_free(s->tick);
+	free(s);
+}
