@@ -180,6 +180,19 @@ decoder_flush(struct decoder *d)
 	d->is_flushing = true;
 }
 
+int64_t
+decoder_idle(struct decoder *d)
+{
+	return (d->lines != NULL ? bk_splitter_idle(d->lines) : BK_FOREVER);
+}
+
+void
+decoder_end_record(struct decoder *d)
+{
+	if (d->lines != NULL)
+		(void)bk_splitter_flush(d->lines);
+}
+
 size_t
 decoder_buffered(const struct decoder *d)
 {

@@ -33,6 +33,11 @@ void decoder_flush(struct decoder *d);
 /* Get the next entry, which is valid until the decoder is next changed. Return BK_OK,
  * BK_ENOENTRY or BK_ENOMEM. */
 enum bk_status decoder_next(struct decoder *d, struct bk_input_item *item);
+/* Report that the sender has paused. Return the monotonic time at which to call
+ * decoder_end_record() if the pause lasts, or BK_FOREVER. */
+int64_t decoder_idle(struct decoder *d);
+/* Make decoder_next() return the lines that --multiline withholds. */
+void decoder_end_record(struct decoder *d);
 /* Return the number of buffered bytes. */
 size_t decoder_buffered(const struct decoder *d);
 /* Return whether the input so far ends inside a line or frame. */

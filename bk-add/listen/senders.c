@@ -39,6 +39,7 @@ struct sender {
 	enum { IDLE, READY, ENDED } state;
 	int fd;
 	struct bk_fd *watch;
+	struct bk_timer *record_end; /* Ends the record of an idle sender. */
 	struct decoder decoder;
 	size_t buffered; /* This sender's part of s->buffered. */
 	bool was_active; /* Input was read since the last tick. */
@@ -85,6 +86,7 @@ sender_free(struct sender *c)
 {
 	LIST_REMOVE(c, link);
 	c->s->count--;
+	bk_timer_free(c->record_end);
 	bk_fd_free(c->watch);
 	(void)close(c->fd);
 	decoder_fini(&c->decoder);
@@ -99,6 +101,7 @@ request_turn(struct sender *c)
 	if (c->state != IDLE)
 		return;
 	c->state = READY;
+	bk_timer_stop(c->record_end);
 	bk_fd_want(c->watch, 0);
 	TAILQ_INSERT_TAIL(&c->s->ready, c, queue_link);
 	bk_wake_up(c->s->wake);
@@ -109,6 +112,12 @@ on_readable(void *arg, int fd, int what)
 {
 	(void)fd;
 	(void)what;
+	request_turn(arg);
+}
+
+static void
+on_record_end(void *arg)
+{
 	request_turn(arg);
 }
 
@@ -157,6 +166,8 @@ begin_turn(struct sender *c)
 	}
 	if (n != -1 || errno != EAGAIN || c->must_end)
 		end_input(c, n == 0);
+	else if (decoder_idle(&c->decoder) <= bk_clock_now())
+		decoder_end_record(&c->decoder);
 	return (0);
 }
 
@@ -183,6 +194,19 @@ flush_largest(struct senders *s)
 }
 
 static void
+wait_for_input(struct sender *c)
+{
+	const struct bk_framing_spec *spec = c->decoder.spec;
+	int64_t due;
+
+	c->state = IDLE;
+	bk_fd_want(c->watch, BK_READABLE);
+	if ((spec->multiline || spec->line_time) && unread_bytes(c) == 0 &&
+	    (due = decoder_idle(&c->decoder)) != BK_FOREVER)
+		bk_timer_set(c->record_end, MAX(due - bk_clock_now(), 0));
+}
+
+static void
 end_turn(struct sender *c, uint64_t taken)
 {
 	struct senders *s = c->s;
@@ -197,8 +221,7 @@ end_turn(struct sender *c, uint64_t taken)
 		c->due = taken;
 		TAILQ_INSERT_TAIL(&s->ended, c, queue_link);
 	} else {
-		c->state = IDLE;
-		bk_fd_want(c->watch, BK_READABLE);
+		wait_for_input(c);
 	}
 	if (s->buffered > BUFFERED_MAX)
 		flush_largest(s);
@@ -317,10 +340,13 @@ senders_add(struct senders *s, int fd)
 
 	set_reset_on_close(fd, true);
 	if (c == NULL ||
+	    (c->record_end = bk_timer_new(s->loop, on_record_end, c)) == NULL ||
 	    (c->watch = bk_fd_new(s->loop, fd, BK_READABLE, on_readable, c)) ==
 		NULL) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		(void)close(fd);
+		if (c != NULL)
+			bk_timer_free(c->record_end);
 		free(c);
 		return;
 	}

@@ -172,6 +172,32 @@ is_closed() {
 	[ "$(entries)" = '3 <1>a|b|c|de|' ]
 }
 
+@test "--multiline stores an idle sender's record, without the lines of other senders" {
+	start_receiver --multiline='^[A-Z]'
+	exec 6<>"$tcp" 7<>"$tcp"
+	printf 'A\n a\nB\n b\nC' >records
+	cat records >&6
+	wait_until 60 has A
+	echo ' other' >&7
+	wait_until 60 has ' b'
+	wait_until 60 has other
+	printf 'c\n c\n' >records
+	cat records >&6
+	stop_receiver
+	[ "$(entries | sed 's/| other|/|/')" = 'A~ a|B~ b|Cc~ c|' ]
+	[ ! -s receiver.log ]
+}
+
+@test "--line-time dates senders with different formats, frames and datagrams" {
+	start_receiver --line-time
+	echo '2020-01-01T00:00:01Z iso' | send
+	echo '::1 - - [01/Jan/2020:00:00:02 +0000] "GET /" 200 1' | send
+	printf '28 <13>1 2020-01-01T00:00:03Z x' | send
+	echo '{"time":"2020-01-01T00:00:04Z"}' >"$udp"
+	wait_until 60 has time
+	[ "$(bk-read -o '%T\n' in | date -u -f - +%s)" = "$(seq 1577836801 1577836804)" ]
+}
+
 @test "oversized lines and frames are stored in parts" {
 	start_receiver
 	head -c 6000000 /dev/zero >big
