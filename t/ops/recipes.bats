@@ -199,6 +199,21 @@ on_port() {
 	wait_until 240 has_orders 50000 bk-read forwarded
 }
 
+# The second run empties the same queue through the faster action.
+@test "rsyslog: the script's backlog of 50,000 messages is saved at a stop" {
+	at=$(free_port)
+	bk-add -q -m started burst.script
+	recipe 1 >bk.conf
+	recipe 2 | sed 's/ syslog$/ burst.script/' >bk-syslog
+	chmod +x bk-syslog
+	burst_and_stop 50000
+	on_port 3 >bk.conf
+	start receiver bk-add --listen "tcp://127.0.0.1:$at" burst.forwarded
+	wait_until 60 listens "$at"
+	start_rsyslog
+	wait_until 240 has_orders 50000 bk-read --match 'burst.*'
+}
+
 # systemd-socket-activate takes the place of systemd, with the values of the named unit.
 @test "Receiving from many senders: the unit stores in the host's log, with its options" {
 	local unit

@@ -195,7 +195,7 @@ is_closed() {
 	printf '28 <13>1 2020-01-01T00:00:03Z x' | send
 	echo '{"time":"2020-01-01T00:00:04Z"}' >"$udp"
 	wait_until 60 has time
-	[ "$(bk-read -o '%T\n' in | date -u -f - +%s)" = "$(seq 1577836801 1577836804)" ]
+	[ "$(bk-read -o '%T\n' in)" = "$(seq 1577836801000 1000 1577836804000)" ]
 }
 
 @test "oversized lines and frames are stored in parts" {
