@@ -59,10 +59,11 @@ listen_options_check(struct listen_options *l, const struct bk_program *p,
 	    "dry-run"};
 	struct listen_address address;
 
+	l->framing = parse_framing(l->framing_name);
 	if (l->addresses.n == 0) {
-		if (l->framing_name != NULL || l->max_connections != 0)
-			bk_usage(
-			    "--framing and --max-connections need --listen");
+		bk_opt_warn_ignored((const char *[]){"framing",
+					"max-connections", NULL},
+		    "without --listen");
 		return (NULL);
 	}
 	for (size_t i = 0; i < l->addresses.n; i++) {
@@ -81,7 +82,6 @@ listen_options_check(struct listen_options *l, const struct bk_program *p,
 	if (has_files)
 		bk_usage(
 		    "--listen takes no FILE; for several addresses, repeat the option");
-	l->framing = parse_framing(l->framing_name);
 	if (l->max_connections == 0)
 		l->max_connections = DEFAULT_CONNECTIONS;
 	return (l);

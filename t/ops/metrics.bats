@@ -59,7 +59,10 @@ is_ready() {
 	kill -USR2 "${pid[b2]}"
 	wait_until 60 grep -q read-only b2.log
 	start_late_shipper
-	for name in b2 h1 cluster add; do
+	http[receiver]=127.0.0.1:$(free_port)
+	start receiver bk-add --listen unix:socket --metrics "${http[receiver]}" received
+	wait_until 60 get receiver metrics
+	for name in b2 h1 cluster add receiver; do
 		get $name metrics >metrics.txt
 		promtool check metrics <metrics.txt >problems 2>&1
 		[ ! -s problems ]

@@ -374,7 +374,8 @@ is_drained() {
 		run -64 bk-add --listen unix:socket in "$word"
 	done
 	run -64 bk-add --listen unix:socket 7
-	run -64 bk-add --framing lines in
+	run -0 bk-add --framing lines -m text in
+	[[ $output = *'no effect without --listen'* ]]
 	run -78 bk-add --listen - in </dev/null
 	start_receiver --listen unixgram:datagram
 	for word in {tcp,udp}"://127.0.0.1:$at" unixgram:datagram; do
