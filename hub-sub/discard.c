@@ -1,31 +1,25 @@
 /* discard.c - adds up the loss in all selected topics, and asks one question. */
 #include "hub-sub/discard.h"
 
-#include "base/array.h"
+#include "base/blocking.h"
 #include "base/log.h"
 #include "client/core/error_rank.h"
-#include "client/hub/hub_match.h"
 #include "config/opt/confirm.h"
 #include "connect/hub_inspect.h"
 #include "env/fiber.h"
 #include "format/format.h"
-#include "hub-sub/conf/topic_list.h"
 #include "hub-sub/loss.h"
+#include "hub-sub/steer/selection.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define TOPICS_AT_ONCE 64
+#define NAMED_MAX 5 /* the most topics that get a warning of their own */
 
-struct selection {
+struct census {
 	struct loss loss;
-	struct bk_bytes *topics; /* each name is allocated */
-	size_t ntopics;
-	bool lacks_memory;
-	struct bk_hub_match *search;
-	struct bk_event searched;
+	struct selection selected;
 };
 
 /* Hide a failure that the run itself will meet before it can discard anything. */
@@ -38,122 +32,31 @@ unless_harmless(enum bk_status status)
 	return (status);
 }
 
-static void
-select_topic(struct selection *s, struct bk_bytes name)
-{
-	uint8_t *copy;
-
-	if (BK_ARRAY_GROW(s->topics, s->ntopics) == -1 ||
-	    (copy = malloc(name.len)) == NULL) {
-		s->lacks_memory = true;
-		return;
-	}
-	memcpy(copy, name.data, name.len);
-	s->topics[s->ntopics].data = copy;
-	s->topics[s->ntopics++].len = name.len;
-}
-
-static void
-on_matches(void *arg)
-{
-	struct selection *s = arg;
-	struct bk_bytes name;
-	bool is_new;
-
-	while (bk_hub_match_next(s->search, &name, &is_new))
-		select_topic(s, name);
-}
-
-static void
-on_searched(void *arg, enum bk_status status, const char *why)
-{
-	struct selection *s = arg;
-
-	(void)why;
-	bk_event_complete(&s->searched, status);
-}
-
-static void
-on_waiting(void *arg, enum bk_status status)
-{
-	(void)arg;
-	bk_log(BK_LOG_DEBUG, "listing the topics again: %s",
-	    bk_status_text(status));
-}
-
-/* Select all matching topics. Even a new pattern changes the subscriptions that were
- * created by name. */
-static enum bk_status
-select_matches(struct selection *s, const char *pattern)
-{
-	static const struct bk_hub_match_events events = {on_matches,
-	    on_searched, on_waiting};
-	const struct bk_hub_match_params p = {.pattern = bk_text_bytes(pattern),
-	    .subscriber = bk_text_bytes(s->loss.o->subscriber),
-	    .mode = BK_HUB_ATTACH,
-	    .flags = BK_MATCH_LIVE};
-	const struct bk_hubs *h = s->loss.hubs;
-	enum bk_status status;
-
-	if ((s->search = bk_hub_match_new(h->hub, &p, &events, s)) == NULL)
-		return (BK_ENOMEM);
-	status = bk_event_wait(bk_loop_env(h->loop), &s->searched, BK_FOREVER);
-	bk_hub_match_free(s->search);
-	return (unless_harmless(status));
-}
-
-static enum bk_status
-select_all(struct selection *s, const struct bk_buf *names)
-{
-	const struct options *o = s->loss.o;
-	struct topic_list *list = topic_list_new(o, names, NULL, NULL, NULL);
-	enum bk_status status = BK_OK;
-	struct bk_bytes name;
-
-	if (list == NULL)
-		return (BK_ENOMEM);
-	while (topic_list_next(list, &name) == LIST_TOPIC)
-		select_topic(s, name);
-	topic_list_free(list);
-	for (size_t i = 0; i < o->npatterns && status == BK_OK; i++)
-		status = select_matches(s, o->patterns[i]);
-	return (s->lacks_memory ? BK_ENOMEM : status);
-}
-
-static int
-compare_names(const void *left, const void *right)
-{
-	const struct bk_bytes *a = left, *b = right;
-
-	if (a->len != b->len)
-		return (a->len < b->len ? -1 : 1);
-	return (memcmp(a->data, b->data, a->len));
-}
-
 static enum bk_status
 count_topic(void *arg, size_t i)
 {
-	struct selection *s = arg;
+	struct census *s = arg;
 
-	if (i > 0 && bk_bytes_equal(s->topics[i - 1], s->topics[i]))
-		return (BK_OK);
-	return (unless_harmless(loss_count(&s->loss, s->topics[i])));
+	return (unless_harmless(loss_count(&s->loss, s->selected.topics[i])));
 }
 
+/* All matching topics count, because even a new pattern changes the subscriptions that
+ * were created by name. */
 static enum bk_status
-count_all(struct selection *s, const struct bk_buf *names)
+count_all(struct census *s, const struct bk_buf *names)
 {
-	enum bk_status status = select_all(s, names);
+	const struct options *o = s->loss.o;
+	enum bk_status status = selection_add_named(&s->selected, o, names);
 
-	if (status == BK_OK && s->ntopics > 0) {
-		qsort(s->topics, s->ntopics, sizeof(*s->topics), compare_names);
-		s->loss.deadline = bk_clock_now() + BK_INSPECT_TIME;
+	for (size_t i = 0; i < o->npatterns && status == BK_OK; i++)
+		status = unless_harmless(selection_add_matches(&s->selected,
+		    s->loss.hubs, o->subscriber, o->patterns[i]));
+	selection_sort(&s->selected);
+	s->loss.deadline = bk_clock_now() + BK_INSPECT_TIME;
+	if (status == BK_OK)
 		status = bk_fiber_each(bk_loop_env(s->loss.hubs->loop),
-		    s->ntopics, TOPICS_AT_ONCE, count_topic, s);
-	}
-	for (size_t i = 0; i < s->ntopics; i++)
-		free((void *)(uintptr_t)s->topics[i].data);
-	free(s->topics);
+		    s->selected.n, TOPICS_AT_ONCE, count_topic, s);
+	selection_fini(&s->selected);
 	return (status);
 }
 
@@ -207,24 +110,62 @@ may_discard(const struct options *o)
 		bk_buf_len(&o->where) > 0));
 }
 
-int
-discard_confirm(const struct options *o, const struct bk_buf *names)
+static bool
+may_ask(const struct options *o)
+{
+	return (!o->yes && bk_is_interactive());
+}
+
+static void
+warn_if_filtered(const struct loss *l, struct bk_bytes topic, bool has_others)
+{
+	if (l->filtered > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%.*s%s: %s: --where discards %s%" PRIu64 " of the %" PRIu64
+		    " unacknowledged messages; to look at messages without discarding any, use --peek",
+		    (int)topic.len, (const char *)topic.data,
+		    has_others ? " and other topics" : "", l->o->subscriber,
+		    l->is_upper_bound ? "up to " : "", l->filtered, l->backlog);
+}
+
+/* Examine a topic just before it is subscribed to, when there is no time to read its
+ * messages. One answer holds for all topics. */
+static void
+check_filter(const struct options *o, const struct topic *t,
+    const struct bk_hub_response *position)
+{
+	static uint64_t affected;
+	const struct loss l = {.o = o,
+	    .filtered = topic_lag(position),
+	    .backlog = topic_lag(position),
+	    .is_upper_bound = true};
+
+	if (l.backlog == 0 || !loss_narrows_filter(o, &position->prefs))
+		return;
+	if (++affected <= NAMED_MAX)
+		warn_if_filtered(&l, topic_name(t), false);
+	else if (affected == NAMED_MAX + 1)
+		bk_log(BK_LOG_WARNING,
+		    "--where may also discard unacknowledged messages in other "
+		    "topics; further warnings of this kind are suppressed");
+	if (affected == 1 && may_ask(o)) {
+		bk_blocking_begin();
+		bk_confirm(false,
+		    "discard an unknown number of unacknowledged messages of %s in %.*s and later topics",
+		    o->subscriber, TOPIC_TEXT(t));
+		bk_blocking_end();
+	}
+}
+
+static int
+examine(const struct options *o, const struct bk_buf *names, bool asks)
 {
 	const struct bk_hub_events events = {0};
-	struct selection s = {.loss.o = o};
+	struct census s = {.loss = {.o = o, .only_filter = !asks}};
 	struct bk_hubs_config config = o->hubs;
 	enum bk_status status;
 	bool gives_up;
 
-	if (o->yes || !may_discard(o) || !bk_is_interactive())
-		return (0);
-	if (o->list != NULL && names->data == NULL) {
-		bk_log(BK_LOG_WARNING,
-		    "%s: cannot examine topics that arrive through a pipe",
-		    o->list);
-		ask(o, "an unknown number of");
-		return (0);
-	}
 	config.existing = true;
 	if (o->wait && o->wait_for > BK_HUB_TIMEOUT)
 		config.timeout = o->wait_for;
@@ -242,9 +183,38 @@ discard_confirm(const struct options *o, const struct bk_buf *names)
 	bk_hubs_close(s.loss.hubs);
 	if (gives_up)
 		return (bk_status_exit(status));
-	if (status == BK_OK)
+	if (!asks)
+		warn_if_filtered(&s.loss, bk_text_bytes(options_first_name(o)),
+		    o->ntopics + o->npatterns + (o->list != NULL) > 1);
+	else if (status == BK_OK)
 		ask_if_lost(&s.loss);
 	else
 		ask(o, "an unknown number of");
+	return (0);
+}
+
+int
+discard_confirm(const struct options *o, const struct bk_buf *names,
+    struct session_queries *queries)
+{
+	bool is_streamed = o->list != NULL && names->data == NULL, asks;
+
+	if (!may_discard(o))
+		return (0);
+	/* The session itself warns about the other options. */
+	if (!(asks = may_ask(o)) &&
+	    (bk_buf_len(&o->where) == 0 || !bk_log_shows(BK_LOG_WARNING)))
+		return (0);
+	/* An unattended standby must not depend on the hubs when it starts. */
+	if (!is_streamed && (asks || !o->wait))
+		return (examine(o, names, asks));
+	if (asks && (options_move_implicitly(o) || o->prefs.bound > 0)) {
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot examine topics that arrive through a pipe",
+		    o->list);
+		ask(o, "an unknown number of");
+	} else {
+		queries->filter = check_filter;
+	}
 	return (0);
 }

@@ -117,13 +117,14 @@ predict_bound(struct prediction *p)
 	p->cut = MAX(p->cut, cut);
 }
 
-/* Return whether the new filter rejects a message that the old one accepts. */
-static bool
-narrows_filter(const struct prediction *p)
+bool
+loss_narrows_filter(const struct options *o, const struct bk_hub_prefs *stored)
 {
 	struct bk_buf header = {0};
-	bool narrows = bk_hub_header_put(&header, p->old_filter) == -1 ||
-	    !bk_hub_filter_passes(p->new_filter, bk_buf_content(&header));
+	bool narrows =
+	    bk_hub_header_put(&header, bk_sub_filter(stored)) == -1 ||
+	    !bk_hub_filter_passes(bk_sub_filter(&o->prefs),
+		bk_buf_content(&header));
 
 	bk_buf_fini(&header);
 	return (narrows);
@@ -137,13 +138,15 @@ count_message(void *arg, const struct bk_hub_message *m)
 	if (span_has(p->backlog, &p->finished, m->id) &&
 	    bk_hub_filter_passes(p->old_filter, m->header) &&
 	    (m->id <= p->cut ||
-		!bk_hub_filter_passes(p->new_filter, m->header)))
+		!bk_hub_filter_passes(p->new_filter, m->header))) {
 		p->total->messages++;
+		p->total->filtered += m->id > p->cut;
+	}
 	return (true);
 }
 
 static enum bk_status
-predict(struct prediction *p, uint32_t old_bound)
+predict(struct prediction *p, const struct bk_hub_prefs *stored)
 {
 	struct loss *l = p->total;
 	uint32_t bound = l->o->prefs.bound;
@@ -152,14 +155,17 @@ predict(struct prediction *p, uint32_t old_bound)
 	    .deadline = l->deadline,
 	    .visit = count_message,
 	    .arg = p};
-	bool narrows = narrows_filter(p);
+	bool narrows = loss_narrows_filter(l->o, stored);
 	enum bk_status status;
 
+	if (l->only_filter && !narrows)
+		return (BK_OK);
 	p->cut = scan.after;
 	if (options_move_implicitly(l->o) && p->cut < p->backlog->last &&
 	    (status = predict_move(p)) != BK_OK)
 		return (status);
-	if (bound > 0 && (old_bound == 0 || bound < old_bound))
+	if (bound > 0 && !l->only_filter &&
+	    (stored->bound == 0 || bound < stored->bound))
 		predict_bound(p);
 	if (p->old_filter.len == 0) {
 		l->messages += span_count(p->backlog, scan.after, p->cut);
@@ -170,6 +176,8 @@ predict(struct prediction *p, uint32_t old_bound)
 	p->finished = span_gaps(p->backlog);
 	if (bk_hubs_scan(l->hubs, &scan) != BK_OK) {
 		l->messages += span_count(p->backlog, scan.after, scan.last);
+		l->filtered +=
+		    span_count(p->backlog, MAX(scan.after, p->cut), scan.last);
 		l->is_upper_bound = true;
 	}
 	return (BK_OK);
@@ -190,7 +198,7 @@ loss_count(struct loss *l, struct bk_bytes topic)
 	if (status == BK_OK) {
 		l->backlog += topic_lag(&now.at);
 		p.old_filter = bk_sub_filter(&now.at.prefs);
-		status = predict(&p, now.at.prefs.bound);
+		status = predict(&p, &now.at.prefs);
 	}
 	span_free(p.backlog);
 	bk_buf_fini(&now.frame);

@@ -8,9 +8,11 @@ struct loss {
 	const struct options *o;
 	struct bk_hubs *hubs;
 	int64_t deadline; /* for reading messages, in monotonic ns */
+	bool only_filter; /* the caller needs only `filtered` and `backlog` */
 
 	/* The totals of all topics. */
 	uint64_t messages, backlog;
+	uint64_t filtered;  /* those of `messages` that only --where discards */
 	uint64_t of_others; /* what --bound takes from other subscribers */
 	bool is_upper_bound;
 	bool narrows_filter; /* of a subscription that exists */
@@ -18,5 +20,8 @@ struct loss {
 
 /* Add one topic to the totals, and change nothing in the hubs. The call blocks. */
 enum bk_status loss_count(struct loss *l, struct bk_bytes topic);
+/* Return whether --where rejects a message that the stored filter accepts. */
+bool loss_narrows_filter(const struct options *o,
+    const struct bk_hub_prefs *stored);
 
 #endif

@@ -9,6 +9,7 @@
 #include "hub-sub/discard.h"
 #include "hub-sub/print/print.h"
 #include "hub-sub/run.h"
+#include "hub-sub/steer/steer.h"
 #include "hub-sub/survey.h"
 #include "tool/async_stdout.h"
 
@@ -41,7 +42,7 @@ allow_hangup(void)
 int
 main(int argc, char **argv)
 {
-	static const struct session_queries queries = {.lag = print_lag};
+	struct session_queries queries = {.lag = print_lag};
 	struct options o;
 	struct bk_buf names = {0};
 	int status, status_of_output;
@@ -59,13 +60,14 @@ main(int argc, char **argv)
 	if (status == 0)
 		status = survey_run(&o, &names);
 	if (status == 0)
-		status = discard_confirm(&o, &names);
+		status = discard_confirm(&o, &names, &queries);
 	if (status == 0)
-		status = run_topics(&o, &names, &queries);
+		status = options_steer(&o) ? steer_run(&o, &names) :
+					     run_topics(&o, &names, &queries);
 	bk_buf_fini(&names);
 	options_fini(&o);
 	print_lag_end();
-	/* Flush stdio, which --lag uses for its output. */
+	/* Flush stdio, which --lag and --list use for their output. */
 	status_of_output = bk_close_stdout();
 	return (status_of_output != 0 ? status_of_output : status);
 }

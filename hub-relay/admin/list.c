@@ -8,11 +8,13 @@
  */
 #include "hub-relay/admin/list_impl.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "config/opt/common.h"
 #include "connect/runtime.h"
 #include "format/bar.h"
 #include "format/format.h"
+#include "format/sub_list.h"
 #include "format/sub_settings.h"
 #include "format/table.h"
 #include "meta/hub/hub_tree.h"
@@ -250,7 +252,7 @@ list_pages(const struct options *o, struct query *a, enum bk_hub_type query,
 	bool aligns = query == BK_HUB_REQ_SUBSCRIPTIONS && is_terminal_table(o);
 
 	if (aligns)
-		list_header(o, SUBSCRIPTIONS_HEADER, &out);
+		list_header(o, BK_SUB_LIST_HEADER, &out);
 	do {
 		if ((status = list_query(a, &r)) == BK_OK)
 			status = bk_hub_topics_page_decode(bk_buf_content(
@@ -303,6 +305,21 @@ put_topics(const struct options *o, struct bk_cursor *names, struct bk_buf *out)
 	return (!names->failed);
 }
 
+static bool
+put_subscriptions(const struct options *o, struct bk_cursor *rows,
+    struct bk_buf *out)
+{
+	int64_t now_ms = bk_wall_ms();
+	struct bk_hub_sub_state s;
+
+	while (bk_hub_sub_state_next(rows, &s))
+		if (o->json)
+			bk_sub_list_put_json(&s, now_ms, out);
+		else
+			bk_sub_list_put_row(&s, out);
+	return (!rows->failed);
+}
+
 /* Functions that list one topic. */
 
 static void
@@ -316,7 +333,7 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 		    s->connected ? "yes" : "no");
 		put_bar(o, t->last - s->consumed - s->finished,
 		    t->last + 1 - t->first, out);
-		list_end_subscription(bk_text_bytes(o->topic), s, out);
+		bk_sub_list_end_row(bk_text_bytes(o->topic), s, out);
 		return;
 	}
 	(void)bk_json_name(out, first ? "{" : ",{", "subscriber", s->name);
@@ -466,8 +483,7 @@ list_from_hubs(const struct options *o, struct query *a)
 		return (list_regions(o, a));
 	if (strcmp(o->list, "topics") == 0)
 		return (list_pages(o, a, BK_HUB_REQ_TOPICS, put_topics));
-	return (
-	    list_pages(o, a, BK_HUB_REQ_SUBSCRIPTIONS, list_put_subscriptions));
+	return (list_pages(o, a, BK_HUB_REQ_SUBSCRIPTIONS, put_subscriptions));
 }
 
 int

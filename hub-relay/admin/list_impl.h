@@ -6,9 +6,6 @@
 #include "env/fiber.h"
 #include "hub-relay/admin/list.h"
 
-#define SUBSCRIPTIONS_HEADER \
-	"topic\tsubscriber\tlag\toldest pending\tconnected\tkind\tshared"
-
 struct query {
 	struct bk_hubs *hubs;
 	struct bk_buf result;
@@ -45,15 +42,6 @@ void list_print(const struct options *o, struct bk_buf *out);
 /* Print the replication status of each remote region. Return the exit
  * status. */
 int list_regions(const struct options *o, struct query *a);
-/* Format each subscription in `rows`, one page of a hub's response, as a line
- * in `out`. Return false if the page is malformed. */
-bool list_put_subscriptions(const struct options *o, struct bk_cursor *rows,
-    struct bk_buf *out);
-/* End a subscription's line in a table. Its filter and bound follow the columns on a
- * terminal. Programs rely on the number of columns, so the settings otherwise go to
- * bk_announce(). */
-void list_end_subscription(struct bk_bytes topic,
-    const struct bk_hub_sub_state *s, struct bk_buf *out);
 /* Print the retention policy of o->topic. Return the exit status. */
 int list_retention(const struct options *o, struct query *a);
 /* Append a comma and the JSON member "retention", which describes the retention

@@ -10,7 +10,7 @@
 #define HUB_CLIENT_H
 
 #include "hub-relay/core/hub.h"
-#include "wire/hedwig/hedwig.h"
+#include "wire/hedwig/hedwig_jobs.h"
 
 #include <bsd/sys/queue.h>
 
@@ -43,6 +43,8 @@ struct client_streams {
 	const struct job_queue_ops *queue_ops;
 	/* The hub is closing the connection because its heartbeats stopped. */
 	bool is_frozen;
+	/* The name that a consumer has given itself, or "". */
+	char name[BK_HUB_CONSUMER_NAME_MAX + 1];
 	uint32_t level; /* the feature level that the client has announced */
 	/* The last shard move of which the client was told, as a value of
 	 * hub.moves. */

@@ -124,6 +124,19 @@ attachment_source(const struct attachment *a)
 	    (struct attachment_source){d->hub, d->topics, d->log, d->index});
 }
 
+/* Give an attachment its filter, if it needs one. Return false when out of memory. */
+static bool
+set_filter(struct attachment *a, const struct attachment_params *p)
+{
+	struct bk_bytes viewed = filter_view_option(p->options);
+
+	if (!p->filtered && (!p->is_transient || viewed.len == 0))
+		return (true);
+	a->filter =
+	    p->filtered ? filter_new(p->options) : filter_new_view(viewed);
+	return (a->filter != NULL);
+}
+
 struct attachment *
 deliver_attach(struct deliver *d, const struct attachment_params *p)
 {
@@ -144,8 +157,7 @@ deliver_attach(struct deliver *d, const struct attachment_params *p)
 	a->is_remote = p->is_remote;
 	a->individual = p->individual;
 	a->behind = a->next <= topics_at(d->topics, p->topic)->last;
-	if ((p->filtered && (a->filter = filter_new(p->options)) == NULL) ||
-	    attachment_table_add(a) == -1) {
+	if (!set_filter(a, p) || attachment_table_add(a) == -1) {
 		filter_free(a->filter);
 		attachment_table_release(a);
 		return (NULL);

@@ -158,6 +158,6 @@ attachment_release_jobs(const struct attachment *a)
 		if (j->state == JOB_SENT || j->state == JOB_LOADED)
 			job_set_state(l, j, JOB_OPEN);
 	/* Logging a list moves the position past its finished jobs. */
-	if (!l->dirty && jobs_from(l, 0) == NULL)
+	if (!l->dirty && jobs_is_empty(l))
 		jobs_free(l);
 }

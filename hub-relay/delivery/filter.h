@@ -17,6 +17,13 @@ bool filter_known(struct bk_bytes name);
 /* Create a filter from an encoded Map, which is copied. Return NULL when out of
  * memory. */
 struct filter *filter_new(struct bk_bytes wanted);
+/* Return the value of BK_HUB_VIEW_OPTION in an encoded Map, or an empty name. */
+struct bk_bytes filter_view_option(struct bk_bytes options);
+/* Create a filter that passes every message, and only carries the name of the subscriber
+ * whose view a transient attachment has. filter_viewed() returns that name, which is
+ * empty for other filters and for NULL. */
+struct filter *filter_new_view(struct bk_bytes subscriber);
+struct bk_bytes filter_viewed(const struct filter *f);
 void filter_free(struct filter *f);
 /* Return the encoded Map that the filter was created from. */
 struct bk_bytes filter_wanted(const struct filter *f);

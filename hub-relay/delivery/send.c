@@ -11,6 +11,9 @@
 static bool
 is_wanted(const struct attachment *a, const struct record *m)
 {
+	/* pass_over() has checked the recipient, whose filter does not apply. */
+	if (bk_hub_has_recipient(m->body))
+		return (true);
 	return ((a->filter == NULL || filter_passes(a->filter, m->body)) &&
 	    (!a->is_remote ||
 		bk_hub_message_from_region(m->body,
@@ -96,8 +99,8 @@ take_consecutive(struct attachment *a, const struct record *m, size_t n,
 {
 	size_t i, sum = 0;
 
-	for (i = 0;
-	     i < n && m[i].id == a->next + i && m[i].time_ms == m->time_ms &&
+	for (i = 0; i < n && m[i].id == a->next + i &&
+	     m[i].time_ms == m->time_ms && !bk_hub_has_recipient(m[i].body) &&
 	     sum + m[i].body.len <= BK_HUB_DELIVERY_BYTES;
 	     i++) {
 		bodies[i] = m[i].body;
@@ -107,6 +110,67 @@ take_consecutive(struct attachment *a, const struct record *m, size_t n,
 		count_sent(a, i);
 	*bytes = sum;
 	return (i);
+}
+
+/* If the next message is for another subscriber, skip it and return true. */
+static bool
+pass_over(struct attachment *a, const struct record *m)
+{
+	if (!bk_hub_has_recipient(m->body) ||
+	    bk_hub_is_recipient(m->body,
+		a->is_transient ?
+		    filter_viewed(a->filter) :
+		    intern_text(a->deliver->hub->names, a->subscriber)))
+		return (false);
+	/* A reader of the stored messages may be waiting for this id. */
+	if (a->is_transient && a->is_native)
+		notice_send(a->deliver, a->client, a->topic, a->subscriber, "",
+		    m->id);
+	if (window_jump(a, m->id + 1) == -1)
+		client_end(a->client, "out of memory");
+	else
+		attachment_skipped(a);
+	return (true);
+}
+
+/* Return the job list of the subscriber whose view an attachment has, or NULL. */
+static const struct job_list *
+viewed_jobs(const struct attachment *a)
+{
+	struct bk_bytes name = filter_viewed(a->filter);
+
+	if (name.len == 0)
+		return (NULL);
+	return (jobs_of(topics_jobs(a->deliver->topics), a->topic,
+	    intern_find(a->deliver->hub->names, name)));
+}
+
+/* If the next message is one of the viewed jobs, send it with its tries and return true. */
+static bool
+send_viewed(struct attachment *a, const struct job_list *viewed,
+    const struct record *m)
+{
+	const struct job *j = jobs_find(viewed, m->id);
+	struct bk_hub_response r;
+
+	if (j == NULL)
+		return (false);
+	r = attachment_job_delivery(a, j, m->body, j->tries + 1);
+	if (window_sent(a, m->id) == -1)
+		client_end(a->client, "out of memory");
+	else
+		attachment_send_response(a, &r);
+	return (true);
+}
+
+/* Return true if a message has a recipient, or if the job list `l` knows it. */
+static bool
+begins_batch(const struct job_list *l, const struct record *m)
+{
+	return (bk_hub_has_recipient(m->body) ||
+	    (l != NULL &&
+		(m->id <= l->frontier || jobs_find(l, m->id) != NULL ||
+		    bk_id_set_has(&l->skipped, m->id))));
 }
 
 /*
@@ -123,7 +187,7 @@ send_batch(struct attachment *a, const struct record *m, size_t n)
 	    client_streams(a->client)->has_credit ? DELIVER_MAX : 1);
 	size_t i, count = 0, nbodies = 0, bytes = 0, timed = 0;
 	int64_t time_ms = m->time_ms;
-	const struct job_list *l = attachment_jobs(a);
+	const struct job_list *l = attachment_jobs(a), *viewed = viewed_jobs(a);
 	const struct job *j;
 	uint64_t next = jobs_next_unfinished(l, a->next);
 
@@ -143,15 +207,15 @@ send_batch(struct attachment *a, const struct record *m, size_t n)
 	}
 	if (client_out(a->client) == NULL)
 		return (n);
+	if (pass_over(a, m) || send_viewed(a, viewed, m))
+		return (1);
 	if (is_plain(a, l))
 		count = nbodies =
 		    take_consecutive(a, m, MIN(n, max), bodies, &bytes);
 	for (i = count; i < n && count < max && m[i].id == a->next; i++) {
 		if (count > 0 && bytes + m[i].body.len > BK_HUB_DELIVERY_BYTES)
 			break;
-		/* A message that the job list knows begins a batch. */
-		if (l != NULL && i > 0 &&
-		    (m[i].id <= l->frontier || jobs_find(l, m[i].id) != NULL))
+		if (i > 0 && begins_batch(l != NULL ? l : viewed, &m[i]))
 			break;
 		if (!is_wanted(a, &m[i])) {
 			attachment_skip_jobs(a, a->next + 1);

@@ -320,6 +320,12 @@ serve_credit(const struct incoming *in)
 static void
 serve_heartbeat(const struct incoming *in)
 {
+	struct client_streams *streams = &in->client->attached;
+	struct bk_bytes name = in->request->relay;
+
+	if (name.len > 0)
+		(void)snprintf(streams->name, sizeof(streams->name), "%.*s",
+		    (int)name.len, (const char *)name.data);
 	standby_heartbeat(in->client);
 	worker_set_choice(in->client, in->request->choice);
 	worker_set_credit(in->client, in->request->credit_messages);
@@ -371,6 +377,9 @@ static const struct handler {
     [BK_HUB_REQ_REGIONS] = {ADMIN, serve_regions},
     [BK_HUB_REQ_OLDEST] = {ADMIN, serve_oldest},
     [BK_HUB_REQ_BACKLOGS] = {ADMIN, serve_backlogs},
+    [BK_HUB_REQ_JOBS] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_STEER] = {SUBSCRIBE, serve_at_owner},
+    [BK_HUB_REQ_REQUEUE] = {PUBLISH | SUBSCRIBE, serve_at_owner},
 
     [BK_HUB_REQ_LOST] = {RELAY, serve_lost},
     [BK_HUB_REQ_FOLLOW] = {RELAY, serve_replication},

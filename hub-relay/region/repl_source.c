@@ -90,8 +90,8 @@ flush_items(struct repl_source *f, bool whole)
 }
 
 /* Add `n` messages of one topic to the batch, if the remote region wants the
- * topic. Skip those that were published in another region or are already sent.
- * Return 0, or -1 when out of memory. */
+ * topic. Skip those that were published in another region, are for one local
+ * subscriber or are already sent. Return 0, or -1 when out of memory. */
 static int
 add_messages(struct repl_source *f, const struct record *m, size_t n)
 {
@@ -111,6 +111,7 @@ add_messages(struct repl_source *f, const struct record *m, size_t n)
 		return (0);
 	for (size_t i = 0; i < n; i++) {
 		if ((sent != NULL && m[i].id <= *sent) ||
+		    bk_hub_has_recipient(m[i].body) ||
 		    !bk_hub_message_from_region(m[i].body,
 			f->rp->hub->region.name))
 			continue;

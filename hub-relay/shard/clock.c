@@ -54,6 +54,8 @@ move_clock(struct shard *s, int64_t step_ms)
 		JOBS_FOREACH(j, l) {
 			if (j->due_ms != 0)
 				j->due_ms += step_ms;
+			if (j->retry_ms != 0)
+				j->retry_ms += step_ms;
 			if (j->since != 0)
 				j->since =
 				    (uint32_t)(j->since + step_ms / 1000);

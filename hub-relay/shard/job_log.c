@@ -43,6 +43,26 @@ put_record(struct shard *s, const struct job_list *l, uint64_t frontier,
 	bk_buf_fini(jobs);
 }
 
+/* Append the newly skipped ids, or all of them. Return 0, or -1 when out of memory. */
+static int
+put_skipped(struct shard *s, struct job_list *l, bool all, struct bk_buf *jobs)
+{
+	const struct bk_id_set *ids = all ? &l->skipped : &l->newly_skipped;
+
+	if (l->is_rewound &&
+	    job_record_put_skipped(JOB_RECORD_REWIND, jobs) == -1)
+		return (-1);
+	for (size_t i = 0; i < ids->n; i++) {
+		if (job_record_put_skipped(ids->ranges[i], jobs) == -1)
+			return (-1);
+		if (bk_buf_len(jobs) >= RECORD_BYTES)
+			put_record(s, l, 0, jobs);
+	}
+	l->is_rewound = false;
+	bk_id_set_fini(&l->newly_skipped);
+	return (0);
+}
+
 /* Log the changed jobs of a list, or all of its jobs. The frontier comes last,
  * because it declares the messages that are not in the list finished. */
 static void
@@ -53,6 +73,16 @@ log_list(struct shard *s, struct job_list *l, bool all)
 	int64_t now_ms = shard_clock_ms(s);
 	struct bk_buf jobs = {0};
 
+	/* A replay trims the ids at each REC_POS, but may ignore a snapshot. */
+	if (!all) {
+		bk_id_set_trim(&l->skipped, consumed);
+		bk_id_set_trim(&l->newly_skipped, consumed);
+	}
+	if (put_skipped(s, l, all, &jobs) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		bk_buf_fini(&jobs);
+		return;
+	}
 	for (size_t i = 0; i < l->n; i++) {
 		struct job *j = &l->items[i];
 		bool is_done = j->state == JOB_DONE;
@@ -80,7 +110,7 @@ job_log_changes(struct shard *s, struct job_list *l)
 		return;
 	log_list(s, l, false);
 	l->dirty = false;
-	if (l->queue == NULL && jobs_from(l, 0) == NULL)
+	if (l->queue == NULL && jobs_is_empty(l))
 		jobs_free(l);
 }
 
@@ -92,7 +122,8 @@ job_log_save(struct shard *s)
 	LIST_FOREACH(l, &topics_jobs(s->topics)->lists, next) {
 		log_list(s, l, true);
 		/* Many jobs make snapshots rarer, as other state does. */
-		s->checkpoint.size += (l->n - l->first) * JOB_BYTES;
+		s->checkpoint.size +=
+		    (l->n - l->first + l->skipped.n) * JOB_BYTES;
 	}
 }
 
@@ -111,6 +142,25 @@ replay_job(struct job_list *l, const struct job *logged)
 	return (BK_OK);
 }
 
+/* Replay the next job or range of skipped ids. `last` is the topic's last id. */
+static enum bk_status
+replay_item(struct job_list *l, struct bk_cursor *c, uint64_t last)
+{
+	struct bk_id_range ids;
+	struct job j;
+
+	if (!job_record_get_skipped(c, &ids))
+		return (
+		    job_record_get(c, &j) ? replay_job(l, &j) : BK_EBADMETA);
+	if (ids.last < ids.first)
+		jobs_rewind(l, 0);
+	else if (ids.last > last)
+		return (BK_EBADMETA);
+	else if (jobs_skip(l, ids) == -1)
+		return (BK_ENOMEM);
+	return (BK_OK);
+}
+
 enum bk_status
 job_log_replay(struct shard *s, const struct record *r)
 {
@@ -119,7 +169,6 @@ job_log_replay(struct shard *s, const struct record *r)
 	enum bk_status status;
 	struct job_list *l;
 	struct bk_cursor c;
-	struct job j;
 
 	/* A lost entry may have added jobs, which a later frontier would declare
 	 * finished. */
@@ -136,7 +185,7 @@ job_log_replay(struct shard *s, const struct record *r)
 		return (BK_ENOMEM);
 	while (status == BK_OK && bk_cursor_left(&c) > 0)
 		status =
-		    job_record_get(&c, &j) ? replay_job(l, &j) : BK_EBADMETA;
+		    replay_item(l, &c, topics_at(s->topics, head.topic)->last);
 	if (head.frontier != 0)
 		l->frontier = head.frontier;
 	return (status);
@@ -197,7 +246,9 @@ job_log_replayed(struct shard *s)
 				    now_ms + RECONNECT_TIME / BK_MS);
 		}
 		l->dirty = false;
-		if (jobs_from(l, 0) == NULL)
+		l->is_rewound = false;
+		bk_id_set_fini(&l->newly_skipped);
+		if (jobs_is_empty(l))
 			jobs_free(l);
 	}
 }

@@ -10,6 +10,8 @@
 
 #include "hub-relay/sharing/sharing.h"
 
+#include <sys/param.h>
+
 struct sub *
 outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
     struct sub_key *m)
@@ -114,12 +116,21 @@ void
 outcomes_put_finished(const struct backlog *b, struct bk_buf *out)
 {
 	for (uint64_t id = b->consumed + 1, next;
-	     id < backlog_tail(b) && bk_buf_len(out) < BK_HUB_JOBS_MAX;
-	     id = next + 1)
+	     b->jobs != NULL && bk_buf_len(out) < BK_HUB_JOBS_MAX;
+	     id = next + 1) {
+		if (id >= backlog_tail(b)) {
+			const struct bk_id_range *skipped =
+			    bk_id_set_from(&b->jobs->skipped, id);
+
+			if (skipped == NULL)
+				return;
+			id = MAX(id, skipped->first);
+		}
 		if ((next = backlog_next(b, id)) > id &&
-		    (bk_buf_put_varint(out, id) == -1 ||
-			bk_buf_put_varint(out, next - 1) == -1))
+		    bk_id_range_put(out, (struct bk_id_range){id, next - 1}) ==
+			-1)
 			return;
+	}
 }
 
 /* Count a job that has been delivered, and note it if it is the oldest so far. */

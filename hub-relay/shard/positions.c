@@ -25,11 +25,8 @@ sub_of(struct shard *s, struct sub_key m)
 	return (topics_sub_find(s->topics, m.topic, m.subscriber));
 }
 
-/* Return the attachment that is attached to a stored subscription, or NULL. An
- * attachment without a stored subscription (BK_SUB_LIVE) does not count, even
- * if it has the same subscriber name. */
-static struct attachment *
-attachment_of(const struct shard *s, struct sub_key m)
+struct attachment *
+position_attachment(const struct shard *s, struct sub_key m)
 {
 	struct attachment *a = deliver_find(s->deliver, m.topic, m.subscriber);
 
@@ -95,6 +92,7 @@ advance(struct shard *s, struct sub_key m, struct sub *sub, uint64_t id)
 {
 	struct job_list *l = shard_jobs(s, m.topic, m.subscriber);
 	uint64_t before = topics_consumed(s->topics, m.topic, sub);
+	struct attachment *a;
 
 	id = jobs_next_unfinished(l, (id > before ? id : before) + 1) - 1;
 	if (l != NULL)
@@ -102,6 +100,10 @@ advance(struct shard *s, struct sub_key m, struct sub *sub, uint64_t id)
 	if (id > before &&
 	    topics_set_consumed(s->topics, m.topic, sub, id) == -1)
 		shard_fail(s, BK_ENOMEM);
+	/* The list will forget the skipped ids, so delivery must pass them now. */
+	if (id > before && l != NULL && l->skipped.n > 0 &&
+	    (a = position_attachment(s, m)) != NULL)
+		(void)deliver_consumed(a, id);
 	return (id > before);
 }
 
@@ -121,7 +123,7 @@ put_position(struct shard *s, struct sub_key m, const struct sub *sub)
 static void
 log_position(struct shard *s, struct sub_key m, struct sub *sub)
 {
-	struct attachment *a = attachment_of(s, m);
+	struct attachment *a = position_attachment(s, m);
 	uint64_t ticket;
 
 	assert(!s->is_read_only);
@@ -180,7 +182,7 @@ positions_serve_flush(struct shard *s, struct client *c,
 		.ack_serial = s->positions.nmoved == 0 ? r->ack_serial : 0});
 }
 
-/* A seek ends the retry delays. One that is not forwards also repeats the finished
+/* A seek ends the retry delays. A backward one also repeats the finished
  * jobs. */
 void
 position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
@@ -191,8 +193,8 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
 
 	if (l != NULL)
 		jobs_end_delays(l);
-	if (l != NULL && id <= topics_consumed(s->topics, topic, sub))
-		l->frontier = frontier;
+	if (l != NULL && id < topics_consumed(s->topics, topic, sub))
+		jobs_rewind(l, frontier);
 	if (topics_set_consumed(s->topics, topic, sub, id) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
@@ -216,6 +218,22 @@ position_advance(struct shard *s, struct sub_key m, struct attachment *a,
 	}
 	if (a != NULL && deliver_position_due(a) && !s->is_read_only)
 		log_position(s, m, sub);
+}
+
+void
+position_skip(struct shard *s, struct sub_key m, struct bk_id_range ids)
+{
+	struct attachment *a = position_attachment(s, m);
+	struct job_list *l =
+	    jobs_open(topics_jobs(s->topics), m.topic, m.subscriber);
+
+	if (l == NULL || jobs_skip(l, ids) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return;
+	}
+	if (a != NULL)
+		deliver_finished(a, 0);
+	position_advance(s, m, a, a != NULL ? deliver_position(a) : 0);
 }
 
 /* Serve a CONSUME request, which has no response. It is not an error if the
@@ -263,7 +281,7 @@ positions_stored(struct shard *s, uint64_t ticket)
 		p->first = (p->first + 1) & (p->size - 1);
 		p->n--;
 		if (topics_has(s->topics, m.topic) &&
-		    (a = attachment_of(s, m)) != NULL)
+		    (a = position_attachment(s, m)) != NULL)
 			deliver_saved(a, messages);
 	}
 	p->since = bk_now(s->hub->runtime->env);

@@ -125,6 +125,23 @@ publish_due(struct shard *s, const struct delayed *d, struct bk_hub_message *m)
 	(void)note_message(s, t, &r, size);
 }
 
+int
+shard_put_message_for(struct shard *s, struct record *r,
+    struct bk_hub_message *m, struct bk_bytes recipient)
+{
+	struct topic *t = topics_at(s->topics, r->topic);
+
+	m->id = r->id = t->last + 1;
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
+	s->observer->publishing(s->observer_arg, 1);
+	if (stamp(s, r, m) == -1 ||
+	    bk_hub_recipient_put(recipient, &s->scratch) == -1 ||
+	    bk_hub_message_put(m, &s->scratch) == -1)
+		return (-1);
+	r->body = bk_buf_content(&s->scratch);
+	return (shard_put(s, r) != 0 ? note_message(s, t, r, r->body.len) : -1);
+}
+
 /* Append the messages that fit the template of the message `r` as one run, up to
  * the id `last`. Advance r->id past them. Return 0, or -1 when out of memory. */
 static int

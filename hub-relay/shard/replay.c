@@ -160,6 +160,7 @@ change_sub(struct shard *s, const struct record *r)
 		if ((l = shard_jobs(s, r->topic, name)) != NULL) {
 			l->frontier = 0;
 			jobs_prune(l, r->id);
+			bk_id_set_trim(&l->skipped, r->id);
 		}
 	}
 	return (BK_OK);

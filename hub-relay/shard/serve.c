@@ -1,5 +1,6 @@
 /* serve.c - passes each request that reaches a shard to its handler. */
 #include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/steer_impl.h"
 
 #include <assert.h>
 
@@ -94,6 +95,15 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		break;
 	case BK_HUB_REQ_SUBSCRIPTIONS:
 		query_subscriptions(s, c, r);
+		break;
+	case BK_HUB_REQ_JOBS:
+		query_jobs(s, c, r);
+		break;
+	case BK_HUB_REQ_STEER:
+		steer_serve(s, c, r);
+		break;
+	case BK_HUB_REQ_REQUEUE:
+		requeue_serve(s, c, r);
 		break;
 	case BK_HUB_REQ_SET_RETENTION:
 		set_retention(s, c, r);

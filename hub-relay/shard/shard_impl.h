@@ -26,6 +26,7 @@
  * Request handlers:
  *   outcomes.c     OUTCOMES, the consumers' reports on individual messages
  *   v1.c           the requests of level 1 clients
+ *   steer.c        STEER, an operator's commands for jobs; see steer_impl.h
  *   subscribe.c    SUBSCRIBE, UNSUBSCRIBE and CLOSE
  *   resume.c       RESUME, the bulk SUBSCRIBE
  *   check.c        CHECK
@@ -35,6 +36,8 @@
  *   query.c        TOPIC, TOPICS and SET_RETENTION
  *   query_subs.c   SUBSCRIPTIONS
  *   delay_query.c  DELAYED and CANCEL
+ *   query_jobs.c   JOBS
+ *   requeue.c      REQUEUE
  * Upkeep:
  *   due.c          publishes the delayed messages that are due
  *   sampling.c     finds the age and size of backlogs, for monitoring
@@ -518,10 +521,15 @@ enum bk_status job_log_replay_tries(struct shard *s, const struct record *r,
 void job_log_replayed(struct shard *s);
 
 /* positions.c */
+
+/* Return the attachment that is attached to a stored subscription, or NULL. An
+ * attachment without a stored subscription (BK_SUB_LIVE) does not count, even
+ * if it has the same subscriber name. */
+struct attachment *position_attachment(const struct shard *s, struct sub_key m);
 void consume(struct shard *s, const struct client *c,
     const struct bk_hub_request *r);
 /* Move a subscription's consume position forwards or backwards, and append the
- * change to the log immediately. After a move that is not forwards, `frontier`
+ * change to the log immediately. After a backward move, `frontier`
  * is the frontier of the subscription's job list; 0 repeats all finished jobs. */
 void position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
     uint64_t frontier);
@@ -530,6 +538,8 @@ void position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
  * ahead of the logged position. */
 void position_advance(struct shard *s, struct sub_key m, struct attachment *a,
     uint64_t id);
+/* Finish existing messages of a subscription, whether or not they were delivered. */
+void position_skip(struct shard *s, struct sub_key m, struct bk_id_range ids);
 void position_moved(void *arg, uint32_t topic, uint32_t subscriber);
 /* Finish the jobs that message bounds have discarded. */
 void positions_apply_bounds(struct shard *s);
@@ -717,6 +727,10 @@ void check_retained(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 
 /* publish.c */
+
+/* Like shard_put_message(), for a message that only one subscriber gets. */
+int shard_put_message_for(struct shard *s, struct record *r,
+    struct bk_hub_message *m, struct bk_bytes recipient);
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
 /* Append the delayed message `d`, with the body and header in `m`, to its topic. */
 void publish_due(struct shard *s, const struct delayed *d,

@@ -19,7 +19,7 @@
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/delivery/filter.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/steer_impl.h"
 #include "hub-relay/sharing/sharing.h"
 
 #include <assert.h>
@@ -231,6 +231,9 @@ choose_position(struct request *q)
 		break;
 	case BK_SEEK_ID:
 		id = r->seek_to == 0 ? 0 : r->seek_to - 1;
+		if ((r->sub_flags & BK_SUB_FORWARD) != 0 && q->sub != NULL &&
+		    id < q->consumed)
+			id = q->consumed;
 		break;
 	default:
 		id = 0;
@@ -528,7 +531,11 @@ start_attachment(const struct request *q, const struct bk_hub_prefs *prefs,
 		return (false);
 	if (q->is_worker)
 		worker_join(q->c, a, p.client, q->r->outcomes, &kept);
+	else if (p.individual)
+		steer_put_skipped(a, &kept);
 	respond_subscribed(q, prefs, &kept, false);
+	if (p.individual && !q->is_worker)
+		steer_repeat_run_now(q->s, a);
 	start_when_stored(q->s, attachment_number(a), p.generation);
 	return (true);
 }

@@ -149,8 +149,8 @@ watermark_avoid_holes(struct shard *s, struct sub_key m, uint64_t consumed)
 	uint64_t first = watermark(s, m.topic), id = consumed;
 	struct job_list *l;
 
-	if (consumed > topics_consumed(s->topics, m.topic,
-			   topics_sub_find(s->topics, m.topic, m.subscriber)))
+	if (consumed >= topics_consumed(s->topics, m.topic,
+			    topics_sub_find(s->topics, m.topic, m.subscriber)))
 		return (0);
 	l = jobs_open(topics_jobs(s->topics), m.topic, m.subscriber);
 	while (l != NULL &&

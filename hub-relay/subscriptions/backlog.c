@@ -22,18 +22,32 @@ backlog_bound(const struct topics *t, uint32_t topic)
 	return (bound);
 }
 
+/* Return how many of the last ids it takes to include `n` that are not skipped. */
+static uint64_t
+with_skipped(const struct backlog *b, uint64_t n)
+{
+	for (size_t i = b->jobs != NULL ? b->jobs->skipped.n : 0; i-- > 0;) {
+		const struct bk_id_range *r = &b->jobs->skipped.ranges[i];
+
+		if (b->last - r->last >= n)
+			break;
+		n += r->last - r->first + 1;
+	}
+	return (n);
+}
+
 /* Return the id of the oldest message that a bound keeps, or 0 if it keeps all. */
 static uint64_t
 oldest_kept(const struct topics *t, uint32_t topic, const struct backlog *b,
     uint64_t bound)
 {
 	uint64_t tail = backlog_tail(b), count = backlog_count(b);
-	uint64_t id = 0;
+	uint64_t id = 0, span = with_skipped(b, bound);
 
 	if (count <= bound)
 		return (0);
-	if (b->last + 1 - tail >= bound)
-		return (topics_count_back(t, topic, bound));
+	if (b->last + 1 - tail >= span)
+		return (topics_count_back(t, topic, span));
 	for (; count >= bound; count--)
 		id = backlog_next(b, id + 1);
 	return (id);
@@ -69,14 +83,24 @@ backlog_tail(const struct backlog *b)
 }
 
 uint64_t
-backlog_count(const struct backlog *b)
+backlog_count_range(const struct backlog *b, struct bk_id_range ids)
 {
 	uint64_t tail = backlog_tail(b), n = 0;
 
-	for (uint64_t id = backlog_next(b, 0); id < tail;
-	     id = backlog_next(b, id + 1))
+	for (uint64_t id = backlog_next(b, ids.first);
+	     id < tail && id <= ids.last; id = backlog_next(b, id + 1))
 		n++;
-	return (tail <= b->last ? n + b->last - tail + 1 : n);
+	if ((ids.first = MAX(ids.first, tail)) > ids.last)
+		return (n);
+	n += ids.last - ids.first + 1;
+	return (
+	    b->jobs != NULL ? n - bk_id_set_count(&b->jobs->skipped, ids) : n);
+}
+
+uint64_t
+backlog_count(const struct backlog *b)
+{
+	return (backlog_count_range(b, (struct bk_id_range){1, b->last}));
 }
 
 uint64_t

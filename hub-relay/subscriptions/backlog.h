@@ -36,6 +36,8 @@ uint64_t backlog_next(const struct backlog *b, uint64_t id);
 uint64_t backlog_tail(const struct backlog *b);
 /* Return the number of unfinished messages, which is the lag. */
 uint64_t backlog_count(const struct backlog *b);
+/* Count the unfinished messages among `ids`, which must not pass the last id. */
+uint64_t backlog_count_range(const struct backlog *b, struct bk_id_range ids);
 /* Return the number of finished messages after b->consumed. */
 uint64_t backlog_finished(const struct backlog *b);
 

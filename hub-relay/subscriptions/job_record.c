@@ -14,6 +14,11 @@ enum {
 	FLAG_ALONE = 8,
 	FLAG_SUSPECT = 16,
 	FLAG_ORPHANED = 32,
+	FLAG_RETRY = 64, /* the bits of the wait hold `retry_ms` */
+	FLAG_EXPEDITED = 128,
+	/* A range of skipped ids, whose length is in the bits of the wait. To older hubs,
+	 * this is one finished job. */
+	FLAGS_SKIPPED = FLAG_DONE | FLAG_HELD,
 };
 
 static int
@@ -57,7 +62,10 @@ wait_of(const struct job *j, int64_t now_ms)
 int
 job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out)
 {
-	uint64_t flags = wait_of(j, now_ms) << WAIT_SHIFT |
+	uint64_t time = j->due_ms == 0 && j->retry_ms != 0 ?
+	    (uint64_t)j->retry_ms << WAIT_SHIFT | FLAG_RETRY :
+	    wait_of(j, now_ms) << WAIT_SHIFT;
+	uint64_t flags = time | (j->expedited ? FLAG_EXPEDITED : 0U) |
 	    (j->state == JOB_HELD ? FLAG_HELD : 0U) |
 	    (j->started ? FLAG_STARTED : 0U) |
 	    (job_stays_alone(j) ? FLAG_ALONE : 0U) |
@@ -85,7 +93,11 @@ job_record_get(struct bk_cursor *c, struct job *j)
 		j->alone = (flags & FLAG_ALONE) != 0;
 		j->suspect = (flags & FLAG_SUSPECT) != 0;
 		j->orphaned = (flags & FLAG_ORPHANED) != 0;
-		j->delay_ms = (uint32_t)(flags >> WAIT_SHIFT);
+		j->expedited = (flags & FLAG_EXPEDITED) != 0;
+		if ((flags & FLAG_RETRY) != 0)
+			j->retry_ms = (int64_t)(flags >> WAIT_SHIFT);
+		else
+			j->delay_ms = (uint32_t)(flags >> WAIT_SHIFT);
 		j->holder = (uint32_t)bk_cursor_varint(c);
 		j->since = (uint32_t)bk_cursor_varint(c);
 		j->tries = (uint32_t)bk_cursor_varint(c);
@@ -94,4 +106,28 @@ job_record_get(struct bk_cursor *c, struct job *j)
 		j->due_ms = (int64_t)(bk_cursor_varint(c) & INT64_MAX);
 	}
 	return (!c->failed && j->id != 0);
+}
+
+int
+job_record_put_skipped(struct bk_id_range ids, struct bk_buf *out)
+{
+	const uint64_t numbers[] = {ids.first,
+	    (ids.last + 1 - ids.first) << WAIT_SHIFT | FLAGS_SKIPPED};
+
+	return (put_numbers(numbers, sizeof(numbers) / sizeof(*numbers), out));
+}
+
+bool
+job_record_get_skipped(struct bk_cursor *c, struct bk_id_range *ids)
+{
+	struct bk_cursor ahead = *c;
+	uint64_t first = bk_cursor_varint(&ahead);
+	uint64_t flags = bk_cursor_varint(&ahead);
+
+	if (ahead.failed || (flags & FLAGS_SKIPPED) != FLAGS_SKIPPED ||
+	    first == 0 || first > BK_ID_SET_MAX)
+		return (false);
+	*ids = (struct bk_id_range){first, first + (flags >> WAIT_SHIFT) - 1};
+	*c = ahead;
+	return (true);
 }

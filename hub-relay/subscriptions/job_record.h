@@ -20,4 +20,12 @@ enum bk_status job_record_get_head(struct bk_cursor *c,
  * still had to wait when it was encoded, or 0 if that is unknown. */
 bool job_record_get(struct bk_cursor *c, struct job *j);
 
+/* In place of a job, a record may have a range of skipped ids. An empty range, such as
+ * this one, cancels all earlier ones. */
+#define JOB_RECORD_REWIND \
+	((struct bk_id_range){BK_ID_SET_MAX, BK_ID_SET_MAX - 1})
+int job_record_put_skipped(struct bk_id_range ids, struct bk_buf *out);
+/* If such a range is next, decode it and return true. */
+bool job_record_get_skipped(struct bk_cursor *c, struct bk_id_range *ids);
+
 #endif

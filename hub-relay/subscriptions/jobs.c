@@ -69,6 +69,8 @@ jobs_free(struct job_list *l)
 	if (index->n == 0)
 		bk_hub_table_fini(index);
 	LIST_REMOVE(l, next);
+	bk_id_set_fini(&l->skipped);
+	bk_id_set_fini(&l->newly_skipped);
 	free(l->items);
 	free(l);
 }
@@ -164,12 +166,26 @@ jobs_get(struct job_list *l, uint64_t id)
 uint64_t
 jobs_next_unfinished(const struct job_list *l, uint64_t id)
 {
-	const struct job *j;
+	const struct bk_id_range *skipped;
 
-	if (l == NULL || id > l->frontier)
+	if (l == NULL)
 		return (id);
-	j = jobs_from(l, id);
-	return (j != NULL && j->id <= l->frontier ? j->id : l->frontier + 1);
+	if (id <= l->frontier) {
+		const struct job *j = jobs_from(l, id);
+
+		if (j != NULL && j->id <= l->frontier)
+			return (j->id);
+		id = l->frontier + 1;
+	}
+	skipped = bk_id_set_from(&l->skipped, id);
+	return (
+	    skipped != NULL && skipped->first <= id ? skipped->last + 1 : id);
+}
+
+bool
+jobs_is_empty(const struct job_list *l)
+{
+	return (jobs_from(l, 0) == NULL && l->skipped.n == 0);
 }
 
 void
@@ -235,6 +251,25 @@ jobs_finish(struct job_list *l, uint64_t first, uint64_t last)
 			job_set_state(l, &l->items[i], JOB_DONE);
 }
 
+int
+jobs_skip(struct job_list *l, struct bk_id_range ids)
+{
+	jobs_finish(l, ids.first, ids.last);
+	jobs_touch(l, NULL);
+	if (bk_id_set_add(&l->skipped, ids) == -1)
+		return (-1);
+	return (bk_id_set_add(&l->newly_skipped, ids));
+}
+
+void
+jobs_rewind(struct job_list *l, uint64_t frontier)
+{
+	l->frontier = frontier;
+	l->is_rewound = true;
+	bk_id_set_fini(&l->skipped);
+	bk_id_set_fini(&l->newly_skipped);
+}
+
 void
 jobs_prune(struct job_list *l, uint64_t consumed)
 {
@@ -280,6 +315,19 @@ jobs_end_delays(struct job_list *l)
 		}
 }
 
+bool
+job_expedite(struct job_list *l, struct job *j, int64_t now_ms)
+{
+	if (j->retry_ms == 0 && (j->state != JOB_OPEN || j->due_ms == 0))
+		return (false);
+	j->due_ms = MIN(j->due_ms, now_ms);
+	j->retry_ms = 0;
+	j->failed_in = 0; /* it does not wait for another worker either */
+	j->expedited = true;
+	jobs_touch(l, j);
+	return (true);
+}
+
 void
 job_assign(struct job_list *l, struct job *j, enum job_state state,
     uint32_t holder, int64_t now_ms)
@@ -287,12 +335,15 @@ job_assign(struct job_list *l, struct job *j, enum job_state state,
 	assert(state == JOB_SENT || state == JOB_HELD);
 	if (j->started && j->holder != holder) {
 		j->tries += j->alone;
+		j->status = j->alone ? 0 : j->status;
 		j->suspect |= j->orphaned || j->alone;
 		j->orphaned = true;
 		j->started = j->alone = false;
 	}
 	if (j->since == 0)
 		j->since = (uint32_t)(now_ms / 1000);
+	if (j->holder != holder)
+		j->retry_ms = 0;
 	j->holder = holder;
 	job_set_state(l, j, state);
 	jobs_touch(l, j);
@@ -305,6 +356,7 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 {
 	if (o->kind != BK_OUTCOME_RETURNED && o->tries > j->tries) {
 		j->tries = o->tries;
+		j->status = o->status;
 		j->failed_in |= job_bit(j->holder);
 		j->orphaned = j->suspect = false;
 	} else if (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_HELD &&
@@ -316,6 +368,8 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 	    j->failed_in != 0)
 		j->failed_in |= job_bit(j->holder);
 	j->started = j->alone = false;
+	if (o->kind == BK_OUTCOME_TRIED && o->delay_ms > 0)
+		j->retry_ms = now_ms + o->delay_ms;
 	if (o->kind == BK_OUTCOME_TRIED || j->state == JOB_LOADED ||
 	    (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_SENT))
 		return;
@@ -337,6 +391,8 @@ jobs_apply(struct job_list *l, uint32_t from, const struct bk_hub_outcome *o,
 	}
 	if (j->holder != from)
 		return (NULL);
+	j->retry_ms = 0;
+	j->expedited = false;
 	if (o->kind == BK_OUTCOME_STARTED ||
 	    o->kind == BK_OUTCOME_STARTED_ALONE) {
 		j->started = true;

@@ -6,7 +6,8 @@
  * position and the list's `frontier`, exactly the messages in the list are
  * unfinished. After the frontier, all messages are unfinished, and the list has
  * only those that were tried. A list therefore grows with the number of
- * unfinished messages, however far apart they are.
+ * unfinished messages, however far apart they are. As an exception, the ids in
+ * `skipped` are finished wherever they are.
  *
  * This module only stores data; shard/job_log.c logs it. A pointer to a job is
  * valid until the next call of jobs_get() or jobs_prune().
@@ -14,6 +15,7 @@
 #ifndef HUB_JOBS_H
 #define HUB_JOBS_H
 
+#include "base/id_set.h"
 #include "client/hub/hub_table.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
@@ -42,6 +44,8 @@ struct job_load {
 struct job {
 	uint64_t id;
 	int64_t due_ms;
+	/* When the only consumer, which has kept the job, tries it again; or 0. */
+	int64_t retry_ms;
 	struct job_load *load;
 	uint32_t size;   /* bytes that the job adds to `load` */
 	uint32_t holder; /* client id of the latest consumer */
@@ -54,7 +58,10 @@ struct job {
 	uint32_t deliveries;
 	/* The job_bit() of each worker in which a try has failed or was put off. */
 	uint32_t failed_in;
-	uint8_t state; /* enum job_state; change it with job_set_state() */
+	uint8_t state;  /* enum job_state; change it with job_set_state() */
+	uint8_t status; /* the last exit status, or 0; it is not logged */
+	/* An operator has made the job due since its last try. */
+	bool expedited : 1;
 	/* The holder has begun a try, and is processing nothing else. */
 	bool started : 1, alone : 1;
 	/* Since the last try that had a result, a consumer has died while the job
@@ -70,6 +77,9 @@ struct job_list {
 	struct job_table *table;
 	uint32_t topic, subscriber;
 	uint64_t frontier;
+	/* The ids that jobs_skip() has finished, and those of them that the log lacks. */
+	struct bk_id_set skipped, newly_skipped;
+	bool is_rewound; /* the log lacks a jobs_rewind() */
 	/* Sorted by id. The jobs before `first` are all JOB_DONE. */
 	struct job *items;
 	size_t first, n, size;
@@ -114,6 +124,12 @@ struct job *jobs_get(struct job_list *l, uint64_t id);
 uint64_t jobs_next_unfinished(const struct job_list *l, uint64_t id);
 /* Finish the jobs with ids from `first` to `last`. */
 void jobs_finish(struct job_list *l, uint64_t first, uint64_t last);
+/* Finish messages even if they are not in the list. Return 0, or -1 when out of memory. */
+int jobs_skip(struct job_list *l, struct bk_id_range ids);
+/* For a backward seek: make all messages after `frontier` unfinished. */
+void jobs_rewind(struct job_list *l, uint64_t frontier);
+/* Return true if a list has neither unfinished jobs nor skipped ids. */
+bool jobs_is_empty(const struct job_list *l);
 /* Finish the jobs up to the consume position, and free unused memory. */
 void jobs_prune(struct job_list *l, uint64_t consumed);
 /* Take the jobs away from their consumers, or only from the client `holder` if
@@ -121,6 +137,8 @@ void jobs_prune(struct job_list *l, uint64_t consumed);
 void jobs_revoke(struct job_list *l, uint32_t holder);
 /* Make the jobs that wait for a retry due at once. */
 void jobs_end_delays(struct job_list *l);
+/* End the wait of one job for an operator. Return false if it was not waiting. */
+bool job_expedite(struct job_list *l, struct job *j, int64_t now_ms);
 /* Note that a list must be logged. `j` is the changed job, or NULL. */
 void jobs_touch(struct job_list *l, struct job *j);
 

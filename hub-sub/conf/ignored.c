@@ -58,7 +58,7 @@ ignored_warn(const struct options *o)
 		warn_for_inspection(o, "with --peek");
 	else if (o->task == TASK_LAG)
 		warn_for_inspection(o, "with --lag");
-	else
+	else if (o->task == TASK_UNSUBSCRIBE)
 		warn_for_inspection(o, "with --unsubscribe");
 	bk_hubs_warn_ignored(o->hubs.hub);
 }

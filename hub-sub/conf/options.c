@@ -11,6 +11,8 @@
 #include "format/topic_name.h"
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/conf/rate_option.h"
+#include "hub-sub/conf/steer_options.h"
+#include "wire/hedwig/hedwig_jobs.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -19,18 +21,20 @@
 #include <unistd.h>
 
 #define TOKENS "sSRtirhdT"
+#define JOB_TOKENS "tiTaedNwxsh"
+#define TOPIC_TOKENS "tnlT"
 #define WINDOW 4096 /* initial limit on unacknowledged messages */
 /* The least window with --count leaves room for messages that are skipped. */
 #define COUNTED_WINDOW_MIN 16
 
 static struct {
 	struct bk_printer_opts print;
-	struct bk_opt_list where, match;
+	struct bk_opt_list where, match, run_now, skip, requeue;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
 	    *hub, *keyring_file, *since, *retry_delay, *number, *rate;
 	bool shared, drain;
 	bool create, attach, force, raw, once, in_order;
-	bool peek, lag, unsubscribe, yes;
+	bool peek, lag, unsubscribe, yes, lists;
 	int64_t count, window, bound, jobs, timeout, max_tries, idle_exit;
 } given = {.count = -1, .window = -1, .bound = -1, .jobs = 1};
 
@@ -58,15 +62,15 @@ static struct bk_opt table[] = {
     {0, "retry-delay", BK_OPT_TEXT, BK_OPT_BRIEF, &given.retry_delay,
 	.arg = "MIN[,MAX]",
 	.help = "wait MIN before a retry, doubling up to MAX"},
-    {0, "rate", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.rate, .arg = "N/TIME",
+    {0, "rate", BK_OPT_TEXT, BK_OPT_BRIEF, &given.rate, .arg = "N/TIME",
 	.help = "start at most N jobs in any period of TIME", .added = 4},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
 	.help = "move messages to TOPIC on exit 65 or --max-tries"},
     {0, "seek", BK_OPT_TEXT, BK_OPT_BRIEF, &given.seek, .arg = "PLACE",
 	.help = "begin at start, end or an ID, or skip +N messages"},
-    {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
+    {0, "since", BK_OPT_TEXT, BK_OPT_BRIEF, &given.since, .arg = "WHEN",
 	.help = "begin at WHEN: 10m, today, 03:00, 2026-12-24"},
-    {'n', "number", BK_OPT_TEXT, .value = &given.number, .arg = "[+]N",
+    {'n', "number", BK_OPT_TEXT, BK_OPT_BRIEF, &given.number, .arg = "[+]N",
 	.help = "begin at the last N messages; +N skips the first N"},
     {0, "where", BK_OPT_LIST, BK_OPT_BRIEF, &given.where, .arg = "NAME=VALUE",
 	.help = "receive only messages that have this header"},
@@ -76,8 +80,16 @@ static struct bk_opt table[] = {
 	.arg = "FILE", .help = "read topic names from FILE, one per line"},
     {0, "peek", BK_OPT_FLAG, .value = &given.peek,
 	.help = "print stored messages without acknowledging them"},
-    {0, "lag", BK_OPT_FLAG, .value = &given.lag,
+    {0, "lag", BK_OPT_FLAG, BK_OPT_BRIEF, &given.lag,
 	.help = "print the number of unacknowledged messages"},
+    {0, "list", BK_OPT_FLAG, BK_OPT_SELECTS, &given.lists,
+	.help = "list subscriptions or, with -s, unfinished jobs", .added = 4},
+    {0, "run-now", BK_OPT_LIST, BK_OPT_BRIEF, &given.run_now, .arg = "IDS",
+	.help = "make jobs due now", .added = 4},
+    {0, "skip", BK_OPT_LIST, BK_OPT_BRIEF, &given.skip, .arg = "IDS",
+	.help = "finish jobs without running them", .added = 4},
+    {0, "requeue", BK_OPT_LIST, .value = &given.requeue, .arg = "IDS",
+	.help = "retry dead letters; IDS is like 3,7-9 or all", .added = 4},
     {0, "unsubscribe", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.unsubscribe,
 	.help = "delete the subscription"},
     {'o', "format", BK_OPT_TEXT, BK_OPT_BRIEF, &given.print.format,
@@ -140,6 +152,14 @@ static const struct bk_program program = {
 static void
 parse_task(struct options *o)
 {
+	steer_options_parse(o, &program);
+	if (options_first_name(o) == NULL &&
+	    (o->task != TASK_LIST || given.subscriber != NULL))
+		bk_usage("missing TOPIC operand");
+	if (o->task == TASK_REQUEUE && given.subscriber == NULL)
+		given.subscriber = DEAD_LETTER_SUBSCRIBER;
+	if (options_steer(o))
+		return;
 	if (given.peek + given.lag + given.unsubscribe > 1)
 		bk_usage("--peek, --lag and --unsubscribe cannot be combined");
 	o->task = given.peek  ? TASK_PEEK :
@@ -176,6 +196,10 @@ parse_subscriber(struct options *o)
 	    given.attach       ? BK_HUB_ATTACH :
 				 BK_HUB_CREATE_OR_ATTACH;
 	o->force = given.force;
+	if (o->task == TASK_PEEK && o->subscriber != NULL &&
+	    bk_hub_map_put(&o->view, bk_text_bytes(BK_HUB_VIEW_OPTION),
+		bk_text_bytes(o->subscriber)) == -1)
+		bk_usage("%s", strerror(errno));
 }
 
 static void
@@ -521,13 +545,16 @@ static void
 parse_printer(struct options *o)
 {
 	const struct bk_framing_opts *f = &given.print.framing;
+	const char *tokens = TOKENS;
 
+	if (o->task == TASK_LIST)
+		tokens = o->subscriber != NULL ? JOB_TOKENS : TOPIC_TOKENS;
 	/* By default, a command gets the message body without a terminator. */
 	if (given.raw ||
 	    (o->command != NULL && !f->null && f->delim == NULL && !f->framed &&
 		!given.print.json && given.print.format == NULL))
 		given.print.framing.raw = "";
-	bk_printer_configure(&given.print, TOKENS, &o->printer);
+	bk_printer_configure(&given.print, tokens, &o->printer);
 }
 
 static bool
@@ -539,7 +566,7 @@ may_create(const struct options *o)
 static void
 parse_patterns(struct options *o)
 {
-	o->patterns = given.match.values;
+	o->npatterns = 0;
 	for (size_t i = 0; i < given.match.n; i++) {
 		const char *pattern = given.match.values[i];
 		size_t k = 0;
@@ -586,8 +613,8 @@ options_parse(struct options *o, int argc, char **argv)
 	o->topics = (const char *const *)(argv + first);
 	o->ntopics = (size_t)(argc - first);
 	o->list = given.list;
-	if (o->ntopics == 0 && o->list == NULL && given.match.n == 0)
-		bk_usage("missing TOPIC operand");
+	o->patterns = given.match.values;
+	o->npatterns = given.match.n;
 	o->count = given.count;
 	o->hints = isatty(STDERR_FILENO);
 	parse_task(o);
@@ -635,4 +662,6 @@ options_fini(struct options *o)
 {
 	bk_printer_fini(&o->printer);
 	bk_buf_fini(&o->where);
+	bk_buf_fini(&o->ids);
+	bk_buf_fini(&o->view);
 }

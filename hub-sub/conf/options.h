@@ -25,6 +25,11 @@ enum task {
 	TASK_LAG,         /* print the number of unacknowledged messages */
 	TASK_UNSUBSCRIBE, /* delete subscriptions */
 	TASK_SURVEY, /* examine subscriptions for another task; see survey.h */
+	/* The operator's commands come last; see steer/steer.h. */
+	TASK_LIST,
+	TASK_RUN_NOW,
+	TASK_SKIP,
+	TASK_REQUEUE,
 };
 
 /* When a message is acknowledged (--ack). */
@@ -71,6 +76,11 @@ struct options {
 	uint64_t seek_to;
 	/* With -n, `seek_to` counts messages from the topic's end or start. */
 	enum { NUMBER_NONE, NUMBER_LAST, NUMBER_SKIP } number;
+	/* The jobs of an operator's command, encoded as in base/id_set.h. */
+	struct bk_buf ids;
+	bool all_ids;
+	struct bk_buf
+	    view; /* for --peek with -s: a Map with BK_HUB_VIEW_OPTION */
 
 	/* output format; print_message() supplies the callbacks */
 	struct bk_printer printer;
@@ -100,6 +110,18 @@ static inline bool
 options_consume(const struct options *o)
 {
 	return (o->task == TASK_READ && o->count != 0);
+}
+
+static inline bool
+options_steer(const struct options *o)
+{
+	return (o->task >= TASK_LIST);
+}
+
+static inline bool
+options_name_one_topic(const struct options *o)
+{
+	return (o->ntopics == 1 && o->list == NULL && o->npatterns == 0);
 }
 
 /* Return whether -n or --since chooses the position. */
@@ -133,7 +155,8 @@ options_is_dead_letter_topic(const struct options *o, struct bk_bytes topic)
 	    bk_bytes_equal(topic, bk_text_bytes(o->dead_letter)));
 }
 
-/* Return the first topic, pattern or --topics file, for a diagnostic. */
+/* Return the first topic, pattern or --topics file, for a diagnostic. Only --list
+ * may have none, which yields NULL. */
 const char *options_first_name(const struct options *o);
 /* Parse the command line. A usage error exits the program. */
 void options_parse(struct options *o, int argc, char **argv);

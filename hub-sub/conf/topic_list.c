@@ -168,6 +168,8 @@ must_load(const struct options *o)
 {
 	struct stat st;
 
+	if (options_steer(o))
+		return (o->list != NULL);
 	if (o->list == NULL || o->subscriber == NULL ||
 	    (o->task != TASK_READ && o->task != TASK_UNSUBSCRIBE))
 		return (false);

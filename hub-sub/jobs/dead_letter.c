@@ -56,6 +56,34 @@ find_header(const struct bk_hub_message *m, size_t i, struct bk_bytes *value)
 	return (false);
 }
 
+bool
+dead_letter_origin(const struct bk_hub_message *m, struct bk_bytes *topic,
+    struct bk_bytes *subscriber)
+{
+	return (find_header(m, DEAD_TOPIC, topic) && topic->len > 0 &&
+	    topic->len <= BK_TOPIC_MAX &&
+	    find_header(m, DEAD_SUBSCRIBER, subscriber) &&
+	    subscriber->len > 0 && subscriber->len <= BK_SUBSCRIBER_MAX);
+}
+
+int
+dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
+{
+	struct bk_bytes properties = bk_hub_properties(m->header), key, value;
+	struct bk_buf map = {0};
+	struct bk_cursor c;
+	int r = 0;
+
+	bk_cursor_init(&c, properties.data, properties.len);
+	while (r == 0 && bk_hub_map_next(&c, &key, &value))
+		if (key_index(key) == NKEYS)
+			r = bk_hub_map_put(&map, key, value);
+	if (r == 0 && bk_buf_len(&map) > 0)
+		r = bk_hub_header_put(header, bk_buf_content(&map));
+	bk_buf_fini(&map);
+	return (r);
+}
+
 /* Set *topic to the topic to which hub-sub last moved a dead letter, or return false.
  * Releases up to 0.2.0 do not update that header when they move a dead letter on, but
  * they put it before DEAD_REASON, where it does not count. */
@@ -242,7 +270,11 @@ encode_header(const struct dead_letters *d, const struct topic *t,
 		if (key_index(key) == NKEYS)
 			r = bk_hub_map_put(&map, key, value);
 	for (size_t i = 0; r == 0 && i <= DEAD_REASON; i++) {
+		/* A letter that was published to its topic again may fail in another
+		 * subscription, to which --requeue must then return it. */
 		if (find_header(m, i, &value) &&
+		    (i != DEAD_SUBSCRIBER ||
+			!bk_bytes_equal(values[DEAD_TOPIC], topic_name(t))) &&
 		    (fits || value.len <= BK_TOPIC_MAX))
 			values[i] = value;
 		if (values[i].len > 0)

@@ -15,6 +15,12 @@ struct dead_letters {
 	struct bk_log_ratelimit errors, echoes, rests;
 };
 
+/* Find the subscription in which a dead letter failed, or return false. */
+bool dead_letter_origin(const struct bk_hub_message *m, struct bk_bytes *topic,
+    struct bk_bytes *subscriber);
+/* Append the header that a dead letter had before it failed, if any. Return 0, or -1 when
+ * out of memory. */
+int dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header);
 /* Return whether a failed message of a topic may become a dead letter. A
  * message from the dead-letter topic itself may not, because it would loop
  * forever. The first such refusal is logged. */

@@ -126,12 +126,17 @@ end_job(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 	check_finished(all);
 }
 
-/* Free a job that another consumer may have now. */
+/* Free a job that another consumer may have now, or that an operator has finished. */
 static void
 skip(struct job *j, enum assignment assignment)
 {
 	const struct topic *t = j->topic;
 
+	if (assignment == ASSIGNMENT_SKIPPED) {
+		session_exempt_from_count(j->all->base.session);
+		end_job(j, BK_OUTCOME_DONE, 0);
+		return;
+	}
 	bk_log_ratelimited(&j->all->losses, bk_clock_now(), BK_LOG_WARNING,
 	    "%.*s: message %llu: skipped, because another consumer "
 	    "may have received the message while this process was "
@@ -142,6 +147,20 @@ skip(struct job *j, enum assignment assignment)
 	    assignment == ASSIGNMENT_CONSUMED ? BK_OUTCOME_DONE :
 						BK_OUTCOME_RETURNED,
 	    0);
+}
+
+/* If a job was finished elsewhere during its try, free it and return true. */
+static bool
+skip_if_finished(struct job *j)
+{
+	enum assignment assignment =
+	    assignment_check(j->topic, j->message.id, &j->attachment);
+
+	if (assignment != ASSIGNMENT_SKIPPED &&
+	    assignment != ASSIGNMENT_CONSUMED)
+		return (false);
+	skip(j, assignment);
+	return (true);
 }
 
 /* The functions below make a job wait, in this process or in the hub. */
@@ -412,6 +431,8 @@ fail(struct job *j)
 
 	pace_note_end(j);
 	queue_count_failure(j);
+	if (skip_if_finished(j))
+		return;
 	if (is_dead(j)) {
 		give_up(j);
 		return;

@@ -60,6 +60,17 @@ abandon_tries(struct destination *d)
 			try_report_start(j, false);
 }
 
+static void
+wake(struct destination *d, const struct topic *t, const struct bk_id_set *ids)
+{
+	const struct job *j;
+
+	TAILQ_FOREACH(j, &((struct jobs *)d)->queue[PAUSED], next)
+		if (j->topic == t && j->timer != NULL &&
+		    bk_id_set_has(ids, j->message.id))
+			bk_timer_set(j->timer, 0);
+}
+
 static bool
 is_publishing(const void *arg)
 {
@@ -114,6 +125,7 @@ static const struct destination_ops ops = {
     .is_busy = is_busy,
     .free = jobs_free,
     .limits = limits,
+    .wake = wake,
     .stopping = withdraw_tries,
     .closing = abandon_tries,
 };

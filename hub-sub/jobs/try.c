@@ -51,7 +51,8 @@ struct bk_hub_outcome
 try_outcome(const struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 {
 	return ((struct bk_hub_outcome){j->message.id, kind, j->tries,
-	    (uint32_t)MIN(delay / BK_MS, UINT32_MAX)});
+	    (uint32_t)MIN(delay / BK_MS, UINT32_MAX),
+	    (uint8_t)MAX(j->status, 0)});
 }
 
 void

@@ -91,6 +91,9 @@ put_members(void *arg, struct bk_buf *out)
 	if (bk_json_number(out, "delivery",
 		(int64_t)delivery_count(p->delivery)) == -1)
 		return (-1);
+	if (p->o->task == TASK_PEEK && p->delivery->tries > 0 &&
+	    bk_json_number(out, "tries", p->delivery->tries) == -1)
+		return (-1);
 	return (bk_json_number(out, "size", (int64_t)m->body.len));
 }
 
@@ -134,7 +137,7 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 		    bk_text_bytes(o->subscriber));
 		(void)bk_buf_printf(&out, ",\"lag\":%" PRIu64 "}\n", lag);
 	} else {
-		if (o->ntopics != 1 || o->list != NULL || o->npatterns > 0) {
+		if (!options_name_one_topic(o)) {
 			/* Escape the topic name on a terminal or with --match.
 			 * In all other cases a script has presumably supplied
 			 * the name, so print it unchanged. */

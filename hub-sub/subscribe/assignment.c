@@ -119,6 +119,8 @@ assignment_check(const struct topic *t, uint64_t id, uint32_t *attachment)
 	now = bk_hub_attachment(t->sub);
 	if (!now.active)
 		return (ASSIGNMENT_UNKNOWN);
+	if (bk_id_set_has(&t->skipped, id))
+		return (ASSIGNMENT_SKIPPED);
 	if (now.number == *attachment)
 		return (ASSIGNMENT_HELD);
 	if (id <= now.position)

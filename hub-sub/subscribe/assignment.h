@@ -14,6 +14,7 @@ enum assignment {
 	 * still assigned to it. */
 	ASSIGNMENT_UNKNOWN,
 	ASSIGNMENT_CONSUMED, /* the subscription has moved past the message */
+	ASSIGNMENT_SKIPPED,  /* an operator has finished the message */
 	ASSIGNMENT_LOST,     /* another process may have the message now */
 };
 

@@ -2,6 +2,7 @@
 #ifndef SUB_DESTINATION_H
 #define SUB_DESTINATION_H
 
+#include "base/id_set.h"
 #include "hub-sub/subscribe/topic.h"
 
 struct destination;
@@ -44,6 +45,10 @@ struct destination_ops {
 
 	/* Return the current limits. Call session_wake() after lifting one. */
 	struct destination_limits (*limits)(const struct destination *d);
+	/* End the retry delays of these messages, which an operator has made due or
+	 * skipped. The call must not send requests. */
+	void (*wake)(struct destination *d, const struct topic *t,
+	    const struct bk_id_set *ids);
 	/* Called at the first signal, before finish(). */
 	void (*stopping)(struct destination *d);
 	/* Called before the subscriptions are closed, which is the last chance to

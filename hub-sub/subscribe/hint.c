@@ -32,7 +32,8 @@ hint_needs_position(const struct topic *t)
 	const struct options *o = t->session->o;
 
 	return (o->subscriber != NULL && o->task == TASK_READ &&
-	    (may_suggest_match(t) || may_skip(t)));
+	    (may_suggest_match(t) || may_skip(t) ||
+		t->session->queries->filter != NULL));
 }
 
 void

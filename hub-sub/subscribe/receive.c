@@ -2,6 +2,7 @@
 #include "hub-sub/subscribe/session_impl.h"
 
 #include "base/log.h"
+#include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/keys/keyring_file.h"
 
@@ -134,6 +135,44 @@ receive_skipped(void *arg, uint64_t received, uint64_t last)
 		t->expects_last = false;
 		(void)end_if_peek_complete(t);
 	}
+}
+
+/* Wake the jobs of the list `ids`, and those up to `position`. Without memory, a job
+ * merely waits or runs as if the operator's command had come too late. */
+static void
+steer(struct topic *t, bool is_skipped, struct bk_bytes ids, uint64_t position)
+{
+	struct destination *d = t->session->destination;
+	struct bk_id_set woken = {0};
+
+	if (d->ops->wake == NULL)
+		return;
+	if (is_skipped)
+		(void)bk_id_set_add_list(&t->skipped, ids);
+	if (t->tracker == NULL)
+		return;
+	(void)bk_id_set_add_list(&woken, ids);
+	if (position > 0)
+		(void)bk_id_set_add(&woken, (struct bk_id_range){1, position});
+	d->ops->wake(d, t, &woken);
+	bk_id_set_fini(&woken);
+}
+
+void
+receive_steered(void *arg, bool is_skipped, struct bk_bytes ids)
+{
+	steer(arg, is_skipped, ids, 0);
+}
+
+void
+receive_reattached(void *arg, struct bk_bytes skipped)
+{
+	struct topic *t = arg;
+
+	if (t->session->o->subscriber == NULL)
+		return;
+	bk_id_set_fini(&t->skipped);
+	steer(t, true, skipped, bk_hub_attachment(t->sub).position);
 }
 
 void

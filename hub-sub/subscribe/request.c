@@ -128,7 +128,9 @@ start_delivery(struct topic *t)
 	/* --peek filters the messages itself, because it must see the last one. */
 	if (o->task == TASK_PEEK) {
 		p.flags |= BK_SUB_EXISTING;
-		p.prefs.has_filter = p.prefs.has_options = false;
+		p.prefs.has_filter = false;
+		p.prefs.has_options = o->subscriber != NULL;
+		p.prefs.options = bk_buf_content(&o->view);
 	}
 	if (o->count == 0)
 		p.flags |= BK_SUB_QUIET;
@@ -248,6 +250,8 @@ on_position(void *arg, enum bk_status status,
 		 * whether to warn the user. Subscribe now even if the query
 		 * failed; the SUBSCRIBE request reports any error that
 		 * persists. */
+		if (status == BK_OK && queries->filter != NULL)
+			queries->filter(t->session->o, t, response);
 		t->first_pending = status == BK_OK ? response->consumed + 1 : 0;
 		t->was_finished = status == BK_OK ?
 		    response->consumed + response->finished :
@@ -434,6 +438,8 @@ on_ready(void *arg, enum bk_status status,
 	hint_moved(t, response);
 	hint_inherited(t, &response->prefs);
 	t->last = response->last;
+	if (s->o->task == TASK_PEEK && t->seen < response->consumed)
+		t->seen = response->consumed;
 	t->expects_last = s->o->subscriber == NULL &&
 	    bk_buf_len(&s->o->where) == 0 && response->consumed < t->last;
 	if (!t->positioned)
@@ -487,6 +493,8 @@ static const struct bk_hub_sub_events sub_events = {
     .ready = on_ready,
     .message = receive_message,
     .bodies = receive_bodies,
+    .kept = receive_reattached,
+    .steered = receive_steered,
     .ended = on_ended,
 };
 
@@ -495,6 +503,7 @@ static const struct bk_hub_sub_events worker_events = {
     .message = worker_receive,
     .holding = worker_holding,
     .kept = worker_kept,
+    .steered = receive_steered,
     .ended = on_ended,
 };
 

@@ -27,6 +27,10 @@ struct session_queries {
 	/* For TASK_SURVEY: convert the result of querying a stored pattern into the
 	 * error to report, or BK_OK. */
 	enum bk_status (*pattern)(void *arg, enum bk_status status);
+	/* For TASK_READ: examine an existing subscription before --where changes it. May
+	 * be NULL. */
+	void (*filter)(const struct options *o, const struct topic *t,
+	    const struct bk_hub_response *position);
 	void *arg;
 };
 

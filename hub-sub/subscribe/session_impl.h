@@ -73,7 +73,8 @@ struct topic {
 	/* For --peek: the ranges of acknowledged ids that lie ahead, in the
 	 * encoding of bk_hub_response.jobs, or NULL. */
 	struct bk_buf *finished;
-	struct span *span; /* NULL unless -n is finding its position */
+	struct bk_id_set skipped; /* the jobs that an operator has finished */
+	struct span *span;        /* NULL unless -n is finding its position */
 	/* tracks the unfinished messages, which may finish in any order */
 	struct ack_tracker *tracker;
 	size_t len;
@@ -278,6 +279,10 @@ size_t receive_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies,
  * up to and including `last`. If --peek is waiting for one of them as its final
  * message, stop now instead of waiting forever. */
 void receive_skipped(void *arg, uint64_t received, uint64_t last);
+/* Handle an operator's command for jobs that this process may have. After a reconnect,
+ * receive_reattached() learns which jobs were finished meanwhile. */
+void receive_steered(void *arg, bool is_skipped, struct bk_bytes ids);
+void receive_reattached(void *arg, struct bk_bytes skipped);
 
 /* worker.c has the flow control and acknowledgements of --shared. */
 

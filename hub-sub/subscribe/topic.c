@@ -44,6 +44,7 @@ topic_free(struct topic *t)
 	bk_hub_sub_free(t->sub);
 	ack_tracker_free(t->tracker);
 	span_free(t->span);
+	bk_id_set_fini(&t->skipped);
 	free(t->filter);
 	if (t->finished != NULL)
 		bk_buf_fini(t->finished);

@@ -183,11 +183,13 @@ worker_holding(void *arg, struct bk_buf *list)
 void
 worker_kept(void *arg, struct bk_bytes ids)
 {
-	const struct topic *t = arg;
+	struct topic *t = arg;
 	const struct bk_hub_slot *slot;
 	struct bk_cursor c;
 	uint64_t id;
 
+	/* A seek may have brought the skipped jobs back. */
+	bk_id_set_fini(&t->skipped);
 	bk_cursor_init(&c, ids.data, ids.len);
 	while ((id = bk_cursor_varint(&c)) != 0)
 		if ((slot = slot_of(t->session->worker, t, id)) != NULL)

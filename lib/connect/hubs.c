@@ -13,10 +13,12 @@
 #include "env/fiber.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #define ADDRESSES_MAX 64
 
@@ -399,7 +401,9 @@ open_hub(struct hubs *h, int64_t timeout)
 	    .outage = on_outage,
 	    .need = on_need,
 	};
+	char host[HOST_NAME_MAX + 1] = "", name[sizeof(host) + 24];
 	struct bk_hub_config config = {
+	    .name = name,
 	    .addresses = (const char *const *)h->found.texts,
 	    .naddresses = h->found.n,
 	    .timeout = timeout,
@@ -407,6 +411,8 @@ open_hub(struct hubs *h, int64_t timeout)
 	    .window_bytes = h->config.window_bytes,
 	};
 
+	(void)gethostname(host, sizeof(host));
+	(void)snprintf(name, sizeof(name), "%s:%ld", host, (long)getpid());
 	if (bk_trust_config_open(&config.trust) == -1)
 		return (BK_ECONFIG);
 	h->h.hub = bk_hub_new(h->h.loop, &config, &events, h);

@@ -27,7 +27,7 @@ def all_tests(build: str) -> list[Test]:
     """Return the tests, the shortest first, so that a brief search reaches them all."""
     return [
         *(Test(f"hub/{name}", seed_after(f"{build}/t/hub_{name}"), is_linked=True)
-          for name in ("jobs", "promise", "regions", "requests")),
+          for name in ("jobs", "promise", "regions", "requests", "steering")),
         Test("clock", seed_after(f"{build}/t/clock_random"), is_linked=True),
         Test("reader", seed_after(f"{build}/t/read_ahead"), is_linked=True),
         Test("simulator", lambda seed: [f"{build}/t/cluster", str(seed), str(seed + 49)],

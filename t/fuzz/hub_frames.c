@@ -5,6 +5,7 @@
  */
 #include "hub-relay/core/region_wire.h"
 #include "wire/hedwig/hedwig_delivery.h"
+#include "wire/hedwig/hedwig_jobs.h"
 #include "wire/hedwig/hedwig_match.h"
 #include "wire/hedwig/hedwig_publish.h"
 #include "wire/hedwig/hedwig_regions.h"
@@ -137,6 +138,26 @@ batches(struct bk_bytes bytes)
 }
 
 static void
+jobs(struct bk_bytes bytes)
+{
+	struct bk_hub_jobs_result result;
+	struct bk_hub_jobs_query query;
+	struct bk_id_set ids = {0};
+	struct bk_hub_job job;
+	struct bk_cursor c;
+
+	(void)bk_hub_jobs_query_decode(bytes, &query);
+	(void)bk_hub_jobs_result_decode(bytes, &result);
+	(void)bk_id_set_add_list(&ids, bytes);
+	for (size_t i = 1; i < ids.n; i++)
+		require(ids.ranges[i - 1].last + 1 < ids.ranges[i].first);
+	bk_id_set_fini(&ids);
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_hub_job_next(&c, &job))
+		require(job.message.len < bytes.len);
+}
+
+static void
 decode_result(struct bk_bytes bytes)
 {
 	struct bk_hub_owners owners;
@@ -149,6 +170,7 @@ decode_result(struct bk_bytes bytes)
 
 	relay(bytes);
 	batches(bytes);
+	jobs(bytes);
 	run_of_deliveries(bytes);
 	(void)bk_hub_match_request_decode(bytes, &match);
 	(void)bk_hub_match_page_decode(bytes, &matches);

@@ -126,6 +126,25 @@ setup() {
 	[ "$(bk-ledger logs -o '%n\n' | xargs)" = 'app.log entries merged' ]
 }
 
+@test "a hub of the release keeps skipped jobs finished, and prevents --requeue" {
+	start_bookies 3
+	new start_hub h1 --shards 1
+	hub-sub -s x -c 0 t
+	seq 5 | hub-pub t
+	timeout 60 hub-sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
+	hub-sub -s x --skip 3,5 t
+	old start_hub h2
+	run -76 hub-sub --requeue all dead
+	stop h1
+	run -76 hub-sub -s x --list t
+	[ "$(timeout 60 hub-sub -s x --peek t | xargs)" = '2 4' ]
+	[ "$(old timeout 60 hub-sub -s x --drain t | xargs)" = '2 4' ]
+	new start_hub h1
+	stop h2
+	hub-sub --requeue all dead
+	[ "$(old timeout 60 hub-sub -s x --drain t)" = 1 ]
+}
+
 @test "workers of each release retry and give up jobs on the hubs of each release" {
 	local hub worker topic
 	# Message 2 always fails, and message 3 fails once.

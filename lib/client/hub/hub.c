@@ -357,6 +357,8 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 		TAILQ_INIT(&h->paused[i]);
 	randombytes_buf(h->key, sizeof(h->key));
 	h->id = 1 + randombytes_uniform(UINT32_MAX);
+	if (config->name != NULL)
+		(void)snprintf(h->name, sizeof(h->name), "%s", config->name);
 	h->publish.type = BK_HUB_REQ_PUBLISH;
 	h->consume.type = BK_HUB_REQ_CONSUME;
 	h->timer_due = h->tick_due = h->owners_due = BK_FOREVER;

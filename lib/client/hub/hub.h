@@ -47,6 +47,8 @@ struct bk_hub_config {
 	/* limit on the total bytes of unacknowledged published messages; 0
 	 * selects 16 MiB */
 	size_t window_bytes;
+	/* The name under which the hubs list this consumer, or NULL. It is copied. */
+	const char *name;
 };
 
 struct bk_hub_events {
@@ -191,9 +193,13 @@ struct bk_hub_sub_events {
 	/* For a worker that subscribes again: holding() appends BK_OUTCOME_HELD
 	 * to `list` for each message that the worker still has, and returns 0 or
 	 * -1. kept() then gets the ids of those that it may keep, as varints.
+	 * The only consumer of jobs instead gets the ranges that were skipped.
 	 * Neither may send requests. Both may be NULL. */
 	int (*holding)(void *arg, struct bk_buf *list);
 	void (*kept)(void *arg, struct bk_bytes ids);
+	/* Reports that an operator has skipped jobs, or else has made them due. `ids`
+	 * is a list of ranges; see base/id_set.h. May be NULL. */
+	void (*steered)(void *arg, bool is_skipped, struct bk_bytes ids);
 	/*
 	 * Called when the client recreates the object `s` for a subscription
 	 * that bk_hub_sub_park() has parked, for example to deliver a message.

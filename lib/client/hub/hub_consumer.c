@@ -30,13 +30,15 @@ static void
 heartbeat(struct bk_hub_link *link)
 {
 	uint32_t credit = link->suspended != 0 ? 0 : link->hub->consumer.credit;
-	const struct bk_hub_request r = {.type = BK_HUB_REQ_HEARTBEAT,
+	struct bk_hub_request r = {.type = BK_HUB_REQ_HEARTBEAT,
 	    .credit_messages = credit,
 	    .choice = link->hub->consumer.choice};
 	int64_t now = bk_clock_coarse();
 
 	if (link->state != BK_LINK_IS_UP || !bk_hub_link_has_features(link))
 		return;
+	if (link->beat_at == 0 && link->hub->name[0] != '\0')
+		r.relay = bk_text_bytes(link->hub->name);
 	if (bk_hub_heartbeat_lapsed(link)) {
 		bk_conn_finish(link->dialer.conn);
 	} else if ((link->beat_at == 0 || credit != link->beat_credit ||

@@ -15,6 +15,7 @@
 #include "client/hub/hub_rate.h"
 #include "client/hub/hub_table.h"
 #include "loop/conn/dialer.h"
+#include "wire/hedwig/hedwig_jobs.h"
 
 #include <bsd/sys/queue.h>
 
@@ -382,6 +383,7 @@ struct bk_hub {
 	/* random hash key for the tables `subs` and `topics` */
 	uint8_t key[BK_HUB_KEY];
 	uint32_t id; /* identifies this client across connections; not 0 */
+	char name[BK_HUB_CONSUMER_NAME_MAX + 1]; /* see bk_hub_config.name */
 	/* the subscriptions that have a struct bk_hub_sub; parked ones are
 	 * stored in compact form elsewhere */
 	struct bk_hub_table subs;

@@ -130,6 +130,8 @@ resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->seek = BK_SEEK_ID;
 	s->seek_to += r->consumed + 1;
 	s->mode = BK_HUB_ATTACH;
+	/* Other consumers may finish more messages before the seek arrives. */
+	s->flags |= BK_SUB_FORWARD;
 	bk_hub_sub_retry(s);
 }
 
@@ -158,6 +160,7 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	bk_hub_sub_set_state(s,
 	    (s->flags & BK_SUB_QUIET) != 0 ? BK_SUB_ENDED : BK_SUB_ATTACHED);
 	s->ready = true;
+	s->flags &= (uint8_t)~BK_SUB_FORWARD;
 	s->busy_tries = 0;
 	s->lost = false;
 	s->attachment++;
@@ -326,6 +329,13 @@ bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 		bk_hub_route_refused(s->route, NULL);
 	} else if (r->event == BK_HUB_FORCED_CLOSED) {
 		bk_hub_sub_end(s, BK_EFENCED, r);
+	} else if (r->jobs.len > 0) {
+		if (s->events->steered != NULL &&
+		    r->jobs.data[0] <= BK_STEER_SKIP)
+			s->events->steered(s->arg,
+			    r->jobs.data[0] == BK_STEER_SKIP,
+			    (struct bk_bytes){r->jobs.data + 1,
+				r->jobs.len - 1});
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
 		/* The hub has removed the topic, so end the subscription. The
 		 * exception is a temporary subscription with buffered messages,

@@ -190,6 +190,9 @@ enum {
 	 * hubs ignore this flag.
 	 */
 	BK_SUB_EXISTING = 64,
+	/* In a SUBSCRIBE request with BK_SEEK_ID: do not move the subscription
+	 * backwards. Older hubs ignore this flag. */
+	BK_SUB_FORWARD = 128,
 	/* In a CLOSE request: the application has seen no unconsumed message, so
 	 * their delivery does not count. Older hubs ignore this flag. */
 	BK_SUB_UNSEEN = 256,
@@ -314,7 +317,8 @@ struct bk_hub_request {
 	 * acknowledgement for the shard. */
 	uint64_t ack_serial;
 	/* The encoded parameters of a query from another region; see region_wire.h
-	 * in hub-relay. */
+	 * in hub-relay. The queries of hedwig_jobs.h use the field too, and a
+	 * heartbeat may have the consumer's name in it. */
 	struct bk_bytes relay;
 	/* For BK_HUB_REQ_MATCH: an encoded bk_hub_match_request. */
 	struct bk_bytes match;
@@ -402,7 +406,8 @@ struct bk_hub_response {
 	uint64_t finished;
 	/* Extension: a list of varints. For a worker, it has the ids of the
 	 * messages that the worker may keep. For a position query, it has the
-	 * first and last id of each range of acknowledged messages. */
+	 * first and last id of each range of acknowledged messages. For the only
+	 * consumer, it has the ranges that an operator has skipped. */
 	struct bk_bytes jobs;
 
 	/* Extension, in a delivery and in the result of BK_HUB_REQ_V1_GET_TRIES: how

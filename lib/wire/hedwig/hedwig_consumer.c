@@ -4,6 +4,9 @@
 #include "wire/hedwig/hedwig_codec.h"
 #include "wire/hedwig/hedwig_fields.h"
 
+/* The exit status shares a number with the tries. Older hubs ignore those bits. */
+#define STATUS_SHIFT 32
+
 static unsigned
 kind_bits(uint32_t level)
 {
@@ -24,7 +27,8 @@ bk_hub_outcome_put(struct bk_buf *list, uint32_t level,
 		return (-1);
 	if (!has_numbers(level, o->kind))
 		return (0);
-	if (bk_buf_put_varint(list, o->tries) == -1)
+	if (bk_buf_put_varint(list,
+		(uint64_t)o->status << STATUS_SHIFT | o->tries) == -1)
 		return (-1);
 	return (bk_buf_put_varint(list, o->delay_ms));
 }
@@ -38,7 +42,9 @@ bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
 	*o = (struct bk_hub_outcome){.id = v >> kind_bits(level),
 	    .kind = (enum bk_hub_outcome_kind)(v % (1U << kind_bits(level)))};
 	if (has_numbers(level, o->kind)) {
-		o->tries = (uint32_t)bk_cursor_varint(list);
+		v = bk_cursor_varint(list);
+		o->tries = (uint32_t)v;
+		o->status = (uint8_t)(v >> STATUS_SHIFT);
 		o->delay_ms = (uint32_t)bk_cursor_varint(list);
 	}
 	return (o->id != 0 && !list->failed);

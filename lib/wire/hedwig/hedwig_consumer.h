@@ -102,6 +102,7 @@ struct bk_hub_outcome {
 	enum bk_hub_outcome_kind kind;
 	uint32_t tries;    /* failed tries of the message so far */
 	uint32_t delay_ms; /* how long the message waits if it goes back */
+	uint8_t status;    /* the exit status of the last try, or 0 */
 };
 
 /* Append an outcome to a list, in the encoding of a feature level. Level 1 has

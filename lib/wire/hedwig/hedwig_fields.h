@@ -132,6 +132,8 @@ enum { /* fields of Message */
 	F_MSG_ID = 3,
 	F_MSG_HEADER = 4,
 	F_MSG_TIME = 1000, /* extension: varint, Unix time in ms */
+	/* extension: bytes, the only subscriber that gets the message */
+	F_MSG_RECIPIENT = 1001,
 };
 
 enum { /* fields of MessageSeqId and RegionSpecificSeqId */

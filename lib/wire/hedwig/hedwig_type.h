@@ -86,6 +86,10 @@ enum bk_hub_type {
 	 * subscriber name. `topic` is set if one topic has most of a backlog. The
 	 * request's `cursor` is an enum bk_hub_measure. */
 	BK_HUB_REQ_BACKLOGS,
+	/* List a subscription's jobs, act on them, or add one; see hedwig_jobs.h. */
+	BK_HUB_REQ_JOBS,
+	BK_HUB_REQ_STEER,
+	BK_HUB_REQ_REQUEUE,
 
 	/* Requests between hubs. */
 

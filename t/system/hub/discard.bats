@@ -68,6 +68,27 @@ asks_nothing() {
 	asks_nothing 'hub-sub -s x -c 0 --seek end --where a=b t'
 }
 
+@test "without a question, --where says what it discards, and nothing else" {
+	minimal_region
+	publish_backlog 20
+	hub-pub -H k=v -H a=b -m 21 t
+	run -0 sub -s x --where k=v -c 0 t
+	[[ $output = *'--where discards 20 of the 21 '* ]]
+	run -0 sub -s x --where k=v --where a=b -c 0 t
+	[[ $output != *discard* ]]
+	run -0 sub -s x --where k=w --drain --topics <(echo t)
+	[[ $output = *'--where discards up to 21 of the 21 '* ]]
+}
+
+@test "with topics from a pipe, only a changed --where asks" {
+	minimal_region
+	sub -s x -c 0 --where k=v t
+	seq 3 | hub-pub -H k=v t
+	asks 'an unknown number' 'hub-sub -s x --where k=w --drain --topics <(echo t)'
+	asks_nothing 'hub-sub -s x --where k=v --drain --topics <(echo t) >got'
+	seq 3 | cmp - got
+}
+
 @test "bk-ledger set does not ask a background job either" {
 	bk-add -m 1 app
 	bk-add -m 2 app

@@ -110,7 +110,7 @@ peeked() {
 	stop a
 	[ "$(sub -s y --seek start --drain t | xargs)" = '1 2 3 4 5' ]
 	[ "$(sub -s z --since 1h --drain t | xargs)" = '1 2 3 4 5' ]
-	[ "$(sub -s x --seek 2 --drain t | xargs)" = '2 3 4 5' ]
+	[ "$(sub -s x --seek 1 --drain t | xargs)" = '1 2 3 4 5' ]
 }
 
 @test "a bound and the warning of a seek count only unfinished messages" {

@@ -188,6 +188,22 @@ check_peers_at() {
 	    sort | xargs)" = 'ams fra' ]
 }
 
+@test "a requeued job stays in the region in which it failed" {
+	link_regions
+	in_region ams hub-sub -s x -c 0 t
+	in_region fra hub-sub -s x -c 0 t
+	in_region fra hub-sub -s dead-letter -c 0 dead
+	in_region ams hub-pub -m first t
+	in_region ams timeout 60 hub-sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
+	wait_until 60 eval '[ "$(in_region fra hub-sub -s dead-letter --lag dead)" = 1 ]'
+	run -65 in_region fra hub-sub --requeue 1 dead
+	in_region fra hub-sub --requeue all dead
+	in_region ams hub-sub --requeue all dead
+	in_region ams hub-pub -m second t
+	[ "$(in_region ams timeout 60 hub-sub -s x -c 2 t | xargs)" = 'first second' ]
+	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 t | xargs)" = 'first second' ]
+}
+
 is_reported() {
 	run in_region ams bk-ledger status
 	[ "$status" -ne 0 ] && [[ $output = *"$1"* ]]

@@ -247,8 +247,10 @@ fail_job(struct client *worker, uint64_t id, uint32_t delay_ms)
 	struct bk_buf list = {0};
 
 	if (bk_hub_outcome_put(&list, BK_HUB_LEVEL_2,
-		&(struct bk_hub_outcome){id, BK_OUTCOME_FAILED, 1, delay_ms}) ==
-	    -1)
+		&(struct bk_hub_outcome){.id = id,
+		    .kind = BK_OUTCOME_FAILED,
+		    .tries = 1,
+		    .delay_ms = delay_ms}) == -1)
 		abort();
 	r.producer = 1;
 	r.outcomes = bk_buf_content(&list);

@@ -134,7 +134,10 @@ work(struct run *r, struct consumer *k, int topic)
 	if (r->is_faultless)
 		o = (struct bk_hub_outcome){.id = *id, .kind = BK_OUTCOME_DONE};
 	else if (o.kind == BK_OUTCOME_DONE && *id % STUBBORN == 0)
-		o = (struct bk_hub_outcome){*id, BK_OUTCOME_FAILED, 1, 5000};
+		o = (struct bk_hub_outcome){.id = *id,
+		    .kind = BK_OUTCOME_FAILED,
+		    .tries = 1,
+		    .delay_ms = 5000};
 	report(k, topic, o);
 	r->finished[topic][*id] |= o.kind == BK_OUTCOME_DONE;
 	if (o.kind == BK_OUTCOME_DONE || o.kind == BK_OUTCOME_RETURNED ||

@@ -12,6 +12,7 @@
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 #include "wire/hedwig/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_jobs.h"
 #include "wire/hedwig/hedwig_match.h"
 #include "wire/hedwig/hedwig_resume.h"
 
@@ -39,8 +40,9 @@ static const char *const names[BK_HUB_NTYPES] = {TYPE(PUBLISH), TYPE(SUBSCRIBE),
     TYPE(RESUME), TYPE(CREDIT), TYPE(HEARTBEAT), TYPE(MATCH), TYPE(OUTCOMES),
     TYPE(FLUSH), TYPE(V1_OUTCOMES), TYPE(V1_GET_TRIES), TYPE(V1_SET_TRIES),
     TYPE(TOPIC), TYPE(TOPICS), TYPE(SUBSCRIPTIONS), TYPE(SET_RETENTION),
-    TYPE(DELETE), TYPE(REGIONS), TYPE(OLDEST), TYPE(BACKLOGS), TYPE(LOST),
-    TYPE(FOLLOW), TYPE(INTEREST), TYPE(CONFIRM)};
+    TYPE(DELETE), TYPE(REGIONS), TYPE(OLDEST), TYPE(BACKLOGS), TYPE(JOBS),
+    TYPE(STEER), TYPE(REQUEUE), TYPE(LOST), TYPE(FOLLOW), TYPE(INTEREST),
+    TYPE(CONFIRM)};
 
 static struct bookie_process hub;
 static int owner; /* a connection with all rights */
@@ -67,6 +69,16 @@ put_parameter(const struct bk_hub_request *r, struct bk_buf *out)
 		return (bk_hub_outcome_put(out, BK_HUB_LEVEL_2, &done));
 	case BK_HUB_REQ_V1_OUTCOMES:
 		return (bk_hub_outcome_put(out, BK_HUB_LEVEL_1, &done));
+	case BK_HUB_REQ_JOBS:
+	case BK_HUB_REQ_STEER:
+	case BK_HUB_REQ_REQUEUE:
+		return (bk_hub_jobs_query_put(
+		    &(struct bk_hub_jobs_query){.subscriber = r->subscriber,
+			.ids = bk_text_bytes("\1\177"),
+			.within = {1, 127},
+			.action = BK_STEER_SKIP,
+			.key = 1},
+		    out));
 	case BK_HUB_REQ_MATCH:
 		return (bk_hub_match_request_put(
 		    &(struct bk_hub_match_request){.id = 1,

@@ -1,7 +1,6 @@
-/* list_subs.c - formats the lines of hub-relay --list subscriptions. */
-#include "hub-relay/admin/list_impl.h"
+/* sub_list.c - formats a subscription as a row of a table or as a JSON object. */
+#include "format/sub_list.h"
 
-#include "base/clock.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
 #include "format/sub_settings.h"
@@ -16,7 +15,7 @@ static const char *const kinds[] = {
 };
 
 void
-list_end_subscription(struct bk_bytes topic, const struct bk_hub_sub_state *s,
+bk_sub_list_end_row(struct bk_bytes topic, const struct bk_hub_sub_state *s,
     struct bk_buf *out)
 {
 	struct bk_buf text = {0};
@@ -36,10 +35,14 @@ list_end_subscription(struct bk_bytes topic, const struct bk_hub_sub_state *s,
 	bk_buf_fini(&text);
 }
 
-static void
-put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
+void
+bk_sub_list_put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
 {
 	(void)bk_put_escaped(out, s->topic);
+	if (s->name.len == 0) {
+		(void)bk_buf_printf(out, "\t-\t-\t-\t-\t-\t-\n");
+		return;
+	}
 	(void)bk_buf_put(out, "\t", 1);
 	(void)bk_put_escaped(out, s->name);
 	if (s->kind == BK_KIND_PATTERN)
@@ -55,13 +58,18 @@ put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
 	    s->kind == BK_KIND_PATTERN ? "-" :
 		s->shared              ? "yes" :
 					 "no");
-	list_end_subscription(s->topic, s, out);
+	bk_sub_list_end_row(s->topic, s, out);
 }
 
-static void
-put_object(const struct bk_hub_sub_state *s, int64_t now_ms, struct bk_buf *out)
+void
+bk_sub_list_put_json(const struct bk_hub_sub_state *s, int64_t now_ms,
+    struct bk_buf *out)
 {
 	(void)bk_json_name(out, "{", "topic", s->topic);
+	if (s->name.len == 0) {
+		(void)bk_buf_printf(out, ",\"subscriber\":null}\n");
+		return;
+	}
 	(void)bk_json_name(out, ",", "subscriber", s->name);
 	if (s->kind == BK_KIND_PATTERN)
 		(void)bk_buf_printf(out, ",\"consumed\":null,\"lag\":null");
@@ -88,19 +96,4 @@ put_object(const struct bk_hub_sub_state *s, int64_t now_ms, struct bk_buf *out)
 					 "false");
 	bk_sub_settings_put_json(&s->prefs, out);
 	(void)bk_buf_printf(out, "}\n");
-}
-
-bool
-list_put_subscriptions(const struct options *o, struct bk_cursor *rows,
-    struct bk_buf *out)
-{
-	int64_t now_ms = bk_wall_ms();
-	struct bk_hub_sub_state s;
-
-	while (bk_hub_sub_state_next(rows, &s))
-		if (o->json)
-			put_object(&s, now_ms, out);
-		else
-			put_row(&s, out);
-	return (!rows->failed);
 }

@@ -1,0 +1,77 @@
+/*
+ * requeue.c - serves REQUEUE, which appends a message for only one subscription.
+ *
+ * The message names its recipient, and delivery and replication pass over it for all
+ * others. The other subscriptions also skip its id at once, so that it does not count
+ * towards their lag. The dead letter's key acts as a producer, so a repeated request adds
+ * no second job, even if it comes from another process.
+ */
+#include "hub-relay/shard/steer_impl.h"
+
+#include "wire/hedwig/hedwig_publish.h"
+
+/* Append the message, and set r->id. Return 0, or -1 when out of memory. */
+static int
+store(struct shard *s, struct record *r, const struct bk_hub_jobs_query *q)
+{
+	struct bk_hub_message m = {.body = q->body,
+	    .header = q->header,
+	    .region = bk_text_bytes(s->hub->region.name),
+	    .time_ms = r->time_ms};
+
+	if (shard_put_message_for(s, r, &m, q->subscriber) == -1)
+		return (-1);
+	return (producers_record(s->producers, r->topic, r->producer, r->number,
+	    r->id, r->time_ms));
+}
+
+static void
+hide_from_others(struct shard *s, struct sub_key recipient, uint64_t id)
+{
+	const struct sub *subs = topics_subs(s->topics, recipient.topic);
+
+	for (uint32_t i = 0; i < topics_at(s->topics, recipient.topic)->nsubs;
+	     i++)
+		if (subs[i].name != recipient.subscriber)
+			position_skip(s,
+			    (struct sub_key){recipient.topic, subs[i].name},
+			    (struct bk_id_range){id, id});
+}
+
+void
+requeue_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct record job = {.type = REC_MSG,
+	    .number = 1,
+	    .time_ms = shard_clock_ms(s)};
+	struct bk_hub_jobs_query q;
+	struct sub_key m;
+	bool is_new;
+
+	if (s->is_read_only) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
+		return;
+	}
+	if (delete_refuses(s, c, r) || steer_decode(s, c, r, &q, &m) == NULL)
+		return;
+	job.topic = m.topic;
+	job.producer = q.key & ~BK_HUB_PRODUCER_WAITS;
+	if (job.producer == 0 ||
+	    s->observer->reserves_producer(s->observer_arg, job.producer)) {
+		respond_code(s, c, r->txn_id, BK_HUB_MALFORMED,
+		    "malformed request");
+		return;
+	}
+	if (!shard_upgrade(s, c, r->txn_id))
+		return;
+	is_new = !producers_seen(s->producers, job.topic, job.producer,
+	    job.number, &job.id);
+	if (is_new && store(s, &job, &q) == -1) {
+		steer_respond(s, c, r->txn_id, NULL);
+		return;
+	}
+	if (is_new)
+		hide_from_others(s, m, job.id);
+	steer_respond(s, c, r->txn_id,
+	    &(struct bk_hub_jobs_result){.last = job.id, .count = is_new});
+}

@@ -1,0 +1,147 @@
+/*
+ * steer_options.c - parses the operator's commands.
+ *
+ * An option that a command does not use is an error. Ignoring --where or -c, for example,
+ * would skip more jobs than the user meant.
+ */
+#include "hub-sub/conf/steer_options.h"
+
+#include "base/array.h"
+#include "base/id_set.h"
+#include "config/opt/id_list.h"
+#include "wire/hedwig/hedwig_consumer.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+static const struct command {
+	const char *name;
+	enum task task;
+} commands[] = {
+    {"list", TASK_LIST},
+    {"run-now", TASK_RUN_NOW},
+    {"skip", TASK_SKIP},
+    {"requeue", TASK_REQUEUE},
+};
+
+static bool
+is_given(const struct bk_program *p, const char *name)
+{
+	return (bk_opt_find(p, name)->origin == BK_FROM_LINE);
+}
+
+static bool
+is_among(const char *name, const char *const *names)
+{
+	while (*names != NULL && strcmp(*names, name) != 0)
+		names++;
+	return (*names != NULL);
+}
+
+static bool
+is_used(const struct command *c, const struct bk_program *p, const char *name)
+{
+	static const char *const by_all[] = {"subscriber", "shared", "attach",
+	    "match", "topics", "wait", "yes", "seal", NULL};
+	static const char *const by_lists[] = {"json", "format", NULL};
+	static const char *const by_job_lists[] = {"count", "where", NULL};
+
+	if (strcmp(name, c->name) == 0 || is_among(name, by_all))
+		return (true);
+	return (c->task == TASK_LIST &&
+	    (is_among(name, by_lists) ||
+		(is_given(p, "subscriber") && is_among(name, by_job_lists))));
+}
+
+static void
+refuse_unused(const struct options *o, const struct command *c,
+    const struct bk_program *p)
+{
+	/* The general options begin with --hub. */
+	const struct bk_opt *general = bk_opt_find(p, "hub");
+
+	for (const struct bk_opt *opt = p->opts; opt < general; opt++)
+		if (opt->origin == BK_FROM_LINE && !is_used(c, p, opt->name))
+			bk_usage("--%s cannot be combined with --%s", c->name,
+			    opt->name);
+	if (o->command != NULL)
+		bk_usage("--%s cannot be combined with a command", c->name);
+}
+
+static int
+compare_ranges(const void *left, const void *right)
+{
+	const struct bk_id_range *a = left, *b = right;
+
+	return (a->first < b->first ? -1 : a->first > b->first);
+}
+
+/* Sort and encode ranges, and return false if they do not fit. Only those that overlap
+ * are joined, so that the hub can name each one that has no job. */
+static bool
+put_sorted(struct bk_id_range *ranges, size_t n, struct bk_buf *out)
+{
+	if (n > 1)
+		qsort(ranges, n, sizeof(*ranges), compare_ranges);
+	for (size_t i = 0; i < n;) {
+		struct bk_id_range r = ranges[i];
+
+		while (++i < n && ranges[i].first <= r.last)
+			r.last = MAX(r.last, ranges[i].last);
+		if (bk_id_range_put(out, r) == -1)
+			return (false);
+	}
+	return (bk_buf_len(out) <= BK_HUB_JOBS_MAX);
+}
+
+static void
+parse_ids(struct options *o, const char *option,
+    const struct bk_opt_list *texts)
+{
+	struct bk_id_range *ranges = NULL;
+	size_t n = 0, size = 0;
+	bool fits = true;
+
+	for (size_t i = 0; fits && i < texts->n; i++) {
+		struct bk_id_list l = {0};
+
+		bk_id_list_option(option, texts->values[i], &l);
+		o->all_ids |= l.is_all;
+		fits = BK_ARRAY_RESERVE(ranges, size, n + l.n) == 0;
+		for (size_t k = 0; fits && k < l.n; k++)
+			ranges[n++] = (struct bk_id_range){l.ranges[k].first,
+			    l.ranges[k].last};
+		bk_id_list_fini(&l);
+	}
+	fits = fits && put_sorted(ranges, n, &o->ids);
+	free(ranges);
+	if (!fits)
+		bk_usage("option --%s: too many ids; use ranges", option);
+	if (!o->all_ids && options_first_name(o) != NULL &&
+	    !options_name_one_topic(o))
+		bk_usage(
+		    "option --%s: ids need exactly one TOPIC operand; separate them by commas, as in 3,7-9",
+		    option);
+}
+
+void
+steer_options_parse(struct options *o, const struct bk_program *p)
+{
+	const struct bk_opt_list all = {(const char *[]){"all"}, 1};
+
+	for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+		const struct command *c = &commands[i];
+
+		if (!is_given(p, c->name))
+			continue;
+		refuse_unused(o, c, p);
+		if ((c->task == TASK_RUN_NOW || c->task == TASK_SKIP) &&
+		    !is_given(p, "subscriber"))
+			bk_usage("--%s needs -s NAME", c->name);
+		o->task = c->task;
+		parse_ids(o, c->name,
+		    c->task == TASK_LIST ? &all :
+					   bk_opt_find(p, c->name)->value);
+	}
+}

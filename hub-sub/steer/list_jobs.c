@@ -1,0 +1,252 @@
+/* list_jobs.c - prints a subscription's unfinished jobs as a table, as JSON or by -o. */
+#include "hub-sub/steer/steer_impl.h"
+
+#include "base/log.h"
+#include "client/hub/hub_encrypt.h"
+#include "config/keys/keyring_file.h"
+#include "format/headers.h"
+#include "format/table.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+/* A terminal gets its table in parts of about this size, each aligned by itself. */
+#define ALIGNED_MAX ((size_t)1 << 20)
+
+static const char *const states[] = {
+    [BK_JOB_READY] = "ready",
+    [BK_JOB_RETRY] = "retry",
+    [BK_JOB_ASSIGNED] = "assigned",
+    [BK_JOB_RUNNING] = "running",
+};
+
+struct listing {
+	struct steering *s;
+	struct bk_hub_jobs_call call;
+	bool aligns, names_topics;
+	int64_t left; /* the jobs that --count still allows, or negative */
+	struct bk_buf out;
+
+	/* The job that is being printed. Only -o needs its message. */
+	struct bk_hub_job job;
+	int64_t age_ms, wait_ms; /* -1 if unknown */
+	struct bk_hub_message message;
+	struct bk_buf headers;
+};
+
+/* Append a tab and a duration in its two largest units, such as "2h5m", or "-". */
+static int
+put_duration(struct bk_buf *out, int64_t ms)
+{
+	static const struct {
+		int64_t seconds;
+		char letter;
+	} units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
+	int64_t n = ms / 1000;
+
+	if (ms < 0)
+		return (bk_buf_printf(out, "\t-"));
+	for (size_t i = 0; i + 1 < sizeof(units) / sizeof(*units); i++)
+		if (n >= units[i].seconds)
+			return (
+			    bk_buf_printf(out, "\t%" PRId64 "%c%" PRId64 "%c",
+				n / units[i].seconds, units[i].letter,
+				n % units[i].seconds / units[i + 1].seconds,
+				units[i + 1].letter));
+	return (bk_buf_printf(out, "\t%" PRId64 "s", n));
+}
+
+static int
+put_row(const struct listing *l, struct bk_buf *out)
+{
+	const struct bk_hub_job *j = &l->job;
+
+	if (l->names_topics &&
+	    (bk_put_escaped(out, l->call.topic) == -1 ||
+		bk_buf_put_u8(out, '\t') == -1))
+		return (-1);
+	if (bk_buf_printf(out, "%" PRIu64, j->id) == -1 ||
+	    put_duration(out, l->age_ms) == -1 ||
+	    bk_buf_printf(out, "\t%s\t%" PRIu32, states[j->state], j->tries) ==
+		-1 ||
+	    put_duration(out, l->wait_ms) == -1 ||
+	    bk_buf_put_u8(out, '\t') == -1 ||
+	    bk_put_escaped(out,
+		j->worker.len > 0 ? j->worker : bk_text_bytes("-")) == -1)
+		return (-1);
+	return (j->status != 0 ? bk_buf_printf(out, "\t%d\n", j->status) :
+				 bk_buf_printf(out, "\t-\n"));
+}
+
+/* Append a comma and a JSON member, which is null if `n` is negative. */
+static int
+put_optional(struct bk_buf *out, const char *key, int64_t n)
+{
+	return (n >= 0 ? bk_buf_printf(out, ",\"%s\":%" PRId64, key, n) :
+			 bk_buf_printf(out, ",\"%s\":null", key));
+}
+
+static int
+put_next_try(const struct listing *l, struct bk_buf *out)
+{
+	if (l->wait_ms < 0)
+		return (put_optional(out, "next_try", -1));
+	if (bk_buf_printf(out, ",\"next_try\":{") == -1 ||
+	    bk_json_time(out, l->job.due_ms) == -1)
+		return (-1);
+	return (bk_buf_printf(out, "\"wait_ms\":%" PRId64 "}", l->wait_ms));
+}
+
+static int
+put_object(const struct listing *l, struct bk_buf *out)
+{
+	const struct bk_hub_job *j = &l->job;
+
+	if (bk_json_name(out, "{", "topic", l->call.topic) == -1 ||
+	    bk_json_name(out, ",", "subscriber", l->call.query.subscriber) ==
+		-1 ||
+	    bk_buf_printf(out, ",\"id\":%" PRIu64 ",", j->id) == -1 ||
+	    bk_json_time(out, j->time_ms) == -1 ||
+	    bk_buf_printf(out, "\"state\":\"%s\",\"tries\":%" PRIu32,
+		states[j->state], j->tries) == -1 ||
+	    put_optional(out, "age_ms", l->age_ms) == -1 ||
+	    put_next_try(l, out) == -1 ||
+	    (j->worker.len > 0 ? bk_json_name(out, ",", "worker", j->worker) :
+				 put_optional(out, "worker", -1)) == -1 ||
+	    put_optional(out, "exit_status", j->status != 0 ? j->status : -1) ==
+		-1)
+		return (-1);
+	return (bk_buf_printf(out, "}\n"));
+}
+
+static void
+value_of(void *arg, char letter, struct bk_value *v)
+{
+	const struct listing *l = arg;
+	const struct bk_hub_job *j = &l->job;
+
+	if (letter == 't')
+		bk_value_bytes(v, l->call.topic);
+	else if (letter == 'i')
+		bk_value_int(v, (int64_t)j->id);
+	else if (letter == 'T' && j->time_ms != 0)
+		bk_value_int(v, j->time_ms);
+	else if (letter == 'a' && l->age_ms >= 0)
+		bk_value_int(v, l->age_ms / 1000);
+	else if (letter == 'e')
+		bk_value_text(v, states[j->state]);
+	else if (letter == 'd')
+		bk_value_int(v, j->tries);
+	else if (letter == 'N' && j->due_ms != 0)
+		bk_value_int(v, j->due_ms);
+	else if (letter == 'w' && j->worker.len > 0)
+		bk_value_bytes(v, j->worker);
+	else if (letter == 'x' && j->status != 0)
+		bk_value_int(v, j->status);
+	else if (letter == 's' && l->message.body.data != NULL)
+		bk_value_bytes(v, l->message.body);
+	else if (letter == 'h')
+		bk_value_bytes(v, bk_buf_content(&l->headers));
+}
+
+static int
+put_formatted(struct listing *l, struct bk_buf *out)
+{
+	const struct options *o = l->s->o;
+	enum bk_status status;
+
+	if (l->message.body.data != NULL &&
+	    bk_format_uses(o->printer.format, 's') &&
+	    (status = bk_hub_decrypt(o->keyring, l->call.topic, &l->message)) !=
+		BK_OK) {
+		bk_log(BK_LOG_ERROR, "%.*s: message %" PRIu64 ": %s",
+		    BYTES_TEXT(l->call.topic), l->job.id,
+		    bk_decrypt_status_text(o->keyring, status));
+		steering_fail(l->s, bk_status_exit(status));
+		l->left = 0;
+		return (0);
+	}
+	bk_buf_consume(&l->headers, bk_buf_len(&l->headers));
+	if (bk_headers_put_text(l->message.header, &l->headers) == -1)
+		return (-1);
+	return (bk_format_put(o->printer.format, value_of, l, out));
+}
+
+static int
+put_job(struct listing *l)
+{
+	const struct options *o = l->s->o;
+	const struct bk_hub_job *j = &l->job;
+	int64_t now_ms = l->call.result.now_ms;
+
+	if (bk_hub_message_decode(j->message, &l->message) != BK_OK)
+		l->message = (struct bk_hub_message){0};
+	if (!bk_hub_filter_passes(bk_buf_content(&o->where), l->message.header))
+		return (0);
+	l->left--;
+	l->age_ms = j->time_ms != 0 ? MAX(now_ms - j->time_ms, 0) : -1;
+	l->wait_ms = j->due_ms != 0 ? MAX(j->due_ms - now_ms, 0) : -1;
+	if (o->printer.format != NULL)
+		return (put_formatted(l, &l->out));
+	if (o->printer.json)
+		return (put_object(l, &l->out));
+	if (l->aligns && bk_buf_len(&l->out) == 0 &&
+	    bk_buf_printf(&l->out,
+		"%sid\tage\tstate\ttries\tnext try\tworker\texit\n",
+		l->names_topics ? "topic\t" : "") == -1)
+		return (-1);
+	return (put_row(l, &l->out));
+}
+
+static enum bk_status
+put_page(void *arg)
+{
+	struct listing *l = arg;
+	struct bk_cursor items;
+
+	bk_cursor_init(&items, l->call.result.items.data,
+	    l->call.result.items.len);
+	while (l->left != 0 && bk_hub_job_next(&items, &l->job))
+		if (put_job(l) == -1)
+			return (BK_ENOMEM);
+	if (!l->aligns && bk_buf_len(&l->out) > 0) {
+		(void)fwrite(bk_buf_head(&l->out), 1, bk_buf_len(&l->out),
+		    stdout);
+		bk_buf_consume(&l->out, bk_buf_len(&l->out));
+	} else if (bk_buf_len(&l->out) >= ALIGNED_MAX) {
+		bk_table_print(&l->out);
+	}
+	if (items.failed)
+		return (BK_EPROTO);
+	return (l->left == 0 || ferror(stdout) ? BK_ECANCELED : BK_OK);
+}
+
+void
+list_jobs(struct steering *s)
+{
+	const struct options *o = s->o;
+	const struct bk_format *f = o->printer.format;
+	struct listing l = {.s = s,
+	    .aligns = f == NULL && !o->printer.json && isatty(STDOUT_FILENO),
+	    .names_topics = !options_name_one_topic(o),
+	    .left = o->count};
+
+	for (size_t i = 0; i < s->selected.n && !s->gives_up; i++) {
+		enum bk_status status;
+
+		l.call = call_for(s, s->selected.topics[i]);
+		l.call.query.with_messages = bk_buf_len(&o->where) > 0 ||
+		    (f != NULL &&
+			(bk_format_uses(f, 's') || bk_format_uses(f, 'h')));
+		status = bk_hub_jobs_list(&l.call, put_page, &l);
+		bk_buf_fini(&l.call.storage);
+		if (status == BK_ECANCELED)
+			break;
+		(void)call_succeeded(s, &l.call, status);
+	}
+	bk_table_print(&l.out);
+	bk_buf_fini(&l.out);
+	bk_buf_fini(&l.headers);
+}
