@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east holes indexed jobs journal jumped key loss moved numbers.times packed \
+	rm -rf b? store delayed east holes indexed jobs journal jumped key loss moved numbers.times packed \
 	    patterns raised sealed.export sealed-batches searched shipped spare tries
 }
 
@@ -249,6 +249,8 @@ start_hubs() {
 		    -o '%s/%d ' jobs)" = '1/2 3/1 ' ]
 		[ ! -e holes ] || [ "$(timeout 60 hub-sub -s reader --seek start --drain \
 		    sparse 2>&1 | without_slow_hubs | xargs)" = '2 11' ]
+		[ ! -e delayed ] || [ "$(timeout 60 hub-sub -s reader --drain -o '%s ' later &&
+		    hub-pub --list -o '%s/%h ' later)" = 'published saved/ logged/a=1 ' ]
 		[ ! -e packed ] ||
 		    timeout 60 hub-sub -s reader --drain bulk | cmp - <(seq 10000)
 		if [ -e east ]; then

@@ -2,6 +2,7 @@
  * hub_formats.c - checks that t/upgrade, the upgrade test's data, has a sample
  * of each format that the hub writes to a shard's log.
  */
+#include "hub-relay/delays/codec.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/packed_entry.h"
 #include "hub-relay/region/repl_backlog.h"
@@ -225,6 +226,38 @@ copy(void)
 	    &b);
 }
 
+static void
+delays(void)
+{
+	const struct bk_hub_message m = {.body = bk_text_bytes("body"),
+	    .header = bk_text_bytes("header")};
+	struct record r = {.topic = 1,
+	    .id = 2,
+	    .producer = 3,
+	    .number = 4,
+	    .time_ms = 5};
+	struct delayed d = {.due_ms = 900,
+	    .topic = 6,
+	    .size = 7,
+	    .is_dated = true};
+	struct bk_buf body = {0}, b = {0};
+	struct delays t = {0};
+	int status =
+	    delay_body_put((struct bk_hub_due){BK_DUE_AT, 8}, &m, &body);
+
+	r.body = bk_buf_content(&body);
+	for (r.type = REC_DELAY; r.type <= REC_CANCEL; r.type++)
+		status |= record_put(&r, &b);
+	for (d.id = 10; d.id < 14; d.id++) {
+		d.due_ms -= d.id == 12;
+		status |= delays_add(&t, &d);
+	}
+	delays_place(&t, 12, (struct bk_shard_position){14, 15});
+	format_put("delayed messages", status | delays_save(&t, 16, &b), &b);
+	delays_fini(&t);
+	bk_buf_fini(&body);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -237,5 +270,6 @@ main(int argc, char **argv)
 	region_backlog();
 	index_and_snapshot();
 	copy();
+	delays();
 	return (formats_end());
 }
