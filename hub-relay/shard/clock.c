@@ -148,8 +148,16 @@ int64_t
 shard_convert_date(const struct shard *s, int64_t date_ms)
 {
 	int64_t now_ms = shard_clock_ms(s);
-	struct bk_age age = bk_timeline_age(s->timeline, now_ms, date_ms, true);
+	const struct bk_timeline *t = s->timeline;
+	struct bk_age age = bk_timeline_age(t, now_ms, date_ms, true);
 
+	/* After a jump of the store's clock, a shard's clock runs on with the old offset.
+	 * Its hub may have died before it could record that. */
+	for (const struct bk_span *p = t->spans; p < t->spans + t->n; p++)
+		if (p->kind == BK_SPAN_STORE && date_ms >= p->from_ms &&
+		    date_ms <= p->to_ms)
+			age.least_ms = MIN(age.least_ms,
+			    now_ms - t->offset_ms - (date_ms - p->offset_ms));
 	return (now_ms - MAX(age.least_ms, measured_age(s, date_ms, now_ms)));
 }
 
