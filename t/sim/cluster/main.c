@@ -270,9 +270,12 @@ repeat_hub_seeds(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		tap_case("hubs seed %" PRIu64 ": %s", cases[i].seed,
 		    cases[i].name);
-		(void)hubs_run(cases[i].seed, false, text);
+		(void)hubs_run_undelayed(cases[i].seed, false, text);
 		is_str(text, "", "it satisfies all invariants");
 	}
+	tap_case("hubs seed 679: a correction of the clock shortens no delay");
+	(void)hubs_run(679, false, text);
+	is_str(text, "", "it satisfies all invariants");
 }
 
 int

@@ -133,8 +133,8 @@ tear_down(struct life *l)
 	mem_store_free(l->store);
 }
 
-uint64_t
-hubs_run(uint64_t seed, bool verbose, char fault[200])
+static uint64_t
+run_world(uint64_t seed, bool has_delays, bool verbose, char fault[200])
 {
 	struct world *w = sim_checked(calloc(1, sizeof(*w)));
 	struct bk_env *env;
@@ -149,7 +149,7 @@ hubs_run(uint64_t seed, bool verbose, char fault[200])
 	w->nsites = 1 + sim_chance(w->sim, 300);
 	w->nshards = (int)sim_between(w->sim, 1, SHARDS);
 	w->ledger_size = sim_magnitude(w->sim, 2 << 10, 1 << 20);
-	w->has_delays = seed % 4 != 0;
+	w->has_delays = has_delays;
 	bk_common.cluster = LIFE_CLUSTER;
 	bk_log_to(on_log, w);
 	bk_log_level(verbose ? BK_LOG_DEBUG : BK_LOG_WARNING);
@@ -181,4 +181,16 @@ hubs_run(uint64_t seed, bool verbose, char fault[200])
 	sim_free(w->sim);
 	free(w);
 	return (history);
+}
+
+uint64_t
+hubs_run(uint64_t seed, bool verbose, char fault[200])
+{
+	return (run_world(seed, seed % 4 != 0, verbose, fault));
+}
+
+uint64_t
+hubs_run_undelayed(uint64_t seed, bool verbose, char fault[200])
+{
+	return (run_world(seed, false, verbose, fault));
 }

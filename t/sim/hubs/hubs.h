@@ -5,7 +5,8 @@
  * episodes: a storm of overlapping faults, a lasting partition of one hub, or an outage
  * of all bookies. A run checks four things:
  * - safety: each region stores an acknowledged message once and in order, delivers it
- *   to every subscription, and retains it if its topic has a rule;
+ *   to every subscription, and retains it if its topic has a rule; a delayed message
+ *   is never early, and never arrives once it is cancelled;
  * - progress: messages flow soon after the faults end, and while one hub is cut off;
  * - cost: the moves of shards, the ledgers, the nodes and the traffic are bounded;
  * - alarms: nothing warns in a run without faults, and healthy hubs are ready.
@@ -18,5 +19,7 @@
 
 /* The arguments and the result are as for scenario_run(). */
 uint64_t hubs_run(uint64_t seed, bool verbose, char fault[200]);
+/* Run a seed without delayed messages, which would change the course of its faults. */
+uint64_t hubs_run_undelayed(uint64_t seed, bool verbose, char fault[200]);
 
 #endif

@@ -96,7 +96,7 @@ pass_days() {
 
 @test "many and large messages survive restarts, and arrive once and in order" {
 	with_own_clock queue
-	{ seq 20000 && printf '%01048576d\n\n%01048576d\n' 1 2; } >lines
+	{ seq 20000; printf '%01048576d\n\n%01048576d\n' 1 2; } >lines
 	hub-pub --delay 400d t lines
 	stop h1
 	with_own_clock start_hub h1
@@ -203,7 +203,7 @@ pass_days() {
 	due=$(($(now_ms) + 1000))
 	kill "$hub"
 	wait_until 60 has_ended "$hub"
-	is_due() { [ "$(now_ms)" -gt $due ]; }
+	is_due() { [ "$(now_ms)" -gt "$due" ]; }
 	wait_until 60 is_due
 	[ "$(receive 1 t)" = reminder ]
 }
