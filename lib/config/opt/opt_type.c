@@ -10,7 +10,6 @@ static const struct bk_opt_type types[] = {
     {"DIR", BK_TYPE_PATH, BK_COMPLETE_FOLDERS, NULL},
     {"FILE", BK_TYPE_PATH, BK_COMPLETE_FILES, NULL},
     {"GLOB", BK_TYPE_PATH | BK_TYPE_GLOB, BK_COMPLETE_FILES, NULL},
-    {"IDS", 0, 0, "all"},
     {"LEDGER", BK_TYPE_OPERAND, BK_COMPLETE_LEDGERS, NULL},
     {"MIN[,MAX]", BK_TYPE_TIME, 0, NULL},
     {"FRAMING", 0, 0, "auto|lines|octets"},
