@@ -2,6 +2,7 @@
 #ifndef ADD_TIME_PREVIEW_H
 #define ADD_TIME_PREVIEW_H
 
+#include "bk-add/position/content.h"
 #include "format/line_dater.h"
 
 /* Zero the struct to initialize it. */
@@ -15,5 +16,8 @@ void time_preview_add(struct time_preview *p,
     const struct bk_splitter *splitter, const struct bk_split_entry *cut);
 /* Print the format and the first and last time. `file` may be NULL. */
 void time_preview_print(const struct time_preview *p, const char *file);
+/* With --line-time, read `file` from `offset` on, and print its preview. */
+void time_preview_file(const struct bk_framing_spec *spec, struct content *file,
+    int64_t offset);
 
 #endif

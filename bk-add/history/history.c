@@ -1,6 +1,8 @@
 /* history.c - hands out the files of an import in turn, and completes it. */
 #include "bk-add/history/history_impl.h"
 
+#include "bk-add/append/time_preview.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -169,6 +171,8 @@ history_unstored(struct history *h, bool exact)
 		}
 		if (p.seen.end == SIZE_UNKNOWN)
 			p.seen.end = content_size(g->file);
+		if (progress_left(&p) > 0)
+			time_preview_file(h->s->framing, g->file, p.offset);
 		total += MAX(0,
 		    progress_left(&p) -
 			content_hole_bytes(g->file, p.offset, p.seen.end));

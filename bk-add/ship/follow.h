@@ -40,9 +40,6 @@ bool follow_seek(struct follow *f, const struct position *p, bool single);
 enum bk_status follow_settle(struct follow *f);
 /* Return the number of bytes that --resume would store now. */
 int64_t follow_unstored(struct follow *f);
-/* With --line-time, print the format and the times of `file` from `offset` on. */
-void follow_preview_file(const struct options *o, struct content *file,
-    int64_t offset);
 /* Return what the reader does with the matching file `path`. */
 enum fate follow_fate(struct follow *f, const char *path,
     const struct file_info *info);

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-add/append/time_preview.h"
 #include "bk-add/loss/loss.h"
 
 #include <inttypes.h>
@@ -103,7 +104,7 @@ follow_unstored(struct follow *f)
 			report_withheld(f, g,
 			    MIN(progress_left(&g->p),
 				g->p.seen.end - p.seen.end));
-		follow_preview_file(f->o, g->file, p.offset);
+		time_preview_file(f->source.framing, g->file, p.offset);
 		total += MAX(0,
 		    progress_left(&p) -
 			content_hole_bytes(g->file, p.offset, p.seen.end));

@@ -13,6 +13,7 @@ void
 bk_line_dater_begin_file(struct bk_line_dater *d)
 {
 	bk_time_finder_unsettle(&d->finder);
+	d->had_times = d->previous_ms != 0;
 	d->previous_ms = d->waited = 0;
 	d->begins_file = true;
 }
@@ -40,8 +41,9 @@ bk_line_dater_next(struct bk_line_dater *d, int64_t line_ms)
 	if (line_ms != 0)
 		t.origin = BK_TIME_FUTURE;
 	else
-		t.origin =
-		    d->previous_ms != 0 ? BK_TIME_MISSING : BK_TIME_NONE_YET;
+		t.origin = d->previous_ms != 0 || d->had_times ?
+		    BK_TIME_MISSING :
+		    BK_TIME_NONE_YET;
 	t.ms = d->previous_ms == 0 || d->waited >= LIVE_WAIT ?
 	    *now_ms :
 	    MIN(d->previous_ms, *now_ms);

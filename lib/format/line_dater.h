@@ -16,6 +16,7 @@ struct bk_line_dater {
 	/* How long the reader has waited for input since the last line with a time. */
 	int64_t waited;
 	bool begins_file; /* True until the first entry of a file is dated. */
+	bool had_times;   /* True if the previous file had times. */
 	bool has_records; /* True once a line has started a record. */
 };
 

@@ -52,7 +52,8 @@ run(const struct bk_framing_spec *spec, const uint8_t *data, size_t size,
 			bk_frame_put(spec, cut.payload, cut.ended, &again);
 		}
 		if (status == BK_ENOENTRY && !eof &&
-		    bk_splitter_needs(c) == 0 && bk_splitter_rest(c).len > 0)
+		    bk_splitter_needs(c) == 0 &&
+		    bk_splitter_rest(c).len > bk_splitter_withheld(c))
 			abort();
 	}
 	rest = bk_splitter_rest(c);
@@ -80,7 +81,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	spec.skip_empty = data[0] & 8;
 	spec.delim_len = 1 + (data[0] >> 4) % 3;
 	memcpy(spec.delim, data + 1, spec.delim_len);
-	if (spec.how == BK_FRAME_LENGTH)
+	spec.line_time = data[3] & 1;
+	spec.multiline = (data[3] & 2) && spec.how == BK_FRAME_DELIM;
+	if (spec.how == BK_FRAME_LENGTH || spec.line_time)
 		spec.max = 300;
 	run(&spec, data + 4, size - 4, 1 + data[1] % 40);
 	return (0);

@@ -2,6 +2,7 @@
 #include "t/histories/history.h"
 
 #include "base/log.h"
+#include "format/regex.h"
 #include "t/histories/world.h"
 
 #include <assert.h>
@@ -735,6 +736,17 @@ judge(void)
 	return (h.warnings > 0 && !lost ? VERDICT_CAUTIOUS : VERDICT_QUIET);
 }
 
+static struct bk_regex *
+record_start(void)
+{
+	static struct bk_regex *regex;
+
+	if (regex == NULL)
+		regex =
+		    bk_regex_option("multiline", "^[0-9]+[01367] line", false);
+	return (regex);
+}
+
 enum verdict
 history_play(const struct setting *setting, const char *letters, bool explain)
 {
@@ -750,6 +762,8 @@ history_play(const struct setting *setting, const char *letters, bool explain)
 		.follow = setting->follows,
 		.feed.input.framing = {.delim = "\n",
 		    .delim_len = 1,
+		    .multiline = setting->has_records,
+		    .record_start = record_start(),
 		    .max = 1024}}};
 	bk_log_to(on_message, NULL);
 	bk_log_level(explain ? BK_LOG_DEBUG : BK_LOG_WARNING);

@@ -35,6 +35,7 @@ struct setting {
 	bool follows;      /* -F instead of --resume. */
 	bool matches;      /* --match 'app*' instead of the file's path. */
 	bool starts_empty; /* The first run sees an empty file. */
+	bool has_records;  /* --multiline joins up to four lines. */
 	bool starts_with_header;
 	bool long_header; /* The header is longer than the shipper's marks. */
 	/* A compressed file has the time of its compression. */

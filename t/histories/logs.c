@@ -182,20 +182,27 @@ start_ledger(struct shipper *sh)
 		abort();
 }
 
-/* Store the oldest pending line. */
+/* Store the oldest pending line or record. */
 static void
 store(struct shipper *sh)
 {
 	struct bk_pending_item *item =
 	    bk_pending_at(sh->pending, bk_pending_popped(sh->pending));
 	struct bk_bytes text = bk_pending_payload_of(sh->pending, item);
-	struct line *line = &logs.lines[logs.nlines++];
 
-	assert(logs.nlines <= LINES && text.len < NAME_SIZE);
-	*line = (struct line){.ledger_id = sh->ledger - logs.ledgers};
-	memcpy(line->text, text.data, text.len);
+	item->ledger_id = sh->ledger - logs.ledgers;
+	for (size_t start = 0, end = 0; end <= text.len; end++) {
+		struct line *line = &logs.lines[logs.nlines];
+
+		if (end < text.len && text.data[end] != '\n')
+			continue;
+		assert(logs.nlines < LINES && end - start < NAME_SIZE);
+		*line = (struct line){.ledger_id = item->ledger_id};
+		memcpy(line->text, text.data + start, end - start);
+		logs.nlines++;
+		start = end + 1;
+	}
 	sh->ledger->m.length += (int64_t)text.len;
-	item->ledger_id = line->ledger_id;
 	item->id = ++sh->ledger->m.last_entry;
 	follow_stored(sh->follow, 1);
 	(void)bk_pending_pop(sh->pending, 1);

@@ -8,7 +8,8 @@ load ../lib/shell/common
 ship() {
 	local seed
 	for seed in "${@:2}"; do
-		TMPDIR=$dir "$top/t/shipping/run" "$1" "$seed" >steps 2>&1 3>&- 4>&- ||
+		TMPDIR=$dir "$top/t/shipping/run" ${records:+--records} "$1" "$seed" \
+		    >steps 2>&1 3>&- 4>&- ||
 		    fail "$(grep -A 5 '^FAILED' steps; tail -n 180 steps)" || return
 	done
 }
@@ -40,6 +41,14 @@ ship() {
 	ship rotatelogs 583868241 2045854925
 	ship svlogd 5010 721503509
 	ship counter 1599348601 1651375363
+}
+
+# bats test_tags=release
+@test "each line is stored exactly once with --line-time and --multiline" {
+	local records=yes
+	ship logrotate 1 2
+	ship svlogd 1
+	ship counter 4
 }
 
 # bk-add prints these notices if it happens to start in the middle of a rotation.

@@ -28,11 +28,12 @@ from costs import Costs
 from process import (TIMEOUT, Failure, Process, check_survivors, exit_on_signals,
                      kill_all, step, wait_until)
 from rotators import LOGS, MANY, ROTATORS
-from shipper import NO_FILE_YET, Shipper, warnings_among
+from shipper import HAS_RECORDS, NO_FILE_YET, UNTIMED, Shipper, warnings_among
 from time_skip import await_later_file_time
 
 CATCH_UP_SECONDS = float(os.environ.get("CATCH_UP_SECONDS", TIMEOUT))
 LINE_SIZE = 40  # on average
+FIRST_TIME = 1600000000
 
 
 def joined(lines: list[bytes]) -> bytes:
@@ -72,8 +73,12 @@ class Scenario:
 
     def new_lines(self, program: bytes, count: int) -> list[bytes]:
         self.count += count
-        return [b"%s %d %s" % (program, number, b"x" * (number * 7 % 60))
-                for number in range(self.count - count, self.count)]
+        lines = [b"%s %d %s" % (program, number, b"x" * (number * 7 % 60))
+                 for number in range(self.count - count, self.count)]
+        if HAS_RECORDS:
+            for i in range(0, count, 3):
+                lines[i] = b"%d %s" % (FIRST_TIME + self.count - count + i, lines[i])
+        return lines
 
     # The application and its rotator
 
@@ -288,6 +293,7 @@ class Scenario:
         self.costs.check(faults=self.outages + runs.count(-signal.SIGKILL),
                          records=records, size=records * LINE_SIZE,
                          ledgers=logs * (len(runs) + self.outages + self.idle_periods)
+                         + HAS_RECORDS * (files + len(runs))  # steps back in time
                          + 2 * files + 2 * len(self.checker.late),
                          owners=logs + len(self.bookies))
 
@@ -303,8 +309,10 @@ class Scenario:
         self.is_following = False
         self.check()
         self.check_costs()
+        if HAS_RECORDS:
+            self.shipper.check_times()
         if self.is_faultless:
-            check_no_alarm(NO_FILE_YET)
+            check_no_alarm(NO_FILE_YET + UNTIMED)
 
 
 def main() -> int:
@@ -325,7 +333,8 @@ def main() -> int:
     sys.stdout.flush()
     os.system("tail -v bk-add.log rotator.log 2>/dev/null; ls -ilRtr --full-time logs")
     print(f"The files of seed {seed} are in {os.getcwd()}.\n"
-          f"Repeat it with: t/shipping/run {rotator} {seed} {episodes}")
+          f"Repeat it with: t/shipping/run {'--records ' * HAS_RECORDS}"
+          f"{rotator} {seed} {episodes}")
     return 1
 
 

@@ -1,19 +1,24 @@
 """Runs bk-add, and collects the lines that it stored and the warnings that it printed."""
 
+import json
 import os
 import re
 import shlex
 import signal
+import sys
 from pathlib import Path
 
 from process import Failure, Process, attempt, output_of, step
 from rotators import LOGS, Rotator
 from time_skip import SKIP_FILE, skip_time
 
+HAS_RECORDS = "--records" in sys.argv
+# A header can be all that a run sees. Lines with old times then follow the present.
+UNTIMED = "|no time found|times were moved" if HAS_RECORDS else ""
 NO_FILE_YET = "does not exist yet|no file matches this pattern yet"
 # These messages are about the cluster, or about a file that is yet to be created.
 UNRELATED = re.compile(
-    f"bookie|writes are stable|: waiting: |continuing after a wait|{NO_FILE_YET}")
+    f"bookie|writes are stable|: waiting: |continuing after a wait|{NO_FILE_YET}{UNTIMED}")
 
 
 def warnings_among(messages: list[str]) -> list[str]:
@@ -35,6 +40,8 @@ class Shipper:
                          else ["app", str(rotator.path)])
         if rotator.elsewhere:
             self.operands[:0] = ["--rotated", rotator.elsewhere]
+        if HAS_RECORDS:
+            self.operands[:0] = ["--line-time", "--multiline"]
         self.process: Process | None = None
         self.messages_seen = 0
         Path("bk-add.log").touch()
@@ -75,10 +82,21 @@ class Shipper:
             names = output_of("bk-ledger", "list", "--names", "-o", "%n\\n").split()
         logs = {name: read_log(name) for name in names}
         ours = [name for name, text in logs.items()
-                if not self.uses_match or re.search("^app ", text, re.M)]
+                if not self.uses_match or re.search(r"^(\d+ )?app ", text, re.M)]
         if len(ours) > 1:
             raise Failure(f"the lines of one file went to several logs: {ours}")
         return logs[ours[0]].encode().splitlines() if ours else []
+
+    def check_times(self) -> None:
+        """Each line with a time must begin an entry that has this time."""
+        were_moved = "times were moved" in Path("bk-add.log").read_text()
+        for line in output_of("bk-read", "-J", "--match", "app*").splitlines():
+            entry = json.loads(line)
+            for match in re.finditer(r"^(\d{10}) ", entry["payload"], re.M):
+                if match.start() > 0:
+                    raise Failure(f"an entry has two records: {entry}")
+                if entry["ts"] != int(match[1]) * 1000 and not were_moved:
+                    raise Failure(f"an entry has the wrong time: {entry}")
 
     def messages(self) -> list[str]:
         return Path("bk-add.log").read_text().split("\n")[self.messages_seen:-1]

@@ -4,6 +4,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/releases
 
 setup() {
 	enter_own_folder
@@ -167,4 +168,36 @@ says_untimed_line() { echo untimed >&7 && last_is_after "$1"; }
 	run -64 bk-add --line-time='%F %Q' log
 	run -64 bk-add --line-time --raw log
 	run -64 bk-add --line-time=%s --resume --journal log
+}
+
+@test "older files that --history adds later are found" {
+	dated 10 11 | gzip >app.log.2.gz
+	dated 20 21 >app.log.1
+	touch -d '2 days ago' app.log.2.gz
+	touch -d '1 day ago' app.log.1
+	dated 30 >app.log
+	bk-add --resume --line-time --multiline log app.log
+	[[ $(bk-add -n --resume --history --line-time log app.log) = *2.gz*12:26:50*12:27:01* ]]
+	bk-add --resume --history --line-time --multiline log app.log
+	[ "$(stored)" = '30 10 11 20 21' ]
+	[ "$(stored --merge --since @$((base + 11)) --until @$((base + 21)))" = '11 20' ]
+}
+
+# query_periods READER SEED...
+query_periods() {
+	local seed
+	for seed in "${@:2}"; do
+		python3 -B "$BATS_TEST_DIRNAME/line_time_model.py" "$seed" "$1" || return
+	done
+}
+
+# bats test_tags=extra
+@test "a query for any period returns the right records" {
+	query_periods bk-read "${SEED:-1}" 102
+}
+
+# bats test_tags=release
+@test "a query for any period returns the right records with the released bk-read" {
+	build_release
+	query_periods "$old/bk-read" {1..4}
 }

@@ -26,6 +26,8 @@
 #define NIGHTS 10
 /* The races from this seed on also have long pauses and a full disk. */
 #define LONG_LIVED (UINT64_C(1) << 31)
+/* This bit of a seed adds --multiline. */
+#define WITH_RECORDS (UINT64_C(1) << 40)
 
 struct search {
 	int number;
@@ -108,7 +110,9 @@ draw_race(uint64_t seed, struct setting *setting, char steps[HISTORY_MAX + 1])
 	    "d", "L", "s", "o", "R", "S", "S", "K", "KS", "U"};
 	char rotation[8] = "r";
 	size_t length;
+	bool has_records = (seed & WITH_RECORDS) != 0;
 
+	seed &= ~WITH_RECORDS;
 	race_reset(seed);
 	*setting = setting_of((int)race_below(8 * BY_MOVING));
 	setting->matches |= setting->rotator == BY_COUNTING;
@@ -116,6 +120,7 @@ draw_race(uint64_t seed, struct setting *setting, char steps[HISTORY_MAX + 1])
 	setting->starts_with_header = is_one_in(2);
 	setting->long_header = is_one_in(3);
 	setting->renews_time = is_one_in(2);
+	setting->has_records = has_records;
 	setting->seed = seed;
 	for (const char *step = "zdhl"; *step != '\0'; step++)
 		if (*step == 'h' ? setting->starts_with_header : is_one_in(2))
@@ -157,8 +162,11 @@ check_race(uint64_t seed, bool explain)
 static void
 test_races(uint64_t first, uint64_t n)
 {
-	tap_case("the rules hold while the shipper races with the rotator%s",
-	    first >= LONG_LIVED ? ", with dormant files and a full disk" : "");
+	tap_case("the rules hold while the shipper races with the rotator%s%s",
+	    (first & ~WITH_RECORDS) >= LONG_LIVED ?
+		", with dormant files and a full disk" :
+		"",
+	    (first & WITH_RECORDS) != 0 ? ", with records" : "");
 	for (uint64_t seed = first; seed < first + n; seed++)
 		check_race(seed, n == 1);
 }
@@ -324,6 +332,8 @@ main(int argc, char **argv)
 		test_setting(i, length < HISTORY_MAX ? length : HISTORY_MAX);
 	test_races(1, RACES / test_stride());
 	test_races(LONG_LIVED, RACES / 4 / test_stride());
+	test_races(WITH_RECORDS + 1, RACES / 2 / test_stride());
+	test_races(WITH_RECORDS + LONG_LIVED, RACES / 8 / test_stride());
 	test_nights(1, NIGHTLY_SEEDS / test_stride());
 	test_alarms();
 	test_failed_races();

@@ -1,0 +1,204 @@
+/* line_time.c - tests the times and records that the splitter finds in log lines. */
+#include "format/line_dater.h"
+#include "t/lib/tap.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define LENGTH(array) (sizeof(array) / sizeof(*(array)))
+#define HOUR INT64_C(3600000)
+#define MARCH_9 INT64_C(1615295107000)      /* 2021-03-09T13:05:07Z */
+#define CLOCK_CHANGE INT64_C(1603587600000) /* 2020-10-25T01:00:00Z */
+#define NONE INT64_MIN
+
+/* Return the time of a line from an exact copy, so that sanitizers see an overrun. */
+static int64_t
+find(struct bk_time_finder *f, const char *text, size_t len)
+{
+	uint8_t *copy = malloc(len);
+	struct bk_bytes line = {memcpy(copy, text, len), len};
+	int64_t ms;
+
+	if (!f->is_settled) {
+		bk_time_finder_vote(f, line);
+		bk_time_finder_choose(f);
+	}
+	ms = bk_time_finder_get(f, line);
+	free(copy);
+	return (ms);
+}
+
+static const struct {
+	int64_t after; /* Milliseconds after MARCH_9. */
+	const char *line, *format;
+} samples[] = {
+    {0, "2021-03-09T13:05:07Z x", NULL},
+    {250, "2021-03-09T18:35:07.250999+05:30", NULL},
+    {200, "[2021-03-09 14:05:07,2] x", NULL},
+    {0, "2021-03-09 08:05:07 -0500 x", NULL},
+    {0, "2021-03-09 14:05:07 -05 degrees", NULL},
+    {0, "2021-03-09 14:05:07 Zookeeper", NULL},
+    {0, "2021-03-09 16:05:07 +03 [77] LOG", NULL},
+    {0, "2021-03-09 13:05:07 UTC [77] LOG", NULL},
+    {-7000, "2021-03-09T13:05Z", NULL},
+    {0, "20210309T130507Z", NULL},
+    {0, "\033[2m2021-03-09T13:05:07Z\033[0m", NULL},
+    {0, "<34>1 2021-03-09T13:05:07Z host", NULL},
+    {0, "<134>Mar  9 14:05:07 host ts=2020-01-01T00:00:00Z", NULL},
+    {0, "Mar 09 2021 14:05:07: x", NULL},
+    {0, "::1 - bob [09/Mar/2021:13:05:07 +0000] \"GET /\"", NULL},
+    {0, "2021/03/09 14:05:07 [error] 7#7", NULL},
+    {123, "[Tue Mar 09 14:05:07.123456 2021] [core:error]", NULL},
+    {0, "Tue Mar  9 14:05:07 CET 2021", NULL},
+    {5, "7:M 09 Mar 2021 14:05:07.005 * Ready", NULL},
+    {123, "E0309 14:05:07.123456 1 main.go:7]", NULL},
+    {500, "1615295107.5 x", NULL},
+    {123, "1615295107123456789 x", NULL},
+    {243, "type=LOGIN msg=audit(1615295107.243:7):", NULL},
+    {0, "{\"a\":{\"time\":1500000000},\"m\":\"\\\"time\\\":1}\", \"time\": 1615295107}",
+	NULL},
+    {0, "{\"date\":1500000000,\"@timestamp\":\"2021-03-09T13:05:07Z\"}", NULL},
+    {0, "{\"t\":{\"$date\":\"2021-03-09T13:05:07Z\"}}", NULL},
+    {0, "msg=\"a ts=1500000000\" ts=2021-03-09T13:05:07Z", NULL},
+    {250, "x 9.3.21 02:05:07.25 PM", "%d.%m.%y %I:%M:%S.%f %p"},
+    {7, "03-09 13:05:07:007 +00:00", "%m-%d %T:%3N %:z"},
+    {0, "2021-03-09T13:05:07Z", "%FT%TZ"},
+    {0, "start=1500000000 end=1615295107", "end=%s"},
+    {NONE, "2021-02-29 10:00:00", NULL},
+    {NONE, "2021-13-01 10:00:00", NULL},
+    {NONE, "0001-01-01T00:00:00Z", NULL},
+    {NONE, "order 1615295107", NULL},
+    {NONE, "16152951071 bytes", NULL},
+    {NONE, "\t2021-03-09T13:05:07Z", NULL},
+    {NONE, "{\"msg\":\"2021-03-09T13:05:07Z\"}", NULL},
+};
+
+static void
+test_formats(void)
+{
+	tap_case(
+	    "each format gives its time, and a truncated line is harmless");
+	for (size_t i = 0; i < LENGTH(samples); i++) {
+		const char *line = samples[i].line;
+		int64_t ms = 0;
+
+		for (size_t len = 1; len <= strlen(line); len++)
+			ms =
+			    find(&(struct bk_time_finder){.format =
+							      samples[i].format,
+				     .context.now_ms = MARCH_9 + HOUR},
+				line, len);
+		is_int(ms,
+		    samples[i].after == NONE ? 0 : MARCH_9 + samples[i].after,
+		    "sample %zu", i);
+	}
+}
+
+static void
+expect(struct bk_time_finder *f, const char *line, int64_t ms)
+{
+	is_int(find(f, line, strlen(line)), ms, "%s", line);
+}
+
+static void
+test_calendar(void)
+{
+	struct bk_time_finder f = {.context.now_ms = MARCH_9};
+
+	tap_case("a missing year is the latest that is possible");
+	expect(&f, "Mar  9 15:05:07", MARCH_9 + HOUR);
+	expect(&f, "Dec 31 14:05:07", MARCH_9 - HOUR * 24 * 68);
+	expect(&f, "Feb 29 14:05:07", MARCH_9 - HOUR * 24 * 374);
+	f.context.now_ms += HOUR * 24 * 1000;
+	f.context.modified_ms = MARCH_9;
+	expect(&f, "Mar  9 14:05:07", MARCH_9);
+
+	tap_case(
+	    "the repeated hour follows the order of the lines, or the clock");
+	expect(&f, "Oct 25 02:30:00", CLOCK_CHANGE - HOUR / 2);
+	expect(&f, "Oct 25 02:29:59", CLOCK_CHANGE - HOUR / 2 - 1000);
+	expect(&f, "Oct 25 02:00:00", CLOCK_CHANGE);
+	expect(&f, "Oct 25 02:30:00", CLOCK_CHANGE + HOUR / 2);
+	expect(&f, "Oct 25 03:00:00", CLOCK_CHANGE + HOUR);
+	f = (struct bk_time_finder){.context.now_ms = CLOCK_CHANGE + HOUR / 2};
+	expect(&f, "Oct 25 02:30:00", CLOCK_CHANGE + HOUR / 2);
+}
+
+/* Split `text`, which arrives in pieces of `step` bytes. Describe each entry by its
+ * number of lines, and "t" if it has its own time. */
+static const char *
+shape(const char *text, size_t step, size_t max)
+{
+	struct bk_framing_spec spec = {.delim = "\n",
+	    .delim_len = 1,
+	    .max = max,
+	    .split = true,
+	    .line_time = true,
+	    .multiline = true};
+	struct bk_splitter *c = bk_splitter_new(&spec);
+	size_t at = 0, n = 0, len, space;
+	struct bk_buf again = {0};
+	struct bk_split_entry cut;
+	static char result[64];
+
+	do {
+		len = strnlen(text + at, step);
+		memcpy(bk_splitter_reserve(c, &space), text + at, len);
+		bk_splitter_commit(c, len);
+		at += len;
+		if (len == 0)
+			bk_splitter_eof(c);
+		while (bk_splitter_next(c, &cut) == BK_OK &&
+		    n + 3 < sizeof(result)) {
+			(void)bk_frame_put(&spec, cut.payload, cut.ended,
+			    &again);
+			result[n++] = (char)('1' + cut.more_lines);
+			result[n++] =
+			    cut.time.origin == BK_TIME_OWN ? 't' : '-';
+		}
+	} while (len > 0);
+	is_mem(bk_buf_head(&again), bk_buf_len(&again), text, at, "the bytes");
+	bk_buf_fini(&again);
+	bk_splitter_free(c);
+	result[n] = '\0';
+	return (result);
+}
+
+#define ISO "2021-03-09 14:05:07"
+
+static void
+test_records(void)
+{
+	tap_case("records do not depend on how the input arrives");
+	for (size_t step = 1; step < 200; step *= 3) {
+		is_str(shape("a\n b\n c\n", step, 99), "1-1-1-", "no times");
+		is_str(shape("h\n" ISO "\n\nsince " ISO "\n" ISO "\nend", step,
+			   99),
+		    "1-3t2t", "a date in a message");
+		is_str(shape(ISO "\nabc\nd\ne\n" ISO "\n", step, 23), "2t2-1t",
+		    "an oversized record");
+		is_str(shape(ISO "\n01234567890123456789012\n" ISO, step, 20),
+		    "1t1-1-1t", "an oversized line");
+		is_str(shape(ISO "\nMar  9 14:05:07\n x\n", step, 99), "1t2-",
+		    "another format");
+	}
+	tap_case("the first lines decide where the time is");
+	is_str(shape("# from " ISO "\n" ISO "\n", 999, 99), "1-1t", "a header");
+	is_str(shape("a\nb\nc\nd\nborn " ISO "\ne\n", 999, 99), "1-1-1-1-1-1-",
+	    "a rare date");
+	is_str(shape(" INFO [a b] " ISO "\nsince " ISO "\nERROR [c] " ISO "\n",
+		   999, 99),
+	    "2t1t", "a later field");
+}
+
+int
+main(void)
+{
+	(void)setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
+	tzset();
+	test_formats();
+	test_calendar();
+	test_records();
+	return (tap_done());
+}
