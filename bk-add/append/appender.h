@@ -32,6 +32,8 @@ void appender_roll_when_possible(struct appender *a);
 int appender_add(struct appender *a, const struct bk_split_entry *cut,
     int64_t *ledger_id, int64_t *entry_id);
 void appender_extend(struct appender *a, struct bk_payloads *more);
+size_t appender_extend_records(struct appender *a, struct bk_split_entry *cuts,
+    size_t n);
 void appender_close(struct appender *a, bk_done_cb *cb, void *arg);
 void appender_stop(struct appender *a);
 

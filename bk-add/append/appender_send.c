@@ -92,6 +92,27 @@ appender_extend(struct appender *a, struct bk_payloads *more)
 	a->sent += more->count;
 }
 
+size_t
+appender_extend_records(struct appender *a, struct bk_split_entry *cuts,
+    size_t n)
+{
+	struct bk_bytes payloads[BK_OFFER_MAX];
+	struct bk_payloads more = {payloads, n, SIZE_MAX, NULL};
+	int64_t times_ms[BK_OFFER_MAX];
+
+	for (size_t i = 0; i < n; i++)
+		payloads[i] = cuts[i].payload;
+	if (a->o->feed.input.framing.line_time) {
+		more.count =
+		    time_order_choose_many(&a->times, cuts, n, times_ms);
+		more.times_ms = times_ms;
+	}
+	appender_extend(a, &more);
+	if (more.times_ms != NULL)
+		time_order_accept_many(&a->times, cuts, more.count, times_ms);
+	return (more.count);
+}
+
 void
 appender_roll(void *arg)
 {

@@ -33,6 +33,14 @@ extend(void *arg, struct bk_payloads *more)
 	appender_extend(f->appender, more);
 }
 
+static size_t
+extend_records(void *arg, struct bk_split_entry *cuts, size_t n)
+{
+	struct feeder *f = arg;
+
+	return (appender_extend_records(f->appender, cuts, n));
+}
+
 static void
 close_log(void *arg, bk_done_cb *done, void *done_arg)
 {
@@ -76,6 +84,7 @@ feeder_ops(void)
 {
 	return ((struct bk_ingest_ops){.add = add_entry,
 	    .extend = extend,
+	    .extend_records = extend_records,
 	    .close = close_log,
 	    .value = format_value});
 }

@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "format/line_dater.h"
 
+#include <sys/param.h>
+
 #define STEP_PERIOD (60 * BK_SECOND)
 /* More lines than this without a time are not a banner, or not a stack trace. */
 #define BANNER_MAX 20
@@ -31,6 +33,14 @@ warn_untimed(struct time_order *t)
 			"the time of storing" :
 			"the previous time, or the time of storing");
 	t->warned_untimed = true;
+}
+
+/* An encrypted batch has only one time. */
+static int64_t
+rounded(const struct time_order *t, int64_t ms)
+{
+	return (
+	    t->o->params.keyring != NULL && ms >= 1000 ? ms - ms % 1000 : ms);
 }
 
 static bool
@@ -60,10 +70,7 @@ time_order_choose(struct time_order *t, const struct bk_entry_time *time)
 	} else if (change > 0) {
 		t->previous_ms = time->ms;
 	}
-	/* An encrypted batch has only one time. */
-	if (t->o->params.keyring != NULL && t->previous_ms >= 1000)
-		return (t->previous_ms - t->previous_ms % 1000);
-	return (t->previous_ms);
+	return (rounded(t, t->previous_ms));
 }
 
 void
@@ -79,6 +86,33 @@ time_order_accept(struct time_order *t, const struct bk_entry_time *time)
 		t->untimed = 0;
 	else if (++t->untimed > (t->lacks_times ? BANNER_MAX : TRACE_MAX))
 		warn_untimed(t);
+}
+
+size_t
+time_order_choose_many(const struct time_order *t,
+    const struct bk_split_entry *cuts, size_t n, int64_t *times_ms)
+{
+	int64_t ms = t->previous_ms;
+	size_t i;
+
+	for (i = 0; i < n && !cuts[i].time.is_outlier &&
+	     cuts[i].time.ms >= ms - BK_TIME_SLACK_MS;
+	     i++) {
+		ms = MAX(ms, cuts[i].time.ms);
+		times_ms[i] = rounded(t, ms);
+	}
+	return (i);
+}
+
+void
+time_order_accept_many(struct time_order *t, struct bk_split_entry *cuts,
+    size_t n, const int64_t *times_ms)
+{
+	for (size_t i = 0; i < n; i++) {
+		time_order_accept(t, &cuts[i].time);
+		t->previous_ms = MAX(t->previous_ms, cuts[i].time.ms);
+		cuts[i].time.ms = times_ms[i];
+	}
 }
 
 void

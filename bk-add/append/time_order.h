@@ -27,6 +27,12 @@ int64_t time_order_choose(struct time_order *t,
     const struct bk_entry_time *time);
 /* Note that the entry was accepted, and warn if times are missing. */
 void time_order_accept(struct time_order *t, const struct bk_entry_time *time);
+/* These two do the same for several entries. The first returns how many of them need no
+ * decision about a step. The second also copies the chosen times to `cuts`. */
+size_t time_order_choose_many(const struct time_order *t,
+    const struct bk_split_entry *cuts, size_t n, int64_t *times_ms);
+void time_order_accept_many(struct time_order *t, struct bk_split_entry *cuts,
+    size_t n, const int64_t *times_ms);
 /* Warn if the input has ended without any time. */
 void time_order_end(struct time_order *t);
 /* Date an entry that came through no splitter, such as a datagram. */

@@ -128,7 +128,7 @@ add_entries(struct copy *copy, const struct bk_bytes *payloads, size_t n)
 
 	for (size_t i = 0; i < n && status == BK_OK;) {
 		struct bk_payloads more = {payloads + i + 1, n - i - 1,
-		    SIZE_MAX};
+		    SIZE_MAX, NULL};
 
 		if (bk_writer_add(copy->writer, payloads[i].data,
 			payloads[i].len, &id) == 0) {

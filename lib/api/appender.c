@@ -140,7 +140,7 @@ reserve_span(struct bk_appender *a)
 static size_t
 offer(struct bk_appender *a, const struct bk_bytes *items, size_t n)
 {
-	struct bk_payloads more = {items, n, SIZE_MAX};
+	struct bk_payloads more = {items, n, SIZE_MAX, NULL};
 	int64_t ledger = -1;
 
 	if (reserve_span(a) == -1 ||

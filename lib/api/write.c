@@ -89,7 +89,7 @@ static int
 add(struct bk_appender *a, struct bk_payloads *more, int64_t *ledger)
 {
 	struct bk_payloads rest = {more->items + 1, more->count - 1,
-	    more->bytes};
+	    more->bytes, NULL};
 	struct bk_bytes first = more->items[0];
 	int64_t entry;
 

@@ -96,6 +96,14 @@ bk_splitter_date(struct bk_splitter *c, int64_t line_ms)
 	struct bk_line_dater *d = l->dater;
 	struct bk_entry_time t;
 
+	/* This shortcut covers nearly every line of a backlog. */
+	if (l->usual_ms != 0 && line_ms >= l->usual_ms &&
+	    line_ms <= l->usual_ms + BK_TIME_SLACK_MS &&
+	    line_ms <= d->finder.context.now_ms) {
+		l->usual_ms = d->previous_ms = line_ms;
+		l->outlier_ms = d->waited = 0;
+		return ((struct bk_entry_time){.ms = line_ms});
+	}
 	/* A header gets the first time, because the present would raise all others. */
 	if (d->previous_ms == 0 && (d->previous_ms = look_ahead(c)) != 0)
 		d->waited = 0;
@@ -133,5 +141,5 @@ bk_splitter_use_dater(struct bk_splitter *c, struct bk_line_dater *d)
 const struct bk_line_dater *
 bk_splitter_dater(const struct bk_splitter *c)
 {
-	return (c->log->dater);
+	return (c->log != NULL ? c->log->dater : NULL);
 }

@@ -342,6 +342,33 @@ bk_splitter_peek(const struct bk_splitter *c, struct bk_bytes *lines,
 	return (n);
 }
 
+/* Consuming input does not change the buffer's bytes, so a copy of the state undoes it. */
+void
+bk_splitter_offer(struct bk_splitter *c,
+    size_t (*take)(void *arg, struct bk_split_entry *cuts, size_t n), void *arg)
+{
+	struct bk_line_dater dater = *c->log->dater;
+	struct bk_split_entry cuts[BK_OFFER_MAX];
+	struct bk_log_lines log = *c->log;
+	struct bk_splitter before = *c;
+	size_t n = 0, taken = 0;
+	bool ended = true;
+
+	while (n < BK_OFFER_MAX && next_log_entry(c, &cuts[n]) == BK_OK &&
+	    (ended = cuts[n].ended))
+		n++;
+	if (n > 0)
+		taken = take(arg, cuts, n);
+	if (taken == n && ended)
+		return;
+	log.regex_failed = c->log->regex_failed;
+	*c = before;
+	*c->log = log;
+	*c->log->dater = dater;
+	while (taken-- > 0)
+		(void)next_log_entry(c, cuts);
+}
+
 void
 bk_splitter_skip(struct bk_splitter *c, size_t n, size_t bytes)
 {

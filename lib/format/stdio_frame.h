@@ -137,11 +137,19 @@ size_t bk_splitter_needs(const struct bk_splitter *c);
 /* The functions below matter only with spec->line_time or spec->multiline.
  * bk_splitter_peek() finds nothing then. */
 
+#define BK_OFFER_MAX 48
+
+/* This takes the place of bk_splitter_peek(). Pass up to BK_OFFER_MAX of the next entries
+ * that end with a delimiter to take(), and consume as many as it returns. */
+void bk_splitter_offer(struct bk_splitter *c,
+    size_t (*take)(void *arg, struct bk_split_entry *cuts, size_t n),
+    void *arg);
 /* Report that the input is a file. Its modification time, which may be 0, supplies
  * missing years. */
 void bk_splitter_begin_file(struct bk_splitter *c, int64_t modified_ms);
 /* Keep what is known of the input's times in *d, which outlives the splitter. */
 void bk_splitter_use_dater(struct bk_splitter *c, struct bk_line_dater *d);
+/* Return that state, or NULL without these options. */
 const struct bk_line_dater *bk_splitter_dater(const struct bk_splitter *c);
 /* Report that no input is available. Return the monotonic time at which to call
  * bk_splitter_flush() if that lasts, or BK_FOREVER. */

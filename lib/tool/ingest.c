@@ -90,6 +90,30 @@ queue_item(struct bk_ingest *f, int64_t ledger_id, int64_t id)
 	return (0);
 }
 
+/* The callback of bk_splitter_offer(). */
+static size_t
+take_records(void *arg, struct bk_split_entry *cuts, size_t offered)
+{
+	struct bk_ingest *f = arg;
+	size_t n = f->ops.extend_records(f->arg, cuts, offered);
+	uint64_t bytes = f->pending->pushed_bytes;
+
+	if (n == 0) {
+		f->extend_pause = offered;
+		return (0);
+	}
+	if (bk_pending_extend_records(f->pending, cuts, n) == -1) {
+		f->failed = BK_ENOMEM;
+		return (0);
+	}
+	f->bytes_waiting += f->pending->pushed_bytes - bytes;
+	if (f->ops.next == NULL)
+		bk_input_count(f->input,
+		    (size_t)(cuts[n - 1].number + cuts[n - 1].more_lines -
+			f->next_item.cut.number - f->next_item.cut.more_lines));
+	return (n);
+}
+
 /* Fast path: after ops.add() has accepted a line, pass the following buffered
  * lines to ops.extend() in one call. If ops.extend() accepts none, skip the
  * fast path for the next lines, to avoid scanning the same buffer for
@@ -99,15 +123,19 @@ extend(struct bk_ingest *f)
 {
 	struct bk_splitter *splitter = f->next_item.splitter;
 	struct bk_bytes lines[EXTEND_MAX];
-	struct bk_payloads more = {lines, 0, SIZE_MAX};
+	struct bk_payloads more = {lines, 0, SIZE_MAX, NULL};
 	size_t offered;
 
-	if (f->ops.extend == NULL || splitter == NULL || f->closing ||
-	    f->spec->input.framing.line_time)
+	if (f->ops.extend == NULL || splitter == NULL || f->closing)
 		return (0);
 	if (f->extend_pause > 0) {
 		f->extend_pause--;
 		return (0);
+	}
+	if (f->ops.extend_records != NULL &&
+	    bk_splitter_dater(splitter) != NULL) {
+		bk_splitter_offer(splitter, take_records, f);
+		return (f->failed == BK_ENOMEM ? -1 : 0);
 	}
 	more.count = offered = bk_splitter_peek(splitter, lines, EXTEND_MAX);
 	if (offered > 0)

@@ -74,6 +74,10 @@ struct bk_ingest_ops {
 	 * in `more`. It adds the lines that fit into the current outgoing
 	 * batch, and sets more->count and more->bytes to the amount added. */
 	void (*extend)(void *arg, struct bk_payloads *more);
+	/* Like extend(), for --line-time and --multiline. It returns how many of the `n`
+	 * entries it has added, and sets their times to those that it has used. */
+	size_t (
+	    *extend_records)(void *arg, struct bk_split_entry *cuts, size_t n);
 	/* Close the named log or topic. This is called when no more entries or
 	 * messages will be added, even after a failure. It must call done()
 	 * once no entry or message is in flight. */

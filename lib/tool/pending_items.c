@@ -176,6 +176,26 @@ bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
 	return (0);
 }
 
+int
+bk_pending_extend_records(struct bk_pending_items *p,
+    const struct bk_split_entry *cuts, size_t n)
+{
+	struct bk_bytes payloads[BK_OFFER_MAX] = {{0}};
+	uint64_t first = bk_pending_pushed(p);
+
+	for (size_t i = 0; i < n; i++)
+		payloads[i] = cuts[i].payload;
+	if (bk_pending_extend(p, payloads, n) == -1)
+		return (-1);
+	for (size_t i = 0; i < n; i++) {
+		struct bk_pending_item *item = bk_pending_at(p, first + i);
+
+		item->number = cuts[i].number;
+		item->time_ms = cuts[i].time.ms;
+	}
+	return (0);
+}
+
 struct bk_pending_item *
 bk_pending_first(const struct bk_pending_items *p)
 {

@@ -55,6 +55,9 @@ int bk_pending_push(struct bk_pending_items *p,
  * Returns 0, or -1 when out of memory, with the queue unchanged. */
 int bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
     size_t n);
+/* Like bk_pending_extend(), for the entries from bk_splitter_offer(). */
+int bk_pending_extend_records(struct bk_pending_items *p,
+    const struct bk_split_entry *cuts, size_t n);
 /* bk_pending_first() returns the oldest entry or message in the queue, or NULL.
  * bk_pending_payload() returns its payload, which is empty unless the queue
  * stores payloads. Both results are valid until the next push or pop. */

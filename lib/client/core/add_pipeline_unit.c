@@ -517,6 +517,17 @@ bk_pipeline_add_alone(struct bk_pipeline *p, struct bk_batch_entry *e)
 	return (0);
 }
 
+/* Add the first `n` items of `more`, which have `bytes` bytes, to a batch. */
+static int
+extend_batch(struct bk_pipeline *p, struct bk_batch_builder *b,
+    const struct bk_payloads *more, size_t n, size_t bytes)
+{
+	if (more->times_ms == NULL)
+		return (bk_batch_extend(b, more->items, n, bytes));
+	p->time_ms = p->max_ms = more->times_ms[n - 1];
+	return (bk_batch_extend_at(b, more->items, more->times_ms, n, bytes));
+}
+
 void
 bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
     size_t capacity)
@@ -538,7 +549,10 @@ bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
 
 		if (len > p->entry_max || bytes + len > max_bytes ||
 		    bytes + len + (n + 1) * head > capacity ||
-		    (encrypted && !fits_encrypted(p, u, n + 1, bytes + len)))
+		    (encrypted &&
+			(!fits_encrypted(p, u, n + 1, bytes + len) ||
+			    (more->times_ms != NULL &&
+				more->times_ms[n] != u->time_ms))))
 			break;
 		bytes += len;
 	}
@@ -546,9 +560,9 @@ bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
 	if (n == 0)
 		return;
 	if ((u->job == NULL && start_batches(p, u) != 0) ||
-	    bk_batch_extend(encrypted ? &u->job->plain.builder :
-					&u->job->packs[0].builder,
-		more->items, n, bytes) != 0) {
+	    extend_batch(p,
+		encrypted ? &u->job->plain.builder : &u->job->packs[0].builder,
+		more, n, bytes) != 0) {
 		p->events->fatal(p->arg, BK_ENOMEM);
 		return;
 	}

@@ -147,6 +147,10 @@ int bk_batch_add(struct bk_batch_builder *b, const struct bk_batch_entry *e);
  */
 int bk_batch_extend(struct bk_batch_builder *b, const struct bk_bytes *payloads,
     size_t n, size_t bytes);
+/* Like bk_batch_extend(), with a time for each entry. */
+int bk_batch_extend_at(struct bk_batch_builder *b,
+    const struct bk_bytes *payloads, const int64_t *times_ms, size_t n,
+    size_t bytes);
 /* Append the batch, which must have an entry, to `out`, and empty the builder.
  * The batch is compressed if `z` is not NULL and compression saves enough
  * space. Return 0, or -1 if out of memory; the entries are then discarded. */

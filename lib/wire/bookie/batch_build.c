@@ -170,6 +170,34 @@ bk_batch_extend(struct bk_batch_builder *b, const struct bk_bytes *payloads,
 	return (0);
 }
 
+int
+bk_batch_extend_at(struct bk_batch_builder *b, const struct bk_bytes *payloads,
+    const int64_t *times_ms, size_t n, size_t bytes)
+{
+	uint32_t run_count = b->run_count;
+
+	if (bk_buf_reserve(&b->runs, n * BATCH_RUN_MAX + BATCH_VARINT_MAX) ==
+		NULL ||
+	    bk_batch_extend(b, payloads, n, bytes) != 0)
+		return (-1);
+	for (size_t i = 0; i < n; i++, run_count++) {
+		if (times_ms[i] == b->previous.time_ms)
+			continue;
+		/* As in start_run(), but the id, LAC and length simply continue. */
+		put_varint(&b->runs, run_count);
+		put_varint(&b->runs, 0);
+		put_varint(&b->runs, 0);
+		put_change(&b->runs, (uint64_t)b->previous.time_ms,
+		    (uint64_t)times_ms[i]);
+		if (b->header.digest != BK_BATCH_OPAQUE)
+			put_varint(&b->runs, 0);
+		b->previous.time_ms = times_ms[i];
+		run_count = 0;
+	}
+	b->run_count = run_count;
+	return (0);
+}
+
 /*
  * Complete the batch body in b->payloads by appending the table of payload
  * lengths, the table of runs, and the sizes of both tables.

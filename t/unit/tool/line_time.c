@@ -185,8 +185,8 @@ test_records(void)
 	}
 	tap_case("the first lines decide where the time is");
 	is_str(shape("# from " ISO "\n" ISO "\n", 999, 99), "1-1t", "a header");
-	is_str(shape("a\nb\nc\nd\nborn " ISO "\ne\n", 999, 99), "1-1-1-1-1-1-",
-	    "a rare date");
+	is_str(shape("aa\nbb\ncc\ndd\nborn " ISO "\ne\n", 999, 99),
+	    "1-1-1-1-1-1-", "a rare date");
 	is_str(shape(" INFO [a b] " ISO "\nsince " ISO "\nERROR [c] " ISO "\n",
 		   999, 99),
 	    "2t1t", "a later field");
