@@ -18,7 +18,8 @@ UNTIMED = "|no time found|times were moved" if HAS_RECORDS else ""
 NO_FILE_YET = "does not exist yet|no file matches this pattern yet"
 # These messages are about the cluster, or about a file that is yet to be created.
 UNRELATED = re.compile(
-    f"bookie|writes are stable|: waiting: |continuing after a wait|{NO_FILE_YET}{UNTIMED}")
+    f"bookie|writes are stable|: waiting: |continuing after a wait|{NO_FILE_YET}"
+    + UNTIMED)
 
 
 def warnings_among(messages: list[str]) -> list[str]:

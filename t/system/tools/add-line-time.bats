@@ -54,7 +54,7 @@ last_is_after() { (($(bk-read -J -n 1 "$log" | jq .ts) >= $1 * 1000)); }
 	dated 101 5000 5001 >>in
 	run -0 bk-add --line-time log in
 	[[ $output = *'times were moved'*'out of order'* && $output != *$'\n'* ]]
-	(($(ledgers) >= 11 && $(ledgers) <= 11 + (SECONDS - began) / 60 * 10))
+	(($(ledgers) >= 11 && $(ledgers) <= 11 + 10 * ((SECONDS - began) / 60)))
 	[ "$(stored -n 3)" = '101 5000 5001' ]
 }
 

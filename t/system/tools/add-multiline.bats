@@ -27,7 +27,8 @@ has_shape() {
 # bats test_tags=quick
 @test "a record starts at each line with a time, and the bytes are unchanged" {
 	{ seq 2; records 1; echo; records 2; } >in
-	bk-add --multiline -T log <in | cmp - in
+	bk-add --multiline -T log <in >copy
+	cmp copy in
 	has_shape '1 1 4 3'
 	bk-read log | cmp - in
 }

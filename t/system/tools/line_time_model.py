@@ -39,8 +39,8 @@ def make_file(rng: random.Random, name: str) -> list[Record]:
             ms += rng.randint(-5000, 5000) * MINUTE
         if not stored - MINUTE <= ms < stored:
             stored = ms
-        trace = TRACE[:rng.choice([0, 0, 0, 1, 3])]
-        records.append((stored, f"{written(ms, form, zone)} {name} {i}\n{''.join(trace)}"))
+        trace = "".join(TRACE[:rng.choice([0, 0, 0, 1, 3])])
+        records.append((stored, f"{written(ms, form, zone)} {name} {i}\n{trace}"))
     Path(name).write_text("".join(text for _, text in records))
     return records
 
