@@ -297,7 +297,8 @@ send_packed(struct attachment *a, const struct record *m)
 		intern_text(d->hub->names, a->subscriber), a->delivery, out));
 	count_lag(d, m->time_ms, n);
 	d->hub->counters.delivered += n;
-	d->hub->counters.delivered_bytes += stored_run_bytes(run, at, n);
+	d->hub->counters.delivered_bytes +=
+	    n == run->n ? run->bytes : stored_run_bytes(run, at, n);
 }
 
 static bool

@@ -40,6 +40,8 @@
 #define PIPE_GROW_AFTER (16 << 20)
 #define POLL_MIN (1 * BK_MS)
 #define POLL_MAX (100 * BK_MS)
+/* With --ack=fd:N, polling acknowledges nothing, and only frees tracked messages. */
+#define POLL_MIN_FD (20 * BK_MS)
 /* A fast consumer's messages are acknowledged in this many parts per window. */
 #define ACKS_PER_WINDOW 4
 /* How long the consumer has to finish after an error. After a signal, the time
@@ -355,7 +357,9 @@ on_poll(void *arg)
 	}
 	if (acknowledge_complete(o))
 		o->pause = 0;
-	(void)bk_backoff(&o->pause, POLL_MIN, POLL_MAX);
+	(void)bk_backoff(&o->pause,
+	    o->ack == ACK_FD && !o->finishing ? POLL_MIN_FD : POLL_MIN,
+	    POLL_MAX);
 	if (o->count > 0 || o->finishing)
 		bk_timer_set(o->poll_timer, o->pause);
 	check_finished(o);
@@ -399,7 +403,11 @@ put_message(struct destination *d, struct topic *t,
 	/* Schedule a write of the buffer, and a check for messages to
 	 * acknowledge. If the buffer already held output, both are already
 	 * scheduled. */
-	if (before == 0) {
+	if (before == 0 && o->ack == ACK_FD) {
+		bk_async_stdout_schedule_now(o->stream);
+		if (o->count == 1)
+			bk_timer_set(o->poll_timer, POLL_MIN_FD);
+	} else if (before == 0) {
 		bk_async_stdout_schedule(o->stream);
 		if (o->pause != 0)
 			bk_timer_set(o->poll_timer, 0);

@@ -131,8 +131,10 @@ struct session {
 	int exit;  /* exit status */
 	int signo; /* signal to raise at exit, or 0 */
 
-	/* The timer of worker.c, and whether session_wake() has set it. */
+	/* The timer of worker.c, its callback, and whether session_wake() has scheduled
+	 * that callback. */
 	struct bk_timer *worker_timer;
+	bk_timer_cb *run_worker;
 	bool worker_woken;
 
 	/* The topics; see topic.c. */

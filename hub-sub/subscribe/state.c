@@ -17,7 +17,8 @@ session_wake(struct session *s)
 {
 	if (s->worker == NULL || s->worker_woken)
 		return;
-	bk_timer_set(s->worker_timer, 0);
+	if (bk_loop_later(s->hubs->loop, s->run_worker, s->worker) == -1)
+		bk_timer_set(s->worker_timer, 0);
 	s->worker_woken = true;
 }
 

@@ -450,6 +450,7 @@ worker_start(struct session *s)
 	}
 	/* Tell the hubs how many messages they may assign at first. */
 	s->worker = w;
+	s->run_worker = on_timer;
 	session_wake(s);
 	return (0);
 }
@@ -465,6 +466,7 @@ worker_free(struct worker *w)
 	    (i = TAILQ_FIRST(&w->taken)) != NULL)
 		item_free(w, i);
 	bk_hub_table_fini(&w->table);
+	bk_loop_later_cancel(w->session->hubs->loop, on_timer, w);
 	bk_timer_free(w->session->worker_timer);
 	free(w);
 }

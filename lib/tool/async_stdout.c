@@ -168,6 +168,7 @@ bk_async_stdout_free(struct bk_async_stdout *o)
 		(void)close(o->own);
 	if (o->hangup != -1)
 		(void)close(o->hangup);
+	bk_loop_later_cancel(o->loop, on_iteration_end, o);
 	bk_timer_free(o->flush_timer);
 	bk_buf_fini(&o->buf);
 	free(o->history);
@@ -188,6 +189,15 @@ bk_async_stdout_schedule(struct bk_async_stdout *o)
 		return;
 	o->flush_scheduled = true;
 	bk_timer_set(o->flush_timer, 0);
+}
+
+void
+bk_async_stdout_schedule_now(struct bk_async_stdout *o)
+{
+	if (!o->flush_scheduled &&
+	    bk_loop_later(o->loop, on_iteration_end, o) == 0)
+		o->flush_scheduled = true;
+	bk_async_stdout_schedule(o);
 }
 
 bool

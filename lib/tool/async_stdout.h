@@ -41,6 +41,9 @@ void bk_async_stdout_free(struct bk_async_stdout *o);
  * accepts it. */
 struct bk_buf *bk_async_stdout_buf(struct bk_async_stdout *o);
 void bk_async_stdout_schedule(struct bk_async_stdout *o);
+/* Like bk_async_stdout_schedule(), but write at the end of this iteration. That saves a
+ * system call if no more output will come before the reader replies. */
+void bk_async_stdout_schedule_now(struct bk_async_stdout *o);
 /* Write as much as possible now, without blocking. */
 void bk_async_stdout_flush(struct bk_async_stdout *o);
 bool bk_async_stdout_full(const struct bk_async_stdout *o);

@@ -74,6 +74,9 @@ bk_hub_report(struct bk_hub_sub *s, const struct bk_hub_outcome *o)
 	if (o->kind == BK_OUTCOME_DONE)
 		bk_hub_route_acknowledged(s->route);
 	bk_hub_schedule_deferred(s->hub);
+	/* A flush that is scheduled now follows the request in the same iteration. */
+	if (s->state == BK_SUB_ATTACHED)
+		bk_conn_flush(s->route->link->dialer.conn);
 	return (0);
 }
 
