@@ -49,13 +49,18 @@ teardown_file() {
 	run_printed
 }
 
-@test "a log file is shipped, with a retention limit" {
-	echo 'the first line of app.log' >app.log
+@test "old logs are imported, and searched by time and by word" {
+	day=$(date -d 'last tuesday' +%F)
+	mkdir app
+	printf '%s\n' "$day 02:05:00 request 7f3a9c21 failed" '  at main' >trace
+	{ echo "$day 01:59:59 before" && cat trace; } | gzip >app/web.log.2.gz
+	echo "$day 02:10:00 after" >app/web.log.1
+	date '+%F %T live' >app/web.log
 	readme_block 2 | commands | sed "s,/var/log/,$dir/," >script
-	echo 'kill $!; wait $!' >>script
-	run -0 bash -e script
-	[ "$output" = "$(cat app.log)" ]
-	[ "$(bk-ledger logs -o '%a' app)" -eq $((30 * 86400000)) ]
+	start shipper bash -c "exec $(sed -n 's/&$//p' script)"
+	wait_until 60 sh -c "bk-read --match 'app.*' | grep -q live"
+	tail -n +2 script | bash -e | cmp - <(cat trace trace)
+	stop shipper
 }
 
 @test "inetd stores the lines that arrive on a port" {
