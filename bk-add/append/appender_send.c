@@ -67,7 +67,7 @@ send_dated(struct appender *a, const struct bk_split_entry *cut,
 	ms = time_order_choose(&a->times, time);
 	if (send_entry(a, cut->payload, ms, ledger_id, entry_id) == -1)
 		return (-1);
-	time_order_accept(&a->times, time);
+	time_order_accept(&a->times, time, cut->more_lines);
 	bk_ingest_set_time(a->feed, ms);
 	return (0);
 }

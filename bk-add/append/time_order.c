@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #define STEP_PERIOD (60 * BK_SECOND)
-/* More lines than this without a time are not a banner, or not a stack trace. */
+/* Warn after this many lines without a time: before the first time, and after it. */
 #define BANNER_MAX 20
 #define TRACE_MAX 2000
 
@@ -74,7 +74,8 @@ time_order_choose(struct time_order *t, const struct bk_entry_time *time)
 }
 
 void
-time_order_accept(struct time_order *t, const struct bk_entry_time *time)
+time_order_accept(struct time_order *t, const struct bk_entry_time *time,
+    uint32_t more_lines)
 {
 	if (time->begins_file && t->o->resume == NULL)
 		time_order_end(t);
@@ -83,8 +84,10 @@ time_order_accept(struct time_order *t, const struct bk_entry_time *time)
 		warn_moved(t,
 		    "a line is dated in the future; check the clock and TZ");
 	if (time->origin == BK_TIME_OWN || time->origin == BK_TIME_FUTURE)
-		t->untimed = 0;
-	else if (++t->untimed > (t->lacks_times ? BANNER_MAX : TRACE_MAX))
+		t->untimed = more_lines;
+	else
+		t->untimed += 1 + more_lines;
+	if (t->untimed > (t->lacks_times ? BANNER_MAX : TRACE_MAX))
 		warn_untimed(t);
 }
 
@@ -109,7 +112,7 @@ time_order_accept_many(struct time_order *t, struct bk_split_entry *cuts,
     size_t n, const int64_t *times_ms)
 {
 	for (size_t i = 0; i < n; i++) {
-		time_order_accept(t, &cuts[i].time);
+		time_order_accept(t, &cuts[i].time, cuts[i].more_lines);
 		t->previous_ms = MAX(t->previous_ms, cuts[i].time.ms);
 		cuts[i].time.ms = times_ms[i];
 	}

@@ -14,10 +14,10 @@ struct time_order {
 	/* The monotonic times at which the latest steps stop counting. */
 	int64_t steps[TIME_STEPS_MAX];
 	unsigned oldest_step;
-	unsigned
-	    untimed; /* The number of consecutive entries without a time. */
-	bool
-	    lacks_times; /* True if the current input has had no time so far. */
+	/* The number of consecutive lines without a time. */
+	unsigned untimed;
+	/* True if the current input has had no time so far. */
+	bool lacks_times;
 	bool warned_untimed, warned_moved;
 };
 
@@ -26,7 +26,8 @@ struct time_order {
 int64_t time_order_choose(struct time_order *t,
     const struct bk_entry_time *time);
 /* Note that the entry was accepted, and warn if times are missing. */
-void time_order_accept(struct time_order *t, const struct bk_entry_time *time);
+void time_order_accept(struct time_order *t, const struct bk_entry_time *time,
+    uint32_t more_lines);
 /* These two do the same for several entries. The first returns how many of them need no
  * decision about a step. The second also copies the chosen times to `cuts`. */
 size_t time_order_choose_many(const struct time_order *t,

@@ -35,6 +35,8 @@ bool follow_may_continue(const struct follow *f, const struct position *p);
  * a rotated version of the one that `p` describes. Return false after logging an
  * error. */
 bool follow_seek(struct follow *f, const struct position *p, bool single);
+/* Note the time of the last stored line, which tells the passes of a repeated hour apart. */
+void follow_note_stored_time(struct follow *f, int64_t time_ms);
 /* Block until all generations are located. Return BK_ESYS after an error was
  * logged. */
 enum bk_status follow_settle(struct follow *f);

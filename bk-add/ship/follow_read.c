@@ -100,6 +100,12 @@ read_failed(struct follow *f, struct generation *g, int error)
 	return (PROGRESS);
 }
 
+void
+follow_note_stored_time(struct follow *f, int64_t time_ms)
+{
+	f->dater.finder.context.previous_ms = MAX(0, time_ms);
+}
+
 /* A reader ends whenever the file pauses, so the state of the times must outlast it. */
 static void
 continue_times(struct follow *f)

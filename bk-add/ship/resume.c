@@ -126,6 +126,7 @@ on_last_line(void *arg, const struct bk_read_entry *entry)
 		    (struct bk_bytes){(const uint8_t *)f->delim, f->delim_len});
 		return (true);
 	}
+	follow_note_stored_time(r->follow, entry->time_ms);
 	s->end = p->offset;
 	if (s->len == 0 || p->delim_len != (int64_t)f->delim_len)
 		return (true);

@@ -11,8 +11,8 @@
 /* Zero the struct to initialize it. */
 struct bk_line_dater {
 	struct bk_time_finder finder;
-	int64_t
-	    previous_ms; /* The last entry's time, or 0 until a line had one. */
+	/* The last entry's time, or 0 until a line had one. */
+	int64_t previous_ms;
 	/* How long the reader has waited for input since the last line with a time. */
 	int64_t waited;
 	bool begins_file; /* True until the first entry of a file is dated. */

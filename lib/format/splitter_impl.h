@@ -20,13 +20,16 @@ struct bk_log_lines {
 	struct bk_line_dater *dater, own_dater;
 	struct bk_time_context other_formats;
 	struct bk_record record;
-	size_t
-	    unvoted; /* The bytes at the end of the buffer that have not voted. */
-	int64_t
-	    idle_since; /* The monotonic start of the wait for input, or 0. */
-	/* The last time that was no outlier, and the last time if it was one. */
-	int64_t usual_ms, outlier_ms;
-	bool has_looked_ahead; /* True if the buffer has no further time. */
+	/* The bytes at the end of the buffer that have not voted. */
+	size_t unvoted;
+	/* No delimiter ends within this many bytes at the end of the input so far. */
+	size_t undelimited;
+	/* The monotonic start of the wait for input, or 0. */
+	int64_t idle_since;
+	int64_t usual_ms;   /* The latest time that was not an outlier. */
+	int64_t outlier_ms; /* The previous time if it was an outlier, or 0. */
+	bool is_unsorted;   /* True once the times have stepped back. */
+	bool has_no_later_time; /* True if the buffer has no further time. */
 	bool regex_failed;
 };
 
@@ -59,7 +62,9 @@ bk_splitter_line_at(const struct bk_splitter *c, size_t at,
 	if (at >= len || c->spec.how != BK_FRAME_DELIM)
 		return (false);
 	line->data = bk_buf_head(&c->buf) + at;
-	if (c->spec.delim_len == 1)
+	if (len - at <= c->log->undelimited)
+		end = NULL;
+	else if (c->spec.delim_len == 1)
 		end = memchr(line->data, c->spec.delim[0], len - at);
 	else
 		end = memmem(line->data, len - at, c->spec.delim,
@@ -79,7 +84,7 @@ bool bk_splitter_next_record(struct bk_splitter *c, struct bk_split_entry *cut,
 
 /* Note that `len` more bytes, or the end of the input, have arrived. */
 void bk_splitter_note_input(struct bk_splitter *c, size_t len);
-/* Return the time in an entry that is no record, or 0. */
+/* Return the time in an entry that is not a record, or 0. */
 int64_t bk_splitter_find_time(struct bk_splitter *c, struct bk_bytes entry);
 /* Return the time for the entry that was just consumed. */
 struct bk_entry_time bk_splitter_date(struct bk_splitter *c, int64_t line_ms);

@@ -23,11 +23,25 @@ collect_votes(struct bk_splitter *c)
 	c->log->unvoted = len - MIN(len, at);
 }
 
+/* This saves searching a long incomplete line again after each read. */
+static void
+measure_undelimited(struct bk_splitter *c, size_t added)
+{
+	const uint8_t *end = bk_buf_head(&c->buf) + bk_buf_len(&c->buf);
+	const uint8_t *last =
+	    memrchr(end - added, c->spec.delim[c->spec.delim_len - 1], added);
+
+	c->log->undelimited = last != NULL ? (size_t)(end - last) - 1 :
+					     c->log->undelimited + added;
+}
+
 void
 bk_splitter_note_input(struct bk_splitter *c, size_t len)
 {
 	struct bk_log_lines *l = c->log;
 
+	if (len > 0 && c->spec.how == BK_FRAME_DELIM)
+		measure_undelimited(c, len);
 	if (l->idle_since != 0) {
 		int64_t waited = bk_clock_now() - l->idle_since;
 
@@ -36,7 +50,7 @@ bk_splitter_note_input(struct bk_splitter *c, size_t len)
 		l->idle_since = 0;
 	}
 	l->dater->finder.context.now_ms = bk_wall_ms();
-	l->has_looked_ahead = false;
+	l->has_no_later_time = false;
 	if (!l->dater->finder.is_settled &&
 	    (c->spec.line_time || c->spec.record_start == NULL)) {
 		l->unvoted += len;
@@ -63,7 +77,7 @@ look_ahead(struct bk_splitter *c)
 	struct bk_time_finder f;
 	struct bk_bytes line;
 
-	if (c->log->has_looked_ahead)
+	if (c->log->has_no_later_time)
 		return (0);
 	f = c->log->dater->finder;
 	for (size_t at = 0; bk_splitter_line_at(c, at, &line);
@@ -73,11 +87,12 @@ look_ahead(struct bk_splitter *c)
 		if (ms != 0 && ms <= f.context.now_ms)
 			return (ms);
 	}
-	c->log->has_looked_ahead = true;
+	c->log->has_no_later_time = true;
 	return (0);
 }
 
-/* Return whether the input may step back again after a jump to the time `ms`. */
+/* Return whether the input may step back again after a jump to the time `ms`. If the
+ * next time has not arrived, that is assumed only of unsorted input, and not twice in a row. */
 static bool
 may_return(struct bk_splitter *c, int64_t ms)
 {
@@ -85,7 +100,7 @@ may_return(struct bk_splitter *c, int64_t ms)
 
 	if (next_ms != 0)
 		return (next_ms < ms - BK_TIME_SLACK_MS);
-	return (!c->eof &&
+	return (!c->eof && c->log->is_unsorted && c->log->outlier_ms == 0 &&
 	    ms < c->log->dater->finder.context.now_ms - BK_TIME_SLACK_MS);
 }
 
@@ -114,6 +129,7 @@ bk_splitter_date(struct bk_splitter *c, int64_t line_ms)
 		t.is_outlier = l->usual_ms != 0 &&
 		    t.ms > l->usual_ms + BK_TIME_SLACK_MS &&
 		    may_return(c, t.ms);
+	l->is_unsorted |= t.is_outlier || t.ms < l->usual_ms - BK_TIME_SLACK_MS;
 	l->outlier_ms = t.is_outlier ? t.ms : 0;
 	if (!t.is_outlier)
 		l->usual_ms = t.ms;

@@ -80,15 +80,24 @@ parse(const struct plain_format *f, char *text, struct bk_written_time *t)
 	    .tm_mon = -1,
 	    .tm_gmtoff = LONG_MAX};
 	int ms = f->has_fraction ? cut_fraction(*f, text) : 0;
-	char *end;
+	struct bk_written_time zone = {0};
+	char *end, *rest;
 
 	if (ms == -1 || (end = strptime(text, f->text, &tm)) == NULL ||
 	    tm.tm_year > 9999 - 1900 ||
 	    (f->has_unix_time && tm.tm_year < FIRST_UNIX_YEAR - 1900))
 		return (false);
+	rest = end;
 	if (!f->has_fraction && (*end == '.' || *end == ',') &&
 	    bk_time_is_digit(end[1]))
-		ms = cut_milliseconds(end + 1);
+		ms = cut_milliseconds(++rest);
+	/* After a separator in the format, the rest is the message. */
+	if (end > text &&
+	    (bk_time_is_digit(end[-1]) || *rest == ' ' ||
+		(f->has_fraction && f->text[f->fraction_at] == '\0')))
+		bk_time_parse_zone(bk_text_bytes(rest), &zone);
+	if (tm.tm_gmtoff == LONG_MAX && zone.has_offset)
+		tm.tm_gmtoff = zone.offset;
 	*end = '\0';
 	if (tm.tm_gmtoff == LONG_MAX &&
 	    ((end - text > 1 && end[-1] == 'Z' &&

@@ -13,7 +13,7 @@
  * other that has 1/WEIGHT of its votes, and needs those of 1/SHARE of the lines. */
 #define WEIGHT 16
 #define SHARE 4
-/* With this many votes, it replaces an earlier choice, and is final. */
+/* The votes that a place needs to replace an earlier choice, and to become final. */
 #define VOTES_TO_REPLACE 4
 #define VOTES_TO_SETTLE 32
 
@@ -249,17 +249,6 @@ is_access_line(struct bk_bytes line, struct bk_time_context *c)
 		(struct bk_bytes){quote - len + 1, len}, c, &t));
 }
 
-bool
-bk_time_leads_line(struct bk_bytes line, struct bk_time_context *c)
-{
-	if (is_continuation(line))
-		return (false);
-	line = content_of(NULL, line);
-	return (is_access_line(line, c) ||
-	    identify_built_in(from(line, *line.data == '['), BK_SYNTAX_KLOG,
-		c) != BK_SYNTAX_NONE);
-}
-
 /* The functions below search a line for the place of its time. */
 
 static struct bk_time_place
@@ -309,6 +298,31 @@ begins_with_key(struct bk_bytes line)
 
 	return (sign != NULL &&
 	    memchr(line.data, ' ', (size_t)(sign - line.data)) == NULL);
+}
+
+static bool
+has_time_key(struct bk_bytes line, struct bk_time_context *c)
+{
+	bool is_json = *line.data == '{';
+
+	if (!is_json && !begins_with_key(line))
+		return (false);
+	while (bk_time_key_next(&line, is_json) != 0)
+		if (identify_built_in(bk_time_key_value(line), BK_SYNTAX_UNIX,
+			c) != BK_SYNTAX_NONE)
+			return (true);
+	return (false);
+}
+
+bool
+bk_time_leads_line(struct bk_bytes line, struct bk_time_context *c)
+{
+	if (is_continuation(line))
+		return (false);
+	line = content_of(NULL, line);
+	return (is_access_line(line, c) || has_time_key(line, c) ||
+	    identify_built_in(from(line, *line.data == '['), BK_SYNTAX_KLOG,
+		c) != BK_SYNTAX_NONE);
 }
 
 static struct bk_time_place
@@ -386,7 +400,10 @@ has_enough_votes(const struct bk_time_finder *f,
     const struct bk_time_candidate *c)
 {
 	if (c->place.kind != IN_FIELD)
-		return (c->votes > 0);
+		return (
+		    c->votes >= (f->is_elected && f->place.kind != IN_FIELD ?
+					VOTES_TO_REPLACE :
+					1));
 	return ((f->format != NULL || c->votes * SHARE >= f->voters) &&
 	    (f->place.syntax == BK_SYNTAX_NONE ||
 		c->votes >= VOTES_TO_REPLACE));
@@ -402,17 +419,26 @@ bk_time_finder_choose(struct bk_time_finder *f)
 			best = &f->candidates[i];
 	if (has_enough_votes(f, best)) {
 		f->place = best->place;
-		f->is_settled =
-		    f->place.kind != IN_FIELD || best->votes >= VOTES_TO_SETTLE;
+		f->is_elected = true;
+		f->is_settled = best->votes >= VOTES_TO_SETTLE;
 	}
-	if (f->voters >= BK_TIME_SAMPLE)
-		clear_votes(f);
+	if (f->voters < BK_TIME_SAMPLE)
+		return;
+	if (f->is_elected && f->place.kind != IN_FIELD) {
+		f->is_settled = true;
+	} else if (f->is_elected && f->format == NULL &&
+	    best->votes < VOTES_TO_REPLACE) {
+		/* A date that is this rare belongs to a message. */
+		f->place = (struct bk_time_place){0};
+		f->is_elected = false;
+	}
+	clear_votes(f);
 }
 
 void
 bk_time_finder_unsettle(struct bk_time_finder *f)
 {
-	f->is_settled = false;
+	f->is_settled = f->is_elected = false;
 	clear_votes(f);
 }
 

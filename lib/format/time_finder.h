@@ -25,6 +25,7 @@ struct bk_time_place {
 struct bk_time_finder {
 	const char *format; /* The user's format, or NULL. */
 	struct bk_time_place place;
+	bool is_elected; /* True if the current vote has chosen the place. */
 	bool is_settled; /* True once no more votes are needed. */
 	unsigned voters;
 	struct bk_time_candidate {
@@ -44,8 +45,8 @@ int64_t bk_time_finder_get(struct bk_time_finder *f, struct bk_bytes line);
 /* Like bk_time_finder_get(), for a line that is an input by itself. */
 int64_t bk_time_finder_get_alone(struct bk_time_finder *f,
     struct bk_bytes line);
-/* Return whether the line begins with a date in any built-in format, or is from an
- * access log. `c` only saves work. */
+/* Return whether the line begins with a date in any built-in format, has one under
+ * a key of a time, or is from an access log. `c` only saves work. */
 bool bk_time_leads_line(struct bk_bytes line, struct bk_time_context *c);
 /* Describe the chosen format and place for the user. */
 void bk_time_finder_describe(const struct bk_time_finder *f,

@@ -66,17 +66,25 @@ offset_at(int64_t seconds)
 	return (localtime_r(&time, &tm) != NULL ? (int)tm.tm_gmtoff : 0);
 }
 
+static bool
+only_second_follows(int64_t previous_ms, int64_t first, int64_t second)
+{
+	int64_t earliest = previous_ms / 1000 - MINUTE;
+
+	return (first < earliest && second >= earliest);
+}
+
 /* A repeated hour is in its second pass if that is the present, or if only the second
- * pass can follow the previous line. */
+ * pass can follow one of the last two times. */
 static bool
 is_second_pass(const struct bk_time_context *c, int64_t first, int64_t second)
 {
-	int64_t now = c->now_ms / 1000,
-		earliest = c->previous_ms / 1000 - MINUTE;
+	int64_t now = c->now_ms / 1000;
 
 	return (second <= now + MINUTE &&
 	    (second >= now - MINUTE ||
-		(first < earliest && second >= earliest)));
+		only_second_follows(c->previous_ms, first, second) ||
+		only_second_follows(c->earlier_ms, first, second)));
 }
 
 static int64_t
@@ -104,9 +112,12 @@ bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
 {
 	int64_t seconds =
 	    t->year != 0 ? calendar_seconds(t, t->year) : supply_year(t, c);
+	int64_t ms;
 
 	if (seconds == -1)
 		return (0);
 	seconds = t->has_offset ? seconds - t->offset : from_local(seconds, c);
-	return (c->previous_ms = MAX(0, seconds * 1000 + t->ms));
+	if ((ms = MAX(0, seconds * 1000 + t->ms)) != c->previous_ms)
+		c->earlier_ms = c->previous_ms;
+	return (c->previous_ms = ms);
 }

@@ -207,6 +207,24 @@ take_zone(struct scanner *s, struct bk_written_time *t)
 		*s = zone;
 }
 
+void
+bk_time_parse_zone(struct bk_bytes text, struct bk_written_time *t)
+{
+	take_zone(&(struct scanner){text.data, text.data + text.len}, t);
+}
+
+static inline void
+take_am_or_pm(struct scanner *s, struct bk_written_time *t)
+{
+	if (peek(s, 2) != 'M' || s->at[0] != ' ' ||
+	    (s->at[1] != 'A' && s->at[1] != 'P') ||
+	    bk_time_is_letter(peek(s, 3)) || bk_time_is_digit(peek(s, 3)) ||
+	    t->hour < 1 || t->hour > 12)
+		return;
+	t->hour = t->hour % 12 + (s->at[1] == 'P' ? 12 : 0);
+	s->at += 3;
+}
+
 /* date(1) prints the name of the local zone before the year. */
 static bool
 take_final_year(struct scanner *s, struct bk_written_time *t)
@@ -260,6 +278,7 @@ bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
 	}
 	if ((t->second = second) > 60 || bk_time_is_digit(peek(&s, 0)))
 		return (false);
+	take_am_or_pm(&s, t);
 	take_zone(&s, t);
 	return (syntax != BK_SYNTAX_CTIME || take_final_year(&s, t));
 }

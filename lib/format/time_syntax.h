@@ -37,7 +37,8 @@ struct bk_time_context {
 	/* An hour of local time, and the zone's offsets a day before and after it. */
 	int64_t local_hour;
 	int offsets[2];
-	int64_t previous_ms;
+	/* The last two different times, because one of them may be wild. */
+	int64_t previous_ms, earlier_ms;
 	int64_t now_ms;      /* The caller keeps this close to the present. */
 	int64_t modified_ms; /* When the input file was last written, or 0. */
 };
@@ -45,6 +46,8 @@ struct bk_time_context {
 /* Parse the time at the start of `text`. `syntax` is not BK_SYNTAX_CUSTOM. */
 bool bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
     struct bk_time_context *c, struct bk_written_time *t);
+/* Set the offset of `t` if `text`, which follows a time, begins with a zone. */
+void bk_time_parse_zone(struct bk_bytes text, struct bk_written_time *t);
 const char *bk_time_syntax_name(enum bk_time_syntax syntax);
 
 /* Like bk_time_parse(), with a format for strptime() in which %f is a fraction. */

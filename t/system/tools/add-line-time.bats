@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # bk-add --line-time gives each entry the time in its line.
 # stores: local
+# sanitizers
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
@@ -36,7 +37,8 @@ last_is_after() { (($(bk-read -J -n 1 "$log" | jq .ts) >= $1 * 1000)); }
 # bats test_tags=quick
 @test "a period selects the lines that were written in it" {
 	{ echo '# header'; dated 10 20; echo 'expired on 2019-01-01T00:00:00Z'; dated 15 30; } >in
-	prints_nothing bk-add --line-time log in
+	run -0 bk-add --line-time log in
+	[ -z "$output" ]
 	[ "$(stored)" = '10 10 20 20 20 30' ]
 	[ "$(stored --since @$((base + 11)) --until @$((base + 30)))" = '20 20 20' ]
 	bk-read log | cmp - in
@@ -61,7 +63,8 @@ last_is_after() { (($(bk-read -J -n 1 "$log" | jq .ts) >= $1 * 1000)); }
 @test "files can be imported in any order" {
 	local i
 	for i in {10..24}; do dated "-${i}000" >"in$i"; done
-	prints_nothing bk-add --line-time log in??
+	run -0 bk-add --line-time log in??
+	[ -z "$output" ]
 	[ "$(stored)" = "$(echo -{10..24}000)" ]
 	[ "$(stored --until @$((base - 22000)))" = '-23000 -24000' ]
 }
@@ -158,6 +161,29 @@ says_untimed_line() { echo untimed >&7 && last_is_after "$1"; }
 	run -0 bk-add --line-time "$log" <(dated 1000 1 1001)
 	[[ $output = *'times were moved'* ]]
 	[ "$(stored)" = '1000 1000 1001' ]
+}
+
+@test "sorted input keeps its times in a single ledger, however far they are apart" {
+	log=$(bk-ledger create)
+	seq -f '%.0f an event' $base 3600 $((base + 36000000)) >in
+	run -0 bk-add --line-time "$log" in
+	[ -z "$output" ]
+	bk-read -o '%T{%s} an event\n' "$log" | cmp - in
+}
+
+@test "a later run continues in the second pass of the repeated hour" {
+	local base=1603587600 times
+	for times in 02:40 02:50 02:05 02:10; do
+		echo "2020-10-25 $times:00 event" >>app.log
+		TZ=CET-1CEST,M3.5.0,M10.5.0/3 bk-add --resume --line-time log app.log
+	done
+	[ "$(stored)" = '-1200 -600 300 600' ]
+}
+
+@test "a record that takes in thousands of lines without a time causes a warning" {
+	{ dated 1; seq 3000; } >in
+	run -0 bk-add --line-time --multiline log in
+	[[ $output = *'no time found'* ]]
 }
 
 @test "a format selects other times, and a wrong one is refused" {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # --multiline stores a stack trace with the line that it belongs to.
 # stores: local
+# sanitizers
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
@@ -42,7 +43,8 @@ has_shape() {
 
 @test "an oversized record is cut at a line" {
 	{ records 1; seq -f '%1000g' 6000; } >in
-	prints_nothing bk-add --multiline --resume log in
+	run -0 bk-add --multiline --resume log in
+	[ -z "$output" ]
 	bk-read log | cmp - in
 	[ "$(bk-read -o '%e\n' log | xargs)" = '0 1' ]
 }
@@ -82,7 +84,8 @@ has_shape() {
 	mv app.log app.log.1
 	gzip app.log.1
 	records 3 >app.log
-	prints_nothing bk-add --resume --multiline log app.log
+	run -0 bk-add --resume --multiline log app.log
+	[ -z "$output" ]
 	has_shape '3 3 3'
 	bk-read log | cmp - <(records 1 2 3)
 }

@@ -65,6 +65,17 @@ static const struct {
     {7, "03-09 13:05:07:007 +00:00", "%m-%d %T:%3N %:z"},
     {0, "2021-03-09T13:05:07Z", "%FT%TZ"},
     {0, "start=1500000000 end=1615295107", "end=%s"},
+    {0, "2021-03-09 02:05:07 PM x", NULL},
+    {0, "2021-03-09 14:05:07 PM: suspend", NULL},
+    {0, "Tue Mar  9 01:05:07 PM UTC 2021", NULL},
+    {-2 * HOUR, "2021-03-09 12:05:07 PM", NULL},
+    {-14 * HOUR, "2021-03-09 12:05:07 AM", NULL},
+    {-2 * HOUR, "2021-03-09 12:05:07 AMQP", NULL},
+    {0, "2021-03-09T13:05:07Z", "%FT%T"},
+    {250, "2021-03-09T16:05:07.25+03:00 x", "%FT%T"},
+    {250, "9.3.21 13:05:07.25 UTC", "%d.%m.%y %T.%f"},
+    {0, "9.3.21 14:05:07 Zookeeper", "%d.%m.%y %T"},
+    {0, "9.3.21 14:05:07 Zookeeper", "%d.%m.%y %T "},
     {NONE, "2021-02-29 10:00:00", NULL},
     {NONE, "2021-13-01 10:00:00", NULL},
     {NONE, "0001-01-01T00:00:00Z", NULL},
@@ -119,6 +130,7 @@ test_calendar(void)
 	expect(&f, "Oct 25 02:30:00", CLOCK_CHANGE - HOUR / 2);
 	expect(&f, "Oct 25 02:29:59", CLOCK_CHANGE - HOUR / 2 - 1000);
 	expect(&f, "Oct 25 02:00:00", CLOCK_CHANGE);
+	expect(&f, "Mar  9 14:05:07", MARCH_9);
 	expect(&f, "Oct 25 02:30:00", CLOCK_CHANGE + HOUR / 2);
 	expect(&f, "Oct 25 03:00:00", CLOCK_CHANGE + HOUR);
 	f = (struct bk_time_finder){.context.now_ms = CLOCK_CHANGE + HOUR / 2};
@@ -166,6 +178,21 @@ shape(const char *text, size_t step, size_t max)
 }
 
 #define ISO "2021-03-09 14:05:07"
+#define JSON "{\"ts\":1615295107}\n"
+
+static void
+test_live_votes(void)
+{
+	struct bk_time_finder f = {0};
+
+	tap_case("the first line of a live input does not settle the format");
+	is_str(shape(ISO "\n" JSON JSON JSON JSON JSON, 1, 99), "1t1-1-1-1t1t",
+	    "a start script");
+	expect(&f, "expired on " ISO, MARCH_9);
+	for (int i = 0; i < BK_TIME_SAMPLE + 10; i++)
+		(void)find(&f, "text", 4);
+	expect(&f, "expired on " ISO, 0);
+}
 
 static void
 test_records(void)
@@ -182,6 +209,8 @@ test_records(void)
 		    "1t1-1-1t", "an oversized line");
 		is_str(shape(ISO "\nMar  9 14:05:07\n x\n", step, 99), "1t2-",
 		    "another format");
+		is_str(shape(ISO "\n" JSON "{}\nts=1615295107\n", step, 99),
+		    "1t2-1-", "JSON and logfmt");
 	}
 	tap_case("the first lines decide where the time is");
 	is_str(shape("# from " ISO "\n" ISO "\n", 999, 99), "1-1t", "a header");
@@ -199,6 +228,7 @@ main(void)
 	tzset();
 	test_formats();
 	test_calendar();
+	test_live_votes();
 	test_records();
 	return (tap_done());
 }
