@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* In a directory that keeps changing, the listing with this number is used. */
+/* The most listings to try in a directory that keeps changing. */
 #define LISTINGS_MAX 80
 #define DIGITS "0123456789"
 
@@ -39,7 +39,7 @@ files_clear(struct history *h)
 }
 
 void
-files_rest(struct generation *g)
+files_release_buffers(struct generation *g)
 {
 	content_drop_decoder(g->file);
 	content_close_if_scarce(g->file);
@@ -172,6 +172,10 @@ put_in_order(struct history *h)
 		upwards &= i == 0 ||
 		    counts_upwards(h->files[i - 1].file, h->files[i].file);
 	}
+	if (!dated && numbered && upwards && h->n > 1)
+		bk_log(BK_LOG_WARNING,
+		    "%s: storing the lowest number first, because the modification times of the older files rise with their numbers",
+		    h->s->path);
 	if (!dated)
 		qsort(h->files, h->n, sizeof(*h->files),
 		    numbered && !upwards ? by_name_descending : by_time);
@@ -199,7 +203,7 @@ is_compressed_form(struct content *c, struct content *original)
 	return (result);
 }
 
-/* Return whether it can be no coincidence if the file of `own` starts with all of `g`. */
+/* Return whether a common prefix is enough evidence that `g` is a copy of `own`. */
 static bool
 may_be_copy(const struct generation *g, const struct generation *own)
 {
@@ -226,7 +230,7 @@ is_copy_of_generation(const struct source *s, struct generation *g)
 		is_copy = may_be_copy(g, own) &&
 		    !mark_differs(g->file, own->file, SAMPLE_MAX) &&
 		    mark_is_prefix(g->file, content_size(g->file), own->file);
-		files_rest(own);
+		files_release_buffers(own);
 		if (is_copy)
 			return (true);
 	}
@@ -272,7 +276,7 @@ select_files(struct history *h)
 		struct generation g = h->files[i];
 
 		if (accept_file(h, &g, n > 0 ? h->files[n - 1].file : NULL)) {
-			files_rest(&g);
+			files_release_buffers(&g);
 			h->files[n++] = g;
 		} else {
 			content_free(g.file);
@@ -286,17 +290,21 @@ bool
 files_list(struct history *h)
 {
 	struct collection all = {.h = h};
-	bool is_imported = h->s->horizon.past.is_imported;
+	bool is_imported = h->s->horizon.past.is_imported, is_incomplete;
 	enum listing listing;
 
 	files_clear(h);
 	listing = versions_each_older(h->s, collect, &all);
-	all.must_repeat |= listing == LISTING_CHANGED &&
-	    (h->n > 0 || !is_imported) && ++h->listings < LISTINGS_MAX;
+	if (all.must_repeat)
+		listing = LISTING_CHANGED;
+	is_incomplete =
+	    listing != LISTING_COMPLETE && (h->n > 0 || !is_imported);
+	all.must_repeat = is_incomplete && listing == LISTING_CHANGED &&
+	    ++h->listings < LISTINGS_MAX;
 	if (!all.must_repeat && all.doubtful != NULL && !is_imported) {
 		h->s->modified = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: leaving out %zu older file%s that may belong to another program, such as %s; see --history in bk-add(1)",
+		    "%s: leaving out %zu older file%s that may belong to another program, such as %s; to store one, run 'bk-add --resume LOG FILE'",
 		    h->s->path, all.ndoubtful, all.ndoubtful == 1 ? "" : "s",
 		    all.doubtful);
 	}
@@ -305,6 +313,12 @@ files_list(struct history *h)
 		return (false);
 	h->listings = 0;
 	h->has_gap = listing != LISTING_COMPLETE;
+	if (is_incomplete) {
+		h->s->incomplete = true;
+		loss_warn(
+		    "%s: cannot list all older files; the next run tries again",
+		    h->s->path);
+	}
 	if (h->n > 0)
 		select_files(h);
 	return (true);

@@ -176,7 +176,7 @@ history_unstored(struct history *h, bool exact)
 		total += MAX(0,
 		    progress_left(&p) -
 			content_hole_bytes(g->file, p.offset, p.seen.end));
-		files_rest(g);
+		files_release_buffers(g);
 	}
 	return (total);
 }

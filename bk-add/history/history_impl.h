@@ -54,7 +54,7 @@ void files_clear(struct history *h);
 /* Update the marks of `g` from its file. */
 void files_examine(struct history *h, struct generation *g);
 /* Release the buffers of a file that waits for its turn. */
-void files_rest(struct generation *g);
+void files_release_buffers(struct generation *g);
 
 /* match.c */
 

@@ -91,7 +91,7 @@ find_known(struct history *h, struct generation *g, enum evidence evidence)
 	}
 	/* Reading continues where the decoder has arrived. */
 	if (best == NULL || progress_left(&g->p) <= 0)
-		files_rest(g);
+		files_release_buffers(g);
 }
 
 bool

@@ -90,7 +90,8 @@ has_forgotten(const struct walk *w)
 	bool result = w->may_have_forgotten;
 
 	for (size_t i = 0; i < h->n; i++)
-		result |= h->files[i].file->encoding >= ENCODING_XZ;
+		result |= h->files[i].file->encoding == ENCODING_XZ ||
+		    h->files[i].file->encoding == ENCODING_BZIP2;
 	return (w->has_expired && result);
 }
 

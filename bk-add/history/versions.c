@@ -83,13 +83,23 @@ is_older(struct source *s, const char *path, const struct file_info *info)
 	    was_added_by_hand(s, path, info));
 }
 
+/* Return whether a path that leads to no file exists as a symbolic link. */
+static bool
+is_link(const char *path)
+{
+	struct file_info info;
+
+	return (fs_stat(path, FS_NOT_LINK, &info) == -1 && errno == EINVAL);
+}
+
 static void
 add(struct survey *v, const char *path, struct related r)
 {
 	if (fs_stat(path, FS_FILE, &r.info) != 0) {
-		if (errno != EINVAL)
-			v->result = MAX(v->result,
-			    errno == ENOENT ? LISTING_CHANGED : LISTING_FAILED);
+		if (errno != EINVAL && errno != ENOENT)
+			v->result = LISTING_FAILED;
+		else if (errno == ENOENT && !is_link(path))
+			v->result = MAX(v->result, LISTING_CHANGED);
 		return;
 	}
 	if (file_info_is(&r.info, v->s->live.inode, v->s->live.birth))

@@ -382,14 +382,35 @@ may_be_temporary(struct file *f)
 }
 
 static bool
-is_unsupported(const struct file *f)
+is_tar_archive(struct content *c)
+{
+	static const int64_t magic_offset = 257;
+	uint8_t magic[6];
+
+	return (content_read(c, magic, sizeof(magic), magic_offset - 1) ==
+		(ssize_t)sizeof(magic) &&
+	    memcmp(magic, "\0ustar", sizeof(magic)) == 0);
+}
+
+/* Return why the file's format rules out storing it, or NULL. Archives in gzip and zstd are
+ * stored, as they are by earlier releases. */
+static const char *
+why_unsupported(const struct file *f)
 {
 	struct content *c = content_new(f->path, &f->info);
-	bool result = c != NULL && content_open(c) == 0 &&
-	    c->encoding == ENCODING_UNSUPPORTED;
+	const char *why = NULL;
 
+	if (c != NULL && content_open(c) == 0) {
+		if (c->encoding == ENCODING_UNSUPPORTED)
+			why =
+			    "it is compressed in a format other than gzip, zstd, xz or bzip2";
+		else if ((c->encoding == ENCODING_XZ ||
+			     c->encoding == ENCODING_BZIP2) &&
+		    is_tar_archive(c))
+			why = "it is a tar archive";
+	}
 	content_free(c);
-	return (result);
+	return (why);
 }
 
 /* Return whether a rotator has taken the file away since the sources were asked about
@@ -409,6 +430,7 @@ static void
 decide_unclaimed(struct file *f)
 {
 	struct file *source;
+	const char *why;
 
 	if (may_be_temporary(f) || has_left(f)) {
 		file_schedule(f, bk_clock_now() + ROTATION_DELAY);
@@ -422,11 +444,10 @@ decide_unclaimed(struct file *f)
 		set_accounted(f);
 		/* No other path of the file may yield to this one. */
 		f->is_alias = f->is_link;
-	} else if (is_unsupported(f)) {
+	} else if ((why = why_unsupported(f)) != NULL) {
 		bk_log(BK_LOG_WARNING,
-		    "%s: the lines of this file are not stored: it is compressed in a "
-		    "format other than gzip, zstd, xz or bzip2; see --exclude",
-		    f->path);
+		    "%s: the lines of this file are not stored: %s; see --exclude",
+		    f->path, why);
 		f->status = f->set->all->o->follow ? 0 : EXIT_FAILURE;
 		set_accounted(f);
 	} else {

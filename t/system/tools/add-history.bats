@@ -104,9 +104,11 @@ on_terminal() {
 	touch -d yesterday logs/down.*
 	for name in down up dated european; do
 		echo 4 >logs/$name
-		bk-add --resume --history $name logs/$name
+		bk-add --resume --history $name logs/$name 2>>warnings
 		bk-read $name | cmp - <(seq 4)
 	done
+	[[ $(<warnings) = *'/up: storing the lowest number first'* ]]
+	[ "$(wc -l <warnings)" -eq 1 ]
 }
 
 @test "files with the same lines are all stored, but a copy is not" {
@@ -154,6 +156,37 @@ on_terminal() {
 	resume --history --rotated 'logs/app.*.log'
 	resume --history --rotated logs/old
 	has 3
+}
+
+@test "the advice for a doubtful file stores it, even if older files were imported" {
+	echo 1 | older app.log.2 2
+	echo 2 >"$file"
+	echo 3 | older app.log.old 1
+	run -0 bk-add --resume --history log "$file"
+	[[ $output = *"app.log.old; to store one, run 'bk-add --resume LOG FILE'" ]]
+	bk-add --resume log "$file.old"
+	resume --history --rotated "$file.*"
+	has 3
+}
+
+@test "an incomplete listing is reported, but a dangling link is ignored" {
+	make_history 10
+	ln -s app.log.6 "$file.6"
+	run -1 bk-add --resume --history --rotated "$file.*" log "$file"
+	[[ $output = *'cannot list all older files'* ]]
+	rm "$file.6"
+	ln -s missing "$file.6"
+	resume --history --rotated "$file.*"
+	has 60
+}
+
+@test "a directory that does not exist yet is not an incomplete listing" {
+	start add bk-add -F --history --rotated missing/old log later/app.log
+	wait_until 60 test -s add.log
+	mkdir later
+	echo 1 >later/app.log
+	wait_until 60 has 1
+	run -1 grep 'older files' add.log
 }
 
 @test "-F continues with new lines, including those of the newest imported file" {
@@ -314,6 +347,15 @@ has_records() {
 		bk-add --resume $tool logs/$tool
 		bk-read $tool | cmp - <(seq 30010)
 	done
+}
+
+@test "--match leaves out tar archives in xz and bzip2" {
+	seq 3 >"$file"
+	XZ_OPT=-0 tar cJf logs/one.txz "$file"
+	tar cjf logs/two.tbz "$file"
+	run -1 bk-add --resume --match 'logs/*' a.%f
+	[ "$(grep -c 'not stored: it is a tar archive' <<<"$output")" -eq 2 ]
+	bk-read --match 'a.*' | cmp - "$file"
 }
 
 @test "every run that splits compressed data into lines warns" {
