@@ -8,8 +8,10 @@
 #include <bsd/string.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 /* The lock of a writer whose machine has crashed lasts until its ZooKeeper
@@ -48,15 +50,18 @@ node_path(const struct wait_notice *n, const struct bk_runtime *s,
 	    n->chain_id, n->session);
 }
 
-/* A standby writer without input, or a run that reads files, holds up no sender. */
+/* A standby writer without input, or a run that reads files, holds up no sender. A
+ * pipeline queues on purpose, so only a socket or a named pipe counts. */
 static bool
 blocks_sender(const struct options *o)
 {
+	struct statfs fs;
 	int unread;
 
 	return (o->listen != NULL ||
 	    (!o->journal && o->resume == NULL &&
 		bk_input_has_pipe(&o->feed.input) &&
+		fstatfs(STDIN_FILENO, &fs) == 0 && fs.f_type != PIPEFS_MAGIC &&
 		ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 && unread > 0));
 }
 

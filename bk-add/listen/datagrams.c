@@ -34,8 +34,8 @@
 struct datagram {
 	STAILQ_ENTRY(datagram) link;
 	uint32_t len;
-	uint16_t host,
-	    sender; /* Hashes of the address without and with the port. */
+	/* Hashes of the address without and with the port. */
+	uint16_t host, sender;
 	bool is_unix;
 	uint8_t data[];
 };
@@ -294,6 +294,11 @@ datagrams_new(struct bk_loop *loop, const struct options *o,
 		}
 		d->ninlets++;
 	}
+	if ((d->reported = datagrams_dropped(d)) > 0)
+		loss_warn(
+		    "%s: the kernel dropped %" PRIu64
+		    " datagrams before this process began to read the socket",
+		    o->target, d->reported);
 	return (d);
 }
 

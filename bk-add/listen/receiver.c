@@ -35,8 +35,8 @@ struct receiver {
 	size_t datagram_bytes; /* What the datagrams have used of their turn. */
 	uint64_t stored;
 	bool was_open, is_stopping, has_lost_input, is_out_of_memory;
-	bool
-	    has_stored_entries; /* The run has ended with no entry in flight. */
+	/* True if the run has ended with no entry in flight. */
+	bool has_checked_input;
 };
 
 static void
@@ -44,6 +44,23 @@ close_confirmed(struct receiver *r)
 {
 	senders_confirm(r->senders, r->stored);
 	acceptor_update(&r->acceptor);
+}
+
+static bool
+has_unread_input(const struct receiver *r)
+{
+	return (r->has_lost_input || endpoints_have_input(&r->endpoints) ||
+	    (r->f.appender != NULL &&
+		(senders_have_input(r->senders) ||
+		    datagrams_are_waiting(r->datagrams))));
+}
+
+static void
+restart_stop_wait(struct receiver *r)
+{
+	int64_t limit = r->f.o->wait;
+
+	bk_timer_set(r->give_up, limit != BK_FOREVER ? limit : STOP_WAIT);
 }
 
 /* The functions below implement struct bk_ingest_ops. */
@@ -87,7 +104,7 @@ stop(void *arg)
 
 	if (r->f.appender == NULL)
 		return;
-	if (r->is_stopping || !r->was_open ||
+	if (r->is_stopping || (!r->was_open && !has_unread_input(r)) ||
 	    bk_ingest_signal(r->f.feed) != 0) {
 		appender_stop(r->f.appender);
 		return;
@@ -99,7 +116,15 @@ stop(void *arg)
 	acceptor_fini(&r->acceptor);
 	endpoints_close(&r->endpoints);
 	senders_stop(r->senders);
-	bk_timer_set(r->give_up, STOP_WAIT);
+	restart_stop_wait(r);
+}
+
+static bool
+must_open(void *arg)
+{
+	const struct receiver *r = arg;
+
+	return (r->is_stopping);
 }
 
 static void
@@ -110,22 +135,13 @@ report_loss(const struct receiver *r)
 	    r->f.o->target);
 }
 
-static bool
-has_unread_input(const struct receiver *r)
-{
-	return (r->has_lost_input || endpoints_have_input(&r->endpoints) ||
-	    (r->f.appender != NULL &&
-		(senders_have_input(r->senders) ||
-		    datagrams_are_waiting(r->datagrams))));
-}
-
 /* This is called only if all entries that next() has returned are stored. */
 static bool
 has_rest(void *arg)
 {
 	struct receiver *r = arg;
 
-	r->has_stored_entries = true;
+	r->has_checked_input = true;
 	if (!has_unread_input(r))
 		return (false);
 	report_loss(r);
@@ -165,8 +181,10 @@ on_stored(void *arg, size_t n)
 
 	r->stored += n;
 	close_confirmed(r);
-	if (r->is_stopping)
+	if (r->is_stopping) {
+		restart_stop_wait(r);
 		bk_wake_up(r->wake);
+	}
 }
 
 static void
@@ -288,6 +306,7 @@ receiver_run(const struct options *o)
 
 	ops.next = next;
 	ops.stop = stop;
+	ops.must_open = must_open;
 	ops.has_rest = has_rest;
 	bk_log_summarize();
 	if ((status = endpoints_open(&r.endpoints, o->listen)) == 0 &&
@@ -297,7 +316,7 @@ receiver_run(const struct options *o)
 		run(&r);
 		status = bk_ingest_finish(r.f.feed);
 		signo = bk_ingest_signal(r.f.feed);
-		if (!r.has_stored_entries)
+		if (!r.has_checked_input)
 			report_loss(&r);
 	}
 	receiver_fini(&r);

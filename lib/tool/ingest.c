@@ -414,12 +414,14 @@ on_signal(struct bk_ingest *f, int signo)
 		 * Closing makes the last entries visible to readers and lets
 		 * the program exit with status 0. */
 		limit_wait(f, has_pending(f) ? 0 : CLOSE_GRACE);
-	} else if (again || signo != SIGTERM || !f->opened) {
+	} else if (again || signo != SIGTERM ||
+	    (!f->opened &&
+		(f->ops.must_open == NULL || !f->ops.must_open(f->arg)))) {
 		bk_input_abort(f->input);
 		begin_close(f);
 	} else {
 		bk_input_stop(f->input);
-		bk_ingest_pump(f);
+		bk_ingest_resume(f);
 	}
 }
 

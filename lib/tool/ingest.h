@@ -90,6 +90,9 @@ struct bk_ingest_ops {
 	 * must not call bk_ingest functions. Until bk_ingest_start() is called,
 	 * it may run on another thread. May be NULL. */
 	void (*stop)(void *arg);
+	/* Return whether the program has input that must be stored although
+	 * SIGTERM has come before bk_ingest_opened(). May be NULL. */
+	bool (*must_open)(void *arg);
 	/* An optional source of entries or messages, which replaces
 	 * bk_input_next(). If it returns BK_INPUT_WAIT, the program must call
 	 * bk_ingest_resume() once more input is available. After the callback

@@ -78,7 +78,7 @@ is_closed() {
 	[ ! -s receiver.log ]
 }
 
-@test "concurrent senders keep their order through an outage, and are closed only after it" {
+@test "concurrent senders keep their order through an outage" {
 	local name
 	start_receiver
 	begin_outage
@@ -231,7 +231,7 @@ is_closed() {
 	timeout 60 bk-read -F -c 1 in
 	echo quiet | send
 	stop_receiver
-	has '^quiet$'
+	[ "$(bk-read in | awk 'length != 999')" = quiet ]
 }
 
 # bats test_tags=extra
@@ -301,7 +301,7 @@ is_drained() {
 }
 
 @test "SIGTERM during an outage waits, and stores all that has arrived" {
-	start_receiver
+	start_receiver --wait=1h
 	begin_outage
 	exec 6<>"$tcp"
 	printf 'line\nunfinished' >&6
@@ -311,6 +311,35 @@ is_drained() {
 	await receiver
 	[ "$status" -eq 0 ]
 	[ "$(entries)" = 'outage|line|unfinished|' ]
+}
+
+@test "SIGTERM before the log is open stores what has arrived" {
+	start first bk-add --listen unix:socket in
+	wait_until 60 test -S socket
+	echo first | socat -t 240 - UNIX:socket
+	start receiver bk-add --wait=1h --listen "tcp://127.0.0.1:$at" in
+	wait_until 60 grep -q waiting receiver.log
+	echo early >"$tcp"
+	kill "${pid[receiver]}"
+	wait_until 60 is_closed
+	stop first
+	await receiver
+	[ "$status" -eq 0 ]
+	[ "$(entries)" = 'first|early|' ]
+}
+
+@test "the earlier drops of an inherited socket are reported as such" {
+	start receiver python3 -c "import os, socket
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)
+s.bind(('127.0.0.1', $at))
+for _ in range(99): s.sendto(b'old', s.getsockname())
+os.dup2(s.fileno(), 0)
+os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
+	wait_until 60 has old
+	stop_receiver
+	grep 'before this process began to read' receiver.log
+	run -1 grep faster receiver.log
 }
 
 @test "a receiver that exits during an outage reports the unstored input" {
@@ -325,6 +354,8 @@ is_drained() {
 	start receiver bk-add --listen "tcp://127.0.0.1:$at" in
 	wait_until 60 grep -q waiting receiver.log
 	echo early >"$tcp"
+	kill "${pid[receiver]}"
+	wait_until 60 is_closed
 	stop receiver
 	[ "$status" -eq 75 ]
 	grep 'received input that is not stored' receiver.log
@@ -402,11 +433,13 @@ reports_waiters() {
 	[ "$(grep -c 'cannot store' report)" -eq "$1" ]
 }
 
-@test "status reports a blocked sender and a blocked receiver, but no idle standby writer" {
+@test "status reports a blocked sender and a blocked receiver, but no standby writer or pipeline" {
 	mkfifo idle busy
 	start_receiver
 	start standby sh -c 'exec bk-add --wait in <>idle'
 	wait_until 60 grep -q waiting standby.log
+	start queued bash -c 'exec bk-add --wait in < <(echo line)'
+	wait_until 60 grep -q waiting queued.log
 	start blocked sh -c 'exec bk-add --wait in <>busy'
 	start second bk-add --listen unix:socket in
 	echo line >busy
