@@ -126,6 +126,17 @@ ship() {
 	[[ $output != *app.log* ]]
 }
 
+# Neither a complete nor an open import is repeated, and the records keep their own times.
+check_history() {
+	local log
+	for log in history partial-history; do
+		LD_PRELOAD=$build/t/preload/fixed_hostname.so bk-add --resume --history \
+		    --line-time --multiline $log /proc/self/cwd/shipped/history/app.log
+		[ "$(bk-read -o '%T ' $log)" = '1600002000000 1600001000000 ' ]
+		[ "$(bk-read --until @1600001500 $log)" = $'1600001000 a\n trace' ]
+	done
+}
+
 @test "bk-add --resume continues exactly where each earlier release stopped" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
@@ -141,6 +152,7 @@ ship() {
 		done
 		bk-read plain-file | cmp - <(seq 30)
 		bk-read --seal key sealed-file | cmp - <(seq 30)
+		[ ! -e shipped/history ] || check_history
 		remove_cluster
 		count=$((count + 1))
 	done
