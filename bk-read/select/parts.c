@@ -13,12 +13,15 @@ enum bk_status
 parts_split_off(struct selection *s, struct bk_log_ranges *p, size_t first)
 {
 	struct bk_log_ranges part;
-	size_t i;
+	enum bk_status status;
 
 	if (!parts_are_possible(s->o))
 		return (BK_OK);
-	while (!s->run->stop &&
-	    (i = bk_ranges_last_step_back(p, first, p->end)) > first) {
+	if ((status = bk_ranges_mark_steps(p, first)) != BK_OK)
+		return (status);
+	for (size_t i = p->end; !s->run->stop && i-- > first + 1;) {
+		if (i >= p->end || !p->items[i].may_step_back)
+			continue;
 		if (!bk_ranges_split(p, i, &part))
 			return (BK_ENOMEM);
 		s->start_part(s->start_part_arg, &part);

@@ -20,6 +20,7 @@ struct bk_listed_ledger {
 	uint64_t position;
 	int64_t ledger_id;
 	enum bk_ledger_age age;
+	bool may_step_back; /* See bk_ranges_mark_steps(). */
 	/* The entries that may match, if bk_ranges_last_matches() has searched the ledger.
  * Otherwise the set is empty. */
 	struct bk_runs found;
@@ -103,10 +104,9 @@ enum bk_status bk_ranges_search(const struct bk_log_ranges *p, size_t i,
 bool bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
     int64_t *newest);
 
-/* Return the last index after `first` and before `end` at which the times may step back
- * because they come from the lines. Return `first` if there is none. */
-size_t bk_ranges_last_step_back(const struct bk_log_ranges *p, size_t first,
-    size_t end);
+/* Mark the ledgers after `first` and before p->end at which the times may step back
+ * because they come from the lines. */
+enum bk_status bk_ranges_mark_steps(struct bk_log_ranges *p, size_t first);
 
 /* The functions below are in log_ranges_match.c. */
 

@@ -19,8 +19,9 @@
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "crypto/encrypt.h"
-#include "meta/ledger/ledger_tree.h"
+#include "meta/ledger/all_ledgers.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 /* While the search skips entries that have no timestamp, each step is this many
@@ -394,6 +395,20 @@ bisect_ledgers(struct bk_log_ranges *p, size_t low, size_t high,
 	return (BK_OK);
 }
 
+/* Returns the first of the ledgers whose times are known to ascend up to ledger `last`. */
+static size_t
+ascends_from(const struct bk_log_ranges *p, size_t last,
+    const struct bk_ledger_times *t)
+{
+	size_t i = last;
+
+	while (i > 0 &&
+	    p->items[last].position - p->items[i - 1].position <
+		(uint64_t)t->ascending)
+		i--;
+	return (i);
+}
+
 /* Marks the ledgers whose timestamps ascend up to ledger *i, which has the
  * summary `t`. Sets *i to the first of them. */
 static enum bk_status
@@ -404,9 +419,7 @@ judge_ascending(struct bk_log_ranges *p, size_t *i,
 	enum bk_ledger_age age = p->items[last].age = age_of(p, t);
 	enum bk_status status = BK_OK;
 
-	while (*i > 0 &&
-	    p->items[last].position - p->items[*i - 1].position <
-		(uint64_t)t->ascending)
+	for (size_t first = ascends_from(p, last, t); *i > first;)
 		p->items[--*i].age =
 		    age == BK_AGE_TOO_OLD ? age : BK_AGE_MAY_MATCH;
 	if (age != BK_AGE_TOO_OLD && p->since != INT64_MIN)
@@ -529,20 +542,6 @@ probe_times(struct bk_walk *w, int64_t ledger_id, struct bk_ledger_times *t)
 	return (known);
 }
 
-/* Returns the first of the ledgers whose times are known to ascend up to ledger `last`. */
-static size_t
-ascends_from(const struct bk_log_ranges *p, size_t last,
-    const struct bk_ledger_times *t)
-{
-	size_t i = last;
-
-	while (i > 0 &&
-	    p->items[last].position - p->items[i - 1].position <
-		(uint64_t)t->ascending)
-		i--;
-	return (i);
-}
-
 bool
 bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
     int64_t *newest)
@@ -575,28 +574,74 @@ bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
 	return (true);
 }
 
-size_t
-bk_ranges_last_step_back(const struct bk_log_ranges *p, size_t first,
-    size_t end)
+/* Returns whether the last two ledgers show that no line times step back. This is the
+ * usual case: one summary covers the log, except perhaps for its open ledger. */
+static bool
+is_one_series(const struct bk_log_ranges *p, size_t first)
 {
 	struct lifetime life;
-	bool precedes_line_times = false;
+	size_t i = p->end - 1;
 
-	if (end <= first + 1)
-		return (first);
-	for (size_t i = end; i > first;
-	     i = ascends_from(p, i - 1, &life.times)) {
-		if (read_lifetime(p, p->items[i - 1].ledger_id, &life) != BK_OK)
-			continue;
-		/* A gap must stay within one part, whose reader reports it. */
-		if (i < end && (precedes_line_times || life.has_line_times) &&
-		    p->items[i].position == p->items[i - 1].position + 1)
-			return (i);
-		/* A log without summaries would need a request for each ledger. */
-		if (i < end && !life.has_line_times &&
-		    life.times.ascending == 0)
-			break;
-		precedes_line_times = life.has_line_times;
+	if (read_lifetime(p, p->items[i].ledger_id, &life) != BK_OK)
+		return (false);
+	if (ascends_from(p, i, &life.times) <= first)
+		return (true);
+	return (!life.has_line_times &&
+	    read_lifetime(p, p->items[i - 1].ledger_id, &life) == BK_OK &&
+	    !life.has_line_times && !life.is_empty &&
+	    ascends_from(p, i - 1, &life.times) <= first);
+}
+
+struct steps {
+	struct bk_listed_ledger *items;
+	/* Whether the previous ledger with entries has line times, and whether the
+	 * summaries show that the times have ascended since that ledger. */
+	bool had_line_times, ascends;
+};
+
+static enum bk_status
+mark_step(void *arg, struct bk_visit *v)
+{
+	struct steps *s = arg;
+	struct bk_listed_ledger *l = &s->items[v->index];
+	struct bk_ledger_times t;
+	bool has_line_times;
+
+	/* The reader reports a ledger that is deleted or has invalid metadata. */
+	if (v->status != BK_OK) {
+		s->ascends = false;
+		return (bk_response_lost(v->status) ? v->status : BK_OK);
 	}
-	return (first);
+	s->ascends &= bk_ledger_times_get(&v->meta, &t) && t.ascending > 1;
+	if (v->meta.state == BK_LEDGER_CLOSED && v->meta.last_entry < 0)
+		return (BK_OK);
+	has_line_times = bk_ledger_has_line_times(&v->meta);
+	/* A gap must stay within one part, whose reader reports it. */
+	l->may_step_back = !s->ascends &&
+	    (has_line_times || s->had_line_times) && v->index > 0 &&
+	    l->position == l[-1].position + 1;
+	s->had_line_times = has_line_times;
+	s->ascends = true;
+	return (BK_OK);
+}
+
+enum bk_status
+bk_ranges_mark_steps(struct bk_log_ranges *p, size_t first)
+{
+	enum bk_status status;
+	int64_t *ids;
+
+	if (p->end <= first + 1 || is_one_series(p, first))
+		return (BK_OK);
+	if ((ids = calloc(p->end - first, sizeof(*ids))) == NULL)
+		return (BK_ENOMEM);
+	for (size_t i = first; i < p->end; i++)
+		ids[i - first] = p->items[i].ledger_id;
+	do
+		status =
+		    bk_ledgers_visit(p->walk->client->tree, ids, p->end - first,
+			mark_step, &(struct steps){.items = &p->items[first]});
+	while (p->walk->ops->retry(p->walk->arg, status));
+	free(ids);
+	return (status);
 }

@@ -176,3 +176,30 @@ merged() {
 	[ "$(merged -c 2 app)" = '10b 20d' ]
 	[ "$(merged --cursor cursor app)" = '30a 40a 10b 30b 50c 20d 30d' ]
 }
+
+# add_and_crash NAME MINUTE LABEL: leaves a ledger that has no summary of its times.
+add_and_crash() {
+	mkfifo "$3.in"
+	start "$3" env LD_PRELOAD="$(clock_preload)" FAKETIME="2020-06-15 01:$2:00" \
+	    sh -c 'exec bk-add -T "$0" <"$1"' "$1" "$3.in"
+	exec 7>"$3.in"
+	echo "2020-06-15T01:$2:00Z $3" >&7
+	wait_until 60 test -s "$3.out"
+	stop "$3" KILL
+	exec 7>&-
+	bk-ledger close "$1"
+}
+
+@test "--merge sorts an import among ordinary, empty and crashed writers" {
+	at 30 bk-add -m '2020-06-15T01:30:00Z a' app
+	import app b 10
+	at 40 bk-add -m '2020-06-15T01:40:00Z c' app
+	[ "$(merged app)" = '10b 30a 40c' ]
+	add_and_crash app 45 d
+	add_and_crash app 46 e
+	[ "$(merged app)" = '10b 30a 40c 45d 46e' ]
+	bk-add -q app </dev/null
+	import app f 20
+	at 50 bk-add -m '2020-06-15T01:50:00Z g' app
+	[ "$(merged app)" = '10b 20f 30a 40c 45d 46e 50g' ]
+}
