@@ -27,7 +27,9 @@ describe(void *arg, struct bk_visit *v)
 	p->entries = v->meta.last_entry + 1;
 	p->length = v->meta.length;
 	p->is_indexable = bk_index_source_init(&p->source, v->id, &v->meta);
-	(void)bk_ledger_times_get(&v->meta, &times);
+	if (!bk_ledger_times_get(&v->meta, &times) && v->meta.has_ctime &&
+	    !bk_ledger_has_line_times(&v->meta))
+		p->created_ms = v->meta.ctime_ms;
 	p->first_ms = times.min_ms;
 	p->last_ms = times.max_ms;
 	return (BK_OK);
@@ -139,6 +141,22 @@ keep_time(void *ms, const struct bk_read_entry *e)
 	return (true);
 }
 
+static bool
+were_created_in_order(const struct log_part *a, const struct log_part *b)
+{
+	return (has_entries(a) && has_entries(b) && a->created_ms > 0 &&
+	    a->created_ms <= b->created_ms);
+}
+
+/* Older writers store no summaries, and reading all their ledgers would be slow. Of a
+ * series of such ledgers whose creation times ascend, only the outer ones are read. */
+static bool
+is_inside_series(const struct log_contents *c, const struct log_part *p)
+{
+	return (p > c->parts && p + 1 < c->parts + c->n &&
+	    were_created_in_order(p - 1, p) && were_created_in_order(p, p + 1));
+}
+
 /* Without a summary, read both ends. Times ascend within a ledger of a named log. */
 static enum bk_status
 read_times(void *arg, size_t i)
@@ -151,7 +169,7 @@ read_times(void *arg, size_t i)
 	struct bk_reader *r;
 
 	if (!has_entries(p) || p->first_ms != BK_TIME_UNKNOWN ||
-	    m->has_timed_out)
+	    m->has_timed_out || is_inside_series(m->c, p))
 		return (BK_OK);
 	if ((status = bk_reader_open(&m->s->client, p->ledger.ledger_id, NULL,
 		 &r)) == BK_OK &&

@@ -18,6 +18,9 @@ struct log_part {
 	int64_t entries, length;
 	/* The times of the oldest and newest entry, or BK_TIME_UNKNOWN. */
 	int64_t first_ms, last_ms;
+	/* The creation time, if the ledger has no summary and its times come from the
+	 * writer's clock. Otherwise it is 0. */
+	int64_t created_ms;
 	bool is_indexable; /* See bk_index_source_init(). */
 	struct bk_index_source source;
 };

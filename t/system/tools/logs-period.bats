@@ -24,3 +24,20 @@ period_is_exact() {
 	with_clock -4d bk-add -m line app
 	period_is_exact
 }
+
+@test "of consecutive ledgers without a summary, only the outer ones are read" {
+	single_copy_cluster
+	mkfifo pipe
+	n=0
+	for size in 1 700000 700000 700000 1; do
+		name=writer$((++n))
+		start $name sh -c 'exec bk-add -o "stored\n" app <>pipe'
+		{ head -c $size /dev/urandom | tr '\n' x && echo; } >pipe
+		await_text $name.out stored
+		stop $name KILL
+		bk-ledger close app
+	done
+	period_is_exact
+	sh -ec 'bk-ledger logs app; cat /proc/$$/io' >io
+	[ "$(sed -n 's/^rchar: //p' io)" -lt 2000000 ]
+}
