@@ -16,8 +16,8 @@
 #define BLOCK_MASK ((UINT64_C(1) << BK_INDEX_SPARE_BITS) - 1)
 #define SEEN_BITS 15
 #define SEEN_PROBES 4
-#define TEXT_BYTES \
-	8192 /* Entries are scanned together once they have this size. */
+/* Entries are scanned together once they have this size. */
+#define TEXT_BYTES 8192
 #define GROWTH_MAX ((size_t)1 << 20) /* In postings. */
 
 struct bk_index_builder {
@@ -79,7 +79,8 @@ reserve_postings(struct bk_index_builder *b, size_t more)
 	return (0);
 }
 
-/* A crowded set forgets postings. Their repetitions are dropped from the page. */
+/* Return whether the set lacks the posting, and add it. A full set may report a posting
+ * twice; the page encoder drops duplicates. */
 static inline bool
 is_new(uint64_t *seen, uint64_t posting)
 {

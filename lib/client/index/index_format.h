@@ -42,7 +42,7 @@ struct bk_index_table {
 	size_t nblocks;
 };
 
-/* Describe a ledger. Return false if an index must not stand for it, because it is
+/* Describe a ledger. Return false if an index cannot cover it, because it is
  * open, is empty or has lost entries. */
 bool bk_index_source_init(struct bk_index_source *source, int64_t ledger_id,
     const struct bk_ledger_meta *m);

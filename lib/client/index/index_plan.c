@@ -143,7 +143,7 @@ judge_index(void *arg, size_t i)
 	if (status == BK_EBADMETA || status == BK_ESEAL ||
 	    bk_status_is_absent(status) || bk_lost_is_damage(status))
 		p->plan->states[i] = BK_INDEX_USELESS;
-	else if (status == BK_EUNREACHABLE)
+	else if (status == BK_EUNREACHABLE || status == BK_ETIMEOUT)
 		p->plan->states[i] = BK_INDEX_UNREACHABLE;
 	return (bk_fiber_check(p->client->env));
 }

@@ -44,8 +44,8 @@ struct bk_index_plan {
 	/* The estimated size of the pieces, and of the runs that are still too small. */
 	int64_t bytes, waiting_bytes;
 	bool has_work;
-	bool
-	    needs_key; /* Encrypted ledgers were left out, for lack of a keyring. */
+	/* Encrypted ledgers were left out, for lack of a keyring. */
+	bool needs_key;
 };
 
 /* This call blocks. The caller frees the plan, even after a failure. */

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define WIDTH \
-	16 /* The logs, and the indexes of each, that are examined at once. */
+/* The logs, and the indexes of each, that are examined at once. */
+#define WIDTH 16
 
 struct sweep {
 	const struct bk_tree *tree;
@@ -27,8 +27,8 @@ struct log {
 	struct sweep *sweep;
 	int64_t chain_id;
 	struct bk_index_nodes nodes;
-	uint64_t first,
-	    count; /* As in struct bk_chain, or 0 without a chain. */
+	/* As in struct bk_chain, or 0 without a chain. */
+	uint64_t first, count;
 };
 
 /* Return BK_OK if a ledger of the segment exists, and BK_ENONODE if none does. */
@@ -99,7 +99,8 @@ sweep_log(void *arg, size_t i)
 	return (status == BK_ENEWER ? BK_OK : status);
 }
 
-/* The caller has the lock, so no process is still writing the index. */
+/* The caller has the lock. If another process is still writing the index, only that
+ * work is lost. */
 static enum bk_status
 remove_unless_complete(const struct bk_tree *tree, int64_t chain_id, int64_t id)
 {

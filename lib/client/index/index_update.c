@@ -9,8 +9,8 @@
 struct job {
 	struct bk_index_update *update;
 	struct bk_index_plan plan;
-	const struct bk_plan_ledger
-	    *ledger;  /* The ledger that is being read. */
+	/* The ledger that is being read. */
+	const struct bk_plan_ledger *ledger;
 	int64_t next; /* Its next entry. */
 	/* The unfinished segment, if `builder` is not NULL, and its last ledger. */
 	struct bk_index_builder *builder;

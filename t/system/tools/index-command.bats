@@ -178,6 +178,9 @@ replicas_are_ok() { [[ $(bk-ledger status || :) = *$'replicas\tok'* ]]; }
 	[[ $output != *waiting* ]]
 	ledger_is_deleted "$id"
 	is_fully_indexed app
+	bk-ledger delete -y --force "$(index_ledgers)"
+	bk-ledger check
+	wait_until 60 replicas_are_ok
 }
 
 @test "a repair deletes an index that has no intact copy" {
@@ -210,6 +213,17 @@ index_on_b2() {
 	bk-ledger check
 	wait_until 60 replicas_are_ok
 	bk-ledger index app
+	ledger_is_deleted "$id"
+	is_fully_indexed app
+}
+
+# bats test_tags=store:local
+@test "an index is replaced if its bookie hangs" {
+	index_on_b2
+	start_bookie b3
+	suspend_process b2
+	bk-ledger index app
+	kill -CONT "${pid[b2]}"
 	ledger_is_deleted "$id"
 	is_fully_indexed app
 }

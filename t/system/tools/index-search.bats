@@ -96,6 +96,38 @@ equals_grep() {
 	equals_grep
 }
 
+# bats test_tags=release
+@test "--find equals grep with the index of a striped log" {
+	start_bookie b2
+	start_bookie b3
+	printf 'ensemble 3\nwrite-quorum 2\nack-quorum 2\n' >config
+	bk-ledger keygen key
+	for option in -q --seal=key; do
+		seal=("$option")
+		append 1 6900
+		bk-ledger index "$option" app
+		is_fully_indexed app
+		equals_grep
+		bk-ledger delete -y app
+	done
+}
+
+@test "an index with an intact table and an unreadable page hides no match" {
+	uncompressed
+	stop b1
+	start_bookie b1
+	{ seq -f id%g 2000 99999 | xargs -n 5000 && padded_lines 1 1100; } | bk-add app
+	bk-ledger index app
+	id=$(index_ledgers)
+	# The pages fill several extents. Damage all but the first, which has the table.
+	corrupt b1 '(?:bkix.{65000}.{9000}|\G(?!\A).{9000})\K.'
+	[ "$(bk-read --raw -c 1 "$id" | head -c 4)" = bkix ]
+	run -74 bk-read -o %e "$id"
+	for n in {500..507}; do
+		[ "$(bk-read --find "line id$n" app | xargs)" = "line id$n" ]
+	done
+}
+
 # megabytes_read OPTION...: searches the log into the file "found".
 megabytes_read() {
 	sh -ec 'bk-read -o "%e " "$@" app >found; cat /proc/$$/io' sh "$@" |
@@ -109,7 +141,8 @@ megabytes_read() {
 	padded_lines 1 1100 | bk-add --roll-size 1G app
 	[ "$(megabytes_read --find id500)" -ge 68 ]
 	bk-ledger index app
-	for options in '' '-n 1' '--find line' '--since 2000-01-01' '--cursor cursor' '-F -c 1'; do
+	for options in '' '-n 1' '--find line' '--since 2000-01-01' '--cursor cursor' '-F -c 1' \
+	    --merge '--until 2100-01-01' '--range 400:600'; do
 		# shellcheck disable=SC2086 # a list of options
 		[ "$(megabytes_read --find id500 $options)" -lt 20 ]
 		[ "$(<found)" = '499 ' ]
