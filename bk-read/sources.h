@@ -9,8 +9,8 @@ struct pipeline {
 	struct sources *all;
 	bool has_fiber;
 	struct bk_ahead_job job; /* Opens the log before its turn. */
-	struct selection
-	    select; /* The first stage, which contains the others. */
+	/* The first stage, which contains the others. */
+	struct selection select;
 };
 
 struct sources {

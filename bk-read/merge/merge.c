@@ -61,8 +61,8 @@ struct merged {
 	/* The latest time that a search has skipped since then. The next key is no lower, so
  * the matches are printed in the order that they have without the search. */
 	int64_t skipped;
-	bool
-	    ends_with_cursor; /* The item that was queued last is a position. */
+	/* The item that was queued last is a position. */
+	bool ends_with_cursor;
 	/* The size of the item that did not fit into the queue, or 0. */
 	size_t refused;
 	bool idle, ended;

@@ -48,7 +48,7 @@ merge_offer(struct merge_log *in, const struct bk_read_entry *e)
 	return (print_in_turn(&in->print, e) ? OFFER_QUEUED : OFFER_PAUSE);
 }
 
-/* Like print_advance(), but the position waits behind the log's queued entries. */
+/* Like print_advance(), but the position takes effect after the log's queued entries. */
 void merge_advance(struct merge_log *in, struct cursor cursor, bool save);
 /* See print_drain(). */
 void merge_drain(struct merge_log *in);

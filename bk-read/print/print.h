@@ -11,8 +11,8 @@ struct printer {
 	struct checkpoint *checkpoint;
 	/* Fires when a log has used up its turn; see print_next_round(). */
 	struct bk_timer *round;
-	bool
-	    shares_terminal; /* Entries and the progress line appear together. */
+	/* Entries and the progress line appear together. */
+	bool shares_terminal;
 	STAILQ_HEAD(, print_log) logs;
 };
 

@@ -21,7 +21,7 @@ void report_restored_end(struct reading *r);
  * last of them, or -1 if that is unknown. */
 void report_gap(struct reading *r, int64_t lac);
 
-/* Queues a position for the cursor file, behind the entries that were read.
+/* Queues a position for the cursor file, after the entries that were read.
  * reading_save() also updates the file at once. */
 void reading_advance(struct reading *r, struct cursor cursor);
 void reading_save(struct reading *r, struct cursor cursor);

@@ -47,8 +47,8 @@ struct reading {
 	/* True if every entry that exists so far is queued for output. */
 	bool caught_up;
 	bool following; /* True with -f or -F, once a ledger has been opened. */
-	bool
-	    excluded; /* A search has skipped the last entry without reading it. */
+	/* A search has skipped the last entry without reading it. */
+	bool excluded;
 	struct outage outage;
 	/* Whether reading_done() has been called, and its status. */
 	bool done;

@@ -18,7 +18,7 @@
 struct source {
 	struct run *run;
 	const char *name; /* The operand, or the name that --match has found. */
-	const char *log;  /* The same, or NULL for a single ledger. */
+	const char *log;  /* The log's name, or NULL for a single ledger. */
 	size_t index;     /* The place in the order of the sources. */
 	/* Orders the parts of a log, which share their index. It is 0 for the first. */
 	uint64_t part;
@@ -40,13 +40,14 @@ struct run {
 	/* How many more entries --count allows, or -1 for no limit. */
 	int64_t left;
 	int64_t nread, nbytes; /* Entries and payload bytes output. */
-	/* Number of entries that this run expects to print, for the progress
-	 * display, or 0 if unknown. */
+	/* Number of entries that this run expects to print or search, for the
+	 * progress display, or 0 if unknown. */
 	int64_t ntotal;
 	int status; /* Exit status of the last failure. */
 	/* True once the warning about entries without a timestamp was logged,
 	 * so that it is not repeated. */
 	bool warned_untimed;
+	int64_t search_began; /* When the first log was searched, or 0. */
 	bool suggested_index;
 	bool gap; /* Entries were missing, so exit with status 1. */
 	/* True once run_stop() has told all sources to stop reading. */

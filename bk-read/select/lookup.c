@@ -35,23 +35,28 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 		lookup_end(s);
 	p->look_up = s->index != NULL ? look_up : NULL;
 	p->look_up_arg = s->index;
-	s->search_began = bk_clock_now();
+	if (s->run->search_began == 0)
+		s->run->search_began = bk_clock_now();
 }
 
 void
 lookup_advise(struct selection *s)
 {
+	bool by_pattern = s->matched && s->o->npatterns == 1;
+
 	if (s->index == NULL || s->o->follow || s->run->suggested_index ||
-	    bk_clock_now() - s->search_began < SLOW_SEARCH ||
+	    bk_clock_now() - s->run->search_began < SLOW_SEARCH ||
 	    bk_index_search_unindexed(s->index) < BK_INDEX_MIN_BYTES ||
 	    !isatty(STDERR_FILENO))
 		return;
 	s->run->suggested_index = true;
 	reading_drain(&s->reading);
 	bk_log(BK_LOG_WARNING,
-	    "%s: to make --find faster, run: bk-ledger index %s%s",
+	    "%s: to make --find faster, run: bk-ledger index %s%s%s%s",
 	    s->source.name, s->o->keyring != NULL ? "--seal FILE " : "",
-	    s->source.name);
+	    by_pattern ? "--match '" : "",
+	    by_pattern ? s->o->patterns[0] : s->source.name,
+	    by_pattern ? "'" : "");
 }
 
 void

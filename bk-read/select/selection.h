@@ -24,7 +24,6 @@ struct selection {
 	 * to save in the cursor file. */
 	bool interrupted;
 	struct bk_index_search *index; /* See lookup.h; may be NULL. */
-	int64_t search_began;
 	/* If this source is a part of a log, its ledgers; see parts.h. */
 	struct bk_log_ranges part;
 	/* Adds a source that reads `part`, and takes that list over. */

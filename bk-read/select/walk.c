@@ -449,7 +449,7 @@ walk_source(struct selection *s)
 		return (code);
 	s->reading.filter.at = at;
 	status = s->part.n > 0 ? walk_part(s) : walk(s, &at);
-	if (status == BK_OK)
+	if (status == BK_OK || s->run->left == 0)
 		lookup_advise(s);
 	bk_walk_close_ledger(s->walk);
 	s->interrupted =

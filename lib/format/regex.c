@@ -16,7 +16,10 @@
 
 struct bk_regex {
 	pcre2_code *code;
-	bool is_copy; /* `code` belongs to another struct. */
+	/* With (*UTF), the code for subjects that are not valid UTF-8; otherwise NULL. It is
+	 * interpreted, because its machine code can miss matches in PCRE2 10.42. */
+	pcre2_code *lenient;
+	bool is_copy; /* Both codes belong to another struct. */
 	/* The expression has machine code, and its subjects need no check for UTF-8. */
 	bool is_direct;
 	pcre2_match_data *match;
@@ -33,6 +36,7 @@ bk_regex_copy(const struct bk_regex *r)
 	if (copy == NULL)
 		return (NULL);
 	*copy = (struct bk_regex){.code = r->code,
+	    .lenient = r->lenient,
 	    .is_copy = true,
 	    .is_direct = r->is_direct,
 	    .match = pcre2_match_data_create(1, NULL),
@@ -47,22 +51,35 @@ bk_regex_copy(const struct bk_regex *r)
 	return (copy);
 }
 
+static pcre2_code *
+compile(const char *option, const char *pattern, uint32_t flags)
+{
+	PCRE2_UCHAR text[128];
+	size_t offset;
+	int error;
+	pcre2_code *code = pcre2_compile((PCRE2_SPTR)pattern,
+	    PCRE2_ZERO_TERMINATED, flags, &error, &offset, NULL);
+
+	if (code == NULL) {
+		(void)pcre2_get_error_message(error, text, sizeof(text));
+		bk_usage("option --%s: '%s': %s at offset %zu", option, pattern,
+		    (char *)text, offset);
+	}
+	return (code);
+}
+
 struct bk_regex *
 bk_regex_option(const char *option, const char *pattern, bool ignore_case)
 {
-	struct bk_regex compiled, *r;
-	size_t offset;
-	int error;
+	uint32_t flags = PCRE2_MULTILINE | (ignore_case ? PCRE2_CASELESS : 0);
+	struct bk_regex compiled = {.code = compile(option, pattern, flags)};
+	struct bk_regex *r;
+	uint32_t all = 0;
 
-	compiled.code =
-	    pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
-		PCRE2_MULTILINE | (ignore_case ? PCRE2_CASELESS : 0), &error,
-		&offset, NULL);
-	(void)pcre2_get_error_message(error, compiled.error,
-	    sizeof(compiled.error));
-	if (compiled.code == NULL)
-		bk_usage("option --%s: '%s': %s at offset %zu", option, pattern,
-		    (char *)compiled.error, offset);
+	(void)pcre2_pattern_info(compiled.code, PCRE2_INFO_ALLOPTIONS, &all);
+	if ((all & PCRE2_UTF) != 0)
+		compiled.lenient =
+		    compile(option, pattern, flags | PCRE2_MATCH_INVALID_UTF);
 	/* PCRE2 uses its interpreter if the system forbids executable memory. A leading verb,
  * such as (*UTF), can set options that pcre2_jit_match() ignores. */
 	compiled.is_direct =
@@ -84,8 +101,10 @@ bk_regex_free(struct bk_regex *r)
 	pcre2_match_data_free(r->match);
 	pcre2_match_context_free(r->context);
 	pcre2_jit_stack_free(r->stack);
-	if (!r->is_copy)
+	if (!r->is_copy) {
 		pcre2_code_free(r->code);
+		pcre2_code_free(r->lenient);
+	}
 	free(r);
 }
 
@@ -98,6 +117,11 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 	int result = (r->is_direct ? pcre2_jit_match : pcre2_match)(r->code,
 	    subject, text.len, from, 0, r->match, r->context);
 
+	if (result == PCRE2_ERROR_BADUTFOFFSET ||
+	    (result <= PCRE2_ERROR_UTF8_ERR1 &&
+		result >= PCRE2_ERROR_UTF8_ERR21))
+		result = pcre2_match(r->lenient, subject, text.len, from, 0,
+		    r->match, r->context);
 	if (result == PCRE2_ERROR_NOMATCH)
 		return (0);
 	if (result < 0) {

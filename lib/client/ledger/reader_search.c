@@ -52,7 +52,7 @@ bk_search_begin(struct bk_reader *r, struct bk_sieve *sieve)
 int64_t
 bk_search_next(const struct bk_reader *r, int64_t id)
 {
-	/* The carrier of an encrypted batch is needed even if it is no candidate. */
+	/* The carrier of an encrypted batch is needed even if it is not a candidate. */
 	if (!r->range.sparse || (id == r->range.head && id < r->range.first))
 		return (id);
 	id = bk_runs_next(&r->candidates, id);

@@ -98,6 +98,15 @@ random_lines() {
 	bk-read -J --find three log | jq -e '.payload == "one\ntwo\nthree"'
 }
 
+@test "(*UTF) matches characters, even in an entry with invalid bytes" {
+	printf 'ÜBER\n\377 über \303\n\377\nü\377ber\n' | bk-add log
+	prints '0 1' -i --grep '(*UTF)über' -o '%e\n' log
+	prints '0 1' -i --grep '(*UTF)\Dber' -o '%e\n' log
+	prints 0 -i --grep '(*UTF)^.?ber' -o '%e\n' log
+	prints 1 --grep '(*UTF)(*UCP)\b\w{4}\b' -n 1 -o '%e\n' log
+	[ "$(on_terminal "bk-read -q -c 1 --grep '(*UTF)E*' log")" = $'ÜB\e[01;31mE\e[mR' ]
+}
+
 @test "-n and -c count matches, within the other selections" {
 	add log 10 x-1 y x-2
 	add log 20 y y
@@ -133,7 +142,9 @@ random_lines() {
 
 @test "-F prints new matches while a merged log has none" {
 	add app.a 10 x-1 x-2 y
-	start noise sh -c 'while echo y; do sleep 0.01; done | bk-add app.b'
+	start noise bash -c 'exec bk-add -T app.b < <(perl -e "$0")' \
+	    '$| = 1; select undef, undef, undef, 0.01 while print "y\n"'
+	await_text noise.out y
 	start reader bk-read -F -n 1 --find x --merge --match 'app.*' --cursor cursor
 	wait_until 60 grep -q x-2 reader.out
 	printf '%s\n' y x-3 y | bk-add app.a
@@ -217,6 +228,10 @@ random_lines() {
 		bk-add log
 	slowly='| { read -r line; sleep 0.6; wc -l; }'
 	[[ $(on_terminal "bk-read --find x log $slowly") == *'run: bk-ledger index log'* ]]
+	[[ $(on_terminal "bk-read --find x -c 600 log $slowly") == *'run: bk-ledger index log'* ]]
+	# The time of all logs counts.
+	printf 'z %10000s\n' {1..700} | bk-add first
+	[[ $(on_terminal "bk-read --find z --match '*' $slowly") == *"index --match '*'"* ]]
 	[ "$(on_terminal "bk-read --grep x log $slowly")" = 699 ]
 	[ "$(sh -c "bk-read --find x log $slowly" 2>&1)" = 699 ]
 }
