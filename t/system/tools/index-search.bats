@@ -120,7 +120,7 @@ equals_grep() {
 	bk-ledger index app
 	id=$(index_ledgers)
 	# The pages fill several extents. Damage all but the first, which has the table.
-	corrupt b1 '(?:bkix.{65000}.{9000}|\G(?!\A).{9000})\K.'
+	corrupt b1 '\G(?:\A.*?bkix.{65000}|(?!\A)).{9000}\K.'
 	[ "$(bk-read --raw -c 1 "$id" | head -c 4)" = bkix ]
 	run -74 bk-read -o %e "$id"
 	for n in {500..507}; do

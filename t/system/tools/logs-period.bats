@@ -32,7 +32,7 @@ period_is_exact() {
 	for size in 1 700000 700000 700000 1; do
 		name=writer$((++n))
 		start $name sh -c 'exec bk-add -o "stored\n" app <>pipe'
-		{ head -c $size /dev/urandom | tr '\n' x && echo; } >pipe
+		{ head -c $size /dev/urandom | tr '\n' x; echo; } >pipe
 		await_text $name.out stored
 		stop $name KILL
 		bk-ledger close app
