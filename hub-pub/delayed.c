@@ -123,12 +123,17 @@ print_row(void *arg, const struct bk_hub_delayed *d)
 	return (!ferror(stdout));
 }
 
-static enum bk_status
+/* Return an exit status. If no hub has ever run in the local cluster, no topic exists. */
+static int
 open_hubs(const struct options *o, struct bk_hubs **hubs)
 {
 	static const struct bk_hub_events no_events;
+	enum bk_status status = bk_hubs_open(&o->hubs, &no_events, NULL, hubs);
 
-	return (bk_hubs_open(&o->hubs, &no_events, NULL, hubs));
+	if (status != BK_ENONODE || o->hubs.cluster != NULL)
+		return (bk_status_exit(status));
+	bk_log(BK_LOG_ERROR, "%s: no such topic", o->topic);
+	return (EX_NOINPUT);
 }
 
 /* Report the result of the requests, close the client, and return the exit status. */
@@ -150,7 +155,7 @@ list_delayed(const struct options *o)
 {
 	struct listing l = {.o = o};
 	struct bk_hubs *hubs;
-	int status = bk_status_exit(open_hubs(o, &hubs));
+	int status = open_hubs(o, &hubs);
 
 	if (status == EX_OK)
 		status = finish(o, hubs,
@@ -193,15 +198,15 @@ int
 cancel_delayed(const struct options *o)
 {
 	struct bk_hubs *hubs;
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 	uint64_t total = 0, n;
 	bool has_missed = false;
 	int exit_status;
 
 	if (o->cancel.is_all)
 		confirm_all(o);
-	if ((status = open_hubs(o, &hubs)) != BK_OK)
-		return (bk_status_exit(status));
+	if ((exit_status = open_hubs(o, &hubs)) != EX_OK)
+		return (exit_status);
 	for (size_t i = 0; i < o->cancel.n && status == BK_OK; i++) {
 		uint64_t first = o->cancel.ranges[i].first,
 			 last = o->cancel.ranges[i].last;

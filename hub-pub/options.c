@@ -34,9 +34,9 @@
 
 static struct {
 	struct bk_ingest_opts feed;
-	struct bk_opt_list headers;
+	struct bk_opt_list headers, cancel;
 	const char *line, *window, *keep, *wait, *hub, *keyring_file;
-	const char *delay, *at, *cancel;
+	const char *delay, *at;
 	bool dry_run, probe, list, json, yes;
 } given;
 
@@ -70,7 +70,7 @@ static struct bk_opt table[] = {
 	.help = "publish at WHEN, such as 'monday 09:00'", .added = 4},
     {0, "list", BK_OPT_FLAG, BK_OPT_BRIEF, &given.list,
 	.help = "list the topic's delayed messages", .added = 4},
-    {0, "cancel", BK_OPT_TEXT, BK_OPT_BRIEF, &given.cancel, .arg = "IDS",
+    {0, "cancel", BK_OPT_LIST, BK_OPT_BRIEF, &given.cancel, .arg = "IDS",
 	.help = "cancel delayed messages: 7,10-12 or all", .added = 4},
     {'o', "format", BK_OPT_TEXT, .value = &given.feed.format, .arg = "FORMAT",
 	.help = "print FORMAT for each stored message: %i %s\\n"},
@@ -240,11 +240,17 @@ parse_topic(struct options *o, int first, int argc, char **argv)
 	return (first + 1);
 }
 
+static bool
+manages_delayed(void)
+{
+	return (given.list || given.cancel.n > 0);
+}
+
 static void
 parse_task(struct options *o)
 {
 	if (given.probe + given.dry_run + (given.keep != NULL) + given.list +
-		(given.cancel != NULL) >
+		(given.cancel.n > 0) >
 	    1)
 		bk_usage(
 		    "--list, --cancel, --probe, --keep and -n cannot be combined");
@@ -256,17 +262,21 @@ parse_task(struct options *o)
 		o->task = TASK_KEEP;
 		parse_retention(given.keep, &o->keep);
 	} else if (given.list) {
+		const struct bk_printer_opts print = {
+		    .format = given.feed.format,
+		    .json = given.json,
+		};
+
 		o->task = TASK_LIST;
-		bk_printer_configure(&(struct bk_printer_opts){.format =
-								   given.feed
-								       .format,
-					 .json = given.json},
-		    LIST_TOKENS, &o->printer);
+		bk_printer_configure(&print, LIST_TOKENS, &o->printer);
 		given.feed.format = NULL;
-	} else if (given.cancel != NULL) {
+	} else if (given.cancel.n > 0) {
 		o->task = TASK_CANCEL;
-		bk_id_list_option("cancel", given.cancel, &o->cancel);
+		bk_id_list_option("cancel", &given.cancel, &o->cancel);
 	}
+	/* The user may expect the headers to select messages. */
+	if (manages_delayed() && given.headers.n > 0)
+		bk_usage("%s cannot be combined with -H", task_option(o->task));
 }
 
 static struct bk_hub_due
@@ -323,6 +333,7 @@ parse_hubs(struct bk_hubs_config *h)
 	h->hub = given.hub;
 	h->cluster = bk_common.cluster;
 	h->auth_file = bk_common.auth_file;
+	h->existing = manages_delayed() && given.wait == NULL;
 	/* By default, wait for a hub to appear if the cluster lists none. Do
 	 * not enable that wait with --wait, which sets its own time limit, or
 	 * with --probe, a health check that must report a missing hub at

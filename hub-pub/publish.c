@@ -236,12 +236,15 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 static void
 on_not_kept(void *arg, struct bk_bytes topic)
 {
-	(void)arg;
+	const struct publish *p = arg;
+
 	bk_log(BK_LOG_WARNING,
-	    "%.*s: the topic has no subscriber and no retention rule, so its "
-	    "messages are not kept; "
-	    "first subscribe, or run 'hub-pub --keep RULE TOPIC'",
-	    (int)topic.len, (const char *)topic.data);
+	    "%.*s: the topic has no subscriber and no retention rule%s, "
+	    "or run 'hub-pub --keep RULE TOPIC'",
+	    (int)topic.len, (const char *)topic.data,
+	    p->o->due.kind == BK_DUE_NOW ?
+		", so its messages are not kept; first subscribe" :
+		"; subscribe before the messages are due");
 }
 
 static void

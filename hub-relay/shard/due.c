@@ -3,7 +3,7 @@
  *
  * A round takes some due messages from the queue, reads them, and appends them in order.
  * If one cannot be read, its topic is suspended for a moment. The topic's delayed
- * messages thus keep their order, and those of other topics are not held up.
+ * messages thus keep their order, and those of other topics wait only until the read fails.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -58,7 +58,7 @@ report_unreadable(struct shard *s, enum bk_status status)
 
 /* Publish message `i` of the round, if it still waits. Return true if it is lost. */
 static bool
-settle(struct shard *s, size_t i)
+publish_or_suspend(struct shard *s, size_t i)
 {
 	struct delayed *d = delays_find(&s->delays, fetch_id(s->due.fetch, i));
 	struct bk_hub_message m;
@@ -94,12 +94,11 @@ finish_round(void *arg)
 
 	for (size_t i = 0; i < fetch_count(s->due.fetch) && shard_is_serving(s);
 	     i++)
-		lost += settle(s, i);
+		lost += publish_or_suspend(s, i);
 	if (lost > 0)
 		bk_log(BK_LOG_ERROR,
-		    "shard %" PRIu32
-		    ": %zu delayed messages were in lost ledger "
-		    "entries, and will not be published",
+		    "shard %" PRIu32 ": delayed messages in lost ledger "
+		    "entries will not be published: %zu",
 		    claim_shard(s->claim), lost);
 	due_stop(s);
 	wake_in(s, 0);

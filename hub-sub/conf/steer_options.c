@@ -6,14 +6,11 @@
  */
 #include "hub-sub/conf/steer_options.h"
 
-#include "base/array.h"
 #include "base/id_set.h"
 #include "config/opt/id_list.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 static const struct command {
 	const char *name;
@@ -69,54 +66,19 @@ refuse_unused(const struct options *o, const struct command *c,
 		bk_usage("--%s cannot be combined with a command", c->name);
 }
 
-static int
-compare_ranges(const void *left, const void *right)
-{
-	const struct bk_id_range *a = left, *b = right;
-
-	return (a->first < b->first ? -1 : a->first > b->first);
-}
-
-/* Sort and encode ranges, and return false if they do not fit. Only those that overlap
- * are joined, so that the hub can name each one that has no job. */
-static bool
-put_sorted(struct bk_id_range *ranges, size_t n, struct bk_buf *out)
-{
-	if (n > 1)
-		qsort(ranges, n, sizeof(*ranges), compare_ranges);
-	for (size_t i = 0; i < n;) {
-		struct bk_id_range r = ranges[i];
-
-		while (++i < n && ranges[i].first <= r.last)
-			r.last = MAX(r.last, ranges[i].last);
-		if (bk_id_range_put(out, r) == -1)
-			return (false);
-	}
-	return (bk_buf_len(out) <= BK_HUB_JOBS_MAX);
-}
-
 static void
 parse_ids(struct options *o, const char *option,
     const struct bk_opt_list *texts)
 {
-	struct bk_id_range *ranges = NULL;
-	size_t n = 0, size = 0;
+	struct bk_id_list l;
 	bool fits = true;
 
-	for (size_t i = 0; fits && i < texts->n; i++) {
-		struct bk_id_list l = {0};
-
-		bk_id_list_option(option, texts->values[i], &l);
-		o->all_ids |= l.is_all;
-		fits = BK_ARRAY_RESERVE(ranges, size, n + l.n) == 0;
-		for (size_t k = 0; fits && k < l.n; k++)
-			ranges[n++] = (struct bk_id_range){l.ranges[k].first,
-			    l.ranges[k].last};
-		bk_id_list_fini(&l);
-	}
-	fits = fits && put_sorted(ranges, n, &o->ids);
-	free(ranges);
-	if (!fits)
+	bk_id_list_option(option, texts, &l);
+	o->all_ids = l.is_all;
+	for (size_t i = 0; fits && i < l.n; i++)
+		fits = bk_id_range_put(&o->ids, l.ranges[i]) == 0;
+	bk_id_list_fini(&l);
+	if (!fits || bk_buf_len(&o->ids) > BK_HUB_JOBS_MAX)
 		bk_usage("option --%s: too many ids; use ranges", option);
 	if (!o->all_ids && options_first_name(o) != NULL &&
 	    !options_name_one_topic(o))

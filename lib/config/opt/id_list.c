@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #define SEPARATORS ", \t\r\n"
 
@@ -37,6 +38,12 @@ add(struct bk_id_list *l, uint64_t first, uint64_t last)
 static bool
 parse_ranges(const char *text, struct bk_id_list *l)
 {
+	size_t before = l->n;
+
+	if (strcasecmp(text, "all") == 0) {
+		l->is_all = true;
+		return (add(l, 1, INT64_MAX));
+	}
 	while (*(text += strspn(text, SEPARATORS)) != '\0') {
 		uint64_t first = take_id(&text), last = first;
 
@@ -47,19 +54,47 @@ parse_ranges(const char *text, struct bk_id_list *l)
 		if (!add(l, first, last))
 			return (false);
 	}
-	return (l->n > 0);
+	return (l->n > before);
+}
+
+static int
+compare_ranges(const void *left, const void *right)
+{
+	const struct bk_id_range *a = left, *b = right;
+
+	return (a->first < b->first ? -1 : a->first > b->first);
+}
+
+static void
+sort_and_join(struct bk_id_list *l)
+{
+	size_t kept = 0;
+
+	if (l->n > 1)
+		qsort(l->ranges, l->n, sizeof(*l->ranges), compare_ranges);
+	for (size_t i = 0; i < l->n;) {
+		struct bk_id_range r = l->ranges[i];
+
+		while (++i < l->n && l->ranges[i].first <= r.last)
+			r.last = MAX(r.last, l->ranges[i].last);
+		l->ranges[kept++] = r;
+	}
+	l->n = kept;
 }
 
 void
-bk_id_list_option(const char *name, const char *text, struct bk_id_list *l)
+bk_id_list_option(const char *name, const struct bk_opt_list *texts,
+    struct bk_id_list *l)
 {
-	*l = (struct bk_id_list){.is_all = strcasecmp(text, "all") == 0};
-	if (l->is_all ? add(l, 1, INT64_MAX) : parse_ranges(text, l))
-		return;
-	bk_id_list_fini(l);
-	bk_usage(
-	    "option --%s: '%s' is not a list of ids and ranges, such as 7,10-12, or 'all'",
-	    name, text);
+	*l = (struct bk_id_list){0};
+	for (size_t i = 0; i < texts->n; i++)
+		if (!parse_ranges(texts->values[i], l)) {
+			bk_id_list_fini(l);
+			bk_usage(
+			    "option --%s: '%s' is not a list of ids and ranges, such as 7,10-12, or 'all'",
+			    name, texts->values[i]);
+		}
+	sort_and_join(l);
 }
 
 void

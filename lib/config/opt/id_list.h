@@ -2,22 +2,25 @@
 #ifndef BK_ID_LIST_H
 #define BK_ID_LIST_H
 
+#include "base/id_set.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* The ranges are in the order in which they were given, and lie between 1 and INT64_MAX. */
+struct bk_opt_list;
+
+/* The ranges are sorted, and lie between 1 and INT64_MAX. Only those that overlap are
+ * joined, so that an error can name each one that selects nothing. */
 struct bk_id_list {
-	struct {
-		uint64_t first, last;
-	} * ranges;
+	struct bk_id_range *ranges;
 	size_t n;
 	bool is_all; /* The only range then covers every id. */
 };
 
-/* Parse the value of the option `name`. Commas or white space separate the ids and
+/* Parse the values of the option `name`. Commas or white space separate the ids and
  * ranges. Exits on an error. */
-void bk_id_list_option(const char *name, const char *text,
+void bk_id_list_option(const char *name, const struct bk_opt_list *texts,
     struct bk_id_list *l);
 void bk_id_list_fini(struct bk_id_list *l);
 

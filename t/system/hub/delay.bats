@@ -66,7 +66,7 @@ pass_days() {
 	[ "$(hub-pub --list -J t | jq '.due_ts - .ts' | uniq)" = 86400000 ]
 	hub-pub --cancel 1,3-4 t
 	run -66 hub-pub --cancel '6 5 1' t
-	[[ $output = *'no delayed message 6 is'*'no delayed message 1 is'* ]]
+	[[ $output = *'no delayed message 1 is'*'no delayed message 6 is'* ]]
 	has_metric delayed 6
 	has_metric delayed_cancelled 4
 	stop h1 KILL
@@ -181,7 +181,7 @@ pass_days() {
 	[ "$output" = '1: 2:next ' ]
 	give_up
 	[ "$(receive 1 t)" = next ]
-	grep '1 delayed messages were in lost ledger entries' h1.log
+	grep 'delayed messages in lost ledger entries will not be published: 1' h1.log
 }
 
 @test "an encrypted message is listed with its content only if the key is given" {
@@ -217,4 +217,25 @@ pass_days() {
 	hub-relay --idle-exit 1s
 	due=$(stat -c %Y "$XDG_STATE_HOME/bk/hub.due")
 	[ $(((due - EPOCHSECONDS + 1800) / 3600)) -eq 48 ]
+}
+
+@test "--cancel may be repeated, and its ranges may overlap" {
+	queue
+	seq 7 | hub-pub --delay 1d t
+	hub-pub --cancel 7 --cancel 1 t
+	[ "$(waiting t)" = '2 3 4 5 6' ]
+	hub-pub --cancel 3,2-4,3 t
+	[ "$(waiting t)" = '5 6' ]
+}
+
+@test "--cancel refuses -H, which would not select messages" {
+	run -64 hub-pub --cancel all -y -H customer=ann t
+	run -64 hub-pub --list -H customer=ann t
+}
+
+@test "--cancel and --list create no local cluster" {
+	run -66 hub-pub --list t
+	[ "$output" = 'hub-pub: t: no such topic' ]
+	run -66 hub-pub --cancel 1 t
+	[ ! -e "$XDG_STATE_HOME/bk" ]
 }

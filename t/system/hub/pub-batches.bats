@@ -113,7 +113,7 @@ on_terminal() {
 	[ -z "$output" ]
 	[ "$(said | grep -c 'messages are not kept')" -eq 1 ]
 	run -0 hub-pub --delay 1h -m x t
-	[[ $output = *'messages are not kept'* ]]
+	[[ $output = *'subscribe before the messages are due'* ]]
 	run -0 on_terminal hub-pub -q -m x t
 	[ -z "$output" ]
 
