@@ -156,7 +156,7 @@ relay_check_idle(void *arg)
 	bk_log(BK_LOG_INFO,
 	    "no clients for the --idle-exit time; shutting down");
 	if (r->hub.runtime->demand && r->hub.ownership != NULL)
-		bk_hub_alarm_set(ownership_next_expiry(r->hub.ownership,
+		bk_hub_alarm_set(ownership_next_wakeup(r->hub.ownership,
 		    (bk_clock_now() - r->reclaim_since) / BK_MS + 1));
 	stop(r);
 }

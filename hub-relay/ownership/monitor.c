@@ -35,13 +35,13 @@ ownership_reclaim(struct ownership *o)
 }
 
 int64_t
-ownership_next_expiry(const struct ownership *o, int64_t recent_ms)
+ownership_next_wakeup(const struct ownership *o, int64_t recent_ms)
 {
 	int64_t first = INT64_MAX, next;
 
 	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
 		if (o->slots[i].state == SLOT_OURS &&
-		    (next = shard_next_expiry(o->slots[i].shard, recent_ms)) <
+		    (next = shard_next_wakeup(o->slots[i].shard, recent_ms)) <
 			first)
 			first = next;
 	return (first);

@@ -111,8 +111,8 @@ void ownership_check_clock(struct ownership *o);
  * ownership_is_reclaiming() returns true until they have finished. */
 void ownership_reclaim(struct ownership *o);
 bool ownership_is_reclaiming(const struct ownership *o);
-/* Return the lowest result of shard_next_expiry() among this hub's shards. */
-int64_t ownership_next_expiry(const struct ownership *o, int64_t recent_ms);
+/* Return the lowest result of shard_next_wakeup() among this hub's shards. */
+int64_t ownership_next_wakeup(const struct ownership *o, int64_t recent_ms);
 
 /* Return a short reason why the hub cannot store messages now, or NULL if it
  * can. */

@@ -294,7 +294,7 @@ shard_is_reclaiming(const struct shard *s)
 }
 
 int64_t
-shard_next_expiry(const struct shard *s, int64_t recent_ms)
+shard_next_wakeup(const struct shard *s, int64_t recent_ms)
 {
 	int64_t next_ms, due_in_ms;
 

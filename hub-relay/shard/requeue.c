@@ -46,13 +46,17 @@ requeue_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .time_ms = shard_clock_ms(s)};
 	struct bk_hub_jobs_query q;
 	struct sub_key m;
+	const struct sub *sub;
+	struct backlog backlog;
+	uint64_t bound;
 	bool is_new;
 
 	if (s->is_read_only) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 		return;
 	}
-	if (delete_refuses(s, c, r) || steer_decode(s, c, r, &q, &m) == NULL)
+	if (delete_refuses(s, c, r) ||
+	    (sub = steer_decode(s, c, r, &q, &m)) == NULL)
 		return;
 	job.topic = m.topic;
 	job.producer = q.key & ~BK_HUB_PRODUCER_WAITS;
@@ -66,6 +70,14 @@ requeue_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		return;
 	is_new = !producers_seen(s->producers, job.topic, job.producer,
 	    job.number, &job.id);
+	bound = backlog_bound(s->topics, m.topic);
+	backlog = backlog_of(s->topics, m.topic, sub, bound);
+	/* A further job would discard the oldest one. */
+	if (is_new && bound != 0 && backlog_count(&backlog) >= bound) {
+		steer_respond(s, c, r->txn_id,
+		    &(struct bk_hub_jobs_result){.next = bound});
+		return;
+	}
 	if (is_new && store(s, &job, &q) == -1) {
 		steer_respond(s, c, r->txn_id, NULL);
 		return;

@@ -107,7 +107,7 @@ bool shard_is_reclaiming(const struct shard *s);
 /* Return the milliseconds until further messages expire by age or a delayed one is due,
  * or INT64_MAX. The result is negative if some have expired within the last
  * `recent_ms`. */
-int64_t shard_next_expiry(const struct shard *s, int64_t recent_ms);
+int64_t shard_next_wakeup(const struct shard *s, int64_t recent_ms);
 /* Return this hub's ownership record of the shard (claim.h), or NULL if the
  * shard is not serving. */
 const struct claim *shard_claim(const struct shard *s);

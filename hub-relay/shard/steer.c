@@ -9,7 +9,8 @@
 
 #include <sys/param.h>
 
-/* The most jobs that a list gets only for the sake of earlier releases. */
+/* The most unfinished jobs that extend_frontier() lists, so that hubs up to 0.3.0 see
+ * a skip. */
 #define LISTED_MAX 65536
 
 struct sub *
@@ -29,12 +30,11 @@ steer_decode(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (m->topic == TOPIC_NONE &&
 	    match_covers(s, m->subscriber, r->topic)) {
 		if (r->type != BK_HUB_REQ_REQUEUE) {
-			steer_respond(s, c, r->txn_id,
-			    &(struct bk_hub_jobs_result){.items.data =
-							     q->ids.data,
-				.items.len = r->type == BK_HUB_REQ_STEER ?
-				    q->ids.len :
-				    0});
+			struct bk_hub_jobs_result no_jobs = {0};
+
+			if (r->type == BK_HUB_REQ_STEER)
+				no_jobs.items = q->ids;
+			steer_respond(s, c, r->txn_id, &no_jobs);
 			return (NULL);
 		}
 		m->topic = shard_topic(s, r->topic);
@@ -223,14 +223,15 @@ steer_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    -1) {
 		steer_respond(s, c, r->txn_id, NULL);
 	} else {
+		const struct bk_hub_jobs_result result = {
+		    .last = topics_at(s->topics, m.topic)->last,
+		    .count = found.count,
+		    .items = bk_buf_content(&found.empty),
+		};
+
 		if (q.action != BK_STEER_COUNT)
 			apply(s, c, m, q.action, &found.existing);
-		steer_respond(s, c, r->txn_id,
-		    &(struct bk_hub_jobs_result){.last = topics_at(s->topics,
-						     m.topic)
-							     ->last,
-			.count = found.count,
-			.items = bk_buf_content(&found.empty)});
+		steer_respond(s, c, r->txn_id, &result);
 	}
 	bk_id_set_fini(&found.existing);
 	bk_buf_fini(&found.empty);

@@ -32,7 +32,7 @@ struct backlog backlog_of(struct topics *t, uint32_t topic,
 /* Return the id of the first unfinished message from `id` onwards. A message that
  * is not published yet counts as unfinished. */
 uint64_t backlog_next(const struct backlog *b, uint64_t id);
-/* Return the lowest id from which on every message is unfinished. */
+/* Return the lowest id from which on only skipped messages are finished. */
 uint64_t backlog_tail(const struct backlog *b);
 /* Return the number of unfinished messages, which is the lag. */
 uint64_t backlog_count(const struct backlog *b);

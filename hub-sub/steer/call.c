@@ -2,7 +2,6 @@
 #include "hub-sub/steer/steer_impl.h"
 
 #include "base/log.h"
-#include "hub-sub/conf/patterns.h"
 
 struct bk_hub_jobs_call
 call_for(const struct steering *s, struct bk_bytes topic)
@@ -38,9 +37,13 @@ bool
 call_succeeded(struct steering *s, const struct bk_hub_jobs_call *c,
     enum bk_status status)
 {
-	/* A pattern also selects the topics of other subscribers. */
-	if (status != BK_OK &&
-	    (status != BK_ENOENTRY || patterns_count(s->o, c->topic) == 0))
+	/* A pattern also selects the topics of other subscribers. That is an error only if
+	 * it selects nothing else. */
+	if (status == BK_ENOENTRY && s->o->npatterns > 0 &&
+	    !selection_has(&s->named, c->topic) &&
+	    ++s->unsubscribed < s->selected.n)
+		return (false);
+	if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%.*s: %s: %s%s", BYTES_TEXT(c->topic),
 		    s->o->subscriber, call_failure(s, status),
 		    status == BK_ENOENTRY && s->o->task == TASK_REQUEUE ?

@@ -83,7 +83,8 @@ confirm_skipping(const struct steering *s, uint64_t jobs)
 {
 	const struct options *o = s->o;
 
-	/* A script must not work without -y only while its queue is empty. */
+	/* Without a terminal, require -y even for an empty queue, so that a script fails
+	 * at its first run. */
 	if (jobs > 0 || (s->exit == 0 && !bk_can_confirm()))
 		bk_confirm(o->yes,
 		    "skip all jobs of %s in %s%s (unfinished jobs: %" PRIu64

@@ -39,7 +39,8 @@ struct requeuing {
 };
 
 static void
-leave(struct requeuing *r, const struct letter *l, int status, const char *why)
+report_failure(struct requeuing *r, const struct letter *l, int status,
+    const char *why)
 {
 	bk_log(++r->failed <= NAMED_MAX ? BK_LOG_ERROR : BK_LOG_INFO,
 	    "%.*s: message %" PRIu64 ": cannot requeue it: %s",
@@ -88,7 +89,7 @@ send_job(struct bk_hub_jobs_call *c, const struct bk_hub_message *m,
 }
 
 static void
-give_back(struct requeuing *r, struct letter *l, struct bk_hub_message *m,
+requeue_job(struct requeuing *r, struct letter *l, struct bk_hub_message *m,
     struct bk_hub_jobs_call *c)
 {
 	struct bk_keyring *keyring = r->s->o->keyring;
@@ -96,13 +97,19 @@ give_back(struct requeuing *r, struct letter *l, struct bk_hub_message *m,
 	char why[2048];
 
 	if (status != BK_OK) {
-		leave(r, l, bk_status_exit(status),
+		report_failure(r, l, bk_status_exit(status),
 		    bk_decrypt_status_text(keyring, status));
 	} else if ((status = send_job(c, m, keyring)) != BK_OK) {
 		(void)snprintf(why, sizeof(why), "%.*s: %.*s: %s",
 		    BYTES_TEXT(c->topic), BYTES_TEXT(c->query.subscriber),
 		    call_failure(r->s, status));
-		leave(r, l, bk_status_exit(status), why);
+		report_failure(r, l, bk_status_exit(status), why);
+	} else if (c->result.next != 0) {
+		(void)snprintf(why, sizeof(why),
+		    "%.*s: %.*s: the subscription has reached its --bound of %" PRIu64,
+		    BYTES_TEXT(c->topic), BYTES_TEXT(c->query.subscriber),
+		    c->result.next);
+		report_failure(r, l, EX_TEMPFAIL, why);
 	} else {
 		bk_log(BK_LOG_INFO,
 		    "%.*s: message %" PRIu64 " is now job %" PRIu64
@@ -128,16 +135,16 @@ requeue_letter(void *arg, size_t i)
 	if (r->s->gives_up)
 		return (BK_OK);
 	if (bk_hub_message_decode(l->job.message, &m) != BK_OK)
-		leave(r, l, EX_UNAVAILABLE, "the hub cannot read it");
+		report_failure(r, l, EX_UNAVAILABLE, "the hub cannot read it");
 	else if (!dead_letter_origin(&m, &c.topic, &c.query.subscriber))
-		leave(r, l, EX_DATAERR,
+		report_failure(r, l, EX_DATAERR,
 		    "it is not the dead letter of a subscription");
 	else if (!bk_hub_is_remote(c.hub, m.region))
-		give_back(r, l, &m, &c);
+		requeue_job(r, l, &m, &c);
 	else if (r->s->o->all_ids)
 		r->foreign++;
 	else
-		leave(r, l, EX_DATAERR,
+		report_failure(r, l, EX_DATAERR,
 		    "it failed in another region; requeue it there");
 	return (BK_OK);
 }

@@ -46,6 +46,15 @@ selection_add_named(struct selection *s, const struct options *o,
 	return (ok ? BK_OK : BK_ENOMEM);
 }
 
+enum bk_status
+selection_copy(struct selection *to, const struct selection *from)
+{
+	for (size_t i = 0; i < from->n; i++)
+		if (!add(to, from->topics[i]))
+			return (BK_ENOMEM);
+	return (BK_OK);
+}
+
 static void
 on_matches(void *arg)
 {

@@ -19,6 +19,9 @@ enum bk_status selection_add_matches(struct selection *s,
 /* Sort the names and remove duplicates, which selection_has() requires. */
 void selection_sort(struct selection *s);
 bool selection_has(const struct selection *s, struct bk_bytes topic);
+/* Add all topics of another selection. */
+enum bk_status selection_copy(struct selection *to,
+    const struct selection *from);
 void selection_fini(struct selection *s);
 
 #endif

@@ -30,6 +30,9 @@ steer_run(const struct options *o, const struct bk_buf *names)
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	status = selection_add_named(&s.selected, o, names);
+	if (status == BK_OK && o->npatterns > 0)
+		status = selection_copy(&s.named, &s.selected);
+	selection_sort(&s.named);
 	for (size_t i = 0;
 	     o->subscriber != NULL && i < o->npatterns && status == BK_OK; i++)
 		status = selection_add_matches(&s.selected, s.hubs,
@@ -47,6 +50,7 @@ steer_run(const struct options *o, const struct bk_buf *names)
 		list_topics(&s);
 	}
 	selection_fini(&s.selected);
+	selection_fini(&s.named);
 	bk_hubs_close(s.hubs);
 	return (s.exit);
 }

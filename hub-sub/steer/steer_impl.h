@@ -12,7 +12,11 @@ struct steering {
 	const struct options *o;
 	struct bk_hubs *hubs;
 	struct selection selected;
-	int exit; /* the exit status of the first error, or 0 */
+	struct selection
+	    named; /* the operands and --topics, if there is a pattern */
+	size_t
+	    unsubscribed; /* the matching topics that lack the subscription */
+	int exit;         /* the exit status of the first error, or 0 */
 	/* The hubs do not respond, so the remaining topics are not tried. */
 	bool gives_up;
 };

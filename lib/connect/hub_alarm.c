@@ -22,7 +22,8 @@ local_path(const char *dir, const char *name, char path[PATH_MAX])
 	    snprintf(path, PATH_MAX, "%s/%s", dir, name) < PATH_MAX);
 }
 
-/* A failure only delays the freeing of space until the hub is next used. */
+/* A failure only delays due messages and the freeing of space until the hub is next
+ * used. */
 void
 bk_hub_alarm_set(int64_t delay_ms)
 {

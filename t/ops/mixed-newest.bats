@@ -133,15 +133,22 @@ setup() {
 	seq 5 | hub-pub t
 	timeout 60 hub-sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
 	hub-sub -s x --skip 3,5 t
-	old start_hub h2
-	run -76 hub-sub --requeue all dead
+	# A hub that starts second knows of the other one from the beginning.
 	stop h1
+	old start_hub h2
+	new start_hub h1
+	kill -USR2 "${pid[h2]}"
+	wait_until 120 hub-sub -s x --list t
+	run -76 hub-sub --requeue all dead
+	stop h2
+	stop h1
+	old start_hub h2
 	run -76 hub-sub -s x --list t
 	[ "$(timeout 60 hub-sub -s x --peek t | xargs)" = '2 4' ]
 	[ "$(old timeout 60 hub-sub -s x --drain t | xargs)" = '2 4' ]
 	new start_hub h1
 	stop h2
-	hub-sub --requeue all dead
+	wait_until 60 hub-sub --requeue all dead
 	[ "$(old timeout 60 hub-sub -s x --drain t)" = 1 ]
 }
 

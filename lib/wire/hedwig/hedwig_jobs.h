@@ -43,7 +43,9 @@ struct bk_hub_jobs_result {
 	uint64_t last;
 	/* How many unfinished jobs STEER has found, or REQUEUE has added. */
 	uint64_t count;
-	uint64_t next;  /* for JOBS: where the next page begins, or 0 */
+	/* For JOBS: where the next page begins. For REQUEUE: the message bound, if it has
+	 * prevented the job. Otherwise 0. */
+	uint64_t next;
 	int64_t now_ms; /* for JOBS: the hub's Unix time */
 	/* For JOBS: the encoded jobs. For STEER: the ranges without an unfinished job. */
 	struct bk_bytes items;

@@ -231,3 +231,28 @@ steers_failed_jobs() {
 	[ "$(sub --list --match 't*' -o '%t %n %l\n')" = 't x 2' ]
 	run -66 sub --list missing
 }
+
+@test "--requeue leaves the letters for which a bound has no space" {
+	minimal_region
+	publish_backlog 3
+	reject_all
+	sub -s x --bound 2 -c 0 t
+	hub-pub -m waiting t
+	run -75 sub --requeue all dead
+	[[ $output = *'has reached its --bound of 2'* ]]
+	[ "$(sub -s x --drain t | xargs)" = 'waiting 1' ]
+	sub --requeue all dead
+	[ "$(sub -s x --drain t | xargs)" = '2 3' ]
+}
+
+@test "a pattern passes over the topics of others, but hides no mistyped subscriber" {
+	minimal_region
+	publish_backlog 1
+	sub -s other -c 0 a u
+	sub -s x --run-now all --match '*'
+	[ "$(sub -s x --list --match '*' -c 1 -o %t 2>&1)" = t ]
+	prints_nothing sub -s x --list --match 'none*'
+	run -66 sub -s typo --list --match '*'
+	run -66 sub -s typo --skip all -y --match '*'
+	run -66 sub -s x --list --match '*' u
+}
