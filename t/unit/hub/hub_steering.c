@@ -20,6 +20,7 @@
 #define IDS (3 * STEPS)
 #define CONSUMERS 4 /* one for each subscription, and a second worker */
 #define HOUR_MS 3600000
+#define DELAY_MS 30000 /* longer than the restarts of two commands */
 #define BIG 60000
 #define HISTORIES 150
 
@@ -414,6 +415,36 @@ steer(struct run *r, int sub, enum bk_hub_steer action, struct bk_id_range ids)
 	    (struct bk_hub_jobs_query){.within = ids, .action = action});
 }
 
+/* While a message is delayed, a requeued job overtakes it, and skipping its future id has
+ * no effect. Either command may restart the hub. */
+static void
+publish_delayed(struct run *r, int sub)
+{
+	uint64_t id = r->last + 1 + chance(r, 2);
+	int64_t due = sim_now(r->c->sim) + DELAY_MS * BK_MS;
+	uint8_t body[8];
+
+	bk_be64_put(body, id);
+	(void)rig_send(r->admin,
+	    (struct bk_hub_request){.type = BK_HUB_REQ_PUBLISH,
+		.topic = rig_text("t"),
+		.due = {BK_DUE_AFTER, DELAY_MS},
+		.message.body = {body, sizeof(body)}});
+	(void)await_response(r);
+	if (r->last + 1 < id)
+		add_message(r, sub);
+	receive_all(r);
+	steer(r, sub, chance(r, 2) == 0 ? BK_STEER_SKIP : BK_STEER_RUN_NOW,
+	    (struct bk_id_range){id - chance(r, MIN(id, 3)), id});
+	rig_advance(&r->hub, due - BK_SECOND - sim_now(r->c->sim));
+	require(r, locate(r, sub, 0, 0)->last == id - 1, sub, id,
+	    "is published early");
+	rig_advance(&r->hub, 2 * BK_SECOND);
+	require(r, locate(r, sub, 0, 0)->last == id, sub, id,
+	    "is not published once and on time");
+	r->last = id;
+}
+
 static void
 seek(struct run *r, int sub)
 {
@@ -450,7 +481,9 @@ act(struct run *r)
 	uint64_t what = chance(r, 100),
 		 from = r->last + 1 - chance(r, MIN(r->last + 1, 25));
 
-	if (what < 14)
+	if (what < 1)
+		publish_delayed(r, sub);
+	else if (what < 14)
 		publish(r, 1 + chance(r, 3));
 	else if (what < 19)
 		add_message(r, sub);
