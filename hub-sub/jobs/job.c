@@ -15,6 +15,7 @@
  *                the same, for a dead letter that is circling    PAUSED (1)
  *                it fails otherwise                              PAUSED (1)
  *                the command cannot start                        PAUSED
+ *                the retry rule acts before the reader has it    DUE (3)
  *   PAUSED       the delay ends                                  DUE (3)
  *                the delay ends, and the job was given up        DEAD_LETTER
  *   DEAD_LETTER  the dead-letter topic has stored the message    acknowledged
@@ -35,6 +36,7 @@
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log.h"
+#include "hub-sub/print/output.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -60,7 +62,11 @@ static const bool transitions[NSTATES][NSTATES] = {
 	[DUE] = 1,
 	[LAST_TRY] = 1,
 	[DEAD_LETTER] = 1},
-    [RUNNING] = {[PAUSED] = 1, [DEAD_LETTER] = 1},
+    [RUNNING] = {[READY] = 1,
+	[PAUSED] = 1,
+	[DUE] = 1,
+	[LAST_TRY] = 1,
+	[DEAD_LETTER] = 1},
     [PAUSED] = {[READY] = 1, [DUE] = 1, [LAST_TRY] = 1, [DEAD_LETTER] = 1},
     [DUE] = {[RUNNING] = 1, [PAUSED] = 1},
     [LAST_TRY] = {[RUNNING] = 1, [PAUSED] = 1},
@@ -149,7 +155,7 @@ skip(struct job *j, enum assignment assignment)
 	    0);
 }
 
-/* If a job was finished elsewhere during its try, free it and return true. */
+/* If a job was finished elsewhere, free it and return true. */
 static bool
 skip_if_finished(struct job *j)
 {
@@ -441,9 +447,44 @@ fail(struct job *j)
 		skip(j, ASSIGNMENT_LOST);
 		return;
 	}
-	if (!all->dropping && j->status != EX_TEMPFAIL)
+	if (!all->dropping && j->status != EX_TEMPFAIL &&
+	    (all->reader == NULL || j->status == EX_DATAERR))
 		try_log_failure(j, delay);
 	retry(j, BK_OUTCOME_FAILED, delay);
+}
+
+/* Withdraw a try whose message the reader has not seen; see output_take_back(). */
+static bool
+on_taken_back(struct topic *t, uint64_t id)
+{
+	struct job *j = assignment_owner(t, id);
+
+	if (j == NULL || j->state != RUNNING)
+		return (false);
+	if (j->all->o->max_tries != 0)
+		try_report(j, BK_OUTCOME_TRIED, 0);
+	end_wait(j);
+	queue_move_to_front(j);
+	return (true);
+}
+
+/* Return true if the output may hold tries that the retry rule no longer allows.
+ * `before` is the rule's choice before the latest failure. */
+static bool
+has_excess_output(const struct jobs *all, struct bk_hub_choice before)
+{
+	const struct job *j;
+
+	if (all->reader == NULL || all->dropping || all->nrunning == 0)
+		return (false);
+	if (all->limits.choice.fewest_tries)
+		return (true);
+	if (bk_hub_choice_equal(before, all->limits.choice))
+		return (false);
+	TAILQ_FOREACH(j, &all->queue[RUNNING], next)
+		if (!bk_hub_choice_allows(all->limits.choice, j->tries))
+			return (true);
+	return (false);
 }
 
 /* Acknowledge, give up or retry a job whose try has ended with j->status. During
@@ -467,7 +508,11 @@ end_try(struct job *j)
 		j->status != EX_DATAERR && !j->command.timed_out)) {
 		end_job(j, BK_OUTCOME_RETURNED, MAX(j->chosen_delay, 0));
 	} else {
+		const struct bk_hub_choice before = all->limits.choice;
+
 		fail(j);
+		if (has_excess_output(all, before))
+			output_take_back(all->reader, on_taken_back);
 	}
 	run_ready(all);
 }
@@ -490,6 +535,8 @@ job_arrived(struct job *j)
 		if (all->o->once)
 			session_end(all->base.session, EX_DATAERR);
 		start_dead_letter(j);
+	} else if (all->limits.paused) {
+		(void)skip_if_finished(j);
 	}
 	run_ready(all);
 }
@@ -527,16 +574,24 @@ on_timer(void *arg)
 
 	if (j->state == RUNNING) {
 		end_try(j);
-	} else if (j->state == READY) {
+	} else if (j->state == READY && j->suspect) {
 		retry(j, BK_OUTCOME_RETURNED, all->suspect_wait);
 		all->suspect_wait =
 		    MIN(2 * all->suspect_wait, SUSPECT_WAIT_MAX);
 	} else if (j->dead) {
 		start_dead_letter(j);
-	} else {
+	} else if (!skip_if_finished(j) && j->state == PAUSED) {
 		end_wait(j);
 	}
 	run_ready(all);
+}
+
+void
+job_steered(struct job *j)
+{
+	/* The timer of a READY suspect limits its wait for the running jobs. */
+	if ((j->state != READY || !j->suspect) && start_timer(j, 0))
+		bk_timer_set(j->timer, 0);
 }
 
 void

@@ -63,12 +63,13 @@ abandon_tries(struct destination *d)
 static void
 wake(struct destination *d, const struct topic *t, const struct bk_id_set *ids)
 {
-	const struct job *j;
+	static const enum job_state waiting[] = {READY, PAUSED, DUE, LAST_TRY};
+	struct job *j;
 
-	TAILQ_FOREACH(j, &((struct jobs *)d)->queue[PAUSED], next)
-		if (j->topic == t && j->timer != NULL &&
-		    bk_id_set_has(ids, j->message.id))
-			bk_timer_set(j->timer, 0);
+	for (size_t i = 0; i < sizeof(waiting) / sizeof(*waiting); i++)
+		TAILQ_FOREACH(j, &((struct jobs *)d)->queue[waiting[i]], next)
+			if (j->topic == t && bk_id_set_has(ids, j->message.id))
+				job_steered(j);
 }
 
 static bool
@@ -89,7 +90,6 @@ limits(const struct destination *d)
 	return (l);
 }
 
-/* While a worker declines messages, it cannot know whether any are due. */
 static bool
 is_busy(const struct destination *d)
 {
@@ -97,9 +97,7 @@ is_busy(const struct destination *d)
 
 	return (all->nrunning > 0 || !TAILQ_EMPTY(&all->queue[READY]) ||
 	    !TAILQ_EMPTY(&all->queue[DUE]) || is_publishing(all) ||
-	    !TAILQ_EMPTY(&all->queue[LAST_TRY]) ||
-	    (all->o->shared &&
-		(all->limits.paused || all->limits.choice.withheld_try != 0)));
+	    !TAILQ_EMPTY(&all->queue[LAST_TRY]));
 }
 
 static void

@@ -110,6 +110,7 @@ void job_free(struct job *j);
 /* Append a job to the queue of its state, or remove it. */
 void queue_add(struct job *j);
 void queue_remove(struct job *j);
+void queue_move_to_front(struct job *j);
 /* Count a failed try, which also shows that the job kills no consumer. */
 void queue_count_failure(struct job *j);
 /* Return the job that is tried next, or NULL. New jobs and retries take turns, so that
@@ -156,6 +157,8 @@ void job_arrived(struct job *j);
 void job_command_ended(struct command *c, const char *delay);
 bool job_reader_responded(struct topic *t, uint64_t id, int status,
     const char *delay);
+/* An operator has made a waiting job due, or has skipped it. */
+void job_steered(struct job *j);
 /* A limit of pace.c has ended. `arg` is the struct jobs. */
 void job_pace_changed(void *arg);
 /* No more messages will arrive; see destination_ops.finish. */

@@ -64,8 +64,6 @@ pace_note_start(struct jobs *all)
 	pace_update(all, now);
 }
 
-/* A reader can report a failure only with "retry", so it postpones a job only if it
- * also gives a time. */
 static enum bk_try_result
 result_of(const struct job *j)
 {
@@ -73,8 +71,7 @@ result_of(const struct job *j)
 		return (BK_TRY_SUCCEEDED);
 	if (j->status == EX_DATAERR)
 		return (BK_TRY_REJECTED);
-	if (j->status == EX_TEMPFAIL &&
-	    (j->all->reader == NULL || j->chosen_delay != NO_DELAY))
+	if (j->status == EX_TEMPFAIL)
 		return (BK_TRY_POSTPONED);
 	return (BK_TRY_FAILED);
 }

@@ -84,6 +84,13 @@ queue_remove(struct job *j)
 }
 
 void
+queue_move_to_front(struct job *j)
+{
+	TAILQ_REMOVE(&j->all->queue[j->state], j, next);
+	TAILQ_INSERT_HEAD(&j->all->queue[j->state], j, next);
+}
+
+void
 queue_count_failure(struct job *j)
 {
 	account(j, -1);

@@ -137,6 +137,13 @@ ack_fd_expect(struct ack_fd *a, struct topic *t)
 	return (0);
 }
 
+void
+ack_fd_cancel(struct ack_fd *a)
+{
+	assert(a->out > 0);
+	a->out--;
+}
+
 static struct topic *
 find(const struct ack_fd *a, struct bk_bytes name)
 {
@@ -230,8 +237,10 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 
 	if (has_delay && !strip_word(&line, delay, sizeof(delay)))
 		return (false);
-	if (has_delay || strip(&line, "retry "))
+	if (has_delay)
 		status = EX_TEMPFAIL;
+	else if (strip(&line, "retry "))
+		status = EXIT_FAILURE;
 	else if (strip(&line, "reject "))
 		status = EX_DATAERR;
 	while (len < line.len && line.data[len] != ' ' && line.data[len] != ':')

@@ -230,26 +230,55 @@ acknowledge_complete(struct output *o)
 	return (true);
 }
 
+/* Remove and return the last message if all of it is in the buffer, or return NULL. */
+static const struct pending_message *
+pop_unwritten(struct output *o)
+{
+	const struct pending_message *last;
+
+	if (o->count == 0)
+		return (NULL);
+	last = &o->ring[(o->first + o->count - 1) & (o->cap - 1)];
+	if (o->put - last->start > bk_buf_len(o->buf))
+		return (NULL);
+	o->buf->end -= (size_t)(o->put - last->start);
+	o->put = last->start;
+	o->count--;
+	return (last);
+}
+
 /* Withdraw the messages of which no byte has been read or, if the output cannot be
  * taken back, written. They stay unacknowledged, so the hub will deliver them to the
  * next consumer. */
 static void
 withdraw_unread(struct output *o)
 {
-	struct bk_buf *out = o->buf;
-	const struct pending_message *last;
+	const struct pending_message *m;
 
 	bk_async_stdout_recall(o->stream);
-	for (; o->count > 0; o->count--, o->withdrawn++) {
-		last = &o->ring[(o->first + o->count - 1) & (o->cap - 1)];
-		if (o->put - last->start > bk_buf_len(out))
-			break;
-		out->end -= (size_t)(o->put - last->start);
-		o->put = last->start;
+	for (; (m = pop_unwritten(o)) != NULL; o->withdrawn++)
 		if (o->ack != ACK_FD)
-			topic_withdraw(last->topic, last->id);
+			topic_withdraw(m->topic, m->id);
+	bk_async_stdout_end_recall(o->stream);
+}
+
+void
+output_take_back(struct destination *d,
+    bool (*on_message)(struct topic *t, uint64_t id))
+{
+	struct output *o = (struct output *)d;
+	const struct pending_message *m;
+
+	bk_async_stdout_recall(o->stream);
+	while ((m = pop_unwritten(o)) != NULL) {
+		if (on_message(m->topic, m->id))
+			ack_fd_cancel(o->acks);
+		topic_unref(m->topic, 1);
 	}
 	bk_async_stdout_end_recall(o->stream);
+	report_queued(o);
+	/* The next flush resumes the topics that wait for space. */
+	bk_timer_set(o->poll_timer, 0);
 }
 
 static bool

@@ -50,6 +50,9 @@ reply_file_read(const struct reply_file *f, const int scratch[2],
 	if (n <= 0 || (n = read(scratch[0], text, REPLY_MAX)) <= 0)
 		return ("");
 	text[n] = '\0';
+	/* The limit may have cut the last line, and "30m" must not become "3". */
+	if (strlen(text) == REPLY_MAX && (last = strrchr(text, '\n')) != NULL)
+		*last = '\0';
 	lines = bk_text_trim(text);
 	last = strrchr(lines, '\n');
 	return (last != NULL ? bk_text_trim(last) : lines);

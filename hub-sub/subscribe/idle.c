@@ -6,6 +6,8 @@
  * empty topic. When the time is up, each hub must therefore confirm that it has searched
  * the messages that exist then. Later ones do not count, or else a fast publisher could
  * put off the exit forever.
+ *
+ * A worker that declines messages, as for --rate, is idle only if the hubs report no lag.
  */
 #include "hub-sub/subscribe/session_impl.h"
 
@@ -26,8 +28,9 @@ struct idle {
 	/* The first check that found nothing to do, and the latest check, in
 	 * monotonic ns. */
 	int64_t since, checked_at;
-	bool has_queried; /* the hubs were queried in this idle period */
-	size_t queries;   /* queries that await a response */
+	bool has_queried;  /* the hubs were queried in this idle period */
+	bool has_declined; /* declines_messages() was true in this period */
+	size_t queries;    /* queries that await a response */
 };
 
 /* Return true if the silence may be due to an outage of the hubs or their bookies. */
@@ -54,6 +57,17 @@ is_busy(const struct session *s)
 	    s->destination->ops->is_busy(s->destination) || awaits_hub(s));
 }
 
+static bool
+declines_messages(const struct session *s)
+{
+	struct destination_limits l;
+
+	if (s->worker == NULL || s->destination->ops->limits == NULL)
+		return (false);
+	l = s->destination->ops->limits(s->destination);
+	return (l.paused || l.choice.withheld_try != 0);
+}
+
 static void
 on_response(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
@@ -66,6 +80,8 @@ on_response(void *arg, enum bk_status status,
 	/* A shard's new owner searches only once it has the subscription again. */
 	idle->was_busy |= status == BK_EUNREACHABLE ||
 	    (t->sub != NULL && !bk_hub_attachment(t->sub).active);
+	idle->was_busy |=
+	    idle->has_declined && (status != BK_OK || topic_lag(response) > 0);
 	if (status == BK_OK && response->result.len >= sizeof(uint64_t) &&
 	    bk_be64_get(response->result.data) <= t->search_end)
 		t->search_end = MIN(t->search_end, response->last);
@@ -83,8 +99,10 @@ hubs_have_searched(struct idle *idle)
 	if (idle->queries > 0)
 		return (false);
 	TAILQ_FOREACH(t, &idle->session->topics, next) {
-		if (t->state != TOPIC_ACTIVE || !bk_hub_can_query(t->sub))
+		if (t->state != TOPIC_ACTIVE || !bk_hub_can_query(t->sub)) {
+			idle->was_busy |= idle->has_declined && t->sub != NULL;
 			continue;
+		}
 		if (!idle->has_queried)
 			t->search_end = UINT64_MAX;
 		if (topic_awaits_search(t) && idle->queries < PENDING_MAX &&
@@ -94,7 +112,7 @@ hubs_have_searched(struct idle *idle)
 		}
 	}
 	idle->has_queried = true;
-	return (idle->queries == 0);
+	return (idle->queries == 0 && !idle->was_busy);
 }
 
 static void
@@ -110,8 +128,9 @@ check(void *arg)
 		return;
 	if (busy || idle->was_busy || idle->events != s->taken + s->activity) {
 		idle->since = now;
-		idle->has_queried = false;
+		idle->has_queried = idle->has_declined = false;
 	}
+	idle->has_declined |= declines_messages(s);
 	idle->was_busy = busy;
 	idle->events = s->taken + s->activity;
 	/* Only an earlier check decides, so that the input which arrived while this

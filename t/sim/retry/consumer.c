@@ -203,6 +203,15 @@ output_has_paused(const struct destination *d, struct topic *t)
 	abort();
 }
 
+void
+output_take_back(struct destination *d,
+    bool (*on_message)(struct topic *t, uint64_t id))
+{
+	(void)d;
+	(void)on_message;
+	abort();
+}
+
 int64_t
 output_offset(const struct destination *d)
 {

@@ -129,3 +129,72 @@ takes_at_least() {
 	hub-pub -m good t
 	wait_until 60 grep -q good ran
 }
+
+@test "the slowdown takes the unread jobs back from a reader, and uses none of their tries" {
+	minimal_region
+	local mode
+	few_are_written() { [ "$(sub -s x --list -o '%e\n' t | grep -c running)" -lt 500 ]; }
+	fail_at_first() {
+		local id try _
+		for _ in {1..7}; do read -r id _ && echo "retry $id"; done
+		read -r id _
+		wait_until 60 all_are_written >&2
+		echo "retry $id"
+		wait_until 60 few_are_written >&2 && touch taken-back
+		while read -r id try _; do
+			echo "$id $try" >>ran
+			echo "$id"
+		done
+	}
+	all_are_written() { [ "$(sub -s x --list -o '%e\n' t | grep -c running)" -ge 592 ]; }
+	mkfifo acks
+	for mode in --shared --attach; do
+		rm -f ran taken-back
+		publish_backlog 600
+		# shellcheck disable=SC2094 # the file is a FIFO
+		sub -s x $mode --window 600 --ack=fd:5 -o '%i %d %s\n' --max-tries 1 \
+		    --dead-letter "dead$mode" --drain t 5<>acks | fail_at_first >acks
+		[ -e taken-back ]
+		[ "$(dead_letters "dead$mode")" = 1,2,3,4,5,6,7,8 ]
+		[ "$(grep -c ' 1$' ran)" = 592 ]
+		sort -cnu ran
+	done
+}
+
+@test "waiting for --rate delays --idle-exit only while jobs are left" {
+	minimal_region
+	publish_backlog 2
+	sub -s x --shared --rate 1/3s --idle-exit 1s t -- true
+	lag_is 0
+	publish_backlog 1
+	sub -s x --shared --rate 1/h --idle-exit 1s t -- true
+	lag_is 0
+}
+
+@test "a skipped job does not wait for --rate" {
+	minimal_region
+	publish_backlog 4
+	start a hub-sub -s x --rate 1/h --drain t -- "${record[@]}" :
+	wait_until 60 lag_is 3
+	sub -s x --run-now all t
+	sub -s x --skip 2-4 t
+	wait_until 60 has_ended "${pid[a]}"
+	await a
+	[ "$status" -eq 0 ]
+	ran_is '1 1'
+}
+
+@test "a delay that is cut off at the size limit does not apply" {
+	minimal_region
+	publish_backlog 1
+	run -75 sub -s x --shared --once t -- sh -c 'printf "%4094s\n30m\n" 2h >&$HUB_RETRY_FD; exit 75'
+	sub -s x --list -J t | jq -e '.next_try.wait_ms > 3600000'
+}
+
+@test "the replies of a reader are listed as the exit statuses with the same effect" {
+	minimal_region
+	publish_backlog 2
+	replying '[ $id = 1 ] && echo retry 1 || echo retry=1h 2' --retry-delay 1h --idle-exit 1s t 2>log
+	[ "$(sub -s x --list -o '%x ' t)" = '1 75 ' ]
+	run ! grep retrying log
+}

@@ -34,3 +34,19 @@ fetch() {
 	[ ! -s rest ]
 	[ "$(fetch)" = '2 1' ]
 }
+
+@test "SIGHUP takes the unread jobs of --ack=fd back, and counts no try of them" {
+	minimal_region
+	publish_backlog 100
+	mkfifo pipe acks
+	start a env --default-signal sh -c \
+	    'exec hub-sub -s x --ack=fd:5 -o "%i\n" --max-tries 3 --dead-letter dead t 5<>acks >pipe'
+	{
+		read -r first
+		stop a HUP
+		cat >rest
+	} <pipe
+	[ "$status $first" = '129 1' ]
+	[ ! -s rest ]
+	[ "$(sub -s x --list -o '%d\n' t | grep -cx 0)" = 100 ]
+}

@@ -283,7 +283,7 @@ run_until() {
 }
 
 @test "hub-sub(1) examples: a command, -j, a pipe, --lag and --match work" {
-	has_blocks hub-sub.1 12
+	has_blocks hub-sub.1 13
 	hub-sub -s billing -c 0 orders
 	hub-sub -s index -c 0 docs
 	hub-sub -s copy -c 0 orders
@@ -316,16 +316,16 @@ run_until() {
 	run_block hub-sub.1 7
 	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
 	touch fixed
-	run_block hub-sub.1 9
+	run_block hub-sub.1 10
 	[ "$(hub-sub -s redo --drain orders.dead | xargs)" = '1 2 3' ]
 	# Repeating the command repeats no dead letter.
 	run -73 bash -e script
-	run_block hub-sub.1 8
+	run_block hub-sub.1 9
 	[ "$output" = 13 ]
 	[ "$(hub-sub -s dead-letter --peek orders.failed)" = 2 ]
 	[ "$(hub-sub -s dead-letter --lag orders.dead)" = 0 ]
 	hub-pub -m 4 orders.dead
-	run_block hub-sub.1 10
+	run_block hub-sub.1 11
 	prints_nothing hub-sub -s dead-letter --peek orders.dead
 }
 
@@ -333,10 +333,12 @@ run_until() {
 	hub-sub -s billing -c 0 orders
 	hub-pub -m 1 orders
 	seq 2 5 | hub-pub -H customer=ann orders
-	run_block hub-sub.1 11
+	run_block hub-sub.1 12
 	[ "$(cut -f 1 <<<"$output")" = "$(seq 5)" ]
 	hub-sub -s billing --drain --dead-letter orders.dead orders -- sh -c 'exit 65'
-	run_block hub-sub.1 12
+	run_block hub-sub.1 13
 	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5' ]
 	[ "$(hub-sub -s dead-letter --peek orders.dead)" = 1 ]
+	run_block hub-sub.1 8
+	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5 1' ]
 }
