@@ -30,6 +30,7 @@ consumer_main(struct program *p)
 {
 	static const struct bk_hub_events events = {
 	    .published = jobs_published};
+	static const struct session_queries no_queries;
 	const struct consumer *c = p->arg;
 	const struct bk_hub_config config = {.addresses = &c->hub_address,
 	    .naddresses = 1};
@@ -37,7 +38,7 @@ consumer_main(struct program *p)
 	    .hub = sim_checked(bk_hub_new(p->loop, &config, &events, NULL))};
 	struct bk_buf names = {0};
 	struct session *s =
-	    sim_checked(session_new(&c->options, &hubs, &names, NULL));
+	    sim_checked(session_new(&c->options, &hubs, &names, &no_queries));
 	struct destination *d =
 	    sim_checked(jobs_new(s, &c->options, &hubs, NULL));
 	int status = session_run(s, d).status;
