@@ -112,7 +112,7 @@ hubs_have_searched(struct idle *idle)
 		}
 	}
 	idle->has_queried = true;
-	return (idle->queries == 0 && !idle->was_busy);
+	return (idle->queries == 0);
 }
 
 static void
@@ -136,7 +136,7 @@ check(void *arg)
 	/* Only an earlier check decides, so that the input which arrived while this
 	 * process was blocked or suspended is read first. */
 	if (idle->checked_at - idle->since >= time &&
-	    hubs_have_searched(idle)) {
+	    hubs_have_searched(idle) && !idle->was_busy) {
 		session_interrupt(s);
 		return;
 	}

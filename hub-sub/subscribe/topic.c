@@ -223,11 +223,3 @@ topic_resume(struct topic *t)
 	else
 		bk_hub_sub_resume(t->sub);
 }
-
-uint64_t
-topic_lag(const struct bk_hub_response *position)
-{
-	uint64_t done = position->consumed + position->finished;
-
-	return (position->last > done ? position->last - done : 0);
-}

@@ -136,11 +136,15 @@ takes_at_least() {
 	few_are_written() { [ "$(sub -s x --list -o '%e\n' t | grep -c running)" -lt 500 ]; }
 	fail_at_first() {
 		local id try _
-		for _ in {1..7}; do read -r id _ && echo "retry $id"; done
+		for _ in {1..7}; do
+			read -r id _
+			echo "retry $id"
+		done
 		read -r id _
 		wait_until 60 all_are_written >&2
 		echo "retry $id"
-		wait_until 60 few_are_written >&2 && touch taken-back
+		wait_until 60 few_are_written >&2
+		touch taken-back
 		while read -r id try _; do
 			echo "$id $try" >>ran
 			echo "$id"
