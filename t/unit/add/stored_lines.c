@@ -14,7 +14,8 @@
 enum { LINES = 3, LINE_LEN = 5 };
 
 static struct bk_runtime runtime;
-static struct options options;
+static struct options options = {
+    .feed.input.framing = {.delim = "\n", .delim_len = 1}};
 static const struct stored_log reading = {.s = &runtime,
     .o = &options,
     .ledger_id = -1,
