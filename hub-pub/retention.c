@@ -5,6 +5,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
+#include "client/hub/hub_query.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
 #include "format/retention_rule.h"
@@ -24,8 +25,8 @@ static enum bk_status
 query(struct bk_hubs *hubs, const struct bk_hub_request *request,
     struct result *r)
 {
-	struct bk_hubs_answer a;
-	enum bk_status status = bk_hubs_query(hubs, request, &a);
+	struct bk_hub_reply a;
+	enum bk_status status = bk_hub_query_wait(hubs->hub, request, &a);
 
 	r->no_topic = a.code == BK_HUB_NO_TOPIC;
 	if (bk_buf_len(&a.result) > 0)

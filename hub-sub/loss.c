@@ -7,6 +7,7 @@
  */
 #include "hub-sub/loss.h"
 
+#include "client/hub/hub_query.h"
 #include "connect/hub_inspect.h"
 #include "format/sub_settings.h"
 #include "hub-sub/subscribe/span.h"
@@ -104,10 +105,10 @@ predict_bound(struct prediction *p)
 	struct options newest = {.number = NUMBER_LAST,
 	    .seek_to = p->total->o->prefs.bound};
 	struct bk_hub_topic_state t;
-	struct bk_hubs_answer a;
+	struct bk_hub_reply a;
 	uint64_t cut;
 
-	if (bk_hubs_query(p->total->hubs, &request, &a) == BK_OK &&
+	if (bk_hub_query_wait(p->total->hubs->hub, &request, &a) == BK_OK &&
 	    bk_hub_topic_state_decode(bk_buf_content(&a.result), &t) == BK_OK)
 		newest.seek_to = common_bound(p->total, &t);
 	else

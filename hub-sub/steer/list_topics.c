@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "client/hub/hub_query.h"
 #include "client/hub/hub_table.h"
 #include "format/sub_list.h"
 #include "format/table.h"
@@ -113,9 +114,10 @@ put_pages(struct overview *v, enum bk_hub_type type)
 		const struct bk_hub_request r = {.type = type,
 		    .shard = page.shard,
 		    .cursor = page.next};
-		struct bk_hubs_answer a;
+		struct bk_hub_reply a;
 
-		if ((status = bk_hubs_query(v->s->hubs, &r, &a)) == BK_OK)
+		if ((status = bk_hub_query_wait(v->s->hubs->hub, &r, &a)) ==
+		    BK_OK)
 			status =
 			    bk_hub_topics_page_decode(bk_buf_content(&a.result),
 				&page);

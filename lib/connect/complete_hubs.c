@@ -5,6 +5,7 @@
 #include "config/opt/complete.h"
 
 #include "base/buf.h"
+#include "client/hub/hub_query.h"
 #include "config/opt/common.h"
 #include "connect/hubs.h"
 #include "connect/local.h"
@@ -35,10 +36,10 @@ offer_topics(struct bk_hubs *hubs)
 {
 	struct bk_hub_request r = {.type = BK_HUB_REQ_TOPICS};
 	struct bk_hub_topics_page page;
-	struct bk_hubs_answer a;
+	struct bk_hub_reply a;
 	bool more = true;
 
-	while (more && bk_hubs_query(hubs, &r, &a) == BK_OK) {
+	while (more && bk_hub_query_wait(hubs->hub, &r, &a) == BK_OK) {
 		more = bk_hub_topics_page_decode(bk_buf_content(&a.result),
 			   &page) == BK_OK;
 		if (more) {

@@ -457,37 +457,6 @@ bk_hubs_open(const struct bk_hubs_config *config,
 	return (status);
 }
 
-struct query {
-	struct bk_event answered;
-	struct bk_hubs_answer *answer;
-};
-
-static void
-on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
-{
-	struct query *q = arg;
-
-	if (r != NULL)
-		q->answer->code = r->code;
-	if (status == BK_OK && r != NULL && r->result.len > 0 &&
-	    bk_buf_put(&q->answer->result, r->result.data, r->result.len) == -1)
-		status = BK_ENOMEM;
-	bk_event_complete(&q->answered, status);
-}
-
-enum bk_status
-bk_hubs_query(struct bk_hubs *hubs, const struct bk_hub_request *request,
-    struct bk_hubs_answer *answer)
-{
-	struct query q = {.answer = answer};
-
-	*answer = (struct bk_hubs_answer){.code = BK_HUB_OK};
-	if (bk_hub_send_query(hubs->hub, NULL, request, on_answer, &q) == -1)
-		return (BK_ENOMEM);
-	return (
-	    bk_event_wait(bk_loop_env(hubs->loop), &q.answered, BK_FOREVER));
-}
-
 const char *
 bk_hubs_status_text(const struct bk_hubs *hubs, enum bk_status status)
 {

@@ -77,17 +77,6 @@ struct bk_hubs {
 enum bk_status bk_hubs_open(const struct bk_hubs_config *config,
     const struct bk_hub_events *events, void *arg, struct bk_hubs **hubs);
 
-struct bk_hubs_answer {
-	uint32_t
-	    code; /* The hub's status code, or BK_HUB_OK if it sent none. */
-	struct bk_buf result; /* Empty after a failure. The caller frees it. */
-};
-
-/* Send a query to the hub that serves it, and block until it is answered. The
- * query cannot be withdrawn, so nothing may cancel or limit the wait. */
-enum bk_status bk_hubs_query(struct bk_hubs *h,
-    const struct bk_hub_request *request, struct bk_hubs_answer *answer);
-
 /* Like bk_status_text() for the result of a request, but adds the cause if the
  * request failed for lack of a response. The text is valid until the next call. */
 const char *bk_hubs_status_text(const struct bk_hubs *h, enum bk_status status);
