@@ -43,6 +43,14 @@ public class ProgramsTest extends HedwigTest {
     }
 
     @Test
+    public void javaClientReceivesADelayedMessageOnlyWhenItIsDue() throws Exception {
+        Inbox inbox = client().receive(topic, "java");
+        run("distant\n", "hub-pub", "--delay", "1d", topic);
+        run("soon\n", "hub-pub", "--delay", "100ms", topic);
+        assertEquals(List.of("soon"), inbox.await(1));
+    }
+
+    @Test
     public void javaClientAndTheLibraryExchangeMessages() throws Exception {
         Client client = client();
         Inbox inbox = client.receive(topic, "java");
