@@ -46,6 +46,7 @@ struct hub_latency { /* latency histograms, in ns */
 struct hub {
 	/* The jumps of the store's clock, as read before the latest claim. */
 	struct bk_timeline timeline;
+	int64_t gap_ms; /* see struct bk_age_clock */
 	/* Event loop, metadata store and bookie client. */
 	struct bk_runtime *runtime;
 	/* A ledger client that can write to read-only bookies, or NULL. When

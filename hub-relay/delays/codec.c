@@ -10,6 +10,7 @@
 
 /* The first u32 of a saved table. The message index, which follows, starts with 1. */
 #define SAVED_MARK 2
+#define SAVED_MARK_DOWNTIME 3
 #define RUN_MAX 4096
 /* No due time is further from 1970, so that sums of times cannot overflow. */
 #define TIME_MAX (4 * BK_HUB_DUE_MAX)
@@ -89,6 +90,19 @@ put_run(const struct delayed *d, size_t n, const struct delayed *previous,
 	return (0);
 }
 
+static int
+put_mark(const struct downtime *d, struct bk_buf *out)
+{
+	if (d->ms == 0)
+		return (bk_buf_put_u32(out, SAVED_MARK));
+	if (bk_buf_put_u32(out, SAVED_MARK_DOWNTIME) == -1 ||
+	    bk_buf_put_varint(out, (uint64_t)d->ms) == -1 ||
+	    bk_buf_put_varint(out, d->last_id) == -1 ||
+	    bk_buf_put_varint(out, (uint64_t)d->moment_ms) == -1)
+		return (-1);
+	return (bk_buf_put_varint(out, (uint64_t)d->offset_ms));
+}
+
 int
 delays_save(const struct delays *t, int64_t now_ms, struct bk_buf *out)
 {
@@ -96,7 +110,7 @@ delays_save(const struct delays *t, int64_t now_ms, struct bk_buf *out)
 
 	if (t->last_id == 0)
 		return (0);
-	if (bk_buf_put_u32(out, SAVED_MARK) == -1 ||
+	if (put_mark(&t->downtime, out) == -1 ||
 	    bk_buf_put_varint(out, (uint64_t)now_ms) == -1 ||
 	    bk_buf_put_varint(out, t->last_id) == -1 ||
 	    bk_buf_put_varint(out, t->nwaiting) == -1)
@@ -150,22 +164,35 @@ load_run(struct delays *t, const struct topics *topics, struct bk_cursor *c,
 	return (BK_OK);
 }
 
+static bool
+load_downtime(struct downtime *d, struct bk_cursor *c)
+{
+	d->ms = (int64_t)bk_cursor_varint(c);
+	d->last_id = bk_cursor_varint(c);
+	d->moment_ms = (int64_t)bk_cursor_varint(c);
+	d->offset_ms = (int64_t)bk_cursor_varint(c);
+	return (d->ms > 0 && d->ms <= TIME_MAX);
+}
+
 enum bk_status
 delays_load(struct delays *t, const struct topics *topics, struct bk_cursor *c,
     int64_t *saved_ms)
 {
 	struct bk_cursor after_mark = *c;
+	uint32_t mark = bk_cursor_u32(&after_mark);
 	enum bk_status status = BK_OK;
 	struct delayed d = {0};
 	uint64_t time_ms, n;
 
-	if (bk_cursor_u32(&after_mark) != SAVED_MARK)
+	if (mark != SAVED_MARK && mark != SAVED_MARK_DOWNTIME)
 		return (BK_OK);
 	*c = after_mark;
+	if (mark == SAVED_MARK_DOWNTIME && !load_downtime(&t->downtime, c))
+		return (BK_EBADMETA);
 	time_ms = bk_cursor_varint(c);
 	t->last_id = bk_cursor_varint(c);
 	n = bk_cursor_varint(c);
-	if (c->failed || time_ms > TIME_MAX)
+	if (c->failed || time_ms > TIME_MAX || t->downtime.last_id > t->last_id)
 		return (BK_EBADMETA);
 	*saved_ms = (int64_t)time_ms;
 	while (status == BK_OK && t->n < n)

@@ -126,6 +126,17 @@ delays_follow_jump(struct delays *t, int64_t step_ms)
 }
 
 void
+delays_count_downtime(struct delays *t)
+{
+	for (size_t i = 0; i < t->n && t->items[i].id <= t->downtime.last_id;
+	     i++)
+		if (!t->items[i].is_dated)
+			t->items[i].due_ms -= t->downtime.ms;
+	t->downtime = (struct downtime){0};
+	rebuild_queue(t);
+}
+
+void
 delays_set_date_lag(struct delays *t, int64_t lag_ms)
 {
 	t->date_lag_ms = lag_ms;

@@ -28,6 +28,15 @@ struct delayed {
 	bool has_ended : 1; /* it was published, cancelled or lost */
 };
 
+/* Time that was added to the delays up to `last_id` only because a gap in the history of
+ * the store's clock was unconfirmed; see age_clock.h. */
+struct downtime {
+	int64_t ms; /* 0 if there is none */
+	uint64_t last_id;
+	/* The timeline's moment and offset at the start of the gap. */
+	int64_t moment_ms, offset_ms;
+};
+
 struct delay_topic;
 
 struct delays {
@@ -36,6 +45,7 @@ struct delays {
 	size_t nplaced; /* the first `nplaced` items have a log position */
 	size_t nwaiting;
 	uint64_t last_id;
+	struct downtime downtime;
 	int64_t date_lag_ms; /* see delays_set_date_lag() */
 	uint32_t *queue;     /* a binary heap of indexes into `items` */
 	size_t nqueued, queue_size;
@@ -88,6 +98,8 @@ bool delays_is_suspended(const struct delays *t, uint32_t topic);
 void delays_resume(struct delays *t);
 /* Keep the remaining delays after the shard's clock has jumped by `step_ms`. */
 void delays_follow_jump(struct delays *t, int64_t step_ms);
+/* Subtract the downtime from the delays to which it was added, and clear it. */
+void delays_count_downtime(struct delays *t);
 /* Let a date count as reached only when the shard's clock is `lag_ms` beyond it. */
 void delays_set_date_lag(struct delays *t, int64_t lag_ms);
 

@@ -105,6 +105,7 @@ use_jumps(struct ownership *o, const struct bk_age_clock *clock)
 	/* An earlier suspension must not be added to the new shard's clock. */
 	check_local_clocks(o);
 	o->hub->timeline = clock->timeline;
+	o->hub->gap_ms = clock->gap_ms;
 	/* Only the measured jumps of the last day deserve a warning. */
 	recent_ms = bk_age_clock_jumped(clock, DAY_MS);
 	if (recent_ms > o->store_clock.warned_jumps_ms)
@@ -179,6 +180,8 @@ compare_clocks(void *arg)
 	for (uint32_t i = 0; i < o->hub->region.nshards; i++) {
 		int64_t lag_ms = lag_of(o, i, clock.store_ms);
 
+		if (o->slots[i].state == SLOT_OURS)
+			shard_check_downtime(o->slots[i].shard, &clock);
 		differs |= lag_ms != 0;
 		largest_ms = MAX(largest_ms, lag_ms);
 	}

@@ -7,6 +7,7 @@
  * which may be wrong and therefore makes no message older.
  */
 #include "base/clock.h"
+#include "client/name/age_clock.h"
 #include "hub-relay/shard/shard_impl.h"
 #include "hub-relay/sharing/sharing.h"
 
@@ -34,6 +35,7 @@ shard_start_clock(struct shard *s)
 	int64_t offset = claim_clock_offset(s->claim);
 
 	s->timeline = bk_timeline_copy(&s->hub->timeline);
+	s->gap_ms = s->hub->gap_ms;
 	s->ahead_ms = offset > 0 ? offset : 0;
 	s->set_ms = s->opened_ms = bk_wall_ms() + offset;
 	s->epoch_ms = s->opened_ms - bk_now(s->hub->runtime->env) / BK_MS;
@@ -92,6 +94,7 @@ record_jump(struct shard *s, int64_t before_ms, int64_t after_ms)
 		.after_ms = after_ms});
 	free(s->timeline);
 	s->timeline = larger;
+	s->gap_ms = 0;
 	return (true);
 }
 
@@ -144,10 +147,9 @@ shard_age(const struct shard *s, int64_t date_ms)
 
 /* Unlike shard_age(), this ignores a local clock that is behind. The next snapshot stores
  * the result, so one hub with a wrong clock would restart all delays for good. */
-int64_t
-shard_convert_date(const struct shard *s, int64_t date_ms)
+static int64_t
+recorded_age(const struct shard *s, int64_t date_ms, int64_t now_ms)
 {
-	int64_t now_ms = shard_clock_ms(s);
 	const struct bk_timeline *t = s->timeline;
 	struct bk_age age = bk_timeline_age(t, now_ms, date_ms, true);
 
@@ -158,7 +160,55 @@ shard_convert_date(const struct shard *s, int64_t date_ms)
 		    date_ms <= p->to_ms)
 			age.least_ms = MIN(age.least_ms,
 			    now_ms - t->offset_ms - (date_ms - p->offset_ms));
-	return (now_ms - MAX(age.least_ms, measured_age(s, date_ms, now_ms)));
+	return (age.least_ms);
+}
+
+int64_t
+shard_convert_date(const struct shard *s, int64_t date_ms)
+{
+	int64_t now_ms = shard_clock_ms(s);
+	int64_t age_ms = recorded_age(s, date_ms, now_ms);
+
+	return (now_ms - MAX(age_ms, measured_age(s, date_ms, now_ms)));
+}
+
+struct downtime
+shard_downtime_since(const struct shard *s, int64_t date_ms)
+{
+	const struct bk_timeline *t = s->timeline;
+	int64_t now_ms, confirmed_ms, added_ms;
+
+	if (s->gap_ms == 0)
+		return ((struct downtime){0});
+	now_ms = shard_clock_ms(s);
+	confirmed_ms = now_ms - recorded_age(s, date_ms, now_ms) - s->gap_ms;
+	added_ms = shard_convert_date(s, date_ms) - MAX(confirmed_ms, date_ms);
+	return ((struct downtime){
+	    .ms = added_ms > BK_CLOCK_TOLERANCE_MS ? added_ms : 0,
+	    .last_id = s->delays.last_id,
+	    .moment_ms = t->from_ms + BK_CLOCK_MARGIN_MS - t->offset_ms,
+	    .offset_ms = t->offset_ms - s->gap_ms,
+	});
+}
+
+/* A confirmed gap leaves no span in the timeline. After any jump since the start of the
+ * gap, the downtime never counts, because that jump may have been a correction. */
+void
+shard_check_downtime(struct shard *s, const struct bk_age_clock *clock)
+{
+	const struct bk_timeline *t = &clock->timeline;
+	struct downtime *d = &s->delays.downtime;
+
+	if (s->state != SHARD_SERVING || d->ms == 0 || clock->gap_ms > 0)
+		return;
+	for (const struct bk_span *p = t->spans; p < t->spans + t->n; p++)
+		if (p->kind == BK_SPAN_STORE && p->ended_ms >= d->moment_ms) {
+			*d = (struct downtime){0};
+			return;
+		}
+	if (t->offset_ms == d->offset_ms &&
+	    clock->store_ms - t->offset_ms - d->ms >= d->moment_ms)
+		delays_count_downtime(&s->delays);
 }
 
 static struct bk_age

@@ -4,6 +4,8 @@
 #include "base/array.h"
 #include "hub-relay/delays/codec.h"
 
+#include <sys/param.h>
+
 /* The estimated size of a REC_DELAY without its body. */
 #define RECORD_COST 24
 
@@ -71,6 +73,23 @@ delay_log_replay_early(struct shard *s, const struct record *r,
 	return (BK_OK);
 }
 
+/* Include the newest message in the downtime, if that covers all earlier ones. They share
+ * the least time that was added to any of them, so that none becomes early. */
+static void
+extend_downtime(struct delays *t, struct downtime added)
+{
+	struct downtime *d = &t->downtime;
+
+	if (t->nwaiting == 1) {
+		*d = added;
+	} else if (added.ms > 0 && added.last_id == d->last_id + 1 &&
+	    added.moment_ms == d->moment_ms &&
+	    added.offset_ms == d->offset_ms) {
+		d->ms = MIN(d->ms, added.ms);
+		d->last_id = added.last_id;
+	}
+}
+
 enum bk_status
 delay_log_replay(struct shard *s, const struct record *r,
     struct bk_shard_position pos)
@@ -84,6 +103,7 @@ delay_log_replay(struct shard *s, const struct record *r,
 	if (add(s, r, due, shard_convert_date(s, r->time_ms)) == -1)
 		return (BK_ENOMEM);
 	delays_place(&s->delays, r->id, pos);
+	extend_downtime(&s->delays, shard_downtime_since(s, r->time_ms));
 	return (BK_OK);
 }
 
@@ -91,6 +111,7 @@ enum bk_status
 delay_log_load(struct shard *s, struct bk_cursor *at)
 {
 	const struct replay *p = &s->replay;
+	struct downtime added;
 	int64_t saved_ms = 0;
 	enum bk_status status =
 	    delays_load(&s->delays, s->topics, at, &saved_ms);
@@ -105,5 +126,8 @@ delay_log_load(struct shard *s, struct bk_cursor *at)
 	delays_place(&s->delays, UINT64_MAX, s->marks.head);
 	delays_follow_jump(&s->delays,
 	    shard_convert_date(s, saved_ms) - saved_ms);
+	added = shard_downtime_since(s, saved_ms);
+	if (added.ms > 0)
+		s->delays.downtime = added;
 	return (BK_OK);
 }

@@ -173,6 +173,12 @@ due_advance(void *arg)
 void
 due_start(struct shard *s, void (*caught_up)(struct shard *s))
 {
+	if (s->gap_ms > 0 && s->delays.downtime.ms > 0 &&
+	    s->delays.nwaiting > 0)
+		bk_log(BK_LOG_INFO,
+		    "shard %" PRIu32 ": %" PRId64 " s of downtime do not count "
+		    "towards delays until a second machine confirms the time",
+		    claim_shard(s->claim), s->delays.downtime.ms / 1000);
 	s->due.caught_up = caught_up;
 	due_advance(s);
 }

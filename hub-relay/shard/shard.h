@@ -13,6 +13,7 @@
 #include "hub-relay/core/backlog_totals.h"
 #include "hub-relay/persistence/claim.h"
 
+struct bk_age_clock;
 struct shard;
 
 struct shard_events {
@@ -96,6 +97,9 @@ void shard_add_suspension(struct shard *s, int64_t duration_ms);
 /* Make the shard's clock jump to a clock that is `epoch_ms` ahead of the monotonic
  * clock. No message becomes older by that. */
 void shard_follow_clock(struct shard *s, int64_t epoch_ms);
+/* Count the cluster's downtime towards the delays of messages, if this new reading of the
+ * store's clock shows that it has been confirmed. */
+void shard_check_downtime(struct shard *s, const struct bk_age_clock *clock);
 
 /* Save consume positions, write snapshots and reclaim log space. Call this once
  * a second. */

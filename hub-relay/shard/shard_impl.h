@@ -336,6 +336,7 @@ struct shard {
 	/* The jumps of the store's clock before the shard was opened, and those
 	 * of shard_clock_ms() since. */
 	struct bk_timeline *timeline;
+	int64_t gap_ms;      /* see struct bk_age_clock */
 	int64_t opened_ms;   /* the first value of shard_clock_ms() */
 	int64_t set_ms;      /* its value after the last jump, or opened_ms */
 	int64_t highest_ms;  /* its highest value before any jump, or 0 */
@@ -450,6 +451,8 @@ bool shard_start_clock(struct shard *s);
 /* Convert a date that any owner of the shard gave to the present clock. Only the time
  * that is known to have passed lies between the result and now. */
 int64_t shard_convert_date(const struct shard *s, int64_t date_ms);
+/* Return how much earlier that result would be if the timeline's gap were confirmed. */
+struct downtime shard_downtime_since(const struct shard *s, int64_t date_ms);
 /* Return shard_age() in the form that retention.h needs. */
 struct retention_clock shard_retention_clock(const struct shard *s);
 

@@ -5,10 +5,14 @@
  * sees only the true time. "hub_clock SEED" runs one history.
  */
 #include "base/clock.h"
+#include "client/name/clock_codec.h"
 #include "hub-relay/core/remote.h"
+#include "hub-relay/delays/codec.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/shard/observer.h"
 #include "hub-relay/sharing/sharing.h"
+#include "meta/ledger/tree.h"
+#include "meta/store/node.h"
 #include "t/lib/alarms.h"
 #include "t/lib/fixtures/hub_world.h"
 
@@ -66,8 +70,9 @@ start_hub(bool embedded, struct remotes *remotes)
 	if (bk_age_clock_read(&sim_process_new(w.c, 3)->tree, embedded,
 		BK_CLOCK_CONFIRM, &clock) != BK_OK)
 		abort();
-	w.hub = (struct rig){
-	    .hub = {.remotes = remotes, .timeline = clock.timeline}};
+	w.hub = (struct rig){.hub = {.remotes = remotes,
+				 .timeline = clock.timeline,
+				 .gap_ms = clock.gap_ms}};
 	if (rig_open(&w.hub, w.c, "a") != BK_OK)
 		abort();
 	w.hub.runtime->client.embedded = embedded;
@@ -354,6 +359,148 @@ test_search_by_time(void)
 	end();
 }
 
+static void
+publish_later(enum bk_hub_due_kind kind, int64_t ms)
+{
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_PUBLISH,
+	    .topic = rig_text("t"),
+	    .message.body = rig_text("x"),
+	    .due = {kind, ms}};
+
+	is_int(request_code(w.pub, r), BK_HUB_OK, "a message is delayed");
+}
+
+static uint64_t
+count_delayed(void)
+{
+	struct shard_stats stats;
+
+	shard_stats(w.hub.shard, &stats);
+	return (stats.delayed);
+}
+
+/* Suspend the machine until a true time, and return how many messages still wait. */
+static uint64_t
+count_delayed_at(int64_t time_ms)
+{
+	clocks.suspended_ms += time_ms - true_ms();
+	run_for(2);
+	return (count_delayed());
+}
+
+static void
+stop_hub(bool with_snapshot)
+{
+	if (with_snapshot)
+		is_int(rig_release(&w.hub), BK_OK, "the shard is released");
+	kill_hub();
+}
+
+/* Add the reading of a machine that has just booted, and whose clock is right. */
+static void
+boot_second_machine(void)
+{
+	const struct bk_tree *tree = owner->tree;
+	char path[BK_PATH_MAX + 1];
+	struct bk_clock_history h;
+	struct bk_buf text = {0};
+	struct bk_age_clock clock;
+	struct bk_node node;
+
+	bk_tree_path(tree, path, "-bk/names");
+	if (bk_age_clock_read(tree, false, BK_CLOCK_CONFIRM, &clock) != BK_OK ||
+	    bk_node_get(tree->meta, path, BK_NO_WATCH, &node) != BK_OK)
+		abort();
+	bk_clock_history_decode(node.data, &h);
+	bk_clock_history_add(&h,
+	    &(struct bk_clock_reading){.boot = 2,
+		.host = 2,
+		.store_ms = store_ms(NULL),
+		.local_ms = true_ms()});
+	if (bk_clock_history_encode(&h, &text) == -1 ||
+	    bk_node_set(tree->meta, path, bk_buf_content(&text),
+		node.stat.version, NULL) != BK_OK)
+		abort();
+	bk_buf_fini(&text);
+	bk_node_fini(&node);
+}
+
+/* The cluster reboots, and its clock then shows that two days have passed. Each bit of
+ * `snapshots` makes one hub stop in an orderly way. */
+static void
+test_downtime(bool is_real, unsigned snapshots)
+{
+	int64_t due_ms;
+
+	tap_case("%s (snapshots %u)",
+	    is_real ? "confirmed downtime counts once towards a delay" :
+		      "a wrong clock after a reboot shortens no delay",
+	    snapshots);
+	begin(1, false, NULL);
+	clocks.suspended_ms = 100 * DAY_MS;
+	run_for(70);
+	due_ms = true_ms() + 30 * DAY_MS;
+	publish_later(BK_DUE_AFTER, due_ms - true_ms());
+	run_for(20);
+	publish_later(BK_DUE_AT, due_ms);
+	publish_later(BK_DUE_AFTER, due_ms - true_ms());
+	stop_hub(snapshots & 1);
+	clocks = (struct clocks){.paused_ms = (is_real ? 102 : 100) * DAY_MS,
+	    .error_ms = is_real ? 0 : 2 * DAY_MS};
+	start_hub(false, NULL);
+	publish_later(BK_DUE_AFTER, due_ms - true_ms());
+	stop_hub(snapshots & 2);
+	start_hub(false, NULL);
+	boot_second_machine();
+	run_for(70);
+	clocks.error_ms = 0;
+	run_for(70);
+	if (is_real) {
+		stop_hub(snapshots & 4);
+		start_hub(false, NULL);
+		run_for(70);
+	}
+	is_int(count_delayed_at(due_ms - 3000), 4, "no message is early");
+	is_int(count_delayed_at(due_ms + 60000), 0,
+	    "none is over a minute late");
+	end();
+}
+
+/* The samples in t/upgrade cannot hold this state, which needs a reboot. */
+static void
+test_stored_downtime(void)
+{
+	static const uint8_t saved[] = {0, 0, 0, 3, 4, 5, 6, 7, 8, 9, 0};
+	const struct downtime want = {.ms = 4,
+	    .last_id = 5,
+	    .moment_ms = 6,
+	    .offset_ms = 7};
+	struct delays t = {0};
+	struct bk_cursor c;
+	int64_t saved_ms;
+
+	tap_case("the stored form of unconfirmed downtime stays readable");
+	bk_cursor_init(&c, saved, sizeof(saved));
+	is_int(delays_load(&t, NULL, &c, &saved_ms), BK_OK, "the table loads");
+	ok(memcmp(&t.downtime, &want, sizeof(want)) == 0, "the fields match");
+	delays_fini(&t);
+}
+
+static void
+test_catch_up(void)
+{
+	tap_case(
+	    "a shard publishes its overdue messages before it serves clients");
+	begin(1, true, NULL);
+	publish_later(BK_DUE_AFTER, DAY_MS);
+	publish_later(BK_DUE_AFTER, 3 * DAY_MS);
+	stop_hub(true);
+	clocks.suspended_ms = 2 * DAY_MS;
+	start_hub(true, NULL);
+	is_int(count_delayed(), 1, "only the later message still waits");
+	end();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -373,5 +520,11 @@ main(int argc, char **argv)
 	test_retry_delays();
 	test_resent_message();
 	test_search_by_time();
+	for (unsigned snapshots = 0; snapshots < 8; snapshots++)
+		test_downtime(true, snapshots);
+	for (unsigned snapshots = 0; snapshots < 4; snapshots++)
+		test_downtime(false, snapshots);
+	test_stored_downtime();
+	test_catch_up();
 	return (tap_done());
 }
