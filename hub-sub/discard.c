@@ -176,7 +176,10 @@ examine(const struct options *o, const struct bk_buf *names, bool asks)
 			bk_status_exit(status));
 	status = count_all(&s, names);
 	gives_up = status == BK_EUNREACHABLE;
-	if (status != BK_OK)
+	if (gives_up && !asks)
+		bk_log(BK_LOG_ERROR, "%s: %s: %s", options_first_name(o),
+		    o->subscriber, bk_hubs_status_text(s.loss.hubs, status));
+	else if (status != BK_OK)
 		bk_log(gives_up ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s: cannot count the messages that would be discarded: %s",
 		    o->subscriber, bk_hubs_status_text(s.loss.hubs, status));

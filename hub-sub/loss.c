@@ -15,6 +15,9 @@
 
 #include <sys/param.h>
 
+/* A mere warning must not delay the start, so it reads at most this many messages. */
+#define WARNING_READS_MAX 10000
+
 struct prediction {
 	struct loss *total;
 	struct bk_bytes topic;
@@ -146,6 +149,18 @@ count_message(void *arg, const struct bk_hub_message *m)
 	return (true);
 }
 
+/* Return whether a scan is within the limit, and if so count its messages as read. */
+static bool
+reserve_reads(struct loss *l, const struct bk_hubs_scan *scan)
+{
+	uint64_t n = scan->last - MIN(scan->after, scan->last);
+
+	if (l->only_filter && n > WARNING_READS_MAX - l->reads)
+		return (false);
+	l->reads += n;
+	return (true);
+}
+
 static enum bk_status
 predict(struct prediction *p, const struct bk_hub_prefs *stored)
 {
@@ -175,7 +190,7 @@ predict(struct prediction *p, const struct bk_hub_prefs *stored)
 	l->narrows_filter |= narrows;
 	scan.last = narrows ? p->backlog->last : p->cut;
 	p->finished = span_gaps(p->backlog);
-	if (bk_hubs_scan(l->hubs, &scan) != BK_OK) {
+	if (!reserve_reads(l, &scan) || bk_hubs_scan(l->hubs, &scan) != BK_OK) {
 		l->messages += span_count(p->backlog, scan.after, scan.last);
 		l->filtered +=
 		    span_count(p->backlog, MAX(scan.after, p->cut), scan.last);

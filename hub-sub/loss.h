@@ -14,6 +14,7 @@ struct loss {
 	uint64_t messages, backlog;
 	uint64_t filtered;  /* those of `messages` that only --where discards */
 	uint64_t of_others; /* what --bound takes from other subscribers */
+	uint64_t reads;     /* the messages that are read for counting */
 	bool is_upper_bound;
 	bool narrows_filter; /* of a subscription that exists */
 };

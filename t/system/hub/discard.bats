@@ -80,6 +80,13 @@ asks_nothing() {
 	[[ $output = *'--where discards up to 21 of the 21 '* ]]
 }
 
+@test "without a question, --where does not read a large backlog in advance" {
+	minimal_region
+	publish_backlog 10001
+	run -0 sub -s x --where k=v -c 0 t
+	[[ $output = *'--where discards up to 10001 of the 10001 '* ]]
+}
+
 @test "with topics from a pipe, only a changed --where asks" {
 	minimal_region
 	sub -s x -c 0 --where k=v t
