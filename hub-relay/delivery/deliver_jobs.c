@@ -101,13 +101,17 @@ attachment_send_job(struct attachment *a, const struct record *m)
 		return (true);
 	}
 	/* A reconnected consumer already has the jobs that wait for a retry. */
-	if (j->state != JOB_OPEN || j->due_ms == 0 || j->holder != a->client_id)
+	if (j->state != JOB_OPEN || j->due_ms == 0 || j->keeps_place ||
+	    j->holder != a->client_id)
 		job_assign(l, j, JOB_SENT, a->client_id, a->deliver->now_ms);
 	a->outstanding = l->nsent;
-	if (j->tries == 0 && j->deliveries == 0 && !j->suspect)
+	if (j->tries == 0 && j->deliveries == 0 && !j->suspect &&
+	    !j->chose_delay)
 		return (false);
 	r = attachment_job_delivery(a, j, m->body,
 	    MAX(a->delivery, j->deliveries + 1));
+	if (j->chose_delay)
+		r.wait_ms = (uint64_t)MAX(j->due_ms - attachment_clock(a), 0);
 	attachment_send_response(a, &r);
 	return (true);
 }

@@ -238,6 +238,8 @@ job_log_replayed(struct shard *s)
 			j->logged = j->state != JOB_DONE;
 			j->dirty = false;
 			adjust_times(j, s->replay.latest_ms, now_ms);
+			if (j->due_ms <= now_ms)
+				j->chose_delay = false;
 			if (j->state == JOB_HELD)
 				j->due_ms = now_ms + JOB_RESERVE_MS;
 			/* The worker in which it failed may reconnect first. */

@@ -111,7 +111,7 @@ static void
 describe(const struct job *j, bool is_connected, int64_t now_ms,
     struct bk_hub_job *row)
 {
-	int64_t due_ms = j->state == JOB_OPEN ? j->due_ms : 0;
+	int64_t due_ms = job_delay_end(j);
 
 	if (is_connected)
 		due_ms = MAX(due_ms, j->retry_ms);

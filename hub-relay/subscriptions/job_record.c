@@ -6,6 +6,9 @@
 #define VERSION 1
 /* The bits of the flags from this one upwards hold the wait. Older hubs ignore them. */
 #define WAIT_SHIFT 8
+/* These flags follow the 32 bits of the wait, and exist only without FLAG_RETRY. */
+#define FLAG_CHOSEN (UINT64_C(1) << 40)
+#define FLAG_PLACE (UINT64_C(1) << 41)
 
 enum {
 	FLAG_DONE = 1, /* no further fields follow */
@@ -64,7 +67,9 @@ job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out)
 {
 	uint64_t time = j->due_ms == 0 && j->retry_ms != 0 ?
 	    (uint64_t)j->retry_ms << WAIT_SHIFT | FLAG_RETRY :
-	    wait_of(j, now_ms) << WAIT_SHIFT;
+	    wait_of(j, now_ms) << WAIT_SHIFT |
+		(j->chose_delay ? FLAG_CHOSEN : 0) |
+		(j->keeps_place ? FLAG_PLACE : 0);
 	uint64_t flags = time | (j->expedited ? FLAG_EXPEDITED : 0U) |
 	    (j->state == JOB_HELD ? FLAG_HELD : 0U) |
 	    (j->started ? FLAG_STARTED : 0U) |
@@ -94,10 +99,13 @@ job_record_get(struct bk_cursor *c, struct job *j)
 		j->suspect = (flags & FLAG_SUSPECT) != 0;
 		j->orphaned = (flags & FLAG_ORPHANED) != 0;
 		j->expedited = (flags & FLAG_EXPEDITED) != 0;
-		if ((flags & FLAG_RETRY) != 0)
+		if ((flags & FLAG_RETRY) != 0) {
 			j->retry_ms = (int64_t)(flags >> WAIT_SHIFT);
-		else
+		} else {
 			j->delay_ms = (uint32_t)(flags >> WAIT_SHIFT);
+			j->chose_delay = (flags & FLAG_CHOSEN) != 0;
+			j->keeps_place = (flags & FLAG_PLACE) != 0;
+		}
 		j->holder = (uint32_t)bk_cursor_varint(c);
 		j->since = (uint32_t)bk_cursor_varint(c);
 		j->tries = (uint32_t)bk_cursor_varint(c);

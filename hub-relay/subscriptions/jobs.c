@@ -237,7 +237,10 @@ job_set_state(struct job_list *l, struct job *j, enum job_state state)
 	    j->alone)
 		jobs_touch(l, j);
 	j->state = (uint8_t)state;
-	j->due_ms = 0;
+	if (state != JOB_OPEN && state != JOB_SENT)
+		j->chose_delay = false;
+	if (!j->chose_delay)
+		j->due_ms = 0;
 	while (l->first < l->n && l->items[l->first].state == JOB_DONE)
 		l->first++;
 }
@@ -309,17 +312,27 @@ jobs_end_delays(struct job_list *l)
 	struct job *j;
 
 	JOBS_FOREACH(j, l)
-		if (j->state == JOB_OPEN && j->due_ms != 0) {
+		if (job_delay_end(j) != 0) {
+			j->chose_delay = false;
 			j->due_ms = 0;
 			jobs_touch(l, j);
 		}
 }
 
+static void
+end_chosen_delay(struct job *j)
+{
+	if (j->state == JOB_SENT)
+		j->due_ms = 0;
+	j->chose_delay = false;
+}
+
 bool
 job_expedite(struct job_list *l, struct job *j, int64_t now_ms)
 {
-	if (j->retry_ms == 0 && (j->state != JOB_OPEN || j->due_ms == 0))
+	if (j->retry_ms == 0 && job_delay_end(j) == 0)
 		return (false);
+	end_chosen_delay(j);
 	j->due_ms = MIN(j->due_ms, now_ms);
 	j->retry_ms = 0;
 	j->failed_in = 0; /* it does not wait for another worker either */
@@ -346,6 +359,7 @@ job_assign(struct job_list *l, struct job *j, enum job_state state,
 		j->retry_ms = 0;
 	j->holder = holder;
 	job_set_state(l, j, state);
+	j->keeps_place = j->chose_delay;
 	jobs_touch(l, j);
 }
 
@@ -355,6 +369,7 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
     int64_t now_ms)
 {
 	if (o->kind != BK_OUTCOME_RETURNED && o->tries > j->tries) {
+		end_chosen_delay(j);
 		j->tries = o->tries;
 		j->status = o->status;
 		j->failed_in |= job_bit(j->holder);
@@ -370,11 +385,16 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 	j->started = j->alone = false;
 	if (o->kind == BK_OUTCOME_TRIED && o->delay_ms > 0)
 		j->retry_ms = now_ms + o->delay_ms;
-	if (o->kind == BK_OUTCOME_TRIED || j->state == JOB_LOADED ||
-	    (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_SENT))
-		return;
-	job_set_state(l, j, JOB_OPEN);
-	j->due_ms = now_ms + o->delay_ms;
+	if (o->kind != BK_OUTCOME_TRIED && j->state != JOB_LOADED &&
+	    (o->kind != BK_OUTCOME_RETURNED || j->state != JOB_SENT)) {
+		job_set_state(l, j, JOB_OPEN);
+		j->due_ms = MAX(j->due_ms, now_ms + o->delay_ms);
+	}
+	if (o->is_chosen && (j->state == JOB_OPEN || j->state == JOB_SENT)) {
+		j->due_ms = now_ms + o->delay_ms;
+		j->chose_delay = true;
+	}
+	j->keeps_place = j->chose_delay && o->kind != BK_OUTCOME_FAILED;
 }
 
 struct job *
@@ -395,6 +415,7 @@ jobs_apply(struct job_list *l, uint32_t from, const struct bk_hub_outcome *o,
 	j->expedited = false;
 	if (o->kind == BK_OUTCOME_STARTED ||
 	    o->kind == BK_OUTCOME_STARTED_ALONE) {
+		end_chosen_delay(j);
 		j->started = true;
 		j->alone = o->kind == BK_OUTCOME_STARTED_ALONE;
 		j->delay_ms = o->delay_ms;

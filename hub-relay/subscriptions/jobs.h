@@ -62,6 +62,11 @@ struct job {
 	uint8_t status; /* the last exit status, or 0; it is not logged */
 	/* An operator has made the job due since its last try. */
 	bool expedited : 1;
+	/* The job itself chose `due_ms`, which therefore also holds in JOB_SENT and for
+	 * the next sole consumer. */
+	bool chose_delay : 1;
+	/* Despite that delay, the job fills the window of a consumer that reconnects. */
+	bool keeps_place : 1;
 	/* The holder has begun a try, and is processing nothing else. */
 	bool started : 1, alone : 1;
 	/* Since the last try that had a result, a consumer has died while the job
@@ -71,6 +76,13 @@ struct job {
 	/* The log has a state of this job, and that state is outdated. */
 	bool logged : 1, dirty : 1;
 };
+
+/* Return the time before which the job is not to be tried, or 0. */
+static inline int64_t
+job_delay_end(const struct job *j)
+{
+	return (j->state == JOB_OPEN || j->chose_delay ? j->due_ms : 0);
+}
 
 struct job_list {
 	LIST_ENTRY(job_list) next;

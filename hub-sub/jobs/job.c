@@ -8,6 +8,7 @@
  *                the hub is disconnected                         PAUSED
  *   READY        the job arrives with its tries used up          DEAD_LETTER
  *                it is a dead letter that must not run           acknowledged
+ *                it arrives before the end of its chosen delay   PAUSED
  *                it has failed before, and the retry rule acts   DUE (1, 3)
  *                a suspect has waited too long to run alone      PAUSED (1)
  *   RUNNING      the command or the reader succeeds              acknowledged
@@ -139,7 +140,8 @@ skip(struct job *j, enum assignment assignment)
 	const struct topic *t = j->topic;
 
 	if (assignment == ASSIGNMENT_SKIPPED) {
-		session_exempt_from_count(j->all->base.session);
+		if (!j->is_early)
+			session_exempt_from_count(j->all->base.session);
 		end_job(j, BK_OUTCOME_DONE, 0);
 		return;
 	}
@@ -207,6 +209,20 @@ retry(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 							  kind,
 		    delay);
 	pause_job(j, delay);
+}
+
+/* Let a job wait for the rest of the delay that it chose in an earlier process. Until
+ * then, --once and --count may take other jobs instead, and --idle-exit applies. */
+static void
+resume_delay(struct job *j, int64_t wait)
+{
+	if (skip_if_finished(j))
+		return;
+	j->is_early = true;
+	session_exempt_from_count(j->all->base.session);
+	if (!keeps_order(j->all))
+		try_report(j, BK_OUTCOME_FAILED, 0);
+	pause_job(j, wait);
 }
 
 /* Retry a job that could not start or publish its dead letter, after a delay that
@@ -520,7 +536,7 @@ end_try(struct job *j)
 /* The functions below handle the events that move a job on. */
 
 void
-job_arrived(struct job *j)
+job_arrived(struct job *j, int64_t wait)
 {
 	struct jobs *all = j->all;
 	const struct topic *t = j->topic;
@@ -535,6 +551,8 @@ job_arrived(struct job *j)
 		if (all->o->once)
 			session_end(all->base.session, EX_DATAERR);
 		start_dead_letter(j);
+	} else if (wait > 0) {
+		resume_delay(j, wait);
 	} else if (all->limits.paused) {
 		(void)skip_if_finished(j);
 	}
@@ -571,6 +589,7 @@ on_timer(void *arg)
 {
 	struct job *j = arg;
 	struct jobs *all = j->all;
+	bool was_early = false;
 
 	if (j->state == RUNNING) {
 		end_try(j);
@@ -581,9 +600,13 @@ on_timer(void *arg)
 	} else if (j->dead) {
 		start_dead_letter(j);
 	} else if (!skip_if_finished(j) && j->state == PAUSED) {
+		was_early = j->is_early;
+		j->is_early = false;
 		end_wait(j);
 	}
 	run_ready(all);
+	if (was_early)
+		session_add_to_count(all->base.session);
 }
 
 void
@@ -607,11 +630,14 @@ void
 job_finish_all(struct destination *d, bool completes)
 {
 	struct jobs *all = (struct jobs *)d;
-	struct job *j;
+	struct job *j, *next;
 
 	/* The reader must learn that a shutdown has become an interruption. */
 	all->finished &= all->reader == NULL;
 	all->dropping |= !completes;
+	TAILQ_FOREACH_SAFE(j, &all->queue[PAUSED], next, next)
+		if (j->is_early)
+			end_job(j, BK_OUTCOME_RETURNED, 0);
 	while (all->dropping &&
 	    ((j = TAILQ_FIRST(&all->queue[READY])) != NULL ||
 		(j = TAILQ_FIRST(&all->queue[DUE])) != NULL ||

@@ -5,6 +5,7 @@
 #include "hub-sub/print/output.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 static bool
 accept_message(struct destination *d, struct topic *t,
@@ -26,7 +27,7 @@ accept_message(struct destination *d, struct topic *t,
 		    TOPIC_TEXT(t));
 		all->warned = true;
 	}
-	job_arrived(j);
+	job_arrived(j, (int64_t)MIN(delivery->wait_ms, UINT32_MAX) * BK_MS);
 	return (queue_accepts(all, t));
 }
 

@@ -46,9 +46,11 @@ struct job {
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of trying it */
 	bool dead;
-	bool
-	    circling; /* see dead_letter_rest(); the job holds back no others */
-	size_t size;  /* bytes allocated for this job */
+	/* The job holds back no others; see dead_letter_rest(). */
+	bool circling;
+	/* The job has been PAUSED since it arrived, and does not count for --count yet. */
+	bool is_early;
+	size_t size; /* bytes allocated for this job */
 	uint8_t content[];
 };
 
@@ -151,8 +153,9 @@ void try_log_failure(const struct job *j, int64_t delay);
 
 /* job.c moves the jobs between their states, in response to these events. */
 
-/* A job has been created. */
-void job_arrived(struct job *j);
+/* A job has been created. `wait` is the rest of a delay that it chose in an earlier
+ * process, or 0. */
+void job_arrived(struct job *j, int64_t wait);
 /* A try has ended; see commands_new() and output_owner.conclude. */
 void job_command_ended(struct command *c, const char *delay);
 bool job_reader_responded(struct topic *t, uint64_t id, int status,

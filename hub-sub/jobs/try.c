@@ -50,9 +50,12 @@ try_start(struct job *j)
 struct bk_hub_outcome
 try_outcome(const struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 {
-	return ((struct bk_hub_outcome){j->message.id, kind, j->tries,
-	    (uint32_t)MIN(delay / BK_MS, UINT32_MAX),
-	    (uint8_t)MAX(j->status, 0)});
+	return ((struct bk_hub_outcome){.id = j->message.id,
+	    .kind = kind,
+	    .tries = j->tries,
+	    .delay_ms = (uint32_t)MIN(delay / BK_MS, UINT32_MAX),
+	    .status = (uint8_t)MAX(j->status, 0),
+	    .is_chosen = delay > 0 && delay == j->chosen_delay});
 }
 
 void

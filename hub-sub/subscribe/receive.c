@@ -83,6 +83,12 @@ receive_message(void *arg, const struct bk_hub_response *delivery)
 			return (false);
 		delivery = &opened;
 	}
+	/* An operator's --run-now can overtake a buffered delivery. */
+	if (delivery->wait_ms > 0 && bk_id_set_has(&t->expedited, id)) {
+		opened = *delivery;
+		opened.wait_ms = 0;
+		delivery = &opened;
+	}
 	t->seen = id;
 	t->positioned = true;
 	s->taken++;
@@ -147,8 +153,7 @@ steer(struct topic *t, bool is_skipped, struct bk_bytes ids, uint64_t position)
 
 	if (d->ops->wake == NULL)
 		return;
-	if (is_skipped)
-		(void)bk_id_set_add_list(&t->skipped, ids);
+	(void)bk_id_set_add_list(is_skipped ? &t->skipped : &t->expedited, ids);
 	if (t->tracker == NULL)
 		return;
 	(void)bk_id_set_add_list(&woken, ids);
@@ -179,6 +184,13 @@ void
 session_exempt_from_count(struct session *s)
 {
 	s->left += s->left >= 0;
+}
+
+void
+session_add_to_count(struct session *s)
+{
+	if (s->left > 0 && --s->left == 0)
+		session_end(s, 0);
 }
 
 void

@@ -69,6 +69,8 @@ void session_wake(struct session *s);
 void session_note_activity(struct session *s);
 /* Do not count the message that is being accepted towards --count. */
 void session_exempt_from_count(struct session *s);
+/* Count such a message after all, which may end the session. */
+void session_add_to_count(struct session *s);
 
 /* End the session with this exit status, once the pending messages have been
  * processed or discarded. */

@@ -73,8 +73,9 @@ struct topic {
 	/* For --peek: the ranges of acknowledged ids that lie ahead, in the
 	 * encoding of bk_hub_response.jobs, or NULL. */
 	struct bk_buf *finished;
-	struct bk_id_set skipped; /* the jobs that an operator has finished */
-	struct span *span;        /* NULL unless -n is finding its position */
+	struct bk_id_set skipped;   /* the jobs that an operator has finished */
+	struct bk_id_set expedited; /* those that an operator has made due */
+	struct span *span;          /* NULL unless -n is finding its position */
 	/* tracks the unfinished messages, which may finish in any order */
 	struct ack_tracker *tracker;
 	size_t len;

@@ -45,6 +45,7 @@ topic_free(struct topic *t)
 	ack_tracker_free(t->tracker);
 	span_free(t->span);
 	bk_id_set_fini(&t->skipped);
+	bk_id_set_fini(&t->expedited);
 	free(t->filter);
 	if (t->finished != NULL)
 		bk_buf_fini(t->finished);

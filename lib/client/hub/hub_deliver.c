@@ -16,6 +16,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* limit on the bytes buffered for one paused subscription if the hub has no
  * flow control */
@@ -123,6 +124,22 @@ put_frame(struct bk_bytes frame, struct bk_buf *out)
 	return (0);
 }
 
+static uint64_t
+monotonic_ms(void)
+{
+	return ((uint64_t)(bk_clock_now() / BK_MS));
+}
+
+/* A job's delay continues to elapse in the buffer, so the frame holds its end. */
+static int
+put_waiting(const struct bk_hub_response *r, struct bk_buf *out)
+{
+	struct bk_hub_response timed = *r;
+
+	timed.wait_ms += monotonic_ms();
+	return (bk_hub_response_encode(&timed, out));
+}
+
 /* Append a message to the buffer of a paused subscription, as a separate frame.
  * `encoded` is the whole frame or, for a message of a batch, the encoded
  * Message. Return false if the buffer is full or memory runs out. */
@@ -137,7 +154,9 @@ buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
 	if (out == NULL)
 		return (false);
 	before = bk_buf_len(out);
-	if (r->deliveries.data == NULL)
+	if (r->wait_ms > 0)
+		result = put_waiting(r, out);
+	else if (r->deliveries.data == NULL)
 		result = put_frame(encoded, out);
 	else
 		result = bk_hub_delivery_put(encoded, r->topic, r->subscriber,
@@ -371,6 +390,11 @@ replay_frame(struct bk_hub_sub *s, struct bk_bytes frame, size_t *replayed)
 
 	/* Decoding cannot fail: it succeeded when the frame arrived. */
 	(void)bk_hub_response_decode(frame.data, frame.len, &r);
+	if (r.wait_ms > 0) {
+		uint64_t now_ms = monotonic_ms();
+
+		r.wait_ms -= MIN(r.wait_ms, now_ms);
+	}
 	n = take_run(&r, bodies);
 	first = r.message.id;
 	while (result == CONTINUE && i < n) {

@@ -419,6 +419,8 @@ struct bk_hub_response {
 	/* Extension, in a delivery: the message may have killed a consumer, and
 	 * must run alone. */
 	bool suspect;
+	/* Extension, in a delivery: the rest of the retry delay that the job chose. */
+	uint64_t wait_ms;
 
 	struct bk_bytes result; /* extension: encoded result of a query */
 	bool forbidden;         /* extension: permission denied */

@@ -6,6 +6,7 @@
 
 /* The exit status shares a number with the tries. Older hubs ignore those bits. */
 #define STATUS_SHIFT 32
+#define CHOSEN_BIT (UINT64_C(1) << 40)
 
 static unsigned
 kind_bits(uint32_t level)
@@ -28,7 +29,8 @@ bk_hub_outcome_put(struct bk_buf *list, uint32_t level,
 	if (!has_numbers(level, o->kind))
 		return (0);
 	if (bk_buf_put_varint(list,
-		(uint64_t)o->status << STATUS_SHIFT | o->tries) == -1)
+		(o->is_chosen ? CHOSEN_BIT : 0) |
+		    (uint64_t)o->status << STATUS_SHIFT | o->tries) == -1)
 		return (-1);
 	return (bk_buf_put_varint(list, o->delay_ms));
 }
@@ -45,6 +47,7 @@ bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
 		v = bk_cursor_varint(list);
 		o->tries = (uint32_t)v;
 		o->status = (uint8_t)(v >> STATUS_SHIFT);
+		o->is_chosen = (v & CHOSEN_BIT) != 0;
 		o->delay_ms = (uint32_t)bk_cursor_varint(list);
 	}
 	return (o->id != 0 && !list->failed);

@@ -103,6 +103,7 @@ struct bk_hub_outcome {
 	uint32_t tries;    /* failed tries of the message so far */
 	uint32_t delay_ms; /* how long the message waits if it goes back */
 	uint8_t status;    /* the exit status of the last try, or 0 */
+	bool is_chosen;    /* the job itself chose the delay */
 };
 
 /* Append an outcome to a list, in the encoding of a feature level. Level 1 has

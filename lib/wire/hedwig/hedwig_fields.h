@@ -111,6 +111,7 @@ enum { /* fields of PubSubResponse */
 	F_RES_TRIES = 1070,
 	F_RES_TRIES_END = 1071,
 	F_RES_SUSPECT = 1072,
+	F_RES_WAIT = 1073,
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };

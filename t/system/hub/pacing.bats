@@ -16,6 +16,10 @@ replying() {
 	return "${PIPESTATUS[0]}"
 }
 
+is_received() {
+	sub -s x --list -o '%i %e\n' t | grep -q "^$1 assigned"
+}
+
 # takes_at_least MILLISECONDS COMMAND...
 takes_at_least() {
 	local began=${EPOCHREALTIME/[.,]/}
@@ -84,6 +88,69 @@ takes_at_least() {
 	start a hub-sub -s x t -- sh -c 'yes 50d | head -n 99999 >&$HUB_RETRY_FD; exit 1'
 	wait_until 60 grep -q 'retrying in 4233600.0 s' a.log
 	grep 'using 49d instead' a.log
+}
+
+@test "a chosen delay outlasts restarts of a sole consumer and of the hub" {
+	minimal_region
+	publish_backlog 3
+	run -75 sub -s x --once t -- sh -c 'echo 1h >&$HUB_RETRY_FD; exit 75'
+	sub -s x --once --idle-exit 200ms t -- "${record[@]}" :
+	[ ! -e ran ]
+	sub -s x -j 2 --window 1 -c 1 t -- "${record[@]}" :
+	stop h1
+	start_hub h1
+	sub -s x --shared --once t -- "${record[@]}" :
+	replying 'echo "$id $try" >>ran; echo $id' --idle-exit 200ms t
+	ran_is '2 1,3 1'
+	sub -s x --list -J t | jq -e '.next_try.wait_ms > 1800000'
+}
+
+@test "a delay from an earlier process ends on time, by --run-now or by a seek" {
+	minimal_region
+	publish_backlog 6
+	postpone() { run -75 sub -s x --once t -- sh -c 'echo $0 >&$HUB_RETRY_FD; exit 75' "$1"; }
+	postpone_and_run() { postpone "$1" && sub -s x --once "${@:2}" t -- "${record[@]}" :; }
+	takes_at_least 950 postpone_and_run 1s
+	postpone_and_run 1h --seek +0
+	postpone 1h
+	sub -s x --run-now 3 t
+	sub -s x --once t -- "${record[@]}" :
+	postpone 1h
+	start a hub-sub -s x --window 9 --once t -- "${record[@]}" :
+	wait_until 60 is_received 5
+	sub -s x --run-now 4 t
+	wait_until 60 has_ended "${pid[a]}"
+	ran_is '1 2,2 2,3 2,4 2'
+}
+
+@test "--run-now ends the delays of the jobs that an ordered consumer has buffered" {
+	minimal_region
+	publish_backlog 3
+	local _
+	for _ in 1 2; do
+		run -75 sub -s x --shared --once t -- sh -c 'echo 1h >&$HUB_RETRY_FD; exit 75'
+	done
+	start a hub-sub -s x --window 9 t -- "${record[@]}" :
+	wait_until 60 is_received 3
+	sub -s x --run-now all t
+	wait_until 60 lag_is 0
+	[ "$(paste -sd, ran)" = '1 2,2 2,3 1' ]
+}
+
+@test "a job with a chosen delay still fills a window of 1 after a reconnect" {
+	minimal_region
+	publish_backlog 2
+	is_waiting() { sub -s x --list -o '%i %e %w\n' t | grep -q '^1 retry.*:'; }
+	replying 'echo "$id $try" >>ran; [ $id$try != 11 ] || printf "retry=1h "; echo $id' \
+	    --window 1 --drain t 3>&- &
+	local consumer=$!
+	wait_until 60 is_waiting
+	stop h1
+	start_hub h1
+	wait_until 60 is_waiting
+	sub -s x --run-now 1 t
+	wait $consumer
+	[ "$(cut -d' ' -f1 ran | xargs)" = '1 1 2' ]
 }
 
 @test "HUB_RETRY_FD replaces no inherited descriptor, and does not limit -j" {

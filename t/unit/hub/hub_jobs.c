@@ -118,7 +118,8 @@ any_outcome(const struct run *r, uint64_t id)
 		BK_OUTCOME_DONE :
 		(enum bk_hub_outcome_kind)chance(r, BK_OUTCOME_HELD),
 	    .tries = (uint32_t)chance(r, 4),
-	    .delay_ms = (uint32_t)chance(r, 300)});
+	    .delay_ms = (uint32_t)chance(r, 300),
+	    .is_chosen = chance(r, 2) == 0});
 }
 
 static void
