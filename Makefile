@@ -338,12 +338,17 @@ define link_program
 $(call step,LINK) $(link) $(1) -o $@ $(parts) -Wl,--as-needed $(LIBS)
 endef
 
-# The code in these folders handles no entries or messages itself, or spends its time
-# in other code, so it is optimized for size.
+# The code in these folders and files handles no entries or messages itself, or spends
+# its time in other code, so it is optimized for size.
 cold = bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	bk-bookied/offline hub-relay/admin hub-relay/daemon hub-relay/ownership \
 	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
 	lib/config lib/connect
+cold_files = $(wildcard lib/api/settings.c lib/crypto/trust.c $(addprefix lib/client/, \
+	core/placement*.c ledger/recover*.c name/clock_*.c name/last_ledger.c \
+	name/named_log_admin.c name/named_log_next.c name/named_log_retention.c \
+	name/shipper_state.c name/writer_lock.c))
+$(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 # Unit tests spend their time in the code that they test, so they are not optimized.
 $(BUILD)/obj/t/unit/%.o: private CFLAGS := $(patsubst -O%,-O0,$(CFLAGS))
