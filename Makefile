@@ -214,9 +214,10 @@ libbk_files = $(libbk) $(BUILD)/include/bk.h $(BUILD)/lib/pkgconfig/bk.pc \
 api_objects = $(call object,$(wildcard lib/api/*.c))
 
 # The wire-format library.
-wire_sources = $(call sources,lib/wire) lib/base/buf.c lib/crypto/digest.c
+wire_sources = $(call sources,lib/wire) lib/crypto/digest.c \
+	$(addprefix lib/base/,array.c buf.c id_set.c)
 wire_headers = $(wildcard lib/wire/*/*.h) lib/crypto/digest.h \
-	$(addprefix lib/base/,buf.h status.h varint.h)
+	$(addprefix lib/base/,buf.h id_set.h status.h varint.h)
 
 # A test links only the program that it tests, without that program's main.o.
 tested_programs = bk-add bk-bookied bk-ledger hub-relay
