@@ -47,10 +47,11 @@ allocate(const struct matcher *model)
 	*m = *model;
 	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
 	m->expressions = calloc(m->nexpressions + 1, sizeof(struct bk_regex *));
-	if (m->texts != NULL && m->expressions != NULL)
-		return (m);
-	matcher_free(m);
-	return (NULL);
+	if (m->texts == NULL || m->expressions == NULL) {
+		matcher_free(m);
+		m = NULL;
+	}
+	return (m);
 }
 
 static void

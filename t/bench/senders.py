@@ -10,7 +10,7 @@ import socket
 import sys
 
 
-def busy(senders, path):
+def busy(senders: list[socket.socket], path: str) -> None:
     with open(path, "rb") as file:
         size = os.path.getsize(path)
         poller, shares, start = select.epoll(), {}, 0
@@ -35,19 +35,22 @@ def busy(senders, path):
         sender.recv(1)
 
 
-def idle(senders, *command):
+def idle(senders: list[socket.socket], *command: str) -> None:
     for sender in senders:
         sender.sendall(b"x" * 100 + b"\nincomplete")
     sys.exit(os.spawnv(os.P_WAIT, command[0], command))
 
 
-def main(mode, port, count, *rest):
+def main(mode: str, port: str, count: str, *rest: str) -> None:
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     senders = [socket.socket() for _ in range(int(count))]
     for sender in senders:
         sender.connect(("127.0.0.1", int(port)))
-    {"busy": busy, "idle": idle}[mode](senders, *rest)
+    if mode == "busy":
+        busy(senders, *rest)
+    else:
+        idle(senders, *rest)
 
 
 main(*sys.argv[1:])

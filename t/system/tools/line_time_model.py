@@ -49,7 +49,7 @@ def fill(rng: random.Random, log: str) -> list[Record]:
     records = []
     for file in (f"{word}-{log}" for word in ("red", "green", "blue")):
         records += make_file(rng, file)
-        options = rng.choice([[], ["--resume"], ["--roll-size=40k"]])
+        options = rng.choice(["", "--resume", "--roll-size=40k"]).split()
         subprocess.run(["bk-add", "--line-time", "--multiline", *options, log, file],
                        check=True)
     return records
