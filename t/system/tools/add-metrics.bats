@@ -90,7 +90,7 @@ shows() {
 	has 2
 	run -71 bk-add -F --metrics "$address" a.x logs/x
 	run -64 bk-add --metrics "$address" -m 3 a.y
-	[[ $output = *'needs --resume or -F'* ]]
+	[[ $output = *'needs --resume, -F or --listen'* ]]
 }
 
 # bats test_tags=root
