@@ -68,20 +68,6 @@ begin_frame(struct decoder *d)
 	return (d->frame_left > 0);
 }
 
-/* Move an incomplete frame out of a large buffer, because the sender may now stay idle. */
-static void
-shrink(struct bk_buf *buf)
-{
-	struct bk_buf small = {0};
-	size_t len = bk_buf_len(buf);
-
-	if (len > buf->cap / 4 ||
-	    (len > 0 && bk_buf_put(&small, bk_buf_head(buf), len) == -1))
-		return;
-	bk_buf_fini(buf);
-	*buf = small;
-}
-
 static enum bk_status
 next_frame(struct decoder *d, struct bk_split_entry *cut)
 {
@@ -100,7 +86,8 @@ next_frame(struct decoder *d, struct bk_split_entry *cut)
 		if (cut->payload.len > 0 || !d->spec->skip_empty)
 			return (BK_OK);
 	}
-	shrink(&d->buf);
+	/* The sender may now stay idle. */
+	bk_buf_shrink(&d->buf);
 	return (BK_ENOENTRY);
 }
 

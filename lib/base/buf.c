@@ -232,3 +232,15 @@ bk_buf_consume(struct bk_buf *b, size_t len)
 	if (b->cap > CAP_KEEP)
 		bk_buf_fini(b);
 }
+
+void
+bk_buf_shrink(struct bk_buf *b)
+{
+	struct bk_buf small = {0};
+	size_t len = bk_buf_len(b);
+
+	if (len > b->cap / 4 || bk_buf_put(&small, bk_buf_head(b), len) == -1)
+		return;
+	bk_buf_fini(b);
+	*b = small;
+}

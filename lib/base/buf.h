@@ -151,6 +151,8 @@ struct bk_buf {
 void bk_buf_init(struct bk_buf *b);
 /* Free the memory. The buffer is then empty and can be used again. */
 void bk_buf_fini(struct bk_buf *b);
+/* If at most a quarter of the buffer is used, move its content to a smaller one. */
+void bk_buf_shrink(struct bk_buf *b);
 /* Return a pointer to at least `need` free bytes at the end of the buffer, or
  * NULL with errno ENOMEM. Bytes written there become content only after
  * bk_buf_commit(). The existing content may move. */

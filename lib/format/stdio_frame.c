@@ -292,29 +292,16 @@ next_log_entry(struct bk_splitter *c, struct bk_split_entry *cut)
 	return (BK_OK);
 }
 
-/* Move the partial entry, if any, to a buffer that just fits. */
-static void
-shrink(struct bk_splitter *c)
-{
-	struct bk_buf small = {0};
-	size_t len = bk_buf_len(&c->buf);
-
-	c->short_read = false;
-	if (len > c->buf.cap / 4 ||
-	    bk_buf_put(&small, bk_buf_head(&c->buf), len) == -1)
-		return;
-	bk_buf_fini(&c->buf);
-	c->buf = small;
-}
-
 enum bk_status
 bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	enum bk_status status =
 	    c->log != NULL ? next_log_entry(c, cut) : next_entry(c, cut);
 
-	if (status == BK_ENOENTRY && c->short_read && c->spec.frees_buffer)
-		shrink(c);
+	if (status == BK_ENOENTRY && c->short_read && c->spec.frees_buffer) {
+		c->short_read = false;
+		bk_buf_shrink(&c->buf);
+	}
 	return (status);
 }
 
