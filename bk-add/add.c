@@ -4,7 +4,7 @@
  */
 #include "bk-add/add.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/journal/journal.h"
 #include "bk-add/monitor/journal_stats.h"

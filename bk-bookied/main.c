@@ -6,7 +6,7 @@
 #include "bk-bookied/io/heap.h"
 #include "bk-bookied/offline/offline.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "config/keys/trust_config.h"
 #include "daemon/process.h"

@@ -2,7 +2,7 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "config/opt/opt.h"

@@ -1,8 +1,8 @@
 /* explain.c - compares an empty period with the times of the logs. */
 #include "bk-read/explain.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-read/select/start.h"
 
 #include <unistd.h>

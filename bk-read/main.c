@@ -6,8 +6,8 @@
 #include "bk-read/select/walk.h"
 #include "bk-read/sources.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "connect/operand.h"

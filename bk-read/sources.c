@@ -7,7 +7,7 @@
 #include "bk-read/sources.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-read/select/ahead.h"
 #include "bk-read/select/parts.h"
 #include "bk-read/select/walk.h"

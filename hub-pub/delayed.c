@@ -1,7 +1,7 @@
 /* delayed.c - lists (--list) and cancels (--cancel) the delayed messages of a topic. */
 #include "hub-pub/publish.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_delayed.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/opt/confirm.h"

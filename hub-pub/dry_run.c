@@ -5,8 +5,8 @@
 #include "hub-pub/message.h"
 #include "hub-pub/publish.h"
 
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "config/opt/opt.h"
 #include "tool/tally.h"
 

@@ -6,7 +6,7 @@
  */
 #include "hub-pub/expiry.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "connect/hub_inspect.h"
 
 #include <sys/param.h>

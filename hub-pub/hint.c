@@ -1,7 +1,7 @@
 /* hint.c - warns about arguments that were probably meant as something else. */
 #include "hub-pub/hint.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 #include "format/topic_name.h"
 

@@ -4,7 +4,7 @@
  */
 #include "hub-pub/message.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "format/headers.h"
 #include "format/topic_name.h"

@@ -1,8 +1,8 @@
 /* options.c - parses and checks the command line of hub-pub. */
 #include "hub-pub/options.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/keys/keyring_file.h"
 #include "config/opt/common.h"

@@ -4,7 +4,7 @@
 
 #include "config/opt/id_list.h"
 #include "connect/hubs.h"
-#include "format/printer.h"
+#include "format/print/printer.h"
 #include "tool/ingest.h"
 
 struct bk_keyring;

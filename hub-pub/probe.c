@@ -5,7 +5,7 @@
 #include "hub-pub/message.h"
 #include "hub-pub/publish.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/opt/opt.h"
 #include "connect/runtime.h"

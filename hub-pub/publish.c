@@ -1,7 +1,7 @@
 /* publish.c - publishes the input and reports which messages were stored. */
 #include "hub-pub/publish.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "format/headers.h"
 #include "hub-pub/message.h"
 #include "tool/async_stdout.h"

@@ -4,11 +4,11 @@
  */
 #include "hub-pub/publish.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_query.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
-#include "format/retention_rule.h"
+#include "format/print/retention_rule.h"
 #include "hub-pub/expiry.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 /* discard.c - adds up the loss in all selected topics, and asks one question. */
 #include "hub-sub/discard.h"
 
-#include "base/blocking.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/blocking.h"
 #include "client/core/error_rank.h"
 #include "config/opt/confirm.h"
 #include "connect/hub_inspect.h"

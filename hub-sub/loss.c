@@ -9,7 +9,7 @@
 
 #include "client/hub/hub_query.h"
 #include "connect/hub_inspect.h"
-#include "format/sub_settings.h"
+#include "format/print/sub_settings.h"
 #include "hub-sub/subscribe/span.h"
 #include "hub-sub/subscribe/topic.h"
 

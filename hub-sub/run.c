@@ -1,7 +1,7 @@
 /* run.c - gives a session its hubs, its destination and the signals. */
 #include "hub-sub/run.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-sub/jobs/jobs.h"
 #include "hub-sub/print/output.h"
 #include "hub-sub/process/spawn.h"

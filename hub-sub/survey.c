@@ -1,7 +1,7 @@
 /* survey.c - examines the subscriptions before hub-sub changes any of them. */
 #include "hub-sub/survey.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/error_rank.h"
 #include "config/opt/confirm.h"
 #include "config/opt/opt.h"

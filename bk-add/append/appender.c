@@ -9,7 +9,7 @@
  */
 #include "bk-add/append/appender_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/slow_bookie.h"
 #include "loop/listen/listen.h"
 

@@ -17,7 +17,7 @@
  */
 #include "bk-add/append/appender_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/append/limits_check.h"
 #include "bk-add/append/read_back.h"
 

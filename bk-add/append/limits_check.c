@@ -1,7 +1,7 @@
 /* limits_check.c - compares the retention options with the limits of an existing log. */
 #include "bk-add/append/limits_check.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/named_log.h"
 #include "config/opt/opt.h"
 

@@ -8,7 +8,7 @@
  */
 #include "bk-add/append/reserve_ledger.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/permission.h"

@@ -4,7 +4,7 @@
  */
 #include "bk-add/append/target_writer.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/append/bookie_failures.h"
 #include "bk-add/append/reserve_ledger.h"
 

@@ -1,9 +1,9 @@
 /* time_order.c - decides whether a step back in time starts a ledger, and warns. */
 #include "bk-add/append/time_order.h"
 
-#include "base/clock.h"
-#include "base/log.h"
-#include "format/line_dater.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
+#include "format/split/line_dater.h"
 
 #include <sys/param.h>
 

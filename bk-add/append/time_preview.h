@@ -3,7 +3,7 @@
 #define ADD_TIME_PREVIEW_H
 
 #include "bk-add/position/content.h"
-#include "format/line_dater.h"
+#include "format/split/line_dater.h"
 
 /* Zero the struct to initialize it. */
 struct time_preview {

@@ -3,7 +3,7 @@
 #include "bk-add/append/waiting.h"
 
 #include "base/backoff.h"
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -1,7 +1,7 @@
 /* hint.c - warns about a log name that was probably meant as an input file. */
 #include "bk-add/conf/hint.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/chain/chain.h"
 
 #include <unistd.h>

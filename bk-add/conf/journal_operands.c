@@ -4,7 +4,7 @@
  */
 #include "bk-add/conf/journal_operands.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 
 #include <errno.h>

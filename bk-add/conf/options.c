@@ -1,7 +1,7 @@
 /* options.c - parses and validates the command line of bk-add. */
 #include "bk-add/conf/options.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/conf/host.h"
 #include "bk-add/conf/log_name.h"
 #include "config/keys/keyring_file.h"

@@ -1,8 +1,8 @@
 /* fs.c - implements fs.h with system calls. */
 #include "bk-add/fs/fs.h"
 
-#include "base/dir.h"
-#include "base/optional.h"
+#include "base/file/dir.h"
+#include "base/os/optional.h"
 #include "env/env.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* search.c - collects the generations that the ledgers of a log describe, and starts an import. */
 #include "bk-add/history/history_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/named_log.h"
 
 #include <sys/param.h>

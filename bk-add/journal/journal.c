@@ -5,8 +5,8 @@
  */
 #include "bk-add/journal/journal_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-add/journal/members.h"
 #include "daemon/process.h"
 

@@ -8,14 +8,14 @@
 #ifndef ADD_JOURNAL_IMPL_H
 #define ADD_JOURNAL_IMPL_H
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-add/journal/boots.h"
 #include "bk-add/journal/cursor.h"
 #include "bk-add/journal/files.h"
 #include "bk-add/journal/journal.h"
 #include "bk-add/journal/merge.h"
 #include "bk-add/journal/tail.h"
-#include "format/line_dater.h"
+#include "format/split/line_dater.h"
 
 /* How often -F examines the known files, and how often journalctl looks for others. */
 #define POLL_TIME (200 * BK_MS)

@@ -1,7 +1,7 @@
 /* journalctl.c - starts and reads one journalctl process at a time. */
 #include "bk-add/journal/journalctl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <errno.h>
 #include <fcntl.h>

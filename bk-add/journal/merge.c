@@ -1,7 +1,7 @@
 /* merge.c - assigns the spans of a boot to readers, and merges their entries. */
 #include "bk-add/journal/merge.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <stdlib.h>
 

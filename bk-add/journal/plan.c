@@ -1,7 +1,7 @@
 /* plan.c - checks the position against the journal, and plans a round from it. */
 #include "bk-add/journal/journal_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/journal/rewind.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* acceptor.c - leaves the connections beyond the limit waiting in the kernel's queue. */
 #include "bk-add/listen/acceptor.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "daemon/process.h"
 
 #include <poll.h>

@@ -9,7 +9,7 @@
  */
 #include "bk-add/listen/datagrams.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/listen/decoder.h"
 #include "bk-add/loss/loss.h"
 #include "loop/core/addr.h"

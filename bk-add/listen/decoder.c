@@ -1,7 +1,7 @@
 /* decoder.c - detects the framing of a connection, and parses octet-counted frames. */
 #include "bk-add/listen/decoder.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <ctype.h>
 #include <sys/param.h>

@@ -1,8 +1,8 @@
 /* endpoints.c - binds the addresses of --listen, or takes sockets from systemd or inetd. */
 #include "bk-add/listen/endpoints.h"
 
-#include "base/log.h"
-#include "base/own_file.h"
+#include "base/file/own_file.h"
+#include "base/log/log.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -6,7 +6,7 @@
  */
 #include "bk-add/listen/receiver.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/listen/acceptor.h"
 #include "bk-add/listen/datagrams.h"

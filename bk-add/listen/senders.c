@@ -10,7 +10,7 @@
  */
 #include "bk-add/listen/senders.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/listen/decoder.h"
 #include "bk-add/loss/loss.h"
 #include "daemon/peer.h"

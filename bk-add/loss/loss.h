@@ -2,7 +2,7 @@
 #ifndef ADD_LOSS_H
 #define ADD_LOSS_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* exporter.c - formats the metrics of bk-add, and starts and stops their HTTP server. */
 #include "bk-add/monitor/exporter.h"
 
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "bk-add/loss/loss.h"
 #include "connect/runtime.h"
 #include "daemon/web.h"

@@ -1,7 +1,7 @@
 /* journal_stats.c - the metrics of --journal. */
 #include "bk-add/monitor/journal_stats.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-add/journal/journal.h"
 #include "client/name/shipper_state.h"
 

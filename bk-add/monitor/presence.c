@@ -1,8 +1,8 @@
 /* presence.c - writes, renews and removes the record of this shipper. */
 #include "bk-add/monitor/presence.h"
 
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "bk-add/conf/host.h"
 #include "bk-add/conf/log_name.h"
 #include "client/name/named_log.h"

@@ -1,7 +1,7 @@
 /* content.c - reads plain and compressed files through one interface. */
 #include "bk-add/position/content.h"
 
-#include "format/file_magic.h"
+#include "format/split/file_magic.h"
 #include "loop/core/loop.h"
 
 #include <bzlib.h>

@@ -10,7 +10,7 @@
 #include "bk-add/position/position.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/conf/host.h"
 #include "client/core/lost.h"
 #include "client/name/shipper_state.h"

@@ -8,8 +8,8 @@
 #include "bk-add/ship/fileset_impl.h"
 
 #include "base/backoff.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-add/conf/log_name.h"
 #include "bk-add/loss/loss.h"
 

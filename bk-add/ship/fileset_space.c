@@ -7,7 +7,7 @@
 #include "bk-add/ship/fileset_impl.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -4,8 +4,8 @@
  */
 #include "bk-add/ship/follow_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-add/history/versions.h"
 #include "bk-add/ship/realign.h"
 #include "env/fiber.h"

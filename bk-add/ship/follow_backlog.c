@@ -6,7 +6,7 @@
  */
 #include "bk-add/ship/follow_impl.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <errno.h>
 #include <sys/param.h>

@@ -7,7 +7,7 @@
  */
 #include "bk-add/ship/follow_impl.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 /* Each return to a rotated file postpones the next by one more second, up to
  * this many. */

@@ -1,7 +1,7 @@
 /* follow_deleted.c - lists the deleted files that a reader keeps open, and releases them. */
 #include "bk-add/ship/follow_impl.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-add/loss/loss.h"
 
 #include <inttypes.h>

@@ -4,7 +4,7 @@
 
 #include "bk-add/history/history.h"
 #include "bk-add/ship/follow.h"
-#include "format/line_dater.h"
+#include "format/split/line_dater.h"
 
 /* The pause after a failure to read a file or the log. */
 #define ERROR_PAUSE (2 * BK_SECOND)

@@ -6,8 +6,8 @@
  */
 #include "bk-add/ship/follow_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 
 static const struct generation *
 newest_generation(const struct source *s)

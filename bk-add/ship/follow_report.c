@@ -1,8 +1,8 @@
 /* follow_report.c - reports and counts the bytes that are not stored. */
 #include "bk-add/ship/follow_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-add/append/time_preview.h"
 #include "bk-add/loss/loss.h"
 

@@ -2,7 +2,7 @@
 #include "bk-add/ship/orphans.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/conf/log_name.h"
 #include "bk-add/history/history.h"
 #include "bk-add/source/names.h"

@@ -1,7 +1,7 @@
 /* other_hosts.c - finds the logs that a name with %h has under other host names. */
 #include "bk-add/ship/other_hosts.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/conf/log_name.h"
 
 #include <bsd/string.h>

@@ -5,7 +5,7 @@
 #include "bk-add/ship/pattern.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/ship/unseen.h"
 #include "bk-add/source/names.h"
 

@@ -9,7 +9,7 @@
 #include "bk-add/ship/resume.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/loss/loss.h"
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"

@@ -6,7 +6,7 @@
 #include "bk-add/ship/ship.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/monitor/exporter.h"
 #include "bk-add/monitor/presence.h"

@@ -4,7 +4,7 @@
  */
 #include "bk-add/ship/shipper.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/append/feeder.h"
 #include "bk-add/history/history.h"
 #include "bk-add/history/versions.h"

@@ -2,7 +2,7 @@
 #include "bk-add/source/directory.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-add/source/names.h"
 #include "env/env.h"
 

@@ -6,7 +6,7 @@
  */
 #include "bk-add/source/source_impl.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
 #include "bk-add/source/source_impl.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <assert.h>
 #include <bsd/stdlib.h>

@@ -5,8 +5,8 @@
 #include "bk-add/source/source_impl.h"
 
 #include "base/array.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-add/loss/loss.h"
 
 #include <errno.h>

@@ -19,7 +19,7 @@
 #include "bk-add/source/group.h"
 #include "bk-add/source/names.h"
 #include "bk-add/source/watch.h"
-#include "format/stdio_frame.h"
+#include "format/split/stdio_frame.h"
 
 /* A file that has not changed for this long is no longer being written. */
 #define SOURCE_GRACE (3 * BK_SECOND)

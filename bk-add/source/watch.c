@@ -1,7 +1,7 @@
 /* watch.c - dispatches inotify events and timeouts to the watchers. */
 #include "bk-add/source/watch.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-add/source/names.h"
 
 #include <assert.h>

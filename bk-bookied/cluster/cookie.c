@@ -9,7 +9,7 @@
  * directories and replaces it.
  */
 #include "bk-bookied/cluster/cookie.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/cookie_paths.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/generation.h"

@@ -1,7 +1,7 @@
 /* cookie_paths.c - builds, parses and compares a cookie's lists of directories. */
 #include "bk-bookied/cluster/cookie_paths.h"
 
-#include "base/path.h"
+#include "base/file/path.h"
 #include "bk-bookied/conf/paths.h"
 #include "config/opt/config.h"
 #include "meta/bookie/registry.h"

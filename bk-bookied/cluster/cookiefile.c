@@ -1,6 +1,6 @@
 /* cookiefile.c - reading and writing DIR/current/VERSION. */
 #include "bk-bookied/cluster/cookiefile.h"
-#include "base/dir.h"
+#include "base/file/dir.h"
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/io/filenames.h"
 

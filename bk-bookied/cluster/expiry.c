@@ -2,7 +2,7 @@
 #include "bk-bookied/cluster/expiry.h"
 
 #include "base/backoff.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"
 #include "connect/hub_alarm.h"

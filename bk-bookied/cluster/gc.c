@@ -17,7 +17,7 @@
  * (surplus.h) likewise needs two passes, and is kept after a restore.
  */
 #include "bk-bookied/cluster/gc.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/ids.h"
 #include "bk-bookied/cluster/in_use.h"
 #include "bk-bookied/cluster/surplus.h"

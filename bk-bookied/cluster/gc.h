@@ -8,7 +8,7 @@
 
 #include "bk-bookied/cluster/history.h"
 
-#include "format/gc_cause.h"
+#include "format/print/gc_cause.h"
 
 #include <stdint.h>
 

@@ -1,8 +1,8 @@
 /* generation.c - encodes, reads and moves a bookie's generation record. */
 #include "bk-bookied/cluster/generation.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-bookied/cluster/own_ids.h"
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree.h"

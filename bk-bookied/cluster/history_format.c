@@ -1,7 +1,7 @@
 /* history_format.c - encodes and decodes the history node and the file HISTORY. */
 #include "bk-bookied/cluster/history_format.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/filenames.h"
 #include "config/opt/opt.h"
 

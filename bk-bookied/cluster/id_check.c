@@ -9,7 +9,7 @@
  */
 #include "bk-bookied/cluster/id_check.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/store/store.h"
 
 #include <inttypes.h>

@@ -8,7 +8,7 @@
  */
 #include "bk-bookied/cluster/id_lock.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree.h"
 

@@ -1,9 +1,9 @@
 /* layout.c - recognizes a bookie's directories by the files in them. */
 #include "bk-bookied/cluster/layout.h"
 
-#include "base/dir.h"
-#include "base/log.h"
-#include "base/path.h"
+#include "base/file/dir.h"
+#include "base/file/path.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/cookie_paths.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/conf/paths.h"

@@ -16,8 +16,8 @@
 
 #include "base/array.h"
 #include "base/backoff.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-bookied/cluster/own_ids.h"
 #include "bk-bookied/cluster/surplus.h"
 #include "bk-bookied/store/store.h"

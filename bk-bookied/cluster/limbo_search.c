@@ -8,7 +8,7 @@
 #include "bk-bookied/cluster/limbo_search.h"
 
 #include "base/backoff.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/history.h"
 #include "bk-bookied/cluster/own_ids.h"
 #include "bk-bookied/store/store.h"

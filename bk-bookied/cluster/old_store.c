@@ -1,7 +1,7 @@
 /* old_store.c - notices that a local cluster has moved to ZooKeeper. */
 #include "bk-bookied/cluster/old_store.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "connect/cluster.h"
 #include "meta/lmdb/lmdb_moved.h"
 

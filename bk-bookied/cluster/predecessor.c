@@ -8,8 +8,8 @@
  */
 #include "bk-bookied/cluster/predecessor.h"
 
-#include "base/log.h"
-#include "base/proc.h"
+#include "base/log/log.h"
+#include "base/os/proc.h"
 #include "bk-bookied/conf/identity.h"
 #include "daemon/sockets.h"
 #include "meta/ledger/tree.h"

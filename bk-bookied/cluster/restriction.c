@@ -1,7 +1,7 @@
 /* restriction.c - records in the metadata store that a peers file applies. */
 #include "bk-bookied/cluster/restriction.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "meta/bookie/restricted.h"
 

@@ -13,7 +13,7 @@
  */
 #include "bk-bookied/cluster/surplus.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/store/store.h"
 #include "client/core/lost.h"
 #include "meta/bookie/registry.h"

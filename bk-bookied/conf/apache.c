@@ -1,8 +1,8 @@
 /* apache.c - recognize Apache BookKeeper's files by name or by magic number. */
 #include "bk-bookied/conf/apache.h"
 
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"

@@ -1,6 +1,6 @@
 /* identity.c - builds the advertised endpoints and derives the bookie id. */
 #include "bk-bookied/conf/identity.h"
-#include "base/path.h"
+#include "base/file/path.h"
 #include "daemon/advertise.h"
 #include "version.h"
 

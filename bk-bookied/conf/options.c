@@ -1,7 +1,7 @@
 /* options.c - the option table of bk-bookied. */
 #include "bk-bookied/conf/options.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
 #include "daemon/memory_limit.h"

@@ -1,7 +1,7 @@
 /* owner.c - finds the user who owns a bookie's directories and files. */
 #include "bk-bookied/conf/owner.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/conf/paths.h"
 
 #include <bsd/string.h>

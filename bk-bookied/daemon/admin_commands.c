@@ -3,7 +3,7 @@
  */
 #include "bk-bookied/daemon/admin_commands.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/daemon/maintenance.h"
 #include "config/opt/common.h"
 

@@ -6,7 +6,7 @@
  * flushes the ledger storage and finally deregisters the bookie.
  */
 #include "bk-bookied/daemon/bookie.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/expiry.h"
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_lock.h"

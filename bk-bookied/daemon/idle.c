@@ -6,8 +6,8 @@
  * no registered bookie reveals a client.
  */
 #include "bk-bookied/daemon/idle.h"
-#include "base/dir.h"
-#include "base/own_file.h"
+#include "base/file/dir.h"
+#include "base/file/own_file.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/server/serve.h"
 #include "meta/bookie/registry.h"

@@ -4,7 +4,7 @@
  * failures.
  */
 #include "bk-bookied/daemon/local.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/conf/paths.h"
 #include "config/opt/common.h"

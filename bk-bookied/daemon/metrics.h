@@ -2,7 +2,7 @@
 #ifndef BOOKIE_METRICS_H
 #define BOOKIE_METRICS_H
 
-#include "format/metrics.h"
+#include "format/print/metrics.h"
 
 /* Add the metrics of `bookie`, a struct bookie, to `m`. Nothing is added before
  * the bookie serves requests. This is a bk_metrics_cb. */

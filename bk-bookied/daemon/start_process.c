@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/daemon/start_steps.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/conf/owner.h"
 #include "daemon/new_dirs.h"
 #include "daemon/process.h"

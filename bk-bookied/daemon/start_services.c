@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/daemon/start_steps.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/expiry.h"
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_check.h"

@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/daemon/start_steps.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/limbo_search.h"
 #include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/cluster/predecessor.h"

@@ -3,7 +3,7 @@
  * journal is replayed.
  */
 #include "bk-bookied/daemon/start_timeout.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "loop/listen/listen.h"
 
 #include <pthread.h>

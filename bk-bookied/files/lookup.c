@@ -1,7 +1,7 @@
 /* lookup.c - finds and loads the extent that contains an entry. */
 #include "bk-bookied/files/lookup.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "loop/core/loop.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* dirlock.c - locks the directory's LOCK file and writes the pid into it. */
 #include "bk-bookied/io/dirlock.h"
 
-#include "base/own_file.h"
+#include "base/file/own_file.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "env/env.h"

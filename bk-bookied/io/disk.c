@@ -2,7 +2,7 @@
  * inject faults. */
 #include "bk-bookied/io/disk.h"
 
-#include "base/optional.h"
+#include "base/os/optional.h"
 #include "bk-bookied/io/dirlock.h"
 
 #include <errno.h>

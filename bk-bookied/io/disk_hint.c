@@ -1,7 +1,7 @@
 /* disk_hint.c - calls that affect only the timing of disk access and the use of
  * the page cache. */
 #include "bk-bookied/io/disk_hint.h"
-#include "base/optional.h"
+#include "base/os/optional.h"
 #include "loop/core/loop.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* presence.c - compares open files with their names, and recreates them. */
 #include "bk-bookied/io/presence.h"
 
-#include "base/optional.h"
+#include "base/os/optional.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 

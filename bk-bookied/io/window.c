@@ -1,6 +1,6 @@
 /* window.c - buffered reading of a file that tolerates unreadable blocks. */
 #include "bk-bookied/io/window.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/heap.h"
 

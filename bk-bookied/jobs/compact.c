@@ -11,7 +11,7 @@
  */
 #include "bk-bookied/jobs/compact.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/loaded.h"
 #include "bk-bookied/files/walk.h"
 #include "bk-bookied/io/disk.h"

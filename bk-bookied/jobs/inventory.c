@@ -9,7 +9,7 @@
 #include "bk-bookied/jobs/inventory.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"

@@ -5,7 +5,7 @@
  */
 #include "bk-bookied/jobs/rebuild.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/filenames.h"

@@ -5,7 +5,7 @@
  */
 #include "bk-bookied/jobs/scrub.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/files/lookup.h"

@@ -1,7 +1,7 @@
 /* verify.c - detect files that are missing, truncated or replaced. */
 #include "bk-bookied/jobs/verify.h"
 
-#include "base/dir.h"
+#include "base/file/dir.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"

@@ -8,7 +8,7 @@
  */
 #include "bk-bookied/journal/journal_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 static void
 report(const struct segment *s)

@@ -11,7 +11,7 @@
  * empty.
  */
 #include "bk-bookied/journal/segment.h"
-#include "base/dir.h"
+#include "base/file/dir.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/io/keyed_hash.h"

@@ -11,8 +11,8 @@
  * segments are zero-filled at a limited pace, unless an append is waiting.
  */
 #include "bk-bookied/journal/spares.h"
-#include "base/log.h"
-#include "base/thread.h"
+#include "base/log/log.h"
+#include "base/os/thread.h"
 #include "bk-bookied/io/disk.h"
 #include "loop/core/loop.h"
 

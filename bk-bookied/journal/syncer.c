@@ -10,7 +10,7 @@
  */
 #include "bk-bookied/journal/syncer.h"
 #include "base/recent_times.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
 #include "loop/core/loop.h"

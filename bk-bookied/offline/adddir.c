@@ -7,8 +7,8 @@
  */
 #include "bk-bookied/offline/offline.h"
 
-#include "base/log.h"
-#include "base/path.h"
+#include "base/file/path.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/cookie_paths.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/layout.h"

@@ -6,8 +6,8 @@
 #include "bk-bookied/offline/offline.h"
 
 #include "base/array.h"
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/files/entrylog.h"

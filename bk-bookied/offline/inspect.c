@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/offline/inspect.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/verify.h"

@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/offline/inspect.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/journal/batch.h"
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/journal/replay.h"

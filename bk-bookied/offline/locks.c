@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/offline/locks.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/dirlock.h"
 
 #include <stdlib.h>

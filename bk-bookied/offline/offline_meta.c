@@ -1,7 +1,7 @@
 /* offline_meta.c - the metadata store operations of offline commands. */
 #include "bk-bookied/offline/offline_meta.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/membership.h"
 #include "bk-bookied/conf/options.h"
 #include "config/opt/common.h"

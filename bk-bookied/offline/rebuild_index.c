@@ -7,9 +7,9 @@
  */
 #include "bk-bookied/offline/offline.h"
 
-#include "base/dir.h"
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/files/entrylog.h"

@@ -1,7 +1,7 @@
 /* row.c - prints rows of text or JSON on standard output. */
 #include "bk-bookied/offline/row.h"
 
-#include "base/printable.h"
+#include "base/text/printable.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
  */
 #include "bk-bookied/offline/offline.h"
 
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/filenames.h"

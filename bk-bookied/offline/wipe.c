@@ -11,10 +11,10 @@
  */
 #include "bk-bookied/offline/offline.h"
 
-#include "base/dir.h"
-#include "base/log.h"
-#include "base/path.h"
-#include "base/printable.h"
+#include "base/file/dir.h"
+#include "base/file/path.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/layout.h"
 #include "bk-bookied/cluster/membership.h"

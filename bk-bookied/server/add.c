@@ -5,7 +5,7 @@
  * This bookie responds after the sync anyway, because the journal syncs every
  * batch that it writes.
  */
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 #include "crypto/digest.h"

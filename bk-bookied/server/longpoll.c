@@ -9,7 +9,7 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <stdlib.h>
 

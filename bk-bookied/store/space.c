@@ -10,7 +10,7 @@
  */
 #include "bk-bookied/store/space.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/dirlock.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"

@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/dirlock.h"
 #include "bk-bookied/io/disk.h"
 

@@ -9,7 +9,7 @@
  */
 #include "bk-bookied/store/store_compact_choice.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/disk.h"
 
 #include <errno.h>

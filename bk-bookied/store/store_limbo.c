@@ -8,7 +8,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <errno.h>
 #include <inttypes.h>

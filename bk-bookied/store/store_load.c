@@ -11,8 +11,8 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "base/array.h"
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"

@@ -1,7 +1,7 @@
 /* store_location.c - formats the fields that describe the disks of the data directories. */
 #include "bk-bookied/store/store_location.h"
 
-#include "base/proc.h"
+#include "base/os/proc.h"
 #include "bk-bookied/store/store_tasks.h"
 
 #include <inttypes.h>

@@ -9,7 +9,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"

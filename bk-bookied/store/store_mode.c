@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/store/store_flush.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 /* Adds count as stalled once they have been blocked for this long. Clients give
  * up on a request after the same time by default. */

@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/store/store_tasks.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
 

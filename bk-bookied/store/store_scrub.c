@@ -8,7 +8,7 @@
  */
 #include "bk-bookied/store/store_tasks.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/jobs/scrub.h"
 
 #include <errno.h>

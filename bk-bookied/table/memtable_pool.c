@@ -6,7 +6,7 @@
 #include "bk-bookied/table/memtable_pool.h"
 
 #include "base/array.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "bk-bookied/io/heap.h"
 
 #include <sodium.h>

@@ -11,7 +11,7 @@
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/repair/ledger_move.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "env/fiber.h"
 #include "tool/progress.h"

@@ -9,7 +9,7 @@
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/reply_fields.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 #include "tool/progress.h"
 

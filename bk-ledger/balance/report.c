@@ -1,7 +1,7 @@
 /* report.c - the wording of the summaries, which -q suppresses. */
 #include "bk-ledger/balance/report.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 
 static const char *const reasons[BALANCE_NO_OBSTACLE] = {

@@ -7,7 +7,7 @@
 #include "bk-ledger/balance/run_lock.h"
 #include "bk-ledger/integrity/repair_batch.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <stdlib.h>
 #include <sysexits.h>

@@ -20,10 +20,10 @@
 #include "bk-ledger/common/ensemble_need.h"
 #include "bk-ledger/common/rights.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
-#include "format/table.h"
+#include "format/print/table.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -5,7 +5,7 @@
 
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
-#include "format/bar.h"
+#include "format/print/bar.h"
 
 #include <stdlib.h>
 #include <string.h>

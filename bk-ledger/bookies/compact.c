@@ -17,12 +17,12 @@
 #include "bk-ledger/ledgers/index.h"
 #include "bk-ledger/ledgers/truncate.h"
 
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "bk-ledger/common/rows.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
-#include "format/gc_cause.h"
+#include "format/print/gc_cause.h"
 #include "tool/progress.h"
 
 #include <inttypes.h>

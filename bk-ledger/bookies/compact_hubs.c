@@ -6,7 +6,7 @@
  */
 #include "bk-ledger/bookies/compact_hubs.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "connect/activate.h"
 #include "connect/local.h"

@@ -15,7 +15,7 @@
  */
 #include "bk-ledger/bookies/rename.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/bookie/renamed.h"
 #include "meta/ledger/all_ledgers.h"
 

@@ -14,8 +14,8 @@
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/repair/audit.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "meta/underrep/underrep.h"
 
 #include <inttypes.h>

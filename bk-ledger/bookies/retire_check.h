@@ -2,7 +2,7 @@
 #ifndef LEDGER_RETIRE_CHECK_H
 #define LEDGER_RETIRE_CHECK_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "connect/runtime.h"
 
 struct retire_check {

@@ -1,8 +1,8 @@
 /* retire_local.c - erases a retired bookie of the local cluster. */
 #include "bk-ledger/bookies/retire_local.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/reply_fields.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <inttypes.h>
 #include <sysexits.h>

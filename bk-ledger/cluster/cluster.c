@@ -20,9 +20,9 @@
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/common/rights.h"
 
-#include "base/clock.h"
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
+#include "base/text/text.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"

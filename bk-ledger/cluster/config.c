@@ -5,7 +5,7 @@
 #include "bk-ledger/cluster/config_check.h"
 #include "bk-ledger/common/command.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-ledger/common/rows.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"

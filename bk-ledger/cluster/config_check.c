@@ -4,11 +4,11 @@
  */
 #include "bk-ledger/cluster/config_check.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub.h"
 #include "crypto/digest.h"
 #include "daemon/advertise.h"
-#include "format/framing.h"
+#include "format/split/framing.h"
 #include "loop/listen/listen.h"
 #include "meta/bookie/registry.h"
 #include "meta/codec/ledger_meta.h"

@@ -9,7 +9,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/ledgers/amount.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "meta/chain/chain.h"

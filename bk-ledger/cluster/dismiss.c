@@ -3,8 +3,8 @@
 
 #include "bk-ledger/common/dead_shippers.h"
 
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 
 #include <sysexits.h>
 

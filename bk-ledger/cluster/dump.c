@@ -19,7 +19,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/restored.h"
 
-#include "base/secret.h"
+#include "base/file/secret.h"
 #include "config/opt/common.h"
 #include "format/format.h"
 #include "meta/hub/hub_tree.h"

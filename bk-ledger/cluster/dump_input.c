@@ -1,8 +1,8 @@
 /* dump_input.c - parses and validates the lines of a metadata dump. */
 #include "bk-ledger/cluster/dump_input.h"
 
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 #include "config/opt/opt.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"

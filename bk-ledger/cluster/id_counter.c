@@ -1,7 +1,7 @@
 /* id_counter.c - reads and advances the cluster's ledger id counter. */
 #include "bk-ledger/cluster/id_counter.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "meta/ledger/tree.h"
 
 #include <sysexits.h>

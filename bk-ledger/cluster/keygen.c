@@ -6,8 +6,8 @@
  */
 #include "bk-ledger/common/command.h"
 
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "crypto/encrypt.h"
 

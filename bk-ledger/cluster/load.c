@@ -17,7 +17,7 @@
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/common/rights.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "daemon/inetd.h"
 #include "meta/chain/chain.h"

@@ -13,7 +13,7 @@
 
 #include "config/opt/common.h"
 #include "daemon/inetd.h"
-#include "format/metrics.h"
+#include "format/print/metrics.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/ledger/all_ledgers.h"
 

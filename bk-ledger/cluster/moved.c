@@ -3,7 +3,7 @@
 
 #include "bk-ledger/common/ledger.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
 #include "meta/lmdb/lmdb_moved.h"

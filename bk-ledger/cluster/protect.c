@@ -14,7 +14,7 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/rights.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "connect/protection.h"
 #include "meta/ledger/tree.h"

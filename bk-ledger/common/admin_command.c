@@ -4,7 +4,7 @@
  */
 #include "bk-ledger/common/admin_command.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "connect/activate.h"
 

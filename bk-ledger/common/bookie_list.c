@@ -7,7 +7,7 @@
 #include "bk-ledger/common/admin_command.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/error_rank.h"
 #include "connect/local.h"
 #include "env/ahead.h"

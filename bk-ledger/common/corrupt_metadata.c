@@ -5,7 +5,7 @@
 #include "bk-ledger/common/log_scan.h"
 #include "bk-ledger/common/named_log.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "env/ahead.h"
 #include "meta/hub/hub_tree.h"
 

@@ -1,7 +1,7 @@
 /* dead_shippers.c - reads the shippers' records, and compares them with their logs. */
 #include "bk-ledger/common/dead_shippers.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/name/shipper_state.h"
 #include "client/name/writer_lock.h"
 #include "format/format.h"

@@ -2,7 +2,7 @@
 #include "bk-ledger/common/operand.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/named_log.h"
 #include "config/opt/confirm.h"
 #include "connect/runtime.h"

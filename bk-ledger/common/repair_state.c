@@ -1,10 +1,10 @@
 /* repair_state.c - reads and prints the cluster-wide state of repair. */
 #include "bk-ledger/common/repair_state.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-ledger/common/rows.h"
 #include "env/ahead.h"
-#include "format/table.h"
+#include "format/print/table.h"
 #include "meta/underrep/underrep.h"
 
 #include <bsd/string.h>

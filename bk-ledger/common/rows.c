@@ -5,10 +5,10 @@
 #include "bk-ledger/common/rows.h"
 
 #include "base/buf.h"
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "format/format.h"
-#include "format/table.h"
+#include "format/print/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/integrity/repair_batch.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/lost.h"
 #include "client/ledger/recover.h"
 #include "loop/rpc/rpc.h"

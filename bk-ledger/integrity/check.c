@@ -19,7 +19,7 @@
 #include "bk-ledger/integrity/accept_loss.h"
 #include "bk-ledger/repair/check_queue.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
 #include "config/keys/password.h"

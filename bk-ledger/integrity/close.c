@@ -15,7 +15,7 @@
 #include "bk-ledger/integrity/accept_loss.h"
 #include "bk-ledger/integrity/check.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/recover.h"
 #include "client/name/writer_lock.h"
 #include "config/keys/password.h"

@@ -9,7 +9,7 @@
 #include "bk-ledger/integrity/operand_ledgers.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
 

@@ -5,8 +5,8 @@
 
 #include "bk-ledger/integrity/accept_loss.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "config/opt/common.h"
 #include "env/fiber.h"
 #include "meta/underrep/underrep.h"

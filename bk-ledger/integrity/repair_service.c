@@ -12,8 +12,8 @@
 #include "bk-ledger/repair/refill.h"
 #include "bk-ledger/repair/repair_worker.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "daemon/reload.h"

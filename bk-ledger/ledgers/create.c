@@ -7,7 +7,7 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/ledgers/set.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/writer.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"

@@ -13,8 +13,8 @@
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/amount.h"
 
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 #include "client/name/log_remains.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"

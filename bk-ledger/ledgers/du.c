@@ -15,7 +15,7 @@
 #include "bk-ledger/ledgers/open_ledger.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "format/format.h"

@@ -7,7 +7,7 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/rights.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/index/index_lock.h"
 #include "client/index/index_plan.h"
 #include "client/index/index_sweep.h"

@@ -9,7 +9,7 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "meta/chain/index_nodes.h"

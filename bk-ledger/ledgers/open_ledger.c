@@ -4,7 +4,7 @@
  */
 #include "bk-ledger/ledgers/open_ledger.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/reader.h"
 #include "client/name/restored_log.h"
 

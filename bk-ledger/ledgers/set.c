@@ -14,7 +14,7 @@
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/truncate.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/age_clock.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"

@@ -13,11 +13,11 @@
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/ledgers/map.h"
 
-#include "base/printable.h"
+#include "base/text/printable.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "format/format.h"
-#include "format/table.h"
+#include "format/print/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -17,8 +17,8 @@
 #include "bk-ledger/ledgers/amount.h"
 #include "bk-ledger/ledgers/open_ledger.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"
 #include "config/opt/common.h"

@@ -1,7 +1,7 @@
 /* ledger_move.c - the steps of a move: lock, check, copy, verify and write. */
 #include "bk-ledger/repair/ledger_move.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "env/fiber.h"
 #include "meta/store/node.h"
 #include "meta/underrep/underrep.h"

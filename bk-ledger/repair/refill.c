@@ -14,7 +14,7 @@
 #include "bk-ledger/repair/fragment_copy.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "env/log_ratelimit.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/store/node.h"

@@ -7,7 +7,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/reply_fields.h"
 
-#include "format/gc_cause.h"
+#include "format/print/gc_cause.h"
 #include "loop/rpc/rpc.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/hub/hub_tree.h"

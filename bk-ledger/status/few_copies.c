@@ -5,7 +5,7 @@
 #include "bk-ledger/common/ownership.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "env/fiber.h"
 #include "meta/hub/hub_tree.h"
 

@@ -2,8 +2,8 @@
 #include "bk-ledger/status/health.h"
 
 #include "base/array.h"
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "config/opt/opt.h"
 #include "format/format.h"
 

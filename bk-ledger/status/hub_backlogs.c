@@ -5,7 +5,7 @@
 #include "bk-ledger/status/hub_backlogs.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "format/format.h"
 #include "wire/hedwig/hedwig_regions.h"
 

@@ -3,7 +3,7 @@
  * servers that they cannot reach. */
 #include "bk-ledger/status/checks.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-ledger/status/hub_backlogs.h"
 #include "client/hub/hub.h"
 #include "config/keys/trust_config.h"

@@ -22,7 +22,7 @@
 #include "bk-ledger/status/few_copies.h"
 #include "bk-ledger/status/repair_cause.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-ledger/common/rows.h"
 #include "meta/chain/index_nodes.h"
 

@@ -9,7 +9,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/status/checks.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "env/ahead.h"
 #include "meta/lmdb/lmdb_guard.h"

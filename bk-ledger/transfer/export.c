@@ -11,8 +11,8 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/ledgers/contents.h"
 
-#include "base/log.h"
-#include "base/secret.h"
+#include "base/file/secret.h"
+#include "base/log/log.h"
 #include "bk-ledger/transfer/export_format.h"
 #include "client/core/lost.h"
 #include "client/ledger/readers_ahead.h"

@@ -13,7 +13,7 @@
 #include "bk-ledger/ledgers/set.h"
 #include "bk-ledger/transfer/store.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "daemon/inetd.h"
 

@@ -1,7 +1,7 @@
 /* input.c - feeds standard input to the decoder of exports. */
 #include "bk-ledger/transfer/input.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <errno.h>
 #include <inttypes.h>

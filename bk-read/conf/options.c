@@ -1,8 +1,8 @@
 /* options.c - parses and validates the command line of bk-read. */
 #include "bk-read/conf/options.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"

@@ -4,7 +4,7 @@
 
 #include "bk-read/match/matcher.h"
 #include "client/name/log_walk.h"
-#include "format/printer.h"
+#include "format/print/printer.h"
 
 struct options {
 	struct bk_printer printer; /* How to format each entry. */

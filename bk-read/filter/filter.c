@@ -1,7 +1,7 @@
 /* filter.c - drops the entries that the options exclude. */
 #include "bk-read/filter/filter.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <sysexits.h>
 

@@ -2,7 +2,7 @@
 #include "bk-read/match/matcher.h"
 
 #include "bk-read/match/literal.h"
-#include "format/regex.h"
+#include "format/split/regex.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -21,8 +21,8 @@
 #include "bk-read/merge/merge.h"
 
 #include "base/array.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #include "bk-read/print/checkpoint.h"
 
 #include "base/backoff.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "tool/async_stdout.h"
 #include "tool/pipe_readers.h"
 

@@ -1,7 +1,7 @@
 /* output.c - formats entries and queues them for standard output. */
 #include "bk-read/print/output.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-read/print/highlight.h"
 #include "format/json.h"
 #include "tool/async_stdout.h"

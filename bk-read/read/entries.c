@@ -1,7 +1,7 @@
 /* entries.c - reads the entries of one ledger and reports the lost ones. */
 #include "bk-read/read/entries.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-read/read/verify.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"

@@ -1,7 +1,7 @@
 /* reading.c - waits for requests to complete, and retries them during outages. */
 #include "bk-read/read/reading.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <sys/param.h>
 

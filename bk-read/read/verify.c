@@ -16,7 +16,7 @@
  */
 #include "bk-read/read/verify.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/credentials.h"
 #include "client/core/encrypted_batch.h"
 #include "client/ledger/replica_scan.h"

@@ -22,8 +22,8 @@
  */
 #include "bk-read/run/cursor.h"
 
-#include "base/log.h"
-#include "base/own_file.h"
+#include "base/file/own_file.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 
 #include <bsd/string.h>

@@ -1,7 +1,7 @@
 /* window.c - applies --since and --until to entries as they are read. */
 #include "bk-read/run/window.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 /* With -f or -F, wait this many milliseconds beyond the time of --until,
  * because an entry becomes readable only some time after it was added. */

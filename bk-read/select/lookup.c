@@ -1,8 +1,8 @@
 /* lookup.c - connects the word index to the choice of ranges. */
 #include "bk-read/select/lookup.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/index/index_builder.h"
 #include "client/index/index_search.h"
 

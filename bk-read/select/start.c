@@ -4,8 +4,8 @@
  */
 #include "bk-read/select/start.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/core/lost.h"
 #include "env/ahead.h"
 

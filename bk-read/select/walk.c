@@ -6,7 +6,7 @@
  */
 #include "bk-read/select/walk.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-read/select/ahead.h"
 #include "bk-read/select/lookup.h"
 #include "bk-read/select/parts.h"

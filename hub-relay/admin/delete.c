@@ -1,7 +1,7 @@
 /* delete.c - hub-relay --delete, which asks a topic's owner to delete it. */
 #include "hub-relay/admin/delete.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
 #include "hub-relay/admin/list_impl.h"

@@ -8,15 +8,15 @@
  */
 #include "hub-relay/admin/list_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "config/opt/common.h"
 #include "connect/runtime.h"
-#include "format/bar.h"
 #include "format/format.h"
-#include "format/sub_list.h"
-#include "format/sub_settings.h"
-#include "format/table.h"
+#include "format/print/bar.h"
+#include "format/print/sub_list.h"
+#include "format/print/sub_settings.h"
+#include "format/print/table.h"
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>

@@ -7,10 +7,10 @@
  */
 #include "hub-relay/admin/list_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "connect/runtime.h"
 #include "format/format.h"
-#include "format/table.h"
+#include "format/print/table.h"
 #include "hub-relay/core/remote.h"
 #include "wire/hedwig/hedwig_regions.h"
 

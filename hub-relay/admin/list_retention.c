@@ -2,7 +2,7 @@
 #include "hub-relay/admin/list_impl.h"
 
 #include "format/format.h"
-#include "format/retention_rule.h"
+#include "format/print/retention_rule.h"
 
 #include <inttypes.h>
 #include <sysexits.h>

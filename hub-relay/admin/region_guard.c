@@ -1,7 +1,7 @@
 /* region_guard.c - compares --region with the region of the cluster. */
 #include "hub-relay/admin/region_guard.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <sysexits.h>
 

@@ -8,8 +8,8 @@
  */
 #include "hub-relay/admin/wipe.h"
 
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "connect/rights.h"

@@ -2,7 +2,7 @@
 #include "hub-relay/core/backlog_totals.h"
 
 #include "base/array.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "wire/hedwig/hedwig.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* remote.c - parses --peer options into the list of remote regions. */
 #include "hub-relay/core/remote.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/hub/hub.h"
 #include "config/opt/opt.h"
 

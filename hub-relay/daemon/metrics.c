@@ -1,7 +1,7 @@
 /* metrics.c - defines the hub's metrics, which bk-metrics(7) describes. */
 #include "hub-relay/daemon/metrics.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "format/format.h"
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/region/links.h"

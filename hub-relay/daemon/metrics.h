@@ -2,7 +2,7 @@
 #ifndef HUB_METRICS_H
 #define HUB_METRICS_H
 
-#include "format/metrics.h"
+#include "format/print/metrics.h"
 
 /* Add the hub's metrics to `m`, or nothing if the hub has not started yet.
  * `relay` points to the daemon's struct relay. This function is a

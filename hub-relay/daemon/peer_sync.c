@@ -8,7 +8,7 @@
  */
 #include "hub-relay/daemon/peer_sync.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/core/remote.h"
 #include "meta/store/node.h"
 

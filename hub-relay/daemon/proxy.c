@@ -1,7 +1,7 @@
 /* proxy.c - copies bytes in both directions between descriptor 0 and a hub. */
 #include "hub-relay/daemon/proxy.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/hubs.h"

@@ -7,7 +7,7 @@
  */
 #include "hub-relay/daemon/relay.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/hub_alarm.h"

@@ -5,9 +5,9 @@
  * are queued until the owners of their shards are known. The hub reports that
  * it is ready once its own shards are serving.
  */
-#include "base/log.h"
-#include "base/path.h"
-#include "base/shared_dir.h"
+#include "base/file/path.h"
+#include "base/file/shared_dir.h"
+#include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"

@@ -7,7 +7,7 @@
  * retries with exponential backoff.
  */
 #include "base/backoff.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/persistence/cache.h"
 #include "hub-relay/persistence/log.h"

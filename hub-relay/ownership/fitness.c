@@ -5,7 +5,7 @@
  * of its own if another hub keeps accepting shards. In a general outage no hub does,
  * so no shard moves.
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "loop/rpc/rpc.h"
 

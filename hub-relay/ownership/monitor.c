@@ -5,7 +5,7 @@
  * The check of the metadata store also looks for the node with which "bk-ledger
  * compact" asks this hub to free log space; see bk_hub_request_path().
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/persistence/ledger.h"
 

@@ -7,7 +7,7 @@
  * RANK_DELAY longer. If a hub is registered but frozen, the next hub in the
  * ranking therefore takes the shard. The hub that released a shard ranks last.
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
 #include "hub-relay/persistence/log.h"

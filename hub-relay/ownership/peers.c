@@ -10,7 +10,7 @@
  */
 #include "hub-relay/ownership/peers.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "env/log_ratelimit.h"
 #include "hub-relay/ownership/ping.h"
 #include "loop/conn/dialer.h"

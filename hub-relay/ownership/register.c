@@ -7,7 +7,7 @@
  * id. If the node already exists, this hub must have created it, so the
  * registration counts as successful.
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
 #include <assert.h>

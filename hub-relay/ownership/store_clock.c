@@ -8,8 +8,8 @@
  * While a shard's clock differs from the store's, its next owner would misjudge the
  * age of its messages. The hub therefore records such a clock in the timeline.
  */
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/shard/observer.h"
 #include "meta/ledger/tree.h"

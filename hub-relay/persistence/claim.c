@@ -12,7 +12,7 @@
  */
 #include "hub-relay/persistence/claim.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "meta/store/node.h"
 
 #include <assert.h>

@@ -9,7 +9,7 @@
  */
 #include "hub-relay/persistence/log_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/persistence/packed_entry.h"
 
 #include <assert.h>

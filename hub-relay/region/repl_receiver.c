@@ -15,7 +15,7 @@
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/region/replication_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/region/link_reason.h"
 #include "wire/hedwig/hedwig_delivery.h"
 

@@ -13,7 +13,7 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/replication_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/persistence/copy_table.h"
 
 #include <assert.h>

@@ -11,7 +11,7 @@
  */
 #include "hub-relay/region/repl_source_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/packed_entry.h"

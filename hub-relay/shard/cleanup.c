@@ -21,7 +21,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/ledger.h"

@@ -6,7 +6,7 @@
  * corrects it. A suspension makes all messages older. Any other correction is a jump,
  * which may be wrong and therefore makes no message older.
  */
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/name/age_clock.h"
 #include "hub-relay/shard/shard_impl.h"
 #include "hub-relay/sharing/sharing.h"

@@ -7,8 +7,8 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "hub-relay/delays/fetch.h"
 
 #include <assert.h>

@@ -9,7 +9,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>

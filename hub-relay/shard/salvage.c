@@ -16,7 +16,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/index/segment.h"
 
 #include <inttypes.h>

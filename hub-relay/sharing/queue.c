@@ -8,7 +8,7 @@
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-relay/subscriptions/backlog.h"
 
 #include <assert.h>

@@ -15,7 +15,7 @@
  */
 #include "hub-relay/sharing/standby.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_table.h"
 #include "hub-relay/conn/client_impl.h"
 #include "wire/hedwig/hedwig_consumer.h"

@@ -1,7 +1,7 @@
 /* operands.c - warns about operands that are probably not meant as topics. */
 #include "hub-sub/conf/operands.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "format/topic_name.h"
 
 #include <string.h>

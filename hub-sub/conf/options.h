@@ -3,7 +3,7 @@
 #define SUB_OPTIONS_H
 
 #include "connect/hubs.h"
-#include "format/printer.h"
+#include "format/print/printer.h"
 
 struct bk_keyring;
 

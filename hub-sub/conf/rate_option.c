@@ -1,7 +1,7 @@
 /* rate_option.c - parses N/TIME, where TIME may be only a unit, as in 10/s. */
 #include "hub-sub/conf/rate_option.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt.h"
 
 #include <ctype.h>

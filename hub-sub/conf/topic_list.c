@@ -1,8 +1,8 @@
 /* topic_list.c - reads topic names from the operands and the --topics file. */
 #include "hub-sub/conf/topic_list.h"
 
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 #include "format/topic_name.h"
 #include "tool/input.h"
 

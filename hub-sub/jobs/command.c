@@ -7,7 +7,7 @@
  */
 #include "hub-sub/jobs/command.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 #include "hub-sub/process/reply_file.h"
 

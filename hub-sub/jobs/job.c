@@ -36,7 +36,7 @@
  */
 #include "hub-sub/jobs/jobs_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-sub/print/output.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 /* jobs.c - the destination that turns each message into a job. */
 #include "hub-sub/jobs/jobs_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-sub/print/output.h"
 
 #include <stdlib.h>

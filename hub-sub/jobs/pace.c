@@ -4,7 +4,7 @@
  */
 #include "hub-sub/jobs/jobs_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <sys/param.h>
 #include <sysexits.h>

@@ -1,7 +1,7 @@
 /* try.c - passes a job to its command or the reader, and reports on the try. */
 #include "hub-sub/jobs/jobs_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 #include "hub-sub/print/output.h"
 #include "hub-sub/print/print.h"

@@ -1,11 +1,11 @@
 /* ack_fd.c - reads acknowledged message ids from a file descriptor. */
 #include "hub-sub/print/ack_fd.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 #include "env/env.h"
 #include "env/log_ratelimit.h"
-#include "format/stdio_frame.h"
+#include "format/split/stdio_frame.h"
 #include "hub-sub/subscribe/assignment.h"
 
 #include <assert.h>

@@ -13,7 +13,7 @@
 #include "hub-sub/print/output.h"
 
 #include "base/backoff.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/ring.h"
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/print/ack_fd.h"

@@ -3,7 +3,7 @@
 
 #include "format/headers.h"
 #include "format/json.h"
-#include "format/table.h"
+#include "format/print/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>

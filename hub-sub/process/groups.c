@@ -16,7 +16,7 @@
 #include "hub-sub/process/groups.h"
 
 #include "base/array.h"
-#include "base/proc.h"
+#include "base/os/proc.h"
 #include "loop/core/loop.h"
 
 #include <dirent.h>

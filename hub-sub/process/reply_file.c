@@ -1,8 +1,8 @@
 /* reply_file.c - creates and reads the files in which commands reply. */
 #include "hub-sub/process/reply_file.h"
 
-#include "base/optional.h"
-#include "base/text.h"
+#include "base/os/optional.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

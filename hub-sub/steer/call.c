@@ -1,7 +1,7 @@
 /* call.c - prepares the queries about jobs, and reports their errors. */
 #include "hub-sub/steer/steer_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 struct bk_hub_jobs_call
 call_for(const struct steering *s, struct bk_bytes topic)

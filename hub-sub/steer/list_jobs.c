@@ -1,11 +1,11 @@
 /* list_jobs.c - prints a subscription's unfinished jobs as a table, as JSON or by -o. */
 #include "hub-sub/steer/steer_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/keys/keyring_file.h"
 #include "format/headers.h"
-#include "format/table.h"
+#include "format/print/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* list_topics.c - prints the subscriptions, and then the topics that have none. */
 #include "hub-sub/steer/steer_impl.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/hub/hub_query.h"
 #include "client/hub/hub_table.h"
-#include "format/sub_list.h"
-#include "format/table.h"
+#include "format/print/sub_list.h"
+#include "format/print/table.h"
 #include "hub-sub/conf/patterns.h"
 
 #include <sodium.h>

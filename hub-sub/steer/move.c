@@ -7,7 +7,7 @@
  */
 #include "hub-sub/steer/steer_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/confirm.h"
 
 #include <inttypes.h>

@@ -8,7 +8,7 @@
 #include "hub-sub/steer/steer_impl.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/hub/hub_table.h"
 #include "config/keys/keyring_file.h"

@@ -2,7 +2,7 @@
 #include "hub-sub/steer/selection.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_match.h"
 #include "env/fiber.h"
 #include "hub-sub/conf/topic_list.h"

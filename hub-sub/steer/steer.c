@@ -1,7 +1,7 @@
 /* steer.c - connects to the hubs and selects the topics for an operator's command. */
 #include "hub-sub/steer/steer.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "hub-sub/steer/steer_impl.h"
 #include "hub-sub/subscribe/session.h"
 

@@ -1,7 +1,7 @@
 /* close.c - closes each subscription, which makes the hubs store the acknowledgements. */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 
 #include <assert.h>

@@ -1,8 +1,8 @@
 /* hint.c - warns about likely mistakes. */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
-#include "format/sub_settings.h"
+#include "base/log/log.h"
+#include "format/print/sub_settings.h"
 #include "format/topic_name.h"
 
 #include <inttypes.h>

@@ -4,7 +4,7 @@
  */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_match.h"
 #include "hub-sub/conf/patterns.h"
 

@@ -1,7 +1,7 @@
 /* receive.c - filters, decrypts and counts the delivered messages. */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/keys/keyring_file.h"

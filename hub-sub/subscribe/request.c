@@ -7,9 +7,9 @@
  */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
-#include "format/sub_settings.h"
+#include "format/print/sub_settings.h"
 #include "hub-sub/conf/patterns.h"
 #include "hub-sub/subscribe/span.h"
 

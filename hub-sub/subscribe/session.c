@@ -1,7 +1,7 @@
 /* session.c - creates, runs and frees a session. */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 #include "hub-sub/conf/topic_list.h"
 #include "tool/progress.h"

@@ -1,7 +1,7 @@
 /* topic.c - keeps the list of topics, and frees idle ones to save memory. */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 #include "hub-sub/subscribe/ack_tracker.h"
 #include "hub-sub/subscribe/span.h"

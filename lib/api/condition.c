@@ -2,7 +2,7 @@
 #include "api/condition.h"
 
 #include "api/api_impl.h"
-#include "base/thread.h"
+#include "base/os/thread.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -3,7 +3,7 @@
 
 #include "api/isolation.h"
 #include "base/backoff.h"
-#include "base/std_fds.h"
+#include "base/os/std_fds.h"
 #include "meta/chain/chain.h"
 
 #include <errno.h>

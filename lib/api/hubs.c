@@ -1,7 +1,7 @@
 /* hubs.c - opens the hub client, and passes its results to their receivers. */
 #include "api/appender_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "format/topic_name.h"
 
 #include <stdlib.h>

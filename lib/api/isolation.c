@@ -1,7 +1,7 @@
 /* isolation.c - the definitions that replace some imports of libbk. */
 #include "api/isolation.h"
 
-#include "base/dynamic.h"
+#include "base/os/dynamic.h"
 
 #include <dlfcn.h>
 #include <errno.h>

@@ -7,7 +7,7 @@
  */
 #include "api/api_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <bsd/string.h>
 #include <sys/socket.h>

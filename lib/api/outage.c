@@ -6,7 +6,7 @@
  */
 #include "api/api_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_silence.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* read.c - reads and recovers ledgers, and reads named logs. */
 #include "api/inbox_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/slow_bookie.h"
 #include "client/ledger/recover.h"
 #include "client/name/log_cursor.h"

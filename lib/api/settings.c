@@ -1,7 +1,7 @@
 /* settings.c - parses the settings of connections and handles. */
 #include "api/api_impl.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
 #include "config/opt/config.h"

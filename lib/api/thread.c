@@ -1,7 +1,7 @@
 /* thread.c - runs a connection's thread, and passes tasks to it. */
 #include "api/api_impl.h"
 
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "loop/core/lookup.h"
 #include "meta/lmdb/lmdb_store.h"
 

@@ -1,7 +1,7 @@
 /* window.c - counts a subscription's unacknowledged messages. */
 #include "api/window_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* write.c - the appenders of ledgers and named logs. */
 #include "api/appender_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/lock_probe.h"
 #include "crypto/encrypt.h"
 

@@ -1,7 +1,7 @@
 /* cluster.c - connects to the metadata store and opens the cluster's tree. */
 #include "connect/cluster.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/store/node.h"
 
 #include <assert.h>

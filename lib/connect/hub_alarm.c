@@ -1,7 +1,7 @@
 /* hub_alarm.c - the file that says when the local hub is next needed. */
 #include "connect/hub_alarm.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "connect/local.h"
 #include "env/fiber.h"
 

@@ -4,7 +4,7 @@
  */
 #include "connect/hubs.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "connect/activate.h"
 #include "connect/hubs_lookup.h"

@@ -3,8 +3,8 @@
  */
 #include "connect/local.h"
 
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "env/fiber.h"
 #include "loop/core/addr.h"
 #include "meta/lmdb/lmdb_moved.h"

@@ -3,8 +3,8 @@
  * the exclusive lock, checks which daemons are down, spawns them and waits
  * until they are ready.
  */
-#include "base/log.h"
-#include "base/thread.h"
+#include "base/log/log.h"
+#include "base/os/thread.h"
 #include "connect/local.h"
 
 #include <errno.h>

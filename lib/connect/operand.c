@@ -1,7 +1,7 @@
 /* operand.c - parses and checks operands that are a ledger id or a log name. */
 #include "connect/operand.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/name/log_remains.h"
 #include "client/name/named_log.h"
 #include "config/opt/opt.h"

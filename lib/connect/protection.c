@@ -1,7 +1,7 @@
 /* protection.c - report credentials that do not protect the cluster. */
 #include "connect/protection.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/acl.h"

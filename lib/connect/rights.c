@@ -1,7 +1,7 @@
 /* rights.c - asks the bookies that have a peers file for a command's rights. */
 #include "connect/rights.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/error_rank.h"
 #include "client/core/permission.h"
 #include "connect/runtime_impl.h"

@@ -4,7 +4,7 @@
  */
 #include "connect/runtime.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "connect/activate.h"
 #include "connect/runtime_impl.h"

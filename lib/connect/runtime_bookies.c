@@ -2,8 +2,8 @@
  * runtime_bookies.c - connects a runtime to the bookie registry, resolves the
  * addresses of bookies, and starts local bookies.
  */
-#include "base/log.h"
-#include "base/own_file.h"
+#include "base/file/own_file.h"
+#include "base/log/log.h"
 #include "client/name/named_log.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/config_table.h"

@@ -1,7 +1,7 @@
 /* encrypt_keys.c - parses files of encryption keys and derives the key ids. */
 #include "crypto/encrypt.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sodium.h>
 #include <string.h>

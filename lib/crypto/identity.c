@@ -6,9 +6,9 @@
  */
 #include "crypto/identity.h"
 
-#include "base/dir.h"
-#include "base/secret.h"
-#include "base/text.h"
+#include "base/file/dir.h"
+#include "base/file/secret.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

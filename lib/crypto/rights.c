@@ -2,7 +2,7 @@
 #include "crypto/rights.h"
 
 #include "base/array.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <fnmatch.h>

@@ -1,9 +1,9 @@
 /* tls.c - loads OpenSSL and the PEM files, and runs TLS sessions. */
 #include "crypto/tls.h"
 
-#include "base/dynamic.h"
-#include "base/log.h"
-#include "base/secret.h"
+#include "base/file/secret.h"
+#include "base/log/log.h"
+#include "base/os/dynamic.h"
 
 #include <dlfcn.h>
 #include <errno.h>

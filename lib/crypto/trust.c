@@ -2,7 +2,7 @@
 #include "crypto/trust.h"
 
 #include "base/array.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 #include <errno.h>

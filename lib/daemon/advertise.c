@@ -9,7 +9,7 @@
  */
 #include "daemon/advertise.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "loop/core/addr.h"
 
 #include <arpa/inet.h>

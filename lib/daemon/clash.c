@@ -2,7 +2,7 @@
  * gives to each daemon. */
 #include "daemon/clash.h"
 
-#include "base/path.h"
+#include "base/file/path.h"
 #include "config/opt/config_table.h"
 #include "loop/core/addr.h"
 

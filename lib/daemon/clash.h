@@ -3,7 +3,7 @@
 #ifndef BK_CLASH_H
 #define BK_CLASH_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 /*
  * Log each clash that involves the daemon `who`, or any daemon if `who` is NULL,

@@ -7,8 +7,8 @@
  */
 #include "daemon/detach.h"
 
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 #include "connect/local.h"
 
 #include <bsd/unistd.h>

@@ -1,7 +1,7 @@
 /* guards.c - warns about security settings that have no effect. */
 #include "daemon/guards.h"
 
-#include "base/shared_dir.h"
+#include "base/file/shared_dir.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
 #include "daemon/advertise.h"

@@ -6,7 +6,7 @@
 #ifndef BK_GUARDS_H
 #define BK_GUARDS_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "crypto/trust.h"
 
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* logging.c - writes a daemon's log lines to standard error or syslog. */
 #include "daemon/logging.h"
 
-#include "base/stderr.h"
+#include "base/log/stderr.h"
 
 #include <inttypes.h>
 #include <stdio.h>

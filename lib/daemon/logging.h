@@ -6,7 +6,7 @@
 #ifndef BK_LOGGING_H
 #define BK_LOGGING_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 /* memory_limit.c - reads the memory limit of the cgroup, in version 1 or 2. */
 #include "daemon/memory_limit.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/config.h"
 #include "connect/local.h"
 #include "daemon/detach.h"

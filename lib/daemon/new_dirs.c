@@ -1,7 +1,7 @@
 /* new_dirs.c - directories that a daemon removes again if it cannot start. */
 #include "daemon/new_dirs.h"
 
-#include "base/dir.h"
+#include "base/file/dir.h"
 
 #include <libgen.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* peer.c - finds the credentials, address and liveness of a socket's peer. */
 #include "daemon/peer.h"
-#include "base/shared_dir.h"
+#include "base/file/shared_dir.h"
 #include "loop/core/tcp_info.h"
 
 #include <arpa/inet.h>

@@ -8,7 +8,7 @@
 #define BK_PEER_NAME (INET6_ADDRSTRLEN + 10)
 
 /* Return whether the peer may connect. A Unix socket admits only the daemon's
- * own user and root, unless it is in a shared directory (base/shared_dir.h).
+ * own user and root, unless it is in a shared directory (base/file/shared_dir.h).
  * Other sockets admit every peer. */
 bool bk_peer_is_allowed(int fd);
 /* Enable TCP keepalive, which detects a dead peer after about 2 minutes. */

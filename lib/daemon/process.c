@@ -3,7 +3,7 @@
  */
 #include "daemon/process.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "daemon/logging.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
  */
 #include "daemon/process_metrics.h"
 
-#include "base/proc.h"
+#include "base/os/proc.h"
 #include "env/env.h"
 
 #include <dirent.h>

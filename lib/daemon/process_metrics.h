@@ -5,7 +5,7 @@
 #ifndef BK_PROCESS_METRICS_H
 #define BK_PROCESS_METRICS_H
 
-#include "format/metrics.h"
+#include "format/print/metrics.h"
 
 /* Report CPU time, memory, open descriptors and the start time. */
 void bk_process_metrics(struct bk_metrics *m);

@@ -1,7 +1,7 @@
 /* reload.c - compares a daemon's reloaded settings with those of its start. */
 #include "daemon/reload.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/config.h"
 #include "daemon/guards.h"
 

@@ -1,8 +1,8 @@
 /* sockets.c - binds or inherits a daemon's listening sockets. */
 #include "daemon/sockets.h"
 
-#include "base/log.h"
-#include "base/own_file.h"
+#include "base/file/own_file.h"
+#include "base/log/log.h"
 #include "config/opt/config_table.h"
 #include "loop/core/addr.h"
 

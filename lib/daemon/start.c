@@ -1,7 +1,7 @@
 /* start.c - the startup steps that the bookie and the hub share. */
 #include "daemon/start.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"

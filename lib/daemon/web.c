@@ -7,8 +7,8 @@
  */
 #include "daemon/web.h"
 
-#include "base/log.h"
-#include "base/thread.h"
+#include "base/log/log.h"
+#include "base/os/thread.h"
 #include "daemon/process_metrics.h"
 
 #include <errno.h>

@@ -16,7 +16,7 @@
 #define BK_WEB_H
 
 #include "daemon/sockets.h"
-#include "format/metrics.h"
+#include "format/print/metrics.h"
 
 struct bk_web;
 

@@ -6,7 +6,7 @@
 #ifndef BK_LOG_RATELIMIT_H
 #define BK_LOG_RATELIMIT_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <stdint.h>
 

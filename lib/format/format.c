@@ -10,7 +10,7 @@
 #include <time.h>
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/opt.h"
 #include "format/time_format.h"
 

@@ -1,7 +1,7 @@
 /* format_scan.c - parses input lines according to a format string. */
 #include "format/format_impl.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* topic_name.c - checks the topic names that users supply. */
 #include "format/topic_name.h"
 
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 #include "config/opt/opt.h"
 #include "format/format_impl.h"
 #include "wire/hedwig/hedwig.h"

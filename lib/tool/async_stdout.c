@@ -3,7 +3,7 @@
  */
 #include "tool/async_stdout.h"
 
-#include "base/blocking.h"
+#include "base/os/blocking.h"
 #include "tool/pipe_recall.h"
 
 #include <errno.h>

@@ -7,8 +7,8 @@
  */
 #include "tool/ignored_input.h"
 
-#include "base/log.h"
-#include "base/proc.h"
+#include "base/log/log.h"
+#include "base/os/proc.h"
 #include "tool/input.h"
 
 #include <poll.h>

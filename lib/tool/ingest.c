@@ -4,7 +4,7 @@
  */
 #include "tool/ingest.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "tool/async_stdout.h"
 #include "tool/ingest_impl.h"
 #include "tool/interrupt.h"

@@ -18,7 +18,7 @@
 
 #include "client/core/client.h"
 #include "format/format.h"
-#include "format/framing.h"
+#include "format/split/framing.h"
 #include "tool/pending_items.h"
 
 struct bk_ingest_spec {

@@ -4,7 +4,7 @@
  */
 #include "tool/ingest_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "tool/async_stdout.h"
 #include "tool/interrupt.h"
 #include "tool/unacked.h"

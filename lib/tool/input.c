@@ -4,8 +4,8 @@
  */
 #include "tool/input.h"
 
-#include "base/log.h"
-#include "format/file_magic.h"
+#include "base/log/log.h"
+#include "format/split/file_magic.h"
 #include "tool/pipe_readers.h"
 
 #include <ctype.h>

@@ -6,7 +6,7 @@
 #ifndef BK_INPUT_H
 #define BK_INPUT_H
 
-#include "format/stdio_frame.h"
+#include "format/split/stdio_frame.h"
 #include "loop/core/loop.h"
 
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 /* interrupt.c - queues caught signals in a pipe, one byte per signal number. */
 #include "tool/interrupt.h"
 
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "loop/core/loop.h"
 
 #include <errno.h>

@@ -2,8 +2,8 @@
 #include "tool/progress.h"
 
 #include "base/buf.h"
-#include "base/log.h"
-#include "base/printable.h"
+#include "base/log/log.h"
+#include "base/text/printable.h"
 #include "config/opt/common.h"
 
 #include <inttypes.h>

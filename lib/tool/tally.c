@@ -1,7 +1,7 @@
 /* tally.c - counts and validates the input without storing it. */
 #include "tool/tally.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <inttypes.h>
 #include <stdio.h>

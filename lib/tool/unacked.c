@@ -7,8 +7,8 @@
  */
 #include "tool/unacked.h"
 
-#include "base/dir.h"
-#include "base/log.h"
+#include "base/file/dir.h"
+#include "base/log/log.h"
 
 #include <errno.h>
 #include <fcntl.h>

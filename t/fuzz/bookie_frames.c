@@ -9,7 +9,7 @@
  */
 #include "t/lib/fixtures/fakestore.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/server/serve.h"
 #include "wire/bookie/bookie_msg.h"
 

@@ -3,7 +3,7 @@
  * every framing mode. Joining the records again must reproduce the input
  * stream.
  */
-#include "format/stdio_frame.h"
+#include "format/split/stdio_frame.h"
 
 #include <stdlib.h>
 #include <string.h>

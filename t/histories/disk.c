@@ -1,7 +1,7 @@
 /* disk.c - implements fs.h in memory, with the events that inotify would report. */
 #include "t/histories/world.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <assert.h>
 #include <bsd/string.h>

@@ -1,8 +1,8 @@
 /* history.c - the steps of a history, and the check of its result. */
 #include "t/histories/history.h"
 
-#include "base/log.h"
-#include "format/regex.h"
+#include "base/log/log.h"
+#include "format/split/regex.h"
 #include "t/histories/world.h"
 
 #include <assert.h>

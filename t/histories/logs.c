@@ -4,7 +4,7 @@
  */
 #include "t/histories/world.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "bk-add/ship/follow.h"
 #include "bk-add/ship/stored.h"
 

@@ -1,7 +1,7 @@
 /* loop.c - a simulated clock and event loop. A fiber runs as a timer's callback. */
 #include "t/histories/world.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "env/context.h"
 #include "env/fiber.h"
 

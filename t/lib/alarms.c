@@ -1,7 +1,7 @@
 /* alarms.c - keeps the first warning or error that the product logs. */
 #include "t/lib/alarms.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <bsd/string.h>
 #include <stdatomic.h>

@@ -1,7 +1,7 @@
 /* hub_rig.c - implements simulated hubs and their in-memory connections. */
 #include "t/lib/hub_rig.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "env/fiber.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/persistence/log.h"

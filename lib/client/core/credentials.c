@@ -1,7 +1,7 @@
 /* credentials.c - checks a ledger's password and derives its keys. */
 #include "client/core/credentials.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum bk_status
 bk_ledger_keys_derive(const struct bk_ledger_meta *m,

@@ -3,7 +3,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "base/blocking.h"
+#include "base/os/blocking.h"
 #include "loop/conn/conn.h"
 
 #include <sodium.h>

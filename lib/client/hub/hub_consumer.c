@@ -5,7 +5,7 @@
  */
 #include "client/hub/hub_consumer.h"
 
-#include "base/blocking.h"
+#include "base/os/blocking.h"
 #include "client/hub/hub_impl.h"
 #include "loop/conn/conn.h"
 
@@ -53,7 +53,7 @@ heartbeat(struct bk_hub_link *link)
 }
 
 /* Send heartbeats while the event loop is blocked. This runs on the helper
- * thread of base/blocking.h. */
+ * thread of base/os/blocking.h. */
 static void
 beat_while_blocked(void *arg)
 {

@@ -10,7 +10,7 @@
 
 /*
  * Make the client a consumer, before its first subscription. It then sends
- * heartbeats, also during the blocking sections of base/blocking.h. `role` has
+ * heartbeats, also during the blocking sections of base/os/blocking.h. `role` has
  * the BK_ROLE_* flags for all of its durable subscriptions:
  *
  * - BK_ROLE_STANDBY: retry(arg) is called whenever a refused subscription may

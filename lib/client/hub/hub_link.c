@@ -4,7 +4,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <errno.h>

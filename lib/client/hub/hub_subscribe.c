@@ -4,7 +4,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 
 #include <assert.h>

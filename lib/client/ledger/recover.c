@@ -16,7 +16,7 @@
  */
 #include "client/ledger/recover_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/permission.h"

@@ -7,7 +7,7 @@
  */
 #include "client/ledger/recover_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
 

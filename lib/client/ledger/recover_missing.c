@@ -1,7 +1,7 @@
 /* recover_missing.c - names the bookies that have made a recovery fail. */
 #include "client/ledger/recover_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>

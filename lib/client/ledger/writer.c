@@ -8,7 +8,7 @@
 #include "client/ledger/writer_impl.h"
 #include "crypto/encrypt.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  */
 #include "client/ledger/writer_impl.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/core/placement.h"
 #include "client/ledger/ensemble.h"
 #include "client/ledger/id_probe.h"

@@ -6,8 +6,8 @@
  */
 #include "client/name/age_clock.h"
 
-#include "base/clock.h"
-#include "base/proc.h"
+#include "base/os/clock.h"
+#include "base/os/proc.h"
 #include "client/name/clock_codec.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"

@@ -8,7 +8,7 @@
  */
 #include "client/name/last_ledger.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/recover.h"

@@ -15,7 +15,7 @@
  */
 #include "client/name/named_log.h"
 
-#include "base/proc.h"
+#include "base/os/proc.h"
 
 #include <bsd/string.h>
 #include <errno.h>

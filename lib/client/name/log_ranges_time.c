@@ -15,7 +15,7 @@
  */
 #include "client/name/log_ranges.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "crypto/encrypt.h"

@@ -8,7 +8,7 @@
  */
 #include "client/name/named_log.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/name/log_remains.h"
 #include "client/name/writer_lock.h"
 #include "env/ahead.h"

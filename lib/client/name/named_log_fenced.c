@@ -11,7 +11,7 @@
  */
 #include "client/name/named_log_writer_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/recover.h"
 
 #include <assert.h>

@@ -21,7 +21,7 @@
  */
 #include "client/name/named_log.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/ledger_times.h"
 #include "client/name/age_clock.h"
 #include "meta/ledger/closing_time.h"

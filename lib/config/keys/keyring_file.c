@@ -4,10 +4,10 @@
  */
 #include "config/keys/keyring_file.h"
 
-#include "base/file_stamp.h"
-#include "base/log.h"
-#include "base/secret.h"
-#include "base/text.h"
+#include "base/file/file_stamp.h"
+#include "base/file/secret.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

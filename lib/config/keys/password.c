@@ -1,8 +1,8 @@
 /* password.c - reads a ledger password from a file. */
 #include "config/keys/password.h"
 
-#include "base/secret.h"
-#include "base/text.h"
+#include "base/file/secret.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,8 +4,8 @@
  */
 #include "config/keys/trust_config.h"
 
-#include "base/file_stamp.h"
-#include "base/log.h"
+#include "base/file/file_stamp.h"
+#include "base/log/log.h"
 #include "config/opt/profile.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #ifndef BK_TRUST_CONFIG_H
 #define BK_TRUST_CONFIG_H
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "crypto/trust.h"
 
 struct bk_common;

@@ -1,7 +1,7 @@
 /* config.c - parses config files and follows their include lines. */
 #include "config/opt/config.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt_impl.h"
 
 #include <errno.h>

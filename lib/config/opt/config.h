@@ -1,6 +1,6 @@
 /*
  * config.h - configuration files. Each line holds the long name of an option
- * and its value, in the syntax of base/text.h. "include FILE" reads another
+ * and its value, in the syntax of base/text/text.h. "include FILE" reads another
  * file at that point, relative to the including file.
  *
  * If -C or BK_CONFIG names a file, only that file is read. Otherwise,

@@ -1,6 +1,6 @@
 /* config_apply.c - sets options from config files and environment variables. */
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 #include "config/opt/common.h"
 #include "config/opt/config_table.h"
 #include "config/opt/opt_impl.h"

@@ -2,7 +2,7 @@
  * lines apply to a program. */
 #include "config/opt/config_table.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/profile.h"

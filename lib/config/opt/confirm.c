@@ -1,9 +1,9 @@
 /* confirm.c - asks the user to confirm a destructive action. */
 #include "config/opt/confirm.h"
 
-#include "base/log.h"
-#include "base/printable.h"
-#include "base/proc.h"
+#include "base/log/log.h"
+#include "base/os/proc.h"
+#include "base/text/printable.h"
 #include "config/opt/opt.h"
 
 #include <stdarg.h>

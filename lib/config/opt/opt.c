@@ -1,8 +1,8 @@
 /* opt.c - parses options from the command line and the environment. */
 #include "config/opt/opt.h"
 
-#include "base/log.h"
-#include "base/std_fds.h"
+#include "base/log/log.h"
+#include "base/os/std_fds.h"
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "config/opt/config_table.h"

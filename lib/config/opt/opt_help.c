@@ -2,8 +2,8 @@
  * opt_help.c - prints the help, the version, usage errors and the option table
  * for completion.
  */
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 #include "config/opt/common.h"
 #include "config/opt/opt_impl.h"
 #include "version.h"

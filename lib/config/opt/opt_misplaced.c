@@ -1,5 +1,5 @@
 /* opt_misplaced.c - recognizes operands that were meant as an option or its value. */
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt_impl.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* opt_number.c - parses and formats numbers, sizes, times and booleans. */
 #include "config/opt/opt.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/timestamp_impl.h"
 

@@ -1,5 +1,5 @@
 /* opt_text.c - interprets paths, rates and address lists in option values. */
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/opt_type.h"
 #include "config/opt/profile.h"

@@ -16,8 +16,8 @@
  * causes a warning, or a refusal with BK_OPT_ATTACHED_TIME.
  */
 #include "base/array.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/opt_type.h"
 #include "config/opt/timestamp.h"

@@ -6,7 +6,7 @@
  */
 #include "config/opt/config.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/suggest.h"
 #include "crypto/digest.h"
 #include "env/env.h"

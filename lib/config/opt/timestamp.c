@@ -1,7 +1,7 @@
 /* timestamp.c - converts a date or time that the user typed to Unix time. */
 #include "config/opt/timestamp.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt.h"
 #include "config/opt/timestamp_impl.h"
 

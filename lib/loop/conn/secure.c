@@ -13,7 +13,7 @@
 #include "loop/conn/scratch.h"
 #include "loop/conn/secure_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "crypto/channel.h"
 
 #include <errno.h>

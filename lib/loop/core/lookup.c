@@ -7,7 +7,7 @@
  */
 #include "loop/core/lookup.h"
 
-#include "base/thread.h"
+#include "base/os/thread.h"
 #include "env/fiber.h"
 #include "loop/core/addr.h"
 

@@ -8,7 +8,7 @@
 #include "loop/core/loop.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "env/fiber.h"
 
 #include <assert.h>

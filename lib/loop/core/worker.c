@@ -3,7 +3,7 @@
  */
 #include "loop/core/worker.h"
 
-#include "base/thread.h"
+#include "base/os/thread.h"
 
 #include <errno.h>
 #include <pthread.h>

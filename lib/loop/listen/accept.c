@@ -1,7 +1,7 @@
 /* accept.c - accepts connections on a listening socket. */
 #include "loop/listen/listen.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -12,8 +12,8 @@
  */
 #include "loop/listen/listen.h"
 
-#include "base/own_file.h"
-#include "base/shared_dir.h"
+#include "base/file/own_file.h"
+#include "base/file/shared_dir.h"
 #include "loop/core/addr.h"
 #include "loop/listen/port_owner.h"
 

@@ -37,7 +37,7 @@ int bk_inherited_find_any(struct bk_inherited *in, const char **why);
 /*
  * Listen on an address such as "3181", ":3181", "127.0.0.1:0", "[::1]:3181" or
  * "unix:/path". Stores *n sockets in fds; a host name can produce several. A
- * Unix socket in a shared directory (base/shared_dir.h) gets the mode 0660.
+ * Unix socket in a shared directory (base/file/shared_dir.h) gets the mode 0660.
  *
  * Returns 0, or -1 with errno, no socket open and a message in `why`. If the
  * address is in use, the message includes the pid of the process that uses it,

@@ -4,7 +4,7 @@
  */
 #include "loop/rpc/rpc_impl.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "crypto/digest.h"
 
 #include <bsd/string.h>

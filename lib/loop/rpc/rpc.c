@@ -13,7 +13,7 @@
 #include "loop/rpc/rpc.h"
 #include "env/fiber.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "crypto/digest.h"
 #include "loop/rpc/rpc_impl.h"
 

@@ -12,7 +12,7 @@
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <assert.h>
 #include <stdlib.h>

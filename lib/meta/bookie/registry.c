@@ -12,7 +12,7 @@
 #include "meta/store/children.h"
 
 #include "base/array.h"
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <assert.h>
 #include <bsd/string.h>

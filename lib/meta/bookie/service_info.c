@@ -4,7 +4,7 @@
  */
 #include "meta/bookie/registry.h"
 
-#include "base/path.h"
+#include "base/file/path.h"
 #include "meta/ledger.pb-c.h"
 #include "meta/ledger/tree.h"
 

@@ -1,5 +1,5 @@
 /* hub_on_demand.c - the addresses at which inetd or systemd starts a hub. */
-#include "base/path.h"
+#include "base/file/path.h"
 #include "meta/codec/lines.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"

@@ -12,7 +12,7 @@
  */
 #include "meta/lmdb/lmdb_batch.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/lmdb/lmdb_reserve.h"
 
 #include <errno.h>

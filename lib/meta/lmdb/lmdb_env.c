@@ -9,8 +9,8 @@
  */
 #include "meta/lmdb/lmdb_env.h"
 
-#include "base/optional.h"
-#include "base/shared_dir.h"
+#include "base/file/shared_dir.h"
+#include "base/os/optional.h"
 #include "loop/core/loop.h"
 #include "meta/lmdb/lmdb_guard.h"
 #include "meta/lmdb/lmdb_tree.h"

@@ -5,7 +5,7 @@
  */
 #include "meta/lmdb/lmdb_guard.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/status.h"
 
 #include <limits.h>

@@ -9,7 +9,7 @@
 #include "meta/lmdb/lmdb_lock.h"
 
 #include "base/buf.h"
-#include "base/proc.h"
+#include "base/os/proc.h"
 #include "loop/core/loop.h"
 #include "meta/lmdb/lmdb_store.h"
 

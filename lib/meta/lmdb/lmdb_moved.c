@@ -1,7 +1,7 @@
 /* lmdb_moved.c - writes and checks the file that retires an embedded store. */
 #include "meta/lmdb/lmdb_moved.h"
 
-#include "base/dir.h"
+#include "base/file/dir.h"
 #include "meta/lmdb/lmdb_env.h"
 
 #include <errno.h>

@@ -21,7 +21,7 @@
  */
 #include "meta/lmdb/lmdb_record.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <sodium.h>
 #include <string.h>

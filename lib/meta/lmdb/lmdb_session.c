@@ -4,9 +4,9 @@
  */
 #include "meta/lmdb/lmdb_session.h"
 
-#include "base/log.h"
-#include "base/own_file.h"
-#include "base/shared_dir.h"
+#include "base/file/own_file.h"
+#include "base/file/shared_dir.h"
+#include "base/log/log.h"
 
 #include <dirent.h>
 #include <errno.h>

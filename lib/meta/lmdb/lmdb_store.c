@@ -1,12 +1,12 @@
 /*
  * lmdb_store.c - open the directory of the embedded metadata store. It must
  * be on a local file system. Its owner and root may open it, and so may its
- * group if the directory is shared (base/shared_dir.h).
+ * group if the directory is shared (base/file/shared_dir.h).
  */
 #include "meta/lmdb/lmdb_store.h"
-#include "base/dir.h"
+#include "base/file/dir.h"
 
-#include "base/shared_dir.h"
+#include "base/file/shared_dir.h"
 #include "meta/lmdb/lmdb_env.h"
 #include "meta/lmdb/lmdb_guard.h"
 #include "meta/lmdb/lmdb_moved.h"

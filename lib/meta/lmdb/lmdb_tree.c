@@ -4,7 +4,7 @@
  */
 #include "meta/lmdb/lmdb_tree.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/lmdb/lmdb_record.h"
 
 #include <inttypes.h>

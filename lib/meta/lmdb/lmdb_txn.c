@@ -5,8 +5,8 @@
  */
 #include "meta/lmdb/lmdb_tree.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "meta/lmdb/lmdb_guard.h"
 #include "meta/lmdb/lmdb_record.h"
 

@@ -7,8 +7,8 @@
  */
 #include "meta/lmdb/meta_lmdb.h"
 
-#include "base/log.h"
-#include "base/own_file.h"
+#include "base/file/own_file.h"
+#include "base/log/log.h"
 
 #include <fcntl.h>
 #include <limits.h>

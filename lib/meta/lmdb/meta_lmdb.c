@@ -10,7 +10,7 @@
  */
 #include "meta/lmdb/meta_lmdb.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/store/meta_stores.h"
 
 #include <stdio.h>

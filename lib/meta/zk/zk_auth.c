@@ -1,8 +1,8 @@
 /* zk_auth.c - read and check the ZooKeeper credentials file. */
 #include "meta/zk/zk_auth.h"
 
-#include "base/log.h"
-#include "base/text.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
  */
 #include "meta/zk/zk_log.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "loop/core/loop.h"
 #include "meta/zk/zk_client.h"
 

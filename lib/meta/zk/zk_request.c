@@ -2,7 +2,7 @@
  * zk_request.c - pass queued calls to ZooKeeper's C client. Each request that
  * the client accepts is completed exactly once, in zk_response.c.
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/zk/zk_path.h"
 #include "meta/zk/zk_response.h"
 

@@ -6,7 +6,7 @@
  */
 #include "meta/zk/zk_response.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/store/acl.h"
 #include "meta/zk/zk_path.h"
 

@@ -8,7 +8,7 @@
  */
 #include "meta/zk/meta_zk.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "meta/zk/zk_log.h"
 
 #include <errno.h>

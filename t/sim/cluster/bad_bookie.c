@@ -1,7 +1,7 @@
 /* bad_bookie.c - bounds the time that one frozen or slow bookie costs a reader. */
 #include "t/sim/cluster/bad_bookie.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/reader_impl.h"
 #include "t/lib/tap.h"
 #include "t/sim/cluster/slow.h"

@@ -8,7 +8,7 @@
  */
 #include "t/sim/sim_bookie.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
 #include "t/sim/cluster/acks.h"

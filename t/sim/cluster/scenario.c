@@ -1,7 +1,7 @@
 /* scenario.c - sets up a scenario, runs it and checks the final state. */
 #include "t/sim/cluster/scenario.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "t/lib/alarms.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* slow.c - the jobs of a run on slow links. */
 #include "t/sim/cluster/slow.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-ledger/repair/ledger_repair.h"
 #include "wire/bookie/batch.h"
 

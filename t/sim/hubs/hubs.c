@@ -1,7 +1,7 @@
 /* hubs.c - draws the regions from a seed, runs them and frees them. */
 #include "t/sim/hubs/hubs.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "t/sim/hubs/world.h"
 #include "t/sim/image.h"

@@ -1,5 +1,5 @@
 /* retry_run.c - plays one situation of t/sim/retry/retry.h in a region without faults. */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "t/sim/hubs/world.h"
 #include "t/sim/image.h"

@@ -1,7 +1,7 @@
 /* users.c - the publishers and subscribers, which use the real client of the hubs. */
 #include "t/sim/hubs/world.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 
 #include <err.h>

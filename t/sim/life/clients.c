@@ -1,7 +1,7 @@
 /* clients.c - the programs that write a named log, set its limits and read it. */
 #include "t/sim/life/life.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "client/ledger/reader.h"
 #include "client/name/named_log.h"
 

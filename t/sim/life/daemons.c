@@ -5,7 +5,7 @@
  */
 #include "t/sim/life/life.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/expiry.h"
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_check.h"

@@ -1,7 +1,7 @@
 /* growth.c - draws the history of a growing cluster from a seed, and runs it. */
 #include "t/sim/life/growth.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 #include <stdio.h>
 #include <stdlib.h>

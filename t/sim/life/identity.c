@@ -1,7 +1,7 @@
 /* identity.c - the cookies, the generation and the id lock of a simulated bookie. */
 #include "t/sim/life/identity.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/cluster/history.h"
 #include "bk-bookied/cluster/limbo_search.h"
 #include "bk-bookied/cluster/predecessor.h"

@@ -1,7 +1,7 @@
 /* life.c - draws a cluster and its history from a seed, and runs them. */
 #include "t/sim/life/life.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "t/sim/cluster/seeded_sodium.h"
 #include "t/sim/image.h"
 #include "t/sim/sim_env.h"

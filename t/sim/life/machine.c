@@ -1,8 +1,8 @@
 /* machine.c - the clocks, identity and power state of a simulated machine. */
 #include "t/sim/life/life.h"
 
-#include "base/clock.h"
-#include "base/proc.h"
+#include "base/os/clock.h"
+#include "base/os/proc.h"
 #include "t/sim/image.h"
 #include "t/sim/sim_env.h"
 

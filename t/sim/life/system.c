@@ -1,5 +1,5 @@
 /* system.c - replaces what a service uses of its real process and configuration. */
-#include "base/blocking.h"
+#include "base/os/blocking.h"
 #include "daemon/watchdog.h"
 #include "env/context.h"
 #include "loop/core/loop.h"

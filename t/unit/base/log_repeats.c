@@ -1,5 +1,5 @@
 /* log_repeats.c - tests the summaries of similar log lines. */
-#include "base/log_repeats.h"
+#include "base/log/log_repeats.h"
 #include "t/lib/tap.h"
 
 #include <stdio.h>

@@ -13,7 +13,7 @@
  *
  * suite: slow
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 

@@ -3,7 +3,7 @@
  * directory. Otherwise a bookie with data could be given a new cookie, or
  * start without its journal. The test includes wipe.c for a static function.
  */
-#include "base/dir.h"
+#include "base/file/dir.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/offline/wipe.c"

@@ -2,8 +2,8 @@
  * expiry_faults.c - disturbs each metadata request with which a bookie applies
  * the retention limits of named logs, and checks the bookie's warnings.
  */
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
 #include "bk-bookied/cluster/expiry.h"
 #include "client/name/shipper_state.h"
 #include "crypto/encrypt.h"

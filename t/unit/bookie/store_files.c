@@ -2,7 +2,7 @@
  * store_files.c - tests flushes, compactions and index merges that meet disk
  * errors or run concurrently with reads.
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/store/store_tasks.h"
 #include "t/lib/disk_fault.h"

@@ -2,7 +2,7 @@
  * erase_faults.c - tests that bk-ledger reports each failure to destroy a cluster
  * or to erase a local bookie, and that no failure disables a safety check.
  */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "bk-ledger/bookies/retire_local.h"
 #include "bk-ledger/cluster/destroy.h"
 #include "meta/hub/hub_tree.h"

@@ -3,7 +3,7 @@
  * limit must be neither closed nor replaced.
  */
 #include "client/name/last_ledger.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/ledger/ledger_times.h"
 #include "client/name/shipper_state.h"
 #include "t/lib/fixtures/lmdb_world.h"

@@ -1,5 +1,5 @@
 /* retention_dates.c - tests ledgers that the store and the writer dated differently. */
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/ledger/ledger_times.h"
 #include "client/name/age_clock.h"
 #include "client/name/last_ledger.h"

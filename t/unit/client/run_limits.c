@@ -1,5 +1,5 @@
 /* run_limits.c - tests that each check of t/lib/run_costs.h can fail. */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "t/lib/run_costs.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_named_log.h"

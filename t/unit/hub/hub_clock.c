@@ -1,10 +1,10 @@
 /*
  * hub_clock.c - tests a hub whose machine is suspended or paused, or has a wrong clock.
  *
- * The test replaces the clocks of base/clock.h. The checker of the random histories
+ * The test replaces the clocks of base/os/clock.h. The checker of the random histories
  * sees only the true time. "hub_clock SEED" runs one history.
  */
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "client/name/clock_codec.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/delays/codec.h"

@@ -1,5 +1,5 @@
 /* ports_file.c - tests writing the file of a daemon's --ports-file option. */
-#include "base/log.h"
+#include "base/log/log.h"
 #include "daemon/sockets.h"
 #include "t/lib/tap.h"
 

@@ -4,7 +4,7 @@
  * needs: ZooKeeper client
  */
 #include "meta/zk/zk_log.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "t/lib/tap.h"
 
 #include <string.h>

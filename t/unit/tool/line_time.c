@@ -1,5 +1,5 @@
 /* line_time.c - tests the times and records that the splitter finds in log lines. */
-#include "format/line_dater.h"
+#include "format/split/line_dater.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* progress.c - tests the progress line on a pseudo-terminal. */
 #include "tool/progress.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "t/lib/tap.h"
 

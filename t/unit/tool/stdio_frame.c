@@ -2,7 +2,7 @@
  * stdio_frame.c - tests that a stream is split into the same entries for any
  * size of read.
  */
-#include "format/stdio_frame.h"
+#include "format/split/stdio_frame.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

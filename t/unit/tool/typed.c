@@ -1,8 +1,8 @@
 /*
- * typed.c - tests the line reader for manually edited files (base/text.h), and
+ * typed.c - tests the line reader for manually edited files (base/text/text.h), and
  * the parsers of sizes, times and access rights.
  */
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/opt/opt.h"
 #include "crypto/rights.h"
 #include "t/lib/tap.h"

@@ -1,0 +1,58 @@
+/* sub_settings.c - prints a subscription's filter and bound as text or JSON. */
+#include "format/print/sub_settings.h"
+
+#include "format/headers.h"
+
+#include <inttypes.h>
+
+struct bk_bytes
+bk_sub_filter(const struct bk_hub_prefs *p)
+{
+	return (p->has_filter && p->filter.len > 0 ?
+		p->options :
+		(struct bk_bytes){NULL, 0});
+}
+
+bool
+bk_sub_discards(const struct bk_hub_prefs *p)
+{
+	return (bk_sub_filter(p).len > 0 || p->bound > 0);
+}
+
+void
+bk_sub_settings_put_text(const struct bk_hub_prefs *p, struct bk_buf *out)
+{
+	struct bk_bytes filter = bk_sub_filter(p), name, value;
+	const char *space = "";
+	struct bk_cursor map;
+
+	bk_cursor_init(&map, filter.data, filter.len);
+	for (; bk_hub_map_next(&map, &name, &value); space = " ") {
+		(void)bk_buf_printf(out, "%s--where ", space);
+		(void)bk_buf_put(out, name.data, name.len);
+		(void)bk_buf_put_u8(out, '=');
+		(void)bk_buf_put(out, value.data, value.len);
+	}
+	if (p->bound > 0)
+		(void)bk_buf_printf(out, "%s--bound %" PRIu32, space, p->bound);
+}
+
+void
+bk_sub_settings_put_json(const struct bk_hub_prefs *p, struct bk_buf *out)
+{
+	struct bk_bytes filter = bk_sub_filter(p);
+	struct bk_buf header = {0};
+
+	if (filter.len > 0 && bk_hub_header_put(&header, filter) == 0) {
+		(void)bk_buf_printf(out, ",\"where\":");
+		(void)bk_headers_put_json(bk_buf_content(&header), out);
+		if (!bk_headers_json_is_exact(bk_buf_content(&header))) {
+			(void)bk_buf_printf(out, ",\"where_b64\":");
+			(void)bk_headers_put_base64(bk_buf_content(&header),
+			    out);
+		}
+	}
+	bk_buf_fini(&header);
+	if (p->bound > 0)
+		(void)bk_buf_printf(out, ",\"bound\":%" PRIu32, p->bound);
+}

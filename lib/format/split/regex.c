@@ -1,0 +1,141 @@
+/* regex.c - compiles and matches regular expressions with PCRE2. */
+#include "format/split/regex.h"
+
+#include "base/log/log.h"
+#include "config/opt/opt.h"
+
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* The most memory for backtracking in one match, in each thread. */
+#define STACK_FIRST ((size_t)32 * 1024)
+#define STACK_MAX ((size_t)8 * 1024 * 1024)
+
+struct bk_regex {
+	pcre2_code *code;
+	/* With (*UTF), the code for subjects that are not valid UTF-8; otherwise NULL. It is
+	 * interpreted, because its machine code can miss matches in PCRE2 10.42. */
+	pcre2_code *lenient;
+	bool is_copy; /* Both codes belong to another struct. */
+	/* The expression has machine code, and its subjects need no check for UTF-8. */
+	bool is_direct;
+	pcre2_match_data *match;
+	pcre2_match_context *context;
+	pcre2_jit_stack *stack;
+	PCRE2_UCHAR error[128];
+};
+
+struct bk_regex *
+bk_regex_copy(const struct bk_regex *r)
+{
+	struct bk_regex *copy = malloc(sizeof(*copy));
+
+	if (copy == NULL)
+		return (NULL);
+	*copy = (struct bk_regex){.code = r->code,
+	    .lenient = r->lenient,
+	    .is_copy = true,
+	    .is_direct = r->is_direct,
+	    .match = pcre2_match_data_create(1, NULL),
+	    .context = pcre2_match_context_create(NULL),
+	    .stack = pcre2_jit_stack_create(STACK_FIRST, STACK_MAX, NULL)};
+	if (copy->match == NULL || copy->context == NULL) {
+		bk_regex_free(copy);
+		return (NULL);
+	}
+	pcre2_jit_stack_assign(copy->context, NULL, copy->stack);
+	(void)pcre2_set_heap_limit(copy->context, STACK_MAX / 1024);
+	return (copy);
+}
+
+static pcre2_code *
+compile(const char *option, const char *pattern, uint32_t flags)
+{
+	PCRE2_UCHAR text[128];
+	size_t offset;
+	int error;
+	pcre2_code *code = pcre2_compile((PCRE2_SPTR)pattern,
+	    PCRE2_ZERO_TERMINATED, flags, &error, &offset, NULL);
+
+	if (code == NULL) {
+		(void)pcre2_get_error_message(error, text, sizeof(text));
+		bk_usage("option --%s: '%s': %s at offset %zu", option, pattern,
+		    (char *)text, offset);
+	}
+	return (code);
+}
+
+struct bk_regex *
+bk_regex_option(const char *option, const char *pattern, bool ignore_case)
+{
+	uint32_t flags = PCRE2_MULTILINE | (ignore_case ? PCRE2_CASELESS : 0);
+	struct bk_regex compiled = {.code = compile(option, pattern, flags)};
+	struct bk_regex *r;
+	uint32_t all = 0;
+
+	(void)pcre2_pattern_info(compiled.code, PCRE2_INFO_ALLOPTIONS, &all);
+	if ((all & PCRE2_UTF) != 0)
+		compiled.lenient =
+		    compile(option, pattern, flags | PCRE2_MATCH_INVALID_UTF);
+	/* PCRE2 uses its interpreter if the system forbids executable memory. A leading verb,
+ * such as (*UTF), can set options that pcre2_jit_match() ignores. */
+	compiled.is_direct =
+	    pcre2_jit_compile(compiled.code, PCRE2_JIT_COMPLETE) == 0 &&
+	    strncmp(pattern, "(*", 2) != 0;
+	if ((r = bk_regex_copy(&compiled)) == NULL) {
+		bk_log(BK_LOG_ERROR, "out of memory");
+		exit(EX_OSERR);
+	}
+	r->is_copy = false;
+	return (r);
+}
+
+void
+bk_regex_free(struct bk_regex *r)
+{
+	if (r == NULL)
+		return;
+	pcre2_match_data_free(r->match);
+	pcre2_match_context_free(r->context);
+	pcre2_jit_stack_free(r->stack);
+	if (!r->is_copy) {
+		pcre2_code_free(r->code);
+		pcre2_code_free(r->lenient);
+	}
+	free(r);
+}
+
+int
+bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
+    struct bk_bytes *match)
+{
+	PCRE2_SPTR subject = text.len > 0 ? text.data : (PCRE2_SPTR) "";
+	const size_t *span;
+	int result = (r->is_direct ? pcre2_jit_match : pcre2_match)(r->code,
+	    subject, text.len, from, 0, r->match, r->context);
+
+	if (result == PCRE2_ERROR_BADUTFOFFSET ||
+	    (result <= PCRE2_ERROR_UTF8_ERR1 &&
+		result >= PCRE2_ERROR_UTF8_ERR21))
+		result = pcre2_match(r->lenient, subject, text.len, from, 0,
+		    r->match, r->context);
+	if (result == PCRE2_ERROR_NOMATCH)
+		return (0);
+	if (result < 0) {
+		(void)pcre2_get_error_message(result, r->error,
+		    sizeof(r->error));
+		return (-1);
+	}
+	span = pcre2_get_ovector_pointer(r->match);
+	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
+	return (1);
+}
+
+const char *
+bk_regex_error(const struct bk_regex *r)
+{
+	return ((const char *)r->error);
+}

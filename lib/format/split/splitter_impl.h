@@ -1,0 +1,92 @@
+/* splitter_impl.h - the state that the parts of a splitter share. */
+#ifndef BK_SPLITTER_IMPL_H
+#define BK_SPLITTER_IMPL_H
+
+#include "format/split/line_dater.h"
+
+#include <string.h>
+
+/* The complete lines at the start of the buffer that wait for their record's end. */
+struct bk_record {
+	size_t len; /* With all delimiters, or 0 if there is no record. */
+	uint32_t lines;
+	int64_t time_ms; /* The time in the first line, or 0. */
+	int64_t waited;  /* How long it has waited for input in all. */
+	bool is_flushed;
+};
+
+/* The state for spec.line_time and spec.multiline. */
+struct bk_log_lines {
+	struct bk_line_dater *dater, own_dater;
+	struct bk_time_context other_formats;
+	struct bk_record record;
+	/* The bytes at the end of the buffer that have not voted. */
+	size_t unvoted;
+	/* No delimiter ends within this many bytes at the end of the input so far. */
+	size_t undelimited;
+	/* The monotonic start of the wait for input, or 0. */
+	int64_t idle_since;
+	int64_t usual_ms;   /* The latest time that was not an outlier. */
+	int64_t outlier_ms; /* The previous time if it was an outlier, or 0. */
+	bool is_unsorted;   /* True once the times have stepped back. */
+	bool has_no_later_time; /* True if the buffer has no further time. */
+	bool regex_failed;
+};
+
+struct bk_splitter {
+	struct bk_framing_spec spec;
+	struct bk_buf buf;
+	/* Bytes at the start of `buf` that were already searched for a
+	 * delimiter. */
+	size_t scanned;
+	uint64_t number; /* Number of the current entry, starting at 1. */
+	/* True if part of the current entry was already returned, as happens
+	 * when an oversized entry is split. */
+	bool begun;
+	bool eof;
+	bool short_read; /* True if the last read left space unused. */
+	/* With BK_FRAME_WHOLE, true once the only entry has been returned. */
+	bool done;
+	struct bk_log_lines *log; /* NULL unless the options need it. */
+};
+
+/* Get the line that begins at the offset `at` of the buffer. Return false if it is
+ * not complete. At the end of the input, a line needs no delimiter. */
+static inline bool
+bk_splitter_line_at(const struct bk_splitter *c, size_t at,
+    struct bk_bytes *line)
+{
+	size_t len = bk_buf_len(&c->buf);
+	const uint8_t *end;
+
+	if (at >= len || c->spec.how != BK_FRAME_DELIM)
+		return (false);
+	line->data = bk_buf_head(&c->buf) + at;
+	if (len - at <= c->log->undelimited)
+		end = NULL;
+	else if (c->spec.delim_len == 1)
+		end = memchr(line->data, c->spec.delim[0], len - at);
+	else
+		end = memmem(line->data, len - at, c->spec.delim,
+		    c->spec.delim_len);
+	line->len = end != NULL ? (size_t)(end - line->data) : len - at;
+	return (end != NULL || c->eof);
+}
+
+/* splitter_records.c */
+
+/* Get the next record, and the time in its first line. If that fails and no record
+ * is withheld, the next line belongs to none. */
+bool bk_splitter_next_record(struct bk_splitter *c, struct bk_split_entry *cut,
+    int64_t *line_ms);
+
+/* splitter_times.c */
+
+/* Note that `len` more bytes, or the end of the input, have arrived. */
+void bk_splitter_note_input(struct bk_splitter *c, size_t len);
+/* Return the time in an entry that is not a record, or 0. */
+int64_t bk_splitter_find_time(struct bk_splitter *c, struct bk_bytes entry);
+/* Return the time for the entry that was just consumed. */
+struct bk_entry_time bk_splitter_date(struct bk_splitter *c, int64_t line_ms);
+
+#endif

@@ -1,0 +1,161 @@
+/* splitter_times.c - dates the entries of a splitter with the help of the buffered lines. */
+#include "format/split/splitter_impl.h"
+
+#include "base/os/clock.h"
+#include "loop/core/loop.h"
+
+#include <sys/param.h>
+
+static void
+collect_votes(struct bk_splitter *c)
+{
+	struct bk_time_finder *f = &c->log->dater->finder;
+	size_t len = bk_buf_len(&c->buf), at = len - MIN(len, c->log->unvoted);
+	struct bk_bytes line;
+
+	while (!f->is_settled && bk_splitter_line_at(c, at, &line)) {
+		at += line.len + c->spec.delim_len;
+		bk_time_finder_vote(f, line);
+		if (f->voters >= BK_TIME_SAMPLE)
+			bk_time_finder_choose(f);
+	}
+	bk_time_finder_choose(f);
+	c->log->unvoted = len - MIN(len, at);
+}
+
+/* This saves searching a long incomplete line again after each read. */
+static void
+measure_undelimited(struct bk_splitter *c, size_t added)
+{
+	const uint8_t *end = bk_buf_head(&c->buf) + bk_buf_len(&c->buf);
+	const uint8_t *last =
+	    memrchr(end - added, c->spec.delim[c->spec.delim_len - 1], added);
+
+	c->log->undelimited = last != NULL ? (size_t)(end - last) - 1 :
+					     c->log->undelimited + added;
+}
+
+void
+bk_splitter_note_input(struct bk_splitter *c, size_t len)
+{
+	struct bk_log_lines *l = c->log;
+
+	if (len > 0 && c->spec.how == BK_FRAME_DELIM)
+		measure_undelimited(c, len);
+	if (l->idle_since != 0) {
+		int64_t waited = bk_clock_now() - l->idle_since;
+
+		l->dater->waited += waited;
+		l->record.waited += l->record.len > 0 ? waited : 0;
+		l->idle_since = 0;
+	}
+	l->dater->finder.context.now_ms = bk_wall_ms();
+	l->has_no_later_time = false;
+	if (!l->dater->finder.is_settled &&
+	    (c->spec.line_time || c->spec.record_start == NULL)) {
+		l->unvoted += len;
+		collect_votes(c);
+	}
+}
+
+int64_t
+bk_splitter_find_time(struct bk_splitter *c, struct bk_bytes entry)
+{
+	struct bk_time_finder *f = &c->log->dater->finder;
+
+	if (!f->is_settled && (c->spec.how != BK_FRAME_DELIM || c->begun)) {
+		bk_time_finder_vote(f, entry);
+		bk_time_finder_choose(f);
+	}
+	return (bk_time_finder_get(f, entry));
+}
+
+/* Return the next time in the buffer that is not in the future, or 0. */
+static int64_t
+look_ahead(struct bk_splitter *c)
+{
+	struct bk_time_finder f;
+	struct bk_bytes line;
+
+	if (c->log->has_no_later_time)
+		return (0);
+	f = c->log->dater->finder;
+	for (size_t at = 0; bk_splitter_line_at(c, at, &line);
+	     at += line.len + c->spec.delim_len) {
+		int64_t ms = bk_time_finder_get(&f, line);
+
+		if (ms != 0 && ms <= f.context.now_ms)
+			return (ms);
+	}
+	c->log->has_no_later_time = true;
+	return (0);
+}
+
+/* Return whether the input may step back again after a jump to the time `ms`. If the
+ * next time has not arrived, that is assumed only of unsorted input, and not twice in a row. */
+static bool
+may_return(struct bk_splitter *c, int64_t ms)
+{
+	int64_t next_ms = look_ahead(c);
+
+	if (next_ms != 0)
+		return (next_ms < ms - BK_TIME_SLACK_MS);
+	return (!c->eof && c->log->is_unsorted && c->log->outlier_ms == 0 &&
+	    ms < c->log->dater->finder.context.now_ms - BK_TIME_SLACK_MS);
+}
+
+struct bk_entry_time
+bk_splitter_date(struct bk_splitter *c, int64_t line_ms)
+{
+	struct bk_log_lines *l = c->log;
+	struct bk_line_dater *d = l->dater;
+	struct bk_entry_time t;
+
+	/* This shortcut covers nearly every line of a backlog. */
+	if (l->usual_ms != 0 && line_ms >= l->usual_ms &&
+	    line_ms <= l->usual_ms + BK_TIME_SLACK_MS &&
+	    line_ms <= d->finder.context.now_ms) {
+		l->usual_ms = d->previous_ms = line_ms;
+		l->outlier_ms = d->waited = 0;
+		return ((struct bk_entry_time){.ms = line_ms});
+	}
+	/* A header gets the first time, because the present would raise all others. */
+	if (d->previous_ms == 0 && (d->previous_ms = look_ahead(c)) != 0)
+		d->waited = 0;
+	t = bk_line_dater_next(d, line_ms);
+	if (t.origin != BK_TIME_OWN && t.ms == l->outlier_ms)
+		t.is_outlier = true;
+	else
+		t.is_outlier = l->usual_ms != 0 &&
+		    t.ms > l->usual_ms + BK_TIME_SLACK_MS &&
+		    may_return(c, t.ms);
+	l->is_unsorted |= t.is_outlier || t.ms < l->usual_ms - BK_TIME_SLACK_MS;
+	l->outlier_ms = t.is_outlier ? t.ms : 0;
+	if (!t.is_outlier)
+		l->usual_ms = t.ms;
+	return (t);
+}
+
+void
+bk_splitter_begin_file(struct bk_splitter *c, int64_t modified_ms)
+{
+	if (c->log == NULL)
+		return;
+	bk_line_dater_begin_file(c->log->dater);
+	c->log->dater->finder.context.modified_ms = modified_ms;
+}
+
+void
+bk_splitter_use_dater(struct bk_splitter *c, struct bk_line_dater *d)
+{
+	if (c->log == NULL)
+		return;
+	c->log->dater = d;
+	d->finder.format = c->spec.time_format;
+}
+
+const struct bk_line_dater *
+bk_splitter_dater(const struct bk_splitter *c)
+{
+	return (c->log != NULL ? c->log->dater : NULL);
+}

@@ -1,0 +1,464 @@
+/* time_finder.c - chooses the place of the time in an input's lines, and reads it. */
+#include "format/time/time_finder.h"
+
+#include "format/time/time_keys.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* A time in a field begins within this many bytes. */
+#define PREFIX_MAX 255
+/* A time in a later field may belong to the message. Such a place loses against any
+ * other that has 1/WEIGHT of its votes, and needs those of 1/SHARE of the lines. */
+#define WEIGHT 16
+#define SHARE 4
+/* The votes that a place needs to replace an earlier choice, and to become final. */
+#define VOTES_TO_REPLACE 4
+#define VOTES_TO_SETTLE 32
+
+enum kind {
+	AT_START,
+	IN_FIELD,
+	IN_BRACKETS, /* The number of fields before it varies in an access log. */
+	AFTER_TEXT, /* The user's format begins with literal text. */
+	IN_JSON,
+	IN_LOGFMT,
+};
+
+static inline struct bk_bytes
+from(struct bk_bytes text, size_t at)
+{
+	return ((struct bk_bytes){text.data + at, text.len - at});
+}
+
+static inline bool
+is_alphanumeric(int c)
+{
+	return (bk_time_is_digit(c) || bk_time_is_letter(c));
+}
+
+/* Skip a byte order mark, the priority and version of syslog, and colours. */
+static struct bk_bytes
+skip_decoration(struct bk_bytes line)
+{
+	const uint8_t *end;
+
+	if (line.len > 3 && memcmp(line.data, "\xef\xbb\xbf", 3) == 0)
+		line = from(line, 3);
+	if (line.len > 7 && *line.data == '<' &&
+	    (end = memchr(line.data, '>', 5)) != NULL)
+		line = from(line,
+		    (size_t)(end - line.data) +
+			(memcmp(end, ">1 ", 3) == 0 ? 3 : 1));
+	while (*line.data == '\033' &&
+	    (end = memchr(line.data, 'm', line.len - 1)) != NULL)
+		line = from(line, (size_t)(end - line.data) + 1);
+	return (line);
+}
+
+static inline struct bk_bytes
+content_of(const struct bk_time_finder *f, struct bk_bytes line)
+{
+	if (is_alphanumeric(*line.data) ||
+	    (f != NULL && f->format != NULL && *f->format == '<'))
+		return (line);
+	return (skip_decoration(line));
+}
+
+/* A position in a line at which a time could begin. */
+struct walk {
+	size_t at;
+	uint8_t fields, before;
+	int depth; /* The text in brackets is one field. */
+	bool in_field;
+};
+
+static bool
+walk_on(struct bk_bytes line, struct walk *w)
+{
+	while (w->at + 1 < MIN(line.len, PREFIX_MAX)) {
+		uint8_t c = w->before = line.data[w->at++];
+		bool separates =
+		    c == ' ' || c == '\t' || c == '|' || c == ',' || c == ';';
+
+		w->depth += (c == '[') - (c == ']' && w->depth > 0);
+		if (w->depth == 0) {
+			if (separates && w->in_field)
+				w->fields++;
+			w->in_field = !separates;
+		}
+		if (!is_alphanumeric(c) && c != '.' && c != '-' && c != '/' &&
+		    c != '_' && line.data[w->at] != ' ')
+			return (true);
+	}
+	return (false);
+}
+
+static inline bool
+parse(struct bk_time_finder *f, int syntax, struct bk_bytes text,
+    struct bk_written_time *t)
+{
+	return (syntax == BK_SYNTAX_CUSTOM ?
+		bk_time_parse_custom(f->format, text, t) :
+		bk_time_parse((enum bk_time_syntax)syntax, text, &f->context,
+		    t));
+}
+
+/* Return the first built-in syntax up to `last` with which the text begins. */
+static uint8_t
+identify_built_in(struct bk_bytes text, enum bk_time_syntax last,
+    struct bk_time_context *c)
+{
+	struct bk_written_time t;
+
+	if (text.len == 0 || *text.data < '0' || *text.data > 'Z')
+		return (BK_SYNTAX_NONE);
+	for (enum bk_time_syntax s = BK_SYNTAX_ISO; s <= last; s++)
+		if (bk_time_parse(s, text, c, &t))
+			return ((uint8_t)s);
+	return (BK_SYNTAX_NONE);
+}
+
+static uint8_t
+identify(struct bk_time_finder *f, struct bk_bytes text, bool allows_number)
+{
+	struct bk_written_time t;
+
+	if (f->format == NULL)
+		return (identify_built_in(text,
+		    allows_number ? BK_SYNTAX_UNIX : BK_SYNTAX_KLOG,
+		    &f->context));
+	return (parse(f, BK_SYNTAX_CUSTOM, text, &t) ? BK_SYNTAX_CUSTOM :
+						       BK_SYNTAX_NONE);
+}
+
+/* The functions below read the time at a known place. */
+
+static bool
+read_brackets(struct bk_bytes line, struct bk_time_context *c,
+    struct bk_written_time *t)
+{
+	const uint8_t *at;
+
+	while (
+	    (at = memchr(line.data, '[', MIN(line.len, PREFIX_MAX))) != NULL) {
+		line = from(line, (size_t)(at - line.data) + 1);
+		if (bk_time_parse(BK_SYNTAX_ACCESS, line, c, t))
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+read_after_text(const char *format, struct bk_bytes line,
+    struct bk_written_time *t)
+{
+	size_t len = strcspn(format, "% ");
+	const uint8_t *at;
+
+	for (; (at = memmem(line.data, line.len, format, len)) != NULL;
+	     line = from(line, 1)) {
+		line = from(line, (size_t)(at - line.data));
+		if (bk_time_parse_custom(format, line, t))
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+read_field(struct bk_time_finder *f, struct bk_bytes line,
+    struct bk_written_time *t)
+{
+	struct walk w = {0};
+
+	while (walk_on(line, &w) && w.fields <= f->place.index)
+		if (w.fields == f->place.index && w.before == f->place.before &&
+		    parse(f, f->place.syntax, from(line, w.at), t))
+			return (true);
+	return (false);
+}
+
+static bool
+read_key(struct bk_time_finder *f, struct bk_bytes line,
+    struct bk_written_time *t)
+{
+	bool is_json = f->place.kind == IN_JSON;
+	int key;
+
+	if (is_json != (*line.data == '{'))
+		return (false);
+	while ((key = bk_time_key_next(&line, is_json)) != 0)
+		if (key == f->place.index &&
+		    parse(f, f->place.syntax, bk_time_key_value(line), t))
+			return (true);
+	return (false);
+}
+
+static inline bool
+read_place(struct bk_time_finder *f, struct bk_bytes line,
+    struct bk_written_time *t)
+{
+	const struct bk_time_place *p = &f->place;
+
+	switch (p->kind) {
+	case AT_START:
+		return ((p->before == 0 || *line.data == p->before) &&
+		    parse(f, p->syntax, from(line, p->before != 0), t));
+	case IN_FIELD:
+		return (read_field(f, line, t));
+	case IN_BRACKETS:
+		return (read_brackets(line, &f->context, t));
+	case AFTER_TEXT:
+		return (read_after_text(f->format, line, t));
+	default:
+		return (read_key(f, line, t));
+	}
+}
+
+/* Right-aligned severities begin with one space. */
+static inline bool
+is_continuation(struct bk_bytes line)
+{
+	return (line.len < 2 || line.data[0] == '\t' ||
+	    (line.data[0] == ' ' && line.data[1] == ' '));
+}
+
+int64_t
+bk_time_finder_get(struct bk_time_finder *f, struct bk_bytes line)
+{
+	struct bk_written_time t;
+
+	if (f->place.syntax == BK_SYNTAX_NONE || is_continuation(line) ||
+	    !read_place(f, content_of(f, line), &t))
+		return (0);
+	return (bk_time_resolve(&t, &f->context));
+}
+
+/* An access log has its quoted request after the time. */
+static bool
+is_access_line(struct bk_bytes line, struct bk_time_context *c)
+{
+	static const size_t len = sizeof("[01/Jan/2000:00:00:00 +0000] ") - 1;
+	const uint8_t *quote = memchr(line.data, '"', line.len);
+	struct bk_written_time t;
+
+	return (quote != NULL && (size_t)(quote - line.data) > len &&
+	    *(quote - len) == '[' &&
+	    bk_time_parse(BK_SYNTAX_ACCESS,
+		(struct bk_bytes){quote - len + 1, len}, c, &t));
+}
+
+/* The functions below search a line for the place of its time. */
+
+static struct bk_time_place
+search_keys(struct bk_time_finder *f, struct bk_bytes line, enum kind kind)
+{
+	struct bk_time_place best = {0};
+	uint8_t syntax;
+	int key;
+
+	while ((key = bk_time_key_next(&line, kind == IN_JSON)) != 0)
+		if ((best.index == 0 || key < best.index) &&
+		    (syntax = identify(f, bk_time_key_value(line), true)) !=
+			BK_SYNTAX_NONE)
+			best = (struct bk_time_place){syntax, (uint8_t)kind,
+			    (uint8_t)key, 0};
+	return (best);
+}
+
+/* A bare number is a time only at the start of a line, or in the kernel's audit log. */
+static struct bk_time_place
+search_fields(struct bk_time_finder *f, struct bk_bytes line)
+{
+	struct walk w = {0};
+
+	do {
+		bool at_start = w.at == 0 || (w.at == 1 && w.before == '[');
+		uint8_t syntax = identify(f, from(line, w.at),
+		    at_start ||
+			(w.at >= 6 &&
+			    memcmp(line.data + w.at - 6, "audit(", 6) == 0));
+
+		if (syntax == BK_SYNTAX_ACCESS && w.before == '[')
+			return ((struct bk_time_place){.syntax = syntax,
+			    .kind = IN_BRACKETS});
+		if (syntax != BK_SYNTAX_NONE)
+			return ((struct bk_time_place){syntax,
+			    at_start ? AT_START : IN_FIELD, w.fields,
+			    w.before});
+	} while (walk_on(line, &w));
+	return ((struct bk_time_place){0});
+}
+
+static bool
+begins_with_key(struct bk_bytes line)
+{
+	const uint8_t *sign = memchr(line.data, '=', line.len);
+
+	return (sign != NULL &&
+	    memchr(line.data, ' ', (size_t)(sign - line.data)) == NULL);
+}
+
+static bool
+has_time_key(struct bk_bytes line, struct bk_time_context *c)
+{
+	bool is_json = *line.data == '{';
+
+	if (!is_json && !begins_with_key(line))
+		return (false);
+	while (bk_time_key_next(&line, is_json) != 0)
+		if (identify_built_in(bk_time_key_value(line), BK_SYNTAX_UNIX,
+			c) != BK_SYNTAX_NONE)
+			return (true);
+	return (false);
+}
+
+bool
+bk_time_leads_line(struct bk_bytes line, struct bk_time_context *c)
+{
+	if (is_continuation(line))
+		return (false);
+	line = content_of(NULL, line);
+	return (is_access_line(line, c) || has_time_key(line, c) ||
+	    identify_built_in(from(line, *line.data == '['), BK_SYNTAX_KLOG,
+		c) != BK_SYNTAX_NONE);
+}
+
+static struct bk_time_place
+search(struct bk_time_finder *f, struct bk_bytes line)
+{
+	struct bk_time_place p = {0};
+	struct bk_written_time t;
+
+	line = content_of(f, line);
+	if (f->format != NULL && strcspn(f->format, "% ") > 1)
+		return (read_after_text(f->format, line, &t) ?
+			(struct bk_time_place){.syntax = BK_SYNTAX_CUSTOM,
+			    .kind = AFTER_TEXT} :
+			p);
+	if (*line.data == '{') {
+		p = search_keys(f, line, IN_JSON);
+		if (f->format == NULL)
+			return (p);
+	} else if (begins_with_key(line) && !bk_time_is_digit(*line.data)) {
+		p = search_keys(f, line, IN_LOGFMT);
+	}
+	return (p.syntax != BK_SYNTAX_NONE ? p : search_fields(f, line));
+}
+
+int64_t
+bk_time_finder_get_alone(struct bk_time_finder *f, struct bk_bytes line)
+{
+	if (is_continuation(line))
+		return (0);
+	f->place = search(f, line);
+	return (f->place.kind != IN_FIELD || f->format != NULL ?
+		bk_time_finder_get(f, line) :
+		0);
+}
+
+static unsigned
+score(const struct bk_time_candidate *c)
+{
+	return (c->votes * (c->place.kind == IN_FIELD ? 1 : WEIGHT));
+}
+
+void
+bk_time_finder_vote(struct bk_time_finder *f, struct bk_bytes line)
+{
+	struct bk_time_candidate *weakest = f->candidates;
+	struct bk_time_place p;
+
+	if (is_continuation(line))
+		return;
+	f->voters++;
+	if ((p = search(f, line)).syntax == BK_SYNTAX_NONE)
+		return;
+	for (size_t i = 0; i < BK_TIME_CANDIDATES; i++) {
+		struct bk_time_candidate *c = &f->candidates[i];
+
+		if (memcmp(&c->place, &p, sizeof(p)) == 0) {
+			c->votes++;
+			return;
+		}
+		if (score(c) < score(weakest))
+			weakest = c;
+	}
+	*weakest = (struct bk_time_candidate){p, 1};
+}
+
+static void
+clear_votes(struct bk_time_finder *f)
+{
+	memset(f->candidates, 0, sizeof(f->candidates));
+	f->voters = 0;
+}
+
+static bool
+has_enough_votes(const struct bk_time_finder *f,
+    const struct bk_time_candidate *c)
+{
+	if (c->place.kind != IN_FIELD)
+		return (
+		    c->votes >= (f->is_elected && f->place.kind != IN_FIELD ?
+					VOTES_TO_REPLACE :
+					1));
+	return ((f->format != NULL || c->votes * SHARE >= f->voters) &&
+	    (f->place.syntax == BK_SYNTAX_NONE ||
+		c->votes >= VOTES_TO_REPLACE));
+}
+
+void
+bk_time_finder_choose(struct bk_time_finder *f)
+{
+	const struct bk_time_candidate *best = f->candidates;
+
+	for (size_t i = 1; i < BK_TIME_CANDIDATES; i++)
+		if (score(&f->candidates[i]) > score(best))
+			best = &f->candidates[i];
+	if (has_enough_votes(f, best)) {
+		f->place = best->place;
+		f->is_elected = true;
+		f->is_settled = best->votes >= VOTES_TO_SETTLE;
+	}
+	if (f->voters < BK_TIME_SAMPLE)
+		return;
+	if (f->is_elected && f->place.kind != IN_FIELD) {
+		f->is_settled = true;
+	} else if (f->is_elected && f->format == NULL &&
+	    best->votes < VOTES_TO_REPLACE) {
+		/* A date that is this rare belongs to a message. */
+		f->place = (struct bk_time_place){0};
+		f->is_elected = false;
+	}
+	clear_votes(f);
+}
+
+void
+bk_time_finder_unsettle(struct bk_time_finder *f)
+{
+	f->is_settled = f->is_elected = false;
+	clear_votes(f);
+}
+
+void
+bk_time_finder_describe(const struct bk_time_finder *f,
+    char text[BK_TIME_DESCRIPTION_SIZE])
+{
+	const struct bk_time_place *p = &f->place;
+	const char *name = p->syntax == BK_SYNTAX_CUSTOM ?
+	    f->format :
+	    bk_time_syntax_name((enum bk_time_syntax)p->syntax);
+
+	if (p->kind == IN_JSON || p->kind == IN_LOGFMT)
+		(void)snprintf(text, BK_TIME_DESCRIPTION_SIZE,
+		    "%s in the %s key %s", name,
+		    p->kind == IN_JSON ? "JSON" : "logfmt",
+		    bk_time_key_name(p->index));
+	else if (p->kind == IN_FIELD)
+		(void)snprintf(text, BK_TIME_DESCRIPTION_SIZE, "%s in field %d",
+		    name, p->index + 1);
+	else
+		(void)snprintf(text, BK_TIME_DESCRIPTION_SIZE, "%s", name);
+}

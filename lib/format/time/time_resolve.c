@@ -1,0 +1,123 @@
+/* time_resolve.c - converts a written time, which may lack its year or zone, to Unix time. */
+#include "format/time/time_syntax.h"
+
+#include <sys/param.h>
+#include <time.h>
+
+#define MINUTE INT64_C(60)
+#define HOUR (60 * MINUTE)
+#define DAY (24 * HOUR)
+#define AVERAGE_YEAR INT64_C(31556952)
+/* A date this far ahead comes from a wrong clock or zone, and not from last year. */
+#define AHEAD_MAX (2 * DAY)
+/* The modification time of a file only has to identify the year. */
+#define MODIFIED_MARGIN (30 * DAY)
+#define LEAP_INTERVAL_MAX 8
+
+static int
+leap_days_before(unsigned year)
+{
+	return ((int)((year - 1) / 4 - (year - 1) / 100 + (year - 1) / 400));
+}
+
+/* Return the seconds since 1970 as if the time were in UTC, or -1 for no such date. */
+static int64_t
+calendar_seconds(const struct bk_written_time *t, int year)
+{
+	static const int starts[2][13] = {{0, 31, 59, 90, 120, 151, 181, 212,
+					      243, 273, 304, 334, 365},
+	    {0, 31, 60, 91, 121, 152, 182, 213, 244, 274, 305, 335, 366}};
+	const int *start =
+	    starts[year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)];
+	int day = start[t->month - 1] + t->day - 1;
+
+	if (year < 1970 || day >= start[t->month])
+		return (-1);
+	day += 365 * (year - 1970) + leap_days_before((unsigned)year) -
+	    leap_days_before(1970);
+	return (day * DAY + t->hour * HOUR + t->minute * MINUTE + t->second);
+}
+
+/* Like calendar_seconds(), with the latest year in which the date has passed. */
+static int64_t
+supply_year(const struct bk_written_time *t, const struct bk_time_context *c)
+{
+	int64_t limit = c->now_ms / 1000 + AHEAD_MAX;
+	int latest;
+
+	if (c->modified_ms / 1000 > AVERAGE_YEAR)
+		limit = MIN(limit, c->modified_ms / 1000 + MODIFIED_MARGIN);
+	latest = (int)(1970 + (limit + 2 * DAY) / AVERAGE_YEAR);
+	for (int year = latest; year >= latest - LEAP_INTERVAL_MAX; year--) {
+		int64_t seconds = calendar_seconds(t, year);
+
+		if (seconds != -1 && seconds <= limit)
+			return (seconds);
+	}
+	return (-1);
+}
+
+static int
+offset_at(int64_t seconds)
+{
+	time_t time = (time_t)seconds;
+	struct tm tm;
+
+	return (localtime_r(&time, &tm) != NULL ? (int)tm.tm_gmtoff : 0);
+}
+
+static bool
+only_second_follows(int64_t previous_ms, int64_t first, int64_t second)
+{
+	int64_t earliest = previous_ms / 1000 - MINUTE;
+
+	return (first < earliest && second >= earliest);
+}
+
+/* A repeated hour is in its second pass if that is the present, or if only the second
+ * pass can follow one of the last two times. */
+static bool
+is_second_pass(const struct bk_time_context *c, int64_t first, int64_t second)
+{
+	int64_t now = c->now_ms / 1000;
+
+	return (second <= now + MINUTE &&
+	    (second >= now - MINUTE ||
+		only_second_follows(c->previous_ms, first, second) ||
+		only_second_follows(c->earlier_ms, first, second)));
+}
+
+static int64_t
+from_local(int64_t local, struct bk_time_context *c)
+{
+	int64_t before, after;
+
+	if (c->local_hour != local / HOUR + 1) {
+		c->local_hour = local / HOUR + 1;
+		c->offsets[0] = offset_at(local - DAY);
+		c->offsets[1] = offset_at(local + DAY);
+	}
+	before = local - c->offsets[0];
+	after = local - c->offsets[1];
+	if (before == after || offset_at(after) != c->offsets[1])
+		return (before);
+	return (offset_at(before) != c->offsets[0] ||
+		    is_second_pass(c, before, after) ?
+		after :
+		before);
+}
+
+int64_t
+bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
+{
+	int64_t seconds =
+	    t->year != 0 ? calendar_seconds(t, t->year) : supply_year(t, c);
+	int64_t ms;
+
+	if (seconds == -1)
+		return (0);
+	seconds = t->has_offset ? seconds - t->offset : from_local(seconds, c);
+	if ((ms = MAX(0, seconds * 1000 + t->ms)) != c->previous_ms)
+		c->earlier_ms = c->previous_ms;
+	return (c->previous_ms = ms);
+}
