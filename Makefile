@@ -23,9 +23,9 @@
 # variables EMBEDDED and LICENSES.
 #
 # Sources are found by folder, so a new file needs no change here:
-#   lib/LAYER/[PART/]*.c, lib/LAYER/*.proto       the programs' private library
+#   lib/LAYER/[PART/[GROUP/]]*.c, lib/*/*.proto   the programs' private library
 #   lib/api/*.c                                   the public interface of libbk
-#   PROGRAM/[PART/]*.c                            a program
+#   PROGRAM/[PART/[GROUP/]]*.c                    a program
 #   t/unit/PART, t/helper, t/bench, t/fuzz        one test program per file
 #   t/lib/[PART/]*.c, t/sim/[meta/]*.c            code that tests share
 #   t/sim/{cluster,life,hubs,retry}/*.c           the cluster simulator
@@ -173,7 +173,8 @@ link = $(CC) $(sanitize) $(sanitize_ldflags) $(counters_ldflags) $(CFLAGS) $(LDF
 
 # Sources and the files that are built from them.
 
-sources = $(filter-out $(omitted_sources),$(wildcard $(1)/*.c $(1)/*/*.c))
+sources = $(filter-out $(omitted_sources) lib/api/examples/%, \
+	$(wildcard $(1)/*.c $(1)/*/*.c $(1)/*/*/*.c))
 all_sources := $(foreach d,$(PROGRAMS) lib/* t/*,$(call sources,$d))
 # "make fuzz" sets this variable to patterns for the sources that it needs.
 selected = %
@@ -346,9 +347,9 @@ cold = bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
 	lib/config lib/connect
 cold_files = $(wildcard lib/api/settings.c lib/crypto/trust.c $(addprefix lib/client/, \
-	core/placement*.c ledger/recover*.c name/clock_*.c name/last_ledger.c \
-	name/named_log_admin.c name/named_log_next.c name/named_log_retention.c \
-	name/shipper_state.c name/writer_lock.c))
+	core/placement*.c ledger/recover*.c clock/clock_*.c name/lock/writer_lock.c \
+	name/retention/last_ledger.c name/retention/named_log_*.c name/shipper_state.c \
+	name/writer/named_log_next.c))
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 # Unit tests spend their time in the code that they test, so they are not optimized.

@@ -3,7 +3,7 @@
 #define ADD_WAIT_NOTICE_H
 
 #include "bk-add/conf/options.h"
-#include "client/name/lock_probe.h"
+#include "client/name/lock/lock_probe.h"
 #include "connect/runtime.h"
 
 /* The members are private. Initialize the struct to zero. */

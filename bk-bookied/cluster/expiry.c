@@ -3,8 +3,8 @@
 
 #include "base/backoff.h"
 #include "base/log/log.h"
-#include "client/name/age_clock.h"
-#include "client/name/last_ledger.h"
+#include "client/clock/age_clock.h"
+#include "client/name/retention/last_ledger.h"
 #include "connect/hub_alarm.h"
 #include "connect/runtime.h"
 #include "meta/ledger/tree.h"

@@ -2,8 +2,8 @@
 #include "bk-ledger/common/dead_shippers.h"
 
 #include "base/os/clock.h"
+#include "client/name/lock/writer_lock.h"
 #include "client/name/shipper_state.h"
-#include "client/name/writer_lock.h"
 #include "format/format.h"
 
 #include <fnmatch.h>

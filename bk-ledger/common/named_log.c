@@ -4,7 +4,7 @@
 #include "bk-ledger/common/named_log.h"
 
 #include "base/array.h"
-#include "client/name/writer_lock.h"
+#include "client/name/lock/writer_lock.h"
 
 #include <bsd/string.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "client/core/lost.h"
 #include "client/ledger/recover.h"
 #include "client/name/named_log.h"
-#include "client/name/restored_log.h"
+#include "client/walk/restored_log.h"
 #include "meta/ledger/all_ledgers.h"
 
 #include <inttypes.h>

@@ -17,7 +17,7 @@
 
 #include "base/log/log.h"
 #include "client/ledger/recover.h"
-#include "client/name/writer_lock.h"
+#include "client/name/lock/writer_lock.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"

@@ -5,7 +5,7 @@
 #include "bk-ledger/ledgers/open_ledger.h"
 
 #include "client/ledger/ledger_times.h"
-#include "client/name/restored_log.h"
+#include "client/walk/restored_log.h"
 #include "meta/ledger/all_ledgers.h"
 
 #include <stdlib.h>

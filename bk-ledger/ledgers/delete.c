@@ -15,7 +15,7 @@
 
 #include "base/log/log.h"
 #include "base/text/text.h"
-#include "client/name/log_remains.h"
+#include "client/name/retention/log_remains.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 #include "tool/ignored_input.h"

@@ -6,7 +6,7 @@
 
 #include "base/log/log.h"
 #include "client/ledger/reader.h"
-#include "client/name/restored_log.h"
+#include "client/walk/restored_log.h"
 
 #include <inttypes.h>
 

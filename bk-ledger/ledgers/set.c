@@ -15,7 +15,7 @@
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log/log.h"
-#include "client/name/age_clock.h"
+#include "client/clock/age_clock.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"

@@ -19,8 +19,8 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
-#include "client/name/age_clock.h"
-#include "client/name/last_ledger.h"
+#include "client/clock/age_clock.h"
+#include "client/name/retention/last_ledger.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
 

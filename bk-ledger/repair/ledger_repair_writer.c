@@ -9,8 +9,8 @@
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
 #include "client/ledger/writer.h"
+#include "client/name/lock/writer_lock.h"
 #include "client/name/named_log.h"
-#include "client/name/writer_lock.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/store/node.h"

@@ -6,7 +6,7 @@
  */
 #include "bk-ledger/status/checks.h"
 
-#include "client/name/age_clock.h"
+#include "client/clock/age_clock.h"
 #include "client/name/named_log.h"
 #include "meta/hub/hub_tree.h"
 

@@ -12,7 +12,7 @@
 #include "base/array.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
-#include "client/name/named_log_params.h"
+#include "client/name/writer/named_log_params.h"
 #include "crypto/encrypt.h"
 #include "env/ahead.h"
 #include "meta/ledger/closing_time.h"

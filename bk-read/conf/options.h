@@ -3,7 +3,7 @@
 #define READ_OPTIONS_H
 
 #include "bk-read/match/matcher.h"
-#include "client/name/log_walk.h"
+#include "client/walk/log_walk.h"
 #include "format/print/printer.h"
 
 struct options {

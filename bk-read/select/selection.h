@@ -3,7 +3,7 @@
 #define READ_SELECTION_H
 
 #include "bk-read/read/entries.h"
-#include "client/name/log_ranges.h"
+#include "client/walk/log_ranges.h"
 
 /* The state of one source. */
 struct selection {

@@ -2,7 +2,7 @@
  * backlog_totals.h - adds up the backlogs of a hub's subscriptions by subscriber name.
  *
  * The counts are exact. Ages and sizes come from the subscriptions whose messages
- * were read; see shard/sampling.c. The totals are valid until the event loop runs.
+ * were read; see shard/upkeep/sampling.c. The totals are valid until the event loop runs.
  */
 #ifndef HUB_BACKLOG_TOTALS_H
 #define HUB_BACKLOG_TOTALS_H

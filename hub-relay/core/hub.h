@@ -9,7 +9,7 @@
 #define HUB_HUB_H
 
 #include "base/hist.h"
-#include "client/name/age_clock.h"
+#include "client/clock/age_clock.h"
 #include "connect/runtime.h"
 #include "hub-relay/core/intern.h"
 #include "meta/hub/hub_tree.h"

@@ -39,7 +39,7 @@ enum record_type {
 	/*
 	 * A subscriber attached to or closed its subscription. Fields: topic,
 	 * name, open and tries. A level 1 hub uses the upper 24 bits of `tries`
-	 * for a try count; see shard/job_log.c.
+	 * for a try count; see shard/state/job_log.c.
 	 */
 	REC_OPEN,
 	/* A new consume position, which is lower than the old one after a
@@ -63,12 +63,12 @@ enum record_type {
 	REC_VECTOR,
 	/*
 	 * A change to a stored pattern subscription. Fields: id (the kind of
-	 * change), name (the subscriber) and body; see shard/match.c.
+	 * change), name (the subscriber) and body; see shard/topics/match.c.
 	 */
 	REC_PATTERN,
 	/*
 	 * Changes of a job list. Fields: name (the subscriber) and body; see
-	 * shard/job_log.c. It is stored as a REC_PATTERN with the id 0 and a name,
+	 * shard/state/job_log.c. It is stored as a REC_PATTERN with the id 0 and a name,
 	 * which a level 1 hub ignores. The value REC_JOBS is never stored.
 	 */
 	REC_JOBS,

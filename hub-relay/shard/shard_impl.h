@@ -4,7 +4,7 @@
  * Read the folder in the order below. A file calls only the files above it, and
  * those that share its mark (+ or *).
  *
- * The state, and what waits for the log:
+ * The state, and what waits for the log (state/):
  *   state.c        appends records and fails the shard
  *   clock.c        dates messages and finds their ages
  *   health.c       detects read-only and unresponsive bookies
@@ -13,38 +13,40 @@
  *   job_log.c      logs and replays job lists
  *   delay_log.c    logs and replays delayed messages
  *   positions.c    CONSUME and FLUSH, and logging of consume positions
- *   prefs.c        merges subscription preferences
- *   workers.c      decides whether a worker may join a shared subscription
+ *   deferred.c     keeps requests that cannot be decided yet
+ * Topics, their patterns and their messages (topics/):
  *   match_watch.c  tells connected clients which topics match their patterns
  *   match.c        stored patterns, which create ordinary subscriptions
  *   topic.c        creates a topic
  *   watermark.c    decides what may be reclaimed
- *   deferred.c     keeps requests that cannot be decided yet
- * Recovery:
+ *   publish.c      PUBLISH
+ *   delete.c       DELETE
+ *   query.c        TOPIC, TOPICS and SET_RETENTION
+ *   delay_query.c  DELAYED and CANCEL
+ * Recovery (recovery/):
  *   salvage.c      repairs the state when entries are lost
  *   replay.c       rebuilds the state from the log
- * Request handlers:
+ * Requests about jobs (jobs/):
  *   outcomes.c     OUTCOMES, the consumers' reports on individual messages
  *   v1.c           the requests of level 1 clients
  *   steer.c        STEER, an operator's commands for jobs; see steer_impl.h
+ *   query_jobs.c   JOBS
+ *   requeue.c      REQUEUE
+ * Requests about subscriptions (subscribers/):
+ *   prefs.c        merges subscription preferences
+ *   workers.c      decides whether a worker may join a shared subscription
  *   subscribe.c    SUBSCRIBE, UNSUBSCRIBE and CLOSE
  *   resume.c       RESUME, the bulk SUBSCRIBE
  *   check.c        CHECK
  *   match_query.c  MATCH
- *   publish.c      PUBLISH
- *   delete.c       DELETE
- *   query.c        TOPIC, TOPICS and SET_RETENTION
  *   query_subs.c   SUBSCRIPTIONS
- *   delay_query.c  DELAYED and CANCEL
- *   query_jobs.c   JOBS
- *   requeue.c      REQUEUE
- * Upkeep:
+ * Background work (upkeep/):
  *   due.c          publishes the delayed messages that are due
  *   sampling.c     finds the age and size of backlogs, for monitoring
  *   unused.c       removes unused topics
  * + checkpoint.c   snapshots and index records
  * + cleanup.c      decides when to reclaim
- * The dispatcher, and the searches after which it serves a request again:
+ * The dispatcher, and the searches after which it serves a request again (dispatch/):
  * * serve.c        passes each request to its handler
  * * retry.c        retries deferred requests, and finds a topic's oldest id
  * * since.c        finds a topic's first message since a given time

@@ -9,7 +9,7 @@
  * unfinished messages, however far apart they are. As an exception, the ids in
  * `skipped` are finished wherever they are.
  *
- * This module only stores data; shard/job_log.c logs it. A pointer to a job is
+ * This module only stores data; shard/state/job_log.c logs it. A pointer to a job is
  * valid until the next call of jobs_get() or jobs_prune().
  */
 #ifndef HUB_JOBS_H

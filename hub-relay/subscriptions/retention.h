@@ -13,7 +13,7 @@
 #include "hub-relay/subscriptions/topics.h"
 
 #include "base/status.h"
-#include "client/name/timeline.h"
+#include "client/clock/timeline.h"
 
 struct retention;
 

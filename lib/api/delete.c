@@ -1,8 +1,8 @@
 /* delete.c - deletes ledgers, and truncates and deletes named logs. */
 #include "api/api_impl.h"
 
-#include "client/name/lock_probe.h"
-#include "client/name/log_walk.h"
+#include "client/name/lock/lock_probe.h"
+#include "client/walk/log_walk.h"
 #include "connect/rights.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"

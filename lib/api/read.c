@@ -4,7 +4,7 @@
 #include "base/log/log.h"
 #include "client/core/slow_bookie.h"
 #include "client/ledger/recover.h"
-#include "client/name/log_cursor.h"
+#include "client/walk/log_cursor.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #include "api/appender_impl.h"
 
 #include "base/log/log.h"
-#include "client/name/lock_probe.h"
+#include "client/name/lock/lock_probe.h"
 #include "crypto/encrypt.h"
 
 #include <bsd/string.h>

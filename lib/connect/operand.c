@@ -2,8 +2,8 @@
 #include "connect/operand.h"
 
 #include "base/log/log.h"
-#include "client/name/log_remains.h"
 #include "client/name/named_log.h"
+#include "client/name/retention/log_remains.h"
 #include "config/opt/opt.h"
 
 #include <ctype.h>

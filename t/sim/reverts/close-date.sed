@@ -1,4 +1,4 @@
-# lib/client/name/last_ledger.c life
+# lib/client/name/retention/last_ledger.c life
 # The store's clock alone dates the end of a log's last ledger.
 # expect: is gone after
 s/MAX(m->ctime_ms, times.max_ms)/m->ctime_ms/

@@ -1,4 +1,4 @@
-# lib/client/name/timeline.c life
+# lib/client/clock/timeline.c life
 # The clock's history keeps eight jumps, and merges the oldest into the next.
 # expect: exceeds its age limit
 s/t->n > BK_SPANS_MAX/t->n > 8/

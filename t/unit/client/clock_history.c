@@ -1,5 +1,5 @@
 /* clock_history.c - tests the detection of jumps of the store's clock. */
-#include "client/name/clock_codec.h"
+#include "client/clock/clock_codec.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

@@ -9,8 +9,8 @@
  * bounds cover time limits of every length. The stored history must stay small, and
  * must show no jump if the clocks were right and no machine was paused.
  */
-#include "client/name/age_clock.h"
-#include "client/name/clock_codec.h"
+#include "client/clock/age_clock.h"
+#include "client/clock/clock_codec.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

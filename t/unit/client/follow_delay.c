@@ -2,7 +2,7 @@
  * follow_delay.c - tests how soon a follower gets an entry in a simulated
  * cluster, and what that costs in requests and journal records.
  */
-#include "client/name/log_cursor.h"
+#include "client/walk/log_cursor.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_named_log.h"
 

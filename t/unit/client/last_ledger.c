@@ -2,7 +2,7 @@
  * last_ledger.c - tests the cases in which the last ledger of a log with an age
  * limit must be neither closed nor replaced.
  */
-#include "client/name/last_ledger.h"
+#include "client/name/retention/last_ledger.h"
 #include "base/os/clock.h"
 #include "client/ledger/ledger_times.h"
 #include "client/name/shipper_state.h"

@@ -2,7 +2,7 @@
  * log_cursor.c - tests cursors in a simulated cluster: start positions,
  * following, timeouts, truncation and the end that a crashed writer leaves.
  */
-#include "client/name/log_cursor.h"
+#include "client/walk/log_cursor.h"
 
 #include "client/ledger/recover.h"
 #include "t/lib/tap.h"

@@ -2,7 +2,7 @@
  * named_log_rollover.c - tests automatic rollover, and its effect on retention,
  * in a simulated cluster.
  */
-#include "client/name/named_log_writer_impl.h"
+#include "client/name/writer/named_log_writer_impl.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_named_log.h"
 

@@ -4,7 +4,7 @@
  *
  * "read_ahead SEED" runs one random history.
  */
-#include "client/name/log_cursor.h"
+#include "client/walk/log_cursor.h"
 
 #include "env/ahead.h"
 #include "t/lib/run_costs.h"

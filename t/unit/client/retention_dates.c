@@ -1,8 +1,8 @@
 /* retention_dates.c - tests ledgers that the store and the writer dated differently. */
 #include "base/os/clock.h"
+#include "client/clock/age_clock.h"
 #include "client/ledger/ledger_times.h"
-#include "client/name/age_clock.h"
-#include "client/name/last_ledger.h"
+#include "client/name/retention/last_ledger.h"
 #include "meta/ledger/tree.h"
 #include "t/lib/fixtures/stored_log.h"
 #include "t/lib/tap.h"

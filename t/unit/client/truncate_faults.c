@@ -6,7 +6,7 @@
  * no deleted ledger. A call that reports success has done all its work, and a
  * second call completes the work of one that failed.
  */
-#include "client/name/last_ledger.h"
+#include "client/name/retention/last_ledger.h"
 #include "t/lib/fixtures/meta_fault.h"
 #include "t/lib/fixtures/stored_log.h"
 #include "t/lib/tap.h"

@@ -5,7 +5,7 @@
  * sees only the true time. "hub_clock SEED" runs one history.
  */
 #include "base/os/clock.h"
-#include "client/name/clock_codec.h"
+#include "client/clock/clock_codec.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/delays/codec.h"
 #include "hub-relay/ownership/ownership_impl.h"

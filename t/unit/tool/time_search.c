@@ -4,7 +4,7 @@
  */
 /* The library's function of this name is linked too, for its other users. */
 #define bk_node_get model_node_get
-#include "client/name/log_ranges_time.c"
+#include "client/walk/log_ranges_time.c"
 
 #include "meta/chain/chain.h"
 #include "t/lib/tap.h"

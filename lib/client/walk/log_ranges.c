@@ -1,0 +1,150 @@
+/* log_ranges.c - lists the ledgers of a log, and finds entries by counting. */
+#include "client/walk/log_ranges.h"
+
+#include "base/array.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum bk_status
+bk_ranges_list(struct bk_log_ranges *p)
+{
+	struct bk_named_log_ledger ledger;
+	enum bk_status status;
+	uint64_t position = 0;
+
+	while (
+	    (status = bk_walk_ledger_at(p->walk, position, &ledger)) == BK_OK) {
+		if (BK_ARRAY_GROW(p->items, p->n) != 0)
+			return (BK_ENOMEM);
+		p->items[p->n++] =
+		    (struct bk_listed_ledger){.position = ledger.position,
+			.ledger_id = ledger.ledger_id};
+		p->end = p->n;
+		position = ledger.position + 1;
+	}
+	return (status == BK_ENOENTRY ? BK_OK : status);
+}
+
+void
+bk_ranges_fini(struct bk_log_ranges *p)
+{
+	for (size_t i = 0; i < p->n; i++)
+		bk_runs_fini(&p->items[i].found);
+	free(p->items);
+}
+
+bool
+bk_ranges_split(struct bk_log_ranges *p, size_t i, struct bk_log_ranges *rest)
+{
+	size_t n = p->end - i;
+	struct bk_listed_ledger *items = calloc(n, sizeof(*items));
+
+	if (items == NULL)
+		return (false);
+	for (size_t k = 0; k < n; k++) {
+		items[k] = p->items[i + k];
+		p->items[i + k].found = (struct bk_runs){0};
+	}
+	*rest = (struct bk_log_ranges){.since = p->since,
+	    .until = p->until,
+	    .width = p->width,
+	    .last_size = p->end == p->n ? p->last_size : -1,
+	    .items = items,
+	    .n = n,
+	    .end = n};
+	p->end = i;
+	return (true);
+}
+
+void
+bk_ranges_expect(const struct bk_log_ranges *p, size_t first, size_t end,
+    bool backwards)
+{
+	int64_t *ids = calloc(end - first + 1, sizeof(*ids));
+	size_t n = 0;
+
+	for (size_t k = first; ids != NULL && k < end; k++) {
+		size_t i = backwards ? end - 1 - (k - first) : k;
+
+		if (i + 1 < p->n && !bk_ranges_excludes(p, i))
+			ids[n++] = p->items[i].ledger_id;
+	}
+	bk_walk_expect(p->walk, ids, p->width > 1 ? n : 0, false, p->width);
+}
+
+enum bk_status
+bk_ranges_count(const struct bk_log_ranges *p, size_t i, int64_t *n)
+{
+	enum bk_status status;
+	int64_t last = -1;
+
+	if (i + 1 == p->n && p->last_size >= 0) {
+		*n = p->last_size;
+		return (BK_OK);
+	}
+	if ((status = bk_walk_open_ledger(p->walk, p->items[i].ledger_id)) ==
+	    BK_OK)
+		status = bk_walk_last(p->walk, &last);
+	bk_walk_close_ledger(p->walk);
+	*n = last + 1;
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static enum bk_status
+find_span(const struct bk_log_ranges *p, size_t i, struct bk_entry_span *span)
+{
+	if (p->since != INT64_MIN || p->until != INT64_MAX)
+		return (bk_ranges_span(p, i, span));
+	*span = (struct bk_entry_span){0};
+	return (bk_ranges_count(p, i, &span->end));
+}
+
+enum bk_status
+bk_ranges_last(const struct bk_log_ranges *p, int64_t wanted,
+    struct bk_range_start *b)
+{
+	enum bk_status status;
+	struct bk_entry_span span;
+
+	for (size_t i = p->end; i-- > p->first;) {
+		/* The last ledger is usually enough. */
+		if (i + 2 == p->end)
+			bk_ranges_expect(p, p->first, i + 1, true);
+		status = find_span(p, i, &span);
+		if (status != BK_OK && status != BK_ENOLEDGER)
+			return (status);
+		b->ledger = i;
+		b->entry = MAX(span.first, span.end - wanted);
+		if (span.end - span.first >= wanted)
+			break;
+		wanted -= span.end - span.first;
+	}
+	return (BK_OK);
+}
+
+enum bk_status
+bk_ranges_first(const struct bk_log_ranges *p, int64_t *skip,
+    struct bk_range_start *b)
+{
+	enum bk_status status;
+	struct bk_entry_span span;
+	int64_t skipped;
+
+	for (size_t i = p->first; i < p->end; i++) {
+		b->ledger = i;
+		b->entry = 0;
+		if ((status = bk_ranges_span(p, i, &span)) == BK_ENOLEDGER)
+			break;
+		if (status != BK_OK)
+			return (status);
+		skipped = MIN(*skip, span.end - span.first);
+		*skip -= skipped;
+		b->entry = span.first + skipped;
+		if (b->entry < span.end || span.cut ||
+		    (i + 1 < p->n &&
+			p->items[i + 1].position != p->items[i].position + 1))
+			break;
+	}
+	return (BK_OK);
+}

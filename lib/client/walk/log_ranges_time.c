@@ -1,0 +1,647 @@
+/*
+ * log_ranges_time.c - finds the ledgers and entries in a time window by bisection.
+ *
+ * Timestamps can decrease from one ledger to the next if a clock was wrong. The
+ * search therefore bisects only ledgers whose metadata says that their
+ * timestamps ascend (ledger_times.h). With good clocks, that is the whole log.
+ * A ledger that has no such summary is judged by its entries.
+ *
+ * Within a ledger, the search reads single entries for their timestamps, and
+ * decrypts them to get the authenticated ones. Timestamps never decrease within
+ * a ledger of a named log. If an entry is before the window, so are all earlier
+ * entries, even those without a timestamp; the same holds for the entries after
+ * the window. Any other ledger is read whole, unless its summary gives the same
+ * guarantee.
+ */
+#include "client/walk/log_ranges.h"
+
+#include "base/log/log.h"
+#include "client/core/lost.h"
+#include "client/ledger/ledger_times.h"
+#include "crypto/encrypt.h"
+#include "meta/ledger/all_ledgers.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* While the search skips entries that have no timestamp, each step is this many
+ * times longer than the previous step. */
+#define STRIDE 8
+
+/* What a ledger's metadata says about the timestamps of its entries. */
+struct lifetime {
+	struct bk_ledger_times times; /* All zeros if there is no summary. */
+	/* When the ledger was created, by the writer's clock if that was
+	 * recorded, and otherwise by the metadata store's clock. */
+	int64_t created;
+	/* When the metadata last changed, by the later of those two clocks, or
+	 * INT64_MAX if the ledger is open or the time is unknown. */
+	int64_t latest;
+	bool is_empty;
+	bool has_line_times; /* Its entries may be older than `created`. */
+};
+
+static enum bk_status
+decode_lifetime(const struct bk_node *node, struct lifetime *life)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	bk_ledger_meta_init(&m);
+	status = bk_ledger_meta_decode(node->data, &m, NULL);
+	if (status == BK_OK) {
+		const struct bk_node_stat *stat = &node->stat;
+
+		life->created = m.has_ctime ? m.ctime_ms : stat->created_ms;
+		if (m.state != BK_LEDGER_CLOSED || stat->modified_ms == 0 ||
+		    __builtin_add_overflow(life->created,
+			stat->modified_ms - stat->created_ms, &life->latest))
+			life->latest = INT64_MAX;
+		life->latest = MAX(life->latest, stat->modified_ms);
+		(void)bk_ledger_times_get(&m, &life->times);
+		life->is_empty =
+		    m.state == BK_LEDGER_CLOSED && m.last_entry < 0;
+		life->has_line_times = bk_ledger_has_line_times(&m);
+	}
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+/* Reads the times in a ledger's metadata into *life. Returns BK_ENOLEDGER
+ * if the ledger was deleted or its metadata is corrupt. That is not logged
+ * here; the reader reports such a ledger if it lies within the time window. */
+static enum bk_status
+read_lifetime(const struct bk_log_ranges *p, int64_t ledger_id,
+    struct lifetime *life)
+{
+	const struct bk_tree *tree = p->walk->client->tree;
+	char path[BK_PATH_MAX + 1];
+	struct bk_node node;
+	enum bk_status status;
+
+	*life = (struct lifetime){.latest = INT64_MAX};
+	if (bk_ledger_path(tree, ledger_id, path) != 0)
+		return (BK_ENOLEDGER);
+	do
+		status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
+	while (p->walk->ops->retry(p->walk->arg, status));
+	if (status == BK_OK)
+		status = decode_lifetime(&node, life);
+	bk_node_fini(&node);
+	return (status == BK_ENONODE || status == BK_EBADMETA ? BK_ENOLEDGER :
+								status);
+}
+
+/* The functions below search the entries of p->walk->reader. */
+
+/* The state of a search for one boundary of the time window (`since` or
+ * `until`) within a range of entries. */
+struct scan {
+	const struct bk_log_ranges *p;
+	const struct bk_runs *lost;
+	size_t index; /* Index of the ledger in `p`. */
+	/* Id of the entry at which the search starts: the first entry of the
+	 * range in a forward search, and the last in a backward search. */
+	int64_t origin;
+	/* 1 to search forward from the start of the range, or -1 to search
+	 * backward from its end. */
+	int64_t direction;
+};
+
+enum side { OUTSIDE, INSIDE, UNKNOWN };
+
+/* Reads the entry that is `distance` entries from s->origin, and sets *side by
+ * comparing its timestamp with `since` (in a forward search) or `until` (in a
+ * backward search). A missing or damaged entry yields UNKNOWN. That is not an
+ * error here; it becomes one only if the entry has to be printed. */
+static enum bk_status
+classify(const struct scan *s, int64_t distance, enum side *side)
+{
+	const struct bk_log_ranges *p = s->p;
+	int64_t entry = s->origin + s->direction * distance;
+	enum bk_status status;
+
+	*side = UNKNOWN;
+	if (bk_runs_contain(s->lost, entry))
+		return (BK_OK);
+	if ((status = bk_walk_probe(p->walk, entry)) != BK_OK)
+		return (status == BK_ENOENTRY || bk_lost_is_damage(status) ?
+			BK_OK :
+			status);
+	if (p->walk->probed_time == BK_TIME_UNKNOWN)
+		return (BK_OK);
+	if (s->direction > 0)
+		*side = p->walk->probed_time < p->since ? OUTSIDE : INSIDE;
+	else
+		*side = p->walk->probed_time >= p->until ? OUTSIDE : INSIDE;
+	return (BK_OK);
+}
+
+/* Like classify(), but skips entries whose timestamp is unknown. It starts at
+ * the entry that is *distance entries from s->origin, and moves away from
+ * s->origin, first in growing steps and then by bisection. It stops at any
+ * entry outside the time window, and before the distance reaches `limit`. On
+ * return, *distance and *side describe the last entry examined. */
+static enum bk_status
+classify_near(const struct scan *s, int64_t *distance, int64_t limit,
+    enum side *side)
+{
+	enum bk_status status = classify(s, *distance, side);
+	int64_t untimed = *distance, step = 1;
+
+	if (*side != UNKNOWN)
+		return (status);
+	while (status == BK_OK && *side != OUTSIDE && untimed + 1 < limit) {
+		*distance = step > 0 ? MIN(untimed + step, limit - 1) :
+				       untimed + (limit - untimed) / 2;
+		status = classify(s, *distance, side);
+		if (*side == UNKNOWN) {
+			untimed = *distance;
+			step *= STRIDE;
+		} else {
+			limit = *distance;
+			step = 0;
+		}
+	}
+	return (status);
+}
+
+/*
+ * Returns whether the metadata shows that ledger `i` was closed before the time
+ * of `since`. A ledger is closed before the next ledger is created, so the next
+ * ledger's creation time also serves as a bound. That bound is ignored if it is
+ * earlier than this ledger's creation time, because the next writer's clock was
+ * then behind.
+ */
+static bool
+ends_before_window(const struct bk_log_ranges *p, size_t i)
+{
+	struct lifetime life, next;
+
+	if (read_lifetime(p, p->walk->ledger_id, &life) != BK_OK)
+		return (false);
+	return (life.latest < p->since ||
+	    (i + 1 < p->n &&
+		read_lifetime(p, p->items[i + 1].ledger_id, &next) == BK_OK &&
+		next.created >= life.created && next.created < p->since));
+}
+
+/* Returns whether the ledger's creation and closing times put all of it outside
+ * the window. They decide only for entries without a timestamp. */
+static bool
+is_outside_by_metadata(const struct scan *s)
+{
+	const struct bk_ledger_meta *m = bk_reader_meta(s->p->walk->reader);
+
+	if (s->direction > 0)
+		return (ends_before_window(s->p, s->index));
+	return (m->has_ctime && !bk_ledger_has_line_times(m) &&
+	    m->ctime_ms >= s->p->until);
+}
+
+/* Sets *outside to how many of the `n` entries that start at s->origin are
+ * known to be outside the time window. */
+static enum bk_status
+count_outside(const struct scan *s, int64_t n, int64_t *outside)
+{
+	int64_t low = 0, high = n;
+	enum bk_status status;
+	enum side side;
+
+	/* Most ledgers are entirely inside or outside the time window, so test
+	 * the first and last entries before bisecting. */
+	*outside = 0;
+	if (n == 0)
+		return (BK_OK);
+	if ((status = classify(s, 0, &side)) != BK_OK || side == INSIDE ||
+	    (status = classify(s, n - 1, &side)) != BK_OK)
+		return (status);
+	if (side == OUTSIDE || (side == UNKNOWN && is_outside_by_metadata(s)))
+		low = n;
+	while (low < high) {
+		int64_t middle = low + (high - low) / 2, found = middle;
+
+		if ((status = classify_near(s, &found, high, &side)) != BK_OK)
+			return (status);
+		if (side == OUTSIDE)
+			low = found + 1;
+		else
+			high = middle;
+	}
+	*outside = low;
+	return (BK_OK);
+}
+
+/* Narrows *span, in a ledger whose timestamps ascend. */
+static enum bk_status
+bisect_entries(struct scan s, struct bk_entry_span *span)
+{
+	enum bk_status status = BK_OK;
+	int64_t before = 0, after = 0;
+
+	s.origin = span->first;
+	s.direction = 1;
+	if (s.p->since != INT64_MIN)
+		status = count_outside(&s, span->end - span->first, &before);
+	span->first += before;
+	s.origin = span->end - 1;
+	s.direction = -1;
+	if (status == BK_OK && s.p->until != INT64_MAX)
+		status = count_outside(&s, span->end - span->first, &after);
+	span->end -= after;
+	span->cut = after > 0;
+	return (status);
+}
+
+/* The state of reading all timestamps of a ledger. */
+struct survey {
+	const struct bk_log_ranges *p;
+	struct bk_entry_span found;
+};
+
+static bool
+survey_entry(void *arg, const struct bk_read_entry *e)
+{
+	struct survey *s = arg;
+	bool known = e->time_ms != BK_TIME_UNKNOWN;
+
+	if (known && e->time_ms < s->p->since) {
+		if (s->found.first == e->entry_id)
+			s->found.first = s->found.end = e->entry_id + 1;
+	} else if (!known || e->time_ms < s->p->until) {
+		s->found.end = e->entry_id + 1;
+	}
+	return (true);
+}
+
+/* Narrows *span, in a ledger whose timestamps may decrease. After a read error,
+ * the span includes the unread entries, so that printing reports the error. If a
+ * key is missing, the stored timestamps decide. */
+static void
+survey_entries(const struct bk_log_ranges *p, struct bk_entry_span *span)
+{
+	struct bk_read_options options = {.unconfirmed = true,
+	    .bookie = p->walk->bookie};
+	struct survey s = {p, {span->first, span->first, false}};
+	enum bk_status status;
+
+	if (bk_ledger_meta_custom(bk_reader_meta(p->walk->reader),
+		BK_ENCRYPT_MARK) != NULL)
+		options.keyring = p->walk->keyring;
+	bk_walk_announce(p->walk, true);
+	status = bk_reader_scan(p->walk->reader, span->first, span->end - 1,
+	    &options, survey_entry, &s);
+	if (status == BK_ENOKEY) {
+		options.keyring = NULL;
+		s.found =
+		    (struct bk_entry_span){span->first, span->first, false};
+		status = bk_reader_scan(p->walk->reader, span->first,
+		    span->end - 1, &options, survey_entry, &s);
+	}
+	if (status != BK_OK)
+		s.found.end = span->end;
+	bk_walk_announce(p->walk, false);
+	s.found.cut = s.found.end < span->end;
+	*span = s.found;
+}
+
+/* Returns whether the entries of p->walk->reader must be read one by one. If the last
+ * entry has no timestamp, the writer stores none, and reading is useless. */
+static bool
+needs_survey(const struct bk_log_ranges *p, const struct bk_entry_span *span)
+{
+	return (!bk_ledger_times_ascend(bk_reader_meta(p->walk->reader)) &&
+	    span->first < span->end &&
+	    (bk_walk_probe(p->walk, span->end - 1) != BK_OK ||
+		p->walk->probed_time != BK_TIME_UNKNOWN));
+}
+
+enum bk_status
+bk_ranges_search(const struct bk_log_ranges *p, size_t i, int64_t first,
+    struct bk_entry_span *span)
+{
+	const struct bk_ledger_meta *m = bk_reader_meta(p->walk->reader);
+	struct bk_runs lost = {NULL, 0, 0};
+	enum bk_status status = bk_lost_read(m, &lost) == 0 ? BK_OK : BK_ENOMEM;
+	struct bk_ledger_times t;
+	int64_t last = -1;
+
+	if (i + 1 == p->n && p->last_size >= 0)
+		last = p->last_size - 1;
+	else if (status == BK_OK)
+		status = bk_walk_last(p->walk, &last);
+	*span = (struct bk_entry_span){.first = MIN(first, last + 1),
+	    .end = last + 1};
+	if (status == BK_OK &&
+	    (p->since != INT64_MIN || p->until != INT64_MAX) &&
+	    (!bk_ledger_times_get(m, &t) || t.min_ms < p->since ||
+		t.max_ms >= p->until)) {
+		if (needs_survey(p, span))
+			survey_entries(p, span);
+		else
+			status =
+			    bisect_entries((struct scan){p, &lost, .index = i},
+				span);
+	}
+	bk_runs_fini(&lost);
+	return (status);
+}
+
+/* The functions below search the ledgers of a named log. */
+
+static enum bk_ledger_age
+age_of(const struct bk_log_ranges *p, const struct bk_ledger_times *t)
+{
+	if (t->max_ms < p->since)
+		return (BK_AGE_TOO_OLD);
+	return (t->min_ms >= p->until ? BK_AGE_TOO_NEW : BK_AGE_MAY_MATCH);
+}
+
+/* Among the ledgers from `low` up to `high`, whose timestamps ascend, finds
+ * those that have the given age, and marks them. They are the first ones if
+ * `age` is BK_AGE_TOO_OLD, and otherwise the last ones. */
+static enum bk_status
+bisect_ledgers(struct bk_log_ranges *p, size_t low, size_t high,
+    enum bk_ledger_age age)
+{
+	bool old = age == BK_AGE_TOO_OLD;
+	struct lifetime life;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		enum bk_status status =
+		    read_lifetime(p, p->items[middle].ledger_id, &life);
+		size_t i = middle;
+		bool found;
+
+		/* Judge a deleted ledger by its neighbour nearer the window. */
+		while (status == BK_ENOLEDGER && (old ? ++i < high : i-- > low))
+			status = read_lifetime(p, p->items[i].ledger_id, &life);
+		if (status != BK_OK && status != BK_ENOLEDGER)
+			return (status);
+		found =
+		    life.times.ascending > 0 && age_of(p, &life.times) == age;
+		if (found && old)
+			while (low <= i)
+				p->items[low++].age = age;
+		else if (found)
+			while (high > i)
+				p->items[--high].age = age;
+		else if (old)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return (BK_OK);
+}
+
+/* Returns the first of the ledgers whose times are known to ascend up to ledger `last`. */
+static size_t
+ascends_from(const struct bk_log_ranges *p, size_t last,
+    const struct bk_ledger_times *t)
+{
+	size_t i = last;
+
+	while (i > 0 &&
+	    p->items[last].position - p->items[i - 1].position <
+		(uint64_t)t->ascending)
+		i--;
+	return (i);
+}
+
+/* Marks the ledgers whose timestamps ascend up to ledger *i, which has the
+ * summary `t`. Sets *i to the first of them. */
+static enum bk_status
+judge_ascending(struct bk_log_ranges *p, size_t *i,
+    const struct bk_ledger_times *t)
+{
+	size_t last = *i;
+	enum bk_ledger_age age = p->items[last].age = age_of(p, t);
+	enum bk_status status = BK_OK;
+
+	for (size_t first = ascends_from(p, last, t); *i > first;)
+		p->items[--*i].age =
+		    age == BK_AGE_TOO_OLD ? age : BK_AGE_MAY_MATCH;
+	if (age != BK_AGE_TOO_OLD && p->since != INT64_MIN)
+		status = bisect_ledgers(p, *i, last, BK_AGE_TOO_OLD);
+	if (status == BK_OK && age == BK_AGE_TOO_NEW)
+		status = bisect_ledgers(p, *i, last, BK_AGE_TOO_NEW);
+	return (status);
+}
+
+/* Judges ledger `i`, which has no summary, by its entries. If they cannot be
+ * read, the times in the metadata decide, so that damage far from the window
+ * does not make the search fail. */
+static enum bk_ledger_age
+judge_entries(const struct bk_log_ranges *p, size_t i,
+    const struct lifetime *life)
+{
+	struct bk_entry_span span;
+	enum bk_status status = bk_ranges_span(p, i, &span);
+	bool too_new = !life->has_line_times && life->created >= p->until;
+
+	if (status == BK_OK && span.first < span.end)
+		return (BK_AGE_MAY_MATCH);
+	if (status == BK_OK && span.cut)
+		return (span.first > 0 ? BK_AGE_MAY_MATCH : BK_AGE_TOO_NEW);
+	if (status == BK_OK)
+		return (BK_AGE_TOO_OLD);
+	if (!too_new && !ends_before_window(p, i))
+		return (BK_AGE_MAY_MATCH);
+	if (status != BK_ENOLEDGER && !bk_walk_is_stopped(p->walk))
+		bk_log(BK_LOG_WARNING,
+		    "%s: ledger %lld: %s; skipping it, because it is outside "
+		    "the period unless its writer's clock was wrong",
+		    p->walk->name, (long long)p->items[i].ledger_id,
+		    bk_status_text(status));
+	return (too_new ? BK_AGE_TOO_NEW : BK_AGE_TOO_OLD);
+}
+
+/* Sets the age of every ledger, from the newest to the oldest. */
+static enum bk_status
+judge_ledgers(struct bk_log_ranges *p)
+{
+	enum bk_status status = BK_OK;
+	struct lifetime life;
+
+	for (size_t i = p->n;
+	     status == BK_OK && !bk_walk_is_stopped(p->walk) && i-- > 0;) {
+		status = read_lifetime(p, p->items[i].ledger_id, &life);
+		if (status == BK_ENOLEDGER) {
+			if (i + 1 < p->n &&
+			    p->items[i + 1].age == BK_AGE_TOO_OLD)
+				p->items[i].age = BK_AGE_TOO_OLD;
+			status = BK_OK;
+		} else if (status == BK_OK && life.times.ascending > 0) {
+			status = judge_ascending(p, &i, &life.times);
+		} else if (status == BK_OK &&
+		    (i + 1 < p->n || p->until != INT64_MAX)) {
+			p->items[i].age = judge_entries(p, i, &life);
+		}
+	}
+	return (status);
+}
+
+enum bk_status
+bk_ranges_narrow(struct bk_log_ranges *p, bool keeps_end)
+{
+	enum bk_status status;
+
+	if (p->n < 2 || (p->since == INT64_MIN && p->until == INT64_MAX))
+		return (BK_OK);
+	if ((status = judge_ledgers(p)) != BK_OK)
+		return (status);
+	while (p->first + 1 < p->n && p->items[p->first].age == BK_AGE_TOO_OLD)
+		p->first++;
+	while (p->end > p->first + 1 && !keeps_end &&
+	    p->items[p->end - 1].age == BK_AGE_TOO_NEW)
+		p->end--;
+	return (BK_OK);
+}
+
+bool
+bk_ranges_excludes(const struct bk_log_ranges *p, size_t i)
+{
+	return (i + 1 < p->end && p->items[i].age != BK_AGE_MAY_MATCH);
+}
+
+enum bk_status
+bk_ranges_span(const struct bk_log_ranges *p, size_t i,
+    struct bk_entry_span *span)
+{
+	enum bk_status status;
+
+	*span = (struct bk_entry_span){0};
+	if (bk_ranges_excludes(p, i)) {
+		span->cut = p->items[i].age == BK_AGE_TOO_NEW;
+		return (BK_OK);
+	}
+	if ((status = bk_walk_open_ledger(p->walk, p->items[i].ledger_id)) ==
+	    BK_OK)
+		status = bk_ranges_search(p, i, 0, span);
+	bk_walk_close_ledger(p->walk);
+	return (status);
+}
+
+/* Sets *t from the first and the last entry of a ledger that has no summary. */
+static bool
+probe_times(struct bk_walk *w, int64_t ledger_id, struct bk_ledger_times *t)
+{
+	int64_t last = -1;
+	bool known = bk_walk_open_ledger(w, ledger_id) == BK_OK &&
+	    bk_ledger_times_ascend(bk_reader_meta(w->reader)) &&
+	    bk_walk_last(w, &last) == BK_OK;
+
+	*t = (struct bk_ledger_times){.min_ms = INT64_MAX, .max_ms = INT64_MIN};
+	if (known && last >= 0)
+		known = bk_walk_probe(w, 0) == BK_OK &&
+		    (t->min_ms = w->probed_time) != BK_TIME_UNKNOWN &&
+		    bk_walk_probe(w, last) == BK_OK &&
+		    (t->max_ms = w->probed_time) != BK_TIME_UNKNOWN;
+	bk_walk_close_ledger(w);
+	return (known);
+}
+
+bool
+bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
+    int64_t *newest)
+{
+	struct lifetime life;
+
+	for (size_t i = p->n; i-- > 0;) {
+		size_t last = i;
+
+		if (read_lifetime(p, p->items[i].ledger_id, &life) != BK_OK)
+			return (false);
+		if (life.is_empty)
+			continue;
+		if (life.times.max_ms == 0 &&
+		    !probe_times(p->walk, p->items[i].ledger_id, &life.times))
+			return (false);
+		*oldest = MIN(*oldest, life.times.min_ms);
+		*newest = MAX(*newest, life.times.max_ms);
+		i = ascends_from(p, last, &life.times);
+		for (size_t k = i; k < last; k++) {
+			if (read_lifetime(p, p->items[k].ledger_id, &life) !=
+			    BK_OK)
+				return (false);
+			if (!life.is_empty) {
+				*oldest = MIN(*oldest, life.times.min_ms);
+				break;
+			}
+		}
+	}
+	return (true);
+}
+
+/* Returns whether the last two ledgers show that no line times step back. This is the
+ * usual case: one summary covers the log, except perhaps for its open ledger. */
+static bool
+is_one_series(const struct bk_log_ranges *p, size_t first)
+{
+	struct lifetime life;
+	size_t i = p->end - 1;
+
+	if (read_lifetime(p, p->items[i].ledger_id, &life) != BK_OK)
+		return (false);
+	if (ascends_from(p, i, &life.times) <= first)
+		return (true);
+	return (!life.has_line_times &&
+	    read_lifetime(p, p->items[i - 1].ledger_id, &life) == BK_OK &&
+	    !life.has_line_times && !life.is_empty &&
+	    ascends_from(p, i - 1, &life.times) <= first);
+}
+
+struct steps {
+	struct bk_listed_ledger *items;
+	/* Whether the previous ledger with entries has line times, and whether the
+	 * summaries show that the times have ascended since that ledger. */
+	bool had_line_times, ascends;
+};
+
+static enum bk_status
+mark_step(void *arg, struct bk_visit *v)
+{
+	struct steps *s = arg;
+	struct bk_listed_ledger *l = &s->items[v->index];
+	struct bk_ledger_times t;
+	bool has_line_times;
+
+	/* The reader reports a ledger that is deleted or has invalid metadata. */
+	if (v->status != BK_OK) {
+		s->ascends = false;
+		return (bk_response_lost(v->status) ? v->status : BK_OK);
+	}
+	s->ascends &= bk_ledger_times_get(&v->meta, &t) && t.ascending > 1;
+	if (v->meta.state == BK_LEDGER_CLOSED && v->meta.last_entry < 0)
+		return (BK_OK);
+	has_line_times = bk_ledger_has_line_times(&v->meta);
+	/* A gap must stay within one part, whose reader reports it. */
+	l->may_step_back = !s->ascends &&
+	    (has_line_times || s->had_line_times) && v->index > 0 &&
+	    l->position == l[-1].position + 1;
+	s->had_line_times = has_line_times;
+	s->ascends = true;
+	return (BK_OK);
+}
+
+enum bk_status
+bk_ranges_mark_steps(struct bk_log_ranges *p, size_t first)
+{
+	enum bk_status status;
+	int64_t *ids;
+
+	if (p->end <= first + 1 || is_one_series(p, first))
+		return (BK_OK);
+	if ((ids = calloc(p->end - first, sizeof(*ids))) == NULL)
+		return (BK_ENOMEM);
+	for (size_t i = first; i < p->end; i++)
+		ids[i - first] = p->items[i].ledger_id;
+	do
+		status =
+		    bk_ledgers_visit(p->walk->client->tree, ids, p->end - first,
+			mark_step, &(struct steps){.items = &p->items[first]});
+	while (p->walk->ops->retry(p->walk->arg, status));
+	free(ids);
+	return (status);
+}

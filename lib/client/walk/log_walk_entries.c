@@ -1,0 +1,285 @@
+/* log_walk_entries.c - reads and follows the open ledger of a walk. */
+#include "client/walk/log_walk.h"
+
+#include "client/core/lost.h"
+#include "client/name/lock/writer_lock.h"
+#include "crypto/encrypt.h"
+
+#include <sys/param.h>
+
+/* A running writer confirms an entry within milliseconds. */
+#define CONFIRM_TIMEOUT (2 * BK_SECOND)
+
+static bool
+got_probed(void *arg, const struct bk_read_entry *e)
+{
+	struct bk_walk *w = arg;
+
+	w->probed_time = e->time_ms;
+	return (true);
+}
+
+static bool
+is_encrypted(const struct bk_walk *w)
+{
+	return (bk_ledger_meta_custom(bk_reader_meta(w->reader),
+		    BK_ENCRYPT_MARK) != NULL);
+}
+
+static enum bk_status
+probe(struct bk_walk *w, int64_t entry, struct bk_keyring *keyring)
+{
+	struct bk_read_options options = {.unconfirmed = true,
+	    .bookie = w->bookie,
+	    .keyring = keyring};
+	enum bk_status status;
+
+	do {
+		bk_walk_announce(w, true);
+		status = bk_reader_scan(w->reader, entry, entry, &options,
+		    got_probed, w);
+		bk_walk_announce(w, false);
+	} while (w->ops->retry(w->arg, status));
+	if (bk_reader_closed(w->reader) && entry > bk_reader_lac(w->reader))
+		return (BK_ENOENTRY);
+	return (status);
+}
+
+/* An entry that cannot be decrypted must not fail a search that only passes it.
+ * Its stored time counts only if the key is missing, as old keys may be. */
+enum bk_status
+bk_walk_probe(struct bk_walk *w, int64_t entry)
+{
+	enum bk_status status = probe(w, entry, NULL);
+
+	if (status != BK_OK || w->keyring == NULL || !is_encrypted(w))
+		return (status);
+	status = probe(w, entry, w->keyring);
+	if (status == BK_ECANCELED || status == BK_ENOMEM)
+		return (status);
+	if (status != BK_OK && status != BK_ENOKEY)
+		w->probed_time = BK_TIME_UNKNOWN;
+	return (BK_OK);
+}
+
+/* Unconfirmed entries are found by reading single entries. The distance between
+ * these reads doubles until an entry is missing, and then halves. The search
+ * therefore ends even if the writer keeps adding entries. */
+enum bk_status
+bk_walk_last(struct bk_walk *w, int64_t *last)
+{
+	enum bk_status status;
+	bool overshot = false;
+
+	*last = bk_reader_lac(w->reader);
+	for (int64_t step = 1; w->unconfirmed && step > 0;
+	     step = overshot ? step / 2 : step * 2) {
+		if ((status = probe(w, *last + step, NULL)) == BK_OK)
+			*last += step;
+		else if (status == BK_ENOENTRY)
+			overshot = true;
+		else
+			return (status);
+	}
+	return (BK_OK);
+}
+
+enum writer_state { WRITER_UNKNOWN, WRITER_RUNNING, WRITER_GONE };
+
+/* Judge the ledger's writer by the lock of its named log, if it has one. */
+static enum writer_state
+judge_writer(const struct bk_walk *w)
+{
+	int64_t chain_id =
+	    bk_ledger_meta_number(bk_reader_meta(w->reader), BK_CHAIN_KEY);
+	struct bk_lock_holder holder;
+
+	if (chain_id < 0)
+		return (WRITER_UNKNOWN);
+	(void)bk_writer_lock_read(w->client->tree, chain_id, BK_NO_WATCH,
+	    &holder);
+	if (!holder.is_alive)
+		return (WRITER_GONE);
+	return (bk_lock_owner_running(holder.owner) ? WRITER_RUNNING :
+						      WRITER_UNKNOWN);
+}
+
+static bool
+is_confirmed(const struct bk_walk *w, int64_t entry)
+{
+	return (
+	    bk_reader_closed(w->reader) || bk_reader_lac(w->reader) >= entry);
+}
+
+static enum bk_status
+await_confirmation(struct bk_walk *w, int64_t entry)
+{
+	enum bk_status status;
+
+	bk_reader_wait(w->reader, entry - 1, CONFIRM_TIMEOUT, bk_event_complete,
+	    &w->confirmed);
+	status = bk_event_wait(w->client->env, &w->confirmed, BK_FOREVER);
+	return (
+	    status == BK_ETIMEOUT ? bk_fiber_check(w->client->env) : status);
+}
+
+enum bk_status
+bk_walk_confirm_end(struct bk_walk *w, bool *unconfirmed)
+{
+	int64_t last = bk_reader_last_stored(w->reader);
+	enum bk_status status = BK_OK;
+
+	*unconfirmed = false;
+	if (w->unconfirmed || is_confirmed(w, last))
+		return (BK_OK);
+	if (judge_writer(w) != WRITER_GONE)
+		status = await_confirmation(w, last);
+	if (status == BK_OK && is_confirmed(w, last))
+		return (BK_OK);
+	/* The owner of the lock may be a successor that recovers the ledger. */
+	if (status == BK_OK &&
+	    bk_reader_meta(w->reader)->state == BK_LEDGER_OPEN &&
+	    judge_writer(w) == WRITER_RUNNING)
+		return (BK_OK);
+	/* The writer may have closed the ledger just before it ended. */
+	bk_walk_close_ledger(w);
+	if (status == BK_OK &&
+	    (status = bk_walk_open_ledger(w, w->ledger_id)) == BK_OK)
+		*unconfirmed = !is_confirmed(w, last);
+	return (status);
+}
+
+bool
+bk_walk_end_is_lost(const struct bk_walk *w)
+{
+	return (bk_ledger_meta_custom(bk_reader_meta(w->reader),
+		    BK_LOST_END_KEY) != NULL);
+}
+
+/* Check that the walk has keys if and only if the ledger is encrypted. Rejecting
+ * an unencrypted ledger ensures that only entries from a writer that has the
+ * key are delivered. */
+static enum bk_status
+check_encryption(const struct bk_walk *w)
+{
+	bool encrypted = is_encrypted(w);
+
+	if (w->keyring != NULL)
+		return (encrypted ? BK_OK : BK_EPLAIN);
+	return (encrypted && !w->ciphertext ? BK_ESEALED : BK_OK);
+}
+
+enum bk_status
+bk_walk_check_key(struct bk_walk *w)
+{
+	struct bk_read_options options = {.unconfirmed = true,
+	    .keyring = w->keyring};
+	enum bk_status status = probe(w, 0, NULL);
+
+	if (status != BK_OK || (status = check_encryption(w)) != BK_OK ||
+	    options.keyring == NULL)
+		return (status);
+	return (bk_reader_scan(w->reader, 0, 0, &options, got_probed, w));
+}
+
+/* `last` may be above the reader's LAC, if another reader has seen it confirmed. */
+static enum bk_status
+read_run(struct bk_walk *w, int64_t last)
+{
+	struct bk_read_options options = {.unconfirmed = true,
+	    .bookie = w->bookie,
+	    .keyring = w->keyring};
+	enum bk_status status = check_encryption(w);
+
+	return (
+	    status == BK_OK ? w->ops->read(w->arg, last, &options) : status);
+}
+
+/* The end of the ledger is looked up on each call, because the ledger may have
+ * been closed during the previous read. */
+static bool
+is_finished(const struct bk_walk *w, int64_t limit)
+{
+	return (bk_walk_is_stopped(w) || w->next > limit ||
+	    (bk_reader_closed(w->reader) &&
+		w->next > bk_reader_lac(w->reader)));
+}
+
+static enum bk_status
+read_skipping_lost(struct bk_walk *w, int64_t last, const struct bk_runs *lost)
+{
+	enum bk_status status = BK_OK;
+	size_t i = 0;
+
+	while (status == BK_OK && !is_finished(w, last)) {
+		if (i == lost->n) {
+			status = read_run(w, last);
+		} else if (w->next < lost->run[i].first) {
+			status = read_run(w, MIN(last, lost->run[i].first - 1));
+		} else if (w->next > lost->run[i].last) {
+			i++;
+		} else {
+			int64_t end = MIN(last, lost->run[i].last);
+
+			w->ops->lost(w->arg, end);
+			w->next = end + 1;
+		}
+	}
+	return (status);
+}
+
+/* The list of lost entries is read again after a failure, because the failed
+ * entry may have been declared lost in the meantime. */
+enum bk_status
+bk_walk_read_to(struct bk_walk *w, int64_t last)
+{
+	struct bk_runs lost = {NULL, 0, 0};
+	enum bk_status status = BK_OK;
+
+	do {
+		if (bk_lost_read(bk_reader_meta(w->reader), &lost) != 0) {
+			status = BK_ENOMEM;
+			break;
+		}
+		if (status != BK_OK && !bk_runs_contain(&lost, w->next) &&
+		    !w->ops->retry(w->arg, status))
+			break;
+	} while ((status = read_skipping_lost(w, last, &lost)) != BK_OK);
+	bk_runs_fini(&lost);
+	/* Beyond the last confirmed entry, a missing entry marks the end of the
+	 * data and is not an error. */
+	if (status == BK_ENOENTRY && w->unconfirmed &&
+	    w->next > bk_reader_lac(w->reader))
+		return (BK_OK);
+	return (status);
+}
+
+enum bk_status
+bk_walk_read(struct bk_walk *w, int64_t limit)
+{
+	int64_t last;
+	enum bk_status found = bk_walk_last(w, &last);
+	enum bk_status status = bk_walk_read_to(w, MIN(last, limit));
+
+	return (status != BK_OK || last >= limit ? status : found);
+}
+
+bool
+bk_walk_expects_more(const struct bk_walk *w, int64_t limit)
+{
+	return (w->follow != BK_FOLLOW_NONE && !is_finished(w, limit));
+}
+
+enum bk_status
+bk_walk_follow(struct bk_walk *w, int64_t limit)
+{
+	enum bk_status status = BK_OK;
+
+	while (status == BK_OK && bk_walk_expects_more(w, limit)) {
+		bk_reader_wait(w->reader, w->next - 1, BK_FOREVER, w->ops->done,
+		    w->arg);
+		if ((status = w->ops->wait(w->arg)) == BK_OK)
+			status = bk_walk_read(w, limit);
+	}
+	return (status);
+}
