@@ -29,6 +29,13 @@ struct bk_hub_route;
 #define BK_HUB_CREDIT ((size_t)4 << 20)
 /* number of retry delays, which double from 10 ms to 1 s */
 #define BK_HUB_BACKOFF_LEVELS 8
+#define BK_HUB_BACKOFF_MIN (10 * BK_MS)
+/* the default interval of the checks for request timeouts */
+#define BK_HUB_TICK (1 * BK_SECOND)
+/* the size of the length that precedes each frame in bk_hub_sub.buffered */
+#define BK_HUB_BUFFER_PREFIX 4
+/* limit on unacknowledged messages after bk_hub_allow_bulk_window() */
+#define BK_HUB_BULK_WINDOW 65535
 
 TAILQ_HEAD(bk_hub_calls, bk_hub_call);
 TAILQ_HEAD(bk_hub_subs, bk_hub_sub);
@@ -357,6 +364,7 @@ struct bk_hub {
 	struct bk_hub_calls unused;
 	/* failed requests whose callbacks have yet to run */
 	struct bk_hub_calls failed;
+	void (*report_failures)(void *h); /* runs them from the event loop */
 	bool report_scheduled;
 
 	/* The number and total size in bytes of the published messages that no
@@ -389,6 +397,9 @@ struct bk_hub {
 	struct bk_hub_table subs;
 	struct bk_hub_idle idle;
 	LIST_HEAD(, bk_hub_match) matches;
+	/* Tells the searches in `matches` that a route's connection has changed. It is
+	 * NULL before the first search. */
+	void (*route_moved)(const struct bk_hub_route *r);
 	unsigned requested; /* SUBSCRIBE requests in flight */
 	/* number of subscriptions that wait because another connection uses
 	 * them */
@@ -399,6 +410,7 @@ struct bk_hub {
 	 * at the end of this event loop iteration. */
 	struct bk_hub_deferred deferred;
 	size_t ndeferred;
+	void (*run_deferred)(void *h); /* does that work from the event loop */
 	bool deferred_scheduled;
 	/* The subscription whose message() callback is running. It is reset to
 	 * NULL if the callback frees the subscription. */

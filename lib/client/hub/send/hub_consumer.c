@@ -160,16 +160,6 @@ bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r)
 }
 
 void
-bk_hub_deliver_shared(struct bk_hub_link *link, const struct bk_hub_response *r)
-{
-	struct bk_hub_sub *s =
-	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
-
-	if (s != NULL && s->state == BK_SUB_ATTACHED && s->route->link == link)
-		(void)s->events->message(s->arg, r);
-}
-
-void
 bk_hub_set_credit(struct bk_hub *h, uint32_t credit)
 {
 	struct bk_hub_link *link;

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 static struct bk_hub_call *
 call_new(struct bk_hub *h, const struct bk_hub_request *request,
@@ -33,46 +32,6 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 	c->topic_len = request->topic.len;
 	c->body_len = request->subscriber.len;
 	return (c);
-}
-
-/* If the request is a CLOSE, encode a CONSUME to precede it. The hub must have
- * the consumed position before it closes the subscription, and an earlier
- * CONSUME may have been lost in a disconnect. */
-static int
-encode_consume(const struct bk_hub_request *close, struct bk_buf *out)
-{
-	struct bk_hub_request r = *close;
-
-	if (r.type != BK_HUB_REQ_CLOSE || r.consumed == 0)
-		return (0);
-	r.type = BK_HUB_REQ_CONSUME;
-	return (bk_hub_request_encode(&r, out));
-}
-
-/* Return a call's request, with its byte fields pointing into the call. */
-static struct bk_hub_request *
-request_of(const struct bk_hub_call *c)
-{
-	struct bk_hub_request *r = c->other.request;
-	const uint8_t *p = bk_buf_head(&c->content);
-
-	r->topic = (struct bk_bytes){p, c->topic_len};
-	r->subscriber = (struct bk_bytes){p + c->topic_len, c->body_len};
-	if (r->outcomes.len > 0)
-		r->outcomes.data = p + c->topic_len + c->body_len;
-	return (r);
-}
-
-int
-bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
-{
-	struct bk_hub_request *r = request_of(c);
-
-	bk_hub_redirect_annotate(c->route, r);
-	r->txn_id = c->txn;
-	if (encode_consume(r, out) == -1)
-		return (-1);
-	return (bk_hub_request_encode(r, out));
 }
 
 /* Send the next request for bk_hub_retain(), if one is needed. If the previous
@@ -125,7 +84,8 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 	/* Outcomes wait for a hub however long that takes. */
 	if (c->other.request->outcomes.len > 0 &&
 	    (status == BK_EUNREACHABLE || status == BK_EOUTCOME))
-		(void)bk_hub_request_topic(h, request_of(c), NULL, NULL);
+		(void)bk_hub_request_topic(h, bk_hub_other_request(c), NULL,
+		    NULL);
 	bk_hub_call_free(h, c);
 	if (cb != NULL)
 		cb(arg, status, response);

@@ -1,5 +1,5 @@
 /*
- * hub_link.c - the connection to one hub: connects, decodes and dispatches
+ * hub_connection.c - the connection to one hub: connects, decodes and dispatches
  * frames, and backs off after a failure.
  */
 #include "client/hub/hub_impl.h"
@@ -17,13 +17,10 @@
 #define CONNECT_TIMEOUT (3 * BK_SECOND)
 #define PAUSE_MIN (10 * BK_MS)
 #define PAUSE_MAX BK_SECOND
-#define NEXT_HUB_DELAY (250 * BK_MS) /* delay before trying another hub */
 /* A connection that ends within this time counts as a failed attempt, which
  * delays the reconnect. */
 #define STABLE_TIME (1 * BK_SECOND)
 #define KEEPALIVE_SECONDS 5 /* idle seconds before a TCP keepalive probe */
-#define TCP "tcp://"
-#define UNIX "unix:"
 
 static const struct bk_conn_config conn_config = {
     /* Accept the same maximum frame size as Apache's clients. */
@@ -38,119 +35,9 @@ static const struct bk_conn_config conn_config = {
     .write_timeout = 0,
 };
 
-static const struct bk_dialer_config dialer_config;
-
-bool
-bk_hub_address_valid(struct bk_bytes address)
-{
-	const char *text = (const char *)address.data;
-	char host_port[300], host[256];
-	uint16_t port;
-
-	if (address.len > strlen(UNIX) &&
-	    strncmp(text, UNIX, strlen(UNIX)) == 0)
-		return (true);
-	if (address.len <= strlen(TCP) ||
-	    address.len - strlen(TCP) >= sizeof(host_port) ||
-	    strncmp(text, TCP, strlen(TCP)) != 0)
-		return (false);
-	memcpy(host_port, text + strlen(TCP), address.len - strlen(TCP));
-	host_port[address.len - strlen(TCP)] = '\0';
-	return (bk_addr_split(host_port, host, sizeof(host), &port) == 0 &&
-	    host[0] != '\0' && port != 0);
-}
-
-/* The functions below find, create and free the state kept for each hub. */
-
-static bool
-same(const char *text, struct bk_bytes bytes)
-{
-	return (text != NULL && bk_bytes_equal(bk_text_bytes(text), bytes));
-}
-
-static struct bk_hub_link *
-find(const struct bk_hub *h, struct bk_bytes address)
-{
-	struct bk_hub_link *link;
-
-	TAILQ_FOREACH(link, &h->links, next) {
-		if (same(link->alias, address))
-			return (link);
-	}
-	TAILQ_FOREACH(link, &h->links, next) {
-		if (same(link->address, address))
-			return (link);
-	}
-	return (NULL);
-}
-
-struct bk_hub_link *
-bk_hub_link_get(struct bk_hub *h, struct bk_bytes address)
-{
-	struct bk_hub_link *link = find(h, address);
-
-	if (link != NULL)
-		return (link);
-	link = calloc(1, sizeof(*link));
-	if (link == NULL)
-		return (NULL);
-	link->hub = h;
-	LIST_INIT(&link->routes);
-	link->address = strndup((const char *)address.data, address.len);
-	if (link->address == NULL) {
-		free(link);
-		return (NULL);
-	}
-	link->dialer.loop = h->loop;
-	link->dialer.config = &dialer_config;
-	link->dialer.arg = link;
-	link->dialer.security = (struct bk_security){
-	    .trust = h->trust,
-	    .envelope = &bk_hub_envelope,
-	    .name = link->address,
-	};
-	if (strncmp(link->address, TCP, strlen(TCP)) == 0)
-		link->dialer.security.name += strlen(TCP);
-	TAILQ_INSERT_TAIL(&h->links, link, next);
-	return (link);
-}
-
-struct bk_hub_link *
-bk_hub_link_self(struct bk_hub_link *from, struct bk_bytes address)
-{
-	struct bk_hub_link *link = find(from->hub, address);
-
-	if (link != NULL && link->state == BK_LINK_IS_UP)
-		return (link);
-	free(from->alias);
-	/* Remember the hub's second address. If strndup() fails, the client
-	 * merely opens a second connection to the same hub. */
-	from->alias = strndup((const char *)address.data, address.len);
-	return (from);
-}
-
-void
-bk_hub_link_free(struct bk_hub_link *link)
-{
-	bk_hub_route_free(link->own);
-	TAILQ_REMOVE(&link->hub->links, link, next);
-	bk_dialer_close(&link->dialer);
-	free(link->address);
-	free(link->alias);
-	free(link);
-}
-
-struct bk_buf *
-bk_hub_link_out(struct bk_hub_link *link)
-{
-	bk_conn_flush(link->dialer.conn);
-	return (bk_conn_out(link->dialer.conn));
-}
-
 /* Free a failed or closed connection and set the earliest time to reconnect.
  * There is no delay if the connection had worked for STABLE_TIME. Otherwise the
  * delay grows with each failure. */
-
 static void
 link_down(struct bk_hub_link *link, const char *what)
 {
@@ -297,6 +184,7 @@ static const struct bk_dialer_config dialer_config = {
 static void
 dial(struct bk_hub_link *link)
 {
+	link->dialer.config = &dialer_config;
 	if (bk_dialer_connect_address(&link->dialer, link->address) == 0) {
 		link->state = BK_LINK_IS_DIALING;
 		link->connect_pending = false;
@@ -304,15 +192,6 @@ dial(struct bk_hub_link *link)
 	}
 	bk_hub_set_error(link->hub, link, strerror(errno));
 	bk_dialer_back_off(&link->dialer);
-	bk_hub_wake(link->hub, link->dialer.due);
-}
-
-void
-bk_hub_link_connect(struct bk_hub_link *link)
-{
-	if (link->state != BK_LINK_IS_DOWN || link->connect_pending)
-		return;
-	link->connect_pending = true;
 	bk_hub_wake(link->hub, link->dialer.due);
 }
 
@@ -325,26 +204,4 @@ bk_hub_link_due(struct bk_hub_link *link, int64_t now)
 		dial(link);
 	else
 		bk_hub_wake(link->hub, link->dialer.due);
-}
-
-void
-bk_hub_link_connect_any(struct bk_hub *h, int64_t now)
-{
-	struct bk_hub_link *link;
-	struct bk_hub_link *first = NULL;
-
-	if (h->any_due > now) {
-		bk_hub_wake(h, h->any_due);
-		return;
-	}
-	TAILQ_FOREACH(link, &h->links, next) {
-		if (link->state == BK_LINK_IS_DOWN &&
-		    (first == NULL || link->dialer.due < first->dialer.due))
-			first = link;
-	}
-	if (first == NULL)
-		return;
-	bk_hub_link_connect(first);
-	if (first->dialer.due <= now)
-		h->any_due = now + NEXT_HUB_DELAY;
 }

@@ -8,27 +8,11 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "client/hub/hub_consumer.h"
-
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* The functions below find a subscription by topic and subscriber name. */
-
-struct bk_bytes
-bk_hub_sub_topic(const struct bk_hub_sub *s)
-{
-	return ((struct bk_bytes){s->content, s->topic_len});
-}
-
-struct bk_bytes
-bk_hub_sub_name(const struct bk_hub_sub *s)
-{
-	return (
-	    (struct bk_bytes){s->content + s->topic_len, s->subscriber_len});
-}
 
 bool
 bk_hub_names_fit(struct bk_bytes topic, struct bk_bytes subscriber)
@@ -67,25 +51,13 @@ slot_of(const struct bk_hub *h, struct bk_bytes topic,
 }
 
 struct bk_hub_sub *
-bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
+bk_hub_sub_lookup(const struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber)
 {
-	const struct bk_hub_slot *slot;
+	const struct bk_hub_slot *slot =
+	    slot_of(h, topic, subscriber, hash_of(h, topic, subscriber));
 
-	if (!bk_hub_names_fit(topic, subscriber))
-		return (NULL);
-	slot = slot_of(h, topic, subscriber, hash_of(h, topic, subscriber));
-	return (slot != NULL ? slot->item :
-			       bk_hub_idle_unpark(h, topic, subscriber));
-}
-
-void *
-bk_hub_sub_arg(struct bk_hub *h, struct bk_bytes topic,
-    struct bk_bytes subscriber)
-{
-	const struct bk_hub_sub *s = bk_hub_sub_find(h, topic, subscriber);
-
-	return (s != NULL ? s->arg : NULL);
+	return (slot != NULL ? slot->item : NULL);
 }
 
 /* The functions below change a subscription's state. A QUEUED subscription is
@@ -157,13 +129,6 @@ bk_hub_sub_lost(struct bk_hub_sub *s)
 }
 
 void
-bk_hub_sub_retry(struct bk_hub_sub *s)
-{
-	bk_hub_sub_requeue(s);
-	bk_hub_route_send(s->route);
-}
-
-void
 bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
 {
 	enum bk_sub_state state = s->state;
@@ -171,7 +136,22 @@ bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
 	unlist(s);
 	s->route = to;
 	bk_hub_sub_set_state(s, state);
-	bk_hub_route_send(to);
+}
+
+void
+bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	bool was_ready = s->ready;
+
+	bk_hub_sub_drop_call(s);
+	bk_hub_sub_set_state(s, BK_SUB_ENDED);
+	bk_hub_sub_cancel_deferred(s);
+	s->ready = true;
+	if (was_ready)
+		s->events->ended(s->arg, status);
+	else
+		s->events->ready(s->arg, status, response);
 }
 
 /* The functions below create and free a subscription. */
@@ -238,51 +218,13 @@ bk_hub_sub_create(struct bk_hub *h, const struct bk_hub_sub_params *params,
 	return (s);
 }
 
-struct bk_hub_sub *
-bk_hub_subscribe(struct bk_hub *h, const struct bk_hub_sub_params *params,
-    const struct bk_hub_sub_events *events, void *arg)
-{
-	struct bk_hub_sub *s;
-
-	if (!bk_hub_names_fit(params->topic, params->subscriber) ||
-	    !bk_hub_prefs_fit(&params->prefs)) {
-		errno = EMSGSIZE;
-		return (NULL);
-	}
-	if (slot_of(h, params->topic, params->subscriber,
-		hash_of(h, params->topic, params->subscriber)) != NULL ||
-	    bk_hub_idle_has(h, params->topic, params->subscriber)) {
-		errno = EEXIST;
-		return (NULL);
-	}
-	if ((s = bk_hub_sub_create(h, params, events, arg)) == NULL) {
-		errno = ENOMEM;
-		return (NULL);
-	}
-	bk_hub_sub_set_state(s, BK_SUB_QUEUED);
-	bk_hub_route_send(s->route);
-	return (s);
-}
-
 void
-bk_hub_sub_free(struct bk_hub_sub *s)
+bk_hub_sub_destroy(struct bk_hub_sub *s)
 {
-	struct bk_bytes topic;
-	struct bk_bytes name;
-	struct bk_hub *h;
+	struct bk_bytes topic = bk_hub_sub_topic(s);
+	struct bk_bytes name = bk_hub_sub_name(s);
+	struct bk_hub *h = s->hub;
 
-	if (s == NULL)
-		return;
-	h = s->hub;
-	topic = bk_hub_sub_topic(s);
-	name = bk_hub_sub_name(s);
-	if (h->consumer.reporting == s)
-		bk_hub_outcomes_send(h);
-	if (s->consume_due)
-		bk_hub_sub_consume_now(s);
-	if (s->state == BK_SUB_ATTACHED || s->state == BK_SUB_REQUESTED ||
-	    s->state == BK_SUB_SUSPENDED)
-		bk_hub_sub_stop(s, 0);
 	bk_hub_sub_drop_call(s);
 	if (s->call != NULL)
 		s->call->other.cb = NULL;

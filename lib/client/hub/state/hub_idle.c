@@ -1,5 +1,5 @@
 /*
- * hub_idle.c - stores parked subscriptions, and resubscribes them in bulk.
+ * hub_idle.c - stores parked subscriptions.
  *
  * An application parks an idle subscription to save memory. Its struct
  * bk_hub_sub is then replaced by a packed record in its shard's route, with
@@ -10,8 +10,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "wire/hedwig/hedwig_consumer.h"
-#include "wire/hedwig/hedwig_resume.h"
+#include "client/hub/hub_idle_impl.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -19,47 +18,8 @@
 
 #define SLOTS_MIN 64
 
-enum record_state {
-	RECORD_UNUSED,
-	RECORD_ATTACHED,
-	RECORD_LOST, /* detached; must subscribe again */
-	/* resubscribing through the bulk SUBSCRIBE that is in flight */
-	RECORD_REQUESTED,
-};
-
-struct __attribute__((packed)) record {
-	uint64_t seen; /* id of the last message received */
-	uint16_t topic_len;
-	/* `state` is an enum record_state, and `mode` an enum bk_hub_mode. */
-	unsigned state : 2, mode : 2;
-	/* The id of the last acknowledged message, reduced to one bit: 1 means
-	 * that it equals `seen`, and 0 that nothing has been acknowledged. A
-	 * subscription with any other value cannot be parked. */
-	unsigned consumed : 1;
-	uint8_t topic[];
-};
-
 /* The functions below find and add the records that store idle (parked)
  * subscriptions in compact form. */
-
-static struct record *
-record_at(const struct bk_hub_idle_set *set, uint32_t offset)
-{
-	return ((struct record *)(set->records + offset));
-}
-
-static struct bk_bytes
-record_topic(const struct record *p)
-{
-	return ((struct bk_bytes){p->topic, p->topic_len});
-}
-
-static uint32_t
-next_offset(const struct bk_hub_idle_set *set, uint32_t offset)
-{
-	return (offset + (uint32_t)sizeof(struct record) +
-	    record_at(set, offset)->topic_len);
-}
 
 /* Return the hash table slot that holds the topic or, if there is none, the
  * free slot where it belongs. The low bits of the hash are ignored, because
@@ -251,18 +211,12 @@ bk_hub_sub_park(struct bk_hub_sub *s, void *owner)
 	set->first_parked = 0;
 	set->count++;
 	s->hub->idle.count++;
-	/* Mark the subscription as ended first, so that freeing it sends no
-	 * CLOSE request. */
-	bk_hub_sub_set_state(s, BK_SUB_ENDED);
-	bk_hub_sub_free(s);
+	bk_hub_sub_destroy(s);
 	return (true);
 }
 
-/* Recreate the struct bk_hub_sub of the parked subscription in record `p`. If
- * the subscription is not attached, queue its SUBSCRIBE but do not send it yet.
- * Return NULL if out of memory. */
-static struct bk_hub_sub *
-unpark(struct bk_hub_route *r, struct record *p)
+struct bk_hub_sub *
+bk_hub_idle_unpark(struct bk_hub_route *r, struct record *p)
 {
 	struct bk_hub_idle *idle = &r->hub->idle;
 	struct bk_hub_sub_params params = idle->params;
@@ -282,8 +236,8 @@ unpark(struct bk_hub_route *r, struct record *p)
 		s->consumed = p->consumed ? p->seen : 0;
 		bk_hub_sub_set_state(s,
 		    attached ? BK_SUB_ATTACHED : BK_SUB_QUEUED);
-	} else {
-		bk_hub_sub_free(s);
+	} else if (s != NULL) {
+		bk_hub_sub_destroy(s);
 		s = NULL;
 	}
 	p->state = RECORD_UNUSED;
@@ -305,13 +259,19 @@ bk_hub_idle_has(struct bk_hub *h, struct bk_bytes topic,
 }
 
 struct bk_hub_sub *
-bk_hub_idle_unpark(struct bk_hub *h, struct bk_bytes topic,
+bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber)
 {
 	struct bk_hub_route *r;
-	struct record *p = record_find(h, topic, subscriber, &r);
+	struct bk_hub_sub *s;
+	struct record *p;
 
-	return (p != NULL ? unpark(r, p) : NULL);
+	if (!bk_hub_names_fit(topic, subscriber))
+		return (NULL);
+	if ((s = bk_hub_sub_lookup(h, topic, subscriber)) != NULL)
+		return (s);
+	p = record_find(h, topic, subscriber, &r);
+	return (p != NULL ? bk_hub_idle_unpark(r, p) : NULL);
 }
 
 struct bk_hub_sub *
@@ -321,7 +281,7 @@ bk_hub_idle_unpark_first(struct bk_hub_route *r)
 
 	while (record_at(set, set->first_parked)->state == RECORD_UNUSED)
 		set->first_parked = next_offset(set, set->first_parked);
-	return (unpark(r, record_at(set, set->first_parked)));
+	return (bk_hub_idle_unpark(r, record_at(set, set->first_parked)));
 }
 
 bool
@@ -338,175 +298,4 @@ bk_hub_unpark_next(struct bk_hub *h)
 	while (h->shards[idle->shard]->idle.count == 0);
 	(void)bk_hub_idle_unpark_first(h->shards[idle->shard]);
 	return (true);
-}
-
-/* The functions below resubscribe the parked subscriptions after a reconnect,
- * many in one bulk request. The `content` buffer of such a request holds the
- * offsets of the records that it covers. */
-
-static size_t
-call_count(const struct bk_hub_call *c)
-{
-	return (bk_buf_len(&c->content) / sizeof(uint32_t));
-}
-
-static struct record *
-call_record(const struct bk_hub_call *c, size_t i)
-{
-	return (record_at(&c->route->idle,
-	    bk_be32_get(bk_buf_head(&c->content) + i * sizeof(uint32_t))));
-}
-
-/* Free a bulk SUBSCRIBE request. Its subscriptions that got no response are
- * marked to be requested again. */
-static void
-end_call(struct bk_hub_call *c)
-{
-	struct bk_hub_route *r = c->route;
-
-	assert(r->idle.call == c && r->hub->requested >= call_count(c));
-	for (size_t i = 0; i < call_count(c); i++)
-		if (call_record(c, i)->state == RECORD_REQUESTED) {
-			call_record(c, i)->state = RECORD_LOST;
-			r->idle.first_lost = 0;
-		}
-	r->hub->requested -= (unsigned)call_count(c);
-	r->idle.call = NULL;
-	bk_hub_call_free(r->hub, c);
-}
-
-void
-bk_hub_idle_lost(struct bk_hub_route *r)
-{
-	struct bk_hub_idle_set *set = &r->idle;
-
-	if (set->call != NULL)
-		end_call(set->call);
-	if (set->unattached == set->count)
-		return;
-	bk_hub_route_start_timeout(r);
-	for (uint32_t at = 0; at < set->len; at = next_offset(set, at))
-		if (record_at(set, at)->state == RECORD_ATTACHED)
-			record_at(set, at)->state = RECORD_LOST;
-	set->unattached = set->count;
-	set->first_lost = 0;
-}
-
-/* Return the first parked subscription that has yet to resubscribe (state
- * RECORD_LOST), or NULL. */
-static struct record *
-first_lost(struct bk_hub_idle_set *set)
-{
-	for (; set->first_lost < set->len;
-	     set->first_lost = next_offset(set, set->first_lost))
-		if (record_at(set, set->first_lost)->state == RECORD_LOST)
-			return (record_at(set, set->first_lost));
-	return (NULL);
-}
-
-/* Add parked subscriptions that must resubscribe to the bulk request `c` and to
- * the encoded `list`. Return 0, or -1 if out of memory. */
-static int
-fill_call(struct bk_hub_call *c, struct bk_buf *list)
-{
-	struct bk_hub_idle_set *set = &c->route->idle;
-	uint8_t offset[sizeof(uint32_t)];
-	struct record *p;
-
-	bk_buf_consume(list, bk_buf_len(list));
-	while (call_count(c) < BK_HUB_RESUME_MAX &&
-	    (p = first_lost(set)) != NULL) {
-		bk_be32_put(offset, set->first_lost);
-		if (bk_hub_resume_put(list, record_topic(p), p->seen) == -1 ||
-		    bk_buf_put(&c->content, offset, sizeof(offset)) == -1)
-			return (-1);
-		p->state = RECORD_REQUESTED;
-		c->route->hub->requested++;
-	}
-	return (0);
-}
-
-static int
-send_bulk(struct bk_hub_route *r)
-{
-	struct bk_hub *h = r->hub;
-	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_RESUME);
-	struct bk_hub_request request = {.type = BK_HUB_REQ_RESUME,
-	    .subscriber = h->idle.params.subscriber,
-	    .mode = BK_HUB_ATTACH,
-	    .prefs = h->idle.params.prefs,
-	    .sub_flags = h->idle.params.flags | BK_SUB_RESUME,
-	    .role = h->consumer.role & BK_ROLE_INDIVIDUAL,
-	    .producer = h->id};
-
-	if (c == NULL)
-		return (-1);
-	c->route = r;
-	c->link = r->link;
-	r->idle.call = c;
-	if (fill_call(c, &h->scratch) == 0) {
-		request.txn_id = c->txn;
-		request.topic = record_topic(call_record(c, 0));
-		request.resume = bk_buf_content(&h->scratch);
-		if (bk_hub_request_encode(&request, bk_hub_link_out(r->link)) ==
-		    0)
-			return (0);
-	}
-	end_call(c);
-	return (-1);
-}
-
-int
-bk_hub_idle_send(struct bk_hub_route *r)
-{
-	if (bk_hub_link_has_features(r->link) &&
-	    (r->hub->idle.params.flags & BK_SUB_LIVE) == 0)
-		return (send_bulk(r));
-	return (unpark(r, first_lost(&r->idle)) != NULL ? 0 : -1);
-}
-
-/* Apply the response to a bulk SUBSCRIBE. Mark the subscriptions that the hub
- * attached, and queue an individual SUBSCRIBE for each remaining one.
- * `attached` has one byte per requested subscription, which is 1 if the hub
- * attached it. After an error, `attached` is empty. */
-static void
-apply_result(const struct bk_hub_call *c, struct bk_bytes attached)
-{
-	struct record *p;
-
-	for (size_t i = 0; i < call_count(c); i++) {
-		if ((p = call_record(c, i))->state != RECORD_REQUESTED)
-			continue;
-		if (i < attached.len && attached.data[i] == 1) {
-			p->state = RECORD_ATTACHED;
-			assert(c->route->idle.unattached > 0);
-			c->route->idle.unattached--;
-		} else {
-			(void)unpark(c->route, p);
-		}
-	}
-}
-
-void
-bk_hub_idle_handle_response(struct bk_hub_call *c,
-    const struct bk_hub_response *response)
-{
-	struct bk_hub_route *r = c->route;
-	struct bk_hub_link *link = c->link;
-	enum bk_status status;
-
-	if (bk_hub_is_final(response, &status)) {
-		bk_hub_route_progressed(r);
-		apply_result(c, response->result);
-		end_call(c);
-		bk_hub_route_send(r);
-	} else {
-		end_call(c);
-		if (response->code == BK_HUB_REDIRECT)
-			bk_hub_redirected(r, link, response);
-		else
-			bk_hub_set_response_error(link, response);
-		bk_hub_route_refused(r, NULL);
-	}
-	bk_hub_route_unthrottle(r->hub);
 }

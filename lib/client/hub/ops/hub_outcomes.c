@@ -88,22 +88,6 @@ bk_hub_report_now(struct bk_hub_sub *s)
 		bk_conn_push(s->route->link->dialer.conn);
 }
 
-int
-bk_hub_outcomes_of_subscribe(const struct bk_hub_sub *s, struct bk_buf *list)
-{
-	const struct bk_hub_consumer *k = &s->hub->consumer;
-
-	if (!s->ready || s->events->holding == NULL)
-		return (0);
-	/* Outcomes that are not sent yet would arrive after the hub has given
-	 * their messages to other workers. */
-	if (k->reporting == s && k->level >= BK_HUB_LEVEL_2 &&
-	    bk_buf_put(list, bk_buf_head(&k->outcomes),
-		bk_buf_len(&k->outcomes)) == -1)
-		return (-1);
-	return (s->events->holding(s->arg, list));
-}
-
 bool
 bk_hub_can_query(const struct bk_hub_sub *s)
 {
@@ -121,12 +105,6 @@ bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg)
 }
 
 /* The functions below find out whether the acknowledgements are stored. */
-
-void
-bk_hub_route_acknowledged(struct bk_hub_route *r)
-{
-	r->acks.latest = ++r->hub->consumer.acks;
-}
 
 static void
 on_flushed(void *arg, enum bk_status status, const struct bk_hub_response *r)

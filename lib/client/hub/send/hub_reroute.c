@@ -1,66 +1,12 @@
 /*
- * hub_region.c - maps each topic to a route, which is a queue of requests that
- * go to the same hub.
- *
- * With hub-relay there is one route per shard, and with Apache's Java hubs one
- * per topic. Until the client knows the type of the hubs, all requests wait in
- * a single route.
+ * hub_reroute.c - redistributes the pending requests over new routes. That is
+ * needed when the client learns the type of the hubs or their number of shards, and
+ * when either changes.
  */
 #include "client/hub/hub_impl.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-bool
-bk_hub_is_remote(const struct bk_hub *h, struct bk_bytes region)
-{
-	return (h->region == BK_REGION_NATIVE && h->region_name[0] != '\0' &&
-	    region.len > 0 &&
-	    !bk_bytes_equal(region, bk_text_bytes(h->region_name)));
-}
-
-struct bk_hub_route *
-bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic, uint64_t *hash)
-{
-	*hash = 0;
-	if (h->region == BK_REGION_UNKNOWN)
-		return (h->start);
-	if (h->region == BK_REGION_JAVA)
-		return (bk_hub_topic_route(h, topic));
-	*hash = bk_hub_hash(h->region_key, topic);
-	return (h->shards[*hash % h->nshards]);
-}
-
-struct bk_hub_route *
-bk_hub_route_of_shard(struct bk_hub *h, uint32_t shard)
-{
-	if (h->region == BK_REGION_NATIVE)
-		return (h->shards[shard % h->nshards]);
-	return (h->region == BK_REGION_UNKNOWN ? h->start : h->any);
-}
-
-void
-bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
-{
-	struct bk_hub_link *link;
-
-	fn(h->start, arg);
-	fn(h->any, arg);
-	for (uint32_t i = 0; i < h->nshards; i++)
-		fn(h->shards[i], arg);
-	for (size_t i = 0; i < h->topics.cap; i++) {
-		if (h->topics.slots[i].hash != 0)
-			fn(h->topics.slots[i].item, arg);
-	}
-	TAILQ_FOREACH(link, &h->links, next) {
-		if (link->own != NULL)
-			fn(link->own, arg);
-	}
-}
-
-/* The functions below redistribute the pending requests over new queues. That
- * is needed when the client learns the type of the hubs or their number of
- * shards, and when either changes. */
 
 /* Move each pending request from the queue `from` to the queue that now serves
  * its topic. If memory runs out, the request fails, and its callback runs later
@@ -105,6 +51,7 @@ move_subs(struct bk_hub_route *from)
 		/* If there is no memory for the topic's own request queue, use
 		 * the default hub's queue. */
 		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
+		bk_hub_route_send(s->route);
 	}
 	while (from->idle.count > 0)
 		if ((s = bk_hub_idle_unpark_first(from)) != NULL)
@@ -175,19 +122,4 @@ bk_hub_region_java(struct bk_hub *h)
 {
 	if (h->region != BK_REGION_JAVA)
 		change_region(h, BK_REGION_JAVA, NULL, 0);
-}
-
-void
-bk_hub_region_fini(struct bk_hub *h)
-{
-	for (uint32_t i = 0; i < h->nshards; i++)
-		bk_hub_route_free(h->shards[i]);
-	free(h->shards);
-	for (size_t i = 0; i < h->topics.cap; i++) {
-		if (h->topics.slots[i].hash != 0)
-			bk_hub_route_free(h->topics.slots[i].item);
-	}
-	bk_hub_table_fini(&h->topics);
-	bk_hub_route_free(h->start);
-	bk_hub_route_free(h->any);
 }

@@ -45,12 +45,57 @@ record_progress(struct bk_hub_link *link, int64_t now)
 			r->since = link->hub->transferred_at = now;
 }
 
-void
-bk_hub_progress_probe_sent(struct bk_hub_link *link)
+static void
+probe_sent(struct bk_hub_link *link)
 {
 	link->queried_at = bk_clock_now();
 	link->progress = bk_conn_progress(link->dialer.conn);
 	link->query_end = link->progress.delivered + link->progress.undelivered;
+}
+
+/* Choose the value of the topic field for the query that asks which hub owns
+ * each shard. A Java hub rejects that query, but first does the work of finding
+ * the topic's owner. Use the topic of a waiting request, so that this work is
+ * not wasted. */
+static struct bk_bytes
+query_topic(const struct bk_hub *h)
+{
+	if (!TAILQ_EMPTY(&h->start->calls))
+		return (bk_hub_call_topic(TAILQ_FIRST(&h->start->calls)));
+	if (!TAILQ_EMPTY(&h->start->queued))
+		return (bk_hub_sub_topic(TAILQ_FIRST(&h->start->queued)));
+	return ((struct bk_bytes){NULL, 0});
+}
+
+void
+bk_hub_owners_query(struct bk_hub_link *link)
+{
+	struct bk_hub *h = link->hub;
+	struct bk_hub_request r = {
+	    .type = BK_HUB_REQ_OWNERS,
+	    .topic = query_topic(h),
+	};
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OWNERS);
+
+	if (c == NULL)
+		return;
+	r.txn_id = c->txn;
+	if (bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1) {
+		bk_hub_call_free(h, c);
+		return;
+	}
+	c->link = link;
+	link->owners_query = c;
+	probe_sent(link);
+}
+
+void
+bk_hub_owners_query_features(struct bk_hub_link *link)
+{
+	if (link->owners_query == NULL)
+		bk_hub_owners_query(link);
+	if (link->owners_query == NULL)
+		bk_hub_owners_schedule(link->hub); /* out of memory */
 }
 
 void

@@ -287,8 +287,9 @@ bk_hub_match_handle_event(struct bk_hub *h, const struct bk_hub_response *r)
 	return (true);
 }
 
-void
-bk_hub_matches_lost(const struct bk_hub_route *route)
+/* Resend the queries for the shard that `route` serves, whose connection has changed. */
+static void
+on_route_moved(const struct bk_hub_route *route)
 {
 	struct bk_hub *h = route->hub;
 	struct bk_hub_match *m;
@@ -473,6 +474,7 @@ bk_hub_match_new(struct bk_hub *h, const struct bk_hub_match_params *params,
 	m->events = events;
 	m->arg = arg;
 	randombytes_buf(&m->id, sizeof(m->id));
+	h->route_moved = on_route_moved;
 	LIST_INSERT_HEAD(&h->matches, m, next);
 	bk_timer_set(m->timer, 0);
 	return (m);

@@ -79,23 +79,20 @@ bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
 	r->redirects++;
 }
 
-/* Send the topic's requests to the hub named in the last redirect. After too
- * many redirects in a row, return false and start again at the default hub. */
-bool
-bk_hub_redirect_follow(struct bk_hub_route *r)
+struct bk_hub_link *
+bk_hub_redirect_take(struct bk_hub_route *r)
 {
 	struct bk_hub_link *target = r->target;
 
 	if (target == NULL)
-		return (false);
+		return (NULL);
 	r->target = NULL;
 	if (r->redirects > REDIRECTS) {
 		r->redirects = 0;
 		bk_hub_route_link(r, r->hub->any->link);
-		return (false);
+		return (NULL);
 	}
-	bk_hub_route_set_owner(r, target);
-	return (true);
+	return (target);
 }
 
 void

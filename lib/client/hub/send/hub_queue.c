@@ -1,62 +1,42 @@
 /*
- * hub_route.c - routes. A route is a queue of requests and subscriptions that
- * go to the same hub, in order and with several requests in flight.
+ * hub_queue.c - sends the requests and subscriptions of a route, in order and with
+ * several requests in flight.
  *
- * A route is normally ACTIVE. When the hub refuses a request, the route is
- * DRAINING until all requests in flight have their responses. It then waits in
- * BACKOFF and resends from the oldest pending request. A refused request is
- * therefore always resent before the requests that follow it.
+ * A route is normally ACTIVE. When the hub refuses a request, the route is DRAINING
+ * until all requests in flight have their responses. It then waits in BACKOFF and
+ * resends from the oldest pending request. A refused request is therefore always
+ * resent before the requests that follow it.
  */
 #include "client/hub/hub_impl.h"
 
 #include <assert.h>
-#include <stdlib.h>
-#include <string.h>
 
-struct bk_hub_route *
-bk_hub_route_new(struct bk_hub *h, struct bk_bytes topic)
+/* Encode a request into the connection's output buffer. Return 0, or -1 if out
+ * of memory. */
+static int
+send_call(struct bk_hub_call *c, struct bk_hub_link *link)
 {
-	struct bk_hub_route *r = calloc(1, sizeof(*r) + topic.len);
+	int r = c->kind == BK_CALL_PUBLISH ?
+	    bk_hub_publish_send(c, link) :
+	    bk_hub_other_send(c, bk_hub_link_out(link));
 
-	if (r == NULL)
-		return (NULL);
-	r->hub = h;
-	r->topic_len = topic.len;
-	if (topic.len > 0)
-		memcpy(r->topic, topic.data, topic.len);
-	TAILQ_INIT(&r->calls);
-	TAILQ_INIT(&r->queued);
-	TAILQ_INIT(&r->active);
+	if (r == 0)
+		c->link = link;
 	return (r);
 }
 
 void
-bk_hub_route_free(struct bk_hub_route *r)
+bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status)
 {
-	if (r == NULL)
+	assert(c->kind == BK_CALL_PUBLISH || c->kind == BK_CALL_OTHER);
+	if (c->route != NULL)
+		bk_hub_route_remove(c);
+	c->status = status;
+	TAILQ_INSERT_TAIL(&h->failed, c, next);
+	if (h->report_scheduled)
 		return;
-	bk_hub_route_set_queue(r, NULL);
-	bk_hub_route_link(r, NULL);
-	free(r->idle.records);
-	free(r->idle.slots);
-	free(r);
-}
-
-bool
-bk_hub_route_has_work(const struct bk_hub_route *r)
-{
-	return (!TAILQ_EMPTY(&r->calls) || !TAILQ_EMPTY(&r->queued) ||
-	    r->idle.unattached > 0);
-}
-
-void
-bk_hub_route_set_queue(struct bk_hub_route *r, struct bk_hub_routes *queue)
-{
-	if (r->queue != NULL)
-		TAILQ_REMOVE(r->queue, r, waits);
-	r->queue = queue;
-	if (queue != NULL)
-		TAILQ_INSERT_TAIL(queue, r, waits);
+	if (bk_loop_later(h->loop, h->report_failures, h) == 0)
+		h->report_scheduled = true;
 }
 
 /* The functions below pause a route (request queue) after the hub refuses a
@@ -66,10 +46,13 @@ static void
 back_off(struct bk_hub_route *r)
 {
 	struct bk_hub *h = r->hub;
+	struct bk_hub_link *target;
 
 	assert(r->state == BK_ROUTE_DRAINING && r->inflight == 0);
-	if (bk_hub_redirect_follow(r))
+	if ((target = bk_hub_redirect_take(r)) != NULL) {
+		bk_hub_route_set_owner(r, target);
 		return;
+	}
 	r->state = BK_ROUTE_BACKOFF;
 	r->due = bk_clock_now() + bk_hub_backoff(r->level);
 	bk_hub_route_set_queue(r, &h->paused[r->level]);
@@ -114,7 +97,7 @@ send_calls(struct bk_hub_route *r)
 		if (c->kind == BK_CALL_PUBLISH && c->publish.count > 1 &&
 		    !bk_hub_link_has_features(r->link))
 			c = bk_hub_publish_split(c);
-		if (c == NULL || bk_hub_call_send(c, r->link) == -1) {
+		if (c == NULL || send_call(c, r->link) == -1) {
 			drain(r); /* out of memory; retry after a backoff */
 			return;
 		}
@@ -178,17 +161,6 @@ bk_hub_route_unthrottle(struct bk_hub *h)
 
 /* The functions below add requests to a route (request queue) and remove
  * them. */
-
-void
-bk_hub_route_start_timeout(struct bk_hub_route *r)
-{
-	if (bk_hub_route_has_work(r))
-		return;
-	r->since = bk_clock_coarse();
-	r->slow_probes = 0;
-	r->reported_at = 0;
-	bk_hub_tick_start(r->hub, r->since);
-}
 
 static void
 append(struct bk_hub_route *r, struct bk_hub_call *c)
@@ -272,16 +244,6 @@ bk_hub_route_remove(struct bk_hub_call *c)
 }
 
 void
-bk_hub_route_progressed(struct bk_hub_route *r)
-{
-	r->since = bk_clock_coarse();
-	r->slow_probes = 0;
-	if (r->state == BK_ROUTE_ACTIVE)
-		r->level = 0;
-	r->redirects = 0;
-}
-
-void
 bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 {
 	if (c != NULL)
@@ -312,18 +274,6 @@ requeue_calls(struct bk_hub_route *r)
 }
 
 void
-bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link)
-{
-	if (r->link != NULL)
-		LIST_REMOVE(r, of_link);
-	if (r->link != link)
-		r->slow_probes = 0;
-	r->link = link;
-	if (link != NULL)
-		LIST_INSERT_HEAD(&link->routes, r, of_link);
-}
-
-void
 bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 {
 	struct bk_hub_sub *s;
@@ -336,7 +286,8 @@ bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 	if (r->acks.stored != r->acks.latest)
 		bk_hub_route_acknowledged(r);
 	requeue_calls(r);
-	bk_hub_matches_lost(r);
+	if (r->hub->route_moved != NULL)
+		r->hub->route_moved(r);
 	r->unsent = TAILQ_FIRST(&r->calls);
 	for (s = TAILQ_FIRST(&r->active); s != NULL; s = next) {
 		next = TAILQ_NEXT(s, next);

@@ -140,12 +140,6 @@ send_routes(struct bk_hub_link *link)
 		bk_hub_route_send(r);
 }
 
-bool
-bk_hub_link_has_features(const struct bk_hub_link *link)
-{
-	return (link->features >= BK_HUB_LEVEL_1);
-}
-
 /* Make the hub on `link`, which has just responded, the default hub if the
  * current default hub appears to be hung. The default hub gets the requests
  * that any hub can serve. */
@@ -204,65 +198,6 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 
 /* The functions below ask the hubs which hub owns each shard. */
 
-void
-bk_hub_owners_schedule(struct bk_hub *h)
-{
-	int64_t due;
-
-	if (h->region == BK_REGION_JAVA || h->owners_soon)
-		return;
-	h->owners_soon = true;
-	due = h->owners_sent + bk_hub_backoff(h->owners_level);
-	if (due < h->owners_due)
-		h->owners_due = due;
-	bk_hub_wake(h, h->owners_due);
-}
-
-/* Choose the value of the topic field for the query that asks which hub owns
- * each shard. A Java hub rejects that query, but first does the work of finding
- * the topic's owner. Use the topic of a waiting request, so that this work is
- * not wasted. */
-static struct bk_bytes
-query_topic(const struct bk_hub *h)
-{
-	if (!TAILQ_EMPTY(&h->start->calls))
-		return (bk_hub_call_topic(TAILQ_FIRST(&h->start->calls)));
-	if (!TAILQ_EMPTY(&h->start->queued))
-		return (bk_hub_sub_topic(TAILQ_FIRST(&h->start->queued)));
-	return ((struct bk_bytes){NULL, 0});
-}
-
-static void
-send_query(struct bk_hub_link *link)
-{
-	struct bk_hub *h = link->hub;
-	struct bk_hub_request r = {
-	    .type = BK_HUB_REQ_OWNERS,
-	    .topic = query_topic(h),
-	};
-	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OWNERS);
-
-	if (c == NULL)
-		return;
-	r.txn_id = c->txn;
-	if (bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1) {
-		bk_hub_call_free(h, c);
-		return;
-	}
-	c->link = link;
-	link->owners_query = c;
-	bk_hub_progress_probe_sent(link);
-}
-
-void
-bk_hub_owners_query_features(struct bk_hub_link *link)
-{
-	if (link->owners_query == NULL)
-		send_query(link);
-	if (link->owners_query == NULL)
-		bk_hub_owners_schedule(link->hub); /* out of memory */
-}
-
 /* Return the least recently queried hub that is connected and has no query
  * pending, or NULL. */
 static struct bk_hub_link *
@@ -297,7 +232,7 @@ bk_hub_owners_due(struct bk_hub *h, int64_t now)
 		h->owners_sent = now;
 		h->owners_due = now + QUERY_TIMEOUT;
 		if (link != NULL)
-			send_query(link);
+			bk_hub_owners_query(link);
 		else
 			bk_hub_link_connect_any(h, now);
 	}

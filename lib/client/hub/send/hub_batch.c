@@ -1,0 +1,274 @@
+/*
+ * hub_batch.c - numbers, sends and completes PUBLISH requests.
+ *
+ * Each message carries a sequence number per topic, so that hub-relay can discard
+ * duplicates. A hash table has one 64-bit value for each topic hash. The high bits
+ * are the last sequence number assigned, and the low 16 bits count the
+ * unacknowledged messages. Topics with the same hash share one sequence, which is
+ * harmless.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "wire/hedwig/hedwig_publish.h"
+
+#include <assert.h>
+#include <sodium.h>
+#include <string.h>
+
+/* Width of the bit field that counts a topic's unacknowledged messages. It must
+ * be able to hold BK_HUB_BULK_WINDOW. */
+#define PENDING_BITS 16
+#define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
+/* width of the random id that identifies this publisher; 56 bits fit into an
+ * 8-byte varint */
+#define PRODUCER_BITS 56
+/* h->numbers holds one value per topic: the last sequence number in the high
+ * bits, and the count of unacknowledged messages in the low bits. Adding this
+ * constant to such a value increments both. */
+#define ONE_MESSAGE (PENDING_MASK + 1 + 1)
+/* A batch of at least this many bytes is not copied to the connection's queue. */
+#define SHARE_MIN 16384
+
+static_assert(BK_HUB_WINDOW <= BK_HUB_BULK_WINDOW &&
+	BK_HUB_BULK_WINDOW <= PENDING_MASK,
+    "the window must fit into PENDING_BITS");
+
+/* The functions below assign sequence numbers to published messages. */
+
+int
+bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
+{
+	struct bk_hub_slot *slot;
+
+	c->publish.number = 0;
+	if (h->region != BK_REGION_NATIVE)
+		return (0);
+	slot = bk_hub_table_find(&h->numbers, hash, NULL);
+	if (slot == NULL)
+		slot = bk_hub_table_add(&h->numbers, hash);
+	if (slot == NULL)
+		return (-1);
+	c->publish.hash = hash;
+	c->publish.number = (slot->value >> PENDING_BITS) + 1;
+	slot->value += ONE_MESSAGE * c->publish.count;
+	return (0);
+}
+
+static bool
+has_pending_predecessor(const struct bk_hub *h, const struct bk_hub_call *c)
+{
+	const struct bk_hub_slot *slot =
+	    bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
+	uint64_t responded =
+	    (slot->value >> PENDING_BITS) - (slot->value & PENDING_MASK);
+
+	return (c->publish.number > responded + 1);
+}
+
+void
+bk_hub_publish_reset(struct bk_hub *h)
+{
+	bk_hub_table_fini(&h->numbers);
+	randombytes_buf(&h->producer, sizeof(h->producer));
+	h->producer = h->producer >> (64 - PRODUCER_BITS) | 1;
+	/* The margin allows for slow transfers, during which the timeout does not run. */
+	if (h->timeout > BK_HUB_PRODUCER_EXPIRY_S * BK_SECOND / 2)
+		h->producer |= BK_HUB_PRODUCER_WAITS;
+}
+
+/* The functions below create, send and complete publish requests. */
+
+static struct bk_bytes
+items_of(const struct bk_hub_call *c)
+{
+	return ((struct bk_bytes){bk_buf_head(&c->content) + c->topic_len,
+	    bk_buf_len(&c->content) - c->topic_len});
+}
+
+struct bk_hub_call *
+bk_hub_batch_new(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
+    struct bk_bytes header, void *tag)
+{
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_PUBLISH);
+
+	if (c == NULL)
+		return (NULL);
+	c->topic_len = topic.len;
+	c->publish.tag = tag;
+	c->publish.tags = (struct bk_buf){0};
+	c->publish.shared = NULL;
+	c->publish.count = 1;
+	c->publish.open = true;
+	if (bk_buf_put(&c->content, topic.data, topic.len) == 0 &&
+	    bk_hub_item_put(&c->content, body, header) == 0)
+		return (c);
+	bk_hub_call_free(h, c);
+	return (NULL);
+}
+
+void
+bk_hub_batch_joined(struct bk_hub *h, struct bk_hub_call *c, size_t n)
+{
+	c->publish.count += (uint32_t)n;
+	if (c->publish.number != 0)
+		bk_hub_table_find(&h->numbers, c->publish.hash, NULL)->value +=
+		    ONE_MESSAGE * n;
+	h->newest = c;
+}
+
+/* Return the value to pass to published() for message `i` of a request. The
+ * first message has the index 0. */
+static void *
+tag_at(const struct bk_hub_call *c, uint32_t i)
+{
+	void *tag = c->publish.tag;
+
+	if (i > 0)
+		memcpy(&tag,
+		    bk_buf_head(&c->publish.tags) + (i - 1) * sizeof(tag),
+		    sizeof(tag));
+	return (tag);
+}
+
+struct bk_hub_call *
+bk_hub_publish_split(struct bk_hub_call *c)
+{
+	struct bk_bytes topic, rest;
+	struct bk_hub_call *first;
+	struct bk_hub_message m;
+
+	assert(c->publish.count > 1);
+	if (bk_hub_content_unshare(c) == -1)
+		return (NULL);
+	topic = bk_hub_call_topic(c);
+	rest = items_of(c);
+	bk_hub_item_take(&rest, &m);
+	first = bk_hub_batch_new(c->route->hub, topic, m.body, m.header,
+	    c->publish.tag);
+	if (first == NULL)
+		return (NULL);
+	first->tried = c->tried;
+	first->queued_at = c->queued_at;
+	first->route = c->route;
+	first->publish.due = c->publish.due;
+	first->publish.hash = c->publish.hash;
+	first->publish.number = c->publish.number;
+	TAILQ_INSERT_BEFORE(c, first, next);
+
+	/* Remove the first message from c->content. That buffer must start with
+	 * the topic name, so copy the name again in front of the remaining
+	 * messages. */
+	bk_buf_consume(&c->content, items_of(c).len - rest.len);
+	memcpy(bk_buf_head(&c->content), bk_buf_head(&first->content),
+	    topic.len);
+	c->publish.tag = tag_at(c, 1);
+	bk_buf_consume(&c->publish.tags, sizeof(void *));
+	c->publish.count--;
+	if (c->publish.number != 0)
+		c->publish.number++;
+	return (first);
+}
+
+int
+bk_hub_publish_send(struct bk_hub_call *c, struct bk_hub_link *link)
+{
+	struct bk_hub *h = c->route->hub;
+	struct bk_hub_request *r = &h->publish;
+
+	assert(c->publish.count > 0 && c->publish.count <= BK_HUB_PUBLISH_MAX);
+	c->publish.open = false;
+	bk_hub_redirect_annotate(c->route, r);
+	r->txn_id = c->txn;
+	r->topic = bk_hub_call_topic(c);
+	r->more = items_of(c);
+	bk_hub_item_take(&r->more, &r->message);
+	r->number = c->publish.number;
+	r->due = c->publish.due;
+	r->producer = r->number != 0 ? h->producer : 0;
+	r->follows = r->number != 0 && has_pending_predecessor(h, c);
+	r->asks_kept = h->events.not_kept != NULL &&
+	    bk_hub_link_has_features(c->route->link);
+	if (r->more.len >= SHARE_MIN)
+		return (bk_hub_content_send(c, r, link));
+	return (bk_hub_request_encode(r, bk_hub_link_out(link)));
+}
+
+/* Subtract a finished request's messages from the totals of unacknowledged
+ * messages, so that more messages can be published. */
+static void
+leave_window(struct bk_hub *h, const struct bk_hub_call *c)
+{
+	size_t count = c->publish.count;
+	size_t bytes =
+	    items_of(c).len + count * c->topic_len - count * BK_HUB_ITEM_HEAD;
+	struct bk_hub_slot *slot;
+
+	assert(h->pending >= count && h->pending_bytes >= bytes);
+	h->pending -= count;
+	h->pending_bytes -= bytes;
+	if (c->publish.number == 0)
+		return;
+	/* The topic may be missing from the table, which is cleared when the
+	 * client connects to the hubs of a different region. */
+	slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
+	if (slot != NULL && (slot->value & PENDING_MASK) >= count)
+		slot->value -= count;
+}
+
+/* Return the message id that the response `r` reports for message `i` of its
+ * request. Return 0 if `r` is NULL or has no such id. */
+static uint64_t
+id_at(const struct bk_hub_response *r, uint32_t i)
+{
+	if (r == NULL)
+		return (0);
+	if (r->ids.len == 0)
+		return (r->id != 0 ? r->id + i : 0);
+	if (i >= r->ids.len / sizeof(uint64_t))
+		return (0);
+	return (bk_be64_get(r->ids.data + i * sizeof(uint64_t)));
+}
+
+/* Return whether the messages of a request have consecutive tags. */
+static bool
+has_consecutive_tags(const struct bk_hub_call *c)
+{
+	for (uint32_t i = 1; i < c->publish.count; i++)
+		if ((uintptr_t)tag_at(c, i) != (uintptr_t)c->publish.tag + i)
+			return (false);
+	return (true);
+}
+
+void
+bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
+    const struct bk_hub_response *r)
+{
+	leave_window(h, c);
+	if (h->allows_bulk_window && status == BK_OK && c->publish.count > 1)
+		h->window_messages = BK_HUB_BULK_WINDOW;
+	if (r != NULL && r->not_kept && h->events.not_kept != NULL) {
+		h->events.not_kept(h->arg, bk_hub_call_topic(c));
+		h->events.not_kept = NULL;
+	}
+	if (h->events.published_run != NULL && status == BK_OK && r != NULL &&
+	    r->id != 0 && r->ids.len == 0 && has_consecutive_tags(c))
+		h->events.published_run(h->arg, (uintptr_t)c->publish.tag,
+		    c->publish.count, r->id);
+	else
+		for (uint32_t i = 0; i < c->publish.count; i++)
+			h->events.published(h->arg, tag_at(c, i), status,
+			    id_at(r, i));
+	bk_hub_call_free(h, c);
+}
+
+/* Call writable() only once a quarter of the publish window is free. Otherwise
+ * it would be called for every acknowledged message. */
+void
+bk_hub_publish_notify_capacity(struct bk_hub *h)
+{
+	if (!h->starved || h->pending > h->window_messages / 4 * 3 ||
+	    h->pending_bytes > h->window_bytes / 4 * 3)
+		return;
+	h->starved = false;
+	h->events.writable(h->arg);
+}
