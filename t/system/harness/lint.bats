@@ -99,6 +99,39 @@ prog/back/bad.h: prog/back may not use prog/front (prog/front/front.h)" ]
 	[ "$output" = 'prog/back/copy.h: guard LOW_H is also defined in lib/low/low.h' ]
 }
 
+# function_file PATH NAME STATEMENT: writes a C file that defines one function.
+function_file() {
+	mkdir -p "${1%/*}"
+	printf 'void\n%s(void)\n{\n\t%s\n}\n' "$2" "$3" >"$1"
+}
+
+@test ".ci/structure reports a call against the order that a header lists" {
+	valid_tree
+	printf '%s\n' '/* A file calls only the files above it.' ' *   a.c  first' \
+	    ' * + b.c  second' ' * + c.c  third' ' */' >prog/back/order.h
+	function_file prog/back/group/a.c first 'p->second("third"); /* second() */'
+	function_file prog/back/b.c second 'first(); third();'
+	function_file prog/back/c.c third 'second();'
+	prints_nothing check_structure
+	function_file prog/back/group/a.c first 'later(second);'
+	function_file prog/back/d.c fourth 'first();'
+	run -1 check_structure
+	[ "$output" = "prog/back/order.h: list prog/back/d.c
+prog/back/group/a.c: second() is in b.c, which prog/back/order.h lists later" ]
+}
+
+@test ".ci/structure counts a deeper folder as part of its parent" {
+	valid_tree
+	header prog/back/back_impl.h BACK_IMPL_H
+	header prog/back/group/group_impl.h GROUP_IMPL_H prog/back/back_impl.h
+	prints_nothing check_structure
+	header prog/back/other/bad.h BAD_H prog/back/group/group_impl.h
+	header prog/back/other/up.h UP_H prog/front/front.h
+	run -1 check_structure
+	[ "$output" = "prog/back/other/bad.h: prog/back/group/group_impl.h is private to its folder
+prog/back/other/up.h: prog/back may not use prog/front (prog/front/front.h)" ]
+}
+
 # commit_release: creates a repository whose only commit is the newest release. It has
 # the real lint scripts.
 commit_release() {
