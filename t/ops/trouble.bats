@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Check that the messages that bk-trouble(7) quotes exist in the C sources. A
-# diagnostic gives its own remedy, so most need no entry. The test needs no build.
+# Check that the messages that bk-trouble(7) and bk-shipping(7) quote exist in the C sources.
+# A diagnostic gives its own remedy, so most need no entry. The test needs no build.
 
 load ../lib/shell/common
 
@@ -27,4 +27,16 @@ joined_sources() {
 		grep -qF -- "$phrase" sources || missing+=$'\n'$phrase
 	done <phrases
 	[ -z "$missing" ] || fail "update these quotations in man/bk-trouble.7:$missing"
+}
+
+@test "every message that the tables of bk-shipping(7) quote is in the sources" {
+	local phrase
+	# N stands for a number, and the noun after it may be singular in the sources.
+	tr '\n' ' ' <"$top/man/bk-shipping.7" | grep -oP '\\\(lq\K.*?(?=\\\(rq)' |
+	    sed -E 's/ N (.*)s$/\n\1/' >phrases
+	[ "$(wc -l <phrases)" -gt 30 ]
+	joined_sources | grep -F '"' >sources
+	while IFS= read -r phrase; do
+		grep -qF -- "$phrase" sources || fail "no message contains: $phrase"
+	done <phrases
 }
