@@ -1,6 +1,6 @@
 /*
  * choice.c - decides which jobs a worker may have. A failed job should go to another
- * worker, and a worker that keeps failing narrows its choice; see hub_retry.h.
+ * worker, and a worker that keeps failing narrows its choice; see retry_rule.h.
  */
 #include "hub-relay/sharing/sharing_impl.h"
 

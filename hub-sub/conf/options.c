@@ -6,6 +6,7 @@
 #include "config/keys/keyring_file.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
+#include "config/opt/retry_delay.h"
 #include "config/opt/timestamp.h"
 #include "format/headers.h"
 #include "format/topic_name.h"
@@ -58,7 +59,7 @@ static struct bk_opt table[] = {
 	.help = "terminate a command that runs longer than TIME"},
     {0, "max-tries", BK_OPT_INT, BK_OPT_BRIEF, &given.max_tries, .arg = "N",
 	.help = "try a message N times, then use --dead-letter", .min = 1,
-	.max = 1000000},
+	.max = BK_TRIES_MAX},
     {0, "retry-delay", BK_OPT_TEXT, BK_OPT_BRIEF, &given.retry_delay,
 	.arg = "MIN[,MAX]",
 	.help = "wait MIN before a retry, doubling up to MAX"},
@@ -157,7 +158,7 @@ parse_task(struct options *o)
 	    (o->task != TASK_LIST || given.subscriber != NULL))
 		bk_usage("missing TOPIC operand");
 	if (o->task == TASK_REQUEUE && given.subscriber == NULL)
-		given.subscriber = DEAD_LETTER_SUBSCRIBER;
+		given.subscriber = BK_DEAD_LETTER_SUBSCRIBER;
 	if (options_steer(o))
 		return;
 	if (given.peek + given.lag + given.unsubscribe > 1)
@@ -381,45 +382,12 @@ parse_ack(struct options *o)
 		    o->ack == ACK_SYNC ? "regular file" : "pipe or socket");
 }
 
-static int64_t
-parse_delay(const char *text)
-{
-	const char *why;
-	int64_t ns;
-
-	if (bk_parse_time(text, &ns, &why) == -1)
-		bk_opt_invalid("retry-delay", text, why);
-	return (ns);
-}
-
-static void
-parse_retry_delay(struct options *o)
-{
-	const char *text = given.retry_delay, *comma;
-	char first[64];
-	size_t len;
-
-	o->delay_first = RETRY_DELAY_FIRST;
-	o->delay_max = RETRY_DELAY_MAX;
-	if (text == NULL)
-		return;
-	len = strcspn(text, ",");
-	(void)snprintf(first, sizeof(first), "%.*s", (int)len, text);
-	o->delay_first = parse_delay(first);
-	if ((comma = strchr(text, ',')) != NULL)
-		o->delay_max = parse_delay(comma + 1);
-	else if (o->delay_first > o->delay_max)
-		o->delay_max = o->delay_first;
-	if (len >= sizeof(first) || o->delay_first > o->delay_max)
-		bk_usage("option --retry-delay: '%s' is not MIN[,MAX] with MIN "
-			 "at most MAX",
-		    text);
-}
-
 /* Parse --timeout, --max-tries and --retry-delay. */
 static void
 parse_failures(struct options *o)
 {
+	const char *why;
+
 	o->timeout = given.timeout;
 	o->max_tries = given.max_tries;
 	if (o->command == NULL && o->timeout != 0)
@@ -433,7 +401,9 @@ parse_failures(struct options *o)
 		bk_usage(
 		    "--max-tries needs --dead-letter TOPIC, which receives "
 		    "the messages that have failed");
-	parse_retry_delay(o);
+	if (bk_parse_retry_delay(given.retry_delay, &o->delay_first,
+		&o->delay_max, &why) == -1)
+		bk_opt_invalid("retry-delay", given.retry_delay, why);
 }
 
 static void

@@ -2,6 +2,7 @@
 #ifndef SUB_OPTIONS_H
 #define SUB_OPTIONS_H
 
+#include "client/worker/tries.h"
 #include "connect/hubs.h"
 #include "format/print/printer.h"
 
@@ -11,13 +12,6 @@ struct bk_keyring;
  * and --ack=write. For --ack=read, the limit starts at 1 and grows up to this
  * value. */
 #define WORKER_WINDOW 1024
-
-/* The defaults of --retry-delay. */
-#define RETRY_DELAY_FIRST (200 * BK_MS)
-#define RETRY_DELAY_MAX (60 * BK_SECOND)
-
-/* The subscription that retains the dead letters. */
-#define DEAD_LETTER_SUBSCRIBER "dead-letter"
 
 enum task {
 	TASK_READ,        /* print messages or run a command for each */
@@ -143,9 +137,7 @@ options_has_jobs(const struct options *o)
 static inline bool
 options_retain_dead_letters(const struct options *o)
 {
-	return (o->subscriber != NULL &&
-	    bk_bytes_equal(bk_text_bytes(o->subscriber),
-		bk_text_bytes(DEAD_LETTER_SUBSCRIBER)));
+	return (bk_dead_letter_is_keeper(o->subscriber));
 }
 
 static inline bool

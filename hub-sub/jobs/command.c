@@ -25,7 +25,6 @@
 /* If commands are still running this long after SIGINT, hub-sub tells the
  * user. */
 #define NOTICE_DELAY (300 * BK_MS)
-#define EXIT_TIMED_OUT 124
 
 struct commands {
 	struct session *session;
@@ -159,7 +158,7 @@ int
 command_exit_status(const struct command *c)
 {
 	if (c->timed_out)
-		return (EXIT_TIMED_OUT);
+		return (BK_EXIT_TIMED_OUT);
 	return (WIFEXITED(c->status) ? WEXITSTATUS(c->status) :
 				       128 + WTERMSIG(c->status));
 }

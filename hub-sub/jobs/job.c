@@ -123,7 +123,8 @@ end_job(struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 {
 	struct jobs *all = j->all;
 	struct topic *t = j->topic;
-	const struct bk_hub_outcome o = try_outcome(j, kind, delay);
+	const struct bk_hub_outcome o =
+	    bk_tries_outcome(&j->tries, j->message.id, kind, delay);
 
 	job_free(j);
 	assignment_end(t, &o);
@@ -255,11 +256,12 @@ may_proceed(struct job *j)
 static void
 end_wait(struct job *j)
 {
-	if (j->tries == 0 || j->suspect)
+	if (j->tries.failed == 0 || j->tries.is_suspect)
 		set_state(j, READY);
 	else
 		set_state(j,
-		    j->tries + 1 == j->all->o->max_tries ? LAST_TRY : DUE);
+		    j->tries.failed + 1 == j->all->o->max_tries ? LAST_TRY :
+								  DUE);
 }
 
 /* While the retry rule chooses the jobs, one that arrives with failed tries must not keep
@@ -269,16 +271,17 @@ make_way(struct job *j)
 {
 	struct jobs *all = j->all;
 
-	if (j->tries == 0 || !bk_hub_choice_is_narrow(all->limits.choice))
+	if (j->tries.failed == 0 ||
+	    !bk_hub_choice_is_narrow(all->limits.choice))
 		return (false);
 	if (waits_in_hub(j)) {
-		if (bk_hub_choice_allows(all->limits.choice, j->tries))
+		if (bk_hub_choice_allows(all->limits.choice, j->tries.failed))
 			return (false);
 		end_job(j, BK_OUTCOME_RETURNED,
 		    bk_retry_hand_back_delay(&all->rule, bk_clock_now()));
 		return (true);
 	}
-	if (j->state != READY || j->suspect)
+	if (j->state != READY || j->tries.is_suspect)
 		return (false);
 	if (!keeps_order(all))
 		try_report(j, BK_OUTCOME_FAILED, 0);
@@ -294,18 +297,16 @@ make_way(struct job *j)
 static bool
 is_dead(const struct job *j)
 {
-	int64_t max = j->all->o->max_tries;
-
-	return ((j->status == EX_DATAERR || (max != 0 && j->tries >= max)) &&
-	    dead_letter_allowed(&j->all->dead_letters, j->topic));
+	return (bk_tries_are_over(&j->tries, &j->all->rule,
+	    &j->all->dead_letters, topic_name(j->topic)));
 }
 
 static void
 dead_letter_failed(struct job *j, const char *why)
 {
-	dead_letter_log_error(&j->all->dead_letters, j->topic, j->message.id,
-	    why);
-	retry_after_error(j, RETRY_DELAY_MAX);
+	bk_dead_letter_log_error(&j->all->dead_letters, topic_name(j->topic),
+	    j->message.id, why);
+	retry_after_error(j, BK_RETRY_DELAY_MAX);
 }
 
 static void
@@ -322,11 +323,11 @@ on_retained(void *arg, enum bk_status status,
 	try_describe(j, reason, sizeof(reason));
 	if (status != BK_OK)
 		dead_letter_failed(j, bk_status_text(status));
-	else if (dead_letter_publish(&j->all->dead_letters, j->topic,
-		     &j->message, reason, j) == 0)
+	else if (bk_dead_letter_publish(&j->all->dead_letters,
+		     topic_name(j->topic), &j->message, reason, j) == 0)
 		return;
 	else if (errno == EAGAIN)
-		retry_after_error(j, RETRY_DELAY_MAX);
+		retry_after_error(j, BK_RETRY_DELAY_MAX);
 	else
 		dead_letter_failed(j, strerror(errno));
 }
@@ -337,28 +338,27 @@ start_dead_letter(struct job *j)
 {
 	j->dead = true;
 	set_state(j, DEAD_LETTER);
-	if (dead_letter_stays(&j->all->dead_letters, j->topic, &j->message))
+	if (bk_dead_letter_stays(&j->all->dead_letters, topic_name(j->topic),
+		&j->message))
 		end_job(j, BK_OUTCOME_DONE, 0);
 	else if (may_proceed(j) &&
-	    dead_letter_retain(&j->all->dead_letters, on_retained, j) == -1)
+	    bk_dead_letter_retain(&j->all->dead_letters, on_retained, j) == -1)
 		dead_letter_failed(j, strerror(errno));
 }
 
-/* Give up a job whose try has just failed. A circling dead letter waits first, but only
- * once: a worker or a later run that gets it back must be able to move it. */
+/* Give up a job whose try has just failed. A circling dead letter waits first. */
 static void
 give_up(struct job *j)
 {
-	int64_t rest = dead_letter_rest(&j->message);
+	int64_t rest = bk_tries_rest(&j->tries, &j->all->rule, &j->message);
 
-	if (rest == 0 || j->all->dropping ||
-	    (j->tries > 1 && j->tries != j->all->o->max_tries)) {
+	if (rest == 0 || j->all->dropping) {
 		try_report(j, BK_OUTCOME_TRIED, 0);
 		start_dead_letter(j);
 		return;
 	}
-	dead_letter_log_rest(&j->all->dead_letters, j->topic, j->message.id,
-	    rest);
+	bk_dead_letter_log_rest(&j->all->dead_letters, topic_name(j->topic),
+	    j->message.id, rest);
 	queue_remove(j);
 	j->dead = j->circling = true;
 	queue_add(j);
@@ -379,8 +379,8 @@ jobs_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		return;
 	}
 	try_describe(j, result, sizeof(result));
-	dead_letter_log_move(&j->all->dead_letters, j->topic, j->message.id,
-	    j->tries, result);
+	bk_dead_letter_log_move(&j->all->dead_letters, topic_name(j->topic),
+	    j->message.id, j->tries.failed, result);
 	end_job(j, BK_OUTCOME_DONE, 0);
 }
 
@@ -395,7 +395,8 @@ run_job(struct job *j)
 
 	assert(!all->dropping && !all->limits.paused);
 	assert(all->nrunning == 0 ||
-	    (!j->suspect && (all->reader != NULL || all->nrunning < o->jobs)));
+	    (!j->tries.is_suspect &&
+		(all->reader != NULL || all->nrunning < o->jobs)));
 	all->due_next = j->state == READY;
 	session_note_activity(all->base.session);
 	pace_note_start(all);
@@ -413,7 +414,7 @@ run_job(struct job *j)
 		    BK_LOG_ERROR, "%s: %s", o->command[0], strerror(error));
 	/* Withdraw the try, and keep the message. */
 	try_report(j, BK_OUTCOME_TRIED, 0);
-	retry_after_error(j, RETRY_DELAY_MAX);
+	retry_after_error(j, BK_RETRY_DELAY_MAX);
 	if (status != 0)
 		session_abort(all->base.session, status);
 }
@@ -429,13 +430,14 @@ run_ready(struct jobs *all)
 		if (make_way(j))
 			continue;
 		if (all->limits.paused ||
-		    !bk_hub_choice_allows(all->limits.choice, j->tries))
+		    !bk_hub_choice_allows(all->limits.choice, j->tries.failed))
 			return;
 		running = TAILQ_FIRST(&all->queue[RUNNING]);
-		if (running != NULL && j->suspect && !running->suspect)
+		if (running != NULL && j->tries.is_suspect &&
+		    !running->tries.is_suspect)
 			(void)start_timer(j, all->suspect_wait);
 		if (running != NULL &&
-		    (j->suspect || running->suspect ||
+		    (j->tries.is_suspect || running->tries.is_suspect ||
 			(all->reader == NULL && all->nrunning >= all->o->jobs)))
 			return;
 		if (may_proceed(j))
@@ -447,12 +449,10 @@ static void
 fail(struct job *j)
 {
 	struct jobs *all = j->all;
-	int64_t delay = j->chosen_delay != NO_DELAY ?
-	    j->chosen_delay :
-	    pace_retry_delay(all->o, j->tries + 1);
+	int64_t delay;
 
 	pace_note_end(j);
-	queue_count_failure(j);
+	delay = queue_count_failure(j);
 	if (skip_if_finished(j))
 		return;
 	if (is_dead(j)) {
@@ -463,8 +463,8 @@ fail(struct job *j)
 		skip(j, ASSIGNMENT_LOST);
 		return;
 	}
-	if (!all->dropping && j->status != EX_TEMPFAIL &&
-	    (all->reader == NULL || j->status == EX_DATAERR))
+	if (!all->dropping && j->tries.status != EX_TEMPFAIL &&
+	    (all->reader == NULL || j->tries.status == EX_DATAERR))
 		try_log_failure(j, delay);
 	retry(j, BK_OUTCOME_FAILED, delay);
 }
@@ -498,12 +498,12 @@ has_excess_output(const struct jobs *all, struct bk_hub_choice before)
 	if (bk_hub_choice_equal(before, all->limits.choice))
 		return (false);
 	TAILQ_FOREACH(j, &all->queue[RUNNING], next)
-		if (!bk_hub_choice_allows(all->limits.choice, j->tries))
+		if (!bk_hub_choice_allows(all->limits.choice, j->tries.failed))
 			return (true);
 	return (false);
 }
 
-/* Acknowledge, give up or retry a job whose try has ended with j->status. During
+/* Acknowledge, give up or retry a job whose try has ended with j->tries.status. During
  * an interruption, only a rejection or a timeout is surely the job's own failure,
  * and the output closes without waiting for a dead letter. */
 static void
@@ -514,15 +514,15 @@ end_try(struct job *j)
 	assert(j->state == RUNNING);
 	if (all->o->once) {
 		all->dropping = true;
-		session_end(all->base.session, j->status);
+		session_end(all->base.session, j->tries.status);
 	}
-	if (j->status == 0) {
+	if (j->tries.status == 0) {
 		pace_note_end(j);
 		end_job(j, BK_OUTCOME_DONE, 0);
 	} else if (all->finished ||
 	    (session_is_interrupted(all->base.session) &&
-		j->status != EX_DATAERR && !j->command.timed_out)) {
-		end_job(j, BK_OUTCOME_RETURNED, MAX(j->chosen_delay, 0));
+		j->tries.status != EX_DATAERR && !j->command.timed_out)) {
+		end_job(j, BK_OUTCOME_RETURNED, MAX(j->tries.chosen_delay, 0));
 	} else {
 		const struct bk_hub_choice before = all->limits.choice;
 
@@ -541,8 +541,11 @@ job_arrived(struct job *j, int64_t wait)
 	struct jobs *all = j->all;
 	const struct topic *t = j->topic;
 
-	if (dead_letter_is_echo(&all->dead_letters, t, &j->message) ||
-	    dead_letter_is_foreign(&all->dead_letters, t, &j->message)) {
+	if (topic_is_skipped(t) ||
+	    bk_dead_letter_is_echo(&all->dead_letters, topic_name(t),
+		&j->message) ||
+	    bk_dead_letter_is_foreign(&all->dead_letters, topic_name(t),
+		&j->message)) {
 		session_exempt_from_count(all->base.session);
 		end_job(j, BK_OUTCOME_DONE, 0);
 	} else if (is_dead(j)) {
@@ -565,8 +568,9 @@ job_command_ended(struct command *c, const char *delay)
 	struct job *j = (struct job *)c;
 
 	try_set_result(j, command_exit_status(c), delay);
-	if ((j->status != 128 + SIGTERM && j->status != 128 + SIGINT &&
-		j->status != 128 + SIGHUP) ||
+	if ((j->tries.status != 128 + SIGTERM &&
+		j->tries.status != 128 + SIGINT &&
+		j->tries.status != 128 + SIGHUP) ||
 	    !start_timer(j, SIGNAL_DELAY))
 		end_try(j);
 }
@@ -593,10 +597,10 @@ on_timer(void *arg)
 
 	if (j->state == RUNNING) {
 		end_try(j);
-	} else if (j->state == READY && j->suspect) {
+	} else if (j->state == READY && j->tries.is_suspect) {
 		retry(j, BK_OUTCOME_RETURNED, all->suspect_wait);
 		all->suspect_wait =
-		    MIN(2 * all->suspect_wait, SUSPECT_WAIT_MAX);
+		    MIN(2 * all->suspect_wait, BK_SUSPECT_WAIT_MAX);
 	} else if (j->dead) {
 		start_dead_letter(j);
 	} else if (!skip_if_finished(j) && j->state == PAUSED) {
@@ -613,7 +617,7 @@ void
 job_steered(struct job *j)
 {
 	/* The timer of a READY suspect limits its wait for the running jobs. */
-	if ((j->state != READY || !j->suspect) && start_timer(j, 0))
+	if ((j->state != READY || !j->tries.is_suspect) && start_timer(j, 0))
 		bk_timer_set(j->timer, 0);
 }
 

@@ -146,8 +146,13 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	all->base = (struct destination){.ops = &ops, .session = s};
 	all->o = o;
 	all->loop = hubs->loop;
-	all->dead_letters = (struct dead_letters){.o = o, .hub = hubs->hub};
-	all->suspect_wait = SUSPECT_WAIT;
+	all->dead_letters = (struct bk_dead_letters){.hub = hubs->hub,
+	    .topic = o->dead_letter,
+	    .subscriber = o->subscriber,
+	    .patterns = o->patterns,
+	    .npatterns = o->npatterns,
+	    .keyring = o->keyring};
+	all->suspect_wait = BK_SUSPECT_WAIT;
 	queue_init(all);
 	pace_init(all);
 	if (o->command != NULL)

@@ -5,22 +5,15 @@
 #ifndef SUB_JOBS_IMPL_H
 #define SUB_JOBS_IMPL_H
 
-#include "client/hub/hub_retry.h"
+#include "client/worker/tries.h"
 #include "env/log_ratelimit.h"
 #include "hub-sub/jobs/command.h"
-#include "hub-sub/jobs/dead_letter.h"
 #include "hub-sub/jobs/jobs.h"
 #include "hub-sub/jobs/rate.h"
 #include "hub-sub/subscribe/assignment.h"
 
-/* How long a suspect at first waits for the running jobs to end, before it lets
- * other jobs pass for as long. The time doubles whenever that happens. */
-#define SUSPECT_WAIT (10 * BK_SECOND)
-#define SUSPECT_WAIT_MAX (3600 * BK_SECOND)
-
 /* Among the DUE jobs, higher numbers of tries count as equal. */
 #define RANK_MAX 255
-#define NO_DELAY (-1)
 
 /* job.c describes the states, and makes every transition. */
 enum job_state { READY, RUNNING, PAUSED, DUE, LAST_TRY, DEAD_LETTER, NSTATES };
@@ -32,21 +25,17 @@ struct job {
 	enum job_state state;
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
-	uint32_t tries;                /* tries that have failed */
-	uint32_t delivery;             /* the number that the next try shows */
-	uint32_t attachment;           /* see assignment_check() */
-	uint64_t serial; /* the order in which jobs entered their states */
-	/* The exit status of the last try, or -1 if none ended in this process. */
-	int status;
-	int64_t chosen_delay; /* the last try's own retry delay, or NO_DELAY */
+	struct bk_tries tries;
+	uint32_t delivery;   /* the number that the next try shows */
+	uint32_t attachment; /* see assignment_check() */
+	uint64_t serial;     /* the order in which jobs entered their states */
 	struct bk_timer *timer; /* created on first use */
 	int64_t error_delay;    /* the next delay after an error of hub-sub */
 	int64_t offset;         /* where the last try begins in the output */
-	bool suspect;           /* the job may have killed a consumer */
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of trying it */
 	bool dead;
-	/* The job holds back no others; see dead_letter_rest(). */
+	/* The job holds back no others; see bk_dead_letter_rest(). */
 	bool circling;
 	/* The job has been PAUSED since it arrived, and does not count for --count yet. */
 	bool is_early;
@@ -81,9 +70,8 @@ struct jobs {
 	struct bk_timer *pace_timer; /* calls job_pace_changed() */
 
 	int64_t suspect_wait;
-	struct dead_letters dead_letters;
-	struct bk_log_ratelimit failures, losses, spawn_errors, slowdowns,
-	    bad_delays;
+	struct bk_dead_letters dead_letters;
+	struct bk_log_ratelimit failures, losses, spawn_errors, bad_delays;
 	bool warned; /* the user was warned that a hub keeps no try counts */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
@@ -113,8 +101,8 @@ void job_free(struct job *j);
 void queue_add(struct job *j);
 void queue_remove(struct job *j);
 void queue_move_to_front(struct job *j);
-/* Count a failed try, which also shows that the job kills no consumer. */
-void queue_count_failure(struct job *j);
+/* Count a failed try, and return the delay before the next one. */
+int64_t queue_count_failure(struct job *j);
 /* Return the job that is tried next, or NULL. New jobs and retries take turns, so that
  * neither waits for all of the others, unless the retry rule chooses. The result may be
  * a last try that the rule does not allow yet. */
@@ -128,17 +116,12 @@ void pace_init(struct jobs *all);
 void pace_update(struct jobs *all, int64_t now);
 void pace_note_start(struct jobs *all);
 void pace_note_end(const struct job *j);
-/* Return the delay of --retry-delay after a message has failed `tries` times. */
-int64_t pace_retry_delay(const struct options *o, uint32_t tries);
 
 /* try.c passes a job to its command or the reader, and reports on it. */
 
 /* Start a job's command, or write it to the reader. Return 0 or an errno value. */
 int try_start(struct job *j);
-/* Build an outcome, or report one to the hub. `delay` is how long the job waits if it
- * goes back there. */
-struct bk_hub_outcome try_outcome(const struct job *j,
-    enum bk_hub_outcome_kind kind, int64_t delay);
+/* Report an outcome to the hub; see bk_tries_outcome(). */
 void try_report(const struct job *j, enum bk_hub_outcome_kind kind,
     int64_t delay);
 /* Tell the hub that a try is running. `may_return` is false once this process is

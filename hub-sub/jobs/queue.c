@@ -35,8 +35,8 @@ holds_back(const struct job *j)
 	if (j->circling)
 		return (false);
 	return (keeps_order(j->all) || j->state == READY ||
-	    (j->state == RUNNING && j->tries == 0) ||
-	    (j->state == DEAD_LETTER && j->tries <= 1));
+	    (j->state == RUNNING && j->tries.failed == 0) ||
+	    (j->state == DEAD_LETTER && j->tries.failed <= 1));
 }
 
 /* Add a job to the totals of its state, or subtract it if `sign` is -1. Then tell
@@ -53,7 +53,7 @@ account(const struct job *j, int sign)
 	assert(sign > 0 || all->bytes[j->state] >= j->size);
 	all->bytes[j->state] += (size_t)sign * j->size;
 	all->nrunning += j->state == RUNNING ? sign : 0;
-	all->suspects += j->suspect && j->state <= RUNNING ? sign : 0;
+	all->suspects += j->tries.is_suspect && j->state <= RUNNING ? sign : 0;
 	topic->njobs += holds_back(j) ? sign : 0;
 	assert(all->nrunning >= 0 && all->suspects >= 0 && topic->njobs >= 0);
 	failed = all->bytes[PAUSED] + all->bytes[DUE] + all->bytes[LAST_TRY] +
@@ -67,8 +67,9 @@ queue_add(struct job *j)
 {
 	TAILQ_INSERT_TAIL(&j->all->queue[j->state], j, next);
 	if (j->state == DUE)
-		TAILQ_INSERT_TAIL(&j->all->ranks[MIN(j->tries, RANK_MAX)], j,
-		    in_rank);
+		TAILQ_INSERT_TAIL(&j->all
+				       ->ranks[MIN(j->tries.failed, RANK_MAX)],
+		    j, in_rank);
 	j->serial = ++j->all->serial;
 	account(j, 1);
 }
@@ -78,7 +79,7 @@ queue_remove(struct job *j)
 {
 	TAILQ_REMOVE(&j->all->queue[j->state], j, next);
 	if (j->state == DUE)
-		TAILQ_REMOVE(&j->all->ranks[MIN(j->tries, RANK_MAX)], j,
+		TAILQ_REMOVE(&j->all->ranks[MIN(j->tries.failed, RANK_MAX)], j,
 		    in_rank);
 	account(j, -1);
 }
@@ -90,14 +91,16 @@ queue_move_to_front(struct job *j)
 	TAILQ_INSERT_HEAD(&j->all->queue[j->state], j, next);
 }
 
-void
+int64_t
 queue_count_failure(struct job *j)
 {
+	int64_t delay;
+
 	account(j, -1);
-	j->tries++;
+	delay = bk_tries_fail(&j->tries, &j->all->rule);
 	j->delivery++;
-	j->suspect = false;
 	account(j, 1);
+	return (delay);
 }
 
 /* Return the job with the fewest tries. A READY one comes first in any case, because
@@ -122,7 +125,7 @@ queue_next(const struct jobs *all)
 	if (all->limits.choice.fewest_tries)
 		return (fewest_tries(all));
 	if (last != NULL &&
-	    bk_hub_choice_allows(all->limits.choice, last->tries) &&
+	    bk_hub_choice_allows(all->limits.choice, last->tries.failed) &&
 	    (due == NULL || last->serial < due->serial))
 		due = last;
 	return (ready == NULL || (due != NULL && all->due_next) ? due : ready);
@@ -163,15 +166,15 @@ job_new(struct jobs *all, struct topic *t, const struct bk_hub_response *d)
 	*j = (struct job){.all = all,
 	    .topic = t,
 	    .message = {.id = m->id, .time_ms = m->time_ms},
-	    .tries = d->tries,
+	    .tries = {.failed = d->tries,
+		.status = -1,
+		.is_suspect = d->suspect &&
+		    (all->commands != NULL || all->o->max_tries != 0)},
 	    .delivery = all->commands != NULL && assignment_is_stored(t) ?
 		d->tries + 1 :
 		(uint32_t)delivery_count(d),
 	    .attachment = assignment_attachment(t),
-	    .status = -1,
-	    .error_delay = RETRY_DELAY_FIRST,
-	    .suspect =
-		d->suspect && (all->commands != NULL || all->o->max_tries != 0),
+	    .error_delay = BK_RETRY_DELAY_FIRST,
 	    .size = size};
 	p = j->content;
 	j->message.body = copy(&p, m->body);

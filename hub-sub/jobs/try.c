@@ -8,15 +8,7 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <sys/param.h>
 #include <sysexits.h>
-
-/* If this process disappears during a job's last try, the hub waits this long
- * before it lets another worker give the job up. Only the connection may have
- * broken. */
-#define LAST_TRY_WAIT (10 * BK_SECOND)
-/* The delay of an outcome is a 32-bit number of milliseconds. */
-#define CHOSEN_DELAY_MAX (BK_SECOND * 86400 * 49)
 
 int
 try_start(struct job *j)
@@ -47,21 +39,11 @@ try_start(struct job *j)
 	return (error);
 }
 
-struct bk_hub_outcome
-try_outcome(const struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
-{
-	return ((struct bk_hub_outcome){.id = j->message.id,
-	    .kind = kind,
-	    .tries = j->tries,
-	    .delay_ms = (uint32_t)MIN(delay / BK_MS, UINT32_MAX),
-	    .status = (uint8_t)MAX(j->status, 0),
-	    .is_chosen = delay > 0 && delay == j->chosen_delay});
-}
-
 void
 try_report(const struct job *j, enum bk_hub_outcome_kind kind, int64_t delay)
 {
-	const struct bk_hub_outcome o = try_outcome(j, kind, delay);
+	const struct bk_hub_outcome o =
+	    bk_tries_outcome(&j->tries, j->message.id, kind, delay);
 
 	assignment_report(j->topic, &o);
 }
@@ -71,17 +53,16 @@ try_report_start(const struct job *j, bool may_return)
 {
 	const struct jobs *all = j->all;
 	const struct options *o = all->o;
-	bool alone = j->suspect ||
-	    (all->reader == NULL ? o->jobs == 1 :
-				   o->shared && o->prefs.window == 1);
-	int64_t delay = may_return ? LAST_TRY_WAIT : 0;
+	bool is_serial = all->reader == NULL ?
+	    o->jobs == 1 :
+	    o->shared && o->prefs.window == 1;
+	struct bk_hub_outcome start;
 
 	if (all->reader != NULL && o->max_tries == 0)
 		return;
-	if (o->max_tries == 0 || j->tries + 1 < o->max_tries)
-		delay = pace_retry_delay(o, j->tries + 1);
-	try_report(j, alone ? BK_OUTCOME_STARTED_ALONE : BK_OUTCOME_STARTED,
-	    delay);
+	start = bk_tries_start(&j->tries, j->message.id, &all->rule, is_serial,
+	    may_return);
+	assignment_report(j->topic, &start);
 }
 
 void
@@ -89,14 +70,14 @@ try_set_result(struct job *j, int status, const char *delay)
 {
 	const char *why, *instead = "--retry-delay";
 
-	j->status = status;
-	j->chosen_delay = NO_DELAY;
+	j->tries.status = status;
+	j->tries.chosen_delay = BK_NO_DELAY;
 	if (delay == NULL)
 		return;
-	if (bk_parse_time(delay, &j->chosen_delay, &why) == 0) {
-		if (j->chosen_delay <= CHOSEN_DELAY_MAX)
+	if (bk_parse_time(delay, &j->tries.chosen_delay, &why) == 0) {
+		if (j->tries.chosen_delay <= BK_CHOSEN_DELAY_MAX)
 			return;
-		j->chosen_delay = CHOSEN_DELAY_MAX;
+		j->tries.chosen_delay = BK_CHOSEN_DELAY_MAX;
 		why = "is too long";
 		instead = "49d";
 	}
@@ -109,14 +90,14 @@ try_set_result(struct job *j, int status, const char *delay)
 void
 try_describe(const struct job *j, char *text, size_t size)
 {
-	if (j->status == -1)
+	if (j->tries.status == -1)
 		(void)snprintf(text, size, "%s",
-		    j->suspect ? "its consumer died" : "result unknown");
+		    bk_tries_describe_unknown(&j->tries));
 	else if (j->all->reader == NULL)
 		command_describe(&j->command, text, size);
 	else
 		(void)snprintf(text, size, "%s by the reader",
-		    j->status == EX_DATAERR ? "rejected" : "handed back");
+		    j->tries.status == EX_DATAERR ? "rejected" : "handed back");
 }
 
 void

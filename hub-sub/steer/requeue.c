@@ -11,9 +11,9 @@
 #include "base/log/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/hub/hub_table.h"
+#include "client/worker/dead_letter.h"
 #include "config/keys/keyring_file.h"
 #include "env/fiber.h"
-#include "hub-sub/jobs/dead_letter.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ send_job(struct bk_hub_jobs_call *c, const struct bk_hub_message *m,
 {
 	enum bk_status status = BK_ENOMEM;
 	struct bk_buf header = {0}, body = {0};
-	bool ok = dead_letter_strip(m, &header) == 0 &&
+	bool ok = bk_dead_letter_strip(m, &header) == 0 &&
 	    (keyring == NULL || bk_hub_header_put_encrypted(&header) == 0);
 
 	c->query.header = bk_buf_content(&header);
@@ -136,7 +136,7 @@ requeue_letter(void *arg, size_t i)
 		return (BK_OK);
 	if (bk_hub_message_decode(l->job.message, &m) != BK_OK)
 		report_failure(r, l, EX_UNAVAILABLE, "the hub cannot read it");
-	else if (!dead_letter_origin(&m, &c.topic, &c.query.subscriber))
+	else if (!bk_dead_letter_origin(&m, &c.topic, &c.query.subscriber))
 		report_failure(r, l, EX_DATAERR,
 		    "it is not the dead letter of a subscription");
 	else if (!bk_hub_is_remote(c.hub, m.region))

@@ -132,11 +132,8 @@ struct session {
 	int exit;  /* exit status */
 	int signo; /* signal to raise at exit, or 0 */
 
-	/* The timer of worker.c, its callback, and whether session_wake() has scheduled
-	 * that callback. */
-	struct bk_timer *worker_timer;
-	bk_timer_cb *run_worker;
-	bool worker_woken;
+	/* The messages that are assigned to the worker, or NULL without --shared. */
+	struct bk_holder *holder;
 
 	/* The topics; see topic.c. */
 	struct topics topics;

@@ -7,6 +7,7 @@
 #include "hub-sub/subscribe/session_impl.h"
 
 #include "base/log/log.h"
+#include "client/worker/holder.h"
 
 #include <errno.h>
 #include <string.h>
@@ -15,11 +16,8 @@
 void
 session_wake(struct session *s)
 {
-	if (s->worker == NULL || s->worker_woken)
-		return;
-	if (bk_loop_later(s->hubs->loop, s->run_worker, s->worker) == -1)
-		bk_timer_set(s->worker_timer, 0);
-	s->worker_woken = true;
+	if (s->holder != NULL)
+		bk_holder_wake(s->holder);
 }
 
 static void

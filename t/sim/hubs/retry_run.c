@@ -181,8 +181,8 @@ add_consumer(struct run *r, int i, enum mode mode)
 	    .max_tries = s->max_tries,
 	    .dead_letter = s->max_tries != 0 ? "dead" : NULL,
 	    .delay_first = s->retry_delay != 0 ? s->retry_delay * BK_SECOND :
-						 RETRY_DELAY_FIRST,
-	    .delay_max = s->retry_delay != 0 ? HOUR : RETRY_DELAY_MAX,
+						 BK_RETRY_DELAY_FIRST,
+	    .delay_max = s->retry_delay != 0 ? HOUR : BK_RETRY_DELAY_MAX,
 	    .rate_count = s->rate,
 	    .rate_period = PERIOD};
 	c->hub_address = r->world.sites->hubs->address;

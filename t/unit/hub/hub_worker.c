@@ -70,12 +70,6 @@ receive_message(void *arg, const struct bk_hub_response *delivery)
 }
 
 void
-session_wake(struct session *s)
-{
-	s->worker_woken = true;
-}
-
-void
 session_end(struct session *s, int status)
 {
 	(void)s;

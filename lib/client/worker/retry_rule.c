@@ -1,8 +1,9 @@
-/* hub_retry.c - decides when a consumer may start a try, and of which job. */
-#include "client/hub/hub_retry.h"
+/* retry_rule.c - decides when a consumer may start a try, and of which job. */
+#include "client/worker/retry_rule.h"
 
 #include <sodium.h>
 #include <sys/param.h>
+#include <sysexits.h>
 
 #define RANDOM_STEPS 65536
 
@@ -15,15 +16,20 @@ bk_retry_started(struct bk_retry_rule *r, int64_t now)
 /* A start begins a pause too, or else a consumer would fill all of its slots at once.
  * That pause is cancelled if the try does not fail. */
 void
-bk_retry_ended(struct bk_retry_rule *r, enum bk_try_result result, int64_t now)
+bk_retry_ended(struct bk_retry_rule *r, int status, int64_t now)
 {
-	if (result == BK_TRY_SUCCEEDED) {
+	if (status == EX_OK) {
 		r->failed = r->postponed = 0;
-	} else if (result == BK_TRY_FAILED) {
-		r->failed++;
-		r->failed_at = now;
-	} else if (result == BK_TRY_POSTPONED) {
+	} else if (status == EX_TEMPFAIL) {
 		r->postponed++;
+	} else if (status != EX_DATAERR) {
+		r->failed_at = now;
+		if (++r->failed == BK_RETRY_FAILURES)
+			bk_log_ratelimited(&r->slowdowns, now, BK_LOG_WARNING,
+			    "%d tries in a row have failed; "
+			    "slowing down until a message succeeds%s",
+			    BK_RETRY_FAILURES,
+			    r->advice != NULL ? r->advice : "");
 	}
 	r->active_at = now;
 	r->pause_from = r->failed_at;
@@ -52,6 +58,14 @@ bk_retry_limits(const struct bk_retry_rule *r, int64_t now)
 		}
 	}
 	return (l);
+}
+
+uint32_t
+bk_retry_wanted(const struct bk_retry_limits *l)
+{
+	if (l->paused)
+		return (0);
+	return (l->one_at_a_time ? 1 : UINT32_MAX);
 }
 
 static int64_t

@@ -1,9 +1,9 @@
 /* dead_letter.c - builds, publishes and logs dead letters. */
-#include "hub-sub/jobs/dead_letter.h"
+#include "client/worker/dead_letter.h"
 
 #include "client/hub/hub_encrypt.h"
-#include "client/hub/hub_retry.h"
-#include "hub-sub/conf/patterns.h"
+#include "client/hub/hub_patterns.h"
+#include "client/worker/retry_rule.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #define REST_MAX (60 * BK_SECOND)
 
 /* The headers that record where a dead letter came from and why, and the topic to
- * which hub-sub moved it. */
+ * which a consumer moved it. */
 enum {
 	DEAD_TOPIC,
 	DEAD_ID,
@@ -57,7 +57,14 @@ find_header(const struct bk_hub_message *m, size_t i, struct bk_bytes *value)
 }
 
 bool
-dead_letter_origin(const struct bk_hub_message *m, struct bk_bytes *topic,
+bk_dead_letter_is_keeper(const char *subscriber)
+{
+	return (subscriber != NULL &&
+	    strcmp(subscriber, BK_DEAD_LETTER_SUBSCRIBER) == 0);
+}
+
+bool
+bk_dead_letter_origin(const struct bk_hub_message *m, struct bk_bytes *topic,
     struct bk_bytes *subscriber)
 {
 	return (find_header(m, DEAD_TOPIC, topic) && topic->len > 0 &&
@@ -67,7 +74,7 @@ dead_letter_origin(const struct bk_hub_message *m, struct bk_bytes *topic,
 }
 
 int
-dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
+bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 {
 	struct bk_bytes properties = bk_hub_properties(m->header), key, value;
 	struct bk_buf map = {0};
@@ -84,7 +91,7 @@ dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 	return (r);
 }
 
-/* Set *topic to the topic to which hub-sub last moved a dead letter, or return false.
+/* Set *topic to the topic to which a consumer last moved a dead letter, or return false.
  * Releases up to 0.2.0 do not update that header when they move a dead letter on, but
  * they put it before DEAD_REASON, where it does not count. */
 static bool
@@ -103,62 +110,60 @@ find_stored_in(const struct bk_hub_message *m, struct bk_bytes *topic)
 	return (false);
 }
 
-/* Return true if a dead letter is in a topic to which hub-sub did not move it. Without
+/* Return true if a dead letter is in a topic to which a consumer did not move it. Without
  * DEAD_STORED_IN, that is known only of its original topic. */
 static bool
-is_republished(const struct topic *t, const struct bk_hub_message *m)
+is_republished(struct bk_bytes source, const struct bk_hub_message *m)
 {
 	struct bk_bytes topic;
 
 	if (find_stored_in(m, &topic))
-		return (!bk_bytes_equal(topic, topic_name(t)));
+		return (!bk_bytes_equal(topic, source));
 	return (find_header(m, DEAD_TOPIC, &topic) &&
-	    bk_bytes_equal(topic, topic_name(t)));
+	    bk_bytes_equal(topic, source));
 }
 
 /* Return true if a pattern has brought a dead letter to a subscriber that sets
  * messages aside itself, and that is not the one which retains dead letters. */
 static bool
-is_stray(const struct dead_letters *d, const struct topic *t,
+is_stray(const struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
-	const struct options *o = d->o;
 	struct bk_bytes unused;
 
-	return (o->dead_letter != NULL && o->npatterns > 0 &&
-	    find_header(m, DEAD_REASON, &unused) && !is_republished(t, m) &&
-	    patterns_count(o, topic_name(t)) > 0 &&
-	    !options_retain_dead_letters(o));
+	return (d->topic != NULL && d->npatterns > 0 &&
+	    find_header(m, DEAD_REASON, &unused) &&
+	    !is_republished(source, m) &&
+	    bk_hub_patterns_count(d->patterns, d->npatterns, source) > 0 &&
+	    !bk_dead_letter_is_keeper(d->subscriber));
 }
 
 bool
-dead_letter_is_echo(struct dead_letters *d, const struct topic *t,
+bk_dead_letter_is_echo(struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
 	struct bk_bytes origin, unused;
 
-	if (topic_is_skipped(t))
-		return (true);
-	if (!is_stray(d, t, m) || !find_header(m, DEAD_TOPIC, &origin) ||
-	    patterns_count(d->o, origin) == 0)
+	if (!is_stray(d, source, m) || !find_header(m, DEAD_TOPIC, &origin) ||
+	    bk_hub_patterns_count(d->patterns, d->npatterns, origin) == 0)
 		return (false);
 	if (!find_stored_in(m, &unused))
 		bk_log_ratelimited(&d->echoes, bk_clock_now(), BK_LOG_WARNING,
 		    "%.*s: message %" PRIu64
 		    ": skipped, because it is a dead letter "
 		    "of topic %.*s; to run it again, publish it to that topic",
-		    TOPIC_TEXT(t), m->id, (int)origin.len,
-		    (const char *)origin.data);
+		    (int)source.len, (const char *)source.data, m->id,
+		    (int)origin.len, (const char *)origin.data);
 	return (true);
 }
 
 bool
-dead_letter_is_foreign(struct dead_letters *d, const struct topic *t,
+bk_dead_letter_is_foreign(struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
 	struct bk_bytes unused;
 
-	if (m->header.len == 0 || !options_retain_dead_letters(d->o) ||
+	if (m->header.len == 0 || !bk_dead_letter_is_keeper(d->subscriber) ||
 	    !bk_hub_is_remote(d->hub, m->region) ||
 	    !find_header(m, DEAD_REASON, &unused))
 		return (false);
@@ -166,33 +171,33 @@ dead_letter_is_foreign(struct dead_letters *d, const struct topic *t,
 		bk_log(BK_LOG_WARNING,
 		    "%.*s: skipping the dead letters of other regions, such as %.*s; "
 		    "run them again in the region in which they failed",
-		    TOPIC_TEXT(t), (int)m->region.len,
-		    (const char *)m->region.data);
+		    (int)source.len, (const char *)source.data,
+		    (int)m->region.len, (const char *)m->region.data);
 	d->foreign_reported = true;
 	return (true);
 }
 
 bool
-dead_letter_stays(const struct dead_letters *d, const struct topic *t,
+bk_dead_letter_stays(const struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
-	if (!is_stray(d, t, m))
+	if (!is_stray(d, source, m))
 		return (false);
 	bk_log(BK_LOG_WARNING,
 	    "%.*s: message %" PRIu64 " did not succeed; it is a dead letter "
 	    "already, and stays in its topic",
-	    TOPIC_TEXT(t), m->id);
+	    (int)source.len, (const char *)source.data, m->id);
 	return (true);
 }
 
 bool
-dead_letter_allowed(struct dead_letters *d, const struct topic *t)
+bk_dead_letter_allowed(struct bk_dead_letters *d, struct bk_bytes source)
 {
-	const char *dead = d->o->dead_letter;
+	const char *dead = d->topic;
 
 	if (dead == NULL)
 		return (false);
-	if (!bk_bytes_equal(topic_name(t), bk_text_bytes(dead)))
+	if (!bk_bytes_equal(source, bk_text_bytes(dead)))
 		return (true);
 	if (!d->loop_reported)
 		bk_log(BK_LOG_WARNING,
@@ -206,7 +211,7 @@ dead_letter_allowed(struct dead_letters *d, const struct topic *t)
 }
 
 int64_t
-dead_letter_rest(const struct bk_hub_message *m)
+bk_dead_letter_rest(const struct bk_hub_message *m)
 {
 	uint32_t moves = bk_hub_header_moves(m->header);
 
@@ -216,33 +221,34 @@ dead_letter_rest(const struct bk_hub_message *m)
 }
 
 void
-dead_letter_log_rest(struct dead_letters *d, const struct topic *t, uint64_t id,
-    int64_t rest)
+bk_dead_letter_log_rest(struct bk_dead_letters *d, struct bk_bytes source,
+    uint64_t id, int64_t rest)
 {
 	bk_log_ratelimited(&d->rests, bk_clock_now(), BK_LOG_WARNING,
 	    "%.*s: message %" PRIu64
 	    " may be circling between dead-letter topics; "
 	    "waiting %.1f s before moving it to %s",
-	    TOPIC_TEXT(t), id, (double)rest / (double)BK_SECOND,
-	    d->o->dead_letter);
+	    (int)source.len, (const char *)source.data, id,
+	    (double)rest / (double)BK_SECOND, d->topic);
 }
 
 int
-dead_letter_retain(const struct dead_letters *d, bk_hub_done_cb *cb, void *arg)
+bk_dead_letter_retain(const struct bk_dead_letters *d, bk_hub_done_cb *cb,
+    void *arg)
 {
-	return (bk_hub_retain(d->hub, bk_text_bytes(d->o->dead_letter),
-	    bk_text_bytes(DEAD_LETTER_SUBSCRIBER), cb, arg));
+	return (bk_hub_retain(d->hub, bk_text_bytes(d->topic),
+	    bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER), cb, arg));
 }
 
 /* Return true if a dead letter gets DEAD_STORED_IN, which only patterns need. */
 static bool
-needs_stored_in(const struct options *o, const struct bk_hub_message *m,
+needs_stored_in(const struct bk_dead_letters *d, const struct bk_hub_message *m,
     struct bk_bytes origin)
 {
 	struct bk_bytes unused;
 
-	return (o->npatterns > 0 || find_header(m, DEAD_STORED_IN, &unused) ||
-	    bk_bytes_equal(origin, bk_text_bytes(o->dead_letter)));
+	return (d->npatterns > 0 || find_header(m, DEAD_STORED_IN, &unused) ||
+	    bk_bytes_equal(origin, bk_text_bytes(d->topic)));
 }
 
 /* Encode the header of a dead letter. It has the message's properties, unless they
@@ -250,12 +256,12 @@ needs_stored_in(const struct options *o, const struct bk_hub_message *m,
  * letter before keeps its origin. With --seal, the header also marks the body as
  * encrypted. */
 static int
-encode_header(const struct dead_letters *d, const struct topic *t,
+encode_header(const struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m, const char *reason, struct bk_buf *header)
 {
 	struct bk_bytes properties = bk_hub_properties(m->header), key, value;
-	struct bk_bytes values[NKEYS] = {topic_name(t), {NULL, 0},
-	    bk_text_bytes(d->o->subscriber != NULL ? d->o->subscriber : ""),
+	struct bk_bytes values[NKEYS] = {source, {NULL, 0},
+	    bk_text_bytes(d->subscriber != NULL ? d->subscriber : ""),
 	    bk_text_bytes(reason)};
 	bool fits = properties.len + ORIGIN_MAX <= BK_HUB_HEADER_MAX;
 	struct bk_buf map = {0};
@@ -274,41 +280,40 @@ encode_header(const struct dead_letters *d, const struct topic *t,
 		 * subscription, to which --requeue must then return it. */
 		if (find_header(m, i, &value) &&
 		    (i != DEAD_SUBSCRIBER ||
-			!bk_bytes_equal(values[DEAD_TOPIC], topic_name(t))) &&
+			!bk_bytes_equal(values[DEAD_TOPIC], source)) &&
 		    (fits || value.len <= BK_TOPIC_MAX))
 			values[i] = value;
 		if (values[i].len > 0)
 			r = bk_hub_map_put(&map, bk_text_bytes(keys[i]),
 			    values[i]);
 	}
-	if (r == 0 && needs_stored_in(d->o, m, values[DEAD_TOPIC]))
+	if (r == 0 && needs_stored_in(d, m, values[DEAD_TOPIC]))
 		r = bk_hub_map_put(&map, bk_text_bytes(keys[DEAD_STORED_IN]),
-		    bk_text_bytes(d->o->dead_letter));
+		    bk_text_bytes(d->topic));
 	if (r == 0)
 		r = bk_hub_header_put(header, bk_buf_content(&map));
 	if (r == 0)
 		r = bk_hub_header_put_moves(header,
 		    bk_hub_header_moves(m->header) + 1);
-	if (r == 0 && d->o->keyring != NULL)
+	if (r == 0 && d->keyring != NULL)
 		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);
 	return (r);
 }
 
 int
-dead_letter_publish(const struct dead_letters *d, const struct topic *t,
+bk_dead_letter_publish(const struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m, const char *reason, void *tag)
 {
-	const struct options *o = d->o;
-	struct bk_bytes topic = bk_text_bytes(o->dead_letter);
+	struct bk_bytes topic = bk_text_bytes(d->topic);
 	struct bk_bytes body = m->body, all;
 	struct bk_buf header = {0};
 	int r;
 
-	r = encode_header(d, t, m, reason, &header);
+	r = encode_header(d, source, m, reason, &header);
 	all = bk_buf_content(&header);
-	if (r == 0 && o->keyring != NULL)
-		r = bk_hub_encrypt(o->keyring, topic, all, &body);
+	if (r == 0 && d->keyring != NULL)
+		r = bk_hub_encrypt(d->keyring, topic, all, &body);
 	if (r == 0)
 		r = bk_hub_publish(d->hub, topic, body, all, tag);
 	bk_buf_fini(&header);
@@ -316,22 +321,23 @@ dead_letter_publish(const struct dead_letters *d, const struct topic *t,
 }
 
 void
-dead_letter_log_move(struct dead_letters *d, const struct topic *t, uint64_t id,
-    uint32_t tries, const char *result)
+bk_dead_letter_log_move(struct bk_dead_letters *d, struct bk_bytes source,
+    uint64_t id, uint32_t tries, const char *result)
 {
 	d->moved++;
 	bk_log(BK_LOG_WARNING,
 	    "%.*s: message %" PRIu64 ": try %u did not succeed (%s); moved "
 	    "the message to dead-letter topic %s (%" PRIu64 " moved in total)",
-	    TOPIC_TEXT(t), id, tries, result, d->o->dead_letter, d->moved);
+	    (int)source.len, (const char *)source.data, id, tries, result,
+	    d->topic, d->moved);
 }
 
 void
-dead_letter_log_error(struct dead_letters *d, const struct topic *t,
+bk_dead_letter_log_error(struct bk_dead_letters *d, struct bk_bytes source,
     uint64_t id, const char *why)
 {
 	bk_log_ratelimited(&d->errors, bk_clock_now(), BK_LOG_ERROR,
 	    "cannot publish to dead-letter topic %s: %s; message %" PRIu64
 	    " from topic %.*s stays unacknowledged",
-	    d->o->dead_letter, why, id, TOPIC_TEXT(t));
+	    d->topic, why, id, (int)source.len, (const char *)source.data);
 }

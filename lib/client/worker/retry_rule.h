@@ -1,35 +1,37 @@
 /*
- * hub_retry.h - the retry rule, which keeps an outage from using up the tries of jobs.
+ * retry_rule.h - the retry rule, which keeps an outage from using up the tries of jobs.
  *
  * From its eighth failure in a row until its next success, a consumer pauses between
  * tries, and takes the due job with the fewest tries. Meanwhile it starts a last try only
  * after five idle seconds.
  *
- * This module has no timer and does no I/O. A consumer reports the start and the end of
+ * This module has no timer and sends nothing. A consumer reports the start and the end of
  * each try, and obeys bk_retry_limits(). A worker passes the limits on to the hubs with
  * bk_hub_set_demand(). Times are monotonic, in ns.
  */
-#ifndef BK_HUB_RETRY_H
-#define BK_HUB_RETRY_H
+#ifndef BK_RETRY_RULE_H
+#define BK_RETRY_RULE_H
 
 #include "env/env.h"
+#include "env/log_ratelimit.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #define BK_RETRY_FAILURES 8
 #define BK_RETRY_PAUSE (80 * BK_MS)
 #define BK_RETRY_IDLE (5 * BK_SECOND)
-
-enum bk_try_result {
-	BK_TRY_SUCCEEDED,
-	BK_TRY_FAILED,
-	BK_TRY_POSTPONED, /* counts only towards holding back last tries */
-	BK_TRY_REJECTED,  /* the job is bad, which says nothing about others */
-};
+/* The default delays before a retry. */
+#define BK_RETRY_DELAY_FIRST (200 * BK_MS)
+#define BK_RETRY_DELAY_MAX (60 * BK_SECOND)
 
 /* The state of one consumer, however many jobs it runs at once. Zero the struct, and set
- * `max_tries`. */
+ * the first group. */
 struct bk_retry_rule {
-	uint32_t max_tries; /* 0 if there is no limit */
+	uint32_t max_tries;             /* 0 if there is no limit */
+	int64_t delay_first, delay_max; /* see bk_retry_delay() */
+	const char
+	    *advice; /* ends the warning about slowing down, or is NULL */
+
+	struct bk_log_ratelimit slowdowns;
 	/* The tries with these results since the last success. */
 	uint64_t failed, postponed;
 	int64_t active_at;  /* when a try last started or ended */
@@ -45,11 +47,14 @@ struct bk_retry_limits {
 };
 
 void bk_retry_started(struct bk_retry_rule *r, int64_t now);
-void bk_retry_ended(struct bk_retry_rule *r, enum bk_try_result result,
-    int64_t now);
+/* `status` is the try's exit status. EX_TEMPFAIL counts only towards holding back last
+ * tries. EX_DATAERR means that the job is bad, which says nothing about others. */
+void bk_retry_ended(struct bk_retry_rule *r, int status, int64_t now);
 /* Return the limits, which hold until the next try starts or ends at the latest. */
 struct bk_retry_limits bk_retry_limits(const struct bk_retry_rule *r,
     int64_t now);
+/* Return how many further jobs the limits allow, or UINT32_MAX for any number. */
+uint32_t bk_retry_wanted(const struct bk_retry_limits *l);
 
 /* Return how long a job waits after it has failed `tries` times. The delay doubles from
  * `first` to `max`. Within these limits it varies by up to a quarter, so that jobs that

@@ -1,0 +1,74 @@
+/* tries.c - decides between a retry and a dead letter, and builds the outcomes of tries. */
+#include "client/worker/tries.h"
+
+#include <sys/param.h>
+#include <sysexits.h>
+
+/* If this process disappears during a job's last try, the hub waits this long
+ * before it lets another worker give the job up. Only the connection may have
+ * broken. */
+#define LAST_TRY_WAIT (10 * BK_SECOND)
+
+struct bk_hub_outcome
+bk_tries_outcome(const struct bk_tries *t, uint64_t id,
+    enum bk_hub_outcome_kind kind, int64_t delay)
+{
+	return ((struct bk_hub_outcome){.id = id,
+	    .kind = kind,
+	    .tries = t->failed,
+	    .delay_ms = (uint32_t)MIN(delay / BK_MS, UINT32_MAX),
+	    .status = (uint8_t)MAX(t->status, 0),
+	    .is_chosen = delay > 0 && delay == t->chosen_delay});
+}
+
+struct bk_hub_outcome
+bk_tries_start(const struct bk_tries *t, uint64_t id,
+    const struct bk_retry_rule *rule, bool is_serial, bool may_return)
+{
+	int64_t delay = may_return ? LAST_TRY_WAIT : 0;
+
+	if (rule->max_tries == 0 || t->failed + 1 < rule->max_tries)
+		delay = bk_retry_delay(rule->delay_first, rule->delay_max,
+		    t->failed + 1);
+	return (bk_tries_outcome(t, id,
+	    is_serial || t->is_suspect ? BK_OUTCOME_STARTED_ALONE :
+					 BK_OUTCOME_STARTED,
+	    delay));
+}
+
+int64_t
+bk_tries_fail(struct bk_tries *t, const struct bk_retry_rule *rule)
+{
+	t->failed++;
+	t->is_suspect = false;
+	if (t->chosen_delay != BK_NO_DELAY)
+		return (t->chosen_delay);
+	return (bk_retry_delay(rule->delay_first, rule->delay_max, t->failed));
+}
+
+bool
+bk_tries_are_over(const struct bk_tries *t, const struct bk_retry_rule *rule,
+    struct bk_dead_letters *d, struct bk_bytes topic)
+{
+	bool are_used_up = rule->max_tries != 0 && t->failed >= rule->max_tries;
+
+	return ((t->status == EX_DATAERR || are_used_up) &&
+	    bk_dead_letter_allowed(d, topic));
+}
+
+/* A circling dead letter waits only once, because a worker or a later run that gets it
+ * back must be able to move it. */
+int64_t
+bk_tries_rest(const struct bk_tries *t, const struct bk_retry_rule *rule,
+    const struct bk_hub_message *m)
+{
+	if (t->failed > 1 && t->failed != rule->max_tries)
+		return (0);
+	return (bk_dead_letter_rest(m));
+}
+
+const char *
+bk_tries_describe_unknown(const struct bk_tries *t)
+{
+	return (t->is_suspect ? "its consumer died" : "result unknown");
+}
