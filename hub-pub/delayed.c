@@ -144,7 +144,7 @@ finish(const struct options *o, struct bk_hubs *hubs, enum bk_status status)
 		bk_log(BK_LOG_ERROR, "%s: no such topic", o->topic);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", o->topic,
-		    status == BK_EBADREQ ? NO_DELAYS :
+		    status == BK_EBADREQ ? BK_HUB_NO_DELAYS :
 					   bk_hubs_status_text(hubs, status));
 	bk_hubs_close(hubs);
 	return (status == BK_ENOENTRY ? EX_NOINPUT : bk_status_exit(status));

@@ -2,6 +2,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log/log.h"
+#include "client/hub/hub_delayed.h"
 #include "format/headers.h"
 #include "hub-pub/message.h"
 #include "tool/async_stdout.h"
@@ -169,7 +170,7 @@ fail(struct publish *p, enum bk_status status)
 	if (!p->failed)
 		bk_log(BK_LOG_ERROR, "%s: %s", p->o->feed.target,
 		    status == BK_EBADREQ && p->o->due.kind != BK_DUE_NOW ?
-			NO_DELAYS :
+			BK_HUB_NO_DELAYS :
 			bk_hubs_status_text(p->hubs, status));
 	p->failed = true;
 	bk_ingest_failed(p->feed, status);

@@ -7,10 +7,6 @@
 
 #include "hub-pub/options.h"
 
-/* The meaning of BK_EBADREQ for a request that concerns delayed messages. */
-#define NO_DELAYS \
-	"a running hub does not support delayed messages; upgrade or stop it"
-
 /* Publish the input. */
 int publish(const struct options *o);
 /* Perform a dry run (-n): count the messages in the input and list the hubs,

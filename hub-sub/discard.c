@@ -136,8 +136,8 @@ check_filter(const struct options *o, const struct topic *t,
 {
 	static uint64_t affected;
 	const struct loss l = {.o = o,
-	    .filtered = topic_lag(position),
-	    .backlog = topic_lag(position),
+	    .filtered = bk_hub_lag(position),
+	    .backlog = bk_hub_lag(position),
 	    .is_upper_bound = true};
 
 	if (l.backlog == 0 || !loss_narrows_filter(o, &position->prefs))

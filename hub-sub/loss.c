@@ -212,7 +212,7 @@ loss_count(struct loss *l, struct bk_bytes topic)
 	if (status == BK_OK && (p.backlog = span_new(&now.at)) == NULL)
 		status = BK_ENOMEM;
 	if (status == BK_OK) {
-		l->backlog += topic_lag(&now.at);
+		l->backlog += bk_hub_lag(&now.at);
 		p.old_filter = bk_sub_filter(&now.at.prefs);
 		status = predict(&p, &now.at.prefs);
 	}

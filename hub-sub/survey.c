@@ -100,7 +100,7 @@ judge_topic(void *arg, const struct topic *t, enum bk_status status,
 		    0;
 
 		if (patterns <= patterns_count(o, topic_name(t))) {
-			count_removal(s, t, topic_lag(position));
+			count_removal(s, t, bk_hub_lag(position));
 		} else if (is_named && !o->force) {
 			topic_report(t, status, BK_HUB_IN_PATTERN);
 			return (EX_USAGE);

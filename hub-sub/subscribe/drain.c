@@ -50,7 +50,7 @@ on_position(void *arg, enum bk_status status,
 {
 	struct topic *t = arg;
 
-	settle(t, status == BK_OK && topic_lag(response) == 0);
+	settle(t, status == BK_OK && bk_hub_lag(response) == 0);
 	t->session->drain->queries--;
 	continue_round(t->session->drain);
 }

@@ -84,30 +84,14 @@ hint_inherited(const struct topic *t, const struct bk_hub_prefs *stored)
 	static size_t warnings;
 	const struct options *o = t->session->o;
 	struct bk_hub_prefs p = *stored;
-	struct bk_buf text = {0};
 
 	if (o->prefs.has_filter)
 		p.has_filter = false;
 	if (o->prefs.has_bound || o->task == TASK_PEEK)
 		p.bound = 0;
-	if (o->subscriber == NULL || !bk_sub_discards(&p) ||
-	    warnings > WARNINGS_MAX)
-		return;
-	if (++warnings > WARNINGS_MAX) {
-		bk_log(BK_LOG_WARNING,
-		    "the subscriptions to other topics also have a stored "
-		    "--where or --bound; see hub-relay -J --list subscriptions");
-		return;
-	}
-	bk_sub_settings_put_text(&p, &text);
-	bk_log(BK_LOG_WARNING,
-	    "%.*s: %s: the subscription discards messages by its stored "
-	    "setting %.*s; to remove that, subscribe with%s%s",
-	    (int)t->len, (const char *)t->name, o->subscriber,
-	    (int)bk_buf_len(&text), (const char *)bk_buf_head(&text),
-	    bk_sub_filter(&p).len > 0 ? " --where ''" : "",
-	    p.bound > 0 ? " --bound 0" : "");
-	bk_buf_fini(&text);
+	if (o->subscriber != NULL)
+		bk_sub_warn_inherited(topic_name(t), t->session->subscriber, &p,
+		    "subscribe", &warnings);
 }
 
 void

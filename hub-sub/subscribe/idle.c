@@ -81,7 +81,7 @@ on_response(void *arg, enum bk_status status,
 	idle->was_busy |= status == BK_EUNREACHABLE ||
 	    (t->sub != NULL && !bk_hub_attachment(t->sub).active);
 	idle->was_busy |=
-	    idle->has_declined && (status != BK_OK || topic_lag(response) > 0);
+	    idle->has_declined && (status != BK_OK || bk_hub_lag(response) > 0);
 	if (status == BK_OK && response->result.len >= sizeof(uint64_t) &&
 	    bk_be64_get(response->result.data) <= t->search_end)
 		t->search_end = MIN(t->search_end, response->last);

@@ -287,7 +287,7 @@ on_position(void *arg, enum bk_status status,
 		return;
 	}
 	start_responded(t);
-	queries->lag(t->session->o, t, topic_lag(response));
+	queries->lag(t->session->o, t, bk_hub_lag(response));
 	topic_end(t, 0);
 }
 
@@ -443,10 +443,10 @@ on_ready(void *arg, enum bk_status status,
 	t->expects_last = s->o->subscriber == NULL &&
 	    bk_buf_len(&s->o->where) == 0 && response->consumed < t->last;
 	if (!t->positioned)
-		s->behind += topic_lag(response);
-	if (topic_lag(response) > 0)
+		s->behind += bk_hub_lag(response);
+	if (bk_hub_lag(response) > 0)
 		drain_expect(t);
-	if (s->idle != NULL && topic_lag(response) > 0)
+	if (s->idle != NULL && bk_hub_lag(response) > 0)
 		t->search_end = t->last;
 	if (s->o->count == 0 ||
 	    (s->o->task == TASK_PEEK && response->consumed >= t->last))

@@ -2,7 +2,7 @@
 #ifndef SUB_TOPIC_H
 #define SUB_TOPIC_H
 
-#include "wire/hedwig/hedwig.h"
+#include "client/subscriber/position.h"
 
 struct topic;
 
@@ -33,14 +33,5 @@ void topic_resume(struct topic *t);
 /* Log the failure of a subscription. If `why` is NULL, the status gives the reason. */
 void topic_report(const struct topic *t, enum bk_status status,
     const char *why);
-
-/* Return the number of unacknowledged messages in a response to SUBSCRIBE. */
-static inline uint64_t
-topic_lag(const struct bk_hub_response *position)
-{
-	uint64_t done = position->consumed + position->finished;
-
-	return (position->last > done ? position->last - done : 0);
-}
 
 #endif

@@ -11,6 +11,10 @@
 #include "client/hub/hub.h"
 #include "wire/hedwig/hedwig_delay.h"
 
+/* The explanation of BK_EBADREQ for a delayed message. */
+#define BK_HUB_NO_DELAYS \
+	"a running hub does not support delayed messages; upgrade or stop it"
+
 /* Pass a topic's waiting messages to visit(), in the order of their delay ids, until it
  * returns false. A message is valid only during that call. */
 typedef bool bk_hub_delayed_fn(void *arg, const struct bk_hub_delayed *d);

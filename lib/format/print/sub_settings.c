@@ -1,9 +1,12 @@
 /* sub_settings.c - prints a subscription's filter and bound as text or JSON. */
 #include "format/print/sub_settings.h"
 
+#include "base/log/log.h"
 #include "format/headers.h"
 
 #include <inttypes.h>
+
+#define WARNINGS_MAX 5
 
 struct bk_bytes
 bk_sub_filter(const struct bk_hub_prefs *p)
@@ -55,4 +58,30 @@ bk_sub_settings_put_json(const struct bk_hub_prefs *p, struct bk_buf *out)
 	bk_buf_fini(&header);
 	if (p->bound > 0)
 		(void)bk_buf_printf(out, ",\"bound\":%" PRIu32, p->bound);
+}
+
+void
+bk_sub_warn_inherited(struct bk_bytes topic, struct bk_bytes subscriber,
+    const struct bk_hub_prefs *p, const char *action, size_t *warnings)
+{
+	struct bk_buf text = {0};
+
+	if (!bk_sub_discards(p) || *warnings > WARNINGS_MAX)
+		return;
+	if (++*warnings > WARNINGS_MAX) {
+		bk_log(BK_LOG_WARNING,
+		    "the subscriptions to other topics also have a stored "
+		    "--where or --bound; see hub-relay -J --list subscriptions");
+		return;
+	}
+	bk_sub_settings_put_text(p, &text);
+	bk_log(BK_LOG_WARNING,
+	    "%.*s: %.*s: the subscription discards messages by its stored "
+	    "setting %.*s; to remove that, %s with%s%s",
+	    (int)topic.len, (const char *)topic.data, (int)subscriber.len,
+	    (const char *)subscriber.data, (int)bk_buf_len(&text),
+	    (const char *)bk_buf_head(&text), action,
+	    bk_sub_filter(p).len > 0 ? " --where ''" : "",
+	    p->bound > 0 ? " --bound 0" : "");
+	bk_buf_fini(&text);
 }

@@ -13,5 +13,9 @@ void bk_sub_settings_put_text(const struct bk_hub_prefs *p, struct bk_buf *out);
 /* Append those of the JSON members "where" and "bound" that are set, each after a
  * comma. */
 void bk_sub_settings_put_json(const struct bk_hub_prefs *p, struct bk_buf *out);
+/* Warn if the stored settings `p` discard messages. `action` says what takes the options
+ * that remove them. *warnings is 0 at first, and limits the number of warnings. */
+void bk_sub_warn_inherited(struct bk_bytes topic, struct bk_bytes subscriber,
+    const struct bk_hub_prefs *p, const char *action, size_t *warnings);
 
 #endif
