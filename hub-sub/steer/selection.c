@@ -88,7 +88,7 @@ selection_add_matches(struct selection *s, const struct bk_hubs *h,
     const char *subscriber, const char *pattern)
 {
 	static const struct bk_hub_match_events events = {on_matches,
-	    on_searched, on_waiting};
+	    on_searched, on_waiting, NULL};
 	const struct bk_hub_match_params p = {.pattern = bk_text_bytes(pattern),
 	    .subscriber = bk_text_bytes(subscriber),
 	    .mode = BK_HUB_ATTACH,

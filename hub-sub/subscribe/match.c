@@ -90,7 +90,7 @@ struct matches *
 matches_new(struct session *s, void (*ready)(void *arg), void *arg)
 {
 	static const struct bk_hub_match_events events = {on_readable, on_ended,
-	    on_waiting};
+	    on_waiting, NULL};
 	struct bk_hub_match_params p = params_of(s);
 	struct matches *all =
 	    calloc(1, sizeof(*all) + s->o->npatterns * sizeof(*all->each));

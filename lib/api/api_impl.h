@@ -26,7 +26,7 @@
 /* The values of the settings that a handle may override. */
 struct bk_api_settings {
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
-	int64_t window; /* 0 keeps the subscription's window. */
+	int64_t window; /* 0 means no limit. */
 	enum bk_digest_type digest;
 	struct bk_password password;
 	bool has_password;
@@ -58,8 +58,20 @@ struct bk_api_outbox {
 /* The body and the result of a single published message. */
 struct bk_api_message {
 	struct bk_bytes body;
+	struct bk_bytes envelope; /* See message_impl.h. */
 	struct bk_event answered;
 	uint64_t id;
+};
+
+/* Tracks whether the hubs of one hub client respond. It is zeroed at first. */
+struct bk_api_outage {
+	struct bk_connection *c;
+	struct bk_hub *hub;
+	struct bk_timer *timer;
+	unsigned silent_checks;
+	bool is_watching;
+	/* Empty while the hubs respond. The connection's lock protects it. */
+	char cause[BK_API_TEXT];
 };
 
 struct bk_connection {
@@ -74,7 +86,6 @@ struct bk_connection {
 	size_t ntasks;
 	size_t references; /* One for the application, and one per handle. */
 	struct bk_api_outbox outbox;
-	char hub_outage[BK_API_TEXT]; /* Empty while the hubs respond. */
 
 	/* The other members belong to the connection's thread. */
 	struct bk_common common;
@@ -85,10 +96,8 @@ struct bk_connection {
 	/* Each of these is NULL until it is first needed. */
 	struct bk_runtime *runtime;
 	struct bk_hubs *hubs;
-	struct bk_timer *outage_timer;
-	unsigned silent_checks; /* See outage.c. */
+	struct bk_api_outage outage;
 	LIST_HEAD(, bk_api_receiver) receivers;
-	bool is_consumer; /* bk_hub_set_consumer() has been called. */
 	bool is_reserved; /* See bk_api_reserve(). */
 	LIST_HEAD(, bk_appender) appenders;
 	size_t abandoned_locks; /* Writer locks that are being released. */
@@ -125,6 +134,7 @@ struct bk_api_receiver {
 	void (*done)(void *arg, enum bk_status status, uint64_t id);
 	void *arg;
 	uint64_t pending; /* The owner counts each request here. */
+	bool has_delayed; /* A request was a delayed message. */
 	LIST_ENTRY(bk_api_receiver) link;
 };
 
@@ -156,6 +166,11 @@ int64_t bk_api_hub_extension(const struct bk_connection *c);
 /* Like bk_event_wait(), but extend the call's limit by bk_api_hub_extension(). */
 enum bk_status bk_api_hub_wait(const struct bk_connection *c,
     struct bk_event *event, int64_t timeout);
+/* Like bk_api_hub_text() and bk_api_hub_wait(), for any hub client. */
+const char *bk_api_hubs_text(const struct bk_connection *c,
+    const struct bk_hubs *hubs, enum bk_status status);
+enum bk_status bk_api_hubs_wait(const struct bk_connection *c,
+    const struct bk_hubs *hubs, struct bk_event *event, int64_t timeout);
 /* Return the public result for a status, or for a program's exit status. */
 int bk_api_result(enum bk_status status);
 int bk_api_exit_result(int exit_status);
@@ -215,11 +230,16 @@ int bk_api_check_message(const struct bk_api_call *call, struct bk_bytes body);
 /* Publish the struct bk_api_message in call->arg, in the calling fiber. */
 int bk_api_publish(struct bk_api_call *call);
 
-/* The functions below are in outage.c. They are the callbacks of c->outage_timer
- * and of the hub client. */
+/* The functions below are in outage.c, and run on the connection's thread. */
 
-void bk_api_outage_check(void *connection);
-void bk_api_outage_event(void *connection, bool is_over, const char *what);
+/* Return 0, or -1 if out of memory. */
+int bk_api_outage_init(struct bk_api_outage *o, struct bk_connection *c,
+    struct bk_hub *hub);
+void bk_api_outage_fini(struct bk_api_outage *o);
+/* Also look for hung hubs while no request is pending, as a consumer must. */
+void bk_api_outage_watch(struct bk_api_outage *o);
+/* The hub client's callback outage(). */
+void bk_api_outage_event(void *outage, bool is_over, const char *what);
 
 /* The functions below are in hubs.c, and run on the connection's thread. */
 
@@ -243,6 +263,9 @@ int bk_api_check(const struct bk_api_call *call, unsigned flags, bool is_log);
 int bk_api_need_runtime(struct bk_api_call *call);
 /* Make sure that c->hubs is open. */
 int bk_api_need_hubs(struct bk_api_call *call);
+/* Open another hub client, which the caller closes with bk_hubs_close(). */
+int bk_api_open_hubs(struct bk_api_call *call,
+    const struct bk_hub_events *events, void *arg, struct bk_hubs **hubs);
 /* Check that call->name is a valid topic name. */
 int bk_api_check_topic(const struct bk_api_call *call);
 /* Wait until c->is_reserved is false, and set it; the caller clears it. This
@@ -264,6 +287,10 @@ int bk_api_configure(struct bk_api_call *call);
 /* Load the settings of a handle from call->settings and the connection. `s` is
  * zeroed, or was loaded by an earlier attempt. */
 int bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s);
+/* Like bk_api_settings_load(), but also accept the options in `more`. Their texts are
+ * valid only during check(call). Both may be NULL. */
+int bk_api_settings_load_more(struct bk_api_call *call,
+    struct bk_api_settings *s, struct bk_opt *more, bk_api_fn *check);
 /* Free loaded or zeroed settings. */
 void bk_api_settings_fini(struct bk_api_settings *s);
 

@@ -1,6 +1,7 @@
 /* appender.c - queues entries, and reports their outcomes. */
 #include "api/appender_impl.h"
 
+#include "api/message_impl.h"
 #include "base/array.h"
 
 #include <assert.h>
@@ -405,12 +406,17 @@ await_change(struct bk_appender *a, int64_t deadline)
 }
 
 static int
-enqueue(struct bk_appender *a, const void *data, size_t size, int64_t deadline)
+enqueue(struct bk_appender *a, struct bk_bytes envelope, const void *data,
+    size_t size, int64_t deadline)
 {
-	uint32_t prefix = (uint32_t)size;
+	size_t head = a->receiver != NULL ? envelope.len : 0;
+	uint32_t prefix = (uint32_t)(head + size);
 	uint8_t *to;
 	int result;
 
+	if (head == 0 && envelope.len != BK_API_PLAIN.len)
+		return (bk_api_fail(bk_api_why(), BK_INVALID,
+		    "only a topic accepts headers and delays"));
 	if (size > a->max_size)
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
 		    "%zu bytes exceed the limit of %zu", size, a->max_size));
@@ -423,15 +429,17 @@ enqueue(struct bk_appender *a, const void *data, size_t size, int64_t deadline)
 			    "the appender's queue is full"));
 	if (a->failure != BK_OK)
 		return (outcome_of(a, UINT64_MAX, bk_api_why()));
-	if ((to = bk_buf_reserve(&a->queue, sizeof(prefix) + size)) == NULL)
+	if ((to = bk_buf_reserve(&a->queue, sizeof(prefix) + prefix)) == NULL)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM, "out of memory"));
 	memcpy(to, &prefix, sizeof(prefix));
+	if (head > 0)
+		memcpy(to + sizeof(prefix), envelope.data, head);
 	if (size > 0)
-		memcpy(to + sizeof(prefix), data, size);
+		memcpy(to + sizeof(prefix) + head, data, size);
 	if (bk_buf_len(&a->queue) == 0 &&
 	    !atomic_exchange(&a->is_expected, false))
 		bk_api_post(a->c, &a->send);
-	bk_buf_commit(&a->queue, sizeof(prefix) + size);
+	bk_buf_commit(&a->queue, sizeof(prefix) + prefix);
 	a->submitted++;
 	return (BK_OK);
 }
@@ -467,18 +475,40 @@ await(struct bk_appender *a, uint64_t ticket, int64_t deadline,
 	return (result);
 }
 
-int
-bk_submit(struct bk_appender *a, const void *data, size_t size, int timeout_ms,
-    uint64_t *ticket)
+static int
+submit(struct bk_appender *a, struct bk_bytes envelope, const void *data,
+    size_t size, int timeout_ms, uint64_t *ticket)
 {
 	int result;
 
 	if (!lock(a))
 		return (BK_INVALID);
-	result = enqueue(a, data, size, bk_api_deadline(timeout_ms));
+	result = enqueue(a, envelope, data, size, bk_api_deadline(timeout_ms));
 	if (result == BK_OK && ticket != NULL)
 		*ticket = a->submitted;
 	return (unlock(a, result));
+}
+
+int
+bk_submit(struct bk_appender *a, const void *data, size_t size, int timeout_ms,
+    uint64_t *ticket)
+{
+	return (submit(a, BK_API_PLAIN, data, size, timeout_ms, ticket));
+}
+
+int
+bk_submit_message(struct bk_appender *a, const struct bk_message *m,
+    int timeout_ms, uint64_t *ticket)
+{
+	struct bk_buf space = {0};
+	struct bk_bytes envelope;
+	int result = bk_api_envelope_encode(m, &space, &envelope);
+
+	if (result == BK_OK)
+		result =
+		    submit(a, envelope, m->data, m->size, timeout_ms, ticket);
+	bk_buf_fini(&space);
+	return (result);
 }
 
 uint64_t
@@ -512,16 +542,17 @@ bk_wait(struct bk_appender *a, uint64_t ticket, int timeout_ms,
 	    unlock(a, await(a, ticket, bk_api_deadline(timeout_ms), position)));
 }
 
-int
-bk_append(struct bk_appender *a, const void *data, size_t size,
-    struct bk_position *position)
+static int
+append(struct bk_appender *a, struct bk_bytes envelope, const void *data,
+    size_t size, struct bk_position *position)
 {
 	int result, if_interrupted = BK_NOT_STORED;
 
 	if (!lock(a))
 		return (BK_INVALID);
-	result = bk_is_interrupted() ? BK_INTERRUPTED :
-				       enqueue(a, data, size, BK_FOREVER);
+	result = bk_is_interrupted() ?
+	    BK_INTERRUPTED :
+	    enqueue(a, envelope, data, size, BK_FOREVER);
 	if (result == BK_OK) {
 		if_interrupted = BK_UNKNOWN;
 		result = await(a, a->submitted, BK_FOREVER, position);
@@ -530,6 +561,26 @@ bk_append(struct bk_appender *a, const void *data, size_t size,
 		result = bk_api_fail_entry(bk_api_why(), if_interrupted,
 		    bk_strerror(result));
 	return (unlock(a, result));
+}
+
+int
+bk_append(struct bk_appender *a, const void *data, size_t size,
+    struct bk_position *position)
+{
+	return (append(a, BK_API_PLAIN, data, size, position));
+}
+
+int
+bk_append_message(struct bk_appender *a, const struct bk_message *m)
+{
+	struct bk_buf space = {0};
+	struct bk_bytes envelope;
+	int result = bk_api_envelope_encode(m, &space, &envelope);
+
+	if (result == BK_OK)
+		result = append(a, envelope, m->data, m->size, NULL);
+	bk_buf_fini(&space);
+	return (result);
 }
 
 int

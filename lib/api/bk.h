@@ -49,6 +49,7 @@ extern "C" {
 #define BK_RECOVER 0x2U  /* First fence the ledger's writer, and close it. */
 #define BK_FOLLOW 0x4U   /* At the end, wait for new entries. */
 #define BK_FROM_END 0x8U /* Skip the entries that exist already. */
+#define BK_PATTERN 0x10U /* The topic is a shell pattern. */
 
 struct bk_connection;   /* A connection to a cluster. */
 struct bk_appender;     /* Writes to a ledger, a named log or a topic. */
@@ -63,6 +64,42 @@ struct bk_position {
 	int64_t entry;
 };
 
+/* A header of a message. Names may repeat, and the order is kept. In a received
+ * header, the value is followed by a NUL byte, which `size` omits. */
+struct bk_header {
+	const char *name;
+	const void *value;
+	size_t size;
+};
+
+/* A message to publish. Unused members are 0, and so is one of the two times. */
+struct bk_message {
+	const void *data;
+	size_t size;
+	const struct bk_header *headers;
+	size_t header_count;
+	int64_t delay_ms; /* It joins the topic after this time. */
+	int64_t at_ms;    /* It joins the topic at this Unix time. */
+};
+
+/* The details of a received message, which are valid for as long as its data.
+ * Later versions may append members. */
+struct bk_details {
+	const char *topic;
+	const char *region; /* Where it was published; empty if unknown. */
+	const struct bk_header *headers;
+	size_t header_count;
+	uint64_t tries; /* The number of this delivery or try, from 1. */
+};
+
+/* Consecutive messages of a batch that have the same details. */
+struct bk_item_run {
+	size_t count;
+	const struct bk_details *details;
+	/* A message's receipt is its id plus this. It is 0 without BK_PATTERN. */
+	uint64_t receipt_offset;
+};
+
 /* An entry or a message. It belongs to the library, and is valid until the next
  * item is requested from its handle or the handle is closed. Later versions may
  * append members. */
@@ -72,6 +109,9 @@ struct bk_item {
 	int64_t time_ms; /* When it was written, in Unix time; 0 if unknown. */
 	struct bk_position position; /* For a message, both members are -1. */
 	uint64_t id;                 /* For an entry, it is 0. */
+	const struct bk_details *details; /* For an entry, it is NULL. */
+	/* For bk_acknowledge(). Without BK_PATTERN, it equals the id. */
+	uint64_t receipt;
 };
 
 /* The members of an item in a batch, apart from its data. */
@@ -241,8 +281,20 @@ int bk_publish_fd(struct bk_connection *connection, int *fd);
 /* Open an appender that publishes to a topic. It reports no positions. */
 int bk_write_topic(struct bk_connection *connection, const char *topic,
     const char *settings, struct bk_appender **appender);
+/* Like bk_publish(), bk_publish_start(), bk_append() and bk_submit(), with headers
+ * or a delay. Only the appender of a topic accepts those. The id of a delayed
+ * message is the one that "hub-pub --cancel" takes. */
+int bk_publish_message(struct bk_connection *connection, const char *topic,
+    const struct bk_message *message, uint64_t *id);
+int bk_publish_message_start(struct bk_connection *connection,
+    const char *topic, const struct bk_message *message, uint64_t *ticket);
+int bk_append_message(struct bk_appender *appender,
+    const struct bk_message *message);
+int bk_submit_message(struct bk_appender *appender,
+    const struct bk_message *message, int timeout_ms, uint64_t *ticket);
 /* Attach to a durable subscription, which is created at the end of the topic if
- * it does not exist. Flag: BK_FENCE. */
+ * it does not exist. The settings "seek" and "since" create it elsewhere. Flags:
+ * BK_FENCE, BK_PATTERN. */
 int bk_subscribe(struct bk_connection *connection, const char *topic,
     const char *subscriber, unsigned flags, const char *settings,
     struct bk_subscription **subscription);
@@ -252,9 +304,13 @@ int bk_receive(struct bk_subscription *subscription, int timeout_ms,
 /* Like bk_read_many(), for messages. */
 int bk_receive_many(struct bk_subscription *subscription, int timeout_ms,
     size_t max, struct bk_item_batch *batch);
-/* Acknowledge the received messages up to and including `id`, without waiting.
- * The others are delivered again to the subscription's next client. */
-int bk_acknowledge(struct bk_subscription *subscription, uint64_t id);
+/* Get the details of the batch that bk_receive_many() has just returned, without
+ * waiting. The runs cover its items in order, and are valid for as long. */
+int bk_batch_runs(struct bk_subscription *subscription,
+    const struct bk_item_run **runs, size_t *count);
+/* Acknowledge the received messages up to and including `receipt`, without
+ * waiting. The others are delivered again to the subscription's next client. */
+int bk_acknowledge(struct bk_subscription *subscription, uint64_t receipt);
 /* Get a descriptor that is readable whenever bk_receive() would not wait. */
 int bk_subscription_fd(struct bk_subscription *subscription, int *fd);
 /* Wait until the acknowledgements are stored, and free the handle, whatever the
@@ -263,6 +319,13 @@ int bk_subscription_close(struct bk_subscription *subscription);
 /* Delete a subscription. */
 int bk_unsubscribe(struct bk_connection *connection, const char *topic,
     const char *subscriber);
+/* Count the unacknowledged messages of a subscription, without disturbing its
+ * clients. Flag: BK_PATTERN, which gives the sum for all topics. */
+int bk_lag(struct bk_connection *connection, const char *topic,
+    const char *subscriber, unsigned flags, uint64_t *lag);
+/* Delete a pattern, and the subscriber's subscriptions to its topics. */
+int bk_unsubscribe_pattern(struct bk_connection *connection,
+    const char *pattern, const char *subscriber);
 
 #ifdef __cplusplus
 }

@@ -79,15 +79,19 @@ on_writable(void *arg)
 	}
 }
 
-int
-bk_api_need_hubs(struct bk_api_call *call)
+static void
+on_outage(void *arg, bool is_over, const char *what)
 {
-	static const struct bk_hub_events events = {
-	    .published = on_published,
-	    .not_kept = on_not_kept,
-	    .writable = on_writable,
-	    .outage = bk_api_outage_event,
-	};
+	struct bk_connection *c = arg;
+
+	bk_api_outage_event(&c->outage, is_over, what);
+}
+
+/* The caller has reserved the connection. */
+static int
+open_hubs(struct bk_api_call *call, const struct bk_hub_events *events,
+    void *arg, struct bk_hubs **hubs)
+{
 	struct bk_connection *c = call->c;
 	const struct bk_hubs_config config = {
 	    .loop = c->loop,
@@ -96,21 +100,49 @@ bk_api_need_hubs(struct bk_api_call *call)
 	    .auth_file = c->common.auth_file,
 	    .timeout = c->timeout,
 	};
+	enum bk_status status = bk_hubs_open(&config, events, arg, hubs);
+
+	if (status == BK_OK)
+		bk_hub_set_precision((*hubs)->hub, bk_api_hub_precision(c));
+	return (bk_api_report_logged(call, bk_api_result(status)));
+}
+
+int
+bk_api_open_hubs(struct bk_api_call *call, const struct bk_hub_events *events,
+    void *arg, struct bk_hubs **hubs)
+{
+	int result = bk_api_reserve(call);
+
+	if (result != BK_OK)
+		return (result);
+	result = open_hubs(call, events, arg, hubs);
+	call->c->is_reserved = false;
+	return (result);
+}
+
+int
+bk_api_need_hubs(struct bk_api_call *call)
+{
+	static const struct bk_hub_events events = {
+	    .published = on_published,
+	    .not_kept = on_not_kept,
+	    .writable = on_writable,
+	    .outage = on_outage,
+	};
+	struct bk_connection *c = call->c;
 	int result;
 
 	if (c->hubs != NULL)
 		return (BK_OK);
-	if (c->outage_timer == NULL &&
-	    (c->outage_timer = bk_timer_new(c->loop, bk_api_outage_check, c)) ==
-		NULL)
-		return (bk_api_fail(call->why, BK_SYSTEM, "out of memory"));
 	if ((result = bk_api_reserve(call)) != BK_OK)
 		return (result);
-	if (c->hubs == NULL)
-		result = bk_api_report_logged(call,
-		    bk_api_result(bk_hubs_open(&config, &events, c, &c->hubs)));
-	if (c->hubs != NULL)
-		bk_hub_set_precision(c->hubs->hub, bk_api_hub_precision(c));
+	if (c->hubs == NULL &&
+	    (result = open_hubs(call, &events, c, &c->hubs)) == BK_OK &&
+	    bk_api_outage_init(&c->outage, c, c->hubs->hub) == -1) {
+		bk_hubs_close(c->hubs);
+		c->hubs = NULL;
+		result = bk_api_fail(call->why, BK_SYSTEM, "out of memory");
+	}
 	c->is_reserved = false;
 	return (result);
 }
@@ -136,24 +168,37 @@ bk_api_close_hubs(struct bk_connection *c)
 	struct bk_api_receiver *r, *next;
 	struct bk_hubs *hubs = c->hubs;
 
-	bk_timer_free(c->outage_timer);
+	bk_api_outage_fini(&c->outage);
 	c->hubs = NULL;
 	bk_hubs_close(hubs);
 	LIST_FOREACH_SAFE(r, &c->receivers, link, next)
 		free(r);
 }
 
+static int64_t
+extension(const struct bk_connection *c, const struct bk_hubs *hubs)
+{
+	return (c->timeout == 0 ?
+		bk_hub_time_left(hubs->hub, bk_api_hub_timeout(c)) :
+		0);
+}
+
 int64_t
 bk_api_hub_extension(const struct bk_connection *c)
 {
-	return (c->timeout == 0 ?
-		bk_hub_time_left(c->hubs->hub, bk_api_hub_timeout(c)) :
-		0);
+	return (extension(c, c->hubs));
 }
 
 enum bk_status
 bk_api_hub_wait(const struct bk_connection *c, struct bk_event *event,
     int64_t timeout)
+{
+	return (bk_api_hubs_wait(c, c->hubs, event, timeout));
+}
+
+enum bk_status
+bk_api_hubs_wait(const struct bk_connection *c, const struct bk_hubs *hubs,
+    struct bk_event *event, int64_t timeout)
 {
 	struct bk_env *env = bk_loop_env(c->loop);
 	enum bk_status status;
@@ -161,7 +206,7 @@ bk_api_hub_wait(const struct bk_connection *c, struct bk_event *event,
 
 	while ((status = bk_event_wait(env, event, timeout)) == BK_ETIMEOUT &&
 	    bk_fiber_check(env) == BK_ETIMEOUT &&
-	    (left = bk_api_hub_extension(c)) > 0) {
+	    (left = extension(c, hubs)) > 0) {
 		bk_fiber_unlimit(BK_FOREVER);
 		(void)bk_fiber_limit(env, left);
 	}

@@ -1,6 +1,8 @@
 /* inbox.c - queues items for the application. */
 #include "api/inbox_impl.h"
 
+#include "api/message_impl.h"
+#include "base/array.h"
 #include "config/keys/keyring_file.h"
 
 #include <stdalign.h>
@@ -49,18 +51,68 @@ announce_later(struct bk_inbox *in)
 }
 
 static bool
-put(struct bk_inbox *in, const struct bk_item *item, bool is_gap)
+is_full(const struct bk_inbox *in)
 {
-	uint8_t *to;
+	return (
+	    bk_buf_len(&in->filling) + in->filling_details.bytes >= FULL_BYTES);
+}
+
+static void
+clear_details(struct bk_inbox_details *d)
+{
+	while (d->count > 0)
+		free(d->blocks[--d->count]);
+	d->bytes = 0;
+}
+
+/* Return the details for the next item, or NULL if out of memory. The caller holds the
+ * lock. */
+static const struct bk_details *
+details_of(struct bk_inbox *in, const struct bk_hub_response *delivery)
+{
+	const struct bk_hub_message *m = &delivery->message;
+	struct bk_inbox_details *all = &in->filling_details;
+	struct bk_details *d =
+	    all->count > 0 ? all->blocks[all->count - 1] : NULL;
+	uint64_t tries = MAX(delivery->delivery, 1);
+	size_t size;
+
+	if (d != NULL && d->tries == tries &&
+	    bk_bytes_equal(m->header, bk_buf_content(&in->last_header)) &&
+	    bk_bytes_equal(delivery->topic, bk_text_bytes(d->topic)) &&
+	    bk_bytes_equal(m->region, bk_text_bytes(d->region)))
+		return (d);
+	bk_buf_consume(&in->last_header, bk_buf_len(&in->last_header));
+	if ((m->header.len > 0 &&
+		bk_buf_put(&in->last_header, m->header.data, m->header.len) ==
+		    -1) ||
+	    BK_ARRAY_RESERVE(all->blocks, all->capacity, all->count + 1) ==
+		-1 ||
+	    (d = bk_api_details_new(delivery->topic, m, tries, &size)) == NULL)
+		return (NULL);
+	all->blocks[all->count++] = d;
+	all->bytes += size;
+	return (d);
+}
+
+static bool
+put(struct bk_inbox *in, const struct bk_item *item,
+    const struct bk_hub_response *delivery, bool is_gap)
+{
+	const struct bk_details *details = NULL;
+	uint8_t *to = NULL;
 	bool has_room;
 
 	if (in->end != BK_OK)
 		return (false);
 	(void)pthread_mutex_lock(&in->c->lock);
-	if ((to = bk_buf_reserve(&in->filling, record_size(item))) != NULL) {
+	if (delivery == NULL || (details = details_of(in, delivery)) != NULL)
+		to = bk_buf_reserve(&in->filling, record_size(item));
+	if (to != NULL) {
 		struct bk_item *copy = memcpy(to, item, sizeof(*item));
 
 		copy->data = is_gap ? NULL : to;
+		copy->details = details;
 		if (item->size > 0)
 			memcpy(to + sizeof(*item), item->data, item->size);
 		to[sizeof(*item) + item->size] = '\0';
@@ -68,7 +120,7 @@ put(struct bk_inbox *in, const struct bk_item *item, bool is_gap)
 	} else {
 		in->end = bk_api_fail(in->why, BK_SYSTEM, "out of memory");
 	}
-	has_room = to != NULL && bk_buf_len(&in->filling) < FULL_BYTES;
+	has_room = to != NULL && !is_full(in);
 	(void)pthread_mutex_unlock(&in->c->lock);
 	announce_later(in);
 	return (has_room);
@@ -77,13 +129,20 @@ put(struct bk_inbox *in, const struct bk_item *item, bool is_gap)
 bool
 bk_inbox_put(struct bk_inbox *in, const struct bk_item *item)
 {
-	return (put(in, item, false));
+	return (put(in, item, NULL, false));
+}
+
+bool
+bk_inbox_put_message(struct bk_inbox *in, const struct bk_item *item,
+    const struct bk_hub_response *delivery)
+{
+	return (put(in, item, delivery, false));
 }
 
 void
 bk_inbox_put_gap(struct bk_inbox *in, const char *why)
 {
-	(void)put(in, &(struct bk_item){.data = why, .size = strlen(why)},
+	(void)put(in, &(struct bk_item){.data = why, .size = strlen(why)}, NULL,
 	    true);
 }
 
@@ -116,6 +175,16 @@ bk_inbox_stop(struct bk_inbox *in)
 	(void)pthread_mutex_unlock(&in->c->lock);
 }
 
+void
+bk_inbox_reset(struct bk_inbox *in)
+{
+	bk_buf_fini(&in->filling);
+	clear_details(&in->filling_details);
+	in->end = BK_OK;
+	in->is_announcing = false;
+	update_descriptor(in);
+}
+
 static void
 free_handle(struct bk_inbox *in)
 {
@@ -125,6 +194,12 @@ free_handle(struct bk_inbox *in)
 	bk_buf_fini(&in->filling);
 	bk_buf_fini(&in->batch_items);
 	bk_buf_fini(&in->batch_data);
+	bk_buf_fini(&in->last_header);
+	clear_details(&in->reading_details);
+	clear_details(&in->filling_details);
+	free(in->reading_details.blocks);
+	free(in->filling_details.blocks);
+	free(in->runs);
 	free(in);
 }
 
@@ -169,6 +244,7 @@ refill(struct bk_inbox *in, int64_t deadline)
 {
 	struct bk_buf empty = {.data = in->reading.data,
 	    .cap = in->reading.cap};
+	struct bk_inbox_details no_details = in->reading_details;
 	char cause[BK_API_TEXT];
 	int result;
 
@@ -184,12 +260,14 @@ refill(struct bk_inbox *in, int64_t deadline)
 			return (bk_api_fail_wait(bk_api_why(), result,
 			    *cause != '\0' ? cause : "nothing has arrived"));
 	}
+	if (is_full(in))
+		bk_api_post(in->c, &in->resume);
+	in->reading_details = in->filling_details;
+	in->filling_details = no_details;
 	in->reading = in->filling;
 	in->filling = empty;
 	in->has_unread = true;
 	update_descriptor(in);
-	if (bk_buf_len(&in->reading) >= FULL_BYTES)
-		bk_api_post(in->c, &in->resume);
 	return (BK_OK);
 }
 
@@ -201,7 +279,9 @@ await_item(struct bk_inbox *in, int timeout_ms)
 
 	if (!bk_api_is_usable(in != NULL ? in->c : NULL))
 		return (BK_INVALID);
+	in->nruns = 0;
 	if (bk_buf_len(&in->reading) == 0) {
+		clear_details(&in->reading_details);
 		(void)pthread_mutex_lock(&in->c->lock);
 		result = refill(in, bk_api_deadline(timeout_ms));
 		(void)pthread_mutex_unlock(&in->c->lock);
@@ -251,12 +331,31 @@ bk_inbox_take(struct bk_inbox *in, int timeout_ms, const struct bk_item **item)
 	return (BK_OK);
 }
 
+/* The space for another run is reserved. */
+static void
+add_to_runs(struct bk_inbox *in, const struct bk_item *item)
+{
+	const struct bk_item_run next = {1, item->details,
+	    item->receipt - item->id};
+	struct bk_item_run *last =
+	    in->nruns > 0 ? &in->runs[in->nruns - 1] : NULL;
+
+	if (last != NULL && last->details == next.details &&
+	    last->receipt_offset == next.receipt_offset)
+		last->count++;
+	else
+		in->runs[in->nruns++] = next;
+}
+
 static bool
 add_to_batch(struct bk_inbox *in, const struct bk_item *item)
 {
 	const struct bk_item_info info = {item->size, item->time_ms,
 	    item->position, item->id};
 
+	if (in->nruns == in->run_capacity &&
+	    BK_ARRAY_RESERVE(in->runs, in->run_capacity, in->nruns + 1) == -1)
+		return (false);
 	return (bk_buf_reserve(&in->batch_items, sizeof(info)) != NULL &&
 	    bk_buf_put(&in->batch_data, item + 1, item->size) == 0 &&
 	    bk_buf_put(&in->batch_items, &info, sizeof(info)) == 0);
@@ -266,7 +365,7 @@ int
 bk_inbox_take_many(struct bk_inbox *in, int timeout_ms, size_t max,
     struct bk_item_batch *batch)
 {
-	uint64_t id = 0;
+	uint64_t receipt = 0;
 	size_t n = 0;
 	int result;
 
@@ -287,10 +386,11 @@ bk_inbox_take_many(struct bk_inbox *in, int timeout_ms, size_t max,
 	for (; n < max && bk_buf_len(&in->reading) > 0; n++) {
 		const struct bk_item *next = peek(in);
 
-		if (next->data == NULL || next->id < id ||
+		if (next->data == NULL || next->receipt < receipt ||
 		    !add_to_batch(in, next))
 			break;
-		id = next->id;
+		receipt = next->receipt;
+		add_to_runs(in, next);
 		(void)advance(in);
 	}
 	if (n == 0)

@@ -16,49 +16,74 @@
 #define SILENT_CHECKS 3
 
 static void
-set_cause(struct bk_connection *c, const char *cause)
+set_cause(struct bk_api_outage *o, const char *cause)
 {
-	if (strcmp(c->hub_outage, cause) == 0)
+	if (strcmp(o->cause, cause) == 0)
 		return;
-	(void)pthread_mutex_lock(&c->lock);
-	bk_api_name_settings(c->hub_outage, cause);
-	(void)pthread_mutex_unlock(&c->lock);
+	(void)pthread_mutex_lock(&o->c->lock);
+	bk_api_name_settings(o->cause, cause);
+	(void)pthread_mutex_unlock(&o->c->lock);
 	bk_log(BK_LOG_WARNING, "%s",
 	    *cause != '\0' ? cause : "hubs are responding again");
 }
 
-void
-bk_api_outage_check(void *connection)
+static void
+check(void *outage)
 {
-	struct bk_connection *c = connection;
-	struct bk_hub *hub = c->hubs->hub;
+	struct bk_api_outage *o = outage;
+	struct bk_hub *hub = o->hub;
 	const char *silent = bk_hub_find_silent(hub, INTERVAL);
 	char cause[BK_API_TEXT];
 
-	c->silent_checks = silent != NULL ? c->silent_checks + 1 : 0;
+	o->silent_checks = silent != NULL ? o->silent_checks + 1 : 0;
 	if (silent == NULL && !bk_hub_is_stalled(hub) &&
 	    bk_hub_is_connected(hub)) {
-		set_cause(c, "");
-	} else if (silent != NULL && c->silent_checks >= SILENT_CHECKS &&
-	    *c->hub_outage == '\0') {
+		set_cause(o, "");
+	} else if (silent != NULL && o->silent_checks >= SILENT_CHECKS &&
+	    *o->cause == '\0') {
 		(void)snprintf(cause, sizeof(cause), "hub %s is not responding",
 		    silent);
-		set_cause(c, cause);
+		set_cause(o, cause);
 	}
-	if (c->is_consumer || *c->hub_outage != '\0')
-		bk_timer_set(c->outage_timer, INTERVAL);
+	if (o->is_watching || *o->cause != '\0')
+		bk_timer_set(o->timer, INTERVAL);
 }
 
 void
-bk_api_outage_event(void *connection, bool is_over, const char *what)
+bk_api_outage_event(void *outage, bool is_over, const char *what)
 {
-	struct bk_connection *c = connection;
+	struct bk_api_outage *o = outage;
 
-	if (c->hubs == NULL)
+	if (o->timer == NULL)
 		return;
-	if (bk_hub_is_stalled(c->hubs->hub))
-		set_cause(c, what);
+	if (bk_hub_is_stalled(o->hub))
+		set_cause(o, what);
 	else if (!is_over) /* A hub has denied a permission. */
 		bk_log(BK_LOG_WARNING, "%s", what);
-	bk_timer_set(c->outage_timer, 0);
+	bk_timer_set(o->timer, 0);
+}
+
+int
+bk_api_outage_init(struct bk_api_outage *o, struct bk_connection *c,
+    struct bk_hub *hub)
+{
+	o->c = c;
+	o->hub = hub;
+	o->timer = bk_timer_new(c->loop, check, o);
+	return (o->timer != NULL ? 0 : -1);
+}
+
+void
+bk_api_outage_fini(struct bk_api_outage *o)
+{
+	bk_timer_free(o->timer);
+	o->timer = NULL;
+	o->is_watching = false;
+}
+
+void
+bk_api_outage_watch(struct bk_api_outage *o)
+{
+	o->is_watching = true;
+	bk_timer_set(o->timer, 0);
 }

@@ -2,7 +2,7 @@
  * outbox.c - publishes messages for callers that do not wait, and keeps the
  * outcomes until they are collected.
  */
-#include "api/api_impl.h"
+#include "api/message_impl.h"
 
 #include <search.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@ struct bk_publication {
 	struct bk_api_message message;
 	int result;
 	char why[BK_API_TEXT];
-	char topic[]; /* The body follows the topic's name. */
+	char topic[]; /* The body and the envelope follow the topic's name. */
 };
 
 static int
@@ -146,9 +146,9 @@ enqueue(struct bk_publication *p, uint64_t *ticket)
 	return (is_queued);
 }
 
-int
-bk_publish_start(struct bk_connection *c, const char *topic, const void *data,
-    size_t size, uint64_t *ticket)
+static int
+start(struct bk_connection *c, const char *topic, const void *data, size_t size,
+    struct bk_bytes envelope, uint64_t *ticket)
 {
 	const struct bk_api_call call = {.c = c,
 	    .name = topic,
@@ -160,7 +160,8 @@ bk_publish_start(struct bk_connection *c, const char *topic, const void *data,
 	    bk_api_check_message(&call, (struct bk_bytes){data, size}) != BK_OK)
 		return (BK_INVALID);
 	topic_size = strlen(topic) + 1;
-	if ((p = calloc(1, sizeof(*p) + topic_size + size)) == NULL)
+	if ((p = calloc(1, sizeof(*p) + topic_size + size + envelope.len)) ==
+	    NULL)
 		return (bk_api_fail(call.why, BK_SYSTEM, "out of memory"));
 	p->c = c;
 	p->began = bk_clock_now();
@@ -170,10 +171,35 @@ bk_publish_start(struct bk_connection *c, const char *topic, const void *data,
 	memcpy(p->topic, topic, topic_size);
 	if (size > 0)
 		memcpy(p->topic + topic_size, data, size);
+	p->message.envelope =
+	    (struct bk_bytes){memcpy(p->topic + topic_size + size,
+				  envelope.data, envelope.len),
+		envelope.len};
 	if (enqueue(p, ticket))
 		return (BK_OK);
 	free(p);
 	return (bk_api_fail(call.why, BK_SYSTEM, "out of memory"));
+}
+
+int
+bk_publish_start(struct bk_connection *c, const char *topic, const void *data,
+    size_t size, uint64_t *ticket)
+{
+	return (start(c, topic, data, size, BK_API_PLAIN, ticket));
+}
+
+int
+bk_publish_message_start(struct bk_connection *c, const char *topic,
+    const struct bk_message *m, uint64_t *ticket)
+{
+	struct bk_buf space = {0};
+	struct bk_bytes envelope;
+	int result = bk_api_envelope_encode(m, &space, &envelope);
+
+	if (result == BK_OK)
+		result = start(c, topic, m->data, m->size, envelope, ticket);
+	bk_buf_fini(&space);
+	return (result);
 }
 
 int

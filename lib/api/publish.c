@@ -1,7 +1,9 @@
 /* publish.c - publishes single messages, and those of an appender. */
 #include "api/appender_impl.h"
 
+#include "api/message_impl.h"
 #include "base/backoff.h"
+#include "client/hub/hub_delayed.h"
 #include "client/hub/hub_encrypt.h"
 
 #include <errno.h>
@@ -15,27 +17,51 @@ max_size(const struct bk_keyring *keyring)
 	return (keyring != NULL ? BK_HUB_ENCRYPTED_MAX : BK_HUB_BODY_MAX);
 }
 
-/* Like bk_hub_publish(), but encrypt the body if there are keys. */
+/* A message in the form that the hub client takes. */
+struct outgoing {
+	struct bk_bytes topic, header, body;
+	struct bk_hub_due due;
+};
+
+/* Encrypt the body, and mark it as encrypted in a copy of the header. */
 static int
-publish(struct bk_connection *c, struct bk_keyring *keyring, const char *name,
-    struct bk_bytes body, struct bk_api_receiver *r)
+encrypt_body(struct bk_keyring *keyring, struct outgoing *m,
+    struct bk_buf *header)
 {
-	struct bk_bytes topic = bk_text_bytes(name);
+	if (bk_buf_put(header, m->header.data, m->header.len) == -1 ||
+	    bk_hub_header_put_encrypted(header) == -1)
+		return (-1);
+	m->header = bk_buf_content(header);
+	return (bk_hub_encrypt(keyring, m->topic, m->header, &m->body));
+}
+
+/* Like bk_hub_publish_at(), but encrypt the body if there are keys. */
+static int
+publish(struct bk_connection *c, struct bk_keyring *keyring, struct outgoing m,
+    struct bk_api_receiver *r)
+{
 	struct bk_buf header = {0};
 	int result = -1, error = ENOMEM;
 
-	if (keyring == NULL ||
-	    (bk_hub_header_put_encrypted(&header) == 0 &&
-		bk_hub_encrypt(keyring, topic, bk_buf_content(&header),
-		    &body) == 0)) {
-		result = bk_hub_publish(c->hubs->hub, topic, body,
-		    bk_buf_content(&header), r);
+	if (keyring == NULL || encrypt_body(keyring, &m, &header) == 0) {
+		result = bk_hub_publish_at(c->hubs->hub, m.topic, m.body,
+		    m.header, m.due, r);
 		error = errno;
 		r->pending += result == 0;
+		r->has_delayed |= m.due.kind != BK_DUE_NOW;
 	}
 	bk_buf_fini(&header);
 	errno = error;
 	return (result);
+}
+
+static const char *
+cause_of(const struct bk_connection *c, const struct bk_api_receiver *r,
+    enum bk_status status)
+{
+	return (status == BK_EBADREQ && r->has_delayed ?
+		BK_HUB_NO_DELAYS :
+		bk_api_hub_text(c, status));
 }
 
 /* Return the outcome of a message that has failed with `status`. */
@@ -74,14 +100,17 @@ send_message(struct bk_api_call *call, struct bk_api_receiver *r)
 	struct bk_connection *c = call->c;
 	struct bk_env *env = bk_loop_env(c->loop);
 	struct bk_api_message *m = call->arg;
+	struct outgoing out = {.topic = bk_text_bytes(call->name),
+	    .body = m->body};
 	enum bk_status status;
 	int64_t pause = 0;
 
+	(void)bk_api_envelope_decode(m->envelope.data, &out.due, &out.header);
 	if (call->waited >= bk_api_hub_timeout(c) &&
 	    bk_api_hub_extension(c) == 0)
 		return (fail_message(call, BK_NOT_STORED,
 		    "timed out waiting for earlier messages"));
-	while (publish(c, c->settings.keyring, call->name, m->body, r) == -1) {
+	while (publish(c, c->settings.keyring, out, r) == -1) {
 		if (errno != EAGAIN)
 			return (
 			    bk_api_fail(call->why, BK_SYSTEM, "out of memory"));
@@ -94,8 +123,7 @@ send_message(struct bk_api_call *call, struct bk_api_receiver *r)
 	}
 	if ((status = bk_api_hub_wait(c, &m->answered, BK_FOREVER)) == BK_OK)
 		return (BK_OK);
-	return (
-	    fail_message(call, outcome_of(status), bk_api_hub_text(c, status)));
+	return (fail_message(call, outcome_of(status), cause_of(c, r, status)));
 }
 
 int
@@ -142,13 +170,28 @@ int
 bk_publish(struct bk_connection *connection, const char *topic,
     const void *data, size_t size, uint64_t *id)
 {
-	struct bk_api_message m = {.body = {data, size}};
+	return (bk_publish_message(connection, topic,
+	    &(struct bk_message){.data = data, .size = size}, id));
+}
+
+int
+bk_publish_message(struct bk_connection *connection, const char *topic,
+    const struct bk_message *message, uint64_t *id)
+{
+	struct bk_api_message m = {0};
 	struct bk_api_call call = {.c = connection,
 	    .name = topic,
 	    .arg = &m,
 	    .is_unlimited = true};
-	int result = bk_api_call(&call, bk_api_publish);
+	struct bk_buf space = {0};
+	int result = bk_api_envelope_encode(message, &space, &m.envelope);
 
+	if (result == BK_OK) {
+		m.body = (struct bk_bytes){message->data, message->size};
+		result = bk_api_call(&call, bk_api_publish);
+	}
+	bk_deduct_wait(0); /* A refused call uses up the deduction too. */
+	bk_buf_fini(&space);
 	if (id != NULL)
 		*id = m.id;
 	if (result == BK_INTERRUPTED)
@@ -157,7 +200,7 @@ bk_publish(struct bk_connection *connection, const char *topic,
 	return (result);
 }
 
-/* The functions below are the sink of a topic. */
+/* The functions below are the sink of a topic. Each entry begins with an envelope. */
 
 static void
 on_entry_done(void *arg, enum bk_status status, uint64_t id)
@@ -170,7 +213,7 @@ on_entry_done(void *arg, enum bk_status status, uint64_t id)
 	else /* Later messages may still be stored. */
 		bk_api_appender_fail(a,
 		    a->receiver->pending == 0 ? outcome_of(status) : BK_UNKNOWN,
-		    bk_api_hub_text(a->c, status));
+		    cause_of(a->c, a->receiver, status));
 }
 
 static int
@@ -190,10 +233,14 @@ open_topic(struct bk_api_call *call, struct bk_appender *a)
 static int
 add(struct bk_appender *a, struct bk_payloads *more, int64_t *ledger)
 {
+	struct bk_bytes entry = more->items[0];
+	struct outgoing m = {.topic = bk_text_bytes(a->name)};
+	size_t size = bk_api_envelope_decode(entry.data, &m.due, &m.header);
+
+	m.body = (struct bk_bytes){entry.data + size, entry.len - size};
 	*ledger = -1;
 	more->count = 1;
-	return (publish(a->c, a->settings.keyring, a->name, more->items[0],
-	    a->receiver));
+	return (publish(a->c, a->settings.keyring, m, a->receiver));
 }
 
 static void

@@ -129,7 +129,7 @@ fill(void *arg)
 			const struct bk_item item = {next.data.data,
 			    next.data.len, next.time_ms,
 			    {next.position.ledger_id, next.position.entry_id},
-			    0};
+			    0, NULL, 0};
 
 			s->has_place = true;
 			if (!bk_inbox_put(&s->inbox, &item))

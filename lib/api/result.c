@@ -150,12 +150,19 @@ bk_api_status_text(const struct bk_connection *c, enum bk_status status)
 const char *
 bk_api_hub_text(const struct bk_connection *c, enum bk_status status)
 {
+	return (bk_api_hubs_text(c, c->hubs, status));
+}
+
+const char *
+bk_api_hubs_text(const struct bk_connection *c, const struct bk_hubs *hubs,
+    enum bk_status status)
+{
 	static _Thread_local char text[BK_API_TEXT];
 
 	if (status == BK_ECANCELED)
 		return (bk_api_status_text(c, status));
 	bk_api_name_settings(text,
-	    bk_hubs_status_text(c->hubs,
+	    bk_hubs_status_text(hubs,
 		status == BK_EOUTCOME ? BK_ETIMEOUT : status));
 	return (text);
 }

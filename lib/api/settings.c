@@ -1,10 +1,12 @@
 /* settings.c - parses the settings of connections and handles. */
-#include "api/api_impl.h"
+#include "api/consumer_impl.h"
 
+#include "base/os/clock.h"
 #include "base/text/text.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
 #include "config/opt/config.h"
+#include "config/opt/timestamp.h"
 
 #include <errno.h>
 
@@ -12,7 +14,7 @@
 
 /* The settings that are given as text. NULL means that the value is inherited. */
 struct texts {
-	const char *digest, *password_file, *keyring_file;
+	const char *digest, *password_file, *keyring_file, *seek, *since;
 };
 
 /* clang-format off */
@@ -33,24 +35,32 @@ struct texts {
 	BK_KEYRING_OPT((t).keyring_file, NULL)
 /* clang-format on */
 
+/* The tables of the options that a function accepts. Any of them may be NULL. */
+#define TABLES 3
+
 static int
-set_option(void *table, const struct bk_config_line *line, const char **why)
+set_option(void *arg, const struct bk_config_line *line, const char **why)
 {
-	for (struct bk_opt *o = table; o->name != NULL; o++)
-		if (bk_text_same_name(o->name, line->name))
-			return (bk_config_set(o, line, BK_FROM_LINE, why));
+	struct bk_opt **tables = arg;
+
+	for (size_t i = 0; i < TABLES; i++)
+		for (struct bk_opt *o = tables[i]; o != NULL && o->name != NULL;
+		     o++)
+			if (bk_text_same_name(o->name, line->name))
+				return (
+				    bk_config_set(o, line, BK_FROM_LINE, why));
 	*why = "this function has no such setting; see libbk(3)";
 	return (-1);
 }
 
 static int
-parse(struct bk_api_call *call, struct bk_opt *table)
+parse(struct bk_api_call *call, struct bk_opt *tables[TABLES])
 {
 	char why[BK_API_TEXT];
 
 	if (call->settings == NULL ||
 	    bk_config_text(call->settings, strlen(call->settings), "settings",
-		set_option, table, why, sizeof(why)) == 0)
+		set_option, tables, why, sizeof(why)) == 0)
 		return (BK_OK);
 	return (bk_api_fail(call->why, BK_INVALID, "%s", why));
 }
@@ -116,7 +126,8 @@ bk_api_configure(struct bk_api_call *call)
 	    BK_CLUSTER_OPTS(c->common),
 	    BK_OPT_END,
 	};
-	int result = parse(call, table);
+	struct bk_opt *tables[TABLES] = {table};
+	int result = parse(call, tables);
 
 	if (result != BK_OK)
 		return (result);
@@ -126,11 +137,57 @@ bk_api_configure(struct bk_api_call *call)
 	return (load(call, &t, &c->settings));
 }
 
+static int
+parse_since(struct bk_api_call *call, const char *text,
+    struct bk_api_start *start)
+{
+	const char *why;
+	int64_t now = bk_wall_ms(), since;
+
+	if (bk_parse_timestamp(text, now, &since, &why) != 0)
+		return (bk_api_fail(call->why, BK_INVALID, "since: '%s' %s",
+		    text, why));
+	if (since > now)
+		return (bk_api_fail(call->why, BK_INVALID,
+		    "since: '%s' is in the future", text));
+	*start = (struct bk_api_start){BK_SEEK_TIME,
+	    since > 0 ? (uint64_t)since : 0};
+	return (BK_OK);
+}
+
+static int
+parse_start(struct bk_api_call *call, const struct texts *t,
+    struct bk_api_start *start)
+{
+	*start = (struct bk_api_start){BK_SEEK_NONE, 0};
+	if (t->seek != NULL && t->since != NULL)
+		return (bk_api_fail(call->why, BK_INVALID,
+		    "the settings seek and since cannot be combined"));
+	if (t->since != NULL)
+		return (parse_since(call, t->since, start));
+	if (t->seek == NULL || strcmp(t->seek, "end") == 0)
+		return (BK_OK);
+	if (strcmp(t->seek, "start") != 0)
+		return (bk_api_fail(call->why, BK_INVALID,
+		    "seek: '%s' is not start or end", t->seek));
+	start->seek = BK_SEEK_START;
+	return (BK_OK);
+}
+
+/* `start` is NULL for the handles that are not consumers. */
 int
-bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s)
+bk_api_consumer_settings(struct bk_api_call *call, struct bk_api_settings *s,
+    struct bk_api_start *start, struct bk_opt *more, bk_api_fn *check)
 {
 	struct texts t = {0};
 	struct bk_opt table[] = {HANDLE_OPTS(s, t), BK_OPT_END};
+	struct bk_opt starts[] = {
+	    {0, "seek", BK_OPT_TEXT, .value = &t.seek},
+	    {0, "since", BK_OPT_TEXT, .value = &t.since},
+	    BK_OPT_END,
+	};
+	struct bk_opt *tables[TABLES] = {more, table,
+	    start != NULL ? starts : NULL};
 	/* This profile holds the texts only until their files are read. */
 	struct bk_profile scratch = {.common = &call->c->common};
 	int result;
@@ -140,11 +197,28 @@ bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s)
 	s->password_file = (struct bk_buf){0};
 	s->owns_keyring = false;
 	bk_profile_use(&scratch);
-	if ((result = parse(call, table)) == BK_OK)
+	if ((result = parse(call, tables)) == BK_OK)
 		result = load(call, &t, s);
+	if (result == BK_OK && start != NULL)
+		result = parse_start(call, &t, start);
+	if (result == BK_OK && check != NULL)
+		result = check(call);
 	bk_profile_use(&call->c->profile);
 	bk_profile_fini(&scratch);
 	return (result);
+}
+
+int
+bk_api_settings_load_more(struct bk_api_call *call, struct bk_api_settings *s,
+    struct bk_opt *more, bk_api_fn *check)
+{
+	return (bk_api_consumer_settings(call, s, NULL, more, check));
+}
+
+int
+bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s)
+{
+	return (bk_api_settings_load_more(call, s, NULL, NULL));
 }
 
 void

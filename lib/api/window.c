@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define WARNING_DELAY BK_SECOND
 #define WARNING_INTERVAL (60 * BK_SECOND)
@@ -47,10 +48,11 @@ watch(void *arg)
 
 int
 bk_api_window_init(struct bk_api_window *w, struct bk_connection *c,
-    const char *topic)
+    const char *topic, uint32_t size)
 {
 	*w = (struct bk_api_window){.c = c,
 	    .topic = strdup(topic),
+	    .size = size,
 	    .watch = {.run = watch, .arg = w},
 	    .timer = bk_timer_new(c->loop, warn_if_blocked, w)};
 	return (w->topic != NULL && w->timer != NULL ? 0 : -1);
@@ -63,65 +65,60 @@ bk_api_window_fini(struct bk_api_window *w)
 	bk_api_withdraw(w->c, &w->watch);
 	(void)pthread_mutex_unlock(&w->c->lock);
 	bk_timer_free(w->timer);
-	bk_buf_fini(&w->ids);
 	free(w->topic);
 }
 
-static size_t
-count(const struct bk_api_window *w)
-{
-	return (bk_buf_len(&w->ids) / sizeof(uint64_t));
-}
-
 static uint64_t
-id_at(const struct bk_api_window *w, size_t index)
+oldest(const struct bk_buf *receipts)
 {
-	uint64_t id;
+	uint64_t receipt;
 
-	memcpy(&id, bk_buf_head(&w->ids) + index * sizeof(id), sizeof(id));
-	return (id);
-}
-
-static uint64_t
-find_blocker(const struct bk_api_window *w)
-{
-	return (w->size != 0 && count(w) >= w->size ? id_at(w, 0) : 0);
+	memcpy(&receipt, bk_buf_head(receipts), sizeof(receipt));
+	return (receipt);
 }
 
 void
-bk_api_window_add(struct bk_api_window *w, uint64_t id)
+bk_api_window_add(struct bk_api_window *w, struct bk_buf *receipts,
+    uint64_t receipt)
 {
+	size_t full = w->size * sizeof(receipt);
+	uint64_t blocker = w->blocker;
+
 	if (w->size == 0)
 		return;
 	/* The ids start again after a restore of the hubs' data. */
-	if (count(w) > 0 && id <= id_at(w, count(w) - 1))
-		bk_buf_consume(&w->ids, bk_buf_len(&w->ids));
-	else if (count(w) == w->size)
-		bk_buf_consume(&w->ids, sizeof(id));
+	if (receipt <= w->added) {
+		bk_buf_consume(receipts, bk_buf_len(receipts));
+		blocker = w->acknowledged = 0;
+	}
+	w->added = receipt;
+	while (bk_buf_len(receipts) == full ||
+	    (bk_buf_len(receipts) > 0 && oldest(receipts) <= w->acknowledged))
+		bk_buf_consume(receipts, sizeof(receipt));
 	/* A lack of memory only costs the diagnostic. */
-	(void)bk_buf_put(&w->ids, &id, sizeof(id));
-	if (find_blocker(w) == w->blocker)
+	(void)bk_buf_put(receipts, &receipt, sizeof(receipt));
+	if (bk_buf_len(receipts) == full)
+		blocker = MAX(blocker, oldest(receipts));
+	if (blocker == w->blocker)
 		return;
 	(void)pthread_mutex_lock(&w->c->lock);
-	w->blocker = find_blocker(w);
+	w->blocker = blocker;
 	(void)pthread_mutex_unlock(&w->c->lock);
 }
 
 void
-bk_api_window_acknowledge(struct bk_api_window *w, uint64_t id)
+bk_api_window_acknowledge(struct bk_api_window *w, uint64_t receipt)
 {
-	size_t n = 0;
-
-	while (n < count(w) && id_at(w, n) <= id)
-		n++;
-	bk_buf_consume(&w->ids, n * sizeof(id));
-	w->blocker = find_blocker(w);
+	if (receipt > w->acknowledged)
+		w->acknowledged = MIN(receipt, w->added);
+	if (receipt >= w->blocker)
+		w->blocker = 0;
 }
 
 bool
-bk_api_window_explain(struct bk_api_window *w, uint64_t id, char *why)
+bk_api_window_explain(struct bk_api_window *w, uint64_t receipt, char *why)
 {
-	if (w->blocker <= id)
+	if (w->blocker <= receipt)
 		return (false);
 	if (w->awaited != w->blocker)
 		bk_api_post(w->c, &w->watch);

@@ -86,7 +86,7 @@ def window() -> None:
     cluster, warnings = bk.connect(), Warnings()
     with fails(bk.InvalidError, text="window"):
         cluster.subscribe("rows", "me", window=0)
-    with cluster.subscribe("rows", "me") as subscription:  # hub-sub has set its window.
+    with cluster.subscribe("rows", "me", window=4096) as subscription:
         assert len(list(itertools.islice(subscription, 4096))) == 4096
         assert "window of 4096 " in cause(subscription)
         warnings.await_all("rows: the window of 4096 ")

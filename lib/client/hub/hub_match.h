@@ -40,8 +40,11 @@ struct bk_hub_match_events {
 	 */
 	void (*ended)(void *arg, enum bk_status status, const char *why);
 	/* Called when a query has failed with this status and will be retried.
-	 * May be called repeatedly. */
+	 * May be called repeatedly, and may be NULL. */
 	void (*waiting)(void *arg, enum bk_status status);
+	/* With BK_MATCH_WATCH, called once every shard has listed its existing
+	 * topics. May be called repeatedly, and may be NULL. */
+	void (*listed)(void *arg);
 };
 
 /* Start the search for topics that match the pattern. `events` and the data

@@ -166,7 +166,8 @@ handle_busy(struct match_shard *s)
 	struct bk_hub_match *m = s->match;
 
 	if (!s->granted && may_wait(m)) {
-		m->events->waiting(m->arg, BK_EHELD);
+		if (m->events->waiting != NULL)
+			m->events->waiting(m->arg, BK_EHELD);
 		if (m->params.wait_until != BK_FOREVER)
 			schedule(s, m->params.wait_until - bk_clock_now());
 	} else if (!s->busy) {
@@ -223,7 +224,8 @@ handle_error(struct match_shard *s, enum bk_status status,
 
 	if (is_down ? (s->stored && is_watching(m)) || may_wait(m) :
 		      status == BK_ENOENTRY && !s->stored && may_wait(m)) {
-		m->events->waiting(m->arg, status);
+		if (m->events->waiting != NULL)
+			m->events->waiting(m->arg, status);
 		s->generation++;
 		schedule(s, RETRY_DELAY);
 	} else if (status == BK_EBADREQ && r == NULL) {
@@ -450,6 +452,9 @@ advance(void *arg)
 		if (s->due < due)
 			due = s->due;
 	}
+	if (m->status == BK_OK && m->nshards > 0 && listed &&
+	    m->events->listed != NULL)
+		m->events->listed(m->arg);
 	if (m->status != BK_OK)
 		end(m, m->status);
 	else if (!is_watching(m) && m->nshards > 0 && listed && m->unread == 0)

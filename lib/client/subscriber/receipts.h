@@ -1,0 +1,31 @@
+/*
+ * receipts.h - numbers the messages of several topics in the order of their arrival, so
+ * that one number, a receipt, can acknowledge all messages up to it.
+ */
+#ifndef BK_RECEIPTS_H
+#define BK_RECEIPTS_H
+
+#include "client/subscriber/subscriber.h"
+
+/* Receipts are above this value, so that no message id can be mistaken for one. */
+#define BK_RECEIPT_BASE (UINT64_C(1) << 62)
+
+/* A zeroed struct is empty. */
+struct bk_receipts {
+	struct bk_buf runs; /* The unacknowledged messages. */
+	uint64_t used;      /* The last receipt, minus BK_RECEIPT_BASE. */
+};
+
+void bk_receipts_fini(struct bk_receipts *r);
+/* Return the receipt of a topic's next message, or 0 if out of memory. Its distance from
+ * the id stays the same while no other topic intervenes. */
+uint64_t bk_receipts_add(struct bk_receipts *r, struct bk_sub_topic *t,
+    uint64_t id);
+/* Remove the messages up to `receipt`, and pass the last id of each run of one topic's
+ * messages to visit(). */
+void bk_receipts_take(struct bk_receipts *r, uint64_t receipt,
+    void (*visit)(struct bk_sub_topic *t, uint64_t id));
+/* Forget the messages of a topic that is about to be freed, or whose ids start again. */
+void bk_receipts_forget(struct bk_receipts *r, const struct bk_sub_topic *t);
+
+#endif
