@@ -2,6 +2,7 @@
 #include "bk-read/run/window.h"
 
 #include "base/os/clock.h"
+#include "client/walk/log_ranges.h"
 
 /* With -f or -F, wait this many milliseconds beyond the time of --until,
  * because an entry becomes readable only some time after it was added. */
@@ -35,8 +36,8 @@ window_admits(struct window *w, const struct bk_read_entry *e)
 		w->past_until = true;
 		w->too_new = e->entry_id;
 	}
-	return (
-	    !w->past_until && !too_new && (!known || e->time_ms >= w->since));
+	return (!w->past_until &&
+	    bk_period_admits(w->since, w->o->until, e->time_ms));
 }
 
 bool

@@ -6,7 +6,6 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
-#include "client/core/lost.h"
 #include "env/ahead.h"
 
 #include <stdlib.h>
@@ -296,28 +295,6 @@ is_intact_origin(const struct selection *s, const struct bk_log_ranges *p,
 	    (at->id == oldest.id || at->id == ANY_CHAIN));
 }
 
-/* Sets p->last_size and s->unconfirmed_end. A failure is ignored, so that the
- * earlier ledgers can still be printed. The error is reported when reading
- * reaches the last ledger. */
-static void
-find_end(struct selection *s, struct bk_log_ranges *p)
-{
-	int64_t last = -1;
-	enum bk_status status =
-	    bk_walk_open_ledger(s->walk, p->items[p->n - 1].ledger_id);
-
-	if (status == BK_OK && !s->o->verify &&
-	    !bk_is_restored_open(bk_reader_meta(s->walk->reader)))
-		status = bk_walk_confirm_end(s->walk, &s->unconfirmed_end);
-	if (status == BK_OK)
-		status = bk_walk_last(s->walk, &last);
-	if (status == BK_OK)
-		bk_walk_keep_ledger(s->walk);
-	bk_walk_close_ledger(s->walk);
-	if (status == BK_OK || status == BK_ENOLEDGER)
-		p->last_size = last + 1;
-}
-
 enum bk_status
 find_start(struct selection *s, struct bk_log_ranges *p,
     const struct cursor *at, int64_t last, struct start *b)
@@ -328,8 +305,9 @@ find_start(struct selection *s, struct bk_log_ranges *p,
 	int64_t n;
 
 	*b = (struct start){0};
-	if (!s->o->follow && p->n > 0)
-		find_end(s, p);
+	if (!s->o->follow)
+		bk_ranges_find_end(p,
+		    s->o->verify ? NULL : &s->unconfirmed_end);
 	if (resumes && at->kind != CURSOR_ORIGIN)
 		s->window.since = INT64_MIN;
 	if ((status = search_ledgers(s, p)) != BK_OK)

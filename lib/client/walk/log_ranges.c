@@ -2,6 +2,7 @@
 #include "client/walk/log_ranges.h"
 
 #include "base/array.h"
+#include "client/core/lost.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -71,6 +72,28 @@ bk_ranges_expect(const struct bk_log_ranges *p, size_t first, size_t end,
 			ids[n++] = p->items[i].ledger_id;
 	}
 	bk_walk_expect(p->walk, ids, p->width > 1 ? n : 0, false, p->width);
+}
+
+void
+bk_ranges_find_end(struct bk_log_ranges *p, bool *unconfirmed)
+{
+	struct bk_walk *w = p->walk;
+	enum bk_status status;
+	int64_t last = -1;
+
+	if (p->n == 0)
+		return;
+	status = bk_walk_open_ledger(w, p->items[p->n - 1].ledger_id);
+	if (status == BK_OK && unconfirmed != NULL &&
+	    !bk_is_restored_open(bk_reader_meta(w->reader)))
+		status = bk_walk_confirm_end(w, unconfirmed);
+	if (status == BK_OK)
+		status = bk_walk_last(w, &last);
+	if (status == BK_OK)
+		bk_walk_keep_ledger(w);
+	bk_walk_close_ledger(w);
+	if (status == BK_OK || status == BK_ENOLEDGER)
+		p->last_size = last + 1;
 }
 
 enum bk_status

@@ -60,6 +60,14 @@ struct bk_range_start {
 	int64_t entry;
 };
 
+/* Return whether an entry with this timestamp may belong to the period. */
+static inline bool
+bk_period_admits(int64_t since, int64_t until, int64_t time_ms)
+{
+	return (time_ms == BK_TIME_UNKNOWN ||
+	    (time_ms >= since && time_ms < until));
+}
+
 /* List the ledgers of the open log. Call bk_ranges_fini() even after an error. */
 enum bk_status bk_ranges_list(struct bk_log_ranges *p);
 void bk_ranges_fini(struct bk_log_ranges *p);
@@ -70,6 +78,10 @@ bool bk_ranges_split(struct bk_log_ranges *p, size_t i,
 /* Begin to open the ledgers from `first` up to `end`, to count their entries. */
 void bk_ranges_expect(const struct bk_log_ranges *p, size_t first, size_t end,
     bool backwards);
+/* Set p->last_size. Unless `unconfirmed` is NULL, first pass it to bk_walk_confirm_end().
+ * A failure is ignored, so that the earlier ledgers can still be read. The error occurs
+ * again when reading reaches the last ledger. */
+void bk_ranges_find_end(struct bk_log_ranges *p, bool *unconfirmed);
 /* Set *n to the number of entries in ledger `i`. For the last ledger, p->last_size
  * is used if it is known. A deleted ledger counts as empty. */
 enum bk_status bk_ranges_count(const struct bk_log_ranges *p, size_t i,

@@ -108,8 +108,7 @@ note_entry(void *arg, const struct bk_read_entry *e)
 		s->out_of_memory |= !bk_runs_contain(s->found, e->entry_id) &&
 		    bk_runs_add(s->found, grain, grain + GRAIN - 1) != 0;
 	if (e->match == BK_MATCH &&
-	    (e->time_ms == BK_TIME_UNKNOWN ||
-		(e->time_ms >= s->p->since && e->time_ms < s->p->until)))
+	    bk_period_admits(s->p->since, s->p->until, e->time_ms))
 		s->matches[bit / CHAR_BIT] |= (uint8_t)(1 << bit % CHAR_BIT);
 	return (!bk_walk_is_stopped(&s->walk));
 }
