@@ -129,9 +129,7 @@ start_at_position(struct selection *s, const struct bk_log_ranges *p,
 
 	if (status != BK_OK)
 		return (status);
-	while (b->at.ledger < p->n &&
-	    p->items[b->at.ledger].position != ledger.position)
-		b->at.ledger++;
+	b->at.ledger = bk_ranges_index(p, ledger.position);
 	b->at.entry = s->o->position.entry_id;
 	/* The ledger may have been appended after the list was made. */
 	s->bad_position = b->at.ledger == p->n;

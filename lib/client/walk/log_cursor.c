@@ -8,6 +8,7 @@
 
 #include "base/backoff.h"
 #include "client/walk/ensemble_probe.h"
+#include "client/walk/log_ranges.h"
 #include "env/ahead.h"
 
 #include <bsd/string.h>
@@ -31,6 +32,10 @@ struct queued {
 
 struct bk_log_cursor {
 	struct bk_walk walk;
+	/* The ledgers that existed at the start. They are listed only for a cursor that
+	 * selects its entries by time or count. */
+	struct bk_log_ranges ranges;
+	bool unconfirmed_end; /* see bk_ranges_find_end() */
 	/* The position in the log up to which the walk expects its ledgers. */
 	uint64_t expected_end;
 	char name[BK_NAME_MAX + 1];
@@ -160,7 +165,8 @@ on_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct bk_log_cursor *c = arg;
 
-	enqueue(c, BK_CURSOR_ENTRY, e);
+	if (bk_period_admits(c->ranges.since, c->ranges.until, e->time_ms))
+		enqueue(c, BK_CURSOR_ENTRY, e);
 	if (c->out_of_memory) {
 		bk_event_signal(&c->done);
 		return (false);
@@ -206,16 +212,42 @@ static const struct bk_walk_ops ops = {
 /* The functions below run in the cursor's fiber. */
 
 static enum bk_status
-read_ledger(struct bk_log_cursor *c, int64_t ledger_id, bool *unconfirmed)
+skip_older_entries(struct bk_log_cursor *c, size_t listed)
+{
+	struct bk_entry_span span;
+	enum bk_status status =
+	    bk_ranges_search(&c->ranges, listed, c->walk.next, &span);
+
+	if (status == BK_OK)
+		c->walk.next = MAX(c->walk.next, span.first);
+	return (status);
+}
+
+/* Return whether reading ends in this ledger, after c->ranges.last_size entries. */
+static bool
+has_fixed_end(const struct bk_log_cursor *c, size_t listed)
+{
+	return (listed + 1 == c->ranges.n && c->ranges.last_size >= 0);
+}
+
+/* `listed` is the ledger's index in c->ranges. */
+static enum bk_status
+read_ledger(struct bk_log_cursor *c, int64_t ledger_id, size_t listed,
+    bool *unconfirmed)
 {
 	struct bk_walk *w = &c->walk;
 	enum bk_status status = bk_walk_open_ledger(w, ledger_id);
 
 	w->next = c->first;
-	c->first = 0;
-	if (status == BK_OK && w->follow == BK_FOLLOW_NONE)
+	*unconfirmed = has_fixed_end(c, listed) && c->unconfirmed_end;
+	if (status == BK_OK && w->follow == BK_FOLLOW_NONE && !*unconfirmed)
 		status = bk_walk_confirm_end(w, unconfirmed);
-	if (status == BK_OK && (status = bk_walk_read(w, INT64_MAX)) == BK_OK)
+	if (status == BK_OK && c->ranges.since != INT64_MIN)
+		status = skip_older_entries(c, listed);
+	if (status == BK_OK && has_fixed_end(c, listed))
+		status = bk_walk_read_to(w, c->ranges.last_size - 1);
+	else if (status == BK_OK &&
+	    (status = bk_walk_read(w, INT64_MAX)) == BK_OK)
 		status = bk_walk_follow(w, INT64_MAX);
 	if (status == BK_OK && bk_walk_end_is_lost(w))
 		enqueue(c, BK_CURSOR_LOST, NULL);
@@ -243,7 +275,9 @@ expect_page(struct bk_log_cursor *c, struct bk_named_log_ledger ledger)
 	    bk_named_log_reader_at(c->walk.chain, ledger.position + 1,
 		&ledger) == BK_OK &&
 	    ledger.position < end)
-		ids[n++] = ledger.ledger_id;
+		if (!bk_ranges_excludes(&c->ranges,
+			bk_ranges_index(&c->ranges, ledger.position)))
+			ids[n++] = ledger.ledger_id;
 	bk_walk_expect(&c->walk, ids, n, true, BK_AHEAD_WIDTH);
 }
 
@@ -254,8 +288,10 @@ read_log(void *arg)
 	struct bk_named_log_ledger ledger;
 	enum bk_status status = BK_OK;
 	bool unconfirmed = false;
+	size_t listed = c->ranges.n;
 
-	while (status == BK_OK && !c->out_of_memory && !unconfirmed) {
+	while (status == BK_OK && !c->out_of_memory && !unconfirmed &&
+	    !has_fixed_end(c, listed)) {
 		status = bk_walk_next_ledger(&c->walk, c->index, &ledger);
 		if (status == BK_ENOENTRY) {
 			status = BK_OK;
@@ -266,9 +302,15 @@ read_log(void *arg)
 		if (ledger.position != c->index)
 			c->first = 0;
 		c->index = ledger.position + 1;
-		if (c->walk.chain != NULL && ledger.position >= c->expected_end)
-			expect_page(c, ledger);
-		status = read_ledger(c, ledger.ledger_id, &unconfirmed);
+		listed = bk_ranges_index(&c->ranges, ledger.position);
+		if (!bk_ranges_excludes(&c->ranges, listed)) {
+			if (c->walk.chain != NULL &&
+			    ledger.position >= c->expected_end)
+				expect_page(c, ledger);
+			status = read_ledger(c, ledger.ledger_id, listed,
+			    &unconfirmed);
+		}
+		c->first = 0;
 	}
 	bk_walk_close(&c->walk);
 	c->status = c->out_of_memory ? BK_ENOMEM : status;
@@ -301,7 +343,7 @@ find_start(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 		c->index = bk_named_log_reader_chain(w->chain)->first;
 		count = bk_named_log_reader_chain(w->chain)->count;
 	}
-	if (p->start == BK_START_OLDEST || c->index >= count)
+	if (p->start != BK_START_END || c->index >= count)
 		return (BK_OK);
 	c->index = count - 1;
 	if ((status = bk_walk_ledger_at(w, c->index, &ledger)) == BK_OK &&
@@ -310,6 +352,35 @@ find_start(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 		c->first = bk_reader_lac(w->reader) + 1;
 	bk_walk_close_ledger(w);
 	return (status == BK_ENOLEDGER && w->chain != NULL ? BK_OK : status);
+}
+
+/* Apply the parameters that select entries by time or count. */
+static enum bk_status
+select_entries(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
+{
+	struct bk_log_ranges *r = &c->ranges;
+	bool follows = p->follow != BK_FOLLOW_NONE;
+	struct bk_range_start at = {0};
+	enum bk_status status;
+
+	if (!p->has_since && p->start != BK_START_LAST)
+		return (BK_OK);
+	if ((status = bk_ranges_list(r)) != BK_OK || r->n == 0)
+		return (status);
+	bk_ranges_find_end(r, &c->unconfirmed_end);
+	status = bk_ranges_narrow(r, follows);
+	if (status == BK_OK &&
+	    (p->start == BK_START_LAST || p->start == BK_START_OLDEST)) {
+		status = p->start == BK_START_LAST ?
+		    bk_ranges_last(r, p->last, &at) :
+		    bk_ranges_first(r, &(int64_t){0}, &at);
+		c->index = r->items[at.ledger].position;
+		c->first = at.entry;
+	}
+	if (follows)
+		r->last_size = -1;
+	/* The search tolerates failed reads, so it may have ignored a cancellation. */
+	return (status == BK_OK ? bk_fiber_check(c->walk.client->env) : status);
 }
 
 enum bk_status
@@ -322,6 +393,7 @@ bk_log_cursor_open(struct bk_client *client,
 	*cursor = NULL;
 	if ((p->name != NULL ? !bk_named_log_valid(p->name) :
 			       p->ledger_id < 0) ||
+	    p->last < 0 ||
 	    (p->start == BK_START_POSITION &&
 		(p->from.ledger_id < 0 || p->from.entry_id < 0)))
 		return (BK_EINVAL);
@@ -337,6 +409,13 @@ bk_log_cursor_open(struct bk_client *client,
 	    .follow = p->follow,
 	    .stop = &c->out_of_memory,
 	};
+	c->ranges = (struct bk_log_ranges){
+	    .walk = &c->walk,
+	    .since = p->has_since ? p->since_ms : INT64_MIN,
+	    .until = INT64_MAX,
+	    .width = BK_AHEAD_WIDTH,
+	    .last_size = -1,
+	};
 	if (p->name != NULL) {
 		(void)strlcpy(c->name, p->name, sizeof(c->name));
 		c->walk.name = c->name;
@@ -348,7 +427,8 @@ bk_log_cursor_open(struct bk_client *client,
 	bk_buf_init(&c->filling);
 	bk_buf_init(&c->draining);
 	if ((status = bk_walk_open(&c->walk)) == BK_OK &&
-	    (status = find_start(c, p)) == BK_OK)
+	    (status = find_start(c, p)) == BK_OK &&
+	    (status = select_entries(c, p)) == BK_OK)
 		status = bk_fiber_start(client->env, &c->fiber, read_log, c);
 	if (status == BK_OK)
 		*cursor = c;
@@ -364,6 +444,7 @@ bk_log_cursor_close(struct bk_log_cursor *c)
 		return;
 	bk_fiber_cancel(&c->fiber);
 	bk_walk_close(&c->walk);
+	bk_ranges_fini(&c->ranges);
 	bk_buf_fini(&c->filling);
 	bk_buf_fini(&c->draining);
 	free(c);

@@ -18,6 +18,7 @@ enum bk_log_start {
 	BK_START_END, /* after the last entry that is confirmed now */
 	/* at `from`, which may also be directly after a ledger's last entry */
 	BK_START_POSITION,
+	BK_START_LAST, /* at the first of the `last` final entries */
 };
 
 struct bk_log_cursor_params {
@@ -25,6 +26,11 @@ struct bk_log_cursor_params {
 	int64_t ledger_id;
 	enum bk_log_start start;
 	struct bk_entry_position from;
+	int64_t last;
+	/* With `has_since`, the entries that are dated before the Unix time `since_ms`
+	 * are omitted, and do not count towards `last`. */
+	bool has_since;
+	int64_t since_ms;
 	enum bk_follow_mode follow;
 	/* How long to retry while bookies or the metadata store are unavailable,
 	 * in nanoseconds. May be 0 or BK_FOREVER. */

@@ -35,6 +35,26 @@ bk_ranges_fini(struct bk_log_ranges *p)
 	free(p->items);
 }
 
+static int
+compare_position(const void *key, const void *item)
+{
+	uint64_t a = *(const uint64_t *)key;
+	uint64_t b = ((const struct bk_listed_ledger *)item)->position;
+
+	return ((a > b) - (a < b));
+}
+
+size_t
+bk_ranges_index(const struct bk_log_ranges *p, uint64_t position)
+{
+	const struct bk_listed_ledger *found = p->n > 0 ?
+	    bsearch(&position, p->items, p->n, sizeof(*p->items),
+		compare_position) :
+	    NULL;
+
+	return (found != NULL ? (size_t)(found - p->items) : p->n);
+}
+
 bool
 bk_ranges_split(struct bk_log_ranges *p, size_t i, struct bk_log_ranges *rest)
 {

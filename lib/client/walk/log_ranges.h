@@ -71,6 +71,8 @@ bk_period_admits(int64_t since, int64_t until, int64_t time_ms)
 /* List the ledgers of the open log. Call bk_ranges_fini() even after an error. */
 enum bk_status bk_ranges_list(struct bk_log_ranges *p);
 void bk_ranges_fini(struct bk_log_ranges *p);
+/* Return the index of the ledger with this position in the log, or p->n if it is not listed. */
+size_t bk_ranges_index(const struct bk_log_ranges *p, uint64_t position);
 /* Move the ledgers from index `i` up to p->end to a list of their own, whose owner must
  * then set its `walk`. Return false if out of memory. */
 bool bk_ranges_split(struct bk_log_ranges *p, size_t i,
