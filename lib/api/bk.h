@@ -199,9 +199,14 @@ int bk_delete_ledger(struct bk_connection *connection, int64_t ledger);
 int bk_write_log(struct bk_connection *connection, const char *name,
     unsigned flags, const char *settings, struct bk_appender **appender);
 /* Open a log for reading from the position `from`, or from its oldest entry if
- * that is NULL. Flags: BK_FOLLOW, BK_FROM_END. */
+ * that is NULL. Flags: BK_FOLLOW, BK_FROM_END. Like bk_read_ledger(), this also
+ * accepts the settings "since" and "last". */
 int bk_read_log(struct bk_connection *connection, const char *name,
     const struct bk_position *from, unsigned flags, const char *settings,
+    struct bk_stream **stream);
+/* Open a stream whose items are the sorted names of the logs that match a shell
+ * pattern, or of all logs if `pattern` is NULL. Reading it never waits. */
+int bk_list_logs(struct bk_connection *connection, const char *pattern,
     struct bk_stream **stream);
 /* Delete the ledgers of a log that precede the ledger of `before`. */
 int bk_truncate_log(struct bk_connection *connection, const char *name,

@@ -1,10 +1,13 @@
-/* read.c - reads and recovers ledgers, and reads named logs. */
+/* read.c - reads and recovers ledgers, and reads and lists named logs. */
 #include "api/inbox_impl.h"
 
 #include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/core/slow_bookie.h"
 #include "client/ledger/recover.h"
 #include "client/walk/log_cursor.h"
+#include "config/opt/timestamp.h"
+#include "crypto/rights.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -17,15 +20,26 @@
  * up only one of them. */
 #define TIMEOUT_STEPS 16
 
+/* The settings that only streams accept. */
+struct selection {
+	int64_t last; /* It is -1 if it is not set. */
+	const char
+	    *since_text; /* It is valid only while the settings are loaded. */
+	bool has_since;
+	int64_t since_ms;
+};
+
 struct bk_stream {
 	struct bk_inbox inbox; /* This must be the first member. */
-	struct bk_log_cursor *cursor;
+	struct selection selection;
+	struct bk_log_cursor *cursor; /* NULL for a list of logs. */
 	struct bk_fiber *fiber;
 	struct bk_event has_room;
 	/* False until the stream has a place in the log, from which a gap would
 	 * lose entries for the application. */
 	bool has_place;
 	bool follows;
+	bool warned_untimed;
 	char name[BK_NAME_MAX + 1]; /* The log or ledger, for warnings. */
 	/* Empty while the servers respond. The connection's lock protects it. */
 	char outage[BK_API_TEXT];
@@ -37,18 +51,50 @@ password_of(const struct bk_api_settings *s)
 	return (s->has_password ? &s->password : NULL);
 }
 
-/* Check a reading call, load its settings, and recover its ledger if it asks for
- * that. */
 static int
-prepare(struct bk_api_call *call, unsigned flags, bool is_log,
-    struct bk_api_settings *s)
+check_selection(struct bk_api_call *call)
 {
-	int result = bk_api_check(call, flags, is_log);
+	struct selection *s = &((struct bk_stream *)call->arg)->selection;
+	bool has_position = call->position != NULL &&
+	    (call->name != NULL || call->position->entry != 0);
+	const char *why;
 
-	if (result == BK_OK)
-		result = bk_api_settings_load(call, s);
-	if (result == BK_OK)
-		result = bk_api_need_runtime(call);
+	if (s->last >= 0 && (has_position || (call->flags & BK_FROM_END) != 0))
+		return (bk_api_fail(call->why, BK_INVALID,
+		    "the setting last cannot be combined with a position or with starting at the end"));
+	/* A relative time must not move when the call is repeated in an outage. */
+	if (s->since_text == NULL || s->has_since)
+		return (BK_OK);
+	if (bk_parse_timestamp(s->since_text, bk_wall_ms(), &s->since_ms,
+		&why) != 0)
+		return (bk_api_fail(call->why, BK_INVALID, "since: '%s' %s",
+		    s->since_text, why));
+	s->has_since = true;
+	return (BK_OK);
+}
+
+static int
+load_settings(struct bk_api_call *call, struct bk_stream *s)
+{
+	struct bk_opt table[] = {
+	    {0, "since", BK_OPT_TEXT, .value = &s->selection.since_text},
+	    {0, "last", BK_OPT_INT, .value = &s->selection.last,
+		.max = INT64_MAX},
+	    BK_OPT_END,
+	};
+
+	s->selection.last = -1;
+	s->selection.since_text = NULL;
+	return (bk_api_settings_load_more(call, &s->inbox.settings, table,
+	    check_selection));
+}
+
+/* Connect for a reading call, and recover its ledger if it asks for that. */
+static int
+prepare(struct bk_api_call *call, const struct bk_api_settings *s)
+{
+	int result = bk_api_need_runtime(call);
+
 	if (result != BK_OK || (call->flags & BK_RECOVER) == 0)
 		return (result);
 	return (bk_api_report(call,
@@ -115,6 +161,16 @@ next_event(struct bk_stream *s, struct bk_log_item *next)
 	return (BK_CURSOR_FAILED);
 }
 
+static void
+warn_untimed(struct bk_stream *s)
+{
+	if (s->selection.has_since && !s->warned_untimed)
+		bk_log(BK_LOG_WARNING,
+		    "%s: some entries have no timestamp, so they may be older than the setting since",
+		    s->name);
+	s->warned_untimed = true;
+}
+
 /* Move entries from the cursor to the inbox. */
 static void
 fill(void *arg)
@@ -132,6 +188,8 @@ fill(void *arg)
 			    0, NULL, 0};
 
 			s->has_place = true;
+			if (next.time_ms == BK_TIME_UNKNOWN)
+				warn_untimed(s);
 			if (!bk_inbox_put(&s->inbox, &item))
 				(void)bk_event_wait(bk_loop_env(
 							s->inbox.c->loop),
@@ -195,6 +253,8 @@ open_cursor(struct bk_api_call *call, struct bk_stream *s)
 	struct bk_log_cursor_params p = {
 	    .name = call->name,
 	    .ledger_id = call->ledger,
+	    .has_since = s->selection.has_since,
+	    .since_ms = s->selection.since_ms,
 	    .outage_limit = call->c->timeout != 0 ? BK_FOREVER : OUTAGE_LIMIT,
 	    .password = password_of(&s->inbox.settings),
 	    .keyring = s->inbox.settings.keyring,
@@ -215,12 +275,15 @@ open_cursor(struct bk_api_call *call, struct bk_stream *s)
 	}
 	if ((call->flags & BK_FROM_END) != 0) {
 		p.start = BK_START_END;
+	} else if (s->selection.last >= 0) {
+		p.start = BK_START_LAST;
+		p.last = s->selection.last;
 	} else if (call->position != NULL) {
 		p.start = BK_START_POSITION;
 		p.from = (struct bk_entry_position){call->position->ledger,
 		    call->position->entry};
 	}
-	s->has_place = p.start != BK_START_OLDEST;
+	s->has_place = p.start != BK_START_OLDEST && p.last == 0;
 	return (bk_log_cursor_open(&call->c->runtime->client, &p, &s->cursor));
 }
 
@@ -228,11 +291,12 @@ static int
 open_stream(struct bk_api_call *call, unsigned flags, bool is_log)
 {
 	struct bk_stream *s = call->arg;
-	int result = prepare(call, flags | BK_FOLLOW | BK_FROM_END, is_log,
-	    &s->inbox.settings);
+	int result =
+	    bk_api_check(call, flags | BK_FOLLOW | BK_FROM_END, is_log);
 	enum bk_status status;
 
-	if (result != BK_OK)
+	if (result != BK_OK || (result = load_settings(call, s)) != BK_OK ||
+	    (result = prepare(call, &s->inbox.settings)) != BK_OK)
 		return (result);
 	if ((status = open_cursor(call, s)) == BK_OK &&
 	    (status = bk_fiber_start(bk_loop_env(call->c->loop), &s->fiber,
@@ -289,6 +353,50 @@ bk_read_log(struct bk_connection *connection, const char *name,
 	return (result);
 }
 
+/* Queue all names at once, even beyond the inbox's limit, so that no read waits. */
+static int
+open_list(struct bk_api_call *call)
+{
+	struct bk_stream *s = call->arg;
+	struct bk_node logs;
+	int result;
+
+	if (*call->name == '\0')
+		return (bk_api_fail(call->why, BK_INVALID,
+		    "the pattern is empty; * matches all logs"));
+	if ((result = bk_api_need_runtime(call)) != BK_OK ||
+	    (result = bk_api_report(call,
+		 bk_named_logs_list(&call->c->runtime->client, &logs))) !=
+		BK_OK)
+		return (result);
+	for (size_t i = 0; i < logs.nchildren; i++) {
+		const char *name = logs.children[i];
+		const struct bk_item item = {.data = name,
+		    .size = strlen(name),
+		    .position = {-1, -1}};
+
+		if (bk_name_matches(call->name, name) &&
+		    bk_named_log_valid(name))
+			(void)bk_inbox_put(&s->inbox, &item);
+	}
+	bk_node_fini(&logs);
+	bk_inbox_end(&s->inbox, BK_END, "there are no more logs");
+	return (BK_OK);
+}
+
+int
+bk_list_logs(struct bk_connection *connection, const char *pattern,
+    struct bk_stream **stream)
+{
+	struct bk_api_call call = {.c = connection,
+	    .name = pattern != NULL ? pattern : "*"};
+	int result;
+
+	*stream =
+	    bk_inbox_open(&call, sizeof(**stream), resume, open_list, &result);
+	return (result);
+}
+
 int
 bk_read(struct bk_stream *stream, int timeout_ms, const struct bk_item **item)
 {
@@ -322,8 +430,12 @@ find_last_entry(struct bk_api_call *call)
 	struct bk_api_settings s = {0};
 	struct bk_reader *r = NULL;
 	int64_t *entry = call->arg;
-	int result = prepare(call, BK_RECOVER, false, &s);
+	int result = bk_api_check(call, BK_RECOVER, false);
 
+	if (result == BK_OK)
+		result = bk_api_settings_load(call, &s);
+	if (result == BK_OK)
+		result = prepare(call, &s);
 	if (result == BK_OK)
 		result = bk_api_report(call,
 		    bk_reader_open(&call->c->runtime->client, call->ledger,

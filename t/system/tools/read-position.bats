@@ -124,6 +124,8 @@ store_unconfirmed() {
 		[ "$output" = a ]
 		[[ $stderr = *"ledger $id is unconfirmed"*--recover ]]
 	done
+	run -3 --separate-stderr libbk_select read log 'last 1'
+	[ "$output" = a ]
 	run -0 bk-read --range 0:0 log
 	[ "$output" = a ]
 	run -0 bk-read --recover --from "$id:1" log
