@@ -43,6 +43,9 @@ extern "C" {
 /* The cluster has lost entries or messages here. Reading may continue. */
 #define BK_LOST 15
 #define BK_INTERRUPTED 16 /* bk_interrupt() has ended the call. */
+/* The job was answered before, has exceeded its time limit, or may belong to
+ * another worker now. */
+#define BK_STALE 17
 
 /* Flags. Each function lists those that it accepts. */
 #define BK_FENCE 0x1U    /* Take over from a client that is still running. */
@@ -55,6 +58,7 @@ struct bk_connection;   /* A connection to a cluster. */
 struct bk_appender;     /* Writes to a ledger, a named log or a topic. */
 struct bk_stream;       /* Reads a ledger or a named log in order. */
 struct bk_subscription; /* Receives the messages of a topic. */
+struct bk_worker;       /* Takes jobs from a shared subscription. */
 struct bk_interrupter;  /* Ends the blocking calls of some threads. */
 
 /* The position of an entry. {p.ledger, p.entry + 1} selects whatever follows
@@ -129,6 +133,19 @@ struct bk_item_batch {
 	size_t count;
 	const void *data; /* The data of all items, without separators. */
 	size_t size;
+};
+
+/* A job. It belongs to the library, and is valid until it is answered or its worker
+ * is closed. Later versions may append members. */
+struct bk_job {
+	uint64_t receipt; /* Identifies this try, and is never 0. */
+	uint64_t id;
+	int64_t
+	    time_ms; /* When it was published, in Unix time; 0 if unknown. */
+	int64_t time_limit_ms; /* How long the try may take; 0 if unlimited. */
+	const void *data;      /* Followed by a NUL byte, which `size` omits. */
+	size_t size;
+	const struct bk_details *details;
 };
 
 /* Diagnostics. */
@@ -331,6 +348,39 @@ int bk_lag(struct bk_connection *connection, const char *topic,
 /* Delete a pattern, and the subscriber's subscriptions to its topics. */
 int bk_unsubscribe_pattern(struct bk_connection *connection,
     const char *pattern, const char *subscriber);
+
+/* Workers. Any number of threads may take and answer the jobs of one worker. */
+
+/* Join the workers of a shared subscription, which is created if it does not exist.
+ * Flags: BK_FENCE, BK_PATTERN. */
+int bk_work(struct bk_connection *connection, const char *topic,
+    const char *subscriber, unsigned flags, const char *settings,
+    struct bk_worker **worker);
+/* Get the next job, which starts its try. Any result but BK_OK, BK_AGAIN and
+ * BK_INTERRUPTED is final. */
+int bk_take(struct bk_worker *worker, int timeout_ms,
+    const struct bk_job **job);
+/* Like bk_take(), but store up to `max` jobs that have arrived in the array `jobs`. */
+int bk_take_many(struct bk_worker *worker, int timeout_ms, size_t max,
+    const struct bk_job **jobs, size_t *count);
+/* Get a descriptor that is readable whenever bk_take() should be called. */
+int bk_worker_fd(struct bk_worker *worker, int *fd);
+/* Hand back the unanswered jobs, wait until the answers are stored, and free the
+ * handle, whatever the result. */
+int bk_worker_close(struct bk_worker *worker);
+
+/* Answer each job with one of the next four functions. They do not wait, and they free
+ * the job even if the result is BK_STALE. `reason` may be NULL. */
+
+/* Acknowledge a job. */
+int bk_finish(struct bk_worker *worker, uint64_t receipt);
+/* Count a failed try. A negative `delay_ms` selects the setting "retry-delay". */
+int bk_retry(struct bk_worker *worker, uint64_t receipt, int64_t delay_ms,
+    const char *reason);
+/* Move a job to the dead-letter topic. If there is none, retry the job. */
+int bk_reject(struct bk_worker *worker, uint64_t receipt, const char *reason);
+/* Give a job to the next free worker, without counting its try. */
+int bk_hand_back(struct bk_worker *worker, uint64_t receipt);
 
 #ifdef __cplusplus
 }

@@ -43,6 +43,7 @@ bk_strerror(int result)
 	    [BK_SYSTEM] = "out of memory or another resource",
 	    [BK_LOST] = "data has been lost",
 	    [BK_INTERRUPTED] = "the call was interrupted",
+	    [BK_STALE] = "the job is no longer held",
 	};
 
 	return ((unsigned)result < sizeof(texts) / sizeof(*texts) ?

@@ -8,6 +8,7 @@
  *	library-copy write NAME	append to a named log
  *	library-copy publish TOPIC
  *	library-copy receive TOPIC SUBSCRIBER COUNT
+ *	library-copy join TOPIC SETTINGS	open and close a worker
  *
  * After a failure, the exit status is the library's result.
  */
@@ -117,6 +118,18 @@ receive(const char *topic, const char *subscriber, int count)
 	check(bk_subscription_close(subscription));
 }
 
+static void
+join(const char *topic, const char *settings)
+{
+	struct bk_connection *c;
+	struct bk_worker *worker;
+
+	check(bk_connect(settings, &c));
+	check(bk_work(c, topic, "workers", 0, NULL, &worker));
+	check(bk_worker_close(worker));
+	bk_disconnect(c);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -133,6 +146,8 @@ main(int argc, char **argv)
 		publish(argv[2]);
 	else if (strcmp(command, "receive") == 0 && argc == 5)
 		receive(argv[2], argv[3], atoi(argv[4]));
+	else if (strcmp(command, "join") == 0 && argc == 4)
+		join(argv[2], argv[3]);
 	else
 		errx(64, "invalid command line");
 	bk_disconnect(cluster);

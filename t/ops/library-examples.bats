@@ -38,6 +38,20 @@ responds() {
 	responds second.socket 'get size' ok
 }
 
+@test "the worker of bk_work(3) deletes a file, and sets a folder aside" {
+	sed -n '/^#include <bk.h>/,/^}/ { s/\\e/\\/g; p; }' "$top/man/bk_work.3" >cleaner.c
+	build_kv cleaner.c cleaner
+	touch file
+	mkdir folder
+	hub-sub -s cleaner -c 0 expired
+	hub-sub -s dead-letter -c 0 failed
+	printf '%s\n' file folder | hub-pub expired
+	start cleaner ./cleaner
+	run -0 timeout 120 hub-sub -s dead-letter -c 1 -o '%s %h' failed
+	[[ $output = folder*'Is a directory'* ]]
+	wait_until 60 test ! -e file
+}
+
 @test "the key-value server links with the static library" {
 	local libraries
 	libraries=$(pkg-config --static --libs bk)

@@ -10,7 +10,8 @@
 #include <string.h>
 
 /* The most bytes that the headers below add to a message. */
-#define ORIGIN_MAX (2 * BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + 256)
+#define ORIGIN_MAX \
+	(2 * BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + BK_DEAD_REASON_MAX + 192)
 /* A dead letter is moved this often at once. It then waits before each move, for a time
  * that doubles from REST_FIRST to REST_MAX. */
 #define PROMPT_MOVES 3

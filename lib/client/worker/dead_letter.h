@@ -7,6 +7,7 @@
 
 /* The subscription that retains the dead letters. */
 #define BK_DEAD_LETTER_SUBSCRIBER "dead-letter"
+#define BK_DEAD_REASON_MAX 200 /* the most bytes in a reason */
 
 /* A consumer's publisher of dead letters. Set the first group, and zero the rest. */
 struct bk_dead_letters {

@@ -1,6 +1,7 @@
 package hedwig;
 
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertTrue;
 
 import harness.Cluster;
 import harness.Hub;
@@ -67,6 +68,13 @@ public class JavaHubTest {
             "--", "sh", "-c", "exit 65");
         assertEquals("1\n2\n", run(0, "", "hub-sub", "-s", "dead-letter", "--attach",
             "-c", "2", "--ack=write", "dead"));
+    }
+
+    @Test
+    public void aWorkerOfTheLibraryIsRefused() throws Exception {
+        String messages = CLUSTER.run(null, Programs.LIBRARY, "join", "queue",
+            "hub tcp://" + CLUSTER.hubs().get(0).id()).messages();
+        assertTrue(messages, messages.contains("the hub does not support workers"));
     }
 
     private static void publish(Server hub, String prefix, int first, int last)

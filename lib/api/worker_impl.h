@@ -1,0 +1,171 @@
+/*
+ * worker_impl.h - the state of a worker handle.
+ *
+ * A job passes through the lists `waiting`, `offered`, `running` and `answered`, and
+ * through `dying` if it becomes a dead letter. A retry waits in the hub. The application's
+ * threads only move jobs from `offered` to `answered` (worker_take.c). The connection's
+ * thread does the rest, in rounds that each handle all changes since the previous one.
+ *
+ * Each file calls only those that are listed before it here, and worker.c calls them all.
+ */
+#ifndef BK_WORKER_IMPL_H
+#define BK_WORKER_IMPL_H
+
+#include "api/consumer_impl.h"
+#include "base/id_set.h"
+#include "client/hub/hub_table.h"
+#include "client/worker/holder.h"
+#include "client/worker/tries.h"
+
+/* A topic of a worker. It outlives its subscription while it has jobs. */
+struct bk_job_source {
+	struct bk_worker *worker;
+	struct bk_hub_sub *sub;   /* NULL once the subscription has ended. */
+	unsigned references;      /* The holder counts them. */
+	struct bk_id_set skipped; /* The jobs that an operator has finished. */
+	LIST_ENTRY(bk_job_source) link;
+	char name[];
+};
+
+struct bk_api_job {
+	struct bk_job visible;
+	/* One for the connection's thread, and one while the application has the job. */
+	_Atomic unsigned references;
+	TAILQ_ENTRY(bk_api_job) link;
+	struct bk_job_source *source;
+	struct bk_hub_message message; /* It points into `content`. */
+	struct bk_details *details;
+	struct bk_tries
+	    tries;         /* The status stays -1 if the job is handed back. */
+	char *reason;      /* Why the try has failed, or NULL. */
+	const char *stale; /* Why an answer would come too late, or NULL. */
+	int64_t since;     /* When the job arrived, was offered or was taken. */
+	/* The job may have killed a worker, so the hub must learn of its try first. */
+	bool is_risky;
+	bool was_offered;
+	bool is_announced; /* The hub has been told of the try. */
+	/* These two repeat the publishing of a dead letter after an error. */
+	struct bk_timer *timer;
+	int64_t error_delay;
+	uint8_t content[];
+};
+
+struct bk_job_list {
+	TAILQ_HEAD(bk_job_queue, bk_api_job) jobs;
+	uint32_t count;
+};
+
+struct bk_worker {
+	struct bk_connection *c;
+	struct bk_api_task round; /* The connection's lock protects it. */
+
+	/* This lock protects the group. It is taken before the connection's. */
+	pthread_mutex_t lock;
+	struct bk_notifier notifier;
+	struct bk_job_list offered, running, answered;
+	struct bk_hub_table receipts; /* The jobs that the application has. */
+	uint64_t last_receipt;
+	pthread_cond_t round_ended;
+	uint64_t rounds;
+	uint32_t batch;    /* How many jobs were last offered together. */
+	bool is_requested; /* A round is posted or running. */
+	bool is_ticking; /* A round will follow soon, even without a request. */
+	/* No job may be taken until the retry rule has seen the latest failure. */
+	bool has_failure;
+	bool
+	    is_neglected; /* Jobs were left untaken, and no call has followed. */
+	bool is_narrowed; /* The capacity is below the window. */
+	bool is_hungry;   /* Meanwhile, a call has left no job on offer. */
+	int end;          /* The final result, or BK_OK. */
+
+	/* The other members belong to the connection's thread. */
+	struct bk_api_settings settings;
+	int64_t window, time_limit;
+	char name[BK_TOPIC_MAX + 1], subscriber_name[BK_SUBSCRIBER_MAX + 1];
+	char dead_letter_topic[BK_TOPIC_MAX + 1];
+	const char *pattern; /* `name`, if that is a pattern. */
+
+	struct bk_hubs *hubs;
+	struct bk_api_outage outage;
+	struct bk_subscriber *subscriber;
+	LIST_HEAD(, bk_job_source) sources, ended_sources;
+	struct bk_holder *holder;
+	struct bk_job_list waiting, dying;
+	struct bk_timer *timer;
+	bool is_scheduled;  /* A round ends this loop iteration. */
+	bool may_have_lost; /* Jobs may have been reassigned or skipped. */
+
+	struct bk_retry_rule rule;
+	struct bk_retry_limits limits;
+	struct bk_dead_letters dead_letters;
+	struct bk_api_job *suspect; /* It runs alone, or is about to. */
+	int64_t suspect_wait;
+
+	/* The part of the window that is in use; see worker_round.c. */
+	uint32_t capacity;
+	bool has_untaken;
+	int64_t untaken_max, neglected_since;
+	/* The last receipt when the application last returned after neglecting its jobs. */
+	uint64_t returned_with;
+
+	struct bk_event progress; /* Opening and closing wait for it. */
+	bool is_attached, is_closing;
+	/* Why a dead letter was given up during closing, or BK_OK. */
+	enum bk_status unstored;
+	/* The next round copies `error` to `end`. The text does not change afterwards. */
+	int error;
+	char why[BK_API_TEXT];
+	struct bk_log_ratelimit failures;
+	size_t warnings;
+};
+
+/* The functions below are in worker_job.c. Any thread may call the first four. */
+
+void bk_job_list_add(struct bk_job_list *list, struct bk_api_job *j);
+/* Remove a job from its list, and return it. */
+struct bk_api_job *bk_job_list_remove(struct bk_job_list *list,
+    struct bk_api_job *j);
+/* Move all jobs of `from` to the end of `to`. */
+void bk_job_list_move(struct bk_job_list *to, struct bk_job_list *from);
+/* Drop a reference. The last one frees the job. */
+void bk_api_job_release(struct bk_api_job *j);
+/* Run a round at the end of this loop iteration. */
+void bk_api_worker_schedule(struct bk_worker *w);
+/* Stop accepting jobs, and make `result` final unless there was an earlier error. */
+void bk_api_worker_fail(struct bk_worker *w, int result, const char *why);
+void bk_api_worker_out_of_memory(void *worker);
+/* Copy a delivery, whose decrypted message is `m`. Return NULL if out of memory. */
+struct bk_api_job *bk_api_job_new(struct bk_job_source *source,
+    const struct bk_hub_response *delivery, const struct bk_hub_message *m);
+/* Return false if the job has been reassigned, or skipped by an operator. */
+bool bk_api_job_is_ours(const struct bk_api_job *j);
+/* Report an outcome after which the worker keeps the job. */
+void bk_api_job_report(const struct bk_api_job *j, struct bk_hub_outcome o);
+/* Report the last outcome of a job that is in no list, and release it. */
+void bk_api_job_end(struct bk_api_job *j, enum bk_hub_outcome_kind kind,
+    int64_t delay);
+
+/* The functions below are in worker_try.c. */
+
+/* Accept a delivery; see bk_holder_ops.take. */
+bool bk_api_job_arrived(void *source, const struct bk_hub_response *delivery);
+/* Act on the status of a job that is in no list. */
+void bk_api_job_conclude(struct bk_api_job *j, int64_t now);
+/* The hub client's callback for dead letters. */
+void bk_api_job_published(void *arg, void *tag, enum bk_status status,
+    uint64_t id);
+
+/* The functions below are in worker_round.c. */
+
+void bk_api_worker_round(void *worker);
+struct bk_holder_limits bk_api_worker_limits(void *worker);
+
+/* Return true if bk_take() has something to do. The caller holds the worker's lock. */
+static inline bool
+bk_api_worker_is_ready(const struct bk_worker *w)
+{
+	return ((w->offered.count > 0 && !w->has_failure) ||
+	    (w->is_neglected && !w->is_hungry) || w->end != BK_OK);
+}
+
+#endif
