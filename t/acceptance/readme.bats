@@ -88,13 +88,12 @@ prints_both_files() {
 	bk-read --match 'web.?*.error.log' | cmp - web/error.log
 }
 
-@test "a subscriber runs a command for a message published earlier" {
-	printf '#!/bin/sh\ncat >>charged\n' >charge
+@test "a failing job is tried three times and requeued, while a delayed job waits" {
+	printf '#!/bin/sh\ncat >>tried\nexit 1\n' >charge
 	chmod +x charge
 	readme_block 5 | commands >script
-	start pubsub bash script
-	wait_until 60 grep -qx '{"id":1}' charged
-	readme_block 5 | grep -v '^\$ ' | diff - pubsub.out
-	# shellcheck disable=SC2016 # for the inner shell
-	wait_until 60 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	bash -e script
+	[ "$(cat tried)" = '{"id":1}{"id":1}{"id":1}' ]
+	[ "$(hub-sub -s billing --peek orders)" = '{"id":1}' ]
+	[ "$(hub-pub --list -o %s orders)" = '{"id":2}' ]
 }

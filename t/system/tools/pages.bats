@@ -273,6 +273,20 @@ subscribed() {
 	[ "$(hub-sub -s x -c 9 export | cat)" = "$(seq 1 9)" ]
 }
 
+@test "hub-pub(1) examples: a delayed message is listed, and a field ends at its first separator" {
+	display hub-pub.1 'Delayed messages' >script
+	[ "$(bash -e script | cut -f 3)" = 'call back' ]
+	[ "$(echo eu:a:b | hub-pub -i %t:%s -o '%t %s')" = 'eu a:b' ]
+}
+
+# run_queue_example TITLE [N]: like run_block, for the Nth display under a heading of
+# bk-queues(7).
+run_queue_example() {
+	display bk-queues.7 "$@" >script
+	[ -s script ]
+	run -0 --separate-stderr bash -e script
+}
+
 # run_until N CONDITION...: starts the Nth example of hub-sub(1), which does not exit
 # by itself, and waits until CONDITION succeeds.
 run_until() {
@@ -283,7 +297,7 @@ run_until() {
 }
 
 @test "hub-sub(1) examples: a command, -j, a pipe, --lag and --match work" {
-	has_blocks hub-sub.1 13
+	has_blocks hub-sub.1 10
 	hub-sub -s billing -c 0 orders
 	hub-sub -s index -c 0 docs
 	hub-sub -s copy -c 0 orders
@@ -302,6 +316,8 @@ run_until() {
 	run_block hub-sub.1 5
 	hub-pub -m first orders.new
 	[ "$(hub-sub -s audit --lag orders.new)" = 1 ]
+	run_queue_example Patterns
+	run -66 hub-sub -s audit --lag orders.new
 }
 
 # bats test_tags=quick
@@ -316,16 +332,16 @@ run_until() {
 	run_block hub-sub.1 7
 	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
 	touch fixed
-	run_block hub-sub.1 10
+	run_queue_example 'Running dead letters separately' 2
 	[ "$(hub-sub -s redo --drain orders.dead | xargs)" = '1 2 3' ]
 	# Repeating the command repeats no dead letter.
 	run -73 bash -e script
-	run_block hub-sub.1 9
+	run_queue_example 'Running dead letters separately' 1
 	[ "$output" = 13 ]
 	[ "$(hub-sub -s dead-letter --peek orders.failed)" = 2 ]
 	[ "$(hub-sub -s dead-letter --lag orders.dead)" = 0 ]
 	hub-pub -m 4 orders.dead
-	run_block hub-sub.1 11
+	run_block hub-sub.1 9
 	prints_nothing hub-sub -s dead-letter --peek orders.dead
 }
 
@@ -333,12 +349,61 @@ run_until() {
 	hub-sub -s billing -c 0 orders
 	hub-pub -m 1 orders
 	seq 2 5 | hub-pub -H customer=ann orders
-	run_block hub-sub.1 12
+	run_block hub-sub.1 10
 	[ "$(cut -f 1 <<<"$output")" = "$(seq 5)" ]
 	hub-sub -s billing --drain --dead-letter orders.dead orders -- sh -c 'exit 65'
-	run_block hub-sub.1 13
+	run_queue_example 'Running dead letters again' 1
 	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5' ]
 	[ "$(hub-sub -s dead-letter --peek orders.dead)" = 1 ]
 	run_block hub-sub.1 8
 	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5 1' ]
+}
+
+@test "bk-queues(7) example: a failed message is delivered again" {
+	has_displays bk-queues.7 6
+	display bk-queues.7 'The rule' >printed
+	commands <printed >script
+	run -0 --separate-stderr bash -e script
+	[ "$output" = "$(grep -v '^\$ ' printed)" ]
+}
+
+@test "bk-queues(7) example: a command chooses the delay of its retry" {
+	display bk-queues.7 'The delay before a retry' >postpone
+	subscribed orders
+	hub-pub -m 1 orders
+	run -75 hub-sub -s x --once orders -- sh postpone
+	hub-sub -s x --list -J orders | jq -es '.[0].next_try.wait_ms | . > 900000 and . <= 1800000'
+}
+
+@test "bk-queues(7) example: only a seek before the oldest job repeats finished ones" {
+	hub-pub --keep 1d orders
+	subscribed orders
+	seq 9 | hub-pub orders
+	hub-sub -s x --skip 1-4,6-9 orders
+	hub-sub -s x --seek 5 -c 0 orders
+	[ "$(hub-sub -s x --peek orders)" = 5 ]
+	[ "$(hub-sub -s x --seek 4 --drain orders)" = "$(seq 4 9)" ]
+}
+
+@test "bk-queues(7) example: only the job that kills its worker uses up its tries" {
+	subscribed orders
+	seq 4 | hub-pub orders
+	# The worker is killed whenever job 3 runs. In two rounds, the others still run too.
+	cat >job <<-'END'
+		[ "$1" -gt 2 ] && [ "$HUB_ID" != 3 ] || exec sleep 600
+		echo "$HUB_ID:$HUB_DELIVERY" >>finished
+	END
+	are_running() {
+		[ "$(hub-sub -s x --list -o '%i %e %w\n' orders |
+		    sed -n "s/ running .*:${pid[worker]}$//p" | xargs)" = "$1" ]
+	}
+	round=0
+	for ids in '1 2 3 4' '1 2 3 4' 3; do
+		start worker hub-sub -s x --wait -j 4 orders -- sh job $((++round))
+		wait_until 60 are_running "$ids"
+		stop worker KILL
+	done
+	hub-sub -s x --wait -j 4 --drain --max-tries 1 --dead-letter dead orders -- sh job 4
+	[ "$(sort -u finished | xargs)" = '1:1 2:1 4:1' ]
+	[ "$(hub-sub --peek dead)" = 3 ]
 }
