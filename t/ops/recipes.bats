@@ -41,6 +41,147 @@ run_recipe() {
 	run_printed
 }
 
+# local_recipe N: prints a display, with the test's directories and user.
+local_recipe() {
+	recipe "$1" | sed -E "s,/(var/log|var/lib|etc/bk|srv)/,$dir/,g; s,-o bk ,-o $(id -un) ,
+	    s,~/.local/state,$XDG_STATE_HOME,"
+}
+
+# follow N: runs a display in this shell, so that a function can stand in for systemctl.
+follow() {
+	local_recipe "$1" >script
+	[ -s script ]
+	# shellcheck source=/dev/null
+	. ./script
+}
+
+@test "Import old logs: rotated files are stored once, with their own times" {
+	export XDG_STATE_HOME=$dir/state
+	echo '2025-03-09 13:59:00 early' | gzip >app.log.2.gz
+	echo '2025-03-09 14:30:00 wanted' >app.log.1
+	echo '2025-03-09 15:00:00 late' >app.log
+	follow 1 >first
+	follow 1 >second
+	cmp first app.log.1
+	cmp second app.log.1
+	mkdir app
+	cp -p app.log* app
+	follow 2
+	bk-read --match 'app.*.app.log' | cmp - <(zcat -f app.log.2.gz app.log.1 app.log)
+}
+
+@test "Find a request on all hosts: its lines are labelled and in time order" {
+	export XDG_STATE_HOME=$dir/state
+	printf '2025-03-09 14:00:0%s\n' '2 7f3a9c21 paid' '3 other' | bk-add --line-time app.web1
+	echo '2025-03-09 14:00:01 7f3a9c21 began' | bk-add --line-time app.web2
+	follow 2
+	follow 1 >found
+	[ "$(cut -d ' ' -f 1,5 found | xargs)" = 'app.web2: began app.web1: paid' ]
+}
+
+@test "Keep stack traces together: a search prints the whole trace" {
+	export XDG_STATE_HOME=$dir/state
+	printf '%s\n' '2025-03-09 14:00:00 failed' java.lang.NullPointerException '  at Cart' >trace
+	echo '2025-03-09 14:00:01 next' | cat trace - >app.log
+	follow 1 >found
+	cmp found trace
+	printf '%s\n' failed '  at Cart' next >worker.log
+	follow 2
+	bk-read --find Cart worker | cmp - <(head -n 2 worker.log)
+}
+
+@test "Free disk space: a log is limited, and another and a subscription are removed" {
+	export XDG_STATE_HOME=$dir/state
+	bk-add -m recent app
+	bk-add -m unwanted scratch
+	hub-sub -s trial -c 0 orders
+	seq 7 | hub-pub orders
+	follow 1 >usage
+	grep ^scratch usage
+	[ "$(grep ^orders usage | cut -f 3)" = 7 ]
+	recipe 2 | sed 's/$/ -y/' | bash -e
+	follow 3
+	[ "$(bk-ledger logs -o '%n %e %a\n')" = "app 1 $((30 * 86400 * 1000))" ]
+	run -66 hub-sub -s trial --lag orders
+}
+
+@test "See stuck jobs: failed jobs are shown, retried, skipped and requeued" {
+	hub-sub -s billing -c 0 orders
+	printf '%s\n' one two bad | hub-pub orders
+	stand_in charge '[ ! -e fixed ] || exec xargs' '[ "$HUB_ID" != 3 ] || exit 65' 'exit 1'
+	start worker hub-sub -s billing --shared --retry-delay 1h --dead-letter orders.dead \
+	    orders -- charge
+	wait_until 60 eval '[ "$(hub-sub -s billing --list -o %e, orders)" = retry,retry, ]'
+	follow 1 >listed
+	grep -P '^1\t.*\tretry\t1\t.*\t1$' listed
+	grep -x '2 two' listed
+	touch fixed
+	follow 2
+	follow 3 >dead
+	grep '^bad (.*dead-reason=' dead
+	wait_until 60 eval '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	[ "$(sort worker.out | xargs)" = 'bad one' ]
+}
+
+# Makes systemctl start and stop a bookie that reads the file "config".
+stand_in_bookie_unit() {
+	port[unit]=$(free_port)
+	# shellcheck disable=SC2317 # the recipes call it
+	systemctl() {
+		[ "${*: -1}" = bk-bookied ]
+		if [ "$1" = stop ]; then
+			stop unit
+		else
+			start unit with_ready_fd unit.ready bk-bookied -C config \
+			    --listen "127.0.0.1:${port[unit]}" --ready-fd 5
+			await_ready unit
+		fi
+	}
+}
+
+@test "Add machines: the new bookie joins, and stores new entries" {
+	new_cluster
+	start_bookie b1
+	bk-add -E 1 -W 1 -A 1 -m old app
+	stand_in_bookie_unit
+	local_recipe 1 | sed "s,zk://.*,$BK_CLUSTER," >config
+	follow 2 >listed
+	[ "$(grep -cP '\tup\twritable' listed)" = 2 ]
+	follow 3
+	bk-add -E 2 -W 2 -A 2 -m new app
+	[ "$(bk-read app | xargs)" = 'old new' ]
+}
+
+@test "Move to a larger disk: a bookie with the supplied settings keeps its entries" {
+	new_cluster
+	mkdir larger
+	sed "s,/var/lib/,$dir/," "$top/bk-bookied/etc/config" >config
+	stand_in_bookie_unit
+	systemctl start bk-bookied
+	bk-add -E 1 -W 1 -A 1 -m kept app
+	follow 1
+	[ "$(bk-read app)" = kept ]
+	[ ! -e bk-bookied ]
+}
+
+@test "Move to a larger disk: the local cluster works through the link" {
+	export XDG_STATE_HOME=$dir/state
+	mkdir larger
+	bk-add -m old app
+	hub-sub -s x -c 0 news
+	hub-pub -m waiting news
+	for server in $(hub-relay --list hubs | cut -f 3) \
+	    $(bk-ledger bookies -o '%p\n' | grep -x '[1-9][0-9]*'); do
+		kill "$server"
+		wait_until 60 has_ended "$server"
+	done
+	follow 2
+	[ -d larger/bk/store ]
+	bk-add -m new app
+	[ "$(bk-read app | xargs)" = 'old new' ]
+	[ "$(hub-sub -s x --drain news)" = waiting ]
+}
+
 @test "Confirming and retrying: ids are printed, and the export is stored" {
 	run_recipe 1
 	stand_in big-export 'seq 1 1000'
@@ -110,18 +251,22 @@ run_recipe() {
 	[ "$(bk-read app.node.x.log)" = "$(seq 2)" ]
 }
 
-@test "A dead shipper: it is named until its host is dismissed" {
+@test "Alert on a dead shipper: it is named until its host is dismissed" {
 	new_cluster
 	start_bookies 2
 	echo line >shop.log
 	start add bk-add -F --host web1 shop shop.log
 	wait_until 60 has line shop
-	recipe 1 >check
+	recipe 1 >bk-dead-shippers
+	chmod +x bk-dead-shippers
+	recipe 2 >lines
+	crontab -n lines
+	sed -n 's/^.* \* //p' lines >check
 	prints_nothing sh check
 	stop add KILL
 	run -0 env LD_PRELOAD="$build/t/preload/clock_jump.so" sh check
 	[[ $output = "shipper shop@web1:$dir/shop.log has been dead"* ]]
-	recipe 2 | sh
+	recipe 3 | sh
 	prints_nothing env LD_PRELOAD="$build/t/preload/clock_jump.so" sh check
 }
 
@@ -137,7 +282,7 @@ run_recipe() {
 	[ "$(zcat yesterday.json.gz | jq -r .payload)" = 'day 14' ]
 }
 
-@test "Errors per hour: the errors since Monday are counted in local time" {
+@test "Count errors per hour: the errors since Monday are counted in local time" {
 	export XDG_STATE_HOME=$dir/state TZ=CET-1 FAKETIME_DONT_FAKE_MONOTONIC=1
 	bk-add -q -m started setup
 	for time in '14 23:59' '15 00:00' '15 00:59' '16 02:10'; do
@@ -215,7 +360,7 @@ on_port() {
 }
 
 # systemd-socket-activate takes the place of systemd, with the values of the named unit.
-@test "Receiving from many senders: the unit stores in the host's log, with its options" {
+@test "Receive syslog: the unit stores in the host's log, with its options" {
 	local unit
 	at=$(free_port)
 	unit=$top/bk-add/etc/$(recipe 1 | sed -n 's/^systemctl enable --now //p')
@@ -229,7 +374,7 @@ on_port() {
 	wait_until 60 has hello received.web1
 }
 
-@test "Receiving from many senders: the command stores the access log of nginx" {
+@test "Receive syslog: the command stores the access log of nginx" {
 	at=$(free_port)
 	start receiver bash -c "exec $(on_port 2)"
 	wait_until 60 bk-read "received.$(uname -n)"
@@ -245,6 +390,23 @@ on_port() {
 	start nginx nginx -e stderr -p "$dir" -c nginx.conf
 	wait_until 60 curl -sf --noproxy '*' --unix-socket web http://localhost/page
 	wait_until 60 has '"GET /page HTTP/1.1" 204' "received.$(uname -n)"
+}
+
+@test "Receive syslog: rsyslog forwards with one line" {
+	at=$(free_port)
+	start receiver bash -c "exec $(on_port 2)"
+	wait_until 60 listens "$at"
+	on_port 4 >bk.conf
+	start_rsyslog
+	logger -u log 'sent by rsyslog'
+	wait_until 60 has 'sent by rsyslog' "received.$(uname -n)"
+}
+
+@test "Receive syslog: the lines that admit a network are valid in the unit" {
+	cat "$top/bk-add/etc/bk-listen.socket" <(recipe 5) >bk-listen.socket
+	sed "s,/usr/local/bin,$build/bin," "$top/bk-add/etc/bk-listen.service" >bk-listen.service
+	grep '^ListenStream=10\.' bk-listen.socket
+	verify_units ./bk-listen.socket
 }
 
 @test "logger: an earlier message reaches the system log" {
@@ -307,7 +469,7 @@ on_port() {
 	[ "$(bk-read backup | xargs)" = 'saved skipped' ]
 }
 
-@test "Nightly cleanup: only old ledgers are deleted, and nothing is printed" {
+@test "Nightly cleanup: old ledgers are deleted silently, and the last only by a limit" {
 	recipe >lines
 	crontab -n lines
 	for text in old new; do bk-add -q -m $text events; done
@@ -321,6 +483,10 @@ on_port() {
 	}
 	wait_until 60 keeps_only_new
 	[ ! -s printed ]
+	run -0 bash -e script
+	[[ $output = *'last ledger'* ]]
+	recipe 2 | sed s/30d/1s/ | bash -e
+	wait_until 60 eval 'bk-ledger compact && prints_nothing bk-read events'
 }
 
 @test "A reminder: only the reminder that was not cancelled is sent" {

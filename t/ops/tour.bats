@@ -50,6 +50,19 @@ output_matches_page() {
 	output_matches_page
 }
 
+@test "log files are imported, and read by time and by word" {
+	bk-add -q -m started setup
+	part 'Importing log files' 'Asking by time, and searching' >printed
+	output_matches_page
+}
+
+@test "a delayed job runs, and a failed job is requeued" {
+	bk-add -q -m started setup
+	part 'A delayed job' 'A failed job' | sed 's/--delay 10s/--delay 1s/; /\\$/ { N; s/\\\n//; }' \
+	    >printed
+	output_matches_page
+}
+
 # service NAME TITLE N OPTION...: starts the daemon command in the Nth display under
 # TITLE, with its own directory and the extra options. One ZooKeeper server stands in
 # for the three in the page.
@@ -70,7 +83,7 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 16
+	has_displays bk-tour.7 23
 	start_zookeeper
 	display bk-tour.7 'Creating the cluster' 1 | sed "s,//one\,two\,three/,//$ZK/," \
 	    >printed
