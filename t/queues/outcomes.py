@@ -2,7 +2,7 @@
 
 The checker uses only what the test published, what the clients printed and what the
 jobs recorded. It expects delivery at least once, so a repetition is no failure. A good
-job may become a dead letter if it has used all its tries, as hub-sub(1) describes.
+job may become a dead letter if it has used all its tries, as bk-queues(7) describes.
 """
 
 from collections import Counter, defaultdict

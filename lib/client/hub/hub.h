@@ -240,7 +240,7 @@ void bk_hub_consume(struct bk_hub_sub *s, uint64_t id);
 /* Let the subscription's window follow the speed of the consumer and the delay of
  * the link. Call this with each bk_hub_consume(); `n` is the number of messages
  * that it acknowledges. The window in the preferences becomes the minimum, and a
- * crash of the hub can repeat more messages; see hub-sub(1). Java hubs and older
+ * crash of the hub can repeat more messages; see bk-queues(7). Java hubs and older
  * hubs keep the window fixed. */
 void bk_hub_adapt_window(struct bk_hub_sub *s, size_t n);
 /* Stop delivery and have the hub store the consumed position. The callback

@@ -148,7 +148,7 @@ has_no_lag() {
 
 # check_delivery NAME: the subscriber received every acknowledged message under
 # a single id and in its publisher's order. Redelivery goes back no further than
-# hub-sub(1) allows for the subscriber's window.
+# bk-queues(7) allows for the subscriber's window.
 check_delivery() {
 	# A killed process may have printed only a part of its last line.
 	perl -ne 'print "$ARGV $_" if /\n$/' "$1".?.got ./*.acked |
