@@ -50,6 +50,8 @@ struct bk_api_outbox {
 	void *by_ticket; /* A tree of tsearch(3), which owns them. */
 	TAILQ_HEAD(, bk_publication) waiting, finished;
 	size_t running;
+	/* The running message that the hub client has not accepted yet. */
+	const struct bk_api_message *unsent;
 	uint64_t last_ticket;
 	struct bk_api_task start;
 	struct bk_notifier notifier;
@@ -225,6 +227,9 @@ void bk_api_limit(const struct bk_api_call *call, int64_t timeout);
 
 void bk_api_outbox_init(struct bk_connection *c);
 void bk_api_outbox_fini(struct bk_connection *c);
+/* Let the next message start, because it can no longer overtake `m`. */
+void bk_api_outbox_sent(struct bk_connection *c,
+    const struct bk_api_message *m);
 /* Check a message for the topic call->name. Any thread may call this. */
 int bk_api_check_message(const struct bk_api_call *call, struct bk_bytes body);
 /* Publish the struct bk_api_message in call->arg, in the calling fiber. */

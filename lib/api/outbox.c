@@ -8,7 +8,8 @@
 #include <stdlib.h>
 
 /* Each running publication has a fiber. The others wait in order, and therefore
- * only for publications whose timeout expires before their own. */
+ * only for publications whose timeout expires before their own. To keep that
+ * order, none starts until the hub client has accepted the previous one. */
 #define RUNNING_MAX 1024
 
 struct bk_publication {
@@ -49,11 +50,24 @@ finish(struct bk_publication *p, int result)
 
 /* The functions below run on the connection's thread. */
 
+void
+bk_api_outbox_sent(struct bk_connection *c, const struct bk_api_message *m)
+{
+	if (c->outbox.unsent != m)
+		return;
+	c->outbox.unsent = NULL;
+	(void)pthread_mutex_lock(&c->lock);
+	if (!TAILQ_EMPTY(&c->outbox.waiting))
+		bk_api_post(c, &c->outbox.start);
+	(void)pthread_mutex_unlock(&c->lock);
+}
+
 static void
 end_run(struct bk_publication *p, int result)
 {
 	struct bk_connection *c = p->c;
 
+	bk_api_outbox_sent(c, &p->message);
 	(void)pthread_mutex_lock(&c->lock);
 	c->outbox.running--;
 	finish(p, result);
@@ -86,11 +100,13 @@ start_waiting(void *arg)
 	struct bk_publication *p;
 
 	(void)pthread_mutex_lock(&c->lock);
-	for (size_t n = RUNNING_MAX - o->running;
-	     n > 0 && (p = TAILQ_FIRST(&o->waiting)) != NULL; n--) {
+	for (size_t n = RUNNING_MAX - o->running; n > 0 && o->unsent == NULL &&
+	     (p = TAILQ_FIRST(&o->waiting)) != NULL;
+	     n--) {
 		TAILQ_REMOVE(&o->waiting, p, link);
 		p->state = RUNNING;
 		o->running++;
+		o->unsent = &p->message;
 		(void)pthread_mutex_unlock(&c->lock);
 		if (bk_fiber_run(bk_loop_env(c->loop), &p->fiber, run, p) !=
 		    BK_OK)

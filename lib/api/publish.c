@@ -121,6 +121,7 @@ send_message(struct bk_api_call *call, struct bk_api_receiver *r)
 			return (fail_message(call, BK_NOT_STORED,
 			    bk_api_hub_text(c, status)));
 	}
+	bk_api_outbox_sent(c, m);
 	if ((status = bk_api_hub_wait(c, &m->answered, BK_FOREVER)) == BK_OK)
 		return (BK_OK);
 	return (fail_message(call, outcome_of(status), cause_of(c, r, status)));
