@@ -1,0 +1,65 @@
+/*
+ * stop.c - a function that an interpreter can install as its signal handler.
+ *
+ * An interpreter runs its own handlers only on one thread, and not during a long
+ * call. This one notifies any thread, and a kernel timer limits the shutdown.
+ */
+#include "api/api_impl.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+static _Atomic pid_t owner; /* The process that has the timer, or 0. */
+static _Atomic bool is_requested;
+static timer_t timer;
+static struct itimerspec limit;
+static int notice_socket;
+
+void
+bk_request_stop(int number)
+{
+	bool is_first = !atomic_exchange(&is_requested, true);
+	const uint8_t byte = (uint8_t)number;
+	int saved = errno;
+
+	if (owner != getpid()) {
+		(void)kill(getpid(), SIGKILL);
+	} else if (is_first) {
+		(void)timer_settime(timer, 0, &limit, NULL);
+		(void)send(notice_socket, &byte, 1,
+		    MSG_DONTWAIT | MSG_NOSIGNAL);
+	}
+	errno = saved;
+}
+
+int
+bk_prepare_stop(int fd, int timeout_ms)
+{
+	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
+	    .sigev_signo = SIGKILL};
+
+	if (fd != -1 && (fd < 0 || timeout_ms <= 0))
+		return (bk_api_fail(bk_api_why(), BK_INVALID,
+		    "a stop needs a socket and a positive timeout"));
+	if (atomic_exchange(&owner, 0) == getpid()) {
+		if (is_requested)
+			return (bk_api_fail(bk_api_why(), BK_INTERRUPTED,
+			    "a stop has already been requested"));
+		(void)timer_delete(timer);
+	}
+	if (fd == -1)
+		return (BK_OK);
+	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == -1)
+		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
+		    "cannot create a timer: %s", strerror(errno)));
+	limit.it_value.tv_sec = timeout_ms / 1000;
+	limit.it_value.tv_nsec = (long)(timeout_ms % 1000 * BK_MS);
+	notice_socket = fd;
+	is_requested = false;
+	owner = getpid();
+	return (BK_OK);
+}
