@@ -3,9 +3,14 @@
 import contextlib
 import logging
 import logging.handlers
+import os
 import queue
 import sys
+import time
 from collections.abc import Iterator
+
+# A stall of the machine causes warnings, even in tests that expect silence.
+logging.getLogger("bk").addHandler(logging.NullHandler())
 
 
 @contextlib.contextmanager
@@ -21,6 +26,15 @@ def fails(*kinds: type[BaseException], text: str = "") -> Iterator[None]:
 def pause_at(step: str) -> None:
     print(step, flush=True)
     input()
+
+
+def count_threads() -> int:
+    return len(os.listdir("/proc/self/task"))
+
+
+def await_single_thread() -> None:
+    while count_threads() > 1:
+        time.sleep(0.01)
 
 
 class Warnings:

@@ -47,13 +47,17 @@ def late_hook() -> None:
     atexit.register(submit, "late")
 
 
-def submit_after_main_thread(name: str) -> None:
+def connect_after_main_thread(name: str) -> None:
     def work() -> None:
         threading.main_thread().join()
         submit(name)
 
-    open_log(name)
     threading.Thread(target=work).start()
+
+
+def submit_after_main_thread(name: str) -> None:
+    open_log(name)
+    connect_after_main_thread(name)
 
 
 def submit_with_other_method(name: str) -> None:
@@ -78,6 +82,7 @@ def unusual_pools() -> None:
 def children() -> None:
     open_log("parent")
     for method, name, work in (("fork", "fork", submit_with_other_method),
+                               ("fork", "late-thread", connect_after_main_thread),
                                ("spawn", "spawn", submit),
                                ("forkserver", "thread", submit_after_main_thread)):
         context: Any = multiprocessing.get_context(method)

@@ -4,12 +4,11 @@ import asyncio
 import inspect
 import random
 import sys
-import threading
 from collections.abc import Awaitable
 
 import bk
 import bk.aio
-from checks import fails, pause_at
+from checks import count_threads, fails, pause_at
 
 
 async def same_objects() -> None:
@@ -76,12 +75,13 @@ async def outage(nowhere: str) -> None:
     stream = await cluster.read_log("log", follow=True)
     subscription = await cluster.subscribe("topic", "me")
     pause_at("ready")
+    idle_threads = count_threads()
     waiting = asyncio.gather(*(call for _ in range(100) for call in (
         log.append(b"x"), stream.read(), cluster.publish("topic", b"x"),
         subscription.read())))
     await closing.submit(b"kept")
     await cancel(closing.flush())
-    assert threading.active_count() < 10
+    assert count_threads() < idle_threads + 9
     await cancel(closing.close())
     cancelled = asyncio.create_task(cluster.publish("other", b"x"))
     await asyncio.sleep(0)  # The call begins, even if this machine stalls.

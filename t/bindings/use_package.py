@@ -10,6 +10,7 @@ from types import FrameType
 from typing import Any
 
 import bk
+from bk._calls import Task
 from checks import pause_at
 
 
@@ -93,8 +94,11 @@ def outage(nowhere: str) -> None:
 
     def finalize_one(*_: object) -> None:
         """Run a finalizer in each function of a helper thread, as the collector might."""
-        if threading.current_thread().name == "bk":
-            del garbage[-1:]
+        del garbage[-1:]
+
+    def run_traced(task: Task, run: Callable[[Task], None] = Task.run) -> None:
+        sys.settrace(finalize_one)
+        run(task)
 
     pause_at("ready")
     ticket = log.submit(b"pending")
@@ -103,7 +107,7 @@ def outage(nowhere: str) -> None:
     interrupt(lambda: next(subscription))
     interrupt(lambda: cluster.publish("topic", b"x"))
     interrupt(cluster.create_ledger)
-    threading.settrace(finalize_one)
+    setattr(Task, "run", run_traced)
     interrupt(lambda: bk.connect(cluster=nowhere, timeout="1h"))
     interrupt(append_in_block)
     pause_at("interrupted")

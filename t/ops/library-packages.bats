@@ -58,7 +58,8 @@ during_outage() {
 	[ -e site/bk/py.typed ]
 	[ -d "site/bk-$(pkg-config --modversion bk).dist-info" ]
 	code_block python "$readme" >example.py
-	run -0 env PYTHONPATH=site python3 -X dev example.py
+	run -0 --separate-stderr env PYTHONPATH=site python3 -X dev example.py
+	[[ $stderr != *Warning* && $stderr != *Traceback* ]]
 	[ "$output" = "$(code_block text "$readme")" ]
 }
 
@@ -95,11 +96,11 @@ has_hundred() {
 	prints_nothing python3 "$bindings/exits.py" hooks
 	prints_nothing python3 "$bindings/exits.py" late_hook
 	prints_nothing python3 -W ignore "$bindings/exits.py" children
-	has_hundred hook logging late parent fork spawn thread
+	has_hundred hook logging late parent fork spawn thread late-thread
 }
 
 @test "a normal exit of Python outlasts an outage, and any other reports its entries" {
-	local name patient=(return exit garbage)
+	local name patient=(return exit garbage caught)
 	new_cluster
 	start_bookies 3
 	for name in "${patient[@]}" ctrl-c; do
@@ -128,7 +129,7 @@ has_hundred() {
 }
 
 # bats test_tags=release
-@test "the setting timeout and a caught Ctrl-C limit the exit of Python" {
+@test "the setting timeout and Ctrl-C in asyncio limit the exit of Python" {
 	local name
 	new_cluster
 	start_bookies 3
@@ -137,12 +138,10 @@ has_hundred() {
 	bk-add handled </dev/null
 	has_hundred pool threaded handled
 	start_scenario return python3 "$bindings/exits.py" end_by return 15s
-	for name in caught asyncio; do
-		start_scenario "$name" python3 "$bindings/exits.py" end_by "$name"
-	done
-	for name in return caught asyncio; do await_step "$name" ready; done
+	start_scenario asyncio python3 "$bindings/exits.py" end_by asyncio
+	for name in return asyncio; do await_step "$name" ready; done
 	suspend_process b1 b2 b3
-	for name in return caught asyncio; do
+	for name in return asyncio; do
 		finish_scenario "$name"
 		grep "^bk: $name: abandoned 100 submitted entries" "$name.log"
 	done
@@ -187,7 +186,8 @@ has_hundred() {
 	prints_nothing python3 -W error "$bindings/use_aio.py" same_objects
 	prints_nothing timeout -s KILL 200 python3 "$bindings/use_aio.py" cancellations
 	code_block python3 "$top/lib/api/python/README.md" >example.py
-	run -0 python3 -W error example.py
+	run -0 --separate-stderr python3 -W error example.py
+	[[ $stderr != *Warning* && $stderr != *Traceback* ]]
 	[ "$output" = "b'hello'" ]
 }
 

@@ -1,10 +1,8 @@
 """The handles that write entries and messages."""
 
-import math
-import time
 from ctypes import byref, c_uint64
 
-from ._calls import deadline_after, next_slice
+from ._calls import deadline_after
 from ._diagnostics import report
 from ._errors import AgainError, Error, InvalidError, UnknownOutcomeError
 from ._handle import Handle
@@ -21,6 +19,7 @@ class Appender(Handle):
     """
 
     _free = libbk.bk_appender_close
+    _get_descriptor = libbk.bk_appender_fd
 
     def __init__(self, destination: str = "") -> None:
         super().__init__()
@@ -76,15 +75,15 @@ class Appender(Handle):
         self._hold(lambda: libbk.bk_tickets(self._pointer, byref(last), byref(durable)))
         return last.value, durable.value
 
-    def _await_last(self, seconds: float) -> int | None:
-        last, ms = self._tickets()[0], math.ceil(1000 * seconds)
-        return self._hold(lambda: libbk.bk_wait(self._pointer, last, ms, None))
+    def _rearm(self) -> None:
+        self._hold(lambda: libbk.bk_durable(self._pointer, None))
+
+    def _await_last(self, deadline: float) -> int | None:
+        return self._repeat(self._hold, lambda ms: libbk.bk_wait(
+            self._pointer, self._tickets()[0], ms, None), deadline)
 
     def _drain(self, deadline: float) -> bool:
-        while self._await_last(next_slice(deadline)) == AgainError.result:
-            if time.monotonic() >= deadline:
-                return False
-        return True
+        return self._await_last(deadline) != AgainError.result
 
     def _report_abandoned(self) -> None:
         with self._releasing:

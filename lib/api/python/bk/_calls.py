@@ -2,16 +2,21 @@
 
 Python runs signal handlers only between calls into C, and only on the main thread.
 A function that has a timeout is therefore called in short slices. Any other blocking
-function runs on a helper thread, which the main thread interrupts after Ctrl-C.
+function runs on a helper thread, which the main thread interrupts after Ctrl-C. A
+greenlet uses a helper thread too, so that the others can run.
 """
 
+import contextlib
 import math
-import threading
+import posix
+import sys
 import time
 from collections.abc import Callable
 from ctypes import byref, c_void_p
 
+from . import _greenlets, _native
 from ._errors import InvalidError
+from ._grace import is_cancellation
 from ._library import check, libbk
 
 SLICE = 0.1  # seconds
@@ -31,21 +36,53 @@ def next_slice(deadline: float) -> float:
     return max(0, min(deadline - time.monotonic(), SLICE))
 
 
-def on_main_thread() -> bool:
-    return threading.get_ident() == threading.main_thread().ident
+class Task:
+    """Runs a function on a new thread, which blocks all signals and delays no exit."""
 
+    def __init__(self, work: Callable[[], object]) -> None:
+        self.pid = posix.getpid()
+        self.work = [work]  # The thread takes it, and drops it before it is done.
+        self.errors: list[BaseException] = []
+        self.is_done = False
+        self.running = _native.Lock()
+        self.running.acquire()
+        self.channels: list[_native.Channel] = []  # They wake the waiting greenlets.
 
-def try_start(thread: threading.Thread) -> bool:
-    """Start a thread if possible. Python 3.12.0 to 3.12.2 start none in atexit."""
-    try:
-        thread.start()
-    except RuntimeError:
-        return False
-    return True
+    def start(self) -> bool:
+        return _native.start_thread(self.run)
 
+    def run(self) -> None:
+        try:
+            self.work.pop()()
+        except BaseException as error:
+            self.errors.append(error)
+        self.is_done = True
+        while self.channels:
+            self.channels.pop().notify()
+        self.running.release()
 
-def helper_thread(work: Callable[[], object]) -> threading.Thread:
-    return threading.Thread(target=work, name="bk", daemon=True)
+    def is_over(self) -> bool:
+        return self.is_done or self.pid != posix.getpid() or sys.is_finalizing()
+
+    def block(self, deadline: float = FOREVER) -> bool:
+        """Wait without switching greenlets. Return whether the function has ended."""
+        while not self.is_over() and time.monotonic() < deadline:
+            if self.running.acquire(timeout=next_slice(deadline)):
+                self.running.release()
+        return self.is_done
+
+    def wait(self, deadline: float = FOREVER) -> bool:
+        """Like block(), but let other greenlets run."""
+        mailbox = None
+        if scheduler := _greenlets.current_scheduler():
+            with contextlib.suppress(OSError):  # No descriptor is free.
+                mailbox = _greenlets.mailbox_of(scheduler)
+        if not mailbox:
+            return self.block(deadline)
+        self.channels.append(mailbox.channel)
+        while not self.is_over() and time.monotonic() < deadline:
+            mailbox.wait(deadline, mailbox.channel.discard_packets, lambda: self.is_done)
+        return self.is_done
 
 
 class Interrupter:
@@ -74,41 +111,33 @@ class Interrupter:
         finally:
             libbk.bk_interrupter_use(previous)
 
-    def run_aside(self, call: Callable[[], int | None],
-                  deadline: float = FOREVER) -> None:
-        """Like run(), but let a signal handler's exception or a deadline end the call."""
-        if deadline == FOREVER and not on_main_thread():
+    def run_aside(self, call: Callable[[], int | None], deadline: float = FOREVER,
+                  outlives_greenlet: bool = False) -> None:
+        """Like run(), but let an exception in the caller or a deadline end the call."""
+        if deadline == FOREVER and not (_native.on_main_thread()
+                                        or _greenlets.current_scheduler()):
             return self.run(call)
-        errors: list[BaseException] = []
-        done = threading.Event()
-
-        def work() -> None:
-            try:
-                self.run(call)
-            except BaseException as error:
-                errors.append(error)
-            done.set()
-
-        thread = helper_thread(work)
+        task = Task(lambda: self.run(call))
         try:
-            if not try_start(thread):
+            if not task.start():
                 if deadline != FOREVER:
                     self.began = -FOREVER  # Only the timeout can end the call.
                 return self.run(call)
-            while not done.wait(next_slice(deadline)):
-                if time.monotonic() >= deadline:
-                    self.interrupt()
-                    deadline = FOREVER
-        except BaseException:
-            self.interrupt()
-            if thread.ident is not None:
-                done.wait()
+            if not task.wait(deadline):
+                self.interrupt()
+                if not task.wait():
+                    raise InvalidError("the process has forked or ended during the call")
+        except BaseException as error:
+            if not (outlives_greenlet and is_cancellation(error)):
+                self.interrupt()
+                if not task.work:
+                    task.wait()
             raise
-        if errors:
-            raise errors.pop()
+        if task.errors:
+            raise task.errors.pop()
 
 
-class ThreadState(threading.local):
+class ThreadState(_native.local):
     # bk.aio sets this on its helper threads, so that it can cancel their calls.
     interrupter: Interrupter | None = None
 

@@ -3,11 +3,11 @@
 from collections.abc import Callable
 from ctypes import byref, c_int64, c_uint64
 
-from . import _exit, _terminate
+from . import _exit, _services
 from ._appender import Appender, LedgerAppender
 from ._calls import Interrupter, this_thread
 from ._diagnostics import forwarder, report
-from ._handle import H, Handle
+from ._handle import H, Handle, halt_if_terminating
 from ._items import Position
 from ._library import (
     FENCE,
@@ -23,6 +23,24 @@ from ._library import (
     libbk,
 )
 from ._reader import Stream, Subscription
+from ._terminate import terminator
+
+
+def open_handle(handle: H, call: Callable[[], None]) -> H:
+    """Start what an open handle needs, and make the call that opens it."""
+    _exit.register()
+    try:
+        _services.users.add(id(handle))
+        forwarder.start()
+        terminator.start_if_daemonic()
+        call()
+    except BaseException as error:
+        if not handle._pointer:
+            _services.release(id(handle))
+        handle.__exit__(type(error), error)  # Ctrl-C may have followed a success.
+        raise
+    halt_if_terminating()
+    return handle
 
 
 class Connection(Handle):
@@ -32,6 +50,7 @@ class Connection(Handle):
     """
 
     _free = libbk.bk_disconnect
+    _get_descriptor = libbk.bk_publish_fd
     _unconfirmed = 0  # The messages of bk.aio whose outcome no caller has received.
 
     def _report_abandoned(self) -> None:
@@ -45,12 +64,8 @@ class Connection(Handle):
         self._block(lambda: function(self._pointer, *arguments))
 
     def _open(self, handle: H, name: str, *arguments: object) -> H:
-        try:
-            self._call(name, *arguments, byref(handle._pointer))
-        except BaseException as error:
-            handle.__exit__(type(error), error)  # Ctrl-C may have followed a success.
-            raise
-        return handle
+        return open_handle(
+            handle, lambda: self._call(name, *arguments, byref(handle._pointer)))
 
     def create_ledger(self, **settings: Setting) -> LedgerAppender:
         """Create a ledger, and become its only writer."""
@@ -123,9 +138,6 @@ class Connection(Handle):
 def connect(**settings: Setting) -> Connection:
     """Connect to the cluster that the tools would use, or that `settings` name."""
     connection, text = Connection(), encode_settings(settings)
-    forwarder.start()
-    _exit.register()
-    _terminate.register()
     interrupter = this_thread.interrupter or Interrupter()
-    interrupter.run_aside(lambda: libbk.bk_connect(text, byref(connection._pointer)))
-    return connection
+    return open_handle(connection, lambda: interrupter.run_aside(
+        lambda: libbk.bk_connect(text, byref(connection._pointer))))

@@ -4,71 +4,131 @@ The warnings arrive through a socket. A connection's thread therefore never wait
 the GIL or for a logging handler, and a handler may itself use the package.
 """
 
-import _thread
 import contextlib
 import logging
-import os
-import select
-import socket
+import math
+import posix
 import threading
+import time
+from collections import Counter, deque
 
-from ._calls import helper_thread, try_start
+from . import _greenlets, _native
 from ._library import libbk
+from ._services import Service
 
-LINE_MAX = 4096
-
-logger = logging.getLogger("bk")
-logger.addHandler(logging.NullHandler())
+BACKLOG_MAX = 1000
+TICK = 0.25  # After monkey patching, a greenlet looks for warnings at this interval.
+FLUSH_TIME = 1.0  # The exit waits this long for a logging handler.
+PERIOD, REPEATS_MAX, WARNINGS_MAX = 60.0, 2, 20
 
 
 def report(text: str) -> None:
     """Print a line. This also works in a signal handler and without sys.stderr."""
     with contextlib.suppress(OSError):
-        os.write(2, f"bk: {text}\n".encode(errors="backslashreplace"))
+        posix.write(2, f"bk: {text}\n".encode(errors="backslashreplace"))
 
 
-class Forwarder:
+class Period:
+    """Limits the warnings that logging handlers may have caused themselves.
+
+    A handle warns only when its state changes, so a feedback loop needs new handles. The
+    handler may open them on any thread, such as that of a QueueListener.
+    """
+
+    def __init__(self, end: float) -> None:
+        self.end = end
+        self.has_new_handles = False
+        self.logged: Counter[str] = Counter()
+
+    def admits(self, line: str) -> bool:
+        if self.has_new_handles and (self.logged[line] >= REPEATS_MAX
+                                     or self.logged.total() >= WARNINGS_MAX):
+            return False
+        self.logged[line] += 1
+        return True
+
+
+class Forwarder(Service):
     def __init__(self) -> None:
-        self.starting = threading.RLock()
-        self.descriptors: list[int] = []
+        super().__init__()
+        self.lines: deque[str] = deque(maxlen=BACKLOG_MAX)
+        self.forwarding = _native.Lock()
+        self.period = Period(-math.inf)
+        self.ticking: _greenlets.Scheduler | None = None
+
+    def redirect(self, descriptor: int) -> None:
+        libbk.bk_set_log_socket(descriptor)
 
     def start(self) -> None:
-        with self.starting, contextlib.suppress(RuntimeError):  # No thread can start.
-            if self.descriptors:
+        self.period.has_new_handles = True
+        super().start()
+        self.start_ticking()
+
+    def receive(self, packet: bytes) -> None:
+        self.lines.append(packet.decode(errors="backslashreplace"))
+        if not (self.forwarding.locked() or _greenlets.patcher()):
+            # On a thread that the module threading does not know, logging would register
+            # a permanent dummy, which breaks programs that join all threads.
+            _native.start_without_signals(
+                threading.Thread(target=self.forward, name="bk", daemon=True).start)
+
+    def start_ticking(self) -> None:
+        """Log on a greenlet, because patched locks and sockets belong to one thread."""
+        if (not self.ticking and (get_hub := _greenlets.patcher())
+                and _native.on_main_thread()):
+            hub = get_hub()
+            self.ticking = next(s for s in _greenlets.schedulers() if s.hub is hub)
+            self.tick_later(self.ticking)
+
+    def tick_later(self, scheduler: _greenlets.Scheduler) -> None:
+        def tick() -> None:
+            if self.ticking is not scheduler:  # The process has forked.
                 return
-            pair = socket.socketpair(type=socket.SOCK_SEQPACKET)
-            self.descriptors = [end.detach() for end in pair]
-            os.set_blocking(self.descriptors[0], False)
-            libbk.bk_set_log_socket(self.descriptors[1])
-            # Some programs join every thread that the module threading knows.
-            _thread.start_new_thread(self.watch, ())
-
-    def watch(self) -> None:
-        poller, done = select.poll(), threading.Semaphore(0)
-        poller.register(self.descriptors[0], select.POLLIN)
-
-        def work() -> None:
-            try:
+            if self.channel or self.lines:
+                self.tick_later(scheduler)
                 self.forward()
-            finally:
-                done.release()
+            else:
+                self.ticking = None
 
-        while poller.poll()[0][1] == select.POLLIN:
-            if not try_start(helper_thread(work)):
-                work()
-            done.acquire()
+        scheduler.spawn_later(TICK, tick)
 
     def forward(self) -> None:
-        """Log the warnings that have arrived."""
-        with contextlib.suppress(OSError):
-            while self.descriptors and (line := os.read(self.descriptors[0], LINE_MAX)):
-                logger.warning("%s", line.decode(errors="backslashreplace"))
+        """Log the warnings that have arrived, unless another thread is doing that."""
+        while self.lines and (lock := self.forwarding).acquire(blocking=False):
+            try:
+                if self.lines:
+                    self.log(self.lines.popleft())
+            finally:
+                lock.release()
+
+    def log(self, line: str) -> None:
+        logger, began = logging.getLogger("bk"), time.monotonic()
+        if not logger.isEnabledFor(logging.WARNING):
+            return
+        if began > self.period.end:
+            self.period = Period(began + PERIOD)
+        if not self.period.admits(line):
+            return report(line)
+        try:
+            logger.warning("%s", line)
+        except (Exception, SystemExit):  # The handler's own handle may be closed.
+            report(line)
+        self.period.end += time.monotonic() - began
+
+    def flush(self) -> None:
+        """Log the remaining warnings at exit."""
+        deadline = time.monotonic() + FLUSH_TIME
+        if self.lines and (scheduler := _greenlets.current_scheduler()):
+            scheduler.spawn_later(0, self.forward)
+        elif not logging.getLogger("bk").hasHandlers() or _greenlets.patcher():
+            self.forward()
+        while (self.lines or self.forwarding.locked()) and time.monotonic() < deadline:
+            _greenlets.sleep(0.005)
 
     def forget(self) -> None:
-        for descriptor in self.descriptors:
-            os.close(descriptor)
-        self.starting, self.descriptors = threading.RLock(), []
+        super().forget()
+        self.lines.clear()
+        self.forwarding, self.ticking = _native.Lock(), None
 
 
 forwarder = Forwarder()
-os.register_at_fork(after_in_child=forwarder.forget)

@@ -1,11 +1,8 @@
 """Recognizes Ctrl-C, and limits the time for closing handles after it."""
 
 import math
-import signal
 import sys
 import time
-
-from . import _signals
 
 # How many seconds closing may keep an interrupted program or a finalizer waiting.
 GRACE = 3.0
@@ -13,41 +10,34 @@ GRACE = 3.0
 SHORT_GRACE = 0.25
 
 
+def is_ctrl_c(error: BaseException | None) -> bool:
+    """Return whether the error is KeyboardInterrupt, or sys.exit() in its handler."""
+    if isinstance(error, SystemExit):
+        error = error.__context__
+    return isinstance(error, KeyboardInterrupt)
+
+
+def is_cancellation(error: BaseException | None) -> bool:
+    """Return whether the error ends only a task, a greenlet or a generator."""
+    return not isinstance(error, Exception | KeyboardInterrupt | SystemExit | None)
+
+
+def ctrl_c_ends_program() -> bool:
+    # An interactive session continues after an uncaught exception.
+    uncaught = None if hasattr(sys, "ps1") else getattr(sys, "last_value", None)
+    return is_ctrl_c(sys.exc_info()[1] or uncaught)
+
+
 class GracePeriod:
-    def __init__(self) -> None:
-        self.interrupted_at = self.expired_at = -math.inf
-
-    def notice(self) -> None:
-        self.interrupted_at = time.monotonic()
-
-    def is_ctrl_c(self, error: BaseException | None) -> bool:
-        """Return whether Ctrl-C has caused the error, or has just been caught."""
-        if isinstance(error, SystemExit):
-            error = error.__context__
-        if isinstance(error, KeyboardInterrupt):
-            return True
-        if signal.getsignal(signal.SIGINT) == signal.getsignal(signal.SIGTERM):
-            return False  # A handler for both signals requests an orderly shutdown.
-        return (_signals.is_pending(signal.SIGINT)
-                or time.monotonic() - self.interrupted_at < GRACE)
-
-    def ends_program(self) -> bool:
-        """At exit, return whether the reason for it is Ctrl-C."""
-        # An interactive session continues after an uncaught exception.
-        uncaught = None if hasattr(sys, "ps1") else getattr(sys, "last_value", None)
-        return self.is_ctrl_c(sys.exc_info()[1] or uncaught)
+    expired_at = -math.inf
 
     def deadline(self) -> float:
         now = time.monotonic()
         return now + (SHORT_GRACE if now - self.expired_at < GRACE else GRACE)
 
     def finish(self, deadline: float) -> None:
-        """Record an expired deadline. A Ctrl-C before the wait still counts after it."""
         if 0 < deadline <= (now := time.monotonic()):
             self.expired_at = now
-            if deadline - self.interrupted_at < 2 * GRACE:
-                self.interrupted_at = now
 
 
 grace = GracePeriod()
-_signals.observers[signal.SIGINT] = grace.notice

@@ -4,27 +4,20 @@ import contextlib
 import math
 import os
 import sys
-import threading
 import time
 import weakref
 from collections.abc import Callable
-from ctypes import c_void_p
+from ctypes import byref, c_int, c_void_p
 from functools import partial
 from typing import TypeVar
 
-from ._calls import (
-    FOREVER,
-    SLICE,
-    Interrupter,
-    helper_thread,
-    next_slice,
-    on_main_thread,
-    this_thread,
-    try_start,
-)
+from . import _greenlets, _native, _services
+from ._calls import FOREVER, SLICE, Interrupter, Task, next_slice, this_thread
+from ._diagnostics import forwarder, report
 from ._errors import AgainError, Error, InvalidError
-from ._grace import grace
+from ._grace import GRACE, grace, is_cancellation, is_ctrl_c
 from ._library import check
+from ._native import get_ident, process
 
 CLOSED = "the handle is closed"
 INHERITED = "the handle was opened before a fork; connect again in the child"
@@ -33,7 +26,7 @@ H = TypeVar("H", bound="Handle")
 
 handles: "weakref.WeakValueDictionary[int, Handle]" = weakref.WeakValueDictionary()
 freeing: set[object] = set()  # One token for each handle that is being freed.
-exiting = threading.Event()
+discarding: dict[Task, float] = {}  # The closes that finalizers began, with deadlines.
 
 
 def open_handles() -> list["Handle"]:
@@ -41,31 +34,41 @@ def open_handles() -> list["Handle"]:
             if (handle := reference()) and handle._pointer]
 
 
-def await_frees(deadline: float) -> None:
-    """Wait for the handles that other threads are closing."""
-    while freeing and time.monotonic() < deadline:
-        time.sleep(SLICE / 10)
+def await_discards() -> None:
+    """Wait in place of the finalizers, so that a dropped handle's log is free again."""
+    for task, deadline in discarding.copy().items():
+        task.wait(deadline)
+        discarding.pop(task, None)
+
+
+def halt_if_terminating() -> None:
+    """Keep the application from seeing that SIGTERM has closed its handles."""
+    while process.is_terminating:
+        _native.sleep(GRACE)
 
 
 class Handle:
     """A handle of libbk. Any thread may close it, even while others use it."""
 
     _free: Callable[[c_void_p], int | None]
+    _get_descriptor: Callable[..., int]
+    _closes_last = False  # At exit, closing this handle may have to wait for a hub.
 
     def __init__(self) -> None:
         self._pointer = c_void_p()
         # The pointer for calls that keep the GIL, and therefore need no _use().
         self._quick_pointer: c_void_p | None = self._pointer
-        self._releasing = threading.RLock()
+        self._releasing = _native.RLock()
         self._closed = ""  # Once the handle is closed, this is the error message.
         # The threads that are inside the library, and what can interrupt them.
         self._users: dict[int, Interrupter | None] = {}
+        self._watchers: dict[object, _greenlets.Watcher] = {}  # One for each scheduler.
         handles[id(self)] = self
 
     def _hold(self, call: Callable[[], int | None],
               interrupter: Interrupter | None = None) -> int | None:
         """Make a call, and keep the handle from being freed meanwhile."""
-        thread = threading.get_ident()
+        thread = get_ident()
         nested = thread in self._users  # A signal handler has interrupted a call.
         try:
             self._users[thread] = interrupter
@@ -79,7 +82,8 @@ class Handle:
         """Like _hold(), but fail once closing has begun."""
         result = self._hold(lambda: None if self._closed else call(), interrupter)
         if self._closed and result != 0:
-            if exiting.is_set() and not on_main_thread():
+            halt_if_terminating()
+            if process.is_exiting and not _native.on_main_thread():
                 raise SystemExit  # This ends a daemon thread silently.
             if result in (None, InvalidError.result):
                 raise InvalidError(self._closed)
@@ -88,17 +92,54 @@ class Handle:
     def _block(self, call: Callable[[], int]) -> None:
         """Make a call that has no timeout parameter."""
         interrupter = this_thread.interrupter or Interrupter()
+        await_discards()
+        forwarder.start_ticking()
         interrupter.run_aside(lambda: self._use(call, interrupter))
 
     def _poll(self, call: Callable[[int], int], deadline: float) -> None:
         """Repeat call(timeout_ms) until the deadline while it times out."""
+        check(self._repeat(self._use, call, deadline))
+
+    def _repeat(self, guard: Callable[[Callable[[], int]], int | None],
+                call: Callable[[int], int], deadline: float) -> int | None:
+        """Like _poll(), but return the result. `guard` is _use() or _hold()."""
+        scheduler = _greenlets.current_scheduler()
         while True:
-            result = self._use(lambda: call(math.ceil(1000 * next_slice(deadline))))
+            result = guard(
+                lambda: call(0 if scheduler else math.ceil(1000 * next_slice(deadline))))
             if result != AgainError.result or time.monotonic() >= deadline:
-                return check(result)
+                return result
+            if scheduler:
+                self._await_change(scheduler, deadline)
+
+    def _await_change(self, scheduler: _greenlets.Scheduler, deadline: float) -> None:
+        """Let other greenlets run until the handle's descriptor is readable."""
+        def add_watcher() -> None:
+            fd = c_int()
+            with contextlib.suppress(OSError):
+                if self._get_descriptor(self._pointer, byref(fd)) == 0:
+                    self._watchers[scheduler.hub] = _greenlets.Watcher(
+                        scheduler, _native.Descriptor(fd.value))
+
+        if scheduler.hub not in self._watchers:
+            self._hold(add_watcher)
+            forwarder.start_ticking()
+        if watcher := self._watchers.get(scheduler.hub):
+            watcher.wait(deadline, self._rearm)
+        else:  # No descriptor is free.
+            _greenlets.sleep(next_slice(deadline))
+
+    def _rearm(self) -> None:
+        """Make the descriptor unreadable, unless the calls that it wakes do that."""
+
+    def _wake_greenlets(self) -> None:
+        for watcher in list(self._watchers.values()):
+            watcher.wake()
 
     def _refuse_calls(self, reason: str = CLOSED) -> None:
         self._closed, self._quick_pointer = reason, None
+        if not process.is_exiting:
+            self._wake_greenlets()
 
     def _drain(self, deadline: float) -> bool:
         """Wait until all submitted entries have an outcome. Return whether they do."""
@@ -132,9 +173,13 @@ class Handle:
                          if thread != closer]:
             for interrupter in filter(None, others):
                 interrupter.interrupt()
-            time.sleep(SLICE / 10)
+            _native.sleep(SLICE / 10)
         self._forget_memory()
-        return self._free(pointer)
+        self._watchers.clear()
+        try:
+            return self._free(pointer)
+        finally:
+            _services.release(id(self))
 
     def _forget_memory(self) -> None:
         """Drop all pointers to memory that is freed together with the handle."""
@@ -144,19 +189,21 @@ class Handle:
         if not self._pointer:
             return
         interrupter = Interrupter(began)
-        release = partial(self._release, threading.get_ident())
+        release = partial(self._release, get_ident())
         self._refuse_calls()
         try:
             if not self._drain(deadline):
                 interrupter.interrupt()
-        except BaseException:
+        except BaseException as error:
+            if is_cancellation(error) and Task(self._close_quietly).start():
+                raise
             self._report_abandoned()
             interrupter.interrupt()
             with contextlib.suppress(Error):
                 interrupter.run(release)
             raise
         self._report_abandoned()
-        interrupter.run_aside(release, deadline)
+        interrupter.run_aside(release, deadline, outlives_greenlet=True)
 
     def _close_quietly(self, deadline: float = FOREVER,
                        began: float | None = None) -> None:
@@ -170,7 +217,6 @@ class Handle:
         """Close the handle, but leave a long wait for its entries to another thread."""
         if not self._pointer:
             return
-        handles[id(self)] = self  # The garbage collector may have removed the entry.
         self._refuse_calls()
         deadline, is_drained = grace.deadline(), False
         try:
@@ -178,21 +224,22 @@ class Handle:
         finally:
             if is_drained:
                 self._close_quietly(deadline)
-            elif try_start(helper_thread(self._close_quietly)):
+            elif Task(self._close_quietly).start():
                 grace.finish(deadline)
             else:
                 self._close_quietly()
 
     def close(self) -> None:
         """Close the handle, even if this raises an error. Closing twice is harmless."""
-        # On the main thread, a Ctrl-C that has been handled limits no explicit call.
-        error = sys.exc_info()[1]
-        is_limited = (error or not on_main_thread()) and grace.is_ctrl_c(error)
-        deadline = grace.deadline() if is_limited else FOREVER
+        self._close_after(sys.exc_info()[1])
+
+    def _close_after(self, error: BaseException | None) -> None:
+        deadline = grace.deadline() if is_ctrl_c(error) else FOREVER
         try:
             self._close(deadline)
         finally:
             grace.finish(deadline)
+            halt_if_terminating()
 
     def __enter__(self: H) -> H:
         return self
@@ -201,24 +248,44 @@ class Handle:
                  error: BaseException | None = None, *_: object) -> None:
         if kind is None:
             self.close()
-        elif grace.is_ctrl_c(error):
+        elif is_ctrl_c(error):
             self._close_quietly(grace.deadline())
         elif issubclass(kind, Exception | SystemExit):
             self._close_quietly()  # The first error says more.
-        else:  # A task or a generator was cancelled.
+        else:  # A task, a greenlet or a generator was cancelled.
             self._discard()
 
     def __del__(self) -> None:
-        if self._pointer and not exiting.is_set():
+        if not self._pointer or process.is_exiting:
+            return
+        handles[id(self)] = self  # The garbage collector may have removed the entry.
+        # A finalizer can run anywhere, so it must neither switch nor block greenlets.
+        if _greenlets.schedulers() and (task := Task(self._close_quietly)).start():
+            discarding[task] = grace.deadline()
+        else:
             self._discard()
+
+
+def close_all(deadline: float) -> None:
+    """Close all handles, and wait for those that other threads are closing."""
+    remaining, began = open_handles(), time.monotonic()
+    process.is_exiting = True
+    for handle in remaining:
+        handle._refuse_calls()
+    # A handle that may have to wait must not use up the others' time.
+    for handle in sorted(remaining, key=lambda h: (not h._drain(0), h._closes_last)):
+        if (deadline == FOREVER and os.isatty(2)
+                and not handle._drain(time.monotonic() + GRACE)):
+            report("waiting for submitted entries; Ctrl-C abandons them")
+        handle._close_quietly(deadline, began)
+    while freeing and time.monotonic() < deadline:
+        _native.sleep(SLICE / 10)
 
 
 def forget_all() -> None:
     """Drop the handles that a forked child has inherited from its parent."""
     freeing.clear()
     for handle in open_handles():
+        handle._watchers.clear()
         handle._refuse_calls(INHERITED)
         handle._pointer.value = None
-
-
-os.register_at_fork(after_in_child=forget_all)

@@ -48,6 +48,7 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "interrupter_new": (c_int, c_void_p),
     "interrupter_use": (c_void_p, c_void_p),
     "last_entry": (c_int, c_void_p, c_int64, c_uint, c_char_p, c_void_p),
+    "prepare_stop": (c_int, c_int, c_int),
     "publish": (c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p),
     "publish_cancel": (None, c_void_p, c_uint64),
     "publish_fd": (c_int, c_void_p, c_void_p),

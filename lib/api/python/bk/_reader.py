@@ -6,7 +6,6 @@ and from there to the caller, in statements that have neither.
 """
 
 import io
-import threading
 import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator
@@ -21,6 +20,7 @@ from ._errors import AgainError, EndError, Error, InvalidError, LostError
 from ._handle import CLOSED, Handle
 from ._items import Item, Position
 from ._library import CBatch, check, libbk, quick_acknowledge
+from ._native import RLock
 
 # A larger batch would trigger the garbage collector.
 BATCH_MAX = 256
@@ -78,7 +78,7 @@ class Reader(Handle, chain[Item]):
         self._items = NO_ITEMS
         self._decoded: list[Item] = []  # The list behind that iterator.
         self._gap: LostError | None = None
-        self._filling = threading.RLock()
+        self._filling = RLock()
         self._is_filling = False
         self._idle_cause = b"nothing has arrived"
         super().__init__()
@@ -108,6 +108,8 @@ class Reader(Handle, chain[Item]):
             raise AgainError(self._idle_cause.decode(errors="replace")) from None
         if self._closed:
             self._refuse_calls(self._closed)
+        elif self._watchers:  # The descriptor no longer shows the rest of the batch.
+            self._wake_greenlets()
         gap, self._gap = self._gap, None
         if gap:
             raise gap
@@ -161,6 +163,7 @@ class Stream(Reader):
     """Reads a ledger or a named log in order."""
 
     _free = libbk.bk_stream_close
+    _get_descriptor = libbk.bk_stream_fd
     _take = libbk.bk_read_many
 
 
@@ -168,6 +171,8 @@ class Subscription(Reader):
     """Receives the messages of a topic. close() stores the acknowledgements."""
 
     _free = libbk.bk_subscription_close
+    _get_descriptor = libbk.bk_subscription_fd
+    _closes_last = True
     _take = libbk.bk_receive_many
     _acknowledged = 0
 

@@ -1,108 +1,96 @@
-"""Flushes the appenders of a daemonic child of multiprocessing when it gets SIGTERM.
+"""Closes the handles of a daemonic child of multiprocessing when it gets SIGTERM.
 
 That signal is the ordinary end of such a child: the parent sends it at its own exit, and
-when it leaves the `with` block of a Pool. A thread does the work, because the main thread
-may be in a call that runs no signal handlers.
+when it leaves the `with` block of a Pool. The handler is a function of libbk, because
+Python installs and runs its own only on the main thread, which may be in a long call.
 """
 
+import contextlib
 import ctypes
-import os
-import signal
 import sys
 import time
-from collections.abc import Callable
+import weakref
 from typing import Any
 
-from . import _signals
-from ._calls import on_main_thread
 from ._grace import GRACE
-from ._handle import await_frees, exiting, open_handles
+from ._handle import close_all
+from ._library import libbk
+from ._native import libc, process, signals
+from ._services import Service
+
+# After this time, the process is killed, even if the package never gets the GIL.
+LIMIT_MS = int(1000 * (GRACE + 2))
 
 
-def is_exiting() -> bool:
-    return bool(sys.modules["multiprocessing.util"].is_exiting())
+def installed_handler() -> int | None:
+    """Return the address of the handler of SIGTERM, or None for the default action."""
+    prototype = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.c_int)
+    address: int | None = prototype(("PyOS_getsig", ctypes.pythonapi))(signals.SIGTERM)
+    return address
 
 
-def on_signal(*_: object) -> None:
-    """Keep the main thread still until the process ends, unless it is closing."""
-    _signals.announce(signal.SIGTERM)
-    if not is_exiting():
-        time.sleep(GRACE + 1)
-        terminate()
+def is_installed() -> bool:
+    handler: Any = libbk.bk_request_stop
+    return installed_handler() == ctypes.cast(handler, ctypes.c_void_p).value
 
 
 def terminate() -> None:
-    for handle in open_handles():
-        handle._report_abandoned()
-    # signal.signal() works only on the main thread.
-    ctypes.CDLL(None).signal(int(signal.SIGTERM), None)
-    os.kill(os.getpid(), signal.SIGTERM)
+    libc.signal(signals.SIGTERM, None)
+    signals.pthread_sigmask(signals.SIG_UNBLOCK, [signals.SIGTERM])
+    signals.raise_signal(signals.SIGTERM)
 
 
-def flush_and_terminate() -> None:
-    if signal.getsignal(signal.SIGTERM) is not on_signal:
-        return
-    deadline = time.monotonic() + GRACE
-    try:
-        exiting.set()
-        for handle in open_handles():
-            # The main thread is stopped, so a handle that it uses cannot be freed.
-            if handle._drain(deadline) and (is_exiting() or not handle._users):
-                handle._close_quietly(deadline)
-        await_frees(deadline)
-    finally:
-        terminate()
+def current_process() -> Any:
+    module = sys.modules.get("multiprocessing.process")
+    return getattr(module, "current_process", lambda: None)()
 
 
-class DrainFirst:
-    """Wraps the application's handler, whose exception could skip the exit hooks."""
+def is_daemonic() -> bool:
+    return bool(getattr(current_process(), "daemon", False))
 
-    def __init__(self, handler: Callable[..., object]) -> None:
-        self.handler = handler
 
-    def __call__(self, *arguments: object) -> None:
+class Terminator(Service):
+    def start_if_daemonic(self) -> None:
+        if is_daemonic():
+            self.start()
+        elif getattr(current_process(), "_inheriting", False):
+            # A spawned child imports the main module before it knows whether it is
+            # daemonic. It then drops its provisional Process object.
+            self.start()
+            self.provisional = weakref.ref(current_process(), self.stop_unless_daemonic)
+
+    def stop_unless_daemonic(self, _: object) -> None:
+        if not is_daemonic():
+            self.stop()
+
+    def redirect(self, descriptor: int) -> None:
+        if descriptor == -1:
+            if signals.getsignal(signals.SIGTERM) == self.on_signal:
+                self.tell_python(signals.SIG_DFL)
+            if is_installed():
+                libc.signal(signals.SIGTERM, None)
+            if libbk.bk_prepare_stop(-1, 0):  # The signal has just arrived.
+                terminate()
+        elif not libbk.bk_prepare_stop(descriptor, LIMIT_MS) and not installed_handler():
+            self.tell_python(self.on_signal)
+            libc.signal(signals.SIGTERM, libbk.bk_request_stop)
+
+    def tell_python(self, handler: Any) -> None:
+        with contextlib.suppress(ValueError):  # This is not the main thread.
+            signals.signal(signals.SIGTERM, handler)
+
+    def on_signal(self, *_: object) -> None:
+        """Stand in for libbk's handler in a program that saves and restores it."""
+        if not self.channel:
+            terminate()
+        libbk.bk_request_stop(signals.SIGTERM)
+
+    def receive(self, packet: bytes) -> None:
+        process.is_terminating = True
         try:
-            self.handler(*arguments)
-        except BaseException:
-            deadline = time.monotonic() + GRACE
-            for handle in open_handles():
-                handle._drain(deadline)
-                if is_exiting():
-                    handle._report_abandoned()
-            raise
+            close_all(time.monotonic() + GRACE)
+        finally:
+            terminate()
 
 
-def catch_signal(_: object = None) -> None:
-    process: Any = sys.modules.get("multiprocessing.process")
-    if not (process and on_main_thread()):
-        return
-    # A spawned child imports the main module before it knows whether it is daemonic.
-    child = process.current_process()
-    if not (child.daemon or getattr(child, "_inheriting", False)):
-        return
-    _signals.start()
-    handler = signal.getsignal(signal.SIGTERM)
-    if handler == signal.SIG_DFL:
-        signal.signal(signal.SIGTERM, on_signal)
-    elif callable(handler) and not (
-            handler is on_signal or isinstance(handler, DrainFirst)):
-        signal.signal(signal.SIGTERM, DrainFirst(handler))
-
-
-def register() -> None:
-    _signals.start()
-    catch_signal()
-
-
-def prepare_child() -> None:
-    """Catch the signal from the start, because the child may connect on any thread."""
-    if signal.getsignal(signal.SIGTERM) is on_signal:  # It is inherited.
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)
-    if util := sys.modules.get("multiprocessing.util"):
-        util.register_after_fork(catch_signal, catch_signal)
-
-
-_signals.observers[signal.SIGTERM] = flush_and_terminate
-os.register_at_fork(after_in_child=prepare_child)
-prepare_child()
-catch_signal()
+terminator = Terminator()

@@ -1,7 +1,6 @@
 """The connection to a cluster, for asyncio."""
 
 import asyncio
-import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable, Coroutine, Generator
@@ -9,7 +8,8 @@ from ctypes import byref, c_uint64
 from functools import partial, wraps
 from typing import Any, ParamSpec, TypeVar
 
-from .. import _connection, _terminate
+from .. import _connection, _exit, _native
+from .._diagnostics import forwarder
 from .._errors import InvalidError, UnknownOutcomeError
 from .._handle import CLOSED
 from .._items import Position
@@ -60,13 +60,11 @@ def opens(function: Callable[P, Coroutine[Any, Any, H]]) -> Callable[P, Opening[
 class Connection(Handle[_connection.Connection]):
     """A connection to a cluster. bk.Connection describes the methods."""
 
-    _get_descriptor = libbk.bk_publish_fd
-
     def __init__(self, blocking: _connection.Connection) -> None:
         super().__init__(blocking)
         self._publishing: dict[int, asyncio.Future[int]] = {}
         self._loop = asyncio.get_running_loop()
-        self._moving = threading.Lock()
+        self._moving = _native.Lock()
         self._slots: dict[str, asyncio.Semaphore] = defaultdict(
             partial(asyncio.Semaphore, THREADS_MAX))
 
@@ -130,6 +128,7 @@ class Connection(Handle[_connection.Connection]):
     async def publish(self, topic: str, data: bytes | bytearray | memoryview) -> int:
         """Publish a message, wait until it is durable, and return its id.
 
+        A topic stores the messages in the order in which the calls began to run.
         The message of a cancelled call may still be stored.
         """
         blocking, loop = self._blocking, asyncio.get_running_loop()
@@ -187,5 +186,7 @@ class Connection(Handle[_connection.Connection]):
 @opens
 async def connect(**settings: Setting) -> Connection:
     """Connect to the cluster that the tools would use, or that `settings` name."""
-    _terminate.register()  # The helper thread cannot do this.
-    return Connection(await interruptibly(partial(_connection.connect, **settings)))
+    _exit.register()  # The helper thread would become known to the module threading.
+    blocking = await interruptibly(partial(_connection.connect, **settings))
+    forwarder.start_ticking()
+    return Connection(blocking)

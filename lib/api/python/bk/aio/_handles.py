@@ -1,6 +1,7 @@
 """Appenders, streams and subscriptions that wait in the event loop."""
 
 import asyncio
+import sys
 import time
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Generator
@@ -12,8 +13,8 @@ from .. import _appender, _handle, _reader
 from .._calls import deadline_after
 from .._errors import AgainError, EndError, Error
 from .._items import Item, Position
-from .._library import check, encode_data, libbk
-from ._waiting import Watcher, in_thread, wait_until, wake
+from .._library import check, encode_data
+from ._waiting import Watcher, cause_of, in_thread, wait_until, wake
 
 # A task that never has to wait lets the others run after about this many seconds.
 TURN = 0.005
@@ -27,17 +28,13 @@ H = TypeVar("H", bound="Handle[Any]")
 class Handle(Generic[B]):
     """Wraps a blocking handle, but makes only calls that do not wait."""
 
-    _get_descriptor: Callable[..., int]
     _turn_end = 0.0
 
     def __init__(self, blocking: B) -> None:
         self._blocking, fd = blocking, c_int()
-        check(blocking._use(lambda: self._get_descriptor(blocking._pointer, byref(fd))))
-        self._watcher = Watcher(fd.value, partial(self._rearm, blocking))
-
-    @staticmethod
-    def _rearm(blocking: B) -> None:
-        """Make the descriptor unreadable, unless the woken tasks do that."""
+        check(blocking._use(
+            lambda: blocking._get_descriptor(blocking._pointer, byref(fd))))
+        self._watcher = Watcher(fd.value, blocking._rearm)
 
     async def _repeat(self, call: Callable[[], T], deadline: float) -> T:
         while True:
@@ -59,29 +56,24 @@ class Handle(Generic[B]):
 
     async def close(self) -> None:
         """Close the handle. After a cancellation, that continues in the background."""
-        await self._close_with(self._blocking.close)
+        error = cause_of(sys.exc_info()[1])
+        await self._close_with(partial(self._blocking._close_after, error))
 
     async def __aenter__(self: H) -> H:
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None,
                         error: BaseException | None = None, *_: object) -> None:
-        await self._close_with(partial(self._blocking.__exit__, kind, error))
+        await self._close_with(partial(self._blocking.__exit__, kind, cause_of(error)))
 
 
 class Appender(Handle[_appender.Appender]):
     """Writes to a ledger, a named log or a topic, like bk.Appender."""
 
-    _get_descriptor = libbk.bk_appender_fd
-
     def __init__(self, blocking: _appender.Appender) -> None:
         super().__init__(blocking)
         self._queued: OrderedDict[asyncio.Future[None], None] = OrderedDict()
         self._turn_task = ""  # The name of the task that ended the last turn.
-
-    @staticmethod
-    def _rearm(blocking: _appender.Appender) -> None:
-        blocking._hold(lambda: libbk.bk_durable(blocking._pointer, None))
 
     async def append(self, data: bytes | bytearray | memoryview) -> Position:
         """Append an entry, and wait until it is durable.
@@ -176,8 +168,6 @@ class Reader(Handle[R]):
 class Stream(Reader[_reader.Stream]):
     """Reads a ledger or a named log in order."""
 
-    _get_descriptor = libbk.bk_stream_fd
-
 
 class Finished:
     """The result of a call that has had its effect, whether or not it is awaited."""
@@ -191,8 +181,6 @@ FINISHED = Finished()
 
 class Subscription(Reader[_reader.Subscription]):
     """Receives the messages of a topic. close() stores the acknowledgements."""
-
-    _get_descriptor = libbk.bk_subscription_fd
 
     def acknowledge(self, message: Item) -> Awaitable[None]:
         """Acknowledge this message and all earlier ones. `await` is optional."""

@@ -2,18 +2,29 @@
 
 import asyncio
 import contextlib
+import signal
 import time
 from collections.abc import Callable
-from concurrent.futures import Future
-from typing import TypeVar
+from typing import Any, TypeVar
 
-from .._calls import FOREVER, Interrupter, helper_thread, this_thread, try_start
+from .._calls import FOREVER, Interrupter, Task, this_thread
 from .._errors import InvalidError
 from .._handle import Handle
 
 OTHER_LOOP = "another event loop is using the handle"
 
 T = TypeVar("T")
+
+
+def cause_of(error: BaseException | None) -> BaseException | None:
+    """Return KeyboardInterrupt for the cancellation that asyncio.run() makes of it."""
+    if not isinstance(error, asyncio.CancelledError):
+        return error
+    method = getattr(signal.getsignal(signal.SIGINT), "func", None)
+    if getattr(getattr(method, "__self__", None), "_interrupt_count", 0):
+        return KeyboardInterrupt()
+    # Python 3.10 cancels the tasks while it handles the exception.
+    return error.__context__ or error
 
 
 def wake(waiter: "asyncio.Future[None]") -> None:
@@ -75,19 +86,23 @@ def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
 
     An executor is not used, because the exit would wait for it even after Ctrl-C.
     """
-    result: Future[T] = Future()
-    result.set_running_or_notify_cancel()
+    loop = asyncio.get_running_loop()
+    result: asyncio.Future[T] = loop.create_future()
+
+    def finish(setter: Callable[[Any], None], value: object) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop is closed.
+            loop.call_soon_threadsafe(lambda: None if result.done() else setter(value))
 
     def work() -> None:
         try:
-            result.set_result(call())
+            finish(result.set_result, call())
         except Exception as error:
-            result.set_exception(error)
+            finish(result.set_exception, error)
 
-    if not try_start(helper_thread(work)):
+    if not Task(work).start():
         work()
         this_thread.interrupter = None
-    return asyncio.wrap_future(result)
+    return result
 
 
 async def interruptibly(call: Callable[[], T], began: float | None = None) -> T:

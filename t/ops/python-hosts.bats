@@ -1,0 +1,148 @@
+#!/usr/bin/env bats
+# The Python package inside gevent, eventlet, multiprocessing and web servers.
+# limit: 300 s
+
+load ../lib/shell/common
+load ../lib/shell/library
+load ../lib/shell/scenario
+
+# Only Debian's interpreter finds Debian's packages.
+python=${HOST_PYTHON:-/usr/bin/python3}
+bindings=$top/t/bindings
+readme=$top/lib/api/python/README.md
+
+start_servers() {
+	export PYTHONPATH=$top/lib/api/python LD_LIBRARY_PATH=$build/lib
+	export PYTHONDONTWRITEBYTECODE=1 EVENTLET_NO_GREENDNS=yes
+	new_cluster
+	start_bookies 3
+	start_hub h1
+}
+
+# succeeds PROGRAM ARGUMENT...: the program of t/bindings ends without a traceback.
+succeeds() {
+	timeout -s KILL 250 "$python" "$bindings/$1" "${@:2}" 2>errors &&
+	    ! grep -q Traceback errors || fail "$*: $(<errors)"
+}
+
+# has_hundred LOG...: each log has the entries 0 to 99.
+has_hundred() {
+	local name
+	for name; do
+		bk-read --recover "$name" | cmp - <(seq 0 99) || return
+	done
+}
+
+# serves_requests MODULE ARGUMENT...: the web server listens on $web_port, and stores the
+# messages of its requests, although it is stopped while the hub is frozen.
+serves_requests() {
+	hub-sub -s all -c 0 visits
+	start web "$python" -m "$@"
+	wait_until 200 listens "$web_port"
+	curl -fsS "http://127.0.0.1:$web_port/0"
+	suspend_process h1
+	curl -fsS "http://127.0.0.1:$web_port/[1-9]"
+	kill "${pid[web]}"
+	wait_until 200 grep -qE 'Worker exiting|Waiting for application shutdown' web.log
+	kill -CONT "${pid[h1]}"
+	await web
+	run -1 grep -E 'Traceback|abandoned' web.log
+	hub-sub -s all --drain visits | cmp - <(seq -f /%g 0 9)
+}
+
+@test "Python's import changes nothing, and its threads take no signal and end" {
+	start_servers
+	succeeds guest.py footprint
+}
+
+@test "Python catches SIGTERM only in a daemonic child that has a handle" {
+	start_servers
+	succeeds guest.py children
+}
+
+@test "SIGTERM closes the handles of a Python child, and ends it even in a long call" {
+	local name
+	start_servers
+	for name in fork/fork spawn/spawn forkserver/forkserver fork/restored; do
+		succeeds guest.py terminate "${name%/*}" "${name#*/}"
+		# A stall of this machine can use up the time for closing.
+		has_hundred "${name#*/}" || grep -E 'abandoned|killed' errors
+	done
+	succeeds guest.py terminate fork runaway
+	grep -x killed errors
+}
+
+@test "greenlets share Python's handles, whenever the program patches" {
+	local name
+	start_servers
+	for name in {gevent,eventlet}-{first,imported,connected}; do
+		succeeds green.py "${name%-*}" "${name#*-}" share
+	done
+}
+
+@test "other greenlets run during an outage, and the exit stores their entries" {
+	local name names=({gevent,eventlet}-{first,imported})
+	start_servers
+	for name in "${names[@]}"; do
+		start_scenario "$name" "$python" "$bindings/green.py" \
+		    "${name%-*}" "${name#*-}" outage
+		await_step "$name" ready
+	done
+	suspend_process b1 b2 b3 h1
+	for name in "${names[@]}"; do resume_scenario "$name"; done
+	for name in "${names[@]}"; do await_step "$name" submitted; done
+	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[h1]}"
+	for name in "${names[@]}"; do
+		await "$name"
+		[ "$status" -eq 0 ]
+		run -1 grep -E 'Traceback|abandoned' "$name.log"
+		has_hundred "$name"-{kept,closed,dropped}
+	done
+}
+
+@test "a forked child of a patched Python program stores its entries" {
+	local name
+	start_servers
+	for name in gevent eventlet; do
+		succeeds green.py "$name" first children
+		has_hundred "$name"-first-{child,thread}
+	done
+}
+
+@test "the README's application loses nothing when gunicorn stops" {
+	local options web_port
+	start_servers
+	code_block 'python wsgi' "$readme" >web.py
+	for options in sync gevent 'gevent --preload'; do
+		web_port=$(free_port)
+		# shellcheck disable=SC2086 # a list of options
+		serves_requests gunicorn --bind "127.0.0.1:$web_port" --timeout 0 \
+		    --graceful-timeout 600 --config python:web --worker-class $options web:app
+	done
+}
+
+@test "the README's application loses nothing when uvicorn stops" {
+	local web_port
+	start_servers
+	code_block 'python asgi' "$readme" >web.py
+	web_port=$(free_port)
+	serves_requests uvicorn --port "$web_port" web:app
+}
+
+@test "Python shows warnings by default, and they cannot feed a handler that publishes" {
+	local route
+	start_servers
+	run -0 "$python" -c 'import bk; bk.connect().write_topic("t").submit(b"x")'
+	[[ $output == *'t: the topic has no subscriber'* ]]
+	for route in direct queue; do
+		start_scenario "$route" "$python" "$bindings/guest.py" feedback "$route"
+		wait_until 250 grep -q '^bk: .*no subscriber' "$route.log"
+		finish_scenario "$route"
+		grep -q 'no subscriber' "$route.out"
+	done
+}
+
+@test "a topic stores the messages of bk.aio in the order of the calls" {
+	start_servers
+	succeeds guest.py order
+}
