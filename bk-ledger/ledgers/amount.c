@@ -2,7 +2,7 @@
 #include "bk-ledger/ledgers/amount.h"
 
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/ledgers/open_ledger.h"
+#include "bk-ledger/ledgers/ledger_size.h"
 
 #include "config/opt/opt.h"
 
@@ -12,7 +12,7 @@
 void
 amount_add(struct amount *a, struct bk_runtime *s, int64_t ledger_id)
 {
-	struct open_ledger size = {0};
+	struct ledger_size size;
 	struct bk_ledger_meta m;
 
 	a->ledgers++;
@@ -20,13 +20,12 @@ amount_add(struct amount *a, struct bk_runtime *s, int64_t ledger_id)
 		a->is_partial = true;
 		return;
 	}
-	/* After one failure, do not wait for the bookies again. */
-	if (m.state == BK_LEDGER_CLOSED)
-		size = (struct open_ledger){m.last_entry + 1, m.length};
-	else if (s->registry == NULL || a->is_partial ||
-	    open_ledger_measure(s, ledger_id, &size) != BK_OK)
-		a->is_partial = true;
+	size = ledger_size_of(ledger_id, &m);
 	bk_ledger_meta_fini(&m);
+	/* After one failure, do not wait for the bookies again. */
+	if (size.is_open && !a->is_partial)
+		a->is_partial = s->registry == NULL ||
+		    ledger_size_measure(s, &size) != BK_OK;
 	a->entries += size.entries;
 	a->bytes += size.length;
 }

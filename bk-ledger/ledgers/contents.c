@@ -2,7 +2,6 @@
 #include "bk-ledger/ledgers/contents.h"
 
 #include "bk-ledger/common/named_log.h"
-#include "bk-ledger/ledgers/open_ledger.h"
 
 #include "client/ledger/ledger_times.h"
 #include "client/walk/restored_log.h"
@@ -23,9 +22,7 @@ describe(void *arg, struct bk_visit *v)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
 			BK_OK :
 			v->status);
-	p->open = v->meta.state != BK_LEDGER_CLOSED;
-	p->entries = v->meta.last_entry + 1;
-	p->length = v->meta.length;
+	p->size = ledger_size_of(v->id, &v->meta);
 	p->is_indexable = bk_index_source_init(&p->source, v->id, &v->meta);
 	if (!bk_ledger_times_get(&v->meta, &times) && v->meta.has_ctime &&
 	    !bk_ledger_has_line_times(&v->meta))
@@ -70,7 +67,7 @@ contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
 static bool
 has_entries(const struct log_part *p)
 {
-	return (p->status == BK_OK && p->entries > 0);
+	return (p->status == BK_OK && p->size.entries > 0);
 }
 
 static bool
@@ -83,7 +80,7 @@ bool
 contents_need_bookies(const struct log_contents *c)
 {
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)
-		if (p->open || may_have_expired(c, p) ||
+		if (p->size.is_open || may_have_expired(c, p) ||
 		    (has_entries(p) && p->first_ms == BK_TIME_UNKNOWN))
 			return (true);
 	return (false);
@@ -100,19 +97,13 @@ measure_part(void *arg, size_t i)
 {
 	const struct measurement *m = arg;
 	struct log_part *p = &m->c->parts[i];
-	struct open_ledger size = {0};
 	struct bk_reader *r;
 
-	if (p->open) {
-		if (m->unconfirmed)
-			p->status = open_ledger_measure_all(m->s,
-			    p->ledger.ledger_id,
-			    named_log_has_writer(m->s, &m->c->chain), &size);
-		else
-			p->status = open_ledger_measure(m->s,
-			    p->ledger.ledger_id, &size);
-		p->entries = size.entries;
-		p->length = size.length;
+	if (p->size.is_open && m->unconfirmed) {
+		p->status = ledger_size_measure_all(m->s,
+		    named_log_has_writer(m->s, &m->c->chain), &p->size);
+	} else if (p->size.is_open) {
+		p->status = ledger_size_measure(m->s, &p->size);
 	} else if (may_have_expired(m->c, p) &&
 	    bk_reader_open(&m->s->client, p->ledger.ledger_id, NULL, &r) ==
 		BK_OK) {
@@ -175,8 +166,8 @@ read_times(void *arg, size_t i)
 		 &r)) == BK_OK &&
 	    (status = bk_reader_scan(r, 0, 0, &options, keep_time,
 		 &p->first_ms)) != BK_ETIMEOUT)
-		status = bk_reader_scan(r, p->entries - 1, p->entries - 1,
-		    &options, keep_time, &p->last_ms);
+		status = bk_reader_scan(r, p->size.entries - 1,
+		    p->size.entries - 1, &options, keep_time, &p->last_ms);
 	m->has_timed_out |= status == BK_ETIMEOUT;
 	bk_reader_free(r);
 	return (BK_OK);

@@ -5,6 +5,7 @@
 #ifndef LEDGER_CONTENTS_H
 #define LEDGER_CONTENTS_H
 
+#include "bk-ledger/ledgers/ledger_size.h"
 #include "client/index/index_format.h"
 #include "client/name/named_log.h"
 #include "connect/runtime.h"
@@ -14,8 +15,7 @@ struct log_part {
 	/* BK_ENOLEDGER if the ledger has been deleted, BK_ENOENTRY if it has
 	 * expired since a backup, or why its size is unknown. */
 	enum bk_status status;
-	bool open;
-	int64_t entries, length;
+	struct ledger_size size;
 	/* The times of the oldest and newest entry, or BK_TIME_UNKNOWN. */
 	int64_t first_ms, last_ms;
 	/* The creation time, if the ledger has no summary and its times come from the

@@ -12,7 +12,7 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/ledgers/disk_usage.h"
-#include "bk-ledger/ledgers/open_ledger.h"
+#include "bk-ledger/ledgers/ledger_size.h"
 
 #include "base/array.h"
 #include "base/log/log.h"
@@ -41,11 +41,11 @@ static const struct rows_column columns[] = {
     {'d', "disk", true, false},
 };
 
-/* The usage of one ledger, or the sum for one named log. */
+/* The usage of one ledger. */
 struct usage {
 	const char *name; /* NULL for ledgers outside any named log. */
-	int64_t stored, length, ledgers, disk;
-	int64_t open_id; /* The ledger's id if it is open, and otherwise -1. */
+	struct ledger_size size;
+	int64_t disk;
 	int copies;
 };
 
@@ -77,35 +77,20 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	if (opt.disk)
 		disk_usage_add(&sh->disk, id, m, sh->n);
 	one = &sh->all[sh->n++];
-	*one = (struct usage){.ledgers = 1,
-	    .open_id = -1,
+	*one = (struct usage){.size = ledger_size_of(id, m),
 	    .copies = m->write_quorum};
 	if (chain >= 0)
 		one->name = ownership_chain_name(sh->s, chain);
-	if (m->state == BK_LEDGER_CLOSED) {
-		one->length = m->length;
-		one->stored = m->length * m->write_quorum;
-	} else {
-		one->open_id = id;
-		sh->has_open = true;
-	}
+	sh->has_open |= one->size.is_open;
 }
 
 static enum bk_status
 measure_open(void *arg, size_t i)
 {
 	struct usage_list *sh = arg;
-	struct usage *one = &sh->all[i];
-	struct open_ledger size;
-	enum bk_status status;
+	enum bk_status status = ledger_size_measure(sh->s, &sh->all[i].size);
 
-	if (one->open_id == -1)
-		return (BK_OK);
-	if ((status = open_ledger_measure(sh->s, one->open_id, &size)) ==
-	    BK_OK) {
-		one->length = size.length;
-		one->stored = size.length * one->copies;
-	} else if (status != BK_ENOLEDGER) {
+	if (status != BK_OK && status != BK_ENOLEDGER) {
 		sh->unmeasured++;
 		sh->why = status;
 	}
@@ -142,26 +127,27 @@ by_log_name(const void *a, const void *b)
 static void
 put_totals(struct rows *o, struct usage_list *sh)
 {
-	struct usage sum;
 	size_t i = 0;
 
 	if (sh->n > 0)
 		qsort(sh->all, sh->n, sizeof(*sh->all), by_log_name);
 	while (i < sh->n) {
-		sum = sh->all[i++];
-		for (; i < sh->n && by_log_name(&sum, &sh->all[i]) == 0; i++) {
-			sum.stored += sh->all[i].stored;
-			sum.length += sh->all[i].length;
-			sum.disk += sh->all[i].disk;
-			sum.ledgers++;
+		const struct usage *first = &sh->all[i];
+		int64_t stored = 0, length = 0, disk = 0, ledgers = 0;
+
+		for (; i < sh->n && by_log_name(first, &sh->all[i]) == 0; i++) {
+			stored += sh->all[i].size.length * sh->all[i].copies;
+			length += sh->all[i].size.length;
+			disk += sh->all[i].disk;
+			ledgers++;
 		}
-		if (sum.name != NULL)
-			rows_text(o, 'n', sum.name);
-		rows_int(o, 's', sum.stored);
-		rows_int(o, 'N', sum.ledgers);
-		rows_int(o, 'L', sum.length);
+		if (first->name != NULL)
+			rows_text(o, 'n', first->name);
+		rows_int(o, 's', stored);
+		rows_int(o, 'N', ledgers);
+		rows_int(o, 'L', length);
 		if (opt.disk)
-			rows_int(o, 'd', sum.disk);
+			rows_int(o, 'd', disk);
 		rows_emit(o);
 	}
 }

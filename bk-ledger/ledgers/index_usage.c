@@ -40,7 +40,7 @@ add_index(void *arg, struct bk_visit *v)
 
 		t->entries[i] += position == node->last.position ?
 		    node->last.entry + 1 :
-		    c->parts[i].entries;
+		    c->parts[i].size.entries;
 		t->entries[i] -=
 		    position == node->first.position ? node->first.entry : 0;
 	}

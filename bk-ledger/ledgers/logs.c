@@ -126,10 +126,10 @@ put_log(struct rows *o, const struct log *l)
 
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++) {
 		if (p->status == BK_OK) {
-			entries += p->entries;
-			length += p->length;
+			entries += p->size.entries;
+			length += p->size.length;
 		} else if (p->status != BK_ENOLEDGER &&
-		    (p->status != BK_ENOENTRY || p->open)) {
+		    (p->status != BK_ENOENTRY || p->size.is_open)) {
 			code = bk_runtime_fail(p->status,
 			    "%s: the figures omit ledger %" PRId64, l->name,
 			    p->ledger.ledger_id);

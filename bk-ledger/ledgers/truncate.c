@@ -15,7 +15,7 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/amount.h"
-#include "bk-ledger/ledgers/open_ledger.h"
+#include "bk-ledger/ledgers/ledger_size.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
@@ -180,7 +180,7 @@ check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep)
 {
 	enum limit unmet = LIMIT_NONE;
 	struct bk_ledger_meta m;
-	struct open_ledger size;
+	struct ledger_size size = {.id = id, .is_open = true};
 	bool is_open, is_old;
 
 	if (ledger_read(s, id, &m, NULL) != BK_OK)
@@ -198,7 +198,7 @@ check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep)
 	if (!is_open || (unmet == LIMIT_NONE && opt.size < 0))
 		return (LIMIT_NONE);
 	/* If the bookies do not respond, assume that the ledger has entries. */
-	if (open_ledger_measure(s, id, &size) != BK_OK)
+	if (ledger_size_measure(s, &size) != BK_OK)
 		return (unmet);
 	keep->open_id = id;
 	keep->open_bytes = size.length;
@@ -235,16 +235,15 @@ static int
 check_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct bk_retention keep = given_limits();
-	struct open_ledger last;
 	struct plan p = {0};
 	int code = select_before(s, t->text, &p);
 
 	if (code == EX_OK && p.n > 0 && !opt.yes && !opt.dry_run) {
 		int64_t id = p.ledgers[p.n - 1].ledger_id;
+		struct ledger_size last = {.id = id, .is_open = true};
 		enum bk_status status;
 
-		if (opt.size >= 0 &&
-		    open_ledger_measure(s, id, &last) == BK_OK) {
+		if (opt.size >= 0 && ledger_size_measure(s, &last) == BK_OK) {
 			keep.open_id = id;
 			keep.open_bytes = last.length;
 		}

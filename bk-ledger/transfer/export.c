@@ -158,8 +158,8 @@ put_ledger(struct export *x, const struct log_part *p)
 	status = BK_ENOMEM;
 	if (bk_ledger_meta_copy(&m, bk_reader_meta(x->reader)) == 0) {
 		m.state = BK_LEDGER_CLOSED;
-		m.last_entry = p->entries - 1;
-		m.length = p->length;
+		m.last_entry = p->size.entries - 1;
+		m.length = p->size.length;
 		x->has_password |= m.password_len > 0;
 		if (export_put_ledger(&x->encoder, p->ledger.position, id,
 			&m) == 0 &&
@@ -212,9 +212,9 @@ survey(struct export *x, const struct log_contents *c)
 {
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++) {
 		if (p->status == BK_OK) {
-			x->progress.total += (uint64_t)p->entries;
-			x->progress.all_bytes += (uint64_t)p->length;
-		} else if (p->status == BK_ENOENTRY && !p->open) {
+			x->progress.total += (uint64_t)p->size.entries;
+			x->progress.all_bytes += (uint64_t)p->size.length;
+		} else if (p->status == BK_ENOENTRY && !p->size.is_open) {
 			bk_log(BK_LOG_WARNING,
 			    "%s: skipping ledger %" PRId64 ", which expired "
 			    "after the metadata was backed up",

@@ -1,8 +1,8 @@
 /*
- * open_ledger.c - reads the last confirmed entry of a ledger. That entry's
- * header holds the length of the ledger up to that entry.
+ * ledger_size.c - takes the size of a ledger from its metadata, or else from its last
+ * entry. An entry's header holds the length of the ledger up to that entry.
  */
-#include "bk-ledger/ledgers/open_ledger.h"
+#include "bk-ledger/ledgers/ledger_size.h"
 
 #include "base/log/log.h"
 #include "client/ledger/reader.h"
@@ -10,10 +10,20 @@
 
 #include <inttypes.h>
 
+struct ledger_size
+ledger_size_of(int64_t id, const struct bk_ledger_meta *m)
+{
+	if (m->state != BK_LEDGER_CLOSED)
+		return ((struct ledger_size){.id = id, .is_open = true});
+	return ((struct ledger_size){.id = id,
+	    .entries = m->last_entry + 1,
+	    .length = m->length});
+}
+
 static bool
 on_entry(void *arg, const struct bk_read_entry *entry)
 {
-	struct open_ledger *size = arg;
+	struct ledger_size *size = arg;
 
 	size->entries = entry->entry_id + 1;
 	size->length = entry->header.length;
@@ -21,19 +31,20 @@ on_entry(void *arg, const struct bk_read_entry *entry)
 }
 
 enum bk_status
-open_ledger_measure(struct bk_runtime *s, int64_t ledger_id,
-    struct open_ledger *size)
+ledger_size_measure(struct bk_runtime *s, struct ledger_size *size)
 {
 	const struct bk_read_options options = {.unconfirmed = false};
 	struct bk_reader *r;
-	enum bk_status status = bk_reader_open(&s->client, ledger_id, NULL, &r);
+	enum bk_status status;
 	int64_t last;
 
-	if (status != BK_OK)
+	if (!size->is_open)
+		return (BK_OK);
+	if ((status = bk_reader_open(&s->client, size->id, NULL, &r)) != BK_OK)
 		return (status);
 	(void)bk_restored_find_end(r);
 	last = bk_reader_lac(r);
-	*size = (struct open_ledger){last + 1, 0};
+	size->entries = last + 1;
 	if (last >= 0)
 		status =
 		    bk_reader_scan(r, last, last, &options, on_entry, size);
@@ -42,7 +53,7 @@ open_ledger_measure(struct bk_runtime *s, int64_t ledger_id,
 }
 
 struct tail {
-	struct open_ledger *size;
+	struct ledger_size *size;
 	int64_t max_lac;
 };
 
@@ -58,16 +69,16 @@ on_tail_entry(void *arg, const struct bk_read_entry *entry)
 }
 
 enum bk_status
-open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id, bool may_grow,
-    struct open_ledger *size)
+ledger_size_measure_all(struct bk_runtime *s, bool may_grow,
+    struct ledger_size *size)
 {
 	const struct bk_read_options options = {.unconfirmed = true};
 	struct bk_reader *r = NULL;
-	enum bk_status status = open_ledger_measure(s, ledger_id, size);
+	enum bk_status status = ledger_size_measure(s, size);
 	struct tail tail = {size, may_grow ? size->entries - 1 : INT64_MAX};
 
 	if (status != BK_OK ||
-	    (status = bk_reader_open(&s->client, ledger_id, NULL, &r)) != BK_OK)
+	    (status = bk_reader_open(&s->client, size->id, NULL, &r)) != BK_OK)
 		return (status);
 	status = bk_reader_scan(r, size->entries, INT64_MAX, &options,
 	    on_tail_entry, &tail);
@@ -77,6 +88,6 @@ open_ledger_measure_all(struct bk_runtime *s, int64_t ledger_id, bool may_grow,
 		    "ledger %" PRId64
 		    ": cannot tell whether it has more than %" PRId64
 		    " entries: %s",
-		    ledger_id, size->entries, bk_status_text(status));
+		    size->id, size->entries, bk_status_text(status));
 	return (BK_OK);
 }
