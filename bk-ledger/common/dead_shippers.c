@@ -2,6 +2,7 @@
 #include "bk-ledger/common/dead_shippers.h"
 
 #include "base/os/clock.h"
+#include "bk-ledger/common/store_error.h"
 #include "client/name/lock/writer_lock.h"
 #include "client/name/shipper_state.h"
 #include "format/format.h"
@@ -21,15 +22,6 @@ struct scan {
 	int64_t now_ms;       /* The store's time. */
 };
 
-static enum bk_status
-store_error(enum bk_status status)
-{
-	return (status == BK_ENONODE || status == BK_EACCESS ||
-		    status == BK_EBADMETA ?
-		BK_OK :
-		status);
-}
-
 /* On this machine, the process itself is better evidence than its session. */
 static enum bk_status
 read_record(void *arg, size_t i)
@@ -45,7 +37,7 @@ read_record(void *arg, size_t i)
 	status = bk_node_get(scan->s->meta, path, BK_NO_WATCH, &item->node);
 	if (!bk_shipper_record_decode(item->node.data, &item->record) ||
 	    !bk_utf8_valid(bk_text_bytes(item->record.name)))
-		return (store_error(status));
+		return (store_error(status, SKIP_FORBIDDEN | SKIP_CORRUPT));
 	runs = item->node.stat.nchildren > 0 ?
 	    !bk_lock_owner_dead(item->record.process) :
 	    bk_lock_owner_running(item->record.process);
@@ -64,7 +56,7 @@ shipper_list_read(struct bk_runtime *s, struct shipper_list *l)
 	bk_tree_path(&s->tree, path, BK_SHIPPERS);
 	status = bk_node_children(s->meta, path, BK_NO_WATCH, &l->ids);
 	if (l->ids.nchildren == 0)
-		return (store_error(status));
+		return (store_error(status, SKIP_FORBIDDEN | SKIP_CORRUPT));
 	if ((l->items = calloc(l->ids.nchildren, sizeof(*l->items))) == NULL)
 		return (BK_ENOMEM);
 	l->n = l->ids.nchildren;
@@ -213,7 +205,7 @@ shipper_list_find_dead(struct bk_runtime *s, struct shipper_list *l)
 	if ((status = bk_named_logs_list(&s->client, &scan.names)) == BK_OK)
 		status = bk_fiber_each(s->env, l->n, WIDTH, classify, &scan);
 	bk_node_fini(&scan.names);
-	return (store_error(status));
+	return (store_error(status, SKIP_FORBIDDEN | SKIP_CORRUPT));
 }
 
 void

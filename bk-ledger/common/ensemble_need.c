@@ -4,6 +4,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/log_scan.h"
 
+#include "bk-ledger/common/store_error.h"
 #include "meta/hub/hub_tree.h"
 
 #include <bsd/string.h>
@@ -50,18 +51,6 @@ raise_need(struct ensemble_need *need, struct bk_ledger_params p,
 	(void)strlcpy(need->user, label, sizeof(need->user));
 }
 
-/* Return `status` if the metadata store as a whole has failed. Return BK_OK if
- * only one node is missing or cannot be decoded. */
-static enum bk_status
-store_error(enum bk_status status)
-{
-	return (status == BK_ENONODE || status == BK_ENONAME ||
-		    status == BK_ENOLEDGER || status == BK_EBADMETA ||
-		    status == BK_ENEWER ?
-		BK_OK :
-		status);
-}
-
 /* Update `need` with the ensemble size of ledger `id`. Use the default size
  * instead if `id` is -1 or the ledger's metadata cannot be read. */
 static enum bk_status
@@ -88,7 +77,7 @@ add_ledger(struct bk_runtime *s, int64_t id, const char *user,
 	} else {
 		raise_need(need, default_sizes(s), "a new log", "");
 	}
-	return (store_error(status));
+	return (store_error(status, SKIP_CORRUPT | SKIP_NEWER));
 }
 
 static struct bk_ledger_params
@@ -130,7 +119,7 @@ add_log(void *arg, size_t i, enum bk_status status,
 	else if (status == BK_EBADMETA)
 		(void)snprintf(need->corrupt, sizeof(need->corrupt), "log %s",
 		    k->names.children[i]);
-	k->status = store_error(status);
+	k->status = store_error(status, SKIP_CORRUPT | SKIP_NEWER);
 	if (bk_clock_now() <= k->deadline)
 		return (k->status == BK_OK);
 	need->skipped_logs = k->names.nchildren - 1 - i;
@@ -170,7 +159,7 @@ scan_shard(void *arg, size_t number)
 	if (status == BK_EBADMETA)
 		(void)strlcpy(scan->need->corrupt, "a hub shard",
 		    sizeof(scan->need->corrupt));
-	return (store_error(status));
+	return (store_error(status, SKIP_CORRUPT | SKIP_NEWER));
 }
 
 static enum bk_status
@@ -181,7 +170,7 @@ add_hubs(struct bk_runtime *s, struct ensemble_need *need)
 	enum bk_status status = bk_region_open(&s->tree, NULL, &region);
 
 	if (status != BK_OK)
-		return (store_error(status));
+		return (store_error(status, SKIP_CORRUPT | SKIP_NEWER));
 	status = bk_fiber_each(s->meta->env, region.nshards, WIDTH, scan_shard,
 	    &scan);
 	if (status != BK_OK)

@@ -3,6 +3,7 @@
 
 #include "base/os/clock.h"
 #include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/store_error.h"
 #include "env/ahead.h"
 #include "format/print/table.h"
 #include "meta/underrep/underrep.h"
@@ -24,13 +25,6 @@ time_text(int64_t ms, char text[ROWS_TIME])
 		rows_time(ms, text);
 }
 
-/* Return BK_OK unless the metadata store as a whole has failed. */
-static enum bk_status
-store_error(enum bk_status status)
-{
-	return (status == BK_ENONODE || status == BK_EBADMETA ? BK_OK : status);
-}
-
 struct reads {
 	const struct bk_tree *tree;
 	int64_t now_ms;
@@ -48,7 +42,7 @@ read_switch(void *arg)
 		r->state->off = repair.off;
 		r->state->until_ms = repair.until_ms;
 	}
-	return (store_error(status));
+	return (store_error(status, SKIP_CORRUPT));
 }
 
 static enum bk_status
@@ -56,7 +50,8 @@ read_auditor(void *arg)
 {
 	const struct reads *r = arg;
 
-	return (store_error(bk_election_auditor(r->tree, r->state->auditor)));
+	return (store_error(bk_election_auditor(r->tree, r->state->auditor),
+	    SKIP_CORRUPT));
 }
 
 static enum bk_status
@@ -68,10 +63,10 @@ read_times(void *arg)
 
 	if (status == BK_OK)
 		r->state->delay_s = n;
-	if (store_error(status) == BK_OK &&
+	if (store_error(status, SKIP_CORRUPT) == BK_OK &&
 	    (status = bk_underrep_last_check(r->tree, &n)) == BK_OK)
 		r->state->checked_ms = n;
-	return (store_error(status));
+	return (store_error(status, SKIP_CORRUPT));
 }
 
 enum bk_status

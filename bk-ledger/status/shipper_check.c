@@ -2,6 +2,7 @@
 #include "bk-ledger/status/checks.h"
 
 #include "bk-ledger/common/dead_shippers.h"
+#include "bk-ledger/common/store_error.h"
 #include "client/name/named_log.h"
 #include "meta/chain/waiter.h"
 #include "meta/ledger/tree.h"
@@ -104,12 +105,6 @@ is_new(struct scan *scan, const char *self)
 }
 
 static enum bk_status
-store_error(enum bk_status status)
-{
-	return (status == BK_ENONODE || status == BK_EACCESS ? BK_OK : status);
-}
-
-static enum bk_status
 check_record(void *arg, size_t i)
 {
 	struct scan *scan = arg;
@@ -127,7 +122,7 @@ check_record(void *arg, size_t i)
 			report(scan->v->health, record.data);
 	}
 	bk_node_fini(&record);
-	return (store_error(status));
+	return (store_error(status, SKIP_FORBIDDEN));
 }
 
 enum bk_status
@@ -149,7 +144,7 @@ check_shippers(struct survey *v)
 		health_summary(v->health, HEALTH_SHIPPERS,
 		    "waiting for another writer");
 	bk_buf_fini(&scan.reported);
-	return (store_error(status));
+	return (store_error(status, SKIP_FORBIDDEN));
 }
 
 static void
