@@ -2,7 +2,7 @@
 #include "bk-add/history/history_impl.h"
 
 #include "base/log/log.h"
-#include "client/name/named_log.h"
+#include "bk-add/append/backward.h"
 
 #include <sys/param.h>
 #include <time.h>
@@ -50,35 +50,19 @@ on_position(void *arg, const char *key, const struct position *p)
 }
 
 static enum bk_status
-visit(struct walk *w, int64_t id)
-{
-	struct bk_ledger_meta m;
-	enum bk_status status =
-	    bk_ledger_read(&w->runtime->tree, id, BK_NO_WATCH, &m, NULL);
-
-	if (status == BK_OK &&
-	    position_find(&m, w->is_past_newest, on_position, w))
-		status = BK_ENOMEM;
-	w->is_past_newest = w->has_own;
-	bk_ledger_meta_fini(&m);
-	return (status == BK_ENOLEDGER ? BK_OK : status);
-}
-
-static enum bk_status
 walk_log(struct walk *w)
 {
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	struct bk_named_log_reader *reader;
-	enum bk_status status =
-	    bk_named_log_reader_open(&w->runtime->client, w->log, &reader);
+	struct backward b;
 
-	if (status == BK_OK)
-		w->has_expired = bk_named_log_reader_chain(reader)->first > 0;
-	while (status == BK_OK &&
-	    (status = bk_named_log_reader_previous(reader, &at)) == BK_OK)
-		status = visit(w, at.ledger_id);
-	bk_named_log_reader_free(reader);
-	return (status == BK_ENONAME || status == BK_ENOENTRY ? BK_OK : status);
+	backward_open(&b, w->runtime, w->log, DELETED_IS_SKIPPED);
+	if (b.status == BK_OK)
+		w->has_expired = bk_named_log_reader_chain(b.log)->first > 0;
+	while (backward_next(&b)) {
+		if (position_find(&b.meta, w->is_past_newest, on_position, w))
+			b.status = BK_ENOMEM;
+		w->is_past_newest = w->has_own;
+	}
+	return (backward_close(&b) == BK_ENONAME ? BK_OK : b.status);
 }
 
 /* Return whether the source's position has dropped generations, or may have. Earlier releases

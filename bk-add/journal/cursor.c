@@ -4,8 +4,8 @@
  */
 #include "bk-add/journal/cursor.h"
 
+#include "bk-add/append/backward.h"
 #include "bk-add/journal/stamp.h"
-#include "client/name/named_log.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -74,62 +74,45 @@ read_searched(const struct bk_ledger_meta *m, const struct options *o,
 	return (BK_OK);
 }
 
-/* Open the newest ledger that has the key. Leave *reader NULL if there is none,
+/* Open the newest ledger that has the key. Return false if there is none,
  * or if the last ledger is open. Opening the log recovers that ledger, and the
  * search is then repeated. */
-static enum bk_status
-find_ledger(struct bk_runtime *s, const struct options *o,
-    struct bk_named_log_reader *log, struct last_ledger *seen,
-    struct bk_reader **reader)
+static bool
+find_ledger(struct backward *b, const struct options *o,
+    struct last_ledger *seen)
 {
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	const struct bk_ledger_meta *m;
-	enum bk_status status;
+	while (backward_next_reader(b, &o->params.password)) {
+		const struct bk_ledger_meta *m = bk_reader_meta(b->reader);
 
-	while (!seen->was_open &&
-	    (status = bk_named_log_reader_previous(log, &at)) != BK_ENOENTRY) {
-		if (status == BK_OK)
-			status = bk_reader_open(&s->client, at.ledger_id,
-			    &o->params.password, reader);
-		if (status == BK_ENOLEDGER)
-			continue;
-		if (status != BK_OK)
-			return (status);
-		m = bk_reader_meta(*reader);
-		if (at.position + 1 == bk_named_log_reader_chain(log)->count)
+		if (b->is_last)
 			*seen = (struct last_ledger){true,
-			    !bk_reader_closed(*reader), m->ctime_ms,
+			    !bk_reader_closed(b->reader), m->ctime_ms,
 			    m->last_entry};
-		if (!seen->was_open &&
-		    bk_ledger_meta_custom(m, BK_JOURNAL_KEY) != NULL)
+		if (seen->was_open)
 			break;
-		bk_reader_free(*reader);
-		*reader = NULL;
+		if (bk_ledger_meta_custom(m, BK_JOURNAL_KEY) != NULL)
+			return (true);
 	}
-	return (BK_OK);
+	return (false);
 }
 
 enum bk_status
 cursor_search(struct bk_runtime *s, const struct options *o,
     struct journal_progress *found, struct last_ledger *seen)
 {
-	struct bk_named_log_reader *log;
-	struct bk_reader *reader = NULL;
-	enum bk_status status =
-	    bk_named_log_reader_open(&s->client, o->target, &log);
+	struct backward b;
 
+	backward_open(&b, s, o->target, DELETED_IS_SKIPPED);
 	memset(found, 0, sizeof(*found));
 	*seen = (struct last_ledger){0};
-	if (status == BK_OK)
-		status = find_ledger(s, o, log, seen, &reader);
-	if (reader != NULL)
-		status = bk_journal_read_end(reader, o->params.keyring,
+	if (find_ledger(&b, o, seen)) {
+		b.status = bk_journal_read_end(b.reader, o->params.keyring,
 		    o->feed.input.framing.max, &found->at);
-	if (reader != NULL && status == BK_OK)
-		status = read_searched(bk_reader_meta(reader), o, found);
-	bk_reader_free(reader);
-	bk_named_log_reader_free(log);
-	return (status == BK_ENONAME ? BK_OK : status);
+		if (b.status == BK_OK)
+			b.status =
+			    read_searched(bk_reader_meta(b.reader), o, found);
+	}
+	return (backward_close(&b) == BK_ENONAME ? BK_OK : b.status);
 }
 
 bool

@@ -1,9 +1,9 @@
 /* rewind.c - compares the log with the journal, newest entry first. */
 #include "bk-add/journal/rewind.h"
 
+#include "bk-add/append/backward.h"
 #include "bk-add/journal/boots.h"
 #include "client/core/placement.h"
-#include "client/name/named_log.h"
 #include "crypto/encrypt.h"
 
 #include <stdio.h>
@@ -125,30 +125,27 @@ walk_ledger(struct walk *w, struct bk_reader *reader,
 
 /* The walk ends at a ledger that is deleted or unreadable, as at the start of the log. */
 static enum bk_status
-walk_log(struct walk *w, struct bk_named_log_reader *log)
+walk_log(struct walk *w)
 {
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	enum bk_status status = BK_OK;
+	enum bk_status status;
+	struct backward b;
 
-	while (status == BK_OK && !w->found && !w->ended &&
-	    !w->journal->is_stale) {
-		const struct bk_custom *key;
-		struct bk_reader *reader = NULL;
+	backward_open(&b, w->s, w->o->target, DELETED_IS_ERROR);
+	if (b.status != BK_OK)
+		return (backward_close(&b));
+	while (!w->found && !w->ended && !w->journal->is_stale &&
+	    backward_next_reader(&b, &w->o->params.password)) {
+		const struct bk_custom *key =
+		    bk_ledger_meta_custom(bk_reader_meta(b.reader),
+			BK_JOURNAL_KEY);
 
-		if ((status = bk_named_log_reader_previous(log, &at)) == BK_OK)
-			status = bk_reader_open(&w->s->client, at.ledger_id,
-			    &w->o->params.password, &reader);
-		if (status != BK_OK)
-			break;
-		key = bk_ledger_meta_custom(bk_reader_meta(reader),
-		    BK_JOURNAL_KEY);
-		if (key != NULL && walk_ledger(w, reader, key) != BK_OK) {
+		if (key != NULL && walk_ledger(w, b.reader, key) != BK_OK) {
 			w->ended = true;
-			status = bk_placement_check_writable(&w->s->client,
-			    bk_reader_meta(reader)->ack_quorum);
+			b.status = bk_placement_check_writable(&w->s->client,
+			    bk_reader_meta(b.reader)->ack_quorum);
 		}
-		bk_reader_free(reader);
 	}
+	status = backward_close(&b);
 	return (status == BK_ENOENTRY || status == BK_ENOLEDGER ||
 		    status == BK_EUA || status == BK_EBADMETA ?
 		BK_OK :
@@ -200,14 +197,9 @@ rewind_position(struct bk_runtime *s, const struct options *o,
     struct outline *journal, struct bk_journal_position *p)
 {
 	struct walk w = {.s = s, .o = o, .journal = journal, .at = *p};
-	struct bk_named_log_reader *log;
-	enum bk_status status =
-	    bk_named_log_reader_open(&s->client, o->target, &log);
+	enum bk_status status = walk_log(&w);
 	struct stamp at;
 
-	if (status == BK_OK)
-		status = walk_log(&w, log);
-	bk_named_log_reader_free(log);
 	if (status == BK_OK && !w.found)
 		rewind_by_clock(&w);
 	if (status != BK_OK || journal->is_stale)

@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "bk-add/append/backward.h"
 #include "bk-add/conf/log_name.h"
 #include "bk-add/history/history.h"
 #include "bk-add/source/names.h"
@@ -108,34 +109,27 @@ is_gone(struct survey *s, const struct origin *origin)
 	return (!search.found && d->quiet);
 }
 
+/* Return whether the current ledger and all older ones are closed and empty. */
 static bool
-is_empty(struct bk_runtime *s, struct bk_named_log_reader *reader)
+is_empty(struct backward *b)
 {
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	enum bk_status status = BK_OK;
-	struct bk_ledger_meta m;
-	bool empty = true;
-
-	while (empty &&
-	    (status = bk_named_log_reader_previous(reader, &at)) == BK_OK) {
-		empty = bk_ledger_read(&s->tree, at.ledger_id, BK_NO_WATCH, &m,
-			    NULL) == BK_OK &&
-		    m.state == BK_LEDGER_CLOSED && m.last_entry < 0;
-		bk_ledger_meta_fini(&m);
-	}
-	return (status == BK_ENOENTRY);
+	while (b->meta.state == BK_LEDGER_CLOSED && b->meta.last_entry < 0)
+		if (!backward_next(b))
+			return (b->status == BK_OK);
+	return (false);
 }
 
+/* `b` is at the log's newest ledger. */
 static enum bk_status
-remove_if_finished(const struct visit *v, struct bk_named_log_reader *reader,
-    uint64_t count)
+remove_if_finished(const struct visit *v, struct backward *b)
 {
-	const struct bk_chain *chain = bk_named_log_reader_chain(reader);
+	const struct bk_chain *chain = bk_named_log_reader_chain(b->log);
+	uint64_t count = b->at.position + 1;
 	struct survey *s = v->log->survey;
 	enum bk_status status;
 
 	if (!v->origin.is_created || v->npositions != 1 ||
-	    chain->keep_age_ms == 0 || !is_empty(s->all->s, reader) ||
+	    chain->keep_age_ms == 0 || !is_empty(b) ||
 	    !is_gone(s, &v->origin) || !s->has_survivor) {
 		s->has_survivor = true;
 		return (BK_OK);
@@ -157,26 +151,19 @@ visit_log(void *arg, size_t i)
 {
 	const struct survey *s = arg;
 	struct visit v = {.log = &s->logs[i]};
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	struct bk_named_log_reader *reader;
-	struct bk_ledger_meta m;
-	enum bk_status status =
-	    bk_named_log_reader_open(&s->all->s->client, v.log->name, &reader);
+	enum bk_status status;
+	struct backward b;
 
-	if (status == BK_OK &&
-	    (status = bk_named_log_reader_previous(reader, &at)) == BK_OK) {
-		status = bk_ledger_read(&s->all->s->tree, at.ledger_id,
-		    BK_NO_WATCH, &m, NULL);
-		if (status == BK_OK &&
-		    (!origin_get(&m, &v.origin) || v.origin.owner == s->owner))
-			(void)position_find(&m, false, on_position, &v);
-		bk_ledger_meta_fini(&m);
-	}
+	backward_open(&b, s->all->s, v.log->name, DELETED_IS_ERROR);
+	if (backward_next(&b) &&
+	    (!origin_get(&b.meta, &v.origin) || v.origin.owner == s->owner))
+		(void)position_find(&b.meta, false, on_position, &v);
+	status = b.status;
 	if (v.origin.owner == s->owner && s->removes)
-		status = remove_if_finished(&v, reader, at.position + 1);
+		status = remove_if_finished(&v, &b);
 	else if (v.origin.owner == s->owner)
 		fileset_note_origin(s->set, v.log->name, &v.origin, NULL);
-	bk_named_log_reader_free(reader);
+	(void)backward_close(&b);
 	return (status != BK_EHELD && status != BK_ENOENTRY &&
 		    bk_waiting_can_help(status) ?
 		status :

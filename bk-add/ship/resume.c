@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "bk-add/append/backward.h"
 #include "bk-add/loss/loss.h"
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"
@@ -72,8 +73,7 @@ struct search {
 	uint64_t place, moves;
 	/* The key of the position if that origin identifies the file, or "". */
 	char former_key[POSITION_KEY_SIZE];
-	struct bk_named_log_ledger at; /* The ledger being examined. */
-	bool is_last;                  /* True if that is the log's last one. */
+	struct backward walk; /* Its current ledger is being examined. */
 	/* True once the search has checked, with try_alias(), whether a position
 	 * stored under another path or host name refers to this file. */
 	bool aliases_checked;
@@ -148,7 +148,7 @@ read_last_lines(struct search *search, const struct bk_ledger_meta *m)
 	struct bk_client *c = &search->r->s->client;
 	struct bk_read_options options = {0};
 	struct bk_reader *reader;
-	enum bk_status status = bk_reader_open(c, search->at.ledger_id,
+	enum bk_status status = bk_reader_open(c, search->walk.at.ledger_id,
 	    &o->params.password, &reader);
 
 	if (status != BK_OK)
@@ -250,14 +250,14 @@ close_inherited(const struct search *search, struct bk_ledger_meta *m)
 	if (status == BK_OK)
 		status = probe.lock == BK_LOCK_TAKEN && !search->r->o->fence ?
 		    BK_EHELD :
-		    bk_recover(&s->client, search->at.ledger_id,
+		    bk_recover(&s->client, search->walk.at.ledger_id,
 			&search->r->o->params.password, NULL, NULL);
 
 	if (status != BK_OK)
 		return (status);
 	bk_ledger_meta_fini(m);
-	return (bk_ledger_read(&s->tree, search->at.ledger_id, BK_NO_WATCH, m,
-	    NULL));
+	return (bk_ledger_read(&s->tree, search->walk.at.ledger_id, BK_NO_WATCH,
+	    m, NULL));
 }
 
 /* Look for the file's position in one ledger's metadata. */
@@ -278,7 +278,7 @@ find_position(struct search *search, const struct bk_ledger_meta *m)
 		(void)position_find(m, search->aliases_checked, try_alias,
 		    search);
 	search->aliases_checked = true;
-	r->found_in_last = *r->found_key != '\0' && search->is_last;
+	r->found_in_last = *r->found_key != '\0' && search->walk.is_last;
 	if (r->single)
 		(void)strlcpy(r->adopted_key, r->found_key,
 		    sizeof(r->adopted_key));
@@ -302,7 +302,7 @@ measure(const struct search *search, struct bk_ledger_meta *m)
 	static const struct bk_read_options as_stored;
 	struct bk_reader *reader;
 	enum bk_status status = bk_reader_open(&search->r->s->client,
-	    search->at.ledger_id, &search->r->o->params.password, &reader);
+	    search->walk.at.ledger_id, &search->r->o->params.password, &reader);
 
 	m->state = BK_LEDGER_CLOSED;
 	m->length = 0;
@@ -331,7 +331,7 @@ examine(struct search *search, struct bk_ledger_meta *m)
 	struct position p;
 
 	if (search->is_foreign && *r->found_key == '\0' &&
-	    (!search->is_last ||
+	    (!search->walk.is_last ||
 		!position_find(m, false, precedes_rotation, r->follow))) {
 		search->done = true;
 		return (BK_OK);
@@ -341,7 +341,7 @@ examine(struct search *search, struct bk_ledger_meta *m)
 	if (m->state != BK_LEDGER_CLOSED && search->predecessor != NULL &&
 	    !is_read_only && (status = close_inherited(search, m)) != BK_OK)
 		return (status);
-	if (m->state != BK_LEDGER_CLOSED && search->is_last) {
+	if (m->state != BK_LEDGER_CLOSED && search->walk.is_last) {
 		/* The ledger's end is unknown. Opening the log will recover and
 		 * close it, and the search is then repeated. */
 		if (!is_read_only) {
@@ -351,9 +351,9 @@ examine(struct search *search, struct bk_ledger_meta *m)
 		}
 		status = measure(search, m);
 	} else {
-		status =
-		    bk_position_measure(&r->s->client, search->at.ledger_id,
-			r->o->params.keyring, !is_read_only, m);
+		status = bk_position_measure(&r->s->client,
+		    search->walk.at.ledger_id, r->o->params.keyring,
+		    !is_read_only, m);
 	}
 	if (status == BK_OK && *r->found_key == '\0' &&
 	    search->predecessor != NULL)
@@ -376,34 +376,20 @@ static enum bk_status
 search_log(struct search *search)
 {
 	struct bk_runtime *s = search->r->s;
-	struct bk_named_log_reader *log;
-	struct bk_ledger_meta m;
-	enum bk_status status = bk_named_log_reader_open(&s->client,
+	struct backward *b = &search->walk;
+	enum bk_status status;
+
+	backward_open(b, s,
 	    search->predecessor != NULL ? search->predecessor->log :
 					  search->r->o->target,
-	    &log);
-
+	    DELETED_IS_SKIPPED);
 	search->r->creates_log |=
-	    status == BK_ENONAME && search->predecessor == NULL;
-	search->at.position = UINT64_MAX;
-	while (status == BK_OK && !search->done &&
-	    (status = bk_named_log_reader_previous(log, &search->at)) ==
-		BK_OK) {
-		search->is_last = search->at.position + 1 ==
-		    bk_named_log_reader_chain(log)->count;
-		status = bk_ledger_read(&s->tree, search->at.ledger_id,
-		    BK_NO_WATCH, &m, NULL);
-		if (status == BK_OK)
-			status = examine(search, &m);
-		else if (status == BK_ENOLEDGER)
-			status = BK_OK;
-		search->done |= status == BK_ENOENTRY;
-		bk_ledger_meta_fini(&m);
-	}
-	bk_named_log_reader_free(log);
+	    b->status == BK_ENONAME && search->predecessor == NULL;
+	while (!search->done && backward_next(b))
+		b->status = examine(search, &b->meta);
+	status = backward_close(b);
 	free(search->rejected);
-	/* Only the end of the log's list is no error, not a missing entry. */
-	if (status == BK_ENONAME || (status == BK_ENOENTRY && !search->done))
+	if (status == BK_ENONAME)
 		status = BK_OK;
 	return (status == BK_OK ? bk_fiber_check(s->env) : status);
 }

@@ -1,7 +1,7 @@
 /* stored.c - implements stored.h with the readers of named logs and ledgers. */
 #include "bk-add/ship/stored.h"
 
-#include "client/name/named_log.h"
+#include "bk-add/append/backward.h"
 
 #include <string.h>
 
@@ -10,26 +10,15 @@ stored_each_ledger(const struct stored_log *log,
     bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
     void *arg)
 {
-	struct bk_named_log_ledger at = {.position = UINT64_MAX};
-	struct bk_named_log_reader *reader;
-	struct bk_ledger_meta m;
 	struct progress start;
-	bool more = true;
-	enum bk_status status =
-	    bk_named_log_reader_open(&log->s->client, log->o->target, &reader);
+	struct backward b;
 
-	while (status == BK_OK && more &&
-	    (status = bk_named_log_reader_previous(reader, &at)) == BK_OK) {
-		status = bk_ledger_read(&log->s->tree, at.ledger_id,
-		    BK_NO_WATCH, &m, NULL);
-		if (status == BK_OK && position_get_start(&m, &start))
-			more = each(arg, at.ledger_id, &start);
-		else if (status == BK_ENOLEDGER)
-			status = BK_OK;
-		bk_ledger_meta_fini(&m);
-	}
-	bk_named_log_reader_free(reader);
-	return (status == BK_ENOENTRY ? BK_OK : status);
+	backward_open(&b, log->s, log->o->target, DELETED_IS_SKIPPED);
+	while (backward_next(&b))
+		if (position_get_start(&b.meta, &start) &&
+		    !each(arg, b.at.ledger_id, &start))
+			break;
+	return (backward_close(&b));
 }
 
 struct line_callback {
