@@ -20,7 +20,5 @@ void versions_note_first_run(struct source *s);
  * that the source reads, and those that a complete import covers. */
 enum listing versions_each_older(struct source *s, versions_cb *each,
     void *arg);
-/* Like source_alias(), but allow for positions of runs that were given a rotated file. */
-enum alias versions_alias(struct source *s, const struct position *p);
 
 #endif

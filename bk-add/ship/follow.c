@@ -6,6 +6,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "bk-add/history/version_alias.h"
 #include "bk-add/history/versions.h"
 #include "bk-add/ship/realign.h"
 #include "env/fiber.h"
@@ -413,7 +414,7 @@ follow_settle(struct follow *f)
 enum alias
 follow_alias(struct follow *f, const struct position *p)
 {
-	return (versions_alias(&f->source, p));
+	return (version_alias(&f->source, p));
 }
 
 bool
