@@ -1,8 +1,13 @@
 /*
- * sharing_impl.h - the state of shared subscriptions, used by these files:
- *   choice.c decides which jobs a worker may have
- *   pool.c   workers, and the sets of workers that share subscriptions
- *   queue.c  assigns the jobs of one subscription to workers
+ * sharing_impl.h - the state of shared subscriptions.
+ *
+ * A file calls only the files above it:
+ *   choice.c  decides which jobs a worker may have
+ *   load.c    decides which jobs are in memory
+ *   assign.c  assigns jobs to workers
+ *   queue.c   the queue of one subscription
+ *   pool.c    workers, and the sets of workers that share subscriptions
+ *   standby.c clients that wait for a subscription; see standby.h
  */
 #ifndef HUB_SHARING_IMPL_H
 #define HUB_SHARING_IMPL_H
@@ -70,7 +75,10 @@ struct queue {
 	int64_t due_ms; /* when the next sweep is needed */
 	/* The sweep leaves the jobs with more tries than this to the next one. */
 	uint32_t most_tries;
-	int64_t reload_ms; /* the earliest time for the next reload_for() */
+	int64_t
+	    reload_ms; /* the earliest time for the next queue_reload_for() */
+	/* Called when a read or the timer may have made a job available. */
+	void (*offer)(struct queue *q);
 	struct bk_timer *timer;
 	struct lookup lookup;
 	bool loading; /* `lookup` is running */
@@ -118,6 +126,44 @@ bool worker_may_have(const struct worker *w, const struct queue *q,
 uint32_t queue_fewest_unloaded(const struct queue *q, const struct worker *w,
     int64_t now_ms);
 
+/* load.c */
+
+/* Return the limit on the bytes in each of a queue's two lists. */
+size_t queue_loaded_limit(const struct queue *q);
+/* Put a queue at the end of its pool's ready queues, or remove it from them. */
+void queue_set_ready(struct queue *q, bool ready);
+/* Remove a message from `list`, which is q->fresh or q->again, and free it. */
+void queue_unload(struct queue *q, struct messages *list, struct message *m);
+/* Make sure that a sweep begins at the time `due_ms`, or soon after. */
+void queue_expect(struct queue *q, int64_t due_ms);
+/* Copy a waiting job's message into `list`. */
+void queue_load(struct queue *q, struct messages *list, struct job *j,
+    struct bk_bytes body);
+/* The due jobs may not all fit in memory. If that keeps a job with fewer than `tries`
+ * tries from a worker, start to load that job in place of others. */
+void queue_reload_for(struct queue *q, const struct worker *w, uint32_t tries,
+    int64_t now_ms);
+/* The callback of q->lookup. */
+void queue_on_lookup(struct lookup *l, enum bk_status status);
+/* End a queue's turn. Reading resumes only once a list is half empty, because
+ * each read from the log may need an index lookup. */
+void queue_refill(struct queue *q);
+
+/* assign.c */
+
+/* Record that a worker has a job. */
+void queue_hold(struct queue *q, struct job *j, struct worker *w,
+    int64_t now_ms);
+/* Assign a queue's loaded jobs to its workers in turn. */
+void queue_offer(struct queue *q);
+/* Assign a job that has just come from the attachment, or else load it. */
+void queue_offer_fresh(struct queue *q, struct job *j, struct bk_bytes body);
+/* Assign the jobs of a pool's queues to a worker. Return true if it got any. */
+bool queues_serve(struct pool *p, struct worker *w);
+/* Assign a worker the job with the fewest tries from all of its queues. Return true if it
+ * got one. */
+bool queues_serve_fewest(struct worker *w);
+
 /* queue.c */
 
 extern const struct job_queue_ops queue_ops;
@@ -139,10 +185,5 @@ void queue_release(struct queue *q, struct worker *w, enum departure how);
  * append their ids to `kept`. Release the other jobs that are reserved for it. */
 void queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,
     struct bk_buf *kept);
-/* Assign the jobs of a pool's queues to a worker. Return true if it got any. */
-bool queues_serve(struct pool *p, struct worker *w);
-/* Assign a worker the job with the fewest tries from all of its queues. Return true if it
- * got one. */
-bool queues_serve_fewest(struct worker *w);
 
 #endif

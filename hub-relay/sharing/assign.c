@@ -1,0 +1,233 @@
+/*
+ * assign.c - assigns the jobs of shared subscriptions to workers.
+ *
+ * Workers take turns, and so do the queues of a worker, so that no topic starves.
+ */
+#include "hub-relay/sharing/sharing_impl.h"
+
+#include <assert.h>
+
+#define TURN_MAX 64 /* most jobs that a worker takes from one queue in a row */
+/* The search for the fewest tries covers this many queues of a pool, in turn. */
+#define COMPARED_MAX 256
+
+/* A loaded job that could be assigned. `job` is NULL if there is none. */
+struct candidate {
+	struct queue *queue;
+	struct messages *list;
+	struct message *message;
+	struct job *job;
+};
+
+void
+queue_hold(struct queue *q, struct job *j, struct worker *w, int64_t now_ms)
+{
+	job_assign(q->jobs, j, JOB_HELD, w->id, now_ms);
+	j->load = &w->load;
+	w->load.count++;
+	w->load.bytes += j->size;
+	w->active_ms = now_ms;
+}
+
+static void
+send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
+    int64_t now_ms)
+{
+	struct bk_bytes topic = topics_name(q->source.topics, q->jobs->topic);
+	struct bk_bytes name =
+	    intern_text(q->source.hub->names, q->jobs->subscriber);
+
+	assert(j->load == NULL && w->load.count < w->credit);
+	j->size = (uint32_t)body.len;
+	j->deliveries++;
+	queue_hold(q, j, w, now_ms);
+	if (j->tries > 0 || j->suspect) {
+		struct bk_hub_response r =
+		    attachment_job_delivery(q->attachment, j, body,
+			j->deliveries);
+
+		client_respond(w->client, &r);
+	} else if (bk_hub_delivery_put(body, topic, name, j->deliveries,
+		       client_out(w->client)) == 0) {
+		client_flush(w->client);
+	} else {
+		client_end(w->client, "out of memory");
+	}
+}
+
+static uint32_t
+tries_of(const struct candidate *c)
+{
+	return (c->job != NULL ? c->job->tries : UINT32_MAX);
+}
+
+/* Return true if a worker would prefer no other job to the candidate. */
+static bool
+is_best(const struct candidate *c, const struct worker *w)
+{
+	return (
+	    c->job != NULL && (!w->choice.fewest_tries || c->job->tries == 0));
+}
+
+/* Replace the candidate if `list` has a better job for a worker. */
+static void
+search(struct candidate *c, struct messages *list, const struct worker *w,
+    int64_t now_ms)
+{
+	struct queue *q = c->queue;
+	struct message *m, *next;
+
+	for (m = STAILQ_FIRST(list); m != NULL && !is_best(c, w); m = next) {
+		struct job *j = jobs_find(q->jobs, m->id);
+
+		next = STAILQ_NEXT(m, next);
+		/* A former holder may have finished or reclaimed the job. */
+		if (j == NULL || j->state != JOB_LOADED)
+			queue_unload(q, list, m);
+		else if ((c->job == NULL || j->tries < c->job->tries) &&
+		    worker_may_have(w, q, j, now_ms))
+			*c = (struct candidate){q, list, m, j};
+	}
+}
+
+/* Return the job that a queue has for a worker. There is none while a better one is being
+ * read. The caller must call queue_refill() afterwards. */
+static struct candidate
+choose(struct queue *q, const struct worker *w, int64_t now_ms)
+{
+	bool fresh_first = q->fresh_next || w->choice.fewest_tries;
+	struct candidate c = {.queue = q};
+	uint32_t tries;
+
+	search(&c, fresh_first ? &q->fresh : &q->again, w, now_ms);
+	search(&c, fresh_first ? &q->again : &q->fresh, w, now_ms);
+	if (is_best(&c, w) || !bk_hub_choice_is_narrow(w->choice))
+		return (c);
+	tries = tries_of(&c);
+	queue_reload_for(q, w, tries, now_ms);
+	if (c.job != NULL &&
+	    (c.job->state != JOB_LOADED ||
+		(q->loading && q->most_tries < tries)))
+		c.job = NULL;
+	return (c);
+}
+
+static void
+send_candidate(const struct candidate *c, struct worker *w, int64_t now_ms)
+{
+	struct queue *q = c->queue;
+
+	send_job(q, c->job,
+	    (struct bk_bytes){c->message->encoded, c->message->len}, w, now_ms);
+	queue_unload(q, c->list, c->message);
+	q->fresh_next = c->list == &q->again;
+}
+
+static bool
+assign(struct queue *q, struct worker *w, int64_t now_ms)
+{
+	struct candidate c;
+
+	if (!worker_can_accept(w))
+		return (false);
+	c = choose(q, w, now_ms);
+	if (c.job != NULL)
+		send_candidate(&c, w, now_ms);
+	return (c.job != NULL);
+}
+
+static struct worker *
+next_worker(struct pool *p)
+{
+	p->turn = (p->turn + 1) % p->group.n;
+	return (worker_of(p->members[p->turn]));
+}
+
+void
+queue_offer(struct queue *q)
+{
+	int64_t now_ms = attachment_clock(q->attachment);
+
+	for (size_t idle = 0; idle < q->pool->group.n;)
+		idle = assign(q, next_worker(q->pool), now_ms) ? 0 : idle + 1;
+	queue_refill(q);
+}
+
+void
+queue_offer_fresh(struct queue *q, struct job *j, struct bk_bytes body)
+{
+	for (size_t i = 0; q->fresh_bytes == 0 && i < q->pool->group.n; i++) {
+		struct worker *w = next_worker(q->pool);
+
+		if (worker_can_accept(w) &&
+		    bk_hub_choice_allows(w->choice, 0)) {
+			send_job(q, j, body, w,
+			    attachment_clock(q->attachment));
+			return;
+		}
+	}
+	queue_load(q, &q->fresh, j, body);
+	if (q->fresh_bytes >= queue_loaded_limit(q))
+		deliver_pause(q->attachment, true);
+}
+
+/* Set *best to the pool's queue with the best job for a worker, and *tries to the tries of
+ * that job, unless *best is at least as good. */
+static void
+compare_queues(struct pool *p, const struct worker *w, struct queue **best,
+    uint32_t *tries)
+{
+	size_t compared = 0;
+
+	for (size_t left = p->nready;
+	     left > 0 && *tries > 0 && compared < COMPARED_MAX; left--) {
+		struct queue *q = TAILQ_FIRST(&p->ready);
+		const struct candidate c =
+		    choose(q, w, attachment_clock(q->attachment));
+
+		compared += c.job != NULL;
+		if (c.job != NULL && (*best == NULL || c.job->tries < *tries)) {
+			*best = q;
+			*tries = c.job->tries;
+		}
+		queue_refill(q);
+	}
+}
+
+bool
+queues_serve_fewest(struct worker *w)
+{
+	uint32_t tries = UINT32_MAX;
+	struct queue *best = NULL;
+	bool assigned;
+
+	if (!worker_can_accept(w))
+		return (false);
+	w->turn++;
+	for (size_t i = 0; i < w->npools; i++)
+		compare_queues(w->pools[(w->turn + i) % w->npools], w, &best,
+		    &tries);
+	if (best == NULL)
+		return (false);
+	assigned = assign(best, w, attachment_clock(best->attachment));
+	queue_refill(best);
+	return (assigned);
+}
+
+bool
+queues_serve(struct pool *p, struct worker *w)
+{
+	for (size_t left = p->nready; left > 0 && worker_can_accept(w);
+	     left--) {
+		struct queue *q = TAILQ_FIRST(&p->ready);
+		int64_t now_ms = attachment_clock(q->attachment);
+		int n = 0;
+
+		while (n < TURN_MAX && assign(q, w, now_ms))
+			n++;
+		queue_refill(q);
+		if (n > 0)
+			return (true);
+	}
+	return (false);
+}
