@@ -308,6 +308,11 @@ serve() {
 	done
 }
 
+@test "bk-ledger config shows the limits of the automatic rollover" {
+	run -0 bk-ledger config -C /dev/null -o '%n %v\n'
+	[[ $output = *$'\nroll-size automatic (1G)\nroll-time automatic (1h)\n'* ]]
+}
+
 @test "a default that bk-ledger config shows is accepted or explained" {
 	bk-ledger config -o '%n "%v"\n' >defaults
 	while read -r line; do
@@ -316,7 +321,8 @@ serve() {
 		[[ $status$stderr = 0 || $stderr = *'omit the setting' ]] ||
 		    fail "$line: $stderr"
 	done <defaults
-	refused 'roll-size Never' 'omit the setting'
+	refused 'idle-exit Never' 'omit the setting'
+	refused 'roll-size "Automatic (1G)"' 'omit the setting'
 	run -78 bk-add -C config -m one log
 	[[ $output = *'omit the setting' ]]
 	printf 'metrics ?!\nmetrics none\n' >config
