@@ -252,12 +252,24 @@ on_terminal() {
 @test "a run that takes the log over continues the import" {
 	make_history 1000
 	start_import 1100 --resume
-	start waiting bk-add --resume --history --wait log "$file"
 	bk-add --resume --history --fence log "$file"
-	await waiting
-	[ "$status" -eq 0 ]
 	stop add KILL
 	has 6000
+}
+
+@test "a run that waits for the log stores only what the import has left" {
+	local end log_name
+	make_history 1000
+	for end in finish_import 'stop add KILL'; do
+		log_name=${end%% *}
+		start_import 1100 --resume
+		start waiting bk-add --resume --history --wait "$log_name" "$file"
+		wait_until 60 grep -q "$log_name: waiting: locked" "$dir/waiting.log"
+		$end
+		await waiting
+		[ "$status" -eq 0 ]
+		bk-read "$log_name" | cmp - <(seq 6000)
+	done
 }
 
 @test "a file that is compressed by hand before or during the import is stored once" {
