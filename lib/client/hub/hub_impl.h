@@ -10,6 +10,7 @@
  * Helpers that need no client:
  *   hub_table.c       a hash table
  *   hub_rate.c        measures a rate
+ *   hub_patterns.c    compares a topic with shell patterns
  * The data structures, which put no request in a queue (state/):
  *   hub_schedule.c    schedules the timer and deferred work
  *   hub_error.c       classifies responses, and keeps the last error
