@@ -264,6 +264,7 @@ repeat_hub_seeds(void)
 	    {2421, "a hub renews a watch that fires during the read"},
 	    {1385480806, "a hub accepts shards soon after an outage"},
 	    {848044950, "twenty ledgers are marked for repair"},
+	    {1447707209, "full disks cause two rollovers in each shard"},
 	};
 	char text[200];
 

@@ -124,8 +124,11 @@ costs_check(const struct site *s)
 	life_check_bound(w->life, "claims of shards", claims,
 	    w->nshards *
 		(s->nhubs + 4 * faults + w->faulty_time / (5 * BK_SECOND)));
+	/* To free a full disk, a shard writes a snapshot to a ledger in the bookies'
+	 * reserve. Its next messages need an ordinary ledger again. */
 	life_check_bound(w->life, "ledgers created", created,
-	    2 * claims + 2 * bytes / w->ledger_size);
+	    2 * claims + 2 * bytes / w->ledger_size +
+		2 * (int64_t)s->nfull_disks * w->nshards);
 	life_check_bound(w->life, "ledgers outside any shard",
 	    c.ledgers - listed, faults * w->nshards);
 	life_check_bound(w->life, "bookies replaced in one ledger",

@@ -171,6 +171,7 @@ fill_disk(struct site *s)
 		return;
 	life_trace(&s->life, "the disk of %s is full", p->machine->name);
 	p->node->full = SIM_FULL_ALL;
+	s->nfull_disks++;
 }
 
 static void

@@ -74,7 +74,8 @@ struct site {
 	int npublishers, nsubscribers;
 	bool has_workers;      /* The subscribers share one subscription. */
 	struct user historian; /* Reads the retained messages in the end. */
-	int nrules;            /* The retention rules that have been stored. */
+	int nfull_disks;
+	int nrules;      /* The retention rules that have been stored. */
 	bool has_listed; /* The historian has listed the delayed messages. */
 	struct tenure tenures[SHARDS];
 	struct message *by_id[TOPICS][MESSAGES + 1];
