@@ -4,10 +4,12 @@
 #include "base/log/log.h"
 #include "env/fiber.h"
 #include "hub-relay/delivery/deliver.h"
+#include "hub-relay/persistence/ledger.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/repl_source.h"
 #include "hub-relay/region/replication.h"
 #include "hub-relay/sharing/sharing.h"
+#include "meta/ledger/all_ledgers.h"
 #include "t/lib/alarms.h"
 
 #include <bsd/string.h>
@@ -175,6 +177,42 @@ void
 rig_advance(const struct rig *r, int64_t ns)
 {
 	sim_cluster_advance(r->c, ns);
+}
+
+struct orphan_search {
+	const struct rig *rig;
+	bool is_done;
+};
+
+static enum bk_status
+delete_if_orphan(void *arg, struct bk_visit *v)
+{
+	const struct rig *r = ((struct orphan_search *)arg)->rig;
+
+	if (!ledger_is_orphan(shard_claim(r->shard), v->id, &v->meta))
+		return (BK_OK);
+	return (bk_ledger_remove(r->runtime->client.tree, v->id));
+}
+
+static void
+search_orphans(void *arg)
+{
+	struct orphan_search *s = arg;
+
+	s->is_done = bk_all_ledgers_visit(s->rig->runtime->client.tree,
+			 delete_if_orphan, s) == BK_OK;
+}
+
+void
+rig_delete_orphans(const struct rig *r)
+{
+	struct orphan_search s = {.rig = r};
+	struct bk_fiber *fiber = NULL;
+
+	if (bk_fiber_start(r->runtime->client.env, &fiber, search_orphans,
+		&s) != BK_OK ||
+	    !sim_cluster_run(r->c, &s.is_done, MINUTE))
+		abort();
 }
 
 /* The hub's side of a connection. These functions replace

@@ -70,6 +70,9 @@ enum bk_status rig_release(struct rig *r);
  */
 void rig_finish(struct sim_cluster *c);
 void rig_advance(const struct rig *r, int64_t ns);
+/* Delete the ledgers that killed owners of the shard have left unlisted. A whole hub does
+ * that by itself after a takeover, but a rig has only the shard. */
+void rig_delete_orphans(const struct rig *r);
 
 /* One frame that a client has received. */
 struct rig_frame {

@@ -21,6 +21,8 @@
 
 #define CONSUMERS 5
 #define TOPICS 2
+/* With this seed, a hub dies between unlisting several ledgers and deleting them. */
+#define ORPHANS_SEED 246535416
 #define STEPS 3000
 #define HELD_MAX 64    /* a consumer forgets any further messages */
 #define BIG 40000      /* a few such messages fill a queue */
@@ -365,6 +367,7 @@ run_history(uint64_t seed)
 	for (int topic = 0; topic < TOPICS; topic++)
 		finish_topic(r, topic);
 	rig_advance(&r->hub, RUN_CLEANUP);
+	rig_delete_orphans(&r->hub);
 	/* The hub copies the stubborn jobs to free the space around them. */
 	run_check(r->c,
 	    (struct run_costs){.bytes = run_bytes_for(STEPS, 2 * r->published),
@@ -381,8 +384,8 @@ run_history(uint64_t seed)
 int
 main(int argc, char **argv)
 {
-	if (argc > 1)
-		(void)run_history(strtoull(argv[1], NULL, 10));
+	(void)run_history(
+	    argc > 1 ? strtoull(argv[1], NULL, 10) : ORPHANS_SEED);
 	for (uint64_t seed = 1; argc == 1 && seed <= HISTORIES / test_stride();
 	     seed++)
 		if (!run_history(seed))
