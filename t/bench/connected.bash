@@ -33,11 +33,12 @@ await_output() {
 	done
 }
 
-# The hub's message cache is 4 MB, so that its memory is that of the topics. After
-# the kill, a topic delivers once all ten subscribers are attached again. A message
-# to every thousandth topic confirms that.
-measure_connected() {
-	local readers=() sample=$(((topics + 999) / 1000)) empty killed i pid
+# Starts the servers and the subscribers, and waits until all are attached. The hub's
+# message cache is 4 MB, so that its memory is that of the topics. It sets $readers, and
+# $empty to the memory of the hub without topics.
+connect_all() {
+	local i
+	readers=()
 	reset_servers
 	start_bookie b1
 	start_hub h1 --memory 4M
@@ -52,16 +53,19 @@ measure_connected() {
 	done
 	pids+=("${readers[@]}")
 	await_metric h1 subscribers "$subscriptions"
-	sleep 2
-	report "bytes per topic, 10 connected" \
-	    $((($(resident "$hub") - empty) / topics)) "<= 800"
+}
 
+publish_to_all() {
 	sed 's/$/ m/' "$dir/topics" | on_bench hub-pub -i '%t %s' || die hub-pub
 	await_output "$subscriptions"
 	sleep 4
-	report "the same after a message to each" \
-	    $((($(resident "$hub") - empty) / topics)) "<= 800"
+}
 
+# Kills the hub, and sets $elapsed to the milliseconds until another hub delivers. A topic
+# delivers once all ten subscribers are attached again. A message to every thousandth topic
+# confirms that.
+fail_over() {
+	local sample=$(((topics + 999) / 1000)) killed
 	killed=$(date +%s%3N)
 	kill -9 "$hub"
 	wait "$hub" 2>/dev/null
@@ -71,10 +75,40 @@ measure_connected() {
 	sed -n '1~1000s/$/ m/p' "$dir/topics" | on_bench hub-pub -i '%t %s' ||
 	    die hub-pub
 	await_output $((subscriptions + sample * 10))
-	report "ms from SIGKILL until all deliver" $(($(date +%s%3N) - killed))
-	report "peak MB of hub-sub" "$(for pid in "${readers[@]}"; do
-		echo $(($(peak "$pid") / 1024))
-	done | maximum)" "<= 120"
+	elapsed=$(($(date +%s%3N) - killed))
+}
+
+# fail_over_with DIRECTORY: measures a failover with other programs.
+fail_over_with() {
+	local bin=$1
+	connect_all
+	publish_to_all
+	fail_over
+}
+
+measure_connected() {
+	# shellcheck disable=SC2034 # build_release reads the first three.
+	local top=$PWD release=80639156 optimized=yes old readers empty elapsed reference pid
+	# shellcheck source=/dev/null
+	. t/lib/shell/releases.bash
+	build_release >&2
+	while next_round 3; do
+		fail_over_with "$old"
+		reference=$elapsed
+		connect_all
+		sleep 2
+		report "bytes per topic, 10 connected" \
+		    $((($(resident "$hub") - empty) / topics)) "<= 800"
+		publish_to_all
+		report "the same after a message to each" \
+		    $((($(resident "$hub") - empty) / topics)) "<= 800"
+		fail_over
+		compare "ms from SIGKILL until all deliver" "release 0.2.0" \
+		    "$elapsed" "$reference" "<= 1.1"
+		report "peak MB of hub-sub" "$(for pid in "${readers[@]}"; do
+			echo $(($(peak "$pid") / 1024))
+		done | maximum)" "<= 120"
+	done
 	kill_bookies
 	hub=
 }

@@ -136,7 +136,7 @@ access_rows() {
 	start_bookies hub
 	start_hub h1 --cluster "local:$dir/store-hub" -E "$copies" -W "$copies" -A "$acks"
 	start_bookies access
-	while next_round 3; do
+	while next_round "${access_rounds:-3}"; do
 		kafka_round access "${@:4}"
 		kafka_row write "$1" bk-add ">= 2"
 		kafka_row read "$1" bk-read ">= 3"
@@ -168,9 +168,10 @@ measure_kafka() {
 }
 
 # Three replicas with an ack quorum of two. Kafka's topics have three replicas, of
-# which two must be in sync. Uncompressed topics, Kafka's slowest, are left out.
+# which two must be in sync. Uncompressed topics, Kafka's slowest, are left out. The
+# README quotes these rows, so they get more rounds.
 measure_kafka3() {
-	local copies=3 acks=2 broker
+	local copies=3 acks=2 access_rounds=9 broker
 	start_warm_kafka
 	access_rows "3 copies" ">= 2" ">= 2.7" lz4 zstd
 	reset_servers
