@@ -345,11 +345,12 @@ endef
 cold = bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	bk-bookied/offline hub-relay/admin hub-relay/daemon hub-relay/ownership \
 	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
-	lib/config lib/connect
-cold_files = $(wildcard lib/api/settings.c lib/crypto/trust.c $(addprefix lib/client/, \
-	core/placement*.c ledger/recover*.c clock/clock_*.c name/lock/writer_lock.c \
-	name/retention/last_ledger.c name/retention/named_log_*.c name/shipper_state.c \
-	name/writer/named_log_next.c))
+	lib/base/file lib/base/log lib/client/clock lib/client/name/lock \
+	lib/client/name/retention lib/config lib/connect
+cold_files = $(wildcard lib/api/settings.c lib/base/text/text*.c lib/crypto/tls.c \
+	lib/crypto/trust.c $(addprefix lib/client/,core/placement*.c ledger/recover*.c \
+	name/shipper_state.c name/writer/named_log_next.c name/writer/named_log_rollover.c \
+	walk/log_ranges*.c worker/dead_letter.c))
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 # Unit tests spend their time in the code that they test, so they are not optimized.
@@ -388,6 +389,9 @@ static_libs = $(filter-out -lisal -levent_extra -lpcre2-8 -llzma -lbz2 \
 	$(patsubst lib%.a,-l%,$(notdir $(static_archives))),$(LIBS))
 redirected = stdin stderr exit sigaction srandom srand48 random drand48 \
 	crc32_iscsi crc32_gzip_refl
+# If our code has no unwind tables, those of the dependencies are omitted too. No exception
+# could pass through the library in any case.
+remove_unwinding = $(if $(filter -fno-asynchronous-unwind-tables,$(CFLAGS)),-R .eh_frame)
 isolation = $(call object,lib/api/isolation.c)
 
 no_libevent = warning: libbk does not include libevent_core.a, so it will not work in \
@@ -405,7 +409,7 @@ $(BUILD)/libbk.o $(BUILD)/libbk-shared.o: $(api_objects) $(private) lib/api/bk.m
 	@$(OBJCOPY) $(foreach s,$(redirected),--redefine-sym $s=bk_isolated_$s) $@.used
 	@$(LD) -r --force-group-allocation -T lib/api/prelink.ld -o $@ $@.used $(isolation)
 	@rm $@.used
-	@$(OBJCOPY) $(remove_lto) $@
+	@$(OBJCOPY) $(remove_lto) $(remove_unwinding) $@
 	@$(NM) -uP $@ | cut -d' ' -f1 >$@.imports
 	@$(OBJCOPY) --strip-unneeded-symbols=$@.imports $(public:%=-G %) $@
 
