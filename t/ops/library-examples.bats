@@ -52,6 +52,14 @@ responds() {
 	wait_until 60 test ! -e file
 }
 
+@test "the example of bk_publish(3) receives its delayed message through a pattern" {
+	sed -n '/^#include <bk.h>/,/^}/{ s/\\e/\\/g; p }' "$top/man/bk_publish.3" >orders.c
+	build_kv orders.c orders
+	run -0 ./orders
+	[ "$output" = $'orders.uk: tea\ncustomer=ada' ]
+	[ "$(hub-sub -s shop --lag orders.uk)" -eq 0 ]
+}
+
 @test "the key-value server links with the static library" {
 	local libraries
 	libraries=$(pkg-config --static --libs bk)

@@ -319,6 +319,9 @@ speed_up() {
 	start stored hub-sub -s p --match 'a.*'
 	with_own_clock worker start worker hub-sub -s workers --shared --match 'a.*'
 	start live hub-sub --match 'a.*'
+	echo >line
+	start library sh -c "exec libbk_message follow 'a.*' <line"
+	await_watching library a
 	await_watching worker a
 	await_watching live a
 	publish a.unread
@@ -335,6 +338,7 @@ speed_up() {
 	wait_until 60 has_line stored a.idle
 	wait_until 60 has_line live a.idle
 	wait_until 60 has_line worker a.idle
+	wait_until 60 has_line library a.idle
 	[ "$(sub -s slow -c 1 --match a.unread)" = a.unread ]
 }
 
