@@ -560,10 +560,10 @@ void positions_fini(struct shard *s);
 /* prefs.c */
 
 /* Set an attachment's limit on unconsumed messages and its filter from a
- * subscription's preferences. The caller must first set p->is_native, which is
- * false for Apache's client. */
+ * subscription's preferences and those `given` in the request. The caller must first
+ * set p->is_native, which is false for Apache's client. */
 void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
-    struct attachment_params *p);
+    const struct bk_hub_prefs *given, struct attachment_params *p);
 /* Merge the given preferences into the old ones, and encode the result in
  * s->scratch. Return false when out of memory. */
 bool prefs_merge(struct shard *s, struct bk_bytes old,

@@ -65,7 +65,9 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->has_filter = true;
 		merged->filter = given->filter;
 	}
-	if (given->has_window) {
+	/* Consumers free a full disk, so a new window must not need a write. It
+	 * applies to the attachment all the same. */
+	if (given->has_window && !s->is_read_only) {
 		merged->has_window = true;
 		merged->window = given->window;
 	}
@@ -75,11 +77,13 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 
 void
 prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
-    struct attachment_params *p)
+    const struct bk_hub_prefs *given, struct attachment_params *p)
 {
 	p->filtered = prefs->has_filter && prefs->filter.len > 0;
 	p->options = prefs->options;
 	p->window = prefs->has_window ? prefs->window : s->hub->default_window;
+	if (given->has_window)
+		p->window = given->window;
 	if (!p->is_native && p->window > 0 && p->window < WINDOW_MIN)
 		p->window = WINDOW_MIN;
 }
