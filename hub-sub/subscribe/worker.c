@@ -134,8 +134,6 @@ adapt_capacity(void *owner, int64_t elapsed)
 {
 	struct worker *w = owner;
 
-	if (!w->session->o->adaptive)
-		return;
 	if (elapsed > PROMPT)
 		w->prompt /= 2;
 	else if (bk_holder_count(w->session->holder) > w->capacity / 2 &&
@@ -147,7 +145,8 @@ adapt_capacity(void *owner, int64_t elapsed)
 void
 worker_acknowledge(struct topic *t, uint64_t id)
 {
-	bk_holder_acknowledge(t->session->holder, t, id, adapt_capacity);
+	bk_holder_acknowledge(t->session->holder, t, id,
+	    t->session->o->adaptive ? adapt_capacity : NULL);
 }
 
 void

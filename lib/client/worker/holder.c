@@ -259,7 +259,8 @@ bk_holder_acknowledge(struct bk_holder *h, const void *topic, uint64_t id,
 		next = i == last ? NULL : TAILQ_NEXT(i, next);
 		if (i->topic != topic)
 			continue;
-		each(h->owner, bk_clock_coarse() - i->since);
+		if (each != NULL)
+			each(h->owner, bk_clock_coarse() - i->since);
 		conclude(h, i, &(struct bk_hub_outcome){.id = i->id});
 	}
 	bk_holder_wake(h);

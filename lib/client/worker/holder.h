@@ -63,7 +63,7 @@ bool bk_holder_has(const struct bk_holder *h, const void *topic, uint64_t id);
 void bk_holder_conclude(struct bk_holder *h, const void *topic,
     const struct bk_hub_outcome *o);
 /* Acknowledge a taken message, and those of its topic that were taken earlier. Before
- * each, call each() with the time for which the owner has had the message. */
+ * each, call each() with the time for which the owner has had the message. It may be NULL. */
 void bk_holder_acknowledge(struct bk_holder *h, const void *topic, uint64_t id,
     void (*each)(void *owner, int64_t elapsed));
 

@@ -2,11 +2,12 @@
 #include "t/sim/hubs/world.h"
 
 #include "base/log/log.h"
-#include "client/hub/hub_consumer.h"
+#include "client/worker/holder.h"
 
 #include <err.h>
 
 #define KEEP_AGE DAY
+#define JOB_TIME BK_MS
 
 static const char *const topics[TOPICS] = {"t0", "t1", "t2", "t3"};
 
@@ -175,16 +176,78 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *resp)
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {
-	const struct bk_hub_outcome done = {.id = delivery->message.id,
-	    .kind = BK_OUTCOME_DONE};
 	struct reading *r = arg;
 
-	message_delivered(r, &delivery->message);
-	if (!is_worker(r->user))
-		bk_hub_consume(r->sub, done.id);
-	else if (bk_hub_report(r->sub, &done) == -1)
-		err(1, "bk_hub_report");
+	if (is_worker(r->user)) {
+		bk_holder_receive(r->user->holder, r, delivery);
+	} else {
+		message_delivered(r, &delivery->message);
+		bk_hub_consume(r->sub, delivery->message.id);
+	}
 	return (true);
+}
+
+static struct bk_holder_limits
+limits_of(void *user)
+{
+	const struct user *u = user;
+
+	return ((struct bk_holder_limits){.window = u->window,
+	    .capacity = u->window,
+	    .wanted = UINT32_MAX});
+}
+
+static void
+out_of_memory(void *user)
+{
+	errx(1, "%s: out of memory", ((struct user *)user)->machine.name);
+}
+
+static bool
+start_job(void *reading, const struct bk_hub_response *delivery)
+{
+	struct reading *r = reading;
+
+	if (bk_holder_count(r->user->holder) > r->user->window)
+		life_fail(r->user->machine.life,
+		    "safety: %s exceeds its window", r->user->machine.name);
+	message_delivered(r, &delivery->message);
+	r->taken = delivery->message.id;
+	bk_timer_set(r->user->job_timer, JOB_TIME);
+	return (true);
+}
+
+static void
+finish_jobs(void *user)
+{
+	struct user *u = user;
+
+	FOREACH(r, u->readings, TOPICS)
+		bk_holder_acknowledge(u->holder, r, r->taken, NULL);
+}
+
+static struct bk_hub_sub *
+sub_of(const void *reading)
+{
+	return (((const struct reading *)reading)->sub);
+}
+
+static unsigned *
+references_of(void *reading)
+{
+	return (&((struct reading *)reading)->references);
+}
+
+static void
+become_worker(struct user *u, struct bk_hub *h)
+{
+	static const struct bk_holder_ops ops = {limits_of, out_of_memory,
+	    start_job, sub_of, references_of};
+	struct bk_loop *loop = u->program->loop;
+
+	u->window = (uint32_t)sim_between(u->site->world->sim, 1, 8);
+	u->holder = sim_checked(bk_holder_new(loop, h, &ops, u));
+	u->job_timer = sim_checked(bk_timer_new(loop, finish_jobs, u));
 }
 
 static void
@@ -223,14 +286,17 @@ subscriber_main(struct program *p)
 	if (is_historian(u))
 		delays_list(u->site, h);
 	if (is_worker(u))
-		bk_hub_set_credit(h,
-		    (uint32_t)sim_between(u->site->world->sim, 1, 8));
+		become_worker(u, h);
 	do {
 		FOREACH(r, u->readings, is_historian(u) ? RETAINED : TOPICS)
 			if (r->sub == NULL || r->has_ended)
 				subscribe(h, r);
 	} while (await_work(u) &&
 	    bk_sleep(bk_loop_env(p->loop), BK_SECOND) == BK_OK);
+	if (is_worker(u)) {
+		bk_holder_free(u->holder);
+		bk_timer_free(u->job_timer);
+	}
 	FOREACH(r, u->readings, TOPICS) {
 		bk_hub_sub_free(r->sub);
 		r->sub = NULL;

@@ -38,8 +38,10 @@ struct reading {
 	int topic;
 	struct bk_hub_sub *sub;
 	bool exists, has_ended;
-	uint64_t last;    /* The last id that `sub` has delivered. */
-	uint64_t highest; /* The same for all processes so far. */
+	uint64_t last;       /* The last id that `sub` has delivered. */
+	uint64_t highest;    /* The same for all processes so far. */
+	unsigned references; /* Those of a worker's holder. */
+	uint64_t taken;      /* The id that a worker has taken last. */
 };
 
 /* A client program, with its own machine. */
@@ -50,6 +52,10 @@ struct user {
 	struct bk_event wake;
 	int unsent[TOPICS];
 	struct reading readings[TOPICS];
+	/* A worker finishes its jobs when the timer fires. */
+	struct bk_holder *holder;
+	struct bk_timer *job_timer;
+	uint32_t window;
 };
 
 /* The changes of a shard's owner, as the metadata store shows them. */
