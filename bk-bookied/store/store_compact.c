@@ -80,7 +80,7 @@ reserve_number(struct store *s)
 /* Functions that run a compaction. */
 
 static void
-compact_run(struct bk_job *job)
+compact_run(struct bk_thread_job *job)
 {
 	struct compacting *c = (struct compacting *)(void *)job;
 
@@ -214,7 +214,7 @@ compact_finish(struct store *s, struct compacting *c)
 }
 
 static void
-compact_done(struct bk_job *job)
+compact_done(struct bk_thread_job *job)
 {
 	struct compacting *c = (struct compacting *)(void *)job;
 	struct store *s = c->task.s;

@@ -11,7 +11,7 @@
 #define FLUSH_RETRY_AFTER BK_SECOND
 
 struct store_flush {
-	struct bk_job job; /* This member must be the first. */
+	struct bk_thread_job job; /* This member must be the first. */
 	struct store *s;
 	struct bk_timer *retry;
 	const char *dir;

@@ -38,7 +38,7 @@ store_update(struct store *s)
 }
 
 static void
-flush_run(struct bk_job *job)
+flush_run(struct bk_thread_job *job)
 {
 	struct store_flush *f = (struct store_flush *)(void *)job;
 	struct store *s = f->s;
@@ -64,7 +64,7 @@ schedule_retry(struct store_flush *f)
 }
 
 static void
-flush_done(struct bk_job *job)
+flush_done(struct bk_thread_job *job)
 {
 	struct store_flush *f = (struct store_flush *)(void *)job;
 	struct store *s = f->s;
@@ -104,7 +104,7 @@ store_flush_new(struct store *s)
 	if (f == NULL)
 		return (NULL);
 	f->s = s;
-	f->job = (struct bk_job){.run = flush_run, .done = flush_done};
+	f->job = (struct bk_thread_job){.run = flush_run, .done = flush_done};
 	f->retry = bk_timer_new(s->loop, store_flush_submit, f);
 	if (f->retry == NULL) {
 		free(f);

@@ -80,7 +80,7 @@ end_pass(struct store_inventory *c)
 /* Functions that find the ledgers of lost entry logs. */
 
 static void
-assess_run(struct bk_job *job)
+assess_run(struct bk_thread_job *job)
 {
 	struct store_inventory *c = (struct store_inventory *)(void *)job;
 	struct task *t = &c->task;
@@ -92,7 +92,7 @@ assess_run(struct bk_job *job)
 }
 
 static void
-assess_done(struct bk_job *job)
+assess_done(struct bk_thread_job *job)
 {
 	struct store_inventory *c = (struct store_inventory *)(void *)job;
 	struct store *s = c->task.s;
@@ -128,7 +128,7 @@ start_assessment(struct store_inventory *c)
 static void next_step(struct store_inventory *c);
 
 static void
-step_run(struct bk_job *job)
+step_run(struct bk_thread_job *job)
 {
 	struct store_inventory *c = (struct store_inventory *)(void *)job;
 
@@ -136,7 +136,7 @@ step_run(struct bk_job *job)
 }
 
 static void
-step_done(struct bk_job *job)
+step_done(struct bk_thread_job *job)
 {
 	struct store_inventory *c = (struct store_inventory *)(void *)job;
 

@@ -18,7 +18,7 @@ struct runs {
 };
 
 struct list_job {
-	struct bk_job job;
+	struct bk_thread_job job;
 	struct store *s;
 	int64_t ledger_id;
 	uint32_t min_log;
@@ -189,7 +189,7 @@ add_file(struct list_job *c, const struct index *file,
 }
 
 static void
-list_job_run(struct bk_job *job)
+list_job_run(struct bk_thread_job *job)
 {
 	struct list_job *c = (struct list_job *)(void *)job;
 	struct index_entries locations = {0};
@@ -229,7 +229,7 @@ list_job_restart(struct list_job *c)
 }
 
 static void
-list_job_done(struct bk_job *job)
+list_job_done(struct bk_thread_job *job)
 {
 	struct list_job *c = (struct list_job *)(void *)job;
 	const struct ledger *l = ledgers_find(c->s->ledgers, c->ledger_id);
@@ -282,7 +282,8 @@ store_list(struct store *s, int64_t ledger_id, store_list_cb *cb, void *arg)
 		cb(arg, BK_ENOMEM, NULL, 0);
 		return;
 	}
-	c->job = (struct bk_job){.run = list_job_run, .done = list_job_done};
+	c->job =
+	    (struct bk_thread_job){.run = list_job_run, .done = list_job_done};
 	c->s = s;
 	c->ledger_id = ledger_id;
 	c->cb = cb;

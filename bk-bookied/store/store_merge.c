@@ -44,7 +44,7 @@ remove_inputs(const struct merge *m)
 }
 
 static void
-merge_run(struct bk_job *job)
+merge_run(struct bk_thread_job *job)
 {
 	struct merging *m = (struct merging *)(void *)job;
 
@@ -124,7 +124,7 @@ install_merged(struct store *s, const struct merging *m)
 }
 
 static void
-merge_done(struct bk_job *job)
+merge_done(struct bk_thread_job *job)
 {
 	struct merging *m = (struct merging *)(void *)job;
 	struct store *s = m->task.s;

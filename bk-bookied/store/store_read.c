@@ -39,7 +39,7 @@ STAILQ_HEAD(waiter_list, waiter);
 /* The disk read in progress for one ledger, and the reads queued behind it.
  * Urgent reads have a separate queue. */
 struct read_job {
-	struct bk_job job;
+	struct bk_thread_job job;
 	struct store *s;
 	UT_hash_handle hh;
 	uint64_t key; /* Hash key: 2 * ledger_id, plus 1 for urgent reads. */
@@ -305,10 +305,10 @@ store_find(struct store *s, const struct ledger *l, int64_t entry_id,
 
 /* Functions that queue and run disk reads on the reader thread. */
 
-static void read_job_done(struct bk_job *job);
+static void read_job_done(struct bk_thread_job *job);
 
 static void
-read_job_run(struct bk_job *job)
+read_job_run(struct bk_thread_job *job)
 {
 	struct read_job *g = (struct read_job *)(void *)job;
 	int64_t began = bk_clock_now();
@@ -434,7 +434,7 @@ serve_others(struct read_job *g)
 }
 
 static void
-read_job_done(struct bk_job *job)
+read_job_done(struct bk_thread_job *job)
 {
 	struct read_job *g = (struct read_job *)(void *)job;
 
@@ -460,7 +460,8 @@ read_job_new(struct store *s, int64_t ledger_id, bool is_urgent)
 
 	if (g == NULL)
 		return (NULL);
-	g->job = (struct bk_job){.run = read_job_run, .done = read_job_done};
+	g->job =
+	    (struct bk_thread_job){.run = read_job_run, .done = read_job_done};
 	g->s = s;
 	g->ledger_id = ledger_id;
 	g->key = read_job_key(ledger_id, is_urgent);

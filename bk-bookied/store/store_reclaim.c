@@ -72,7 +72,7 @@ remove_unused_logs(struct counting *c)
 }
 
 static void
-count_run(struct bk_job *job)
+count_run(struct bk_thread_job *job)
 {
 	struct counting *c = (struct counting *)(void *)job;
 	struct task *task = &c->task;
@@ -116,7 +116,7 @@ count_failed(struct store_tasks *t, int error)
 }
 
 static void
-count_done(struct bk_job *job)
+count_done(struct bk_thread_job *job)
 {
 	struct counting *c = (struct counting *)(void *)job;
 	struct store *s = c->task.s;
@@ -171,7 +171,7 @@ struct dropping {
 };
 
 static void
-drop_run(struct bk_job *job)
+drop_run(struct bk_thread_job *job)
 {
 	struct dropping *d = (struct dropping *)(void *)job;
 
@@ -181,7 +181,7 @@ drop_run(struct bk_job *job)
 }
 
 static void
-drop_done(struct bk_job *job)
+drop_done(struct bk_thread_job *job)
 {
 	struct dropping *d = (struct dropping *)(void *)job;
 	struct store *s = d->task.s;
@@ -203,7 +203,8 @@ task_start_removal(struct store *s, const uint32_t *logs, size_t n)
 
 	if (d == NULL)
 		return (false);
-	d->task.job = (struct bk_job){.run = drop_run, .done = drop_done};
+	d->task.job =
+	    (struct bk_thread_job){.run = drop_run, .done = drop_done};
 	d->task.s = s;
 	d->n = n;
 	memcpy(d->logs, logs, n * sizeof(*logs));

@@ -24,7 +24,7 @@
 #define RETRY_AFTER (60 * BK_SECOND)
 
 struct store_scrub {
-	struct bk_job job; /* This member must be the first. */
+	struct bk_thread_job job; /* This member must be the first. */
 	struct store *s;
 	struct bk_timer *timer;
 	/* The index files that existed when the current scrub pass began, or
@@ -52,7 +52,7 @@ struct store_scrub {
 };
 
 static void
-scrub_run(struct bk_job *job)
+scrub_run(struct bk_thread_job *job)
 {
 	struct store_scrub *c = (struct store_scrub *)(void *)job;
 
@@ -194,7 +194,7 @@ next_step(void *arg)
 }
 
 static void
-scrub_done(struct bk_job *job)
+scrub_done(struct bk_thread_job *job)
 {
 	struct store_scrub *c = (struct store_scrub *)(void *)job;
 	struct scrub *part = &c->part;
@@ -229,7 +229,7 @@ store_scrub_new(struct store *s)
 	if (c == NULL)
 		return (NULL);
 	c->s = s;
-	c->job = (struct bk_job){.run = scrub_run, .done = scrub_done};
+	c->job = (struct bk_thread_job){.run = scrub_run, .done = scrub_done};
 	c->timer = bk_timer_new(s->loop, next_step, c);
 	if (c->timer == NULL) {
 		free(c);

@@ -58,14 +58,15 @@ task_list_tombstones(struct store *s, struct tombstones *list)
 }
 
 int
-task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
-    void (*done)(struct bk_job *job))
+task_init(struct task *c, struct store *s,
+    void (*run)(struct bk_thread_job *job),
+    void (*done)(struct bk_thread_job *job))
 {
 	int r = task_list_tombstones(s, &c->tombstones);
 
 	if (r == -1)
 		return (-1);
-	c->job = (struct bk_job){.run = run, .done = done};
+	c->job = (struct bk_thread_job){.run = run, .done = done};
 	c->s = s;
 	c->set = fileset_ref(s->set);
 	c->is_partial = r == 1;

@@ -62,7 +62,7 @@ struct store_tasks {
 /* The common part of all tasks, which must be the first member of each task's
  * struct. It holds a snapshot of the index files and tombstones. */
 struct task {
-	struct bk_job job;
+	struct bk_thread_job job;
 	struct store *s;
 	struct fileset *set;
 	struct tombstones tombstones;
@@ -80,8 +80,9 @@ struct task {
 int task_list_tombstones(struct store *s, struct tombstones *list);
 /* Initialize a zeroed task with a snapshot of the index files and tombstones.
  * Return -1 if memory runs out. */
-int task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
-    void (*done)(struct bk_job *job));
+int task_init(struct task *c, struct store *s,
+    void (*run)(struct bk_thread_job *job),
+    void (*done)(struct bk_thread_job *job));
 void task_fini(struct task *c);
 /* Submit the task to the writer thread. Return 0, or -1 with errno set. */
 int task_submit(struct task *c);

@@ -191,7 +191,7 @@ encode(struct bk_pack_job *job, struct bk_pack_worker *w)
 }
 
 static void
-run_job(struct bk_job *base)
+run_job(struct bk_thread_job *base)
 {
 	struct bk_pack_job *job = (struct bk_pack_job *)base;
 
@@ -199,7 +199,7 @@ run_job(struct bk_job *base)
 }
 
 static void
-on_job_done(struct bk_job *base)
+on_job_done(struct bk_thread_job *base)
 {
 	struct bk_pack_job *job = (struct bk_pack_job *)base;
 
@@ -239,7 +239,7 @@ submit(struct bk_packer *p, struct bk_pack_job *job)
 	    (w->thread == NULL &&
 		(w->thread = bk_worker_thread_new(p->c->thread_loop)) == NULL))
 		return (false);
-	job->job = (struct bk_job){.run = run_job, .done = on_job_done};
+	job->job = (struct bk_thread_job){.run = run_job, .done = on_job_done};
 	job->worker = w;
 	if (bk_worker_thread_submit(w->thread, &job->job, false) == -1) {
 		job->worker = NULL;

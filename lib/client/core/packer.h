@@ -26,7 +26,7 @@ struct bk_pack {
 
 /* A set of batches that are filled and encoded together. */
 struct bk_pack_job {
-	struct bk_job job; /* This must be the first member. */
+	struct bk_thread_job job; /* This must be the first member. */
 	SLIST_ENTRY(bk_pack_job) link;
 	struct bk_packer *packer;
 	/* The worker thread that is encoding the job, or NULL. */

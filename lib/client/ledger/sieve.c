@@ -51,7 +51,7 @@ struct result {
 };
 
 struct bk_sieve_job {
-	struct bk_job job; /* This must be the first member. */
+	struct bk_thread_job job; /* This must be the first member. */
 	struct bk_sieve *sieve;
 	struct bk_sieve_input in;   /* Its `batches` are those that remain. */
 	struct bk_keyring *keyring; /* A private copy of the keys, or NULL. */
@@ -249,7 +249,7 @@ search(struct bk_sieve_job *job, struct searcher *t)
 }
 
 static void
-run_job(struct bk_job *base)
+run_job(struct bk_thread_job *base)
 {
 	struct bk_sieve_job *job = (struct bk_sieve_job *)base;
 
@@ -271,7 +271,7 @@ destroy(struct bk_sieve_job *job)
 }
 
 static void
-on_job_done(struct bk_job *base)
+on_job_done(struct bk_thread_job *base)
 {
 	struct bk_sieve_job *job = (struct bk_sieve_job *)base;
 
@@ -297,7 +297,7 @@ submit(struct bk_sieve *s, struct bk_sieve_job *job)
 	    (t->thread == NULL &&
 		(t->thread = bk_worker_thread_new(s->loop)) == NULL))
 		return;
-	job->job = (struct bk_job){.run = run_job, .done = on_job_done};
+	job->job = (struct bk_thread_job){.run = run_job, .done = on_job_done};
 	job->searcher = t;
 	if (bk_worker_thread_submit(t->thread, &job->job, false) == 0)
 		t->jobs++;

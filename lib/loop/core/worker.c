@@ -9,7 +9,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-STAILQ_HEAD(job_list, bk_job);
+STAILQ_HEAD(job_list, bk_thread_job);
 
 struct bk_worker_thread {
 	struct bk_wake *wake;
@@ -27,7 +27,7 @@ deliver(void *arg)
 {
 	struct bk_worker_thread *w = arg;
 	struct job_list done = STAILQ_HEAD_INITIALIZER(done);
-	struct bk_job *job;
+	struct bk_thread_job *job;
 
 	(void)pthread_mutex_lock(&w->lock);
 	STAILQ_CONCAT(&done, &w->done);
@@ -59,11 +59,11 @@ bk_worker_thread_new(struct bk_loop *loop)
 }
 
 /* Dequeue the next job, or return NULL. The caller must hold the lock. */
-static struct bk_job *
+static struct bk_thread_job *
 dequeue(struct bk_worker_thread *w, bool also_normal)
 {
 	struct job_list *list = &w->urgent;
-	struct bk_job *job;
+	struct bk_thread_job *job;
 
 	if (STAILQ_EMPTY(list) && also_normal)
 		list = &w->normal;
@@ -76,7 +76,7 @@ dequeue(struct bk_worker_thread *w, bool also_normal)
 /* Run a job. The caller holds the lock, which is released while the job
  * runs. */
 static void
-run(struct bk_worker_thread *w, struct bk_job *job)
+run(struct bk_worker_thread *w, struct bk_thread_job *job)
 {
 	(void)pthread_mutex_unlock(&w->lock);
 	job->was_run = true;
@@ -90,7 +90,7 @@ static void *
 work(void *arg)
 {
 	struct bk_worker_thread *w = arg;
-	struct bk_job *job;
+	struct bk_thread_job *job;
 
 	(void)pthread_mutex_lock(&w->lock);
 	while (!w->is_stopping) {
@@ -105,7 +105,7 @@ work(void *arg)
 }
 
 int
-bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_job *job,
+bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_thread_job *job,
     bool urgent)
 {
 	if (!w->is_started &&
@@ -123,7 +123,7 @@ bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_job *job,
 bool
 bk_worker_thread_yield(struct bk_worker_thread *w)
 {
-	struct bk_job *job;
+	struct bk_thread_job *job;
 	bool go_on;
 
 	(void)pthread_mutex_lock(&w->lock);

@@ -196,14 +196,14 @@ fail_locked_out(struct bk_lmdb_batch *batch)
 }
 
 static struct meta_lmdb *
-client_of_job(struct bk_job *job)
+client_of_job(struct bk_thread_job *job)
 {
 	return ((void *)((char *)job - offsetof(struct meta_lmdb, job)));
 }
 
 /* Run the batch on the worker thread, which may block on the writer lock. */
 static void
-run_job(struct bk_job *job)
+run_job(struct bk_thread_job *job)
 {
 	struct bk_lmdb_batch *batch = &client_of_job(job)->batch;
 
@@ -220,7 +220,7 @@ run_job(struct bk_job *job)
  * is being closed, do not report the results, because lmdb_close() completes
  * the batch's calls with BK_ECANCELED. */
 static void
-on_job_done(struct bk_job *job)
+on_job_done(struct bk_thread_job *job)
 {
 	struct meta_lmdb *m = client_of_job(job);
 
@@ -411,7 +411,8 @@ start(struct meta_lmdb *m, const struct bk_meta_config *config,
 	if (m->retry == NULL)
 		return (BK_ENOMEM);
 	if (config->own_thread && !config->read_only) {
-		m->job = (struct bk_job){.run = run_job, .done = on_job_done};
+		m->job =
+		    (struct bk_thread_job){.run = run_job, .done = on_job_done};
 		m->worker = bk_worker_thread_new(m->q.loop);
 		if (m->worker == NULL) {
 			*why = "cannot set up the writer thread of the "

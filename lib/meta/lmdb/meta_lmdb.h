@@ -30,7 +30,7 @@ struct meta_lmdb {
 	 * runs. */
 	struct bk_meta_calls reading;
 	struct bk_lmdb_batch batch;
-	struct bk_job job; /* runs the batch on the worker thread */
+	struct bk_thread_job job; /* runs the batch on the worker thread */
 	/* The thread that commits batches, or NULL if the loop's thread commits
 	 * them. */
 	struct bk_worker_thread *worker;

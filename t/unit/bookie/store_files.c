@@ -20,19 +20,19 @@
 
 /* A job that blocks the reader thread until its semaphore is posted. */
 struct hold {
-	struct bk_job job;
+	struct bk_thread_job job;
 	sem_t is_over;
 	bool done;
 };
 
 static void
-hold_run(struct bk_job *job)
+hold_run(struct bk_thread_job *job)
 {
 	(void)sem_wait(&((struct hold *)(void *)job)->is_over);
 }
 
 static void
-hold_done(struct bk_job *job)
+hold_done(struct bk_thread_job *job)
 {
 	((struct hold *)(void *)job)->done = true;
 }
