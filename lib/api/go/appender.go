@@ -59,14 +59,37 @@ func (a *Appender) Append(ctx context.Context, data []byte) (Position, error) {
 // Submit copies an entry into the appender's queue, and waits only if that is full. If ctx
 // ends first, the error is ErrNotStored.
 func (a *Appender) Submit(ctx context.Context, data []byte) (Ticket, error) {
+	body, size := addressable(data)
+	return a.submit(ctx, func(ticket *C.uint64_t) C.int {
+		return C.bk_submit(a.pointer, unsafe.Pointer(&body[0]), size, 0, ticket)
+	})
+}
+
+// SubmitMessage is like Submit, for a message with headers or a delay. Only the appender of
+// a topic accepts those.
+func (a *Appender) SubmitMessage(ctx context.Context, message Message) (ticket Ticket, err error) {
+	err = message.withC(func(m *C.struct_bk_message) error {
+		ticket, err = a.submit(ctx, func(t *C.uint64_t) C.int { return C.bk_submit_message(a.pointer, m, 0, t) })
+		return err
+	})
+	return ticket, err
+}
+
+// AppendMessage is like SubmitMessage, but waits as Append does.
+func (a *Appender) AppendMessage(ctx context.Context, message Message) error {
+	ticket, err := a.SubmitMessage(ctx, message)
+	if err == nil {
+		_, err = a.Wait(ctx, ticket)
+	}
+	return err
+}
+
+func (a *Appender) submit(ctx context.Context, call func(ticket *C.uint64_t) C.int) (Ticket, error) {
 	if ctx.Err() != nil {
 		return 0, wrap(ErrNotStored, ctx.Err())
 	}
 	var ticket C.uint64_t
-	body, size := addressable(data)
-	err := a.poll(ctx, ErrNotStored, func() C.int {
-		return C.bk_submit(a.pointer, unsafe.Pointer(&body[0]), size, 0, &ticket)
-	})
+	err := a.poll(ctx, ErrNotStored, func() C.int { return call(&ticket) })
 	return Ticket(ticket), err
 }
 

@@ -11,6 +11,7 @@ import "C"
 
 import (
 	"context"
+	"io"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,7 @@ const (
 	Recover Flags = C.BK_RECOVER  // First fence the ledger's writer, and close it.
 	Follow  Flags = C.BK_FOLLOW   // At the end, wait for new entries.
 	FromEnd Flags = C.BK_FROM_END // Skip the entries that exist already.
+	Pattern Flags = C.BK_PATTERN  // The topic is a shell pattern, such as "orders.*".
 )
 
 // maxBlocking limits the threads that the calls of one method of a connection occupy.
@@ -40,14 +42,18 @@ type Conn struct {
 	slots   map[string]chan struct{} // The key is the name of a method.
 }
 
-// cStrings returns C strings in Go's memory, which libbk does not retain.
+// cString returns a C string in Go's memory, which libbk does not retain.
+func cString(text string) *C.char {
+	return (*C.char)(unsafe.Pointer(&[]byte(text + "\x00")[0]))
+}
+
 func cStrings(texts ...string) ([]*C.char, error) {
 	result := make([]*C.char, len(texts))
 	for i, text := range texts {
 		if strings.ContainsRune(text, 0) {
-			return nil, &Error{Result: ErrInvalid, Text: "a name or setting contains a NUL byte"}
+			return nil, invalid("a name or setting contains a NUL byte")
 		}
-		result[i] = (*C.char)(unsafe.Pointer(&[]byte(text + "\x00")[0]))
+		result[i] = cString(text)
 	}
 	return result, nil
 }
@@ -179,7 +185,7 @@ func (c *Conn) WriteLog(ctx context.Context, name string, flags Flags, settings 
 }
 
 // ReadLog reads a log from a position, or from its oldest entry if that is nil. Flags:
-// Follow, FromEnd.
+// Follow, FromEnd. The settings Since and Last select entries by time and by count.
 func (c *Conn) ReadLog(ctx context.Context, name string, from *Position, flags Flags, settings ...string) (*Stream, error) {
 	var pointer *C.struct_bk_stream
 	var start *C.struct_bk_position
@@ -190,6 +196,27 @@ func (c *Conn) ReadLog(ctx context.Context, name string, from *Position, flags F
 		return C.bk_read_log(c.pointer, s[0], start, C.uint(flags), s[1], &pointer)
 	}, name, join(settings))
 	return newStream(pointer, err)
+}
+
+// ListLogs returns the sorted names of the logs that match a shell pattern. "*" matches all.
+func (c *Conn) ListLogs(ctx context.Context, pattern string) ([]string, error) {
+	var pointer *C.struct_bk_stream
+	err := c.do(ctx, "ListLogs", func(s []*C.char) C.int { return C.bk_list_logs(c.pointer, s[0], &pointer) }, pattern)
+	stream, err := newStream(pointer, err)
+	if err != nil {
+		return nil, err
+	}
+	defer stream.Close()
+	var names []string
+	for {
+		item, err := stream.Next(ctx)
+		if err == io.EOF {
+			return names, nil
+		} else if err != nil {
+			return nil, err
+		}
+		names = append(names, string(item.Data))
+	}
 }
 
 // TruncateLog deletes the ledgers of a log that precede the ledger of before.
@@ -205,6 +232,25 @@ func (c *Conn) DeleteLog(ctx context.Context, name string) error {
 // Publish publishes a message, waits until it is durable, and returns its id. Its errors
 // are those of Appender.Append. It occupies no thread while it waits.
 func (c *Conn) Publish(ctx context.Context, topic string, data []byte) (uint64, error) {
+	body, size := addressable(data)
+	return c.publish(ctx, topic, func(topic *C.char, ticket *C.uint64_t) C.int {
+		return C.bk_publish_start(c.pointer, topic, unsafe.Pointer(&body[0]), size, ticket)
+	})
+}
+
+// PublishMessage is like Publish, for a message with headers or a delay. The id of a
+// delayed message is the one that "hub-pub --cancel" takes.
+func (c *Conn) PublishMessage(ctx context.Context, topic string, message Message) (id uint64, err error) {
+	err = message.withC(func(m *C.struct_bk_message) error {
+		id, err = c.publish(ctx, topic, func(topic *C.char, ticket *C.uint64_t) C.int {
+			return C.bk_publish_message_start(c.pointer, topic, m, ticket)
+		})
+		return err
+	})
+	return id, err
+}
+
+func (c *Conn) publish(ctx context.Context, topic string, call startFunc) (uint64, error) {
 	s, err := cStrings(topic)
 	if err != nil {
 		return 0, err
@@ -213,7 +259,7 @@ func (c *Conn) Publish(ctx context.Context, topic string, data []byte) (uint64, 
 		return 0, ErrClosed
 	}
 	defer c.calls.Done()
-	return c.outbox.publish(ctx, s[0], data)
+	return c.outbox.publish(ctx, s[0], call)
 }
 
 // WriteTopic opens an appender that publishes to a topic, and reports no positions.
@@ -225,8 +271,9 @@ func (c *Conn) WriteTopic(ctx context.Context, topic string, settings ...string)
 	return newAppender(ctx, pointer, err)
 }
 
-// Subscribe attaches to a durable subscription, which it creates at the end of the topic
-// if necessary. Flag: Fence.
+// Subscribe attaches to a durable subscription, which it creates if necessary. A new
+// subscription starts at the end of the topic, unless it has the setting FromStart or Since.
+// Flags: Fence, Pattern.
 func (c *Conn) Subscribe(ctx context.Context, topic, subscriber string, flags Flags, settings ...string) (*Subscription, error) {
 	var pointer *C.struct_bk_subscription
 	err := c.do(ctx, "Subscribe", func(s []*C.char) C.int {
@@ -238,4 +285,21 @@ func (c *Conn) Subscribe(ctx context.Context, topic, subscriber string, flags Fl
 // Unsubscribe deletes a subscription.
 func (c *Conn) Unsubscribe(ctx context.Context, topic, subscriber string) error {
 	return c.do(ctx, "Unsubscribe", func(s []*C.char) C.int { return C.bk_unsubscribe(c.pointer, s[0], s[1]) }, topic, subscriber)
+}
+
+// UnsubscribePattern deletes a pattern, and the subscriber's subscriptions to its topics.
+func (c *Conn) UnsubscribePattern(ctx context.Context, pattern, subscriber string) error {
+	return c.do(ctx, "UnsubscribePattern", func(s []*C.char) C.int {
+		return C.bk_unsubscribe_pattern(c.pointer, s[0], s[1])
+	}, pattern, subscriber)
+}
+
+// Lag counts the unacknowledged messages of a subscription, without disturbing its clients.
+// Flag: Pattern, which gives the sum for all topics.
+func (c *Conn) Lag(ctx context.Context, topic, subscriber string, flags Flags) (uint64, error) {
+	var lag C.uint64_t
+	err := c.do(ctx, "Lag", func(s []*C.char) C.int {
+		return C.bk_lag(c.pointer, s[0], s[1], C.uint(flags), &lag)
+	}, topic, subscriber)
+	return uint64(lag), err
 }

@@ -27,6 +27,7 @@ const (
 	ErrSystem      Result = C.BK_SYSTEM
 	ErrLost        Result = C.BK_LOST        // Reading may continue after the gap.
 	ErrInterrupted Result = C.BK_INTERRUPTED // The context has ended the call.
+	ErrStale       Result = C.BK_STALE       // The job can no longer be answered.
 )
 
 // ErrClosed means that the handle was closed before or during the call.
@@ -51,6 +52,10 @@ func (e *Error) Unwrap() error        { return e.cause }
 // wrap returns the error of a call that has stopped waiting because of cause.
 func wrap(result Result, cause error) error {
 	return &Error{result, result.Error() + ": " + cause.Error(), cause}
+}
+
+func invalid(text string) error {
+	return &Error{Result: ErrInvalid, Text: text}
 }
 
 // check makes a call and converts its result. It stays on one thread meanwhile,

@@ -4,6 +4,7 @@ package bk
 import "C"
 
 import (
+	"log"
 	"os"
 	"sync"
 	"syscall"
@@ -13,15 +14,36 @@ import (
 var logging struct {
 	sync.Mutex
 	logger  func(line string)
+	chosen  bool // The program has called SetLogger.
 	started bool
+	calling sync.Mutex // It is held during each call of the logger.
 }
 
-// SetLogger passes the warnings of all connections to logger, for example about an outage
-// or a full window. With nil, which is the default, they are discarded. The logger runs on
-// a goroutine of its own, one call at a time, and may use this package.
+// SetLogger passes the warnings of all connections to logger, for example about an outage,
+// a full window or a failed job. With nil, they are discarded. The logger runs on the
+// package's goroutines, one call at a time, and may use this package.
+//
+// A program that never calls SetLogger gets no warnings until it starts a worker. From then
+// on, they go to the standard logger of the package log.
 func SetLogger(logger func(line string)) error {
 	logging.Lock()
 	defer logging.Unlock()
+	logging.chosen = true
+	return setLogger(logger)
+}
+
+// useDefaultLogger keeps failed jobs from going unnoticed, since no call returns their errors.
+func useDefaultLogger() error {
+	logging.Lock()
+	defer logging.Unlock()
+	if logging.chosen {
+		return nil
+	}
+	return setLogger(func(line string) { log.Print("bk: ", line) })
+}
+
+// The caller of setLogger holds the lock.
+func setLogger(logger func(line string)) error {
 	if !logging.started && logger != nil {
 		const kind = syscall.SOCK_SEQPACKET | syscall.SOCK_CLOEXEC | syscall.SOCK_NONBLOCK
 		pair, err := syscall.Socketpair(syscall.AF_UNIX, kind, 0)
@@ -39,11 +61,17 @@ func SetLogger(logger func(line string)) error {
 func forwardWarnings(socket *os.File) {
 	line := make([]byte, 4096)
 	for n, err := socket.Read(line); err == nil; n, err = socket.Read(line) {
-		logging.Lock()
-		logger := logging.logger
-		logging.Unlock()
-		if logger != nil {
-			logger(string(line[:n]))
-		}
+		warn(string(line[:n]))
+	}
+}
+
+func warn(line string) {
+	logging.calling.Lock()
+	defer logging.calling.Unlock()
+	logging.Lock()
+	logger := logging.logger
+	logging.Unlock()
+	if logger != nil {
+		logger(line)
 	}
 }

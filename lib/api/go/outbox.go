@@ -3,10 +3,10 @@ package bk
 // #include <bk.h>
 import "C"
 
-import (
-	"context"
-	"unsafe"
-)
+import "context"
+
+// A startFunc passes a message to libbk, and gets its ticket.
+type startFunc func(topic *C.char, ticket *C.uint64_t) C.int
 
 type outcome struct {
 	id  uint64
@@ -37,26 +37,23 @@ func (o *outbox) collect() {
 	}
 }
 
-func (o *outbox) start(topic *C.char, data []byte, done chan outcome) (C.uint64_t, *Error) {
+func (o *outbox) start(topic *C.char, call startFunc, done chan outcome) (C.uint64_t, *Error) {
 	var ticket C.uint64_t
-	body, size := addressable(data)
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	err := check(func() C.int {
-		return C.bk_publish_start(o.pointer, topic, unsafe.Pointer(&body[0]), size, &ticket)
-	})
+	err := check(func() C.int { return call(topic, &ticket) })
 	if err == nil {
 		o.waiting[ticket] = done
 	}
 	return ticket, err
 }
 
-func (o *outbox) publish(ctx context.Context, topic *C.char, data []byte) (uint64, error) {
+func (o *outbox) publish(ctx context.Context, topic *C.char, call startFunc) (uint64, error) {
 	if ctx.Err() != nil {
 		return 0, wrap(ErrNotStored, ctx.Err())
 	}
 	done := make(chan outcome, 1)
-	ticket, err := o.start(topic, data, done)
+	ticket, err := o.start(topic, call, done)
 	if err != nil {
 		return 0, err
 	}

@@ -18,21 +18,27 @@ type Item struct {
 	ID       uint64    // For an entry, it is 0.
 }
 
-// next waits until take provides an item, and copies that.
-func (h *handle) next(ctx context.Context, take func(**C.struct_bk_item) C.int) (Item, error) {
+func itemOf(c *C.struct_bk_item) Item {
+	return Item{C.GoBytes(c.data, C.int(c.size)), timeOf(c.time_ms), positionOf(c.position), uint64(c.id)}
+}
+
+func messageOf(c *C.struct_bk_item) Message {
+	m := newMessage(C.GoBytes(c.data, C.int(c.size)), c.id, c.time_ms, c.details)
+	m.Receipt = uint64(c.receipt)
+	return m
+}
+
+// next waits until take provides an item, and copies that with convert.
+func next[T any](ctx context.Context, h *handle, take func(**C.struct_bk_item) C.int, convert func(*C.struct_bk_item) T) (T, error) {
+	var item T
 	if ctx.Err() != nil {
-		return Item{}, wrap(ErrInterrupted, ctx.Err())
+		return item, wrap(ErrInterrupted, ctx.Err())
 	}
-	var item Item
 	err := h.poll(ctx, ErrInterrupted, func() C.int {
 		var c *C.struct_bk_item
 		result := take(&c)
 		if result == C.BK_OK {
-			item.Data = C.GoBytes(c.data, C.int(c.size))
-			item.Position, item.ID = positionOf(c.position), uint64(c.id)
-			if c.time_ms != 0 {
-				item.Time = time.UnixMilli(int64(c.time_ms))
-			}
+			item = convert(c)
 		}
 		return result
 	})
@@ -51,7 +57,7 @@ type Stream struct {
 // Next returns the next entry, or io.EOF at the end. Reading may continue after ErrLost
 // and after ctx has ended; any other error is final.
 func (s *Stream) Next(ctx context.Context) (Item, error) {
-	return s.next(ctx, func(item **C.struct_bk_item) C.int { return C.bk_read(s.pointer, 0, item) })
+	return next(ctx, &s.handle, func(item **C.struct_bk_item) C.int { return C.bk_read(s.pointer, 0, item) }, itemOf)
 }
 
 // Close frees the stream, and ends a call of Next that is waiting.
@@ -75,7 +81,7 @@ func newStream(pointer *C.struct_bk_stream, err error) (*Stream, error) {
 	return s, nil
 }
 
-// A Subscription receives the messages of a topic.
+// A Subscription receives the messages of a topic, or of the topics that match a pattern.
 type Subscription struct {
 	handle
 	pointer *C.struct_bk_subscription
@@ -83,14 +89,24 @@ type Subscription struct {
 
 // Next waits for the next message. Its errors are those of Stream.Next.
 func (s *Subscription) Next(ctx context.Context) (Item, error) {
-	return s.next(ctx, func(item **C.struct_bk_item) C.int { return C.bk_receive(s.pointer, 0, item) })
+	return next(ctx, &s.handle, s.take, itemOf)
 }
 
-// Acknowledge acknowledges the messages up to and including id, without waiting. The
-// others are delivered again to the subscription's next client.
-func (s *Subscription) Acknowledge(id uint64) error {
+// Receive is like Next, but also returns the message's topic, headers and other details.
+func (s *Subscription) Receive(ctx context.Context) (Message, error) {
+	return next(ctx, &s.handle, s.take, messageOf)
+}
+
+func (s *Subscription) take(item **C.struct_bk_item) C.int {
+	return C.bk_receive(s.pointer, 0, item)
+}
+
+// Acknowledge acknowledges the messages up to and including the one with that receipt,
+// without waiting. The others are delivered again to the subscription's next client.
+// Without the flag Pattern, a message's receipt equals its id.
+func (s *Subscription) Acknowledge(receipt uint64) error {
 	return s.poll(context.Background(), ErrInvalid, func() C.int {
-		return C.bk_acknowledge(s.pointer, C.uint64_t(id))
+		return C.bk_acknowledge(s.pointer, C.uint64_t(receipt))
 	})
 }
 

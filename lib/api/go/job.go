@@ -1,0 +1,69 @@
+package bk
+
+// #include <bk.h>
+import "C"
+
+import (
+	"context"
+	"strings"
+	"time"
+)
+
+// A Job is one try of a message. Any goroutine may answer it, with one of its methods.
+// They do not wait. They return ErrStale, and have no effect, if the job was answered
+// before, has exceeded its time limit, or may belong to another worker now.
+type Job struct {
+	Message
+	worker    *Worker
+	receipt   C.uint64_t
+	timeLimit time.Duration // It is 0 if there is none.
+}
+
+func newJob(w *Worker, c *C.struct_bk_job) *Job {
+	return &Job{
+		Message:   newMessage(C.GoBytes(c.data, C.int(c.size)), c.id, c.time_ms, c.details),
+		worker:    w,
+		receipt:   c.receipt,
+		timeLimit: time.Duration(c.time_limit_ms) * time.Millisecond,
+	}
+}
+
+func (j *Job) answer(call func(*C.struct_bk_worker) C.int) error {
+	if j.worker == nil {
+		return invalid("the job does not come from a worker")
+	}
+	return j.worker.poll(context.Background(), ErrStale, func() C.int { return call(j.worker.pointer) })
+}
+
+func cReason(reason string) *C.char {
+	if reason == "" {
+		return nil
+	}
+	return cString(strings.ReplaceAll(reason, "\x00", `\x00`))
+}
+
+// Finish acknowledges the job.
+func (j *Job) Finish() error {
+	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_finish(w, j.receipt) })
+}
+
+// Retry reports a failed try. The job runs again after the worker's retry delay, or becomes
+// a dead letter with that reason after its last try.
+func (j *Job) Retry(reason string) error {
+	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_retry(w, j.receipt, -1, cReason(reason)) })
+}
+
+// RetryAfter postpones the job. The try counts, but causes no warning.
+func (j *Job) RetryAfter(delay time.Duration) error {
+	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_retry(w, j.receipt, milliseconds(delay), nil) })
+}
+
+// Reject moves the job to the dead-letter topic. If there is none, it acts like Retry.
+func (j *Job) Reject(reason string) error {
+	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_reject(w, j.receipt, cReason(reason)) })
+}
+
+// HandBack gives the job to the next free worker, without counting the try.
+func (j *Job) HandBack() error {
+	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_hand_back(w, j.receipt) })
+}
