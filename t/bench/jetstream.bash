@@ -14,6 +14,13 @@ build_jetstream() (
 	    go get github.com/nats-io/nats.go@v1.55.0 && go vet && go install -buildvcs=false
 ) >&2
 
+# The worker of the Go module is a program of its own, so that the client of NATS is
+# built without cgo.
+build_go_worker() (
+	cd t/bench/jetstream/worker &&
+	    PKG_CONFIG_PATH=$bin/../lib/pkgconfig go build -buildvcs=false -o "$jetstream/bin"
+) >&2
+
 # Starts a server and sets $NATS_URL.
 start_jetstream() {
 	NATS_URL=127.0.0.1:$(t/lib/shell/free-port)
@@ -34,23 +41,29 @@ create_on_both_sides() {
 
 prints_messages() { "$@" | cmp - "$dir/messages"; }
 
-# compare_workers JOBS WINDOW TARGET
+# compare_workers JOBS WINDOW TARGET_OF_HUB_SUB TARGET_OF_GO
 compare_workers() {
-	local topic=jobs-$2-$round
+	local topic=jobs-$2-$round theirs name
 	create_on_both_sides "$topic"
+	hub-sub -s go -c 0 "$topic" || die "cannot subscribe to $topic"
 	head -n "$1" "$dir/messages" >"$dir/jobs"
 	{ hub-pub "$topic" "$dir/jobs" && jetstream publish "$topic" <"$dir/jobs"; } ||
 	    die "cannot publish the jobs"
-	compare "ms for JetStream's jobs, window $2" hub-sub \
-	    "$(duration jetstream work "$topic" "$1" "$2")" \
+	theirs=$(duration jetstream work "$topic" "$1" "$2")
+	compare "ms for JetStream's jobs, window $2" hub-sub "$theirs" \
 	    "$(duration jetstream hub-work "$topic" "$1" "$2")" "$3"
-	[ "$(hub-sub -s reader --lag "$topic")" = 0 ] || die "jobs are unfinished"
+	compare "ms for nats.go's jobs, window $2" "Go module" "$theirs" \
+	    "$(LD_LIBRARY_PATH=$bin/../lib duration go-worker "$topic" "$1" "$2")" "$4"
+	for name in reader go; do
+		[ "$(hub-sub -s $name --lag "$topic")" = 0 ] || die "jobs are unfinished"
+	done
 }
 
 measure_jetstream() {
 	local -x PATH=$jetstream/bin:$bin:$PATH BK_CLUSTER=local:$dir/store NATS_URL
 	local count=100000
 	build_jetstream || die "cannot build NATS, which needs Go 1.26 or later"
+	build_go_worker || die "cannot build the Go worker"
 	reset_servers
 	start_bookie b1
 	start_hub h1
@@ -64,8 +77,8 @@ measure_jetstream() {
 		compare "ms for JetStream to consume" hub-sub \
 		    "$(duration prints_messages jetstream consume "bulk-$round" $count)" \
 		    "$(duration prints_messages hub-sub -s reader -c $count "bulk-$round")" ">= 5"
-		compare_workers 5000 1 ">= 0.8"
-		compare_workers $count 256 ">= 1"
+		compare_workers 5000 1 ">= 0.8" ">= 1"
+		compare_workers $count 256 ">= 1" ">= 2"
 	done
 	reset_servers
 }
