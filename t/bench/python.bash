@@ -1,24 +1,28 @@
-# python.bash: the processor time of the Python package and of confluent-kafka. Loaded
-# by run.
+# python.bash: compares the Python package with confluent-kafka and nats.py. Loaded by
+# run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 confluent_kafka_version=2.16.2
+nats_py_version=2.17.0
+
+install_python_peer() {
+	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip -q install --only-binary :all: \
+	    --target "$dir/site" "$1" >&2 || die "pip cannot download $1"
+}
 
 # python_row TASK NAME: runs both clients on the log or topic NAME.
 python_row() {
 	local client=(/usr/bin/python3 -B t/bench/python_client.py "$1" "$dir/lines" "$2")
 	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
 	compare "CPU us to $1 a line in Python" confluent-kafka "$("${client[@]}")" \
-	    "$("${client[@]}" "$broker")" "<= 1.5"
+	    "$("${client[@]}" "$broker")" "<= 1"
 }
 
 measure_python() {
 	local broker name
 	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
-	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip -q install --only-binary :all: \
-	    --target "$dir/site" "confluent-kafka==$confluent_kafka_version" >&2 ||
-	    die "pip cannot download confluent-kafka"
+	install_python_peer "confluent-kafka==$confluent_kafka_version"
 	million_lines "$dir/lines"
 	start_brokers
 	await_brokers
@@ -33,6 +37,40 @@ measure_python() {
 		python_row publish "topic$round"
 		python_row receive "topic$round"
 		python_row ack "topic$round"
+	done
+	reset_servers
+}
+
+# python_job_rows JOBS WINDOW TARGET
+python_job_rows() {
+	local topic=jobs-$2-$round worker=(/usr/bin/python3 -B t/bench/python_worker.py)
+	local client push pull
+	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
+	access_log "$1" >"$dir/jobs"
+	{ hub-sub -s blocking -c 0 "$topic" && hub-sub -s aio -c 0 "$topic" &&
+	    hub-pub "$topic" "$dir/jobs" && jetstream create "$topic" &&
+	    jetstream publish "$topic" <"$dir/jobs"; } || die "cannot publish the jobs"
+	{ push=$("${worker[@]}" push "$topic" "$1" "$2") &&
+	    pull=$("${worker[@]}" pull "$topic" "$1" "$2"); } || die "nats.py failed"
+	for client in blocking aio; do
+		compare "jobs/s in Python, $client, window $2" nats.py \
+		    "$("${worker[@]}" $client "$topic" "$1" "$2")" \
+		    "$(printf '%s\n' "$push" "$pull" | maximum)" "$3"
+		[ "$(hub-sub -s $client --lag "$topic")" = 0 ] || die "jobs are unfinished"
+	done
+}
+
+measure_python_jobs() {
+	local -x PATH=$jetstream/bin:$bin:$PATH BK_CLUSTER=local:$dir/store NATS_URL
+	build_jetstream || die "cannot build NATS, which needs Go 1.26 or later"
+	reset_servers
+	install_python_peer "nats-py==$nats_py_version"
+	start_bookie b1
+	start_hub h1
+	start_jetstream
+	while next_round 5; do
+		python_job_rows 3000 1 ">= 1"
+		python_job_rows 50000 256 ">= 2"
 	done
 	reset_servers
 }
