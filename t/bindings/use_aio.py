@@ -16,7 +16,9 @@ async def same_objects() -> None:
         for method, function in inspect.getmembers(getattr(bk, name), inspect.isfunction):
             if not method.startswith("_"):
                 twin = inspect.signature(getattr(getattr(bk.aio, name), method))
-                assert twin.parameters == inspect.signature(function).parameters, method
+                # A handler takes the class Job of its own package.
+                assert (str(twin.parameters).replace("bk.aio.", "bk.")
+                        == str(inspect.signature(function).parameters)), method
     async with bk.aio.connect() as cluster:
         # These entries fill the queue, so that some tasks wait for space.
         bodies = [bytes([n % 256]) * (n % 7 * 1000) for n in range(1500)]

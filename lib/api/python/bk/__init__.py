@@ -16,18 +16,21 @@ from ._errors import (
     NotFoundError,
     NotStoredError,
     ResourceError,
+    StaleError,
     TruncatedError,
     UnavailableError,
     UnconfirmedError,
     UnknownOutcomeError,
 )
 from ._items import Item, Position
+from ._job import Job
 from ._reader import Stream, Subscription
+from ._worker import Worker
 
 __all__ = [
     "AgainError", "Appender", "BusyError", "CallInterruptedError", "Connection",
     "DamagedError", "DeniedError", "EndError", "Error", "FencedError", "InvalidError",
-    "Item", "LedgerAppender", "LostError", "NotFoundError", "NotStoredError", "Position",
-    "ResourceError", "Stream", "Subscription", "TruncatedError", "UnavailableError",
-    "UnconfirmedError", "UnknownOutcomeError", "connect",
+    "Item", "Job", "LedgerAppender", "LostError", "NotFoundError", "NotStoredError",
+    "Position", "ResourceError", "StaleError", "Stream", "Subscription", "TruncatedError",
+    "UnavailableError", "UnconfirmedError", "UnknownOutcomeError", "Worker", "connect",
 ]

@@ -1,6 +1,7 @@
 """The handles that write entries and messages."""
 
 from ctypes import byref, c_uint64
+from datetime import datetime
 
 from ._calls import deadline_after
 from ._diagnostics import report
@@ -8,6 +9,8 @@ from ._errors import AgainError, Error, InvalidError, UnknownOutcomeError
 from ._handle import Handle
 from ._items import Position
 from ._library import CPosition, encode_data, encode_number, libbk, quick_submit
+from ._messages import Headers, encode_message
+from ._settings import Duration
 
 QUICK_SIZE_MAX = 1 << 20  # Larger entries are copied without the GIL.
 
@@ -15,7 +18,8 @@ QUICK_SIZE_MAX = 1 << 20  # Larger entries are copied without the GIL.
 class Appender(Handle):
     """Writes to a ledger, a named log or a topic. Threads may share it.
 
-    close() waits until all submitted entries are durable.
+    close() waits until all submitted entries are durable. Only the appender of a topic
+    accepts `headers`, `delay` and `at`, which Connection.publish() describes.
     """
 
     _free = libbk.bk_appender_close
@@ -27,9 +31,11 @@ class Appender(Handle):
         self._failed_appends: list[int] = []  # Their callers know these outcomes.
         self._is_reported = False
 
-    def append(self, data: bytes | bytearray | memoryview) -> Position:
+    def append(self, data: bytes | bytearray | memoryview, *,
+               headers: Headers | None = None, delay: Duration | None = None,
+               at: datetime | None = None) -> Position:
         """Append an entry, and wait until it is durable."""
-        ticket = self.submit(data)
+        ticket = self.submit(data, headers=headers, delay=delay, at=at)
         try:
             return self.wait(ticket)
         except Error as error:
@@ -42,20 +48,22 @@ class Appender(Handle):
         return error
 
     def submit(self, data: bytes | bytearray | memoryview,
-               timeout: float | None = None) -> int:
+               timeout: float | None = None, *,
+               headers: Headers | None = None, delay: Duration | None = None,
+               at: datetime | None = None) -> int:
         """Queue an entry, and return its ticket. Wait only if the queue is full."""
         # Collecting entries in Python would delay them while the caller holds the GIL.
         body = data if type(data) is bytes else encode_data(data)
         size = len(body)
-        if size <= QUICK_SIZE_MAX and (
-                ticket := quick_submit(self._quick_pointer, body, size)):
+        if (headers is None and delay is None and at is None and size <= QUICK_SIZE_MAX
+                and (ticket := quick_submit(self._quick_pointer, body, size))):
             return ticket
-        return self._submit_slowly(body, timeout)
+        return self._submit_message(encode_message(body, headers, delay, at), timeout)
 
-    def _submit_slowly(self, body: bytes, timeout: float | None) -> int:
+    def _submit_message(self, message: object, timeout: float | None) -> int:
         ticket = c_uint64()
-        self._poll(lambda ms: libbk.bk_submit(
-            self._pointer, body, len(body), ms, byref(ticket)), deadline_after(timeout))
+        self._poll(lambda ms: libbk.bk_submit_message(
+            self._pointer, message, ms, byref(ticket)), deadline_after(timeout))
         return ticket.value
 
     def wait(self, ticket: int, timeout: float | None = None) -> Position:

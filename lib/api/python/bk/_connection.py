@@ -1,29 +1,40 @@
 """The connection to a cluster, on which all other handles are opened."""
 
+import os
 from collections.abc import Callable
 from ctypes import byref, c_int64, c_uint64
+from datetime import datetime
+from operator import index
 
 from . import _exit, _services
 from ._appender import Appender, LedgerAppender
 from ._calls import Interrupter, this_thread
 from ._diagnostics import forwarder, report
+from ._errors import InvalidError
 from ._handle import H, Handle, halt_if_terminating
 from ._items import Position
 from ._library import (
     FENCE,
     FOLLOW,
     FROM_END,
+    PATTERN,
     RECOVER,
-    Setting,
     encode,
-    encode_data,
     encode_number,
     encode_position,
-    encode_settings,
     libbk,
 )
-from ._reader import Stream, Subscription
+from ._messages import Headers, encode_message
+from ._reader import PatternSubscription, Stream, Subscription
+from ._settings import Duration, Setting, encode_settings
 from ._terminate import terminator
+from ._worker import Worker
+
+
+def pattern_flag(pattern: bool) -> int:
+    if pattern not in (False, True):
+        raise TypeError("pass the pattern in place of the topic, and add pattern=True")
+    return pattern * PATTERN
 
 
 def open_handle(handle: H, call: Callable[[], None]) -> H:
@@ -101,11 +112,21 @@ class Connection(Handle):
 
     def read_log(self, name: str, start: Position | None = None, *, follow: bool = False,
                  from_end: bool = False, **settings: Setting) -> Stream:
-        """Read a log from `start` or its oldest entry. `follow` waits at the end."""
+        """Read a log from `start` or its oldest entry. `follow` waits at the end.
+
+        The setting `since` omits the entries before a time, and `last` selects that many
+        of the newest entries.
+        """
         return self._open(Stream(), "bk_read_log", encode(name),
                           None if start is None else encode_position(start),
                           follow * FOLLOW | from_end * FROM_END,
                           encode_settings(settings))
+
+    def list_logs(self, pattern: str | None = None) -> list[str]:
+        """Return the sorted names of all logs, or of those that match a shell pattern."""
+        with self._open(Stream(), "bk_list_logs",
+                        None if pattern is None else encode(pattern)) as names:
+            return [os.fsdecode(name.data) for name in names]
 
     def truncate_log(self, name: str, before: Position) -> None:
         """Delete the ledgers of a log that precede the ledger of `before`."""
@@ -114,10 +135,16 @@ class Connection(Handle):
     def delete_log(self, name: str) -> None:
         self._call("bk_delete_log", encode(name))
 
-    def publish(self, topic: str, data: bytes | bytearray | memoryview) -> int:
-        """Publish a message, wait until it is durable, and return its id."""
-        body, message_id = encode_data(data), c_uint64()
-        self._call("bk_publish", encode(topic), body, len(body), byref(message_id))
+    def publish(self, topic: str, data: bytes | bytearray | memoryview, *,
+                headers: Headers | None = None, delay: Duration | None = None,
+                at: datetime | None = None) -> int:
+        """Publish a message, wait until it is durable, and return its id.
+
+        `headers` is a mapping, or pairs of a name and a value. With `delay` or `at`, the
+        message joins the topic later, and the id is the one for "hub-pub --cancel".
+        """
+        message, message_id = encode_message(data, headers, delay, at), c_uint64()
+        self._call("bk_publish_message", encode(topic), message, byref(message_id))
         return message_id.value
 
     def write_topic(self, topic: str, **settings: Setting) -> Appender:
@@ -126,13 +153,44 @@ class Connection(Handle):
                           encode_settings(settings))
 
     def subscribe(self, topic: str, subscriber: str, *, fence: bool = False,
-                  **settings: Setting) -> Subscription:
-        """Attach to a durable subscription. A new one begins at the topic's end."""
-        return self._open(Subscription(), "bk_subscribe", encode(topic),
-                          encode(subscriber), fence * FENCE, encode_settings(settings))
+                  pattern: bool = False, **settings: Setting) -> Subscription:
+        """Attach to a durable subscription. With `pattern`, the topic is a shell pattern.
 
-    def unsubscribe(self, topic: str, subscriber: str) -> None:
-        self._call("bk_unsubscribe", encode(topic), encode(subscriber))
+        A new subscription begins at the topic's end, unless seek="start" or `since` is
+        given. An existing one always resumes after its last acknowledged message.
+        """
+        return self._open(PatternSubscription() if pattern else Subscription(),
+                          "bk_subscribe", encode(topic), encode(subscriber),
+                          fence * FENCE | pattern_flag(pattern),
+                          encode_settings(settings))
+
+    def work(self, topic: str, subscriber: str, *, concurrency: int = 1,
+             window: int | None = None, fence: bool = False, pattern: bool = False,
+             **settings: Setting) -> Worker:
+        """Join the workers that divide the messages of a subscription among themselves.
+
+        Worker.run() runs up to `concurrency` handlers at once. The worker holds up to
+        `window` jobs, by default as many. Besides those of subscribe(), the settings
+        are max_tries, dead_letter, retry_delay and time_limit.
+        """
+        window = concurrency if window is None else window
+        if not 1 <= index(concurrency) <= index(window):
+            raise InvalidError("the arguments must satisfy window >= concurrency >= 1")
+        return self._open(Worker(topic, concurrency), "bk_work", encode(topic),
+                          encode(subscriber), fence * FENCE | pattern_flag(pattern),
+                          encode_settings({**settings, "window": window}))
+
+    def lag(self, topic: str, subscriber: str, *, pattern: bool = False) -> int:
+        """Count the unacknowledged messages of a subscription, without disturbing it."""
+        count = c_uint64()
+        self._call("bk_lag", encode(topic), encode(subscriber), pattern_flag(pattern),
+                   byref(count))
+        return count.value
+
+    def unsubscribe(self, topic: str, subscriber: str, *, pattern: bool = False) -> None:
+        """Delete a subscription, or a pattern and the subscriptions to its topics."""
+        name = "bk_unsubscribe_pattern" if pattern_flag(pattern) else "bk_unsubscribe"
+        self._call(name, encode(topic), encode(subscriber))
 
 
 def connect(**settings: Setting) -> Connection:

@@ -12,7 +12,7 @@ class AgainError(Error, TimeoutError):
 
 
 class EndError(Error):
-    """There are no more entries."""
+    """There are no more entries, or the worker is stopped."""
     result = 2
 
 
@@ -84,6 +84,11 @@ class LostError(Error):
 class CallInterruptedError(Error):
     """The handle was closed during the call, or closing was cut short."""
     result = 16
+
+
+class StaleError(Error):
+    """The job was answered before, has exceeded its time limit, or was reassigned."""
+    result = 17
 
 
 BY_RESULT = {error.result: error for error in Error.__subclasses__()}

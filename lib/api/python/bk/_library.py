@@ -4,13 +4,11 @@ import ctypes
 import os
 from collections.abc import Callable
 from ctypes import c_char_p, c_int, c_int64, c_size_t, c_uint, c_uint64, c_void_p
-from typing import Any, Protocol, cast
+from typing import Any, Literal, Protocol, cast
 
 from ._errors import BY_RESULT, Error, InvalidError
 
-FENCE, RECOVER, FOLLOW, FROM_END = 1, 2, 4, 8
-
-Setting = str | int | float | os.PathLike[str]
+FENCE, RECOVER, FOLLOW, FROM_END, PATTERN = 1, 2, 4, 8, 16
 
 
 class CPosition(ctypes.Structure):
@@ -35,6 +33,7 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "acknowledge": (c_int, c_void_p, c_uint64),
     "appender_close": (c_int, c_void_p),
     "appender_fd": (c_int, c_void_p, c_void_p),
+    "batch_runs": (c_int, c_void_p, c_void_p, c_void_p),
     "connect": (c_int, c_char_p, c_void_p),
     "create_ledger": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
     "deduct_wait": (None, c_int),
@@ -43,32 +42,43 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "disconnect": (None, c_void_p),
     "durable": (c_int, c_void_p, c_void_p),
     "error": (c_char_p,),
+    "finish": (c_int, c_void_p, c_uint64),
+    "hand_back": (c_int, c_void_p, c_uint64),
     "interrupt": (None, c_void_p),
     "interrupter_free": (None, c_void_p),
     "interrupter_new": (c_int, c_void_p),
     "interrupter_use": (c_void_p, c_void_p),
+    "lag": (c_int, c_void_p, c_char_p, c_char_p, c_uint, c_void_p),
     "last_entry": (c_int, c_void_p, c_int64, c_uint, c_char_p, c_void_p),
+    "list_logs": (c_int, c_void_p, c_char_p, c_void_p),
     "prepare_stop": (c_int, c_int, c_int),
-    "publish": (c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p),
     "publish_cancel": (None, c_void_p, c_uint64),
     "publish_fd": (c_int, c_void_p, c_void_p),
+    "publish_message": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
+    "publish_message_start": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
     "publish_outcome": (c_int, c_void_p, c_void_p, c_void_p),
-    "publish_start": (c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p),
     "read_ledger": (c_int, c_void_p, c_int64, c_int64, c_uint, c_char_p, c_void_p),
     "read_log": (c_int, c_void_p, c_char_p, c_void_p, c_uint, c_char_p, c_void_p),
     "read_many": (c_int, c_void_p, c_int, c_size_t, c_void_p),
     "receive_many": (c_int, c_void_p, c_int, c_size_t, c_void_p),
+    "reject": (c_int, c_void_p, c_uint64, c_char_p),
+    "retry": (c_int, c_void_p, c_uint64, c_int64, c_char_p),
     "set_log_socket": (None, c_int),
     "stream_close": (None, c_void_p),
     "stream_fd": (c_int, c_void_p, c_void_p),
-    "submit": (c_int, c_void_p, c_char_p, c_size_t, c_int, c_void_p),
+    "submit_message": (c_int, c_void_p, c_void_p, c_int, c_void_p),
     "subscribe": (c_int, c_void_p, c_char_p, c_char_p, c_uint, c_char_p, c_void_p),
     "subscription_close": (c_int, c_void_p),
     "subscription_fd": (c_int, c_void_p, c_void_p),
+    "take": (c_int, c_void_p, c_int, c_void_p),
     "tickets": (c_int, c_void_p, c_void_p, c_void_p),
     "truncate_log": (c_int, c_void_p, c_char_p, c_void_p),
     "unsubscribe": (c_int, c_void_p, c_char_p, c_char_p),
+    "unsubscribe_pattern": (c_int, c_void_p, c_char_p, c_char_p),
     "wait": (c_int, c_void_p, c_uint64, c_int, c_void_p),
+    "work": (c_int, c_void_p, c_char_p, c_char_p, c_uint, c_char_p, c_void_p),
+    "worker_close": (c_int, c_void_p),
+    "worker_fd": (c_int, c_void_p, c_void_p),
     "write_log": (c_int, c_void_p, c_char_p, c_uint, c_char_p, c_void_p),
     "write_topic": (c_int, c_void_p, c_char_p, c_char_p, c_void_p),
 }
@@ -78,12 +88,14 @@ try:
     for name, types in PROTOTYPES.items():
         function = getattr(libbk, "bk_" + name)
         function.restype, function.argtypes = types[0], types[1:]
-    # These two never wait, so they keep the GIL, and no other thread can free the handle
+    # These never wait, so they keep the GIL, and no other thread can free the handle
     # meanwhile. Declared parameter types would double the cost of a call.
     with_gil = ctypes.PyDLL("libbk.so.1")
     with_gil.bk_try_submit.restype = c_uint64
     quick_submit: Callable[[c_void_p | None, bytes, int], int] = with_gil.bk_try_submit
     quick_acknowledge: Callable[[c_void_p | None, object], int] = with_gil.bk_acknowledge
+    quick_take: Callable[[c_void_p | None, Literal[0], object], int] = with_gil.bk_take
+    quick_finish: Callable[[c_void_p | None, c_uint64], int] = with_gil.bk_finish
 except (OSError, AttributeError) as error:
     raise ImportError(f"the package bk needs a current libbk.so.1: {error}") from None
 
@@ -117,11 +129,3 @@ def encode_position(position: tuple[int, int]) -> object:
 
 def encode_data(data: bytes | bytearray | memoryview) -> bytes:
     return data if isinstance(data, bytes) else memoryview(data).tobytes()
-
-
-def encode_settings(settings: dict[str, Setting]) -> bytes:
-    """Convert keyword arguments, such as ack_quorum=2, to lines of settings."""
-    lines = [f"{name.replace('_', '-')} {value}" for name, value in settings.items()]
-    if any("\n" in line for line in lines):
-        raise InvalidError("a setting contains a line break")
-    return encode("\n".join(lines))

@@ -20,6 +20,7 @@ from ._errors import AgainError, EndError, Error, InvalidError, LostError
 from ._handle import CLOSED, Handle
 from ._items import Item, Position
 from ._library import CBatch, check, libbk, quick_acknowledge
+from ._messages import batch_positions
 from ._native import RLock
 
 # A larger batch would trigger the garbage collector.
@@ -29,7 +30,6 @@ FIELDS, INFO_SIZE = 5, 40  # The numbers and the bytes in a struct bk_item_info.
 SMALL_ID_LIMIT = 2**30 - 1 if sizeof(c_void_p) == 8 else 0
 
 NO_ITEMS: Iterator[Item] = iter(())
-NO_POSITION = Position(-1, -1)
 
 R = TypeVar("R", bound="Reader")
 
@@ -43,12 +43,11 @@ def column(numbers: memoryview) -> Iterable[int]:
     return numbers.tolist()
 
 
-def decode(infos: bytes, data: bytes) -> list[Item]:
+def decode(infos: bytes, data: bytes, positions: Iterable[Any] | None) -> list[Item]:
     """Convert a batch, without running any Python code for a single item."""
     numbers = memoryview(infos).cast("q")
     sizes, times, ledgers, entries, ids = (numbers[i::FIELDS] for i in range(FIELDS))
-    positions: Iterable[Any] = repeat(NO_POSITION)
-    if ledgers[0] != -1:
+    if positions is None:
         positions = map(new_tuple, repeat(Position),
                         zip(column(ledgers), entries.tolist(), strict=False))
     return list(map(new_tuple, repeat(Item), zip(
@@ -59,6 +58,8 @@ def decode(infos: bytes, data: bytes) -> list[Item]:
 class Reader(Handle, chain[Item]):
     """An iterator over items. It can continue after LostError."""
 
+    # In a subclass of chain, other attributes are slow to access.
+    __slots__ = ("_decoded", "_items", "_quick_pointer")
     _take: Callable[..., int]
 
     def __new__(cls: type[R]) -> R:
@@ -145,11 +146,15 @@ class Reader(Handle, chain[Item]):
                 return result
         infos, data = batch.items[:batch.count * INFO_SIZE], batch.data[:batch.size]
         if infos:
-            self._decoded = decode(infos, data)
+            self._decoded = decode(infos, data, self._positions())
             self._items, batch.count, batch.size = iter(self._decoded), 0, 0
         elif data:
             self._gap, batch.size = LostError(data.decode(errors="replace")), 0
         return 0
+
+    def _positions(self) -> Iterable[Position] | None:
+        """Return the positions of the batch's items, unless the batch contains them."""
+        return None
 
     def _refuse_calls(self, reason: str = CLOSED) -> None:
         super()._refuse_calls(reason)
@@ -170,22 +175,30 @@ class Stream(Reader):
 class Subscription(Reader):
     """Receives the messages of a topic. close() stores the acknowledgements."""
 
+    __slots__ = ("_acknowledged",)
     _free = libbk.bk_subscription_close
     _get_descriptor = libbk.bk_subscription_fd
     _closes_last = True
     _take = libbk.bk_receive_many
-    _acknowledged = 0
+
+    def __init__(self) -> None:
+        self._acknowledged = 0
+        super().__init__()
 
     def acknowledge(self, message: Item) -> None:
         """Acknowledge this message and all earlier ones, without waiting."""
-        number, decoded, items = message.id, self._decoded, self._items
+        number, decoded = message.id, self._decoded
+        items: Any = self._items  # Its method is faster than length_hint().
         # libbk regards the whole batch as received.
-        if (unread := length_hint(items)) and number >= decoded[-unread].id:
+        if (unread := items.__length_hint__()) and number >= decoded[-unread].id:
             raise InvalidError(f"message {number} has not been received")
         self._acknowledged = number
         argument = number if number < SMALL_ID_LIMIT else c_uint64(number)
         if quick_acknowledge(self._quick_pointer, argument):
             self._acknowledge_slowly(number)
+
+    def _positions(self) -> Iterable[Position]:
+        return batch_positions(self._pointer)
 
     def _acknowledge_slowly(self, message_id: int) -> None:
         check(self._use(lambda: libbk.bk_acknowledge(self._pointer, message_id)))
@@ -194,3 +207,20 @@ class Subscription(Reader):
         if self._acknowledged:
             report(f"the acknowledgements up to message {self._acknowledged} "
                    f"may not be stored: {error}")
+
+
+def receipt_of(message: Item) -> int:
+    return (message.id + getattr(message.position, "receipt_offset", 0)) % 2**64
+
+
+class PatternSubscription(Subscription):
+    """Receives the messages of several topics, whose ids can be equal."""
+
+    def acknowledge(self, message: Item) -> None:
+        """Acknowledge this message and all earlier ones of any topic, without waiting."""
+        receipt, decoded, items = receipt_of(message), self._decoded, self._items
+        if (unread := length_hint(items)) and receipt >= receipt_of(decoded[-unread]):
+            raise InvalidError(f"message {message.id} has not been received")
+        self._acknowledged = message.id
+        if quick_acknowledge(self._quick_pointer, c_uint64(receipt)):
+            self._acknowledge_slowly(receipt)

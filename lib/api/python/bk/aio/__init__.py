@@ -6,7 +6,10 @@ loop may share a handle. See README.md.
 
 from ._connection import Connection, connect
 from ._handles import Appender, LedgerAppender, Stream, Subscription
+from ._job import Job
+from ._worker import Worker
 
 __all__ = [
-    "Appender", "Connection", "LedgerAppender", "Stream", "Subscription", "connect",
+    "Appender", "Connection", "Job", "LedgerAppender", "Stream", "Subscription", "Worker",
+    "connect",
 ]

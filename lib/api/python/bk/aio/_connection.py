@@ -5,6 +5,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Coroutine, Generator
 from ctypes import byref, c_uint64
+from datetime import datetime
 from functools import partial, wraps
 from typing import Any, ParamSpec, TypeVar
 
@@ -13,9 +14,12 @@ from .._diagnostics import forwarder
 from .._errors import InvalidError, UnknownOutcomeError
 from .._handle import CLOSED
 from .._items import Position
-from .._library import Setting, check, encode, encode_data, error_of, libbk
+from .._library import check, encode, error_of, libbk
+from .._messages import Headers, encode_message
+from .._settings import Duration, Setting
 from ._handles import Appender, H, Handle, LedgerAppender, Stream, Subscription
 from ._waiting import OTHER_LOOP, interruptibly
+from ._worker import Worker
 
 THREADS_MAX = 16  # The limit for each method of a connection.
 
@@ -106,6 +110,9 @@ class Connection(Handle[_connection.Connection]):
         return Stream(await self._call(self._blocking.read_log, name, start,
                                        follow=follow, from_end=from_end, **settings))
 
+    async def list_logs(self, pattern: str | None = None) -> list[str]:
+        return await self._call(self._blocking.list_logs, pattern)
+
     async def truncate_log(self, name: str, before: Position) -> None:
         await self._call(self._blocking.truncate_log, name, before)
 
@@ -118,14 +125,28 @@ class Connection(Handle[_connection.Connection]):
 
     @opens
     async def subscribe(self, topic: str, subscriber: str, *, fence: bool = False,
-                        **settings: Setting) -> Subscription:
-        return Subscription(await self._call(
-            self._blocking.subscribe, topic, subscriber, fence=fence, **settings))
+                        pattern: bool = False, **settings: Setting) -> Subscription:
+        return Subscription(await self._call(self._blocking.subscribe, topic, subscriber,
+                                             fence=fence, pattern=pattern, **settings))
 
-    async def unsubscribe(self, topic: str, subscriber: str) -> None:
-        await self._call(self._blocking.unsubscribe, topic, subscriber)
+    @opens
+    async def work(self, topic: str, subscriber: str, *, concurrency: int = 1,
+                   window: int | None = None, fence: bool = False, pattern: bool = False,
+                   **settings: Setting) -> Worker:
+        return Worker(await self._call(
+            self._blocking.work, topic, subscriber, concurrency=concurrency,
+            window=window, fence=fence, pattern=pattern, **settings))
 
-    async def publish(self, topic: str, data: bytes | bytearray | memoryview) -> int:
+    async def lag(self, topic: str, subscriber: str, *, pattern: bool = False) -> int:
+        return await self._call(self._blocking.lag, topic, subscriber, pattern=pattern)
+
+    async def unsubscribe(self, topic: str, subscriber: str, *,
+                          pattern: bool = False) -> None:
+        await self._call(self._blocking.unsubscribe, topic, subscriber, pattern=pattern)
+
+    async def publish(self, topic: str, data: bytes | bytearray | memoryview, *,
+                      headers: Headers | None = None, delay: Duration | None = None,
+                      at: datetime | None = None) -> int:
         """Publish a message, wait until it is durable, and return its id.
 
         A topic stores the messages in the order in which the calls began to run.
@@ -137,9 +158,10 @@ class Connection(Handle[_connection.Connection]):
                 if self._loop.is_running():
                     raise InvalidError(OTHER_LOOP)
                 self._loop = loop
-        name, body, ticket = encode(topic), encode_data(data), c_uint64()
-        check(blocking._use(lambda: libbk.bk_publish_start(
-            blocking._pointer, name, body, len(body), byref(ticket))))
+        name, ticket = encode(topic), c_uint64()
+        message = encode_message(data, headers, delay, at)
+        check(blocking._use(lambda: libbk.bk_publish_message_start(
+            blocking._pointer, name, message, byref(ticket))))
         blocking._unconfirmed += 1
         if not self._publishing:
             loop.add_reader(self._watcher.descriptor, self._collect_outcomes)

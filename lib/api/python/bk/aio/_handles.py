@@ -6,6 +6,7 @@ import time
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Generator
 from ctypes import byref, c_int
+from datetime import datetime
 from functools import partial
 from typing import Any, Generic, TypeVar
 
@@ -13,7 +14,9 @@ from .. import _appender, _handle, _reader
 from .._calls import deadline_after
 from .._errors import AgainError, EndError, Error
 from .._items import Item, Position
-from .._library import check, encode_data
+from .._library import check
+from .._messages import Headers, encode_message
+from .._settings import Duration
 from ._waiting import Watcher, cause_of, in_thread, wait_until, wake
 
 # A task that never has to wait lets the others run after about this many seconds.
@@ -75,37 +78,47 @@ class Appender(Handle[_appender.Appender]):
         self._queued: OrderedDict[asyncio.Future[None], None] = OrderedDict()
         self._turn_task = ""  # The name of the task that ended the last turn.
 
-    async def append(self, data: bytes | bytearray | memoryview) -> Position:
+    async def append(self, data: bytes | bytearray | memoryview, *,
+                     headers: Headers | None = None, delay: Duration | None = None,
+                     at: datetime | None = None) -> Position:
         """Append an entry, and wait until it is durable.
 
         The entry of a cancelled call may still be stored; flush() waits for it.
         """
-        ticket = await self.submit(data)
+        ticket = await self.submit(data, headers=headers, delay=delay, at=at)
         try:
             return await self.wait(ticket)
         except Error as error:
             raise self._blocking._fail_append(ticket, error) from None
 
     async def submit(self, data: bytes | bytearray | memoryview,
-                     timeout: float | None = None) -> int:
+                     timeout: float | None = None, *,
+                     headers: Headers | None = None, delay: Duration | None = None,
+                     at: datetime | None = None) -> int:
         """Queue an entry, and return its ticket. A cancelled call queues nothing."""
         if time.monotonic() > self._turn_end:
             await self._end_turn()
+        is_plain = headers is None and delay is None and at is None
+        message = None if is_plain else encode_message(data, headers, delay, at)
         if not self._queued:
             try:
+                if message:
+                    return self._blocking._submit_message(message, 0)
                 return self._blocking.submit(data, 0)
             except AgainError:
                 pass
-        return await self._submit_in_order(encode_data(data), deadline_after(timeout))
+        return await self._submit_in_order(
+            message or encode_message(data, None, None, None), deadline_after(timeout))
 
-    async def _submit_in_order(self, body: bytes, deadline: float) -> int:
+    async def _submit_in_order(self, message: object, deadline: float) -> int:
         """Wait for space in the queue, behind the tasks that already do."""
         mine = asyncio.get_running_loop().create_future()
         self._queued[mine] = None
         try:
             if len(self._queued) > 1:
                 await wait_until(mine, deadline)
-            return await self._repeat(lambda: self._blocking.submit(body, 0), deadline)
+            return await self._repeat(lambda: self._blocking._submit_message(message, 0),
+                                      deadline)
         finally:
             del self._queued[mine]
             if self._queued:

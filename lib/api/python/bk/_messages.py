@@ -1,0 +1,118 @@
+"""Converts messages and their details to and from libbk's structs.
+
+A signal handler can close a handle between any two calls, which frees its messages.
+Each line that reads libbk's memory therefore first checks the handle's pointer.
+"""
+
+from collections.abc import Iterable, Mapping
+from ctypes import (
+    POINTER,
+    Structure,
+    byref,
+    c_char,
+    c_char_p,
+    c_int64,
+    c_size_t,
+    c_uint64,
+    c_void_p,
+)
+from datetime import datetime
+from itertools import chain, repeat
+from operator import attrgetter
+
+from ._errors import InvalidError
+from ._items import NO_DETAILS, Details, MessagePosition
+from ._library import encode_data, libbk
+from ._settings import Duration, duration_ms, unix_us
+
+Text = str | bytes
+Headers = Mapping[str, Text] | Iterable[tuple[Text, Text]]
+
+
+class COutgoingHeader(Structure):
+    _fields_ = (("name", c_char_p), ("value", c_char_p), ("size", c_size_t))
+
+
+class CHeader(Structure):
+    _fields_ = (("name", c_char_p), ("value", POINTER(c_char)), ("size", c_size_t))
+
+
+class CMessage(Structure):
+    _fields_ = (("data", c_char_p), ("size", c_size_t),
+                ("headers", POINTER(COutgoingHeader)), ("header_count", c_size_t),
+                ("delay_ms", c_int64), ("at_ms", c_int64))
+
+
+class CDetails(Structure):
+    _fields_ = (("topic", c_char_p), ("region", c_char_p), ("headers", POINTER(CHeader)),
+                ("header_count", c_size_t), ("tries", c_uint64))
+
+
+class CRun(Structure):
+    _fields_ = (("count", c_size_t), ("details", c_void_p), ("receipt_offset", c_uint64))
+
+
+read_details = attrgetter("topic", "region", "tries", "header_count")
+read_run = attrgetter("count", "details", "receipt_offset")
+
+
+def encode_text(text: Text) -> bytes:
+    if isinstance(text, str):
+        return text.encode(errors="surrogateescape")
+    if not isinstance(text, bytes | bytearray | memoryview):
+        raise TypeError(f"a header's name and value must be str or bytes, not {text!r}")
+    return bytes(text)
+
+
+def encode_header(pair: tuple[Text, Text]) -> COutgoingHeader:
+    if not isinstance(pair, tuple | list) or len(pair) != 2:
+        raise TypeError("headers must be a mapping, or pairs of a name and a value")
+    name, value = map(encode_text, pair)
+    if b"\0" in name:
+        raise InvalidError(f"the header name {pair[0]!r} contains a NUL character")
+    return COutgoingHeader(name, value, len(value))
+
+
+def encode_message(data: bytes | bytearray | memoryview, headers: Headers | None,
+                   delay: Duration | None, at: datetime | None) -> object:
+    """Return a pointer to a struct bk_message, which keeps all its parts alive."""
+    body = encode_data(data)
+    message = CMessage(body, len(body))
+    if headers:
+        pairs = headers.items() if hasattr(headers, "items") else headers
+        fields = list(map(encode_header, pairs))
+        message.headers = (COutgoingHeader * len(fields))(*fields)
+        message.header_count = len(fields)
+    if delay is not None and at is not None:
+        raise InvalidError("delay and at cannot be combined")
+    if delay is not None:
+        message.delay_ms = duration_ms("delay", delay)
+    if at is not None:
+        message.at_ms = max(1, (unix_us("at", at) + 999) // 1000)
+    return byref(message)
+
+
+def copy_details(handle: c_void_p, address: int) -> Details:
+    """Copy a struct bk_details. The result is meaningless once the handle is closed."""
+    source = CDetails.from_address(address)
+    if not (fields := read_details(source) if handle else None):
+        return NO_DETAILS
+    topic, region, tries, count = fields
+    if not count:
+        return topic, region, tries, ()
+    headers = source.headers[:count] if handle else ()
+    pairs = [(h.name, h.value[:h.size]) for h in headers if handle]
+    return topic, region, tries, tuple(pairs)
+
+
+def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
+    """Return a position for each message of the current batch, or fewer after a close."""
+    runs, run_count, parts = POINTER(CRun)(), c_size_t(), []
+    libbk.bk_batch_runs(subscription, byref(runs), byref(run_count))
+    for run in runs[:run_count.value]:
+        count, details, offset = read_run(run) if subscription else (0, 0, 0)
+        position = tuple.__new__(MessagePosition, (-1, -1))
+        position.details = copy_details(subscription, details)
+        position.receipt_offset = offset
+        parts.append(repeat(position, count))
+    return chain.from_iterable(parts)

@@ -1,0 +1,137 @@
+#!/usr/bin/env bats
+# Workers, headers, delays, patterns and times in the Python package.
+# limit: 300 s
+
+load ../lib/shell/common
+load ../lib/shell/library
+
+# Only Debian's interpreter finds gevent and eventlet.
+python=/usr/bin/python3
+readme=$top/lib/api/python/README.md
+
+start_servers() {
+	export PYTHONPATH=$top/lib/api/python LD_LIBRARY_PATH=$build/lib
+	export PYTHONDONTWRITEBYTECODE=1 EVENTLET_NO_GREENDNS=yes
+	new_cluster
+	start_bookies 3
+	start_hub h1 --region east
+}
+
+# succeeds PROGRAM ARGUMENT...: runs a program of t/bindings.
+succeeds() {
+	timeout -s KILL 250 "$python" "$top/t/bindings/$1" "${@:2}" 2>errors &&
+	    ! grep -E 'never (awaited|retrieved)|Exception i[ng]' errors ||
+	    fail "$*: $(<errors)"
+}
+
+has_lag() {
+	[ "$(hub-sub -s billing --lag orders)" = "$1" ]
+}
+
+@test "Python exchanges headers with the commands, and its items stay plain tuples" {
+	start_servers
+	hub-sub -s me -c 0 news
+	echo first | hub-pub --header from=shell news
+	succeeds topics.py details >region
+	[ "$(<region)" = east ]
+	[ "$(hub-sub -s me -c 1 -o '%s %h' news)" = 'last from=python' ]
+}
+
+@test "Python delays messages, and refuses invalid headers, times and settings" {
+	start_servers
+	succeeds topics.py mistakes
+	succeeds topics.py delays
+}
+
+@test "Python subscribes to patterns, lists logs, and starts at a time" {
+	start_servers
+	succeeds topics.py logs
+	succeeds topics.py patterns
+	succeeds topics.py starts
+}
+
+@test "a Python worker finishes, retries or rejects each job, and refuses stale answers" {
+	local form
+	start_servers
+	for form in block handler threads; do succeeds jobs.py outcomes $form; done
+	succeeds jobs.py answers
+}
+
+@test "a Python worker refuses a handler that would not run, and keeps its job" {
+	start_servers
+	succeeds jobs.py refusals
+}
+
+@test "KeyboardInterrupt and SystemExit hand Python's jobs back" {
+	start_servers
+	succeeds jobs.py interruptions
+}
+
+@test "the exit of Python hands back the job of a daemonic thread or child" {
+	local place
+	start_servers
+	hub-sub -s me -c 0 jobs
+	echo job | hub-pub jobs
+	for place in thread child; do
+		succeeds jobs.py exit_during_job $place
+		succeeds jobs.py is_handed_back
+	done
+}
+
+@test "a Python signal handler can interrupt or close a worker while it takes a job" {
+	start_servers
+	succeeds jobs.py interrupted_takes
+}
+
+@test "the failures of Python's jobs cannot feed a logging handler that publishes" {
+	start_servers
+	succeeds jobs.py feedback
+	grep -F "failed in try 1: 'ValueError: two\\nlines'" errors
+}
+
+@test "a Python worker runs its handlers on the greenlets of gevent and eventlet" {
+	start_servers
+	succeeds jobs.py greenlets gevent
+	succeeds jobs.py greenlets eventlet
+}
+
+@test "a worker of bk.aio awaits its handlers, and never finishes a cancelled job" {
+	local name
+	start_servers
+	for name in outcomes concurrency cancellations time_limit; do
+		succeeds jobs_aio.py $name
+	done
+}
+
+@test "the Python README's examples of messages print what it shows" {
+	start_servers
+	code_block 'python messages' "$readme" >example.py
+	"$python" example.py >printed
+	code_block 'text messages' "$readme" | diff - printed
+}
+
+@test "the Python README's workers share a queue with hub-sub" {
+	local name
+	start_servers
+	hub-sub -s billing -c 0 orders
+	# This worker keeps one job, so that the examples get all others.
+	echo held | hub-pub orders
+	mkfifo release
+	start shell hub-sub -s billing --shared -c 1 orders -- sh -c ': >held; cat release'
+	wait_until 120 test -e held
+	for name in loop tasks service; do
+		code_block "python $name" "$readme" >$name.py
+		start $name "$python" -u $name.py
+		echo '{"total": 7}' | hub-pub orders
+		wait_until 120 has_lag 1
+		grep 7 $name.out
+		[ $name = service ] || stop $name
+	done
+	echo '{"total": -1}' | hub-pub orders
+	wait_until 120 has_lag 1
+	hub-sub -s dead-letter -c 1 -o %h orders.dead | grep 'the total is negative'
+	stop service
+	[ "$status" -eq 0 ]
+	echo >release
+	wait_until 120 has_lag 0
+}
