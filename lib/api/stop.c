@@ -45,19 +45,22 @@ bk_prepare_stop(int fd, int timeout_ms)
 	if (fd != -1 && (fd < 0 || timeout_ms <= 0))
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
 		    "a stop needs a socket and a positive timeout"));
-	if (atomic_exchange(&owner, 0) == getpid()) {
-		if (is_requested)
-			return (bk_api_fail(bk_api_why(), BK_INTERRUPTED,
-			    "a stop has already been requested"));
-		(void)timer_delete(timer);
+	if (fd != -1) {
+		limit.it_value.tv_sec = timeout_ms / 1000;
+		limit.it_value.tv_nsec = (long)(timeout_ms % 1000 * BK_MS);
 	}
+	if (owner == getpid() && is_requested) {
+		(void)timer_settime(timer, 0, &limit, NULL);
+		return (bk_api_fail(bk_api_why(), BK_INTERRUPTED,
+		    "a stop has already been requested"));
+	}
+	if (atomic_exchange(&owner, 0) == getpid())
+		(void)timer_delete(timer);
 	if (fd == -1)
 		return (BK_OK);
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == -1)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
 		    "cannot create a timer: %s", strerror(errno)));
-	limit.it_value.tv_sec = timeout_ms / 1000;
-	limit.it_value.tv_nsec = (long)(timeout_ms % 1000 * BK_MS);
 	notice_socket = fd;
 	is_requested = false;
 	owner = getpid();

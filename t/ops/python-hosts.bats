@@ -21,8 +21,9 @@ start_servers() {
 
 # succeeds PROGRAM ARGUMENT...: the program of t/bindings ends without a traceback.
 succeeds() {
-	timeout -s KILL 250 "$python" "$bindings/$1" "${@:2}" 2>errors &&
-	    ! grep -q Traceback errors || fail "$*: $(<errors)"
+	timeout -s KILL 250 "$python" "$bindings/$1" "${@:2}" 2>errors ||
+	    fail "$*: $(<errors)"
+	run -1 grep -A 40 Traceback errors
 }
 
 # has_hundred LOG...: each log has the entries 0 to 99.

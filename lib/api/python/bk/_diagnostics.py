@@ -18,7 +18,8 @@ from ._services import Service
 
 BACKLOG_MAX = 1000
 TICK = 0.25  # After monkey patching, a greenlet looks for warnings at this interval.
-FLUSH_TIME = 1.0  # The exit waits this long for a logging handler.
+# The exit waits this long for the program's logging handlers, and for standard error.
+HANDLER_TIME, STDERR_TIME = 1.0, 10.0
 PERIOD, REPEATS_MAX, WARNINGS_MAX = 60.0, 2, 20
 
 
@@ -117,10 +118,11 @@ class Forwarder(Service):
 
     def flush(self) -> None:
         """Log the remaining warnings at exit."""
-        deadline = time.monotonic() + FLUSH_TIME
+        has_handlers = logging.getLogger("bk").hasHandlers()
+        deadline = time.monotonic() + (HANDLER_TIME if has_handlers else STDERR_TIME)
         if self.lines and (scheduler := _greenlets.current_scheduler()):
             scheduler.spawn_later(0, self.forward)
-        elif not logging.getLogger("bk").hasHandlers() or _greenlets.patcher():
+        elif not has_handlers or _greenlets.patcher():
             self.forward()
         while (self.lines or self.forwarding.locked()) and time.monotonic() < deadline:
             _greenlets.sleep(0.005)

@@ -36,14 +36,22 @@ class Exit:
         _native.sleep(self.deadline - time.monotonic())
         _handle.close_all(self.deadline)
 
+    def drain_all(self) -> None:
+        for handle in _handle.open_handles():
+            handle._drain(self.deadline)
+            handle._report_abandoned()
+
     def close_all(self) -> None:
         # A daemonic child often gets SIGTERM while it exits. If the child's own handler
         # then raises an exception, that must not interrupt the closing.
         task = Task(lambda: _handle.close_all(self.deadline))
         try:
-            if is_daemonic() and task.start():
+            if not is_daemonic():
+                _handle.close_all(self.deadline)
+            elif task.start():
                 task.block()
             else:
+                self.drain_all()
                 _handle.close_all(self.deadline)
         except BaseException as error:
             is_routine = is_daemonic() and not is_ctrl_c(error)
@@ -63,9 +71,7 @@ class Exit:
         if not self.other_threads():
             return self.close_all()
         if _greenlets.patcher():  # The exit does not always wait for patched threads.
-            for handle in _handle.open_handles():
-                handle._drain(self.deadline)
-                handle._report_abandoned()
+            self.drain_all()
         self.closer = threading.Thread(target=self.close_after_threads, name="bk",
                                        daemon=False)
         if type(threading.Lock()).__module__ != "_thread":  # The thread is a greenlet.
@@ -159,6 +165,8 @@ def register() -> None:
         return
     os.register_at_fork(after_in_child=forget_parent)
     atexit.register(LastHook(process))
+    if is_daemonic():  # An exception from its handler for SIGTERM can cut one hook short.
+        atexit.register(LastHook(process))
     util: Any = sys.modules.get("multiprocessing.util")
     if util is None:
         return

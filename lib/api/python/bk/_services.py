@@ -9,7 +9,7 @@ from ._calls import Task
 from ._native import Channel, RLock, process
 
 PACKET_MAX = 4096
-STOP_TIME = 1.0  # seconds
+STOP_TIME = 10.0  # A finalizer on a service's own thread would otherwise wait for ever.
 
 
 class Service(abc.ABC):

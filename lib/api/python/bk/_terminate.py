@@ -18,8 +18,9 @@ from ._library import libbk
 from ._native import libc, process, signals
 from ._services import Service
 
-# After this time, the process is killed, even if the package never gets the GIL.
-LIMIT_MS = int(1000 * (GRACE + 2))
+# A long call can keep the GIL from the package. The process is therefore killed if
+# closing has not begun, or has not ended, after these times.
+BEGIN_MS, END_MS = 5000, 15000
 
 
 def installed_handler() -> int | None:
@@ -71,7 +72,7 @@ class Terminator(Service):
                 libc.signal(signals.SIGTERM, None)
             if libbk.bk_prepare_stop(-1, 0):  # The signal has just arrived.
                 terminate()
-        elif not libbk.bk_prepare_stop(descriptor, LIMIT_MS) and not installed_handler():
+        elif not libbk.bk_prepare_stop(descriptor, BEGIN_MS) and not installed_handler():
             self.tell_python(self.on_signal)
             libc.signal(signals.SIGTERM, libbk.bk_request_stop)
 
@@ -88,6 +89,8 @@ class Terminator(Service):
     def receive(self, packet: bytes) -> None:
         process.is_terminating = True
         try:
+            if channel := self.channel:
+                libbk.bk_prepare_stop(channel.writer.number, END_MS)
             close_all(time.monotonic() + GRACE)
         finally:
             terminate()
