@@ -10,9 +10,6 @@
 /* Each run may create this many nodes that belong to no bookie, log or ledger. */
 #define FIXED_NODES 40
 #define ENTRY_OVERHEAD 128
-/* While a bookie in limbo hides a ledger's end, each of up to 40 attempts at recovery
- * writes the unconfirmed entries again. */
-#define RECOVERY_COPIES 80
 /* The traffic that one round of periodic checks may cause for one ledger. Each
  * bookie of an open ledger sends its last entry. */
 #define CHECK_BYTES (3 * (LIFE_ENTRY_MAX + INT64_C(512)))
@@ -200,7 +197,6 @@ life_check_cost(struct life *l)
 {
 	int64_t bytes = 0, sent = 0, needed = 0,
 		mishaps = (int64_t)l->nfaults * l->nlogs;
-	int64_t extra_copies = l->nfaults + RECOVERY_COPIES * l->lost_disks;
 	struct census c = {.life = l};
 
 	mem_walk(l->store, count_node, &c);
@@ -231,11 +227,11 @@ life_check_cost(struct life *l)
 	for (int i = 0; i <= l->nbookies; i++)
 		sent += l->machines[i].port.host->out.bytes;
 	life_check_bound(l, "bytes sent", sent,
-	    bytes * (3 + l->reads + 3 * extra_copies) +
+	    bytes * (3 + l->reads + 3 * (int64_t)l->nfaults) +
 		CHECK_BYTES *
 		    (l->rounds * l->nlogs + l->examinations +
 			c.created * (1 + l->nfaults)));
 	/* A recovery writes the unconfirmed entries back to all three bookies. */
 	life_check_bound(l, "bytes stored", (int64_t)l->stored_bytes,
-	    bytes * (3 + extra_copies + 2 * (int64_t)l->nfaults));
+	    bytes * (3 + 3 * (int64_t)l->nfaults));
 }

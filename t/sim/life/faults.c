@@ -104,7 +104,6 @@ lose_disk(struct life *l)
 	life_trace(l, "%s loses its disk", m->name);
 	life_format(m);
 	l->has_lost_disk = true;
-	l->lost_disks++;
 }
 
 static void

@@ -136,7 +136,7 @@ struct life {
 	int64_t noticed;
 	bool is_misdated[LIFE_LEDGER_IDS]; /* See life_has_misdated(). */
 	int nfaults; /* Each fault and each lost write counts once. */
-	int replacements, lost_disks;
+	int replacements;
 	/* How often a writer's own machine was unplugged. */
 	int cut_off_writers;
 	/* The calls of life_pass() in which periodic tasks may run. */
