@@ -1,5 +1,6 @@
 # lib/client/name/retention/last_ledger.c life
 # The store's clock alone dates the end of a log's last ledger.
 # expect: is gone after
-s/MAX(m->ctime_ms, times.max_ms)/m->ctime_ms/
-s/bk_age_clock_date(&clock, time_ms, times.max_ms)/MAX(time_ms, started_ms)/
+# seed: 203
+s/MAX(m->ctime_ms, stored_ms)/m->ctime_ms/
+s/bk_age_clock_date(&clock, time_ms, stored_ms)/MAX(time_ms, started_ms)/

@@ -1,4 +1,5 @@
 # hub-relay/shard/shard.c hubs
 # Freeing space deletes the ledgers of waiting messages.
 # expect: delayed message
+# seed: 7
 /reclaim_keep_delays/d

@@ -1,5 +1,6 @@
 # lib/loop/rpc/timeout.c slow
 # Requests time out by age, even while their connection makes progress.
 # expect: (healthy) fails
+# seed: 14
 s/now - MAX(call->progress_at, p->input_at)/now - call->progress_at/
 s/call->progress_at = MAX(call->progress_at, progress_at);/(void)progress_at;/

@@ -88,3 +88,8 @@ is_in_code() {
 		sim powerloss fuzz san
 	END
 }
+
+@test "the suite release runs the patches of t/sim/reverts, and each still applies" {
+	"$top/t/run" -l release | grep -x 'script t/sim/reverts/run'
+	"$top/t/sim/reverts/run" -n
+}
