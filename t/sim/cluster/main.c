@@ -215,6 +215,7 @@ repeat_life_seeds(void)
 	    {71003381,
 		"a ledger expires although the store postdated its start"},
 	    {53003833, "an empty ledger with a postdated start expires"},
+	    {3774, "no disk is lost while a destroyed bookie is registered"},
 	};
 	char text[200];
 

@@ -242,6 +242,25 @@ has_work(struct survey *s)
 	return (s->work[0] != '\0');
 }
 
+/* Until its session expires, a destroyed bookie may still be chosen for new ledgers. The
+ * loss of another disk would then take two of their copies at once. */
+static bool
+is_destroyed_bookie_registered(const struct life *l)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_node_stat stat;
+	struct bk_bytes data;
+
+	for (int i = 0; i < l->nbookies; i++) {
+		(void)snprintf(path, sizeof(path), "/ledgers/available/%s",
+		    l->machines[i].name);
+		if (l->machines[i].state == DESTROYED &&
+		    mem_get(l->store, path, &data, &stat))
+			return (true);
+	}
+	return (false);
+}
+
 /* The steps grow at first, to save processor time. They are short in the second
  * half, so that a failure is never due to postponed timers. */
 void
@@ -261,5 +280,5 @@ life_settle(struct life *l)
 	} while (l->fault[0] == '\0' && has_work(&s));
 	life_trace(l, "the cluster has settled after %" PRId64 " s",
 	    waited / BK_SECOND);
-	l->has_lost_disk = false;
+	l->has_lost_disk = is_destroyed_bookie_registered(l);
 }
