@@ -52,6 +52,7 @@ def all_tests(build: str) -> list[Test]:
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
         Test("failover", seed_after("t/failover/run")),
         Test("queues", seed_after("t/queues/run")),
+        Test("workers", seed_after("t/queues/run", "--workers"), is_linked=True),
         Test("operator", seed_after("t/operator/run")),
         Test("machines", seed_after("t/operator/run", "--machines")),
     ]

@@ -17,7 +17,6 @@ import random
 import signal
 import sys
 import time
-import traceback
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
@@ -26,9 +25,9 @@ import drills
 from alarms import Stalls, check_no_alarm, is_faultless
 from clients import Client, Publisher
 from outcomes import History, Job, check_retained, check_run_order, describe
-from process import (Failure, Process, check_survivors, exit_on_signals, kill_all, step,
-                     wait_until)
+from process import Failure, Process, check_survivors, step, wait_until
 from regions import Region, Server
+from seeds import run_seed
 
 DAY = 86400
 TOPICS = ["jobs.a", "jobs.b", "jobs.c"]
@@ -349,25 +348,6 @@ class Scenario:
         self.shut_down()
 
 
-def main() -> int:
-    seed, episodes = map(int, sys.argv[1:])
-    exit_on_signals()
-    Stalls.watch()
-    try:
-        Scenario(seed).run(episodes)
-    except Failure as failure:
-        print(f"FAILED: {failure}")
-    except Exception:
-        traceback.print_exc()
-    else:
-        step(f"seed {seed} passed")
-        return 0
-    finally:
-        kill_all()
-    print(f"The logs of seed {seed} are in {os.getcwd()}.\n"
-          f"Repeat it with: t/queues/run {seed} {episodes}")
-    return 1
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_seed(lambda seed, episodes: Scenario(seed).run(episodes),
+                      "t/queues/run"))
