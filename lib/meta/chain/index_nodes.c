@@ -2,7 +2,6 @@
 #include "meta/chain/index_nodes.h"
 
 #include "meta/ledger/tree.h"
-#include "meta/underrep/underrep.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -113,10 +112,8 @@ bk_index_remove(const struct bk_tree *tree, int64_t chain_id,
 	enum bk_status status =
 	    bk_ledger_read(tree, node->ledger_id, BK_NO_WATCH, &m, NULL);
 
-	if (status == BK_OK && bk_index_chain_id(&m) == chain_id &&
-	    (status = bk_ledger_remove(tree, node->ledger_id)) == BK_OK)
-		status =
-		    bk_underrep_unmark(tree, node->ledger_id, BK_ANY_VERSION);
+	if (status == BK_OK && bk_index_chain_id(&m) == chain_id)
+		status = bk_ledger_remove(tree, node->ledger_id);
 	bk_ledger_meta_fini(&m);
 	if (status != BK_OK && status != BK_ENOLEDGER && status != BK_EBADMETA)
 		return (status);

@@ -5,6 +5,7 @@
  * creation token in its metadata shows whether the first attempt or another
  * client created it.
  */
+#include "meta/ledger/mark_node.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -132,6 +133,9 @@ bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id)
 
 	(void)bk_ledger_path(tree, ledger_id, path);
 	status = bk_tree_delete(tree, path, BK_ANY_VERSION);
+	/* In this order, a ledger that survives a failure keeps its mark. */
+	if (status == BK_OK)
+		bk_underrep_forget(tree, ledger_id);
 	if (status == BK_OK &&
 	    (tree->layout == BK_LAYOUT_HIERARCHICAL ||
 		tree->layout == BK_LAYOUT_LONG))

@@ -12,6 +12,7 @@
 #define BK_UNDERREP_H
 
 #include "meta/ledger/ledger_tree.h"
+#include "meta/ledger/mark_node.h"
 
 /* Create the base nodes of the under-replication tree. Call this once before
  * any other function in this header. Return BK_ECONFIG if the tree exists with
@@ -44,12 +45,6 @@ enum bk_status bk_underrep_mark(const struct bk_tree *tree, int64_t ledger_id,
 enum bk_status bk_underrep_read(const struct bk_tree *tree, int64_t ledger_id,
     struct bk_mark *mark);
 void bk_mark_fini(struct bk_mark *mark);
-/* After a repair, delete the node that marks the ledger as under-replicated, if
- * the node still has this version. Also delete parent nodes that become empty.
- * Return BK_EVERSION if the ledger was marked again in the meantime. A missing
- * node counts as success. */
-enum bk_status bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
-    int32_t version);
 /* List the marked ledgers in no particular order. The caller frees *ids, which
  * is NULL after a failure. */
 enum bk_status bk_underrep_list(const struct bk_tree *tree, int64_t **ids,

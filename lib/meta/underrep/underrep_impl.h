@@ -8,10 +8,6 @@
 #include "meta/ledger/tree.h"
 #include "meta/underrep/underrep.h"
 
-/* The node name of a ledger's under-replication mark or repair lock: "urL" and
- * the ledger id in at least ten digits. */
-#define BK_UNDERREP_LEAF "urL%010" PRId64
-
 /* Encode the owner of a repair lock or of a vote in the auditor election. The
  * format is protobuf text with the single field "bookieId". A name that is too
  * long is truncated. Return 0, or -1 if out of memory. */

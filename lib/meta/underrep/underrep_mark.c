@@ -1,5 +1,5 @@
 /*
- * underrep_mark.c - create, read, delete and list the metadata nodes, called
+ * underrep_mark.c - create, read and list the metadata nodes, called
  * marks, that record which ledgers are under-replicated.
  */
 #include "base/array.h"
@@ -9,35 +9,8 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* The node that marks a ledger as under-replicated is nested in this many
- * levels of directory nodes. Each directory is named by four hex digits of the
- * ledger id. */
-#define LEVELS 4
-
-/* Build the path of the node that marks a ledger as under-replicated, or of one
- * of its ancestors. If `components` is LEVELS or less, the path ends after that
- * many directory levels. Otherwise it is the full path of the node. */
-static void
-mark_path(const struct bk_tree *tree, int64_t id, int components,
-    char path[BK_PATH_MAX + 1])
-{
-	uint64_t v = (uint64_t)id;
-	char tail[64];
-	int i, n = 0;
-
-	assert(components > 0 && components <= LEVELS + 1);
-	for (i = 0; i < LEVELS && i < components; i++)
-		n += snprintf(tail + n, sizeof(tail) - (size_t)n, "/%04x",
-		    (unsigned)(v >> (48 - 16 * i) & 0xffff));
-	if (components > LEVELS)
-		(void)snprintf(tail + n, sizeof(tail) - (size_t)n,
-		    "/" BK_UNDERREP_LEAF, id);
-	bk_tree_path(tree, path, "/underreplication/ledgers%s", tail);
-}
 
 /* Encode an under-replication mark as protobuf text: the bookies that lack
  * replicas, and a timestamp. */
@@ -115,7 +88,7 @@ read_mark(const struct bk_tree *tree, int64_t ledger_id, struct bk_mark *mark)
 	enum bk_status status;
 
 	*mark = (struct bk_mark){.ledger_id = ledger_id};
-	mark_path(tree, ledger_id, LEVELS + 1, path);
+	bk_mark_path(tree, ledger_id, BK_MARK_LEVELS + 1, path);
 	status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
 	if (status == BK_OK) {
 		mark->version = node.stat.version;
@@ -147,7 +120,7 @@ write_mark(const struct bk_tree *tree, int64_t ledger_id,
 	enum bk_status status;
 	struct bk_buf text;
 
-	mark_path(tree, ledger_id, LEVELS + 1, path);
+	bk_mark_path(tree, ledger_id, BK_MARK_LEVELS + 1, path);
 	bk_buf_init(&text);
 	if (encode(missing, n, now_ms, &text) != 0)
 		status = BK_ENOMEM;
@@ -201,42 +174,6 @@ bk_underrep_mark(const struct bk_tree *tree, int64_t ledger_id,
 	return (status);
 }
 
-/* Delete a directory node if it has no children. Like Apache's code, make the
- * delete conditional on the version that was just read. Return whether the node
- * is gone. */
-static bool
-prune(const struct bk_tree *tree, const char *path)
-{
-	struct bk_node_stat stat;
-	enum bk_status status =
-	    bk_node_exists(tree->meta, path, BK_NO_WATCH, &stat);
-
-	if (status == BK_OK && stat.nchildren > 0)
-		return (false);
-	if (status == BK_OK)
-		status = bk_node_remove(tree->meta, path, stat.version);
-	return (status == BK_OK || status == BK_ENONODE);
-}
-
-enum bk_status
-bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
-    int32_t version)
-{
-	char path[BK_PATH_MAX + 1];
-	enum bk_status status;
-
-	mark_path(tree, ledger_id, LEVELS + 1, path);
-	if ((status = bk_tree_delete(tree, path, version)) != BK_OK)
-		return (status);
-	/* The mark is deleted, so failing to delete a parent is not an error. */
-	for (int level = LEVELS; level > 0; level--) {
-		mark_path(tree, ledger_id, level, path);
-		if (!prune(tree, path))
-			break;
-	}
-	return (BK_OK);
-}
-
 /* Append the ledger ids of the marks below the directory node `path`, which is
  * `level` levels deep. Ignore children whose names are not those of marks. */
 static enum bk_status
@@ -248,12 +185,12 @@ list_directory(const struct bk_tree *tree, const char *path, int level,
 	enum bk_status status;
 	int64_t id;
 
-	assert(level <= LEVELS);
+	assert(level <= BK_MARK_LEVELS);
 	status = bk_node_children(tree->meta, path, BK_NO_WATCH, &dir);
 	for (size_t i = 0; status == BK_OK && i < dir.nchildren; i++) {
 		const char *name = dir.children[i];
 
-		if (level < LEVELS) {
+		if (level < BK_MARK_LEVELS) {
 			bk_tree_path(tree, below, "%s/%s",
 			    path + strlen(tree->root), name);
 			status = list_directory(tree, below, level + 1, ids, n);

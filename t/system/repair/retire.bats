@@ -136,12 +136,27 @@ is_refused() {
 	wait_until 60 state_is b1 'writable none'
 }
 
+@test "deleting a ledger removes its mark, and no other" {
+	start_bookies 2
+	bk-add -E 2 -W 2 -A 2 -m one app
+	bk-add -E 2 -W 2 -A 2 -m one other
+	start_bookie b3
+	bk-ledger bookie --retire "$(id_of b1)"
+	bk-ledger delete -y app
+	[ "$(bk-ledger replicate --status -J | jq '.marked[].ledger')" = \
+	    "$(bk-ledger list other -o '%l\n')" ]
+	tree-check "$BK_CLUSTER" get /underreplication/ledgers/0000
+	bk-ledger delete -y other
+	run ! tree-check "$BK_CLUSTER" get /underreplication/ledgers/0000
+}
+
+# Apache's clients and older releases delete only the ledger's node.
 @test "replicate removes the marks of deleted ledgers" {
 	start_bookies 2
 	bk-add -E 2 -W 2 -A 2 -m one app
 	start_bookie b3
 	bk-ledger bookie --retire "$(id_of b1)"
-	bk-ledger delete -y app
+	tree-check "$BK_CLUSTER" remove /00
 	[ "$(marked)" -eq 1 ]
 	bk-ledger replicate
 	[ "$(marked)" -eq 0 ]
