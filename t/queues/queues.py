@@ -282,6 +282,8 @@ class Scenario:
     def check_costs(self, region: Region) -> None:
         """A job has a record of its own, and one for each delivery and its outcome."""
         region.costs.sample(bookie.process for bookie in region.bookies)
+        if not self.is_faultless:
+            region.repair()
         faults = self.history.disruptions[region.name]
         records = 4 * len(self.history.jobs)
         size = sum(map(len, self.history.jobs))

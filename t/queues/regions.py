@@ -1,5 +1,6 @@
 """The servers of a region, their clocks, and the link over which other regions read."""
 
+import json
 import os
 import random
 import signal
@@ -122,6 +123,21 @@ class Region:
                 f"h{number}", "hub-relay", "--region", self.name, *options,
                 "--listen", f"127.0.0.1:{port}", "--peer-address", f"127.0.0.1:{outer}",
                 "--peer", f"{peer.name}={addresses}", "--peers-file", "peers"))
+
+    def repair(self) -> None:
+        """Repair the ledgers that were closed while a bookie was down.
+
+        They are named, because a full repair would hide the marks of deleted ledgers.
+        The command fails if a hub deletes one of them meanwhile.
+        """
+        def is_repaired() -> bool:
+            state = json.loads(self.output_of("bk-ledger", "replicate", "--status", "-J"))
+            marked = {str(mark["ledger"]) for mark in state["marked"]}
+            if ids := marked.intersection(self.costs.list_ids()):
+                step(f"repair {len(ids)} of {len(marked)} marked ledgers in {self.name}")
+                attempt(*self.command("bk-ledger", "replicate", *ids))
+            return not ids
+        wait_until(is_repaired, f"the repair of {self.name}", 0.5)
 
     def choose_clock(self, rng: random.Random) -> Clock:
         """Prefer the clock of the metadata store, on which retention depends."""
