@@ -1,8 +1,8 @@
 """planned_jobs.py blocking|aio TOPIC SUBSCRIBER CONCURRENCY SETTINGS
 
 A worker that follows the plans of its jobs; see ../tries.py. SIGTERM interrupts the
-running handlers. To test the checker, WORKER_FAULT=drop acknowledges jobs without doing
-them, and WORKER_FAULT=repeat hands back jobs that are done.
+running handlers. To test the checker, WORKER_FAULT=drop makes the worker acknowledge its
+jobs without doing them.
 """
 
 import asyncio
@@ -44,8 +44,6 @@ def end(job: bk.Job | bk.aio.Job, action: str) -> None:
         os.kill(os.getpid(), signal.SIGKILL)
     else:
         record("overran" if action == "hang" else "finished", job)
-        if FAULT == "repeat":
-            job.hand_back()
 
 
 def handle(job: bk.Job) -> None:
