@@ -14,7 +14,7 @@ setup() {
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
 	for name in t/{shipping,failover,operator,queues}/run \
 	    build/t/{clock_random,cluster,histories,powerloss,read_ahead} \
-	    build/t/hub_{jobs,promise,regions,requests}; do
+	    build/t/hub_{jobs,promise,regions,requests,steering}; do
 		replace "$name"
 	done
 }
