@@ -6,7 +6,7 @@ load ../lib/shell/common
 load ../lib/shell/library
 
 # Only Debian's interpreter finds gevent and eventlet.
-python=/usr/bin/python3
+python=${HOST_PYTHON:-/usr/bin/python3}
 readme=$top/lib/api/python/README.md
 
 start_servers() {
@@ -19,9 +19,9 @@ start_servers() {
 
 # succeeds PROGRAM ARGUMENT...: runs a program of t/bindings.
 succeeds() {
-	timeout -s KILL 250 "$python" "$top/t/bindings/$1" "${@:2}" 2>errors &&
-	    ! grep -E 'never (awaited|retrieved)|Exception i[ng]' errors ||
+	timeout -s KILL 250 "$python" "$top/t/bindings/$1" "${@:2}" 2>errors ||
 	    fail "$*: $(<errors)"
+	! grep -E 'never (awaited|retrieved)|Exception i[ng]' errors >&2
 }
 
 has_lag() {
