@@ -138,6 +138,20 @@ setup() {
 	[ "$(paste -sd, ran)" = '1 2,2 1' ]
 }
 
+@test "a library consumer attaches to a read-only hub of the release, whatever window is stored" {
+	old start_bookie b1
+	old start_hub h1 --shards 1 -E 1 -W 1 -A 1
+	old hub-sub -s me -c 0 --window 16 t
+	seq 5 | hub-pub t
+	bk-ledger bookie --read-only "127.0.0.1:${port[b1]}"
+	stop h1
+	old start_hub h2 -E 1 -W 1 -A 1
+	wait_until 60 grep -q 'topics are read-only' h2.log
+	start consumer libbk_message consume t 6
+	wait_until 60 grep -q ' 5$' consumer.out
+	grep 'the stored window of 16 applies' consumer.log
+}
+
 @test "a hub of the release keeps skipped jobs finished, and prevents --requeue" {
 	start_bookies 3
 	new start_hub h1 --shards 1

@@ -56,6 +56,10 @@ struct bk_hub_attachment {
  * bk_hub_attachment), or of its last attachment if it is detached. */
 struct bk_hub_attachment bk_hub_attachment(const struct bk_hub_sub *s);
 
+/* Let `s` attach with the stored window, and a warning, if a read-only hub refuses to
+ * change it. Hubs up to 0.3.0 do that. */
+void bk_hub_allow_stored_window(struct bk_hub_sub *s);
+
 /* Return whether the hub of `s`, which may be NULL, keeps the state of individual
  * messages. If it does not, it learns only of a worker's acknowledged and
  * returned messages. */

@@ -164,7 +164,9 @@ struct bk_hub_sub {
 	bool paused : 1;
 	bool keeps_jobs : 1; /* see bk_hub_keeps_jobs() */
 	bool is_deferred : 1;
-	bool adapts_window : 1; /* bk_hub_adapt_window() has been called */
+	bool adapts_window : 1;   /* bk_hub_adapt_window() has been called */
+	bool may_omit_window : 1; /* see bk_hub_allow_stored_window() */
+	bool omits_window : 1;    /* in the next or the pending SUBSCRIBE */
 	/* true if the hub reported that it may have lost the subscription */
 	bool lost : 1;
 	/* true if the hub has yet to be sent the latest acknowledged position

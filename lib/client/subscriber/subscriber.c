@@ -71,7 +71,12 @@ attach(struct bk_sub_topic *t)
 
 	bk_hub_sub_free(t->sub);
 	t->sub = bk_hub_subscribe(s->hub, &p, &s->events.delivery, t);
-	return (t->sub != NULL ? 0 : -1);
+	if (t->sub == NULL)
+		return (-1);
+	/* Consumers free a full disk, so the default must not lock them out. */
+	if (s->params.window == 0)
+		bk_hub_allow_stored_window(t->sub);
+	return (0);
 }
 
 /* Return 0, or -1 with errno. */

@@ -1,7 +1,10 @@
 /* hub_attached.c - handles the responses to SUBSCRIBE and RESUME. */
 #include "client/hub/hub_impl.h"
 
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
+
+#include <inttypes.h>
 
 /* A hub reports a subscription as in use until it notices that the previous
  * subscriber's connection has closed. A new subscription therefore retries
@@ -9,6 +12,8 @@
  * reconnecting retries until the client's timeout expires. */
 #define BUSY_TRIES 5
 #define BUSY_PAUSE (200 * BK_MS)
+/* Only this text distinguishes the refusal of a read-only hub of 0.3.0 from others. */
+#define READ_ONLY "too few writable bookies; run 'bk-ledger status'"
 
 /* Convert a request to skip N messages into an absolute message id, and
  * subscribe again with that id. The response `r` gives the position to count
@@ -45,6 +50,13 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	bool was_ready = s->ready;
 
+	if (s->omits_window && r->prefs.window > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%.*s: the hub is read-only, so the stored window of %" PRIu32
+		    " applies",
+		    (int)s->topic_len, (const char *)s->content,
+		    r->prefs.window);
+	s->omits_window = false;
 	handle_id_rollback(s, r->last);
 	bk_hub_sub_set_state(s,
 	    (s->flags & BK_SUB_QUIET) != 0 ? BK_SUB_ENDED : BK_SUB_ATTACHED);
@@ -98,6 +110,10 @@ bk_hub_sub_handle_response(struct bk_hub_sub *s,
 
 	bk_hub_sub_drop_call(s);
 	if (!bk_hub_is_final(r, &status)) {
+		/* If omitting the window has not helped, send it again. */
+		if (s->may_omit_window &&
+		    bk_bytes_equal(r->text, bk_text_bytes(READ_ONLY)))
+			s->omits_window = !s->omits_window;
 		bk_hub_sub_requeue(s);
 		if (r->code == BK_HUB_REDIRECT)
 			bk_hub_redirected(route, link, r);

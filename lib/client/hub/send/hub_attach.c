@@ -93,8 +93,11 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 		failed = bk_hub_outcomes_of_subscribe(s, &outcomes) == -1;
 	if (bk_buf_len(&outcomes) > 0)
 		r.outcomes = bk_buf_content(&outcomes);
-	failed = failed || bk_hub_prefs_decode(prefs, &r.prefs) != BK_OK ||
-	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1;
+	failed = failed || bk_hub_prefs_decode(prefs, &r.prefs) != BK_OK;
+	if (s->omits_window)
+		r.prefs.has_window = false;
+	failed =
+	    failed || bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1;
 	bk_buf_fini(&outcomes);
 	if (failed) {
 		bk_hub_call_free(h, c);
