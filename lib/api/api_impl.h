@@ -121,10 +121,11 @@ struct bk_api_call {
 	/* The function frees a handle, so it runs exactly once, even if the
 	 * caller is interrupted. */
 	bool is_closing;
-	/* bk_api_call() sets these three. `why` is the caller's error text. */
+	/* bk_api_call() sets these four. `why` is the caller's error text. */
 	char *why;
 	bool has_run;
-	int64_t waited; /* The part of the timeout that is already used. */
+	int64_t waited;     /* The part of the timeout that is already used. */
+	int64_t started_ms; /* The Unix time at which that wait began. */
 };
 
 typedef int bk_api_fn(struct bk_api_call *call);
@@ -297,6 +298,10 @@ int bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s);
 int bk_api_settings_load_more(struct bk_api_call *call,
     struct bk_api_settings *s, struct bk_opt *more, bk_api_fn *check);
 /* Free loaded or zeroed settings. */
+/* Parse the setting since. A relative time counts from the start of the call, so that
+ * it does not move during an outage. */
+int bk_api_parse_since(const struct bk_api_call *call, const char *text,
+    int64_t *since_ms);
 void bk_api_settings_fini(struct bk_api_settings *s);
 
 #endif

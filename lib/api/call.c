@@ -6,6 +6,7 @@
 
 #include "api/condition.h"
 #include "base/backoff.h"
+#include "base/os/clock.h"
 
 #include <sys/param.h>
 
@@ -140,6 +141,7 @@ bk_api_call(struct bk_api_call *call, bk_api_fn *fn)
 	struct bk_connection *c = call->c;
 
 	call->waited = next_waited;
+	call->started_ms = bk_wall_ms() - call->waited / BK_MS;
 	next_waited = 0;
 	if (!bk_api_is_usable(c))
 		return (BK_INVALID);

@@ -6,7 +6,6 @@
 #include "client/core/slow_bookie.h"
 #include "client/ledger/recover.h"
 #include "client/walk/log_cursor.h"
-#include "config/opt/timestamp.h"
 #include "crypto/rights.h"
 
 #include <bsd/string.h>
@@ -57,20 +56,14 @@ check_selection(struct bk_api_call *call)
 	struct selection *s = &((struct bk_stream *)call->arg)->selection;
 	bool has_position = call->position != NULL &&
 	    (call->name != NULL || call->position->entry != 0);
-	const char *why;
 
 	if (s->last >= 0 && (has_position || (call->flags & BK_FROM_END) != 0))
 		return (bk_api_fail(call->why, BK_INVALID,
 		    "the setting last cannot be combined with a position or with starting at the end"));
-	/* A relative time must not move when the call is repeated in an outage. */
-	if (s->since_text == NULL || s->has_since)
-		return (BK_OK);
-	if (bk_parse_timestamp(s->since_text, bk_wall_ms(), &s->since_ms,
-		&why) != 0)
-		return (bk_api_fail(call->why, BK_INVALID, "since: '%s' %s",
-		    s->since_text, why));
-	s->has_since = true;
-	return (BK_OK);
+	s->has_since = s->since_text != NULL;
+	return (s->has_since ?
+		bk_api_parse_since(call, s->since_text, &s->since_ms) :
+		BK_OK);
 }
 
 static int

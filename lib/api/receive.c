@@ -238,9 +238,10 @@ bk_acknowledge(struct bk_subscription *s, uint64_t receipt)
 
 	if (!bk_api_is_usable(c))
 		return (BK_INVALID);
-	if (s->is_pattern && receipt != 0 && receipt <= BK_RECEIPT_BASE)
+	if (s->is_pattern && receipt != 0 &&
+	    (receipt <= s->receipts.base || receipt > s->received))
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
-		    "a pattern needs the message's receipt instead of its id"));
+		    "a pattern needs the receipt, not the id, of a message that this handle has received"));
 	/* The hub client would also accept the ids that wait in the inbox. */
 	if (receipt > s->received)
 		return (bk_api_fail(bk_api_why(), BK_INVALID,

@@ -137,17 +137,27 @@ bk_api_configure(struct bk_api_call *call)
 	return (load(call, &t, &c->settings));
 }
 
-static int
-parse_since(struct bk_api_call *call, const char *text,
-    struct bk_api_start *start)
+int
+bk_api_parse_since(const struct bk_api_call *call, const char *text,
+    int64_t *since_ms)
 {
 	const char *why;
-	int64_t now = bk_wall_ms(), since;
 
-	if (bk_parse_timestamp(text, now, &since, &why) != 0)
-		return (bk_api_fail(call->why, BK_INVALID, "since: '%s' %s",
-		    text, why));
-	if (since > now)
+	if (bk_parse_timestamp(text, call->started_ms, since_ms, &why) == 0)
+		return (BK_OK);
+	return (
+	    bk_api_fail(call->why, BK_INVALID, "since: '%s' %s", text, why));
+}
+
+static int
+start_at_time(struct bk_api_call *call, const char *text,
+    struct bk_api_start *start)
+{
+	int64_t since;
+
+	if (bk_api_parse_since(call, text, &since) != BK_OK)
+		return (BK_INVALID);
+	if (since > bk_wall_ms())
 		return (bk_api_fail(call->why, BK_INVALID,
 		    "since: '%s' is in the future", text));
 	*start = (struct bk_api_start){BK_SEEK_TIME,
@@ -164,7 +174,7 @@ parse_start(struct bk_api_call *call, const struct texts *t,
 		return (bk_api_fail(call->why, BK_INVALID,
 		    "the settings seek and since cannot be combined"));
 	if (t->since != NULL)
-		return (parse_since(call, t->since, start));
+		return (start_at_time(call, t->since, start));
 	if (t->seek == NULL || strcmp(t->seek, "end") == 0)
 		return (BK_OK);
 	if (strcmp(t->seek, "start") != 0)

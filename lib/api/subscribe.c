@@ -145,6 +145,7 @@ static int
 prepare(struct bk_api_call *call, struct bk_subscription *s)
 {
 	s->is_pattern = (call->flags & BK_PATTERN) != 0;
+	s->receipts.base = bk_receipts_base();
 	s->inbox.explain = explain_wait;
 	s->acknowledge =
 	    (struct bk_api_task){.run = bk_api_subscription_acknowledge,

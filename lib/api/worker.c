@@ -1,11 +1,11 @@
 /* worker.c - opens and closes a worker, and follows its subscriptions. */
 #include "api/worker_impl.h"
 
+#include "client/subscriber/receipts.h"
 #include "config/opt/retry_delay.h"
 #include "format/print/sub_settings.h"
 
 #include <bsd/string.h>
-#include <sodium.h>
 #include <stdlib.h>
 
 #define TIME_LIMIT (1800 * BK_SECOND)
@@ -421,9 +421,7 @@ new_handle(struct bk_connection *c)
 	TAILQ_INIT(&w->running.jobs);
 	TAILQ_INIT(&w->answered.jobs);
 	TAILQ_INIT(&w->dying.jobs);
-	/* An id, or the receipt of another worker, must not answer a job by mistake. */
-	w->last_receipt =
-	    UINT64_C(1) << 62 | (uint64_t)randombytes_random() << 29;
+	w->last_receipt = bk_receipts_base();
 	w->suspect_wait = BK_SUSPECT_WAIT;
 	w->untaken_max = UNTAKEN_MAX;
 	return (w);

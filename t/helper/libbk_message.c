@@ -210,16 +210,23 @@ tries(void)
 {
 	struct bk_connection *c = connect_with(NULL);
 	struct bk_subscription *s = subscribe(c, arguments[0], NULL);
-	int fd;
+	uint64_t before, after = 1;
+	int fd, rounds = 0;
 
 	CHECK(echo(c, s, "t")->details->tries == 1);
-	MUST(bk_subscription_close(s));
-	s = subscribe(c, arguments[0], NULL);
-	MUST(bk_subscription_fd(s, &fd));
-	CHECK(is_readable(fd, -1));
-	MUST(bk_subscription_close(s));
-	s = subscribe(c, arguments[0], NULL);
-	CHECK(receive_from(s, "t")->details->tries == 2 && lag_of(c, "t") == 1);
+	/* These closes do not wait for a slow hub, which then counts the delivery. */
+	do {
+		CHECK(rounds++ < 5);
+		before = after;
+		MUST(bk_subscription_close(s));
+		s = subscribe(c, arguments[0], NULL);
+		MUST(bk_subscription_fd(s, &fd));
+		CHECK(is_readable(fd, -1));
+		MUST(bk_subscription_close(s));
+		s = subscribe(c, arguments[0], NULL);
+		after = receive_from(s, "t")->details->tries;
+	} while (after == before + 2);
+	CHECK(after == before + 1 && lag_of(c, "t") == 1);
 	CHECK(echo(c, s, "t")->details->tries == 1);
 	MUST(bk_subscription_close(s));
 	bk_disconnect(c);
@@ -247,6 +254,26 @@ receipts(void)
 	MUST(bk_subscription_close(s));
 	CHECK(lag_of(c, "p.a") == 2 && lag_of(c, "p.b") == 1 &&
 	    lag_of(c, "p.*") == 3);
+
+	s = subscribe(c, "p.*", NULL);
+	for (int i = 0; i < 3; i++)
+		MUST(bk_receive(s, -1, &item));
+	EXPECT(BK_INVALID, bk_acknowledge(s, receipt));
+	MUST(bk_subscription_close(s));
+	CHECK(lag_of(c, "p.*") == 3);
+	bk_disconnect(c);
+}
+
+/* Subscribe with a call that has already waited for half a day. */
+static void
+late(void)
+{
+	struct bk_connection *c = connect_with("timeout 1d");
+	struct bk_subscription *s;
+
+	bk_deduct_wait((int)DAY_MS / 2);
+	s = subscribe(c, "t", "since 1ms");
+	MUST(bk_subscription_close(s));
 	bk_disconnect(c);
 }
 
@@ -323,6 +350,7 @@ main(int argc, char **argv)
 	    {"lag", lag},
 	    {"tries", tries},
 	    {"receipts", receipts},
+	    {"late", late},
 	    {"takeover", takeover},
 	    {"outage", outage},
 	    {"follow", follow},

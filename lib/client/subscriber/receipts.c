@@ -1,6 +1,7 @@
 /* receipts.c - maps receipts to topics and message ids. */
 #include "client/subscriber/receipts.h"
 
+#include <sodium.h>
 #include <sys/param.h>
 
 /* Consecutive messages of one topic, which have the receipts `first` to `last`. */
@@ -22,6 +23,12 @@ run_at(const struct bk_receipts *r, size_t index)
 	return ((struct run *)(void *)bk_buf_head(&r->runs) + index);
 }
 
+uint64_t
+bk_receipts_base(void)
+{
+	return (UINT64_C(1) << 62 | (uint64_t)randombytes_random() << 29);
+}
+
 void
 bk_receipts_fini(struct bk_receipts *r)
 {
@@ -32,14 +39,14 @@ uint64_t
 bk_receipts_add(struct bk_receipts *r, struct bk_sub_topic *t, uint64_t id)
 {
 	struct run *newest = count(r) > 0 ? run_at(r, count(r) - 1) : NULL;
-	uint64_t receipt = BK_RECEIPT_BASE + r->used + 1;
+	uint64_t receipt = r->base + r->used + 1;
 	const struct run next = {t, receipt, receipt, receipt - id};
 
 	if (newest != NULL && newest->topic == t)
 		receipt = newest->last = id + newest->offset;
 	else if (bk_buf_put(&r->runs, &next, sizeof(next)) == -1)
 		return (0);
-	r->used = receipt - BK_RECEIPT_BASE;
+	r->used = receipt - r->base;
 	return (receipt);
 }
 

@@ -7,15 +7,16 @@
 
 #include "client/subscriber/subscriber.h"
 
-/* Receipts are above this value, so that no message id can be mistaken for one. */
-#define BK_RECEIPT_BASE (UINT64_C(1) << 62)
-
-/* A zeroed struct is empty. */
+/* Zero the struct, and set `base` to bk_receipts_base(). */
 struct bk_receipts {
 	struct bk_buf runs; /* The unacknowledged messages. */
-	uint64_t used;      /* The last receipt, minus BK_RECEIPT_BASE. */
+	uint64_t base;      /* All receipts are above this value. */
+	uint64_t used;      /* The last receipt, minus `base`. */
 };
 
+/* Return a random start for a handle's receipts, so that neither a message id nor
+ * a receipt of another handle is mistaken for one of them. */
+uint64_t bk_receipts_base(void);
 void bk_receipts_fini(struct bk_receipts *r);
 /* Return the receipt of a topic's next message, or 0 if out of memory. Its distance from
  * the id stays the same while no other topic intervenes. */

@@ -130,6 +130,13 @@ exchanges_headers() {
 	[ "$(bodies t 1 "since @${ms%???}.${ms: -3}")" = 2 ]
 }
 
+@test "a relative since counts from the start of the call, however long that waits" {
+	hub-sub -s other -c 0 t
+	seq 3 | hub-pub t
+	libbk_message late
+	[ "$(hub-sub -s me --lag t)" -eq 3 ]
+}
+
 @test "since warns about messages that are no longer retained" {
 	hub-pub --keep 1 t
 	seq -f %01000g 2000 | hub-pub t
