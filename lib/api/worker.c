@@ -42,6 +42,7 @@ on_failed(void *worker, enum bk_status status, const char *cause)
 	struct bk_worker *w = worker;
 	char why[BK_API_TEXT];
 
+	w->was_detached |= status != BK_ENOENTRY;
 	if (status == BK_EBADVERSION)
 		bk_api_worker_fail(w, BK_INVALID,
 		    "the hub does not support workers, because it is one of Apache Hedwig's or too old; use a current hub-relay");
@@ -326,7 +327,7 @@ detach(struct bk_worker *w)
 	w->suspect = NULL;
 	w->outage = (struct bk_api_outage){0};
 	w->progress = (struct bk_event){0};
-	w->is_scheduled = w->is_attached = false;
+	w->is_scheduled = w->is_attached = w->was_detached = false;
 	w->end = w->error = BK_OK;
 }
 
@@ -392,7 +393,7 @@ close_worker(struct bk_api_call *call)
 	result = bk_api_consumer_close(call, w->hubs, w->subscriber,
 	    !bk_hub_acks_stored(w->hubs->hub));
 	w->subscriber = NULL;
-	if (w->error == BK_FENCED)
+	if (w->was_detached)
 		result = bk_api_fail(call->why, w->error, "%s", w->why);
 	detach(w);
 	if (letters != BK_OK)

@@ -110,6 +110,8 @@ struct bk_worker {
 
 	struct bk_event progress; /* Opening and closing wait for it. */
 	bool is_attached, is_closing;
+	/* The hubs have ended a subscription that still exists, so answers may be lost. */
+	bool was_detached;
 	/* Why a dead letter was given up during closing, or BK_OK. */
 	enum bk_status unstored;
 	/* The next round copies `error` to `end`. The text does not change afterwards. */

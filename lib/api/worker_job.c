@@ -140,5 +140,7 @@ bk_api_job_end(struct bk_api_job *j, enum bk_hub_outcome_kind kind,
 	if (w->suspect == j)
 		w->suspect = NULL;
 	bk_holder_conclude(w->holder, j->source, &o);
+	if (kind == BK_OUTCOME_FAILED && j->source->sub != NULL)
+		bk_hub_track_outcomes(j->source->sub);
 	bk_api_job_release(j);
 }

@@ -234,6 +234,19 @@ abandon(void)
 	MUST(bk_worker_close(w));
 }
 
+/* Postpone a job and close, after the hub has failed at the pause. */
+static void
+unsaved(void)
+{
+	struct bk_worker *w = open_worker("t", NULL);
+	uint64_t receipt = take(w, 1)->receipt;
+
+	pause_at("holding");
+	MUST(bk_retry(w, receipt, HOUR_MS, NULL));
+	bk_deduct_wait((int)HOUR_MS);
+	EXPECT(BK_UNAVAILABLE, bk_worker_close(w));
+}
+
 /* Reject a job, although the dead letter will be refused. */
 static void
 denied(void)
@@ -250,7 +263,7 @@ main(int argc, char **argv)
 	static const struct scenario scenarios[] = {{"serve", serve},
 	    {"answers", answers}, {"refusals", refusals}, {"overrun", overrun},
 	    {"neglect", neglect}, {"hold", hold}, {"abandon", abandon},
-	    {"denied", denied}, {0}};
+	    {"unsaved", unsaved}, {"denied", denied}, {0}};
 
 	(void)argc;
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);

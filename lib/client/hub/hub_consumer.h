@@ -81,6 +81,9 @@ int bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg);
  * `seen`. If it has consumed that one, the delivery of the next does not count. */
 int bk_hub_sub_close_at(struct bk_hub_sub *s, uint64_t seen,
     bk_hub_done_cb *done, void *arg);
+/* Make bk_hub_acks_stored() cover the outcomes that have been reported for `s`, even
+ * those that are not acknowledgements. */
+void bk_hub_track_outcomes(struct bk_hub_sub *s);
 /* Return true if the hubs are known to have stored every acknowledgement. */
 bool bk_hub_acks_stored(const struct bk_hub *h);
 

@@ -103,6 +103,15 @@ reasons() {
 	finish_scenario w
 }
 
+@test "closing fails if a retry cannot be stored" {
+	one_shard
+	queue 1
+	start_scenario w libbk_worker unsaved
+	await_step w holding
+	stop h1 KILL
+	finish_scenario w
+}
+
 @test "an outage of the jobs makes few dead letters, even with a large window" {
 	one_shard
 	queue {1..100}

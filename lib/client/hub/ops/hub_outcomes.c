@@ -106,6 +106,12 @@ bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg)
 
 /* The functions below find out whether the acknowledgements are stored. */
 
+void
+bk_hub_track_outcomes(struct bk_hub_sub *s)
+{
+	bk_hub_route_acknowledged(s->route);
+}
+
 static void
 on_flushed(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
