@@ -10,7 +10,6 @@
 
 #define TIME_LIMIT (1800 * BK_SECOND)
 #define TIME_LIMIT_MAX (BK_SECOND * 86400 * 365)
-#define UNTAKEN_MAX BK_SECOND
 #define WINDOW_MAX 1000000
 
 struct topic {
@@ -424,7 +423,7 @@ new_handle(struct bk_connection *c)
 	TAILQ_INIT(&w->dying.jobs);
 	w->last_receipt = bk_receipts_base();
 	w->suspect_wait = BK_SUSPECT_WAIT;
-	w->untaken_max = UNTAKEN_MAX;
+	w->untaken_max = BK_UNTAKEN_MAX;
 	return (w);
 }
 

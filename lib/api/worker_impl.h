@@ -17,6 +17,9 @@
 #include "client/worker/holder.h"
 #include "client/worker/tries.h"
 
+/* An untaken job normally goes back to the hub after this time. */
+#define BK_UNTAKEN_MAX BK_SECOND
+
 /* A topic of a worker. It outlives its subscription while it has jobs. */
 struct bk_job_source {
 	struct bk_worker *worker;
@@ -67,8 +70,9 @@ struct bk_worker {
 	uint64_t last_receipt;
 	pthread_cond_t round_ended;
 	uint64_t rounds;
-	uint32_t batch;    /* How many jobs were last offered together. */
-	bool is_requested; /* A round is posted or running. */
+	int64_t untaken_max; /* How long a job stays on offer. */
+	uint32_t batch;      /* How many jobs were last offered together. */
+	bool is_requested;   /* A round is posted or running. */
 	bool is_ticking; /* A round will follow soon, even without a request. */
 	/* No job may be taken until the retry rule has seen the latest failure. */
 	bool has_failure;
@@ -104,7 +108,7 @@ struct bk_worker {
 	/* The part of the window that is in use; see worker_round.c. */
 	uint32_t capacity;
 	bool has_untaken;
-	int64_t untaken_max, neglected_since;
+	int64_t neglected_since;
 	/* The last receipt when the application last returned after neglecting its jobs. */
 	uint64_t returned_with;
 

@@ -137,8 +137,9 @@ deadline_of(const struct bk_worker *w, const struct bk_job_list *list)
 	if (list == &w->running)
 		return (
 		    w->time_limit != 0 ? j->since + w->time_limit : BK_FOREVER);
-	if (list == &w->waiting && j == w->suspect)
-		return (j->since + w->suspect_wait);
+	if (list == &w->waiting)
+		return (j->since +
+		    (j == w->suspect ? w->suspect_wait : BK_UNTAKEN_MAX));
 	return (j->since + w->untaken_max);
 }
 

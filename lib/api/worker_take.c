@@ -116,6 +116,8 @@ start_tries(struct bk_worker *w, const struct bk_job **jobs, size_t max)
 		slot->item = j;
 		j->references++;
 		j->visible.receipt = ++w->last_receipt;
+		if (now - j->since < BK_UNTAKEN_MAX)
+			w->untaken_max = BK_UNTAKEN_MAX;
 		j->since = now;
 		is_risky |= j->is_risky;
 		bk_job_list_add(&w->running,
