@@ -76,7 +76,7 @@ struct bk_header {
 	size_t size;
 };
 
-/* A message to publish. Unused members are 0, and so is one of the two times. */
+/* A message to publish. Set unused members to 0, and at most one of the two times. */
 struct bk_message {
 	const void *data;
 	size_t size;
@@ -140,8 +140,8 @@ struct bk_item_batch {
 struct bk_job {
 	uint64_t receipt; /* Identifies this try, and is never 0. */
 	uint64_t id;
-	int64_t
-	    time_ms; /* When it was published, in Unix time; 0 if unknown. */
+	/* When it was published, in Unix time; 0 if unknown. */
+	int64_t time_ms;
 	int64_t time_limit_ms; /* How long the try may take; 0 if unlimited. */
 	const void *data;      /* Followed by a NUL byte, which `size` omits. */
 	size_t size;
@@ -310,7 +310,7 @@ int bk_write_topic(struct bk_connection *connection, const char *topic,
     const char *settings, struct bk_appender **appender);
 /* Like bk_publish(), bk_publish_start(), bk_append() and bk_submit(), with headers
  * or a delay. Only the appender of a topic accepts those. The id of a delayed
- * message is the one that "hub-pub --cancel" takes. */
+ * message is the one that "hub-pub --cancel" takes; an appender reports none. */
 int bk_publish_message(struct bk_connection *connection, const char *topic,
     const struct bk_message *message, uint64_t *id);
 int bk_publish_message_start(struct bk_connection *connection,

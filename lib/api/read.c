@@ -22,8 +22,8 @@
 /* The settings that only streams accept. */
 struct selection {
 	int64_t last; /* It is -1 if it is not set. */
-	const char
-	    *since_text; /* It is valid only while the settings are loaded. */
+	/* It is valid only while the settings are loaded. */
+	const char *since_text;
 	bool has_since;
 	int64_t since_ms;
 };

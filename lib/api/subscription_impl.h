@@ -41,13 +41,13 @@ struct bk_subscription {
 	bool is_ack_timer_set;
 
 	/* The other members belong to the connection's thread. */
-	struct bk_subscriber
-	    *subscriber;            /* NULL once the handle is displaced. */
+	/* NULL once the handle is displaced. */
+	struct bk_subscriber *subscriber;
 	struct bk_sub_topic *topic; /* Without a pattern, the attached topic. */
 	struct bk_receipts receipts;
 	TAILQ_HEAD(, bk_api_topic) paused;
-	size_t
-	    excess; /* The bytes that have arrived since the inbox became full. */
+	/* The bytes that have arrived since the inbox became full. */
+	size_t excess;
 	struct bk_timer *ack_timer;
 	bool has_acknowledged;
 	size_t warnings;

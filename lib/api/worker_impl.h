@@ -38,8 +38,8 @@ struct bk_api_job {
 	struct bk_job_source *source;
 	struct bk_hub_message message; /* It points into `content`. */
 	struct bk_details *details;
-	struct bk_tries
-	    tries;         /* The status stays -1 if the job is handed back. */
+	/* The status stays -1 if the job is handed back. */
+	struct bk_tries tries;
 	char *reason;      /* Why the try has failed, or NULL. */
 	const char *stale; /* Why an answer would come too late, or NULL. */
 	int64_t since;     /* When the job arrived, was offered or was taken. */
@@ -76,8 +76,8 @@ struct bk_worker {
 	bool is_ticking; /* A round will follow soon, even without a request. */
 	/* No job may be taken until the retry rule has seen the latest failure. */
 	bool has_failure;
-	bool
-	    is_neglected; /* Jobs were left untaken, and no call has followed. */
+	/* Jobs were left untaken, and no call has followed. */
+	bool is_neglected;
 	bool is_narrowed; /* The capacity is below the window. */
 	bool is_hungry;   /* Meanwhile, a call has left no job on offer. */
 	int end;          /* The final result, or BK_OK. */

@@ -142,7 +142,7 @@ bk_take_many(struct bk_worker *w, int timeout_ms, size_t max,
 		return (BK_INVALID);
 	if (max == 0 || jobs == NULL || count == NULL)
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
-		    "the arguments leave no space for a job"));
+		    "max is 0, or a pointer for the results is NULL"));
 	(void)pthread_mutex_lock(&w->lock);
 	if ((result = await_offer(w, bk_api_deadline(timeout_ms))) != BK_OK) {
 		(void)pthread_mutex_unlock(&w->lock);

@@ -38,8 +38,8 @@ struct bk_subscriber_params {
 	bool is_shared;          /* The hub client has BK_ROLE_WORKER. */
 	bool force;
 	uint32_t window; /* It replaces the stored one; 0 means no limit. */
-	size_t
-	    topic_size; /* The size of the owner's struct, which is zeroed. */
+	/* The size of the owner's struct, which is zeroed. */
+	size_t topic_size;
 };
 
 struct bk_subscriber_events {

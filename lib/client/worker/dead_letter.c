@@ -203,8 +203,8 @@ bk_dead_letter_allowed(struct bk_dead_letters *d, struct bk_bytes source)
 	if (!d->loop_reported)
 		bk_log(BK_LOG_WARNING,
 		    "%s: failed messages from the dead-letter topic itself "
-		    "are retried indefinitely; to avoid this, set "
-		    "--dead-letter to a topic that this process does not "
+		    "are retried indefinitely; to avoid this, choose "
+		    "a dead-letter topic that this process does not "
 		    "consume",
 		    dead);
 	d->loop_reported = true;
