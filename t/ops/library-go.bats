@@ -15,6 +15,11 @@ setup_file() {
 	mkdir -p "$CHECKOUT/lib/api" "$CHECKOUT/t"
 	cp -r "$top/lib/api/go" "$CHECKOUT/lib/api"
 	cp -r "$top/t/bindings" "$CHECKOUT/t"
+	# Since Go 1.21, cgo's complete pointer checks are selected at build time.
+	case $(go env GOVERSION) in
+	go1.19* | go1.20*) export GODEBUG=cgocheck=2 ;;
+	*) export GOEXPERIMENT=cgocheck2 ;;
+	esac
 	(cd "$CHECKOUT/t/bindings/queues" && go test -c -vet=off -o "$BATS_FILE_TMPDIR/tests")
 }
 
@@ -25,9 +30,9 @@ setup() {
 	start_hub h1
 }
 
-# go_tests PATTERN: runs tests of t/bindings/queues with all of cgo's pointer checks.
+# go_tests PATTERN: runs tests of t/bindings/queues.
 go_tests() {
-	GODEBUG=cgocheck=2 GOMAXPROCS=4 MALLOC_PERTURB_=1 "$BATS_FILE_TMPDIR/tests" -test.v \
+	GOMAXPROCS=4 MALLOC_PERTURB_=1 "$BATS_FILE_TMPDIR/tests" -test.v \
 	    -test.timeout 10m -test.run "$1" >tests.out 2>&1 || fail "$(<tests.out)"
 	grep -q '^--- PASS' tests.out
 }
@@ -58,6 +63,13 @@ readme_program() {
 @test "Go workers finish, retry, reject and hand back jobs, and log the stack of a panic" {
 	go_tests TestWork
 	grep -A 20 'panic: boom$' tests.out | grep workers_test.go
+}
+
+@test "Go consumers log stored filters and lost results, unless the program sets a logger" {
+	local name
+	"$BATS_FILE_TMPDIR/tests" -test.list TestWarning >names
+	[ -s names ]
+	for name in $(<names); do go_tests "^$name\$"; done
 }
 
 @test "the README's examples run, and its worker logs failures and outlasts a restart" {

@@ -275,6 +275,9 @@ func (c *Conn) WriteTopic(ctx context.Context, topic string, settings ...string)
 // subscription starts at the end of the topic, unless it has the setting FromStart or Since.
 // Flags: Fence, Pattern.
 func (c *Conn) Subscribe(ctx context.Context, topic, subscriber string, flags Flags, settings ...string) (*Subscription, error) {
+	if err := useDefaultLogger(); err != nil {
+		return nil, err
+	}
 	var pointer *C.struct_bk_subscription
 	err := c.do(ctx, "Subscribe", func(s []*C.char) C.int {
 		return C.bk_subscribe(c.pointer, s[0], s[1], C.uint(flags), s[2], &pointer)

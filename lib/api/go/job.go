@@ -6,6 +6,7 @@ import "C"
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,6 +18,7 @@ type Job struct {
 	worker    *Worker
 	receipt   C.uint64_t
 	timeLimit time.Duration // It is 0 if there is none.
+	answered  atomic.Bool   // libbk has accepted an answer.
 }
 
 func newJob(w *Worker, c *C.struct_bk_job) *Job {
@@ -32,7 +34,13 @@ func (j *Job) answer(call func(*C.struct_bk_worker) C.int) error {
 	if j.worker == nil {
 		return invalid("the job does not come from a worker")
 	}
-	return j.worker.poll(context.Background(), ErrStale, func() C.int { return call(j.worker.pointer) })
+	return j.worker.poll(context.Background(), ErrStale, func() C.int {
+		result := call(j.worker.pointer)
+		if result == C.BK_OK {
+			j.answered.Store(true)
+		}
+		return result
+	})
 }
 
 func cReason(reason string) *C.char {
@@ -53,9 +61,11 @@ func (j *Job) Retry(reason string) error {
 	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_retry(w, j.receipt, -1, cReason(reason)) })
 }
 
-// RetryAfter postpones the job. The try counts, but causes no warning.
-func (j *Job) RetryAfter(delay time.Duration) error {
-	return j.answer(func(w *C.struct_bk_worker) C.int { return C.bk_retry(w, j.receipt, milliseconds(delay), nil) })
+// RetryAfter is like Retry with a delay of its own. The try counts, but causes no warning.
+func (j *Job) RetryAfter(delay time.Duration, reason string) error {
+	return j.answer(func(w *C.struct_bk_worker) C.int {
+		return C.bk_retry(w, j.receipt, milliseconds(delay), cReason(reason))
+	})
 }
 
 // Reject moves the job to the dead-letter topic. If there is none, it acts like Retry.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // The warnings arrive through a socket, so that a slow logger stalls no connection.
@@ -20,11 +21,11 @@ var logging struct {
 }
 
 // SetLogger passes the warnings of all connections to logger, for example about an outage,
-// a full window or a failed job. With nil, they are discarded. The logger runs on the
+// a stored filter or a failed job. With nil, they are discarded. The logger runs on the
 // package's goroutines, one call at a time, and may use this package.
 //
-// A program that never calls SetLogger gets no warnings until it starts a worker. From then
-// on, they go to the standard logger of the package log.
+// A program that never calls SetLogger gets no warnings until it subscribes or starts a
+// worker. From then on, they go to the standard logger of the package log.
 func SetLogger(logger func(line string)) error {
 	logging.Lock()
 	defer logging.Unlock()
@@ -32,7 +33,7 @@ func SetLogger(logger func(line string)) error {
 	return setLogger(logger)
 }
 
-// useDefaultLogger keeps failed jobs from going unnoticed, since no call returns their errors.
+// useDefaultLogger makes failed jobs and stored filters visible, since no call fails for them.
 func useDefaultLogger() error {
 	logging.Lock()
 	defer logging.Unlock()
@@ -62,6 +63,30 @@ func forwardWarnings(socket *os.File) {
 	line := make([]byte, 4096)
 	for n, err := socket.Read(line); err == nil; n, err = socket.Read(line) {
 		warn(string(line[:n]))
+	}
+}
+
+const warningsPerMinute = 10
+
+// A limitedLog keeps a stream of failing jobs from flooding the logger.
+type limitedLog struct {
+	mutex sync.Mutex
+	began time.Time
+	count int
+}
+
+func (l *limitedLog) warn(line string) {
+	l.mutex.Lock()
+	if time.Since(l.began) >= time.Minute {
+		l.began, l.count = time.Now(), 0
+	}
+	l.count++
+	count := l.count
+	l.mutex.Unlock()
+	if count <= warningsPerMinute {
+		warn(line)
+	} else if count == warningsPerMinute+1 {
+		warn("further warnings about this worker's handlers are omitted for up to a minute")
 	}
 }
 

@@ -43,7 +43,8 @@ type WorkOptions struct {
 	// RetryDelay is the pause before a job's second try. It doubles with each further try,
 	// up to MaxRetryDelay, which can be set only together with RetryDelay.
 	RetryDelay, MaxRetryDelay time.Duration
-	// TimeLimit is the time after which an unanswered try has failed.
+	// TimeLimit is the time after which an unanswered try has failed. The default is
+	// 30 minutes; see also NoTimeLimit.
 	TimeLimit time.Duration
 
 	// FromStart and Since act like the settings of the same names.

@@ -12,6 +12,7 @@ type Worker struct {
 	pointer *C.struct_bk_worker
 	// Only the goroutine that has filled this channel polls, so a job wakes no others.
 	turn chan struct{}
+	log  limitedLog
 }
 
 // OpenWorker joins the workers of a shared subscription, which it creates if necessary.

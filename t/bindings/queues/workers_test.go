@@ -38,7 +38,7 @@ func TestWorkOutcomes(t *testing.T) {
 		"error":    {[]int{1, 2}, "byte"},
 		"panic":    {[]int{1, 2}, "panic: boom"},
 		"nilpanic": {[]int{1, 2}, "panic"},
-		"later":    {[]int{1, 2}, ""},
+		"later":    {[]int{1, 2}, "not ready"},
 		"reject":   {[]int{1}, "malformed"},
 	} {
 		t.Run(body, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestWorkOutcomes(t *testing.T) {
 				case "nilpanic":
 					panic(nil)
 				case "later":
-					return job.RetryAfter(time.Millisecond)
+					return job.RetryAfter(time.Millisecond, "not ready")
 				case "reject":
 					return job.Reject("malformed")
 				}
@@ -191,6 +191,9 @@ func TestWorkMistakes(t *testing.T) {
 	ended, cancel := context.WithCancel(forever)
 	cancel()
 	expect(t, c.Work(ended, topic, "s", bk.WorkOptions{}, exit), nil)
+	expired, cancel := context.WithTimeout(forever, 0)
+	defer cancel()
+	expect(t, c.Work(expired, topic, "s", bk.WorkOptions{}, exit), context.DeadlineExceeded)
 	err := c.Work(forever, topic, "s", bk.WorkOptions{}, exit)
 	equal(t, fmt.Sprint(err), "bk: a handler has called runtime.Goexit")
 	equal(t, must(c.Lag(forever, topic, "s", 0)), 1)

@@ -44,7 +44,7 @@ func handle(ctx context.Context, job *bk.Job) error {
 	case "slow":
 		return recordAfter(ctx, 300*time.Millisecond, "finished", job)
 	case "postpone":
-		return job.RetryAfter(300 * time.Millisecond)
+		return job.RetryAfter(300*time.Millisecond, "")
 	case "reject":
 		return job.Reject("planned rejection")
 	case "hang":
