@@ -85,6 +85,9 @@ agrees() {
 	await_step reader open
 	echo new >&6
 	wait_until 60 ends_with new
+	# The stream reuses its first view of the last ledger for 2 s (RECENT in ahead.c).
+	# Only after that time could it see the new entry.
+	sleep 2.1
 	finish_scenario reader
 	{ echo open; numbered 10002 100000; echo old; } | cmp - reader.out
 }
