@@ -45,17 +45,19 @@ prints_messages() { "$@" | cmp - "$dir/messages"; }
 compare_workers() {
 	local topic=jobs-$2-$round theirs name
 	create_on_both_sides "$topic"
-	hub-sub -s go -c 0 "$topic" || die "cannot subscribe to $topic"
 	head -n "$1" "$dir/messages" >"$dir/jobs"
 	{ hub-pub "$topic" "$dir/jobs" && jetstream publish "$topic" <"$dir/jobs"; } ||
 	    die "cannot publish the jobs"
 	theirs=$(duration jetstream work "$topic" "$1" "$2")
 	compare "ms for JetStream's jobs, window $2" hub-sub "$theirs" \
 	    "$(duration jetstream hub-work "$topic" "$1" "$2")" "$3"
+	# The Go module gets its own topic, so that no earlier reader has warmed a cache.
+	{ hub-sub -s reader -c 0 "go-$topic" && hub-pub "go-$topic" "$dir/jobs"; } ||
+	    die "cannot publish the jobs"
 	compare "ms for nats.go's jobs, window $2" "Go module" "$theirs" \
-	    "$(LD_LIBRARY_PATH=$bin/../lib duration go-worker "$topic" "$1" "$2")" "$4"
-	for name in reader go; do
-		[ "$(hub-sub -s $name --lag "$topic")" = 0 ] || die "jobs are unfinished"
+	    "$(LD_LIBRARY_PATH=$bin/../lib duration go-worker "go-$topic" "$1" "$2")" "$4"
+	for name in "$topic" "go-$topic"; do
+		[ "$(hub-sub -s reader --lag "$name")" = 0 ] || die "jobs are unfinished"
 	done
 }
 

@@ -1,5 +1,5 @@
 // Command go-worker is the counterpart of "jetstream work" for the Go module. Four workers,
-// each with its own connection, finish the jobs of the subscriber "go".
+// each with its own connection, finish the jobs of the subscriber "reader".
 //
 //	go-worker TOPIC COUNT WINDOW
 package main
@@ -37,7 +37,7 @@ func main() {
 		go func() {
 			defer workers.Done()
 			defer cluster.Close()
-			err := cluster.Work(ctx, os.Args[1], "go", options, func(context.Context, *bk.Job) error {
+			err := cluster.Work(ctx, os.Args[1], "reader", options, func(context.Context, *bk.Job) error {
 				jobs.Done()
 				return nil
 			})
