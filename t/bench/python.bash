@@ -41,22 +41,33 @@ measure_python() {
 	reset_servers
 }
 
+# python_job_rate CLIENT JOBS WINDOW: fills a new topic, and runs the client on it.
+python_job_rate() {
+	local topic=jobs-$1-$3-$round
+	local worker=(/usr/bin/python3 -B t/bench/python_worker.py "$1" "$topic" "$2" "$3")
+	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
+	if [[ $1 == push || $1 == pull ]]; then
+		jetstream create "$topic" >&2 && jetstream publish "$topic" <"$dir/jobs" >&2 &&
+		    "${worker[@]}"
+	else
+		hub-sub -s "$1" -c 0 "$topic" && hub-pub "$topic" "$dir/jobs" >&2 &&
+		    "${worker[@]}" && [ "$(hub-sub -s "$1" --lag "$topic")" = 0 ]
+	fi
+}
+
 # python_job_rows JOBS WINDOW TARGET
 python_job_rows() {
-	local topic=jobs-$2-$round worker=(/usr/bin/python3 -B t/bench/python_worker.py)
-	local client push pull
-	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
+	local client clients=(push blocking pull aio)
+	local -A job_rate
+	((round % 2)) || clients=(aio pull blocking push)
 	access_log "$1" >"$dir/jobs"
-	{ hub-sub -s blocking -c 0 "$topic" && hub-sub -s aio -c 0 "$topic" &&
-	    hub-pub "$topic" "$dir/jobs" && jetstream create "$topic" &&
-	    jetstream publish "$topic" <"$dir/jobs"; } || die "cannot publish the jobs"
-	{ push=$("${worker[@]}" push "$topic" "$1" "$2") &&
-	    pull=$("${worker[@]}" pull "$topic" "$1" "$2"); } || die "nats.py failed"
+	for client in "${clients[@]}"; do
+		job_rate[$client]=$(python_job_rate "$client" "$1" "$2") ||
+		    die "the $client worker has not finished its jobs"
+	done
 	for client in blocking aio; do
-		compare "jobs/s in Python, $client, window $2" nats.py \
-		    "$("${worker[@]}" $client "$topic" "$1" "$2")" \
-		    "$(printf '%s\n' "$push" "$pull" | maximum)" "$3"
-		[ "$(hub-sub -s $client --lag "$topic")" = 0 ] || die "jobs are unfinished"
+		compare "jobs/s in Python, $client, window $2" nats.py "${job_rate[$client]}" \
+		    "$(printf '%s\n' "${job_rate[push]}" "${job_rate[pull]}" | maximum)" "$3"
 	done
 }
 

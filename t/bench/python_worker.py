@@ -3,6 +3,7 @@
 One worker reads and acknowledges each job separately. CLIENT is "blocking" for bk, "aio"
 for bk.aio, or "pull" or "push" for those consumers of nats.py, whose server is at
 $NATS_URL. The time runs from connecting until the server has all acknowledgements.
+It excludes creating the subscription or the consumer.
 """
 
 import asyncio
@@ -47,6 +48,18 @@ async def use_aio() -> None:
             await worker.run(handle)
 
 
+async def create_consumer() -> None:
+    config = nats.js.api.ConsumerConfig(durable_name=client, filter_subject=topic)
+    if client == "push":
+        config.deliver_subject, config.deliver_group = f"deliver.{topic}", client
+        config.max_ack_pending = window
+    connection = await nats.connect(os.environ["NATS_URL"])
+    jetstream = connection.jetstream()
+    stream = await jetstream.find_stream_name_by_subject(topic)
+    await jetstream.add_consumer(stream, config)
+    await connection.close()
+
+
 async def use_nats() -> None:
     async def handle(job: Any) -> None:
         await job.ack()
@@ -56,9 +69,7 @@ async def use_nats() -> None:
     connection, done = await nats.connect(os.environ["NATS_URL"]), asyncio.Event()
     jetstream = connection.jetstream()
     if client == "push":
-        worker = await jetstream.subscribe(
-            topic, queue=client, cb=handle, manual_ack=True,
-            config=nats.js.api.ConsumerConfig(max_ack_pending=window))
+        worker = await jetstream.subscribe(topic, client, handle, manual_ack=True)
         await done.wait()
     else:
         worker = await jetstream.pull_subscribe(topic, client)
@@ -70,6 +81,8 @@ async def use_nats() -> None:
     await connection.close()
 
 
+if client in ("push", "pull"):
+    asyncio.run(create_consumer())
 began = time.monotonic()
 if client == "blocking":
     use_blocking()
