@@ -178,8 +178,9 @@ struct bk_interrupter *bk_interrupter_use(struct bk_interrupter *interrupter);
 void bk_interrupt(struct bk_interrupter *interrupter);
 /* Let calls wait again. */
 void bk_interrupter_reset(struct bk_interrupter *interrupter);
-/* Prepare bk_request_stop(), or undo that if `fd` is -1. */
-int bk_prepare_stop(int fd, int timeout_ms);
+/* Prepare bk_request_stop(), or undo that if `fd` is -1. The first request also
+ * calls `notify`, which is NULL or async-signal-safe. */
+int bk_prepare_stop(int fd, int timeout_ms, int (*notify)(int number));
 /* Send the byte `number` to the prepared socket, and have the process killed after
  * the prepared timeout. A program may install this as a signal handler. */
 void bk_request_stop(int number);

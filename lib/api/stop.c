@@ -16,28 +16,41 @@
 static _Atomic pid_t owner; /* The process that has the timer, or 0. */
 static _Atomic bool is_requested;
 static timer_t timer;
-static struct itimerspec limit;
-static int notice_socket;
+static _Atomic int limit_ms, notice_socket;
+static int (*_Atomic notifier)(int);
+
+static void
+start_timer(void)
+{
+	int ms = limit_ms;
+	struct itimerspec limit = {.it_value.tv_sec = ms / 1000,
+	    .it_value.tv_nsec = (long)(ms % 1000 * BK_MS)};
+
+	(void)timer_settime(timer, 0, &limit, NULL);
+}
 
 void
 bk_request_stop(int number)
 {
 	bool is_first = !atomic_exchange(&is_requested, true);
 	const uint8_t byte = (uint8_t)number;
+	int (*notify)(int) = notifier;
 	int saved = errno;
 
 	if (owner != getpid()) {
 		(void)kill(getpid(), SIGKILL);
 	} else if (is_first) {
-		(void)timer_settime(timer, 0, &limit, NULL);
+		start_timer();
 		(void)send(notice_socket, &byte, 1,
 		    MSG_DONTWAIT | MSG_NOSIGNAL);
+		if (notify != NULL)
+			(void)notify(number);
 	}
 	errno = saved;
 }
 
 int
-bk_prepare_stop(int fd, int timeout_ms)
+bk_prepare_stop(int fd, int timeout_ms, int (*notify)(int number))
 {
 	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
 	    .sigev_signo = SIGKILL};
@@ -46,14 +59,17 @@ bk_prepare_stop(int fd, int timeout_ms)
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
 		    "a stop needs a socket and a positive timeout"));
 	if (fd != -1) {
-		limit.it_value.tv_sec = timeout_ms / 1000;
-		limit.it_value.tv_nsec = (long)(timeout_ms % 1000 * BK_MS);
+		limit_ms = timeout_ms;
+		notice_socket = fd;
+		notifier = notify;
 	}
 	if (owner == getpid() && is_requested) {
-		(void)timer_settime(timer, 0, &limit, NULL);
+		start_timer();
 		return (bk_api_fail(bk_api_why(), BK_INTERRUPTED,
 		    "a stop has already been requested"));
 	}
+	if (owner == getpid() && fd != -1)
+		return (BK_OK);
 	if (atomic_exchange(&owner, 0) == getpid())
 		(void)timer_delete(timer);
 	if (fd == -1)
@@ -61,7 +77,6 @@ bk_prepare_stop(int fd, int timeout_ms)
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == -1)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM,
 		    "cannot create a timer: %s", strerror(errno)));
-	notice_socket = fd;
 	is_requested = false;
 	owner = getpid();
 	return (BK_OK);

@@ -2,11 +2,14 @@
 
 import asyncio
 import atexit
+import ctypes
 import logging.handlers
 import multiprocessing
 import os
 import queue
+import re
 import signal
+import socket
 import sys
 import threading
 import time
@@ -74,27 +77,57 @@ def check_child(is_daemonic: bool) -> None:
 
 
 def work_in_child(name: str, pipe: Any) -> None:
+    is_closing = False
+
     def submit() -> None:
         connections.append(connect().write_log(name))
         connections[-1].append(b"0")
         for number in range(1, 100):
             connections[-1].submit(b"%d" % number)
 
-    if name == "restored":
+    async def connect_in_task() -> None:
+        connections.append(await __import__("bk.aio").aio.connect())
+
+    def chain(*arguments: object) -> None:
+        previous(*arguments)
+        os._exit(1)
+
+    def close_slowly(deadline: float) -> None:
+        nonlocal is_closing
+        is_closing = True  # The halted main thread could hold the lock of an Event.
+        time.sleep(0.2)  # This gives the main thread a chance to continue.
+        close_all(deadline)
+
+    module = __import__("bk")._terminate
+    close_all, module.close_all = module.close_all, close_slowly
+    if name != "runaway":  # A stall of this machine must not use up these times.
+        module.BEGIN_MS = module.END_MS = module.GRACE = 240000
+    if name == "aio":
+        asyncio.run(connect_in_task())
+    if name in ("restored", "chained", "regex", "reading"):
         submit()
-        signal.signal(signal.SIGTERM, signal.signal(signal.SIGTERM, signal.SIG_IGN))
     else:
         thread = threading.Thread(target=submit)
         thread.start()
         thread.join()
-    if name == "runaway":  # Neither step releases the GIL.
-        libc = __import__("ctypes").PyDLL(None)
-        libc.write(pipe.fileno(), b"!", 1)
-        while True:
-            sum(map(libc.sleep, [3600] * 100))
-    pipe.send("submitted")
-    while True:
+    if name in ("restored", "aio"):
+        signal.signal(signal.SIGTERM, signal.signal(signal.SIGTERM, signal.SIG_IGN))
+    elif name == "chained":
+        previous: Any = signal.signal(signal.SIGTERM, chain)
+    elif name == "reading":
+        subscription = connect().subscribe("idle", "me")
+    assert catches_sigterm()
+    libc = ctypes.PyDLL(None)  # Its calls keep the GIL, as does a regular expression.
+    libc.write(pipe.fileno(), b"!", 1)
+    while name == "runaway":
+        sum(map(libc.sleep, [3600] * 100))
+    if name == "regex":
+        re.match("(a*)*b", "a" * 99)
+    elif name == "reading":
+        subscription.read()
+    while not is_closing:
         time.sleep(0.05)
+    os._exit(1)
 
 
 def children() -> None:
@@ -117,14 +150,32 @@ def terminate(method: str, name: str) -> None:
     child.start()
     writer.close()
     reader.poll(None)
-    began = time.monotonic()
     child.terminate()
     child.join()
-    # A stall of this machine has the same effect as a long call.
-    if child.exitcode == -signal.SIGKILL and time.monotonic() - began >= 5:
-        print("killed", file=sys.stderr)
-    else:
-        assert child.exitcode == -signal.SIGTERM
+    assert child.exitcode == -(signal.SIGKILL if name == "runaway" else signal.SIGTERM)
+
+
+def stop_requests() -> None:
+    """Call the functions of libbk that handle the signal."""
+    import bk
+
+    def request_in_child(undoes: bool) -> None:
+        if undoes:
+            assert prepare(writer.fileno(), 10**6, None) == prepare(-1, 0, None) == 0
+        libbk.bk_request_stop(1)
+
+    libbk, (reader, writer) = ctypes.CDLL("libbk.so.1"), socket.socketpair()
+    prepare, context = libbk.bk_prepare_stop, multiprocessing.get_context("fork")
+    assert prepare(-2, 1, None) == prepare(0, 0, None) == bk.InvalidError.result
+    assert prepare(reader.fileno(), 1, None) == prepare(writer.fileno(), 10**6, None) == 0
+    for undoes in False, True:
+        child = context.Process(target=request_in_child, args=(undoes,))
+        child.start()
+        child.join()
+        assert child.exitcode == -signal.SIGKILL
+    libbk.bk_request_stop(2)
+    libbk.bk_request_stop(3)
+    assert reader.recv(9) == b"\2" and prepare(-1, 0, None) != 0
 
 
 def feedback(route: str) -> None:
@@ -132,9 +183,16 @@ def feedback(route: str) -> None:
     class Alerts(logging.Handler):
         def emit(self, record: logging.LogRecord) -> None:
             print(record.getMessage(), flush=True)
-            with connect() as cluster:
-                cluster.publish(f"q{len(connections)}" if route == "queue" else "t", b"x")
+            if route == "thread":
+                threading.Thread(target=publish).start()
+            else:
+                publish()
 
+    def publish() -> None:
+        with connect() as cluster:
+            cluster.publish(f"{route}{len(connections)}", b"x")
+
+    __import__("bk")._records.PERIOD = 3600
     handler: logging.Handler = Alerts()
     if route == "queue":
         records: queue.Queue[logging.LogRecord] = queue.Queue()
@@ -143,6 +201,15 @@ def feedback(route: str) -> None:
     logging.root.addHandler(handler)
     logging.error("the first record")
     input()
+
+
+def log_file() -> None:
+    logging.basicConfig(filename="warnings")
+    for _ in range(25):
+        with connect() as cluster:
+            cluster.publish("t", b"x")
+    while Path("warnings").read_text().count("no subscriber") < 25:
+        time.sleep(0.01)
 
 
 def order() -> None:

@@ -1,5 +1,6 @@
 """Programs that use bk.Worker; t/ops/python-queues.bats runs them."""
 
+import asyncio
 import importlib
 import itertools
 import logging
@@ -9,12 +10,14 @@ import signal
 import sys
 import threading
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import timedelta
 from types import FrameType
 from typing import Any
 
 import bk
+import bk.aio
+from bk import _handlers, _worker
 from checks import Warnings, fails
 from job_checks import check_handed_back, dead_reasons, fill
 
@@ -64,7 +67,7 @@ def answers() -> None:
         waiting = threads.submit(lambda: list(worker))
         worker.stop()
         assert waiting.result() == []
-    with fails(bk.InvalidError):
+    with fails(bk.StaleError):
         first.finish()
     check_handed_back("jobs", 1)
     with cluster.work("jobs", "me", time_limit=0.05, window=2) as worker:
@@ -82,7 +85,8 @@ def refusals() -> None:
         yield
 
     cluster = fill("jobs", b"x")
-    handlers: list[Any] = [coroutine, lambda j: coroutine(j), generator, None, lambda: 0]
+    handlers: list[Any] = [coroutine, lambda j: coroutine(j), generator, None, lambda: 0,
+                           lambda _: Future()]
     for concurrency, handler in itertools.product((1, 2), handlers):
         with cluster.work("jobs", "me", concurrency=concurrency) as worker:
             with fails(TypeError, text="the handler"):
@@ -188,13 +192,78 @@ def feedback() -> None:
                 raise ValueError("two\nlines")
             if count == len(published):
                 break
-    assert published and cluster.lag("jobs", "me") == 0
+    assert len(published) == 1 and cluster.lag("jobs", "me") == 0
+
+
+def dead_letter_feedback() -> None:
+    """The warning about a dead letter must not become the next dead letter."""
+    class Publisher(logging.Handler):
+        def emit(self, record: logging.LogRecord) -> None:
+            alerts.wait(alerts.submit(b"x"))
+
+    cluster = fill("alerts")
+    alerts = cluster.write_topic("alerts")
+    logging.root.addHandler(Publisher())
+    warnings = Warnings()
+    logging.error("the first record")
+    with cluster.work("alerts", "me", dead_letter="hopeless") as worker:
+        worker.take().reject()
+        warnings.await_all("hopeless")
+    assert cluster.lag("alerts", "me") == 0
+
+
+def forgotten() -> None:
+    """A loop that waits for its own answer says so."""
+    def skip() -> None:
+        assert len(list(workers[0])) == 1
+
+    async def skip_in_task() -> None:
+        async with bk.aio.connect() as other, other.work("tasks", "me") as worker:
+            workers.append(worker)
+            assert len([job async for job in worker]) == 1
+
+    _worker.STALL_TIME, warnings = 0.01, Warnings()
+    workers: list[Any] = [fill("loop", b"x").work("loop", "me")]
+    fill("tasks", b"x")
+    with ThreadPoolExecutor() as threads:
+        loops = threads.submit(skip), threads.submit(lambda: asyncio.run(skip_in_task()))
+        warnings.await_all("loop: the loop", "tasks: the loop")
+        for worker, loop in zip(workers, loops, strict=True):
+            worker.stop()
+            loop.result()
+
+
+def failed_take() -> None:
+    """An error on an idle thread lets the running job complete."""
+    def take(_: float) -> bk.Job:
+        if first.acquire(blocking=False):
+            return worker.take()
+        runs.wait()
+        raise bk.LostError("unreadable")
+
+    def handle(_: bk.Job) -> None:
+        runs.set()
+        has_returned.wait(0.5)
+
+    cluster, first = fill("failing", b"x"), threading.Lock()
+    runs, has_returned = threading.Event(), threading.Event()
+    with cluster.work("failing", "me") as worker, fails(bk.LostError):
+        _handlers.ThreadPool(take, handle).run(2)
+    has_returned.set()
+    assert cluster.lag("failing", "me") == 0
 
 
 def greenlets(library: str) -> None:
     """Waiting workers let the publisher run, and three handlers run at once."""
     def handle(_: bk.Job) -> None:
         all_run.wait()
+        worker.stop()
+
+    def time_out(job: bk.Job) -> None:
+        tries.append(job.tries)
+        if len(tries) < 4:
+            with timeout(0.001):
+                threading.Event().wait()
         worker.stop()
 
     if library == "gevent":
@@ -207,6 +276,19 @@ def greenlets(library: str) -> None:
             importlib.import_module(library).spawn(cluster.publish, library, b"x")
         worker.run(handle)
     assert cluster.lag(library, "me") == 0
+
+    # A Timeout is a failure, although it is not an Exception.
+    timeout = importlib.import_module(library).Timeout
+    tries: list[int] = []
+    cluster.publish(library, b"slow")
+    with cluster.work(library, "me", retry_delay=0.001) as worker:
+        with fails(timeout), worker.take() as job:
+            time_out(job)
+        with fails(timeout):
+            worker.run(time_out)
+    with cluster.work(library, "me", retry_delay=0.001, concurrency=2) as worker:
+        worker.run(time_out)
+    assert tries == [1, 2, 3, 4]
 
 
 if __name__ == "__main__":

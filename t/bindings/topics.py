@@ -54,7 +54,7 @@ def mistakes() -> None:
                       {"delay": "5s"}, {"delay": PAST}, {"at": 5}):
         with fails(TypeError, text="must be"):
             cluster.publish("news", b"", **arguments)
-    for arguments in ({"headers": {"": ""}}, {"headers": {"a\0": ""}}, {"delay": -1},
+    for arguments in ({"headers": {"": ""}}, {"headers": {"a\0": ""}},
                       {"headers": {"a": "x" * 100000}}, {"delay": float("nan")},
                       {"delay": 2**64}, {"delay": 0, "at": PAST}):
         with fails(bk.InvalidError):
@@ -88,6 +88,7 @@ def delays() -> None:
         appender.append(b"early", at=tomorrow)
         cluster.publish("later", b"due", headers={"n": "0"}, at=datetime.min)
         appender.append(b"due", headers={"n": "1"}, delay=1e-5)
+        assert cluster.publish("overdue", b"x", delay=-1) == 1
     asyncio.run(publish())
     assert sorted(m.headers["n"] for m in islice(subscription, 4)) == list("0123")
     assert cluster.lag("later", "me") == 4

@@ -34,18 +34,23 @@ has_hundred() {
 	done
 }
 
+has_one_visit() {
+	[ "$(hub-sub -s all --lag visits)" = 1 ]
+}
+
 # serves_requests MODULE ARGUMENT...: the web server listens on $web_port, and stores the
-# messages of its requests, although it is stopped while the hub is frozen.
+# messages of its requests, although it is stopped while the hub is down.
 serves_requests() {
 	hub-sub -s all -c 0 visits
 	start web "$python" -m "$@"
 	wait_until 200 listens "$web_port"
 	curl -fsS "http://127.0.0.1:$web_port/0"
-	suspend_process h1
+	wait_until 200 has_one_visit
+	stop h1
 	curl -fsS "http://127.0.0.1:$web_port/[1-9]"
 	kill "${pid[web]}"
 	wait_until 200 grep -qE 'Worker exiting|Waiting for application shutdown' web.log
-	kill -CONT "${pid[h1]}"
+	start_hub h1
 	await web
 	run -1 grep -E 'Traceback|abandoned' web.log
 	hub-sub -s all --drain visits | cmp - <(seq -f /%g 0 9)
@@ -64,13 +69,17 @@ serves_requests() {
 @test "SIGTERM closes the handles of a Python child, and ends it even in a long call" {
 	local name
 	start_servers
-	for name in fork/fork spawn/spawn forkserver/forkserver fork/restored; do
+	for name in fork/fork spawn/spawn forkserver/forkserver \
+	    fork/{restored,aio,chained,regex,reading}; do
 		succeeds guest.py terminate "${name%/*}" "${name#*/}"
-		# A stall of this machine can use up the time for closing.
-		has_hundred "${name#*/}" || grep -E 'abandoned|killed' errors
+		has_hundred "${name#*/}"
 	done
 	succeeds guest.py terminate fork runaway
-	grep -x killed errors
+}
+
+@test "a stop request uses the last preparation of its process, or kills the process" {
+	start_servers
+	succeeds guest.py stop_requests
 }
 
 @test "greenlets share Python's handles, whenever the program patches" {
@@ -134,13 +143,16 @@ serves_requests() {
 	local route
 	start_servers
 	run -0 "$python" -c 'import bk; bk.connect().write_topic("t").submit(b"x")'
-	[[ $output == *'t: the topic has no subscriber'* ]]
-	for route in direct queue; do
+	[[ $output == *'bk: t: the topic has no subscriber'* ]]
+	for route in direct queue thread; do
 		start_scenario "$route" "$python" "$bindings/guest.py" feedback "$route"
 		wait_until 250 grep -q '^bk: .*no subscriber' "$route.log"
 		finish_scenario "$route"
-		grep -q 'no subscriber' "$route.out"
 	done
+	run -1 grep 'no subscriber' direct.out queue.out
+	[ "$(wc -l <thread.out)" -le 21 ]
+	succeeds guest.py log_file
+	[ ! -s errors ]
 }
 
 @test "a topic stores the messages of bk.aio in the order of the calls" {

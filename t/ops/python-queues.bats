@@ -87,6 +87,17 @@ has_lag() {
 	start_servers
 	succeeds jobs.py feedback
 	grep -F "failed in try 1: 'ValueError: two\\nlines'" errors
+	succeeds jobs.py dead_letter_feedback
+}
+
+@test "a Python loop warns if unanswered jobs fill its window" {
+	start_servers
+	succeeds jobs.py forgotten
+}
+
+@test "a Python worker completes its running jobs if it cannot take another" {
+	start_servers
+	succeeds jobs.py failed_take
 }
 
 @test "a Python worker runs its handlers on the greenlets of gevent and eventlet" {

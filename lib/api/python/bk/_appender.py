@@ -4,12 +4,12 @@ from ctypes import byref, c_uint64
 from datetime import datetime
 
 from ._calls import deadline_after
-from ._diagnostics import report
 from ._errors import AgainError, Error, InvalidError, UnknownOutcomeError
 from ._handle import Handle
 from ._items import Position
 from ._library import CPosition, encode_data, encode_number, libbk, quick_submit
 from ._messages import Headers, encode_message
+from ._records import exclude_calling_handler, report
 from ._settings import Duration
 
 QUICK_SIZE_MAX = 1 << 20  # Larger entries are copied without the GIL.
@@ -35,6 +35,7 @@ class Appender(Handle):
                headers: Headers | None = None, delay: Duration | None = None,
                at: datetime | None = None) -> Position:
         """Append an entry, and wait until it is durable."""
+        exclude_calling_handler()
         ticket = self.submit(data, headers=headers, delay=delay, at=at)
         try:
             return self.wait(ticket)
@@ -57,6 +58,8 @@ class Appender(Handle):
         size = len(body)
         if (headers is None and delay is None and at is None and size <= QUICK_SIZE_MAX
                 and (ticket := quick_submit(self._quick_pointer, body, size))):
+            if ticket == 1:  # Checking each entry would cost more than queueing it.
+                exclude_calling_handler()
             return ticket
         return self._submit_message(encode_message(body, headers, delay, at), timeout)
 
@@ -64,6 +67,8 @@ class Appender(Handle):
         ticket = c_uint64()
         self._poll(lambda ms: libbk.bk_submit_message(
             self._pointer, message, ms, byref(ticket)), deadline_after(timeout))
+        if ticket.value == 1:
+            exclude_calling_handler()
         return ticket.value
 
     def wait(self, ticket: int, timeout: float | None = None) -> Position:

@@ -9,7 +9,7 @@ from operator import index
 from . import _exit, _services
 from ._appender import Appender, LedgerAppender
 from ._calls import Interrupter, this_thread
-from ._diagnostics import forwarder, report
+from ._diagnostics import forwarder
 from ._errors import InvalidError
 from ._handle import H, Handle, halt_if_terminating
 from ._items import Position
@@ -26,6 +26,7 @@ from ._library import (
 )
 from ._messages import Headers, encode_message
 from ._reader import PatternSubscription, Stream, Subscription
+from ._records import exclude_calling_handler, report
 from ._settings import Duration, Setting, encode_settings
 from ._terminate import terminator
 from ._worker import Worker
@@ -40,6 +41,7 @@ def pattern_flag(pattern: bool) -> int:
 def open_handle(handle: H, call: Callable[[], None]) -> H:
     """Start what an open handle needs, and make the call that opens it."""
     _exit.register()
+    exclude_calling_handler()
     try:
         _services.users.add(id(handle))
         forwarder.start()

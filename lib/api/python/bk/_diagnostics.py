@@ -1,52 +1,23 @@
-"""Passes libbk's warnings to the logger "bk", and writes reports to standard error.
+"""Receives libbk's warnings, and logs them.
 
 The warnings arrive through a socket. A connection's thread therefore never waits for
 the GIL or for a logging handler, and a handler may itself use the package.
 """
 
-import contextlib
 import logging
-import math
-import posix
 import threading
 import time
-from collections import Counter, deque
+from collections import deque
 
 from . import _greenlets, _native
 from ._library import libbk
+from ._records import RecordSource
 from ._services import Service
 
 BACKLOG_MAX = 1000
 TICK = 0.25  # After monkey patching, a greenlet looks for warnings at this interval.
 # The exit waits this long for the program's logging handlers, and for standard error.
 HANDLER_TIME, STDERR_TIME = 1.0, 10.0
-PERIOD, REPEATS_MAX, WARNINGS_MAX = 60.0, 2, 20
-
-
-def report(text: str) -> None:
-    """Print a line. This also works in a signal handler and without sys.stderr."""
-    with contextlib.suppress(OSError):
-        posix.write(2, f"bk: {text}\n".encode(errors="backslashreplace"))
-
-
-class Period:
-    """Limits the warnings that logging handlers may have caused themselves.
-
-    A handle warns only when its state changes, so a feedback loop needs new handles. The
-    handler may open them on any thread, such as that of a QueueListener.
-    """
-
-    def __init__(self, end: float) -> None:
-        self.end = end
-        self.has_new_handles = False
-        self.logged: Counter[str] = Counter()
-
-    def admits(self, line: str) -> bool:
-        if self.has_new_handles and (self.logged[line] >= REPEATS_MAX
-                                     or self.logged.total() >= WARNINGS_MAX):
-            return False
-        self.logged[line] += 1
-        return True
 
 
 class Forwarder(Service):
@@ -54,14 +25,13 @@ class Forwarder(Service):
         super().__init__()
         self.lines: deque[str] = deque(maxlen=BACKLOG_MAX)
         self.forwarding = _native.Lock()
-        self.period = Period(-math.inf)
+        self.records = RecordSource()
         self.ticking: _greenlets.Scheduler | None = None
 
     def redirect(self, descriptor: int) -> None:
         libbk.bk_set_log_socket(descriptor)
 
     def start(self) -> None:
-        self.period.has_new_handles = True
         super().start()
         self.start_ticking()
 
@@ -98,23 +68,9 @@ class Forwarder(Service):
         while self.lines and (lock := self.forwarding).acquire(blocking=False):
             try:
                 if self.lines:
-                    self.log(self.lines.popleft())
+                    self.records.log(self.lines.popleft())
             finally:
                 lock.release()
-
-    def log(self, line: str) -> None:
-        logger, began = logging.getLogger("bk"), time.monotonic()
-        if not logger.isEnabledFor(logging.WARNING):
-            return
-        if began > self.period.end:
-            self.period = Period(began + PERIOD)
-        if not self.period.admits(line):
-            return report(line)
-        try:
-            logger.warning("%s", line)
-        except (Exception, SystemExit):  # The handler's own handle may be closed.
-            report(line)
-        self.period.end += time.monotonic() - began
 
     def flush(self) -> None:
         """Log the remaining warnings at exit."""

@@ -13,11 +13,12 @@ from typing import TypeVar
 
 from . import _greenlets, _native, _services
 from ._calls import FOREVER, SLICE, Interrupter, Task, next_slice, this_thread
-from ._diagnostics import forwarder, report
+from ._diagnostics import forwarder
 from ._errors import AgainError, Error, InvalidError
 from ._grace import GRACE, grace, is_cancellation, is_ctrl_c
 from ._library import check
 from ._native import get_ident, process
+from ._records import exclude_calling_handler, report
 
 CLOSED = "the handle is closed"
 INHERITED = "the handle was opened before a fork; connect again in the child"
@@ -45,6 +46,19 @@ def halt_if_terminating() -> None:
     """Keep the application from seeing that SIGTERM has closed its handles."""
     while process.is_terminating:
         _native.sleep(GRACE)
+
+
+def halt_in_handler() -> int:
+    """Halt in the middle of any call, and let another thread free the call's handle."""
+    process.is_terminating = True
+    for reference in handles.valuerefs():
+        if handle := reference():
+            handle._users.pop(get_ident(), None)
+            with contextlib.suppress(RuntimeError):  # This thread does not have the lock.
+                handle._releasing.release()
+    while True:
+        with contextlib.suppress(BaseException):  # A signal handler has raised it.
+            halt_if_terminating()
 
 
 class Handle:
@@ -92,6 +106,7 @@ class Handle:
     def _block(self, call: Callable[[], int]) -> None:
         """Make a call that has no timeout parameter."""
         interrupter = this_thread.interrupter or Interrupter()
+        exclude_calling_handler()
         await_discards()
         forwarder.start_ticking()
         interrupter.run_aside(lambda: self._use(call, interrupter))

@@ -8,12 +8,13 @@ from typing import Any
 from . import _greenlets
 from ._calls import SLICE
 from ._errors import AgainError, EndError
-from ._job import Job
+from ._job import Job, is_green_timeout
 
 Handler = Callable[[Job], object]
 
 NEEDS_AIO = "the handler is asynchronous, so it needs a worker of bk.aio"
 IS_GENERATOR = "the handler is a generator, so calling it does not run it"
+IS_FUTURE = "the handler returned a future; wait for its result, or use take()"
 
 
 def check_handler(handler: Callable[[Any], object]) -> None:
@@ -34,14 +35,22 @@ def check_result(result: object) -> None:
         if inspect.iscoroutine(result):
             result.close()
         raise TypeError(NEEDS_AIO)
+    if hasattr(type(result), "add_done_callback"):
+        raise TypeError(IS_FUTURE)
 
 
-def run_job(handler: Handler, job: Job) -> None:
+def run_job(handler: Handler, job: Job, owns_thread: bool = False) -> None:
     """Run and answer a job. After an exception, the caller must hand the job back."""
     try:
         result = handler(job)
     except Exception as error:
         return job._fail(error)
+    except BaseException as error:
+        if is_green_timeout(error):
+            job._fail(error)
+            if owns_thread:  # Otherwise the Timeout may be that of the caller of run().
+                return
+        raise
     if result is not None:
         check_result(result)
     job._succeed()
@@ -56,7 +65,8 @@ class ThreadPool:
     def __init__(self, take: Callable[[float], Job], handler: Handler) -> None:
         self.take, self.handler = take, handler
         self.running: set[Job] = set()
-        self.errors: list[BaseException] = []
+        self.errors: list[Exception] = []  # These let the running jobs complete.
+        self.interruptions: list[BaseException] = []
         self.is_over = False
 
     def run(self, size: int) -> None:
@@ -65,14 +75,14 @@ class ThreadPool:
         try:
             for thread in threads:
                 thread.start()
-            while not self.errors and any(thread.is_alive() for thread in threads):
+            while not self.interruptions and any(thread.is_alive() for thread in threads):
                 _greenlets.sleep(SLICE)
         finally:
             self.is_over = True
             for job in self.running.copy():
                 job._abandon()
-        if self.errors:
-            raise self.errors[0]
+        if self.interruptions or self.errors:
+            raise (self.interruptions or self.errors)[0]
 
     def serve(self) -> None:
         try:
@@ -80,8 +90,11 @@ class ThreadPool:
                 self.serve_one()
         except EndError:
             pass
-        except BaseException as error:
+        except Exception as error:
             self.errors.append(error)
+            self.is_over = True
+        except BaseException as error:
+            self.interruptions.append(error)
             self.is_over = True
 
     def serve_one(self) -> None:
@@ -93,5 +106,5 @@ class ThreadPool:
         if self.is_over:
             job._abandon()
         else:
-            run_job(self.handler, job)
+            run_job(self.handler, job, owns_thread=True)
         self.running.remove(job)

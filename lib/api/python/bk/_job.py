@@ -8,12 +8,12 @@ from datetime import datetime
 from operator import attrgetter
 from typing import Any, Generic, TypeVar
 
-from ._errors import Error, StaleError
-from ._failures import FailureLog, describe
-from ._handle import Handle
+from ._errors import Error, InvalidError, StaleError
+from ._handle import CLOSED, Handle
 from ._items import RawHeaders, decode_headers, decode_time
 from ._library import check, libbk, quick_finish
 from ._messages import copy_details
+from ._records import RecordSource, describe
 from ._settings import Duration, duration_ms
 
 A = TypeVar("A")
@@ -34,12 +34,18 @@ def encode_reason(reason: object) -> bytes | None:
     return text.replace("\0", "\\0").encode(errors="backslashreplace") or None
 
 
+def is_green_timeout(error: BaseException) -> bool:
+    """Recognize the Timeout of gevent or eventlet, which is not an Exception."""
+    return any(kind.__module__ in ("gevent.timeout", "eventlet.timeout")
+               for kind in type(error).__mro__)
+
+
 class JobSource(Handle):
     """The part of a worker that its jobs use."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._failures = FailureLog()
+        self._failures = RecordSource()
 
 
 class BaseJob(Generic[A]):
@@ -117,7 +123,13 @@ class BaseJob(Generic[A]):
 
     def _answer(self, function: Callable[..., int], *arguments: object) -> A:
         worker = self._worker
-        result = worker._use(lambda: function(worker._pointer, self._receipt, *arguments))
+        try:
+            result = worker._use(
+                lambda: function(worker._pointer, self._receipt, *arguments))
+        except InvalidError:
+            if worker._closed != CLOSED:
+                raise
+            raise StaleError("the job's worker is closed") from None
         self._is_answered |= result in (0, StaleError.result)
         check(result)
         return self._result
@@ -151,6 +163,8 @@ class BaseJob(Generic[A]):
         elif isinstance(error, Exception):
             self._fail(error)
             return True
+        elif error is not None and is_green_timeout(error):
+            self._fail(error)  # It propagates, because it may be that of an outer block.
         else:
             self._abandon()
         return False
@@ -163,7 +177,7 @@ class Job(BaseJob[None]):
     it retries the job, and logs and suppresses the exception. KeyboardInterrupt,
     SystemExit and cancellations hand the job back, and propagate.
 
-    A second answer raises StaleError, as does one after the time limit.
+    A second answer raises StaleError, as does one after the time limit or a close.
     """
 
     _result = None

@@ -51,7 +51,7 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "lag": (c_int, c_void_p, c_char_p, c_char_p, c_uint, c_void_p),
     "last_entry": (c_int, c_void_p, c_int64, c_uint, c_char_p, c_void_p),
     "list_logs": (c_int, c_void_p, c_char_p, c_void_p),
-    "prepare_stop": (c_int, c_int, c_int),
+    "prepare_stop": (c_int, c_int, c_int, c_void_p),
     "publish_cancel": (None, c_void_p, c_uint64),
     "publish_fd": (c_int, c_void_p, c_void_p),
     "publish_message": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
@@ -88,8 +88,8 @@ try:
     for name, types in PROTOTYPES.items():
         function = getattr(libbk, "bk_" + name)
         function.restype, function.argtypes = types[0], types[1:]
-    # These never wait, so they keep the GIL, and no other thread can free the handle
-    # meanwhile. Declared parameter types would double the cost of a call.
+    # These never wait for a server, so they keep the GIL, and no other thread can free
+    # the handle meanwhile. Declared parameter types would double the cost of a call.
     with_gil = ctypes.PyDLL("libbk.so.1")
     with_gil.bk_try_submit.restype = c_uint64
     quick_submit: Callable[[c_void_p | None, bytes, int], int] = with_gil.bk_try_submit

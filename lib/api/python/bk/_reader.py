@@ -15,13 +15,13 @@ from operator import length_hint, methodcaller
 from typing import Any, NoReturn, TypeVar, cast
 
 from ._calls import FOREVER, deadline_after
-from ._diagnostics import report
 from ._errors import AgainError, EndError, Error, InvalidError, LostError
 from ._handle import CLOSED, Handle
 from ._items import Item, Position
 from ._library import CBatch, check, libbk, quick_acknowledge
 from ._messages import batch_positions
 from ._native import RLock
+from ._records import report
 
 # A larger batch would trigger the garbage collector.
 BATCH_MAX = 256
@@ -224,3 +224,7 @@ class PatternSubscription(Subscription):
         self._acknowledged = message.id
         if quick_acknowledge(self._quick_pointer, c_uint64(receipt)):
             self._acknowledge_slowly(receipt)
+
+    def _report_failed_close(self, error: Error) -> None:
+        if self._acknowledged:
+            report(f"the last acknowledgements may not be stored: {error}")

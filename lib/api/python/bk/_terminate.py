@@ -13,9 +13,9 @@ import weakref
 from typing import Any
 
 from ._grace import GRACE
-from ._handle import close_all
+from ._handle import close_all, halt_in_handler
 from ._library import libbk
-from ._native import libc, process, signals
+from ._native import libc, on_main_thread, process, signals
 from ._services import Service
 
 # A long call can keep the GIL from the package. The process is therefore killed if
@@ -59,6 +59,22 @@ class Terminator(Service):
             # daemonic. It then drops its provisional Process object.
             self.start()
             self.provisional = weakref.ref(current_process(), self.stop_unless_daemonic)
+        self.announce()
+
+    def announce(self) -> None:
+        """Let libbk's handler also run on_signal(). Only the main thread can do this."""
+        if not (self.channel and on_main_thread()):
+            return
+        with self.lock:
+            if not (self.channel and is_installed()):
+                return
+            self.tell_python(self.on_signal)
+            # This function interrupts some long calls, such as a regular expression. It
+            # crashes Python 3.11 unless the signal has a handler in Python.
+            if signals.getsignal(signals.SIGTERM) == self.on_signal:
+                libbk.bk_prepare_stop(self.channel.writer.number, BEGIN_MS,
+                                      ctypes.pythonapi.PyErr_SetInterruptEx)
+            libc.signal(signals.SIGTERM, libbk.bk_request_stop)
 
     def stop_unless_daemonic(self, _: object) -> None:
         if not is_daemonic():
@@ -70,10 +86,10 @@ class Terminator(Service):
                 self.tell_python(signals.SIG_DFL)
             if is_installed():
                 libc.signal(signals.SIGTERM, None)
-            if libbk.bk_prepare_stop(-1, 0):  # The signal has just arrived.
+            if libbk.bk_prepare_stop(-1, 0, None):  # The signal has just arrived.
                 terminate()
-        elif not libbk.bk_prepare_stop(descriptor, BEGIN_MS) and not installed_handler():
-            self.tell_python(self.on_signal)
+        elif not (libbk.bk_prepare_stop(descriptor, BEGIN_MS, None)
+                  or installed_handler()):
             libc.signal(signals.SIGTERM, libbk.bk_request_stop)
 
     def tell_python(self, handler: Any) -> None:
@@ -81,16 +97,22 @@ class Terminator(Service):
             signals.signal(signals.SIGTERM, handler)
 
     def on_signal(self, *_: object) -> None:
-        """Stand in for libbk's handler in a program that saves and restores it."""
-        if not self.channel:
-            terminate()
+        """Never return, even if the program's own handler has called this one."""
+        if not (channel := self.channel):
+            return terminate()
+        libbk.bk_prepare_stop(channel.writer.number, END_MS, None)
         libbk.bk_request_stop(signals.SIGTERM)
+        halt_in_handler()
 
     def receive(self, packet: bytes) -> None:
         process.is_terminating = True
         try:
             if channel := self.channel:
-                libbk.bk_prepare_stop(channel.writer.number, END_MS)
+                libbk.bk_prepare_stop(channel.writer.number, END_MS, None)
+            # This halts the main thread even if Python does not know on_signal().
+            prototype = ctypes.PYFUNCTYPE(ctypes.c_int, ctypes.c_void_p)
+            halt = prototype(lambda _: halt_in_handler())
+            ctypes.pythonapi["Py_AddPendingCall"](halt, None)
             close_all(time.monotonic() + GRACE)
         finally:
             terminate()

@@ -5,13 +5,14 @@ from collections.abc import Callable
 from ctypes import POINTER, byref
 
 from ._calls import deadline_after
-from ._diagnostics import report
 from ._errors import AgainError, EndError, Error, InvalidError
 from ._handlers import NEEDS_AIO, ThreadPool, check_handler, run_job
 from ._job import CJob, J, Job, JobSource
 from ._library import error_of, libbk, quick_take
+from ._records import report
 
 STOPPED = "the worker is stopped"
+STALL_TIME = 10.0  # A loop warns about a full window after it has waited this long.
 
 JobPointer = POINTER(CJob)
 
@@ -25,6 +26,7 @@ class Worker(JobSource):
     _free = libbk.bk_worker_close
     _get_descriptor = libbk.bk_worker_fd
     _closes_last = True
+    _has_stalled = False
 
     def __init__(self, topic: str, concurrency: int) -> None:
         super().__init__()
@@ -66,10 +68,19 @@ class Worker(JobSource):
         return self
 
     def __next__(self) -> Job:
-        try:
-            return self._take(Job, None)
-        except EndError:
-            raise StopIteration from None
+        while True:
+            try:
+                return self._take(Job, STALL_TIME)
+            except AgainError as cause:
+                self._warn_if_stalled(cause)
+            except EndError:
+                raise StopIteration from None
+
+    def _warn_if_stalled(self, cause: AgainError) -> None:
+        """Point out a forgotten answer, but only once: threads may have the jobs."""
+        if "window" in str(cause) and not self._has_stalled:
+            self._has_stalled = True
+            self._failures.log(f"{self._topic}: the loop is waiting: {cause}")
 
     def _take(self, kind: type[J], timeout: float | None) -> J:
         # Jobs are taken singly, because taking one starts its try and its time limit.

@@ -16,7 +16,9 @@ from .._handle import CLOSED
 from .._items import Position
 from .._library import check, encode, error_of, libbk
 from .._messages import Headers, encode_message
+from .._records import exclude_calling_handler
 from .._settings import Duration, Setting
+from .._terminate import terminator
 from ._handles import Appender, H, Handle, LedgerAppender, Stream, Subscription
 from ._waiting import OTHER_LOOP, interruptibly
 from ._worker import Worker
@@ -209,6 +211,8 @@ class Connection(Handle[_connection.Connection]):
 async def connect(**settings: Setting) -> Connection:
     """Connect to the cluster that the tools would use, or that `settings` name."""
     _exit.register()  # The helper thread would become known to the module threading.
+    exclude_calling_handler()
     blocking = await interruptibly(partial(_connection.connect, **settings))
     forwarder.start_ticking()
+    terminator.announce()
     return Connection(blocking)

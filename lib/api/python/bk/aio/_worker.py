@@ -56,7 +56,10 @@ class Worker(Handle[_worker.Worker]):
         return self
 
     async def __anext__(self) -> Job:
-        try:
-            return await self.take()
-        except EndError:
-            raise StopAsyncIteration from None
+        while True:
+            try:
+                return await self.take(_worker.STALL_TIME)
+            except AgainError as cause:
+                self._blocking._warn_if_stalled(cause)
+            except EndError:
+                raise StopAsyncIteration from None
