@@ -110,7 +110,8 @@ int
 run_topics(const struct options *o, struct bk_buf *names,
     const struct session_queries *queries)
 {
-	const struct bk_hub_events events = {.published = jobs_published};
+	const struct bk_hub_events events = {
+	    .published = bk_dead_letter_published};
 	struct session_result result = {.status = EX_OSERR};
 	struct run r = {.o = o};
 	enum bk_status status;

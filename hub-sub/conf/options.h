@@ -133,13 +133,6 @@ options_has_jobs(const struct options *o)
 	    o->task == TASK_READ && (o->ack == ACK_EXEC || o->ack == ACK_FD));
 }
 
-/* Return true if -s names the subscription that retains the dead letters. */
-static inline bool
-options_retain_dead_letters(const struct options *o)
-{
-	return (bk_dead_letter_is_keeper(o->subscriber));
-}
-
 static inline bool
 options_is_dead_letter_topic(const struct options *o, struct bk_bytes topic)
 {

@@ -40,7 +40,6 @@
 #include "hub-sub/print/output.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/param.h>
@@ -49,10 +48,6 @@
 /* A command that SIGTERM, SIGINT or SIGHUP has ended fails only after this delay,
  * because the same signal may be about to reach hub-sub. */
 #define SIGNAL_DELAY (100 * BK_MS)
-/* While hub-sub is disconnected from the hub, a job waits before it runs its
- * command. This is the longest interval between its checks of the
- * connection. */
-#define RECONNECT_POLL_MAX BK_SECOND
 
 static void on_timer(void *arg);
 
@@ -240,13 +235,14 @@ retry_after_error(struct job *j, int64_t max)
 /* Return true if a job may start a try or publish its dead letter now. Otherwise
  * the job has been postponed or freed. */
 static bool
-may_proceed(struct job *j)
+may_proceed(void *job)
 {
+	struct job *j = job;
 	enum assignment assignment =
 	    assignment_check(j->topic, j->message.id, &j->attachment);
 
 	if (assignment == ASSIGNMENT_UNKNOWN)
-		retry_after_error(j, RECONNECT_POLL_MAX);
+		retry_after_error(j, BK_RECONNECT_POLL_MAX);
 	else if (assignment != ASSIGNMENT_HELD)
 		skip(j, assignment);
 	return (assignment == ASSIGNMENT_HELD);
@@ -275,7 +271,7 @@ make_way(struct job *j)
 	    !bk_hub_choice_is_narrow(all->limits.choice))
 		return (false);
 	if (waits_in_hub(j)) {
-		if (bk_hub_choice_allows(all->limits.choice, j->tries.failed))
+		if (!bk_tries_are_excluded(&j->tries, all->limits.choice))
 			return (false);
 		end_job(j, BK_OUTCOME_RETURNED,
 		    bk_retry_hand_back_delay(&all->rule, bk_clock_now()));
@@ -302,35 +298,32 @@ is_dead(const struct job *j)
 }
 
 static void
-dead_letter_failed(struct job *j, const char *why)
+describe_dead(const void *job, struct bk_dead_job *out)
 {
-	bk_dead_letter_log_error(&j->all->dead_letters, topic_name(j->topic),
-	    j->message.id, why);
-	retry_after_error(j, BK_RETRY_DELAY_MAX);
+	const struct job *j = job;
+
+	assert(j->state == DEAD_LETTER);
+	out->source = topic_name(j->topic);
+	out->message = &j->message;
+	out->tries = j->tries.failed;
+	try_describe(j, out->reason, sizeof(out->reason));
 }
 
 static void
-on_retained(void *arg, enum bk_status status,
-    const struct bk_hub_response *response)
+on_move_failed(void *job, enum bk_status status)
 {
-	struct job *j = arg;
-	char reason[64];
-
-	(void)response;
-	assert(j->state == DEAD_LETTER);
-	if (!may_proceed(j))
-		return;
-	try_describe(j, reason, sizeof(reason));
-	if (status != BK_OK)
-		dead_letter_failed(j, bk_status_text(status));
-	else if (bk_dead_letter_publish(&j->all->dead_letters,
-		     topic_name(j->topic), &j->message, reason, j) == 0)
-		return;
-	else if (errno == EAGAIN)
-		retry_after_error(j, BK_RETRY_DELAY_MAX);
-	else
-		dead_letter_failed(j, strerror(errno));
+	(void)status;
+	retry_after_error(job, BK_RETRY_DELAY_MAX);
 }
+
+static void
+on_moved(void *job)
+{
+	end_job(job, BK_OUTCOME_DONE, 0);
+}
+
+const struct bk_dead_letter_ops job_dead_letter_ops = {describe_dead,
+    may_proceed, on_move_failed, on_moved};
 
 /* Publish a job to the dead-letter topic, and then acknowledge it. */
 static void
@@ -338,12 +331,7 @@ start_dead_letter(struct job *j)
 {
 	j->dead = true;
 	set_state(j, DEAD_LETTER);
-	if (bk_dead_letter_stays(&j->all->dead_letters, topic_name(j->topic),
-		&j->message))
-		end_job(j, BK_OUTCOME_DONE, 0);
-	else if (may_proceed(j) &&
-	    bk_dead_letter_retain(&j->all->dead_letters, on_retained, j) == -1)
-		dead_letter_failed(j, strerror(errno));
+	bk_dead_letter_move(&j->all->dead_letters, &j->move, j);
 }
 
 /* Give up a job whose try has just failed. A circling dead letter waits first. */
@@ -363,25 +351,6 @@ give_up(struct job *j)
 	j->dead = j->circling = true;
 	queue_add(j);
 	retry(j, BK_OUTCOME_FAILED, rest);
-}
-
-void
-jobs_published(void *arg, void *tag, enum bk_status status, uint64_t id)
-{
-	struct job *j = tag;
-	char result[64];
-
-	(void)arg;
-	(void)id;
-	assert(j->state == DEAD_LETTER);
-	if (status != BK_OK) {
-		dead_letter_failed(j, bk_status_text(status));
-		return;
-	}
-	try_describe(j, result, sizeof(result));
-	bk_dead_letter_log_move(&j->all->dead_letters, topic_name(j->topic),
-	    j->message.id, j->tries.failed, result);
-	end_job(j, BK_OUTCOME_DONE, 0);
 }
 
 /* The functions below start and end a try, in the state RUNNING. */
@@ -542,9 +511,7 @@ job_arrived(struct job *j, int64_t wait)
 	const struct topic *t = j->topic;
 
 	if (topic_is_skipped(t) ||
-	    bk_dead_letter_is_echo(&all->dead_letters, topic_name(t),
-		&j->message) ||
-	    bk_dead_letter_is_foreign(&all->dead_letters, topic_name(t),
+	    bk_dead_letter_is_omitted(&all->dead_letters, topic_name(t),
 		&j->message)) {
 		session_exempt_from_count(all->base.session);
 		end_job(j, BK_OUTCOME_DONE, 0);
@@ -598,9 +565,8 @@ on_timer(void *arg)
 	if (j->state == RUNNING) {
 		end_try(j);
 	} else if (j->state == READY && j->tries.is_suspect) {
-		retry(j, BK_OUTCOME_RETURNED, all->suspect_wait);
-		all->suspect_wait =
-		    MIN(2 * all->suspect_wait, BK_SUSPECT_WAIT_MAX);
+		retry(j, BK_OUTCOME_RETURNED,
+		    bk_suspect_yield(&all->suspect_wait));
 	} else if (j->dead) {
 		start_dead_letter(j);
 	} else if (!skip_if_finished(j) && j->state == PAUSED) {

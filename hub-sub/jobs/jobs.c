@@ -147,6 +147,7 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	all->o = o;
 	all->loop = hubs->loop;
 	all->dead_letters = (struct bk_dead_letters){.hub = hubs->hub,
+	    .ops = &job_dead_letter_ops,
 	    .topic = o->dead_letter,
 	    .subscriber = o->subscriber,
 	    .patterns = o->patterns,

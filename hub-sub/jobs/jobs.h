@@ -12,8 +12,5 @@
  * NULL with errno on failure. */
 struct destination *jobs_new(struct session *s, const struct options *o,
     struct bk_hubs *hubs, struct reaper *reaper);
-/* Handle the result of a publish to the dead-letter topic. This must be the hub client's
- * published() callback. */
-void jobs_published(void *arg, void *tag, enum bk_status status, uint64_t id);
 
 #endif

@@ -26,6 +26,7 @@ struct job {
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
 	struct bk_tries tries;
+	struct bk_dead_move move;
 	uint32_t delivery;   /* the number that the next try shows */
 	uint32_t attachment; /* see assignment_check() */
 	uint64_t serial;     /* the order in which jobs entered their states */
@@ -136,6 +137,7 @@ void try_log_failure(const struct job *j, int64_t delay);
 
 /* job.c moves the jobs between their states, in response to these events. */
 
+extern const struct bk_dead_letter_ops job_dead_letter_ops;
 /* A job has been created. `wait` is the rest of a delay that it chose in an earlier
  * process, or 0. */
 void job_arrived(struct job *j, int64_t wait);

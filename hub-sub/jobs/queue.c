@@ -166,10 +166,8 @@ job_new(struct jobs *all, struct topic *t, const struct bk_hub_response *d)
 	*j = (struct job){.all = all,
 	    .topic = t,
 	    .message = {.id = m->id, .time_ms = m->time_ms},
-	    .tries = {.failed = d->tries,
-		.status = -1,
-		.is_suspect = d->suspect &&
-		    (all->commands != NULL || all->o->max_tries != 0)},
+	    .tries =
+		bk_tries_of(d, all->commands != NULL || all->o->max_tries != 0),
 	    .delivery = all->commands != NULL && assignment_is_stored(t) ?
 		d->tries + 1 :
 		(uint32_t)delivery_count(d),

@@ -125,16 +125,6 @@ matches_free(struct matches *all)
 	free(all);
 }
 
-/* A pattern never passes its own dead letters to the command. Return true if they
- * must be acknowledged, because the pattern's subscription would otherwise retain
- * them. The subscriber "dead-letter" exists to do just that. */
-static bool
-clears_dead_letters(const struct options *o)
-{
-	return (options_consume(o) && o->subscriber != NULL &&
-	    !options_retain_dead_letters(o));
-}
-
 bool
 matches_next(struct matches *all, struct bk_bytes *topic,
     enum topic_origin *origin)
@@ -148,7 +138,8 @@ matches_next(struct matches *all, struct bk_bytes *topic,
 			 * avoid returning it twice. */
 			if (patterns_count_first(o, i, *topic) > 0 ||
 			    (options_is_dead_letter_topic(o, *topic) &&
-				!clears_dead_letters(o)))
+				!(options_consume(o) &&
+				    bk_dead_letter_must_clear(o->subscriber))))
 				continue;
 			*origin = is_new ? TOPIC_CREATED : TOPIC_MATCHED;
 			return (true);

@@ -9,6 +9,7 @@
 
 #include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
+#include "client/subscriber/sub_rules.h"
 #include "format/print/sub_settings.h"
 #include "hub-sub/conf/patterns.h"
 #include "hub-sub/subscribe/span.h"
@@ -36,8 +37,9 @@ fail(struct topic *t, enum bk_status status)
 static bool
 end_if_released(struct topic *t, enum bk_status status)
 {
-	if (status != BK_ENOENTRY ||
-	    patterns_count(t->session->o, topic_name(t)) == 0)
+	if (status == BK_OK ||
+	    !bk_sub_is_released(status,
+		patterns_count(t->session->o, topic_name(t)) > 0))
 		return (false);
 	topic_end(t, 0);
 	return (true);
@@ -102,7 +104,7 @@ start_delivery(struct topic *t)
 {
 	const struct options *o = t->session->o;
 	struct bk_hub_sub_params p = {
-	    .mode = o->mode,
+	    .mode = bk_sub_mode(o->mode, t->origin != TOPIC_NAMED),
 	    .force = o->force,
 	    .prefs = o->prefs,
 	    .seek = o->seek,
@@ -114,8 +116,6 @@ start_delivery(struct topic *t)
 		query_range(t);
 		return;
 	}
-	if (t->origin != TOPIC_NAMED)
-		p.mode = BK_HUB_ATTACH;
 	/* A topic that was created while hub-sub runs is read from its first
 	 * message. A durable subscription already starts at that message, so
 	 * only a temporary subscription needs a seek. */
@@ -458,14 +458,10 @@ on_ended(void *arg, enum bk_status status)
 {
 	struct topic *t = arg;
 
-	/* Keep reconnecting, however long the hubs are down. */
-	if (status == BK_EUNREACHABLE) {
+	if (bk_sub_reconnect(t->sub, status, t->state != TOPIC_ACTIVE)) {
 		bk_log(BK_LOG_INFO,
 		    "%.*s: timed out waiting for a hub; subscribing again",
 		    (int)t->len, (char *)t->name);
-		bk_hub_sub_retry(t->sub);
-		if (t->state == TOPIC_ACTIVE)
-			bk_hub_sub_resume(t->sub);
 		return;
 	}
 	if (end_if_released(t, status))

@@ -22,6 +22,7 @@
 #include <pthread.h>
 
 #define BK_API_TEXT 1024 /* The size of an error text. */
+#define BK_API_WINDOW_MAX 1000000
 
 /* The values of the settings that a handle may override. */
 struct bk_api_settings {

@@ -63,9 +63,9 @@ issue_receipt(struct bk_subscription *s, struct bk_api_topic *t, uint64_t id)
 static void
 pause_topic(struct bk_subscription *s, struct bk_api_topic *t, size_t size)
 {
-	if (!t->is_paused)
+	if (!t->base.is_paused)
 		TAILQ_INSERT_TAIL(&s->paused, t, link);
-	t->is_paused = true;
+	t->base.is_paused = true;
 	s->excess += size;
 	if (s->is_pattern)
 		bk_hub_set_queued(s->hubs->hub, s->excess);
@@ -110,7 +110,7 @@ bk_api_topic_removed(struct bk_sub_topic *topic)
 	struct bk_api_topic *t = (struct bk_api_topic *)topic;
 	struct bk_subscription *s = topic->owner;
 
-	if (t->is_paused)
+	if (t->base.is_paused)
 		TAILQ_REMOVE(&s->paused, t, link);
 	bk_receipts_forget(&s->receipts, topic);
 	bk_buf_fini(&t->unacknowledged);
@@ -131,7 +131,7 @@ bk_api_subscription_resume(void *subscription)
 		TAILQ_INSERT_TAIL(&s->paused, t, link);
 	}
 	TAILQ_FOREACH(t, &s->paused, link) {
-		t->is_paused = false;
+		t->base.is_paused = false;
 		bk_hub_sub_resume(t->base.sub);
 	}
 	TAILQ_INIT(&s->paused);

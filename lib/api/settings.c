@@ -10,8 +10,6 @@
 
 #include <errno.h>
 
-#define WINDOW_MAX 1000000
-
 /* The settings that are given as text. NULL means that the value is inherited. */
 struct texts {
 	const char *digest, *password_file, *keyring_file, *seek, *since;
@@ -29,7 +27,7 @@ struct texts {
 	{0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG, \
 	    .value = &(s)->roll_time}, \
 	{0, "window", BK_OPT_INT, .value = &(s)->window, .min = 1, \
-	    .max = WINDOW_MAX}, \
+	    .max = BK_API_WINDOW_MAX}, \
 	{0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(t).digest}, \
 	BK_PASSWORD_OPT((t).password_file), \
 	BK_KEYRING_OPT((t).keyring_file, NULL)

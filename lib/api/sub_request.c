@@ -8,6 +8,7 @@
 #include "base/log/log.h"
 #include "client/hub/hub_match.h"
 #include "client/subscriber/position.h"
+#include "client/subscriber/sub_rules.h"
 
 #include <bsd/string.h>
 
@@ -48,8 +49,7 @@ on_result(void *arg, enum bk_status status, uint64_t number)
 	struct operation *o = arg;
 
 	o->sum += number;
-	/* The hubs may have removed an idle topic since they listed it. */
-	if (status == BK_ENOENTRY && o->name.is_pattern)
+	if (bk_sub_is_released(status, o->name.is_pattern))
 		status = BK_OK;
 	note(o, status, status == BK_EBADREQ ? o->refusal : NULL);
 }

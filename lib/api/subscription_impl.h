@@ -20,7 +20,6 @@ struct bk_api_topic {
 	 * and the last id in the gap. */
 	uint64_t before_lost, last_lost;
 	struct bk_buf unacknowledged; /* See bk_api_window_add(). */
-	bool is_paused;
 	TAILQ_ENTRY(bk_api_topic) link;
 };
 

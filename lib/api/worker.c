@@ -10,7 +10,6 @@
 
 #define TIME_LIMIT (1800 * BK_SECOND)
 #define TIME_LIMIT_MAX (BK_SECOND * 86400 * 365)
-#define WINDOW_MAX 1000000
 
 struct topic {
 	struct bk_sub_topic base;
@@ -54,13 +53,12 @@ on_failed(void *worker, enum bk_status status, const char *cause)
 		    why);
 }
 
-/* A pattern acknowledges its own dead letters, unless its purpose is to retain them. */
 static bool
 wants(void *worker, struct bk_bytes topic)
 {
 	const struct bk_worker *w = worker;
 
-	return (!bk_dead_letter_is_keeper(w->subscriber_name) ||
+	return (bk_dead_letter_must_clear(w->subscriber_name) ||
 	    !bk_bytes_equal(topic, bk_text_bytes(w->dead_letter_topic)));
 }
 
@@ -225,7 +223,7 @@ load_settings(struct bk_api_call *call, struct bk_api_start *start)
 	struct bk_worker *w = o->worker;
 	struct bk_opt table[] = {
 	    {0, "window", BK_OPT_INT, .value = &w->window, .min = 1,
-		.max = WINDOW_MAX},
+		.max = BK_API_WINDOW_MAX},
 	    {0, "max-tries", BK_OPT_INT, .value = &o->max_tries, .min = 1,
 		.max = BK_TRIES_MAX},
 	    {0, "retry-delay", BK_OPT_TEXT, .value = &o->retry_delay},
@@ -271,6 +269,7 @@ attach(const struct bk_api_call *call, struct bk_worker *w,
 	w->pattern = name->is_pattern ? w->name : NULL;
 	w->capacity = params.window;
 	w->dead_letters = (struct bk_dead_letters){.hub = hub,
+	    .ops = &bk_api_dead_letter_ops,
 	    .topic =
 		*w->dead_letter_topic != '\0' ? w->dead_letter_topic : NULL,
 	    .subscriber = w->subscriber_name,
@@ -333,9 +332,10 @@ detach(struct bk_worker *w)
 static int
 open_worker(struct bk_api_call *call)
 {
-	static const struct bk_hub_events events = {.published =
-							bk_api_job_published,
-	    .outage = on_outage};
+	static const struct bk_hub_events events = {
+	    .published = bk_dead_letter_published,
+	    .outage = on_outage,
+	};
 	struct bk_worker *w = ((struct opening *)call->arg)->worker;
 	struct bk_api_start start;
 	struct bk_sub_name name;

@@ -47,6 +47,7 @@ struct bk_api_job {
 	bool is_risky;
 	bool was_offered;
 	bool is_announced; /* The hub has been told of the try. */
+	struct bk_dead_move move;
 	/* These two repeat the publishing of a dead letter after an error. */
 	struct bk_timer *timer;
 	int64_t error_delay;
@@ -157,9 +158,7 @@ void bk_api_job_end(struct bk_api_job *j, enum bk_hub_outcome_kind kind,
 bool bk_api_job_arrived(void *source, const struct bk_hub_response *delivery);
 /* Act on the status of a job that is in no list. */
 void bk_api_job_conclude(struct bk_api_job *j, int64_t now);
-/* The hub client's callback for dead letters. */
-void bk_api_job_published(void *arg, void *tag, enum bk_status status,
-    uint64_t id);
+extern const struct bk_dead_letter_ops bk_api_dead_letter_ops;
 
 /* The functions below are in worker_round.c. */
 

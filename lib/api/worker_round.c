@@ -166,10 +166,7 @@ expire(struct bk_worker *w, int64_t now)
 		bool is_suspect = first(&w->waiting) == w->suspect;
 
 		hand_back(&w->waiting, first(&w->waiting),
-		    is_suspect ? w->suspect_wait : 0);
-		if (is_suspect)
-			w->suspect_wait =
-			    MIN(2 * w->suspect_wait, BK_SUSPECT_WAIT_MAX);
+		    is_suspect ? bk_suspect_yield(&w->suspect_wait) : 0);
 	}
 }
 
@@ -210,8 +207,7 @@ offer(struct bk_worker *w, int64_t now)
 		bk_job_list_move(&w->waiting, &w->offered);
 	}
 	while ((j = first(&w->waiting)) != NULL) {
-		if (j->tries.failed > 0 &&
-		    !bk_hub_choice_allows(w->limits.choice, j->tries.failed)) {
+		if (bk_tries_are_excluded(&j->tries, w->limits.choice)) {
 			hand_back(&w->waiting, j,
 			    bk_retry_hand_back_delay(&w->rule, now));
 			continue;

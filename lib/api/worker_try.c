@@ -6,14 +6,12 @@
 #include "config/keys/keyring_file.h"
 #include "config/opt/opt.h"
 
-#include <errno.h>
+#include <bsd/string.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sysexits.h>
 
 #define REASON_SIZE 64
-
-static void retain(void *job);
 
 static struct bk_bytes
 topic_of(const struct bk_api_job *j)
@@ -60,104 +58,82 @@ end_dying(struct bk_api_job *j, enum bk_hub_outcome_kind kind)
 }
 
 static void
-repeat_later(struct bk_api_job *j)
-{
-	if ((j->timer = bk_timer_new(j->source->worker->c->loop, retain, j)) ==
-	    NULL)
-		bk_api_worker_out_of_memory(j->source->worker);
-	else
-		bk_timer_set(j->timer,
-		    bk_backoff(&j->error_delay, BK_RETRY_DELAY_FIRST,
-			BK_RETRY_DELAY_MAX));
-}
-
-static void
-publishing_failed(struct bk_api_job *j, enum bk_status status)
-{
-	struct bk_worker *w = j->source->worker;
-
-	bk_dead_letter_log_error(&w->dead_letters, topic_of(j), j->message.id,
-	    bk_status_text(status));
-	if (w->is_closing) {
-		w->unstored = status;
-		end_dying(j, BK_OUTCOME_RETURNED);
-	} else {
-		repeat_later(j);
-	}
-}
-
-void
-bk_api_job_published(void *arg, void *tag, enum bk_status status, uint64_t id)
-{
-	struct bk_worker *w = arg;
-	struct bk_api_job *j = tag;
-	char buffer[REASON_SIZE];
-
-	(void)id;
-	if (status != BK_OK) {
-		publishing_failed(j, status);
-		return;
-	}
-	bk_dead_letter_log_move(&w->dead_letters, topic_of(j), j->message.id,
-	    j->tries.failed, describe(j, buffer));
-	end_dying(j, BK_OUTCOME_DONE);
-}
-
-static void
-publish(struct bk_api_job *j)
-{
-	char buffer[REASON_SIZE];
-
-	if (bk_dead_letter_publish(&j->source->worker->dead_letters,
-		topic_of(j), &j->message, describe(j, buffer), j) == 0)
-		return;
-	if (errno == EAGAIN)
-		repeat_later(j);
-	else
-		publishing_failed(j,
-		    errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
-}
-
-static void
-on_retained(void *job, enum bk_status status,
-    const struct bk_hub_response *response)
-{
-	struct bk_api_job *j = job;
-
-	(void)response;
-	if (!bk_api_job_is_ours(j))
-		end_dying(j, BK_OUTCOME_RETURNED);
-	else if (status != BK_OK)
-		publishing_failed(j, status);
-	else if (bk_hub_attachment(j->source->sub).active)
-		publish(j);
-	else /* Another worker may have the job by now. */
-		repeat_later(j);
-}
-
-static void
-retain(void *job)
+move(void *job)
 {
 	struct bk_api_job *j = job;
 
 	bk_timer_free(j->timer);
 	j->timer = NULL;
-	if (bk_dead_letter_retain(&j->source->worker->dead_letters, on_retained,
-		j) == -1)
-		publishing_failed(j, BK_ENOMEM);
+	bk_dead_letter_move(&j->source->worker->dead_letters, &j->move, j);
 }
+
+static void
+move_later(struct bk_api_job *j, int64_t delay_max)
+{
+	if ((j->timer = bk_timer_new(j->source->worker->c->loop, move, j)) ==
+	    NULL)
+		bk_api_worker_out_of_memory(j->source->worker);
+	else
+		bk_timer_set(j->timer,
+		    bk_backoff(&j->error_delay, BK_RETRY_DELAY_FIRST,
+			delay_max));
+}
+
+static void
+describe_dead(const void *job, struct bk_dead_job *out)
+{
+	const struct bk_api_job *j = job;
+	char buffer[REASON_SIZE];
+
+	out->source = topic_of(j);
+	out->message = &j->message;
+	out->tries = j->tries.failed;
+	(void)strlcpy(out->reason, describe(j, buffer), sizeof(out->reason));
+}
+
+static bool
+may_proceed(void *job)
+{
+	struct bk_api_job *j = job;
+
+	if (!bk_api_job_is_ours(j))
+		end_dying(j, BK_OUTCOME_RETURNED);
+	else if (bk_hub_attachment(j->source->sub).active)
+		return (true);
+	else /* Another worker may have the job by now. */
+		move_later(j, BK_RECONNECT_POLL_MAX);
+	return (false);
+}
+
+static void
+on_move_failed(void *job, enum bk_status status)
+{
+	struct bk_api_job *j = job;
+	struct bk_worker *w = j->source->worker;
+
+	if (w->is_closing && status != BK_OK) {
+		w->unstored = status;
+		end_dying(j, BK_OUTCOME_RETURNED);
+	} else {
+		move_later(j, BK_RETRY_DELAY_MAX);
+	}
+}
+
+static void
+on_moved(void *job)
+{
+	end_dying(job, BK_OUTCOME_DONE);
+}
+
+const struct bk_dead_letter_ops bk_api_dead_letter_ops = {describe_dead,
+    may_proceed, on_move_failed, on_moved};
 
 /* Publish a job to the dead-letter topic, and then acknowledge it. */
 static void
 give_up(struct bk_api_job *j)
 {
-	struct bk_worker *w = j->source->worker;
-
-	bk_job_list_add(&w->dying, j);
-	if (bk_dead_letter_stays(&w->dead_letters, topic_of(j), &j->message))
-		end_dying(j, BK_OUTCOME_DONE);
-	else
-		retain(j);
+	bk_job_list_add(&j->source->worker->dying, j);
+	move(j);
 }
 
 /* The functions below handle the end of a try. */
@@ -243,8 +219,7 @@ is_omitted(const struct bk_job_source *s, const struct bk_hub_message *m)
 	return (bk_id_set_has(&s->skipped, m->id) ||
 	    (w->pattern != NULL &&
 		strcmp(s->name, w->dead_letter_topic) == 0) ||
-	    bk_dead_letter_is_echo(&w->dead_letters, topic, m) ||
-	    bk_dead_letter_is_foreign(&w->dead_letters, topic, m));
+	    bk_dead_letter_is_omitted(&w->dead_letters, topic, m));
 }
 
 bool

@@ -3,6 +3,7 @@
 
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_match.h"
+#include "client/subscriber/sub_rules.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -63,8 +64,8 @@ attach(struct bk_sub_topic *t)
 	const struct bk_hub_sub_params p = {
 	    .topic = t->name,
 	    .subscriber = s->params.name.subscriber,
-	    .mode = s->params.name.is_pattern ? BK_HUB_ATTACH :
-						BK_HUB_CREATE_OR_ATTACH,
+	    .mode =
+		bk_sub_mode(BK_HUB_CREATE_OR_ATTACH, s->params.name.is_pattern),
 	    .force = s->params.force,
 	    .prefs = prefs_of(s),
 	};
@@ -112,12 +113,11 @@ remove_topic(struct bk_sub_topic *t)
 	free(t);
 }
 
-/* The hubs remove a pattern's idle topics, and announce them again when they are used. */
 static void
 end_topic(struct bk_sub_topic *t, enum bk_status status)
 {
 	t->is_open = false;
-	if (status == BK_ENOENTRY && t->subscriber->params.name.is_pattern)
+	if (bk_sub_is_released(status, t->subscriber->params.name.is_pattern))
 		remove_topic(t);
 	else
 		fail(t->subscriber, status, NULL);
@@ -149,12 +149,8 @@ on_topic_ended(void *arg, enum bk_status status)
 {
 	struct bk_sub_topic *t = arg;
 
-	if (status != BK_EUNREACHABLE) {
+	if (!bk_sub_reconnect(t->sub, status, t->is_paused))
 		end_topic(t, status);
-		return;
-	}
-	bk_hub_sub_retry(t->sub);
-	bk_hub_sub_resume(t->sub);
 }
 
 /* The functions below handle the pattern. */

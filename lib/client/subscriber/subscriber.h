@@ -27,6 +27,7 @@ struct bk_sub_topic {
 	struct bk_bytes name; /* A NUL byte follows it. */
 	/* For bk_hub_sub_close_at(). It is UINT64_MAX unless the owner sets it. */
 	uint64_t seen;
+	bool is_paused; /* The owner sets it while it refuses messages. */
 	/* The other members are private. */
 	struct bk_subscriber *subscriber;
 	LIST_ENTRY(bk_sub_topic) link;
@@ -56,8 +57,7 @@ struct bk_subscriber_events {
 	    const struct bk_hub_response *response);
 	/* A topic is about to be freed, whether or not it was ever attached. */
 	void (*removed)(struct bk_sub_topic *t);
-	/* These get the topic as `arg`. ready(), ended() and unparked() are unused.
-	 * A paused topic may deliver one more message after a long outage. */
+	/* These get the topic as `arg`. ready(), ended() and unparked() are unused. */
 	struct bk_hub_sub_events delivery;
 };
 

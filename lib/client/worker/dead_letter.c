@@ -5,6 +5,7 @@
 #include "client/hub/hub_patterns.h"
 #include "client/worker/retry_rule.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -139,8 +140,11 @@ is_stray(const struct bk_dead_letters *d, struct bk_bytes source,
 	    !bk_dead_letter_is_keeper(d->subscriber));
 }
 
-bool
-bk_dead_letter_is_echo(struct bk_dead_letters *d, struct bk_bytes source,
+/* Return true if a message is a dead letter that a pattern has brought to a
+ * subscriber that gets the original message too. A dead
+ * letter that was published again is an ordinary message. */
+static bool
+is_echo(struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
 	struct bk_bytes origin, unused;
@@ -158,8 +162,11 @@ bk_dead_letter_is_echo(struct bk_dead_letters *d, struct bk_bytes source,
 	return (true);
 }
 
-bool
-bk_dead_letter_is_foreign(struct bk_dead_letters *d, struct bk_bytes source,
+/* Return true if the subscriber "dead-letter" has received a dead letter of another
+ * region. This region has processed the original message itself. The first such
+ * message is logged. */
+static bool
+is_foreign(struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
 	struct bk_bytes unused;
@@ -179,7 +186,22 @@ bk_dead_letter_is_foreign(struct bk_dead_letters *d, struct bk_bytes source,
 }
 
 bool
-bk_dead_letter_stays(const struct bk_dead_letters *d, struct bk_bytes source,
+bk_dead_letter_is_omitted(struct bk_dead_letters *d, struct bk_bytes source,
+    const struct bk_hub_message *m)
+{
+	return (is_echo(d, source, m) || is_foreign(d, source, m));
+}
+
+bool
+bk_dead_letter_must_clear(const char *subscriber)
+{
+	return (subscriber != NULL && !bk_dead_letter_is_keeper(subscriber));
+}
+
+/* Return true, with a warning, if a failed message is a dead letter that a pattern
+ * has brought. Its topic keeps it, and publishing it again could cause a loop. */
+static bool
+stays(const struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m)
 {
 	if (!is_stray(d, source, m))
@@ -231,14 +253,6 @@ bk_dead_letter_log_rest(struct bk_dead_letters *d, struct bk_bytes source,
 	    "waiting %.1f s before moving it to %s",
 	    (int)source.len, (const char *)source.data, id,
 	    (double)rest / (double)BK_SECOND, d->topic);
-}
-
-int
-bk_dead_letter_retain(const struct bk_dead_letters *d, bk_hub_done_cb *cb,
-    void *arg)
-{
-	return (bk_hub_retain(d->hub, bk_text_bytes(d->topic),
-	    bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER), cb, arg));
 }
 
 /* Return true if a dead letter gets DEAD_STORED_IN, which only patterns need. */
@@ -302,8 +316,11 @@ encode_header(const struct bk_dead_letters *d, struct bk_bytes source,
 	return (r);
 }
 
-int
-bk_dead_letter_publish(const struct bk_dead_letters *d, struct bk_bytes source,
+/* The functions below move a job. */
+
+/* Return 0, or -1 with errno. */
+static int
+publish(const struct bk_dead_letters *d, struct bk_bytes source,
     const struct bk_hub_message *m, const char *reason, void *tag)
 {
 	struct bk_bytes topic = bk_text_bytes(d->topic);
@@ -321,24 +338,89 @@ bk_dead_letter_publish(const struct bk_dead_letters *d, struct bk_bytes source,
 	return (r);
 }
 
-void
-bk_dead_letter_log_move(struct bk_dead_letters *d, struct bk_bytes source,
-    uint64_t id, uint32_t tries, const char *result)
+static void
+fail(const struct bk_dead_move *move, enum bk_status status, const char *why)
 {
+	struct bk_dead_letters *d = move->letters;
+	struct bk_dead_job j;
+
+	d->ops->describe(move->job, &j);
+	bk_log_ratelimited(&d->errors, bk_clock_now(), BK_LOG_ERROR,
+	    "cannot publish to dead-letter topic %s: %s; message %" PRIu64
+	    " from topic %.*s stays unacknowledged",
+	    d->topic, why, j.message->id, (int)j.source.len,
+	    (const char *)j.source.data);
+	d->ops->failed(move->job, status);
+}
+
+/* Handle a request that the hub client has refused with `error`. */
+static void
+refused(const struct bk_dead_move *move, int error)
+{
+	if (error == EAGAIN)
+		move->letters->ops->failed(move->job, BK_OK);
+	else
+		fail(move, error == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM,
+		    strerror(error));
+}
+
+void
+bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
+    uint64_t id)
+{
+	const struct bk_dead_move *move = tag;
+	struct bk_dead_letters *d = move->letters;
+	struct bk_dead_job j;
+
+	(void)arg;
+	(void)id;
+	if (status != BK_OK) {
+		fail(move, status, bk_status_text(status));
+		return;
+	}
+	d->ops->describe(move->job, &j);
 	d->moved++;
 	bk_log(BK_LOG_WARNING,
 	    "%.*s: message %" PRIu64 ": try %u did not succeed (%s); moved "
 	    "the message to dead-letter topic %s (%" PRIu64 " moved in total)",
-	    (int)source.len, (const char *)source.data, id, tries, result,
-	    d->topic, d->moved);
+	    (int)j.source.len, (const char *)j.source.data, j.message->id,
+	    j.tries, j.reason, d->topic, d->moved);
+	d->ops->done(move->job);
 }
 
-void
-bk_dead_letter_log_error(struct bk_dead_letters *d, struct bk_bytes source,
-    uint64_t id, const char *why)
+static void
+on_retained(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
-	bk_log_ratelimited(&d->errors, bk_clock_now(), BK_LOG_ERROR,
-	    "cannot publish to dead-letter topic %s: %s; message %" PRIu64
-	    " from topic %.*s stays unacknowledged",
-	    d->topic, why, id, (int)source.len, (const char *)source.data);
+	struct bk_dead_move *move = arg;
+	const struct bk_dead_letters *d = move->letters;
+	struct bk_dead_job j;
+
+	(void)response;
+	if (!d->ops->may_proceed(move->job))
+		return;
+	d->ops->describe(move->job, &j);
+	if (status != BK_OK)
+		fail(move, status, bk_status_text(status));
+	else if (publish(d, j.source, j.message, j.reason, move) == -1)
+		refused(move, errno);
+}
+
+/* The hub may discard the messages of a topic without a subscription, and an operator may
+ * have deleted that. Every move therefore first makes sure that it exists. */
+void
+bk_dead_letter_move(struct bk_dead_letters *d, struct bk_dead_move *move,
+    void *job)
+{
+	struct bk_dead_job j;
+
+	*move = (struct bk_dead_move){d, job};
+	d->ops->describe(job, &j);
+	if (stays(d, j.source, j.message))
+		d->ops->done(job);
+	else if (d->ops->may_proceed(job) &&
+	    bk_hub_retain(d->hub, bk_text_bytes(d->topic),
+		bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER), on_retained,
+		move) == -1)
+		refused(move, errno);
 }

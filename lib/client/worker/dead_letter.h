@@ -9,9 +9,36 @@
 #define BK_DEAD_LETTER_SUBSCRIBER "dead-letter"
 #define BK_DEAD_REASON_MAX 200 /* the most bytes in a reason */
 
+/* A failed job, as its consumer describes it. */
+struct bk_dead_job {
+	struct bk_bytes source;
+	const struct bk_hub_message *message;
+	uint32_t tries;
+	char reason[BK_DEAD_REASON_MAX + 1]; /* how the last try ended */
+};
+
+struct bk_dead_letter_ops {
+	void (*describe)(const void *job, struct bk_dead_job *out);
+	/* Return true if the job is known to be still assigned to this consumer.
+	 * Otherwise the attempt is over, and the consumer ends or repeats the move. */
+	bool (*may_proceed)(void *job);
+	/* The attempt has failed, and the job must stay unacknowledged. `status` is
+	 * BK_OK if the hub client was merely busy. */
+	void (*failed)(void *job, enum bk_status status);
+	/* The job may be acknowledged. */
+	void (*done)(void *job);
+};
+
+/* An attempt to move a job. It must stay in place until the attempt is over. */
+struct bk_dead_move {
+	struct bk_dead_letters *letters;
+	void *job;
+};
+
 /* A consumer's publisher of dead letters. Set the first group, and zero the rest. */
 struct bk_dead_letters {
 	struct bk_hub *hub;
+	const struct bk_dead_letter_ops *ops;
 	const char *topic;           /* the dead-letter topic, or NULL */
 	const char *subscriber;      /* NULL for a temporary subscription */
 	const char *const *patterns; /* the patterns that the consumer reads */
@@ -35,42 +62,24 @@ int bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header);
  * message from the dead-letter topic itself may not, because it would loop
  * forever. The first such refusal is logged. */
 bool bk_dead_letter_allowed(struct bk_dead_letters *d, struct bk_bytes source);
-/* Return true if a message is a dead letter that a pattern has brought to a
- * subscriber that gets the original message too. A dead
- * letter that was published again is an ordinary message. */
-bool bk_dead_letter_is_echo(struct bk_dead_letters *d, struct bk_bytes source,
-    const struct bk_hub_message *m);
-/* Return true if the subscriber "dead-letter" has received a dead letter of another
- * region. This region has processed the original message itself. The first such
- * message is logged. */
-bool bk_dead_letter_is_foreign(struct bk_dead_letters *d,
-    struct bk_bytes source, const struct bk_hub_message *m);
-/* Return true, with a warning, if a failed message is a dead letter that a pattern
- * has brought. Its topic keeps it, and publishing it again could cause a loop. */
-bool bk_dead_letter_stays(const struct bk_dead_letters *d,
+/* Return true if a pattern of `subscriber` must attach to its own dead-letter topic, and
+ * acknowledge the letters without a try. Its subscription would otherwise retain them. */
+bool bk_dead_letter_must_clear(const char *subscriber);
+/* Return true if a message is a dead letter that is acknowledged without a try, because
+ * this subscriber or region gets the original message too. */
+bool bk_dead_letter_is_omitted(struct bk_dead_letters *d,
     struct bk_bytes source, const struct bk_hub_message *m);
 /* Return how long a failed message waits before it is moved, or 0. A dead letter that has
  * been moved several times may be circling between topics. */
 int64_t bk_dead_letter_rest(const struct bk_hub_message *m);
 void bk_dead_letter_log_rest(struct bk_dead_letters *d, struct bk_bytes source,
     uint64_t id, int64_t rest);
-/* Make sure that the dead-letter topic has a subscription, without which the hub
- * may discard its messages. Call this for every message, because an operator may
- * delete the subscription. Return 0, or -1 with errno. */
-int bk_dead_letter_retain(const struct bk_dead_letters *d, bk_hub_done_cb *cb,
-    void *arg);
-/* Publish the message `m` of `source` to the dead-letter topic.
- * The client's published() is later called with the result and `tag`. Return 0, or -1
- * with errno. */
-int bk_dead_letter_publish(const struct bk_dead_letters *d,
-    struct bk_bytes source, const struct bk_hub_message *m, const char *reason,
-    void *tag);
-/* Log that the message `id` was moved to the dead-letter topic after `tries`
- * tries. `result` describes how the last try ended. */
-void bk_dead_letter_log_move(struct bk_dead_letters *d, struct bk_bytes source,
-    uint64_t id, uint32_t tries, const char *result);
-/* Log that the message `id` could not be moved to the dead-letter topic. */
-void bk_dead_letter_log_error(struct bk_dead_letters *d, struct bk_bytes source,
-    uint64_t id, const char *why);
+/* Make one attempt to store a job in the dead-letter topic, and log the result. The
+ * callbacks may run before this function returns. */
+void bk_dead_letter_move(struct bk_dead_letters *d, struct bk_dead_move *move,
+    void *job);
+/* This must be the published() callback of the hub client. */
+void bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
+    uint64_t id);
 
 #endif

@@ -8,6 +8,31 @@
  * before it lets another worker give the job up. Only the connection may have
  * broken. */
 #define LAST_TRY_WAIT (10 * BK_SECOND)
+#define SUSPECT_WAIT_MAX (3600 * BK_SECOND)
+
+struct bk_tries
+bk_tries_of(const struct bk_hub_response *delivery, bool isolates)
+{
+	return ((struct bk_tries){.failed = delivery->tries,
+	    .status = -1,
+	    .chosen_delay = BK_NO_DELAY,
+	    .is_suspect = isolates && delivery->suspect});
+}
+
+bool
+bk_tries_are_excluded(const struct bk_tries *t, struct bk_hub_choice choice)
+{
+	return (t->failed > 0 && !bk_hub_choice_allows(choice, t->failed));
+}
+
+int64_t
+bk_suspect_yield(int64_t *wait)
+{
+	int64_t delay = *wait;
+
+	*wait = MIN(2 * delay, SUSPECT_WAIT_MAX);
+	return (delay);
+}
 
 struct bk_hub_outcome
 bk_tries_outcome(const struct bk_tries *t, uint64_t id,

@@ -12,7 +12,8 @@
 /* How long a suspect at first waits for the running jobs to end, before it lets
  * other jobs pass for as long. The time doubles whenever that happens. */
 #define BK_SUSPECT_WAIT (10 * BK_SECOND)
-#define BK_SUSPECT_WAIT_MAX (3600 * BK_SECOND)
+/* A job whose consumer is disconnected checks the connection at least this often. */
+#define BK_RECONNECT_POLL_MAX BK_SECOND
 #define BK_EXIT_TIMED_OUT 124 /* as in timeout(1) */
 
 struct bk_tries {
@@ -24,6 +25,15 @@ struct bk_tries {
 	bool is_suspect; /* The job may have killed a consumer. */
 };
 
+/* Return the tries of a job that has just arrived. `isolates` is true if the consumer
+ * runs suspects alone. */
+struct bk_tries bk_tries_of(const struct bk_hub_response *delivery,
+    bool isolates);
+/* Return true if a worker must hand a job back, because its choice excludes the retry. */
+bool bk_tries_are_excluded(const struct bk_tries *t,
+    struct bk_hub_choice choice);
+/* A suspect has waited in vain for `*wait`. Return its delay, and extend the next wait. */
+int64_t bk_suspect_yield(int64_t *wait);
 /* Build an outcome. `delay` is how long the job waits if it goes back to the hub. */
 struct bk_hub_outcome bk_tries_outcome(const struct bk_tries *t, uint64_t id,
     enum bk_hub_outcome_kind kind, int64_t delay);

@@ -29,7 +29,7 @@ void
 consumer_main(struct program *p)
 {
 	static const struct bk_hub_events events = {
-	    .published = jobs_published};
+	    .published = bk_dead_letter_published};
 	static const struct session_queries no_queries;
 	const struct consumer *c = p->arg;
 	const struct bk_hub_config config = {.addresses = &c->hub_address,
