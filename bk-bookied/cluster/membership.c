@@ -6,8 +6,8 @@
  * Only a permanent failure, such as rejected credentials, stops the bookie.
  */
 #include "bk-bookied/cluster/membership.h"
-#include "base/log/log.h"
 #include "base/file/path.h"
+#include "base/log/log.h"
 #include "connect/cluster.h"
 
 #include <inttypes.h>

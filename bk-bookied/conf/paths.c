@@ -1,8 +1,8 @@
 /* paths.c - derives directory and socket names from the options. */
 #include "bk-bookied/conf/paths.h"
-#include "base/log/log.h"
 #include "base/file/path.h"
 #include "base/file/shared_dir.h"
+#include "base/log/log.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/filenames.h"
 #include "config/opt/common.h"

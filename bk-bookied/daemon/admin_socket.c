@@ -1,7 +1,7 @@
 /* admin_socket.c - sends and receives the datagrams of the admin socket. */
 #include "bk-bookied/daemon/admin_socket.h"
-#include "base/log/log.h"
 #include "base/file/own_file.h"
+#include "base/log/log.h"
 #include "loop/core/addr.h"
 
 #include <errno.h>

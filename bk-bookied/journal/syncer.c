@@ -9,8 +9,8 @@
  * as durable only once a flush has stored its records.
  */
 #include "bk-bookied/journal/syncer.h"
-#include "base/recent_times.h"
 #include "base/os/thread.h"
+#include "base/recent_times.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
 #include "loop/core/loop.h"

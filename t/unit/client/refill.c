@@ -4,8 +4,8 @@
  * entries of a closed ledger.
  */
 #include "bk-ledger/repair/refill.h"
-#include "base/os/clock.h"
 #include "base/log/log.h"
+#include "base/os/clock.h"
 #include "meta/underrep/underrep.h"
 #include "t/lib/fixtures/writer_world.h"
 
