@@ -102,6 +102,8 @@ struct bk_item_run {
 	const struct bk_details *details;
 	/* A message's receipt is its id plus this. It is 0 without BK_PATTERN. */
 	uint64_t receipt_offset;
+	uint64_t
+	    packed_size; /* The size of its packed details, if requested. */
 };
 
 /* An entry or a message. It belongs to the library, and is valid until the next
@@ -333,9 +335,10 @@ int bk_receive(struct bk_subscription *subscription, int timeout_ms,
 int bk_receive_many(struct bk_subscription *subscription, int timeout_ms,
     size_t max, struct bk_item_batch *batch);
 /* Get the details of the batch that bk_receive_many() has just returned, without
- * waiting. The runs cover its items in order, and are valid for as long. */
+ * waiting. The runs cover its items in order, and are valid for as long. Unless
+ * `packed` is NULL, it gets the details of all runs in one block without pointers. */
 int bk_batch_runs(struct bk_subscription *subscription,
-    const struct bk_item_run **runs, size_t *count);
+    const struct bk_item_run **runs, size_t *count, const void **packed);
 /* Acknowledge the received messages up to and including `receipt`, without
  * waiting. The others are delivered again to the subscription's next client. */
 int bk_acknowledge(struct bk_subscription *subscription, uint64_t receipt);

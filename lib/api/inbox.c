@@ -194,6 +194,7 @@ free_handle(struct bk_inbox *in)
 	bk_buf_fini(&in->filling);
 	bk_buf_fini(&in->batch_items);
 	bk_buf_fini(&in->batch_data);
+	bk_buf_fini(&in->batch_details);
 	bk_buf_fini(&in->last_header);
 	clear_details(&in->reading_details);
 	clear_details(&in->filling_details);
@@ -336,7 +337,7 @@ static void
 add_to_runs(struct bk_inbox *in, const struct bk_item *item)
 {
 	const struct bk_item_run next = {1, item->details,
-	    item->receipt - item->id};
+	    item->receipt - item->id, 0};
 	struct bk_item_run *last =
 	    in->nruns > 0 ? &in->runs[in->nruns - 1] : NULL;
 

@@ -25,7 +25,7 @@ struct bk_inbox {
 	 * cause is known, it writes that to `why`. */
 	void (*explain)(void *handle, char *why);
 	/* This group belongs to the application. */
-	struct bk_buf reading, batch_items, batch_data;
+	struct bk_buf reading, batch_items, batch_data, batch_details;
 	struct bk_inbox_details reading_details;
 	struct bk_item_run *runs; /* Those of the batch. */
 	size_t nruns, run_capacity;

@@ -3,6 +3,7 @@
 
 #include "client/hub/hub_encrypt.h"
 
+#include <endian.h>
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -219,16 +220,66 @@ bk_receive_many(struct bk_subscription *s, int timeout_ms, size_t max,
 	return (result);
 }
 
+static bool
+pack_number(struct bk_buf *out, uint64_t number)
+{
+	number = htole64(number);
+	return (bk_buf_put(out, &number, sizeof(number)) == 0);
+}
+
+static bool
+pack_text(struct bk_buf *out, const char *text)
+{
+	return (bk_buf_put(out, text, strlen(text) + 1) == 0);
+}
+
+/* Append details in the format of bk_publish(3). Return false if out of memory. */
+static bool
+pack_details(struct bk_buf *out, const struct bk_details *d)
+{
+	if (!pack_number(out, d->tries) || !pack_text(out, d->topic) ||
+	    !pack_text(out, d->region))
+		return (false);
+	for (size_t i = 0; i < d->header_count; i++) {
+		const struct bk_header *h = &d->headers[i];
+
+		if (!pack_text(out, h->name) || !pack_number(out, h->size) ||
+		    bk_buf_put(out, h->value, h->size) == -1)
+			return (false);
+	}
+	return (true);
+}
+
+static int
+pack_runs(struct bk_inbox *in, const void **packed)
+{
+	struct bk_buf *out = &in->batch_details;
+
+	*packed = "";
+	bk_buf_consume(out, bk_buf_len(out));
+	for (size_t i = 0; i < in->nruns; i++) {
+		size_t start = bk_buf_len(out);
+
+		if (!pack_details(out, in->runs[i].details))
+			return (bk_api_fail(bk_api_why(), BK_SYSTEM,
+			    "out of memory"));
+		in->runs[i].packed_size = bk_buf_len(out) - start;
+	}
+	if (in->nruns > 0)
+		*packed = bk_buf_head(out);
+	return (BK_OK);
+}
+
 int
 bk_batch_runs(struct bk_subscription *s, const struct bk_item_run **runs,
-    size_t *count)
+    size_t *count, const void **packed)
 {
 	if (!bk_api_is_usable(s != NULL ? s->inbox.c : NULL))
 		return (BK_INVALID);
 	*runs = s->inbox.runs;
 	if (count != NULL)
 		*count = s->inbox.nruns;
-	return (BK_OK);
+	return (packed != NULL ? pack_runs(&s->inbox, packed) : BK_OK);
 }
 
 int

@@ -44,6 +44,9 @@ def details() -> None:
     messages = list(islice(subscription, len(sent)))
     subscription.acknowledge(messages[-1])
     subscription.close()
+    # An unused message is not decoded, and does not hold the details of its batch.
+    assert all(isinstance(vars(m.position)["details"], bytes) for m in messages)
+    assert max(len(pickle.dumps(message)) for message in messages) < 500
     assert [message.headers for message in messages] == sent
 
 

@@ -159,7 +159,7 @@ print_batch(struct bk_subscription *s, const struct bk_item_batch *batch)
 	const struct bk_item_run *runs;
 	size_t count;
 
-	MUST(bk_batch_runs(s, &runs, &count));
+	MUST(bk_batch_runs(s, &runs, &count, NULL));
 	for (size_t r = 0; r < count; r++)
 		for (size_t i = 0; i < runs[r].count; i++, data += m++->size)
 			print(m, runs[r].details, data);

@@ -2,13 +2,28 @@
 
 import os
 from datetime import datetime, timedelta, timezone
-from typing import NamedTuple
+from struct import Struct
+from typing import Any, NamedTuple
 
 RawHeaders = tuple[tuple[bytes, bytes], ...]
 Details = tuple[bytes, bytes, int, RawHeaders]  # The topic, region, tries and headers.
 
 NO_DETAILS: Details = b"", b"", 0, ()
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+NUMBER = Struct("<Q")
+
+new_tuple: Any = tuple.__new__
+
+
+def unpack_details(packed: bytes) -> Details:
+    """Decode the details that bk_batch_runs() has packed."""
+    topic, region, rest = packed[NUMBER.size:].split(b"\0", 2)
+    headers, end = [], 0
+    while (nul := rest.find(0, end)) != -1:
+        name, start = rest[end:nul], nul + 1 + NUMBER.size
+        end = start + NUMBER.unpack_from(rest, nul + 1)[0]
+        headers.append((name, rest[start:end]))
+    return topic, region, NUMBER.unpack_from(packed)[0], tuple(headers)
 
 
 def decode_headers(raw: RawHeaders) -> dict[str, str]:
@@ -40,7 +55,7 @@ class MessagePosition(Position):
     An Item thus stays a tuple of four members, and its details cost nothing to attach.
     """
 
-    details = NO_DETAILS
+    details: Details | bytes = NO_DETAILS  # They stay packed until their first use.
     receipt_offset = 0
 
     def __repr__(self) -> str:
@@ -57,7 +72,11 @@ class Item(NamedTuple):
 
     @property
     def _details(self) -> Details:
-        return getattr(self.position, "details", NO_DETAILS)
+        if not isinstance(position := self.position, MessagePosition):
+            return NO_DETAILS
+        if isinstance(details := position.details, bytes):
+            details = position.details = unpack_details(details)
+        return details
 
     @property
     def topic(self) -> str:

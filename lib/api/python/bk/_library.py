@@ -33,7 +33,7 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "acknowledge": (c_int, c_void_p, c_uint64),
     "appender_close": (c_int, c_void_p),
     "appender_fd": (c_int, c_void_p, c_void_p),
-    "batch_runs": (c_int, c_void_p, c_void_p, c_void_p),
+    "batch_runs": (c_int, c_void_p, c_void_p, c_void_p, c_void_p),
     "connect": (c_int, c_char_p, c_void_p),
     "create_ledger": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
     "deduct_wait": (None, c_int),

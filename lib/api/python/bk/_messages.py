@@ -4,6 +4,7 @@ A signal handler can close a handle between any two calls, which frees its messa
 Each line that reads libbk's memory therefore first checks the handle's pointer.
 """
 
+import io
 from collections.abc import Iterable, Mapping
 from ctypes import (
     POINTER,
@@ -15,14 +16,16 @@ from ctypes import (
     c_size_t,
     c_uint64,
     c_void_p,
+    sizeof,
 )
 from datetime import datetime
-from itertools import chain, repeat
+from itertools import chain, repeat, starmap
 from operator import attrgetter
+from typing import Any
 
 from ._errors import InvalidError
-from ._items import NO_DETAILS, Details, MessagePosition
-from ._library import encode_data, libbk
+from ._items import NO_DETAILS, Details, MessagePosition, new_tuple
+from ._library import check, encode_data, libbk
 from ._settings import Duration, duration_ms, unix_us
 
 Text = str | bytes
@@ -48,12 +51,11 @@ class CDetails(Structure):
                 ("header_count", c_size_t), ("tries", c_uint64))
 
 
-class CRun(Structure):
-    _fields_ = (("count", c_size_t), ("details", c_void_p), ("receipt_offset", c_uint64))
-
+# A struct bk_item_run has a count, a pointer, a receipt offset and a packed size.
+RUN_SIZE = sizeof(c_size_t) + sizeof(c_void_p) + 2 * sizeof(c_uint64)
+Bytes = POINTER(c_char)
 
 read_details = attrgetter("topic", "region", "tries", "header_count")
-read_run = attrgetter("count", "details", "receipt_offset")
 
 
 def encode_text(text: Text) -> bytes:
@@ -106,13 +108,31 @@ def copy_details(handle: c_void_p, address: int) -> Details:
 
 
 def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
-    """Return a position for each message of the current batch, or fewer after a close."""
-    runs, run_count, parts = POINTER(CRun)(), c_size_t(), []
-    libbk.bk_batch_runs(subscription, byref(runs), byref(run_count))
-    for run in runs[:run_count.value]:
-        count, details, offset = read_run(run) if subscription else (0, 0, 0)
-        position = tuple.__new__(MessagePosition, (-1, -1))
-        position.details = copy_details(subscription, details)
-        position.receipt_offset = offset
-        parts.append(repeat(position, count))
-    return chain.from_iterable(parts)
+    """Return a position for each message of the current batch, or none after a close."""
+    runs, run_count, packed = Bytes(), c_size_t(), Bytes()
+    result = libbk.bk_batch_runs(subscription, byref(runs), byref(run_count),
+                                 byref(packed))
+    table: Any = runs[:run_count.value * RUN_SIZE] if subscription else b""
+    if not table:
+        return ()
+    check(result)
+    counts = memoryview(table).cast("N")[::RUN_SIZE // sizeof(c_size_t)]
+    numbers, step = memoryview(table).cast("Q"), RUN_SIZE // 8
+    offsets, sizes = numbers[step - 2::step], numbers[step - 1::step].tolist()
+    total = sum(sizes)
+    block: Any = packed[:total] if subscription else b""
+    if not block:
+        return ()
+    positions = list(starmap(new_tuple, repeat((MessagePosition, (-1, -1)), len(sizes))))
+    # Each run gets its own bytes, so that keeping a message does not keep its batch.
+    parts = map(io.BytesIO(block).read, sizes)
+    for position, details in zip(positions, parts, strict=True):
+        position.details = details
+    if any(offsets):
+        for position, offset in zip(positions, offsets, strict=True):
+            position.receipt_offset = offset
+    if len(positions) == 1:
+        return repeat(positions[0])
+    if sum(counts) == len(positions):
+        return positions
+    return chain.from_iterable(map(repeat, positions, counts))

@@ -17,7 +17,7 @@ from typing import Any, NoReturn, TypeVar, cast
 from ._calls import FOREVER, deadline_after
 from ._errors import AgainError, EndError, Error, InvalidError, LostError
 from ._handle import CLOSED, Handle
-from ._items import Item, Position
+from ._items import Item, Position, new_tuple
 from ._library import CBatch, check, libbk, quick_acknowledge
 from ._messages import batch_positions
 from ._native import RLock
@@ -32,8 +32,6 @@ SMALL_ID_LIMIT = 2**30 - 1 if sizeof(c_void_p) == 8 else 0
 NO_ITEMS: Iterator[Item] = iter(())
 
 R = TypeVar("R", bound="Reader")
-
-new_tuple: Any = tuple.__new__
 
 
 def column(numbers: memoryview) -> Iterable[int]:
