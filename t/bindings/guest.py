@@ -3,6 +3,7 @@
 import asyncio
 import atexit
 import ctypes
+import itertools
 import logging.handlers
 import multiprocessing
 import os
@@ -118,15 +119,16 @@ def work_in_child(name: str, pipe: Any) -> None:
         subscription = connect().subscribe("idle", "me")
     assert catches_sigterm()
     libc = ctypes.PyDLL(None)  # Its calls keep the GIL, as does a regular expression.
-    libc.write(pipe.fileno(), b"!", 1)
-    while name == "runaway":
-        sum(map(libc.sleep, [3600] * 100))
+    # Python could switch threads between two statements, so this is a single call.
+    sleeps = map(libc.sleep, itertools.repeat(3600) if name == "runaway" else ())
+    sum(itertools.chain(map(libc.write, [pipe.fileno()], [b"!"], [1]), sleeps))
     if name == "regex":
         re.match("(a*)*b", "a" * 99)
     elif name == "reading":
         subscription.read()
     while not is_closing:
         time.sleep(0.05)
+    time.sleep(0)  # A thread that has just regained the GIL halts after its next call.
     os._exit(1)
 
 
@@ -204,7 +206,9 @@ def feedback(route: str) -> None:
 
 
 def log_file() -> None:
-    logging.basicConfig(filename="warnings")
+    logging.basicConfig(handlers=[logging.FileHandler("warnings", delay=True)])
+    assert __import__("bk")._records.only_writes(logging.root.handlers[0])
+    Path("warnings").touch()
     for _ in range(25):
         with connect() as cluster:
             cluster.publish("t", b"x")

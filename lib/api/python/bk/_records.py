@@ -50,8 +50,10 @@ def handlers_of(record: logging.LogRecord) -> list[logging.Handler]:
 
 def only_writes(handler: logging.Handler) -> bool:
     """Return whether this is a standard handler for a file, a pipe or a terminal."""
-    return (type(handler).emit.__module__ in ("logging", "logging.handlers")
-            and isinstance(getattr(handler, "stream", None), io.TextIOWrapper))
+    # A FileHandler has no stream while another thread rotates its file.
+    return type(handler).emit.__module__ in ("logging", "logging.handlers") and (
+        isinstance(handler, logging.FileHandler)
+        or isinstance(getattr(handler, "stream", None), io.TextIOWrapper))
 
 
 def reject_own_records(record: logging.LogRecord) -> bool:

@@ -78,7 +78,7 @@ class Worker(JobSource):
 
     def _warn_if_stalled(self, cause: AgainError) -> None:
         """Point out a forgotten answer, but only once: threads may have the jobs."""
-        if "window" in str(cause) and not self._has_stalled:
+        if "the window is full" in str(cause) and not self._has_stalled:
             self._has_stalled = True
             self._failures.log(f"{self._topic}: the loop is waiting: {cause}")
 
