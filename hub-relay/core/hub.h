@@ -75,9 +75,6 @@ struct hub {
 	const struct shard_observer *observer;
 	/* Ledger rollover size in bytes; 0 means LOG_LEDGER_SIZE. */
 	size_t ledger_size;
-	/* Default limit on the messages that a subscriber has been sent but has
-	 * not consumed; 0 means no limit. */
-	uint32_t default_window;
 	/* A large amount of memory was freed, and the heap should be
 	 * trimmed. */
 	bool trim_due;

@@ -562,7 +562,7 @@ void positions_fini(struct shard *s);
 /* Set an attachment's limit on unconsumed messages and its filter from a
  * subscription's preferences and those `given` in the request. The caller must first
  * set p->is_native, which is false for Apache's client. */
-void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
+void prefs_apply(const struct bk_hub_prefs *prefs,
     const struct bk_hub_prefs *given, struct attachment_params *p);
 /* Merge the given preferences into the old ones, and encode the result in
  * s->scratch. Return false when out of memory. */

@@ -76,12 +76,12 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 }
 
 void
-prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
-    const struct bk_hub_prefs *given, struct attachment_params *p)
+prefs_apply(const struct bk_hub_prefs *prefs, const struct bk_hub_prefs *given,
+    struct attachment_params *p)
 {
 	p->filtered = prefs->has_filter && prefs->filter.len > 0;
 	p->options = prefs->options;
-	p->window = prefs->has_window ? prefs->window : s->hub->default_window;
+	p->window = prefs->has_window ? prefs->window : 0;
 	if (given->has_window)
 		p->window = given->window;
 	if (!p->is_native && p->window > 0 && p->window < WINDOW_MIN)

@@ -59,7 +59,7 @@ use_prefs(struct resume *q, const struct sub *sub)
 	    bk_bytes_equal(bk_buf_content(&q->s->scratch), old) &&
 	    bk_hub_prefs_decode(old, &stored) == BK_OK;
 	if (q->same_prefs)
-		prefs_apply(q->s, &stored, &q->r->prefs, &q->params);
+		prefs_apply(&stored, &q->r->prefs, &q->params);
 	return (q->same_prefs);
 }
 

@@ -516,7 +516,7 @@ start_attachment(const struct request *q, const struct bk_hub_prefs *prefs,
 	struct bk_buf kept = {0};
 	struct attachment *a;
 
-	prefs_apply(q->s, prefs, &q->r->prefs, &p);
+	prefs_apply(prefs, &q->r->prefs, &p);
 	if (q->is_worker) {
 		p.client = pool_with(q->c, p.client_id, NULL);
 		p.client_id = p.window = 0;
