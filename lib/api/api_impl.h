@@ -162,17 +162,12 @@ void bk_api_name_settings(char *to, const char *line);
  * an outcome. The text is valid until the next call. */
 const char *bk_api_status_text(const struct bk_connection *c,
     enum bk_status status);
-const char *bk_api_hub_text(const struct bk_connection *c,
-    enum bk_status status);
+const char *bk_api_hubs_text(const struct bk_connection *c,
+    const struct bk_hubs *hubs, enum bk_status status);
 /* Return by how many ns a slow transfer to or from a hub extends a time limit that
  * has expired. The setting "timeout" is never extended. */
 int64_t bk_api_hub_extension(const struct bk_connection *c);
 /* Like bk_event_wait(), but extend the call's limit by bk_api_hub_extension(). */
-enum bk_status bk_api_hub_wait(const struct bk_connection *c,
-    struct bk_event *event, int64_t timeout);
-/* Like bk_api_hub_text() and bk_api_hub_wait(), for any hub client. */
-const char *bk_api_hubs_text(const struct bk_connection *c,
-    const struct bk_hubs *hubs, enum bk_status status);
 enum bk_status bk_api_hubs_wait(const struct bk_connection *c,
     const struct bk_hubs *hubs, struct bk_event *event, int64_t timeout);
 /* Return the public result for a status, or for a program's exit status. */
@@ -291,18 +286,24 @@ int64_t bk_api_hub_timeout(const struct bk_connection *c);
 /* Load the settings of the connection from call->settings, the environment and
  * the configuration files. */
 int bk_api_configure(struct bk_api_call *call);
+
+/* The settings that only some handles accept. Each member may be NULL. */
+struct bk_api_extra_settings {
+	struct bk_api_start *start; /* It receives "seek" or "since". */
+	/* The texts of these options are valid only during check(call). */
+	struct bk_opt *options;
+	bk_api_fn *check;
+};
+
 /* Load the settings of a handle from call->settings and the connection. `s` is
- * zeroed, or was loaded by an earlier attempt. */
-int bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s);
-/* Like bk_api_settings_load(), but also accept the options in `more`. Their texts are
- * valid only during check(call). Both may be NULL. */
-int bk_api_settings_load_more(struct bk_api_call *call,
-    struct bk_api_settings *s, struct bk_opt *more, bk_api_fn *check);
-/* Free loaded or zeroed settings. */
+ * zeroed, or was loaded by an earlier attempt. `extra` may be NULL. */
+int bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s,
+    const struct bk_api_extra_settings *extra);
 /* Parse the setting since. A relative time counts from the start of the call, so that
  * it does not move during an outage. */
 int bk_api_parse_since(const struct bk_api_call *call, const char *text,
     int64_t *since_ms);
+/* Free loaded or zeroed settings. */
 void bk_api_settings_fini(struct bk_api_settings *s);
 
 #endif

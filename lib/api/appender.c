@@ -250,7 +250,7 @@ static int
 open_sink(struct bk_api_call *call)
 {
 	struct bk_appender *a = call->arg;
-	int result = bk_api_settings_load(call, &a->settings);
+	int result = bk_api_settings_load(call, &a->settings, NULL);
 
 	LIST_INSERT_HEAD(&a->c->appenders, a, link);
 	if (result == BK_OK && bk_api_watchdog_init(a) == -1)

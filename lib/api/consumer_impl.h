@@ -17,13 +17,6 @@ struct bk_api_start {
 	uint64_t seek_to;
 };
 
-/* The function below is in settings.c. */
-
-/* Like bk_api_settings_load_more(), but also accept "seek" and "since". */
-int bk_api_consumer_settings(struct bk_api_call *call,
-    struct bk_api_settings *s, struct bk_api_start *start, struct bk_opt *more,
-    bk_api_fn *check);
-
 /* The functions below are in consumer.c. */
 
 /* Check the call's names, and that only `flags` are set. Then set *name. */

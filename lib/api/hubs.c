@@ -190,13 +190,6 @@ bk_api_hub_extension(const struct bk_connection *c)
 }
 
 enum bk_status
-bk_api_hub_wait(const struct bk_connection *c, struct bk_event *event,
-    int64_t timeout)
-{
-	return (bk_api_hubs_wait(c, c->hubs, event, timeout));
-}
-
-enum bk_status
 bk_api_hubs_wait(const struct bk_connection *c, const struct bk_hubs *hubs,
     struct bk_event *event, int64_t timeout)
 {

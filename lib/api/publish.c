@@ -61,7 +61,7 @@ cause_of(const struct bk_connection *c, const struct bk_api_receiver *r,
 {
 	return (status == BK_EBADREQ && r->has_delayed ?
 		BK_HUB_NO_DELAYS :
-		bk_api_hub_text(c, status));
+		bk_api_hubs_text(c, c->hubs, status));
 }
 
 /* Return the outcome of a message that has failed with `status`. */
@@ -115,14 +115,15 @@ send_message(struct bk_api_call *call, struct bk_api_receiver *r)
 			return (
 			    bk_api_fail(call->why, BK_SYSTEM, "out of memory"));
 		/* The message is not sent yet, so this wait is only a pause. */
-		(void)bk_api_hub_wait(c, &m->answered,
+		(void)bk_api_hubs_wait(c, c->hubs, &m->answered,
 		    bk_backoff(&pause, WINDOW_POLL, WINDOW_POLL_MAX));
 		if ((status = bk_fiber_check(env)) != BK_OK)
 			return (fail_message(call, BK_NOT_STORED,
-			    bk_api_hub_text(c, status)));
+			    bk_api_hubs_text(c, c->hubs, status)));
 	}
 	bk_api_outbox_sent(c, m);
-	if ((status = bk_api_hub_wait(c, &m->answered, BK_FOREVER)) == BK_OK)
+	if ((status = bk_api_hubs_wait(c, c->hubs, &m->answered, BK_FOREVER)) ==
+	    BK_OK)
 		return (BK_OK);
 	return (fail_message(call, outcome_of(status), cause_of(c, r, status)));
 }

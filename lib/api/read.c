@@ -1,12 +1,10 @@
-/* read.c - reads and recovers ledgers, and reads and lists named logs. */
-#include "api/inbox_impl.h"
+/* read.c - reads and recovers ledgers, and reads named logs. */
+#include "api/stream_impl.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
 #include "client/core/slow_bookie.h"
 #include "client/ledger/recover.h"
-#include "client/walk/log_cursor.h"
-#include "crypto/rights.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -19,31 +17,6 @@
  * up only one of them. */
 #define TIMEOUT_STEPS 16
 
-/* The settings that only streams accept. */
-struct selection {
-	int64_t last; /* It is -1 if it is not set. */
-	/* It is valid only while the settings are loaded. */
-	const char *since_text;
-	bool has_since;
-	int64_t since_ms;
-};
-
-struct bk_stream {
-	struct bk_inbox inbox; /* This must be the first member. */
-	struct selection selection;
-	struct bk_log_cursor *cursor; /* NULL for a list of logs. */
-	struct bk_fiber *fiber;
-	struct bk_event has_room;
-	/* False until the stream has a place in the log, from which a gap would
-	 * lose entries for the application. */
-	bool has_place;
-	bool follows;
-	bool warned_untimed;
-	char name[BK_NAME_MAX + 1]; /* The log or ledger, for warnings. */
-	/* Empty while the servers respond. The connection's lock protects it. */
-	char outage[BK_API_TEXT];
-};
-
 static const struct bk_password *
 password_of(const struct bk_api_settings *s)
 {
@@ -53,7 +26,8 @@ password_of(const struct bk_api_settings *s)
 static int
 check_selection(struct bk_api_call *call)
 {
-	struct selection *s = &((struct bk_stream *)call->arg)->selection;
+	struct bk_stream_selection *s =
+	    &((struct bk_stream *)call->arg)->selection;
 	bool has_position = call->position != NULL &&
 	    (call->name != NULL || call->position->entry != 0);
 
@@ -78,8 +52,8 @@ load_settings(struct bk_api_call *call, struct bk_stream *s)
 
 	s->selection.last = -1;
 	s->selection.since_text = NULL;
-	return (bk_api_settings_load_more(call, &s->inbox.settings, table,
-	    check_selection));
+	return (bk_api_settings_load(call, &s->inbox.settings,
+	    &(struct bk_api_extra_settings){NULL, table, check_selection}));
 }
 
 /* Connect for a reading call, and recover its ledger if it asks for that. */
@@ -194,8 +168,8 @@ fill(void *arg)
 	}
 }
 
-static void
-resume(void *arg)
+void
+bk_api_stream_resume(void *arg)
 {
 	struct bk_stream *s = arg;
 
@@ -324,8 +298,8 @@ bk_read_ledger(struct bk_connection *connection, int64_t ledger, int64_t first,
 	    .settings = settings};
 	int result;
 
-	*stream = bk_inbox_open(&call, sizeof(**stream), resume, open_ledger,
-	    &result);
+	*stream = bk_inbox_open(&call, sizeof(**stream), bk_api_stream_resume,
+	    open_ledger, &result);
 	return (result);
 }
 
@@ -341,52 +315,8 @@ bk_read_log(struct bk_connection *connection, const char *name,
 	    .settings = settings};
 	int result;
 
-	*stream =
-	    bk_inbox_open(&call, sizeof(**stream), resume, open_log, &result);
-	return (result);
-}
-
-/* Queue all names at once, even beyond the inbox's limit, so that no read waits. */
-static int
-open_list(struct bk_api_call *call)
-{
-	struct bk_stream *s = call->arg;
-	struct bk_node logs;
-	int result;
-
-	if (*call->name == '\0')
-		return (bk_api_fail(call->why, BK_INVALID,
-		    "the pattern is empty; * matches all logs"));
-	if ((result = bk_api_need_runtime(call)) != BK_OK ||
-	    (result = bk_api_report(call,
-		 bk_named_logs_list(&call->c->runtime->client, &logs))) !=
-		BK_OK)
-		return (result);
-	for (size_t i = 0; i < logs.nchildren; i++) {
-		const char *name = logs.children[i];
-		const struct bk_item item = {.data = name,
-		    .size = strlen(name),
-		    .position = {-1, -1}};
-
-		if (bk_name_matches(call->name, name) &&
-		    bk_named_log_valid(name))
-			(void)bk_inbox_put(&s->inbox, &item);
-	}
-	bk_node_fini(&logs);
-	bk_inbox_end(&s->inbox, BK_END, "there are no more logs");
-	return (BK_OK);
-}
-
-int
-bk_list_logs(struct bk_connection *connection, const char *pattern,
-    struct bk_stream **stream)
-{
-	struct bk_api_call call = {.c = connection,
-	    .name = pattern != NULL ? pattern : "*"};
-	int result;
-
-	*stream =
-	    bk_inbox_open(&call, sizeof(**stream), resume, open_list, &result);
+	*stream = bk_inbox_open(&call, sizeof(**stream), bk_api_stream_resume,
+	    open_log, &result);
 	return (result);
 }
 
@@ -426,7 +356,7 @@ find_last_entry(struct bk_api_call *call)
 	int result = bk_api_check(call, BK_RECOVER, false);
 
 	if (result == BK_OK)
-		result = bk_api_settings_load(call, &s);
+		result = bk_api_settings_load(call, &s, NULL);
 	if (result == BK_OK)
 		result = prepare(call, &s);
 	if (result == BK_OK)

@@ -181,7 +181,6 @@ bk_api_subscription_acknowledge(void *subscription)
 	(void)pthread_mutex_unlock(&c->lock);
 	if (s->is_ack_timer_set)
 		bk_timer_set(s->ack_timer, ACK_INTERVAL);
-	s->has_acknowledged |= receipt != 0;
 	redeem(s, receipt, consume);
 }
 

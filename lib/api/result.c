@@ -149,12 +149,6 @@ bk_api_status_text(const struct bk_connection *c, enum bk_status status)
 }
 
 const char *
-bk_api_hub_text(const struct bk_connection *c, enum bk_status status)
-{
-	return (bk_api_hubs_text(c, c->hubs, status));
-}
-
-const char *
 bk_api_hubs_text(const struct bk_connection *c, const struct bk_hubs *hubs,
     enum bk_status status)
 {

@@ -182,11 +182,12 @@ parse_start(struct bk_api_call *call, const struct texts *t,
 	return (BK_OK);
 }
 
-/* `start` is NULL for the handles that are not consumers. */
 int
-bk_api_consumer_settings(struct bk_api_call *call, struct bk_api_settings *s,
-    struct bk_api_start *start, struct bk_opt *more, bk_api_fn *check)
+bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s,
+    const struct bk_api_extra_settings *extra)
 {
+	static const struct bk_api_extra_settings none;
+	const struct bk_api_extra_settings *e = extra != NULL ? extra : &none;
 	struct texts t = {0};
 	struct bk_opt table[] = {HANDLE_OPTS(s, t), BK_OPT_END};
 	struct bk_opt starts[] = {
@@ -194,8 +195,8 @@ bk_api_consumer_settings(struct bk_api_call *call, struct bk_api_settings *s,
 	    {0, "since", BK_OPT_TEXT, .value = &t.since},
 	    BK_OPT_END,
 	};
-	struct bk_opt *tables[TABLES] = {more, table,
-	    start != NULL ? starts : NULL};
+	struct bk_opt *tables[TABLES] = {e->options, table,
+	    e->start != NULL ? starts : NULL};
 	/* This profile holds the texts only until their files are read. */
 	struct bk_profile scratch = {.common = &call->c->common};
 	int result;
@@ -207,26 +208,13 @@ bk_api_consumer_settings(struct bk_api_call *call, struct bk_api_settings *s,
 	bk_profile_use(&scratch);
 	if ((result = parse(call, tables)) == BK_OK)
 		result = load(call, &t, s);
-	if (result == BK_OK && start != NULL)
-		result = parse_start(call, &t, start);
-	if (result == BK_OK && check != NULL)
-		result = check(call);
+	if (result == BK_OK && e->start != NULL)
+		result = parse_start(call, &t, e->start);
+	if (result == BK_OK && e->check != NULL)
+		result = e->check(call);
 	bk_profile_use(&call->c->profile);
 	bk_profile_fini(&scratch);
 	return (result);
-}
-
-int
-bk_api_settings_load_more(struct bk_api_call *call, struct bk_api_settings *s,
-    struct bk_opt *more, bk_api_fn *check)
-{
-	return (bk_api_consumer_settings(call, s, NULL, more, check));
-}
-
-int
-bk_api_settings_load(struct bk_api_call *call, struct bk_api_settings *s)
-{
-	return (bk_api_settings_load_more(call, s, NULL, NULL));
 }
 
 void

@@ -13,6 +13,8 @@
 #include <bsd/string.h>
 
 #define PENDING_MAX 1024
+#define NO_START \
+	"the hub does not support the setting seek or since; upgrade all hubs"
 
 struct operation {
 	struct bk_hubs *hubs;
@@ -149,6 +151,44 @@ check_support(enum bk_status status, const struct bk_hub_response *r)
 }
 
 static void
+on_position(void *receiver, enum bk_status status,
+    const struct bk_hub_response *r)
+{
+	bk_api_receiver_done(receiver, check_support(status, r),
+	    status == BK_OK ? bk_hub_lag(r) : 0);
+}
+
+static struct operation
+lag_query(const char *refusal)
+{
+	return ((struct operation){
+	    .request = {.type = BK_HUB_REQ_SUBSCRIBE,
+		.mode = BK_HUB_ATTACH,
+		.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET},
+	    .on_response = on_position,
+	    .refusal = refusal,
+	});
+}
+
+/* Return BK_OK if a subscription exists, or BK_NOT_FOUND if it can be created at a start
+ * position. Apache's hubs would create it at the end instead. */
+static int
+probe(struct bk_api_call *call, struct bk_hubs *hubs,
+    const struct bk_sub_name *name)
+{
+	struct operation o = lag_query(NO_START);
+	int result;
+
+	o.hubs = hubs;
+	o.name = *name;
+	result = run(call, &o);
+	if (result == BK_NOT_FOUND && bk_hub_is_apache(hubs->hub))
+		return (bk_api_consumer_result(call->c, hubs, BK_EBADREQ,
+		    NO_START, call->why));
+	return (result);
+}
+
+static void
 on_created(void *receiver, enum bk_status status,
     const struct bk_hub_response *r)
 {
@@ -173,11 +213,16 @@ bk_api_consumer_start(struct bk_api_call *call, struct bk_hubs *hubs,
 		.seek = start.seek,
 		.seek_to = start.seek_to},
 	    .on_response = on_created,
-	    .refusal =
-		"the hub does not support the setting seek or since; upgrade all hubs",
+	    .refusal = NO_START,
 	};
-	int result = start.seek != BK_SEEK_NONE ? run(call, &o) : BK_OK;
+	int result;
 
+	if (start.seek == BK_SEEK_NONE)
+		return (BK_OK);
+	if (!name->is_pattern &&
+	    (result = probe(call, hubs, name)) != BK_NOT_FOUND)
+		return (result);
+	result = run(call, &o);
 	if (o.sum > 0)
 		bk_log(BK_LOG_WARNING,
 		    "%s: the setting since may miss messages that are no longer retained; "
@@ -186,24 +231,11 @@ bk_api_consumer_start(struct bk_api_call *call, struct bk_hubs *hubs,
 	return (result);
 }
 
-static void
-on_position(void *receiver, enum bk_status status,
-    const struct bk_hub_response *r)
-{
-	bk_api_receiver_done(receiver, check_support(status, r),
-	    status == BK_OK ? bk_hub_lag(r) : 0);
-}
-
 static int
 measure(struct bk_api_call *call)
 {
-	struct operation o = {
-	    .request = {.type = BK_HUB_REQ_SUBSCRIBE,
-		.mode = BK_HUB_ATTACH,
-		.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET},
-	    .on_response = on_position,
-	    .refusal = "the hub does not report the lag; upgrade all hubs",
-	};
+	struct operation o =
+	    lag_query("the hub does not report the lag; upgrade all hubs");
 	int result = run_call(call, &o);
 
 	if (result == BK_OK && call->arg != NULL)

@@ -184,8 +184,8 @@ open_subscription(struct bk_api_call *call)
 	struct bk_subscription *s = call->arg;
 	struct bk_api_start start;
 	struct bk_sub_name name;
-	int result = bk_api_consumer_settings(call, &s->inbox.settings, &start,
-	    NULL, NULL);
+	int result = bk_api_settings_load(call, &s->inbox.settings,
+	    &(struct bk_api_extra_settings){.start = &start});
 
 	if (result != BK_OK ||
 	    (result = bk_api_consumer_check(call, BK_FENCE | BK_PATTERN,
@@ -200,6 +200,15 @@ open_subscription(struct bk_api_call *call)
 	return (result);
 }
 
+/* A pattern has its own hub client, whereas other handles share one. */
+static bool
+has_unsaved_acks(const struct bk_subscription *s)
+{
+	if (s->is_pattern)
+		return (!bk_hub_acks_stored(s->hubs->hub));
+	return (s->topic != NULL && !bk_hub_consumes_stored(s->topic->sub));
+}
+
 static int
 close_subscription(struct bk_api_call *call)
 {
@@ -211,7 +220,7 @@ close_subscription(struct bk_api_call *call)
 	bk_inbox_stop(&s->inbox);
 	if (s->subscriber != NULL)
 		result = bk_api_consumer_close(call, s->hubs, s->subscriber,
-		    s->has_acknowledged && !bk_hub_acks_stored(s->hubs->hub));
+		    has_unsaved_acks(s));
 	s->subscriber = NULL;
 	detach(s);
 	if (s->ended == BK_NOT_FOUND)

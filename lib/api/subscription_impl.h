@@ -48,7 +48,6 @@ struct bk_subscription {
 	/* The bytes that have arrived since the inbox became full. */
 	size_t excess;
 	struct bk_timer *ack_timer;
-	bool has_acknowledged;
 	size_t warnings;
 	struct bk_event answered;
 	bool is_open; /* Neither being opened nor being closed. */

@@ -35,7 +35,7 @@ expire(struct bk_appender *a)
 {
 	bk_api_appender_fail(a, BK_UNKNOWN,
 	    a->receiver != NULL ?
-		bk_api_hub_text(a->c, BK_ETIMEOUT) :
+		bk_api_hubs_text(a->c, a->c->hubs, BK_ETIMEOUT) :
 		"the bookies or the metadata store were unavailable for "
 		"longer than the setting timeout allows");
 	if (a->sink->abandon != NULL)

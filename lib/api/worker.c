@@ -143,6 +143,13 @@ on_holding(void *topic, struct bk_buf *list)
 }
 
 static void
+on_detached(void *topic)
+{
+	if (source_of(topic) != NULL)
+		check_jobs(source_of(topic));
+}
+
+static void
 on_kept(void *topic, struct bk_bytes ids)
 {
 	struct bk_job_source *s = source_of(topic);
@@ -236,8 +243,8 @@ load_settings(struct bk_api_call *call, struct bk_api_start *start)
 	*o = (struct opening){.worker = w};
 	w->window = 1;
 	w->time_limit = TIME_LIMIT;
-	return (bk_api_consumer_settings(call, &w->settings, start, table,
-	    check_settings));
+	return (bk_api_settings_load(call, &w->settings,
+	    &(struct bk_api_extra_settings){start, table, check_settings}));
 }
 
 static enum bk_status
@@ -254,6 +261,7 @@ attach(const struct bk_api_call *call, struct bk_worker *w,
 	    .removed = on_removed,
 	    .delivery = {.message = on_message,
 		.holding = on_holding,
+		.detached = on_detached,
 		.kept = on_kept,
 		.steered = on_steered}};
 	const struct bk_subscriber_params params = {.name = *name,

@@ -98,7 +98,7 @@ struct bk_worker {
 	struct bk_job_list waiting, dying;
 	struct bk_timer *timer;
 	bool is_scheduled;  /* A round ends this loop iteration. */
-	bool may_have_lost; /* Jobs may have been reassigned or skipped. */
+	bool may_have_lost; /* Jobs may be detached, reassigned or skipped. */
 
 	struct bk_retry_rule rule;
 	struct bk_retry_limits limits;
@@ -164,6 +164,16 @@ extern const struct bk_dead_letter_ops bk_api_dead_letter_ops;
 
 void bk_api_worker_round(void *worker);
 struct bk_holder_limits bk_api_worker_limits(void *worker);
+
+/* Return true if a job has been on offer for long. The process may have been suspended
+ * meanwhile, and have lost its hub. The caller holds the worker's lock. */
+static inline bool
+bk_api_worker_has_old_offer(const struct bk_worker *w, int64_t now)
+{
+	const struct bk_api_job *j = TAILQ_FIRST(&w->offered.jobs);
+
+	return (j != NULL && now - j->since > BK_UNTAKEN_MAX);
+}
 
 /* Return true if bk_take() has something to do. The caller holds the worker's lock. */
 static inline bool

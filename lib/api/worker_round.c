@@ -90,9 +90,29 @@ drop_lost(struct bk_job_list *list)
 	}
 }
 
+/* Without its hub, a job may have gone to another worker, and its try cannot be announced. */
+static bool
+is_detached(const struct bk_api_job *j)
+{
+	return (j->source->sub == NULL ||
+	    !bk_hub_attachment(j->source->sub).active);
+}
+
+static void
+withdraw_detached(struct bk_worker *w)
+{
+	struct bk_api_job *j, *next;
+
+	TAILQ_FOREACH_SAFE(j, &w->offered.jobs, link, next)
+		if (is_detached(j))
+			hand_back(&w->offered, j, 0);
+}
+
 static void
 drop_unwanted(struct bk_worker *w, int64_t now)
 {
+	if (w->may_have_lost || bk_api_worker_has_old_offer(w, now))
+		withdraw_detached(w);
 	if (w->may_have_lost) {
 		w->may_have_lost = false;
 		drop_lost(&w->waiting);
@@ -207,6 +227,10 @@ offer(struct bk_worker *w, int64_t now)
 		bk_job_list_move(&w->waiting, &w->offered);
 	}
 	while ((j = first(&w->waiting)) != NULL) {
+		if (is_detached(j)) {
+			hand_back(&w->waiting, j, 0);
+			continue;
+		}
 		if (bk_tries_are_excluded(&j->tries, w->limits.choice)) {
 			hand_back(&w->waiting, j,
 			    bk_retry_hand_back_delay(&w->rule, now));

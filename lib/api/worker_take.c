@@ -144,6 +144,8 @@ bk_take_many(struct bk_worker *w, int timeout_ms, size_t max,
 		return (bk_api_fail(bk_api_why(), BK_INVALID,
 		    "max is 0, or a pointer for the results is NULL"));
 	(void)pthread_mutex_lock(&w->lock);
+	if (bk_api_worker_has_old_offer(w, bk_clock_coarse()))
+		await_round(w);
 	if ((result = await_offer(w, bk_api_deadline(timeout_ms))) != BK_OK) {
 		(void)pthread_mutex_unlock(&w->lock);
 		return (result);

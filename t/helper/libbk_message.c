@@ -322,6 +322,29 @@ outage(void)
 	bk_disconnect(c);
 }
 
+/* The hub stops at the pause, and confirms the first handle's acknowledgement as it does. */
+static void
+saved(void)
+{
+	struct bk_connection *c = connect_with("timeout 1d");
+	struct bk_subscription *done = subscribe(c, "t", NULL);
+	struct bk_subscription *busy = subscribe(c, "u", NULL);
+	uint64_t receipt = echo(c, busy, "u")->receipt;
+
+	MUST(bk_acknowledge(done, echo(c, done, "t")->receipt));
+	while (lag_of(c, "t") > 0)
+		continue;
+	bk_set_logger(print_warning, stderr);
+	pause_at("acknowledged");
+	MUST(bk_acknowledge(busy, receipt));
+	bk_deduct_wait((int)DAY_MS);
+	EXPECT(BK_UNAVAILABLE, bk_subscription_close(busy));
+	bk_deduct_wait((int)DAY_MS);
+	MUST(bk_subscription_close(done));
+	(void)puts("closed");
+	bk_disconnect(c);
+}
+
 /* follow PATTERN: print and acknowledge messages, up to the message "last". */
 static void
 follow(void)
@@ -353,6 +376,7 @@ main(int argc, char **argv)
 	    {"late", late},
 	    {"takeover", takeover},
 	    {"outage", outage},
+	    {"saved", saved},
 	    {"follow", follow},
 	    {0},
 	};

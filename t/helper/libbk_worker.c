@@ -1,6 +1,7 @@
 /* libbk_worker.c - scenarios for workers, which use the subscription x and the topic t. */
 #include "t/helper/libbk.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
@@ -38,12 +39,26 @@ take(struct bk_worker *w, uint64_t tries)
 	return (job);
 }
 
+/* Keep the current job while the file that $STALL names exists. */
+static void
+stall(void)
+{
+	const char *path = getenv("STALL");
+
+	if (path == NULL || access(path, F_OK) == -1)
+		return;
+	(void)fputs("stalled\n", stderr);
+	while (access(path, F_OK) == 0)
+		(void)poll(NULL, 0, 10);
+}
+
 /* Do what the first word of the job says. Every job fails while the file "outage" exists. */
 static int
 obey(struct bk_worker *w, const struct bk_job *job)
 {
 	const char *text = job->data;
 
+	stall();
 	printf("%s %d\n", text, (int)job->details->tries);
 	if (strcmp(text, "crash") == 0)
 		(void)raise(SIGKILL);
@@ -247,6 +262,46 @@ unsaved(void)
 	EXPECT(BK_UNAVAILABLE, bk_worker_close(w));
 }
 
+/* The hub dies at the first pause, while a job is on offer, and returns at the second. */
+static void
+detached(void)
+{
+	struct bk_worker *w = open_worker("t", NULL);
+	const struct bk_job *job;
+	int fd;
+
+	MUST(bk_worker_fd(w, &fd));
+	CHECK(is_readable(fd, -1));
+	pause_at("offered");
+	/* These calls run the connection's loop, which thus notices the closed socket. */
+	for (int i = 0; i < 100; i++)
+		EXPECT(BK_INVALID, bk_lag(connection, "t", "", 0, NULL));
+	EXPECT(BK_AGAIN, bk_take(w, 0, &job));
+	pause_at("withheld");
+	MUST(bk_finish(w, take(w, 1)->receipt));
+	MUST(bk_worker_close(w));
+}
+
+/* Take two of three jobs at once, and finish the second. Jobs may also arrive singly. */
+static void
+batch(void)
+{
+	const struct bk_job *jobs[2];
+	size_t count;
+
+	do {
+		struct bk_worker *w = open_worker("t", "window 3");
+
+		MUST(bk_take_many(w, -1, 2, jobs, &count));
+		if (count > 1) {
+			CHECK(count == 2 && jobs[0]->id != jobs[1]->id);
+			(void)puts(jobs[1]->data);
+			MUST(bk_finish(w, jobs[1]->receipt));
+		}
+		MUST(bk_worker_close(w));
+	} while (count == 1);
+}
+
 /* Reject a job, although the dead letter will be refused. */
 static void
 denied(void)
@@ -263,7 +318,8 @@ main(int argc, char **argv)
 	static const struct scenario scenarios[] = {{"serve", serve},
 	    {"answers", answers}, {"refusals", refusals}, {"overrun", overrun},
 	    {"neglect", neglect}, {"hold", hold}, {"abandon", abandon},
-	    {"unsaved", unsaved}, {"denied", denied}, {0}};
+	    {"unsaved", unsaved}, {"detached", detached}, {"batch", batch},
+	    {"denied", denied}, {0}};
 
 	(void)argc;
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);

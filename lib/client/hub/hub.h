@@ -111,6 +111,8 @@ void bk_hub_set_precision(struct bk_hub *h, int64_t precision);
 const char *bk_hub_error(const struct bk_hub *h);
 /* Return whether the client has a connection to at least one hub. */
 bool bk_hub_is_connected(const struct bk_hub *h);
+/* Return true if the hubs have responded, and are Apache Hedwig's. */
+bool bk_hub_is_apache(const struct bk_hub *h);
 /* Return whether an outage is in progress: the outage() callback has reported
  * stalled requests, and has not yet reported a recovery. */
 bool bk_hub_is_stalled(const struct bk_hub *h);
@@ -210,6 +212,9 @@ struct bk_hub_sub_events {
 	 */
 	void *(*unparked)(void *owner, struct bk_hub_sub *s,
 	    struct bk_bytes topic);
+	/* Called when an attachment is lost, before the client subscribes again. It must
+	 * not call the client. May be NULL. */
+	void (*detached)(void *arg);
 };
 
 /*

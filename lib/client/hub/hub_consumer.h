@@ -86,6 +86,9 @@ int bk_hub_sub_close_at(struct bk_hub_sub *s, uint64_t seen,
 void bk_hub_track_outcomes(struct bk_hub_sub *s);
 /* Return true if the hubs are known to have stored every acknowledgement. */
 bool bk_hub_acks_stored(const struct bk_hub *h);
+/* Return true if the hub is known to have stored every bk_hub_consume() of `s`, which
+ * must never have been parked. */
+bool bk_hub_consumes_stored(const struct bk_hub_sub *s);
 
 /* The functions below are for workers, the clients that share a
  * subscription. */

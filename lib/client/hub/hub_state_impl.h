@@ -147,6 +147,7 @@ struct bk_hub_sub {
 	 * subscription was attached */
 	uint64_t position;
 	uint64_t seek_to;
+	uint64_t ack_serial; /* of the latest CONSUME; see bk_hub_route.acks */
 	struct bk_hub_rate rate; /* see bk_hub_adapt_window() */
 	/* how many messages of the first buffered frame have been delivered */
 	uint8_t replayed;

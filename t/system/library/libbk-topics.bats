@@ -210,3 +210,34 @@ exchanges_headers() {
 	finish_scenario sub
 	stop h1 KILL
 }
+
+@test "closing does not wait for the acknowledgements of another handle" {
+	local name
+	# A stopping hub confirms nothing if a request is under way, which is rare.
+	for name in sub{1..4}; do
+		start_scenario "$name" libbk_message saved
+		await_step "$name" acknowledged
+		stop h1
+		wait_until 60 test -s "$name.log"
+		resume_scenario "$name"
+		await "$name"
+		[ "$status" -ne 0 ] || break
+		start_small_hub h1
+	done
+	[ "$(<"$name.out")" = $'acknowledged\nclosed' ]
+}
+
+@test "a start position is always refused on Apache's hubs, and creates nothing" {
+	local setting
+	start apache env -C "$top" apache-hubs
+	wait_until 60 test -s apache.out
+	HUB=$(<apache.out)
+	export HUB
+	for setting in 'seek start' 'seek start' 'since 1h'; do
+		run -1 libbk_message consume t 0 "$setting"
+		[[ $output = *'does not support the setting seek or since'* ]]
+	done
+	run -1 grep create apache.out
+	libbk_message consume t 0 'seek end'
+	grep create apache.out
+}

@@ -11,7 +11,7 @@ load ../../lib/shell/jobs
 
 # serve NAME TOPIC THREADS SETTING...: starts a worker that prints and obeys its jobs.
 serve() {
-	start "$1" libbk_worker serve "$2" "$3" "$(printf '%s\n' "${@:4}")"
+	STALL=$1.stall start "$1" libbk_worker serve "$2" "$3" "$(printf '%s\n' "${@:4}")"
 }
 
 stop_cleanly() {
@@ -191,6 +191,42 @@ reasons() {
 	[ "$(dead_letters)" = 1 ]
 }
 
+@test "a disconnected worker starts no try" {
+	one_shard
+	queue 1
+	start_scenario w libbk_worker detached
+	await_step w offered
+	stop h1 KILL
+	resume_scenario w
+	await_step w withheld
+	start_hub h1
+	finish_scenario w
+	lag_is 0
+}
+
+@test "a job that went to another worker during a disconnect is stale" {
+	one_shard
+	queue 1
+	start_scenario w libbk_worker hold stale
+	await_step w holding
+	suspend_process w
+	stop h1 KILL
+	start_hub h1
+	[ "$(sub -s x --shared -c 1 t)" = 1 ]
+	kill -CONT "${pid[w]}"
+	hub-pub -m 2 t
+	finish_scenario w
+	run -66 sub -s dead-letter --lag dead
+}
+
+@test "jobs that are taken together are answered separately" {
+	one_shard
+	queue 1 2 3
+	timeout 120 libbk_worker batch >finished
+	sub -s x --peek t | sort - finished | diff - <(seq 3)
+	lag_is 2
+}
+
 @test "a job that an operator has skipped is stale" {
 	one_shard
 	queue 1
@@ -203,23 +239,35 @@ reasons() {
 }
 
 @test "with mixed workers and kills, every job is finished or is a dead letter" {
-	local victim round=0
+	local victim holder round=0
 	one_shard
 	revive() {
 		case $1 in
 		h1) start_hub h1 ;;
 		command) start command hub-sub -s x --shared -j 2 --max-tries 20 --dead-letter dead t -- \
-		    "${record[@]}" 'case $m,$HUB_DELIVERY in reject*) exit 65 ;; flaky*,1) exit 1; esac' ;;
+		    "${record[@]}" 'while [ -e command.stall ]; do echo stalled >&2; sleep 0.1; done
+			case $m,$HUB_DELIVERY in reject*) exit 65 ;; flaky*,1) exit 1; esac' ;;
 		*) serve "$1" t $((1 + RANDOM % 4)) "window $((1 + RANDOM % 32))" \
 		    'max-tries 20' 'retry-delay 1ms' 'dead-letter dead' ;;
 		esac
+	}
+	# The other workers may take all jobs, so add jobs until this one has one.
+	holds_job() {
+		grep -q stalled "$1.log" && return
+		echo "ok.extra$(wc -l <all)" | tee -a all | hub-pub t
+		return 1
 	}
 	sub -s x -c 0 t
 	for victim in a b command; do revive $victim; done
 	for victim in $(shuffled a a b command h1); do
 		round=$((round + 1))
+		holder=${victim/h1/b}
+		: >"$holder.log"
+		touch "$holder.stall"
 		printf "%s.$round\n" ok{1..300} flaky{1..5} reject{1..3} | tee -a all | hub-pub t
+		wait_until 120 holds_job "$holder"
 		stop "$victim" KILL
+		rm "$holder.stall"
 		[ "$victim" = h1 ] || cat "$victim.out" >>killed
 		revive "$victim"
 	done

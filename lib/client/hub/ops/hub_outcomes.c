@@ -169,3 +169,9 @@ bk_hub_acks_stored(const struct bk_hub *h)
 			return (false);
 	return (h->region == BK_REGION_NATIVE || h->consumer.acks == 0);
 }
+
+bool
+bk_hub_consumes_stored(const struct bk_hub_sub *s)
+{
+	return (s->ack_serial <= s->route->acks.stored);
+}

@@ -5,8 +5,10 @@ void
 bk_hub_sub_schedule_consume(struct bk_hub_sub *s)
 {
 	s->consume_due = true;
-	if ((s->flags & BK_SUB_LIVE) == 0)
+	if ((s->flags & BK_SUB_LIVE) == 0) {
 		bk_hub_route_acknowledged(s->route);
+		s->ack_serial = s->route->acks.latest;
+	}
 	bk_hub_sub_defer(s);
 }
 

@@ -11,6 +11,12 @@
 #include <stdlib.h>
 
 bool
+bk_hub_is_apache(const struct bk_hub *h)
+{
+	return (h->region == BK_REGION_JAVA);
+}
+
+bool
 bk_hub_is_remote(const struct bk_hub *h, struct bk_bytes region)
 {
 	return (h->region == BK_REGION_NATIVE && h->region_name[0] != '\0' &&

@@ -113,6 +113,9 @@ bk_hub_sub_drop_call(struct bk_hub_sub *s)
 void
 bk_hub_sub_requeue(struct bk_hub_sub *s)
 {
+	if ((s->state == BK_SUB_ATTACHED || s->state == BK_SUB_SUSPENDED) &&
+	    s->events->detached != NULL)
+		s->events->detached(s->arg);
 	bk_hub_sub_drop_call(s);
 	bk_hub_sub_set_state(s, BK_SUB_QUEUED);
 }
