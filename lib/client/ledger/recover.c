@@ -16,6 +16,7 @@
  */
 #include "client/ledger/recover_impl.h"
 
+#include "base/backoff.h"
 #include "base/log/log.h"
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
@@ -24,8 +25,10 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <sys/param.h>
 
 #define RETRY_DELAY (250 * BK_MS)
+#define REWRITE_DELAY_MAX (2 * BK_SECOND)
 
 const struct bk_fragment *
 bk_recover_last_fragment(const struct bk_recovery *rec)
@@ -241,11 +244,25 @@ allows_last_attempt(struct bk_recovery *rec)
 	    ask_permission(rec) == BK_OK);
 }
 
+/* Return the delay before the next attempt. It grows while each attempt writes the
+ * unconfirmed entries again, but does not postpone the attempt at the deadline. */
+static int64_t
+next_delay(const struct bk_recovery *rec, int64_t previous, int64_t deadline)
+{
+	int64_t left = deadline - bk_now(rec->c->env);
+
+	if (!rec->has_pipeline ||
+	    rec->pipeline.next == rec->confirmed_lac + 1 || left <= RETRY_DELAY)
+		return (RETRY_DELAY);
+	return (
+	    bk_backoff(&previous, RETRY_DELAY, MIN(REWRITE_DELAY_MAX, left)));
+}
+
 static enum bk_status
 attempt_until_deadline(struct bk_recovery *rec)
 {
 	struct bk_client *c = rec->c;
-	int64_t deadline = bk_now(c->env) + c->replace_timeout;
+	int64_t deadline = bk_now(c->env) + c->replace_timeout, delay = 0;
 	enum bk_status status;
 
 	while (is_retryable(status = attempt(rec))) {
@@ -255,10 +272,11 @@ attempt_until_deadline(struct bk_recovery *rec)
 				break;
 			rec->is_last_attempt = true;
 		}
+		delay = next_delay(rec, delay, deadline);
 		reset(rec);
 		if (c->candidates.need != NULL)
 			c->candidates.need(c->candidates.arg);
-		if ((status = bk_sleep(c->env, RETRY_DELAY)) != BK_OK)
+		if ((status = bk_sleep(c->env, delay)) != BK_OK)
 			return (status);
 	}
 	if (status == BK_EUNDECIDED && bk_fiber_cancelled())
