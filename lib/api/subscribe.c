@@ -182,7 +182,7 @@ static int
 open_subscription(struct bk_api_call *call)
 {
 	struct bk_subscription *s = call->arg;
-	struct bk_api_start start;
+	struct bk_api_start start = {0};
 	struct bk_sub_name name;
 	int result = bk_api_settings_load(call, &s->inbox.settings,
 	    &(struct bk_api_extra_settings){.start = &start});
