@@ -156,6 +156,9 @@ begin_load_with_spares() {
 # bats test_tags=root
 @test "a failed sync or write makes a bookie exit 74, and the writer continues" {
 	local how
+	# A fault in the metadata store leads to an orderly exit, at which LeakSanitizer would
+	# abort because the process is traced.
+	ASAN_OPTIONS+=:detect_leaks=0
 	start_bookies 4
 	for how in fdatasync:error=EIO:when=3 pwrite64:error=EIO:when=3; do
 		wait_until 60 has_bookies 4
