@@ -46,9 +46,10 @@ start_router_bookie() {
 	await_ready "b$1"
 }
 
+# launch_netns_hub NUMBER [OPTION...]
 launch_netns_hub() {
 	start "h$1" with_ready_fd "h$1.ready" ip netns exec "bk$$-$1" hub-relay \
-	    --listen "10.77.$1.2:4080" --shards 32 --ready-fd 5
+	    --listen "10.77.$1.2:4080" --shards 32 --ready-fd 5 "${@:2}"
 }
 
 # has HUB METRIC OPERATOR VALUE
@@ -196,16 +197,20 @@ takeovers() { echo "$(metric h1 shards_taken) $(metric h2 shards_taken)"; }
 # bats test_tags=release
 @test "a hub that can write, but cannot read a backlog, gives up its shards" {
 	stop h2
-	publish_to_all
+	# Each topic's backlog exceeds the cache of h2, so h2 cannot deliver it from memory.
+	head -c $((24 * 4 * 375000)) /dev/urandom | base64 -w 500000 |
+	    paste -d ' ' <(cat topics topics topics topics) - |
+	    client timeout 150 hub-pub --wait -i '%t %s'
 	start_router_bookie 4
 	start_router_bookie 5
-	launch_netns_hub 2
+	launch_netns_hub 2 --memory 1M
 	wait_until 150 shards_are_shared
+	wait_until 60 has h2 topics -gt 0
 	cut_links "ip saddr $H2 $BOOKIES drop"
-	start sub client hub-sub -s x -c 24 --topics topics
+	start sub client hub-sub -s x -c $((24 * 4)) --topics topics
 	wait_until 120 has h1 shards -eq 32
 	await sub
-	[ "$(wc -l <sub.out)" -eq 24 ]
+	[ "$(sort -u sub.out | wc -l)" -eq $((24 * 4)) ]
 }
 
 # bats test_tags=release
