@@ -44,6 +44,22 @@ teardown_file() {
 	    <(sed -nE 's/^    ([a-z-]+)\(([1-8])\) .*/\1.\2/p' "$top/README" | sort)
 }
 
+# met_figure NAME TEXT [REFERENCE]: prints the ratio, or else the result, of a benchmark
+# row whose verdict is "met".
+met_figure() {
+	grep -E "^$1 +$2 .* ${3-} .* met( |\$)" "$top/t/bench/RESULTS" |
+	    grep -oP '[\d.]+(?= +[<>]= )'
+}
+
+@test "the README's figures come from benchmark rows that met their targets" {
+	write=$(met_figure kafka3 'ms for Kafka to write' bk-add)
+	read=$(met_figure kafka3 'ms for Kafka to read' bk-read)
+	link=$(met_figure link2 'ms for socat' bk-add)
+	memory=$(met_figure hub_memory 'bytes per topic, 10 idle')
+	diff <(printf '%.1f\n%.1f\n%s\n%s\n' "$write" "$read" "$link" "$memory") \
+	    <(sed -n '/^Performance$/,/^Manual$/p' "$top/README" | grep -oP '\S  +\K[\d.]+')
+}
+
 @test "lines are stored and read back without any configuration" {
 	readme_block 1 >printed
 	run_printed
