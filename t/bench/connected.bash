@@ -91,7 +91,7 @@ measure_connected() {
 	local top=$PWD release=80639156 optimized=yes old readers empty elapsed reference pid
 	# shellcheck source=/dev/null
 	. t/lib/shell/releases.bash
-	build_release >&2
+	build_release >&2 || die "cannot build release $release"
 	while next_round 3; do
 		fail_over_with "$old"
 		reference=$elapsed

@@ -102,7 +102,7 @@ measure_bad_bookie() {
 	local -x BK_CLUSTER
 	# shellcheck source=/dev/null
 	. t/lib/shell/releases.bash
-	build_release >&2
+	build_release >&2 || die "cannot build release $release"
 	start_sites site{1,2,3}
 	for n in 1 2 3; do
 		shape_link site$n 80000

@@ -38,7 +38,7 @@ measure_first_start() {
 	local top=$PWD release=673c61b9 optimized=yes old programs pid appended ms
 	# shellcheck source=/dev/null
 	. t/lib/shell/releases.bash
-	build_release >&2
+	build_release >&2 || die "cannot build release $release"
 	while next_round 5; do
 		ms=()
 		for programs in "$bin" "$old"; do

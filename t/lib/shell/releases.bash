@@ -18,11 +18,12 @@ build_release() {
 		git -C "$top" cat-file -e "$release" ||
 		    flock "${source%/*}" git -C "$top" fetch -q --unshallow ||
 		    git -C "$top" cat-file -e "$release"
-		git -C "$top" archive "$release" | tar x -C "$source"
-		env -i PATH="$PATH" make -s -C "$source" -j2 "$flags" all
-		touch "$source/built"
+		git -C "$top" archive "$release" | tar x -C "$source" &&
+		    env -i PATH="$PATH" make -s -C "$source" -j2 "$flags" all &&
+		    touch "$source/built"
 	fi
 	exec {lock}>&-
+	[ -e "$source/built" ]
 }
 
 # old COMMAND...: runs the command with the programs of the release.
