@@ -15,12 +15,13 @@ hub_metric() {
 	grep '^{' "$log" | tail -n 1 | jq ".$2"
 }
 
-# await_metric NAME KEY VALUE: waits until a metric of the hub reaches the value.
+# await_metric NAME KEY VALUE: waits until a metric of the hub reaches the value. It asks
+# rarely, because each answer costs the hub processor time.
 await_metric() {
 	local end=$((SECONDS + 400))
 	until [ "$(hub_metric "$1" "$2")" -ge "$3" ]; do
 		((SECONDS < end)) || die "$1: $2 did not reach $3"
-		sleep 0.05
+		sleep 3
 	done
 }
 
@@ -39,7 +40,6 @@ await_output() {
 connect_all() {
 	local i
 	readers=()
-	reset_servers
 	start_bookie b1
 	start_hub h1 --memory 4M
 	hub=${pids[-1]}
@@ -61,54 +61,60 @@ publish_to_all() {
 	sleep 4
 }
 
-# Kills the hub, and sets $elapsed to the milliseconds until another hub delivers. A topic
+# Kills the hub, and sets $elapsed to the milliseconds until its successor delivers. A topic
 # delivers once all ten subscribers are attached again. A message to every thousandth topic
-# confirms that.
+# shows when that is, and the metrics confirm it afterwards.
 fail_over() {
 	local sample=$(((topics + 999) / 1000)) killed
 	killed=$(date +%s%3N)
 	kill -9 "$hub"
 	wait "$hub" 2>/dev/null
-	start_hub h2 --memory 4M
+	start_hub h1 --memory 4M
 	hub=${pids[-1]}
-	await_metric h2 subscribers "$subscriptions"
 	sed -n '1~1000s/$/ m/p' "$dir/topics" | on_bench hub-pub -i '%t %s' ||
 	    die hub-pub
-	await_output $((subscriptions + sample * 10))
+	await_output $((subscriptions + round * sample * 10))
 	elapsed=$(($(date +%s%3N) - killed))
+	await_metric h1 subscribers "$subscriptions"
+	sleep 4
 }
 
-# fail_over_with DIRECTORY: measures a failover with other programs.
-fail_over_with() {
-	local bin=$1
-	connect_all
-	publish_to_all
-	fail_over
+# on_old_cluster COMMAND: runs one of the functions above for the cluster of the earlier
+# release, whose hub is $old_hub.
+on_old_cluster() {
+	local bin=$old dir=$dir/old hub=$old_hub
+	"$1"
+	old_hub=$hub
 }
 
+# Attaching the subscribers takes minutes, so both clusters stay up for all rounds.
 measure_connected() {
 	# shellcheck disable=SC2034 # build_release reads the first three.
-	local top=$PWD release=80639156 optimized=yes old readers empty elapsed reference pid
+	local top=$PWD release=80639156 optimized=yes old old_hub=
+	local readers empty elapsed reference pid
 	# shellcheck source=/dev/null
 	. t/lib/shell/releases.bash
 	build_release >&2 || die "cannot build release $release"
-	while next_round 3; do
-		fail_over_with "$old"
+	reset_servers
+	on_old_cluster connect_all
+	on_old_cluster publish_to_all
+	connect_all
+	sleep 2
+	report "bytes per topic, 10 connected" \
+	    $((($(resident "$hub") - empty) / topics)) "<= 800"
+	publish_to_all
+	report "the same after a message to each" \
+	    $((($(resident "$hub") - empty) / topics)) "<= 800"
+	while next_round 5; do
+		on_old_cluster fail_over
 		reference=$elapsed
-		connect_all
-		sleep 2
-		report "bytes per topic, 10 connected" \
-		    $((($(resident "$hub") - empty) / topics)) "<= 800"
-		publish_to_all
-		report "the same after a message to each" \
-		    $((($(resident "$hub") - empty) / topics)) "<= 800"
 		fail_over
 		compare "ms from SIGKILL until all deliver" "release 0.2.0" \
 		    "$elapsed" "$reference" "<= 1.1"
-		report "peak MB of hub-sub" "$(for pid in "${readers[@]}"; do
-			echo $(($(peak "$pid") / 1024))
-		done | maximum)" "<= 120"
 	done
+	report "peak MB of hub-sub" "$(for pid in "${readers[@]}"; do
+		echo $(($(peak "$pid") / 1024))
+	done | maximum)" "<= 120"
 	kill_bookies
 	hub=
 }
