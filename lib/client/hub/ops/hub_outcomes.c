@@ -116,10 +116,38 @@ static void
 on_flushed(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct bk_hub *h = arg;
+	struct bk_hub_route *route;
 
-	if (status == BK_OK && r->shard > 0 && r->shard <= h->nshards &&
-	    r->ack_serial == h->shards[r->shard - 1]->acks.latest)
-		h->shards[r->shard - 1]->acks.stored = r->ack_serial;
+	if (status != BK_OK || r->shard == 0 || r->shard > h->nshards)
+		return;
+	route = h->shards[r->shard - 1];
+	if (r->ack_serial > route->acks.stored &&
+	    r->ack_serial <= route->acks.latest)
+		route->acks.stored = r->ack_serial;
+}
+
+/* Return whether a route should confirm its acknowledgements up to the previous tick. */
+static bool
+needs_flush(const struct bk_hub_route *r)
+{
+	bool has_paused = r->acks.seen == r->acks.latest;
+	const struct bk_hub_sub *s;
+
+	if (r->acks.seen <= r->acks.stored || bk_hub_route_has_work(r) ||
+	    r->link == NULL || r->link->features < BK_HUB_LEVEL_2)
+		return (false);
+	/* Only a client with independent callers closes its subscriptions separately. */
+	if (!has_paused && !r->hub->times_each_request)
+		return (false);
+	TAILQ_FOREACH(s, &r->active, next) {
+		if (bk_hub_consumes_stored(s) || s->ack_serial > r->acks.seen)
+			continue;
+		/* This subscription has yet to repeat its CONSUME. */
+		if (!bk_hub_can_query(s))
+			return (false);
+		has_paused = true;
+	}
+	return (has_paused);
 }
 
 void
@@ -127,17 +155,14 @@ bk_hub_acks_confirm(struct bk_hub *h)
 {
 	for (uint32_t i = 0; h->consumer.task != NULL && i < h->nshards; i++) {
 		struct bk_hub_route *r = h->shards[i];
-		bool paused = r->acks.seen == r->acks.latest;
 
-		r->acks.seen = r->acks.latest;
-		if (paused && r->acks.stored != r->acks.latest &&
-		    !bk_hub_route_has_work(r) && r->link != NULL &&
-		    r->link->features >= BK_HUB_LEVEL_2)
+		if (needs_flush(r))
 			(void)bk_hub_request_route(h, r,
 			    &(struct bk_hub_request){.type = BK_HUB_REQ_FLUSH,
 				.shard = i,
-				.ack_serial = r->acks.latest},
+				.ack_serial = r->acks.seen},
 			    on_flushed, h);
+		r->acks.seen = r->acks.latest;
 	}
 }
 

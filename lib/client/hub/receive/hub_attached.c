@@ -111,9 +111,8 @@ bk_hub_sub_handle_response(struct bk_hub_sub *s,
 	bk_hub_sub_drop_call(s);
 	if (!bk_hub_is_final(r, &status)) {
 		/* If omitting the window has not helped, send it again. */
-		if (s->may_omit_window &&
-		    bk_bytes_equal(r->text, bk_text_bytes(READ_ONLY)))
-			s->omits_window = !s->omits_window;
+		s->omits_window = s->may_omit_window && !s->omits_window &&
+		    bk_bytes_equal(r->text, bk_text_bytes(READ_ONLY));
 		bk_hub_sub_requeue(s);
 		if (r->code == BK_HUB_REDIRECT)
 			bk_hub_redirected(route, link, r);

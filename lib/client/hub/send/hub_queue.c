@@ -273,6 +273,21 @@ requeue_calls(struct bk_hub_route *r)
 	}
 }
 
+/* A new owner cannot confirm what the old one has received, so the pending FLUSH
+ * requests lose their serial numbers. */
+static void
+void_flushes(struct bk_hub_route *r)
+{
+	struct bk_hub_call *c;
+
+	if (r->acks.stored == r->acks.latest)
+		return;
+	bk_hub_route_acknowledged(r);
+	TAILQ_FOREACH(c, &r->calls, next)
+		if (c->kind == BK_CALL_OTHER)
+			c->other.request->ack_serial = 0;
+}
+
 void
 bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 {
@@ -282,9 +297,7 @@ bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 	bk_hub_route_link(r, link);
 	bk_hub_route_set_queue(r, NULL);
 	r->state = BK_ROUTE_ACTIVE;
-	/* The new owner cannot confirm what the old one has received. */
-	if (r->acks.stored != r->acks.latest)
-		bk_hub_route_acknowledged(r);
+	void_flushes(r);
 	requeue_calls(r);
 	if (r->hub->route_moved != NULL)
 		r->hub->route_moved(r);
@@ -293,6 +306,9 @@ bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 		next = TAILQ_NEXT(s, next);
 		bk_hub_sub_lost(s);
 	}
+	/* The new owner may be able to store a window. */
+	TAILQ_FOREACH(s, &r->queued, next)
+		s->omits_window = false;
 	bk_hub_idle_lost(r);
 	bk_hub_route_send(r);
 }
