@@ -57,7 +57,6 @@
  *   hub_delayed.c     queries about delayed messages
  *   hub_jobs.c        queries about jobs
  *   hub_encrypt.c     the encryption of messages
- *   hub_retry.c       the rule for retrying jobs
  */
 #ifndef BK_HUB_IMPL_H
 #define BK_HUB_IMPL_H
