@@ -14,8 +14,8 @@ enum deleted_ledger { DELETED_IS_SKIPPED, DELETED_IS_ERROR };
 struct backward {
 	struct bk_runtime *s;
 	enum deleted_ledger deleted;
-	struct bk_named_log_reader
-	    *log; /* NULL if the log could not be opened. */
+	/* NULL if the log could not be opened. */
+	struct bk_named_log_reader *log;
 	/* The first error, which ends the walk. The caller may set it too. The start of
 	 * the log is no error, and a missing log is BK_ENONAME. */
 	enum bk_status status;

@@ -88,8 +88,11 @@ static enum bk_status
 measure_open(void *arg, size_t i)
 {
 	struct usage_list *sh = arg;
-	enum bk_status status = ledger_size_measure(sh->s, &sh->all[i].size);
+	enum bk_status status;
 
+	if (!sh->all[i].size.is_open)
+		return (BK_OK);
+	status = ledger_size_measure(sh->s, &sh->all[i].size);
 	if (status != BK_OK && status != BK_ENOLEDGER) {
 		sh->unmeasured++;
 		sh->why = status;

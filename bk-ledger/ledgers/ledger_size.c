@@ -38,8 +38,6 @@ ledger_size_measure(struct bk_runtime *s, struct ledger_size *size)
 	enum bk_status status;
 	int64_t last;
 
-	if (!size->is_open)
-		return (BK_OK);
 	if ((status = bk_reader_open(&s->client, size->id, NULL, &r)) != BK_OK)
 		return (status);
 	(void)bk_restored_find_end(r);

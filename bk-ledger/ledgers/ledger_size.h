@@ -17,8 +17,8 @@ struct ledger_size {
 
 /* Return what the metadata says about the size of a ledger. */
 struct ledger_size ledger_size_of(int64_t id, const struct bk_ledger_meta *m);
-/* If the ledger is open, read the size of its confirmed entries from its bookies,
- * without fencing it. Errors are not reported. */
+/* Read the size of a ledger's confirmed entries from its bookies, without fencing it.
+ * Errors are not reported. */
 enum bk_status ledger_size_measure(struct bk_runtime *s,
     struct ledger_size *size);
 /* Like ledger_size_measure(), but include the unconfirmed entries of an open ledger.

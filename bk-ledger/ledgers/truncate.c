@@ -180,7 +180,7 @@ check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep)
 {
 	enum limit unmet = LIMIT_NONE;
 	struct bk_ledger_meta m;
-	struct ledger_size size = {.id = id, .is_open = true};
+	struct ledger_size size = {.id = id};
 	bool is_open, is_old;
 
 	if (ledger_read(s, id, &m, NULL) != BK_OK)
@@ -240,7 +240,7 @@ check_log(struct bk_runtime *s, const struct bk_operand *t)
 
 	if (code == EX_OK && p.n > 0 && !opt.yes && !opt.dry_run) {
 		int64_t id = p.ledgers[p.n - 1].ledger_id;
-		struct ledger_size last = {.id = id, .is_open = true};
+		struct ledger_size last = {.id = id};
 		enum bk_status status;
 
 		if (opt.size >= 0 && ledger_size_measure(s, &last) == BK_OK) {

@@ -75,8 +75,8 @@ struct queue {
 	int64_t due_ms; /* when the next sweep is needed */
 	/* The sweep leaves the jobs with more tries than this to the next one. */
 	uint32_t most_tries;
-	int64_t
-	    reload_ms; /* the earliest time for the next queue_reload_for() */
+	/* The earliest time for the next queue_reload_for(). */
+	int64_t reload_ms;
 	/* Called when a read or the timer may have made a job available. */
 	void (*offer)(struct queue *q);
 	struct bk_timer *timer;

@@ -53,6 +53,7 @@ unlock_changed(struct bk_worker *w)
 		post_round(w);
 }
 
+/* python/bk/_worker.py looks for the words "the window is full" in this error. */
 static int
 fail_wait(struct bk_worker *w, int result)
 {

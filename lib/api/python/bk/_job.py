@@ -110,7 +110,7 @@ class BaseJob(Generic[A]):
 
     def retry(self, delay: Duration | None = None, reason: object = None) -> A:
         """Count this try, and run the job again after `delay` or else `retry_delay`."""
-        ms = -1 if delay is None else duration_ms("delay", delay)
+        ms = -1 if delay is None else duration_ms("delay", delay, allows_past=True)
         return self._answer(libbk.bk_retry, ms, encode_reason(reason))
 
     def reject(self, reason: object = None) -> A:

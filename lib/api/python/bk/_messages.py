@@ -88,7 +88,7 @@ def encode_message(data: bytes | bytearray | memoryview, headers: Headers | None
     if delay is not None and at is not None:
         raise InvalidError("delay and at cannot be combined")
     if delay is not None:
-        message.delay_ms = duration_ms("delay", delay)
+        message.delay_ms = duration_ms("delay", delay, allows_past=True)
     if at is not None:
         message.at_ms = max(1, (unix_us("at", at) + 999) // 1000)
     return byref(message)

@@ -18,12 +18,12 @@ OPTIONAL = {"dead-letter", "last", "max-tries", "retry-delay", "seek", "since", 
 QUOTES = ('"\u201c\u201d\u201e', "'\u2018\u2019\u201a")
 
 
-def duration_ms(name: str, duration: Duration) -> int:
-    """Convert a duration, and round it up. A negative delay has already passed."""
+def duration_ms(name: str, duration: Duration, *, allows_past: bool = False) -> int:
+    """Convert a duration, and round it up. With allows_past, a negative one gives 0."""
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
     if not hasattr(seconds, "__float__"):
         raise TypeError(f"{name} must be seconds or a timedelta, not {duration!r}")
-    if name == "delay" and seconds < 0:
+    if allows_past and seconds < 0:
         return 0
     if not 0 <= seconds < SECONDS_MAX:
         raise InvalidError(f"{name}: {seconds} seconds is negative or out of range")
