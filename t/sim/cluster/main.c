@@ -216,7 +216,7 @@ repeat_life_seeds(void)
 		"a ledger expires although the store postdated its start"},
 	    {53003833, "an empty ledger with a postdated start expires"},
 	    {3774, "no disk is lost while a destroyed bookie is registered"},
-	    {1995734997, "a stuck recovery rarely writes its entries again"},
+	    {1995734997, "a stuck recovery backs off between its rewrites"},
 	};
 	char text[200];
 

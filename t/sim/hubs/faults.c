@@ -170,8 +170,8 @@ fill_disk(struct site *s)
 	if (p->machine->store == NULL)
 		return;
 	life_trace(&s->life, "the disk of %s is full", p->machine->name);
+	s->nfull_disks += p->node->full != SIM_FULL_ALL;
 	p->node->full = SIM_FULL_ALL;
-	s->nfull_disks++;
 }
 
 static void

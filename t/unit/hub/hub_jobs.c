@@ -21,8 +21,6 @@
 
 #define CONSUMERS 5
 #define TOPICS 2
-/* With this seed, a hub dies between unlisting several ledgers and deleting them. */
-#define ORPHANS_SEED 246535416
 #define STEPS 3000
 #define HELD_MAX 64    /* a consumer forgets any further messages */
 #define BIG 40000      /* a few such messages fill a queue */
@@ -384,10 +382,15 @@ run_history(uint64_t seed)
 int
 main(int argc, char **argv)
 {
-	(void)run_history(
-	    argc > 1 ? strtoull(argv[1], NULL, 10) : ORPHANS_SEED);
-	for (uint64_t seed = 1; argc == 1 && seed <= HISTORIES / test_stride();
-	     seed++)
+	if (argc > 1) {
+		(void)run_history(strtoull(argv[1], NULL, 10));
+		return (tap_done());
+	}
+	/* These seeds once exceeded the bound on ledgers, because a hub died between
+	 * unlisting several ledgers and deleting them. */
+	(void)run_history(246535416);
+	(void)run_history(1367539924);
+	for (uint64_t seed = 1; seed <= HISTORIES / test_stride(); seed++)
 		if (!run_history(seed))
 			break;
 	return (tap_done());
