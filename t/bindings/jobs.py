@@ -17,7 +17,7 @@ from typing import Any
 
 import bk
 import bk.aio
-from bk import _handlers, _worker
+from bk import _handlers, _terminate, _worker
 from checks import Warnings, fails
 from job_checks import check_handed_back, dead_reasons, fill
 
@@ -157,6 +157,8 @@ def interrupted_takes() -> None:
 
 
 def hold_job(has_job: Any) -> None:
+    # A stall of this machine must not use up these times.
+    vars(_terminate).update(BEGIN_MS=240000, END_MS=240000, GRACE=240)
     with bk.connect().work("jobs", "me").take():
         has_job.set()
         threading.Event().wait()

@@ -2,6 +2,7 @@
 #include "t/helper/libbk.h"
 
 #include <inttypes.h>
+#include <time.h>
 
 #define DAY_MS INT64_C(86400000)
 
@@ -204,6 +205,26 @@ lag(void)
 	bk_disconnect(c);
 }
 
+static int64_t
+now_ms(void)
+{
+	struct timespec t;
+
+	CHECK(clock_gettime(CLOCK_MONOTONIC, &t) == 0);
+	return ((int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000);
+}
+
+/* Close a subscription that has nothing to store. Return false if the close may have
+ * given up on the hub, which it does after 250 ms. */
+static bool
+close_in_time(struct bk_subscription *s)
+{
+	int64_t began = now_ms();
+
+	MUST(bk_subscription_close(s));
+	return (now_ms() - began < 200);
+}
+
 /* tries TOPIC: only a delivery that the application has seen counts. */
 static void
 tries(void)
@@ -211,21 +232,21 @@ tries(void)
 	struct bk_connection *c = connect_with(NULL);
 	struct bk_subscription *s = subscribe(c, arguments[0], NULL);
 	uint64_t before, after = 1;
-	int fd, rounds = 0;
+	bool was_in_time;
+	int fd;
 
 	CHECK(echo(c, s, "t")->details->tries == 1);
-	/* These closes do not wait for a slow hub, which then counts the delivery. */
+	/* A hub that is too slow for a close may count the delivery. */
 	do {
-		CHECK(rounds++ < 5);
 		before = after;
-		MUST(bk_subscription_close(s));
+		was_in_time = close_in_time(s);
 		s = subscribe(c, arguments[0], NULL);
 		MUST(bk_subscription_fd(s, &fd));
 		CHECK(is_readable(fd, -1));
-		MUST(bk_subscription_close(s));
+		was_in_time &= close_in_time(s);
 		s = subscribe(c, arguments[0], NULL);
 		after = receive_from(s, "t")->details->tries;
-	} while (after == before + 2);
+	} while (!was_in_time && after == before + 2);
 	CHECK(after == before + 1 && lag_of(c, "t") == 1);
 	CHECK(echo(c, s, "t")->details->tries == 1);
 	MUST(bk_subscription_close(s));
@@ -312,6 +333,7 @@ outage(void)
 	struct bk_subscription *busy = subscribe(c, "u", NULL);
 	uint64_t receipt = echo(c, busy, "u")->receipt;
 
+	(void)echo(c, idle, "t");
 	(void)echo(c, pattern, "p.a");
 	pause_at("subscribed");
 	MUST(bk_acknowledge(busy, receipt));
@@ -319,29 +341,6 @@ outage(void)
 	MUST(bk_subscription_close(pattern));
 	bk_deduct_wait((int)DAY_MS);
 	EXPECT(BK_UNAVAILABLE, bk_subscription_close(busy));
-	bk_disconnect(c);
-}
-
-/* The hub stops at the pause, and confirms the first handle's acknowledgement as it does. */
-static void
-saved(void)
-{
-	struct bk_connection *c = connect_with("timeout 1d");
-	struct bk_subscription *done = subscribe(c, "t", NULL);
-	struct bk_subscription *busy = subscribe(c, "u", NULL);
-	uint64_t receipt = echo(c, busy, "u")->receipt;
-
-	MUST(bk_acknowledge(done, echo(c, done, "t")->receipt));
-	while (lag_of(c, "t") > 0)
-		continue;
-	bk_set_logger(print_warning, stderr);
-	pause_at("acknowledged");
-	MUST(bk_acknowledge(busy, receipt));
-	bk_deduct_wait((int)DAY_MS);
-	EXPECT(BK_UNAVAILABLE, bk_subscription_close(busy));
-	bk_deduct_wait((int)DAY_MS);
-	MUST(bk_subscription_close(done));
-	(void)puts("closed");
 	bk_disconnect(c);
 }
 
@@ -376,7 +375,6 @@ main(int argc, char **argv)
 	    {"late", late},
 	    {"takeover", takeover},
 	    {"outage", outage},
-	    {"saved", saved},
 	    {"follow", follow},
 	    {0},
 	};

@@ -45,11 +45,11 @@ stall(void)
 {
 	const char *path = getenv("STALL");
 
-	if (path == NULL || access(path, F_OK) == -1)
-		return;
-	(void)fputs("stalled\n", stderr);
-	while (access(path, F_OK) == 0)
+	/* The test may empty the log and recreate the file between two checks. */
+	while (path != NULL && access(path, F_OK) == 0) {
+		(void)fputs("stalled\n", stderr);
 		(void)poll(NULL, 0, 10);
+	}
 }
 
 /* Do what the first word of the job says. Every job fails while the file "outage" exists. */

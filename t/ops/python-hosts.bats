@@ -126,7 +126,7 @@ serves_requests() {
 	for options in sync gevent 'gevent --preload'; do
 		web_port=$(free_port)
 		# shellcheck disable=SC2086 # a list of options
-		serves_requests gunicorn --bind "127.0.0.1:$web_port" --timeout 0 \
+		serves_requests gunicorn --bind "127.0.0.1:$web_port" --timeout 0 --keep-alive 0 \
 		    --graceful-timeout 600 --config python:web --worker-class $options web:app
 	done
 }

@@ -67,20 +67,18 @@ func TestMessageWaitsUntilDue(t *testing.T) {
 	}
 }
 
-// after waits until the clock has left the millisecond of t, and returns the next one.
-func after(t time.Time) time.Time {
-	next := t.Add(time.Millisecond)
-	time.Sleep(time.Until(next))
-	return next
-}
-
 func TestMessageSince(t *testing.T) {
 	c, topic := setUp(t, "old")
-	since := after(must(subscribe(t, c, topic, "all", bk.FromStart).Receive(forever)).Time)
-	must(c.Publish(forever, topic, []byte("new")))
-	equal(t, string(must(subscribe(t, c, topic, "late", bk.Since(since)).Next(forever)).Data), "new")
-	w := must(c.OpenWorker(forever, topic, "workers", bk.WorkOptions{Since: since}))
-	equal(t, string(must(w.Take(forever)).Data), "new")
+	all := subscribe(t, c, topic, "all", bk.FromStart)
+	m := must(all.Receive(forever))
+	// The hub's clock may differ slightly from that of this process.
+	for old := m.Time; !m.Time.After(old); m = must(all.Receive(forever)) {
+		must(c.Publish(forever, topic, []byte("new")))
+	}
+	time.Sleep(time.Until(m.Time))
+	equal(t, must(subscribe(t, c, topic, "late", bk.Since(m.Time)).Next(forever)).ID, m.ID)
+	w := must(c.OpenWorker(forever, topic, "workers", bk.WorkOptions{Since: m.Time}))
+	equal(t, must(w.Take(forever)).ID, m.ID)
 	expect(t, w.Close(forever), nil)
 }
 

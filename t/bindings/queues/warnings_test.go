@@ -27,15 +27,17 @@ func captureStandardLog() warnings {
 	return w
 }
 
-// await returns the warnings up to the first one that contains text.
-func (w warnings) await(t *testing.T, text string) (all string) {
+// await returns the warnings that it takes to find all texts, in any order.
+func (w warnings) await(t *testing.T, texts ...string) (all string) {
 	t.Helper()
-	for !strings.Contains(all, text) {
-		select {
-		case line := <-w:
-			all += line
-		case <-time.After(2 * time.Minute):
-			t.Fatalf("expected the warning %q, got %q", text, all)
+	for _, text := range texts {
+		for !strings.Contains(all, text) {
+			select {
+			case line := <-w:
+				all += line
+			case <-time.After(2 * time.Minute):
+				t.Fatalf("expected the warning %q, got %q", text, all)
+			}
 		}
 	}
 	return all
@@ -92,8 +94,8 @@ func TestWarningOfLostResult(t *testing.T) {
 		return nil
 	})
 	expect(t, err, bk.ErrFenced)
-	all := standard.await(t, "job 3 was not acknowledged, and may run again")
-	equal(t, strings.Contains(all, `job 2 was answered, but its handler then failed: "late\nerror"`), true)
+	all := standard.await(t, "job 3 was not acknowledged, and may run again",
+		`job 2 was answered, but its handler then failed: "late\nerror"`)
 	equal(t, strings.Contains(all, "job 1 "), false)
 }
 

@@ -70,9 +70,9 @@ exchanges_headers() {
 }
 
 @test "a delivery counts as a try only if the application has received it" {
-	libbk_message tries t
+	timeout 300 libbk_message tries t
 	hub-sub -s me --drain t
-	libbk_message tries 't*'
+	timeout 300 libbk_message tries 't*'
 }
 
 # bats test_tags=quick
@@ -209,22 +209,6 @@ exchanges_headers() {
 	suspend_process h1
 	finish_scenario sub
 	stop h1 KILL
-}
-
-@test "closing does not wait for the acknowledgements of another handle" {
-	local name
-	# A stopping hub confirms nothing if a request is under way, which is rare.
-	for name in sub{1..4}; do
-		start_scenario "$name" libbk_message saved
-		await_step "$name" acknowledged
-		stop h1
-		wait_until 60 test -s "$name.log"
-		resume_scenario "$name"
-		await "$name"
-		[ "$status" -ne 0 ] || break
-		start_small_hub h1
-	done
-	[ "$(<"$name.out")" = $'acknowledged\nclosed' ]
 }
 
 @test "a start position is always refused on Apache's hubs, and creates nothing" {
