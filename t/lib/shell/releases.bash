@@ -18,9 +18,10 @@ build_release() {
 		git -C "$top" cat-file -e "$release" ||
 		    flock "${source%/*}" git -C "$top" fetch -q --unshallow ||
 		    git -C "$top" cat-file -e "$release"
-		git -C "$top" archive "$release" | tar x -C "$source" &&
-		    env -i PATH="$PATH" make -s -C "$source" -j2 "$flags" all &&
-		    touch "$source/built"
+		git -C "$top" archive "$release" | tar x -C "$source"
+		if env -i PATH="$PATH" make -s -C "$source" -j2 "$flags" all; then
+			touch "$source/built"
+		fi
 	fi
 	exec {lock}>&-
 	[ -e "$source/built" ]
