@@ -21,6 +21,9 @@ static const char *const single_quotes[] = {"'", u8"\u2018", u8"\u2019",
 static size_t
 match(const char *text, const char *const *set)
 {
+	/* Most text is in this range, in which no blank or quote starts. */
+	if (*text > '\'' && *text <= '~')
+		return (0);
 	for (; *set != NULL; set++)
 		if (*text == **set && strncmp(text, *set, strlen(*set)) == 0)
 			return (strlen(*set));
