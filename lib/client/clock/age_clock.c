@@ -14,6 +14,7 @@
 
 #include <limits.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -61,6 +62,22 @@ begin_reading(bool embedded)
 	return (r);
 }
 
+/* If this machine's clock has jumped during the reading, `store_ms` may precede that
+ * jump. The reading then keeps the local time from before the jump, so that
+ * bk_clock_history_is_due() asks for another one. */
+static void
+end_reading(struct bk_clock_reading *r, int64_t store_ms)
+{
+	int64_t local_ms;
+
+	r->store_ms = store_ms;
+	r->ended_ms = bk_uptime_ms();
+	local_ms = bk_host_ms();
+	r->local_ms += r->ended_ms - r->began_ms;
+	if (llabs(local_ms - r->local_ms) <= BK_CLOCK_TOLERANCE_MS)
+		r->local_ms = local_ms;
+}
+
 /* Read the store's clock into `r`, and add the reading to `h` and to the node. */
 static enum bk_status
 take_reading(const struct request *q, const char *path,
@@ -74,9 +91,7 @@ take_reading(const struct request *q, const char *path,
 
 	if (status != BK_OK)
 		return (status);
-	r->store_ms = stat.modified_ms;
-	r->ended_ms = bk_uptime_ms();
-	r->local_ms = bk_host_ms();
+	end_reading(r, stat.modified_ms);
 	bk_clock_history_add(h, r);
 	if (q->amend != NULL) {
 		/* A span needs the present moment, which a gap leaves open. */

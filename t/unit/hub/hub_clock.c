@@ -28,7 +28,17 @@ static struct clocks {
 	int64_t suspended_ms, paused_ms;
 	int64_t error_ms; /* of both the machine and the metadata store */
 	int64_t machine_error_ms, store_error_ms;
+	/* If positive, the clocks are set back after this many more reads. */
+	int reads_until_reset;
 } clocks;
+
+static int64_t
+count_read(int64_t ms)
+{
+	if (clocks.reads_until_reset > 0 && --clocks.reads_until_reset == 0)
+		clocks.error_ms = -40 * DAY_MS;
+	return (ms);
+}
 
 int64_t
 bk_uptime_ms(void)
@@ -52,14 +62,15 @@ bk_wall_ms(void)
 int64_t
 bk_host_ms(void)
 {
-	return (bk_wall_ms());
+	return (count_read(bk_wall_ms()));
 }
 
 static int64_t
 store_ms(void *arg)
 {
 	(void)arg;
-	return (true_ms() + clocks.error_ms + clocks.store_error_ms);
+	return (
+	    count_read(true_ms() + clocks.error_ms + clocks.store_error_ms));
 }
 
 static void
@@ -501,6 +512,37 @@ test_catch_up(void)
 	end();
 }
 
+static void
+read_clock(bool embedded, enum bk_clock_access access,
+    struct bk_age_clock *clock)
+{
+	is_int(bk_age_clock_read(owner->tree, embedded, access, clock), BK_OK,
+	    "the clock is read");
+}
+
+/* The clocks are set back in the middle of a reading. A writer then starts a ledger,
+ * and the clocks are corrected before the next regular reading. */
+static void
+test_reset_during_reading(bool embedded, int reads)
+{
+	struct bk_age_clock clock;
+	int64_t date_ms, age_ms;
+
+	begin(1, embedded, NULL);
+	clocks.reads_until_reset = reads;
+	read_clock(embedded, BK_CLOCK_CONFIRM, &clock);
+	is_int(clocks.reads_until_reset, 0, "the clocks were set back");
+	date_ms = store_ms(NULL);
+	read_clock(embedded, BK_CLOCK_WATCH, &clock);
+	clocks.error_ms = 0;
+	clocks.suspended_ms += HOUR_MS;
+	read_clock(embedded, BK_CLOCK_CONFIRM, &clock);
+	age_ms = bk_age_clock_age(&clock, date_ms).least_ms;
+	is_int((age_ms + SLACK_MS) / 60000, 60,
+	    "the age in minutes, with the jump after read %d", reads);
+	end();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -526,5 +568,10 @@ main(int argc, char **argv)
 		test_downtime(false, snapshots);
 	test_stored_downtime();
 	test_catch_up();
+	tap_case("a jump during a reading of the clock does not falsify ages");
+	for (int reads = 1; reads <= 4; reads++) {
+		test_reset_during_reading(true, reads);
+		test_reset_during_reading(false, reads);
+	}
 	return (tap_done());
 }
