@@ -52,7 +52,7 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 
 	if (s->omits_window && r->prefs.window > 0)
 		bk_log(BK_LOG_WARNING,
-		    "%.*s: the hub is read-only, so the stored window of %" PRIu32
+		    "%.*s: the hub was read-only, so the stored window of %" PRIu32
 		    " applies",
 		    (int)s->topic_len, (const char *)s->content,
 		    r->prefs.window);
