@@ -14,7 +14,7 @@
 
 /* A warning that can concern many topics names at most this many. */
 #define WARNINGS_MAX 5
-#define PENDING_MAX 16384 /* limit on topics being opened or closed */
+#define PENDING_MAX 12288 /* limit on topics being opened or closed */
 
 struct ack_tracker;
 struct drain;

@@ -135,7 +135,7 @@ topics_sweep(void *arg)
 		topic_free(t);
 		s->nresident--;
 	}
-	s->sweep_at = s->nresident + s->nresident / 4 + RESIDENT_MAX;
+	s->sweep_at = MAX(s->nresident + s->nresident / 4, RESIDENT_MAX) + 1;
 	if (s->nresident > RESIDENT_MAX)
 		bk_timer_set(s->sweep, s->sweep_delay);
 	if (s->sweep_delay < SWEEP_MAX / 2)

@@ -10,7 +10,7 @@ load ../../lib/shell/hubs
 
 use_small_pages
 
-# hub-sub starts up to 16,384 topics at once, and parks none before they respond.
+# hub-sub starts up to 12,288 topics at once, and parks none before they respond.
 TOPICS=30000
 
 one_hub() {
