@@ -230,7 +230,9 @@ moves_nothing() {
 	await run
 	[ "$status" -eq 75 ]
 	[ "$(grep -c 'skipping the moves that need it' run.log)" -eq 1 ]
-	run -1 grep "ledger ${ids[1]}\\b" run.log
+	# That warning names any one of the running moves, which may be the deleted ledger's.
+	grep -v "bookie $(id_of b2): skipping the moves" run.log >others
+	run -1 grep -E "ledger ${ids[1]}\\b|skipping" others
 	start_bookie b2
 	bk-ledger balance
 	bk-ledger check --deep
