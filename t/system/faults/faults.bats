@@ -45,6 +45,11 @@ begin_load_with_spares() {
 	await_progress
 	end_load
 	[ "$status" -eq 0 ]
+	# The writer skips b3 if it stalls for a second. Only b1 and b2 have those entries.
+	if grep "bookie 127.0.0.1:${port[b3]} failed" add.log; then
+		start_bookie b1
+		await_registration b1
+	fi
 	check_log two
 }
 

@@ -289,7 +289,7 @@ start_slow_copy() {
 	add_single app large
 	id=$(bk-ledger list -o '%l\n' app)
 	add_bookies b2
-	start copy bk-ledger replicate --copies 2 --rate 40k
+	start copy bk-ledger replicate --copies 2 --rate 15k
 	wait_until 60 has_first_entry b2
 	suspend_process copy
 	[ "$(sizes)" = 1/1 ]

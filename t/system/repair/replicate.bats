@@ -158,7 +158,7 @@ bytes_written() {
 	lose "127.0.0.1:${port[$old]}"
 	declare -A before
 	for n in "${spares[@]}"; do before[$n]=$(bytes_written "$n"); done
-	start repair bk-ledger replicate -v --grace 1s --rate 5M big
+	start repair bk-ledger replicate -v --grace 1s --rate 2M big
 	# Sets $new to the spare bookie that has received part of the ledger.
 	find_target() {
 		for new in "${spares[@]}"; do

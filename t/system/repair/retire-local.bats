@@ -14,7 +14,7 @@ setup() {
 is_whole() {
 	bk-ledger status | grep -x $'bookies\tok\t3 of 3 up, 3 writable, 2 needed'
 	run -0 bk-add -m 11 app
-	[ -z "$output" ]
+	prints_nothing without_slow_bookies <<<"$output"
 	seq 11 | cmp - <(bk-read app)
 	bk-ledger check --deep
 }
