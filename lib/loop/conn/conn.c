@@ -191,6 +191,8 @@ bk_conn_progress(const struct bk_conn *c)
 	    .frame_at = c->frame_at,
 	    .delivered = c->written - MIN(unacknowledged, c->written),
 	    .undelivered = bk_conn_queued(c) + unacknowledged,
+	    .record_max =
+		c->secure != NULL ? bk_secure_record_max(c->secure) : 0,
 	});
 }
 

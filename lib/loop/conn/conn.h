@@ -151,6 +151,9 @@ struct bk_conn_progress {
 	 * frozen process acknowledges bytes too, until its buffer is full. */
 	uint64_t delivered;
 	size_t undelivered;
+	/* The most output bytes in one encrypted record, or 0 without encryption. The peer
+	 * can read none of a record until all of it has arrived. */
+	size_t record_max;
 };
 
 /* Measure the transfer in both directions. This costs two system calls. */

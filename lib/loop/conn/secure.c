@@ -464,6 +464,14 @@ bk_secure_unsent(const struct bk_secure *s)
 	return (bk_buf_len(&s->unsent));
 }
 
+size_t
+bk_secure_record_max(const struct bk_secure *s)
+{
+	if (s->stage == PLAIN)
+		return (0);
+	return (s->tls != NULL ? BK_TLS_RECORD : BK_BATCH_MAX);
+}
+
 static ssize_t
 write_some(int fd, const uint8_t *data, size_t len, size_t max)
 {

@@ -74,6 +74,8 @@ bool bk_secure_can_send(const struct bk_secure *s);
 /* Return the number of encrypted or handshake bytes that are not yet
  * written. */
 size_t bk_secure_unsent(const struct bk_secure *s);
+/* See bk_conn_progress.record_max. */
+size_t bk_secure_record_max(const struct bk_secure *s);
 /* Call bk_send_burst() once. Send the handshake or encrypted bytes that are still
  * unsent; if there are none, encrypt and send data from `out`. Returns the
  * number of bytes written, or -1 with errno. */

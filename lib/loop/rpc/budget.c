@@ -203,6 +203,7 @@ bk_budget_measure(struct bk_link *link, int64_t now)
 	conn = bk_conn_progress(link->dialer.conn);
 	p->input_at = MAX(p->input_at, conn.input_at);
 	p->frame_at = conn.frame_at;
+	p->record_max = conn.record_max;
 	p->partial = conn.received - MIN(conn.received, p->framed);
 	advance(link, BK_DOWNLOAD, conn.received, now);
 	/* conn.delivered would include the overhead of encryption. */

@@ -36,6 +36,9 @@ struct bk_rpc_call {
 	/* When the bookie first answered a later request, or 0. */
 	int64_t overtaken_at;
 	uint64_t end; /* The position after the request in the link's output. */
+	/* The bookie can read the request once the output is delivered up to here. The
+	 * timer updates it. */
+	uint64_t record_end;
 	size_t expected_size; /* See struct bk_request. */
 	/* The encoded request, while it waits for room in the budget. */
 	struct bk_buf held;

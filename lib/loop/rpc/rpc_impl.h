@@ -40,6 +40,7 @@ struct bk_link_progress {
 	 * tell that, because it may have counted the overhead of encryption. */
 	uint64_t partial;
 	int64_t input_at, frame_at; /* See struct bk_conn_progress. */
+	size_t record_max;          /* See struct bk_conn_progress. */
 	/* The latest sent_at of the requests that the bookie has answered. */
 	int64_t answered_sent_at;
 	/* When the bookie's host name was last being resolved, or 0. */

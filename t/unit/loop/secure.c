@@ -191,6 +191,8 @@ test_trusted_peers(void)
 	ok(bk_buf_len(&a.got) == 2 * strlen(PLAIN_TEXT) + BIG &&
 		memcmp(bk_buf_head(&a.got) + strlen(PLAIN_TEXT), big, BIG) == 0,
 	    "a frame that spans many batches arrives unchanged");
+	is_int(bk_conn_progress(a.conn).record_max, 65536,
+	    "the connection reports the size of its records");
 	ok(memcmp(bk_conn_peer_key(a.conn), bk_trust_self(b.trust)->public,
 	       BK_PUBLIC_KEY) == 0 &&
 		memcmp(bk_conn_peer_key(b.conn), bk_trust_self(a.trust)->public,
