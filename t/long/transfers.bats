@@ -7,6 +7,9 @@ load ../lib/shell/common
 load ../lib/shell/sites
 load ../lib/shell/transfers
 
+# The clients rightly warn if the hub waits two seconds for a processor.
+export hub_nice=-15
+
 @test "transfers of 50 MB succeed at 10 Mbit/s" {
 	kbit=10000 bytes=50000000 logs=100 check_transfers
 }

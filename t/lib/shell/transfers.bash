@@ -11,6 +11,7 @@
 #	fast	if set, this much more data comes first, at a hundred times the speed
 #	logs	the number of logs for the transfers that use many (20)
 #	shards	the hub's shards, if fewer than the default are to save time
+#	hub_nice  the adjustment of the hub's nice value (0)
 #
 # The transfer NAME is the function transfer_NAME. $TRANSFERS selects some of them.
 # shellcheck shell=bash disable=SC2154
@@ -100,7 +101,8 @@ transfer_library_write() {
 
 # The hub and its clients are at the site, and its log is in the centre.
 transfer_hub() {
-	start relay exec_at "$site" sh -c 'exec "$@" 5>relay.ready' sh hub-relay \
+	start relay exec_at "$site" sh -c 'exec "$@" 5>relay.ready' sh \
+	    nice -n "${hub_nice:-0}" hub-relay \
 	    --listen 127.0.0.1:4080 --ready-fd 5 ${shards:+--shards "$shards"}
 	await_ready relay
 	far hub-sub -s subscriber -c 0 topic
