@@ -266,3 +266,16 @@ add() {
 	await add
 	[ "$status" -eq 77 ]
 }
+
+# bats test_tags=slow
+@test "a reader waits at least five seconds for the only copy, and then gives up" {
+	local began
+	cluster_of 1
+	seq 3 | bk-add -q -E 1 -W 1 -A 1 log
+	suspend_process b1
+	began=$EPOCHSECONDS
+	run -75 bk-read log
+	((EPOCHSECONDS - began >= 5))
+	kill -CONT "${pid[b1]}"
+	bk-read log | cmp - <(seq 3)
+}
