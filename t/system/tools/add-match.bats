@@ -271,6 +271,28 @@ is_quiet() {
 	[ ! -s add.log ]
 }
 
+@test "a counting logger's compressed first file is stored once after many rotations" {
+	local i
+	echo other | gzip >other.gz
+	echo 0 >logs/app.log
+	resume 'logs/*'
+	tick
+	gzip logs/app.log
+	for i in {1..36}; do
+		tick
+		echo "$i" >"logs/app.log.$i"
+		((i % 6 != 1)) || resume 'logs/*'
+	done
+	resume 'logs/*'
+	resume 'logs/*'
+	has a.app.log {0..36}
+	[ "$(logs)" = a.app.log ]
+	# Another old file that takes this name has not been stored.
+	mv other.gz logs/app.log.gz
+	resume 'logs/*'
+	has a.app.log.gz other
+}
+
 @test "the first run does not take a copied directory for the files of a counting logger" {
 	echo 3 >logs/app.log
 	tick
