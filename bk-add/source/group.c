@@ -122,7 +122,8 @@ is_forgotten_original(const struct source *s, const struct candidate *c)
 	int64_t changed = c->file->info.ctime;
 
 	return (s->live.inode == 0 && source_may_have_forgotten(s) &&
-	    changed > s->group->first_run && changed < s->horizon.modified &&
+	    changed >= s->horizon.past.first_run &&
+	    changed < s->horizon.modified &&
 	    names_is_compressed(path_name(c->file->path), path_name(s->path)));
 }
 
