@@ -82,6 +82,7 @@ class Bookie(Server):
         self.journal = Path(name, "journal").absolute()
         self.disk = Disk(self.data, DISK_SIZE) if has_small_disk else None
         self.has_lost_data = False  # since the copies were last verified
+        self.damaged_logs: set[Path] = set()
         self.is_lost = False
         self.is_retiring = False
         super().__init__(name, host, "@".join(["bk-bookied", *instance[1:]]),
@@ -101,6 +102,7 @@ class Bookie(Server):
                 or "registered in the metadata store" in log)
 
     def erase_disk(self) -> None:
+        self.damaged_logs.clear()
         for path in [*self.data.glob("*"), *self.journal.glob("*")]:
             if path.is_dir():
                 shutil.rmtree(path)
@@ -124,6 +126,7 @@ class Bookie(Server):
             with open(path, "r+b") as log:
                 byte = os.pread(log.fileno(), 1, offset)[0]
                 os.pwrite(log.fileno(), bytes([byte ^ 0xff]), offset)
+            self.damaged_logs.add(path)
 
 
 class Cluster:

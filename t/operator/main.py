@@ -149,7 +149,7 @@ def run_test(seed: int, episodes: int) -> None:
     for writer in writers:
         if not writer.process.may_exit:
             writer.finish()
-    verify_finished(writers)
+    verify_finished(writers, {b.id: len(b.damaged_logs) for b in cluster.bookies})
     if conditions.has_full_disks:
         verify_archive()
     operator.restore_health()

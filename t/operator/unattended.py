@@ -219,7 +219,7 @@ def run_test(seed: int, episodes: int) -> None:
     step("END: finish the running clients, and read everything back")
     conditions.correct_clock()
     clients.finish()
-    verify_finished(clients.writers())
+    verify_finished(clients.writers(), damaged_logs={})
     await_health(site, clients)
     # A new key breaks connections, so it counts as the second fault of its episode.
     check_costs(costs, clients.writers(),

@@ -15,6 +15,22 @@ from retention import History, Limits
 # Every line is unique, and can be recognized inside an entry of a hub.
 LINE = re.compile(rb"<[a-z]+[0-9]+:[0-9]+>")
 UNKNOWN_END = re.compile(r".*: any entries from \d+ on were given up as lost.*\n")
+NOT_COMPACTED = re.compile(r"bk-ledger: bookie (\S+): (\d+) entry logs are corrupt .*\n")
+CLOCK_WARNING = re.compile(r".*; if the clock is wrong, correct it\n")
+
+
+def compact(damaged_logs: dict[str, int]) -> None:
+    """Apply retention and compact. Only damage that the test caused may be reported.
+
+    `damaged_logs` has the number of damaged entry logs for each bookie id. Even after
+    a repair, a bookie cannot compact them until the affected ledgers are deleted.
+    """
+    result = attempt("bk-ledger", "compact")
+    skipped = NOT_COMPACTED.findall(result.stderr)
+    other_messages = CLOCK_WARNING.sub("", NOT_COMPACTED.sub("", result.stderr))
+    if (result.returncode != (1 if skipped else 0) or skipped and other_messages
+            or any(int(n) > damaged_logs.get(bookie, 0) for bookie, n in skipped)):
+        raise Failure(f"bk-ledger compact exited {result.returncode}: {result.stderr}")
 
 
 class Writer:
@@ -161,7 +177,7 @@ class LogWriter(Writer):
             output_of("bk-ledger", "close", "--fence", self.name)
         self.check("bk-read", self.name)
 
-    def await_expiry(self) -> None:
+    def await_expiry(self, damaged_logs: dict[str, int]) -> None:
         """Check that the limits of the finished log do delete its old lines."""
         limits = self.history.limits
 
@@ -169,7 +185,7 @@ class LogWriter(Writer):
             found = self.check("bk-read", self.name)
             if not found or not limits.seconds and found[:1] != self.lines(0, 1):
                 return True
-            output_of("bk-ledger", "compact")
+            compact(damaged_logs)
             return False
 
         # A size limit deletes only whole ledgers, and automatic ones have 64 KiB.
@@ -228,11 +244,11 @@ def verify_retention(writers: list[Writer]) -> None:
             writer.verify()
 
 
-def verify_finished(writers: list[Writer]) -> None:
+def verify_finished(writers: list[Writer], damaged_logs: dict[str, int]) -> None:
     """Read everything back, and wait for expiry. All clocks must be right again."""
     for writer in writers:
         if not isinstance(writer, LogWriter):
             writer.verify()
             continue
         writer.recover()
-        writer.await_expiry()
+        writer.await_expiry(damaged_logs)
