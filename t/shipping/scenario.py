@@ -58,6 +58,7 @@ class Scenario:
         name = self.rotator.path.name
         pattern = rng.choice([None, None, None, None, f"*{name[-4:]}", f"{name}*"])
         pattern = self.rotator.pattern_of_files or pattern
+        self.matches_longer_names = pattern is not None and pattern.endswith("*")
         self.shipper = Shipper(self.rotator, pattern)
         self.is_following = False
         self.count = 0
@@ -150,7 +151,7 @@ class Scenario:
                  for name in ours[-3:]]
         step(f"another program writes {' '.join(names)}")
         # bk-add would rightly warn if a matching file left for an unrelated name.
-        is_shipped = prefix is None and self.rotator.pattern_of_files is not None
+        is_shipped = prefix is None and self.matches_longer_names
         is_shipped |= self.shipper.uses_match and any("@" in name for name in names)
         for path in (LOGS / name for name in names):
             # A new file is created by a rotation of that program's current file.
