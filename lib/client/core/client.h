@@ -175,6 +175,14 @@ bk_client_outage_timeout(const struct bk_client *c)
 	return (c->outlasts_outages ? c->add_timeout : c->replace_timeout);
 }
 
+/* Return the timeout of a read that no other bookie can take over. The embedded store's
+ * shorter request_timeout serves only to switch to another bookie sooner. */
+static inline int64_t
+bk_client_full_timeout(const struct bk_client *c)
+{
+	return (c->embedded ? BK_REQUEST_TIMEOUT : c->request_timeout);
+}
+
 /* Return the timeout of a read that may wait for a bookie's journal, as an add does. */
 static inline int64_t
 bk_client_sync_timeout(const struct bk_client *c)

@@ -180,8 +180,7 @@ bk_lac_query_new(const struct bk_lac_config *config)
 	if (q == NULL)
 		return (NULL);
 	q->c = config->c;
-	q->timeout = config->awaits_sync ? bk_client_sync_timeout(q->c) :
-					   q->c->request_timeout;
+	q->timeout = config->timeout;
 	q->lose = config->lose;
 	q->ledger_id = config->ledger_id;
 	q->quorum = config->quorum;

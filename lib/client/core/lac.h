@@ -26,8 +26,7 @@ struct bk_lac_config {
 	/* If true, accept data loss: a bookie that is unregistered or has
 	 * damaged data is assumed to have no entries. */
 	bool lose;
-	/* If true, the requests time out after bk_client_sync_timeout(). */
-	bool awaits_sync;
+	int64_t timeout; /* The timeout of each request. */
 };
 
 /* The result of a query. Only data with a valid digest contributes to it. */

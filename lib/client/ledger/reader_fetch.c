@@ -70,9 +70,8 @@ send_request(struct bk_fetch_request *request)
 	    (flow.has_slow_disk ? BK_CROWDED_FACTOR : 1);
 	size_t size = f->size;
 
-	/* The short timeout of a local cluster helps only if there is another copy. */
-	if (r->c->embedded && f->nrequests == 1)
-		timeout = MAX(timeout, BK_REQUEST_TIMEOUT);
+	if (f->nrequests == 1)
+		timeout = MAX(timeout, bk_client_full_timeout(r->c));
 	if (f->last > f->entry_id) {
 		/* The size was planned for the first replica. However, a shorter response
 		 * could overtake one that is arriving, although its bookie is no faster. */

@@ -138,7 +138,8 @@ fence(struct bk_recovery *rec)
 	    .digester = &rec->ledger.digester,
 	    .fence_key = rec->ledger.key,
 	    .lose = rec->lose,
-	    .awaits_sync = rec->is_last_attempt,
+	    .timeout = rec->is_last_attempt ? bk_client_sync_timeout(rec->c) :
+					      rec->c->request_timeout,
 	};
 	enum bk_status status;
 

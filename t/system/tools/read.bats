@@ -267,15 +267,41 @@ add() {
 	[ "$status" -eq 77 ]
 }
 
+# gives_up_late STATUS OPTION...: while b1 is frozen, bk-read exits with STATUS, but not
+# within five seconds.
+gives_up_late() {
+	local began=$EPOCHSECONDS
+	suspend_process b1
+	run "-$1" bk-read "${@:2}" log
+	kill -CONT "${pid[b1]}"
+	((EPOCHSECONDS - began >= 5))
+}
+
 # bats test_tags=slow
 @test "a reader waits at least five seconds for the only copy, and then gives up" {
-	local began
 	cluster_of 1
 	seq 3 | bk-add -q -E 1 -W 1 -A 1 log
-	suspend_process b1
-	began=$EPOCHSECONDS
-	run -75 bk-read log
-	((EPOCHSECONDS - began >= 5))
-	kill -CONT "${pid[b1]}"
+	gives_up_late 75
 	bk-read log | cmp - <(seq 3)
+}
+
+# bats test_tags=slow
+@test "a reader waits at least five seconds for the end of an open ledger" {
+	cluster_of 1
+	mkfifo lines
+	exec 6<>lines
+	start add sh -c 'exec bk-add -E 1 -W 1 -A 1 log <lines 6>&-'
+	echo one >&6
+	wait_until 60 sh -c '[ "$(bk-read log 2>/dev/null)" = one ]'
+	stop add KILL
+	gives_up_late 75
+	[ "$(bk-read log)" = one ]
+}
+
+# bats test_tags=slow
+@test "--verify waits at least five seconds before it reports a copy" {
+	cluster_of 2
+	seq 3 | add log
+	gives_up_late 1 --verify
+	bk-read --verify log
 }
