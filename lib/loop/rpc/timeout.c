@@ -4,7 +4,7 @@
  * A request times out when its connection has made no progress for the length of its
  * timeout. All input is progress. Output is progress only until the request itself has
  * been delivered, because the kernel of a frozen bookie accepts later requests too. With
- * encryption, this includes the rest of the record in which the request ends.
+ * encryption, the rest of the record in which the request ends is progress too.
  *
  * A request also times out when the bookie has passed it over. The first response to a later
  * request proves that the bookie has read it; until then, a slow link may have made the
@@ -134,18 +134,6 @@ note_backlog(const struct bk_peer *peer, int64_t now)
 	rpc->backlog_at = now;
 }
 
-/* Return whether the bookie may need more output before it can read the request. Output
- * that was queued after the request had been delivered cannot be in the same record. */
-static bool
-is_in_transit(struct bk_rpc_call *call)
-{
-	const struct bk_link_progress *p = &call->link->progress;
-
-	if (call->end > p->delivered_at_check)
-		call->record_end = MIN(call->end + p->record_max, p->queued);
-	return (call->record_end > p->delivered);
-}
-
 static void
 check_calls(struct bk_link *link, int64_t now)
 {
@@ -158,8 +146,13 @@ check_calls(struct bk_link *link, int64_t now)
 	if (awaits_lookup(link))
 		p->resolving_at = now;
 	TAILQ_FOREACH_SAFE(call, &link->calls, in_queue, next) {
-		bool is_moving = is_in_transit(call) && is_sending;
+		bool is_moving;
 
+		/* Output queued after the request's delivery cannot share its record. */
+		if (call->end > p->delivered_at_check)
+			call->record_end =
+			    MIN(call->end + p->record_max, p->queued);
+		is_moving = is_sending && call->record_end > p->delivered;
 		if (is_moving && now - call->sent_at >= BACKLOG_AGE)
 			note_backlog(link->peer, now);
 		turn_at = MAX(turn_at, call->turn_at);
