@@ -86,7 +86,7 @@ compare_trails(const struct trail *a, const struct trail *b)
 RB_PROTOTYPE(trails, trail, link, compare_trails)
 RB_GENERATE(trails, trail, link, compare_trails)
 
-/* Return an even key, which cannot collide with the odd keys of places. */
+/* Return an even key, which cannot collide with the odd keys from origin_place(). */
 static uint64_t
 inode_key(uint64_t inode, int64_t birth)
 {

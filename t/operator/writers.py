@@ -20,7 +20,7 @@ CLOCK_WARNING = re.compile(r".*; if the clock is wrong, correct it\n")
 
 
 def compact(damaged_logs: dict[str, int]) -> None:
-    """Apply retention and compact. Only damage that the test caused may be reported.
+    """Apply retention and compact. Only the test's own damage may make this fail.
 
     `damaged_logs` has the number of damaged entry logs for each bookie id. Even after
     a repair, a bookie cannot compact them until the affected ledgers are deleted.
@@ -28,7 +28,7 @@ def compact(damaged_logs: dict[str, int]) -> None:
     result = attempt("bk-ledger", "compact")
     skipped = NOT_COMPACTED.findall(result.stderr)
     other_messages = CLOCK_WARNING.sub("", NOT_COMPACTED.sub("", result.stderr))
-    if (result.returncode != (1 if skipped else 0) or skipped and other_messages
+    if (result.returncode != (1 if skipped else 0) or (skipped and other_messages)
             or any(int(n) > damaged_logs.get(bookie, 0) for bookie, n in skipped)):
         raise Failure(f"bk-ledger compact exited {result.returncode}: {result.stderr}")
 
