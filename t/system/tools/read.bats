@@ -277,7 +277,7 @@ gives_up_late() {
 	((EPOCHSECONDS - began >= 5))
 }
 
-# bats test_tags=slow
+# bats test_tags=slow,store:local
 @test "a reader waits at least five seconds for the only copy, and then gives up" {
 	cluster_of 1
 	seq 3 | bk-add -q -E 1 -W 1 -A 1 log
@@ -285,7 +285,7 @@ gives_up_late() {
 	bk-read log | cmp - <(seq 3)
 }
 
-# bats test_tags=slow
+# bats test_tags=slow,store:local
 @test "a reader waits at least five seconds for the end of an open ledger" {
 	cluster_of 1
 	mkfifo lines
@@ -298,7 +298,7 @@ gives_up_late() {
 	[ "$(bk-read log)" = one ]
 }
 
-# bats test_tags=slow
+# bats test_tags=slow,store:local
 @test "--verify waits at least five seconds before it reports a copy" {
 	cluster_of 2
 	seq 3 | add log
