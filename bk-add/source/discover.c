@@ -47,9 +47,14 @@ source_may_have_forgotten(const struct source *s)
 static bool
 is_forgotten(const struct source *s, const struct candidate *c)
 {
-	return (source_may_have_forgotten(s) && c->file->info.birth != 0 &&
-	    c->file->info.birth <
-		s->generations[s->generations[0]->live]->p.birth);
+	struct generation *const *oldest = s->generations;
+
+	if (!source_may_have_forgotten(s) || c->file->info.birth == 0)
+		return (false);
+	/* The position keeps these two even if it has dropped newer generations. */
+	while ((*oldest)->live || *oldest == pinned_generation(s))
+		oldest++;
+	return (c->file->info.birth < (*oldest)->p.birth);
 }
 
 /* Return whether the empty file `c` was renamed to make room for the live one. An

@@ -399,3 +399,17 @@ generation_attach(struct source *s, struct generation *g, struct content *c)
 	    sample_read(&last, c, progress_start(p), p->offset))
 		p->last = mark_of(&last, source_key(s, p));
 }
+
+const struct generation *
+pinned_generation(const struct source *s)
+{
+	for (size_t i = 0; i < s->n && s->group != NULL; i++) {
+		const struct generation *g = s->generations[i];
+
+		if (g->named && g->file != NULL &&
+		    names_is_compressed(path_name(g->file->path),
+			path_name(s->path)))
+			return (g);
+	}
+	return (NULL);
+}

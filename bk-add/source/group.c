@@ -113,20 +113,6 @@ is_later_copy(const struct source *s, const struct candidate *c)
 		mark_starts_series(&g->p.head, g->file)));
 }
 
-/* Return whether `c` is the source's own file, which was compressed in place so many
- * rotations ago that the position no longer lists it. Earlier runs of the pattern have seen
- * it under this name, and would have given any other file a log. */
-static bool
-is_forgotten_original(const struct source *s, const struct candidate *c)
-{
-	int64_t changed = c->file->info.ctime;
-
-	return (s->live.inode == 0 && source_may_have_forgotten(s) &&
-	    changed >= s->horizon.past.first_run &&
-	    changed < s->horizon.modified &&
-	    names_is_compressed(path_name(c->file->path), path_name(s->path)));
-}
-
 static enum fate
 fate_of(const struct source *s, const struct candidate *c)
 {
@@ -142,8 +128,6 @@ fate_of(const struct source *s, const struct candidate *c)
 	if (info->size == 0 &&
 	    names_is_compressed(path_name(c->file->path), path_name(s->path)))
 		return (FATE_EMPTY);
-	if (is_forgotten_original(s, c))
-		return (FATE_EARLIER);
 	if (!source_names_version(s, path_name(c->file->path)))
 		return (c->relation != RELATION_NONE && is_later_copy(s, c) ?
 			FATE_COPY :

@@ -680,12 +680,13 @@ advance_horizon(struct source *s)
 static void
 prune(struct source *s, const struct generation *current)
 {
+	const struct generation *pinned = pinned_generation(s);
 	size_t started = 0;
 
 	for (size_t i = s->n; i-- > 0;) {
 		const struct generation *g = s->generations[i];
 
-		if (g != current && g->started && !g->live &&
+		if (g != current && g != pinned && g->started && !g->live &&
 		    progress_left(&g->p) <= 0 &&
 		    g->p.mtime < s->horizon.modified &&
 		    started >= (g->file != NULL ? POSITION_GENERATIONS - 1 :
@@ -700,6 +701,7 @@ void
 source_position(struct source *s, struct generation *current,
     struct position *p)
 {
+	const struct generation *pinned = pinned_generation(s);
 	size_t excess = 0;
 
 	for (size_t i = 0; i < s->n; i++) {
@@ -721,7 +723,8 @@ source_position(struct source *s, struct generation *current,
 
 		if (g == current)
 			p->current = p->n;
-		if (g->started && g != current && !g->live && excess > 0)
+		if (g->started && g != current && g != pinned && !g->live &&
+		    excess > 0)
 			excess--;
 		else if (g->started)
 			p->generations[p->n++] = g->p;

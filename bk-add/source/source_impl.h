@@ -90,6 +90,10 @@ bool generation_has_header(const struct source *s, const struct generation *g);
 bool generation_has_outgrown(const struct generation *g, struct content *c);
 /* Note the growth of the file. Return false if the source needs a scan. */
 bool generation_update(struct source *s, struct generation *g);
+/* Return the generation that was compressed under the source's own name, as in app.log.gz,
+ * or NULL. Under --match, the position keeps it at any age, because a file with that name
+ * would otherwise be stored again in a log of its own. */
+const struct generation *pinned_generation(const struct source *s);
 
 /* locate.c, missing.c, discover.c and continuity.c, the steps of a scan */
 

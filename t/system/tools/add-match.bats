@@ -271,9 +271,9 @@ is_quiet() {
 	[ ! -s add.log ]
 }
 
-@test "a counting logger's compressed first file is stored once after many rotations" {
+# Ships app.log, which becomes app.log.gz, and more successors than a position can list.
+ship_long_series() {
 	local i
-	echo other | gzip >other.gz
 	echo 0 >logs/app.log
 	resume 'logs/*'
 	tick
@@ -284,6 +284,13 @@ is_quiet() {
 		((i % 6 != 1)) || resume 'logs/*'
 	done
 	resume 'logs/*'
+}
+
+@test "a counting logger's compressed first file is stored once after many rotations" {
+	echo other | gzip >other.gz
+	ship_long_series
+	resume 'logs/*'
+	chmod 640 logs/*
 	resume 'logs/*'
 	has a.app.log {0..36}
 	[ "$(logs)" = a.app.log ]
@@ -291,6 +298,35 @@ is_quiet() {
 	mv other.gz logs/app.log.gz
 	resume 'logs/*'
 	has a.app.log.gz other
+}
+
+@test "a compressed first file does not hide a late write to a forgotten file" {
+	# Keep app.log's inode in use. A file that reused it could be app.log with new content,
+	# so bk-add would store that file again.
+	touch logs/app.log
+	exec 6<logs/app.log
+	ship_long_series
+	tick
+	echo late >>logs/app.log.2
+	run -1 bk-add --resume --match 'logs/*' 'a.%f'
+	[[ $output = *'app.log.2 is still being written'* ]]
+	has a.app.log {0..36}
+}
+
+@test "a wider pattern stores a compressed file that many earlier runs did not match" {
+	local i
+	echo 0 >logs/app.log
+	resume 'logs/*.log'
+	for i in {1..40}; do
+		tick
+		echo "$i" >>logs/app.log
+		mv logs/app.log "logs/app.log-$((20260000 + i))"
+		((i != 11)) || echo unmatched | gzip >logs/app.log.gz
+		((i % 10 != 0)) || resume 'logs/*.log'
+	done
+	resume 'logs/*'
+	has a.app.log {0..40}
+	has a.app.log.gz unmatched
 }
 
 @test "the first run does not take a copied directory for the files of a counting logger" {
