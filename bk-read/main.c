@@ -273,9 +273,10 @@ main(int argc, char **argv)
 		return (bk_runtime_fail_no_store(o.target));
 	if (status != BK_OK)
 		return (bk_status_exit(status));
+	/* An early timeout would report an intact copy as faulty. */
 	if (o.verify)
 		all.run.s->client.request_timeout =
-		    bk_client_full_timeout(&all.run.s->client);
+		    bk_client_no_fallback_timeout(&all.run.s->client);
 	code = o.recover && !o.wait ? bk_operands_check(all.run.s, o.sources,
 					  o.nsources, bk_operand_exists) :
 				      EX_OK;

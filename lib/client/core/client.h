@@ -178,7 +178,7 @@ bk_client_outage_timeout(const struct bk_client *c)
 /* Return the timeout of a read that no other bookie can take over. The embedded store's
  * shorter request_timeout serves only to switch to another bookie sooner. */
 static inline int64_t
-bk_client_full_timeout(const struct bk_client *c)
+bk_client_no_fallback_timeout(const struct bk_client *c)
 {
 	return (c->embedded ? BK_REQUEST_TIMEOUT : c->request_timeout);
 }

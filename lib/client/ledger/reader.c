@@ -133,7 +133,7 @@ query_lac(struct bk_reader *r)
 	    .quorum = r->quorum,
 	    .fragment = &r->meta.fragments[r->meta.nfragments - 1],
 	    .digester = &r->digester,
-	    .timeout = bk_client_full_timeout(r->c),
+	    .timeout = bk_client_no_fallback_timeout(r->c),
 	};
 	struct bk_lac_query *q = bk_lac_query_new(&config);
 	struct bk_lac_result result;

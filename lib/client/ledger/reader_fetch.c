@@ -71,7 +71,7 @@ send_request(struct bk_fetch_request *request)
 	size_t size = f->size;
 
 	if (f->nrequests == 1)
-		timeout = MAX(timeout, bk_client_full_timeout(r->c));
+		timeout = MAX(timeout, bk_client_no_fallback_timeout(r->c));
 	if (f->last > f->entry_id) {
 		/* The size was planned for the first replica. However, a shorter response
 		 * could overtake one that is arriving, although its bookie is no faster. */

@@ -4,7 +4,7 @@
  * A request times out when its connection has made no progress for the length of its
  * timeout. All input is progress. Output is progress only until the request itself has
  * been delivered, because the kernel of a frozen bookie accepts later requests too. With
- * encryption, the rest of the record in which the request ends is progress too.
+ * encryption, sending the rest of the record in which the request ends is progress too.
  *
  * A request also times out when the bookie has passed it over. The first response to a later
  * request proves that the bookie has read it; until then, a slow link may have made the
