@@ -151,7 +151,7 @@ is_anchor(const struct scan *scan, const struct generation *g)
 {
 	const struct source *s = scan->s;
 
-	if (g->may_follow_unread)
+	if (g->may_follow_unread || generation_may_precede_gap(s, g))
 		return (false);
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
 		if (c->file->encoding == ENCODING_UNSUPPORTED &&

@@ -51,8 +51,7 @@ is_forgotten(const struct source *s, const struct candidate *c)
 
 	if (!source_may_have_forgotten(s) || c->file->info.birth == 0)
 		return (false);
-	/* The position keeps these two even if it has dropped newer generations. */
-	while ((*oldest)->live || *oldest == pinned_generation(s))
+	while ((*oldest)->live || generation_may_precede_gap(s, *oldest))
 		oldest++;
 	return (c->file->info.birth < (*oldest)->p.birth);
 }

@@ -403,13 +403,27 @@ generation_attach(struct source *s, struct generation *g, struct content *c)
 const struct generation *
 pinned_generation(const struct source *s)
 {
+	const char *own = path_name(s->path), *name;
+
 	for (size_t i = 0; i < s->n && s->group != NULL; i++) {
 		const struct generation *g = s->generations[i];
 
-		if (g->named && g->file != NULL &&
-		    names_is_compressed(path_name(g->file->path),
-			path_name(s->path)))
+		if (g->file == NULL)
+			continue;
+		name = path_name(g->file->path);
+		/* The original stays open for a while after the compressor has deleted it. */
+		if (g->named ?
+			names_is_compressed(name, own) :
+			g->file->info.nlinks == 0 && strcmp(name, own) == 0)
 			return (g);
 	}
 	return (NULL);
+}
+
+bool
+generation_may_precede_gap(const struct source *s, const struct generation *g)
+{
+	return (s->group != NULL && s->n >= POSITION_GENERATIONS &&
+	    g == s->generations[0] &&
+	    s->generations[POSITION_GENERATIONS - 1]->started);
 }

@@ -94,6 +94,10 @@ bool generation_update(struct source *s, struct generation *g);
  * or NULL. Under --match, the position keeps it at any age, because a file with that name
  * would otherwise be stored again in a log of its own. */
 const struct generation *pinned_generation(const struct source *s);
+/* Return whether `g` is so old that it remains only by being pinned. The position may then
+ * have dropped the generations that directly followed it. */
+bool generation_may_precede_gap(const struct source *s,
+    const struct generation *g);
 
 /* locate.c, missing.c, discover.c and continuity.c, the steps of a scan */
 

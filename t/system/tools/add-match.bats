@@ -310,7 +310,51 @@ ship_long_series() {
 	echo late >>logs/app.log.2
 	run -1 bk-add --resume --match 'logs/*' 'a.%f'
 	[[ $output = *'app.log.2 is still being written'* ]]
+	tick
+	rm logs/app.log.gz
+	echo late >>logs/app.log.3
+	run -1 bk-add --resume --match 'logs/*' 'a.%f'
+	[[ $output = *'app.log.3 is still being written'* ]]
 	has a.app.log {0..36}
+}
+
+@test "a compressed first file does not hide the loss of much later files" {
+	local day
+	echo 0 >logs/app.log
+	resume 'logs/*.log'
+	tick
+	gzip logs/app.log
+	touch logs/app.log
+	for day in {01..41}; do
+		if ((10#$day < 38)); then
+			resume 'logs/*.log'
+		else
+			echo "$day" >>logs/app.log
+		fi
+		tick
+		mv logs/app.log "logs/app.log-202600$day"
+		touch logs/app.log
+	done
+	rm logs/app.log-202600{01..39}
+	run -1 bk-add --resume --match 'logs/*.log' 'a.%f'
+	[[ $output = *'lines may be missing'* ]]
+	has a.app.log 0 40 41
+}
+
+@test "a follower stores a compressed first file once, however fast the logger counts" {
+	local number
+	echo 0 >logs/app.log
+	start add bk-add -F --match 'logs/*' 'a.%f'
+	wait_until 60 has a.app.log 0
+	gzip logs/app.log
+	for number in {1..36}; do
+		tick
+		echo "$number" >"logs/app.log.$number"
+	done
+	wait_until 60 has a.app.log {0..36}
+	stop add
+	resume 'logs/*'
+	[ "$(logs)" = a.app.log ]
 }
 
 @test "a wider pattern stores a compressed file that many earlier runs did not match" {
