@@ -102,7 +102,9 @@ class Scenario:
 
     def rotate(self) -> None:
         file = self.checker.files[-1]
-        if not file.lines and (file.has_header or self.rng.random() < 0.8):
+        # A faultless seed deletes no file, but this rotator would delete an empty one.
+        needs_line = self.is_faultless and self.rotator.skips_number
+        if not file.lines and (file.has_header or self.rng.random() < 0.8 or needs_line):
             self.write()
         await_later_file_time()
         self.rotator.rotate()
