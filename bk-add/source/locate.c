@@ -344,9 +344,11 @@ shows_truncation(const struct scan *scan, const struct generation *g,
 		return (false);
 	size = content_size(c->file);
 	/* Only a file that was modified after the copy was made can have been given the
-	 * same header again. */
+	 * same header again. A copy that was compressed later still has its earlier time. */
 	return ((live->info.mtime != g->p.mtime &&
-		    c->file->info.birth <= live->info.mtime &&
+		    (c->file->info.birth <= live->info.mtime ||
+			(seems_compressed(c) &&
+			    c->file->info.mtime < live->info.mtime)) &&
 		    mark_is_repeated(&g->p.head, c->file, size) &&
 		    !mark_starts_series(&g->p.head, live)) ||
 	    !mark_is_prefix(c->file, size, live));

@@ -272,6 +272,18 @@ test_counting_from_empty(void)
 }
 
 static void
+test_late_compression(void)
+{
+	const struct setting s = {.rotator = BY_COPYING,
+	    .follows = true,
+	    .starts_empty = true};
+
+	tap_case("a copy that is compressed late still shows a truncation");
+	is_int(history_play(&s, "hRrhz", false), VERDICT_QUIET,
+	    "the identical first line of the next file is stored");
+}
+
+static void
 test_two_gaps(void)
 {
 	struct setting s = {.rotator = BY_RENAMING};
@@ -338,6 +350,7 @@ main(int argc, char **argv)
 	test_alarms();
 	test_failed_races();
 	test_counting_from_empty();
+	test_late_compression();
 	test_two_gaps();
 	test_two_repetitions();
 	return (tap_done());
