@@ -9,7 +9,7 @@
 
 #include "bk-ledger/balance/run_lock.h"
 #include "bk-ledger/integrity/repair_batch.h"
-#include "bk-ledger/repair/ledger_move.h"
+#include "bk-ledger/repair/copy/ledger_move.h"
 
 #include "base/log/log.h"
 #include "config/opt/common.h"

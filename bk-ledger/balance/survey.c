@@ -5,7 +5,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/reply_fields.h"
 #include "bk-ledger/ledgers/disk_usage.h"
-#include "bk-ledger/repair/repair_space.h"
+#include "bk-ledger/repair/copy/repair_space.h"
 
 #include "base/array.h"
 #include "client/core/lost.h"

@@ -12,7 +12,7 @@
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/integrity/repair_batch.h"
-#include "bk-ledger/repair/audit.h"
+#include "bk-ledger/repair/service/audit.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"

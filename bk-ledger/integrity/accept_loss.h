@@ -5,7 +5,7 @@
 #ifndef LEDGER_ACCEPT_LOSS_H
 #define LEDGER_ACCEPT_LOSS_H
 
-#include "bk-ledger/repair/replica_check.h"
+#include "bk-ledger/repair/check/replica_check.h"
 
 #include "connect/runtime.h"
 

@@ -17,7 +17,7 @@
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/accept_loss.h"
-#include "bk-ledger/repair/check_queue.h"
+#include "bk-ledger/repair/check/check_queue.h"
 
 #include "base/log/log.h"
 #include "bk-ledger/common/rows.h"

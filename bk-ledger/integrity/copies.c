@@ -1,6 +1,6 @@
 /*
  * copies.c - selects the ledgers that have too few copies, and lists or raises them.
- * repair/ledger_repair_raise.c raises each one.
+ * repair/copy/ledger_repair_raise.c raises each one.
  */
 #include "bk-ledger/integrity/copies.h"
 

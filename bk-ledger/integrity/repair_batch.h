@@ -6,7 +6,7 @@
 #ifndef LEDGER_REPAIR_BATCH_H
 #define LEDGER_REPAIR_BATCH_H
 
-#include "bk-ledger/repair/ledger_repair.h"
+#include "bk-ledger/repair/copy/ledger_repair.h"
 
 #include "connect/runtime.h"
 

@@ -8,9 +8,9 @@
 #include "bk-ledger/integrity/repair_service.h"
 
 #include "bk-ledger/integrity/repair_batch.h"
-#include "bk-ledger/repair/auditor.h"
-#include "bk-ledger/repair/refill.h"
-#include "bk-ledger/repair/repair_worker.h"
+#include "bk-ledger/repair/service/auditor.h"
+#include "bk-ledger/repair/service/refill.h"
+#include "bk-ledger/repair/service/repair_worker.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"

@@ -2,7 +2,7 @@
 #ifndef LEDGER_REPAIR_SERVICE_H
 #define LEDGER_REPAIR_SERVICE_H
 
-#include "bk-ledger/repair/ledger_repair.h"
+#include "bk-ledger/repair/copy/ledger_repair.h"
 
 #include "connect/runtime.h"
 

@@ -18,7 +18,7 @@
 
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
-#include "bk-ledger/repair/replica_check.h"
+#include "bk-ledger/repair/check/replica_check.h"
 
 #include "env/fiber.h"
 #include "tool/progress.h"

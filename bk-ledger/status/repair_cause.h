@@ -2,7 +2,7 @@
 #ifndef LEDGER_REPAIR_CAUSE_H
 #define LEDGER_REPAIR_CAUSE_H
 
-#include "bk-ledger/repair/repair_space.h"
+#include "bk-ledger/repair/copy/repair_space.h"
 #include "bk-ledger/status/checks.h"
 
 /* The causes, in ascending order of how much they need an operator. */

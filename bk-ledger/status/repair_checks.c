@@ -18,7 +18,7 @@
 #include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
-#include "bk-ledger/repair/check_queue.h"
+#include "bk-ledger/repair/check/check_queue.h"
 #include "bk-ledger/status/few_copies.h"
 #include "bk-ledger/status/repair_cause.h"
 

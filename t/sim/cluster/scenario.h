@@ -5,7 +5,7 @@
 #ifndef T_SCENARIO_H
 #define T_SCENARIO_H
 
-#include "bk-ledger/repair/ledger_repair.h"
+#include "bk-ledger/repair/copy/ledger_repair.h"
 #include "t/sim/sim_oracle.h"
 
 #define SCENARIO_ENTRIES 1000 /* The most entries of one writer. */

@@ -2,7 +2,7 @@
 #include "t/sim/cluster/slow.h"
 
 #include "base/log/log.h"
-#include "bk-ledger/repair/ledger_repair.h"
+#include "bk-ledger/repair/copy/ledger_repair.h"
 #include "wire/bookie/batch.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-# bk-ledger/repair/refill.c life
+# bk-ledger/repair/service/refill.c life
 # The refill skips every closed ledger that the store's clock shows as a day old.
 # expect: lacks entries
 # seed: 34

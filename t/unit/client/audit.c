@@ -2,9 +2,9 @@
  * audit.c - tests the auditor and the repair worker in a simulated cluster,
  * where together they must find and repair losses without any operator.
  */
-#include "bk-ledger/repair/auditor.h"
-#include "bk-ledger/repair/full_check.h"
-#include "bk-ledger/repair/repair_worker.h"
+#include "bk-ledger/repair/service/auditor.h"
+#include "bk-ledger/repair/service/full_check.h"
+#include "bk-ledger/repair/service/repair_worker.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/underrep/underrep.h"
 #include "t/lib/tap.h"

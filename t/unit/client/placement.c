@@ -1,6 +1,6 @@
 /* placement.c - tests the choice of bookies, with and without racks. */
 #include "client/core/placement.h"
-#include "bk-ledger/repair/delays.h"
+#include "bk-ledger/repair/check/delays.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_cluster.h"
 

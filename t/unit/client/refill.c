@@ -3,7 +3,7 @@
  * they missed during an outage. In the simulated cluster, bookie 0 lacks the
  * entries of a closed ledger.
  */
-#include "bk-ledger/repair/refill.h"
+#include "bk-ledger/repair/service/refill.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
 #include "meta/underrep/underrep.h"

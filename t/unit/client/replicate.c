@@ -1,6 +1,6 @@
 /* replicate.c - tests the repair of a single ledger in a simulated cluster. */
-#include "bk-ledger/repair/ledger_move.h"
-#include "bk-ledger/repair/ledger_repair.h"
+#include "bk-ledger/repair/copy/ledger_move.h"
+#include "bk-ledger/repair/copy/ledger_repair.h"
 #include "client/core/lost.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_oracle.h"

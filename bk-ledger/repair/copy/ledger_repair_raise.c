@@ -1,0 +1,371 @@
+/*
+ * ledger_repair_raise.c - raises the number of copies of one ledger.
+ *
+ * The ledger must be closed. The new bookies could lack the last entries of an open
+ * ledger, and a recovery would conclude that those entries were never written.
+ *
+ * Each fragment keeps its bookies, so a reader with the old metadata still finds
+ * every entry. The steps are:
+ *
+ * - Choose the additional bookies of all fragments, and reserve their space.
+ * - Copy every entry to them. Until the metadata lists them, only the repair lock
+ *   keeps their garbage collection from freeing the copies as surplus.
+ * - Enlarge all ensembles and the write quorum with one compare-and-set, in the
+ *   session that holds the lock. The ack quorum stays, because it records how the
+ *   entries were confirmed.
+ */
+#include "bk-ledger/repair/copy/ledger_repair_impl.h"
+
+#include "bk-ledger/repair/copy/repair_space.h"
+
+#include "client/core/placement.h"
+#include "client/ledger/recover.h"
+#include "env/fiber.h"
+#include "meta/underrep/underrep.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define POLL_INTERVAL (250 * BK_MS)
+/* Readers of release 0.3.0 take a ledger whose sizes have changed for deleted. This
+ * pause lets those that follow the writer see the close first. */
+#define FOLLOWER_PAUSE BK_SECOND
+
+struct raise {
+	struct ledger_repair *repair;
+	const struct bk_ledger_meta *meta; /* As it was checked. */
+	int more;     /* Additional bookies per fragment. */
+	char **added; /* `more` bookie ids for each fragment. */
+	/* The bookies that a write has failed on. */
+	char *failed[BK_ENSEMBLE_MAX];
+	size_t nfailed;
+	int32_t version; /* The latest known version of the metadata. */
+};
+
+/* The functions below close the ledger. */
+
+static enum bk_status
+read_state(const struct ledger_repair *r, enum bk_ledger_state *state)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status =
+	    bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, &m, NULL);
+
+	*state = m.state;
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+/* More copies are not urgent enough to fence a writer, so the ledger is recovered only
+ * if its writer is known to be gone. */
+static enum bk_status
+await_close(struct ledger_repair *r)
+{
+	int64_t deadline = bk_now(r->c->env) + r->options.grace;
+	enum bk_ledger_state state = r->found->meta.state;
+	enum bk_status status;
+
+	while (state != BK_LEDGER_CLOSED) {
+		enum ledger_writer writer = ledger_repair_notify_writer(r);
+
+		if (writer == LEDGER_WRITER_GONE)
+			return (
+			    bk_recover(r->c, r->ledger_id, NULL, NULL, NULL));
+		if (writer == LEDGER_WRITER_UNKNOWN ||
+		    bk_now(r->c->env) > deadline + POLL_INTERVAL)
+			return (BK_ENOTCLOSED);
+		if ((status = bk_sleep(r->c->env, POLL_INTERVAL)) != BK_OK ||
+		    (status = read_state(r, &state)) != BK_OK)
+			return (status);
+	}
+	return (BK_OK);
+}
+
+static enum bk_status
+close_ledger(struct ledger_repair *r)
+{
+	const struct bk_ledger_meta *m = &r->found->meta;
+	char *const *members = m->fragments[m->nfragments - 1].bookies;
+	size_t more = (size_t)(r->options.copies - m->ensemble_size);
+	const char *spares[BK_ENSEMBLE_MAX];
+	enum bk_status status;
+
+	/* Do not disturb the writer in vain. */
+	if (bk_placement_choose(r->c, (const char *const *)members,
+		(size_t)m->ensemble_size, more, false, spares) < more)
+		return (BK_ENOTENOUGH);
+	if ((status = await_close(r)) == BK_ENOLEDGER)
+		return (BK_OK);
+	return (status == BK_OK ? bk_sleep(r->c->env, FOLLOWER_PAUSE) : status);
+}
+
+/* The functions below choose the additional bookies. */
+
+static char **
+added_to(const struct raise *k, size_t fragment_index)
+{
+	return (&k->added[fragment_index * (size_t)k->more]);
+}
+
+static int64_t
+space_needed(const struct raise *k, size_t fragment_index)
+{
+	const struct ledger_repair *r = k->repair;
+	struct member_check intact[BK_ENSEMBLE_MAX] = {0};
+	struct fragment f = fragment_of_closed(k->meta, fragment_index, intact);
+
+	return (f.last < f.first ?
+		-1 :
+		repair_space_needed(r->c, r->ledger_id, r->found, &f));
+}
+
+static size_t
+list_excluded(const struct raise *k, size_t fragment_index,
+    const char *excluded[3 * BK_ENSEMBLE_MAX])
+{
+	char *const *added = added_to(k, fragment_index);
+	size_t n = 0;
+
+	for (size_t i = 0; i < k->nfailed; i++)
+		excluded[n++] = k->failed[i];
+	for (int i = 0; i < k->meta->ensemble_size; i++)
+		excluded[n++] = k->meta->fragments[fragment_index].bookies[i];
+	for (int i = 0; i < k->more; i++)
+		if (added[i] != NULL)
+			excluded[n++] = added[i];
+	return (n);
+}
+
+/* Store in *slot a further bookie for the fragment that has space for `bytes`. That is -1
+ * if the fragment has no entries. */
+static enum bk_status
+choose_bookie(const struct raise *k, size_t fragment_index, int64_t bytes,
+    char **slot)
+{
+	struct ledger_repair *r = k->repair;
+	const char *excluded[3 * BK_ENSEMBLE_MAX];
+	size_t n = list_excluded(k, fragment_index, excluded), nfull = 0;
+	enum bk_status status = BK_ENOTENOUGH;
+	char *full[BK_ENSEMBLE_MAX], *id;
+	bool has_other;
+
+	while (n <= BK_ENSEMBLE_MAX &&
+	    (id = ledger_repair_draw_spare(r, excluded, n, &has_other)) !=
+		NULL) {
+		if (bytes < 0 || repair_space_reserve(r->c, id, bytes, slot)) {
+			*slot = id;
+			status = BK_OK;
+			break;
+		}
+		excluded[n++] = full[nfull++] = id;
+		status = BK_ENOSPACE;
+	}
+	r->result->lacks_space = status == BK_ENOSPACE;
+	while (nfull > 0)
+		free(full[--nfull]);
+	return (status);
+}
+
+static enum bk_status
+choose_bookies(const struct raise *k)
+{
+	enum bk_status status = BK_OK;
+
+	for (size_t f = 0; f < k->meta->nfragments && status == BK_OK; f++) {
+		int64_t bytes = space_needed(k, f);
+
+		for (int i = 0; i < k->more && status == BK_OK; i++)
+			status = choose_bookie(k, f, bytes, &added_to(k, f)[i]);
+	}
+	return (status);
+}
+
+/* The functions below copy the entries. Every member has every entry, so the copy for an
+ * additional bookie is the same as that for the replacement of any member. One pass over
+ * a fragment serves as many bookies as the fragment has members. */
+
+static size_t
+count_passes(const struct raise *k)
+{
+	return ((size_t)howmany(k->more, k->meta->ensemble_size));
+}
+
+/* The check has found no faulty fragment. List one for each pass in its result, from
+ * which the progress is computed. */
+static enum bk_status
+list_passes(const struct raise *k)
+{
+	struct check_result *c = k->repair->found;
+	size_t passes = count_passes(k), n = k->meta->nfragments * passes;
+
+	assert(c->nfragments == 0);
+	free(c->fragments);
+	if ((c->fragments = calloc(n, sizeof(*c->fragments))) == NULL)
+		return (BK_ENOMEM);
+	for (; c->nfragments < n; c->nfragments++) {
+		struct member_check *members =
+		    calloc((size_t)k->meta->ensemble_size, sizeof(*members));
+
+		if (members == NULL)
+			return (BK_ENOMEM);
+		c->fragments[c->nfragments] = fragment_of_closed(k->meta,
+		    c->nfragments / passes, members);
+	}
+	return (BK_OK);
+}
+
+/* Choose another bookie in place of the one in *slot, on which a write has failed. */
+static enum bk_status
+replace_failed(struct raise *k, size_t fragment_index, char **slot)
+{
+	enum bk_status status;
+
+	if (k->nfailed == BK_ENSEMBLE_MAX)
+		return (k->repair->write_failure);
+	repair_space_release(slot);
+	k->failed[k->nfailed++] = *slot;
+	*slot = NULL;
+	status = choose_bookie(k, fragment_index,
+	    space_needed(k, fragment_index), slot);
+	return (status == BK_ENOTENOUGH ? k->repair->write_failure : status);
+}
+
+static bool
+copy_to(struct ledger_repair *r, char *const *bookies, int n)
+{
+	bool is_copied;
+
+	/* The copy must not drop a slow target, whose id it does not own. */
+	assert(r->has_other_spare == 0);
+	memcpy(r->targets, bookies, (size_t)n * sizeof(*bookies));
+	is_copied = ledger_repair_copy(r);
+	memset(r->targets, 0, sizeof(r->targets));
+	bk_runs_fini(&r->copy.lost);
+	return (is_copied);
+}
+
+/* Run the pass r->at until its bookies have all entries. */
+static enum bk_status
+run_pass(struct raise *k)
+{
+	struct ledger_repair *r = k->repair;
+	size_t index = ledger_repair_fragment(r)->fragment_index;
+	int first = (int)(r->at % count_passes(k)) * k->meta->ensemble_size;
+	int n = MIN(k->more - first, k->meta->ensemble_size);
+	char **slots = &added_to(k, index)[first];
+	enum bk_status status;
+
+	while (!copy_to(r, slots, n)) {
+		int failed = 0;
+
+		while (failed < n && slots[failed] != r->copy.target)
+			failed++;
+		if (failed == n)
+			return (r->failure);
+		if ((status = replace_failed(k, index, &slots[failed])) !=
+		    BK_OK)
+			return (status);
+		r->failure = BK_OK;
+		r->result->bookie[0] = '\0';
+	}
+	for (int i = 0; i < n; i++)
+		repair_space_release(&slots[i]);
+	return (bk_fiber_check(r->c->env));
+}
+
+static enum bk_status
+copy_entries(struct raise *k)
+{
+	struct ledger_repair *r = k->repair;
+	enum bk_status status = list_passes(k);
+
+	for (r->at = 0; status == BK_OK && r->at < r->found->nfragments;
+	     r->at++)
+		status = run_pass(k);
+	return (status);
+}
+
+/* The functions below change the metadata. */
+
+static enum bk_update
+enlarge(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	const struct raise *k = arg;
+	const struct ledger_repair *r = k->repair;
+
+	/* The next check shows whether the change was this one or another. */
+	if (k->version != r->found->version)
+		return (BK_UPDATE_DONE);
+	*status = BK_ESESSION;
+	if (bk_meta_session(r->c->tree->meta) != r->session)
+		return (BK_UPDATE_STOP);
+	*status = BK_ENOMEM;
+	if (bk_ledger_meta_enlarge(m, k->more, (const char *const *)k->added) !=
+	    0)
+		return (BK_UPDATE_STOP);
+	m->write_quorum = m->ensemble_size;
+	return (BK_UPDATE_WRITE);
+}
+
+static enum bk_status
+write_metadata(struct raise *k)
+{
+	const struct ledger_repair *r = k->repair;
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	status = bk_underrep_check_lock(r->c->tree, r->ledger_id);
+	if (status != BK_OK)
+		return (status == BK_EHELD || status == BK_ENONODE ?
+			BK_ESESSION :
+			status);
+	bk_ledger_meta_init(&m);
+	status = bk_ledger_update(r->c->tree, r->ledger_id, enlarge, k, &m,
+	    &k->version);
+	if (status == BK_OK && m.write_quorum > k->meta->write_quorum &&
+	    r->events->raised != NULL)
+		r->events->raised(r->arg, k->meta->write_quorum,
+		    m.write_quorum);
+	bk_ledger_meta_fini(&m);
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static enum bk_status
+add_copies(struct ledger_repair *r)
+{
+	struct raise k = {.repair = r, .meta = &r->found->meta, .version = -1};
+	enum bk_status status;
+	size_t n;
+
+	k.more = r->options.copies - k.meta->ensemble_size;
+	n = k.meta->nfragments * (size_t)k.more;
+	assert(r->locked && k.more > 0);
+	if ((k.added = calloc(n, sizeof(*k.added))) == NULL)
+		return (BK_ENOMEM);
+	if ((status = choose_bookies(&k)) == BK_OK &&
+	    (status = copy_entries(&k)) == BK_OK)
+		status = write_metadata(&k);
+	while (n-- > 0) {
+		repair_space_release(&k.added[n]);
+		free(k.added[n]);
+	}
+	while (k.nfailed > 0)
+		free(k.failed[--k.nfailed]);
+	free(k.added);
+	return (status);
+}
+
+enum bk_status
+ledger_repair_raise(struct ledger_repair *r)
+{
+	const struct bk_ledger_meta *m = &r->found->meta;
+	enum bk_status status;
+
+	if (m->write_quorum < m->ensemble_size)
+		return (BK_EINVAL);
+	status = m->state == BK_LEDGER_CLOSED ? add_copies(r) : close_ledger(r);
+	r->result->raise_failed = status != BK_OK;
+	return (status);
+}
