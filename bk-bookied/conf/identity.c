@@ -1,6 +1,7 @@
 /* identity.c - builds the advertised endpoints and derives the bookie id. */
 #include "bk-bookied/conf/identity.h"
 #include "base/file/path.h"
+#include "base/os/proc.h"
 #include "daemon/advertise.h"
 #include "version.h"
 
@@ -91,6 +92,8 @@ identity_find(struct identity *i, const struct identity_subject *subject,
 
 	memset(i, 0, sizeof(*i));
 	(void)strlcpy(i->info.version, BK_VERSION, sizeof(i->info.version));
+	if (!bk_boot_id(i->info.machine))
+		i->info.machine[0] = '\0';
 	if (subject->rack != NULL &&
 	    strlcpy(i->info.rack, subject->rack, sizeof(i->info.rack)) >=
 		sizeof(i->info.rack)) {

@@ -1,20 +1,12 @@
-/* domains.c - compares the bookies' racks, hosts, boot ids and device numbers. */
+/* domains.c - compares the bookies' racks, machines, boot ids and device numbers. */
 #include "bk-ledger/balance/domains.h"
 
 #include "bk-ledger/common/reply_fields.h"
 
+#include "client/core/spread.h"
+
 #include <stdio.h>
 #include <string.h>
-
-static const char *
-rack_of(const struct bk_client *c, const struct surveyed_bookie *b)
-{
-	const char *rack = c->candidates.rack != NULL ?
-	    c->candidates.rack(c->candidates.arg, b->item->id) :
-	    NULL;
-
-	return (rack != NULL ? rack : "");
-}
 
 static bool
 share_kernel(const struct surveyed_bookie *a, const struct surveyed_bookie *b)
@@ -25,25 +17,11 @@ share_kernel(const struct surveyed_bookie *a, const struct surveyed_bookie *b)
 	    reply_field(b->reply, "boot", y) && strcmp(x, y) == 0);
 }
 
-/* Return the length of the part of an address that names the machine. All Unix sockets
- * are on this one. */
-static size_t
-host_length(const char *address)
-{
-	const char *colon = strncmp(address, "unix:", 5) == 0 ?
-	    strchr(address, ':') :
-	    strrchr(address, ':');
-
-	return (colon != NULL ? (size_t)(colon - address) + 1 : 0);
-}
-
 static bool
-share_host(const struct surveyed_bookie *a, const struct surveyed_bookie *b)
+share_machine(const struct bk_client *c, const char *a, const char *b)
 {
-	size_t n = host_length(a->item->address);
-
-	return (n > 0 && n == host_length(b->item->address) &&
-	    strncmp(a->item->address, b->item->address, n) == 0);
+	return (bk_machine_of(c, a) != 0 &&
+	    bk_machine_of(c, a) == bk_machine_of(c, b));
 }
 
 static bool
@@ -92,10 +70,11 @@ balance_find_domains(struct bk_runtime *s, struct balance_survey *v)
 			const struct surveyed_bookie *b = &v->bookies[k];
 			bool has_same_kernel = share_kernel(a, b);
 
-			if (strcmp(rack_of(&s->client, a),
-				rack_of(&s->client, b)) == 0)
+			if (strcmp(bk_rack_of(&s->client, a->item->id),
+				bk_rack_of(&s->client, b->item->id)) == 0)
 				merge(m, BALANCE_RACK, i, k);
-			if (has_same_kernel || share_host(a, b))
+			if (has_same_kernel ||
+			    share_machine(&s->client, a->item->id, b->item->id))
 				merge(m, BALANCE_MACHINE, i, k);
 			if (has_same_kernel && share_device(a, b))
 				merge(m, BALANCE_DISK, i, k);

@@ -1,7 +1,8 @@
 /*
  * plan.c - a greedy planner.
  *
- * A pass offers each replica once to the emptiest disk that may take it. The next offer
+ * A pass offers each replica once to the disks that may take it. It prefers the machines
+ * with the fewest other copies of its entries, and then the emptiest disk. The next offer
  * is always the largest remaining replica of the fullest disk. Each stage repeats
  * passes until one moves nothing. That must happen, because every move lowers the variance
  * of the disks' usage.
@@ -202,18 +203,46 @@ is_emptier(const struct balance_model *m, size_t a, size_t b)
 			 x->size > 0 && usage(x) < usage(y));
 }
 
+/* Count the members on the machine of `to` that share a write set with the replica. */
+static size_t
+count_neighbours(const struct balance_model *m, const struct balance_replica *r,
+    size_t to)
+{
+	const struct balance_ledger *l = &m->ledgers[r->ledger];
+	size_t machine = m->bookies[to].domain[BALANCE_MACHINE];
+	size_t e = l->ensemble_size, n = 0;
+
+	for (size_t i = 0; i < l->nfragments * e; i++)
+		for (size_t k = 1; l->members[i] == r->bookie && k < e; k++) {
+			size_t other = l->members[i - i % e + (i + k) % e];
+
+			n += MIN(k, e - k) < l->write_quorum &&
+			    m->bookies[other].domain[BALANCE_MACHINE] ==
+				machine;
+		}
+	return (n);
+}
+
 static size_t
 find_target(const struct planner *p, const struct stage *stage,
     const struct balance_replica *r)
 {
-	size_t best = NONE;
+	size_t best = NONE, fewest = SIZE_MAX;
 
 	if (r->bytes <= 0 || disk_of(p->m, r->bookie)->size == 0)
 		return (NONE);
-	for (size_t b = 0; b < p->m->nbookies; b++)
-		if ((best == NONE || is_emptier(p->m, b, best)) &&
-		    test_move(p, stage, r, b) == BALANCE_NO_OBSTACLE)
+	for (size_t b = 0; b < p->m->nbookies; b++) {
+		size_t n;
+
+		if ((fewest == 0 && !is_emptier(p->m, b, best)) ||
+		    test_move(p, stage, r, b) != BALANCE_NO_OBSTACLE)
+			continue;
+		n = count_neighbours(p->m, r, b);
+		if (n < fewest || (n == fewest && is_emptier(p->m, b, best))) {
 			best = b;
+			fewest = n;
+		}
+	}
 	return (best);
 }
 

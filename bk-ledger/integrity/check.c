@@ -17,6 +17,7 @@
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/accept_loss.h"
+#include "bk-ledger/integrity/exposure_note.h"
 #include "bk-ledger/repair/check/check_queue.h"
 
 #include "base/log/log.h"
@@ -65,7 +66,8 @@ struct checking {
 	struct bk_runtime *runtime;
 	struct rows *out;
 	bool deep;
-	const char *name; /* The named log that owns the ledgers, or NULL. */
+	const char *name;    /* The named log that owns the ledgers, or NULL. */
+	const char *operand; /* NULL if all ledgers are checked. */
 	const int64_t *ids;
 	size_t n;
 	/* If true, a ledger that does not exist is an error. */
@@ -349,7 +351,9 @@ check_ledgers(struct checking *k)
 	struct check_queue q = {.client = &k->runtime->client,
 	    .ids = k->ids,
 	    .n = k->n,
-	    .options = {.deep = k->deep, .exhaustive = true, .placement = true},
+	    .options = {.deep = k->deep,
+		.exhaustive = true,
+		.placement = PLACEMENT_RACKS},
 	    .heavy = HEAVY};
 	const struct bk_progress_work work = {
 	    .target = k->name != NULL ? k->name : "check",
@@ -358,6 +362,7 @@ check_ledgers(struct checking *k)
 	    .arg = &q,
 	};
 	struct bk_progress *progress = bk_progress_new(k->runtime->loop, &work);
+	struct exposure_note exposed = {0};
 	int code = EX_OK, one;
 
 	while (q.taken < q.n) {
@@ -367,9 +372,13 @@ check_ledgers(struct checking *k)
 
 		one = report_ledger(k, &slot, status);
 		code = one != EX_OK ? one : code;
+		if (status == BK_OK)
+			exposure_note_add(&exposed, k->runtime, slot.ledger_id,
+			    slot.result);
 		check_result_free(slot.result);
 	}
 	bk_progress_free(progress);
+	exposure_note_print(&exposed, k->operand);
 	return (code);
 }
 
@@ -396,6 +405,7 @@ check_one(const struct checking *defaults, const char *operand)
 	struct bk_operand t = bk_operand_require(operand);
 	struct checking k = *defaults;
 
+	k.operand = operand;
 	if (t.is_name)
 		return (check_named_log(&k, t.text));
 	k.ids = &t.ledger_id;

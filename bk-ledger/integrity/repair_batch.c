@@ -41,6 +41,7 @@ struct batch {
 	/* The ledgers that the first pass has left to the second. */
 	int64_t *postponed;
 	size_t npostponed;
+	size_t unspread; /* Ledgers with result.spread_failed. */
 	bool is_first_pass, is_aborted, has_warned;
 	/* Array with one element per concurrent repair (options->jobs). */
 	struct job *jobs;
@@ -332,6 +333,7 @@ run_jobs(struct batch *m, const int64_t *ids, size_t n)
 			return (EX_TEMPFAIL);
 		}
 		warn_of_unsampled(m, j);
+		m->unspread += j->result.spread_failed;
 		if (j->result.is_postponed)
 			m->postponed[m->npostponed++] = j->ledger_id;
 		else if (j->status != BK_OK)
@@ -349,6 +351,11 @@ run_passes(struct batch *m, const int64_t *ids)
 		return (code);
 	m->is_first_pass = false;
 	later = run_jobs(m, m->postponed, m->npostponed);
+	if (m->unspread > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%zu ledger(s) still depend on one machine: they are open, or "
+		    "too few bookies on other machines are writable and have space",
+		    m->unspread);
 	return (later != EX_OK ? later : code);
 }
 

@@ -39,12 +39,15 @@ static struct {
 static void
 init_batch_options(struct repair_batch_options *o)
 {
+	bool moves = !opt.follow && opt.copies == 0;
+
 	*o = (struct repair_batch_options){
 	    .replicate =
 		{
 		    .check = {.deep = opt.deep,
 			.exhaustive = !opt.follow,
-			.placement = !opt.follow && opt.copies == 0},
+			.placement = moves ? PLACEMENT_RACKS : PLACEMENT_ANY},
+		    .spreads = moves,
 		    .copies = (int)opt.copies,
 		    .grace = opt.grace,
 		    .lock_wait = opt.wait,

@@ -19,6 +19,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/repair/check/check_queue.h"
+#include "bk-ledger/repair/check/exposure.h"
 #include "bk-ledger/status/few_copies.h"
 #include "bk-ledger/status/repair_cause.h"
 
@@ -111,11 +112,12 @@ list_slow(const struct bookie_list *l, const char *ids[SLOW_MAX])
 }
 
 /* Check the replicas of the ledgers, newest first, and store the results in
- * `verdicts`, `causes` and `few`. Return whether an error or the time limit left a
- * ledger unchecked. */
+ * `verdicts`, `causes`, `few` and `exposed`. Return whether an error or the time limit
+ * left a ledger unchecked. */
 static bool
 check_ledgers(const struct survey *v, enum verdict *verdicts,
-    struct repair_causes *causes, struct few_copies *few)
+    struct repair_causes *causes, struct few_copies *few,
+    size_t exposed[EXPOSURE_NONE + 1])
 {
 	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
@@ -151,6 +153,9 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 			repair_causes_add(causes, v->ledgers[at], c);
 		if (status == BK_OK)
 			few_copies_add(few, &c->meta);
+		if (status == BK_OK &&
+		    bk_registry_has_several_machines(v->runtime->registry))
+			exposed[exposure_of_ledger(q.client, c)]++;
 		check_result_free(c);
 	}
 	return (failed);
@@ -178,12 +183,33 @@ add_marks(const struct survey *v, enum verdict *verdicts)
 	return (status);
 }
 
+/* Note the ledgers that depend on one machine. `exposed` has the number of each kind. */
+static void
+note_exposed(struct health *h, const size_t *exposed)
+{
+	char advice[EXPOSURE_ADVICE_SIZE];
+	size_t total = 0;
+
+	for (enum exposure kind = 0; kind < EXPOSURE_NONE; kind++) {
+		if (exposed[kind] == 0)
+			continue;
+		health_note(h, HEALTH_REPLICAS,
+		    "; the loss of one machine would destroy %zu %sledger(s); %s",
+		    exposed[kind], total > 0 ? "more " : "",
+		    exposure_advice(kind, NULL, advice));
+		total += exposed[kind];
+	}
+	if (total > 0)
+		health_number(h, HEALTH_REPLICAS, "on_one_machine",
+		    (int64_t)total);
+}
+
 enum bk_status
 check_replicas(struct survey *v)
 {
 	struct health *h = v->health;
 	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
-	size_t checked = 0, n = 0, lost = 0;
+	size_t checked = 0, n = 0, lost = 0, exposed[EXPOSURE_NONE + 1] = {0};
 	struct few_copies few = {.survey = v};
 	struct repair_causes causes;
 	enum bk_status status;
@@ -193,7 +219,7 @@ check_replicas(struct survey *v)
 		free(verdicts);
 		return (BK_ENOMEM);
 	}
-	failed = check_ledgers(v, verdicts, &causes, &few);
+	failed = check_ledgers(v, verdicts, &causes, &few, exposed);
 	repair_causes_fini(&causes);
 	status = add_marks(v, verdicts);
 	for (size_t i = 0; i < v->nledgers; i++) {
@@ -222,6 +248,7 @@ check_replicas(struct survey *v)
 	health_number(h, HEALTH_REPLICAS, "underreplicated", (int64_t)n);
 	few_copies_report(&few);
 	few_copies_fini(&few);
+	note_exposed(h, exposed);
 	if (lost > 0) {
 		health_problem(h, HEALTH_REPLICAS,
 		    "%zu ledger(s) have entries with no available copy", lost);

@@ -54,6 +54,22 @@ is_registered(void *arg, const char *id)
 	return (bk_registry_find(s->registry, id) != NULL);
 }
 
+static const char *
+rack_of(void *arg, const char *id)
+{
+	const struct bk_runtime *s = arg;
+
+	return (bk_registry_rack(s->registry, id));
+}
+
+static size_t
+machine_of(void *arg, const char *id)
+{
+	const struct bk_runtime *s = arg;
+
+	return (bk_registry_machine(s->registry, id));
+}
+
 void
 relay_derive_clients(struct relay *r)
 {
@@ -62,7 +78,9 @@ relay_derive_clients(struct relay *r)
 	r->degraded = s->client;
 	r->degraded.candidates = (struct bk_candidates){.arg = s,
 	    .writable = list_for_degraded,
-	    .known = is_registered};
+	    .known = is_registered,
+	    .rack = rack_of,
+	    .machine = machine_of};
 	r->reserve = r->degraded;
 	r->reserve.candidates.writable = list_for_reserve;
 	r->reserve.high_priority = true;

@@ -68,6 +68,16 @@ rack_of(void *arg, const char *id)
 					 NULL);
 }
 
+static size_t
+machine_of(void *arg, const char *id)
+{
+	const struct bk_runtime_impl *in = arg;
+
+	return (in->s.registry != NULL ?
+		bk_registry_machine(in->s.registry, id) :
+		0);
+}
+
 static int64_t
 free_space_of(void *arg, const char *id)
 {
@@ -375,6 +385,7 @@ bk_runtime_open_client(struct bk_runtime_impl *in)
 	c->candidates.writable = list_writable;
 	c->candidates.known = is_known;
 	c->candidates.rack = rack_of;
+	c->candidates.machine = machine_of;
 	c->candidates.free_space = free_space_of;
 	if (in->s.demand && in->config.need_all)
 		c->candidates.need = need;

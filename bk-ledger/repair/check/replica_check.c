@@ -219,17 +219,20 @@ mark_faulty_members(const struct check_result *r, struct fragment *f)
 }
 
 /* If a fragment has all its replicas, flag the bookies that should be replaced
- * to spread the replicas over more than one rack. */
+ * to spread the replicas over more than one rack or machine. */
 static void
 mark_misplaced_members(const struct replica_check *k, struct fragment *f)
 {
 	const struct check_result *r = k->result;
+	struct bk_spread s;
 	int p;
 
 	if (f->bad != 0 || !f->closed || f->last < f->first)
 		return;
-	f->bad = bk_placement_misplaced(k->c, &r->quorum,
-	    (const char *const *)r->meta.fragments[f->fragment_index].bookies);
+	bk_spread_of_fragment(&s, k->c, &r->meta, f->fragment_index);
+	f->bad = k->options.placement == PLACEMENT_RACKS ?
+	    bk_placement_rack_moves(&s) :
+	    bk_placement_machine_moves(&s);
 	for (p = 0; p < r->meta.ensemble_size; p++)
 		if ((f->bad >> p & 1) != 0)
 			f->members[p].fault = FAULT_MISPLACED;
@@ -246,7 +249,7 @@ finalize_result(struct replica_check *k)
 		struct fragment *f = &r->fragments[i];
 
 		mark_faulty_members(r, f);
-		if (k->options.placement)
+		if (k->options.placement != PLACEMENT_ANY)
 			mark_misplaced_members(k, f);
 		if (f->bad == 0)
 			fragment_fini(f, r->meta.ensemble_size);

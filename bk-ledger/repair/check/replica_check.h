@@ -33,7 +33,7 @@
 enum member_fault {
 	FAULT_NONE,
 	/* The bookie has all its entries, but every replica is in the same
-	 * rack. */
+	 * rack, or on one machine; see options.placement. */
 	FAULT_MISPLACED,
 	/* The bookie has all its entries, but reports that it may have lost some. */
 	FAULT_LIMBO,
@@ -106,8 +106,9 @@ struct replica_check_options {
 	/* Read every entry from a bookie that returns no entry list, so that a
 	 * result without faults proves that every replica exists. */
 	bool exhaustive;
-	/* Also report a fault if all replicas are in the same rack. */
-	bool placement;
+	/* Also report a fault if all replicas are in the same rack, or on the same machine,
+	 * and another bookie would help. */
+	enum { PLACEMENT_ANY, PLACEMENT_RACKS, PLACEMENT_MACHINES } placement;
 	/* Bookies to treat as lost, because they are being retired. */
 	const char *const *avoid;
 	size_t navoid;

@@ -23,6 +23,8 @@
  */
 #include "bk-ledger/repair/copy/ledger_repair_impl.h"
 
+#include "bk-ledger/repair/check/exposure.h"
+
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
@@ -397,6 +399,36 @@ repair_and_raise(struct ledger_repair *r)
 	return (status);
 }
 
+static enum exposure
+exposure_of(const struct ledger_repair *r)
+{
+	return (r->found != NULL ? exposure_of_ledger(r->c, r->found) :
+				   EXPOSURE_NONE);
+}
+
+/* Move copies of an intact ledger to other machines. It is not an error if the writer
+ * keeps the ledger open, or if those machines lack space. */
+static enum bk_status
+spread(struct ledger_repair *r)
+{
+	const struct bk_ledger_meta *m = &r->found->meta;
+	enum bk_status status = BK_OK;
+
+	if (exposure_of_fragment(r->c, m, m->nfragments - 1) ==
+	    EXPOSURE_MOVABLE)
+		status = ledger_repair_await_close(r);
+	if (status != BK_OK && status != BK_ENOTCLOSED &&
+	    status != BK_ENOLEDGER)
+		return (status);
+	r->options.check.placement = PLACEMENT_MACHINES;
+	r->refilled = -1;
+	r->rounds = 0;
+	status = run_rounds(r);
+	r->result->spread_failed =
+	    status == BK_OK && exposure_of(r) != EXPOSURE_NONE;
+	return (status);
+}
+
 /* An index can be built again, so one with an unreadable entry is not worth an
  * operator's attention. A bookie that is merely slow proves nothing. */
 static bool
@@ -413,6 +445,9 @@ repair_and_unmark(struct ledger_repair *r)
 {
 	enum bk_status status = repair_and_raise(r);
 
+	if (status == BK_OK && r->options.spreads &&
+	    exposure_of(r) == EXPOSURE_MOVABLE)
+		status = spread(r);
 	end_round(r);
 	if (is_lost_index(r, status))
 		status = bk_ledger_remove(r->c->tree, r->ledger_id);

@@ -65,6 +65,8 @@ struct ledger_repair_options {
 	/* If the write quorum is lower, add bookies until the ledger has this many
 	 * copies. */
 	int copies;
+	/* If true, and one machine has all copies of some entries, move a copy to another. */
+	bool spreads;
 	int64_t rate;        /* Bytes written per second; 0 for no limit. */
 	int64_t *rate_clock; /* See struct fragment_copy_config. */
 };
@@ -106,6 +108,8 @@ struct ledger_repair_result {
 	bool lacks_space;
 	/* The ledger was intact, but could not be given options.copies copies. */
 	bool raise_failed;
+	/* The ledger is intact, but the attempt to spread it has not succeeded. */
+	bool spread_failed;
 	/* The status is BK_ETIMEOUT, because options->postpones has left work undone. */
 	bool is_postponed;
 	/* A slow bookie from which a check read no sample, or "". */

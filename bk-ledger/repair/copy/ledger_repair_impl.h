@@ -5,6 +5,8 @@
 #include "bk-ledger/repair/copy/fragment_copy.h"
 #include "bk-ledger/repair/copy/ledger_repair.h"
 
+#include "client/core/placement.h"
+
 struct ledger_repair {
 	struct bk_client *c;
 	int64_t ledger_id;
@@ -91,11 +93,11 @@ bool ledger_repair_postpones(const struct ledger_repair *r);
 bool ledger_repair_may_drop(void *arg, int position);
 /* Remove the targets that the copy has dropped, and return whether any is left. */
 bool ledger_repair_remove_dropped(struct ledger_repair *r);
-/* Choose a spare that is not in `taken`, and prefer one that responds promptly. The call
+/* Choose a spare for the vacancy, and prefer one that responds promptly. The call
  * blocks, and the caller frees the id. Return NULL if there is none. Otherwise *has_other
  * says whether another spare would serve as well. */
 char *ledger_repair_draw_spare(const struct ledger_repair *r,
-    const char *const *taken, size_t n, bool *has_other);
+    const struct bk_vacancy *v, bool *has_other);
 /* Return whether all of these bookies are in options.check.avoid. */
 bool ledger_repair_lists_only_avoided(const struct ledger_repair *r,
     char *const *ids, size_t n);
@@ -120,6 +122,9 @@ enum ledger_writer ledger_repair_notify_writer(struct ledger_repair *r);
  * intact: close it, or else add the copies. The ledger must be checked again
  * afterwards. */
 enum bk_status ledger_repair_raise(struct ledger_repair *r);
+/* Ask the writer of an open ledger to close it, and wait for the grace period. Return
+ * BK_ENOTCLOSED if it stays open. A running writer is never fenced. */
+enum bk_status ledger_repair_await_close(struct ledger_repair *r);
 
 /* Record the replacement bookies in the ledger metadata, blocking. An error is
  * stored in r->failure. */

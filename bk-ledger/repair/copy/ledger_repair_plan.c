@@ -7,7 +7,7 @@
  * - it is being retired, or is down and counts as lost (outages.h);
  * - it stays unresponsive beyond the grace period;
  * - it is still faulty after entries were copied back to it; or
- * - all replicas are in the same rack as this bookie.
+ * - all replicas are in the same rack as this bookie, or on its machine.
  *
  * A replacement must have space for the whole fragment; see repair_space.h. One that
  * is slow or silent is chosen last; see ledger_repair_slow.c.
@@ -176,21 +176,24 @@ try_spare(struct ledger_repair *r, int position, const char *id,
 	return (false);
 }
 
-/* List the members of the fragment and the chosen targets that replace some of
- * them, and return their number. */
-static size_t
-list_taken(const struct ledger_repair *r,
-    const char *taken[2 * BK_ENSEMBLE_MAX])
+/* Describe the fragment's ensemble with the targets chosen so far, and without the members
+ * in the bit mask `leaving`. */
+static void
+describe_vacancy(const struct ledger_repair *r, int position, uint64_t leaving,
+    struct bk_vacancy *v)
 {
-	size_t n = 0;
+	*v = (struct bk_vacancy){.position = position};
+	bk_spread_of_fragment(&v->spread, r->c, &r->found->meta,
+	    ledger_repair_fragment(r)->fragment_index);
+	for (int i = 0; i < v->spread.size; i++) {
+		const char *member = ledger_repair_member(r, i);
 
-	for (int i = 0; i < r->found->quorum.ensemble_size; i++)
-		taken[n++] = ledger_repair_member(r, i);
-	for (int i = 0; i < r->found->quorum.ensemble_size; i++)
-		if (r->targets[i] != NULL &&
-		    strcmp(r->targets[i], taken[i]) != 0)
-			taken[n++] = r->targets[i];
-	return (n);
+		v->excluded[v->nexcluded++] = member;
+		if (r->targets[i] != NULL && strcmp(r->targets[i], member) != 0)
+			v->excluded[v->nexcluded++] = r->targets[i];
+		if (r->targets[i] != NULL || (leaving >> i & 1) != 0)
+			bk_spread_set(&v->spread, i, r->targets[i]);
+	}
 }
 
 /* Return whether the bookie at this position refused its missing entries for
@@ -209,22 +212,22 @@ member_is_full(struct ledger_repair *r, int position)
 }
 
 static bool
-find_spare(struct ledger_repair *r, int position)
+find_spare(struct ledger_repair *r, int position, uint64_t leaving)
 {
-	const char *taken[2 * BK_ENSEMBLE_MAX];
-	size_t n = list_taken(r, taken), nfull = 0;
+	struct bk_vacancy v;
+	size_t nfull = 0;
 	char *full[BK_ENSEMBLE_MAX], *spare;
 	bool is_postponed = false, has_other = false;
 
-	while ((spare = ledger_repair_draw_spare(r, taken, n, &has_other)) !=
-	    NULL) {
+	describe_vacancy(r, position, leaving, &v);
+	while ((spare = ledger_repair_draw_spare(r, &v, &has_other)) != NULL) {
 		is_postponed = ledger_repair_postpones(r) &&
 		    delays_lags(r->options.check.delays, spare, BK_UPLOAD);
 		if (is_postponed ||
 		    try_spare(r, position, spare, &full[nfull]) ||
 		    full[nfull] == NULL)
 			break;
-		taken[n++] = full[nfull++];
+		v.excluded[v.nexcluded++] = full[nfull++];
 		free(spare);
 	}
 	free(spare);
@@ -247,31 +250,39 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	bool any = false;
 
 	/* Mark the bookies to be replaced as failed, even if they are only
-	 * retiring, so that a replacement may come from the same rack. The
-	 * placement policy otherwise avoids the racks of all bookies in the
-	 * ensemble. */
+	 * retiring, so that other fragments choose them last. */
 	for (uint64_t m = replace; m != 0; m &= m - 1)
 		bk_placement_mark_failed(r->c,
 		    ledger_repair_member(r, __builtin_ctzll(m)));
-	for (uint64_t m = replace; m != 0 && find_spare(r, __builtin_ctzll(m));
-	     m &= m - 1)
+	for (uint64_t m = replace;
+	     m != 0 && find_spare(r, __builtin_ctzll(m), m); m &= m - 1)
 		any = true;
 	return (any);
 }
 
-/* Choose a bookie in another rack to replace the healthy bookie at this
- * position. Finding none is not an error. */
+/* Choose a bookie in another rack or on another machine to replace the healthy bookie at
+ * this position. */
 static bool
-find_spare_in_other_rack(struct ledger_repair *r, int position)
+find_move_target(struct ledger_repair *r, int position)
 {
-	const char *taken[2 * BK_ENSEMBLE_MAX];
-	const char *spare = bk_placement_other_rack(r->c,
-	    ledger_repair_member(r, position), taken, list_taken(r, taken));
-	char *full = NULL;
-	bool found = spare != NULL && try_spare(r, position, spare, &full);
+	bool by_rack = r->options.check.placement == PLACEMENT_RACKS;
+	char *full[BK_ENSEMBLE_MAX];
+	struct bk_vacancy v;
+	size_t nfull = 0;
 
-	free(full);
-	return (found);
+	describe_vacancy(r, position, 0, &v);
+	while (nfull < BK_ENSEMBLE_MAX) {
+		const char *id = by_rack ? bk_placement_other_rack(&v) :
+					   bk_placement_other_machine(&v);
+
+		if (id == NULL || try_spare(r, position, id, &full[nfull]) ||
+		    full[nfull] == NULL)
+			break;
+		v.excluded[v.nexcluded++] = full[nfull++];
+	}
+	while (nfull > 0)
+		free(full[--nfull]);
+	return (r->targets[position] != NULL);
 }
 
 bool
@@ -299,12 +310,18 @@ ledger_repair_plan(struct ledger_repair *r)
 			replace |= UINT64_C(1) << i;
 			break;
 		case MOVE:
-			any = find_spare_in_other_rack(r, i) || any;
+			any = find_move_target(r, i) || any;
 			break;
 		}
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
+	if (!any && r->options.check.placement == PLACEMENT_MACHINES &&
+	    fragment_members(r->found, f, FAULT_MISPLACED) != 0) {
+		/* Give up the spreading. The next round only verifies the ledger. */
+		r->options.check.placement = PLACEMENT_ANY;
+		r->retry_spare = true;
+	}
 	if (any && ledger_repair_postpones(r) &&
 	    fragment_needs_unknown(r->c, r->found, f)) {
 		r->has_postponed = true;

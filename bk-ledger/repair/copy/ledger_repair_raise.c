@@ -60,8 +60,8 @@ read_state(const struct ledger_repair *r, enum bk_ledger_state *state)
 
 /* More copies are not urgent enough to fence a writer, so the ledger is recovered only
  * if its writer is known to be gone. */
-static enum bk_status
-await_close(struct ledger_repair *r)
+enum bk_status
+ledger_repair_await_close(struct ledger_repair *r)
 {
 	int64_t deadline = bk_now(r->c->env) + r->options.grace;
 	enum bk_ledger_state state = r->found->meta.state;
@@ -96,7 +96,7 @@ close_ledger(struct ledger_repair *r)
 	if (bk_placement_choose(r->c, (const char *const *)members,
 		(size_t)m->ensemble_size, more, false, spares) < more)
 		return (BK_ENOTENOUGH);
-	if ((status = await_close(r)) == BK_ENOLEDGER)
+	if ((status = ledger_repair_await_close(r)) == BK_ENOLEDGER)
 		return (BK_OK);
 	return (status == BK_OK ? bk_sleep(r->c->env, FOLLOWER_PAUSE) : status);
 }
@@ -121,21 +121,27 @@ space_needed(const struct raise *k, size_t fragment_index)
 		repair_space_needed(r->c, r->ledger_id, r->found, &f));
 }
 
-static size_t
-list_excluded(const struct raise *k, size_t fragment_index,
-    const char *excluded[3 * BK_ENSEMBLE_MAX])
+/* Describe the position of *slot in the enlarged ensemble of the fragment. */
+static void
+describe_vacancy(const struct raise *k, size_t fragment_index,
+    char *const *slot, struct bk_vacancy *v)
 {
 	char *const *added = added_to(k, fragment_index);
-	size_t n = 0;
+	int old = k->meta->ensemble_size, size = old + k->more;
 
+	*v = (struct bk_vacancy){.position = old + (int)(slot - added)};
+	bk_spread_init(&v->spread, k->repair->c, size, size);
 	for (size_t i = 0; i < k->nfailed; i++)
-		excluded[n++] = k->failed[i];
-	for (int i = 0; i < k->meta->ensemble_size; i++)
-		excluded[n++] = k->meta->fragments[fragment_index].bookies[i];
-	for (int i = 0; i < k->more; i++)
-		if (added[i] != NULL)
-			excluded[n++] = added[i];
-	return (n);
+		v->excluded[v->nexcluded++] = k->failed[i];
+	for (int i = 0; i < size; i++) {
+		const char *id = i < old ?
+		    k->meta->fragments[fragment_index].bookies[i] :
+		    added[i - old];
+
+		bk_spread_set(&v->spread, i, id);
+		if (id != NULL)
+			v->excluded[v->nexcluded++] = id;
+	}
 }
 
 /* Store in *slot a further bookie for the fragment that has space for `bytes`. That is -1
@@ -145,21 +151,20 @@ choose_bookie(const struct raise *k, size_t fragment_index, int64_t bytes,
     char **slot)
 {
 	struct ledger_repair *r = k->repair;
-	const char *excluded[3 * BK_ENSEMBLE_MAX];
-	size_t n = list_excluded(k, fragment_index, excluded), nfull = 0;
+	struct bk_vacancy v;
+	size_t nfull = 0;
 	enum bk_status status = BK_ENOTENOUGH;
 	char *full[BK_ENSEMBLE_MAX], *id;
 	bool has_other;
 
-	while (n <= BK_ENSEMBLE_MAX &&
-	    (id = ledger_repair_draw_spare(r, excluded, n, &has_other)) !=
-		NULL) {
+	describe_vacancy(k, fragment_index, slot, &v);
+	while ((id = ledger_repair_draw_spare(r, &v, &has_other)) != NULL) {
 		if (bytes < 0 || repair_space_reserve(r->c, id, bytes, slot)) {
 			*slot = id;
 			status = BK_OK;
 			break;
 		}
-		excluded[n++] = full[nfull++] = id;
+		v.excluded[v.nexcluded++] = full[nfull++] = id;
 		status = BK_ENOSPACE;
 	}
 	r->result->lacks_space = status == BK_ENOSPACE;

@@ -69,7 +69,7 @@ ledger_repair_remove_dropped(struct ledger_repair *r)
 
 char *
 ledger_repair_draw_spare(const struct ledger_repair *r,
-    const char *const *taken, size_t n, bool *has_other)
+    const struct bk_vacancy *v, bool *has_other)
 {
 	struct delays *delays = r->options.check.delays;
 	const char *spares[2];
@@ -79,9 +79,10 @@ ledger_repair_draw_spare(const struct ledger_repair *r,
 		char *id;
 
 		delays_avoid_lagging(delays);
-		found = delays != NULL ?
-		    bk_placement_choose_spare(r->c, taken, n, spares) :
-		    bk_placement_choose(r->c, taken, n, 1, true, spares);
+		if (delays != NULL)
+			found = bk_placement_choose_spare(v, spares);
+		else
+			found = (spares[0] = bk_placement_fill(v)) != NULL;
 		if (found == 0 || (id = strdup(spares[0])) == NULL)
 			return (NULL);
 		*has_other =

@@ -422,11 +422,14 @@ bk_pipeline_choose_spares(const struct bk_pipeline *p, const char **ids)
 	const char *spares[BK_ENSEMBLE_MAX];
 	size_t e = (size_t)p->quorum.ensemble_size, i, n, used = 0;
 	uint64_t chosen = 0;
+	struct bk_spread s;
 
-	for (i = 0; i < e; i++)
+	bk_spread_init(&s, p->c, (int)e, p->quorum.write_quorum);
+	for (i = 0; i < e; i++) {
 		ids[i] = p->members[i].id;
-	n = bk_placement_choose(p->c, ids, e,
-	    (size_t)__builtin_popcountll(p->down), true, spares);
+		bk_spread_set(&s, (int)i, ids[i]);
+	}
+	n = bk_placement_replace(&s, p->down, ids, e, spares);
 	for (i = 0; i < e && used < n; i++) {
 		if ((p->down >> i & 1) == 0 ||
 		    is_too_soon(&p->members[i], spares[used]))

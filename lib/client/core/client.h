@@ -34,6 +34,9 @@ struct bk_candidates {
 	/* Return the free bytes that the bookie advertises, or 0 if they are
 	 * unknown. The function pointer may be NULL. */
 	int64_t (*free_space)(void *arg, const char *id);
+	/* Return the number of the bookie's machine, as bk_registry_machine() does.
+	 * The function pointer may be NULL. */
+	size_t (*machine)(void *arg, const char *id);
 };
 
 struct bk_writer;

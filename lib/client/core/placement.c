@@ -1,18 +1,18 @@
-/* placement.c - chooses bookies by their health, rack and free space. */
-#include "client/core/placement.h"
+/* placement.c - chooses bookies by their health, rack, machine and free space. */
+#include "client/core/placement_impl.h"
 
 #include "base/array.h"
 #include "client/core/placement_weight.h"
 
 #include <bsd/string.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define CANDIDATES_MAX 1024
 #define EXCLUDE_TIME BK_SECOND
 #define AVOID_TIME (60 * BK_SECOND)
 
-static struct bk_recent_failure *
-find_failure(struct bk_client *c, const char *id)
+struct bk_recent_failure *
+bk_placement_failure(struct bk_client *c, const char *id)
 {
 	size_t i;
 
@@ -25,7 +25,7 @@ find_failure(struct bk_client *c, const char *id)
 void
 bk_placement_mark_failed(struct bk_client *c, const char *id)
 {
-	struct bk_recent_failure *s = find_failure(c, id);
+	struct bk_recent_failure *s = bk_placement_failure(c, id);
 	bool known = s != NULL;
 	size_t i;
 
@@ -51,13 +51,13 @@ void
 bk_placement_mark_slow(struct bk_client *c, const char *id, bool is_silent)
 {
 	int64_t now = bk_now(c->env);
-	struct bk_recent_failure *s = find_failure(c, id);
+	struct bk_recent_failure *s = bk_placement_failure(c, id);
 
 	if (s != NULL && s->kind == BK_BOOKIE_FAILED &&
 	    now - s->since < AVOID_TIME)
 		return;
 	bk_placement_mark_failed(c, id);
-	if ((s = find_failure(c, id)) == NULL)
+	if ((s = bk_placement_failure(c, id)) == NULL)
 		return;
 	s->since = now - EXCLUDE_TIME;
 	s->kind = is_silent ? BK_BOOKIE_SILENT : BK_BOOKIE_SLOW;
@@ -66,13 +66,13 @@ bk_placement_mark_slow(struct bk_client *c, const char *id, bool is_silent)
 bool
 bk_placement_has_failed(struct bk_client *c, const char *id)
 {
-	return (find_failure(c, id) != NULL);
+	return (bk_placement_failure(c, id) != NULL);
 }
 
 void
 bk_placement_mark_healthy(struct bk_client *c, const char *id)
 {
-	struct bk_recent_failure *s = find_failure(c, id);
+	struct bk_recent_failure *s = bk_placement_failure(c, id);
 
 	if (s != NULL)
 		*s = c->failures[--c->nfailures];
@@ -81,7 +81,7 @@ bk_placement_mark_healthy(struct bk_client *c, const char *id)
 void
 bk_placement_set_reported(struct bk_client *c, const char *id)
 {
-	struct bk_recent_failure *s = find_failure(c, id);
+	struct bk_recent_failure *s = bk_placement_failure(c, id);
 
 	if (s != NULL)
 		s->reported = true;
@@ -90,7 +90,7 @@ bk_placement_set_reported(struct bk_client *c, const char *id)
 bool
 bk_placement_was_reported(struct bk_client *c, const char *id)
 {
-	const struct bk_recent_failure *s = find_failure(c, id);
+	const struct bk_recent_failure *s = bk_placement_failure(c, id);
 
 	return (s != NULL && s->reported);
 }
@@ -98,169 +98,224 @@ bk_placement_was_reported(struct bk_client *c, const char *id)
 void
 bk_placement_end_outages(struct bk_client *c)
 {
-	const char *all[CANDIDATES_MAX];
+	const char *all[BK_CANDIDATES_MAX];
 	size_t n =
-	    c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+	    c->candidates.writable(c->candidates.arg, all, BK_CANDIDATES_MAX);
 	struct bk_recent_failure *s;
 
-	for (size_t i = 0; i < n && i < CANDIDATES_MAX; i++)
-		if ((s = find_failure(c, all[i])) != NULL)
+	for (size_t i = 0; i < n && i < BK_CANDIDATES_MAX; i++)
+		if ((s = bk_placement_failure(c, all[i])) != NULL)
 			s->reported = false;
 }
 
-static const char *
-rack_of(const struct bk_client *c, const char *id)
+void
+bk_placement_list_writable(const struct bk_client *c,
+    struct bk_candidate_list *l)
 {
-	const struct bk_candidates *candidates = &c->candidates;
-	const char *rack = candidates->rack != NULL ?
-	    candidates->rack(candidates->arg, id) :
-	    NULL;
-
-	return (rack != NULL ? rack : "");
+	l->n = c->candidates.writable(c->candidates.arg, l->ids,
+	    BK_CANDIDATES_MAX);
+	l->n = MIN(l->n, BK_CANDIDATES_MAX);
 }
 
-static bool
-several_racks(const struct bk_client *c, const char *const *ids, size_t n)
+/* Machines do not matter if there is only one, or if each has only one bookie. */
+bool
+bk_placement_domains_matter(const struct bk_spread *s,
+    const struct bk_candidate_list *l)
 {
-	size_t i;
+	const struct bk_client *c = s->client;
+	/* A bookie of each machine. A collision only costs time. */
+	const char *seen[BK_CANDIDATES_MAX] = {NULL};
+	bool is_shared = false, are_several = false;
 
-	for (i = 1; i < n; i++)
-		if (strcmp(rack_of(c, ids[i]), rack_of(c, ids[0])) != 0)
+	for (size_t i = 1; i < l->n; i++) {
+		if (strcmp(bk_rack_of(c, l->ids[i]),
+			bk_rack_of(c, l->ids[0])) != 0)
 			return (true);
-	return (false);
-}
-
-/* Return whether a member counts as using its rack. */
-static bool
-keeps_copy(struct bk_client *c, const char *id)
-{
-	const struct bk_recent_failure *s;
-
-	if (id == NULL || !c->candidates.known(c->candidates.arg, id))
-		return (false);
-	s = find_failure(c, id);
-	return (s == NULL || s->kind != BK_BOOKIE_FAILED);
-}
-
-static bool
-rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
-    size_t n)
-{
-	size_t i;
-
-	for (i = 0; i < n; i++)
-		if (keeps_copy(c, members[i]) &&
-		    strcmp(rack_of(c, members[i]), rack) == 0)
-			return (true);
-	return (false);
-}
-
-/* Choose one of the candidate bookies in `fit`. Prefer a rack that none of the
- * bookies in `members` uses. */
-static const char *
-choose_in_new_rack(const struct bk_weights *w, const char *const *fit,
-    size_t nfit, const char *const *members, size_t nmembers)
-{
-	const char *some[CANDIDATES_MAX];
-	size_t i, n, slot, last = nmembers > 0 ? nmembers - 1 : 0;
-	int step;
-
-	for (step = 0; step < 3; step++) {
-		/* Try three times, accepting more racks each time. Step 0
-		 * avoids the rack of every bookie in `members`. Step 1 avoids
-		 * only the rack of the last of those bookies. Step 2 accepts
-		 * any rack. */
-		size_t from = step == 0 ? 0 : last;
-
-		for (i = n = 0; i < nfit; i++)
-			if (step == 2 ||
-			    !rack_in_use(w->client, rack_of(w->client, fit[i]),
-				members + from, nmembers - from))
-				some[n++] = fit[i];
-		if (bk_weights_choose(w, some, n, members, nmembers, 1,
-			&slot) == 1)
-			return (some[slot]);
+		are_several |=
+		    bk_machine_of(c, l->ids[i]) != bk_machine_of(c, l->ids[0]);
 	}
-	return (NULL);
-}
+	for (size_t i = 0; are_several && i < l->n + (size_t)s->size; i++) {
+		const char *id = i < l->n ? l->ids[i] : s->members[i - l->n].id;
+		const char **other;
 
-static size_t
-choose_across_racks(const struct bk_weights *w, const char *const *fit,
-    size_t nfit, const char *const *exclude, size_t nexclude, size_t n,
-    const char **out)
-{
-	const char *members[3 * BK_ENSEMBLE_MAX];
-	size_t found;
-
-	if (nexclude > 0)
-		memcpy(members, exclude, nexclude * sizeof(*members));
-	for (found = 0; found < n; found++) {
-		out[found] =
-		    choose_in_new_rack(w, fit, nfit, members, nexclude + found);
-		if (out[found] == NULL)
-			break;
-		members[nexclude + found] = out[found];
+		if (id == NULL)
+			continue;
+		other = &seen[bk_machine_of(c, id) % BK_CANDIDATES_MAX];
+		is_shared |= *other != NULL && strcmp(*other, id) != 0;
+		*other = id;
 	}
-	return (found);
+	return (is_shared);
 }
 
-/* Choose up to `n` bookies, skipping those that failed within the last `grace`
- * nanoseconds. */
-static size_t
-choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
-    const char *const *exclude, size_t nexclude, size_t n, const char **out)
+static void
+init_weights(struct bk_weights *w, struct bk_client *c)
 {
-	const char *fit[CANDIDATES_MAX];
-	size_t chosen[BK_ENSEMBLE_MAX];
-	size_t i, found, nfit = 0;
+	struct bk_candidate_list all;
+
+	bk_placement_list_writable(c, &all);
+	bk_weights_init(w, c, all.ids, all.n);
+}
+
+const char *
+bk_placement_choose_best(const struct bk_spread *s, int position,
+    const struct bk_candidate_list *l)
+{
+	const char *best[BK_CANDIDATES_MAX];
+	struct bk_spread_cost lowest = {0};
+	size_t n = 0, chosen;
 	struct bk_weights w;
 
-	for (i = 0; i < count; i++) {
-		const struct bk_recent_failure *s = find_failure(c, all[i]);
+	for (size_t i = 0; i < l->n; i++) {
+		struct bk_spread_cost cost =
+		    bk_spread_try(s, position, l->ids[i]);
+
+		if (i == 0 || bk_spread_compare(cost, lowest) < 0) {
+			lowest = cost;
+			n = 0;
+		}
+		if (bk_spread_compare(cost, lowest) == 0)
+			best[n++] = l->ids[i];
+	}
+	if (n == 0)
+		return (NULL);
+	init_weights(&w, s->client);
+	(void)bk_weights_choose(&w, best, n, NULL, 0, 1, &chosen);
+	return (best[chosen]);
+}
+
+/* The filling of several positions, from the lowest one. */
+struct filling {
+	struct bk_spread spread;
+	uint64_t vacant;
+	/* The excluded bookies, followed by the chosen ones. */
+	const char *taken[2 * BK_ENSEMBLE_MAX];
+	size_t ntaken;
+};
+
+static void
+take(struct filling *f, const char *id)
+{
+	bk_spread_set(&f->spread, __builtin_ctzll(f->vacant), id);
+	f->vacant &= f->vacant - 1;
+	f->taken[f->ntaken++] = id;
+}
+
+static void
+fill_by_domain(struct filling *f, struct bk_candidate_list *fit)
+{
+	while (f->vacant != 0) {
+		size_t n = 0;
+
+		for (size_t i = 0; i < fit->n; i++)
+			if (!bk_is_among(fit->ids[i], f->taken, f->ntaken))
+				fit->ids[n++] = fit->ids[i];
+		if ((fit->n = n) == 0)
+			break;
+		take(f,
+		    bk_placement_choose_best(&f->spread,
+			__builtin_ctzll(f->vacant), fit));
+	}
+}
+
+static void
+fill_by_weight(struct filling *f, const struct bk_candidate_list *fit)
+{
+	size_t chosen[BK_ENSEMBLE_MAX], n;
+	struct bk_weights w;
+
+	init_weights(&w, f->spread.client);
+	n = bk_weights_choose(&w, fit->ids, fit->n, f->taken, f->ntaken,
+	    (size_t)__builtin_popcountll(f->vacant), chosen);
+	for (size_t i = 0; i < n; i++)
+		take(f, fit->ids[chosen[i]]);
+}
+
+/* Fill the vacant positions, skipping the bookies that failed within the last `grace`
+ * nanoseconds. */
+static void
+fill(struct filling *f, int64_t grace)
+{
+	struct bk_client *c = f->spread.client;
+	struct bk_candidate_list fit;
+	size_t n = 0;
+
+	bk_placement_list_writable(c, &fit);
+	for (size_t i = 0; i < fit.n; i++) {
+		const struct bk_recent_failure *s =
+		    bk_placement_failure(c, fit.ids[i]);
 
 		if (s == NULL || bk_now(c->env) - s->since >= grace)
-			fit[nfit++] = all[i];
+			fit.ids[n++] = fit.ids[i];
 	}
-	bk_weights_init(&w, c, all, count);
-	if (several_racks(c, fit, nfit))
-		return (choose_across_racks(&w, fit, nfit, exclude, nexclude, n,
-		    out));
-	found = bk_weights_choose(&w, fit, nfit, exclude, nexclude, n, chosen);
-	for (i = 0; i < found; i++)
-		out[i] = fit[chosen[i]];
-	return (found);
+	fit.n = n;
+	if (bk_placement_domains_matter(&f->spread, &fit))
+		fill_by_domain(f, &fit);
+	else
+		fill_by_weight(f, &fit);
+}
+
+static size_t
+choose(struct filling *f, const char *const *exclude, size_t nexclude,
+    bool spare, const char **out)
+{
+	if (nexclude > BK_ENSEMBLE_MAX)
+		return (0);
+	for (size_t i = 0; i < nexclude; i++)
+		if (exclude[i] != NULL)
+			f->taken[f->ntaken++] = exclude[i];
+	nexclude = f->ntaken;
+	fill(f, AVOID_TIME);
+	if (f->vacant != 0)
+		fill(f, spare ? EXCLUDE_TIME : 0);
+	memcpy(out, f->taken + nexclude, (f->ntaken - nexclude) * sizeof(*out));
+	return (f->ntaken - nexclude);
 }
 
 size_t
 bk_placement_choose(struct bk_client *c, const char *const *exclude,
     size_t nexclude, size_t n, bool spare, const char **out)
 {
-	const char *all[CANDIDATES_MAX];
-	const char *taken[2 * BK_ENSEMBLE_MAX];
-	size_t count, found;
+	struct filling f = {.ntaken = 0};
 
-	if (n > BK_ENSEMBLE_MAX || nexclude > BK_ENSEMBLE_MAX)
+	if (n == 0 || n > BK_ENSEMBLE_MAX)
 		return (0);
-	count = c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
-	if (count > CANDIDATES_MAX)
-		count = CANDIDATES_MAX;
-	found = choose(c, all, count, AVOID_TIME, exclude, nexclude, n, out);
-	if (found == n)
-		return (found);
-	if (nexclude > 0)
-		memcpy(taken, exclude, nexclude * sizeof(*taken));
-	memcpy(taken + nexclude, out, found * sizeof(*taken));
-	return (found +
-	    choose(c, all, count, spare ? EXCLUDE_TIME : 0, taken,
-		nexclude + found, n - found, out + found));
+	bk_spread_init(&f.spread, c, (int)n, (int)n);
+	f.vacant = UINT64_MAX >> (64 - n);
+	return (choose(&f, exclude, nexclude, spare, out));
+}
+
+size_t
+bk_placement_new_ensemble(struct bk_client *c, int size, int write_quorum,
+    const char **out)
+{
+	size_t n = bk_placement_choose(c, NULL, 0, (size_t)size, false, out);
+	struct bk_spread s;
+
+	bk_spread_init(&s, c, size, write_quorum);
+	bk_spread_arrange(&s, UINT64_MAX, out, n);
+	return (n);
+}
+
+size_t
+bk_placement_replace(const struct bk_spread *s, uint64_t positions,
+    const char *const *exclude, size_t nexclude, const char **out)
+{
+	struct filling f = {.spread = *s, .vacant = positions};
+	size_t n;
+
+	for (uint64_t m = positions; m != 0; m &= m - 1)
+		bk_spread_set(&f.spread, __builtin_ctzll(m), NULL);
+	n = choose(&f, exclude, nexclude, true, out);
+	bk_spread_arrange(&f.spread, positions, out, n);
+	return (n);
 }
 
 enum bk_status
 bk_placement_check_writable(struct bk_client *c, int n)
 {
-	const char *all[CANDIDATES_MAX];
+	const char *all[BK_CANDIDATES_MAX];
 	size_t count =
-	    c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+	    c->candidates.writable(c->candidates.arg, all, BK_CANDIDATES_MAX);
 
 	if (count >= (size_t)n)
 		return (BK_OK);
@@ -273,124 +328,12 @@ bk_placement_check_writable(struct bk_client *c, int n)
 bool
 bk_placement_is_writable(struct bk_client *c, const char *id)
 {
-	const char *all[CANDIDATES_MAX];
+	const char *all[BK_CANDIDATES_MAX];
 	size_t n =
-	    c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+	    c->candidates.writable(c->candidates.arg, all, BK_CANDIDATES_MAX);
 
-	return (bk_is_among(id, all, n < CANDIDATES_MAX ? n : CANDIDATES_MAX));
-}
-
-/* The functions below check the rack placement of an existing ensemble. */
-
-/* Choose a bookie outside `rack` that is not in `members`. It is a slow one if
- * `wants_slow` is true, and otherwise a healthy one. */
-static const char *
-choose_outside(struct bk_client *c, const char *rack,
-    const char *const *members, size_t n, bool wants_slow)
-{
-	const char *all[CANDIDATES_MAX];
-	size_t i, found = 0, count;
-
-	count = c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
-	if (count > CANDIDATES_MAX)
-		count = CANDIDATES_MAX;
-	for (i = 0; i < count; i++) {
-		const struct bk_recent_failure *s = find_failure(c, all[i]);
-
-		if (rack_of(c, all[i])[0] != '\0' &&
-		    strcmp(rack_of(c, all[i]), rack) != 0 &&
-		    (wants_slow ? s != NULL && s->kind == BK_BOOKIE_SLOW :
-				  s == NULL) &&
-		    !bk_is_among(all[i], members, n))
-			all[found++] = all[i];
-	}
-	if (rack[0] == '\0' || found == 0)
-		return (NULL);
-	return (all[bk_random_below(c->env, found)]);
-}
-
-const char *
-bk_placement_other_rack(struct bk_client *c, const char *member,
-    const char *const *members, size_t n)
-{
-	const char *rack = rack_of(c, member);
-	const char *id = choose_outside(c, rack, members, n, false);
-
-	return (id != NULL ? id : choose_outside(c, rack, members, n, true));
-}
-
-/* Return the rack that has all the remaining copies, or "" if there is none. */
-static const char *
-only_rack(struct bk_client *c, const char *const *members, size_t n)
-{
-	const char *rack = NULL;
-
-	for (size_t i = 0; i < n; i++) {
-		if (!keeps_copy(c, members[i]))
-			continue;
-		if (rack != NULL && strcmp(rack, rack_of(c, members[i])) != 0)
-			return ("");
-		rack = rack_of(c, members[i]);
-	}
-	return (rack != NULL ? rack : "");
-}
-
-size_t
-bk_placement_choose_spare(struct bk_client *c, const char *const *members,
-    size_t n, const char *out[2])
-{
-	const char *rack = only_rack(c, members, n), *slow;
-	const char *taken[BK_ENSEMBLE_MAX + 1];
-	size_t found = bk_placement_choose(c, members, n, 2, true, out);
-
-	if (found == 0 || rack[0] == '\0')
-		return (found);
-	if (strcmp(rack_of(c, out[0]), rack) == 0) {
-		if ((slow = choose_outside(c, rack, members, n, true)) == NULL)
-			return (found);
-		out[0] = slow;
-	}
-	memcpy(taken, members, n * sizeof(*taken));
-	taken[n] = out[0];
-	out[1] = choose_outside(c, rack, taken, n + 1, false);
-	return (out[1] != NULL ? 2 : 1);
-}
-
-/* Return whether all bookies of the write set that starts at position `first`
- * are in one rack. Return false if one of them is in the bit mask `leaving`,
- * which marks the bookies already chosen for replacement. */
-static bool
-in_one_rack(const struct bk_client *c, const struct bk_quorum *q,
-    const char *const *members, int first, uint64_t leaving)
-{
-	int i;
-
-	for (i = 0; i < q->write_quorum; i++) {
-		int position = (first + i) % q->ensemble_size;
-
-		if ((leaving >> position & 1) != 0 ||
-		    strcmp(rack_of(c, members[position]),
-			rack_of(c, members[first])) != 0)
-			return (false);
-	}
-	return (true);
-}
-
-uint64_t
-bk_placement_misplaced(struct bk_client *c, const struct bk_quorum *q,
-    const char *const *members)
-{
-	uint64_t leaving = 0;
-	int first;
-
-	for (first = 0; q->write_quorum > 1 && first < q->ensemble_size;
-	     first++)
-		if (in_one_rack(c, q, members, first, leaving) &&
-		    bk_placement_other_rack(c, members[first], members,
-			(size_t)q->ensemble_size) != NULL)
-			leaving |= UINT64_C(1)
-			    << (first + q->write_quorum - 1) % q->ensemble_size;
-	return (leaving);
+	return (bk_is_among(id, all,
+	    n < BK_CANDIDATES_MAX ? n : BK_CANDIDATES_MAX));
 }
 
 enum bk_status

@@ -81,8 +81,8 @@ choose(struct bk_client *c, const struct bk_ledger_params *p, struct choice *k,
 	    bk_placement_check_writable(c, p->ensemble_size) != BK_OK &&
 	    (status = list_cluster(c->tree, k)) != BK_OK)
 		return (status);
-	*writable = k->n =
-	    bk_placement_choose(c, NULL, 0, k->size, false, k->bookies);
+	*writable = k->n = bk_placement_new_ensemble(c, p->ensemble_size,
+	    p->write_quorum, k->bookies);
 	if (p->allow_degraded)
 		add_absent(c, p->previous, k);
 	needed = MAX(needed, (int)(k->size - (k->n - *writable)));

@@ -29,6 +29,7 @@ struct bookie {
 	struct bk_service_info service;
 	/* Whether the service info must be read, now or after RETRY_DELAY. */
 	enum { CURRENT, STALE, FAILED } state;
+	size_t machine; /* See bk_registry_machine(). */
 };
 
 /* The writable or the read-only list of bookies. */
@@ -55,6 +56,8 @@ struct bk_registry {
 	/* The work for the fiber, besides the bookies that are STALE. */
 	bool racks_stale, lacks_lists;
 	bool has_failed; /* A bookie is FAILED. */
+	/* The number of machines, or 0 if they must be numbered again. */
+	size_t nmachines;
 	struct bk_event woken;
 	struct bk_fiber *fiber;
 	bk_done_cb *on_ready;
@@ -155,6 +158,7 @@ drop_absent(struct bk_registry *r)
 			bookie_free(b);
 	}
 	r->n = kept;
+	r->nmachines = 0;
 }
 
 static void
@@ -185,6 +189,7 @@ update_service(struct bk_registry *r, const char *id, struct bk_bytes data,
 
 	if (b == NULL)
 		return;
+	r->nmachines = 0;
 	b->info.is_persistent = stat->owner == 0;
 	/* An ephemeral registration ends when a copy of its store is opened. */
 	if (bk_service_info_decode(data, id, &service) == BK_OK &&
@@ -522,4 +527,49 @@ bk_registry_rack(const struct bk_registry *r, const char *bookie_id)
 	if (rack == NULL)
 		rack = s != NULL ? s->rack : "";
 	return (rack + strspn(rack, "/"));
+}
+
+/* Among the first `n` bookies, give those of the machine `from` the number `to`. */
+static void
+merge_machines(struct bk_registry *r, size_t n, size_t from, size_t to)
+{
+	for (size_t i = 0; i < n; i++)
+		if (r->bookies[i]->machine == from)
+			r->bookies[i]->machine = to;
+	r->nmachines--;
+}
+
+static void
+number_machines(struct bk_registry *r)
+{
+	if (r->nmachines > 0)
+		return;
+	for (size_t i = 0; i < r->n; i++) {
+		struct bookie *b = r->bookies[i];
+
+		b->machine = b->info.service != NULL ? i + 1 : 0;
+		r->nmachines += b->machine != 0;
+		for (size_t k = 0; k < i; k++)
+			if (r->bookies[k]->machine != b->machine &&
+			    bk_bookies_share_machine(&r->bookies[k]->info,
+				&b->info))
+				merge_machines(r, i, r->bookies[k]->machine,
+				    b->machine);
+	}
+}
+
+size_t
+bk_registry_machine(struct bk_registry *r, const char *bookie_id)
+{
+	const struct bookie *b = find(r, bookie_id);
+
+	number_machines(r);
+	return (b != NULL ? b->machine : 0);
+}
+
+bool
+bk_registry_has_several_machines(struct bk_registry *r)
+{
+	number_machines(r);
+	return (r->nmachines > 1);
 }

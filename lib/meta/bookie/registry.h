@@ -45,6 +45,9 @@ struct bk_service_info {
 	/* Property "bk.store": the absolute path of the embedded metadata store
 	 * with which the bookie has registered, or "". */
 	char store[1024];
+	/* Property "bk.machine": the boot id of the bookie's kernel, or "" if unknown.
+	 * Unlike a host name, it is the same in all containers of a machine. */
+	char machine[64];
 };
 
 /* The encoder appends to `out` and returns 0, or -1 when out of memory. The
@@ -140,6 +143,11 @@ struct bk_bookie_info {
 	const struct bk_service_info *service;
 };
 
+/* Compare the boot ids of two bookies. If one of them has none, or one that may be out of
+ * date, compare their addresses. */
+bool bk_bookies_share_machine(const struct bk_bookie_info *a,
+    const struct bk_bookie_info *b);
+
 /*
  * Start watching the registered bookies. Nodes whose names are not valid bookie
  * ids are ignored. Return NULL when out of memory.
@@ -171,6 +179,10 @@ const struct bk_bookie_info *bk_registry_find(const struct bk_registry *r,
  * Pulsar's rack map overrides the rack that the bookie advertises. */
 const char *bk_registry_rack(const struct bk_registry *r,
     const char *bookie_id);
+/* Return a number that the bookies of one machine share, or 0 if the bookie's
+ * registration is unknown. It is valid until control returns to the event loop. */
+size_t bk_registry_machine(struct bk_registry *r, const char *bookie_id);
+bool bk_registry_has_several_machines(struct bk_registry *r);
 
 /* The node by which a bookie announces itself to clients, and the state needed
  * to keep that node in place. */

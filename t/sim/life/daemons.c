@@ -238,6 +238,8 @@ serve(struct bookie *b, struct bk_loop *loop)
 			b->gc, on_flags, NULL, b}));
 	(void)strlcpy(info.endpoints[0].host, m->port.host->name,
 	    sizeof(info.endpoints[0].host));
+	if (m->shares_kernel)
+		(void)strlcpy(info.machine, "shared", sizeof(info.machine));
 	if (membership_register(b->membership, m->name, &info,
 		store_readonly(b->store, NULL), false) == BK_OK) {
 		m->store = b->store;

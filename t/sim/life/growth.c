@@ -67,7 +67,7 @@ add_programs(struct growth *g)
 }
 
 static void
-set_up(struct growth *g)
+set_up(struct growth *g, bool starts_on_one_kernel)
 {
 	struct life *l = g->life;
 	bool is_slow = sim_chance(l->sim, 150);
@@ -85,6 +85,7 @@ set_up(struct growth *g)
 
 		(void)snprintf(m->name, sizeof(m->name), "m%d", i);
 		life_add_machine(l, m, is_slow);
+		m->shares_kernel = starts_on_one_kernel && i < g->nold;
 		if (i < l->nbookies)
 			life_add_bookie(m);
 		if (i >= g->nold && i < l->nbookies)
@@ -318,7 +319,7 @@ growth_run(uint64_t seed, bool verbose, char fault[200])
 
 	/* A progress line would make the run depend on the terminal. */
 	(void)unsetenv("TERM");
-	set_up(g);
+	set_up(g, seed % 4 == 1 || seed % 4 == 2);
 	write_early_data(g);
 	grow(g);
 	calm_down(g);

@@ -10,6 +10,7 @@
  * - the metadata never assigns entries to a bookie that lacks them;
  * - a ledger never loses copies, and gains them only while it is closed;
  * - once the faults end, each command succeeds, and a second run changes nothing;
+ * - if the first bookies share a kernel, every entry then has a copy elsewhere;
  * - all entries then survive the loss of the first machine, even for a reader that
  *   has had the ledgers open from the start.
  */
@@ -74,6 +75,8 @@ uint64_t growth_run(uint64_t seed, bool verbose, char fault[200]);
 
 /* growth_commands.c: the list ends with an element without a name. */
 extern const struct growth_command growth_commands[];
+/* Check that no closed ledger has entries only on bookies that share a kernel. */
+void growth_verify_spread(struct growth *g);
 
 /* growth_balance.c: "bk-ledger balance", as an element of that list. */
 int growth_balance(struct growth *g, struct bk_runtime *r);

@@ -79,6 +79,7 @@ growth_verify_balance(struct growth *g)
 	struct bk_ledger_meta m;
 	struct store_ledger kept;
 
+	growth_verify_spread(g);
 	for (int id = 0; id < GROWTH_LEDGER_IDS; id++) {
 		if (!life_metadata(l, id, &m))
 			continue;

@@ -33,6 +33,7 @@ run_repair(struct growth *g, struct bk_runtime *r)
 	int64_t *ids = NULL;
 	size_t n;
 
+	options.replicate.spreads = true;
 	if (ledger_list_all(r, &ids, &n) == BK_OK)
 		code = repair_batch_run(r, ids, n, &options);
 	free(ids);
@@ -64,9 +65,38 @@ verify_copies(struct growth *g)
 	}
 }
 
+static bool
+is_on_one_kernel(const struct life *l, const struct bk_ledger_meta *m, size_t f)
+{
+	for (int i = 0; i < l->nbookies; i++)
+		if (!l->machines[i].shares_kernel &&
+		    bk_fragment_has_bookie(m, &m->fragments[f],
+			l->machines[i].name))
+			return (false);
+	return (true);
+}
+
+void
+growth_verify_spread(struct growth *g)
+{
+	struct bk_ledger_meta m;
+
+	for (int id = 0; id < GROWTH_LEDGER_IDS; id++) {
+		if (!life_metadata(g->life, id, &m))
+			continue;
+		for (size_t f = 0; f < m.nfragments; f++)
+			if (m.fragments[f].first_entry <= m.last_entry &&
+			    is_on_one_kernel(g->life, &m, f))
+				life_fail(g->life,
+				    "progress: ledger %d depends on one kernel",
+				    id);
+		bk_ledger_meta_fini(&m);
+	}
+}
+
 const struct growth_command growth_commands[] = {
     {"replicate --copies", run_copies, verify_copies},
-    {"replicate", run_repair, NULL},
+    {"replicate", run_repair, growth_verify_spread},
     {"balance", growth_balance, growth_verify_balance},
     {NULL, NULL, NULL},
 };

@@ -46,6 +46,7 @@ struct machine {
 	int64_t clock_error; /* How far the wall clock is ahead, in ns. */
 	int64_t booted;      /* The simulated time at which the uptime was 0. */
 	unsigned boot_id;
+	bool shares_kernel; /* Such bookies all register the same machine. */
 	struct listener port;
 	struct image *disk; /* NULL unless the machine has a bookie. */
 	bool has_new_disk;

@@ -253,6 +253,21 @@ test_shared_disk(void)
 }
 
 static void
+test_other_machine(void)
+{
+	struct cluster *c = new_cluster(4);
+
+	tap_case(
+	    "a copy moves to another machine rather than to an emptier disk");
+	c->bookies[1].domain[BALANCE_MACHINE] = 0;
+	c->bookies[2].domain[BALANCE_MACHINE] = 0;
+	use(&c->disks[3], 10 * GB);
+	fill(c, 70, 2, GB);
+	(void)run(c, 1, "the first move");
+	is_int(c->disks[3].used, 11 * GB, "the usage of the other machine");
+}
+
+static void
 expect_obstacle(struct cluster *c, enum balance_obstacle want, const char *name)
 {
 	struct balance_plan plan = run(c, SIZE_MAX, name);
@@ -398,6 +413,7 @@ main(void)
 	test_new_machines();
 	test_sizes();
 	test_shared_disk();
+	test_other_machine();
 	test_obstacles();
 	test_random();
 	return (tap_done());

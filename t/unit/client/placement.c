@@ -32,6 +32,30 @@ spread(const char *const *ids, size_t n)
 	return (__builtin_popcount(seen));
 }
 
+/* Describe the second position of an ensemble. The next call overwrites the result. */
+static const struct bk_vacancy *
+second_of(struct bk_client *client, int size, int copies,
+    const char *const *members)
+{
+	static struct bk_vacancy v;
+	struct bk_spread s;
+
+	bk_spread_init(&s, client, size, copies);
+	for (int i = 0; i < size; i++)
+		bk_spread_set(&s, i, members[i]);
+	bk_vacancy_init(&v, &s, 1);
+	return (&v);
+}
+
+static uint64_t
+misplaced(struct bk_client *client, const struct bk_quorum *q,
+    const char *const *members)
+{
+	return (bk_placement_rack_moves(
+	    &second_of(client, q->ensemble_size, q->write_quorum, members)
+		 ->spread));
+}
+
 /* There are two racks: one for the odd bookies and one for the even ones. */
 static void
 test_misplaced(struct bk_client *client)
@@ -45,32 +69,34 @@ test_misplaced(struct bk_client *client)
 
 	tap_case("write sets within one rack are reported as misplaced");
 	nracks = 2;
-	is_int((int64_t)bk_placement_misplaced(client, &two, apart), 0,
+	is_int((int64_t)misplaced(client, &two, apart), 0,
 	    "replicas in two racks are well placed");
-	is_int((int64_t)bk_placement_misplaced(client, &two, together), 2,
+	is_int((int64_t)misplaced(client, &two, together), 2,
 	    "the second of two replicas in one rack should move");
-	to = bk_placement_other_rack(client, together[1], together, 2);
+	to = bk_placement_other_rack(second_of(client, 2, 2, together));
 	ok(to != NULL && (to[1] - '0') % 2 == 0,
 	    "the suggested bookie is in the other rack");
-	is_int((int64_t)bk_placement_misplaced(client, &one, together), 0,
+	is_int((int64_t)misplaced(client, &one, together), 0,
 	    "a single replica is never misplaced");
-	is_int((int64_t)bk_placement_misplaced(client, &four, stripes), 2 | 8,
+	is_int((int64_t)misplaced(client, &four, stripes), 2 | 8,
 	    "with striping, each write set is checked separately");
 	nracks = 0;
-	is_int((int64_t)bk_placement_misplaced(client, &two, together), 0,
+	is_int((int64_t)misplaced(client, &two, together), 0,
 	    "without racks nothing is misplaced");
 }
 
-/* Return how often the spare for b0 and `member` is in the rack of the odd bookies. */
+/* Return how often the spare for b1 is in the rack of the odd bookies. The other members
+ * are b0 and `member`, which may be NULL. */
 static int
 count_odd_spares(struct bk_client *client, const char *member, size_t expected)
 {
-	const char *members[] = {"b0:3181", member}, *out[2];
+	const char *members[] = {"b0:3181", "b1:3181", member}, *out[2];
 	int odd = 0, wrong = 0;
 
 	for (int turn = 0; turn < TURNS; turn++) {
-		wrong += bk_placement_choose_spare(client, members, 2, out) !=
-		    expected;
+		wrong +=
+		    bk_placement_choose_spare(second_of(client, 3, 3, members),
+			out) != expected;
 		odd += (out[0][1] - '0') % 2;
 	}
 	is_int(wrong, 0, "only a spare that serves as well is an alternative");
@@ -85,19 +111,19 @@ test_slow_spares(struct bk_client *client)
 	tap_case("a second rack matters more than the speed of a spare");
 	nracks = 2;
 	bk_placement_mark_failed(client, "b1:3181");
-	is_int(count_odd_spares(client, "b1:3181", 2), TURNS,
+	is_int(count_odd_spares(client, NULL, 2), TURNS,
 	    "a healthy spare in the other rack is chosen");
 	bk_placement_mark_slow(client, "b3:3181", false);
 	bk_placement_mark_slow(client, "b5:3181", false);
-	is_int(count_odd_spares(client, "b1:3181", 1), TURNS,
+	is_int(count_odd_spares(client, NULL, 1), TURNS,
 	    "a slow spare in the other rack is chosen");
-	ok(bk_placement_other_rack(client, together[0], together, 2) != NULL,
+	ok(bk_placement_other_rack(second_of(client, 2, 2, together)) != NULL,
 	    "a misplaced copy can move to a slow bookie");
 	is_int(count_odd_spares(client, "b3:3181", 2), 0,
 	    "a healthy spare is chosen if a slow member is in the other rack");
 	bk_placement_mark_slow(client, "b3:3181", true);
 	bk_placement_mark_slow(client, "b5:3181", true);
-	is_int(count_odd_spares(client, "b1:3181", 2), 0,
+	is_int(count_odd_spares(client, NULL, 2), 0,
 	    "a silent spare in the other rack is not chosen");
 	bk_placement_mark_healthy(client, "b1:3181");
 	bk_placement_mark_healthy(client, "b3:3181");
@@ -118,7 +144,7 @@ test_paused_spare(void)
 	bk_placement_mark_failed(client, "b1:3181");
 	delays_note_silence(delays, "b3:3181");
 	delays_avoid_lagging(delays);
-	is_int(count_odd_spares(client, "b1:3181", 1), TURNS,
+	is_int(count_odd_spares(client, NULL, 1), TURNS,
 	    "it is chosen while its probe is under way");
 	delays_free(delays);
 	sim_cluster_free(c);
@@ -235,19 +261,24 @@ main(void)
 	is_int(wrong, 0, "three bookies are in three racks");
 	nracks = 2;
 	for (turn = wrong = 0; turn < TURNS; turn++) {
-		n = bk_placement_choose(client, NULL, 0, 5, false, out);
+		n = bk_placement_new_ensemble(client, 5, 2, out);
 		wrong += n != 5 || spread(out, n) != 2;
-		same += spread(out, 2) != 2 || spread(out + 1, 2) != 2;
+		out[5] = out[0];
+		for (size_t i = 0; i < 5; i++)
+			same += spread(out + i, 2) != 2;
 	}
 	is_int(wrong, 0, "five bookies span both racks");
-	is_int(same, 0, "neighbouring positions are in different racks");
+	is_int(same, TURNS,
+	    "only one of five pairs of neighbours shares a rack");
 
 	tap_case("a spare preserves the spread across racks if possible");
 	for (turn = wrong = 0; turn < TURNS; turn++) {
 		members[0] = "b0:3181";
 		members[1] = "b1:3181";
 		bk_placement_mark_failed(client, members[1]);
-		n = bk_placement_choose(client, members, 2, 1, true, out);
+		n = bk_placement_replace(&second_of(client, 2, 2, members)
+					      ->spread,
+		    2, members, 2, out);
 		wrong +=
 		    n != 1 || spread(out, 1) != 1 || (out[0][1] - '0') % 2 != 1;
 	}
@@ -257,7 +288,8 @@ main(void)
 	sim_cluster_kill(c, 5, false, false);
 	wrong = 0;
 	(void)sim_cluster_run(c, &(bool){false}, BK_SECOND);
-	n = bk_placement_choose(client, members, 2, 1, true, out);
+	n = bk_placement_replace(&second_of(client, 2, 2, members)->spread, 2,
+	    members, 2, out);
 	ok(n == 1 && (out[0][1] - '0') % 2 == 0,
 	    "a spare comes from another rack if that rack has none");
 	is_int((int64_t)bk_placement_choose(client, NULL, 0, 4, false, out), 4,

@@ -174,10 +174,52 @@ test_endpoint_choice(void)
 	ok(bk_service_endpoint(&info) == NULL, "no usable endpoint gives NULL");
 }
 
+static void
+test_machines(void)
+{
+	static const struct {
+		const char *host[2], *boot[2];
+		bool is_persistent, is_shared;
+	} cases[] = {
+	    {{"a", "b"}, {"1", "1"}, false, true},
+	    {{"a", "a"}, {"1", "2"}, false, false},
+	    {{"a", "A"}, {"1", ""}, false, true},
+	    {{"a", "b"}, {"", ""}, false, false},
+	    {{"127.0.0.1", "localhost"}, {"", ""}, false, true},
+	    {{"a", "a"}, {"1", "2"}, true, true},
+	    {{"a", "b"}, {"1", "2"}, true, false},
+	};
+
+	tap_case(
+	    "a current boot id identifies a machine, or else the address does");
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct bk_service_info s[2];
+		const struct bk_bookie_info a = {.service = &s[0],
+						.is_persistent =
+						    cases[i].is_persistent},
+					    b = {.service = &s[1]};
+
+		for (int k = 0; k < 2; k++) {
+			s[k] =
+			    (struct bk_service_info){.endpoints =
+							 {{.protocol =
+								 "bookie-rpc"}},
+				.nendpoints = 1};
+			(void)strlcpy(s[k].endpoints[0].host, cases[i].host[k],
+			    sizeof(s[k].endpoints[0].host));
+			(void)strlcpy(s[k].machine, cases[i].boot[k],
+			    sizeof(s[k].machine));
+		}
+		is_int(bk_bookies_share_machine(&a, &b), cases[i].is_shared,
+		    "case %zu", i);
+	}
+}
+
 int
 main(void)
 {
 	test_java_service_info();
+	test_machines();
 	test_example();
 	test_unusual_payloads();
 	test_endpoint_choice();
