@@ -318,6 +318,8 @@ lookup_log_fault(struct logs *logs, const struct index_entry *damaged)
 		logs_release(logs, &use);
 	} else if (errno == EBADMSG)
 		fault = "the header of the file is missing or damaged";
+	else if (errno == ENOENT)
+		fault = "the file is missing";
 	errno = saved;
 	return (fault);
 }

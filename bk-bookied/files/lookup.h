@@ -73,9 +73,8 @@ int lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 
-/* After reading an extent failed with EBADMSG, check whether its log is
- * truncated or has an invalid header. Return a description of that fault, or
- * NULL if the log has neither. errno is preserved. */
+/* Check whether an extent's log is missing, is truncated or has an invalid header.
+ * Return a description of that fault, or NULL if it has none. errno is preserved. */
 const char *lookup_log_fault(struct logs *logs,
     const struct index_entry *damaged);
 

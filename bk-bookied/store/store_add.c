@@ -12,6 +12,7 @@
 #include "bk-bookied/store/duplicate.h"
 #include "env/log_ratelimit.h"
 
+#include <errno.h>
 #include <inttypes.h>
 
 /* Minimum size of an entry: its ledger id, entry id and LAC. */
@@ -271,11 +272,24 @@ store_insert_batch(struct store *s, struct ledger *l,
 	note_ids(s, l, h->first, h->last);
 }
 
-/* Return whether the memtable being flushed or the entry logs may hold an entry
- * in the id range of batch `h`. This may block on the disk. */
+/* Return whether an extent has no entry left to compare an added one with. */
 static bool
-overlaps_older(struct store *s, const struct ledger *l,
-    const struct bk_batch_header *h)
+is_unreadable(struct store *s, const struct index_entry *location)
+{
+	struct loaded_extent *x;
+
+	if (loaded_extent_read(s->logs, location, true, &x) == -1)
+		return (errno == ESTALE || lookup_is_damage(errno));
+	loaded_extent_unref(x);
+	return (false);
+}
+
+/* Return whether the memtable being flushed or the entry logs may hold an entry
+ * in the id range of batch `h`. A recovery add may replace unreadable entries, so they
+ * do not count for it. This may block on the disk. */
+static bool
+overlaps_older(struct store *s, const struct store_add *add,
+    const struct ledger *l, const struct bk_batch_header *h)
 {
 	const struct memtable *frozen = store_frozen_for(s, l);
 	struct index_entries found = {0};
@@ -288,8 +302,9 @@ overlaps_older(struct store *s, const struct ledger *l,
 	    memtable_overlaps(frozen, l->id, h->first, h->last))
 		return (true);
 	overlaps = fileset_find(s->set, l->id, h->first, h->last,
-		       store_min_log(s, l), true, &found, &damage) == -1 ||
-	    found.n > 0;
+		       store_min_log(s, l), true, &found, &damage) == -1;
+	for (size_t i = 0; !overlaps && i < found.n; i++)
+		overlaps = !add->recovery || !is_unreadable(s, &found.items[i]);
 	index_entries_fini(&found);
 	return (overlaps);
 }
@@ -343,7 +358,7 @@ add_batch(struct store *s, const struct store_add *add, struct ledger *l)
 	enum bk_status status = BK_OK;
 	uint64_t position;
 
-	if (!is_whole || overlaps_older(s, l, h))
+	if (!is_whole || overlaps_older(s, add, l, h))
 		status = check_batch(s, add, l, &is_whole);
 	if (status != BK_OK)
 		return (status);

@@ -3,6 +3,9 @@
  *
  * The memtables are listed on the event loop thread. The reader thread adds the
  * ids from the index files, and opens each batch or extent that has gaps.
+ *
+ * The index still has the extents of a lost entry log. The list of a ledger in limbo
+ * omits them, because a repair would otherwise need a failed read for each entry.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -11,6 +14,10 @@
 
 #include <errno.h>
 #include <stdlib.h>
+
+/* After reading the heads of extents for this long, a listing checks only that
+ * their files are in place, so that the client does not time out. */
+#define HEAD_CHECKS_MAX (250 * BK_MS)
 
 struct runs {
 	struct store_run *items;
@@ -30,6 +37,7 @@ struct list_job {
 	struct bk_zstd zstd;
 	bool is_damaged;
 	bool in_limbo; /* The ledger was in limbo when the listing began. */
+	int64_t head_checks; /* The time spent on reading heads. */
 	/* Compaction replaced an entry log during the listing, so the listing
 	 * must be repeated. */
 	bool is_stale;
@@ -145,12 +153,28 @@ add_sparse(struct list_job *c)
 	return (0);
 }
 
+static bool
+is_lost(struct list_job *c, const struct index_entry *location)
+{
+	int64_t began = bk_clock_now();
+	bool lost;
+
+	if (c->head_checks >= HEAD_CHECKS_MAX)
+		return (lookup_log_fault(c->s->logs, location) != NULL);
+	lost = loaded_extent_check_head(c->s->logs, location) == -1 &&
+	    lookup_is_damage(errno);
+	c->head_checks += bk_clock_now() - began;
+	return (lost);
+}
+
 static int
 add_extent(struct list_job *c, const struct index_entry *location)
 {
 	struct bk_runs ids = {0};
 	int error;
 
+	if (c->in_limbo && is_lost(c, location))
+		return (0);
 	if (index_entry_is_dense(location))
 		return (runs_add(&c->runs, location->first, location->last));
 	if (loaded_extent_ids(c->s->logs, location, true, &c->zstd, &ids) == 0)

@@ -102,8 +102,9 @@ measure_repair() {
 	done
 }
 
-# Refills a bookie that has a new disk, and then copies the same log to a spare bookie.
-measure_refill() {
+# repair_in_place DESCRIPTION TARGET COMMAND...: repairs the bookie b2 after COMMAND has
+# removed its data, and then copies the same log to a spare bookie.
+repair_in_place() {
 	local refilled copied
 	local -x BK_CLUSTER=local:$dir/store
 	while next_round 3; do
@@ -113,15 +114,23 @@ measure_refill() {
 		start_bookie b2
 		"$bin/bk-add" -E 2 -W 2 -A 2 two "$dir/input" || die "bk-add"
 		stop "${pids[-1]}"
-		rm -r "$dir/b2"
-		"$bin/bk-ledger" bookie --accept-damage b2 >/dev/null || die "bk-ledger"
+		"${@:3}" || die "$3"
 		start_bookie b2
 		refilled=$(duration "$bin/bk-ledger" replicate -q two)
 		stop "${pids[0]}"
 		start_bookie b3
 		copied=$(duration "$bin/bk-ledger" replicate -q two)
 		prints "$dir/input" "$bin/bk-read" --bookie b3 two || die "read-back"
-		compare "ms, refill of a new disk" "copy to a spare" \
-		    "$refilled" "$copied" "<= 2"
+		compare "$1" "copy to a spare" "$refilled" "$copied" "$2"
 	done
+}
+
+replace_disk() {
+	rm -r "$dir/b2" && "$bin/bk-ledger" bookie --accept-damage b2 >/dev/null
+}
+
+measure_refill() {
+	repair_in_place "ms, refill of a new disk" "<= 2" replace_disk
+	repair_in_place "ms, repair of lost entry logs" "<= 4" \
+	    find "$dir/b2" -name '*.log' -delete
 }

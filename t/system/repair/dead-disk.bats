@@ -132,6 +132,9 @@ recovers() {
 	stop b1
 	rm b1/data/current/*.log
 	start_bookie b1
+	for _ in {1..25}; do
+		run ! bk-read --bookie "127.0.0.1:${port[b1]}" log
+	done
 	bk-ledger replicate
 	stop b1
 	[ "$(grep -c 'cannot read entries' b1.log)" -eq 21 ]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The entries that a new disk lacks are found without a request for each of them.
+# The entries of a lost disk or entry log are found without a request for each of them.
 
 load ../../lib/shell/common
 
@@ -58,4 +58,25 @@ is_found_cheaply() {
 	[ "$(requests)" -lt 300 ]
 	[ "$(grep '^{' b1.log | tail -n 1 | jq .adds)" -eq 20000 ]
 	bk-ledger check --deep
+}
+
+# repairs_cheaply W COMMAND...: runs COMMAND on the entry log of b1, which holds a ledger
+# with the write quorum W. The repair must not fail a read for each lost entry.
+repairs_cheaply() {
+	seq 100000 | bk-add -E 3 -W "$1" -A 2 app
+	stop b1
+	"${@:2}" b1/data/current/*.log
+	start_bookie b1
+	bk-ledger replicate
+	[ "$(requests)" -lt 500 ]
+	[ "$(wc -l <b1.log)" -lt 500 ]
+	bk-ledger check --deep
+}
+
+@test "a lost entry log is repaired with few requests" {
+	repairs_cheaply 3 rm
+}
+
+@test "an emptied entry log of a striped ledger is repaired with few requests" {
+	repairs_cheaply 2 truncate -s 0
 }
