@@ -227,6 +227,7 @@ check_ledgers(const struct scan *scan, const struct retire_check *c)
 		bk_log(c->severity,
 		    "bookie %s: cannot be retired: ledger %" PRId64 " has "
 		    "entries that no running bookie stores; start its bookies, "
+		    "search the other bookies with 'bk-ledger replicate', "
 		    "or accept the loss with 'bk-ledger recover --lose-entries "
 		    "%" PRId64 "'",
 		    c->bookie, scan->no_source, scan->no_source);

@@ -19,6 +19,7 @@
 #include "bk-ledger/integrity/accept_loss.h"
 #include "bk-ledger/integrity/exposure_note.h"
 #include "bk-ledger/repair/check/check_queue.h"
+#include "bk-ledger/repair/check/replica_search.h"
 
 #include "base/log/log.h"
 #include "bk-ledger/common/rows.h"
@@ -75,6 +76,8 @@ struct checking {
 	/* The log that is_expired() examined last, and what it found. */
 	char log[BK_NAME_MAX + 1];
 	int64_t survivor;
+	/* A search has waited for a bookie in vain, which must not delay every ledger. */
+	bool skips_search;
 };
 
 /* Return the range of entries that covers all missing replicas of a fragment. */
@@ -254,6 +257,28 @@ report_problem(struct checking *k, const struct slot *slot,
 	rows_emit(k->out);
 }
 
+/* Return whether a repair would find the entry on a bookie that is not listed for it. */
+static bool
+is_elsewhere(struct checking *k, const struct slot *slot,
+    const struct fragment *f, int64_t entry)
+{
+	struct replica_search s = {.c = &k->runtime->client,
+	    .ledger_id = slot->ledger_id,
+	    .checked = slot->result,
+	    .fragment = f,
+	    .entry = entry};
+	bool is_found;
+
+	if (k->skips_search || slot->result->meta.state != BK_LEDGER_CLOSED ||
+	    check_result_has_unknown(slot->result))
+		return (false);
+	is_found =
+	    replica_search_run(&s) == BK_OK && replica_search_has_entry(&s);
+	k->skips_search = replica_search_unanswered(&s) != NULL;
+	replica_search_fini(&s);
+	return (is_found);
+}
+
 /* Report a faulty fragment. If it may have further entries that no responding bookie
  * has received, those get a row of their own. */
 static void
@@ -265,6 +290,8 @@ report_fragment(struct checking *k, const struct slot *slot,
 	    fragment_end_is_unreachable(c, f);
 	struct problem p = describe(c, f);
 
+	if (p.remedy != REPLICATE && is_elsewhere(k, slot, f, p.range.first))
+		p.remedy = REPLICATE;
 	/* A repair cannot help once its recovery of the ledger is stuck. */
 	if (!has_hidden_end ||
 	    (f->last >= f->first &&

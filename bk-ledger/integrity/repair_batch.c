@@ -167,6 +167,18 @@ report_unraised(const struct job *j)
 }
 
 static int
+report_unasked(const struct job *j)
+{
+	bk_log(BK_LOG_ERROR,
+	    "ledger %" PRId64 " entry %" PRId64
+	    ": no intact replica was found, but "
+	    "bookie %s could not be searched; restart or stop that bookie, and run "
+	    "this command again",
+	    j->ledger_id, j->result.entry, j->result.unasked);
+	return (EX_TEMPFAIL);
+}
+
+static int
 report_failure(struct bk_runtime *s, const struct job *j)
 {
 	enum bk_status status = j->status;
@@ -174,6 +186,8 @@ report_failure(struct bk_runtime *s, const struct job *j)
 
 	if (r->refusal.status != BK_OK)
 		return (report_refusal(s, j->ledger_id, &r->refusal));
+	if (r->entry >= 0 && r->unasked[0] != '\0')
+		return (report_unasked(j));
 	if (r->raise_failed &&
 	    (status == BK_ENOTCLOSED || status == BK_ENOTENOUGH ||
 		r->lacks_space))

@@ -8,6 +8,9 @@
  * in batches. The adds carry the recovery flag, so bookies accept them even if
  * the ledger is fenced. The ledger metadata is not changed.
  *
+ * An entry of a closed ledger counts as unreadable only after all bookies have been
+ * searched for it (replica_search.h).
+ *
  * A replacement bookie is of no use unless it gets every entry, so a copy to one
  * stops at the first unreadable entry. Any other copy skips unreadable entries,
  * and reports the error at its end.
@@ -53,6 +56,8 @@ struct fragment_copy_result {
 	int64_t next;       /* The first entry whose copy has not started. */
 	int64_t entry;      /* The first unreadable entry, or -1. */
 	const char *target; /* A bookie on which a write failed, or NULL. */
+	/* A bookie that could not be searched for an unreadable entry, or "". */
+	char unasked[256];
 	/* Bit mask of the positions whose targets were dropped, and still lack entries. */
 	uint64_t dropped;
 	/* The entries that were skipped because no replica exists. They are

@@ -2,6 +2,7 @@
 #ifndef LEDGER_FRAGMENT_COPY_IMPL_H
 #define LEDGER_FRAGMENT_COPY_IMPL_H
 
+#include "bk-ledger/repair/check/replica_search.h"
 #include "bk-ledger/repair/copy/fragment_copy.h"
 
 #include "client/core/aimd.h"
@@ -51,6 +52,7 @@ struct copy_target {
 };
 
 struct copy_write;
+struct unlisted_source;
 
 struct fragment_copy {
 	struct fragment_copy_config config;
@@ -77,6 +79,9 @@ struct fragment_copy {
 	/* Number of entries that were skipped, since the last successful read,
 	 * because a bookie did not respond. */
 	int unanswered;
+	struct replica_search search; /* Zeroed until the search has begun. */
+	struct unlisted_source *unlisted; /* The copies that it has accepted. */
+	size_t nunlisted;
 
 	struct copy_target targets[BK_ENSEMBLE_MAX];
 	uint64_t target_mask; /* Bit mask of the positions to copy to. */
@@ -114,6 +119,22 @@ void copy_sources_fini(struct fragment_copy *p);
  * reader that holds the intact entry. *from is NULL if no bookie returned the
  * entry; the copy has then skipped the entry or failed. */
 bool copy_read(struct fragment_copy *p, struct bk_scan **from);
+/* Create a scan of the fragment on one bookie; see struct bk_scan_config. */
+struct bk_scan *copy_scan_new(const struct fragment_copy *p, const char *bookie,
+    int64_t (*next)(void *arg, int64_t from), void (*ready)(void *arg),
+    void *arg);
+/* Return whether the metadata assigns entry p->next to the bookie. */
+bool copy_is_assigned(const struct fragment_copy *p, const char *bookie);
+
+/* The functions below are in fragment_copy_search.c. */
+
+/* Search all bookies, blocking, and continue the copy. Return false if the search does
+ * not apply to this ledger, or has already run. */
+bool copy_search(struct fragment_copy *p);
+void copy_search_fini(struct fragment_copy *p);
+/* Read entry p->next from the copies that the search has found. Return false if the read
+ * is pending. Otherwise set *from to the scan that holds the entry, or to NULL. */
+bool copy_read_unlisted(struct fragment_copy *p, struct bk_scan **from);
 
 /* The functions below are in fragment_copy_write.c. */
 

@@ -9,6 +9,9 @@
 
 #include "client/core/error_rank.h"
 
+#include <bsd/string.h>
+#include <string.h>
+
 /* A source bookie that returned an error or an entry without a timestamp is
  * tried again after this many entries, because the problem may affect only a
  * part of the fragment. */
@@ -38,6 +41,16 @@ source_id(const struct fragment_copy *p, int position)
 	return (p->config.checked->meta
 		    .fragments[p->config.fragment->fragment_index]
 		    .bookies[position]);
+}
+
+bool
+copy_is_assigned(const struct fragment_copy *p, const char *bookie)
+{
+	for (uint64_t m = bk_quorum_write_set(p->quorum, p->next); m != 0;
+	     m &= m - 1)
+		if (strcmp(source_id(p, __builtin_ctzll(m)), bookie) == 0)
+			return (true);
+	return (false);
 }
 
 /* Rank the bookie at this ensemble position as a source for an entry; a lower
@@ -187,11 +200,20 @@ schedule_retry(struct fragment_copy *p)
 /* Handle an entry that no bookie returned. Depending on the configuration,
  * record it as lost, skip it, or fail the copy. */
 static void
-give_up(struct fragment_copy *p, const struct read_errors *e)
+give_up(struct fragment_copy *p, struct read_errors *e)
 {
+	const struct found_copy *unasked =
+	    replica_search_unanswered(&p->search);
+
 	if (e->status == BK_ENOMEM) {
 		copy_fail(p, BK_ENOMEM);
 		return;
+	}
+	if (unasked != NULL && !e->may_exist && !e->refused) {
+		(void)strlcpy(p->result->unasked, unasked->bookie,
+		    sizeof(p->result->unasked));
+		e->status = BK_EUNREACHABLE;
+		e->may_exist = true;
 	}
 	if (p->config.lose && !e->may_exist && !e->refused) {
 		if (bk_runs_add(&p->result->lost, p->next, p->next) != 0)
@@ -259,8 +281,8 @@ speculate(struct copy_source *s, struct copy_source *other)
 	}
 }
 
-bool
-copy_read(struct fragment_copy *p, struct bk_scan **from)
+static bool
+read_from_members(struct fragment_copy *p, struct bk_scan **from)
 {
 	uint64_t left = bk_quorum_write_set(p->quorum, p->next);
 	struct read_errors errors = {.status = BK_ENOENTRY};
@@ -299,6 +321,8 @@ copy_read(struct fragment_copy *p, struct bk_scan **from)
 	if (*from == NULL) {
 		if (errors.may_exist && schedule_retry(p))
 			return (false);
+		if (copy_search(p))
+			return (false);
 		give_up(p, &errors);
 		return (true);
 	}
@@ -309,6 +333,15 @@ copy_read(struct fragment_copy *p, struct bk_scan **from)
 		p->retries = 0;
 	p->unanswered = 0;
 	return (true);
+}
+
+/* Once the members have failed, the copies that the search found come first. A member
+ * would need a request for each entry that it lacks. */
+bool
+copy_read(struct fragment_copy *p, struct bk_scan **from)
+{
+	return (copy_read_unlisted(p, from) &&
+	    (*from != NULL || read_from_members(p, from)));
 }
 
 static void
@@ -326,6 +359,27 @@ assess_source(struct copy_source *s)
 		s->health = SOURCE_SLOW;
 }
 
+struct bk_scan *
+copy_scan_new(const struct fragment_copy *p, const char *bookie,
+    int64_t (*next)(void *arg, int64_t from), void (*ready)(void *arg),
+    void *arg)
+{
+	const struct bk_ledger_meta *m = &p->config.checked->meta;
+	const struct bk_scan_config config = {
+	    .c = p->config.c,
+	    .ledger_id = p->config.ledger_id,
+	    .digester = &p->config.ledger->digester,
+	    .bookie = bookie,
+	    .last = p->config.fragment->last,
+	    .entry_size = bk_average_entry_size(m->length, m->last_entry),
+	    .predict = next,
+	    .ready = ready,
+	    .arg = arg,
+	};
+
+	return (bk_scan_new(&config));
+}
+
 int
 copy_sources_init(struct fragment_copy *p)
 {
@@ -337,25 +391,14 @@ copy_sources_init(struct fragment_copy *p)
 		p->preferred++;
 	for (int i = 0; i < p->quorum->ensemble_size; i++) {
 		struct copy_source *s = &p->sources[i];
-		const struct bk_scan_config config = {
-		    .c = p->config.c,
-		    .ledger_id = p->config.ledger_id,
-		    .digester = &p->config.ledger->digester,
-		    .bookie = source_id(p, i),
-		    .last = p->config.fragment->last,
-		    .entry_size =
-			bk_average_entry_size(p->config.checked->meta.length,
-			    p->config.checked->meta.last_entry),
-		    .predict = predict,
-		    .ready = source_ready,
-		    .arg = s,
-		};
 
 		s->copy = p;
 		s->position = i;
 		s->speculated = -1;
 		assess_source(s);
-		if ((s->scan = bk_scan_new(&config)) == NULL)
+		s->scan =
+		    copy_scan_new(p, source_id(p, i), predict, source_ready, s);
+		if (s->scan == NULL)
 			return (-1);
 	}
 	return (0);
@@ -368,4 +411,5 @@ copy_sources_fini(struct fragment_copy *p)
 		bk_scan_free(p->sources[i].scan);
 		p->sources[i].scan = NULL;
 	}
+	copy_search_fini(p);
 }

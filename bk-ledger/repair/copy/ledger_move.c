@@ -1,5 +1,7 @@
-/* ledger_move.c - the steps of a move: lock, check, copy, verify and write. */
+/* ledger_move.c - the steps of a move: lock, check, copy and commit. */
 #include "bk-ledger/repair/copy/ledger_move.h"
+
+#include "bk-ledger/repair/copy/copy_commit.h"
 
 #include "base/os/clock.h"
 #include "env/fiber.h"
@@ -7,7 +9,6 @@
 #include "meta/underrep/underrep.h"
 
 #include <bsd/string.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A bookie holds the lock briefly while it frees a surplus copy. */
@@ -213,91 +214,19 @@ copy_fragments(struct mover *v)
 }
 
 static enum bk_status
-judge_target(struct mover *v, const struct check_result *r)
+commit(struct mover *v)
 {
-	for (size_t i = 0; i < r->nfragments; i++) {
-		const struct fragment *f = &r->fragments[i];
-		int position =
-		    position_of(&r->meta, f->fragment_index, v->move->to);
+	struct copy_commit k = {.c = v->c,
+	    .ledger_id = v->move->ledger_id,
+	    .session = v->session,
+	    .before = &v->found->meta,
+	    .after = &v->proposed};
+	enum bk_status status = copy_commit_run(&k);
 
-		if (position >= 0 && f->members[position].fault > FAULT_LIMBO)
-			return (bookie_failed(v, v->move->to,
-			    f->members[position].all ? BK_EUNREACHABLE :
-						       BK_EIO));
-	}
-	return (BK_OK);
-}
-
-/* The new bookie may have lost its disk since it acknowledged the first entries. It
- * would not notice their loss, because the metadata did not list it then. */
-static enum bk_status
-verify_target(struct mover *v)
-{
-	const struct bk_ledger_meta *m = &v->found->meta;
-	const char **others =
-	    calloc(m->nfragments * (size_t)m->ensemble_size, sizeof(*others));
-	struct replica_check_options options = {.exhaustive = true,
-	    .avoid = others,
-	    .proposed = &v->proposed};
-	struct check_result *r;
-	enum bk_status status;
-
-	if (others == NULL)
-		return (BK_ENOMEM);
-	for (size_t i = 0; i < m->nfragments; i++)
-		for (int p = 0; p < m->ensemble_size; p++)
-			if (strcmp(m->fragments[i].bookies[p], v->move->to) !=
-			    0)
-				others[options.navoid++] =
-				    m->fragments[i].bookies[p];
-	status = replica_check_run(v->c, v->move->ledger_id, &options, &r);
+	if (k.rejected != NULL)
+		return (bookie_failed(v, k.rejected, status));
 	if (status == BK_OK)
-		status = judge_target(v, r);
-	check_result_free(r);
-	free(others);
-	return (status);
-}
-
-static enum bk_update
-update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
-{
-	const struct mover *v = arg;
-
-	if (bk_ledger_meta_same_ensembles(m, &v->proposed))
-		return (BK_UPDATE_DONE);
-	/* The update is retried in a new session. The new bookie may then have freed the
-	 * copy, which no lock protected. */
-	if (bk_meta_session(v->c->tree->meta) != v->session)
-		*status = BK_ESESSION;
-	else if (!bk_ledger_meta_same_ensembles(m, &v->found->meta))
-		*status = BK_EVERSION;
-	else if (replace_bookie(v->move, m) < 0)
-		*status = BK_ENOMEM;
-	else
-		return (BK_UPDATE_WRITE);
-	return (BK_UPDATE_STOP);
-}
-
-static enum bk_status
-write_metadata(struct mover *v)
-{
-	struct ledger_move *move = v->move;
-	struct bk_ledger_meta m;
-	enum bk_status status;
-	int32_t version = -1;
-
-	v->session = bk_meta_session(v->c->tree->meta);
-	status = bk_underrep_check_lock(v->c->tree, move->ledger_id);
-	if (status != BK_OK)
-		return (status == BK_EHELD || status == BK_ENONODE ?
-			BK_ESESSION :
-			status);
-	bk_ledger_meta_init(&m);
-	status = bk_ledger_update(v->c->tree, move->ledger_id, update_metadata,
-	    v, &m, &version);
-	bk_ledger_meta_fini(&m);
-	if (status == BK_OK)
-		move->version = version;
+		v->move->version = k.version;
 	return (status);
 }
 
@@ -312,6 +241,7 @@ take_lock(struct mover *v)
 		    v->move->who);
 	while (status == BK_EHELD && bk_now(v->c->env) < end &&
 	    (status = bk_sleep(v->c->env, LOCK_POLL)) == BK_OK);
+	v->session = bk_meta_session(v->c->tree->meta);
 	return (status);
 }
 
@@ -322,10 +252,9 @@ move_locked(struct mover *v)
 
 	if ((status = check_ledger(v)) != BK_OK ||
 	    (status = propose(v)) != BK_OK ||
-	    (status = copy_fragments(v)) != BK_OK ||
-	    (status = verify_target(v)) != BK_OK)
+	    (status = copy_fragments(v)) != BK_OK)
 		return (status);
-	return (write_metadata(v));
+	return (commit(v));
 }
 
 enum bk_status

@@ -12,8 +12,7 @@
  * - plan: Choose the bookies that receive the missing replicas of the next
  *   faulty fragment (ledger_repair_plan.c).
  * - copy: Copy the entries (fragment_copy.c).
- * - verify: Confirm that this process still holds the lock.
- * - write: Update the ensemble (ledger_repair_write.c).
+ * - commit: Verify the new copies, and update the ensemble (copy_commit.c).
  *
  * A round is one check followed by the repair of each faulty fragment. Rounds
  * repeat until a check finds no fault, and the mark is then removed. If an
@@ -179,6 +178,16 @@ start_round(struct ledger_repair *r)
 	return (bk_ledger_keys_derive(&r->found->meta, NULL, &r->ledger));
 }
 
+void
+ledger_repair_target_failed(struct ledger_repair *r, const char *id,
+    enum bk_status status)
+{
+	(void)strlcpy(r->result->bookie, id, sizeof(r->result->bookie));
+	r->write_failure = status;
+	bk_placement_mark_failed(r->c, id);
+	r->retry_spare = true;
+}
+
 bool
 ledger_repair_copy(struct ledger_repair *r)
 {
@@ -210,15 +219,13 @@ ledger_repair_copy(struct ledger_repair *r)
 		r->refilled = MAX(r->refilled, config.fragment->last);
 	if (status == BK_OK)
 		return (true);
-	if (r->copy.entry >= 0)
+	if (r->copy.entry >= 0) {
 		r->result->entry = r->copy.entry;
-	if (r->copy.target != NULL) {
-		(void)strlcpy(r->result->bookie, r->copy.target,
-		    sizeof(r->result->bookie));
-		r->write_failure = status;
-		bk_placement_mark_failed(r->c, r->copy.target);
-		r->retry_spare = true;
+		(void)strlcpy(r->result->unasked, r->copy.unasked,
+		    sizeof(r->result->unasked));
 	}
+	if (r->copy.target != NULL)
+		ledger_repair_target_failed(r, r->copy.target, status);
 	r->failure = bk_error_most_informative(r->failure, status);
 	return (false);
 }
@@ -251,17 +258,13 @@ repair_fragments(struct ledger_repair *r)
 
 	for (; status == BK_OK && r->at < r->found->nfragments; r->at++) {
 		if (ledger_repair_plan(r) && restrict_plan(r) &&
-		    ledger_repair_copy(r) &&
-		    (!r->locked ||
-			(status = bk_underrep_check_lock(r->c->tree,
-			     r->ledger_id)) == BK_OK))
-			ledger_repair_write(r);
+		    ledger_repair_copy(r))
+			status = ledger_repair_write(r);
 		bk_runs_fini(&r->copy.lost);
 		if (status == BK_OK)
 			status = bk_fiber_check(r->c->env);
 	}
-	return (
-	    status == BK_EHELD || status == BK_ENONODE ? BK_ESESSION : status);
+	return (status);
 }
 
 static const struct fragment *
@@ -380,7 +383,7 @@ has_too_few_copies(const struct ledger_repair *r)
 	    r->found->quorum.write_quorum < r->options.copies);
 }
 
-/* Only an intact ledger is raised, and the rounds that follow verify the new copies. */
+/* Only an intact ledger is raised. */
 static enum bk_status
 repair_and_raise(struct ledger_repair *r)
 {

@@ -8,9 +8,9 @@
  * with faulty ensemble members (bookies), it reads every missing entry from an
  * intact replica and verifies its digest. It writes the entry unchanged to the
  * member that lacks it, or to a spare bookie if the member is lost. Once all
- * entries are durable, the repair confirms that it still holds the lock. It
- * then puts the spare bookies into the ensemble with a compare-and-set. The
- * ledger is then checked again. While Apache's worker has the lock, the repair
+ * entries are durable, the repair verifies the copies of the spare bookies, and
+ * puts those bookies into the ensemble (copy_commit.h). The ledger is then checked
+ * again. While Apache's worker has the lock, the repair
  * still copies entries to the members that lack them, because that changes no
  * metadata.
  *
@@ -101,6 +101,7 @@ struct ledger_repair_result {
 	int64_t recovered; /* 1 if this repair closed the ledger. */
 	int64_t entry;     /* An entry that could not be read, or -1. */
 	char bookie[256];  /* A bookie on which a write failed, or "". */
+	char unasked[256]; /* A bookie that could not be searched, or "". */
 	/* A recovery failed, and too many bookies are in limbo to find the end
 	 * of the ledger. */
 	bool end_is_unknown;

@@ -43,6 +43,7 @@ struct ledger_repair {
 	enum bk_status failure;
 	/* The error of the write that failed on result->bookie, or BK_OK. */
 	enum bk_status write_failure;
+	int rejections; /* How often added copies have failed their verification. */
 
 	/* A round is one replica check followed by the repair of the faulty
 	 * fragments. `rounds` counts the completed rounds that tried to copy
@@ -107,6 +108,9 @@ bool ledger_repair_has_moved(const struct ledger_repair *r);
 /* Copy the entries of the current fragment to r->targets, and return whether that
  * succeeded. An error is stored in r->failure. */
 bool ledger_repair_copy(struct ledger_repair *r);
+/* Record that a bookie has not stored its copy, so that the next attempt avoids it. */
+void ledger_repair_target_failed(struct ledger_repair *r, const char *id,
+    enum bk_status status);
 
 enum ledger_writer {
 	LEDGER_WRITER_ASKED,
@@ -126,8 +130,11 @@ enum bk_status ledger_repair_raise(struct ledger_repair *r);
  * BK_ENOTCLOSED if it stays open. A running writer is never fenced. */
 enum bk_status ledger_repair_await_close(struct ledger_repair *r);
 
-/* Record the replacement bookies in the ledger metadata, blocking. An error is
- * stored in r->failure. */
-void ledger_repair_write(struct ledger_repair *r);
+/* Change the checked metadata to `after` with copy_commit_run(). */
+enum bk_status ledger_repair_commit(struct ledger_repair *r,
+    const struct bk_ledger_meta *after);
+/* Commit the copy of the current fragment, blocking. Only the loss of the lock is
+ * returned. Other errors are stored in r->failure. */
+enum bk_status ledger_repair_write(struct ledger_repair *r);
 
 #endif

@@ -10,9 +10,8 @@
  * - Choose the additional bookies of all fragments, and reserve their space.
  * - Copy every entry to them. Until the metadata lists them, only the repair lock
  *   keeps their garbage collection from freeing the copies as surplus.
- * - Enlarge all ensembles and the write quorum with one compare-and-set, in the
- *   session that holds the lock. The ack quorum stays, because it records how the
- *   entries were confirmed.
+ * - Commit the larger ensembles and write quorum (copy_commit.h). The ack quorum stays,
+ *   because it records how the entries were confirmed.
  */
 #include "bk-ledger/repair/copy/ledger_repair_impl.h"
 
@@ -21,7 +20,6 @@
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"
 #include "env/fiber.h"
-#include "meta/underrep/underrep.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -32,6 +30,8 @@
 /* Readers of release 0.3.0 take a ledger whose sizes have changed for deleted. This
  * pause lets those that follow the writer see the close first. */
 #define FOLLOWER_PAUSE BK_SECOND
+/* The copies are made again if a bookie fails their verification, up to this limit. */
+#define REJECTIONS_MAX 3
 
 struct raise {
 	struct ledger_repair *repair;
@@ -41,7 +41,6 @@ struct raise {
 	/* The bookies that a write has failed on. */
 	char *failed[BK_ENSEMBLE_MAX];
 	size_t nfailed;
-	int32_t version; /* The latest known version of the metadata. */
 };
 
 /* The functions below close the ledger. */
@@ -292,55 +291,35 @@ copy_entries(struct raise *k)
 	return (status);
 }
 
-/* The functions below change the metadata. */
-
-static enum bk_update
-enlarge(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
-{
-	const struct raise *k = arg;
-	const struct ledger_repair *r = k->repair;
-
-	/* The next check shows whether the change was this one or another. */
-	if (k->version != r->found->version)
-		return (BK_UPDATE_DONE);
-	*status = BK_ESESSION;
-	if (bk_meta_session(r->c->tree->meta) != r->session)
-		return (BK_UPDATE_STOP);
-	*status = BK_ENOMEM;
-	if (bk_ledger_meta_enlarge(m, k->more, (const char *const *)k->added) !=
-	    0)
-		return (BK_UPDATE_STOP);
-	m->write_quorum = m->ensemble_size;
-	return (BK_UPDATE_WRITE);
-}
-
+/* Return BK_OK if the next check can decide what remains to be done. */
 static enum bk_status
-write_metadata(struct raise *k)
+commit(const struct raise *k)
 {
-	const struct ledger_repair *r = k->repair;
-	struct bk_ledger_meta m;
-	enum bk_status status;
+	struct ledger_repair *r = k->repair;
+	enum bk_status status = BK_ENOMEM;
+	struct bk_ledger_meta after;
 
-	status = bk_underrep_check_lock(r->c->tree, r->ledger_id);
-	if (status != BK_OK)
-		return (status == BK_EHELD || status == BK_ENONODE ?
-			BK_ESESSION :
-			status);
-	bk_ledger_meta_init(&m);
-	status = bk_ledger_update(r->c->tree, r->ledger_id, enlarge, k, &m,
-	    &k->version);
-	if (status == BK_OK && m.write_quorum > k->meta->write_quorum &&
-	    r->events->raised != NULL)
+	r->retry_spare = false;
+	if (bk_ledger_meta_copy(&after, k->meta) == 0 &&
+	    bk_ledger_meta_enlarge(&after, k->more,
+		(const char *const *)k->added) == 0) {
+		after.write_quorum = after.ensemble_size;
+		status = ledger_repair_commit(r, &after);
+	}
+	bk_ledger_meta_fini(&after);
+	if (status == BK_OK && r->events->raised != NULL)
 		r->events->raised(r->arg, k->meta->write_quorum,
-		    m.write_quorum);
-	bk_ledger_meta_fini(&m);
-	return (status == BK_ENOLEDGER ? BK_OK : status);
+		    r->options.copies);
+	if (r->retry_spare && ++r->rejections < REJECTIONS_MAX)
+		return (BK_OK);
+	return (
+	    status == BK_EVERSION || status == BK_ENOLEDGER ? BK_OK : status);
 }
 
 static enum bk_status
 add_copies(struct ledger_repair *r)
 {
-	struct raise k = {.repair = r, .meta = &r->found->meta, .version = -1};
+	struct raise k = {.repair = r, .meta = &r->found->meta};
 	enum bk_status status;
 	size_t n;
 
@@ -351,7 +330,7 @@ add_copies(struct ledger_repair *r)
 		return (BK_ENOMEM);
 	if ((status = choose_bookies(&k)) == BK_OK &&
 	    (status = copy_entries(&k)) == BK_OK)
-		status = write_metadata(&k);
+		status = commit(&k);
 	while (n-- > 0) {
 		repair_space_release(&k.added[n]);
 		free(k.added[n]);
@@ -359,7 +338,9 @@ add_copies(struct ledger_repair *r)
 	while (k.nfailed > 0)
 		free(k.failed[--k.nfailed]);
 	free(k.added);
-	return (status);
+	return (status == BK_ENOTENOUGH && r->rejections > 0 ?
+		r->write_failure :
+		status);
 }
 
 enum bk_status

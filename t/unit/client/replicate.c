@@ -2,6 +2,7 @@
 #include "bk-ledger/repair/copy/ledger_move.h"
 #include "bk-ledger/repair/copy/ledger_repair.h"
 #include "client/core/lost.h"
+#include "client/ledger/ledger_times.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_oracle.h"
 
@@ -626,6 +627,54 @@ test_lock_lost_in_move(void)
 	teardown(&w, "lock lost in a move");
 }
 
+/* Remove an entry from the first bookie that receives a new copy, and run until the task
+ * ends. Return whether the metadata ever listed the incomplete copy. */
+static bool
+lists_incomplete_copy(struct world *w)
+{
+	bool was_listed = false;
+	struct bk_bytes entry;
+	int target = -1;
+
+	while (!sim_cluster_run(w->c, &w->one.ended, BK_MS / 50)) {
+		for (int i = 0; target < 0 && i < w->c->nbookies; i++)
+			if (!is_member(w, i) &&
+			    sim_bookie_drop(w->c->bookies[i], w->a.ledger_id,
+				5))
+				target = i;
+		was_listed |= target >= 0 && is_member(w, target) &&
+		    !sim_bookie_holds(w->c->bookies[target], w->a.ledger_id, 5,
+			&entry);
+	}
+	ok(target >= 0, "the new bookie loses an entry");
+	return (was_listed);
+}
+
+enum task { REPAIR, RAISE, MOVE };
+
+static void
+test_incomplete_copy(enum task task, const char *name, int spares,
+    enum bk_status expected)
+{
+	struct world w;
+
+	tap_case("%s with %d spare(s) lists no incomplete copy", name, spares);
+	setup(&w, 2 + spares, 2, 2, 2, 1000, true);
+	if (task == REPAIR)
+		sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
+	sim_cluster_advance(w.c, BK_SECOND);
+	w.options.copies = task == RAISE ? 3 : 0;
+	if (task == MOVE)
+		sim_process_run(w.one.process, &w.one.fiber, move_ledger, &w);
+	else
+		start(&w, &w.one);
+	ok(!lists_incomplete_copy(&w), "that copy is never listed");
+	is_int(w.one.status, expected,
+	    "the task fails unless it can choose another bookie");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, name);
+}
+
 static void
 test_no_spare(void)
 {
@@ -829,6 +878,118 @@ test_unreachable_replica(void)
 	teardown(&w, "not lost");
 }
 
+/* Move each member's data to another bookie without changing the metadata, and return
+ * the last of those bookies. */
+static int
+move_unlisted(struct world *w)
+{
+	int to = -1;
+
+	for (int p = 0; p < w->a.params.ensemble_size; p++) {
+		do
+			to++;
+		while (is_member(w, to));
+		sim_bookie_move(w->c->bookies[sim_writer_member(&w->a, p)],
+		    w->c->bookies[to], w->a.ledger_id);
+	}
+	return (to);
+}
+
+/* Make the metadata describe a ledger that is `longer` by some bytes, and was written
+ * `later_ms` later. If that is 0, the metadata has no times, as after a recovery. */
+static void
+falsify_metadata(struct world *w, int64_t longer, int64_t later_ms)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_ledger_times times;
+	struct bk_buf data = {0};
+	struct bk_ledger_meta m;
+
+	read_metadata(w, &m);
+	m.length += longer;
+	(void)bk_ledger_times_get(&m, &times);
+	times.min_ms += later_ms;
+	times.max_ms += later_ms;
+	bk_ledger_meta_remove_custom(&m, BK_TIMES_KEY);
+	if ((later_ms != 0 && bk_ledger_times_set(&m, &times) != 0) ||
+	    bk_ledger_meta_encode(&m, &data) != 0)
+		abort();
+	(void)bk_ledger_path(&w->one.process->tree, w->a.ledger_id, path);
+	mem_store_trace(w->c->store, NULL, NULL);
+	bk_meta_set(w->one.process->tree.meta, path, bk_buf_content(&data), -1,
+	    bk_meta_ignore, NULL);
+	sim_cluster_advance(w->c, BK_SECOND);
+	bk_buf_fini(&data);
+	bk_ledger_meta_fini(&m);
+}
+
+static void
+test_unlisted_copy(int e, int qw, enum bk_status list_error)
+{
+	struct world w;
+	struct sim_bookie *b;
+
+	tap_case(
+	    "moved entries are found with quorum %d/%d and the list status %s",
+	    e, qw, bk_status_name(list_error));
+	setup(&w, 2 * e + 1, e, qw, qw, 3000, true);
+	b = w.c->bookies[move_unlisted(&w)];
+	sim_bookie_faults(b)->list_error = list_error;
+	falsify_metadata(&w, 0, 0);
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	is_int(sim_bookie_requests(b, BK_OP_LIST), 1, "one search suffices");
+	teardown(&w, "moved entries");
+}
+
+static void
+test_foreign_copy(int64_t longer, int64_t later_ms, const char *what)
+{
+	struct world w;
+	struct sim_bookie *b;
+
+	tap_case("an unlisted copy is not used if %s", what);
+	setup(&w, 2, 1, 1, 1, 100, true);
+	b = w.c->bookies[move_unlisted(&w)];
+	falsify_metadata(&w, longer, later_ms);
+	if (longer == 0 && later_ms == 0)
+		ok(sim_bookie_drop(b, w.a.ledger_id, 99),
+		    "it lacks the last entry");
+	is_int(run(&w, &w.one), BK_ENOENTRY, "the repair fails");
+	is_int(w.one.result.copied, 0, "nothing is copied");
+	teardown(&w, "foreign copy");
+}
+
+static void
+test_unlisted_unreachable(void)
+{
+	struct world w;
+	int holder;
+
+	tap_case(
+	    "entries are given up only after every registered bookie has responded");
+	setup(&w, 3, 1, 1, 1, 100, true);
+	holder = move_unlisted(&w);
+	sim_cluster_kill(w.c, 3 - holder - sim_writer_member(&w.a, 0), false,
+	    true);
+	sim_bookie_kill(w.c->bookies[holder], false, true);
+	sim_cluster_advance(w.c, BK_SECOND);
+	w.options.lose = true;
+	is_int(run(&w, &w.one), BK_EUNREACHABLE, "the repair fails");
+	is_str(w.one.result.unasked, sim_bookie_id(w.c->bookies[holder]),
+	    "it names the silent bookie");
+	is_int(w.one.lost.n, 0, "no entry is given up");
+	sim_cluster_start(w.c, holder);
+	sim_cluster_advance(w.c, BK_SECOND);
+	ok(sim_bookie_corrupt(w.c->bookies[holder], w.a.ledger_id, 50),
+	    "one moved entry is corrupted");
+	is_int(run(&w, &w.one), BK_OK,
+	    "a bookie that is down does not prevent the repair");
+	ok(bk_runs_contain(&w.one.lost, 50), "the corrupt entry is given up");
+	is_int(count_underreplicated(&w), 1, "all other entries are restored");
+	teardown(&w, "silent bookie");
+}
+
 static void
 test_deleted_ledger(void)
 {
@@ -983,6 +1144,10 @@ main(void)
 	test_lost_lock();
 	test_lock_lost_in_update();
 	test_lock_lost_in_move();
+	test_incomplete_copy(REPAIR, "a repair", 2, BK_OK);
+	test_incomplete_copy(RAISE, "adding a copy", 2, BK_OK);
+	test_incomplete_copy(RAISE, "adding a copy", 1, BK_EIO);
+	test_incomplete_copy(MOVE, "a move", 1, BK_EIO);
 	test_no_spare();
 	test_samples_once();
 	test_unanswered_list();
@@ -993,6 +1158,13 @@ main(void)
 	test_busy_bookies();
 	test_no_replica_left();
 	test_unreachable_replica();
+	test_unlisted_copy(2, 2, BK_OK);
+	test_unlisted_copy(3, 1, BK_OK);
+	test_unlisted_copy(1, 1, BK_EBADREQ);
+	test_foreign_copy(1, 0, "its length differs");
+	test_foreign_copy(0, 60000, "its times differ");
+	test_foreign_copy(0, 0, "nothing identifies it");
+	test_unlisted_unreachable();
 	test_deleted_ledger();
 	test_times(1);
 	test_times(2);
