@@ -198,3 +198,12 @@ feed() {
 	bk-ledger replicate
 	has_no_note
 }
+
+@test "a writer outlasts a frozen machine that still has several spares registered" {
+	boot a1 a2 a3 b1 b2
+	start_writer -E 2 -W 2 -A 2 live
+	feed 1 5
+	for b in a1 a2 a3; do suspend_process "$b"; done
+	feed 6 10
+	[ "$(machines live)" = bb ]
+}
