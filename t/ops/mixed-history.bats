@@ -1,10 +1,12 @@
 #!/usr/bin/env bats
-# The shipper of the newest release and bk-add --history continue each other's logs.
+# The shipper of release 0.3.0 and bk-add --history continue each other's logs.
 # stores: local
 # limit: 600 s
 # bats file_tags=release
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+# shellcheck disable=SC2034 # for releases.bash
+release=673c61b9
 load ../lib/shell/common
 load ../lib/shell/releases
 load ../lib/shell/rotation

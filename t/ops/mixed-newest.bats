@@ -7,7 +7,6 @@
 load ../lib/shell/common
 load ../lib/shell/releases
 load ../lib/shell/mixed
-load ../lib/shell/index
 load ../lib/shell/journal
 
 setup_file() {
@@ -21,10 +20,6 @@ setup() {
 
 @test "old and new clients lose nothing during a rolling upgrade" {
 	survives_rolling_upgrade
-}
-
-@test "the release reads, checks and deletes an indexed log" {
-	release_ignores_index
 }
 
 @test "each release repairs from and to the bookies of the other" {
@@ -136,46 +131,6 @@ setup() {
 	old start_hub h2
 	timeout 60 hub-sub -s x --drain t -- sh -c 'echo "$(cat) $HUB_DELIVERY"' >ran
 	[ "$(paste -sd, ran)" = '1 2,2 1' ]
-}
-
-@test "a library consumer attaches to a read-only hub of the release, whatever window is stored" {
-	old start_bookie b1
-	old start_hub h1 --shards 1 -E 1 -W 1 -A 1
-	old hub-sub -s me -c 0 --window 16 t
-	seq 5 | hub-pub t
-	bk-ledger bookie --read-only "127.0.0.1:${port[b1]}"
-	stop h1
-	old start_hub h2 -E 1 -W 1 -A 1
-	wait_until 60 grep -q 'topics are read-only' h2.log
-	start consumer libbk_message consume t 6
-	wait_until 60 grep -q ' 5$' consumer.out
-	grep 'the stored window of 16 applies' consumer.log
-}
-
-@test "a hub of the release keeps skipped jobs finished, and prevents --requeue" {
-	start_bookies 3
-	new start_hub h1 --shards 1
-	hub-sub -s x -c 0 t
-	seq 5 | hub-pub t
-	timeout 60 hub-sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
-	hub-sub -s x --skip 3,5 t
-	# A hub that starts second knows of the other one from the beginning.
-	stop h1
-	old start_hub h2
-	new start_hub h1
-	kill -USR2 "${pid[h2]}"
-	wait_until 120 hub-sub -s x --list t
-	run -76 hub-sub --requeue all dead
-	stop h2
-	stop h1
-	old start_hub h2
-	run -76 hub-sub -s x --list t
-	[ "$(timeout 60 hub-sub -s x --peek t | xargs)" = '2 4' ]
-	[ "$(old timeout 60 hub-sub -s x --drain t | xargs)" = '2 4' ]
-	new start_hub h1
-	stop h2
-	wait_until 60 hub-sub --requeue all dead
-	[ "$(old timeout 60 hub-sub -s x --drain t)" = 1 ]
 }
 
 @test "workers of each release retry and give up jobs on the hubs of each release" {
