@@ -127,9 +127,8 @@ create_named_log(struct bk_runtime *s, const char *name,
 		return (code);
 	memset(&chain, 0, sizeof(chain));
 	chain.state = BK_CHAIN_ENDED;
-	/* The default of one copy lasts only until a second bookie joins. */
-	if (p->ensemble_size > 1 || opt.ensemble != 0 || opt.write != 0 ||
-	    opt.ack != 0) {
+	/* The defaults are not stored, because they change as the cluster grows. */
+	if (opt.ensemble != 0 || opt.write != 0 || opt.ack != 0) {
 		chain.ensemble_size = p->ensemble_size;
 		chain.write_quorum = p->write_quorum;
 		chain.ack_quorum = p->ack_quorum;

@@ -515,3 +515,13 @@ dies_of_sigpipe() {
 		[ -z "$stderr" ]
 	done
 }
+
+@test "create stores a quorum for a named log only if one is given" {
+	new_cluster
+	start_bookies 3
+	bk-ledger create --keep-time 30d plain
+	bk-ledger create -E 3 -W 2 -A 1 given
+	bk-ledger show given | grep '^quorum.*3.*2.*1'
+	run -0 bk-ledger show plain
+	[[ $output != *quorum* ]]
+}
