@@ -261,14 +261,13 @@ collect(const struct bk_program *p)
 }
 
 static void
-put_setting(struct rows *o, const struct bk_setting *s)
+put_value(struct rows *o, const struct bk_setting *s, const char *value,
+    const char *where)
 {
-	const struct effective_value *f = &found[s - bk_settings];
-
 	rows_text(o, 'n', s->name);
-	if (f->where[0] != '\0') {
-		rows_text(o, 'v', f->value);
-		rows_text(o, 'w', f->where);
+	if (where[0] != '\0') {
+		rows_text(o, 'v', value);
+		rows_text(o, 'w', where);
 	} else {
 		put_builtin(o, s);
 		rows_text(o, 'w', "built in");
@@ -276,6 +275,20 @@ put_setting(struct rows *o, const struct bk_setting *s)
 	rows_text(o, 'P', s->programs);
 	rows_text(o, 'e', s->effect);
 	rows_emit(o);
+}
+
+/* A setting that may be repeated gets a row for each value that is in effect. */
+static void
+put_setting(struct rows *o, const struct bk_setting *s)
+{
+	const struct effective_value *f = &found[s - bk_settings];
+	const struct bk_config_entry *e =
+	    s->kind == BK_OPT_LIST ? bk_config_next("", s->name, NULL) : NULL;
+
+	if (e == NULL)
+		put_value(o, s, f->value, f->where);
+	for (; e != NULL; e = bk_config_next("", s->name, e))
+		put_value(o, s, e->line.value, e->line.where);
 }
 
 /* Print the lines that apply to one program, under their full names. */

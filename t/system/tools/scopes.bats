@@ -103,3 +103,9 @@ start_daemon() {
 	run --separate-stderr -69 bk-add -m two double
 	[[ $stderr = *'2 needed'* ]]
 }
+
+@test "config shows every value of a repeated setting that is in effect" {
+	printf '%s\n' 'data /small' 'data /large' 'bk-bookied@b2.data /other' >twice
+	bk-ledger config -C twice -o '%n %v %w\n' | grep '^data ' >shown
+	printf '%s\n' 'data /small twice:1' 'data /large twice:2' | diff - shown
+}
