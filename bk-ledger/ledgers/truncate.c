@@ -20,9 +20,11 @@
 #include "base/log/log.h"
 #include "base/os/clock.h"
 #include "client/clock/age_clock.h"
+#include "client/ledger/ledger_times.h"
 #include "client/name/retention/last_ledger.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
+#include "meta/ledger/all_ledgers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,6 +162,56 @@ report_closed_ledger(struct bk_runtime *s, const char *name,
 		    name, (long long)id);
 }
 
+/* Counts the ledgers that were created after the cutoff, but have only older entries. */
+struct backdated {
+	const struct bk_tree *tree;
+	int64_t cutoff_ms;
+	size_t n;
+};
+
+static enum bk_status
+count_backdated(void *arg, struct bk_visit *v)
+{
+	struct backdated *b = arg;
+	struct bk_ledger_times times;
+	struct bk_node_stat stat;
+	struct bk_ledger_meta m;
+
+	if (v->status != BK_OK || !bk_ledger_times_get(&v->meta, &times) ||
+	    times.max_ms >= b->cutoff_ms)
+		return (BK_OK);
+	if (bk_ledger_meta_custom(&v->meta, BK_COPIED_KEY) == NULL) {
+		b->n += v->meta.has_ctime && v->meta.ctime_ms >= b->cutoff_ms;
+	} else if (bk_ledger_stat(b->tree, v->id, BK_NO_WATCH, &m, &stat) ==
+	    BK_OK) {
+		/* The metadata of a copy has the creation time of the original. */
+		b->n += stat.created_ms >= b->cutoff_ms;
+		bk_ledger_meta_fini(&m);
+	}
+	return (BK_OK);
+}
+
+/* Warn if ledgers are kept only because --older ignores the times of their entries. */
+static void
+report_backdated(struct bk_runtime *s, const char *name, const struct plan *p)
+{
+	struct backdated b = {&s->tree, bk_wall_ms() - opt.older / BK_MS, 0};
+	size_t n = p->n - p->drop;
+	int64_t *ids = calloc(n, sizeof(*ids));
+
+	if (ids == NULL)
+		return;
+	for (size_t i = 0; i < n; i++)
+		ids[i] = p->ledgers[p->drop + i].ledger_id;
+	if (bk_ledgers_visit(&s->tree, ids, n, count_backdated, &b) == BK_OK &&
+	    b.n > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: --older keeps %zu ledger(s) of older lines, because they "
+		    "were stored recently; to delete ledgers regardless of when they were stored, use --before",
+		    name, b.n);
+	free(ids);
+}
+
 enum limit { LIMIT_NONE, LIMIT_OLDER, LIMIT_SIZE, LIMIT_COUNT, LIMIT_BEFORE };
 static const char *const limit_options[] = {
     [LIMIT_OLDER] = "older",
@@ -270,6 +322,8 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 		return (bk_runtime_fail(status, "%s", name));
 	for (size_t i = 0; i < p->drop; i++)
 		(void)printf("%lld\n", (long long)p->ledgers[i].ledger_id);
+	if (opt.older > 0)
+		report_backdated(s, name, p);
 	if (unmet == LIMIT_NONE) {
 		if (opt.older > 0 || opt.size >= 0)
 			report_closed_ledger(s, name, p);

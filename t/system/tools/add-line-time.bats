@@ -227,3 +227,19 @@ query_periods() {
 	build_release
 	query_periods "$old/bk-read" {1..4}
 }
+
+@test "truncate --older warns only if it keeps old lines that were stored recently" {
+	bk-add -m today app
+	run -0 bk-ledger truncate -y --older 30d app
+	[ -z "$output" ]
+	echo '2020-01-01T10:00:00Z old' | bk-add --line-time app
+	bk-add -m today app
+	bk-ledger export app | bk-ledger import copy
+	for log in app copy; do
+		run -0 --separate-stderr bk-ledger truncate -y --older 30d $log
+		[ -z "$output" ]
+		[[ $stderr == *'keeps 1 ledger(s) of older lines, because they were stored recently'* ]]
+	done
+	run -0 --separate-stderr bk-ledger truncate -y --older 30d --count 1 app
+	[ -z "$stderr" ]
+}
