@@ -145,6 +145,7 @@ start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
 		return;
 	}
 	u->waiting[u->nwaiting++] = id;
+	store_compact_pause(u->store, 0);
 	if (confirmed)
 		gc_confirm(u->gc);
 	if (u->phase == COLLECTING)

@@ -275,6 +275,7 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	struct bk_zstd zstd = {0};
 	struct index_damage damage;
 	int64_t copies = 0;
+	bool is_repaired;
 	int saved = errno;
 
 	/* Collect the entry ids of the extents that are newer than `damaged`
@@ -296,11 +297,14 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 		if (run.first <= run.last)
 			copies += run.last - run.first + 1;
 	}
+	is_repaired = copies >= damaged->count &&
+	    bk_runs_contain(&ids, damaged->first) &&
+	    bk_runs_contain(&ids, damaged->last);
 	bk_zstd_fini(&zstd);
 	bk_runs_fini(&ids);
 	index_entries_fini(&found);
 	errno = saved;
-	return (copies >= damaged->count);
+	return (is_repaired);
 }
 
 const char *

@@ -66,9 +66,9 @@ int lookup_batches(const struct lookup *l, const struct loaded_extent *found,
  * Return whether newer, intact extents hold all entries of a damaged extent.
  * This may block on the disk.
  *
- * The exact entry ids of the damaged extent cannot be read, so only the numbers
- * of entries are compared. The result can be wrong if the ids have gaps, so
- * never use it to decide that data can be discarded.
+ * If the extent's entry ids have gaps, only the first, the last and their number are
+ * known, so the result is not certain. A caller that discards such an extent must put the
+ * ledger in limbo, which makes the bookie check it against the metadata.
  */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);

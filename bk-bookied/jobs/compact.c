@@ -8,11 +8,15 @@
  * copying the old entry would hide the newer one. Small extents of a ledger are
  * combined. Finally, the current ledger states in the input logs are copied and
  * the index file is written.
+ *
+ * After a damaged header, the log's remaining extents are found through the index. A
+ * damaged extent is left out if it is dead or has been repaired.
  */
 #include "bk-bookied/jobs/compact.h"
 
 #include "base/log/log.h"
 #include "bk-bookied/files/loaded.h"
+#include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
@@ -34,6 +38,11 @@ struct source {
 	uint32_t offset;
 	/* The extent at `offset`, unless `at_end` is true. */
 	struct index_entry next;
+	/* After a damaged header: the log's extents according to the index, sorted by
+	 * offset, and how many of them have been passed. */
+	bool follows_index;
+	struct index_entries listed;
+	size_t npassed;
 };
 
 struct compact {
@@ -69,6 +78,21 @@ exclude_log(struct compact *c, struct source *s)
 	return (0);
 }
 
+/* Handle the failure to read the live extent s->next. */
+static int
+skip_if_repaired(struct compact *c, struct source *s)
+{
+	const struct index_entry *r = &s->next;
+
+	if (!lookup_is_damage(errno) ||
+	    !lookup_is_repaired(c->config.set, c->config.logs, r))
+		return (exclude_log(c, s));
+	if (index_entry_is_dense(r))
+		return (0);
+	errno = ENOMEM;
+	return (bk_runs_add(&c->result.unverified, r->ledger_id, r->ledger_id));
+}
+
 /* Log and record a damaged index page. Without that page, compaction cannot
  * tell which extents are live. */
 static void
@@ -84,15 +108,55 @@ note_damage(struct compact *c, const struct index_damage *damage)
 
 /* Functions that read the input logs. */
 
-/* Read the header of the next extent of input log `s` into s->next. */
+/* Set s->next to the first listed extent at or after s->offset. */
+static int
+next_listed(struct source *s)
+{
+	while (s->npassed < s->listed.n &&
+	    s->listed.items[s->npassed].offset < s->offset)
+		s->npassed++;
+	s->at_end = s->npassed == s->listed.n;
+	if (!s->at_end) {
+		s->next = s->listed.items[s->npassed];
+		s->offset = s->next.offset;
+	}
+	return (0);
+}
+
+/* Handle the failure to read a header of input log `s`. */
+static int
+follow_index(struct compact *c, struct source *s)
+{
+	if (!lookup_is_damage(errno))
+		return (exclude_log(c, s));
+	for (size_t i = 0; i < c->config.set->n; i++) {
+		const struct index *file = c->config.set->files[i];
+
+		if (index_low(file) <= s->number &&
+		    s->number <= index_high(file) &&
+		    index_entries_of_log(file, s->number, &s->listed) == -1)
+			return (exclude_log(c, s));
+	}
+	index_entries_sort_by_offset(&s->listed);
+	s->follows_index = true;
+	return (next_listed(s));
+}
+
+/* Set s->next to the next extent of input log `s`. Its header is verified, because it
+ * determines the order of the merge and the offset of the following extent. */
 static int
 source_peek(struct compact *c, struct source *s)
 {
-	int r = entrylog_peek(s->use.fd, s->number, s->use.seed, s->offset,
-	    &s->next);
+	int r;
 
-	if (r == -1)
-		return (exclude_log(c, s));
+	if (s->follows_index)
+		return (next_listed(s));
+	r = entrylog_peek(s->use.fd, s->number, s->use.seed, s->offset,
+	    &s->next);
+	if (r == -1 ||
+	    (r == 1 &&
+		loaded_extent_check_head(c->config.logs, &s->next) == -1))
+		return (follow_index(c, s));
 	s->at_end = r == 0;
 	return (0);
 }
@@ -102,7 +166,7 @@ source_open(struct compact *c, struct source *s, uint32_t number)
 {
 	*s = (struct source){.number = number, .offset = ENTRYLOG_HEADER};
 	if (logs_acquire(c->config.logs, number, true, &s->use) == -1)
-		return (exclude_log(c, s));
+		return (follow_index(c, s));
 	s->is_used = true;
 	return (source_peek(c, s));
 }
@@ -220,14 +284,12 @@ copy_extent(struct compact *c, struct source *s)
 
 	if (is_live == -1)
 		return (exclude_log(c, s));
-	/* Verify the extent's header even if the extent is not copied, because
-	 * the header gives the offset of the next extent. */
-	if ((is_live ?
-		    loaded_extent_read(c->config.logs, &s->next, true, &x) :
-		    loaded_extent_check_head(c->config.logs, &s->next)) == -1)
-		return (exclude_log(c, s));
 	c->read += is_live ? s->next.length : extent_head_size(&s->next);
-	if (is_live) {
+	if (is_live &&
+	    loaded_extent_read(c->config.logs, &s->next, true, &x) == -1) {
+		if ((r = skip_if_repaired(c, s)) == -1 || s->is_bad)
+			return (r);
+	} else if (is_live) {
 		r = copy_live_entries(c, x);
 		loaded_extent_unref(x);
 		if (r == -1)
@@ -410,9 +472,12 @@ compact_free(struct compact *c)
 
 	if (c == NULL)
 		return;
-	for (size_t i = 0; i < c->config.nold; i++)
+	for (size_t i = 0; i < c->config.nold; i++) {
 		if (c->sources[i].is_used)
 			logs_release(c->config.logs, &c->sources[i].use);
+		index_entries_fini(&c->sources[i].listed);
+	}
+	bk_runs_fini(&c->result.unverified);
 	entrylog_abort(c->log);
 	index_unref(c->result.index);
 	packer_fini(&c->packer);

@@ -7,8 +7,8 @@
  * files are durable, the old logs may be removed at any time. Until then the
  * old logs stay valid, and the new log only duplicates their contents.
  *
- * A damaged log is kept, so that its intact parts remain readable. The other
- * logs are still replaced.
+ * A log is kept if it has damaged entries that are still needed and have not been
+ * repaired. The other logs are still replaced.
  */
 #ifndef BOOKIE_COMPACT_H
 #define BOOKIE_COMPACT_H
@@ -17,6 +17,7 @@
 #include "bk-bookied/files/logs.h"
 #include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
+#include "client/core/runs.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -61,6 +62,9 @@ struct compacted {
 	/* An index page is damaged; `damage` holds the affected ledgers. */
 	bool is_damaged;
 	struct index_damage damage;
+	/* The ledgers that must enter limbo before the logs are replaced; see
+	 * lookup_is_repaired(). The ids are valid until compact_free(). */
+	struct bk_runs unverified;
 };
 
 /* Create a compaction. Everything that `config` points to must outlive it.

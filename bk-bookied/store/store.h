@@ -306,8 +306,8 @@ int store_space(struct store *s, int64_t *total, int64_t *free);
  * bookie if `as_spare` is true, and otherwise to restore its own entries. */
 int64_t store_repair_space(const struct store *s, bool as_spare);
 
-/* Start compaction now. Unlike automatic compaction, this also compacts logs
- * that hold only a little obsolete data. */
+/* Start compaction now, or when its pause ends. Unlike automatic compaction, this also
+ * compacts logs that hold only a little obsolete data. */
 void store_compact(struct store *s);
 /* Pause compaction for ns nanoseconds, or resume it if ns is 0. */
 void store_compact_pause(struct store *s, int64_t ns);

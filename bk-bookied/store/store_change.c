@@ -358,5 +358,6 @@ store_limbo_end(struct store *s, int64_t ledger_id)
 		return (store_remove(s, ledger_id) == BK_OK ? 0 : -1);
 	if (!l->fenced && set_fence(s, l, &position) != BK_OK)
 		return (-1);
+	store_retry_damaged(s);
 	return (store_set_limbo(s, ledger_id, false));
 }

@@ -186,11 +186,25 @@ update_stats(struct store *s, const struct compacting *c)
 }
 
 static void
+put_in_limbo(struct store *s, const struct bk_runs *ledgers)
+{
+	for (size_t i = 0; i < ledgers->n; i++) {
+		const struct bk_run *r = &ledgers->run[i];
+
+		for (int64_t id = r->last; id >= r->first; id--)
+			if (store_limbo_begin(s, &id, 1) == -1)
+				store_limbo_range(s, id, id);
+	}
+}
+
+static void
 compact_finish(struct store *s, struct compacting *c)
 {
 	uint32_t replaced[COMPACT_LOGS];
 	size_t n = c->result.nreplaced;
 
+	if (c->result.index != NULL)
+		put_in_limbo(s, &c->result.unverified);
 	if (c->result.index != NULL && install_output(s, c) == -1) {
 		/* Installing the compaction's output failed, so retry in a
 		 * second. The output files are already on disk, and no other
@@ -337,6 +351,16 @@ task_compact_free(struct store_tasks *t)
 	free(t->bad_logs);
 }
 
+void
+store_retry_damaged(struct store *s)
+{
+	if (s->tasks->nbad_logs == 0)
+		return;
+	s->tasks->nbad_logs = 0;
+	s->tasks->stats.set_aside = 0;
+	store_reclaim(s);
+}
+
 /* Functions that let an operator control and inspect compaction. */
 
 void
@@ -345,13 +369,9 @@ store_compact(struct store *s)
 	struct store_tasks *t = s->tasks;
 
 	t->is_requested = t->merges_fragments = true;
-	t->paused_until = 0;
 	t->retry_at = 0;
-	/* Let compaction try the damaged entry logs again, because their
-	 * entries may have been repaired since it last failed. */
-	t->nbad_logs = 0;
-	t->stats.set_aside = 0;
 	t->count_requested = true;
+	store_retry_damaged(s);
 	t->count_due = true;
 	task_start_next(s);
 }
@@ -380,7 +400,7 @@ store_compaction(const struct store *s, struct store_compaction *f)
 
 	*f = t->stats;
 	f->rate = t->rate;
-	f->is_running = t->compacting != NULL || t->is_requested;
+	f->is_running = t->compacting != NULL || (t->is_requested && left <= 0);
 	f->pause = left > 0 ? left : 0;
 	f->log_bytes = logs_bytes(s->logs);
 	f->live_bytes = s->stats.live_bytes;

@@ -110,7 +110,7 @@ report_problems(const char *bookie, const char *text)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: %" PRId64 " entry logs are corrupt and "
 		    "were not compacted; the bookie's diagnostic log "
-		    "names the files",
+		    "names the files; run 'bk-ledger replicate --deep', and compact again",
 		    bookie, damaged);
 	return (held > 0 || damaged > 0);
 }
@@ -144,6 +144,17 @@ compact_bookie(struct bk_runtime *s, const char *id, struct rows *o)
 		(void)snprintf(rate, sizeof(rate), "rate %" PRId64, opt.rate);
 		status = admin_command_send(s, id, "compact", rate, text,
 		    sizeof(text));
+	}
+	/* The command "now" ends a pause, which requires an explicit option. */
+	if (status == BK_OK && strcmp(arg, "now") == 0 && !opt.now) {
+		status = admin_command_send(s, id, "compact", "status", text,
+		    sizeof(text));
+		if (status == BK_OK && reply_field_number(text, "pause") > 0) {
+			bk_log(BK_LOG_INFO,
+			    "bookie %s: skipped, because its compaction is paused",
+			    id);
+			return (report_problems(id, text));
+		}
 	}
 	if (status == BK_OK)
 		status = admin_command_send(s, id, "compact", arg, text,
@@ -307,7 +318,7 @@ command_compact(int argc, char **argv)
 	    {0, "bookie", BK_OPT_LIST, .value = &opt.bookies, .arg = "BOOKIE",
 		.help = "act only on this bookie (repeatable)"},
 	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
-		.help = "compact now and wait for the result (default)"},
+		.help = "compact even if paused, and end the pause"},
 	    {0, "confirm", BK_OPT_FLAG, .value = &opt.confirm,
 		.help = "also delete the ledgers that bookies hold back"},
 	    {0, "pause", BK_OPT_TIME, .value = &opt.pause, .arg = "TIME",

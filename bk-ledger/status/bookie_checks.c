@@ -514,6 +514,8 @@ report_collection(struct health *h, const char *id, const char *reply)
 		    "needs a spare bookie; then replace its disk");
 		health_fix_ledger(h, "bookie --accept-damage", id,
 		    "then restart it with a new disk");
+		health_fix_ledger(h, "replicate --deep", NULL,
+		    "repairs the entries on the same disk");
 	}
 }
 

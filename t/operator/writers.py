@@ -22,8 +22,9 @@ CLOCK_WARNING = re.compile(r".*; if the clock is wrong, correct it\n")
 def compact(damaged_logs: dict[str, int]) -> None:
     """Apply retention and compact. Only the test's own damage may make this fail.
 
-    `damaged_logs` has the number of damaged entry logs for each bookie id. Even after
-    a repair, a bookie cannot compact them until the affected ledgers are deleted.
+    `damaged_logs` has the number of damaged entry logs for each bookie id. No repair
+    replaces an entry that the bookie no longer needs, so some damage can remain. The
+    bookie's scrub must then find it too.
     """
     result = attempt("bk-ledger", "compact")
     skipped = NOT_COMPACTED.findall(result.stderr)
@@ -31,6 +32,9 @@ def compact(damaged_logs: dict[str, int]) -> None:
     if (result.returncode != (1 if skipped else 0) or (skipped and other_messages)
             or any(int(n) > damaged_logs.get(bookie, 0) for bookie, n in skipped)):
         raise Failure(f"bk-ledger compact exited {result.returncode}: {result.stderr}")
+    for bookie, _ in skipped:
+        if attempt("bk-ledger", "bookie", "--scrub", bookie).returncode == 0:
+            output_of("bk-ledger", "compact", "--bookie", bookie)
 
 
 class Writer:

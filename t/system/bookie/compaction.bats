@@ -114,6 +114,75 @@ is_below() {
 	[ "${#stderr_lines[@]}" -eq 2 ]
 }
 
+@test "a plain compact skips a paused bookie in silence, and --now ends the pause" {
+	start_bookies 2
+	head -c 1M /dev/urandom | bk-add --raw -E 2 -W 2 -A 2 gone
+	bk-add -E 2 -W 2 -A 2 -m line kept
+	stop b1
+	stop b2
+	start_bookies 2
+	bk-ledger compact --pause 1h --bookie "127.0.0.1:${port[b1]}"
+	bk-ledger delete -y gone
+	run -0 bk-ledger compact
+	[ -z "$output" ]
+	[ "$(bk-ledger compact --status -o '%S\n' | sort | xargs)" = 'idle paused' ]
+	wait_until 60 is_below 100000 log_bytes b2
+	[ "$(log_bytes b1)" -gt 1000000 ]
+	bk-ledger compact --now
+	wait_until 60 is_below 100000 log_bytes b1
+	[ "$(bk-ledger compact --status -o '%S\n' | xargs)" = 'idle idle' ]
+}
+
+# repair_after ENSEMBLE COMMAND...: damages an entry log of b1 with the command, deletes
+# most of the log's data, and repairs the rest.
+repair_after() {
+	start_bookies "$1"
+	head -c 600k /dev/urandom | base64 -w 2000 >lines
+	bk-add -E "$1" -W 2 -A 2 kept <lines
+	head -c 9M /dev/urandom | bk-add --raw -E "$1" -W "$1" -A "$1" gone
+	stop b1
+	start_bookie b1
+	"${@:2}" b1/data/current/00000001.log
+	bk-ledger delete -y gone
+	run -1 bk-ledger compact
+	bk-ledger replicate --deep
+}
+
+zero_blocks() {
+	dd if=/dev/zero of="$1" bs=100k seek=1 count=3 conv=notrunc status=none
+}
+
+is_compacted_and_whole() {
+	wait_until 120 is_below 2000000 log_bytes b1
+	bk-ledger check --deep
+	[ "$(bk-ledger compact --status -o '%d\n' | sort -u)" = 0 ]
+	bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
+	stop b1 KILL
+	stop b2
+	start_bookie b1
+	bk-read kept | cmp - lines
+}
+
+@test "compact frees an entry log with repaired damage in a striped ledger" {
+	repair_after 3 zero_blocks
+	bk-ledger compact
+	is_compacted_and_whole
+}
+
+@test "compact replaces a truncated entry log after a repair" {
+	repair_after 2 truncate -s 300k
+	bk-ledger compact
+	is_compacted_and_whole
+}
+
+# bats test_tags=slow,store:local
+@test "a bookie compacts a damaged entry log by itself after a repair" {
+	repair_after 2 zero_blocks
+	# The bookie waits until the ledger is no longer marked as under-replicated.
+	start repair bk-ledger replicate --follow
+	is_compacted_and_whole
+}
+
 @test "compact --bookie exits 69 for an unknown bookie; -n lists the bookies" {
 	start_bookies 1
 	run --separate-stderr -69 bk-ledger compact --bookie nobody:1

@@ -4,6 +4,7 @@
  *
  * suite: slow
  */
+#include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
@@ -243,6 +244,76 @@ test_damaged_log(struct store_fixture *f)
 	ok(st_check(f, 31, RUN * 2) == BK_EIO, "a damaged entry is EIO");
 }
 
+/* Write a log in which ledger 1 has every `step`-th entry up to 8. The deleted ledger 2
+ * and the live ledger 3 follow it. */
+static void
+begin_with_log(struct store_fixture *f, int step)
+{
+	st_init(f, 1);
+	st_reopen(f);
+	for (int64_t id = 0; id <= 8; id += step)
+		(void)st_add(f, 1, id);
+	st_add_run(f, 2, 0, RUN * 2);
+	st_add_run(f, 3, 0, 9);
+	st_reopen(f);
+	(void)store_remove(f->store, 2);
+}
+
+/* Compact, and return the number of logs that were kept because of damage. */
+static long long
+count_kept(struct store_fixture *f)
+{
+	struct store_compaction c;
+
+	ok(st_compact(f), "compaction ends");
+	store_compaction(f->store, &c);
+	return ((long long)c.set_aside);
+}
+
+static void
+test_repaired(const char *part, long offset, int step)
+{
+	struct store_compaction c;
+	struct store_fixture f;
+
+	tap_case(
+	    "a damaged %s blocks compaction only until it is repaired (step %d)",
+	    part, step);
+	begin_with_log(&f, step);
+	ok(st_damage(&f, ".log", 0, ENTRYLOG_HEADER + offset),
+	    "the first extent is damaged");
+	for (int64_t id = 1; id <= 7; id++)
+		(void)st_recovery_add(&f, 1, id);
+	is_int(count_kept(&f), 1, "the log is kept after a partial repair");
+	(void)st_recovery_add(&f, 1, 0);
+	(void)st_recovery_add(&f, 1, 8);
+	is_int(count_kept(&f), 0, "it is compacted after a full one");
+	store_compaction(f.store, &c);
+	ok(c.freed > RUN * 100, "the deleted ledger is freed");
+	st_reopen(&f);
+	is_int(st_check_run(&f, 1, 0, 8), 9, "the repaired ledger is whole");
+	is_int(st_check_run(&f, 3, 0, 9), 10, "so is the one after the damage");
+	is_int(st_check(&f, 1, 9), step == 1 ? BK_ENOENTRY : BK_EUNKNOWNSTATE,
+	    "the ledger is in limbo only if the dropped ids were uncertain");
+	st_fini(&f);
+}
+
+static void
+test_damaged_garbage(void)
+{
+	struct store_fixture f;
+
+	tap_case(
+	    "a damaged header of a deleted ledger does not block compaction");
+	begin_with_log(&f, 1);
+	ok(st_damage(&f, ".log", 0, ENTRYLOG_HEADER),
+	    "the first extent is damaged");
+	(void)store_remove(f.store, 1);
+	is_int(count_kept(&f), 0, "the log is compacted");
+	is_int(st_check_run(&f, 3, 0, 9), 10, "the live ledger is whole");
+	st_fini(&f);
+}
+
 /* An eighth of each entry log belongs to a deleted ledger. So little garbage
  * triggers compaction only on a nearly full disk. The test sets the disk usage
  * threshold low_mark to 0, which makes every disk count as nearly full. */
@@ -392,6 +463,12 @@ main(void)
 	struct store_fixture f;
 
 	test_crashes();
+	for (int step = 1; step <= 2; step++) {
+		test_repaired("magic number", 0, step);
+		test_repaired("header", 12, step);
+		test_repaired("entry", 300, step);
+	}
+	test_damaged_garbage();
 	test_nearly_full_disk();
 	test_superseded_entries();
 	tap_case("the storage opens with two data directories");

@@ -211,6 +211,7 @@ test_paused_compaction(void)
 	ok(await_compaction(false), "it ends");
 	store_compaction(f.store, &c);
 	is_int(c.replaced, 0, "no log is replaced");
+	ok(!c.is_running, "no command has to wait for the end of the pause");
 	store_compact_rate(f.store, 0);
 	store_compact_pause(f.store, 0);
 	ok(st_compact(&f), "the next compaction finishes");
