@@ -54,6 +54,7 @@ dry_run(struct bk_runtime *s)
 	if (status == BK_OK) {
 		balance_report_exclusions(&w.survey);
 		balance_report_plan(&w.survey, &w.plan, true);
+		balance_report_rate(s, &w.survey, &w.plan, opt.rate);
 	}
 	balance_view_fini(&w);
 	return (code);

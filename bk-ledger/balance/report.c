@@ -1,6 +1,8 @@
 /* report.c - the wording of the summaries, which -q suppresses. */
 #include "bk-ledger/balance/report.h"
 
+#include "bk-ledger/integrity/rate_plan.h"
+
 #include "base/log/log.h"
 #include "config/opt/opt.h"
 
@@ -99,6 +101,19 @@ balance_report_plan(const struct balance_survey *v,
 	    plan->after.low, plan->after.high);
 	if (is_dry_run)
 		report_obstacle(v, plan);
+}
+
+void
+balance_report_rate(struct bk_runtime *s, const struct balance_survey *v,
+    const struct balance_plan *plan, int64_t rate)
+{
+	struct rate_plan p = {.runtime = s, .rate = rate, .jobs = 1};
+
+	for (size_t i = 0; i < plan->nmoves; i++)
+		rate_plan_add_replica(&p,
+		    v->model.ledgers[plan->moves[i].ledger].id,
+		    v->bookies[plan->moves[i].from].item->id);
+	rate_plan_report(&p);
 }
 
 void

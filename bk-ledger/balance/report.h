@@ -10,6 +10,9 @@ void balance_report_exclusions(const struct balance_survey *v);
  * uneven. */
 void balance_report_plan(const struct balance_survey *v,
     const struct balance_plan *plan, bool is_dry_run);
+/* Say how long the plan takes at this rate, unless that is 0. This blocks. */
+void balance_report_rate(struct bk_runtime *s, const struct balance_survey *v,
+    const struct balance_plan *plan, int64_t rate);
 /* Summarize the moves that were made. `v` and `next` describe the cluster afterwards. */
 void balance_report_outcome(const struct balance_survey *v,
     const struct balance_plan *next, const struct balance_outcome *outcome);

@@ -66,6 +66,7 @@ carry_out(struct bk_runtime *s, const struct balance_view *w, int64_t rate)
 
 	balance_report_exclusions(&w->survey);
 	balance_report_plan(&w->survey, &w->plan, false);
+	balance_report_rate(s, &w->survey, &w->plan, rate);
 	if (w->plan.obstacle == BALANCE_ONE_DISK)
 		return (EX_OK);
 	if (w->plan.nmoves > 0 &&

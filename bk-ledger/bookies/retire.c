@@ -11,6 +11,7 @@
 #include "bk-ledger/bookies/retire_local.h"
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/repair_state.h"
+#include "bk-ledger/integrity/rate_plan.h"
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/repair/service/audit.h"
 
@@ -109,12 +110,18 @@ must_stop(void *arg)
 static int
 dry_run(struct retirement *r)
 {
+	struct rate_plan plan = {.runtime = r->runtime,
+	    .rate = r->rate,
+	    .jobs = 1};
 	int64_t *ids;
 	size_t n;
 	int code = retire_list_ledgers(r->runtime, r->bookie, &ids, &n);
 
-	for (size_t i = 0; code == EX_OK && i < n; i++)
+	for (size_t i = 0; code == EX_OK && i < n; i++) {
 		(void)printf("%" PRId64 "\n", ids[i]);
+		rate_plan_add_replica(&plan, ids[i], r->bookie);
+	}
+	rate_plan_report(&plan);
 	free(ids);
 	r->check.severity = BK_LOG_WARNING;
 	if (code == EX_OK)

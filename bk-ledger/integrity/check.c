@@ -66,6 +66,7 @@ struct slot {
 struct checking {
 	struct bk_runtime *runtime;
 	struct rows *out;
+	struct rate_plan *plan; /* This may be NULL. */
 	bool deep;
 	const char *name;    /* The named log that owns the ledgers, or NULL. */
 	const char *operand; /* NULL if all ledgers are checked. */
@@ -334,6 +335,26 @@ report_collected(struct checking *k, const struct slot *slot)
 	return (EXIT_UNDERREPLICATED);
 }
 
+/* Return about how many replicas of entries a repair would write. */
+static double
+count_missing(const struct check_result *c)
+{
+	double n = 0;
+
+	for (size_t i = 0; i < c->nfragments; i++)
+		for (int p = 0; p < c->quorum.ensemble_size; p++) {
+			const struct fragment *f = &c->fragments[i];
+			const struct member_check *m = &f->members[p];
+
+			if (m->all || m->fault == FAULT_MISPLACED)
+				n += (double)MAX(f->last - f->first + 1, 0);
+			for (size_t r = 0; !m->all && r < m->missing.n; r++)
+				n += (double)(m->missing.run[r].last -
+				    m->missing.run[r].first + 1);
+		}
+	return (n * c->quorum.write_quorum / c->quorum.ensemble_size);
+}
+
 static int
 report_ledger(struct checking *k, const struct slot *slot,
     enum bk_status status)
@@ -357,6 +378,9 @@ report_ledger(struct checking *k, const struct slot *slot,
 		    &slot->result->refusal));
 	if (may_be_collected(slot->result))
 		return (report_collected(k, slot));
+	if (k->plan != NULL)
+		rate_plan_add_entries(k->plan, slot->ledger_id,
+		    &slot->result->meta, count_missing(slot->result));
 	for (i = 0; i < slot->result->nfragments; i++)
 		report_fragment(k, slot, &slot->result->fragments[i]);
 	return (slot->result->nfragments > 0 ? EXIT_UNDERREPLICATED : EX_OK);
@@ -460,9 +484,9 @@ check_all(const struct checking *defaults)
 
 int
 check_operands(struct bk_runtime *s, char **operands, int n, bool deep,
-    const struct rows_style *style)
+    const struct rows_style *style, struct rate_plan *plan)
 {
-	struct checking k = {.runtime = s, .deep = deep};
+	struct checking k = {.runtime = s, .deep = deep, .plan = plan};
 	int i, status = EX_OK, code;
 
 	k.out = rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
@@ -537,7 +561,7 @@ command_check(int argc, char **argv)
 	if (opt.now)
 		status = request_audit(s);
 	else
-		status =
-		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
+		status = check_operands(s, argv + i, argc - i, opt.deep,
+		    &opt.style, NULL);
 	return (status);
 }

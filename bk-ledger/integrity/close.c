@@ -266,8 +266,8 @@ run(const struct bk_program *program, int argc, char **argv)
 	read_password();
 	s = require_cluster(NEED_ALL_BOOKIES, argc - i, argv + i);
 	if (opt.lose && opt.dry_run)
-		return (
-		    check_operands(s, argv + i, argc - i, true, &opt.style));
+		return (check_operands(s, argv + i, argc - i, true, &opt.style,
+		    NULL));
 	if (opt.lose)
 		rights_for_operands(s, BK_INTENT_RECOVER, argv + i, argc - i);
 	return (close_operands(s, argv + i, argc - i));

@@ -7,6 +7,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/integrity/operand_ledgers.h"
+#include "bk-ledger/integrity/rate_plan.h"
 
 #include "base/array.h"
 #include "base/log/log.h"
@@ -35,6 +36,7 @@ struct selection {
 	size_t n;
 	int code; /* The exit status of the latest error. */
 	bool has_warned_of_hub;
+	struct rate_plan plan;
 };
 
 static void
@@ -67,6 +69,8 @@ consider(void *arg, int64_t id, const struct bk_ledger_meta *m)
 		    .state = m->state,
 		    .belongs_to_hub =
 			bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0};
+		rate_plan_add_copies(&k->plan, id, m,
+		    k->copies - m->write_quorum);
 	}
 }
 
@@ -286,7 +290,10 @@ copies_raise(struct bk_runtime *s, char *const *operands, int n,
     const struct rows_style *dry_run)
 {
 	struct selection k = {.runtime = s,
-	    .copies = options->replicate.copies};
+	    .copies = options->replicate.copies,
+	    .plan = {.runtime = s,
+		.rate = dry_run != NULL ? options->replicate.rate : 0,
+		.jobs = (size_t)options->jobs}};
 	bool is_possible;
 
 	select_ledgers(&k, operands, n);
@@ -297,6 +304,7 @@ copies_raise(struct bk_runtime *s, char *const *operands, int n,
 	}
 	if (dry_run != NULL) {
 		note_code(&k, list_selection(&k, dry_run));
+		rate_plan_report(&k.plan);
 	} else if (is_possible) {
 		note_code(&k, raise_selection(&k, options));
 		if (k.code == EX_OK)

@@ -129,6 +129,19 @@ repair_operands(struct bk_runtime *s, char **operands, int n)
 }
 
 static int
+plan_repair(struct bk_runtime *s, char **operands, int n)
+{
+	struct rate_plan plan = {.runtime = s,
+	    .rate = opt.rate,
+	    .jobs = (size_t)opt.jobs};
+	int status =
+	    check_operands(s, operands, n, opt.deep, &opt.style, &plan);
+
+	rate_plan_report(&plan);
+	return (status);
+}
+
+static int
 raise_operands(struct bk_runtime *s, char **operands, int n)
 {
 	int status = bk_operands_check(s, operands, n, bk_operand_exists);
@@ -212,7 +225,7 @@ command_replicate(int argc, char **argv)
 		.min = 1, .max = BK_ENSEMBLE_MAX, .added = 4},
 	    {'j', "jobs", BK_OPT_INT, .value = &opt.jobs, .arg = "N",
 		.help = "repair N ledgers at a time (default 4)", .min = 1,
-		.max = 64},
+		.max = RATE_PLAN_JOBS_MAX},
 	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
 		.help = "read and verify every replica of every entry"},
 	    {0, "grace", BK_OPT_TIME, .value = &opt.grace, .arg = "TIME",
@@ -279,8 +292,7 @@ command_replicate(int argc, char **argv)
 	else if (opt.copies > 0)
 		status = raise_operands(s, argv + i, argc - i);
 	else if (opt.dry_run)
-		status =
-		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
+		status = plan_repair(s, argv + i, argc - i);
 	else if ((status = bk_operands_check(s, argv + i, argc - i,
 		      bk_operand_exists)) == EX_OK)
 		status = repair_operands(s, argv + i, argc - i);
