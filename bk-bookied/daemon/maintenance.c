@@ -64,11 +64,10 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	struct store_compaction c;
 	char location[STORE_LOCATION_SIZE];
 	const char *why = "";
-	int64_t total, free_bytes;
+	struct space_figures journal = store_journal_disk(u->store);
 	size_t unrestored, overwritten;
 
 	store_compaction(u->store, &c);
-	store_journal_disk(u->store, &total, &free_bytes);
 	store_file_faults(u->store, &unrestored, &overwritten);
 	(void)store_readonly(u->store, &why);
 	store_location(u->store, location);
@@ -77,15 +76,16 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
 	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu"
 	    " held_bytes=%" PRIu64 " held_why=%s journal_total=%" PRId64
-	    " journal_free=%" PRId64 " cert_left=%" PRId64
-	    " cert_lifetime=%" PRId64 " cert_is_ca=%d unrestored=%zu"
+	    " journal_free=%" PRId64 " journal_reserved=%" PRId64
+	    " cert_left=%" PRId64 " cert_lifetime=%" PRId64
+	    " cert_is_ca=%d unrestored=%zu"
 	    " overwritten=%zu%s readonly_set=%d readonly_why=%s",
 	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
 	    c.set_aside, c.rate, c.pause / BK_SECOND, found->removed,
 	    found->waiting, found->held, found->held_bytes,
-	    bk_gc_cause_name(found->held_why), total, free_bytes, cert.left,
-	    cert.lifetime, cert.is_ca, unrestored, overwritten, location,
-	    store_is_set_readonly(u->store), why);
+	    bk_gc_cause_name(found->held_why), journal.total, journal.free,
+	    journal.reserved, cert.left, cert.lifetime, cert.is_ca, unrestored,
+	    overwritten, location, store_is_set_readonly(u->store), why);
 }
 
 static void

@@ -122,6 +122,9 @@ put_disk(struct bk_metrics *m, struct store *store)
 		bk_metrics_gauge(m, "disk_free_bytes",
 		    "Usable free space on the data disks.",
 		    (uint64_t)free_space);
+		bk_metrics_gauge(m, "disk_reserved_bytes",
+		    "Unused space on the data disks that is reserved for root.",
+		    (uint64_t)store_reserved_space(store));
 	}
 	bk_metrics_gauge(m, "readonly", "1 if the bookie is read-only.",
 	    readonly);

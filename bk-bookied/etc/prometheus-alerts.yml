@@ -59,7 +59,7 @@ groups:
             is in bk_bookie_readonly_why_info.
 
       - alert: BookieDiskFills
-        expr: bk_bookie_disk_free_bytes / bk_bookie_disk_size_bytes < 0.15
+        expr: bk_bookie_disk_free_bytes / (bk_bookie_disk_size_bytes - bk_bookie_disk_reserved_bytes or bk_bookie_disk_size_bytes) < 0.15
         for: 10m
         labels:
           severity: warning

@@ -41,6 +41,8 @@ bookie_info(struct client *c, const struct bk_request *req)
 		resp.refill_space = store_repair_space(c->server->store, false);
 		resp.present |= BK_RESP_REPAIR;
 	}
+	if (req->requested_info & BK_INFO_RESERVED)
+		resp.reserved_space = store_reserved_space(c->server->store);
 	if (req->requested_info & BK_INFO_TIMES)
 		store_disk_times(c->server->store, &resp.sync_ns,
 		    &resp.read_ns);

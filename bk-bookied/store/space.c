@@ -40,6 +40,8 @@
 /* A disk counts as nearly full if this many more memtable flushes would raise
  * its usage to the --disk-resume threshold (`low_mark`). */
 #define TIGHT_FLUSHES 4
+/* Disks whose usage is within this fraction of the lowest share the load. */
+#define USAGE_TOLERANCE 0.05
 
 struct dir_state {
 	const char *dir;
@@ -55,7 +57,7 @@ struct dir_state {
 	/* If the ballast file was deleted to free disk space and has not been
 	 * recreated yet, this is its former size. */
 	uint64_t released;
-	uint64_t total, avail;
+	uint64_t total, avail, reserved;
 	/* Fraction of the disk in use, ignoring the blocks reserved for
 	 * root. */
 	double usage;
@@ -120,6 +122,7 @@ read_usage(struct dir_state *p)
 	used = (uint64_t)(v.f_blocks - v.f_bfree) * v.f_frsize;
 	p->total = (uint64_t)v.f_blocks * v.f_frsize;
 	p->avail = (uint64_t)v.f_bavail * v.f_frsize;
+	p->reserved = p->total - MIN(used + p->avail, p->total);
 	p->usage =
 	    used + p->avail == 0 ? 0 : (double)used / (double)(used + p->avail);
 	return (0);
@@ -387,21 +390,34 @@ space_device(const struct space *sp, size_t i)
 }
 
 const char *
-space_choose(struct space *sp)
+space_roomiest(const struct space *sp)
 {
 	const struct dir_state *best = &sp->dirs[0];
-	const struct dir_state *p;
 
+	for (size_t i = 1; i < sp->ndata; i++)
+		if (sp->dirs[i].avail > best->avail)
+			best = &sp->dirs[i];
+	return (best->dir);
+}
+
+const char *
+space_choose(struct space *sp)
+{
+	struct dir_state *p;
+	double lowest = 1;
+
+	/* A fast writer changes the usage a lot between two periodic checks. */
+	for (p = sp->dirs; sp->ndata > 1 && p < sp->dirs + sp->ndata; p++)
+		if (!p->is_full && read_usage(p) == 0)
+			lowest = MIN(lowest, p->usage);
 	for (size_t i = 0; i < sp->ndata; i++) {
 		p = &sp->dirs[(sp->next_dir + i) % sp->ndata];
-		if (!p->is_full) {
+		if (!p->is_full && p->usage <= lowest + USAGE_TOLERANCE) {
 			sp->next_dir += i + 1;
 			return (p->dir);
 		}
-		if (p->avail > best->avail)
-			best = p;
 	}
-	return (best->dir);
+	return (space_roomiest(sp));
 }
 
 /* Return the disk usage record of `dir`, which must be a data directory. */
@@ -545,6 +561,41 @@ space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
 	return (0);
 }
 
+int64_t
+space_reserved(const struct space *sp)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < sp->ndata; i++)
+		bytes += shares_disk(sp, i) ? 0 : sp->dirs[i].reserved;
+	return ((int64_t)bytes);
+}
+
+static struct space_figures
+figures_of(const struct dir_state *p)
+{
+	return ((struct space_figures){(int64_t)p->total, (int64_t)p->avail,
+	    (int64_t)p->reserved});
+}
+
+const char *
+space_fullest(const struct space *sp, struct space_figures *figures)
+{
+	struct dir_state fullest = {0};
+	size_t ndisks = 0;
+
+	for (size_t i = 0; i < sp->ndata; i++) {
+		struct dir_state p = sp->dirs[i];
+
+		if (shares_disk(sp, i) || read_usage(&p) == -1)
+			continue;
+		if (ndisks++ == 0 || p.usage > fullest.usage)
+			fullest = p;
+	}
+	*figures = figures_of(&fullest);
+	return (ndisks > 1 ? fullest.dir : NULL);
+}
+
 static uint64_t
 segment_bytes(const char *dir)
 {
@@ -581,16 +632,16 @@ space_shared_journal(const struct space *sp)
 	return (bytes);
 }
 
-void
-space_journal_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
+struct space_figures
+space_journal_usage(const struct space *sp)
 {
-	*total = *free_bytes = 0;
+	struct space_figures best = {0};
+
 	for (size_t i = sp->ndata; i < sp->ndirs; i++) {
 		struct dir_state p = sp->dirs[i];
 
-		if (read_usage(&p) == 0 && (int64_t)p.avail >= *free_bytes) {
-			*total = (int64_t)p.total;
-			*free_bytes = (int64_t)p.avail;
-		}
+		if (read_usage(&p) == 0 && (int64_t)p.avail >= best.free)
+			best = figures_of(&p);
 	}
+	return (best);
 }

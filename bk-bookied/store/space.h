@@ -19,6 +19,12 @@
 
 struct space;
 
+/* The bytes of a file system. Reserved bytes are unused, but only root may use them.
+ * df(1) leaves them out of its percentage. */
+struct space_figures {
+	int64_t total, free, reserved;
+};
+
 struct space_config {
 	const char *const *ledger_dirs;
 	size_t nledger_dirs;
@@ -44,9 +50,10 @@ size_t space_ndirs(const struct space *sp);
 const char *space_dir(const struct space *sp, size_t i);
 /* Return the device number of that directory's file system. */
 uint64_t space_device(const struct space *sp, size_t i);
-/* Choose the data directory for a new file. Directories that are not full are
- * used in rotation. If all are full, choose the one with the most free
- * space. */
+/* Return the data directory with the most free space. */
+const char *space_roomiest(const struct space *sp);
+/* Choose the data directory for a new file. Of those that are not full, the ones with
+ * about the lowest usage take turns. If all are full, choose the roomiest. */
 const char *space_choose(struct space *sp);
 /* Report that a write to `dir` found the disk full. This deletes the
  * directory's ballast file to free some space. The directory counts as full
@@ -77,6 +84,12 @@ uint64_t space_measure(struct space *sp, const char *dir);
 /* Get the total and free bytes of the data directories, counting each file
  * system once. Return 0, or -1 with errno set. */
 int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);
+/* Return the reserved bytes of those file systems as of the last check. */
+int64_t space_reserved(const struct space *sp);
+/* Measure the data disk with the highest usage, and return a directory on it. Return NULL
+ * if there is only one data disk. */
+const char *space_fullest(const struct space *sp,
+    struct space_figures *figures);
 /* Return how many bytes can be written before the data disks reach the fraction
  * `share` of the usage that makes them full. */
 uint64_t space_below(const struct space *sp, double share);
@@ -86,9 +99,8 @@ bool space_get_copy(const struct space *sp, uint32_t *log);
 uint64_t space_log_size(const struct space *sp, uint32_t log);
 /* Return the size of the journal segments that share a file system with the data. */
 uint64_t space_shared_journal(const struct space *sp);
-/* Get the total and free bytes of the journal directory that has the most free
- * space. Both are 0 if no journal directory can be measured. */
-void space_journal_usage(const struct space *sp, int64_t *total,
-    int64_t *free_bytes);
+/* Measure the journal directory that has the most free space. The figures are 0 if no
+ * journal directory can be measured. */
+struct space_figures space_journal_usage(const struct space *sp);
 
 #endif

@@ -521,6 +521,12 @@ store_space(struct store *s, int64_t *total, int64_t *free_bytes)
 	return (space_usage(s->space, total, free_bytes));
 }
 
+int64_t
+store_reserved_space(const struct store *s)
+{
+	return (space_reserved(s->space));
+}
+
 void
 store_stats(const struct store *s, struct store_stats *f)
 {

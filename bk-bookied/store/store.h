@@ -17,6 +17,7 @@
 #include "base/buf.h"
 #include "base/hist.h"
 #include "base/status.h"
+#include "bk-bookied/store/space.h"
 #include "crypto/digest.h"
 #include "loop/core/loop.h"
 
@@ -293,15 +294,15 @@ bool store_readonly(const struct store *s, const char **why);
 /* Return whether high-priority adds can be stored. A read-only bookie accepts
  * them as long as it can flush its memtables. */
 bool store_takes_high_priority(const struct store *s);
-/* Get the total and free bytes of the journal's disk; see
- * space_journal_usage(). */
-void store_journal_disk(const struct store *s, int64_t *total,
-    int64_t *free_bytes);
+/* Measure the journal's disk; see space_journal_usage(). */
+struct space_figures store_journal_disk(const struct store *s);
 /* Return why an ordinary add would be refused or would time out now, or NULL if
  * it can succeed. */
 const char *store_why_unready(const struct store *s);
 /* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
+/* Return how many of those total bytes are neither in use nor available. */
+int64_t store_reserved_space(const struct store *s);
 /* Return the bytes that a repair may copy to this bookie: in place of another
  * bookie if `as_spare` is true, and otherwise to restore its own entries. */
 int64_t store_repair_space(const struct store *s, bool as_spare);

@@ -239,11 +239,12 @@ choose_logs(struct store *s, struct compact_config *c, uint32_t *old)
 		gain = take_logs(s, c, old, list, n);
 	if (gain == 0 && dead > 0 && dead >= minimum_gain(s)) {
 		/* The disk has too little free space to compact any log that
-		 * holds obsolete data. Delete the ballast file, which reserves
-		 * space for this purpose, and choose the logs again. Also
+		 * holds obsolete data. Turn to the roomiest disk, delete its ballast
+		 * file if it is full, and choose the logs again. Also
 		 * schedule a retry, because other programs may free space
 		 * too. */
 		c->nold = 0;
+		c->dir = space_roomiest(s->space);
 		space_release(s->space, c->dir);
 		gain = take_logs(s, c, old, list, n);
 		bk_timer_set(s->tasks->compact, RETRY_FULL);

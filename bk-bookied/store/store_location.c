@@ -11,6 +11,7 @@
 #define BOOT_CHARS 24
 #define FIELD_MAX 40
 #define MEASUREMENTS_MAX 4
+#define DIR_CHARS 200
 
 /* A flush or a compaction adds its log to s->logs only when that is complete. */
 static uint64_t
@@ -46,6 +47,27 @@ measure(const struct store *s, int64_t *free_bytes, uint64_t *own)
 	return (0);
 }
 
+/* Append the fields of the fullest disk to the `len` bytes of `text`, and return the new
+ * length. */
+static size_t
+put_fullest(const struct store *s, char text[STORE_LOCATION_SIZE], size_t len)
+{
+	struct space_figures disk;
+	const char *dir = space_fullest(s->space, &disk);
+
+	if (dir == NULL)
+		return (len);
+	len += (size_t)snprintf(text + len, STORE_LOCATION_SIZE - len,
+	    " fullest_total=%" PRId64 " fullest_free=%" PRId64
+	    " fullest_reserved=%" PRId64 " fullest_dir=",
+	    disk.total, disk.free, disk.reserved);
+	for (size_t i = 0; i < DIR_CHARS && dir[i] != '\0'; i++)
+		text[len++] =
+		    (char)((unsigned char)dir[i] <= ' ' ? '?' : dir[i]);
+	text[len] = '\0';
+	return (len);
+}
+
 void
 store_location(const struct store *s, char text[STORE_LOCATION_SIZE])
 {
@@ -59,6 +81,7 @@ store_location(const struct store *s, char text[STORE_LOCATION_SIZE])
 		len = (size_t)snprintf(text, STORE_LOCATION_SIZE,
 		    " data_free=%" PRId64 " data_own=%" PRIu64, free_bytes,
 		    own);
+	len = put_fullest(s, text, len);
 	if (!bk_boot_id(boot))
 		return;
 	len += (size_t)snprintf(text + len, STORE_LOCATION_SIZE - len,

@@ -2,7 +2,7 @@
 #ifndef BOOKIE_STORE_LOCATION_H
 #define BOOKIE_STORE_LOCATION_H
 
-#define STORE_LOCATION_SIZE 800
+#define STORE_LOCATION_SIZE 1000
 
 struct store;
 
@@ -12,6 +12,9 @@ struct store;
  * - data_free: the free bytes of the data disks
  * - data_own: the bytes that the journal and the entry logs take on those disks at the
  *   same moment, including the logs that are being written or freed
+ * - fullest_total, fullest_free, fullest_reserved: the figures of the fullest data disk,
+ *   if there are several
+ * - fullest_dir: a directory on that disk, with "?" for each space or control character
  * - boot: the id of the running kernel
  * - device0, device1, ...: the file system of each data directory within that kernel
  *

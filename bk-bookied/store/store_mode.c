@@ -83,10 +83,10 @@ report_stall(struct store *s)
 	s->was_stalled = why != NULL;
 }
 
-void
-store_journal_disk(const struct store *s, int64_t *total, int64_t *free_bytes)
+struct space_figures
+store_journal_disk(const struct store *s)
 {
-	space_journal_usage(s->space, total, free_bytes);
+	return (space_journal_usage(s->space));
 }
 
 /* Return the message that explains why the bookie is writable again after a
@@ -95,12 +95,12 @@ store_journal_disk(const struct store *s, int64_t *total, int64_t *free_bytes)
 static const char *
 why_recovered(const struct store *s, bool was_full)
 {
-	int64_t total, free_bytes;
+	struct space_figures disk;
 
 	if (!was_full)
 		return ("the disk is responding again");
-	store_journal_disk(s, &total, &free_bytes);
-	return (free_bytes < total / 20 ?
+	disk = store_journal_disk(s);
+	return (disk.free < (disk.total - disk.reserved) / 20 ?
 		"the journal accepts entries, but its disk is nearly full" :
 		"disk space is available again");
 }

@@ -26,7 +26,7 @@ surplus_of(const struct surveyed_bookie *b, const char *reply)
 	    reply_field_number(reply, "held_bytes") - b->assigned;
 
 	return (
-	    b->exclusion == NULL && bytes > b->item->total / SURPLUS_DIVISOR ?
+	    b->exclusion == NULL && bytes > b->item->usable / SURPLUS_DIVISOR ?
 		bytes :
 		0);
 }

@@ -6,6 +6,11 @@
 #include "base/log/log.h"
 #include "config/opt/opt.h"
 
+#include <stdio.h>
+#include <sys/param.h>
+
+#define USAGE_SIZE 128
+
 static const char *const reasons[BALANCE_NO_OBSTACLE] = {
     [BALANCE_NO_DATA] = "too little of its data can move; other programs' "
 			"files stay, and so do ledgers that are open, lack a "
@@ -55,28 +60,60 @@ name_disk(const struct balance_survey *v, size_t disk)
 	return (best != NULL ? best->item->id : "");
 }
 
+static int
+round_up(double percent)
+{
+	return (100 - (int)(100 - percent));
+}
+
+/* Describe the usage as df(1) shows it. Add the planner's figures if they differ. */
+static const char *
+usage_text(const struct balance_survey *v, const struct balance_range *planned,
+    char text[USAGE_SIZE])
+{
+	int low = 100, high = 0, len;
+
+	for (size_t i = 0; i < v->model.nbookies; i++) {
+		const struct bookie_item *b = v->bookies[i].item;
+		int used = disk_percent(b->free, b->usable);
+
+		if (v->bookies[i].exclusion == NULL) {
+			low = MIN(low, used);
+			high = MAX(high, used);
+		}
+	}
+	len = snprintf(text, USAGE_SIZE, "the disks are %d%% to %d%% full",
+	    MIN(low, high), high);
+	if (low != round_up(planned->low) || high != round_up(planned->high))
+		(void)snprintf(text + len, USAGE_SIZE - (size_t)len,
+		    " (%d%% to %d%% without journals and obsolete data)",
+		    round_up(planned->low), round_up(planned->high));
+	return (text);
+}
+
 static void
 report_obstacle(const struct balance_survey *v, const struct balance_plan *plan)
 {
 	if (reasons[plan->obstacle] != NULL)
 		bk_log(BK_LOG_WARNING,
-		    "bookie %s: its disk stays %.0f%% full, because %s",
-		    name_disk(v, plan->after.fullest), plan->after.high,
-		    reasons[plan->obstacle]);
+		    "bookie %s: its disk stays %d%% full, because %s",
+		    name_disk(v, plan->after.fullest),
+		    round_up(plan->after.high), reasons[plan->obstacle]);
 }
 
 static void
 report_no_moves(const struct balance_survey *v, const struct balance_plan *plan)
 {
+	char usage[USAGE_SIZE];
+
 	if (plan->obstacle == BALANCE_ONE_DISK)
 		bk_log(summary_severity(), "nothing to move: %s",
 		    plan->before.fullest == SIZE_MAX ?
 			"no bookie is available" :
 			"the available bookies are all on one file system");
 	else
-		bk_log(summary_severity(),
-		    "nothing to move: the disks are %.0f%% to %.0f%% full, %s",
-		    plan->before.low, plan->before.high,
+		bk_log(summary_severity(), "nothing to move: %s, %s",
+		    usage_text(v, &plan->before, usage),
 		    plan->obstacle == BALANCE_EVEN ? "which is even enough" :
 						     "but no move would help");
 	report_obstacle(v, plan);
@@ -86,7 +123,7 @@ void
 balance_report_plan(const struct balance_survey *v,
     const struct balance_plan *plan, bool is_dry_run)
 {
-	char size[16];
+	char size[16], usage[USAGE_SIZE];
 
 	if (plan->nmoves == 0) {
 		report_no_moves(v, plan);
@@ -94,11 +131,10 @@ balance_report_plan(const struct balance_survey *v,
 	}
 	bk_human_size(plan->bytes, size);
 	bk_log(summary_severity(),
-	    "the disks are %.0f%% to %.0f%% full; %s %zu copies of ledgers (%s) "
-	    "to reach %.0f%% to %.0f%%",
-	    plan->before.low, plan->before.high,
+	    "%s; %s %zu copies of ledgers (%s) to reach %d%% to %d%%",
+	    usage_text(v, &plan->before, usage),
 	    is_dry_run ? "would move" : "moving", plan->nmoves, size,
-	    plan->after.low, plan->after.high);
+	    round_up(plan->after.low), round_up(plan->after.high));
 	if (is_dry_run)
 		report_obstacle(v, plan);
 }
@@ -120,13 +156,11 @@ void
 balance_report_outcome(const struct balance_survey *v,
     const struct balance_plan *next, const struct balance_outcome *outcome)
 {
-	char size[16];
+	char size[16], usage[USAGE_SIZE];
 
 	bk_human_size(outcome->bytes, size);
-	bk_log(summary_severity(),
-	    "moved %zu copies of ledgers (%s); the disks are %.0f%% to %.0f%% "
-	    "full",
-	    outcome->moved, size, next->before.low, next->before.high);
+	bk_log(summary_severity(), "moved %zu copies of ledgers (%s); %s",
+	    outcome->moved, size, usage_text(v, &next->before, usage));
 	if (next->nmoves == 0 && outcome->skipped == 0)
 		report_obstacle(v, next);
 }

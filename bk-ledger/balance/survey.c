@@ -249,9 +249,9 @@ describe_disks(struct balance_survey *v)
 
 		if (b->exclusion != NULL)
 			continue;
-		if (b->item->total > d->size) {
-			d->size = b->item->total;
-			d->used = b->item->total - free_bytes(b);
+		if (b->item->usable > d->size) {
+			d->size = b->item->usable;
+			d->used = b->item->usable - free_bytes(b);
 		}
 		m->bookies[i].is_writable = bookie_is_usable(b->item);
 		if (m->bookies[i].is_writable &&

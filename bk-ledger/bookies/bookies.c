@@ -65,7 +65,7 @@ put_bookie(struct rows *o, const struct bookie_item *b, bool with_bar)
 	if (bookie_disk_time(b) > 0)
 		rows_int(o, 'd', bookie_time_ms(bookie_disk_time(b)));
 	if (with_bar && b->total > 0 && b->free >= 0) {
-		bk_bar(b->total - b->free, b->total, bar);
+		bk_bar(b->usable - b->free, b->usable, bar);
 		rows_text(o, 'u', bar);
 	}
 	rows_emit(o);

@@ -271,7 +271,7 @@ find_excess(const struct scan *scan, double factor, int64_t *room)
 			continue;
 		if (b->free < 0 || b->total < 0)
 			return (0);
-		*room = b->free - b->total / RESERVE_DIVISOR;
+		*room = b->free - b->usable / RESERVE_DIVISOR;
 		*room = *room > 0 ? *room : 0;
 		if (scan->loads[i].forced * factor > (double)*room)
 			return (scan->loads[i].forced);

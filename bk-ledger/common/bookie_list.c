@@ -53,7 +53,7 @@ find_or_add(struct bookie_list *l, const char *id)
 	b = &l->item[l->n++];
 	memset(b, 0, sizeof(*b));
 	(void)strlcpy(b->id, id, sizeof(b->id));
-	b->total = b->free = -1;
+	b->total = b->usable = b->free = -1;
 	return (b);
 }
 
@@ -141,7 +141,9 @@ got_info(void *arg, const struct bk_response *resp)
 	b->refused = resp->status == BK_EUNREACHABLE;
 	b->denied = bk_error_is_refusal(resp->status);
 	if (b->responded && (resp->present & BK_RESP_TOTAL) != 0)
-		b->total = resp->total_space;
+		b->total = b->usable = resp->total_space;
+	if (resp->reserved_space > 0 && resp->reserved_space < b->total)
+		b->usable = b->total - resp->reserved_space;
 	if (b->responded && (resp->present & BK_RESP_FREE) != 0)
 		b->free = resp->free_space;
 	bk_event_signal(&q->answered);
@@ -154,7 +156,7 @@ query_space(void *arg, size_t i)
 	struct space_query q = {.bookie = &all->list->item[i]};
 	struct bk_request req = {.op = BK_OP_BOOKIE_INFO,
 	    .version = 3,
-	    .requested_info = BK_INFO_TOTAL | BK_INFO_FREE};
+	    .requested_info = BK_INFO_TOTAL | BK_INFO_FREE | BK_INFO_RESERVED};
 	struct bk_env *env = all->s->env;
 	enum bk_status status = BK_OK;
 	struct bk_peer *peer;
@@ -264,4 +266,12 @@ bookie_state(const struct bookie_item *b)
 	if (!b->registered || b->refused)
 		return ("down");
 	return (b->responded ? "up" : "silent");
+}
+
+int
+disk_percent(int64_t free_bytes, int64_t usable)
+{
+	if (free_bytes < 0 || free_bytes >= usable)
+		return (0);
+	return (100 - (int)(100 * (double)free_bytes / (double)usable));
 }

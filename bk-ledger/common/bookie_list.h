@@ -30,9 +30,12 @@ struct bookie_item {
 	 * query. */
 	bool denied;
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
-	int64_t pid;         /* 0 if unknown. */
-	char version[32];    /* The bookie's release, or "" if unknown. */
-	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */
+	/* The total without the space that is reserved for root. Percentages refer to
+	 * this, as in df(1). */
+	int64_t usable;
+	int64_t pid;        /* 0 if unknown. */
+	char version[32];   /* The bookie's release, or "" if unknown. */
+	char address[1100]; /* "host:port", "unix:PATH", or "" if unknown. */
 	/* In nanoseconds, or 0 if unknown. bookie_speed_measure() sets them. */
 	int64_t times[BOOKIE_TIMES];
 	/* The members below are set by bookie_list_read_all(), but not by
@@ -66,6 +69,8 @@ void bookie_list_fini(struct bookie_list *l);
 /* Return the bookie with this id, or NULL. */
 struct bookie_item *bookie_list_find(const struct bookie_list *l,
     const char *id);
+/* Return the usage of a disk in percent, rounded up as by df(1), or 0 if it is unknown. */
+int disk_percent(int64_t free_bytes, int64_t usable);
 /* Report that no bookie has this id, and return the exit status. */
 int bookie_report_unknown(const char *id);
 /* Return the state to display: "up", "down", or "silent" for a registered

@@ -26,7 +26,7 @@ reported_range(const struct bookie_list *l)
 
 		if (b->total <= 0 || b->free < 0)
 			continue;
-		used = 100 - 100 * (double)b->free / (double)b->total;
+		used = disk_percent(b->free, b->usable);
 		r.low = MIN(r.low, used);
 		r.high = MAX(r.high, used);
 	}

@@ -37,7 +37,7 @@ free_percent(int64_t free_bytes, int64_t total)
 static bool
 is_nearly_full(const struct bookie_item *b)
 {
-	return (free_percent(b->free, b->total) < FREE_PERCENT_MIN);
+	return (free_percent(b->free, b->usable) < FREE_PERCENT_MIN);
 }
 
 /* Balancing includes a compaction. */
@@ -221,15 +221,35 @@ report_journal(struct health *h, const struct bookie_item *b, const char *reply)
 {
 	int64_t size = reply_field_number(reply, "journal_total");
 	int64_t avail = reply_field_number(reply, "journal_free");
+	int64_t reserved = reply_field_number(reply, "journal_reserved");
 	char left[32], total[32];
 
-	if (is_nearly_full(b) || free_percent(avail, size) >= FREE_PERCENT_MIN)
+	if (is_nearly_full(b) ||
+	    free_percent(avail, size - reserved) >= FREE_PERCENT_MIN)
 		return;
 	health_problem(h, HEALTH_DISK,
 	    "the journal disk of bookie %s has only %s of %s free", b->id,
 	    health_size(h, avail, left), health_size(h, size, total));
 	health_fix(h, "df -h",
 	    "on its machine; remove other files from that disk");
+}
+
+/* Name the fullest of a bookie's data disks if it is nearly full. That alone is not a
+ * problem, because the bookie writes to its other disks. */
+static void
+note_fullest_disk(struct health *h, const char *id, const char *reply)
+{
+	static const char key[] = " fullest_dir=";
+	const char *dir = strstr(reply, key);
+	int used = disk_percent(reply_field_number(reply, "fullest_free"),
+	    reply_field_number(reply, "fullest_total") -
+		reply_field_number(reply, "fullest_reserved"));
+
+	if (dir == NULL || used < 100 - FREE_PERCENT_MIN)
+		return;
+	dir += strlen(key);
+	health_note(h, HEALTH_DISK, "; the disk of %.*s on %s is %d%% full",
+	    (int)strcspn(dir, " "), dir, id, used);
 }
 
 /* Report the files that were deleted or altered under a running bookie, and that
@@ -405,8 +425,8 @@ check_disk(struct survey *v)
 			continue;
 		}
 		if (fullest == NULL ||
-		    free_percent(b->free, b->total) <
-			free_percent(fullest->free, fullest->total))
+		    free_percent(b->free, b->usable) <
+			free_percent(fullest->free, fullest->usable))
 			fullest = b;
 		if (!is_nearly_full(b))
 			continue;
@@ -548,6 +568,7 @@ check_collection(struct survey *v)
 		if (status != BK_OK)
 			continue;
 		report_journal(h, &l->item[i], q->reply);
+		note_fullest_disk(h, l->item[i].id, q->reply);
 		report_files(v, &l->item[i], q->reply);
 		check_bookie_certificate(v, l->item[i].id, q->reply);
 		replies++;

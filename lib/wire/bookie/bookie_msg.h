@@ -89,6 +89,7 @@ enum {
 	BK_INFO_FREE = 2,
 	BK_INFO_REPAIR = 1 << 16,
 	BK_INFO_TIMES = 1 << 17,
+	BK_INFO_RESERVED = 1 << 18,
 };
 
 /* What a client is about to do, and the rights that a bookie requires for it.
@@ -196,6 +197,8 @@ struct bk_response {
 	/* For BK_INFO_TIMES: how long the bookie's recent journal syncs and disk
 	 * reads took at least, or 0 if that is unknown. */
 	int64_t sync_ns, read_ns;
+	/* For BK_INFO_RESERVED: the part of total_space that is neither used nor free. */
+	int64_t reserved_space;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
 	/* The encoded v3 header of the request. The server copies it here,

@@ -11,6 +11,7 @@
 #define F_SYNC_TIME (BK_V3_EXTENSION + 7)
 #define F_READ_TIME (BK_V3_EXTENSION + 8)
 #define F_PADDING (BK_V3_EXTENSION + 9)
+#define F_RESERVED_SPACE (BK_V3_EXTENSION + 10)
 
 /* Decode a response field whose meaning depends on the operation. The caller
  * handles the fields that all operations share: 1 (status), 2 (ledger id) and 3
@@ -64,6 +65,8 @@ decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 		resp->present |= BK_RESP_REPAIR;
 	} else if (bk_pb_is(f, F_REFILL_SPACE, BK_PB_VARINT)) {
 		resp->refill_space = (int64_t)f->varint;
+	} else if (bk_pb_is(f, F_RESERVED_SPACE, BK_PB_VARINT)) {
+		resp->reserved_space = (int64_t)f->varint;
 	} else if (bk_pb_is(f, F_SYNC_TIME, BK_PB_VARINT)) {
 		resp->sync_ns = (int64_t)f->varint;
 	} else if (bk_pb_is(f, F_READ_TIME, BK_PB_VARINT)) {
@@ -172,6 +175,8 @@ encode_info(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_int(m, F_SPARE_SPACE, resp->spare_space);
 		bk_v3_put_int(m, F_REFILL_SPACE, resp->refill_space);
 	}
+	if (resp->reserved_space != 0)
+		bk_v3_put_int(m, F_RESERVED_SPACE, resp->reserved_space);
 	if (resp->sync_ns != 0)
 		bk_v3_put_int(m, F_SYNC_TIME, resp->sync_ns);
 	if (resp->read_ns != 0)

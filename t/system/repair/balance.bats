@@ -141,7 +141,7 @@ moves_nothing() {
 	wait_until 60 eval 'find "$disk/data" -name "*.log.new" -size +1500k | grep .'
 	# With 3 MiB of other files on b2, both disks are equally full.
 	head -c 3M /dev/zero >"$disk/../b2/other"
-	wait_until 60 eval 'bk-ledger balance -n 2>&1 | tee plan.log | grep " 5% to 5%"'
+	wait_until 60 eval 'bk-ledger balance -n 2>&1 | tee plan.log | grep "[ (]5% to 5%"'
 }
 
 @test "a run shows its progress; after a kill, the next completes it and frees the space" {
