@@ -24,6 +24,7 @@
 #include "base/log/log.h"
 #include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
+#include "client/core/placement.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
 #include "meta/chain/index_nodes.h"
@@ -335,11 +336,35 @@ report_collected(struct checking *k, const struct slot *slot)
 	return (EXIT_UNDERREPLICATED);
 }
 
-/* Return about how many replicas of entries a repair would write. */
+/* Add up the entry ids that a repair would move to other machines. */
 static double
-count_missing(const struct check_result *c)
+count_exposed(struct bk_client *client, const struct check_result *c)
 {
+	int64_t end = MAX(c->meta.last_entry, c->lac) + 1;
+	struct bk_spread spread;
 	double n = 0;
+
+	for (size_t i = c->meta.nfragments; i-- > 0;) {
+		int64_t first = MIN(c->meta.fragments[i].first_entry, end);
+
+		if (exposure_of_fragment(client, &c->meta, i) ==
+		    EXPOSURE_MOVABLE) {
+			bk_spread_of_fragment(&spread, client, &c->meta, i);
+			n += (double)(end - first) *
+			    __builtin_popcountll(
+				bk_placement_machine_moves(&spread));
+		}
+		end = first;
+	}
+	return (n);
+}
+
+/* Return about how many replicas of entries a repair would write. Replacing a faulty
+ * bookie usually spreads the ledger as well. */
+static double
+count_copies(struct bk_client *client, const struct check_result *c)
+{
+	double n = c->nfragments == 0 ? count_exposed(client, c) : 0;
 
 	for (size_t i = 0; i < c->nfragments; i++)
 		for (int p = 0; p < c->quorum.ensemble_size; p++) {
@@ -380,7 +405,8 @@ report_ledger(struct checking *k, const struct slot *slot,
 		return (report_collected(k, slot));
 	if (k->plan != NULL)
 		rate_plan_add_entries(k->plan, slot->ledger_id,
-		    &slot->result->meta, count_missing(slot->result));
+		    &slot->result->meta,
+		    count_copies(&k->runtime->client, slot->result));
 	for (i = 0; i < slot->result->nfragments; i++)
 		report_fragment(k, slot, &slot->result->fragments[i]);
 	return (slot->result->nfragments > 0 ? EXIT_UNDERREPLICATED : EX_OK);

@@ -207,3 +207,11 @@ feed() {
 	feed 6 10
 	[ "$(machines live)" = bb ]
 }
+
+@test "the plan for --rate includes the copies that would move to another machine" {
+	boot a1 a2
+	seq -f %092g 8192 | bk-add -E 2 -W 2 -A 2 log
+	boot b1
+	run -0 bk-ledger replicate -n --rate 16k
+	[[ $output == *'--rate counts 1.0M '*' about 64 s'* ]]
+}
