@@ -104,3 +104,16 @@ is_refused() {
 	wait_until 60 hub-sub --requeue all dead
 	[ "$(old timeout 60 hub-sub -s x --drain t)" = 1 ]
 }
+
+@test "a hub of the release takes over a job that has chosen its delay" {
+	new_cluster
+	start_bookies 3
+	new start_hub h1 --shards 1
+	hub-sub -s x -c 0 t
+	seq 2 | hub-pub t
+	run -75 timeout 60 hub-sub -s x --once t -- sh -c 'echo 1h >&$HUB_RETRY_FD; exit 75'
+	stop h1
+	old start_hub h2
+	timeout 60 hub-sub -s x --drain t -- sh -c 'echo "$(cat) $HUB_DELIVERY"' >ran
+	[ "$(paste -sd, ran)" = '1 2,2 1' ]
+}

@@ -121,18 +121,6 @@ setup() {
 	[ "$(bk-ledger logs -o '%n\n' | xargs)" = 'app.log entries merged' ]
 }
 
-@test "a hub of the release takes over a job that has chosen its delay" {
-	start_bookies 3
-	new start_hub h1 --shards 1
-	hub-sub -s x -c 0 t
-	seq 2 | hub-pub t
-	run -75 timeout 60 hub-sub -s x --once t -- sh -c 'echo 1h >&$HUB_RETRY_FD; exit 75'
-	stop h1
-	old start_hub h2
-	timeout 60 hub-sub -s x --drain t -- sh -c 'echo "$(cat) $HUB_DELIVERY"' >ran
-	[ "$(paste -sd, ran)" = '1 2,2 1' ]
-}
-
 @test "workers of each release retry and give up jobs on the hubs of each release" {
 	local hub worker topic
 	# Message 2 always fails, and message 3 fails once.
