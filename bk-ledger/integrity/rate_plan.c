@@ -2,7 +2,7 @@
 #include "bk-ledger/integrity/rate_plan.h"
 
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/ledgers/ledger_size.h"
+#include "bk-ledger/common/ledger_size.h"
 
 #include "base/log/log.h"
 #include "config/opt/opt.h"

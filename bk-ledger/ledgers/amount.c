@@ -2,7 +2,7 @@
 #include "bk-ledger/ledgers/amount.h"
 
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/ledgers/ledger_size.h"
+#include "bk-ledger/common/ledger_size.h"
 
 #include "config/opt/opt.h"
 

@@ -11,11 +11,11 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger_size.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/amount.h"
-#include "bk-ledger/ledgers/ledger_size.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
