@@ -44,8 +44,8 @@ static const struct command commands[] = {
     {"index", "index the words of named logs for bk-read --find",
 	command_index},
     {"compact", "reclaim the disk space of deleted ledgers", command_compact},
-    {"check", "find missing or corrupt replicas", command_check},
-    {"replicate", "repair under-replicated ledgers", command_replicate},
+    {"check", "find missing or corrupt replicas, or repair them", command_check},
+    {"replicate", NULL, command_replicate},
     {"balance", "move ledgers from full disks to emptier ones",
 	command_balance},
     {"bookies", "list all bookies, or show and administer one",
@@ -53,8 +53,10 @@ static const struct command commands[] = {
     {"bookie", NULL, command_bookie},
     {"cluster", "show, create, configure or destroy the cluster",
 	command_cluster},
-    {"dump", "back up and restore the metadata, without the entries",
-	command_dump},
+    {"backup", "copy all logs and topics to a directory, and back",
+	command_backup},
+    {"restore", NULL, command_restore},
+    {"dump", "save and load the metadata, without the entries", command_dump},
     {"load", NULL, command_load},
     {"keygen", "generate an encryption key for --seal", command_keygen},
     {"config", "validate settings and show where they come from",
@@ -92,7 +94,7 @@ print_commands(void)
 			(void)strlcat(names, ", ", sizeof(names));
 			(void)strlcat(names, commands[++i].name, sizeof(names));
 		}
-		(void)printf("  %-16s%s\n", names, help_of(i));
+		(void)printf("  %-18s%s\n", names, help_of(i));
 	}
 	(void)printf("Run 'bk-ledger COMMAND --help' for the options of a "
 		     "command.\n");

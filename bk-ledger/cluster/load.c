@@ -47,6 +47,7 @@ struct loading {
 	/* Number of hub shards whose stored metadata differs from the dump and
 	 * was kept. */
 	uint64_t kept_shards;
+	bool adds_ledgers; /* The dump has ledgers that the store lacked. */
 	/* True in the first pass over the dump, which only looks for conflicts
 	 * and changes nothing. */
 	bool checking;
@@ -221,6 +222,7 @@ load_node(struct bk_runtime *s, struct loading *l, const char *kind,
 		l->kept_shards++;
 		return (EX_OK);
 	}
+	l->adds_ledgers |= status == BK_ENONODE && strcmp(kind, "ledger") == 0;
 	if (status == BK_OK)
 		status = n.old.state == BK_CHAIN_DELETED ?
 		    undelete_chain(s, path, &n) :
@@ -440,6 +442,11 @@ load(struct bk_runtime *s, const struct dump_input *in)
 	STAILQ_FOREACH(p, &in->lines, link)
 		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
 			status = code;
+	if (l.adds_ledgers && !opt.dry_run)
+		bk_log(BK_LOG_WARNING,
+		    "a dump only points to entries, so data that has moved since "
+		    "the dump (by balance, repair or a hub's compaction) may be "
+		    "lost; once the bookies are running, run 'bk-ledger check'");
 	if (l.kept_shards > 0)
 		bk_log(BK_LOG_WARNING,
 		    "%" PRIu64

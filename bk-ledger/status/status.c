@@ -210,16 +210,30 @@ check_store(struct survey *v)
 }
 
 static enum bk_status
+check_restore(struct survey *v)
+{
+	enum bk_status status = bk_restore_check(&v->runtime->tree);
+
+	if (status != BK_ERESTORING)
+		return (status);
+	health_problem(v->health, HEALTH_METADATA,
+	    "a restore has not finished, so the cluster refuses writers");
+	health_fix_ledger(v->health, "restore DIR", NULL,
+	    "unless it is still running");
+	return (BK_OK);
+}
+
+static enum bk_status
 check_cluster(struct survey *v)
 {
 	/* check_collection() runs late for two reasons. It is the first check that writes
 	 * to the metadata store, and so fails if the store is full or locked. It also
 	 * reports the damaged files that the bookies find during the check of replicas. */
 	static enum bk_status (*const steps[])(struct survey *) = {check_access,
-	    check_zookeeper, check_own_certificate, read_cluster, check_bookies,
-	    check_response_times, check_disk, check_services_and_replicas,
-	    check_storage, check_balance, check_expiry, check_dead_shippers,
-	    check_store};
+	    check_zookeeper, check_own_certificate, check_restore, read_cluster,
+	    check_bookies, check_response_times, check_disk,
+	    check_services_and_replicas, check_storage, check_balance,
+	    check_expiry, check_dead_shippers, check_store};
 	struct bk_runtime *s = v->runtime;
 	enum bk_status status = BK_OK;
 

@@ -253,22 +253,12 @@ region_failed(enum bk_status status, const struct bk_region *region)
 }
 
 static void
-generate_instance(struct bk_region *r)
-{
-	uint8_t instance[16];
-
-	randombytes_buf(instance, sizeof(instance));
-	(void)sodium_bin2hex(r->instance, sizeof(r->instance), instance,
-	    sizeof(instance));
-}
-
-static void
 default_region(const struct options *o, struct bk_region *r)
 {
 	const char *name = o->region != NULL ? o->region : REGION;
 
 	(void)strlcpy(r->name, name, sizeof(r->name));
-	generate_instance(r);
+	bk_region_renew(r);
 	memcpy(r->key, SHARD_KEY, sizeof(r->key));
 	r->packs = true;
 	r->nshards = (uint32_t)o->shards;
@@ -291,7 +281,9 @@ find_region(struct relay *r)
 		return (status);
 	default_region(o, &make);
 	outer = bk_fiber_limit(r->hub.runtime->env, REGION_LIMIT);
-	opened = bk_region_open(&r->hub.runtime->tree, &make, &r->hub.region);
+	if ((opened = bk_restore_check(&r->hub.runtime->tree)) == BK_OK)
+		opened = bk_region_open(&r->hub.runtime->tree, &make,
+		    &r->hub.region);
 	bk_fiber_unlimit(outer);
 	if (opened != BK_OK)
 		return (region_failed(opened, &make));
@@ -325,7 +317,7 @@ renew_region(struct relay *r)
 
 	if (!r->options->restored)
 		return (0);
-	generate_instance(&r->hub.region);
+	bk_region_renew(&r->hub.region);
 	(void)bk_region_path(&runtime->tree, path);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
 		return (fail("cannot encode the region's metadata"));

@@ -106,6 +106,10 @@ static const struct entry table[BK_NSTATUS] = {
 	"unexpected cluster id, layout or format)",
 	"configuration mismatch", EX_CONFIG},
     [BK_ECANCELED] = {"ECANCELED", "operation canceled", NULL, EX_TEMPFAIL},
+    [BK_ERESTORING] = {"ERESTORING",
+	"the cluster is being restored (wait for 'bk-ledger restore', or "
+	"repeat it if it was interrupted)",
+	"the cluster is being restored", EX_TEMPFAIL},
 };
 
 static const struct entry *

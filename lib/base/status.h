@@ -77,7 +77,8 @@ enum bk_status {
 	/* The configuration, the disk format or the bookie's cookie (its stored
 	 * identity) is not what was expected. */
 	BK_ECONFIG,
-	BK_ECANCELED, /* The caller canceled the operation. */
+	BK_ECANCELED,  /* The caller canceled the operation. */
+	BK_ERESTORING, /* The restore of a backup has not finished. */
 
 	BK_NSTATUS
 };

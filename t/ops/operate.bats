@@ -97,15 +97,39 @@ mode_of() {
 	[ ! -e srv/data2 ]
 }
 
-@test "a dump restores a deleted log, and an exported log can be imported" {
+@test "a dump restores a deleted log" {
 	seq 1 1000 | bk-add -q app
-	run_display 'BACKING UP' 1
-	run_display 'BACKING UP' 2
+	run_display 'Dumping the metadata' 1
+	[ -e ledgers.35 ] || mv ledgers.?? ledgers.35
 	bk-ledger delete -y app
 	run -66 bk-read app
-	run_display 'BACKING UP' 3
+	run_display 'Dumping the metadata' 2
+	[[ $output = *'data that has moved since the dump'*'may be lost'* ]]
 	[ "$(bk-read app)" = "$(seq 1 1000)" ]
-	[ "$(bk-read app-again)" = "$(seq 1 1000)" ]
+	# A load that adds nothing has no reason to warn.
+	run_display 'Dumping the metadata' 2
+	[ -z "$output" ]
+}
+
+@test "a backup from cron restores one log, and then the whole cluster" {
+	new_cluster
+	start_bookies 2
+	seq 1 500 >file
+	bk-add --resume app file
+	run_display 'BACKING UP' 1
+	seq 501 1000 >>file
+	bk-add --resume app file
+	display bk-operate.7 'BACKING UP' 2 | localize | sed 's,^[0-9* ]*/usr/local/bin/,,' >job
+	run -0 sh -e job
+	[ -z "$output" ]
+	run_display 'Restoring a backup' 2
+	bk-read app-again | cmp - file
+	unset BK_CLUSTER
+	run_display 'Restoring a backup' 1
+	bk-read app | cmp - file
+	echo 1001 >>file
+	bk-add --resume app file
+	bk-read app | cmp - file
 }
 
 @test "one command limits the collected logs of all hosts" {
@@ -125,7 +149,7 @@ mode_of() {
 	# t/vm/steps/restore.bash runs the three that stop and start units, and
 	# t/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
 	# t/system/tools/moved-state.bats runs the move of the local cluster.
-	has_displays bk-operate.7 38
+	has_displays bk-operate.7 41
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

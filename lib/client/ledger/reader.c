@@ -152,37 +152,43 @@ query_lac(struct bk_reader *r)
 }
 
 static enum bk_status
-load_metadata(struct bk_reader *r, const struct bk_password *password)
+use_metadata(struct bk_reader *r, const struct bk_password *password,
+    const struct bk_ledger_meta *m, int32_t version)
 {
 	struct bk_ledger_keys keys;
+	enum bk_status status = bk_ledger_keys_derive(m, password, &keys);
+
+	if (status != BK_OK)
+		return (status);
+	r->quorum = keys.quorum;
+	r->digester = keys.digester;
+	sodium_memzero(keys.key, sizeof(keys.key));
+	r->preferred =
+	    (unsigned)bk_random_below(r->c->env, (uint64_t)m->ensemble_size);
+	return (bk_reader_adopt_meta(r, m, version));
+}
+
+static enum bk_status
+load_metadata(struct bk_reader *r, const struct bk_password *password)
+{
 	struct bk_ledger_meta m;
 	int32_t version;
 	enum bk_status status =
 	    bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, &m, &version);
 
-	if (status == BK_OK &&
-	    (status = bk_ledger_keys_derive(&m, password, &keys)) == BK_OK) {
-		r->quorum = keys.quorum;
-		r->digester = keys.digester;
-		sodium_memzero(keys.key, sizeof(keys.key));
-		status = bk_reader_adopt_meta(r, &m, version);
-		r->preferred = (unsigned)bk_random_below(r->c->env,
-		    (uint64_t)m.ensemble_size);
-	}
+	if (status == BK_OK)
+		status = use_metadata(r, password, &m, version);
 	bk_ledger_meta_fini(&m);
 	return (status);
 }
 
-enum bk_status
-bk_reader_open(struct bk_client *c, int64_t ledger_id,
-    const struct bk_password *password, struct bk_reader **reader)
+static struct bk_reader *
+reader_new(struct bk_client *c, int64_t ledger_id)
 {
 	struct bk_reader *r = calloc(1, sizeof(*r));
-	enum bk_status status = BK_ENOMEM;
 
-	*reader = NULL;
 	if (r == NULL)
-		return (BK_ENOMEM);
+		return (NULL);
 	bk_client_defaults(c);
 	r->c = c;
 	r->ledger_id = ledger_id;
@@ -192,14 +198,48 @@ bk_reader_open(struct bk_client *c, int64_t ledger_id,
 	TAILQ_INIT(&r->window.fetches);
 	bk_ledger_meta_init(&r->meta);
 	if (timers_new(r) == 0)
-		status = load_metadata(r, password);
-	if (status == BK_OK && !r->closed)
+		return (r);
+	bk_reader_free(r);
+	return (NULL);
+}
+
+enum bk_status
+bk_reader_open(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, struct bk_reader **reader)
+{
+	struct bk_reader *r = reader_new(c, ledger_id);
+	enum bk_status status;
+
+	*reader = NULL;
+	if (r == NULL)
+		return (BK_ENOMEM);
+	if ((status = load_metadata(r, password)) == BK_OK && !r->closed)
 		status = query_lac(r);
 	if (status == BK_OK)
 		*reader = r;
 	else
 		bk_reader_free(r);
 	return (status);
+}
+
+enum bk_status
+bk_reader_open_saved(struct bk_client *c, int64_t ledger_id,
+    const struct bk_ledger_meta *m, int64_t lac, struct bk_reader **reader)
+{
+	struct bk_reader *r = reader_new(c, ledger_id);
+	enum bk_status status;
+
+	*reader = NULL;
+	if (r == NULL)
+		return (BK_ENOMEM);
+	/* With version 0, any metadata that has ever changed counts as newer. */
+	if ((status = use_metadata(r, NULL, m, 0)) != BK_OK) {
+		bk_reader_free(r);
+		return (status);
+	}
+	bk_reader_raise_lac(r, lac);
+	*reader = r;
+	return (BK_OK);
 }
 
 void

@@ -30,6 +30,10 @@ struct bk_sieve;
  */
 enum bk_status bk_reader_open(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, struct bk_reader **r);
+/* Open a ledger from metadata and a LAC that were read earlier, without any request. A
+ * ledger that has been deleted since is readable until its bookies collect it. */
+enum bk_status bk_reader_open_saved(struct bk_client *c, int64_t ledger_id,
+    const struct bk_ledger_meta *m, int64_t lac, struct bk_reader **r);
 /* Cancel all operations and free the reader. No callback runs afterwards.
  * Accepts NULL. */
 void bk_reader_free(struct bk_reader *r);
@@ -69,6 +73,9 @@ struct bk_read_entry {
 	int64_t time_ms;
 	const char *bookie;
 	enum bk_match match;
+	/* The encoded batch in which the entry arrived. It is empty if there was none, and in
+	 * the results of a search. */
+	struct bk_bytes batch;
 };
 
 /* Called from the event loop for each entry, in ascending order. Return false

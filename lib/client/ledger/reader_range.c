@@ -247,6 +247,7 @@ deliver(struct bk_reader *r, struct bk_fetch *f)
 		entry.header = e.header;
 		entry.payload = e.payload;
 		entry.time_ms = e.time_ms;
+		entry.batch = bk_read_unit_batch(&f->unit);
 		if (entry.header.lac > r->lac)
 			bk_reader_raise_lac(r, entry.header.lac);
 		more = range->each(range->each_arg, &entry);

@@ -52,4 +52,12 @@ void bk_read_unit_fini(struct bk_read_unit *u);
 enum bk_status bk_read_unit_find(struct bk_read_unit *u, struct bk_zstd *z,
     int64_t entry_id, const struct bk_batch_entry **e);
 
+/* Return the encoded batch of the entry that was found last, if it has one. */
+static inline struct bk_bytes
+bk_read_unit_batch(const struct bk_read_unit *u)
+{
+	return ((struct bk_bytes){u->bytes.data + u->offset,
+	    u->batch != NULL ? u->batch->header.size : 0});
+}
+
 #endif

@@ -184,6 +184,8 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 	enum bk_status status = bk_ledger_params_check(p);
 
 	*w = NULL;
+	if (status == BK_OK && p->ledger_id != -1)
+		status = bk_restore_check(c->tree);
 	if (status != BK_OK)
 		return (status);
 	bk_client_defaults(c);

@@ -43,11 +43,19 @@ free_fragment(struct bk_fragment *s, int32_t n)
 }
 
 void
-bk_ledger_meta_fini(struct bk_ledger_meta *m)
+bk_ledger_meta_clear_fragments(struct bk_ledger_meta *m)
 {
 	for (size_t i = 0; i < m->nfragments; i++)
 		free_fragment(&m->fragments[i], m->ensemble_size);
 	free(m->fragments);
+	m->fragments = NULL;
+	m->nfragments = 0;
+}
+
+void
+bk_ledger_meta_fini(struct bk_ledger_meta *m)
+{
+	bk_ledger_meta_clear_fragments(m);
 	for (size_t i = 0; i < m->ncustom; i++) {
 		free(m->custom[i].key);
 		free(m->custom[i].value);

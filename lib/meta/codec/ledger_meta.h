@@ -100,6 +100,7 @@ int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
  * that of the last fragment. */
 int bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
     const char *const *bookies);
+void bk_ledger_meta_clear_fragments(struct bk_ledger_meta *m);
 /* Replace one bookie of a fragment. Return 0, or -1 when out of memory. */
 int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment,
     int position, const char *bookie);

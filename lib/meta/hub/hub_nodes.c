@@ -48,6 +48,16 @@ bk_hub_id_valid(const char *id)
 	return (is_hex(id, BK_HUB_ID));
 }
 
+void
+bk_region_renew(struct bk_region *r)
+{
+	uint8_t instance[16];
+
+	randombytes_buf(instance, sizeof(instance));
+	(void)sodium_bin2hex(r->instance, sizeof(r->instance), instance,
+	    sizeof(instance));
+}
+
 uint32_t
 bk_region_shard(const struct bk_region *r, struct bk_bytes topic)
 {

@@ -49,6 +49,8 @@ struct bk_region {
 	/* The hub that created the region could read packed log entries. */
 	bool packs;
 };
+/* Give the region a new instance id. */
+void bk_region_renew(struct bk_region *r);
 /* Return the number of the shard (group of topics) to which a topic belongs.
  * The topic's name is hashed with SipHash-2-4 and the key r->key. The hash is
  * read as a big-endian number and taken modulo r->nshards. */

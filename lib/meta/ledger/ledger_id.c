@@ -154,22 +154,53 @@ next_low(const struct bk_tree *tree, int64_t high, int64_t *low)
 	return (BK_OK);
 }
 
+static struct bk_node_call *
+begin_restore_check(const struct bk_tree *tree)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, BK_RESTORE_MARKER);
+	return (bk_node_begin_exists(tree->meta, path, BK_NO_WATCH, NULL));
+}
+
+static enum bk_status
+end_restore_check(const struct bk_tree *tree, struct bk_node_call *call)
+{
+	enum bk_status status = bk_node_end(tree->meta, call);
+
+	if (status == BK_OK)
+		return (BK_ERESTORING);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+enum bk_status
+bk_restore_check(const struct bk_tree *tree)
+{
+	return (end_restore_check(tree, begin_restore_check(tree)));
+}
+
 enum bk_status
 bk_ledger_id_range(const struct bk_tree *tree, int64_t *high)
 {
-	enum bk_status status = BK_ENONODE;
+	enum bk_status status, restoring;
 	char path[BK_PATH_MAX + 1];
+	struct bk_node_call *check;
 
+	*high = 0;
+	if (!bk_idgen_is_long(tree))
+		return (bk_restore_check(tree));
 	/* The node "idgen-long" exists once the cluster has switched to 63-bit
 	 * ids. Unlike Apache's client, check for it on every call, so as to
 	 * notice the switch immediately. */
-	*high = 0;
 	bk_tree_path(tree, path, "/idgen-long");
-	if (bk_idgen_is_long(tree))
-		status = bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL);
-	if (status == BK_OK)
-		return (find_high(tree, HIGH_FIRST, high));
-	return (status == BK_ENONODE ? BK_OK : status);
+	if ((status = bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL)) !=
+	    BK_OK)
+		return (status == BK_ENONODE ? BK_OK : status);
+	/* A restore switches to 63-bit ids first, so other clusters need no check. */
+	check = begin_restore_check(tree);
+	status = find_high(tree, HIGH_FIRST, high);
+	restoring = end_restore_check(tree, check);
+	return (status != BK_OK ? status : restoring);
 }
 
 enum bk_status

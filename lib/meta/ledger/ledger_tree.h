@@ -77,8 +77,14 @@ enum bk_status bk_tree_init(struct bk_tree *tree);
 /* Read the cluster's instance id, or return BK_ENONODE. The caller frees *text. */
 enum bk_status bk_tree_instance(const struct bk_tree *tree, char **text);
 
+/* This node, a suffix of the root, exists until "bk-ledger restore" has finished. */
+#define BK_RESTORE_MARKER "-bk/restoring"
+/* Return BK_ERESTORING if that node exists. */
+enum bk_status bk_restore_check(const struct bk_tree *tree);
+
 /* Generate a ledger id. Return BK_ETOOBIG if all ids that the cluster's layout
- * supports are used up. */
+ * supports are used up. Return BK_ERESTORING during a restore, which keeps out writers,
+ * because each of them needs a new ledger. */
 enum bk_status bk_ledger_new_id(const struct bk_tree *tree, int64_t *id);
 /* The two steps of bk_ledger_new_id(), each of which takes a round trip. The first
  * finds the high 32 bits of the ids that are now being generated. */

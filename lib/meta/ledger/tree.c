@@ -78,6 +78,33 @@ bk_tree_retry(const struct bk_tree *tree, struct bk_retry *r,
 }
 
 enum bk_status
+bk_tree_get(const struct bk_tree *tree, const char *path, struct bk_node *node)
+{
+	struct bk_retry retry = {0};
+	enum bk_status status;
+
+	do
+		status = bk_node_get(tree->meta, path, BK_NO_WATCH, node);
+	while (bk_tree_retry(tree, &retry, &status));
+	return (status);
+}
+
+enum bk_status
+bk_tree_list(const struct bk_tree *tree, const char *suffix,
+    struct bk_node *node)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_retry retry = {0};
+	enum bk_status status;
+
+	bk_tree_path(tree, path, "%s", suffix);
+	do
+		status = bk_node_children(tree->meta, path, BK_NO_WATCH, node);
+	while (bk_tree_retry(tree, &retry, &status));
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+enum bk_status
 bk_tree_write(const struct bk_tree *tree, const struct bk_meta_op *r,
     enum bk_status also_ok)
 {

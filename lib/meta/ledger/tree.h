@@ -47,6 +47,13 @@ struct bk_retry {
 bool bk_tree_retry(const struct bk_tree *tree, struct bk_retry *r,
     enum bk_status *status);
 
+/* Like bk_node_get() without a watch, but repeat the request if its response is lost. */
+enum bk_status bk_tree_get(const struct bk_tree *tree, const char *path,
+    struct bk_node *node);
+/* Do the same for the children of the node ROOT`suffix`. A missing node has none. */
+enum bk_status bk_tree_list(const struct bk_tree *tree, const char *suffix,
+    struct bk_node *node);
+
 /* Create, set or delete one node, blocking. A create also creates missing
  * parents. The request is repeated each time its response is lost. A repeated
  * request may fail because the first one succeeded, for example with BK_EEXIST.

@@ -1,0 +1,193 @@
+/*
+ * backup.c - "bk-ledger backup": adds a backup of the running cluster to a directory.
+ *
+ * The closed ledgers are copied first, so that little remains to be copied after the
+ * snapshots (snapshot.c). The backup exists once its manifest has its name, and only then
+ * are older backups deleted.
+ */
+#include "bk-ledger/backup/snapshot.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+
+#include "base/log/log.h"
+#include "config/opt/common.h"
+#include "meta/ledger/tree.h"
+
+#include <stdlib.h>
+
+#define LOAD_WIDTH 64
+
+static struct {
+	int64_t keep;
+} opt = {.keep = 7};
+
+struct backup {
+	struct catalog c;
+	int64_t *ids; /* The ledgers that existed when the backup began. */
+	size_t nids;
+};
+
+static enum bk_status
+report_unless_deleted(struct backup *b, size_t i, enum bk_status status)
+{
+	return (status == BK_ENOLEDGER ?
+		BK_OK :
+		catalog_report(&b->c, b->ids[i], status));
+}
+
+static enum bk_status
+load_ledger(void *arg, size_t i)
+{
+	struct backup *b = arg;
+
+	return (report_unless_deleted(b, i, catalog_load(&b->c, b->ids[i])));
+}
+
+/* Return whether the file, which a failed run has left, can serve this backup. */
+static bool
+is_reusable(void *catalog, const char *path)
+{
+	const struct catalog_item *item =
+	    catalog_find(catalog, ledger_file_id(path));
+
+	return (item != NULL && strcmp(item->path, path) == 0);
+}
+
+static enum bk_status
+copy_if_closed(void *arg, size_t i)
+{
+	struct backup *b = arg;
+	struct catalog_item *item = catalog_find(&b->c, b->ids[i]);
+	enum bk_status status;
+
+	if (item->was_open || item->is_index)
+		return (BK_OK);
+	/* If the backup needs a ledger that lacks entries, a later step reports it. */
+	status = catalog_copy(&b->c, item);
+	return (status == BK_ENOENTRY ? BK_OK :
+					report_unless_deleted(b, i, status));
+}
+
+/* Save a ledger that no log or shard lists. A hub would delete its own such ledgers, and an
+ * index can be built again. */
+static enum bk_status
+save_if_unowned(void *arg, size_t i)
+{
+	struct backup *b = arg;
+	struct catalog *c = &b->c;
+	struct catalog_item *item = catalog_find(c, b->ids[i]);
+	enum bk_status status;
+
+	if (item->state == ITEM_IN_MANIFEST || item->is_index ||
+	    item->is_of_shard)
+		return (BK_OK);
+	/* A ledger that has expired since it was copied must not come back without its log. */
+	if ((status = catalog_check_exists(c, item)) == BK_OK &&
+	    (status = catalog_measure(c, item)) == BK_OK &&
+	    (status = catalog_copy(c, item)) == BK_OK)
+		status = catalog_put(c, item);
+	return (report_unless_deleted(b, i, status));
+}
+
+static enum bk_status
+write_manifest(struct backup *b, const char *path)
+{
+	struct catalog *c = &b->c;
+	enum bk_status status;
+
+	batch_output_open(&c->manifest.file, c->dir, "manifest");
+	manifest_put(&c->manifest,
+	    &(struct manifest_record){"instance", "-", 0,
+		bk_text_bytes(c->inventory.instance)});
+	/* The shards precede the logs, so that a message that a subscriber moves into a log
+	 * meanwhile is saved at least once. */
+	if ((status = snapshot_save_shards(c)) == BK_OK &&
+	    (status = snapshot_save_logs(c)) == BK_OK &&
+	    (status = bk_fiber_each(c->s->env, b->nids, COPY_WIDTH,
+		 save_if_unowned, b)) == BK_OK)
+		status = manifest_commit(&c->manifest, path);
+	batch_output_close(&c->manifest.file);
+	return (status);
+}
+
+static enum bk_status
+run_steps(struct backup *b)
+{
+	struct catalog *c = &b->c;
+	size_t total = c->dir->nmanifests + 1, keep = (size_t)opt.keep;
+	char path[BACKUP_PATH];
+	enum bk_status status;
+
+	directory_new_manifest(c->dir, path);
+	/* The first pruning keeps the remains of failed runs from filling the disk. */
+	if ((status = bk_restore_check(&c->s->tree)) != BK_OK ||
+	    (status = ledger_list_all(c->s, &b->ids, &b->nids)) != BK_OK ||
+	    (status = file_inventory_read(&c->inventory)) != BK_OK ||
+	    (status = bk_fiber_each(c->s->env, b->nids, LOAD_WIDTH, load_ledger,
+		 b)) != BK_OK ||
+	    (status = file_inventory_prune(&c->inventory, 0, is_reusable, c)) !=
+		BK_OK ||
+	    (status = bk_fiber_each(c->s->env, b->nids, COPY_WIDTH,
+		 copy_if_closed, b)) != BK_OK ||
+	    (status = write_manifest(b, path)) != BK_OK)
+		return (status);
+	bk_log(BK_LOG_INFO, "%s: %s is complete", c->dir->path, path);
+	return (file_inventory_prune(&c->inventory,
+	    total > keep ? total - keep : 0, NULL, NULL));
+}
+
+static enum bk_status
+back_up(struct bk_runtime *s, struct directory *dir)
+{
+	struct backup b = {.c = {.s = s, .dir = dir, .inventory.dir = dir}};
+	const struct bk_progress_work work = {dir->path, "ledgers saved",
+	    bk_progress_copy, &b.c.progress, false};
+	struct bk_progress *progress = bk_progress_new(s->loop, &work);
+	char *instance;
+	enum bk_status status = bk_tree_instance(&s->tree, &instance);
+
+	/* Early releases of Apache BookKeeper gave a cluster no id. */
+	b.c.inventory.instance = status == BK_OK ? instance : "";
+	if (status == BK_OK || status == BK_ENONODE)
+		status = run_steps(&b);
+	bk_progress_free(progress);
+	catalog_fini(&b.c);
+	free(b.ids);
+	free(instance);
+	return (status);
+}
+
+int
+command_backup(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger backup backups",
+	    "bk-ledger backup --keep 30 backups",
+	    "bk-ledger restore -n backups", NULL};
+	struct bk_opt opts[] = {
+	    {0, "keep", BK_OPT_INT, .value = &opt.keep, .arg = "N", .min = 1,
+		.max = INT32_MAX,
+		.help = "keep the newest N backups (default 7)"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "backup",
+	    .usage = "[--keep N] DIR",
+	    .purpose =
+		"add a backup of all logs and topics to the directory DIR",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv);
+	struct directory dir;
+	enum bk_status status;
+	struct bk_runtime *s;
+
+	if (argc - i != 1)
+		bk_usage("expected one directory");
+	if ((s = connect_cluster(NEED_ALL_BOOKIES)) == NULL)
+		return (bk_runtime_fail_no_store("cluster"));
+	if ((status = directory_open(&dir, argv[i], true)) == BK_OK)
+		status = back_up(s, &dir);
+	return (directory_close(&dir, status));
+}

@@ -1,0 +1,234 @@
+/* batch_file.c - writes and reads files of entry batches. */
+#include "bk-ledger/backup/batch_file.h"
+
+#include "base/os/blocking.h"
+#include "wire/bookie/bookie_msg.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define MAGIC "bkbackup"
+#define MAGIC_SIZE 8
+#define VERSION 1
+#define WRITE_SIZE ((size_t)128 * 1024)
+/* The offset of a batch's size in its header. */
+#define SIZE_OFFSET 32
+#define BATCH_MAX ((size_t)BK_ENTRY_MAX + BK_BATCH_OVERHEAD_MAX)
+
+/* The functions below write a file. */
+
+/* Report errno if `result` is -1. */
+static void
+check(struct batch_output *out, int result)
+{
+	if (result == -1 && out->status == BK_OK)
+		out->status = directory_fail_errno(out->dir, out->temporary);
+}
+
+static void
+write_buffer(struct batch_output *out, size_t threshold)
+{
+	struct bk_buf *b = &out->unwritten;
+
+	while (out->status == BK_OK && bk_buf_len(b) >= threshold) {
+		ssize_t n;
+
+		bk_blocking_begin();
+		n = write(out->fd, bk_buf_head(b), bk_buf_len(b));
+		bk_blocking_end();
+		if (n >= 0)
+			bk_buf_consume(b, (size_t)n);
+		else if (errno != EINTR)
+			check(out, -1);
+	}
+}
+
+static void
+finish_batch(struct batch_output *out)
+{
+	size_t before = bk_buf_len(&out->unwritten);
+
+	if (out->builder.header.count > 0)
+		check(out,
+		    bk_batch_finish(&out->builder, &out->zstd,
+			&out->unwritten));
+	/* Apache's bookies can be configured to store larger entries. */
+	if (bk_buf_len(&out->unwritten) - before > BATCH_MAX) {
+		errno = EMSGSIZE;
+		check(out, -1);
+	}
+	write_buffer(out, WRITE_SIZE);
+}
+
+void
+batch_output_open(struct batch_output *out, struct directory *dir,
+    const char *label)
+{
+	*out = (struct batch_output){.dir = dir};
+	(void)snprintf(out->temporary, sizeof(out->temporary),
+	    UNFINISHED_PREFIX "%s" FILE_SUFFIX, label);
+	out->fd = directory_create(dir, out->temporary);
+	check(out, out->fd);
+	check(out, bk_buf_put(&out->unwritten, MAGIC, MAGIC_SIZE));
+	check(out, bk_buf_put_u32(&out->unwritten, VERSION));
+}
+
+void
+batch_output_entry(struct batch_output *out, const struct bk_batch_entry *e)
+{
+	/* A batch has no gaps, so that its header shows which entries the file has. */
+	if (!bk_batch_fits(&out->builder, e) ||
+	    e->header.entry_id != out->builder.header.last + 1)
+		finish_batch(out);
+	if (out->status == BK_OK)
+		check(out, bk_batch_add(&out->builder, e));
+}
+
+void
+batch_output_batch(struct batch_output *out, struct bk_bytes batch)
+{
+	finish_batch(out);
+	if (out->status == BK_OK)
+		check(out, bk_buf_put(&out->unwritten, batch.data, batch.len));
+}
+
+enum bk_status
+batch_output_commit(struct batch_output *out, const char *path)
+{
+	int dir = out->dir->fd, result;
+
+	finish_batch(out);
+	write_buffer(out, 1);
+	if (out->status != BK_OK)
+		return (out->status);
+	bk_blocking_begin();
+	if ((result = fsync(out->fd)) == 0)
+		result = renameat(dir, out->temporary, dir, path);
+	bk_blocking_end();
+	check(out, result);
+	return (out->status);
+}
+
+void
+batch_output_close(struct batch_output *out)
+{
+	if (out->fd != -1) {
+		(void)close(out->fd);
+		(void)unlinkat(out->dir->fd, out->temporary, 0);
+	}
+	bk_batch_builder_fini(&out->builder);
+	bk_zstd_fini(&out->zstd);
+	bk_buf_fini(&out->unwritten);
+}
+
+/* The functions below read a file. */
+
+static bool
+fail(struct batch_input *in, enum bk_status status, const char *why)
+{
+	if (in->status == BK_OK) {
+		in->status = status;
+		in->why = why;
+	}
+	return (false);
+}
+
+bool
+batch_input_reject(struct batch_input *in, const char *why)
+{
+	return (fail(in, BK_EDAMAGE, why));
+}
+
+/* Append `len` bytes to the buffer. The file may end only while the buffer is empty. */
+static bool
+read_bytes(struct batch_input *in, size_t len)
+{
+	uint8_t *to = bk_buf_reserve(&in->buffer, len);
+	size_t n;
+
+	if (to == NULL)
+		return (fail(in, BK_ESYS, strerror(errno)));
+	bk_blocking_begin();
+	n = fread(to, 1, len, in->file);
+	bk_blocking_end();
+	if (ferror(in->file))
+		return (fail(in, BK_ESYS, strerror(errno)));
+	bk_buf_commit(&in->buffer, n);
+	if (n < len && bk_buf_len(&in->buffer) > 0)
+		return (batch_input_reject(in, "the file is truncated"));
+	return (n == len);
+}
+
+void
+batch_input_open(struct batch_input *in, const struct directory *dir,
+    const char *path)
+{
+	int fd = openat(dir->fd, path, O_RDONLY | O_CLOEXEC);
+
+	*in = (struct batch_input){.file = fd != -1 ? fdopen(fd, "r") : NULL};
+	if (in->file == NULL) {
+		(void)fail(in, errno == ENOENT ? BK_EDAMAGE : BK_ESYS,
+		    strerror(errno));
+		if (fd != -1)
+			(void)close(fd);
+	} else if (!read_bytes(in, MAGIC_SIZE + 4) ||
+	    memcmp(in->buffer.data, MAGIC, MAGIC_SIZE) != 0) {
+		(void)batch_input_reject(in, "the file's header is invalid");
+	} else if (bk_be32_get(in->buffer.data + MAGIC_SIZE) != VERSION) {
+		(void)fail(in, BK_ENEWER,
+		    "the file has a newer format; upgrade bk-ledger");
+	}
+}
+
+bool
+batch_input_next(struct batch_input *in)
+{
+	size_t size;
+
+	in->buffer.end = 0;
+	if (in->status != BK_OK || !read_bytes(in, BK_BATCH_HEADER))
+		return (false);
+	size = bk_be32_get(in->buffer.data + SIZE_OFFSET);
+	if (size <= BK_BATCH_HEADER || size > BATCH_MAX)
+		return (batch_input_reject(in, "a batch has an invalid size"));
+	if (!read_bytes(in, size - BK_BATCH_HEADER))
+		return (false);
+	in->batch = bk_buf_content(&in->buffer);
+	return (bk_batch_intact(in->batch, &in->header) ||
+	    batch_input_reject(in, "a checksum does not match"));
+}
+
+bool
+batch_input_decode(struct batch_input *in)
+{
+	enum bk_status status =
+	    bk_batch_open(&in->entries, &in->zstd, in->batch);
+
+	if (status == BK_ENOMEM)
+		return (fail(in, BK_ESYS, strerror(ENOMEM)));
+	return (
+	    status == BK_OK || batch_input_reject(in, "a batch is invalid"));
+}
+
+enum bk_status
+batch_input_close(struct batch_input *in)
+{
+	if (in->file != NULL)
+		(void)fclose(in->file);
+	bk_buf_fini(&in->buffer);
+	bk_batch_reader_fini(&in->entries);
+	bk_zstd_fini(&in->zstd);
+	return (in->status);
+}
+
+enum bk_status
+batch_input_report(const struct batch_input *in, struct directory *dir,
+    const char *path)
+{
+	int code = in->status == BK_EDAMAGE ? EX_DATAERR : EX_IOERR;
+
+	return (directory_fail(dir, in->status == BK_ENEWER ? EX_CONFIG : code,
+	    "%s: %s", path, in->why));
+}

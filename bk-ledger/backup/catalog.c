@@ -1,0 +1,251 @@
+/* catalog.c - saves single ledgers for a backup. */
+#include "bk-ledger/backup/catalog.h"
+
+#include "base/log/log.h"
+#include "client/ledger/reader.h"
+#include "meta/chain/index_nodes.h"
+#include "meta/hub/hub_tree.h"
+#include "meta/ledger/tree.h"
+#include "meta/underrep/underrep.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct catalog_item *
+catalog_find(const struct catalog *c, int64_t id)
+{
+	struct catalog_item *item;
+
+	HASH_FIND(hh, c->items, &id, sizeof(id), item);
+	return (item);
+}
+
+static enum bk_status
+set_meta(struct catalog_item *item, const struct bk_ledger_meta *m)
+{
+	struct bk_ledger_meta plain = *m; /* A shallow copy. */
+
+	plain.ctoken = 0;
+	item->end = (struct ledger_end){m->last_entry, m->last_entry};
+	item->path[0] = '\0';
+	if (m->state == BK_LEDGER_CLOSED)
+		ledger_file_path(item->id, item->created_ms, m, item->path);
+	bk_buf_fini(&item->meta);
+	if (bk_ledger_meta_encode(&plain, &item->meta) != 0)
+		return (BK_ENOMEM);
+	bk_buf_shrink(&item->meta);
+	return (BK_OK);
+}
+
+/* Read a ledger's metadata, and outlast a short outage of the metadata store. */
+static enum bk_status
+read_meta(struct catalog *c, struct catalog_item *item,
+    struct bk_ledger_meta *m)
+{
+	struct bk_retry retry = {0};
+	struct bk_node_stat stat;
+	enum bk_status status;
+
+	do
+		status = bk_ledger_stat(&c->s->tree, item->id, BK_NO_WATCH, m,
+		    &stat);
+	while (bk_tree_retry(&c->s->tree, &retry, &status));
+	if (status == BK_ENOLEDGER)
+		item->state = ITEM_DELETED;
+	if (status == BK_OK)
+		item->created_ms = m->has_ctime ? m->ctime_ms : stat.created_ms;
+	return (status);
+}
+
+enum bk_status
+catalog_load(struct catalog *c, int64_t id)
+{
+	struct catalog_item *item = catalog_find(c, id);
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	if (item == NULL) {
+		if ((item = calloc(1, sizeof(*item))) == NULL)
+			return (BK_ENOMEM);
+		item->id = id;
+		HASH_ADD(hh, c->items, id, sizeof(id), item);
+	}
+	if (item->state == ITEM_IN_MANIFEST ||
+	    (item->state == ITEM_COPIED && !item->was_open))
+		return (BK_OK);
+	if ((status = read_meta(c, item, &m)) == BK_OK) {
+		item->is_index =
+		    bk_ledger_meta_custom(&m, BK_INDEX_KEY) != NULL;
+		item->is_of_shard =
+		    bk_ledger_meta_custom(&m, BK_SHARD_KEY) != NULL;
+		item->was_open = m.state != BK_LEDGER_CLOSED;
+		if (item->state != ITEM_LOADED && !item->is_index) {
+			c->progress.total++;
+			c->progress.all_bytes += (uint64_t)m.length;
+		}
+		item->state = ITEM_LOADED;
+		status = set_meta(item, &m);
+	}
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+enum bk_status
+catalog_check_exists(struct catalog *c, struct catalog_item *item)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status = read_meta(c, item, &m);
+
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+void
+catalog_pin(struct catalog *c, struct catalog_item *item)
+{
+	if (item->state == ITEM_LOADED)
+		item->is_pinned = bk_underrep_lock(&c->s->tree, item->id,
+				      "bk-ledger backup") == BK_OK;
+}
+
+void
+catalog_unpin(struct catalog *c, int64_t id)
+{
+	struct catalog_item *item = catalog_find(c, id);
+
+	if (item != NULL && item->is_pinned &&
+	    bk_underrep_unlock(&c->s->tree, id) == BK_OK)
+		item->is_pinned = false;
+}
+
+enum bk_status
+catalog_measure(struct catalog *c, struct catalog_item *item)
+{
+	struct bk_retry retry = {0};
+	enum bk_status status;
+	struct bk_reader *r;
+
+	if (item->state != ITEM_LOADED || !item->was_open)
+		return (BK_OK);
+	do
+		status = bk_reader_open(&c->s->client, item->id, NULL, &r);
+	while (bk_tree_retry(&c->s->tree, &retry, &status));
+	/* The ledger must still exist, because a collected one looks empty. */
+	if (status == BK_OK &&
+	    (status = catalog_check_exists(c, item)) == BK_OK) {
+		status = set_meta(item, bk_reader_meta(r));
+		item->end = (struct ledger_end){bk_reader_lac(r),
+		    bk_reader_last_stored(r)};
+	}
+	bk_reader_free(r);
+	return (status);
+}
+
+/* Return whether the directory has the entries of the closed ledger `m`. A file is read
+ * only if no backup has seen it in its present state. */
+static bool
+has_file(struct catalog *c, struct catalog_item *item,
+    const struct bk_ledger_meta *m)
+{
+	struct batch_input in;
+	enum bk_status status;
+
+	if (m->last_entry < 0)
+		return (true);
+	if ((item->stamp = ledger_file_stamp(c->dir, item->path)) == 0)
+		return (false);
+	if (item->stamp == file_inventory_stamp(&c->inventory, item->path))
+		return (true);
+	batch_input_open(&in, c->dir, item->path);
+	status =
+	    ledger_file_visit(&in, item->id, m, ledger_file_yield, c->s->env);
+	if (batch_input_close(&in) != BK_OK)
+		bk_log(BK_LOG_WARNING, "%s: %s: %s; copying the ledger again",
+		    c->dir->path, item->path, in.why);
+	return (status == BK_OK && in.status == BK_OK);
+}
+
+static enum bk_status
+fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m)
+{
+	bool is_open = m->state != BK_LEDGER_CLOSED;
+	struct batch_output out;
+	enum bk_status status;
+	char label[24];
+
+	(void)snprintf(label, sizeof(label), "%" PRId64, item->id);
+	batch_output_open(&out, c->dir, label);
+	status = ledger_file_fetch(&out, &c->s->client, item->id, m, item->end,
+	    &c->progress.bytes);
+	if (status == BK_OK && is_open) {
+		c->progress.all_bytes += (uint64_t)m->length;
+		status = set_meta(item, m);
+	}
+	/* An open ledger that has not grown keeps the file of the previous backup. */
+	if (status == BK_OK && !(is_open && has_file(c, item, m))) {
+		status = batch_output_commit(&out, item->path);
+		item->stamp = ledger_file_stamp(c->dir, item->path);
+	}
+	batch_output_close(&out);
+	return (status);
+}
+
+enum bk_status
+catalog_copy(struct catalog *c, struct catalog_item *item)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	if (item->state != ITEM_LOADED)
+		return (BK_OK);
+	status = bk_ledger_meta_decode(bk_buf_content(&item->meta), &m, NULL);
+	if (status == BK_OK && m.state == BK_LEDGER_CLOSED &&
+	    has_file(c, item, &m))
+		c->progress.bytes += (uint64_t)m.length;
+	else if (status == BK_OK)
+		status = fetch(c, item, &m);
+	if (status == BK_OK) {
+		item->state = ITEM_COPIED;
+		c->progress.n++;
+	}
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+enum bk_status
+catalog_put(struct catalog *c, struct catalog_item *item)
+{
+	if (item->state != ITEM_COPIED)
+		return (BK_OK);
+	item->state = ITEM_IN_MANIFEST;
+	manifest_put(&c->manifest,
+	    &(struct manifest_record){"ledger", item->path, item->stamp,
+		bk_buf_content(&item->meta)});
+	bk_buf_fini(&item->meta);
+	return (file_inventory_add(&c->inventory, item->path));
+}
+
+enum bk_status
+catalog_report(struct catalog *c, int64_t id, enum bk_status status)
+{
+	if (status == BK_OK || status == BK_ENOLEDGER || status == BK_ECANCELED)
+		return (status);
+	return (directory_fail(c->dir, bk_status_exit(status),
+	    "no backup was made, because ledger %" PRId64
+	    " cannot be read: %s; run 'bk-ledger check'",
+	    id, bk_status_text(status)));
+}
+
+void
+catalog_fini(struct catalog *c)
+{
+	struct catalog_item *item = c->items, *next;
+
+	HASH_CLEAR(hh, c->items);
+	for (; item != NULL; item = next) {
+		next = item->hh.next;
+		bk_buf_fini(&item->meta);
+		free(item);
+	}
+	file_inventory_fini(&c->inventory);
+}

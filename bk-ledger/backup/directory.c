@@ -1,0 +1,199 @@
+/* directory.c - opens, locks and lists a directory of backups. */
+#include "bk-ledger/backup/directory.h"
+
+#include "base/file/dir.h"
+#include "base/log/log.h"
+#include "connect/runtime.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LOCK_FILE "lock"
+
+enum bk_status
+directory_fail(struct directory *d, int code, const char *fmt, ...)
+{
+	char text[1024];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	bk_log(BK_LOG_ERROR, "%s: %s", d->path, text);
+	if (d->code == EX_OK)
+		d->code = code;
+	return (BK_ECANCELED);
+}
+
+enum bk_status
+directory_fail_errno(struct directory *d, const char *file)
+{
+	return (directory_fail(d, errno == EACCES ? EX_NOPERM : EX_IOERR,
+	    "%s: %s", file, strerror(errno)));
+}
+
+/* Give a new file to the directory's owner, so that a run as root does not lock out a
+ * timer that runs as that user. Return whether the owner was set. */
+static bool
+inherit_owner(const struct directory *d, const char *file)
+{
+	struct stat st;
+
+	return (geteuid() == 0 && fstat(d->fd, &st) == 0 &&
+	    fchownat(d->fd, file, st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW) ==
+		0);
+}
+
+int
+directory_create(const struct directory *d, const char *file)
+{
+	int fd = openat(d->fd, file,
+	    O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd != -1)
+		(void)inherit_owner(d, file);
+	return (fd);
+}
+
+enum bk_status
+directory_sync(struct directory *d, const char *subdirectory)
+{
+	int fd = openat(d->fd, subdirectory, O_RDONLY | O_CLOEXEC);
+	enum bk_status status = BK_OK;
+
+	/* Some network file systems cannot sync a directory, and say so with EINVAL. */
+	if (fd == -1 || (fsync(fd) == -1 && errno != EINVAL))
+		status = directory_fail_errno(d, subdirectory);
+	if (fd != -1)
+		(void)close(fd);
+	return (status);
+}
+
+static enum bk_status
+make_subdirectory(struct directory *d, const char *name)
+{
+	if (mkdirat(d->fd, name, 0700) == 0)
+		(void)inherit_owner(d, name);
+	else if (errno != EEXIST)
+		return (directory_fail_errno(d, name));
+	return (directory_sync(d, "."));
+}
+
+/* A restore does without the lock if its copy of the directory cannot be locked. */
+static enum bk_status
+lock(struct directory *d, bool writes)
+{
+	d->lock = writes ? directory_create(d, LOCK_FILE) :
+			   openat(d->fd, LOCK_FILE, O_RDONLY | O_CLOEXEC);
+	if (d->lock != -1 &&
+	    flock(d->lock, (writes ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0)
+		return (BK_OK);
+	if (errno == EWOULDBLOCK)
+		return (directory_fail(d, EX_TEMPFAIL,
+		    "another backup or restore is using the directory; try again later"));
+	return (writes ? directory_fail_errno(d, LOCK_FILE) : BK_OK);
+}
+
+static int
+is_manifest(const struct dirent *e)
+{
+	int end = 0;
+
+	(void)sscanf(e->d_name, "%*18[0-9]-%*8[0-9]T%*6[0-9]Z%n", &end);
+	return (end > 0 && e->d_name[end] == '\0');
+}
+
+static long long
+manifest_number(const struct dirent *e)
+{
+	return (strtoll(e->d_name, NULL, 10));
+}
+
+/* The number orders the manifests, because the date may come from a wrong clock. */
+static int
+compare_manifests(const struct dirent **a, const struct dirent **b)
+{
+	long long x = manifest_number(*a), y = manifest_number(*b);
+
+	return ((x > y) - (x < y));
+}
+
+static enum bk_status
+list_manifests(struct directory *d)
+{
+	char path[PATH_MAX];
+	int n;
+
+	(void)snprintf(path, sizeof(path), "%s/" MANIFESTS_DIR, d->path);
+	if ((n = scandir(path, &d->manifests, is_manifest,
+		 compare_manifests)) == -1)
+		return (errno == ENOENT ?
+			BK_OK :
+			directory_fail_errno(d, MANIFESTS_DIR));
+	d->nmanifests = (size_t)n;
+	return (BK_OK);
+}
+
+enum bk_status
+directory_open(struct directory *d, const char *path, bool writes)
+{
+	enum bk_status status;
+
+	*d = (struct directory){.path = path, .fd = -1, .lock = -1};
+	if ((writes && bk_dir_make(path, NULL) == -1) ||
+	    (d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+		return (directory_fail(d, writes ? EX_CANTCREAT : EX_NOINPUT,
+		    "%s", strerror(errno)));
+	status = lock(d, writes);
+	if (status == BK_OK && writes &&
+	    (status = make_subdirectory(d, LEDGERS_DIR)) == BK_OK)
+		status = make_subdirectory(d, MANIFESTS_DIR);
+	return (status == BK_OK ? list_manifests(d) : status);
+}
+
+int
+directory_close(struct directory *d, enum bk_status status)
+{
+	for (size_t i = 0; i < d->nmanifests; i++)
+		free(d->manifests[i]);
+	free(d->manifests);
+	if (d->lock != -1)
+		(void)close(d->lock);
+	if (d->fd != -1)
+		(void)close(d->fd);
+	if (d->code == EX_OK && status != BK_OK)
+		return (bk_runtime_fail(status, "%s", d->path));
+	return (d->code);
+}
+
+void
+directory_manifest(const struct directory *d, size_t i, char path[BACKUP_PATH])
+{
+	(void)snprintf(path, BACKUP_PATH, MANIFESTS_DIR "/%.64s",
+	    d->manifests[i]->d_name);
+}
+
+void
+directory_new_manifest(const struct directory *d, char path[BACKUP_PATH])
+{
+	long long last = d->nmanifests > 0 ?
+	    manifest_number(d->manifests[d->nmanifests - 1]) :
+	    0;
+	time_t now = time(NULL);
+	struct tm tm = {0};
+	char date[32];
+
+	(void)gmtime_r(&now, &tm);
+	(void)strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", &tm);
+	(void)snprintf(path, BACKUP_PATH, MANIFESTS_DIR "/%06lld-%s", last + 1,
+	    date);
+}

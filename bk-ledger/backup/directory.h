@@ -1,0 +1,56 @@
+/*
+ * directory.h - the directory that holds the backups of one cluster; see bk-disk(5).
+ *
+ *   lock                   exclusive during a backup, and shared during a restore
+ *   manifests/NUMBER-DATE  the metadata of one backup
+ *   ledgers/NAME.bk        the entries of one ledger, which the backups share
+ */
+#ifndef LEDGER_BACKUP_DIRECTORY_H
+#define LEDGER_BACKUP_DIRECTORY_H
+
+#include "base/status.h"
+
+#include <dirent.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#define MANIFESTS_DIR "manifests"
+#define LEDGERS_DIR "ledgers"
+#define UNFINISHED_PREFIX LEDGERS_DIR "/unfinished-"
+#define FILE_SUFFIX ".bk"
+/* The size of a buffer for a path that is relative to the directory. */
+#define BACKUP_PATH 96
+
+struct directory {
+	const char *path;
+	int fd, lock;
+	/* The manifests that existed when the directory was opened, oldest first. */
+	struct dirent **manifests;
+	size_t nmanifests;
+	int code; /* The exit status of the first reported error, or EX_OK. */
+};
+
+/* Open and lock the directory. With `writes`, create it if it is missing. Call
+ * directory_close() whatever the result. */
+enum bk_status directory_open(struct directory *d, const char *path,
+    bool writes);
+/* Report `status` unless an error has been reported, and return the exit status. */
+int directory_close(struct directory *d, enum bk_status status);
+
+/* Report an error that ends the command with the exit status `code`. Both functions
+ * return BK_ECANCELED, which the callers only pass on. */
+enum bk_status directory_fail(struct directory *d, int code, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
+enum bk_status directory_fail_errno(struct directory *d, const char *file);
+
+/* Open a private file for writing, and create it if necessary. Return -1 on failure. */
+int directory_create(const struct directory *d, const char *file);
+/* Make the changes to a subdirectory durable. */
+enum bk_status directory_sync(struct directory *d, const char *subdirectory);
+
+/* Build the path of manifest `i`, or of a new manifest that follows all others. */
+void directory_manifest(const struct directory *d, size_t i,
+    char path[BACKUP_PATH]);
+void directory_new_manifest(const struct directory *d, char path[BACKUP_PATH]);
+
+#endif

@@ -1,0 +1,46 @@
+/*
+ * ledger_file.h - the file that holds a ledger's entries in a backup.
+ *
+ * The file has all entries up to the last one, except those that the metadata lists as
+ * lost. An entry never changes, so the file's name determines its entries. An empty
+ * ledger has no file.
+ */
+#ifndef LEDGER_LEDGER_FILE_H
+#define LEDGER_LEDGER_FILE_H
+
+#include "bk-ledger/backup/batch_file.h"
+
+#include "client/core/client.h"
+
+/* Build the path for the closed ledger `m`. `created_ms` distinguishes the ledgers that
+ * have had the same id. */
+void ledger_file_path(int64_t id, int64_t created_ms,
+    const struct bk_ledger_meta *m, char path[BACKUP_PATH]);
+/* Return the ledger id in such a path, or -1 if the path is invalid. */
+int64_t ledger_file_id(const char *path);
+/* Return a hash that changes whenever the file is modified, or 0 if it is missing. */
+uint32_t ledger_file_stamp(const struct directory *dir, const char *path);
+
+/* Read an opened file to its end, and call fn(arg) for each batch.
+ * Return the first error of `fn`. If the file lacks entries of the closed ledger `m`, or is
+ * damaged, in->status says so. */
+enum bk_status ledger_file_visit(struct batch_input *in, int64_t id,
+    const struct bk_ledger_meta *m, enum bk_status (*fn)(void *arg), void *arg);
+/* A function for ledger_file_visit() that only lets the event loop of `env` run. */
+enum bk_status ledger_file_yield(void *env);
+
+/* The end of a ledger at some moment. */
+struct ledger_end {
+	int64_t confirmed; /* All entries up to this one must exist. */
+	int64_t stored;    /* No later entry had been acknowledged. */
+};
+
+/* Block while the entries are copied from the bookies to `out`, and add their sizes to
+ * *progress. This works even if the ledger has been deleted since `m` was read, until the
+ * bookies collect it; the result is then BK_ENOLEDGER. If `m` is open, it is changed to
+ * describe a closed ledger with the copied entries. */
+enum bk_status ledger_file_fetch(struct batch_output *out, struct bk_client *c,
+    int64_t id, struct bk_ledger_meta *m, struct ledger_end end,
+    uint64_t *progress);
+
+#endif

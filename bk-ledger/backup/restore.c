@@ -1,0 +1,128 @@
+/*
+ * restore.c - "bk-ledger restore": fills an empty cluster from a backup.
+ *
+ * The whole backup is verified before the cluster is changed. The ledgers are stored next,
+ * and then the logs and shards that list them. The cluster keeps its own identity.
+ */
+#include "bk-ledger/backup/restore_impl.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/rights.h"
+
+#include "base/log/log.h"
+#include "config/opt/common.h"
+#include "meta/ledger/tree.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+static struct {
+	const char *from, *age_limits;
+	bool dry_run;
+} opt;
+
+/* Cookies are counted, because a bookie that is merely down must not lower the number of
+ * copies. */
+static enum bk_status
+count_bookies(struct restore *r)
+{
+	size_t running = bk_registry_count(r->s->registry);
+	struct bk_node cookies;
+	enum bk_status status = bk_tree_list(&r->s->tree, "/cookies", &cookies);
+
+	r->nbookies = (int)MAX(cookies.nchildren, running);
+	bk_node_fini(&cookies);
+	if (status == BK_OK && running == 0)
+		return (directory_fail(&r->dir, EX_UNAVAILABLE,
+		    "cannot restore, because no bookie is running; start all bookies first"));
+	return (status);
+}
+
+static enum bk_status
+fill_cluster(struct restore *r)
+{
+	enum bk_status status;
+
+	if ((status = count_bookies(r)) != BK_OK ||
+	    (status = restore_begin(r)) != BK_OK)
+		return (status);
+	if ((status = restore_ledgers(r)) == BK_OK &&
+	    (status = restore_owners(r)) == BK_OK &&
+	    (status = restore_end(r)) == BK_OK)
+		return (BK_OK);
+	if (r->dir.code == EX_OK)
+		r->dir.code = bk_runtime_fail(status, "%s", r->dir.path);
+	return (directory_fail(&r->dir, r->dir.code,
+	    "the cluster refuses writers until a restore has finished; the same command continues this one"));
+}
+
+static enum bk_status
+restore(struct restore *r)
+{
+	const struct bk_progress_work work = {r->dir.path, "ledgers restored",
+	    bk_progress_copy, &r->progress, false};
+	struct bk_progress *progress;
+	enum bk_status status;
+
+	if (opt.age_limits == NULL &&
+	    (status = restore_refuse_expiry(r)) != BK_OK)
+		return (status);
+	r->s = connect_cluster(NEED_WRITABLE_CLUSTER);
+	rights_for_cluster(r->s, BK_INTENT_ADMINISTER);
+	r->progress.n = r->progress.bytes = 0;
+	progress = bk_progress_new(r->s->loop, &work);
+	status = fill_cluster(r);
+	bk_progress_free(progress);
+	return (status);
+}
+
+int
+command_restore(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger restore -n backups",
+	    "bk-ledger restore backups",
+	    "bk-ledger restore --age-limits drop backups", NULL};
+	struct bk_opt opts[] = {
+	    {0, "from", BK_OPT_TEXT, .value = &opt.from, .arg = "MANIFEST",
+		.help = "use this file of DIR/manifests instead of the newest"},
+	    {0, "age-limits", BK_OPT_TEXT, .value = &opt.age_limits,
+		.arg = "keep|drop",
+		.help = "keep or remove the --keep-time of the logs"},
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "only verify the backup, without a cluster"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "restore",
+	    .usage = "[OPTION...] DIR",
+	    .purpose =
+		"fill an empty cluster from a backup in the directory DIR",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv);
+	struct restore r = {0};
+	enum bk_status status;
+
+	if (argc - i != 1)
+		bk_usage("expected one directory");
+	r.drops_limits =
+	    opt.age_limits != NULL && strcmp(opt.age_limits, "drop") == 0;
+	if (opt.age_limits != NULL && !r.drops_limits &&
+	    strcmp(opt.age_limits, "keep") != 0)
+		bk_usage("--age-limits must be keep or drop");
+	if (opt.from != NULL && strchr(opt.from, '/') != NULL)
+		opt.from = strrchr(opt.from, '/') + 1;
+	if ((status = directory_open(&r.dir, argv[i], false)) == BK_OK &&
+	    (status = restore_verify(&r, opt.from)) == BK_OK) {
+		bk_log(BK_LOG_INFO,
+		    "%s: backup %s is intact, with %zu ledger(s)", argv[i],
+		    r.name, r.nledgers);
+		if (!opt.dry_run)
+			status = restore(&r);
+	}
+	manifest_list_fini(&r.manifest);
+	free(r.ledgers);
+	return (directory_close(&r.dir, status));
+}

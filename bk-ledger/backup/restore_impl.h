@@ -1,0 +1,65 @@
+/* restore_impl.h - the state and the steps of "bk-ledger restore". All steps block. */
+#ifndef LEDGER_RESTORE_IMPL_H
+#define LEDGER_RESTORE_IMPL_H
+
+#include "bk-ledger/backup/manifest.h"
+
+#include "connect/runtime.h"
+#include "meta/chain/chain.h"
+#include "tool/progress.h"
+
+/* A ledger of the backup. */
+struct saved_ledger {
+	int64_t id;
+	const struct manifest_record *record;
+	int64_t created_ms; /* The writer's time of the creation, or 0. */
+	bool has_entries;
+	uint64_t file_size;
+};
+
+struct restore {
+	struct directory dir;
+	const char *name; /* The name of the manifest. */
+	struct manifest_list manifest;
+	struct saved_ledger *ledgers; /* Sorted by id. */
+	size_t nledgers;
+	struct bk_progress_state progress;
+	bool drops_limits; /* The user chose --age-limits drop. */
+
+	struct bk_runtime *s;
+	int nbookies; /* The size of the cluster, including the bookies that are down. */
+	/* The number of ledgers and logs whose quorum did not fit that size. */
+	size_t lowered_ledgers, lowered_logs;
+	int32_t marker_version;
+	bool has_all_ledgers; /* The marker says that all ledgers are stored. */
+};
+
+/* Read the manifest `name`, or the newest if that is NULL, and verify all its files
+ * (restore_verify.c). */
+enum bk_status restore_verify(struct restore *r, const char *name);
+/* Return the ledger with this id, or NULL. */
+const struct saved_ledger *restore_find_ledger(const struct restore *r,
+    int64_t id);
+
+/* Fail if a hub runs, or if the cluster is in use at all (restore_target.c). */
+enum bk_status restore_refuse_hubs(struct restore *r);
+enum bk_status restore_refuse_used(struct restore *r);
+
+/* Set the marker that makes the cluster refuse writers, or take it over from an earlier run
+ * (restore_marker.c). */
+enum bk_status restore_begin(struct restore *r);
+enum bk_status restore_mark_ledgers_stored(struct restore *r);
+enum bk_status restore_end(struct restore *r);
+/* Create or replace a node, unless another run has taken over the marker. */
+enum bk_status restore_put(struct restore *r, const char *path,
+    struct bk_bytes data);
+
+/* Store the ledgers that the cluster lacks (restore_ledgers.c). */
+enum bk_status restore_ledgers(struct restore *r);
+
+/* Fail if an age limit would delete restored entries at once (restore_owners.c). */
+enum bk_status restore_refuse_expiry(struct restore *r);
+/* Store the nodes of the named logs and the hubs. */
+enum bk_status restore_owners(struct restore *r);
+
+#endif

@@ -1,0 +1,194 @@
+/*
+ * restore_ledgers.c - stores the ledgers of a backup under their original ids.
+ *
+ * A ledger's metadata must precede its entries, or the bookies would collect them. It is
+ * therefore first stored as unfinished, and gets its final form when every bookie of the new
+ * ensemble has all entries.
+ */
+#include "bk-ledger/backup/restore_impl.h"
+
+#include "bk-ledger/backup/upload.h"
+
+#include "base/log/log.h"
+#include "client/core/placement.h"
+#include "client/ledger/ensemble.h"
+#include "client/name/named_log.h"
+#include "meta/ledger/closing_time.h"
+#include "meta/ledger/tree.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+/* The custom metadata key of an unfinished ledger. Its state would not suffice, because a
+ * recovery may close it. */
+#define UNFINISHED_KEY "bk.restoring"
+#define WIDTH 6
+#define TRIES 4
+#define RETRY_DELAY BK_SECOND
+
+/* Remove what belongs to the original cluster, and fit the quorum to the new one. */
+static void
+adapt(struct restore *r, struct bk_ledger_meta *m)
+{
+	bk_ledger_meta_clear_fragments(m);
+	bk_ledger_meta_remove_custom(m, BK_CLOSED_AT_KEY);
+	r->lowered_ledgers += m->write_quorum > r->nbookies;
+	m->ensemble_size = MIN(m->ensemble_size, r->nbookies);
+	m->write_quorum = MIN(m->write_quorum, r->nbookies);
+	m->ack_quorum = MIN(m->ack_quorum, r->nbookies);
+	/* Without the key, the ledger only expires later. */
+	if (bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL)
+		(void)bk_ledger_meta_set_custom(m, BK_COPIED_KEY, "1", 1);
+}
+
+static enum bk_status
+put_meta(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
+{
+	enum bk_status status = BK_ENOMEM;
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf data = {0};
+
+	(void)bk_ledger_path(&r->s->tree, id, path);
+	if (bk_ledger_meta_encode(m, &data) == 0)
+		status = restore_put(r, path, bk_buf_content(&data));
+	bk_buf_fini(&data);
+	return (status);
+}
+
+/* No writer can take a ledger that is in recovery. */
+static enum bk_status
+put_unfinished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct bk_ledger_meta unfinished = *m; /* A shallow copy. */
+	const struct bk_custom *name = bk_ledger_meta_custom(m, BK_NAME_KEY);
+	char key[] = UNFINISHED_KEY;
+	struct bk_custom custom[2] = {{key, (uint8_t[]){'1'}, 1}};
+
+	unfinished.format = 3;
+	unfinished.state = BK_LEDGER_IN_RECOVERY;
+	unfinished.last_entry = -1;
+	unfinished.length = 0;
+	unfinished.custom = custom;
+	unfinished.ncustom = 1;
+	/* The bookies apply their clients' rights by the log's name. */
+	if (name != NULL)
+		custom[unfinished.ncustom++] = *name;
+	return (put_meta(r, id, &unfinished));
+}
+
+/* Choose an ensemble, and store the entries on it. `culprit` is as for upload_ledger(). */
+static enum bk_status
+try_ensemble(struct restore *r, const struct saved_ledger *l,
+    struct bk_ledger_meta *m, const char **culprit)
+{
+	const struct bk_ledger_params p = {.ensemble_size = m->ensemble_size,
+	    .write_quorum = m->write_quorum,
+	    .ack_quorum = m->ack_quorum};
+	struct bk_client *c = &r->s->client;
+	struct batch_input in;
+	enum bk_status status;
+	uint64_t absent;
+
+	*culprit = NULL;
+	if ((status = bk_ensemble_for_ledger(c, &p, m, &absent)) != BK_OK ||
+	    !l->has_entries || (status = put_unfinished(r, l->id, m)) != BK_OK)
+		return (status);
+	batch_input_open(&in, &r->dir, l->record->key);
+	status = upload_ledger(c, &in, l->id, m, &r->progress.bytes, culprit);
+	if (batch_input_close(&in) != BK_OK)
+		status = batch_input_report(&in, &r->dir, l->record->key);
+	return (status);
+}
+
+static enum bk_status
+store(struct restore *r, const struct saved_ledger *l, struct bk_ledger_meta *m)
+{
+	enum bk_status status;
+	const char *culprit;
+
+	for (int tries = 1; (status = try_ensemble(r, l, m, &culprit)) != BK_OK;
+	     tries++) {
+		if (culprit == NULL && status != BK_ENOTENOUGH)
+			return (status);
+		if (tries == TRIES)
+			return (directory_fail(&r->dir, bk_status_exit(status),
+			    "cannot store ledger %" PRId64 "%s%s: %s", l->id,
+			    culprit != NULL ? " on bookie " : "",
+			    culprit != NULL ? culprit : "",
+			    bk_runtime_status_text(r->s, status)));
+		if (culprit != NULL)
+			bk_placement_mark_failed(&r->s->client, culprit);
+		if ((status = bk_sleep(r->s->env, tries * RETRY_DELAY)) !=
+		    BK_OK)
+			return (status);
+	}
+	return (put_meta(r, l->id, m));
+}
+
+/* Return BK_OK if an earlier run has finished the ledger, and BK_ENOLEDGER if not. */
+static enum bk_status
+check_finished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct bk_retry retry = {0};
+	struct bk_ledger_meta found;
+	enum bk_status status;
+
+	do
+		status =
+		    bk_ledger_read(&r->s->tree, id, BK_NO_WATCH, &found, NULL);
+	while (bk_tree_retry(&r->s->tree, &retry, &status));
+	if (status == BK_OK &&
+	    bk_ledger_meta_custom(&found, UNFINISHED_KEY) != NULL)
+		status = BK_ENOLEDGER;
+	else if (status == BK_OK &&
+	    (found.ctime_ms != m->ctime_ms ||
+		found.last_entry != m->last_entry))
+		status = directory_fail(&r->dir, EX_CANTCREAT,
+		    "another program has created ledger %" PRId64
+		    "; stop it, and restore into a new cluster",
+		    id);
+	bk_ledger_meta_fini(&found);
+	return (status);
+}
+
+static enum bk_status
+restore_ledger(void *arg, size_t i)
+{
+	struct restore *r = arg;
+	const struct saved_ledger *l = &r->ledgers[i];
+	struct bk_ledger_meta m;
+	enum bk_status status =
+	    bk_ledger_meta_decode(l->record->data, &m, NULL);
+
+	if (status == BK_OK) {
+		adapt(r, &m);
+		status = check_finished(r, l->id, &m);
+	}
+	if (status == BK_ENOLEDGER)
+		status = store(r, l, &m);
+	else
+		r->progress.bytes += l->file_size;
+	r->progress.n++;
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+enum bk_status
+restore_ledgers(struct restore *r)
+{
+	enum bk_status status;
+
+	/* Once logs have their names, retention may delete ledgers, which must not come back. */
+	if (r->has_all_ledgers)
+		return (BK_OK);
+	if ((status = bk_fiber_each(r->s->env, r->nledgers, WIDTH,
+		 restore_ledger, r)) != BK_OK)
+		return (status);
+	if (r->lowered_ledgers > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%zu ledger(s) have fewer copies than before, because the cluster has only %d bookie(s); after adding bookies, run 'bk-ledger status'",
+		    r->lowered_ledgers, r->nbookies);
+	return (restore_mark_ledgers_stored(r));
+}

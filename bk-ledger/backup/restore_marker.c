@@ -1,0 +1,180 @@
+/*
+ * restore_marker.c - the node that exists from the start of a restore to its end.
+ *
+ * The marker names the backup, so that only the same one can continue an interrupted
+ * restore. Each run changes the marker's version, which stops any earlier run. No lock is
+ * needed, so a killed run can be repeated at once.
+ */
+#include "bk-ledger/backup/restore_impl.h"
+
+#include "bk-ledger/cluster/id_counter.h"
+
+#include "meta/ledger/tree.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+#include <sysexits.h>
+
+#define MARKER_MAX 256
+
+static struct bk_bytes
+marker_data(const struct restore *r, bool has_all_ledgers,
+    char text[MARKER_MAX])
+{
+	struct bk_bytes instance = r->manifest.records[0]->data;
+
+	(void)snprintf(text, MARKER_MAX, "%s %.*s %s", r->name,
+	    (int)MIN(instance.len, 128), (const char *)instance.data,
+	    has_all_ledgers ? "names" : "ledgers");
+	return (bk_text_bytes(text));
+}
+
+static enum bk_status
+report_takeover(struct restore *r, enum bk_status status)
+{
+	if (status != BK_EVERSION && status != BK_EEXIST &&
+	    status != BK_ENONODE)
+		return (status);
+	return (directory_fail(&r->dir, EX_TEMPFAIL,
+	    "another restore has taken over the cluster; unless it is running or has succeeded, run the command again"));
+}
+
+/* Write a node that has this version, or that does not exist if the version is -1. */
+static enum bk_status
+write_node(struct restore *r, const char *path, struct bk_bytes data,
+    int32_t version)
+{
+	const struct bk_meta_op op = {.kind = version == -1 ? BK_OP_CREATE :
+							      BK_OP_SET,
+	    .path = path,
+	    .data = data,
+	    .version = version};
+
+	return (bk_tree_write(&r->s->tree, &op, BK_OK));
+}
+
+static enum bk_status
+write_marker(struct restore *r)
+{
+	char path[BK_PATH_MAX + 1], text[MARKER_MAX];
+
+	bk_tree_path(&r->s->tree, path, BK_RESTORE_MARKER);
+	return (report_takeover(r,
+	    write_node(r, path, marker_data(r, r->has_all_ledgers, text),
+		r->marker_version++)));
+}
+
+/* Advance the id counter past all ids of the backup, except those that users chose. Ledgers
+ * and logs share the counter. */
+static enum bk_status
+reserve_ids(struct restore *r)
+{
+	const struct bk_tree *t = &r->s->tree;
+	char path[BK_PATH_MAX + 1];
+	int64_t highest = 0;
+
+	for (size_t i = 0; i < r->manifest.n; i++)
+		if (manifest_is(r->manifest.records[i], "chain"))
+			highest = MAX(highest,
+			    bk_digits_value(r->manifest.records[i]->key));
+	for (size_t i = 0; i < r->nledgers; i++) {
+		int64_t id = r->ledgers[i].id;
+
+		if (bk_ledger_path(t, id, path) != 0)
+			return (directory_fail(&r->dir, EX_CONFIG,
+			    "ledger id %" PRId64
+			    " is too large for the cluster's layout; create the cluster with the default layout",
+			    id));
+		if (id <= bk_id_counter_reach(t, highest))
+			highest = MAX(highest, id);
+	}
+	r->dir.code = id_counter_advance(r->s, highest);
+	return (r->dir.code == EX_OK ? BK_OK : BK_ECANCELED);
+}
+
+static enum bk_status
+resume(struct restore *r, const struct bk_node *marker)
+{
+	char text[MARKER_MAX];
+
+	r->marker_version = marker->stat.version;
+	r->has_all_ledgers =
+	    bk_bytes_equal(marker->data, marker_data(r, true, text));
+	if (r->has_all_ledgers ||
+	    bk_bytes_equal(marker->data, marker_data(r, false, text)))
+		return (BK_OK);
+	(void)snprintf(text, sizeof(text), "%.*s", (int)marker->data.len,
+	    (const char *)marker->data.data);
+	return (directory_fail(&r->dir, EX_CANTCREAT,
+	    "the cluster has an unfinished restore of another backup; finish it with --from %.*s and that backup's directory, or use a new cluster",
+	    (int)strcspn(text, " "), text));
+}
+
+enum bk_status
+restore_begin(struct restore *r)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+	struct bk_node marker;
+
+	r->marker_version = -1;
+	bk_tree_path(&r->s->tree, path, BK_RESTORE_MARKER);
+	if ((status = bk_tree_get(&r->s->tree, path, &marker)) == BK_OK)
+		status = resume(r, &marker);
+	else if (status == BK_ENONODE &&
+	    (status = restore_refuse_used(r)) == BK_OK)
+		status = reserve_ids(r);
+	bk_node_fini(&marker);
+	return (status == BK_OK ? write_marker(r) : status);
+}
+
+enum bk_status
+restore_mark_ledgers_stored(struct restore *r)
+{
+	r->has_all_ledgers = true;
+	return (write_marker(r));
+}
+
+enum bk_status
+restore_end(struct restore *r)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(&r->s->tree, path, BK_RESTORE_MARKER);
+	return (report_takeover(r,
+	    bk_tree_delete(&r->s->tree, path, r->marker_version)));
+}
+
+/* Store the version of a node in *version, or -1 if the node does not exist. */
+static enum bk_status
+read_version(struct restore *r, const char *path, int32_t *version)
+{
+	struct bk_node node;
+	enum bk_status status = bk_tree_get(&r->s->tree, path, &node);
+
+	*version = status == BK_OK ? node.stat.version : -1;
+	bk_node_fini(&node);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* The node's version is read before the marker's, so this run cannot overwrite a change that
+ * follows a takeover. */
+enum bk_status
+restore_put(struct restore *r, const char *path, struct bk_bytes data)
+{
+	int32_t version, marker_version;
+	char marker[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(&r->s->tree, marker, BK_RESTORE_MARKER);
+	do {
+		if ((status = read_version(r, path, &version)) != BK_OK ||
+		    (status = read_version(r, marker, &marker_version)) !=
+			BK_OK)
+			return (status);
+		if (marker_version != r->marker_version)
+			return (report_takeover(r, BK_EVERSION));
+		status = write_node(r, path, data, version);
+	} while (status == BK_EEXIST || status == BK_EVERSION);
+	return (status);
+}
