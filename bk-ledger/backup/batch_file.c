@@ -104,7 +104,7 @@ batch_output_commit(struct batch_output *out, const char *path)
 	if (out->status != BK_OK)
 		return (out->status);
 	bk_blocking_begin();
-	if ((result = fsync(out->fd)) == 0)
+	if ((result = fdatasync(out->fd)) == 0)
 		result = renameat(dir, out->temporary, dir, path);
 	bk_blocking_end();
 	check(out, result);

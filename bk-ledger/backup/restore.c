@@ -85,7 +85,7 @@ command_restore(int argc, char **argv)
 	    "bk-ledger restore --age-limits drop backups", NULL};
 	struct bk_opt opts[] = {
 	    {0, "from", BK_OPT_TEXT, .value = &opt.from, .arg = "MANIFEST",
-		.help = "use this file of DIR/manifests instead of the newest"},
+		.help = "use an older backup from DIR/manifests"},
 	    {0, "age-limits", BK_OPT_TEXT, .value = &opt.age_limits,
 		.arg = "keep|drop",
 		.help = "keep or remove the --keep-time of the logs"},

@@ -95,6 +95,20 @@ check_indexed() {
 	[ $count -ge 3 ]
 }
 
+@test "a backup of each format version is restored" {
+	local archive
+	for archive in "$top"/t/upgrade/backups/*.tar.zst; do
+		export XDG_STATE_HOME=$dir/${archive##*/}
+		tar x --zstd -f "$archive"
+		bk-ledger restore backup
+		bk-read numbers | cmp - <(seq 400)
+		bk-read --seal key sealed | cmp - <(seq 500)
+		hub-sub -s reader --attach --drain news | cmp - <(seq 41 100)
+		[ "$(hub-pub --list -o %s news)" = later ]
+		rm -r backup key
+	done
+}
+
 @test "the directories of each earlier release can be moved, but not without their journal" {
 	local archive b
 	for archive in "$top"/t/upgrade/*.tar.zst; do

@@ -319,6 +319,25 @@ fra old from fra" ]
 	wait_until 60 eval '[ "$(in_region ams hub-sub -s x --lag news)" = 0 ]'
 }
 
+@test "a region from bk-ledger restore needs no option to rejoin its peer" {
+	two_regions
+	start_region_hub ams h1 --peer "fra=$fra"
+	start_region_hub fra h1 --peer "ams=$ams"
+	in_region fra hub-sub -s x -c 0 news
+	in_region ams hub-pub -m old news
+	in_region ams bk-ledger backup saved
+	in_region ams hub-pub -m lost news
+	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 news | xargs)" = 'old lost' ]
+	stop ams-h1 KILL
+	stop ams-b KILL
+	rm -r ams ams-b
+	create_regions ams
+	in_region ams bk-ledger restore saved
+	start_region_hub ams h1 --peer "fra=$fra"
+	in_region ams hub-pub -m new news
+	[ "$(in_region fra timeout 60 hub-sub -s x -c 1 news)" = new ]
+}
+
 has_subscribers() {
 	[ "$(metric ams-h1 subscribers)" -eq "$1" ]
 }
