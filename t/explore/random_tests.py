@@ -51,6 +51,7 @@ def all_tests(build: str) -> list[Test]:
         *(Test(f"shipping/{name}", seed_after("t/shipping/run", name))
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
         Test("failover", seed_after("t/failover/run")),
+        Test("backup", seed_after("t/backup/run")),
         Test("queues", seed_after("t/queues/run")),
         Test("workers", seed_after("t/queues/run", "--workers"), is_linked=True),
         Test("operator", seed_after("t/operator/run")),
