@@ -69,8 +69,8 @@ copy_if_closed(void *arg, size_t i)
 					report_unless_deleted(b, i, status));
 }
 
-/* Save a ledger that no log or shard lists. A hub would delete its own such ledgers, and an
- * index can be built again. */
+/* Save a ledger that no log or shard lists. Skip hub ledgers, which a hub would delete, and
+ * indexes, which can be rebuilt. */
 static enum bk_status
 save_if_unowned(void *arg, size_t i)
 {

@@ -97,7 +97,7 @@ batch_output_batch(struct batch_output *out, struct bk_bytes batch)
 enum bk_status
 batch_output_commit(struct batch_output *out, const char *path)
 {
-	int dir = out->dir->fd, result;
+	int result;
 
 	finish_batch(out);
 	write_buffer(out, 1);
@@ -105,7 +105,7 @@ batch_output_commit(struct batch_output *out, const char *path)
 		return (out->status);
 	bk_blocking_begin();
 	if ((result = fdatasync(out->fd)) == 0)
-		result = renameat(dir, out->temporary, dir, path);
+		result = directory_rename(out->dir, out->temporary, path);
 	bk_blocking_end();
 	check(out, result);
 	return (out->status);
@@ -116,7 +116,7 @@ batch_output_close(struct batch_output *out)
 {
 	if (out->fd != -1) {
 		(void)close(out->fd);
-		(void)unlinkat(out->dir->fd, out->temporary, 0);
+		(void)directory_unlink(out->dir, out->temporary);
 	}
 	bk_batch_builder_fini(&out->builder);
 	bk_zstd_fini(&out->zstd);

@@ -2,7 +2,9 @@
 #include "bk-ledger/backup/catalog.h"
 
 #include "base/log/log.h"
-#include "client/ledger/reader.h"
+#include "client/core/credentials.h"
+#include "client/core/lac.h"
+#include "client/core/lost.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
@@ -10,6 +12,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct catalog_item *
 catalog_find(const struct catalog *c, int64_t id)
@@ -37,7 +40,7 @@ set_meta(struct catalog_item *item, const struct bk_ledger_meta *m)
 	return (BK_OK);
 }
 
-/* Read a ledger's metadata, and outlast a short outage of the metadata store. */
+/* Read a ledger's metadata, retrying during a short outage. Set ITEM_DELETED if it is missing. */
 static enum bk_status
 read_meta(struct catalog *c, struct catalog_item *item,
     struct bk_ledger_meta *m)
@@ -118,26 +121,51 @@ catalog_unpin(struct catalog *c, int64_t id)
 		item->is_pinned = false;
 }
 
+static enum bk_status
+query_end(struct bk_client *client, struct catalog_item *item,
+    const struct bk_ledger_meta *m)
+{
+	struct bk_ledger_keys keys;
+	const struct bk_lac_config config = {.c = client,
+	    .ledger_id = item->id,
+	    .quorum = bk_recovery_quorum(m),
+	    .fragment = &m->fragments[m->nfragments - 1],
+	    .digester = &keys.digester,
+	    .needs_last_entry = true,
+	    .timeout = bk_client_sync_timeout(client)};
+	enum bk_status status = bk_ledger_keys_derive(m, NULL, &keys);
+	struct bk_lac_query *query;
+	struct bk_lac_result found;
+
+	if (status != BK_OK)
+		return (status);
+	if ((query = bk_lac_query_new(&config)) == NULL)
+		return (BK_ENOMEM);
+	if ((status = bk_lac_query_wait(query, &found)) == BK_OK) {
+		item->end.confirmed =
+		    MAX(found.lac, config.fragment->first_entry - 1);
+		item->end.stored = MAX(found.last_stored, item->end.confirmed);
+	}
+	bk_lac_query_free(query);
+	return (status);
+}
+
+/* The metadata is read again, because the ledger may have a new ensemble. It must still exist
+ * afterwards, because a collected ledger looks empty. */
 enum bk_status
 catalog_measure(struct catalog *c, struct catalog_item *item)
 {
-	struct bk_retry retry = {0};
+	struct bk_ledger_meta m;
 	enum bk_status status;
-	struct bk_reader *r;
 
 	if (item->state != ITEM_LOADED || !item->was_open)
 		return (BK_OK);
-	do
-		status = bk_reader_open(&c->s->client, item->id, NULL, &r);
-	while (bk_tree_retry(&c->s->tree, &retry, &status));
-	/* The ledger must still exist, because a collected one looks empty. */
-	if (status == BK_OK &&
-	    (status = catalog_check_exists(c, item)) == BK_OK) {
-		status = set_meta(item, bk_reader_meta(r));
-		item->end = (struct ledger_end){bk_reader_lac(r),
-		    bk_reader_last_stored(r)};
-	}
-	bk_reader_free(r);
+	if ((status = read_meta(c, item, &m)) == BK_OK &&
+	    (status = set_meta(item, &m)) == BK_OK &&
+	    m.state != BK_LEDGER_CLOSED &&
+	    (status = query_end(&c->s->client, item, &m)) == BK_OK)
+		status = catalog_check_exists(c, item);
+	bk_ledger_meta_fini(&m);
 	return (status);
 }
 
@@ -173,6 +201,12 @@ fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m)
 	enum bk_status status;
 	char label[24];
 
+	if (bk_ledger_meta_custom(m, BK_LOST_KEY) != NULL &&
+	    c->dir->nmanifests > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: entries of ledger %" PRId64
+		    " were given up as lost; an earlier backup may have them, so copy the directory before that backup is deleted",
+		    c->dir->path, item->id);
 	(void)snprintf(label, sizeof(label), "%" PRId64, item->id);
 	batch_output_open(&out, c->dir, label);
 	status = ledger_file_fetch(&out, &c->s->client, item->id, m, item->end,
@@ -222,7 +256,7 @@ catalog_put(struct catalog *c, struct catalog_item *item)
 	    &(struct manifest_record){"ledger", item->path, item->stamp,
 		bk_buf_content(&item->meta)});
 	bk_buf_fini(&item->meta);
-	return (file_inventory_add(&c->inventory, item->path));
+	return (file_inventory_add(&c->inventory, item->path, item->stamp));
 }
 
 enum bk_status
@@ -232,8 +266,11 @@ catalog_report(struct catalog *c, int64_t id, enum bk_status status)
 		return (status);
 	return (directory_fail(c->dir, bk_status_exit(status),
 	    "no backup was made, because ledger %" PRId64
-	    " cannot be read: %s; run 'bk-ledger check'",
-	    id, bk_status_text(status)));
+	    " cannot be read: %s; %s",
+	    id, bk_status_text(status),
+	    status == BK_EACCESS ?
+		"a backup needs the right read for all logs" :
+		"run 'bk-ledger check'"));
 }
 
 void

@@ -2,6 +2,7 @@
 #include "bk-ledger/backup/directory.h"
 
 #include "base/file/dir.h"
+#include "base/file/shared_dir.h"
 #include "base/log/log.h"
 #include "connect/runtime.h"
 
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <sysexits.h>
 #include <time.h>
 #include <unistd.h>
@@ -41,27 +41,39 @@ directory_fail_errno(struct directory *d, const char *file)
 	    "%s: %s", file, strerror(errno)));
 }
 
-/* Give a new file to the directory's owner, so that a run as root does not lock out a
- * timer that runs as that user. Return whether the owner was set. */
-static bool
-inherit_owner(const struct directory *d, const char *file)
-{
-	struct stat st;
-
-	return (geteuid() == 0 && fstat(d->fd, &st) == 0 &&
-	    fchownat(d->fd, file, st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW) ==
-		0);
-}
-
+/* Root changes the directory as its owner, so that a timer can still run as that user. */
 int
 directory_create(const struct directory *d, const char *file)
 {
-	int fd = openat(d->fd, file,
-	    O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+	int fd;
 
-	if (fd != -1)
-		(void)inherit_owner(d, file);
+	bk_dir_owner_begin(&d->owner);
+	fd =
+	    openat(d->fd, file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	bk_dir_owner_end(&d->owner);
 	return (fd);
+}
+
+int
+directory_rename(const struct directory *d, const char *from, const char *to)
+{
+	int result;
+
+	bk_dir_owner_begin(&d->owner);
+	result = renameat(d->fd, from, d->fd, to);
+	bk_dir_owner_end(&d->owner);
+	return (result);
+}
+
+int
+directory_unlink(const struct directory *d, const char *file)
+{
+	int result;
+
+	bk_dir_owner_begin(&d->owner);
+	result = unlinkat(d->fd, file, 0);
+	bk_dir_owner_end(&d->owner);
+	return (result);
 }
 
 enum bk_status
@@ -81,9 +93,12 @@ directory_sync(struct directory *d, const char *subdirectory)
 static enum bk_status
 make_subdirectory(struct directory *d, const char *name)
 {
-	if (mkdirat(d->fd, name, 0700) == 0)
-		(void)inherit_owner(d, name);
-	else if (errno != EEXIST)
+	int result;
+
+	bk_dir_owner_begin(&d->owner);
+	result = mkdirat(d->fd, name, 0700);
+	bk_dir_owner_end(&d->owner);
+	if (result == -1 && errno != EEXIST)
 		return (directory_fail_errno(d, name));
 	return (directory_sync(d, "."));
 }
@@ -150,7 +165,8 @@ directory_open(struct directory *d, const char *path, bool writes)
 
 	*d = (struct directory){.path = path, .fd = -1, .lock = -1};
 	if ((writes && bk_dir_make(path, NULL) == -1) ||
-	    (d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+	    (d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1 ||
+	    fstat(d->fd, &d->owner) == -1)
 		return (directory_fail(d, writes ? EX_CANTCREAT : EX_NOINPUT,
 		    "%s", strerror(errno)));
 	status = lock(d, writes);

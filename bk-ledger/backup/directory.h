@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/stat.h>
 
 #define MANIFESTS_DIR "manifests"
 #define LEDGERS_DIR "ledgers"
@@ -24,6 +25,7 @@
 struct directory {
 	const char *path;
 	int fd, lock;
+	struct stat owner;
 	/* The manifests that existed when the directory was opened, oldest first. */
 	struct dirent **manifests;
 	size_t nmanifests;
@@ -45,6 +47,10 @@ enum bk_status directory_fail_errno(struct directory *d, const char *file);
 
 /* Open a private file for writing, and create it if necessary. Return -1 on failure. */
 int directory_create(const struct directory *d, const char *file);
+/* These functions return 0, or -1 with errno. */
+int directory_rename(const struct directory *d, const char *from,
+    const char *to);
+int directory_unlink(const struct directory *d, const char *file);
 /* Make the changes to a subdirectory durable. */
 enum bk_status directory_sync(struct directory *d, const char *subdirectory);
 

@@ -17,8 +17,8 @@
 
 struct needed_file {
 	UT_hash_handle hh;
-	size_t
-	    manifest; /* The index of the newest manifest that lists the file. */
+	/* The index of the newest manifest that lists the file. */
+	size_t manifest;
 	uint32_t stamp;
 	char path[];
 };
@@ -32,8 +32,8 @@ find(const struct file_inventory *inv, const char *path)
 	return (f);
 }
 
-static enum bk_status
-add(struct file_inventory *inv, const char *path, uint32_t stamp)
+enum bk_status
+file_inventory_add(struct file_inventory *inv, const char *path, uint32_t stamp)
 {
 	struct needed_file *f = find(inv, path);
 	size_t len = strlen(path);
@@ -47,12 +47,6 @@ add(struct file_inventory *inv, const char *path, uint32_t stamp)
 	f->manifest = inv->current;
 	f->stamp = stamp;
 	return (BK_OK);
-}
-
-enum bk_status
-file_inventory_add(struct file_inventory *inv, const char *path)
-{
-	return (add(inv, path, 0));
 }
 
 uint32_t
@@ -73,7 +67,9 @@ note_record(void *arg, const struct manifest_record *r)
 	    !bk_bytes_equal(r->data, bk_text_bytes(inv->instance)))
 		return (directory_fail(inv->dir, EX_CANTCREAT,
 		    "the directory has the backups of another cluster; a new or restored cluster needs a new directory"));
-	return (manifest_is(r, "ledger") ? add(inv, r->key, r->stamp) : BK_OK);
+	return (manifest_is(r, "ledger") ?
+		file_inventory_add(inv, r->key, r->stamp) :
+		BK_OK);
 }
 
 enum bk_status
@@ -104,7 +100,7 @@ file_inventory_read(struct file_inventory *inv)
 static enum bk_status
 delete_file(struct directory *dir, const char *path)
 {
-	if (unlinkat(dir->fd, path, 0) == -1 && errno != ENOENT)
+	if (directory_unlink(dir, path) == -1 && errno != ENOENT)
 		return (directory_fail_errno(dir, path));
 	return (BK_OK);
 }
@@ -137,7 +133,7 @@ delete_manifests(struct directory *dir, size_t count)
 
 enum bk_status
 file_inventory_prune(struct file_inventory *inv, size_t count,
-    bool (*spare)(void *arg, const char *path), void *arg)
+    bool (*keep)(void *arg, const char *path), void *arg)
 {
 	enum bk_status status = delete_manifests(inv->dir, count);
 	char path[PATH_MAX];
@@ -151,7 +147,7 @@ file_inventory_prune(struct file_inventory *inv, size_t count,
 	while (status == BK_OK && (result = bk_dir_next(listing, &name)) == 1) {
 		(void)snprintf(path, sizeof(path), LEDGERS_DIR "/%s", name);
 		if (is_obsolete(inv, count, path) &&
-		    (spare == NULL || !spare(arg, path)))
+		    (keep == NULL || !keep(arg, path)))
 			status = delete_file(inv->dir, path);
 	}
 	if (result == -1)

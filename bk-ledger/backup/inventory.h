@@ -16,8 +16,8 @@ struct file_inventory {
 	struct needed_file *files;
 	/* The index of the manifest that is being read, and afterwards that of the new one. */
 	size_t current;
-	size_t
-	    readable_from; /* All manifests from this index on could be read. */
+	/* All manifests from this index on could be read. */
+	size_t readable_from;
 };
 
 /* Read all manifests. Fail if they belong to another cluster. */
@@ -26,11 +26,12 @@ enum bk_status file_inventory_read(struct file_inventory *inv);
 uint32_t file_inventory_stamp(const struct file_inventory *inv,
     const char *path);
 /* Record that the new backup needs a file. */
-enum bk_status file_inventory_add(struct file_inventory *inv, const char *path);
+enum bk_status file_inventory_add(struct file_inventory *inv, const char *path,
+    uint32_t stamp);
 /* Delete the `count` oldest manifests, and then the files that no other backup needs. A
- * file is also kept if spare(arg, path) is true; `spare` may be NULL. */
+ * file is also kept if keep(arg, path) is true; `keep` may be NULL. */
 enum bk_status file_inventory_prune(struct file_inventory *inv, size_t count,
-    bool (*spare)(void *arg, const char *path), void *arg);
+    bool (*keep)(void *arg, const char *path), void *arg);
 void file_inventory_fini(struct file_inventory *inv);
 
 #endif

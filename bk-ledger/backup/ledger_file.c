@@ -100,8 +100,8 @@ struct fetch {
 	/* The highest entry that the current read must deliver. */
 	int64_t required;
 	int64_t written; /* The last entry in the file. */
-	int64_t last,
-	    length; /* The last entry read, and the length in its header. */
+	/* The last entry read, and the length in its header. */
+	int64_t last, length;
 	uint64_t *progress;
 };
 

@@ -11,8 +11,8 @@
 
 struct manifest_record {
 	const char *kind, *key;
-	uint32_t
-	    stamp; /* For a ledger, its ledger_file_stamp(); otherwise 0. */
+	/* For a ledger, its ledger_file_stamp(); otherwise 0. */
+	uint32_t stamp;
 	struct bk_bytes data;
 };
 

@@ -11,8 +11,8 @@
 
 /* Set `name` and `is_shard`, and zero the other members. */
 struct ledger_owner {
-	const char
-	    *name; /* The name of the log, or that of the shard's node. */
+	/* The name of the log, or that of the shard's node. */
+	const char *name;
 	bool is_shard;
 	struct manifest_list nodes;
 	int64_t *ledgers; /* The ledger ids, oldest first. */

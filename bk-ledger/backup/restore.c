@@ -9,7 +9,6 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/rights.h"
 
-#include "base/log/log.h"
 #include "config/opt/common.h"
 #include "meta/ledger/tree.h"
 
@@ -51,10 +50,12 @@ fill_cluster(struct restore *r)
 	    (status = restore_owners(r)) == BK_OK &&
 	    (status = restore_end(r)) == BK_OK)
 		return (BK_OK);
+	if (r->is_superseded)
+		return (status);
 	if (r->dir.code == EX_OK)
 		r->dir.code = bk_runtime_fail(status, "%s", r->dir.path);
 	return (directory_fail(&r->dir, r->dir.code,
-	    "the cluster refuses writers until a restore has finished; the same command continues this one"));
+	    "the cluster refuses writers until a restore has finished; run the same command again to continue"));
 }
 
 static enum bk_status
@@ -70,6 +71,7 @@ restore(struct restore *r)
 		return (status);
 	r->s = connect_cluster(NEED_WRITABLE_CLUSTER);
 	rights_for_cluster(r->s, BK_INTENT_ADMINISTER);
+	rights_for_cluster(r->s, BK_INTENT_WRITE);
 	r->progress.n = r->progress.bytes = 0;
 	progress = bk_progress_new(r->s->loop, &work);
 	status = fill_cluster(r);
@@ -90,7 +92,7 @@ command_restore(int argc, char **argv)
 		.arg = "keep|drop",
 		.help = "keep or remove the --keep-time of the logs"},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "only verify the backup, without a cluster"},
+		.help = "only verify the backups, without a cluster"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -114,14 +116,12 @@ command_restore(int argc, char **argv)
 		bk_usage("--age-limits must be keep or drop");
 	if (opt.from != NULL && strchr(opt.from, '/') != NULL)
 		opt.from = strrchr(opt.from, '/') + 1;
-	if ((status = directory_open(&r.dir, argv[i], false)) == BK_OK &&
-	    (status = restore_verify(&r, opt.from)) == BK_OK) {
-		bk_log(BK_LOG_INFO,
-		    "%s: backup %s is intact, with %zu ledger(s)", argv[i],
-		    r.name, r.nledgers);
-		if (!opt.dry_run)
-			status = restore(&r);
-	}
+	if ((status = directory_open(&r.dir, argv[i], false)) == BK_OK)
+		status = opt.dry_run && opt.from == NULL ?
+		    restore_verify_all(&r) :
+		    restore_verify(&r, opt.from);
+	if (status == BK_OK && !opt.dry_run)
+		status = restore(&r);
 	manifest_list_fini(&r.manifest);
 	free(r.ledgers);
 	return (directory_close(&r.dir, status));

@@ -23,6 +23,8 @@ struct restore {
 	struct manifest_list manifest;
 	struct saved_ledger *ledgers; /* Sorted by id. */
 	size_t nledgers;
+	/* A backup whose files have been verified already, or NULL. */
+	const struct restore *verified;
 	struct bk_progress_state progress;
 	bool drops_limits; /* The user chose --age-limits drop. */
 
@@ -30,13 +32,17 @@ struct restore {
 	int nbookies; /* The size of the cluster, including the bookies that are down. */
 	/* The number of ledgers and logs whose quorum did not fit that size. */
 	size_t lowered_ledgers, lowered_logs;
+	char marker[BK_PATH_MAX + 1]; /* The path of the marker. */
 	int32_t marker_version;
+	bool is_superseded;   /* Another run has taken over the marker. */
 	bool has_all_ledgers; /* The marker says that all ledgers are stored. */
 };
 
 /* Read the manifest `name`, or the newest if that is NULL, and verify all its files
  * (restore_verify.c). */
 enum bk_status restore_verify(struct restore *r, const char *name);
+/* Verify all backups, from the newest to the oldest, until one is damaged. */
+enum bk_status restore_verify_all(struct restore *r);
 /* Return the ledger with this id, or NULL. */
 const struct saved_ledger *restore_find_ledger(const struct restore *r,
     int64_t id);

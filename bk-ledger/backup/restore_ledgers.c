@@ -38,7 +38,7 @@ adapt(struct restore *r, struct bk_ledger_meta *m)
 	m->ensemble_size = MIN(m->ensemble_size, r->nbookies);
 	m->write_quorum = MIN(m->write_quorum, r->nbookies);
 	m->ack_quorum = MIN(m->ack_quorum, r->nbookies);
-	/* Without the key, the ledger only expires later. */
+	/* Ignore a failure: without this key, the ledger merely expires later. */
 	if (bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL)
 		(void)bk_ledger_meta_set_custom(m, BK_COPIED_KEY, "1", 1);
 }
@@ -57,7 +57,7 @@ put_meta(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
 	return (status);
 }
 
-/* No writer can take a ledger that is in recovery. */
+/* Store the metadata as unfinished and in recovery, so that no writer can use the ledger. */
 static enum bk_status
 put_unfinished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
 {
@@ -78,10 +78,10 @@ put_unfinished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
 	return (put_meta(r, id, &unfinished));
 }
 
-/* Choose an ensemble, and store the entries on it. `culprit` is as for upload_ledger(). */
+/* Choose an ensemble, and store the entries on it. `failed_bookie` is as for upload_ledger(). */
 static enum bk_status
 try_ensemble(struct restore *r, const struct saved_ledger *l,
-    struct bk_ledger_meta *m, const char **culprit)
+    struct bk_ledger_meta *m, const char **failed_bookie)
 {
 	const struct bk_ledger_params p = {.ensemble_size = m->ensemble_size,
 	    .write_quorum = m->write_quorum,
@@ -91,12 +91,13 @@ try_ensemble(struct restore *r, const struct saved_ledger *l,
 	enum bk_status status;
 	uint64_t absent;
 
-	*culprit = NULL;
+	*failed_bookie = NULL;
 	if ((status = bk_ensemble_for_ledger(c, &p, m, &absent)) != BK_OK ||
 	    !l->has_entries || (status = put_unfinished(r, l->id, m)) != BK_OK)
 		return (status);
 	batch_input_open(&in, &r->dir, l->record->key);
-	status = upload_ledger(c, &in, l->id, m, &r->progress.bytes, culprit);
+	status =
+	    upload_ledger(c, &in, l->id, m, &r->progress.bytes, failed_bookie);
 	if (batch_input_close(&in) != BK_OK)
 		status = batch_input_report(&in, &r->dir, l->record->key);
 	return (status);
@@ -106,20 +107,23 @@ static enum bk_status
 store(struct restore *r, const struct saved_ledger *l, struct bk_ledger_meta *m)
 {
 	enum bk_status status;
-	const char *culprit;
+	const char *failed_bookie;
 
-	for (int tries = 1; (status = try_ensemble(r, l, m, &culprit)) != BK_OK;
+	for (int tries = 1;
+	     (status = try_ensemble(r, l, m, &failed_bookie)) != BK_OK;
 	     tries++) {
-		if (culprit == NULL && status != BK_ENOTENOUGH)
+		if (failed_bookie == NULL && status != BK_ENOTENOUGH)
 			return (status);
 		if (tries == TRIES)
 			return (directory_fail(&r->dir, bk_status_exit(status),
 			    "cannot store ledger %" PRId64 "%s%s: %s", l->id,
-			    culprit != NULL ? " on bookie " : "",
-			    culprit != NULL ? culprit : "",
-			    bk_runtime_status_text(r->s, status)));
-		if (culprit != NULL)
-			bk_placement_mark_failed(&r->s->client, culprit);
+			    failed_bookie != NULL ? " on bookie " : "",
+			    failed_bookie != NULL ? failed_bookie : "",
+			    status == BK_EREADONLY ?
+				"the bookie is read-only or lacks space; free space or add a bookie" :
+				bk_runtime_status_text(r->s, status)));
+		if (failed_bookie != NULL)
+			bk_placement_mark_failed(&r->s->client, failed_bookie);
 		if ((status = bk_sleep(r->s->env, tries * RETRY_DELAY)) !=
 		    BK_OK)
 			return (status);
@@ -147,7 +151,7 @@ check_finished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
 		found.last_entry != m->last_entry))
 		status = directory_fail(&r->dir, EX_CANTCREAT,
 		    "another program has created ledger %" PRId64
-		    "; stop it, and restore into a new cluster",
+		    "; stop that program, and restore into a new cluster",
 		    id);
 	bk_ledger_meta_fini(&found);
 	return (status);

@@ -35,33 +35,24 @@ report_takeover(struct restore *r, enum bk_status status)
 	if (status != BK_EVERSION && status != BK_EEXIST &&
 	    status != BK_ENONODE)
 		return (status);
+	r->is_superseded = true;
 	return (directory_fail(&r->dir, EX_TEMPFAIL,
 	    "another restore has taken over the cluster; unless it is running or has succeeded, run the command again"));
-}
-
-/* Write a node that has this version, or that does not exist if the version is -1. */
-static enum bk_status
-write_node(struct restore *r, const char *path, struct bk_bytes data,
-    int32_t version)
-{
-	const struct bk_meta_op op = {.kind = version == -1 ? BK_OP_CREATE :
-							      BK_OP_SET,
-	    .path = path,
-	    .data = data,
-	    .version = version};
-
-	return (bk_tree_write(&r->s->tree, &op, BK_OK));
 }
 
 static enum bk_status
 write_marker(struct restore *r)
 {
-	char path[BK_PATH_MAX + 1], text[MARKER_MAX];
+	char text[MARKER_MAX];
+	const struct bk_meta_op op = {.kind = r->marker_version == -1 ?
+		BK_OP_CREATE :
+		BK_OP_SET,
+	    .path = r->marker,
+	    .data = marker_data(r, r->has_all_ledgers, text),
+	    .version = r->marker_version};
 
-	bk_tree_path(&r->s->tree, path, BK_RESTORE_MARKER);
-	return (report_takeover(r,
-	    write_node(r, path, marker_data(r, r->has_all_ledgers, text),
-		r->marker_version++)));
+	r->marker_version++;
+	return (report_takeover(r, bk_tree_write(&r->s->tree, &op, BK_OK)));
 }
 
 /* Advance the id counter past all ids of the backup, except those that users chose. Ledgers
@@ -113,13 +104,12 @@ resume(struct restore *r, const struct bk_node *marker)
 enum bk_status
 restore_begin(struct restore *r)
 {
-	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 	struct bk_node marker;
 
 	r->marker_version = -1;
-	bk_tree_path(&r->s->tree, path, BK_RESTORE_MARKER);
-	if ((status = bk_tree_get(&r->s->tree, path, &marker)) == BK_OK)
+	bk_tree_path(&r->s->tree, r->marker, BK_RESTORE_MARKER);
+	if ((status = bk_tree_get(&r->s->tree, r->marker, &marker)) == BK_OK)
 		status = resume(r, &marker);
 	else if (status == BK_ENONODE &&
 	    (status = restore_refuse_used(r)) == BK_OK)
@@ -138,43 +128,43 @@ restore_mark_ledgers_stored(struct restore *r)
 enum bk_status
 restore_end(struct restore *r)
 {
-	char path[BK_PATH_MAX + 1];
-
-	bk_tree_path(&r->s->tree, path, BK_RESTORE_MARKER);
 	return (report_takeover(r,
-	    bk_tree_delete(&r->s->tree, path, r->marker_version)));
+	    bk_tree_delete(&r->s->tree, r->marker, r->marker_version)));
 }
 
-/* Store the version of a node in *version, or -1 if the node does not exist. */
 static enum bk_status
-read_version(struct restore *r, const char *path, int32_t *version)
+create_parent(const struct bk_tree *t, const char *path)
 {
-	struct bk_node node;
-	enum bk_status status = bk_tree_get(&r->s->tree, path, &node);
+	char parent[BK_PATH_MAX + 1];
 
-	*version = status == BK_OK ? node.stat.version : -1;
-	bk_node_fini(&node);
-	return (status == BK_ENONODE ? BK_OK : status);
+	(void)snprintf(parent, sizeof(parent), "%.*s",
+	    (int)(strrchr(path, '/') - path), path);
+	return (bk_tree_ensure(t, parent, (struct bk_bytes){0}));
 }
 
-/* The node's version is read before the marker's, so this run cannot overwrite a change that
- * follows a takeover. */
+/* The marker is checked in the same transaction, so a run changes nothing after a takeover. */
 enum bk_status
 restore_put(struct restore *r, const char *path, struct bk_bytes data)
 {
-	int32_t version, marker_version;
-	char marker[BK_PATH_MAX + 1];
+	const struct bk_tree *t = &r->s->tree;
+	struct bk_meta_op ops[] = {{.kind = BK_OP_CHECK,
+				       .path = r->marker,
+				       .version = r->marker_version},
+	    {.path = path, .data = data, .version = BK_ANY_VERSION}};
+	struct bk_retry retry = {0};
 	enum bk_status status;
 
-	bk_tree_path(&r->s->tree, marker, BK_RESTORE_MARKER);
 	do {
-		if ((status = read_version(r, path, &version)) != BK_OK ||
-		    (status = read_version(r, marker, &marker_version)) !=
-			BK_OK)
-			return (status);
-		if (marker_version != r->marker_version)
-			return (report_takeover(r, BK_EVERSION));
-		status = write_node(r, path, data, version);
-	} while (status == BK_EEXIST || status == BK_EVERSION);
+		size_t failed = 1;
+
+		status = bk_node_exists(t->meta, path, BK_NO_WATCH, NULL);
+		ops[1].kind = status == BK_OK ? BK_OP_SET : BK_OP_CREATE;
+		if (status == BK_OK || status == BK_ENONODE)
+			status = bk_node_multi(t->meta, ops, 2, &failed);
+		if (failed == 0)
+			status = report_takeover(r, status);
+	} while (status == BK_EEXIST || bk_tree_retry(t, &retry, &status) ||
+	    (status == BK_ENONODE &&
+		(status = create_parent(t, path)) == BK_OK));
 	return (status);
 }

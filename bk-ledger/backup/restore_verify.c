@@ -5,6 +5,7 @@
 #include "bk-ledger/common/ledger.h"
 
 #include "base/array.h"
+#include "base/log/log.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -81,6 +82,17 @@ restore_find_ledger(const struct restore *r, int64_t id)
 	    ledger_id_compare));
 }
 
+static bool
+is_verified(const struct restore *r, const struct saved_ledger *l)
+{
+	const struct saved_ledger *other = r->verified != NULL ?
+	    restore_find_ledger(r->verified, l->id) :
+	    NULL;
+
+	return (
+	    other != NULL && strcmp(other->record->key, l->record->key) == 0);
+}
+
 static enum bk_status
 verify_ledger(struct restore *r, struct bk_env *env, struct saved_ledger *l)
 {
@@ -91,7 +103,7 @@ verify_ledger(struct restore *r, struct bk_env *env, struct saved_ledger *l)
 
 	l->created_ms = m.has_ctime ? m.ctime_ms : 0;
 	l->has_entries = m.last_entry >= 0;
-	if (status == BK_OK && l->has_entries) {
+	if (status == BK_OK && l->has_entries && !is_verified(r, l)) {
 		batch_input_open(&in, &r->dir, l->record->key);
 		status =
 		    ledger_file_visit(&in, l->id, &m, ledger_file_yield, env);
@@ -136,9 +148,34 @@ restore_verify(struct restore *r, const char *name)
 
 	if (status == BK_OK && (status = list_ledgers(r)) == BK_OK)
 		status = verify_ledgers(r);
+	if (status == BK_OK)
+		bk_log(BK_LOG_INFO,
+		    "%s: backup %s is intact, with %zu ledger(s)", r->dir.path,
+		    r->name, r->nledgers);
 	if (r->dir.code != EX_DATAERR)
 		return (status);
+	if (r->verified != NULL)
+		return (directory_fail(&r->dir, EX_DATAERR,
+		    "backup %s is damaged, but the newer ones are intact; to give it up, delete its manifest",
+		    r->name));
 	return (directory_fail(&r->dir, EX_DATAERR,
 	    "backup %s is damaged; choose another one with --from or, if the cluster still exists, delete the damaged files and back up again",
 	    r->name));
+}
+
+enum bk_status
+restore_verify_all(struct restore *r)
+{
+	enum bk_status status = restore_verify(r, NULL);
+
+	for (size_t n = r->dir.nmanifests; status == BK_OK && n > 1; n--) {
+		struct restore newer = *r;
+
+		*r = (struct restore){.dir = newer.dir, .verified = &newer};
+		status = restore_verify(r, r->dir.manifests[n - 2]->d_name);
+		r->verified = NULL;
+		manifest_list_fini(&newer.manifest);
+		free(newer.ledgers);
+	}
+	return (status);
 }

@@ -8,7 +8,8 @@
  *
  * Bookies keep a deleted ledger for a while, which is normally enough to copy it. If it is
  * not, the next round takes a new snapshot and pins its ledgers with their repair locks,
- * which keep bookies from collecting them. That round ends however fast ledgers are deleted.
+ * which keep bookies from collecting them.
+ * The rate of deletions then no longer matters, unless a lock is refused or lost.
  */
 #include "bk-ledger/backup/snapshot.h"
 
@@ -22,7 +23,7 @@
 #include <sysexits.h>
 
 #define ROUNDS 5
-/* A snapshot starts again this often if a ledger is deleted while it is being taken. */
+/* The maximum number of attempts at a snapshot. An attempt fails if a ledger is deleted. */
 #define READ_TRIES 50
 #define SNAPSHOT_WIDTH 64
 #define LOAD_WIDTH 8
@@ -229,16 +230,16 @@ snapshot_save_shards(struct catalog *c)
 	(void)bk_region_path(t, path);
 	if ((status = bk_tree_get(t, path, &region)) == BK_OK)
 		status = bk_region_decode(region.data, &(struct bk_region){0});
-	if (status == BK_OK) {
+	if (status == BK_OK)
 		manifest_put(&c->manifest,
 		    &(struct manifest_record){"region", "-", 0, region.data});
+	if (status == BK_OK || status == BK_ENONODE)
 		status = bk_tree_list(t, "-bk/shards", &shards);
-	}
 	if (status == BK_OK)
 		status = save_group(c, shards.children, shards.nchildren, true);
 	bk_node_fini(&region);
 	bk_node_fini(&shards);
-	return (status == BK_ENONODE ? BK_OK : status);
+	return (status);
 }
 
 struct log_list {

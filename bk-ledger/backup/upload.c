@@ -21,7 +21,7 @@ struct upload {
 	size_t bytes; /* The size of the requests in `adds`. */
 	struct bk_batch_builder builder;
 	uint64_t *progress;
-	const char *culprit;
+	const char *failed_bookie;
 };
 
 /* One request to one bookie. */
@@ -80,7 +80,7 @@ await_oldest(struct upload *u)
 	enum bk_status status = bk_ahead_take(&u->adds);
 
 	if (status != BK_OK && status != BK_ECANCELED)
-		u->culprit = a->bookie;
+		u->failed_bookie = a->bookie;
 	u->bytes -= bk_buf_len(&a->body);
 	add_free(a);
 	return (status);
@@ -168,7 +168,8 @@ send_batch(void *arg)
 
 enum bk_status
 upload_ledger(struct bk_client *c, struct batch_input *in, int64_t id,
-    const struct bk_ledger_meta *m, uint64_t *progress, const char **culprit)
+    const struct bk_ledger_meta *m, uint64_t *progress,
+    const char **failed_bookie)
 {
 	struct upload u = {.c = c,
 	    .in = in,
@@ -185,6 +186,6 @@ upload_ledger(struct bk_client *c, struct batch_input *in, int64_t id,
 	while ((a = bk_ahead_drop(&u.adds)) != NULL)
 		add_free(a);
 	bk_batch_builder_fini(&u.builder);
-	*culprit = u.culprit;
+	*failed_bookie = u.failed_bookie;
 	return (status);
 }

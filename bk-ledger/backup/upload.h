@@ -10,10 +10,10 @@
 #include "bk-ledger/backup/ledger_file.h"
 
 /* Block until every bookie of the closed ledger `m` has stored all its entries, and add the
- * bytes read to *progress. If a bookie fails, *culprit is its id in `m`; otherwise it is NULL.
+ * bytes read to *progress. If a bookie fails, *failed_bookie is its id in `m`; otherwise it is NULL.
  * An error of the file is left in in->status. */
 enum bk_status upload_ledger(struct bk_client *c, struct batch_input *in,
     int64_t id, const struct bk_ledger_meta *m, uint64_t *progress,
-    const char **culprit);
+    const char **failed_bookie);
 
 #endif

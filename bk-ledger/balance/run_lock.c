@@ -16,15 +16,11 @@ static enum bk_status
 read_lock(const struct bk_tree *tree, char owner[BK_OWNER_MAX])
 {
 	char path[BK_PATH_MAX + 1];
-	struct bk_retry retry = {0};
 	struct bk_node node;
 	enum bk_status status;
 
 	bk_tree_path(tree, path, LOCK_PATH);
-	do
-		status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
-	while (bk_tree_retry(tree, &retry, &status));
-	if (status != BK_OK)
+	if ((status = bk_tree_get(tree, path, &node)) != BK_OK)
 		return (status);
 	if (node.stat.owner != bk_meta_session(tree->meta))
 		status = BK_EHELD;

@@ -78,7 +78,7 @@ struct checking {
 	/* The log that is_expired() examined last, and what it found. */
 	char log[BK_NAME_MAX + 1];
 	int64_t survivor;
-	/* A search has waited for a bookie in vain, which must not delay every ledger. */
+	/* A bookie did not respond to a search, so further searches are skipped. */
 	bool skips_search;
 };
 
@@ -276,7 +276,7 @@ is_elsewhere(struct checking *k, const struct slot *slot,
 		return (false);
 	is_found =
 	    replica_search_run(&s) == BK_OK && replica_search_has_entry(&s);
-	k->skips_search = replica_search_unanswered(&s) != NULL;
+	k->skips_search = replica_search_first_failed(&s) != NULL;
 	replica_search_fini(&s);
 	return (is_found);
 }

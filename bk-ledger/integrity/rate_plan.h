@@ -20,12 +20,12 @@ struct rate_plan {
 	size_t jobs;
 	size_t nledgers, nunknown;
 	double bytes, seconds;
-	double free_at
-	    [RATE_PLAN_JOBS_MAX]; /* When each job can take its next ledger. */
+	/* When each job can take its next ledger. */
+	double free_at[RATE_PLAN_JOBS_MAX];
 };
 
-/* Each of these adds the next ledger, in the order of the work. They plan to write so many
- * of its entries, so many whole copies, or the entries that a bookie should have. */
+/* Each of these adds the next ledger, in the order of the work. The amount to write is
+ * `entries` entries, `copies` whole copies, or the entries that are assigned to `bookie`. */
 void rate_plan_add_entries(struct rate_plan *p, int64_t id,
     const struct bk_ledger_meta *m, double entries);
 void rate_plan_add_copies(struct rate_plan *p, int64_t id,

@@ -174,7 +174,7 @@ report_unasked(const struct job *j)
 	    ": no intact replica was found, but "
 	    "bookie %s could not be searched; restart or stop that bookie, and run "
 	    "this command again",
-	    j->ledger_id, j->result.entry, j->result.unasked);
+	    j->ledger_id, j->result.entry, j->result.unsearched);
 	return (EX_TEMPFAIL);
 }
 
@@ -186,7 +186,7 @@ report_failure(struct bk_runtime *s, const struct job *j)
 
 	if (r->refusal.status != BK_OK)
 		return (report_refusal(s, j->ledger_id, &r->refusal));
-	if (r->entry >= 0 && r->unasked[0] != '\0')
+	if (r->entry >= 0 && r->unsearched[0] != '\0')
 		return (report_unasked(j));
 	if (r->raise_failed &&
 	    (status == BK_ENOTCLOSED || status == BK_ENOTENOUGH ||

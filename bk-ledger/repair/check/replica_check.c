@@ -339,7 +339,7 @@ init_fragments(struct replica_check *k)
 		if (f->members == NULL)
 			return (-1);
 		f->fragment_index = i;
-		f->key = f->first = r->meta.fragments[i].first_entry;
+		f->first = r->meta.fragments[i].first_entry;
 		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
 		f->last = is_last(r, i) ?
 		    r->lac :

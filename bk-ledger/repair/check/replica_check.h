@@ -62,7 +62,6 @@ struct member_check {
 struct fragment {
 	/* Index of the fragment in the ledger metadata. */
 	size_t fragment_index;
-	int64_t key;         /* First entry id; identifies the fragment. */
 	int64_t first, last; /* Entry range; empty if last < first. */
 	/* True if no writer can add entries to the fragment. Only then may its
 	 * bookies be replaced. */

@@ -18,7 +18,6 @@ fragment_of_closed(const struct bk_ledger_meta *m, size_t index,
 	const struct bk_fragment *f = &m->fragments[index];
 
 	return ((struct fragment){.fragment_index = index,
-	    .key = f->first_entry,
 	    .first = f->first_entry,
 	    .last = index + 1 < m->nfragments ? f[1].first_entry - 1 :
 						m->last_entry,

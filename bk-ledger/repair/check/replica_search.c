@@ -90,12 +90,9 @@ read_accepted(struct replica_search *s, int64_t entry, struct sample *out)
 static enum bk_status
 add_registered(struct replica_search *s, const char *list)
 {
-	char path[BK_PATH_MAX + 1];
-	enum bk_status status;
 	struct bk_node ids;
+	enum bk_status status = bk_tree_list(s->c->tree, list, &ids);
 
-	bk_tree_path(s->c->tree, path, "%s", list);
-	status = bk_node_children(s->c->tree->meta, path, BK_NO_WATCH, &ids);
 	for (size_t i = 0; status == BK_OK && i < ids.nchildren; i++) {
 		char *id;
 
@@ -110,7 +107,7 @@ add_registered(struct replica_search *s, const char *list)
 			    (struct found_copy){.bookie = id};
 	}
 	bk_node_fini(&ids);
-	return (status == BK_ENONODE ? BK_OK : status);
+	return (status);
 }
 
 struct listing {
@@ -180,7 +177,7 @@ list_entries(void *arg, size_t i)
 /* The functions below decide whether a copy belongs to the ledger. */
 
 static void
-weigh(enum copy_verdict *verdict, bool matches)
+record_comparison(enum copy_verdict *verdict, bool matches)
 {
 	if (*verdict != COPY_FOREIGN)
 		*verdict = matches ? COPY_ACCEPTED : COPY_FOREIGN;
@@ -198,18 +195,22 @@ compare_sample(struct replica_search *s, int64_t entry,
 	struct bk_ledger_times times;
 	struct sample other;
 
-	if (own->time_ms != BK_TIME_UNKNOWN && bk_ledger_times_get(m, &times))
-		weigh(verdict,
-		    own->time_ms >= times.min_ms &&
-			own->time_ms <= times.max_ms);
+	if (own->time_ms != BK_TIME_UNKNOWN && bk_ledger_times_get(m, &times)) {
+		bool matches = own->time_ms >= times.min_ms &&
+		    own->time_ms <= times.max_ms;
+
+		/* Times from the lines' text can be the same in unrelated ledgers. */
+		if (!matches || !bk_ledger_has_line_times(m))
+			record_comparison(verdict, matches);
+	}
 	if (entry == m->last_entry && has_length &&
 	    !bk_lost_length_is_unknown(m))
-		weigh(verdict, own->length == m->length);
+		record_comparison(verdict, own->length == m->length);
 	if (read_accepted(s, entry, &other))
-		weigh(verdict,
+		record_comparison(verdict,
 		    own->size == other.size && own->checksum == other.checksum);
 	else if (!is_encrypted && read_accepted(s, entry + 1, &other))
-		weigh(verdict,
+		record_comparison(verdict,
 		    (uint64_t)own->length + other.size ==
 			(uint64_t)other.length);
 }
@@ -304,7 +305,7 @@ replica_search_has_entry(struct replica_search *s)
 }
 
 const struct found_copy *
-replica_search_unanswered(const struct replica_search *s)
+replica_search_first_failed(const struct replica_search *s)
 {
 	for (size_t i = 0; i < s->ncopies; i++)
 		if (s->copies[i].failure != BK_OK)

@@ -25,8 +25,8 @@ struct found_copy {
 		COPY_ACCEPTED,
 		COPY_FOREIGN
 	} verdict;
-	enum bk_status
-	    failure; /* Why the bookie could not be asked, or BK_OK. */
+	/* Why the bookie could not be asked, or BK_OK. */
+	enum bk_status failure;
 };
 
 struct replica_search {
@@ -36,8 +36,8 @@ struct replica_search {
 	const struct check_result *checked;
 	const struct fragment *fragment;
 	int64_t entry; /* An entry that the fragment's members do not supply. */
-	struct delays
-	    *delays; /* Its silent bookies are not asked. It may be NULL. */
+	/* Its silent bookies are not asked. It may be NULL. */
+	struct delays *delays;
 
 	struct bk_digester digester;
 	struct found_copy *copies; /* One for each registered bookie. */
@@ -51,7 +51,7 @@ void replica_search_fini(struct replica_search *s);
 /* Return whether an accepted copy returns s->entry intact, blocking. */
 bool replica_search_has_entry(struct replica_search *s);
 /* Return a bookie that could not be asked, or NULL. */
-const struct found_copy *replica_search_unanswered(
+const struct found_copy *replica_search_first_failed(
     const struct replica_search *s);
 
 #endif

@@ -119,7 +119,7 @@ has_recorded_lost(const struct copy_commit *k, const struct bk_ledger_meta *m)
 
 /* Exchange the affected ensembles of `m` for those of a copy of k->after. */
 static enum bk_status
-list_new_members(const struct copy_commit *k, struct bk_ledger_meta *m)
+apply_new_members(const struct copy_commit *k, struct bk_ledger_meta *m)
 {
 	struct bk_ledger_meta copy;
 
@@ -152,7 +152,7 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	else if (m->ensemble_size != k->before->ensemble_size ||
 	    !agrees(k, m, k->before))
 		*status = BK_EVERSION;
-	else if ((*status = list_new_members(k, m)) == BK_OK)
+	else if ((*status = apply_new_members(k, m)) == BK_OK)
 		*status = record_lost(k, m);
 	return (*status == BK_OK ? BK_UPDATE_WRITE : BK_UPDATE_STOP);
 }

@@ -57,7 +57,7 @@ struct fragment_copy_result {
 	int64_t entry;      /* The first unreadable entry, or -1. */
 	const char *target; /* A bookie on which a write failed, or NULL. */
 	/* A bookie that could not be searched for an unreadable entry, or "". */
-	char unasked[256];
+	char unsearched[256];
 	/* Bit mask of the positions whose targets were dropped, and still lack entries. */
 	uint64_t dropped;
 	/* The entries that were skipped because no replica exists. They are

@@ -202,16 +202,16 @@ schedule_retry(struct fragment_copy *p)
 static void
 give_up(struct fragment_copy *p, struct read_errors *e)
 {
-	const struct found_copy *unasked =
-	    replica_search_unanswered(&p->search);
+	const struct found_copy *unsearched =
+	    replica_search_first_failed(&p->search);
 
 	if (e->status == BK_ENOMEM) {
 		copy_fail(p, BK_ENOMEM);
 		return;
 	}
-	if (unasked != NULL && !e->may_exist && !e->refused) {
-		(void)strlcpy(p->result->unasked, unasked->bookie,
-		    sizeof(p->result->unasked));
+	if (unsearched != NULL && !e->may_exist && !e->refused) {
+		(void)strlcpy(p->result->unsearched, unsearched->bookie,
+		    sizeof(p->result->unsearched));
 		e->status = BK_EUNREACHABLE;
 		e->may_exist = true;
 	}

@@ -221,8 +221,8 @@ ledger_repair_copy(struct ledger_repair *r)
 		return (true);
 	if (r->copy.entry >= 0) {
 		r->result->entry = r->copy.entry;
-		(void)strlcpy(r->result->unasked, r->copy.unasked,
-		    sizeof(r->result->unasked));
+		(void)strlcpy(r->result->unsearched, r->copy.unsearched,
+		    sizeof(r->result->unsearched));
 	}
 	if (r->copy.target != NULL)
 		ledger_repair_target_failed(r, r->copy.target, status);

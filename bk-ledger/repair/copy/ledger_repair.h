@@ -96,12 +96,12 @@ struct ledger_repair_events {
 };
 
 struct ledger_repair_result {
-	int64_t copied;    /* Number of entries copied. */
-	int64_t bytes;     /* Total size of the copied entries. */
-	int64_t recovered; /* 1 if this repair closed the ledger. */
-	int64_t entry;     /* An entry that could not be read, or -1. */
-	char bookie[256];  /* A bookie on which a write failed, or "". */
-	char unasked[256]; /* A bookie that could not be searched, or "". */
+	int64_t copied;       /* Number of entries copied. */
+	int64_t bytes;        /* Total size of the copied entries. */
+	int64_t recovered;    /* 1 if this repair closed the ledger. */
+	int64_t entry;        /* An entry that could not be read, or -1. */
+	char bookie[256];     /* A bookie on which a write failed, or "". */
+	char unsearched[256]; /* A bookie that could not be searched, or "". */
 	/* A recovery failed, and too many bookies are in limbo to find the end
 	 * of the ledger. */
 	bool end_is_unknown;

@@ -25,7 +25,7 @@ struct bk_lac_query {
 	struct bk_quorum quorum;
 	struct bk_digester digester;
 	int64_t timeout;
-	bool fence;
+	bool fence, needs_last_entry;
 	/* If true, accept data loss: a bookie that is unregistered or has
 	 * damaged data is assumed to have no entries. */
 	bool lose;
@@ -115,6 +115,19 @@ record_response(struct bk_lac_query *q, int position, enum bk_status status,
 		report(q, q->why);
 }
 
+/* Return the status of a response as far as it concerns the bookie's last entry. */
+static enum bk_status
+last_entry_status(const struct bk_lac_query *q, const struct bk_response *resp)
+{
+	struct bk_entry_header h;
+	struct bk_bytes payload;
+
+	if (resp->status != BK_OK || (resp->present & BK_RESP_BODY) == 0)
+		return (resp->status);
+	return (bk_entry_verify(&q->digester, resp->body, q->ledger_id, -1, &h,
+	    &payload));
+}
+
 static void
 on_response(void *arg, const struct bk_response *resp)
 {
@@ -129,6 +142,8 @@ on_response(void *arg, const struct bk_response *resp)
 	 * but no entry returns the LAC with the status EIO. */
 	if (status == BK_EIO && (resp->present & BK_RESP_LAC_BODY) != 0)
 		status = BK_OK;
+	if (q->needs_last_entry)
+		status = last_entry_status(q, resp);
 	if (status == BK_OK)
 		(void)bk_lac_of(resp, &q->digester, q->ledger_id, &digest,
 		    &q->result);
@@ -182,6 +197,7 @@ bk_lac_query_new(const struct bk_lac_config *config)
 	q->c = config->c;
 	q->timeout = config->timeout;
 	q->lose = config->lose;
+	q->needs_last_entry = config->needs_last_entry;
 	q->ledger_id = config->ledger_id;
 	q->quorum = config->quorum;
 	q->digester = *config->digester;

@@ -26,6 +26,8 @@ struct bk_lac_config {
 	/* If true, accept data loss: a bookie that is unregistered or has
 	 * damaged data is assumed to have no entries. */
 	bool lose;
+	/* If true, a bookie whose last entry is unreadable does not count as a responder. */
+	bool needs_last_entry;
 	int64_t timeout; /* The timeout of each request. */
 };
 

@@ -73,7 +73,8 @@ on_instance(int rc, const char *value, int len, const struct Stat *stat,
 	} else if (strcmp(id, m->instance) != 0) {
 		reject(m,
 		    "the cluster's instance id in ZooKeeper is missing or has "
-		    "changed; see RESTORING METADATA in bk-operate(7)");
+		    "changed; if the cluster is new, restart this program, and "
+		    "otherwise see RESTORING METADATA in bk-operate(7)");
 	} else {
 		(void)snprintf(path, sizeof(path), "%s" BK_META_LOADING,
 		    m->root);

@@ -170,6 +170,26 @@ refuses_writers() {
 	[ $interrupted -ge 5 ]
 }
 
+@test "a restore that another one has superseded changes nothing" {
+	new_cluster
+	start_bookies 2
+	seq 20 | bk-add -E 2 -W 2 -A 2 --roll-size 1 app
+	bk-ledger backup saved
+	replace_cluster 2
+	# The first run waits for this bookie.
+	stop b2
+	start first bk-ledger restore saved
+	wait_until 60 tree-check "$BK_CLUSTER" get -bk/restoring
+	suspend_process first
+	start_bookie b2
+	bk-ledger restore saved
+	bk-ledger delete -y app
+	stop first CONT
+	[ "$status" -eq 75 ]
+	run -1 grep 'refuses writers' first.log
+	prints_nothing bk-ledger list
+}
+
 @test "the user decides about entries that have outlived their age limit" {
 	single_copy_cluster
 	bk-ledger create --keep-time 30d app

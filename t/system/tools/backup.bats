@@ -68,6 +68,45 @@ load ../../lib/shell/damage
 	bk-read app | cmp - <(seq 10)
 }
 
+@test "a damaged last entry does not shorten an open ledger silently" {
+	new_cluster
+	start_bookies 2
+	live_writer app
+	write_lines 1 10
+	wait_until 60 sh -c 'bk-read app | grep -qx 10'
+	# Without b2, the next entry stays unconfirmed, as it would after a crash of the writer.
+	suspend_process b2
+	{ printf last && head -c 90000 /dev/urandom | base64 -w 0 && echo; } >&7
+	wait_until 60 sh -c "bk-read --unconfirmed --bookie 127.0.0.1:${port[b1]} app | grep -q ^last"
+	stop writer KILL
+	stop b2 KILL
+	corrupt b1 last
+	run ! bk-ledger backup saved
+	[[ $output = *'no backup was made'* ]]
+}
+
+@test "restore -n also verifies the files that only an older backup needs" {
+	single_copy_cluster
+	bk-add -m 1 gone
+	bk-ledger backup saved
+	bk-ledger delete -y gone
+	bk-ledger backup saved
+	bk-ledger restore -n saved
+	rm saved/ledgers/*
+	run -65 bk-ledger restore -n saved
+	[[ $output = *'backup 000001-'*'the newer ones are intact'* ]]
+	bk-ledger restore -n --from saved/manifests/000002-* saved
+}
+
+# bats test_tags=root
+@test "root leaves its backups to the owner of the directory" {
+	single_copy_cluster
+	bk-add -m 1 app
+	install -d -o nobody saved
+	bk-ledger backup saved
+	prints_nothing find saved ! -user nobody
+}
+
 @test "the newest backups are kept with their files, whatever the clock says" {
 	single_copy_cluster
 	bk-add -m secret gone

@@ -976,7 +976,7 @@ test_unlisted_unreachable(void)
 	sim_cluster_advance(w.c, BK_SECOND);
 	w.options.lose = true;
 	is_int(run(&w, &w.one), BK_EUNREACHABLE, "the repair fails");
-	is_str(w.one.result.unasked, sim_bookie_id(w.c->bookies[holder]),
+	is_str(w.one.result.unsearched, sim_bookie_id(w.c->bookies[holder]),
 	    "it names the silent bookie");
 	is_int(w.one.lost.n, 0, "no entry is given up");
 	sim_cluster_start(w.c, holder);
