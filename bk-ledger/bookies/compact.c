@@ -20,6 +20,7 @@
 #include "base/log/log.h"
 #include "base/text/printable.h"
 #include "bk-ledger/common/rows.h"
+#include "client/core/placement.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
 #include "format/print/gc_cause.h"
@@ -30,6 +31,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 static struct {
 	struct bk_opt_list bookies;
@@ -129,6 +131,18 @@ format_command_arg(char *arg, size_t size)
 				      "now");
 }
 
+/* Cron would mail a warning, so it gets one only if the pause may be blocking writes. */
+static void
+report_paused(struct bk_runtime *s, const char *id)
+{
+	bool warns =
+	    isatty(STDERR_FILENO) || !bk_placement_is_writable(&s->client, id);
+
+	bk_log(warns ? BK_LOG_WARNING : BK_LOG_INFO,
+	    "bookie %s: skipped, because its compaction is paused; --now ends the pause",
+	    id);
+}
+
 /* Send one bookie the "compact" admin command that the options select, preceded
  * by a rate change if one was requested. Return an exit status. */
 static int
@@ -150,9 +164,7 @@ compact_bookie(struct bk_runtime *s, const char *id, struct rows *o)
 		status = admin_command_send(s, id, "compact", "status", text,
 		    sizeof(text));
 		if (status == BK_OK && reply_field_number(text, "pause") > 0) {
-			bk_log(BK_LOG_INFO,
-			    "bookie %s: skipped, because its compaction is paused",
-			    id);
+			report_paused(s, id);
 			return (report_problems(id, text));
 		}
 	}

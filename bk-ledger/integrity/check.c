@@ -362,9 +362,11 @@ count_exposed(struct bk_client *client, const struct check_result *c)
 /* Return about how many replicas of entries a repair would write. Replacing a faulty
  * bookie usually spreads the ledger as well. */
 static double
-count_copies(struct bk_client *client, const struct check_result *c)
+count_copies(const struct rate_plan *plan, const struct check_result *c)
 {
-	double n = c->nfragments == 0 ? count_exposed(client, c) : 0;
+	double n = plan->spreads && c->nfragments == 0 ?
+	    count_exposed(&plan->runtime->client, c) :
+	    0;
 
 	for (size_t i = 0; i < c->nfragments; i++)
 		for (int p = 0; p < c->quorum.ensemble_size; p++) {
@@ -405,8 +407,7 @@ report_ledger(struct checking *k, const struct slot *slot,
 		return (report_collected(k, slot));
 	if (k->plan != NULL)
 		rate_plan_add_entries(k->plan, slot->ledger_id,
-		    &slot->result->meta,
-		    count_copies(&k->runtime->client, slot->result));
+		    &slot->result->meta, count_copies(k->plan, slot->result));
 	for (i = 0; i < slot->result->nfragments; i++)
 		report_fragment(k, slot, &slot->result->fragments[i]);
 	return (slot->result->nfragments > 0 ? EXIT_UNDERREPLICATED : EX_OK);

@@ -11,13 +11,14 @@
 
 #define RATE_PLAN_JOBS_MAX 64
 
-/* The caller sets the first three members, and zeroes the others. */
+/* The caller sets the first four members, and zeroes the others. */
 struct rate_plan {
 	struct bk_runtime *runtime;
 	int64_t rate;
 	/* The number of ledgers that are copied at once, each at the full rate. It is 1 if
 	 * they share the rate. */
 	size_t jobs;
+	bool spreads; /* The plan includes the moves of --spread. */
 	size_t nledgers, nunknown;
 	double bytes, seconds;
 	/* When each job can take its next ledger. */

@@ -167,7 +167,7 @@ report_unraised(const struct job *j)
 }
 
 static int
-report_unasked(const struct job *j)
+report_unsearched(const struct job *j)
 {
 	bk_log(BK_LOG_ERROR,
 	    "ledger %" PRId64 " entry %" PRId64
@@ -187,7 +187,7 @@ report_failure(struct bk_runtime *s, const struct job *j)
 	if (r->refusal.status != BK_OK)
 		return (report_refusal(s, j->ledger_id, &r->refusal));
 	if (r->entry >= 0 && r->unsearched[0] != '\0')
-		return (report_unasked(j));
+		return (report_unsearched(j));
 	if (r->raise_failed &&
 	    (status == BK_ENOTCLOSED || status == BK_ENOTENOUGH ||
 		r->lacks_space))

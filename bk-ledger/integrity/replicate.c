@@ -25,7 +25,7 @@
 #define LOCK_WAIT (60 * BK_SECOND)
 
 static struct {
-	bool deep, dry_run, follow, status, on;
+	bool deep, dry_run, follow, spread, status, on;
 	int64_t copies, jobs, rate, grace, wait, off, check_every, ready_fd;
 	struct rows_style style;
 } opt = {
@@ -47,7 +47,7 @@ init_batch_options(struct repair_batch_options *o)
 		    .check = {.deep = opt.deep,
 			.exhaustive = !opt.follow,
 			.placement = moves ? PLACEMENT_RACKS : PLACEMENT_ANY},
-		    .spreads = moves,
+		    .spreads = opt.spread,
 		    .copies = (int)opt.copies,
 		    .grace = opt.grace,
 		    .lock_wait = opt.wait,
@@ -133,7 +133,8 @@ plan_repair(struct bk_runtime *s, char **operands, int n)
 {
 	struct rate_plan plan = {.runtime = s,
 	    .rate = opt.rate,
-	    .jobs = (size_t)opt.jobs};
+	    .jobs = (size_t)opt.jobs,
+	    .spreads = opt.spread};
 	int status =
 	    check_operands(s, operands, n, opt.deep, &opt.style, &plan);
 
@@ -223,6 +224,9 @@ command_replicate(int argc, char **argv)
 	    {0, "copies", BK_OPT_INT, .value = &opt.copies, .arg = "N",
 		.help = "raise the ledgers that have fewer copies to N",
 		.min = 1, .max = BK_ENSEMBLE_MAX, .added = 4},
+	    {0, "spread", BK_OPT_FLAG, .value = &opt.spread,
+		.help = "also move copies that are all on one machine",
+		.added = 5},
 	    {'j', "jobs", BK_OPT_INT, .value = &opt.jobs, .arg = "N",
 		.help = "repair N ledgers at a time (default 4)", .min = 1,
 		.max = RATE_PLAN_JOBS_MAX},
@@ -272,6 +276,9 @@ command_replicate(int argc, char **argv)
 	if (cluster_wide && opt.copies > 0)
 		bk_usage(
 		    "--copies cannot be used with --follow, --status, --on or --off");
+	if (opt.spread && (cluster_wide || opt.copies > 0))
+		bk_usage(
+		    "--spread cannot be used with --copies, --follow, --status, --on or --off");
 	if (cluster_wide && i < argc)
 		bk_usage("--follow, --status, --on and --off take no operands");
 	if (opt.follow && opt.dry_run)

@@ -12,10 +12,10 @@
 static const struct {
 	const char *text, *command;
 } remedies[EXPOSURE_NONE] = {
-    [EXPOSURE_MOVABLE] = {"to spread the copies, run", "replicate"},
-    [EXPOSURE_OPEN] = {"once they are closed, run", "replicate"},
+    [EXPOSURE_MOVABLE] = {"to spread the copies, run", "replicate --spread"},
+    [EXPOSURE_OPEN] = {"once they are closed, run", "replicate --spread"},
     [EXPOSURE_NO_SPARE] = {"add a writable bookie on another machine, then run",
-	"replicate"},
+	"replicate --spread"},
     [EXPOSURE_ONE_COPY] = {"to add a second copy, run", "replicate --copies 2"},
     [EXPOSURE_STRIPED] =
 	{"they are striped with one copy, so write their data again with two",

@@ -128,6 +128,8 @@ is_below() {
 	[ "$(bk-ledger compact --status -o '%S\n' | sort | xargs)" = 'idle paused' ]
 	wait_until 60 is_below 100000 log_bytes b2
 	[ "$(log_bytes b1)" -gt 1000000 ]
+	bk-ledger bookie --read-only "127.0.0.1:${port[b1]}"
+	wait_until 60 sh -c 'bk-ledger compact 2>&1 | grep -q "now ends the pause"'
 	bk-ledger compact --now
 	wait_until 60 is_below 100000 log_bytes b1
 	[ "$(bk-ledger compact --status -o '%S\n' | xargs)" = 'idle idle' ]

@@ -110,7 +110,7 @@ feed() {
 	add single 1 1
 	host=127.0.0.2 boot a3
 	has_no_note
-	bk-ledger replicate
+	bk-ledger replicate --spread
 	run -0 bk-ledger list -o '%b\n'
 	[[ $output != *a3* ]]
 }
@@ -188,6 +188,8 @@ feed() {
 	size=16m boot b1
 	[[ $(replicas_line) = *'1 more ledger(s); once they are closed'* ]]
 	run -0 bk-ledger replicate
+	[ -z "$output" ]
+	run -0 bk-ledger replicate --spread
 	[[ $output = *'1 ledger(s) still depend on one machine'* ]]
 	feed 6 10
 	stop pipe
@@ -195,7 +197,7 @@ feed() {
 	bk-ledger bookie --read-only b1
 	[[ $(replicas_line) = *'2 ledger(s); add a writable bookie on another machine'* ]]
 	boot c1
-	bk-ledger replicate
+	bk-ledger replicate --spread
 	has_no_note
 }
 
@@ -212,6 +214,6 @@ feed() {
 	boot a1 a2
 	seq -f %092g 8192 | bk-add -E 2 -W 2 -A 2 log
 	boot b1
-	run -0 bk-ledger replicate -n --rate 16k
+	run -0 bk-ledger replicate -n --spread --rate 16k
 	[[ $output == *'--rate counts 1.0M '*' about 64 s'* ]]
 }

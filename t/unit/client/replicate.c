@@ -895,14 +895,30 @@ move_unlisted(struct world *w)
 	return (to);
 }
 
+/* Store `m` as the ledger's metadata, and free it. */
+static void
+replace_metadata(struct world *w, struct bk_ledger_meta *m)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf data = {0};
+
+	if (bk_ledger_meta_encode(m, &data) != 0)
+		abort();
+	(void)bk_ledger_path(&w->one.process->tree, w->a.ledger_id, path);
+	mem_store_trace(w->c->store, NULL, NULL);
+	bk_meta_set(w->one.process->tree.meta, path, bk_buf_content(&data), -1,
+	    bk_meta_ignore, NULL);
+	sim_cluster_advance(w->c, BK_SECOND);
+	bk_buf_fini(&data);
+	bk_ledger_meta_fini(m);
+}
+
 /* Make the metadata describe a ledger that is `longer` by some bytes, and was written
  * `later_ms` later. If that is 0, the metadata has no times, as after a recovery. */
 static void
 falsify_metadata(struct world *w, int64_t longer, int64_t later_ms)
 {
-	char path[BK_PATH_MAX + 1];
 	struct bk_ledger_times times;
-	struct bk_buf data = {0};
 	struct bk_ledger_meta m;
 
 	read_metadata(w, &m);
@@ -911,16 +927,9 @@ falsify_metadata(struct world *w, int64_t longer, int64_t later_ms)
 	times.min_ms += later_ms;
 	times.max_ms += later_ms;
 	bk_ledger_meta_remove_custom(&m, BK_TIMES_KEY);
-	if ((later_ms != 0 && bk_ledger_times_set(&m, &times) != 0) ||
-	    bk_ledger_meta_encode(&m, &data) != 0)
+	if (later_ms != 0 && bk_ledger_times_set(&m, &times) != 0)
 		abort();
-	(void)bk_ledger_path(&w->one.process->tree, w->a.ledger_id, path);
-	mem_store_trace(w->c->store, NULL, NULL);
-	bk_meta_set(w->one.process->tree.meta, path, bk_buf_content(&data), -1,
-	    bk_meta_ignore, NULL);
-	sim_cluster_advance(w->c, BK_SECOND);
-	bk_buf_fini(&data);
-	bk_ledger_meta_fini(&m);
+	replace_metadata(w, &m);
 }
 
 static void
@@ -958,6 +967,27 @@ test_foreign_copy(int64_t longer, int64_t later_ms, const char *what)
 	is_int(run(&w, &w.one), BK_ENOENTRY, "the repair fails");
 	is_int(w.one.result.copied, 0, "nothing is copied");
 	teardown(&w, "foreign copy");
+}
+
+static void
+test_copy_with_line_times(void)
+{
+	struct bk_ledger_meta m;
+	struct world w;
+	struct sim_bookie *b;
+
+	tap_case("the times of lines do not identify an unlisted copy");
+	setup(&w, 2, 1, 1, 1, 100, true);
+	b = w.c->bookies[move_unlisted(&w)];
+	read_metadata(&w, &m);
+	is_int(bk_ledger_mark_line_times(&m, 0), 0,
+	    "the ledger has line times");
+	replace_metadata(&w, &m);
+	ok(sim_bookie_drop(b, w.a.ledger_id, 99),
+	    "the copy lacks the last entry");
+	is_int(run(&w, &w.one), BK_ENOENTRY, "the repair fails");
+	is_int(w.one.result.copied, 0, "nothing is copied");
+	teardown(&w, "line times");
 }
 
 static void
@@ -1164,6 +1194,7 @@ main(void)
 	test_foreign_copy(1, 0, "its length differs");
 	test_foreign_copy(0, 60000, "its times differ");
 	test_foreign_copy(0, 0, "nothing identifies it");
+	test_copy_with_line_times();
 	test_unlisted_unreachable();
 	test_deleted_ledger();
 	test_times(1);
