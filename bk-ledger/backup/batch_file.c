@@ -195,6 +195,8 @@ batch_input_next(struct batch_input *in)
 		return (batch_input_reject(in, "a batch has an invalid size"));
 	if (!read_bytes(in, size - BK_BATCH_HEADER))
 		return (false);
+	if (size > in->largest)
+		in->largest = size;
 	in->batch = bk_buf_content(&in->buffer);
 	return (bk_batch_intact(in->batch, &in->header) ||
 	    batch_input_reject(in, "a checksum does not match"));

@@ -42,6 +42,7 @@ struct batch_input {
 	/* The current batch. */
 	struct bk_batch_header header;
 	struct bk_bytes batch;
+	size_t largest; /* The size of the largest batch so far. */
 
 	FILE *file;
 	struct bk_buf buffer;

@@ -16,8 +16,8 @@
 
 #include <uthash.h>
 
-/* The number of ledgers that are copied at once. Each can buffer several megabytes. */
-#define COPY_WIDTH 6
+/* The number of ledgers that are copied at once. With the largest entries, each needs 25 MB. */
+#define COPY_WIDTH 3
 
 struct catalog_item {
 	UT_hash_handle hh;

@@ -23,6 +23,7 @@ struct restore {
 	struct manifest_list manifest;
 	struct saved_ledger *ledgers; /* Sorted by id. */
 	size_t nledgers;
+	size_t largest_batch;
 	/* A backup whose files have been verified already, or NULL. */
 	const struct restore *verified;
 	struct bk_progress_state progress;

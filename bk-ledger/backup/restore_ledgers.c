@@ -24,7 +24,11 @@
 /* The custom metadata key of an unfinished ledger. Its state would not suffice, because a
  * recovery may close it. */
 #define UNFINISHED_KEY "bk.restoring"
+/* The number of ledgers that are stored at once. It is lower with large batches, to limit
+ * the memory. */
 #define WIDTH 6
+#define LARGE_WIDTH 2
+#define LARGE_BATCH ((size_t)1024 * 1024)
 #define TRIES 4
 #define RETRY_DELAY BK_SECOND
 
@@ -182,12 +186,13 @@ restore_ledger(void *arg, size_t i)
 enum bk_status
 restore_ledgers(struct restore *r)
 {
+	size_t width = r->largest_batch > LARGE_BATCH ? LARGE_WIDTH : WIDTH;
 	enum bk_status status;
 
 	/* Once logs have their names, retention may delete ledgers, which must not come back. */
 	if (r->has_all_ledgers)
 		return (BK_OK);
-	if ((status = bk_fiber_each(r->s->env, r->nledgers, WIDTH,
+	if ((status = bk_fiber_each(r->s->env, r->nledgers, width,
 		 restore_ledger, r)) != BK_OK)
 		return (status);
 	if (r->lowered_ledgers > 0)

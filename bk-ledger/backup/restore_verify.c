@@ -107,6 +107,8 @@ verify_ledger(struct restore *r, struct bk_env *env, struct saved_ledger *l)
 		batch_input_open(&in, &r->dir, l->record->key);
 		status =
 		    ledger_file_visit(&in, l->id, &m, ledger_file_yield, env);
+		if (in.largest > r->largest_batch)
+			r->largest_batch = in.largest;
 		if (batch_input_close(&in) != BK_OK)
 			status =
 			    batch_input_report(&in, &r->dir, l->record->key);

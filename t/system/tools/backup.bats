@@ -287,3 +287,18 @@ discard_round() {
 	[ "$(count_files backup/manifests)" -eq 2 ]
 	run -1 grep '^\(Wants\|Requires\|Also\)=.*bk-backup' "$top"/*/etc/*
 }
+
+# bats test_tags=extra
+@test "the largest entries need less than 100 MB of memory" {
+	stop_filling_memory
+	head -c 100M /dev/urandom | base64 -w 5200000 >lines
+	bk-add -q --digest hmac --roll-size 20M app lines
+	/usr/bin/time -f %M -o backup.kb bk-ledger backup saved
+	export XDG_STATE_HOME=$dir/new
+	/usr/bin/time -f %M -o restore.kb bk-ledger restore -q saved
+	bk-read app | cmp - lines
+	head ./*.kb
+	# AddressSanitizer keeps freed memory.
+	grep -q __asan_init "$(command -v bk-ledger)" ||
+	    [ "$(sort -n ./*.kb | tail -n 1)" -lt 97000 ]
+}
