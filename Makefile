@@ -348,7 +348,10 @@ cold = bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	lib/base/file lib/base/log lib/client/clock lib/client/name/lock \
 	lib/client/name/retention lib/config lib/connect
 cold_files = $(wildcard lib/api/settings.c lib/base/text/text*.c lib/crypto/tls.c \
+	$(addprefix lib/api/,connection.c delete.c subscribe.c write.c) \
 	lib/crypto/trust.c $(addprefix lib/client/,core/placement*.c ledger/recover*.c \
+	core/spread.c core/lac.c core/lost.c core/permission.c core/watch.c ledger/ensemble.c \
+	ledger/id_probe.c ledger/writer_change.c ledger/writer_create.c \
 	name/shipper_state.c name/writer/named_log_next.c name/writer/named_log_rollover.c \
 	walk/log_ranges*.c worker/dead_letter.c))
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)

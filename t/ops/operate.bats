@@ -119,7 +119,7 @@ mode_of() {
 	run_display 'BACKING UP' 1
 	seq 501 1000 >>file
 	bk-add --resume app file
-	display bk-operate.7 'BACKING UP' 2 | localize | sed 's,^[0-9* ]*/usr/local/bin/,,' >job
+	display bk-operate.7 'BACKING UP' 2 | localize | sed -n 's/^[0-9][0-9* ]*//p' >job
 	run -0 sh -e job
 	[ -z "$output" ]
 	run_display 'Restoring a backup' 2

@@ -76,7 +76,7 @@ load ../../lib/shell/damage
 	wait_until 60 sh -c 'bk-read app | grep -qx 10'
 	# Without b2, the next entry stays unconfirmed, as it would after a crash of the writer.
 	suspend_process b2
-	{ printf last && head -c 90000 /dev/urandom | base64 -w 0 && echo; } >&7
+	echo "last$(head -c 90000 /dev/urandom | base64 -w 0)" >&7
 	wait_until 60 sh -c "bk-read --unconfirmed --bookie 127.0.0.1:${port[b1]} app | grep -q ^last"
 	stop writer KILL
 	stop b2 KILL
