@@ -254,11 +254,9 @@ accepts_keywords() {
 	prints_nothing candidates bk-ledger create a
 }
 
-@test "backup and restore suggest the commands that copy entries" {
-	run -64 bk-ledger backup app
+@test "save suggests the command that copies a log's entries" {
+	run -64 bk-ledger save app
 	[[ ${lines[0]} = *'did you mean export?' ]]
-	run -64 bk-ledger restore app
-	[[ ${lines[0]} = *'did you mean import?' ]]
 }
 
 has_common_line() {
