@@ -14,6 +14,7 @@
 #include "config/opt/common.h"
 #include "meta/ledger/tree.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 
 #define LOAD_WIDTH 64
@@ -185,6 +186,11 @@ command_backup(int argc, char **argv)
 
 	if (argc - i != 1)
 		bk_usage("expected one directory");
+#ifdef M_MMAP_THRESHOLD
+	/* By default, glibc moves large buffers into the heap, which they fragment. */
+	(void)mallopt(M_MMAP_THRESHOLD, 2 * LARGE_BATCH);
+	(void)mallopt(M_TRIM_THRESHOLD, 4 * LARGE_BATCH);
+#endif
 	if ((s = connect_cluster(NEED_ALL_BOOKIES)) == NULL)
 		return (bk_runtime_fail_no_store("cluster"));
 	if ((status = directory_open(&dir, argv[i], true)) == BK_OK)

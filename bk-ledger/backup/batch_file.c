@@ -62,6 +62,19 @@ finish_batch(struct batch_output *out)
 	write_buffer(out, WRITE_SIZE);
 }
 
+/* Write a large entry or batch at once, and free its buffers. The files that are written
+ * concurrently then never have such buffers at the same time. */
+static void
+flush_if_large(struct batch_output *out, size_t size)
+{
+	if (size < LARGE_BATCH)
+		return;
+	finish_batch(out);
+	write_buffer(out, 1);
+	bk_batch_builder_fini(&out->builder);
+	bk_buf_fini(&out->unwritten);
+}
+
 void
 batch_output_open(struct batch_output *out, struct directory *dir,
     const char *label)
@@ -84,6 +97,7 @@ batch_output_entry(struct batch_output *out, const struct bk_batch_entry *e)
 		finish_batch(out);
 	if (out->status == BK_OK)
 		check(out, bk_batch_add(&out->builder, e));
+	flush_if_large(out, e->payload.len);
 }
 
 void
@@ -92,6 +106,7 @@ batch_output_batch(struct batch_output *out, struct bk_bytes batch)
 	finish_batch(out);
 	if (out->status == BK_OK)
 		check(out, bk_buf_put(&out->unwritten, batch.data, batch.len));
+	flush_if_large(out, batch.len);
 }
 
 enum bk_status

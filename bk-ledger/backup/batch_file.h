@@ -11,6 +11,9 @@
 
 #include <stdio.h>
 
+/* Only a single large entry makes a batch of this size. */
+#define LARGE_BATCH ((size_t)1024 * 1024)
+
 /* A file that has a temporary name until it is complete. */
 struct batch_output {
 	struct directory *dir;

@@ -16,7 +16,7 @@
 
 #include <uthash.h>
 
-/* The number of ledgers that are copied at once. With the largest entries, each needs 25 MB. */
+/* The number of ledgers that are copied at once. Each holds a few of its entries in memory. */
 #define COPY_WIDTH 3
 
 struct catalog_item {

@@ -132,6 +132,8 @@ copy_entry(struct fetch *f, const struct bk_read_entry *entry)
 		batch_output_entry(f->out, &e);
 	else
 		f->out->status = BK_ENOMEM;
+	if (entry->payload.len >= LARGE_BATCH)
+		bk_buf_fini(&f->scratch);
 	f->written = entry->entry_id;
 }
 

@@ -28,7 +28,6 @@
  * the memory. */
 #define WIDTH 6
 #define LARGE_WIDTH 2
-#define LARGE_BATCH ((size_t)1024 * 1024)
 #define TRIES 4
 #define RETRY_DELAY BK_SECOND
 
