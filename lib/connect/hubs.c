@@ -145,6 +145,14 @@ update_client(struct hubs *h)
 		    h->found.n);
 }
 
+/* The waiter may free `h`, so it must not run inside the lookup or the starter. */
+static void
+end_wait(struct hubs *h, enum bk_status status)
+{
+	bk_event_signal(&h->ended);
+	h->ended.status = status;
+}
+
 static void
 on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
     const char *reason)
@@ -167,7 +175,7 @@ on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
 	else
 		(void)snprintf(h->lookup_error, sizeof(h->lookup_error),
 		    "cluster %s: %s", h->config.cluster, reason);
-	bk_event_complete(&h->ended, status);
+	end_wait(h, status);
 }
 
 /* Return the time limit (ns) for retrying the initial lookup of hubs, or 0 for
@@ -245,7 +253,7 @@ started(void *arg, enum bk_status status)
 	struct hubs *h = arg;
 
 	h->starter = NULL;
-	bk_event_complete(&h->ended, status);
+	end_wait(h, status);
 	if (status == BK_OK)
 		update_client(h);
 }
