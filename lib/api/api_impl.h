@@ -107,6 +107,9 @@ struct bk_connection {
 	/* The last error that was logged, and the lines for the logger. */
 	char logged[BK_API_TEXT];
 	struct bk_buf warnings;
+	/* The logger does not get this error again before this time. */
+	char last_error[BK_API_TEXT];
+	int64_t repeat_error_at;
 	struct bk_api_task deliver_warnings;
 };
 
@@ -118,6 +121,7 @@ struct bk_api_call {
 	const struct bk_position *position;
 	unsigned flags;
 	void *arg;
+	bool awaits_hub;   /* The cluster has listed no running hub. */
 	bool is_unlimited; /* The function applies the timeout itself. */
 	/* The function frees a handle, so it runs exactly once, even if the
 	 * caller is interrupted. */
@@ -214,8 +218,8 @@ void bk_api_withdraw(struct bk_connection *c, struct bk_api_task *task);
 /* Run fn(call) in a fiber of the connection, and return its result. Unless the
  * call closes a handle, bk_api_repeat() applies. */
 int bk_api_call(struct bk_api_call *call, bk_api_fn *fn);
-/* Run fn(call) in the calling fiber. If the connection has the setting "timeout",
- * repeat that after BK_UNAVAILABLE until the fiber's time limit. */
+/* Run fn(call) in the calling fiber. If the connection has the setting "timeout", or the
+ * call awaits a hub, repeat that after BK_UNAVAILABLE until the fiber's time limit. */
 int bk_api_repeat(struct bk_api_call *call, bk_api_fn *fn);
 /* Limit the call's fiber to what call->waited leaves of `timeout`. */
 void bk_api_limit(const struct bk_api_call *call, int64_t timeout);

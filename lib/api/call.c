@@ -47,7 +47,8 @@ bk_api_repeat(struct bk_api_call *call, bk_api_fn *fn)
 	int64_t pause = 0;
 	int result;
 
-	while ((result = fn(call)) == BK_UNAVAILABLE && c->timeout != 0) {
+	while ((result = fn(call)) == BK_UNAVAILABLE &&
+	    (c->timeout != 0 || call->awaits_hub)) {
 		/* An attempt that the timeout cut short does not know the cause. */
 		if (bk_fiber_check(env) == BK_OK || *cause == '\0')
 			memcpy(cause, call->why, sizeof(cause));

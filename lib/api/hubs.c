@@ -102,6 +102,9 @@ open_hubs(struct bk_api_call *call, const struct bk_hub_events *events,
 	};
 	enum bk_status status = bk_hubs_open(&config, events, arg, hubs);
 
+	/* The caller waits, because a wait here would keep the connection reserved. */
+	if (status == BK_EUNREACHABLE && config.cluster != NULL)
+		call->awaits_hub = true;
 	if (status == BK_OK)
 		bk_hub_set_precision((*hubs)->hub, bk_api_hub_precision(c));
 	return (bk_api_report_logged(call, bk_api_result(status)));

@@ -8,9 +8,12 @@
 #include "api/api_impl.h"
 
 #include "base/log/log.h"
+#include "base/os/clock.h"
 
 #include <bsd/string.h>
 #include <sys/socket.h>
+
+#define REPEAT_INTERVAL (60 * BK_SECOND)
 
 static pthread_mutex_t logger_lock = PTHREAD_MUTEX_INITIALIZER;
 static void (*logger)(void *arg, const char *line);
@@ -54,6 +57,19 @@ deliver(void *arg)
 	(void)pthread_mutex_unlock(&logger_lock);
 }
 
+/* A call that waits for its servers logs the same error in each attempt. */
+static bool
+is_repeated(struct bk_connection *c, const char *error)
+{
+	int64_t now = bk_clock_now();
+
+	if (now < c->repeat_error_at && strcmp(error, c->last_error) == 0)
+		return (true);
+	(void)strlcpy(c->last_error, error, sizeof(c->last_error));
+	c->repeat_error_at = now + REPEAT_INTERVAL;
+	return (false);
+}
+
 static void
 collect(void *arg, enum bk_severity severity, const char *text)
 {
@@ -64,8 +80,11 @@ collect(void *arg, enum bk_severity severity, const char *text)
 	if (c == NULL)
 		return;
 	bk_api_name_settings(line, text);
-	if (severity == BK_LOG_ERROR)
+	if (severity == BK_LOG_ERROR) {
 		(void)strlcpy(c->logged, line, sizeof(c->logged));
+		if (bk_fiber_cancelled() || is_repeated(c, line))
+			return;
+	}
 	(void)bk_buf_put(&c->warnings, line, strlen(line) + 1);
 	(void)pthread_mutex_lock(&c->lock);
 	bk_api_post(c, &c->deliver_warnings);
