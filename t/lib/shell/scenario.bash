@@ -14,7 +14,8 @@ reading() {
 # await_step NAME STEP: waits until the program has paused at STEP.
 await_step() {
 	wait_until 300 has_reached "$@"
-	[ "$(tail -n 1 "$1.out")" = "$2" ] || fail "$(<"$1.out")"
+	# A warning may follow the step, because another thread prints it.
+	[ "$(grep -v ' bk: ' "$1.out" | tail -n 1)" = "$2" ] || fail "$(<"$1.out")"
 }
 
 has_reached() {
