@@ -353,7 +353,10 @@ cold_files = $(wildcard lib/api/settings.c lib/base/text/text*.c lib/crypto/tls.
 	core/spread.c core/lac.c core/lost.c core/permission.c core/watch.c ledger/ensemble.c \
 	ledger/id_probe.c ledger/writer_change.c ledger/writer_create.c \
 	name/shipper_state.c name/writer/named_log_next.c name/writer/named_log_rollover.c \
-	walk/log_ranges*.c worker/dead_letter.c))
+	walk/log_ranges*.c worker/dead_letter.c hub/hub_query.c \
+	ledger/writer_close.c ledger/writer_verify.c name/named_log_*.c) \
+	$(addprefix lib/api/,consumer.c hubs.c list.c logger.c outage.c sub_request.c) \
+	lib/wire/hedwig/hedwig_query.c)
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 # Unit tests spend their time in the code that they test, so they are not optimized.
