@@ -48,6 +48,8 @@ struct deliver_events {
 	/* Return the first id from `id` onwards that a subscription or a retention
 	 * policy of the topic needs. */
 	uint64_t (*next_needed)(void *arg, uint32_t topic, uint64_t id);
+	/* Return the time that is known to have passed since a date of the shard. */
+	int64_t (*age)(void *arg, int64_t date_ms);
 };
 
 /* The receiver of a shared subscription's messages; see

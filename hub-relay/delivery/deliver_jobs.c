@@ -72,8 +72,16 @@ attachment_job_delivery(const struct attachment *a, const struct job *j,
 	    .subscriber = intern_text(d->hub->names, a->subscriber),
 	    .delivery = count,
 	    .tries = j->tries,
-	    .suspect = j->suspect};
+	    .suspect = j->suspect,
+	    .had_last_try = j->last_try && !j->started};
 
+	if (j->tries > 0) {
+		int64_t age_ms = j->first_try_ms != 0 ?
+		    d->events.age(d->arg, j->first_try_ms) :
+		    0;
+
+		r.tried_ms = (uint64_t)MAX(age_ms, 1);
+	}
 	/* Decoding cannot fail, because a hub encoded the message. */
 	(void)bk_hub_message_decode(body, &r.message);
 	return (r);

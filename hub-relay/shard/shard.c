@@ -26,6 +26,14 @@ clock_ms(void *arg)
 	return (shard_clock_ms(arg));
 }
 
+static int64_t
+age_ms(void *arg, int64_t date_ms)
+{
+	int64_t now_ms = shard_clock_ms(arg);
+
+	return (now_ms - shard_convert_date(arg, date_ms));
+}
+
 static void
 free_workers(struct shard *s)
 {
@@ -260,7 +268,7 @@ create_parts(struct shard *s)
 	static const struct log_events events = {on_stored, shard_drained,
 	    log_failed};
 	static const struct deliver_events deliver_events = {clock_ms,
-	    position_moved, deferred_wake, watermark_next_needed};
+	    position_moved, deferred_wake, watermark_next_needed, age_ms};
 	struct bk_env *env = s->hub->runtime->env;
 
 	s->ending = env->ops->timer_new(env, report_failure, s);

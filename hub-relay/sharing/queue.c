@@ -140,7 +140,7 @@ queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,
 	 * lost with the shard's previous owner. */
 	JOBS_FOREACH(j, q->jobs)
 		if (j->started && j->holder == w->id && j->state != JOB_HELD) {
-			j->started = j->alone = false;
+			j->started = j->alone = j->last_try = false;
 			jobs_touch(q->jobs, j);
 		}
 }
@@ -157,7 +157,7 @@ queue_note(struct job_list *l, struct client *c, const struct job *j,
 		queue_expect(l->queue, j->due_ms);
 	if (w != NULL && kind == BK_OUTCOME_DONE)
 		w->failures = 0;
-	else if (w != NULL && kind == BK_OUTCOME_FAILED &&
+	else if (w != NULL && kind == BK_OUTCOME_FAILED && !j->postponed &&
 	    w->failures < FAILURES_MAX)
 		w->failures++;
 }

@@ -4,11 +4,17 @@
 #include <sys/param.h>
 
 #define VERSION 1
+#define DATE_MAX (UINT64_C(1) << 60) /* keeps a corrupt date from overflowing */
 /* The bits of the flags from this one upwards hold the wait. Older hubs ignore them. */
 #define WAIT_SHIFT 8
 /* These flags follow the 32 bits of the wait, and exist only without FLAG_RETRY. */
 #define FLAG_CHOSEN (UINT64_C(1) << 40)
 #define FLAG_PLACE (UINT64_C(1) << 41)
+/* Hubs up to 0.4.0 ignore the high halves of the 32-bit fields. Those of `since` and
+ * `tries` hold `first_try_ms`, and that of `failed_in` holds these flags. */
+#define HIGH_HALF (~(uint64_t)UINT32_MAX)
+#define EXTRA_LAST_TRY (UINT64_C(1) << 32)
+#define EXTRA_POSTPONED (UINT64_C(1) << 33)
 
 enum {
 	FLAG_DONE = 1, /* no further fields follow */
@@ -76,13 +82,35 @@ job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out)
 	    (job_stays_alone(j) ? FLAG_ALONE : 0U) |
 	    (j->suspect ? FLAG_SUSPECT : 0U) |
 	    (j->orphaned ? FLAG_ORPHANED : 0U);
+	uint64_t first_try = (uint64_t)j->first_try_ms;
+	uint64_t extra = (j->last_try ? EXTRA_LAST_TRY : 0) |
+	    (j->postponed ? EXTRA_POSTPONED : 0);
 	const uint64_t numbers[] = {j->id,
-	    j->state == JOB_DONE ? FLAG_DONE : flags, j->holder, j->since,
-	    j->tries, j->deliveries, j->failed_in, (uint64_t)j->due_ms};
+	    j->state == JOB_DONE ? FLAG_DONE : flags, j->holder,
+	    first_try << 32 | j->since, (first_try & HIGH_HALF) | j->tries,
+	    j->deliveries, extra | j->failed_in, (uint64_t)j->due_ms};
 
 	return (put_numbers(numbers,
 	    j->state == JOB_DONE ? 2 : sizeof(numbers) / sizeof(*numbers),
 	    out));
+}
+
+/* Decode the fields that follow the flags of an unfinished job. */
+static void
+get_fields(struct bk_cursor *c, struct job *j)
+{
+	uint64_t since, tries, extra;
+
+	j->holder = (uint32_t)bk_cursor_varint(c);
+	j->since = (uint32_t)(since = bk_cursor_varint(c));
+	j->tries = (uint32_t)(tries = bk_cursor_varint(c));
+	j->deliveries = (uint32_t)bk_cursor_varint(c);
+	j->failed_in = (uint32_t)(extra = bk_cursor_varint(c));
+	j->due_ms = (int64_t)(bk_cursor_varint(c) & INT64_MAX);
+	j->first_try_ms =
+	    (int64_t)MIN((tries & HIGH_HALF) | since >> 32, DATE_MAX);
+	j->last_try = (extra & EXTRA_LAST_TRY) != 0;
+	j->postponed = (extra & EXTRA_POSTPONED) != 0;
 }
 
 bool
@@ -106,12 +134,7 @@ job_record_get(struct bk_cursor *c, struct job *j)
 			j->chose_delay = (flags & FLAG_CHOSEN) != 0;
 			j->keeps_place = (flags & FLAG_PLACE) != 0;
 		}
-		j->holder = (uint32_t)bk_cursor_varint(c);
-		j->since = (uint32_t)bk_cursor_varint(c);
-		j->tries = (uint32_t)bk_cursor_varint(c);
-		j->deliveries = (uint32_t)bk_cursor_varint(c);
-		j->failed_in = (uint32_t)bk_cursor_varint(c);
-		j->due_ms = (int64_t)(bk_cursor_varint(c) & INT64_MAX);
+		get_fields(c, j);
 	}
 	return (!c->failed && j->id != 0);
 }

@@ -351,6 +351,12 @@ job_assign(struct job_list *l, struct job *j, enum job_state state,
 		j->status = j->alone ? 0 : j->status;
 		j->suspect |= j->orphaned || j->alone;
 		j->orphaned = true;
+		j->last_try &= j->alone;
+		j->postponed = false;
+		if (j->alone && j->delay_lasts) {
+			j->due_ms = now_ms + j->delay_ms;
+			j->chose_delay = true;
+		}
 		j->started = j->alone = false;
 	}
 	if (j->since == 0)
@@ -363,17 +369,28 @@ job_assign(struct job_list *l, struct job *j, enum job_state state,
 	jobs_touch(l, j);
 }
 
+/* A try that was withdrawn does not count as the first. */
+static void
+note_try(struct job *j, int64_t now_ms)
+{
+	if (j->tries == 0 || j->first_try_ms == 0)
+		j->first_try_ms = now_ms;
+}
+
 /* Record that the holder's try has ended without success. */
 static void
 end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
     int64_t now_ms)
 {
 	if (o->kind != BK_OUTCOME_RETURNED && o->tries > j->tries) {
+		/* A short try may not have been announced. */
+		if (!j->started || j->first_try_ms == 0)
+			note_try(j, now_ms);
 		end_chosen_delay(j);
 		j->tries = o->tries;
 		j->status = o->status;
 		j->failed_in |= job_bit(j->holder);
-		j->orphaned = j->suspect = false;
+		j->orphaned = j->suspect = j->postponed = false;
 	} else if (o->kind == BK_OUTCOME_RETURNED && j->state == JOB_HELD &&
 	    !j->started && j->deliveries > 0) {
 		j->deliveries--;
@@ -390,7 +407,9 @@ end_try(struct job_list *l, struct job *j, const struct bk_hub_outcome *o,
 		job_set_state(l, j, JOB_OPEN);
 		j->due_ms = MAX(j->due_ms, now_ms + o->delay_ms);
 	}
-	if (o->is_chosen && (j->state == JOB_OPEN || j->state == JOB_SENT)) {
+	j->postponed |= o->is_chosen;
+	if ((o->is_chosen || o->is_lasting) &&
+	    (j->state == JOB_OPEN || j->state == JOB_SENT)) {
 		j->due_ms = now_ms + o->delay_ms;
 		j->chose_delay = true;
 	}
@@ -413,12 +432,15 @@ jobs_apply(struct job_list *l, uint32_t from, const struct bk_hub_outcome *o,
 		return (NULL);
 	j->retry_ms = 0;
 	j->expedited = false;
+	j->last_try = o->is_last_try;
 	if (o->kind == BK_OUTCOME_STARTED ||
 	    o->kind == BK_OUTCOME_STARTED_ALONE) {
 		end_chosen_delay(j);
+		note_try(j, now_ms);
 		j->started = true;
 		j->alone = o->kind == BK_OUTCOME_STARTED_ALONE;
 		j->delay_ms = o->delay_ms;
+		j->delay_lasts = o->is_lasting;
 	} else {
 		end_try(l, j, o, now_ms);
 	}

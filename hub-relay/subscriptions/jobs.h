@@ -46,6 +46,9 @@ struct job {
 	int64_t due_ms;
 	/* When the only consumer, which has kept the job, tries it again; or 0. */
 	int64_t retry_ms;
+	/* When the first try that counts began, or 0. Like the date of a message, it does
+	 * not follow the jumps of the clock; see shard_convert_date(). */
+	int64_t first_try_ms;
 	struct job_load *load;
 	uint32_t size;   /* bytes that the job adds to `load` */
 	uint32_t holder; /* client id of the latest consumer */
@@ -62,8 +65,14 @@ struct job {
 	uint8_t status; /* the last exit status, or 0; it is not logged */
 	/* An operator has made the job due since its last try. */
 	bool expedited : 1;
-	/* The job itself chose `due_ms`, which therefore also holds in JOB_SENT and for
-	 * the next sole consumer. */
+	/* The job itself chose the delay after its latest try. */
+	bool postponed : 1;
+	/* The try that is running, or else the one that has failed, is the last. */
+	bool last_try : 1;
+	/* If the holder dies, `delay_ms` holds for a sole consumer too. */
+	bool delay_lasts : 1;
+	/* The job or the user chose `due_ms`, which therefore also holds in JOB_SENT and
+	 * for the next sole consumer. */
 	bool chose_delay : 1;
 	/* Despite that delay, the job fills the window of a consumer that reconnects. */
 	bool keeps_place : 1;

@@ -419,8 +419,13 @@ struct bk_hub_response {
 	/* Extension, in a delivery: the message may have killed a consumer, and
 	 * must run alone. */
 	bool suspect;
-	/* Extension, in a delivery: the rest of the retry delay that the job chose. */
+	/* Extension, in a delivery: a try that was declared the last has failed. */
+	bool had_last_try;
+	/* Extension, in a delivery: the rest of a chosen or lasting retry delay. */
 	uint64_t wait_ms;
+	/* Extension, in the delivery of a job that has failed: the time since its first
+	 * try, which may be 1 too high. It is 0 only from hubs up to 0.4.0. */
+	uint64_t tried_ms;
 
 	struct bk_bytes result; /* extension: encoded result of a query */
 	bool forbidden;         /* extension: permission denied */

@@ -7,6 +7,8 @@
 /* The exit status shares a number with the tries. Older hubs ignore those bits. */
 #define STATUS_SHIFT 32
 #define CHOSEN_BIT (UINT64_C(1) << 40)
+#define LASTING_BIT (UINT64_C(1) << 41)
+#define LAST_TRY_BIT (UINT64_C(1) << 42)
 
 static unsigned
 kind_bits(uint32_t level)
@@ -30,6 +32,8 @@ bk_hub_outcome_put(struct bk_buf *list, uint32_t level,
 		return (0);
 	if (bk_buf_put_varint(list,
 		(o->is_chosen ? CHOSEN_BIT : 0) |
+		    (o->is_lasting ? LASTING_BIT : 0) |
+		    (o->is_last_try ? LAST_TRY_BIT : 0) |
 		    (uint64_t)o->status << STATUS_SHIFT | o->tries) == -1)
 		return (-1);
 	return (bk_buf_put_varint(list, o->delay_ms));
@@ -48,6 +52,8 @@ bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
 		o->tries = (uint32_t)v;
 		o->status = (uint8_t)(v >> STATUS_SHIFT);
 		o->is_chosen = (v & CHOSEN_BIT) != 0;
+		o->is_lasting = (v & LASTING_BIT) != 0;
+		o->is_last_try = (v & LAST_TRY_BIT) != 0;
 		o->delay_ms = (uint32_t)bk_cursor_varint(list);
 	}
 	return (o->id != 0 && !list->failed);

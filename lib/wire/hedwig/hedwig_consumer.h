@@ -104,6 +104,8 @@ struct bk_hub_outcome {
 	uint32_t delay_ms; /* how long the message waits if it goes back */
 	uint8_t status;    /* the exit status of the last try, or 0 */
 	bool is_chosen;    /* the job itself chose the delay */
+	bool is_lasting;   /* the delay also holds for the next sole consumer */
+	bool is_last_try;  /* the job's time for retries is over */
 };
 
 /* Append an outcome to a list, in the encoding of a feature level. Level 1 has

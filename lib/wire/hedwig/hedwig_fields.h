@@ -112,6 +112,8 @@ enum { /* fields of PubSubResponse */
 	F_RES_TRIES_END = 1071,
 	F_RES_SUSPECT = 1072,
 	F_RES_WAIT = 1073,
+	F_RES_TRIED = 1074,
+	F_RES_LAST_TRY = 1075,
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };

@@ -129,6 +129,10 @@ set_extension_field(struct bk_hub_response *r, uint32_t number, uint64_t v)
 		r->suspect = v != 0;
 	else if (number == F_RES_WAIT)
 		r->wait_ms = v;
+	else if (number == F_RES_TRIED)
+		r->tried_ms = v;
+	else if (number == F_RES_LAST_TRY)
+		r->had_last_try = v != 0;
 	else if (number == F_RES_TRIES)
 		r->tries = (uint32_t)v;
 	else if (number == F_RES_TRIES_END)
@@ -269,6 +273,8 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_bytes(p, F_RES_JOBS, r->jobs);
 	p = bk_hub_put_nonzero(p, F_RES_SUSPECT, r->suspect);
 	p = bk_hub_put_nonzero(p, F_RES_WAIT, r->wait_ms);
+	p = bk_hub_put_nonzero(p, F_RES_TRIED, r->tried_ms);
+	p = bk_hub_put_nonzero(p, F_RES_LAST_TRY, r->had_last_try);
 	p = bk_hub_put_nonzero(p, F_RES_TRIES, r->tries);
 	p = bk_hub_put_nonzero(p, F_RES_TRIES_END, r->tries_end);
 	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
