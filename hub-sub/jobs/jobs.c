@@ -27,7 +27,16 @@ accept_message(struct destination *d, struct topic *t,
 		    TOPIC_TEXT(t));
 		all->warned = true;
 	}
-	job_arrived(j, (int64_t)MIN(delivery->wait_ms, UINT32_MAX) * BK_MS);
+	if (topic_is_skipped(t) ||
+	    bk_dead_letter_is_omitted(&all->machine.dead_letters, topic_name(t),
+		&j->base.message)) {
+		session_exempt_from_count(d->session);
+		bk_job_end(&j->base, BK_OUTCOME_DONE, 0);
+	} else {
+		bk_job_arrived(&j->base,
+		    (int64_t)MIN(delivery->wait_ms, UINT32_MAX) * BK_MS);
+	}
+	bk_jobs_run(&all->machine);
 	return (queue_accepts(all, t));
 }
 
@@ -36,11 +45,12 @@ accept_message(struct destination *d, struct topic *t,
 static void
 withdraw_tries(struct destination *d)
 {
-	const struct job *j;
+	const struct bk_job_base *job;
 
-	TAILQ_FOREACH(j, &((struct jobs *)d)->queue[RUNNING], next) {
-		try_report(j, BK_OUTCOME_TRIED, 0);
-		assignment_flush(j->topic);
+	TAILQ_FOREACH(job, &((struct jobs *)d)->machine.queue[BK_JOB_RUNNING],
+	    next) {
+		bk_job_report(job, BK_OUTCOME_TRIED, 0);
+		assignment_flush(((const struct job *)job)->topic);
 	}
 }
 
@@ -52,25 +62,31 @@ abandon_tries(struct destination *d)
 	const struct jobs *all = (struct jobs *)d;
 	int64_t unread =
 	    all->reader != NULL ? output_unread_from(all->reader) : INT64_MAX;
-	const struct job *j;
+	const struct bk_job_base *job;
 
-	TAILQ_FOREACH(j, &all->queue[RUNNING], next)
+	TAILQ_FOREACH(job, &all->machine.queue[BK_JOB_RUNNING], next) {
+		const struct job *j = (const struct job *)job;
+
 		if (session_is_signalled(d->session) || j->offset >= unread)
-			try_report(j, BK_OUTCOME_RETURNED, 0);
+			bk_job_report(job, BK_OUTCOME_RETURNED, 0);
 		else
 			try_report_start(j, false);
+	}
 }
 
 static void
 wake(struct destination *d, const struct topic *t, const struct bk_id_set *ids)
 {
-	static const enum job_state waiting[] = {READY, PAUSED, DUE, LAST_TRY};
-	struct job *j;
+	static const enum bk_job_state waiting[] = {BK_JOB_READY, BK_JOB_PAUSED,
+	    BK_JOB_DUE, BK_JOB_LAST_TRY};
+	struct bk_job_base *job;
 
 	for (size_t i = 0; i < sizeof(waiting) / sizeof(*waiting); i++)
-		TAILQ_FOREACH(j, &((struct jobs *)d)->queue[waiting[i]], next)
-			if (j->topic == t && bk_id_set_has(ids, j->message.id))
-				job_steered(j);
+		TAILQ_FOREACH(job,
+		    &((struct jobs *)d)->machine.queue[waiting[i]], next)
+			if (((struct job *)job)->topic == t &&
+			    bk_id_set_has(ids, job->message.id))
+				bk_job_wake(job);
 }
 
 static bool
@@ -78,7 +94,7 @@ is_publishing(const void *arg)
 {
 	const struct jobs *all = arg;
 
-	return (!TAILQ_EMPTY(&all->queue[DEAD_LETTER]));
+	return (!TAILQ_EMPTY(&all->machine.queue[BK_JOB_DEAD_LETTER]));
 }
 
 static struct destination_limits
@@ -87,7 +103,7 @@ limits(const struct destination *d)
 	const struct jobs *all = (const struct jobs *)d;
 	struct destination_limits l = all->limits;
 
-	l.exclusive = all->suspects > 0;
+	l.exclusive = all->machine.suspects > 0;
 	return (l);
 }
 
@@ -96,22 +112,21 @@ is_busy(const struct destination *d)
 {
 	const struct jobs *all = (const struct jobs *)d;
 
-	return (all->nrunning > 0 || !TAILQ_EMPTY(&all->queue[READY]) ||
-	    !TAILQ_EMPTY(&all->queue[DUE]) || is_publishing(all) ||
-	    !TAILQ_EMPTY(&all->queue[LAST_TRY]));
+	return (all->machine.count[BK_JOB_RUNNING] > 0 ||
+	    !TAILQ_EMPTY(&all->machine.queue[BK_JOB_READY]) ||
+	    !TAILQ_EMPTY(&all->machine.queue[BK_JOB_DUE]) ||
+	    is_publishing(all) ||
+	    !TAILQ_EMPTY(&all->machine.queue[BK_JOB_LAST_TRY]));
 }
 
 static void
 jobs_free(struct destination *d)
 {
 	struct jobs *all = (struct jobs *)d;
-	struct job *j, *next;
 
 	if (all->commands != NULL)
 		commands_free(all->commands);
-	for (int state = 0; state < NSTATES; state++)
-		TAILQ_FOREACH_SAFE(j, &all->queue[state], next, next)
-			job_free(j);
+	bk_jobs_fini(&all->machine, job_free);
 	if (all->reader != NULL)
 		all->reader->ops->free(all->reader);
 	bk_timer_free(all->pace_timer);
@@ -136,6 +151,7 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	struct jobs *all = calloc(1, sizeof(*all));
 	const struct output_owner owner = {job_reader_responded, is_publishing,
 	    all};
+	bool has_reader = o->command == NULL;
 
 	if (all == NULL ||
 	    (all->pace_timer =
@@ -145,15 +161,23 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	}
 	all->base = (struct destination){.ops = &ops, .session = s};
 	all->o = o;
-	all->loop = hubs->loop;
-	all->dead_letters = (struct bk_dead_letters){.hub = hubs->hub,
-	    .ops = &job_dead_letter_ops,
+	/* With --ack=fd:N, the order is kept if a failed message fills the window. */
+	all->machine = (struct bk_jobs){.ops = &job_ops,
+	    .owner = all,
+	    .loop = hubs->loop,
+	    .keeps_order =
+		has_reader ? o->prefs.window == 1 : o->jobs == 1 || o->in_order,
+	    .isolates = !has_reader || o->max_tries != 0,
+	    .logs_only_rejections = has_reader,
+	    .command = has_reader ? NULL : o->command[0],
+	    .slots = has_reader ? UINT32_MAX : (uint32_t)o->jobs};
+	all->machine.dead_letters = (struct bk_dead_letters){.hub = hubs->hub,
 	    .topic = o->dead_letter,
 	    .subscriber = o->subscriber,
 	    .patterns = o->patterns,
 	    .npatterns = o->npatterns,
 	    .keyring = o->keyring};
-	all->suspect_wait = BK_SUSPECT_WAIT;
+	bk_jobs_init(&all->machine);
 	queue_init(all);
 	pace_init(all);
 	if (o->command != NULL)

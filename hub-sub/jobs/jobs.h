@@ -1,6 +1,7 @@
 /*
  * jobs.h - the destination for messages that can fail: those for a command, and
- * those that a reader acknowledges with --ack=fd:N. job.c describes the life of a job.
+ * those that a reader acknowledges with --ack=fd:N.
+ * lib/client/worker/job.c describes the life of a job.
  */
 #ifndef SUB_JOBS_H
 #define SUB_JOBS_H

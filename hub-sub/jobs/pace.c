@@ -13,7 +13,8 @@
 void
 pace_update(struct jobs *all, int64_t now)
 {
-	const struct bk_retry_limits rule = bk_retry_limits(&all->rule, now);
+	const struct bk_retry_limits rule =
+	    bk_retry_limits(&all->machine.rule, now);
 	struct destination_limits *l = &all->limits;
 	int64_t until = rule.until;
 
@@ -27,6 +28,8 @@ pace_update(struct jobs *all, int64_t now)
 		l->paused = true;
 		until = MIN(until, now < fetch_at ? fetch_at : all->rate.next);
 	}
+	all->machine.limits = rule;
+	all->machine.limits.paused = l->paused;
 	if (until != BK_FOREVER)
 		bk_timer_set(all->pace_timer, until - now);
 	session_wake(all->base.session);
@@ -35,13 +38,13 @@ pace_update(struct jobs *all, int64_t now)
 void
 pace_init(struct jobs *all)
 {
-	all->rule.max_tries = (uint32_t)all->o->max_tries;
+	all->machine.rule.max_tries = (uint32_t)all->o->max_tries;
 	if (!all->o->once) {
-		all->rule.delay_first = all->o->delay_first;
-		all->rule.delay_max = all->o->delay_max;
+		all->machine.rule.delay_first = all->o->delay_first;
+		all->machine.rule.delay_max = all->o->delay_max;
 	}
 	if (all->o->dead_letter != NULL && all->o->command != NULL)
-		all->rule.advice =
+		all->machine.rule.advice =
 		    "; exit status 65 sets a bad message aside at once";
 	if (all->o->rate_count != 0)
 		rate_init(&all->rate, all->o->rate_count, all->o->rate_period);
@@ -53,7 +56,7 @@ pace_note_start(struct jobs *all)
 {
 	int64_t now = bk_clock_now();
 
-	bk_retry_started(&all->rule, now);
+	bk_retry_started(&all->machine.rule, now);
 	rate_note_start(&all->rate, now);
 	pace_update(all, now);
 }
@@ -63,6 +66,6 @@ pace_note_end(const struct job *j)
 {
 	int64_t now = bk_clock_now();
 
-	bk_retry_ended(&j->all->rule, j->tries.status, now);
+	bk_retry_ended(&j->all->machine.rule, j->base.tries.status, now);
 	pace_update(j->all, now);
 }

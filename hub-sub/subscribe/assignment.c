@@ -99,32 +99,32 @@ assignment_attachment(const struct topic *t)
 	return (t->sub != NULL ? bk_hub_attachment(t->sub).number : 0);
 }
 
-bool
-assignment_is_lost(const struct topic *t, uint64_t id)
+static bool
+is_lost(const struct topic *t, uint64_t id)
 {
 	if (t->session->worker != NULL)
 		return (t->sub == NULL || !worker_holds(t, id));
 	return (t->session->o->subscriber != NULL && t->sub == NULL);
 }
 
-enum assignment
+enum bk_assignment
 assignment_check(const struct topic *t, uint64_t id, uint32_t *attachment)
 {
 	struct bk_hub_attachment now;
 
 	if (t->session->o->subscriber == NULL)
-		return (ASSIGNMENT_HELD);
-	if (assignment_is_lost(t, id))
-		return (ASSIGNMENT_LOST);
+		return (BK_ASSIGNMENT_HELD);
+	if (is_lost(t, id))
+		return (BK_ASSIGNMENT_LOST);
 	now = bk_hub_attachment(t->sub);
 	if (!now.active)
-		return (ASSIGNMENT_UNKNOWN);
+		return (BK_ASSIGNMENT_UNKNOWN);
 	if (bk_id_set_has(&t->skipped, id))
-		return (ASSIGNMENT_SKIPPED);
+		return (BK_ASSIGNMENT_SKIPPED);
 	if (now.number == *attachment)
-		return (ASSIGNMENT_HELD);
+		return (BK_ASSIGNMENT_HELD);
 	if (id <= now.position)
-		return (ASSIGNMENT_CONSUMED);
+		return (BK_ASSIGNMENT_CONSUMED);
 	*attachment = now.number;
-	return (ASSIGNMENT_HELD);
+	return (BK_ASSIGNMENT_HELD);
 }

@@ -5,18 +5,8 @@
 #ifndef SUB_ASSIGNMENT_H
 #define SUB_ASSIGNMENT_H
 
+#include "client/worker/job.h"
 #include "hub-sub/subscribe/topic.h"
-#include "wire/hedwig/hedwig_consumer.h"
-
-enum assignment {
-	ASSIGNMENT_HELD,
-	/* hub-sub cannot tell until it has reconnected whether the message is
-	 * still assigned to it. */
-	ASSIGNMENT_UNKNOWN,
-	ASSIGNMENT_CONSUMED, /* the subscription has moved past the message */
-	ASSIGNMENT_SKIPPED,  /* an operator has finished the message */
-	ASSIGNMENT_LOST,     /* another process may have the message now */
-};
 
 /* Start tracking a message on behalf of `owner`. Return 0, or -1 if out of memory. */
 int assignment_begin(struct topic *t, uint64_t id, void *owner);
@@ -37,13 +27,10 @@ bool assignment_is_stored(const struct topic *t);
 /* Return the attachment number of the topic's subscription. The number changes
  * each time hub-sub resubscribes, for example after a lost connection. */
 uint32_t assignment_attachment(const struct topic *t);
-/* Return true if the message `id` may now be assigned to another process, so
- * that assignment_check() would return ASSIGNMENT_LOST. */
-bool assignment_is_lost(const struct topic *t, uint64_t id);
 /* Return whether hub-sub may still process the message `id`. *attachment is the
  * value that assignment_attachment() had when the message was last known to be
- * assigned to this process. It is updated if the result is ASSIGNMENT_HELD. */
-enum assignment assignment_check(const struct topic *t, uint64_t id,
+ * assigned to this process. It is updated if the result is BK_ASSIGNMENT_HELD. */
+enum bk_assignment assignment_check(const struct topic *t, uint64_t id,
     uint32_t *attachment);
 
 #endif

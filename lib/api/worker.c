@@ -204,9 +204,9 @@ check_settings(struct bk_api_call *call)
 	char cause[BK_API_TEXT];
 	const char *why;
 
-	w->rule.max_tries = (uint32_t)o->max_tries;
-	if (bk_parse_retry_delay(o->retry_delay, &w->rule.delay_first,
-		&w->rule.delay_max, &why) == -1)
+	w->jobs.rule.max_tries = (uint32_t)o->max_tries;
+	if (bk_parse_retry_delay(o->retry_delay, &w->jobs.rule.delay_first,
+		&w->jobs.rule.delay_max, &why) == -1)
 		return (bk_api_fail(call->why, BK_INVALID,
 		    "retry-delay: '%s' %s", o->retry_delay, why));
 	if (o->dead_letter == NULL && o->max_tries != 0)
@@ -276,14 +276,18 @@ attach(const struct bk_api_call *call, struct bk_worker *w,
 	    sizeof(w->subscriber_name));
 	w->pattern = name->is_pattern ? w->name : NULL;
 	w->capacity = params.window;
-	w->dead_letters = (struct bk_dead_letters){.hub = hub,
-	    .ops = &bk_api_dead_letter_ops,
+	w->jobs.dead_letters = (struct bk_dead_letters){.hub = hub,
 	    .topic =
 		*w->dead_letter_topic != '\0' ? w->dead_letter_topic : NULL,
 	    .subscriber = w->subscriber_name,
 	    .patterns = &w->pattern,
 	    .npatterns = name->is_pattern,
 	    .keyring = w->settings.keyring};
+	w->jobs.ops = &bk_api_job_ops;
+	w->jobs.owner = w;
+	w->jobs.loop = w->c->loop;
+	w->jobs.isolates = w->jobs.rule.max_tries != 0;
+	bk_jobs_init(&w->jobs);
 	if (bk_api_outage_init(&w->outage, w->c, hub) == -1 ||
 	    bk_hub_set_consumer(hub, BK_ROLE_WORKER | BK_ROLE_INDIVIDUAL, NULL,
 		NULL) == -1 ||
@@ -297,25 +301,12 @@ attach(const struct bk_api_call *call, struct bk_worker *w,
 	return (bk_api_hubs_wait(w->c, w->hubs, &w->progress, BK_FOREVER));
 }
 
-static void
-free_jobs(struct bk_job_list *list)
-{
-	struct bk_api_job *j;
-
-	while ((j = TAILQ_FIRST(&list->jobs)) != NULL) {
-		bk_timer_free(j->timer);
-		bk_api_job_release(bk_job_list_remove(list, j));
-	}
-}
-
 /* Free what belongs to the loop, and prepare for another attempt at opening. */
 static void
 detach(struct bk_worker *w)
 {
 	bk_subscriber_free(w->subscriber);
-	free_jobs(&w->waiting);
-	free_jobs(&w->offered);
-	free_jobs(&w->dying);
+	bk_jobs_fini(&w->jobs, bk_api_job_release);
 	bk_holder_free(w->holder);
 	free_ended_sources(w);
 	bk_timer_free(w->timer);
@@ -330,7 +321,8 @@ detach(struct bk_worker *w)
 	w->holder = NULL;
 	w->timer = NULL;
 	w->hubs = NULL;
-	w->suspect = NULL;
+	TAILQ_INIT(&w->offered.jobs);
+	w->offered.count = 0;
 	w->outage = (struct bk_api_outage){0};
 	w->progress = (struct bk_event){0};
 	w->is_scheduled = w->is_attached = w->was_detached = false;
@@ -370,15 +362,16 @@ static enum bk_status
 await_dead_letters(struct bk_worker *w)
 {
 	enum bk_status status = BK_OK;
-	struct bk_api_job *j;
+	const uint32_t *count = w->jobs.count;
+	struct bk_job_base *j;
 
-	TAILQ_FOREACH(j, &w->dying.jobs, link)
-		if (j->timer != NULL)
-			bk_timer_set(j->timer, 0);
-	while (status == BK_OK && w->dying.count > 0)
+	TAILQ_FOREACH(j, &w->jobs.queue[BK_JOB_PAUSED], next)
+		bk_job_wake(j);
+	while (status == BK_OK &&
+	    count[BK_JOB_PAUSED] + count[BK_JOB_DEAD_LETTER] > 0)
 		status =
 		    bk_api_hubs_wait(w->c, w->hubs, &w->progress, BK_FOREVER);
-	return (status != BK_OK ? status : w->unstored);
+	return (status != BK_OK ? status : w->jobs.unstored);
 }
 
 static int
@@ -389,7 +382,7 @@ close_worker(struct bk_api_call *call)
 	char cause[BK_API_TEXT];
 	int letters, result;
 
-	w->is_closing = true;
+	w->jobs.is_closing = true;
 	bk_api_worker_round(w);
 	bk_holder_update(w->holder);
 	/* An interrupted call does not let the loop send the outcomes. */
@@ -424,13 +417,10 @@ new_handle(struct bk_connection *c)
 	(void)pthread_mutex_init(&w->lock, NULL);
 	(void)pthread_cond_init(&w->round_ended, NULL);
 	bk_notifier_init(&w->notifier);
-	TAILQ_INIT(&w->waiting.jobs);
 	TAILQ_INIT(&w->offered.jobs);
 	TAILQ_INIT(&w->running.jobs);
 	TAILQ_INIT(&w->answered.jobs);
-	TAILQ_INIT(&w->dying.jobs);
 	w->last_receipt = bk_receipts_base();
-	w->suspect_wait = BK_SUSPECT_WAIT;
 	w->untaken_max = BK_UNTAKEN_MAX;
 	return (w);
 }

@@ -1,8 +1,8 @@
 /*
  * worker_impl.h - the state of a worker handle.
  *
- * A job passes through the lists `waiting`, `offered`, `running` and `answered`, and
- * through `dying` if it becomes a dead letter. A retry waits in the hub. The application's
+ * The state machine of lib/client/worker/job.h starts a try by offering the job, which then
+ * passes through the lists `offered`, `running` and `answered`. The application's
  * threads only move jobs from `offered` to `answered` (worker_take.c). The connection's
  * thread does the rest, in rounds that each handle all changes since the previous one.
  *
@@ -15,7 +15,7 @@
 #include "base/id_set.h"
 #include "client/hub/hub_table.h"
 #include "client/worker/holder.h"
-#include "client/worker/tries.h"
+#include "client/worker/job.h"
 
 /* An untaken job normally goes back to the hub after this time. */
 #define BK_UNTAKEN_MAX BK_SECOND
@@ -31,15 +31,14 @@ struct bk_job_source {
 };
 
 struct bk_api_job {
+	/* The status of its try stays -1 if the job is handed back. */
+	struct bk_job_base base;
 	struct bk_job visible;
 	/* One for the connection's thread, and one while the application has the job. */
 	_Atomic unsigned references;
 	TAILQ_ENTRY(bk_api_job) link;
 	struct bk_job_source *source;
-	struct bk_hub_message message; /* It points into `content`. */
 	struct bk_details *details;
-	/* The status stays -1 if the job is handed back. */
-	struct bk_tries tries;
 	char *reason;      /* Why the try has failed, or NULL. */
 	const char *stale; /* Why an answer would come too late, or NULL. */
 	int64_t since;     /* When the job arrived, was offered or was taken. */
@@ -47,10 +46,6 @@ struct bk_api_job {
 	bool is_risky;
 	bool was_offered;
 	bool is_announced; /* The hub has been told of the try. */
-	struct bk_dead_move move;
-	/* These two repeat the publishing of a dead letter after an error. */
-	struct bk_timer *timer;
-	int64_t error_delay;
 	uint8_t content[];
 };
 
@@ -95,16 +90,11 @@ struct bk_worker {
 	struct bk_subscriber *subscriber;
 	LIST_HEAD(, bk_job_source) sources, ended_sources;
 	struct bk_holder *holder;
-	struct bk_job_list waiting, dying;
+	struct bk_jobs jobs;
+	int64_t round_time; /* When the current round began. */
 	struct bk_timer *timer;
 	bool is_scheduled;  /* A round ends this loop iteration. */
 	bool may_have_lost; /* Jobs may be detached, reassigned or skipped. */
-
-	struct bk_retry_rule rule;
-	struct bk_retry_limits limits;
-	struct bk_dead_letters dead_letters;
-	struct bk_api_job *suspect; /* It runs alone, or is about to. */
-	int64_t suspect_wait;
 
 	/* The part of the window that is in use; see worker_round.c. */
 	uint32_t capacity;
@@ -114,15 +104,12 @@ struct bk_worker {
 	uint64_t returned_with;
 
 	struct bk_event progress; /* Opening and closing wait for it. */
-	bool is_attached, is_closing;
+	bool is_attached;
 	/* The hubs have ended a subscription that still exists, so answers may be lost. */
 	bool was_detached;
-	/* Why a dead letter was given up during closing, or BK_OK. */
-	enum bk_status unstored;
 	/* The next round copies `error` to `end`. The text does not change afterwards. */
 	int error;
 	char why[BK_API_TEXT];
-	struct bk_log_ratelimit failures;
 	size_t warnings;
 };
 
@@ -135,30 +122,24 @@ struct bk_api_job *bk_job_list_remove(struct bk_job_list *list,
 /* Move all jobs of `from` to the end of `to`. */
 void bk_job_list_move(struct bk_job_list *to, struct bk_job_list *from);
 /* Drop a reference. The last one frees the job. */
-void bk_api_job_release(struct bk_api_job *j);
+void bk_api_job_release(struct bk_job_base *job);
 /* Run a round at the end of this loop iteration. */
 void bk_api_worker_schedule(struct bk_worker *w);
 /* Stop accepting jobs, and make `result` final unless there was an earlier error. */
 void bk_api_worker_fail(struct bk_worker *w, int result, const char *why);
 void bk_api_worker_out_of_memory(void *worker);
-/* Copy a delivery, whose decrypted message is `m`. Return NULL if out of memory. */
-struct bk_api_job *bk_api_job_new(struct bk_job_source *source,
-    const struct bk_hub_response *delivery, const struct bk_hub_message *m);
-/* Return false if the job has been reassigned, or skipped by an operator. */
-bool bk_api_job_is_ours(const struct bk_api_job *j);
-/* Report an outcome after which the worker keeps the job. */
-void bk_api_job_report(const struct bk_api_job *j, struct bk_hub_outcome o);
-/* Report the last outcome of a job that is in no list, and release it. */
-void bk_api_job_end(struct bk_api_job *j, enum bk_hub_outcome_kind kind,
-    int64_t delay);
+/* Accept a delivery; see bk_holder_ops.take. */
+bool bk_api_job_arrived(void *source, const struct bk_hub_response *delivery);
 
 /* The functions below are in worker_try.c. */
 
-/* Accept a delivery; see bk_holder_ops.take. */
-bool bk_api_job_arrived(void *source, const struct bk_hub_response *delivery);
+/* Return false if the job has been reassigned, or skipped by an operator. */
+bool bk_api_job_is_ours(const struct bk_api_job *j);
+/* Return true if the job may have gone to another worker, because its hub is lost. */
+bool bk_api_job_is_detached(const struct bk_api_job *j);
 /* Act on the status of a job that is in no list. */
 void bk_api_job_conclude(struct bk_api_job *j, int64_t now);
-extern const struct bk_dead_letter_ops bk_api_dead_letter_ops;
+extern const struct bk_job_ops bk_api_job_ops;
 
 /* The functions below are in worker_round.c. */
 

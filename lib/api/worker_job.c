@@ -1,6 +1,11 @@
-/* worker_job.c - stores the jobs of a worker, and reports their outcomes. */
+/* worker_job.c - turns the deliveries of a worker into jobs, and stores them. */
 #include "api/worker_impl.h"
 
+#include "client/hub/hub_encrypt.h"
+#include "config/keys/keyring_file.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 void
@@ -27,8 +32,10 @@ bk_job_list_move(struct bk_job_list *to, struct bk_job_list *from)
 }
 
 void
-bk_api_job_release(struct bk_api_job *j)
+bk_api_job_release(struct bk_job_base *job)
 {
+	struct bk_api_job *j = (struct bk_api_job *)job;
+
 	if (--j->references > 0)
 		return;
 	free(j->details);
@@ -63,25 +70,22 @@ bk_api_worker_out_of_memory(void *worker)
 	bk_api_worker_fail(worker, BK_SYSTEM, "out of memory");
 }
 
-struct bk_api_job *
-bk_api_job_new(struct bk_job_source *source,
-    const struct bk_hub_response *delivery, const struct bk_hub_message *m)
+/* Copy a delivery, whose decrypted message is `m`. Return NULL if out of memory. */
+static struct bk_api_job *
+new_job(struct bk_job_source *source, const struct bk_hub_response *delivery,
+    const struct bk_hub_message *m)
 {
-	const struct bk_worker *w = source->worker;
+	struct bk_worker *w = source->worker;
+	struct bk_bytes topic = bk_text_bytes(source->name);
 	struct bk_details *details =
-	    bk_api_details_new(bk_text_bytes(source->name), m,
-		(uint64_t)delivery->tries + 1, NULL);
-	struct bk_api_job *j =
-	    malloc(sizeof(*j) + m->body.len + 1 + m->header.len);
-	bool counts_tries = w->rule.max_tries != 0;
-	uint8_t *header;
+	    bk_api_details_new(topic, m, (uint64_t)delivery->tries + 1, NULL);
+	struct bk_api_job *j = malloc(sizeof(*j) + bk_job_content_size(m));
 
 	if (details == NULL || j == NULL) {
 		free(details);
 		free(j);
 		return (NULL);
 	}
-	header = j->content + m->body.len + 1;
 	*j = (struct bk_api_job){
 	    .visible = {.id = m->id,
 		.time_ms = m->time_ms,
@@ -91,53 +95,72 @@ bk_api_job_new(struct bk_job_source *source,
 		.details = details},
 	    .references = 1,
 	    .source = source,
-	    .message = {.id = m->id,
-		.body = {j->content, m->body.len},
-		.header = {header, m->header.len}},
 	    .details = details,
-	    .tries = bk_tries_of(delivery, counts_tries),
 	    .since = bk_clock_coarse(),
-	    .is_risky =
-		counts_tries && (delivery->delivery > 1 || delivery->suspect),
+	    .is_risky = w->jobs.isolates &&
+		(delivery->delivery > 1 || delivery->suspect),
 	};
-	if (m->body.len > 0)
-		memcpy(j->content, m->body.data, m->body.len);
-	j->content[m->body.len] = '\0';
-	if (m->header.len > 0)
-		memcpy(header, m->header.data, m->header.len);
+	bk_job_add(&w->jobs, &j->base, topic, delivery, m, j->content);
 	return (j);
 }
 
+/* A message that cannot be decrypted ends the worker, and stays for one with the key. */
+static bool
+decrypt(const struct bk_job_source *s, struct bk_hub_message *m)
+{
+	struct bk_worker *w = s->worker;
+	enum bk_status status =
+	    bk_hub_decrypt(w->settings.keyring, bk_text_bytes(s->name), m);
+	char why[BK_API_TEXT];
+
+	if (status == BK_OK)
+		return (true);
+	(void)snprintf(why, sizeof(why), "%s: message %" PRIu64 ": %s", s->name,
+	    m->id,
+	    status == BK_ESEALED || status == BK_EPLAIN ?
+		bk_api_status_text(w->c, status) :
+		bk_decrypt_status_text(w->settings.keyring, status));
+	bk_api_worker_fail(w, bk_api_result(status), why);
+	return (false);
+}
+
+/* Return true if a message is acknowledged without a try. */
+static bool
+is_omitted(const struct bk_job_source *s, const struct bk_hub_message *m)
+{
+	struct bk_worker *w = s->worker;
+	struct bk_bytes topic = bk_text_bytes(s->name);
+
+	return (bk_id_set_has(&s->skipped, m->id) ||
+	    (w->pattern != NULL &&
+		strcmp(s->name, w->dead_letter_topic) == 0) ||
+	    bk_dead_letter_is_omitted(&w->jobs.dead_letters, topic, m));
+}
+
 bool
-bk_api_job_is_ours(const struct bk_api_job *j)
+bk_api_job_arrived(void *source, const struct bk_hub_response *delivery)
 {
-	const struct bk_job_source *s = j->source;
+	struct bk_job_source *s = source;
+	struct bk_worker *w = s->worker;
+	struct bk_hub_message m = delivery->message;
+	struct bk_api_job *j;
 
-	if (s->worker->error == BK_FENCED || s->worker->error == BK_NOT_FOUND)
+	if (is_omitted(s, &m)) {
+		bk_holder_conclude(w->holder, s,
+		    &(struct bk_hub_outcome){.id = m.id,
+			.kind = BK_OUTCOME_DONE});
+		return (true);
+	}
+	if (!decrypt(s, &m))
 		return (false);
-	return (bk_holder_has(s->worker->holder, s, j->message.id) &&
-	    !bk_id_set_has(&s->skipped, j->message.id));
-}
-
-void
-bk_api_job_report(const struct bk_api_job *j, struct bk_hub_outcome o)
-{
-	if (j->source->sub != NULL && bk_hub_report(j->source->sub, &o) == -1)
-		bk_api_worker_out_of_memory(j->source->worker);
-}
-
-void
-bk_api_job_end(struct bk_api_job *j, enum bk_hub_outcome_kind kind,
-    int64_t delay)
-{
-	const struct bk_hub_outcome o =
-	    bk_tries_outcome(&j->tries, j->message.id, kind, delay);
-	struct bk_worker *w = j->source->worker;
-
-	if (w->suspect == j)
-		w->suspect = NULL;
-	bk_holder_conclude(w->holder, j->source, &o);
-	if (kind == BK_OUTCOME_FAILED && j->source->sub != NULL)
-		bk_hub_track_outcomes(j->source->sub);
-	bk_api_job_release(j);
+	if ((j = new_job(s, delivery, &m)) == NULL) {
+		bk_api_worker_out_of_memory(w);
+		return (false);
+	}
+	bk_job_arrived(&j->base, 0);
+	if (w->jobs.count[BK_JOB_READY] > 0) {
+		w->has_untaken = true;
+		bk_api_worker_schedule(w);
+	}
+	return (true);
 }

@@ -23,27 +23,27 @@ first(const struct bk_job_list *list)
 static bool
 is_ending(const struct bk_worker *w)
 {
-	return (w->is_closing || w->error != BK_OK);
+	return (w->jobs.is_closing || w->error != BK_OK);
 }
 
 static bool
 is_restricted(const struct bk_worker *w)
 {
-	return (w->limits.one_at_a_time ||
-	    bk_hub_choice_is_narrow(w->limits.choice));
+	return (w->jobs.limits.one_at_a_time ||
+	    bk_hub_choice_is_narrow(w->jobs.limits.choice));
 }
 
 struct bk_holder_limits
 bk_api_worker_limits(void *worker)
 {
 	const struct bk_worker *w = worker;
-	bool has_next = w->limits.one_at_a_time && w->has_untaken;
+	bool has_next = w->jobs.limits.one_at_a_time && w->has_untaken;
 
 	return ((struct bk_holder_limits){.window = w->capacity,
 	    .capacity = w->capacity,
-	    .wanted = has_next ? 0 : bk_retry_wanted(&w->limits),
-	    .choice = w->limits.choice,
-	    .is_paused = w->limits.paused || w->suspect != NULL,
+	    .wanted = has_next ? 0 : bk_retry_wanted(&w->jobs.limits),
+	    .choice = w->jobs.limits.choice,
+	    .is_paused = w->jobs.limits.paused || w->jobs.suspects > 0,
 	    .is_ending = is_ending(w)});
 }
 
@@ -55,12 +55,6 @@ conclude_all(struct bk_job_list *list, int64_t now)
 }
 
 /* The callers of the functions below hold the worker's lock. */
-
-static void
-hand_back(struct bk_job_list *list, struct bk_api_job *j, int64_t delay)
-{
-	bk_api_job_end(bk_job_list_remove(list, j), BK_OUTCOME_RETURNED, delay);
-}
 
 /* The application may take and answer further jobs during the first pass. */
 static void
@@ -76,54 +70,64 @@ collect_answers(struct bk_worker *w, int64_t now)
 	w->has_failure = false;
 }
 
+/* Make the jobs on offer READY again, in their order. */
 static void
-drop_lost(struct bk_job_list *list)
+withdraw_offers(struct bk_worker *w)
+{
+	struct bk_api_job *j;
+
+	while ((j = TAILQ_LAST(&w->offered.jobs, bk_job_queue)) != NULL)
+		bk_job_withdraw(&bk_job_list_remove(&w->offered, j)->base,
+		    true);
+}
+
+/* Without its hub, a job cannot start, because its try cannot be announced. */
+static void
+drop_lost_untaken(struct bk_worker *w)
+{
+	struct bk_job_base *job, *next_job;
+	struct bk_api_job *j, *next;
+
+	TAILQ_FOREACH_SAFE(j, &w->offered.jobs, link, next)
+		if (bk_api_job_is_detached(j) || !bk_api_job_is_ours(j))
+			bk_job_end(&bk_job_list_remove(&w->offered, j)->base,
+			    BK_OUTCOME_RETURNED, 0);
+	TAILQ_FOREACH_SAFE(job, &w->jobs.queue[BK_JOB_READY], next, next_job) {
+		j = (struct bk_api_job *)job;
+		if (bk_api_job_is_detached(j) || !bk_api_job_is_ours(j))
+			bk_job_end(job, BK_OUTCOME_RETURNED, 0);
+	}
+}
+
+static void
+drop_lost_running(struct bk_worker *w)
 {
 	struct bk_api_job *j, *next;
 
-	TAILQ_FOREACH_SAFE(j, &list->jobs, link, next) {
+	TAILQ_FOREACH_SAFE(j, &w->running.jobs, link, next) {
 		if (bk_api_job_is_ours(j))
 			continue;
 		j->stale =
 		    "the job has been skipped, or may belong to another worker now";
-		hand_back(list, j, 0);
+		bk_job_end(&bk_job_list_remove(&w->running, j)->base,
+		    BK_OUTCOME_RETURNED, 0);
 	}
-}
-
-/* Without its hub, a job may have gone to another worker, and its try cannot be announced. */
-static bool
-is_detached(const struct bk_api_job *j)
-{
-	return (j->source->sub == NULL ||
-	    !bk_hub_attachment(j->source->sub).active);
-}
-
-static void
-withdraw_detached(struct bk_worker *w)
-{
-	struct bk_api_job *j, *next;
-
-	TAILQ_FOREACH_SAFE(j, &w->offered.jobs, link, next)
-		if (is_detached(j))
-			hand_back(&w->offered, j, 0);
 }
 
 static void
 drop_unwanted(struct bk_worker *w, int64_t now)
 {
 	if (w->may_have_lost || bk_api_worker_has_old_offer(w, now))
-		withdraw_detached(w);
+		drop_lost_untaken(w);
 	if (w->may_have_lost) {
 		w->may_have_lost = false;
-		drop_lost(&w->waiting);
-		drop_lost(&w->offered);
-		drop_lost(&w->running);
+		drop_lost_running(w);
 	}
-	if (w->is_closing)
+	if (w->jobs.is_closing)
 		conclude_all(&w->running, now);
 	if (is_ending(w)) {
 		conclude_all(&w->offered, now);
-		conclude_all(&w->waiting, now);
+		bk_jobs_hand_back(&w->jobs, BK_JOB_READY);
 	}
 }
 
@@ -132,15 +136,16 @@ static void
 announce_tries(struct bk_worker *w, int64_t now)
 {
 	struct bk_api_job *j;
+	struct bk_hub_outcome start;
 
 	TAILQ_FOREACH_REVERSE(j, &w->running.jobs, bk_job_queue, link) {
 		if (j->is_announced)
 			break;
 		j->is_announced = true;
-		bk_retry_started(&w->rule, now);
-		bk_api_job_report(j,
-		    bk_tries_start(&j->tries, j->message.id, &w->rule,
-			w->window == 1, true));
+		bk_retry_started(&w->jobs.rule, now);
+		start = bk_tries_start(&j->base.tries, j->base.message.id,
+		    &w->jobs.rule, w->window == 1, true);
+		bk_api_job_ops.report(&j->base, &start);
 		if (j->is_risky && j->source->sub != NULL)
 			bk_hub_report_now(j->source->sub);
 	}
@@ -157,10 +162,19 @@ deadline_of(const struct bk_worker *w, const struct bk_job_list *list)
 	if (list == &w->running)
 		return (
 		    w->time_limit != 0 ? j->since + w->time_limit : BK_FOREVER);
-	if (list == &w->waiting)
-		return (j->since +
-		    (j == w->suspect ? w->suspect_wait : BK_UNTAKEN_MAX));
 	return (j->since + w->untaken_max);
+}
+
+/* Likewise for the jobs that are not on offer yet. A suspect has its own timer. */
+static int64_t
+ready_deadline(const struct bk_worker *w)
+{
+	const struct bk_api_job *j =
+	    (struct bk_api_job *)TAILQ_FIRST(&w->jobs.queue[BK_JOB_READY]);
+
+	if (j == NULL || j->base.tries.is_suspect)
+		return (BK_FOREVER);
+	return (j->since + BK_UNTAKEN_MAX);
 }
 
 static void
@@ -171,7 +185,7 @@ expire(struct bk_worker *w, int64_t now)
 		    bk_job_list_remove(&w->running, first(&w->running));
 
 		j->stale = "the job has exceeded its time limit";
-		j->tries.status = BK_EXIT_TIMED_OUT;
+		j->base.tries.status = BK_EXIT_TIMED_OUT;
 		bk_api_job_conclude(j, now);
 	}
 	if (deadline_of(w, &w->offered) <= now) {
@@ -180,14 +194,11 @@ expire(struct bk_worker *w, int64_t now)
 		w->is_neglected = true;
 		w->is_hungry = false;
 		conclude_all(&w->offered, now);
-		conclude_all(&w->waiting, now);
+		bk_jobs_hand_back(&w->jobs, BK_JOB_READY);
 	}
-	while (deadline_of(w, &w->waiting) <= now) {
-		bool is_suspect = first(&w->waiting) == w->suspect;
-
-		hand_back(&w->waiting, first(&w->waiting),
-		    is_suspect ? bk_suspect_yield(&w->suspect_wait) : 0);
-	}
+	while (ready_deadline(w) <= now)
+		bk_job_end(TAILQ_FIRST(&w->jobs.queue[BK_JOB_READY]),
+		    BK_OUTCOME_RETURNED, 0);
 }
 
 static void
@@ -206,53 +217,27 @@ raise_capacity(struct bk_worker *w, int64_t now)
 	bk_holder_wake(w->holder);
 }
 
-static bool
-may_offer(const struct bk_worker *w, const struct bk_api_job *j)
-{
-	if (w->limits.paused ||
-	    (w->limits.one_at_a_time && w->offered.count > 0))
-		return (false);
-	return (j != w->suspect || w->offered.count + w->running.count == 0);
-}
-
 /* Offer the jobs that the retry rule allows, and return their number. */
 static uint32_t
 offer(struct bk_worker *w, int64_t now)
 {
-	struct bk_api_job *j;
-	uint32_t n = 0;
+	uint32_t before;
 
-	if (is_restricted(w)) {
-		bk_job_list_move(&w->offered, &w->waiting);
-		bk_job_list_move(&w->waiting, &w->offered);
-	}
-	while ((j = first(&w->waiting)) != NULL) {
-		if (is_detached(j)) {
-			hand_back(&w->waiting, j, 0);
-			continue;
-		}
-		if (bk_tries_are_excluded(&j->tries, w->limits.choice)) {
-			hand_back(&w->waiting, j,
-			    bk_retry_hand_back_delay(&w->rule, now));
-			continue;
-		}
-		if (!may_offer(w, j))
-			break;
-		if (!j->was_offered)
-			j->since = now;
-		j->was_offered = true;
-		bk_job_list_add(&w->offered,
-		    bk_job_list_remove(&w->waiting, j));
-		n++;
-	}
-	w->has_untaken = w->offered.count + w->waiting.count > 0;
-	return (n);
+	if (is_restricted(w))
+		withdraw_offers(w);
+	before = w->offered.count;
+	w->round_time = now;
+	w->jobs.slots =
+	    w->jobs.limits.one_at_a_time ? w->running.count + 1 : UINT32_MAX;
+	bk_jobs_run(&w->jobs);
+	w->has_untaken = w->offered.count + w->jobs.count[BK_JOB_READY] > 0;
+	return (w->offered.count - before);
 }
 
 static void
 set_timer(struct bk_worker *w, int64_t now)
 {
-	const int64_t times[] = {w->limits.until, deadline_of(w, &w->waiting),
+	const int64_t times[] = {w->jobs.limits.until, ready_deadline(w),
 	    deadline_of(w, &w->offered), deadline_of(w, &w->running)};
 	int64_t due = w->is_ticking ? now + TICK : BK_FOREVER;
 
@@ -280,7 +265,7 @@ bk_api_worker_round(void *worker)
 	expire(w, now);
 	if (w->is_hungry)
 		raise_capacity(w, now);
-	w->limits = bk_retry_limits(&w->rule, now);
+	w->jobs.limits = bk_retry_limits(&w->jobs.rule, now);
 	if ((batch = offer(w, now)) > 0)
 		w->batch = batch;
 	if (was_restricted || is_restricted(w))

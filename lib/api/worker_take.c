@@ -214,15 +214,15 @@ answer(struct bk_worker *w, uint64_t receipt, int status, int64_t delay,
 	j = slot->item;
 	bk_hub_table_remove(&w->receipts, slot);
 	if ((stale = j->stale) == NULL) {
-		j->tries.status = status;
-		j->tries.chosen_delay = delay;
+		j->base.tries.status = status;
+		j->base.tries.chosen_delay = delay;
 		j->reason = copy_reason(reason);
 		w->has_failure |=
 		    status == EXIT_FAILURE || status == EX_TEMPFAIL;
 		bk_job_list_add(&w->answered,
 		    bk_job_list_remove(&w->running, j));
 	}
-	bk_api_job_release(j);
+	bk_api_job_release(&j->base);
 	unlock_changed(w);
 	return (stale == NULL ?
 		BK_OK :
