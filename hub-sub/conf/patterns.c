@@ -4,13 +4,7 @@
 #include "client/hub/hub_patterns.h"
 
 size_t
-patterns_count_first(const struct options *o, size_t n, struct bk_bytes topic)
-{
-	return (bk_hub_patterns_count(o->patterns, n, topic));
-}
-
-size_t
 patterns_count(const struct options *o, struct bk_bytes topic)
 {
-	return (patterns_count_first(o, o->npatterns, topic));
+	return (bk_hub_patterns_count(o->patterns, o->npatterns, topic));
 }

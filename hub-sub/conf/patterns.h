@@ -4,9 +4,7 @@
 
 #include "hub-sub/conf/options.h"
 
-/* Return how many of the patterns, or of the first `n`, match a topic. */
+/* Return how many of the patterns match a topic. */
 size_t patterns_count(const struct options *o, struct bk_bytes topic);
-size_t patterns_count_first(const struct options *o, size_t n,
-    struct bk_bytes topic);
 
 #endif

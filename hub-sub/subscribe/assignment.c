@@ -18,8 +18,8 @@ static void
 consume(struct topic *t, uint64_t id)
 {
 	assert(t->session->worker == NULL);
-	if (t->session->o->subscriber != NULL && t->sub != NULL)
-		bk_hub_consume(t->sub, id);
+	if (t->session->o->subscriber != NULL && t->base.sub != NULL)
+		bk_hub_consume(t->base.sub, id);
 }
 
 void
@@ -29,8 +29,8 @@ topic_acknowledge(struct topic *t, uint64_t id, size_t n)
 		worker_acknowledge(t, id);
 	else
 		consume(t, id);
-	if (t->session->o->grows_window && t->sub != NULL)
-		bk_hub_adapt_window(t->sub, n);
+	if (t->session->o->grows_window && t->base.sub != NULL)
+		bk_hub_adapt_window(t->base.sub, n);
 }
 
 int
@@ -50,16 +50,16 @@ assignment_owner(const struct topic *t, uint64_t id)
 void
 assignment_report(struct topic *t, const struct bk_hub_outcome *o)
 {
-	if (t->sub != NULL && t->session->o->subscriber != NULL &&
-	    bk_hub_report(t->sub, o) == -1)
+	if (t->base.sub != NULL && t->session->o->subscriber != NULL &&
+	    bk_hub_report(t->base.sub, o) == -1)
 		session_out_of_memory(t->session);
 }
 
 void
 assignment_flush(struct topic *t)
 {
-	if (t->sub != NULL)
-		bk_hub_report_now(t->sub);
+	if (t->base.sub != NULL)
+		bk_hub_report_now(t->base.sub);
 }
 
 void
@@ -90,21 +90,22 @@ assignment_any(const struct topic *t)
 bool
 assignment_is_stored(const struct topic *t)
 {
-	return (bk_hub_keeps_jobs(t->sub));
+	return (bk_hub_keeps_jobs(t->base.sub));
 }
 
 uint32_t
 assignment_attachment(const struct topic *t)
 {
-	return (t->sub != NULL ? bk_hub_attachment(t->sub).number : 0);
+	return (
+	    t->base.sub != NULL ? bk_hub_attachment(t->base.sub).number : 0);
 }
 
 static bool
 is_lost(const struct topic *t, uint64_t id)
 {
 	if (t->session->worker != NULL)
-		return (t->sub == NULL || !worker_holds(t, id));
-	return (t->session->o->subscriber != NULL && t->sub == NULL);
+		return (t->base.sub == NULL || !worker_holds(t, id));
+	return (t->session->o->subscriber != NULL && t->base.sub == NULL);
 }
 
 enum bk_assignment
@@ -116,7 +117,7 @@ assignment_check(const struct topic *t, uint64_t id, uint32_t *attachment)
 		return (BK_ASSIGNMENT_HELD);
 	if (is_lost(t, id))
 		return (BK_ASSIGNMENT_LOST);
-	now = bk_hub_attachment(t->sub);
+	now = bk_hub_attachment(t->base.sub);
 	if (!now.active)
 		return (BK_ASSIGNMENT_UNKNOWN);
 	if (bk_id_set_has(&t->skipped, id))

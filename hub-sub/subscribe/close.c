@@ -4,7 +4,6 @@
 #include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
 
-#include <assert.h>
 #include <signal.h>
 #include <sysexits.h>
 
@@ -13,51 +12,6 @@
 #define CLOSE_TIMEOUT (5 * BK_SECOND)
 /* Total time for closing the subscriptions after a broken pipe. */
 #define BROKEN_PIPE_TIMEOUT (60 * BK_MS)
-
-static bk_hub_done_cb on_closed;
-
-/* Stop delivery and have the hub store the acknowledgements. Return true if
- * on_closed() will be called with the result, or false if there is no subscription
- * to close. */
-static bool
-close_topic(struct topic *t)
-{
-	/* A worker hands its messages back individually. */
-	uint64_t seen = t->session->worker == NULL ? t->seen : UINT64_MAX;
-
-	if (t->beginning || t->session->o->subscriber == NULL ||
-	    t->session->o->task != TASK_READ)
-		return (false);
-	/* Do not wait for a hub that has nothing to store. */
-	if (t->sub != NULL && !bk_hub_attachment(t->sub).active &&
-	    t->session->acks_stored)
-		return (false);
-	return (t->sub != NULL &&
-	    bk_hub_sub_close_at(t->sub, seen, on_closed, t) == 0);
-}
-
-/* Return the next topic to close, or NULL. The structs of idle topics may have
- * been freed to save memory, although the topics are still subscribed. Those
- * structs are recreated and returned last. */
-static struct topic *
-next_unclosed(struct session *s)
-{
-	if (s->unclosed == NULL && s->o->subscriber != NULL)
-		(void)bk_hub_unpark_next(s->hubs->hub);
-	return (s->unclosed);
-}
-
-static void
-close_some(struct session *s)
-{
-	struct topic *t;
-
-	while (s->nclosing < PENDING_MAX && (t = next_unclosed(s)) != NULL) {
-		s->unclosed = TAILQ_NEXT(t, next);
-		s->nclosing += close_topic(t);
-	}
-	s->done |= s->nclosing == 0;
-}
 
 /* Stop waiting for the hubs to confirm the last acknowledgements. */
 static void
@@ -86,26 +40,26 @@ close_on_timeout(void *arg)
 		abandon(s);
 }
 
-static void
-on_closed(void *arg, enum bk_status status,
-    const struct bk_hub_response *response)
+void
+close_on_response(struct bk_sub_topic *base, enum bk_status status)
 {
-	struct topic *t = arg;
-	struct session *s = t->session;
+	struct session *s = base->owner;
 
-	(void)response;
-	assert(s->closing);
-	t->state = TOPIC_ENDED;
-	s->nclosing--;
+	((struct topic *)base)->has_ended = true;
+	base->is_paused = false;
 	if (s->done)
 		return;
-	if (status != BK_OK && status != BK_ENOENTRY) {
+	if (status != BK_OK)
 		abandon(s);
-		return;
-	}
-	if (s->signo != SIGPIPE)
+	else if (s->signo != SIGPIPE)
 		bk_timer_set(s->close_timer, CLOSE_TIMEOUT);
-	close_some(s);
+}
+
+static void
+on_closed(void *session, enum bk_status status)
+{
+	(void)status;
+	((struct session *)session)->done = true;
 }
 
 static void
@@ -119,9 +73,11 @@ begin_close(struct session *s, int64_t limit)
 	if (s->destination != NULL && s->destination->ops->closing != NULL)
 		s->destination->ops->closing(s->destination);
 	s->acks_stored = bk_hub_acks_stored(s->hubs->hub);
-	s->unclosed = TAILQ_FIRST(&s->topics);
 	bk_timer_set(s->close_timer, limit);
-	close_some(s);
+	if (s->o->subscriber != NULL && s->o->task == TASK_READ)
+		bk_subscriber_close(s->topics, !s->acks_stored, on_closed, s);
+	else
+		s->done = true;
 }
 
 void

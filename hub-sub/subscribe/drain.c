@@ -63,11 +63,11 @@ continue_round(struct drain *d)
 	while (
 	    d->queries < QUERIES_MAX && (t = STAILQ_FIRST(&d->now)) != NULL) {
 		STAILQ_REMOVE_HEAD(&d->now, drains);
-		if (t->sub != NULL && t->tracker == NULL &&
-		    bk_hub_query_position(t->sub, on_position, t) == 0)
+		if (t->base.sub != NULL && t->tracker == NULL &&
+		    bk_hub_query_position(t->base.sub, on_position, t) == 0)
 			d->queries++;
 		else
-			settle(t, t->sub == NULL);
+			settle(t, t->base.sub == NULL);
 	}
 	if (d->queries > 0 || d->session->ending)
 		return;

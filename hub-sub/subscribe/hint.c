@@ -11,7 +11,7 @@
 static bool
 may_suggest_match(const struct topic *t)
 {
-	return (!t->session->hinted_match && t->origin == TOPIC_NAMED &&
+	return (!t->session->hinted_match && t->base.origin == BK_TOPIC_NAMED &&
 	    bk_topic_has_wildcard(topic_name(t)));
 }
 
@@ -21,7 +21,7 @@ may_skip(const struct topic *t)
 {
 	const struct options *o = t->session->o;
 
-	return (t->origin != TOPIC_CREATED &&
+	return (t->base.origin != BK_TOPIC_CREATED &&
 	    ((o->seek != BK_SEEK_NONE && o->seek != BK_SEEK_START) ||
 		(o->prefs.bound > 0 && (o->count == 0 || o->hints))));
 }
@@ -69,8 +69,7 @@ hint_moved(const struct topic *t, const struct bk_hub_response *position)
 		    "%.*s: %s skipped the unacknowledged messages %" PRIu64
 		    " to %" PRIu64
 		    "%s; --seek can return to them while they are retained",
-		    (int)t->len, (const char *)t->name, option,
-		    t->first_pending, consumed, some);
+		    TOPIC_TEXT(t), option, t->first_pending, consumed, some);
 	else if (t->session->skipping == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
 		    "%s also skipped unacknowledged messages in other "
@@ -95,8 +94,10 @@ hint_inherited(const struct topic *t, const struct bk_hub_prefs *stored)
 }
 
 void
-hint_waiting(struct session *s, struct bk_bytes name, enum bk_status status)
+hint_waiting(void *session, struct bk_bytes name, enum bk_status status)
 {
+	struct session *s = session;
+
 	if (!s->o->hints || s->hinted_waiting || s->o->subscriber == NULL ||
 	    (status != BK_EHELD && status != BK_ENOENTRY))
 		return;
@@ -116,7 +117,7 @@ hint_incomplete(const struct topic *t, uint64_t removed)
 		    "%.*s: no message before id %" PRIu64
 		    " is retained, so --since may miss earlier messages; "
 		    "use hub-pub --keep to retain more",
-		    (int)t->len, (const char *)t->name, removed + 1);
+		    TOPIC_TEXT(t), removed + 1);
 	else if (t->session->incomplete == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
 		    "--since may also miss messages that are no longer "

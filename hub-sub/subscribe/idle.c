@@ -37,12 +37,12 @@ struct idle {
 static bool
 awaits_hub(const struct session *s)
 {
-	const struct topic *t;
+	const struct topic *t = NULL;
 
-	TAILQ_FOREACH(t, &s->topics, next)
-		if (t->state == TOPIC_ACTIVE && t->sub != NULL &&
-		    (!bk_hub_attachment(t->sub).active ||
-			(t->expects_last && t->seen < t->last)))
+	while ((t = bk_subscriber_next(s->topics, t)) != NULL)
+		if (!t->base.is_paused && t->base.sub != NULL &&
+		    (!bk_hub_attachment(t->base.sub).active ||
+			(t->expects_last && t->base.seen < t->last)))
 			return (true);
 	return (bk_hub_is_stalled(s->hubs->hub));
 }
@@ -53,7 +53,7 @@ static bool
 is_busy(const struct session *s)
 {
 	return (s->nbeginning > 0 ||
-	    (!s->o->wait && !matches_are_current(s->matches)) ||
+	    (!s->o->wait && !bk_subscriber_is_current(s->topics)) ||
 	    s->destination->ops->is_busy(s->destination) || awaits_hub(s));
 }
 
@@ -79,7 +79,7 @@ on_response(void *arg, enum bk_status status,
 	idle->queries--;
 	/* A shard's new owner searches only once it has the subscription again. */
 	idle->was_busy |= status == BK_EUNREACHABLE ||
-	    (t->sub != NULL && !bk_hub_attachment(t->sub).active);
+	    (t->base.sub != NULL && !bk_hub_attachment(t->base.sub).active);
 	idle->was_busy |=
 	    idle->has_declined && (status != BK_OK || bk_hub_lag(response) > 0);
 	if (status == BK_OK && response->result.len >= sizeof(uint64_t) &&
@@ -94,19 +94,20 @@ on_response(void *arg, enum bk_status status,
 static bool
 hubs_have_searched(struct idle *idle)
 {
-	struct topic *t;
+	struct topic *t = NULL;
 
 	if (idle->queries > 0)
 		return (false);
-	TAILQ_FOREACH(t, &idle->session->topics, next) {
-		if (t->state != TOPIC_ACTIVE || !bk_hub_can_query(t->sub)) {
-			idle->was_busy |= idle->has_declined && t->sub != NULL;
+	while ((t = bk_subscriber_next(idle->session->topics, t)) != NULL) {
+		if (t->base.is_paused || !bk_hub_can_query(t->base.sub)) {
+			idle->was_busy |=
+			    idle->has_declined && t->base.sub != NULL;
 			continue;
 		}
 		if (!idle->has_queried)
 			t->search_end = UINT64_MAX;
 		if (topic_awaits_search(t) && idle->queries < PENDING_MAX &&
-		    bk_hub_query_position(t->sub, on_response, t) == 0) {
+		    bk_hub_query_position(t->base.sub, on_response, t) == 0) {
 			t->busy++;
 			idle->queries++;
 		}

@@ -42,8 +42,8 @@ decrypt(struct topic *t, struct bk_hub_message *m)
 
 	if (status == BK_OK)
 		return (true);
-	bk_log(BK_LOG_ERROR, "%.*s: message %" PRIu64 ": %s", (int)t->len,
-	    (char *)t->name, m->id, bk_decrypt_status_text(keyring, status));
+	bk_log(BK_LOG_ERROR, "%.*s: message %" PRIu64 ": %s", TOPIC_TEXT(t),
+	    m->id, bk_decrypt_status_text(keyring, status));
 	session_end(t->session, bk_status_exit(status));
 	return (false);
 }
@@ -53,7 +53,7 @@ decrypt(struct topic *t, struct bk_hub_message *m)
 static bool
 end_if_peek_complete(struct topic *t)
 {
-	if (t->session->o->task != TASK_PEEK || t->seen < t->last)
+	if (t->session->o->task != TASK_PEEK || t->base.seen < t->last)
 		return (false);
 	topic_end(t, 0);
 	return (true);
@@ -71,7 +71,7 @@ receive_message(void *arg, const struct bk_hub_response *delivery)
 	if (s->ending || s->left == 0)
 		return (false);
 	if (is_omitted(t, &delivery->message)) {
-		t->seen = id;
+		t->base.seen = id;
 		return (!end_if_peek_complete(t));
 	}
 	if (!t->is_skipped &&
@@ -89,7 +89,7 @@ receive_message(void *arg, const struct bk_hub_response *delivery)
 		opened.wait_ms = 0;
 		delivery = &opened;
 	}
-	t->seen = id;
+	t->base.seen = id;
 	t->positioned = true;
 	s->taken++;
 	if (s->left > 0)
@@ -103,8 +103,8 @@ receive_message(void *arg, const struct bk_hub_response *delivery)
 	}
 	if (end_if_peek_complete(t))
 		return (false);
-	if (!more && t->state == TOPIC_ACTIVE)
-		t->state = TOPIC_PAUSED;
+	if (!more && !t->has_ended)
+		t->base.is_paused = true;
 	return (more);
 }
 
@@ -124,7 +124,7 @@ receive_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies,
 		 bodies, n)) == 0)
 		return (0);
 	assert(s->left < 0 || (uint64_t)s->left > n);
-	t->seen = first + n - 1;
+	t->base.seen = first + n - 1;
 	s->taken += n;
 	if (s->left > 0)
 		s->left -= (int64_t)n;
@@ -177,7 +177,7 @@ receive_reattached(void *arg, struct bk_bytes skipped)
 	if (t->session->o->subscriber == NULL)
 		return;
 	bk_id_set_fini(&t->skipped);
-	steer(t, true, skipped, bk_hub_attachment(t->sub).position);
+	steer(t, true, skipped, bk_hub_attachment(t->base.sub).position);
 }
 
 void

@@ -9,9 +9,7 @@
 
 #include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
-#include "client/subscriber/sub_rules.h"
 #include "format/print/sub_settings.h"
-#include "hub-sub/conf/patterns.h"
 #include "hub-sub/subscribe/span.h"
 
 #include <errno.h>
@@ -21,28 +19,14 @@
 #include <string.h>
 #include <sysexits.h>
 
-static const struct bk_hub_sub_events sub_events, worker_events,
-    position_events, range_events, scan_events;
+static const struct bk_hub_sub_events position_events, range_events,
+    scan_events;
 
 static void
 fail(struct topic *t, enum bk_status status)
 {
 	topic_report(t, status, NULL);
 	topic_end(t, bk_status_exit(status));
-}
-
-/* If the hub has removed a topic that matches a pattern, end the topic without
- * an error and return true. If the topic is recreated, matches_next() returns
- * it again. */
-static bool
-end_if_released(struct topic *t, enum bk_status status)
-{
-	if (status == BK_OK ||
-	    !bk_sub_is_released(status,
-		patterns_count(t->session->o, topic_name(t)) > 0))
-		return (false);
-	topic_end(t, 0);
-	return (true);
 }
 
 /* The functions below send a topic's requests. */
@@ -58,6 +42,7 @@ refused(struct topic *t, int error)
 		fail(t, error == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
 }
 
+/* Open a subscription that only serves a query. */
 static void
 subscribe(struct topic *t, struct bk_hub_sub_params *p,
     const struct bk_hub_sub_events *events)
@@ -65,8 +50,8 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 	p->topic = topic_name(t);
 	p->subscriber = (p->flags & BK_SUB_LIVE) != 0 ? t->session->self :
 							t->session->subscriber;
-	t->sub = bk_hub_subscribe(t->session->hubs->hub, p, events, t);
-	if (t->sub == NULL)
+	t->base.sub = bk_hub_subscribe(t->session->hubs->hub, p, events, t);
+	if (t->base.sub == NULL)
 		refused(t, errno);
 }
 
@@ -104,25 +89,26 @@ start_delivery(struct topic *t)
 {
 	const struct options *o = t->session->o;
 	struct bk_hub_sub_params p = {
-	    .mode = bk_sub_mode(o->mode, t->origin != TOPIC_NAMED),
-	    .force = o->force,
+	    .subscriber = t->session->subscriber,
+	    .mode = o->mode,
 	    .prefs = o->prefs,
 	    .seek = o->seek,
 	    .seek_to = o->seek_to,
 	};
 
 	if (o->number != NUMBER_NONE && !t->positioned &&
-	    t->origin != TOPIC_CREATED) {
+	    t->base.origin != BK_TOPIC_CREATED) {
 		query_range(t);
 		return;
 	}
 	/* A topic that was created while hub-sub runs is read from its first
 	 * message. A durable subscription already starts at that message, so
 	 * only a temporary subscription needs a seek. */
-	if (t->origin == TOPIC_CREATED)
+	if (t->base.origin == BK_TOPIC_CREATED)
 		p.seek = o->subscriber != NULL ? BK_SEEK_NONE : BK_SEEK_START;
 	if (o->subscriber == NULL || o->task == TASK_PEEK) {
 		p.mode = BK_HUB_CREATE_OR_ATTACH;
+		p.subscriber = t->session->self;
 		p.flags = BK_SUB_LIVE;
 	}
 	/* --peek filters the messages itself, because it must see the last one. */
@@ -136,9 +122,10 @@ start_delivery(struct topic *t)
 		p.flags |= BK_SUB_QUIET;
 	if (t->positioned) {
 		p.seek = BK_SEEK_ID;
-		p.seek_to = t->seen + 1;
+		p.seek_to = t->base.seen + 1;
 	}
-	subscribe(t, &p, o->shared ? &worker_events : &sub_events);
+	if (bk_sub_topic_attach(&t->base, p) == -1)
+		refused(t, errno);
 }
 
 /* Query the subscription's position without starting delivery. */
@@ -182,7 +169,6 @@ request_begin(struct topic *t)
 {
 	struct session *s = t->session;
 
-	t->state = TOPIC_ACTIVE;
 	if (s->o->subscriber == NULL && s->o->task == TASK_READ)
 		hint_no_subscription(t);
 	if (s->o->task == TASK_UNSUBSCRIBE) {
@@ -256,28 +242,27 @@ on_position(void *arg, enum bk_status status,
 		t->was_finished = status == BK_OK ?
 		    response->consumed + response->finished :
 		    0;
-		bk_hub_sub_free(t->sub);
-		t->sub = NULL;
+		bk_sub_topic_detach(&t->base);
 		start_delivery(t);
 		return;
 	}
 	if (status != BK_OK) {
 		start_responded(t);
-		if ((t->origin == TOPIC_NAMED || !end_if_released(t, status)) &&
-		    !start_again_later(t, status, response))
+		if (bk_sub_is_released(status, !topic_is_named(t)))
+			topic_end(t, 0);
+		else if (!start_again_later(t, status, response))
 			fail(t, status);
 		return;
 	}
 	if (t->session->o->task == TASK_PEEK) {
 		hint_inherited(t, &response->prefs);
-		t->seen = response->consumed;
+		t->base.seen = response->consumed;
 		t->positioned = true;
 		status = copy_filter(t, &response->prefs) == 0 &&
 			copy_finished(t, response->jobs) == 0 ?
 		    BK_OK :
 		    BK_ENOMEM;
-		bk_hub_sub_free(t->sub);
-		t->sub = NULL;
+		bk_sub_topic_detach(&t->base);
 		if (status != BK_OK) {
 			start_responded(t);
 			fail(t, status);
@@ -296,12 +281,11 @@ static void
 deliver_span(struct topic *t)
 {
 	if (t->span != NULL)
-		t->seen = span_position(t->span, t->session->o);
+		t->base.seen = span_position(t->span, t->session->o);
 	t->positioned = true;
 	span_free(t->span);
 	t->span = NULL;
-	bk_hub_sub_free(t->sub);
-	t->sub = NULL;
+	bk_sub_topic_detach(&t->base);
 	start_delivery(t);
 }
 
@@ -335,7 +319,7 @@ on_range(void *arg, enum bk_status status,
 		span_failed(t, BK_ENOMEM, NULL);
 	} else if ((o->subscriber == NULL || o->task == TASK_PEEK) &&
 	    span_begin_scan(t->span, o)) {
-		bk_hub_sub_free(t->sub);
+		bk_hub_sub_free(t->base.sub);
 		start_scan(t);
 	} else {
 		deliver_span(t);
@@ -396,35 +380,21 @@ static void
 end_missing(struct topic *t)
 {
 	if (t->session->o->hints || t->session->o->seek == BK_SEEK_TIME)
-		bk_log(BK_LOG_WARNING, "%.*s: no such topic", (int)t->len,
-		    (const char *)t->name);
+		bk_log(BK_LOG_WARNING, "%.*s: no such topic", TOPIC_TEXT(t));
 	hint_no_subscription(t);
 	topic_end(t, 0);
 }
 
-static void
-on_ready(void *arg, enum bk_status status,
+void
+request_attached(struct bk_sub_topic *base,
     const struct bk_hub_response *response)
 {
-	struct topic *t = arg;
+	struct topic *t = (struct topic *)base;
 	struct session *s = t->session;
+	enum bk_status status = BK_OK;
 
 	start_responded(t);
-	if (t->origin != TOPIC_NAMED && end_if_released(t, status))
-		return;
-	if (status == BK_ENOENTRY && s->o->task == TASK_PEEK) {
-		end_missing(t);
-		return;
-	}
-	if ((status == BK_EHELD || status == BK_ENOENTRY ||
-		status == BK_EUNREACHABLE) &&
-	    start_again_later(t, status, response))
-		return;
-	/* With --create, report "already exists" rather than "in use" when
-	 * another process is using the subscription. */
-	if (status == BK_EHELD && s->o->mode == BK_HUB_CREATE)
-		status = BK_EEXIST;
-	if (status == BK_OK && s->drain != NULL && !bk_hub_keeps_jobs(t->sub))
+	if (s->drain != NULL && !bk_hub_keeps_jobs(t->base.sub))
 		status = BK_EBADVERSION;
 	if (status == BK_OK && s->o->task == TASK_PEEK &&
 	    s->o->prefs.has_filter && copy_filter(t, &s->o->prefs) == -1)
@@ -438,8 +408,8 @@ on_ready(void *arg, enum bk_status status,
 	hint_moved(t, response);
 	hint_inherited(t, &response->prefs);
 	t->last = response->last;
-	if (s->o->task == TASK_PEEK && t->seen < response->consumed)
-		t->seen = response->consumed;
+	if (s->o->task == TASK_PEEK && t->base.seen < response->consumed)
+		t->base.seen = response->consumed;
 	t->expects_last = s->o->subscriber == NULL &&
 	    bk_buf_len(&s->o->where) == 0 && response->consumed < t->last;
 	if (!t->positioned)
@@ -453,67 +423,37 @@ on_ready(void *arg, enum bk_status status,
 		topic_end(t, 0);
 }
 
-static void
-on_ended(void *arg, enum bk_status status)
+void
+request_ended(struct bk_sub_topic *base, enum bk_status status, bool was_open,
+    const struct bk_hub_response *response)
 {
-	struct topic *t = arg;
+	struct topic *t = (struct topic *)base;
+	const struct options *o = t->session->o;
+	bool is_temporary = status == BK_EHELD || status == BK_ENOENTRY ||
+	    status == BK_EUNREACHABLE;
 
-	if (bk_sub_reconnect(t->sub, status, t->state != TOPIC_ACTIVE)) {
-		bk_log(BK_LOG_INFO,
-		    "%.*s: timed out waiting for a hub; subscribing again",
-		    (int)t->len, (char *)t->name);
-		return;
+	start_responded(t);
+	if (status == BK_OK) {
+		topic_end(t, 0);
+	} else if (was_open) {
+		topic_report(t, status,
+		    status == BK_ENOENTRY ?
+			"the subscription no longer exists" :
+			NULL);
+		topic_end(t, bk_status_exit(status));
+	} else if (status == BK_ENOENTRY && o->task == TASK_PEEK) {
+		end_missing(t);
+	} else if (!is_temporary || !start_again_later(t, status, response)) {
+		/* With --create, report "already exists" rather than "in use". */
+		fail(t,
+		    status == BK_EHELD && o->mode == BK_HUB_CREATE ? BK_EEXIST :
+								     status);
 	}
-	if (end_if_released(t, status))
-		return;
-	topic_report(t, status,
-	    status == BK_ENOENTRY ? "the subscription no longer exists" : NULL);
-	topic_end(t, bk_status_exit(status));
 }
 
-static void *
-on_unparked(void *owner, struct bk_hub_sub *sub, struct bk_bytes name)
-{
-	struct topic *t = NULL;
-
-	if (sub == NULL)
-		session_out_of_memory(owner);
-	else if ((t = topic_add(owner, name)) != NULL)
-		t->sub = sub;
-	return (t);
-}
-
-static const struct bk_hub_sub_events sub_events = {
-    .unparked = on_unparked,
-    .skipped = receive_skipped,
-    .ready = on_ready,
-    .message = receive_message,
-    .bodies = receive_bodies,
-    .kept = receive_reattached,
-    .steered = receive_steered,
-    .ended = on_ended,
-};
-
-static const struct bk_hub_sub_events worker_events = {
-    .ready = on_ready,
-    .message = worker_receive,
-    .holding = worker_holding,
-    .kept = worker_kept,
-    .steered = receive_steered,
-    .ended = on_ended,
-};
-
-static const struct bk_hub_sub_events position_events = {
-    .ready = on_position,
-    .message = receive_message,
-    .ended = on_ended,
-};
-
-static const struct bk_hub_sub_events range_events = {
-    .ready = on_range,
-    .message = receive_message,
-    .ended = on_ended,
-};
+/* A subscription with BK_SUB_QUIET ends with its response. */
+static const struct bk_hub_sub_events position_events = {.ready = on_position};
+static const struct bk_hub_sub_events range_events = {.ready = on_range};
 
 static const struct bk_hub_sub_events scan_events = {
     .ready = on_scan_ready,

@@ -62,6 +62,85 @@ become_consumer(struct session *s)
 	    start_again_now, s));
 }
 
+static void
+on_failed(void *session, enum bk_status status, const char *why)
+{
+	(void)status;
+	(void)why;
+	session_out_of_memory(session);
+}
+
+static bool
+wants(void *session, struct bk_bytes topic)
+{
+	const struct options *o = ((struct session *)session)->o;
+
+	return (!options_is_dead_letter_topic(o, topic) ||
+	    (options_consume(o) && bk_dead_letter_must_clear(o->subscriber)));
+}
+
+static void
+on_pattern_ended(void *session, struct bk_bytes pattern, enum bk_status status,
+    const char *why)
+{
+	struct session *s = session;
+
+	if (s->o->task == TASK_SURVEY)
+		status = s->queries->pattern(s->queries->arg, status);
+	if (status != BK_OK)
+		report_failure(s, pattern, status, why);
+	session_topic_ended(s, bk_status_exit(status));
+}
+
+static struct bk_subscriber *
+subscriber_new(struct session *s)
+{
+	static const struct bk_subscriber_driver driver = {topic_added,
+	    request_ended, start_matched, on_pattern_ended, hint_waiting,
+	    close_on_response, PENDING_MAX};
+	static const struct bk_hub_sub_events sole = {.skipped =
+							  receive_skipped,
+	    .message = receive_message,
+	    .bodies = receive_bodies,
+	    .kept = receive_reattached,
+	    .steered = receive_steered};
+	static const struct bk_hub_sub_events shared = {.message =
+							    worker_receive,
+	    .holding = worker_holding,
+	    .kept = worker_kept,
+	    .steered = receive_steered};
+	const struct bk_subscriber_events events = {.failed = on_failed,
+	    .wants = wants,
+	    .attached = request_attached,
+	    .removed = topic_removed,
+	    .delivery = s->o->shared ? shared : sole};
+	const struct bk_subscriber_params params = {.is_shared = s->o->shared,
+	    .force = s->o->force,
+	    .topic_size = sizeof(struct topic),
+	    .driver = &driver};
+
+	return (bk_subscriber_new(s->hubs->hub, &params, &events, s));
+}
+
+/* Subscribe to, query or unsubscribe from each pattern of --match. */
+static int
+start_patterns(struct session *s)
+{
+	const struct options *o = s->o;
+	const struct bk_hub_match_params p = {
+	    .subscriber = o->subscriber != NULL ? s->subscriber : s->self,
+	    .mode = o->task == TASK_READ ? o->mode : BK_HUB_ATTACH,
+	    .flags = (o->subscriber == NULL ? BK_MATCH_LIVE : 0U) |
+		(options_consume(o) ? BK_MATCH_WATCH : 0U) |
+		(o->task == TASK_UNSUBSCRIBE ? BK_MATCH_REMOVE : 0U),
+	    .prefs = o->prefs,
+	    .partial = o->task == TASK_SURVEY,
+	    .wait_until = o->wait ? s->wait_deadline : 0,
+	};
+
+	return (bk_subscriber_match(s->topics, o->patterns, o->npatterns, p));
+}
+
 static int
 set_up(struct session *s)
 {
@@ -84,11 +163,11 @@ set_up(struct session *s)
 	s->sweep = bk_timer_new(loop, topics_sweep, s);
 	s->sweep_at = RESIDENT_MAX + 1;
 	s->list = topic_list_new(o, s->names, loop, start_topics, s);
-	s->matches = matches_new(s, start_matched, s);
+	s->topics = subscriber_new(s);
 	s->ntopics = o->npatterns;
-	if (s->matches == NULL || s->retry_timer == NULL ||
+	if (s->topics == NULL || s->retry_timer == NULL ||
 	    s->close_timer == NULL || s->sweep == NULL || s->list == NULL ||
-	    become_consumer(s) == -1)
+	    start_patterns(s) == -1 || become_consumer(s) == -1)
 		return (-1);
 	if (o->task != TASK_READ && o->task != TASK_PEEK)
 		return (0);
@@ -114,7 +193,6 @@ session_new(const struct options *o, struct bk_hubs *hubs, struct bk_buf *names,
 	    .queries = queries,
 	    .left = o->count,
 	    .names = names};
-	TAILQ_INIT(&s->topics);
 	TAILQ_INIT(&s->again);
 	make_names(s);
 	if (set_up(s) == 0)
@@ -159,19 +237,13 @@ session_signal(struct session *s, int signo)
 void
 session_free(struct session *s)
 {
-	struct topic *t;
-
 	if (s == NULL)
 		return;
 	worker_free(s->worker);
 	drain_free(s->drain);
 	idle_free(s->idle);
-	while ((t = TAILQ_FIRST(&s->topics)) != NULL) {
-		TAILQ_REMOVE(&s->topics, t, next);
-		topic_free(t);
-	}
+	bk_subscriber_free(s->topics);
 	topic_list_free(s->list);
-	matches_free(s->matches);
 	bk_progress_free(s->progress);
 	bk_timer_free(s->retry_timer);
 	bk_timer_free(s->close_timer);

@@ -7,6 +7,7 @@
 #ifndef SUB_SESSION_IMPL_H
 #define SUB_SESSION_IMPL_H
 
+#include "client/subscriber/subscriber.h"
 #include "hub-sub/subscribe/session.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
@@ -19,38 +20,27 @@
 struct ack_tracker;
 struct drain;
 struct idle;
-struct matches;
 struct span;
 struct topic_list;
 struct worker;
-
-/* How a topic was selected. */
-enum topic_origin {
-	TOPIC_NAMED,   /* from an operand or --topics */
-	TOPIC_MATCHED, /* from --match */
-	TOPIC_CREATED, /* from --match, and created while hub-sub runs */
-};
 
 /* The state of one topic. If there are many topics, idle ones are freed. A
  * module that keeps a pointer to a topic must therefore increment `busy` or
  * `worker_refs`. */
 struct topic {
+	/* `sub` is NULL while not subscribed. `seen` is the id of the last message that
+	 * was accepted for processing or skipped by the filter. */
+	struct bk_sub_topic base;
 	struct session *session;
-	struct bk_hub_sub *sub; /* NULL while not subscribed */
-	TAILQ_ENTRY(topic) next;
 	/* link in the queue of topics that wait for the next retry of --wait */
 	TAILQ_ENTRY(topic) waits;
-	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
+	bool has_ended;
 	bool beginning; /* true until a hub first responds for this topic */
-	uint8_t origin; /* enum topic_origin */
 	/* True if a new subscription request must resume delivery after the
 	 * message id in `seen`. */
 	bool positioned;
 	unsigned busy; /* references that keep this struct from being freed */
 	unsigned worker_refs; /* number of references from worker.c */
-	/* id of the last message that was accepted for processing or skipped by
-	 * the filter */
-	uint64_t seen;
 	bool draining; /* drain.c has the topic in a queue, or is querying it */
 	STAILQ_ENTRY(topic) drains;
 	/* The subscription's first unacknowledged message id before hub-sub
@@ -78,9 +68,6 @@ struct topic {
 	struct span *span;          /* NULL unless -n is finding its position */
 	/* tracks the unfinished messages, which may finish in any order */
 	struct ack_tracker *tracker;
-	size_t len;
-	uint8_t *name;                     /* follows the data */
-	_Alignas(uint64_t) uint8_t data[]; /* see topic_data() */
 };
 TAILQ_HEAD(topics, topic);
 
@@ -88,7 +75,7 @@ TAILQ_HEAD(topics, topic);
 static inline bool
 topic_awaits_search(const struct topic *t)
 {
-	return (t->seen < t->search_end);
+	return (t->base.seen < t->search_end);
 }
 
 struct session {
@@ -136,10 +123,9 @@ struct session {
 	struct bk_holder *holder;
 
 	/* The topics; see topic.c. */
-	struct topics topics;
-	size_t data_size; /* the size of topic.data */
+	struct bk_subscriber *topics;
 	size_t ntopics; /* number of topics and patterns that have not ended */
-	size_t nresident; /* number of topic structs in the list `topics` */
+	size_t nresident; /* number of topic structs in `topics` */
 	/* When `nresident` reaches this value, the structs of idle topics are
 	 * freed at once to save memory. */
 	size_t sweep_at;
@@ -149,8 +135,7 @@ struct session {
 	/* The start of topics; see start.c. */
 	struct topic_list *list;
 	struct bk_buf *names; /* the loaded --topics file */
-	struct matches *matches;
-	bool listed; /* true once all topic names have been read */
+	bool listed;          /* true once all topic names have been read */
 	/* True while start_topics() or start_matched() runs, respectively, to
 	 * keep it from being reentered. */
 	bool listing, matching;
@@ -166,9 +151,7 @@ struct session {
 	bool closing;
 	/* true if the hubs had stored all acknowledgements when closing began */
 	bool acks_stored;
-	struct topic *unclosed; /* next topic to close */
-	size_t nclosing; /* number of CLOSE requests that await a response */
-	struct bk_timer *close_timer; /* limits the wait for those responses */
+	struct bk_timer *close_timer; /* limits the wait for the hubs */
 };
 
 /* state.c decides when the session ends. */
@@ -195,8 +178,7 @@ void hint_moved(const struct topic *t, const struct bk_hub_response *position);
 /* On a terminal, warn once that hub-sub is waiting (--wait) for a subscription
  * that is in use (BK_EHELD) or does not exist (BK_ENOENTRY). Do nothing for any
  * other status. `name` is a topic or a pattern. */
-void hint_waiting(struct session *s, struct bk_bytes name,
-    enum bk_status status);
+void hint_waiting(void *session, struct bk_bytes name, enum bk_status status);
 /* Warn that --since may miss messages, because the hub has already deleted the
  * messages up to the id `removed`. */
 void hint_incomplete(const struct topic *t, uint64_t removed);
@@ -208,10 +190,9 @@ void hint_inherited(const struct topic *t, const struct bk_hub_prefs *stored);
 /* Idle topics are freed once there are more than this many topic structs. */
 #define RESIDENT_MAX 8192
 
-/* Create a topic without contacting a hub, and add it to the topics of `s`. If out
- * of memory, shut down hub-sub and return NULL. */
-struct topic *topic_add(struct session *s, struct bk_bytes name);
-void topic_free(struct topic *t);
+/* The subscriber's callbacks added() and removed(). */
+void topic_added(struct bk_sub_topic *base);
+void topic_removed(struct bk_sub_topic *base);
 /* Free the topics that have ended or are idle. This is the callback of the timer
  * session.sweep, and `arg` is the struct session. */
 void topics_sweep(void *arg);
@@ -222,28 +203,6 @@ void topic_end(struct topic *t, int status);
  * the status gives the reason. */
 void report_failure(const struct session *s, struct bk_bytes name,
     enum bk_status status, const char *why);
-
-/* match.c finds the topics for --match. */
-
-/* Start the requested operation (subscribe, query or unsubscribe) for each
- * pattern. ready() is called when matches_next() has more topics.
- * session_topic_ended() is called once for each pattern that fails or has no topics
- * left. Return NULL if out of memory. */
-struct matches *matches_new(struct session *s, void (*ready)(void *arg),
-    void *arg);
-void matches_free(struct matches *all);
-/* Get the next topic, whose name is valid until the next call. Return false if
- * there is none now. */
-bool matches_next(struct matches *all, struct bk_bytes *topic,
-    enum topic_origin *origin);
-/* Return true if a topic from an operand or --topics must be skipped, because a
- * --match pattern selects it too. Always return false if hub-sub consumes
- * messages. Such a topic needs no check then, because the hub client refuses to
- * subscribe to it twice. */
-bool matches_replace(const struct options *o, struct bk_bytes topic);
-/* Return true if matches_next() has returned every topic that the hubs have
- * announced. */
-bool matches_are_current(const struct matches *all);
 
 /* drain.c ends the session once --drain has nothing left. */
 
@@ -315,6 +274,8 @@ void worker_finish(struct worker *w);
  * connection delays the response. The messages concerned may be delivered again.
  * This is the callback of session.close_timer, and `arg` is the struct session. */
 void close_on_timeout(void *arg);
+/* The subscriber's callback closed(). */
+void close_on_response(struct bk_sub_topic *base, enum bk_status status);
 
 /* request.c subscribes to, queries or unsubscribes from one topic. */
 
@@ -322,6 +283,11 @@ void close_on_timeout(void *arg);
  * start_responded() when the first response arrives, and topic_end() when it has
  * finished with the topic. */
 void request_begin(struct topic *t);
+/* The subscriber's callbacks attached() and ended(). */
+void request_attached(struct bk_sub_topic *base,
+    const struct bk_hub_response *response);
+void request_ended(struct bk_sub_topic *base, enum bk_status status,
+    bool was_open, const struct bk_hub_response *response);
 
 /* start.c decides when each topic's first request is sent. A function that takes
  * `arg` is a callback, and `arg` is the struct session. */

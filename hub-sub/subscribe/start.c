@@ -5,6 +5,7 @@
 #include "hub-sub/subscribe/session_impl.h"
 
 #include "client/hub/hub_consumer.h"
+#include "hub-sub/conf/patterns.h"
 #include "hub-sub/conf/topic_list.h"
 
 #include <assert.h>
@@ -36,9 +37,11 @@ start_topics(void *arg)
 	s->listing = true;
 	while (!s->listed && !s->ending && s->nbeginning < PENDING_MAX &&
 	    (got = topic_list_next(s->list, &name)) == LIST_TOPIC) {
-		if (matches_replace(s->o, name))
+		/* A pattern will bring this topic too. A consumer needs no such check,
+		 * because the hub client refuses to subscribe twice. */
+		if (!options_consume(s->o) && patterns_count(s->o, name) > 0)
 			continue;
-		if ((t = topic_add(s, name)) == NULL)
+		if ((t = bk_subscriber_add(s->topics, name)) == NULL)
 			break;
 		s->ntopics++;
 		start_topic(s, t);
@@ -58,18 +61,15 @@ void
 start_matched(void *arg)
 {
 	struct session *s = arg;
-	enum topic_origin origin;
-	struct bk_bytes name;
 	struct topic *t;
 
 	if (s->matching)
 		return;
 	s->matching = true;
 	while (!s->ending && s->nbeginning < PENDING_MAX &&
-	    matches_next(s->matches, &name, &origin) &&
-	    (t = topic_add(s, name)) != NULL) {
-		t->origin = (uint8_t)origin;
-		t->is_skipped = options_is_dead_letter_topic(s->o, name);
+	    (t = bk_subscriber_next_match(s->topics)) != NULL) {
+		t->is_skipped =
+		    options_is_dead_letter_topic(s->o, topic_name(t));
 		s->ntopics++;
 		start_topic(s, t);
 	}
@@ -95,7 +95,7 @@ bool
 start_is_complete(const struct session *s)
 {
 	return (s->listed && s->nbeginning == 0 && TAILQ_EMPTY(&s->again) &&
-	    matches_are_current(s->matches));
+	    bk_subscriber_is_current(s->topics));
 }
 
 static void
@@ -123,12 +123,10 @@ start_again_later(struct topic *t, enum bk_status status,
 		return (false);
 	hint_waiting(t->session, topic_name(t), status);
 	retry_by(s,
-	    bk_hub_will_notify(t->sub, refusal) ?
+	    bk_hub_will_notify(t->base.sub, refusal) ?
 		s->wait_deadline :
 		bk_clock_now() + RETRY_INTERVAL);
-	bk_hub_sub_free(t->sub);
-	t->sub = NULL;
-	t->state = TOPIC_RETRIED;
+	bk_sub_topic_detach(&t->base);
 	TAILQ_INSERT_TAIL(&s->again, t, waits);
 	return (true);
 }

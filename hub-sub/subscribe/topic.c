@@ -1,4 +1,4 @@
-/* topic.c - keeps the list of topics, and frees idle ones to save memory. */
+/* topic.c - keeps the state of each topic, and frees idle ones to save memory. */
 #include "hub-sub/subscribe/session_impl.h"
 
 #include "base/log/log.h"
@@ -8,40 +8,30 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 /* The shortest and longest delay between two searches for idle topics. */
 #define SWEEP_MIN (250 * BK_MS)
 #define SWEEP_MAX (60 * BK_SECOND)
 
-struct topic *
-topic_add(struct session *s, struct bk_bytes name)
+void
+topic_added(struct bk_sub_topic *base)
 {
-	struct topic *t = calloc(1, sizeof(*t) + s->data_size + name.len);
+	struct session *s = base->owner;
 
-	if (t == NULL) {
-		session_out_of_memory(s);
-		return (NULL);
-	}
-	t->session = s;
-	t->len = name.len;
-	t->name = t->data + s->data_size;
-	memcpy(t->name, name.data, name.len);
-	TAILQ_INSERT_TAIL(&s->topics, t, next);
-	if (s->closing && s->unclosed == NULL)
-		s->unclosed = t;
+	((struct topic *)base)->session = s;
 	if (++s->nresident == s->sweep_at) {
 		s->sweep_delay = SWEEP_MIN;
 		bk_timer_set(s->sweep, 0);
 	}
-	return (t);
 }
 
 void
-topic_free(struct topic *t)
+topic_removed(struct bk_sub_topic *base)
 {
-	bk_hub_sub_free(t->sub);
+	struct topic *t = (struct topic *)base;
+
+	t->session->nresident--;
 	ack_tracker_free(t->tracker);
 	span_free(t->span);
 	bk_id_set_fini(&t->skipped);
@@ -50,19 +40,18 @@ topic_free(struct topic *t)
 	if (t->finished != NULL)
 		bk_buf_fini(t->finished);
 	free(t->finished);
-	free(t);
 }
 
 struct bk_bytes
 topic_name(const struct topic *t)
 {
-	return ((struct bk_bytes){t->name, t->len});
+	return (t->base.name);
 }
 
 bool
 topic_is_named(const struct topic *t)
 {
-	return (t->origin == TOPIC_NAMED);
+	return (t->base.origin == BK_TOPIC_NAMED);
 }
 
 bool
@@ -74,17 +63,14 @@ topic_is_skipped(const struct topic *t)
 size_t
 session_reserve_topic_data(struct session *s, size_t size)
 {
-	size_t key = s->data_size;
-
-	assert(TAILQ_EMPTY(&s->topics));
-	s->data_size += roundup(size, sizeof(uint64_t));
-	return (key);
+	return (
+	    bk_subscriber_reserve(s->topics, roundup(size, sizeof(uint64_t))));
 }
 
 void *
 topic_data(struct topic *t, size_t key)
 {
-	return (t->data + key);
+	return ((char *)t + key);
 }
 
 void
@@ -100,40 +86,21 @@ topic_unref(struct topic *t, size_t n)
 	t->busy -= (unsigned)n;
 }
 
-/* Prepare to free a topic that has ended or is idle, and return whether it may be
- * freed. An idle topic stays subscribed at the hub; only its subscription object
- * is freed, by bk_hub_sub_park(). */
-static bool
-release(struct topic *t)
-{
-	if (t->busy != 0 || t->beginning || t->worker_refs != 0)
-		return (false);
-	if (t->state == TOPIC_ENDED)
-		return (true);
-	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->is_skipped ||
-	    topic_awaits_search(t) || t->session->ending ||
-	    t->session->o->task != TASK_READ || t->session->worker != NULL ||
-	    !bk_hub_sub_park(t->sub, t->session))
-		return (false);
-	t->sub = NULL;
-	return (true);
-}
-
 void
 topics_sweep(void *arg)
 {
 	struct session *s = arg;
 	struct topic *t, *next;
 
-	TAILQ_FOREACH_SAFE(t, &s->topics, next, next) {
-		if (!release(t))
+	for (t = bk_subscriber_next(s->topics, NULL); t != NULL; t = next) {
+		next = bk_subscriber_next(s->topics, t);
+		if (t->busy != 0 || t->beginning || t->worker_refs != 0)
 			continue;
-		if (s->unclosed == t)
-			s->unclosed = next;
-		assert(s->nresident > 0);
-		TAILQ_REMOVE(&s->topics, t, next);
-		topic_free(t);
-		s->nresident--;
+		if (t->has_ended)
+			bk_sub_topic_remove(&t->base);
+		else if (!t->is_skipped && !topic_awaits_search(t) &&
+		    !s->ending && s->o->task == TASK_READ)
+			bk_sub_topic_park(&t->base);
 	}
 	s->sweep_at = MAX(s->nresident + s->nresident / 4, RESIDENT_MAX) + 1;
 	if (s->nresident > RESIDENT_MAX)
@@ -145,9 +112,8 @@ topics_sweep(void *arg)
 void
 topic_end(struct topic *t, int status)
 {
-	bk_hub_sub_free(t->sub);
-	t->sub = NULL;
-	t->state = TOPIC_ENDED;
+	bk_sub_topic_detach(&t->base);
+	t->has_ended = true;
 	session_topic_ended(t->session, status);
 }
 
@@ -209,18 +175,18 @@ topic_report(const struct topic *t, enum bk_status status, const char *why)
 void
 topic_withdraw(struct topic *t, uint64_t id)
 {
-	if (id <= t->seen)
-		t->seen = id - 1;
+	if (id <= t->base.seen)
+		t->base.seen = id - 1;
 }
 
 void
 topic_resume(struct topic *t)
 {
-	if (t->state != TOPIC_PAUSED)
+	if (!t->base.is_paused)
 		return;
-	t->state = TOPIC_ACTIVE;
+	t->base.is_paused = false;
 	if (t->session->worker != NULL)
 		session_wake(t->session);
 	else
-		bk_hub_sub_resume(t->sub);
+		bk_hub_sub_resume(t->base.sub);
 }

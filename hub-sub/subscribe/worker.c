@@ -44,7 +44,7 @@ limits(void *owner)
 	    .wanted = l.wanted,
 	    .choice = l.choice,
 	    .is_paused = s->left == 0 || l.exclusive || l.paused ||
-		(w->last != NULL && w->last->state == TOPIC_PAUSED),
+		(w->last != NULL && w->last->base.is_paused),
 	    .is_ending = s->ending});
 }
 
@@ -73,7 +73,7 @@ take(void *topic, const struct bk_hub_response *delivery)
 static struct bk_hub_sub *
 sub_of(const void *topic)
 {
-	return (((const struct topic *)topic)->sub);
+	return (((const struct topic *)topic)->base.sub);
 }
 
 static unsigned *

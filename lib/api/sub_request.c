@@ -8,7 +8,6 @@
 #include "base/log/log.h"
 #include "client/hub/hub_match.h"
 #include "client/subscriber/position.h"
-#include "client/subscriber/sub_rules.h"
 
 #include <bsd/string.h>
 

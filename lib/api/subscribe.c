@@ -52,7 +52,6 @@ on_attached(struct bk_sub_topic *t, const struct bk_hub_response *response)
 {
 	struct bk_subscription *s = t->owner;
 
-	t->seen = 0;
 	if (!s->is_pattern)
 		s->topic = t;
 	if (bk_sub_discards(&response->prefs))

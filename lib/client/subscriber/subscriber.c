@@ -1,25 +1,36 @@
 /* subscriber.c - attaches to the topics of a subscription, and closes them. */
 #include "client/subscriber/subscriber.h"
 
+#include "base/log/log.h"
 #include "client/hub/hub_consumer.h"
-#include "client/hub/hub_match.h"
-#include "client/subscriber/sub_rules.h"
+#include "client/hub/hub_patterns.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+struct search {
+	struct bk_subscriber *subscriber;
+	struct bk_bytes pattern;
+	struct bk_hub_match *match;
+};
 
 struct bk_subscriber {
 	struct bk_hub *hub;
 	struct bk_subscriber_params params;
 	struct bk_subscriber_events events;
 	void *arg;
-	struct bk_hub_match *match;
-	LIST_HEAD(, bk_sub_topic) topics;
+	const char *const *patterns, *only_pattern;
+	struct search *searches; /* One for each pattern. */
+	size_t npatterns;
+	TAILQ_HEAD(, bk_sub_topic) topics;
 	/* ready() waits for the list of topics, and for `awaited` of them. */
 	bool is_listed, is_ready, has_failed;
 	size_t awaited;
 	/* The state of bk_subscriber_close(). */
+	struct bk_sub_topic *unclosed;
+	bool must_store;
 	size_t closing;
 	enum bk_status close_status;
 	void (*closed)(void *arg, enum bk_status status);
@@ -28,10 +39,8 @@ struct bk_subscriber {
 };
 
 static void
-fail(void *subscriber, enum bk_status status, const char *why)
+fail(struct bk_subscriber *s, enum bk_status status, const char *why)
 {
-	struct bk_subscriber *s = subscriber;
-
 	if (s->has_failed)
 		return;
 	s->has_failed = true;
@@ -57,70 +66,152 @@ prefs_of(const struct bk_subscriber *s)
 
 /* The functions below handle one topic. */
 
-static int
-attach(struct bk_sub_topic *t)
+size_t
+bk_subscriber_reserve(struct bk_subscriber *s, size_t size)
 {
-	struct bk_subscriber *s = t->subscriber;
-	const struct bk_hub_sub_params p = {
-	    .topic = t->name,
-	    .subscriber = s->params.name.subscriber,
-	    .mode =
-		bk_sub_mode(BK_HUB_CREATE_OR_ATTACH, s->params.name.is_pattern),
-	    .force = s->params.force,
-	    .prefs = prefs_of(s),
-	};
-
-	bk_hub_sub_free(t->sub);
-	t->sub = bk_hub_subscribe(s->hub, &p, &s->events.delivery, t);
-	if (t->sub == NULL)
-		return (-1);
-	/* Consumers free a full disk, so the default must not lock them out. */
-	if (s->params.window == 0)
-		bk_hub_allow_stored_window(t->sub);
-	return (0);
+	assert(TAILQ_EMPTY(&s->topics));
+	s->params.topic_size += size;
+	return (s->params.topic_size - size);
 }
 
-/* Return 0, or -1 with errno. */
-static int
-add_topic(struct bk_subscriber *s, struct bk_bytes name, bool is_awaited)
+void *
+bk_subscriber_add(struct bk_subscriber *s, struct bk_bytes name)
 {
 	struct bk_sub_topic *t = calloc(1, s->params.topic_size + name.len + 1);
 
-	if (t == NULL)
-		return (-1);
+	if (t == NULL) {
+		fail(s, BK_ENOMEM, NULL);
+		return (NULL);
+	}
 	t->owner = s->arg;
 	t->subscriber = s;
 	t->name.data =
 	    memcpy((char *)t + s->params.topic_size, name.data, name.len);
 	t->name.len = name.len;
-	t->seen = UINT64_MAX;
-	if (attach(t) == -1) {
-		free(t);
-		return (-1);
-	}
-	t->is_awaited = is_awaited;
-	s->awaited += is_awaited;
-	LIST_INSERT_HEAD(&s->topics, t, link);
-	return (0);
+	TAILQ_INSERT_TAIL(&s->topics, t, link);
+	if (s->unclosed == NULL)
+		s->unclosed = t;
+	if (s->params.driver != NULL)
+		s->params.driver->added(t);
+	return (t);
 }
 
-static void
-remove_topic(struct bk_sub_topic *t)
+void *
+bk_subscriber_next(const struct bk_subscriber *s, const void *t)
 {
-	t->subscriber->events.removed(t);
-	LIST_REMOVE(t, link);
+	const struct bk_sub_topic *previous = t;
+
+	return (
+	    t != NULL ? TAILQ_NEXT(previous, link) : TAILQ_FIRST(&s->topics));
+}
+
+void
+bk_sub_topic_detach(struct bk_sub_topic *t)
+{
+	bk_hub_sub_free(t->sub);
+	t->sub = NULL;
+	t->is_open = t->is_paused = false;
+}
+
+void
+bk_sub_topic_remove(struct bk_sub_topic *t)
+{
+	struct bk_subscriber *s = t->subscriber;
+
+	s->events.removed(t);
+	if (s->unclosed == t)
+		s->unclosed = TAILQ_NEXT(t, link);
+	TAILQ_REMOVE(&s->topics, t, link);
 	bk_hub_sub_free(t->sub);
 	free(t);
 }
 
-static void
-end_topic(struct bk_sub_topic *t, enum bk_status status)
+void
+bk_sub_topic_park(struct bk_sub_topic *t)
 {
+	if (!t->is_open || t->is_paused || t->subscriber->params.is_shared ||
+	    !bk_hub_sub_park(t->sub, t->subscriber))
+		return;
+	t->sub = NULL;
+	bk_sub_topic_remove(t);
+}
+
+static void *
+on_unparked(void *subscriber, struct bk_hub_sub *sub, struct bk_bytes name)
+{
+	struct bk_sub_topic *t = NULL;
+
+	if (sub == NULL) {
+		fail(subscriber, BK_ENOMEM, NULL);
+	} else if ((t = bk_subscriber_add(subscriber, name)) != NULL) {
+		t->sub = sub;
+		t->is_open = true;
+	}
+	return (t);
+}
+
+int
+bk_sub_topic_attach(struct bk_sub_topic *t, struct bk_hub_sub_params p)
+{
+	struct bk_subscriber *s = t->subscriber;
+
+	p.topic = t->name;
+	p.force = s->params.force;
+	/* Only the hubs create a pattern's subscriptions, so a deleted one stays deleted. */
+	if (t->origin != BK_TOPIC_NAMED && (p.flags & BK_SUB_LIVE) == 0)
+		p.mode = BK_HUB_ATTACH;
+	bk_sub_topic_detach(t);
+	t->sub = bk_hub_subscribe(s->hub, &p, &s->events.delivery, t);
+	return (t->sub != NULL ? 0 : -1);
+}
+
+/* Attach a topic without a driver. Return 0, or remove the topic and return an errno. */
+static int
+start_topic(struct bk_sub_topic *t, bool is_awaited)
+{
+	struct bk_subscriber *s = t->subscriber;
+	const struct bk_hub_sub_params p = {
+	    .subscriber = s->params.name.subscriber,
+	    .mode = BK_HUB_CREATE_OR_ATTACH,
+	    .prefs = prefs_of(s),
+	};
+
+	if (bk_sub_topic_attach(t, p) == -1) {
+		int error = errno;
+
+		bk_sub_topic_remove(t);
+		return (error);
+	}
+	/* Consumers free a full disk, so the default must not lock them out. */
+	if (s->params.window == 0)
+		bk_hub_allow_stored_window(t->sub);
+	t->is_awaited = is_awaited;
+	s->awaited += is_awaited;
+	return (0);
+}
+
+static void
+end_topic(struct bk_sub_topic *t, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct bk_subscriber *s = t->subscriber;
+	bool was_open = t->is_open;
+	/* A named topic may match too, and a parked one has lost its origin. */
+	bool is_matched = t->origin != BK_TOPIC_NAMED ||
+	    (was_open &&
+		bk_hub_patterns_count(s->patterns, s->npatterns, t->name) > 0);
+
 	t->is_open = false;
-	if (bk_sub_is_released(status, t->subscriber->params.name.is_pattern))
-		remove_topic(t);
-	else
-		fail(t->subscriber, status, NULL);
+	if (bk_sub_is_released(status, is_matched))
+		status = BK_OK;
+	if (s->params.driver != NULL)
+		s->params.driver->ended(t, status, was_open, response);
+	else if (status == BK_OK)
+		bk_sub_topic_remove(t);
+	else if (status != BK_EUNREACHABLE || t->is_awaited)
+		fail(s, status, NULL);
+	else if (start_topic(t, false) != 0)
+		fail(s, BK_ENOMEM, NULL);
 }
 
 static void
@@ -130,17 +221,12 @@ on_topic_ready(void *arg, enum bk_status status,
 	struct bk_sub_topic *t = arg;
 	struct bk_subscriber *s = t->subscriber;
 
-	if (status == BK_EUNREACHABLE && !t->is_awaited) {
-		if (attach(t) == -1)
-			fail(s, BK_ENOMEM, NULL);
-		return;
-	}
 	s->awaited -= t->is_awaited;
 	t->is_open = status == BK_OK;
 	if (t->is_open)
 		s->events.attached(t, response);
 	else
-		end_topic(t, status);
+		end_topic(t, status, response);
 	announce_if_ready(s);
 }
 
@@ -149,80 +235,182 @@ on_topic_ended(void *arg, enum bk_status status)
 {
 	struct bk_sub_topic *t = arg;
 
-	if (!bk_sub_reconnect(t->sub, status, t->is_paused))
-		end_topic(t, status);
+	if (status != BK_EUNREACHABLE) {
+		end_topic(t, status, NULL);
+		return;
+	}
+	bk_log(BK_LOG_INFO,
+	    "%s: timed out waiting for a hub; subscribing again",
+	    (const char *)t->name.data);
+	bk_hub_sub_retry(t->sub);
+	/* The end has cancelled any pending resumption. */
+	if (!t->is_paused)
+		bk_hub_sub_resume(t->sub);
 }
 
-/* The functions below handle the pattern. */
+/* The functions below handle the patterns. */
 
-static void
-on_matches(void *arg)
+void *
+bk_subscriber_next_match(struct bk_subscriber *s)
 {
-	struct bk_subscriber *s = arg;
+	struct bk_sub_topic *t;
 	struct bk_bytes name;
 	bool is_new;
 
-	while (!s->has_failed && bk_hub_match_next(s->match, &name, &is_new))
-		if ((s->events.wants == NULL ||
-			s->events.wants(s->arg, name)) &&
-		    add_topic(s, name, !s->is_listed) == -1 && errno != EEXIST)
+	for (size_t i = 0; i < s->npatterns; i++)
+		while (
+		    bk_hub_match_next(s->searches[i].match, &name, &is_new)) {
+			/* A topic belongs to the first pattern that it matches. */
+			if (bk_hub_patterns_count(s->patterns, i, name) > 0 ||
+			    (s->events.wants != NULL &&
+				!s->events.wants(s->arg, name)))
+				continue;
+			if ((t = bk_subscriber_add(s, name)) != NULL)
+				t->origin = is_new ? BK_TOPIC_CREATED :
+						     BK_TOPIC_MATCHED;
+			return (t);
+		}
+	return (NULL);
+}
+
+bool
+bk_subscriber_is_current(const struct bk_subscriber *s)
+{
+	for (size_t i = 0; i < s->npatterns; i++)
+		if (!bk_hub_match_is_current(s->searches[i].match))
+			return (false);
+	return (true);
+}
+
+static void
+on_matches(void *search)
+{
+	struct bk_subscriber *s = ((struct search *)search)->subscriber;
+	struct bk_sub_topic *t;
+	int error;
+
+	if (s->params.driver != NULL) {
+		s->params.driver->matched(s->arg);
+		return;
+	}
+	while (!s->has_failed && (t = bk_subscriber_next_match(s)) != NULL)
+		if ((error = start_topic(t, !s->is_listed)) != 0 &&
+		    error != EEXIST)
 			fail(s, BK_ENOMEM, NULL);
 }
 
 static void
-on_listed(void *arg)
+on_search_ended(void *arg, enum bk_status status, const char *why)
 {
-	struct bk_subscriber *s = arg;
+	const struct search *search = arg;
+	struct bk_subscriber *s = search->subscriber;
+
+	if (s->params.driver != NULL)
+		s->params.driver->pattern_ended(s->arg, search->pattern, status,
+		    why);
+	else
+		fail(s, status, why);
+}
+
+static void
+on_search_waits(void *arg, enum bk_status status)
+{
+	const struct search *search = arg;
+	const struct bk_subscriber *s = search->subscriber;
+
+	if (s->params.driver != NULL)
+		s->params.driver->pattern_waits(s->arg, search->pattern,
+		    status);
+}
+
+static void
+on_listed(void *search)
+{
+	struct bk_subscriber *s = ((struct search *)search)->subscriber;
 
 	s->is_listed = true;
 	announce_if_ready(s);
 }
 
-static int
-watch(struct bk_subscriber *s)
+int
+bk_subscriber_match(struct bk_subscriber *s, const char *const *patterns,
+    size_t n, struct bk_hub_match_params p)
 {
-	static const struct bk_hub_match_events events = {
-	    .readable = on_matches,
-	    .listed = on_listed,
-	    .ended = fail,
-	};
-	const struct bk_hub_match_params p = {
-	    .pattern = s->params.name.topic,
-	    .subscriber = s->params.name.subscriber,
-	    .mode = BK_HUB_CREATE_OR_ATTACH,
-	    .flags = BK_MATCH_WATCH |
-		(s->params.is_shared ? BK_MATCH_SHARED : 0U) |
-		(s->params.force ? BK_MATCH_FORCE : 0U),
-	    .prefs = prefs_of(s),
-	};
+	static const struct bk_hub_match_events events = {on_matches,
+	    on_search_ended, on_search_waits, on_listed};
 
-	s->match = bk_hub_match_new(s->hub, &p, &events, s);
-	return (s->match != NULL ? 0 : -1);
+	if (n > 0 && (s->searches = calloc(n, sizeof(*s->searches))) == NULL)
+		return (-1);
+	p.flags |= (s->params.is_shared ? BK_MATCH_SHARED : 0U) |
+	    (s->params.force ? BK_MATCH_FORCE : 0U);
+	for (s->patterns = patterns; s->npatterns < n; s->npatterns++) {
+		struct search *search = &s->searches[s->npatterns];
+
+		p.pattern = bk_text_bytes(patterns[s->npatterns]);
+		*search = (struct search){s, p.pattern,
+		    bk_hub_match_new(s->hub, &p, &events, search)};
+		if (search->match == NULL)
+			return (-1);
+	}
+	return (0);
+}
+
+static void
+end_searches(struct bk_subscriber *s)
+{
+	while (s->npatterns > 0)
+		bk_hub_match_free(s->searches[--s->npatterns].match);
+}
+
+/* The functions below open and close the subscriber. */
+
+/* Copy the names, and start the only topic or pattern. Return 0 or an errno. */
+static int
+start(struct bk_subscriber *s, struct bk_sub_name *name)
+{
+	struct bk_hub_match_params p = {.mode = BK_HUB_CREATE_OR_ATTACH,
+	    .flags = BK_MATCH_WATCH,
+	    .prefs = prefs_of(s)};
+	struct bk_sub_topic *t;
+
+	name->topic.data = memcpy(s->names, name->topic.data, name->topic.len);
+	name->subscriber.data = memcpy(s->names + name->topic.len + 1,
+	    name->subscriber.data, name->subscriber.len);
+	if (!name->is_pattern) {
+		s->is_listed = true;
+		t = bk_subscriber_add(s, name->topic);
+		return (t != NULL ? start_topic(t, true) : ENOMEM);
+	}
+	p.subscriber = name->subscriber;
+	s->only_pattern = (const char *)s->names;
+	return (
+	    bk_subscriber_match(s, &s->only_pattern, 1, p) == 0 ? 0 : ENOMEM);
 }
 
 struct bk_subscriber *
 bk_subscriber_new(struct bk_hub *h, const struct bk_subscriber_params *params,
     const struct bk_subscriber_events *events, void *arg)
 {
-	struct bk_bytes topic = params->name.topic,
-			name = params->name.subscriber;
-	struct bk_subscriber *s = calloc(1, sizeof(*s) + topic.len + name.len);
+	struct bk_subscriber *s = calloc(1,
+	    sizeof(*s) + params->name.topic.len + 1 +
+		params->name.subscriber.len);
+	int error;
 
 	if (s == NULL)
 		return (NULL);
 	s->hub = h;
 	s->params = *params;
-	s->params.name.topic.data = memcpy(s->names, topic.data, topic.len);
-	s->params.name.subscriber.data =
-	    memcpy(s->names + topic.len, name.data, name.len);
 	s->events = *events;
 	s->events.delivery.ready = on_topic_ready;
 	s->events.delivery.ended = on_topic_ended;
+	s->events.delivery.unparked = on_unparked;
 	s->arg = arg;
-	s->is_listed = !params->name.is_pattern;
-	if ((s->is_listed ? add_topic(s, topic, true) : watch(s)) == 0)
+	TAILQ_INIT(&s->topics);
+	s->is_ready = params->driver != NULL;
+	if (s->is_ready || (error = start(s, &s->params.name)) == 0)
 		return (s);
-	free(s);
+	bk_subscriber_free(s);
+	errno = error;
 	return (NULL);
 }
 
@@ -230,6 +418,41 @@ const struct bk_sub_name *
 bk_subscriber_name(const struct bk_subscriber *s)
 {
 	return (&s->params.name);
+}
+
+static bk_hub_done_cb on_closed;
+
+static void
+close_topic(struct bk_subscriber *s, struct bk_sub_topic *t)
+{
+	/* A worker hands its messages back individually. */
+	uint64_t seen = s->params.is_shared ? UINT64_MAX : t->seen;
+
+	s->unclosed = TAILQ_NEXT(t, link);
+	if (t->is_open && (s->must_store || bk_hub_attachment(t->sub).active)) {
+		if (bk_hub_sub_close_at(t->sub, seen, on_closed, t) == 0)
+			s->closing++;
+		else
+			s->close_status = BK_ENOMEM;
+	} else if (s->params.driver == NULL) {
+		bk_sub_topic_remove(t);
+	}
+}
+
+/* The parked topics are recreated and closed last. */
+static void
+close_some(struct bk_subscriber *s)
+{
+	const struct bk_subscriber_driver *d = s->params.driver;
+
+	while (d == NULL || s->closing < d->closing_max) {
+		if (s->unclosed != NULL)
+			close_topic(s, s->unclosed);
+		else if (!bk_hub_unpark_next(s->hub))
+			break;
+	}
+	if (s->closing == 0)
+		s->closed(s->closed_arg, s->close_status);
 }
 
 static void
@@ -242,32 +465,23 @@ on_closed(void *arg, enum bk_status status,
 	(void)response;
 	if (s->close_status == BK_OK)
 		s->close_status = status;
-	if (--s->closing == 0)
-		s->closed(s->closed_arg, s->close_status);
+	s->closing--;
+	if (s->params.driver != NULL)
+		s->params.driver->closed(t, status);
+	close_some(s);
 }
 
 void
 bk_subscriber_close(struct bk_subscriber *s, bool must_store,
     void (*done)(void *arg, enum bk_status status), void *arg)
 {
-	struct bk_sub_topic *t, *next;
-
+	s->must_store = must_store;
 	s->closed = done;
 	s->closed_arg = arg;
-	bk_hub_match_free(s->match);
-	s->match = NULL;
-	LIST_FOREACH_SAFE(t, &s->topics, link, next) {
-		if (!t->is_open ||
-		    (!must_store && !bk_hub_attachment(t->sub).active))
-			remove_topic(t);
-		else if (bk_hub_sub_close_at(t->sub, t->seen, on_closed, t) ==
-		    0)
-			s->closing++;
-		else
-			s->close_status = BK_ENOMEM;
-	}
-	if (s->closing == 0)
-		done(arg, s->close_status);
+	/* A driver may be in a callback of a search, which cannot be freed then. */
+	if (s->params.driver == NULL)
+		end_searches(s);
+	close_some(s);
 }
 
 void
@@ -277,8 +491,9 @@ bk_subscriber_free(struct bk_subscriber *s)
 
 	if (s == NULL)
 		return;
-	bk_hub_match_free(s->match);
-	LIST_FOREACH_SAFE(t, &s->topics, link, next)
-		remove_topic(t);
+	end_searches(s);
+	TAILQ_FOREACH_SAFE(t, &s->topics, link, next)
+		bk_sub_topic_remove(t);
+	free(s->searches);
 	free(s);
 }

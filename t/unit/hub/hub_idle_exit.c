@@ -34,7 +34,7 @@ bk_hub_can_query(const struct bk_hub_sub *s)
 int
 bk_hub_query_position(struct bk_hub_sub *s, bk_hub_done_cb *cb, void *arg)
 {
-	if (cb != on_response || ((struct topic *)arg)->sub != s ||
+	if (cb != on_response || ((struct topic *)arg)->base.sub != s ||
 	    s->is_queried)
 		errx(1, "unexpected query");
 	s->is_queried = true;
@@ -48,10 +48,20 @@ bk_hub_is_stalled(const struct bk_hub *h)
 	return (false);
 }
 
-bool
-matches_are_current(const struct matches *all)
+struct bk_subscriber {
+	struct topic *only;
+};
+
+void *
+bk_subscriber_next(const struct bk_subscriber *s, const void *t)
 {
-	(void)all;
+	return (t == NULL ? s->only : NULL);
+}
+
+bool
+bk_subscriber_is_current(const struct bk_subscriber *s)
+{
+	(void)s;
 	return (true);
 }
 
@@ -64,7 +74,7 @@ session_interrupt(struct session *s)
 static void
 respond(struct topic *t)
 {
-	struct bk_hub_sub *sub = t->sub;
+	struct bk_hub_sub *sub = t->base.sub;
 	struct bk_hub_response r = {.last = sub->last};
 	uint8_t next[8];
 
@@ -84,7 +94,7 @@ count_queries(struct topic *t, struct bk_hub_sub sub)
 	struct idle *idle = t->session->idle;
 	int n;
 
-	*t->sub = sub;
+	*t->base.sub = sub;
 	idle->has_queried = false;
 	for (n = 0; n < ROUNDS_MAX && !hubs_have_searched(idle); n++) {
 		if (hubs_have_searched(idle) || t->busy != 1)
@@ -100,12 +110,12 @@ main(void)
 	static struct session s;
 	static struct idle idle = {.session = &s};
 	static struct bk_hub_sub sub;
-	static struct topic t = {.session = &s, .sub = &sub};
+	static struct topic t = {.session = &s, .base.sub = &sub};
+	static struct bk_subscriber topics = {&t};
 	struct bk_hub_sub hub = {.next = 1, .last = 31};
 
 	s.idle = &idle;
-	TAILQ_INIT(&s.topics);
-	TAILQ_INSERT_TAIL(&s.topics, &t, next);
+	s.topics = &topics;
 
 	tap_case("the exit waits until the last existing message was examined");
 	is_int(count_queries(&t, hub), ROUNDS_MAX,

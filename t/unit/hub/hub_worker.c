@@ -103,8 +103,8 @@ main(void)
 	    .destination = &d,
 	    .left = -1};
 	static struct bk_hub_sub first, second;
-	static struct topic a = {.session = &s, .sub = &first};
-	static struct topic b = {.session = &s, .sub = &second};
+	static struct topic a = {.session = &s, .base.sub = &first};
+	static struct topic b = {.session = &s, .base.sub = &second};
 
 	if ((hubs.loop = bk_loop_new()) == NULL || worker_start(&s) == -1)
 		err(1, "worker");
