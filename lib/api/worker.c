@@ -106,6 +106,7 @@ free_ended_sources(struct bk_worker *w)
 			continue;
 		LIST_REMOVE(s, link);
 		bk_id_set_fini(&s->skipped);
+		bk_api_late_forget(s);
 		free(s);
 	}
 }
@@ -156,8 +157,9 @@ on_kept(void *topic, struct bk_bytes ids)
 
 	if (s == NULL)
 		return;
-	/* A seek may have brought the skipped jobs back. */
+	/* A seek may have brought the skipped and finished jobs back. */
 	bk_id_set_fini(&s->skipped);
+	bk_api_late_forget(s);
 	bk_holder_keep(s->worker->holder, s, ids);
 	check_jobs(s);
 	if (!bk_hub_keeps_jobs(s->sub))
@@ -420,6 +422,7 @@ new_handle(struct bk_connection *c)
 	TAILQ_INIT(&w->offered.jobs);
 	TAILQ_INIT(&w->running.jobs);
 	TAILQ_INIT(&w->answered.jobs);
+	TAILQ_INIT(&w->late.jobs);
 	w->last_receipt = bk_receipts_base();
 	w->untaken_max = BK_UNTAKEN_MAX;
 	return (w);

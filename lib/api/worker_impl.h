@@ -26,6 +26,11 @@ struct bk_job_source {
 	struct bk_hub_sub *sub;   /* NULL once the subscription has ended. */
 	unsigned references;      /* The holder counts them. */
 	struct bk_id_set skipped; /* The jobs that an operator has finished. */
+	/* The jobs that have exceeded their time limit in this attachment, and those of
+	 * them that this worker has since acknowledged. */
+	struct bk_id_set overdue, finished;
+	uint64_t
+	    epoch; /* It identifies these two sets in the worker, or is 0. */
 	LIST_ENTRY(bk_job_source) link;
 	char name[];
 };
@@ -42,6 +47,8 @@ struct bk_api_job {
 	char *reason;      /* Why the try has failed, or NULL. */
 	const char *stale; /* Why an answer would come too late, or NULL. */
 	int64_t since;     /* When the job arrived, was offered or was taken. */
+	uint64_t
+	    epoch; /* That of its source when the try became overdue, or 0. */
 	/* The job may have killed a worker, so the hub must learn of its try first. */
 	bool is_risky;
 	bool was_offered;
@@ -62,6 +69,8 @@ struct bk_worker {
 	pthread_mutex_t lock;
 	struct bk_notifier notifier;
 	struct bk_job_list offered, running, answered;
+	struct bk_job_list
+	    late; /* The overdue jobs for which bk_finish() waits. */
 	struct bk_hub_table receipts; /* The jobs that the application has. */
 	uint64_t last_receipt;
 	pthread_cond_t round_ended;
@@ -91,6 +100,7 @@ struct bk_worker {
 	LIST_HEAD(, bk_job_source) sources, ended_sources;
 	struct bk_holder *holder;
 	struct bk_jobs jobs;
+	uint64_t last_epoch;
 	int64_t round_time; /* When the current round began. */
 	struct bk_timer *timer;
 	bool is_scheduled;  /* A round ends this loop iteration. */
@@ -133,13 +143,22 @@ bool bk_api_job_arrived(void *source, const struct bk_hub_response *delivery);
 
 /* The functions below are in worker_try.c. */
 
-/* Return false if the job has been reassigned, or skipped by an operator. */
+/* Return false if the job has been reassigned, skipped or finished by an earlier try. */
 bool bk_api_job_is_ours(const struct bk_api_job *j);
 /* Return true if the job may have gone to another worker, because its hub is lost. */
 bool bk_api_job_is_detached(const struct bk_api_job *j);
 /* Act on the status of a job that is in no list. */
 void bk_api_job_conclude(struct bk_api_job *j, int64_t now);
 extern const struct bk_job_ops bk_api_job_ops;
+
+/* The functions below are in worker_late.c. */
+
+/* Allow a late finish of a job whose try is about to end at its time limit. */
+void bk_api_late_expect(struct bk_api_job *j);
+/* Acknowledge such a job, and clear j->stale, or else set that to the obstacle. */
+void bk_api_late_finish(struct bk_worker *w, struct bk_api_job *j, int64_t now);
+/* Refuse the late finish of all jobs of a topic that are overdue now. */
+void bk_api_late_forget(struct bk_job_source *s);
 
 /* The functions below are in worker_round.c. */
 

@@ -132,6 +132,7 @@ is_omitted(const struct bk_job_source *s, const struct bk_hub_message *m)
 	struct bk_bytes topic = bk_text_bytes(s->name);
 
 	return (bk_id_set_has(&s->skipped, m->id) ||
+	    bk_id_set_has(&s->finished, m->id) ||
 	    (w->pattern != NULL &&
 		strcmp(s->name, w->dead_letter_topic) == 0) ||
 	    bk_dead_letter_is_omitted(&w->jobs.dead_letters, topic, m));

@@ -99,13 +99,15 @@ drop_lost_untaken(struct bk_worker *w)
 	}
 }
 
+/* A try goes on if an earlier one has finished its job, but can no longer fail. */
 static void
 drop_lost_running(struct bk_worker *w)
 {
 	struct bk_api_job *j, *next;
 
 	TAILQ_FOREACH_SAFE(j, &w->running.jobs, link, next) {
-		if (bk_api_job_is_ours(j))
+		if (bk_api_job_is_ours(j) ||
+		    bk_id_set_has(&j->source->finished, j->visible.id))
 			continue;
 		j->stale =
 		    "the job has been skipped, or may belong to another worker now";
@@ -186,6 +188,7 @@ expire(struct bk_worker *w, int64_t now)
 
 		j->stale = "the job has exceeded its time limit";
 		j->base.tries.status = BK_EXIT_TIMED_OUT;
+		bk_api_late_expect(j);
 		bk_api_job_conclude(j, now);
 	}
 	if (deadline_of(w, &w->offered) <= now) {
@@ -260,6 +263,9 @@ bk_api_worker_round(void *worker)
 	w->is_requested = true;
 	if ((has_answers = w->answered.count > 0))
 		collect_answers(w, now);
+	while (w->late.count > 0)
+		bk_api_late_finish(w,
+		    bk_job_list_remove(&w->late, first(&w->late)), now);
 	drop_unwanted(w, now);
 	announce_tries(w, now);
 	expire(w, now);

@@ -213,7 +213,7 @@ answer(struct bk_worker *w, uint64_t receipt, int status, int64_t delay,
 	}
 	j = slot->item;
 	bk_hub_table_remove(&w->receipts, slot);
-	if ((stale = j->stale) == NULL) {
+	if (j->stale == NULL) {
 		j->base.tries.status = status;
 		j->base.tries.chosen_delay = delay;
 		j->reason = copy_reason(reason);
@@ -221,7 +221,11 @@ answer(struct bk_worker *w, uint64_t receipt, int status, int64_t delay,
 		    status == EXIT_FAILURE || status == EX_TEMPFAIL;
 		bk_job_list_add(&w->answered,
 		    bk_job_list_remove(&w->running, j));
+	} else if (status == EX_OK && j->epoch != 0) {
+		bk_job_list_add(&w->late, j);
+		await_round(w);
 	}
+	stale = j->stale;
 	bk_api_job_release(&j->base);
 	unlock_changed(w);
 	return (stale == NULL ?

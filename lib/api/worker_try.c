@@ -15,6 +15,7 @@ bk_api_job_is_ours(const struct bk_api_job *j)
 	if (s->worker->error == BK_FENCED || s->worker->error == BK_NOT_FOUND)
 		return (false);
 	return (bk_holder_has(s->worker->holder, s, j->base.message.id) &&
+	    !bk_id_set_has(&s->finished, j->base.message.id) &&
 	    !bk_id_set_has(&s->skipped, j->base.message.id));
 }
 
@@ -92,9 +93,13 @@ report(const struct bk_job_base *job, const struct bk_hub_outcome *o)
 static void
 end(struct bk_job_base *job, const struct bk_hub_outcome *o)
 {
-	const struct bk_job_source *s = ((struct bk_api_job *)job)->source;
+	struct bk_job_source *s = ((struct bk_api_job *)job)->source;
 	struct bk_worker *w = s->worker;
 
+	/* Without memory, a late finish merely repeats the acknowledgement. */
+	if (o->kind == BK_OUTCOME_DONE && bk_id_set_has(&s->overdue, o->id))
+		(void)bk_id_set_add(&s->finished,
+		    (struct bk_id_range){o->id, o->id});
 	bk_holder_conclude(w->holder, s, o);
 	if (o->kind == BK_OUTCOME_FAILED && s->sub != NULL)
 		bk_hub_track_outcomes(s->sub);
