@@ -1,7 +1,7 @@
 /*
  * hubs.h - one or two linked regions of whole hubs, with their bookies and clients.
  *
- * Each hub runs relay_run(), and each client runs lib/client/hub. A run consists of
+ * Each hub runs relay_run(), and each client runs lib/client. A run consists of
  * episodes: a storm of overlapping faults, a lasting partition of one hub, or an outage
  * of all bookies. A run checks four things:
  * - safety: each region stores an acknowledged message once and in order, delivers it

@@ -142,14 +142,42 @@ is_worker(const struct user *u)
 	return (u->site->has_workers && !is_historian(u));
 }
 
+static struct reading *
+reading_of(const struct bk_sub_topic *t)
+{
+	return (&((struct user *)t->owner)->readings[t->name.data[1] - '0']);
+}
+
+static void
+on_added(struct bk_sub_topic *t)
+{
+	reading_of(t)->source = t;
+}
+
+static void
+on_removed(struct bk_sub_topic *t)
+{
+	reading_of(t)->source = NULL;
+}
+
+static void
+on_failed(void *user, enum bk_status status, const char *why)
+{
+	(void)why;
+	errx(1, "%s: %s", ((struct user *)user)->machine.name,
+	    bk_status_text(status));
+}
+
 /* A subscription is busy until the hub notices the end of its earlier connection. */
 static void
-on_ended(void *arg, enum bk_status status)
+on_ended(struct bk_sub_topic *t, enum bk_status status, bool was_open,
+    const struct bk_hub_response *resp)
 {
-	struct reading *r = arg;
+	struct reading *r = reading_of(t);
 
+	(void)resp;
 	bk_log(BK_LOG_WARNING, "t%d: %s", r->topic, bk_status_text(status));
-	if (status != BK_EUNREACHABLE && status != BK_EHELD)
+	if ((status != BK_EUNREACHABLE || was_open) && status != BK_EHELD)
 		life_fail(r->user->machine.life,
 		    "safety: %s loses its subscription to t%d: %s",
 		    r->user->machine.name, r->topic, bk_status_name(status));
@@ -158,14 +186,10 @@ on_ended(void *arg, enum bk_status status)
 }
 
 static void
-on_ready(void *arg, enum bk_status status, const struct bk_hub_response *resp)
+on_attached(struct bk_sub_topic *t, const struct bk_hub_response *resp)
 {
-	struct reading *r = arg;
+	struct reading *r = reading_of(t);
 
-	if (status != BK_OK) {
-		on_ended(r, status);
-		return;
-	}
 	r->exists = true;
 	if (!is_worker(r->user) && resp->consumed > r->highest)
 		life_fail(r->user->machine.life,
@@ -176,13 +200,13 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *resp)
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {
-	struct reading *r = arg;
+	struct reading *r = reading_of(arg);
 
 	if (is_worker(r->user)) {
 		bk_holder_receive(r->user->holder, r, delivery);
 	} else {
 		message_delivered(r, &delivery->message);
-		bk_hub_consume(r->sub, delivery->message.id);
+		bk_hub_consume(r->source->sub, delivery->message.id);
 	}
 	return (true);
 }
@@ -200,7 +224,7 @@ limits_of(void *user)
 static void
 out_of_memory(void *user)
 {
-	errx(1, "%s: out of memory", ((struct user *)user)->machine.name);
+	on_failed(user, BK_ENOMEM, NULL);
 }
 
 static bool
@@ -229,7 +253,7 @@ finish_jobs(void *user)
 static struct bk_hub_sub *
 sub_of(const void *reading)
 {
-	return (((const struct reading *)reading)->sub);
+	return (((const struct reading *)reading)->source->sub);
 }
 
 static unsigned *
@@ -250,26 +274,41 @@ become_worker(struct user *u, struct bk_hub *h)
 	u->job_timer = sim_checked(bk_timer_new(loop, finish_jobs, u));
 }
 
-static void
-subscribe(struct bk_hub *h, struct reading *r)
+static struct bk_subscriber *
+subscriber_new(struct user *u, struct bk_hub *h)
 {
-	static const struct bk_hub_sub_events events = {.ready = on_ready,
-	    .message = on_message,
+	static const struct bk_subscriber_driver driver = {.added = on_added,
 	    .ended = on_ended};
+	struct bk_subscriber_events events = {.failed = on_failed,
+	    .attached = on_attached,
+	    .removed = on_removed,
+	    .delivery.message = on_message};
+	const struct bk_subscriber_params params = {.is_shared = is_worker(u),
+	    .topic_size = sizeof(struct bk_sub_topic),
+	    .driver = &driver};
+
+	return (sim_checked(bk_subscriber_new(h, &params, &events, u)));
+}
+
+static void
+subscribe(struct bk_subscriber *s, struct reading *r)
+{
 	struct sim *sim = r->user->site->world->sim;
-	struct bk_hub_sub_params params = {.topic =
-					       bk_text_bytes(topics[r->topic]),
-	    .subscriber = bk_text_bytes(
-		is_worker(r->user) ? "workers" : r->user->machine.name),
+	struct bk_hub_sub_params params = {.subscriber = bk_text_bytes(
+					       is_worker(r->user) ?
+						   "workers" :
+						   r->user->machine.name),
 	    .mode = r->exists ? BK_HUB_ATTACH : BK_HUB_CREATE_OR_ATTACH,
 	    .prefs = {.has_window = true,
 		.window = (uint32_t)sim_magnitude(sim, 2, 500)},
 	    .seek = is_historian(r->user) ? BK_SEEK_START : BK_SEEK_NONE};
 
-	bk_hub_sub_free(r->sub);
+	if (r->source == NULL)
+		(void)bk_subscriber_add(s, topic_name(r->topic));
 	r->has_ended = false;
 	r->last = 0;
-	r->sub = sim_checked(bk_hub_subscribe(h, &params, &events, r));
+	if (bk_sub_topic_attach(r->source, params) == -1)
+		err(1, "bk_sub_topic_attach");
 }
 
 /* Only some subscribers send heartbeats. */
@@ -278,6 +317,7 @@ subscriber_main(struct program *p)
 {
 	struct user *u = p->arg;
 	struct bk_hub *h = connect_user(u);
+	struct bk_subscriber *s = subscriber_new(u, h);
 
 	if ((is_worker(u) || sim_chance(u->site->world->sim, 500)) &&
 	    bk_hub_set_consumer(h, is_worker(u) ? BK_ROLE_WORKER : 0, ignore,
@@ -289,17 +329,14 @@ subscriber_main(struct program *p)
 		become_worker(u, h);
 	do {
 		FOREACH(r, u->readings, is_historian(u) ? RETAINED : TOPICS)
-			if (r->sub == NULL || r->has_ended)
-				subscribe(h, r);
+			if (r->source == NULL || r->has_ended)
+				subscribe(s, r);
 	} while (await_work(u) &&
 	    bk_sleep(bk_loop_env(p->loop), BK_SECOND) == BK_OK);
 	if (is_worker(u)) {
 		bk_holder_free(u->holder);
 		bk_timer_free(u->job_timer);
 	}
-	FOREACH(r, u->readings, TOPICS) {
-		bk_hub_sub_free(r->sub);
-		r->sub = NULL;
-	}
+	bk_subscriber_free(s);
 	bk_hub_free(h);
 }

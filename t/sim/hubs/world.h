@@ -2,7 +2,7 @@
 #ifndef T_HUBS_WORLD_H
 #define T_HUBS_WORLD_H
 
-#include "client/hub/hub.h"
+#include "client/subscriber/subscriber.h"
 #include "meta/hub/hub_tree.h"
 #include "t/sim/life/life.h"
 
@@ -36,9 +36,9 @@ struct hub_host {
 struct reading {
 	struct user *user;
 	int topic;
-	struct bk_hub_sub *sub;
+	struct bk_sub_topic *source; /* NULL while no process runs. */
 	bool exists, has_ended;
-	uint64_t last;       /* The last id that `sub` has delivered. */
+	uint64_t last;       /* The last id that `source` has delivered. */
 	uint64_t highest;    /* The same for all processes so far. */
 	unsigned references; /* Those of a worker's holder. */
 	uint64_t taken;      /* The id that a worker has taken last. */
