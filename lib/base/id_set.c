@@ -48,6 +48,28 @@ bk_id_set_add(struct bk_id_set *s, struct bk_id_range r)
 	return (0);
 }
 
+int
+bk_id_set_remove(struct bk_id_set *s, uint64_t id)
+{
+	size_t at = search(s, id), parts;
+	struct bk_id_range r;
+
+	if (at == s->n || s->ranges[at].first > id)
+		return (0);
+	if (BK_ARRAY_RESERVE(s->ranges, s->size, s->n + 1) == -1)
+		return (-1);
+	r = s->ranges[at];
+	parts = (size_t)(r.first < id) + (size_t)(id < r.last);
+	memmove(s->ranges + at + parts, s->ranges + at + 1,
+	    (s->n - at - 1) * sizeof(r));
+	s->n = s->n - 1 + parts;
+	if (r.first < id)
+		s->ranges[at++] = (struct bk_id_range){r.first, id - 1};
+	if (id < r.last)
+		s->ranges[at] = (struct bk_id_range){id + 1, r.last};
+	return (0);
+}
+
 void
 bk_id_set_trim(struct bk_id_set *s, uint64_t last)
 {

@@ -20,6 +20,8 @@ struct bk_id_set {
 void bk_id_set_fini(struct bk_id_set *s);
 /* Add a range that is not empty. Return 0, or -1 when out of memory. */
 int bk_id_set_add(struct bk_id_set *s, struct bk_id_range r);
+/* Remove an id if the set has it. Return 0, or -1 when out of memory. */
+int bk_id_set_remove(struct bk_id_set *s, uint64_t id);
 /* Remove the ids up to and including `last`. */
 void bk_id_set_trim(struct bk_id_set *s, uint64_t last);
 /* Return the first range that ends at or after `id`, or NULL. */

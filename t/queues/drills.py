@@ -9,6 +9,7 @@ import random
 import signal
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from costs import metrics_of
@@ -18,7 +19,7 @@ from regions import Region
 JOBS_PER_SECOND = 20
 CLOCK_ERROR_MS = 100
 # The drills store fewer records than this, and stop this many hubs.
-RECORDS, FAULTS = 5000, 4
+RECORDS, FAULTS = 6000, 6
 
 
 def lines_of(path: str) -> list[str]:
@@ -141,6 +142,44 @@ def crash(region: Region, rng: random.Random) -> None:
     for number in range(4 * slots):
         Path(f"open.{number}").touch()
     drain(region, "renders", workers)
+
+
+def blocked_front(region: Region) -> None:
+    """A queue with due jobs and a free worker moves, whatever its first job does."""
+    step("DRILL: the hubs crash while the first job of each queue fails or runs on")
+    fronts = {"failing": "[ -e repaired ] || exit 1",
+              "long": "until [ -e repaired ]; do sleep 0.2; done"}
+    modes: dict[str, list[str]] = {"single": [], "shared": ["--shared"]}
+    workers = {}
+    for front, action in fronts.items():
+        for mode, options in modes.items():
+            name = f"{mode}-{front}"
+            region.output_of("hub-sub", "-s", name, "-c", "0", "tasks")
+            workers[name] = Process(name, *region.command(
+                "hub-sub", "-s", name, *options, "-j", "2", "--retry-delay", "1s,1s",
+                "tasks", "--", "sh", "-c",
+                f'read n; if [ $n = 0 ]; then {action}; fi; echo $n >>{name}.done'))
+
+    def await_all(condition: Callable[[str], bool], what: str) -> None:
+        for name in workers:
+            wait_until(partial(condition, name), f"{name} to {what}")
+
+    def lag(name: str) -> int:
+        return int(region.output_of("hub-sub", "-s", name, "--lag", "tasks"))
+
+    publish(region, "tasks", 0, 21)
+    await_all(lambda name: len(set(lines_of(f"{name}.done"))) == 20, "run 20 jobs")
+    for hub in region.hubs:
+        hub.stop(signal.SIGKILL)
+    for hub in region.hubs:
+        hub.start()
+    publish(region, "tasks", 21, 10)
+    await_all(lambda name: len(set(lines_of(f"{name}.done"))) == 30, "move again")
+    await_all(lambda name: lag(name) == 1, "have only its first job left")
+    Path("repaired").touch()
+    await_all(lambda name: lag(name) == 0, "finish its first job")
+    for worker in workers.values():
+        worker.stop(signal.SIGTERM)
 
 
 def restart_hubs(region: Region, *options: str) -> None:

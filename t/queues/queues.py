@@ -333,6 +333,7 @@ class Scenario:
         else:
             drills.cut_off(self.east, self.west, self.rng)
             drills.crash(self.east, self.rng)
+            drills.blocked_front(self.east)
             drills.outage(self.east, self.rng, 20 if episodes > 5 else 5)
         for episode in range(1, episodes + 1):
             step(f"EPISODE {episode}")

@@ -21,6 +21,7 @@
  *   hub_content.c     shares a large batch with a connection
  *   hub_call.c        allocates calls
  *   hub_buffer.c      the messages of paused subscriptions
+ *   hub_unfinished.c  the jobs that a consumer still has
  *   hub_sub.c         subscriptions and their states
  *   hub_idle.c        parked subscriptions
  * Writing requests to a connection (send/):
@@ -218,6 +219,19 @@ void bk_hub_sub_drop_buffered(struct bk_hub_sub *s);
 /* Drop the messages that were buffered during a pause. Also lower s->seen, so
  * that they are not discarded as duplicates when the hub redelivers them. */
 void bk_hub_sub_rewind(struct bk_hub_sub *s);
+
+/* state/hub_unfinished.c */
+struct bk_hub_outcome;
+/* Note that these new messages are being delivered or buffered. */
+void bk_hub_sub_received(struct bk_hub_sub *s, uint64_t first, uint64_t last);
+/* Note an outcome. Return 0, or -1 if out of memory. */
+int bk_hub_unfinished_note(struct bk_hub_sub *s,
+    const struct bk_hub_outcome *o);
+/* Forget the jobs up to and including `last`. */
+void bk_hub_unfinished_trim(struct bk_hub_sub *s, uint64_t last);
+/* Return true if a duplicate needs an answer, and set *o to that outcome. */
+bool bk_hub_unfinished_recall(const struct bk_hub_sub *s, uint64_t id,
+    struct bk_hub_outcome *o);
 
 /* state/hub_sub.c */
 bool bk_hub_names_fit(struct bk_bytes topic, struct bk_bytes subscriber);

@@ -137,6 +137,7 @@ struct bk_hub_sub {
 	};
 	void *arg;
 	struct bk_buf *buffered; /* frames received while paused, or NULL */
+	struct bk_hub_unfinished *unfinished; /* may be NULL */
 	/* id of the last message that was delivered or buffered */
 	uint64_t seen;
 	/* id of the last message that the hub has reported lost; used to log
@@ -163,7 +164,8 @@ struct bk_hub_sub {
 	/* true once the application's ready() callback has been called */
 	bool ready : 1;
 	bool paused : 1;
-	bool keeps_jobs : 1; /* see bk_hub_keeps_jobs() */
+	bool keeps_jobs : 1;   /* see bk_hub_keeps_jobs() */
+	bool is_untracked : 1; /* `unfinished` lacks a job */
 	bool is_deferred : 1;
 	bool adapts_window : 1;   /* bk_hub_adapt_window() has been called */
 	bool may_omit_window : 1; /* see bk_hub_allow_stored_window() */

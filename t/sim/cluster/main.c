@@ -16,6 +16,7 @@
  *	cluster life FIRST [LAST]   run only unattended clusters (t/sim/life/life.h)
  *	cluster slow FIRST [LAST]   run only jobs on slow links (slow.h)
  *	cluster hubs FIRST [LAST]   run regions of hubs instead (t/sim/hubs/hubs.h)
+ *	cluster queues FIRST [LAST] add jobs that never finish (t/sim/hubs/queues.c)
  *	cluster disks FIRST [LAST]  run lost and restored disks (t/sim/life/disks.h)
  *	cluster growth FIRST [LAST] run clusters that gain machines (t/sim/life/growth.h)
  *	cluster broken MUTANT FIRST [LAST]    run with a bug from mutant.h
@@ -58,6 +59,7 @@ static const struct kind {
     {"life", life_run},
     {"slow", slow_run},
     {"hubs", hubs_run},
+    {"queues", hubs_run_queues},
     {"disks", disks_run},
     {"growth", growth_run},
 };
@@ -327,7 +329,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | hubs | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
+		    "usage: cluster [life | slow | hubs | queues | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
 	}
 	return (tap_done());
 }

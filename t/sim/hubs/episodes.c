@@ -235,6 +235,23 @@ start(struct world *w)
 	costs_check_moves(w, 1, "at the start");
 }
 
+/* Kill a hub that has yet to store the latest outcomes. Then replace the consumers,
+ * whose successors check that the unfinished jobs still exist. */
+static void
+crash_queues(struct world *w, struct site *s)
+{
+	life_trace(w->life, "EPISODE: a busy hub of %s crashes", s->name);
+	for (int t = 0; t < TOPICS; t++)
+		publisher_feed(s->publishers, t, 8);
+	advance(w, sim_between(w->sim, 1, BK_SECOND));
+	w->nfaults += 1 + s->nsubscribers;
+	program_kill(s->hubs[sim_between(w->sim, 0, s->nhubs - 1)].program);
+	recover(w);
+	FOREACH(u, s->subscribers, s->nsubscribers)
+		program_kill(u->program);
+	recover(w);
+}
+
 void
 episodes_run(struct world *w)
 {
@@ -245,6 +262,8 @@ episodes_run(struct world *w)
 	start(w);
 	for (int i = 0; i < episodes && !has_failed(w); i++)
 		run_episode(w);
+	if (w->has_queues && episodes > 0)
+		crash_queues(w, any_site(w));
 	if (episodes == 0 || sim_chance(w->sim, 150))
 		pass(w, sim_between(w->sim, 0, 2 * MINUTE));
 	/* The delayed messages must no longer change while they are listed. */

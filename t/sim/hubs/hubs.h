@@ -21,5 +21,7 @@
 uint64_t hubs_run(uint64_t seed, bool verbose, char fault[200]);
 /* Run a seed without delayed messages, which would change the course of its faults. */
 uint64_t hubs_run_undelayed(uint64_t seed, bool verbose, char fault[200]);
+/* Run a seed with a failing or endless job at the front of the subscriptions. */
+uint64_t hubs_run_queues(uint64_t seed, bool verbose, char fault[200]);
 
 #endif

@@ -191,6 +191,7 @@ on_attached(struct bk_sub_topic *t, const struct bk_hub_response *resp)
 	struct reading *r = reading_of(t);
 
 	r->exists = true;
+	queue_check_lag(r, resp);
 	if (!is_worker(r->user) && resp->consumed > r->highest)
 		life_fail(r->user->machine.life,
 		    "safety: t%d:%" PRIu64 " is gone before %s has read it",
@@ -206,7 +207,8 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		bk_holder_receive(r->user->holder, r, delivery);
 	} else {
 		message_delivered(r, &delivery->message);
-		bk_hub_consume(r->source->sub, delivery->message.id);
+		if (!queue_run_job(r, delivery))
+			bk_hub_consume(r->source->sub, delivery->message.id);
 	}
 	return (true);
 }
@@ -236,6 +238,8 @@ start_job(void *reading, const struct bk_hub_response *delivery)
 		life_fail(r->user->machine.life,
 		    "safety: %s exceeds its window", r->user->machine.name);
 	message_delivered(r, &delivery->message);
+	if (queue_run_job(r, delivery))
+		return (true);
 	r->taken = delivery->message.id;
 	bk_timer_set(r->user->job_timer, JOB_TIME);
 	return (true);
@@ -269,9 +273,26 @@ become_worker(struct user *u, struct bk_hub *h)
 	    start_job, sub_of, references_of};
 	struct bk_loop *loop = u->program->loop;
 
-	u->window = (uint32_t)sim_between(u->site->world->sim, 1, 8);
+	u->window =
+	    (uint32_t)sim_between(u->site->world->sim, 1 + has_queue(u), 8);
 	u->holder = sim_checked(bk_holder_new(loop, h, &ops, u));
 	u->job_timer = sim_checked(bk_timer_new(loop, finish_jobs, u));
+}
+
+static int
+on_holding(void *topic, struct bk_buf *list)
+{
+	struct reading *r = reading_of(topic);
+
+	return (bk_holder_list(r->user->holder, r, list));
+}
+
+static void
+on_kept(void *topic, struct bk_bytes ids)
+{
+	const struct reading *r = reading_of(topic);
+
+	bk_holder_keep(r->user->holder, r, ids);
 }
 
 static struct bk_subscriber *
@@ -287,6 +308,10 @@ subscriber_new(struct user *u, struct bk_hub *h)
 	    .topic_size = sizeof(struct bk_sub_topic),
 	    .driver = &driver};
 
+	if (is_worker(u) && has_queue(u)) {
+		events.delivery.holding = on_holding;
+		events.delivery.kept = on_kept;
+	}
 	return (sim_checked(bk_subscriber_new(h, &params, &events, u)));
 }
 
@@ -300,7 +325,8 @@ subscribe(struct bk_subscriber *s, struct reading *r)
 						   r->user->machine.name),
 	    .mode = r->exists ? BK_HUB_ATTACH : BK_HUB_CREATE_OR_ATTACH,
 	    .prefs = {.has_window = true,
-		.window = (uint32_t)sim_magnitude(sim, 2, 500)},
+		.window = (uint32_t)sim_magnitude(sim, 2,
+		    has_queue(r->user) ? 4 : 500)},
 	    .seek = is_historian(r->user) ? BK_SEEK_START : BK_SEEK_NONE};
 
 	if (r->source == NULL)
@@ -318,10 +344,11 @@ subscriber_main(struct program *p)
 	struct user *u = p->arg;
 	struct bk_hub *h = connect_user(u);
 	struct bk_subscriber *s = subscriber_new(u, h);
+	unsigned role = (is_worker(u) ? BK_ROLE_WORKER : 0U) |
+	    (has_queue(u) ? BK_ROLE_INDIVIDUAL : 0U);
 
-	if ((is_worker(u) || sim_chance(u->site->world->sim, 500)) &&
-	    bk_hub_set_consumer(h, is_worker(u) ? BK_ROLE_WORKER : 0, ignore,
-		u) == -1)
+	if ((role != 0 || sim_chance(u->site->world->sim, 500)) &&
+	    bk_hub_set_consumer(h, role, ignore, u) == -1)
 		err(1, "bk_hub_set_consumer");
 	if (is_historian(u))
 		delays_list(u->site, h);

@@ -117,6 +117,7 @@ struct world {
 	int nsites, nshards;
 	int64_t ledger_size, began;
 	bool has_delays;  /* Publishers delay and cancel some messages. */
+	bool has_queues;  /* Some jobs never finish; see queues.c. */
 	bool has_started; /* Every hub has been ready. */
 
 	struct message messages[MESSAGES];
@@ -176,6 +177,13 @@ void delay_check_delivery(const struct message *m, int64_t date,
 void delays_cancel_some(const struct user *u, struct bk_hub *h);
 void delays_list(struct site *s, struct bk_hub *h);
 void delays_check_end(const struct site *s);
+
+/* queues.c */
+bool has_queue(const struct user *u);
+/* Report on a job, or return false if its topic has only ordinary messages. */
+bool queue_run_job(struct reading *r, const struct bk_hub_response *delivery);
+void queue_check_lag(const struct reading *r,
+    const struct bk_hub_response *position);
 
 /* faults.c */
 enum {

@@ -6,11 +6,12 @@
  * hub that does not know BK_SUB_PAUSE closes the subscription instead. Either
  * way, a new SUBSCRIBE resumes delivery. The hub then restarts at the consumed
  * position, as it does after a reconnect, and the client drops the messages it
- * has already seen.
+ * has already seen; but see hub_unfinished.c.
  */
 #include "client/hub/hub_impl.h"
 
 #include "client/hub/hub_consumer.h"
+#include "loop/conn/conn.h"
 #include "wire/hedwig/hedwig_delivery.h"
 
 #include <sys/param.h>
@@ -42,6 +43,16 @@ suspend(struct bk_hub_sub *s)
 	bk_hub_sub_set_state(s, BK_SUB_SUSPENDED);
 }
 
+/* Without memory, reconnect, so that the hub delivers the duplicate once more. */
+static void
+repeat_outcome(struct bk_hub_sub *s, uint64_t id)
+{
+	struct bk_hub_outcome o;
+
+	if (bk_hub_unfinished_recall(s, id, &o) && bk_hub_report(s, &o) == -1)
+		bk_conn_finish(s->route->link->dialer.conn);
+}
+
 /* Deliver or buffer one message, unless it is a duplicate. `encoded` is passed to
  * bk_hub_buffer_message(). Return false if the subscription is no longer attached, in
  * which case it may have been freed. */
@@ -49,14 +60,16 @@ static bool
 receive(struct bk_hub_sub *s, const struct bk_hub_response *r,
     struct bk_bytes encoded)
 {
-	if (r->message.has_id && r->message.id <= s->seen)
+	if (r->message.has_id && r->message.id <= s->seen) {
+		repeat_outcome(s, r->message.id);
 		return (true);
+	}
 	if (!s->paused && s->buffered == NULL) {
-		s->seen = r->message.id;
+		bk_hub_sub_received(s, r->message.id, r->message.id);
 		if (deliver_message(s, r) == FREED)
 			return (false);
 	} else if (bk_hub_buffer_message(s, r, encoded)) {
-		s->seen = r->message.id;
+		bk_hub_sub_received(s, r->message.id, r->message.id);
 	} else {
 		suspend(s);
 	}
@@ -73,7 +86,7 @@ offer_bodies(struct bk_hub_sub *s, uint64_t first,
 	    s->buffered != NULL || first <= s->seen)
 		return (0);
 	if ((n = s->events->bodies(s->arg, first, bodies, n)) > 0)
-		s->seen = first + n - 1;
+		bk_hub_sub_received(s, first, first + n - 1);
 	return (n);
 }
 
@@ -166,7 +179,7 @@ receive_run(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 	if (i == n)
 		return (n > 0);
 	if (bk_hub_buffer_run(s, &r, bodies + i + 1, n - i - 1))
-		s->seen = frame->message.id + n - 1;
+		bk_hub_sub_received(s, r.message.id, frame->message.id + n - 1);
 	else
 		suspend(s);
 	return (true);

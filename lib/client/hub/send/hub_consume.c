@@ -40,5 +40,6 @@ bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_ENDED)
 		return;
 	s->consumed = id;
+	bk_hub_unfinished_trim(s, id);
 	bk_hub_sub_schedule_consume(s);
 }

@@ -158,7 +158,8 @@ can_park(const struct bk_hub_sub *s)
 	    s->state == BK_SUB_ATTACHED && !s->paused && !s->is_deferred &&
 	    s->hub->consumer.reporting != s && s->buffered == NULL &&
 	    s->reported <= s->seen &&
-	    (s->consumed == s->seen || s->consumed == 0));
+	    (s->consumed == s->seen ||
+		(s->consumed == 0 && s->unfinished == NULL)));
 }
 
 /* Return whether the parameters of `s`, apart from its topic, equal those of

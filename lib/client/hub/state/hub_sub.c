@@ -233,6 +233,7 @@ bk_hub_sub_destroy(struct bk_hub_sub *s)
 		s->call->other.cb = NULL;
 	bk_hub_sub_set_state(s, BK_SUB_ENDED);
 	bk_hub_sub_drop_buffered(s);
+	bk_hub_unfinished_trim(s, INT64_MAX);
 	bk_hub_sub_cancel_deferred(s);
 	if (h->delivering == s)
 		h->delivering = NULL;
