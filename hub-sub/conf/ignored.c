@@ -32,7 +32,7 @@ warn_for_reading(const struct options *o)
 	else if (o->ack == ACK_NONE)
 		bk_opt_warn_ignored((const char *[]){"window", NULL},
 		    "with --ack=none");
-	if (o->once && !o->shared)
+	if (o->once && o->subscriber == NULL)
 		bk_opt_warn_ignored((const char *[]){"retry-delay", NULL},
 		    "with --once");
 	if (o->once)
@@ -42,7 +42,8 @@ warn_for_reading(const struct options *o)
 	if (o->count != 0)
 		return;
 	bk_opt_warn_ignored((const char *[]){"drain", "idle-exit", "max-tries",
-				"rate", "retry-delay", "timeout", NULL},
+				"rate", "retry-delay", "retry-for", "timeout",
+				NULL},
 	    "with -c 0");
 	if (o->npatterns > 0 && o->mode == BK_HUB_ATTACH)
 		bk_opt_warn_ignored((const char *[]){"bound", "where", NULL},

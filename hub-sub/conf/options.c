@@ -36,7 +36,8 @@ static struct {
 	bool shared, drain;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes, lists;
-	int64_t count, window, bound, jobs, timeout, max_tries, idle_exit;
+	int64_t count, window, bound, jobs, timeout, max_tries, retry_for,
+	    idle_exit;
 } given = {.count = -1, .window = -1, .bound = -1, .jobs = 1};
 
 static struct bk_opt table[] = {
@@ -57,6 +58,8 @@ static struct bk_opt table[] = {
 	.help = "run up to N commands at once", .min = 1, .max = 10000},
     {0, "timeout", BK_OPT_TIME, BK_OPT_BRIEF, &given.timeout, .arg = "TIME",
 	.help = "terminate a command that runs longer than TIME"},
+    {0, "retry-for", BK_OPT_TIME, BK_OPT_BRIEF, &given.retry_for, .arg = "TIME",
+	.help = "retry a message for TIME, then use --dead-letter", .added = 5},
     {0, "max-tries", BK_OPT_INT, BK_OPT_BRIEF, &given.max_tries, .arg = "N",
 	.help = "try a message N times, then use --dead-letter", .min = 1,
 	.max = BK_TRIES_MAX},
@@ -66,7 +69,7 @@ static struct bk_opt table[] = {
     {0, "rate", BK_OPT_TEXT, BK_OPT_BRIEF, &given.rate, .arg = "N/TIME",
 	.help = "start at most N jobs in any period of TIME", .added = 4},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
-	.help = "move messages to TOPIC on exit 65 or --max-tries"},
+	.help = "move messages to TOPIC on exit 65 or the last try"},
     {0, "seek", BK_OPT_TEXT, BK_OPT_BRIEF, &given.seek, .arg = "PLACE",
 	.help = "begin at start, end or an ID, or skip +N messages"},
     {0, "since", BK_OPT_TEXT, BK_OPT_BRIEF, &given.since, .arg = "WHEN",
@@ -390,6 +393,7 @@ parse_failures(struct options *o)
 
 	o->timeout = given.timeout;
 	o->max_tries = given.max_tries;
+	o->has_retry_delay = given.retry_delay != NULL;
 	if (o->command == NULL && o->timeout != 0)
 		bk_usage("--timeout needs a command after --");
 	if (!options_has_jobs(o) &&
@@ -404,6 +408,24 @@ parse_failures(struct options *o)
 	if (bk_parse_retry_delay(given.retry_delay, &o->delay_first,
 		&o->delay_max, &why) == -1)
 		bk_opt_invalid("retry-delay", given.retry_delay, why);
+}
+
+static void
+parse_retry_for(struct options *o)
+{
+	o->retry_for = given.retry_for;
+	if (bk_opt_find(&program, "retry-for")->origin != BK_FROM_LINE)
+		return;
+	if (o->retry_for == 0)
+		bk_usage("option --retry-for: the time must be greater than 0");
+	if (!options_has_jobs(o))
+		bk_usage("--retry-for needs a command after --, or --ack=fd:N");
+	if (o->max_tries != 0)
+		bk_usage("--retry-for and --max-tries cannot be combined");
+	if (o->dead_letter == NULL)
+		bk_usage(
+		    "--retry-for needs --dead-letter TOPIC, which receives "
+		    "the messages that have failed");
 }
 
 static void
@@ -600,6 +622,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_command(o);
 	parse_ack(o);
 	parse_failures(o);
+	parse_retry_for(o);
 	if (given.rate != NULL)
 		rate_option_parse(o, given.rate);
 	parse_drain(o);

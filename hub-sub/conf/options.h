@@ -88,8 +88,10 @@ struct options {
 	char *const *command; /* argv of the command to run, or NULL */
 	int64_t jobs;
 	bool once, in_order;
-	int64_t timeout;   /* limit of --timeout in ns, or 0 */
-	int64_t max_tries; /* limit of --max-tries, or 0 */
+	int64_t timeout;      /* limit of --timeout in ns, or 0 */
+	int64_t max_tries;    /* limit of --max-tries, or 0 */
+	int64_t retry_for;    /* limit of --retry-for in ns, or 0 */
+	bool has_retry_delay; /* --retry-delay was given */
 	/* the first and the longest delay before a retry, in ns */
 	int64_t delay_first, delay_max;
 	/* --rate allows this many starts (0 for any number) in this period, in ns */

@@ -149,7 +149,7 @@ on_taken_back(struct topic *t, uint64_t id)
 
 	if (j == NULL || j->base.state != BK_JOB_RUNNING)
 		return (false);
-	if (j->all->o->max_tries != 0)
+	if (bk_retry_is_limited(&j->all->machine.rule))
 		bk_job_report(&j->base, BK_OUTCOME_TRIED, 0);
 	bk_job_withdraw(&j->base, false);
 	return (true);
@@ -236,6 +236,10 @@ job_reader_responded(struct topic *t, uint64_t id, int status,
 
 	if (j == NULL || j->base.state != BK_JOB_RUNNING)
 		return (false);
+	/* The message may have waited in the pipe, so its time starts only now. */
+	if (status != 0 &&
+	    bk_tries_begin(&j->base.tries, &j->all->machine.rule))
+		try_report_start(j, true);
 	try_set_result(j, status, delay);
 	end_try(j);
 	return (true);

@@ -19,12 +19,13 @@ accept_message(struct destination *d, struct topic *t,
 		session_out_of_memory(d->session);
 		return (false);
 	}
-	if (o->max_tries != 0 && o->subscriber != NULL && !all->warned &&
-	    !assignment_is_stored(t)) {
+	if (bk_retry_is_limited(&all->machine.rule) && o->subscriber != NULL &&
+	    !all->warned && !assignment_is_stored(t)) {
 		bk_log(BK_LOG_WARNING,
-		    "%.*s: the hub does not store try counts, so --max-tries "
+		    "%.*s: the hub does not store try counts, so --%s "
 		    "counts only the tries of this process; upgrade all hubs",
-		    TOPIC_TEXT(t));
+		    TOPIC_TEXT(t),
+		    o->max_tries != 0 ? "max-tries" : "retry-for");
 		all->warned = true;
 	}
 	if (topic_is_skipped(t) ||
@@ -167,7 +168,7 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	    .loop = hubs->loop,
 	    .keeps_order =
 		has_reader ? o->prefs.window == 1 : o->jobs == 1 || o->in_order,
-	    .isolates = !has_reader || o->max_tries != 0,
+	    .isolates = !has_reader || o->max_tries != 0 || o->retry_for != 0,
 	    .logs_only_rejections = has_reader,
 	    .command = has_reader ? NULL : o->command[0],
 	    .slots = has_reader ? UINT32_MAX : (uint32_t)o->jobs};

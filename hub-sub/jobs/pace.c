@@ -39,7 +39,10 @@ void
 pace_init(struct jobs *all)
 {
 	all->machine.rule.max_tries = (uint32_t)all->o->max_tries;
-	if (!all->o->once) {
+	all->machine.rule.retry_for = all->o->retry_for;
+	all->machine.rule.delays_last =
+	    all->o->has_retry_delay && !all->o->shared;
+	if (!all->o->once || all->o->has_retry_delay) {
 		all->machine.rule.delay_first = all->o->delay_first;
 		all->machine.rule.delay_max = all->o->delay_max;
 	}

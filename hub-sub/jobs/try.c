@@ -49,7 +49,7 @@ try_report_start(const struct job *j, bool may_return)
 	    o->shared && o->prefs.window == 1;
 	struct bk_hub_outcome start;
 
-	if (all->reader != NULL && o->max_tries == 0)
+	if (all->reader != NULL && !bk_retry_is_limited(&all->machine.rule))
 		return;
 	start = bk_tries_start(&j->base.tries, j->base.message.id,
 	    &all->machine.rule, is_serial, may_return);

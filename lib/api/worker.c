@@ -211,9 +211,13 @@ check_settings(struct bk_api_call *call)
 		&w->jobs.rule.delay_max, &why) == -1)
 		return (bk_api_fail(call->why, BK_INVALID,
 		    "retry-delay: '%s' %s", o->retry_delay, why));
-	if (o->dead_letter == NULL && o->max_tries != 0)
+	if (o->max_tries != 0 && w->jobs.rule.retry_for != 0)
 		return (bk_api_fail(call->why, BK_INVALID,
-		    "max-tries needs the setting dead-letter, whose topic receives the jobs that have failed"));
+		    "retry-for and max-tries cannot be combined"));
+	if (o->dead_letter == NULL && bk_retry_is_limited(&w->jobs.rule))
+		return (bk_api_fail(call->why, BK_INVALID,
+		    "%s needs the setting dead-letter, whose topic receives the jobs that have failed",
+		    o->max_tries != 0 ? "max-tries" : "retry-for"));
 	if (o->dead_letter == NULL)
 		return (BK_OK);
 	if (bk_api_check_topic(&(struct bk_api_call){.name = o->dead_letter,
@@ -235,6 +239,8 @@ load_settings(struct bk_api_call *call, struct bk_api_start *start)
 		.max = BK_API_WINDOW_MAX},
 	    {0, "max-tries", BK_OPT_INT, .value = &o->max_tries, .min = 1,
 		.max = BK_TRIES_MAX},
+	    {0, "retry-for", BK_OPT_TIME, .value = &w->jobs.rule.retry_for,
+		.min = BK_MS},
 	    {0, "retry-delay", BK_OPT_TEXT, .value = &o->retry_delay},
 	    {0, "dead-letter", BK_OPT_TEXT, .value = &o->dead_letter},
 	    {0, "time-limit", BK_OPT_TIME, .value = &w->time_limit,
@@ -288,7 +294,7 @@ attach(const struct bk_api_call *call, struct bk_worker *w,
 	w->jobs.ops = &bk_api_job_ops;
 	w->jobs.owner = w;
 	w->jobs.loop = w->c->loop;
-	w->jobs.isolates = w->jobs.rule.max_tries != 0;
+	w->jobs.isolates = bk_retry_is_limited(&w->jobs.rule);
 	bk_jobs_init(&w->jobs);
 	if (bk_api_outage_init(&w->outage, w->c, hub) == -1 ||
 	    bk_hub_set_consumer(hub, BK_ROLE_WORKER | BK_ROLE_INDIVIDUAL, NULL,

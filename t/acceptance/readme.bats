@@ -104,12 +104,13 @@ prints_both_files() {
 	bk-read --match 'web.?*.error.log' | cmp - web/error.log
 }
 
-@test "a failing job is tried three times and requeued, while a delayed job waits" {
-	printf '#!/bin/sh\ncat >>tried\nexit 1\n' >charge
+@test "a failing job is retried until it is rejected, and requeued, while a delayed job waits" {
+	# shellcheck disable=SC2016 # for the script
+	printf '#!/bin/sh\ncat >>tried\nexit $((HUB_DELIVERY < 4 ? 1 : 65))\n' >charge
 	chmod +x charge
 	readme_block 5 | commands >script
 	bash -e script
-	[ "$(cat tried)" = '{"id":1}{"id":1}{"id":1}' ]
+	[ "$(cat tried)" = '{"id":1}{"id":1}{"id":1}{"id":1}' ]
 	[ "$(hub-sub -s billing --peek orders)" = '{"id":1}' ]
 	[ "$(hub-pub --list -o %s orders)" = '{"id":2}' ]
 }

@@ -153,7 +153,9 @@ answers(void)
 static void
 refusals(void)
 {
-	static const char *const bad[] = {"max-tries 3",
+	static const char *const bad[] = {"max-tries 3", "retry-for 1h",
+	    "retry-for 0\ndead-letter d",
+	    "retry-for 1h\nmax-tries 3\ndead-letter d",
 	    "max-tries 0\ndead-letter d", "window 0", "retry-delay 2s,1s",
 	    "retry-delay soon", "time-limit -1", "dead-letter ''", "jobs 2"};
 	struct bk_subscription *s;

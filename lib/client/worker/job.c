@@ -7,7 +7,7 @@
  *   READY, DUE   a slot is free, and the limits allow the try    RUNNING
  *                the hub is disconnected                         PAUSED
  *   READY        the job arrives with its tries used up          DEAD_LETTER
- *                it arrives before the end of its chosen delay   PAUSED
+ *                it arrives before the end of its stored delay   PAUSED
  *                it has failed before, and the retry rule acts   DUE (1, 3)
  *                a suspect has waited too long to run alone      PAUSED (1)
  *   RUNNING      the try succeeds                                acknowledged
@@ -184,7 +184,7 @@ retry(struct bk_job_base *j, enum bk_hub_outcome_kind kind, int64_t delay)
 	pause_job(j, delay);
 }
 
-/* Let a job wait for the rest of the delay that it chose in an earlier process. */
+/* Let a job wait for the rest of the delay that began in an earlier process. */
 static void
 resume_delay(struct bk_job_base *j, int64_t wait)
 {
@@ -358,6 +358,7 @@ bk_jobs_run(struct bk_jobs *all)
 			continue;
 		all->is_due_next = j->state == BK_JOB_READY;
 		set_state(j, BK_JOB_RUNNING);
+		(void)bk_tries_begin(&j->tries, &all->rule);
 		all->ops->start(j);
 	}
 }

@@ -26,7 +26,9 @@
 /* The state of one consumer, however many jobs it runs at once. Zero the struct, and set
  * the first group. */
 struct bk_retry_rule {
-	uint32_t max_tries;             /* 0 if there is no limit */
+	uint32_t max_tries; /* 0 if there is no limit */
+	int64_t retry_for;  /* likewise, for the time since the first try */
+	bool delays_last;   /* delays hold for the next sole consumer */
 	int64_t delay_first, delay_max; /* see bk_retry_delay() */
 	const char
 	    *advice; /* ends the warning about slowing down, or is NULL */
@@ -45,6 +47,13 @@ struct bk_retry_limits {
 	struct bk_hub_choice choice;
 	int64_t until; /* when a limit ends by itself, or BK_FOREVER */
 };
+
+/* Return true if enough failed tries make a job a dead letter. */
+static inline bool
+bk_retry_is_limited(const struct bk_retry_rule *r)
+{
+	return (r->max_tries != 0 || r->retry_for != 0);
+}
 
 void bk_retry_started(struct bk_retry_rule *r, int64_t now);
 /* `status` is the try's exit status. EX_TEMPFAIL counts only towards holding back last

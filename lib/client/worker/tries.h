@@ -22,13 +22,19 @@ struct bk_tries {
 	int status;
 	/* The last try's own retry delay, or BK_NO_DELAY. */
 	int64_t chosen_delay;
-	bool is_suspect; /* The job may have killed a consumer. */
+	bool is_suspect;  /* The job may have killed a consumer. */
+	bool is_expired;  /* A retry has failed after the rule's `retry_for`. */
+	bool delay_lasts; /* The rule's `delays_last` applies. */
+	/* With `retry_for`: the first try began at this monotonic time or earlier. */
+	int64_t first_at;
 };
 
 /* Return the tries of a job that has just arrived. `isolates` is true if the consumer
  * runs suspects alone. */
 struct bk_tries bk_tries_of(const struct bk_hub_response *delivery,
-    bool isolates);
+    const struct bk_retry_rule *rule, bool isolates);
+/* Note that a try begins. Return true if that starts the time of `retry_for`. */
+bool bk_tries_begin(struct bk_tries *t, const struct bk_retry_rule *rule);
 /* Return true if a worker must hand a job back, because its choice excludes the retry. */
 bool bk_tries_are_excluded(const struct bk_tries *t,
     struct bk_hub_choice choice);

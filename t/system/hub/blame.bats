@@ -116,6 +116,7 @@ load ../../lib/shell/jobs
 		wait_until 60 grep -q 'retrying in' a.log
 		stop a
 		sed -n 's/.*retrying in \(.*\) s$/\1/p' a.log >>delays
+		sub -s x --run-now 1 t
 	done
 	awk '$1 < 36000 || $1 > 39600 { exit 1 }' delays
 	grep -qvx '36000.0\|39600.0' delays

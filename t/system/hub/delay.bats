@@ -4,6 +4,7 @@
 
 load ../../lib/shell/common
 load ../../lib/shell/damage
+load ../../lib/shell/days
 load ../../lib/shell/hubs
 
 # queue [OPTION...]: starts a hub whose topics t and u have the subscription x.
@@ -17,24 +18,6 @@ receive() { timeout 120 hub-sub -s x -c "$@"; }
 waiting() { hub-pub --list -o '%s\n' "$1" | xargs; }
 has_metric() { [ "$(metric h1 "$1")" = "$2" ]; }
 ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
-
-# set_clock DAYS UPTIME_DAYS: moves the clocks of the programs that run "with_own_clock".
-set_clock() {
-	perl -e 'print pack "q2", map $_ * 86400, @ARGV' "$@" 1<>offset
-}
-
-with_own_clock() {
-	[ -e offset ] || set_clock 0 0
-	CLOCK_OFFSET_FILE=$dir/offset LD_PRELOAD=$build/t/preload/clock_jump.so \
-	    ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 "$@"
-}
-
-# pass_days N: the machine of a hub with its own clock is suspended until day N.
-pass_days() {
-	suspend_process h1
-	set_clock "$1" "$1"
-	kill -CONT "${pid[h1]}"
-}
 
 # bats test_tags=quick
 @test "a delayed message is never early, keeps its headers, and holds up no other" {

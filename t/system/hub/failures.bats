@@ -410,6 +410,7 @@ has_no_command() {
 		stop sub
 		stop h1 $signal
 		start_hub h1
+		sub -s x --run-now 1,3 t
 	done
 	sort -o ran ran
 	ran_is '1 1,1 2,1 3,2 1,3 1,3 2,3 3'

@@ -81,10 +81,12 @@ takes_at_least() {
 	    [ $HUB_DELIVERY = 1 ] || exit 1; echo 0 >&$HUB_RETRY_FD; exit 75'
 	wait_until 60 grep -q 'retrying in 3600.0 s' a.log
 	stop a
+	sub -s x --run-now 1 t
 	start a hub-sub -s x --retry-delay 1h t -- sh -c 'echo soon >&$HUB_RETRY_FD; exit 1'
 	wait_until 60 grep -q 'retrying in 3600.0 s' a.log
 	grep "invalid retry delay: 'soon'" a.log
 	stop a
+	sub -s x --run-now 1 t
 	start a hub-sub -s x t -- sh -c 'yes 50d | head -n 99999 >&$HUB_RETRY_FD; exit 1'
 	wait_until 60 grep -q 'retrying in 4233600.0 s' a.log
 	grep 'using 49d instead' a.log

@@ -66,6 +66,24 @@ reasons() {
 	lag_is 0
 }
 
+@test "retry-for gives up a failing job after its time, and one that kills its worker" {
+	one_shard
+	queue fail flaky
+	local began=$((${EPOCHREALTIME/[.,]/} / 1000))
+	serve w t 1 'retry-for 1s' 'dead-letter dead'
+	wait_until 60 lag_is 0
+	stop_cleanly w
+	[ "$(sub -s dead-letter --peek -o %T dead)" -ge $((began + 995)) ]
+	queue crash
+	is_over() { has_ended "${pid[w]}" || lag_is 0; }
+	for _ in {1..4}; do
+		serve w t 1 'retry-for 1ms' 'dead-letter dead'
+		wait_until 60 is_over
+		stop w KILL
+	done
+	[ "$(dead_letters)" = crash,fail ]
+}
+
 @test "a long reason is cut between two characters" {
 	one_shard
 	queue "reject$(printf %0199d 0)é"
