@@ -56,6 +56,33 @@ serves_requests() {
 	hub-sub -s all --drain visits | cmp - <(seq -f /%g 0 9)
 }
 
+# responds STATUS PAGE
+responds() {
+	[ "$(curl -s -m 60 -o /dev/null -w '%{http_code}' "http://127.0.0.1:$web_port/$2")" = "$1" ]
+}
+
+stores_visit() {
+	responds 204 "$1" || return
+	hub-sub -s all --drain visits | grep -x "/$1"
+}
+
+# survives_outage EXAMPLE MODULE ARGUMENT...: the web server recovers from two outages that
+# outlast its timeout. It starts during the first one.
+survives_outage() {
+	local page
+	code_block "python $1" "$readme" | sed 's/timeout="1min"/timeout="2s"/' >web.py
+	hub-sub -s all -c 0 visits
+	for page in first second; do
+		stop h1
+		[ $page = second ] || start web "$python" -m "${@:2}"
+		wait_until 120 responds 500 outage
+		start_hub h1
+		wait_until 120 stores_visit $page
+	done
+	stop web
+	grep 'visits: abandoned' web.log
+}
+
 @test "Python's import changes nothing, and its threads take no signal and end" {
 	start_servers
 	succeeds guest.py footprint
@@ -137,6 +164,21 @@ serves_requests() {
 	code_block 'python asgi' "$readme" >web.py
 	web_port=$(free_port)
 	serves_requests uvicorn --port "$web_port" web:app
+}
+
+@test "the README's gunicorn application works again after a long outage" {
+	local web_port
+	start_servers
+	web_port=$(free_port)
+	survives_outage wsgi gunicorn --bind "127.0.0.1:$web_port" --timeout 0 --keep-alive 0 \
+	    --config python:web --worker-class gevent web:app
+}
+
+@test "the README's uvicorn application works again after a long outage" {
+	local web_port
+	start_servers
+	web_port=$(free_port)
+	survives_outage asgi uvicorn --port "$web_port" web:app
 }
 
 @test "Python shows warnings by default, and they cannot feed a handler that publishes" {
