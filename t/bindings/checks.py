@@ -1,6 +1,7 @@
 """What the programs that test the Python package have in common."""
 
 import contextlib
+import importlib
 import logging
 import logging.handlers
 import os
@@ -21,6 +22,14 @@ def fails(*kinds: type[BaseException], text: str = "") -> Iterator[None]:
         assert text in str(error), error
     else:
         raise AssertionError(f"the block did not raise {kinds}")
+
+
+def monkey_patch(library: str) -> None:
+    """Replace threads with greenlets, if `library` is gevent or eventlet."""
+    if library == "gevent":
+        importlib.import_module("gevent.monkey").patch_all()
+    elif library == "eventlet":
+        importlib.import_module(library).monkey_patch()
 
 
 def pause_at(step: str) -> None:

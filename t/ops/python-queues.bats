@@ -67,6 +67,23 @@ has_lag() {
 	succeeds jobs.py interruptions
 }
 
+@test "a hundred idle Python threads rarely wake up" {
+	local name names=({threads,gevent}-{take,read})
+	start_servers
+	for name in "${names[@]}"; do
+		start "$name" "$python" "$top/t/bindings/idle.py" count "${name%-*}" "${name#*-}"
+	done
+	for name in "${names[@]}"; do
+		await "$name"
+		[ "$status" -eq 0 ]
+	done
+}
+
+@test "idle Python threads notice a message, a stop and a close without polling" {
+	start_servers
+	succeeds idle.py wake
+}
+
 @test "the exit of Python hands back the job of a daemonic thread or child" {
 	local place
 	start_servers

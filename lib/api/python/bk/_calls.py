@@ -32,8 +32,8 @@ def deadline_after(timeout: float | None) -> float:
     return time.monotonic() + timeout
 
 
-def next_slice(deadline: float) -> float:
-    return max(0, min(deadline - time.monotonic(), SLICE))
+def next_slice(deadline: float, length: float = SLICE) -> float:
+    return max(0, min(deadline - time.monotonic(), length))
 
 
 class Task:

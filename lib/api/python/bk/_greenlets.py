@@ -15,12 +15,14 @@ from typing import Any
 
 from . import _native
 
-# A waiting greenlet looks this often for changes that other threads have made.
+# A waiting greenlet looks this often for changes that other threads have made. If
+# many greenlets wait, the interval grows up to tenfold.
 RECHECK = 1.0  # seconds
 
 Callback = Callable[[], object]
 
 modules: dict[str, Any] = sys.modules
+waiting: set[Callback] = set()  # One function for each greenlet that waits.
 
 
 class Scheduler(abc.ABC):
@@ -130,11 +132,14 @@ class Watcher:
         wait, wake = self.scheduler.new_event()
         try:
             self.waiters[wake] = is_due
+            waiting.add(wake)
             if not self.stop:
                 self.stop = self.scheduler.watch(self.descriptor.number,
                                                  partial(self.ready, rearm))
-            wait(max(0, min(deadline - time.monotonic(), RECHECK)))
+            interval = RECHECK * min(1 + len(waiting) // 10, 10)
+            wait(max(0, min(deadline - time.monotonic(), interval)))
         finally:
+            waiting.discard(wake)
             self.waiters.pop(wake, None)
             self.stop_if_idle()
 

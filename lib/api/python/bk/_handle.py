@@ -14,9 +14,9 @@ from typing import TypeVar
 from . import _greenlets, _native, _services
 from ._calls import FOREVER, SLICE, Interrupter, Task, next_slice, this_thread
 from ._diagnostics import forwarder
-from ._errors import AgainError, Error, InvalidError
+from ._errors import AgainError, CallInterruptedError, Error, InvalidError
 from ._grace import GRACE, grace, is_cancellation, is_ctrl_c
-from ._library import check
+from ._library import check, libbk
 from ._native import get_ident, process
 from ._records import exclude_calling_handler, report
 
@@ -28,6 +28,7 @@ H = TypeVar("H", bound="Handle")
 handles: "weakref.WeakValueDictionary[int, Handle]" = weakref.WeakValueDictionary()
 freeing: set[object] = set()  # One token for each handle that is being freed.
 discarding: dict[Task, float] = {}  # The closes that finalizers began, with deadlines.
+sleepers: dict[Interrupter, int] = {}  # The idle threads, with the ids of their handles.
 
 
 def open_handles() -> list["Handle"]:
@@ -67,6 +68,7 @@ class Handle:
     _free: Callable[[c_void_p], int | None]
     _get_descriptor: Callable[..., int]
     _closes_last = False  # At exit, closing this handle may have to wait for a hub.
+    _is_idle = False  # The latest wait has timed out.
 
     def __init__(self) -> None:
         self._pointer = c_void_p()
@@ -115,17 +117,40 @@ class Handle:
         """Repeat call(timeout_ms) until the deadline while it times out."""
         check(self._repeat(self._use, call, deadline))
 
-    def _repeat(self, guard: Callable[[Callable[[], int]], int | None],
-                call: Callable[[int], int], deadline: float) -> int | None:
-        """Like _poll(), but return the result. `guard` is _use() or _hold()."""
+    def _repeat(self, guard: Callable[[Callable[[], int | None]], int | None],
+                call: Callable[[int], int | None], deadline: float) -> int | None:
+        """Like _poll(), but return the result. `guard` is usually _use() or _hold()."""
+        def wait(length: float) -> int | None:
+            return guard(lambda: call(math.ceil(1000 * next_slice(deadline, length))))
+
         scheduler = _greenlets.current_scheduler()
         while True:
-            result = guard(
-                lambda: call(0 if scheduler else math.ceil(1000 * next_slice(deadline))))
+            if (not self._is_idle or scheduler or next_slice(deadline) < SLICE
+                    or _native.on_main_thread()):
+                result = wait(0 if scheduler else SLICE)
+            elif (result := self._sleep(wait)) == CallInterruptedError.result:
+                continue
+            self._is_idle = result == AgainError.result
             if result != AgainError.result or time.monotonic() >= deadline:
                 return result
             if scheduler:
                 self._await_change(scheduler, deadline)
+
+    def _sleep(self, wait: Callable[[float], int | None]) -> int | None:
+        """Wait for so long that all idle threads together wake up once in a slice."""
+        interrupter, previous = Interrupter(), None
+        try:
+            sleepers[interrupter] = id(self)
+            previous = libbk.bk_interrupter_use(interrupter.pointer)
+            return wait(SLICE * len(sleepers))
+        finally:
+            libbk.bk_interrupter_use(previous)
+            sleepers.pop(interrupter, None)
+
+    def _wake_threads(self) -> None:
+        for interrupter, handle in sleepers.copy().items():
+            if handle == id(self):
+                interrupter.interrupt()
 
     def _await_change(self, scheduler: _greenlets.Scheduler, deadline: float) -> None:
         """Let other greenlets run until the handle's descriptor is readable."""
@@ -153,6 +178,7 @@ class Handle:
 
     def _refuse_calls(self, reason: str = CLOSED) -> None:
         self._closed, self._quick_pointer = reason, None
+        self._wake_threads()
         if not process.is_exiting:
             self._wake_greenlets()
 
@@ -188,6 +214,7 @@ class Handle:
                          if thread != closer]:
             for interrupter in filter(None, others):
                 interrupter.interrupt()
+            self._wake_threads()
             _native.sleep(SLICE / 10)
         self._forget_memory()
         self._watchers.clear()
@@ -300,6 +327,7 @@ def close_all(deadline: float) -> None:
 def forget_all() -> None:
     """Drop the handles that a forked child has inherited from its parent."""
     freeing.clear()
+    sleepers.clear()
     for handle in open_handles():
         handle._watchers.clear()
         handle._refuse_calls(INHERITED)

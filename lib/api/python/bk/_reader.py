@@ -102,7 +102,9 @@ class Reader(Handle, chain[Item]):
     def _fill(self, deadline: float) -> None:
         """Wait for more items, which other threads may take first."""
         try:
-            self._poll(self._fill_in_turn, deadline)
+            # A thread that waits for its turn must not hold the handle, because a signal
+            # handler may close it during the turn of the main thread.
+            check(self._repeat(lambda call: call(), self._fill_in_turn, deadline))
         except AgainError:
             raise AgainError(self._idle_cause.decode(errors="replace")) from None
         if self._closed:
@@ -113,16 +115,17 @@ class Reader(Handle, chain[Item]):
         if gap:
             raise gap
 
-    def _fill_in_turn(self, ms: int) -> int:
+    def _fill_in_turn(self, ms: int) -> int | None:
         began = time.monotonic()
         try:
             if not self._filling.acquire(timeout=ms / 1000):
-                return AgainError.result
+                return self._use(lambda: AgainError.result)
             if self._is_filling:
                 raise InvalidError("a signal handler cannot read during another read")
             try:
                 self._is_filling = True
-                return self._fetch(max(0, ms - int(1000 * (time.monotonic() - began))))
+                left = max(0, ms - int(1000 * (time.monotonic() - began)))
+                return self._use(lambda: self._fetch(left))
             finally:
                 self._is_filling = False
         finally:

@@ -62,6 +62,7 @@ class Worker(JobSource):
         handler may call this.
         """
         self._is_stopped = True
+        self._wake_threads()
         self._wake_greenlets()
 
     def __iter__(self) -> "Worker":
