@@ -18,7 +18,7 @@ from typing import Any
 import bk
 import bk.aio
 from bk import _handlers, _terminate, _worker
-from checks import Warnings, fails
+from checks import Warnings, fails, monkey_patch
 from job_checks import check_handed_back, dead_reasons, fill
 
 
@@ -70,11 +70,43 @@ def answers() -> None:
     with fails(bk.StaleError):
         first.finish()
     check_handed_back("jobs", 1)
-    with cluster.work("jobs", "me", time_limit=0.05, window=2) as worker:
-        with worker.take():
-            again = worker.take()
-        assert (again.id, again.tries) == (first.id, 2)
-        warnings.await_all("was not acknowledged")
+    with cluster.work("jobs", "me") as worker, worker.take():
+        worker.close()
+    warnings.await_all("was not acknowledged")
+
+
+def late_returns() -> None:
+    """The first try returns only after the second one has begun."""
+    def handle(job: bk.Job) -> None:
+        again = worker.take()
+        assert (again.id, again.tries) == (job.id, 2)
+        worker.stop()
+
+    for form in ("block", "handler"):
+        cluster = fill(form, b"x")
+        with cluster.work(form, "me", time_limit=0.05, window=2) as worker:
+            if form == "block":
+                with worker.take() as job:
+                    handle(job)
+            else:
+                worker.run(handle)
+        assert cluster.lag(form, "me") == 0
+
+
+def retry_for() -> None:
+    cluster = fill("jobs", b"x")
+    cluster.work("jobs", "me", retry_for=None).close()
+    with fails(bk.InvalidError, text="dead-letter"):
+        cluster.work("jobs", "me", retry_for=1)
+    with fails(bk.InvalidError, text="max-tries"):
+        cluster.work("jobs", "me", retry_for=1, max_tries=1, dead_letter="dead")
+    limits: list[Any] = [3600, 3600.5, timedelta(hours=1), 1e-5]
+    for limit in limits:
+        with cluster.work("jobs", "me", retry_for=limit, retry_delay=0.01,
+                          dead_letter="dead") as worker, worker.take():
+            raise ValueError(limit)
+    assert cluster.lag("jobs", "me") == 0
+    assert "1e-05" in dead_reasons("dead", 1)[b"x"]
 
 
 def refusals() -> None:
@@ -92,6 +124,23 @@ def refusals() -> None:
             with fails(TypeError, text="the handler"):
                 worker.run(handler)
     check_handed_back("jobs", 1)
+
+
+def annotations() -> None:
+    """Since Python 3.14, asking for a signature evaluates the annotations."""
+    class Handler:
+        @property
+        def __signature__(self) -> None:
+            raise kind
+
+        def __call__(self, _: bk.Job) -> None:
+            worker.stop()
+
+    cluster = fill("jobs", b"1", b"2")
+    for kind in (NameError, TypeError):
+        with cluster.work("jobs", "me") as worker:
+            worker.run(Handler())
+    assert cluster.lag("jobs", "me") == 0
 
 
 def interruptions() -> None:
@@ -268,10 +317,7 @@ def greenlets(library: str) -> None:
                 threading.Event().wait()
         worker.stop()
 
-    if library == "gevent":
-        importlib.import_module("gevent.monkey").patch_all()
-    else:
-        importlib.import_module(library).monkey_patch()
+    monkey_patch(library)
     cluster, all_run = bk.connect(), threading.Barrier(3)
     with cluster.work(library, "me", concurrency=3) as worker:
         for _ in range(3):

@@ -107,6 +107,22 @@ async def time_limit(cluster: bk.aio.Connection) -> None:
         assert "time" in dead_reasons("slow.dead", 1)[b"x"]
 
 
+async def late_returns(cluster: bk.aio.Connection) -> None:
+    """After a cancellation, only an explicit finish() counts."""
+    async def hang(job: bk.aio.Job) -> None:
+        worker.stop()
+        with job, contextlib.suppress(asyncio.CancelledError):
+            await asyncio.Event().wait()
+        if job.data == b"finish":
+            job.finish()
+
+    for topic, left in (("return", 1), ("finish", 0)):
+        fill(topic, topic.encode())
+        async with cluster.work(topic, "me", time_limit=0.05, retry_delay=600) as worker:
+            await worker.run(hang)
+        assert await cluster.lag(topic, "me") == left
+
+
 async def main() -> None:
     async with bk.aio.connect() as cluster:
         await globals()[sys.argv[1]](cluster)

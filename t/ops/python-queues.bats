@@ -67,8 +67,55 @@ has_lag() {
 	succeeds jobs.py interruptions
 }
 
+@test "a Python worker accepts a handler whose annotations cannot be evaluated" {
+	start_servers
+	succeeds jobs.py annotations
+}
+
+@test "a Python handler's own exit with a failure status counts as a try" {
+	start_servers
+	succeeds job_exits.py own
+}
+
+@test "an exit from a signal handler hands Python's job back, whatever its status" {
+	start_servers
+	succeeds job_exits.py signals
+	succeeds job_exits.py green_signals gevent
+	succeeds job_exits.py green_signals eventlet
+}
+
+@test "a Python worker replaces overdue handlers, and stops without them" {
+	local style
+	start_servers
+	for style in threads gevent aio; do succeeds overdue.py $style replaced; done
+}
+
+@test "the late return of a Python handler finishes its job, unless it was cancelled" {
+	start_servers
+	succeeds jobs.py late_returns
+	succeeds overdue.py threads late
+	succeeds jobs_aio.py late_returns
+}
+
+@test "a Python worker gives a job up after retry_for" {
+	start_servers
+	succeeds jobs.py retry_for
+}
+
+@test "too many overdue handlers end a Python worker, and its process can exit" {
+	local style
+	start_servers
+	for style in threads gevent aio; do succeeds overdue.py $style bound; done
+}
+
+@test "Python replaces no handler with a default time limit, a concurrency of 1 or an answer" {
+	local style
+	start_servers
+	for style in threads aio; do succeeds overdue.py $style kept; done
+}
+
 @test "a hundred idle Python threads rarely wake up" {
-	local name names=({threads,gevent}-{take,read})
+	local name names=({threads,gevent}-{run,take,read})
 	start_servers
 	for name in "${names[@]}"; do
 		start "$name" "$python" "$top/t/bindings/idle.py" count "${name%-*}" "${name#*-}"

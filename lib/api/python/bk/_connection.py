@@ -173,12 +173,13 @@ class Connection(Handle):
 
         Worker.run() runs up to `concurrency` handlers at once. The worker holds up to
         `window` jobs, by default as many. Besides those of subscribe(), the settings
-        are max_tries, dead_letter, retry_delay and time_limit.
+        are retry_for, max_tries, dead_letter, retry_delay and time_limit.
         """
         window = concurrency if window is None else window
         if not 1 <= index(concurrency) <= index(window):
             raise InvalidError("the arguments must satisfy window >= concurrency >= 1")
-        return self._open(Worker(topic, concurrency), "bk_work", encode(topic),
+        has_limit = "time_limit" in settings or "time-limit" in settings
+        return self._open(Worker(topic, concurrency, has_limit), "bk_work", encode(topic),
                           encode(subscriber), fence * FENCE | pattern_flag(pattern),
                           encode_settings({**settings, "window": window}))
 

@@ -9,6 +9,7 @@ from operator import attrgetter
 from typing import Any, Generic, TypeVar
 
 from ._errors import Error, InvalidError, StaleError
+from ._failures import is_failed_exit, is_green_timeout
 from ._handle import CLOSED, Handle
 from ._items import RawHeaders, decode_headers, decode_time
 from ._library import check, libbk, quick_finish
@@ -34,12 +35,6 @@ def encode_reason(reason: object) -> bytes | None:
     return text.replace("\0", "\\0").encode(errors="backslashreplace") or None
 
 
-def is_green_timeout(error: BaseException) -> bool:
-    """Recognize the Timeout of gevent or eventlet, which is not an Exception."""
-    return any(kind.__module__ in ("gevent.timeout", "eventlet.timeout")
-               for kind in type(error).__mro__)
-
-
 class JobSource(Handle):
     """The part of a worker that its jobs use."""
 
@@ -55,6 +50,7 @@ class BaseJob(Generic[A]):
     id: int  # The id of the message within its topic.
     time_ms: int  # The Unix time of publication, or 0 if it is unknown.
     _result: A
+    _is_cancelled = False  # If so, only an explicit finish() shows that it is done.
 
     def __init__(self, worker: JobSource, source: CJob) -> None:
         self._worker, self._source, self._is_answered = worker, source, False
@@ -147,7 +143,7 @@ class BaseJob(Generic[A]):
 
     def _succeed(self) -> None:
         try:
-            if not self._is_answered:
+            if not (self._is_answered or self._is_cancelled):
                 self.finish()
         except Error as error:
             self._worker._failures.log(f"job {self.id} of {self.topic!r} was not "
@@ -163,8 +159,8 @@ class BaseJob(Generic[A]):
         elif isinstance(error, Exception):
             self._fail(error)
             return True
-        elif error is not None and is_green_timeout(error):
-            self._fail(error)  # It propagates, because it may be that of an outer block.
+        elif error is not None and (is_green_timeout(error) or is_failed_exit(error)):
+            self._fail(error)  # A Timeout propagates, because it may be an outer block's.
         else:
             self._abandon()
         return False
@@ -174,10 +170,12 @@ class Job(BaseJob[None]):
     """One try of a message. Any thread may answer it, and no answer waits.
 
     `with job:` finishes the job, unless the block has answered it. After an Exception,
-    it retries the job, and logs and suppresses the exception. KeyboardInterrupt,
-    SystemExit and cancellations hand the job back, and propagate.
+    it retries the job, and logs and suppresses the exception. Other exceptions
+    propagate. The block's own sys.exit() with a failure status retries the job too, while
+    any other exit, KeyboardInterrupt and cancellations hand it back.
 
-    A second answer raises StaleError, as does one after the time limit or a close.
+    A second answer raises StaleError, as does one after a close. After the time limit,
+    only finish() can still succeed.
     """
 
     _result = None

@@ -13,7 +13,9 @@ Setting = (str | int | Duration | datetime | os.PathLike[str]
 
 SECONDS_MAX = 1e15
 # None omits these settings. It must not omit "seal", for example, without an error.
-OPTIONAL = {"dead-letter", "last", "max-tries", "retry-delay", "seek", "since", "window"}
+OPTIONAL = {"dead-letter", "last", "max-tries", "retry-delay", "retry-for", "seek",
+            "since", "window"}
+DURATIONS = {"retry-delay", "retry-for", "time-limit"}
 # The characters that end a value in double quotes, and in single quotes.
 QUOTES = ('"\u201c\u201d\u201e', "'\u2018\u2019\u201a")
 
@@ -51,7 +53,7 @@ def format_value(name: str, value: Setting) -> str:
     if isinstance(value, datetime):
         return "@{}.{:03}".format(*divmod(unix_us(name, value) // 1000, 1000))
     if isinstance(value, timedelta) or (
-            isinstance(value, int | float) and name in ("retry-delay", "time-limit")):
+            isinstance(value, int | float) and name in DURATIONS):
         return f"{duration_ms(name, value)}ms"
     if name == "dead-letter":
         if not isinstance(value, str):

@@ -28,21 +28,25 @@ class Worker(JobSource):
     _closes_last = True
     _has_stalled = False
 
-    def __init__(self, topic: str, concurrency: int) -> None:
+    def __init__(self, topic: str, concurrency: int, has_explicit_limit: bool) -> None:
         super().__init__()
         self._topic, self._concurrency, self._is_stopped = topic, concurrency, False
+        self._replaces_overdue = has_explicit_limit and concurrency > 1
 
     def run(self, handler: Callable[[Job], object]) -> None:
         """Call handler(job) for each job as if in `with job:`, until stop() is called.
 
         With a concurrency of 1, the handler runs on the calling thread. Otherwise it runs
         on new threads, and an exception such as KeyboardInterrupt does not wait for them.
+        A thread that exceeds an explicit time_limit is replaced. If four times
+        `concurrency` such threads are still running, this raises ResourceError.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError(NEEDS_AIO)
         check_handler(handler)
         if self._concurrency > 1:
-            return ThreadPool(self.take, handler).run(self._concurrency)
+            pool = ThreadPool(self.take, handler, self._replaces_overdue)
+            return pool.run(self._concurrency)
         job = None
         try:
             for job in self:

@@ -5,21 +5,27 @@ both are reused.
 """
 
 import asyncio
+import contextlib
 import inspect
 import time
 from collections.abc import Awaitable, Callable
+from typing import Any
 
-from .._errors import AgainError, EndError
-from .._handlers import check_result
+from .._calls import SLICE
+from .._errors import AgainError, EndError, ResourceError
+from .._failures import is_failed_exit
+from .._handlers import OVERDUE_FACTOR, TOO_MANY_OVERDUE, check_result
 from ._job import Job
 from ._waiting import wake
+
+CLEANUP_TIME = 1.0  # A cancelled handler is overdue if it continues for so many seconds.
 
 
 class TimeLimit:
     """Cancels the current task when its job has been unanswered for too long."""
 
-    def __init__(self) -> None:
-        self.task = asyncio.current_task()
+    def __init__(self, on_overdue: Callable[["asyncio.Task[None]"], None]) -> None:
+        self.task, self.on_overdue = asyncio.current_task(), on_overdue
         self.job: Job | None = None
         self.deadline, self.has_expired = 0.0, False
         self.timer: asyncio.TimerHandle | None = None
@@ -35,7 +41,9 @@ class TimeLimit:
         if not self.job or self.job._is_answered:
             return
         if left <= 0 and self.task:
-            self.has_expired = self.task.cancel()
+            self.has_expired = self.job._is_cancelled = self.task.cancel()
+            self.timer = asyncio.get_running_loop().call_later(
+                CLEANUP_TIME, self.on_overdue, self.task)
         else:
             self.timer = asyncio.get_running_loop().call_later(left, self.check)
 
@@ -48,9 +56,12 @@ class TaskPool:
     """Keeps one task ready for the next job, as long as it has fewer than `size`."""
 
     def __init__(self, take: Callable[[float | None], Awaitable[Job]],
-                 handler: Callable[[Job], object], size: int) -> None:
+                 handler: Callable[[Job], object], size: int,
+                 replaces_overdue: bool) -> None:
         self.take, self.handler, self.size = take, handler, size
         self.tasks: set[asyncio.Task[None]] = set()
+        self.replaces_overdue = replaces_overdue
+        self.overdue: set[asyncio.Task[None]] = set()  # These tasks do not count.
         self.busy = 0
         self.taking = asyncio.Lock()  # A new job wakes only one idle task.
         self.errors: list[BaseException] = []
@@ -72,6 +83,8 @@ class TaskPool:
     async def cancel_tasks(self) -> None:
         for task in self.tasks:
             task.cancel()
+            if task in self.overdue:
+                task.get_loop().call_later(SLICE, force_end, task)
         await asyncio.gather(*self.tasks, return_exceptions=True)
 
     def add_task(self) -> None:
@@ -81,21 +94,35 @@ class TaskPool:
 
     def remove_task(self, task: "asyncio.Task[None]") -> None:
         self.tasks.remove(task)
-        if not (self.is_stopped or self.over.done()):
+        if task in self.overdue:
+            self.overdue.remove(task)
+        elif not (self.is_stopped or self.over.done()):
             self.add_task()
-        elif not self.tasks:
+        elif self.tasks == self.overdue:
+            wake(self.over)
+
+    def replace_overdue(self, task: "asyncio.Task[None]") -> None:
+        if not self.replaces_overdue:
+            return
+        self.overdue.add(task)
+        if self.over.done():
+            force_end(task)
+        elif len(self.overdue) < OVERDUE_FACTOR * self.size:
+            self.add_task()
+        else:
+            self.errors.append(ResourceError(TOO_MANY_OVERDUE.format(len(self.overdue))))
             wake(self.over)
 
     async def serve(self) -> None:
         """Run jobs. A task that was cancelled ends, and a fresh one replaces it."""
         await asyncio.sleep(0)  # An eager task must not begin before it is counted.
-        limit = TimeLimit()
+        limit = TimeLimit(self.replace_overdue)
         try:
             while not (self.over.done() or limit.has_expired):
                 job = await (self.take(None) if self.size == 1 else self.take_in_turn())
                 self.busy += 1
                 try:
-                    if self.busy == len(self.tasks) < self.size:
+                    if self.busy == len(self.tasks) < self.size + len(self.overdue):
                         self.add_task()
                     await self.run_job(job, limit)
                 finally:
@@ -133,13 +160,25 @@ class TaskPool:
             if isinstance(error, asyncio.CancelledError):
                 raise
             return
+        except SystemExit as error:
+            if is_failed_exit(error) and not self.over.done():
+                job._fail(error)
+            raise
         if result is not None:
             check_result(result)
         # A handler that has caught its cancellation may not have completed its work.
-        if limit.has_expired:
+        if limit.has_expired and not job._is_answered:
             job._fail(timed_out(None))
         elif not self.over.done():
             job._succeed()
+
+
+def force_end(task: "asyncio.Task[None]") -> None:
+    """End a task that ignores cancellations, because asyncio.run() would wait for it."""
+    if task.cancel():
+        coroutine: Any = task.get_coro()
+        with contextlib.suppress(RuntimeError):  # It has ignored GeneratorExit too.
+            coroutine.close()
 
 
 def timed_out(cause: BaseException | None) -> TimeoutError:

@@ -22,11 +22,13 @@ class Worker(Handle[_worker.Worker]):
     async def run(self, handler: Callable[[Job], object]) -> None:
         """Await handler(job) for each job as if in `with job:`, until stop() is called.
 
-        A handler is cancelled at its time limit. Cancelling this call cancels all
-        handlers, waits for them, and hands their jobs back.
+        A handler is cancelled at its time limit. If it continues, it is replaced like a
+        thread of bk.Worker.run(). Cancelling this call cancels all handlers, waits for
+        them, and hands their jobs back.
         """
         check_handler(handler)
-        await TaskPool(self.take, handler, self._blocking._concurrency).run()
+        await TaskPool(self.take, handler, self._blocking._concurrency,
+                       self._blocking._replaces_overdue).run()
 
     async def take(self, timeout: float | None = None) -> Job:
         """Start the try of the next job. Raise AgainError after `timeout` seconds."""
