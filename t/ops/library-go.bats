@@ -72,6 +72,15 @@ readme_program() {
 	for name in $(<names); do go_tests "^$name\$"; done
 }
 
+@test "a first call waits for a hub that is restarting, logs that once, and holds up no log" {
+	stop h1
+	start caller env MALLOC_PERTURB_=1 "$BATS_FILE_TMPDIR/tests" -test.run TestFirstCall
+	wait_until 120 grep -q 'the log is written' caller.out
+	start_hub h1
+	await caller
+	[ "$status" -eq 0 ] || fail "$(<caller.out)"
+}
+
 @test "the README's examples run, and its worker logs failures and outlasts a restart" {
 	go mod init example
 	readme_program >main.go

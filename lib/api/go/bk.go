@@ -68,6 +68,9 @@ func Connect(ctx context.Context, settings ...string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err = useDefaultLogger(); err != nil {
+		return nil, err
+	}
 	var pointer *C.struct_bk_connection
 	if err = block(ctx, func() C.int { return C.bk_connect(s[0], &pointer) }); err != nil {
 		return nil, err
@@ -93,6 +96,7 @@ func (c *Conn) Close() error {
 	c.calls.Wait()
 	c.outbox.stop()
 	C.bk_disconnect(c.pointer)
+	flushWarnings()
 	return nil
 }
 
@@ -275,9 +279,6 @@ func (c *Conn) WriteTopic(ctx context.Context, topic string, settings ...string)
 // subscription starts at the end of the topic, unless it has the setting FromStart or Since.
 // Flags: Fence, Pattern.
 func (c *Conn) Subscribe(ctx context.Context, topic, subscriber string, flags Flags, settings ...string) (*Subscription, error) {
-	if err := useDefaultLogger(); err != nil {
-		return nil, err
-	}
 	var pointer *C.struct_bk_subscription
 	err := c.do(ctx, "Subscribe", func(s []*C.char) C.int {
 		return C.bk_subscribe(c.pointer, s[0], s[1], C.uint(flags), s[2], &pointer)

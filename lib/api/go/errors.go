@@ -33,6 +33,10 @@ const (
 // ErrClosed means that the handle was closed before or during the call.
 var ErrClosed = errors.New("bk: the handle is closed")
 
+// ErrOverdue means that Work has ended because too many handlers ignore their time limit.
+// Go cannot stop them, so the program should exit.
+var ErrOverdue = errors.New("bk: too many handlers are overdue")
+
 func (r Result) Error() string {
 	return C.GoString(C.bk_strerror(C.int(r)))
 }

@@ -12,7 +12,7 @@ import (
 
 // A Job is one try of a message. Any goroutine may answer it, with one of its methods.
 // They do not wait. They return ErrStale, and have no effect, if the job was answered
-// before, has exceeded its time limit, or may belong to another worker now.
+// before, or may belong to another worker now. After the time limit, only Finish is accepted.
 type Job struct {
 	Message
 	worker    *Worker

@@ -2,6 +2,7 @@ package bk
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -36,7 +37,7 @@ type WorkOptions struct {
 	// default is Concurrency. A larger window speeds up very short jobs.
 	Window int
 
-	// DeadLetter is the topic for jobs that are rejected or have failed MaxTries times.
+	// DeadLetter is the topic for jobs that are rejected or given up.
 	DeadLetter string
 	// MaxTries needs DeadLetter. By default, a job is retried until it succeeds.
 	MaxTries int
@@ -53,6 +54,13 @@ type WorkOptions struct {
 
 	Flags    Flags    // Fence and Pattern are accepted.
 	Settings []string // Further settings, such as "seal my.key". They override the fields.
+
+	// RetryFor needs DeadLetter, and excludes MaxTries. A failed try makes a dead letter only
+	// if this time has passed since the job's first try.
+	RetryFor time.Duration
+	// When Stop is closed, Work takes no more jobs, and returns once the running ones are
+	// answered. Unlike the end of Work's context, this does not cancel their handlers.
+	Stop <-chan struct{}
 }
 
 func (o *WorkOptions) concurrency() int {
@@ -60,6 +68,11 @@ func (o *WorkOptions) concurrency() int {
 		return 1
 	}
 	return o.Concurrency
+}
+
+// hasTimeLimit reports whether the program has set a time limit, in a field or as a setting.
+func (o *WorkOptions) hasTimeLimit() bool {
+	return regexp.MustCompile(`(?im)^\s*time[-_]limit\b`).MatchString(o.settings())
 }
 
 const doubleQuotes, singleQuotes = `"“”„`, `'‘’‚`
@@ -75,7 +88,7 @@ func quote(value string) string {
 // check finds the mistakes that libbk could not see in the settings.
 func (o *WorkOptions) check() error {
 	switch {
-	case o.Concurrency < 0 || o.Window < 0 || o.RetryDelay < 0 || o.MaxRetryDelay < 0 || o.TimeLimit < 0:
+	case o.Concurrency < 0 || o.Window < 0 || o.RetryDelay < 0 || o.MaxRetryDelay < 0 || o.TimeLimit < 0 || o.RetryFor < 0:
 		return invalid("a field of WorkOptions is negative")
 	case o.Window != 0 && o.Window < o.Concurrency:
 		return invalid("WorkOptions.Window is less than Concurrency")
@@ -102,6 +115,9 @@ func (o *WorkOptions) settings() string {
 	}
 	if o.MaxTries != 0 {
 		add("max-tries %d", o.MaxTries)
+	}
+	if o.RetryFor != 0 {
+		add("retry-for %dms", milliseconds(o.RetryFor))
 	}
 	if o.MaxRetryDelay != 0 {
 		add("retry-delay %dms,%dms", milliseconds(o.RetryDelay), milliseconds(o.MaxRetryDelay))

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"time"
 )
 
 // A Handler does a job, and returns nil only if the job is done. Its context ends at the
-// job's time limit, when Work's context ends, and when Work fails to take another job.
+// job's time limit, when Work's context ends, and when Work fails.
 type Handler func(ctx context.Context, job *Job) error
 
 // Work joins the workers of a shared subscription, which it creates if necessary, and calls
@@ -19,49 +20,40 @@ type Handler func(ctx context.Context, job *Job) error
 // return an error, and the jobs that have not started, without counting a try. It returns
 // nil once all answers are stored. The connection's setting "timeout" limits that last wait.
 // If the deadline of ctx passes before Work has joined the workers, it returns an error.
+//
+// With an explicit time limit and a Concurrency above 1, a handler that exceeds the limit is
+// overdue: it no longer counts against Concurrency, and Work does not wait for it. When four
+// times Concurrency handlers are overdue, Work returns ErrOverdue.
 func (c *Conn) Work(ctx context.Context, topic, subscriber string, options WorkOptions, handler Handler) error {
 	if handler == nil {
 		return invalid("the handler is nil")
 	}
-	w, err := c.OpenWorker(ctx, topic, subscriber, options)
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
+	taking, stopTaking := context.WithCancel(ctx)
+	go func() {
+		defer stopTaking()
+		select {
+		case <-options.Stop:
+		case <-ctx.Done():
+		}
+	}()
+	w, err := c.OpenWorker(taking, topic, subscriber, options)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	ended := make(chan error)
-	for i := 0; i < options.concurrency(); i++ {
-		go w.serve(ctx, handler, ended)
-	}
-	for i := 0; i < options.concurrency(); i++ {
-		if cause := <-ended; err == nil && !errors.Is(cause, ErrInterrupted) {
-			err = cause
-			stop()
-		}
-	}
+	p := pool{worker: w, handler: handler, size: options.concurrency(), stop: options.Stop,
+		replaces: options.Concurrency > 1 && options.hasTimeLimit()}
+	err = p.run(ctx, taking, abort)
 	if closeErr := w.Close(context.Background()); err == nil {
 		err = closeErr
 	}
 	return err
 }
 
-// serve does one job at a time, and finally sends the reason for its end.
-func (w *Worker) serve(ctx context.Context, handler Handler, ended chan<- error) {
-	cause := errors.New("bk: a handler has called runtime.Goexit")
-	defer func() { ended <- cause }()
-	for {
-		job, err := w.Take(ctx)
-		if err != nil {
-			cause = err
-			return
-		}
-		job.run(ctx, handler)
-	}
-}
-
-// run calls the handler and answers the job. It logs the results that libbk cannot accept.
+// run calls the handler, answers the job, and logs a failure.
 func (j *Job) run(ctx context.Context, handler Handler) {
 	returned := false // recover alone would miss panic(nil).
 	defer func() {
@@ -71,13 +63,17 @@ func (j *Job) run(ctx context.Context, handler Handler) {
 				reason = fmt.Sprint("panic: ", value)
 			}
 			j.Retry(reason)
-			j.warnf("failed: %s\n%s", reason, debug.Stack())
+			if j.worker.stacks.allow() {
+				j.warnf("failed: %s\n%s", reason, debug.Stack())
+			} else {
+				j.warnf("failed in try %d: %q", j.Tries, reason)
+			}
 		}
 	}()
-	limited := ctx
+	limited, deadline := ctx, time.Now().Add(j.timeLimit)
 	if j.timeLimit > 0 {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, j.timeLimit)
+		limited, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()
 	}
 	err := ctx.Err()
@@ -89,8 +85,10 @@ func (j *Job) run(ctx context.Context, handler Handler) {
 		if err != nil {
 			j.warnf("was answered, but its handler then failed: %q", err)
 		}
-	case limited.Err() != nil && ctx.Err() == nil: // libbk's own timer may be late.
-		j.Retry(fmt.Sprint("timed out after ", j.timeLimit))
+	case j.timeLimit > 0 && time.Until(deadline) <= 0:
+		// The handler was cancelled, so it may have done nothing even if it returned nil.
+		j.timeOut()
+		j.warnf("exceeded its time limit of %v in try %d; the handler returned %q", j.timeLimit, j.Tries, fmt.Sprint(err))
 	case err == nil:
 		if err = j.Finish(); err != nil && !j.answered.Load() {
 			j.warnf("was not acknowledged, and may run again: %v", err)
@@ -98,13 +96,17 @@ func (j *Job) run(ctx context.Context, handler Handler) {
 	case ctx.Err() != nil:
 		j.HandBack()
 	default:
-		if j.Retry(err.Error()) != nil {
-			j.warnf("failed: %q", err)
-		}
+		j.Retry(err.Error())
+		j.warnf("failed in try %d: %q", j.Tries, err)
 	}
 	returned = true
 }
 
+// timeOut counts a failed try, unless libbk's own timer has done that.
+func (j *Job) timeOut() {
+	j.Retry(fmt.Sprint("timed out after ", j.timeLimit))
+}
+
 func (j *Job) warnf(format string, values ...any) {
-	j.worker.log.warn(fmt.Sprintf("%q: job %d %s", j.Topic, j.ID, fmt.Sprintf(format, values...)))
+	warn(fmt.Sprintf("%q: job %d %s", j.Topic, j.ID, fmt.Sprintf(format, values...)))
 }

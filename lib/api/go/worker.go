@@ -11,17 +11,14 @@ type Worker struct {
 	handle
 	pointer *C.struct_bk_worker
 	// Only the goroutine that has filled this channel polls, so a job wakes no others.
-	turn chan struct{}
-	log  limitedLog
+	turn   chan struct{}
+	stacks stackLimit
 }
 
 // OpenWorker joins the workers of a shared subscription, which it creates if necessary.
 func (c *Conn) OpenWorker(ctx context.Context, topic, subscriber string, options WorkOptions) (*Worker, error) {
 	err := options.check()
 	if err != nil {
-		return nil, err
-	}
-	if err = useDefaultLogger(); err != nil {
 		return nil, err
 	}
 	var pointer *C.struct_bk_worker

@@ -126,3 +126,29 @@ func TestWarningLimit(t *testing.T) {
 		t.Fatalf("the worker has logged %d stacks", stacks)
 	}
 }
+
+func TestWarningOfPublisherBeforeClose(t *testing.T) {
+	standard := captureStandardLog()
+	c := must(bk.Connect(forever))
+	must(c.Publish(forever, t.Name(), nil))
+	began := time.Now()
+	expect(t, c.Close(), nil)
+	if len(standard) == 0 && time.Since(began) < time.Second {
+		t.Fatal("Close did not wait for the logger")
+	}
+	standard.await(t, "its messages are not kept")
+}
+
+func TestWarningOfEachHandlerError(t *testing.T) {
+	standard := captureStandardLog()
+	causes := strings.Fields("a b c d e f g h i j k l m n o")
+	c, _ := setUp(t, causes...)
+	stop := work(t, c, bk.WorkOptions{RetryDelay: time.Hour}, func(_ context.Context, job *bk.Job) error {
+		return errors.New(string(job.Data))
+	})
+	for i, cause := range causes {
+		causes[i] = `failed in try 1: "` + cause + `"`
+	}
+	standard.await(t, causes...)
+	stop(uint64(len(causes)))
+}

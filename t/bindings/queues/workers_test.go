@@ -179,7 +179,8 @@ func TestWorkMistakes(t *testing.T) {
 	c, topic := setUp(t, "a")
 	exit := func(context.Context, *bk.Job) error { runtime.Goexit(); return nil }
 	for _, options := range []bk.WorkOptions{
-		{Concurrency: -1}, {Concurrency: 2, Window: 1}, {MaxTries: 3}, {TimeLimit: -1},
+		{Concurrency: -1}, {Concurrency: 2, Window: 1}, {MaxTries: 3}, {TimeLimit: -1}, {RetryFor: -1},
+		{RetryFor: time.Hour}, {RetryFor: time.Hour, MaxTries: 2, DeadLetter: "dead"},
 		{MaxRetryDelay: time.Second}, {RetryDelay: time.Hour, MaxRetryDelay: time.Second},
 		{DeadLetter: "a\nwindow 5"}, {DeadLetter: `a' #"`}, {Flags: bk.Follow},
 		{FromStart: true, Since: time.Unix(1, 0)}, {Settings: []string{"nonsense 1"}},
