@@ -399,6 +399,10 @@ redirected = stdin stderr exit sigaction srandom srand48 random drand48 \
 # could pass through the library in any case.
 remove_unwinding = $(if $(filter -fno-asynchronous-unwind-tables,$(CFLAGS)),-R .eh_frame)
 isolation = $(call object,lib/api/isolation.c)
+# libzstd's decoders for its early formats take 75 kB. batch_read.c rejects those formats
+# first, so the decoders are replaced by a function that aborts.
+zstd_legacy = $(if $(filter %-shared.o,$@),$(foreach a,$(filter %/libzstd.a,$^), \
+	$(sort $(shell $(NM) -uP $a 2>/dev/null | grep -o '^Z[A-Z]*v0[1-7]_[^ ]*'))))
 
 no_libevent = warning: libbk does not include libevent_core.a, so it will not work in \
 	programs that use libev; see "Included libraries" in libbk(3)
@@ -409,11 +413,12 @@ $(BUILD)/embedded: FORCE
 $(BUILD)/libbk.o $(BUILD)/libbk-shared.o: $(api_objects) $(private) lib/api/bk.map \
     lib/api/prelink.ld $(embedded_archives) $(BUILD)/embedded
 	$(if $(filter %/libevent_core.a,$^),,@echo '$@: $(no_libevent)' >&2)
-	$(call step,LINK) $(LD) -r --gc-sections --force-group-allocation \
+	$(call step,LINK) $(LD) -r --gc-sections --force-group-allocation $(zstd_legacy:%=--wrap=%) \
 	    $(public:%=-u %) -o $@.used $(filter-out $(isolation),$(api_objects)) $(private) \
 	    $(if $(filter %-shared.o,$@),$(embedded_archives),$(static_archives))
 	@$(OBJCOPY) $(foreach s,$(redirected),--redefine-sym $s=bk_isolated_$s) $@.used
-	@$(LD) -r --force-group-allocation -T lib/api/prelink.ld -o $@ $@.used $(isolation)
+	@$(LD) -r --force-group-allocation -T lib/api/prelink.ld -o $@ $@.used $(isolation) \
+	    $(zstd_legacy:%=--defsym=__wrap_%=bk_isolated_exit)
 	@rm $@.used
 	@$(OBJCOPY) $(remove_lto) $(remove_unwinding) $@
 	@$(NM) -uP $@ | cut -d' ' -f1 >$@.imports
