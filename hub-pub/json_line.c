@@ -1,5 +1,5 @@
 /*
- * json_line.c - takes the topic, the headers and the payload from a JSON object.
+ * json_line.c - takes the topic, headers, payload and due time from a JSON object.
  * A key with the suffix "_b64" takes precedence. All other keys are ignored.
  */
 #include "hub-pub/json_line.h"
@@ -137,6 +137,24 @@ get_headers(struct json_line *j, const json_t *object)
 	return (NULL);
 }
 
+/* A fraction of a millisecond is rounded up, so that no message is early. */
+static const char *
+get_due(struct json_line *j, const json_t *object)
+{
+	const json_t *due = json_object_get(object, "due_ts");
+	double ms = json_number_value(due);
+
+	j->due = (struct bk_hub_due){BK_DUE_NOW, 0};
+	if (j->ignores_due || due == NULL || json_is_null(due))
+		return (NULL);
+	if (!json_is_number(due) || ms < 0 || ms > (double)BK_HUB_DUE_MAX)
+		return (wrong_type(j, "due_ts",
+		    "a number of milliseconds since 1970"));
+	j->due = (struct bk_hub_due){BK_DUE_AT, (int64_t)ms};
+	j->due.ms += (double)j->due.ms < ms;
+	return (NULL);
+}
+
 static const char *
 get_parts(struct json_line *j, const json_t *object)
 {
@@ -148,7 +166,8 @@ get_parts(struct json_line *j, const json_t *object)
 	if ((why = get_bytes(j, object, "topic", "topic_b64", &j->topic,
 		 &j->has_topic)) != NULL ||
 	    (why = get_bytes(j, object, "payload", "payload_b64", &j->body,
-		 &has_body)) != NULL)
+		 &has_body)) != NULL ||
+	    (why = get_due(j, object)) != NULL)
 		return (why);
 	return (has_body ? get_headers(j, object) :
 			   "the key \"payload\" or \"payload_b64\" is missing");

@@ -2,13 +2,15 @@
 #ifndef PUB_JSON_LINE_H
 #define PUB_JSON_LINE_H
 
-#include "base/buf.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <stdbool.h>
 
 /* The parts of a message. Zero the struct before its first use. */
 struct json_line {
+	bool ignores_due; /* set by the caller */
 	bool has_topic;
+	struct bk_hub_due due;
 	struct bk_buf topic, body;
 	struct bk_buf map; /* the headers, as Hedwig's protobuf type Map */
 	struct bk_buf name, value; /* temporary space for one header */

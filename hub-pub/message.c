@@ -5,6 +5,7 @@
 #include "hub-pub/message.h"
 
 #include "base/log/log.h"
+#include "base/os/clock.h"
 #include "client/hub/hub_encrypt.h"
 #include "format/headers.h"
 #include "format/topic_name.h"
@@ -107,19 +108,42 @@ warn_if_misparsed(struct bk_bytes topic)
 	    (int)topic.len, (const char *)topic.data);
 }
 
+/* A past time is not an error, but it may have been given in seconds. */
+static void
+warn_if_overdue(int64_t due_ms)
+{
+	static bool warned;
+	char date[BK_LOCAL_TIME];
+
+	if (warned || due_ms >= bk_wall_ms())
+		return;
+	warned = true;
+	bk_local_time(due_ms, false, date);
+	bk_log(BK_LOG_WARNING,
+	    "key \"due_ts\": %s is in the past; such messages are due at once",
+	    date);
+}
+
 static const char *
 parse_json(struct builder *k, struct bk_bytes line, struct message *m)
 {
-	const char *why = json_line_parse(&k->json, line);
+	const char *why;
 
-	if (why == NULL && !k->json.has_topic && k->o->topic == NULL)
+	k->json.ignores_due = k->o->due.kind != BK_DUE_NOW;
+	if ((why = json_line_parse(&k->json, line)) != NULL)
+		return (why);
+	if (!k->json.has_topic && k->o->topic == NULL)
 		return (
 		    "the key \"topic\" is missing, and there is no TOPIC operand");
 	m->topic = bk_buf_content(&k->json.topic);
 	m->body = bk_buf_len(&k->json.body) > 0 ?
 	    bk_buf_content(&k->json.body) :
 	    bk_text_bytes("");
-	return (why);
+	if (k->json.due.kind != BK_DUE_NOW) {
+		m->due = k->json.due;
+		warn_if_overdue(m->due.ms);
+	}
+	return (NULL);
 }
 
 int
@@ -129,7 +153,7 @@ message_build(struct builder *k, struct bk_bytes item, struct message *m,
 	const char *topic = k->o->topic;
 	struct build_state g = {k, m};
 
-	*m = (struct message){.body = item};
+	*m = (struct message){.body = item, .due = k->o->due};
 	k->headers = (struct bk_bytes){NULL, 0};
 	if (k->o->line != NULL) {
 		m->body.len = 0;

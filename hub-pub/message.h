@@ -11,6 +11,7 @@
 struct message {
 	struct bk_bytes topic, body;
 	struct bk_bytes header; /* an encoded MessageHeader, or empty */
+	struct bk_hub_due due;
 };
 
 /* Reusable buffers for building one message at a time. Before the first use,

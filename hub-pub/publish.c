@@ -17,6 +17,7 @@ struct publish {
 	struct bk_ingest *feed;
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
+	bool has_delays; /* some message has a due time */
 	/* True once the hub client exists and the main thread has taken over
 	 * signal handling. */
 	bool running;
@@ -59,9 +60,10 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 		return (bk_ingest_reject(p->feed, item, why));
 	if (message_encrypt(p->o, &m) == -1)
 		return (-1);
-	if (bk_hub_publish_at(p->hubs->hub, m.topic, m.body, m.header,
-		p->o->due, (void *)(uintptr_t)number) == 0) {
+	if (bk_hub_publish_at(p->hubs->hub, m.topic, m.body, m.header, m.due,
+		(void *)(uintptr_t)number) == 0) {
 		p->npending++;
+		p->has_delays |= m.due.kind != BK_DUE_NOW;
 		return (0);
 	}
 	if (errno == EMSGSIZE)
@@ -169,7 +171,7 @@ fail(struct publish *p, enum bk_status status)
 {
 	if (!p->failed)
 		bk_log(BK_LOG_ERROR, "%s: %s", p->o->feed.target,
-		    status == BK_EBADREQ && p->o->due.kind != BK_DUE_NOW ?
+		    status == BK_EBADREQ && p->has_delays ?
 			BK_HUB_NO_DELAYS :
 			bk_hubs_status_text(p->hubs, status));
 	p->failed = true;
@@ -243,9 +245,8 @@ on_not_kept(void *arg, struct bk_bytes topic)
 	    "%.*s: the topic has no subscriber and no retention rule%s, "
 	    "or run 'hub-pub --keep RULE TOPIC'",
 	    (int)topic.len, (const char *)topic.data,
-	    p->o->due.kind == BK_DUE_NOW ?
-		", so its messages are not kept; first subscribe" :
-		"; subscribe before the messages are due");
+	    !p->has_delays ? ", so its messages are not kept; first subscribe" :
+			     "; subscribe before the messages are due");
 }
 
 static void

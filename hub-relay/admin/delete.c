@@ -2,6 +2,7 @@
 #include "hub-relay/admin/delete.h"
 
 #include "base/log/log.h"
+#include "client/hub/hub_delayed.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
 #include "hub-relay/admin/list_impl.h"
@@ -57,9 +58,13 @@ report_failure(const struct query *a, const char *topic, enum bk_status status)
 /* Describe how much a deletion removes. The number of stored messages is left
  * out, because counting them fails for a damaged topic. */
 static void
-describe_content(const struct bk_hub_topic_state *t, char *text, size_t size)
+describe_content(struct bk_hub *hub, const char *topic,
+    const struct bk_hub_topic_state *t, char *text, size_t size)
 {
-	uint64_t last = t->last, backlog = 0;
+	uint64_t last = t->last, backlog = 0, ndelayed;
+	enum bk_status counted =
+	    bk_hub_count_delayed(hub, bk_text_bytes(topic), &ndelayed);
+	char delayed[24] = "unknown";
 	struct bk_hub_sub_state s;
 	struct bk_cursor subs;
 	size_t nsubs = 0;
@@ -68,10 +73,13 @@ describe_content(const struct bk_hub_topic_state *t, char *text, size_t size)
 	for (; bk_hub_sub_state_next(&subs, &s); nsubs++)
 		if (last - s.consumed - s.finished > backlog)
 			backlog = last - s.consumed - s.finished;
+	/* A hub that rejects the query is too old to have delayed messages. */
+	if (counted == BK_OK || counted == BK_EBADREQ)
+		(void)snprintf(delayed, sizeof(delayed), "%" PRIu64, ndelayed);
 	(void)snprintf(text, size,
 	    "subscriptions: %zu, unacknowledged messages: %" PRIu64
-	    ", last message id: %" PRIu64,
-	    nsubs, backlog, last);
+	    ", delayed messages: %s, last message id: %" PRIu64,
+	    nsubs, backlog, delayed, last);
 }
 
 static int
@@ -90,7 +98,7 @@ confirm_and_delete(const struct options *o, struct query *a)
 {
 	struct bk_hub_topic_state t;
 	struct bk_buf name = {0};
-	char content[128];
+	char content[192];
 	enum bk_status deleted = BK_OK;
 	int status = o->has_region_option ? check_region(o, a) : EX_OK;
 
@@ -98,7 +106,7 @@ confirm_and_delete(const struct options *o, struct query *a)
 	    (status = list_topic_state(a, o->topic, false, &t)) != EX_OK)
 		return (status);
 	(void)bk_put_escaped(&name, bk_text_bytes(o->topic));
-	describe_content(&t, content, sizeof(content));
+	describe_content(a->hubs->hub, o->topic, &t, content, sizeof(content));
 	bk_confirm(o->yes || o->dry_run,
 	    "delete topic %.*s with all its messages and subscriptions (%s)",
 	    (int)bk_buf_len(&name), (const char *)bk_buf_head(&name), content);

@@ -132,8 +132,8 @@ wipe_region(struct bk_runtime *s, const struct options *o)
 		return (status);
 	nledgers = count_ledgers(s, &region);
 	bk_confirm(o->yes || o->dry_run,
-	    "delete region %s with all topics, messages and subscriptions "
-	    "(ledgers: %zu)",
+	    "delete region %s with all topics, messages, delayed messages and "
+	    "subscriptions (ledgers: %zu)",
 	    region.name, nledgers);
 	if (o->yes || o->dry_run)
 		bk_announce("region %s: ledgers: %zu", region.name, nledgers);

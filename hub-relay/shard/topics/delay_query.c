@@ -117,7 +117,9 @@ list_delayed(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	if (delays_count(t, topic) == 0 ||
 	    (first = next_of_topic(t, topic, delays_seek(t, r->cursor))) >=
 		t->nplaced) {
-		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+		respond_when_stored(s, c,
+		    &(struct bk_hub_response){.txn_id = r->txn_id,
+			.finished = delays_count(t, topic)});
 		return;
 	}
 	l = listing_new(s, first);

@@ -35,6 +35,33 @@ bk_hub_list_delayed(struct bk_hub *h, struct bk_bytes topic,
 	return (status == BK_EOUTCOME ? BK_EUNREACHABLE : status);
 }
 
+static bool
+count_one(void *arg, const struct bk_hub_delayed *d)
+{
+	uint64_t *n = arg;
+
+	(void)d;
+	++*n;
+	return (true);
+}
+
+/* The empty page at the end of the list has the count, except in release 0.4.0. */
+enum bk_status
+bk_hub_count_delayed(struct bk_hub *h, struct bk_bytes topic, uint64_t *n)
+{
+	const struct bk_hub_request r = {.type = BK_HUB_REQ_DELAYED,
+	    .topic = topic,
+	    .cursor = UINT64_MAX};
+	struct bk_hub_reply reply;
+	enum bk_status status = bk_hub_query_wait(h, &r, &reply);
+
+	*n = reply.finished;
+	bk_buf_fini(&reply.result);
+	if (status == BK_OK && *n == 0)
+		status = bk_hub_list_delayed(h, topic, count_one, n);
+	return (status);
+}
+
 enum bk_status
 bk_hub_cancel_delayed(struct bk_hub *h, struct bk_bytes topic, uint64_t first,
     uint64_t last, uint64_t *n)

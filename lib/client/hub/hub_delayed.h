@@ -21,6 +21,10 @@ typedef bool bk_hub_delayed_fn(void *arg, const struct bk_hub_delayed *d);
 enum bk_status bk_hub_list_delayed(struct bk_hub *h, struct bk_bytes topic,
     bk_hub_delayed_fn *visit, void *arg);
 
+/* Set *n to the number of a topic's waiting messages. */
+enum bk_status bk_hub_count_delayed(struct bk_hub *h, struct bk_bytes topic,
+    uint64_t *n);
+
 /* Cancel a topic's waiting messages with the delay ids from `first` to `last`, and set
  * *n to their number. That number is exact even if the request had to be resent. */
 enum bk_status bk_hub_cancel_delayed(struct bk_hub *h, struct bk_bytes topic,

@@ -222,3 +222,40 @@ ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
 	run -66 hub-pub --cancel 1 t
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 }
+
+@test "the question before deleting a topic counts its delayed messages" {
+	queue
+	seq 1000 | hub-pub --delay 1d t
+	hub-pub --cancel 1-3 t
+	run -64 hub-relay --delete t </dev/null
+	[[ $output = *'unacknowledged messages: 0, delayed messages: 997,'* ]]
+	run -0 hub-relay --delete u -y
+	[[ $output = *'delayed messages: 0,'* ]]
+}
+
+@test "-J keeps the due times of listed messages, unless --delay or --at is given" {
+	queue
+	hub-pub --delay 30d -m a t
+	hub-pub --delay 20d -m b t
+	hub-pub --list -J t >saved
+	prints_nothing hub-pub -J u <saved
+	diff <(hub-pub --list -o '%T %s\n' t) <(hub-pub --list -o '%T %s\n' u)
+	echo '{"payload":"c","due_ts":"ignored"}' >>saved
+	hub-pub -J --delay 0 u <saved
+	hub-pub -J --at 2020-01-01 u <saved
+	[ "$(receive 6 u | sort | xargs)" = 'a a b b c c' ]
+}
+
+@test "-J mixes delayed, overdue and ordinary messages, and refuses a malformed due_ts" {
+	local due
+	queue
+	printf '{"payload":"%s"%s}\n' a ',"due_ts":9000000000000.5' b '' c ',"due_ts":9e12' \
+	    d ',"due_ts":null' e ',"due_ts":0' f ',"due_ts":1900000000' | hub-pub -J t 2>log
+	[ "$(grep -c 'is in the past' log)" = 1 ]
+	[ "$(receive 4 t | xargs)" = 'b d e f' ]
+	for due in '"9000000000000"' true '[]' -1 1e18; do
+		run -65 hub-pub -J t <<<"{\"payload\":\"g\",\"due_ts\":$due}"
+		[[ $output = *'"due_ts" is not a number of milliseconds'* ]]
+	done
+	[ "$(hub-pub --list -o '%s %T,' t)" = 'a 9000000000001,c 9000000000000,' ]
+}
