@@ -7,7 +7,6 @@
 #include "config/opt/opt.h"
 #include "format/format.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -87,26 +86,8 @@ put_line(struct bk_buf *out, const char *fmt, va_list ap)
 static void
 put_word(struct bk_buf *out, const char *word)
 {
-	bool is_plain = word[0] != '\0';
-	const char *control_end = word;
-	char piece[16];
-
-	for (const char *p = word; *p != '\0'; p++)
-		if (!isalnum((unsigned char)*p) &&
-		    strchr("+,-./:@_", *p) == NULL)
-			is_plain = false;
-	put(out, is_plain ? " " : " '");
-	for (const char *p = word; *p != '\0'; p++) {
-		if (p >= control_end)
-			control_end = p + bk_control_length(bk_text_bytes(p));
-		if (p < control_end)
-			(void)snprintf(piece, sizeof(piece), "'$'\\%03o''",
-			    (unsigned)(unsigned char)*p);
-		else
-			(void)snprintf(piece, sizeof(piece), "%c", *p);
-		put(out, *p == '\'' ? "'\\''" : piece);
-	}
-	put(out, is_plain ? "" : "'");
+	put(out, " ");
+	require_memory(bk_put_shell_word(out, word) == 0);
 }
 
 struct health *

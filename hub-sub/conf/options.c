@@ -21,8 +21,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define TOKENS "sSRtirhdT"
-#define JOB_TOKENS "tiTaedNwxsh"
+#define TOKENS "sSRtiIrhdT"
+#define JOB_TOKENS "tiITaedNwxshoOnE"
 #define TOPIC_TOKENS "tnlT"
 #define WINDOW 4096 /* initial limit on unacknowledged messages */
 /* The least window with --count leaves room for messages that are skipped. */

@@ -4,6 +4,7 @@
 #include "format/headers.h"
 #include "format/json.h"
 #include "format/print/table.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -42,6 +43,10 @@ value_of(void *arg, char letter, struct bk_value *v)
 	case 'i':
 		bk_value_int(v, (int64_t)m->id);
 		break;
+	case 'I':
+		bk_value_int(v,
+		    (int64_t)bk_hub_header_first_id(m->header, m->id));
+		break;
 	case 'r':
 		bk_value_bytes(v, m->region);
 		break;
@@ -76,10 +81,13 @@ put_members(void *arg, struct bk_buf *out)
 {
 	const struct printing *p = arg;
 	const struct bk_hub_message *m = &p->delivery->message;
+	int64_t first_id = (int64_t)bk_hub_header_first_id(m->header, 0);
 
 	if (bk_json_name(out, "", "topic", topic_name(p->topic)) == -1 ||
 	    bk_buf_put_u8(out, ',') == -1 ||
 	    bk_json_number(out, "id", (int64_t)m->id) == -1 ||
+	    (first_id != 0 &&
+		bk_json_number(out, "first_id", first_id) == -1) ||
 	    bk_json_name(out, "", "region", m->region) == -1 ||
 	    bk_buf_put_u8(out, ',') == -1 ||
 	    bk_json_time(out, m->time_ms) == -1)

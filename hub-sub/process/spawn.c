@@ -4,7 +4,7 @@
 #include "hub-sub/process/spawn.h"
 
 #include "hub-sub/process/reply_file.h"
-#include "wire/hedwig/hedwig.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -55,6 +55,8 @@ put_message(struct bk_buf *out, const struct command_input *e)
 	if (put_variable(out, "HUB_TOPIC", none, e->topic) == -1 ||
 	    put_variable(out, "HUB_REGION", none, e->region) == -1 ||
 	    bk_buf_printf(out, "HUB_ID=%" PRIu64 "%c", e->id, '\0') == -1 ||
+	    bk_buf_printf(out, "HUB_FIRST_ID=%" PRIu64 "%c",
+		bk_hub_header_first_id(e->header, e->id), '\0') == -1 ||
 	    bk_buf_printf(out, "HUB_DELIVERY=%" PRId64 "%c", e->delivery,
 		'\0') == -1)
 		return (-1);

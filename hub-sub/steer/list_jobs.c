@@ -3,9 +3,11 @@
 
 #include "base/log/log.h"
 #include "client/hub/hub_encrypt.h"
+#include "client/worker/dead_letter.h"
 #include "config/keys/keyring_file.h"
 #include "format/headers.h"
 #include "format/print/table.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,11 +30,14 @@ struct listing {
 	bool aligns, names_topics;
 	int64_t left; /* the jobs that --count still allows, or negative */
 	struct bk_buf out;
+	bool has_letters; /* a row in `out` has the columns of a dead letter */
 
-	/* The job that is being printed. Only -o needs its message. */
+	/* The job that is being printed. */
 	struct bk_hub_job job;
 	int64_t age_ms, wait_ms; /* -1 if unknown */
 	struct bk_hub_message message;
+	uint64_t first_id;
+	struct bk_dead_origin origin;
 	struct bk_buf headers;
 };
 
@@ -58,8 +63,26 @@ put_duration(struct bk_buf *out, int64_t ms)
 	return (bk_buf_printf(out, "\t%" PRId64 "s", n));
 }
 
+/* Append a tab and a text, or "-" if that is empty. */
 static int
-put_row(const struct listing *l, struct bk_buf *out)
+put_text(struct bk_buf *out, struct bk_bytes text)
+{
+	if (bk_buf_put_u8(out, '\t') == -1)
+		return (-1);
+	return (bk_put_escaped(out, text.len > 0 ? text : bk_text_bytes("-")));
+}
+
+/* Append a tab and a number, or "-" if that is 0. */
+static int
+put_number(struct bk_buf *out, uint64_t n)
+{
+	return (n != 0 ? bk_buf_printf(out, "\t%" PRIu64, n) :
+			 bk_buf_printf(out, "\t-"));
+}
+
+/* Only a terminal gets the origin, because scripts rely on the number of columns. */
+static int
+put_row(struct listing *l, struct bk_buf *out)
 {
 	const struct bk_hub_job *j = &l->job;
 
@@ -72,12 +95,36 @@ put_row(const struct listing *l, struct bk_buf *out)
 	    bk_buf_printf(out, "\t%s\t%" PRIu32, states[j->state], j->tries) ==
 		-1 ||
 	    put_duration(out, l->wait_ms) == -1 ||
-	    bk_buf_put_u8(out, '\t') == -1 ||
-	    bk_put_escaped(out,
-		j->worker.len > 0 ? j->worker : bk_text_bytes("-")) == -1)
+	    put_text(out, j->worker) == -1 || put_number(out, j->status) == -1)
 		return (-1);
-	return (j->status != 0 ? bk_buf_printf(out, "\t%d\n", j->status) :
-				 bk_buf_printf(out, "\t-\n"));
+	if (l->aligns && l->origin.topic.len > 0) {
+		l->has_letters = true;
+		if (put_text(out, l->origin.topic) == -1 ||
+		    put_number(out, l->origin.id) == -1 ||
+		    put_text(out, l->origin.subscriber) == -1 ||
+		    put_text(out, l->origin.reason) == -1)
+			return (-1);
+	}
+	return (bk_buf_put_u8(out, '\n'));
+}
+
+/* Print the collected rows below a header. */
+static void
+print_table(struct listing *l)
+{
+	struct bk_buf table = {0};
+
+	if (l->aligns && bk_buf_len(&l->out) > 0 &&
+	    bk_buf_printf(&table,
+		"%sid\tage\tstate\ttries\tnext try\tworker\texit%s\n%.*s",
+		l->names_topics ? "topic\t" : "",
+		l->has_letters ? "\torigin\tjob\tsubscriber\treason" : "",
+		BYTES_TEXT(bk_buf_content(&l->out))) == 0) {
+		bk_buf_fini(&l->out);
+		l->out = table;
+	}
+	bk_table_print(&l->out);
+	l->has_letters = false;
 }
 
 /* Append a comma and a JSON member, which is null if `n` is negative. */
@@ -86,6 +133,14 @@ put_optional(struct bk_buf *out, const char *key, int64_t n)
 {
 	return (n >= 0 ? bk_buf_printf(out, ",\"%s\":%" PRId64, key, n) :
 			 bk_buf_printf(out, ",\"%s\":null", key));
+}
+
+/* Like put_optional(), but for a text, which is null if it is empty. */
+static int
+put_string(struct bk_buf *out, const char *key, struct bk_bytes text)
+{
+	return (text.len > 0 ? bk_json_name(out, ",", key, text) :
+			       put_optional(out, key, -1));
 }
 
 static int
@@ -113,10 +168,20 @@ put_object(const struct listing *l, struct bk_buf *out)
 		states[j->state], j->tries) == -1 ||
 	    put_optional(out, "age_ms", l->age_ms) == -1 ||
 	    put_next_try(l, out) == -1 ||
-	    (j->worker.len > 0 ? bk_json_name(out, ",", "worker", j->worker) :
-				 put_optional(out, "worker", -1)) == -1 ||
+	    put_string(out, "worker", j->worker) == -1 ||
 	    put_optional(out, "exit_status", j->status != 0 ? j->status : -1) ==
 		-1)
+		return (-1);
+	if (l->first_id != j->id &&
+	    put_optional(out, "first_id", (int64_t)l->first_id) == -1)
+		return (-1);
+	if (l->origin.topic.len > 0 &&
+	    (put_string(out, "dead_topic", l->origin.topic) == -1 ||
+		put_optional(out, "dead_id",
+		    l->origin.id != 0 ? (int64_t)l->origin.id : -1) == -1 ||
+		put_string(out, "dead_subscriber", l->origin.subscriber) ==
+		    -1 ||
+		put_string(out, "dead_reason", l->origin.reason) == -1))
 		return (-1);
 	return (bk_buf_printf(out, "}\n"));
 }
@@ -149,6 +214,16 @@ value_of(void *arg, char letter, struct bk_value *v)
 		bk_value_bytes(v, l->message.body);
 	else if (letter == 'h')
 		bk_value_bytes(v, bk_buf_content(&l->headers));
+	else if (letter == 'I')
+		bk_value_int(v, (int64_t)l->first_id);
+	else if (letter == 'o' && l->origin.topic.len > 0)
+		bk_value_bytes(v, l->origin.topic);
+	else if (letter == 'O' && l->origin.id != 0)
+		bk_value_int(v, (int64_t)l->origin.id);
+	else if (letter == 'n' && l->origin.subscriber.len > 0)
+		bk_value_bytes(v, l->origin.subscriber);
+	else if (letter == 'E' && l->origin.reason.len > 0)
+		bk_value_bytes(v, l->origin.reason);
 }
 
 static int
@@ -186,17 +261,14 @@ put_job(struct listing *l)
 	if (!bk_hub_filter_passes(bk_buf_content(&o->where), l->message.header))
 		return (0);
 	l->left--;
+	l->first_id = bk_hub_header_first_id(l->message.header, j->id);
+	l->origin = bk_dead_letter_origin(&l->message);
 	l->age_ms = j->time_ms != 0 ? MAX(now_ms - j->time_ms, 0) : -1;
 	l->wait_ms = j->due_ms != 0 ? MAX(j->due_ms - now_ms, 0) : -1;
 	if (o->printer.format != NULL)
 		return (put_formatted(l, &l->out));
 	if (o->printer.json)
 		return (put_object(l, &l->out));
-	if (l->aligns && bk_buf_len(&l->out) == 0 &&
-	    bk_buf_printf(&l->out,
-		"%sid\tage\tstate\ttries\tnext try\tworker\texit\n",
-		l->names_topics ? "topic\t" : "") == -1)
-		return (-1);
 	return (put_row(l, &l->out));
 }
 
@@ -216,7 +288,7 @@ put_page(void *arg)
 		    stdout);
 		bk_buf_consume(&l->out, bk_buf_len(&l->out));
 	} else if (bk_buf_len(&l->out) >= ALIGNED_MAX) {
-		bk_table_print(&l->out);
+		print_table(l);
 	}
 	if (items.failed)
 		return (BK_EPROTO);
@@ -238,15 +310,16 @@ list_jobs(struct steering *s)
 
 		l.call = call_for(s, s->selected.topics[i]);
 		l.call.query.with_messages = bk_buf_len(&o->where) > 0 ||
-		    (f != NULL &&
-			(bk_format_uses(f, 's') || bk_format_uses(f, 'h')));
+		    f != NULL || o->printer.json || l.aligns;
+		l.call.query.omits_bodies =
+		    f == NULL || !bk_format_uses(f, 's');
 		status = bk_hub_jobs_list(&l.call, put_page, &l);
 		bk_buf_fini(&l.call.storage);
 		if (status == BK_ECANCELED)
 			break;
 		(void)call_succeeded(s, &l.call, status);
 	}
-	bk_table_print(&l.out);
+	print_table(&l);
 	bk_buf_fini(&l.out);
 	bk_buf_fini(&l.headers);
 }

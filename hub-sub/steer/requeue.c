@@ -130,13 +130,19 @@ requeue_letter(void *arg, size_t i)
 	struct letter *l = &r->page[i];
 	struct bk_hub_jobs_call c = {.hub = r->list->hub,
 	    .query.key = key_of(r->list->topic, &l->job)};
+	struct bk_dead_origin origin;
 	struct bk_hub_message m;
 
 	if (r->s->gives_up)
 		return (BK_OK);
-	if (bk_hub_message_decode(l->job.message, &m) != BK_OK)
+	if (bk_hub_message_decode(l->job.message, &m) != BK_OK) {
 		report_failure(r, l, EX_UNAVAILABLE, "the hub cannot read it");
-	else if (!bk_dead_letter_origin(&m, &c.topic, &c.query.subscriber))
+		return (BK_OK);
+	}
+	origin = bk_dead_letter_origin(&m);
+	c.topic = origin.topic;
+	c.query.subscriber = origin.subscriber;
+	if (origin.topic.len == 0 || origin.subscriber.len == 0)
 		report_failure(r, l, EX_DATAERR,
 		    "it is not the dead letter of a subscription");
 	else if (!bk_hub_is_remote(c.hub, m.region))

@@ -94,6 +94,8 @@ struct bk_details {
 	const struct bk_header *headers;
 	size_t header_count;
 	uint64_t tries; /* The number of this delivery or try, from 1. */
+	/* The id that a requeued job had at first; 0 for any other message. */
+	uint64_t first_id;
 };
 
 /* Consecutive messages of a batch that have the same details. */

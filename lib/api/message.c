@@ -1,6 +1,8 @@
 /* message.c - encodes and decodes the headers and other details of messages. */
 #include "api/message_impl.h"
 
+#include "wire/hedwig/hedwig_consumer.h"
+
 #include <stdlib.h>
 
 /* This leaves space for the MessageHeader's own fields. */
@@ -138,7 +140,8 @@ bk_api_details_new(struct bk_bytes topic, const struct bk_hub_message *m,
 	at = (char *)(h + count);
 	*d = (struct bk_details){.headers = h,
 	    .header_count = count,
-	    .tries = tries};
+	    .tries = tries,
+	    .first_id = bk_hub_header_first_id(m->header, 0)};
 	d->topic = copy_text(&at, topic);
 	d->region = copy_text(&at, m->region);
 	bk_cursor_init(&c, map.data, map.len);

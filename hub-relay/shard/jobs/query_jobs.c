@@ -27,7 +27,7 @@ struct page {
 	struct sub_key of; /* has a reference to the subscriber's name */
 	struct bk_id_set ids;
 	struct bk_id_range left; /* the ids that are not examined yet */
-	bool with_messages;
+	bool with_messages, omits_bodies;
 
 	/* The subscription's state after the latest read. */
 	struct backlog backlog;
@@ -163,6 +163,7 @@ put_message(struct page *p, const struct record *r)
 {
 	struct bk_hub_job row = {.id = r->id, .time_ms = r->time_ms};
 	struct bk_hub_message m;
+	struct bk_buf bodiless = {0};
 	bool is_wanted = true;
 
 	if (bk_hub_has_recipient(r->body))
@@ -173,8 +174,15 @@ put_message(struct page *p, const struct record *r)
 		    bk_hub_filter_passes(p->prefs.options, m.header);
 	if (p->with_messages)
 		row.message = r->body;
+	if (p->omits_bodies &&
+	    bk_hub_message_decode(row.message, &m) == BK_OK) {
+		m.body.len = 0;
+		p->failed |= bk_hub_message_put(&m, &bodiless) == -1;
+		row.message = bk_buf_content(&bodiless);
+	}
 	if (is_wanted)
 		put_row(p, row);
+	bk_buf_fini(&bodiless);
 }
 
 /* Read the next job, or send the page and free it. */
@@ -250,6 +258,7 @@ query_jobs(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .of = m,
 	    .left = q.within,
 	    .with_messages = q.with_messages,
+	    .omits_bodies = q.omits_bodies,
 	    .lookup = {.log = s->log,
 		.index = s->index,
 		.topic = m.topic,

@@ -1,6 +1,7 @@
 /*
  * check.c - serves BK_HUB_REQ_CHECK, with which a publisher asks whether a topic
- * keeps its messages.
+ * keeps its messages. A positive response sets `not_kept` if the topic lacks the
+ * subscription that the request names.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -47,7 +48,11 @@ check_retained(struct shard *s, struct client *c,
 	}
 	salvage_warn(s, c, r);
 	if (topic != TOPIC_NONE && is_retained(s, c, r, topic))
-		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+		respond_when_stored(s, c,
+		    &(struct bk_hub_response){.txn_id = r->txn_id,
+			.not_kept = topics_sub_find(s->topics, topic,
+					intern_find(s->hub->names,
+					    r->subscriber)) == NULL});
 	else
 		respond_code(s, c, r->txn_id, BK_HUB_NOT_SUBSCRIBED,
 		    "no such subscription");

@@ -45,6 +45,7 @@ type Message struct {
 	ID      uint64    // It is unique only within the topic.
 	Tries   int       // The number of this delivery or try, from 1.
 	Receipt uint64    // The argument of Subscription.Acknowledge; 0 for a job.
+	FirstID uint64    // It equals ID, except that a requeued job keeps its first value.
 }
 
 // milliseconds rounds a delay up, so that nothing happens early. A negative delay counts
@@ -71,6 +72,9 @@ func newMessage(data []byte, id C.uint64_t, ms C.int64_t, details *C.struct_bk_d
 		Time:   timeOf(ms),
 		ID:     uint64(id),
 		Tries:  int(details.tries),
+	}
+	if m.FirstID = uint64(details.first_id); m.FirstID == 0 {
+		m.FirstID = m.ID
 	}
 	for _, h := range unsafe.Slice(details.headers, details.header_count) {
 		m.Headers = append(m.Headers, Header{C.GoString(h.name), C.GoStringN((*C.char)(h.value), C.int(h.size))})

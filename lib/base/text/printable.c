@@ -1,6 +1,7 @@
 /* printable.c - escapes or replaces control characters. */
 #include "base/text/printable.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define ESCAPE_SIZE sizeof("\\xc2\\x80")
@@ -64,6 +65,31 @@ bk_print_printable(FILE *out, const char *text, const char *end)
 		(void)fwrite(piece.data, 1, piece.len, out);
 	}
 	(void)fputs(end, out);
+}
+
+int
+bk_put_shell_word(struct bk_buf *out, const char *word)
+{
+	const char *quote = word[0] != '\0' ? "" : "'", *control_end = word;
+	int r;
+
+	for (const char *p = word; *p != '\0'; p++)
+		if (!isalnum((unsigned char)*p) &&
+		    strchr("+,-./:@_", *p) == NULL)
+			quote = "'";
+	r = bk_buf_printf(out, "%s", quote);
+	for (const char *p = word; r == 0 && *p != '\0'; p++) {
+		if (p >= control_end)
+			control_end = p + bk_control_length(bk_text_bytes(p));
+		if (p < control_end)
+			r = bk_buf_printf(out, "'$'\\%03o''",
+			    (unsigned)(unsigned char)*p);
+		else if (*p == '\'')
+			r = bk_buf_printf(out, "'\\''");
+		else
+			r = bk_buf_put(out, p, 1);
+	}
+	return (r == 0 ? bk_buf_printf(out, "%s", quote) : -1);
 }
 
 void

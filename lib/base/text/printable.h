@@ -18,6 +18,8 @@ size_t bk_control_length(struct bk_bytes text);
 int bk_put_printable(struct bk_buf *out, struct bk_bytes text);
 /* Print `text` in the same form, and then `end` unchanged. */
 void bk_print_printable(FILE *out, const char *text, const char *end);
+/* Append `word`, quoted for the shell and on one line. Return 0, or -1 when out of memory. */
+int bk_put_shell_word(struct bk_buf *out, const char *word);
 /* Replace each byte of a control character with "?". */
 void bk_replace_controls(char *text);
 

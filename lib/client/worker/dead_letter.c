@@ -1,6 +1,7 @@
 /* dead_letter.c - builds, publishes and logs dead letters. */
 #include "client/worker/dead_letter.h"
 
+#include "base/text/printable.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/hub/hub_patterns.h"
 #include "client/worker/retry_rule.h"
@@ -13,6 +14,7 @@
 /* The most bytes that the headers below add to a message. */
 #define ORIGIN_MAX \
 	(2 * BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + BK_DEAD_REASON_MAX + 192)
+#define ID_DIGITS_MAX 18 /* any such number fits into an int64_t */
 /* A dead letter is moved this often at once. It then waits before each move, for a time
  * that doubles from REST_FIRST to REST_MAX. */
 #define PROMPT_MOVES 3
@@ -65,14 +67,40 @@ bk_dead_letter_is_keeper(const char *subscriber)
 	    strcmp(subscriber, BK_DEAD_LETTER_SUBSCRIBER) == 0);
 }
 
-bool
-bk_dead_letter_origin(const struct bk_hub_message *m, struct bk_bytes *topic,
-    struct bk_bytes *subscriber)
+/* Return the value of the header keys[i], or no bytes if it is missing or too long. */
+static struct bk_bytes
+header_value(const struct bk_hub_message *m, size_t i, size_t max)
 {
-	return (find_header(m, DEAD_TOPIC, topic) && topic->len > 0 &&
-	    topic->len <= BK_TOPIC_MAX &&
-	    find_header(m, DEAD_SUBSCRIBER, subscriber) &&
-	    subscriber->len > 0 && subscriber->len <= BK_SUBSCRIBER_MAX);
+	struct bk_bytes value;
+
+	return (find_header(m, i, &value) && value.len <= max ?
+		value :
+		(struct bk_bytes){NULL, 0});
+}
+
+/* Return 0 unless `text` consists of digits. */
+static uint64_t
+parse_id(struct bk_bytes text)
+{
+	uint64_t id = 0;
+
+	for (size_t i = 0; i < text.len; i++) {
+		if (text.data[i] < '0' || text.data[i] > '9')
+			return (0);
+		id = id * 10 + (uint64_t)(text.data[i] - '0');
+	}
+	return (id);
+}
+
+struct bk_dead_origin
+bk_dead_letter_origin(const struct bk_hub_message *m)
+{
+	return ((struct bk_dead_origin){
+	    .topic = header_value(m, DEAD_TOPIC, BK_TOPIC_MAX),
+	    .subscriber = header_value(m, DEAD_SUBSCRIBER, BK_SUBSCRIBER_MAX),
+	    .reason = header_value(m, DEAD_REASON, BK_HUB_HEADER_MAX),
+	    .id = parse_id(header_value(m, DEAD_ID, ID_DIGITS_MAX)),
+	});
 }
 
 int
@@ -89,6 +117,9 @@ bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 			r = bk_hub_map_put(&map, key, value);
 	if (r == 0 && bk_buf_len(&map) > 0)
 		r = bk_hub_header_put(header, bk_buf_content(&map));
+	if (r == 0)
+		r = bk_hub_header_put_first_id(header,
+		    bk_dead_letter_origin(m).id);
 	bk_buf_fini(&map);
 	return (r);
 }
@@ -284,7 +315,8 @@ encode_header(const struct bk_dead_letters *d, struct bk_bytes source,
 	char id[24];
 	int r = 0;
 
-	(void)snprintf(id, sizeof(id), "%" PRIu64, m->id);
+	(void)snprintf(id, sizeof(id), "%" PRIu64,
+	    bk_hub_header_first_id(m->header, m->id));
 	values[DEAD_ID] = bk_text_bytes(id);
 	bk_cursor_init(&c, properties.data, properties.len);
 	while (r == 0 && fits && bk_hub_map_next(&c, &key, &value))
@@ -371,21 +403,44 @@ bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
 	const struct bk_dead_move *move = tag;
 	struct bk_dead_letters *d = move->letters;
 	struct bk_dead_job j;
+	char hint[64] = "";
 
 	(void)arg;
-	(void)id;
 	if (status != BK_OK) {
 		fail(move, status, bk_status_text(status));
 		return;
 	}
 	d->ops->describe(move->job, &j);
 	d->moved++;
+	/* The job of a temporary subscription cannot be requeued. */
+	if (d->subscriber != NULL && id != 0)
+		(void)snprintf(hint, sizeof(hint),
+		    "; to run it again, use --requeue %" PRIu64, id);
 	bk_log(BK_LOG_WARNING,
 	    "%.*s: message %" PRIu64 ": try %u did not succeed (%s); moved "
-	    "the message to dead-letter topic %s (%" PRIu64 " moved in total)",
+	    "the message to dead-letter topic %s (%" PRIu64
+	    " moved in total)%s",
 	    (int)j.source.len, (const char *)j.source.data, j.message->id,
-	    j.tries, j.reason, d->topic, d->moved);
+	    j.tries, j.reason, d->topic, d->moved, hint);
 	d->ops->done(move->job);
+}
+
+/* Warn once that the topic lacks the subscription from which --requeue takes letters. */
+static void
+report_no_keeper(struct bk_dead_letters *d)
+{
+	struct bk_buf word = {0};
+
+	if (!d->keeper_reported && bk_put_shell_word(&word, d->topic) == 0)
+		bk_log(BK_LOG_WARNING,
+		    "the dead-letter topic has no subscription named dead-letter; "
+		    "to keep its messages for --requeue, run: "
+		    "hub-sub -s dead-letter --create --seek start -c 0 %s%.*s",
+		    /* An operand cannot begin with a dash. */
+		    d->topic[0] == '-' ? "--topics - <<<" : "",
+		    (int)bk_buf_len(&word), (const char *)bk_buf_head(&word));
+	d->keeper_reported = true;
+	bk_buf_fini(&word);
 }
 
 static void
@@ -396,7 +451,8 @@ on_retained(void *arg, enum bk_status status,
 	const struct bk_dead_letters *d = move->letters;
 	struct bk_dead_job j;
 
-	(void)response;
+	if (status == BK_OK && response != NULL && response->not_kept)
+		report_no_keeper(move->letters);
 	if (!d->ops->may_proceed(move->job))
 		return;
 	d->ops->describe(move->job, &j);

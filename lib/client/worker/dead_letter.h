@@ -17,6 +17,12 @@ struct bk_dead_job {
 	char reason[BK_DEAD_REASON_MAX + 1]; /* how the last try ended */
 };
 
+/* Where and why a dead letter failed. A missing or invalid part is empty or 0. */
+struct bk_dead_origin {
+	struct bk_bytes topic, subscriber, reason;
+	uint64_t id; /* the job's first id */
+};
+
 struct bk_dead_letter_ops {
 	void (*describe)(const void *job, struct bk_dead_job *out);
 	/* Return true if the job is known to be still assigned to this consumer.
@@ -46,17 +52,16 @@ struct bk_dead_letters {
 	struct bk_keyring *keyring; /* NULL without encryption */
 
 	uint64_t moved; /* the number of dead letters stored */
-	bool loop_reported, foreign_reported;
+	bool loop_reported, foreign_reported, keeper_reported;
 	struct bk_log_ratelimit errors, echoes, rests;
 };
 
 /* Return true if `subscriber`, which may be NULL, retains the dead letters. */
 bool bk_dead_letter_is_keeper(const char *subscriber);
-/* Find the subscription in which a dead letter failed, or return false. */
-bool bk_dead_letter_origin(const struct bk_hub_message *m,
-    struct bk_bytes *topic, struct bk_bytes *subscriber);
-/* Append the header that a dead letter had before it failed, if any. Return 0, or -1 when
- * out of memory. */
+/* Return the origin, whose topic is empty unless the message is a dead letter. */
+struct bk_dead_origin bk_dead_letter_origin(const struct bk_hub_message *m);
+/* Append the header that a dead letter had before it failed, and its first id. Return 0,
+ * or -1 when out of memory. */
 int bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header);
 /* Return whether a failed message of a topic may become a dead letter. A
  * message from the dead-letter topic itself may not, because it would loop

@@ -59,24 +59,48 @@ bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
 	return (o->id != 0 && !list->failed);
 }
 
-int
-bk_hub_header_put_moves(struct bk_buf *header, uint32_t moves)
+static int
+put_number(struct bk_buf *header, uint32_t field, uint64_t n)
 {
-	uint8_t field[2 * BK_VARINT_MAX];
-	const uint8_t *end = bk_hub_put_uint(field, F_HEADER_MOVES, moves);
+	uint8_t bytes[2 * BK_VARINT_MAX];
+	const uint8_t *end = bk_hub_put_nonzero(bytes, field, n);
 
-	return (bk_buf_put(header, field, (size_t)(end - field)));
+	return (bk_buf_put(header, bytes, (size_t)(end - bytes)));
 }
 
-uint32_t
-bk_hub_header_moves(struct bk_bytes header)
+static uint64_t
+get_number(struct bk_bytes header, uint32_t field, uint64_t fallback)
 {
 	struct bk_pb_field f;
 	struct bk_cursor c;
 
 	bk_cursor_init(&c, header.data, header.len);
 	while (bk_pb_next(&c, &f))
-		if (bk_pb_is(&f, F_HEADER_MOVES, BK_PB_VARINT))
-			return ((uint32_t)f.varint);
-	return (0);
+		if (bk_pb_is(&f, field, BK_PB_VARINT))
+			return (f.varint);
+	return (fallback);
+}
+
+int
+bk_hub_header_put_moves(struct bk_buf *header, uint32_t moves)
+{
+	return (put_number(header, F_HEADER_MOVES, moves));
+}
+
+uint32_t
+bk_hub_header_moves(struct bk_bytes header)
+{
+	return ((uint32_t)get_number(header, F_HEADER_MOVES, 0));
+}
+
+int
+bk_hub_header_put_first_id(struct bk_buf *header, uint64_t id)
+{
+	return (put_number(header, F_HEADER_FIRST_ID, id));
+}
+
+uint64_t
+bk_hub_header_first_id(struct bk_bytes header, uint64_t fallback)
+{
+	return (get_number(header, F_HEADER_FIRST_ID, fallback));
 }

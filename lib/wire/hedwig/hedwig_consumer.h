@@ -123,5 +123,9 @@ bool bk_hub_outcome_next(struct bk_cursor *list, uint32_t level,
 int bk_hub_header_put_moves(struct bk_buf *header, uint32_t moves);
 /* Return that number, or 0 if the header has none. */
 uint32_t bk_hub_header_moves(struct bk_bytes header);
+/* Likewise for the first id of a requeued job; any other message yields `fallback`. The
+ * id is not a property, because a copy of the job must not inherit it. */
+int bk_hub_header_put_first_id(struct bk_buf *header, uint64_t id);
+uint64_t bk_hub_header_first_id(struct bk_bytes header, uint64_t fallback);
 
 #endif

@@ -152,6 +152,7 @@ enum { /* fields of MessageHeader, Map and Map.Entry */
 	F_HEADER_ENCRYPTED = 1000, /* extension: varint, 1 if encrypted */
 	F_HEADER_MOVES =
 	    1010, /* extension: varint, the moves of a dead letter */
+	F_HEADER_FIRST_ID = 1011, /* extension: varint, in a requeued job */
 	F_MAP_ENTRY = 1,
 	F_ENTRY_KEY = 1,
 	F_ENTRY_VALUE = 2,

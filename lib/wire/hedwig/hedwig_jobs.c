@@ -19,6 +19,7 @@ enum { /* fields of a query */
 	Q_HEADER,
 	Q_BODY,
 	Q_KEY,
+	Q_OMITS_BODIES,
 	NFIELDS /* no message of this file has more */
 };
 enum { R_LAST = 1, R_COUNT, R_NEXT, R_NOW, R_ITEMS };
@@ -93,6 +94,7 @@ bk_hub_jobs_query_put(const struct bk_hub_jobs_query *q, struct bk_buf *out)
 	    .bytes[Q_HEADER] = q->header,
 	    .bytes[Q_BODY] = q->body,
 	    .number[Q_KEY] = q->key,
+	    .number[Q_OMITS_BODIES] = q->omits_bodies,
 	};
 
 	return (fields_put(&f, 0, out));
@@ -126,6 +128,7 @@ bk_hub_jobs_query_decode(struct bk_bytes bytes, struct bk_hub_jobs_query *q)
 	    .header = f.bytes[Q_HEADER],
 	    .body = f.bytes[Q_BODY],
 	    .key = f.number[Q_KEY],
+	    .omits_bodies = f.number[Q_OMITS_BODIES] != 0,
 	};
 	return (q->subscriber.len > 0 &&
 	    q->subscriber.len <= BK_SUBSCRIBER_MAX && is_id_list(q->ids) &&

@@ -27,8 +27,8 @@ struct bk_hub_jobs_query {
 	/* For JOBS and STEER: the jobs are those of `ids` that are `within` this range. */
 	struct bk_bytes ids;
 	struct bk_id_range within;
-	bool with_messages;       /* for JOBS */
-	enum bk_hub_steer action; /* for STEER */
+	bool with_messages, omits_bodies; /* for JOBS */
+	enum bk_hub_steer action;         /* for STEER */
 	/* For REQUEUE: the message, and a number that identifies its dead letter. */
 	struct bk_bytes header, body;
 	uint64_t key;

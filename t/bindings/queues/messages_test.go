@@ -42,6 +42,19 @@ func TestMessageKeepsHeaders(t *testing.T) {
 	equal(t, must(s.Receive(forever)).Headers.Get("from"), "tool")
 }
 
+func TestMessageKeepsFirstID(t *testing.T) {
+	c, topic := setUp(t, "job")
+	for id := uint64(1); id <= 3; id++ {
+		worker := must(c.OpenWorker(forever, topic, "s", bk.WorkOptions{DeadLetter: topic + ".dead"}))
+		job := must(worker.Take(forever))
+		equal(t, []uint64{job.ID, job.FirstID}, []uint64{id, 1})
+		expect(t, job.Reject("bad"), nil)
+		expect(t, worker.Close(forever), nil)
+		outputOf("hub-sub", "--requeue", "all", topic+".dead")
+	}
+	equal(t, must(subscribe(t, c, topic, "s").Receive(forever)).FirstID, 1)
+}
+
 func TestMessageMistakes(t *testing.T) {
 	c, topic := setUp(t)
 	for _, m := range []bk.Message{

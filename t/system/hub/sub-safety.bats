@@ -275,11 +275,16 @@ connect_tcp() {
 	# A retention policy is enough for a client that may not subscribe.
 	hub-pub --hub "unix:$dir/admin" --keep 30d kept
 	hub-pub -m 2 t
-	sub -s x -c 1 --dead-letter kept t -- sh -c 'exit 65'
+	sub -s x -c 1 --dead-letter kept t -- sh -c 'exit 65' 2>log
 	lag_is 0
 
 	HUB=unix:$dir/admin
 	[ "$(sub --peek kept)" = 2 ]
 	[ "$(sub -s y --peek dead)" = 1 ]
 	run -66 sub -s dead-letter --lag dead
+
+	# The subscription that the warning advises makes --requeue work.
+	bash -c "$(sed -n 's/.*, run: //p' log)"
+	sub --requeue all kept
+	lag_is 1
 }
