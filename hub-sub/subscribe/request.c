@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 static const struct bk_hub_sub_events position_events, range_events,
@@ -68,17 +69,21 @@ query_range(struct topic *t)
 	subscribe(t, &p, &range_events);
 }
 
-/* For -n, read the messages that may have been deleted; see span.h. */
+/* For -n, replace the subscription with one that reads a part of the topic; see span.h. */
 static void
 start_scan(struct topic *t)
 {
+	const struct options *o = t->session->o;
 	struct bk_hub_sub_params p = {
 	    .mode = BK_HUB_CREATE_OR_ATTACH,
 	    .flags = BK_SUB_LIVE | BK_SUB_EXISTING,
 	    .seek = BK_SEEK_ID,
-	    .seek_to = t->span->scanned + 1,
+	    .seek_to = t->span->before + 1,
+	    .prefs.has_options = o->subscriber != NULL,
+	    .prefs.options = bk_buf_content(&o->view),
 	};
 
+	bk_hub_sub_free(t->base.sub);
 	subscribe(t, &p, &scan_events);
 }
 
@@ -319,23 +324,24 @@ on_range(void *arg, enum bk_status status,
 		span_failed(t, BK_ENOMEM, NULL);
 	} else if ((o->subscriber == NULL || o->task == TASK_PEEK) &&
 	    span_begin_scan(t->span, o)) {
-		bk_hub_sub_free(t->base.sub);
 		start_scan(t);
 	} else {
 		deliver_span(t);
 	}
 }
 
-/* Handle the result of span_add() or span_skip(). Return true if the scan goes on. */
+/* Pass an id to span_add(). Return true if the scan of the current part goes on. */
 static bool
-continue_scan(struct topic *t, int result)
+continue_scan(struct topic *t, uint64_t id, bool counts)
 {
-	if (result == -1)
+	if (span_add(t->span, id, counts) == -1)
 		span_failed(t, BK_ENOMEM, NULL);
-	else if (t->span->scanned >= t->span->scan_end)
-		deliver_span(t);
-	else
+	else if (t->span->scanned < t->span->scan_end)
 		return (true);
+	else if (span_next_scan(t->span, t->session->o))
+		start_scan(t);
+	else
+		deliver_span(t);
 	return (false);
 }
 
@@ -348,15 +354,19 @@ on_scan_ready(void *arg, enum bk_status status,
 	if (status != BK_OK)
 		span_failed(t, status, response);
 	else
-		(void)continue_scan(t, span_skip(t->span, response->consumed));
+		(void)continue_scan(t, response->consumed, false);
 }
 
 static bool
 on_scan_message(void *arg, const struct bk_hub_response *delivery)
 {
 	struct topic *t = arg;
+	const struct options *o = t->session->o;
+	const struct bk_hub_message *m = &delivery->message;
 
-	return (continue_scan(t, span_add(t->span, delivery->message.id)));
+	return (continue_scan(t, m->id,
+	    o->task != TASK_PEEK ||
+		bk_hub_filter_passes(bk_buf_content(&o->where), m->header)));
 }
 
 static void
@@ -364,8 +374,11 @@ on_scan_skipped(void *arg, uint64_t received, uint64_t last)
 {
 	struct topic *t = arg;
 
-	(void)received;
-	(void)continue_scan(t, span_skip(t->span, last));
+	if (last < t->span->scan_end)
+		return;
+	/* The messages up to `received` may still be buffered. */
+	t->span->scan_end = MIN(t->span->scan_end, received);
+	(void)continue_scan(t, 0, false);
 }
 
 static void

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#define PART_GROWTH 4
+
 struct span_gap
 span_gaps(const struct span *s)
 {
@@ -78,50 +80,64 @@ span_position(const struct span *s, const struct options *o)
 	uint64_t count = span_count(s, s->before, s->last), position, skip;
 	struct span_gap g;
 
-	skip = MIN(o->seek_to, count);
+	skip = MIN(o->seek_to - s->counted, count);
 	position = s->before + (o->number == NUMBER_SKIP ? skip : count - skip);
 	for (g = span_gaps(s); next_gap(s, &g) && g.first - 1 <= position;)
 		position += g.last - g.first + 1;
 	return (position);
 }
 
-/* The scan can only find further messages. The position thus moves forwards if it is
- * counted from the end, and backwards otherwise. */
 bool
 span_begin_scan(struct span *s, const struct options *o)
 {
-	uint64_t position = span_position(s, o);
-	struct span_gap g = span_gaps(s);
-
-	while (next_gap(s, &g))
-		continue;
-	s->scanned = o->number == NUMBER_SKIP ? s->before : position;
-	s->scan_end = o->number == NUMBER_SKIP ? MIN(position, g.last) : g.last;
-	if (s->scanned >= s->scan_end)
+	bk_buf_fini(&s->gaps);
+	if (o->seek_to >= s->last - s->before)
 		return (false);
-	s->before = s->scanned;
+	s->topic_before = s->before;
+	s->topic_last = s->last;
+	s->before = s->last = o->number == NUMBER_SKIP ? s->before : s->last;
+	return (span_next_scan(s, o));
+}
+
+bool
+span_next_scan(struct span *s, const struct options *o)
+{
+	bool is_forward = o->number == NUMBER_SKIP;
+	uint64_t count = s->counted + span_count(s, s->before, s->last);
+	uint64_t left =
+	    is_forward ? s->topic_last - s->last : s->before - s->topic_before;
+	uint64_t size = MAX(o->seek_to, PART_GROWTH * (s->last - s->before));
+
+	if (count >= o->seek_to || left == 0)
+		return (false);
+	size = MIN(size, left);
+	s->counted = count;
+	s->before = is_forward ? s->last : s->before - size;
+	s->known = s->scanned = s->before;
+	s->scan_end = s->last = s->before + size;
 	bk_buf_fini(&s->gaps);
 	return (true);
 }
 
-int
-span_skip(struct span *s, uint64_t last)
+/* Record that no further message before `id` counts. */
+static int
+add_gap(struct span *s, uint64_t id)
 {
-	uint64_t first = s->scanned + 1;
+	uint64_t first = s->known + 1;
 
-	if ((last = MIN(last, s->last)) < first)
+	s->known = MAX(s->known, id);
+	if (id <= first)
 		return (0);
-	s->scanned = last;
 	if (bk_buf_put_varint(&s->gaps, first) == -1)
 		return (-1);
-	return (bk_buf_put_varint(&s->gaps, last));
+	return (bk_buf_put_varint(&s->gaps, id - 1));
 }
 
 int
-span_add(struct span *s, uint64_t id)
+span_add(struct span *s, uint64_t id, bool counts)
 {
-	int result = span_skip(s, id - 1);
-
 	s->scanned = MAX(s->scanned, id);
-	return (result);
+	if (counts && id <= s->last && add_gap(s, id) == -1)
+		return (-1);
+	return (s->scanned >= s->scan_end ? add_gap(s, s->last + 1) : 0);
 }

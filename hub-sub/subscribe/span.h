@@ -3,7 +3,9 @@
  *
  * A hub may delete the finished messages between unfinished jobs. It lists those ids,
  * and a durable subscription skips all of them. A temporary subscription also
- * gets the ones that are not deleted yet, so it must scan them to find the real gaps.
+ * gets the ones that are not deleted yet, but no job that was requeued for another
+ * subscription. It therefore scans ever larger parts of the topic, from the end at which
+ * -n counts, until it has seen enough messages. The span is then the current part.
  */
 #ifndef SUB_SPAN_H
 #define SUB_SPAN_H
@@ -15,7 +17,11 @@ struct span {
 	/* The ids above `before`, up to and including `last`. */
 	uint64_t before, last;
 	struct bk_buf gaps; /* varints: the first and last id of each gap */
-	/* A scan has reached the id `scanned`, and ends at `scan_end`. */
+
+	uint64_t topic_before, topic_last; /* the limits of all parts */
+	uint64_t counted; /* the messages in the earlier parts */
+	uint64_t known;   /* `gaps` is complete up to this id */
+	/* The part's scan has reached the id `scanned`, and ends at `scan_end`. */
 	uint64_t scanned, scan_end;
 };
 
@@ -38,13 +44,12 @@ bool span_has(const struct span *s, struct span_gap *g, uint64_t id);
 uint64_t span_count(const struct span *s, uint64_t after, uint64_t last);
 /* Return the id after which -n begins. */
 uint64_t span_position(const struct span *s, const struct options *o);
-/* Forget the gaps and return true if a scan could change the position. The caller
- * must then pass the messages after s->scanned to span_add() until the scan ends. */
+/* Select the first or the next part, or return false if the position is known. The caller
+ * must pass the ids after s->before to span_add() until the part's scan ends. */
 bool span_begin_scan(struct span *s, const struct options *o);
-/* Record that `id` is the next message that exists. Return 0, or -1 when out of
- * memory. */
-int span_add(struct span *s, uint64_t id);
-/* Like span_add(), but record that no further message up to `last` exists. */
-int span_skip(struct span *s, uint64_t last);
+bool span_next_scan(struct span *s, const struct options *o);
+/* Record that the scan has reached `id`, and whether that is a message that counts.
+ * Return 0, or -1 when out of memory. */
+int span_add(struct span *s, uint64_t id, bool counts);
 
 #endif

@@ -225,3 +225,20 @@ misread_abbreviations() {
 	old start_hub hub -E 2 -W 2 -A 2
 	old hub-sub -s early --drain news | cmp - <(seq 100)
 }
+
+@test "an old hub and its dead letters supply origins, first ids and the count of delays" {
+	new start_bookies 3
+	old start_hub h1
+	hub-sub -s x -c 0 t
+	hub-pub --keep 1d t
+	hub-pub -m job t
+	old timeout 60 hub-sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
+	[ "$(hub-sub -s dead-letter --list -o '%o %O %E' dead)" = 't 1 exit status 65' ]
+	hub-sub --requeue all dead
+	[ "$(timeout 60 hub-sub -s x --peek -o '%i %I' t)" = '2 1' ]
+	[ "$(timeout 60 hub-sub --peek -n 1 -o %i t)" = 1 ]
+	[ "$(old timeout 60 hub-sub -s x --drain -o %h%s t)" = job ]
+	seq 3000 | hub-pub --delay 1d t
+	run -64 hub-relay --delete t </dev/null
+	[[ $output = *'delayed messages: 3000,'* ]]
+}

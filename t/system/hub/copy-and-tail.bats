@@ -210,3 +210,24 @@ contents() {
 	[ "$(xargs <out)" = '1 2' ]
 	lag_is 2
 }
+
+@test "--peek -n counts neither the jobs of other subscriptions nor filtered messages" {
+	local options view n
+	minimal_region
+	hub-pub --keep 1d t
+	sub -s x -c 0 t
+	for n in 1 2; do
+		seq 12 | awk '{ print "k=" $1 % 5, $1 }' | hub-pub -i '%h %s' t
+		sub -q -s x -j 4 --drain --dead-letter dead t -- sh -c 'exit 65'
+		sub --requeue all dead
+	done
+	for options in '' '-s x' '--where k=1' '-s x --where k=0' '--where k=none'; do
+		read -ra view <<<"$options"
+		sub --peek "${view[@]}" --from 1 -o '%i\n' t >all
+		for n in 0 1 3 13 24 59 60; do
+			sub --peek "${view[@]}" -n $n -o '%i\n' t | diff - <(tail -n $n all)
+			sub --peek "${view[@]}" -n +$n -o '%i\n' t | diff - <(tail -n +$((n + 1)) all)
+		done
+	done
+	[ "$(sub -n 2 -c 2 t | xargs)" = '11 12' ]
+}

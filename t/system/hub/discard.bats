@@ -178,7 +178,7 @@ asks_nothing() {
 	sub -s x -c 0 --where k=b t
 	printf '%s\n' 'k=a 1' 'k=b 2' 'k=a 3' 'k=c 4' | hub-pub -i '%h %s' t
 	[ "$(sub --peek --where k=a t | xargs)" = '1 3' ]
-	[ "$(sub --peek --where k=a -n 2 --match 't*')" = 3 ]
+	[ "$(sub --peek --where k=a -n 2 --match 't*' | xargs)" = '1 3' ]
 	[ "$(sub --peek --where k=c -c 1 t)" = 4 ]
 	[ "$(sub -s x --peek --where k=a t | xargs)" = '1 3' ]
 	[ "$(sub -s x --peek --where '' t | xargs)" = '1 2 3 4' ]
