@@ -37,6 +37,24 @@ has_lag() {
 	[ "$(hub-sub -s me -c 1 -o '%s %h' news)" = 'last from=python' ]
 }
 
+@test "a requeued job has its first id in Python" {
+	local id
+	start_servers
+	hub-sub -s billing -c 0 orders
+	hub-pub -m job orders
+	for id in 1 2 3; do
+		timeout 120 "$python" - >ids <<-'EOF'
+		import bk
+		with bk.connect().work("orders", "billing", dead_letter="dead") as worker:
+		    job = worker.take()
+		    print(job.id, job.first_id)
+		    job.reject()
+		EOF
+		[ "$(<ids)" = "$id 1" ]
+		hub-sub --requeue all dead
+	done
+}
+
 @test "Python delays messages, and refuses invalid headers, times and settings" {
 	start_servers
 	succeeds topics.py mistakes

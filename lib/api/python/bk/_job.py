@@ -62,8 +62,13 @@ class BaseJob(Generic[A]):
         self.data = source.data[:source.size] if handle else b""
         fields = read_job(source) if handle else (0, 0, 0, 0, 0)
         self._receipt, self.id, self.time_ms, self._time_limit_ms, details = fields
-        self._details = copy_details(handle, details)
+        self._details, self._first_id = copy_details(handle, details)
         del self._source
+
+    @property
+    def first_id(self) -> int:
+        """The same as id, except that a requeued job keeps its first value."""
+        return self._first_id or self.id
 
     @property
     def topic(self) -> str:

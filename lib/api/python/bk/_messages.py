@@ -48,14 +48,14 @@ class CMessage(Structure):
 
 class CDetails(Structure):
     _fields_ = (("topic", c_char_p), ("region", c_char_p), ("headers", POINTER(CHeader)),
-                ("header_count", c_size_t), ("tries", c_uint64))
+                ("header_count", c_size_t), ("tries", c_uint64), ("first_id", c_uint64))
 
 
 # A struct bk_item_run has a count, a pointer, a receipt offset and a packed size.
 RUN_SIZE = sizeof(c_size_t) + sizeof(c_void_p) + 2 * sizeof(c_uint64)
 Bytes = POINTER(c_char)
 
-read_details = attrgetter("topic", "region", "tries", "header_count")
+read_details = attrgetter("topic", "region", "tries", "header_count", "first_id")
 
 
 def encode_text(text: Text) -> bytes:
@@ -94,17 +94,17 @@ def encode_message(data: bytes | bytearray | memoryview, headers: Headers | None
     return byref(message)
 
 
-def copy_details(handle: c_void_p, address: int) -> Details:
-    """Copy a struct bk_details. The result is meaningless once the handle is closed."""
+def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:
+    """Copy a struct bk_details and its first id. After a close, both are meaningless."""
     source = CDetails.from_address(address)
     if not (fields := read_details(source) if handle else None):
-        return NO_DETAILS
-    topic, region, tries, count = fields
+        return NO_DETAILS, 0
+    topic, region, tries, count, first_id = fields
     if not count:
-        return topic, region, tries, ()
+        return (topic, region, tries, ()), first_id
     headers = source.headers[:count] if handle else ()
     pairs = [(h.name, h.value[:h.size]) for h in headers if handle]
-    return topic, region, tries, tuple(pairs)
+    return (topic, region, tries, tuple(pairs)), first_id
 
 
 def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
