@@ -17,7 +17,7 @@ def is_green_timeout(error: BaseException) -> bool:
 def is_signal_handler(frame: FrameType) -> bool:
     """Recognize the call by its arguments, because a handler may uninstall itself."""
     names, rest, _, variables = inspect.getargvalues(frame)
-    if variables.keys() >= {*names, rest} - {None}:
+    if set(variables) >= {*names, rest} - {None}:
         others = variables.get(rest or "")
         arguments = *map(variables.get, names), *(others if type(others) is tuple else ())
         return (int, FrameType) in pairwise(map(type, arguments))
