@@ -383,7 +383,7 @@ int bk_worker_close(struct bk_worker *worker);
 /* Answer each job with one of the next four functions. They do not wait, and they free
  * the job even if the result is BK_STALE. `reason` may be NULL. */
 
-/* Acknowledge a job. */
+/* Acknowledge a job, even after its time limit if it is still unfinished. */
 int bk_finish(struct bk_worker *worker, uint64_t receipt);
 /* Count a failed try. A negative `delay_ms` selects the setting "retry-delay". */
 int bk_retry(struct bk_worker *worker, uint64_t receipt, int64_t delay_ms,

@@ -198,8 +198,63 @@ overrun(void)
 
 	(void)take(w, 2);
 	CHECK(strcmp(job->data, "1") == 0);
-	EXPECT(BK_STALE, bk_finish(w, job->receipt));
 	pause_at("hung");
+	EXPECT(BK_STALE, bk_finish(w, job->receipt));
+	MUST(bk_worker_close(w));
+}
+
+/* late ok|stale TOPIC DELAY: finish an overdue job after the pause. */
+static void
+late(void)
+{
+	const struct bk_job *job, *next;
+	struct bk_worker *w;
+	char settings[64];
+
+	(void)snprintf(settings, sizeof(settings),
+	    "time-limit 20ms\nretry-delay %s", arguments[2]);
+	w = open_worker(arguments[1], settings);
+	job = take(w, 1);
+	pause_at("running");
+	/* The next job shows that the worker has caught up with the hub. */
+	if (strcmp(arguments[0], "stale") == 0)
+		MUST(bk_take(w, -1, &next));
+	EXPECT(strcmp(arguments[0], "ok") == 0 ? BK_OK : BK_STALE,
+	    bk_finish(w, job->receipt));
+	MUST(bk_worker_close(w));
+}
+
+/* Answer overdue tries while their job is back in this worker, whose window is 1. */
+static void
+overtaken(void)
+{
+	struct bk_worker *w =
+	    open_worker("t", "time-limit 20ms\nretry-delay 1ms");
+	const struct bk_job *job;
+	uint64_t receipts[5];
+	int fd;
+
+	for (uint64_t i = 0; i < 5; i++)
+		receipts[i] = take(w, i + 1)->receipt;
+	EXPECT(BK_STALE, bk_retry(w, receipts[0], -1, NULL));
+	EXPECT(BK_STALE, bk_reject(w, receipts[1], NULL));
+	EXPECT(BK_STALE, bk_hand_back(w, receipts[2]));
+	MUST(bk_worker_fd(w, &fd));
+	CHECK(is_readable(fd, -1));
+	MUST(bk_finish(w, receipts[3]));
+	EXPECT(BK_STALE, bk_finish(w, receipts[4]));
+	EXPECT(BK_AGAIN, bk_take(w, 50, &job));
+
+	/* A retry at about the time limit counts once, whichever comes first. */
+	MUST(bk_publish(connection, "t", "", 0, NULL));
+	for (int i = 1; i <= 5; i++) {
+		job = take(w, (uint64_t)i);
+		(void)poll(NULL, 0, (int)job->time_limit_ms + i - 3);
+		(void)bk_retry(w, job->receipt, -1, NULL);
+	}
+	job = take(w, 6);
+	(void)take(w, 7);
+	MUST(bk_finish(w, job->receipt));
 	MUST(bk_worker_close(w));
 }
 
@@ -321,7 +376,7 @@ main(int argc, char **argv)
 	    {"answers", answers}, {"refusals", refusals}, {"overrun", overrun},
 	    {"neglect", neglect}, {"hold", hold}, {"abandon", abandon},
 	    {"unsaved", unsaved}, {"detached", detached}, {"batch", batch},
-	    {"denied", denied}, {0}};
+	    {"denied", denied}, {"late", late}, {"overtaken", overtaken}, {0}};
 
 	(void)argc;
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);

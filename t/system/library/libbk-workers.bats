@@ -102,6 +102,66 @@ reasons() {
 	[ "$(reasons)" = 'timed out after 20ms' ]
 }
 
+# overdue ok|stale TOPIC DELAY: starts a worker, and waits until its job is overdue.
+overdue() {
+	has_timed_out() { [ "$(sub -s x --list -o %x t)" = 124 ]; }
+	one_shard
+	queue 1
+	start_scenario w libbk_worker late "$@"
+	await_step w running
+	wait_until 60 has_timed_out
+}
+
+@test "a late finish ends a job that waits in the hub" {
+	overdue ok t 1h
+	finish_scenario w
+	lag_is 0
+}
+
+@test "a late finish ends a job that another worker runs" {
+	overdue ok t 1ms
+	touch other.stall
+	serve other t 1
+	await_text other.log stalled
+	finish_scenario w
+	lag_is 0
+	rm other.stall
+}
+
+@test "a late finish ends a job that is back in its worker, and other late answers are stale" {
+	one_shard
+	queue 1
+	timeout 120 libbk_worker overtaken
+	lag_is 0
+}
+
+@test "a late finish of a skipped job is stale" {
+	overdue stale t 1h
+	sub -s x --skip 1 t
+	hub-pub -m 2 t
+	finish_scenario w
+	lag_is 1
+}
+
+@test "a late finish does not undo a seek that its worker has missed" {
+	overdue stale t 1h
+	suspend_process w
+	stop h1
+	start_hub h1
+	sub -s x -c 0 --force --seek start t
+	kill -CONT "${pid[w]}"
+	finish_scenario w
+	lag_is 1
+}
+
+@test "a late finish spares a topic that was deleted and created again" {
+	overdue stale 't*' 1h
+	hub-relay --delete -y t
+	hub-pub -m new t
+	finish_scenario w
+	[ "$(sub -s x --peek t)" = new ]
+}
+
 @test "untaken jobs go to another worker, and a stored window does not apply" {
 	one_shard
 	queue 0 1 2 3
