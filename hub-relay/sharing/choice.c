@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A worker with this many unfinished bytes gets no further job. */
-#define HELD_MAX ((size_t)16 << 20)
 /* A failed job waits for another worker, unless that worker seems to hang. It
  * does so if it has been busy for PATIENCE_MS for each consecutive failure of the
  * first worker. A broken worker thus soon stops getting its failed jobs back. */
@@ -17,7 +15,7 @@
 bool
 worker_can_accept(const struct worker *w)
 {
-	return (w->load.count < w->credit && w->load.bytes < HELD_MAX &&
+	return (w->load.count < w->credit && w->load.bytes < BK_HUB_HELD_MAX &&
 	    client_out(w->client) != NULL && !client_full(w->client));
 }
 

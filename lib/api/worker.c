@@ -331,6 +331,7 @@ detach(struct bk_worker *w)
 	w->hubs = NULL;
 	TAILQ_INIT(&w->offered.jobs);
 	w->offered.count = 0;
+	w->nloads = 0;
 	w->outage = (struct bk_api_outage){0};
 	w->progress = (struct bk_event){0};
 	w->is_scheduled = w->is_attached = w->was_detached = false;
@@ -445,6 +446,7 @@ free_handle(struct bk_worker *w)
 	bk_notifier_fini(&w->notifier);
 	(void)pthread_cond_destroy(&w->round_ended);
 	(void)pthread_mutex_destroy(&w->lock);
+	free(w->loads);
 	free(w);
 }
 

@@ -49,6 +49,8 @@ struct bk_api_job {
 	int64_t since;     /* When the job arrived, was offered or was taken. */
 	uint64_t
 	    epoch; /* That of its source when the try became overdue, or 0. */
+	size_t load,
+	    encoded_size; /* It adds this size to the worker's loads[load]. */
 	/* The job may have killed a worker, so the hub must learn of its try first. */
 	bool is_risky;
 	bool was_offered;
@@ -59,6 +61,12 @@ struct bk_api_job {
 struct bk_job_list {
 	TAILQ_HEAD(bk_job_queue, bk_api_job) jobs;
 	uint32_t count;
+};
+
+/* The size of the jobs that a worker has from one hub. */
+struct bk_worker_load {
+	uintptr_t hub;
+	size_t bytes;
 };
 
 struct bk_worker {
@@ -83,9 +91,11 @@ struct bk_worker {
 	bool has_failure;
 	/* Jobs were left untaken, and no call has followed. */
 	bool is_neglected;
-	bool is_narrowed; /* The capacity is below the window. */
-	bool is_hungry;   /* Meanwhile, a call has left no job on offer. */
-	int end;          /* The final result, or BK_OK. */
+	bool is_narrowed;  /* The capacity is below the window. */
+	bool is_hungry;    /* Meanwhile, a call has left no job on offer. */
+	bool is_awaited;   /* The latest call has found no job. */
+	const char *limit; /* What keeps jobs from arriving, or NULL. */
+	int end;           /* The final result, or BK_OK. */
 
 	/* The other members belong to the connection's thread. */
 	struct bk_api_settings settings;
@@ -106,6 +116,10 @@ struct bk_worker {
 	bool is_scheduled;  /* A round ends this loop iteration. */
 	bool may_have_lost; /* Jobs may be detached, reassigned or skipped. */
 
+	struct bk_worker_load *loads;
+	size_t nloads, load_capacity;
+	int64_t warn_at; /* The earliest time for a warning about `limit`. */
+
 	/* The part of the window that is in use; see worker_round.c. */
 	uint32_t capacity;
 	bool has_untaken;
@@ -122,6 +136,17 @@ struct bk_worker {
 	char why[BK_API_TEXT];
 	size_t warnings;
 };
+
+/* The functions below are in worker_limit.c. The last two need the worker's lock. */
+
+/* Count a job towards its hub's limit. Return 0, or -1 if out of memory. */
+int bk_api_limit_add(struct bk_api_job *j,
+    const struct bk_hub_message *delivered);
+void bk_api_limit_remove(const struct bk_api_job *j);
+/* Set w->limit. Return when the next call is needed, or BK_FOREVER. */
+int64_t bk_api_limit_update(struct bk_worker *w, int64_t now);
+/* Return why no job is on offer, although the hubs respond. */
+const char *bk_api_limit_explain(const struct bk_worker *w);
 
 /* The functions below are in worker_job.c. Any thread may call the first four. */
 

@@ -100,6 +100,10 @@ new_job(struct bk_job_source *source, const struct bk_hub_response *delivery,
 	    .is_risky = w->jobs.isolates &&
 		(delivery->delivery > 1 || delivery->suspect),
 	};
+	if (bk_api_limit_add(j, &delivery->message) == -1) {
+		bk_api_job_release(&j->base);
+		return (NULL);
+	}
 	bk_job_add(&w->jobs, &j->base, topic, delivery, m, j->content);
 	return (j);
 }
@@ -159,9 +163,7 @@ bk_api_job_arrived(void *source, const struct bk_hub_response *delivery)
 		return (false);
 	}
 	bk_job_arrived(&j->base, 0);
-	if (w->jobs.count[BK_JOB_READY] > 0) {
-		w->has_untaken = true;
-		bk_api_worker_schedule(w);
-	}
+	w->has_untaken |= w->jobs.count[BK_JOB_READY] > 0;
+	bk_api_worker_schedule(w);
 	return (true);
 }

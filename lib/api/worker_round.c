@@ -238,10 +238,11 @@ offer(struct bk_worker *w, int64_t now)
 }
 
 static void
-set_timer(struct bk_worker *w, int64_t now)
+set_timer(struct bk_worker *w, int64_t now, int64_t warn_at)
 {
-	const int64_t times[] = {w->jobs.limits.until, ready_deadline(w),
-	    deadline_of(w, &w->offered), deadline_of(w, &w->running)};
+	const int64_t times[] = {warn_at, w->jobs.limits.until,
+	    ready_deadline(w), deadline_of(w, &w->offered),
+	    deadline_of(w, &w->running)};
 	int64_t due = w->is_ticking ? now + TICK : BK_FOREVER;
 
 	for (size_t i = 0; i < sizeof(times) / sizeof(*times); i++)
@@ -278,7 +279,7 @@ bk_api_worker_round(void *worker)
 		bk_holder_wake(w->holder);
 	w->is_narrowed = w->capacity < w->window;
 	w->is_ticking = (has_answers || batch > 0) && !is_restricted(w);
-	set_timer(w, now);
+	set_timer(w, now, bk_api_limit_update(w, now));
 
 	w->end = w->error;
 	w->is_requested = false;

@@ -53,17 +53,13 @@ unlock_changed(struct bk_worker *w)
 		post_round(w);
 }
 
-/* python/bk/_worker.py looks for the words "the window is full" in this error. */
 static int
 fail_wait(struct bk_worker *w, int result)
 {
 	(void)pthread_mutex_lock(&w->c->lock);
 	result = bk_api_fail_wait(bk_api_why(), result,
-	    *w->outage.cause != '\0' ?
-		w->outage.cause :
-		w->running.count >= w->window ?
-		"the window is full; answer a job, or raise the setting window" :
-		"no job has arrived");
+	    *w->outage.cause != '\0' ? w->outage.cause :
+				       bk_api_limit_explain(w));
 	(void)pthread_mutex_unlock(&w->c->lock);
 	return (result);
 }
@@ -77,6 +73,7 @@ await_offer(struct bk_worker *w, int64_t deadline)
 		if (w->end != BK_OK)
 			return (
 			    bk_api_fail(bk_api_why(), w->end, "%s", w->why));
+		w->is_awaited = true;
 		if (w->is_neglected && !w->is_hungry) {
 			w->is_hungry = true;
 			bk_notifier_set(&w->notifier, false);
@@ -125,6 +122,7 @@ start_tries(struct bk_worker *w, const struct bk_job **jobs, size_t max)
 		    bk_job_list_remove(&w->offered, j));
 		jobs[n++] = &j->visible;
 	}
+	w->is_awaited = false;
 	w->is_hungry |= w->is_narrowed && w->offered.count == 0;
 	if (is_risky)
 		await_round(w);
@@ -217,6 +215,7 @@ answer(struct bk_worker *w, uint64_t receipt, int status, int64_t delay,
 		j->base.tries.status = status;
 		j->base.tries.chosen_delay = delay;
 		j->reason = copy_reason(reason);
+		w->limit = NULL;
 		w->has_failure |=
 		    status == EXIT_FAILURE || status == EX_TEMPFAIL;
 		bk_job_list_add(&w->answered,

@@ -359,6 +359,45 @@ batch(void)
 	} while (count == 1);
 }
 
+static bool
+waits_because(struct bk_worker *w, const char *cause)
+{
+	const struct bk_job *job;
+
+	return (bk_take(w, 10, &job) == BK_AGAIN &&
+	    strstr(bk_error(), cause) != NULL);
+}
+
+/* Take jobs until bk_take() gives this cause for having none. */
+static void
+await_cause(struct bk_worker *w, const char *cause)
+{
+	while (!waits_because(w, cause))
+		continue;
+}
+
+/* The bodies of 32 jobs are just below 16 MiB, but their encoding reaches it. */
+static void
+large(void)
+{
+	static char body[(512 << 10) - 16];
+	struct bk_worker *w = open_worker("t", "window 40");
+	uint64_t receipt = 0;
+
+	for (int i = 0; i < 32; i++) {
+		CHECK(!waits_because(w, "16 MiB"));
+		MUST(bk_publish(connection, "t", body, sizeof(body), NULL));
+		receipt = take(w, 1)->receipt;
+	}
+	MUST(bk_publish(connection, "t", "", 0, NULL));
+	await_cause(w, "16 MiB");
+	pause_at("full");
+	MUST(bk_finish(w, receipt));
+	CHECK(take(w, 1)->size == 0);
+	CHECK(!waits_because(w, "16 MiB"));
+	MUST(bk_worker_close(w));
+}
+
 /* Reject a job, although the dead letter will be refused. */
 static void
 denied(void)
@@ -366,6 +405,7 @@ denied(void)
 	struct bk_worker *w = open_worker("t", "dead-letter dead");
 
 	MUST(bk_reject(w, take(w, 1)->receipt, NULL));
+	await_cause(w, "until the worker's dead letters are stored");
 	EXPECT(BK_DENIED, bk_worker_close(w));
 }
 
@@ -376,7 +416,8 @@ main(int argc, char **argv)
 	    {"answers", answers}, {"refusals", refusals}, {"overrun", overrun},
 	    {"neglect", neglect}, {"hold", hold}, {"abandon", abandon},
 	    {"unsaved", unsaved}, {"detached", detached}, {"batch", batch},
-	    {"denied", denied}, {"late", late}, {"overtaken", overtaken}, {0}};
+	    {"denied", denied}, {"large", large}, {"late", late},
+	    {"overtaken", overtaken}, {0}};
 
 	(void)argc;
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);

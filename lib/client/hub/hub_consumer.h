@@ -100,6 +100,8 @@ void bk_hub_set_credit(struct bk_hub *h, uint32_t credit);
  * still arrive; see bk_retry_hand_back_delay(). */
 void bk_hub_set_demand(struct bk_hub *h, uint32_t credit,
     struct bk_hub_choice choice);
+/* Return a number that identifies the hub to which `s` is attached. */
+uintptr_t bk_hub_link_id(const struct bk_hub_sub *s);
 /* Suspend the hub that serves `s`. That hub then assigns no more messages to
  * this client, from any subscription. */
 void bk_hub_suspend(struct bk_hub_sub *s);

@@ -20,6 +20,8 @@
  * may close its connection.
  */
 #define BK_HUB_SILENCE_MAX 20
+/* A hub assigns no job to a worker that has this many bytes of its encoded messages. */
+#define BK_HUB_HELD_MAX ((size_t)16 << 20)
 
 /* Flags for bk_hub_request.role, which say whether a subscriber waits for a
  * subscription or shares it. */

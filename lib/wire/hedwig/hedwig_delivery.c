@@ -304,3 +304,26 @@ bk_hub_run_skip(struct bk_cursor *batch, const struct bk_hub_run *run, size_t n)
 		batch->p = run->bodies[n - 1].data + run->bodies[n - 1].len +
 		    run->trailer;
 }
+
+/* Return the size of a bytes field with a one-byte tag. */
+static size_t
+bytes_field_size(size_t len)
+{
+	return (1 + bk_varint_size(len) + len);
+}
+
+size_t
+bk_hub_message_size(const struct bk_hub_message *m)
+{
+	size_t size = bytes_field_size(m->body.len) +
+	    bytes_field_size(1 + bk_varint_size(m->id) + m->vector.len);
+
+	if (m->region.data != NULL)
+		size += bytes_field_size(m->region.len);
+	if (m->header.data != NULL)
+		size += bytes_field_size(m->header.len);
+	if (m->time_ms != 0)
+		size += bk_varint_size(TAG(F_MSG_TIME, BK_PB_VARINT)) +
+		    bk_varint_size((uint64_t)m->time_ms);
+	return (size);
+}

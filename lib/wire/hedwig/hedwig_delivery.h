@@ -49,6 +49,9 @@ int bk_hub_deliveries_put(const struct bk_bytes *messages, size_t n,
 bool bk_hub_stored_decode(struct bk_bytes encoded, const uint8_t *limit,
     struct bk_hub_message *m);
 
+/* Return the encoded size of a Message that a hub has delivered. */
+size_t bk_hub_message_size(const struct bk_hub_message *m);
+
 /* Decode the next message of a batch into `m`, and set *encoded to its bytes.
  * Return false if the batch is malformed. */
 bool bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,

@@ -159,7 +159,15 @@ overdue() {
 	hub-relay --delete -y t
 	hub-pub -m new t
 	finish_scenario w
-	[ "$(sub -s x --peek t)" = new ]
+	lag_is 1
+}
+
+@test "a worker names the hub's limit on bytes, but only while it waits there" {
+	one_shard
+	start_scenario w libbk_worker large
+	await_step w full
+	await_text w.log 'limit of 16 MiB'
+	finish_scenario w
 }
 
 @test "untaken jobs go to another worker, and a stored window does not apply" {
@@ -252,7 +260,7 @@ overdue() {
 	start_hub h1 --shards 1 --key-file hub.key --peers-file hub.peers
 	queue 1
 	printf '%s\n' "key-file $dir/user.key" "peers-file $dir/client.peers" >user.conf
-	BK_CONFIG=user.conf libbk_worker denied
+	BK_CONFIG=user.conf timeout 120 libbk_worker denied
 	lag_is 1
 }
 

@@ -177,6 +177,12 @@ bk_hub_set_demand(struct bk_hub *h, uint32_t credit,
 	bk_hub_set_credit(h, credit);
 }
 
+uintptr_t
+bk_hub_link_id(const struct bk_hub_sub *s)
+{
+	return ((uintptr_t)s->route->link);
+}
+
 void
 bk_hub_suspend(struct bk_hub_sub *s)
 {
