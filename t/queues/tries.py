@@ -13,7 +13,8 @@ event "started", and then acts:
     fail      fails
     postpone  requests another try after 300 ms
     reject    rejects the job
-    hang      prints the event "overran" after 8 s unless it is cancelled, and succeeds
+    hang      prints the event "overran" after 8 s unless it is cancelled, and succeeds;
+              a blocking Python handler cannot be cancelled, so it fails instead
     crash     kills its worker
 """
 

@@ -50,6 +50,8 @@ def handle(job: bk.Job) -> None:
     action = begin(job)
     time.sleep(SECONDS.get(action, 0))
     end(job, action)
+    if action == "hang":  # A late return would finish the job before its next try.
+        raise TimeoutError("planned hang")
 
 
 async def handle_aio(job: bk.aio.Job) -> None:
