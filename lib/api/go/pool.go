@@ -83,14 +83,14 @@ func stillRunning(tries []overdueTry) []overdueTry {
 func (p *pool) serve(ctx, taking context.Context) {
 	cause := errors.New("bk: a handler has called runtime.Goexit")
 	returned := make(chan struct{})
-	var timer *time.Timer // It is nil between jobs. If it fires, this goroutine is replaced.
+	isReplaced := false
 	defer func() {
 		close(returned)
-		if timer == nil || timer.Stop() {
+		if !isReplaced {
 			p.ended <- cause
 		}
 	}()
-	for {
+	for !isReplaced {
 		job, err := p.worker.Take(taking)
 		if err != nil {
 			cause = err
@@ -101,13 +101,23 @@ func (p *pool) serve(ctx, taking context.Context) {
 			cause = ErrInterrupted
 			return
 		}
-		if p.replaces && job.timeLimit > 0 {
-			timer = time.AfterFunc(job.timeLimit, func() { p.overdue <- overdueTry{job, returned} })
-		}
-		job.run(ctx, p.handler)
-		if timer != nil && !timer.Stop() {
-			return
-		}
-		timer = nil
+		p.runTry(ctx, overdueTry{job, returned}, &isReplaced)
 	}
+}
+
+// runTry runs the handler. It sets isReplaced even if the handler calls runtime.Goexit.
+func (p *pool) runTry(ctx context.Context, try overdueTry, isReplaced *bool) {
+	if p.replaces && try.job.timeLimit > 0 {
+		verdict := make(chan bool, 1)
+		timer := time.AfterFunc(try.job.timeLimit, func() {
+			// An answered job may never run again, so Work must wait for its handler.
+			isOverdue := !try.job.answered.Load()
+			if isOverdue {
+				p.overdue <- try
+			}
+			verdict <- isOverdue
+		})
+		defer func() { *isReplaced = !timer.Stop() && <-verdict }()
+	}
+	try.job.run(ctx, p.handler)
 }

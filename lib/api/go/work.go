@@ -21,9 +21,9 @@ type Handler func(ctx context.Context, job *Job) error
 // nil once all answers are stored. The connection's setting "timeout" limits that last wait.
 // If the deadline of ctx passes before Work has joined the workers, it returns an error.
 //
-// With an explicit time limit and a Concurrency above 1, a handler that exceeds the limit is
-// overdue: it no longer counts against Concurrency, and Work does not wait for it. When four
-// times Concurrency handlers are overdue, Work returns ErrOverdue.
+// With an explicit time limit and a Concurrency above 1, a handler whose job is unanswered at
+// the limit is overdue: it no longer counts against Concurrency, and Work does not wait for it.
+// When four times Concurrency handlers are overdue, Work returns ErrOverdue.
 func (c *Conn) Work(ctx context.Context, topic, subscriber string, options WorkOptions, handler Handler) error {
 	if handler == nil {
 		return invalid("the handler is nil")

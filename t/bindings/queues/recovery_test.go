@@ -51,7 +51,7 @@ func TestWorkEndsWithTooManyOverdueHandlers(t *testing.T) {
 
 func TestWorkForgetsOverdueHandlersThatReturn(t *testing.T) {
 	c, _ := setUp(t, "slow")
-	options := bk.WorkOptions{Concurrency: 2, TimeLimit: shortLimit, RetryDelay: 1, MaxRetryDelay: 1}
+	options := bk.WorkOptions{Concurrency: 2, TimeLimit: 5 * shortLimit, RetryDelay: 1, MaxRetryDelay: 1}
 	stop := work(t, c, options, func(ctx context.Context, job *bk.Job) error {
 		if job.Tries > 12 {
 			return job.Finish()
@@ -61,6 +61,24 @@ func TestWorkForgetsOverdueHandlersThatReturn(t *testing.T) {
 	})
 	awaitLag(t, c, 0)
 	stop(0)
+}
+
+func TestWorkWaitsForHandlerThatHasAnswered(t *testing.T) {
+	c, topic := setUp(t, "a")
+	stop := make(chan struct{})
+	var wasInTime, hasReturned atomic.Bool
+	options := bk.WorkOptions{Concurrency: 2, TimeLimit: time.Second, RetryDelay: time.Hour, Stop: stop}
+	began := time.Now()
+	expect(t, c.Work(forever, topic, "s", options, func(ctx context.Context, job *bk.Job) error {
+		defer hasReturned.Store(true)
+		err := job.Finish()
+		wasInTime.Store(time.Since(began) < time.Second)
+		close(stop)
+		<-ctx.Done()
+		time.Sleep(10 * shortLimit)
+		return err
+	}), nil)
+	equal(t, wasInTime.Load() && !hasReturned.Load(), false)
 }
 
 func TestWorkAcceptsLateFinishAndStaysSerial(t *testing.T) {
