@@ -55,6 +55,25 @@ has_lag() {
 	done
 }
 
+@test "a stale finish in Python names its real cause" {
+	start_servers
+	timeout 120 "$python" - >cause <<-'EOF'
+	import time
+	import bk
+	with bk.connect() as cluster, cluster.work("t", "s", time_limit=0.1) as worker:
+	    cluster.publish("t", b"job")
+	    overdue = worker.take()
+	    worker.take().finish()
+	    while cluster.lag("t", "s"):
+	        time.sleep(0.05)
+	    try:
+	        overdue.finish()
+	    except bk.StaleError as error:
+	        print(error)
+	EOF
+	grep finished cause
+}
+
 @test "Python delays messages, and refuses invalid headers, times and settings" {
 	start_servers
 	succeeds topics.py mistakes

@@ -104,7 +104,10 @@ class BaseJob(Generic[A]):
 
     def finish(self) -> A:
         """Acknowledge this job, and no other."""
-        if quick_finish(self._worker._quick_pointer, c_uint64(self._receipt)):
+        if result := quick_finish(self._worker._quick_pointer, c_uint64(self._receipt)):
+            if result == StaleError.result:  # Only the first answer learns the cause.
+                self._is_answered = True
+                check(result)
             return self._answer(libbk.bk_finish)
         self._is_answered = True
         return self._result
