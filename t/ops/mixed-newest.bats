@@ -242,3 +242,39 @@ misread_abbreviations() {
 	run -64 hub-relay --delete t </dev/null
 	[[ $output = *'delayed messages: 3000,'* ]]
 }
+
+@test "with the old libbk, Python and Go give each job its own id as the first" {
+	local libraries=${old%/bin}/lib
+	new start_bookies 3
+	new start_hub h1
+	hub-sub -s python -c 0 orders
+	hub-sub -s go -c 0 orders
+	hub-pub -m plain orders
+	hub-pub -H k=v -m headed orders
+	LD_LIBRARY_PATH=$libraries PYTHONPATH=$top/lib/api/python timeout 120 python3 -B - <<-'EOF'
+	import bk
+	with bk.connect() as c, c.work("orders", "python", window=2) as worker:
+	    assert [worker.take().first_id for _ in range(2)] == [1, 2]
+	EOF
+	cp -r "$top/lib/api/go" module
+	cat >module/first_test.go <<-'EOF'
+	package bk
+
+	import ("context"; "testing")
+
+	func TestFirst(t *testing.T) {
+		ctx := context.Background()
+		c, _ := Connect(ctx)
+		w, _ := c.OpenWorker(ctx, "orders", "go", WorkOptions{Window: 2})
+		for id := uint64(1); id <= 2; id++ {
+			if job, err := w.Take(ctx); err != nil || job.FirstID != id {
+				t.Fatal(job, err)
+			}
+		}
+	}
+	EOF
+	cd module
+	PATH=/usr/lib/go/bin:$PATH GOCACHE=$build/go GOPROXY=off \
+	    PKG_CONFIG_PATH=$build/lib/pkgconfig go test -c -vet=off -o tests
+	LD_PRELOAD=$libraries/libbk.so.1 timeout 120 ./tests
+}

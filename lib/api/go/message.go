@@ -73,8 +73,10 @@ func newMessage(data []byte, id C.uint64_t, ms C.int64_t, details *C.struct_bk_d
 		ID:     uint64(id),
 		Tries:  int(details.tries),
 	}
-	if m.FirstID = uint64(details.first_id); m.FirstID == 0 {
-		m.FirstID = m.ID
+	m.FirstID = m.ID
+	// The struct of libbk 0.4.0 lacks this member, and its headers begin in that place.
+	if unsafe.Pointer(details.headers) != unsafe.Pointer(&details.first_id) && details.first_id != 0 {
+		m.FirstID = uint64(details.first_id)
 	}
 	for _, h := range unsafe.Slice(details.headers, details.header_count) {
 		m.Headers = append(m.Headers, Header{C.GoString(h.name), C.GoStringN((*C.char)(h.value), C.int(h.size))})

@@ -100,6 +100,11 @@ def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:
     if not (fields := read_details(source) if handle else None):
         return NO_DETAILS, 0
     topic, region, tries, count, first_id = fields
+    # The struct of libbk 0.4.0 lacks this member, and its headers begin in that place.
+    if first_id:
+        start = c_void_p.from_address(address + CDetails.headers.offset)
+        if handle and start.value == address + CDetails.first_id.offset:
+            first_id = 0
     if not count:
         return (topic, region, tries, ()), first_id
     headers = source.headers[:count] if handle else ()
