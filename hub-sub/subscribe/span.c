@@ -90,6 +90,10 @@ span_position(const struct span *s, const struct options *o)
 bool
 span_begin_scan(struct span *s, const struct options *o)
 {
+	/* A reader that resumes far into a topic must not download all that it skips. */
+	if (o->task != TASK_PEEK && o->number == NUMBER_SKIP &&
+	    bk_buf_len(&s->gaps) == 0)
+		return (false);
 	bk_buf_fini(&s->gaps);
 	if (o->seek_to >= s->last - s->before)
 		return (false);

@@ -4,6 +4,7 @@
 # shellcheck disable=SC2016,SC2154 # the commands expand their own variables
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
+load ../../lib/shell/hubs
 load ../../lib/shell/subs
 load ../../lib/shell/jobs
 
@@ -230,4 +231,12 @@ contents() {
 		done
 	done
 	[ "$(sub -n 2 -c 2 t | xargs)" = '11 12' ]
+}
+
+@test "-n with a plus sign does not download the messages that it skips" {
+	minimal_region
+	hub-pub --keep 1d t
+	seq 5000 | hub-pub t
+	[ "$(sub -n +4998 -c 2 t | xargs)" = '4999 5000' ]
+	[ "$(metric h1 delivered)" -lt 1000 ]
 }
