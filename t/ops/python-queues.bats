@@ -53,6 +53,14 @@ has_lag() {
 		[ "$(<ids)" = "$id 1" ]
 		hub-sub --requeue all dead
 	done
+	seq 2 | hub-pub orders
+	timeout 120 "$python" - >ids <<-'EOF'
+	import bk
+	with bk.connect().subscribe("orders", "billing") as orders:
+	    items = [orders.read() for _ in range(3)]
+	print([(item.id, item.first_id) for item in items])
+	EOF
+	[ "$(<ids)" = '[(4, 1), (5, 5), (6, 6)]' ]
 }
 
 @test "a stale finish in Python names its real cause" {

@@ -57,6 +57,7 @@ class MessagePosition(Position):
 
     details: Details | bytes = NO_DETAILS  # They stay packed until their first use.
     receipt_offset = 0
+    first_id = 0
 
     def __repr__(self) -> str:
         return repr(Position(*self))
@@ -77,6 +78,11 @@ class Item(NamedTuple):
         if isinstance(details := position.details, bytes):
             details = position.details = unpack_details(details)
         return details
+
+    @property
+    def first_id(self) -> int:
+        """The same as id, except that a requeued job keeps its first value."""
+        return getattr(self.position, "first_id", 0) or self.id
 
     @property
     def topic(self) -> str:

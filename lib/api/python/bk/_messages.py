@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from ctypes import (
     POINTER,
     Structure,
+    addressof,
     byref,
     c_char,
     c_char_p,
@@ -131,8 +132,14 @@ def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
     positions = list(starmap(new_tuple, repeat((MessagePosition, (-1, -1)), len(sizes))))
     # Each run gets its own bytes, so that keeping a message does not keep its batch.
     parts = map(io.BytesIO(block).read, sizes)
-    for position, details in zip(positions, parts, strict=True):
+    addresses = memoryview(table).cast("P")[1::RUN_SIZE // sizeof(c_void_p)]
+    sources = map(CDetails.from_address, addresses)
+    for position, details, source in zip(positions, parts, sources, strict=True):
         position.details = details
+        if subscription and source.first_id:  # The packed details lack it.
+            position.first_id = copy_details(subscription, addressof(source))[1]
+    if not subscription:
+        return ()
     if any(offsets):
         for position, offset in zip(positions, offsets, strict=True):
             position.receipt_offset = offset
