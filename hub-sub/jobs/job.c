@@ -22,7 +22,7 @@ check_finished(struct jobs *all)
 	/* During an interruption, output.c decides how long to wait for the
 	 * messages that the reader has. */
 	for (int state = 0; state < BK_JOB_STATES; state++)
-		if (!TAILQ_EMPTY(&all->machine.queue[state]) &&
+		if (all->machine.count[state] > 0 &&
 		    (state != BK_JOB_RUNNING || all->reader == NULL ||
 			!all->machine.is_dropping))
 			return;
@@ -216,13 +216,14 @@ void
 job_command_ended(struct command *c, const char *delay)
 {
 	struct job *j = (void *)((char *)c - offsetof(struct job, command));
+	int signo;
 
 	try_set_result(j, command_exit_status(c), delay);
-	if ((j->base.tries.status != 128 + SIGTERM &&
-		j->base.tries.status != 128 + SIGINT &&
-		j->base.tries.status != 128 + SIGHUP) ||
-	    (j->signal_timer =
-		    bk_timer_new(j->all->machine.loop, end_try, j)) == NULL)
+	signo = j->base.tries.status - 128;
+	if (signo == SIGTERM || signo == SIGINT || signo == SIGHUP)
+		j->signal_timer =
+		    bk_timer_new(j->all->machine.loop, end_try, j);
+	if (j->signal_timer == NULL)
 		end_try(j);
 	else
 		bk_timer_set(j->signal_timer, SIGNAL_DELAY);

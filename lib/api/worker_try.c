@@ -103,11 +103,11 @@ end(struct bk_job_base *job, const struct bk_hub_outcome *o)
 	bk_holder_conclude(w->holder, s, o);
 	if (o->kind == BK_OUTCOME_FAILED && s->sub != NULL)
 		bk_hub_track_outcomes(s->sub);
+	/* A dead letter may have delayed the close, or caused w->limit. */
 	if (w->jobs.is_closing && job->state == BK_JOB_DEAD_LETTER)
 		bk_event_signal(&w->progress);
 	else if (job->state == BK_JOB_DEAD_LETTER)
-		bk_api_worker_schedule(
-		    w); /* The job may have caused w->limit. */
+		bk_api_worker_schedule(w);
 	bk_api_limit_remove((struct bk_api_job *)job);
 	bk_api_job_release(job);
 }

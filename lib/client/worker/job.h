@@ -46,18 +46,16 @@ struct bk_job_base {
 	struct bk_jobs *all;
 	TAILQ_ENTRY(bk_job_base) next, in_rank;
 	enum bk_job_state state;
-	bool is_dead; /* After its pause, the job becomes a dead letter. */
-	bool
-	    is_circling; /* It holds back no others; see bk_dead_letter_rest(). */
-	bool is_early;   /* It has been paused since it arrived. */
+	bool is_dead;     /* After its pause, the job becomes a dead letter. */
+	bool is_circling; /* It lets others pass; see bk_dead_letter_rest(). */
+	bool is_early;    /* It has been paused since it arrived. */
 	struct bk_bytes topic;
 	struct bk_hub_message message; /* A NUL follows the body. */
 	struct bk_tries tries;
 	struct bk_dead_move move;
 	uint64_t serial; /* The order in which jobs entered their states. */
 	struct bk_timer *timer; /* It is created on first use. */
-	int64_t
-	    error_delay; /* The last delay after an error of the consumer. */
+	int64_t error_delay;    /* The last delay after a local error. */
 };
 
 struct bk_job_ops {
@@ -87,13 +85,11 @@ struct bk_jobs {
 	void *owner;
 	struct bk_loop *loop;
 	struct bk_retry_rule rule;
-	struct bk_dead_letters
-	    dead_letters; /* bk_jobs_init() sets its `ops`. */
+	struct bk_dead_letters dead_letters; /* Leave its `ops` unset. */
 	bool keeps_order; /* A topic's later messages wait for a failed one. */
 	bool isolates;    /* Suspects run alone. */
 	bool logs_only_rejections;
-	const char
-	    *command; /* The warning about a failure names it, unless NULL. */
+	const char *command; /* Warnings name it, unless it is NULL. */
 
 	/* The consumer keeps this group current. */
 	struct bk_retry_limits limits;

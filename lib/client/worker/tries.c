@@ -15,7 +15,7 @@
 
 /* Return true if a job has failed before, and its time for retries is over. */
 static bool
-is_overdue(const struct bk_tries *t, const struct bk_retry_rule *rule)
+is_period_over(const struct bk_tries *t, const struct bk_retry_rule *rule)
 {
 	return (rule->retry_for != 0 && t->failed > 0 &&
 	    bk_clock_now() - t->first_at >= rule->retry_for);
@@ -35,7 +35,8 @@ bk_tries_of(const struct bk_hub_response *delivery,
 
 		t.first_at = bk_clock_now() - (int64_t)ms * BK_MS;
 		/* The consumer that declared the last try may have had a shorter limit. */
-		t.is_expired = delivery->had_last_try && is_overdue(&t, rule);
+		t.is_expired =
+		    delivery->had_last_try && is_period_over(&t, rule);
 	}
 	return (t);
 }
@@ -84,7 +85,7 @@ bk_tries_start(const struct bk_tries *t, uint64_t id,
     const struct bk_retry_rule *rule, bool is_serial, bool may_return)
 {
 	int64_t delay = may_return ? LAST_TRY_WAIT : 0;
-	bool is_last = is_overdue(t, rule);
+	bool is_last = is_period_over(t, rule);
 	struct bk_hub_outcome o;
 
 	if (!is_last &&
@@ -105,7 +106,7 @@ bk_tries_start(const struct bk_tries *t, uint64_t id,
 int64_t
 bk_tries_fail(struct bk_tries *t, const struct bk_retry_rule *rule)
 {
-	t->is_expired = is_overdue(t, rule);
+	t->is_expired = is_period_over(t, rule);
 	t->delay_lasts = rule->delays_last;
 	t->failed++;
 	t->is_suspect = false;
