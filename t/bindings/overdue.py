@@ -63,15 +63,18 @@ def late() -> None:
 
 
 def bound() -> None:
-    def steps(_worker: Any, job: Any) -> Iterator[float]:
-        started.append(job)
-        yield from itertools.repeat(600)
+    """Count the taken jobs, because a thread can be overdue before its handler starts."""
+    def counted_read(source: object) -> object:
+        taken.append(source)
+        return read(source)
 
-    started: list[object] = []
+    taken: list[object] = []
+    read, vars(_job)["read_job"] = _job.read_job, counted_read
     cluster = fill(STYLE, *8 * [b"x"])
     with fails(bk.ResourceError, text="8 handlers are still running"):
-        run(steps, concurrency=2, time_limit=0.05, retry_delay=600)
-    assert len(started) == cluster.lag(STYLE, "me") == 8
+        run(lambda *_: itertools.repeat(600), concurrency=2, time_limit=0.05,
+            retry_delay=600)
+    assert len(taken) == cluster.lag(STYLE, "me") == 8
 
 
 def kept() -> None:

@@ -10,7 +10,7 @@ load ../../lib/shell/jobs
 
 retry_for=(--dead-letter dead --retry-for)
 
-# fail_once OPTION...: the next job, which deserves three days, fails one try.
+# fail_once OPTION...: the next job, which is retried for three days, fails one try.
 fail_once() {
 	run -1 sub -s x --once "${retry_for[@]}" 3d "$@" t -- false
 }
@@ -61,7 +61,7 @@ jobs_are() { [ "$(sub -s x --list -o '%i %e %d\n' t | paste -sd,)" = "$1" ]; }
 	fail_once
 	fail_once
 	lag_is 1
-	# Time alone gives no job up.
+	# A job never expires while it waits.
 	pass_days 20
 	[ "$(sub -s x --drain "${retry_for[@]}" 3d t -- cat)" = 1 ]
 	prints_nothing sub -s dead-letter --peek dead

@@ -76,10 +76,12 @@ reasons() {
 	[ "$(sub -s dead-letter --peek -o %T dead)" -ge $((began + 995)) ]
 	queue crash
 	is_over() { has_ended "${pid[w]}" || lag_is 0; }
-	for _ in {1..4}; do
+	# A crash counts only if the hub has learned of the try, so the number of runs varies.
+	for _ in {1..10}; do
 		serve w t 1 'retry-for 1ms' 'dead-letter dead'
 		wait_until 60 is_over
 		stop w KILL
+		if lag_is 0; then break; fi
 	done
 	[ "$(dead_letters)" = crash,fail ]
 }
