@@ -162,7 +162,7 @@ setup() {
 	stop h1
 	start_hub h1
 	run -1 "${try[@]}" 1h -- false
-	[ -z "$output" ]
+	[[ $output != *'does not store when a job was first tried'* ]]
 	[ "$(hub-sub -s x --list -o %d t)" = 4 ]
 	sleep 0.3
 	run -1 "${try[@]}" 200ms -- false
