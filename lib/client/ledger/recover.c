@@ -21,6 +21,7 @@
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/permission.h"
+#include "client/ledger/parked.h"
 #include "meta/chain/chain.h"
 
 #include <assert.h>
@@ -159,14 +160,17 @@ fence(struct bk_recovery *rec)
 /* Read the entries after the highest one that is known to be confirmed, and
  * write them back. A fragment starts at the writer's LAC + 1, so all entries
  * before the last fragment are confirmed even if no bookie reported such a
- * LAC. */
+ * LAC. So are the entries that the note of a parked ledger counts. */
 static enum bk_status
 rewrite_tail(struct bk_recovery *rec)
 {
 	int64_t floor = bk_recover_last_fragment(rec)->first_entry - 1;
+	struct bk_parked note;
 	enum bk_status status;
 
 	assert(rec->ring == NULL);
+	if (bk_parked_decode(&rec->meta, &note))
+		floor = MAX(floor, note.last_entry);
 	rec->confirmed_lac = rec->found.lac > floor ? rec->found.lac : floor;
 	if (bk_recover_add_start(rec, rec->confirmed_lac + 1) != 0 ||
 	    bk_recover_read_start(rec) != 0)

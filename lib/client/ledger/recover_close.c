@@ -10,6 +10,7 @@
 #include "base/log/log.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
+#include "client/ledger/parked.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -57,6 +58,7 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	m->state = BK_LEDGER_CLOSED;
 	m->last_entry = last_entry(rec);
 	m->length = rec->length;
+	bk_parked_retire(m);
 	*status = BK_ENOMEM;
 	if (rec->lossy && record_loss(rec, m) != 0)
 		return (BK_UPDATE_STOP);
@@ -116,9 +118,15 @@ read_length(struct bk_recovery *rec)
 	struct length_read r = {.rec = rec};
 	const struct bk_candidates *candidates = &rec->c->candidates;
 	bool may_exist = false;
+	struct bk_parked note;
 	enum bk_status status;
 
 	assert(rec->confirmed_lac >= 0);
+	if (bk_parked_decode(&rec->meta, &note) &&
+	    note.last_entry == rec->confirmed_lac) {
+		rec->length = note.length;
+		return (BK_OK);
+	}
 	for (int i = 0; i < q->write_quorum; i++) {
 		const char *id =
 		    s->bookies[bk_quorum_position(q, rec->confirmed_lac, i)];
