@@ -5,9 +5,6 @@
 
 #include <sys/param.h>
 
-/* Bounds of the pause between two attempts during an outage. */
-#define PAUSE_MIN (100 * BK_MS)
-#define PAUSE_MAX BK_SECOND
 #define RESTART_INTERVAL (2 * BK_SECOND)
 /* With -f and -F, how long to keep retrying during an outage that starts after
  * reading has begun. A longer --wait overrides this limit. */
@@ -79,7 +76,7 @@ restart_local_bookies(struct reading *r)
 	/* Several logs may notice the outage at once, but only one of them at a
 	 * time may restart the bookies. */
 	if (r->health->restarting) {
-		reading_sleep(r, PAUSE_MIN);
+		reading_sleep(r, BK_READ_PAUSE_MIN);
 		return (!r->run->stop);
 	}
 	r->outage.restarted = r->health->restarting = true;
@@ -107,10 +104,9 @@ wait_out(struct reading *r, enum bk_status status)
 {
 	struct outage *o = &r->outage;
 	int64_t now = bk_clock_now();
+	int64_t pause = bk_read_retry_pause(&o->retry, now, outage_limit(r));
 
-	if (o->since == 0)
-		o->since = now;
-	if (r->run->stop || now - o->since >= outage_limit(r))
+	if (r->run->stop || pause < 0)
 		return (false);
 	/* Allow another attempt to restart the local bookies. The previous
 	 * attempt may have skipped a bookie that was still exiting. */
@@ -124,7 +120,7 @@ wait_out(struct reading *r, enum bk_status status)
 			"its bookies are not responding" :
 			bk_status_text(status));
 	}
-	reading_sleep(r, MIN(PAUSE_MIN + (now - o->since) / 4, PAUSE_MAX));
+	reading_sleep(r, pause);
 	return (!r->run->stop);
 }
 
@@ -147,13 +143,8 @@ reading_retry(struct reading *r, enum bk_status status)
 		reading_progressed(r);
 	if (!bk_is_outage(status))
 		return (false);
-	/* Retry once after a timeout. The cause may be that this process was
-	 * suspended or blocked on a disk, not that the bookies failed. */
-	if (status == BK_ETIMEOUT && !r->outage.retried) {
-		r->outage.retried = true;
-		return (true);
-	}
-	return ((!is_store_outage(status) && restart_local_bookies(r)) ||
+	return (bk_read_retry_is_free(&r->outage.retry, status) ||
+	    (!is_store_outage(status) && restart_local_bookies(r)) ||
 	    wait_out(r, status));
 }
 

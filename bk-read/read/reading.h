@@ -3,6 +3,7 @@
 #define READ_READING_H
 
 #include "bk-read/filter/filter.h"
+#include "client/walk/read_retry.h"
 
 /* A bookie whose reads time out; see verify.c. The times are monotonic. */
 struct silent_bookie {
@@ -21,12 +22,7 @@ struct bookie_health {
 /* The retry state of one operand while its bookies or the metadata store are
  * unavailable. It is all zeros if there is no outage. */
 struct outage {
-	/* Monotonic time at which bk-read first paused to retry during this
-	 * outage, or 0. The outage's time limit counts from then. */
-	int64_t since;
-	/* True once a timed-out request was retried immediately. Only one such
-	 * retry is allowed per outage. */
-	bool retried;
+	struct bk_read_retry retry;
 	bool restarted; /* A restart of the local bookies was tried. */
 	/* Monotonic time from which bk-read may try again to restart the local
 	 * bookies. */

@@ -12,6 +12,7 @@
 #include "bk-read/select/parts.h"
 #include "bk-read/select/recover.h"
 #include "bk-read/select/start.h"
+#include "client/walk/log_loop.h"
 #include "config/keys/keyring_file.h"
 #include "config/opt/opt.h"
 
@@ -27,6 +28,13 @@
  * followed, up to POLL_INTERVAL_MAX. */
 #define POLL_INTERVAL (100 * BK_MS)
 #define POLL_INTERVAL_MAX BK_SECOND
+
+/* One pass over the ledgers of a source. */
+struct pass {
+	struct selection *s;
+	struct bk_log_loop loop;
+	int64_t from, counted; /* See struct start. */
+};
 
 static bool
 is_missing(enum bk_status status)
@@ -51,8 +59,15 @@ await_source(struct selection *s, int64_t timeout)
 
 /* Expired entries are a gap only for a reader that resumes at a cursor. */
 static void
-report_expired(struct selection *s)
+report_deleted(void *arg)
 {
+	struct selection *s = ((struct pass *)arg)->s;
+	const struct bk_reader *r = s->walk->reader;
+
+	if (!s->walk->expired || s->reading.filter.at.kind == CURSOR_AFTER) {
+		report_gap(&s->reading, r != NULL ? bk_reader_lac(r) : -1);
+		return;
+	}
 	if (!s->reported_expired)
 		bk_log(BK_LOG_WARNING,
 		    "%s: skipping ledgers that expired or were deleted "
@@ -103,9 +118,9 @@ has_expired(const struct selection *s, uint64_t position)
 /* With -f or -F, waits until the named log has a ledger at `position`. Returns
  * BK_ENOENTRY if there is nothing more to follow. */
 static enum bk_status
-next_ledger(struct selection *s, uint64_t position,
-    struct bk_named_log_ledger *ledger)
+next_ledger(void *arg, uint64_t position, struct bk_named_log_ledger *ledger)
 {
+	struct selection *s = ((struct pass *)arg)->s;
 	enum bk_status status;
 
 	if (!s->o->follow)
@@ -156,13 +171,14 @@ record_successor(struct selection *s, const struct bk_named_log_ledger *ledger)
 		reading_advance(&s->reading, at);
 }
 
-/* Reads ledger `i` from s->walk->next up to the entry `limit`, within the time window.
+/* Reads the open ledger from s->walk->next up to the entry `limit`, within the time window.
  * Without -f or -F, entries that were added after bk-read started are
  * omitted. */
 static enum bk_status
-read_selected(struct selection *s, const struct bk_log_ranges *p, size_t i,
-    int64_t limit)
+read_selected(struct selection *s, const struct bk_log_loop *l, int64_t limit)
 {
+	const struct bk_log_ranges *p = l->ranges;
+	size_t i = l->at.ledger;
 	enum bk_status status;
 	struct bk_entry_span span = {0};
 
@@ -180,7 +196,7 @@ read_selected(struct selection *s, const struct bk_log_ranges *p, size_t i,
 	if (s->o->matcher != NULL &&
 	    (status = bk_ranges_restrict(p, i)) != BK_OK)
 		return (status);
-	status = i + 1 == p->n && p->last_size >= 0 ?
+	status = bk_log_loop_has_fixed_end(l) ?
 	    bk_walk_read_to(s->walk, MIN(p->last_size - 1, limit)) :
 	    read_ledger(&s->reading, limit);
 	s->window.past_until |= span.cut;
@@ -215,74 +231,78 @@ check_window_end(struct selection *s)
 		    s->source.name);
 }
 
-/* Reads the selected entries of one ledger and advances `b` to the next
- * ledger. */
-static enum bk_status
-read_source_ledger(struct selection *s, const struct bk_log_ranges *p,
-    const struct bk_named_log_ledger *ledger, struct start *b)
+/* Decides whether reading goes on after a ledger in which --until was reached. */
+static void
+leave_window(struct selection *s, const struct bk_log_loop *l)
 {
-	int64_t first = b->from - b->counted, limit = s->o->to - b->counted;
-	int64_t lac = -1;
-	bool goes_on;
-	enum bk_status status = bk_walk_open_ledger(s->walk, ledger->ledger_id);
-
-	s->walk->next = MAX(b->at.entry, first);
-	s->window.past_until = false;
-	if (status == BK_OK) {
-		s->reading.following = s->o->follow;
-		status = read_selected(s, p, b->at.ledger, limit);
-	}
 	/* The ledger after a closed one may match, if a clock was set back. */
-	goes_on = status == BK_OK && s->window.past_until &&
-	    bk_reader_closed(s->walk->reader) &&
-	    window_uses_own_clock(&s->window);
-	if (status == BK_OK && s->window.past_until && !s->run->stop &&
-	    !goes_on &&
-	    (s->o->cursor != NULL ||
-		(s->o->follow && b->at.ledger + 1 >= p->n)))
+	if (bk_reader_closed(s->walk->reader) &&
+	    window_uses_own_clock(&s->window))
+		s->window.past_until = false;
+	else if (s->o->cursor != NULL ||
+	    (s->o->follow && l->at.ledger + 1 >= l->ranges->n))
 		check_window_end(s);
-	if (s->walk->reader != NULL)
-		lac = bk_reader_lac(s->walk->reader);
-	if (status == BK_OK && !s->run->stop && !s->window.past_until &&
-	    limit > lac) {
-		if (first <= lac + 1)
+}
+
+/* Reports the selected entries that may be missing at the end of the open ledger. */
+static void
+report_end(const struct pass *pass, int64_t limit)
+{
+	struct selection *s = pass->s;
+	const struct bk_log_ranges *p = pass->loop.ranges;
+	int64_t lac = bk_reader_lac(s->walk->reader);
+
+	if (limit > lac) {
+		if (pass->from - pass->counted <= lac + 1)
 			report_lost_end(&s->reading);
 		report_restored_end(&s->reading);
 	}
-	if (status == BK_OK && !s->run->stop && !s->window.past_until &&
-	    s->unconfirmed_end && b->at.ledger + 1 == p->n &&
-	    limit >= p->last_size)
+	if (!s->run->stop && s->unconfirmed_end &&
+	    pass->loop.at.ledger + 1 == p->n && limit >= p->last_size)
 		report_unconfirmed_end(s);
-	if (s->walk->reader != NULL && s->walk->chain != NULL)
-		record_successor(s, ledger);
-	if (status == BK_ENOLEDGER && s->walk->chain != NULL) {
-		if (s->walk->expired &&
-		    s->reading.filter.at.kind != CURSOR_AFTER)
-			report_expired(s);
+}
+
+static void
+on_opening(void *arg, struct bk_named_log_ledger ledger)
+{
+	struct pass *pass = arg;
+
+	(void)ledger;
+	pass->loop.at.entry =
+	    MAX(pass->loop.at.entry, pass->from - pass->counted);
+	pass->s->window.past_until = false;
+}
+
+static enum bk_status
+read_source_ledger(void *arg, struct bk_named_log_ledger ledger)
+{
+	struct pass *pass = arg;
+	struct selection *s = pass->s;
+	struct bk_walk *w = s->walk;
+	int64_t limit = s->o->to - pass->counted;
+	enum bk_status status;
+
+	s->reading.following = s->o->follow;
+	status = read_selected(s, &pass->loop, limit);
+	if (w->reader == NULL)
+		return (status);
+	if (status == BK_OK && !s->run->stop) {
+		if (s->window.past_until)
+			leave_window(s, &pass->loop);
 		else
-			report_gap(&s->reading, lac);
-		status = BK_OK;
+			report_end(pass, limit);
 	}
-	/*
-	 * Add this ledger's entry count to b->counted. The count is normally
-	 * the LAC (id of the last confirmed entry) plus 1. If reading stopped
-	 * at the end of --range in an open ledger, the known LAC may be lower
-	 * than the last entry read. In that case, count the entries up to the
-	 * end of --range.
-	 */
-	b->counted += s->walk->reader != NULL &&
-		!bk_reader_closed(s->walk->reader) && s->walk->next > limit ?
+	if (w->chain != NULL)
+		record_successor(s, &ledger);
+	/* If --range ends in an open ledger, the known LAC may be below the last entry read. */
+	pass->counted += !bk_reader_closed(w->reader) && w->next > limit ?
 	    limit + 1 :
-	    lac + 1;
-	b->at.entry = 0;
-	b->at.ledger++;
-	s->window.past_until &= !goes_on;
-	bk_walk_close_ledger(s->walk);
+	    bk_reader_lac(w->reader) + 1;
 	return (status);
 }
 
 /*
- * Returns whether --until ends reading before ledger `i`.
+ * Returns whether --range or --until ends reading before the next ledger.
  *
  * An entry that is newer than --until does not normally end reading, because a
  * later ledger may still match if its writer's clock is behind. With --cursor,
@@ -290,55 +310,42 @@ read_source_ledger(struct selection *s, const struct bk_log_ranges *p,
  * unprinted entry, and the next run would skip it.
  */
 static bool
-is_after_window(const struct selection *s, const struct bk_log_ranges *p,
-    size_t i)
+is_over(void *arg)
 {
-	if (i >= p->end)
+	const struct pass *pass = arg;
+	const struct selection *s = pass->s;
+	const struct bk_log_ranges *p = pass->loop.ranges;
+
+	if (pass->counted > s->o->to)
+		return (true);
+	if (pass->loop.at.ledger >= p->end)
 		return (p->end < p->n || s->window.past_until);
 	return (s->window.past_until && s->o->cursor != NULL);
 }
 
-/* Returns whether the next ledger need not be opened. --range has to count its
- * entries, and --cursor has to stop at the first entry that is too new. */
-static bool
-may_skip(const struct selection *s, const struct bk_log_ranges *p,
-    const struct start *b)
-{
-	return (bk_ranges_excludes(p, b->at.ledger) && b->from == 0 &&
-	    s->o->to == INT64_MAX && s->o->cursor == NULL);
-}
+static const struct bk_loop_ops loop_ops = {
+    .is_over = is_over,
+    .next = next_ledger,
+    .opening = on_opening,
+    .read = read_source_ledger,
+    .deleted = report_deleted,
+};
 
 static enum bk_status
 walk_ledgers(struct selection *s, const struct bk_log_ranges *p,
-    struct start *b)
+    const struct start *b)
 {
-	uint64_t position = p->n > 0 ? p->items[b->at.ledger].position : 0;
-	struct bk_named_log_ledger ledger;
-	enum bk_status status = BK_OK;
+	struct pass pass = {s, {p, &loop_ops, &pass, .at = b->at}, b->from,
+	    b->counted};
 
+	if (p->n > 0)
+		pass.loop.position = p->items[b->at.ledger].position;
+	/* --range has to count the entries of every ledger, and --cursor has to stop at
+	 * the first entry that is too new. */
+	pass.loop.opens_all =
+	    b->from != 0 || s->o->to != INT64_MAX || s->o->cursor != NULL;
 	ahead_of_reading(s, p, b);
-	while (status == BK_OK && !s->run->stop && b->counted <= s->o->to &&
-	    !is_after_window(s, p, b->at.ledger)) {
-		if (b->at.ledger < p->n) {
-			ledger =
-			    (struct bk_named_log_ledger){p->items[b->at.ledger]
-							     .position,
-				p->items[b->at.ledger].ledger_id};
-			if (ledger.position != position)
-				report_gap(&s->reading, -1);
-		} else if ((status = next_ledger(s, position, &ledger)) !=
-		    BK_OK) {
-			return (status == BK_ENOENTRY ? BK_OK : status);
-		}
-		position = ledger.position + 1;
-		if (may_skip(s, p, b)) {
-			b->at.ledger++;
-			b->at.entry = 0;
-		} else {
-			status = read_source_ledger(s, p, &ledger, b);
-		}
-	}
-	return (status);
+	return (bk_log_loop_run(&pass.loop));
 }
 
 static int

@@ -6,9 +6,9 @@
  */
 #include "client/walk/log_cursor.h"
 
-#include "base/backoff.h"
 #include "client/walk/ensemble_probe.h"
-#include "client/walk/log_ranges.h"
+#include "client/walk/log_loop.h"
+#include "client/walk/read_retry.h"
 #include "env/ahead.h"
 
 #include <bsd/string.h>
@@ -17,8 +17,6 @@
 #include <sys/param.h>
 
 #define QUEUE_BYTES ((size_t)256 * 1024)
-#define PAUSE_FIRST (100 * BK_MS)
-#define PAUSE_MAX BK_SECOND
 #define PROBE_INTERVAL (4 * BK_SECOND)
 #define OUTAGE_REPORT_DELAY (2 * BK_SECOND)
 
@@ -39,8 +37,8 @@ struct bk_log_cursor {
 	/* The position in the log up to which the walk expects its ledgers. */
 	uint64_t expected_end;
 	char name[BK_NAME_MAX + 1];
-	uint64_t index; /* of the next ledger to open */
-	int64_t first;  /* the first entry to read in that ledger */
+	struct bk_log_loop loop;
+	bool at_end, unconfirmed; /* where and how the last read has ended */
 	struct bk_fiber *fiber;
 	struct bk_event done; /* the fiber's request has completed */
 	struct bk_buf filling, draining;
@@ -52,7 +50,7 @@ struct bk_log_cursor {
 	enum bk_log_event outcome;
 	enum bk_status status;
 	int64_t outage_limit;
-	int64_t outage_since, pause; /* `pause` is 0 if there is no outage */
+	struct bk_read_retry retry;
 	bool outage_reported;
 	void (*outage)(void *arg, enum bk_status status);
 	void *arg;
@@ -95,7 +93,7 @@ report_outage(void *arg, enum bk_status status)
 static void
 end_outage(struct bk_log_cursor *c)
 {
-	c->pause = 0;
+	c->retry = (struct bk_read_retry){0};
 	report_outage(c, BK_OK);
 }
 
@@ -106,25 +104,22 @@ retry(void *arg, enum bk_status status)
 {
 	struct bk_log_cursor *c = arg;
 	struct bk_client *client = c->walk.client;
-	bool first = c->pause == 0;
+	int64_t now = bk_now(client->env), limit = c->outage_limit, pause;
 
 	if (!bk_is_outage(status)) {
 		if (status != BK_ECANCELED)
 			end_outage(c);
 		return (false);
 	}
-	if (first)
-		c->outage_since = bk_now(client->env);
-	/* The first timeout may only mean that this process was suspended. */
-	if (bk_now(client->env) - c->outage_since >= c->outage_limit &&
-	    !(first && status == BK_ETIMEOUT))
+	if (!c->retry.paused && bk_read_retry_is_free(&c->retry, status))
+		limit = BK_FOREVER;
+	if ((pause = bk_read_retry_pause(&c->retry, now, limit)) < 0)
 		return (false);
-	if (bk_now(client->env) - c->outage_since >= OUTAGE_REPORT_DELAY)
+	if (now - c->retry.since >= OUTAGE_REPORT_DELAY)
 		report_outage(c, status);
 	if (client->candidates.need != NULL)
 		client->candidates.need(client->candidates.arg);
-	return (bk_sleep(client->env,
-		    bk_backoff(&c->pause, PAUSE_FIRST, PAUSE_MAX)) == BK_OK);
+	return (bk_sleep(client->env, pause) == BK_OK);
 }
 
 static void
@@ -212,50 +207,28 @@ static const struct bk_walk_ops ops = {
 /* The functions below run in the cursor's fiber. */
 
 static enum bk_status
-skip_older_entries(struct bk_log_cursor *c, size_t listed)
+read_ledger(void *arg, struct bk_named_log_ledger ledger)
 {
-	struct bk_entry_span span;
-	enum bk_status status =
-	    bk_ranges_search(&c->ranges, listed, c->walk.next, &span);
-
-	if (status == BK_OK)
-		c->walk.next = MAX(c->walk.next, span.first);
-	return (status);
-}
-
-/* Return whether reading ends in this ledger, after c->ranges.last_size entries. */
-static bool
-has_fixed_end(const struct bk_log_cursor *c, size_t listed)
-{
-	return (listed + 1 == c->ranges.n && c->ranges.last_size >= 0);
-}
-
-/* `listed` is the ledger's index in c->ranges. */
-static enum bk_status
-read_ledger(struct bk_log_cursor *c, int64_t ledger_id, size_t listed,
-    bool *unconfirmed)
-{
+	struct bk_log_cursor *c = arg;
 	struct bk_walk *w = &c->walk;
-	enum bk_status status = bk_walk_open_ledger(w, ledger_id);
+	struct bk_entry_span span;
+	enum bk_status status = BK_OK;
 
-	w->next = c->first;
-	*unconfirmed = has_fixed_end(c, listed) && c->unconfirmed_end;
-	if (status == BK_OK && w->follow == BK_FOLLOW_NONE && !*unconfirmed)
-		status = bk_walk_confirm_end(w, unconfirmed);
-	if (status == BK_OK && c->ranges.since != INT64_MIN)
-		status = skip_older_entries(c, listed);
-	if (status == BK_OK && has_fixed_end(c, listed))
+	(void)ledger;
+	if (w->follow == BK_FOLLOW_NONE && !c->unconfirmed)
+		status = bk_walk_confirm_end(w, &c->unconfirmed);
+	if (status == BK_OK && c->ranges.since != INT64_MIN &&
+	    (status = bk_ranges_search(&c->ranges, c->loop.at.ledger, w->next,
+		 &span)) == BK_OK)
+		w->next = MAX(w->next, span.first);
+	if (status == BK_OK && c->at_end)
 		status = bk_walk_read_to(w, c->ranges.last_size - 1);
 	else if (status == BK_OK &&
 	    (status = bk_walk_read(w, INT64_MAX)) == BK_OK)
 		status = bk_walk_follow(w, INT64_MAX);
 	if (status == BK_OK && bk_walk_end_is_lost(w))
 		enqueue(c, BK_CURSOR_LOST, NULL);
-	bk_walk_close_ledger(w);
-	if (status != BK_ENOLEDGER || w->chain == NULL)
-		return (status);
-	on_truncated(c);
-	return (BK_OK);
+	return (status);
 }
 
 /* Announce the ledgers from the current one to the end of its page of the log's
@@ -269,7 +242,7 @@ expect_page(struct bk_log_cursor *c, struct bk_named_log_ledger ledger)
 	size_t n = 0;
 
 	c->expected_end = end;
-	if (ids != NULL && c->first == 0)
+	if (ids != NULL && c->loop.at.entry == 0)
 		ids[n++] = ledger.ledger_id;
 	while (ids != NULL && ledger.position + 1 < end &&
 	    bk_named_log_reader_at(c->walk.chain, ledger.position + 1,
@@ -282,43 +255,46 @@ expect_page(struct bk_log_cursor *c, struct bk_named_log_ledger ledger)
 }
 
 static void
+on_opening(void *arg, struct bk_named_log_ledger ledger)
+{
+	struct bk_log_cursor *c = arg;
+
+	c->at_end = bk_log_loop_has_fixed_end(&c->loop);
+	c->unconfirmed = c->at_end && c->unconfirmed_end;
+	if (c->walk.chain != NULL && ledger.position >= c->expected_end)
+		expect_page(c, ledger);
+}
+
+static bool
+is_over(void *arg)
+{
+	const struct bk_log_cursor *c = arg;
+
+	return (c->at_end || c->unconfirmed);
+}
+
+static const struct bk_loop_ops loop_ops = {
+    .is_over = is_over,
+    .opening = on_opening,
+    .read = read_ledger,
+    .deleted = on_truncated,
+};
+
+static void
 read_log(void *arg)
 {
 	struct bk_log_cursor *c = arg;
-	struct bk_named_log_ledger ledger;
-	enum bk_status status = BK_OK;
-	bool unconfirmed = false;
-	size_t listed = c->ranges.n;
+	enum bk_status status;
 
-	while (status == BK_OK && !c->out_of_memory && !unconfirmed &&
-	    !has_fixed_end(c, listed)) {
-		status = bk_walk_next_ledger(&c->walk, c->index, &ledger);
-		if (status == BK_ENOENTRY) {
-			status = BK_OK;
-			break;
-		}
-		if (status != BK_OK)
-			break;
-		if (ledger.position != c->index)
-			c->first = 0;
-		c->index = ledger.position + 1;
-		listed = bk_ranges_index(&c->ranges, ledger.position);
-		if (!bk_ranges_excludes(&c->ranges, listed)) {
-			if (c->walk.chain != NULL &&
-			    ledger.position >= c->expected_end)
-				expect_page(c, ledger);
-			status = read_ledger(c, ledger.ledger_id, listed,
-			    &unconfirmed);
-		}
-		c->first = 0;
-	}
+	c->loop.at.ledger = bk_ranges_index(&c->ranges, c->loop.position);
+	status = bk_log_loop_run(&c->loop);
 	bk_walk_close(&c->walk);
 	c->status = c->out_of_memory ? BK_ENOMEM : status;
 	if (c->status != BK_OK)
 		c->outcome = BK_CURSOR_FAILED;
 	else
 		c->outcome =
-		    unconfirmed ? BK_CURSOR_UNCONFIRMED : BK_CURSOR_END;
+		    c->unconfirmed ? BK_CURSOR_UNCONFIRMED : BK_CURSOR_END;
 	bk_event_signal(&c->arrived);
 }
 
@@ -335,21 +311,22 @@ find_start(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 
 	if (p->start == BK_START_POSITION) {
 		status = bk_walk_locate(w, p->from, &ledger);
-		c->index = ledger.position;
-		c->first = p->from.entry_id;
+		c->loop.position = ledger.position;
+		c->loop.at.entry = p->from.entry_id;
 		return (status);
 	}
 	if (w->chain != NULL) {
-		c->index = bk_named_log_reader_chain(w->chain)->first;
+		c->loop.position = bk_named_log_reader_chain(w->chain)->first;
 		count = bk_named_log_reader_chain(w->chain)->count;
 	}
-	if (p->start != BK_START_END || c->index >= count)
+	if (p->start != BK_START_END || c->loop.position >= count)
 		return (BK_OK);
-	c->index = count - 1;
-	if ((status = bk_walk_ledger_at(w, c->index, &ledger)) == BK_OK &&
+	c->loop.position = count - 1;
+	if ((status = bk_walk_ledger_at(w, c->loop.position, &ledger)) ==
+		BK_OK &&
 	    (status = bk_walk_open_ledger(w, ledger.ledger_id)) == BK_OK &&
 	    (status = bk_walk_confirm_end(w, &unconfirmed)) == BK_OK)
-		c->first = bk_reader_lac(w->reader) + 1;
+		c->loop.at.entry = bk_reader_lac(w->reader) + 1;
 	bk_walk_close_ledger(w);
 	return (status == BK_ENOLEDGER && w->chain != NULL ? BK_OK : status);
 }
@@ -374,8 +351,8 @@ select_entries(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 		status = p->start == BK_START_LAST ?
 		    bk_ranges_last(r, p->last, &at) :
 		    bk_ranges_first(r, &(int64_t){0}, &at);
-		c->index = r->items[at.ledger].position;
-		c->first = at.entry;
+		c->loop.position = r->items[at.ledger].position;
+		c->loop.at.entry = at.entry;
 	}
 	if (follows)
 		r->last_size = -1;
@@ -416,6 +393,7 @@ bk_log_cursor_open(struct bk_client *client,
 	    .width = BK_AHEAD_WIDTH,
 	    .last_size = -1,
 	};
+	c->loop = (struct bk_log_loop){&c->ranges, &loop_ops, .arg = c};
 	if (p->name != NULL) {
 		(void)strlcpy(c->name, p->name, sizeof(c->name));
 		c->walk.name = c->name;
