@@ -195,6 +195,7 @@ static const struct target_writer_events writer_events = {
     .failed = on_writer_failed,
     .rewind = appender_rewind,
     .describe = appender_describe,
+    .may_continue = appender_may_continue,
 };
 
 /* The functions below are the retry loop and its steps. */

@@ -110,9 +110,11 @@ int appender_resend(struct appender *a);
  * which are now stored. That includes the entries of earlier ledgers. */
 void appender_pop_stored(struct appender *a, int64_t ledger_id,
     int64_t entry_id);
-/* The callbacks `rewind` and `describe` of struct target_writer_events. */
+/* The callbacks `rewind`, `describe` and `may_continue` of struct target_writer_events. */
 void appender_rewind(void *arg);
 enum bk_status appender_describe(void *arg,
     const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
+bool appender_may_continue(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next);
 
 #endif

@@ -4,12 +4,19 @@
  */
 #include "bk-add/append/appender_impl.h"
 
+#include "bk-add/position/continue.h"
 #include "bk-add/position/position.h"
 #include "client/ledger/ledger_times.h"
+#include "crypto/encrypt.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <sys/param.h>
+
+/* With --reuse-ledger, this custom metadata has the id of the ledger's encryption key. */
+#define KEY_ID_KEY "bk.seal.key"
 
 bool
 appender_has_in_flight(const struct appender *a)
@@ -173,6 +180,15 @@ appender_rewind(void *arg)
 	a->rewound = true;
 }
 
+static int
+record_key_id(const struct bk_keyring *keyring, struct bk_ledger_meta *m)
+{
+	char text[24];
+	int n = snprintf(text, sizeof(text), "%" PRIu32, keyring->keys[0].id);
+
+	return (bk_ledger_meta_set_custom(m, KEY_ID_KEY, text, (size_t)n));
+}
+
 enum bk_status
 appender_describe(void *arg, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
@@ -183,9 +199,30 @@ appender_describe(void *arg, const struct bk_ledger_meta *previous,
 	if (a->o->feed.input.framing.line_time &&
 	    bk_ledger_mark_line_times(next, 0) == -1)
 		return (BK_ENOMEM);
+	if (a->o->reuse_ledger && a->o->params.keyring != NULL &&
+	    record_key_id(a->o->params.keyring, next) == -1)
+		return (BK_ENOMEM);
 	if (status != BK_OK || a->tracker == NULL ||
 	    (a->state == OPENING && appender_is_all_stored(a)))
 		return (status);
 	a->roll_deferred |= a->rewound && needs_ledger(a);
 	return (a->tracker->describe(a->input, previous, next));
+}
+
+bool
+appender_may_continue(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct appender *a = arg;
+	struct bk_ledger_times times;
+
+	if (bk_ledger_has_line_times(previous) !=
+		bk_ledger_has_line_times(next) ||
+	    bk_ledger_meta_number(previous, KEY_ID_KEY) !=
+		bk_ledger_meta_number(next, KEY_ID_KEY) ||
+	    !position_continue(previous, next))
+		return (false);
+	if (previous->last_entry >= 0 && bk_ledger_times_get(previous, &times))
+		a->times.parked_ms = times.max_ms;
+	return (true);
 }

@@ -1,6 +1,8 @@
 /* backward.c - steps back through a log's list of ledgers, and reads each ledger's metadata. */
 #include "bk-add/append/backward.h"
 
+#include "client/ledger/parked.h"
+
 void
 backward_open(struct backward *b, struct bk_runtime *s, const char *name,
     enum deleted_ledger deleted)
@@ -51,8 +53,10 @@ backward_next(struct backward *b)
 	while (step(b))
 		if (note_result(b,
 			bk_ledger_read(&b->s->tree, b->at.ledger_id,
-			    BK_NO_WATCH, &b->meta, NULL)))
+			    BK_NO_WATCH, &b->meta, NULL))) {
+			b->is_parked = bk_parked_view_closed(&b->meta);
 			return (true);
+		}
 	return (false);
 }
 

@@ -21,6 +21,8 @@ struct backward {
 	enum bk_status status;
 	/* The following describe the current ledger, until the next call. */
 	struct bk_named_log_ledger at;
+	/* True if the ledger is parked. `meta` then shows it as closed at its note. */
+	bool is_parked;
 	bool is_last;               /* True if it is the log's newest ledger. */
 	struct bk_ledger_meta meta; /* Set by backward_next(). */
 	struct bk_reader *reader;   /* Set by backward_next_reader(). */

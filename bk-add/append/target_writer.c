@@ -94,8 +94,18 @@ describe(void *arg, const struct bk_ledger_meta *previous,
 	return (w->events.describe(w->arg, previous, next));
 }
 
+static bool
+may_continue(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct target_writer *w = arg;
+
+	return (w->events.may_continue(w->arg, previous, next));
+}
+
 static const struct bk_named_log_events name_events = {
     .describe = describe,
+    .may_continue = may_continue,
     .rewind = on_rewind,
     .acked = on_ledger_acked,
     .writable = on_writable,
@@ -147,6 +157,7 @@ open_name(struct target_writer *w, bool fence, bool continues,
 	    .roll_age = w->o->roll_time,
 	    .keep_bytes = w->o->keep_size,
 	    .keep_age_ms = w->o->keep_time / BK_MS,
+	    .reuse = w->o->reuse_ledger ? &bk_ledger_reuse : NULL,
 	};
 
 	if (p.ledger.ensemble_size != 0 || p.ledger.write_quorum != 0 ||

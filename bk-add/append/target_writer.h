@@ -29,6 +29,9 @@ struct target_writer_events {
 	 * struct bk_named_log_events. */
 	enum bk_status (*describe)(void *arg,
 	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
+	/* Decides whether to continue a parked ledger; see struct bk_named_log_events. */
+	bool (*may_continue)(void *arg, const struct bk_ledger_meta *previous,
+	    struct bk_ledger_meta *next);
 };
 
 /*

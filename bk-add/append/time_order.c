@@ -70,6 +70,8 @@ time_order_choose(struct time_order *t, const struct bk_entry_time *time)
 	} else if (change > 0) {
 		t->previous_ms = time->ms;
 	}
+	if (t->parked_ms - t->previous_ms <= BK_TIME_SLACK_MS)
+		t->previous_ms = MAX(t->previous_ms, t->parked_ms);
 	return (rounded(t, t->previous_ms));
 }
 
@@ -79,6 +81,7 @@ time_order_accept(struct time_order *t, const struct bk_entry_time *time,
 {
 	if (time->begins_file && t->o->resume == NULL)
 		time_order_end(t);
+	t->parked_ms = 0;
 	t->lacks_times = time->origin == BK_TIME_NONE_YET;
 	if (time->origin == BK_TIME_FUTURE)
 		warn_moved(t,

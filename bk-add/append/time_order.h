@@ -11,6 +11,8 @@
 struct time_order {
 	const struct options *o;
 	int64_t previous_ms;
+	/* The last time in a continued ledger, until an entry is accepted, or 0. */
+	int64_t parked_ms;
 	/* The monotonic times at which the latest steps stop counting. */
 	int64_t steps[TIME_STEPS_MAX];
 	unsigned oldest_step;

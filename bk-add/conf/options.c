@@ -27,7 +27,7 @@ static struct {
 	struct bk_opt_list matches, rotations, excluded;
 	const char *rotated, *match, *host, *metrics;
 	bool dry_run, fence, resume, follow, journal;
-	bool history;
+	bool history, reuse_ledger;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 	int64_t keep_size, keep_time, ready_fd;
 	struct listen_options listen;
@@ -122,6 +122,8 @@ static struct bk_opt table[] = {
     {0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 	&given.roll_time, .arg = "TIME",
 	.help = "start a new ledger after TIME"},
+    {0, "reuse-ledger", BK_OPT_FLAG, BK_OPT_BRIEF, &given.reuse_ledger,
+	.help = "continue the ledger of the previous run", .added = 5},
     {0, "keep-size", BK_OPT_SIZE, BK_OPT_RETENTION | BK_OPT_NONE | BK_OPT_BRIEF,
 	&given.keep_size, .arg = "SIZE",
 	.help = "a new log retains only the newest SIZE bytes"},
@@ -262,7 +264,7 @@ reject_new_ledger_options(const struct options *o)
 {
 	static const char *const fixed[] = {"ensemble", "write-quorum",
 	    "ack-quorum", "digest", "roll-size", "roll-time", "keep-size",
-	    "keep-time"};
+	    "keep-time", "reuse-ledger"};
 
 	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
 		if (bk_opt_find(&program, fixed[i])->origin == BK_FROM_LINE)
@@ -452,6 +454,7 @@ options_parse(struct options *o, int argc, char **argv)
 	/* The entries in flight may have to be sent to the log's next ledger. */
 	o->feed.keep |= o->is_name;
 	o->fence = given.fence;
+	o->reuse_ledger = given.reuse_ledger && !o->journal;
 	o->dry_run = given.dry_run;
 	o->roll_size = given.roll_size;
 	o->roll_time = given.roll_time;

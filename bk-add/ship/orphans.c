@@ -113,7 +113,8 @@ is_gone(struct survey *s, const struct origin *origin)
 static bool
 is_empty(struct backward *b)
 {
-	while (b->meta.state == BK_LEDGER_CLOSED && b->meta.last_entry < 0)
+	while (b->meta.state == BK_LEDGER_CLOSED && !b->is_parked &&
+	    b->meta.last_entry < 0)
 		if (!backward_next(b))
 			return (b->status == BK_OK);
 	return (false);

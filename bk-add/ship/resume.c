@@ -238,7 +238,7 @@ check_origin(struct search *search, const struct bk_ledger_meta *m)
 	return (from->place == origin.place);
 }
 
-/* Close a ledger that a crash has left open in the predecessor, and update `m`. */
+/* Close a ledger that is still open in the predecessor, and update `m`. */
 static enum bk_status
 close_inherited(const struct search *search, struct bk_ledger_meta *m)
 {
@@ -338,8 +338,9 @@ examine(struct search *search, struct bk_ledger_meta *m)
 	}
 	if (*r->found_key == '\0' && !check_origin(search, m))
 		return (BK_OK);
-	if (m->state != BK_LEDGER_CLOSED && search->predecessor != NULL &&
-	    !is_read_only && (status = close_inherited(search, m)) != BK_OK)
+	if ((m->state != BK_LEDGER_CLOSED || search->walk.is_parked) &&
+	    search->predecessor != NULL && !is_read_only &&
+	    (status = close_inherited(search, m)) != BK_OK)
 		return (status);
 	if (m->state != BK_LEDGER_CLOSED && search->walk.is_last) {
 		/* The ledger's end is unknown. Opening the log will recover and
@@ -353,7 +354,7 @@ examine(struct search *search, struct bk_ledger_meta *m)
 	} else {
 		status = bk_position_measure(&r->s->client,
 		    search->walk.at.ledger_id, r->o->params.keyring,
-		    !is_read_only, m);
+		    !is_read_only && !search->walk.is_parked, m);
 	}
 	if (status == BK_OK && *r->found_key == '\0' &&
 	    search->predecessor != NULL)

@@ -111,9 +111,18 @@ on_drained(void *arg)
 	bk_writer_notify(arg);
 }
 
+static void
+on_lost(void *arg)
+{
+	struct bk_writer *w = arg;
+
+	w->lost_member = true;
+	bk_writer_on_member_lost(w);
+}
+
 static const struct bk_pipeline_events pipeline_events = {
     .advanced = on_advanced,
-    .lost = bk_writer_on_member_lost,
+    .lost = on_lost,
     .fatal = on_fatal,
     .idle = on_idle,
     .drained = on_drained,

@@ -14,6 +14,7 @@
  */
 #include "client/ledger/writer_impl.h"
 
+#include "client/ledger/parked.h"
 #include "meta/underrep/underrep.h"
 
 #include <assert.h>
@@ -72,10 +73,24 @@ set_closed(const struct bk_writer *w, struct bk_ledger_meta *m)
 		    w->c->env->ops->wall_ms(w->c->env));
 }
 
+/* Return false if the ledger must be closed instead. */
+static bool
+set_parked(const struct bk_writer *w, struct bk_ledger_meta *m)
+{
+	struct bk_parked note = {.last_entry = bk_writer_lac(w),
+	    .length = bk_writer_length(w),
+	    .parked_ms = w->c->env->ops->wall_ms(w->c->env)};
+
+	bk_ledger_meta_remove_custom(m, BK_CLAIM_KEY);
+	return (w->parks && bk_ledger_meta_custom(m, BK_CLOSE_KEY) == NULL &&
+	    bk_writer_times(w, &note.times) && bk_parked_set(m, &note) == 0);
+}
+
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_writer *w = arg;
+	struct bk_parked note;
 
 	*status = BK_ECANCELED;
 	if (w->status != BK_OK)
@@ -87,10 +102,14 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	    m->length == bk_writer_length(w) &&
 	    m->ensemble_size >= w->meta.ensemble_size)
 		return (BK_UPDATE_DONE);
+	if (w->parks && bk_parked_decode(m, &note) &&
+	    note.last_entry == bk_writer_lac(w))
+		return (BK_UPDATE_DONE);
 	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
 	assert(bk_pipeline_pending(&w->pipeline) == 0 || w->pipeline.stopped);
-	set_closed(w, m);
+	if (!set_parked(w, m))
+		set_closed(w, m);
 	return (BK_UPDATE_WRITE);
 }
 
@@ -161,6 +180,7 @@ store_close(void *arg)
 	enum bk_status status;
 
 	assert(w->closing && !w->closed);
+	w->parks = w->prepare_parking != NULL && w->prepare_parking(w);
 	while (bk_writer_outlasts(w->c,
 		   status = bk_writer_update(w, mark_closed, &m, &version)) &&
 	    w->status == BK_OK && bk_sleep(w->c->env, RETRY_DELAY) == BK_OK)
@@ -240,7 +260,8 @@ bk_writer_close_step(struct bk_writer *w)
 		linger(w);
 		return;
 	}
-	if (bk_pipeline_pending(&w->pipeline) > 0 || w->change.running)
+	if (bk_pipeline_pending(&w->pipeline) > 0 || w->change.running ||
+	    (w->prepare_parking != NULL && !bk_pipeline_settled(&w->pipeline)))
 		return;
 	w->close_running = true;
 	if (bk_fiber_start(w->c->env, &w->closer, store_close, w) != BK_OK)

@@ -78,6 +78,11 @@ struct bk_writer {
 	bool untimed;                    /* an entry has no timestamp */
 	bool closing;                    /* bk_writer_close() has been called */
 	bool close_running;
+	bool lost_member; /* a bookie has failed, so it may lack entries */
+	/* If not NULL, this blocking function runs once the bookies have settled. Its
+	 * result, `parks`, makes the close store a note instead of the state CLOSED. */
+	bool (*prepare_parking)(struct bk_writer *w);
+	bool parks;
 	struct bk_fiber *closer; /* stores the state CLOSED */
 	/* True if another client closed the ledger and kept every acknowledged
 	 * entry. bk_writer_close() then reports EFENCED instead of ECLOSED. */

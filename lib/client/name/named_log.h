@@ -22,6 +22,9 @@
 
 /* The declarations below are for writing to a named log. */
 
+/* The code that parks and claims ledgers. Only programs that name it are linked with it. */
+extern const struct bk_ledger_reuse bk_ledger_reuse;
+
 struct bk_named_log_params {
 	const char *name;
 	/* Parameters of each ledger. Quorum sizes of 0 select the log's
@@ -46,6 +49,9 @@ struct bk_named_log_params {
 	int64_t roll_age;
 	/* The retention limits of the log if this writer creates it, or 0. */
 	int64_t keep_bytes, keep_age_ms;
+	/* With &bk_ledger_reuse, the writer continues a parked ledger and parks its last
+	 * one (parked.h), except in a byte stream or a log that counts its ledgers. */
+	const struct bk_ledger_reuse *reuse;
 };
 
 struct bk_named_log_writer;
@@ -82,6 +88,11 @@ struct bk_named_log_events {
 	 */
 	enum bk_status (*describe)(void *arg,
 	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
+	/* Called after describe() if `previous` only appears closed, and is in fact parked.
+	 * Returns whether the entries may be added to it. The keys of `next`, which the
+	 * callback may adjust, are then set in that ledger. NULL stands for true. */
+	bool (*may_continue)(void *arg, const struct bk_ledger_meta *previous,
+	    struct bk_ledger_meta *next);
 };
 
 /*

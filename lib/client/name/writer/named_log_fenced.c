@@ -12,12 +12,23 @@
 #include "client/name/writer/named_log_writer_impl.h"
 
 #include "base/log/log.h"
+#include "client/ledger/parked.h"
 #include "client/ledger/recover.h"
 
 #include <assert.h>
 #include <inttypes.h>
 
 #define RETRY_DELAY (250 * BK_MS)
+
+/* Return whether this writer has claimed the open ledger `m`. Its bookies may have been
+ * fenced before that, by a recovery that a rolled-back metadata store has forgotten. */
+static bool
+has_claimed(const struct bk_ledger_meta *own, const struct bk_ledger_meta *m)
+{
+	int64_t token = bk_ledger_meta_number(own, BK_CLAIM_KEY);
+
+	return (token != -1 && token == bk_ledger_meta_number(m, BK_CLAIM_KEY));
+}
 
 /* Return BK_OK if the ledger is being recovered or is closed, and no client has
  * recorded that the writer must stop. The caller frees `m`. */
@@ -32,7 +43,8 @@ read_fenced(const struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 		status = bk_ledger_read(w->client->tree,
 		    bk_writer_ledger(w->writer), BK_NO_WATCH, m, NULL);
 	if (status == BK_OK &&
-	    (m->state == BK_LEDGER_OPEN || m->ncustom != own->ncustom))
+	    ((m->state == BK_LEDGER_OPEN && !has_claimed(own, m)) ||
+		m->ncustom != own->ncustom))
 		return (BK_EFENCED);
 	return (status);
 }

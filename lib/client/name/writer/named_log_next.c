@@ -216,6 +216,16 @@ create_ledger(struct bk_named_log_writer *w)
 	return (status);
 }
 
+static void
+accept_adds(struct bk_named_log_writer *w)
+{
+	bk_named_log_use_settings(w, &bk_writer_lock_chain(w->lock)->chain);
+	bk_named_log_reset_meters(w);
+	w->step = WRITING;
+	w->add_waits = w->was_fenced = false;
+	bk_named_log_trim(w);
+}
+
 /* Append the new ledger to the log, and accept adds. */
 static enum bk_status
 append_ledger(struct bk_named_log_writer *w)
@@ -231,11 +241,7 @@ append_ledger(struct bk_named_log_writer *w)
 	} while (bk_named_log_retry(w, &status));
 	if (status != BK_OK || (status = w->writer_status) != BK_OK)
 		return (status);
-	bk_named_log_use_settings(w, &bk_writer_lock_chain(w->lock)->chain);
-	bk_named_log_reset_meters(w);
-	w->step = WRITING;
-	w->add_waits = w->was_fenced = false;
-	bk_named_log_trim(w);
+	accept_adds(w);
 	return (BK_OK);
 }
 
@@ -280,6 +286,15 @@ bk_named_log_first_ledger(struct bk_named_log_writer *w)
 	enum bk_status status = BK_OK;
 
 	assert(w->step == OPENING && w->lock != NULL);
+	if (bk_named_log_reuses(w) && !w->has_previous &&
+	    w->last_ledger != -1 &&
+	    (status = w->params.reuse->claim(w, &writer_events)) != BK_OK)
+		return (status);
+	if (w->writer != NULL) {
+		join_run(w, &w->previous);
+		accept_adds(w);
+		return (BK_OK);
+	}
 	if (!w->has_previous ||
 	    w->last_ledger !=
 		bk_chain_last_ledger(bk_writer_lock_chain(w->lock)))

@@ -18,6 +18,7 @@
 #include "client/name/writer/named_log_writer_impl.h"
 
 #include "client/core/placement.h"
+#include "client/ledger/parked.h"
 
 #include <assert.h>
 #include <sys/param.h>
@@ -43,7 +44,11 @@ is_full(const struct bk_roll_meter *m)
 static int64_t
 time_left(const struct bk_roll_meter *m, int64_t now)
 {
-	return (m->limit.age > 0 ? m->limit.age - (now - m->began) : INT64_MAX);
+	int64_t age = m->small_age > 0 && m->bytes < BK_PARKED_LARGE ?
+	    m->small_age :
+	    m->limit.age;
+
+	return (age > 0 ? age - (now - m->began) : INT64_MAX);
 }
 
 static bool
@@ -217,6 +222,10 @@ bk_named_log_on_timer(void *arg)
 static void
 count(struct bk_named_log_writer *w, size_t entries, size_t bytes)
 {
+	/* The age limit is shorter from this size on. */
+	if (w->ledger.small_age > 0 && w->ledger.bytes < BK_PARKED_LARGE &&
+	    w->ledger.bytes + (int64_t)bytes >= BK_PARKED_LARGE)
+		bk_named_log_set_timer(w, 0);
 	w->ledger.entries += (int64_t)entries;
 	w->ledger.bytes += (int64_t)bytes;
 	w->run.entries += (int64_t)entries;
@@ -270,10 +279,14 @@ void
 bk_named_log_reset_meters(struct bk_named_log_writer *w)
 {
 	int64_t now = bk_now(w->client->env);
+	int64_t began = w->step == OPENING ? now - w->claimed_age : now;
 
-	restart(&w->ledger, now);
+	restart(&w->ledger, began);
 	if (!bk_named_log_continues_run(w) || w->step == OPENING)
-		restart(&w->run, now);
+		restart(&w->run, began);
+	/* A claimed ledger already has entries. */
+	count(w, bk_clamp_size(bk_writer_lac(w->writer) + 1),
+	    bk_clamp_size(bk_writer_length(w->writer)));
 	if (!bk_named_log_continues_run(w))
 		w->run_position = w->settings.count - 1;
 	w->postponed = w->wants_roll = false;
@@ -296,6 +309,13 @@ bk_named_log_use_settings(void *arg, const struct bk_chain *settings)
 		w->run.limit = bk_named_log_user_limit(&w->params, settings);
 	w->ledger.limit = bk_named_log_automatic_limit(&w->params, settings,
 	    w->writer != NULL ? bk_writer_space(w->writer) : INT64_MAX);
+	w->ledger.small_age = 0;
+	if (bk_named_log_reuses(w) && w->ledger.limit.age > 0)
+		w->ledger.small_age = BK_MS *
+		    bk_parked_age_limit(
+			&(struct bk_chain){
+			    .keep_age_ms = settings->keep_age_ms},
+			0);
 	/* A paused writer's last ledger can only expire once it has a successor. */
 	if (w->step == WRITING || (w->step == PAUSED && gains_age_limit))
 		bk_named_log_set_timer(w, 0);

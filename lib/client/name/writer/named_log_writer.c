@@ -12,6 +12,7 @@
 #include "client/core/credentials.h"
 #include "client/core/permission.h"
 #include "client/core/placement.h"
+#include "client/ledger/parked.h"
 #include "client/ledger/recover.h"
 #include "crypto/encrypt.h"
 
@@ -156,7 +157,7 @@ may_lock(void *arg, const struct bk_chain_snapshot *at)
 		    sizeof(checks) / sizeof(*checks));
 	/* Generate the first ledger's id while the lock is being taken. The lock
 	 * is granted only if `at` is current, so the log has no higher id. */
-	if (status == BK_OK && exists)
+	if (status == BK_OK && exists && !bk_parked_get(&w->previous, NULL))
 		bk_ahead_start(&w->id_queue, &w->id_job, w);
 	return (status);
 }
@@ -383,8 +384,11 @@ await_job(struct bk_named_log_writer *w, struct bk_fiber *const *job)
 static enum bk_status
 close_last_ledger(struct bk_named_log_writer *w)
 {
-	enum bk_status status = bk_writer_finish(w->writer);
+	enum bk_status status;
 
+	if (bk_named_log_reuses(w) && w->settings.roll_requested == 0)
+		w->params.reuse->park_on_close(w->writer);
+	status = bk_writer_finish(w->writer);
 	if (bk_named_log_is_fence(status))
 		status = bk_named_log_settle_fenced(w, status);
 	return (status);

@@ -1,7 +1,7 @@
 /*
  * named_log_writer_impl.h - the state of a named log's writer, shared by
- * named_log_writer.c, named_log_rollover.c, named_log_next.c and
- * named_log_fenced.c.
+ * named_log_writer.c, named_log_rollover.c, named_log_next.c,
+ * named_log_reuse.c and named_log_fenced.c.
  */
 #ifndef BK_NAMED_LOG_WRITER_IMPL_H
 #define BK_NAMED_LOG_WRITER_IMPL_H
@@ -39,8 +39,18 @@ enum bk_roll_cause {
  * measures the data added and the time passed against them. */
 struct bk_roll_meter {
 	struct bk_roll_limit limit;
+	/* If not 0, this replaces limit.age below BK_PARKED_LARGE bytes. */
+	int64_t small_age;
 	int64_t began;
 	int64_t entries, bytes;
+};
+
+struct bk_ledger_reuse {
+	/* Set w->writer and w->previous if the log's last ledger can be claimed. Not
+	 * claiming it is no error. This blocks. */
+	enum bk_status (*claim)(struct bk_named_log_writer *w,
+	    const struct bk_writer_events *events);
+	void (*park_on_close)(struct bk_writer *w);
 };
 
 struct bk_named_log_writer {
@@ -72,6 +82,8 @@ struct bk_named_log_writer {
 	 * lock, or -1, and the job that generates the id of the next one. */
 	int64_t last_ledger, id_range, first_id;
 	bool has_id_range;
+	int64_t
+	    claimed_age; /* the age of the ledger when it was claimed, or 0 */
 	struct bk_ahead id_queue;
 	struct bk_ahead_job id_job;
 
@@ -145,7 +157,7 @@ void bk_named_log_on_timer(void *arg);
 
 /* The functions below are in named_log_next.c. */
 
-/* Recover the log's last ledger, if there is one, and append a new ledger. This
+/* Claim the log's last ledger, or else recover it and append a new ledger. This
  * blocks. */
 enum bk_status bk_named_log_first_ledger(struct bk_named_log_writer *w);
 /* Start to close the current ledger, if there is one, and to append a new
@@ -192,6 +204,13 @@ static inline void
 bk_named_log_stop_timer(struct bk_named_log_writer *w)
 {
 	w->client->env->ops->timer_stop(w->timer);
+}
+
+static inline bool
+bk_named_log_reuses(const struct bk_named_log_writer *w)
+{
+	return (w->params.reuse != NULL && !w->params.stream &&
+	    w->settings.keep_count == 0);
 }
 
 /* Return whether the writer has an open ledger that it is not closing. */
