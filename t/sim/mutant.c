@@ -26,6 +26,9 @@ mutant_name(enum mutant m)
 	    [MUTANT_TIME_CHANGED] =
 		"a bookie that changes the time of an entry",
 	    [MUTANT_TIMEOUT_BY_AGE] = "a client whose requests time out by age",
+	    [MUTANT_NOTE_KEPT] =
+		"a metadata store that keeps the note of a claimed ledger",
+	    [MUTANT_END_HIDDEN] = "bookies that hide the entries after a note",
 	};
 
 	return (names[m]);

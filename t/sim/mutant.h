@@ -27,6 +27,8 @@ enum mutant {
 	MUTANT_BATCH_IGNORED,      /* A batch is acked but not stored. */
 	MUTANT_TIME_CHANGED,       /* A bookie changes the time of an add. */
 	MUTANT_TIMEOUT_BY_AGE,     /* Requests time out although data flows. */
+	MUTANT_NOTE_KEPT,  /* The claim of a parked ledger is not stored. */
+	MUTANT_END_HIDDEN, /* Bookies confirm an outdated note. */
 	MUTANTS,
 };
 

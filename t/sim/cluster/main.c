@@ -19,6 +19,7 @@
  *	cluster queues FIRST [LAST] add jobs that never finish (t/sim/hubs/queues.c)
  *	cluster disks FIRST [LAST]  run lost and restored disks (t/sim/life/disks.h)
  *	cluster growth FIRST [LAST] run clusters that gain machines (t/sim/life/growth.h)
+ *	cluster parking FIRST [LAST] run writers that share ledgers (t/sim/life/parking.h)
  *	cluster broken MUTANT FIRST [LAST]    run with a bug from mutant.h
  *	cluster mutants             check that every such bug is detected
  *	cluster regressions         repeat the seeds that have found real bugs
@@ -37,6 +38,7 @@
 #include "t/sim/life/disks.h"
 #include "t/sim/life/growth.h"
 #include "t/sim/life/life.h"
+#include "t/sim/life/parking.h"
 #include "t/sim/mutant.h"
 #include "t/sim/retry/retry.h"
 
@@ -62,6 +64,7 @@ static const struct kind {
     {"queues", hubs_run_queues},
     {"disks", disks_run},
     {"growth", growth_run},
+    {"parking", parking_run},
 };
 static const struct kind *only;
 
@@ -85,16 +88,26 @@ number(const char *text)
 	return ((uint64_t)n);
 }
 
+static uint64_t
+run_for_mutant(enum mutant m, uint64_t seed, bool verbose, char fault[200])
+{
+	if (m == MUTANT_NOTE_KEPT || m == MUTANT_END_HIDDEN)
+		return (parking_run(seed, verbose, fault));
+	return ((m == MUTANT_TIMEOUT_BY_AGE ? slow_run : scenario_run)(seed,
+	    verbose, fault));
+}
+
 /* The seed also selects the kind of run. */
 static uint64_t
 run_seed(uint64_t seed, bool verbose, char fault[200])
 {
 	if (only != NULL)
 		return (only->run(seed, verbose, fault));
-	if (mutant_is(MUTANT_TIMEOUT_BY_AGE) ||
-	    (mutant == MUTANT_NONE && seed % KIND_PERIOD == 7))
+	if (mutant != MUTANT_NONE)
+		return (run_for_mutant(mutant, seed, verbose, fault));
+	if (seed % KIND_PERIOD == 7)
 		return (slow_run(seed, verbose, fault));
-	if (mutant == MUTANT_NONE && seed % 2 == 1)
+	if (seed % 2 == 1)
 		return (life_run(seed, verbose, fault));
 	return (scenario_run(seed, verbose, fault));
 }
@@ -158,8 +171,7 @@ try_mutant(enum mutant m)
 	    mutant_name(m), seed - 1);
 	printf("# seed %" PRIu64 ": %s\n", seed - 1, text);
 	mutant = MUTANT_NONE;
-	(void)(m == MUTANT_TIMEOUT_BY_AGE ? slow_run : scenario_run)(seed - 1,
-	    false, text);
+	(void)run_for_mutant(m, seed - 1, false, text);
 	is_str(text, "", "the same seed passes without the bug");
 }
 
@@ -329,7 +341,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | hubs | queues | disks | growth] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
+		    "usage: cluster [life | slow | hubs | queues | disks | growth | parking] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
 	}
 	return (tap_done());
 }

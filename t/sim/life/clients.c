@@ -8,9 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
-/* Build entry i of a log. It starts with that number. */
-static void
-fill(const struct log *g, int i, uint8_t payload[LIFE_ENTRY_MAX])
+void
+life_fill(const struct log *g, int i, uint8_t payload[LIFE_ENTRY_MAX])
 {
 	uint32_t x = (uint32_t)i;
 
@@ -97,7 +96,7 @@ add_entries(struct writer *w, struct bk_named_log_writer *out)
 		    .size =
 			(size_t)sim_magnitude(w->life->sim, 8, LIFE_ENTRY_MAX),
 		    .run = g->runs};
-		fill(g, g->n, payload);
+		life_fill(g, g->n, payload);
 		if (bk_named_log_writer_add(out, payload, e->size,
 			&e->ledger_id, &e->entry_id) != 0)
 			break;
@@ -213,7 +212,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 		return (false);
 	}
 	skip_to(r, i);
-	fill(g, r->next++, payload);
+	life_fill(g, r->next++, payload);
 	if (e->payload.len != g->entries[i].size ||
 	    memcmp(e->payload.data, payload, e->payload.len) != 0)
 		life_fail(r->life, "safety: %s: entry %d has changed", g->name,

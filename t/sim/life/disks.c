@@ -300,8 +300,8 @@ add_idle_program(struct disks *d, const char *name,
 	return (p);
 }
 
-static void
-set_up(struct disks *d)
+void
+disks_set_up(struct disks *d)
 {
 	struct life *l = d->life;
 
@@ -334,9 +334,6 @@ set_up(struct disks *d)
 	d->command = add_idle_program(d, "operator", NULL, NULL);
 	switch_off(d->newcomer);
 	life_settle(l);
-	if (sim_chance(l->sim, 60))
-		(void)disks_operate(d, create_foreign_ledgers, MINUTE);
-	l->nfaults++;
 }
 
 uint64_t
@@ -347,7 +344,10 @@ disks_run(uint64_t seed, bool verbose, char fault[200])
 	    .reuses_ids = seed % 2 == 1};
 	int rounds;
 
-	set_up(&d);
+	disks_set_up(&d);
+	if (sim_chance(d.life->sim, 60))
+		(void)disks_operate(&d, create_foreign_ledgers, MINUTE);
+	d.life->nfaults++;
 	rounds = 1 +
 	    (d.plot == PLOT_OLD_DISK_RETURNS || sim_chance(d.life->sim, 500));
 	for (; d.round < rounds && fault[0] == '\0'; d.round++)

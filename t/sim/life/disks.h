@@ -73,6 +73,8 @@ struct disks {
 
 /* disks.c: the arguments and the result are as for scenario_run(). */
 uint64_t disks_run(uint64_t seed, bool verbose, char fault[200]);
+/* Create the machines and programs in d->life, and start all bookies but the newcomer. */
+void disks_set_up(struct disks *d);
 
 /* disk_procedures.c: disks_back_up() replaces d->backup with the victim's disk. */
 void disks_back_up(struct disks *d);

@@ -194,6 +194,8 @@ void life_repairer(struct program *p);
 void life_writer(struct program *p);
 void life_setter(struct program *p);
 void life_reader(struct program *p);
+/* Build entry i of a log. It starts with that number. */
+void life_fill(const struct log *g, int i, uint8_t payload[LIFE_ENTRY_MAX]);
 /* Give the machine an empty disk. */
 void life_format(struct machine *m);
 

@@ -1,5 +1,6 @@
 /* mem_tree.c - an in-memory tree of nodes with ZooKeeper's semantics. */
 #include "t/sim/meta/mem_tree.h"
+#include "client/ledger/parked.h"
 #include "t/sim/mutant.h"
 
 #include <err.h>
@@ -494,6 +495,10 @@ mem_tree_set(struct mem_tree *t, const char *path, struct bk_bytes data,
 
 	if (mutant_is(MUTANT_BLIND_SET))
 		op.version = -1;
+	if (mutant_is(MUTANT_NOTE_KEPT) && data.len > 0 &&
+	    memmem(data.data, data.len, BK_CLAIM_KEY, strlen(BK_CLAIM_KEY)) !=
+		NULL)
+		return (pretend_set(t, &op, stat));
 	if (mutant_is(MUTANT_LOST_SET) && version % 4 == 1)
 		return (pretend_set(t, &op, stat));
 	if ((status = do_op(t, &op, 0, 0, &u)) != BK_OK)
