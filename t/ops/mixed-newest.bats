@@ -77,6 +77,21 @@ setup() {
 	done
 }
 
+@test "the release's programs serve, read and continue a log with a parked ledger" {
+	local n
+	old start_bookies 3
+	for n in {1..6}; do
+		echo "$n" >>app.log
+		if ((n == 4)); then
+			old bk-add --resume log app.log
+		else
+			new bk-add --resume --reuse-ledger log app.log
+		fi
+		old bk-read log | cmp - app.log
+	done
+	[ "$(new bk-read -o '%e ' log)" = '0 1 2 0 0 1 ' ]
+}
+
 @test "the release's daemons serve what the current ones have stored" {
 	start_bookies 3
 	start_hub h1 --shards 2

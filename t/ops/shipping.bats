@@ -8,8 +8,8 @@ load ../lib/shell/common
 ship() {
 	local seed
 	for seed in "${@:2}"; do
-		TMPDIR=$dir "$top/t/shipping/run" ${records:+--records} "$1" "$seed" \
-		    >steps 2>&1 3>&- 4>&- ||
+		TMPDIR=$dir "$top/t/shipping/run" ${records:+--records} ${reuse:+--reuse-ledger} \
+		    "$1" "$seed" >steps 2>&1 3>&- 4>&- ||
 		    fail "$(grep -A 5 '^FAILED' steps; tail -n 180 steps)" || return
 	done
 }
@@ -49,6 +49,14 @@ ship() {
 	ship logrotate 1 2
 	ship svlogd 1
 	ship counter 4
+}
+
+# bats test_tags=release
+@test "each line is stored exactly once with --reuse-ledger" {
+	local reuse=yes
+	ship logrotate 1 2 5
+	ship svlogd 1
+	records=yes ship counter 4
 }
 
 # bk-add prints these notices if it happens to start in the middle of a rotation.

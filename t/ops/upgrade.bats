@@ -151,6 +151,13 @@ check_history() {
 	done
 }
 
+check_parked() {
+	echo 3 >>shipped/parked
+	LD_PRELOAD=$build/t/preload/fixed_hostname.so \
+	    bk-add --resume --reuse-ledger parked /proc/self/cwd/shipped/parked
+	[ "$(bk-read -o '%e:%s ' parked)" = '0:1 1:2 2:3 ' ]
+}
+
 @test "bk-add --resume continues exactly where each earlier release stopped" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
@@ -167,6 +174,7 @@ check_history() {
 		bk-read plain-file | cmp - <(seq 30)
 		bk-read --seal key sealed-file | cmp - <(seq 30)
 		[ ! -e shipped/history ] || check_history
+		[ ! -e shipped/parked ] || check_parked
 		remove_cluster
 		count=$((count + 1))
 	done

@@ -28,7 +28,7 @@ from costs import Costs
 from process import (TIMEOUT, Failure, Process, check_survivors, exit_on_signals,
                      kill_all, step, wait_until)
 from rotators import LOGS, MANY, ROTATORS
-from shipper import HAS_RECORDS, NO_FILE_YET, UNTIMED, Shipper, warnings_among
+from shipper import HAS_RECORDS, REUSES_LEDGER, NO_FILE_YET, UNTIMED, Shipper, warnings_among
 from time_skip import await_later_file_time
 
 CATCH_UP_SECONDS = float(os.environ.get("CATCH_UP_SECONDS", TIMEOUT))
@@ -337,7 +337,7 @@ def main() -> int:
     os.system("tail -v bk-add.log rotator.log 2>/dev/null; ls -ilRtr --full-time logs")
     print(f"The files of seed {seed} are in {os.getcwd()}.\n"
           f"Repeat it with: t/shipping/run {'--records ' * HAS_RECORDS}"
-          f"{rotator} {seed} {episodes}")
+          f"{'--reuse-ledger ' * REUSES_LEDGER}{rotator} {seed} {episodes}")
     return 1
 
 

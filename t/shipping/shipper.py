@@ -13,6 +13,7 @@ from rotators import LOGS, Rotator
 from time_skip import SKIP_FILE, skip_time
 
 HAS_RECORDS = "--records" in sys.argv
+REUSES_LEDGER = "--reuse-ledger" in sys.argv
 # A header can be all that a run sees. Lines with old times then follow the present.
 UNTIMED = "|no time found|times were moved" if HAS_RECORDS else ""
 NO_FILE_YET = "does not exist yet|no file matches this pattern yet"
@@ -43,6 +44,8 @@ class Shipper:
             self.operands[:0] = ["--rotated", rotator.elsewhere]
         if HAS_RECORDS:
             self.operands[:0] = ["--line-time", "--multiline"]
+        if REUSES_LEDGER:
+            self.operands[:0] = ["--reuse-ledger"]
         self.process: Process | None = None
         self.messages_seen = 0
         Path("bk-add.log").touch()

@@ -63,6 +63,16 @@ has_released() {
 	[ "$(grep -c 'released the log' add.log)" -ge "$1" ]
 }
 
+@test "with --reuse-ledger, a file that wakes continues its ledger" {
+	echo 1 >logs/x.log
+	touch -d '2 hours ago' logs/x.log
+	start add bk-add -vv -F --reuse-ledger --match 'logs/*.log' 'a.%f'
+	wait_until 60 has_released 1
+	echo 2 >>logs/x.log
+	wait_until 60 has 2
+	[ "$(bk-read -o '%e ' a.x.log)" = '0 1 ' ]
+}
+
 @test "at the descriptor limit, a dormant file gives its descriptor to a busy one" {
 	for n in {1..60}; do
 		echo "$n" >"logs/old$n-file"
