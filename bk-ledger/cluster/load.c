@@ -18,6 +18,7 @@
 #include "bk-ledger/common/rights.h"
 
 #include "base/log/log.h"
+#include "client/index/index_stamp.h"
 #include "config/opt/common.h"
 #include "daemon/inetd.h"
 #include "meta/chain/chain.h"
@@ -222,7 +223,16 @@ load_node(struct bk_runtime *s, struct loading *l, const char *kind,
 		l->kept_shards++;
 		return (EX_OK);
 	}
-	l->adds_ledgers |= status == BK_ENONODE && strcmp(kind, "ledger") == 0;
+	if (status == BK_ENONODE && strcmp(kind, "ledger") == 0) {
+		/* An index may describe another ledger that had this id. */
+		enum bk_status voided = l->adds_ledgers || opt.dry_run ?
+		    BK_OK :
+		    bk_index_void_stamps(&s->tree);
+
+		if (voided != BK_OK)
+			return (bk_runtime_fail(voided, "%s %s", kind, key));
+		l->adds_ledgers = true;
+	}
 	if (status == BK_OK)
 		status = n.old.state == BK_CHAIN_DELETED ?
 		    undelete_chain(s, path, &n) :

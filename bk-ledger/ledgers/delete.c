@@ -15,6 +15,7 @@
 
 #include "base/log/log.h"
 #include "base/text/text.h"
+#include "client/index/index_stamp.h"
 #include "client/name/retention/log_remains.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
@@ -111,7 +112,10 @@ remove_ledger(struct bk_runtime *s, int64_t id, bool is_forced)
 	enum bk_status status =
 	    is_forced ? bk_ledger_mark_forced(&s->tree, id) : BK_OK;
 
-	return (status == BK_OK ? bk_ledger_remove(&s->tree, id) : status);
+	if (status == BK_OK)
+		status = bk_ledger_remove(&s->tree, id);
+	return (status == BK_OK && is_forced ? bk_index_void_stamps(&s->tree) :
+					       status);
 }
 
 static int

@@ -8,10 +8,14 @@
 
 #include "bk-read/select/lookup.h"
 #include "bk-read/select/start.h"
+#include "client/index/index_search.h"
 #include "env/ahead.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
+
+/* To bound the memory of a search, a log with more indexes reads them in its turn. */
+#define EARLY_INDEXES_MAX 8
 
 /* Returns whether the options select each ledger from its first entry on. */
 static bool
@@ -49,6 +53,7 @@ ahead_of_reading(struct selection *s, const struct bk_log_ranges *p,
 	int64_t *ids;
 	size_t n = 0;
 
+	bk_ranges_rule_out(p, b->at.ledger, p->end);
 	if (s->walk->expects_all)
 		return;
 	/* Without -f or -F, the walk has already opened the last ledger. */
@@ -64,16 +69,19 @@ void
 ahead_of_log(struct selection *s, const struct bk_log_ranges *p)
 {
 	/* Without -f or -F, the walk first finds the end of the last ledger. */
-	size_t first = s->o->follow ? 0 : p->n - 1;
+	size_t first = s->o->follow ? 0 : p->n - 1, n = 0;
 	int64_t *ids;
 
 	if (s->walk->ahead != NULL || p->n == 0 || s->o->recover ||
 	    (s->o->follow && !reads_whole_log(s->o)))
 		return;
+	if (reads_whole_log(s->o))
+		bk_ranges_rule_out(p, 0, p->n);
 	ids = calloc(p->n, sizeof(*ids));
 	for (size_t i = 0; ids != NULL && i < p->n; i++)
-		ids[i] = p->items[(first + i) % p->n].ledger_id;
-	expect(s, ids, reads_whole_log(s->o) ? p->n : 1, reads_whole_log(s->o));
+		if (!bk_ranges_excludes(p, (first + i) % p->n))
+			ids[n++] = p->items[(first + i) % p->n].ledger_id;
+	expect(s, ids, reads_whole_log(s->o) ? n : 1, reads_whole_log(s->o));
 	s->walk->expects_all = reads_whole_log(s->o);
 }
 
@@ -95,7 +103,9 @@ ahead_open(struct selection *s)
 		    BK_CHAIN_PAGE) &&
 	    list_ledgers(s, &p) == BK_OK) {
 		lookup_begin(s, &p);
-		ahead_of_log(s, &p);
+		if (s->index == NULL ||
+		    bk_index_search_count(s->index) <= EARLY_INDEXES_MAX)
+			ahead_of_log(s, &p);
 	}
 	bk_ranges_fini(&p);
 	return (status);

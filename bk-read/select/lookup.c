@@ -17,11 +17,18 @@ look_up(void *index, struct bk_named_log_ledger ledger,
 	return (bk_index_search_ledger(index, ledger, meta, candidates));
 }
 
+static bool
+rules_out(void *index, struct bk_named_log_ledger ledger)
+{
+	return (bk_index_search_rules_out(index, ledger));
+}
+
 void
 lookup_begin(struct selection *s, struct bk_log_ranges *p)
 {
 	const struct bk_walk *w = s->walk;
 	struct bk_index_query query = {.client = w->client,
+	    .name = w->name,
 	    .password = w->password,
 	    .keyring = w->keyring};
 
@@ -34,6 +41,10 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 	if (s->index != NULL && !bk_index_search_has_keys(s->index))
 		lookup_end(s);
 	p->look_up = s->index != NULL ? look_up : NULL;
+	/* --range and --cursor depend on the number of entries in each ledger. */
+	if (s->index != NULL && s->o->from == 0 && s->o->to == INT64_MAX &&
+	    s->o->cursor == NULL)
+		p->rules_out = rules_out;
 	p->look_up_arg = s->index;
 	if (s->run->search_began == 0)
 		s->run->search_began = bk_clock_now();

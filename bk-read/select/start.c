@@ -190,6 +190,11 @@ count_remaining(struct selection *s, const struct bk_log_ranges *p,
 
 	if (s->o->by_time || (s->o->matcher != NULL && s->o->last >= 0))
 		return (0);
+	/* Counting would open the ledgers that the index rules out. */
+	bk_ranges_rule_out(p, b->at.ledger, p->n);
+	for (size_t i = b->at.ledger; i < p->n; i++)
+		if (p->items[i].is_ruled_out)
+			return (0);
 	if (p->n > 1)
 		bk_ranges_expect(p, b->at.ledger, p->n, false);
 	for (size_t i = b->at.ledger; i < p->n; i++) {

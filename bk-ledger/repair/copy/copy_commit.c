@@ -2,6 +2,7 @@
 #include "bk-ledger/repair/copy/copy_commit.h"
 
 #include "client/core/lost.h"
+#include "client/index/index_stamp.h"
 #include "meta/underrep/underrep.h"
 
 #include <errno.h>
@@ -160,6 +161,7 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 enum bk_status
 copy_commit_run(struct copy_commit *k)
 {
+	bool loses_entries = k->lost != NULL && k->lost->n > 0;
 	struct bk_ledger_meta m;
 	enum bk_status status;
 
@@ -170,11 +172,15 @@ copy_commit_run(struct copy_commit *k)
 	status = bk_underrep_check_lock(k->c->tree, k->ledger_id);
 	if (status == BK_EHELD || status == BK_ENONODE)
 		return (BK_ESESSION);
+	if (status == BK_OK && loses_entries)
+		status = bk_index_void_stamps(k->c->tree);
 	if (status != BK_OK)
 		return (status);
 	bk_ledger_meta_init(&m);
 	status = bk_ledger_update(k->c->tree, k->ledger_id, update_metadata, k,
 	    &m, &k->version);
+	if (loses_entries)
+		(void)bk_index_void_stamps(k->c->tree);
 	bk_ledger_meta_fini(&m);
 	return (status);
 }

@@ -169,6 +169,12 @@ bk_index_builder_is_full(const struct bk_index_builder *b)
 		b->table.nblocks == BK_INDEX_BLOCKS_MAX));
 }
 
+const struct bk_index_table *
+bk_index_builder_table(const struct bk_index_builder *b)
+{
+	return (&b->table);
+}
+
 /* `next` has the first offset of each page that may still hold a foreign posting. Each
  * swap puts one posting into its page. It does not depend on the previous swap, so
  * that the cache misses overlap. */

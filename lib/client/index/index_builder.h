@@ -10,14 +10,16 @@
 
 struct bk_index_limits {
 	int64_t block_bytes;
-	/* Unindexed ledgers wait until they have this many bytes together. */
+	/* Unindexed ledgers wait until they have this many bytes together, or until
+	 * there are BK_INDEX_MIN_LEDGERS of them. */
 	int64_t min_bytes;
 	/* A segment ends with the block that reaches one of these limits. */
 	int64_t max_bytes;
 	size_t max_keys;
 };
 
-#define BK_INDEX_MIN_BYTES (INT64_C(64) << 20)
+#define BK_INDEX_MIN_BYTES (INT64_C(64) << 10)
+#define BK_INDEX_MIN_LEDGERS 3
 #define BK_INDEX_LIMITS \
 	((struct bk_index_limits){1 << 20, BK_INDEX_MIN_BYTES, 1 << 30, \
 	    10000000})
@@ -35,6 +37,8 @@ int bk_index_builder_add(struct bk_index_builder *b,
     const struct bk_index_source *source, int64_t entry_id,
     struct bk_bytes payload);
 bool bk_index_builder_is_full(const struct bk_index_builder *b);
+const struct bk_index_table *bk_index_builder_table(
+    const struct bk_index_builder *b);
 
 /* End the segment, which must have an entry. Return the number of the index's entries,
  * or 0 if memory runs out. */

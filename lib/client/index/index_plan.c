@@ -3,7 +3,9 @@
 
 #include "base/array.h"
 #include "client/core/lost.h"
+#include "client/index/index_builder.h"
 #include "client/index/index_reader.h"
+#include "client/index/index_stamp.h"
 #include "crypto/encrypt.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/underrep/underrep.h"
@@ -11,6 +13,11 @@
 #include <stdlib.h>
 
 #define WIDTH 16 /* The number of indexes that are examined at once. */
+/* The weight of a segment estimates the work of reading it: its bytes, and LEDGER_WEIGHT
+ * for each ledger. A segment of FINAL_WEIGHT is not merged any more. */
+#define FINAL_WEIGHT (INT64_C(64) << 20)
+#define LEDGER_WEIGHT (FINAL_WEIGHT / BK_INDEX_BLOCKS_MAX)
+#define MERGE_RATIO 3
 
 struct planner {
 	struct bk_client *client;
@@ -23,6 +30,14 @@ struct planner {
 	int64_t run_bytes;
 };
 
+static bool
+is_regular(const struct bk_ledger_meta *m)
+{
+	return (m->state == BK_LEDGER_CLOSED && !bk_lost_is_suspected(m) &&
+	    bk_ledger_meta_custom(m, BK_LOST_KEY) == NULL &&
+	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) == NULL);
+}
+
 /* plan->ledgers has the positions of all ledgers, and is compacted in place. */
 static enum bk_status
 note_ledger(void *arg, struct bk_visit *v)
@@ -33,6 +48,10 @@ note_ledger(void *arg, struct bk_visit *v)
 	    .position = plan->ledgers[v->index].position};
 	struct bk_bytes password = {v->meta.password, v->meta.password_len};
 
+	if ((v->status != BK_OK || !is_regular(&v->meta)) &&
+	    bk_runs_add(&plan->irregular, (int64_t)l.position,
+		(int64_t)l.position) != 0)
+		return (BK_ENOMEM);
 	if (v->status != BK_OK)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
 			BK_OK :
@@ -42,7 +61,10 @@ note_ledger(void *arg, struct bk_visit *v)
 	l.is_encrypted =
 	    bk_ledger_meta_custom(&v->meta, BK_ENCRYPT_MARK) != NULL;
 	l.differs = plan->nledgers > 0 &&
-	    (l.is_encrypted != plan->ledgers[plan->nledgers - 1].is_encrypted ||
+	    (bk_runs_contain(&plan->irregular, (int64_t)l.position) ||
+		bk_runs_contain(&plan->irregular, (int64_t)l.position - 1) ||
+		l.is_encrypted !=
+		    plan->ledgers[plan->nledgers - 1].is_encrypted ||
 		!bk_bytes_equal(password, bk_buf_content(&p->password)));
 	plan->ledgers[plan->nledgers++] = l;
 	bk_buf_consume(&p->password, bk_buf_len(&p->password));
@@ -96,6 +118,19 @@ is_current(const struct bk_index_plan *plan, const struct bk_index_node *node,
 	return (has_ledger);
 }
 
+int64_t
+bk_index_plan_stamp(const struct bk_index_plan *plan,
+    const struct bk_index_node *node, const struct bk_index_table *table)
+{
+	for (size_t i = 0; i < plan->irregular.n; i++)
+		if ((uint64_t)plan->irregular.run[i].first <=
+			node->last.position &&
+		    (uint64_t)plan->irregular.run[i].last >=
+			node->first.position)
+			return (BK_INDEX_NO_STAMP);
+	return (bk_index_stamp(table, plan->epoch));
+}
+
 static bool
 is_marked(const struct bk_tree *tree, int64_t ledger_id)
 {
@@ -109,7 +144,8 @@ is_marked(const struct bk_tree *tree, int64_t ledger_id)
 /* Reading every page in every run would cost too much. A bookie that finds a damaged
  * entry marks the ledger as under-replicated, and only then are all pages read. */
 static enum bk_status
-check_index(const struct planner *p, const struct bk_index_node *node)
+check_index(const struct planner *p, const struct bk_index_node *node,
+    struct bk_plan_index *index)
 {
 	struct bk_index_table table = {0};
 	struct bk_keyring *keyring = NULL;
@@ -129,6 +165,11 @@ check_index(const struct planner *p, const struct bk_index_node *node)
 		    is_marked(p->client->tree, node->ledger_id) ?
 			0 :
 			table.npages - 1);
+	if (status == BK_OK) {
+		index->is_verified = true;
+		index->old_stamp = bk_index_stamp_get(bk_reader_meta(r));
+		index->new_stamp = bk_index_plan_stamp(p->plan, node, &table);
+	}
 	bk_index_table_fini(&table);
 	bk_reader_free(r);
 	return (status);
@@ -138,13 +179,14 @@ static enum bk_status
 judge_index(void *arg, size_t i)
 {
 	const struct planner *p = arg;
-	enum bk_status status = check_index(p, &p->plan->nodes.node[i]);
+	enum bk_status status =
+	    check_index(p, &p->plan->nodes.node[i], &p->plan->indexes[i]);
 
 	if (status == BK_EBADMETA || status == BK_ESEAL ||
 	    bk_status_is_absent(status) || bk_lost_is_damage(status))
-		p->plan->states[i] = BK_INDEX_USELESS;
+		p->plan->indexes[i].state = BK_INDEX_USELESS;
 	else if (status == BK_EUNREACHABLE || status == BK_ETIMEOUT)
-		p->plan->states[i] = BK_INDEX_UNREACHABLE;
+		p->plan->indexes[i].state = BK_INDEX_REPLACED;
 	return (bk_fiber_check(p->client->env));
 }
 
@@ -155,8 +197,8 @@ judge_indexes(struct planner *p)
 	const struct bk_index_node *previous = NULL;
 	enum bk_status status;
 
-	if ((plan->states = calloc(plan->nodes.n + 1, sizeof(*plan->states))) ==
-	    NULL)
+	if ((plan->indexes =
+		    calloc(plan->nodes.n + 1, sizeof(*plan->indexes))) == NULL)
 		return (BK_ENOMEM);
 	status =
 	    bk_fiber_each(p->client->env, plan->nodes.n, WIDTH, judge_index, p);
@@ -165,10 +207,12 @@ judge_indexes(struct planner *p)
 
 		if (previous != NULL &&
 		    bk_index_bound_compare(node->first, previous->last) <= 0)
-			plan->states[i] = BK_INDEX_USELESS;
-		if (plan->states[i] == BK_INDEX_KEPT)
+			plan->indexes[i].state = BK_INDEX_USELESS;
+		if (plan->indexes[i].state == BK_INDEX_KEPT)
 			previous = node;
-		plan->has_work |= plan->states[i] == BK_INDEX_USELESS;
+		plan->has_work |= plan->indexes[i].state == BK_INDEX_USELESS;
+		plan->needs_stamps |=
+		    plan->indexes[i].old_stamp != plan->indexes[i].new_stamp;
 	}
 	return (status);
 }
@@ -183,6 +227,7 @@ end_run(struct planner *p, bool precedes_index)
 	if (plan->npieces == p->run_start)
 		return;
 	if (p->run_bytes >= p->min_bytes || precedes_index ||
+	    plan->npieces - p->run_start >= BK_INDEX_MIN_LEDGERS ||
 	    plan->pieces[p->run_start].entries.first > 0) {
 		plan->pieces[plan->npieces - 1].ends_run = true;
 		plan->bytes += p->run_bytes;
@@ -202,7 +247,7 @@ next_index(struct planner *p, struct bk_index_bound at)
 	const struct bk_index_nodes *nodes = &p->plan->nodes;
 
 	for (; p->next_node < nodes->n; p->next_node++)
-		if (p->plan->states[p->next_node] == BK_INDEX_KEPT &&
+		if (p->plan->indexes[p->next_node].state == BK_INDEX_KEPT &&
 		    bk_index_bound_compare(nodes->node[p->next_node].last,
 			at) >= 0)
 			return (&nodes->node[p->next_node]);
@@ -245,6 +290,8 @@ find_pieces(struct planner *p)
 {
 	enum bk_status status = BK_OK;
 
+	p->next_node = p->run_start = p->plan->npieces = 0;
+	p->plan->bytes = p->plan->waiting_bytes = 0;
 	for (size_t i = 0; i < p->plan->nledgers && status == BK_OK; i++) {
 		const struct bk_plan_ledger *l = &p->plan->ledgers[i];
 
@@ -257,6 +304,55 @@ find_pieces(struct planner *p)
 	}
 	end_run(p, false);
 	return (status);
+}
+
+/* Return the weight of the log from `from` to its end, or -1 if these entries cannot
+ * share an index. */
+static int64_t
+weight_from(const struct bk_index_plan *plan, struct bk_index_bound from)
+{
+	int64_t weight = 0;
+
+	for (size_t i = plan->nledgers;
+	     i-- > 0 && plan->ledgers[i].position >= from.position;) {
+		const struct bk_plan_ledger *l = &plan->ledgers[i];
+		int64_t first = l->position == from.position ? from.entry : 0;
+
+		if (i + 1 < plan->nledgers && l[1].differs)
+			return (-1);
+		weight += LEDGER_WEIGHT +
+		    bk_index_source_share(&l->source,
+			l->source.last_entry + 1 - first);
+	}
+	return (weight);
+}
+
+/* The run at the end of the log absorbs each preceding segment that has less than
+ * MERGE_RATIO times its weight. The number of small segments, and how often an entry
+ * is read, therefore grow only with the logarithm of the log's size. */
+static void
+choose_merges(struct bk_index_plan *plan)
+{
+	const struct bk_plan_piece *last = &plan->pieces[plan->npieces - 1];
+	struct bk_index_bound end = {last->ledger->position,
+	    last->entries.last};
+
+	for (size_t i = plan->nodes.n; i-- > 0;) {
+		const struct bk_index_node *node = &plan->nodes.node[i];
+		struct bk_index_bound after = {node->last.position + 1, 0};
+		int64_t run, own;
+
+		if (plan->indexes[i].state != BK_INDEX_KEPT)
+			continue;
+		if (!plan->indexes[i].is_verified ||
+		    bk_index_bound_compare(node->last, end) > 0)
+			return;
+		run = weight_from(plan, after);
+		own = weight_from(plan, node->first) - run;
+		if (own <= 0 || own >= FINAL_WEIGHT || own / MERGE_RATIO >= run)
+			return;
+		plan->indexes[i].state = BK_INDEX_REPLACED;
+	}
 }
 
 enum bk_status
@@ -274,11 +370,15 @@ bk_index_plan_make(struct bk_client *c, const char *name,
 	if (status != BK_OK)
 		return (status);
 	plan->chain = *bk_named_log_reader_chain(log);
-	if ((status = list_ledgers(&p, log)) == BK_OK &&
+	if ((status = bk_index_epoch(c->tree, name, &plan->epoch)) == BK_OK &&
+	    (status = list_ledgers(&p, log)) == BK_OK &&
 	    (status = bk_index_nodes_list(c->tree, plan->chain.id,
 		 &plan->nodes)) == BK_OK &&
-	    (status = judge_indexes(&p)) == BK_OK)
+	    (status = judge_indexes(&p)) == BK_OK &&
+	    (status = find_pieces(&p)) == BK_OK && plan->npieces > 0) {
+		choose_merges(plan);
 		status = find_pieces(&p);
+	}
 	bk_named_log_reader_free(log);
 	bk_buf_fini(&p.password);
 	return (status);
@@ -287,9 +387,10 @@ bk_index_plan_make(struct bk_client *c, const char *name,
 void
 bk_index_plan_fini(struct bk_index_plan *plan)
 {
+	bk_runs_fini(&plan->irregular);
 	free(plan->ledgers);
 	free(plan->nodes.node);
-	free(plan->states);
+	free(plan->indexes);
 	free(plan->pieces);
 	*plan = (struct bk_index_plan){0};
 }

@@ -14,8 +14,8 @@ struct bk_plan_ledger {
 	uint64_t position;
 	struct bk_index_source source;
 	bool is_encrypted;
-	/* Its password or encryption differs from that of the previous ledger, so
-	 * the two cannot share an index. */
+	/* It cannot share an index with the previous ledger, because its password or
+	 * encryption differs, or because an irregular ledger would cost both their stamp. */
 	bool differs;
 };
 
@@ -29,21 +29,34 @@ struct bk_plan_piece {
 enum bk_index_state {
 	/* The index is intact, or this process lacks the key or the right to tell. */
 	BK_INDEX_KEPT,
-	BK_INDEX_UNREACHABLE,
+	/* It is unreachable or is being merged, and stays until a new index overlaps it. */
+	BK_INDEX_REPLACED,
 	BK_INDEX_USELESS, /* It is damaged, incomplete, outdated or a duplicate. */
+};
+
+struct bk_plan_index {
+	enum bk_index_state state;
+	bool is_verified; /* Its table was read, and describes the ledgers. */
+	/* The stamp that it has, and the one that it should have. */
+	int64_t old_stamp, new_stamp;
 };
 
 struct bk_index_plan {
 	struct bk_chain chain;
+	uint64_t epoch; /* See index_stamp.h. */
+	/* The positions of the ledgers that a search must always open, because they are
+	 * open or missing, or may have lost entries. */
+	struct bk_runs irregular;
 	struct bk_plan_ledger *ledgers;
 	size_t nledgers;
 	struct bk_index_nodes nodes;
-	enum bk_index_state *states; /* One for each node. */
+	struct bk_plan_index *indexes; /* One for each node. */
 	struct bk_plan_piece *pieces;
 	size_t npieces;
 	/* The estimated size of the pieces, and of the runs that are still too small. */
 	int64_t bytes, waiting_bytes;
-	bool has_work;
+	bool has_work; /* An index is to be built or deleted. */
+	bool needs_stamps;
 	/* Encrypted ledgers were left out, for lack of a keyring. */
 	bool needs_key;
 };
@@ -52,5 +65,8 @@ struct bk_index_plan {
 enum bk_status bk_index_plan_make(struct bk_client *c, const char *name,
     struct bk_keyring *keyring, int64_t min_bytes, struct bk_index_plan *plan);
 void bk_index_plan_fini(struct bk_index_plan *plan);
+/* Return the stamp for an index that describes the plan's ledgers. */
+int64_t bk_index_plan_stamp(const struct bk_index_plan *plan,
+    const struct bk_index_node *node, const struct bk_index_table *table);
 
 #endif

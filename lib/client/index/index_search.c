@@ -8,6 +8,7 @@
 
 #include "client/index/index_keys.h"
 #include "client/index/index_reader.h"
+#include "client/index/index_stamp.h"
 #include "crypto/encrypt.h"
 #include "meta/chain/index_nodes.h"
 
@@ -21,6 +22,7 @@
 
 struct segment {
 	bool is_requested;
+	bool is_trusted;             /* The stamp is valid. */
 	struct bk_index_table table; /* It is empty if the index is unusable. */
 	uint8_t *votes; /* The number of keys that each block has. */
 };
@@ -33,6 +35,8 @@ struct bk_index_search {
 	struct bk_fiber *lister;
 	struct bk_event listed;
 	struct bk_index_nodes nodes;
+	uint64_t epoch;
+	bool has_epoch;
 	struct segment *segments; /* One for each node. */
 	size_t group_start, group_size;
 	struct bk_runs counted; /* The positions that `unindexed` includes. */
@@ -100,14 +104,27 @@ choose_keys(struct bk_index_search *s)
 	return (0);
 }
 
+static enum bk_status
+read_store(void *arg, size_t i)
+{
+	struct bk_index_search *s = arg;
+	const struct bk_index_query *q = &s->query;
+
+	if (i == 0)
+		return (bk_index_nodes_list(q->client->tree, q->chain_id,
+		    &s->nodes));
+	s->has_epoch =
+	    bk_index_epoch(q->client->tree, q->name, &s->epoch) == BK_OK;
+	return (BK_OK);
+}
+
 /* After a failure the list is empty, and the log is scanned. */
 static void
 list_indexes(void *arg)
 {
 	struct bk_index_search *s = arg;
 
-	(void)bk_index_nodes_list(s->query.client->tree, s->query.chain_id,
-	    &s->nodes);
+	(void)bk_fiber_each(s->query.client->env, 2, 2, read_store, s);
 	if ((s->segments = calloc(s->nodes.n + 1, sizeof(*s->segments))) ==
 	    NULL)
 		s->nodes.n = 0;
@@ -169,17 +186,27 @@ struct lookup {
 };
 
 static enum bk_status
-open_reader(void *arg, size_t key)
+open_index(struct lookup *l)
 {
-	struct lookup *l = arg;
-	const struct bk_index_query *q = &l->search->query;
+	const struct bk_index_search *s = l->search;
+	const struct bk_index_query *q = &s->query;
+	struct bk_index_table *t = &l->segment->table;
+	const struct bk_ledger_meta *m;
 	enum bk_status status = bk_index_open(q->client, q->chain_id,
-	    l->ledger_id, q->password, &l->readers[key]);
+	    l->ledger_id, q->password, &l->readers[0]);
 
-	if (status != BK_OK || key > 0)
+	if (status != BK_OK ||
+	    (status = bk_index_read_table(l->readers[0], q->keyring, t)) !=
+		BK_OK)
 		return (status);
-	return (
-	    bk_index_read_table(l->readers[0], q->keyring, &l->segment->table));
+	m = bk_reader_meta(l->readers[0]);
+	l->segment->is_trusted = s->has_epoch &&
+	    bk_index_stamp_get(m) != BK_INDEX_NO_STAMP &&
+	    bk_index_stamp_get(m) == bk_index_stamp(t, s->epoch);
+	for (size_t key = 1; key < s->nkeys && status == BK_OK; key++)
+		status = bk_reader_open_saved(q->client, l->ledger_id, m,
+		    m->last_entry, &l->readers[key]);
+	return (status);
 }
 
 static enum bk_status
@@ -202,7 +229,7 @@ look_up(void *arg, size_t i)
 	struct bk_env *env = s->query.client->env;
 
 	segment->is_requested = true;
-	if (bk_fiber_each(env, s->nkeys, KEYS_MAX, open_reader, &l) != BK_OK ||
+	if (open_index(&l) != BK_OK ||
 	    (segment->votes = calloc(segment->table.nblocks, 1)) == NULL ||
 	    bk_fiber_each(env, s->nkeys, KEYS_MAX, read_key, &l) != BK_OK)
 		bk_index_table_fini(&segment->table);
@@ -257,13 +284,24 @@ apply_segment(const struct bk_index_search *s, const struct segment *segment,
 }
 
 static enum bk_status
+await_list(struct bk_index_search *s)
+{
+	return (s->lister != NULL ?
+		bk_event_wait(s->query.client->env, &s->listed, BK_FOREVER) :
+		BK_OK);
+}
+
+size_t
+bk_index_search_count(struct bk_index_search *s)
+{
+	return (await_list(s) == BK_OK ? s->nodes.n : 0);
+}
+
+static enum bk_status
 consult_indexes(struct bk_index_search *s, uint64_t position, struct verdict *v)
 {
-	enum bk_status status = BK_OK;
+	enum bk_status status = await_list(s);
 
-	if (s->lister != NULL)
-		status =
-		    bk_event_wait(s->query.client->env, &s->listed, BK_FOREVER);
 	for (size_t i = 0; status == BK_OK && i < s->nodes.n &&
 	     s->nodes.node[i].first.position <= position;
 	     i++)
@@ -303,4 +341,52 @@ bk_index_search_ledger(struct bk_index_search *s,
 	    v.is_indexed ? meta->last_entry : BK_ENTRY_ID_MAX);
 	bk_runs_fini(&v.excluded);
 	return (failed != 0 ? BK_ENOMEM : status);
+}
+
+static int
+compare_id(const void *key, const void *part)
+{
+	int64_t a = *(const int64_t *)key;
+	int64_t b = ((const struct bk_index_part *)part)->source.ledger_id;
+
+	return ((a > b) - (a < b));
+}
+
+/* Advance *next over the ledger's entries that cannot match. Return whether that has
+ * reached the ledger's end. */
+static bool
+skip_entries(const struct bk_index_search *s, const struct segment *segment,
+    int64_t ledger_id, int64_t *next)
+{
+	const struct bk_index_table *t = &segment->table;
+	const struct bk_index_part *p;
+
+	if (!segment->is_trusted || t->nparts == 0)
+		return (false);
+	p = bsearch(&ledger_id, t->parts, t->nparts, sizeof(*p), compare_id);
+	/* A stamped table omits only the empty ledgers of its segment. */
+	if (p == NULL)
+		return (ledger_id > t->parts[0].source.ledger_id &&
+		    ledger_id < t->parts[t->nparts - 1].source.ledger_id);
+	for (size_t i = p->first_block; i < p->first_block + p->nblocks; i++)
+		if (segment->votes[i] < s->nkeys && t->blocks[i].first == *next)
+			*next = t->blocks[i].last + 1;
+	return (*next > p->source.last_entry);
+}
+
+bool
+bk_index_search_rules_out(struct bk_index_search *s,
+    struct bk_named_log_ledger ledger)
+{
+	size_t n = bk_index_search_count(s);
+	int64_t next = 0;
+
+	for (size_t i = 0;
+	     i < n && s->nodes.node[i].first.position <= ledger.position; i++)
+		if (s->nodes.node[i].last.position >= ledger.position &&
+		    (s->segments[i].is_requested ||
+			look_up_group(s, i) == BK_OK) &&
+		    skip_entries(s, &s->segments[i], ledger.ledger_id, &next))
+			return (true);
+	return (false);
 }

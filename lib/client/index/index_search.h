@@ -16,6 +16,7 @@ struct bk_index_search;
 /* Everything that the members point to must outlive the search. */
 struct bk_index_query {
 	struct bk_client *client;
+	const char *name;
 	int64_t chain_id;
 	const struct bk_password *password; /* See bk_reader_open(). */
 	struct bk_keyring *keyring;         /* The decryption keys, or NULL. */
@@ -46,6 +47,13 @@ bool bk_index_search_has_keys(const struct bk_index_search *s);
 enum bk_status bk_index_search_ledger(struct bk_index_search *s,
     struct bk_named_log_ledger ledger, const struct bk_ledger_meta *meta,
     struct bk_runs *candidates);
+
+/* Return the number of the log's indexes, blocking. */
+size_t bk_index_search_count(struct bk_index_search *s);
+/* Return whether stamped indexes show that the ledger has no match and nothing to report,
+ * so that it need not be opened. The call blocks like bk_index_search_ledger(). */
+bool bk_index_search_rules_out(struct bk_index_search *s,
+    struct bk_named_log_ledger ledger);
 
 /* Return the bytes of the closed ledgers for which bk_index_search_ledger() has
  * found no usable index. */

@@ -4,7 +4,10 @@
 #include "client/core/lost.h"
 #include "client/index/index_lock.h"
 #include "client/index/index_plan.h"
+#include "client/index/index_stamp.h"
 #include "client/index/index_writer.h"
+
+#include <stdlib.h>
 
 struct job {
 	struct bk_index_update *update;
@@ -36,7 +39,7 @@ remove_indexes(const struct job *j, enum bk_index_state state,
 	enum bk_status status = BK_OK;
 
 	for (size_t i = 0; i < plan->nodes.n && status == BK_OK; i++)
-		if (plan->states[i] == state &&
+		if (plan->indexes[i].state == state &&
 		    (within == NULL || overlap(&plan->nodes.node[i], within)))
 			status = bk_index_remove(j->update->client->tree,
 			    plan->chain.id, &plan->nodes.node[i]);
@@ -75,8 +78,11 @@ end_segment(struct job *j)
 		return (BK_OK);
 	if ((status = bk_index_lock(u->client->tree, j->plan.chain.id)) ==
 		BK_OK &&
-	    (status = bk_index_write(&target, j->builder, &j->node)) == BK_OK)
-		status = remove_indexes(j, BK_INDEX_UNREACHABLE, &j->node);
+	    (status = bk_index_write(&target, j->builder, &j->node)) == BK_OK &&
+	    (status = bk_index_stamp_set(u->client->tree, j->node.ledger_id,
+		 bk_index_plan_stamp(&j->plan, &j->node,
+		     bk_index_builder_table(j->builder)))) == BK_OK)
+		status = remove_indexes(j, BK_INDEX_REPLACED, &j->node);
 	bk_index_builder_free(j->builder);
 	j->builder = NULL;
 	/* With BK_ENOLEDGER, the index was deleted while it was being written. */
@@ -180,6 +186,24 @@ make_plan(struct job *j)
 	return (status);
 }
 
+/* The previous owner of the lock may have done the work, or may have finished an index
+ * that looked useless. Otherwise, the ledgers need not be examined again. */
+static enum bk_status
+confirm_plan(struct job *j)
+{
+	struct bk_index_nodes now;
+	bool is_valid = bk_index_nodes_list(j->update->client->tree,
+			    j->plan.chain.id, &now) == BK_OK &&
+	    now.n == j->plan.nodes.n;
+
+	for (size_t i = 0; is_valid && i < now.n; i++)
+		is_valid =
+		    now.node[i].ledger_id == j->plan.nodes.node[i].ledger_id &&
+		    j->plan.indexes[i].is_verified;
+	free(now.node);
+	return (is_valid ? BK_OK : make_plan(j));
+}
+
 static enum bk_status
 lock_and_build(struct job *j)
 {
@@ -189,11 +213,16 @@ lock_and_build(struct job *j)
 
 	if (status != BK_OK)
 		return (status);
-	/* The previous owner of the lock may have done the work. */
-	if ((status = make_plan(j)) == BK_OK)
+	if ((status = confirm_plan(j)) == BK_OK)
 		status = j->plan.chain.id == chain_id ?
 		    remove_indexes(j, BK_INDEX_USELESS, NULL) :
 		    BK_ENONAME;
+	for (size_t i = 0; i < j->plan.nodes.n && status == BK_OK; i++)
+		if (j->plan.indexes[i].old_stamp !=
+		    j->plan.indexes[i].new_stamp)
+			status = bk_index_stamp_set(tree,
+			    j->plan.nodes.node[i].ledger_id,
+			    j->plan.indexes[i].new_stamp);
 	for (size_t i = 0; i < j->plan.npieces && status == BK_OK; i++)
 		status = index_piece(j, &j->plan.pieces[i]);
 	bk_index_unlock(tree, chain_id);
@@ -208,7 +237,8 @@ bk_index_update(struct bk_index_update *u)
 
 	u->unreadable = -1;
 	bk_ledger_meta_init(&j.model);
-	if ((status = make_plan(&j)) == BK_OK && j.plan.has_work)
+	if ((status = make_plan(&j)) == BK_OK &&
+	    (j.plan.has_work || j.plan.needs_stamps))
 		status = lock_and_build(&j);
 	if (status != BK_OK)
 		u->unreadable = -1;

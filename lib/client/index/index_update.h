@@ -25,8 +25,9 @@ struct bk_index_update {
 };
 
 /*
- * Delete the useless indexes and build the missing ones, blocking. A ledger that
- * cannot be read does not keep the others from being indexed. Errors include:
+ * Delete the useless indexes, build the missing ones and merge small ones, blocking.
+ * A ledger that cannot be read does not keep the others from being indexed. Errors
+ * include:
  *
  * - BK_ENONAME: the log does not exist, or was deleted meanwhile.
  * - BK_EHELD: another process is changing the log's indexes.

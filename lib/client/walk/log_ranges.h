@@ -20,6 +20,7 @@ struct bk_listed_ledger {
 	uint64_t position;
 	int64_t ledger_id;
 	enum bk_ledger_age age;
+	bool is_ruled_out;  /* See bk_ranges_rule_out(). */
 	bool may_step_back; /* See bk_ranges_mark_steps(). */
 	/* The entries that may match, if bk_ranges_last_matches() has searched the ledger.
  * Otherwise the set is empty. */
@@ -41,6 +42,8 @@ struct bk_log_ranges {
  * block, and may be NULL. */
 	enum bk_status (*look_up)(void *arg, struct bk_named_log_ledger ledger,
 	    const struct bk_ledger_meta *meta, struct bk_runs *candidates);
+	/* Returns whether a search need not open the ledger. It may block, and may be NULL. */
+	bool (*rules_out)(void *arg, struct bk_named_log_ledger ledger);
 	void *look_up_arg;
 
 	struct bk_listed_ledger *items;
@@ -102,7 +105,7 @@ enum bk_status bk_ranges_first(const struct bk_log_ranges *p, int64_t *skip,
 /* Narrow p->first and p->end to the period. A reader that will wait for new entries
  * sets `keeps_end`, to go on to the last ledger. */
 enum bk_status bk_ranges_narrow(struct bk_log_ranges *p, bool keeps_end);
-/* Return whether bk_ranges_narrow() has shown that ledger `i` need not be opened.
+/* Return whether bk_ranges_narrow() or bk_ranges_rule_out() has excluded ledger `i`.
  * The last ledger of the range is always opened, to find where reading ends. */
 bool bk_ranges_excludes(const struct bk_log_ranges *p, size_t i);
 /* Set *span to the entries of ledger `i` that may be in the period. */
@@ -124,6 +127,9 @@ enum bk_status bk_ranges_mark_steps(struct bk_log_ranges *p, size_t first);
 
 /* The functions below are in log_ranges_match.c. */
 
+/* Apply p->rules_out to the ledgers from `first` up to `end`, blocking. */
+void bk_ranges_rule_out(const struct bk_log_ranges *p, size_t first,
+    size_t end);
 /* Restrict the walk's open ledger, which has the index `i`, to the entries that may
  * match. Begin to fetch those of the ledgers that were opened ahead. */
 enum bk_status bk_ranges_restrict(const struct bk_log_ranges *p, size_t i);

@@ -17,6 +17,23 @@
 #define PIECE_MAX (1 << 20)
 /* The places of matches are rounded to this many entries, to save memory. */
 #define GRAIN 256
+/* A backward search asks the index about at least this many ledgers at a time. */
+#define LEDGERS_MIN 32
+
+void
+bk_ranges_rule_out(const struct bk_log_ranges *p, size_t first, size_t end)
+{
+	for (size_t i = first; p->rules_out != NULL && i < end &&
+	     i + 1 < p->end && !bk_walk_is_stopped(p->walk);
+	     i++) {
+		struct bk_listed_ledger *l = &p->items[i];
+
+		if (!bk_ranges_excludes(p, i))
+			l->is_ruled_out = p->rules_out(p->look_up_arg,
+			    (struct bk_named_log_ledger){l->position,
+				l->ledger_id});
+	}
+}
 
 static enum bk_status
 restrict_reader(const struct bk_log_ranges *p, size_t i,
@@ -241,10 +258,15 @@ bk_ranges_last_matches(const struct bk_log_ranges *p, struct bk_sieve *sieve,
 
 	if (wanted == 0 || wanted == INT64_MAX)
 		return (bk_ranges_last(p, wanted, b));
-	for (size_t i = p->end;
+	for (size_t i = p->end, expected = i - 1;
 	     status == BK_OK && s.wanted > 0 && i-- > p->first;) {
-		if (i + 2 == p->end)
-			bk_ranges_expect(p, p->first, i + 1, true);
+		if (i < expected) {
+			expected -= MIN(expected - p->first,
+			    p->rules_out != NULL ? LEDGERS_MIN + p->end - i :
+						   p->n);
+			bk_ranges_rule_out(p, expected, i + 1);
+			bk_ranges_expect(p, expected, i + 1, true);
+		}
 		*b = (struct bk_range_start){i, 0};
 		if (!bk_ranges_excludes(p, i))
 			status = search_ledger(&s, i, &b->entry);

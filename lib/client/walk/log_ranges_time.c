@@ -502,7 +502,8 @@ bk_ranges_narrow(struct bk_log_ranges *p, bool keeps_end)
 bool
 bk_ranges_excludes(const struct bk_log_ranges *p, size_t i)
 {
-	return (i + 1 < p->end && p->items[i].age != BK_AGE_MAY_MATCH);
+	return (i + 1 < p->end &&
+	    (p->items[i].age != BK_AGE_MAY_MATCH || p->items[i].is_ruled_out));
 }
 
 enum bk_status

@@ -13,7 +13,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#define FORCED_PATH "-bk/forced/%" PRId64
+#define FORCED_PATH BK_FORCED_PATH "/%" PRId64
 
 /* Return a random token to store in a new ledger's metadata, so that this
  * client can later recognize the node as its own. The token is never 0, because

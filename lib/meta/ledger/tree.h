@@ -8,6 +8,9 @@
 #include "meta/ledger/ledger_tree.h"
 #include "meta/store/node.h"
 
+/* The parent of the nodes that bk_ledger_mark_forced() creates. */
+#define BK_FORCED_PATH "-bk/forced"
+
 /* Build a path from the tree's root and a formatted suffix. If the result is
  * too long, `path` is set to "", which the store rejects. */
 void bk_tree_path(const struct bk_tree *tree, char path[BK_PATH_MAX + 1],

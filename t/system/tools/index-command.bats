@@ -26,12 +26,12 @@ has_no_index_nodes() {
 }
 
 # bats test_tags=quick
-@test "closed ledgers are indexed once they have 64 MiB, and only once" {
-	padded_lines 1 1000 | bk-add app
+@test "closed ledgers are indexed once they have 64 KiB, and only once" {
+	padded_lines 1 1 | bk-add app
 	run -0 bk-ledger index -v app
 	[[ $output = *'app: nothing to index yet'* ]]
 	[ "$(bk-ledger logs -o '%i %I')" = '0 0' ]
-	padded_lines 1001 1100 | bk-add app
+	padded_lines 2 1100 | bk-add app
 	[ "$(bk-ledger index -n app)" = app ]
 	prints_nothing index_ledgers
 	run -0 bk-ledger index app

@@ -195,25 +195,21 @@ line_of(int ledger, int entry, char line[LINE_SIZE])
 	return (bk_text_bytes(line));
 }
 
-static void
-world_init(struct world *w, uint64_t world_seed, struct bk_index_limits limits)
+static int64_t
+append_ledger(struct world *w, int number)
 {
-	struct log_writer a = {0};
+	struct log_writer a = {.p = w->other};
+	int64_t ledger_id = -1, id;
 	char line[LINE_SIZE];
-	int64_t id;
 
-	*w = (struct world){.c = sim_cluster_new(world_seed, 2),
-	    .limits = limits};
-	for (int l = 0; l < LEDGERS; l++) {
-		require(writer_open(&a, w->c, "log"));
-		w->chain_id = bk_named_log_writer_chain_id(a.w);
-		for (int e = 0; e < ENTRIES; e++)
-			(void)bk_named_log_writer_add(a.w, line,
-			    line_of(l, e, line).len, &w->ids[l], &id);
-		require(writer_close(&a));
-	}
-	w->indexer = sim_process_new(w->c, 3);
+	require(writer_open(&a, w->c, "log"));
+	w->chain_id = bk_named_log_writer_chain_id(a.w);
+	for (int e = 0; e < ENTRIES; e++)
+		(void)bk_named_log_writer_add(a.w, line,
+		    line_of(number, e, line).len, &ledger_id, &id);
+	require(writer_close(&a));
 	w->other = a.p;
+	return (ledger_id);
 }
 
 static enum bk_status
@@ -227,6 +223,23 @@ update(const struct world *w, struct sim_process *p)
 	return (status == BK_OK ? bk_index_update(&u) : status);
 }
 
+/* With `merges`, the first ledger has an index, which the next update replaces. */
+static void
+world_init(struct world *w, uint64_t world_seed, struct bk_index_limits limits,
+    bool merges)
+{
+	*w = (struct world){.c = sim_cluster_new(world_seed, 2),
+	    .limits = limits};
+	w->indexer = sim_process_new(w->c, 3);
+	if (merges)
+		w->limits.min_bytes = 1;
+	for (int l = 0; l < LEDGERS; l++) {
+		w->ids[l] = append_ledger(w, l);
+		if (merges && l == 0)
+			require(update(w, w->indexer));
+	}
+}
+
 /* Search for a random line, check that it is a candidate, and count the candidates.
  * With `is_replaced`, the ledgers appear to be newer ones with the same ids. */
 static int
@@ -238,6 +251,7 @@ search(const struct world *w, bool is_replaced)
 	struct bk_bytes text = line_of(ledger, entry, line);
 	struct bk_index_search *s = bk_index_search_new(
 	    &(struct bk_index_query){.client = &w->other->client,
+		.name = "log",
 		.chain_id = w->chain_id,
 		.texts = &text,
 		.ntexts = 1});
@@ -254,6 +268,11 @@ search(const struct world *w, bool is_replaced)
 		    &runs));
 		ok(l != ledger || bk_runs_contain(&runs, entry),
 		    "'%s' is a candidate", line);
+		ok(runs.n == 0 || is_replaced ||
+			!bk_index_search_rules_out(s,
+			    (struct bk_named_log_ledger){(uint64_t)l,
+				w->ids[l]}),
+		    "a ledger with candidates is not ruled out");
 		for (int e = 0; e < ENTRIES; e++)
 			count += bk_runs_contain(&runs, e);
 		bk_ledger_meta_fini(&m);
@@ -281,6 +300,7 @@ check_complete(const struct world *w)
 
 	require(bk_index_plan_make(&w->other->client, "log", NULL, 1, &plan));
 	ok(!plan.has_work, "each entry has exactly one index");
+	ok(!plan.needs_stamps, "each index has its stamp");
 	is_int(count_ledgers(w), LEDGERS + plan.nodes.n,
 	    "no ledger is left over");
 	ok(search(w, false) <= 5, "only one block is a candidate");
@@ -298,7 +318,8 @@ test_segments(void)
 	for (unsigned round = 1; round <= 20; round++) {
 		world_init(&w, round,
 		    (struct bk_index_limits){5 * (int64_t)round, 1,
-			1 + (int64_t)below(3000), 10 * (size_t)round});
+			1 + (int64_t)below(3000), 10 * (size_t)round},
+		    false);
 		is_int(search(&w, false), LEDGERS * ENTRIES,
 		    "without an index, all is read");
 		require(update(&w, w.indexer));
@@ -317,6 +338,40 @@ test_segments(void)
 		free(nodes.node);
 		sim_cluster_free(w.c);
 	}
+}
+
+static void
+test_merges(void)
+{
+	enum { DAYS = 365 };
+	int64_t entries = 0;
+	struct world w;
+
+	tap_case(
+	    "an update after each of %d ledgers leaves few segments and reads little",
+	    DAYS);
+	world_init(&w, 1, BK_INDEX_LIMITS, true);
+	for (int day = LEDGERS; day < DAYS; day++) {
+		struct bk_index_update u = {.client = &w.indexer->client,
+		    .name = "log",
+		    .limits = w.limits};
+		struct bk_index_nodes nodes;
+
+		(void)append_ledger(&w, day);
+		require(bk_index_update(&u));
+		entries += u.entries;
+		require(
+		    bk_index_nodes_list(&w.other->tree, w.chain_id, &nodes));
+		ok(nodes.n > 0 && nodes.n <= 5, "day %d has %zu segments", day,
+		    nodes.n);
+		free(nodes.node);
+	}
+	ok(entries / ENTRIES / DAYS < 10,
+	    "an entry is read %d times on average",
+	    (int)(entries / ENTRIES / DAYS));
+	ok(count_ledgers(&w) <= DAYS + 5, "the merged indexes are deleted");
+	is_int(search(&w, false), ENTRIES, "only one ledger is a candidate");
+	sim_cluster_free(w.c);
 }
 
 static void
@@ -345,7 +400,7 @@ start_rival(void *arg)
 }
 
 static bool
-disturb(enum meta_fault_kind kind, bk_fiber_fn *rival, int n)
+disturb(enum meta_fault_kind kind, bk_fiber_fn *rival, int n, bool merges)
 {
 	struct world w;
 	struct meta_fault fault = {.kind = kind,
@@ -355,7 +410,8 @@ disturb(enum meta_fault_kind kind, bk_fiber_fn *rival, int n)
 	    .arg = &w};
 	enum bk_status status;
 
-	world_init(&w, 1, (struct bk_index_limits){100, 2000, 1300, 1000});
+	world_init(&w, 1, (struct bk_index_limits){100, 2000, 1300, 1000},
+	    merges);
 	w.rival_main = rival;
 	meta_fault_arm(&fault, w.c->store, w.indexer->tree.meta);
 	status = update(&w, w.indexer);
@@ -384,14 +440,19 @@ main(void)
 	test_format();
 	test_pages();
 	test_segments();
+	test_merges();
 	for (enum meta_fault_kind k = 0; k < META_FAULT_KINDS; k++) {
 		tap_case("the next run completes the index after %s",
 		    meta_fault_name(k));
-		for (int n = 0; disturb(k, index_as_rival, n); n++)
+		for (int n = 0; disturb(k, index_as_rival, n, false); n++)
+			continue;
+		tap_case("the next run completes a merge after %s",
+		    meta_fault_name(k));
+		for (int n = 0; disturb(k, index_as_rival, n, true); n++)
 			continue;
 	}
 	tap_case("a log that is deleted while it is indexed leaves no index");
-	for (int n = 0; disturb(META_RIVAL, delete_as_rival, n); n++)
+	for (int n = 0; disturb(META_RIVAL, delete_as_rival, n, false); n++)
 		continue;
 	return (tap_done());
 }
