@@ -173,7 +173,7 @@ parking_write(struct program *p)
 
 	if (r == NULL)
 		return;
-	if (mutant_is(MUTANT_END_HIDDEN))
+	if (mutant_is(MUTANT_END_HIDDEN) && !p->log->is_striped)
 		hide_later_entries(r->env);
 	if (p->log->is_striped) {
 		params.ledger.ensemble_size = 3;
