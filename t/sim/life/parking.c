@@ -2,6 +2,7 @@
 #include "t/sim/life/parking.h"
 
 #include "bk-ledger/common/restored.h"
+#include "client/core/lost.h"
 #include "client/ledger/parked.h"
 #include "client/ledger/recover.h"
 #include "client/name/named_log.h"
@@ -95,6 +96,24 @@ run_recovery(struct program *p)
 	if (r != NULL && k->d.log->n > 0)
 		(void)bk_recover(&r->client, newest_ledger(k->d.log), NULL,
 		    NULL, NULL);
+	p->is_wanted = false;
+	bk_runtime_close(r);
+}
+
+/* A killed writer can leave a ledger outside the log, which only the operator closes. */
+static void
+run_finish_load(struct program *p)
+{
+	struct bk_runtime *r = program_connect(p);
+	struct bk_ledger_meta m;
+
+	for (int id = 0; r != NULL && id < LIFE_LEDGER_IDS; id++) {
+		if (!life_metadata(p->machine->life, id, &m))
+			continue;
+		if (bk_is_restored_open(&m))
+			(void)bk_recover(&r->client, id, NULL, NULL, NULL);
+		bk_ledger_meta_fini(&m);
+	}
 	p->is_wanted = false;
 	bk_runtime_close(r);
 }
@@ -254,6 +273,10 @@ play_round(struct parking *k)
 	if (loses_disk)
 		change_disk(k);
 	await_success(start_writer(k, 0));
+	if (rolls_back && k->rollback == ROLLBACK_LOAD) {
+		start_command(k, run_finish_load);
+		await_end(k->d.command);
+	}
 	if (loses_disk)
 		life_settle(l);
 }

@@ -190,6 +190,23 @@ is_shipped() {
 	is_shipped
 }
 
+@test "an outdated note in a store that was rolled back loses and repeats no line" {
+	export BK_CLUSTER=local:$dir/rolled
+	bk-ledger cluster init
+	start_bookie b2
+	ship one
+	stop b2
+	cp -a rolled saved
+	start_bookie b2
+	ship two
+	stop b2
+	cp saved/data.mdb rolled
+	start_bookie b2
+	ship three
+	has_ledgers 2
+	is_shipped
+}
+
 @test "a ledger from a backup is not continued" {
 	ship one
 	ship two

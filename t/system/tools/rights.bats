@@ -264,3 +264,13 @@ unchanged() {
 	refused 77 owner bk-read --raw "${ids[1]}"
 	refused 77 owner bk-ledger delete -y --force "${ids[1]}"
 }
+
+@test "a peer that may not read parks no ledger, which it could never close" {
+	echo "stranger ${key[stranger]} add" >>server.peers
+	start_bookie b1 "${restricted[@]}"
+	as stranger bk-add --reuse-ledger b.log </dev/null
+	for peer in stranger stranger owner owner; do
+		as $peer bk-add --reuse-ledger -m text b.log
+	done
+	[ "$(as reader bk-read -o '%e ' b.log)" = '0 0 0 1 ' ]
+}
