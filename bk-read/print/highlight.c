@@ -1,6 +1,8 @@
 /* highlight.c - encloses matches in the escape sequences of a terminal. */
 #include "bk-read/print/highlight.h"
 
+#include "format/format.h"
+
 #include <stdlib.h>
 
 #define BOLD_RED "\033[01;31m"
@@ -12,6 +14,22 @@ continues_character(uint8_t c)
 	return ((c & 0xc0) == 0x80);
 }
 
+/* Keeps the marks from splitting the payload's own colours and line ends, which would
+ * then be escaped. */
+static void
+unmark_controls(struct bk_bytes payload, bool *marks)
+{
+	for (size_t i = 0, end = 0; i < payload.len; i++) {
+		const uint8_t *p = payload.data + i;
+
+		if (i >= end)
+			end = i + bk_colour_length(p, payload.len - i);
+		if (i < end || *p == '\r' ||
+		    (*p == '\n' && i > 0 && p[-1] == '\r'))
+			marks[i] = false;
+	}
+}
+
 bool
 highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out)
 {
@@ -19,8 +37,10 @@ highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out)
 	bool ok = marks != NULL;
 
 	out->start = out->end = 0;
-	if (ok)
+	if (ok) {
 		matcher_mark(m, payload, marks);
+		unmark_controls(payload, marks);
+	}
 	for (size_t at = 0, end; ok && at < payload.len; at = end) {
 		/* An escape sequence must not split a character of UTF-8. */
 		end = at + 1;

@@ -138,7 +138,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->lines = !o->colours && !o->printer.json &&
 	    o->printer.format == NULL &&
 	    o->printer.framing.how == BK_FRAME_DELIM &&
-	    o->printer.framing.delim_len == 1;
+	    o->printer.framing.delim_len == 1 && !o->printer.framing.escapes;
 	/* Do not enlarge the pipe if --cursor is given. After SIGKILL, the
 	 * next run repeats the entries that were still in the pipe, so a small
 	 * pipe means fewer duplicates. */

@@ -749,6 +749,6 @@ output_new(struct session *s, const struct options *options,
 	    bk_async_stdout_allow_recall(o->stream);
 	o->lines = o->ack != ACK_FD && !printer->json &&
 	    printer->format == NULL && printer->framing.how == BK_FRAME_DELIM &&
-	    printer->framing.delim_len == 1;
+	    printer->framing.delim_len == 1 && !printer->framing.escapes;
 	return (&o->base);
 }

@@ -1,6 +1,8 @@
 /* escape.c - parses and writes backslash escapes. */
 #include "format/format.h"
 
+#include "base/text/printable.h"
+
 #include <string.h>
 
 static int
@@ -58,4 +60,49 @@ bk_put_escaped(struct bk_buf *out, struct bk_bytes name)
 		}
 	}
 	return (r);
+}
+
+size_t
+bk_colour_length(const uint8_t *p, size_t left)
+{
+	size_t n = 2;
+
+	if (left < n || memcmp(p, "\033[", n) != 0)
+		return (0);
+	while (n < left &&
+	    ((p[n] >= '0' && p[n] <= '9') || p[n] == ':' || p[n] == ';'))
+		n++;
+	return (n < left && p[n] == 'm' ? n + 1 : 0);
+}
+
+/* Return the length of the character or colour at p, or 0 if *p must be escaped. */
+static size_t
+harmless_length(const uint8_t *p, size_t left)
+{
+	size_t n = bk_utf8_length(p, left);
+
+	if (*p == '\t' || *p == '\n' ||
+	    (*p == '\r' && (left == 1 || p[1] == '\n')))
+		return (1);
+	if (bk_control_length((struct bk_bytes){p, left}) > 0)
+		return (bk_colour_length(p, left));
+	/* In 8-bit encodings, the bytes from 0x80 to 0x9f are control characters. */
+	return (n == 0 && *p >= 0xa0 ? 1 : n);
+}
+
+int
+bk_put_terminal_line(struct bk_buf *out, struct bk_bytes text)
+{
+	for (size_t at = 0, end, n; at < text.len; at = end + 1) {
+		end = at;
+		while (end < text.len &&
+		    (n = harmless_length(text.data + end, text.len - end)) > 0)
+			end += n;
+		if ((end > at &&
+			bk_buf_put(out, text.data + at, end - at) == -1) ||
+		    (end < text.len &&
+			bk_buf_printf(out, "\\x%02x", text.data[end]) == -1))
+			return (-1);
+	}
+	return (bk_buf_put_u8(out, '\n'));
 }

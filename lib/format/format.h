@@ -90,6 +90,9 @@ int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);
  * Backslashes, control characters and invalid UTF-8 are written as backslash
  * escapes, such as \n or \xNN. */
 int bk_put_escaped(struct bk_buf *out, struct bk_bytes name);
+/* Append a payload and a newline for a terminal. Control characters are written as \xNN,
+ * except in colours, tabs and line ends. */
+int bk_put_terminal_line(struct bk_buf *out, struct bk_bytes text);
 /* Append a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 int bk_json_string(struct bk_buf *out, struct bk_bytes text);
 /* Append the literal text `before`, and then a JSON member with the key `key`
@@ -106,6 +109,11 @@ int bk_json_time(struct bk_buf *out, int64_t ms);
  * "payload_b64":"BASE64" otherwise. */
 int bk_json_payload(struct bk_buf *out, struct bk_bytes payload);
 bool bk_utf8_valid(struct bk_bytes text);
+/* Return the length of the UTF-8 sequence at p, or 0 if it is invalid. Overlong
+ * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629). */
+size_t bk_utf8_length(const uint8_t *p, size_t left);
+/* Return the length of the sequence at p that sets a terminal's colours, or 0. */
+size_t bk_colour_length(const uint8_t *p, size_t left);
 
 /* Format milliseconds since the epoch as local time, with or without the
  * fraction: "2009-02-14T00:31:30.123+01:00". */

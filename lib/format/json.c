@@ -17,10 +17,8 @@
  * every copy writes a whole block. */
 #define BLOCK_SPACE (8 * BLOCK)
 
-/* Return the length of the UTF-8 sequence at p, or 0 if it is invalid. Overlong
- * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629). */
-static size_t
-utf8_length(const uint8_t *p, size_t left)
+size_t
+bk_utf8_length(const uint8_t *p, size_t left)
 {
 	uint8_t low = 0x80, high = 0xbf;
 	size_t n;
@@ -52,7 +50,7 @@ bk_utf8_valid(struct bk_bytes text)
 	size_t n;
 
 	for (size_t i = 0; i < text.len; i += n)
-		if ((n = utf8_length(text.data + i, text.len - i)) == 0)
+		if ((n = bk_utf8_length(text.data + i, text.len - i)) == 0)
 			return (false);
 	return (true);
 }
@@ -121,7 +119,7 @@ escape_block(const uint8_t *p, size_t left, uint8_t **to, bool *valid)
 
 	for (; mask != 0; mask &= mask - 1) {
 		i = (size_t)__builtin_ctzll(mask);
-		if (p[i] >= 0x80 && (n = utf8_length(p + i, left - i)) > 0) {
+		if (p[i] >= 0x80 && (n = bk_utf8_length(p + i, left - i)) > 0) {
 			/* The sequence is copied with the text around it. */
 			mask &= ~(((UINT64_C(1) << n) - 2) << i);
 			len = MAX(len, i + n);

@@ -7,19 +7,21 @@
 #include "config/opt/opt.h"
 
 #include <stdint.h>
+#include <unistd.h>
 
 void
 bk_printer_configure(const struct bk_printer_opts *given, const char *tokens,
     struct bk_printer *p)
 {
 	const struct bk_framing_opts *f = &given->framing;
+	int ways = f->null + (f->delim != NULL) + f->framed + (f->raw != NULL) +
+	    given->json + (given->format != NULL);
 
-	if (f->null + (f->delim != NULL) + f->framed + (f->raw != NULL) +
-		given->json + (given->format != NULL) >
-	    1)
+	if (ways > 1)
 		bk_usage("options -0, -d, -r, --raw, -J and -o are mutually "
 			 "exclusive");
 	bk_framing_configure(f, SIZE_MAX, &p->framing);
+	p->framing.escapes = ways == 0 && isatty(STDOUT_FILENO);
 	p->json = given->json;
 	if (given->format != NULL)
 		p->format = bk_format_option(given->format, tokens);

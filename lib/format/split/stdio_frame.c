@@ -39,9 +39,11 @@ bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
 	size_t head = spec->how == BK_FRAME_LENGTH ? sizeof(uint32_t) : 0;
 	size_t tail =
 	    spec->how == BK_FRAME_DELIM && ended ? spec->delim_len : 0;
-	uint8_t *p = bk_buf_reserve(out, head + payload.len + tail);
+	uint8_t *p;
 
-	if (p == NULL)
+	if (spec->escapes)
+		return (bk_put_terminal_line(out, payload));
+	if ((p = bk_buf_reserve(out, head + payload.len + tail)) == NULL)
 		return (-1);
 	if (head > 0)
 		bk_be32_put(p, (uint32_t)payload.len);

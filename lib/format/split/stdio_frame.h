@@ -37,6 +37,7 @@ struct bk_framing_spec {
 	size_t max; /* Size limit of an entry. */
 	bool split; /* Split oversized entries instead of failing. */
 	bool skip_empty;
+	bool escapes; /* Write with bk_put_terminal_line(). */
 	/* Free the splitter's read buffer whenever the input pauses. This is for a
 	 * program with many inputs. */
 	bool frees_buffer;
