@@ -1,4 +1,4 @@
-/* explain.c - compares an empty period with the times of the logs. */
+/* explain.c - looks for the reason why no entry was printed. */
 #include "bk-read/explain.h"
 
 #include "base/log/log.h"
@@ -23,7 +23,8 @@ add_extent(struct selection *s, int64_t *oldest, int64_t *newest)
 	return (known);
 }
 
-static void
+/* Returns whether it has logged a reason. */
+static bool
 compare_with_logs(struct sources *all)
 {
 	const struct options *o = all->run.o;
@@ -39,10 +40,10 @@ compare_with_logs(struct sources *all)
 		if (s->window.since != o->since ||
 		    !add_extent(s, &oldest, &newest) ||
 		    (oldest < o->until && newest >= o->since))
-			return;
+			return (false);
 	}
 	if (oldest > newest)
-		return;
+		return (false);
 	bk_local_time(newest < o->since ? newest : oldest, false, text);
 	if (newest < o->since)
 		bk_log(BK_LOG_WARNING,
@@ -52,10 +53,23 @@ compare_with_logs(struct sources *all)
 		bk_log(BK_LOG_WARNING,
 		    "no entries match, because the period ends before the oldest entry, which is dated %s; entries have the time of storing unless bk-add had --line-time",
 		    text);
+	return (true);
+}
+
+static void
+suggest_grep(const struct options *o)
+{
+	size_t ntexts = 0;
+
+	if (o->matcher != NULL)
+		(void)matcher_texts(o->matcher, &ntexts);
+	if (ntexts > 0 && o->last != 0 && o->skip == 0)
+		bk_log(BK_LOG_WARNING,
+		    "no entries match; --find matches only whole words, whereas --grep also matches parts of words");
 }
 
 void
-explain_empty_period(struct sources *all)
+explain_empty_output(struct sources *all)
 {
 	const struct options *o = all->run.o;
 
@@ -67,6 +81,6 @@ explain_empty_period(struct sources *all)
 			"no entries match, because the time of --since is in the "
 			"future");
 	else if (!all->run.stop && bk_log_shows(BK_LOG_WARNING) &&
-	    isatty(STDERR_FILENO))
-		compare_with_logs(all);
+	    isatty(STDERR_FILENO) && !(o->by_time && compare_with_logs(all)))
+		suggest_grep(o);
 }

@@ -1,10 +1,10 @@
-/* explain.h - says why a period has no entries. */
+/* explain.h - says why a period or a search has no entries. */
 #ifndef READ_EXPLAIN_H
 #define READ_EXPLAIN_H
 
 #include "bk-read/sources.h"
 
 /* Call this after a successful run that has printed nothing. */
-void explain_empty_period(struct sources *all);
+void explain_empty_output(struct sources *all);
 
 #endif

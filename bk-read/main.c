@@ -143,8 +143,8 @@ read_sources(struct sources *all)
 	if (all->run.status == EX_NOINPUT || all->started < all->run.n)
 		bk_opt_suggest_quotes();
 	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
-	    !o->follow && o->by_time)
-		explain_empty_period(all);
+	    !o->follow)
+		explain_empty_output(all);
 	bk_timer_stop(all->printer.round);
 	checkpoint_free(all->printer.checkpoint);
 	all->printer.checkpoint = NULL;

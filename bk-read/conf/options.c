@@ -28,7 +28,7 @@ static struct {
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
 	bool ignore_case;
-	struct bk_opt_list match, find, grep;
+	struct bk_opt_list match, find, grep, omit;
 	int64_t count;
 } given = {.count = -1};
 
@@ -53,7 +53,9 @@ static struct bk_opt table[] = {
 	.help = "print the entries that have TEXT as whole words", .added = 4},
     {0, "grep", BK_OPT_LIST, .value = &given.grep, .arg = "REGEX",
 	.help = "print the entries that match REGEX (PCRE2)", .added = 4},
-    {'i', "ignore-case", BK_OPT_FLAG, .value = &given.ignore_case,
+    {0, "omit", BK_OPT_LIST, BK_OPT_BRIEF, &given.omit, .arg = "REGEX",
+	.help = "leave out the entries that match REGEX", .added = 5},
+    {'i', "ignore-case", BK_OPT_FLAG, BK_OPT_BRIEF, &given.ignore_case,
 	.help = "ignore the case of letters in TEXT and REGEX", .added = 4},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
 	.help = "read the logs whose names match, such as 'app.*'"},
@@ -226,7 +228,8 @@ static void
 check_text(const char *text)
 {
 	if (*text == '\0')
-		bk_usage("option --find: the text is empty");
+		bk_usage(
+		    "option --find: the text is empty; to match every entry, use --grep ''");
 	if (strchr(text, '\n') != NULL)
 		bk_usage(
 		    "option --find: the text contains a newline; use --grep");
@@ -235,17 +238,21 @@ check_text(const char *text)
 static void
 parse_search(struct options *o)
 {
-	if (given.find.n + given.grep.n == 0) {
+	if (given.find.n + given.grep.n + given.omit.n == 0) {
 		bk_opt_warn_ignored((const char *[]){"ignore-case", NULL},
 		    "without --find or --grep");
 	} else if (!given.verify) {
 		for (size_t i = 0; i < given.find.n; i++)
 			check_text(given.find.values[i]);
-		o->matcher =
-		    matcher_new(given.find, given.grep, given.ignore_case);
+		o->matcher = matcher_new(given.find, given.grep, given.omit,
+		    given.ignore_case);
 		if (o->matcher == NULL)
 			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
 		o->colours = may_colour();
+		if (bk_common.verbose == 1 && given.omit.n == 0 &&
+		    isatty(STDERR_FILENO))
+			bk_log(BK_LOG_WARNING,
+			    "-v means --verbose; to leave out the entries that match, use --omit REGEX");
 	}
 }
 
@@ -390,9 +397,9 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_position(o);
 	if (o->verify)
 		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
-					"grep", "bookie", "format", "json",
-					"null", "delimiter", "framed", "raw",
-					NULL},
+					"grep", "omit", "bookie", "format",
+					"json", "null", "delimiter", "framed",
+					"raw", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

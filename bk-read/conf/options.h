@@ -21,7 +21,7 @@ struct options {
 	 * INT64_MIN and INT64_MAX by default. */
 	int64_t since, until;
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
-	struct matcher *matcher;   /* NULL without --find and --grep. */
+	struct matcher *matcher;   /* NULL unless entries are searched. */
 	bool colours;              /* Matches are shown in colour. */
 	/* With a period or a search, the number of matching entries that -n +N skips.
  * Otherwise -n +N sets `from` instead. */

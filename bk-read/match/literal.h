@@ -9,7 +9,9 @@
 size_t literal_find(struct bk_bytes text, struct bk_bytes wanted,
     bool ignore_case);
 /* Finds a text that each match of a valid expression contains. Copies at most `size`
- * bytes of it to `out`, and returns their number, which is 0 if no such text is known. */
-size_t literal_of_regex(const char *pattern, uint8_t *out, size_t size);
+ * bytes of it to `out`, and returns their number, which is 0 if no such text is known.
+ * `folds` says that the expression ignores case by the rules of Unicode. */
+size_t literal_of_regex(const char *pattern, bool folds, uint8_t *out,
+    size_t size);
 
 #endif

@@ -58,14 +58,26 @@ skip_token(const char *p)
 }
 
 static bool
-is_plain(const char *p)
+is_plain(const char *p, bool folds)
 {
+	/* The letters k and s also match the Kelvin sign and the long s. */
+	if (folds && ((uint8_t)*p >= 0x80 || is_in(*p, "KkSs")))
+		return (false);
 	return (
 	    *p == '\\' ? is_in(p[1], PUNCTUATION) : !is_in(*p, "^$.[|()?*+{"));
 }
 
+/* A quantifier may apply to all bytes of a UTF-8 character. */
+static bool
+quantifier_follows(const char *p)
+{
+	while (((uint8_t)*p & 0xc0) == 0x80)
+		p++;
+	return (is_in(*p, "?*+{"));
+}
+
 size_t
-literal_of_regex(const char *pattern, uint8_t *out, size_t size)
+literal_of_regex(const char *pattern, bool folds, uint8_t *out, size_t size)
 {
 	const char *run = pattern, *best = pattern, *next;
 	size_t len = 0, best_len = 0;
@@ -75,7 +87,8 @@ literal_of_regex(const char *pattern, uint8_t *out, size_t size)
 		if ((next = skip_token(p)) == NULL || (*p == '|' && depth == 0))
 			return (0);
 		depth += (*p == '(') - (*p == ')');
-		if (depth > 0 || !is_plain(p) || is_in(*next, "?*+{")) {
+		if (depth > 0 || !is_plain(p, folds) ||
+		    quantifier_follows(next)) {
 			run = next;
 			len = 0;
 		} else if (++len > best_len) {

@@ -2,7 +2,8 @@
 #include "bk-read/match/matcher.h"
 
 #include "bk-read/match/literal.h"
-#include "format/split/regex.h"
+#include "bk-read/match/words.h"
+#include "format/format.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +16,10 @@
 
 struct matcher {
 	struct bk_bytes *texts;
+	/* One for each --find, then for each --grep, and from `first_omit` on for each --omit.
+	 * A text has NULL if words_find() suffices. */
 	struct bk_regex **expressions;
-	size_t ntexts, nexpressions;
+	size_t ntexts, first_omit, nexpressions;
 	bool ignore_case;
 	/* The longest text that is known to occur in every matching payload. */
 	uint8_t required[REQUIRED_MAX];
@@ -63,31 +66,78 @@ require(struct matcher *m, const void *text, size_t len)
 	memcpy(m->required, text, m->required_len);
 }
 
-struct matcher *
-matcher_new(struct bk_opt_list texts, struct bk_opt_list expressions,
-    bool ignore_case)
+static size_t
+ascii_length(const char *text)
 {
-	struct matcher *m = allocate(&(struct matcher){.ntexts = texts.n,
-	    .nexpressions = expressions.n,
-	    .ignore_case = ignore_case,
-	    .failure = "out of memory"});
+	size_t n = 0;
+
+	while (text[n] != '\0' && (uint8_t)text[n] < 0x80)
+		n++;
+	return (n);
+}
+
+/* Returns whether a pattern is valid UTF-8, and not just ASCII. */
+static bool
+is_unicode(const char *pattern)
+{
+	return (pattern[ascii_length(pattern)] != '\0' &&
+	    bk_utf8_valid(bk_text_bytes(pattern)));
+}
+
+/* Returns false when out of memory. */
+static bool
+set_text(struct matcher *m, size_t i, const char *text)
+{
+	m->texts[i] = bk_text_bytes(text);
+	if (!m->ignore_case || !is_unicode(text)) {
+		require(m, text, m->texts[i].len);
+		return (true);
+	}
+	for (const char *p = text; *p != '\0'; p++)
+		require(m, p, ascii_length(p));
+	return ((m->expressions[i] = words_fold(text)) != NULL);
+}
+
+static void
+set_expression(struct matcher *m, size_t i, const char *pattern)
+{
+	/* An expression that chooses its own mode keeps it. */
+	bool unicode =
+	    is_unicode(pattern) && strstr(pattern, "(*UTF)") != pattern;
 	uint8_t literal[REQUIRED_MAX];
 
-	for (size_t i = 0; m != NULL && i < texts.n; i++) {
-		const char *text = texts.values[i];
-
-		m->texts[i] =
-		    (struct bk_bytes){(const uint8_t *)text, strlen(text)};
-		require(m, text, m->texts[i].len);
-	}
-	for (size_t i = 0; m != NULL && i < expressions.n; i++) {
-		const char *pattern = expressions.values[i];
-
-		m->expressions[i] =
-		    bk_regex_option("grep", pattern, ignore_case);
+	m->expressions[i] =
+	    bk_regex_option(i < m->first_omit ? "grep" : "omit", pattern,
+		(m->ignore_case ? BK_REGEX_IGNORE_CASE : 0) |
+		    (unicode ? BK_REGEX_UNICODE : 0));
+	if (i < m->first_omit)
 		require(m, literal,
-		    literal_of_regex(pattern, literal, sizeof(literal)));
+		    literal_of_regex(pattern, unicode && m->ignore_case,
+			literal, sizeof(literal)));
+}
+
+struct matcher *
+matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
+    struct bk_opt_list omit, bool ignore_case)
+{
+	struct matcher *m = allocate(&(struct matcher){.ntexts = find.n,
+	    .first_omit = find.n + grep.n,
+	    .nexpressions = find.n + grep.n + omit.n,
+	    .ignore_case = ignore_case,
+	    .failure = "out of memory"});
+
+	if (m == NULL)
+		return (NULL);
+	for (size_t i = 0; i < find.n; i++) {
+		if (!set_text(m, i, find.values[i])) {
+			matcher_free(m);
+			return (NULL);
+		}
 	}
+	for (size_t i = 0; i < grep.n; i++)
+		set_expression(m, find.n + i, grep.values[i]);
+	for (size_t i = 0; i < omit.n; i++)
+		set_expression(m, m->first_omit + i, omit.values[i]);
 	return (m);
 }
 
@@ -98,30 +148,18 @@ matcher_texts(const struct matcher *m, size_t *n)
 	return (m->texts);
 }
 
-static bool
-is_word_byte(uint8_t c)
+/* Searches for the text or expression `i`, with the results of bk_regex_find(). */
+static inline int
+search(struct matcher *m, size_t i, struct bk_bytes payload, size_t from,
+    struct bk_bytes *match)
 {
-	return ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-	    (c >= '0' && c <= '9') || c == '_');
-}
-
-/* Returns the first offset from `at` on where `word` occurs with no word character on
- * either side, or text.len. */
-static size_t
-find_word(const struct matcher *m, struct bk_bytes text, size_t at,
-    struct bk_bytes word)
-{
-	for (; at < text.len; at++) {
-		at += literal_find((struct bk_bytes){text.data + at,
-				       text.len - at},
-		    word, m->ignore_case);
-		if (at < text.len &&
-		    (at == 0 || !is_word_byte(text.data[at - 1])) &&
-		    (at + word.len == text.len ||
-			!is_word_byte(text.data[at + word.len])))
-			return (at);
-	}
-	return (text.len);
+	if (m->expressions[i] != NULL)
+		return (bk_regex_find(m->expressions[i], payload, from, match));
+	from = words_find(payload, from, m->texts[i], m->ignore_case);
+	if (from == payload.len)
+		return (0);
+	*match = (struct bk_bytes){payload.data + from, m->texts[i].len};
+	return (1);
 }
 
 static size_t
@@ -143,14 +181,10 @@ test(void *state, struct bk_bytes payload)
 	enum bk_match result = BK_MATCH;
 	struct bk_bytes match;
 
-	for (size_t i = 0; i < m->ntexts; i++)
-		if (find_word(m, payload, 0, m->texts[i]) == payload.len)
-			return (BK_NO_MATCH);
 	for (size_t i = 0; i < m->nexpressions; i++) {
-		int found =
-		    bk_regex_find(m->expressions[i], payload, 0, &match);
+		int found = search(m, i, payload, 0, &match);
 
-		if (found == 0 ||
+		if (found == (i < m->first_omit ? 0 : 1) ||
 		    (found < 0 && m->required_len > 0 &&
 			skip(m, payload) == payload.len))
 			return (BK_NO_MATCH);
@@ -172,7 +206,8 @@ copy_state(const void *state)
 		return (NULL);
 	memcpy(m->texts, model->texts, m->ntexts * sizeof(*m->texts));
 	for (size_t i = 0; i < m->nexpressions; i++) {
-		if ((m->expressions[i] =
+		if (model->expressions[i] != NULL &&
+		    (m->expressions[i] =
 			    bk_regex_copy(model->expressions[i])) == NULL) {
 			matcher_free(m);
 			return (NULL);
@@ -201,17 +236,11 @@ matcher_mark(struct matcher *m, struct bk_bytes payload, bool *marks)
 {
 	struct bk_bytes match;
 
-	for (size_t i = 0; i < m->ntexts; i++)
-		for (size_t at = 0; (at = find_word(m, payload, at,
-					 m->texts[i])) < payload.len;
-		     at += m->texts[i].len)
-			memset(marks + at, true, m->texts[i].len);
-	for (size_t i = 0; i < m->nexpressions; i++) {
+	for (size_t i = 0; i < m->first_omit; i++) {
 		size_t from = 0;
 
 		while (from < payload.len &&
-		    bk_regex_find(m->expressions[i], payload, from, &match) ==
-			1) {
+		    search(m, i, payload, from, &match) == 1) {
 			size_t at = (size_t)(match.data - payload.data);
 
 			memset(marks + at, true, match.len);

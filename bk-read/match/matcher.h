@@ -1,4 +1,4 @@
-/* matcher.h - tests payloads against --find and --grep. */
+/* matcher.h - tests payloads against --find, --grep and --omit. */
 #ifndef READ_MATCHER_H
 #define READ_MATCHER_H
 
@@ -13,8 +13,8 @@ extern const struct bk_sieve_ops matcher_ops;
 
 /* Exits with a usage error if an expression is invalid. Returns NULL when out
  * of memory. The strings are not copied, and no text may be empty. */
-struct matcher *matcher_new(struct bk_opt_list texts,
-    struct bk_opt_list expressions, bool ignore_case);
+struct matcher *matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
+    struct bk_opt_list omit, bool ignore_case);
 void matcher_free(struct matcher *m); /* Accepts NULL. */
 /* Returns the texts of --find, and their number in *n. */
 const struct bk_bytes *matcher_texts(const struct matcher *m, size_t *n);

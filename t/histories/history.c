@@ -742,8 +742,7 @@ record_start(void)
 	static struct bk_regex *regex;
 
 	if (regex == NULL)
-		regex =
-		    bk_regex_option("multiline", "^[0-9]+[01367] line", false);
+		regex = bk_regex_option("multiline", "^[0-9]+[01367] line", 0);
 	return (regex);
 }
 

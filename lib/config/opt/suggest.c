@@ -27,6 +27,7 @@ static const struct {
     {"format", " output "},
     {"list", " ls "},
     {"number", " last lines tail "},
+    {"omit", " exclude invert invert-match "},
     {"replicate", " repair "},
     {"seal", " decrypt encrypt "},
     {"show", " describe get info stat "},

@@ -67,7 +67,7 @@ parse_multiline(const char *pattern, struct bk_framing_spec *f)
 		    "--multiline joins lines, so it cannot be used with -r, -w or --raw");
 	f->multiline = true;
 	if (*pattern != '\0')
-		f->record_start = bk_regex_option("multiline", pattern, false);
+		f->record_start = bk_regex_option("multiline", pattern, 0);
 }
 
 void

@@ -16,7 +16,7 @@
 
 struct bk_regex {
 	pcre2_code *code;
-	/* With (*UTF), the code for subjects that are not valid UTF-8; otherwise NULL. It is
+	/* In UTF mode, the code for subjects that are not valid UTF-8; otherwise NULL. It is
 	 * interpreted, because its machine code can miss matches in PCRE2 10.42. */
 	pcre2_code *lenient;
 	bool is_copy; /* Both codes belong to another struct. */
@@ -69,9 +69,11 @@ compile(const char *option, const char *pattern, uint32_t flags)
 }
 
 struct bk_regex *
-bk_regex_option(const char *option, const char *pattern, bool ignore_case)
+bk_regex_option(const char *option, const char *pattern, int mode)
 {
-	uint32_t flags = PCRE2_MULTILINE | (ignore_case ? PCRE2_CASELESS : 0);
+	uint32_t flags = PCRE2_MULTILINE |
+	    ((mode & BK_REGEX_IGNORE_CASE) != 0 ? PCRE2_CASELESS : 0) |
+	    ((mode & BK_REGEX_UNICODE) != 0 ? PCRE2_UTF | PCRE2_UCP : 0);
 	struct bk_regex compiled = {.code = compile(option, pattern, flags)};
 	struct bk_regex *r;
 	uint32_t all = 0;
@@ -84,7 +86,7 @@ bk_regex_option(const char *option, const char *pattern, bool ignore_case)
  * such as (*UTF), can set options that pcre2_jit_match() ignores. */
 	compiled.is_direct =
 	    pcre2_jit_compile(compiled.code, PCRE2_JIT_COMPLETE) == 0 &&
-	    strncmp(pattern, "(*", 2) != 0;
+	    compiled.lenient == NULL && strncmp(pattern, "(*", 2) != 0;
 	if ((r = bk_regex_copy(&compiled)) == NULL) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		exit(EX_OSERR);

@@ -1,4 +1,4 @@
-/* regex.h - the regular expressions of options, which PCRE2 matches against bytes. */
+/* regex.h - the regular expressions of options, which PCRE2 matches. */
 #ifndef BK_REGEX_H
 #define BK_REGEX_H
 
@@ -9,10 +9,16 @@
 /* A compiled expression. Only one thread at a time may use it. */
 struct bk_regex;
 
+enum {
+	BK_REGEX_IGNORE_CASE = 1,
+	/* Match UTF-8 characters instead of bytes, with Unicode's classes for \w and \b. */
+	BK_REGEX_UNICODE = 2,
+};
+
 /* Compile the value of the long option `option`, or exit with a usage error.
  * "^" and "$" match at each line. */
 struct bk_regex *bk_regex_option(const char *option, const char *pattern,
-    bool ignore_case);
+    int mode);
 /* Return a copy for another thread, or NULL if out of memory. `r` must outlive it. */
 struct bk_regex *bk_regex_copy(const struct bk_regex *r);
 void bk_regex_free(struct bk_regex *r);

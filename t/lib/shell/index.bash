@@ -7,6 +7,11 @@ padded_lines() {
 	perl -e 'printf "%-62000s\n", "line id$_" for $ARGV[0] .. $ARGV[1]' "$@"
 }
 
+# words_regex TEXT: prints the expression for "grep -P" that equals --find TEXT.
+words_regex() {
+	perl -e '$_ = shift; print /^\w/ ? "\\b" : "", "\\Q$_\\E", /\w$/ ? "\\b" : ""' -- "$1"
+}
+
 # Prints the ids of the ledgers that belong to no log.
 index_ledgers() {
 	bk-ledger list -o '%l %n\n' | awk 'NF == 1 { print $1 }'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# "bk-read --find" prints what "grep -wF" prints, whatever the state of the log's
+# "bk-read --find" prints what grep prints, whatever the state of the log's
 # indexes. $SEED selects the lines and the texts.
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
@@ -47,7 +47,7 @@ equals_grep() {
 	while IFS= read -r text; do
 		options=()
 		((RANDOM % 3)) || options=(-i) text=${text^^}
-		grep -ahwF "${options[@]}" -e "$text" part.* >expected || [ $? = 1 ]
+		grep -ahP "${options[@]}" "$(words_regex "$text")" part.* >expected || [ $? = 1 ]
 		[ ! -s expected ] || matches=$((matches + 1))
 		if ((RANDOM % 4 == 0)); then
 			options+=(-n 2)

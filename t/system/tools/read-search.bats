@@ -5,6 +5,7 @@
 # shellcheck disable=SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/damage
+load ../../lib/shell/index
 
 setup() {
 	enter_own_folder
@@ -52,8 +53,8 @@ random_lines() {
 	random_lines 30000 >input
 	bk-add log input
 	for text in ab a 'ab ab' -a- .1 _ ä rare; do
-		bk-read --find="$text" log | cmp - <(grep -wF -e "$text" input)
-		bk-read -i --find="$text" log | cmp - <(grep -iwF -e "$text" input)
+		bk-read --find="$text" log | cmp - <(grep -P "$(words_regex "$text")" input)
+		bk-read -i --find="$text" log | cmp - <(grep -iP "$(words_regex "$text")" input)
 	done
 	for regex in '^ab' 'ab$' '^$' '' 'abab?a' 'rare|ABAB' '(?i)abab' 'ab{0}a' '\x61bb' \
 	    '(rare)?ab\.' '[]ab]a-' '\Aab\z' 'ab(?!.)' '[[:digit:]ab]1' 'ba*+\b'; do
@@ -249,6 +250,65 @@ random_lines() {
 	[[ $(on_terminal "bk-read --since $day:31 a") == *'after the newest'*01:30:00* ]]
 	[[ $(on_terminal "bk-read --until $day:10 b") == *'before the oldest'*01:45:00* ]]
 	prints_nothing on_terminal "bk-read --since $day:31 --until $day:40 a b"
-	prints_nothing on_terminal "bk-read --since $day:30 --find y a"
+	prints_nothing on_terminal "bk-read --since $day:30 --grep y a"
 	prints '' --since $day:31 a
+}
+
+@test "--find needs a word boundary only beside a word character of its text" {
+	add log 10 a/var/log ann@example.org 10.0.0.17 登录id7失败
+	prints a/var/log --find /var/ log
+	prints ann@example.org --find @example.org log
+	prints 10.0.0.17 --find 10.0.0. log
+	prints 登录id7失败 --find id7 log
+	prints '' --find /va log
+	prints '' --find ar/ log
+}
+
+@test "a pattern matches characters unless it is ASCII or invalid UTF-8" {
+	add log 10 Échec $'\377échec\303' Müller 登录 $'\351t\351'
+	prints 01 -i --find échec -o %e log
+	prints 01 -i --grep '\bÉCHEC\b' -o %e log
+	prints Müller --grep '[äöü]' log
+	prints Müller --grep 'lleré?' log
+	prints Müller --grep M..ller log
+	prints 4 -i --find $'\351T' -o %e log
+	prints 4 -i --grep $'^\351T.$' -o %e log
+}
+
+@test "--omit leaves out whole entries" {
+	add log 10 x-1 x-Health y x-2 x-ping
+	printf 'x\nping' | bk-add -w log
+	prints 'x-1 y x-2' -i --omit health --omit 'ping$' log
+	prints x-2 --find x --omit ping -n 1 log
+	run -64 bk-read --omit '(' log
+	[[ $output = *'option --omit'* ]]
+}
+
+@test "only a terminal gets hints for -v and for a --find without matches" {
+	add log 10 xy
+	[[ $(on_terminal 'bk-read -v --grep x log') = *--verbose*--omit* ]]
+	[[ $(on_terminal 'bk-read -v log') != *--omit* ]]
+	[[ $(bk-read -v --grep x log 2>&1) != *--omit* ]]
+	[[ $(on_terminal 'bk-read --find x log') = *--grep* ]]
+	[[ $(on_terminal 'bk-read --find xy log') != *--grep* ]]
+	prints_nothing on_terminal 'bk-read -q --find x log'
+	prints '' --find x log
+}
+
+@test "the default output of bk-read and hub-sub cannot control a terminal" {
+	kept=$'\e[1;31mred\e[m\tś\351\\'
+	line=$kept$'\e]0;t\a\e[2K\rx\b\302\233\233\177\e[>4m\e[1\r'
+	shown=$kept'\x1b]0;t\x07\x1b[2K\x0dx\x08\xc2\x9b\x9b\x7f\x1b[>4m\x1b[1'
+	start_hub hub
+	hub-sub -s reader --create topic
+	printf '%s\n' "$line" "$line" | tee input | bk-add log
+	hub-pub topic <input
+	for command in 'bk-read -q log' 'hub-sub -q -s reader --peek -c 2 topic'; do
+		[ "$(on_terminal "$command")" = "$shown"$'\n'"$shown" ]
+		for how in --raw '-o %s' '| cat'; do
+			on_terminal "$command $how" | tr -d '\n' | cmp - <(tr -d '\r\n' <input)
+		done
+	done
+	[ "$(on_terminal 'hub-sub -q -s reader -c 2 topic')" = "$shown"$'\n'"$shown" ]
+	[ "$(on_terminal "bk-read -q -c 1 --grep '31|\r' log")" = "$shown" ]
 }

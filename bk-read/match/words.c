@@ -1,0 +1,82 @@
+/* words.c - applies the word boundaries and the case folding of --find. */
+#include "bk-read/match/words.h"
+
+#include "bk-read/match/literal.h"
+#include "format/format.h"
+
+#include <string.h>
+
+/* The only non-ASCII letters that Unicode folds to ASCII ones, namely to k and s. */
+#define KELVIN_SIGN "\xe2\x84\xaa"
+#define LONG_S "\xc5\xbf"
+
+static bool
+is_word_byte(uint8_t c)
+{
+	return ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+	    (c >= '0' && c <= '9') || c == '_');
+}
+
+static bool
+splits_word(struct bk_bytes text, size_t at)
+{
+	return (at > 0 && at < text.len && is_word_byte(text.data[at - 1]) &&
+	    is_word_byte(text.data[at]));
+}
+
+size_t
+words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
+    bool ignore_case)
+{
+	for (; at < text.len; at++) {
+		at += literal_find((struct bk_bytes){text.data + at,
+				       text.len - at},
+		    words, ignore_case);
+		if (at < text.len && !splits_word(text, at) &&
+		    !splits_word(text, at + words.len))
+			return (at);
+	}
+	return (text.len);
+}
+
+/* Appends the expression for the character of `len` bytes at `c`. */
+static int
+put_character(struct bk_buf *out, const char *c, size_t len)
+{
+	if (strchr("KkSs", *c) != NULL)
+		return (
+		    bk_buf_printf(out, "(?-i:%c|%c)", *c, *c ^ ('a' - 'A')));
+	if (len == 1)
+		return (bk_buf_printf(out, "\\x%02x", (unsigned)*c));
+	if (strncmp(c, KELVIN_SIGN, len) == 0 || strncmp(c, LONG_S, len) == 0)
+		return (bk_buf_printf(out, "(?-i:%.*s)", (int)len, c));
+	return (bk_buf_put(out, c, len));
+}
+
+/* Without (*UCP), the word characters of \b are those of is_word_byte(). */
+static const char *
+boundary(char edge)
+{
+	return (is_word_byte((uint8_t)edge) ? "\\b" : "");
+}
+
+struct bk_regex *
+words_fold(const char *words)
+{
+	struct bk_buf pattern = {0};
+	struct bk_regex *regex = NULL;
+	size_t len = strlen(words);
+	int r = bk_buf_printf(&pattern, "(*UTF)%s", boundary(words[0]));
+
+	for (size_t i = 0, n; r != -1 && i < len; i += n) {
+		n = bk_utf8_length((const uint8_t *)words + i, len - i);
+		r = put_character(&pattern, words + i, n);
+	}
+	if (r != -1 &&
+	    bk_buf_printf(&pattern, "%s", boundary(words[len - 1])) != -1 &&
+	    bk_buf_put_u8(&pattern, '\0') != -1)
+		regex = bk_regex_option("find", (const char *)pattern.data,
+		    BK_REGEX_IGNORE_CASE);
+	bk_buf_fini(&pattern);
+	return (regex);
+}

@@ -1,0 +1,19 @@
+/*
+ * words.h - finds the text of --find as whole words.
+ *
+ * The index relies on two rules. A match never begins or ends inside an ASCII word, and
+ * no ASCII character matches a non-ASCII one.
+ */
+#ifndef READ_WORDS_H
+#define READ_WORDS_H
+
+#include "format/split/regex.h"
+
+/* Returns the offset of the first match from `at` on, or text.len. Only the case of ASCII
+ * letters can be ignored. */
+size_t words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
+    bool ignore_case);
+/* Returns an expression that finds valid UTF-8 in any case, or NULL when out of memory. */
+struct bk_regex *words_fold(const char *words);
+
+#endif
