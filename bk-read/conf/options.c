@@ -29,7 +29,7 @@ static struct {
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
 	bool ignore_case;
 	struct bk_opt_list match, find, grep, omit;
-	int64_t count;
+	int64_t count, context;
 } given = {.count = -1};
 
 static struct bk_opt table[] = {
@@ -53,6 +53,9 @@ static struct bk_opt table[] = {
 	.help = "print the entries that have TEXT as whole words", .added = 4},
     {0, "grep", BK_OPT_LIST, .value = &given.grep, .arg = "REGEX",
 	.help = "print the entries that match REGEX (PCRE2)", .added = 4},
+    {0, "context", BK_OPT_INT, BK_OPT_BRIEF, &given.context, .arg = "N",
+	.help = "also print N entries before and after each match", .min = 0,
+	.max = INT32_MAX, .added = 5},
     {0, "omit", BK_OPT_LIST, BK_OPT_BRIEF, &given.omit, .arg = "REGEX",
 	.help = "leave out the entries that match REGEX", .added = 5},
     {'i', "ignore-case", BK_OPT_FLAG, BK_OPT_BRIEF, &given.ignore_case,
@@ -360,6 +363,20 @@ parse_several(struct options *o)
 			 "be used with --match; name the logs");
 }
 
+static void
+parse_context(struct options *o)
+{
+	if ((o->context = given.context) == 0)
+		return;
+	if (given.find.n + given.grep.n == 0)
+		bk_usage("--context needs --find or --grep");
+	if (o->cursor != NULL || o->verify)
+		bk_usage("--context cannot be used with --cursor or --verify");
+	if (o->count >= 0 && o->several && (o->follow || o->merge))
+		bk_usage(
+		    "--context cannot be used with --count when several logs are merged or followed");
+}
+
 void
 options_parse(struct options *o, int argc, char **argv)
 {
@@ -395,6 +412,7 @@ options_parse(struct options *o, int argc, char **argv)
 	o->count = given.count;
 	parse_several(o);
 	parse_position(o);
+	parse_context(o);
 	if (o->verify)
 		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
 					"grep", "omit", "bookie", "format",

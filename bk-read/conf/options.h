@@ -22,7 +22,8 @@ struct options {
 	int64_t since, until;
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
 	struct matcher *matcher;   /* NULL unless entries are searched. */
-	bool colours;              /* Matches are shown in colour. */
+	int64_t context; /* Entries to print on each side of a match. */
+	bool colours;    /* Matches are shown in colour. */
 	/* With a period or a search, the number of matching entries that -n +N skips.
  * Otherwise -n +N sets `from` instead. */
 	int64_t skip;

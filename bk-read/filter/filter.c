@@ -50,8 +50,34 @@ skip_unmatched(struct filter *f, const struct bk_read_entry *e)
 	/* Until -n +N has skipped all its matches, the next run must start afresh. */
 	if (f->window->skip == 0)
 		filter_advance(f, position_after(f, e), false);
-	filter_skip_time(f, e->time_ms);
+	if (f->o->context > 0)
+		f->searched_time = e->time_ms;
+	else
+		filter_skip_time(f, e->time_ms);
 	return (OFFER_DROPPED);
+}
+
+static enum offer
+note_match(struct filter *f, int64_t entry)
+{
+	struct run *run = f->source->run;
+
+	if (bk_runs_add(&f->noted, entry - f->o->context,
+		entry + f->o->context) != 0) {
+		run->status = bk_runtime_fail(BK_ENOMEM, "%s", f->source->name);
+		run_stop(run);
+	}
+	if (run->left > 0)
+		run->left--;
+	return (OFFER_DROPPED);
+}
+
+enum offer
+filter_offer_context(struct filter *f, const struct bk_read_entry *e)
+{
+	return (matcher_omits(f->o->matcher, e->payload) ?
+		OFFER_DROPPED :
+		merge_offer(&f->merge, e));
 }
 
 enum offer
@@ -61,6 +87,9 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 
 	if (f->o->by_time && !window_admits(f->window, e))
 		return (OFFER_DROPPED);
+	/* After the last match that --count allows, only its context remains to be printed. */
+	if (f->o->context > 0 && f->source->run->left == 0)
+		return (f->noted.n > 0 ? OFFER_REFUSED : OFFER_DROPPED);
 	if (e->match != BK_MATCH)
 		return (skip_unmatched(f, e));
 	if (f->window->skip > 0) {
@@ -69,6 +98,8 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 	}
 	if (f->o->by_time && e->time_ms == BK_TIME_UNKNOWN)
 		warn_untimed(f);
+	if (f->o->context > 0)
+		return (note_match(f, e->entry_id));
 	offer = merge_offer(&f->merge, e);
 	if (f->o->cursor != NULL && offer != OFFER_REFUSED)
 		f->at = position_after(f, e);
@@ -87,7 +118,6 @@ filter_advance(struct filter *f, struct cursor cursor, bool save)
 void
 filter_prepare_read(struct filter *f, struct bk_read_options *options)
 {
-	options->sieve = f->source->run->sieve;
 	merge_limit_read(&f->merge, options);
 }
 

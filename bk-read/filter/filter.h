@@ -4,6 +4,7 @@
 
 #include "bk-read/merge/merge.h"
 #include "bk-read/run/window.h"
+#include "client/core/runs.h"
 
 /* The state of one source. */
 struct filter {
@@ -11,16 +12,24 @@ struct filter {
 	struct source *source;
 	struct window *window;
 	struct cursor at; /* The last position that was passed on. */
+	/* With --context, the matches of the current read and their neighbours, whose ids may
+	 * lie outside the ledger, and the time of the last entry that was searched. */
+	struct bk_runs noted;
+	int64_t searched_time;
 	struct merge_log merge;
 };
 
-/* Drops an entry of the current read, or passes it on. */
+/* Drops an entry of the current read, or passes it on. With --context, a match is only
+ * noted. */
 enum offer filter_offer(struct filter *f, const struct bk_read_entry *e);
+/* Passes on a noted entry, unless --omit excludes it. */
+enum offer filter_offer_context(struct filter *f,
+    const struct bk_read_entry *e);
 /* Passes on the time of an entry that does not match. */
 void filter_skip_time(struct filter *f, int64_t time_ms);
 /* Passes on a position for the cursor file, if there is one; see print_advance(). */
 void filter_advance(struct filter *f, struct cursor cursor, bool save);
-/* Adds the needs of this and the later stages to the options of a read. */
+/* Adds the needs of the later stages to the options of a read. */
 void filter_prepare_read(struct filter *f, struct bk_read_options *options);
 /* These pass on the beginning and the end of each read and each wait; see merge.h. */
 void filter_reading(struct filter *f, bool begins);

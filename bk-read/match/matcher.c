@@ -224,6 +224,17 @@ free_state(void *state)
 
 const struct bk_sieve_ops matcher_ops = {copy_state, free_state, skip, test};
 
+bool
+matcher_omits(struct matcher *m, struct bk_bytes payload)
+{
+	struct bk_bytes match;
+
+	for (size_t i = m->first_omit; i < m->nexpressions; i++)
+		if (search(m, i, payload, 0, &match) == 1)
+			return (true);
+	return (false);
+}
+
 const char *
 matcher_explain(struct matcher *m, struct bk_bytes payload)
 {

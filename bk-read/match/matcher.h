@@ -18,6 +18,8 @@ struct matcher *matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
 void matcher_free(struct matcher *m); /* Accepts NULL. */
 /* Returns the texts of --find, and their number in *n. */
 const struct bk_bytes *matcher_texts(const struct matcher *m, size_t *n);
+/* Returns whether an expression of --omit is known to match. */
+bool matcher_omits(struct matcher *m, struct bk_bytes payload);
 /* Returns why the test of this payload fails. */
 const char *matcher_explain(struct matcher *m, struct bk_bytes payload);
 /* Sets marks[i] for each byte i of the payload that is part of a match. */

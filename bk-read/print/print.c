@@ -62,7 +62,8 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
 			.index = e->entry_id});
 	run->nread++;
 	run->nbytes += (int64_t)e->payload.len;
-	if (run->left > 0 && --run->left == 0)
+	/* With --context, the filter counts the matches. */
+	if (run->left > 0 && run->o->context == 0 && --run->left == 0)
 		run_stop(run);
 	return (has_capacity && !run->stop);
 }

@@ -2,11 +2,13 @@
 #include "bk-read/read/entries.h"
 
 #include "base/log/log.h"
+#include "bk-read/read/transfer.h"
 #include "bk-read/read/verify.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 /* Advances the read position past an entry that was reported as lost. */
@@ -20,36 +22,18 @@ advance(struct reading *r, int64_t entry)
 		.index = entry});
 }
 
-static bool
-got_entry(void *arg, const struct bk_read_entry *e)
+static enum offer
+offer_entry(void *filter, const struct bk_read_entry *e)
 {
-	struct reading *r = arg;
-	enum offer offer;
-
-	if (r->run->stop)
-		return (false);
-	r->excluded = e->match == BK_MATCH_EXCLUDED;
-	if (!r->excluded)
-		reading_progressed(r);
-	if ((offer = filter_offer(&r->filter, e)) == OFFER_REFUSED) {
-		/* End this read. The next one starts at this entry. */
-		reading_done(r, BK_OK);
-		return (false);
-	}
-	r->walk.next = e->entry_id + 1;
-	r->caught_up &= offer == OFFER_DROPPED;
-	return (offer != OFFER_PAUSE);
+	return (filter_offer(filter, e));
 }
 
-/* Encloses each read, including those that only choose the entries. */
 static void
 announce_read(void *arg, bool begins)
 {
 	struct reading *r = arg;
 
-	filter_reading(&r->filter, begins);
-	r->source->reader = begins ? r->walk.reader : NULL;
-	r->source->ledger_id = r->walk.ledger_id;
+	transfer_announce(r, &r->walk, begins);
 }
 
 /* The next ledger may begin with older entries, so the order of a merge depends on the
@@ -67,26 +51,42 @@ pass_excluded_time(struct reading *r)
 		filter_skip_time(&r->filter, r->walk.probed_time);
 }
 
+/* The matches before an error are printed too. */
+static enum bk_status
+search_with_context(struct transfer *t, int64_t last,
+    struct bk_read_options *options)
+{
+	struct reading *r = t->r;
+	enum bk_status status;
+
+	if (r->context.failure != BK_OK)
+		return (r->context.failure);
+	status =
+	    transfer_run(t, MIN(last, r->walk.next + CONTEXT_STEP), options);
+	if ((status == BK_OK || r->filter.noted.n > 0) &&
+	    context_print(r) != BK_OK)
+		return (r->context.failure);
+	return (status);
+}
+
 /* Prints or verifies the entries from r->walk.next to `last`. */
 static enum bk_status
 read_run(void *arg, int64_t last, struct bk_read_options *options)
 {
 	struct reading *r = arg;
+	struct transfer t = {r, &r->walk, offer_entry, &r->filter};
 	enum bk_status status;
 
-	options->window_bytes = run_read_ahead(r->run);
 	if (r->o->verify) {
 		if (verify_entries(r, r->walk.next, last) != EX_OK)
 			r->run->gap = true;
 		r->walk.next = last + 1;
 		return (BK_OK);
 	}
-	filter_prepare_read(&r->filter, options);
-	announce_read(r, true);
-	bk_reader_read(r->walk.reader, r->walk.next, last, options, got_entry,
-	    reading_done, r);
-	status = reading_wait_or_stop(r);
-	announce_read(r, false);
+	options->sieve = r->run->sieve;
+	if (r->o->context > 0)
+		return (search_with_context(&t, last, options));
+	status = transfer_run(&t, last, options);
 	if (status == BK_OK && r->excluded && r->o->merge)
 		pass_excluded_time(r);
 	return (status);
@@ -110,7 +110,9 @@ skip_lost(void *arg, int64_t last)
 static bool
 retry(void *arg, enum bk_status status)
 {
-	return (reading_retry(arg, status));
+	struct reading *r = arg;
+
+	return (r->context.failure == BK_OK && reading_retry(r, status));
 }
 
 static enum bk_status
@@ -194,6 +196,7 @@ reading_init_walk(struct reading *r)
 
 	if (r->walk.chain != NULL || r->walk.ahead != NULL)
 		return;
+	r->context = (struct context){0};
 	r->walk = (struct bk_walk){
 	    .client = &r->s->client,
 	    .ops = &reading_ops,

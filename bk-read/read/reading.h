@@ -3,6 +3,7 @@
 #define READ_READING_H
 
 #include "bk-read/filter/filter.h"
+#include "bk-read/read/context.h"
 #include "client/walk/read_retry.h"
 
 /* A bookie whose reads time out; see verify.c. The times are monotonic. */
@@ -49,6 +50,7 @@ struct reading {
 	/* Whether reading_done() has been called, and its status. */
 	bool done;
 	enum bk_status status;
+	struct context context;
 	struct filter filter;
 };
 

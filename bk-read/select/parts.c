@@ -6,7 +6,7 @@ bool
 parts_are_possible(const struct options *o)
 {
 	return (o->merge && !o->follow && o->cursor == NULL && o->from == 0 &&
-	    o->to == INT64_MAX && o->skip == 0);
+	    o->to == INT64_MAX && o->skip == 0 && o->context == 0);
 }
 
 enum bk_status

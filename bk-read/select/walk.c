@@ -283,6 +283,7 @@ read_source_ledger(void *arg, struct bk_named_log_ledger ledger)
 	enum bk_status status;
 
 	s->reading.following = s->o->follow;
+	context_enter_ledger(&s->reading, ledger.position);
 	status = read_selected(s, &pass->loop, limit);
 	if (w->reader == NULL)
 		return (status);

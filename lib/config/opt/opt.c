@@ -295,6 +295,20 @@ allow_termination(int signo)
 		(void)signal(signo, SIG_IGN);
 }
 
+/* In grep, -C is the option for context. */
+static void
+suggest_context(void)
+{
+	int64_t n;
+
+	if (bk_opt_exists("context") && bk_common.config != NULL &&
+	    bk_parse_int(bk_common.config, 0, INT64_MAX, &n) == 0 &&
+	    isatty(STDERR_FILENO))
+		bk_log(BK_LOG_ERROR,
+		    "-C means --config; to print the entries around each match, use --context %s",
+		    bk_common.config);
+}
+
 int
 bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 {
@@ -321,8 +335,10 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 		bk_opt_table(p);
 	if (bk_common.complete)
 		bk_complete(p, argc - operands, argv + operands);
-	if (bk_opt_fill(p) == -1)
+	if (bk_opt_fill(p) == -1) {
+		suggest_context();
 		exit(EX_CONFIG);
+	}
 	bk_log_level(bk_common.verbose > 1 ? BK_LOG_DEBUG :
 		bk_common.verbose == 1     ? BK_LOG_INFO :
 		bk_common.quiet            ? BK_LOG_ERROR :

@@ -18,6 +18,7 @@ static const struct {
 } synonyms[] = {
     {"bookies", " nodes servers "},
     {"check", " fsck scrub verify "},
+    {"context", " after-context before-context "},
     {"count", " head limit max-count "},
     {"create", " add mk new "},
     {"delete", " del drop remove rm "},

@@ -148,6 +148,8 @@ megabytes_read() {
 		[ "$(<found)" = '499 ' ]
 	done
 	prints_nothing bk-read --cursor cursor app
+	[ "$(megabytes_read --find id500 --context 1)" -lt 20 ]
+	[ "$(<found)" = '498 499 500 ' ]
 }
 
 @test "an indexed search still reports lost entries" {
@@ -158,4 +160,29 @@ megabytes_read() {
 	give_up
 	run -1 --separate-stderr bk-read -o '%s' --find id500 app
 	[[ $output = 'line id500 '* && $stderr = *lost* ]]
+}
+
+@test "random searches equal those of Python, with and without an index" {
+	model=(python3 "$BATS_TEST_DIRNAME/search_model.py" "${SEED:-1}")
+	padded_lines 1 1100 | bk-add app
+	"${model[@]}" write app
+	"${model[@]}" check app
+	bk-ledger index app
+	is_fully_indexed app
+	"${model[@]}" check app
+}
+
+@test "an index changes no result for letters that fold to ASCII, nor any context" {
+	kelvin=$'\342\204\252'
+	for entry in "é o$kelvin" before 'É OK' after; do
+		{ seq 3000 && echo "$entry"; } | bk-add app
+	done
+	for _ in without with; do
+		[ "$(bk-read -i --find 'é ok' app)" = 'É OK' ]
+		[ "$(bk-read -i --find "É O$kelvin" app)" = "é o$kelvin" ]
+		[ "$(bk-read -i --grep 'é ok' app | wc -l)" -eq 2 ]
+		bk-read --find OK --context 4000 app | cmp - <(bk-read app | grep -C 4000 OK)
+		bk-ledger index app
+		is_fully_indexed app
+	done
 }

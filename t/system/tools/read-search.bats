@@ -284,8 +284,11 @@ random_lines() {
 	[[ $output = *'option --omit'* ]]
 }
 
-@test "only a terminal gets hints for -v and for a --find without matches" {
+@test "only a terminal gets hints for -C, -v and a --find without matches" {
 	add log 10 xy
+	[[ $(on_terminal 'bk-read -C 2 --grep x log' || :) = *'--context 2'* ]]
+	run -78 bk-read -C 2 --grep x log
+	[[ $output != *--context* ]]
 	[[ $(on_terminal 'bk-read -v --grep x log') = *--verbose*--omit* ]]
 	[[ $(on_terminal 'bk-read -v log') != *--omit* ]]
 	[[ $(bk-read -v --grep x log 2>&1) != *--omit* ]]
@@ -300,7 +303,7 @@ random_lines() {
 	line=$kept$'\e]0;t\a\e[2K\rx\b\302\233\233\177\e[>4m\e[1\r'
 	shown=$kept'\x1b]0;t\x07\x1b[2K\x0dx\x08\xc2\x9b\x9b\x7f\x1b[>4m\x1b[1'
 	start_hub hub
-	hub-sub -s reader --create topic
+	hub-sub -s reader --create -c 0 topic
 	printf '%s\n' "$line" "$line" | tee input | bk-add log
 	hub-pub topic <input
 	for command in 'bk-read -q log' 'hub-sub -q -s reader --peek -c 2 topic'; do
@@ -311,4 +314,82 @@ random_lines() {
 	done
 	[ "$(on_terminal 'hub-sub -q -s reader -c 2 topic')" = "$shown"$'\n'"$shown" ]
 	[ "$(on_terminal "bk-read -q -c 1 --grep '31|\r' log")" = "$shown" ]
+}
+
+@test "--context crosses ledgers, and other options select only the matches" {
+	add log 10 a b
+	bk-add -q log </dev/null
+	add log 20 x-1 c d e x-2
+	add log 40 f g
+	add other 30 h x-3
+	set -- --find x --context 1
+	prints 'b x-1 c e x-2 f h x-3' "$@" log other
+	prints 'b x-1 c e x-2 h x-3 f' "$@" --merge log other
+	prints 'b x-1 c e x-2 f' "$@" --since '2020-06-15 01:15' --until '2020-06-15 01:25' log
+	prints 'b x-1 c' "$@" -c 1 log other
+	prints 'e x-2 f' "$@" -n 1 log
+	prints 'x-1 c' "$@" --omit 'b|2' log
+	prints 'x-1 c e x-2' "$@" "$(bk-read --find c -o %l log)"
+	bk-read "$@" -J log | cmp - <(bk-read -J log | sed '1d;5d;9d')
+	for option in --cursor=file --verify -fc1 --context=-1; do
+		run -64 bk-read "$@" $option log other
+		[[ $output = *--context* ]]
+	done
+	run -64 bk-read --context 1 log
+	bk-ledger truncate -y --count 2 log
+	prints 'x-1 c e x-2 f' "$@" log
+}
+
+@test "--context equals grep -C in large, encrypted and merged logs" {
+	bk-ledger keygen key
+	random_lines 60000 >input
+	for seal in -q --seal=key; do
+		for log in a b; do
+			with_clock '2020-06-15 01:00:00' bk-add -q $seal $log input
+		done
+		for text in rare ab; do
+			grep -wC3 --no-group-separator $text input >want
+			bk-read $seal --find $text --context 3 a | cmp - want
+			bk-read $seal --find $text --context 3 --merge a b | cmp - <(cat want want)
+			bk-read $seal --find $text --context 3 -f a b | sort | cmp - <(sort want want)
+		done
+		bk-ledger delete -y a b
+	done
+}
+
+@test "--context follows a log, even while a merged log has no match" {
+	start noise bash -c 'exec bk-add -T noise < <(perl -e "$0")' \
+	    '$| = 1; select undef, undef, undef, 0.01 while print "y\n"'
+	await_text noise.out y
+	mkfifo pipe
+	start writer sh -c 'exec bk-add log <pipe'
+	start first bk-read -F --wait --find x --context 2 -c 1 log
+	start merged bk-read -F --wait --find x --context 2 --merge log noise
+	{
+		printf '%s\n' a b c x
+		await_text first.out x
+		echo d
+		await_text merged.out d
+	} >pipe
+	await writer
+	printf '%s\n' e f g h x-2 | bk-add log
+	await first
+	[ "$status $(xargs <first.out)" = '0 b c x d e' ]
+	await_text merged.out x-2
+	[ "$(xargs <merged.out)" = 'b c x d e g h x-2' ]
+}
+
+@test "--context reports neighbours that are damaged, lost or deleted" {
+	add log 10 damaged
+	add log 20 x
+	add log 30 y
+	id=$(bk-read -n 1 -o %l log)
+	add log 40 z
+	corrupt b1 damaged
+	run -74 bk-read --find x --context 1 -n 1 log
+	give_up
+	bk-ledger delete -y --force "$id"
+	run -1 --separate-stderr bk-read --find x --context 1 -n 1 -c 1 log
+	[ "${lines[*]}" = 'x z' ]
+	[[ $stderr = *'near a match'*"ledger $id near a match"* ]]
 }
