@@ -11,6 +11,7 @@
  * - search.c reads the positions in the log, and starts the import.
  * - history.c hands out the files in turn, and completes the import.
  * - match.c finds out how much of each file the log has.
+ * - prune.c removes the progress from older ledgers.
  * - record.c writes the progress into the metadata of new ledgers.
  * - files.c opens and orders the files, from the names that versions.c finds.
  */
@@ -49,6 +50,11 @@ int64_t history_unstored(struct history *h, bool exact);
 /* Add the progress to the metadata of a new ledger, which already has the source's
  * position. The current file, if any, becomes the source of the ledger's entries. */
 enum bk_status history_describe(struct history *h, struct bk_ledger_meta *next);
+/* Remove the records that the log's last ledger, `previous`, repeats from the ledger before
+ * it. `previous` may be NULL. This blocks, and fails only if it is cancelled or the metadata
+ * store is unreachable. */
+enum bk_status history_prune(struct bk_runtime *runtime, const char *log,
+    const struct bk_ledger_meta *previous);
 /* Return true, once, if the import has ended and no ledger records that yet. */
 bool history_take_record_request(struct history *h);
 /* Return whether a position with this key was written by history_describe(). */

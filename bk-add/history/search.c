@@ -14,6 +14,7 @@ struct walk {
 	const char *log;
 	/* True after a ledger with the source's position. All newer records were carried there. */
 	bool is_past_newest;
+	bool stops_at_newest; /* True if the older ledgers do not matter. */
 	bool has_own, failed;
 	bool has_expired; /* True if the log has lost its first ledgers. */
 	struct past past; /* The most advanced one that any position has. */
@@ -57,7 +58,7 @@ walk_log(struct walk *w)
 	backward_open(&b, w->runtime, w->log, DELETED_IS_SKIPPED);
 	if (b.status == BK_OK)
 		w->has_expired = bk_named_log_reader_chain(b.log)->first > 0;
-	while (backward_next(&b)) {
+	while (!(w->stops_at_newest && w->has_own) && backward_next(&b)) {
 		if (position_find(&b.meta, w->is_past_newest, on_position, w))
 			b.status = BK_ENOMEM;
 		w->is_past_newest = w->has_own;
@@ -151,8 +152,11 @@ history_search(struct history *h, struct bk_runtime *runtime, const char *log,
 	if (runtime != NULL && past->first_run == 0)
 		status = list_without_past(&w);
 	else if ((status = list_files(&w)) == BK_OK && runtime != NULL &&
-	    (h->n > 0 || (h->s->resumed && !past->is_imported)))
+	    (h->n > 0 || (h->s->resumed && !past->is_imported))) {
+		/* Without files, only the records of an unfinished import are needed. */
+		w.stops_at_newest = h->n == 0;
 		status = walk_log(&w);
+	}
 	h->inherits = runtime != NULL && former != NULL && h->n > 0;
 	if (status == BK_OK && h->inherits)
 		status = walk_log(

@@ -347,6 +347,15 @@ table_load(struct table *t, const struct bk_ledger_meta *m)
 	return (c != NULL ? table_unpack(t, m, c) : BK_OK);
 }
 
+static const struct row *
+table_find(const struct table *t, const char *key)
+{
+	for (size_t i = 0; i < t->n; i++)
+		if (strcmp(t->rows[i].key, key) == 0)
+			return (&t->rows[i]);
+	return (NULL);
+}
+
 /* Store as many of the `n` rows as fit under BK_POSITIONS_KEY. */
 static enum bk_status
 pack(struct bk_ledger_meta *m, const struct row *rows, size_t n)
@@ -479,12 +488,10 @@ position_get(const struct bk_ledger_meta *m, const char *key,
 	struct table t;
 	struct fields f;
 	enum bk_status status = table_load(&t, m);
-	size_t i = 0;
+	const struct row *row = table_find(&t, key);
 
-	while (i < t.n && strcmp(t.rows[i].key, key) != 0)
-		i++;
-	if (i < t.n)
-		status = decode_at_end(m, &t.rows[i], &f, p);
+	if (row != NULL)
+		status = decode_at_end(m, row, &f, p);
 	else if (status == BK_OK)
 		status = BK_ENOENTRY;
 	table_fini(&t);
@@ -529,4 +536,57 @@ position_find(const struct bk_ledger_meta *m, bool source_only,
 		    each(arg, t.rows[i].key, &p);
 	table_fini(&t);
 	return (found);
+}
+
+/* Reduce the source's position `row` to its current generation. A search of older ledgers reads
+ * only their sources, so the successor's source must have all the other generations. */
+static bool
+prune_source(struct bk_ledger_meta *m, const struct row *row,
+    const struct bk_ledger_meta *successor)
+{
+	struct position p, next;
+	struct fields f;
+
+	parse_fields(row->text, &f);
+	if (!position_is_source(successor, row->key) ||
+	    position_get(successor, row->key, &next) != BK_OK ||
+	    decode(&f, &p) != BK_OK || p.n == 1 || next.n < p.n)
+		return (false);
+	for (size_t i = 0; i < p.n; i++)
+		if (p.generations[i].id != next.generations[i].id)
+			return (false);
+	p.generations[0] = p.generations[p.current];
+	p.n = 1;
+	p.current = 0;
+	return (position_set(m, row->key, &p) == BK_OK);
+}
+
+bool
+position_prune(struct bk_ledger_meta *m, const struct bk_ledger_meta *successor,
+    bool (*selects)(const char *key))
+{
+	struct table t, next = {0};
+	bool is_loaded =
+	    table_load(&t, m) == BK_OK && table_load(&next, successor) == BK_OK;
+	bool changed = false;
+	size_t npacked = 0;
+
+	for (size_t i = 0; i < t.n && is_loaded; i++) {
+		const struct row *row = &t.rows[i];
+
+		if (position_is_source(m, row->key)) {
+			changed |= selects(row->key) &&
+			    prune_source(m, row, successor);
+		} else if (selects(row->key) &&
+		    table_find(&next, row->key) != NULL) {
+			bk_ledger_meta_remove_custom(m, row->key);
+			changed = true;
+		} else if (bk_ledger_meta_custom(m, row->key) == NULL) {
+			t.rows[npacked++] = *row;
+		}
+	}
+	changed = changed && pack(m, t.rows, npacked) == BK_OK;
+	table_fini(&next);
+	table_fini(&t);
+	return (changed);
 }

@@ -112,6 +112,11 @@ enum bk_status position_carry(const struct bk_ledger_meta *previous,
 enum bk_status position_set(struct bk_ledger_meta *m, const char *key,
     const struct position *p);
 enum bk_status position_remove(struct bk_ledger_meta *m, const char *key);
+/* Remove from the selected positions of `m` what its successor repeats. The generation from
+ * which `m` was filled stays. Return false, after which `m` must not be stored, if nothing
+ * was removed or an error occurred. */
+bool position_prune(struct bk_ledger_meta *m,
+    const struct bk_ledger_meta *successor, bool (*selects)(const char *key));
 /* Record that the entries of the new ledger `m` come from the file with the key
  * `key`, starting at `p`. Remove the position under `old_key`, which may be
  * empty. Return BK_OK or BK_ENOMEM. */

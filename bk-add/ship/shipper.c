@@ -140,6 +140,9 @@ describe(void *arg, const struct bk_ledger_meta *previous,
 	warn_if_raw(sh);
 	if (status == BK_OK && sh->history != NULL)
 		status = history_describe(sh->history, next);
+	/* This comes last, because the reader goes on while it blocks. */
+	if (status == BK_OK)
+		status = history_prune(sh->all->s, sh->o.target, previous);
 	return (status);
 }
 

@@ -28,16 +28,20 @@ bk_closing_time(const struct bk_ledger_meta *m, const struct bk_node_stat *stat)
 }
 
 void
-bk_closing_time_save(const struct bk_ledger_meta *m,
-    const struct bk_node_stat *stat, struct bk_ledger_meta *next)
+bk_closing_time_set(struct bk_ledger_meta *m, int64_t closed_ms)
 {
 	char text[24];
 
-	if (!bk_closing_time_matters(m) ||
-	    bk_ledger_meta_same_ensembles(m, next))
-		return;
-	(void)snprintf(text, sizeof(text), "%" PRId64,
-	    bk_closing_time(m, stat));
-	(void)bk_ledger_meta_set_custom(next, BK_CLOSED_AT_KEY, text,
+	(void)snprintf(text, sizeof(text), "%" PRId64, closed_ms);
+	(void)bk_ledger_meta_set_custom(m, BK_CLOSED_AT_KEY, text,
 	    strlen(text));
+}
+
+void
+bk_closing_time_save(const struct bk_ledger_meta *m,
+    const struct bk_node_stat *stat, struct bk_ledger_meta *next)
+{
+	if (bk_closing_time_matters(m) &&
+	    !bk_ledger_meta_same_ensembles(m, next))
+		bk_closing_time_set(next, bk_closing_time(m, stat));
 }

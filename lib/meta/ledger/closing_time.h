@@ -18,8 +18,9 @@ bool bk_closing_time_matters(const struct bk_ledger_meta *m);
 /* Return when the closed ledger `m`, whose node has this `stat`, was closed. */
 int64_t bk_closing_time(const struct bk_ledger_meta *m,
     const struct bk_node_stat *stat);
-/* Save the closing time of `m` in `next`, if that has other bookies. If it cannot be
- * saved, the ledger only expires later. */
+/* Save a closing time in `m`. If it cannot be saved, the ledger only expires later. */
+void bk_closing_time_set(struct bk_ledger_meta *m, int64_t closed_ms);
+/* Save the closing time of `m` in `next`, if that has other bookies. */
 void bk_closing_time_save(const struct bk_ledger_meta *m,
     const struct bk_node_stat *stat, struct bk_ledger_meta *next);
 

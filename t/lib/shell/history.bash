@@ -61,3 +61,15 @@ finish_import() {
 	stop drain
 	return "$result"
 }
+
+# make_days FILES N: writes FILES compressed files of N numbered lines, and one more line to
+# the current file.
+make_days() {
+	perl -MIO::Compress::Gzip=gzip -e 'my ($file, $files, $n) = @ARGV;
+	    for my $i (0 .. $files - 1) {
+		my $age = $files - $i;
+		gzip(\join("", map { "$_\n" } $i * $n + 1 .. ($i + 1) * $n), "$file.$age.gz") or die;
+		utime((time - $age * 86400) x 2, "$file.$age.gz");
+	    }' "$file" "$@"
+	echo $(($1 * $2 + 1)) >"$file"
+}

@@ -388,3 +388,37 @@ has_records() {
 	run -64 bk-add --history --resume --journal log
 	run -66 bk-add --history --resume log "$file"
 }
+
+metadata_bytes() {
+	bk-ledger dump | wc -c
+}
+
+@test "an import leaves little metadata for each file, and later ledgers do not keep it" {
+	local before i
+	make_days 100 2
+	resume --history
+	(($(metadata_bytes) < 100 * 2000))
+	for i in {202..213}; do
+		((i != 204)) || before=$(metadata_bytes)
+		echo "$i" >>"$file"
+		resume
+	done
+	(($(metadata_bytes) - before < 10 * 2000))
+	for i in 1 40 68 69 100; do
+		bk-add --resume log "$file.$i.gz"
+	done
+	has 213
+}
+
+@test "an import continues after kills although only its last ledger is left" {
+	make_days 100 50
+	for _ in 1 2; do
+		start_import 1800 --resume
+		stop add KILL
+		bk-ledger close log
+		bk-read log >>stored
+		expire
+	done
+	resume --history
+	bk-read log | cat stored - | cmp - <(seq 5001)
+}
