@@ -112,6 +112,7 @@ read_log(struct ledger_owner *o, const struct bk_tree *t)
 	at.chain.lock_owner[0] = '\0';
 	at.chain.roll_requested = 0;
 	at.chain.undeleted = at.chain.restored = 0;
+	at.chain.total = (struct bk_chain_total){0};
 	(void)snprintf(key, sizeof(key), "%" PRId64, id);
 	status = add_node(o, "name", o->name, &data,
 	    bk_buf_printf(&data, "%s", key));

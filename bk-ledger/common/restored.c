@@ -52,15 +52,18 @@ set_marks(struct bk_ledger_meta *m, bool marked)
 	return (set_copied(m, marked) || changed);
 }
 
-/* Like set_mark(), for the record of a named log with retention. */
+/* Like set_mark(), for the record of a named log with retention. Also drop its total, which
+ * may count ledgers that the backup lacks. */
 static bool
 set_chain_mark(struct bk_chain *c, bool marked)
 {
 	uint64_t before = c->restored;
+	bool had_total = c->total.to > 0;
 
 	marked &= c->keep_age_ms > 0 || c->keep_bytes > 0 || c->keep_count > 0;
 	c->restored = marked ? c->count : 0;
-	return (c->restored != before);
+	c->total = (struct bk_chain_total){0};
+	return (c->restored != before || had_total);
 }
 
 struct bk_bytes

@@ -84,7 +84,7 @@ struct bk_named_log_events {
 	 * describe() again with the same `previous`.
 	 *
 	 * Any result but BK_OK fails the writer with that status. The callback
-	 * must not call the writer's functions.
+	 * may block, but must not call the writer's functions.
 	 */
 	enum bk_status (*describe)(void *arg,
 	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
@@ -231,7 +231,7 @@ struct bk_expiry {
  * Find the position of the oldest ledger that a retention policy keeps; the
  * ledgers before it have expired. If `limits` is NULL, use the log's own
  * policy. An age limit costs one metadata read per expired ledger, a size limit
- * one per kept ledger, and a count limit of N about N reads.
+ * one per new or expired ledger (see log_total.h), and a count limit of N about N reads.
  *
  * Ages are measured by the metadata store's clock, and reading that clock
  * requires a write. With dry_run, this host's clock is used instead. That clock

@@ -28,6 +28,13 @@ enum bk_chain_state {
 	BK_CHAIN_DELETED = 3
 };
 
+/* The total length of the ledgers at the positions [from, to), all of which were closed when
+ * they were counted. Dumps and backups omit it, and release 0.4.0 drops it with any change. */
+struct bk_chain_total {
+	uint64_t from, to;
+	int64_t bytes;
+};
+
 /* The record of a chain, the sequence of ledgers in a named log. It is stored
  * as the line "bkchain 1" followed by "key value" lines. Keys whose value is 0
  * or empty may be omitted, and unknown keys are ignored. */
@@ -68,6 +75,7 @@ struct bk_chain {
 	 * this is `count` as of the backup, and otherwise 0. The ledgers before
 	 * that position may have expired after the backup. */
 	uint64_t restored;
+	struct bk_chain_total total; /* A cache for keep_bytes, or zeros. */
 };
 
 /*

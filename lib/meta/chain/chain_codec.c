@@ -41,6 +41,9 @@ static const struct field {
     {"roll-age-ms", FIELD_I64, offsetof(struct bk_chain, roll_age_ms)},
     {"roll-requested", FIELD_I32, offsetof(struct bk_chain, roll_requested)},
     {"restored", FIELD_U64, offsetof(struct bk_chain, restored)},
+    {"total-from", FIELD_U64, offsetof(struct bk_chain, total.from)},
+    {"total-to", FIELD_U64, offsetof(struct bk_chain, total.to)},
+    {"total-bytes", FIELD_I64, offsetof(struct bk_chain, total.bytes)},
 };
 
 #define NFIELDS (sizeof(fields) / sizeof(*fields))

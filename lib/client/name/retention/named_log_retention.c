@@ -7,8 +7,8 @@
  * rollover (see BK_RUN_KEY). The age limit scans from the oldest ledger: a
  * ledger has expired if it was closed or its successor was created before the
  * cutoff, because all of its entries are then older. The size limit adds up ledgers
- * from the newest until they reach the limit. The ledgers' metadata is read in
- * batches that grow as a scan goes on.
+ * from the newest until they reach the limit, and skips those that the log's stored total
+ * covers. The ledgers' metadata is read in batches that grow as a scan goes on.
  *
  * The store and the writer both date a ledger's start and its end, and the more
  * recent date counts. An event that looks older than an earlier event is misdated.
@@ -23,7 +23,9 @@
 
 #include "base/log/log.h"
 #include "client/clock/age_clock.h"
+#include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/name/retention/log_total.h"
 #include "meta/ledger/closing_time.h"
 #include "meta/ledger/tree.h"
 
@@ -42,6 +44,7 @@ struct summary {
 	 * deleted manually. After any error, the fields below are 0. */
 	enum bk_status status;
 	int64_t length;
+	bool is_final; /* true if the length cannot change */
 	/* The count limit counts a ledger and its continuations (ledgers added
 	 * by automatic rollover, for example) as one group. If this ledger is a
 	 * continuation, the field is the position in the log at which its group
@@ -96,6 +99,9 @@ summarize(const struct bk_retention *limits, struct summary *s,
 	if (m->state != BK_LEDGER_CLOSED && s->run_position >= 0 &&
 	    s->ledger_id == limits->open_id)
 		s->length = limits->open_bytes;
+	s->is_final = m->state == BK_LEDGER_CLOSED &&
+	    (!bk_lost_length_is_unknown(m) ||
+		bk_ledger_meta_custom(m, BK_LOST_END_KEY) != NULL);
 	s->created_ms = created_ms;
 	if (m->state == BK_LEDGER_CLOSED)
 		s->closed_ms = bk_closing_time(m, stat);
@@ -129,7 +135,8 @@ read_batch(struct scan *scan, uint64_t position, bool forward)
 	struct bk_named_log_ledger ledger;
 	enum bk_status status;
 
-	assert(position >= scan->keep && position < scan->chain.count);
+	assert((forward || position >= scan->keep) &&
+	    position < scan->chain.count);
 	scan->batch_len = (size_t)MIN(scan->next_len,
 	    forward ? scan->chain.count - position : position - scan->keep + 1);
 	scan->batch_first = forward ? position : position + 1 - scan->batch_len;
@@ -504,26 +511,88 @@ apply_age(struct scan *scan, bool dry_run)
 	return (status);
 }
 
-/* Corrupt metadata is an error here, because every ledger's length is needed. */
+/* Remove from the stored total `t` the ledgers that have expired, and the oldest ones without
+ * which it still has `needed` bytes. Return BK_ENOLEDGER if the total is out of date. */
 static enum bk_status
-apply_size(struct scan *scan)
+shorten_total(struct scan *scan, struct bk_chain_total *t, int64_t needed)
 {
 	enum bk_status status;
 	struct summary s;
-	int64_t bytes = 0;
 
-	if (scan->limits.bytes == 0)
+	if (t->from < scan->chain.first || t->from >= t->to)
+		return (BK_ENOLEDGER);
+	scan->next_len = 2;
+	for (; t->from < scan->keep || t->bytes >= needed; t->from++) {
+		if ((status = examine(scan, t->from, true, &s)) != BK_OK)
+			return (status);
+		if (!s.is_final || s.length > t->bytes ||
+		    (t->from + 1 == t->to && s.length != t->bytes))
+			return (BK_ENOLEDGER);
+		if (t->from >= scan->keep && t->bytes - s.length < needed)
+			break;
+		t->bytes -= s.length;
+	}
+	/* A total that reaches the oldest ledger deletes nothing. */
+	if (t->from == scan->keep)
+		return (BK_OK);
+	return (bk_log_total_check(scan->tree, scan->reader, *t));
+}
+
+/* Measure the ledger before the position `end`, or several if the stored total ends there.
+ * Corrupt metadata is an error here, because every ledger's length is needed. */
+static enum bk_status
+measure_before(struct scan *scan, uint64_t end, int64_t needed,
+    struct bk_chain_total *part, bool *is_final)
+{
+	enum bk_status status;
+	struct summary s;
+
+	*part = scan->chain.total;
+	*is_final = true;
+	if (end == part->to &&
+	    (status = shorten_total(scan, part, needed)) != BK_ENOLEDGER)
+		return (status);
+	if (end > part->to)
+		scan->next_len = (size_t)MIN(scan->next_len, end - part->to);
+	if ((status = examine(scan, end - 1, false, &s)) != BK_OK)
+		return (status);
+	*part = (struct bk_chain_total){end - 1, end, s.length};
+	*is_final = s.is_final;
+	return (s.status == BK_EBADMETA && part->from > scan->keep ? s.status :
+								     BK_OK);
+}
+
+/* The longest series of kept ledgers with final lengths becomes the stored total. */
+static enum bk_status
+apply_size(struct scan *scan, bool dry_run)
+{
+	struct bk_chain_total part, series = {0}, longest = {0};
+	int64_t needed = scan->limits.bytes;
+	enum bk_status status;
+	bool is_final;
+
+	if (needed == 0)
 		return (BK_OK);
 	scan->next_len = 2;
-	for (uint64_t at = scan->chain.count - 1; at > scan->keep; at--) {
-		if ((status = examine(scan, at, false, &s)) != BK_OK)
+	for (uint64_t end = scan->chain.count; end > scan->keep;
+	     end = part.from) {
+		status = measure_before(scan, end, needed, &part, &is_final);
+		if (status != BK_OK)
 			return (status);
-		if (s.status == BK_EBADMETA)
-			return (s.status);
-		if ((bytes += s.length) >= scan->limits.bytes)
-			scan->keep = at;
+		if ((needed -= part.bytes) <= 0)
+			scan->keep = part.from;
+		if (!is_final)
+			continue;
+		if (series.from != end)
+			series = (struct bk_chain_total){.to = end};
+		series.from = part.from;
+		series.bytes += part.bytes;
+		if (series.to - series.from > longest.to - longest.from)
+			longest = series;
 	}
-	return (BK_OK);
+	if (!dry_run)
+		bk_log_total_save(scan->tree, &scan->chain, longest);
+	return (bk_fiber_check(scan->tree->meta->env));
 }
 
 /* A byte stream is useless without its start. If the oldest ledger to keep is
@@ -555,7 +624,7 @@ apply_limits(struct scan *scan, bool dry_run)
 		status = apply_age(scan, dry_run);
 	else if ((status = apply_count(scan)) == BK_OK &&
 	    (status = apply_age(scan, dry_run)) == BK_OK &&
-	    (status = apply_size(scan)) == BK_OK)
+	    (status = apply_size(scan, dry_run)) == BK_OK)
 		status = keep_stream(scan);
 	/* If a ledger disappears because another process is truncating the log,
 	 * report no ledger as expired. A later scan will find any that remain. */
