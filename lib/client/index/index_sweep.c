@@ -21,6 +21,10 @@ struct sweep {
 	const struct bk_tree *tree;
 	struct bk_node chains;
 	struct bk_runs listed; /* The ids of the indexes whose nodes stay. */
+	/* All ledgers in ascending order, and whether a log lists each as its own. */
+	int64_t *ids;
+	bool *is_in_log;
+	size_t n;
 };
 
 struct log {
@@ -73,6 +77,36 @@ sweep_node(void *arg, size_t i)
 		BK_ENOMEM);
 }
 
+static int
+compare_ids(const void *left, const void *right)
+{
+	const int64_t *a = left, *b = right;
+
+	return ((*a > *b) - (*a < *b));
+}
+
+/* The ledgers of a log are not indexes, so their metadata need not be read. */
+static void
+note_ledgers(struct sweep *s, const struct bk_chain_snapshot *at)
+{
+	for (uint64_t p = at->chain.first / BK_CHAIN_PAGE;
+	     s->n > 0 && p * BK_CHAIN_PAGE < at->chain.count; p++) {
+		struct bk_chain_page page = at->last_page;
+
+		if ((p + 1) * BK_CHAIN_PAGE < at->chain.count &&
+		    bk_chain_page_read(s->tree, at->chain.id, p, &page, NULL) !=
+			BK_OK)
+			return;
+		for (size_t i = 0; i < page.n; i++) {
+			const int64_t *id = bsearch(&page.ledgers[i], s->ids,
+			    s->n, sizeof(*id), compare_ids);
+
+			if (id != NULL)
+				s->is_in_log[id - s->ids] = true;
+		}
+	}
+}
+
 /* The nodes are listed first, so that none is newer than the chain's record. A log with
  * a corrupt record cannot be searched, and may have been deleted by force. */
 static enum bk_status
@@ -89,6 +123,7 @@ sweep_log(void *arg, size_t i)
 	    (status = bk_chain_open(s->tree, l.chain_id, &at)) == BK_OK) {
 		l.first = at.chain.first;
 		l.count = at.chain.count;
+		note_ledgers(s, &at);
 	}
 	if (status == BK_OK || status == BK_ENONODE || status == BK_EBADMETA)
 		status = bk_fiber_each(s->tree->meta->env, l.nodes.n, WIDTH,
@@ -132,6 +167,9 @@ sweep_ledger(void *arg, struct bk_visit *v)
 	    v->status == BK_OK ? bk_index_chain_id(&v->meta) : -1;
 	enum bk_status status;
 
+	if (v->status != BK_OK && v->status != BK_ENOLEDGER &&
+	    v->status != BK_EBADMETA)
+		return (v->status);
 	if (chain_id < 0 ||
 	    (v->meta.state == BK_LEDGER_CLOSED &&
 		bk_runs_contain(&s->listed, v->id)))
@@ -148,15 +186,28 @@ bk_index_sweep(const struct bk_tree *tree)
 {
 	struct sweep s = {.tree = tree};
 	char path[BK_PATH_MAX + 1];
-	enum bk_status status;
+	enum bk_status status = bk_all_ledgers(tree, &s.ids, &s.n);
+	size_t nothers = 0;
 
+	if (status != BK_OK)
+		return (status);
 	bk_tree_path(tree, path, BK_INDEXES_PATH);
-	status = bk_node_children(tree->meta, path, BK_NO_WATCH, &s.chains);
+	s.is_in_log = calloc(s.n + 1, sizeof(*s.is_in_log));
+	status = s.is_in_log == NULL ?
+	    BK_ENOMEM :
+	    bk_node_children(tree->meta, path, BK_NO_WATCH, &s.chains);
 	if (status == BK_OK)
 		status = bk_fiber_each(tree->meta->env, s.chains.nchildren,
 		    WIDTH, sweep_log, &s);
-	if (status == BK_OK || status == BK_ENONODE)
-		status = bk_all_ledgers_visit(tree, sweep_ledger, &s);
+	if (status == BK_OK || status == BK_ENONODE) {
+		for (size_t i = 0; i < s.n; i++)
+			if (!s.is_in_log[i])
+				s.ids[nothers++] = s.ids[i];
+		status =
+		    bk_ledgers_visit(tree, s.ids, nothers, sweep_ledger, &s);
+	}
+	free(s.is_in_log);
+	free(s.ids);
 	bk_node_fini(&s.chains);
 	bk_runs_fini(&s.listed);
 	return (status);

@@ -6,7 +6,7 @@
 
 /* Delete the indexes whose ledgers are all gone, those that a killed process has left
  * unfinished, and those without a node. The call blocks, and reads the metadata of
- * every ledger. It depends on no clock and no bookie. */
+ * every ledger outside the indexed logs. It depends on no clock and no bookie. */
 enum bk_status bk_index_sweep(const struct bk_tree *tree);
 
 #endif

@@ -24,8 +24,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* While the search skips entries that have no timestamp, each step is this many
- * times longer than the previous step. */
+/* While the search skips recent ledgers, or entries that have no timestamp, each step
+ * is this many times longer than the previous step. */
 #define STRIDE 8
 
 /* What a ledger's metadata says about the timestamps of its entries. */
@@ -367,8 +367,11 @@ bisect_ledgers(struct bk_log_ranges *p, size_t low, size_t high,
 	bool old = age == BK_AGE_TOO_OLD;
 	struct lifetime life;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
+	/* Most periods are recent, so their start is first sought near the end. */
+	for (size_t step = 1; low < high; step = MIN(step * STRIDE, p->n)) {
+		size_t middle = old && step < (high - low) / 2 ?
+		    high - step :
+		    low + (high - low) / 2;
 		enum bk_status status =
 		    read_lifetime(p, p->items[middle].ledger_id, &life);
 		size_t i = middle;
