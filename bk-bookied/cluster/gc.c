@@ -49,6 +49,9 @@
  */
 #define HURRY_PAUSE (2 * BK_SECOND)
 #define HURRY_SHARE 20
+/* A pass reads the metadata of each ledger, so the default interval is at least this long
+ * for each. That bounds the load that an idle bookie puts on the metadata store. */
+#define PAUSE_PER_LEDGER (50 * BK_MS)
 
 struct gc {
 	struct history_config config;
@@ -58,6 +61,7 @@ struct gc {
 	int64_t interval;
 	bool may_hurry;
 	int64_t began, ended; /* The start and the end of the last pass. */
+	size_t nledgers;      /* The number of ledgers that it examined. */
 	/* The total bytes that had been added to the ledger storage when the
 	 * last pass began. must_hurry() subtracts this from the current total
 	 * to see how fast the disks are filling up. */
@@ -132,11 +136,14 @@ must_hurry(const struct gc *g, int64_t idle)
 static int64_t
 time_left(const struct gc *g)
 {
-	int64_t idle = bk_clock_now() - g->ended;
+	int64_t idle = bk_clock_now() - g->ended, pause = g->interval;
 
 	if (g->done != NULL || g->is_outdated || must_hurry(g, idle))
 		return (0);
-	return (MAX(g->interval - idle, 0));
+	/* A shorter default belongs to a bookie that must collect before it exits. */
+	if (g->may_hurry && pause == GC_INTERVAL)
+		pause = MAX(pause, (int64_t)g->nledgers * PAUSE_PER_LEDGER);
+	return (MAX(pause - idle, 0));
 }
 
 /*
@@ -422,6 +429,7 @@ run_pass(struct gc *g)
 	g->began = bk_clock_now();
 	g->npasses += g->done != NULL;
 	status = collect(&p);
+	g->nledgers = status == BK_OK ? p.local.n : 0;
 	g->nempty = p.counts.waiting + p.counts.removed > 0 ? 0 : g->nempty + 1;
 	ids_fini(&g->before);
 	ids_fini(&g->surplus);

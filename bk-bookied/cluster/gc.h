@@ -14,12 +14,15 @@
 
 struct gc;
 
+#define GC_INTERVAL (600 * BK_SECOND) /* The default time between passes. */
+
 /* Create the garbage collector; gc_start() starts it. The objects that `config`
  * points to must outlive the collector. Return NULL if memory runs out. */
 struct gc *gc_open(const struct history_config *config);
 /*
  * Set the time between garbage collection passes, in ns. If `may_hurry` is
- * true, passes run sooner while the disks are filling up.
+ * true, passes run sooner while the disks are filling up, and GC_INTERVAL is
+ * extended for very many ledgers.
  */
 void gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry);
 /*

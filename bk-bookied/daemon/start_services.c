@@ -31,7 +31,6 @@
 /* A connection is closed if its client reads no response data for this long. */
 #define WRITE_LIMIT (60 * BK_SECOND)
 #define QUEUED_BYTES_LIMIT ((size_t)256 << 20)
-#define GC_INTERVAL (600 * BK_SECOND)
 
 /*
  * Return the time between garbage collection passes. Removing a deleted ledger
