@@ -105,6 +105,20 @@ struct log_needs {
 	enum bk_status status;
 };
 
+static void
+rank_log(struct long_log *longest, const char *name, const struct bk_chain *c)
+{
+	struct long_log log = {.ledgers = c->count - c->first};
+
+	(void)strlcpy(log.name, name, sizeof(log.name));
+	for (size_t i = LONGEST_LOGS;
+	     i-- > 0 && log.ledgers > longest[i].ledgers;) {
+		if (i + 1 < LONGEST_LOGS)
+			longest[i + 1] = longest[i];
+		longest[i] = log;
+	}
+}
+
 static bool
 add_log(void *arg, size_t i, enum bk_status status,
     struct bk_named_log_reader *log)
@@ -112,11 +126,13 @@ add_log(void *arg, size_t i, enum bk_status status,
 	struct log_needs *k = arg;
 	struct ensemble_need *need = k->need;
 
-	if (status == BK_OK)
-		raise_need(need,
-		    log_sizes(k->s, bk_named_log_reader_chain(log)), "log",
+	if (status == BK_OK) {
+		const struct bk_chain *c = bk_named_log_reader_chain(log);
+
+		raise_need(need, log_sizes(k->s, c), "log",
 		    k->names.children[i]);
-	else if (status == BK_EBADMETA)
+		rank_log(need->longest, k->names.children[i], c);
+	} else if (status == BK_EBADMETA)
 		(void)snprintf(need->corrupt, sizeof(need->corrupt), "log %s",
 		    k->names.children[i]);
 	k->status = store_error(status, SKIP_CORRUPT | SKIP_NEWER);

@@ -31,6 +31,13 @@ extern struct quorum_settings ensemble_settings;
 	ENSEMBLE_SETTING("ack-quorum", ack)
 /* clang-format on */
 
+#define LONGEST_LOGS 3
+
+struct long_log {
+	char name[BK_NAME_MAX + 1];
+	uint64_t ledgers;
+};
+
 struct ensemble_need {
 	int size;     /* The largest ensemble size in use. */
 	int writable; /* With fewer writable bookies, some writer fails. */
@@ -50,6 +57,8 @@ struct ensemble_need {
 	int hub_copies;
 	/* Number of named logs that were not read before the deadline. */
 	size_t skipped_logs;
+	/* The logs with the most ledgers, in descending order. Unused items are zeros. */
+	struct long_log longest[LONGEST_LOGS];
 };
 
 /*

@@ -52,6 +52,9 @@ void check_disk_times(const struct survey *v);
 /* Note the time limits that a jump of the clock holds back (expiry_check.c). */
 enum bk_status check_expiry(struct survey *v);
 
+/* Note a very large number of ledgers (ledger_count_check.c). */
+void check_ledger_count(const struct survey *v);
+
 /* Check that no ledger lacks replicas, and that automatic repair runs
  * (repair_checks.c). */
 enum bk_status check_replicas(struct survey *v);

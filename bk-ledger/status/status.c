@@ -251,6 +251,7 @@ check_cluster(struct survey *v)
 		health_summary(v->health, HEALTH_METADATA, "%s",
 		    s->demand ? "embedded store of the local cluster" :
 				bk_common.cluster);
+	check_ledger_count(v);
 	if (v->need.corrupt[0] != '\0') {
 		health_problem(v->health, HEALTH_METADATA,
 		    "the metadata of %s is corrupt", v->need.corrupt);
