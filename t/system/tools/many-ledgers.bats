@@ -1,104 +1,99 @@
 #!/usr/bin/env bats
-# Commands that work ahead on many ledgers or logs keep their order and their errors.
-# stores: local zk
+# The metadata requests of everyday commands do not grow with a log's number of ledgers.
+# t/long/aged-cluster.bats has a cluster of full size.
+# stores: zk
 
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/aged
 
 setup() {
 	enter_own_folder
-	new_cluster
-	start_bookie b1
+	start_quiet_cluster
 }
 
-add() { bk-add -E 1 -W 1 -A 1 "$@"; }
-
-# numbers NAME N: stores the numbers up to N in a log, each in a ledger of its own.
-numbers() {
-	seq "$2" | add --roll-size 1 "$1"
-	[ "$(bk-read -o '%l\n' "$1" | uniq | wc -l)" -eq "$2" ]
+# fill: makes a log of the lines 100 to 139, with a ledger for each and a stored total.
+fill() {
+	seq 100 139 | bk-add --roll-size 1B --keep-size 1M log
+	bk-ledger compact -q
 }
 
-# reads: prints the number of entries that the bookie has returned.
-reads() {
-	local before
-	before=$(grep -c '^{' b1.log) || true
-	kill -USR1 "${pid[b1]}"
-	wait_until 60 has_reports $((before + 1))
-	grep '^{' b1.log | tail -n 1 | jq -e .reads
+# keeps_from LINE BYTES: with this size limit, the log starts at LINE.
+keeps_from() {
+	bk-ledger set -qy --keep-size "$2B" log
+	bk-ledger compact -q
+	[ "$(bk-read -c 1 log)" = "$1" ]
 }
 
-has_reports() { [ "$(grep -c '^{' b1.log)" -eq "$1" ]; }
-
-# bats test_tags=slow
-@test "every way to select entries gives the same lines from many ledgers" {
-	numbers log 150
-	bk-read log | cmp - <(seq 150)
-	bk-read -n 70 log | cmp - <(seq 81 150)
-	bk-read -n +30 log | cmp - <(seq 31 150)
-	bk-read --since '1 hour ago' log | cmp - <(seq 150)
-	bk-read --cursor cursor -c 40 log | cmp - <(seq 40)
-	bk-read --cursor cursor log | cmp - <(seq 41 150)
-	bk-read -o '%l\n' log | xargs bk-read -o '%s\n' | cmp - <(seq 150)
+ledger_of() {
+	bk-read --find "$1" -o %l log
 }
 
-@test "an error in a later ledger or log follows the earlier output" {
-	numbers log 20
-	add -m 21 other
-	bk-ledger delete -y --force "$(bk-read -o '%l\n' log | sed -n 10p)"
-	run -66 bk-read -o '%s\n' log missing other
-	[ "$(cut -d : -f 1 <<<"$output" | xargs)" = "$(echo {1..9} bk-read {11..20} bk-read 21)" ]
-	run -1 bk-read -c 10 log
-	run -0 --separate-stderr bk-read -o '%s\n' -c 9 log missing
-	[ "$output" = "$(seq 9)" ]
-	[ -z "$(said)" ]
+delete_line() {
+	bk-ledger delete -y --force "$(ledger_of "$1")"
 }
 
-@test "the error for a missing ledger follows the output of earlier operands" {
-	seq 3 | add small
-	seq 20000 | add large
-	run -66 bk-read -o '%s\n' small 9999 large 9998
-	[ "$(cut -d : -f 1 <<<"$output")" = "$(seq 3; echo bk-read; seq 20000; echo bk-read)" ]
-}
-
-@test "a later log includes what was added while the output was blocked" {
-	seq 500000 | add large
-	add -m 0 later
-	bk-read -o '%s\n' large later | {
-		read -r
-		for i in {1..5}; do add -m "$i" later </dev/null; done
-		cat
-	} >printed
-	tail -n 6 printed | cmp - <(seq 0 5)
-}
-
-@test "-c 1 reads only a few of many ledgers" {
-	local before
-	numbers log 100
-	before=$(reads)
-	[ "$(bk-read -c 1 log)" = 1 ]
-	(($(reads) - before <= 12))
-}
-
-# bats test_tags=slow
-@test "an import of small, empty and large ledgers keeps their order and times" {
-	local what='[.last, .length, .properties["bk.times"]]'
-	numbers log 30
-	bk-ledger set --roll-size 1G log
-	seq 300000 | add log
-	add log </dev/null
-	bk-ledger set --roll-size 1 log
-	seq 30 | add log
-	head -c 3000000 /dev/zero | tr '\0' x | add log
-	bk-ledger export log >exported
-	bk-ledger import copy <exported
-	cmp <(bk-read -o '%T %e %s\n' log) <(bk-read -o '%T %e %s\n' copy)
-	bk-read -o '%l\n' copy | sort -nc
-	for name in log copy; do
-		bk-read -o '%l\n' $name | uniq | xargs bk-ledger show -J | jq -c "$what" >$name.ledgers
+@test "--keep-size reads few ledgers, both below the limit and at it" {
+	seq 100 299 | bk-add --roll-size 1B log
+	keeps_from 100 615
+	for i in {300..311}; do
+		measure bk-add -m "$i" log
+		((requests < 200))
 	done
-	cmp log.ledgers copy.ledgers
-	# The summary of the last ledger says that the times of all of them ascend.
-	tail -n 1 copy.ledgers | jq -e '.[2] | split(" ")[2] | tonumber >= 62'
-	bk-ledger delete -y log copy
-	prints_nothing bk-ledger list
+	bk-ledger compact -q
+	bk-read log | cmp - <(seq 107 311)
+}
+
+@test "the size limit stays exact after truncations and changes of the limits" {
+	fill
+	keeps_from 100 118
+	keeps_from 101 117
+	bk-ledger truncate -qy --before "$(ledger_of 104)" log
+	keeps_from 105 105
+	bk-ledger set -qy --keep-count $(($(bk-ledger logs -o %N log) - 5)) log
+	keeps_from 110 105
+	keeps_from 111 87
+	keeps_from 139 1
+}
+
+@test "a ledger that was deleted by force no longer counts towards the size" {
+	fill
+	delete_line 130
+	keeps_from 109 90
+	keeps_from 119 60
+}
+
+@test "a loaded log is measured again" {
+	fill
+	kept=$(ledger_of 109)
+	delete_line 130
+	bk-ledger dump >dump
+	BK_CLUSTER=local:$dir/loaded
+	bk-ledger load <dump
+	bk-ledger truncate -qy --size 90B log
+	[ "$(bk-ledger list -o '%l\n' | head -n 1)" = "$kept" ]
+}
+
+@test "a restored log is measured again" {
+	fill
+	delete_line 130
+	bk-ledger backup -q saved
+	new_cluster
+	start_bookie b2
+	bk-ledger restore -q saved
+	keeps_from 109 90
+}
+
+@test "shipping and reading recent lines cost at most twice as much as with new logs" {
+	make_logs new 5 1
+	make_logs old 5 70
+	compare_with_new_logs
+}
+
+@test "indexing one log does not read the ledgers of other indexed logs" {
+	seq 150 | bk-add --roll-size 1B long
+	bk-ledger index -q long
+	bk-add -m line short
+	measure bk-ledger index -q short
+	((requests < 150))
 }

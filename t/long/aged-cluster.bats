@@ -1,0 +1,63 @@
+#!/usr/bin/env bats
+# Builds a cluster of 300 logs with 365 ledgers each, and prints what the everyday commands,
+# the timers and an idle bookie cost there. With TMPDIR=/dev/shm, building takes three minutes.
+# stores: zk
+# limit: 1800 s
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../lib/shell/common
+load ../lib/shell/aged
+
+setup_file() {
+	_JAVA_OPTIONS=-Xmx1g start_store
+}
+
+check_search() {
+	measure bk-ledger index -q --match '*'
+	measure bk-ledger index -q --match '*'
+	measure bk-read --find id150x200 --match 'old.*'
+	[ "$(wc -l <out)" -eq 1 ]
+	((requests <= 5000))
+}
+
+check_status() {
+	start repair bk-ledger replicate --follow
+	wait_until 600 measure bk-ledger status
+	grep -q '^metadata.ok.*the most are old.*--reuse-ledger.*--keep-time' out
+	stop repair
+}
+
+# In more than the default interval of garbage collection, it does not read every ledger.
+check_idle_bookie() {
+	stop b1
+	start_bookie b1
+	measure bk-ledger compact -q
+	measure sleep 630
+	((requests < 100000))
+}
+
+check_size_limit() {
+	bk-ledger set -qy --keep-size 1G --match '*'
+	measure bk-ledger compact -q
+	compare_with_new_logs
+	bk-ledger set -qy --keep-size 0 --match '*'
+}
+
+@test "a year of 300 logs keeps writing, recent lines, searches and idle bookies cheap" {
+	start_quiet_cluster
+	make_logs old 300 365
+	make_logs new 300 1
+	{
+		compare_with_new_logs
+		check_size_limit
+		check_search
+		measure bk-read -n 10 --match 'old.*'
+		for command in metrics bookies logs du list check dump; do
+			measure bk-ledger "$command"
+		done
+		measure bk-ledger backup -q saved
+		measure bk-ledger backup -q saved
+		check_status
+		check_idle_bookie
+	} >&3
+}
