@@ -28,7 +28,8 @@ from costs import Costs
 from process import (TIMEOUT, Failure, Process, check_survivors, exit_on_signals,
                      kill_all, step, wait_until)
 from rotators import LOGS, MANY, ROTATORS
-from shipper import HAS_RECORDS, REUSES_LEDGER, NO_FILE_YET, UNTIMED, Shipper, warnings_among
+from shipper import (HAS_RECORDS, NO_FILE_YET, REUSES_LEDGER, UNTIMED, Shipper,
+                     warnings_among)
 from time_skip import await_later_file_time
 
 CATCH_UP_SECONDS = float(os.environ.get("CATCH_UP_SECONDS", TIMEOUT))

@@ -264,6 +264,11 @@ start_change(struct bk_writer *w)
 	    w->change.deferred || w->pipeline.down == 0 || w->close_running ||
 	    w->closed)
 		return;
+	/* A writer that only waits to park closes its ledger instead. The failed bookie
+	 * stays in the ensemble, so that the close marks its missing copies. */
+	if (w->prepare_parking != NULL &&
+	    bk_pipeline_pending(&w->pipeline) == 0)
+		return;
 	chosen = choose_spares(w);
 	if (w->status != BK_OK)
 		return;

@@ -264,6 +264,17 @@ repeat_disks_seed(void)
 }
 
 static void
+repeat_parking_seed(void)
+{
+	char text[200];
+
+	tap_case(
+	    "parking seed 1720: a bookie that fails just before the parking is refilled");
+	(void)parking_run(1720, false, text);
+	is_str(text, "", "it satisfies all invariants");
+}
+
+static void
 repeat_hub_seeds(void)
 {
 	static const struct {
@@ -334,6 +345,7 @@ main(int argc, char **argv)
 		repeat_growth_seed(3360,
 		    "a ledger is refilled although both of its dates are old");
 		repeat_disks_seed();
+		repeat_parking_seed();
 		repeat_hub_seeds();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
