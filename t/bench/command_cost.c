@@ -1,8 +1,9 @@
 /*
- * command_cost.c - "command_cost OUTPUT SERVER COMMAND..." runs a command with its standard
+ * command_cost.c - "command_cost OUTPUT SERVERS COMMAND..." runs a command with its standard
  * output in the file OUTPUT. It prints four numbers:
  *
- * - the processor time in ms, including that of the process SERVER unless that is 0
+ * - the processor time in ms, including that of SERVERS, which is 0 or a list of process
+ *   ids separated by spaces
  * - the elapsed time in ms
  * - the kB that the command has read from sockets and files
  * - its peak memory in MB
@@ -30,15 +31,18 @@ clock_ms(clockid_t id)
 }
 
 static double
-server_ms(pid_t server)
+server_ms(char *servers)
 {
+	double sum = 0;
 	clockid_t id;
+	pid_t server;
 
-	if (server == 0)
-		return (0);
-	if (clock_getcpuclockid(server, &id) != 0)
-		errx(EX_UNAVAILABLE, "the server is not running");
-	return (clock_ms(id));
+	while ((server = (pid_t)strtol(servers, &servers, 10)) != 0) {
+		if (clock_getcpuclockid(server, &id) != 0)
+			errx(EX_UNAVAILABLE, "the server is not running");
+		sum += clock_ms(id);
+	}
+	return (sum);
 }
 
 static double
@@ -66,17 +70,16 @@ main(int argc, char **argv)
 	posix_spawn_file_actions_t actions;
 	double cpu, elapsed, input;
 	struct rusage usage;
-	pid_t server, child;
+	pid_t child;
 	int output, status;
 
 	if (argc < 4)
-		errx(EX_USAGE, "usage: command_cost OUTPUT SERVER COMMAND...");
-	server = (pid_t)strtol(argv[2], NULL, 10);
+		errx(EX_USAGE, "usage: command_cost OUTPUT SERVERS COMMAND...");
 	if ((output = open(argv[1], O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
 		 0666)) < 0)
 		err(EX_CANTCREAT, "%s", argv[1]);
 	input = -kilobytes_read();
-	cpu = -server_ms(server);
+	cpu = -server_ms(argv[2]);
 	elapsed = -clock_ms(CLOCK_MONOTONIC);
 	if (posix_spawn_file_actions_init(&actions) != 0 ||
 	    posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) !=
@@ -87,7 +90,7 @@ main(int argc, char **argv)
 		errx(EXIT_FAILURE, "%s failed", argv[3]);
 	elapsed += clock_ms(CLOCK_MONOTONIC);
 	cpu +=
-	    server_ms(server) + to_ms(usage.ru_utime) + to_ms(usage.ru_stime);
+	    server_ms(argv[2]) + to_ms(usage.ru_utime) + to_ms(usage.ru_stime);
 	input += kilobytes_read();
 	(void)posix_spawn_file_actions_destroy(&actions);
 	(void)printf("%.2f %.2f %.0f %.1f\n", cpu, elapsed, input,

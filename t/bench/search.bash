@@ -5,10 +5,10 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 
 victoria_package=github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
-# The size of the log. A line has about 200 bytes, and an index needs 64 MiB.
+# The size of the log. A line has about 200 bytes.
 search_mb=$((${BENCH_LINES:-5000000} < 400000 ? 80 : ${BENCH_LINES:-5000000} / 5000))
 
-# cost_of KEY SERVER_PID COMMAND...: runs the command with its output in $dir/KEY.out, and
+# cost_of KEY SERVER_PIDS COMMAND...: runs the command with its output in $dir/KEY.out, and
 # stores what it has cost in the caller's array $cost.
 cost_of() {
 	local figures
