@@ -56,7 +56,7 @@ def all_tests(build: str) -> list[Test]:
              is_linked=True),
         *(Test(f"shipping/{name}", seed_after("t/shipping/run", name))
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
-        Test("shipping/reuse", seed_after("t/shipping/run", "--reuse-ledger", "logrotate")),
+        Test("reuse", seed_after("t/shipping/run", "--reuse-ledger", "logrotate")),
         Test("failover", seed_after("t/failover/run")),
         Test("backup", seed_after("t/backup/run")),
         Test("queues", seed_after("t/queues/run")),
