@@ -67,9 +67,9 @@ delete_line() {
 	fill
 	kept=$(ledger_of 109)
 	delete_line 130
-	bk-ledger dump >dump
-	BK_CLUSTER=local:$dir/loaded
-	bk-ledger load <dump
+	bk-ledger dump >saved
+	export BK_CLUSTER=local:$dir/loaded
+	bk-ledger load <saved
 	bk-ledger truncate -qy --size 90B log
 	[ "$(bk-ledger list -o '%l\n' | head -n 1)" = "$kept" ]
 }
