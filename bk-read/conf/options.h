@@ -21,8 +21,9 @@ struct options {
 	 * INT64_MIN and INT64_MAX by default. */
 	int64_t since, until;
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
-	struct matcher *matcher;   /* NULL without --find and --grep. */
-	bool colours;              /* Matches are shown in colour. */
+	struct matcher *matcher;   /* NULL unless entries are searched. */
+	int64_t context; /* Entries to print on each side of a match. */
+	bool colours;    /* Matches are shown in colour. */
 	/* With a period or a search, the number of matching entries that -n +N skips.
  * Otherwise -n +N sets `from` instead. */
 	int64_t skip;

@@ -44,6 +44,9 @@ def all_tests(build: str) -> list[Test]:
         Test("growth",
              lambda seed: [f"{build}/t/cluster", "growth", str(seed), str(seed + 49)],
              is_linked=True),
+        Test("parking",
+             lambda seed: [f"{build}/t/cluster", "parking", str(seed), str(seed + 49)],
+             is_linked=True),
         Test("powerloss/meta", seed_after(f"{build}/t/powerloss", "meta", "200"),
              is_linked=True, is_in_memory=True),
         Test("powerloss/bookie", seed_after(f"{build}/t/powerloss", "bookie", "200"),
@@ -53,6 +56,7 @@ def all_tests(build: str) -> list[Test]:
              is_linked=True),
         *(Test(f"shipping/{name}", seed_after("t/shipping/run", name))
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
+        Test("reuse", seed_after("t/shipping/run", "--reuse-ledger", "logrotate")),
         Test("failover", seed_after("t/failover/run")),
         Test("backup", seed_after("t/backup/run")),
         Test("queues", seed_after("t/queues/run")),

@@ -22,6 +22,9 @@
 
 /* The declarations below are for writing to a named log. */
 
+/* The code that parks and claims ledgers. Only programs that name it are linked with it. */
+extern const struct bk_ledger_reuse bk_ledger_reuse;
+
 struct bk_named_log_params {
 	const char *name;
 	/* Parameters of each ledger. Quorum sizes of 0 select the log's
@@ -46,6 +49,9 @@ struct bk_named_log_params {
 	int64_t roll_age;
 	/* The retention limits of the log if this writer creates it, or 0. */
 	int64_t keep_bytes, keep_age_ms;
+	/* With &bk_ledger_reuse, the writer continues a parked ledger and parks its last
+	 * one (parked.h), except in a byte stream or a log that counts its ledgers. */
+	const struct bk_ledger_reuse *reuse;
 };
 
 struct bk_named_log_writer;
@@ -78,10 +84,15 @@ struct bk_named_log_events {
 	 * describe() again with the same `previous`.
 	 *
 	 * Any result but BK_OK fails the writer with that status. The callback
-	 * must not call the writer's functions.
+	 * may block, but must not call the writer's functions.
 	 */
 	enum bk_status (*describe)(void *arg,
 	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
+	/* Called after describe() if `previous` only appears closed, and is in fact parked.
+	 * Returns whether the entries may be added to it. The keys of `next`, which the
+	 * callback may adjust, are then set in that ledger. NULL stands for true. */
+	bool (*may_continue)(void *arg, const struct bk_ledger_meta *previous,
+	    struct bk_ledger_meta *next);
 };
 
 /*
@@ -220,7 +231,7 @@ struct bk_expiry {
  * Find the position of the oldest ledger that a retention policy keeps; the
  * ledgers before it have expired. If `limits` is NULL, use the log's own
  * policy. An age limit costs one metadata read per expired ledger, a size limit
- * one per kept ledger, and a count limit of N about N reads.
+ * one per new or expired ledger (see log_total.h), and a count limit of N about N reads.
  *
  * Ages are measured by the metadata store's clock, and reading that clock
  * requires a write. With dry_run, this host's clock is used instead. That clock

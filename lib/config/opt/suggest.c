@@ -18,6 +18,7 @@ static const struct {
 } synonyms[] = {
     {"bookies", " nodes servers "},
     {"check", " fsck scrub verify "},
+    {"context", " after-context before-context "},
     {"count", " head limit max-count "},
     {"create", " add mk new "},
     {"delete", " del drop remove rm "},
@@ -27,6 +28,7 @@ static const struct {
     {"format", " output "},
     {"list", " ls "},
     {"number", " last lines tail "},
+    {"omit", " exclude invert invert-match "},
     {"replicate", " repair "},
     {"seal", " decrypt encrypt "},
     {"show", " describe get info stat "},

@@ -5,6 +5,7 @@
 # shellcheck disable=SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/damage
+load ../../lib/shell/index
 
 setup() {
 	enter_own_folder
@@ -52,8 +53,8 @@ random_lines() {
 	random_lines 30000 >input
 	bk-add log input
 	for text in ab a 'ab ab' -a- .1 _ ä rare; do
-		bk-read --find="$text" log | cmp - <(grep -wF -e "$text" input)
-		bk-read -i --find="$text" log | cmp - <(grep -iwF -e "$text" input)
+		bk-read --find="$text" log | cmp - <(grep -P "$(words_regex "$text")" input)
+		bk-read -i --find="$text" log | cmp - <(grep -iP "$(words_regex "$text")" input)
 	done
 	for regex in '^ab' 'ab$' '^$' '' 'abab?a' 'rare|ABAB' '(?i)abab' 'ab{0}a' '\x61bb' \
 	    '(rare)?ab\.' '[]ab]a-' '\Aab\z' 'ab(?!.)' '[[:digit:]ab]1' 'ba*+\b'; do
@@ -249,6 +250,146 @@ random_lines() {
 	[[ $(on_terminal "bk-read --since $day:31 a") == *'after the newest'*01:30:00* ]]
 	[[ $(on_terminal "bk-read --until $day:10 b") == *'before the oldest'*01:45:00* ]]
 	prints_nothing on_terminal "bk-read --since $day:31 --until $day:40 a b"
-	prints_nothing on_terminal "bk-read --since $day:30 --find y a"
+	prints_nothing on_terminal "bk-read --since $day:30 --grep y a"
 	prints '' --since $day:31 a
+}
+
+@test "--find needs a word boundary only beside a word character of its text" {
+	add log 10 a/var/log ann@example.org 10.0.0.17 登录id7失败
+	prints a/var/log --find /var/ log
+	prints ann@example.org --find @example.org log
+	prints 10.0.0.17 --find 10.0.0. log
+	prints 登录id7失败 --find id7 log
+	prints '' --find /va log
+	prints '' --find ar/ log
+}
+
+@test "a pattern matches characters unless it is ASCII or invalid UTF-8" {
+	add log 10 Échec $'\377échec\303' Müller 登录 $'\351t\351'
+	prints 01 -i --find échec -o %e log
+	prints 01 -i --grep '\bÉCHEC\b' -o %e log
+	prints Müller --grep '[äöü]' log
+	prints Müller --grep 'lleré?' log
+	prints Müller --grep M..ller log
+	prints 4 -i --find $'\351T' -o %e log
+	prints 4 -i --grep $'^\351T.$' -o %e log
+}
+
+@test "--omit leaves out whole entries" {
+	add log 10 x-1 x-Health y x-2 x-ping
+	printf 'x\nping' | bk-add -w log
+	prints 'x-1 y x-2' -i --omit health --omit 'ping$' log
+	prints x-2 --find x --omit ping -n 1 log
+	run -64 bk-read --omit '(' log
+	[[ $output = *'option --omit'* ]]
+}
+
+@test "only a terminal gets hints for -C, -v and a --find without matches" {
+	add log 10 xy
+	[[ $(on_terminal 'bk-read -C 2 --grep x log' || :) = *'--context 2'* ]]
+	run -78 bk-read -C 2 --grep x log
+	[[ $output != *--context* ]]
+	[[ $(on_terminal 'bk-read -v --grep x log') = *--verbose*--omit* ]]
+	[[ $(on_terminal 'bk-read -v log') != *--omit* ]]
+	[[ $(bk-read -v --grep x log 2>&1) != *--omit* ]]
+	[[ $(on_terminal 'bk-read --find x log') = *--grep* ]]
+	[[ $(on_terminal 'bk-read --find xy log') != *--grep* ]]
+	prints_nothing on_terminal 'bk-read -q --find x log'
+	prints '' --find x log
+}
+
+@test "the default output of bk-read and hub-sub cannot control a terminal" {
+	kept=$'\e[1;31mred\e[m\tś\351\\'
+	line=$kept$'\e]0;t\a\e[2K\rx\b\302\233\233\177\e[>4m\e[1\r'
+	shown=$kept'\x1b]0;t\x07\x1b[2K\x0dx\x08\xc2\x9b\x9b\x7f\x1b[>4m\x1b[1'
+	start_hub hub
+	hub-sub -s reader --create -c 0 topic
+	printf '%s\n' "$line" "$line" | tee input | bk-add log
+	hub-pub topic <input
+	for command in 'bk-read -q log' 'hub-sub -q -s reader --peek -c 2 topic'; do
+		[ "$(on_terminal "$command")" = "$shown"$'\n'"$shown" ]
+		for how in --raw '-o %s' '| cat'; do
+			on_terminal "$command $how" | tr -d '\n' | cmp - <(tr -d '\r\n' <input)
+		done
+	done
+	[ "$(on_terminal 'hub-sub -q -s reader -c 2 topic')" = "$shown"$'\n'"$shown" ]
+	[ "$(on_terminal "bk-read -q -c 1 --grep '31|\r' log")" = "$shown" ]
+}
+
+@test "--context crosses ledgers, and other options select only the matches" {
+	add log 10 a b
+	bk-add -q log </dev/null
+	add log 20 x-1 c d e x-2
+	add log 40 f g
+	add other 30 h x-3
+	set -- --find x --context 1
+	prints 'b x-1 c e x-2 f h x-3' "$@" log other
+	prints 'b x-1 c e x-2 h x-3 f' "$@" --merge log other
+	prints 'b x-1 c e x-2 f' "$@" --since '2020-06-15 01:15' --until '2020-06-15 01:25' log
+	prints 'b x-1 c' "$@" -c 1 log other
+	prints 'e x-2 f' "$@" -n 1 log
+	prints 'x-1 c' "$@" --omit 'b|2' log
+	prints 'x-1 c e x-2' "$@" "$(bk-read --find c -o %l log)"
+	bk-read "$@" -J log | cmp - <(bk-read -J log | sed '1d;5d;9d')
+	for option in --cursor=file --verify -fc1 --context=-1; do
+		run -64 bk-read "$@" $option log other
+		[[ $output = *--context* ]]
+	done
+	run -64 bk-read --context 1 log
+	bk-ledger truncate -y --count 2 log
+	prints 'x-1 c e x-2 f' "$@" log
+}
+
+@test "--context equals grep -C in large, encrypted and merged logs" {
+	bk-ledger keygen key
+	random_lines 60000 >input
+	for seal in -q --seal=key; do
+		for log in a b; do
+			with_clock '2020-06-15 01:00:00' bk-add -q $seal $log input
+		done
+		for text in rare ab; do
+			grep -wC3 --no-group-separator $text input >want
+			bk-read $seal --find $text --context 3 a | cmp - want
+			bk-read $seal --find $text --context 3 --merge a b | cmp - <(cat want want)
+			bk-read $seal --find $text --context 3 -f a b | sort | cmp - <(sort want want)
+		done
+		bk-ledger delete -y a b
+	done
+}
+
+@test "--context follows a log, even while a merged log has no match" {
+	start noise bash -c 'exec bk-add -T noise < <(perl -e "$0")' \
+	    '$| = 1; select undef, undef, undef, 0.01 while print "y\n"'
+	await_text noise.out y
+	mkfifo pipe
+	start writer sh -c 'exec bk-add log <pipe'
+	start first bk-read -F --wait --find x --context 2 -c 1 log
+	start merged bk-read -F --wait --find x --context 2 --merge log noise
+	{
+		printf '%s\n' a b c x
+		await_text first.out x
+		echo d
+		await_text merged.out d
+	} >pipe
+	await writer
+	printf '%s\n' e f g h x-2 | bk-add log
+	await first
+	[ "$status $(xargs <first.out)" = '0 b c x d e' ]
+	await_text merged.out x-2
+	[ "$(xargs <merged.out)" = 'b c x d e g h x-2' ]
+}
+
+@test "--context reports neighbours that are damaged, lost or deleted" {
+	add log 10 damaged
+	add log 20 x
+	add log 30 y
+	id=$(bk-read -n 1 -o %l log)
+	add log 40 z
+	corrupt b1 damaged
+	run -74 bk-read --find x --context 1 -n 1 log
+	give_up
+	bk-ledger delete -y --force "$id"
+	run -1 --separate-stderr bk-read --find x --context 1 -n 1 -c 1 log
+	[ "${lines[*]}" = 'x z' ]
+	[[ $stderr = *'near a match'*"ledger $id near a match"* ]]
 }
