@@ -20,7 +20,6 @@
 
 #include <bsd/string.h>
 
-#define GC_INTERVAL (10 * MINUTE)
 #define CAPACITY (UINT64_C(64) << 30)
 
 static const char *const dir = "/data";
