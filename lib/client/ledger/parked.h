@@ -1,6 +1,6 @@
 /*
  * parked.h - the note with which a writer leaves the last ledger of a named log
- * open for the next writer; see bk-wire(7).
+ * open for the next writer; see bk-disk(5).
  *
  * A parked ledger is a finished write: every entry up to the note's is confirmed,
  * and no writer can add one before it has removed the note by compare-and-set.
