@@ -62,17 +62,30 @@ bk_put_escaped(struct bk_buf *out, struct bk_bytes name)
 	return (r);
 }
 
+static size_t
+prefix_length(const uint8_t *p, size_t left, const char *prefix)
+{
+	size_t n = strlen(prefix);
+
+	return (left >= n && memcmp(p, prefix, n) == 0 ? n : 0);
+}
+
+/* tput selects ASCII before it resets the colours, and grep and gcc extend each colour over
+ * the empty rest of the line. Both sequences count as a part of the colour. */
 size_t
 bk_colour_length(const uint8_t *p, size_t left)
 {
-	size_t n = 2;
+	size_t n = prefix_length(p, left, "\033[") +
+	    prefix_length(p, left, "\033(B\033[");
 
-	if (left < n || memcmp(p, "\033[", n) != 0)
+	if (n == 0)
 		return (0);
 	while (n < left &&
 	    ((p[n] >= '0' && p[n] <= '9') || p[n] == ':' || p[n] == ';'))
 		n++;
-	return (n < left && p[n] == 'm' ? n + 1 : 0);
+	if (n == left || p[n++] != 'm')
+		return (0);
+	return (n + prefix_length(p + n, left - n, "\033[K"));
 }
 
 /* Return the length of the character or colour at p, or 0 if *p must be escaped. */

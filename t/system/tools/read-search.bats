@@ -298,6 +298,13 @@ random_lines() {
 	prints '' --find x log
 }
 
+@test "a terminal gets the colours of grep, gcc and tput intact" {
+	kept=$'\e[01;31m\e[Kred\e[m\e[K \e[1mbold\e(B\e[m.'
+	bk-add -m "$kept"$'\e[K\e[m\e[1K\e(0\e[m\e(B' log
+	shown=$kept$'\\x1b[K\e[m\\x1b[1K\\x1b(0\e[m\\x1b(B'
+	[ "$(on_terminal 'bk-read -q log')" = "$shown" ]
+}
+
 @test "the default output of bk-read and hub-sub cannot control a terminal" {
 	kept=$'\e[1;31mred\e[m\tś\351\\'
 	line=$kept$'\e]0;t\a\e[2K\rx\b\302\233\233\177\e[>4m\e[1\r'
