@@ -108,6 +108,22 @@ struct pass {
 	struct gc_found counts;
 };
 
+static bool
+is_nearly_full(int64_t total, int64_t avail)
+{
+	return (avail < MAX(FREE_MIN, total / FREE_SHARE));
+}
+
+static bool
+has_ample_space(struct store *store)
+{
+	int64_t total, avail;
+
+	return (!store_readonly(store, NULL) &&
+	    store_space(store, &total, &avail) == 0 &&
+	    !is_nearly_full(total, avail));
+}
+
 /*
  * Return whether the next pass should start early because the disks are filling
  * up. `idle` is the time since the last pass, in ns.
@@ -128,7 +144,7 @@ must_hurry(const struct gc *g, int64_t idle)
 		return (false);
 	store_stats(g->config.store, &stats);
 	return (stats.add_bytes - g->added > (uint64_t)avail / ADDED_SHARE ||
-	    (avail < MAX(FREE_MIN, total / FREE_SHARE) &&
+	    (is_nearly_full(total, avail) &&
 		idle / (share + g->nempty) >= took));
 }
 
@@ -141,7 +157,8 @@ time_left(const struct gc *g)
 	if (g->done != NULL || g->is_outdated || must_hurry(g, idle))
 		return (0);
 	/* A shorter default belongs to a bookie that must collect before it exits. */
-	if (g->may_hurry && pause == GC_INTERVAL)
+	if (g->may_hurry && pause == GC_INTERVAL &&
+	    has_ample_space(g->config.store))
 		pause = MAX(pause, (int64_t)g->nledgers * PAUSE_PER_LEDGER);
 	return (MAX(pause - idle, 0));
 }

@@ -21,6 +21,7 @@
 #include "t/lib/tap.h"
 
 #include <stdlib.h>
+#include <sys/statvfs.h>
 
 #define THIS_BOOKIE "127.0.0.1:1"
 #define OTHER_BOOKIE "127.0.0.1:2"
@@ -47,6 +48,21 @@ struct world {
 	char *instance_id;
 	struct gc *gc;
 };
+
+static _Atomic unsigned free_gib = 500;
+
+/* Every disk has 1000 GiB. */
+int
+statvfs(const char *path, struct statvfs *out)
+{
+	(void)path;
+	*out = (struct statvfs){.f_bsize = 4096,
+	    .f_frsize = 4096,
+	    .f_blocks = 1000 << 18,
+	    .f_bfree = free_gib << 18,
+	    .f_bavail = free_gib << 18};
+	return (0);
+}
 
 static void
 put_shard(struct world *w)
@@ -296,6 +312,27 @@ test_stop(void)
 	world_fini(&w);
 }
 
+static void
+test_many_ledgers(void)
+{
+	struct world w;
+	struct gc g;
+
+	tap_case("very many ledgers delay a pass only while space is ample");
+	world_init(&w);
+	g = (struct gc){.config = w.gc->config,
+	    .interval = GC_INTERVAL,
+	    .may_hurry = true,
+	    .nledgers = 1000000,
+	    .nempty = 1000,
+	    .ended = bk_clock_now() - GC_INTERVAL};
+	g.began = g.ended - 60 * BK_SECOND;
+	ok(time_left(&g) > 0, "a half-empty disk waits");
+	free_gib = 100;
+	is_int(time_left(&g), 0, "a nearly full disk does not");
+	world_fini(&w);
+}
+
 int
 main(void)
 {
@@ -305,5 +342,6 @@ main(void)
 	test_failed_journal();
 	test_late_restore();
 	test_stop();
+	test_many_ledgers();
 	return (tap_done());
 }
