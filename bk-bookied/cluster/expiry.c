@@ -4,6 +4,7 @@
 #include "base/backoff.h"
 #include "base/log/log.h"
 #include "client/clock/age_clock.h"
+#include "client/name/retention/due_ledger.h"
 #include "client/name/retention/last_ledger.h"
 #include "connect/hub_alarm.h"
 #include "connect/runtime.h"
@@ -46,46 +47,26 @@ struct expiry {
 	struct bk_runtime *runtime;
 	enum bk_expire_level level;
 	bool failed;
+	bool has_due;     /* A parked ledger was due to be closed. */
 	int64_t delay_ms; /* the longest delay that a clock jump causes */
 };
 
 /* Return whether the log has a limit or an unfinished truncation. */
-static enum bk_status
-has_work(const struct bk_tree *tree, const char *name, bool *result)
+static bool
+has_limits(const struct bk_chain *c)
 {
-	char path[BK_PATH_MAX + 1];
-	struct bk_node node = {0};
-	struct bk_chain c;
-	int64_t id;
-	enum bk_status status = bk_named_log_lookup(tree, name, &id);
-
-	if (status == BK_OK && bk_chain_path(tree, id, path) == 0)
-		status = bk_node_get(tree->meta, path, BK_NO_WATCH, &node);
-	if (status == BK_OK)
-		status = bk_chain_decode(node.data, &c);
-	*result = status == BK_OK &&
-	    (c.keep_age_ms > 0 || c.keep_bytes > 0 || c.keep_count > 0 ||
-		c.undeleted > 0);
-	bk_node_fini(&node);
-	return (status);
+	return (c->keep_age_ms > 0 || c->keep_bytes > 0 || c->keep_count > 0 ||
+	    c->undeleted > 0);
 }
 
 static enum bk_status
-expire_log(struct expiry *e, const char *name)
+apply_limits(struct expiry *e, const char *name)
 {
+	struct bk_client *c = &e->runtime->client;
 	struct bk_expiry expiry;
 	enum bk_status status;
-	struct bk_client *c;
 	int64_t last;
-	bool needed;
 
-	if ((status = has_work(e->tree, name, &needed)) != BK_OK || !needed)
-		return (status);
-	if (e->runtime == NULL &&
-	    (status = bk_runtime_attach(e->loop, e->tree, e->store_dir != NULL,
-		 &e->runtime)) != BK_OK)
-		return (status);
-	c = &e->runtime->client;
 	status = bk_named_log_find_expired(c, name, NULL, false, &expiry);
 	e->delay_ms = MAX(e->delay_ms, expiry.delay_ms);
 	if (status == BK_OK && expiry.needs_truncation &&
@@ -98,6 +79,28 @@ expire_log(struct expiry *e, const char *name)
 		bk_log(BK_LOG_INFO, "%s: deleted the expired last ledger",
 		    name);
 	return (status);
+}
+
+static enum bk_status
+expire_log(struct expiry *e, const char *name)
+{
+	struct bk_due_ledger due;
+	struct bk_chain chain;
+	enum bk_status closing = BK_OK;
+	enum bk_status status = bk_due_ledger_find(e->tree, name, &chain, &due);
+
+	if (status != BK_OK || (due.id == -1 && !has_limits(&chain)))
+		return (status);
+	if (e->runtime == NULL &&
+	    (status = bk_runtime_attach(e->loop, e->tree, e->store_dir != NULL,
+		 &e->runtime)) != BK_OK)
+		return (status);
+	e->has_due |= due.id != -1;
+	if (due.id != -1 && e->level >= BK_EXPIRE_RECOVER)
+		closing = bk_recover_parked(&e->runtime->client, &due);
+	if (has_limits(&chain))
+		status = apply_limits(e, name);
+	return (status != BK_OK ? status : closing);
 }
 
 static void
@@ -179,7 +182,7 @@ run_pass(struct expiry *e, bool is_first)
 	else
 		e->level = now - e->connected < LOCK_GRACE ? BK_EXPIRE_RECOVER :
 							     BK_EXPIRE_FENCE;
-	e->failed = false;
+	e->failed = e->has_due = false;
 	e->delay_ms = 0;
 	if (expire_all(e) != BK_OK)
 		e->connected = 0;
@@ -215,6 +218,9 @@ run(void *arg)
 		if (e->may_hurry)
 			pause = MIN(pause,
 			    MAX(PAUSE_MIN, e->nodes_read * PAUSE_PER_NODE));
+		/* The first pass closes nothing, and a local cluster soon exits. */
+		if (is_first && e->has_due)
+			pause = MIN(pause, PAUSE_MIN);
 		(void)bk_event_wait(e->tree->meta->env, &e->rescheduled, pause);
 	}
 }

@@ -4,6 +4,7 @@
  * A log's writer does that only while it runs and can start ledgers. Bookies run
  * wherever there is data, so they do it too. They need no coordination, because
  * every change is a compare-and-set. Garbage collection then frees the space.
+ * The same passes close the parked ledgers that are due.
  */
 #ifndef BOOKIE_EXPIRY_H
 #define BOOKIE_EXPIRY_H

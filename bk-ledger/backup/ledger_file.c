@@ -3,6 +3,7 @@
 
 #include "client/core/credentials.h"
 #include "client/core/lost.h"
+#include "client/ledger/parked.h"
 #include "client/ledger/reader.h"
 #include "env/fiber.h"
 
@@ -193,6 +194,7 @@ ledger_file_fetch(struct batch_output *out, struct bk_client *c, int64_t id,
 		m->state = BK_LEDGER_CLOSED;
 		m->last_entry = f.last;
 		m->length = f.length;
+		bk_parked_retire(m);
 	}
 	bk_reader_free(r);
 	bk_runs_fini(&lost);

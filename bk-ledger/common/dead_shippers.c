@@ -3,6 +3,7 @@
 
 #include "base/os/clock.h"
 #include "bk-ledger/common/store_error.h"
+#include "client/ledger/parked.h"
 #include "client/name/lock/writer_lock.h"
 #include "client/name/shipper_state.h"
 #include "format/format.h"
@@ -88,10 +89,14 @@ is_later_ledger(const struct scan *scan, int64_t id, int64_t seen_ms)
 	struct bk_ledger_meta m;
 	struct bk_node_stat stat;
 	bool is_later = false;
+	enum bk_status status =
+	    bk_ledger_stat(&scan->s->tree, id, BK_NO_WATCH, &m, &stat);
 
-	if (bk_ledger_stat(&scan->s->tree, id, BK_NO_WATCH, &m, &stat) ==
-		BK_OK &&
-	    m.state == BK_LEDGER_CLOSED && m.last_entry >= 0) {
+	/* A parked ledger may be much older than its latest writer. */
+	if (status == BK_OK && bk_parked_view_closed(&m))
+		stat.created_ms = stat.modified_ms;
+	if (status == BK_OK && m.state == BK_LEDGER_CLOSED &&
+	    m.last_entry >= 0) {
 		if (bk_ledger_meta_custom(&m, BK_SOURCE_KEY) != NULL ||
 		    bk_ledger_meta_custom(&m, BK_JOURNAL_KEY) != NULL)
 			seen_ms += GRACE_MS;

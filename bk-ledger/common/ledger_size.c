@@ -5,6 +5,7 @@
 #include "bk-ledger/common/ledger_size.h"
 
 #include "base/log/log.h"
+#include "client/ledger/parked.h"
 #include "client/ledger/reader.h"
 #include "client/walk/restored_log.h"
 
@@ -18,6 +19,18 @@ ledger_size_of(int64_t id, const struct bk_ledger_meta *m)
 	return ((struct ledger_size){.id = id,
 	    .entries = m->last_entry + 1,
 	    .length = m->length});
+}
+
+struct ledger_ending
+ledger_ending_of(const struct bk_ledger_meta *m)
+{
+	struct bk_parked note;
+
+	if (bk_parked_get(m, &note))
+		return ((struct ledger_ending){"PARKED", true, note.last_entry,
+		    note.length});
+	return ((struct ledger_ending){bk_ledger_state_name(m->state),
+	    m->state == BK_LEDGER_CLOSED, m->last_entry, m->length});
 }
 
 static bool

@@ -27,4 +27,13 @@ enum bk_status ledger_size_measure(struct bk_runtime *s,
 enum bk_status ledger_size_measure_all(struct bk_runtime *s, bool may_grow,
     struct ledger_size *size);
 
+/* What the metadata says about the end of a ledger, for display. */
+struct ledger_ending {
+	const char *state;
+	bool is_finished; /* The ledger is closed or parked. */
+	int64_t last_entry, length;
+};
+
+struct ledger_ending ledger_ending_of(const struct bk_ledger_meta *m);
+
 #endif

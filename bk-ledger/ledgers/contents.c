@@ -4,6 +4,7 @@
 #include "bk-ledger/common/named_log.h"
 
 #include "client/ledger/ledger_times.h"
+#include "client/ledger/parked.h"
 #include "client/walk/restored_log.h"
 #include "meta/ledger/all_ledgers.h"
 
@@ -22,8 +23,9 @@ describe(void *arg, struct bk_visit *v)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
 			BK_OK :
 			v->status);
-	p->size = ledger_size_of(v->id, &v->meta);
 	p->is_indexable = bk_index_source_init(&p->source, v->id, &v->meta);
+	p->is_parked = bk_parked_view_closed(&v->meta);
+	p->size = ledger_size_of(v->id, &v->meta);
 	if (!bk_ledger_times_get(&v->meta, &times) && v->meta.has_ctime &&
 	    !bk_ledger_has_line_times(&v->meta))
 		p->created_ms = v->meta.ctime_ms;
@@ -99,6 +101,7 @@ measure_part(void *arg, size_t i)
 	struct log_part *p = &m->c->parts[i];
 	struct bk_reader *r;
 
+	p->size.is_open |= p->is_parked && m->unconfirmed;
 	if (p->size.is_open && m->unconfirmed) {
 		p->status = ledger_size_measure_all(m->s,
 		    named_log_has_writer(m->s, &m->c->chain), &p->size);

@@ -16,6 +16,8 @@ struct log_part {
 	 * expired since a backup, or why its size is unknown. */
 	enum bk_status status;
 	struct ledger_size size;
+	bool
+	    is_parked; /* The size and the times come from the ledger's note. */
 	/* The times of the oldest and newest entry, or BK_TIME_UNKNOWN. */
 	int64_t first_ms, last_ms;
 	/* The creation time, if the ledger has no summary and its times come from the
@@ -38,7 +40,8 @@ enum bk_status contents_read(struct bk_runtime *s, const char *name,
 /* Return whether contents_measure() or contents_times() needs the bookies. */
 bool contents_need_bookies(const struct log_contents *c);
 /* Ask the bookies for the size of the open ledger, with or without its
- * unconfirmed entries, and whether restored ledgers have expired. */
+ * unconfirmed entries, and whether restored ledgers have expired. The note of a
+ * parked ledger may be outdated, so it is trusted only without `unconfirmed`. */
 void contents_measure(struct bk_runtime *s, struct log_contents *c,
     bool unconfirmed);
 /* Find the lowest and the highest time of the log's entries. Any ledger may have

@@ -5,6 +5,7 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger_size.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
@@ -120,6 +121,7 @@ put_created(struct rows *o, const struct bk_ledger_meta *m)
 static void
 put_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 {
+	struct ledger_ending end = ledger_ending_of(m);
 	struct listing *l = arg;
 	struct rows *o = l->o;
 	const char *name = NULL;
@@ -129,10 +131,10 @@ put_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	if (ledger_chain_id(m) >= 0)
 		name = ownership_chain_name(l->s, ledger_chain_id(m));
 	rows_int(o, 'l', id);
-	rows_text(o, 'S', bk_ledger_state_name(m->state));
-	if (m->state == BK_LEDGER_CLOSED) {
-		rows_int(o, 'e', m->last_entry);
-		rows_int(o, 'L', m->length);
+	rows_text(o, 'S', end.state);
+	if (end.is_finished) {
+		rows_int(o, 'e', end.last_entry);
+		rows_int(o, 'L', end.length);
 	}
 	if (name != NULL)
 		rows_text(o, 'n', name);

@@ -8,6 +8,7 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger_size.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
@@ -151,13 +152,14 @@ static void
 print_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
     const char *name)
 {
+	struct ledger_ending end = ledger_ending_of(m);
 	char text[BK_LOCAL_TIME];
 
 	print_number("ledger", id);
-	print_text("state", bk_ledger_state_name(m->state));
-	if (m->state == BK_LEDGER_CLOSED) {
-		print_number("last", m->last_entry);
-		print_number("length", m->length);
+	print_text("state", end.state);
+	if (end.is_finished) {
+		print_number("last", end.last_entry);
+		print_number("length", end.length);
 	}
 	if (name != NULL)
 		print_text("name", name);
@@ -268,13 +270,14 @@ static void
 json_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
     const char *name)
 {
+	struct ledger_ending end = ledger_ending_of(m);
 	char text[ROWS_TIME];
 
 	(void)printf("{\"ledger\":%" PRId64 ",", id);
-	json_text("state", bk_ledger_state_name(m->state));
-	if (m->state == BK_LEDGER_CLOSED)
+	json_text("state", end.state);
+	if (end.is_finished)
 		(void)printf(",\"last\":%" PRId64 ",\"length\":%" PRId64,
-		    m->last_entry, m->length);
+		    end.last_entry, end.length);
 	if (name != NULL) {
 		(void)printf(",");
 		json_text("name", name);

@@ -21,6 +21,8 @@
 #include "base/os/clock.h"
 #include "client/clock/age_clock.h"
 #include "client/ledger/ledger_times.h"
+#include "client/ledger/parked.h"
+#include "client/name/retention/due_ledger.h"
 #include "client/name/retention/last_ledger.h"
 #include "config/opt/common.h"
 #include "config/opt/confirm.h"
@@ -140,7 +142,7 @@ report_closed_ledger(struct bk_runtime *s, const char *name,
 
 	if (ledger_read(s, id, &m, NULL) != BK_OK)
 		return;
-	is_closed = m.state == BK_LEDGER_CLOSED;
+	is_closed = bk_parked_view_closed(&m) || m.state == BK_LEDGER_CLOSED;
 	is_large = opt.size >= 0 && m.length > opt.size;
 	bk_ledger_meta_fini(&m);
 	if (!is_closed)
@@ -228,7 +230,8 @@ static const char *const limit_options[] = {
  * length in `keep`.
  */
 static enum limit
-check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep)
+check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep,
+    bool *is_parked)
 {
 	enum limit unmet = LIMIT_NONE;
 	struct bk_ledger_meta m;
@@ -237,6 +240,7 @@ check_open_ledger(struct bk_runtime *s, int64_t id, struct bk_retention *keep)
 
 	if (ledger_read(s, id, &m, NULL) != BK_OK)
 		return (LIMIT_NONE);
+	*is_parked = bk_parked_get(&m, NULL);
 	is_open = m.state != BK_LEDGER_CLOSED;
 	is_old = opt.older > 0 && m.has_ctime &&
 	    m.ctime_ms < bk_wall_ms() - keep->age_ms;
@@ -313,7 +317,8 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 {
 	struct bk_retention keep = given_limits();
 	int64_t last = p->ledgers[p->n - 1].ledger_id;
-	enum limit unmet = check_open_ledger(s, last, &keep);
+	bool is_parked = false;
+	enum limit unmet = check_open_ledger(s, last, &keep, &is_parked);
 	enum bk_status status = select_expired(s, name, &keep, opt.dry_run, p);
 
 	if (status == BK_OK && !opt.dry_run)
@@ -324,7 +329,9 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 		(void)printf("%lld\n", (long long)p->ledgers[i].ledger_id);
 	if (opt.older > 0)
 		report_backdated(s, name, p);
-	if (unmet == LIMIT_NONE) {
+	if (!opt.dry_run && (unmet == LIMIT_OLDER || unmet == LIMIT_SIZE))
+		request_rollover(s, name);
+	if (unmet == LIMIT_NONE || is_parked) {
 		if (opt.older > 0 || opt.size >= 0)
 			report_closed_ledger(s, name, p);
 		return (EX_OK);
@@ -335,8 +342,6 @@ truncate_ledgers(struct bk_runtime *s, const char *name, struct plan *p)
 	    "with 'bk-ledger set%s'",
 	    name, limit_options[unmet], (long long)last,
 	    unmet == LIMIT_OLDER ? " --keep-time" : "");
-	if (!opt.dry_run && (unmet == LIMIT_OLDER || unmet == LIMIT_SIZE))
-		request_rollover(s, name);
 	return (EX_OK);
 }
 
@@ -383,10 +388,27 @@ expire_last(struct bk_runtime *s, const char *name, const struct plan *p,
 	return (status == BK_ESEALED ? BK_OK : status);
 }
 
+/* The caller's next step reports a log that cannot be read. */
+static int
+close_due_ledger(struct bk_runtime *s, const char *name)
+{
+	struct bk_due_ledger due;
+	struct bk_chain chain;
+	enum bk_status status;
+
+	if (bk_due_ledger_find(&s->tree, name, &chain, &due) != BK_OK ||
+	    due.id == -1 ||
+	    (status = bk_recover_parked(&s->client, &due)) == BK_OK)
+		return (EX_OK);
+	return (bk_runtime_fail(status, "%s: cannot close parked ledger %lld",
+	    name, (long long)due.id));
+}
+
 int
 truncate_to_limits(struct bk_runtime *s, const char *name, bool dry_run)
 {
 	struct plan p = {0};
+	int code = dry_run ? EX_OK : close_due_ledger(s, name);
 	enum bk_status status = select_expired(s, name, NULL, dry_run, &p);
 
 	if (status == BK_OK && !dry_run)
@@ -397,7 +419,7 @@ truncate_to_limits(struct bk_runtime *s, const char *name, bool dry_run)
 	if (status == BK_OK)
 		status = expire_last(s, name, &p, dry_run);
 	free(p.ledgers);
-	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "%s", name));
+	return (status == BK_OK ? code : bk_runtime_fail(status, "%s", name));
 }
 
 enum bk_status

@@ -15,6 +15,7 @@
 #include "base/log/log.h"
 #include "bk-ledger/transfer/export_format.h"
 #include "client/core/lost.h"
+#include "client/ledger/parked.h"
 #include "client/ledger/readers_ahead.h"
 #include "config/opt/common.h"
 #include "env/ahead.h"
@@ -160,6 +161,7 @@ put_ledger(struct export *x, const struct log_part *p)
 		m.state = BK_LEDGER_CLOSED;
 		m.last_entry = p->size.entries - 1;
 		m.length = p->size.length;
+		bk_parked_retire(&m);
 		x->has_password |= m.password_len > 0;
 		if (export_put_ledger(&x->encoder, p->ledger.position, id,
 			&m) == 0 &&

@@ -365,7 +365,7 @@ find_last_entry(struct bk_api_call *call)
 			password_of(&s), &r));
 	if (result == BK_OK && entry != NULL)
 		*entry = bk_reader_lac(r);
-	if (result == BK_OK && !bk_reader_closed(r))
+	if (result == BK_OK && !bk_reader_closed(r) && !bk_reader_parked(r))
 		result = bk_api_fail(call->why, BK_UNCONFIRMED,
 		    "ledger %" PRId64 " is open", call->ledger);
 	bk_reader_free(r);

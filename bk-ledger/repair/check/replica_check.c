@@ -15,6 +15,7 @@
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
+#include "client/ledger/parked.h"
 
 #include <assert.h>
 #include <bsd/string.h>
@@ -355,6 +356,7 @@ read_metadata(struct replica_check *k)
 {
 	struct check_result *r = k->result = calloc(1, sizeof(*r));
 	const struct bk_ledger_meta *m;
+	struct bk_parked note;
 	enum bk_status status = BK_OK;
 
 	if (r == NULL)
@@ -371,6 +373,8 @@ read_metadata(struct replica_check *k)
 	r->lac = m->state == BK_LEDGER_CLOSED ?
 	    m->last_entry :
 	    m->fragments[m->nfragments - 1].first_entry - 1;
+	if (bk_parked_get(m, &note) && note.last_entry > r->lac)
+		r->lac = note.last_entry;
 	r->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
 	    m->ack_quorum};
 	if (init_fragments(k) != 0 || bk_lost_read(m, &r->lost) != 0)

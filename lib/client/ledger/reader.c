@@ -5,6 +5,7 @@
  */
 #include "client/ledger/reader.h"
 
+#include "client/ledger/parked.h"
 #include "client/ledger/reader_impl.h"
 
 #include <sodium.h>
@@ -86,6 +87,8 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_ledger_meta copy;
+	struct bk_parked note;
+	bool is_newer = version > r->version;
 
 	if (m->ensemble_size != r->quorum.ensemble_size ||
 	    m->write_quorum != r->quorum.write_quorum) {
@@ -97,7 +100,7 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 	}
 	if (version < r->version)
 		return (BK_OK);
-	if (version > r->version) {
+	if (is_newer) {
 		if (bk_ledger_meta_copy(&copy, m) != 0)
 			return (BK_ENOMEM);
 		bk_ledger_meta_fini(&r->meta);
@@ -121,6 +124,10 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 	 * to there are confirmed, because a writer starts each new fragment
 	 * just after its last confirmed entry. */
 	bk_reader_raise_lac(r, m->fragments[m->nfragments - 1].first_entry - 1);
+	if (is_newer && bk_parked_get(m, &note)) {
+		bk_reader_raise_lac(r, note.last_entry);
+		bk_reader_wake(r);
+	}
 	return (BK_OK);
 }
 
@@ -178,6 +185,20 @@ load_metadata(struct bk_reader *r, const struct bk_password *password)
 
 	if (status == BK_OK)
 		status = use_metadata(r, password, &m, version);
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+enum bk_status
+bk_reader_refresh(struct bk_reader *r)
+{
+	struct bk_ledger_meta m;
+	int32_t version;
+	enum bk_status status =
+	    bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, &m, &version);
+
+	if (status == BK_OK)
+		status = bk_reader_adopt_meta(r, &m, version);
 	bk_ledger_meta_fini(&m);
 	return (status);
 }
@@ -276,6 +297,15 @@ bool
 bk_reader_closed(const struct bk_reader *r)
 {
 	return (r->closed);
+}
+
+bool
+bk_reader_parked(const struct bk_reader *r)
+{
+	struct bk_parked note;
+
+	return (bk_parked_get(&r->meta, &note) &&
+	    bk_reader_last_stored(r) == note.last_entry);
 }
 
 const struct bk_ledger_meta *

@@ -47,6 +47,10 @@ int64_t bk_reader_last_stored(const struct bk_reader *r);
  * or from data with a valid digest. */
 void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
 bool bk_reader_closed(const struct bk_reader *r);
+/* Return whether the ledger is parked, and no entry after its note is known. */
+bool bk_reader_parked(const struct bk_reader *r);
+/* Read the ledger's metadata again. This blocks. */
+enum bk_status bk_reader_refresh(struct bk_reader *r);
 const struct bk_ledger_meta *bk_reader_meta(const struct bk_reader *r);
 
 /* Return the ledger id to which the encrypted entries of a ledger are bound. */
@@ -141,12 +145,14 @@ void bk_reader_cancel(struct bk_reader *r);
  * with a read. The wait uses long polling in protocol v3 and plain polling in
  * v2. From the first call on, the reader watches the metadata. cb gets:
  *
- * - BK_OK: check bk_reader_lac() and bk_reader_closed().
+ * - BK_OK: check bk_reader_lac() and bk_reader_closed(). The wait also ends when the ledger becomes parked.
  * - ETIMEOUT: the timeout expired.
  * - ENOLEDGER: the ledger was deleted.
  * - EACCESS, ESASL, ETLS: all bookies of the ensemble reject this client.
  */
 void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
     bk_done_cb *cb, void *arg);
+/* End the active wait, if any, with BK_OK. */
+void bk_reader_wake(struct bk_reader *r);
 
 #endif

@@ -181,7 +181,8 @@ struct bk_poll {
 /* The state of bk_reader_wait(); see reader_wait.c. */
 struct bk_follow {
 	bool active;
-	bool over; /* true once the timeout of bk_reader_wait() has expired */
+	bool over;  /* true once the timeout of bk_reader_wait() has expired */
+	bool woken; /* see bk_reader_wake() */
 	int64_t known;
 	bk_done_cb *cb;
 	void *arg;

@@ -411,14 +411,8 @@ reread_metadata(void *arg)
 {
 	struct bk_reader *r = arg;
 	struct bk_range *range = &r->range;
-	struct bk_ledger_meta m;
-	int32_t version;
-	enum bk_status status =
-	    bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, &m, &version);
+	enum bk_status status = bk_reader_refresh(r);
 
-	if (status == BK_OK)
-		status = bk_reader_adopt_meta(r, &m, version);
-	bk_ledger_meta_fini(&m);
 	if (bk_fiber_cancelled() || !range->refreshing)
 		return;
 	if (status == BK_ENOLEDGER || status == BK_ENOMEM) {

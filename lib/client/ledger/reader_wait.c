@@ -73,7 +73,7 @@ static bool
 satisfied(const struct bk_reader *r)
 {
 	return (r->closed || r->lac > r->follow.known || r->follow.deleted ||
-	    refusal(&r->follow) != BK_OK);
+	    r->follow.woken || refusal(&r->follow) != BK_OK);
 }
 
 static void
@@ -112,6 +112,13 @@ wake_if_satisfied(struct bk_reader *r)
 {
 	if (r->follow.active && satisfied(r))
 		bk_reader_notify(r);
+}
+
+void
+bk_reader_wake(struct bk_reader *r)
+{
+	r->follow.woken = true;
+	wake_if_satisfied(r);
 }
 
 /* After a delay, poll each bookie that has no pending poll. The delay doubles
@@ -389,7 +396,7 @@ bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
 		return;
 	}
 	w->active = true;
-	w->over = false;
+	w->over = w->woken = false;
 	w->known = known;
 	w->cb = cb;
 	w->arg = arg;

@@ -78,6 +78,9 @@ mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	struct bk_recovery *rec = arg;
 
 	*status = bk_ledger_keys_derive(m, rec->password, &rec->ledger);
+	if (rec->due != NULL && m->state == BK_LEDGER_OPEN &&
+	    !bk_parked_get(m, NULL))
+		*status = BK_EHELD;
 	if (*status != BK_OK)
 		return (BK_UPDATE_STOP);
 	if (m->state == BK_LEDGER_CLOSED || !rec->permitted ||
@@ -271,6 +274,9 @@ attempt_until_deadline(struct bk_recovery *rec)
 	enum bk_status status;
 
 	while (is_retryable(status = attempt(rec))) {
+		/* An outage must not hold up a pass over many parked ledgers. */
+		if (rec->due != NULL && c->candidates.need == NULL)
+			break;
 		if (bk_now(c->env) >= deadline) {
 			if (status != BK_EUNDECIDED ||
 			    !allows_last_attempt(rec))
@@ -378,4 +384,16 @@ bk_recover_check(struct bk_client *c, int64_t ledger_id,
 	    .check_only = true};
 
 	return (recover(&rec, NULL, NULL));
+}
+
+enum bk_status
+bk_recover_parked(struct bk_client *c, const struct bk_due_ledger *due)
+{
+	struct bk_recovery rec = {.c = c,
+	    .ledger_id = due->id,
+	    .due = due,
+	    .is_quiet = true};
+	enum bk_status status = recover(&rec, NULL, NULL);
+
+	return (status == BK_EHELD || status == BK_ENOLEDGER ? BK_OK : status);
 }

@@ -55,4 +55,14 @@ enum bk_status bk_recover_lossy(struct bk_client *c, int64_t ledger_id,
 enum bk_status bk_recover_check(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password);
 
+/* A parked ledger, the last entry of its note, and the store's date of that note. */
+struct bk_due_ledger {
+	int64_t id, last_entry, parked_ms;
+};
+
+/* Like bk_recover(), but succeed without a change if the ledger has been claimed or
+ * deleted. If it ends at its note, it expires as if it had been closed at `parked_ms`. */
+enum bk_status bk_recover_parked(struct bk_client *c,
+    const struct bk_due_ledger *due);
+
 #endif

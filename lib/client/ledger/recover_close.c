@@ -11,6 +11,7 @@
 #include "client/core/lost.h"
 #include "client/core/placement.h"
 #include "client/ledger/parked.h"
+#include "meta/ledger/closing_time.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -59,6 +60,8 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	m->last_entry = last_entry(rec);
 	m->length = rec->length;
 	bk_parked_retire(m);
+	if (rec->due != NULL && rec->due->last_entry == m->last_entry)
+		bk_closing_time_set(m, rec->due->parked_ms);
 	*status = BK_ENOMEM;
 	if (rec->lossy && record_loss(rec, m) != 0)
 		return (BK_UPDATE_STOP);

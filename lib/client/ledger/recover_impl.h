@@ -50,6 +50,8 @@ struct bk_recovery {
 	struct bk_client *c;
 	int64_t ledger_id;
 	const struct bk_password *password;
+	/* see bk_recover_parked(); may be NULL */
+	const struct bk_due_ledger *due;
 	bool lose;       /* accept data loss; see bk_recover_lossy() */
 	bool stop;       /* see bk_recover_and_stop() */
 	bool check_only; /* see bk_recover_check() */

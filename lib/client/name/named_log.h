@@ -178,6 +178,10 @@ enum bk_status bk_named_log_reader_previous(struct bk_named_log_reader *r,
  * the new metadata by then. A second call replaces a pending wait. */
 void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
     void *arg);
+/* End the pending wait, if any, without its callback. */
+void bk_named_log_reader_cancel(struct bk_named_log_reader *r);
+/* Return the id of the last ledger that the reader knows, or -1. */
+int64_t bk_named_log_reader_last(const struct bk_named_log_reader *r);
 
 /* The declarations below truncate, delete, configure and list named logs. */
 

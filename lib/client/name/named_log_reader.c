@@ -201,6 +201,19 @@ bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
 }
 
 void
+bk_named_log_reader_cancel(struct bk_named_log_reader *r)
+{
+	bk_fiber_cancel(&r->checker);
+	r->waiting = NULL;
+}
+
+int64_t
+bk_named_log_reader_last(const struct bk_named_log_reader *r)
+{
+	return (bk_chain_last_ledger(&r->at));
+}
+
+void
 bk_named_log_reader_free(struct bk_named_log_reader *r)
 {
 	if (r == NULL)

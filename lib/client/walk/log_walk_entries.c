@@ -264,10 +264,73 @@ bk_walk_read(struct bk_walk *w, int64_t limit)
 	return (status != BK_OK || last >= limit ? status : found);
 }
 
+static bool
+is_at_parked_end(const struct bk_walk *w)
+{
+	return (
+	    w->next > bk_reader_lac(w->reader) && bk_reader_parked(w->reader));
+}
+
+/* A parked ledger can grow again, so the walk may end in it, but never moves past it. */
+static bool
+has_writer_ended(const struct bk_walk *w)
+{
+	if (w->follow != BK_FOLLOW_WRITER || !is_at_parked_end(w))
+		return (false);
+	return (w->chain == NULL ||
+	    (bk_named_log_reader_chain(w->chain)->state != BK_CHAIN_WRITING &&
+		bk_named_log_reader_last(w->chain) == w->ledger_id));
+}
+
 bool
 bk_walk_expects_more(const struct bk_walk *w, int64_t limit)
 {
-	return (w->follow != BK_FOLLOW_NONE && !is_finished(w, limit));
+	return (w->follow != BK_FOLLOW_NONE && !is_finished(w, limit) &&
+	    !has_writer_ended(w));
+}
+
+struct log_wait {
+	struct bk_reader *reader;
+	enum bk_status status;
+};
+
+static void
+on_log_changed(void *arg, enum bk_status status)
+{
+	struct log_wait *wait = arg;
+
+	wait->status = status;
+	bk_reader_wake(wait->reader);
+}
+
+/* Wait for the reader, or for the writer to end the log. The ledger's metadata is then
+ * read again, because the writer may have claimed and parked it in between. */
+static enum bk_status
+await_ledger_or_log(struct bk_walk *w)
+{
+	struct log_wait wait = {w->reader, BK_OK};
+	enum bk_status status;
+
+	bk_named_log_reader_wait(w->chain, on_log_changed, &wait);
+	status = w->ops->wait(w->arg);
+	bk_named_log_reader_cancel(w->chain);
+	if (status != BK_OK || (status = wait.status) != BK_OK)
+		return (status);
+	do
+		status = bk_reader_refresh(w->reader);
+	while (w->ops->retry(w->arg, status));
+	return (status);
+}
+
+static bool
+is_log_deleted(const struct bk_walk *w)
+{
+	struct bk_chain_snapshot at;
+	enum bk_status status = bk_chain_read(w->client->tree,
+	    bk_named_log_reader_chain(w->chain)->id, BK_NO_WATCH, &at);
+
+	return (status == BK_OK ? at.chain.state == BK_CHAIN_DELETED :
+				  status == BK_ENONODE);
 }
 
 enum bk_status
@@ -276,9 +339,17 @@ bk_walk_follow(struct bk_walk *w, int64_t limit)
 	enum bk_status status = BK_OK;
 
 	while (status == BK_OK && bk_walk_expects_more(w, limit)) {
+		bool is_parked = w->chain != NULL && is_at_parked_end(w);
+
 		bk_reader_wait(w->reader, w->next - 1, BK_FOREVER, w->ops->done,
 		    w->arg);
-		if ((status = w->ops->wait(w->arg)) == BK_OK)
+		status = is_parked && w->follow == BK_FOLLOW_WRITER ?
+		    await_ledger_or_log(w) :
+		    w->ops->wait(w->arg);
+		/* This is not a gap. bk_walk_next_ledger() reports the deletion. */
+		if (status == BK_ENOLEDGER && is_parked && is_log_deleted(w))
+			return (BK_OK);
+		if (status == BK_OK)
 			status = bk_walk_read(w, limit);
 	}
 	return (status);

@@ -12,6 +12,7 @@
 #include "client/clock/age_clock.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/ledger/parked.h"
 #include "client/ledger/recover.h"
 #include "client/name/lock/writer_lock.h"
 #include "client/name/shipper_state.h"
@@ -243,6 +244,20 @@ check_future(const struct last_ledger *l, int64_t end_ms, bool *is_future)
 	return (status);
 }
 
+/* Return BK_EVERSION if a writer has locked the log since it was read. That writer may
+ * have claimed the ledger, which then only looks abandoned. */
+static enum bk_status
+check_unchanged(const struct last_ledger *l)
+{
+	struct bk_chain_snapshot at;
+	enum bk_status status =
+	    bk_chain_read(l->c->tree, l->at.chain.id, BK_NO_WATCH, &at);
+
+	return (status == BK_OK && at.chain.epoch != l->at.chain.epoch ?
+		BK_EVERSION :
+		status);
+}
+
 /*
  * Recover the open ledger if its writer has ended or its entries have expired.
  * The time of the recovery then stands for the age of the ledger, unless the
@@ -282,7 +297,8 @@ close_abandoned(struct last_ledger *l, bool *expired)
 	}
 	if (status != BK_OK || (!*expired && !must_close && !l->writer_ended))
 		return (status);
-	if ((status = bk_recover(l->c, l->id, NULL, NULL, NULL)) == BK_OK)
+	if ((status = check_unchanged(l)) == BK_OK &&
+	    (status = bk_recover(l->c, l->id, NULL, NULL, NULL)) == BK_OK)
 		status = read_ledger(l);
 	*expired &= l->meta.state == BK_LEDGER_CLOSED &&
 	    l->meta.last_entry <= l->newest;
@@ -349,6 +365,11 @@ find_expired(struct last_ledger *l, bool *expired)
 	enum bk_status status;
 	bool is_old;
 
+	/* A parked ledger is closed before it expires; see due_ledger.h. */
+	if (bk_parked_get(m, NULL))
+		return (l->level > BK_EXPIRE_PREVIEW ?
+			BK_OK :
+			check_age(l, closed_ms, expired));
 	if (m->state != BK_LEDGER_CLOSED)
 		return (close_abandoned(l, expired));
 	if (m->last_entry < 0)
