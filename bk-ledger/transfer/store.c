@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/name/previous_end.h"
 #include "client/name/writer/named_log_params.h"
 #include "crypto/encrypt.h"
 #include "env/ahead.h"
@@ -318,6 +319,7 @@ relabel(const struct store *st, struct bk_ledger_meta *m)
 	bk_ledger_meta_remove_custom(m, BK_TIMES_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSE_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSED_AT_KEY);
+	bk_ledger_meta_remove_custom(m, BK_PREVIOUS_END_KEY);
 	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	while (
 	    run >= 0 && start > 0 && st->positions[start - 1] >= (uint64_t)run)

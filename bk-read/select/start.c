@@ -6,6 +6,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "client/name/previous_end.h"
 #include "env/ahead.h"
 
 #include <stdlib.h>
@@ -253,6 +254,13 @@ start_at_cursor(struct selection *s, const struct bk_log_ranges *p,
 	while (b->at.ledger < p->n &&
 	    !holds_cursor(s, &p->items[b->at.ledger], at))
 		b->at.ledger++;
+	if (b->at.ledger == p->n && at->kind == CURSOR_AFTER &&
+	    s->walk->chain != NULL &&
+	    bk_log_starts_after(s->walk->client->tree, s->walk->chain, at->id,
+		at->index + 1)) {
+		b->at.ledger = 0;
+		return (BK_OK);
+	}
 	if (b->at.ledger == p->n &&
 	    (p->n > 0 || !holds_cursor(s, &unwritten, at))) {
 		bk_log(BK_LOG_ERROR,

@@ -302,10 +302,7 @@ bk_reader_closed(const struct bk_reader *r)
 bool
 bk_reader_parked(const struct bk_reader *r)
 {
-	struct bk_parked note;
-
-	return (bk_parked_get(&r->meta, &note) &&
-	    bk_reader_last_stored(r) == note.last_entry);
+	return (r->last_stored <= r->lac && bk_parked_get(&r->meta, NULL));
 }
 
 const struct bk_ledger_meta *

@@ -47,7 +47,8 @@ int64_t bk_reader_last_stored(const struct bk_reader *r);
  * or from data with a valid digest. */
 void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
 bool bk_reader_closed(const struct bk_reader *r);
-/* Return whether the ledger is parked, and no entry after its note is known. */
+/* Return whether the ledger is parked, and has no unconfirmed entry. If the note is
+ * outdated, the LAC is beyond it. */
 bool bk_reader_parked(const struct bk_reader *r);
 /* Read the ledger's metadata again. This blocks. */
 enum bk_status bk_reader_refresh(struct bk_reader *r);

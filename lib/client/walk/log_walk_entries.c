@@ -3,6 +3,7 @@
 
 #include "client/core/lost.h"
 #include "client/name/lock/writer_lock.h"
+#include "client/name/previous_end.h"
 #include "crypto/encrypt.h"
 
 #include <sys/param.h>
@@ -322,15 +323,23 @@ await_ledger_or_log(struct bk_walk *w)
 	return (status);
 }
 
+/* Return whether the deletion of the parked ledger may have truncated unread entries. If
+ * the whole log was deleted, bk_walk_next_ledger() reports that instead. */
 static bool
-is_log_deleted(const struct bk_walk *w)
+leaves_gap(const struct bk_walk *w)
 {
-	struct bk_chain_snapshot at;
-	enum bk_status status = bk_chain_read(w->client->tree,
-	    bk_named_log_reader_chain(w->chain)->id, BK_NO_WATCH, &at);
+	struct bk_named_log_reader *log;
+	enum bk_status status =
+	    bk_named_log_reader_open(w->client, w->name, &log);
+	bool is_gap;
 
-	return (status == BK_OK ? at.chain.state == BK_CHAIN_DELETED :
-				  status == BK_ENONODE);
+	if (status != BK_OK)
+		return (status != BK_ENONAME);
+	is_gap = bk_named_log_reader_chain(log)->id ==
+		bk_named_log_reader_chain(w->chain)->id &&
+	    !bk_log_starts_after(w->client->tree, log, w->ledger_id, w->next);
+	bk_named_log_reader_free(log);
+	return (is_gap);
 }
 
 enum bk_status
@@ -346,8 +355,7 @@ bk_walk_follow(struct bk_walk *w, int64_t limit)
 		status = is_parked && w->follow == BK_FOLLOW_WRITER ?
 		    await_ledger_or_log(w) :
 		    w->ops->wait(w->arg);
-		/* This is not a gap. bk_walk_next_ledger() reports the deletion. */
-		if (status == BK_ENOLEDGER && is_parked && is_log_deleted(w))
+		if (status == BK_ENOLEDGER && is_parked && !leaves_gap(w))
 			return (BK_OK);
 		if (status == BK_OK)
 			status = bk_walk_read(w, limit);

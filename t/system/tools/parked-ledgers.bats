@@ -3,6 +3,7 @@
 # for bk-ledger, and is closed when it is due.
 # stores: local zk
 
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
 setup() {
@@ -103,9 +104,11 @@ open_writer() {
 
 @test "bk-ledger reports and copies a parked ledger without closing it" {
 	seq 3 | add --keep-time 30d
-	bk-ledger info --json "$(bk-ledger list -o '%l' log)" |
+	bk-ledger show -J "$(bk-ledger list -o '%l' log)" |
 	    jq -e '.state == "PARKED" and .last == 2 and .length == 3'
-	bk-ledger logs --json | jq -e '.entries == 3'
+	bk-ledger logs -J | jq -e '.entries == 3'
+	start repair bk-ledger replicate --follow
+	wait_until 60 bk-ledger status
 	for command in status 'check log' compact 'replicate log' 'backup saved' \
 	    'truncate -y --count 0 log'; do
 		# shellcheck disable=SC2086 # the command is split into words
@@ -192,4 +195,12 @@ open_writer() {
 	states_are CLOSED:0
 	stop b2
 	reads 1 log
+}
+
+@test "the bookie of a parked ledger can be retired" {
+	add -m 1
+	start_bookie b2
+	bk-ledger bookie --retire --wait -y "127.0.0.1:${port[b1]}"
+	stop b1
+	reads 1 -f log
 }

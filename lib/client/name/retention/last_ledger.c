@@ -15,6 +15,7 @@
 #include "client/ledger/parked.h"
 #include "client/ledger/recover.h"
 #include "client/name/lock/writer_lock.h"
+#include "client/name/previous_end.h"
 #include "client/name/shipper_state.h"
 #include "crypto/encrypt.h"
 #include "meta/ledger/closing_time.h"
@@ -341,6 +342,7 @@ replace(const struct last_ledger *l)
 	/* A date from a fast clock would make the next ledgers look misdated. */
 	custom.has_ctime = true;
 	custom.ctime_ms = l->now_ms;
+	bk_previous_end_set(&custom, l->id, &l->meta);
 	if (copy_key(&l->meta, BK_CHAIN_KEY, &custom) == 0 &&
 	    copy_key(&l->meta, BK_NAME_KEY, &custom) == 0)
 		status = bk_shipper_state_carry(l->c, l->id, &l->meta, &custom);

@@ -25,6 +25,7 @@
 #include "client/clock/age_clock.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/ledger/parked.h"
 #include "client/name/retention/log_total.h"
 #include "meta/ledger/closing_time.h"
 #include "meta/ledger/tree.h"
@@ -92,10 +93,11 @@ summarize(const struct bk_retention *limits, struct summary *s,
     const struct bk_ledger_meta *m, const struct bk_node_stat *stat)
 {
 	int64_t created_ms = stat->created_ms;
+	struct bk_parked note;
 
 	s->run_position = bk_ledger_meta_number(m, BK_RUN_KEY);
 	s->in_stream = bk_ledger_meta_custom(m, BK_STREAM_KEY) != NULL;
-	s->length = MAX(m->length, 0);
+	s->length = bk_parked_get(m, &note) ? note.length : MAX(m->length, 0);
 	if (m->state != BK_LEDGER_CLOSED && s->run_position >= 0 &&
 	    s->ledger_id == limits->open_id)
 		s->length = limits->open_bytes;

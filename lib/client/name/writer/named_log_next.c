@@ -17,6 +17,7 @@
 
 #include "client/core/placement.h"
 #include "client/ledger/recover.h"
+#include "client/name/previous_end.h"
 #include "client/name/retention/last_ledger.h"
 
 #include <assert.h>
@@ -154,6 +155,10 @@ describe(struct bk_named_log_writer *w, bool continues,
 	if (w->events.describe != NULL)
 		status = w->events.describe(w->arg,
 		    w->has_previous ? &w->previous : NULL, m);
+	if (bk_named_log_reuses(w) && w->has_previous)
+		bk_previous_end_set(m,
+		    bk_chain_last_ledger(bk_writer_lock_chain(w->lock)),
+		    &w->previous);
 	if (continues &&
 	    (set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0 ||
 		(w->params.stream && set_number(m, BK_STREAM_KEY, 1) != 0)))
