@@ -27,7 +27,7 @@ check_status() {
 	stop repair
 }
 
-# In more than the default interval of garbage collection, it does not read every ledger.
+# An idle bookie does not read every ledger within the usual interval of garbage collection.
 check_idle_bookie() {
 	stop b1
 	start_bookie b1

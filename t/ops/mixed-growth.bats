@@ -14,7 +14,7 @@ load ../lib/shell/history
 
 @test "both versions continue each other's import after kills and truncations" {
 	build_release
-	make_days 160 50
+	make_days 200 50
 	for version in old new old new; do
 		$version start_import 1700 --resume
 		stop add KILL
@@ -23,11 +23,11 @@ load ../lib/shell/history
 		expire
 	done
 	old resume --history
-	bk-read log | cat stored - | cmp - <(seq 8001)
+	bk-read log | cat stored - | cmp - <(seq 10001)
 }
 
 # The records of so many files are partly packed.
-@test "the release finds each file of a large pruned import stored" {
+@test "the release repeats no file of a large pruned import" {
 	build_release
 	make_days 730 2
 	resume --history
