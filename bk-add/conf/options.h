@@ -43,10 +43,9 @@ struct options {
 	/* Settings for new ledgers. An omitted ensemble or quorum size is 0. */
 	struct bk_ledger_params params;
 	bool fence;
-	bool
-	    reuse_ledger; /* True with --reuse-ledger, except for the journal. */
-	bool continues;   /* True if this run has had the log open before. */
-	int ready_fd;     /* The descriptor of --ready-fd, or -1. */
+	bool reuse_ledger; /* False for the journal, despite the option. */
+	bool continues;    /* True if this run has had the log open before. */
+	int ready_fd;      /* The descriptor of --ready-fd, or -1. */
 	int64_t roll_size, roll_time;
 	int64_t keep_size, keep_time; /* The limits of a new log, or 0. */
 	bool has_keep_size,

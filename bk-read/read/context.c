@@ -16,10 +16,10 @@
 
 struct fetch {
 	struct reading *r;
-	struct bk_walk
-	    walk; /* It borrows the log and the open ledger of r->walk. */
-	bool
-	    has_gaps; /* Only the entries that the filter has noted are wanted. */
+	/* This walk borrows the log and the open ledger of r->walk. */
+	struct bk_walk walk;
+	/* True if only the entries that the filter has noted are wanted. */
+	bool has_gaps;
 };
 
 static enum offer
@@ -106,7 +106,7 @@ is_retained(const struct bk_walk *w, uint64_t position)
 	    position >= bk_named_log_reader_chain(w->chain)->first);
 }
 
-/* Counts a span from the ledger in which it begins. */
+/* Makes the span relative to the ledger in which it begins. */
 static enum bk_status
 find_first_ledger(struct fetch *f, struct context_span *s)
 {

@@ -25,8 +25,8 @@ struct context {
 	int64_t next_entry;
 	/* The entries that are still to be printed, and may not exist yet. */
 	struct context_span due;
-	enum bk_status
-	    failure; /* An error here ends the reading of the source. */
+	/* An error in fetching the context, which ends the reading of the source. */
+	enum bk_status failure;
 };
 
 /* Call this before the search of each ledger. */

@@ -30,8 +30,8 @@ struct bk_chain;
 struct bk_parked {
 	int64_t last_entry, length; /* as in the metadata of a closed ledger */
 	struct bk_ledger_times times;
-	int64_t
-	    parked_ms; /* the writer's time by which all entries were stored */
+	/* the writer's time by which all entries were stored */
+	int64_t parked_ms;
 };
 
 /* Return whether the ledger is parked, and if so fill *note, which may be NULL. A

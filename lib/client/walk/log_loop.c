@@ -29,8 +29,7 @@ visit(const struct bk_log_loop *l, struct bk_named_log_ledger ledger)
 	struct bk_walk *w = l->ranges->walk;
 	enum bk_status status;
 
-	if (l->ops->opening != NULL)
-		l->ops->opening(l->arg, ledger);
+	l->ops->opening(l->arg, ledger);
 	status = bk_walk_open_ledger(w, ledger.ledger_id);
 	w->next = l->at.entry;
 	if (status == BK_OK)

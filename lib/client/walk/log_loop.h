@@ -16,7 +16,7 @@ struct bk_loop_ops {
 	/* Replaces bk_walk_next_ledger() for the ledgers after the list. May be NULL. */
 	enum bk_status (*next)(void *arg, uint64_t position,
 	    struct bk_named_log_ledger *ledger);
-	/* Called before a ledger is opened. May be NULL. */
+	/* Called before a ledger is opened. */
 	void (*opening)(void *arg, struct bk_named_log_ledger ledger);
 	/* Read the walk's open ledger from its entry `next` on. */
 	enum bk_status (*read)(void *arg, struct bk_named_log_ledger ledger);

@@ -47,7 +47,7 @@ struct bk_roll_meter {
 
 struct bk_ledger_reuse {
 	/* Set w->writer and w->previous if the log's last ledger can be claimed. Not
-	 * claiming it is no error. This blocks. */
+	 * claiming it is not an error. This blocks. */
 	enum bk_status (*claim)(struct bk_named_log_writer *w,
 	    const struct bk_writer_events *events);
 	void (*park_on_close)(struct bk_writer *w);
@@ -82,8 +82,8 @@ struct bk_named_log_writer {
 	 * lock, or -1, and the job that generates the id of the next one. */
 	int64_t last_ledger, id_range, first_id;
 	bool has_id_range;
-	int64_t
-	    claimed_age; /* the age of the ledger when it was claimed, or 0 */
+	/* the age of the ledger when it was claimed, or 0 */
+	int64_t claimed_age;
 	struct bk_ahead id_queue;
 	struct bk_ahead_job id_job;
 
