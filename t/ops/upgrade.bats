@@ -133,10 +133,16 @@ check_indexed() {
 	done
 }
 
+# resume ARGUMENT...: runs bk-add --resume with the host name of the samples. Its clock is ahead,
+# so that no sample appears to come from the future.
+resume() {
+	LD_PRELOAD="$(clock_preload) $build/t/preload/fixed_hostname.so" FAKETIME=+1000d \
+	    NO_FAKE_STAT=1 bk-add --resume "$@"
+}
+
 # ship [OPTION...] NAME: resumes the sample's file as t/upgrade/make did.
 ship() {
-	run -0 env LD_PRELOAD="$build/t/preload/fixed_hostname.so" \
-	    bk-add --resume "$@" /proc/self/cwd/shipped/app.log
+	run -0 resume "$@" /proc/self/cwd/shipped/app.log
 	[[ $output != *app.log* ]]
 }
 
@@ -144,8 +150,7 @@ ship() {
 check_history() {
 	local log
 	for log in history partial-history; do
-		LD_PRELOAD=$build/t/preload/fixed_hostname.so bk-add --resume --history \
-		    --line-time --multiline $log /proc/self/cwd/shipped/history/app.log
+		resume --history --line-time --multiline $log /proc/self/cwd/shipped/history/app.log
 		[ "$(bk-read -o '%T ' $log)" = '1600002000000 1600001000000 ' ]
 		[ "$(bk-read --until @1600001500 $log)" = $'1600001000 a\n trace' ]
 	done
@@ -153,8 +158,7 @@ check_history() {
 
 check_parked() {
 	echo 3 >>shipped/parked
-	LD_PRELOAD=$build/t/preload/fixed_hostname.so \
-	    bk-add --resume --reuse-ledger parked /proc/self/cwd/shipped/parked
+	resume --reuse-ledger parked /proc/self/cwd/shipped/parked
 	[ "$(bk-read -o '%e:%s ' parked)" = '0:1 1:2 2:3 ' ]
 }
 

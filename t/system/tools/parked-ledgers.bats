@@ -108,8 +108,9 @@ open_writer() {
 	    jq -e '.state == "PARKED" and .last == 2 and .length == 3'
 	bk-ledger logs -J | jq -e '.entries == 3'
 	start repair bk-ledger replicate --follow
-	wait_until 60 bk-ledger status
-	for command in status 'check log' compact 'replicate log' 'backup saved' \
+	wait_until 60 sh -c 'bk-ledger status >report 2>&1'
+	run -1 grep -E 'recover|still open' report
+	for command in 'check log' compact 'replicate log' 'backup saved' \
 	    'truncate -y --count 0 log'; do
 		# shellcheck disable=SC2086 # the command is split into words
 		run -0 bk-ledger $command
