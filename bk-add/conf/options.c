@@ -455,6 +455,9 @@ options_parse(struct options *o, int argc, char **argv)
 	o->feed.keep |= o->is_name;
 	o->fence = given.fence;
 	o->reuse_ledger = given.reuse_ledger && !o->journal;
+	if (o->journal || given.feed.framing.raw != NULL)
+		bk_opt_warn_ignored((const char *[]){"reuse-ledger", NULL},
+		    o->journal ? "with --journal" : "with --raw");
 	o->dry_run = given.dry_run;
 	o->roll_size = given.roll_size;
 	o->roll_time = given.roll_time;

@@ -138,7 +138,8 @@ is_shipped() {
 }
 
 @test "--raw and a log with --keep-count get a ledger for each run" {
-	echo one | add --raw log
+	echo one | add --raw log 2>warning
+	grep -e '--reuse-ledger.*with --raw' warning
 	[ "$(next_id)" = 0 ]
 	echo two | add --raw log
 	has_ledgers 3
