@@ -103,6 +103,24 @@ harmless_length(const uint8_t *p, size_t left)
 	return (n == 0 && *p >= 0xa0 ? 1 : n);
 }
 
+/* Return whether the text has colours, and the last is not a plain reset. Such a colour could
+ * make all later output invisible. */
+static bool
+leaves_colour(struct bk_bytes text)
+{
+	for (size_t left = 1; left <= text.len; left++) {
+		const uint8_t *p = text.data + text.len - left;
+
+		if (*p != '\033' || bk_colour_length(p, left) == 0)
+			continue;
+		p += strlen("\033[");
+		while (*p == '0')
+			p++;
+		return (*p != 'm');
+	}
+	return (false);
+}
+
 int
 bk_put_terminal_line(struct bk_buf *out, struct bk_bytes text)
 {
@@ -117,5 +135,7 @@ bk_put_terminal_line(struct bk_buf *out, struct bk_bytes text)
 			bk_buf_printf(out, "\\x%02x", text.data[end]) == -1))
 			return (-1);
 	}
+	if (leaves_colour(text) && bk_buf_printf(out, "\033[m") == -1)
+		return (-1);
 	return (bk_buf_put_u8(out, '\n'));
 }

@@ -305,6 +305,13 @@ random_lines() {
 	[ "$(on_terminal 'bk-read -q log')" = "$shown" ]
 }
 
+@test "an entry's colours do not reach the next entry on a terminal" {
+	printf '%s\n' $'\e[8mhidden' $'\e[38;5;0mblack' $'\e[31mred\e[0m' plain | tee input | bk-add log
+	shown=$'\e[8mhidden\e[m\n\e[38;5;0mblack\e[m\n\e[31mred\e[0m\nplain'
+	[ "$(on_terminal 'bk-read -q log')" = "$shown" ]
+	bk-read log | cmp - input
+}
+
 @test "the default output of bk-read and hub-sub cannot control a terminal" {
 	kept=$'\e[1;31mred\e[m\tś\351\\'
 	line=$kept$'\e]0;t\a\e[2K\rx\b\302\233\233\177\e[>4m\e[1\r'
