@@ -19,7 +19,8 @@
 
 struct sweep {
 	const struct bk_tree *tree;
-	struct bk_node chains;
+	struct bk_node chains; /* The logs that are being examined. */
+	struct bk_runs noted;  /* The logs whose ledgers are in `is_in_log`. */
 	struct bk_runs listed; /* The ids of the indexes whose nodes stay. */
 	/* All ledgers in ascending order, and whether a log lists each as its own. */
 	int64_t *ids;
@@ -89,6 +90,8 @@ compare_ids(const void *left, const void *right)
 static void
 note_ledgers(struct sweep *s, const struct bk_chain_snapshot *at)
 {
+	/* After a failure, the log is only read again. */
+	(void)bk_runs_add(&s->noted, at->chain.id, at->chain.id);
 	for (uint64_t p = at->chain.first / BK_CHAIN_PAGE;
 	     s->n > 0 && p * BK_CHAIN_PAGE < at->chain.count; p++) {
 		struct bk_chain_page page = at->last_page;
@@ -132,6 +135,35 @@ sweep_log(void *arg, size_t i)
 		bk_index_nodes_prune(s->tree, l.chain_id);
 	free(l.nodes.node);
 	return (status == BK_ENEWER ? BK_OK : status);
+}
+
+static enum bk_status
+note_unindexed_log(void *arg, size_t i)
+{
+	struct sweep *s = arg;
+	int64_t chain_id = bk_digits_value(s->chains.children[i]);
+	struct bk_chain_snapshot at;
+
+	if (!bk_runs_contain(&s->noted, chain_id) &&
+	    bk_chain_open(s->tree, chain_id, &at) == BK_OK)
+		note_ledgers(s, &at);
+	return (bk_fiber_check(s->tree->meta->env));
+}
+
+static enum bk_status
+visit_logs(struct sweep *s, const char *parent,
+    enum bk_status (*visit)(void *, size_t))
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(s->tree, path, "%s", parent);
+	status = bk_node_children(s->tree->meta, path, BK_NO_WATCH, &s->chains);
+	if (status == BK_OK)
+		status = bk_fiber_each(s->tree->meta->env, s->chains.nchildren,
+		    WIDTH, visit, s);
+	bk_node_fini(&s->chains);
+	return (status == BK_ENONODE ? BK_OK : status);
 }
 
 /* The caller has the lock. If another process is still writing the index, only that
@@ -185,21 +217,18 @@ enum bk_status
 bk_index_sweep(const struct bk_tree *tree)
 {
 	struct sweep s = {.tree = tree};
-	char path[BK_PATH_MAX + 1];
 	enum bk_status status = bk_all_ledgers(tree, &s.ids, &s.n);
 	size_t nothers = 0;
 
 	if (status != BK_OK)
 		return (status);
-	bk_tree_path(tree, path, BK_INDEXES_PATH);
 	s.is_in_log = calloc(s.n + 1, sizeof(*s.is_in_log));
 	status = s.is_in_log == NULL ?
 	    BK_ENOMEM :
-	    bk_node_children(tree->meta, path, BK_NO_WATCH, &s.chains);
+	    visit_logs(&s, BK_INDEXES_PATH, sweep_log);
 	if (status == BK_OK)
-		status = bk_fiber_each(tree->meta->env, s.chains.nchildren,
-		    WIDTH, sweep_log, &s);
-	if (status == BK_OK || status == BK_ENONODE) {
+		status = visit_logs(&s, "-bk/chains", note_unindexed_log);
+	if (status == BK_OK) {
 		for (size_t i = 0; i < s.n; i++)
 			if (!s.is_in_log[i])
 				s.ids[nothers++] = s.ids[i];
@@ -208,7 +237,7 @@ bk_index_sweep(const struct bk_tree *tree)
 	}
 	free(s.is_in_log);
 	free(s.ids);
-	bk_node_fini(&s.chains);
+	bk_runs_fini(&s.noted);
 	bk_runs_fini(&s.listed);
 	return (status);
 }
