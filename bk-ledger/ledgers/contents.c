@@ -35,12 +35,11 @@ describe(void *arg, struct bk_visit *v)
 }
 
 enum bk_status
-contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
+contents_list(struct bk_runtime *s, const char *name, struct log_contents *c)
 {
 	struct bk_named_log_ledger *ledgers = NULL;
 	struct bk_named_log_reader *log;
 	enum bk_status status;
-	int64_t *ids = NULL;
 	size_t n;
 
 	*c = (struct log_contents){0};
@@ -52,16 +51,26 @@ contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
 	bk_named_log_reader_free(log);
 	if (status != BK_OK)
 		return (status);
-	status = BK_ENOMEM;
-	if ((c->parts = calloc(n + 1, sizeof(*c->parts))) != NULL &&
-	    (ids = calloc(n + 1, sizeof(*ids))) != NULL) {
-		for (c->n = 0; c->n < n; c->n++) {
+	if ((c->parts = calloc(n + 1, sizeof(*c->parts))) != NULL)
+		for (c->n = 0; c->n < n; c->n++)
 			c->parts[c->n].ledger = ledgers[c->n];
-			ids[c->n] = ledgers[c->n].ledger_id;
-		}
-		status = bk_ledgers_visit(&s->tree, ids, n, describe, c);
-	}
 	free(ledgers);
+	return (c->parts != NULL ? BK_OK : BK_ENOMEM);
+}
+
+enum bk_status
+contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
+{
+	enum bk_status status = contents_list(s, name, c);
+	int64_t *ids;
+
+	if (status != BK_OK)
+		return (status);
+	if ((ids = calloc(c->n + 1, sizeof(*ids))) == NULL)
+		return (BK_ENOMEM);
+	for (size_t i = 0; i < c->n; i++)
+		ids[i] = c->parts[i].ledger.ledger_id;
+	status = bk_ledgers_visit(&s->tree, ids, c->n, describe, c);
 	free(ids);
 	return (status);
 }

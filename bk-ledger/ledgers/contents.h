@@ -34,6 +34,9 @@ struct log_contents {
 	size_t n;
 };
 
+/* List the ledgers without reading their metadata, so that they all appear empty. */
+enum bk_status contents_list(struct bk_runtime *s, const char *name,
+    struct log_contents *c);
 /* Read what the metadata says. */
 enum bk_status contents_read(struct bk_runtime *s, const char *name,
     struct log_contents *c);

@@ -45,6 +45,7 @@ static struct rows_column columns[] = {
 struct log {
 	struct bk_runtime *s;
 	const char *name;
+	bool needs_ledgers;
 	enum bk_status status;
 	struct log_contents contents;
 	struct index_usage index;
@@ -57,7 +58,10 @@ read_log(void *logs, size_t i)
 {
 	struct log *l = (struct log *)logs + i;
 
-	if ((l->status = contents_read(l->s, l->name, &l->contents)) == BK_OK &&
+	l->status = l->needs_ledgers ?
+	    contents_read(l->s, l->name, &l->contents) :
+	    contents_list(l->s, l->name, &l->contents);
+	if (l->status == BK_OK &&
 	    (l->status = index_usage_read(l->s, &l->contents, &l->index)) ==
 		BK_OK)
 		named_log_lock_owner(l->s, &l->contents.chain, l->writer);
@@ -168,14 +172,23 @@ examine(struct bk_runtime *s, struct log *logs, size_t n)
 
 /* A table gets the columns of the index if a log has one. The columns that scripts
  * read stay the same. */
-static struct rows *
-open_rows(const struct log *logs, size_t n)
+static void
+reveal_index_columns(const struct log *logs, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (logs[i].index.size > 0 && rows_is_table(&style))
 			columns[NCOLUMNS - 2].hidden =
 			    columns[NCOLUMNS - 1].hidden = false;
-	return (rows_open(columns, NCOLUMNS, &style));
+}
+
+/* Return whether a printed column depends on the metadata of a log's ledgers. */
+static bool
+needs_ledgers(const struct rows *o)
+{
+	for (const char *letter = "eLflFTi"; *letter != '\0'; letter++)
+		if (rows_prints(o, *letter))
+			return (true);
+	return (false);
 }
 
 /* `listed` is true if the names come from the metadata store, so that a missing
@@ -190,11 +203,14 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
 
 	if (logs == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "logs"));
+	o = rows_open(columns, NCOLUMNS, &style);
 	for (size_t i = 0; i < n; i++)
-		logs[i] = (struct log){.s = s, .name = names[i]};
+		logs[i] = (struct log){.s = s,
+		    .name = names[i],
+		    .needs_ledgers = needs_ledgers(o)};
 	if ((status = examine(s, logs, n)) != BK_OK)
 		code = bk_runtime_fail(status, "cannot examine the named logs");
-	o = open_rows(logs, n);
+	reveal_index_columns(logs, n);
 	for (struct log *l = logs; l < logs + n; l++) {
 		if (status == BK_OK && (l->status != BK_ENONAME || !listed)) {
 			one = l->status == BK_OK ?

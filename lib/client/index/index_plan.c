@@ -19,11 +19,25 @@
 #define LEDGER_WEIGHT (FINAL_WEIGHT / BK_INDEX_BLOCKS_MAX)
 #define MERGE_RATIO 3
 
+/* What was read of an index. */
+struct stored_index {
+	enum bk_status status;
+	struct bk_index_table table;
+	int64_t stamp;
+	/* The table stands in for the metadata of the ledgers inside the segment. */
+	bool is_trusted;
+};
+
 struct planner {
 	struct bk_client *client;
 	struct bk_keyring *keyring;
 	int64_t min_bytes;
 	struct bk_index_plan *plan;
+	struct stored_index *stored; /* One for each node. */
+	/* All ledgers of the log, and the number of those that have been noted. */
+	int64_t *ids;
+	uint64_t *positions;
+	size_t n, nnoted;
 	struct bk_buf password; /* That of the last ledger in the plan. */
 	size_t next_node;
 	size_t run_start; /* The first piece of the unfinished run. */
@@ -38,14 +52,12 @@ is_regular(const struct bk_ledger_meta *m)
 	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) == NULL);
 }
 
-/* plan->ledgers has the positions of all ledgers, and is compacted in place. */
 static enum bk_status
 note_ledger(void *arg, struct bk_visit *v)
 {
 	struct planner *p = arg;
 	struct bk_index_plan *plan = p->plan;
-	struct bk_plan_ledger l = {
-	    .position = plan->ledgers[v->index].position};
+	struct bk_plan_ledger l = {.position = p->positions[p->nnoted++]};
 	struct bk_bytes password = {v->meta.password, v->meta.password_len};
 
 	if ((v->status != BK_OK || !is_regular(&v->meta)) &&
@@ -78,24 +90,83 @@ list_ledgers(struct planner *p, struct bk_named_log_reader *log)
 {
 	struct bk_named_log_ledger at = {0};
 	enum bk_status status;
-	int64_t *ids = NULL;
-	size_t n = 0;
 
 	while (
 	    (status = bk_named_log_reader_at(log, at.position, &at)) == BK_OK) {
-		if (BK_ARRAY_GROW(ids, n) != 0 ||
-		    BK_ARRAY_GROW(p->plan->ledgers, n) != 0) {
-			status = BK_ENOMEM;
-			break;
-		}
-		ids[n] = at.ledger_id;
-		p->plan->ledgers[n++].position = at.position++;
+		if (BK_ARRAY_GROW(p->ids, p->n) != 0 ||
+		    BK_ARRAY_GROW(p->positions, p->n) != 0 ||
+		    BK_ARRAY_GROW(p->plan->ledgers, p->n) != 0)
+			return (BK_ENOMEM);
+		p->ids[p->n] = at.ledger_id;
+		p->positions[p->n++] = at.position++;
 	}
-	if (status == BK_ENOENTRY)
-		status =
-		    bk_ledgers_visit(p->client->tree, ids, n, note_ledger, p);
-	free(ids);
+	return (status == BK_ENOENTRY ? BK_OK : status);
+}
+
+static enum bk_status
+read_ledgers_before(struct planner *p, size_t end)
+{
+	if (end == p->nnoted)
+		return (BK_OK);
+	return (bk_ledgers_visit(p->client->tree, p->ids + p->nnoted,
+	    end - p->nnoted, note_ledger, p));
+}
+
+/* Note the ledgers of a trusted segment, except for the last one, which the next segment
+ * may share. Only the first one is read, for the password and the encryption of all. The
+ * ids in a stamped table ascend, and it omits only empty ledgers. */
+static enum bk_status
+note_segment(struct planner *p, const struct bk_index_node *node,
+    const struct bk_index_table *t)
+{
+	struct bk_index_plan *plan = p->plan;
+	enum bk_status status = BK_OK;
+	size_t part = 0;
+	bool has_first = false;
+
+	if (node->last.position - node->first.position < 2)
+		return (BK_OK);
+	for (size_t i = p->nnoted; status == BK_OK && i < p->n &&
+	     p->positions[i] < node->last.position;
+	     i++) {
+		if (p->positions[i] < node->first.position)
+			continue;
+		while (part < t->nparts &&
+		    t->parts[part].source.ledger_id < p->ids[i])
+			part++;
+		if (part == t->nparts ||
+		    (has_first && p->ids[i] <= p->ids[i - 1]))
+			break;
+		if (has_first)
+			p->nnoted++;
+		if (t->parts[part].source.ledger_id != p->ids[i])
+			continue;
+		if (has_first) {
+			struct bk_plan_ledger *l =
+			    &plan->ledgers[plan->nledgers++];
+
+			*l = (struct bk_plan_ledger){p->positions[i],
+			    t->parts[part].source, l[-1].is_encrypted, false};
+		} else {
+			status = read_ledgers_before(p, i + 1);
+			has_first = plan->nledgers > 0;
+		}
+	}
 	return (status);
+}
+
+static enum bk_status
+note_ledgers(struct planner *p)
+{
+	struct bk_index_plan *plan = p->plan;
+	enum bk_status status = BK_OK;
+
+	p->nnoted = plan->nledgers = plan->irregular.n = 0;
+	for (size_t i = 0; i < plan->nodes.n && status == BK_OK; i++)
+		if (p->stored[i].is_trusted)
+			status = note_segment(p, &plan->nodes.node[i],
+			    &p->stored[i].table);
+	return (status == BK_OK ? read_ledgers_before(p, p->n) : status);
 }
 
 /* Return whether the table describes the ledgers that the segment has now. */
@@ -145,9 +216,9 @@ is_marked(const struct bk_tree *tree, int64_t ledger_id)
  * entry marks the ledger as under-replicated, and only then are all pages read. */
 static enum bk_status
 check_index(const struct planner *p, const struct bk_index_node *node,
-    struct bk_plan_index *index)
+    struct stored_index *index)
 {
-	struct bk_index_table table = {0};
+	struct bk_index_table *table = &index->table;
 	struct bk_keyring *keyring = NULL;
 	struct bk_reader *r;
 	enum bk_status status = bk_index_open(p->client, p->plan->chain.id,
@@ -157,64 +228,89 @@ check_index(const struct planner *p, const struct bk_index_node *node,
 		return (status);
 	if (bk_ledger_meta_custom(bk_reader_meta(r), BK_ENCRYPT_MARK) != NULL)
 		keyring = p->keyring;
-	status = bk_index_read_table(r, keyring, &table);
-	if (status == BK_OK && !is_current(p->plan, node, &table))
-		status = BK_EBADMETA;
-	if (status == BK_OK)
-		status = bk_index_check_pages(r, keyring, &table,
+	if ((status = bk_index_read_table(r, keyring, table)) == BK_OK)
+		status = bk_index_check_pages(r, keyring, table,
 		    is_marked(p->client->tree, node->ledger_id) ?
 			0 :
-			table.npages - 1);
-	if (status == BK_OK) {
-		index->is_verified = true;
-		index->old_stamp = bk_index_stamp_get(bk_reader_meta(r));
-		index->new_stamp = bk_index_plan_stamp(p->plan, node, &table);
-	}
-	bk_index_table_fini(&table);
+			table->npages - 1);
+	index->stamp = bk_index_stamp_get(bk_reader_meta(r));
+	index->is_trusted = status == BK_OK &&
+	    index->stamp != BK_INDEX_NO_STAMP &&
+	    index->stamp == bk_index_stamp(table, p->plan->epoch) &&
+	    bk_index_stamp_is_recent(bk_reader_meta(r), p->plan->time_ms);
 	bk_reader_free(r);
 	return (status);
 }
 
 static enum bk_status
-judge_index(void *arg, size_t i)
+read_index(void *arg, size_t i)
 {
 	const struct planner *p = arg;
-	enum bk_status status =
-	    check_index(p, &p->plan->nodes.node[i], &p->plan->indexes[i]);
 
-	if (status == BK_EBADMETA || status == BK_ESEAL ||
-	    bk_status_is_absent(status) || bk_lost_is_damage(status))
-		p->plan->indexes[i].state = BK_INDEX_USELESS;
-	else if (status == BK_EUNREACHABLE || status == BK_ETIMEOUT)
-		p->plan->indexes[i].state = BK_INDEX_REPLACED;
+	p->stored[i].status =
+	    check_index(p, &p->plan->nodes.node[i], &p->stored[i]);
 	return (bk_fiber_check(p->client->env));
 }
 
 static enum bk_status
+read_indexes(struct planner *p)
+{
+	struct bk_index_plan *plan = p->plan;
+	enum bk_status status =
+	    bk_index_nodes_list(p->client->tree, plan->chain.id, &plan->nodes);
+
+	if (status != BK_OK)
+		return (status);
+	plan->indexes = calloc(plan->nodes.n + 1, sizeof(*plan->indexes));
+	p->stored = calloc(plan->nodes.n + 1, sizeof(*p->stored));
+	if (plan->indexes == NULL || p->stored == NULL)
+		return (BK_ENOMEM);
+	return (
+	    bk_fiber_each(p->client->env, plan->nodes.n, WIDTH, read_index, p));
+}
+
+static struct bk_plan_index
+judge_index(const struct bk_index_plan *plan, const struct bk_index_node *node,
+    const struct stored_index *stored)
+{
+	struct bk_plan_index index = {.state = BK_INDEX_KEPT};
+	enum bk_status status = stored->status;
+
+	if (stored->table.npages > 0 && !is_current(plan, node, &stored->table))
+		status = BK_EBADMETA;
+	if (status == BK_OK) {
+		index.is_verified = true;
+		index.stamp = bk_index_plan_stamp(plan, node, &stored->table);
+		index.needs_stamp = index.stamp != stored->stamp ||
+		    (index.stamp != BK_INDEX_NO_STAMP && !stored->is_trusted);
+	} else if (status == BK_EBADMETA || status == BK_ESEAL ||
+	    bk_status_is_absent(status) || bk_lost_is_damage(status)) {
+		index.state = BK_INDEX_USELESS;
+	} else if (status == BK_EUNREACHABLE || status == BK_ETIMEOUT) {
+		index.state = BK_INDEX_REPLACED;
+	}
+	return (index);
+}
+
+static void
 judge_indexes(struct planner *p)
 {
 	struct bk_index_plan *plan = p->plan;
 	const struct bk_index_node *previous = NULL;
-	enum bk_status status;
 
-	if ((plan->indexes =
-		    calloc(plan->nodes.n + 1, sizeof(*plan->indexes))) == NULL)
-		return (BK_ENOMEM);
-	status =
-	    bk_fiber_each(p->client->env, plan->nodes.n, WIDTH, judge_index, p);
+	plan->has_work = plan->needs_stamps = plan->needs_key = false;
 	for (size_t i = 0; i < plan->nodes.n; i++) {
 		const struct bk_index_node *node = &plan->nodes.node[i];
 
+		plan->indexes[i] = judge_index(plan, node, &p->stored[i]);
 		if (previous != NULL &&
 		    bk_index_bound_compare(node->first, previous->last) <= 0)
 			plan->indexes[i].state = BK_INDEX_USELESS;
 		if (plan->indexes[i].state == BK_INDEX_KEPT)
 			previous = node;
 		plan->has_work |= plan->indexes[i].state == BK_INDEX_USELESS;
-		plan->needs_stamps |=
-		    plan->indexes[i].old_stamp != plan->indexes[i].new_stamp;
+		plan->needs_stamps |= plan->indexes[i].needs_stamp;
 	}
-	return (status);
 }
 
 /* A small run waits for more ledgers, unless it is the rest of a partly indexed ledger
@@ -355,6 +451,42 @@ choose_merges(struct bk_index_plan *plan)
 	}
 }
 
+/* A new index or stamp must rest on the ledgers' own metadata, so stop trusting the
+ * indexes that the plan changes. Return whether there were any. */
+static bool
+withdraw_trust(struct planner *p)
+{
+	bool has_withdrawn = false;
+
+	for (size_t i = 0; i < p->plan->nodes.n; i++) {
+		const struct bk_plan_index *index = &p->plan->indexes[i];
+
+		if (index->state != BK_INDEX_KEPT || index->needs_stamp) {
+			has_withdrawn |= p->stored[i].is_trusted;
+			p->stored[i].is_trusted = false;
+		}
+	}
+	return (has_withdrawn);
+}
+
+static enum bk_status
+find_work(struct planner *p)
+{
+	enum bk_status status;
+
+	do {
+		if ((status = note_ledgers(p)) != BK_OK)
+			break;
+		judge_indexes(p);
+		if ((status = find_pieces(p)) == BK_OK &&
+		    p->plan->npieces > 0) {
+			choose_merges(p->plan);
+			status = find_pieces(p);
+		}
+	} while (status == BK_OK && withdraw_trust(p));
+	return (status);
+}
+
 enum bk_status
 bk_index_plan_make(struct bk_client *c, const char *name,
     struct bk_keyring *keyring, int64_t min_bytes, struct bk_index_plan *plan)
@@ -370,15 +502,16 @@ bk_index_plan_make(struct bk_client *c, const char *name,
 	if (status != BK_OK)
 		return (status);
 	plan->chain = *bk_named_log_reader_chain(log);
+	plan->time_ms = c->env->ops->wall_ms(c->env);
 	if ((status = bk_index_epoch(c->tree, name, &plan->epoch)) == BK_OK &&
 	    (status = list_ledgers(&p, log)) == BK_OK &&
-	    (status = bk_index_nodes_list(c->tree, plan->chain.id,
-		 &plan->nodes)) == BK_OK &&
-	    (status = judge_indexes(&p)) == BK_OK &&
-	    (status = find_pieces(&p)) == BK_OK && plan->npieces > 0) {
-		choose_merges(plan);
-		status = find_pieces(&p);
-	}
+	    (status = read_indexes(&p)) == BK_OK)
+		status = find_work(&p);
+	for (size_t i = 0; p.stored != NULL && i < plan->nodes.n; i++)
+		bk_index_table_fini(&p.stored[i].table);
+	free(p.stored);
+	free(p.ids);
+	free(p.positions);
 	bk_named_log_reader_free(log);
 	bk_buf_fini(&p.password);
 	return (status);

@@ -37,13 +37,14 @@ enum bk_index_state {
 struct bk_plan_index {
 	enum bk_index_state state;
 	bool is_verified; /* Its table was read, and describes the ledgers. */
-	/* The stamp that it has, and the one that it should have. */
-	int64_t old_stamp, new_stamp;
+	bool needs_stamp; /* Its stamp is wrong, or is due for renewal. */
+	int64_t stamp;    /* The one that it should have. */
 };
 
 struct bk_index_plan {
 	struct bk_chain chain;
-	uint64_t epoch; /* See index_stamp.h. */
+	uint64_t epoch;  /* See index_stamp.h. */
+	int64_t time_ms; /* When the examination began. */
 	/* The positions of the ledgers that a search must always open, because they are
 	 * open or missing, or may have lost entries. */
 	struct bk_runs irregular;

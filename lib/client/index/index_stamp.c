@@ -9,6 +9,12 @@
 #include <stdio.h>
 
 #define STAMP_KEY "bk.index.stamp"
+#define TIME_KEY "bk.index.compared"
+#define DAY_MS (INT64_C(24) * 3600 * 1000)
+
+struct dated_stamp {
+	int64_t stamp, compared_ms;
+};
 
 static uint64_t
 fold(uint64_t hash, int64_t a, int64_t b)
@@ -57,33 +63,55 @@ bk_index_stamp_get(const struct bk_ledger_meta *m)
 	return (bk_ledger_meta_number(m, STAMP_KEY));
 }
 
+/* A time far in the future comes from a wrong clock, and must not delay the comparison. */
+bool
+bk_index_stamp_is_recent(const struct bk_ledger_meta *m, int64_t now_ms)
+{
+	int64_t ms = bk_ledger_meta_number(m, TIME_KEY);
+
+	return (ms >= 0 && ms > now_ms - DAY_MS && ms < now_ms + DAY_MS);
+}
+
+static int
+set_number(struct bk_ledger_meta *m, const char *key, int64_t value)
+{
+	char text[24];
+
+	(void)snprintf(text, sizeof(text), "%" PRId64, value);
+	return (bk_ledger_meta_set_custom(m, key, text, strlen(text)));
+}
+
 static enum bk_update
 replace_stamp(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	int64_t stamp = *(const int64_t *)arg;
-	char text[24];
+	const struct dated_stamp *d = arg;
 
-	if (bk_index_stamp_get(m) == stamp)
+	if (bk_index_stamp_get(m) == d->stamp &&
+	    (d->stamp == BK_INDEX_NO_STAMP ||
+		bk_ledger_meta_number(m, TIME_KEY) == d->compared_ms))
 		return (BK_UPDATE_DONE);
-	(void)snprintf(text, sizeof(text), "%" PRId64, stamp);
 	bk_ledger_meta_remove_custom(m, STAMP_KEY);
-	if (stamp == BK_INDEX_NO_STAMP ||
-	    bk_ledger_meta_set_custom(m, STAMP_KEY, text, strlen(text)) == 0)
+	bk_ledger_meta_remove_custom(m, TIME_KEY);
+	if (d->stamp == BK_INDEX_NO_STAMP ||
+	    (set_number(m, STAMP_KEY, d->stamp) == 0 &&
+		set_number(m, TIME_KEY, d->compared_ms) == 0))
 		return (BK_UPDATE_WRITE);
 	*status = BK_ENOMEM;
 	return (BK_UPDATE_STOP);
 }
 
 enum bk_status
-bk_index_stamp_set(const struct bk_tree *tree, int64_t ledger_id, int64_t stamp)
+bk_index_stamp_set(const struct bk_tree *tree, int64_t ledger_id, int64_t stamp,
+    int64_t compared_ms)
 {
+	struct dated_stamp d = {stamp, compared_ms};
 	struct bk_ledger_meta m;
 	enum bk_status status;
 	int32_t version = -1;
 
 	bk_ledger_meta_init(&m);
-	status = bk_ledger_update(tree, ledger_id, replace_stamp, &stamp, &m,
-	    &version);
+	status =
+	    bk_ledger_update(tree, ledger_id, replace_stamp, &d, &m, &version);
 	bk_ledger_meta_fini(&m);
 	return (status == BK_ENOLEDGER ? BK_OK : status);
 }

@@ -6,6 +6,9 @@
  * found nothing that a reader would report. The stamp is a hash of the table's ledgers
  * and of the log's epoch. The epoch changes if the log is deleted and loaded again, and
  * with each bk_index_void_stamps() or forced deletion in the cluster.
+ *
+ * Release 0.4.0 and Apache's tools can change a ledger within an epoch. An update therefore
+ * trusts a stamp only for a day, and then repeats the comparison.
  */
 #ifndef BK_INDEX_STAMP_H
 #define BK_INDEX_STAMP_H
@@ -22,9 +25,11 @@ enum bk_status bk_index_epoch(const struct bk_tree *tree, const char *name,
 int64_t bk_index_stamp(const struct bk_index_table *t, uint64_t epoch);
 /* Return the stamp in the metadata of an index, or BK_INDEX_NO_STAMP. */
 int64_t bk_index_stamp_get(const struct bk_ledger_meta *m);
+/* Return whether the comparison behind the stamp was made within a day of `now_ms`. */
+bool bk_index_stamp_is_recent(const struct bk_ledger_meta *m, int64_t now_ms);
 /* Store or remove the stamp of an index, blocking. The index may have been deleted. */
 enum bk_status bk_index_stamp_set(const struct bk_tree *tree, int64_t ledger_id,
-    int64_t stamp);
+    int64_t stamp, int64_t compared_ms);
 /* Change the epoch of all logs, blocking, because a closed ledger is being replaced or
  * is losing entries. A call before the change covers a crash, and one after it covers a
  * concurrent update. */

@@ -81,7 +81,8 @@ end_segment(struct job *j)
 	    (status = bk_index_write(&target, j->builder, &j->node)) == BK_OK &&
 	    (status = bk_index_stamp_set(u->client->tree, j->node.ledger_id,
 		 bk_index_plan_stamp(&j->plan, &j->node,
-		     bk_index_builder_table(j->builder)))) == BK_OK)
+		     bk_index_builder_table(j->builder)),
+		 j->plan.time_ms)) == BK_OK)
 		status = remove_indexes(j, BK_INDEX_REPLACED, &j->node);
 	bk_index_builder_free(j->builder);
 	j->builder = NULL;
@@ -218,11 +219,10 @@ lock_and_build(struct job *j)
 		    remove_indexes(j, BK_INDEX_USELESS, NULL) :
 		    BK_ENONAME;
 	for (size_t i = 0; i < j->plan.nodes.n && status == BK_OK; i++)
-		if (j->plan.indexes[i].old_stamp !=
-		    j->plan.indexes[i].new_stamp)
+		if (j->plan.indexes[i].needs_stamp)
 			status = bk_index_stamp_set(tree,
 			    j->plan.nodes.node[i].ledger_id,
-			    j->plan.indexes[i].new_stamp);
+			    j->plan.indexes[i].stamp, j->plan.time_ms);
 	for (size_t i = 0; i < j->plan.npieces && status == BK_OK; i++)
 		status = index_piece(j, &j->plan.pieces[i]);
 	bk_index_unlock(tree, chain_id);

@@ -139,6 +139,26 @@ always_reports_gap() {
 	always_reports_gap
 }
 
+# index_and_lose_ledger: deletes an indexed ledger as Apache's tools do, which voids no stamp.
+index_and_lose_ledger() {
+	small_ledgers app 1 9
+	bk-ledger index app
+	tree-check "$BK_CLUSTER" remove "$(printf /00/0000/L%04d "$(ledger_at app 4)")"
+}
+
+@test "indexing notices after a day that another program has deleted a ledger" {
+	index_and_lose_ledger
+	with_clock +25h bk-ledger index app
+	always_reports_gap
+}
+
+@test "a merge notices at once that another program has deleted a ledger" {
+	index_and_lose_ledger
+	small_ledgers app 10 19
+	bk-ledger index app
+	always_reports_gap
+}
+
 @test "a search finds the entries of a cluster that was restored from a backup" {
 	small_ledgers app 1 4
 	bk-ledger index app

@@ -97,3 +97,51 @@ delete_line() {
 	measure bk-ledger index -q short
 	((requests < 150))
 }
+
+# index_is_cheap [WRAPPER...]: indexing takes far fewer requests than the log has ledgers.
+index_is_cheap() {
+	measure "$@" bk-ledger index -q log
+	((requests < 150))
+}
+
+@test "indexing reads only the ledgers that are new or are merged" {
+	seq 220 | bk-add --roll-size 1B log
+	bk-ledger index -q log
+	index_is_cheap
+	for _ in 1 2; do
+		seq 3 | bk-add --roll-size 1B log
+		index_is_cheap
+		bk-ledger logs -J log | jq -e '.indexed == .size'
+	done
+	bk-ledger truncate -qy --before "$(ledger_of 10)" log
+	index_is_cheap
+	[ "$(bk-read --find 2 log | xargs)" = '2 2' ]
+}
+
+@test "indexing reads all ledgers once a day, and once after the clock was set back" {
+	seq 200 | bk-add --roll-size 1B log
+	bk-ledger index -q log
+	index_is_cheap with_clock +20h
+	for offset in +25h -25h; do
+		measure with_clock $offset bk-ledger index -q log
+		((requests > 200))
+		index_is_cheap with_clock $offset
+	done
+}
+
+@test "logs reads the ledgers only for the columns that depend on them" {
+	seq 150 | bk-add --roll-size 1B --keep-time 1d log
+	bk-ledger index -q log
+	for letter in n r h S N a s c I e L f l F T i; do
+		measure bk-ledger logs -o "%$letter\n"
+		bk-ledger logs -o "%e %$letter\n" | cut -d ' ' -f 2- | cmp - out
+		[[ $letter == [eLflFTi] ]] || ((requests < 100))
+	done
+}
+
+@test "compact leaves it to the bookies to read the ledgers of a log without an index" {
+	seq 150 | bk-add --roll-size 1B --keep-time 1d log
+	stop b1
+	measure bk-ledger compact -q
+	((requests < 100))
+}
