@@ -16,8 +16,8 @@ struct log_part {
 	 * expired since a backup, or why its size is unknown. */
 	enum bk_status status;
 	struct ledger_size size;
-	bool
-	    is_parked; /* The size and the times come from the ledger's note. */
+	/* The size and the times come from the ledger's note. */
+	bool is_parked;
 	/* The times of the oldest and newest entry, or BK_TIME_UNKNOWN. */
 	int64_t first_ms, last_ms;
 	/* The creation time, if the ledger has no summary and its times come from the

@@ -29,8 +29,8 @@ struct bk_job_source {
 	/* The jobs that have exceeded their time limit in this attachment, and those of
 	 * them that this worker has since acknowledged. */
 	struct bk_id_set overdue, finished;
-	uint64_t
-	    epoch; /* It identifies these two sets in the worker, or is 0. */
+	/* It identifies these two sets in the worker, or is 0. */
+	uint64_t epoch;
 	LIST_ENTRY(bk_job_source) link;
 	char name[];
 };
@@ -47,8 +47,8 @@ struct bk_api_job {
 	char *reason;      /* Why the try has failed, or NULL. */
 	const char *stale; /* Why an answer would come too late, or NULL. */
 	int64_t since;     /* When the job arrived, was offered or was taken. */
-	uint64_t
-	    epoch; /* That of its source when the try became overdue, or 0. */
+	/* That of its source when the try became overdue, or 0. */
+	uint64_t epoch;
 	size_t load,
 	    encoded_size; /* It adds this size to the worker's loads[load]. */
 	/* The job may have killed a worker, so the hub must learn of its try first. */
