@@ -205,7 +205,7 @@ has_hundred() {
 	code_block go "$readme" >main.go
 	code_block sh "$readme" | sh -e
 	go build
-	run -0 ./example
+	run -0 --separate-stderr ./example
 	[ "$output" = "$(code_block text "$readme")" ]
 }
 

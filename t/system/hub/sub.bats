@@ -52,6 +52,7 @@ confirmation without a terminal; use -y to confirm" ]
 	region=$(sed -n 's/^HUB_REGION=//p' env)
 	cmp env - <<-END
 		HUB_DELIVERY=1
+		HUB_FIRST_ID=$id
 		HUB_HEADER_x_y=1
 		HUB_HEADER_z= 2
 		HUB_ID=$id
