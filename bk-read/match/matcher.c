@@ -104,7 +104,7 @@ set_expression(struct matcher *m, size_t i, const char *pattern)
 	/* An expression that chooses its own mode keeps it. */
 	bool unicode =
 	    is_unicode(pattern) && strstr(pattern, "(*UTF)") != pattern;
-	uint8_t literal[REQUIRED_MAX];
+	uint8_t literal[REQUIRED_MAX] = "";
 
 	m->expressions[i] =
 	    bk_regex_option(i < m->first_omit ? "grep" : "omit", pattern,

@@ -170,7 +170,7 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 		has_reader ? o->prefs.window == 1 : o->jobs == 1 || o->in_order,
 	    .isolates = !has_reader || o->max_tries != 0 || o->retry_for != 0,
 	    .logs_only_rejections = has_reader,
-	    .command = has_reader ? NULL : o->command[0],
+	    .command = o->command != NULL ? o->command[0] : NULL,
 	    .slots = has_reader ? UINT32_MAX : (uint32_t)o->jobs};
 	all->machine.dead_letters = (struct bk_dead_letters){.hub = hubs->hub,
 	    .topic = o->dead_letter,

@@ -21,7 +21,7 @@ bk_parked_decode(const struct bk_ledger_meta *m, struct bk_parked *note)
 {
 	const struct bk_custom *c = bk_ledger_meta_custom(m, BK_PARKED_KEY);
 	char text[TEXT_SIZE] = "", *rest = text;
-	int64_t version, entries;
+	int64_t version = 0, entries = 0;
 	int64_t *const fields[] = {&version, &entries, &note->length,
 	    &note->times.min_ms, &note->times.max_ms, &note->times.ascending,
 	    &note->parked_ms};
