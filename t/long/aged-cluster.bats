@@ -44,6 +44,7 @@ check_idle_bookie() {
 	measure bk-ledger compact -q
 	measure sleep 630
 	((requests < nledgers))
+	((requests < 100000))
 }
 
 check_size_limit() {
