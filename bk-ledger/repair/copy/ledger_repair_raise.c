@@ -241,7 +241,8 @@ copy_to(struct ledger_repair *r, char *const *bookies, int n)
 {
 	bool is_copied;
 
-	/* The copy must not drop a slow target, whose id it does not own. */
+	/* The caller owns these ids. If a spare were available, the copy could drop a slow
+	 * target and free its id. */
 	assert(r->has_other_spare == 0);
 	memcpy(r->targets, bookies, (size_t)n * sizeof(*bookies));
 	is_copied = ledger_repair_copy(r);
