@@ -203,8 +203,8 @@ recorded_rows() { rows <t/bench/RESULTS; }
 @test "the committed results describe one commit and every measurement" {
 	results=$top/t/bench/RESULTS
 	[[ $(grep -iw commit: "$results") =~ ^Commit:\ +[0-9a-f]+,\ measured[^:]*$ ]]
+	run -1 grep -E 'FAILED|commit [0-9a-f]{7}' "$results"
 	sed '1,/^Name  /d' "$results" >table
-	run -1 grep -E 'FAILED|\(commit ' table
 	inconsistent_rows <table | diff /dev/null -
 	cut -d' ' -f1 table | sort -u >measured
 	# "figures" draws graphs instead of rows.
