@@ -38,6 +38,7 @@ row_text(struct row *r, const char *name, const char *value)
 	if (r == NULL)
 		return;
 	if (r->is_json) {
+		/* Omit the member if its value is not valid UTF-8. */
 		if (bk_utf8_valid(bk_text_bytes(value)))
 			bk_json_text(&r->json, name, value);
 	} else {

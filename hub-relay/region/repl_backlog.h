@@ -35,11 +35,14 @@ void repl_backlog_fini(struct repl_backlog *b);
 
 /* The functions that return an int return 0, or -1 when out of memory. */
 
+/* Record messages that were appended to the log, but are not stored yet. */
 int repl_backlog_appended(struct repl_backlog *b, struct unstored_run run);
-/* Count the appended messages up to record `ticket` as part of a stored entry. */
+/* Record that the log has stored `entry`, whose last record has the sequence number
+ * `ticket`. Move the messages up to that record from `runs` to the entry's span. */
 int repl_backlog_stored(struct repl_backlog *b, uint64_t ticket,
     const struct log_entry *entry);
-/* Add messages of the entry at `pos`, which must not precede the last span's end. */
+/* Add `content`, which counts messages of the stored entry at `pos`, to the backlog.
+ * Call this in log order. Calls for the same entry add to the same span. */
 int repl_backlog_add(struct repl_backlog *b, struct bk_shard_position pos,
     struct link_backlog content);
 /* Forget the spans that end at or before `pos`. */

@@ -56,13 +56,14 @@ struct bk_json {
 
 /* Begin a member. Here and below, a NULL key begins a value without a key. */
 void bk_json_key(struct bk_json *j, const char *key);
-/* Write a text that is JSON already. */
+/* Write `text` unchanged as a value. It must be valid JSON. */
 void bk_json_literal(struct bk_json *j, const char *key, const char *text);
 /* Begin and end an object or array, according to the bracket. */
 #define bk_json_open(j, key, bracket) \
 	bk_json_literal(j, key, (char[2]){bracket})
 void bk_json_close(struct bk_json *j, char bracket);
-/* Begin and end an object on a line of its own. The end returns -1 after a failure. */
+/* Begin and end an object on a line of its own. bk_json_end() returns 0, or -1 if memory
+ * ran out at any point. */
 struct bk_json bk_json_begin(struct bk_buf *out);
 int bk_json_end(struct bk_json *j);
 /* Like bk_json_end(), but also print the buffer on standard output, and free it. */
@@ -76,12 +77,14 @@ void bk_json_int_or_null(struct bk_json *j, const char *key, bool is_known,
     int64_t n);
 /* Write a finite number with up to six significant digits: 2.0, 0.25 or 1.5e-7. */
 void bk_json_real(struct bk_json *j, const char *key, double value);
-/* Invalid UTF-8 becomes U+FFFD. The second function writes null for an empty text. */
+/* Write a string, in which invalid UTF-8 becomes U+FFFD. bk_json_text_or_null() writes
+ * null for an empty text. */
 void bk_json_text(struct bk_json *j, const char *key, const char *text);
 void bk_json_text_or_null(struct bk_json *j, const char *key,
     struct bk_bytes text);
-/* Write the members that bk_json_name() and bk_json_time() write. */
+/* Write a string. If it is not valid UTF-8, add the member KEY_b64 with its exact bytes. */
 void bk_json_exact(struct bk_json *j, const char *key, struct bk_bytes name);
+/* Write the members "ts" and "time", or nothing if `ms` is 0; see bk_json_time(). */
 void bk_json_timestamp(struct bk_json *j, int64_t ms);
 
 #endif

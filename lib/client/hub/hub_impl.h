@@ -116,19 +116,21 @@ void bk_hub_route_free(struct bk_hub_route *r);
 /* Return whether a route has pending requests, or subscriptions whose SUBSCRIBE
  * has yet to be sent. */
 bool bk_hub_route_has_work(const struct bk_hub_route *r);
-/* Move the request queue `r` to the list `queue`, for example the list of those
- * in backoff. If `queue` is NULL, only remove `r` from its current list. */
+/* Move a route to the end of a list of waiting routes, such as those in backoff.
+ * If `queue` is NULL, only remove the route from its current list. */
 void bk_hub_route_set_queue(struct bk_hub_route *r,
     struct bk_hub_routes *queue);
-/* Set the connection for the request queue `r`, without resending anything. */
+/* Make `link` the connection over which a route sends its requests. NULL means that
+ * the owner of the route's topics is unknown. Pending requests are not resent. */
 void bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Start the request timeout of a route, unless the route already has pending
  * requests. Call this before adding a request or subscription. */
 void bk_hub_route_start_timeout(struct bk_hub_route *r);
-/* Restart the timeout of the request queue `r`, because one of its requests has
- * received a final response. */
+/* Restart the timeout of a route, because one of its requests has received a
+ * final response. */
 void bk_hub_route_progressed(struct bk_hub_route *r);
-/* Note that a route has an acknowledgement that may not be stored. */
+/* Record that the application has acknowledged a message of this route, and that
+ * the hub may not have stored the acknowledgement yet. */
 void bk_hub_route_acknowledged(struct bk_hub_route *r);
 
 /* state/hub_link.c */

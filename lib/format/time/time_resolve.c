@@ -156,9 +156,11 @@ is_present(const struct bk_time_context *c, int64_t seconds)
 	return (seconds >= now - MINUTE && seconds <= now + MINUTE);
 }
 
-/* Return whether an unclear suffix begins the message, which it does if most earlier
- * times had no suffix. Warn if any time had no suffix, or if every suffix was doubtful.
- * Senders share a receiver, so a suffix is kept if its time, `seconds`, is the present. */
+/* Return whether an unclear AM, PM or offset begins the message instead of ending the time.
+ * It does if at least half of the input's times had no such suffix. But a receiver mixes
+ * senders with different formats, so the suffix is kept if the time that it gives,
+ * `seconds`, is the present. Warn if any time had no suffix, or if every suffix was
+ * doubtful. */
 static bool
 begins_message(const struct bk_suffix_usage *u, const char *what,
     int64_t seconds, const struct bk_time_context *c)

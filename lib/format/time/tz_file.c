@@ -45,7 +45,8 @@ block_size(const uint8_t *h, uint64_t time_size)
 	    count(h, UT_FLAGS));
 }
 
-/* Debian 13 has the files of these names only in the package tzdata-legacy. */
+/* Map EST5EDT and the like to the zones that they stand for. Debian 13 has files with the
+ * old names only in the package tzdata-legacy. */
 static const char *
 canonical_name(const char *name)
 {

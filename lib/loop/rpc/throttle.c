@@ -22,8 +22,8 @@
 #define NARROW (64.0 * 1024)
 #define WINDOW_PACKETS_MIN 3
 #define PACING_MIN 4096.0 /* In bytes per second. */
-/* Connections between these rates leave room for a stalled read. A slower one may be
- * losing packets itself, and needs its window to recover. */
+/* While a read is stalled, connections between these rates reduce their receive windows.
+ * A slower connection may be losing packets itself, and needs its window to recover. */
 #define YIELD_RATE_MIN (NARROW / 2)
 #define YIELD_RATE_MAX (4 * NARROW)
 #define YIELD_PACKETS 2
@@ -91,7 +91,7 @@ window_for(double bytes, int64_t delay_us, uint32_t packet, bool is_slow)
 
 /* Return the receive window, or 0 for no limit. The usual window can keep a shallow queue
  * full, so that another bookie loses every retransmission. While a read is stalled, the
- * window therefore exceeds what the link holds without a queue by only YIELD_PACKETS. */
+ * window is therefore cut to the bytes of one round trip, plus YIELD_PACKETS packets. */
 static int
 input_window(const struct bk_meter *reads, const struct tcp_info *info,
     bool is_slow, bool has_stalled_read)
@@ -99,7 +99,8 @@ input_window(const struct bk_meter *reads, const struct tcp_info *info,
 	int window =
 	    window_for(reads->bytes, info->tcpi_rcv_rtt - reads->latency / 1000,
 		info->tcpi_rcv_mss, is_slow);
-	/* The latency may include a queue, but Linux has tcpi_min_rtt only since 4.6. */
+	/* Prefer tcpi_min_rtt, because reads->latency may include time in a queue.
+	 * Before Linux 4.6, tcpi_min_rtt is 0. */
 	int64_t rtt_us =
 	    info->tcpi_min_rtt > 0 ? info->tcpi_min_rtt : reads->latency / 1000;
 	double reduced = YIELD_PACKETS * info->tcpi_rcv_mss +

@@ -49,7 +49,8 @@ struct bk_uplink {
 	} congested[2];
 	/* The socket that last lost a packet. This pointer is only compared too. */
 	const struct bk_throttle *lossy;
-	/* Until this time, slow responses leave room for a read that has stalled. */
+	/* Until this time, slow connections reduce their receive windows, so that the
+	 * response to a stalled read can pass. */
 	int64_t yields_until;
 };
 

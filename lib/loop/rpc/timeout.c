@@ -29,7 +29,8 @@
 /* TCP doubles its pause after each loss, so a response that was crowded out may resume
  * long after the link has become free. */
 #define CROWDED_OUT_FACTOR 12
-/* After a read has been silent for this long, the other responses leave room for it. */
+/* After a read has made no progress for this long, slow connections reduce their receive
+ * windows; see input_window() in throttle.c. */
 #define YIELD_AFTER (500 * BK_MS)
 /* The budget normally lets a request reach its bookie within this time. */
 #define BACKLOG_AGE (2 * BK_SECOND)

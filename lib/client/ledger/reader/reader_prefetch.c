@@ -13,8 +13,9 @@
 #define LEDGER_OVERHEAD 512
 /* Waste at most one prefetched byte per WASTE_RATIO bytes read. */
 #define WASTE_RATIO 32
-/* Below this round-trip time, prefetches get a proportional part of BK_WINDOW_BYTES, but
- * at least NEAR_BYTES. More would save little time, and could be wasted. */
+/* If a bookie's round-trip time is below DISTANT, the limit for all prefetches falls in
+ * proportion, from BK_WINDOW_BYTES to no less than NEAR_BYTES. With such a near bookie,
+ * larger prefetches would save little time, and could be wasted. */
 #define DISTANT (50 * BK_MS)
 #define NEAR_BYTES ((size_t)1024 * 1024)
 
@@ -37,7 +38,8 @@ expected_size(const struct bk_reader *r, size_t limit)
 	    limit));
 }
 
-/* Return the most bytes for all prefetches, judging by the ledger's nearest bookie. */
+/* Return the byte limit for all prefetches together. It depends on the nearest bookie of
+ * the ledger's first fragment. */
 static size_t
 prefetch_budget(struct bk_reader *r)
 {
