@@ -61,9 +61,7 @@ put_members(void *arg, struct bk_buf *out)
 	    bk_json_number(out, "id", (int64_t)m->id) == -1 ||
 	    bk_json_time(out, m->time_ms) == -1 ||
 	    bk_json_number(out, "due_ts", l->row.due_ms) == -1 ||
-	    bk_buf_printf(out, "\"due\":\"") == -1 ||
-	    bk_put_time(out, l->row.due_ms) == -1 ||
-	    bk_buf_printf(out, "\",") == -1 ||
+	    bk_json_iso_time(out, "due", l->row.due_ms) == -1 ||
 	    bk_headers_put_members(m->header, out) == -1)
 		return (-1);
 	return (bk_json_number(out, "size", (int64_t)m->body.len));

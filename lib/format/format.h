@@ -98,6 +98,8 @@ int bk_json_string(struct bk_buf *out, struct bk_bytes text);
 /* Append a member with a string value, and a comma. If `name` is not valid UTF-8, also
  * append its exact bytes in base64, with "_b64" after the key. */
 int bk_json_name(struct bk_buf *out, const char *key, struct bk_bytes name);
+/* Append a member with a time in the form of bk_put_time(), and a comma. */
+int bk_json_iso_time(struct bk_buf *out, const char *key, int64_t ms);
 /* Append the time `ms`, in milliseconds since the epoch, as two JSON members:
  * "ts" with the number and "time" with its ISO 8601 form. A comma follows each.
  * Appends nothing if `ms` is 0, which stands for an unknown time. */

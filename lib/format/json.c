@@ -244,6 +244,16 @@ bk_json_payload(struct bk_buf *out, struct bk_bytes payload)
 }
 
 int
+bk_json_iso_time(struct bk_buf *out, const char *key, int64_t ms)
+{
+	if (bk_buf_put_u8(out, '"') == -1 ||
+	    bk_buf_put(out, key, strlen(key)) == -1 ||
+	    bk_buf_put(out, "\":\"", 3) == -1 || bk_put_time(out, ms) == -1)
+		return (-1);
+	return (bk_buf_put(out, "\",", 2));
+}
+
+int
 bk_json_time(struct bk_buf *out, int64_t ms)
 {
 	/* Consecutive entries often have the same time, so the text is kept. */
@@ -259,8 +269,7 @@ bk_json_time(struct bk_buf *out, int64_t ms)
 	if (ms == last.ms)
 		return (bk_buf_put(out, last.text, last.len));
 	if (bk_json_number(out, "ts", ms) == -1 ||
-	    bk_buf_put(out, "\"time\":\"", 8) == -1 ||
-	    bk_put_time(out, ms) == -1 || bk_buf_put(out, "\",", 2) == -1)
+	    bk_json_iso_time(out, "time", ms) == -1)
 		return (-1);
 	last.ms = ms;
 	last.len = bk_buf_len(out) - before;
