@@ -32,6 +32,8 @@
 /* After a read has made no progress for this long, slow connections reduce their receive
  * windows; see input_window() in throttle.c. */
 #define YIELD_AFTER (500 * BK_MS)
+/* They keep the reduced windows for this long after the read has resumed. */
+#define YIELD_MEMORY (3 * BK_SECOND)
 /* The budget normally lets a request reach its bookie within this time. */
 #define BACKLOG_AGE (2 * BK_SECOND)
 
@@ -104,7 +106,7 @@ check_call(struct bk_rpc_call *call, int64_t progress_at, int64_t now)
 	call->progress_at = MAX(call->progress_at, progress_at);
 	call->stalled = MAX(stalled_for(call, now), 0);
 	if (call->expected_size > 0 && call->stalled >= YIELD_AFTER)
-		rpc->uplink.yields_until = now + CROWDED_MEMORY;
+		rpc->uplink.yields_until = now + YIELD_MEMORY;
 	waited = MIN(call->stalled, now - call->link->progress.resolving_at);
 	if (waited / timeout_factor(call, now) >= call->timeout) {
 		/* The request may have asked for more than the disk reads in time. */
