@@ -74,7 +74,8 @@ print_method() {
 	"fleet" spreads 50 MB of that log over 30 files, and ships them in 144 runs of the README's
 	cron line, first without and then with --reuse-ledger. Processor times include the client,
 	the bookie and ZooKeeper. rg searches one zstd file for each log. The goals are 0.1 for an
-	id, 0.7 for a scan and 1.1 for the disk.
+	id, 0.7 for a scan and 1.1 for the disk. The count of ledgers includes those of the index.
+	A log starts its second ledger at its first line that is out of order.
 
 	"backup" has three copies of the access log, as one log or divided into 300 that one
 	bk-add stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
