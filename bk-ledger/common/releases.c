@@ -11,6 +11,7 @@
 #include "meta/ledger/tree.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <sysexits.h>
 
 /* The oldest release that reads the bookies' files, and its newest shard format. */
@@ -20,6 +21,7 @@
 #define SHARD_RELEASE "0.4.0"
 #define SHARDS_TIMEOUT (2 * BK_SECOND)
 #define SHARDS_WIDTH 64
+#define SERVER_SIZE 320
 
 struct shard_search {
 	struct bk_runtime *s;
@@ -94,9 +96,11 @@ releases_oldest(struct bk_runtime *s, const char **release)
 /* Apache's bookies are exempt, because they never read named logs. Neither they nor the
  * bookies of release 0.1.0 announce a version, but only the latter have a generation node. */
 static enum bk_status
-report_older_bookies(struct bk_runtime *s, size_t *n)
+each_older_bookie(struct bk_runtime *s, bool includes_unknown,
+    releases_visitor *visit, void *arg)
 {
 	struct bk_node ours;
+	char server[SERVER_SIZE];
 	enum bk_status status =
 	    bk_tree_list(&s->tree, "-bk/generations", &ours);
 
@@ -107,37 +111,59 @@ report_older_bookies(struct bk_runtime *s, size_t *n)
 
 		for (size_t k = 0; k < ours.nchildren; k++)
 			is_ours |= strcmp(ours.children[k], b->id) == 0;
-		if (!is_ours || (b->service != NULL && b->service->knows_lag))
+		if (!is_ours ||
+		    (b->service != NULL ? b->service->knows_lag :
+					  !includes_unknown))
 			continue;
-		bk_log(BK_LOG_ERROR, "bookie %s runs an older release", b->id);
-		++*n;
+		(void)snprintf(server, sizeof(server), "bookie %s", b->id);
+		visit(arg, server);
 	}
 	bk_node_fini(&ours);
 	return (status);
 }
 
-static int
-refuse_older_servers(struct bk_runtime *s)
+enum bk_status
+releases_each_older_server(struct bk_runtime *s, bool includes_unknown,
+    releases_visitor *visit, void *arg)
 {
 	struct bk_hub_list *hubs;
-	size_t n = 0;
-	enum bk_status status = report_older_bookies(s, &n);
+	char server[SERVER_SIZE];
+	enum bk_status status =
+	    each_older_bookie(s, includes_unknown, visit, arg);
 
 	if (status != BK_OK ||
 	    (status = bk_hub_list_open(&s->tree, &hubs)) != BK_OK)
-		return (bk_runtime_fail(status, "cannot list the servers"));
+		return (status);
 	for (size_t i = 0; i < bk_hub_list_count(hubs); i++) {
 		const struct bk_hub_info *h = bk_hub_list_at(hubs, i);
 
 		if (h->knows_lag)
 			continue;
-		bk_log(BK_LOG_ERROR,
-		    "the hub on %s (process %" PRId64 ") runs an older release",
-		    h->host, h->pid);
-		n++;
+		(void)snprintf(server, sizeof(server),
+		    "the hub on %s (process %" PRId64 ")", h->host, h->pid);
+		visit(arg, server);
 	}
 	bk_hub_list_free(hubs);
-	if (n == 0)
+	return (BK_OK);
+}
+
+static void
+report_older_server(void *found, const char *server)
+{
+	bk_log(BK_LOG_ERROR, "%s runs an older release", server);
+	*(bool *)found = true;
+}
+
+static int
+refuse_older_servers(struct bk_runtime *s)
+{
+	bool found = false;
+	enum bk_status status =
+	    releases_each_older_server(s, true, report_older_server, &found);
+
+	if (status != BK_OK)
+		return (bk_runtime_fail(status, "cannot list the servers"));
+	if (!found)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,
 	    "cannot allow logs with unsorted times; first restart these servers with release " BK_LAG_RELEASE

@@ -11,6 +11,13 @@
  * counts as having the newest format. The runtime must have the registry. */
 enum bk_status releases_oldest(struct bk_runtime *s, const char **release);
 
+/* Call `visit` for each registered bookie and hub whose release does not support lagged
+ * ledgers. `server` describes it for a message, as in "bookie b1". A bookie whose
+ * registration cannot be read counts only with `includes_unknown`. */
+typedef void releases_visitor(void *arg, const char *server);
+enum bk_status releases_each_older_server(struct bk_runtime *s,
+    bool includes_unknown, releases_visitor *visit, void *arg);
+
 /* The functions below report their errors, and return an exit status. */
 
 /* Allow lagged ledgers, unless a server of an older release is registered. */

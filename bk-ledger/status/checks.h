@@ -53,6 +53,9 @@ void check_disk_times(const struct survey *v);
 /* Note the time limits that a jump of the clock holds back (expiry_check.c). */
 enum bk_status check_expiry(struct survey *v);
 
+/* Set `oldest_release`, and warn about servers that are older (release_check.c). */
+enum bk_status check_releases(struct survey *v);
+
 /* Note a very large number of ledgers (ledger_count_check.c). */
 void check_ledger_count(const struct survey *v);
 

@@ -7,7 +7,6 @@
 #include "bk-ledger/common/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/releases.h"
 #include "bk-ledger/status/checks.h"
 
 #include "base/log/log.h"
@@ -138,14 +137,6 @@ read_cluster(struct survey *v)
 	    v->nledgers > 0 ? v->ledgers[v->nledgers - 1] : -1, &v->need));
 }
 
-static enum bk_status
-read_release(void *arg)
-{
-	struct survey *v = arg;
-
-	return (releases_oldest(v->runtime, &v->oldest_release));
-}
-
 struct pending_check {
 	enum bk_status (*run)(struct survey *v);
 	struct survey *survey;
@@ -163,10 +154,10 @@ static enum bk_status
 check_services(struct survey *v)
 {
 	struct pending_check checks[] = {{check_repair, v}, {check_hubs, v},
-	    {check_shippers, v}};
+	    {check_shippers, v}, {check_releases, v}};
 	const struct bk_step steps[] = {{run_check, &checks[0]},
 	    {run_check, &checks[1]}, {run_check, &checks[2]},
-	    {read_release, v}};
+	    {run_check, &checks[3]}};
 	size_t first = health_count_problems(v->health);
 	enum bk_status status = bk_run_together(v->runtime->env, steps, 4);
 

@@ -120,6 +120,9 @@ in_copy() {
 	[[ $output != *first* ]]
 	ln -s original link
 	[ "$(bk-read --cluster local:link/store/ app)" = first ]
+	# The copy cannot tell the release of that bookie.
+	run -1 bk-ledger status --cluster "local:$dir/copy/store"
+	[[ $output != *'older release'* ]]
 }
 
 @test "a copied store does not reach the hub that a socket starts for the original" {

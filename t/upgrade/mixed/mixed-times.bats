@@ -74,6 +74,36 @@ is_exact() {
 	old bk-read sorted | cmp - <(seq 3)
 }
 
+# status_warnings: prints the warnings of a healthy cluster's status.
+status_warnings() {
+	bk-ledger status -J >report
+	jq -r '.warnings[]?.problem' report
+}
+
+@test "status warns about older servers only if the cluster allows unsorted times" {
+	create old a
+	old start_bookie b1
+	old start_hub h1 --shards 1
+	prints_nothing status_warnings
+	stop h1
+	stop b1
+	start_bookie b1
+	start_hub h1
+	bk-ledger cluster upgrade -y
+	prints_nothing status_warnings
+
+	old start_bookie b2
+	old start_hub h2
+	run -0 status_warnings
+	[ "${#lines[@]}" -eq 2 ]
+	[[ ${lines[0]} = "bookie 127.0.0.1:${port[b2]} runs an older release"* ]]
+	[[ ${lines[1]} = 'the hub on '*" (process ${pid[h2]}) runs an older release"* ]]
+	stop h2
+	stop b2
+	start_bookie b2
+	prints_nothing status_warnings
+}
+
 @test "the oldest usable release counts the format of the hubs, even of stopped ones" {
 	create old a
 	start_bookie b1
