@@ -290,7 +290,7 @@ command_cluster(int argc, char **argv)
 	    .command = "cluster",
 	    .usage = "[ACTION] ...",
 	    .purpose =
-		"show, create, configure or destroy the cluster\n"
+		"show, create, configure, upgrade or destroy the cluster\n"
 		"ACTION: init upgrade credentials protect restored moved destroy dismiss set",
 	    .examples = examples,
 	    .opts = opts};

@@ -34,6 +34,10 @@ install_manual() {
 	decommission bk-ledger-bookies
 	monitor bk-ledger-status
 	troubleshoot bk-trouble
+	tls bk
+	encrypt bk
+	requeue bk-queues
+	container bk-shipping
 	END
 }
 
