@@ -27,6 +27,9 @@
 #define YIELD_RATE_MIN (NARROW / 2)
 #define YIELD_RATE_MAX (4 * NARROW)
 #define YIELD_PACKETS 2
+/* With a longer round trip, a healthy read looks stalled, and a reduced window grows back
+ * too slowly. */
+#define YIELD_RTT_MAX_US 250000
 
 #define BURSTS_PER_SECOND 32
 #define BURST_PACKETS_MIN 2
@@ -107,7 +110,7 @@ input_window(const struct bk_meter *reads, const struct tcp_info *info,
 	    reads->bytes * (double)rtt_us / 1e6;
 
 	if (!has_stalled_read || !is_slow || reads->bytes < YIELD_RATE_MIN ||
-	    reads->bytes >= YIELD_RATE_MAX)
+	    reads->bytes >= YIELD_RATE_MAX || rtt_us > YIELD_RTT_MAX_US)
 		return (window);
 	return ((int)MIN(reduced, window > 0 ? window : INT_MAX / 8));
 }

@@ -360,6 +360,10 @@ test_yielding(void)
 	is_int(window_at(1e6, 0, true), FULL_WINDOW, "a fast link");
 	is_int(window_at(50000, 0, false), FULL_WINDOW, "prompt responses");
 
+	tap_case("a healthy read on a very long link is not taken for a stall");
+	is_int(window_at(100000, 600 * BK_MS, true), FULL_WINDOW,
+	    "at a round-trip time of 600 ms");
+
 	tap_case("a queue that delayed the first response is not a long link");
 	c.infos[0].tcpi_min_rtt = 1000;
 	is_int(window_at(100000, 200 * BK_MS, true), 2 * PACKET + 100,
