@@ -157,15 +157,16 @@ is_present(const struct bk_time_context *c, int64_t seconds)
 }
 
 /* Return whether an unclear AM, PM or offset begins the message instead of ending the time.
- * It does if at least half of the input's times had no such suffix. But a receiver mixes
- * senders with different formats, so the suffix is kept if the time that it gives,
- * `seconds`, is the present. Warn if any time had no suffix, or if every suffix was
+ * A doubtful suffix does if at least half of the input's times had no such suffix. But a
+ * receiver mixes senders with different formats, so the suffix is kept if the time that it
+ * gives, `seconds`, is the present. Warn if any time had no suffix, or if every suffix was
  * doubtful. */
 static bool
-begins_message(const struct bk_suffix_usage *u, const char *what,
-    int64_t seconds, const struct bk_time_context *c)
+begins_message(const struct bk_suffix_usage *u, enum bk_time_suffix suffix,
+    const char *what, int64_t seconds, const struct bk_time_context *c)
 {
-	bool is_message = u->without >= u->with && !is_present(c, seconds);
+	bool is_message = suffix == BK_SUFFIX_DOUBTFUL &&
+	    u->without >= u->with && !is_present(c, seconds);
 
 	if ((u->without > 0 || !u->is_confirmed) && !c->is_quiet)
 		bk_time_warn_suffix(what, is_message, c);
@@ -196,13 +197,13 @@ bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
 		bk_time_warn_year(t, c);
 	if (count_suffix(&c->pm_usage, t->has_pm, t->pm_suffix) &&
 	    t->pm_shift != 0 && !t->has_offset && *t->zone == '\0' &&
-	    begins_message(&c->pm_usage, "am or pm", from_local(t, seconds, c),
-		c))
+	    begins_message(&c->pm_usage, t->pm_suffix, "am or pm",
+		from_local(t, seconds, c), c))
 		seconds -= t->pm_shift * HOUR;
 	if (count_suffix(&c->offset_usage, t->has_offset, t->offset_suffix) &&
 	    seconds - t->offset != from_local(t, seconds, c) &&
-	    begins_message(&c->offset_usage, "a signed number",
-		seconds - t->offset, c))
+	    begins_message(&c->offset_usage, t->offset_suffix,
+		"a signed number", seconds - t->offset, c))
 		has_offset = false;
 	seconds = has_offset ? seconds - t->offset : from_local(t, seconds, c);
 	if ((ms = MAX(0, seconds * 1000 + t->ms)) != c->previous_ms)

@@ -82,7 +82,7 @@ stores_at() {
 
 @test "a message that resembles pm or an offset keeps its time among ordinary lines" {
 	local line format
-	for line in '02:00:00 '{'pm: suspend','PM: suspend',-05,'-05, cold','(+01:00) done'} \
+	for line in '02:00:00 '{'pm: suspend',-05,'-05, cold','(+01:00) done'} \
 	    '12:00:00 am start'; do
 		for format in '' '%F %T'; do
 			stores_at "${line%% *}" "$format" '01:00:00 x' "$line"
@@ -91,6 +91,14 @@ stores_at() {
 		stores_at "${line%% *}" '%F %T ' "$line"
 		[ -z "$output" ]
 	done
+}
+
+@test "AM or PM in capitals belongs to the time even after a banner, with a warning" {
+	stores_at 13:00:01 '' '13:00:00 banner' '01:00:01 PM: x'
+	[[ $output = *'is ambiguous, and is read as part of the time'* ]]
+	stores_at 00:10:01 '' '00:10:00 banner' '12:10:01 AM: x'
+	stores_at 02:00:00 '%F %T ' '01:00:00 x' '02:00:00 PM: suspend'
+	[ -z "$output" ]
 }
 
 @test "an ambiguous pm or offset on every line is used, with one warning" {
@@ -125,12 +133,12 @@ stores_at() {
 	done
 }
 
-@test "a live line keeps its PM or offset among the lines of other senders" {
+@test "a live line keeps its pm or offset among the lines of other senders" {
 	local now format
 	now=$(date +%s)
 	# In this zone, the hour is 14.
 	TZ=LOC$((now / 3600 % 24 - 14))
-	for format in '%F %T a' '%F %T b' '%F %I:%M:%S PM: c'; do
+	for format in '%F %T a' '%F %T b' '%F %I:%M:%S pm: c'; do
 		date -d "@$now" "+$format"
 	done >in
 	TZ=FAR+12 date -d "@$now" '+%F %T (-12:00) d' >>in
@@ -138,10 +146,10 @@ stores_at() {
 	[ "$(bk-read --json log | jq .ts | uniq)" = "${now}000" ]
 }
 
-@test "a rotated file does not decide what PM means in the next file" {
+@test "a rotated file does not decide what pm means in the next file" {
 	printf '2020-01-01 01:00:0%d x\n' 1 2 3 >app.log.1
 	touch -d '2020-01-01 01:01' app.log.1
-	echo '2020-01-01 02:00:00 PM: x' >app.log
+	echo '2020-01-01 02:00:00 pm: x' >app.log
 	bk-add --resume --history --line-time log app.log
 	[ "$(bk-read -o '%T{%H} ' log)" = '01 01 01 14 ' ]
 }
