@@ -70,14 +70,10 @@ value_of(void *arg, char letter, struct bk_value *v)
 static int
 put_ack(const struct topic *t, uint64_t id, struct bk_buf *out)
 {
-	struct bk_buf line = {0};
-	int r = -1;
-
-	if (bk_buf_printf(&line, "%" PRIu64 ":", id) != -1 &&
-	    bk_put_base64(&line, topic_name(t)) != -1)
-		r = bk_json_name(out, "ack", bk_buf_content(&line));
-	bk_buf_fini(&line);
-	return (r);
+	if (bk_buf_printf(out, "\"ack\":\"%" PRIu64 ":", id) == -1 ||
+	    bk_put_base64(out, topic_name(t)) == -1)
+		return (-1);
+	return (bk_buf_put(out, "\",", 2));
 }
 
 static int

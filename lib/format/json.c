@@ -187,17 +187,24 @@ bk_json_string(struct bk_buf *out, struct bk_bytes text)
 	return (put_string(out, text, &valid));
 }
 
-/* Append a member with a string value. */
+/* Append the key in quotes, and a colon. */
 static inline int
-put_member(struct bk_buf *out, const char *key, struct bk_bytes text,
-    bool *valid)
+put_key(struct bk_buf *out, const char *key)
 {
 	uint8_t *dest = bk_buf_reserve(out, strlen(key) + 3);
 
 	if (dest == NULL)
 		return (-1);
 	out->end = (size_t)(bk_json_write_key(dest, key) - out->data);
-	return (put_string(out, text, valid));
+	return (0);
+}
+
+/* Append a member with a string value. */
+static inline int
+put_member(struct bk_buf *out, const char *key, struct bk_bytes text,
+    bool *valid)
+{
+	return (put_key(out, key) == -1 ? -1 : put_string(out, text, valid));
 }
 
 int
@@ -246,9 +253,8 @@ bk_json_payload(struct bk_buf *out, struct bk_bytes payload)
 int
 bk_json_iso_time(struct bk_buf *out, const char *key, int64_t ms)
 {
-	if (bk_buf_put_u8(out, '"') == -1 ||
-	    bk_buf_put(out, key, strlen(key)) == -1 ||
-	    bk_buf_put(out, "\":\"", 3) == -1 || bk_put_time(out, ms) == -1)
+	if (put_key(out, key) == -1 || bk_buf_put_u8(out, '"') == -1 ||
+	    bk_put_time(out, ms) == -1)
 		return (-1);
 	return (bk_buf_put(out, "\",", 2));
 }
