@@ -68,5 +68,7 @@ enum bk_status restore_ledgers(struct restore *r);
 enum bk_status restore_refuse_expiry(struct restore *r);
 /* Store the nodes of the named logs and the hubs. */
 enum bk_status restore_owners(struct restore *r);
+/* Store the hubs' region record with new ids (restore_region.c). */
+enum bk_status restore_region(struct restore *r);
 
 #endif

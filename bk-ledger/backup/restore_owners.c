@@ -9,8 +9,6 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
-#include "connect/hub_alarm.h"
-#include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
 
 #include <sys/param.h>
@@ -142,29 +140,6 @@ restore_refuse_expiry(struct restore *r)
 	    n, example));
 }
 
-/* The functions below handle the hubs' nodes. */
-
-/* Linked regions may have messages that the backup lacks. A new instance id tells them that
- * their positions in this region's shards are void. */
-static enum bk_status
-restore_region(struct restore *r, const struct manifest_record *record)
-{
-	struct bk_buf data = {0};
-	struct bk_region region;
-	enum bk_status status = bk_region_decode(record->data, &region);
-
-	if (status != BK_OK)
-		return (status);
-	bk_region_renew(&region);
-	status = bk_region_encode(&region, &data) == 0 ?
-	    put_record(r, record, bk_buf_content(&data)) :
-	    BK_ENOMEM;
-	bk_buf_fini(&data);
-	if (r->s->demand)
-		bk_hub_alarm_set(BK_HUB_ALARM_UNKNOWN_MS);
-	return (status);
-}
-
 static enum bk_status
 restore_record(void *arg, size_t i)
 {
@@ -173,8 +148,6 @@ restore_record(void *arg, size_t i)
 
 	if (manifest_is(record, "name"))
 		return (restore_log(r, i));
-	if (manifest_is(record, "region"))
-		return (restore_region(r, record));
 	return (manifest_is(record, "shard") ?
 		put_record(r, record, record->data) :
 		BK_OK);
@@ -186,6 +159,8 @@ restore_owners(struct restore *r)
 	/* A hub of an older release ignores the marker. */
 	enum bk_status status = restore_refuse_hubs(r);
 
+	if (status == BK_OK)
+		status = restore_region(r);
 	if (status == BK_OK)
 		status = bk_fiber_each(r->s->env, r->manifest.n, WIDTH,
 		    restore_record, r);

@@ -305,7 +305,7 @@ find_region(struct relay *r)
 /* With --restored, give the region a new instance id, which identifies this
  * copy of its data. Remote regions may have replicated messages that the backup
  * lacks. The new id tells them that their saved log positions are no longer
- * valid. */
+ * valid. A new restore id keeps the keys of new jobs unique. */
 static int
 renew_region(struct relay *r)
 {
@@ -317,7 +317,7 @@ renew_region(struct relay *r)
 
 	if (!r->options->restored)
 		return (0);
-	bk_region_renew(&r->hub.region);
+	bk_region_mark_restored(&r->hub.region);
 	(void)bk_region_path(&runtime->tree, path);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
 		return (fail("cannot encode the region's metadata"));

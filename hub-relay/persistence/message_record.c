@@ -123,6 +123,9 @@ message_record_put(const struct record *r, const struct bk_hub_message *m,
 		message += field_size(m->header.len);
 	if (published.value != 0)
 		message += short_size(F_MSG_TIME << 3) + published.size;
+	if (m->restore_id != 0)
+		message += short_size(F_MSG_RESTORE_ID << 3) +
+		    bk_varint_size(m->restore_id);
 	len = short_size(r->topic) + id.size + producer.size + sequence.size +
 	    stored.size + message;
 	if ((p = bk_buf_reserve(out, field_size(len) + BK_VARINT_SLACK)) ==
@@ -143,8 +146,10 @@ message_record_put(const struct record *r, const struct bk_hub_message *m,
 	if (m->header.data != NULL)
 		p = put_field(p, F_MSG_HEADER, m->header);
 	if (published.value != 0)
-		(void)put_number(put_tag(p, F_MSG_TIME, BK_PB_VARINT),
-		    published);
+		p = put_number(put_tag(p, F_MSG_TIME, BK_PB_VARINT), published);
+	if (m->restore_id != 0)
+		(void)put_number(put_tag(p, F_MSG_RESTORE_ID, BK_PB_VARINT),
+		    number(m->restore_id));
 	return (message);
 }
 

@@ -38,7 +38,7 @@ advance(struct batch *b)
 		bk_hub_item_take(&b->rest, &b->next);
 }
 
-/* Set a message's vector clock, which lists the topic's newest
+/* Set a message's restore id, and its vector clock, which lists the topic's newest
  * message id from each remote region. */
 static int
 stamp(struct shard *s, const struct record *r, struct bk_hub_message *m)
@@ -49,6 +49,7 @@ stamp(struct shard *s, const struct record *r, struct bk_hub_message *m)
 		return (-1);
 	m->vector = bk_buf_content(&s->scratch2);
 	m->has_id = true;
+	m->restore_id = s->hub->region.restore_id;
 	return (0);
 }
 

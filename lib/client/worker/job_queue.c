@@ -106,6 +106,7 @@ bk_job_add(struct bk_jobs *all, struct bk_job_base *j, struct bk_bytes topic,
 		    (int)topic.len, (const char *)topic.data);
 	j->message.id = m->id;
 	j->message.time_ms = m->time_ms;
+	j->message.restore_id = m->restore_id;
 	j->message.body = copy(&content, m->body);
 	*content++ = '\0';
 	j->message.region = copy(&content, m->region);

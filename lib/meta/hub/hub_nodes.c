@@ -11,11 +11,13 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #define REGION_KIND "bkregion"
 #define HUB_KIND "bkhub"
 #define LINE_SIZE 1100
+#define RESTORE_ID_MAX ((UINT64_C(1) << 48) - 1)
 
 static_assert(sizeof(((struct bk_region *)0)->key) == crypto_shorthash_KEYBYTES,
     "SipHash's key");
@@ -58,6 +60,16 @@ bk_region_renew(struct bk_region *r)
 	    sizeof(instance));
 }
 
+void
+bk_region_mark_restored(struct bk_region *r)
+{
+	uint64_t random;
+
+	randombytes_buf(&random, sizeof(random));
+	r->restore_id = 1 + random % RESTORE_ID_MAX;
+	bk_region_renew(r);
+}
+
 uint32_t
 bk_region_shard(const struct bk_region *r, struct bk_bytes topic)
 {
@@ -78,19 +90,22 @@ region_valid(const struct bk_region *r)
 int
 bk_region_encode(const struct bk_region *r, struct bk_buf *out)
 {
-	char key[2 * sizeof(r->key) + 1];
+	char key[2 * sizeof(r->key) + 1], restore[32] = "";
 
 	if (!region_valid(r)) {
 		errno = EINVAL;
 		return (-1);
 	}
 	(void)sodium_bin2hex(key, sizeof(key), r->key, sizeof(r->key));
+	if (r->restore_id != 0)
+		(void)snprintf(restore, sizeof(restore),
+		    "restore %" PRIu64 "\n", r->restore_id);
 	return (bk_buf_printf(out,
 	    REGION_KIND " " BK_LINES_VERSION
 			"\nname %s\ninstance %s\nkey %s\nshards %" PRIu32
-			"\n%s",
-	    r->name, r->instance, key, r->nshards,
-	    r->packs ? "packs 1\n" : ""));
+			"\n%s%s",
+	    r->name, r->instance, key, r->nshards, r->packs ? "packs 1\n" : "",
+	    restore));
 }
 
 static bool
@@ -114,6 +129,11 @@ parse_region_field(struct bk_region *r, const char *key, const char *value)
 		return (copy_text(r->instance, sizeof(r->instance), value));
 	if (strcmp(key, "key") == 0)
 		return (parse_key(r, value));
+	if (strcmp(key, "restore") == 0) {
+		n = bk_digits_value(value);
+		r->restore_id = (uint64_t)n;
+		return (n >= 0);
+	}
 	r->packs |= strcmp(key, "packs") == 0;
 	if (strcmp(key, "shards") != 0)
 		return (true);
@@ -140,6 +160,27 @@ bk_region_decode(struct bk_bytes text, struct bk_region *r)
 	return (region_valid(r) ? BK_OK : BK_EBADMETA);
 }
 
+static enum bk_status
+create_region(const struct bk_tree *t, const char *path,
+    struct bk_region region)
+{
+	char restored[BK_PATH_MAX + 1];
+	struct bk_buf record = {0};
+	enum bk_status status;
+
+	(void)bk_restored_path(t, restored);
+	status = bk_node_exists(t->meta, restored, BK_NO_WATCH, NULL);
+	if (status == BK_OK)
+		bk_region_mark_restored(&region);
+	else if (status != BK_ENONODE)
+		return (status);
+	status = bk_region_encode(&region, &record) == 0 ?
+	    bk_tree_ensure(t, path, bk_buf_content(&record)) :
+	    BK_ENOMEM;
+	bk_buf_fini(&record);
+	return (status);
+}
+
 enum bk_status
 bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     struct bk_region *r)
@@ -147,23 +188,19 @@ bk_region_open(const struct bk_tree *t, const struct bk_region *make,
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 	struct bk_node node;
-	struct bk_buf record;
 
-	bk_buf_init(&record);
-	if (make != NULL && bk_region_encode(make, &record) != 0)
+	if (make != NULL && !region_valid(make))
 		return (BK_EINVAL);
 	(void)bk_region_path(t, path);
 	status = bk_node_get(t->meta, path, BK_NO_WATCH, &node);
 	/* The record never changes once it exists, so reading it again shows
 	 * whose settings apply. */
 	if (status == BK_ENONODE && make != NULL &&
-	    (status = bk_tree_ensure(t, path, bk_buf_content(&record))) ==
-		BK_OK)
+	    (status = create_region(t, path, *make)) == BK_OK)
 		status = bk_node_get(t->meta, path, BK_NO_WATCH, &node);
 	if (status == BK_OK)
 		status = bk_region_decode(node.data, r);
 	bk_node_fini(&node);
-	bk_buf_fini(&record);
 	return (status);
 }
 
@@ -272,6 +309,13 @@ int
 bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/region");
+	return (path_result(path));
+}
+
+int
+bk_restored_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(t, path, "-bk/restored");
 	return (path_result(path));
 }
 

@@ -3,6 +3,7 @@
  *
  * If the ledgers root is "/ledgers", these nodes are stored in "/ledgers-bk":
  *   region        struct bk_region; written once
+ *   restored      empty; see bk_restored_path()
  *   hubs/ID       struct bk_hub_info; ephemeral, one for each running hub
  *   on-demand/HOST  struct bk_hub_info of the last hub that inetd or systemd
  *                 started on that machine
@@ -48,9 +49,14 @@ struct bk_region {
 	uint32_t nshards;
 	/* The hub that created the region could read packed log entries. */
 	bool packs;
+	/* A random number that the latest restore chose, or 0. A restored region assigns
+	 * message ids again, so its hubs store this number in each new message. */
+	uint64_t restore_id;
 };
 /* Give the region a new instance id. */
 void bk_region_renew(struct bk_region *r);
+/* Give the region a new instance id and a new restore id. */
+void bk_region_mark_restored(struct bk_region *r);
 /* Return the number of the shard (group of topics) to which a topic belongs.
  * The topic's name is hashed with SipHash-2-4 and the key r->key. The hash is
  * read as a big-endian number and taken modulo r->nshards. */
@@ -186,6 +192,9 @@ const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
 /* Build node paths. Return 0, or -1 if the path is too long. The path is then
  * "", which the store rejects, so callers may ignore the result. */
 int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
+/* Build the path of the node that a restore leaves if its backup has no region. The region
+ * that bk_region_open() creates later then gets a restore id. */
+int bk_restored_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);

@@ -64,6 +64,8 @@ struct bk_hub_message {
 	struct bk_bytes vector;
 	struct bk_bytes header;
 	int64_t time_ms; /* extension: publish time (Unix ms), or 0 */
+	/* Extension: the restore id of the region that assigned `id`, or 0. */
+	uint64_t restore_id;
 };
 /*
  * Append an encoded Message, with its fields in ascending order. Return 0, or

@@ -163,9 +163,22 @@ get_bytes(const uint8_t *p, const uint8_t *end, struct bk_bytes *bytes)
 	return (p + len);
 }
 
+/* Take the varint field `number`, whose tag has two bytes. */
+static inline __attribute__((always_inline)) const uint8_t *
+get_extension(const uint8_t *p, const uint8_t *limit, unsigned number,
+    uint64_t *value)
+{
+	const uint64_t tag = TAG(number, BK_PB_VARINT);
+
+	if (limit - p < 2 || p[0] != ((tag & 0x7f) | 0x80) || p[1] != tag >> 7)
+		return (NULL);
+	return (bk_varint_get(p + 2, limit, value));
+}
+
 /*
  * Decode a "plain" Message, which is the common case. It has only a body, a
- * region name of fewer than 128 bytes, a local id and a time, in that order.
+ * region name of fewer than 128 bytes, a local id, a time and perhaps a restore id,
+ * in that order.
  * Return false for any other input. The bytes up to `limit` must be readable,
  * so that a varint can be loaded as one word.
  */
@@ -173,10 +186,9 @@ static bool
 decode_plain(struct bk_bytes encoded, const uint8_t *limit,
     struct bk_hub_message *m)
 {
-	const uint64_t time_tag = TAG(F_MSG_TIME, BK_PB_VARINT);
 	const uint8_t *p = encoded.data, *end = p + encoded.len, *id_end;
 	struct bk_bytes body, region;
-	uint64_t id, time_ms;
+	uint64_t id, time_ms, restore_id = 0;
 
 	if (p == end || p[0] != TAG(F_MSG_BODY, BK_PB_BYTES) ||
 	    (p = get_bytes(p + 1, end, &body)) == NULL || end - p < 2 ||
@@ -190,9 +202,10 @@ decode_plain(struct bk_bytes encoded, const uint8_t *limit,
 		return (false);
 	id_end = p + 2 + p[1];
 	if (bk_varint_get(p + 3, limit, &id) != id_end ||
-	    id_end[0] != ((time_tag & 0x7f) | 0x80) ||
-	    id_end[1] != time_tag >> 7 ||
-	    bk_varint_get(id_end + 2, limit, &time_ms) != end)
+	    (p = get_extension(id_end, limit, F_MSG_TIME, &time_ms)) == NULL)
+		return (false);
+	if (p != end &&
+	    get_extension(p, limit, F_MSG_RESTORE_ID, &restore_id) != end)
 		return (false);
 	m->body = body;
 	m->region = region;
@@ -201,6 +214,7 @@ decode_plain(struct bk_bytes encoded, const uint8_t *limit,
 	m->vector = (struct bk_bytes){NULL, 0};
 	m->header = (struct bk_bytes){NULL, 0};
 	m->time_ms = (int64_t)time_ms;
+	m->restore_id = restore_id;
 	return (true);
 }
 
@@ -253,9 +267,9 @@ same_start(const uint8_t *a, const uint8_t *b, size_t n)
  * For speed, only the first message is decoded in full. For each later message,
  * the encoded fields after the body (its trailer) are compared with those of
  * the first message. The trailers must be identical, except that the first byte
- * of the varint message id increases by one per message. Three comparisons
+ * of the varint message id increases by one per message. Four comparisons
  * cover a trailer: the bytes before the id, the 8 bytes that start at the id,
- * and the last 8 bytes.
+ * and two words at the end, which are the same word unless the trailer is long.
  */
 void
 bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
@@ -263,8 +277,8 @@ bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
 	const uint8_t *p, *first, *next;
 	struct bk_bytes encoded, body;
 	struct bk_hub_message m;
-	size_t n = 1, max, id_at, len;
-	uint64_t id_word, last_word;
+	size_t n = 1, max, id_at, middle_at, len;
+	uint64_t id_word, middle_word, last_word;
 
 	run->n = 0;
 	if ((p = get_bytes(batch.p, batch.end, &encoded)) == NULL ||
@@ -281,9 +295,11 @@ bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
 	 * two protobuf tags and one length byte.
 	 */
 	id_at = 2 + m.region.len + 3;
-	if (len - id_at <= 8 || len - id_at > 16)
+	if (len - id_at <= 8 || len - id_at > 24)
 		return;
 	id_word = load_word(first + id_at);
+	middle_at = len - id_at > 16 ? len - 16 : len - 8;
+	middle_word = load_word(first + middle_at);
 	last_word = load_word(p - 8);
 	max = BK_HUB_RUN_MAX - (size_t)(m.id & 0x7f);
 	while (n < max && (p = get_bytes(p, batch.end, &encoded)) != NULL &&
@@ -292,6 +308,7 @@ bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
 	    (next = get_bytes(encoded.data + 1, p, &body)) != NULL &&
 	    (size_t)(p - next) == len &&
 	    load_word(next + id_at) == id_word + n &&
+	    load_word(next + middle_at) == middle_word &&
 	    load_word(p - 8) == last_word && same_start(next, first, id_at))
 		run->bodies[n++] = body;
 	run->n = n;
@@ -325,5 +342,8 @@ bk_hub_message_size(const struct bk_hub_message *m)
 	if (m->time_ms != 0)
 		size += bk_varint_size(TAG(F_MSG_TIME, BK_PB_VARINT)) +
 		    bk_varint_size((uint64_t)m->time_ms);
+	if (m->restore_id != 0)
+		size += bk_varint_size(TAG(F_MSG_RESTORE_ID, BK_PB_VARINT)) +
+		    bk_varint_size(m->restore_id);
 	return (size);
 }

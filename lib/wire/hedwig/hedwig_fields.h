@@ -139,6 +139,7 @@ enum { /* fields of Message */
 	F_MSG_TIME = 1000, /* extension: varint, Unix time in ms */
 	/* extension: bytes, the only subscriber that gets the message */
 	F_MSG_RECIPIENT = 1001,
+	F_MSG_RESTORE_ID = 1002, /* extension: varint */
 };
 
 enum { /* fields of MessageSeqId and RegionSpecificSeqId */

@@ -229,7 +229,8 @@ bk_hub_message_write(const struct bk_hub_message *m, uint8_t *p)
 	if (m->has_id)
 		p = bk_hub_id_write(p, F_MSG_ID, m->id, m->vector);
 	p = bk_hub_put_bytes(p, F_MSG_HEADER, m->header);
-	return (bk_hub_put_nonzero(p, F_MSG_TIME, (uint64_t)m->time_ms));
+	p = bk_hub_put_nonzero(p, F_MSG_TIME, (uint64_t)m->time_ms);
+	return (bk_hub_put_nonzero(p, F_MSG_RESTORE_ID, m->restore_id));
 }
 
 int
@@ -280,6 +281,8 @@ bk_hub_message_decode(struct bk_bytes bytes, struct bk_hub_message *m)
 				return (BK_EPROTO);
 		} else if (bk_pb_is(&f, F_MSG_TIME, BK_PB_VARINT)) {
 			m->time_ms = (int64_t)f.varint;
+		} else if (bk_pb_is(&f, F_MSG_RESTORE_ID, BK_PB_VARINT)) {
+			m->restore_id = f.varint;
 		}
 	}
 	if (!bk_cursor_done(&c) || m->body.data == NULL)

@@ -21,7 +21,8 @@ load ../../lib/shell/damage
 	export XDG_STATE_HOME=$dir/new
 	bk-ledger restore -n saved
 	[ ! -e new ]
-	bk-ledger restore saved
+	run -0 bk-ledger restore saved
+	[[ $output = *'message ids'* ]]
 	seq 101 200 >>file
 	bk-add --resume app file
 	bk-read app | cmp - file

@@ -235,6 +235,30 @@ test_create_region(void)
 }
 
 static void
+test_restored_region(void)
+{
+	struct bk_region first, second;
+	struct fixture f;
+
+	tap_case("a region that is created after a restore gets a restore id");
+	fixture_init(&f);
+	is_int(bk_region_open(&f.tree, &home, &first), BK_OK,
+	    "create a region");
+	is_int(first.restore_id, 0, "a new cluster has no restore id");
+	fixture_fini(&f);
+	fixture_init(&f);
+	mem_put(f.store, "/ledgers-bk/restored", "");
+	is_int(bk_region_open(&f.tree, &home, &first), BK_OK,
+	    "create it after a restore");
+	ok(first.restore_id != 0, "it has a restore id");
+	is_int(bk_region_open(&f.tree, &home, &second), BK_OK, "open it again");
+	is_int(second.restore_id, first.restore_id, "the id stays");
+	bk_region_mark_restored(&second);
+	ok(second.restore_id != first.restore_id, "another restore changes it");
+	fixture_fini(&f);
+}
+
+static void
 test_hub_codec(void)
 {
 	static const char text[] =
@@ -335,6 +359,7 @@ main(void)
 	test_largest_shard();
 	test_region_codec();
 	test_create_region();
+	test_restored_region();
 	test_hub_codec();
 	test_hub_list();
 	return (tap_done());

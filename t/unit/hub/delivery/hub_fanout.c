@@ -222,13 +222,16 @@ test_stalled_neighbour(void)
 	    (int)alone, (int)beside);
 }
 
+#define RESTORE_ID UINT64_C(0xfedcba987654)
+
 static bool
 same_message(const struct bk_hub_message *a, const struct bk_hub_message *b)
 {
 	return (bk_bytes_equal(a->body, b->body) &&
 	    bk_bytes_equal(a->region, b->region) && a->has_id == b->has_id &&
 	    a->id == b->id && bk_bytes_equal(a->vector, b->vector) &&
-	    bk_bytes_equal(a->header, b->header) && a->time_ms == b->time_ms);
+	    bk_bytes_equal(a->header, b->header) && a->time_ms == b->time_ms &&
+	    a->restore_id == b->restore_id);
 }
 
 /* Return whether the batch decoder and bk_hub_message_decode() agree on the
@@ -247,12 +250,13 @@ decoders_agree(const uint8_t *element)
 }
 
 static void
-test_decoders(void)
+test_decoders(uint64_t restore_id)
 {
 	const struct bk_hub_message m = {.body = rig_text("body"),
 	    .region = rig_text("here"),
 	    .has_id = true,
 	    .id = 300,
+	    .restore_id = restore_id,
 	    .time_ms = INT64_C(1798252789000)};
 	struct bk_buf good = {0};
 	uint8_t bytes[64] = {0};
@@ -260,7 +264,9 @@ test_decoders(void)
 	size_t len;
 	int wrong = 0;
 
-	tap_case("the fast decoders agree with the general ones");
+	tap_case(restore_id == 0 ?
+		"the fast decoders agree with the general ones" :
+		"the fast decoders agree on a restore id");
 	for (v = UINT64_MAX; v > 0; v >>= 1) {
 		len = bk_varint_put(bytes, v);
 		for (size_t size = 0; size < 12; size++)
@@ -275,6 +281,7 @@ test_decoders(void)
 	is_int(wrong, 0, "varints of every length are decoded or rejected");
 	(void)bk_hub_message_put(&m, &good);
 	len = bk_buf_len(&good);
+	is_int(bk_hub_message_size(&m), len, "the size of a message is known");
 	for (size_t at = 0; at <= len; at++)
 		for (size_t byte = 0; byte < (at == 0 ? len : 256); byte++) {
 			bytes[0] = (uint8_t)len;
@@ -316,10 +323,12 @@ checked_run(struct bk_bytes bytes)
 
 /* Fill `batch` with six messages whose ids start at `id`. */
 static struct bk_bytes
-six_messages(struct bk_buf *batch, const char *region, uint64_t id)
+six_messages(struct bk_buf *batch, const char *region, uint64_t id,
+    uint64_t restore_id)
 {
 	struct bk_hub_message m = {.region = rig_text(region),
 	    .has_id = true,
+	    .restore_id = restore_id,
 	    .time_ms = INT64_C(1798252789000)};
 	struct bk_buf one = {0};
 
@@ -336,20 +345,24 @@ six_messages(struct bk_buf *batch, const char *region, uint64_t id)
 }
 
 static void
-test_runs(void)
+test_runs(uint64_t restore_id)
 {
 	struct bk_buf batch = {0};
 	struct bk_bytes all;
 	int wrong = 0;
 
-	tap_case("a run of a batch agrees with its single messages");
-	is_int(checked_run(six_messages(&batch, "r", 1)), 6,
+	tap_case(restore_id == 0 ?
+		"a run of a batch agrees with its single messages" :
+		"messages with a restore id form runs too");
+	is_int(checked_run(six_messages(&batch, "r", 1, restore_id)), 6,
 	    "similar messages form one run");
-	is_int(checked_run(six_messages(&batch, "abc", 254)), 2,
+	is_int(checked_run(six_messages(&batch, "abc", 254, restore_id)), 2,
 	    "a run ends before an id that is a multiple of 128");
-	is_int(checked_run(six_messages(&batch, "r", UINT64_C(1) << 60)), 1,
-	    "a message with a very long id is a run of its own");
-	all = six_messages(&batch, "a long region name", 70000);
+	is_int(checked_run(
+		   six_messages(&batch, "r", UINT64_C(1) << 60, restore_id)),
+	    restore_id == 0 ? 6 : 1,
+	    "a very long id together with a restore id ends a run");
+	all = six_messages(&batch, "a long region name", 70000, restore_id);
 	is_int(checked_run(all), 6, "a long region name does not end a run");
 	for (size_t at = 0; at < all.len; at++) {
 		wrong += checked_run((struct bk_bytes){all.data, at}) == -1;
@@ -365,8 +378,10 @@ test_runs(void)
 int
 main(void)
 {
-	test_decoders();
-	test_runs();
+	test_decoders(0);
+	test_decoders(RESTORE_ID);
+	test_runs(0);
+	test_runs(RESTORE_ID);
 	test_batches();
 	test_credit();
 	test_deep_backlog();

@@ -59,7 +59,8 @@ put_request(struct bk_buf *plain, struct bk_buf *packed)
 	struct bk_hub_message m = {.has_id = true,
 	    .region = any_bytes(12),
 	    .vector = below(4) == 0 ? any_vector() : any_bytes(0),
-	    .time_ms = r.time_ms};
+	    .time_ms = r.time_ms,
+	    .restore_id = below(4) == 0 ? any_number() : 0};
 	struct message_template t = {.left = 0};
 	struct message_run run = {.n = 0};
 	size_t count = 0;

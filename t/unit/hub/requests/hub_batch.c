@@ -200,6 +200,7 @@ encoders_agree(size_t len, uint64_t number, unsigned fields)
 	    .vector = {body, fields & 2 ? 125 : 0},
 	    .header = fields & 4 ? rig_text("header") : none,
 	    .time_ms = fields & 8 ? (int64_t)number : 0,
+	    .restore_id = fields & 16 ? number : 0,
 	};
 	struct record r = {.type = REC_MSG,
 	    .topic = (uint32_t)number / 2,
@@ -230,7 +231,7 @@ test_encoder(void)
 	tap_case("the fast encoder writes the same records as the general one");
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++)
 		for (int bits = 0; bits < 64; bits++)
-			for (unsigned fields = 0; fields < 16; fields++)
+			for (unsigned fields = 0; fields < 32; fields++)
 				wrong += !encoders_agree(sizes[i],
 				    UINT64_MAX >> bits, fields);
 	is_int(wrong, 0, "all sizes, numbers and optional fields agree");
