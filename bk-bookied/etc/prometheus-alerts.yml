@@ -47,6 +47,20 @@ groups:
             The ledgers have not been repaired for 30 minutes. Check that repair
             is enabled and running with bk-ledger replicate --status.
 
+      # Change 2 to the number of days that may pass without a good backup. With abs(),
+      # a backup that a wrong clock has dated far in the future cannot silence the alert.
+      - alert: BackupTooOld
+        expr: abs(time() - bk_cluster_last_backup_timestamp_seconds) > 2 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last good backup is dated {{ $value | humanizeDuration }} from the present"
+          description: >-
+            See the messages of bk-ledger backup, and the date in bk-ledger
+            status. If the cluster needs no more backups, run
+            bk-ledger cluster dismiss backup.
+
       - alert: BookieReadOnly
         expr: bk_bookie_readonly == 1
         for: 10m

@@ -8,6 +8,7 @@
 #include "bk-ledger/backup/snapshot.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/last_backup.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/releases.h"
 
@@ -151,6 +152,7 @@ run_steps(struct backup *b)
 	    (status = write_manifest(b, path)) != BK_OK)
 		return (status);
 	bk_log(BK_LOG_INFO, "%s: %s is complete", c->dir->path, path);
+	last_backup_record(&c->s->tree);
 	return (file_inventory_prune(&c->inventory,
 	    total > keep ? total - keep : 0, NULL, NULL));
 }

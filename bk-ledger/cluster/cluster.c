@@ -5,7 +5,8 @@
  * cluster-wide setting, and "destroy" deletes its metadata. "restored" skips
  * the ledger ids that may have been issued since a backup was taken, and
  * "protect" restricts the ZooKeeper nodes to given credentials. "moved" retires
- * an embedded store after a move to ZooKeeper, and "dismiss" forgets dead shippers.
+ * an embedded store after a move to ZooKeeper, and "dismiss" forgets dead shippers
+ * or the last backup.
  */
 #include "bk-ledger/cluster/credentials.h"
 #include "bk-ledger/cluster/destroy.h"
@@ -313,7 +314,7 @@ command_cluster(int argc, char **argv)
 	    !moves && !dismisses && !upgrades)
 		bk_usage(
 		    "invalid operands; expected none, init, upgrade, credentials DIR, protect, set "
-		    "lost-delay=TIME, restored, moved URI, dismiss HOST or destroy");
+		    "lost-delay=TIME, restored, moved URI, dismiss HOST, dismiss backup or destroy");
 	if (ends != (opt.id != NULL))
 		bk_usage("destroy and --id ID must be used together");
 	if (i < argc)
@@ -336,7 +337,7 @@ command_cluster(int argc, char **argv)
 	else if (moves)
 		status = moved_retire_store(s, argv[i + 1], opt.dry_run);
 	else if (dismisses)
-		status = dismiss_shippers(s, argv[i + 1], opt.dry_run);
+		status = dismiss_record(s, argv[i + 1], opt.dry_run);
 	else if (upgrades)
 		status = releases_upgrade(s, opt.yes, opt.dry_run);
 	else if (restores)

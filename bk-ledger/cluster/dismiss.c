@@ -1,15 +1,34 @@
-/* dismiss.c - forgets the shippers that will not return. */
+/* dismiss.c - forgets the shippers that will not return, or the last backup. */
 #include "bk-ledger/cluster/dismiss.h"
 
 #include "bk-ledger/common/dead_shippers.h"
+#include "bk-ledger/common/last_backup.h"
 
 #include "base/log/log.h"
 #include "base/text/printable.h"
 
 #include <sysexits.h>
 
+static int
+dismiss_backup(const struct bk_tree *tree, bool dry_run)
+{
+	int64_t time_ms;
+	enum bk_status status = last_backup_read(tree, &time_ms);
+
+	if (status == BK_OK && time_ms == LAST_BACKUP_NONE) {
+		bk_log(BK_LOG_ERROR, "the cluster has no record of a backup");
+		return (EX_NOINPUT);
+	}
+	if (status == BK_OK && !dry_run)
+		status = last_backup_forget(tree);
+	if (status != BK_OK)
+		return (bk_runtime_fail(status, "cannot dismiss the backup"));
+	(void)puts("backup");
+	return (EX_OK);
+}
+
 int
-dismiss_shippers(struct bk_runtime *s, const char *which, bool dry_run)
+dismiss_record(struct bk_runtime *s, const char *which, bool dry_run)
 {
 	struct shipper_list list;
 	enum bk_status status = shipper_list_read(s, &list);
@@ -31,6 +50,9 @@ dismiss_shippers(struct bk_runtime *s, const char *which, bool dry_run)
 	shipper_list_fini(&list);
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "cannot dismiss %s", which));
+	/* Dismissing a host that is called "backup" must not silence the backup alert. */
+	if (!found && strcmp(which, "backup") == 0)
+		return (dismiss_backup(&s->tree, dry_run));
 	if (!found)
 		bk_log(BK_LOG_ERROR,
 		    "%s: no dead shipper has this host or name; 'bk-ledger status' "

@@ -4,8 +4,9 @@
 
 #include "connect/runtime.h"
 
-/* Delete the records of the shippers that have this host or name and do not run. Print
- * their names, and return an exit status. */
-int dismiss_shippers(struct bk_runtime *s, const char *which, bool dry_run);
+/* Delete the records of the shippers that have this host or name and do not run. If there
+ * are none and `which` is "backup", delete the record of the last backup. Print the name
+ * of each record, and return an exit status. */
+int dismiss_record(struct bk_runtime *s, const char *which, bool dry_run);
 
 #endif

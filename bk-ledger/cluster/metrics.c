@@ -8,6 +8,7 @@
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/dead_shippers.h"
+#include "bk-ledger/common/last_backup.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 
@@ -33,6 +34,7 @@ struct cluster {
 	struct bookie_list bookies;
 	struct shipper_list shippers;
 	size_t ledgers, marked;
+	int64_t last_backup_ms;
 };
 
 /* Emit a gauge with one sample per bookie. Negative values are omitted. */
@@ -129,6 +131,10 @@ put_metrics(void *arg, struct bk_metrics *m)
 	    "Total size of the bookie's data disks.", size_bytes);
 	put_speed(m, l);
 	put_shippers(m, &c->shippers);
+	if (c->last_backup_ms != LAST_BACKUP_NONE)
+		bk_metrics_gauge(m, "last_backup_timestamp_seconds",
+		    "Time of the last good backup, in seconds since 1970.",
+		    (uint64_t)c->last_backup_ms / 1000);
 	bk_metrics_gauge(m, "ledgers", "Number of ledgers in the cluster.",
 	    c->ledgers);
 	bk_metrics_gauge(m, "underreplicated_ledgers",
@@ -164,6 +170,8 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 		status = bookie_speed_measure(s->env, &c.bookies);
 	if (status == BK_OK)
 		status = shipper_list_find_dead(s, &c.shippers);
+	if (status == BK_OK)
+		status = last_backup_read(&s->tree, &c.last_backup_ms);
 	if (status == BK_OK &&
 	    (status = ledger_list_all(s, &ids, &c.ledgers)) == BK_OK) {
 		free(ids);

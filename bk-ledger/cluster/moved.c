@@ -1,6 +1,7 @@
 /* moved.c - verifies a move to ZooKeeper, and retires the embedded store. */
 #include "bk-ledger/cluster/moved.h"
 
+#include "bk-ledger/common/last_backup.h"
 #include "bk-ledger/common/ledger.h"
 
 #include "base/log/log.h"
@@ -78,8 +79,9 @@ find_logs(struct bk_runtime *old, struct bk_runtime *new, char what[WHAT_SIZE])
 	return (status);
 }
 
+/* Check the copy, and add the one record that a dump omits but a move must keep. */
 static int
-check_copy(struct bk_runtime *s, const char *uri)
+complete_copy(struct bk_runtime *s, const char *uri, bool dry_run)
 {
 	static find_fn *const steps[] = {find_identity, find_ledgers,
 	    find_logs};
@@ -94,6 +96,8 @@ check_copy(struct bk_runtime *s, const char *uri)
 	for (size_t i = 0;
 	     status == BK_OK && i < sizeof(steps) / sizeof(*steps); i++)
 		status = steps[i](s, new, what);
+	if (status == BK_OK && !dry_run)
+		last_backup_move(&s->tree, &new->tree);
 	bk_runtime_close(new);
 	if (status != BK_ENONODE)
 		return (status == BK_OK ?
@@ -123,7 +127,7 @@ moved_retire_store(struct bk_runtime *s, const char *uri, bool dry_run)
 		    bk_registry_at(s->registry, 0)->id);
 		return (EX_NOPERM);
 	}
-	if ((code = check_copy(s, uri)) != EX_OK || dry_run)
+	if ((code = complete_copy(s, uri, dry_run)) != EX_OK || dry_run)
 		return (code);
 	if (bk_lmdb_mark_moved(dir, uri) == 0)
 		return (EX_OK);

@@ -56,6 +56,9 @@ enum bk_status check_expiry(struct survey *v);
 /* Set `oldest_release`, and warn about servers that are older (release_check.c). */
 enum bk_status check_releases(struct survey *v);
 
+/* Show the time of the last good backup, if there is one (backup_check.c). */
+enum bk_status check_backup(struct survey *v);
+
 /* Note a very large number of ledgers (ledger_count_check.c). */
 void check_ledger_count(const struct survey *v);
 

@@ -26,7 +26,7 @@
 #define FIXES 3
 
 static const char *const names[HEALTH_CHECKS] = {"metadata", "bookies", "disk",
-    "replicas", "repair", "collection", "hubs", "shippers"};
+    "replicas", "repair", "collection", "hubs", "shippers", "backup"};
 
 struct finding {
 	bool is_known, has_problem, has_warning;
@@ -292,14 +292,14 @@ health_fix_append(struct health *h, const char *syntax, const char *word)
 		put_word(&p->command[p->nfixes - 1], word);
 }
 
-/* Return the number of checks to print. */
-static int
-count_checks(const struct health *h)
+static bool
+is_printed(const struct health *h, int check)
 {
-	const struct finding *f = &h->findings[HEALTH_SHIPPERS];
+	const struct finding *f = &h->findings[check];
 
-	return (
-	    f->has_problem || f->has_warning ? HEALTH_CHECKS : HEALTH_SHIPPERS);
+	if (check == HEALTH_SHIPPERS)
+		return (f->has_problem || f->has_warning);
+	return (check != HEALTH_BACKUP || bk_buf_len(&f->summary) > 0);
 }
 
 static const char *
@@ -369,9 +369,10 @@ choose_problems(struct health *h)
 {
 	size_t used = 0, omitted = h->nproblems;
 
-	for (int i = 0; i < count_checks(h); i++)
-		used +=
-		    lines_of(STATE_WIDTH + bk_buf_len(&h->findings[i].summary));
+	for (int i = 0; i < HEALTH_CHECKS; i++)
+		if (is_printed(h, i))
+			used += lines_of(
+			    STATE_WIDTH + bk_buf_len(&h->findings[i].summary));
 	for (int pass = 0; pass < 2; pass++)
 		for (size_t i = 0; i < h->nproblems; i++) {
 			struct problem *p = &h->problems[i];
@@ -410,7 +411,9 @@ print_text(struct health *h)
 {
 	size_t omitted = choose_problems(h);
 
-	for (int i = 0; i < count_checks(h); i++) {
+	for (int i = 0; i < HEALTH_CHECKS; i++) {
+		if (!is_printed(h, i))
+			continue;
 		print_column(h, names[i], LABEL_WIDTH);
 		print_column(h, state_of(&h->findings[i]), STATE_WIDTH);
 		print_buf(&h->findings[i].summary);
@@ -463,9 +466,11 @@ print_json(const struct health *h)
 	struct bk_json j = bk_json_begin(&out);
 
 	bk_json_bool(&j, "healthy", !health_has_problem(h));
-	for (int i = 0; i < count_checks(h); i++) {
+	for (int i = 0; i < HEALTH_CHECKS; i++) {
 		const struct finding *f = &h->findings[i];
 
+		if (!is_printed(h, i))
+			continue;
 		bk_json_open(&j, names[i], '{');
 		bk_json_text(&j, "state", state_of(f));
 		bk_json_text_or_null(&j, "summary",

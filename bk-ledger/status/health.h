@@ -21,6 +21,7 @@ enum health_check {
 	HEALTH_COLLECTION,
 	HEALTH_HUBS,
 	HEALTH_SHIPPERS, /* This check is printed only if it has a finding. */
+	HEALTH_BACKUP,   /* This check is printed only if it has a summary. */
 	HEALTH_CHECKS
 };
 

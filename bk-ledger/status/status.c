@@ -123,13 +123,19 @@ read_needs(void *arg)
 	    &v->need));
 }
 
+static enum bk_status
+read_backup(void *survey)
+{
+	return (check_backup(survey));
+}
+
 /* Read the cluster state that several checks share into `v`. */
 static enum bk_status
 read_cluster(struct survey *v)
 {
 	const struct bk_step steps[] = {{read_bookies, v}, {read_ledgers, v},
-	    {read_needs, v}};
-	enum bk_status status = bk_run_together(v->runtime->env, steps, 3);
+	    {read_needs, v}, {read_backup, v}};
+	enum bk_status status = bk_run_together(v->runtime->env, steps, 4);
 
 	if (status != BK_OK)
 		return (status);
@@ -286,7 +292,7 @@ check_all(struct health *h)
 	if (status == BK_ENONODE && bk_common.cluster == NULL) {
 		health_summary(h, HEALTH_METADATA,
 		    "no cluster is configured, and nothing is stored yet");
-		for (int i = HEALTH_BOOKIES; i < HEALTH_CHECKS; i++)
+		for (int i = HEALTH_BOOKIES; i <= HEALTH_HUBS; i++)
 			health_summary(h, (enum health_check)i, "not used");
 		return;
 	}

@@ -57,6 +57,7 @@ is_ready() {
 
 @test "every metric passes promtool and is documented in bk-metrics(7)" {
 	start_cluster
+	bk-ledger backup saved
 	kill -USR2 "${pid[b2]}"
 	wait_until 60 grep -q read-only b2.log
 	start_late_shipper
@@ -199,6 +200,31 @@ is_up() {
 	    .labels.instance != \"${http[$1]}\")"
 }
 
+@test "the backup alert fires after two days, or if the backup is dated far ahead" {
+	local metric=bk_cluster_last_backup_timestamp_seconds
+	# The test's clock starts at 0, so one backup is dated now and one a year ahead.
+	cat >test.yml <<-END
+		rule_files: [$top/bk-bookied/etc/prometheus-alerts.yml]
+		tests:
+		- interval: 5m
+		  input_series:
+		  - {series: '$metric{instance="now"}', values: 0x600}
+		  - {series: '$metric{instance="ahead"}', values: 31536000x600}
+		  - {series: 'bk_cluster_ledgers{instance="never"}', values: 1x600}
+		  promql_expr_test:
+		  - expr: count by (instance) (ALERTS{alertname="BackupTooOld"})
+		    eval_time: 47h
+		    exp_samples: [{labels: '{instance="ahead"}', value: 1}]
+		  - expr: count by (instance) (ALERTS{alertname="BackupTooOld", alertstate="firing"})
+		    eval_time: 49h
+		    exp_samples:
+		    - {labels: '{instance="ahead"}', value: 1}
+		    - {labels: '{instance="now"}', value: 1}
+		evaluation_interval: 5m
+	END
+	promtool test rules test.yml
+}
+
 @test "every dashboard query returns data, and alerts fire when a bookie is killed" {
 	local query
 	start_cluster
@@ -210,6 +236,7 @@ is_up() {
 	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-add -F -T app app.txt
 	wait_until 60 test -s dead.out
 	stop dead KILL
+	with_clock -3d bk-ledger backup saved
 	start_prometheus
 	jq -r '.panels[].targets[].expr' "$top"/*/etc/grafana-dashboard.json |
 	    sed 's/\$__rate_interval/10s/g; s/\$instance/.+/g' >queries
@@ -223,6 +250,7 @@ is_up() {
 	wait_until 60 fires BookieDown "${http[b1]}"
 	wait_until 60 is_up b2
 	wait_until 60 fires BookiesTooFew
+	wait_until 60 fires BackupTooOld "${http[cluster]}"
 	wait_until 60 fires RegionCutOff
 	wait_until 60 fires ShipperDead "${http[cluster]}"
 	wait_until 60 fires ShipperLate "${http[add]}"

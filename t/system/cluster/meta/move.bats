@@ -39,6 +39,8 @@ setup() {
 }
 
 @test "logs and positions survive the move, and the old store is refused" {
+	bk-ledger backup saved
+	bk-ledger metrics | grep ^bk_cluster_last_backup >last-backup
 	stop_local_bookies
 	display bk-operate.7 "$title" | sed "s,zk://.*,$new," >script
 	bash -e -o pipefail script
@@ -50,6 +52,7 @@ setup() {
 	done
 	export BK_CLUSTER=$new
 	start_moved_bookies
+	bk-ledger metrics | grep ^bk_cluster_last_backup | cmp - last-backup
 	seq 101 200 >>input
 	bk-add --resume app input
 	bk-read app | cmp - input

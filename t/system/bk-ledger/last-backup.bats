@@ -1,0 +1,136 @@
+#!/usr/bin/env bats
+# "bk-ledger status", the metrics and the alert watch the time of the last good backup.
+# stores: local zk
+# files: in memory
+
+load ../../lib/shell/common
+load ../../lib/shell/backup
+load ../../lib/shell/damage
+
+metric=bk_cluster_last_backup_timestamp_seconds
+
+setup() {
+	enter_own_folder
+	single_copy_cluster
+	bk-add -m one log
+}
+
+recorded_time() {
+	bk-ledger metrics "$@" | sed -n "s/^$metric //p"
+}
+
+# Sets $output to the report, which must be healthy. Callers repeat this, because a bookie
+# may respond too late on a busy machine.
+status_succeeds() {
+	output=$(bk-ledger status)
+}
+
+start_repair() {
+	[ "$store" = local ] || start repair bk-ledger replicate --follow
+}
+
+@test "the time of the last good backup is shown until it is dismissed" {
+	local began=$EPOCHSECONDS time
+	start_repair
+	wait_until 60 status_succeeds
+	[[ $output != *$'\nbackup'* ]]
+	bk-ledger status -J | jq -e 'has("backup") | not'
+	[ -z "$(recorded_time)" ]
+	run -66 bk-ledger cluster dismiss backup
+
+	prints_nothing bk-ledger backup saved
+	time=$(recorded_time)
+	((time >= began && time <= EPOCHSECONDS))
+	wait_until 60 status_succeeds
+	[[ $output = *$'\nbackup\tok\tlast good backup at '"$(date -Iseconds -d "@$time")" ]]
+	bk-ledger status -J |
+	    jq -e "(.backup.time_ms / 1000 | floor) == $time and (has(\"shippers\") | not)"
+	printf 'GET /metrics HTTP/1.0\r\n\r\n' | bk-ledger metrics --http | grep -x "$metric $time"
+
+	[ "$(bk-ledger cluster -n dismiss backup)" = backup ]
+	[ "$(recorded_time)" = "$time" ]
+	[ "$(bk-ledger cluster dismiss backup)" = backup ]
+	[ -z "$(recorded_time)" ]
+	bk-ledger status -J | jq -e 'has("backup") | not'
+	bk-ledger restore -n saved
+}
+
+@test "an old or future backup leaves the cluster healthy, and only a good one replaces it" {
+	local time
+	start_repair
+	with_clock +400d bk-ledger backup saved
+	wait_until 60 status_succeeds
+	[[ $output = *$'\nbackup\tunknown\t'*'which is in the future; check the clocks' ]]
+	with_clock -30d bk-ledger backup saved
+	wait_until 60 status_succeeds
+	[[ $output = *$'\nbackup\tok\t'*', 30 day(s) ago' ]]
+	time=$(recorded_time)
+	bk-add -m two log
+	stop b1
+	run -69 bk-ledger backup saved
+	[ "$(recorded_time)" = "$time" ]
+}
+
+@test "a dump and a restored cluster have no record of a backup" {
+	bk-ledger backup saved
+	bk-ledger backup saved
+	bk-ledger dump >metadata
+	bk-ledger cluster init --cluster "local:$dir/loaded"
+	bk-ledger load --cluster "local:$dir/loaded" <metadata
+	[ -z "$(recorded_time --cluster "local:$dir/loaded")" ]
+	replace_cluster 1
+	bk-ledger restore saved
+	[ -z "$(recorded_time)" ]
+}
+
+# bats test_tags=store:zk
+@test "a backup with read-only credentials succeeds, and warns that it is not recorded" {
+	local time
+	(umask 077 && echo bk:secret >auth && echo reader:secret >reader)
+	stop b1
+	bk-ledger cluster protect --auth-file auth --read-only reader
+	start_bookie b1 --auth-file auth
+	run -0 bk-ledger backup --auth-file reader saved
+	[[ $output = *'cannot record the time of the backup'* ]]
+	[ -z "$(recorded_time --auth-file reader)" ]
+	with_clock -3d bk-ledger backup --auth-file auth saved
+	time=$(recorded_time --auth-file reader)
+	run -0 bk-ledger backup --auth-file reader saved
+	[[ $output = *'cannot record the time of the backup'* ]]
+	run -77 bk-ledger cluster dismiss --auth-file reader backup
+	[ "$(recorded_time --auth-file reader)" -eq "$time" ]
+	bk-ledger restore -n saved
+}
+
+# bats test_tags=store:local
+@test "a backup succeeds although the metadata store cannot be written" {
+	run -0 strace -f -qq -o /dev/null -P "$dir/cluster/data.mdb" \
+	    -e inject=pwrite64,pwritev,writev:error=ENOSPC bk-ledger backup saved
+	[[ $output = *'cannot record the time of the backup'* ]]
+	[ -z "$(recorded_time)" ]
+	bk-ledger restore -n saved
+}
+
+@test "a corrupt record counts as an old backup, and the next backup replaces it" {
+	bk-ledger backup saved
+	tree-check "$BK_CLUSTER" corrupt -bk/last-backup
+	start_repair
+	wait_until 60 status_succeeds
+	[[ $output = *$'\nbackup\tunknown\t'*'cannot be read' ]]
+	[ "$(recorded_time)" -eq 0 ]
+	bk-ledger backup saved
+	[ "$(recorded_time)" -gt 0 ]
+}
+
+# bats test_tags=store:local
+@test "dismissing a host that is called backup keeps the record of the backup" {
+	bk-ledger backup saved
+	start add bk-add -vv -F --host backup app "$dir/missing"
+	wait_until 60 grep -q ': registered with' add.log
+	stop add KILL
+	wait_until 60 eval '[[ $(bk-ledger cluster -n dismiss backup) = app@backup:* ]]'
+	bk-ledger cluster dismiss backup
+	[ -n "$(recorded_time)" ]
+	bk-ledger cluster dismiss backup
+	[ -z "$(recorded_time)" ]
+}
