@@ -22,7 +22,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define TOKENS "sSRtiIrhdT"
+#define TOKENS "sSRtiIKrhdT"
 #define JOB_TOKENS "tiITaedNwxshoOnE"
 #define TOPIC_TOKENS "tnlT"
 #define WINDOW 4096 /* initial limit on unacknowledged messages */

@@ -16,9 +16,7 @@ try_start(struct job *j)
 	const struct bk_hub_response d = {.message = j->base.message,
 	    .delivery = j->delivery};
 	struct command_input input = {.topic = topic_name(j->topic),
-	    .region = j->base.message.region,
-	    .header = j->base.message.header,
-	    .id = j->base.message.id,
+	    .message = &j->base.message,
 	    .delivery = d.delivery};
 	struct bk_buf text = {0};
 	int error = ENOMEM;

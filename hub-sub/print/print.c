@@ -1,6 +1,7 @@
 /* print.c - formats a message for output, by a format string or as JSON. */
 #include "hub-sub/print/print.h"
 
+#include "client/worker/job_key.h"
 #include "format/headers.h"
 #include "format/json.h"
 #include "format/print/table.h"
@@ -15,12 +16,24 @@ struct printing {
 	const struct topic *topic;
 	const struct bk_hub_response *delivery;
 	struct bk_buf headers; /* header text for the %h token */
+	struct bk_buf key;
+	bool lacks_key; /* There was no memory for the %K token. */
 };
 
 int64_t
 delivery_count(const struct bk_hub_response *delivery)
 {
 	return (delivery->delivery == 0 ? 1 : (int64_t)delivery->delivery);
+}
+
+/* Build the job key, unless that is done. Return 0, or -1 when out of memory. */
+static int
+make_key(struct printing *p)
+{
+	if (bk_buf_len(&p->key) > 0)
+		return (0);
+	return (
+	    bk_job_key(topic_name(p->topic), &p->delivery->message, &p->key));
 }
 
 static void
@@ -46,6 +59,12 @@ value_of(void *arg, char letter, struct bk_value *v)
 	case 'I':
 		bk_value_int(v,
 		    (int64_t)bk_hub_header_first_id(m->header, m->id));
+		break;
+	case 'K':
+		if (make_key(p) == 0)
+			bk_value_bytes(v, bk_buf_content(&p->key));
+		else
+			p->lacks_key = true;
 		break;
 	case 'r':
 		bk_value_bytes(v, m->region);
@@ -79,7 +98,7 @@ put_ack(const struct topic *t, uint64_t id, struct bk_buf *out)
 static int
 put_members(void *arg, struct bk_buf *out)
 {
-	const struct printing *p = arg;
+	struct printing *p = arg;
 	const struct bk_hub_message *m = &p->delivery->message;
 	int64_t first_id = (int64_t)bk_hub_header_first_id(m->header, 0);
 
@@ -90,7 +109,9 @@ put_members(void *arg, struct bk_buf *out)
 	    bk_json_name(out, "region", m->region) == -1 ||
 	    bk_json_time(out, m->time_ms) == -1)
 		return (-1);
-	if (p->o->ack == ACK_FD && put_ack(p->topic, m->id, out) == -1)
+	if (p->o->ack == ACK_FD &&
+	    (put_ack(p->topic, m->id, out) == -1 || make_key(p) == -1 ||
+		bk_json_name(out, "job_key", bk_buf_content(&p->key)) == -1))
 		return (-1);
 	if (bk_headers_put_members(m->header, out) == -1)
 		return (-1);
@@ -116,7 +137,8 @@ print_fields(const struct options *o, const struct topic *t,
 	printer.members = put_members;
 	r = bk_printer_put(&printer, &p, delivery->message.body, out);
 	bk_buf_fini(&p.headers);
-	return (r);
+	bk_buf_fini(&p.key);
+	return (p.lacks_key ? -1 : r);
 }
 
 int

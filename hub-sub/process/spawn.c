@@ -3,6 +3,7 @@
  */
 #include "hub-sub/process/spawn.h"
 
+#include "client/worker/job_key.h"
 #include "hub-sub/process/reply_file.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
@@ -49,14 +50,18 @@ static int
 put_message(struct bk_buf *out, const struct command_input *e)
 {
 	const struct bk_bytes none = {NULL, 0};
-	struct bk_bytes properties = bk_hub_properties(e->header), name, value;
+	const struct bk_hub_message *m = e->message;
+	struct bk_bytes properties = bk_hub_properties(m->header), name, value;
 	struct bk_cursor map;
 
 	if (put_variable(out, "HUB_TOPIC", none, e->topic) == -1 ||
-	    put_variable(out, "HUB_REGION", none, e->region) == -1 ||
-	    bk_buf_printf(out, "HUB_ID=%" PRIu64 "%c", e->id, '\0') == -1 ||
+	    put_variable(out, "HUB_REGION", none, m->region) == -1 ||
+	    bk_buf_printf(out, "HUB_ID=%" PRIu64 "%c", m->id, '\0') == -1 ||
 	    bk_buf_printf(out, "HUB_FIRST_ID=%" PRIu64 "%c",
-		bk_hub_header_first_id(e->header, e->id), '\0') == -1 ||
+		bk_hub_header_first_id(m->header, m->id), '\0') == -1 ||
+	    bk_buf_printf(out, "HUB_JOB_KEY=") == -1 ||
+	    bk_job_key(e->topic, m, out) == -1 ||
+	    bk_buf_put_u8(out, '\0') == -1 ||
 	    bk_buf_printf(out, "HUB_DELIVERY=%" PRId64 "%c", e->delivery,
 		'\0') == -1)
 		return (-1);

@@ -7,14 +7,14 @@
 
 #include "base/buf.h"
 #include "hub-sub/process/reaper.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <sys/types.h>
 
 struct command_input {
 	struct bk_bytes text;
-	struct bk_bytes topic, region;
-	struct bk_bytes header; /* an encoded MessageHeader */
-	uint64_t id;
+	struct bk_bytes topic;
+	const struct bk_hub_message *message;
 	int64_t delivery;
 };
 

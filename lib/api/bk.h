@@ -96,6 +96,9 @@ struct bk_details {
 	uint64_t tries; /* The number of this delivery or try, from 1. */
 	/* The id that a requeued job had at first; 0 for any other message. */
 	uint64_t first_id;
+	/* For a worker's job, a text that stays the same when the job is requeued or
+	 * becomes a dead letter; NULL for the message of a subscription. */
+	const char *job_key;
 };
 
 /* Consecutive messages of a batch that have the same details. */

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unsafe"
 )
 
 // A Job is one try of a message. Any goroutine may answer it, with one of its methods.
@@ -15,6 +16,7 @@ import (
 // before, or may belong to another worker now. After the time limit, only Finish is accepted.
 type Job struct {
 	Message
+	key       string
 	worker    *Worker
 	receipt   C.uint64_t
 	timeLimit time.Duration // It is 0 if there is none.
@@ -22,12 +24,26 @@ type Job struct {
 }
 
 func newJob(w *Worker, c *C.struct_bk_job) *Job {
-	return &Job{
+	j := &Job{
 		Message:   newMessage(C.GoBytes(c.data, C.int(c.size)), c.id, c.time_ms, c.details),
 		worker:    w,
 		receipt:   c.receipt,
 		timeLimit: time.Duration(c.time_limit_ms) * time.Millisecond,
 	}
+	// The headers follow the struct, so their address shows whether libbk has this member.
+	if uintptr(unsafe.Pointer(c.details.headers)) > uintptr(unsafe.Pointer(&c.details.job_key)) {
+		j.key = C.GoString(c.details.job_key)
+	}
+	return j
+}
+
+// Key identifies the job, even after it is requeued or has become a dead letter. It panics
+// with libbk 0.5.0 or older, because an empty key would make all jobs look like repeats.
+func (j *Job) Key() string {
+	if j.key == "" && j.worker != nil {
+		panic("bk: the key of a job needs a libbk newer than 0.5.0")
+	}
+	return j.key
 }
 
 func (j *Job) answer(call func(*C.struct_bk_worker) C.int) error {

@@ -88,7 +88,8 @@ details_of(struct bk_inbox *in, const struct bk_hub_response *delivery)
 		    -1) ||
 	    BK_ARRAY_RESERVE(all->blocks, all->capacity, all->count + 1) ==
 		-1 ||
-	    (d = bk_api_details_new(delivery->topic, m, tries, &size)) == NULL)
+	    (d = bk_api_details_new(delivery->topic, m,
+		 (struct bk_bytes){NULL, 0}, tries, &size)) == NULL)
 		return (NULL);
 	all->blocks[all->count++] = d;
 	all->bytes += size;

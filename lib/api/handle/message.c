@@ -122,7 +122,7 @@ copy_text(char **at, struct bk_bytes text)
 
 struct bk_details *
 bk_api_details_new(struct bk_bytes topic, const struct bk_hub_message *m,
-    uint64_t tries, size_t *size)
+    struct bk_bytes job_key, uint64_t tries, size_t *size)
 {
 	struct bk_bytes map = bk_hub_properties(m->header), name, value;
 	struct bk_details *d;
@@ -131,6 +131,8 @@ bk_api_details_new(struct bk_bytes topic, const struct bk_hub_message *m,
 	size_t count = 0, total = sizeof(*d) + topic.len + m->region.len + 2;
 	char *at;
 
+	if (job_key.len > 0)
+		total += job_key.len + 1;
 	bk_cursor_init(&c, map.data, map.len);
 	for (; bk_hub_map_next(&c, &name, &value); count++)
 		total += sizeof(*h) + name.len + value.len + 2;
@@ -144,6 +146,8 @@ bk_api_details_new(struct bk_bytes topic, const struct bk_hub_message *m,
 	    .first_id = bk_hub_header_first_id(m->header, 0)};
 	d->topic = copy_text(&at, topic);
 	d->region = copy_text(&at, m->region);
+	if (job_key.len > 0)
+		d->job_key = copy_text(&at, job_key);
 	bk_cursor_init(&c, map.data, map.len);
 	for (; bk_hub_map_next(&c, &name, &value); h++) {
 		h->name = copy_text(&at, name);

@@ -21,9 +21,10 @@ int bk_api_envelope_encode(const struct bk_message *m, struct bk_buf *space,
 size_t bk_api_envelope_decode(const uint8_t *envelope, struct bk_hub_due *due,
     struct bk_bytes *header);
 
-/* Copy the details of a message into one block for free(), or return NULL. *size gets
- * the size of the block, unless `size` is NULL. */
+/* Copy the details of a message into one block for free(), or return NULL. `job_key` may be
+ * empty. *size gets the size of the block, unless `size` is NULL. */
 struct bk_details *bk_api_details_new(struct bk_bytes topic,
-    const struct bk_hub_message *m, uint64_t tries, size_t *size);
+    const struct bk_hub_message *m, struct bk_bytes job_key, uint64_t tries,
+    size_t *size);
 
 #endif

@@ -2,6 +2,7 @@
 #include "api/worker/worker_impl.h"
 
 #include "client/hub/hub_encrypt.h"
+#include "client/worker/job_key.h"
 #include "config/keys/keyring_file.h"
 
 #include <inttypes.h>
@@ -77,10 +78,14 @@ new_job(struct bk_job_source *source, const struct bk_hub_response *delivery,
 {
 	struct bk_worker *w = source->worker;
 	struct bk_bytes topic = bk_text_bytes(source->name);
-	struct bk_details *details =
-	    bk_api_details_new(topic, m, (uint64_t)delivery->tries + 1, NULL);
+	struct bk_details *details = NULL;
+	struct bk_buf key = {0};
 	struct bk_api_job *j = malloc(sizeof(*j) + bk_job_content_size(m));
 
+	if (bk_job_key(topic, m, &key) == 0)
+		details = bk_api_details_new(topic, m, bk_buf_content(&key),
+		    (uint64_t)delivery->tries + 1, NULL);
+	bk_buf_fini(&key);
 	if (details == NULL || j == NULL) {
 		free(details);
 		free(j);

@@ -6,14 +6,16 @@
 #include "client/hub/hub_patterns.h"
 #include "client/worker/retry_rule.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-/* The most bytes that the headers below add to a message. */
-#define ORIGIN_MAX \
-	(2 * BK_TOPIC_MAX + BK_SUBSCRIBER_MAX + BK_DEAD_REASON_MAX + 192)
+/* The most bytes that a move adds to the headers, if no value exceeds BK_TOPIC_MAX. */
+#define ORIGIN_MAX (NKEYS * BK_TOPIC_MAX + 512)
+/* This header counts the lost ones. It is not in `keys`, so a requeued job keeps it. */
+#define LOST_HEADERS "dead-lost-headers"
 #define ID_DIGITS_MAX 18 /* any such number fits into an int64_t */
 /* A dead letter is moved this often at once. It then waits before each move, for a time
  * that doubles from REST_FIRST to REST_MAX. */
@@ -297,51 +299,93 @@ needs_stored_in(const struct bk_dead_letters *d, const struct bk_hub_message *m,
 	    bk_bytes_equal(origin, bk_text_bytes(d->topic)));
 }
 
-/* Encode the header of a dead letter. It has the message's properties, unless they
- * might make it too large, and each of `keys` once. A message that was a dead
- * letter before keeps its origin. With --seal, the header also marks the body as
- * encrypted. */
+/* Append the message's own properties to `map`, except for those that would make it
+ * longer than `max`. These are counted in *lost. */
 static int
-encode_header(const struct bk_dead_letters *d, struct bk_bytes source,
-    const struct bk_hub_message *m, const char *reason, struct bk_buf *header)
+put_properties(const struct bk_hub_message *m, size_t max, struct bk_buf *map,
+    size_t *lost)
 {
 	struct bk_bytes properties = bk_hub_properties(m->header), key, value;
-	struct bk_bytes values[NKEYS] = {source, {NULL, 0},
-	    bk_text_bytes(d->subscriber != NULL ? d->subscriber : ""),
-	    bk_text_bytes(reason)};
-	bool fits = properties.len + ORIGIN_MAX <= BK_HUB_HEADER_MAX;
-	struct bk_buf map = {0};
 	struct bk_cursor c;
+
+	bk_cursor_init(&c, properties.data, properties.len);
+	while (bk_hub_map_next(&c, &key, &value)) {
+		if (key_index(key) != NKEYS)
+			continue;
+		if (bk_buf_len(map) + key.len + value.len > max)
+			(*lost)++;
+		else if (bk_hub_map_put(map, key, value) == -1)
+			return (-1);
+	}
+	return (0);
+}
+
+/* Append each of `keys` to `map` once. A message that was a dead letter before keeps its
+ * origin, except for values that are longer than `max`. These are counted in *lost. */
+static int
+put_origin(const struct bk_dead_letters *d, const struct bk_dead_job *j,
+    size_t max, struct bk_buf *map, size_t *lost)
+{
+	const struct bk_hub_message *m = j->message;
+	struct bk_bytes value,
+	    values[NKEYS] = {j->source, {NULL, 0},
+		bk_text_bytes(d->subscriber != NULL ? d->subscriber : ""),
+		bk_text_bytes(j->reason)};
 	char id[24];
-	int r = 0;
 
 	(void)snprintf(id, sizeof(id), "%" PRIu64,
 	    bk_hub_header_first_id(m->header, m->id));
 	values[DEAD_ID] = bk_text_bytes(id);
-	bk_cursor_init(&c, properties.data, properties.len);
-	while (r == 0 && fits && bk_hub_map_next(&c, &key, &value))
-		if (key_index(key) == NKEYS)
-			r = bk_hub_map_put(&map, key, value);
-	for (size_t i = 0; r == 0 && i <= DEAD_REASON; i++) {
+	for (size_t i = 0; i <= DEAD_REASON; i++) {
 		/* A letter that was published to its topic again may fail in another
 		 * subscription, to which --requeue must then return it. */
-		if (find_header(m, i, &value) &&
-		    (i != DEAD_SUBSCRIBER ||
-			!bk_bytes_equal(values[DEAD_TOPIC], source)) &&
-		    (fits || value.len <= BK_TOPIC_MAX))
+		bool is_renewed = i == DEAD_SUBSCRIBER &&
+		    bk_bytes_equal(values[DEAD_TOPIC], j->source);
+
+		if (is_renewed || !find_header(m, i, &value))
+			continue;
+		if (value.len <= max)
 			values[i] = value;
-		if (values[i].len > 0)
-			r = bk_hub_map_put(&map, bk_text_bytes(keys[i]),
-			    values[i]);
+		else
+			(*lost)++;
 	}
-	if (r == 0 && needs_stored_in(d, m, values[DEAD_TOPIC]))
-		r = bk_hub_map_put(&map, bk_text_bytes(keys[DEAD_STORED_IN]),
-		    bk_text_bytes(d->topic));
+	if (needs_stored_in(d, m, values[DEAD_TOPIC]))
+		values[DEAD_STORED_IN] = bk_text_bytes(d->topic);
+	for (size_t i = 0; i < NKEYS; i++)
+		if (values[i].len > 0 &&
+		    bk_hub_map_put(map, bk_text_bytes(keys[i]), values[i]) ==
+			-1)
+			return (-1);
+	return (0);
+}
+
+/* Encode the header of a dead letter. With `must_fit`, it omits the properties that
+ * might make it too large, and records their number. With --seal, the header also marks
+ * the body as encrypted. */
+static int
+encode_header(struct bk_dead_move *move, const struct bk_dead_job *j,
+    bool must_fit, struct bk_buf *header)
+{
+	const struct bk_dead_letters *d = move->letters;
+	size_t *lost = &move->lost_headers;
+	struct bk_buf map = {0};
+	char count[24];
+	int r;
+
+	r = put_properties(j->message,
+	    must_fit ? BK_HUB_HEADER_MAX - ORIGIN_MAX : SIZE_MAX, &map, lost);
+	if (r == 0)
+		r = put_origin(d, j, must_fit ? BK_TOPIC_MAX : SIZE_MAX, &map,
+		    lost);
+	(void)snprintf(count, sizeof(count), "%zu", *lost);
+	if (r == 0 && *lost > 0)
+		r = bk_hub_map_put(&map, bk_text_bytes(LOST_HEADERS),
+		    bk_text_bytes(count));
 	if (r == 0)
 		r = bk_hub_header_put(header, bk_buf_content(&map));
 	if (r == 0)
 		r = bk_hub_header_put_moves(header,
-		    bk_hub_header_moves(m->header) + 1);
+		    bk_hub_header_moves(j->message->header) + 1);
 	if (r == 0 && d->keyring != NULL)
 		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);
@@ -352,20 +396,25 @@ encode_header(const struct bk_dead_letters *d, struct bk_bytes source,
 
 /* Return 0, or -1 with errno. */
 static int
-publish(const struct bk_dead_letters *d, struct bk_bytes source,
-    const struct bk_hub_message *m, const char *reason, void *tag)
+publish(struct bk_dead_move *move, const struct bk_dead_job *j)
 {
+	const struct bk_dead_letters *d = move->letters;
 	struct bk_bytes topic = bk_text_bytes(d->topic);
-	struct bk_bytes body = m->body, all;
+	struct bk_bytes body = j->message->body, all;
 	struct bk_buf header = {0};
 	int r;
 
-	r = encode_header(d, source, m, reason, &header);
+	r = encode_header(move, j, false, &header);
+	if (r == 0 && bk_buf_len(&header) > BK_HUB_HEADER_MAX) {
+		header.start = header.end = 0;
+		r = encode_header(move, j, true, &header);
+		assert(bk_buf_len(&header) <= BK_HUB_HEADER_MAX);
+	}
 	all = bk_buf_content(&header);
 	if (r == 0 && d->keyring != NULL)
 		r = bk_hub_encrypt(d->keyring, topic, all, &body);
 	if (r == 0)
-		r = bk_hub_publish(d->hub, topic, body, all, tag);
+		r = bk_hub_publish(d->hub, topic, body, all, move);
 	bk_buf_fini(&header);
 	return (r);
 }
@@ -412,6 +461,13 @@ bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
 	}
 	d->ops->describe(move->job, &j);
 	d->moved++;
+	if (move->lost_headers > 0)
+		bk_log(BK_LOG_ERROR,
+		    "%.*s: message %" PRIu64
+		    ": its dead letter lacks %zu of its headers, "
+		    "because all headers together must not exceed %d bytes",
+		    (int)j.source.len, (const char *)j.source.data,
+		    j.message->id, move->lost_headers, BK_HUB_HEADER_MAX);
 	/* The job of a temporary subscription cannot be requeued. */
 	if (d->subscriber != NULL && id != 0)
 		(void)snprintf(hint, sizeof(hint),
@@ -458,7 +514,7 @@ on_retained(void *arg, enum bk_status status,
 	d->ops->describe(move->job, &j);
 	if (status != BK_OK)
 		fail(move, status, bk_status_text(status));
-	else if (publish(d, j.source, j.message, j.reason, move) == -1)
+	else if (publish(move, &j) == -1)
 		refused(move, errno);
 }
 
@@ -470,7 +526,7 @@ bk_dead_letter_move(struct bk_dead_letters *d, struct bk_dead_move *move,
 {
 	struct bk_dead_job j;
 
-	*move = (struct bk_dead_move){d, job};
+	*move = (struct bk_dead_move){.letters = d, .job = job};
 	d->ops->describe(job, &j);
 	if (stays(d, j.source, j.message))
 		d->ops->done(job);

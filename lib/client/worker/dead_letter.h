@@ -39,6 +39,7 @@ struct bk_dead_letter_ops {
 struct bk_dead_move {
 	struct bk_dead_letters *letters;
 	void *job;
+	size_t lost_headers; /* The dead letter has no space for them. */
 };
 
 /* A consumer's publisher of dead letters. Set the first group, and zero the rest. */

@@ -57,6 +57,7 @@ confirmation without a terminal; use -y to confirm" ]
 		HUB_HEADER_x_y=1
 		HUB_HEADER_z= 2
 		HUB_ID=$id
+		HUB_JOB_KEY=t:$id
 		HUB_REGION=$region
 		HUB_RETRY_FD=$(sed -n 's/^HUB_RETRY_FD=\([3-9]\)$/\1/p' env)
 		HUB_TOPIC=t

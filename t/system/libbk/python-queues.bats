@@ -38,7 +38,7 @@ has_lag() {
 	[ "$(hub-sub -s me -c 1 -o '%s %h' news)" = 'last from=python' ]
 }
 
-@test "a requeued job has its first id in Python" {
+@test "a requeued job has its first id and its key in Python" {
 	local id
 	start_servers
 	hub-sub -s billing -c 0 orders
@@ -48,10 +48,10 @@ has_lag() {
 		import bk
 		with bk.connect().work("orders", "billing", dead_letter="dead") as worker:
 		    job = worker.take()
-		    print(job.id, job.first_id)
+		    print(job.id, job.first_id, job.key)
 		    job.reject()
 		EOF
-		[ "$(<ids)" = "$id 1" ]
+		[ "$(<ids)" = "$id 1 orders:1" ]
 		hub-sub --requeue all dead
 	done
 	seq 2 | hub-pub orders
@@ -62,6 +62,24 @@ has_lag() {
 	print([(item.id, item.first_id) for item in items])
 	EOF
 	[ "$(<ids)" = '[(4, 1), (5, 5), (6, 6)]' ]
+}
+
+@test "a dead letter has the key of its job in bk and bk.aio" {
+	start_servers
+	hub-sub -s billing -c 0 orders
+	seq 2 | hub-pub orders
+	hub-sub -s billing --drain --dead-letter dead orders -- sh -c 'grep 1 || exit 65'
+	timeout 120 "$python" - >keys <<-'EOF'
+	import asyncio
+	import bk.aio
+	async def main():
+	    async with bk.aio.connect() as cluster, cluster.work("dead", "dead-letter") as worker:
+	        print((await worker.take()).key)
+	asyncio.run(main())
+	with bk.connect().work("dead", "dead-letter") as worker:
+	    print(worker.take().key)
+	EOF
+	[ "$(xargs <keys)" = 'orders:2 orders:2' ]
 }
 
 @test "a stale finish in Python names its real cause" {

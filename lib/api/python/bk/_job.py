@@ -13,7 +13,7 @@ from ._failures import is_failed_exit, is_green_timeout
 from ._handle import CLOSED, Handle
 from ._items import RawHeaders, decode_headers, decode_time
 from ._library import check, libbk, quick_finish
-from ._messages import copy_details
+from ._messages import copy_details, copy_job_key
 from ._records import RecordSource, describe
 from ._settings import Duration, duration_ms
 
@@ -63,7 +63,15 @@ class BaseJob(Generic[A]):
         fields = read_job(source) if handle else (0, 0, 0, 0, 0)
         self._receipt, self.id, self.time_ms, self._time_limit_ms, details = fields
         self._details, self._first_id = copy_details(handle, details)
+        self._key = copy_job_key(handle, details)
         del self._source
+
+    @property
+    def key(self) -> str:
+        """Identifies the job, even after it is requeued or has become a dead letter."""
+        if self._key is None:
+            raise InvalidError("the key of a job needs a libbk newer than 0.5.0")
+        return self._key.decode()
 
     @property
     def first_id(self) -> int:

@@ -52,6 +52,14 @@ class CDetails(Structure):
                 ("header_count", c_size_t), ("tries", c_uint64), ("first_id", c_uint64))
 
 
+class CKeyedDetails(Structure):
+    """The same struct, with the member that libbk 0.5.0 lacks."""
+
+    _fields_ = (("names", 2 * c_void_p), ("headers", c_size_t),
+                ("header_count", c_size_t), ("numbers", 2 * c_uint64),
+                ("job_key", c_char_p))
+
+
 # A struct bk_item_run has a count, a pointer, a receipt offset and a packed size.
 RUN_SIZE = sizeof(c_size_t) + sizeof(c_void_p) + 2 * sizeof(c_uint64)
 Bytes = POINTER(c_char)
@@ -111,6 +119,13 @@ def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:
     headers = source.headers[:count] if handle else ()
     pairs = [(h.name, h.value[:h.size]) for h in headers if handle]
     return (topic, region, tries, tuple(pairs)), first_id
+
+
+def copy_job_key(handle: c_void_p, address: int) -> bytes | None:
+    """Copy the key from the details of a job, unless libbk is too old to have it."""
+    source, end = CKeyedDetails.from_address(address), address + sizeof(CKeyedDetails)
+    # The headers follow the struct, so their address shows how long it is.
+    return source.job_key if handle and source.headers >= end and handle else None
 
 
 def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:

@@ -55,6 +55,54 @@ keeps_first_id() {
 	keeps_first_id --seal key
 }
 
+# keys SUBSCRIBER TOPIC DEAD STATUS: prints the keys of the waiting jobs, which all fail.
+keys() {
+	sub -s "$1" --drain --max-tries 1 --dead-letter "$3" "$2" -- \
+	    sh -c 'echo "$HUB_JOB_KEY"; exit $0' "$4" 2>log
+}
+
+@test "a job has one key on every path, and its reason is that of its first move" {
+	minimal_region
+	publish_backlog 3
+	sub -s x --skip 1-2 t
+	[ "$(keys x t dead 3)" = t:3 ]
+	[ "$(keys dead-letter dead failed 4)" = t:3 ]
+	[ "$(sub -s dead-letter --list -o %E failed)" = 'exit status 3' ]
+	sub --requeue all failed
+	[ "$(sub -s x --peek -o '%i %K' t)" = '4 t:3' ]
+	[ "$(keys x t dead 5)" = t:3 ]
+	[ "$(letters -o %E)" = 'exit status 5' ]
+	sub -s dead-letter --drain -J dead | hub-pub -J t
+	mkfifo replies
+	# shellcheck disable=SC2094 # the file is a FIFO
+	sub -s x -c 1 -J --ack=fd:5 t 5<>replies | tee job | jq --unbuffered -r .ack >replies
+	[ "$(jq -r .job_key job)" = t:3 ]
+}
+
+@test "keys differ between topics, and are printable whatever the name" {
+	local topics=(a a:1 $'a\n\xff' 'a\x0a\xff') topic
+	minimal_region
+	sub -s x -c 0 "${topics[@]}"
+	for topic in "${topics[@]}"; do hub-pub -m job -H dead-topic=incomplete "$topic"; done
+	sub -s x --drain "${topics[@]}" -- sh -c 'printf "%s\n" "$HUB_JOB_KEY"' | sort >keys
+	printf '%s\n' a:1 a:1:1 'a\x0a\xff:1' 'a\x5cx0a\x5cxff:1' | sort | cmp - keys
+}
+
+@test "a dead letter keeps all headers that fit, and reports the others" {
+	minimal_region
+	sub -s x -c 0 t
+	hub-pub -H "large=$(printf %065300d 0)" -H k=v -m fits t
+	reject_all
+	run -1 grep lacks log
+	hub-pub -H "large=$(printf %065480d 0)" -H k=v -m overflows t
+	reject_all -q
+	grep 't: message 2: its dead letter lacks 1 of its headers' log
+	sub --requeue all dead
+	sub -s x --drain -J t | jq -es 'sort_by(.first_id) | map(.headers) |
+	    (.[0] | .large |= length) == {large: 65300, k: "v"} and
+	    .[1] == {k: "v", "dead-lost-headers": "1"}'
+}
+
 @test "--list shows where and why a letter failed, and a pipe still gets seven columns" {
 	minimal_region
 	publish_backlog 3

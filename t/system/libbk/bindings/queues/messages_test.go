@@ -48,6 +48,7 @@ func TestMessageKeepsFirstID(t *testing.T) {
 		worker := must(c.OpenWorker(forever, topic, "s", bk.WorkOptions{DeadLetter: topic + ".dead"}))
 		job := must(worker.Take(forever))
 		equal(t, []uint64{job.ID, job.FirstID}, []uint64{id, 1})
+		equal(t, job.Key(), topic+":1")
 		expect(t, job.Reject("bad"), nil)
 		expect(t, worker.Close(forever), nil)
 		outputOf("hub-sub", "--requeue", "all", topic+".dead")
