@@ -99,6 +99,21 @@ prints_both_files() {
 	bk-read --match 'web.?*.error.log' | cmp - web/error.log
 }
 
+@test "the worker service of the README sets a bad job aside" {
+	local command
+	export BK_CONFIG=/dev/null XDG_STATE_HOME=$BATS_TEST_TMPDIR/state
+	cd "$BATS_TEST_TMPDIR"
+	mkdir etc
+	{ readme_block 3 && readme_block 4; } | commands | grep -e '>charge' -e sub-orders |
+	    sed 's,sudo ,,; s,/etc/bk,etc,' | bash -e
+	command=$(sed -n 's,^ExecStart=/usr/local/bin/,,p' "$top/hub-sub/etc/hub-sub@.service")
+	hub-sub -s orders -c 0 orders
+	printf '%s\n' garbage id | hub-pub orders
+	OPTIONS="--drain $(sed -n 's/^OPTIONS=//p' etc/sub-orders.env)" TOPICS=orders \
+	    COMMAND=etc/sub-orders timeout 60 sh -c "${command//%i/orders}"
+	[ "$(hub-sub -s dead-letter --peek failed)" = garbage ]
+}
+
 @test "a failing job is retried until it is rejected, and requeued, while a delayed job waits" {
 	# shellcheck disable=SC2016 # for the script
 	printf '#!/bin/sh\ncat >>tried\nexit $((HUB_DELIVERY < 4 ? 1 : 65))\n' >charge
