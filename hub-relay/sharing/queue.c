@@ -5,6 +5,7 @@
 #include "hub-relay/sharing/sharing_impl.h"
 
 #include <assert.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -143,6 +144,18 @@ queue_reclaim(struct queue *q, struct worker *w, struct bk_bytes held,
 			j->started = j->alone = j->last_try = false;
 			jobs_touch(q->jobs, j);
 		}
+}
+
+struct client *
+worker_holding(const struct job *j)
+{
+	const struct worker *w;
+
+	if (j->load == NULL)
+		return (NULL);
+	w = (const void *)((const char *)j->load -
+	    offsetof(struct worker, load));
+	return (w->client);
 }
 
 void

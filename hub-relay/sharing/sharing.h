@@ -34,6 +34,8 @@ bool worker_leave(struct client *c, struct attachment *a);
 void worker_closed(struct client *c, bool may_return);
 /* Return the client id with which a worker has subscribed, or 0. */
 uint32_t worker_id(struct client *c);
+/* Return the connection of the worker that holds a job, or NULL. */
+struct client *worker_holding(const struct job *j);
 /* Set which jobs a worker wants. Call worker_set_credit() afterwards. */
 void worker_set_choice(struct client *c, struct bk_hub_choice choice);
 /* Limit the unfinished jobs of a worker, from all subscriptions together. */

@@ -641,6 +641,8 @@ options_parse(struct options *o, int argc, char **argv)
 	    .await_hub = !o->wait,
 	    .wait = o->wait_for};
 	o->yes = given.yes;
+	if (bk_hubs_put_command(program.opts, &o->own_command) == -1)
+		bk_buf_fini(&o->own_command);
 }
 
 const char *
@@ -658,6 +660,7 @@ options_fini(struct options *o)
 	bk_buf_fini(&o->where);
 	bk_buf_fini(&o->ids);
 	bk_buf_fini(&o->view);
+	bk_buf_fini(&o->own_command);
 }
 
 bool

@@ -98,6 +98,7 @@ struct options {
 	int64_t rate_count, rate_period;
 	const char *dead_letter;    /* topic of --dead-letter, or NULL */
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
+	struct bk_buf own_command;  /* see bk_hubs_put_command() */
 	struct bk_hubs_config hubs;
 };
 

@@ -2,6 +2,7 @@
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log/log.h"
+#include "config/keys/keyring_file.h"
 #include "hub-sub/print/output.h"
 
 #include <stdlib.h>
@@ -177,7 +178,9 @@ jobs_new(struct session *s, const struct options *o, struct bk_hubs *hubs,
 	    .subscriber = o->subscriber,
 	    .patterns = o->patterns,
 	    .npatterns = o->npatterns,
-	    .keyring = o->keyring};
+	    .keyring = o->keyring,
+	    .keyring_path = bk_keyring_path(o->keyring),
+	    .command = bk_buf_content(&o->own_command)};
 	bk_jobs_init(&all->machine);
 	queue_init(all);
 	pace_init(all);

@@ -42,6 +42,11 @@ steer_run(const struct options *o, const struct bk_buf *names)
 		bk_log(BK_LOG_ERROR, "cannot list the topics: %s",
 		    bk_hubs_status_text(s.hubs, status));
 		s.exit = bk_status_exit(status);
+	} else if (!o->all_ids && s.selected.n != 1) {
+		bk_log(BK_LOG_ERROR,
+		    "ids need exactly one topic, but --topics lists %zu",
+		    s.selected.n);
+		s.exit = EX_USAGE;
 	} else if (o->task != TASK_LIST) {
 		move_jobs(&s);
 	} else if (o->subscriber != NULL) {

@@ -164,9 +164,10 @@ steer(struct topic *t, bool is_skipped, struct bk_bytes ids, uint64_t position)
 }
 
 void
-receive_steered(void *arg, bool is_skipped, struct bk_bytes ids)
+receive_steered(void *arg, enum bk_hub_steer action, struct bk_bytes ids)
 {
-	steer(arg, is_skipped, ids, 0);
+	steer(arg, action == BK_STEER_SKIP || action == BK_STEER_FINISHED, ids,
+	    0);
 }
 
 void

@@ -240,7 +240,7 @@ size_t receive_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies,
 void receive_skipped(void *arg, uint64_t received, uint64_t last);
 /* Handle an operator's command for jobs that this process may have. After a reconnect,
  * receive_reattached() learns which jobs were finished meanwhile. */
-void receive_steered(void *arg, bool is_skipped, struct bk_bytes ids);
+void receive_steered(void *arg, enum bk_hub_steer action, struct bk_bytes ids);
 void receive_reattached(void *arg, struct bk_bytes skipped);
 
 /* worker.c has the flow control and acknowledgements of --shared. */

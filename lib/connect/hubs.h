@@ -27,6 +27,10 @@
 void bk_hubs_warn_ignored(const char *hub);
 /* Return what the setting "compression" means for connections to and from hubs. */
 enum bk_hub_compression bk_hubs_compression(void);
+struct bk_opt;
+/* Append the shell command "hub-sub", with the variables and options that select the same
+ * hubs and keys as the parsed table `opts`. Return 0, or -1 when out of memory. */
+int bk_hubs_put_command(const struct bk_opt *opts, struct bk_buf *out);
 
 struct bk_hubs_config {
 	/* The event loop to use, or NULL for one that the client owns. */

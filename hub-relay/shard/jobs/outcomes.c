@@ -23,6 +23,29 @@ outcomes_sub(const struct shard *s, const struct bk_hub_request *r,
 	return (topics_sub_find(s->topics, m->topic, m->subscriber));
 }
 
+/* If the client `from` acknowledges a job that another worker holds, notify that worker,
+ * whose try could otherwise make a dead letter. The event does not wait for the log,
+ * because the work is done even if the acknowledgement is lost. */
+static void
+notify_holder(const struct bk_hub_request *r, const struct job *j,
+    uint32_t from)
+{
+	struct client *holder = j != NULL ? worker_holding(j) : NULL;
+	struct bk_buf event = {0};
+
+	if (holder == NULL || j->holder == from)
+		return;
+	if (bk_buf_put_u8(&event, BK_STEER_FINISHED) == 0 &&
+	    bk_id_range_put(&event, (struct bk_id_range){j->id, j->id}) == 0)
+		client_respond(holder,
+		    &(struct bk_hub_response){.topic = r->topic,
+			.subscriber = r->subscriber,
+			.jobs = bk_buf_content(&event)});
+	else
+		client_end(holder, "out of memory");
+	bk_buf_fini(&event);
+}
+
 void
 outcomes_apply(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t level)
@@ -41,11 +64,14 @@ outcomes_apply(struct shard *s, struct client *c,
 	    (l = shard_jobs(s, m.topic, m.subscriber)) == NULL)
 		return;
 	bk_cursor_init(&list, r->outcomes.data, r->outcomes.len);
-	while (bk_hub_outcome_next(&list, level, &o))
+	while (bk_hub_outcome_next(&list, level, &o)) {
+		if (o.kind == BK_OUTCOME_DONE)
+			notify_holder(r, jobs_find(l, o.id), from);
 		if ((j = jobs_apply(l, from, &o, now_ms)) != NULL) {
 			finished += o.kind == BK_OUTCOME_DONE;
 			queue_note(l, c, j, o.kind);
 		}
+	}
 	if ((a = deliver_find(s->deliver, m.topic, m.subscriber)) != NULL)
 		deliver_finished(a, finished);
 	position_advance(s, m, a, 0);

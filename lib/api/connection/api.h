@@ -95,7 +95,8 @@ struct bk_connection {
 	struct bk_profile profile;
 	struct bk_api_settings settings;
 	const char *hub;
-	int64_t timeout; /* The setting "timeout", or 0. */
+	struct bk_buf hub_command; /* See bk_hubs_put_command(). */
+	int64_t timeout;           /* The setting "timeout", or 0. */
 	/* Each of these is NULL until it is first needed. */
 	struct bk_runtime *runtime;
 	struct bk_hubs *hubs;
@@ -160,7 +161,7 @@ int bk_api_fail_wait(char *why, int result, const char *timed_out);
  * the outcome means, so `cause` must not state an outcome itself. */
 int bk_api_fail_entry(char *why, int outcome, const char *cause);
 /* Copy `line` to the BK_API_TEXT bytes at `to`, and replace the command-line
- * options in it with the names of the settings. */
+ * options in it with the names of the settings, except in a command of hub-sub. */
 void bk_api_name_settings(char *to, const char *line);
 /* Describe a status of the ledger client or of the hub client, without stating
  * an outcome. The text is valid until the next call. */

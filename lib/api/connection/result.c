@@ -107,11 +107,13 @@ is_option(const char *word)
 void
 bk_api_name_settings(char *to, const char *line)
 {
+	const char *command = strstr(line, " hub-sub ");
+
 	*to = '\0';
 	for (const char *at = line; *at != '\0';) {
 		size_t len;
 
-		if (is_option(at)) {
+		if (is_option(at) && (command == NULL || at < command)) {
 			if (at - line < 4 || strncmp(at - 4, "set ", 4) != 0)
 				(void)strlcat(to, "the setting ", BK_API_TEXT);
 			at += 2;

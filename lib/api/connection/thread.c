@@ -84,6 +84,7 @@ free_connection(struct bk_connection *c)
 {
 	bk_api_outbox_fini(c);
 	bk_api_settings_fini(&c->settings);
+	bk_buf_fini(&c->hub_command);
 	bk_profile_fini(&c->profile);
 	(void)pthread_mutex_destroy(&c->lock);
 	free(c);

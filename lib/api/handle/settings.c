@@ -131,6 +131,8 @@ bk_api_configure(struct bk_api_call *call)
 		return (result);
 	if (bk_opt_fill(&(struct bk_program){.opts = table}) == -1)
 		return (bk_api_report_logged(call, BK_INVALID));
+	if (bk_hubs_put_command(table, &c->hub_command) == -1)
+		return (bk_api_fail(call->why, BK_SYSTEM, "out of memory"));
 	c->settings.digest = BK_DIGEST_CRC32C;
 	return (load(call, &t, &c->settings));
 }

@@ -2,6 +2,7 @@
 #include "api/worker/worker_impl.h"
 
 #include "client/subscriber/receipts.h"
+#include "config/keys/keyring_file.h"
 #include "config/opt/retry_delay.h"
 #include "format/print/sub_settings.h"
 
@@ -168,13 +169,19 @@ on_kept(void *topic, struct bk_bytes ids)
 
 /* Without memory, a job merely runs as if the operator's command had come too late. */
 static void
-on_steered(void *topic, bool is_skipped, struct bk_bytes ids)
+on_steered(void *topic, enum bk_hub_steer action, struct bk_bytes ids)
 {
 	struct bk_job_source *s = source_of(topic);
 
-	if (s != NULL && is_skipped &&
-	    bk_id_set_add_list(&s->skipped, ids) == 0)
-		check_jobs(s);
+	if (s == NULL)
+		return;
+	if (action == BK_STEER_SKIP)
+		(void)bk_id_set_add_list(&s->skipped, ids);
+	else if (action == BK_STEER_FINISHED)
+		bk_api_late_finished_elsewhere(s, ids);
+	else
+		return;
+	check_jobs(s);
 }
 
 static void
@@ -290,7 +297,9 @@ attach(const struct bk_api_call *call, struct bk_worker *w,
 	    .subscriber = w->subscriber_name,
 	    .patterns = &w->pattern,
 	    .npatterns = name->is_pattern,
-	    .keyring = w->settings.keyring};
+	    .keyring = w->settings.keyring,
+	    .keyring_path = bk_keyring_path(w->settings.keyring),
+	    .command = bk_buf_content(&w->c->hub_command)};
 	w->jobs.ops = &bk_api_job_ops;
 	w->jobs.owner = w;
 	w->jobs.loop = w->c->loop;

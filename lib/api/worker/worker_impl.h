@@ -26,10 +26,11 @@ struct bk_job_source {
 	struct bk_hub_sub *sub;   /* NULL once the subscription has ended. */
 	unsigned references;      /* The holder counts them. */
 	struct bk_id_set skipped; /* The jobs that an operator has finished. */
-	/* The jobs that have exceeded their time limit in this attachment, and those of
-	 * them that this worker has since acknowledged. */
-	struct bk_id_set overdue, finished;
-	/* It identifies these two sets in the worker, or is 0. */
+	/* The jobs that have exceeded their time limit in this attachment. Those that this
+	 * worker has since acknowledged are in `finished`, and its dead letters also in
+	 * `given_up`. `finished` includes the jobs that others finished while it had them. */
+	struct bk_id_set overdue, finished, given_up;
+	/* It identifies these three sets in the worker, or is 0. */
 	uint64_t epoch;
 	LIST_ENTRY(bk_job_source) link;
 	char name[];
@@ -178,10 +179,13 @@ extern const struct bk_job_ops bk_api_job_ops;
 
 /* The functions below are in worker_late.c. */
 
-/* Allow a late finish of a job whose try is about to end at its time limit. */
+/* Set j->stale for a try that is about to end at its time limit, and allow a late finish. */
 void bk_api_late_expect(struct bk_api_job *j);
 /* Acknowledge such a job, and clear j->stale, or else set that to the obstacle. */
 void bk_api_late_finish(struct bk_worker *w, struct bk_api_job *j, int64_t now);
+/* Note that another worker has finished the jobs of the list `ids`. */
+void bk_api_late_finished_elsewhere(struct bk_job_source *s,
+    struct bk_bytes ids);
 /* Refuse the late finish of all jobs of a topic that are overdue now. */
 void bk_api_late_forget(struct bk_job_source *s);
 

@@ -1,7 +1,8 @@
 /*
  * worker_late.c - lets bk_finish() finish a job after the time limit of its try.
  *
- * The job has then gone back to the hub, which accepts an acknowledgement from any worker.
+ * The job has then gone back to the hub, which accepts an acknowledgement from any worker,
+ * and notifies the worker that has the job now.
  * But an id denotes the same work only while the worker stays attached. Between two
  * attachments, the subscription may have been moved back, or deleted and created again.
  */
@@ -11,6 +12,10 @@
 
 /* A topic forgets its overdue jobs when they take up this many ranges of ids. */
 #define RANGES_MAX 65536
+
+/* python/bk/_job.py looks for the words "another try has finished". */
+static const char is_finished[] =
+    "the job has exceeded its time limit, and another try has finished it";
 
 /* Without memory, a job merely runs again. */
 static void
@@ -24,7 +29,29 @@ bk_api_late_forget(struct bk_job_source *s)
 {
 	bk_id_set_fini(&s->overdue);
 	bk_id_set_fini(&s->finished);
+	bk_id_set_fini(&s->given_up);
 	s->epoch = 0;
+}
+
+static void
+limit_memory(struct bk_job_source *s)
+{
+	if (s->overdue.n + s->finished.n + s->given_up.n >= RANGES_MAX)
+		bk_api_late_forget(s);
+}
+
+static bool
+has_succeeded(const struct bk_api_job *j)
+{
+	return (bk_id_set_has(&j->source->finished, j->visible.id) &&
+	    !bk_id_set_has(&j->source->given_up, j->visible.id));
+}
+
+void
+bk_api_late_finished_elsewhere(struct bk_job_source *s, struct bk_bytes ids)
+{
+	limit_memory(s);
+	(void)bk_id_set_add_list(&s->finished, ids);
 }
 
 void
@@ -32,10 +59,11 @@ bk_api_late_expect(struct bk_api_job *j)
 {
 	struct bk_job_source *s = j->source;
 
+	j->stale = has_succeeded(j) ? is_finished :
+				      "the job has exceeded its time limit";
 	if (!bk_api_job_is_ours(j))
 		return;
-	if (s->overdue.n + s->finished.n >= RANGES_MAX)
-		bk_api_late_forget(s);
+	limit_memory(s);
 	if (s->epoch == 0)
 		s->epoch = ++s->worker->last_epoch;
 	j->epoch = s->epoch;
@@ -76,12 +104,14 @@ bk_api_late_finish(struct bk_worker *w, struct bk_api_job *j, int64_t now)
 	if (!is_still_attached(w, j)) {
 		j->stale =
 		    "the job has exceeded its time limit, and the worker has since been detached";
-	} else if (bk_id_set_has(&j->source->finished, id) ||
+	} else if (has_succeeded(j)) {
+		j->stale = is_finished;
+	} else if (bk_id_set_has(&j->source->given_up, id) ||
 	    bk_id_set_has(&j->source->skipped, id) ||
 	    is_in_state(j, BK_JOB_DEAD_LETTER) ||
 	    is_in_state(j, BK_JOB_PAUSED)) {
 		j->stale =
-		    "the job has exceeded its time limit, and has since been finished, skipped or given up";
+		    "the job has exceeded its time limit, and has since been skipped or given up";
 	} else {
 		j->stale = NULL;
 		bk_job_report(&j->base, BK_OUTCOME_DONE, 0);

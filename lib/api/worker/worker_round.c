@@ -186,7 +186,6 @@ expire(struct bk_worker *w, int64_t now)
 		struct bk_api_job *j =
 		    bk_job_list_remove(&w->running, first(&w->running));
 
-		j->stale = "the job has exceeded its time limit";
 		j->base.tries.status = BK_EXIT_TIMED_OUT;
 		bk_api_late_expect(j);
 		bk_api_job_conclude(j, now);

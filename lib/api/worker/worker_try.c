@@ -97,9 +97,13 @@ end(struct bk_job_base *job, const struct bk_hub_outcome *o)
 	struct bk_worker *w = s->worker;
 
 	/* Without memory, a late finish merely repeats the acknowledgement. */
-	if (o->kind == BK_OUTCOME_DONE && bk_id_set_has(&s->overdue, o->id))
-		(void)bk_id_set_add(&s->finished,
-		    (struct bk_id_range){o->id, o->id});
+	if (o->kind == BK_OUTCOME_DONE && bk_id_set_has(&s->overdue, o->id)) {
+		const struct bk_id_range id = {o->id, o->id};
+
+		(void)bk_id_set_add(&s->finished, id);
+		if (job->state == BK_JOB_DEAD_LETTER)
+			(void)bk_id_set_add(&s->given_up, id);
+	}
 	bk_holder_conclude(w->holder, s, o);
 	if (o->kind == BK_OUTCOME_FAILED && s->sub != NULL)
 		bk_hub_track_outcomes(s->sub);

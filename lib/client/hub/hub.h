@@ -17,7 +17,7 @@
 #define BK_HUB_CLIENT_H
 
 #include "loop/core/loop.h"
-#include "wire/hedwig/hedwig.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #define BK_HUB_TIMEOUT (60 * BK_SECOND) /* the default request timeout */
 
@@ -202,9 +202,10 @@ struct bk_hub_sub_events {
 	 * Neither may send requests. Both may be NULL. */
 	int (*holding)(void *arg, struct bk_buf *list);
 	void (*kept)(void *arg, struct bk_bytes ids);
-	/* Reports that an operator has skipped jobs, or else has made them due. `ids`
+	/* Reports that an operator or another worker has changed jobs. `ids`
 	 * is a list of ranges; see base/id_set.h. May be NULL. */
-	void (*steered)(void *arg, bool is_skipped, struct bk_bytes ids);
+	void (
+	    *steered)(void *arg, enum bk_hub_steer action, struct bk_bytes ids);
 	/*
 	 * Called when the client recreates the object `s` for a subscription
 	 * that bk_hub_sub_park() has parked, for example to deliver a message.

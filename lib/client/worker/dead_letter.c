@@ -1,9 +1,9 @@
-/* dead_letter.c - builds, publishes and logs dead letters. */
+/* dead_letter.c - builds and publishes dead letters. */
 #include "client/worker/dead_letter.h"
 
-#include "base/text/printable.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/hub/hub_patterns.h"
+#include "client/worker/dead_report.h"
 #include "client/worker/retry_rule.h"
 
 #include <assert.h>
@@ -452,7 +452,6 @@ bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
 	const struct bk_dead_move *move = tag;
 	struct bk_dead_letters *d = move->letters;
 	struct bk_dead_job j;
-	char hint[64] = "";
 
 	(void)arg;
 	if (status != BK_OK) {
@@ -461,42 +460,8 @@ bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
 	}
 	d->ops->describe(move->job, &j);
 	d->moved++;
-	if (move->lost_headers > 0)
-		bk_log(BK_LOG_ERROR,
-		    "%.*s: message %" PRIu64
-		    ": its dead letter lacks %zu of its headers, "
-		    "because all headers together must not exceed %d bytes",
-		    (int)j.source.len, (const char *)j.source.data,
-		    j.message->id, move->lost_headers, BK_HUB_HEADER_MAX);
-	/* The job of a temporary subscription cannot be requeued. */
-	if (d->subscriber != NULL && id != 0)
-		(void)snprintf(hint, sizeof(hint),
-		    "; to run it again, use --requeue %" PRIu64, id);
-	bk_log(BK_LOG_WARNING,
-	    "%.*s: message %" PRIu64 ": try %u did not succeed (%s); moved "
-	    "the message to dead-letter topic %s (%" PRIu64
-	    " moved in total)%s",
-	    (int)j.source.len, (const char *)j.source.data, j.message->id,
-	    j.tries, j.reason, d->topic, d->moved, hint);
+	bk_dead_report_move(move, &j, id);
 	d->ops->done(move->job);
-}
-
-/* Warn once that the topic lacks the subscription from which --requeue takes letters. */
-static void
-report_no_keeper(struct bk_dead_letters *d)
-{
-	struct bk_buf word = {0};
-
-	if (!d->keeper_reported && bk_put_shell_word(&word, d->topic) == 0)
-		bk_log(BK_LOG_WARNING,
-		    "the dead-letter topic has no subscription named dead-letter; "
-		    "to keep its messages for --requeue, run: "
-		    "hub-sub -s dead-letter --create --seek start -c 0 %s%.*s",
-		    /* An operand cannot begin with a dash. */
-		    d->topic[0] == '-' ? "--topics - <<<" : "",
-		    (int)bk_buf_len(&word), (const char *)bk_buf_head(&word));
-	d->keeper_reported = true;
-	bk_buf_fini(&word);
 }
 
 static void
@@ -507,8 +472,10 @@ on_retained(void *arg, enum bk_status status,
 	const struct bk_dead_letters *d = move->letters;
 	struct bk_dead_job j;
 
-	if (status == BK_OK && response != NULL && response->not_kept)
-		report_no_keeper(move->letters);
+	move->lacks_keeper =
+	    status == BK_OK && response != NULL && response->not_kept;
+	if (move->lacks_keeper)
+		bk_dead_report_no_keeper(move->letters);
 	if (!d->ops->may_proceed(move->job))
 		return;
 	d->ops->describe(move->job, &j);

@@ -39,6 +39,7 @@ struct bk_dead_letter_ops {
 struct bk_dead_move {
 	struct bk_dead_letters *letters;
 	void *job;
+	bool lacks_keeper;   /* The topic lacks BK_DEAD_LETTER_SUBSCRIBER. */
 	size_t lost_headers; /* The dead letter has no space for them. */
 };
 
@@ -51,6 +52,10 @@ struct bk_dead_letters {
 	const char *const *patterns; /* the patterns that the consumer reads */
 	size_t npatterns;
 	struct bk_keyring *keyring; /* NULL without encryption */
+	/* For the commands that warnings suggest: the file of `keyring`, and the start of a
+	 * command line of hub-sub. If that is empty, they suggest none. */
+	const char *keyring_path;
+	struct bk_bytes command;
 
 	uint64_t moved; /* the number of dead letters stored */
 	bool loop_reported, foreign_reported, keeper_reported;

@@ -30,7 +30,7 @@ enum bk_assignment {
 	BK_ASSIGNMENT_HELD,
 	BK_ASSIGNMENT_UNKNOWN, /* The consumer must reconnect to find out. */
 	BK_ASSIGNMENT_CONSUMED, /* The subscription has moved past the message. */
-	BK_ASSIGNMENT_SKIPPED, /* An operator has finished the message. */
+	BK_ASSIGNMENT_SKIPPED, /* An operator or another worker has finished it. */
 	BK_ASSIGNMENT_LOST,    /* Another consumer may have the message now. */
 };
 

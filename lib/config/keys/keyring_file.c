@@ -100,6 +100,13 @@ bk_keyring_open(const char *path, struct bk_keyring **keyring)
 	return (EX_OK);
 }
 
+const char *
+bk_keyring_path(const struct bk_keyring *keyring)
+{
+	return (keyring != NULL ? ((const struct keyring_file *)keyring)->path :
+				  NULL);
+}
+
 void
 bk_keyring_close(struct bk_keyring *keyring)
 {

@@ -21,6 +21,8 @@
  * changed when data needs a key that it lacked. */
 int bk_keyring_open(const char *path, struct bk_keyring **keyring);
 void bk_keyring_close(struct bk_keyring *keyring);
+/* Return the path of a keyring from bk_keyring_open(), or NULL if `keyring` is NULL. */
+const char *bk_keyring_path(const struct bk_keyring *keyring);
 /* Like bk_keyring_open(), but exit on failure. Returns NULL if path is NULL. */
 struct bk_keyring *bk_keyring_load(const char *path);
 

@@ -130,4 +130,13 @@ uint32_t bk_hub_header_moves(struct bk_bytes header);
 int bk_hub_header_put_first_id(struct bk_buf *header, uint64_t id);
 uint64_t bk_hub_header_first_id(struct bk_bytes header, uint64_t fallback);
 
+/* What BK_HUB_REQ_STEER does. The hub passes all but the first on to the consumers, in an
+ * event whose field `jobs` has the action in one byte, followed by the ids. */
+enum bk_hub_steer {
+	BK_STEER_COUNT,
+	BK_STEER_RUN_NOW,
+	BK_STEER_SKIP,
+	BK_STEER_FINISHED, /* Only in events: another worker has finished the job. */
+};
+
 #endif

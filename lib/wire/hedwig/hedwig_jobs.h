@@ -9,17 +9,13 @@
 #define BK_HEDWIG_JOBS_H
 
 #include "base/id_set.h"
-#include "wire/hedwig/hedwig.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 /* A temporary subscription with this option and no filter reads the topic as the
  * subscriber in the option's value sees it: with its try counts and requeued jobs. */
 #define BK_HUB_VIEW_OPTION "bk.view"
 /* The most bytes in the name that a consumer gives itself in a heartbeat. */
 #define BK_HUB_CONSUMER_NAME_MAX 79
-
-/* What BK_HUB_REQ_STEER does. The hub passes the last two on to the consumers, in an
- * event whose field `jobs` has the action in one byte, followed by the ids. */
-enum bk_hub_steer { BK_STEER_COUNT, BK_STEER_RUN_NOW, BK_STEER_SKIP };
 
 /* The parameters of a request, which are encoded in its field `relay`. */
 struct bk_hub_jobs_query {

@@ -131,6 +131,19 @@ overdue() {
 	rm other.stall
 }
 
+@test "a command's last try makes no dead letter of a job that was finished late" {
+	overdue ok t 1ms
+	start a hub-sub -s x --shared --max-tries 2 --dead-letter dead t -- \
+	    "${record[@]}" "$await_go; exit 1"
+	wait_until 60 has_lines 1 ran
+	finish_scenario w
+	lag_is 0
+	touch go
+	hub-pub -m 2 t
+	wait_until 60 grep -q moved a.log
+	[ "$(dead_letters dead)" = 2 ]
+}
+
 @test "a late finish ends a job that is back in its worker, and other late answers are stale" {
 	one_shard
 	queue 1

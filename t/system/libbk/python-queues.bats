@@ -141,6 +141,35 @@ has_lag() {
 	succeeds job_exits.py own
 }
 
+@test "every exception of a Python handler counts as a try, except the requests to stop" {
+	start_servers
+	succeeds job_exits.py exceptions
+}
+
+@test "a Python job that is finished late is neither given up nor reported by another worker" {
+	start_servers
+	succeeds jobs.py overtaken
+}
+
+@test "the hint of a Python worker requeues its encrypted job" {
+	local cluster
+	start_servers
+	cluster=$BK_CLUSTER
+	bk-ledger keygen key
+	hub-sub -s billing -c 0 orders
+	hub-pub --seal key -m job orders
+	env -u BK_CLUSTER timeout 120 "$python" - "$cluster" 2>log <<-'EOF'
+	import sys
+	import bk
+	with bk.connect(cluster=sys.argv[1]) as cluster:
+	    with cluster.work("orders", "billing", seal="key", dead_letter="dead") as worker:
+	        worker.take().reject()
+	EOF
+	has_lag 0
+	env -u BK_CLUSTER bash -c "$(sed -n 's/.*to run it again, type: //p' log)"
+	has_lag 1
+}
+
 @test "an exit from a signal handler hands Python's job back, whatever its status" {
 	start_servers
 	succeeds job_exits.py signals

@@ -1,11 +1,20 @@
-"""Decides whether an exception that is not an Exception is the failure of a job."""
+"""Decides whether an exception is the failure of a job, or a request to stop."""
 
+import builtins
 import inspect
 from itertools import pairwise
 from traceback import walk_tb
 from types import FrameType
 
 from ._native import signals
+
+# These are named, because importing their modules would be slow or could fail.
+GREENLET_EXIT = ("greenlet", "GreenletExit")
+CANCELLATIONS = (("asyncio.exceptions", "CancelledError"), ("trio", "Cancelled"))
+
+
+def is_instance(error: BaseException, *kinds: tuple[str, str]) -> bool:
+    return any((kind.__module__, kind.__name__) in kinds for kind in type(error).__mro__)
 
 
 def is_green_timeout(error: BaseException) -> bool:
@@ -45,3 +54,17 @@ def is_failed_exit(error: BaseException | None) -> bool:
             return False
         error = error.__context__
     return True
+
+
+def is_failure(error: BaseException, stops_at_cancellation: bool = False) -> bool:
+    """Return True unless the exception, or each member of a group, requests a stop."""
+    if isinstance(error, Exception):
+        return True
+    if isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):
+        return any(is_failure(member, stops_at_cancellation)
+                   for member in getattr(error, "exceptions", ()))
+    if isinstance(error, SystemExit):
+        return is_failed_exit(error)
+    return not (isinstance(error, KeyboardInterrupt | GeneratorExit)
+                or is_instance(error, GREENLET_EXIT)
+                or (stops_at_cancellation and is_instance(error, *CANCELLATIONS)))

@@ -10,7 +10,7 @@ from typing import Any
 from . import _greenlets
 from ._calls import FOREVER, SLICE
 from ._errors import AgainError, EndError, ResourceError
-from ._failures import is_failed_exit, is_green_timeout
+from ._failures import is_failure, is_green_timeout
 from ._job import Job
 
 Handler = Callable[[Job], object]
@@ -59,12 +59,11 @@ def run_job(handler: Handler, job: Job, owns_thread: bool = False) -> None:
     except Exception as error:
         return job._fail(error)
     except BaseException as error:
-        if is_green_timeout(error):
+        if is_failure(error):
             job._fail(error)
-            if owns_thread:  # Otherwise the Timeout may be that of the caller of run().
-                return
-        elif is_failed_exit(error):
-            job._fail(error)
+        # On the thread of the caller of run(), a Timeout may be the caller's.
+        if owns_thread and is_green_timeout(error):
+            return
         raise
     if result is not None:
         check_result(result)

@@ -9,13 +9,15 @@ from operator import attrgetter
 from typing import Any, Generic, TypeVar
 
 from ._errors import Error, InvalidError, StaleError
-from ._failures import is_failed_exit, is_green_timeout
+from ._failures import is_failure
 from ._handle import CLOSED, Handle
 from ._items import RawHeaders, decode_headers, decode_time
 from ._library import check, libbk, quick_finish
 from ._messages import copy_details, copy_job_key
 from ._records import RecordSource, describe
 from ._settings import Duration, duration_ms
+
+IS_FINISHED = "another try has finished"  # This is part of an error text of libbk.
 
 A = TypeVar("A")
 J = TypeVar("J", bound="BaseJob[Any]")
@@ -162,8 +164,9 @@ class BaseJob(Generic[A]):
             if not (self._is_answered or self._is_cancelled):
                 self.finish()
         except Error as error:
-            self._worker._failures.log(f"job {self.id} of {self.topic!r} was not "
-                                       f"acknowledged, and may run again: {error}")
+            if IS_FINISHED not in str(error):
+                self._worker._failures.log(f"job {self.id} of {self.topic!r} was not "
+                                           f"acknowledged, and may run again: {error}")
 
     def __enter__(self: J) -> J:
         return self
@@ -175,9 +178,9 @@ class BaseJob(Generic[A]):
         elif isinstance(error, Exception):
             self._fail(error)
             return True
-        elif error is not None and (is_green_timeout(error) or is_failed_exit(error)):
-            self._fail(error)  # A Timeout propagates, because it may be an outer block's.
-        else:
+        elif error is not None and is_failure(error, stops_at_cancellation=True):
+            self._fail(error)
+        elif not self._is_cancelled:  # Otherwise the worker counts the expired try.
             self._abandon()
         return False
 
@@ -187,8 +190,9 @@ class Job(BaseJob[None]):
 
     `with job:` finishes the job, unless the block has answered it. After an Exception,
     it retries the job, and logs and suppresses the exception. Other exceptions
-    propagate. The block's own sys.exit() with a failure status retries the job too, while
-    any other exit, KeyboardInterrupt and cancellations hand it back.
+    propagate, and retry the job too, except for the requests to stop. These hand it back:
+    KeyboardInterrupt, GeneratorExit, GreenletExit, cancellations, and a sys.exit() that
+    has status 0 or comes from a signal handler.
 
     A second answer raises StaleError, as does one after a close. After the time limit,
     only finish() can still succeed.

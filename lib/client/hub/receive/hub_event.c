@@ -71,9 +71,9 @@ bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 		bk_hub_sub_end(s, BK_EFENCED, r);
 	} else if (r->jobs.len > 0) {
 		if (s->events->steered != NULL &&
-		    r->jobs.data[0] <= BK_STEER_SKIP)
+		    r->jobs.data[0] <= BK_STEER_FINISHED)
 			s->events->steered(s->arg,
-			    r->jobs.data[0] == BK_STEER_SKIP,
+			    (enum bk_hub_steer)r->jobs.data[0],
 			    (struct bk_bytes){r->jobs.data + 1,
 				r->jobs.len - 1});
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {

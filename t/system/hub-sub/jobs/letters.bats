@@ -7,6 +7,7 @@
 load ../../../lib/shell/common
 load ../../../lib/shell/acceptance
 load ../../../lib/shell/subs
+load ../../../lib/shell/jobs
 
 # reject_all [OPTION...]: makes dead letters of all waiting jobs, and prints their ids.
 reject_all() {
@@ -30,7 +31,7 @@ keeps_first_id() {
 	sub -s x -c 1 -J "$@" t | jq -e 'has("first_id") | not'
 	for round in 1 2 3; do
 		[ "$(reject_all "$@")" = "$((round + 1)) 2" ]
-		grep -e "--requeue $round\$" log
+		grep -e " --requeue $round dead\$" log
 		[ "$(letters -o '%i %I %O')" = "$round $round 2" ]
 		sub --requeue $round "$@" dead
 	done
@@ -129,6 +130,35 @@ keys() {
 	letters -J | jq -e '.dead_id == null and .dead_reason_b64 == "YQkKG/8="'
 	sub --requeue all dead
 	[ "$(sub -s x --drain -o '%i %I' t)" = '1 1' ]
+}
+
+# follow_hint: runs the command in the log, in a shell that has none of our settings.
+follow_hint() {
+	local command
+	command=$(sed -n 's/.*to run it again, type: //p' log)
+	[ -n "$command" ]
+	env -i PATH="$PATH" HOME="$PWD" timeout 60 bash -c "$command"
+}
+
+@test "the hint after a move works as typed, whatever the topic, the key and the cluster" {
+	local topic long
+	long=$(printf %0600d 0)
+	minimal_region
+	bk-ledger keygen "it's a key"
+	sub -s x -c 0 t
+	sub -s alert -c 0 alerted
+	hub-pub --seal "it's a key" -m job t
+	for topic in dead $'it\'s\t$(touch bad) *' -dash "$long" alerted; do
+		reject_all --seal "it's a key" --dead-letter="$topic"
+		lag_is 0
+		follow_hint
+		lag_is 1
+	done
+	[ ! -e bad ]
+	run -64 sub --requeue 1 --topics - <<<$'dead\nalerted'
+	reject_all --seal "it's a key" --cluster "$BK_CLUSTER"
+	follow_hint
+	lag_is 1
 }
 
 @test "a worker warns once if only other subscriptions keep its letters, and its command works" {

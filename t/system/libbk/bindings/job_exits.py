@@ -1,7 +1,9 @@
-"""Programs that call sys.exit() during a job; python-queues.bats runs them."""
+"""Programs that exit or raise during a job; python-queues.bats runs them."""
 
 import asyncio
+import builtins
 import importlib
+import itertools
 import signal
 import sys
 import time
@@ -15,18 +17,19 @@ from checks import fails, monkey_patch
 from job_checks import check_handed_back, dead_reasons, fill
 
 
-def exits(form: str, topic: str, action: Callable[[], object], **settings: Any) -> None:
+def exits(form: str, topic: str, action: Callable[[], object],
+          kind: type[BaseException] = SystemExit, **settings: Any) -> None:
     """Perform the action in one try, and check that its exit reaches the caller."""
     async def run() -> None:
         async with bk.aio.connect() as cluster:
             async with cluster.work(topic, "me", **settings) as worker:
-                with fails(SystemExit):
+                with fails(kind):
                     await worker.run(lambda _: action())
 
     if form == "aio":
         return asyncio.run(run())
     settings["concurrency"] = 2 if form == "threads" else 1
-    with fails(SystemExit), bk.connect().work(topic, "me", **settings) as worker:
+    with fails(kind), bk.connect().work(topic, "me", **settings) as worker:
         if form == "block":
             with worker.take():
                 action()
@@ -46,6 +49,37 @@ def own() -> None:
         check_handed_back(form, 1)
         exits(form, form, leave, max_tries=1, dead_letter=f"{form}.dead")
         assert "SystemExit: 2" in dead_reasons(f"{form}.dead", 1)[b"x"]
+
+
+class Panic(BaseException):
+    """The exception of a Rust extension has this base class too."""
+
+
+def throw(error: BaseException) -> None:
+    raise error
+
+
+def exceptions() -> None:
+    def check(form: str, error: BaseException, counts: bool) -> None:
+        topic = f"{form}.{next(numbers)}"
+        fill(topic, b"x")
+        exits(form, topic, partial(throw, error), type(error), max_tries=1,
+              dead_letter=f"{topic}.dead")
+        if counts:
+            assert bk.connect().lag(topic, "me") == 0, (form, error)
+            assert type(error).__name__ in dead_reasons(f"{topic}.dead", 1)[b"x"]
+        else:
+            check_handed_back(topic, 1)
+
+    numbers, group = itertools.count(), vars(builtins)["BaseExceptionGroup"]
+    for form in ("block", "handler", "threads", "aio"):
+        check(form, Panic(), counts=True)
+        check(form, group("", [ValueError(), Panic()]), counts=True)
+        check(form, group("", [KeyboardInterrupt()]), counts=False)
+        check(form, importlib.import_module("greenlet").GreenletExit(), counts=False)
+        if form != "aio":  # Its run() continues after these; see jobs_aio.py.
+            check(form, GeneratorExit(), counts=False)
+            check(form, asyncio.CancelledError(), counts=form != "block")
 
 
 def signals() -> None:

@@ -9,9 +9,11 @@ import os
 import signal
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import timedelta
+from functools import partial
 from types import FrameType
 from typing import Any
 
@@ -73,6 +75,33 @@ def answers() -> None:
     with cluster.work("jobs", "me") as worker, worker.take():
         worker.close()
     warnings.await_all("was not acknowledged")
+
+
+def overtaken() -> None:
+    """The last try begins in a second worker, and ends after the first try's finish."""
+    for ending in ("succeeds", "fails", "overruns"):
+        cluster, warnings = fill(ending, b"x"), Warnings()
+        work = partial(cluster.work, ending, "me", max_tries=2, dead_letter="dead",
+                       retry_delay=0.001)
+        with work(time_limit=0.05, window=1) as first:
+            late = first.take()
+            with work(time_limit=3 if ending == "overruns" else 600) as second:
+                with second.take() as job:
+                    assert job.tries == 2
+                    late.finish()
+                    while cluster.lag(ending, "me"):
+                        time.sleep(0.01)
+                    if ending == "fails":
+                        raise ValueError
+                    if ending == "overruns":  # The expiry frees the window.
+                        first.close()
+                        cluster.publish(ending, b"next")
+                        second.take().finish()
+        job._worker._failures.log("end")  # It follows the worker's earlier records.
+        while (line := warnings.records.get(timeout=200).getMessage()) != "end":
+            assert "acknowledged" not in line, line
+        with fails(bk.NotFoundError):
+            cluster.lag("dead", "dead-letter")
 
 
 def late_returns() -> None:

@@ -13,7 +13,7 @@ from typing import Any
 
 from .._calls import SLICE
 from .._errors import AgainError, EndError, ResourceError
-from .._failures import is_failed_exit
+from .._failures import is_failure
 from .._handlers import OVERDUE_FACTOR, TOO_MANY_OVERDUE, check_result
 from ._job import Job
 from ._waiting import wake
@@ -154,15 +154,11 @@ class TaskPool:
             result = self.handler(job)
             while result is not None and inspect.isawaitable(result):
                 result = await result
-        except (Exception, asyncio.CancelledError) as error:
-            if not self.over.done():
+        except BaseException as error:
+            if is_failure(error) and not self.over.done():
                 job._fail(timed_out(error) if limit.has_expired else error)
-            if isinstance(error, asyncio.CancelledError):
-                raise
-            return
-        except SystemExit as error:
-            if is_failed_exit(error) and not self.over.done():
-                job._fail(error)
+            if isinstance(error, Exception):
+                return
             raise
         if result is not None:
             check_result(result)
