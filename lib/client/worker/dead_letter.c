@@ -12,8 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The most bytes that a move adds to the headers, if no value exceeds BK_TOPIC_MAX. */
-#define ORIGIN_MAX (NKEYS * BK_TOPIC_MAX + 512)
+/* The most bytes that a move adds to the headers, if no value exceeds BK_TOPIC_MAX.
+ * DEAD_RESTORE is always short. */
+#define ORIGIN_MAX ((NKEYS - 1) * BK_TOPIC_MAX + 512)
 /* This header counts the lost ones. It is not in `keys`, so a requeued job keeps it. */
 #define LOST_HEADERS "dead-lost-headers"
 #define ID_DIGITS_MAX 18 /* any such number fits into an int64_t */
@@ -23,18 +24,19 @@
 #define REST_FIRST BK_SECOND
 #define REST_MAX (60 * BK_SECOND)
 
-/* The headers that record where a dead letter came from and why, and the topic to
- * which a consumer moved it. */
+/* The headers that record where a dead letter came from and why, the topic to
+ * which a consumer moved it, and the restore id that belongs to DEAD_ID. */
 enum {
 	DEAD_TOPIC,
 	DEAD_ID,
 	DEAD_SUBSCRIBER,
 	DEAD_REASON,
 	DEAD_STORED_IN,
+	DEAD_RESTORE,
 	NKEYS
 };
 static const char *const keys[NKEYS] = {"dead-topic", "dead-id",
-    "dead-subscriber", "dead-reason", "dead-stored-in"};
+    "dead-subscriber", "dead-reason", "dead-stored-in", "dead-restore"};
 
 static size_t
 key_index(struct bk_bytes key)
@@ -105,6 +107,21 @@ bk_dead_letter_origin(const struct bk_hub_message *m)
 	});
 }
 
+uint64_t
+bk_dead_letter_restore_id(const struct bk_hub_message *m)
+{
+	struct bk_dead_origin origin = bk_dead_letter_origin(m);
+	uint64_t stated =
+	    parse_id(header_value(m, DEAD_RESTORE, ID_DIGITS_MAX));
+
+	if (bk_dead_origin_is_known(&origin))
+		return (stated);
+	if (bk_hub_header_first_id(m->header, 0) == 0)
+		return (m->restore_id);
+	/* Release 0.5.0 requeues a letter with DEAD_RESTORE as an ordinary header. */
+	return (bk_hub_header_first_restore_id(m->header, stated));
+}
+
 int
 bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 {
@@ -122,6 +139,9 @@ bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 	if (r == 0)
 		r = bk_hub_header_put_first_id(header,
 		    bk_dead_letter_origin(m).id);
+	if (r == 0)
+		r = bk_hub_header_put_first_restore_id(header,
+		    bk_dead_letter_restore_id(m));
 	bk_buf_fini(&map);
 	return (r);
 }
@@ -331,11 +351,15 @@ put_origin(const struct bk_dead_letters *d, const struct bk_dead_job *j,
 	    values[NKEYS] = {j->source, {NULL, 0},
 		bk_text_bytes(d->subscriber != NULL ? d->subscriber : ""),
 		bk_text_bytes(j->reason)};
-	char id[24];
+	uint64_t restore_id = bk_dead_letter_restore_id(m);
+	char id[24], restore[24];
 
 	(void)snprintf(id, sizeof(id), "%" PRIu64,
 	    bk_hub_header_first_id(m->header, m->id));
 	values[DEAD_ID] = bk_text_bytes(id);
+	(void)snprintf(restore, sizeof(restore), "%" PRIu64, restore_id);
+	if (restore_id != 0)
+		values[DEAD_RESTORE] = bk_text_bytes(restore);
 	for (size_t i = 0; i <= DEAD_REASON; i++) {
 		/* A letter that was published to its topic again may fail in another
 		 * subscription, to which --requeue must then return it. */

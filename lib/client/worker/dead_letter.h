@@ -23,6 +23,17 @@ struct bk_dead_origin {
 	uint64_t id; /* the job's first id */
 };
 
+/* Return true if the origin is that of a dead letter, and identifies its job. */
+static inline bool
+bk_dead_origin_is_known(const struct bk_dead_origin *origin)
+{
+	return (origin->topic.len > 0 && origin->id != 0);
+}
+
+/* Return the restore id that a job had under its first id, or 0 if it had none. The
+ * message may be the job itself, its dead letter or the requeued job. */
+uint64_t bk_dead_letter_restore_id(const struct bk_hub_message *m);
+
 struct bk_dead_letter_ops {
 	void (*describe)(const void *job, struct bk_dead_job *out);
 	/* Return true if the job is known to be still assigned to this consumer.

@@ -1,6 +1,9 @@
 /*
  * job_key.c - builds the key of a job, as TOPIC:ID.
  *
+ * A restored cluster assigns ids again, so a job that was first published after a restore
+ * has the key TOPIC:ID.RESTORE_ID.
+ *
  * Applications store keys, so the key of a given job must never change.
  */
 #include "client/worker/job_key.h"
@@ -31,13 +34,16 @@ bk_job_key(struct bk_bytes topic, const struct bk_hub_message *m,
     struct bk_buf *out)
 {
 	struct bk_dead_origin origin = bk_dead_letter_origin(m);
-	bool is_dead_letter = origin.topic.len > 0 && origin.id != 0;
+	uint64_t restore_id = bk_dead_letter_restore_id(m);
 
-	if (!is_dead_letter) {
+	if (!bk_dead_origin_is_known(&origin)) {
 		origin.topic = topic;
 		origin.id = bk_hub_header_first_id(m->header, m->id);
 	}
 	if (put_topic(out, origin.topic) == -1)
 		return (-1);
-	return (bk_buf_printf(out, ":%" PRIu64, origin.id));
+	if (restore_id == 0)
+		return (bk_buf_printf(out, ":%" PRIu64, origin.id));
+	return (
+	    bk_buf_printf(out, ":%" PRIu64 ".%" PRIu64, origin.id, restore_id));
 }

@@ -104,3 +104,15 @@ bk_hub_header_first_id(struct bk_bytes header, uint64_t fallback)
 {
 	return (get_number(header, F_HEADER_FIRST_ID, fallback));
 }
+
+int
+bk_hub_header_put_first_restore_id(struct bk_buf *header, uint64_t id)
+{
+	return (put_number(header, F_HEADER_FIRST_RESTORE_ID, id));
+}
+
+uint64_t
+bk_hub_header_first_restore_id(struct bk_bytes header, uint64_t fallback)
+{
+	return (get_number(header, F_HEADER_FIRST_RESTORE_ID, fallback));
+}

@@ -129,6 +129,10 @@ uint32_t bk_hub_header_moves(struct bk_bytes header);
  * id is not a property, because a copy of the job must not inherit it. */
 int bk_hub_header_put_first_id(struct bk_buf *header, uint64_t id);
 uint64_t bk_hub_header_first_id(struct bk_bytes header, uint64_t fallback);
+/* Likewise for the restore id that belongs to the first id. */
+int bk_hub_header_put_first_restore_id(struct bk_buf *header, uint64_t id);
+uint64_t bk_hub_header_first_restore_id(struct bk_bytes header,
+    uint64_t fallback);
 
 /* What BK_HUB_REQ_STEER does. The hub passes all but the first on to the consumers, in an
  * event whose field `jobs` has the action in one byte, followed by the ids. */

@@ -7,7 +7,8 @@ backup must always pass "restore -n".
 
 Then the cluster is destroyed, and one of the backups is restored into a cluster of
 another size. The restore is killed and repeated. Everything that was acknowledged before
-that backup began must be there, and all writers must be able to continue.
+that backup began must be there, and all writers must be able to continue. A new job must
+not get the key of a lost one.
 
 The original cluster uses ZooKeeper if the seed is even, and the new cluster if it is a
 multiple of three. A multiple of five restores the oldest backup that was kept. The seed
@@ -26,7 +27,7 @@ from cluster import Bookie, Server, free_port
 from process import (Failure, Process, attempt, check_survivors, kill_all, output_of,
                      step, wait_until)
 from seeds import run_seed
-from workload import Contents, Workload
+from workload import Contents, KeyedTopic, Workload
 
 DIRECTORY = Path("backups")
 EVENTS = ["nothing", "slowness", "bookie", "hub", "writer", "backup"]
@@ -200,6 +201,8 @@ def run_test(seed: int, episodes: int) -> None:
     site.start_hubs()
     workload = Workload(rng)
     backups = Backups(site, workload, keep=rng.randint(1, 3))
+    keyed = KeyedTopic()
+    keyed.add_job()
     events = rng.sample(EVENTS, len(EVENTS))
     for episode in range(episodes + 1):
         event = events[(episode - 1) % len(events)] if episode else "nothing"
@@ -210,6 +213,8 @@ def run_test(seed: int, episodes: int) -> None:
         workload.abandoned.abandon()
         backups.take(rng, event)
     workload.run_for(0.3)  # The shipper gets ahead of its position in the backup.
+    site.restart_killed()
+    keyed.add_job()
     site.destroy()
 
     site = Site("new", new_size, has_zookeeper=seed % 3 == 0)
@@ -220,6 +225,7 @@ def run_test(seed: int, episodes: int) -> None:
     output_of("bk-ledger", "check")
     site.start_hubs()
     backups.contents[manifest].verify()
+    keyed.add_job()
     for stream in workload.streams:
         stream.resume()
     check_survivors()

@@ -37,6 +37,24 @@ class Contents:
             raise Failure(f"the jobs {ran} ran instead of {self.unfinished_jobs}")
 
 
+class KeyedTopic:
+    """Its jobs must keep their keys, and no two of them may ever have the same key."""
+
+    def __init__(self) -> None:
+        self.keys: dict[str, str] = {}  # by body
+        output_of("hub-sub", "-s", "reader", "-c", "0", "keyed")
+
+    def add_job(self) -> None:
+        output_of("hub-pub", "--wait", "-m", str(len(self.keys)), "keyed")
+        found = output_of("hub-sub", "-s", "reader", "--wait", "--peek", "-o", "%s %K\\n",
+                          "keyed")
+        for body, key in map(str.split, found.splitlines()):
+            if self.keys.setdefault(body, key) != key:
+                raise Failure(f"the job key {self.keys[body]} has changed to {key}")
+        if len(set(self.keys.values())) != len(self.keys):
+            raise Failure(f"two jobs have the same key: {self.keys}")
+
+
 class Workload:
     """The clients get input only while the test waits in run_until() or run_for()."""
 

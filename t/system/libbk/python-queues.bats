@@ -82,6 +82,25 @@ has_lag() {
 	[ "$(xargs <keys)" = 'orders:2 orders:2' ]
 }
 
+@test "after a restore, a job has the same key in Python as in hub-sub" {
+	start_servers
+	stop h1
+	start_hub h1 --restored
+	hub-sub -s billing -c 0 orders
+	hub-pub -m job orders
+	hub-sub -s billing --peek -o '%K\n' orders >expected
+	[ "$(<expected)" != orders:1 ]
+	timeout 120 "$python" - >keys <<-'EOF'
+	import bk
+	with bk.connect().work("orders", "billing", dead_letter="dead") as worker:
+	    job = worker.take()
+	    print(job.key)
+	    job.reject()
+	EOF
+	cmp keys expected
+	hub-sub -s dead-letter --peek -o '%K\n' dead | cmp - expected
+}
+
 @test "a stale finish in Python names its real cause" {
 	start_servers
 	timeout 120 "$python" - >cause <<-'EOF'

@@ -325,9 +325,11 @@ fra old from fra" ]
 	start_region_hub ams h1 --peer "fra=$fra"
 	start_region_hub fra h1 --peer "ams=$ams"
 	in_region fra hub-sub -s x -c 0 news
+	in_region ams hub-sub -s y -c 0 news
 	in_region ams hub-pub -m old news
 	in_region ams bk-ledger backup saved
 	in_region ams hub-pub -m lost news
+	in_region ams hub-sub -s y -c 2 -o '%K %s\n' news >keys
 	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 news | xargs)" = 'old lost' ]
 	stop ams-h1 KILL
 	stop ams-b KILL
@@ -335,8 +337,13 @@ fra old from fra" ]
 	create_regions ams
 	in_region ams bk-ledger restore saved
 	start_region_hub ams h1 --peer "fra=$fra"
+	# A message from the peer gets the id of the lost one, but not its key.
+	in_region fra hub-pub -m remote news
+	in_region ams timeout 60 hub-sub -s y -c 2 -o '%K %s\n' news >>keys
+	[ "$(sort -u keys | cut -d ' ' -f 2 | sort | xargs)" = 'lost old remote' ]
+	[ "$(cut -d ' ' -f 1 keys | sort -u | wc -l)" -eq 3 ]
 	in_region ams hub-pub -m new news
-	[ "$(in_region fra timeout 60 hub-sub -s x -c 1 news)" = new ]
+	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 news | xargs)" = 'remote new' ]
 }
 
 has_subscribers() {
