@@ -270,7 +270,7 @@ static int
 find_region(struct relay *r)
 {
 	const struct options *o = r->options;
-	struct bk_region make;
+	struct bk_region make = {0};
 	enum bk_status opened;
 	int64_t outer;
 	int status = o->restored ?
