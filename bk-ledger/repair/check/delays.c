@@ -4,6 +4,7 @@
 #include "client/core/permission.h"
 #include "client/core/placement.h"
 #include "client/core/slow_bookie.h"
+#include "client/core/speed_test.h"
 #include "env/fiber.h"
 
 #include <stdlib.h>
@@ -34,6 +35,7 @@ struct bookie {
 	LIST_ENTRY(bookie) link;
 	struct delays *all;
 	struct lag lag[BK_DIRECTIONS];
+	struct bk_speed_test rival_test;
 	struct bk_fiber *prober; /* NULL unless a request went unanswered. */
 	int64_t silent_since;
 	int64_t behind_adds_at; /* When a wait was last attributed to adds. */
@@ -64,8 +66,10 @@ delays_free(struct delays *d)
 
 	if (d == NULL)
 		return;
-	LIST_FOREACH(b, &d->bookies, link)
+	LIST_FOREACH(b, &d->bookies, link) {
 		bk_fiber_cancel(&b->prober);
+		bk_speed_test_cancel(&b->rival_test);
+	}
 	LIST_FOREACH_SAFE(b, &d->bookies, link, next)
 		free(b);
 	free(d);
@@ -147,17 +151,34 @@ is_outpaced(struct bk_env *env, struct bk_peer *peer,
 }
 
 static void
-add_lag(struct bookie *b, struct lag *lag, int64_t since, int64_t now)
+add_lag(struct lag *lag, int64_t since, int64_t now)
 {
-	bool was_slow = delays_is_slow(b->all, b->id, BK_UPLOAD);
-
 	since = MAX(since, lag->counted_until);
 	lag->sum -= MIN(lag->sum, (since - lag->counted_until) / LAG_DECAY);
 	lag->sum = MIN(lag->sum + (now - since), LAG_MAX);
 	lag->counted_until = now;
-	if (lag->sum < LAG_MAX)
-		return;
-	lag->slow_until = now + SLOW_LIFETIME;
+}
+
+/* The rival's speed may date from before this process's own link slowed down. Test it
+ * early enough that the result is known when the lag is complete. */
+static bool
+is_still_outpaced(struct bookie *b, struct bk_peer *peer,
+    enum bk_direction direction, struct bk_peer *rival)
+{
+	struct bk_env *env = b->all->c->env;
+
+	if (b->lag[direction].sum >= LAG_MAX / 2)
+		bk_speed_test_start(&b->rival_test, env, rival,
+		    bk_flow_of(env, peer, direction).speed);
+	return (bk_speed_test_has_passed(&b->rival_test));
+}
+
+static void
+mark_slow(struct bookie *b, enum bk_direction direction)
+{
+	bool was_slow = delays_is_slow(b->all, b->id, BK_UPLOAD);
+
+	b->lag[direction].slow_until = bk_now(b->all->c->env) + SLOW_LIFETIME;
 	if (!was_slow && b->all->on_slow != NULL)
 		b->all->on_slow(b->id);
 }
@@ -169,6 +190,7 @@ delays_note_wait(struct delays *d, const char *id, enum bk_direction direction,
 	struct bookie *b = find_or_add(d, id);
 	struct bk_env *env;
 	struct bk_peer *peer;
+	bool is_stalled, is_to_blame;
 
 	if (b == NULL)
 		return (false);
@@ -182,7 +204,8 @@ delays_note_wait(struct delays *d, const char *id, enum bk_direction direction,
 	} else if (direction == BK_DOWNLOAD) {
 		since = MAX(since, b->behind_adds_at);
 	}
-	if (has_stalled(env, peer)) {
+	is_stalled = has_stalled(env, peer);
+	if (is_stalled) {
 		delays_note_silence(d, id);
 		/* A pause says nothing about how fast the bookie sends afterwards. */
 		if (direction == BK_DOWNLOAD)
@@ -190,7 +213,11 @@ delays_note_wait(struct delays *d, const char *id, enum bk_direction direction,
 	} else if (!is_outpaced(env, peer, direction, rival)) {
 		return (false);
 	}
-	add_lag(b, &b->lag[direction], since, bk_now(env));
+	add_lag(&b->lag[direction], since, bk_now(env));
+	is_to_blame = is_stalled || rival == NULL ||
+	    is_still_outpaced(b, peer, direction, rival);
+	if (is_to_blame && b->lag[direction].sum == LAG_MAX)
+		mark_slow(b, direction);
 	return (true);
 }
 

@@ -5,7 +5,8 @@
  * faulty bookie once, and not again for each ledger.
  *
  * A bookie is slow for a minute after it has kept repairs waiting for a second or two,
- * during which another bookie was much faster. If all links are slow, no bookie is.
+ * during which another bookie was much faster, as a test confirms (client/core/speed_test.h).
+ * If all links are slow, no bookie is.
  *
  * A bookie is silent if it is registered, but has responded neither to a repair nor to the
  * probes that follow. A fiber repeats the probe until the bookie responds.
