@@ -126,6 +126,7 @@ bk_pipeline_stop(struct bk_pipeline *p)
 
 		bk_pipeline_cancel(m, p->units.tail, p->units.end);
 		bk_env_cancel(p->env, &m->probe);
+		bk_speed_test_cancel(&m->rival_test);
 	}
 	p->env->ops->timer_stop(p->flush);
 	p->env->ops->timer_stop(p->ticker);
@@ -305,6 +306,7 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	for (int64_t n = p->units.tail; n < p->units.end; n++)
 		bk_pipeline_unit(p, n)->acked &= ~bk_pipeline_bit(m);
 	bk_env_cancel(p->env, &m->probe);
+	bk_speed_test_cancel(&m->rival_test);
 	p->futile = bk_pipeline_was_prompt(m) ? 0 : p->futile + 1;
 	p->replaced_at = p->tick;
 	free(m->id);

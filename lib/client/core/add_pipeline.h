@@ -33,6 +33,7 @@
 
 #include "client/core/batch_add.h"
 #include "client/core/packer.h"
+#include "client/core/speed_test.h"
 #include "quorum/quorum.h"
 
 struct bk_pipeline;
@@ -72,6 +73,8 @@ struct bk_pipeline_member {
 	uint32_t overtaken;
 	uint32_t last_silence; /* `stalled` at the last response */
 	double peak_rate;      /* the highest bk_flow.rate so far */
+	/* The test of the bookie that outpaces this one; see is_to_blame(). */
+	struct bk_speed_test rival_test;
 	/* When the bookie last responded or kept up with the others, in units of
 	 * BK_PIPELINE_TICK. Sending a request to an idle bookie also sets it, so that
 	 * idle time does not count as silence. */

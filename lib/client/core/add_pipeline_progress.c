@@ -30,7 +30,8 @@
 #define OUTPACED_TICKS bk_pipeline_ticks(3 * BK_SECOND)
 #define BACKLOG_TICKS bk_pipeline_ticks(5 * BK_SECOND)
 #define TRICKLE 2048 /* In bytes per second. */
-/* Less output may consist of explicit LACs, which do not update a bookie's rate. */
+/* Less output may consist of explicit LACs, which do not update a bookie's rate. Nor does
+ * the padding of a speed test, so a busy bookie also has unanswered adds. */
 #define BUSY_BYTES 1024
 /* The link counts as full if the ack quorum needs this long for a unit. */
 #define FULL_LINK_TICKS 3
@@ -150,9 +151,9 @@ bk_pipeline_report_drained(struct bk_pipeline *p)
 		p->events->drained(p->arg);
 }
 
-/* Return whether a bookie that has stored the unit is much faster than `rate`. */
-static bool
-is_outpaced(double rate, const struct bk_unit *u)
+/* Return a bookie that has stored the unit and is much faster than `rate`, or NULL. */
+static struct bk_peer *
+find_rival(double rate, const struct bk_unit *u)
 {
 	const struct bk_pipeline *p = u->pipeline;
 	const struct bk_flow own = {.rate = rate};
@@ -163,9 +164,15 @@ is_outpaced(double rate, const struct bk_unit *u)
 
 		if (p->members[i].highest >= u->first &&
 		    bk_outpaces(&other, &own))
-			return (true);
+			return (p->members[i].peer);
 	}
-	return (false);
+	return (NULL);
+}
+
+static bool
+is_outpaced(double rate, const struct bk_unit *u)
+{
+	return (find_rival(rate, u) != NULL);
 }
 
 /* Return whether `m` itself is the reason that it is outpaced. An idle bookie keeps its last
@@ -187,12 +194,12 @@ is_to_blame(const struct bk_pipeline_member *m)
 	 * to fall, whereas that of a replacement is low from the start. */
 	uint32_t proof_ticks = BACKLOG_TICKS * (is_replacement ? 2 : 1);
 
-	/* If the ack quorum needs every bookie, `m` keeps new units from being added, and is
-	 * blamed without proof. No such guess is made if another bookie has been slow too,
-	 * nor about a replacement, so that replacing ends. */
+	/* If the ack quorum needs every bookie, `m` keeps new units from being added, so a
+	 * test of the faster bookie must do. That is not enough if another bookie has been slow
+	 * too, nor for a replacement, so that replacing ends. */
 	if (rate < TRICKLE || m->overtaken >= proof_ticks ||
 	    (!is_replacement && is_slow_alone &&
-		(p->quorum.ack_quorum == p->quorum.write_quorum ||
+		(bk_speed_test_has_passed(&m->rival_test) ||
 		    is_outpaced(m->peak_rate, bk_pipeline_unit(p, n)))))
 		return (true);
 	while (n < p->units.end &&
@@ -228,12 +235,16 @@ count_overtaken(struct bk_pipeline_member *m, const struct bk_flow *own)
 	struct bk_flow fastest = {0};
 	uint32_t lead_min = bk_pipeline_ticks(BK_SAMPLE_TIME);
 	double fastest_peak = 0;
+	bool are_others_done = true;
 
 	for (int i = 0; i < p->quorum.ensemble_size; i++) {
 		struct bk_flow other =
 		    bk_flow_of(p->env, p->members[i].peer, BK_UPLOAD);
 
-		if (i != m->position && other.in_flight >= BUSY_BYTES &&
+		if (i == m->position || other.unanswered == 0)
+			continue;
+		are_others_done = false;
+		if (other.in_flight >= BUSY_BYTES &&
 		    other.rate > fastest.rate) {
 			fastest = other;
 			fastest_peak = MAX(p->members[i].peak_rate, other.rate);
@@ -246,8 +257,10 @@ count_overtaken(struct bk_pipeline_member *m, const struct bk_flow *own)
 		m->overtaken = MIN(m->overtaken + 1, lead_min);
 	else if (fastest.in_flight > 0)
 		m->overtaken = 0;
-	else if (m->overtaken >= lead_min)
-		m->overtaken = m->outpaced > 0 ? m->overtaken + 1 : 0;
+	else if (m->overtaken >= lead_min && m->outpaced > 0)
+		m->overtaken++;
+	else if (m->overtaken >= lead_min && are_others_done)
+		m->overtaken = 0;
 }
 
 static void
@@ -256,6 +269,7 @@ measure_member(struct bk_pipeline_member *m)
 	const struct bk_pipeline *p = m->pipeline;
 	struct bk_flow flow = bk_flow_of(p->env, m->peer, BK_UPLOAD);
 	const struct bk_unit *u;
+	struct bk_peer *rival;
 
 	m->is_crowded = flow.is_crowded;
 	m->peak_rate = MAX(m->peak_rate, flow.rate);
@@ -274,7 +288,11 @@ measure_member(struct bk_pipeline_member *m)
 	    (uint32_t)((bk_batch_stalled(u->parts[m->position].call) +
 			   BK_PIPELINE_TICK / 2) /
 		BK_PIPELINE_TICK));
-	m->outpaced = is_outpaced(flow.rate, u) ? m->outpaced + 1 : 0;
+	rival = find_rival(flow.rate, u);
+	m->outpaced = rival != NULL ? m->outpaced + 1 : 0;
+	if (m->outpaced >= OUTPACED_TICKS / 2 && m->stalled < ACTIVE_TICKS &&
+	    p->quorum.ack_quorum == p->quorum.write_quorum)
+		bk_speed_test_start(&m->rival_test, p->env, rival, flow.rate);
 	count_overtaken(m, &flow);
 	if (is_crowded_out(m) ||
 	    (m->stalled == 0 && is_worth_waiting(m, flow.rate)))

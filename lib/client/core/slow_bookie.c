@@ -136,6 +136,22 @@ has_failed_trial(struct bk_env *env, struct bk_peer *peer,
 		bk_transfer_time_left(env, BK_SAMPLE_TIME) == 0));
 }
 
+/* Return whether `other` has had too little work to be measured, and was faster at that. */
+static bool
+is_promising(const struct bk_flow *flow, const struct bk_flow *other)
+{
+	return (flow->measured_at != 0 && other->measured_at == 0 &&
+	    other->speed > flow->speed);
+}
+
+/* Short responses cannot be stopped, and the speed of an idle bookie may date from before the
+ * link slowed down. Return whether `other` has less than a second's reads at a present rate. */
+static bool
+has_room_for_repeats(const struct bk_flow *flow, const struct bk_flow *other)
+{
+	return ((double)other->in_flight <= MAX(flow->speed, other->rate));
+}
+
 bool
 bk_should_speculate(struct bk_env *env, struct bk_pending_read read,
     struct bk_peer *other, int64_t limit)
@@ -156,7 +172,9 @@ bk_should_speculate(struct bk_env *env, struct bk_pending_read read,
 		return (first.receiving < BK_SAMPLE_TIME &&
 		    second.unanswered < BK_SAMPLE_TIME &&
 		    has_backlog(&first, limit) &&
-		    bk_is_outpaced(env, read.peer, other));
+		    has_room_for_repeats(&first, &second) &&
+		    (bk_is_outpaced(env, read.peer, other) ||
+			is_promising(&first, &second)));
 	if (first.receiving == 0)
 		return (is_behind_slow_adds(env, read.peer, other));
 	/* A bookie that is busy with a slow response of its own would not help. */

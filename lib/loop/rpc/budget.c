@@ -249,14 +249,16 @@ undelivered(struct bk_link *link, size_t budget, int64_t now)
 }
 
 /* The meter remembers a higher rate for some seconds. A response that arrives slowly
- * shows the present one. */
+ * shows the present one. An unwanted response is about to be stopped, so it does not count
+ * as arriving. */
 static void
 describe_response(const struct bk_link *link, struct bk_flow *flow, int64_t now)
 {
 	const struct bk_link_progress *p = &link->progress;
 	int64_t receiving = bk_link_receiving(link, now);
 
-	flow->receiving = MAX(flow->receiving, receiving);
+	if (!bk_link_is_unwanted(link, now))
+		flow->receiving = MAX(flow->receiving, receiving);
 	if (receiving >= BK_SAMPLE_TIME)
 		flow->rate = MIN(flow->rate,
 		    (double)p->partial * (double)BK_SECOND / (double)receiving);
@@ -282,7 +284,7 @@ bk_budget_flow(struct bk_rpc *rpc, struct bk_peer *peer,
 	flow.read_max = m->read_max;
 	flow.has_slow_disk = now < m->slow_disk_until;
 	flow.latency = m->latency;
-	flow.unanswered = m->requests > 0 ? now - m->answered_at : 0;
+	flow.unanswered = m->requests > 0 ? MAX(now - m->answered_at, 1) : 0;
 	flow.shared_backlog_at = rpc->shared_backlog_at;
 	flow.sampled_at = peer->sampled_at;
 	flow.in_flight = direction == BK_DOWNLOAD ? peer->expected : 0;

@@ -99,23 +99,35 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 	fail_calls(link, status);
 }
 
+bool
+bk_link_is_unwanted(const struct bk_link *link, int64_t now)
+{
+	const struct bk_rpc_call *call;
+	bool has_canceled = false;
+
+	if (bk_link_receiving(link, now) < BK_SAMPLE_TIME)
+		return (false);
+	TAILQ_FOREACH(call, &link->calls, in_queue) {
+		if (!call->is_canceled && !call->is_poll)
+			return (false);
+		has_canceled |= call->is_canceled;
+	}
+	return (has_canceled);
+}
+
 /* Closing is the only way to stop a response. Long polls fail, and are sent again.
  * Held requests move to a new connection. */
 void
 bk_link_stop_unwanted(struct bk_link *link, int64_t now)
 {
 	struct bk_rpc_call *call;
-	bool has_canceled = false;
 
-	if (bk_link_receiving(link, now) < BK_SAMPLE_TIME)
+	if (!bk_link_is_unwanted(link, now))
 		return;
-	TAILQ_FOREACH(call, &link->calls, in_queue) {
-		if (!call->is_canceled && !call->is_poll)
-			return;
-		has_canceled |= call->is_canceled;
-	}
-	if (!has_canceled)
-		return;
+	/* The response was progress for the held requests, which closing would forget. */
+	TAILQ_FOREACH(call, &link->held, in_queue)
+		call->progress_at =
+		    MAX(call->progress_at, link->progress.input_at);
 	close_link(link);
 	link->got_response = false;
 	bk_dialer_reset(&link->dialer);

@@ -213,7 +213,9 @@ int bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
 void bk_link_send_held(struct bk_link *link);
 /* Remove a request from its link's queues and from the budget. */
 void bk_link_forget(struct bk_rpc_call *call);
-/* Close a connection that is busy only with responses to canceled requests. */
+/* Return whether a connection is slowly receiving only responses to canceled requests. */
+bool bk_link_is_unwanted(const struct bk_link *link, int64_t now);
+/* Close such a connection. */
 void bk_link_stop_unwanted(struct bk_link *link, int64_t now);
 
 /* The hash table that matches v2 responses to requests (call_index.c). */
