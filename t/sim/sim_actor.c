@@ -103,16 +103,15 @@ record_time(struct sim_writer *a, int64_t id)
 		    id);
 }
 
+/* Add the input that has appeared, as far as the writer takes it. */
 static void
-write_more(void *arg)
+add_input(struct sim_writer *a)
 {
-	struct sim_writer *a = arg;
 	int64_t id;
-	int n;
 
 	if (a->failed || a->closed || a->w == NULL)
 		return;
-	for (n = 0; a->pace == 0 || n < a->burst; n++) {
+	for (; a->pace == 0 || a->waiting > 0; a->waiting--) {
 		int64_t e = bk_writer_pushed(a->w) + 1;
 		struct bk_bytes payload;
 
@@ -131,6 +130,17 @@ write_more(void *arg)
 			sim_fail(a->process->cluster,
 			    "entry %" PRId64 " got id %" PRId64, e, id);
 	}
+}
+
+static void
+write_more(void *arg)
+{
+	struct sim_writer *a = arg;
+
+	if (a->failed || a->closed || a->w == NULL)
+		return;
+	a->waiting = a->burst + (a->catches_up ? a->waiting : 0);
+	add_input(a);
 	if (a->pace > 0)
 		sim_event_set(a->process->cluster->sim, &a->next, a->pace,
 		    write_more, a);
@@ -207,8 +217,8 @@ writable(void *arg)
 {
 	struct sim_writer *a = arg;
 
-	if (a->pace == 0)
-		write_more(a);
+	if (a->pace == 0 || a->catches_up)
+		add_input(a);
 }
 
 static void

@@ -33,6 +33,9 @@ struct sim_writer {
 	int64_t entries; /* Number of entries to write. */
 	int64_t pace;    /* ns between bursts; 0 for no delay. */
 	int burst;
+	/* Whether entries that the writer refused are added as soon as it has room. Otherwise
+	 * they delay the input. */
+	bool catches_up;
 	bool close; /* Close the ledger after the last ack or a failure. */
 	/* If not NULL, the writer stores each entry's timestamp in this array,
 	 * and readers compare the timestamps that they get with it. Readers
@@ -48,6 +51,8 @@ struct sim_writer {
 	struct bk_fiber *fiber; /* Creates the ledger. */
 	struct bk_writer *w;
 	struct sim_event next;
+	int64_t
+	    waiting; /* The entries that have appeared, but are not yet added. */
 	bool created; /* Creation has completed or failed. */
 	enum bk_status create_status;
 	int64_t ledger_id;

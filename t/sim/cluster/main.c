@@ -207,6 +207,21 @@ repeat_slow_seeds(void)
 	    {64001695, "a poll and a READ_LAC return the same entry"},
 	    {72018519, "a slow disk has seven index files"},
 	    {66000308, "a striped ledger is read through several index files"},
+	    {833853983, "a repair keeps its spare when the rate drops"},
+	    {732779783, "a repair keeps its spare after its last read"},
+	    {481892927, "a repair keeps a spare that lacks batches"},
+	    {271929967, "a check skips no bookie when the rate drops"},
+	    {915848, "stopping a response does not time out the held reads"},
+	    {424427223, "few short reads are repeated when the rate drops"},
+	    {923857, "a reader tries a bookie that has sent only a tiny entry"},
+	    {1883507407, "the next ledger is not read from a slow bookie"},
+	    {1315644935,
+		"a 2/1/1 writer keeps its bookies when the rate drops"},
+	    {918004,
+		"a close leaves a bookie that lags within one large entry"},
+	    {922374, "input catches up after the writer was full"},
+	    {918338, "a recovery reads many single entries over a long link"},
+	    {920416, "the slow bookie has the only copy of an entry"},
 	};
 	char text[200];
 

@@ -20,6 +20,8 @@
 #define FIRST_BUDGET ((int64_t)128 * 1024)
 /* A reader may lose this time to a slow bookie, however much it reads. */
 #define LEAVING_TIME (8 * BK_SECOND)
+/* Without batches, a recovery reads this many entries in each round trip. */
+#define RECOVERY_WINDOW 64
 #define READS_PER_ENTRY \
 	3 /* The most disk reads, including those of the index. */
 
@@ -195,6 +197,7 @@ choose_ledgers(struct run *r, uint64_t seed)
 		    .entries = entries,
 		    .pace = r->input_time / BURSTS,
 		    .burst = (int)entries / BURSTS + 1,
+		    .catches_up = true,
 		    .close = true};
 	}
 	sim_trace(r->c,
@@ -280,6 +283,25 @@ read_in_turn(struct run *r, struct slow_job *j)
 		finish_reader(r, j, i);
 	}
 	slow_job_finish(j);
+}
+
+/* A killed writer may have left the only copy of an entry on the victim. */
+static bool
+can_read_without_victim(const struct run *r)
+{
+	for (int i = 0; i < r->world.ledgers; i++) {
+		for (int64_t e = 0; e < r->entries[i]; e++) {
+			bool has_copy = false;
+
+			for (int b = 0; b < r->c->nbookies; b++)
+				has_copy |= b != r->world.victim &&
+				    sim_bookie_acked(r->c->bookies[b],
+					r->writers[i].ledger_id, e);
+			if (!has_copy)
+				return (false);
+		}
+	}
+	return (true);
 }
 
 /* The slow bookie alone would need at least 20 s. */
@@ -430,6 +452,8 @@ recover_all(struct run *r)
 	slow_job_start(&j, w, "recovery",
 	    volume(r) * (1 + r->params.write_quorum) +
 		w->largest * w->ledgers * r->params.ensemble_size);
+	if (r->is_apache)
+		j.idle = r->entries[0] / RECOVERY_WINDOW * 2 * w->latency;
 	for (int i = 0; i < w->ledgers; i++) {
 		r->recoveries[i].process = j.process;
 		r->recoveries[i].ledger_id = r->writers[i].ledger_id;
@@ -600,7 +624,8 @@ slow_run(uint64_t seed, bool verbose, char fault[200])
 	    sim_chance(r->c->sim, 600))
 		repair_all(r);
 	else if (is_sound(r) && r->params.write_quorum > 1 &&
-	    !r->world.may_warn && sim_chance(r->c->sim, 700))
+	    !r->world.may_warn && sim_chance(r->c->sim, 700) &&
+	    can_read_without_victim(r))
 		read_past_slow_bookie(r);
 	else if (is_sound(r))
 		read_from_slow_disks(r);
