@@ -84,19 +84,21 @@ class Scenario:
 
     def supervise(self) -> None:
         check_survivors()
+        while self.stalls < Stalls.count:
+            step("the machine has stalled")
+            self.stalls += 1
+            self.checker.disrupt(Disruption())
         for worker in self.workers:
             run = worker.process
             if worker.supervise():
                 worker.expected_exits = ()
+                if run.child.returncode == os.EX_TEMPFAIL:
+                    self.checker.check_unconfirmed_exit(run.name, run.log())
                 if run.child.returncode != 0:
                     self.checker.disrupt(Disruption(run.name))
         for publisher in self.publishers:
             if status := publisher.child.poll():
                 raise Failure(f"{publisher.name} exited {status}:\n{publisher.log()}")
-        while self.stalls < Stalls.count:
-            step("the machine has stalled")
-            self.stalls += 1
-            self.checker.disrupt(Disruption())
 
     def wait_until(self, condition: Callable[[], object], what: str) -> None:
         def is_met() -> object:
@@ -140,6 +142,8 @@ class Scenario:
                 return
             # A worker that has just started has no signal handler yet.
             worker.expected_exits = (0,) if self.has_worked(worker) else (0, -how)
+            if worker.name == "hub-sub":
+                worker.expected_exits += (os.EX_TEMPFAIL,)  # See supervise().
             self.checker.disrupt(Disruption(worker.process.name, is_planned=True))
         step(f"send {how.name} to {worker.process.name}")
         worker.process.child.send_signal(how)

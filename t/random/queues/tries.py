@@ -145,6 +145,13 @@ class Checker:
         for job in self.jobs.values():
             job.disruptions.append(disruption)
 
+    def check_unconfirmed_exit(self, worker: str, log: str) -> None:
+        """A stopped hub-sub exits 75 only if its acknowledgements were not stored."""
+        has_reason = any(disruption.worker in (None, worker) and not disruption.is_planned
+                         for disruption in self.recent)
+        if not has_reason or "no hub confirmed the latest acknowledgements" not in log:
+            raise Failure(f"{worker} exited 75 without a reason:\n{log}")
+
     def identify(self, payload: str, topic: str, id: int, tag: str) -> PlannedJob:
         if not (job := self.jobs.get(payload)):
             raise Failure(f"this message was never published: {payload:.80}")

@@ -59,6 +59,16 @@ except Failure as failure:
 	    *'tried too often'* ]]
 }
 
+@test "the checker allows exit 75 only if a fault kept acknowledgements from being stored" {
+	local once='run(1, "finished")' check=checker.check_unconfirmed_exit
+	local warned="$check('w', 'no hub confirmed the latest acknowledgements')"
+	[ "$(verdict finish "$once, fault(), $warned")" = accepted ]
+	[ "$(verdict finish "$once, fault('w'), $warned")" = accepted ]
+	[[ $(verdict finish "$once, fault('w', True), $warned") = *'without a reason'* ]]
+	[[ $(verdict finish "$once, fault('other'), $warned") = *'without a reason'* ]]
+	[[ $(verdict finish "$once, fault(), $check('w', '')") = *'without a reason'* ]]
+}
+
 @test "the checker finds an early, damaged or repeated dead letter" {
 	[ "$(verdict fail 'run(1), run(2), dead()')" = accepted ]
 	[ "$(verdict fail 'run(1), fault("w"), dead()')" = accepted ]
