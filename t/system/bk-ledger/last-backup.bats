@@ -16,7 +16,7 @@ setup() {
 }
 
 recorded_time() {
-	bk-ledger metrics "$@" | sed -n "s/^$metric //p"
+	bk-ledger metrics "$@" >metrics.txt && sed -n "s/^$metric //p" metrics.txt
 }
 
 # Sets $output to the report, which must be healthy. Callers repeat this, because a bookie
@@ -35,7 +35,7 @@ start_repair() {
 	wait_until 60 status_succeeds
 	[[ $output != *$'\nbackup'* ]]
 	bk-ledger status -J | jq -e 'has("backup") | not'
-	[ -z "$(recorded_time)" ]
+	prints_nothing recorded_time
 	run -66 bk-ledger cluster dismiss backup
 
 	prints_nothing bk-ledger backup saved
@@ -50,7 +50,7 @@ start_repair() {
 	[ "$(bk-ledger cluster -n dismiss backup)" = backup ]
 	[ "$(recorded_time)" = "$time" ]
 	[ "$(bk-ledger cluster dismiss backup)" = backup ]
-	[ -z "$(recorded_time)" ]
+	prints_nothing recorded_time
 	bk-ledger status -J | jq -e 'has("backup") | not'
 	bk-ledger restore -n saved
 }
@@ -77,10 +77,10 @@ start_repair() {
 	bk-ledger dump >metadata
 	bk-ledger cluster init --cluster "local:$dir/loaded"
 	bk-ledger load --cluster "local:$dir/loaded" <metadata
-	[ -z "$(recorded_time --cluster "local:$dir/loaded")" ]
+	prints_nothing recorded_time --cluster "local:$dir/loaded"
 	replace_cluster 1
 	bk-ledger restore saved
-	[ -z "$(recorded_time)" ]
+	prints_nothing recorded_time
 }
 
 # bats test_tags=store:zk
@@ -92,7 +92,7 @@ start_repair() {
 	start_bookie b1 --auth-file auth
 	run -0 bk-ledger backup --auth-file reader saved
 	[[ $output = *'cannot record the time of the backup'* ]]
-	[ -z "$(recorded_time --auth-file reader)" ]
+	prints_nothing recorded_time --auth-file reader
 	with_clock -3d bk-ledger backup --auth-file auth saved
 	time=$(recorded_time --auth-file reader)
 	run -0 bk-ledger backup --auth-file reader saved
@@ -107,7 +107,7 @@ start_repair() {
 	run -0 strace -f -qq -o /dev/null -P "$dir/cluster/data.mdb" \
 	    -e inject=pwrite64,pwritev,writev:error=ENOSPC bk-ledger backup saved
 	[[ $output = *'cannot record the time of the backup'* ]]
-	[ -z "$(recorded_time)" ]
+	prints_nothing recorded_time
 	bk-ledger restore -n saved
 }
 
@@ -132,5 +132,5 @@ start_repair() {
 	bk-ledger cluster dismiss backup
 	[ -n "$(recorded_time)" ]
 	bk-ledger cluster dismiss backup
-	[ -z "$(recorded_time)" ]
+	prints_nothing recorded_time
 }
