@@ -206,6 +206,18 @@ context_enter_ledger(struct reading *r, uint64_t position)
 	r->context.position = position;
 }
 
+/* Returns whether entries that are due as context may yet be found. */
+static bool
+expects_context(const struct fetch *f)
+{
+	const struct context_span *due = &f->r->context.due;
+
+	return (due->first < due->end &&
+	    (f->r->o->follow ||
+		(f->walk.reader != NULL &&
+		    bk_reader_is_partial(f->walk.reader))));
+}
+
 enum bk_status
 context_print(struct reading *r)
 {
@@ -223,8 +235,7 @@ context_print(struct reading *r)
 		/* The error message names this entry. */
 		r->walk.ledger_id = f.walk.ledger_id;
 		r->walk.next = f.walk.next;
-	} else if (r->run->left == 0 &&
-	    (!r->o->follow || c->due.first >= c->due.end)) {
+	} else if (r->run->left == 0 && !expects_context(&f)) {
 		run_stop(r->run);
 	} else if (r->o->follow &&
 	    (r->walk.chain == NULL ||

@@ -148,6 +148,7 @@ read_ledger(struct reading *r, int64_t limit)
 	if (status != BK_OK || !bk_walk_expects_more(&r->walk, limit))
 		return (status);
 	report_restored_end(r);
+	r->following = true;
 	return (bk_walk_follow(&r->walk, limit));
 }
 

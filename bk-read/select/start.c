@@ -221,6 +221,8 @@ check_cursor(struct selection *s, const struct cursor *at)
 {
 	enum bk_status status = bk_walk_open_ledger(s->walk, at->id);
 
+	if (status == BK_OK && at->index > bk_reader_lac(s->walk->reader))
+		status = bk_walk_complete(s->walk);
 	if (status == BK_OK && at->index > bk_reader_lac(s->walk->reader) &&
 	    !bk_walk_end_is_lost(s->walk))
 		status = bk_walk_probe(s->walk, at->index);

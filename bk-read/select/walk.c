@@ -303,7 +303,10 @@ read_source_ledger(void *arg, struct bk_named_log_ledger ledger)
 	int64_t limit = s->o->to - pass->counted;
 	enum bk_status status;
 
-	s->reading.following = s->o->follow;
+	/* A partial reader shows an outage that is older than the reading, for which -f does
+	 * not wait. -F does, because its failure would stop the other logs unread. */
+	s->reading.following |= s->o->follow_name ||
+	    (s->o->follow && !bk_reader_is_partial(w->reader));
 	context_enter_ledger(&s->reading, ledger.position);
 	status = read_selected(s, &pass->loop, limit);
 	if (w->reader == NULL)
@@ -383,6 +386,14 @@ report_error(struct selection *s, enum bk_status status)
 			"entries, omit --from" :
 			"is not in this log or ledger");
 		return (EX_NOINPUT);
+	}
+	if (s->walk->lacks_end && !is_missing(status)) {
+		bk_log(BK_LOG_ERROR,
+		    "%s: the end of parked ledger %" PRId64
+		    " is unconfirmed, so "
+		    "later entries may have been omitted: %s",
+		    s->source.name, s->walk->ledger_id, bk_status_text(status));
+		return (bk_status_exit(status));
 	}
 	if (s->walk->chain != NULL || s->walk->name == NULL)
 		if (status != BK_ENOLEDGER && status != BK_ENONAME &&

@@ -7,7 +7,7 @@
  *
  * If the metadata store was rolled back, however, the bookies may have acknowledged
  * entries after the note's. So never close a ledger, or delete it for its age, on
- * the strength of its note, and ask the bookies for its end before you read it.
+ * the strength of its note, and ask the bookies for its end before you report one.
  *
  * To close a parked ledger, call bk_recover(), which keeps the note's times if the
  * ledger does end there. That is safe without the writer lock: a writer that has

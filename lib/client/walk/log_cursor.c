@@ -207,14 +207,12 @@ static const struct bk_walk_ops ops = {
 /* The functions below run in the cursor's fiber. */
 
 static enum bk_status
-read_ledger(void *arg, struct bk_named_log_ledger ledger)
+read_to_end(struct bk_log_cursor *c)
 {
-	struct bk_log_cursor *c = arg;
 	struct bk_walk *w = &c->walk;
 	struct bk_entry_span span;
 	enum bk_status status = BK_OK;
 
-	(void)ledger;
 	if (w->follow == BK_FOLLOW_NONE && !c->unconfirmed)
 		status = bk_walk_confirm_end(w, &c->unconfirmed);
 	if (status == BK_OK && c->ranges.since != INT64_MIN &&
@@ -226,6 +224,21 @@ read_ledger(void *arg, struct bk_named_log_ledger ledger)
 	else if (status == BK_OK &&
 	    (status = bk_walk_read(w, INT64_MAX)) == BK_OK)
 		status = bk_walk_follow(w, INT64_MAX);
+	return (status);
+}
+
+static enum bk_status
+read_ledger(void *arg, struct bk_named_log_ledger ledger)
+{
+	struct bk_log_cursor *c = arg;
+	struct bk_walk *w = &c->walk;
+	bool was_partial = bk_reader_is_partial(w->reader);
+	enum bk_status status = read_to_end(c);
+
+	(void)ledger;
+	/* The bookies that have returned may have unconfirmed entries. */
+	if (status == BK_OK && was_partial && w->follow == BK_FOLLOW_NONE)
+		status = read_to_end(c);
 	if (status == BK_OK && bk_walk_end_is_lost(w))
 		enqueue(c, BK_CURSOR_LOST, NULL);
 	return (status);
@@ -325,6 +338,7 @@ find_start(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 	if ((status = bk_walk_ledger_at(w, c->loop.position, &ledger)) ==
 		BK_OK &&
 	    (status = bk_walk_open_ledger(w, ledger.ledger_id)) == BK_OK &&
+	    (status = bk_walk_complete(w)) == BK_OK &&
 	    (status = bk_walk_confirm_end(w, &unconfirmed)) == BK_OK)
 		c->loop.at.entry = bk_reader_lac(w->reader) + 1;
 	bk_walk_close_ledger(w);

@@ -100,6 +100,7 @@ bk_ranges_find_end(struct bk_log_ranges *p, bool *unconfirmed)
 	struct bk_walk *w = p->walk;
 	enum bk_status status;
 	int64_t last = -1;
+	bool is_partial;
 
 	if (p->n == 0)
 		return;
@@ -109,10 +110,11 @@ bk_ranges_find_end(struct bk_log_ranges *p, bool *unconfirmed)
 		status = bk_walk_confirm_end(w, unconfirmed);
 	if (status == BK_OK)
 		status = bk_walk_last(w, &last);
+	is_partial = status == BK_OK && bk_reader_is_partial(w->reader);
 	if (status == BK_OK)
 		bk_walk_keep_ledger(w);
 	bk_walk_close_ledger(w);
-	if (status == BK_OK || status == BK_ENOLEDGER)
+	if ((status == BK_OK && !is_partial) || status == BK_ENOLEDGER)
 		p->last_size = last + 1;
 }
 

@@ -21,7 +21,7 @@ bk_walk_expect(struct bk_walk *w, int64_t *ids, size_t n, bool reads_entries,
     size_t max_width)
 {
 	const struct bk_readers_plan plan = {ids, n, w->password, reads_entries,
-	    max_width};
+	    max_width, .accepts_partial = true};
 
 	bk_readers_ahead_free(w->ahead);
 	w->ahead = NULL;
@@ -67,7 +67,7 @@ open_reader(struct bk_walk *w)
 	}
 	status = w->ahead != NULL ?
 	    bk_readers_ahead_open(w->ahead, w->ledger_id, &w->reader) :
-	    bk_reader_open(c, w->ledger_id, w->password, &w->reader);
+	    bk_reader_open_partial(c, w->ledger_id, w->password, &w->reader);
 	w->opened_at = bk_now(c->env);
 	return (status);
 }
@@ -79,6 +79,7 @@ bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id)
 	bool listed;
 
 	w->ledger_id = ledger_id;
+	w->lacks_end = false;
 	do
 		status = open_reader(w);
 	while (w->ops->retry(w->arg, status));
@@ -90,6 +91,20 @@ bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id)
 		return (BK_ENOLEDGER);
 	}
 	w->found_end = listed && bk_restored_find_end(w->reader);
+	return (status);
+}
+
+enum bk_status
+bk_walk_complete(struct bk_walk *w)
+{
+	enum bk_status status;
+
+	if (!bk_reader_is_partial(w->reader))
+		return (BK_OK);
+	do
+		status = bk_reader_complete(w->reader);
+	while (w->ops->retry(w->arg, status));
+	w->lacks_end = status != BK_OK;
 	return (status);
 }
 
@@ -211,6 +226,8 @@ bk_walk_locate(struct bk_walk *w, struct bk_entry_position at,
 		return (explain_absence(w, at.ledger_id));
 	if (status == BK_OK)
 		status = bk_walk_open_ledger(w, at.ledger_id);
+	if (status == BK_OK && at.entry_id > bk_reader_lac(w->reader) + 1)
+		status = bk_walk_complete(w);
 	if (status == BK_OK &&
 	    at.entry_id > bk_reader_last_stored(w->reader) + 1 &&
 	    !bk_walk_end_is_lost(w))

@@ -70,6 +70,7 @@ struct bk_walk {
 	/* The ledger last opened has expired since a backup; see restored_log.h. */
 	bool expired;
 	bool found_end; /* that ledger is a restored one whose end is known */
+	bool lacks_end; /* bk_walk_complete() has failed for that ledger */
 	int64_t probed_time; /* timestamp of the entry last probed */
 	struct bk_event confirmed;
 	struct bk_readers_ahead *ahead; /* see bk_walk_expect(); may be NULL */
@@ -103,7 +104,8 @@ bool bk_is_outage(enum bk_status status);
 enum bk_status bk_walk_open(struct bk_walk *w);
 /* Close the ledger and the log, and cancel their requests. */
 void bk_walk_close(struct bk_walk *w);
-/* Return ENOLEDGER if the ledger has been deleted or has expired. */
+/* Return ENOLEDGER if the ledger has been deleted or has expired. The reader of a parked
+ * ledger may be partial; see bk_reader_open_partial(). */
 enum bk_status bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id);
 void bk_walk_close_ledger(struct bk_walk *w);
 /* Like bk_walk_close_ledger(), but reuse the reader if the ledger is opened again
@@ -131,6 +133,9 @@ enum bk_status bk_walk_locate(struct bk_walk *w, struct bk_entry_position at,
 
 /* The functions below need an open ledger. */
 
+/* If the reader is partial, find the ledger's end or fail. Call this before concluding
+ * that an entry after the LAC does not exist. */
+enum bk_status bk_walk_complete(struct bk_walk *w);
 /* Return BK_OK if a bookie has this entry, confirmed or not, and set
  * w->probed_time, to the authenticated time if the entry has one. */
 enum bk_status bk_walk_probe(struct bk_walk *w, int64_t entry);
@@ -153,7 +158,8 @@ bool bk_walk_end_is_lost(const struct bk_walk *w);
 /* Read the entries from w->next to `last`, which the caller knows to be safe to
  * read. */
 enum bk_status bk_walk_read_to(struct bk_walk *w, int64_t last);
-/* Read the entries from w->next to `limit` that may be read now. */
+/* Read the entries from w->next to `limit` that may be read now. A partial reader
+ * delivers its entries, and then needs bk_walk_complete() unless `limit` was reached. */
 enum bk_status bk_walk_read(struct bk_walk *w, int64_t limit);
 /* Return whether the walk follows and the ledger may get more entries up to
  * `limit`. */

@@ -73,6 +73,8 @@ bk_walk_last(struct bk_walk *w, int64_t *last)
 	bool overshot = false;
 
 	*last = bk_reader_lac(w->reader);
+	if (bk_reader_is_partial(w->reader))
+		return (BK_OK);
 	for (int64_t step = 1; w->unconfirmed && step > 0;
 	     step = overshot ? step / 2 : step * 2) {
 		if ((status = probe(w, *last + step, NULL)) == BK_OK)
@@ -255,14 +257,25 @@ bk_walk_read_to(struct bk_walk *w, int64_t last)
 	return (status);
 }
 
-enum bk_status
-bk_walk_read(struct bk_walk *w, int64_t limit)
+static enum bk_status
+read_available(struct bk_walk *w, int64_t limit)
 {
 	int64_t last;
 	enum bk_status found = bk_walk_last(w, &last);
 	enum bk_status status = bk_walk_read_to(w, MIN(last, limit));
 
 	return (status != BK_OK || last >= limit ? status : found);
+}
+
+enum bk_status
+bk_walk_read(struct bk_walk *w, int64_t limit)
+{
+	enum bk_status status = read_available(w, limit);
+
+	if (status == BK_OK && bk_reader_is_partial(w->reader) &&
+	    !is_finished(w, limit) && (status = bk_walk_complete(w)) == BK_OK)
+		status = read_available(w, limit);
+	return (status);
 }
 
 static bool

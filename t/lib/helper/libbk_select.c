@@ -5,7 +5,8 @@
  *	libbk_select list [PATTERN]
  *	libbk_select starts
  *
- * "follow" and "pause" wait for the test after they have opened the stream.
+ * "follow" and "pause" wait for the test after they have opened the stream. Like
+ * "read", they take the settings of the connection from $CONNECTION_SETTINGS.
  */
 #include "t/lib/helper/libbk.h"
 
@@ -38,7 +39,7 @@ print_items(struct bk_connection *c, int result, struct bk_stream *s,
 static void
 print_entries(unsigned flags, bool pauses)
 {
-	struct bk_connection *c = connect_with(NULL);
+	struct bk_connection *c = connect_with(getenv("CONNECTION_SETTINGS"));
 	const char *name = arguments[0], *settings = arguments[1];
 	struct bk_stream *s;
 	int result = isdigit((unsigned char)*name) ?

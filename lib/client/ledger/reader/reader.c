@@ -154,6 +154,8 @@ query_lac(struct bk_reader *r)
 		r->entry_size =
 		    bk_average_entry_size(result.length, result.entry_id);
 	}
+	r->lacks_quorum = status != BK_OK &&
+	    (r->lacks_quorum || bk_lac_query_responders(q) != 0);
 	bk_lac_query_free(q);
 	return (status);
 }
@@ -224,9 +226,10 @@ reader_new(struct bk_client *c, int64_t ledger_id)
 	return (NULL);
 }
 
-enum bk_status
-bk_reader_open(struct bk_client *c, int64_t ledger_id,
-    const struct bk_password *password, struct bk_reader **reader)
+static enum bk_status
+open_reader(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, bool accepts_partial,
+    struct bk_reader **reader)
 {
 	struct bk_reader *r = reader_new(c, ledger_id);
 	enum bk_status status;
@@ -236,11 +239,42 @@ bk_reader_open(struct bk_client *c, int64_t ledger_id,
 		return (BK_ENOMEM);
 	if ((status = load_metadata(r, password)) == BK_OK && !r->closed)
 		status = query_lac(r);
+	if (accepts_partial && r->lacks_quorum && bk_parked_get(&r->meta, NULL))
+		status = bk_fiber_check(c->env);
 	if (status == BK_OK)
 		*reader = r;
 	else
 		bk_reader_free(r);
 	return (status);
+}
+
+enum bk_status
+bk_reader_open(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, struct bk_reader **reader)
+{
+	return (open_reader(c, ledger_id, password, false, reader));
+}
+
+enum bk_status
+bk_reader_open_partial(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, struct bk_reader **reader)
+{
+	return (open_reader(c, ledger_id, password, true, reader));
+}
+
+bool
+bk_reader_is_partial(const struct bk_reader *r)
+{
+	return (r->lacks_quorum && !r->closed);
+}
+
+/* A repair or a new writer may have closed the ledger or replaced its bookies. */
+enum bk_status
+bk_reader_complete(struct bk_reader *r)
+{
+	enum bk_status status = bk_reader_refresh(r);
+
+	return (status == BK_OK && !r->closed ? query_lac(r) : status);
 }
 
 enum bk_status

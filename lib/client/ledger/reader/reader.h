@@ -30,6 +30,15 @@ struct bk_sieve;
  */
 enum bk_status bk_reader_open(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, struct bk_reader **r);
+/* Like bk_reader_open(), but also open a parked ledger of which some bookies respond, but
+ * too few to find its end. The LAC is then that of the parking note. The note may be
+ * outdated, so the caller must check bk_reader_is_partial(). */
+enum bk_status bk_reader_open_partial(struct bk_client *c, int64_t ledger_id,
+    const struct bk_password *password, struct bk_reader **r);
+/* Return whether acknowledged entries may follow the LAC for that reason. */
+bool bk_reader_is_partial(const struct bk_reader *r);
+/* Look for the end again, blocking. After BK_OK, the reader is no longer partial. */
+enum bk_status bk_reader_complete(struct bk_reader *r);
 /* Open a ledger from metadata and a LAC that were read earlier, without any request. A
  * ledger that has been deleted since is readable until its bookies collect it. */
 enum bk_status bk_reader_open_saved(struct bk_client *c, int64_t ledger_id,

@@ -211,6 +211,8 @@ struct bk_reader {
 	/* the average size of an entry in a response, before compression */
 	size_t entry_size;
 	bool closed;
+	/* Some bookies have responded to a LAC query, but never enough. */
+	bool lacks_quorum;
 
 	SLIST_HEAD(, bk_replica) replicas;
 	/* the bookies of the most recently used fragment */

@@ -21,12 +21,20 @@ struct opening {
 };
 
 static enum bk_status
+open_reader(const struct bk_readers_ahead *a, int64_t ledger_id,
+    struct bk_reader **reader)
+{
+	return ((a->plan.accepts_partial ?
+		bk_reader_open_partial :
+		bk_reader_open)(a->c, ledger_id, a->plan.password, reader));
+}
+
+static enum bk_status
 open_ledger(void *item)
 {
 	struct opening *o = item;
 	const struct bk_readers_ahead *a = o->all;
-	enum bk_status status =
-	    bk_reader_open(a->c, o->ledger_id, a->plan.password, &o->reader);
+	enum bk_status status = open_reader(a, o->ledger_id, &o->reader);
 
 	if (status == BK_OK && a->plan.reads_entries)
 		(void)bk_reader_prefetch(o->reader);
@@ -109,8 +117,7 @@ bk_readers_ahead_open(struct bk_readers_ahead *a, int64_t ledger_id,
 	enum bk_status status;
 
 	if (o == NULL)
-		return (
-		    bk_reader_open(a->c, ledger_id, a->plan.password, reader));
+		return (open_reader(a, ledger_id, reader));
 	status = bk_ahead_take(&a->queue);
 	a->first++;
 	*reader = status == BK_OK ? o->reader : NULL;

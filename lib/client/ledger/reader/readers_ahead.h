@@ -17,6 +17,7 @@ struct bk_readers_plan {
 	const struct bk_password *password; /* See bk_reader_open(). */
 	bool reads_entries; /* Each ledger will be read from its first entry. */
 	size_t max_width;
+	bool accepts_partial; /* Use bk_reader_open_partial(). */
 };
 
 /* Begin to open the first ledgers. Return NULL if memory runs out. */
