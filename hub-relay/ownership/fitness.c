@@ -184,6 +184,19 @@ is_superseded(const struct slot *s)
 	    s->ownership->store_silence >= CUT_OFF_TICKS);
 }
 
+/* A shard that is stuck while the store is silent may fail as soon as the store responds. */
+static void
+note_store_outage(struct slot *s)
+{
+	bool is_stuck = s->shard != NULL &&
+	    (shard_claim(s->shard) == NULL || stalled_ticks(s) > 0);
+
+	if (!is_stuck)
+		s->spans_outage = false;
+	else if (s->ownership->store_silence >= CUT_OFF_TICKS)
+		s->spans_outage = true;
+}
+
 static void
 check_stalls(struct ownership *o)
 {
@@ -193,6 +206,7 @@ check_stalls(struct ownership *o)
 	for (uint32_t i = 0; i < o->hub->region.nshards; i++) {
 		if ((n = stalled_ticks(&o->slots[i])) > 0)
 			explain_stall(o, o->slots[i].shard, n);
+		note_store_outage(&o->slots[i]);
 		if (is_superseded(&o->slots[i]))
 			shard_abandon(o->slots[i].shard);
 		longest = MAX(longest, n);

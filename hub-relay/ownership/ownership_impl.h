@@ -51,8 +51,8 @@ struct slot {
 	 * be read again. */
 	bool again;
 	bool watched;
-	/* The shard was opening or failing when an outage of the bookies ended. Its
-	 * failure is then no evidence against this hub. */
+	/* The shard was opening or failing when an outage of the bookies or the store
+	 * ended. Its failure is then no evidence against this hub. */
 	bool spans_outage;
 
 	struct bk_fiber *taker; /* runs in the state SLOT_TAKING */

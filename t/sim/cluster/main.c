@@ -319,6 +319,10 @@ repeat_hub_seeds(void)
 	tap_case("hubs seed 679: a correction of the clock shortens no delay");
 	(void)hubs_run(679, false, text);
 	is_str(text, "", "it satisfies all invariants");
+	tap_case(
+	    "hubs seed 528243661: a hub accepts shards after a store outage");
+	(void)hubs_run(528243661, false, text);
+	is_str(text, "", "it satisfies all invariants");
 }
 
 int
