@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "bk-ledger/repair/copy/ledger_repair.h"
+#include "client/core/slow_bookie.h"
 #include "wire/bookie/batch.h"
 
 #include <inttypes.h>
@@ -22,6 +23,7 @@
 #define LEAVING_TIME (8 * BK_SECOND)
 /* Without batches, a recovery reads this many entries in each round trip. */
 #define RECOVERY_WINDOW 64
+#define FIRST_ROUND_TRIPS 2 /* To connect, and to send the first read. */
 #define READS_PER_ENTRY \
 	3 /* The most disk reads, including those of the index. */
 
@@ -103,14 +105,25 @@ dropped_in_last_batches(const struct run *r)
 	return (bytes);
 }
 
+/* Return whether a read can last long enough for the reader to try other replicas. On a long
+ * link, the socket buffers and the first round trips limit it too. */
+static bool
+is_slow_read(const struct run *r)
+{
+	const struct slow_world *w = &r->world;
+	int64_t trips = FIRST_ROUND_TRIPS + volume(r) / (int64_t)w->buffer;
+
+	return (volume(r) * BK_SECOND / w->rate + trips * 2 * w->latency >
+	    BK_SPECULATE_AFTER);
+}
+
 /* Return what reading costs beyond the entries themselves. */
 static int64_t
 read_overhead(const struct run *r)
 {
 	int e = r->params.ensemble_size, w = r->params.write_quorum;
 	/* After a slow response, the reader tries each other replica for a second. */
-	int64_t trials =
-	    volume(r) > 2 * r->world.rate ? (w - 1) * r->world.rate : 0;
+	int64_t trials = is_slow_read(r) ? (w - 1) * r->world.rate : 0;
 
 	/* The reader asks every bookie once whether it has batches. */
 	if (r->is_apache)
