@@ -299,7 +299,7 @@ void orphans_scan(struct ownership *o);
 enum bk_status store_clock_read(const struct ownership *o,
     struct bk_age_clock *clock);
 enum bk_status store_clock_set_jumps(struct ownership *o,
-    const struct bk_age_clock *before, const struct claim *c);
+    const struct bk_age_clock *before, struct claim *c);
 /* Start a comparison of the clocks if one is due. Call this once a second. */
 void store_clock_tick(struct ownership *o);
 

@@ -120,17 +120,29 @@ store_clock_read(const struct ownership *o, struct bk_age_clock *clock)
 	return (read_clock(o, BK_CLOCK_WATCH, clock));
 }
 
+static bool
+agrees_with(const struct claim *c, const struct bk_age_clock *clock)
+{
+	return (
+	    llabs(claim_clock_offset(c) - clock->offset_ms) <= TOLERANCE_MS);
+}
+
 /* The regular readings miss a jump that is undone between two of them. A shard that
- * is claimed meanwhile keeps the wrong time, so the history must show the jump. */
+ * is claimed meanwhile keeps the wrong time, so the history must show the jump. If the
+ * jump is undone even before the reading after the claim, the shard uses that reading. */
 enum bk_status
 store_clock_set_jumps(struct ownership *o, const struct bk_age_clock *before,
-    const struct claim *c)
+    struct claim *c)
 {
 	struct bk_age_clock clock = *before;
+	int64_t began_ms = bk_wall_ms();
 	enum bk_status status = BK_OK;
 
-	if (llabs(claim_clock_offset(c) - before->offset_ms) > TOLERANCE_MS)
+	if (!agrees_with(c, before)) {
 		status = read_clock(o, BK_CLOCK_CONFIRM, &clock);
+		if (status == BK_OK && !agrees_with(c, &clock))
+			claim_set_clock(c, began_ms, clock.store_ms);
+	}
 	if (status == BK_ECANCELED || status == BK_EVERSION ||
 	    bk_response_lost(status))
 		return (status);

@@ -290,6 +290,13 @@ claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
 	return (status == BK_EFENCED ? BK_EVERSION : status);
 }
 
+void
+claim_set_clock(struct claim *c, int64_t began_ms, int64_t store_ms)
+{
+	c->began_ms = began_ms;
+	c->written_ms = store_ms;
+}
+
 int64_t
 claim_clock_offset(const struct claim *c)
 {

@@ -49,6 +49,9 @@ const struct bk_shard *claim_at(const struct claim *c);
  * right after the shard is acquired.
  */
 int64_t claim_clock_offset(const struct claim *c);
+/* Base that estimate on a later reading of the store's clock, which began at the local time
+ * `began_ms`. */
+void claim_set_clock(struct claim *c, int64_t began_ms, int64_t store_ms);
 
 /* Record where this hub's part of the log begins. `before` is the position of
  * the last entry that earlier owners wrote, with ledger 0 if there is none. The

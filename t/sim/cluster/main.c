@@ -222,6 +222,7 @@ repeat_slow_seeds(void)
 	    {922374, "input catches up after the writer was full"},
 	    {918338, "a recovery reads many single entries over a long link"},
 	    {920416, "the slow bookie has the only copy of an entry"},
+	    {664233127, "socket buffers make a read slow enough for a trial"},
 	};
 	char text[200];
 
@@ -322,6 +323,10 @@ repeat_hub_seeds(void)
 	tap_case(
 	    "hubs seed 528243661: a hub accepts shards after a store outage");
 	(void)hubs_run(528243661, false, text);
+	is_str(text, "", "it satisfies all invariants");
+	tap_case(
+	    "hubs seed 123647177: a jump around a claim shortens no delay");
+	(void)hubs_run(123647177, false, text);
 	is_str(text, "", "it satisfies all invariants");
 }
 

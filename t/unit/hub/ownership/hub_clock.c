@@ -10,6 +10,7 @@
 #include "hub-relay/delays/codec.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/shard/observer.h"
+#include "hub-relay/shard/shard_impl.h"
 #include "hub-relay/sharing/sharing.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
@@ -73,6 +74,21 @@ store_ms(void *arg)
 	    count_read(true_ms() + clocks.error_ms + clocks.store_error_ms));
 }
 
+/* `before` is the reading of the clock that preceded the claim. */
+static void
+attach_owner(bool embedded, const struct bk_age_clock *before)
+{
+	w.hub.runtime->client.embedded = embedded;
+	w.pub = rig_connect(&w.hub);
+	owner = sim_checked(calloc(1, sizeof(*owner) + sizeof(struct slot)));
+	owner->hub = &w.hub.hub;
+	owner->tree = &w.hub.runtime->tree;
+	if (store_clock_set_jumps(owner, before, w.hub.shard->claim) != BK_OK)
+		abort();
+	owner->slots[0].state = SLOT_OURS;
+	owner->slots[0].shard = w.hub.shard;
+}
+
 static void
 start_hub(bool embedded, struct remotes *remotes)
 {
@@ -86,16 +102,7 @@ start_hub(bool embedded, struct remotes *remotes)
 				 .gap_ms = clock.gap_ms}};
 	if (rig_open(&w.hub, w.c, "a") != BK_OK)
 		abort();
-	w.hub.runtime->client.embedded = embedded;
-	w.pub = rig_connect(&w.hub);
-	owner = sim_checked(calloc(1, sizeof(*owner) + sizeof(struct slot)));
-	owner->hub = &w.hub.hub;
-	owner->tree = &w.hub.runtime->tree;
-	if (store_clock_set_jumps(owner, &clock, shard_claim(w.hub.shard)) !=
-	    BK_OK)
-		abort();
-	owner->slots[0].state = SLOT_OURS;
-	owner->slots[0].shard = w.hub.shard;
+	attach_owner(embedded, &clock);
 }
 
 static void
@@ -543,6 +550,24 @@ test_reset_during_reading(bool embedded, int reads)
 	end();
 }
 
+static void
+test_jump_around_claim(int64_t error_ms)
+{
+	struct bk_age_clock clock;
+
+	begin(1, false, NULL);
+	is_int(store_clock_read(owner, &clock), BK_OK, "the clock is read");
+	kill_hub();
+	clocks.store_error_ms = error_ms;
+	w.hub = (struct rig){0};
+	is_int(rig_open(&w.hub, w.c, "a"), BK_OK, "the shard is claimed");
+	clocks.store_error_ms = 0;
+	attach_owner(false, &clock);
+	ok(llabs(claim_clock_offset(w.hub.shard->claim)) <= SLACK_MS,
+	    "the claim loses its error of %" PRId64 " ms", error_ms);
+	end();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -568,6 +593,9 @@ main(int argc, char **argv)
 		test_downtime(false, snapshots);
 	test_stored_downtime();
 	test_catch_up();
+	tap_case("a jump that only the claim has seen does not set the clock");
+	test_jump_around_claim(HOUR_MS);
+	test_jump_around_claim(-HOUR_MS);
 	tap_case("a jump during a reading of the clock does not falsify ages");
 	for (int reads = 1; reads <= 4; reads++) {
 		test_reset_during_reading(true, reads);
