@@ -99,11 +99,34 @@ count_node(void *arg, const char *path)
 	}
 }
 
+static int64_t
+count_orphans(const struct site *s)
+{
+	struct census c = {.life = &s->life};
+
+	mem_walk(s->life.store, count_node, &c);
+	FOREACH(t, s->tenures, s->world->nshards)
+		c.ledgers -= t->listed;
+	return (c.ledgers);
+}
+
+static int64_t
+orphans_allowed(const struct site *s)
+{
+	return ((s->world->nfaults + s->life.nfaults) * s->world->nshards);
+}
+
+bool
+costs_has_many_orphans(const struct site *s)
+{
+	return (count_orphans(s) > orphans_allowed(s));
+}
+
 void
 costs_check(const struct site *s)
 {
 	const struct world *w = s->world;
-	int64_t bytes = 0, sent = 0, claims = 0, listed = 0, created = 0;
+	int64_t bytes = 0, sent = 0, claims = 0, created = 0;
 	int64_t faults = w->nfaults + s->life.nfaults;
 	int64_t seconds = (sim_now(w->sim) - w->began) / BK_SECOND;
 	struct census c = {.life = &s->life};
@@ -115,7 +138,6 @@ costs_check(const struct site *s)
 		    (m->delay.time != 0 ? 2 : 1);
 	FOREACH(t, s->tenures, w->nshards) {
 		claims += (int64_t)t->epoch;
-		listed += t->listed;
 		created += t->created;
 	}
 	FOREACH(p, s->life.programs, s->life.nprograms)
@@ -129,8 +151,8 @@ costs_check(const struct site *s)
 	life_check_bound(w->life, "ledgers created", created,
 	    2 * claims + 2 * bytes / w->ledger_size +
 		2 * (int64_t)s->nfull_disks * w->nshards);
-	life_check_bound(w->life, "ledgers outside any shard",
-	    c.ledgers - listed, faults * w->nshards);
+	life_check_bound(w->life, "ledgers outside any shard", count_orphans(s),
+	    orphans_allowed(s));
 	life_check_bound(w->life, "bookies replaced in one ledger",
 	    c.replacements,
 	    FUTILE_REPLACEMENTS * MIN(faults, EPISODES) + 2 * faults);

@@ -5,6 +5,7 @@
 
 /* The time in which the hubs must adapt to a partition, or to the end of all faults. */
 #define ADAPT (30 * BK_SECOND)
+#define ORPHAN_SCAN (620 * BK_SECOND) /* See hub-relay/ownership/orphans.c. */
 #define SETTLE (90 * BK_SECOND)
 
 static bool
@@ -252,6 +253,17 @@ crash_queues(struct world *w, struct site *s)
 	recover(w);
 }
 
+/* One crash can interrupt the deletion of many ledgers. They stay until the next scan. */
+static void
+await_orphan_scan(struct world *w, const struct site *s)
+{
+	int64_t deadline = sim_now(w->sim) + ORPHAN_SCAN;
+
+	while (costs_has_many_orphans(s) && sim_now(w->sim) < deadline &&
+	    !has_failed(w))
+		advance(w, BK_SECOND);
+}
+
 void
 episodes_run(struct world *w)
 {
@@ -277,5 +289,7 @@ episodes_run(struct world *w)
 	FOREACH(s, w->sites, w->nsites)
 		while (!s->has_listed && !has_failed(w))
 			advance(w, BK_SECOND);
+	FOREACH(s, w->sites, w->nsites)
+		await_orphan_scan(w, s);
 	costs_check_moves(w, episodes == 0 ? 1 : 2, "without a fault");
 }

@@ -204,6 +204,7 @@ void faults_heal(struct world *w);
 void costs_observe(struct site *s);
 /* Fail if a shard has moved more than `most` times since the last call. */
 void costs_check_moves(struct world *w, int most, const char *when);
+bool costs_has_many_orphans(const struct site *s);
 void costs_check(const struct site *s);
 
 /* episodes.c */
