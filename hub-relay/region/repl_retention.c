@@ -216,6 +216,10 @@ check_region(struct replication *rp, struct region_state *f, int64_t now_ms)
 	} else if (exceeds_limits(rp, f)) {
 		drop_backlog(rp, f, remote);
 	}
+	/* A later owner would start an unlogged region at its own head, and would take the
+	 * region's older position for a gap. */
+	if (!f->is_logged && has_stream && shard_has_ledger(rp->shard))
+		repl_log_region(rp, f);
 	/* Without a stream, nothing would correct an old position after a crash. */
 	if (f->is_dirty &&
 	    (rp->ticks % SAVE_TICKS == 0 || (!has_stream && remote != NULL))) {

@@ -21,6 +21,9 @@ struct due {
 	struct fetch *fetch; /* the messages that are being read, or NULL */
 	int64_t resume_at;   /* when suspended topics are tried again, or 0 */
 	int64_t quiet_until; /* no failed read is reported before this time */
+	/* The lost messages that are reported once the log has stored `lost_ticket`. */
+	size_t nlost;
+	uint64_t lost_ticket;
 	void (*caught_up)(struct shard *s); /* see due_start() */
 };
 
@@ -61,7 +64,7 @@ void due_start(struct shard *s, void (*caught_up)(struct shard *s));
 /* The callback of the timer. `arg` is the shard. */
 void due_advance(void *arg);
 /* Report a stored entry, after delays_place() was called for its `ndelayed` messages. */
-void due_stored(struct shard *s, const struct log_entry *entry,
+void due_stored(struct shard *s, uint64_t ticket, const struct log_entry *entry,
     size_t ndelayed);
 /* Return for how many milliseconds the most overdue message has been due, or 0. */
 int64_t due_lateness(const struct shard *s);

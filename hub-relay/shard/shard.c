@@ -177,7 +177,7 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 		return;
 	}
 	s->marks.head = entry->pos;
-	due_stored(s, entry, s->delays.nplaced - nplaced);
+	due_stored(s, ticket, entry, s->delays.nplaced - nplaced);
 	s->observer->stored(s->observer_arg, ticket, previous, entry);
 	responses_stored(s, ticket);
 	positions_stored(s, ticket);

@@ -95,11 +95,10 @@ finish_round(void *arg)
 	for (size_t i = 0; i < fetch_count(s->due.fetch) && shard_is_serving(s);
 	     i++)
 		lost += publish_or_suspend(s, i);
-	if (lost > 0)
-		bk_log(BK_LOG_ERROR,
-		    "shard %" PRIu32 ": delayed messages in lost ledger "
-		    "entries will not be published: %zu",
-		    claim_shard(s->claim), lost);
+	if (lost > 0 && shard_is_serving(s)) {
+		s->due.nlost += lost;
+		s->due.lost_ticket = log_tickets(s->log);
+	}
 	due_stop(s);
 	wake_in(s, 0);
 }
@@ -200,9 +199,25 @@ is_cold(const struct shard *s, const struct log_entry *entry, size_t ndelayed)
 	return (true);
 }
 
-void
-due_stored(struct shard *s, const struct log_entry *entry, size_t ndelayed)
+/* A former owner also misses the ledgers that the new owner has deleted, so the report
+ * waits until a write shows that this hub still owns the shard. */
+static void
+report_lost(struct shard *s, uint64_t ticket)
 {
+	if (s->due.nlost == 0 || ticket < s->due.lost_ticket)
+		return;
+	bk_log(BK_LOG_ERROR,
+	    "shard %" PRIu32 ": delayed messages in lost ledger "
+	    "entries will not be published: %zu",
+	    claim_shard(s->claim), s->due.nlost);
+	s->due.nlost = 0;
+}
+
+void
+due_stored(struct shard *s, uint64_t ticket, const struct log_entry *entry,
+    size_t ndelayed)
+{
+	report_lost(s, ticket);
 	if (ndelayed > 0 && is_cold(s, entry, ndelayed))
 		log_evict(s->log, entry->pos);
 	/* A round may be waiting for capacity in the log. */

@@ -317,17 +317,29 @@ repeat_hub_seeds(void)
 		(void)hubs_run_undelayed(cases[i].seed, false, text);
 		is_str(text, "", "it satisfies all invariants");
 	}
-	tap_case("hubs seed 679: a correction of the clock shortens no delay");
-	(void)hubs_run(679, false, text);
-	is_str(text, "", "it satisfies all invariants");
-	tap_case(
-	    "hubs seed 528243661: a hub accepts shards after a store outage");
-	(void)hubs_run(528243661, false, text);
-	is_str(text, "", "it satisfies all invariants");
-	tap_case(
-	    "hubs seed 123647177: a jump around a claim shortens no delay");
-	(void)hubs_run(123647177, false, text);
-	is_str(text, "", "it satisfies all invariants");
+}
+
+static void
+repeat_delay_seeds(void)
+{
+	static const struct {
+		uint64_t seed;
+		const char *name;
+	} cases[] = {
+	    {679, "a correction of the clock shortens no delay"},
+	    {123647177, "a jump around a claim shortens no delay"},
+	    {528243661, "a hub accepts shards after an outage of the store"},
+	    {124736210, "a former owner reports no lost delayed message"},
+	    {723025159, "a crash before the first message is no gap"},
+	};
+	char text[200];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		tap_case("hubs seed %" PRIu64 ": %s", cases[i].seed,
+		    cases[i].name);
+		(void)hubs_run(cases[i].seed, false, text);
+		is_str(text, "", "it satisfies all invariants");
+	}
 }
 
 int
@@ -371,6 +383,7 @@ main(int argc, char **argv)
 		repeat_disks_seed();
 		repeat_parking_seed();
 		repeat_hub_seeds();
+		repeat_delay_seeds();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
 	} else if (argc == 3) {
