@@ -21,8 +21,11 @@
 #include "connect/protection.h"
 #include "daemon/process.h"
 
+#include <bsd/string.h>
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 
 /* Time limit for connecting to the metadata store. */
@@ -239,11 +242,34 @@ stays_listed(const struct bookie *b)
 	    (b->options->idle_exit > 0 && b->inherited->how != BK_START_PLAIN));
 }
 
+/* Let a backup on this machine find out how much of a shared disk it may fill. */
+static void
+advertise_disks(struct bookie *b)
+{
+	struct bk_service_info *info = &b->identity.info;
+	size_t len = 0;
+
+	info->disk_full = b->options->disk_full;
+	for (size_t i = 0; i < b->paths.ndata + b->paths.njournal; i++) {
+		char device[24];
+		struct stat st;
+
+		if (stat(paths_current(&b->paths, i), &st) == -1)
+			continue;
+		(void)snprintf(device, sizeof(device), "%s%ju",
+		    len > 0 ? " " : "", (uintmax_t)st.st_dev);
+		if (len + strlen(device) < sizeof(info->devices))
+			len = strlcat(info->devices, device,
+			    sizeof(info->devices));
+	}
+}
+
 int
 step_register_bookie(struct bookie *b)
 {
 	enum bk_status status;
 
+	advertise_disks(b);
 	bookie_advertise_space(b);
 	status = membership_register(b->membership, b->identity.id,
 	    &b->identity.info, store_readonly(b->store, NULL), stays_listed(b));

@@ -3,8 +3,12 @@
  *
  * The closed ledgers are copied first, so that little remains to be copied after the
  * snapshots (snapshot.c). The backup exists once its manifest has its name, and only then
- * are older backups deleted.
+ * are older backups deleted. The only exception is a full disk: backups in excess of an
+ * explicit --keep are then deleted before a second attempt.
  */
+#include "bk-ledger/backup/bookie_disk.h"
+#include "bk-ledger/backup/cluster_nodes.h"
+#include "bk-ledger/backup/restore_impl.h"
 #include "bk-ledger/backup/snapshot.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -17,19 +21,26 @@
 #include "meta/chain/lag_permission.h"
 #include "meta/ledger/tree.h"
 
+#include <inttypes.h>
 #include <malloc.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sysexits.h>
 
 #define LOAD_WIDTH 64
+/* Without --keep, at least this many backups are kept. */
+#define KEEP_MIN 7
 
 static struct {
-	int64_t keep;
-} opt = {.keep = 7};
+	int64_t keep; /* This is 0 without the option. */
+} opt;
 
 struct backup {
 	struct catalog c;
 	int64_t *ids; /* The ledgers that existed when the backup began. */
 	size_t nids;
+	size_t
+	    nexcess; /* The number of backups to delete before anything is copied. */
 };
 
 static enum bk_status
@@ -108,6 +119,32 @@ save_permission(struct catalog *c)
 	return (status);
 }
 
+/* Each manifest passes the last explicit --keep on to the next run. */
+static void
+save_keep(struct catalog *c)
+{
+	int64_t keep = opt.keep > 0 ? opt.keep : c->inventory.recorded_keep;
+	char text[24];
+
+	(void)snprintf(text, sizeof(text), "%" PRId64, keep);
+	if (keep > 0)
+		manifest_put(&c->manifest,
+		    &(struct manifest_record){KEEP_RECORD, "-", 0,
+			bk_text_bytes(text)});
+}
+
+/* Return how many backups to keep, including the new one. Without a record, the earlier
+ * runs may have had a --keep of their present number. */
+static size_t
+number_to_keep(const struct catalog *c)
+{
+	size_t recorded = (size_t)c->inventory.recorded_keep;
+
+	if (opt.keep > 0)
+		return ((size_t)opt.keep);
+	return (MAX(recorded > 0 ? recorded : c->dir->nmanifests, KEEP_MIN));
+}
+
 static enum bk_status
 write_manifest(struct backup *b, const char *path)
 {
@@ -118,13 +155,15 @@ write_manifest(struct backup *b, const char *path)
 	manifest_put(&c->manifest,
 	    &(struct manifest_record){"instance", "-", 0,
 		bk_text_bytes(c->inventory.instance)});
+	save_keep(c);
 	/* The shards precede the logs, so that a message that a subscriber moves into a log
 	 * meanwhile is saved at least once. */
 	if ((status = snapshot_save_shards(c)) == BK_OK &&
 	    (status = snapshot_save_logs(c)) == BK_OK &&
 	    (status = bk_fiber_each(c->s->env, b->nids, COPY_WIDTH,
 		 save_if_unowned, b)) == BK_OK &&
-	    (status = save_permission(c)) == BK_OK)
+	    (status = save_permission(c)) == BK_OK &&
+	    (status = cluster_nodes_save(&c->s->tree, &c->manifest)) == BK_OK)
 		status = manifest_commit(&c->manifest, path);
 	batch_output_close(&c->manifest.file);
 	return (status);
@@ -134,7 +173,7 @@ static enum bk_status
 run_steps(struct backup *b)
 {
 	struct catalog *c = &b->c;
-	size_t total = c->dir->nmanifests + 1, keep = (size_t)opt.keep;
+	size_t total = c->dir->nmanifests + 1, keep;
 	char path[BACKUP_PATH];
 	enum bk_status status;
 
@@ -145,22 +184,27 @@ run_steps(struct backup *b)
 	    (status = file_inventory_read(&c->inventory)) != BK_OK ||
 	    (status = bk_fiber_each(c->s->env, b->nids, LOAD_WIDTH, load_ledger,
 		 b)) != BK_OK ||
-	    (status = file_inventory_prune(&c->inventory, 0, is_reusable, c)) !=
-		BK_OK ||
+	    (status = file_inventory_prune(&c->inventory, b->nexcess,
+		 is_reusable, c)) != BK_OK ||
 	    (status = bk_fiber_each(c->s->env, b->nids, COPY_WIDTH,
 		 copy_if_closed, b)) != BK_OK ||
 	    (status = write_manifest(b, path)) != BK_OK)
 		return (status);
 	bk_log(BK_LOG_INFO, "%s: %s is complete", c->dir->path, path);
 	last_backup_record(&c->s->tree);
+	keep = number_to_keep(c);
 	return (file_inventory_prune(&c->inventory,
 	    total > keep ? total - keep : 0, NULL, NULL));
 }
 
 static enum bk_status
-back_up(struct bk_runtime *s, struct directory *dir)
+attempt(struct bk_runtime *s, struct directory *dir, size_t nexcess)
 {
-	struct backup b = {.c = {.s = s, .dir = dir, .inventory.dir = dir}};
+	struct backup b = {.c = {.s = s,
+			       .dir = dir,
+			       .inventory = {.dir = dir,
+				   .is_quiet = nexcess > 0}},
+	    .nexcess = nexcess};
 	const struct bk_progress_work work = {dir->path, "ledgers saved",
 	    bk_progress_copy, &b.c.progress, false};
 	struct bk_progress *progress = bk_progress_new(s->loop, &work);
@@ -172,9 +216,49 @@ back_up(struct bk_runtime *s, struct directory *dir)
 	if (status == BK_OK || status == BK_ENONODE)
 		status = run_steps(&b);
 	bk_progress_free(progress);
+	if (dir->space_error != 0)
+		catalog_abandon(&b.c, dir->bookie[0] != '\0');
 	catalog_fini(&b.c);
 	free(b.ids);
 	free(instance);
+	return (status);
+}
+
+/* Return whether the excess backups may be deleted to make room for a second attempt. */
+static bool
+may_make_room(struct bk_runtime *s, struct directory *dir)
+{
+	const char *newest;
+
+	if (dir->space_error == 0 || dir->code != EX_OK || opt.keep == 0 ||
+	    directory_list(dir) != BK_OK || dir->nmanifests <= (size_t)opt.keep)
+		return (false);
+	newest = dir->manifests[dir->nmanifests - 1]->d_name;
+	if (restore_is_intact(dir, newest, s, NULL))
+		return (true);
+	bk_log(BK_LOG_WARNING,
+	    "%s: no older backup is deleted, because backup %s is damaged; 'bk-ledger restore -n' has the details",
+	    dir->path, newest);
+	return (false);
+}
+
+static enum bk_status
+back_up(struct bk_runtime *s, struct directory *dir)
+{
+	enum bk_status status;
+	size_t nexcess;
+
+	if ((status = bookie_disk_find(s, dir)) != BK_OK ||
+	    (status = attempt(s, dir, 0)) == BK_OK || !may_make_room(s, dir))
+		return (status);
+	nexcess = dir->nmanifests - (size_t)opt.keep;
+	bk_log(BK_LOG_WARNING,
+	    "%s: the disk is full; deleting the %zu backup(s) in excess of --keep, and trying again",
+	    dir->path, nexcess);
+	dir->space_error = 0;
+	dir->is_at_limit = false;
+	if ((status = attempt(s, dir, nexcess)) != BK_OK)
+		(void)directory_list(dir);
 	return (status);
 }
 
@@ -187,7 +271,7 @@ command_backup(int argc, char **argv)
 	struct bk_opt opts[] = {
 	    {0, "keep", BK_OPT_INT, .value = &opt.keep, .arg = "N", .min = 1,
 		.max = INT32_MAX,
-		.help = "keep the newest N backups (default 7)"},
+		.help = "keep N backups (default: the last N, at least 7)"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};

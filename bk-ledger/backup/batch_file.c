@@ -35,6 +35,9 @@ write_buffer(struct batch_output *out, size_t threshold)
 	while (out->status == BK_OK && bk_buf_len(b) >= threshold) {
 		ssize_t n;
 
+		if ((out->status = directory_check_space(out->dir,
+			 bk_buf_len(b))) != BK_OK)
+			return;
 		bk_blocking_begin();
 		n = write(out->fd, bk_buf_head(b), bk_buf_len(b));
 		bk_blocking_end();
@@ -141,19 +144,29 @@ batch_output_close(struct batch_output *out)
 /* The functions below read a file. */
 
 static bool
-fail(struct batch_input *in, enum bk_status status, const char *why)
+fail(struct batch_input *in, enum bk_status status, const char *why,
+    bool is_damage)
 {
-	if (in->status == BK_OK) {
+	if (in->status == BK_OK && !(is_damage && in->skips_damage)) {
 		in->status = status;
 		in->why = why;
+		in->is_damaged = is_damage;
 	}
 	return (false);
+}
+
+/* File systems report a bad sector or a wrong checksum with one of these errors. */
+static bool
+fail_errno(struct batch_input *in)
+{
+	return (fail(in, BK_ESYS, strerror(errno),
+	    errno == EIO || errno == EBADMSG || errno == EUCLEAN));
 }
 
 bool
 batch_input_reject(struct batch_input *in, const char *why)
 {
-	return (fail(in, BK_EDAMAGE, why));
+	return (fail(in, BK_EDAMAGE, why, true));
 }
 
 /* Append `len` bytes to the buffer. The file may end only while the buffer is empty. */
@@ -164,57 +177,98 @@ read_bytes(struct batch_input *in, size_t len)
 	size_t n;
 
 	if (to == NULL)
-		return (fail(in, BK_ESYS, strerror(errno)));
+		return (fail_errno(in));
 	bk_blocking_begin();
 	n = fread(to, 1, len, in->file);
 	bk_blocking_end();
 	if (ferror(in->file))
-		return (fail(in, BK_ESYS, strerror(errno)));
+		return (fail_errno(in));
 	bk_buf_commit(&in->buffer, n);
 	if (n < len && bk_buf_len(&in->buffer) > 0)
 		return (batch_input_reject(in, "the file is truncated"));
 	return (n == len);
 }
 
-void
-batch_input_open(struct batch_input *in, const struct directory *dir,
-    const char *path)
+static void
+open_file(struct batch_input *in, const struct directory *dir, const char *path)
 {
 	int fd = openat(dir->fd, path, O_RDONLY | O_CLOEXEC);
 
-	*in = (struct batch_input){.file = fd != -1 ? fdopen(fd, "r") : NULL};
-	if (in->file == NULL) {
-		(void)fail(in, errno == ENOENT ? BK_EDAMAGE : BK_ESYS,
-		    strerror(errno));
+	if (fd == -1 && errno == ENOENT) {
+		(void)batch_input_reject(in, strerror(errno));
+	} else if (fd == -1 || (in->file = fdopen(fd, "r")) == NULL) {
+		(void)fail_errno(in);
 		if (fd != -1)
 			(void)close(fd);
 	} else if (!read_bytes(in, MAGIC_SIZE + 4) ||
 	    memcmp(in->buffer.data, MAGIC, MAGIC_SIZE) != 0) {
 		(void)batch_input_reject(in, "the file's header is invalid");
 	} else if (bk_be32_get(in->buffer.data + MAGIC_SIZE) != VERSION) {
+		/* The version has no checksum, so this may be damage too. */
 		(void)fail(in, BK_ENEWER,
-		    "the file has a newer format; upgrade bk-ledger");
+		    "the file has a newer format, or is damaged; upgrade bk-ledger",
+		    true);
 	}
 }
 
+void
+batch_input_open(struct batch_input *in, const struct directory *dir,
+    const char *path)
+{
+	*in = (struct batch_input){0};
+	open_file(in, dir, path);
+}
+
+void
+batch_input_open_damaged(struct batch_input *in, const struct directory *dir,
+    const char *path)
+{
+	*in = (struct batch_input){.skips_damage = true};
+	open_file(in, dir, path);
+}
+
+/* Read the header of a batch, and return the batch's size, or 0. */
+static size_t
+read_size(struct batch_input *in)
+{
+	size_t size;
+
+	in->buffer.end = 0;
+	if (in->status != BK_OK || in->file == NULL ||
+	    !read_bytes(in, BK_BATCH_HEADER))
+		return (0);
+	size = bk_be32_get(in->buffer.data + SIZE_OFFSET);
+	if (size > BK_BATCH_HEADER && size <= BATCH_MAX)
+		return (size);
+	(void)batch_input_reject(in, "a batch has an invalid size");
+	return (0);
+}
+
+/* The search for an intact batch follows only the sizes in the headers. A search for
+ * anything that looks like a batch could find one inside a user's entry. */
 bool
 batch_input_next(struct batch_input *in)
 {
 	size_t size;
 
-	in->buffer.end = 0;
-	if (in->status != BK_OK || !read_bytes(in, BK_BATCH_HEADER))
-		return (false);
-	size = bk_be32_get(in->buffer.data + SIZE_OFFSET);
-	if (size <= BK_BATCH_HEADER || size > BATCH_MAX)
-		return (batch_input_reject(in, "a batch has an invalid size"));
-	if (!read_bytes(in, size - BK_BATCH_HEADER))
-		return (false);
-	if (size > in->largest)
-		in->largest = size;
-	in->batch = bk_buf_content(&in->buffer);
-	return (bk_batch_intact(in->batch, &in->header) ||
-	    batch_input_reject(in, "a checksum does not match"));
+	while ((size = read_size(in)) > 0) {
+		size_t rest = size - BK_BATCH_HEADER;
+		off_t at = in->skips_damage ? ftello(in->file) : 0;
+
+		if (read_bytes(in, rest)) {
+			if (size > in->largest)
+				in->largest = size;
+			in->batch = bk_buf_content(&in->buffer);
+			if (bk_batch_intact(in->batch, &in->header))
+				return (true);
+		}
+		(void)batch_input_reject(in, "a checksum does not match");
+		clearerr(in->file);
+		if (in->skips_damage &&
+		    fseeko(in->file, at + (off_t)rest, SEEK_SET) == -1)
+			return (fail_errno(in));
+	}
+	return (false);
 }
 
 bool
@@ -224,7 +278,7 @@ batch_input_decode(struct batch_input *in)
 	    bk_batch_open(&in->entries, &in->zstd, in->batch);
 
 	if (status == BK_ENOMEM)
-		return (fail(in, BK_ESYS, strerror(ENOMEM)));
+		return (fail(in, BK_ESYS, strerror(ENOMEM), false));
 	return (
 	    status == BK_OK || batch_input_reject(in, "a batch is invalid"));
 }

@@ -42,11 +42,14 @@ struct batch_input {
 	/* BK_EDAMAGE, BK_ENEWER or BK_ESYS once reading has failed. Nothing is reported. */
 	enum bk_status status;
 	const char *why;
+	/* The failure lies in the file or its disk, so another attempt would not help. */
+	bool is_damaged;
 	/* The current batch. */
 	struct bk_batch_header header;
 	struct bk_bytes batch;
 	size_t largest; /* The size of the largest batch so far. */
 
+	bool skips_damage;
 	FILE *file;
 	struct bk_buf buffer;
 	struct bk_batch_reader entries;
@@ -55,6 +58,10 @@ struct batch_input {
 
 void batch_input_open(struct batch_input *in, const struct directory *dir,
     const char *path);
+/* Open a file that may be damaged. Reading then skips each damaged batch, and ends where
+ * the next batch cannot be located. Only other errors are failures. */
+void batch_input_open_damaged(struct batch_input *in,
+    const struct directory *dir, const char *path);
 /* Read the next batch and verify its checksum. Return false at the end of the file, and
  * after a failure. */
 bool batch_input_next(struct batch_input *in);

@@ -31,6 +31,7 @@ set_meta(struct catalog_item *item, const struct bk_ledger_meta *m)
 	plain.ctoken = 0;
 	item->end = (struct ledger_end){m->last_entry, m->last_entry};
 	item->path[0] = '\0';
+	item->has_new_file = false;
 	if (m->state == BK_LEDGER_CLOSED)
 		ledger_file_path(item->id, item->created_ms, m, item->path);
 	bk_buf_fini(&item->meta);
@@ -217,6 +218,7 @@ fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m)
 	}
 	/* An open ledger that has not grown keeps the file of the previous backup. */
 	if (status == BK_OK && !(is_open && has_file(c, item, m))) {
+		item->has_new_file = ledger_file_stamp(c->dir, item->path) == 0;
 		status = batch_output_commit(&out, item->path);
 		item->stamp = ledger_file_stamp(c->dir, item->path);
 	}
@@ -271,6 +273,36 @@ catalog_report(struct catalog *c, int64_t id, enum bk_status status)
 	    status == BK_EACCESS ?
 		"a backup needs the right read for all logs" :
 		"run 'bk-ledger check'"));
+}
+
+/* The manifests are read again, because the new one may have got its name before the
+ * failure. A damaged manifest protects all files but those that this run has added. */
+static void
+remove_unneeded_files(struct catalog *c)
+{
+	struct file_inventory finished = {.dir = c->dir,
+	    .instance = c->inventory.instance,
+	    .is_quiet = true};
+
+	if (directory_list(c->dir) == BK_OK &&
+	    file_inventory_read(&finished) == BK_OK &&
+	    file_inventory_prune(&finished, 0, NULL, NULL) == BK_OK)
+		for (const struct catalog_item *item = c->items; item != NULL;
+		     item = item->hh.next)
+			if (item->has_new_file &&
+			    file_inventory_stamp(&finished, item->path) == 0)
+				(void)directory_unlink(c->dir, item->path);
+	file_inventory_fini(&finished);
+}
+
+void
+catalog_abandon(struct catalog *c, bool removes_files)
+{
+	if (removes_files)
+		remove_unneeded_files(c);
+	for (const struct catalog_item *item = c->items; item != NULL;
+	     item = item->hh.next)
+		catalog_unpin(c, item->id);
 }
 
 void

@@ -31,6 +31,7 @@ struct catalog_item {
 	} state;
 	bool was_open; /* The ledger was open when it was last loaded. */
 	bool is_index, is_of_shard, is_pinned;
+	bool has_new_file;  /* This run has added the file to the directory. */
 	struct bk_buf meta; /* The encoded metadata. */
 	struct ledger_end end;
 	char path[BACKUP_PATH]; /* The file, or "" while the ledger is open. */
@@ -66,6 +67,9 @@ enum bk_status catalog_put(struct catalog *c, struct catalog_item *item);
 /* Report the failure of a step, unless it is BK_ENOLEDGER. Return the status to pass on. */
 enum bk_status catalog_report(struct catalog *c, int64_t id,
     enum bk_status status);
+/* After a failure, unpin all ledgers. With `removes_files`, also delete the files that no
+ * finished backup needs. */
+void catalog_abandon(struct catalog *c, bool removes_files);
 void catalog_fini(struct catalog *c);
 
 #endif

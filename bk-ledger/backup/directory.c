@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/statvfs.h>
 #include <sysexits.h>
 #include <time.h>
 #include <unistd.h>
@@ -37,8 +38,47 @@ directory_fail(struct directory *d, int code, const char *fmt, ...)
 enum bk_status
 directory_fail_errno(struct directory *d, const char *file)
 {
+	if (errno == ENOSPC || errno == EDQUOT) {
+		d->space_error = errno;
+		return (BK_ECANCELED);
+	}
 	return (directory_fail(d, errno == EACCES ? EX_NOPERM : EX_IOERR,
 	    "%s: %s", file, strerror(errno)));
+}
+
+/* As for a bookie and df(1), the blocks that are reserved for root do not count. */
+enum bk_status
+directory_check_space(struct directory *d, size_t bytes)
+{
+	struct statvfs fs;
+	double used, usable;
+
+	if (d->bookie[0] == '\0' || fstatvfs(d->fd, &fs) == -1 ||
+	    fs.f_blocks == 0)
+		return (BK_OK);
+	used = (double)(fs.f_blocks - fs.f_bfree) * (double)fs.f_frsize;
+	usable = used + (double)fs.f_bavail * (double)fs.f_frsize;
+	if (used + (double)bytes <= usable * d->limit / 100)
+		return (BK_OK);
+	d->space_error = ENOSPC;
+	d->is_at_limit = true;
+	return (BK_ECANCELED);
+}
+
+static void
+report_lack_of_space(struct directory *d)
+{
+	const char *remedy = d->nmanifests > 1 ?
+	    "free space, use another file system, or keep fewer backups with --keep" :
+	    "free space or use another file system";
+
+	if (d->is_at_limit)
+		(void)directory_fail(d, EX_IOERR,
+		    "no backup was made, because it would fill the disk of bookie %s beyond %d%%, and the bookie would soon refuse writes; %s",
+		    d->bookie, d->limit, remedy);
+	else
+		(void)directory_fail(d, EX_IOERR, "no backup was made: %s; %s",
+		    strerror(d->space_error), remedy);
 }
 
 /* Root changes the directory as its owner, so that a timer can still run as that user. */
@@ -142,12 +182,23 @@ compare_manifests(const struct dirent **a, const struct dirent **b)
 	return ((x > y) - (x < y));
 }
 
-static enum bk_status
-list_manifests(struct directory *d)
+static void
+free_list(struct directory *d)
+{
+	for (size_t i = 0; i < d->nmanifests; i++)
+		free(d->manifests[i]);
+	free(d->manifests);
+	d->manifests = NULL;
+	d->nmanifests = 0;
+}
+
+enum bk_status
+directory_list(struct directory *d)
 {
 	char path[PATH_MAX];
 	int n;
 
+	free_list(d);
 	(void)snprintf(path, sizeof(path), "%s/" MANIFESTS_DIR, d->path);
 	if ((n = scandir(path, &d->manifests, is_manifest,
 		 compare_manifests)) == -1)
@@ -164,7 +215,7 @@ directory_open(struct directory *d, const char *path, bool writes)
 	enum bk_status status;
 
 	*d = (struct directory){.path = path, .fd = -1, .lock = -1};
-	if ((writes && bk_dir_make(path, NULL) == -1) ||
+	if ((writes && bk_dir_make_anywhere(path) == -1) ||
 	    (d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1 ||
 	    fstat(d->fd, &d->owner) == -1)
 		return (directory_fail(d, writes ? EX_CANTCREAT : EX_NOINPUT,
@@ -173,15 +224,15 @@ directory_open(struct directory *d, const char *path, bool writes)
 	if (status == BK_OK && writes &&
 	    (status = make_subdirectory(d, LEDGERS_DIR)) == BK_OK)
 		status = make_subdirectory(d, MANIFESTS_DIR);
-	return (status == BK_OK ? list_manifests(d) : status);
+	return (status == BK_OK ? directory_list(d) : status);
 }
 
 int
 directory_close(struct directory *d, enum bk_status status)
 {
-	for (size_t i = 0; i < d->nmanifests; i++)
-		free(d->manifests[i]);
-	free(d->manifests);
+	if (d->space_error != 0)
+		report_lack_of_space(d);
+	free_list(d);
 	if (d->lock != -1)
 		(void)close(d->lock);
 	if (d->fd != -1)

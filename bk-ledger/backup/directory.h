@@ -26,9 +26,17 @@ struct directory {
 	const char *path;
 	int fd, lock;
 	struct stat owner;
-	/* The manifests that existed when the directory was opened, oldest first. */
+	/* The manifests that existed at the last listing, oldest first. */
 	struct dirent **manifests;
 	size_t nmanifests;
+	/* A bookie that uses the same file system, or "", and the percentage of that file
+	 * system that a backup may fill; see bookie_disk.h. */
+	char bookie[256];
+	int limit;
+	/* ENOSPC or EDQUOT after a write has failed for lack of space, and otherwise 0. Such a
+	 * failure is reported only by directory_close(), because a backup may try again. */
+	int space_error;
+	bool is_at_limit; /* That failure came from `limit`. */
 	int code; /* The exit status of the first reported error, or EX_OK. */
 };
 
@@ -45,6 +53,9 @@ enum bk_status directory_fail(struct directory *d, int code, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 enum bk_status directory_fail_errno(struct directory *d, const char *file);
 
+/* Fail like a full disk if `bytes` more would exceed d->limit. */
+enum bk_status directory_check_space(struct directory *d, size_t bytes);
+
 /* Open a private file for writing, and create it if necessary. Return -1 on failure. */
 int directory_create(const struct directory *d, const char *file);
 /* These functions return 0, or -1 with errno. */
@@ -54,6 +65,8 @@ int directory_unlink(const struct directory *d, const char *file);
 /* Make the changes to a subdirectory durable. */
 enum bk_status directory_sync(struct directory *d, const char *subdirectory);
 
+/* List the manifests again. */
+enum bk_status directory_list(struct directory *d);
 /* Build the path of manifest `i`, or of a new manifest that follows all others. */
 void directory_manifest(const struct directory *d, size_t i,
     char path[BACKUP_PATH]);

@@ -6,11 +6,13 @@
 
 #include "base/file/dir.h"
 #include "base/log/log.h"
+#include "meta/ledger/tree.h"
 
 #include <errno.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
 #include <uthash.h>
@@ -67,6 +69,8 @@ note_record(void *arg, const struct manifest_record *r)
 	    !bk_bytes_equal(r->data, bk_text_bytes(inv->instance)))
 		return (directory_fail(inv->dir, EX_CANTCREAT,
 		    "the directory has the backups of another cluster; a new or restored cluster needs a new directory"));
+	if (manifest_is(r, KEEP_RECORD))
+		inv->recorded_keep = MAX(bk_digits_parse(r->data), 0);
 	return (manifest_is(r, "ledger") ?
 		file_inventory_add(inv, r->key, r->stamp) :
 		BK_OK);
@@ -83,15 +87,17 @@ file_inventory_read(struct file_inventory *inv)
 	for (; status == BK_OK && inv->current < dir->nmanifests;
 	     inv->current++) {
 		directory_manifest(dir, inv->current, path);
+		inv->recorded_keep = 0;
 		batch_input_open(&in, dir, path);
 		status = manifest_visit(&in, note_record, inv);
 		if (batch_input_close(&in) == BK_OK)
 			continue;
 		if (in.status != BK_EDAMAGE)
 			return (batch_input_report(&in, dir, path));
-		bk_log(BK_LOG_WARNING,
-		    "%s: %s: %s; no entries are deleted from the directory while this manifest exists",
-		    dir->path, path, in.why);
+		if (!inv->is_quiet)
+			bk_log(BK_LOG_WARNING,
+			    "%s: %s: %s; no entries are deleted from the directory while this manifest exists",
+			    dir->path, path, in.why);
 		inv->readable_from = inv->current + 1;
 	}
 	return (status);

@@ -9,6 +9,9 @@
 
 #include <stdint.h>
 
+/* The kind of the record that holds the last explicit --keep, in decimal. */
+#define KEEP_RECORD "keep"
+
 /* Set `dir` and `instance`, and zero the other members. */
 struct file_inventory {
 	struct directory *dir;
@@ -18,6 +21,9 @@ struct file_inventory {
 	size_t current;
 	/* All manifests from this index on could be read. */
 	size_t readable_from;
+	/* The last explicit --keep according to the newest manifest, or 0 if it is unknown. */
+	int64_t recorded_keep;
+	bool is_quiet; /* Damaged manifests have been reported already. */
 };
 
 /* Read all manifests. Fail if they belong to another cluster. */

@@ -14,6 +14,9 @@
 /* A stored batch of this size before compression is copied as it is. Smaller ones
  * compress better together. */
 #define WHOLE_BATCH_MIN (32 * 1024)
+/* After this many gaps, the rest of a file is given up, so that the list of lost entries
+ * fits into the ledger's metadata. */
+#define GAPS_MAX 4000
 
 void
 ledger_file_path(int64_t id, int64_t created_ms, const struct bk_ledger_meta *m,
@@ -77,14 +80,41 @@ ledger_file_visit(struct batch_input *in, int64_t id,
 		    !continues_at(&in->header, next, m->last_entry)) {
 			(void)batch_input_reject(in,
 			    "the file has the wrong entries");
-			break;
+			continue;
 		}
 		next = bk_runs_skip(&lost, in->header.last + 1);
 		status = fn(arg);
 	}
+	/* An entry that `m` does not list as lost is required, even from a damaged file. */
+	in->skips_damage = false;
 	if (status == BK_OK && next <= m->last_entry)
 		(void)batch_input_reject(in, "the file is truncated");
 	bk_runs_fini(&lost);
+	return (status);
+}
+
+enum bk_status
+ledger_file_find_missing(struct batch_input *in, int64_t id,
+    const struct bk_ledger_meta *m, struct bk_env *env, struct bk_runs *missing)
+{
+	const struct bk_batch_header *h = &in->header;
+	enum bk_status status = BK_OK;
+	int64_t next = 0;
+
+	while (status == BK_OK && missing->set.n < GAPS_MAX &&
+	    batch_input_next(in)) {
+		if (h->ledger_id != id || h->first < next ||
+		    !continues_at(h, h->first, m->last_entry))
+			continue;
+		if (h->first > next &&
+		    bk_runs_add(missing, next, h->first - 1) != 0)
+			return (BK_ENOMEM);
+		next = h->last + 1;
+		status = ledger_file_yield(env);
+	}
+	if (next <= m->last_entry &&
+	    bk_runs_add(missing, next, m->last_entry) != 0)
+		return (BK_ENOMEM);
 	return (status);
 }
 

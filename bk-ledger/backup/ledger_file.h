@@ -11,6 +11,7 @@
 #include "bk-ledger/backup/batch_file.h"
 
 #include "client/core/client.h"
+#include "client/core/runs.h"
 
 /* Build the path for the closed ledger `m`. `created_ms` distinguishes the ledgers that
  * have had the same id. */
@@ -26,6 +27,11 @@ uint32_t ledger_file_stamp(const struct directory *dir, const char *path);
  * damaged, in->status says so. */
 enum bk_status ledger_file_visit(struct batch_input *in, int64_t id,
     const struct bk_ledger_meta *m, enum bk_status (*fn)(void *arg), void *arg);
+/* Read a file that batch_input_open_damaged() has opened, and add the entries of `m` that
+ * it lacks to `missing`. Once `m` lists them as lost, ledger_file_visit() accepts the file. */
+enum bk_status ledger_file_find_missing(struct batch_input *in, int64_t id,
+    const struct bk_ledger_meta *m, struct bk_env *env,
+    struct bk_runs *missing);
 /* A function for ledger_file_visit() that only lets the event loop of `env` run. */
 enum bk_status ledger_file_yield(void *env);
 

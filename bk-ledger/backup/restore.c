@@ -4,6 +4,7 @@
  * The whole backup is verified before the cluster is changed. The ledgers are stored next,
  * and then the logs and shards that list them. The cluster keeps its own identity.
  */
+#include "bk-ledger/backup/cluster_nodes.h"
 #include "bk-ledger/backup/restore_impl.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -18,8 +19,36 @@
 
 static struct {
 	const char *from, *age_limits;
-	bool dry_run;
+	bool dry_run, lose_entries;
 } opt;
+
+static enum bk_status
+verify(struct restore *r, const char *name)
+{
+	enum bk_status status = restore_verify(r, name);
+	bool has_damaged_files = status == BK_OK && r->ndamaged > 0;
+
+	if (status == BK_EDAMAGE || (has_damaged_files && !r->loses_entries))
+		return (restore_refuse_damage(r, opt.dry_run));
+	return (status);
+}
+
+/* Verify all backups, from the newest to the oldest, until one is damaged. */
+static enum bk_status
+verify_all(struct restore *r)
+{
+	enum bk_status status = verify(r, NULL);
+
+	for (size_t n = r->dir.nmanifests; status == BK_OK && n > 1; n--) {
+		struct restore newer = *r;
+
+		*r = (struct restore){.dir = newer.dir, .verified = &newer};
+		status = verify(r, r->dir.manifests[n - 2]->d_name);
+		r->verified = NULL;
+		restore_fini(&newer);
+	}
+	return (status);
+}
 
 /* Cookies are counted, because a bookie that is merely down must not lower the number of
  * copies. */
@@ -47,9 +76,14 @@ fill_cluster(struct restore *r)
 	    (status = restore_begin(r)) != BK_OK)
 		return (status);
 	if ((status = restore_ledgers(r)) == BK_OK &&
+	    (status = cluster_nodes_restore(r)) == BK_OK &&
 	    (status = restore_owners(r)) == BK_OK &&
-	    (status = restore_end(r)) == BK_OK)
-		return (BK_OK);
+	    (status = restore_end(r)) == BK_OK) {
+		if (!restore_report_losses(r, "recorded as lost"))
+			return (BK_OK);
+		return (directory_fail(&r->dir, EXIT_FAILURE,
+		    "everything else was restored"));
+	}
 	if (r->is_superseded)
 		return (status);
 	if (r->dir.code == EX_OK)
@@ -91,6 +125,9 @@ command_restore(int argc, char **argv)
 	    {0, "age-limits", BK_OPT_TEXT, .value = &opt.age_limits,
 		.arg = "keep|drop",
 		.help = "keep or remove the --keep-time of the logs"},
+	    {0, "lose-entries", BK_OPT_FLAG, .value = &opt.lose_entries,
+		.help = "restore all that is intact in a damaged backup",
+		.added = 6},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
 		.help = "only verify the backups, without a cluster"},
 	    BK_COMMON_OPTS,
@@ -114,15 +151,14 @@ command_restore(int argc, char **argv)
 	if (opt.age_limits != NULL && !r.drops_limits &&
 	    strcmp(opt.age_limits, "keep") != 0)
 		bk_usage("--age-limits must be keep or drop");
+	r.loses_entries = opt.lose_entries && !opt.dry_run;
 	if (opt.from != NULL && strchr(opt.from, '/') != NULL)
 		opt.from = strrchr(opt.from, '/') + 1;
 	if ((status = directory_open(&r.dir, argv[i], false)) == BK_OK)
-		status = opt.dry_run && opt.from == NULL ?
-		    restore_verify_all(&r) :
-		    restore_verify(&r, opt.from);
+		status = opt.dry_run && opt.from == NULL ? verify_all(&r) :
+							   verify(&r, opt.from);
 	if (status == BK_OK && !opt.dry_run)
 		status = restore(&r);
-	manifest_list_fini(&r.manifest);
-	free(r.ledgers);
+	restore_fini(&r);
 	return (directory_close(&r.dir, status));
 }

@@ -4,6 +4,7 @@
 
 #include "bk-ledger/backup/manifest.h"
 
+#include "client/core/runs.h"
 #include "connect/runtime.h"
 #include "meta/chain/chain.h"
 #include "tool/progress.h"
@@ -15,6 +16,10 @@ struct saved_ledger {
 	int64_t created_ms; /* The writer's time of the creation, or 0. */
 	bool has_entries;
 	uint64_t file_size;
+	bool is_damaged; /* The file is damaged or missing. */
+	/* The entries that the file lacks, including those that were lost before the backup. */
+	struct bk_runs missing;
+	uint64_t nlost; /* The number of entries that the damage costs. */
 };
 
 struct restore {
@@ -24,8 +29,12 @@ struct restore {
 	struct saved_ledger *ledgers; /* Sorted by id. */
 	size_t nledgers;
 	size_t largest_batch;
+	size_t ndamaged; /* The number of damaged files of ledgers. */
 	/* A backup whose files have been verified already, or NULL. */
 	const struct restore *verified;
+	/* The verification reports nothing, and ends at the first failure. */
+	bool is_probe;
+	bool loses_entries; /* The user chose --lose-entries. */
 	struct bk_progress_state progress;
 	bool drops_limits; /* The user chose --age-limits drop. */
 
@@ -39,14 +48,27 @@ struct restore {
 	bool has_all_ledgers; /* The marker says that all ledgers are stored. */
 };
 
-/* Read the manifest `name`, or the newest if that is NULL, and verify all its files
- * (restore_verify.c). */
+/* Read the manifest `name`, or the newest if that is NULL (restore_verify.c). Return
+ * BK_EDAMAGE if it is damaged. */
+enum bk_status restore_read_manifest(struct restore *r, const char *name);
+/* Do the same, and then verify the files of the ledgers. Damaged ones are reported, and
+ * counted in r->ndamaged. */
 enum bk_status restore_verify(struct restore *r, const char *name);
-/* Verify all backups, from the newest to the oldest, until one is damaged. */
-enum bk_status restore_verify_all(struct restore *r);
+/* Return whether the backup `name` is intact, and report nothing. `s` is a runtime that must
+ * keep running, and `verified` is as above; both may be NULL. */
+bool restore_is_intact(const struct directory *dir, const char *name,
+    struct bk_runtime *s, const struct restore *verified);
+/* Free what restore_verify() has allocated. */
+void restore_fini(struct restore *r);
 /* Return the ledger with this id, or NULL. */
 const struct saved_ledger *restore_find_ledger(const struct restore *r,
     int64_t id);
+
+/* Name each log and shard that loses entries, and return whether there is one
+ * (restore_damage.c). */
+bool restore_report_losses(const struct restore *r, const char *outcome);
+/* Refuse a damaged backup, and say what can help. */
+enum bk_status restore_refuse_damage(struct restore *r, bool is_dry_run);
 
 /* Fail if a hub runs, or if the cluster is in use at all (restore_target.c). */
 enum bk_status restore_refuse_hubs(struct restore *r);

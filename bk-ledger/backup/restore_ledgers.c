@@ -10,6 +10,7 @@
 #include "bk-ledger/backup/upload.h"
 
 #include "base/log/log.h"
+#include "client/core/lost.h"
 #include "client/core/placement.h"
 #include "client/ledger/writer/ensemble.h"
 #include "client/name/named_log.h"
@@ -98,7 +99,10 @@ try_ensemble(struct restore *r, const struct saved_ledger *l,
 	if ((status = bk_ensemble_for_ledger(c, &p, m, &absent)) != BK_OK ||
 	    !l->has_entries || (status = put_unfinished(r, l->id, m)) != BK_OK)
 		return (status);
-	batch_input_open(&in, &r->dir, l->record->key);
+	if (l->is_damaged)
+		batch_input_open_damaged(&in, &r->dir, l->record->key);
+	else
+		batch_input_open(&in, &r->dir, l->record->key);
 	status =
 	    upload_ledger(c, &in, l->id, m, &r->progress.bytes, failed_bookie);
 	if (batch_input_close(&in) != BK_OK)
@@ -112,6 +116,8 @@ store(struct restore *r, const struct saved_ledger *l, struct bk_ledger_meta *m)
 	enum bk_status status;
 	const char *failed_bookie;
 
+	if (l->nlost > 0 && bk_lost_write(m, &l->missing) != 0)
+		return (BK_ENOMEM);
 	for (int tries = 1;
 	     (status = try_ensemble(r, l, m, &failed_bookie)) != BK_OK;
 	     tries++) {
@@ -134,17 +140,35 @@ store(struct restore *r, const struct saved_ledger *l, struct bk_ledger_meta *m)
 	return (put_meta(r, l->id, m));
 }
 
+/* Count the entries that an earlier run has given up. The file may have been damaged or
+ * repaired since. */
+static enum bk_status
+recount_losses(struct saved_ledger *l, const struct bk_ledger_meta *saved,
+    const struct bk_ledger_meta *found)
+{
+	struct bk_runs before = {0}, after = {0};
+	bool failed = bk_lost_read(saved, &before) != 0 ||
+	    bk_lost_read(found, &after) != 0;
+
+	l->nlost = bk_runs_count(&after, saved->last_entry) -
+	    bk_runs_count(&before, saved->last_entry);
+	bk_runs_fini(&before);
+	bk_runs_fini(&after);
+	return (failed ? BK_ENOMEM : BK_OK);
+}
+
 /* Return BK_OK if an earlier run has finished the ledger, and BK_ENOLEDGER if not. */
 static enum bk_status
-check_finished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
+check_finished(struct restore *r, struct saved_ledger *l,
+    const struct bk_ledger_meta *m)
 {
 	struct bk_retry retry = {0};
 	struct bk_ledger_meta found;
 	enum bk_status status;
 
 	do
-		status =
-		    bk_ledger_read(&r->s->tree, id, BK_NO_WATCH, &found, NULL);
+		status = bk_ledger_read(&r->s->tree, l->id, BK_NO_WATCH, &found,
+		    NULL);
 	while (bk_tree_retry(&r->s->tree, &retry, &status));
 	if (status == BK_OK &&
 	    bk_ledger_meta_custom(&found, UNFINISHED_KEY) != NULL)
@@ -155,7 +179,9 @@ check_finished(struct restore *r, int64_t id, const struct bk_ledger_meta *m)
 		status = directory_fail(&r->dir, EX_CANTCREAT,
 		    "another program has created ledger %" PRId64
 		    "; stop that program, and restore into a new cluster",
-		    id);
+		    l->id);
+	else if (status == BK_OK)
+		status = recount_losses(l, m, &found);
 	bk_ledger_meta_fini(&found);
 	return (status);
 }
@@ -164,15 +190,18 @@ static enum bk_status
 restore_ledger(void *arg, size_t i)
 {
 	struct restore *r = arg;
-	const struct saved_ledger *l = &r->ledgers[i];
+	struct saved_ledger *l = &r->ledgers[i];
 	struct bk_ledger_meta m;
 	enum bk_status status =
 	    bk_ledger_meta_decode(l->record->data, &m, NULL);
 
 	if (status == BK_OK) {
 		adapt(r, &m);
-		status = check_finished(r, l->id, &m);
+		status = check_finished(r, l, &m);
 	}
+	/* Once logs have their names, retention may delete ledgers, which must not come back. */
+	if (status == BK_ENOLEDGER && r->has_all_ledgers)
+		status = BK_OK;
 	if (status == BK_ENOLEDGER)
 		status = store(r, l, &m);
 	else
@@ -188,9 +217,6 @@ restore_ledgers(struct restore *r)
 	size_t width = r->largest_batch > LARGE_BATCH ? LARGE_WIDTH : WIDTH;
 	enum bk_status status;
 
-	/* Once logs have their names, retention may delete ledgers, which must not come back. */
-	if (r->has_all_ledgers)
-		return (BK_OK);
 	if ((status = bk_fiber_each(r->s->env, r->nledgers, width,
 		 restore_ledger, r)) != BK_OK)
 		return (status);

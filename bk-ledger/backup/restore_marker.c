@@ -7,6 +7,7 @@
  */
 #include "bk-ledger/backup/restore_impl.h"
 
+#include "bk-ledger/backup/cluster_nodes.h"
 #include "bk-ledger/cluster/id_counter.h"
 #include "bk-ledger/common/releases.h"
 
@@ -57,6 +58,23 @@ write_marker(struct restore *r)
 	return (report_takeover(r, bk_tree_write(&r->s->tree, &op, BK_OK)));
 }
 
+/* Return the highest id that the counter has certainly issued for a record, or -1. A page
+ * may list a ledger that the backup lacks, because its deletion was forced. */
+static int64_t
+highest_issued(const struct manifest_record *record)
+{
+	int64_t highest = -1;
+	struct bk_chain_page page;
+
+	if (manifest_is(record, "chain"))
+		return (bk_digits_value(record->key));
+	if (manifest_is(record, "page") &&
+	    bk_chain_page_decode(record->data, &page) == BK_OK)
+		for (size_t i = 0; i < page.n; i++)
+			highest = MAX(highest, page.ledgers[i]);
+	return (highest);
+}
+
 /* Advance the id counter past all ids of the backup, except those that users chose. Ledgers
  * and logs share the counter. */
 static enum bk_status
@@ -67,9 +85,7 @@ reserve_ids(struct restore *r)
 	int64_t highest = 0;
 
 	for (size_t i = 0; i < r->manifest.n; i++)
-		if (manifest_is(r->manifest.records[i], "chain"))
-			highest = MAX(highest,
-			    bk_digits_value(r->manifest.records[i]->key));
+		highest = MAX(highest, highest_issued(r->manifest.records[i]));
 	for (size_t i = 0; i < r->nledgers; i++) {
 		int64_t id = r->ledgers[i].id;
 
@@ -78,6 +94,12 @@ reserve_ids(struct restore *r)
 			    "ledger id %" PRId64
 			    " is too large for the cluster's layout; create the cluster with the default layout",
 			    id));
+		if (id <= bk_id_counter_reach(t, highest))
+			highest = MAX(highest, id);
+	}
+	for (size_t i = 0; i < r->manifest.n; i++) {
+		int64_t id = cluster_nodes_forced_id(r->manifest.records[i]);
+
 		if (id <= bk_id_counter_reach(t, highest))
 			highest = MAX(highest, id);
 	}

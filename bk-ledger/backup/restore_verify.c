@@ -6,17 +6,19 @@
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "client/core/lost.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sysexits.h>
 
-/* Stop after this many unusable files, so that a lost subdirectory does not flood the
+/* Only this many damaged files are named, so that a lost subdirectory does not flood the
  * terminal. */
-#define FAILURES_MAX 20
+#define REPORTS_MAX 20
 
-static enum bk_status
-read_manifest(struct restore *r, const char *name)
+enum bk_status
+restore_read_manifest(struct restore *r, const char *name)
 {
 	struct directory *dir = &r->dir;
 	size_t n = dir->nmanifests;
@@ -41,9 +43,13 @@ read_manifest(struct restore *r, const char *name)
 	if (r->manifest.n == 0 ||
 	    !manifest_is(r->manifest.records[0], "instance"))
 		(void)batch_input_reject(&in, "the first record is invalid");
-	return (batch_input_close(&in) == BK_OK ?
-		status :
-		batch_input_report(&in, dir, path));
+	if (batch_input_close(&in) == BK_OK)
+		return (status);
+	if (r->is_probe)
+		return (BK_EDAMAGE);
+	manifest_list_fini(&r->manifest);
+	status = batch_input_report(&in, dir, path);
+	return (in.is_damaged ? BK_EDAMAGE : status);
 }
 
 static enum bk_status
@@ -82,41 +88,99 @@ restore_find_ledger(const struct restore *r, int64_t id)
 	    ledger_id_compare));
 }
 
-static bool
-is_verified(const struct restore *r, const struct saved_ledger *l)
+/* Return the ledger of r->verified that has the same file as `l`, or NULL. */
+static const struct saved_ledger *
+find_verified(const struct restore *r, const struct saved_ledger *l)
 {
 	const struct saved_ledger *other = r->verified != NULL ?
 	    restore_find_ledger(r->verified, l->id) :
 	    NULL;
 
-	return (
-	    other != NULL && strcmp(other->record->key, l->record->key) == 0);
+	if (other == NULL || strcmp(other->record->key, l->record->key) != 0)
+		return (NULL);
+	return (other);
+}
+
+/* Read a damaged file again, to find out which entries it still has. */
+static enum bk_status
+measure_damage(struct restore *r, struct bk_env *env, struct saved_ledger *l,
+    const struct bk_ledger_meta *m)
+{
+	struct bk_runs earlier = {0};
+	struct batch_input in;
+	enum bk_status status;
+
+	batch_input_open_damaged(&in, &r->dir, l->record->key);
+	status = ledger_file_find_missing(&in, l->id, m, env, &l->missing);
+	r->largest_batch = MAX(r->largest_batch, in.largest);
+	if (batch_input_close(&in) != BK_OK)
+		return (batch_input_report(&in, &r->dir, l->record->key));
+	if (status == BK_OK &&
+	    (bk_lost_read(m, &earlier) != 0 ||
+		bk_lost_read(m, &l->missing) != 0))
+		status = BK_ENOMEM;
+	l->nlost = bk_runs_count(&l->missing, m->last_entry) -
+	    bk_runs_count(&earlier, m->last_entry);
+	bk_runs_fini(&earlier);
+	return (status);
+}
+
+static enum bk_status
+verify_file(struct restore *r, struct bk_env *env, struct saved_ledger *l,
+    const struct bk_ledger_meta *m)
+{
+	const char *path = l->record->key;
+	struct batch_input in;
+	enum bk_status status;
+
+	batch_input_open(&in, &r->dir, path);
+	status = ledger_file_visit(&in, l->id, m, ledger_file_yield, env);
+	r->largest_batch = MAX(r->largest_batch, in.largest);
+	if (batch_input_close(&in) == BK_OK)
+		return (status);
+	if (r->is_probe)
+		return (BK_EDAMAGE);
+	if (!in.is_damaged)
+		return (batch_input_report(&in, &r->dir, path));
+	l->is_damaged = true;
+	if (r->ndamaged++ < REPORTS_MAX) {
+		if (r->loses_entries)
+			bk_log(BK_LOG_WARNING, "%s: %s: %s", r->dir.path, path,
+			    in.why);
+		else
+			(void)batch_input_report(&in, &r->dir, path);
+	}
+	return (measure_damage(r, env, l, m));
 }
 
 static enum bk_status
 verify_ledger(struct restore *r, struct bk_env *env, struct saved_ledger *l)
 {
 	struct bk_ledger_meta m;
-	struct batch_input in;
 	enum bk_status status =
 	    bk_ledger_meta_decode(l->record->data, &m, NULL);
 
 	l->created_ms = m.has_ctime ? m.ctime_ms : 0;
 	l->has_entries = m.last_entry >= 0;
-	if (status == BK_OK && l->has_entries && !is_verified(r, l)) {
-		batch_input_open(&in, &r->dir, l->record->key);
-		status =
-		    ledger_file_visit(&in, l->id, &m, ledger_file_yield, env);
-		if (in.largest > r->largest_batch)
-			r->largest_batch = in.largest;
-		if (batch_input_close(&in) != BK_OK)
-			status =
-			    batch_input_report(&in, &r->dir, l->record->key);
-	}
+	if (status == BK_OK && l->has_entries && find_verified(r, l) == NULL)
+		status = verify_file(r, env, l, &m);
 	bk_ledger_meta_fini(&m);
 	r->progress.n++;
 	r->progress.bytes += l->file_size;
 	return (status);
+}
+
+static bool
+shares_damage(const struct restore *r)
+{
+	for (size_t i = 0; i < r->nledgers; i++) {
+		const struct saved_ledger *other =
+		    find_verified(r, &r->ledgers[i]);
+
+		if (other != NULL && other->is_damaged)
+			return (true);
+	}
+	return (false);
 }
 
 static enum bk_status
@@ -124,60 +188,57 @@ verify_ledgers(struct restore *r)
 {
 	const struct bk_progress_work work = {r->dir.path, "ledgers verified",
 	    bk_progress_copy, &r->progress, false};
-	struct bk_loop *loop = bk_loop_new();
-	enum bk_status result = BK_OK, status;
+	struct bk_loop *loop = r->s != NULL ? r->s->loop : bk_loop_new();
+	enum bk_status status = shares_damage(r) ? BK_EDAMAGE : BK_OK;
 	struct bk_progress *progress;
-	int failures = 0;
 
 	if (loop == NULL)
 		return (BK_ESYS);
 	progress = bk_progress_new(loop, &work);
-	for (size_t i = 0; i < r->nledgers && failures < FAILURES_MAX; i++)
-		if ((status = verify_ledger(r, bk_loop_env(loop),
-			 &r->ledgers[i])) != BK_OK) {
-			result = status;
-			failures++;
-		}
+	for (size_t i = 0; status == BK_OK && i < r->nledgers; i++)
+		status = verify_ledger(r, bk_loop_env(loop), &r->ledgers[i]);
 	bk_progress_free(progress);
-	bk_loop_free(loop);
-	return (result);
+	if (r->s == NULL)
+		bk_loop_free(loop);
+	if (r->ndamaged > REPORTS_MAX)
+		bk_log(BK_LOG_WARNING, "%s: %zu more file(s) are damaged",
+		    r->dir.path, r->ndamaged - REPORTS_MAX);
+	return (status);
 }
 
 enum bk_status
 restore_verify(struct restore *r, const char *name)
 {
-	enum bk_status status = read_manifest(r, name);
+	enum bk_status status = restore_read_manifest(r, name);
 
 	if (status == BK_OK && (status = list_ledgers(r)) == BK_OK)
 		status = verify_ledgers(r);
-	if (status == BK_OK)
+	if (status == BK_OK && r->ndamaged == 0)
 		bk_log(BK_LOG_INFO,
 		    "%s: backup %s is intact, with %zu ledger(s)", r->dir.path,
 		    r->name, r->nledgers);
-	if (r->dir.code != EX_DATAERR)
-		return (status);
-	if (r->verified != NULL)
-		return (directory_fail(&r->dir, EX_DATAERR,
-		    "backup %s is damaged, but the newer ones are intact; to give it up, delete its manifest",
-		    r->name));
-	return (directory_fail(&r->dir, EX_DATAERR,
-	    "backup %s is damaged; choose another one with --from or, if the cluster still exists, delete the damaged files and back up again",
-	    r->name));
+	return (status);
 }
 
-enum bk_status
-restore_verify_all(struct restore *r)
+bool
+restore_is_intact(const struct directory *dir, const char *name,
+    struct bk_runtime *s, const struct restore *verified)
 {
-	enum bk_status status = restore_verify(r, NULL);
+	struct restore r = {.dir = *dir,
+	    .verified = verified,
+	    .is_probe = true,
+	    .s = s};
+	enum bk_status status = restore_verify(&r, name);
 
-	for (size_t n = r->dir.nmanifests; status == BK_OK && n > 1; n--) {
-		struct restore newer = *r;
+	restore_fini(&r);
+	return (status == BK_OK);
+}
 
-		*r = (struct restore){.dir = newer.dir, .verified = &newer};
-		status = restore_verify(r, r->dir.manifests[n - 2]->d_name);
-		r->verified = NULL;
-		manifest_list_fini(&newer.manifest);
-		free(newer.ledgers);
-	}
-	return (status);
+void
+restore_fini(struct restore *r)
+{
+	for (size_t i = 0; i < r->nledgers; i++)
+		bk_runs_fini(&r->ledgers[i].missing);
+	free(r->ledgers);
+	manifest_list_fini(&r->manifest);
 }

@@ -36,16 +36,18 @@ bk_dir_sync_parent(const char *path)
  * killed before syncing. A failed sync is an error only if this call created
  * the directory. */
 static int
-make_one(const char *path, mode_t mode, bool *made)
+make_one(const char *path, mode_t mode, bool needs_sync, bool *made)
 {
 	*made = mkdir(path, mode) == 0;
 	if (!*made && errno != EEXIST)
 		return (-1);
-	return (bk_dir_sync_parent(path) == -1 && *made ? -1 : 0);
+	if (bk_dir_sync_parent(path) == 0 || !*made)
+		return (0);
+	return (errno == EINVAL && !needs_sync ? 0 : -1);
 }
 
-int
-bk_dir_make(const char *path, bool *made)
+static int
+make_all(const char *path, bool needs_sync, bool *made)
 {
 	char part[PATH_MAX];
 	size_t len = strlen(path);
@@ -63,11 +65,24 @@ bk_dir_make(const char *path, bool *made)
 		if (*p != '/' || p[-1] == '/')
 			continue;
 		*p = '\0';
-		if (make_one(part, 0755, &is_new) == -1)
+		if (make_one(part, 0755, needs_sync, &is_new) == -1)
 			return (-1);
 		*p = '/';
 	}
-	return (make_one(part, 0700, made != NULL ? made : &is_new));
+	return (
+	    make_one(part, 0700, needs_sync, made != NULL ? made : &is_new));
+}
+
+int
+bk_dir_make(const char *path, bool *made)
+{
+	return (make_all(path, true, made));
+}
+
+int
+bk_dir_make_anywhere(const char *path)
+{
+	return (make_all(path, false, NULL));
 }
 
 int

@@ -16,6 +16,9 @@
  * or -1 with errno.
  */
 int bk_dir_make(const char *path, bool *made);
+/* Like bk_dir_make(), but accept a file system that cannot sync directories. Some network
+ * file systems say so with EINVAL. */
+int bk_dir_make_anywhere(const char *path);
 
 /* Syncs the directory that contains an existing path. Returns 0, or -1 with
  * errno, for example if that directory is writable but not readable. */

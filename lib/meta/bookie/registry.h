@@ -48,6 +48,12 @@ struct bk_service_info {
 	/* Property "bk.machine": the boot id of the bookie's kernel, or "" if unknown.
 	 * Unlike a host name, it is the same in all containers of a machine. */
 	char machine[64];
+	/* Property "bk.devices": the device numbers of the file systems that hold the
+	 * bookie's directories, separated by spaces, or "" if unknown. */
+	char devices[128];
+	/* Property "bk.disk-full": the percentage of disk usage at which the bookie
+	 * becomes read-only, or 0 if unknown. */
+	int64_t disk_full;
 	/* Property "bk.lag": the bookie expires logs that have lagged ledgers. */
 	bool knows_lag;
 };

@@ -24,7 +24,9 @@
 #define FREE_KEY "bk.free"
 #define MACHINE_KEY "bk.machine"
 #define LAG_KEY "bk.lag"
-#define PROPERTIES 7
+#define DEVICES_KEY "bk.devices"
+#define DISK_FULL_KEY "bk.disk-full"
+#define PROPERTIES 9
 #define NUMBER_SIZE 24
 #define PORT_MAX 65535
 
@@ -55,19 +57,28 @@ fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 	p->value = borrow_text(value);
 }
 
-/* Fill p with the properties that are set, and return how many there are.
- * `pid` and `free_space` are the buffers for the formatted numbers. */
+/* The buffers for the properties that are numbers. */
+struct property_numbers {
+	char pid[NUMBER_SIZE], free_space[NUMBER_SIZE], disk_full[NUMBER_SIZE];
+};
+
+static const char *
+format_number(char text[NUMBER_SIZE], int64_t n)
+{
+	(void)snprintf(text, NUMBER_SIZE, "%" PRId64, n);
+	return (text);
+}
+
+/* Fill p with the properties that are set, and return how many there are. */
 static size_t
 fill_properties(const struct bk_service_info *info,
-    Bk__BookieServiceInfoFormat__Property *p, char pid[NUMBER_SIZE],
-    char free_space[NUMBER_SIZE])
+    Bk__BookieServiceInfoFormat__Property *p, struct property_numbers *text)
 {
 	size_t n = 0;
 
-	(void)snprintf(pid, NUMBER_SIZE, "%" PRId64, info->pid);
-	(void)snprintf(free_space, NUMBER_SIZE, "%" PRId64, info->free_space);
 	if (info->pid != 0)
-		fill_property(&p[n++], PID_KEY, pid);
+		fill_property(&p[n++], PID_KEY,
+		    format_number(text->pid, info->pid));
 	if (info->rack[0] != '\0')
 		fill_property(&p[n++], RACK_KEY, info->rack);
 	if (info->version[0] != '\0')
@@ -75,11 +86,17 @@ fill_properties(const struct bk_service_info *info,
 	if (info->store[0] != '\0')
 		fill_property(&p[n++], STORE_KEY, info->store);
 	if (info->free_space != 0)
-		fill_property(&p[n++], FREE_KEY, free_space);
+		fill_property(&p[n++], FREE_KEY,
+		    format_number(text->free_space, info->free_space));
 	if (info->machine[0] != '\0')
 		fill_property(&p[n++], MACHINE_KEY, info->machine);
 	if (info->knows_lag)
 		fill_property(&p[n++], LAG_KEY, "1");
+	if (info->devices[0] != '\0')
+		fill_property(&p[n++], DEVICES_KEY, info->devices);
+	if (info->disk_full != 0)
+		fill_property(&p[n++], DISK_FULL_KEY,
+		    format_number(text->disk_full, info->disk_full));
 	return (n);
 }
 
@@ -89,12 +106,10 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	Bk__BookieServiceInfoFormat__Endpoint endpoints[BK_ENDPOINTS_MAX];
 	Bk__BookieServiceInfoFormat__Endpoint *endpoint_list[BK_ENDPOINTS_MAX];
 	Bk__BookieServiceInfoFormat__Property properties[PROPERTIES];
-	Bk__BookieServiceInfoFormat__Property *property_list[PROPERTIES] =
-	    {&properties[0], &properties[1], &properties[2], &properties[3],
-		&properties[4], &properties[5], &properties[6]};
+	Bk__BookieServiceInfoFormat__Property *property_list[PROPERTIES];
 	Bk__BookieServiceInfoFormat message =
 	    BK__BOOKIE_SERVICE_INFO_FORMAT__INIT;
-	char pid[NUMBER_SIZE], free_space[NUMBER_SIZE];
+	struct property_numbers numbers;
 	uint8_t *dest;
 	size_t len;
 
@@ -102,11 +117,12 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 		fill_endpoint(&info->endpoints[i], &endpoints[i]);
 		endpoint_list[i] = &endpoints[i];
 	}
+	for (size_t i = 0; i < PROPERTIES; i++)
+		property_list[i] = &properties[i];
 	message.endpoints = endpoint_list;
 	message.n_endpoints = info->nendpoints;
 	message.properties = property_list;
-	message.n_properties =
-	    fill_properties(info, properties, pid, free_space);
+	message.n_properties = fill_properties(info, properties, &numbers);
 	len = bk__bookie_service_info_format__get_packed_size(&message);
 	if (len == 0)
 		return (0);
@@ -161,6 +177,10 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
 		(void)strlcpy(info->version, value, sizeof(info->version));
 	if (strcmp(key, MACHINE_KEY) == 0)
 		(void)strlcpy(info->machine, value, sizeof(info->machine));
+	if (strcmp(key, DEVICES_KEY) == 0)
+		(void)strlcpy(info->devices, value, sizeof(info->devices));
+	if (strcmp(key, DISK_FULL_KEY) == 0)
+		info->disk_full = MIN(MAX(bk_digits_value(value), 0), 100);
 	info->knows_lag |= strcmp(key, LAG_KEY) == 0;
 	if (strcmp(key, PID_KEY) == 0)
 		info->pid = MAX(bk_digits_value(value), 0);

@@ -14,6 +14,12 @@
 #include "meta/ledger/ledger_tree.h"
 #include "meta/ledger/mark_node.h"
 
+/* Suffixes for bk_tree_path(). Repair is disabled while the first node exists, and the
+ * second holds the time at which it resumes. The third holds the lost-delay. */
+#define BK_UNDERREP_DISABLE "/underreplication/disable"
+#define BK_UNDERREP_UNTIL "-bk/replication-off"
+#define BK_UNDERREP_DELAY "/underreplication/lostBookieRecoveryDelay"
+
 /* Create the base nodes of the under-replication tree. Call this once before
  * any other function in this header. Return BK_ECONFIG if the tree exists with
  * an unsupported layout. */

@@ -12,11 +12,8 @@
 
 #define LAYOUT "type: \"BASIC\"\nversion: 1\n"
 #define LAYOUT_NODE "/underreplication/LAYOUT"
-#define DISABLE "/underreplication/disable"
-#define DELAY "/underreplication/lostBookieRecoveryDelay"
 #define LAST_CHECK "/underreplication/checkallledgersctime"
 #define NUMBER_MAX 32 /* buffer size for an encoded number */
-#define UNTIL "-bk/replication-off"
 
 static enum bk_status
 ensure_node(const struct bk_tree *tree, const char *suffix, const char *text)
@@ -97,11 +94,12 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	enum bk_status status;
 
 	*s = (struct bk_underrep_switch){false, 0};
-	bk_tree_path(tree, path, DISABLE);
+	bk_tree_path(tree, path, BK_UNDERREP_DISABLE);
 	status = bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL);
 	s->off = status == BK_OK;
 	if (s->off &&
-	    (status = read_node(tree, UNTIL, BK_NO_WATCH, &until)) == BK_OK) {
+	    (status = read_node(tree, BK_UNDERREP_UNTIL, BK_NO_WATCH,
+		 &until)) == BK_OK) {
 		s->until_ms = bk_digits_parse(until.data);
 		bk_node_fini(&until);
 	}
@@ -111,24 +109,24 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	return (bk_underrep_set_switch(tree, 0));
 }
 
-/* Repair is disabled while the node DISABLE exists, and the node UNTIL holds the
- * time at which it resumes. UNTIL is created first and deleted last. With this
- * order, a crash cannot leave DISABLE without UNTIL, which would disable repair
- * forever. */
+/* The node with the end of the suspension is created first and deleted last. With the
+ * opposite order, a crash could disable repair forever. */
 enum bk_status
 bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms)
 {
 	char text[NUMBER_MAX];
 	enum bk_status status;
 
-	if (until_ms <= 0 && (status = delete_node(tree, DISABLE)) != BK_OK)
+	if (until_ms <= 0 &&
+	    (status = delete_node(tree, BK_UNDERREP_DISABLE)) != BK_OK)
 		return (status);
-	if ((status = delete_node(tree, UNTIL)) != BK_OK || until_ms <= 0)
+	if ((status = delete_node(tree, BK_UNDERREP_UNTIL)) != BK_OK ||
+	    until_ms <= 0)
 		return (status);
 	(void)snprintf(text, sizeof(text), "%" PRId64, until_ms);
-	if ((status = ensure_node(tree, UNTIL, text)) != BK_OK)
+	if ((status = ensure_node(tree, BK_UNDERREP_UNTIL, text)) != BK_OK)
 		return (status);
-	return (ensure_node(tree, DISABLE, NULL));
+	return (ensure_node(tree, BK_UNDERREP_DISABLE, NULL));
 }
 
 enum bk_status
@@ -136,7 +134,7 @@ bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
     int64_t *seconds)
 {
 	struct bk_node node;
-	enum bk_status status = read_node(tree, DELAY, w, &node);
+	enum bk_status status = read_node(tree, BK_UNDERREP_DELAY, w, &node);
 
 	*seconds = -1;
 	if (status == BK_OK && (*seconds = bk_digits_parse(node.data)) < 0)
@@ -151,7 +149,7 @@ bk_underrep_set_delay(const struct bk_tree *tree, int64_t seconds)
 	char text[NUMBER_MAX];
 	int len = snprintf(text, sizeof(text), "%" PRId64, seconds);
 
-	return (write_node(tree, DELAY,
+	return (write_node(tree, BK_UNDERREP_DELAY,
 	    (struct bk_bytes){(const uint8_t *)text, (size_t)len}));
 }
 
