@@ -185,6 +185,21 @@ setup() {
 	[ "$(hub-sub -s dead-letter --peek dead)" = job ]
 }
 
+@test "the releases take turns at a backup directory, and the old one restores it" {
+	local i
+	start_bookies 2
+	seq 100 | bk-add app
+	bk-ledger cluster set lost-delay=1h
+	for i in {1..9}; do old bk-ledger backup --keep 30 saved; done
+	bk-ledger backup saved
+	[ "$(find saved/manifests -type f | wc -l)" -eq 9 ]
+	bk-ledger backup --keep 10 saved
+	old bk-ledger restore -n saved
+	unset BK_CLUSTER
+	old bk-ledger restore saved
+	old bk-read app | cmp - <(seq 100)
+}
+
 # misread_abbreviations COMMAND...: prints each abbreviation of the release whose option the
 # current program does not name. Without its value, or with a needless one, an option
 # causes an error that has its full name.
