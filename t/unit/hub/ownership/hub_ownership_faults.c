@@ -107,7 +107,7 @@ test_orphan_scan(void)
 static void
 set_jumps(void *arg)
 {
-	struct claim *claim = shard_claim(world.hub.shard);
+	struct claim *claim = (struct claim *)shard_claim(world.hub.shard);
 	const struct bk_age_clock before = {.offset_ms =
 						claim_clock_offset(claim) +
 		HOUR_MS,
