@@ -320,7 +320,7 @@ repeat_hub_seeds(void)
 }
 
 static void
-repeat_delay_seeds(void)
+repeat_hub_seeds_with_delays(void)
 {
 	static const struct {
 		uint64_t seed;
@@ -331,6 +331,7 @@ repeat_delay_seeds(void)
 	    {528243661, "a hub accepts shards after an outage of the store"},
 	    {124736210, "a former owner reports no lost delayed message"},
 	    {723025159, "a crash before the first message is no gap"},
+	    {465565420, "two hubs rebalance just as the third is cut off"},
 	};
 	char text[200];
 
@@ -383,7 +384,7 @@ main(int argc, char **argv)
 		repeat_disks_seed();
 		repeat_parking_seed();
 		repeat_hub_seeds();
-		repeat_delay_seeds();
+		repeat_hub_seeds_with_delays();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
 	} else if (argc == 3) {

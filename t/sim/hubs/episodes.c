@@ -158,8 +158,10 @@ isolate_hub(struct world *w, struct site *s)
 	faults_partition(h, from, spared);
 	w->serves_from = sim_now(w->sim) + ADAPT;
 	pass(w, ADAPT + 10 * BK_SECOND);
-	/* Each of the two batches of a rebalancing may offer the shard to that hub. */
-	costs_check_moves(w, 4, "at the start of a partition");
+	/* Each of the two batches of a rebalancing may offer the shard to that hub, and so
+	 * may a third hub that receives it in between. */
+	costs_check_moves(w, s->nhubs > 2 ? 6 : 4,
+	    "at the start of a partition");
 	for (int64_t n = sim_magnitude(w->sim, 1, 10); n > 0; n--) {
 		if ((from & FROM_BOOKIES) != 0 && spared < 2 &&
 		    host_shards(h) > 0)
