@@ -8,7 +8,7 @@
  */
 #include "bk-ledger/backup/bookie_disk.h"
 #include "bk-ledger/backup/cluster_nodes.h"
-#include "bk-ledger/backup/restore_impl.h"
+#include "bk-ledger/backup/restore_verify.h"
 #include "bk-ledger/backup/snapshot.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -133,8 +133,8 @@ save_keep(struct catalog *c)
 			bk_text_bytes(text)});
 }
 
-/* Return how many backups to keep, including the new one. Without a record, the earlier
- * runs may have had a --keep of their present number. */
+/* Return how many backups to keep, including the new one. If no --keep is recorded, keep as
+ * many as exist, because an older release may have run with a large --keep. */
 static size_t
 number_to_keep(const struct catalog *c)
 {
@@ -191,14 +191,17 @@ run_steps(struct backup *b)
 	    (status = write_manifest(b, path)) != BK_OK)
 		return (status);
 	bk_log(BK_LOG_INFO, "%s: %s is complete", c->dir->path, path);
+	c->dir->has_new_backup = true;
 	last_backup_record(&c->s->tree);
 	keep = number_to_keep(c);
 	return (file_inventory_prune(&c->inventory,
 	    total > keep ? total - keep : 0, NULL, NULL));
 }
 
+/* Try to make a backup. *readable_from is set as in struct file_inventory. */
 static enum bk_status
-attempt(struct bk_runtime *s, struct directory *dir, size_t nexcess)
+attempt(struct bk_runtime *s, struct directory *dir, size_t nexcess,
+    size_t *readable_from)
 {
 	struct backup b = {.c = {.s = s,
 			       .dir = dir,
@@ -218,38 +221,50 @@ attempt(struct bk_runtime *s, struct directory *dir, size_t nexcess)
 	bk_progress_free(progress);
 	if (dir->space_error != 0)
 		catalog_abandon(&b.c, dir->bookie[0] != '\0');
+	*readable_from = b.c.inventory.readable_from;
 	catalog_fini(&b.c);
 	free(b.ids);
 	free(instance);
 	return (status);
 }
 
-/* Return whether the excess backups may be deleted to make room for a second attempt. */
+/* Return whether the backups in excess of --keep may be deleted for a second attempt. */
 static bool
-may_make_room(struct bk_runtime *s, struct directory *dir)
+may_make_room(struct bk_runtime *s, struct directory *dir, size_t readable_from)
 {
-	const char *newest;
+	bool lacks_only_space = dir->space_error != 0 && dir->code == EX_OK;
+	const char *damaged;
 
-	if (dir->space_error == 0 || dir->code != EX_OK || opt.keep == 0 ||
-	    directory_list(dir) != BK_OK || dir->nmanifests <= (size_t)opt.keep)
+	if (!lacks_only_space || opt.keep == 0)
 		return (false);
-	newest = dir->manifests[dir->nmanifests - 1]->d_name;
-	if (restore_is_intact(dir, newest, s, NULL))
-		return (true);
+	if (directory_list(dir) != BK_OK || dir->nmanifests <= (size_t)opt.keep)
+		return (false);
+	/* A damaged manifest that stays protects all files, so nothing would be freed. */
+	if (readable_from > dir->nmanifests - (size_t)opt.keep) {
+		damaged =
+		    dir->manifests[MIN(readable_from, dir->nmanifests) - 1]
+			->d_name;
+	} else {
+		damaged = dir->manifests[dir->nmanifests - 1]->d_name;
+		if (restore_is_intact(dir, damaged, s, NULL))
+			return (true);
+	}
 	bk_log(BK_LOG_WARNING,
-	    "%s: no older backup is deleted, because backup %s is damaged; 'bk-ledger restore -n' has the details",
-	    dir->path, newest);
+	    "%s: no older backup is deleted, because backup %s is damaged or unreadable; 'bk-ledger restore -n' has the details",
+	    dir->path, damaged);
 	return (false);
 }
 
 static enum bk_status
 back_up(struct bk_runtime *s, struct directory *dir)
 {
-	enum bk_status status;
-	size_t nexcess;
+	size_t nexcess, readable_from;
+	enum bk_status status = bookie_disk_find(s, dir);
 
-	if ((status = bookie_disk_find(s, dir)) != BK_OK ||
-	    (status = attempt(s, dir, 0)) == BK_OK || !may_make_room(s, dir))
+	if (status != BK_OK)
+		return (status);
+	status = attempt(s, dir, 0, &readable_from);
+	if (status == BK_OK || !may_make_room(s, dir, readable_from))
 		return (status);
 	nexcess = dir->nmanifests - (size_t)opt.keep;
 	bk_log(BK_LOG_WARNING,
@@ -257,7 +272,8 @@ back_up(struct bk_runtime *s, struct directory *dir)
 	    dir->path, nexcess);
 	dir->space_error = 0;
 	dir->is_at_limit = false;
-	if ((status = attempt(s, dir, nexcess)) != BK_OK)
+	/* The error message depends on how many backups remain. */
+	if ((status = attempt(s, dir, nexcess, &readable_from)) != BK_OK)
 		(void)directory_list(dir);
 	return (status);
 }
@@ -271,7 +287,7 @@ command_backup(int argc, char **argv)
 	struct bk_opt opts[] = {
 	    {0, "keep", BK_OPT_INT, .value = &opt.keep, .arg = "N", .min = 1,
 		.max = INT32_MAX,
-		.help = "keep N backups (default: the last N, at least 7)"},
+		.help = "keep N backups (default: as before, at least 7)"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};

@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
-/* The default of a bookie's setting disk-full, in percent. */
-#define DISK_FULL 95
 /* A backup leaves this many percent of the disk to the bookie's own writes. */
 #define MARGIN 2
 #define WIDTH 32
@@ -38,7 +36,8 @@ shares_space(const struct directory *d, const char *path)
 	    ours.f_bavail > 0 && ours.f_bavail == theirs.f_bavail);
 }
 
-/* A bookie's directory has the subdirectory "current", but other users cannot see that. */
+/* Return whether `path` has the subdirectory "current", as a bookie's directory does. A path
+ * that this user may not search counts too. */
 static bool
 is_bookie_directory(const char *path)
 {
@@ -94,8 +93,10 @@ lists_device(const char *devices, dev_t device)
 	for (;; devices = end) {
 		unsigned long long number = strtoull(devices, &end, 10);
 
-		if (end == devices || number == device)
-			return (end != devices);
+		if (end == devices)
+			return (false);
+		if (number == device)
+			return (true);
 	}
 }
 
@@ -109,7 +110,7 @@ check_bookie(void *arg, size_t i)
 	const struct bk_service_info *info = b != NULL ? b->service : NULL;
 	struct directory *d = search->d;
 	enum bk_status status = BK_OK;
-	int limit = DISK_FULL - MARGIN;
+	int limit = BK_DISK_FULL_DEFAULT - MARGIN;
 	bool is_shared = false;
 
 	if (info != NULL && info->disk_full > 0)

@@ -12,8 +12,8 @@
 
 #include "connect/runtime.h"
 
-/* If a bookie does, set d->bookie and d->limit. Of several bookies, the one with the lowest
- * limit counts. This function blocks. */
+/* If a bookie uses the file system of `d`, set d->bookie and d->limit. Of several bookies,
+ * the one with the lowest limit counts. This function blocks. */
 enum bk_status bookie_disk_find(struct bk_runtime *s, struct directory *d);
 
 #endif

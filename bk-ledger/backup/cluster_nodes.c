@@ -1,17 +1,12 @@
-/* cluster_nodes.c - copies the cluster-wide nodes to and from a manifest. */
+/* cluster_nodes.c - saves the cluster-wide nodes, and recognizes their records. */
 #include "bk-ledger/backup/cluster_nodes.h"
 
-#include "bk-ledger/backup/restore_impl.h"
-
-#include "base/os/clock.h"
-#include "client/clock/clock_codec.h"
 #include "meta/underrep/underrep.h"
 
-#define CLOCK_HISTORY "-bk/names"
 #define FORCED_PREFIX BK_FORCED_PATH "/"
 
-/* The end of a suspension precedes the suspension, which would otherwise be endless for a
- * moment. */
+/* BK_UNDERREP_UNTIL precedes BK_UNDERREP_DISABLE, so that an interrupted restore cannot leave
+ * repair disabled without an end time. */
 static const char *const single_nodes[] = {BK_UNDERREP_DELAY, BK_UNDERREP_UNTIL,
     BK_UNDERREP_DISABLE, CLOCK_HISTORY, NULL};
 
@@ -59,57 +54,11 @@ cluster_nodes_forced_id(const struct manifest_record *record)
 	return (bk_digits_value(record->key + strlen(FORCED_PREFIX)));
 }
 
-/* The recorded jumps keep the ages of the data right. The last readings are dropped, so that
- * the time since the backup counts, unless they reveal that the clock is now behind. */
-static enum bk_status
-restore_clock_history(struct restore *r, const char *path, struct bk_bytes data)
+bool
+cluster_nodes_is_known(const struct manifest_record *record)
 {
-	struct bk_clock_history h;
-	struct bk_buf text = {0};
-	enum bk_status status;
-
-	bk_clock_history_decode(data, &h);
-	if (h.timeline.n == 0)
-		return (BK_OK);
-	if (h.nwitnesses > 0 &&
-	    h.witnesses[h.nwitnesses - 1].store_ms <= bk_wall_ms())
-		h.nwitnesses = 0;
-	status = bk_clock_history_encode(&h, &text) == 0 ?
-	    restore_put(r, path, bk_buf_content(&text)) :
-	    BK_ENOMEM;
-	bk_buf_fini(&text);
-	return (status);
-}
-
-/* A ledger that was deleted after it had been copied is restored, so its mark is void. */
-static bool
-is_wanted(const struct restore *r, const struct manifest_record *record)
-{
-	int64_t id = cluster_nodes_forced_id(record);
-
-	if (id >= 0)
-		return (restore_find_ledger(r, id) == NULL);
 	for (size_t i = 0; single_nodes[i] != NULL; i++)
 		if (strcmp(record->key, single_nodes[i]) == 0)
 			return (manifest_is(record, NODE_RECORD));
-	return (false);
-}
-
-enum bk_status
-cluster_nodes_restore(struct restore *r)
-{
-	enum bk_status status = BK_OK;
-	char path[BK_PATH_MAX + 1];
-
-	for (size_t i = 0; status == BK_OK && i < r->manifest.n; i++) {
-		const struct manifest_record *record = r->manifest.records[i];
-
-		if (!is_wanted(r, record))
-			continue;
-		bk_tree_path(&r->s->tree, path, "%s", record->key);
-		status = strcmp(record->key, CLOCK_HISTORY) == 0 ?
-		    restore_clock_history(r, path, record->data) :
-		    restore_put(r, path, record->data);
-	}
-	return (status);
+	return (cluster_nodes_forced_id(record) >= 0);
 }

@@ -1,9 +1,9 @@
 /*
- * cluster_nodes.h - saves and restores the metadata nodes that concern the whole cluster,
+ * cluster_nodes.h - saves the metadata nodes that concern the whole cluster,
  * such as its settings. BACKUPS in bk-disk(5) lists the saved and the omitted nodes.
  *
  * The record of such a node has the kind NODE_RECORD, and its key is the node's path after
- * the cluster's root. Both functions block.
+ * the cluster's root.
  */
 #ifndef LEDGER_BACKUP_CLUSTER_NODES_H
 #define LEDGER_BACKUP_CLUSTER_NODES_H
@@ -13,13 +13,15 @@
 #include "meta/ledger/tree.h"
 
 #define NODE_RECORD "node"
+/* The key of the node that holds the history of the store's clock. */
+#define CLOCK_HISTORY "-bk/names"
 
-struct restore;
-
-/* Call this after saving the logs, so that each of their forced deletions is included. */
+/* Save the nodes, blocking. Call this after saving the logs, so that each of their forced
+ * deletions is included. */
 enum bk_status cluster_nodes_save(const struct bk_tree *t,
     struct manifest_output *out);
-enum bk_status cluster_nodes_restore(struct restore *r);
+/* Return whether the record is one that cluster_nodes_save() writes. */
+bool cluster_nodes_is_known(const struct manifest_record *record);
 /* Return the id of the ledger whose forced deletion the record notes, or -1. */
 int64_t cluster_nodes_forced_id(const struct manifest_record *record);
 

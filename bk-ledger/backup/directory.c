@@ -38,7 +38,7 @@ directory_fail(struct directory *d, int code, const char *fmt, ...)
 enum bk_status
 directory_fail_errno(struct directory *d, const char *file)
 {
-	if (errno == ENOSPC || errno == EDQUOT) {
+	if ((errno == ENOSPC || errno == EDQUOT) && !d->has_new_backup) {
 		d->space_error = errno;
 		return (BK_ECANCELED);
 	}

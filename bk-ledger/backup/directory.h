@@ -36,7 +36,8 @@ struct directory {
 	/* ENOSPC or EDQUOT after a write has failed for lack of space, and otherwise 0. Such a
 	 * failure is reported only by directory_close(), because a backup may try again. */
 	int space_error;
-	bool is_at_limit; /* That failure came from `limit`. */
+	bool is_at_limit;    /* That failure came from `limit`. */
+	bool has_new_backup; /* Later failures are then reported at once. */
 	int code; /* The exit status of the first reported error, or EX_OK. */
 };
 

@@ -86,6 +86,8 @@ file_inventory_read(struct file_inventory *inv)
 
 	for (; status == BK_OK && inv->current < dir->nmanifests;
 	     inv->current++) {
+		int64_t earlier_keep = inv->recorded_keep;
+
 		directory_manifest(dir, inv->current, path);
 		inv->recorded_keep = 0;
 		batch_input_open(&in, dir, path);
@@ -99,6 +101,10 @@ file_inventory_read(struct file_inventory *inv)
 			    "%s: %s: %s; no entries are deleted from the directory while this manifest exists",
 			    dir->path, path, in.why);
 		inv->readable_from = inv->current + 1;
+		/* The unreadable record may have been larger than the earlier one. */
+		if (inv->recorded_keep == 0 && earlier_keep > 0)
+			inv->recorded_keep =
+			    MAX(earlier_keep, (int64_t)inv->readable_from);
 	}
 	return (status);
 }

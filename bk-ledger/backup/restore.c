@@ -4,7 +4,6 @@
  * The whole backup is verified before the cluster is changed. The ledgers are stored next,
  * and then the logs and shards that list them. The cluster keeps its own identity.
  */
-#include "bk-ledger/backup/cluster_nodes.h"
 #include "bk-ledger/backup/restore_impl.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -76,7 +75,7 @@ fill_cluster(struct restore *r)
 	    (status = restore_begin(r)) != BK_OK)
 		return (status);
 	if ((status = restore_ledgers(r)) == BK_OK &&
-	    (status = cluster_nodes_restore(r)) == BK_OK &&
+	    (status = restore_nodes(r)) == BK_OK &&
 	    (status = restore_owners(r)) == BK_OK &&
 	    (status = restore_end(r)) == BK_OK) {
 		if (!restore_report_losses(r, "recorded as lost"))

@@ -144,7 +144,7 @@ restore_refuse_damage(struct restore *r, bool is_dry_run)
 		    other);
 	if (is_dry_run && has_manifest)
 		bk_log(BK_LOG_ERROR,
-		    "%s: if the cluster still exists, run 'touch' on the damaged files, and the next backup fetches them again",
+		    "%s: if the cluster still exists, run 'touch' on the damaged files, or on all files in ledgers/; the next backup then fetches the damaged ones again",
 		    r->dir.path);
 	return (BK_ECANCELED);
 }

@@ -3,6 +3,7 @@
 #define LEDGER_RESTORE_IMPL_H
 
 #include "bk-ledger/backup/manifest.h"
+#include "bk-ledger/backup/restore_verify.h"
 
 #include "client/core/runs.h"
 #include "connect/runtime.h"
@@ -54,10 +55,6 @@ enum bk_status restore_read_manifest(struct restore *r, const char *name);
 /* Do the same, and then verify the files of the ledgers. Damaged ones are reported, and
  * counted in r->ndamaged. */
 enum bk_status restore_verify(struct restore *r, const char *name);
-/* Return whether the backup `name` is intact, and report nothing. `s` is a runtime that must
- * keep running, and `verified` is as above; both may be NULL. */
-bool restore_is_intact(const struct directory *dir, const char *name,
-    struct bk_runtime *s, const struct restore *verified);
 /* Free what restore_verify() has allocated. */
 void restore_fini(struct restore *r);
 /* Return the ledger with this id, or NULL. */
@@ -82,6 +79,9 @@ enum bk_status restore_end(struct restore *r);
 /* Create or replace a node, unless another run has taken over the marker. */
 enum bk_status restore_put(struct restore *r, const char *path,
     struct bk_bytes data);
+
+/* Store the cluster-wide nodes (restore_nodes.c). */
+enum bk_status restore_nodes(struct restore *r);
 
 /* Store the ledgers that the cluster lacks (restore_ledgers.c). */
 enum bk_status restore_ledgers(struct restore *r);

@@ -97,6 +97,7 @@ reserve_ids(struct restore *r)
 		if (id <= bk_id_counter_reach(t, highest))
 			highest = MAX(highest, id);
 	}
+	/* The id of a ledger whose deletion was forced must not be issued again either. */
 	for (size_t i = 0; i < r->manifest.n; i++) {
 		int64_t id = cluster_nodes_forced_id(r->manifest.records[i]);
 

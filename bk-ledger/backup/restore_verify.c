@@ -213,7 +213,7 @@ restore_verify(struct restore *r, const char *name)
 
 	if (status == BK_OK && (status = list_ledgers(r)) == BK_OK)
 		status = verify_ledgers(r);
-	if (status == BK_OK && r->ndamaged == 0)
+	if (status == BK_OK && r->ndamaged == 0 && !r->is_probe)
 		bk_log(BK_LOG_INFO,
 		    "%s: backup %s is intact, with %zu ledger(s)", r->dir.path,
 		    r->name, r->nledgers);

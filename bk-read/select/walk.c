@@ -303,8 +303,9 @@ read_source_ledger(void *arg, struct bk_named_log_ledger ledger)
 	int64_t limit = s->o->to - pass->counted;
 	enum bk_status status;
 
-	/* A partial reader shows an outage that is older than the reading, for which -f does
-	 * not wait. -F does, because its failure would stop the other logs unread. */
+	/* `following` makes the reading wait during an outage. With -f, do not wait if the
+	 * bookies were already down when the ledger was opened. With -F, always wait, because
+	 * a failure would also end the reading of the other logs. */
 	s->reading.following |= s->o->follow_name ||
 	    (s->o->follow && !bk_reader_is_partial(w->reader));
 	context_enter_ledger(&s->reading, ledger.position);

@@ -216,8 +216,8 @@ check_region(struct replication *rp, struct region_state *f, int64_t now_ms)
 	} else if (exceeds_limits(rp, f)) {
 		drop_backlog(rp, f, remote);
 	}
-	/* A later owner would start an unlogged region at its own head, and would take the
-	 * region's older position for a gap. */
+	/* Log the region's position as soon as it has a stream. Otherwise the next owner would
+	 * assume the head of the log, and report the region's older position as a gap. */
 	if (!f->is_logged && has_stream && shard_has_ledger(rp->shard))
 		repl_log_region(rp, f);
 	/* Without a stream, nothing would correct an old position after a crash. */

@@ -72,8 +72,8 @@ parse_ids(struct options *o, const char *option,
 {
 	struct bk_id_list l;
 	bool fits = true;
-	/* steer_run() counts the topics of a list. */
-	bool has_only_list = o->ntopics == 0 && o->npatterns == 0;
+	/* The file of --topics is read later, so steer_run() checks that it names one topic. */
+	bool has_only_topics_file = o->ntopics == 0 && o->npatterns == 0;
 
 	bk_id_list_option(option, texts, &l);
 	o->all_ids = l.is_all;
@@ -82,7 +82,7 @@ parse_ids(struct options *o, const char *option,
 	bk_id_list_fini(&l);
 	if (!fits || bk_buf_len(&o->ids) > BK_HUB_JOBS_MAX)
 		bk_usage("option --%s: too many ids; use ranges", option);
-	if (!o->all_ids && !has_only_list && !options_name_one_topic(o))
+	if (!o->all_ids && !has_only_topics_file && !options_name_one_topic(o))
 		bk_usage(
 		    "option --%s: ids need exactly one TOPIC operand; separate them by commas, as in 3,7-9",
 		    option);

@@ -25,11 +25,15 @@ put_values(const struct bk_opt *opts, enum bk_opt_origin origin,
 	bool is_variable = origin == BK_FROM_ENV;
 
 	for (const struct bk_opt *o = opts; o->name != NULL; o++) {
+		bool is_file = strcmp(o->name, "cluster") != 0 &&
+		    strcmp(o->name, "hub") != 0;
+
 		if (o->origin != origin || !selects_hubs(o))
 			continue;
 		if (bk_buf_printf(out, is_variable ? "%s=" : " --%s=",
 			is_variable ? o->env : o->name) == -1 ||
-		    bk_put_shell_word(out, *(const char **)o->value) == -1 ||
+		    (is_file ? bk_put_shell_path : bk_put_shell_word)(out,
+			*(const char **)o->value) == -1 ||
 		    (is_variable && bk_buf_put_u8(out, ' ') == -1))
 			return (-1);
 	}

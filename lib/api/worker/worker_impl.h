@@ -26,10 +26,13 @@ struct bk_job_source {
 	struct bk_hub_sub *sub;   /* NULL once the subscription has ended. */
 	unsigned references;      /* The holder counts them. */
 	struct bk_id_set skipped; /* The jobs that an operator has finished. */
-	/* The jobs that have exceeded their time limit in this attachment. Those that this
-	 * worker has since acknowledged are in `finished`, and its dead letters also in
-	 * `given_up`. `finished` includes the jobs that others finished while it had them. */
-	struct bk_id_set overdue, finished, given_up;
+	/* The jobs that have exceeded their time limit in this attachment. */
+	struct bk_id_set overdue;
+	/* The overdue jobs that this worker has acknowledged, and the jobs that another worker
+	 * finished while this one held them. */
+	struct bk_id_set finished;
+	struct bk_id_set
+	    given_up; /* Those in `finished` that became dead letters. */
 	/* It identifies these three sets in the worker, or is 0. */
 	uint64_t epoch;
 	LIST_ENTRY(bk_job_source) link;

@@ -2,6 +2,7 @@
 #include "base/text/printable.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ESCAPE_SIZE sizeof("\\xc2\\x80")
@@ -99,4 +100,15 @@ bk_replace_controls(char *text)
 		memset(text, '?',
 		    bk_control_length(
 			(struct bk_bytes){(uint8_t *)text, left}));
+}
+
+int
+bk_put_shell_path(struct bk_buf *out, const char *path)
+{
+	bool is_relative = path[0] != '/' && path[0] != '\0';
+	char *absolute = is_relative ? realpath(path, NULL) : NULL;
+	int r = bk_put_shell_word(out, absolute != NULL ? absolute : path);
+
+	free(absolute);
+	return (r);
 }

@@ -20,6 +20,8 @@ int bk_put_printable(struct bk_buf *out, struct bk_bytes text);
 void bk_print_printable(FILE *out, const char *text, const char *end);
 /* Append `word`, quoted for the shell and on one line. Return 0, or -1 when out of memory. */
 int bk_put_shell_word(struct bk_buf *out, const char *word);
+/* Do the same for a path, and make it absolute, so that it works in any directory. */
+int bk_put_shell_path(struct bk_buf *out, const char *path);
 /* Replace each byte of a control character with "?". */
 void bk_replace_controls(char *text);
 

@@ -195,8 +195,8 @@ is_to_blame(const struct bk_pipeline_member *m)
 	uint32_t proof_ticks = BACKLOG_TICKS * (is_replacement ? 2 : 1);
 
 	/* If the ack quorum needs every bookie, `m` keeps new units from being added, so a
-	 * test of the faster bookie must do. That is not enough if another bookie has been slow
-	 * too, nor for a replacement, so that replacing ends. */
+	 * passed speed test of the faster bookie is accepted as proof. That is not enough if
+	 * another bookie has been slow too, nor for a replacement, so that replacing ends. */
 	if (rate < TRICKLE || m->overtaken >= proof_ticks ||
 	    (!is_replacement && is_slow_alone &&
 		(bk_speed_test_has_passed(&m->rival_test) ||

@@ -144,8 +144,8 @@ is_promising(const struct bk_flow *flow, const struct bk_flow *other)
 	    other->speed > flow->speed);
 }
 
-/* Short responses cannot be stopped, and the speed of an idle bookie may date from before the
- * link slowed down. Return whether `other` has less than a second's reads at a present rate. */
+/* Return whether `other` has at most one second of reads in flight. The limit is needed because
+ * short responses cannot be canceled, and an idle bookie's speed may be outdated. */
 static bool
 has_room_for_repeats(const struct bk_flow *flow, const struct bk_flow *other)
 {

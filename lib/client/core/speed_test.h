@@ -14,9 +14,10 @@
 struct bk_speed_test {
 	struct bk_env *env;
 	struct bk_peer *rival;
-	uint64_t ticket;             /* The pending request, or 0. */
-	size_t padding, padding_max; /* Of that request, and of the last one. */
-	int64_t delay_max;           /* How long a padding may take. */
+	uint64_t ticket; /* The pending request, or 0. */
+	/* The padding of the pending request, and that of the test's final request. */
+	size_t padding, padding_max;
+	int64_t delay_max; /* How long a padding may take. */
 	int64_t sent_at, ended_at;
 	bool has_passed; /* The result of the test that ended at `ended_at`. */
 };
@@ -25,7 +26,7 @@ struct bk_speed_test {
  * way or has just ended. */
 void bk_speed_test_start(struct bk_speed_test *t, struct bk_env *env,
     struct bk_peer *rival, double speed);
-/* Return whether a recent test has shown that. */
+/* Return whether a recent test found the rival much faster. */
 bool bk_speed_test_has_passed(const struct bk_speed_test *t);
 void bk_speed_test_cancel(struct bk_speed_test *t);
 

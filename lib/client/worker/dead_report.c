@@ -23,7 +23,7 @@ put_command(const struct bk_dead_letters *d, const char *options,
 		return (-1);
 	if (keyring_path != NULL &&
 	    (bk_buf_printf(out, " --seal=") == -1 ||
-		bk_put_shell_word(out, keyring_path) == -1))
+		bk_put_shell_path(out, keyring_path) == -1))
 		return (-1);
 	if (bk_buf_printf(out, " %s %s", options, redirection) == -1)
 		return (-1);

@@ -25,6 +25,8 @@ struct bk_endpoint {
 	uint16_t port;
 };
 #define BK_ENDPOINTS_MAX 8
+/* The default of a bookie's setting disk-full, in percent. */
+#define BK_DISK_FULL_DEFAULT 95
 
 struct bk_service_info {
 	struct bk_endpoint endpoints[BK_ENDPOINTS_MAX];

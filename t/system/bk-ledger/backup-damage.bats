@@ -131,12 +131,17 @@ only_lost_are_missing() {
 	[[ $output = *'add --lose-entries --from 000003-'* ]]
 }
 
-@test "the advice of restore -n repairs a file that has decayed unnoticed" {
+@test "restore -n advises touch, which makes the next backup read the file again" {
+	local spy=(strace -qq -o opened -e trace=openat)
 	save_two_logs
+	"${spy[@]}" bk-ledger backup saved
+	run -1 grep -F "${file#saved/}" opened
+	touch "$file"
+	"${spy[@]}" bk-ledger backup saved
+	grep -F "${file#saved/}" opened
 	flip_byte "$file" 1000
 	run -65 bk-ledger restore -n saved
 	[[ $output = *"run 'touch' on the damaged files"* ]]
-	touch "$file"
 	bk-ledger backup saved
 	bk-ledger restore -n saved
 }

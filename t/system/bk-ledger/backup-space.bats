@@ -97,6 +97,10 @@ save_three() {
 	run -74 bk-ledger backup "$saved"
 	[[ $output = *'keep fewer backups with --keep' ]]
 	run -74 bk-ledger backup --keep 3 "$saved"
+	flip_byte "$saved"/manifests/000002-* 70
+	run -74 bk-ledger backup --keep 2 "$saved"
+	[[ $output = *'no older backup is deleted, because backup 000002-'* ]]
+	flip_byte "$saved"/manifests/000002-* 70
 	[ "$(numbers "$saved")" = '1 2 3' ]
 	run -74 bk-ledger backup --keep 2 "$saved"
 	[ "$(numbers "$saved")" = '2 3' ]
@@ -136,8 +140,9 @@ back_up() {
 	single_copy_cluster
 	back_up 8
 	[ "$(numbers saved)" = "$(seq -s ' ' 2 8)" ]
-	back_up 1 --keep 10
-	back_up 3
+	back_up 2 --keep 10
+	flip_byte saved/manifests/000010-* 70
+	back_up 2
 	[ "$(numbers saved)" = "$(seq -s ' ' 3 12)" ]
 	back_up 1 --keep 2
 	back_up 6

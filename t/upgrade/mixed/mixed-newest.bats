@@ -274,7 +274,7 @@ misread_abbreviations() {
 	[[ $output = *'delayed messages: 3000,'* ]]
 }
 
-@test "with the old libbk, Python and Go give each job its own id as the first" {
+@test "with the old libbk, Python and Go give each job its first id, and Python refuses the key" {
 	local libraries=${old%/bin}/lib
 	new start_bookies 3
 	new start_hub h1
@@ -285,7 +285,13 @@ misread_abbreviations() {
 	LD_LIBRARY_PATH=$libraries PYTHONPATH=$top/lib/api/python timeout 120 python3 -B - <<-'EOF'
 	import bk
 	with bk.connect() as c, c.work("orders", "python", window=2) as worker:
-	    assert [worker.take().first_id for _ in range(2)] == [1, 2]
+	    jobs = [worker.take() for _ in range(2)]
+	    assert [job.first_id for job in jobs] == [1, 2]
+	    for job in jobs:
+	        try:
+	            raise AssertionError(job.key)
+	        except bk.InvalidError:
+	            pass
 	EOF
 	cp -r "$top/lib/api/go" module
 	cat >module/first_test.go <<-'EOF'

@@ -137,7 +137,7 @@ follow_hint() {
 	local command
 	command=$(sed -n 's/.*to run it again, type: //p' log)
 	[ -n "$command" ]
-	env -i PATH="$PATH" HOME="$PWD" timeout 60 bash -c "$command"
+	env -i -C / PATH="$PATH" HOME="$PWD" timeout 60 bash -c "$command"
 }
 
 @test "the hint after a move works as typed, whatever the topic, the key and the cluster" {
