@@ -272,6 +272,7 @@ back_up(struct bk_runtime *s, struct directory *dir)
 	    dir->path, nexcess);
 	dir->space_error = 0;
 	dir->is_at_limit = false;
+	dir->written = 0;
 	/* The error message depends on how many backups remain. */
 	if ((status = attempt(s, dir, nexcess, &readable_from)) != BK_OK)
 		(void)directory_list(dir);

@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
-/* A backup leaves this many percent of the disk to the bookie's own writes. */
-#define MARGIN 2
 #define WIDTH 32
 
 struct disk_search {
@@ -110,11 +108,11 @@ check_bookie(void *arg, size_t i)
 	const struct bk_service_info *info = b != NULL ? b->service : NULL;
 	struct directory *d = search->d;
 	enum bk_status status = BK_OK;
-	int limit = BK_DISK_FULL_DEFAULT - MARGIN;
+	int limit = BK_DISK_FULL_DEFAULT;
 	bool is_shared = false;
 
 	if (info != NULL && info->disk_full > 0)
-		limit = (int)info->disk_full - MARGIN;
+		limit = (int)info->disk_full;
 	if (info != NULL && info->machine[0] != '\0' &&
 	    search->boot[0] != '\0') {
 		if (strcmp(info->machine, search->boot) == 0)

@@ -13,12 +13,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 #include <sysexits.h>
 #include <time.h>
 #include <unistd.h>
 
 #define LOCK_FILE "lock"
+/* The bounds of the space that stays free below a bookie's limit. A write takes whole blocks,
+ * so the lower one is not 0. */
+#define MARGIN_MIN_BYTES 65536
+#define MARGIN_MAX_SHARE 0.02
 
 enum bk_status
 directory_fail(struct directory *d, int code, const char *fmt, ...)
@@ -51,14 +56,17 @@ enum bk_status
 directory_check_space(struct directory *d, size_t bytes)
 {
 	struct statvfs fs;
-	double used, usable;
+	double used, usable, margin;
 
 	if (d->bookie[0] == '\0' || fstatvfs(d->fd, &fs) == -1 ||
 	    fs.f_blocks == 0)
 		return (BK_OK);
 	used = (double)(fs.f_blocks - fs.f_bfree) * (double)fs.f_frsize;
 	usable = used + (double)fs.f_bavail * (double)fs.f_frsize;
-	if (used + (double)bytes <= usable * d->limit / 100)
+	d->written += bytes;
+	margin = MIN((double)(d->written + MARGIN_MIN_BYTES),
+	    usable * MARGIN_MAX_SHARE);
+	if (used + (double)bytes + margin <= usable * d->limit / 100)
 		return (BK_OK);
 	d->space_error = ENOSPC;
 	d->is_at_limit = true;
@@ -74,7 +82,7 @@ report_lack_of_space(struct directory *d)
 
 	if (d->is_at_limit)
 		(void)directory_fail(d, EX_IOERR,
-		    "no backup was made, because it would fill the disk of bookie %s beyond %d%%, and the bookie would soon refuse writes; %s",
+		    "no backup was made, because it would leave too little space for bookie %s, which refuses writes when this disk is %d%% full; %s",
 		    d->bookie, d->limit, remedy);
 	else
 		(void)directory_fail(d, EX_IOERR, "no backup was made: %s; %s",

@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/stat.h>
 
 #define MANIFESTS_DIR "manifests"
@@ -29,10 +30,11 @@ struct directory {
 	/* The manifests that existed at the last listing, oldest first. */
 	struct dirent **manifests;
 	size_t nmanifests;
-	/* A bookie that uses the same file system, or "", and the percentage of that file
-	 * system that a backup may fill; see bookie_disk.h. */
+	/* A bookie that uses the same file system, or "", and the percentage of disk usage at
+	 * which it refuses writes; see bookie_disk.h. */
 	char bookie[256];
 	int limit;
+	uint64_t written; /* The bytes that the current attempt has written. */
 	/* ENOSPC or EDQUOT after a write has failed for lack of space, and otherwise 0. Such a
 	 * failure is reported only by directory_close(), because a backup may try again. */
 	int space_error;
@@ -54,7 +56,9 @@ enum bk_status directory_fail(struct directory *d, int code, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 enum bk_status directory_fail_errno(struct directory *d, const char *file);
 
-/* Fail like a full disk if `bytes` more would exceed d->limit. */
+/* Call this before each write. Fail like a full disk if the write would come too close to
+ * d->limit. The bookie keeps as much space as this attempt takes, up to 2% of the disk, so
+ * that a small backup still succeeds on a nearly full disk. */
 enum bk_status directory_check_space(struct directory *d, size_t bytes);
 
 /* Open a private file for writing, and create it if necessary. Return -1 on failure. */

@@ -3,8 +3,10 @@
 
 #include "bk-ledger/backup/cluster_nodes.h"
 
+#include "base/log/log.h"
 #include "base/os/clock.h"
 #include "client/clock/clock_codec.h"
+#include "meta/underrep/underrep.h"
 
 /* Restore the recorded clock jumps, on which the ages of entries depend. Drop the last clock
  * readings, so that the time since the backup is not taken for a jump. Keep them if they show
@@ -48,6 +50,9 @@ restore_nodes(struct restore *r)
 
 		if (!is_wanted(r, record))
 			continue;
+		if (strcmp(record->key, BK_UNDERREP_DISABLE) == 0)
+			bk_log(BK_LOG_WARNING,
+			    "automatic repair was suspended at the time of the backup; 'bk-ledger replicate --on' resumes it early");
 		bk_tree_path(&r->s->tree, path, "%s", record->key);
 		status = strcmp(record->key, CLOCK_HISTORY) == 0 ?
 		    restore_clock_history(r, path, record->data) :

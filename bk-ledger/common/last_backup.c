@@ -34,6 +34,10 @@ last_backup_record(const struct bk_tree *tree)
 	request.data = bk_text_bytes(text);
 	if ((status = bk_tree_write(tree, &request, BK_OK)) == BK_ENONODE)
 		status = bk_tree_ensure(tree, path, request.data);
+	/* Without a record, no alert expects backups, and cron would mail the warning daily. */
+	if (status == BK_EACCESS &&
+	    bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL) == BK_ENONODE)
+		return;
 	warn_unless_ok(status);
 }
 

@@ -52,7 +52,8 @@ kinds_in_cluster() {
 	tree-check "$BK_CLUSTER" get -bk/replication-off >end
 	kinds_in_cluster | prints_nothing unlisted
 	replace_cluster 1
-	bk-ledger restore saved
+	run -0 bk-ledger restore saved
+	[[ $output = *'automatic repair was suspended'* ]]
 	kinds_in_cluster | prints_nothing unlisted
 	[ "$(saved_kinds | wc -l)" -gt 5 ]
 	prints_nothing comm -23 <(saved_kinds) <(kinds_in_cluster)

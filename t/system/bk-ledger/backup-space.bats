@@ -40,7 +40,7 @@ numbers() {
 	find "$disk/saved" | sort >before
 	add_data large 26
 	run -74 bk-ledger backup "$disk/saved"
-	[[ $output = *'would fill the disk of bookie '*' beyond 68%'*'free space'* ]]
+	[[ $output = *'too little space for bookie '*' 70% full'*'free space'* ]]
 	find "$disk/saved" | sort | cmp - before
 	bk-add -m 2 app
 	run -1 grep read-only b1.log
@@ -50,10 +50,12 @@ numbers() {
 	find "$disk/saved" | sort | cmp - before
 }
 
-@test "a backup that fits on a bookie's nearly full disk succeeds" {
+@test "a small backup succeeds on a bookie's nearly full disk" {
 	start_on_small_disk
 	bk-add -m 1 app
-	fill_to 91
+	stop b1
+	start_bookie b1 --memory 2M --journal-size 1M --ballast 0
+	fill_to 94
 	bk-ledger backup "$disk/saved"
 }
 
@@ -61,10 +63,10 @@ numbers() {
 	start_on_small_disk
 	bk-ledger backup "$disk/saved"
 	stop b1
-	fill_to 94
+	fill_to 95
 	run -74 nsenter --target "${pid[disk]}" --user --mount --preserve-credentials --wd="$dir" \
 	    bk-ledger backup "$dir/b1/saved"
-	[[ $output = *'beyond 93%'* ]]
+	[[ $output = *'95% full'* ]]
 }
 
 @test "another file system may be filled, and keeps the files for the next run" {

@@ -84,14 +84,14 @@ start_repair() {
 }
 
 # bats test_tags=store:zk
-@test "a backup with read-only credentials succeeds, and warns that it is not recorded" {
+@test "a backup with read-only credentials succeeds, and warns only if an older one is recorded" {
 	local time
 	(umask 077 && echo bk:secret >auth && echo reader:secret >reader)
 	stop b1
 	bk-ledger cluster protect --auth-file auth --read-only reader
 	start_bookie b1 --auth-file auth
 	run -0 bk-ledger backup --auth-file reader saved
-	[[ $output = *'cannot record the time of the backup'* ]]
+	[ -z "$output" ]
 	prints_nothing recorded_time --auth-file reader
 	with_clock -3d bk-ledger backup --auth-file auth saved
 	time=$(recorded_time --auth-file reader)

@@ -95,6 +95,8 @@ has_lag() {
 	with bk.connect().work("orders", "billing", dead_letter="dead") as worker:
 	    job = worker.take()
 	    print(job.key)
+	    job.key = 7  # A program may have used the name for its own value.
+	    assert job.key == 7
 	    job.reject()
 	EOF
 	cmp keys expected

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from ctypes import POINTER, Structure, c_char, c_int64, c_size_t, c_uint64, c_void_p
 from datetime import datetime
 from operator import attrgetter
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, TypeVar, cast
 
 from ._errors import Error, InvalidError, StaleError
 from ._failures import is_failure
@@ -71,9 +71,16 @@ class BaseJob(Generic[A]):
     @property
     def key(self) -> str:
         """Identifies the job, even after it is requeued or has become a dead letter."""
+        if "key" in self.__dict__:
+            return cast(str, self.__dict__["key"])
         if self._key is None:
             raise InvalidError("the key of a job needs a libbk newer than 0.5.0")
         return self._key.decode()
+
+    @key.setter
+    def key(self, value: str) -> None:
+        """Programs that predate this property may keep their own value under its name."""
+        self.__dict__["key"] = value
 
     @property
     def first_id(self) -> int:
