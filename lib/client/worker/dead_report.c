@@ -10,16 +10,16 @@
 #define BUF_TEXT(b) (int)bk_buf_len(b), (const char *)bk_buf_head(b)
 #define ADVICE "to run it again, type: "
 
-/* Append a command of hub-sub for the dead-letter topic. `keyring_path` may be NULL. */
+/* Append a command for the dead-letter topic that begins with `start`. `keyring_path` may
+ * be NULL. */
 static int
-put_command(const struct bk_dead_letters *d, const char *options,
-    const char *keyring_path, struct bk_buf *out)
+put_command(const struct bk_dead_letters *d, struct bk_bytes start,
+    const char *options, const char *keyring_path, struct bk_buf *out)
 {
 	/* An operand cannot begin with a dash. */
 	const char *redirection = d->topic[0] == '-' ? "--topics - <<<" : "";
 
-	if (d->command.len == 0 ||
-	    bk_buf_put(out, d->command.data, d->command.len) == -1)
+	if (start.len == 0 || bk_buf_put(out, start.data, start.len) == -1)
 		return (-1);
 	if (keyring_path != NULL &&
 	    (bk_buf_printf(out, " --seal=") == -1 ||
@@ -31,9 +31,10 @@ put_command(const struct bk_dead_letters *d, const char *options,
 }
 
 static int
-put_create_keeper(const struct bk_dead_letters *d, struct bk_buf *out)
+put_create_keeper(const struct bk_dead_letters *d, struct bk_bytes start,
+    struct bk_buf *out)
 {
-	return (put_command(d,
+	return (put_command(d, start,
 	    "-s " BK_DEAD_LETTER_SUBSCRIBER " --create --seek start -c 0", NULL,
 	    out));
 }
@@ -51,10 +52,12 @@ make_advice(const struct bk_dead_move *move, uint64_t id, struct bk_buf *out)
 	    bk_buf_printf(out, ADVICE) == -1)
 		return (false);
 	if (move->lacks_keeper &&
-	    (put_create_keeper(d, out) == -1 || bk_buf_printf(out, "; ") == -1))
+	    (put_create_keeper(d, d->command, out) == -1 ||
+		bk_buf_printf(out, "; ") == -1))
 		return (false);
 	(void)snprintf(requeue, sizeof(requeue), "--requeue %" PRIu64, id);
-	return (put_command(d, requeue, d->keyring_path, out) == 0 &&
+	return (
+	    put_command(d, d->command, requeue, d->keyring_path, out) == 0 &&
 	    bk_buf_len(out) <= LOG_LINE_MAX);
 }
 
@@ -91,12 +94,14 @@ bk_dead_report_move(const struct bk_dead_move *move,
 	bk_buf_fini(&advice);
 }
 
+/* The worker may lack the right to subscribe, so the command omits its hub and credentials. */
 void
 bk_dead_report_no_keeper(struct bk_dead_letters *d)
 {
 	struct bk_buf command = {0};
 
-	if (!d->keeper_reported && put_create_keeper(d, &command) == 0)
+	if (!d->keeper_reported &&
+	    put_create_keeper(d, bk_text_bytes("hub-sub"), &command) == 0)
 		bk_log(BK_LOG_WARNING,
 		    "the dead-letter topic has no subscription named dead-letter; "
 		    "to keep its messages for --requeue, run: %.*s",
