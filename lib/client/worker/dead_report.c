@@ -16,18 +16,24 @@ static int
 put_command(const struct bk_dead_letters *d, struct bk_bytes start,
     const char *options, const char *keyring_path, struct bk_buf *out)
 {
-	/* An operand cannot begin with a dash. */
-	const char *redirection = d->topic[0] == '-' ? "--topics - <<<" : "";
+	/* An operand cannot begin with a dash, so such a topic is piped in. */
+	bool is_piped = d->topic[0] == '-';
 
+	if (is_piped &&
+	    (bk_buf_printf(out, "printf '%%s\\n' ") == -1 ||
+		bk_put_shell_word(out, d->topic) == -1 ||
+		bk_buf_printf(out, " | ") == -1))
+		return (-1);
 	if (start.len == 0 || bk_buf_put(out, start.data, start.len) == -1)
 		return (-1);
 	if (keyring_path != NULL &&
 	    (bk_buf_printf(out, " --seal=") == -1 ||
 		bk_put_shell_path(out, keyring_path) == -1))
 		return (-1);
-	if (bk_buf_printf(out, " %s %s", options, redirection) == -1)
+	if (bk_buf_printf(out, " %s ", options) == -1)
 		return (-1);
-	return (bk_put_shell_word(out, d->topic));
+	return (is_piped ? bk_buf_printf(out, "--topics -") :
+			   bk_put_shell_word(out, d->topic));
 }
 
 static int

@@ -155,6 +155,9 @@ follow_hint() {
 		lag_is 1
 	done
 	[ ! -e bad ]
+	reject_all --seal "it's a key" --dead-letter=-dash
+	sh -c "$(sed -n 's/.*to run it again, type: //p' log)"
+	lag_is 1
 	run -64 sub --requeue 1 --topics - <<<$'dead\nalerted'
 	reject_all --seal "it's a key" --cluster "$BK_CLUSTER"
 	follow_hint
