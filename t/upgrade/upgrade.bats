@@ -112,6 +112,13 @@ check_indexed() {
 	done
 }
 
+@test "a backup of a restored cluster keeps its settings and its job keys" {
+	tar x --zstd -f "$top/t/upgrade/backups/version-1-with-nodes.tar.zst"
+	bk-ledger restore backup
+	[ "$(bk-ledger cluster -o %d)" -eq 1020 ]
+	[ "$(hub-sub -s worker --peek -o %K jobs)" = jobs:1.5180218513085 ]
+}
+
 @test "the directories of each earlier release can be moved, but not without their journal" {
 	local archive b
 	for archive in "$top"/t/upgrade/*.tar.zst; do
