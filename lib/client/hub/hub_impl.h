@@ -445,6 +445,9 @@ void bk_hub_route_remove(struct bk_hub_call *c);
  * pending requests are resent after a backoff. `c` is NULL if the refused
  * request was a SUBSCRIBE. */
 void bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c);
+/* Note that a PUBLISH request has its final response and has left the route, and send
+ * the requests that waited for that. */
+void bk_hub_route_accepted(struct bk_hub_route *r);
 /* Send a route's requests over `link` from now on, after a reconnect or a move
  * to another hub. Resend the pending requests and subscribe again. */
 void bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link);

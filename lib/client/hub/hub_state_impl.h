@@ -239,6 +239,8 @@ struct bk_hub_route {
 	uint8_t level;
 	/* delayed probes since a request last completed; see hub_progress.c */
 	uint8_t slow_probes;
+	/* consecutive refusals of the oldest PUBLISH request; see hub_queue.c */
+	uint8_t refusals;
 	/* When the request timeout last restarted. It restarts when a request
 	 * completes or is added to an empty queue, and during a slow transfer. */
 	int64_t since;

@@ -72,6 +72,7 @@ bk_hub_handle_response(struct bk_hub_link *link,
 {
 	struct bk_hub *h = link->hub;
 	struct bk_hub_call *c = bk_hub_call_find(h, r->txn_id);
+	struct bk_hub_route *route;
 	enum bk_status status;
 
 	/* Ignore the response if the request is unknown or is no longer pending
@@ -103,8 +104,11 @@ bk_hub_handle_response(struct bk_hub_link *link,
 	}
 	if (r->forbidden)
 		bk_hub_forbidden(link, r);
-	bk_hub_route_progressed(c->route);
+	route = c->route;
+	bk_hub_route_progressed(route);
 	bk_hub_route_remove(c);
+	if (c->kind == BK_CALL_PUBLISH)
+		bk_hub_route_accepted(route);
 	if (c->kind == BK_CALL_PUBLISH && status == BK_OK)
 		bk_hub_publish_adapt(link, c);
 	if (c->kind == BK_CALL_PUBLISH)

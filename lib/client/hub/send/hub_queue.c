@@ -5,11 +5,15 @@
  * A route is normally ACTIVE. When the hub refuses a request, the route is DRAINING
  * until all requests in flight have their responses. It then waits in BACKOFF and
  * resends from the oldest pending request. A refused request is therefore always
- * resent before the requests that follow it.
+ * resent before the requests that follow it. After repeated refusals, the route resends
+ * only its oldest PUBLISH request, and the others once that one has completed.
  */
 #include "client/hub/hub_impl.h"
 
 #include <assert.h>
+
+/* Only this many retries in a row include the whole backlog of messages. */
+#define FULL_RETRIES 4
 
 /* Encode a request into the connection's output buffer. Return 0, or -1 if out
  * of memory. */
@@ -81,6 +85,22 @@ bk_hub_route_resume(struct bk_hub_route *r)
 
 /* The functions below send a route's queued requests. */
 
+static bool
+follows_publish(struct bk_hub_call *c)
+{
+	const struct bk_hub_call *before = TAILQ_PREV(c, bk_hub_calls, next);
+
+	return (before != NULL && before->kind == BK_CALL_PUBLISH);
+}
+
+/* Return whether `c` must wait until the hub has accepted the messages before it. */
+static bool
+awaits_acceptance(const struct bk_hub_route *r, struct bk_hub_call *c)
+{
+	return (r->refusals > FULL_RETRIES && c->kind == BK_CALL_PUBLISH &&
+	    r->hub->region == BK_REGION_NATIVE && follows_publish(c));
+}
+
 static void
 send_calls(struct bk_hub_route *r)
 {
@@ -89,6 +109,8 @@ send_calls(struct bk_hub_route *r)
 	while ((c = r->unsent) != NULL) {
 		if (r->hub->growth.max_bytes != 0 &&
 		    bk_conn_queued(r->link->dialer.conn) > BK_HUB_OUTPUT_HIGH)
+			return;
+		if (awaits_acceptance(r, c))
 			return;
 		/* Fail a query that the hub is too old for, without sending it. */
 		if (c->kind == BK_CALL_OTHER &&
@@ -251,9 +273,23 @@ bk_hub_route_remove(struct bk_hub_call *c)
 void
 bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 {
-	if (c != NULL)
+	if (c != NULL) {
+		if (c->kind == BK_CALL_PUBLISH && !follows_publish(c) &&
+		    r->refusals < UINT8_MAX)
+			r->refusals++;
 		end_flight(r, c);
+	}
 	drain(r);
+}
+
+void
+bk_hub_route_accepted(struct bk_hub_route *r)
+{
+	bool has_withheld = r->refusals > FULL_RETRIES;
+
+	r->refusals = 0;
+	if (has_withheld)
+		bk_hub_route_send(r);
 }
 
 /* The functions below switch a route to another hub or connection. */
