@@ -19,6 +19,8 @@
 #define TRIAL_ROUND_TRIPS 4
 /* The progress of a response is measured only at this interval. */
 #define TRIAL_TIME_MIN (100 * BK_MS)
+/* A bookie whose responses all begin later than this is compared by that delay. */
+#define LATE_RESPONSE (100 * BK_MS)
 
 bool
 bk_outpaces(const struct bk_flow *flow, const struct bk_flow *other)
@@ -70,6 +72,16 @@ is_as_fast_as_possible(const struct bk_flow *flow, const struct bk_flow *other)
 		ROUND_TRIP_BYTES * (double)BK_SECOND);
 }
 
+/* A response of one packet shows no rate, because a slow link only delays its first byte.
+ * Return whether the bookie of `flow` always responds late, and the other one much sooner. */
+static bool
+responds_much_later(const struct bk_flow *flow, const struct bk_flow *other)
+{
+	return (flow->latency > LATE_RESPONSE && other->speed > 0 &&
+	    flow->latency >
+		MUCH_FASTER * MAX(other->latency, other->unanswered));
+}
+
 bool
 bk_should_switch(struct bk_env *env, struct bk_peer *peer,
     struct bk_peer *other)
@@ -80,6 +92,8 @@ bk_should_switch(struct bk_env *env, struct bk_peer *peer,
 		return (false);
 	first = bk_flow_of(env, peer, BK_DOWNLOAD);
 	second = bk_flow_of(env, other, BK_DOWNLOAD);
+	if (first.measured_at == 0 && !is_slow(env, &second))
+		return (responds_much_later(&first, &second));
 	/* A trial ends as soon as its first response has shown the distance. */
 	if (!is_measured(env, &first))
 		return (is_slow(env, &second) && second.rate > first.rate &&
