@@ -223,6 +223,10 @@ repeat_slow_seeds(void)
 	    {918338, "a recovery reads many single entries over a long link"},
 	    {920416, "the slow bookie has the only copy of an entry"},
 	    {664233127, "socket buffers make a read slow enough for a trial"},
+	    {839032335,
+		"a lagging bookie makes a read slow enough for a trial"},
+	    {412008432, "each lookup on a slow disk reads many index files"},
+	    {923213, "a reader leaves a slow bookie that sends single packets"},
 	};
 	char text[200];
 
@@ -343,6 +347,17 @@ repeat_hub_seeds_with_delays(void)
 	}
 }
 
+static void
+repeat_queues_seed(void)
+{
+	char text[200];
+
+	tap_case(
+	    "queues seed 598713463: a publisher does not keep resending its backlog");
+	(void)hubs_run_queues(598713463, false, text);
+	is_str(text, "", "it satisfies all invariants");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -385,6 +400,7 @@ main(int argc, char **argv)
 		repeat_parking_seed();
 		repeat_hub_seeds();
 		repeat_hub_seeds_with_delays();
+		repeat_queues_seed();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
 	} else if (argc == 3) {

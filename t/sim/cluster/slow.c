@@ -24,8 +24,8 @@
 /* Without batches, a recovery reads this many entries in each round trip. */
 #define RECOVERY_WINDOW 64
 #define FIRST_ROUND_TRIPS 2 /* To connect, and to send the first read. */
-#define READS_PER_ENTRY \
-	3 /* The most disk reads, including those of the index. */
+/* The disk reads for an entry, if the bookie has a single index file. */
+#define READS_PER_ENTRY 3
 
 struct run {
 	struct slow_world world;
@@ -117,13 +117,19 @@ is_slow_read(const struct run *r)
 	    BK_SPECULATE_AFTER);
 }
 
+/* After a slow response, the reader tries each other replica for a second. */
+static int64_t
+trial_volume(const struct run *r)
+{
+	return ((r->params.write_quorum - 1) * r->world.rate);
+}
+
 /* Return what reading costs beyond the entries themselves. */
 static int64_t
 read_overhead(const struct run *r)
 {
 	int e = r->params.ensemble_size, w = r->params.write_quorum;
-	/* After a slow response, the reader tries each other replica for a second. */
-	int64_t trials = is_slow_read(r) ? (w - 1) * r->world.rate : 0;
+	int64_t trials = is_slow_read(r) ? trial_volume(r) : 0;
 
 	/* The reader asks every bookie once whether it has batches. */
 	if (r->is_apache)
@@ -283,6 +289,10 @@ finish_readers(struct run *r, struct slow_job *j)
 {
 	for (int i = 0; i < r->world.ledgers; i++)
 		finish_reader(r, j, i);
+	/* A lagging bookie can make a response slow although the link does not. */
+	if (r->world.is_faulty && r->world.fault == SLOW_LAGGING &&
+	    !is_slow_read(r))
+		j->overhead += MIN(trial_volume(r), volume(r));
 	slow_job_finish(j);
 }
 
@@ -350,12 +360,23 @@ limit_lookup_time(struct sim_bookie *b)
 	return (faults->read_max);
 }
 
+/* Return the time to allow for each entry. A disk read takes half of `delay` on average,
+ * so the two reads of an index file count as one. */
+static int64_t
+entry_time(struct sim_bookie *b, int64_t delay)
+{
+	int64_t reads = 1 + (int64_t)sim_bookie_index_files(b);
+
+	return (MAX(reads, READS_PER_ENTRY) * delay);
+}
+
 /* One batch takes less than the timeout, but a full response would exceed it. */
 static void
 read_from_slow_disks(struct run *r)
 {
 	struct slow_world *w = &r->world;
 	int64_t delay = sim_between(r->c->sim, 200 * BK_MS, BK_SECOND);
+	int64_t per_entry = 0;
 	struct slow_job j;
 
 	sim_trace(r->c, "a disk read takes up to %" PRId64 " ms",
@@ -370,15 +391,15 @@ read_from_slow_disks(struct run *r)
 		sim_cluster_start(r->c, b);
 	}
 	sim_cluster_advance(r->c, 10 * BK_SECOND);
-	delay = 0;
 	for (int b = 0; b < r->c->nbookies; b++) {
-		int64_t limited = limit_lookup_time(r->c->bookies[b]);
+		struct sim_bookie *bookie = r->c->bookies[b];
+		int64_t time = entry_time(bookie, limit_lookup_time(bookie));
 
-		delay = MAX(delay, limited);
+		per_entry = MAX(per_entry, time);
 	}
 	slow_job_start(&j, w, "reading in turn", volume(r));
 	for (int i = 0; i < w->ledgers; i++)
-		j.idle += (r->entries[i] + 2) * READS_PER_ENTRY * delay;
+		j.idle += (r->entries[i] + 2) * per_entry;
 	read_in_turn(r, &j);
 	for (int b = 0; b < r->c->nbookies; b++)
 		sim_bookie_faults(r->c->bookies[b])->read_max = 0;
