@@ -124,8 +124,8 @@ def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:
 def copy_job_key(handle: c_void_p, address: int) -> bytes | None:
     """Copy the key from the details of a job, unless libbk is too old to have it."""
     source, end = CKeyedDetails.from_address(address), address + sizeof(CKeyedDetails)
-    # The headers follow the struct, so their address shows how long it is. Check the handle
-    # before each read, because another thread may close the worker and free the struct.
+    # The headers follow the struct, so their address shows how long it is.
+    # Another thread may close the worker and free it, so check the handle each time.
     return source.job_key if handle and source.headers >= end and handle else None
 
 
