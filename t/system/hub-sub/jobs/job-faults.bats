@@ -29,13 +29,13 @@ load ../../../lib/shell/jobs
 	lag_is 0
 }
 
-@test "a dead letter with too many properties keeps only its origin" {
+@test "a dead letter with too many properties keeps its origin, and counts the rest" {
 	minimal_region
 	sub -s x -c 0 t
-	hub-pub -H "big=$(printf %065000d 0)" -H dead-topic=first -m order t
+	hub-pub -H "big=$(printf %065480d 0)" -H dead-topic=first -m order t
 	sub -s x --drain --dead-letter dead t -- sh -c 'exit 65'
 	[ "$(sub -s dead-letter --peek -o '%h' dead)" = \
-	    'dead-topic=first,dead-id=1,dead-subscriber=x,dead-reason=exit status 65' ]
+	    'dead-topic=first,dead-id=1,dead-subscriber=x,dead-reason=exit status 65,dead-lost-headers=1' ]
 }
 
 has_published() {
