@@ -298,7 +298,19 @@ cold_files = $(wildcard lib/base/text/text*.c lib/crypto/tls.c lib/crypto/trust.
 	core/permission.c core/watch.c ledger/recovery/*.c name/named_log_*.c \
 	name/shipper_state.c name/writer/named_log_next.c name/writer/named_log_rollover.c \
 	walk/log_ranges*.c worker/dead_letter.c hub/hub_query.c) \
-	lib/wire/hedwig/hedwig_query.c)
+	$(addprefix lib/client/,core/speed_test.c name/writer/named_log_fenced.c \
+	name/writer/named_log_params.c subscriber/subscriber.c walk/log_walk.c \
+	walk/restored_log.c worker/dead_report.c) \
+	$(addprefix lib/client/ledger/,ledger_times.c parked.c reader/reader.c \
+	reader/reader_wait.c reader/readers_ahead.c writer/writer_lac.c) \
+	$(addprefix lib/client/hub/,hub.c hub_timer.c ops/hub_match.c ops/hub_request.c \
+	receive/hub_event.c receive/hub_owners.c send/hub_consumer.c send/hub_reroute.c \
+	state/hub_error.c state/hub_link.c) \
+	$(addprefix lib/crypto/,address.c encrypt_keys.c identity.c noise.c) \
+	$(addprefix lib/loop/,conn/secure.c conn/secure_tls.c core/addr.c core/dial.c \
+	core/lookup.c rpc/throttle.c) \
+	$(addprefix lib/api/,connection/result.c worker/worker.c worker/worker_late.c) \
+	lib/format/print/sub_settings.c lib/wire/hedwig/hedwig_query.c)
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 
