@@ -53,7 +53,8 @@ struct history {
 	bool saw_empty;
 	/* The numbers of lines at the last pause of hours and of days, plus 1. */
 	int idle_lines, retired_lines;
-	int run_lines; /* The same for the last run. */
+	int run_lines;   /* The same for the last run. */
+	int run_version; /* The current version at the last run. */
 	/* True if notifications were lost since the last run. */
 	bool has_lost_events;
 

@@ -15,12 +15,46 @@
 
 /* The functions below run the shipper. */
 
+static bool
+has_stored_line(int version)
+{
+	for (const struct written *line = h.lines; line < h.lines + h.nlines;
+	     line++)
+		if (line->version == version && !line->cut &&
+		    logs_count(line->text) > 0)
+			return (true);
+	return (false);
+}
+
+/* bk-shipping(7) allows a silent loss if the file was empty when the shipper last saw it, was
+ * then rotated several times with compression, and only the newest rotated file is kept.
+ * In a race, the shipper can meet that state between two steps. */
+static void
+allow_assumed_rotation(void)
+{
+	int newest = h.current - 1;
+
+	if (h.setting->seed == 0 || newest < 0 ||
+	    h.versions[newest].file == NULL || !h.versions[newest].compressed)
+		return;
+	for (int i = 0; i < newest; i++)
+		if (h.versions[i].file != NULL ||
+		    (i >= h.run_version &&
+			(h.versions[i].seen || has_stored_line(i))))
+			return;
+	for (struct written *line = h.lines; line < h.lines + h.nlines; line++)
+		line->untraceable |=
+		    line->version >= h.run_version && line->version < newest;
+}
+
 static void
 on_message(void *arg, enum bk_severity severity, const char *line)
 {
 	(void)arg;
 	if (h.explain)
 		printf("#     %s\n", line);
+	if (strstr(line, "rotated only once") != NULL)
+		allow_assumed_rotation();
 	if (severity > BK_LOG_WARNING ||
 	    (h.setting->drops_warnings && h.warnings > 0) ||
 	    strstr(line, " yet; waiting") != NULL ||
@@ -104,6 +138,7 @@ run(void)
 	h.saw_empty = !h.versions[h.current].seen || h.setting->seed != 0;
 	h.has_lost_events = false;
 	h.run_lines = h.nlines + 1;
+	h.run_version = h.current;
 	return (true);
 }
 
@@ -417,17 +452,6 @@ delete_current(void)
 }
 
 static bool
-has_stored_line(int version)
-{
-	for (const struct written *line = h.lines; line < h.lines + h.nlines;
-	     line++)
-		if (line->version == version && !line->cut &&
-		    logs_count(line->text) > 0)
-			return (true);
-	return (false);
-}
-
-static bool
 empty_current(void)
 {
 	struct disk_file *f = h.versions[h.current].file;
@@ -545,7 +569,7 @@ void
 steps_begin(void)
 {
 	bk_log_to(on_message, NULL);
-	bk_log_level(h.explain ? BK_LOG_DEBUG : BK_LOG_WARNING);
+	bk_log_level(h.explain ? BK_LOG_DEBUG : BK_LOG_INFO);
 	(void)open_current();
 	if (h.setting->starts_with_header)
 		(void)write_header();
