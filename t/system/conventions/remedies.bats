@@ -72,7 +72,8 @@ as_nobody() {
 	local name=web1.example.org.nginx.access.log
 	echo line >file
 	start add bk-add -F -T --keep-time 30d "$name" file
-	wait_until 60 test -s add.out
+	# The entry is counted once the bookies know that it is confirmed.
+	wait_until 60 sh -c "bk-read $name | grep -q line"
 	on_terminal 80 'bk-ledger logs' >narrow
 	[ "$(wc -L <narrow)" -le 80 ]
 	[ "$(head -n 1 narrow | xargs)" = 'name entries size last retention' ]
