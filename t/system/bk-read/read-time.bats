@@ -288,14 +288,16 @@ seconds() {
 	echo "@${1%???}.${1: -3}"
 }
 
-# search_cost NAME N: prints the requests that it takes to find entry N by its time.
+# search_cost NAME N: prints the requests that it takes to find entry N by its time. Other
+# entries of the same millisecond are part of the result, so their reads do not count.
 search_cost() {
 	local ms before
 	ms=$(bk-read --range "$2:$2" -o %T "$1")
 	before=$(requests)
-	[ "$(bk-read --since "$(seconds "$ms")" --until "$(seconds $((ms + 1)))" \
-	    -o '%T\n' "$1" | uniq)" = "$ms" ] || return
-	echo $(($(requests) - before))
+	bk-read --since "$(seconds "$ms")" --until "$(seconds $((ms + 1)))" \
+	    -o '%T\n' "$1" >found || return
+	[ "$(uniq found)" = "$ms" ] || return
+	echo $(($(requests) - before - $(wc -l <found) + 1))
 }
 
 # bats test_tags=slow
