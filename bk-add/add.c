@@ -5,10 +5,10 @@
 #include "bk-add/add.h"
 
 #include "base/log/log.h"
-#include "bk-add/append/feeder.h"
-#include "bk-add/append/precompress.h"
 #include "bk-add/journal/journal.h"
-#include "bk-add/monitor/journal_stats.h"
+#include "bk-add/journal/journal_stats.h"
+#include "bk-add/writer/append/feeder.h"
+#include "bk-add/writer/append/precompress.h"
 #include "tool/async_stdout.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #ifndef ADD_ADD_H
 #define ADD_ADD_H
 
-#include "bk-add/conf/options.h"
+#include "bk-add/writer/conf/options.h"
 
 /* Store the input as entries. */
 int add_run(const struct options *o);

@@ -1,6 +1,6 @@
 /* dry_run.c - "bk-add -n": counts the input and lists the writable bookies. */
 #include "bk-add/add.h"
-#include "bk-add/append/time_preview.h"
+#include "bk-add/writer/append/time_preview.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
 #include "connect/runtime.h"

@@ -1,9 +1,9 @@
 /* main.c - the entry point of bk-add, which appends its input to a ledger. */
 #include "bk-add/add.h"
 
-#include "bk-add/conf/hint.h"
 #include "bk-add/listen/receiver.h"
-#include "bk-add/ship/ship.h"
+#include "bk-add/ship/files/ship.h"
+#include "bk-add/writer/conf/hint.h"
 #include "config/opt/complete.h"
 #include "daemon/inetd.h"
 #include "loop/listen/listen.h"

@@ -4,8 +4,8 @@
  */
 #include "bk-add/journal/cursor.h"
 
-#include "bk-add/append/backward.h"
 #include "bk-add/journal/stamp.h"
+#include "bk-add/writer/append/backward.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>

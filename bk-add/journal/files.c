@@ -2,9 +2,9 @@
 #include "bk-add/journal/files.h"
 
 #include "base/array.h"
-#include "bk-add/fs/fs.h"
 #include "bk-add/journal/boots.h"
-#include "bk-add/loss/loss.h"
+#include "bk-add/writer/fs/fs.h"
+#include "bk-add/writer/loss/loss.h"
 
 #include <dirent.h>
 #include <fnmatch.h>

@@ -5,8 +5,8 @@
 #ifndef ADD_JOURNAL_H
 #define ADD_JOURNAL_H
 
-#include "bk-add/append/tracker.h"
-#include "bk-add/conf/options.h"
+#include "bk-add/writer/append/tracker.h"
+#include "bk-add/writer/conf/options.h"
 #include "connect/runtime.h"
 
 struct journal;

@@ -2,8 +2,8 @@
 #ifndef ADD_JOURNALCTL_H
 #define ADD_JOURNALCTL_H
 
-#include "bk-add/conf/options.h"
 #include "bk-add/journal/stamp.h"
+#include "bk-add/writer/conf/options.h"
 #include "connect/runtime.h"
 #include "env/fiber.h"
 

@@ -2,7 +2,7 @@
 #include "bk-add/journal/outline.h"
 
 #include "base/array.h"
-#include "bk-add/fs/fs.h"
+#include "bk-add/writer/fs/fs.h"
 
 #include <dirent.h>
 #include <errno.h>

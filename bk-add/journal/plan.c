@@ -3,7 +3,7 @@
 
 #include "base/log/log.h"
 #include "bk-add/journal/rewind.h"
-#include "bk-add/loss/loss.h"
+#include "bk-add/writer/loss/loss.h"
 
 #include <errno.h>
 #include <sys/param.h>

@@ -1,8 +1,8 @@
 /* rewind.c - compares the log with the journal, newest entry first. */
 #include "bk-add/journal/rewind.h"
 
-#include "bk-add/append/backward.h"
 #include "bk-add/journal/boots.h"
+#include "bk-add/writer/append/backward.h"
 #include "client/core/placement.h"
 #include "crypto/encrypt.h"
 

@@ -2,7 +2,7 @@
 #include "bk-add/journal/journal_impl.h"
 
 #include "bk-add/journal/members.h"
-#include "bk-add/loss/loss.h"
+#include "bk-add/writer/loss/loss.h"
 
 #include <unistd.h>
 

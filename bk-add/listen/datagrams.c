@@ -12,7 +12,7 @@
 #include "base/log/log.h"
 #include "bk-add/listen/decoder.h"
 #include "bk-add/listen/sender_prefix.h"
-#include "bk-add/loss/loss.h"
+#include "bk-add/writer/loss/loss.h"
 #include "loop/core/addr.h"
 
 #include <inttypes.h>

@@ -2,8 +2,8 @@
 #ifndef ADD_DATAGRAMS_H
 #define ADD_DATAGRAMS_H
 
-#include "bk-add/conf/options.h"
 #include "bk-add/listen/endpoints.h"
+#include "bk-add/writer/conf/options.h"
 
 struct datagrams;
 

@@ -2,7 +2,7 @@
 #ifndef ADD_ENDPOINTS_H
 #define ADD_ENDPOINTS_H
 
-#include "bk-add/conf/listen_options.h"
+#include "bk-add/writer/conf/listen_options.h"
 #include "loop/listen/listen.h"
 
 struct endpoint {

@@ -7,12 +7,12 @@
 #include "bk-add/listen/receiver.h"
 
 #include "base/log/log.h"
-#include "bk-add/append/feeder.h"
-#include "bk-add/append/time_order.h"
 #include "bk-add/listen/acceptor.h"
 #include "bk-add/listen/datagrams.h"
-#include "bk-add/monitor/exporter.h"
-#include "bk-add/monitor/presence.h"
+#include "bk-add/writer/append/feeder.h"
+#include "bk-add/writer/append/time_order.h"
+#include "bk-add/writer/monitor/exporter.h"
+#include "bk-add/writer/monitor/presence.h"
 #include "tool/async_stdout.h"
 
 #include <errno.h>

@@ -13,7 +13,7 @@
 #include "base/log/log.h"
 #include "bk-add/listen/decoder.h"
 #include "bk-add/listen/sender_prefix.h"
-#include "bk-add/loss/loss.h"
+#include "bk-add/writer/loss/loss.h"
 #include "daemon/peer.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
  *
  * The test includes the source, because it calls static functions.
  */
-#include "bk-add/position/position.c"
+#include "bk-add/writer/position/position.c"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 

@@ -4,7 +4,7 @@
  *
  * The test includes the source, because it calls static functions.
  */
-#include "bk-add/ship/resume.c"
+#include "bk-add/ship/files/resume.c"
 #include "t/lib/tap.h"
 
 #include <err.h>

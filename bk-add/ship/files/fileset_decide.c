@@ -1,0 +1,511 @@
+/*
+ * fileset_decide.c - accounts for each matching file.
+ *
+ * A matching file whose log exists is a source. Any other file is a source too,
+ * unless a source reports that it reads the file or why it does not; see group.h.
+ * A source knows that only once it has found its stored position, so the decision
+ * waits for the sources that it may depend on.
+ */
+#include "bk-add/ship/files/fileset_impl.h"
+
+#include "base/log/log.h"
+#include "base/os/clock.h"
+#include "bk-add/ship/source/names.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* How long a decision is postponed while a source is being rotated. */
+#define ROTATION_DELAY (50 * BK_MS)
+
+/* Return how well the name of `f` fits a rotated version of the file `base`. */
+static size_t
+name_fit(const struct file *f, const char *base)
+{
+	enum relation relation = names_relation(f->base, base);
+
+	return (relation < RELATION_LIKELY ?
+		0 :
+		(size_t)relation * NAME_MAX + names_stem_length(base));
+}
+
+/* A file that `source` may take for one of its versions. */
+struct claim {
+	struct file file;
+	const char *source;
+};
+
+static bool
+is_rival(struct file *f, struct file *other)
+{
+	const char *source = ((const struct claim *)f)->source;
+
+	return (other->state >= DUE && strcmp(other->path, source) != 0 &&
+	    name_fit(f, other->base) >= MAX(1, name_fit(f, basename(source))));
+}
+
+/* Return whether the name `path` fits another source at least as well as `source`. */
+static bool
+has_rival(struct fileset *set, const char *source, char *path)
+{
+	struct claim claim = {.file = {.set = set,
+				  .path = path,
+				  .base = basename(path)},
+	    .source = source};
+
+	return (file_find_namesake(&claim.file, is_rival) != NULL);
+}
+
+enum membership
+fileset_classify(void *arg, const char *source, const char *name)
+{
+	struct fileset *set = arg;
+	char path[PATH_MAX + NAME_MAX], log[BK_NAME_MAX + 1];
+	size_t suffix = strlen(name) - names_plain_length(name);
+	bool matches;
+
+	(void)snprintf(path, sizeof(path), "%.*s%s",
+	    (int)(basename(source) - source), source, name);
+	fileset_name_log(set, path, log);
+	if ((matches = pattern_accepts(set->pattern, path)) &&
+	    (fileset_has_log(set, log) || has_rival(set, source, path)))
+		return (MEMBER_SOURCE);
+	/* Another source may have been compressed in place. */
+	path[strlen(path) - suffix] = '\0';
+	fileset_name_log(set, path, log);
+	if (suffix > 0 && strcmp(path, source) != 0 &&
+	    pattern_accepts(set->pattern, path) && fileset_has_log(set, log))
+		return (MEMBER_SOURCE);
+	return (matches ? MEMBER_MATCH : MEMBER_NOT);
+}
+
+static void
+make_source(struct file *f, bool had_log)
+{
+	struct file *old = f->info.inode != 0 ? file_find_predecessor(f) : NULL;
+
+	if (old != NULL) {
+		file_enlist(f, &old->waiters);
+		return;
+	}
+	if (f->info.inode != 0)
+		file_leave_trail(f);
+	had_log |= f->predecessor.log != NULL;
+	bk_log(BK_LOG_INFO, "%s: read into the log %s", f->path, f->log);
+	f->state = DUE;
+	f->had_log = had_log;
+	f->set->locating += f->locating = had_log;
+	file_schedule(f, BK_FOREVER);
+	file_enlist(f, &f->set->due);
+	file_wake_all(&f->waiters);
+}
+
+static void
+set_accounted(struct file *f)
+{
+	shipper_free(f->shipper);
+	f->shipper = NULL;
+	f->state = ACCOUNTED;
+	file_wake_all(&f->waiters);
+}
+
+/* The functions below add the sources that have no file at present. */
+
+/* Return whether --history needs the source `path` to store the file `rotated`, which cannot
+ * get a log of its own. */
+static bool
+has_history(const struct fileset *set, const char *path, const char *rotated)
+{
+	char plain[PATH_MAX + NAME_MAX];
+	struct file_info info;
+
+	(void)snprintf(plain, sizeof(plain), "%.*s%s",
+	    (int)(basename(path) - path), path, rotated);
+	if (!set->all->o->history ||
+	    names_relation(rotated, basename(path)) != RELATION_EVIDENT ||
+	    fs_stat(plain, FS_FILE, &info) != 0 || info.size == 0 ||
+	    pattern_accepts(set->pattern, plain) ||
+	    pattern_excludes(set->pattern, plain))
+		return (false);
+	plain[names_plain_length(plain)] = '\0';
+	return (!pattern_accepts(set->pattern, plain));
+}
+
+/* Add `path` as the source of the file `rotated`, and return it, if the names fit
+ * and it has a log or a history. Otherwise return NULL. */
+static struct file *
+try_absent_source(struct fileset *set, const char *path, const char *rotated)
+{
+	char name[BK_NAME_MAX + 1];
+	struct file *source;
+
+	if (!pattern_accepts(set->pattern, path) ||
+	    names_relation(rotated, basename(path)) == RELATION_NONE ||
+	    file_find(set, path) != NULL)
+		return (NULL);
+	fileset_name_log(set, path, name);
+	if ((!fileset_has_log(set, name) && !has_history(set, path, rotated)) ||
+	    (source = file_add(set, path)) == NULL)
+		return (NULL);
+	make_source(source, true);
+	return (source);
+}
+
+/* A source has no file between its rotation and the next line, or after it was
+ * compressed in place. Look for such a source of the file `rotated`: its name is
+ * that name without the suffix of a compressor, and perhaps without a part between
+ * separators. Add it, with the first `dir_len` bytes of `dir` as its directory,
+ * and return it. Return NULL if there is none. */
+static struct file *
+add_absent_source(struct fileset *set, const char *dir, size_t dir_len,
+    const char *rotated)
+{
+	size_t len = names_plain_length(rotated);
+	char path[PATH_MAX];
+	struct file *source = NULL;
+
+	if (dir_len >= PATH_MAX)
+		return (NULL);
+	(void)snprintf(path, sizeof(path), "%.*s%.*s", (int)dir_len, dir,
+	    (int)len, rotated);
+	if (rotated[len] != '\0')
+		source = try_absent_source(set, path, rotated);
+	for (size_t from = 1; from < len && source == NULL; from++)
+		for (size_t to = len; to > from && source == NULL &&
+		     strchr("._-", rotated[from]) != NULL;
+		     to--) {
+			if (to < len && rotated[to] != '.')
+				continue;
+			(void)snprintf(path, sizeof(path), "%.*s%.*s%.*s",
+			    (int)dir_len, dir, (int)from, rotated,
+			    (int)(len - to), rotated + to);
+			source = try_absent_source(set, path, rotated);
+		}
+	return (source);
+}
+
+/* A directory in which the pattern looks for files. */
+struct parent {
+	struct fileset *set;
+	const char *prefix;
+};
+
+static void
+on_rotated(void *arg, const char *path, int error)
+{
+	const struct parent *parent = arg;
+
+	if (error == 0)
+		(void)add_absent_source(parent->set, parent->prefix,
+		    strlen(parent->prefix), basename(path));
+}
+
+/* The rotated files of an absent source need not match the pattern. */
+static void
+add_absent_sources(void *arg, const char *prefix, const struct directory *d)
+{
+	struct parent parent = {arg, prefix};
+	const char *rotated = parent.set->all->o->rotated;
+	char below[PATH_MAX];
+
+	for (size_t i = 0; i < d->n; i++)
+		on_rotated(&parent, d->entries[i].name, 0);
+	if (rotated == NULL)
+		return;
+	(void)snprintf(below, sizeof(below), "%s/*", rotated);
+	fs_glob(rotated, on_rotated, &parent);
+	fs_glob(below, on_rotated, &parent);
+}
+
+void
+fileset_add_absent(struct fileset *set)
+{
+	struct file *f;
+
+	RB_FOREACH(f, file_paths, &set->paths)
+		if (fileset_has_log(set, f->log) &&
+		    file_find_original(f) == NULL)
+			make_source(f, true);
+	pattern_each_directory(set->pattern, add_absent_sources, set);
+}
+
+/* The functions below handle a file that was compressed before any run saw it. It
+ * counts as matching if its former name does. */
+
+static void
+add_compressed(struct fileset *set, const char *prefix, const char *name)
+{
+	char path[PATH_MAX], plain[PATH_MAX], log[BK_NAME_MAX + 1];
+	size_t len = names_plain_length(name);
+	struct file_info info;
+	struct file *f;
+
+	if (name[len] == '\0')
+		return;
+	(void)snprintf(path, sizeof(path), "%s%s", prefix, name);
+	(void)snprintf(plain, sizeof(plain), "%s%.*s", prefix, (int)len, name);
+	if (!pattern_accepts(set->pattern, plain) ||
+	    pattern_excludes(set->pattern, path) ||
+	    file_find(set, plain) != NULL || file_find(set, path) != NULL)
+		return;
+	fileset_name_log(set, plain, log);
+	if (fileset_has_log(set, log) ||
+	    fs_stat(path, FS_NOT_LINK, &info) != 0 ||
+	    (f = file_add(set, path)) == NULL)
+		return;
+	f->matches_plain = true;
+	f->last_scan = set->scan;
+	file_set_info(f, &info, false);
+}
+
+static void
+add_compressed_files(void *set, const char *prefix, const struct directory *d)
+{
+	for (size_t i = 0; i < d->n; i++)
+		add_compressed(set, prefix, d->entries[i].name);
+}
+
+void
+fileset_add_compressed(struct fileset *set)
+{
+	pattern_each_directory(set->pattern, add_compressed_files, set);
+}
+
+static bool
+is_other_match(struct file *f, struct file *other)
+{
+	(void)f;
+	return (!other->matches_plain);
+}
+
+/* Return whether such a file is older than a first run without --history, or may be a version of a
+ * matching file, which then decides about it. */
+static bool
+is_ignored(struct file *f)
+{
+	return (f->matches_plain && !fileset_has_log(f->set, f->log) &&
+	    ((f->info.mtime <= f->set->group.first_run &&
+		 !f->set->all->o->history) ||
+		file_find_namesake(f, is_other_match) != NULL));
+}
+
+/* The functions below find out what the sources do with a file. */
+
+/* Return whether the decision about `f` must wait for a file with a similar name. */
+static bool
+must_await(struct file *f, struct file *other)
+{
+	if (other->state == UNDECIDED)
+		return (strlen(other->base) < strlen(f->base));
+	return (other->state == DUE ||
+	    (other->state == ACTIVE &&
+		shipper_state(other->shipper) < SHIPPER_RUNNING));
+}
+
+static enum fate
+fate_in(struct file *source, struct file *f)
+{
+	enum fate fate =
+	    source != f && source->state >= ACTIVE && source->shipper != NULL ?
+	    shipper_fate(source->shipper, f->path, &f->info) :
+	    FATE_NONE;
+
+	/* A source that has failed will not decide in this run. */
+	return (fate == FATE_UNDECIDED && source->state == FINISHED &&
+		    source->status > EXIT_FAILURE ?
+		FATE_POSTPONED :
+		fate);
+}
+
+static bool
+has_fate(struct file *f, struct file *source)
+{
+	return (fate_in(source, f) != FATE_NONE);
+}
+
+/* Return the source that accounts for `f`, or NULL. One without a similar name can
+ * do so only if it has an earlier history. */
+static struct file *
+find_source(struct file *f)
+{
+	struct file *source = file_find_namesake(f, has_fate);
+	const struct source *s = NULL;
+
+	while (source == NULL &&
+	    (s = group_next_source(&f->set->group, &f->info, s)) != NULL) {
+		source = file_find(f->set, s->path);
+		if ((!source->had_log && source->first_scan >= f->first_scan) ||
+		    !has_fate(f, source))
+			source = NULL;
+	}
+	return (source);
+}
+
+static void
+report_fate(const struct file *f, enum fate fate, const struct file *source)
+{
+	static const char *const texts[] = {
+	    [FATE_READ] = "read as a version of",
+	    [FATE_COPY] = "a copy: its content is that of a version of",
+	    [FATE_EMPTY] = "empty; later lines will be read as a version of",
+	    [FATE_OLD] =
+		"older than the pattern's first run, and named like a rotated "
+		"version of",
+	    [FATE_EARLIER] =
+		"accounted for by an earlier run, and unchanged since; a "
+		"version of",
+	    [FATE_WARNED] = "named in a warning about",
+	    [FATE_POSTPONED] = "not read yet, because of a failure with",
+	};
+
+	bk_log(fate == FATE_POSTPONED ? BK_LOG_WARNING : BK_LOG_INFO,
+	    "%s: %s %s", f->path, texts[fate], source->path);
+}
+
+static bool
+is_source(struct file *f, struct file *other)
+{
+	(void)f;
+	return (other->state >= DUE);
+}
+
+/* Return whether `f` may be a temporary name. A rotator may rename a file, copy it
+ * and then delete it. */
+static bool
+may_be_temporary(struct file *f)
+{
+	return (f->info.ctime > f->info.mtime &&
+	    llabs(bk_wall_ms() * BK_MS - f->info.ctime) < COPY_DELAY &&
+	    file_find_namesake(f, is_source) != NULL);
+}
+
+static bool
+is_tar_archive(struct content *c)
+{
+	static const int64_t magic_offset = 257;
+	uint8_t magic[6];
+
+	return (content_read(c, magic, sizeof(magic), magic_offset - 1) ==
+		(ssize_t)sizeof(magic) &&
+	    memcmp(magic, "\0ustar", sizeof(magic)) == 0);
+}
+
+/* Return why the file's format rules out storing it, or NULL. Archives in gzip and zstd are
+ * stored, as they are by earlier releases. */
+static const char *
+why_unsupported(const struct file *f)
+{
+	struct content *c = content_new(f->path, &f->info);
+	const char *why = NULL;
+
+	if (c != NULL && content_open(c) == 0) {
+		if (c->encoding == ENCODING_UNSUPPORTED)
+			why =
+			    "it is compressed in a format other than gzip, zstd, xz or bzip2";
+		else if ((c->encoding == ENCODING_XZ ||
+			     c->encoding == ENCODING_BZIP2) &&
+		    is_tar_archive(c))
+			why = "it is a tar archive";
+	}
+	content_free(c);
+	return (why);
+}
+
+/* Return whether a rotator has taken the file away since the sources were asked about
+ * it. The name may soon hold another of their versions. */
+static bool
+has_left(struct file *f)
+{
+	struct file_info info;
+
+	return ((fs_stat(f->path, FS_FILE, &info) != 0 ||
+		    !file_info_is(&info, f->info.inode, f->info.birth)) &&
+	    file_find_namesake(f, is_source) != NULL);
+}
+
+/* Decide about a file that no source accounts for. */
+static void
+decide_unclaimed(struct file *f)
+{
+	struct file *source;
+	const char *why;
+
+	if (may_be_temporary(f) || has_left(f)) {
+		file_schedule(f, bk_clock_now() + ROTATION_DELAY);
+	} else if ((source = add_absent_source(f->set, f->path,
+			(size_t)(f->base - f->path), f->base)) != NULL) {
+		file_enlist(f, &source->waiters);
+	} else if (pattern_excludes_indirectly(f->set->pattern, f->path)) {
+		bk_log(BK_LOG_INFO,
+		    "%s: left out by --exclude, as a link to an excluded file or a version of one",
+		    f->path);
+		set_accounted(f);
+		/* No other path of the file may yield to this one. */
+		f->is_alias = f->is_link;
+	} else if ((why = why_unsupported(f)) != NULL) {
+		bk_log(BK_LOG_WARNING,
+		    "%s: the lines of this file are not stored: %s; see --exclude",
+		    f->path, why);
+		f->status = f->set->all->o->follow ? 0 : EXIT_FAILURE;
+		set_accounted(f);
+	} else {
+		make_source(f, false);
+	}
+}
+
+void
+file_decide(struct file *f)
+{
+	struct fileset *set = f->set;
+	struct file_info info;
+	struct file *other;
+	enum fate fate;
+
+	if (is_ignored(f)) {
+		set->all->left_out += !set->has_run_before &&
+		    file_find_namesake(f, is_other_match) == NULL;
+		set->ignored++;
+		file_remove(f);
+		return;
+	}
+	if (fileset_has_log(set, f->log) && file_find_original(f) == NULL) {
+		make_source(f, true);
+		return;
+	}
+	if ((other = file_find_namesake(f, must_await)) != NULL ||
+	    set->locating > 0) {
+		file_enlist(f, other != NULL ? &other->waiters : &set->waiters);
+		return;
+	}
+	if ((other = file_find_original(f)) != NULL) {
+		bk_log(BK_LOG_INFO, "%s: a copy: it is %s %s", f->path,
+		    f->is_link ? "a symbolic link to" : "another path of",
+		    other->path);
+		set_accounted(f);
+		f->is_alias = true;
+		return;
+	}
+	if (fs_stat(f->path, FS_FILE, &info) == 0) {
+		file_set_info(f, &info, f->is_link);
+	} else if (f->shipper == NULL ||
+	    file_find_namesake(f, is_source) != NULL) {
+		/* A later scan finds the file if it was renamed. */
+		file_remove(f);
+		return;
+	}
+	other = find_source(f);
+	if ((fate = other != NULL ? fate_in(other, f) : FATE_NONE) ==
+	    FATE_NONE) {
+		decide_unclaimed(f);
+	} else if (fate == FATE_UNDECIDED) {
+		file_schedule(f, bk_clock_now() + ROTATION_DELAY);
+	} else {
+		report_fate(f, fate, other);
+		set_accounted(f);
+		f->copy_size = fate == FATE_COPY ? f->info.size : 0;
+		if (f->copy_size > 0 && set->all->o->follow)
+			file_schedule(f, bk_clock_now() + COPY_POLL);
+	}
+}

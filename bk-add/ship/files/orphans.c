@@ -1,0 +1,220 @@
+/* orphans.c - reads the origins of logs, and deletes the logs that are finished. */
+#include "bk-add/ship/files/orphans.h"
+
+#include "base/array.h"
+#include "base/log/log.h"
+#include "bk-add/ship/history/history.h"
+#include "bk-add/ship/source/names.h"
+#include "bk-add/writer/append/backward.h"
+#include "bk-add/writer/conf/log_name.h"
+#include "client/name/named_log.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+
+#define WIDTH 16 /* The number of logs that are examined at once. */
+
+struct survey {
+	struct shipping *all;
+	struct fileset *set;
+	uint64_t owner;
+	bool removes;
+	bool includes_used; /* True to examine the logs of present files too. */
+	bool has_survivor;  /* True if a log of the pattern will remain. */
+	bool failed;
+	char *glob, *shortened_glob;
+	/* The last directory that was searched, or NULL. */
+	struct directory *listed;
+	struct orphan {
+		struct survey *survey;
+		char *name;
+		bool is_used;
+	} * logs;
+	size_t n;
+};
+
+/* One log while it is examined. */
+struct visit {
+	const struct orphan *log;
+	struct origin origin;
+	size_t npositions;
+};
+
+static void
+add_log(void *arg, const char *name, bool is_used)
+{
+	struct survey *s = arg;
+	struct orphan log = {s, NULL, is_used};
+
+	s->has_survivor |= is_used;
+	if (is_used ? !s->includes_used :
+		      fnmatch(s->glob, name, 0) != 0 &&
+		    fnmatch(s->shortened_glob, name, 0) != 0)
+		return;
+	if (BK_ARRAY_GROW(s->logs, s->n) == 0 &&
+	    (log.name = strdup(name)) != NULL)
+		s->logs[s->n++] = log;
+	else
+		s->failed = true;
+}
+
+static bool
+on_position(void *arg, const char *key, const struct position *p)
+{
+	struct visit *v = arg;
+	const struct survey *s = v->log->survey;
+
+	if (history_is_key(key))
+		return (false);
+	v->npositions++;
+	if (!s->removes && (!v->log->is_used || v->origin.moves > 0))
+		fileset_note_origin(s->set, v->log->name, &v->origin,
+		    &p->generations[p->n - 1]);
+	return (false);
+}
+
+struct version_search {
+	const char *base;
+	bool found;
+};
+
+static void
+on_related(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct version_search *search = arg;
+
+	(void)d;
+	search->found |= names_relation(e->name, search->base) != RELATION_NONE;
+}
+
+/* Return whether the file and its rotated versions are gone. Without the log, those would
+ * be stored again. */
+static bool
+is_gone(struct survey *s, const struct origin *origin)
+{
+	struct version_search search = {basename(origin->path), false};
+	struct watch *w = s->all->watch;
+	char path[PATH_MAX];
+	struct directory *d;
+
+	if (!origin_is_gone(origin, path) ||
+	    (d = directory_acquire(w, path)) == NULL)
+		return (false);
+	if (s->listed != NULL)
+		directory_release(w, s->listed);
+	if (directory_list(w, s->listed = d) != 0)
+		return (false);
+	directory_find_related(d, search.base, on_related, &search);
+	return (!search.found && d->quiet);
+}
+
+/* Return whether the current ledger and all older ones are closed and empty. */
+static bool
+is_empty(struct backward *b)
+{
+	while (b->meta.state == BK_LEDGER_CLOSED && !b->is_parked &&
+	    b->meta.last_entry < 0)
+		if (!backward_next(b))
+			return (b->status == BK_OK);
+	return (false);
+}
+
+/* `b` is at the log's newest ledger. */
+static enum bk_status
+remove_if_finished(const struct visit *v, struct backward *b)
+{
+	const struct bk_chain *chain = bk_named_log_reader_chain(b->log);
+	uint64_t count = b->at.position + 1;
+	struct survey *s = v->log->survey;
+	enum bk_status status;
+
+	if (!v->origin.is_created || v->npositions != 1 ||
+	    chain->keep_age_ms == 0 || !is_empty(b) ||
+	    !is_gone(s, &v->origin) || !s->has_survivor) {
+		s->has_survivor = true;
+		return (BK_OK);
+	}
+	status = bk_named_log_delete_unchanged(&s->all->s->client, v->log->name,
+	    chain->id, count);
+	if (status == BK_OK) {
+		bk_log(BK_LOG_INFO,
+		    "%s: deleted the log: %s is gone, and its lines have expired",
+		    v->log->name, v->origin.path);
+		fileset_forget_log(s->set, v->log->name, v->origin.path);
+	}
+	return (status);
+}
+
+/* Only an outage is an error, so that one damaged log does not affect the others. */
+static enum bk_status
+visit_log(void *arg, size_t i)
+{
+	const struct survey *s = arg;
+	struct visit v = {.log = &s->logs[i]};
+	enum bk_status status;
+	struct backward b;
+
+	backward_open(&b, s->all->s, v.log->name, DELETED_IS_ERROR);
+	if (backward_next(&b) &&
+	    (!origin_get(&b.meta, &v.origin) || v.origin.owner == s->owner))
+		(void)position_find(&b.meta, false, on_position, &v);
+	status = b.status;
+	if (v.origin.owner == s->owner && s->removes)
+		status = remove_if_finished(&v, &b);
+	else if (v.origin.owner == s->owner)
+		fileset_note_origin(s->set, v.log->name, &v.origin, NULL);
+	(void)backward_close(&b);
+	return (status != BK_EHELD && status != BK_ENOENTRY &&
+		    bk_waiting_can_help(status) ?
+		status :
+		bk_fiber_check(s->all->s->env));
+}
+
+static enum bk_status
+run_survey(struct survey *s)
+{
+	enum bk_status status = BK_ENOMEM;
+
+	s->owner = origin_owner(s->all->o->match);
+	s->glob = fileset_log_glob(s->set);
+	s->shortened_glob = log_name_glob(s->all->o->name_format,
+	    "*-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]????????????");
+	if (!(s->failed = s->glob == NULL || s->shortened_glob == NULL))
+		fileset_walk_logs(s->set, add_log, s);
+	if (!s->failed)
+		status =
+		    bk_fiber_each(s->all->s->env, s->n, WIDTH, visit_log, s);
+	if (s->listed != NULL)
+		directory_release(s->all->watch, s->listed);
+	while (s->n > 0)
+		free(s->logs[--s->n].name);
+	free(s->logs);
+	free(s->glob);
+	free(s->shortened_glob);
+	return (status);
+}
+
+enum bk_status
+orphans_trace(struct shipping *all, struct fileset *set)
+{
+	const char *pattern = all->o->match;
+	bool has_directories =
+	    strchr(pattern + strcspn(pattern, "*?["), '/') != NULL;
+	/* A new directory may have taken the name of a renamed one. */
+	struct survey s = {.all = all,
+	    .set = set,
+	    .includes_used = has_directories};
+
+	return (run_survey(&s));
+}
+
+enum bk_status
+orphans_remove(struct shipping *all, struct fileset *set)
+{
+	struct survey s = {.all = all, .set = set, .removes = true};
+	enum bk_status status = run_survey(&s);
+
+	fileset_prune(set);
+	return (status);
+}

@@ -1,0 +1,17 @@
+/*
+ * orphans.h - examines the logs of --match whose files are not at their paths.
+ *
+ * Both functions block.
+ */
+#ifndef ADD_ORPHANS_H
+#define ADD_ORPHANS_H
+
+#include "bk-add/ship/files/fileset.h"
+
+/* Tell the fileset which files these logs store, so that it recognizes renamed ones. */
+enum bk_status orphans_trace(struct shipping *all, struct fileset *set);
+/* Delete each log that the pattern has created, once its file is gone and retention has
+ * removed all its lines. One log remains, because it shows that the pattern has run. */
+enum bk_status orphans_remove(struct shipping *all, struct fileset *set);
+
+#endif

@@ -1,0 +1,218 @@
+/* versions.c - selects the rotated files of a source by their names and times. */
+#include "bk-add/ship/history/versions.h"
+
+#include "base/array.h"
+#include "bk-add/ship/history/history_impl.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* The files with related names. */
+struct survey {
+	struct source *s;
+	struct related {
+		char *path;
+		struct file_info info;
+		bool is_certain;
+		bool has_own_log;
+	} * files;
+	size_t n;
+	enum listing result;
+};
+
+void
+versions_note_first_run(struct source *s)
+{
+	s->horizon.past =
+	    (struct past){.first_run = MAX(1, s->horizon.modified),
+		.first_live = s->live.mtime};
+}
+
+/* Return whether a file has come without a rotation, as an old one does if it is compressed
+ * or copied by hand. The source has then listed it, and knows nothing of its content. */
+static bool
+was_added_by_hand(struct source *s, const char *path,
+    const struct file_info *info)
+{
+	struct content *c;
+	bool result;
+
+	if (!s->settled || s->horizon.past.first_live == 0 ||
+	    s->rotated != NULL ||
+	    (info->birth != 0 ? info->birth : info->ctime) > s->listed ||
+	    (c = content_new(path, info)) == NULL)
+		return (false);
+	result = !content_is_undecodable(c);
+	for (size_t i = 0; i < s->n && result; i++) {
+		struct generation *g = s->generations[i];
+
+		if (g->file == NULL || g->p.head.len == 0)
+			continue;
+		result =
+		    mark_differs(c, g->file, SAMPLE_MAX) && source_verify(s, g);
+		generation_rest(g);
+	}
+	content_free(c);
+	return (result);
+}
+
+static bool
+is_older(struct source *s, const char *path, const struct file_info *info)
+{
+	const struct past *past = &s->horizon.past;
+
+	if (past->is_imported &&
+	    (info->mtime >= past->oldest || has_time(info, past->oldest)))
+		return (false);
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *g = s->generations[i];
+
+		if (g->file != NULL &&
+		    file_info_is(info, g->p.inode, g->p.birth))
+			return (false);
+	}
+	if (source_may_have_forgotten(s))
+		return (info->mtime < past->first_run &&
+		    !has_time(info, past->first_live));
+	/* A file may have been written after its rotation, or by a clock that was fast. */
+	return (info->mtime < past->first_run ||
+	    (info->birth != 0 && info->birth < past->first_run) ||
+	    was_added_by_hand(s, path, info));
+}
+
+/* Return whether a path that leads to no file exists as a symbolic link. */
+static bool
+is_link(const char *path)
+{
+	struct file_info info;
+
+	return (fs_stat(path, FS_NOT_LINK, &info) == -1 && errno == EINVAL);
+}
+
+static void
+add(struct survey *v, const char *path, struct related r)
+{
+	if (fs_stat(path, FS_FILE, &r.info) != 0) {
+		if (errno != EINVAL && errno != ENOENT)
+			v->result = LISTING_FAILED;
+		else if (errno == ENOENT && !is_link(path))
+			v->result = MAX(v->result, LISTING_CHANGED);
+		return;
+	}
+	if (file_info_is(&r.info, v->s->live.inode, v->s->live.birth))
+		return;
+	if (BK_ARRAY_GROW(v->files, v->n) == 0 &&
+	    (r.path = strdup(path)) != NULL)
+		v->files[v->n++] = r;
+	else
+		v->result = LISTING_FAILED;
+}
+
+static void
+add_entry(void *arg, const struct directory *d, const struct directory_entry *e)
+{
+	struct survey *v = arg;
+	const struct source *s = v->s;
+	char path[PATH_MAX + NAME_MAX + 1];
+	struct related r = {.is_certain = source_names_version(s, e->name) ||
+		names_is_compressed(e->name, basename(s->path))};
+
+	if (!r.is_certain && source_relation(s, e->name) == RELATION_NONE)
+		return;
+	r.has_own_log = d == s->watcher.directories[0] &&
+	    source_membership(s, e->name) >=
+		(r.is_certain ? MEMBER_SOURCE : MEMBER_MATCH);
+	(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
+	add(v, path, r);
+}
+
+/* Add a file that --rotated names. With --match, its name must show whose version it is. */
+static void
+add_rotated(void *arg, const char *path, int error)
+{
+	struct survey *v = arg;
+
+	if (error != 0 && error != ENOENT)
+		v->result = LISTING_FAILED;
+	if (error == 0 &&
+	    (v->s->group == NULL ||
+		source_relation(v->s, basename(path)) != RELATION_NONE))
+		add(v, path, (struct related){.is_certain = true});
+}
+
+static void
+add_directory(struct survey *v, struct directory *d)
+{
+	const struct source *s = v->s;
+
+	if (directory_list(s->watch, d) != 0) {
+		v->result = LISTING_FAILED;
+		return;
+	}
+	directory_find_related(d, basename(s->path), add_entry, v);
+	if (s->target != NULL &&
+	    strcmp(basename(s->target), basename(s->path)) != 0)
+		directory_find_related(d, basename(s->target), add_entry, v);
+	if (s->horizon.shape != 0)
+		directory_find(d, KEY_SHAPE, s->horizon.shape, "", 0, add_entry,
+		    v);
+}
+
+/* Among the names of one file, the one that decides comes first. */
+static int
+by_inode(const void *left, const void *right)
+{
+	const struct related *a = left, *b = right;
+
+	if (a->info.inode != b->info.inode)
+		return (a->info.inode < b->info.inode ? -1 : 1);
+	if (a->info.device != b->info.device)
+		return (a->info.device < b->info.device ? -1 : 1);
+	return (2 * (b->has_own_log - a->has_own_log) + b->is_certain -
+	    a->is_certain);
+}
+
+/* Return whether `r` is a version of another file, as app-2-20261225.log is of app-2.log. */
+static bool
+has_other_owner(const struct survey *v, const struct related *r)
+{
+	for (size_t i = 0; i < v->n; i++)
+		if (!v->files[i].is_certain &&
+		    names_relation(basename(r->path),
+			basename(v->files[i].path)) >= RELATION_LIKELY)
+			return (true);
+	return (false);
+}
+
+enum listing
+versions_each_older(struct source *s, versions_cb *each, void *arg)
+{
+	struct survey v = {.s = s};
+
+	for (size_t i = 0; i < s->watcher.ndirectories; i++)
+		add_directory(&v, s->watcher.directories[i]);
+	if (s->rotated != NULL)
+		fs_glob(s->rotated, add_rotated, &v);
+	if (v.n > 0)
+		qsort(v.files, v.n, sizeof(*v.files), by_inode);
+	for (size_t i = 0; i < v.n; i++) {
+		const struct related *r = &v.files[i];
+
+		if (i > 0 && r[-1].info.inode == r->info.inode &&
+		    r[-1].info.device == r->info.device)
+			continue;
+		if (!r->has_own_log && r->info.size > 0 &&
+		    is_older(s, r->path, &r->info) && !has_other_owner(&v, r))
+			each(arg, r->path, &r->info, r->is_certain);
+	}
+	for (size_t i = 0; i < s->watcher.ndirectories; i++)
+		if (!directory_is_current(s->watcher.directories[i]))
+			v.result = MAX(v.result, LISTING_CHANGED);
+	while (v.n > 0)
+		free(v.files[--v.n].path);
+	free(v.files);
+	return (v.result);
+}

@@ -1,0 +1,156 @@
+/*
+ * alias.c - recognizes a file in a position that was stored under another path
+ * or host name.
+ */
+#include "bk-add/ship/source/source_impl.h"
+
+#include <limits.h>
+#include <stdio.h>
+
+/* Return whether the file is a rotated version of another one in its directory,
+ * whose name has the hash `owner` unless that is 0. */
+static bool
+has_owner(const struct source *s, uint64_t owner, enum relation needed)
+{
+	const struct directory *d = s->watcher.directories[0];
+
+	for (size_t i = 0; i < d->n; i++) {
+		const char *name = d->entries[i].name;
+
+		if (names_relation(path_name(s->path), name) >= needed &&
+		    (owner == 0 ||
+			mark_hash(bk_text_bytes(name), NULL) == owner))
+			return (true);
+	}
+	return (false);
+}
+
+static enum alias
+live_alias(struct source *s, const struct position *p, const struct progress *g,
+    struct content *c)
+{
+	bool same = file_info_is(&c->info, g->inode, g->birth);
+	uint64_t owner = p->horizon.name;
+
+	if ((g->head.len == 0 && !same) || !generation_matches(s, g, c))
+		return (ALIAS_NONE);
+	if (owner != s->horizon.name &&
+	    (same ? has_owner(s, owner,
+			owner != 0 ? RELATION_NONE : RELATION_REMOTE) :
+		    has_owner(s, owner, RELATION_LIKELY) &&
+			!generation_is_uniform(g, c)))
+		return (ALIAS_ROTATED);
+	return (same && g->head.len > 0 ? ALIAS_SAME : ALIAS_NONE);
+}
+
+struct rotation_search {
+	const struct source *s;
+	const struct progress *g;
+	struct content *live;
+	bool
+	    has_same_name; /* True if the position is that of a file with this name. */
+	bool found;
+};
+
+/* Return whether the content alone shows that the matching file `c` holds the generation.
+ * The files of other hosts may have the same header. */
+static bool
+is_distinctive(const struct rotation_search *search, struct content *c)
+{
+	const struct progress *g = search->g;
+
+	return (c->info.mtime >= g->mtime - COPY_SLACK &&
+	    !generation_is_uniform(g, c) &&
+	    mark_matches(&g->seen, c, source_key(search->s, g)) &&
+	    !generation_matches(search->s, g, search->live));
+}
+
+static void
+try_rotated(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct rotation_search *search = arg;
+	const struct progress *g = search->g;
+	char path[PATH_MAX + NAME_MAX + 1];
+	bool has_inode = file_info_is(&search->s->live, g->inode, g->birth) ||
+	    file_info_is(&e->info, g->inode, g->birth);
+	struct content *c;
+
+	if (search->found || !(has_inode || search->has_same_name) ||
+	    source_relation(search->s, e->name) < RELATION_LIKELY)
+		return;
+	(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
+	c = content_new(path, &e->info);
+	search->found = c != NULL && generation_matches(search->s, g, c) &&
+	    (has_inode || is_distinctive(search, c));
+	content_free(c);
+}
+
+/* Return whether a rotated version of the file holds the last generation of `p` that
+ * has a line. */
+static bool
+was_rotated(const struct source *s, const struct position *p,
+    struct content *live)
+{
+	const struct progress *g = &p->generations[p->n - 1];
+	struct rotation_search search = {.s = s,
+	    .live = live,
+	    .has_same_name = p->horizon.name == s->horizon.name};
+
+	while (g > p->generations && g->head.len == 0)
+		g--;
+	search.g = g;
+
+	for (size_t i = 0; i < s->watcher.ndirectories && g->head.len > 0;
+	     i++) {
+		struct directory *d = s->watcher.directories[i];
+
+		directory_find_related(d, path_name(s->path), try_rotated,
+		    &search);
+		if (s->target != NULL)
+			directory_find_related(d, path_name(s->target),
+			    try_rotated, &search);
+	}
+	return (search.found);
+}
+
+enum alias
+source_alias(struct source *s, const struct position *p)
+{
+	enum alias alias = ALIAS_NONE;
+	struct content *live = content_new(s->path, &s->live);
+
+	for (size_t i = 0; i < p->n && alias == ALIAS_NONE && live != NULL &&
+	     s->watcher.ndirectories > 0;
+	     i++)
+		alias = live_alias(s, p, &p->generations[i], live);
+	if (alias == ALIAS_NONE && live != NULL && was_rotated(s, p, live))
+		alias = ALIAS_SAME;
+	content_free(live);
+	return (alias);
+}
+
+static void
+try_newer(void *arg, const struct directory *d, const struct directory_entry *e)
+{
+	struct rotation_search *search = arg;
+
+	(void)d;
+	search->found |= e->info.size > 0 &&
+	    (search->g == NULL || e->info.mtime >= search->g->mtime) &&
+	    source_relation(search->s, e->name) >= RELATION_LIKELY;
+}
+
+bool
+source_may_continue(const struct source *s, const struct position *p)
+{
+	struct rotation_search search = {.s = s,
+	    .g = p != NULL ? &p->generations[p->n - 1] : NULL};
+
+	for (size_t i = 0; i < s->watcher.ndirectories &&
+	     (p == NULL || p->horizon.name == s->horizon.name);
+	     i++)
+		directory_find_related(s->watcher.directories[i],
+		    path_name(s->path), try_newer, &search);
+	return (search.found);
+}

@@ -1,0 +1,675 @@
+/* candidates.c - lists the files that may hold generations of a source. */
+#include "bk-add/ship/source/source_impl.h"
+
+#include "base/array.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+const char *
+path_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (slash != NULL ? slash + 1 : path);
+}
+
+static const char *
+target_name(const struct source *s)
+{
+	return (path_name(s->target != NULL ? s->target : s->path));
+}
+
+enum relation
+source_relation(const struct source *s, const char *name)
+{
+	enum relation link = names_relation(name, path_name(s->path));
+	enum relation target = names_relation(name, target_name(s));
+
+	return (link > target ? link : target);
+}
+
+uint64_t
+source_shape(const struct source *s, const char *name)
+{
+	const char *const bases[2] = {path_name(s->path), target_name(s)};
+
+	return (names_shape(name, bases));
+}
+
+bool
+source_names_version(const struct source *s, const char *name)
+{
+	return (source_relation(s, name) >= RELATION_LIKELY ||
+	    (s->horizon.shape != 0 &&
+		source_shape(s, name) == s->horizon.shape));
+}
+
+enum membership
+source_membership(const struct source *s, const char *name)
+{
+	return (s->group != NULL && s->positioned && !s->single ?
+		s->group->classify(s->group->arg, s->path, name) :
+		MEMBER_NOT);
+}
+
+bool
+is_same_file(const struct generation *g, const struct candidate *c)
+{
+	return (file_info_is(&c->file->info, g->p.inode, g->p.birth));
+}
+
+bool
+has_related_name(const struct candidate *c)
+{
+	return (c->relation != RELATION_NONE || c->shaped || c->trusted ||
+	    c->held || c->live);
+}
+
+bool
+has_likely_name(const struct source *s, const struct candidate *c)
+{
+	const char *name = path_name(c->file->path), *base = path_name(s->path);
+	int64_t birth = c->file->info.birth;
+
+	return (c->relation >= RELATION_LIKELY || c->shaped || c->trusted ||
+	    c->held || names_is_compressed(name, base) ||
+	    (c->relation == RELATION_POSSIBLE &&
+		!names_is_series(s->horizon.shape) &&
+		(birth == 0 || birth > s->horizon.created)));
+}
+
+bool
+is_copy_of_live(const struct scan *scan, const struct candidate *c)
+{
+	return (scan->live != NULL &&
+	    mark_is_prefix(c->file, content_size(c->file), scan->live->file));
+}
+
+bool
+is_duty(const struct source *s, const struct candidate *c)
+{
+	return (c->membership == MEMBER_MATCH &&
+	    source_names_version(s, path_name(c->file->path)));
+}
+
+bool
+seems_compressed(const struct candidate *c)
+{
+	const char *name = path_name(c->file->path);
+
+	return (name[names_plain_length(name)] != '\0' ||
+	    content_is_compressed(c->file));
+}
+
+bool
+belongs_to_other(const struct source *s, const struct candidate *c)
+{
+	size_t own = c->relation != RELATION_NONE ? strlen(target_name(s)) : 0;
+
+	for (size_t i = 0; i < s->watcher.ndirectories; i++) {
+		const struct directory *d = s->watcher.directories[i];
+
+		for (size_t j = 0; j < d->n; j++)
+			if (strlen(d->entries[j].name) > own &&
+			    names_relation(path_name(c->file->path),
+				d->entries[j].name) != RELATION_NONE)
+				return (true);
+	}
+	return (false);
+}
+
+/* The functions below keep the list of candidates. */
+
+void
+candidate_close(const struct candidate *c)
+{
+	if (c->given || !c->named)
+		return;
+	if (c->held)
+		content_close_if_scarce(c->file);
+	else
+		content_close(c->file);
+}
+
+/* Return the slot of a file, or the free slot for it. */
+static size_t *
+find_slot(const struct scan *scan, uint64_t inode, int64_t birth)
+{
+	size_t i = (size_t)(inode * 0x9e3779b97f4a7c15U >> 32) % scan->nslots;
+
+	while (scan->slots[i] != 0 &&
+	    !file_info_is(&scan->files[scan->slots[i] - 1].file->info, inode,
+		birth))
+		i = (i + 1) % scan->nslots;
+	return (&scan->slots[i]);
+}
+
+struct candidate *
+scan_find(const struct scan *scan, uint64_t inode, int64_t birth)
+{
+	size_t at = scan->n > 0 ? *find_slot(scan, inode, birth) : 0;
+
+	return (at > 0 ? &scan->files[at - 1] : NULL);
+}
+
+static void
+index_file(struct scan *scan, size_t i)
+{
+	const struct file_info *info = &scan->files[i].file->info;
+
+	*find_slot(scan, info->inode, info->birth) = i + 1;
+}
+
+static void
+index_files(struct scan *scan)
+{
+	memset(scan->slots, 0, scan->nslots * sizeof(*scan->slots));
+	for (size_t i = 0; i < scan->n; i++)
+		index_file(scan, i);
+}
+
+/* Append `c`, whose file the scan then owns. Return NULL if out of memory. */
+static struct candidate *
+append(struct scan *scan, struct candidate c)
+{
+	size_t *slots, nslots = 4 * scan->n + 8;
+
+	if (2 * scan->n >= scan->nslots &&
+	    (slots = reallocarray(scan->slots, nslots, sizeof(*slots))) !=
+		NULL) {
+		scan->slots = slots;
+		scan->nslots = nslots;
+		index_files(scan);
+	}
+	if (c.file == NULL || 2 * scan->n >= scan->nslots ||
+	    BK_ARRAY_GROW(scan->files, scan->n) == -1) {
+		content_free(c.file);
+		scan->failed = true;
+		return (NULL);
+	}
+	scan->files[scan->n] = c;
+	index_file(scan, scan->n);
+	return (&scan->files[scan->n++]);
+}
+
+/* Add the file at `path` unless it is listed. Return its entry, or NULL. */
+static struct candidate *
+add_file(struct scan *scan, const char *path)
+{
+	struct file_info info;
+	struct candidate *c;
+
+	if (fs_stat(path, FS_FILE, &info) == -1)
+		return (NULL);
+	if ((c = scan_find(scan, info.inode, info.birth)) != NULL)
+		return (c);
+	return (append(scan,
+	    (struct candidate){.file = content_new(path, &info),
+		.relation = source_relation(scan->s, path_name(path)),
+		.named = true}));
+}
+
+static struct candidate *
+add_entry(struct scan *scan, const struct directory *d, const char *name)
+{
+	char path[PATH_MAX + NAME_MAX + 1];
+	struct candidate *c;
+
+	(void)snprintf(path, sizeof(path), "%s/%s", d->path, name);
+	if ((c = add_file(scan, path)) != NULL && !c->live &&
+	    d == scan->s->watcher.directories[0])
+		c->membership = source_membership(scan->s, name);
+	return (c);
+}
+
+/* Pass the held files to the scan. */
+static void
+add_held(struct scan *scan)
+{
+	struct source *s = scan->s;
+
+	while (s->nheld > 0 && !scan->failed) {
+		struct content *file = s->held[--s->nheld];
+		struct candidate *c =
+		    scan_find(scan, file->info.inode, file->info.birth);
+
+		if (c != NULL) {
+			c->held = true;
+			content_take_descriptor(c->file, file);
+		}
+		if (c == NULL && content_stat(file) == 0)
+			(void)append(scan,
+			    (struct candidate){.file = file, .held = true});
+		else
+			content_free(file);
+	}
+}
+
+/* The functions below choose the files. */
+
+static void
+add_directory(struct scan *scan, const char *path)
+{
+	struct watcher *w = &scan->s->watcher;
+	struct directory *d = directory_acquire(scan->s->watch, path);
+
+	for (size_t i = 0; d != NULL && i < w->ndirectories; i++)
+		if (w->directories[i] == d) {
+			directory_release(scan->s->watch, d);
+			return;
+		}
+	if (d == NULL || BK_ARRAY_GROW(w->directories, w->ndirectories) == -1) {
+		if (d != NULL)
+			directory_release(scan->s->watch, d);
+		scan->failed = true;
+		return;
+	}
+	w->directories[w->ndirectories++] = d;
+	if (directory_list(scan->s->watch, d) == -1) {
+		source_cannot_read(scan->s, path);
+		d->quiet = true;
+		d->info.ctime--; /* The next scan tries again. */
+		scan->s->blocked = 0;
+	}
+}
+
+/* Add the directory of `path`. `resolved` is a path without symbolic links, or NULL. */
+static void
+add_parent(struct scan *scan, const char *path, const char *resolved)
+{
+	char copy[PATH_MAX], *real = NULL;
+	const char *parent;
+
+	(void)snprintf(copy, sizeof(copy), "%s", path);
+	parent = dirname(copy);
+	if (resolved == NULL || strcmp(path, resolved) != 0)
+		real = fs_resolve(parent);
+	add_directory(scan, real != NULL ? real : parent);
+	free(real);
+}
+
+/* Set `has_link` if `path`, which leads to the live file, is a second hard link to it
+ * rather than the source's own path or a symbolic link. */
+static void
+note_link(struct scan *scan, const char *path)
+{
+	const struct source *s = scan->s;
+	char *real = s->live.nlinks > 1 ? fs_resolve(path) : NULL;
+
+	scan->has_link |=
+	    real != NULL && s->target != NULL && strcmp(real, s->target) != 0;
+	free(real);
+}
+
+/* Add a directory or file that --rotated names. */
+static void
+add_rotated(void *arg, const char *path, int error)
+{
+	struct scan *scan = arg;
+	struct file_info info;
+	struct candidate *c;
+
+	if (error != 0)
+		return;
+	if (fs_stat(path, FS_DIRECTORY, &info) == 0) {
+		add_directory(scan, path);
+	} else if ((c = add_file(scan, path)) != NULL) {
+		c->trusted = true;
+		if (c->live)
+			note_link(scan, path);
+	}
+}
+
+static int
+oldest_first(const void *left, const void *right)
+{
+	const struct content *a = ((const struct candidate *)left)->file;
+	const struct content *b = ((const struct candidate *)right)->file;
+
+	if (a->info.mtime != b->info.mtime)
+		return (a->info.mtime < b->info.mtime ? -1 : 1);
+	if (a->info.birth != b->info.birth)
+		return (a->info.birth < b->info.birth ? -1 : 1);
+	return (strverscmp(a->path, b->path));
+}
+
+static void
+sort_files(struct scan *scan)
+{
+	if (scan->n == 0)
+		return;
+	qsort(scan->files, scan->n, sizeof(*scan->files), oldest_first);
+	index_files(scan);
+	for (size_t i = 0; i < scan->n; i++)
+		if (scan->files[i].live)
+			scan->live = &scan->files[i];
+}
+
+/* Return whether `name` has the shape `shape`. The first of a fixed set of files
+ * has no number, as in "app", "app.1" and "app.2". */
+static bool
+has_shape(const struct source *s, const char *name, uint64_t shape)
+{
+	char other[NAME_MAX + 3];
+	const char *dot = strrchr(name, '.');
+
+	if (source_shape(s, name) == shape)
+		return (true);
+	(void)snprintf(other, sizeof(other), "%.*s",
+	    dot != NULL ? (int)(dot - name) : 0, name);
+	if (names_counter(name, other) >= 0)
+		return (source_shape(s, other) == shape);
+	(void)snprintf(other, sizeof(other), "%s.1", name);
+	return (s->recycles && source_shape(s, other) == shape);
+}
+
+/* A search of the listings. */
+struct query {
+	struct scan *scan;
+	uint64_t shape;
+	const struct generation *g;
+};
+
+static void
+add_if_related(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct scan *scan = arg;
+
+	if (source_relation(scan->s, e->name) != RELATION_NONE)
+		(void)add_entry(scan, d, e->name);
+}
+
+static void
+add_if_same(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	const struct query *q = arg;
+
+	if (file_info_is(&e->info, q->g->p.inode, q->g->p.birth))
+		(void)add_entry(q->scan, d, e->name);
+}
+
+static void
+learn_from_link(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct scan *scan = arg;
+	struct source *s = scan->s;
+	char path[PATH_MAX + NAME_MAX + 1];
+
+	if (!file_info_is(&e->info, s->live.inode, s->live.birth))
+		return;
+	(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
+	note_link(scan, path);
+	if (s->horizon.shape == 0 && strcmp(e->name, target_name(s)) != 0 &&
+	    strcmp(e->name, path_name(s->path)) != 0)
+		(void)source_learn_shape(s, e->name);
+}
+
+/* Add the listed files that have a related name or the inode of a generation. */
+static void
+add_related(struct scan *scan, struct directory *d)
+{
+	const struct source *s = scan->s;
+
+	directory_find_related(d, path_name(s->path), add_if_related, scan);
+	if (strcmp(path_name(s->path), target_name(s)) != 0)
+		directory_find_related(d, target_name(s), add_if_related, scan);
+	/* rotatelogs makes the path a hard link to its newest file, whose own name then
+	 * shows how the others are named. */
+	if (s->live.nlinks > 1)
+		directory_find(d, KEY_INODE, s->live.inode, "", 0,
+		    learn_from_link, scan);
+	for (size_t i = 0; i < s->n; i++) {
+		struct query q = {.scan = scan, .g = s->generations[i]};
+
+		directory_find(d, KEY_INODE, q.g->p.inode, "", 0, add_if_same,
+		    &q);
+	}
+}
+
+static void
+add_if_shaped(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	const struct query *q = arg;
+	const struct source *s = q->scan->s;
+	struct candidate *c;
+
+	if ((has_shape(s, e->name, q->shape) ||
+		(q->g != NULL && q->g->named &&
+		    names_differ_in_numbers(e->name,
+			path_name(q->g->file->path), target_name(s)))) &&
+	    (c = add_entry(q->scan, d, e->name)) != NULL)
+		c->shaped = true;
+}
+
+/* Add the listed files that have the shape `shape`, or that are named like the file
+ * of `g`, which may be NULL. */
+static void
+add_shaped(struct scan *scan, uint64_t shape, const struct generation *g)
+{
+	const struct source *s = scan->s;
+	const char *link = path_name(s->path), *target = target_name(s);
+	struct query q = {scan, shape, g};
+
+	for (size_t i = 0; i < s->watcher.ndirectories && !s->single; i++) {
+		struct directory *d = s->watcher.directories[i];
+
+		directory_find(d, KEY_NONE, 0, link,
+		    s->recycles ? 0 : names_stem_length(link), add_if_shaped,
+		    &q);
+		if (strcmp(link, target) != 0)
+			directory_find(d, KEY_NONE, 0, target,
+			    names_stem_length(target), add_if_shaped, &q);
+		directory_find(d, KEY_SHAPE, shape, "", 0, add_if_shaped, &q);
+		directory_find(d, KEY_STEM_SHAPE, shape, "", 0, add_if_shaped,
+		    &q);
+	}
+}
+
+/* Return whether a file beside the source has its own log. The listing keeps the result,
+ * because every source needs it if many files are deleted at once. */
+static bool
+is_source(const struct source *s, struct directory_entry *e)
+{
+	if (!e->is_source)
+		e->is_source = source_membership(s, e->name) == MEMBER_SOURCE;
+	return (e->is_source);
+}
+
+void
+scan_add_young(struct scan *scan)
+{
+	const struct source *s = scan->s;
+
+	if (scan->widened || s->single)
+		return;
+	for (size_t i = 0; i < s->watcher.ndirectories; i++) {
+		const struct directory *d = s->watcher.directories[i];
+
+		for (struct directory_entry *e = d->entries;
+		     e != NULL && e < d->entries + d->n; e++)
+			if ((e->info.birth == 0 ||
+				e->info.birth > s->horizon.created) &&
+			    (i > 0 || !is_source(s, e)))
+				(void)add_entry(scan, d, e->name);
+	}
+	sort_files(scan);
+	scan->widened = true;
+}
+
+uint64_t
+source_learn_shape(struct source *s, const char *name)
+{
+	uint64_t shape = source_shape(s, name);
+
+	/* A rotator may use a temporary name before the final one. */
+	if (shape != s->horizon.shape &&
+	    (names_is_series(shape) || !names_is_series(s->horizon.shape))) {
+		s->modified |= source_relation(s, name) < RELATION_LIKELY &&
+		    (s->horizon.shape == 0 ||
+			names_is_series(shape) !=
+			    names_is_series(s->horizon.shape));
+		s->horizon.shape = shape;
+	}
+	return (shape);
+}
+
+void
+scan_add_shaped(struct scan *scan)
+{
+	const struct source *s = scan->s;
+	uint64_t added = 0;
+	bool has_usual = s->horizon.shape == 0;
+
+	for (size_t i = s->n; i-- > 0;) {
+		const struct generation *g = s->generations[i];
+
+		if (g->shape != 0 && g->shape != added)
+			add_shaped(scan, added = g->shape, g);
+		has_usual |= added == s->horizon.shape;
+	}
+	if (!has_usual)
+		add_shaped(scan, s->horizon.shape, NULL);
+	sort_files(scan);
+}
+
+static void
+open_live(struct scan *scan)
+{
+	struct source *s = scan->s;
+	struct candidate *c = add_file(scan, s->path);
+
+	s->live = c != NULL ? c->file->info : (struct file_info){0};
+	s->error = c == NULL || content_open(c->file) == -1 ? errno : 0;
+	if (s->error == ESTALE)
+		s->error = ENOENT;
+	if (s->error != 0 && s->error != ENOENT && s->positioned)
+		source_cannot_read(s, s->path);
+	if (c == NULL)
+		return;
+	c->live = true;
+	c->taken = s->error != 0;
+	/* The file is read as it is, unless it can be decompressed. */
+	if (c->file->encoding == ENCODING_UNSUPPORTED)
+		c->file->encoding = ENCODING_PLAIN;
+}
+
+/* Subscribe to the events about the file, and about all names that are related to
+ * it or hold a generation. */
+static void
+subscribe(struct scan *scan)
+{
+	struct source *s = scan->s;
+	const char *const bases[2] = {path_name(s->path), target_name(s)};
+	int failed = 0;
+
+	for (size_t i = 0; i < 2; i++) {
+		size_t len = strlen(bases[i]);
+
+		if (names_extension(bases[i], len) != 0)
+			len = names_stem_length(bases[i]);
+		failed |= watch_subscribe(s->watch, &s->watcher, bases[i],
+		    strcmp(bases[i], "current") == 0 ? 0 : len);
+	}
+	for (size_t i = 0; i < s->n; i++) {
+		const struct generation *g = s->generations[i];
+		const char *name = g->named && g->file != NULL ?
+		    path_name(g->file->path) :
+		    NULL;
+
+		if (name != NULL && !g->live &&
+		    source_relation(s, name) == RELATION_NONE)
+			failed |= watch_subscribe(s->watch, &s->watcher, name,
+			    strlen(name));
+	}
+	scan->failed |= failed != 0;
+}
+
+void
+scan_init(struct scan *scan, struct source *s)
+{
+	struct watcher old = s->watcher;
+	char *target = fs_resolve(s->path);
+
+	*scan = (struct scan){.s = s};
+	if (target != NULL) {
+		/* The events were counted for another name. */
+		s->arrivals.incomplete |=
+		    strcmp(path_name(target), target_name(s)) != 0;
+		free(s->target);
+		s->target = target;
+	}
+	s->blocked = BK_FOREVER;
+	s->watcher.directories = NULL;
+	s->watcher.ndirectories = 0;
+	open_live(scan);
+	add_parent(scan, s->path, target);
+	if (s->target != NULL)
+		add_parent(scan, s->target, target);
+	if (s->rotated != NULL && !s->single)
+		fs_glob(s->rotated, add_rotated, scan);
+	/* A link may have pointed to another directory before. */
+	for (size_t i = 0; i < s->n; i++)
+		if (s->generations[i]->named)
+			(void)add_file(scan, s->generations[i]->file->path);
+	for (size_t i = 0; i < s->watcher.ndirectories && !s->single; i++)
+		add_related(scan, s->watcher.directories[i]);
+	if (s->horizon.shape != 0)
+		add_shaped(scan, s->horizon.shape, NULL);
+	add_held(scan);
+	sort_files(scan);
+	watch_unsubscribe(s->watch, &s->watcher);
+	subscribe(scan);
+	while (old.ndirectories > 0)
+		directory_release(s->watch,
+		    old.directories[--old.ndirectories]);
+	free(old.directories);
+}
+
+bool
+source_has_same_file(const struct source *s)
+{
+	struct file_info live = {0};
+
+	(void)fs_stat(s->path, FS_FILE, &live);
+	return (file_info_is(&live, s->live.inode, s->live.birth));
+}
+
+bool
+scan_is_current(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+
+	for (size_t i = 0; i < s->watcher.ndirectories && s->blocked != 0; i++)
+		if (!directory_is_current(s->watcher.directories[i]))
+			return (false);
+	return (source_has_same_file(s));
+}
+
+void
+scan_fini(struct scan *scan)
+{
+	struct source *s = scan->s;
+
+	subscribe(scan);
+	s->settled &= !scan->failed;
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (!c->given && !c->taken && (c->held || c->live) &&
+		    !s->settled && content_open(c->file) == 0 &&
+		    BK_ARRAY_GROW(s->held, s->nheld) == 0) {
+			s->held[s->nheld++] = c->file;
+			if (c->named)
+				content_close_if_scarce(c->file);
+		} else if (!c->given) {
+			content_free(c->file);
+		}
+	free(scan->files);
+	free(scan->slots);
+}

@@ -1,0 +1,276 @@
+/*
+ * missing.c - decides about the generations that no file matches.
+ *
+ * Such a generation may have been shortened or edited, so likely files are compared
+ * with the stored lines. Only if that fails is the generation reported as lost.
+ */
+#include "bk-add/ship/source/source_impl.h"
+
+#include "base/array.h"
+#include "base/log/log.h"
+#include "base/os/clock.h"
+#include "bk-add/writer/loss/loss.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* Before a generation counts as lost, the directories must be unchanged for
+ * DIRECTORY_QUIET, and new compressed files for COMPRESSED_QUIET. */
+#define DIRECTORY_QUIET (250 * BK_MS)
+#define COMPRESSED_QUIET BK_SECOND
+/* The number of rotated files that are compared with the log. */
+#define SUSPECTS_MAX 2
+
+static bool
+is_rotator_active(struct scan *scan)
+{
+	const struct watcher *w = &scan->s->watcher;
+	int64_t now = bk_wall_ms() * BK_MS;
+
+	for (size_t i = 0; i < w->ndirectories; i++)
+		if (llabs(now - w->directories[i]->info.ctime) <
+		    DIRECTORY_QUIET)
+			return (true);
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (!c->taken && content_is_compressed(c->file) &&
+		    llabs(now - c->file->info.ctime) < COMPRESSED_QUIET)
+			return (true);
+	return (false);
+}
+
+/* Return whether `c` is a rotated file without a generation that starts as `p` does. */
+static bool
+has_first_line(const struct scan *scan, const struct progress *p,
+    const struct candidate *c)
+{
+	return (!c->taken && !c->live &&
+	    mark_matches(&p->head, c->file, source_key(scan->s, p)));
+}
+
+/* Return whether `c` is the file of `g`, or seems to have replaced it when the live file
+ * was compressed. */
+static bool
+is_own_file(const struct scan *scan, const struct generation *g,
+    const struct candidate *c)
+{
+	return (is_same_file(g, c) ||
+	    (!g->p.rotated && c->file->info.mtime >= g->p.mtime - COPY_SLACK &&
+		names_is_compressed(path_name(c->file->path),
+		    path_name(scan->s->path)) &&
+		!is_copy_of_live(scan, c)));
+}
+
+/* Return the next file to compare with the stored lines of `g`, or NULL. Its own file
+ * comes first. */
+static struct candidate *
+next_suspect(struct scan *scan, const struct generation *g)
+{
+	const struct progress *p = &g->p;
+	struct candidate *c;
+	size_t n = 0;
+
+	if (p->head.len == 0 || p->offset <= progress_start(p))
+		return (NULL);
+	for (c = scan->files; c < scan->files + scan->n; c++)
+		if (is_own_file(scan, g, c) && has_first_line(scan, p, c) &&
+		    n++ == g->suspects)
+			return (c);
+	for (c = scan->files;
+	     c < scan->files + scan->n && n < SUSPECTS_MAX && !p->rotated; c++)
+		if (!is_own_file(scan, g, c) && has_likely_name(scan->s, c) &&
+		    c->file->info.mtime >= p->mtime - COPY_SLACK &&
+		    has_first_line(scan, p, c) && !is_copy_of_live(scan, c) &&
+		    n++ == g->suspects)
+			return (c);
+	c = scan->live;
+	return (n == g->suspects && !p->rotated && c != NULL && !c->taken &&
+		    c->file->info.size > 0 ?
+		c :
+		NULL);
+}
+
+/* Return the length of the header that the rotated file `c` shares with the next
+ * one, or 0. Skip files that never differ from `c`, because they may be copies. */
+static int64_t
+shared_header(const struct scan *scan, const struct candidate *c)
+{
+	int64_t end = -1;
+
+	for (const struct candidate *next = c + 1;
+	     next < scan->files + scan->n && end == -1; next++) {
+		if (next->taken || next->live ||
+		    !has_likely_name(scan->s, next))
+			continue;
+		if (content_open(next->file) == 0 &&
+		    next->file->encoding != ENCODING_UNSUPPORTED)
+			end = mark_first_difference(c->file, next->file);
+		candidate_close(next);
+	}
+	return (MAX(end, 0));
+}
+
+/* Return whether lines may have passed through a file that was empty when it
+ * was last seen, and of which there is no trace. */
+static bool
+vanished_empty(const struct scan *scan, const struct progress *p)
+{
+	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
+		if (!c->live && has_related_name(c) &&
+		    (c->file->info.size > 0 || scan->live != NULL) &&
+		    c->file->info.mtime >= p->mtime - COPY_SLACK)
+			return (false);
+	return (p->birth != 0);
+}
+
+static void
+report_lost(struct scan *scan, const struct generation *g)
+{
+	const struct progress *p = &g->p;
+	struct source *s = scan->s;
+
+	if (p->rotated ? progress_left(p) <= 0 :
+			 p->head.len == 0 && !vanished_empty(scan, p))
+		return;
+	if (dormancy_explains_loss(scan, g)) {
+		s->retired = s->modified = true;
+		bk_log(BK_LOG_INFO,
+		    "%s: the dormant file was reused or removed", s->path);
+		return;
+	}
+	if (!source_note_loss(s))
+		return;
+	loss_warn(
+	    "%s: lines may be missing from the log or repeated: cannot resume "
+	    "at byte %" PRId64 " of the input file, which was edited, "
+	    "truncated, deleted or moved (see --rotated); storing its newer "
+	    "versions from the beginning",
+	    s->path, p->offset + (p->before_delim ? p->delim_len : 0));
+}
+
+/* Return a mark of the bytes before `end`. The mark is empty if `c` is compressed or
+ * ends earlier. */
+static struct mark
+mark_before(struct content *c, int64_t start, int64_t end,
+    const struct bk_encrypt_key *key)
+{
+	struct sample s;
+
+	return (!content_is_compressed(c) && sample_read(&s, c, start, end) ?
+		mark_of(&s, key) :
+		(struct mark){0});
+}
+
+bool
+scan_end_search(struct scan *scan, struct generation *g)
+{
+	struct source *s = scan->s;
+	struct candidate *c;
+
+	if (g->busy ||
+	    (scan->may_retry && (!g->p.rotated || progress_left(&g->p) > 0) &&
+		g->file == NULL && g->p.head.len > 0 &&
+		is_rotator_active(scan)))
+		return (false);
+	c = next_suspect(scan, g);
+	/* The search may have missed a file that was renamed meanwhile, so scan again. */
+	if (scan->may_retry && !scan_is_current(scan))
+		return (false);
+	if (c != NULL) {
+		s->suspect_end = (struct mark){0};
+		if (scan->may_retry && !content_is_compressed(c->file)) {
+			s->suspect_end =
+			    mark_before(c->file, 0, c->file->info.size, NULL);
+			/* The file has been truncated since it was listed. */
+			if (s->suspect_end.len == 0)
+				return (false);
+		}
+		if (!c->live && !is_same_file(g, c))
+			g->header = MAX(g->header, shared_header(scan, c));
+		c->given = true;
+		s->suspect = c->file;
+		s->suspect_is_live = c->live;
+		s->wanted = g;
+		return (false);
+	}
+	if (g->file == NULL) {
+		report_lost(scan, g);
+		/* A file that was empty, or had only the header, may have been filled and
+		 * compressed. */
+		s->horizon.pending |= g->p.inode != 0 &&
+		    (g->p.head.len == 0 ||
+			(g->p.seen.len > 0 && g->p.seen.end <= g->p.head.end &&
+			    generation_has_header(s, g)));
+		g->p.seen = (struct mark){.end = g->p.offset};
+		g->started = true;
+	}
+	g->lost = false;
+	g->p.rotated = true;
+	return (true);
+}
+
+/* Dispose of a compared file. A deleted one may hold another generation, and cannot be
+ * found again. */
+static void
+release_suspect(struct source *s, struct content *c)
+{
+	if (s->nheld > 0)
+		(void)content_stat(c);
+	if (c->info.nlinks == 0 && BK_ARRAY_GROW(s->held, s->nheld) == 0)
+		s->held[s->nheld++] = c;
+	else
+		content_free(c);
+}
+
+void
+source_realigned(struct source *s, const struct alignment *a)
+{
+	struct generation *g = s->wanted;
+	struct content *c = s->suspect;
+	const struct bk_encrypt_key *key;
+	struct mark head, last = {0};
+
+	assert(g != NULL && c != NULL);
+	s->suspect = NULL;
+	s->rescan = true;
+	key = source_key(s, &g->p);
+	head = mark_matches(&g->p.head, c, key) ? g->p.head : (struct mark){0};
+	if (head.len > 0 && a->result >= ALIGN_FOUND)
+		last = mark_before(c, progress_start(&g->p), a->offset, key);
+	/* The result and the marks are void if the file was truncated in the meantime. */
+	if (!mark_matches(&s->suspect_end, c, NULL)) {
+		release_suspect(s, c);
+		return;
+	}
+	if (a->result < ALIGN_FOUND) {
+		if (a->result == ALIGN_SIMILAR && g->file != NULL)
+			bk_log(BK_LOG_WARNING,
+			    "%s: lines may be repeated in the log: the file was "
+			    "edited; storing it again from the beginning",
+			    s->path);
+		g->suspects++;
+		g->header = MAX(g->header, a->offset);
+		release_suspect(s, c);
+		return;
+	}
+	if (a->result == ALIGN_FOUND)
+		bk_log(BK_LOG_WARNING,
+		    "%s: the file was shortened or edited; continuing at byte "
+		    "%" PRId64 ", after the lines that the log already has",
+		    c->path, a->offset);
+	if (a->is_doubtful && source_note_loss(s))
+		loss_warn(
+		    "%s: lines may be missing from the log: %s may instead be a newer "
+		    "version with the same header",
+		    s->path, c->path);
+	s->modified = true;
+	g->p.offset = a->offset;
+	g->p.before_delim = false;
+	g->p.mtime = 0;
+	g->p.head = head;
+	g->p.last = last;
+	g->named = true;
+	g->live = s->suspect_is_live;
+	generation_attach(s, g, c);
+}

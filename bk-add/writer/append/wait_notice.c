@@ -1,0 +1,117 @@
+/* wait_notice.c - writes and removes the record that waiter.h describes. */
+#include "bk-add/writer/append/wait_notice.h"
+
+#include "client/name/named_log.h"
+#include "meta/chain/waiter.h"
+#include "meta/ledger/tree.h"
+
+#include <bsd/string.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+/* The lock of a writer whose machine has crashed lasts until its ZooKeeper
+ * session expires, which takes 10 s and up to one tick of the server. */
+#define HANDOVER_MAX (12 * BK_SECOND)
+
+static int
+put(struct bk_buf *out, const char *text)
+{
+	return (bk_buf_put(out, text, strlen(text) + 1));
+}
+
+/* Append this process's arguments, with the host and the file added to the log
+ * name. Append nothing if the name has both already. */
+static int
+put_arguments(struct bk_buf *out, const struct options *o)
+{
+	const char *host = strstr(o->name_format, "%h") == NULL ? ".%h" : "";
+	const char *file = strstr(o->name_format, "%f") == NULL ? ".%f" : "";
+	int failed = 0;
+
+	if (*host == '\0' && *file == '\0')
+		return (0);
+	for (char **word = o->argv + 1; *word != NULL; word++)
+		failed |= *word != o->name_format ?
+		    put(out, *word) :
+		    bk_buf_printf(out, "%s%s%s%c", *word, host, file, '\0');
+	return (failed);
+}
+
+static void
+node_path(const struct wait_notice *n, const struct bk_runtime *s,
+    char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(&s->tree, path, BK_WAITERS "/%" PRId64 "-%" PRIx64,
+	    n->chain_id, n->session);
+}
+
+/* A standby writer without input, or a run that reads files, holds up no sender. A
+ * pipeline queues on purpose, so only a socket or a named pipe counts. */
+static bool
+blocks_sender(const struct options *o)
+{
+	struct statfs fs;
+	int unread;
+
+	return (o->listen != NULL ||
+	    (!o->journal && o->resume == NULL &&
+		bk_input_has_pipe(&o->feed.input) &&
+		fstatfs(STDIN_FILENO, &fs) == 0 && fs.f_type != PIPEFS_MAGIC &&
+		ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 && unread > 0));
+}
+
+void
+wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
+    const struct options *o, const struct bk_lock_probe *probe)
+{
+	const char *unit = getenv("BK_ADD_INSTANCE");
+	char self[128], directory[PATH_MAX], path[BK_PATH_MAX + 1];
+	struct bk_buf record = {0};
+
+	if (n->since == 0 || strcmp(n->owner, probe->owner) != 0) {
+		wait_notice_clear(n, s);
+		(void)strlcpy(n->owner, probe->owner, sizeof(n->owner));
+		n->since = bk_clock_now();
+	}
+	if (bk_clock_now() - n->since < HANDOVER_MAX ||
+	    (!o->follow && !blocks_sender(o)))
+		return;
+	/* Every call creates the node, because an earlier request may have
+	 * failed or its session may have expired. */
+	n->chain_id = probe->chain_id;
+	n->session = bk_meta_session(s->meta);
+	bk_tree_path(&s->tree, path, BK_WAITERS);
+	bk_meta_create(s->meta, path, (struct bk_bytes){0}, BK_NODE_PERSISTENT,
+	    bk_meta_ignore, NULL);
+	node_path(n, s, path);
+	bk_lock_owner_self(0, self);
+	if (getcwd(directory, sizeof(directory)) == NULL)
+		(void)strlcpy(directory, "/", sizeof(directory));
+	if (put(&record, o->target) == 0 && put(&record, self) == 0 &&
+	    put(&record, n->owner) == 0 &&
+	    (!o->follow ||
+		(put(&record, unit != NULL ? unit : "") == 0 &&
+		    put(&record, directory) == 0 &&
+		    put_arguments(&record, o) == 0)))
+		bk_meta_create(s->meta, path, bk_buf_content(&record),
+		    BK_NODE_EPHEMERAL, bk_meta_ignore, NULL);
+	bk_buf_fini(&record);
+}
+
+void
+wait_notice_clear(struct wait_notice *n, struct bk_runtime *s)
+{
+	char path[BK_PATH_MAX + 1];
+
+	if (n->session != 0) {
+		node_path(n, s, path);
+		bk_meta_remove(s->meta, path, BK_ANY_VERSION, bk_meta_ignore,
+		    NULL);
+	}
+	*n = (struct wait_notice){0};
+}
