@@ -47,6 +47,7 @@ follow_recall_records(struct follow *f)
 		    recall_generation(f->reader, g) ? 0 : files_left - 1;
 		if (g == f->reader->g)
 			continue;
+		bk_line_dater_suspend_records(&f->dater);
 		content_drop_decoder(g->file);
 		generation_rest(g);
 	}

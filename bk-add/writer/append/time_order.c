@@ -26,7 +26,7 @@ warn_moved(struct time_order *t, const char *why)
 static void
 warn_untimed(struct time_order *t)
 {
-	if (!t->warned_untimed)
+	if (!t->warned_untimed && !t->o->feed.input.framing.is_implied)
 		bk_log(BK_LOG_WARNING,
 		    "%s: no time found in the lines; they get %s; check --line-time=FORMAT with -n",
 		    t->o->target,

@@ -16,6 +16,16 @@ bk_line_dater_begin_file(struct bk_line_dater *d)
 	d->had_times = d->previous_ms != 0;
 	d->previous_ms = d->waited = 0;
 	d->begins_file = true;
+	bk_line_dater_suspend_records(d);
+}
+
+void
+bk_line_dater_suspend_records(struct bk_line_dater *d)
+{
+	if (!d->finder.is_implied)
+		return;
+	d->had_records |= d->has_records;
+	d->has_records = false;
 }
 
 void

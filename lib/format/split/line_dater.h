@@ -15,15 +15,19 @@ struct bk_line_dater {
 	int64_t previous_ms;
 	/* How long the reader has waited for input since the last line with a time. */
 	int64_t waited;
-	bool begins_file;   /* True until the first entry of a file is dated. */
-	bool had_times;     /* True if the previous file had times. */
-	bool has_records;   /* True once a line has started a record. */
-	bool has_envelopes; /* True once --container has found an envelope. */
+	bool begins_file; /* True until the first entry of a file is dated. */
+	bool had_times;   /* True if the previous file had times. */
+	bool has_records; /* True once a line has started a record. */
+	bool had_records; /* True if only an earlier file has shown records. */
+	bool has_envelopes;   /* True once --container has found an envelope. */
 	bool has_long_record; /* True after the warning about such a record. */
 };
 
 /* Prepare for the lines of another file. */
 void bk_line_dater_begin_file(struct bk_line_dater *d);
+/* Note that the records so far were in another file. Unless the user has asked for records,
+ * they count again only when the current file shows a time. */
+void bk_line_dater_suspend_records(struct bk_line_dater *d);
 /* Note that the backlog has been read, however short the wait has been. */
 void bk_line_dater_set_live(struct bk_line_dater *d);
 /* Return the time for the next entry, whose line has the time `line_ms`, or 0. */

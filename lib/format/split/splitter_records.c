@@ -66,9 +66,11 @@ warn_long_record(struct bk_splitter *c)
 		return;
 	*once = true;
 	bk_log(BK_LOG_WARNING,
-	    "%s: joined %u lines into one record; if they are unrelated, omit --multiline, "
-	    "or give it an expression for first lines, as in --multiline='^\\S'",
-	    input_name(c), (unsigned)l->record.lines);
+	    "%s: joined %u lines into one record; if they are unrelated, %s "
+	    "an expression for first lines, as in --multiline='^\\S'",
+	    input_name(c), (unsigned)l->record.lines,
+	    c->spec.is_implied ? "give --plain, or" :
+				 "omit --multiline, or give it");
 }
 
 void
@@ -84,7 +86,7 @@ bk_splitter_suggest_container(struct bk_splitter *c)
 	has_warned = true;
 	bk_log(BK_LOG_WARNING,
 	    "%s: a container runtime has wrapped these lines; add --container, so that "
-	    "--multiline examines the text inside them",
+	    "the stack traces inside them stay whole",
 	    input_name(c));
 }
 

@@ -9,7 +9,8 @@
 static void
 collect_votes(struct bk_splitter *c)
 {
-	struct bk_time_finder *f = &c->log->dater->finder;
+	struct bk_line_dater *d = c->log->dater;
+	struct bk_time_finder *f = &d->finder;
 	size_t len = bk_buf_len(&c->buf), at = len - MIN(len, c->log->unvoted);
 	struct bk_bytes line;
 
@@ -21,6 +22,10 @@ collect_votes(struct bk_splitter *c)
 	}
 	bk_time_finder_choose(f);
 	c->log->unvoted = len - MIN(len, at);
+	/* A vote can show the first time of a file, or reject the only candidate. */
+	if (f->is_implied)
+		d->has_records = f->place.syntax != BK_SYNTAX_NONE &&
+		    (d->has_records || (d->had_records && f->is_elected));
 }
 
 /* This saves searching a long incomplete line again after each read. */
@@ -159,6 +164,7 @@ bk_splitter_use_dater(struct bk_splitter *c, struct bk_line_dater *d)
 		return;
 	c->log->dater = d;
 	d->finder.format = c->spec.time_format;
+	d->finder.is_implied = c->spec.is_implied;
 	d->finder.context.is_quiet = !c->spec.line_time;
 	d->finder.context.input_name = c->spec.input_name;
 }

@@ -438,8 +438,9 @@ has_enough_votes(const struct bk_time_finder *f,
 					VOTES_TO_REPLACE :
 					1));
 	return ((f->format != NULL || c->votes * SHARE >= f->voters) &&
-	    (f->place.syntax == BK_SYNTAX_NONE ||
-		c->votes >= VOTES_TO_REPLACE));
+	    (f->place.syntax == BK_SYNTAX_NONE ?
+		    c->votes > 1 || !f->is_implied :
+		    c->votes >= VOTES_TO_REPLACE));
 }
 
 void

@@ -25,6 +25,7 @@ struct bk_time_place {
 struct bk_time_finder {
 	const char *format; /* The user's format, or NULL. */
 	struct bk_time_place place;
+	bool is_implied; /* Nobody has said that the input has times. */
 	bool is_elected; /* True if the current vote has chosen the place. */
 	bool is_settled; /* True once no more votes are needed. */
 	unsigned voters;
