@@ -27,7 +27,7 @@ static struct {
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
-	bool ignore_case;
+	bool ignore_case, journal;
 	struct bk_opt_list match, find, grep, omit;
 	int64_t count, context;
 } given = {.count = -1};
@@ -68,6 +68,9 @@ static struct bk_opt table[] = {
 	.help = "print FORMAT for each entry: %l:%e %T{iso} %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
 	.help = "print one JSON object per entry"},
+    {0, "journal", BK_OPT_FLAG, BK_OPT_BRIEF, &given.journal,
+	.help = "print a stored systemd journal as journalctl does",
+	.added = 6},
     {'0', "null", BK_OPT_FLAG, BK_OPT_BRIEF, &given.print.framing.null,
 	.help = "end entries with NUL instead of newline"},
     {'d', "delimiter", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.print.framing.delim,
@@ -225,6 +228,22 @@ may_colour(void)
 }
 
 static void
+parse_output(struct options *o)
+{
+	const struct bk_printer_opts *p = &given.print;
+	bool has_other_format = p->json || p->format != NULL || given.raw ||
+	    p->framing.null || p->framing.delim != NULL || p->framing.framed;
+
+	o->journal = given.journal;
+	if (o->journal && has_other_format)
+		bk_usage(
+		    "--journal sets the output format, so it cannot be used with -0, -d, -r, --raw, -J or -o");
+	if (given.raw)
+		given.print.framing.raw = "";
+	bk_printer_configure(p, TOKENS, &o->printer);
+}
+
+static void
 check_text(const char *text)
 {
 	if (*text == '\0')
@@ -245,7 +264,7 @@ parse_search(struct options *o)
 		for (size_t i = 0; i < given.find.n; i++)
 			check_text(given.find.values[i]);
 		o->matcher = matcher_new(given.find, given.grep, given.omit,
-		    given.ignore_case);
+		    given.ignore_case, given.journal);
 		if (o->matcher == NULL)
 			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
 		o->colours = may_colour();
@@ -387,9 +406,7 @@ options_parse(struct options *o, int argc, char **argv)
 	o->nsources = argc - first;
 	for (int i = 0; i < o->nsources; i++)
 		(void)options_parse_source(o->sources[i], &ledger_id);
-	if (given.raw)
-		given.print.framing.raw = "";
-	bk_printer_configure(&given.print, TOKENS, &o->printer);
+	parse_output(o);
 	parse_range(o);
 	parse_window(o);
 	parse_search(o);
@@ -414,7 +431,7 @@ options_parse(struct options *o, int argc, char **argv)
 		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
 					"grep", "omit", "bookie", "format",
 					"json", "null", "delimiter", "framed",
-					"raw", NULL},
+					"raw", "journal", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

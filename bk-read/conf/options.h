@@ -8,6 +8,7 @@
 
 struct options {
 	struct bk_printer printer; /* How to format each entry. */
+	bool journal; /* Print journal entries as journalctl does. */
 	bool follow, follow_name, verify, recover, unconfirmed, wait, merge;
 	const char *bookie; /* Read only from this bookie, unless NULL. */
 	const char *cursor; /* Path of the cursor file, or NULL. */

@@ -1,6 +1,7 @@
 /* matcher.c - tests payloads for whole words and regular expressions. */
 #include "bk-read/match/matcher.h"
 
+#include "bk-read/journal/short.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/words.h"
 #include "format/format.h"
@@ -13,6 +14,7 @@
  * too few entries. */
 #define REQUIRED_MIN 2
 #define REQUIRED_MAX 64
+#define NO_MEMORY "out of memory"
 
 struct matcher {
 	struct bk_bytes *texts;
@@ -20,7 +22,8 @@ struct matcher {
 	 * A text has NULL if words_find() suffices. */
 	struct bk_regex **expressions;
 	size_t ntexts, first_omit, nexpressions;
-	bool ignore_case;
+	bool ignore_case, journal;
+	struct short_format short_format;
 	/* The longest text that is known to occur in every matching payload. */
 	uint8_t required[REQUIRED_MAX];
 	size_t required_len;
@@ -36,6 +39,7 @@ matcher_free(struct matcher *m)
 		bk_regex_free(m->expressions[i]);
 	free(m->expressions);
 	free(m->texts);
+	short_fini(&m->short_format);
 	free(m);
 }
 
@@ -48,6 +52,7 @@ allocate(const struct matcher *model)
 	if (m == NULL)
 		return (NULL);
 	*m = *model;
+	m->short_format = (struct short_format){0};
 	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
 	m->expressions = calloc(m->nexpressions + 1, sizeof(struct bk_regex *));
 	if (m->texts == NULL || m->expressions == NULL) {
@@ -60,7 +65,8 @@ allocate(const struct matcher *model)
 static void
 require(struct matcher *m, const void *text, size_t len)
 {
-	if (len < REQUIRED_MIN || len <= m->required_len)
+	/* The short format has text that is not in the payload. */
+	if (m->journal || len < REQUIRED_MIN || len <= m->required_len)
 		return;
 	m->required_len = MIN(len, REQUIRED_MAX);
 	memcpy(m->required, text, m->required_len);
@@ -118,13 +124,14 @@ set_expression(struct matcher *m, size_t i, const char *pattern)
 
 struct matcher *
 matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
-    struct bk_opt_list omit, bool ignore_case)
+    struct bk_opt_list omit, bool ignore_case, bool journal)
 {
 	struct matcher *m = allocate(&(struct matcher){.ntexts = find.n,
 	    .first_omit = find.n + grep.n,
 	    .nexpressions = find.n + grep.n + omit.n,
 	    .ignore_case = ignore_case,
-	    .failure = "out of memory"});
+	    .journal = journal,
+	    .failure = NO_MEMORY});
 
 	if (m == NULL)
 		return (NULL);
@@ -162,6 +169,29 @@ search(struct matcher *m, size_t i, struct bk_bytes payload, size_t from,
 	return (1);
 }
 
+/* Sets *printed to the text that is printed for a payload. */
+static inline enum short_result
+convert(struct matcher *m, struct bk_bytes payload, struct bk_bytes *printed)
+{
+	*printed = payload;
+	return (m->journal ? short_convert(&m->short_format, payload, printed) :
+			     SHORT_FOREIGN);
+}
+
+/* Like search(), in both the stored and the printed form of an entry. */
+static inline int
+search_entry(struct matcher *m, size_t i, struct bk_bytes payload,
+    struct bk_bytes printed)
+{
+	struct bk_bytes match;
+	int found = search(m, i, printed, 0, &match), stored;
+
+	if (found == 1 || printed.data == payload.data)
+		return (found);
+	stored = search(m, i, payload, 0, &match);
+	return (stored != 0 ? stored : found);
+}
+
 static size_t
 skip(void *state, struct bk_bytes text)
 {
@@ -179,10 +209,17 @@ test(void *state, struct bk_bytes payload)
 {
 	struct matcher *m = state;
 	enum bk_match result = BK_MATCH;
-	struct bk_bytes match;
+	struct bk_bytes printed;
+	enum short_result form = convert(m, payload, &printed);
 
+	if (form == SHORT_HIDDEN)
+		return (BK_NO_MATCH);
+	if (form == SHORT_NO_MEMORY) {
+		m->failure = NO_MEMORY;
+		return (BK_MATCH_FAILED);
+	}
 	for (size_t i = 0; i < m->nexpressions; i++) {
-		int found = search(m, i, payload, 0, &match);
+		int found = search_entry(m, i, payload, printed);
 
 		if (found == (i < m->first_omit ? 0 : 1) ||
 		    (found < 0 && m->required_len > 0 &&
@@ -227,10 +264,11 @@ const struct bk_sieve_ops matcher_ops = {copy_state, free_state, skip, test};
 bool
 matcher_omits(struct matcher *m, struct bk_bytes payload)
 {
-	struct bk_bytes match;
+	struct bk_bytes printed;
 
+	(void)convert(m, payload, &printed);
 	for (size_t i = m->first_omit; i < m->nexpressions; i++)
-		if (search(m, i, payload, 0, &match) == 1)
+		if (search_entry(m, i, payload, printed) == 1)
 			return (true);
 	return (false);
 }

@@ -12,9 +12,11 @@ struct matcher;
 extern const struct bk_sieve_ops matcher_ops;
 
 /* Exits with a usage error if an expression is invalid. Returns NULL when out
- * of memory. The strings are not copied, and no text may be empty. */
+ * of memory. The strings are not copied, and no text may be empty. With `journal`,
+ * a text or expression may match either the payload or its short format, and a journal
+ * entry without a message never matches. */
 struct matcher *matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
-    struct bk_opt_list omit, bool ignore_case);
+    struct bk_opt_list omit, bool ignore_case, bool journal);
 void matcher_free(struct matcher *m); /* Accepts NULL. */
 /* Returns the texts of --find, and their number in *n. */
 const struct bk_bytes *matcher_texts(const struct matcher *m, size_t *n);

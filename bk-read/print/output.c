@@ -2,6 +2,7 @@
 #include "bk-read/print/output.h"
 
 #include "base/os/clock.h"
+#include "bk-read/journal/short.h"
 #include "bk-read/print/highlight.h"
 #include "format/json.h"
 #include "tool/async_stdout.h"
@@ -37,10 +38,12 @@ struct output {
 	bool names;     /* JSON objects include the name of the log. */
 	struct matcher *colours; /* Finds what to show in colour, or is NULL. */
 	struct bk_buf coloured;
+	bool journal; /* Journal entries are printed in the short format. */
+	struct short_format short_format;
 	bool in_line; /* The output does not end with a newline. */
 	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
-	struct bk_bytes text; /* Its payload, with any colours. */
+	struct bk_bytes text; /* What is printed for its payload. */
 	int64_t ledger_id, lac;
 	const char *name;
 };
@@ -134,7 +137,8 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->failed = failed;
 	out->arg = arg;
 	out->colours = o->colours ? o->matcher : NULL;
-	out->lines = !o->colours && !o->printer.json &&
+	out->journal = o->journal;
+	out->lines = !o->colours && !o->journal && !o->printer.json &&
 	    o->printer.format == NULL &&
 	    o->printer.framing.how == BK_FRAME_DELIM &&
 	    o->printer.framing.delim_len == 1 && !o->printer.framing.escapes;
@@ -170,6 +174,7 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 {
 	struct bk_buf *b = out->buf;
 	size_t before = bk_buf_len(b), len = e->payload.len;
+	enum short_result form = SHORT_FOREIGN;
 
 	/* Fast path: copy the line directly into the buffer. The buffer must
 	 * already hold data, which means that a write is scheduled. The line
@@ -189,10 +194,16 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	out->name = name;
 	out->lac = lac;
 	out->text = e->payload;
+	if (out->journal)
+		form =
+		    short_convert(&out->short_format, e->payload, &out->text);
+	if (form == SHORT_HIDDEN)
+		return (!output_full(out));
 	if (out->colours != NULL && len > 0 &&
-	    highlight(out->colours, e->payload, &out->coloured))
+	    highlight(out->colours, out->text, &out->coloured))
 		out->text = bk_buf_content(&out->coloured);
-	if (bk_printer_put(&out->printer, out, out->text, b) == -1) {
+	if (form == SHORT_NO_MEMORY ||
+	    bk_printer_put(&out->printer, out, out->text, b) == -1) {
 		b->end = b->start + before;
 		out->error = ENOMEM;
 		out->failed(out->arg);
@@ -307,6 +318,7 @@ output_close(struct output *out)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);
 	bk_buf_fini(&out->coloured);
+	short_fini(&out->short_format);
 	bk_printer_fini(&out->printer);
 	free(out);
 	return (error);

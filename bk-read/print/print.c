@@ -48,12 +48,15 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
     int64_t ledger_id, int64_t lac)
 {
 	struct run *run = l->printer->run;
-	bool has_capacity;
+	int64_t before = run->o->journal ? output_queued(l->printer->out) : -1;
+	bool has_capacity, is_hidden;
 
 	if (l->printer->shares_terminal)
 		bk_progress_hide(run->progress);
 	has_capacity =
 	    output_put(l->printer->out, e, ledger_id, l->source->log, lac);
+	/* --journal prints nothing for an entry without a message. */
+	is_hidden = before != -1 && output_queued(l->printer->out) == before;
 
 	l->position.printed = true;
 	if (l->printer->checkpoint != NULL)
@@ -63,7 +66,8 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
 	run->nread++;
 	run->nbytes += (int64_t)e->payload.len;
 	/* With --context, the filter counts the matches. */
-	if (run->left > 0 && run->o->context == 0 && --run->left == 0)
+	if (run->left > 0 && run->o->context == 0 && !is_hidden &&
+	    --run->left == 0)
 		run_stop(run);
 	return (has_capacity && !run->stop);
 }

@@ -34,6 +34,9 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 
 	if (s->o->matcher == NULL || w->chain == NULL || w->bookie != NULL)
 		return;
+	/* The index has only the stored words, and --journal also matches decoded ones. */
+	if (s->o->journal)
+		return;
 	query.chain_id = bk_named_log_reader_chain(w->chain)->id;
 	query.texts = matcher_texts(s->o->matcher, &query.ntexts);
 	if (s->index == NULL && query.ntexts > 0)

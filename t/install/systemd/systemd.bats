@@ -302,8 +302,11 @@ try_inetd() {
 	    logger -t sample last'
 	has_whole_journal
 	follow_recipe >ours
-	root 'journalctl -q' | sed 's/\[[^[]* blob data]/[blob data]/' >theirs
+	root 'journalctl -q' >theirs
 	diff <(sed '/sample.*last/q' theirs) <(sed '/sample.*last/q' ours)
+	root "$(display bk-recipes.7 'Read a shipped journal' 2 | sed s/ssh/bk-journal/)" >ours
+	grep -q 'systemd\[1]: Started bk-journal' ours
+	run -1 grep sample ours
 }
 
 # tour TITLE N: prints the commands of this display of bk-tour(7).

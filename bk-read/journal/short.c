@@ -1,0 +1,227 @@
+/*
+ * short.c - formats an entry as "journalctl --quiet" of systemd 252 does in a pipe:
+ *
+ *	Dec 24 03:00:00 HOST IDENTIFIER[PID]: MESSAGE
+ */
+#include "bk-read/journal/short.h"
+
+#include "base/text/printable.h"
+#include "bk-read/journal/fields.h"
+#include "format/format.h"
+
+#include <ctype.h>
+
+#define LABEL_LIMIT 300 /* A longer host, identifier or pid is left out. */
+#define TIME_LIMIT (INT64_C(1) << 55) /* In microseconds. */
+#define TAB "        "
+
+static void
+put(struct short_format *s, struct bk_buf *to, const void *data, size_t len)
+{
+	s->failed |= bk_buf_put(to, data, len) == -1;
+}
+
+/* Returns the microseconds in a field, or 0 if it is not a valid time. */
+static int64_t
+parse_time(struct bk_bytes value)
+{
+	int64_t us = 0;
+
+	for (size_t i = 0; i < value.len; i++)
+		if (!isdigit(value.data[i]) ||
+		    (us = 10 * us + value.data[i] - '0') >= TIME_LIMIT)
+			return (0);
+	return (us);
+}
+
+/* Returns whether a valid sequence is U+FDD0 to U+FDEF, or ends in FFFE or FFFF. */
+static bool
+is_noncharacter(const uint8_t *p, size_t n)
+{
+	uint32_t c = *p & (0x7fU >> n);
+
+	for (size_t i = 1; i < n; i++)
+		c = c << 6 | (p[i] & 0x3fU);
+	return ((c >= 0xfdd0 && c <= 0xfdef) || (c & 0xfffe) == 0xfffe);
+}
+
+static bool
+is_printable(struct bk_bytes text)
+{
+	for (size_t i = 0, n; i < text.len; i += n) {
+		struct bk_bytes rest = {text.data + i, text.len - i};
+		uint8_t c = *rest.data;
+
+		if ((c >= ' ' && c <= '~') || c == '\t' || c == '\n')
+			n = 1;
+		else if ((n = bk_utf8_length(rest.data, rest.len)) == 0 ||
+		    bk_control_length(rest) > 0 ||
+		    is_noncharacter(rest.data, n))
+			return (false);
+	}
+	return (true);
+}
+
+/* Appends a field after a separator. Returns false if the field cannot be shown. */
+static bool
+put_label(struct short_format *s, char separator, struct bk_bytes value)
+{
+	if (value.data == NULL || value.len >= LABEL_LIMIT ||
+	    !is_printable(value))
+		return (false);
+	put(s, &s->text, &separator, 1);
+	put(s, &s->text, value.data, value.len);
+	return (true);
+}
+
+/* Appends all that precedes the message. Returns the indentation of further lines. */
+static size_t
+put_header(struct short_format *s, const struct bk_bytes *values, time_t second)
+{
+	size_t uncounted = 0;
+	struct tm tm;
+
+	if (s->date[0] == '\0' || second != s->second) {
+		s->second = second;
+		if (localtime_r(&second, &tm) == NULL ||
+		    strftime(s->date, sizeof(s->date), "%b %d %T", &tm) == 0)
+			s->date[0] = '\0';
+	}
+	put(s, &s->text, s->date, strlen(s->date));
+	(void)put_label(s, ' ', values[FIELD_HOSTNAME]);
+	if (!put_label(s, ' ', values[FIELD_IDENTIFIER]) &&
+	    !put_label(s, ' ', values[FIELD_COMM])) {
+		/* journalctl does not indent for this word. */
+		uncounted = strlen(" unknown");
+		put(s, &s->text, " unknown", uncounted);
+	}
+	if (put_label(s, '[', values[FIELD_PID]) ||
+	    put_label(s, '[', values[FIELD_SYSLOG_PID]))
+		put(s, &s->text, "]", 1);
+	put(s, &s->text, ": ", 2);
+	return (bk_buf_len(&s->text) - uncounted);
+}
+
+/* Returns the length of the colour (ESC [ ... m) or the terminal command (ESC ] ... BEL)
+ * at p, which is an ESC, or 0 if there is none. */
+static size_t
+sequence_length(const uint8_t *p, size_t left)
+{
+	size_t n = 2;
+
+	if (left <= n || (p[1] != '[' && p[1] != ']'))
+		return (0);
+	while (n < left &&
+	    (p[1] == '[' ? isdigit(p[n]) || p[n] == ';' || p[n] == '\0' :
+			   p[n] >= ' ' && p[n] <= '~'))
+		n++;
+	return (n < left && p[n] == (p[1] == '[' ? 'm' : '\a') ? n + 1 : 0);
+}
+
+/* Returns the message with spaces for tabs, and without the sequences above and the
+ * carriage returns at the ends of lines. */
+static struct bk_bytes
+clean(struct short_format *s, struct bk_bytes message)
+{
+	s->message.end = 0;
+	for (size_t i = 0, n; i < message.len; i += n) {
+		const uint8_t *p = message.data + i;
+		size_t left = message.len - i;
+		bool keep = true;
+
+		if (*p == '\t') {
+			put(s, &s->message, TAB, strlen(TAB));
+			n = 1;
+			keep = false;
+		} else if (*p == '\r') {
+			for (n = 1; n < left && p[n] == '\r';)
+				n++;
+			keep = n < left && p[n] != '\n';
+		} else if (*p != '\033') {
+			for (n = 1; n < left && p[n] >= ' ';)
+				n++;
+		} else if ((n = sequence_length(p, left)) > 0) {
+			keep = false;
+		} else {
+			/* Any other ESC protects the byte after it. */
+			n = left > 1 ? 2 : 1;
+		}
+		if (keep)
+			put(s, &s->message, p, n);
+	}
+	return (bk_buf_content(&s->message));
+}
+
+static void
+put_blob(struct short_format *s, size_t size)
+{
+	const char *unit = "KMG";
+
+	for (; size >= 1 << 20 && unit[1] != '\0'; unit++)
+		size >>= 10;
+	s->failed |=
+	    (size < 1024 ?
+		    bk_buf_printf(&s->text, "[%zuB blob data]", size) :
+		    bk_buf_printf(&s->text, "[%zu.%zu%c blob data]",
+			size / 1024, size * 10 / 1024 % 10, *unit)) == -1;
+}
+
+static void
+put_lines(struct short_format *s, struct bk_bytes message, size_t indent)
+{
+	for (size_t i = 0, n; i < message.len; i += n + 1) {
+		const uint8_t *p = message.data + i;
+		const uint8_t *end = memchr(p, '\n', message.len - i);
+
+		n = end != NULL ? (size_t)(end - p) : message.len - i;
+		if (i > 0)
+			s->failed |= bk_buf_printf(&s->text, "\n%*s",
+					 (int)indent, "") == -1;
+		put(s, &s->text, p, n);
+	}
+}
+
+enum short_result
+short_convert(struct short_format *s, struct bk_bytes payload,
+    struct bk_bytes *text)
+{
+	struct fields f;
+	struct bk_bytes message;
+	int64_t received, sent;
+	size_t indent;
+	uint8_t *space;
+
+	*text = payload;
+	if (payload.len == 0)
+		return (SHORT_FOREIGN);
+	if ((space = bk_buf_reserve(&s->values, payload.len)) == NULL)
+		return (SHORT_NO_MEMORY);
+	if (!fields_parse(&f, payload, space) ||
+	    (received = parse_time(f.values[FIELD_REALTIME])) == 0)
+		return (SHORT_FOREIGN);
+	if (f.values[FIELD_MESSAGE].data == NULL && !f.message_is_null)
+		return (SHORT_HIDDEN);
+	s->failed = false;
+	s->text.end = 0;
+	sent = parse_time(f.values[FIELD_SOURCE_REALTIME]);
+	indent = put_header(s, f.values,
+	    (time_t)((sent != 0 ? sent : received) / 1000000));
+	message = f.message_is_null ? bk_text_bytes("[message not stored]") :
+				      clean(s, f.values[FIELD_MESSAGE]);
+	if (is_printable(message))
+		put_lines(s, message, indent);
+	else
+		put_blob(s, message.len);
+	if (s->failed)
+		return (SHORT_NO_MEMORY);
+	*text = bk_buf_content(&s->text);
+	return (SHORT_CONVERTED);
+}
+
+void
+short_fini(struct short_format *s)
+{
+	bk_buf_fini(&s->values);
+	bk_buf_fini(&s->message);
+	bk_buf_fini(&s->text);
+}
