@@ -26,6 +26,8 @@
 #   lib/LAYER/[PART/[GROUP/]]*.c, lib/*/*.proto   the programs' private library
 #   lib/api/PART/*.c                              the public interface of libbk
 #   PROGRAM/[PART/[GROUP/]]*.c                    a program
+#   bk-add/{ship,journal,listen}                  bk-ship, bk-journal and bk-listen
+#   bk-add/{writer,command}                       the library that they share with bk-add
 #
 # This file builds the product, and includes the rest:
 #   lib/api/libbk.mk   links libbk
@@ -180,7 +182,18 @@ selected = %
 object = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter $(selected),$(1)))
 protos = $(wildcard lib/*/*.proto)
 messages = $(protos:lib/%.proto=$(gen)/%.pb-c.c)
-programs = $(foreach p,$(PROGRAMS),$(if $(wildcard $p/main.c),$p))
+# The folder bk-add holds a filter and three further programs, which share a writer.
+writers = bk-add bk-ship bk-journal bk-listen
+folder_of = $(if $(filter $(1),$(filter-out bk-add,$(writers))),bk-add/$(1:bk-%=%),$(1))
+programs = $(foreach p,$(writers) $(filter-out bk-add,$(PROGRAMS)),$(if \
+	$(wildcard $(call folder_of,$p)/main.c),$p))
+own_objects = $(call object,$(if $(filter bk-add,$(1)),$(wildcard bk-add/*.c), \
+	$(call sources,$(call folder_of,$(1)))))
+writer_objects = $(call object,$(call sources,bk-add/writer) $(call sources,bk-add/command))
+writer_shared = $(if $(writer_objects),$(BUILD)/lib/bk/libbkadd.so)
+writer_library = $(if $(SAN),$(writer_objects),$(writer_shared))
+program_parts = $(call own_objects,$(1)) $(if $(filter $(1),$(writers)),$(writer_library)) \
+	$(program_library)
 
 # The programs share one dynamic library. Tests and SAN=1 link it statically.
 private = $(BUILD)/libbkprivate.a
@@ -283,7 +296,7 @@ endef
 
 # The code in these folders and files handles no entries or messages itself, or spends
 # its time in other code, so it is optimized for size.
-cold = bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
+cold = bk-add/command bk-add/writer/monitor bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	bk-bookied/offline hub-relay/admin hub-relay/daemon hub-relay/ownership \
 	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
 	lib/base/file lib/base/log lib/client/clock lib/client/name/lock \
@@ -319,7 +332,7 @@ $(private): $(private_objects) $(BUILD)/sources
 
 # The dynamic library exports only the functions and data that the programs use, which
 # halves its symbol table. A tree with only lib has no programs.
-$(BUILD)/exports: $(call object,$(foreach p,$(programs),$(call sources,$p)))
+$(BUILD)/exports: $(call object,$(foreach p,$(PROGRAMS),$(call sources,$p)))
 	$(call step,NM) $(if $^,$(NM) -uP $^,true) | awk 'BEGIN { print "{$(if $^, global:)" } \
 	    /^bk_/ && !seen[$$1]++ { print $$1 ";" } END { print "local: bk_*; };" }' >$@
 
@@ -328,6 +341,16 @@ shared = -shared -Wl,-soname,$(@F),-Bsymbolic-functions,--gc-sections \
 
 $(private_shared): $(private_objects) $(BUILD)/sources $(BUILD)/exports
 	$(call link_program,$(call shared,$(BUILD)/exports))
+
+# The writer's library likewise exports only what the four programs use.
+$(BUILD)/writer-exports: $(foreach p,$(writers),$(call own_objects,$p)) $(writer_objects)
+	$(call step,NM) { $(NM) -uP $(filter-out $(writer_objects),$^); \
+	    $(NM) -gP $(writer_objects); } | awk 'BEGIN { print "{ global:" } \
+	    $$2 == "U" && !defining { used[$$1] } $$2 ~ /[BDRT]/ { defining = 1; \
+	    if ($$1 in used) print $$1 ";" } END { print "local: *; };" }' >$@
+
+$(writer_shared): $(writer_objects) $(private_shared) $(BUILD)/writer-exports
+	$(call link_program,$(call shared,$(BUILD)/writer-exports) $(call runpath,.))
 
 $(BUILD)/lib/libbkwire.a: $(call object,$(wire_sources)) $(BUILD)/sources
 	$(archive)
@@ -343,13 +366,12 @@ comma = ,
 runpath = -Wl$(comma)-rpath$(comma)'$$ORIGIN/$(1)'
 
 define program
-$(BUILD)/bin/$(1): $(call object,$(call sources,$(1))) $(program_library) \
-    $(BUILD)/sources
+$(BUILD)/bin/$(1): $(call program_parts,$(1)) $(BUILD)/sources
 	$$(call link_program,$$(call runpath,../lib/bk))
 
 $(BUILD)/relinked/$(1): all FORCE
 	$$(call link_program,$$(call runpath,$$(call libdir_from,$(1))) \
-	    $(call object,$(call sources,$(1))) $(program_library))
+	    $(call program_parts,$(1)))
 endef
 $(foreach p,$(programs),$(eval $(call program,$p)))
 

@@ -1,28 +1,17 @@
-/*
- * add.c - the run that stores one stream in one log or ledger: standard input,
- * the input files or the systemd journal.
- */
+/* add.c - the run that stores standard input or the input files in one log or ledger. */
 #include "bk-add/add.h"
 
-#include "base/log/log.h"
-#include "bk-add/journal/journal.h"
-#include "bk-add/journal/journal_stats.h"
 #include "bk-add/writer/append/feeder.h"
 #include "bk-add/writer/append/precompress.h"
 #include "tool/async_stdout.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 struct add {
 	struct feeder f; /* This must be the first member. */
 	struct bk_runtime *s;
-	struct bk_loop *loop;    /* Used only if no runtime is opened. */
-	struct journal *journal; /* NULL without --journal */
-	struct presence *presence;
-	struct exporter *exporter;
+	struct bk_loop *loop; /* Used only if no runtime is opened. */
 	struct precompress *precompress;
 };
 
@@ -43,29 +32,8 @@ stop(void *arg)
 {
 	struct add *a = arg;
 
-	presence_signal(a->presence);
-	if (a->journal != NULL)
-		journal_stop(a->journal);
 	if (a->f.appender != NULL)
 		appender_stop(a->f.appender);
-}
-
-static enum bk_input_result
-next_journal_entry(void *arg, struct bk_input_item *item)
-{
-	struct add *a = arg;
-
-	return (journal_next(a->journal, item));
-}
-
-/* With -F, unread journal entries are no failure: the next run stores them. */
-static bool
-has_rest(void *arg)
-{
-	const struct add *a = arg;
-
-	return (!a->f.o->follow &&
-	    (a->journal == NULL || !journal_is_complete(a->journal)));
 }
 
 /* Return whether reading will fail before it yields any entry. */
@@ -75,7 +43,7 @@ is_first_file_unreadable(const struct options *o)
 	const char *file = o->feed.input.files[0];
 	struct stat st;
 
-	return (!o->journal && file != NULL && strcmp(file, "-") != 0 &&
+	return (file != NULL && strcmp(file, "-") != 0 &&
 	    (eaccess(file, R_OK) == -1 ||
 		(stat(file, &st) == 0 && S_ISDIR(st.st_mode))));
 }
@@ -95,66 +63,21 @@ run_without_log(struct add *a)
 	bk_ingest_run(a->f.feed);
 }
 
-static bool
-find_journal_error(void *arg, char text[INPUT_ERROR_SIZE])
-{
-	const struct add *a = arg;
-	const char *why = journal_input_error(a->journal);
-
-	return (why != NULL && snprintf(text, INPUT_ERROR_SIZE, "%s", why) > 0);
-}
-
-/* Return NULL with errno on failure. */
-static struct appender *
-start_appender(struct add *a)
-{
-	struct feeder *f = &a->f;
-	const struct tracker *tracker = NULL;
-
-	if (bk_ingest_start(f->feed, a->s->loop) == -1 ||
-	    exporter_attach(a->exporter, a->s->loop) == -1)
-		return (NULL);
-	if (f->o->journal) {
-		if ((a->journal = journal_new(a->s, f->o, f->feed)) == NULL)
-			return (NULL);
-		a->presence =
-		    presence_new(a->s, f->o, f->feed, journal_stats_has_log, f);
-		presence_watch_input(a->presence, find_journal_error);
-		tracker = journal_stats_tracker(a->presence);
-	}
-	return (appender_new(a->s, f->o, f->feed, &f->waiting, tracker,
-	    a->journal));
-}
-
 static void
 run(struct add *a)
 {
 	struct feeder *f = &a->f;
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 
 	a->precompress = precompress_start(f->o);
-	if (exporter_start(a->exporter) == 0)
-		status = feeder_connect(f->o, &f->waiting, &a->s);
-	else
-		(void)bk_runtime_fail(status, "%s", f->o->target);
-	if (status != BK_OK) {
+	if ((status = feeder_connect(f->o, &f->waiting, &a->s)) != BK_OK) {
 		bk_ingest_opened(f->feed, status);
 		return;
 	}
-	f->appender = start_appender(a);
-	if (f->appender != NULL) {
-		if (a->journal != NULL)
-			journal_on_checkpoint(a->journal, appender_roll,
-			    f->appender);
-		a->s->failed = appender_store_failed;
-		a->s->arg = f->appender;
-		bk_ingest_run(f->feed);
-		a->s->failed = NULL;
-		return;
-	}
-	bk_log(BK_LOG_ERROR, "%s: cannot start writing: %s", f->o->target,
-	    strerror(errno));
-	bk_ingest_opened(f->feed, BK_ENOMEM);
+	if (bk_ingest_start(f->feed, a->s->loop) == 0)
+		f->appender =
+		    appender_new(a->s, f->o, f->feed, &f->waiting, NULL, NULL);
+	feeder_run(f, a->s);
 }
 
 int
@@ -166,29 +89,17 @@ add_run(const struct options *o)
 
 	ops.add = add_entry;
 	ops.stop = stop;
-	ops.next = o->journal ? next_journal_entry : NULL;
-	ops.has_rest = has_rest;
-	if ((status = exporter_new(o->metrics, journal_stats_collect, &a.f,
-		 &a.exporter)) != 0 ||
-	    (status = bk_ingest_new(&o->feed, &ops, &a, &a.f.feed)) != 0) {
-		exporter_free(a.exporter);
+	if ((status = bk_ingest_new(&o->feed, &ops, &a, &a.f.feed)) != 0)
 		return (status);
-	}
 	if (is_first_file_unreadable(o))
 		run_without_log(&a);
 	else
 		run(&a);
 	status = bk_ingest_finish(a.f.feed);
 	signo = bk_ingest_signal(a.f.feed);
-	if (a.journal != NULL && (status == 0 || journal_exit(a.journal) > 1))
-		status = journal_exit(a.journal);
-	exporter_free(a.exporter);
-	presence_end(a.presence, status);
 	appender_free(a.f.appender);
 	precompress_free(a.precompress);
-	journal_free(a.journal);
 	bk_ingest_free(a.f.feed);
-	presence_close(a.presence);
 	bk_runtime_close(a.s);
 	bk_loop_free(a.loop);
 	if (signo != 0)

@@ -1,6 +1,6 @@
 /*
- * add.h - the runs of bk-add that read one stream. Both report errors and return
- * an exit status. ship/ship.h has the run that ships files.
+ * add.h - the runs of bk-add, which read one stream. Both report errors and return
+ * an exit status.
  */
 #ifndef ADD_ADD_H
 #define ADD_ADD_H

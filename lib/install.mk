@@ -45,6 +45,7 @@ page_links = $(foreach f,$(1),$(foreach n,$(filter-out $(basename $(notdir $f)),
 link_pages = for pair in $(call page_links,$(1)); do \
 	ln -sf $${pair%%:*} $(DESTDIR)$${pair\#*:} || exit; done
 binaries = $(foreach p,$(programs),$(call bindir_of,$p)/$p)
+private_libraries = $(addprefix $(LIBDIR)/,$(notdir $(private_shared) $(writer_shared)))
 relinked := $(if $(filter-out ../lib/bk,$(call libdir_from,bk-add) \
 	$(call libdir_from,bk-bookied)),$(programs:%=$(BUILD)/relinked/%))
 
@@ -74,8 +75,9 @@ remove_old_library = [ -L $(DESTDIR)$(LIBDIR)/libbk.so ] || rm -f $(DESTDIR)$(LI
 install: install-programs install-library
 
 install-programs: all $(relinked)
-	$(INSTALL_PROGRAM) -D -m 644 $(private_shared) \
-	    $(DESTDIR)$(LIBDIR)/libbkprivate.so
+	for to in $(private_libraries); do \
+	    $(INSTALL_PROGRAM) -D -m 644 $(BUILD)/lib/bk/$${to##*/} $(DESTDIR)$$to || exit; \
+	done
 	for to in $(binaries); do \
 	    $(INSTALL_PROGRAM) -D $(BUILD)/$(if $(relinked),relinked,bin)/$${to##*/} \
 	        $(DESTDIR)$$to || exit; \
@@ -120,7 +122,7 @@ endef
 
 uninstall:
 	$(if $(is_live),$(stop_units))
-	rm -f $(addprefix $(DESTDIR),$(LIBDIR)/libbkprivate.so $(binaries) $(DOCDIR)/NOTICES.gz) \
+	rm -f $(addprefix $(DESTDIR),$(private_libraries) $(binaries) $(DOCDIR)/NOTICES.gz) \
 	    $(addprefix $(public_libdir)/,$(soname) libbk.so libbk.a pkgconfig/bk.pc)
 	$(remove_old_library)
 	@for pair in $(texts) $(library_texts) $(call page_links,$(pages) $(library_pages)); do \

@@ -17,6 +17,7 @@
 #ifndef ADD_JOURNAL_CURSOR_H
 #define ADD_JOURNAL_CURSOR_H
 
+#include "bk-add/journal/journal_operands.h"
 #include "bk-add/writer/conf/options.h"
 #include "client/name/shipper_state.h"
 #include "connect/runtime.h"

@@ -150,9 +150,9 @@ search(void *arg)
 	/* Let journalctl refuse its operands before the log is opened. */
 	status = filter_load(&j->filter, &j->child);
 	if (status == BK_OK && !j->progress.at.has_boots &&
-	    *j->progress.at.stored == '\0' && j->o->operands.start.n > 0)
+	    *j->progress.at.stored == '\0' && j->o->input->operands.start.n > 0)
 		status = boots_find_start(&j->child, &j->progress.at);
-	boots_validate(&j->progress.at, &j->o->operands);
+	boots_validate(&j->progress.at, &j->o->input->operands);
 	return (status == BK_OK ? plan_update_outline(j) : status);
 }
 
@@ -239,7 +239,7 @@ journal_new(struct bk_runtime *s, const struct options *o,
 		.outline = &j->outline,
 		.tail = &j->tail},
 	    .child = {.s = s,
-		.operands = &o->operands,
+		.operands = &o->input->operands,
 		.readable = resume,
 		.arg = j}};
 	j->tail = (struct tail){.child = j->child, .filter = &j->filter};

@@ -100,7 +100,7 @@ static inline bool
 journal_mixes_boots(const struct journal *j)
 {
 	return (j->outline.has_several_machines ||
-	    (j->outline.is_opaque && j->o->operands.merges));
+	    (j->outline.is_opaque && j->o->input->operands.merges));
 }
 
 /* Return whether all entries are stored. If not, resume when they are. */

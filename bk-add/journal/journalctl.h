@@ -2,6 +2,7 @@
 #ifndef ADD_JOURNALCTL_H
 #define ADD_JOURNALCTL_H
 
+#include "bk-add/journal/journal_operands.h"
 #include "bk-add/journal/stamp.h"
 #include "bk-add/writer/conf/options.h"
 #include "connect/runtime.h"

@@ -3,7 +3,7 @@
 #define ADD_JOURNAL_MEMBERS_H
 
 #include "base/buf.h"
-#include "bk-add/writer/conf/journal_operands.h"
+#include "bk-add/journal/journal_operands.h"
 
 /* Remove the first member or element from the object or array *rest. Return false if
  * there is none. */

@@ -23,7 +23,7 @@ set_paused(struct acceptor *a, bool pause)
 void
 acceptor_update(struct acceptor *a)
 {
-	size_t limit = MIN(a->capacity, (size_t)a->o->listen->max_connections);
+	size_t limit = MIN(a->capacity, (size_t)a->o->input->max_connections);
 	bool is_full = senders_count(a->senders) >= limit;
 
 	if (is_full == a->is_paused || a->n == 0)

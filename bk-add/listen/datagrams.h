@@ -3,7 +3,7 @@
 #define ADD_DATAGRAMS_H
 
 #include "bk-add/listen/endpoints.h"
-#include "bk-add/writer/conf/options.h"
+#include "bk-add/listen/listen_options.h"
 
 struct datagrams;
 

@@ -5,8 +5,8 @@
 #ifndef ADD_DECODER_H
 #define ADD_DECODER_H
 
+#include "bk-add/listen/listen_options.h"
 #include "bk-add/listen/syslog_nul.h"
-#include "bk-add/writer/conf/listen_options.h"
 #include "tool/input.h"
 
 /* The most that decoder_put() takes. It is less than a splitter's buffer, so the splitter

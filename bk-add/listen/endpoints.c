@@ -94,7 +94,7 @@ bind_address(struct endpoints *e, const char *text)
 }
 
 int
-endpoints_open(struct endpoints *e, const struct listen_options *l)
+endpoints_open(struct endpoints *e, const struct input_options *l)
 {
 	struct bk_inherited in;
 	const char *why;

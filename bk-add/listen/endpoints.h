@@ -2,7 +2,7 @@
 #ifndef ADD_ENDPOINTS_H
 #define ADD_ENDPOINTS_H
 
-#include "bk-add/writer/conf/listen_options.h"
+#include "bk-add/listen/listen_options.h"
 #include "loop/listen/listen.h"
 
 struct endpoint {
@@ -23,7 +23,7 @@ struct endpoints {
 
 /* Return 0, or an exit status after logging an error. `e` must be zeroed before, and
  * closed in either case. */
-int endpoints_open(struct endpoints *e, const struct listen_options *l);
+int endpoints_open(struct endpoints *e, const struct input_options *l);
 /* Return whether closing the sockets would discard a connection or a datagram. */
 bool endpoints_have_input(const struct endpoints *e);
 /* Close the sockets, and remove their files. This may be repeated. */

@@ -1,4 +1,4 @@
-/* receiver.h - "bk-add --listen", which stores the input of many senders in one log. */
+/* receiver.h - the run of bk-listen, which stores the input of many senders in one log. */
 #ifndef ADD_RECEIVER_H
 #define ADD_RECEIVER_H
 

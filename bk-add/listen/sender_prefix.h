@@ -2,7 +2,7 @@
 #ifndef ADD_SENDER_PREFIX_H
 #define ADD_SENDER_PREFIX_H
 
-#include "bk-add/writer/conf/listen_options.h"
+#include "bk-add/listen/listen_options.h"
 
 union sender_address {
 	struct sockaddr sa;

@@ -388,14 +388,14 @@ senders_add(struct senders *s, int fd)
 	}
 	bk_peer_keep_alive(fd);
 	bk_peer_name(fd, c->name);
-	if (s->o->listen->with_sender)
+	if (s->o->input->with_sender)
 		set_prefix(c, fd);
 	c->s = s;
 	c->fd = fd;
 	c->decoder = (struct decoder){.spec = &s->o->feed.input.framing,
 	    .sender = c->name,
-	    .framing = s->o->listen->framing,
-	    .has_delimiter = s->o->listen->has_delimiter};
+	    .framing = s->o->input->framing,
+	    .has_delimiter = s->o->input->has_delimiter};
 	LIST_INSERT_HEAD(&s->all, c, link);
 	s->count++;
 }

@@ -2,7 +2,7 @@
 #ifndef ADD_SENDERS_H
 #define ADD_SENDERS_H
 
-#include "bk-add/writer/conf/options.h"
+#include "bk-add/listen/listen_options.h"
 
 struct senders;
 

@@ -34,19 +34,42 @@ suggest_unit(struct health *h, const char *instance, const char *note)
 	health_fix_append(h, " && systemctl enable --now", unit);
 }
 
+/* Any writer can store a record, so it must not choose the program that is suggested. */
+static bool
+names_shipper(const char *command, size_t len)
+{
+	const char *end = memchr(command, BK_WAITER_WORD_END, len);
+	struct bk_bytes program = {(const uint8_t *)command,
+	    end != NULL ? (size_t)(end - command) : 0};
+
+	return (bk_bytes_equal(program, bk_text_bytes("bk-ship")) ||
+	    bk_bytes_equal(program, bk_text_bytes("bk-journal")));
+}
+
+/* Suggest the command in the record, if it has one. */
 static void
 suggest_restart(struct health *h, struct bk_bytes record, const char *stop,
     const char *note)
 {
-	const char *word;
+	const char *directory = bk_waiter_field(record, BK_WAITER_DIRECTORY);
+	const char *word = directory + strlen(directory) + 1, *end;
+	const char *limit = (const char *)record.data + record.len;
+	bool is_bk_add = bk_waiter_field(record, BK_WAITER_ARGUMENTS) != NULL;
+	const char *prefix = is_bk_add ? " && exec bk-add" : " && exec";
+	char separator = is_bk_add ? '\0' : BK_WAITER_WORD_END, *copy;
 
+	if (!is_bk_add && !names_shipper(word, (size_t)(limit - word)))
+		return;
 	health_fix(h, stop, note);
-	health_fix_append(h, " && (cd",
-	    bk_waiter_field(record, BK_WAITER_DIRECTORY));
-	for (size_t i = BK_WAITER_ARGUMENTS;
-	     (word = bk_waiter_field(record, i)) != NULL; i++)
-		health_fix_append(h,
-		    i == BK_WAITER_ARGUMENTS ? " && exec bk-add" : "", word);
+	health_fix_append(h, " && (cd", directory);
+	while (
+	    (end = memchr(word, separator, (size_t)(limit - word))) != NULL &&
+	    (copy = strndup(word, (size_t)(end - word))) != NULL) {
+		health_fix_append(h, prefix, copy);
+		free(copy);
+		prefix = "";
+		word = end + 1;
+	}
 	health_fix_append(h, " &)", NULL);
 }
 
@@ -70,7 +93,7 @@ report(struct health *h, struct bk_bytes record)
 		    "%s cannot store its input in log %s, which %s is writing",
 		    waiter, log, owner);
 		health_fix(h, "man bk-add",
-		    "give each writer its own log, or let one 'bk-add --listen' serve all senders");
+		    "give each writer its own log, or let one bk-listen serve all senders");
 		return;
 	}
 	assert(unit != NULL);
@@ -82,7 +105,7 @@ report(struct health *h, struct bk_bytes record)
 	    host);
 	if (*unit != '\0')
 		suggest_unit(h, unit, note);
-	else if (bk_waiter_field(record, BK_WAITER_ARGUMENTS) != NULL)
+	else
 		suggest_restart(h, record, stop, note);
 	(void)snprintf(note, sizeof(note),
 	    "on %s, if both ship the same file; else use another log name",

@@ -73,7 +73,7 @@ file_error(const struct file *f)
 bool
 fileset_find_error(struct fileset *set, char text[INPUT_ERROR_SIZE])
 {
-	const char *path = set->all->o->resume, *why = NULL;
+	const char *path = set->all->o->source, *why = NULL;
 	struct file *f;
 
 	RB_FOREACH(f, file_paths, &set->paths)

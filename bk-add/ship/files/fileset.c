@@ -112,7 +112,7 @@ fileset_log_glob(const struct fileset *set)
 	const struct options *o = set->all->o;
 
 	return (log_name_glob(o->name_format,
-	    pattern_variable_part(set->pattern, o->match)));
+	    pattern_variable_part(set->pattern, o->input->match)));
 }
 
 void
@@ -443,7 +443,7 @@ report_left_out(struct shipping *all)
 	if (all->left_out > 0 && all->reports_left_out)
 		bk_log(BK_LOG_WARNING,
 		    "%s: leaving out %zu older file%s; --history stores those that the log lacks",
-		    all->o->resume, all->left_out,
+		    all->o->source, all->left_out,
 		    all->left_out == 1 ? "" : "s");
 	all->left_out = 0;
 }
@@ -515,9 +515,10 @@ fileset_finish(struct fileset *set)
 	if (set->numbers == set->ignored && !o->follow &&
 	    set->status == EX_OK) {
 		bk_log(BK_LOG_ERROR, "%s: no file matches this pattern%s",
-		    o->resume,
-		    o->nexcluded > 0 ? ", except any that --exclude names" :
-				       "");
+		    o->source,
+		    o->input->nexcluded > 0 ?
+			", except any that --exclude names" :
+			"");
 		return (EX_NOINPUT);
 	}
 	RB_FOREACH(f, file_paths, &set->paths) {
@@ -551,7 +552,7 @@ fileset_new(struct shipping *all)
 	TAILQ_INIT(&set->holders);
 	set->space = (struct watcher){.wake = fileset_check_space, .arg = set};
 	watch_add(all->watch, &set->space);
-	if (all->o->match != NULL) {
+	if (all->o->input->match != NULL) {
 		all->pattern = set->pattern =
 		    pattern_new(all->watch, all->o, scan, on_missed, set);
 		if (set->pattern != NULL) {
@@ -560,10 +561,10 @@ fileset_new(struct shipping *all)
 				bk_log(BK_LOG_WARNING,
 				    "%s: no file matches this pattern yet; "
 				    "waiting for one",
-				    all->o->match);
+				    all->o->input->match);
 			return (set);
 		}
-	} else if ((f = file_add(set, all->o->resume)) != NULL) {
+	} else if ((f = file_add(set, all->o->source)) != NULL) {
 		f->state = DUE;
 		file_enlist(f, &set->due);
 		open_file(f);

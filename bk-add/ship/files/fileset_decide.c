@@ -123,7 +123,7 @@ has_history(const struct fileset *set, const char *path, const char *rotated)
 
 	(void)snprintf(plain, sizeof(plain), "%.*s%s",
 	    (int)(basename(path) - path), path, rotated);
-	if (!set->all->o->history ||
+	if (!set->all->o->input->history ||
 	    names_relation(rotated, basename(path)) != RELATION_EVIDENT ||
 	    fs_stat(plain, FS_FILE, &info) != 0 || info.size == 0 ||
 	    pattern_accepts(set->pattern, plain) ||
@@ -207,7 +207,7 @@ static void
 add_absent_sources(void *arg, const char *prefix, const struct directory *d)
 {
 	struct parent parent = {arg, prefix};
-	const char *rotated = parent.set->all->o->rotated;
+	const char *rotated = parent.set->all->o->input->rotated;
 	char below[PATH_MAX];
 
 	for (size_t i = 0; i < d->n; i++)
@@ -287,7 +287,7 @@ is_ignored(struct file *f)
 {
 	return (f->matches_plain && !fileset_has_log(f->set, f->log) &&
 	    ((f->info.mtime <= f->set->group.first_run &&
-		 !f->set->all->o->history) ||
+		 !f->set->all->o->input->history) ||
 		file_find_namesake(f, is_other_match) != NULL));
 }
 

@@ -28,7 +28,7 @@ warn_oversized(const struct follow *f)
 	bk_log(BK_LOG_WARNING,
 	    "%s: the line at byte %" PRId64 " exceeds the size limit of %zu "
 	    "bytes; storing it in parts (--split silences this warning)",
-	    r->g->file != NULL ? r->g->file->path : f->o->resume,
+	    r->g->file != NULL ? r->g->file->path : f->o->source,
 	    r->offset - (int64_t)(bk_splitter_rest(r->splitter).len + max),
 	    max);
 }
@@ -131,7 +131,7 @@ may_park(struct follow *f, int64_t idle)
 {
 	struct generation *g;
 
-	return (f->o->follow && f->o->match != NULL && !f->parked &&
+	return (f->o->follow && f->o->input->match != NULL && !f->parked &&
 	    !f->stopping && f->reader == NULL &&
 	    source_idle_time(&f->source) >= idle &&
 	    follow_choose(f, &g) == AT_END);
@@ -391,10 +391,10 @@ follow_seek(struct follow *f, const struct position *p, bool single)
 	if (f->history != NULL)
 		history_reset(f->history);
 	follow_note_position(f, p);
-	if (f->o->follow && f->o->match == NULL && is_absent(f))
+	if (f->o->follow && f->o->input->match == NULL && is_absent(f))
 		bk_log(BK_LOG_WARNING,
 		    "%s: the file does not exist yet; waiting for it",
-		    f->o->resume);
+		    f->o->source);
 	continue_checks(f);
 	return (true);
 }
@@ -478,8 +478,8 @@ follow_new(struct watch *w, struct source_group *group, const struct options *o)
 	*f = (struct follow){.o = o,
 	    .source = {.watch = w,
 		.group = group,
-		.path = o->resume,
-		.rotated = o->rotated,
+		.path = o->source,
+		.rotated = o->input->rotated,
 		.framing = &o->feed.input.framing,
 		.keyring = o->params.keyring,
 		.watcher = {.concerns = concerns, .wake = on_wake, .arg = f}},

@@ -5,14 +5,14 @@
 #ifndef ADD_FOLLOW_H
 #define ADD_FOLLOW_H
 
+#include "bk-add/ship/files/ship_options.h"
 #include "bk-add/ship/source/source.h"
-#include "bk-add/writer/conf/options.h"
 #include "connect/runtime.h"
 
 struct follow;
 struct history;
 
-/* Create a reader for the file o->resume, and open that file. Return NULL if out
+/* Create a reader for the file o->source, and open that file. Return NULL if out
  * of memory. `group` is NULL without --match. */
 struct follow *follow_new(struct watch *w, struct source_group *group,
     const struct options *o);

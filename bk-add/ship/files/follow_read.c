@@ -24,9 +24,9 @@
 enum outcome
 follow_fail(struct follow *f, int status)
 {
-	bk_log(BK_LOG_ERROR, "%s: %s", f->o->resume,
+	bk_log(BK_LOG_ERROR, "%s: %s", f->o->source,
 	    errno == EINVAL ? "not a regular file" :
-			      bk_access_error(f->o->resume, errno));
+			      bk_access_error(f->o->source, errno));
 	f->exit = status;
 	return (FAILED);
 }
@@ -133,7 +133,7 @@ open_reader(struct follow *f, struct generation *g)
 	struct reader *r = calloc(1, sizeof(*r));
 
 	framing.split = true;
-	framing.input_name = f->o->resume;
+	framing.input_name = f->o->source;
 	if (r == NULL || (r->splitter = bk_splitter_new(&framing)) == NULL) {
 		free(r);
 		return (follow_fail(f, EX_OSERR));

@@ -55,6 +55,6 @@ follow_is_renewal_due(struct follow *f)
 		return (false);
 	}
 	f->renewal_due = 0;
-	bk_log(BK_LOG_DEBUG, "%s: renewing the stored position", f->o->resume);
+	bk_log(BK_LOG_DEBUG, "%s: renewing the stored position", f->o->source);
 	return (true);
 }

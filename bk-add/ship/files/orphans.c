@@ -176,7 +176,7 @@ run_survey(struct survey *s)
 {
 	enum bk_status status = BK_ENOMEM;
 
-	s->owner = origin_owner(s->all->o->match);
+	s->owner = origin_owner(s->all->o->input->match);
 	s->glob = fileset_log_glob(s->set);
 	s->shortened_glob = log_name_glob(s->all->o->name_format,
 	    "*-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]????????????");
@@ -198,7 +198,7 @@ run_survey(struct survey *s)
 enum bk_status
 orphans_trace(struct shipping *all, struct fileset *set)
 {
-	const char *pattern = all->o->match;
+	const char *pattern = all->o->input->match;
 	bool has_directories =
 	    strchr(pattern + strcspn(pattern, "*?["), '/') != NULL;
 	/* A new directory may have taken the name of a renamed one. */

@@ -72,6 +72,6 @@ other_hosts_search(struct other_hosts *h, struct bk_client *c,
 	if (h->steps++ >= STEPS_MAX)
 		bk_log(BK_LOG_INFO,
 		    "%s: there are too many logs to search for a former host name",
-		    o->resume);
+		    o->source);
 	return (BK_OK);
 }

@@ -117,8 +117,8 @@ is_named_by_exclude(const struct pattern *p, const char *path)
 	(void)snprintf(absolute, sizeof(absolute), "%s/%s",
 	    p->cwd != NULL && strcmp(p->cwd, "/") != 0 ? p->cwd : "",
 	    skip_dots(path));
-	for (size_t i = 0; i < p->o->nexcluded; i++) {
-		const char *pattern = skip_dots(p->o->excluded[i]);
+	for (size_t i = 0; i < p->o->input->nexcluded; i++) {
+		const char *pattern = skip_dots(p->o->input->excluded[i]);
 
 		if (excludes(pattern,
 			*pattern == '/' && *path != '/' ? absolute : path))
@@ -156,7 +156,7 @@ pattern_excludes(const struct pattern *p, const char *path)
 	const char *name = basename(path), *end, *extension;
 	char current[PATH_MAX];
 
-	if (p->o->nexcluded == 0)
+	if (p->o->input->nexcluded == 0)
 		return (false);
 	end = name + names_plain_length(name);
 	extension = memrchr(name, '.', (size_t)(end - name));
@@ -219,9 +219,9 @@ is_excluded_target(const struct pattern *p, const char *real, const char *top,
 	char path[2 * PATH_MAX];
 	size_t n = 0;
 
-	for (size_t i = 0; i < p->o->nexcluded; i++)
-		if (*p->o->excluded[i] == '/' &&
-		    excludes(p->o->excluded[i], real))
+	for (size_t i = 0; i < p->o->input->nexcluded; i++)
+		if (*p->o->input->excluded[i] == '/' &&
+		    excludes(p->o->input->excluded[i], real))
 			return (true);
 	while (root[n] != '\0' && root[n] == real[n])
 		n++;
@@ -240,7 +240,7 @@ pattern_excludes_indirectly(const struct pattern *p, const char *path)
 	char top[PATH_MAX], *real, *root;
 	bool result;
 
-	if (p->o->nexcluded == 0)
+	if (p->o->input->nexcluded == 0)
 		return (false);
 	(void)snprintf(top, sizeof(top), "%.*s",
 	    (int)(pattern_variable_part(p, path) - path), path);
@@ -596,7 +596,7 @@ pattern_new(struct watch *w, const struct options *o,
 	    .missed = missed,
 	    .arg = arg};
 	watch_add(w, &p->watcher);
-	if (parse(p, o->match))
+	if (parse(p, o->input->match))
 		return (p);
 	pattern_free(p);
 	return (NULL);

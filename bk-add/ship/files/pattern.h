@@ -2,8 +2,8 @@
 #ifndef ADD_PATTERN_H
 #define ADD_PATTERN_H
 
+#include "bk-add/ship/files/ship_options.h"
 #include "bk-add/ship/source/watch.h"
-#include "bk-add/writer/conf/options.h"
 
 struct pattern;
 

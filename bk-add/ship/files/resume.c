@@ -415,13 +415,13 @@ seek(const struct search *search)
 		    "%s: lines may be missing from the log if the host name or the path has "
 		    "changed: the position of a file with this name fits no file here, so "
 		    "older rotated files are not stored",
-		    r->o->resume);
+		    r->o->source);
 	if (found->repeats_ledger)
 		bk_log(BK_LOG_WARNING,
 		    "%s: lines may be repeated in the log: the last "
 		    "entry of a ledger is lost; storing all "
 		    "lines of that ledger again",
-		    r->o->resume);
+		    r->o->source);
 	return (follow_seek(r->follow, *r->found_key != '\0' ? found : NULL,
 		    r->single) ?
 		BK_OK :
@@ -449,7 +449,7 @@ seek_inherited(const struct search *own)
 	if (inherits) {
 		bk_log(BK_LOG_INFO,
 		    "%s: continuing after the lines that the log %s has",
-		    r->o->resume, r->predecessor->log);
+		    r->o->source, r->predecessor->log);
 		status = seek(&search);
 		set_base(r, &own->found);
 		r->moves = MAX(search.moves, own->moves) + 1;
@@ -484,14 +484,14 @@ try_other_host(void *arg, char *log)
 	if (run->status == BK_OK && *r->found_key != '\0') {
 		bk_log(BK_LOG_INFO,
 		    "%s: the host name has changed; continuing after the lines that the log %s has",
-		    r->o->resume, log);
+		    r->o->source, log);
 		run->status = seek(&search);
 		set_base(r, &run->own->found);
 	} else if (run->status == BK_OK && status != BK_OK &&
 	    bk_waiting_can_help(status)) {
 		loss_warn(
 		    "%s: rotated lines may be missing from the log if this host wrote %s under a former name: %s",
-		    r->o->resume, log, bk_status_text(status));
+		    r->o->source, log, bk_status_text(status));
 	}
 	*r->found_key = '\0';
 	return (r->started || run->status != BK_OK);
@@ -571,10 +571,10 @@ describe_origin(const struct resume *r, const struct bk_ledger_meta *previous,
 	struct origin origin;
 
 	(void)origin_get(previous, &origin);
-	origin.is_created &= origin.owner == origin_owner(r->o->match);
+	origin.is_created &= origin.owner == origin_owner(r->o->input->match);
 	/* Without the file, the path may lead to a bare mount point. */
-	if (origin.owner == 0 || fs_stat(r->o->resume, FS_FILE, &info) == 0)
-		origin_locate(&origin, r->o->match, r->o->resume);
+	if (origin.owner == 0 || fs_stat(r->o->source, FS_FILE, &info) == 0)
+		origin_locate(&origin, r->o->input->match, r->o->source);
 	origin.is_created |= previous == NULL && r->creates_log;
 	origin.moves = MAX(origin.moves, r->moves);
 	return (origin_set(next, &origin));
@@ -588,7 +588,8 @@ resume_describe(struct resume *r, const struct bk_ledger_meta *previous,
 
 	if (!is_current(r, previous))
 		return (BK_EVERSION);
-	if (r->o->match != NULL && describe_origin(r, previous, next) != BK_OK)
+	if (r->o->input->match != NULL &&
+	    describe_origin(r, previous, next) != BK_OK)
 		return (BK_ENOMEM);
 	follow_position(r->follow, &p);
 	r->s->env->ops->random(r->s->env, &p.id, sizeof(p.id));
@@ -608,7 +609,7 @@ resume_new(struct bk_runtime *s, const struct options *o, struct follow *follow)
 	r->o = o;
 	r->follow = follow;
 	follow_set_runtime(follow, s);
-	position_key(o->resume, r->key);
+	position_key(o->source, r->key);
 	return (r);
 }
 

@@ -16,7 +16,7 @@
 
 struct resume;
 
-/* Create the state for resuming the file o->resume. Return NULL if out of
+/* Create the state for resuming the file o->source. Return NULL if out of
  * memory. */
 struct resume *resume_new(struct bk_runtime *s, const struct options *o,
     struct follow *follow);

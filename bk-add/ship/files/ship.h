@@ -16,9 +16,9 @@
 #ifndef ADD_SHIP_H
 #define ADD_SHIP_H
 
-#include "bk-add/writer/conf/options.h"
+#include "bk-add/ship/files/ship_options.h"
 
-/* Store the lines that the logs of o->resume lack, or with -n, count their
+/* Store the lines that the logs of o->source lack, or with -n, count their
  * bytes. Report errors, and return an exit status. */
 int ship_run(const struct options *o);
 

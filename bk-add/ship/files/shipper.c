@@ -130,7 +130,7 @@ warn_if_raw(struct shipper *sh)
 	sh->has_reported_raw = true;
 	bk_log(BK_LOG_WARNING,
 	    "%s: splitting compressed data into lines; decompress the file first",
-	    sh->o.resume);
+	    sh->o.source);
 }
 
 static enum bk_status
@@ -196,8 +196,8 @@ next_line(void *arg, struct bk_input_item *item)
 	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
 		appender_roll_when_possible(sh->feeder.appender);
 	/* With --match, a new shipper starts if the file returns. */
-	if (result == BK_INPUT_WAIT && sh->o.match != NULL && sh->o.follow &&
-	    follow_is_gone(sh->follow))
+	if (result == BK_INPUT_WAIT && sh->o.input->match != NULL &&
+	    sh->o.follow && follow_is_gone(sh->follow))
 		return (BK_INPUT_END);
 	return (result);
 }
@@ -250,7 +250,7 @@ start_storing(struct shipper *sh)
 	if (f->feed == NULL)
 		return (false);
 	follow_set_feed(sh->follow, f->feed);
-	if (sh->o.match == NULL)
+	if (sh->o.input->match == NULL)
 		f->waiting.since = sh->all->waiting.since;
 	f->appender = appender_new(sh->all->s, &sh->o, f->feed, &f->waiting,
 	    &tracker, sh);
@@ -355,17 +355,18 @@ shipper_new(struct shipping *all, struct source_group *group, const char *path,
 	sh->changed = changed;
 	sh->arg = arg;
 	sh->o = *all->o;
-	sh->o.resume = path;
+	sh->o.source = path;
 	sh->o.target = sh->o.feed.target = name;
-	sh->o.feed.input.framing.frees_buffer = all->o->match != NULL;
+	sh->o.feed.input.framing.frees_buffer = all->o->input->match != NULL;
 	sh->feeder.o = sh->feeder.waiting.o = &sh->o;
 	sh->follow = follow_new(all->watch, group, &sh->o);
-	if (sh->follow != NULL && sh->o.history) {
+	if (sh->follow != NULL && sh->o.input->history) {
 		sh->history =
 		    history_new(follow_source(sh->follow), is_excluded, all);
 		follow_set_history(sh->follow, sh->history);
 	}
-	if (sh->follow != NULL && (sh->history != NULL || !sh->o.history))
+	if (sh->follow != NULL &&
+	    (sh->history != NULL || !sh->o.input->history))
 		return (sh);
 	shipper_free(sh);
 	return (NULL);

@@ -7,7 +7,7 @@
 #ifndef ADD_STORED_H
 #define ADD_STORED_H
 
-#include "bk-add/writer/conf/options.h"
+#include "bk-add/ship/files/ship_options.h"
 #include "bk-add/writer/position/position.h"
 #include "connect/runtime.h"
 

@@ -4,6 +4,7 @@
  */
 #include "bk-add/writer/append/feeder.h"
 
+#include "base/log/log.h"
 #include "bk-add/writer/append/admission.h"
 #include "bk-add/writer/conf/hint.h"
 #include "config/opt/common.h"
@@ -121,9 +122,23 @@ feeder_connect(const struct options *o, struct waiting *w,
 	}
 	if (status != BK_OK)
 		return (status);
-	if (!o->journal)
-		hint_file_as_name(o, *s);
+	hint_file_as_name(o, *s);
 	bk_warn_replaced_stdin(&o->feed.input);
 	(*s)->client.thread_loop = (*s)->loop;
 	return (BK_OK);
+}
+
+void
+feeder_run(struct feeder *f, struct bk_runtime *s)
+{
+	if (f->appender == NULL) {
+		bk_log(BK_LOG_ERROR, "%s: cannot start writing: %s",
+		    f->o->target, strerror(errno));
+		bk_ingest_opened(f->feed, BK_ENOMEM);
+		return;
+	}
+	s->failed = appender_store_failed;
+	s->arg = f->appender;
+	bk_ingest_run(f->feed);
+	s->failed = NULL;
 }

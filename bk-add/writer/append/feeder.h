@@ -22,5 +22,7 @@ int feeder_add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
  * this takes counts as part of the wait `w`. */
 enum bk_status feeder_connect(const struct options *o, struct waiting *w,
     struct bk_runtime **s);
+/* Store the input until it ends. If f->appender is NULL, report errno instead. */
+void feeder_run(struct feeder *f, struct bk_runtime *s);
 
 #endif

@@ -117,7 +117,7 @@ precompress_start(const struct options *o)
 	const struct bk_input_spec *input = &o->feed.input;
 	struct precompress *p;
 
-	if (o->journal || input->message != NULL || input->framing.multiline ||
+	if (input->message != NULL || input->framing.multiline ||
 	    input->framing.container || o->params.keyring != NULL ||
 	    bk_common_uncompressed() || !is_large_file(file_at(input, 0)) ||
 	    (p = calloc(1, sizeof(*p))) == NULL)

@@ -302,7 +302,7 @@ target_writer_close(struct target_writer *w, bk_done_cb *cb, void *arg)
 	w->closed_arg = arg;
 	/* Retention cannot decrypt the last entry to find its cursor, so record
 	 * that in an empty ledger. */
-	if (w->o->journal && w->o->params.keyring != NULL && w->has_entries)
+	if (w->o->has_cursors && w->o->params.keyring != NULL && w->has_entries)
 		target_writer_roll(w);
 	if (w->name == NULL)
 		bk_writer_close(w->ledger, cb, arg);

@@ -55,7 +55,7 @@ time_order_begins_file(const struct time_order *t,
     const struct bk_entry_time *time)
 {
 	return (time->begins_file ||
-	    (t->steps < TIME_STEPS_MAX && t->o->listen == NULL &&
+	    (t->steps < TIME_STEPS_MAX && !t->o->has_senders &&
 		!t->o->reuse_ledger && !time->is_outlier &&
 		time->origin == BK_TIME_OWN &&
 		time->ms < t->last_ms - BK_TIME_SLACK_MS &&
@@ -85,7 +85,7 @@ time_order_accept(struct time_order *t, const struct bk_entry_time *time,
 		note_jump(t, time);
 	}
 	t->follows_outlier = time->is_outlier;
-	if (time->begins_file && t->o->resume == NULL)
+	if (time->begins_file && !t->o->is_source_path)
 		time_order_end(t);
 	t->moves.parked_ms = t->parked_lag_ms = 0;
 	t->lacks_times = time->origin == BK_TIME_NONE_YET;

@@ -1,6 +1,7 @@
 /* wait_notice.c - writes and removes the record that waiter.h describes. */
 #include "bk-add/writer/append/wait_notice.h"
 
+#include "base/log/log.h"
 #include "client/name/named_log.h"
 #include "meta/chain/waiter.h"
 #include "meta/ledger/tree.h"
@@ -30,15 +31,27 @@ static int
 put_arguments(struct bk_buf *out, const struct options *o)
 {
 	const char *host = strstr(o->name_format, "%h") == NULL ? ".%h" : "";
-	const char *file = strstr(o->name_format, "%f") == NULL ? ".%f" : "";
+	const char *file =
+	    o->is_source_path && strstr(o->name_format, "%f") == NULL ? ".%f" :
+									"";
+	char end =
+	    strcmp(bk_log_program(), "bk-add") == 0 ? '\0' : BK_WAITER_WORD_END;
 	int failed = 0;
 
 	if (*host == '\0' && *file == '\0')
 		return (0);
-	for (char **word = o->argv + 1; *word != NULL; word++)
-		failed |= *word != o->name_format ?
-		    put(out, *word) :
-		    bk_buf_printf(out, "%s%s%s%c", *word, host, file, '\0');
+	if (end != '\0') {
+		for (char **word = o->argv + 1; *word != NULL; word++)
+			if (strchr(*word, end) != NULL)
+				return (0);
+		failed = bk_buf_printf(out, "%s%c", bk_log_program(), end);
+	}
+	for (char **word = o->argv + 1; *word != NULL; word++) {
+		bool is_name = *word == o->name_format;
+
+		failed |= bk_buf_printf(out, "%s%s%s%c", *word,
+		    is_name ? host : "", is_name ? file : "", end);
+	}
 	return (failed);
 }
 
@@ -58,9 +71,8 @@ blocks_sender(const struct options *o)
 	struct statfs fs;
 	int unread;
 
-	return (o->listen != NULL ||
-	    (!o->journal && o->resume == NULL &&
-		bk_input_has_pipe(&o->feed.input) &&
+	return (o->has_senders ||
+	    (o->source == NULL && bk_input_has_pipe(&o->feed.input) &&
 		fstatfs(STDIN_FILENO, &fs) == 0 && fs.f_type != PIPEFS_MAGIC &&
 		ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 && unread > 0));
 }

@@ -27,7 +27,7 @@ hint_file_as_name(const struct options *o, struct bk_runtime *s)
 	const struct bk_input_spec *in = &o->feed.input;
 	struct stat st;
 
-	if (in->message == NULL && o->match == NULL &&
+	if (o->warns_of_file_name && in->message == NULL &&
 	    stat(o->target, &st) == 0 && S_ISREG(st.st_mode) &&
 	    (st.st_mode & S_IXUSR) == 0 && !bk_input_reads(in, &st) &&
 	    !is_intended(o, s))

@@ -31,7 +31,7 @@ struct presence {
 	bool (*has_logs)(void *arg);
 	input_error_fn *find_error;
 	void *arg;
-	bool is_lasting; /* True with -F or --listen. */
+	bool is_lasting; /* True unless the run ends with its input. */
 
 	char id[2 * ID_BYTES + 1], process[BK_LOCK_OWNER_SIZE];
 	char path[BK_PATH_MAX + 1], running[BK_PATH_MAX + 1];
@@ -70,11 +70,9 @@ put_escaped(struct bk_buf *out, const char *text)
 static int
 put_name(struct presence *p)
 {
-	const char *source = p->o->journal ? "journal" :
-	    p->o->listen != NULL           ? BK_SHIPPER_LISTEN :
-					     p->o->resume;
+	const char *source = p->o->source;
 	char cwd[PATH_MAX] = "", *text;
-	bool is_relative = p->o->resume != NULL && *source != '/' &&
+	bool is_relative = p->o->is_source_path && *source != '/' &&
 	    getcwd(cwd, sizeof(cwd)) != NULL;
 	int failed;
 
@@ -99,7 +97,7 @@ identify(struct presence *p)
 	uint8_t hash[crypto_generichash_BYTES_MIN];
 	const char *key;
 
-	p->logs = o->match != NULL ? log_name_glob(o->name_format, "") :
+	p->logs = o->has_many_logs ? log_name_glob(o->name_format, "") :
 				     strdup(o->target);
 	if (p->logs == NULL || put_name(p) != 0)
 		return (false);
@@ -110,7 +108,7 @@ identify(struct presence *p)
 		.host = host_name(),
 		.logs = p->logs,
 		.process = p->process};
-	key = o->match != NULL ? p->record.name : p->logs;
+	key = o->has_many_logs ? p->record.name : p->logs;
 	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)key,
 	    strlen(key), NULL, 0);
 	(void)sodium_bin2hex(p->id, sizeof(p->id), hash, ID_BYTES);
@@ -274,8 +272,8 @@ record_failed_start(void *arg)
 	enum bk_status status = p->has_inherited ? BK_OK : inherit(p);
 	int64_t id;
 
-	if (status == BK_OK && p->record.restarts == 0 && p->o->match == NULL &&
-	    !is_service()) {
+	if (status == BK_OK && p->record.restarts == 0 &&
+	    !p->o->has_many_logs && !is_service()) {
 		status = bk_named_log_lookup(&p->s->tree, p->logs, &id);
 		p->record.has_logs = true;
 	}
@@ -315,16 +313,14 @@ presence_new(struct bk_runtime *s, const struct options *o,
 {
 	struct presence *p;
 
-	if (o->dry_run ||
-	    (o->resume == NULL && !o->journal && o->listen == NULL) ||
-	    (p = malloc(sizeof(*p))) == NULL)
+	if (o->dry_run || o->source == NULL || (p = malloc(sizeof(*p))) == NULL)
 		return (NULL);
 	*p = (struct presence){.s = s,
 	    .o = o,
 	    .feed = feed,
 	    .has_logs = has_logs,
 	    .arg = arg,
-	    .is_lasting = o->follow || o->listen != NULL,
+	    .is_lasting = o->follow || o->has_senders,
 	    .started = bk_clock_now()};
 	if (identify(p) &&
 	    bk_fiber_start(s->env, &p->keeper,

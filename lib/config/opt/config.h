@@ -67,6 +67,8 @@ bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
  * directory. */
 void bk_config_user(char path[PATH_MAX]);
 
+/* Use the settings of `program` instead of those of the running program. */
+void bk_config_set_self(const char *program);
 /* Return the scope of this process: its program, or "PROGRAM@INSTANCE". */
 const char *bk_config_self(void);
 /* Return whether a bookie's instance name is a number, which is its port. */

@@ -62,13 +62,21 @@ bk_config_is_port(const char *instance)
 	return (instance[strspn(instance, "0123456789")] == '\0');
 }
 
+static const char *scope;
+
+void
+bk_config_set_self(const char *program)
+{
+	scope = program;
+}
+
 const char *
 bk_config_self(void)
 {
 	static char self[128];
 
 	if (bk_common.instance == NULL)
-		return (bk_log_program());
+		return (scope != NULL ? scope : bk_log_program());
 	(void)snprintf(self, sizeof(self), "%s@%s", bk_log_program(),
 	    bk_common.instance);
 	return (self);

@@ -256,7 +256,7 @@ const struct bk_config_entry *
 bk_config_cluster(const char *cluster)
 {
 	const struct bk_config_entry *e =
-	    bk_config_next(bk_log_program(), "cluster", NULL);
+	    bk_config_next(bk_config_self(), "cluster", NULL);
 
 	if (e == NULL || cluster == NULL || strcmp(e->line.value, cluster) != 0)
 		return (NULL);

@@ -25,6 +25,11 @@ enum bk_waiter_field {
 	BK_WAITER_ARGUMENTS
 };
 
+/* bk-ship and bk-journal have no such arguments. Their record ends with a whole command
+ * instead, in which this byte follows each word. Release 0.5.0 ignores that command,
+ * because it has no final NUL. */
+#define BK_WAITER_WORD_END '\x1f'
+
 /* Return string number `index` of a record, or NULL if there is none. */
 static inline const char *
 bk_waiter_field(struct bk_bytes record, size_t index)

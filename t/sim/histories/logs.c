@@ -324,7 +324,8 @@ work(void *arg)
 	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
 		start_ledger(sh);
 	if (result != BK_INPUT_WAIT ||
-	    (sh->o.match != NULL && sh->o.follow && follow_is_gone(sh->follow)))
+	    (sh->o.input->match != NULL && sh->o.follow &&
+		follow_is_gone(sh->follow)))
 		set_state(sh, SHIPPER_ENDED);
 }
 
@@ -366,7 +367,7 @@ shipper_new(struct shipping *all, struct source_group *group, const char *path,
 	    .timer = bk_timer_new(NULL, work, sh),
 	    .changed = changed,
 	    .arg = arg};
-	sh->o.resume = path;
+	sh->o.source = path;
 	sh->o.target = name;
 	position_key(path, sh->key);
 	sh->follow = follow_new(all->watch, group, &sh->o);

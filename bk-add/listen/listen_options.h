@@ -1,8 +1,8 @@
-/* listen_options.h - --listen, and the options that apply only to it. */
+/* listen_options.h - the addresses and the options of bk-listen. */
 #ifndef ADD_LISTEN_OPTIONS_H
 #define ADD_LISTEN_OPTIONS_H
 
-#include "config/opt/opt.h"
+#include "bk-add/command/parse.h"
 
 #include <netinet/in.h>
 
@@ -11,21 +11,16 @@
 /* The address that stands for the sockets from systemd or inetd. */
 #define LISTEN_INHERITED "-"
 
-enum listen_framing { FRAMING_AUTO, FRAMING_LINES, FRAMING_OCTETS };
-
-struct listen_options {
+struct input_options {
 	struct bk_opt_list addresses;
-	const char *framing_name; /* The value of --framing, or NULL. */
 	enum listen_framing framing;
 	int64_t max_connections;
 	bool with_sender;
 	bool has_delimiter; /* True with -d or -0. */
 };
 
-/* Validate the values that the option table of `p` has put into `l`, and complete them.
- * Return `l`, or NULL without --listen. Exit on a usage error. */
-const struct listen_options *listen_options_check(struct listen_options *l,
-    const struct bk_program *p, bool has_files);
+/* Fill *l from `given`. Exit on a usage error. */
+void listen_options_check(struct input_options *l);
 
 struct listen_address {
 	int type; /* SOCK_STREAM or SOCK_DGRAM */

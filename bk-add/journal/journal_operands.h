@@ -40,6 +40,11 @@ struct journal_operands {
 	bool names_files;
 };
 
+/* The options of bk-journal that the writer does not see. */
+struct input_options {
+	struct journal_operands operands;
+};
+
 /* Exit with a usage error if an operand cannot work. */
 void journal_operands_parse(struct journal_operands *j,
     const char *const *operands, bool follow);

@@ -2,7 +2,7 @@
  * journal_operands.c - parses the options of journalctl in systemd 252 to 257. An
  * unknown option counts as a filter, so journalctl itself accepts or refuses it.
  */
-#include "bk-add/writer/conf/journal_operands.h"
+#include "bk-add/journal/journal_operands.h"
 
 #include "base/log/log.h"
 #include "config/opt/opt.h"

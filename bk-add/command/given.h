@@ -1,0 +1,78 @@
+/*
+ * given.h - the values of the options, and the rows of the option tables that set them.
+ *
+ * A program lists the options of its input, and command_read() adds those of the writer.
+ * The argument `show` is 0, BK_OPT_BRIEF or BK_OPT_HIDDEN.
+ */
+#ifndef ADD_GIVEN_H
+#define ADD_GIVEN_H
+
+#include "config/opt/opt.h"
+#include "tool/ingest.h"
+
+struct given {
+	/* The options of the writer. */
+	const char *window, *digest, *password_file, *keyring_file, *wait,
+	    *host;
+	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
+	int64_t keep_size, keep_time, ready_fd;
+	bool fence;
+
+	/* The options that only some programs have. */
+	struct bk_ingest_opts feed;
+	struct bk_opt_list rotations, excluded, addresses;
+	const char *metrics, *framing;
+	const char *match; /* The pattern of bk-add's --match, or NULL. */
+	int64_t max_connections;
+	bool follow, dry_run, reuse_ledger, history, with_sender;
+};
+
+extern struct given given;
+
+/* clang-format off */
+#define FOLLOW_OPT(show) \
+	{'F', "follow", BK_OPT_FLAG, show, &given.follow, \
+	    .help = "keep storing new input, and wait through outages"}
+#define EXCLUDE_OPT(show) \
+	{0, "exclude", BK_OPT_LIST, show, &given.excluded, .arg = "GLOB", \
+	    .help = "leave out these files; repeatable"}
+#define ROTATED_OPT(show) \
+	{0, "rotated", BK_OPT_LIST, show, &given.rotations, .arg = "GLOB", \
+	    .help = "also look for rotated files in this directory or glob"}
+/* This is not a setting, because all runs would compete for the address. */
+#define METRICS_OPT(show) \
+	{0, "metrics", BK_OPT_TEXT, show, &given.metrics, .arg = "ADDR", \
+	    .help = "serve /metrics on ADDR", .added = 4}
+#define RECORD_OPTS(show_times, show_records) \
+	{0, "line-time", BK_OPT_OPTTEXT, show_times, &given.feed.framing.line_time, \
+	    .arg = "FORMAT", .help = "give each entry the time in its line", .added = 4}, \
+	{0, "multiline", BK_OPT_OPTTEXT, show_records, &given.feed.framing.multiline, \
+	    .arg = "REGEX", .help = "store a stack trace with the line before it", .added = 4}
+#define CONTAINER_OPT(show) \
+	{0, "container", BK_OPT_FLAG, show, &given.feed.framing.container, \
+	    .help = "the input is a log of Kubernetes (CRI) or Docker", .added = 5}
+/* The setting max-connections belongs to the daemons, and does not apply. */
+#define SENDER_OPTS(show) \
+	{0, "max-connections", BK_OPT_INT, show, &given.max_connections, .arg = "N", \
+	    .help = "serve at most N connections", .min = 1, .max = 1000000, .added = 4}, \
+	{0, "framing", BK_OPT_TEXT, show, &given.framing, .arg = "FRAMING", \
+	    .help = "how messages end: auto, lines or octets", .added = 4}, \
+	{0, "with-sender", BK_OPT_FLAG, show, &given.with_sender, \
+	    .help = "begin entries with the sender's address", .added = 5}
+#define DELIMITER_OPTS(show) \
+	{'0', "null", BK_OPT_FLAG, show, &given.feed.framing.null, \
+	    .help = "input entries end with NUL instead of newline"}, \
+	{'d', "delimiter", BK_OPT_TEXT, show, &given.feed.framing.delim, .arg = "DELIM", \
+	    .help = "input entries end with DELIM: \\n \\t \\0 \\xNN"}, \
+	{0, "split", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.split, \
+	    .help = "split input that exceeds the maximum entry size"}
+#define STREAM_OPTS(show) \
+	{0, "skip-empty", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.skip_empty, \
+	    .help = "do not store empty entries"}, \
+	{0, "reuse-ledger", BK_OPT_FLAG, show, &given.reuse_ledger, \
+	    .help = "continue the ledger of the previous run", .added = 5}
+#define DRY_RUN_OPT(text) \
+	{'n', "dry-run", BK_OPT_FLAG, .value = &given.dry_run, .help = text}
+/* clang-format on */
+
+#endif

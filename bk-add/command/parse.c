@@ -1,0 +1,371 @@
+/* parse.c - the options of the writer, and the checks that all four programs make. */
+#include "bk-add/command/parse_impl.h"
+
+#include "base/log/log.h"
+#include "bk-add/writer/conf/host.h"
+#include "bk-add/writer/conf/log_name.h"
+#include "config/keys/keyring_file.h"
+#include "config/keys/password.h"
+#include "config/opt/common.h"
+#include "config/opt/complete.h"
+#include "config/opt/config.h"
+#include "connect/operand.h"
+#include "daemon/inetd.h"
+#include "loop/listen/listen.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define TOKENS "lesSRn"
+#define OPTIONS_MAX 64
+
+struct given given = {.ready_fd = -1};
+
+static const struct bk_opt writer_table[] = {
+    {0, "host", BK_OPT_TEXT, BK_OPT_BRIEF, &given.host, .arg = "NAME",
+	.help = "use NAME as the host name in %h and in positions", .added = 4},
+    {0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME, &given.wait,
+	.arg = "TIME",
+	.help = "wait for the current writer and through outages"},
+    {0, "fence", BK_OPT_FLAG, BK_OPT_BRIEF, &given.fence,
+	.help = "take over a named log from its current writer"},
+    {0, "ready-fd", BK_OPT_INT, BK_OPT_BRIEF, &given.ready_fd, .arg = "FD",
+	.help = "write a newline to FD once the log is taken over", .min = 0,
+	.max = INT32_MAX},
+    {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.ensemble, .arg = "N",
+	.help = "number of bookies to stripe the entries over"},
+    {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.write_quorum, .arg = "N",
+	.help = "number of replicas of each entry"},
+    {'A', "ack-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.ack_quorum, .arg = "N",
+	.help = "number of replicas that must acknowledge an entry"},
+    {0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.digest,
+	.arg = "NAME", .help = "entry checksum: crc32c, crc32, hmac or dummy"},
+    {0, "roll-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.roll_size, .arg = "SIZE",
+	.help = "start a new ledger after SIZE bytes"},
+    {0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.roll_time, .arg = "TIME",
+	.help = "start a new ledger after TIME"},
+    {0, "keep-size", BK_OPT_SIZE, BK_OPT_RETENTION | BK_OPT_NONE | BK_OPT_BRIEF,
+	&given.keep_size, .arg = "SIZE",
+	.help = "a new log retains only the newest SIZE bytes"},
+    {0, "keep-time", BK_OPT_TIME, BK_OPT_RETENTION | BK_OPT_NONE,
+	&given.keep_time, .arg = "TIME",
+	.help = "a new log retains entries only for TIME"},
+    {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
+	.arg = "N[,BYTES]", .help = "limit the entries and bytes in flight"},
+    {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.password_file, .arg = "FILE",
+	.help = "read the ledger password from FILE",
+	.env = "BK_PASSWORD_FILE"},
+    BK_KEYRING_OPT(given.keyring_file, "encrypt entries with the key in FILE"),
+    BK_COMMON_OPTS,
+    BK_OPT_END,
+};
+
+const struct bk_program *
+command_program(const struct bk_program *p)
+{
+	static struct bk_opt table[OPTIONS_MAX];
+	static struct bk_program whole;
+	size_t n = 0;
+
+	while (p->opts[n].name != NULL)
+		n++;
+	assert(n * sizeof(*table) + sizeof(writer_table) <= sizeof(table));
+	memcpy(table, p->opts, n * sizeof(*table));
+	memcpy(table + n, writer_table, sizeof(writer_table));
+	whole = *p;
+	whole.opts = table;
+	return (&whole);
+}
+
+char **
+command_read(const struct bk_program *p, struct options *o, int argc,
+    char **argv)
+{
+	bk_inetd_begin_receiver(p->name);
+	/* Release 0.5.0 rejects a configuration that names one of the other programs. */
+	bk_config_set_self("bk-add");
+	bk_complete_set_source(bk_complete_from_store);
+	*o = (struct options){.argv = argv};
+	return (argv + bk_opt_parse(command_program(p), argc, argv));
+}
+
+bool
+command_has_option(const char *name)
+{
+	return (bk_opt_exists(name) && bk_opt_origin_of(name) == BK_FROM_LINE);
+}
+
+void
+command_check_pattern(const char *what, const char *pattern)
+{
+	if (strstr(pattern, "**") != NULL)
+		bk_usage("%s does not support '**'; write '*/' for each "
+			 "level of directories",
+		    what);
+	if (fnmatch("*{*,*}*", pattern, 0) == 0)
+		bk_usage("%s does not support '{a,b}'; use *, ? and []", what);
+}
+
+const char *
+command_pattern(const char *option, const struct bk_opt_list *list)
+{
+	if (list->n == 0)
+		return (NULL);
+	if (list->n > 1)
+		bk_usage("%s can be given only once; use a wider pattern, or "
+			 "run one %s for each",
+		    option, bk_log_program());
+	command_check_pattern(option, list->values[0]);
+	return (list->values[0]);
+}
+
+enum listen_framing
+command_framing(void)
+{
+	const char *name = given.framing;
+
+	if (name == NULL || strcmp(name, "auto") == 0)
+		return (FRAMING_AUTO);
+	if (strcmp(name, "lines") == 0)
+		return (FRAMING_LINES);
+	if (strcmp(name, "octets") != 0)
+		bk_opt_invalid("framing", name, "is not auto, lines or octets");
+	return (FRAMING_OCTETS);
+}
+
+/* The functions below find the log. */
+
+void
+command_set_host(void)
+{
+	if (given.host != NULL && !host_set_name(given.host))
+		bk_opt_invalid("host", given.host,
+		    "is not a host name; use up to 64 letters, digits, '.', '_' and '-'");
+}
+
+/* Return the first operand with %h and %f replaced. */
+static const char *
+expand_name(const struct options *o, const char *file)
+{
+	const char *format = o->name_format;
+	static char name[BK_NAME_MAX + 1];
+	const char *slash = file != NULL ? strrchr(file, '/') : NULL;
+
+	if (strchr(format, '%') == NULL ||
+	    (!o->has_many_logs && access(format, F_OK) == 0))
+		return (format);
+	if (!log_name_expand(format, slash != NULL ? slash + 1 : file, name))
+		bk_usage("'%s' does not give a valid log name; it may contain "
+			 "%%h, and %%f %s",
+		    format,
+		    bk_opt_exists("match") ? "with one FILE or --match" :
+					     "in bk-ship");
+	return (name);
+}
+
+/* Parse the target operand: a number is a ledger id, anything else a log
+ * name. */
+static void
+parse_target(struct options *o, const char *target)
+{
+	struct bk_operand t;
+
+	if (!bk_operand_parse(target, &t) && access(target, F_OK) == 0)
+		bk_usage("'%s' is not a valid ledger id or log name; to store "
+			 "this file, put a log name before it",
+		    target);
+	t = bk_operand_require(target);
+	o->target = target;
+	o->is_name = t.is_name;
+	o->ledger_id = t.ledger_id;
+}
+
+/* Check the descriptor of --ready-fd, and return the one to write to and close,
+ * or -1. */
+static int
+parse_ready_fd(const struct options *o)
+{
+	int fd = (int)given.ready_fd, flags = fcntl(fd, F_GETFL);
+	const char *main_pid = getenv("SYSTEMD_EXEC_PID");
+
+	/* As a helper of another service, do not report that service as ready. */
+	if (main_pid != NULL && strtol(main_pid, NULL, 10) != getpid())
+		(void)unsetenv("NOTIFY_SOCKET");
+	if (fd == -1)
+		return (-1);
+	if (o->has_many_logs)
+		bk_usage(
+		    "--ready-fd applies to one log, so it cannot be used with %s",
+		    given.match != NULL ? "--match" : "several files");
+	if (flags == -1 || (flags & O_ACCMODE) == O_RDONLY)
+		bk_usage("option --ready-fd: descriptor %d is not open for "
+			 "writing",
+		    fd);
+	if (fd <= STDERR_FILENO)
+		return (fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
+	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	return (fd);
+}
+
+void
+command_set_ready_fd(struct options *o)
+{
+	o->ready_fd = parse_ready_fd(o);
+}
+
+void
+command_set_target(struct options *o, const char *name, const char *file)
+{
+	o->name_format = name;
+	if (!o->has_many_logs) {
+		parse_target(o, expand_name(o, file));
+		return;
+	}
+	(void)expand_name(o, "file");
+	o->target = o->name_format;
+	o->is_name = true;
+}
+
+void
+command_set_feed(struct options *o, char **files)
+{
+	size_t max = BK_PAYLOAD_MAX -
+	    (given.keyring_file != NULL ? BK_ENCRYPT_OVERHEAD : 0);
+	bool is_lasting = given.follow || o->has_senders;
+
+	o->feed = (struct bk_ingest_spec){
+	    .target = o->target,
+	    .what = "entries stored",
+	    .input.item = "entry",
+	    .input.files = (const char *const *)files,
+	};
+	while (files[o->feed.input.nfiles] != NULL)
+		o->feed.input.nfiles++;
+	bk_ingest_configure(&given.feed, max, TOKENS, &o->feed);
+	o->feed.input.framing.suggests_container = !o->has_senders;
+	if (given.feed.framing.container &&
+	    (o->has_cursors || o->feed.input.framing.how != BK_FRAME_DELIM))
+		bk_usage(
+		    "--container cannot be used with -m, -r, -w, --raw or --journal");
+	o->wait = is_lasting && given.wait == NULL ? BK_FOREVER :
+						     bk_opt_wait(given.wait);
+	/* The entries in flight may have to be sent to the log's next ledger. */
+	o->feed.keep |= o->is_name;
+}
+
+/* The functions below describe new ledgers. */
+
+/* Check that ensemble size >= write quorum >= ack quorum for the values that
+ * were given. Omitted values stay 0 and get their defaults later. */
+static void
+parse_quorum(struct bk_ledger_params *p)
+{
+	p->ensemble_size = (int)given.ensemble;
+	p->write_quorum = (int)given.write_quorum;
+	p->ack_quorum = (int)given.ack_quorum;
+	if (p->ensemble_size != 0 && p->write_quorum > p->ensemble_size)
+		bk_usage("write quorum %d exceeds ensemble size %d",
+		    p->write_quorum, p->ensemble_size);
+	if (p->write_quorum != 0 && p->ack_quorum > p->write_quorum)
+		bk_usage("ack quorum %d exceeds write quorum %d", p->ack_quorum,
+		    p->write_quorum);
+	if (p->ensemble_size != 0 && p->ack_quorum > p->ensemble_size)
+		bk_usage("ack quorum %d exceeds ensemble size %d",
+		    p->ack_quorum, p->ensemble_size);
+}
+
+static void
+parse_ledger_params(struct bk_ledger_params *p)
+{
+	p->ledger_id = -1;
+	parse_quorum(p);
+	p->digest = BK_DIGEST_CRC32C;
+	if (given.digest != NULL &&
+	    bk_digest_parse(given.digest, &p->digest) == -1)
+		bk_opt_invalid("digest", given.digest,
+		    "is not crc32c, crc32, hmac or dummy");
+}
+
+static void
+read_password(struct bk_ledger_params *p)
+{
+	char failed[512];
+	enum bk_status status;
+	bool got;
+
+	status =
+	    bk_password_read(given.password_file, &p->password, &got, failed);
+	if (status == BK_OK)
+		return;
+	bk_log(BK_LOG_ERROR, "password file %s: %s", failed,
+	    status == BK_ESYS ? strerror(errno) : bk_status_text(status));
+	exit(status == BK_ESYS ? EX_NOINPUT : bk_status_exit(status));
+}
+
+void
+command_finish(struct options *o)
+{
+	o->dry_run = given.dry_run;
+	o->follow = given.follow && !given.dry_run;
+	o->metrics = given.dry_run ? NULL : given.metrics;
+	o->fence = given.fence;
+	o->reuse_ledger = given.reuse_ledger;
+	o->roll_size = given.roll_size;
+	o->roll_time = given.roll_time;
+	o->keep_size = given.keep_size;
+	o->keep_time = given.keep_time;
+	o->has_keep_size = command_has_option("keep-size");
+	o->has_keep_time = command_has_option("keep-time");
+	if (given.window != NULL)
+		bk_window_configure(given.window, &o->window_entries,
+		    &o->window_bytes);
+	parse_ledger_params(&o->params);
+	bk_ingest_save_at_exit(o->dry_run ? NULL : &o->feed);
+	read_password(&o->params);
+	o->params.keyring = bk_keyring_load(given.keyring_file);
+	bk_ingest_save_at_exit(NULL);
+}
+
+void
+command_announce(void)
+{
+	if (getenv("BK_ADD_NOTIFY") != NULL)
+		bk_notify("READY=1");
+}
+
+void
+command_configure(struct options *o, const char *name, const char *file,
+    char **files)
+{
+	command_set_host();
+	command_set_ready_fd(o);
+	command_set_target(o, name, file);
+	if (!o->is_name)
+		bk_usage(
+		    "'%s' is a ledger id, but %s needs a log name, because a "
+		    "ledger cannot be reopened",
+		    o->target, bk_log_program());
+	command_set_feed(o, files);
+	command_finish(o);
+	command_announce();
+}
+
+void
+options_fini(struct options *o)
+{
+	bk_format_free(o->feed.format);
+	bk_framing_fini(&o->feed.input.framing);
+}

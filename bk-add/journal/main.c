@@ -1,0 +1,71 @@
+/* main.c - the entry point and the command line of bk-journal. */
+#include "bk-add/command/classic.h"
+#include "bk-add/journal/journal_operands.h"
+#include "bk-add/journal/run.h"
+
+static struct bk_opt table[] = {
+    FOLLOW_OPT(0),
+    METRICS_OPT(BK_OPT_BRIEF),
+    BK_OPT_END,
+};
+
+static const char *const examples[] = {
+    "bk-journal -F 'journal.%h'",
+    "bk-journal logins -- -u ssh",
+    "bk-journal recent -- --since yesterday -p warning",
+    NULL,
+};
+
+static const struct bk_program program = {
+    .name = "bk-journal",
+    .usage = "[OPTION]... NAME [-- FILTER...]",
+    .purpose =
+	"Store each entry of the systemd journal once, as a line of JSON.",
+    .examples = examples,
+    .opts = table,
+};
+
+static struct input_options input;
+
+static void
+set_input(struct options *o, const char *const *filters)
+{
+	journal_operands_parse(&input.operands, filters, given.follow);
+	o->input = &input;
+	o->source = "journal";
+	o->has_cursors = true;
+}
+
+static void
+set_classic_input(struct options *o)
+{
+	set_input(o, o->feed.input.files);
+}
+
+static void
+parse(struct options *o, int argc, char **argv)
+{
+	char **operands = command_read(&program, o, argc, argv);
+
+	if (*operands == NULL)
+		bk_usage("missing log name");
+	set_input(o, (const char *const *)operands + 1);
+	given.feed.framing.line_time = "";
+	command_configure(o, operands[0], NULL, operands + 1);
+}
+
+int
+main(int argc, char **argv)
+{
+	struct options o;
+	int status;
+
+	if (forward_accept())
+		classic_parse(&o, argc, argv, set_classic_input);
+	else
+		parse(&o, argc, argv);
+	status = journal_run(&o);
+	journal_operands_fini(&input.operands);
+	options_fini(&o);
+	return (status);
+}

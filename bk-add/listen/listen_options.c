@@ -1,0 +1,66 @@
+/* listen_options.c - validates the addresses and the options of bk-listen. */
+#include "bk-add/listen/listen_options.h"
+
+#include "loop/core/addr.h"
+
+#include <sys/socket.h>
+
+#define DEFAULT_CONNECTIONS 10000
+
+bool
+listen_address_parse(const char *text, struct listen_address *a)
+{
+	static const struct {
+		const char *prefix;
+		int type;
+		bool is_path;
+	} schemes[] = {
+	    {"tcp://", SOCK_STREAM, false},
+	    {"udp://", SOCK_DGRAM, false},
+	    {"unix:", SOCK_STREAM, true},
+	    {"unixgram:", SOCK_DGRAM, true},
+	};
+	char host[BK_HOST_SIZE];
+	uint16_t port;
+
+	for (size_t i = 0; i < sizeof(schemes) / sizeof(*schemes); i++) {
+		size_t len = strlen(schemes[i].prefix);
+
+		if (strncmp(text, schemes[i].prefix, len) != 0)
+			continue;
+		*a = (struct listen_address){schemes[i].type,
+		    schemes[i].is_path, text + len};
+		if (a->is_path)
+			return (*a->rest != '\0');
+		return (strchr(a->rest, ':') != NULL &&
+		    bk_addr_split(a->rest, host, sizeof(host), &port) == 0);
+	}
+	return (false);
+}
+
+void
+listen_options_check(struct input_options *l)
+{
+	struct listen_address address;
+
+	*l = (struct input_options){.addresses = given.addresses,
+	    .framing = command_framing(),
+	    .max_connections = given.max_connections != 0 ?
+		given.max_connections :
+		DEFAULT_CONNECTIONS,
+	    .with_sender = given.with_sender,
+	    .has_delimiter =
+		command_has_option("delimiter") || command_has_option("null")};
+	for (size_t i = 0; i < l->addresses.n; i++) {
+		const char *text = l->addresses.values[i];
+
+		if (strcmp(text, LISTEN_INHERITED) != 0 &&
+		    !listen_address_parse(text, &address))
+			bk_usage(
+			    "%s'%s' is not tcp://HOST:PORT, udp://HOST:PORT, unix:PATH, "
+			    "unixgram:PATH, or - for the sockets from systemd or inetd",
+			    command_has_option("listen") ? "option --listen: " :
+							   "",
+			    text);
+	}
+}
