@@ -23,21 +23,21 @@ install_manual() {
 			grep "^$page (" found || fail "man -k $word does not find $page"
 		done
 	done <<-END
-	syslog bk-add bk-shipping
-	journal bk-add bk-shipping
+	syslog bk-listen
+	rotated bk-ship bk-shipping
 	search bk-read bk-ledger-index
 	retention bk-ledger-retention hub-pub
 	backup bk-ledger-backup bk-operate
 	queue bk-queues hub-sub
 	replay bk-queues
-	journald bk-shipping
+	journald bk-journal
 	decommission bk-ledger-bookies
 	monitor bk-ledger-status
 	troubleshoot bk-trouble
 	tls bk
 	encrypt bk
 	requeue bk-queues
-	container bk-shipping
+	container bk-ship bk-shipping
 	END
 }
 

@@ -146,10 +146,10 @@ make_old() {
 }
 
 @test "bk-add(1) examples: lines are stored, and -o prints their ids" {
-	has_blocks bk-add.1 6
+	has_blocks bk-add.1 4
 	run_block bk-add.1 1
 	[ "$(bk-read numbers)" = "$(seq 1 1000)" ]
-	run_block bk-add.1 4
+	run_block bk-add.1 2
 	[[ ${lines[0]} =~ ^[0-9]+:0\ a$ ]]
 	[ "${lines[1]}" = "${lines[0]/0 a/1 b}" ]
 }
@@ -158,29 +158,30 @@ make_old() {
 	mkdir -p work/sub
 	cd work
 	touch 'a file' $'a\nline' sub/x
-	run_block bk-add.1 5
+	run_block bk-add.1 3
 	cmp <(bk-read -0 paths | sort -z) <(find . -print0 | sort -z)
 	bk-read --raw backup | tar t | grep -qx './a file'
 }
 
 @test "bk-add(1) example: a successful run leaves the --unacked file empty" {
-	run_block bk-add.1 6
+	run_block bk-add.1 4
 	[ "$(bk-read export)" = "$(seq 1 9)" ]
 	[ ! -s rest ]
 }
 
-@test "bk-add(1) example: --resume stores each line once" {
+@test "bk-ship(1) example: each line is stored once" {
+	has_blocks bk-ship.1 2
 	seq 1 9 >app.log
-	run_block bk-add.1 2
+	run_block bk-ship.1 1
 	seq 10 19 >>app.log
-	run_block bk-add.1 2
+	run_block bk-ship.1 1
 	bk-read app | cmp - app.log
 }
 
 # bats test_tags=quick
-@test "bk-add(1) example: -F --match ships a file that appears later" {
+@test "bk-ship(1) example: -F ships a file that appears later" {
 	mkdir logs
-	page_block bk-add.1 3 | commands | sed 's/^/exec /' >script
+	page_block bk-ship.1 2 | commands | sed 's/^/exec /' >script
 	start shipper bash -e script
 	echo first >logs/access.log
 	run -0 --separate-stderr bk-read --wait=60 -F -c 1 --match 'web.*.access.log'

@@ -1,15 +1,15 @@
 #!/usr/bin/env bats
-# Runs the examples of bk-shipping(7), and those in the subsections of bk-add(1) and
-# bk-read(1). pages.bats runs the other examples of these two pages.
+# Runs the examples of bk-shipping(7), bk-journal(1) and bk-listen(1), and those in the
+# subsections of bk-add(1), bk-ship(1) and bk-read(1). pages.bats runs their other examples.
 # files: in memory
 
 # shellcheck disable=SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/examples
 
-# run_guide TITLE: runs the guide's example under this heading, which must succeed.
+# run_guide TITLE [PAGE]: runs the example under this heading, which must succeed.
 run_guide() {
-	display bk-shipping.7 "$1" | commands >script
+	display "${2:-bk-shipping.7}" "$1" | commands >script
 	[ -s script ]
 	run -0 bash -e script
 }
@@ -22,11 +22,11 @@ prints_as_shown() {
 
 # example PAGE TEXT: prints the page's one-line example that contains TEXT.
 example() {
-	plain "$1" | sed -nE "s/^ {11,}(${1%.*} -)/\1/p" | grep -F -- "$2"
+	plain "$1" | sed -nE "s/^ {11,}(${1%.*} )/\1/p" | grep -F -- "$2"
 }
 
 @test "bk-shipping(7) example: a line that was rotated and compressed is stored once" {
-	has_displays bk-shipping.7 5
+	has_displays bk-shipping.7 3
 	prints_as_shown 'The reason'
 }
 
@@ -34,53 +34,67 @@ example() {
 	prints_as_shown 'STACK TRACES AND OTHER RECORDS'
 }
 
-@test "bk-shipping(7) example: --history lists the older files, and stores them" {
+@test "bk-ship(1) example: the older files are listed, and then stored" {
+	has_displays bk-ship.1 4
 	echo old | gzip >app.log.1.gz
 	touch -d yesterday app.log.1.gz
 	echo new >app.log
-	run_guide 'IMPORTING OLDER FILES'
+	run_guide 'IMPORTING OLDER FILES' bk-ship.1
 	[[ $output = *'app.log.1.gz: read as the history of'* ]]
 	[ "$(bk-read app)" = $'old\nnew' ]
 }
 
-@test "bk-shipping(7) example: a dry run of --match names the log of each file" {
+@test "bk-ship(1) example: a dry run of a pattern names the log of each file" {
 	mkdir logs
 	echo one >logs/access.log
-	run_guide 'SHIPPING MANY FILES'
+	run_guide 'SHIPPING MANY FILES' bk-ship.1
 	[[ $output = *'access.log: read into the log web.access.log'* ]]
 }
 
-@test "bk-shipping(7) example: a dry run of --line-time prints the times" {
+@test "bk-shipping(7) example: a dry run prints the times" {
 	echo '2020-03-09T14:05:07Z started' >app.log
 	TZ=UTC run_guide 'Which time in a line is used'
 	grep '^first-time.2020-03-09.14:05:07' <<<"$output"
 }
 
-@test "bk-add(1) example: an import keeps the times and stack traces" {
-	has_displays bk-add.1 10
+@test "bk-ship(1) example: an import keeps the times and stack traces" {
 	printf '2020-03-09T14:05:07Z failed\n  at main\n' >app.log.1
 	touch -d yesterday app.log.1
 	echo '2020-03-10T14:05:07Z served' >app.log
-	example bk-add.1 --history >script
+	page_block bk-ship.1 1 | commands >script
 	bash -e script
 	bk-read --until 2020-03-10T00:00Z -n 1 app | cmp - app.log.1
 }
 
 @test "bk-add(1) example: --line-time takes a format" {
+	has_displays bk-add.1 6
 	echo '09.03.2020 14:05:07.250 started' >app.log
 	example bk-add.1 --line-time= >script
 	TZ=UTC bash -e script
 	[ "$(bk-read -o '%T{iso}' app)" = 2020-03-09T14:05:07.250Z ]
 }
 
-@test "bk-add(1) example: --listen stores a syslog datagram" {
+@test "bk-listen(1) example: a syslog datagram is stored" {
 	local port
+	has_displays bk-listen.1 2
 	port=$(free_port)
-	example bk-add.1 udp:// | sed "s/^/exec /; s/:5140/:$port --ready-fd 1/" >script
+	example bk-listen.1 syslog | sed "s/^/exec /; s/:5140/:$port --ready-fd 1/" >script
 	start receiver bash -e script
 	wait_until 60 test -s receiver.out
 	echo '<13>hello' >"/dev/udp/127.0.0.1/$port"
-	[ "$(bk-read -F -c 1 syslog)" = '<13>hello' ]
+	[ "$(bk-read -F -c 1 "syslog.$HOSTNAME")" = '<13>hello' ]
+}
+
+@test "bk-listen(1) example: messages over TCP and UDP begin with their sender" {
+	local port
+	port=$(free_port)
+	example bk-listen.1 --with-sender |
+	    sed "s/^/exec /; s/:5140/127.0.0.1:$port/g; s/$/ --ready-fd 1/" >script
+	start receiver bash -e script
+	wait_until 60 test -s receiver.out
+	echo stream >"/dev/tcp/127.0.0.1/$port"
+	echo datagram >"/dev/udp/127.0.0.1/$port"
+	[ "$(bk-read -F -c 2 devices | sort)" = $'127.0.0.1 datagram\n127.0.0.1 stream' ]
 }
 
 @test "bk-read(1) examples: logs are merged by time, and searched" {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Check that the messages that bk-trouble(7) and bk-shipping(7) quote exist in the C sources.
+# Check that the messages that bk-trouble(7) and the pages on shipping quote exist in the C sources.
 # A diagnostic gives its own remedy, so most need no entry. The test needs no build.
 # suite: ops
 
@@ -30,10 +30,11 @@ joined_sources() {
 	[ -z "$missing" ] || fail "update these quotations in man/bk-trouble.7:$missing"
 }
 
-@test "every message that the tables of bk-shipping(7) quote is in the sources" {
+@test "every message that the tables on shipping quote is in the sources" {
 	local phrase
 	# N stands for a number, and the noun after it may be singular in the sources.
-	tr '\n' ' ' <"$top/man/bk-shipping.7" | grep -oP '\\\(lq\K.*?(?=\\\(rq)' |
+	cat "$top"/man/bk-{shipping.7,ship.1,journal.1,listen.1} | tr '\n' ' ' |
+	    grep -oP '\\\(lq\K.*?(?=\\\(rq)' |
 	    sed -E 's/ N (.*)s$/\n\1/' >phrases
 	[ "$(wc -l <phrases)" -gt 30 ]
 	joined_sources | grep -F '"' >sources
