@@ -1,8 +1,9 @@
-/* orphans.c - reads the origins of logs, and deletes the logs that are finished. */
+/* orphans.c - reads the origins of logs, ends the logs without a file, and deletes finished ones. */
 #include "bk-add/ship/files/orphans.h"
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "bk-add/ship/files/abandoned.h"
 #include "bk-add/ship/history/history.h"
 #include "bk-add/ship/source/names.h"
 #include "bk-add/writer/append/backward.h"
@@ -146,6 +147,23 @@ remove_if_finished(const struct visit *v, struct backward *b)
 	return (status);
 }
 
+/* No shipper will open the log of a file that is gone. A failure must not hold up the others. */
+static void
+end_if_abandoned(const struct orphan *log, const struct backward *b)
+{
+	struct shipping *all = log->survey->all;
+	enum bk_status status;
+
+	if (log->is_used || all->o->dry_run ||
+	    bk_named_log_reader_chain(b->log)->state != BK_CHAIN_WRITING)
+		return;
+	status = abandoned_end(all->s, log->name, &all->o->params.password);
+	if (status != BK_OK && !bk_fiber_cancelled())
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot end the log of a file that is gone: %s",
+		    log->name, bk_status_text(status));
+}
+
 /* Only an outage is an error, so that one damaged log does not affect the others. */
 static enum bk_status
 visit_log(void *arg, size_t i)
@@ -160,10 +178,12 @@ visit_log(void *arg, size_t i)
 	    (!origin_get(&b.meta, &v.origin) || v.origin.owner == s->owner))
 		(void)position_find(&b.meta, false, on_position, &v);
 	status = b.status;
-	if (v.origin.owner == s->owner && s->removes)
+	if (v.origin.owner == s->owner && s->removes) {
 		status = remove_if_finished(&v, &b);
-	else if (v.origin.owner == s->owner)
+	} else if (v.origin.owner == s->owner) {
 		fileset_note_origin(s->set, v.log->name, &v.origin, NULL);
+		end_if_abandoned(v.log, &b);
+	}
 	(void)backward_close(&b);
 	return (status != BK_EHELD && status != BK_ENOENTRY &&
 		    bk_waiting_can_help(status) ?

@@ -43,6 +43,7 @@ struct resume {
 	/* True if the file's saved read position was found in the newest ledger
 	 * of the named log. */
 	bool found_in_last;
+	bool is_unfinished; /* True if the log was not marked as ended. */
 
 	/* `started` is true once follow_seek() has been called. `base_id` and
 	 * `base_offset` identify the position in the log's metadata from which
@@ -386,6 +387,10 @@ search_log(struct search *search)
 	    DELETED_IS_SKIPPED);
 	search->r->creates_log |=
 	    b->status == BK_ENONAME && search->predecessor == NULL;
+	if (b->status == BK_OK && search->predecessor == NULL)
+		search->r->is_unfinished =
+		    bk_named_log_reader_chain(b->log)->state ==
+		    BK_CHAIN_WRITING;
 	while (!search->done && backward_next(b))
 		b->status = examine(search, &b->meta);
 	status = backward_close(b);
@@ -533,6 +538,12 @@ resume_search(struct resume *r)
 	else if (!continues(r, &search.found))
 		status = seek(&search);
 	return (status == BK_OK ? follow_settle(r->follow) : status);
+}
+
+bool
+resume_is_unfinished(const struct resume *r)
+{
+	return (r->is_unfinished);
 }
 
 bool

@@ -31,6 +31,8 @@ void resume_inherit(struct resume *r, const struct predecessor *from,
  * has changed the position. This blocks. If follow_seek() fails, it logs the error, and the
  * result is BK_ESYS. */
 enum bk_status resume_search(struct resume *r);
+/* Return whether the search found that no writer has ended the log. */
+bool resume_is_unfinished(const struct resume *r);
 /* Return whether the log's last ledger already records the file's position
  * under the file's current path and host name. If it does not, the caller must
  * open the log, so that a new ledger records the position. */

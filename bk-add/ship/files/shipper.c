@@ -5,6 +5,7 @@
 #include "bk-add/ship/files/shipper.h"
 
 #include "base/log/log.h"
+#include "bk-add/ship/files/abandoned.h"
 #include "bk-add/ship/files/pattern.h"
 #include "bk-add/ship/files/resume.h"
 #include "bk-add/ship/history/history.h"
@@ -82,6 +83,24 @@ search_older(struct shipper *sh)
 
 /* The functions below implement struct tracker. */
 
+static enum tracker_work
+work(void *arg)
+{
+	struct shipper *sh = arg;
+
+	if (!resume_is_recorded(sh->resume) || !follow_is_idle(sh->follow))
+		return (WORK_ENTRIES);
+	return (follow_needs_update(sh->follow) ? WORK_POSITION : WORK_NONE);
+}
+
+/* Return whether the log must be ended now, because this run may not open it. */
+static bool
+must_end_log(struct shipper *sh)
+{
+	return (resume_is_unfinished(sh->resume) && !sh->o.dry_run &&
+	    sh->state < SHIPPER_RUNNING && work(sh) != WORK_ENTRIES);
+}
+
 static enum bk_status
 search(void *arg)
 {
@@ -91,17 +110,12 @@ search(void *arg)
 	if (status == BK_OK && sh->history != NULL)
 		status = history_recall(sh->history, sh->all->s, sh->o.target,
 		    sh->o.follow);
-	return (status == BK_OK ? search_older(sh) : status);
-}
-
-static enum tracker_work
-work(void *arg)
-{
-	struct shipper *sh = arg;
-
-	if (!resume_is_recorded(sh->resume) || !follow_is_idle(sh->follow))
-		return (WORK_ENTRIES);
-	return (follow_needs_update(sh->follow) ? WORK_POSITION : WORK_NONE);
+	if (status == BK_OK)
+		status = search_older(sh);
+	if (status == BK_OK && must_end_log(sh))
+		status = abandoned_end(sh->all->s, sh->o.target,
+		    &sh->o.params.password);
+	return (status);
 }
 
 static bool

@@ -447,3 +447,13 @@ expires() {
 	diff <(bk-read -J log | jq .ts) <(bk-read log | jq -r '.__REALTIME_TIMESTAMP[:-3]' |
 	    awk '$1 > newest { newest = $1 } { print newest }')
 }
+
+@test "a run without new entries ends the log of a killed shipper" {
+	journal_say 1
+	start add with_journal bk-add -F --journal log
+	wait_until 60 has_journal log
+	stop add KILL
+	resume
+	[ "$(bk-ledger logs -o '%S' log)" = ended ]
+	timeout 60 bk-read -f log | cmp - <(bk-read log)
+}
