@@ -166,6 +166,15 @@ check_history() {
 	done
 }
 
+check_left_out() {
+	local file=/proc/self/cwd/shipped/left-out/app
+	mv $file-1.log $file-2.log
+	mv $file.log $file-1.log
+	echo 2 >$file.log
+	resume --history left-out $file.log
+	[ "$(bk-read left-out | xargs)" = '1 2' ]
+}
+
 check_lagged() {
 	bk-add --line-time --reuse-ledger -m 1600001015 lagged
 	[ "$(bk-read --since @1600000600 --until @1600001021 -o '%e:%s ' lagged)" = \
@@ -194,12 +203,25 @@ check_parked() {
 		bk-read plain-file | cmp - <(seq 30)
 		bk-read --seal key sealed-file | cmp - <(seq 30)
 		[ ! -e shipped/history ] || check_history
+		[ ! -e shipped/left-out ] || check_left_out
 		[ ! -e shipped/parked ] || check_parked
 		[ ! -e shipped/lagged ] || check_lagged
 		remove_cluster
 		count=$((count + 1))
 	done
 	[ $count -ge 2 ]
+}
+
+@test "an import of 0.5.0, which records no omissions, does not trust a name learned later" {
+	local file=/proc/self/cwd/shipped/history/app
+	start_from_archive "$top/t/upgrade/2027-01-02-a26046a.tar.zst"
+	echo old >$file-2.log
+	touch -d 2020-01-01 $file-2.log
+	mv $file.log $file-1.log
+	echo new >$file.log
+	resume --history history $file.log
+	[ "$(bk-read history | tail -n 2)" = $' trace\nnew' ]
+	run -1 grep old <(bk-read history)
 }
 
 @test "bk-add --match continues a dormant file of an earlier release, and keeps its origin" {

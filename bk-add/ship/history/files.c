@@ -326,6 +326,8 @@ files_list(struct history *h)
 	free(all.doubtful);
 	if (all.must_repeat)
 		return (false);
+	if (all.ndoubtful > 0 || listing == LISTING_COMPLETE)
+		versions_note_left_out(h->s, all.ndoubtful > 0);
 	h->listings = 0;
 	h->has_gap = listing != LISTING_COMPLETE;
 	if (is_incomplete) {

@@ -31,6 +31,39 @@ versions_note_first_run(struct source *s)
 		.first_live = s->live.mtime};
 }
 
+/* The source learns the shape of names such as app-1.log.gz from a rotation. That must not
+ * bring in the files that an import has left out, which would follow newer lines. */
+static bool
+trusts_shape(const struct horizon *h)
+{
+	if (h->past.left_out == LEFT_OUT_UNKNOWN)
+		return (!h->past.is_imported);
+	return (h->past.left_out == LEFT_OUT_NONE || h->past.shape == h->shape);
+}
+
+void
+versions_note_left_out(struct source *s, bool has_any)
+{
+	struct past *past = &s->horizon.past;
+
+	if (has_any && !past->is_imported && past->left_out != LEFT_OUT_SOME) {
+		past->left_out = LEFT_OUT_SOME;
+		past->shape = s->horizon.shape;
+	} else if (!has_any && past->left_out == LEFT_OUT_UNKNOWN) {
+		past->left_out = LEFT_OUT_NONE;
+	}
+}
+
+static bool
+is_version(const struct source *s, const char *name)
+{
+	if (names_is_compressed(name, basename(s->path)))
+		return (true);
+	return (trusts_shape(&s->horizon) ?
+		source_names_version(s, name) :
+		source_relation(s, name) >= RELATION_LIKELY);
+}
+
 /* Return whether a file has come without a rotation, as an old one does if it is compressed
  * or copied by hand. The source has then listed it, and knows nothing of its content. */
 static bool
@@ -117,8 +150,7 @@ add_entry(void *arg, const struct directory *d, const struct directory_entry *e)
 	struct survey *v = arg;
 	const struct source *s = v->s;
 	char path[PATH_MAX + NAME_MAX + 1];
-	struct related r = {.is_certain = source_names_version(s, e->name) ||
-		names_is_compressed(e->name, basename(s->path))};
+	struct related r = {.is_certain = is_version(s, e->name)};
 
 	if (!r.is_certain && source_relation(s, e->name) == RELATION_NONE)
 		return;

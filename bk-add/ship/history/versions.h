@@ -16,6 +16,8 @@ typedef void versions_cb(void *arg, const char *path,
 
 /* Set the times of the first run in s->horizon.past, after a seek without a position. */
 void versions_note_first_run(struct source *s);
+/* Record in s->horizon.past whether an import's listing has files that are not certain. */
+void versions_note_left_out(struct source *s, bool has_any);
 /* Call each() once for every version that precedes the first run and is not empty. Omit those
  * that the source reads, and those that a complete import covers. */
 enum listing versions_each_older(struct source *s, versions_cb *each,

@@ -21,6 +21,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <zstd.h>
 
@@ -36,7 +37,7 @@ enum { FLAG_PENDING = 1, FLAG_REPEATS = 2 };
 /* This word and the members of struct past may follow the fields. Earlier releases stop
  * reading at the word, so it needs no new version. */
 #define PAST_WORD " past"
-#define PAST_FIELDS 4
+#define PAST_FIELDS 6
 #define TEXT_MAX ((FIELDS_MAX + 1 + PAST_FIELDS) * 21 + 1)
 
 /* Limits on the carried positions that have a key of their own. The others are
@@ -96,6 +97,7 @@ static void
 parse_fields(struct bk_bytes bytes, struct fields *f)
 {
 	char text[TEXT_MAX], *at = text, *end;
+	unsigned long left_out;
 	size_t len = bytes.len < TEXT_MAX ? bytes.len : TEXT_MAX - 1;
 
 	if (len > 0)
@@ -112,7 +114,10 @@ parse_fields(struct bk_bytes bytes, struct fields *f)
 	f->past.first_run = strtoll(at + strlen(PAST_WORD), &at, 10);
 	f->past.first_live = strtoll(at, &at, 10);
 	f->past.is_imported = strtoll(at, &at, 10) != 0;
-	f->past.oldest = strtoll(at, NULL, 10);
+	f->past.oldest = strtoll(at, &at, 10);
+	left_out = strtoul(at, &at, 10);
+	f->past.left_out = (enum left_out)MIN(left_out, LEFT_OUT_SOME);
+	f->past.shape = strtoull(at, NULL, 10);
 }
 
 static struct bk_bytes
@@ -128,6 +133,9 @@ print_fields(const struct fields *f, char text[TEXT_MAX])
 		    PAST_WORD " %" PRId64 " %" PRId64 " %d %" PRId64,
 		    f->past.first_run, f->past.first_live, f->past.is_imported,
 		    f->past.oldest);
+	if (f->past.first_run != 0 && f->past.left_out != LEFT_OUT_UNKNOWN)
+		len += (size_t)snprintf(text + len, TEXT_MAX - len,
+		    " %d %" PRIu64, (int)f->past.left_out, f->past.shape);
 	return ((struct bk_bytes){(const uint8_t *)text, len});
 }
 

@@ -53,6 +53,14 @@ struct past {
 	/* True if --history has stored all that were last modified at or after `oldest`. */
 	bool is_imported;
 	int64_t oldest;
+	/* Whether --history has said that it leaves files out. Release 0.5.0 does not record
+	 * that. `shape` is the shape whose files it did accept then, or 0. */
+	enum left_out {
+		LEFT_OUT_UNKNOWN,
+		LEFT_OUT_NONE,
+		LEFT_OUT_SOME
+	} left_out;
+	uint64_t shape;
 };
 
 /* What is known about the files that are not recorded as generations. */

@@ -169,6 +169,76 @@ on_terminal() {
 	has 3
 }
 
+# renumber LINE: rotates as Log4j does, and writes the line to the new file.
+renumber() {
+	local i
+	tick
+	for i in 5 4 3 2 1; do
+		[ ! -e logs/app-$i.log.gz ] || mv logs/app-$i.log.gz logs/app-$((i + 1)).log.gz
+	done
+	gzip <"$file" >logs/app-1.log.gz
+	rm "$file"
+	tick
+	echo "$1" >"$file"
+}
+
+@test "files that were left out stay out after they are renumbered, until they are asked for" {
+	local last
+	echo 4 | older app-1.log.gz 2 gzip
+	echo 1 >"$file"
+	run -0 bk-add --resume --history log "$file"
+	[[ $output = *'leaving out 1 older file'* ]]
+	bk-add --resume --history --match 'logs/*.log' 'a.%f'
+	for last in 2 3; do
+		renumber $last
+		resume --history
+		bk-add --resume --history --match 'logs/*.log' 'a.%f'
+		bk-read --match 'a.*' | cmp - <(seq $last)
+		has $last
+	done
+	resume --history --rotated 'logs/app-*.log.gz'
+	resume --history
+	has 4
+}
+
+@test "files that were left out stay out if the import is unfinished" {
+	echo old | older app-1.log.gz 2 gzip
+	printf '\x04\x22\x4d\x18' | older app.log.1.lz4 3
+	echo 1 >"$file"
+	run -1 bk-add --resume --history log "$file"
+	[[ $output = *'leaving out 1 older file'* ]]
+	renumber 2
+	rm "$file.1.lz4"
+	bk-add --resume --history log "$file"
+	renumber 3
+	resume --history
+	has 3
+}
+
+@test "a learned name counts for the older files that no import has left out" {
+	echo 3 | older app-1.log.gz 2 gzip
+	echo other | older app.log.old 1
+	echo 1 >"$file"
+	resume
+	renumber 2
+	resume
+	run -0 bk-add --resume --history log "$file"
+	[[ $output = *'leaving out 1 older file'*app.log.old* ]]
+	echo 4 | older app-8.log.gz 8 gzip
+	resume --history
+	has 4
+}
+
+@test "an older file that appears after an import without omissions is stored" {
+	echo 1 >"$file"
+	resume --history
+	renumber 2
+	resume --history
+	echo 3 | older app-8.log.gz 8 gzip
+	resume --history
+	has 3
+}
+
 @test "an incomplete listing is reported, but a dangling link is ignored" {
 	make_history 10
 	ln -s app.log.6 "$file.6"
