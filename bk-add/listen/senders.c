@@ -7,16 +7,21 @@
  *
  * An orderly close confirms that the input is stored. Until then, a socket is set to be reset
  * when it is closed, which also holds if this process is killed.
+ *
+ * A syslog client does not wait for that confirmation, but it looks for a close before it writes.
+ * A stop therefore half-closes its connection, and then reads what was already on its way.
  */
 #include "bk-add/listen/senders.h"
 
 #include "base/log/log.h"
 #include "bk-add/listen/decoder.h"
+#include "bk-add/listen/opening.h"
 #include "bk-add/listen/sender_prefix.h"
 #include "bk-add/writer/loss/loss.h"
 #include "daemon/peer.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
@@ -45,6 +50,7 @@ struct sender {
 	struct bk_fd *watch;
 	struct bk_timer *record_end; /* Ends the record of an idle sender. */
 	struct decoder decoder;
+	struct opening opening;
 	size_t buffered;  /* This sender's part of s->buffered. */
 	bool was_active;  /* Input was read since the last tick. */
 	bool must_end;    /* The connection ends once it has no input. */
@@ -52,6 +58,7 @@ struct sender {
 	size_t allowance; /* Before the cut-off, this limits the backlog. */
 	int ticks;
 	bool is_refused;
+	bool is_half_closed;
 	bool is_last_turn;
 	bool is_complete; /* The input was not interrupted. */
 	uint64_t due; /* The number of stored entries that allows the close. */
@@ -96,6 +103,7 @@ sender_free(struct sender *c)
 	bk_fd_free(c->watch);
 	(void)close(c->fd);
 	decoder_fini(&c->decoder);
+	bk_buf_fini(&c->opening.line);
 	free(c);
 }
 
@@ -154,6 +162,22 @@ read_size(const struct sender *c)
 	    c->allowance > 0 && decoder_is_inside_entry(&c->decoder) ? 1 : 0);
 }
 
+static void
+check_protocol(struct sender *c, struct bk_bytes input)
+{
+	opening_put(&c->opening, input);
+	if (c->opening.protocol == PROTOCOL_HTTP)
+		bk_log(BK_LOG_WARNING,
+		    "connection from %s: the sender uses HTTP, but this address stores plain lines "
+		    "and does not respond; listen on http://HOST:PORT instead",
+		    c->name);
+	else if (c->opening.protocol == PROTOCOL_RELP)
+		bk_log(BK_LOG_WARNING,
+		    "connection from %s: the sender uses RELP, which is not supported; send plain "
+		    "syslog to tcp://HOST:PORT (omfwd in rsyslog), or use http://HOST:PORT for confirmations",
+		    c->name);
+}
+
 /* Return -1 if out of memory. */
 static int
 begin_turn(struct sender *c)
@@ -164,11 +188,14 @@ begin_turn(struct sender *c)
 
 	c->s->is_in_turn = true;
 	if (n > 0 && size > 0) {
+		struct bk_bytes input = {data, (size_t)n};
+
+		if (c->opening.protocol == PROTOCOL_UNDECIDED)
+			check_protocol(c, input);
 		c->was_active = true;
 		c->must_end &= c->is_cut_off;
 		c->allowance -= MIN(c->allowance, (size_t)n);
-		return (decoder_put(&c->decoder,
-		    (struct bk_bytes){data, (size_t)n}));
+		return (decoder_put(&c->decoder, input));
 	}
 	if (n != -1 || errno != EAGAIN || c->must_end)
 		end_input(c, n == 0);
@@ -268,6 +295,20 @@ senders_prefix(const struct senders *s)
 
 /* The functions below end connections. */
 
+/* Tell a syslog client to reconnect, and return whether this call did so. A sender that has
+ * closed its side is waiting for the confirmation. */
+static bool
+half_close(struct sender *c)
+{
+	struct pollfd closed = {.fd = c->fd, .events = POLLRDHUP};
+
+	if (c->is_half_closed || c->opening.protocol != PROTOCOL_SYSLOG ||
+	    c->s->o->input->framing == FRAMING_LINES ||
+	    poll(&closed, 1, 0) != 0)
+		return (false);
+	return (c->is_half_closed = shutdown(c->fd, SHUT_WR) == 0);
+}
+
 void
 senders_confirm(struct senders *s, uint64_t stored)
 {
@@ -277,6 +318,13 @@ senders_confirm(struct senders *s, uint64_t stored)
 	     c = next) {
 		next = TAILQ_NEXT(c, queue_link);
 		TAILQ_REMOVE(&s->ended, c, queue_link);
+		/* An idle client may write just before it sees the close, so give it a whole tick. */
+		if (c->is_complete && half_close(c)) {
+			c->is_last_turn = c->is_complete = c->must_end = false;
+			c->was_active = true;
+			wait_for_input(c);
+			continue;
+		}
 		if (!c->is_refused && (!c->is_complete || unread_bytes(c) > 0))
 			loss_warn(
 			    "connection from %s: interrupted while sending; its further input is not stored",
@@ -300,6 +348,10 @@ on_tick(void *arg)
 	LIST_FOREACH(c, &s->all, link) {
 		size_t unread = unread_bytes(c);
 
+		if (c->state == ENDED)
+			continue;
+		if (c->was_active)
+			(void)half_close(c);
 		c->ticks +=
 		    has_progress && (unread < OVERRUN || c->allowance == 0);
 		if (c->is_cut_off || (!c->was_active && unread == 0)) {

@@ -4,8 +4,8 @@
 #include <ctype.h>
 #include <sys/param.h>
 
-static bool
-has_priority(const uint8_t *text, size_t len)
+bool
+syslog_has_priority(const uint8_t *text, size_t len)
 {
 	size_t n = 1;
 
@@ -20,7 +20,7 @@ extend_line(struct syslog_nul *s, const uint8_t *text, const uint8_t *end)
 {
 	while (text < end && s->head_len < sizeof(s->head))
 		s->head[s->head_len++] = *text++;
-	return (has_priority(s->head, s->head_len));
+	return (syslog_has_priority(s->head, s->head_len));
 }
 
 size_t
@@ -44,7 +44,7 @@ syslog_nul_copy(struct syslog_nul *s, uint8_t *to, struct bk_bytes in)
 		at = stop;
 		/* The last line of a message with a stack trace has no priority. */
 		s->is_after_end = nul != NULL && s->is_syslog &&
-		    (has_priority(s->head, s->head_len) || at == end ||
+		    (syslog_has_priority(s->head, s->head_len) || at == end ||
 			*at == '<');
 		if (!s->is_after_end)
 			continue;
@@ -62,5 +62,5 @@ bool
 syslog_nul_ends(struct bk_bytes datagram)
 {
 	return (datagram.len > 0 && datagram.data[datagram.len - 1] == '\0' &&
-	    has_priority(datagram.data, datagram.len));
+	    syslog_has_priority(datagram.data, datagram.len));
 }

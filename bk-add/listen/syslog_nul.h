@@ -19,5 +19,7 @@ struct syslog_nul {
 size_t syslog_nul_copy(struct syslog_nul *s, uint8_t *to, struct bk_bytes in);
 /* Return whether the datagram is a syslog message that ends with a NUL. */
 bool syslog_nul_ends(struct bk_bytes datagram);
+/* Return whether the text begins with a priority, such as <13>. */
+bool syslog_has_priority(const uint8_t *text, size_t len);
 
 #endif

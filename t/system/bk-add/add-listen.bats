@@ -267,6 +267,144 @@ s = tcp(); s.send(b"reset\n"); s.setsockopt(SOL_SOCKET, SO_LINGER, struct.pack("
 	[ "$(entries)" = $'\26\3\1abc|\26|' ]
 }
 
+@test "HTTP and RELP get one warning each and are stored, but similar lines get none" {
+	local size text
+	start_receiver
+	for size in 8192 1; do
+		for text in 'POST /in?a=b HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/1.1\r\n' \
+		    '1 open 30 relp_version=0\ncommands=syslog\n' 'GET / HTTP/1.1 200\r\n' \
+		    'GET / HTTP/1.1\n' 'a\nGET / HTTP/1.1\r\n' '1 open 30 files\n'; do
+			printf %b "$text" | tee -a sent | send -b $size
+		done
+	done
+	stop_receiver
+	bk-read in | cmp - sent
+	[ "$(grep -c 'uses HTTP.*http://HOST:PORT' receiver.log)" -eq 2 ]
+	[ "$(grep -c 'uses RELP.*tcp://HOST:PORT' receiver.log)" -eq 2 ]
+	[ "$(wc -l <receiver.log)" -eq 4 ]
+}
+
+# restart_under_rsyslog COMMAND...: the command starts each of the receivers, while rsyslog
+# forwards a steady stream with both framings.
+restart_under_rsyslog() {
+	local action="action(type=\"omfwd\" target=\"127.0.0.1\" port=\"$at\" protocol=\"tcp\"
+	    action.resumeRetryCount=\"-1\" action.resumeInterval=\"1\" queue.type=\"LinkedList\"
+	    queue.size=\"1000000\""
+	cat >rsyslog.conf <<-END
+		module(load="imuxsock" SysSock.Use="off")
+		input(type="imuxsock" Socket="$dir/log")
+		template(name="lines" type="string" string="<13>lines%msg%\n")
+		template(name="octets" type="string" string="<13>octets%msg%")
+		$action template="lines")
+		$action template="octets" TCP_Framing="octet-counted")
+	END
+	"$@"
+	start rsyslog rsyslogd -n -f "$dir/rsyslog.conf" -i "$dir/rsyslog.pid"
+	wait_until 60 test -S log
+	start source python3 -c 'import os, socket, time
+s, n = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM), 0
+while not os.path.exists("enough"):
+    n += 1
+    s.sendto(b"<13>shop: %d" % n, "log")
+    time.sleep(.001)
+print(n)'
+	for _ in 1 2; do
+		await_both_framings
+		stop_receiver
+		[ ! -s receiver.log ]
+		"$@"
+	done
+	touch enough
+	await source
+	wait_until 60 has "s $(<source.out)\$" 2
+	stop_receiver
+	bk-read in | sort | cmp - <({
+		seq -f '<13>lines %.0f' "$(<source.out)"
+		seq -f '<13>octets %.0f' "$(<source.out)"
+	} | sort)
+}
+
+await_both_framings() {
+	local framing
+	for framing in lines octets; do
+		wait_until 60 has $framing $(($(bk-read in | grep -c $framing) + 100))
+	done
+}
+
+# bats test_tags=extra
+@test "restarts lose nothing that rsyslog sends over TCP" {
+	restart_under_rsyslog start_receiver
+}
+
+# Gets the socket from the process "keeper", and passes it on as systemd does.
+start_activated() {
+	start receiver with_ready_fd receiver.ready python3 -c 'import os, socket
+s = socket.socket(socket.AF_UNIX)
+s.connect("keeper")
+os.dup2(socket.recv_fds(s, 1, 1)[1][0], 3)
+os.set_inheritable(3, True)
+os.environ.update(LISTEN_PID=str(os.getpid()), LISTEN_FDS="1")
+os.execlp("bk-add", "bk-add", "--ready-fd", "5", "--listen", "-", "in")'
+	await_ready receiver
+}
+
+# bats test_tags=extra
+@test "restarts under socket activation lose nothing that rsyslog sends" {
+	start keeper python3 -c "import socket
+s = socket.create_server(('127.0.0.1', $at))
+k = socket.create_server('keeper', family=socket.AF_UNIX)
+while True: socket.send_fds(k.accept()[0], [b'x'], [s.fileno()])"
+	wait_until 60 test -S keeper
+	restart_under_rsyslog start_activated
+}
+
+@test "a syslog client that writes just as it is closed loses nothing" {
+	start_receiver
+	exec 6<>"$tcp"
+	echo '<13>first' >&6
+	wait_until 60 has first
+	sender "import os; s = socket(fileno=6); os.kill(${pid[receiver]}, 15)
+assert s.recv(1) == b''; s.send(b'<13>late\n')"
+	await receiver
+	[ "$status" -eq 0 ]
+	[ "$(entries)" = '<13>first|<13>late|' ]
+}
+
+# sees_no_close FIRST [OPTION...]: a connection that begins with this line and keeps sending
+# is reset by a stop, without a half-close.
+sees_no_close() {
+	start_receiver "${@:2}"
+	sender "import os, select; s = tcp(); s.send(b'$1\n'); os.kill(${pid[receiver]}, 15)
+try:
+    while not select.select([s], [], [], .01)[0]: s.send(b'<13>more\n')
+    s.recv(1); exit('closed')
+except ConnectionResetError: pass"
+	await receiver
+}
+
+@test "a stop half-closes no sender without a priority, and none with --framing=lines" {
+	sees_no_close plain
+	sees_no_close '<13>first' --framing=lines
+}
+
+# bats test_tags=extra
+@test "a stop confirms no unstored syslog line to nc -N or to an idle sender" {
+	start_receiver --wait=1h
+	suspend_process b1
+	exec 6<>"$tcp"
+	echo '<13>idle' >&6
+	start nc sh -c "echo '<13>finished' | nc.openbsd -N 127.0.0.1 $at" 6<&-
+	wait_until 60 sh -c "ss -Htn state close-wait sport = :$at | grep -q ."
+	kill "${pid[receiver]}"
+	run -142 read -r -t 1 -u 6
+	run -1 has_ended "${pid[nc]}"
+	kill -CONT "${pid[b1]}"
+	await nc
+	await receiver
+	[ "$status" -eq 0 ]
+	has '<13>' 2
+}
+
 # The pauses of the bookie make the stop last longer than a sender may keep sending.
 @test "SIGTERM reads a closed sender to its end, although its kernel still holds the input" {
 	start_receiver --window 1,16k --wait=1h
