@@ -25,6 +25,7 @@
 
 #define TOKENS "lesSRn"
 #define OPTIONS_MAX 64
+#define LIMIT (BK_OPT_CONFIG | BK_OPT_RETENTION | BK_OPT_NONE)
 
 struct given given = {.ready_fd = -1};
 
@@ -56,11 +57,9 @@ static const struct bk_opt writer_table[] = {
     {0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 	&given.roll_time, .arg = "TIME",
 	.help = "start a new ledger after TIME"},
-    {0, "keep-size", BK_OPT_SIZE, BK_OPT_RETENTION | BK_OPT_NONE | BK_OPT_BRIEF,
-	&given.keep_size, .arg = "SIZE",
-	.help = "a new log retains only the newest SIZE bytes"},
-    {0, "keep-time", BK_OPT_TIME, BK_OPT_RETENTION | BK_OPT_NONE,
-	&given.keep_time, .arg = "TIME",
+    {0, "keep-size", BK_OPT_SIZE, LIMIT | BK_OPT_BRIEF, &given.keep_size,
+	.arg = "SIZE", .help = "a new log retains only the newest SIZE bytes"},
+    {0, "keep-time", BK_OPT_TIME, LIMIT, &given.keep_time, .arg = "TIME",
 	.help = "a new log retains entries only for TIME"},
     {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
 	.arg = "N[,BYTES]", .help = "limit the entries and bytes in flight"},
@@ -315,6 +314,19 @@ read_password(struct bk_ledger_params *p)
 	exit(status == BK_ESYS ? EX_NOINPUT : bk_status_exit(status));
 }
 
+/* The settings do not limit archives and whole files, which may be the only copy. */
+static void
+set_limits(struct options *o)
+{
+	bool uses_settings =
+	    given.feed.framing.raw == NULL && !given.feed.framing.whole;
+
+	o->has_keep_size = command_has_option("keep-size");
+	o->has_keep_time = command_has_option("keep-time");
+	o->keep_size = o->has_keep_size || uses_settings ? given.keep_size : 0;
+	o->keep_time = o->has_keep_time || uses_settings ? given.keep_time : 0;
+}
+
 void
 command_finish(struct options *o)
 {
@@ -325,10 +337,7 @@ command_finish(struct options *o)
 	o->reuse_ledger = given.reuse_ledger;
 	o->roll_size = given.roll_size;
 	o->roll_time = given.roll_time;
-	o->keep_size = given.keep_size;
-	o->keep_time = given.keep_time;
-	o->has_keep_size = command_has_option("keep-size");
-	o->has_keep_time = command_has_option("keep-time");
+	set_limits(o);
 	if (given.window != NULL)
 		bk_window_configure(given.window, &o->window_entries,
 		    &o->window_bytes);

@@ -77,6 +77,9 @@ bool bk_config_is_port(const char *instance);
  * `who`. Returns 0, or -1 after logging the first error. */
 int bk_config_apply(const struct bk_program *p, const char *who);
 
+/* Warn about each retention limit that has no unit. */
+void bk_opt_warn_units(const struct bk_program *p);
+
 /* A setting that at least one program accepts in a config file (settings.c). */
 struct bk_setting {
 	const char *name;

@@ -45,6 +45,9 @@ check_scope(const char *scope, const struct bk_setting *s)
 	    "bk-add bk-read bk-ledger bk-bookied hub-pub hub-sub hub-relay";
 	size_t len = strcspn(scope, "@");
 
+	if (has_word("bk-ship bk-journal bk-listen", scope, len))
+		return (
+		    "this program uses the settings of bk-add; write bk-add before the dot");
 	if (!has_word(all, scope, len) ||
 	    (scope[len] == '@' &&
 		(strncmp(scope, INSTANCE_PREFIX, len + 1) != 0 ||

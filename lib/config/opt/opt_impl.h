@@ -52,8 +52,6 @@ void bk_opt_find_split(const struct bk_opt *o, const char *value,
 /* Exit with a usage error if one of the command's operands could be the unit of
  * the value before it. Warn if it could be an optional value. */
 void bk_opt_check_split(const struct bk_program *p, int noperands);
-/* Warn about each retention limit that has no unit. */
-void bk_opt_warn_units(const struct bk_program *p);
 
 /* Return whether an option is for internal use and must not be suggested to
  * users. */

@@ -18,6 +18,7 @@
 #include "base/array.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "config/opt/config.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/opt_type.h"
 #include "config/opt/timestamp.h"

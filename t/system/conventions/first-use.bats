@@ -51,7 +51,7 @@ on_terminal() {
 		run -78 bk-read -C config app
 		[[ $output = *'work only on the command line' ]]
 	done
-	echo 'keep-time 7d' >config
+	echo 'keep-count 7' >config
 	run -78 bk-ledger config -C config
 	[[ $output = *"with 'bk-ledger set'"* ]]
 }
