@@ -1,5 +1,5 @@
 # Prometheus alerting rules for shippers. ShipperDead needs the output of
-# "bk-ledger metrics", and the others need "bk-add --metrics".
+# "bk-ledger metrics", and the others need --metrics of the shipper.
 groups:
   - name: shippers
     rules:

@@ -99,13 +99,14 @@ matches() {
 # inetd_stores LINE LOG: runs inetd with this line for port 5140, but on a free port, as the
 # current user and on the test's cluster. What a client sends must reach the log.
 inetd_stores() {
-	local at
+	local at program
 	at=$(free_port)
-	printf '#!/bin/sh\necho $$ >"%s"\nPATH="%s" XDG_STATE_HOME="%s" exec bk-add "$@"\n' \
-	    "$PWD/inetd-add.pid" "$PATH" "$XDG_STATE_HOME" >inetd-add
+	program=$(grep -oP '/bin/\Kbk-\w+' <<<"$1")
+	printf '#!/bin/sh\necho $$ >"%s"\nPATH="%s" XDG_STATE_HOME="%s" exec %s "$@"\n' \
+	    "$PWD/inetd-add.pid" "$PATH" "$XDG_STATE_HOME" "$program" >inetd-add
 	chmod +x inetd-add
 	sed "s/:5140 /:$at /; s/nobody:bk-users/$(id -un)/
-	    s,/[^ ]*/bin/bk-add,$PWD/inetd-add," <<<"$1" >inetd.conf
+	    s,/[^ ]*/bin/$program,$PWD/inetd-add," <<<"$1" >inetd.conf
 	start inetd /usr/sbin/inetd -i "$PWD/inetd.conf"
 	wait_until 60 listens "$at"
 	echo 'through inetd' | socat -t 120 - "TCP:127.0.0.1:$at"

@@ -146,10 +146,12 @@ make_old() {
 }
 
 @test "bk-add(1) examples: lines are stored, and -o prints their ids" {
-	has_blocks bk-add.1 4
+	has_blocks bk-add.1 5
 	run_block bk-add.1 1
 	[ "$(bk-read numbers)" = "$(seq 1 1000)" ]
 	run_block bk-add.1 2
+	[ "$(bk-read events)" = 'deploy finished' ]
+	run_block bk-add.1 3
 	[[ ${lines[0]} =~ ^[0-9]+:0\ a$ ]]
 	[ "${lines[1]}" = "${lines[0]/0 a/1 b}" ]
 }
@@ -158,19 +160,19 @@ make_old() {
 	mkdir -p work/sub
 	cd work
 	touch 'a file' $'a\nline' sub/x
-	run_block bk-add.1 3
+	run_block bk-add.1 4
 	cmp <(bk-read -0 paths | sort -z) <(find . -print0 | sort -z)
 	bk-read --raw backup | tar t | grep -qx './a file'
 }
 
 @test "bk-add(1) example: a successful run leaves the --unacked file empty" {
-	run_block bk-add.1 4
+	run_block bk-add.1 5
 	[ "$(bk-read export)" = "$(seq 1 9)" ]
 	[ ! -s rest ]
 }
 
 @test "bk-ship(1) example: each line is stored once" {
-	has_blocks bk-ship.1 2
+	has_blocks bk-ship.1 3
 	seq 1 9 >app.log
 	run_block bk-ship.1 1
 	seq 10 19 >>app.log
@@ -186,6 +188,16 @@ make_old() {
 	echo first >logs/access.log
 	run -0 --separate-stderr bk-read --wait=60 -F -c 1 --match 'web.*.access.log'
 	[ "$output" = first ]
+}
+
+@test "bk-ship(1) example: rotated versions are found in another directory" {
+	mkdir old
+	echo rotated >old/app.log.1
+	touch -d yesterday old/app.log.1
+	echo current >app.log
+	run_block bk-ship.1 3
+	[ "$(bk-read app)" = $'rotated\ncurrent' ]
+	[ "$(bk-ledger logs -o %a app)" = $((30 * 86400000)) ]
 }
 
 @test "bk(7) example: an order is processed" {

@@ -6,6 +6,7 @@
 # shellcheck disable=SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/examples
+load ../../lib/shell/journal
 
 # run_guide TITLE [PAGE]: runs the example under this heading, which must succeed.
 run_guide() {
@@ -35,7 +36,7 @@ example() {
 }
 
 @test "bk-ship(1) example: the older files are listed, and then stored" {
-	has_displays bk-ship.1 4
+	has_displays bk-ship.1 5
 	echo old | gzip >app.log.1.gz
 	touch -d yesterday app.log.1.gz
 	echo new >app.log
@@ -67,7 +68,7 @@ example() {
 }
 
 @test "bk-add(1) example: --line-time takes a format" {
-	has_displays bk-add.1 6
+	has_displays bk-add.1 7
 	echo '09.03.2020 14:05:07.250 started' >app.log
 	example bk-add.1 --line-time= >script
 	TZ=UTC bash -e script
@@ -76,7 +77,7 @@ example() {
 
 @test "bk-listen(1) example: a syslog datagram is stored" {
 	local port
-	has_displays bk-listen.1 2
+	has_displays bk-listen.1 3
 	port=$(free_port)
 	example bk-listen.1 syslog | sed "s/^/exec /; s/:5140/:$port --ready-fd 1/" >script
 	start receiver bash -e script
@@ -95,6 +96,38 @@ example() {
 	echo stream >"/dev/tcp/127.0.0.1/$port"
 	echo datagram >"/dev/udp/127.0.0.1/$port"
 	[ "$(bk-read -F -c 2 devices | sort)" = $'127.0.0.1 datagram\n127.0.0.1 stream' ]
+}
+
+@test "bk-listen(1) example: a datagram on a Unix socket is stored" {
+	example bk-listen.1 unixgram | sed 's/^/exec /; s/$/ --ready-fd 1/' >script
+	start receiver bash -e script
+	wait_until 60 test -s receiver.out
+	echo request | socat -u - UNIX-SENDTO:nginx.sock
+	[ "$(bk-read -F -c 1 web)" = request ]
+}
+
+# bats test_tags=root
+@test "bk-journal(1) examples: all entries, those of a unit and the warnings are stored" {
+	has_blocks bk-journal.1 3
+	start_journald
+	(with_journal systemd-cat -p warning <<<overheated)
+	journal_say harmless
+	page_block bk-journal.1 1 | commands | sed 's/^/exec /' >script
+	start shipper with_journal bash -e script
+	wait_until 60 eval "bk-read 'journal.$HOSTNAME' | grep -q harmless"
+	page_block bk-journal.1 3 | commands >script
+	(with_journal bash -e script)
+	bk-read problems | jq -r .MESSAGE >stored
+	grep -x overheated stored
+	run -1 grep -x harmless stored
+	# journalctl -u also selects what root has logged about the unit.
+	printf '%s\n' MESSAGE=login COREDUMP_UNIT=ssh.service \
+	    MESSAGE_ID=fc2e22bc6ee647b6b90729ab34a250b1 | (with_journal logger --journald)
+	wait_until 60 journal_has login
+	page_block bk-journal.1 2 | commands >script
+	(with_journal bash -e script) >printed
+	[[ $(<printed) = *': login' ]]
+	[ "$(wc -l <printed)" -eq 1 ]
 }
 
 @test "bk-read(1) examples: logs are merged by time, and searched" {
