@@ -71,6 +71,10 @@ offers() {
 
 # The completions that bash and zsh must both perform.
 words='bk-add --una|cked 
+bk-ship --pla|in 
+bk-ship numbers some-fi|le 
+bk-journal num|bers 
+bk-listen --with-s|ender 
 bk-ledger trun|cate 
 bk-read num|bers 
 bk-ledger bookie --cookie sh|ow 
@@ -104,6 +108,10 @@ hub-sub -s me orders -- xar|gs '
 
 @test "fish completes options, commands, logs, bookies, topics and files" {
 	[ "$(offers 'bk-add --una')" = --unacked ]
+	[ "$(offers 'bk-ship --pla')" = --plain ]
+	[ "$(offers 'bk-ship numbers some-fi')" = some-file ]
+	[ "$(offers 'bk-journal num')" = numbers ]
+	[ "$(offers 'bk-listen --with-s')" = --with-sender ]
 	[ "$(offers 'bk-ledger trun')" = truncate ]
 	[ "$(offers 'bk-read nu')" = $'numbers\nnuts' ]
 	[ "$(offers 'bk-ledger bookie ')" = $'b1\nb2\nb3' ]

@@ -15,9 +15,13 @@ make_target() {
 @test "make install installs every part and replaces /usr/local by PREFIX" {
 	make_target install DESTDIR="$dir/root" PREFIX=/opt/bk
 	cd root/opt/bk
-	bin/bk-add --version
+	for name in add ship journal listen; do
+		"bin/bk-$name" --version
+		zgrep -q "^.Dt BK-${name^^} 1" "share/man/man1/bk-$name.1.gz"
+		[ -s "share/bash-completion/completions/bk-$name" ]
+		[ -s "share/fish/vendor_completions.d/bk-$name.fish" ]
+	done
 	sbin/bk-bookied --version
-	zgrep -q '^.Dt BK-ADD 1' share/man/man1/bk-add.1.gz
 	[ -s share/bash-completion/completions/hub-relay ]
 	[ -s share/doc/bk/examples/bk-bookied/inetd.conf ]
 	[ -s share/bk/hub-relay/prometheus-alerts.yml ]
@@ -34,9 +38,10 @@ make_target() {
 	local to=(DESTDIR="$dir/root" LIBDIR=/usr/lib64/bk SBINDIR=/sbin)
 	install -D /dev/null root/usr/lib64/bk/libbk.so
 	make_target install "${to[@]}"
-	[ "$(ls root/usr/lib64/bk)" = libbkprivate.so ]
+	[ "$(ls root/usr/lib64/bk)" = $'libbkadd.so\nlibbkprivate.so' ]
 	[ -s root/usr/lib64/libbk.so ]
 	LD_LIBRARY_PATH=root/usr/lib64 root/usr/local/bin/bk-add --version
+	root/usr/local/bin/bk-ship --version
 	root/sbin/hub-relay --version
 	grep -q '^ExecStart=/sbin/hub-relay ' root/usr/local/lib/systemd/system/hub-relay.service
 	make_target uninstall "${to[@]}"
@@ -106,8 +111,8 @@ installs_at_most() {
 	[ "$size" -le "$1" ]
 }
 
-@test "the programs with their private library and manual take at most 3 MB" {
-	installs_at_most $((3 * MB)) install-programs
+@test "the programs with their private libraries and manual take at most 3.1 MB" {
+	installs_at_most $((31 * MB / 10)) install-programs
 }
 
 @test "both forms of libbk with its header, manual and examples take at most 3 MB" {

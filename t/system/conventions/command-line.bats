@@ -21,6 +21,21 @@ prints_help() {
 	each prints_help
 }
 
+@test "the --help of each of the four writers has at most 16 lines" {
+	local program
+	for program in bk-{add,ship,journal,listen}; do
+		run -0 "$program" --help
+		[ "$(wc -l <<<"$output")" -le 16 ] || fail "$output"
+	done
+}
+
+@test "the filter bk-add has at most 700 lines of its own, and loads no decompressor of bk-ship" {
+	[ "$(cat "$top"/bk-add/*.[ch] | wc -l)" -le 700 ]
+	[ "$(ldd "$build/bin/bk-ship" | grep -cE 'lib(lzma|bz2)')" -eq 2 ]
+	ldd "$build/bin/bk-add" >loaded
+	run -1 grep -E 'lib(lzma|bz2)' loaded
+}
+
 prints_version() {
 	run --separate-stderr -0 "$@" --version || return
 	[ -z "$stderr" ] || return
@@ -71,6 +86,9 @@ prepare_failures() {
 	hub-pub -m hi t
 	start taken hub-sub -s x t
 	printf 'ledger\t4711\tZ2FyYmFnZQ==\n' | bk-ledger load
+	echo old >overwritten
+	bk-ship shipped overwritten
+	echo new >overwritten
 	head -c 6000000 /dev/zero >large
 	echo 'numbers 999 3' >gone.cursor
 	echo 'numbers x' >bad.cursor
@@ -89,7 +107,6 @@ prepare_failures() {
 status_table() {
 	cat <<-'END'
 	bk-add 0 = -m x t
-	bk-add 1 in t/system/bk-add/files/add-follow.bats
 	bk-add 64 = --xyzzy
 	bk-add 65 = t large
 	bk-add 66 = t nowhere
@@ -101,6 +118,10 @@ status_table() {
 	bk-add 76 = -m x 4711
 	bk-add 77 = -m x $id
 	bk-add 78 = -C bad.config t
+	bk-ship 1 = shipped overwritten
+	bk-ship 66 = '%f' 'nowhere/*'
+	bk-listen 71 = t unix:/nowhere/x
+	bk-listen 78 = t -
 	bk-read 0 = numbers
 	bk-read 1 = --cursor gone.cursor numbers
 	bk-read 64 = --xyzzy

@@ -182,13 +182,28 @@ referred() {
 	sed -n '/describes .*options$/,/\.$/p' "$top/man/$1" | long_options
 }
 
+# shared_options: prints the options in the section SHARED OPTIONS of bk-add(1).
+shared_options() {
+	sed -n '/^\.Sh SHARED OPTIONS/,/^\.Sh/p' "$top/man/bk-add.1" >section
+	sed -n '1,/^\.Ss/p; /^\.It/p; /describes .*options$/,/\.$/p' section | long_options
+}
+
+# old_spellings: prints the options in the table of bk-add(1).
+old_spellings() {
+	sed -n '/^\.TS/,/^\.TE/s/\\//gp' "$top/man/bk-add.1" | grep -o -- '--[a-z]*'
+}
+
 @test "each manual page describes or refers to exactly the options of its program" {
 	local page
-	described bk.7 bk-add.1 bk-bookied.8 >shared
-	for page in bk-add.1 bk-read.1 hub-pub.1 hub-sub.1 bk-bookied.8 hub-relay.8; do
+	described bk.7 bk-{add,ship,listen}.1 bk-bookied.8 >shared
+	for page in bk-{add,ship,journal,listen,read}.1 hub-pub.1 hub-sub.1 bk-bookied.8 hub-relay.8; do
 		"${page%.*}" --complete | sed -n 's/^\(--[a-z-]*\).*/\1/p' | sort -u >actual
 		referred "$page" >elsewhere
-		described "$page" | sort -u - elsewhere | diff actual -
+		{
+			described "$page"
+			[ "$page" != bk-add.1 ] || old_spellings
+			! grep -q 'describes the SHARED OPTIONS' "$top/man/$page" || shared_options
+		} | sort -u - elsewhere | diff actual -
 		prints_nothing comm -23 elsewhere shared
 	done
 }
@@ -219,7 +234,10 @@ referred() {
 			    fail "$page does not describe $option in its first 300 words"
 		done
 	done <<-END
-	bk-add.1 -m --resume -F --match --wait
+	bk-add.1 -m --wait
+	bk-ship.1 -F --exclude --rotated
+	bk-journal.1 -F
+	bk-listen.1 --with-sender
 	bk-ledger.1 status create close -n -y -J -o
 	bk-read.1 -n -c -f -F --since --cursor -J
 	hub-pub.1 -m -H --keep --probe -i
@@ -270,11 +288,12 @@ has_common_line() {
 
 @test "--help has one line for the common options, and describes the main ones" {
 	local program
-	for program in bk-{add,read,bookied} hub-{pub,sub,relay}; do
+	for program in bk-{add,ship,journal,listen,read,bookied} hub-{pub,sub,relay}; do
 		has_common_line "$program"
 	done
 	has_common_line bk-ledger list
-	[ "$(bk-add --help | grep -cE '^ +--(match|journal|keep-time) .*  [a-z]')" = 3 ]
+	[ "$(bk-add --help | grep -cE '^ +(-m,|-o,|--keep-time) .*  [a-z]')" = 3 ]
+	[ "$(bk-ship --help | grep -cE '^ +(-F,|--plain|--keep-time) .*  [a-z]')" = 3 ]
 	[ "$(hub-sub --help | grep -cE '^ +(--lag|--drain|-n,) .*  [a-z]')" = 3 ]
 	hub-sub --help | grep '^  hub-sub' >examples
 	grep -e --peek examples
