@@ -113,6 +113,12 @@ search.print_counts()'
 	[[ $output = *operator* && $output != *simulator* ]]
 	PROGRAMS_DIR=tmp run -64 tree/t/harness/explore/run 1
 	[ "$output" = "explore: PROGRAMS_DIR: $dir/tmp has no program bk-add" ]
+	mkdir release
+	ln -s "$build"/bin/{bk-{add,read,ledger,bookied},hub-*} release
+	PROGRAMS_DIR=release run -0 tree/t/harness/explore/run -l 1
+	ln -s "$build"/bin/bk-{ship,listen} release
+	PROGRAMS_DIR=release run -64 tree/t/harness/explore/run 1
+	[[ $output = *'has no program bk-journal' ]]
 }
 
 @test "a wrong MINUTES or test name is refused before anything runs" {

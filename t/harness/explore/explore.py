@@ -39,6 +39,8 @@ from random_tests import Test, all_tests
 BUILD = os.environ.get("BUILD") or "build"
 LOGS = Path(BUILD, "log/explore")
 PROGRAMS = "bk-add bk-read bk-ledger bk-bookied hub-pub hub-sub hub-relay".split()
+# Up to release 0.5.0, bk-add did the work of these programs.
+SPLIT_PROGRAMS = "bk-ship bk-journal bk-listen".split()
 # The other test targets use smaller seeds.
 SEEDS = range(1_000_000, 2_000_000_000)
 # These limits per test keep a frequent failure from filling the disk.
@@ -197,7 +199,8 @@ def read_settings() -> dict[str, str]:
     if programs := os.environ.get("PROGRAMS_DIR"):
         # The script "run" has left the caller's folder.
         folder = Path(os.environ.get("OLDPWD", ""), programs).resolve()
-        for name in PROGRAMS:
+        is_split = any((folder / name).exists() for name in SPLIT_PROGRAMS)
+        for name in PROGRAMS + SPLIT_PROGRAMS * is_split:
             if not os.access(folder / name, os.X_OK):
                 refuse(f"PROGRAMS_DIR: {folder} has no program {name}")
         settings["PROGRAMS_DIR"] = str(folder)
