@@ -1,7 +1,7 @@
 /*
  * boots.h - decides which boots of the journal to read, and in which order.
  *
- * journalctl compares entries of different boots by the wall clock if it must. bk-add
+ * journalctl compares entries of different boots by the wall clock if it must. The shipper
  * therefore reads one boot at a time, and the position lists the finished ones. Every
  * other boot is read, whatever its times.
  */

@@ -1,7 +1,7 @@
 /*
- * journal_operands.h - sorts the operands of --journal by their effect on journalctl(1).
+ * journal_operands.h - sorts the operands of bk-journal by their effect on journalctl(1).
  *
- * bk-add alone decides where the journal is read, and in which format. The operands
+ * The shipper alone decides where the journal is read, and in which format. The operands
  * may select a journal, filter its entries, and choose where the first run starts.
  */
 #ifndef ADD_JOURNAL_OPERANDS_H

@@ -1,4 +1,4 @@
-/* journal_stats.c - the metrics of --journal. */
+/* journal_stats.c - the metrics of bk-journal. */
 #include "bk-add/journal/journal_stats.h"
 
 #include "base/os/clock.h"

@@ -12,7 +12,7 @@
 
 #define ID_SIZE 33 /* The size of a 128-bit id in hexadecimal. */
 
-/* bk-add appends one of these to the cursor of a position whose entry it has not
+/* bk-journal appends one of these to the cursor of a position whose entry it has not
  * stored. journalctl ignores them. */
 #define START_AT ";a=1"
 #define START_AFTER ";a=2"

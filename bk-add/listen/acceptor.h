@@ -1,4 +1,4 @@
-/* acceptor.h - accepts the connections of --listen, up to their limit. */
+/* acceptor.h - accepts the connections of bk-listen, up to their limit. */
 #ifndef ADD_ACCEPTOR_H
 #define ADD_ACCEPTOR_H
 

@@ -1,4 +1,4 @@
-/* endpoints.c - binds the addresses of --listen, or takes sockets from systemd or inetd. */
+/* endpoints.c - binds the addresses of bk-listen, or takes sockets from systemd or inetd. */
 #include "bk-add/listen/endpoints.h"
 
 #include "base/file/own_file.h"

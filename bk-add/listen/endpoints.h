@@ -1,4 +1,4 @@
-/* endpoints.h - the sockets of --listen, which are either bound or inherited. */
+/* endpoints.h - the sockets of bk-listen, which are either bound or inherited. */
 #ifndef ADD_ENDPOINTS_H
 #define ADD_ENDPOINTS_H
 

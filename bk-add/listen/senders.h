@@ -1,4 +1,4 @@
-/* senders.h - the connections of --listen, which take turns to supply entries. */
+/* senders.h - the connections of bk-listen, which take turns to supply entries. */
 #ifndef ADD_SENDERS_H
 #define ADD_SENDERS_H
 

@@ -86,9 +86,9 @@ void check_bookie_certificate(const struct survey *v, const char *bookie,
 /* Check that a cluster with topics has hubs that respond (hub_check.c). */
 enum bk_status check_hubs(struct survey *v);
 
-/* Check that no "bk-add -F" waits for another writer (shipper_check.c). */
+/* Check that no shipper waits for another writer (shipper_check.c). */
 enum bk_status check_shippers(struct survey *v);
-/* Warn about each "bk-add -F" that has died, and delete obsolete shipper records. */
+/* Warn about each shipper that has died, and delete obsolete shipper records. */
 enum bk_status check_dead_shippers(struct survey *v);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * fileset.h - the files that --resume or -F ships: one file, or those that match
+ * fileset.h - the files that bk-ship ships: one file, or those that match
  * a pattern and are not rotated versions of another.
  */
 #ifndef ADD_FILESET_H

@@ -1,5 +1,5 @@
 /*
- * follow.c - provides the lines of a log file's generations for --resume and -F, and
+ * follow.c - provides the lines of a log file's generations, and
  * keeps the position up to which they are stored.
  */
 #include "bk-add/ship/files/follow_impl.h"

@@ -1,5 +1,5 @@
 /*
- * orphans.h - examines the logs of --match whose files are not at their paths.
+ * orphans.h - examines the logs of a pattern whose files are not at their paths.
  *
  * Both functions block.
  */

@@ -1,5 +1,5 @@
 /*
- * ship.c - the run of --resume and -F. All files share one runtime, one watch
+ * ship.c - the run of bk-ship. All files share one runtime, one watch
  * and one input reader, which reads nothing itself but handles the signals and
  * standard output.
  */

@@ -1,5 +1,5 @@
 /*
- * ship.h - ships files: the run of --resume and -F, with or without --match.
+ * ship.h - ships files: the run of bk-ship, for one file or for a pattern.
  *
  * Read this folder from the top down:
  *

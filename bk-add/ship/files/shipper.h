@@ -1,4 +1,4 @@
-/* shipper.h - stores one file in one named log, for --resume and -F. */
+/* shipper.h - stores one file in one named log. */
 #ifndef ADD_SHIPPER_H
 #define ADD_SHIPPER_H
 

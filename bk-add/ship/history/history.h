@@ -1,5 +1,5 @@
 /*
- * history.h - --history: the rotated files that precede the first run of a source.
+ * history.h - imports the rotated files that precede the first run of a source.
  *
  * Each such file becomes a generation outside the source's list, which the source's reader
  * stores before all others. Its progress is kept in ordinary positions under further keys,

@@ -1,5 +1,5 @@
 /*
- * group.h - what the sources of one --match share: the pattern, and a record of
+ * group.h - what the sources of one pattern share: that pattern, and a record of
  * what each of them has done with the files around it.
  *
  * A source must account for each matching file that is named like a version of it.

@@ -12,7 +12,7 @@
 struct appender;
 
 /* Start opening the log or ledger; the result goes to bk_ingest_opened().
- * `tracker` is NULL without --resume, -F and --journal; `input` is its argument.
+ * `tracker` is NULL except in bk-ship and bk-journal; `input` is its argument.
  * Return NULL if out of memory. */
 struct appender *appender_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed, struct waiting *waiting,

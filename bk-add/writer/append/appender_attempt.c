@@ -8,7 +8,7 @@
  * - Recover the ledger that had entries in flight, and read back which of them
  *   are stored. This works even if another writer has recovered it first.
  * - Wait until another writer releases the lock.
- * - For --resume and -F, search the log for how much of the file it has.
+ * - For bk-ship, search the log for how much of the file it has.
  * - Open the log, and send the entries that are not stored.
  *
  * If the log had no writer at start-up, all steps of the first attempt use the snapshot

@@ -16,7 +16,7 @@ struct wait_notice {
 
 /* Call this each time that `probe` finds the lock taken. The notice appears
  * once the same writer has kept the lock for longer than a handover takes. A run
- * without -F or --listen gets it only if input is waiting in a pipe or socket. */
+ * that is meant to end gets it only if input is waiting in a pipe or socket. */
 void wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
     const struct options *o, const struct bk_lock_probe *probe);
 /* Withdraw the notice, if there is one. */

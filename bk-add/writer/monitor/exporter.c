@@ -1,4 +1,4 @@
-/* exporter.c - formats the metrics of bk-add, and starts and stops their HTTP server. */
+/* exporter.c - formats the metrics of a shipper, and starts and stops their HTTP server. */
 #include "bk-add/writer/monitor/exporter.h"
 
 #include "base/os/thread.h"

@@ -15,7 +15,7 @@ struct shipper_stats {
 	/* False for the journal, which lacks the counts below. */
 	bool has_files;
 	int64_t active_files, dormant_files, waiting_files, failed_files;
-	/* True for --listen, which has the counts below. */
+	/* True for bk-listen, which has the counts below. */
 	bool has_senders;
 	uint64_t connections, dropped_datagrams;
 };

@@ -1,6 +1,6 @@
 /*
- * presence.h - keeps the record of a shipper (shipper_record.h) during a run with -F or
- * --listen, and removes it after a requested stop or a complete --resume.
+ * presence.h - keeps the record of a shipper (shipper_record.h) during a run with -F or of
+ * bk-listen, and removes it after a requested stop or a complete run without -F.
  *
  * No failure here affects the shipping. All functions accept a NULL struct presence.
  */

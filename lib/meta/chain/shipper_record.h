@@ -1,6 +1,6 @@
 /*
  * shipper_record.h - the record by which "bk-ledger status" notices that a
- * "bk-add -F" or "bk-add --listen" has died or cannot read its input; see bk-wire(7).
+ * shipper with -F or a bk-listen has died or cannot read its input; see bk-wire(7).
  *
  *   shippers/ID          the record, which the shipper rewrites periodically
  *   shippers/ID/running  an ephemeral node of the shipper
@@ -18,7 +18,7 @@
 #define BK_SHIPPER_RECORD BK_SHIPPERS "/%s"
 #define BK_SHIPPER_RUNNING BK_SHIPPER_RECORD "/running"
 
-/* The SOURCE in the name of a "bk-add --listen". */
+/* The SOURCE in the name of a bk-listen. */
 #define BK_SHIPPER_LISTEN "listen"
 
 struct bk_shipper_record {

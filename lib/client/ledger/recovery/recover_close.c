@@ -90,7 +90,7 @@ on_length_response(void *arg, const struct bk_response *resp)
  * rec->confirmed_lac. The replicas are tried in turn.
  *
  * If no replica returns the entry, fail the attempt. An estimated length could
- * never be corrected, and both size limits and bk-add --resume rely on it. A
+ * never be corrected, and both size limits and bk-ship rely on it. A
  * recovery that accepts data loss closes the ledger anyway, unless a registered
  * bookie may still have the entry; see bk_lost_length_is_unknown().
  */
