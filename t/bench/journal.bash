@@ -25,7 +25,7 @@ ship_marker() {
 	done
 }
 
-# Compares bk-add -F, which omits 30,000 entries in ten seconds, with printing them as JSON.
+# Compares bk-journal -F, which omits 30,000 entries in ten seconds, with printing them as JSON.
 measure_journal() {
 	local -x BK_CLUSTER=local:$dir/store
 	local TIMEFORMAT='%3U %3S' pid before i
@@ -36,7 +36,7 @@ measure_journal() {
 	    >"$dir/journal/run/systemd/journald.conf.d/bench.conf"
 	in_journal unshare --net /lib/systemd/systemd-journald >"$dir/journald.log" 2>&1 &
 	pids+=("$!")
-	in_journal "$bin/bk-add" -E 1 -F --journal journal -- -t quiet >"$dir/messages" 2>&1 &
+	in_journal "$bin/bk-journal" -E 1 -F journal -- -t quiet >"$dir/messages" 2>&1 &
 	pids+=("$((pid = $!))")
 	ship_marker start
 	while next_round 3; do

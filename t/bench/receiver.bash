@@ -1,15 +1,15 @@
-# receiver.bash: the speed and the memory of bk-add --listen. Loaded by run.
+# receiver.bash: the speed and the memory of bk-listen. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 # start_receiver LOG: sets $pid and $port.
 start_receiver() {
 	port=$(t/lib/shell/free-port)
 	: >"$dir/receiver.ready"
-	"$bin/bk-add" -E 1 --listen "tcp://127.0.0.1:$port" --ready-fd 5 "$1" \
+	"$bin/bk-listen" -E 1 --ready-fd 5 "$1" "tcp://127.0.0.1:$port" \
 	    5>"$dir/receiver.ready" &
 	pids+=("$((pid = $!))")
 	until [ -s "$dir/receiver.ready" ]; do
-		kill -0 "$pid" || die "bk-add --listen"
+		kill -0 "$pid" || die "bk-listen"
 		sleep 0.05
 	done
 }
@@ -29,7 +29,7 @@ measure_receiver() {
 		    "$(line_rate "${senders[@]}" busy "$port" 100 "$dir/input")" \
 		    "$(line_rate one_copy bk-add "plain$round" "$dir/input")" ">= 0.5"
 		kill "$pid"
-		wait "$pid" || die "bk-add --listen"
+		wait "$pid" || die "bk-listen"
 	done
 	[ "$("$bin/bk-read" received5 | wc -lc)" = "$("$bin/bk-read" plain5 | wc -lc)" ] ||
 	    die "read-back"

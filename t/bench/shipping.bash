@@ -1,7 +1,7 @@
 # shipping.bash: the cost of storing each line of a file exactly once. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# Compares the first run of bk-add --resume with a plain bk-add of the same file.
+# Compares the first run of bk-ship with a plain bk-add of the same file.
 measure_resume() {
 	local -x BK_CLUSTER=local:$dir/store
 	reset_servers
@@ -10,8 +10,8 @@ measure_resume() {
 	# A new bookie is slower, because it is still creating its journal segments.
 	one_copy bk-add warm-up "$dir/input" || die "bk-add"
 	while next_round 5; do
-		compare "lines/s, bk-add --resume" bk-add \
-		    "$(line_rate one_copy bk-add --resume "resumed$round" "$dir/input")" \
+		compare "lines/s, bk-ship" bk-add \
+		    "$(line_rate one_copy bk-ship "resumed$round" "$dir/input")" \
 		    "$(line_rate one_copy bk-add "plain$round" "$dir/input")" ">= 0.7"
 	done
 	prints "$dir/input" "$bin/bk-read" resumed5 || die "read-back"
@@ -33,7 +33,7 @@ measure_dormant() {
 	done
 	touch -d '30 days ago' "$dir"/logs/*
 	: >"$dir/messages"
-	"$bin/bk-add" -v -E 1 -F --match "$dir/logs/*.log" 'm.%f' >"$dir/messages" 2>&1 &
+	"$bin/bk-ship" -v -E 1 -F 'm.%f' "$dir/logs/*.log" >"$dir/messages" 2>&1 &
 	pids+=("$((pid = $!))")
 	until (($(grep -c 'released the log' "$dir/messages") >= files)); do
 		((SECONDS < deadline)) || die "the files did not become dormant"
