@@ -93,7 +93,8 @@ time_order_accept(struct time_order *t, const struct bk_entry_time *time,
 		warn_moved(t,
 		    "a line is dated in the future; check the clock and TZ");
 	if (time->origin == BK_TIME_OWN || time->origin == BK_TIME_FUTURE)
-		t->untimed = more_lines;
+		t->untimed =
+		    t->o->feed.input.framing.container ? 0 : more_lines;
 	else
 		t->untimed += 1 + more_lines;
 	if (t->untimed > (t->lacks_times ? BANNER_MAX : TRACE_MAX))

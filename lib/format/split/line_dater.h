@@ -5,9 +5,6 @@
 #include "format/split/stdio_frame.h"
 #include "format/time/time_finder.h"
 
-/* Times that differ by no more than this are only slightly out of order. */
-#define BK_TIME_SLACK_MS 60000
-
 /* Zero the struct to initialize it. */
 struct bk_line_dater {
 	struct bk_time_finder finder;

@@ -12,7 +12,9 @@ struct bk_record {
 	size_t len; /* With all delimiters, or 0 if there is no record. */
 	uint32_t lines;
 	int64_t time_ms; /* The time in the first line, or 0. */
-	int64_t waited;  /* How long it has waited for input in all. */
+	/* The range of the envelopes' times, and the last of them, or 0. */
+	int64_t min_ms, max_ms, last_ms;
+	int64_t waited; /* How long it has waited for input in all. */
 	bool is_flushed;
 	uint8_t partial_streams; /* The streams whose last line is partial. */
 	uint8_t last_stream;
@@ -23,13 +25,11 @@ struct bk_record {
 /* The state for spec.line_time and spec.multiline. */
 struct bk_log_lines {
 	struct bk_line_dater *dater, own_dater;
-	struct bk_time_context other_formats;
+	struct bk_time_context envelopes; /* This only saves work. */
 	/* This is NULL if lines are never joined. */
 	bool (*next_record)(struct bk_splitter *c, struct bk_split_entry *cut,
 	    int64_t *line_ms);
 	struct bk_record record;
-	/* The time in the last envelope that did not interrupt a partial line. */
-	int64_t envelope_ms;
 	/* The bytes at the end of the buffer that have not voted. */
 	size_t unvoted;
 	/* No delimiter ends within this many bytes at the end of the input so far. */
@@ -88,7 +88,7 @@ static inline struct bk_container_line
 bk_splitter_unwrap(struct bk_splitter *c, struct bk_bytes line)
 {
 	return (c->spec.container ?
-		bk_container_line_parse(line, &c->log->other_formats) :
+		bk_container_line_parse(line, &c->log->envelopes) :
 		(struct bk_container_line){.text = line});
 }
 
@@ -108,6 +108,9 @@ void bk_splitter_suggest_container(struct bk_splitter *c);
 
 /* Note that `len` more bytes, or the end of the input, have arrived. */
 void bk_splitter_note_input(struct bk_splitter *c, size_t len);
+/* Return the time `ms`, which the finder has just returned. If it steps back in a repeated
+ * hour, the lines from the offset `at` may change it. */
+int64_t bk_splitter_review_step(struct bk_splitter *c, size_t at, int64_t ms);
 /* Return the time in an entry that is not a record, or 0. */
 int64_t bk_splitter_find_time(struct bk_splitter *c, struct bk_bytes entry);
 /* Return the time for the entry that was just consumed. */

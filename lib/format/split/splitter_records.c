@@ -20,6 +20,10 @@
  * until this long after the record's time, which those lines then get. */
 #define INTERRUPTION_LINES_MAX 32
 #define INTERRUPTION_MS_MAX 1000
+/* A program writes a crash report within BURST_MS, or without a pause of PAUSE_MS. */
+#define BURST_MS 1000
+#define PAUSE_MS 10
+#define SPAN_MS_MAX 60000
 
 static inline __attribute__((always_inline)) bool
 starts_record(struct bk_splitter *c, struct bk_bytes line, int64_t *line_ms)
@@ -30,10 +34,7 @@ starts_record(struct bk_splitter *c, struct bk_bytes line, int64_t *line_ms)
 	int result;
 
 	if (regex == NULL)
-		return ((*line_ms = bk_time_finder_get(&l->dater->finder,
-			     line)) != 0 ||
-		    (c->spec.time_format == NULL &&
-			bk_time_leads_line(line, &l->other_formats)));
+		return (bk_time_finder_read(&l->dater->finder, line, line_ms));
 	if ((result = bk_regex_find(regex, line, 0, &match)) == -1 &&
 	    !l->regex_failed) {
 		l->regex_failed = true;
@@ -81,7 +82,7 @@ bk_splitter_suggest_container(struct bk_splitter *c)
 
 	if (has_warned || c->spec.container || !c->spec.suggests_container ||
 	    !bk_splitter_line_at(c, 0, &line) ||
-	    bk_container_line_parse(line, &c->log->other_formats).stream == 0)
+	    bk_container_line_parse(line, &c->log->envelopes).stream == 0)
 		return;
 	has_warned = true;
 	bk_log(BK_LOG_WARNING,
@@ -133,6 +134,9 @@ bk_splitter_next_record(struct bk_splitter *c, struct bk_split_entry *cut,
 		int64_t ms;
 		bool starts = starts_record(c, line, &ms);
 
+		if (c->log->dater->finder.context.repeated.last.step_ms != 0)
+			ms = bk_splitter_review_step(c,
+			    r->len + line.len + c->spec.delim_len, ms);
 		if (r->len == 0 && !(c->log->dater->has_records |= starts))
 			return (false);
 		if (r->len > 0 && (starts || r->len + line.len > c->spec.max)) {
@@ -148,6 +152,32 @@ bk_splitter_next_record(struct bk_splitter *c, struct bk_split_entry *cut,
 	return (r->len > 0 &&
 	    (r->is_flushed || c->eof || line.len > c->spec.max) &&
 	    emit_record(c, cut, line_ms));
+}
+
+static bool
+is_indented(struct bk_bytes text)
+{
+	return (text.len > 0 && (*text.data == ' ' || *text.data == '\t'));
+}
+
+/* Return whether the line's envelope would make the record span too much time. */
+static bool
+exceeds_span(const struct bk_record *r, const struct bk_container_line *e)
+{
+	return (e->stream != 0 && r->last_ms != 0 &&
+	    MAX(r->max_ms, e->ms) - MIN(r->min_ms, e->ms) > SPAN_MS_MAX);
+}
+
+/* Return whether the envelope shows that a line, which follows one of the time
+ * `previous_ms`, was not written together with the record. */
+static bool
+is_written_apart(const struct bk_splitter *c, const struct bk_container_line *e,
+    int64_t previous_ms)
+{
+	return (e->stream != 0 && c->spec.record_start == NULL &&
+	    !is_indented(e->text) &&
+	    e->ms > c->log->record.time_ms + BURST_MS &&
+	    e->ms >= previous_ms + PAUSE_MS);
 }
 
 /* Return whether a container's line ends the open record. An entry is a contiguous range, so
@@ -167,14 +197,8 @@ ends_wrapped(struct bk_splitter *c, struct bk_container_line *e)
 	l->dater->has_records |= starts;
 	if (e->stream == 0)
 		e->ms = bk_time_finder_get(&l->dater->finder, e->text);
-	return ((starts && l->record.partial_streams == 0) ||
-	    (e->stream != 0 && e->ms > l->envelope_ms + BK_TIME_SLACK_MS));
-}
-
-static bool
-is_indented(struct bk_bytes text)
-{
-	return (text.len > 0 && (*text.data == ' ' || *text.data == '\t'));
+	return (l->record.partial_streams == 0 &&
+	    (starts || is_written_apart(c, e, l->record.last_ms)));
 }
 
 /* Set resumes_at if the lines after the record interrupt a stack trace in its last stream.
@@ -184,8 +208,8 @@ find_rest_of_trace(struct bk_splitter *c)
 {
 	struct bk_record *r = &c->log->record;
 	struct bk_bytes line;
+	int64_t ms, previous_ms = r->last_ms;
 	size_t at = r->len;
-	int64_t ms;
 
 	for (int n = 0; n <= INTERRUPTION_LINES_MAX && at < c->spec.max; n++) {
 		struct bk_container_line e;
@@ -196,15 +220,30 @@ find_rest_of_trace(struct bk_splitter *c)
 		e = bk_splitter_unwrap(c, line);
 		if (e.stream == r->last_stream &&
 		    (r->last_is_indented || is_indented(e.text)) &&
-		    e.ms <= c->log->envelope_ms + BK_TIME_SLACK_MS &&
+		    !exceeds_span(r, &e) &&
+		    !is_written_apart(c, &e, previous_ms) &&
 		    !starts_record(c, e.text, &ms))
 			r->resumes_at = at;
 		if (e.stream == r->last_stream || e.stream == 0 ||
 		    e.ms > r->time_ms + INTERRUPTION_MS_MAX)
 			break;
+		previous_ms = e.ms;
 		at += line.len + c->spec.delim_len;
 	}
 	return (true);
+}
+
+static void
+note_envelope(struct bk_record *r, const struct bk_container_line *e)
+{
+	r->last_stream = e->stream;
+	if (e->stream == 0)
+		return;
+	r->min_ms = r->last_ms != 0 ? MIN(r->min_ms, e->ms) : e->ms;
+	r->max_ms = MAX(r->max_ms, e->ms);
+	r->last_ms = e->ms;
+	r->partial_streams &= (uint8_t)~e->stream;
+	r->partial_streams |= e->is_partial ? e->stream : 0;
 }
 
 bool
@@ -231,19 +270,14 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 		if (ends && r->last_stream != 0 && e.stream != r->last_stream &&
 		    !find_rest_of_trace(c))
 			return (false);
-		ends = ((ends && r->len >= r->resumes_at) ||
-			   r->len + line.len > c->spec.max) &&
+		ends =
+		    ((ends && r->len >= r->resumes_at) || exceeds_span(r, &e) ||
+			r->len + line.len > c->spec.max) &&
 		    r->len > 0 && emit_record(c, cut, line_ms);
 		add_line(c, line, e.ms);
 		r->is_flushed = is_flushed;
-		r->last_stream = e.stream;
 		r->last_is_indented = has_indent;
-		if (e.ms != 0 &&
-		    (r->partial_streams == 0 ||
-			(r->partial_streams & e.stream)))
-			l->envelope_ms = e.ms;
-		r->partial_streams &= (uint8_t)~e.stream;
-		r->partial_streams |= e.is_partial ? e.stream : 0;
+		note_envelope(r, &e);
 		l->dater->has_envelopes |= e.stream != 0;
 		if (ends)
 			return (true);
@@ -277,6 +311,7 @@ bk_splitter_recall(struct bk_splitter *c, struct bk_bytes text,
 	/* A date in the message of an exception must not win the new vote. */
 	if (d->has_records && old->log->dater->finder.is_elected) {
 		d->finder.place = old->log->dater->finder.place;
+		d->finder.latest_ms = d->finder.context.previous_ms;
 		d->had_times = true;
 	}
 	bk_splitter_free(old);

@@ -64,15 +64,60 @@ bk_splitter_note_input(struct bk_splitter *c, size_t len)
 }
 
 int64_t
+bk_splitter_review_step(struct bk_splitter *c, size_t at, int64_t ms)
+{
+	struct bk_time_context *context = &c->log->dater->finder.context;
+	struct bk_repeated_time step = context->repeated.last;
+	int64_t top_ms = step.first_ms;
+	int times = 0, times_after = 0;
+	bool is_late = ms == step.first_ms;
+	struct bk_time_finder f;
+	struct bk_bytes line;
+
+	if (ms == 0 || step.step_ms == 0)
+		return (ms);
+	f = c->log->dater->finder;
+	/* One time after the repeated period may be wild, so look for two. */
+	for (; times_after < 2 && bk_splitter_line_at(c, at, &line);
+	     at += line.len + c->spec.delim_len) {
+		const struct bk_repeated_time *t = &f.context.repeated.last;
+		int64_t next_ms = bk_time_finder_get(&f, line);
+
+		if (next_ms == 0)
+			continue;
+		is_late |= times++ == 0 && t->refutes_guess;
+		times_after = t->shift_ms == 0 &&
+			next_ms > step.first_ms + step.shift_ms ?
+		    times_after + 1 :
+		    0;
+		if (t->shift_ms == 0)
+			continue;
+		if (t->first_ms < top_ms - step.step_ms)
+			return (bk_repeated_hour_decide(context, true));
+		top_ms = MAX(top_ms, t->first_ms);
+	}
+	if (times == 0)
+		return (ms);
+	return (bk_repeated_hour_decide(context, is_late && times_after == 0));
+}
+
+int64_t
 bk_splitter_find_time(struct bk_splitter *c, struct bk_bytes entry)
 {
 	struct bk_time_finder *f = &c->log->dater->finder;
+	int64_t ms;
 
+	/* Only the first part of an oversized line gets here with an envelope. */
+	if (c->spec.container && (ms = bk_splitter_unwrap(c, entry).ms) != 0)
+		return (ms);
 	if (!f->is_settled && (c->spec.how != BK_FRAME_DELIM || c->begun)) {
 		bk_time_finder_vote(f, entry);
 		bk_time_finder_choose(f);
 	}
-	return (bk_time_finder_get(f, entry));
+	(void)bk_time_finder_read(f, entry, &ms);
+	return (f->context.repeated.last.step_ms == 0 ?
+		ms :
+		bk_splitter_review_step(c, 0, ms));
 }
 
 /* Return the next time in the buffer that is not in the future, or 0. */

@@ -64,7 +64,7 @@ static inline struct bk_bytes
 content_of(const struct bk_time_finder *f, struct bk_bytes line)
 {
 	if (is_alphanumeric(*line.data) ||
-	    (f != NULL && f->format != NULL && *f->format == '<'))
+	    (f->format != NULL && *f->format == '<'))
 		return (line);
 	return (skip_decoration(line));
 }
@@ -149,17 +149,38 @@ identify(struct bk_time_finder *f, struct bk_bytes text, bool allows_number)
 
 /* The functions below read the time at a known place. */
 
+/* Return whether `prefix`, which precedes the time of an access log, shows that a message
+ * or an exception only quotes that time. */
+static inline bool
+is_quoting(struct bk_bytes prefix, struct bk_time_context *c)
+{
+	const uint8_t *p = prefix.data;
+
+	/* This shortcut covers IPv4 addresses. */
+	if (prefix.len < 4 ||
+	    (bk_time_is_digit(*p) &&
+		(p[1] == '.' || p[2] == '.' || p[3] == '.')))
+		return (false);
+	return (*p == '{' || memmem(p, prefix.len, "Exception: ", 11) != NULL ||
+	    memmem(p, prefix.len, "Error: ", 7) != NULL ||
+	    identify_built_in(from(prefix, *p == '['), BK_SYNTAX_KLOG, c) !=
+		BK_SYNTAX_NONE);
+}
+
 static bool
-read_brackets(struct bk_bytes line, struct bk_time_context *c,
+read_brackets(struct bk_time_finder *f, struct bk_bytes line,
     struct bk_written_time *t)
 {
+	struct bk_bytes rest = line;
 	const uint8_t *at;
 
 	while (
-	    (at = memchr(line.data, '[', MIN(line.len, PREFIX_MAX))) != NULL) {
-		line = from(line, (size_t)(at - line.data) + 1);
-		if (bk_time_parse(BK_SYNTAX_ACCESS, line, c, t))
-			return (true);
+	    (at = memchr(rest.data, '[', MIN(rest.len, PREFIX_MAX))) != NULL) {
+		rest = from(rest, (size_t)(at - rest.data) + 1);
+		if (bk_time_parse(BK_SYNTAX_ACCESS, rest, &f->context, t))
+			return (!is_quoting((struct bk_bytes){line.data,
+						(size_t)(at - line.data)},
+			    &f->other_formats));
 	}
 	return (false);
 }
@@ -227,7 +248,7 @@ read_place(struct bk_time_finder *f, struct bk_bytes line,
 	case IN_FIELD:
 		return (read_field(f, line, t));
 	case IN_BRACKETS:
-		return (read_brackets(line, &f->context, t));
+		return (read_brackets(f, line, t));
 	case AFTER_TEXT:
 		return (read_after_text(f->format, line, t));
 	default:
@@ -253,33 +274,142 @@ read_start(struct bk_time_finder *f, struct bk_bytes line,
 	return (syntax != BK_SYNTAX_NONE && parse(f, syntax, text, t));
 }
 
-int64_t
-bk_time_finder_get(struct bk_time_finder *f, struct bk_bytes line)
+static bool
+begins_with_key(struct bk_bytes line)
 {
-	struct bk_written_time t;
+	const uint8_t *sign = memchr(line.data, '=', line.len);
 
-	if (f->place.syntax == BK_SYNTAX_NONE || is_continuation(line))
-		return (0);
-	line = content_of(f, line);
-	if (!read_place(f, line, &t) &&
-	    (f->format != NULL || !read_start(f, line, &t)))
-		return (0);
-	return (bk_time_resolve(&t, &f->context));
+	return (sign != NULL &&
+	    memchr(line.data, ' ', (size_t)(sign - line.data)) == NULL);
+}
+
+static bool
+read_best_key(struct bk_bytes line, struct bk_time_context *c,
+    struct bk_written_time *t)
+{
+	bool is_json = *line.data == '{';
+	int key, best = 0;
+
+	if (!is_json && !begins_with_key(line))
+		return (false);
+	while ((key = bk_time_key_next(&line, is_json)) != 0) {
+		struct bk_bytes value = bk_time_key_value(line);
+		uint8_t syntax;
+
+		if ((best == 0 || key < best) &&
+		    (syntax = identify_built_in(value, BK_SYNTAX_UNIX, c)) !=
+			BK_SYNTAX_NONE &&
+		    bk_time_parse((enum bk_time_syntax)syntax, value, c, t))
+			best = key;
+	}
+	return (best != 0);
+}
+
+/* Return the time of an access, JSON or logfmt line in an input of another format. Return 0
+ * if it is too old or too new to be the line's own, as in data that a message quotes. */
+static int64_t
+resolve_other(struct bk_time_finder *f, const struct bk_written_time *t)
+{
+	struct bk_time_context *c = &f->context;
+	struct bk_suffix_usage pm = c->pm_usage, offset = c->offset_usage;
+	int64_t previous_ms = c->previous_ms, earlier_ms = c->earlier_ms;
+	struct bk_repeated_hour repeated = c->repeated;
+	int64_t ms = bk_time_resolve(t, c);
+	bool may_be_second_pass = c->repeated.last.step_ms != 0;
+	bool is_own = f->place.syntax != BK_SYNTAX_NONE &&
+	    (ms >= f->latest_ms - BK_TIME_SLACK_MS || may_be_second_pass) &&
+	    ms <= c->now_ms + BK_TIME_SLACK_MS;
+	/* A format without fractions must not make a sorted input unsorted. */
+	bool is_same_second =
+	    t->ms == 0 && previous_ms > ms && previous_ms < ms + 1000;
+
+	c->pm_usage = pm;
+	c->offset_usage = offset;
+	if (is_own && !is_same_second)
+		return (ms);
+	c->previous_ms = previous_ms;
+	c->earlier_ms = earlier_ms;
+	c->repeated = repeated;
+	c->repeated.last.step_ms = 0;
+	c->repeated.last.is_guess = false;
+	return (is_own ? previous_ms : 0);
 }
 
 /* An access log has its quoted request after the time. */
 static bool
-is_access_line(struct bk_bytes line, struct bk_time_context *c)
+read_access_line(struct bk_time_finder *f, struct bk_bytes line, int64_t *ms)
 {
-	static const size_t len = sizeof("[01/Jan/2000:00:00:00 +0000] ") - 1;
 	const uint8_t *quote = memchr(line.data, '"', line.len);
+	struct bk_bytes prefix = {line.data, 0},
+			time = {NULL, BK_ACCESS_TIME_SIZE};
+	int64_t previous_ms = f->context.previous_ms;
 	struct bk_written_time t;
 
-	return (quote != NULL && (size_t)(quote - line.data) > len &&
-	    *(quote - len) == '[' &&
-	    bk_time_parse(BK_SYNTAX_ACCESS,
-		(struct bk_bytes){quote - len + 1, len - strlen("[ +0000] ")},
-		c, &t));
+	if (quote == NULL || (size_t)(quote - line.data) <= time.len + 1 ||
+	    (time.data = quote - time.len)[-1] != '[')
+		return (false);
+	prefix.len = (size_t)(time.data - line.data) - 1;
+	/* This shortcut covers the further requests of one second. */
+	if (previous_ms >= f->access_ms && previous_ms < f->access_ms + 1000 &&
+	    memcmp(time.data, f->access_text, BK_ACCESS_TIME_SIZE) == 0 &&
+	    f->access_ms != 0) {
+		*ms = is_quoting(prefix, &f->other_formats) ? 0 : previous_ms;
+		return (true);
+	}
+	if (!bk_time_parse(BK_SYNTAX_ACCESS, time, &f->other_formats, &t))
+		return (false);
+	if (!is_quoting(prefix, &f->other_formats))
+		*ms = resolve_other(f, &t);
+	memcpy(f->access_text, time.data, time.len);
+	f->access_ms = t.has_offset && t.ms == 0 ? *ms - *ms % 1000 : 0;
+	return (true);
+}
+
+static __attribute__((noinline)) bool
+read_other(struct bk_time_finder *f, struct bk_bytes line, int64_t *ms)
+{
+	struct bk_written_time t;
+
+	if (may_begin_time(from(line, *line.data == '[')) &&
+	    read_start(f, line, &t)) {
+		if (f->place.syntax != BK_SYNTAX_NONE)
+			*ms = bk_time_resolve(&t, &f->context);
+		if (!f->has_read_place)
+			f->latest_ms = *ms;
+		return (true);
+	}
+	if (read_access_line(f, line, ms))
+		return (true);
+	if (!read_best_key(line, &f->other_formats, &t))
+		return (false);
+	*ms = resolve_other(f, &t);
+	return (true);
+}
+
+bool
+bk_time_finder_read(struct bk_time_finder *f, struct bk_bytes line, int64_t *ms)
+{
+	struct bk_written_time t;
+
+	*ms = 0;
+	if (is_continuation(line))
+		return (false);
+	line = content_of(f, line);
+	if (f->place.syntax == BK_SYNTAX_NONE || !read_place(f, line, &t) ||
+	    (*ms = bk_time_resolve(&t, &f->context)) == 0)
+		return (f->format == NULL && read_other(f, line, ms));
+	f->latest_ms = *ms;
+	f->has_read_place = true;
+	return (true);
+}
+
+int64_t
+bk_time_finder_get(struct bk_time_finder *f, struct bk_bytes line)
+{
+	int64_t ms;
+
+	(void)bk_time_finder_read(f, line, &ms);
+	return (ms);
 }
 
 /* The functions below search a line for the place of its time. */
@@ -322,40 +452,6 @@ search_fields(struct bk_time_finder *f, struct bk_bytes line)
 			    w.before});
 	} while (walk_on(line, &w));
 	return ((struct bk_time_place){0});
-}
-
-static bool
-begins_with_key(struct bk_bytes line)
-{
-	const uint8_t *sign = memchr(line.data, '=', line.len);
-
-	return (sign != NULL &&
-	    memchr(line.data, ' ', (size_t)(sign - line.data)) == NULL);
-}
-
-static bool
-has_time_key(struct bk_bytes line, struct bk_time_context *c)
-{
-	bool is_json = *line.data == '{';
-
-	if (!is_json && !begins_with_key(line))
-		return (false);
-	while (bk_time_key_next(&line, is_json) != 0)
-		if (identify_built_in(bk_time_key_value(line), BK_SYNTAX_UNIX,
-			c) != BK_SYNTAX_NONE)
-			return (true);
-	return (false);
-}
-
-bool
-bk_time_leads_line(struct bk_bytes line, struct bk_time_context *c)
-{
-	if (is_continuation(line))
-		return (false);
-	line = content_of(NULL, line);
-	return (is_access_line(line, c) || has_time_key(line, c) ||
-	    identify_built_in(from(line, *line.data == '['), BK_SYNTAX_KLOG,
-		c) != BK_SYNTAX_NONE);
 }
 
 static struct bk_time_place
@@ -472,7 +568,8 @@ bk_time_finder_choose(struct bk_time_finder *f)
 void
 bk_time_finder_unsettle(struct bk_time_finder *f)
 {
-	f->is_settled = f->is_elected = false;
+	f->is_settled = f->is_elected = f->has_read_place = false;
+	f->latest_ms = 0;
 	f->context.pm_usage = f->context.offset_usage =
 	    (struct bk_suffix_usage){0};
 	clear_votes(f);

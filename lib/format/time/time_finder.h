@@ -2,7 +2,9 @@
  * time_finder.h - finds the time in each line of one input.
  *
  * The first lines vote for the format and the place of their first time. From then on,
- * only that place and the start of the line are read, so a date inside a message is not taken.
+ * only that place and a time that leads the line are read, so a date inside a message is not
+ * taken. A time leads a line if it begins the line, is the value of a key of a time, or is
+ * that of an access log.
  */
 #ifndef BK_TIME_FINDER_H
 #define BK_TIME_FINDER_H
@@ -13,6 +15,7 @@
 #define BK_TIME_SAMPLE 256
 #define BK_TIME_CANDIDATES 6
 #define BK_TIME_DESCRIPTION_SIZE 192
+#define BK_ACCESS_TIME_SIZE (sizeof("01/Jan/2000:00:00:00 +0000] ") - 1)
 
 struct bk_time_place {
 	uint8_t syntax; /* An enum bk_time_syntax. */
@@ -33,7 +36,14 @@ struct bk_time_finder {
 		struct bk_time_place place;
 		unsigned votes;
 	} candidates[BK_TIME_CANDIDATES];
+	/* The last time at the place. Until there is one, a time at the start of a line counts. */
+	int64_t latest_ms;
+	bool has_read_place;
 	struct bk_time_context context;
+	/* These only save work: a context for parsing, and the last access line's time, or 0. */
+	struct bk_time_context other_formats;
+	uint8_t access_text[BK_ACCESS_TIME_SIZE];
+	int64_t access_ms;
 };
 
 /* Let lines vote, and then choose the place. Repeat that until f->is_settled. */
@@ -41,15 +51,15 @@ void bk_time_finder_vote(struct bk_time_finder *f, struct bk_bytes line);
 void bk_time_finder_choose(struct bk_time_finder *f);
 /* Begin a new vote. The place stays in use until another has won. */
 void bk_time_finder_unsettle(struct bk_time_finder *f);
-/* Return the time at the chosen place in Unix milliseconds. Without a user's format, a
- * calendar time at the start of the line is the second choice. Return 0 for neither. */
+/* Return whether the line has a time at the chosen place or, without a user's format, is led by
+ * one. Set *ms to that time in Unix milliseconds, or to 0 if it does not count. */
+bool bk_time_finder_read(struct bk_time_finder *f, struct bk_bytes line,
+    int64_t *ms);
+/* Return the time from bk_time_finder_read(). */
 int64_t bk_time_finder_get(struct bk_time_finder *f, struct bk_bytes line);
 /* Like bk_time_finder_get(), for a line that is an input by itself. */
 int64_t bk_time_finder_get_alone(struct bk_time_finder *f,
     struct bk_bytes line);
-/* Return whether the line begins with a date in any built-in format, has one under
- * a key of a time, or is from an access log. `c` only saves work. */
-bool bk_time_leads_line(struct bk_bytes line, struct bk_time_context *c);
 /* Describe the chosen format and place for the user. */
 void bk_time_finder_describe(const struct bk_time_finder *f,
     char text[BK_TIME_DESCRIPTION_SIZE]);

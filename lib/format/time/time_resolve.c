@@ -94,6 +94,7 @@ look_up_offsets(const struct bk_written_time *t, int64_t local,
 
 	memcpy(c->zone, t->zone, sizeof(c->zone));
 	c->local_hour = local / HOUR + 1;
+	c->repeated.late_ms = 0;
 	c->offsets[0] = offset_at(t->zone, local - DAY);
 	c->offsets[1] = offset_at(t->zone, local + DAY);
 	if (*t->zone == '\0' || find_file(t->zone) != NULL)
@@ -108,30 +109,10 @@ look_up_offsets(const struct bk_written_time *t, int64_t local,
 		bk_time_warn_zone(t, c);
 }
 
-static bool
-only_second_follows(int64_t previous_ms, int64_t first, int64_t second)
-{
-	int64_t earliest = previous_ms / 1000 - MINUTE;
-
-	return (first < earliest && second >= earliest);
-}
-
-/* A repeated hour is in its second pass if that is the present, or if only the second
- * pass can follow one of the last two times. */
-static bool
-is_second_pass(const struct bk_time_context *c, int64_t first, int64_t second)
-{
-	int64_t now = c->now_ms / 1000;
-
-	return (second <= now + MINUTE &&
-	    (second >= now - MINUTE ||
-		only_second_follows(c->previous_ms, first, second) ||
-		only_second_follows(c->earlier_ms, first, second)));
-}
-
+/* If the time occurs twice, describe it in *twice. */
 static int64_t
 from_local(const struct bk_written_time *t, int64_t local,
-    struct bk_time_context *c)
+    struct bk_time_context *c, struct bk_repeated_time *twice)
 {
 	int64_t before, after;
 
@@ -142,10 +123,11 @@ from_local(const struct bk_written_time *t, int64_t local,
 	after = local - c->offsets[1];
 	if (before == after || offset_at(t->zone, after) != c->offsets[1])
 		return (before);
-	return (offset_at(t->zone, before) != c->offsets[0] ||
-		    is_second_pass(c, before, after) ?
-		after :
-		before);
+	if (before > after || offset_at(t->zone, before) != c->offsets[0])
+		return (after);
+	*twice = (struct bk_repeated_time){.first_ms = before * 1000 + t->ms,
+	    .shift_ms = (after - before) * 1000};
+	return (bk_repeated_hour_choose(c, twice) / 1000);
 }
 
 static bool
@@ -187,6 +169,7 @@ bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
 {
 	int64_t seconds =
 	    t->year != 0 ? calendar_seconds(t, t->year) : supply_year(t, c);
+	struct bk_repeated_time twice = {0}, ignored;
 	int64_t ms;
 	bool has_offset = t->has_offset;
 
@@ -198,15 +181,23 @@ bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
 	if (count_suffix(&c->pm_usage, t->has_pm, t->pm_suffix) &&
 	    t->pm_shift != 0 && !t->has_offset && *t->zone == '\0' &&
 	    begins_message(&c->pm_usage, t->pm_suffix, "am or pm",
-		from_local(t, seconds, c), c))
+		from_local(t, seconds, c, &ignored), c))
 		seconds -= t->pm_shift * HOUR;
 	if (count_suffix(&c->offset_usage, t->has_offset, t->offset_suffix) &&
-	    seconds - t->offset != from_local(t, seconds, c) &&
+	    seconds - t->offset != from_local(t, seconds, c, &ignored) &&
 	    begins_message(&c->offset_usage, t->offset_suffix,
 		"a signed number", seconds - t->offset, c))
 		has_offset = false;
-	seconds = has_offset ? seconds - t->offset : from_local(t, seconds, c);
-	if ((ms = MAX(0, seconds * 1000 + t->ms)) != c->previous_ms)
+	seconds = has_offset ? seconds - t->offset :
+			       from_local(t, seconds, c, &twice);
+	ms = MAX(0, seconds * 1000 + t->ms);
+	/* The order matters only within a day of a change. */
+	if (c->offsets[0] > c->offsets[1])
+		bk_repeated_hour_note(c,
+		    has_offset ? &(struct bk_repeated_time){0} : &twice, ms);
+	else
+		c->repeated.last.shift_ms = c->repeated.last.step_ms = 0;
+	if (ms != c->previous_ms)
 		c->earlier_ms = c->previous_ms;
 	if (!t->has_offset && *t->zone == '\0' && !c->is_quiet)
 		bk_time_watch_delay(t, ms, c);

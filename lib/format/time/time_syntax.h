@@ -3,10 +3,13 @@
 #define BK_TIME_SYNTAX_H
 
 #include "base/buf.h"
+#include "format/time/repeated_hour.h"
 
 #include <stdbool.h>
 
 #define BK_ZONE_SIZE 35
+/* Times that differ by no more than this are only slightly out of order. */
+#define BK_TIME_SLACK_MS 60000
 
 enum bk_time_syntax {
 	BK_SYNTAX_NONE,
@@ -67,6 +70,7 @@ struct bk_time_context {
 	struct bk_suffix_usage pm_usage, offset_usage;
 	/* The last two different times, because one of them may be wild. */
 	int64_t previous_ms, earlier_ms;
+	struct bk_repeated_hour repeated;
 	int64_t now_ms;      /* The caller keeps this close to the present. */
 	int64_t modified_ms; /* When the input file was last written, or 0. */
 	const char *input_name; /* The name for warnings, or NULL. */

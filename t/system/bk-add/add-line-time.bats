@@ -184,6 +184,27 @@ says_untimed_line() { echo untimed >&7 && last_is_after "$1"; }
 	[ "$(stored)" = '-1200 -600 300 600' ]
 }
 
+@test "lines of a second format keep their times, and quoted data gets none after a restart" {
+	local option json='{"ts":%d}\n'
+	for option in --multiline -q; do
+		log=log$option
+		# shellcheck disable=SC2046,SC2059 # a list of numbers, and a format
+		{
+			dated $(yes 0 | head -300)
+			printf '::1 - - [%(%d/%b/%Y:%T %z)T] "GET /"\n' $((base + 3600))
+			printf "$json" $((base + 7200)) $((base - 61))
+		} >app.log
+		prints_nothing bk-add --resume --line-time $option "$log" app.log
+		[ "$(stored -n 4)" = '0 3600 7200 7200' ]
+	done
+	log=resumed
+	dated 0 >app.log
+	bk-add --resume --line-time --multiline $log app.log
+	{ echo "{\"ts\":$((base - 61))}" && dated 1 2; } >>app.log
+	bk-add --resume --line-time --multiline $log app.log
+	[ "$(stored)" = '0 1 1 2' ]
+}
+
 @test "a record that takes in thousands of lines without a time causes a warning" {
 	{ dated 1; seq 3000; } >in
 	run -0 bk-add --line-time --multiline log in

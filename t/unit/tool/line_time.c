@@ -221,6 +221,82 @@ test_second_format(void)
 	expect(&f, "2021-03-09 14:05:07", 0);
 }
 
+#define ACCESS(time) "::1 - - [09/Mar/2021:" time " +0000] \"GET /\""
+
+static struct bk_time_finder
+settled_finder(const char *line, const char *format)
+{
+	struct bk_time_finder f = {.format = format,
+	    .context.now_ms = MARCH_9 + 9 * HOUR};
+
+	while (!f.is_settled)
+		expect(&f, line, MARCH_9);
+	return (f);
+}
+
+static void
+test_quoted_times(void)
+{
+	static const char *const firsts[] = {"2021-03-09 14:05:07 x",
+	    ACCESS("13:05:07"), "{\"ts\":1615295107}"};
+	static const char *const quotes[] =
+	    {"{\"time\":\"2021-03-09T13:04:06Z\"}",
+		"{\"date\":\"2031-03-09T13:05:07Z\"}",
+		"{\"a\":{\"time\":1615298707}}", "  {\"time\":1615298707}",
+		"\t" ACCESS("14:05:07"), "Caused by: time=1615298707",
+		"java.io.IOException: " ACCESS("14:05:07"),
+		"ValueError: " ACCESS("14:05:07"),
+		"{\"m\":\"[09/Mar/2021:14:05:07 +0000]\"}",
+		"expires 2021-03-09 15:05:07"};
+
+	tap_case(
+	    "a time that a message or a stack trace quotes does not count");
+	for (size_t i = 0; i < LENGTH(firsts); i++) {
+		struct bk_time_finder f = settled_finder(firsts[i], NULL);
+
+		for (size_t j = 0; j < LENGTH(quotes); j++)
+			expect(&f, quotes[j], 0);
+		is_int(f.context.previous_ms, MARCH_9, "the clock");
+		expect(&f, "2021-03-09 14:05:08 bad: " ACCESS("14:05:07"),
+		    MARCH_9 + 1000);
+	}
+}
+
+static void
+test_leading_times(void)
+{
+	struct bk_time_finder f = settled_finder("2021-03-09 14:05:07 x", NULL);
+
+	tap_case(
+	    "access, JSON and logfmt lines have their own times in any input");
+	expect(&f, ACCESS("17:05:07"), MARCH_9 + 4 * HOUR);
+	expect(&f, "{\"date\":1500000000,\"time\":1615298707}", MARCH_9 + HOUR);
+	expect(&f, "level=info ts=2021-03-09T13:04:07Z", MARCH_9 - 60000);
+	expect(&f, ACCESS("13:04:06"), 0);
+
+	tap_case("the limit follows the first format, even backwards");
+	expect(&f, "2021-03-09 16:05:07 x", MARCH_9 + 2 * HOUR);
+	expect(&f, ACCESS("14:05:07"), 0);
+	expect(&f, "2021-03-09 13:05:07 x", MARCH_9 - HOUR);
+	expect(&f, ACCESS("12:05:08"), MARCH_9 - HOUR + 1000);
+
+	tap_case(
+	    "a format without fractions does not step back within a second");
+	expect(&f, "2021-03-09 14:05:07.999 x", MARCH_9 + 999);
+	expect(&f, ACCESS("13:05:07"), MARCH_9 + 999);
+	expect(&f, ACCESS("13:05:07"), MARCH_9 + 999);
+	expect(&f, "IOError: " ACCESS("13:05:07"), 0);
+	expect(&f, "2021-03-09 14:05:08 x", MARCH_9 + 1000);
+	expect(&f, ACCESS("13:05:07"), MARCH_9);
+	expect(&f, "{\"ts\":1615295107.5}", MARCH_9 + 500);
+	expect(&f, ACCESS("13:05:06"), MARCH_9 - 1000);
+
+	tap_case("an explicit format excludes those lines");
+	f = settled_finder("2021-03-09 14:05:07 x", "%F %T");
+	expect(&f, ACCESS("17:05:07"), 0);
+	expect(&f, "{\"time\":1615298707}", 0);
+}
+
 /* The files list changes up to 2037 at most, so the later years test their rules. */
 static void
 test_tz_database(void)
@@ -297,7 +373,7 @@ test_live_votes(void)
 	struct bk_time_finder f = {0};
 
 	tap_case("the first line of a live input does not settle the format");
-	is_str(shape(ISO "\n" JSON JSON JSON JSON JSON, 1, 99), "1t1-1-1-1t1t",
+	is_str(shape(ISO "\n" JSON JSON JSON JSON JSON, 1, 99), "1t1t1t1t1t1t",
 	    "a start script");
 	expect(&f, "expired on " ISO, MARCH_9);
 	for (int i = 0; i < BK_TIME_SAMPLE + 10; i++)
@@ -321,7 +397,7 @@ test_records(void)
 		is_str(shape(ISO "\nMar  9 14:05:07\n x\n", step, 99), "1t2t",
 		    "another format");
 		is_str(shape(ISO "\n" JSON "{}\nts=1615295107\n", step, 99),
-		    "1t2-1-", "JSON and logfmt");
+		    "1t2t1t", "JSON and logfmt");
 	}
 	tap_case("the first lines decide where the time is");
 	is_str(shape("# from " ISO "\n" ISO "\n", 999, 99), "1-1t", "a header");
@@ -342,6 +418,8 @@ main(void)
 	test_live_votes();
 	test_records();
 	test_second_format();
+	test_quoted_times();
+	test_leading_times();
 	test_tz_database();
 	return (tap_done());
 }

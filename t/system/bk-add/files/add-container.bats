@@ -22,7 +22,7 @@ import json, sys
 with open("cri", "a") as cri, open("docker", "a") as docker:
     for line in sys.argv[1:]:
         second, stream, tag, text = line.split(" ", 3)
-        time = "2020-01-01T00:%02d:%02d.000000001Z" % divmod(int(second), 60)
+        time = "2020-01-01T00:%02d:%06.3f000001Z" % divmod(float(second), 60)
         print(time, "std" + stream, tag, text, file=cri)
         entry = {"log": text + "\n" * (tag == "F"), "stream": "std" + stream,
                  "attrs": {"a": "}", "time": "2001-01-01T00:00:00Z"}, "time": time}
@@ -32,7 +32,7 @@ END
 
 # has_shape LOG 'SECOND:LINES...': these are the times and sizes of the entries.
 has_shape() {
-	[ "$(bk-read -o '%T %s\0' "$1" | perl -0ne 'print $_ / 1000 - 1577836800, ":", 1 + tr/\n//, " "')" = "$2 " ]
+	[ "$(bk-read -o '%T %s\0' "$1" | perl -0ne 'print +($_ - 1577836800000) / 1000, ":", 1 + tr/\n//, " "')" = "$2 " ]
 }
 
 # ships SHAPE [OPTION...]: both files are stored unchanged, with this shape.
@@ -46,7 +46,7 @@ ships() {
 }
 
 @test "the envelope has the time and its text starts the records, even after a restart" {
-	write '0 out F banner' "1 out F $dated failed" '2 err F Error' $'2 err F \tat '"$dated" '3 err F ' \
+	write '0 out F banner' "1 out F $dated failed" '2 err F Error' $'2 err F \tat '"$dated" '2 err F ' \
 	    '4 out F {"time":"2019-05-05T10:00:00Z"}' '90 err F Late' '90 err F   at main'
 	ships '0:1 1:4 4:1 90:2' --multiline
 	write '91 err F Crash' '91 out F noise' '92 err F   at main'
@@ -111,4 +111,55 @@ ships() {
 	bk-add --container --multiline log cri docker
 	bk-add --line-time --multiline log cri
 	[ "$(bk-read -o '%T{%S} ' log)" = '01 09 01 09 01 09 ' ]
+}
+
+@test "a line without a date starts a record after a second and a pause" {
+	write "1 out F $dated" '2 out F a second' '2.009 out F no pause' '30 out F   indented' '30.01 err F own' \
+	    '31.01 err F a second' '31.02 out F own' '40 out P own' '45 err F between' '50 out F the rest' '55 out F own'
+	ships '1:4 30.01:2 31.02:1 40:3 55:1' --multiline
+}
+
+@test "an expression decides where records start, but none spans over a minute" {
+	write '100 out F <' '130 out F a' '160 out F b' '160.001 out F   c' '170 out F <' '109 out F clock set back'
+	ships '100:3 160.001:1 170:1 109:1' --multiline='^<'
+}
+
+@test "no entry spans over a minute while a partial line is open" {
+	write '1 out P a' '31 out P b' '61 err P c' '62 out P d' '92 err P e' '122 out F f' '123 err F g'
+	ships '1:3 62:3 123:1'
+	write "200 out P $dated" '230 err P a' '259 out F b' '261 err F c' "300 out F $dated" '330 out F  a' '361 out F  b'
+	ships '1:3 62:3 123:1 200:3 261:1 300:2 361:1' --multiline
+}
+
+# crash SECOND STEP LINE...: writes the lines STEP milliseconds apart, and then a request.
+crash() {
+	local ms=$(($1 * 1000)) line all=()
+	for line in "${@:3}"; do
+		all+=("${ms}e-3 err F $line")
+		ms=$((ms + $2))
+	done
+	write "${all[@]}" "$(($1 + 5)) out F GET /"
+}
+
+@test "crashes of Java, Python, Go and Node stay whole between lines without a date" {
+	local frames
+	mapfile -t frames < <(seq -f $'main.f%g()\n\t/app/main.go:7' 150)
+	write "1 out F $dated"
+	crash 10 150 'Exception in thread "main" a.B: x' $'\tat a.B.c(B.java:7)' 'Caused by: a.C' $'\t... 1 more'
+	crash 20 150 'Traceback (most recent call last):' '  File "a.py", line 1' 'KeyError: 1' '' \
+	    'During handling of the above exception, another exception occurred:'
+	crash 30 9 'panic: x' '' 'goroutine 1 [running]:' "${frames[@]}" 'exit status 2'
+	crash 40 0 '/app/a.js:1' 'throw e' '^' '' 'Error: x' '    at f (/app/a.js:1:7)' '' 'Node.js v20.0.0'
+	ships '1:1 10:4 15:1 20:5 25:1 30:304 35:1 40:8 45:1' --multiline
+}
+
+@test "lines with an envelope do not count as lines without a time" {
+	local all
+	mapfile -t all < <(seq -f '1 err F   at %g' 2500)
+	write "1 err F $dated" "${all[@]}"
+	run -0 bk-add --container --multiline log cri docker
+	[[ ${#lines[@]} = 1 && $output = *'lines into one record'* ]]
+	seq 30 >plain
+	run -0 bk-add --container log plain
+	[[ $output = *'no time found'* ]]
 }
