@@ -12,6 +12,7 @@
 static struct bk_opt_list matches;
 static bool resume, journal;
 
+/* The order decides which options are suggested for an ambiguous abbreviation. */
 static struct bk_opt table[] = {
     FOLLOW_OPT(BK_OPT_HIDDEN),
     {0, "resume", BK_OPT_FLAG, BK_OPT_HIDDEN, &resume,
@@ -33,6 +34,7 @@ static struct bk_opt table[] = {
 	.help = "receive on tcp://HOST:PORT, udp://... or unix:PATH",
 	.added = 4},
     SENDER_OPTS(BK_OPT_HIDDEN),
+    WAIT_OPT(0),
     {'m', "message", BK_OPT_TEXT, .value = &given.feed.message, .arg = "TEXT",
 	.help = "store TEXT as one entry instead of reading input"},
     DELIMITER_OPTS(BK_OPT_BRIEF),
@@ -49,6 +51,7 @@ static struct bk_opt table[] = {
     {0, "unacked", BK_OPT_TEXT, BK_OPT_BRIEF, &given.feed.unacked,
 	.arg = "FILE", .help = "on failure, save unacknowledged input to FILE"},
     DRY_RUN_OPT("count the input and list bookies; store nothing"),
+    READY_FD_OPT,
     STREAM_OPTS(BK_OPT_HIDDEN),
     BK_OPT_END,
 };

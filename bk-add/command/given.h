@@ -71,6 +71,12 @@ extern struct given given;
 	    .help = "do not store empty entries"}, \
 	{0, "reuse-ledger", BK_OPT_FLAG, show, &given.reuse_ledger, \
 	    .help = "continue the ledger of the previous run", .added = 5}
+#define WAIT_OPT(show) \
+	{0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME | (show), &given.wait, \
+	    .arg = "TIME", .help = "wait for the current writer and through outages"}
+#define READY_FD_OPT \
+	{0, "ready-fd", BK_OPT_INT, BK_OPT_BRIEF, &given.ready_fd, .arg = "FD", \
+	    .help = "write a newline to FD once the log is taken over", .max = INT32_MAX}
 #define DRY_RUN_OPT(text) \
 	{'n', "dry-run", BK_OPT_FLAG, .value = &given.dry_run, .help = text}
 /* clang-format on */

@@ -6,6 +6,8 @@
 static struct bk_opt table[] = {
     FOLLOW_OPT(0),
     METRICS_OPT(BK_OPT_BRIEF),
+    WAIT_OPT(BK_OPT_BRIEF),
+    READY_FD_OPT,
     BK_OPT_END,
 };
 

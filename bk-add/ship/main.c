@@ -17,6 +17,8 @@ static struct bk_opt table[] = {
     ROTATED_OPT(BK_OPT_BRIEF),
     METRICS_OPT(BK_OPT_BRIEF),
     DELIMITER_OPTS(BK_OPT_HIDDEN),
+    WAIT_OPT(BK_OPT_BRIEF),
+    READY_FD_OPT,
     BK_OPT_END,
 };
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Ordinary command lines have the same results as with the newest release, except for
 # those in t/upgrade/compare/differences.
-# limit: 400 s
+# limit: 800 s
 # bats file_tags=release
 # suite: ops
 
@@ -19,6 +19,11 @@ compare() {
 
 @test "the corpus has exactly the listed differences" {
 	compare "$old" "$build/bin" "$top/t/upgrade/compare"
+}
+
+@test "a thousand generated command lines of bk-add behave as in the release" {
+	TMPDIR=$dir python3 -B "$top/t/upgrade/compare/generated.py" "$old" "$build/bin" \
+	    "${SEED:-1}" 1000 3>&- 4>&-
 }
 
 # compare_changed SCRIPT: compares the programs with a set in which bk-add is the

@@ -85,6 +85,20 @@ is_reported() {
 }
 
 # bats test_tags=store:local
+@test "the fix for a waiting bk-ship runs bk-ship again" {
+	start first bk-ship -F app one.log
+	wait_until 60 has app one
+	start second impatient bk-ship -F --pla app "it's two.log"
+	wait_until 60 is_reported
+	shippers .fix >fix
+	grep -F "exec bk-ship -F --pla 'app.%h.%f' " fix
+	(cd / && bash "$dir/fix" 3>&- 4>&-)
+	await second
+	wait_until 60 sh -c "bk-read --match 'app.${HOSTNAME//./_}.*' | grep -qx two"
+	run -1 is_reported
+}
+
+# bats test_tags=store:local
 @test "status names the unit of a waiting shipper, until the shipper gets the log" {
 	start first bk-add -F app one.log
 	wait_until 60 has app one
