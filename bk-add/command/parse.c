@@ -353,6 +353,8 @@ void
 command_configure(struct options *o, const char *name, const char *file,
     char **files)
 {
+	if (given.feed.framing.null && given.feed.framing.delim != NULL)
+		bk_usage("options -0 and -d are mutually exclusive");
 	command_set_host();
 	command_set_ready_fd(o);
 	command_set_target(o, name, file);

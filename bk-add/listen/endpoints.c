@@ -3,6 +3,7 @@
 
 #include "base/file/own_file.h"
 #include "base/log/log.h"
+#include "config/opt/opt.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -68,9 +69,9 @@ bind_address(struct endpoints *e, const char *text)
 
 	if (!listen_address_parse(text, &a)) {
 		bk_log(BK_LOG_ERROR,
-		    "--listen %s: no listening socket was passed; use a socket unit "
+		    "%s %s: no listening socket was passed; use a socket unit "
 		    "with Accept=no, inetd's wait mode, or an address",
-		    text);
+		    bk_opt_exists("listen") ? "--listen" : "address", text);
 		return (EX_CONFIG);
 	}
 	(void)snprintf(plain, sizeof(plain), "%s%s", a.is_path ? "unix:" : "",

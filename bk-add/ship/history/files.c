@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "bk-add/ship/history/versions.h"
 #include "bk-add/writer/loss/loss.h"
+#include "config/opt/opt.h"
 
 #include <bsd/stdlib.h>
 #include <errno.h>
@@ -319,9 +320,10 @@ files_list(struct history *h)
 	if (!all.must_repeat && all.doubtful != NULL && !is_imported) {
 		h->s->modified = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: leaving out %zu older file%s that may belong to another program, such as %s; to store one, run 'bk-add --resume LOG FILE'",
+		    "%s: leaving out %zu older file%s that may belong to another program, such as %s; to store one, run '%s LOG FILE'",
 		    h->s->path, all.ndoubtful, all.ndoubtful == 1 ? "" : "s",
-		    all.doubtful);
+		    all.doubtful,
+		    bk_opt_exists("resume") ? "bk-add --resume" : "bk-ship");
 	}
 	free(all.doubtful);
 	if (all.must_repeat)

@@ -69,7 +69,11 @@ is_refused() {
 	is_refused 'valid log name' bk-journal 'journal.%f'
 	is_refused 'unknown option -u' bk-journal log -u ssh
 	is_refused 'unknown option --resume' bk-journal --resume log
-	is_refused --until bk-journal -F log -- --until today
+	is_refused '--until cannot be used with bk-journal: -F has no end; omit it' \
+	    bk-journal -F log -- --until today
+	is_refused 'with bk-journal: give -F' bk-journal log -- -f
+	is_refused 'a cursor in bk-journal' bk-journal log -- -n 1 --cursor x
+	is_refused 'with --journal: use -F instead of --resume' bk-add --resume --journal log -- -f
 }
 
 # bats test_tags=quick
@@ -119,5 +123,8 @@ is_refused() {
 	is_refused "'in' is not tcp://" bk-listen udp://127.0.0.1:5140 in
 	is_refused 'auto, lines or octets' bk-listen --framing json in unix:socket
 	is_refused 'unknown option -F' bk-listen -F in unix:socket
+	is_refused 'options -0 and -d are' bk-listen -0 -d x in unix:socket
 	[ ! -e socket ]
+	run -78 bk-listen in - </dev/null
+	[[ $output = 'bk-listen: address -: no listening socket'* ]]
 }
