@@ -1,8 +1,11 @@
 /* main.c - the entry point and the command line of bk-ship. */
+#include "base/log/log.h"
 #include "bk-add/command/classic.h"
 #include "bk-add/ship/files/ship.h"
+#include "bk-add/ship/operands.h"
+#include "bk-add/writer/fs/fs.h"
 
-#include <string.h>
+#include <stdlib.h>
 
 static bool is_plain;
 
@@ -39,51 +42,82 @@ static const struct bk_program program = {
 };
 
 static struct input_options input;
+static struct operands operands;
 
 static void
-set_input(struct options *o, const char *source)
+set_input(struct options *o)
 {
-	input =
-	    (struct input_options){.match = o->has_many_logs ? source : NULL,
-		.excluded = given.excluded.values,
-		.nexcluded = given.excluded.n,
-		.rotated = command_pattern("--rotated", &given.rotations),
-		.history = given.history};
+	input = (struct input_options){.excluded = given.excluded.values,
+	    .nexcluded = given.excluded.n,
+	    .cwd = given.excluded.n > 0 ? fs_resolve(".") : NULL,
+	    .rotated = command_pattern("--rotated", &given.rotations),
+	    .history = given.history};
 	o->input = &input;
-	o->source = source;
 	o->is_source_path = true;
 }
 
 static void
 set_classic_input(struct options *o)
 {
-	set_input(o,
-	    given.match != NULL ? given.match : o->feed.input.files[0]);
+	static struct selection selection;
+
+	set_input(o);
+	selection.pattern = (char *)given.match;
+	input.match = given.match != NULL ? &selection : NULL;
+	o->source = given.match != NULL ? given.match : o->feed.input.files[0];
+}
+
+static void
+check_patterns(const char *option, const struct bk_opt_list *list)
+{
+	for (size_t i = 0; i < list->n; i++) {
+		if (*list->values[i] == '\0')
+			bk_usage("%s needs a pattern", option);
+		command_check_pattern(option, list->values[i]);
+	}
+}
+
+/* Turn on the times and records, unless an option decides about them. A delimiter already
+ * says where an entry ends. */
+static struct bk_framing_spec
+imply_framing(struct bk_framing_opts *framing)
+{
+	struct bk_framing_spec implied = {.implies_times = !is_plain &&
+		framing->line_time == NULL,
+	    .implies_records = !is_plain && framing->multiline == NULL &&
+		!framing->null && framing->delim == NULL};
+
+	if (implied.implies_times)
+		framing->line_time = "";
+	if (implied.implies_records)
+		framing->multiline = "";
+	return (implied);
 }
 
 static void
 parse(struct options *o, int argc, char **argv)
 {
-	char **operands = command_read(&program, o, argc, argv);
-	struct bk_framing_opts *framing = &given.feed.framing;
-	bool is_implied = !is_plain && framing->line_time == NULL &&
-	    framing->multiline == NULL;
+	char **words = command_read(&program, o, argc, argv);
+	struct bk_framing_spec implied = imply_framing(&given.feed.framing);
+	static char *files[2];
 
-	if (operands[0] == NULL || operands[1] == NULL)
-		bk_usage("missing %s",
-		    operands[0] == NULL ? "log name" : "file");
-	if (operands[2] != NULL)
-		bk_usage("too many operands; put the pattern in quotes");
+	if (words[0] == NULL || words[1] == NULL)
+		bk_usage("missing %s", words[0] == NULL ? "log name" : "file");
+	check_patterns("--exclude", &given.excluded);
+	check_patterns("--rotated", &given.rotations);
 	given.history = given.reuse_ledger = true;
-	if (!is_plain && framing->line_time == NULL)
-		framing->line_time = "";
-	if (!is_plain && framing->multiline == NULL)
-		framing->multiline = "";
-	o->has_many_logs = strpbrk(operands[1], "*?[") != NULL;
-	set_input(o, operands[1]);
-	command_configure(o, operands[0], operands[1],
-	    o->has_many_logs ? argv + argc : operands + 1);
-	o->feed.input.framing.is_implied = is_implied;
+	set_input(o);
+	input.is_history_implied = true;
+	operands_read(&operands, &input, words[0], words + 1);
+	o->source = operands.first;
+	o->has_many_logs = operands.has_many;
+	/* A fileset opens a log again if its file returns, but the descriptor is written once. */
+	if (operands.has_many || given.ready_fd == -1)
+		input.match = operands.selections;
+	files[0] = input.match == NULL ? operands.first : NULL;
+	command_configure(o, words[0], operands.first, files);
+	o->feed.input.framing.implies_times = implied.implies_times;
+	o->feed.input.framing.implies_records = implied.implies_records;
 }
 
 int
@@ -98,5 +132,7 @@ main(int argc, char **argv)
 		parse(&o, argc, argv);
 	status = ship_run(&o);
 	options_fini(&o);
+	operands_fini(&operands);
+	free(input.cwd);
 	return (status);
 }

@@ -33,7 +33,8 @@ fileset_census(struct fileset *set)
 
 	if (set->pattern != NULL)
 		stats.failed_files =
-		    (int64_t)pattern_count_errors(set->pattern);
+		    (int64_t)(pattern_count_errors(set->pattern) +
+			set->nclashes);
 	RB_FOREACH(f, file_paths, &set->paths) {
 		struct backlog backlog;
 
@@ -70,6 +71,12 @@ file_error(const struct file *f)
 	return (NULL);
 }
 
+static void
+describe_unused(void *text, const char *operand, const char *why)
+{
+	(void)snprintf(text, INPUT_ERROR_SIZE, "%s: %s", operand, why);
+}
+
 bool
 fileset_find_error(struct fileset *set, char text[INPUT_ERROR_SIZE])
 {
@@ -81,6 +88,13 @@ fileset_find_error(struct fileset *set, char text[INPUT_ERROR_SIZE])
 			path = f->path;
 	if (why == NULL && set->pattern != NULL)
 		why = pattern_error(set->pattern, &path);
+	if (why == NULL && set->nclashes > 0)
+		why = "two files have the same log name";
+	*text = '\0';
+	if (why == NULL && set->pattern != NULL)
+		pattern_each_unused(set->pattern, describe_unused, text);
+	if (*text != '\0')
+		return (true);
 	/* The logs of earlier runs do not show which directory their pattern named. */
 	if (why == NULL && set->pattern != NULL && set->numbers == 0 &&
 	    (!set->has_run_before || !pattern_has_directory(set->pattern)))

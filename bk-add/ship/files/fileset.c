@@ -107,19 +107,34 @@ fileset_needs_first_run(struct fileset *set)
 }
 
 char *
-fileset_log_glob(const struct fileset *set)
+fileset_log_glob(const struct fileset *set, const struct selection *s)
 {
 	const struct options *o = set->all->o;
+	const char *variable = "";
 
-	return (log_name_glob(o->name_format,
-	    pattern_variable_part(set->pattern, o->input->match)));
+	if (s == NULL && o->input->match->next == NULL)
+		s = o->input->match;
+	if (s != NULL && s->directory == NULL) {
+		variable = s->pattern + strcspn(s->pattern, "*?[");
+		while (variable > s->pattern && variable[-1] != '/')
+			variable--;
+	}
+	return (log_name_glob(o->name_format, variable));
+}
+
+static bool
+has_one_pattern(const struct fileset *set)
+{
+	const struct selection *s = set->all->o->input->match;
+
+	return (s->next == NULL && s->directory == NULL);
 }
 
 void
 fileset_each_log(struct fileset *set, const char *const *names, size_t n,
     void (*each)(void *arg, const char *name), void *arg)
 {
-	char *glob = fileset_log_glob(set);
+	char *glob = has_one_pattern(set) ? fileset_log_glob(set, NULL) : NULL;
 	struct file *f;
 
 	for (size_t i = 0; i < n && glob != NULL; i++)
@@ -248,6 +263,8 @@ scan(void *arg)
 	if (set->stopping || (set->scan > 0 && !set->all->o->follow))
 		return;
 	set->scan++;
+	set->nreported_clashes = set->nclashes;
+	set->nclashes = 0;
 	if (!pattern_scan(set->pattern, on_found) && !set->all->o->follow)
 		set->status = EX_NOINPUT;
 	RB_FOREACH_SAFE(f, file_paths, &set->paths, next)
@@ -557,11 +574,12 @@ fileset_new(struct shipping *all)
 		    pattern_new(all->watch, all->o, scan, on_missed, set);
 		if (set->pattern != NULL) {
 			scan(set);
-			if (set->numbers == 0 && all->o->follow)
+			if (set->numbers == 0 && all->o->follow &&
+			    has_one_pattern(set))
 				bk_log(BK_LOG_WARNING,
 				    "%s: no file matches this pattern yet; "
 				    "waiting for one",
-				    all->o->input->match);
+				    all->o->source);
 			return (set);
 		}
 	} else if ((f = file_add(set, all->o->source)) != NULL) {

@@ -1,6 +1,6 @@
 /*
  * fileset.h - the files that bk-ship ships: one file, or those that match
- * a pattern and are not rotated versions of another.
+ * a selection and are not rotated versions of another.
  */
 #ifndef ADD_FILESET_H
 #define ADD_FILESET_H
@@ -27,9 +27,9 @@ void fileset_note_run(struct fileset *set, int64_t time);
 /* Call each() for all known logs. `is_used` is true if a matching file needs the log. */
 void fileset_walk_logs(struct fileset *set,
     void (*each)(void *arg, const char *name, bool is_used), void *arg);
-/* Return a glob(7) pattern, from malloc(), for the pattern's logs whose names were not
- * shortened. Return NULL if out of memory. */
-char *fileset_log_glob(const struct fileset *set);
+/* Return a glob(7) pattern, from malloc(), for the logs of `s` whose names were not
+ * shortened. If `s` is NULL, cover all selections. Return NULL if out of memory. */
+char *fileset_log_glob(const struct fileset *set, const struct selection *s);
 /* Record that the log `name` stores the file with this origin, or the one that holds `g`
  * unless that is NULL. */
 void fileset_note_origin(struct fileset *set, const char *name,

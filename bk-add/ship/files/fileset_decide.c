@@ -10,12 +10,14 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "bk-add/ship/files/exclude.h"
 #include "bk-add/ship/source/names.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sysexits.h>
 
 /* How long a decision is postponed while a source is being rotated. */
 #define ROTATION_DELAY (50 * BK_MS)
@@ -76,7 +78,9 @@ fileset_classify(void *arg, const char *source, const char *name)
 	path[strlen(path) - suffix] = '\0';
 	fileset_name_log(set, path, log);
 	if (suffix > 0 && strcmp(path, source) != 0 &&
-	    pattern_accepts(set->pattern, path) && fileset_has_log(set, log))
+	    (pattern_accepts(set->pattern, path) ||
+		file_find(set, path) != NULL) &&
+	    fileset_has_log(set, log))
 		return (MEMBER_SOURCE);
 	return (matches ? MEMBER_MATCH : MEMBER_NOT);
 }
@@ -127,10 +131,27 @@ has_history(const struct fileset *set, const char *path, const char *rotated)
 	    names_relation(rotated, basename(path)) != RELATION_EVIDENT ||
 	    fs_stat(plain, FS_FILE, &info) != 0 || info.size == 0 ||
 	    pattern_accepts(set->pattern, plain) ||
-	    pattern_excludes(set->pattern, plain))
+	    exclude_names(set->all->o->input, plain))
 		return (false);
 	plain[names_plain_length(plain)] = '\0';
 	return (!pattern_accepts(set->pattern, plain));
+}
+
+/* Return whether the operand `rotated` stands for its original `path`. The shell's expansion
+ * of a wildcard lacks an original that is absent at the moment. */
+static bool
+stands_for(const struct fileset *set, const char *rotated, const char *path)
+{
+	char operand[PATH_MAX + NAME_MAX];
+	struct file_info info;
+
+	(void)snprintf(operand, sizeof(operand), "%.*s%s",
+	    (int)(basename(path) - path), path, rotated);
+	return (pattern_selection(set->pattern, operand)->directory != NULL &&
+	    pattern_accepts(set->pattern, operand) &&
+	    !exclude_names(set->all->o->input, path) &&
+	    (names_relation(rotated, basename(path)) == RELATION_EVIDENT ||
+		fs_stat(path, FS_FILE, &info) != 0));
 }
 
 /* Add `path` as the source of the file `rotated`, and return it, if the names fit
@@ -140,14 +161,19 @@ try_absent_source(struct fileset *set, const char *path, const char *rotated)
 {
 	char name[BK_NAME_MAX + 1];
 	struct file *source;
+	bool is_wanted;
 
-	if (!pattern_accepts(set->pattern, path) ||
-	    names_relation(rotated, basename(path)) == RELATION_NONE ||
+	if (names_relation(rotated, basename(path)) == RELATION_NONE ||
 	    file_find(set, path) != NULL)
 		return (NULL);
 	fileset_name_log(set, path, name);
-	if ((!fileset_has_log(set, name) && !has_history(set, path, rotated)) ||
-	    (source = file_add(set, path)) == NULL)
+	if (pattern_accepts(set->pattern, path))
+		is_wanted = fileset_has_log(set, name) ||
+		    has_history(set, path, rotated);
+	else
+		is_wanted = fileset_has_log(set, name) &&
+		    stands_for(set, rotated, path);
+	if (!is_wanted || (source = file_add(set, path)) == NULL)
 		return (NULL);
 	make_source(source, true);
 	return (source);
@@ -219,6 +245,27 @@ add_absent_sources(void *arg, const char *prefix, const struct directory *d)
 	fs_glob(below, on_rotated, &parent);
 }
 
+/* A missing file that has a log is left to its shipper, which knows whether lines are lost. */
+static void
+on_unused(void *arg, const char *operand, const char *why)
+{
+	struct fileset *set = arg;
+	bool follows = set->all->o->follow;
+	char name[BK_NAME_MAX + 1];
+	struct file *source;
+
+	fileset_name_log(set, operand, name);
+	if (fileset_has_log(set, name)) {
+		if ((source = file_add(set, operand)) != NULL)
+			make_source(source, true);
+		return;
+	}
+	bk_log(follows ? BK_LOG_WARNING : BK_LOG_ERROR, "%s: %s%s", operand,
+	    why, follows ? "; waiting for a file" : "");
+	if (!follows)
+		set->status = EX_NOINPUT;
+}
+
 void
 fileset_add_absent(struct fileset *set)
 {
@@ -229,6 +276,7 @@ fileset_add_absent(struct fileset *set)
 		    file_find_original(f) == NULL)
 			make_source(f, true);
 	pattern_each_directory(set->pattern, add_absent_sources, set);
+	pattern_each_unused(set->pattern, on_unused, set);
 }
 
 /* The functions below handle a file that was compressed before any run saw it. It
@@ -247,7 +295,7 @@ add_compressed(struct fileset *set, const char *prefix, const char *name)
 	(void)snprintf(path, sizeof(path), "%s%s", prefix, name);
 	(void)snprintf(plain, sizeof(plain), "%s%.*s", prefix, (int)len, name);
 	if (!pattern_accepts(set->pattern, plain) ||
-	    pattern_excludes(set->pattern, path) ||
+	    exclude_names(set->all->o->input, path) ||
 	    file_find(set, plain) != NULL || file_find(set, path) != NULL)
 		return;
 	fileset_name_log(set, plain, log);
@@ -437,7 +485,10 @@ decide_unclaimed(struct file *f)
 	} else if ((source = add_absent_source(f->set, f->path,
 			(size_t)(f->base - f->path), f->base)) != NULL) {
 		file_enlist(f, &source->waiters);
-	} else if (pattern_excludes_indirectly(f->set->pattern, f->path)) {
+	} else if (exclude_names_indirectly(f->set->all->o->input, f->path,
+		       (size_t)(pattern_variable_part(f->set->pattern,
+				    f->path) -
+			   f->path))) {
 		bk_log(BK_LOG_INFO,
 		    "%s: left out by --exclude, as a link to an excluded file or a version of one",
 		    f->path);

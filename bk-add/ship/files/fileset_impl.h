@@ -76,6 +76,10 @@ struct fileset {
 	struct file_stems stems;
 	struct file_inodes inodes;
 	struct trails trails;
+	/* With several selections, a tsearch(3) tree of the files by their logs. */
+	void *by_log;
+	/* The files of this scan and the previous one whose log belongs to another file. */
+	size_t nclashes, nreported_clashes;
 	/* All files, in the order of their next steps. */
 	struct file_queue queue;
 	struct file_list due; /* The sources that must start. */
@@ -102,7 +106,8 @@ struct fileset {
 /* fileset_index.c */
 
 struct file *file_find(struct fileset *set, const char *path);
-/* Return NULL after logging an error. */
+/* Return NULL after logging an error, or if the log is that of another path of the file. Exit
+ * if it is that of another file, and the run has not begun. */
 struct file *file_add(struct fileset *set, const char *path);
 void file_remove(struct file *f);
 void file_set_info(struct file *f, const struct file_info *info, bool is_link);
@@ -147,7 +152,8 @@ void fileset_check_space(void *set);
 
 /* Make the undecided file a source or account for it, or else let it wait. */
 void file_decide(struct file *f);
-/* Add the sources that have rotated files and a log, but no file at present. */
+/* Add the sources that have rotated files and a log, but no file at present. Report the
+ * operands that still have no file. */
 void fileset_add_absent(struct fileset *set);
 /* Add the files that may have been created and compressed since the last run. */
 void fileset_add_compressed(struct fileset *set);

@@ -4,14 +4,18 @@
  */
 #include "bk-add/ship/files/fileset_impl.h"
 
+#include "base/log/log.h"
 #include "bk-add/ship/source/names.h"
 #include "bk-add/writer/conf/log_name.h"
+#include "config/opt/opt.h"
 
 #include <bsd/string.h>
 #include <limits.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sysexits.h>
 
 static int
 compare_paths(const struct file *a, const struct file *b)
@@ -166,6 +170,52 @@ file_find(struct fileset *set, const char *path)
 	return (RB_FIND(file_paths, &set->paths, &key));
 }
 
+static int
+compare_logs(const void *a, const void *b)
+{
+	return (strcmp(((const struct file *)a)->log,
+	    ((const struct file *)b)->log));
+}
+
+static void
+report_clash(const struct file *f, const struct file *other)
+{
+	struct fileset *set = f->set;
+	bool has_begun = set->all->changed != NULL;
+	struct file_info a, b;
+
+	if (fs_stat(f->path, FS_FILE, &a) == 0 &&
+	    fs_stat(other->path, FS_FILE, &b) == 0 && a.inode == b.inode &&
+	    a.device == b.device)
+		return;
+	if (!has_begun)
+		bk_usage(
+		    "%s and %s would share the log %s; give one pattern in quotes, such as '/srv/*/app.log', so that %%f includes the directory",
+		    other->path, f->path, f->log);
+	if (++set->nclashes > set->nreported_clashes)
+		bk_log(BK_LOG_WARNING,
+		    "%s: the lines of this file are not stored: the log %s belongs to %s",
+		    f->path, f->log, other->path);
+	if (!set->all->o->follow)
+		set->status = EX_USAGE;
+}
+
+/* Return whether no other file has the log of `f`. One selection gives distinct names. */
+static bool
+claim_log(struct file *f)
+{
+	struct fileset *set = f->set;
+	struct file **owner;
+
+	if (set->pattern == NULL || set->all->o->input->match->next == NULL)
+		return (true);
+	if ((owner = tsearch(f, &set->by_log, compare_logs)) == NULL)
+		set->status = bk_runtime_fail(BK_ENOMEM, "%s", f->path);
+	else if (*owner != f)
+		report_clash(f, *owner);
+	return (owner != NULL && *owner == f);
+}
+
 struct file *
 file_add(struct fileset *set, const char *path)
 {
@@ -177,6 +227,13 @@ file_add(struct fileset *set, const char *path)
 		return (NULL);
 	}
 	f->set = set;
+	fileset_name_log(set, path, f->log);
+	pattern_note_use(set->pattern, path);
+	if (!claim_log(f)) {
+		free(f->path);
+		free(f);
+		return (NULL);
+	}
 	f->base = basename(f->path);
 	if (names_extension(f->base, strlen(f->base)) != 0)
 		f->stem =
@@ -184,7 +241,6 @@ file_add(struct fileset *set, const char *path)
 	f->number = ++set->numbers;
 	f->first_scan = set->scan;
 	TAILQ_INIT(&f->waiters);
-	fileset_name_log(set, path, f->log);
 	(void)RB_INSERT(file_paths, &set->paths, f);
 	(void)RB_INSERT(file_stems, &set->stems, f);
 	(void)RB_INSERT(file_inodes, &set->inodes, f);
@@ -201,6 +257,7 @@ file_remove(struct file *f)
 	file_wake_all(&f->waiters);
 	if (f->is_holder)
 		TAILQ_REMOVE(&set->holders, f, holder);
+	(void)tdelete(f, &set->by_log, compare_logs);
 	(void)RB_REMOVE(file_paths, &set->paths, f);
 	(void)RB_REMOVE(file_stems, &set->stems, f);
 	(void)RB_REMOVE(file_inodes, &set->inodes, f);

@@ -18,8 +18,8 @@
 struct survey {
 	struct shipping *all;
 	struct fileset *set;
-	uint64_t owner;
-	bool removes;
+	/* The pattern whose logs are removed, or NULL to examine those of all selections. */
+	const struct selection *only;
 	bool includes_used; /* True to examine the logs of present files too. */
 	bool has_survivor;  /* True if a log of the pattern will remain. */
 	bool failed;
@@ -47,7 +47,9 @@ add_log(void *arg, const char *name, bool is_used)
 	struct survey *s = arg;
 	struct orphan log = {s, NULL, is_used};
 
-	s->has_survivor |= is_used;
+	s->has_survivor |= is_used &&
+	    (s->all->o->input->match->next == NULL ||
+		fnmatch(s->glob, name, 0) == 0);
 	if (is_used ? !s->includes_used :
 		      fnmatch(s->glob, name, 0) != 0 &&
 		    fnmatch(s->shortened_glob, name, 0) != 0)
@@ -68,7 +70,7 @@ on_position(void *arg, const char *key, const struct position *p)
 	if (history_is_key(key))
 		return (false);
 	v->npositions++;
-	if (!s->removes && (!v->log->is_used || v->origin.moves > 0))
+	if (s->only == NULL && (!v->log->is_used || v->origin.moves > 0))
 		fileset_note_origin(s->set, v->log->name, &v->origin,
 		    &p->generations[p->n - 1]);
 	return (false);
@@ -149,19 +151,34 @@ remove_if_finished(const struct visit *v, struct backward *b)
 
 /* No shipper will open the log of a file that is gone. A failure must not hold up the others. */
 static void
-end_if_abandoned(const struct orphan *log, const struct backward *b)
+end_if_abandoned(const struct visit *v, const struct backward *b)
 {
+	const struct orphan *log = v->log;
 	struct shipping *all = log->survey->all;
+	struct file_info info;
 	enum bk_status status;
 
+	/* Another shipper may name a file of the same directory. */
 	if (log->is_used || all->o->dry_run ||
-	    bk_named_log_reader_chain(b->log)->state != BK_CHAIN_WRITING)
+	    bk_named_log_reader_chain(b->log)->state != BK_CHAIN_WRITING ||
+	    fs_stat(v->origin.path, FS_FILE, &info) == 0)
 		return;
 	status = abandoned_end(all->s, log->name, &all->o->params.password);
 	if (status != BK_OK && !bk_fiber_cancelled())
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot end the log of a file that is gone: %s",
 		    log->name, bk_status_text(status));
+}
+
+static bool
+owns(const struct survey *s, const struct origin *origin)
+{
+	for (const struct selection *at = s->all->o->input->match; at != NULL;
+	     at = at->next)
+		if ((s->only == NULL || s->only == at) &&
+		    origin->owner == origin_owner(at->pattern))
+			return (true);
+	return (false);
 }
 
 /* Only an outage is an error, so that one damaged log does not affect the others. */
@@ -175,14 +192,14 @@ visit_log(void *arg, size_t i)
 
 	backward_open(&b, s->all->s, v.log->name, DELETED_IS_ERROR);
 	if (backward_next(&b) &&
-	    (!origin_get(&b.meta, &v.origin) || v.origin.owner == s->owner))
+	    (!origin_get(&b.meta, &v.origin) || owns(s, &v.origin)))
 		(void)position_find(&b.meta, false, on_position, &v);
 	status = b.status;
-	if (v.origin.owner == s->owner && s->removes) {
+	if (s->only != NULL && owns(s, &v.origin)) {
 		status = remove_if_finished(&v, &b);
-	} else if (v.origin.owner == s->owner) {
+	} else if (owns(s, &v.origin)) {
 		fileset_note_origin(s->set, v.log->name, &v.origin, NULL);
-		end_if_abandoned(v.log, &b);
+		end_if_abandoned(&v, &b);
 	}
 	(void)backward_close(&b);
 	return (status != BK_EHELD && status != BK_ENOENTRY &&
@@ -196,8 +213,7 @@ run_survey(struct survey *s)
 {
 	enum bk_status status = BK_ENOMEM;
 
-	s->owner = origin_owner(s->all->o->input->match);
-	s->glob = fileset_log_glob(s->set);
+	s->glob = fileset_log_glob(s->set, s->only);
 	s->shortened_glob = log_name_glob(s->all->o->name_format,
 	    "*-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]????????????");
 	if (!(s->failed = s->glob == NULL || s->shortened_glob == NULL))
@@ -218,23 +234,27 @@ run_survey(struct survey *s)
 enum bk_status
 orphans_trace(struct shipping *all, struct fileset *set)
 {
-	const char *pattern = all->o->input->match;
-	bool has_directories =
-	    strchr(pattern + strcspn(pattern, "*?["), '/') != NULL;
-	/* A new directory may have taken the name of a renamed one. */
-	struct survey s = {.all = all,
-	    .set = set,
-	    .includes_used = has_directories};
+	struct survey s = {.all = all, .set = set};
 
+	/* A new directory may have taken the name of a renamed one. */
+	for (const struct selection *at = all->o->input->match; at != NULL;
+	     at = at->next)
+		s.includes_used |=
+		    strchr(at->pattern + strcspn(at->pattern, "*?["), '/') !=
+		    NULL;
 	return (run_survey(&s));
 }
 
 enum bk_status
 orphans_remove(struct shipping *all, struct fileset *set)
 {
-	struct survey s = {.all = all, .set = set, .removes = true};
-	enum bk_status status = run_survey(&s);
+	enum bk_status status = BK_OK;
 
+	for (const struct selection *at = all->o->input->match;
+	     at != NULL && status == BK_OK; at = at->next)
+		if (at->directory == NULL)
+			status = run_survey(&(
+			    struct survey){.all = all, .set = set, .only = at});
 	fileset_prune(set);
 	return (status);
 }

@@ -10,8 +10,9 @@
 
 /* Tell the fileset which files these logs store, so that it recognizes renamed ones. */
 enum bk_status orphans_trace(struct shipping *all, struct fileset *set);
-/* Delete each log that the pattern has created, once its file is gone and retention has
- * removed all its lines. One log remains, because it shows that the pattern has run. */
+/* Delete each log that a pattern has created, once its file is gone and retention has
+ * removed all its lines. One log remains, because it shows that the pattern has run.
+ * The logs of named files are never deleted. */
 enum bk_status orphans_remove(struct shipping *all, struct fileset *set);
 
 #endif

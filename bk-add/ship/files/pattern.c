@@ -1,14 +1,17 @@
 /*
  * pattern.c - expands a pattern one component at a time. Each directory is
  * watched before it is read, so that no new file can be missed.
+ *
+ * Each selection has its own struct pattern, and the public functions take the first of
+ * the list. Named files are treated as the only matches of a pattern for their directory.
  */
 #include "bk-add/ship/files/pattern.h"
 
 #include "base/array.h"
 #include "base/file/access_error.h"
 #include "base/log/log.h"
+#include "bk-add/ship/files/exclude.h"
 #include "bk-add/ship/files/unseen.h"
-#include "bk-add/ship/source/names.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -33,10 +36,13 @@ struct paths {
 
 struct pattern {
 	const struct options *o;
+	const struct selection *selection;
+	struct pattern *next;
+	/* For each named file, or else for the pattern, whether it has had a file. */
+	bool *is_used;
 	struct watch *watch;
 	struct watcher watcher;
 	char *text;        /* The pattern, without repeated slashes. */
-	char *cwd;         /* The working directory, or NULL. */
 	char *split;       /* The storage of `components`. */
 	char **components; /* The first is empty if the pattern is absolute. */
 	/* The number of components, and of those before the first wildcard or
@@ -79,179 +85,54 @@ paths_add(struct paths *paths, const char *path)
 	return (0);
 }
 
-/* The functions below apply --exclude. */
+/* The functions below find the selection that a path belongs to. */
 
-static const char *
-skip_dots(const char *path)
+static int
+by_name(const void *name, const void *member)
 {
-	while (strncmp(path, "./", 2) == 0)
-		path += 2;
-	return (path);
+	return (strcmp(name, *(const char *const *)member));
 }
 
-/* Return whether `pattern` matches `path` or its last components. A pattern
- * that ends with a slash matches everything below such a directory. */
-static bool
-excludes(const char *pattern, const char *path)
+/* Return the index in p->is_used of the operand that selects `path`, or -1. */
+static ptrdiff_t
+find_operand(const struct pattern *p, const char *path)
 {
-	char directory[PATH_MAX];
-	int flags = FNM_PATHNAME;
+	const struct selection *s = p->selection;
+	const char **name;
 
-	if (*pattern != '\0' && pattern[strlen(pattern) - 1] == '/') {
-		(void)snprintf(directory, sizeof(directory), "%s*", pattern);
-		pattern = directory;
-		flags |= FNM_LEADING_DIR;
+	if (s->directory == NULL)
+		return (fnmatch(p->text, path, FNM_PATHNAME | FNM_PERIOD) == 0 ?
+			0 :
+			-1);
+	if (strncmp(path, s->directory, strlen(s->directory)) != 0)
+		return (-1);
+	name = bsearch(path + strlen(s->directory), s->names, s->nnames,
+	    sizeof(*s->names), by_name);
+	return (name != NULL ? name - s->names : -1);
+}
+
+/* Return the first pattern that selects `path`, or else the first for its directory. */
+static const struct pattern *
+owner_of(const struct pattern *first, const char *path)
+{
+	const struct pattern *owner = NULL;
+	char directory[PATH_MAX], own[PATH_MAX];
+
+	if (first->next == NULL)
+		return (first);
+	for (const struct pattern *p = first; p != NULL; p = p->next)
+		if (find_operand(p, path) != -1)
+			return (p);
+	(void)snprintf(directory, sizeof(directory), "%.*s",
+	    (int)(basename(path) - path), path);
+	for (const struct pattern *p = first; p != NULL && owner == NULL;
+	     p = p->next) {
+		(void)snprintf(own, sizeof(own), "%.*s",
+		    (int)(basename(p->text) - p->text), p->text);
+		if (fnmatch(own, directory, FNM_PATHNAME | FNM_PERIOD) == 0)
+			owner = p;
 	}
-	for (const char *at = path; *at != '\0'; at++)
-		if ((at == path || at[-1] == '/') &&
-		    fnmatch(pattern, at, flags) == 0)
-			return (true);
-	return (false);
-}
-
-static bool
-is_named_by_exclude(const struct pattern *p, const char *path)
-{
-	char absolute[2 * PATH_MAX];
-
-	(void)snprintf(absolute, sizeof(absolute), "%s/%s",
-	    p->cwd != NULL && strcmp(p->cwd, "/") != 0 ? p->cwd : "",
-	    skip_dots(path));
-	for (size_t i = 0; i < p->o->input->nexcluded; i++) {
-		const char *pattern = skip_dots(p->o->input->excluded[i]);
-
-		if (excludes(pattern,
-			*pattern == '/' && *path != '/' ? absolute : path))
-			return (true);
-	}
-	return (false);
-}
-
-/* Return whether `path` is a rotated version of an excluded file, whose name lacks the
- * bytes from `from` to `to` and the suffix of a compressor. */
-static bool
-has_excluded_original(const struct pattern *p, const char *path,
-    const char *from, const char *to)
-{
-	const char *name = basename(path),
-		   *end = name + names_plain_length(name);
-	bool is_counter =
-	    *from == '.' && from + 1 + strspn(from + 1, "0123456789") == to;
-	char original[PATH_MAX];
-	struct file_info info;
-
-	(void)snprintf(original, sizeof(original), "%.*s%.*s",
-	    (int)(from - path), path, (int)(end - to), to);
-	/* Without worker.log, worker.1.log is an independent file. */
-	is_counter = is_counter && fs_stat(original, FS_FILE, &info) == 0;
-	return (names_relation(name, basename(original)) >=
-		(is_counter || from == end ? RELATION_POSSIBLE :
-					     RELATION_LIKELY) &&
-	    is_named_by_exclude(p, original));
-}
-
-bool
-pattern_excludes(const struct pattern *p, const char *path)
-{
-	const char *name = basename(path), *end, *extension;
-	char current[PATH_MAX];
-
-	if (p->o->input->nexcluded == 0)
-		return (false);
-	end = name + names_plain_length(name);
-	extension = memrchr(name, '.', (size_t)(end - name));
-	for (const char *at = name + 1; at <= end; at++)
-		if (names_is_separator(*at) &&
-		    (has_excluded_original(p, path, at, end) ||
-			(extension != NULL && extension > at &&
-			    has_excluded_original(p, path, at, extension))))
-			return (true);
-	(void)snprintf(current, sizeof(current), "%.*scurrent",
-	    (int)(name - path), path);
-	return (is_named_by_exclude(p, path) ||
-	    (names_relation(name, "current") == RELATION_LIKELY &&
-		is_named_by_exclude(p, current)));
-}
-
-/* Return whether `suffix` is a word that marks an earlier version of a file. */
-static bool
-is_backup_suffix(const char *suffix)
-{
-	static const char *const words[] = {"old", "bak", "backup", "orig",
-	    "prev", "previous", "save"};
-
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
-		if (names_is_compressed(suffix + 1, words[i]) ||
-		    strcmp(suffix + 1, words[i]) == 0 ||
-		    names_relation(suffix + 1, words[i]) >= RELATION_POSSIBLE)
-			return (true);
-	return (*suffix == '~');
-}
-
-static bool
-is_excluded_or_backup(const struct pattern *p, const char *path)
-{
-	const char *name = basename(path);
-	char original[PATH_MAX];
-
-	for (const char *at = name; *at != '\0'; at++) {
-		if (at == name || !names_is_separator(*at))
-			continue;
-		(void)snprintf(original, sizeof(original), "%.*s",
-		    (int)(at - path), path);
-		/* web.log-1 is a version of web.log, but web-1 is independent of web. */
-		if ((is_backup_suffix(at) ||
-			(names_extension(name, (size_t)(at - name)) != 0 &&
-			    names_relation(name, basename(original)) >=
-				RELATION_POSSIBLE)) &&
-		    pattern_excludes(p, original))
-			return (true);
-	}
-	return (pattern_excludes(p, path));
-}
-
-/* Apply --exclude to the resolved path `real`. `top` is the pattern's fixed part, and `root`
- * its resolved form, whose directories only an absolute pattern may match. */
-static bool
-is_excluded_target(const struct pattern *p, const char *real, const char *top,
-    const char *root)
-{
-	char path[2 * PATH_MAX];
-	size_t n = 0;
-
-	for (size_t i = 0; i < p->o->input->nexcluded; i++)
-		if (*p->o->input->excluded[i] == '/' &&
-		    excludes(p->o->input->excluded[i], real))
-			return (true);
-	while (root[n] != '\0' && root[n] == real[n])
-		n++;
-	if (root[n] == '\0' && real[n] == '/') {
-		(void)snprintf(path, sizeof(path), "%s%s", top, real + n + 1);
-		return (is_excluded_or_backup(p, path));
-	}
-	while (n > 0 && real[n - 1] != '/')
-		n--;
-	return (is_excluded_or_backup(p, real + n));
-}
-
-bool
-pattern_excludes_indirectly(const struct pattern *p, const char *path)
-{
-	char top[PATH_MAX], *real, *root;
-	bool result;
-
-	if (p->o->input->nexcluded == 0)
-		return (false);
-	(void)snprintf(top, sizeof(top), "%.*s",
-	    (int)(pattern_variable_part(p, path) - path), path);
-	real = fs_resolve(path);
-	root = fs_resolve(*top != '\0' ? top : ".");
-	result = is_excluded_or_backup(p, path) ||
-	    (real != NULL && root != NULL &&
-		is_excluded_target(p, real, top, root));
-	free(real);
-	free(root);
-	return (result);
+	return (owner != NULL ? owner : first);
 }
 
 static void
@@ -276,8 +157,8 @@ track_unseen(struct pattern *p, const char *name, uint32_t mask)
 		return;
 	(void)snprintf(path, sizeof(path), "%s%s",
 	    p->n > 1 ? p->watcher.event_directory->path : "", name);
-	if (fnmatch(p->text, path, FNM_PATHNAME | FNM_PERIOD) == 0 &&
-	    !pattern_excludes(p, path) && unseen_note(&p->unseen, path, mask))
+	if (find_operand(p, path) != -1 && !exclude_names(p->o->input, path) &&
+	    unseen_note(&p->unseen, path, mask))
 		p->missed(p->arg, path);
 }
 
@@ -290,7 +171,8 @@ concerns(void *arg, const char *name, uint32_t mask)
 		return (true);
 	track_unseen(p, name, mask);
 	for (size_t i = 0; (mask & IN_MODIFY) == 0 && i < p->n; i++)
-		if (fnmatch(p->components[i], name, FNM_PERIOD) == 0)
+		if (fnmatch(p->components[i], name,
+			p->selection->directory == NULL ? FNM_PERIOD : 0) == 0)
 			return (p->has_event = true);
 	return (false);
 }
@@ -370,7 +252,7 @@ check_access(struct pattern *p, const char *name)
 	for (size_t i = p->last_level; i < p->watcher.ndirectories; i++) {
 		(void)snprintf(path, sizeof(path), "%s%s",
 		    p->watcher.directories[i]->path, name);
-		if (!pattern_excludes(p, path) &&
+		if (!exclude_names(p->o->input, path) &&
 		    fs_stat(path, FS_NOT_LINK, &info) == -1 && errno == EACCES)
 			report_error(p, path, "cannot examine this file",
 			    EACCES);
@@ -415,22 +297,13 @@ struct expansion {
 	struct paths paths;
 };
 
-static bool
-excludes_directory(const struct pattern *p, const char *path)
-{
-	char prefix[PATH_MAX + 1];
-
-	(void)snprintf(prefix, sizeof(prefix), "%s/", path);
-	return (is_named_by_exclude(p, prefix));
-}
-
 static void
 on_match(void *arg, const char *path, int error)
 {
 	struct expansion *e = arg;
 
-	if (error == 0 ? pattern_excludes(e->p, path) :
-			 excludes_directory(e->p, path))
+	if (error == 0 ? exclude_names(e->p->o->input, path) :
+			 exclude_names_directory(e->p->o->input, path))
 		bk_log(e->p->next_scan == 0 ? BK_LOG_INFO : BK_LOG_DEBUG,
 		    "%s: left out by --exclude, unless a shipped file was rotated into it",
 		    path);
@@ -466,10 +339,25 @@ by_length(const void *a, const void *b)
 	return (strcmp(x, y));
 }
 
-bool
-pattern_scan(struct pattern *p,
-    void (*found)(void *arg, const char *path, const struct file_info *info,
-	bool is_link))
+static void
+expand(struct expansion *e)
+{
+	const struct selection *s = e->p->selection;
+	char path[PATH_MAX + NAME_MAX];
+	struct file_info info;
+
+	if (s->directory == NULL)
+		fs_glob(e->p->text, on_match, e);
+	for (size_t i = 0; i < s->nnames; i++) {
+		(void)snprintf(path, sizeof(path), "%s%s", s->directory,
+		    s->names[i]);
+		if (fs_stat(path, FS_NOT_LINK, &info) == 0 || errno != ENOENT)
+			on_match(e, path, 0);
+	}
+}
+
+static void
+scan(struct pattern *p, pattern_found_cb *found)
 {
 	struct expansion e = {.p = p};
 	int64_t began = bk_clock_now(), now;
@@ -480,7 +368,7 @@ pattern_scan(struct pattern *p,
 	p->nerrors = 0;
 	watch_directories(p);
 	paths_clear(&p->dangling);
-	fs_glob(p->text, on_match, &e);
+	expand(&e);
 	if (e.paths.n > 0)
 		qsort(e.paths.all, e.paths.n, sizeof(*e.paths.all), by_length);
 	for (size_t i = 0; i < e.paths.n; i++) {
@@ -500,19 +388,32 @@ pattern_scan(struct pattern *p,
 	    MAX(SCAN_PAUSE,
 		p->next_scan != 0 ? PAUSE_FACTOR * (now - began) : 0);
 	schedule_poll(p);
-	return (p->nerrors == 0);
+}
+
+bool
+pattern_scan(struct pattern *first, pattern_found_cb *found)
+{
+	for (struct pattern *p = first; p != NULL; p = p->next)
+		scan(p, found);
+	return (pattern_count_errors(first) == 0);
 }
 
 size_t
 pattern_count_errors(const struct pattern *p)
 {
-	return (p->nerrors);
+	size_t n = 0;
+
+	for (; p != NULL; p = p->next)
+		n += p->nerrors;
+	return (n);
 }
 
 const char *
 pattern_error(const struct pattern *p, const char **path)
 {
-	if (p->nerrors == 0)
+	while (p != NULL && p->nerrors == 0)
+		p = p->next;
+	if (p == NULL)
 		return (NULL);
 	*path = p->error_path;
 	return (bk_access_error(p->error_path, p->error));
@@ -521,7 +422,9 @@ pattern_error(const struct pattern *p, const char **path)
 bool
 pattern_has_directory(const struct pattern *p)
 {
-	return (p->has_directory);
+	while (p != NULL && p->has_directory)
+		p = p->next;
+	return (p == NULL);
 }
 
 void
@@ -529,30 +432,91 @@ pattern_each_directory(const struct pattern *p,
     void (*each)(void *arg, const char *prefix, const struct directory *d),
     void *arg)
 {
-	for (size_t i = p->last_level; i < p->watcher.ndirectories; i++) {
-		const struct directory *d = p->watcher.directories[i];
+	for (; p != NULL; p = p->next)
+		for (size_t i = p->last_level; i < p->watcher.ndirectories;
+		     i++) {
+			const struct directory *d = p->watcher.directories[i];
 
-		each(arg, p->n > 1 ? d->path : "", d);
-	}
+			each(arg, p->n > 1 ? d->path : "", d);
+		}
 }
 
 bool
-pattern_accepts(const struct pattern *p, const char *path)
+pattern_accepts(const struct pattern *first, const char *path)
 {
-	return (
-	    fnmatch(p->components[p->n - 1], basename(path), FNM_PERIOD) == 0 &&
-	    !pattern_excludes(p, path));
+	const struct pattern *p = owner_of(first, path);
+
+	return ((p->selection->directory != NULL ?
+			find_operand(p, path) != -1 :
+			fnmatch(p->components[p->n - 1], basename(path),
+			    FNM_PERIOD) == 0) &&
+	    !exclude_names(p->o->input, path));
+}
+
+const struct selection *
+pattern_selection(const struct pattern *first, const char *path)
+{
+	return (owner_of(first, path)->selection);
 }
 
 const char *
-pattern_variable_part(const struct pattern *p, const char *path)
+pattern_variable_part(const struct pattern *first, const char *path)
 {
+	const struct pattern *p = owner_of(first, path);
 	const char *at = path + strlen(path);
 	size_t left = p->n - p->nfixed;
 
 	while (at > path && (at[-1] != '/' || --left > 0))
 		at--;
 	return (at);
+}
+
+/* The functions below find the operands that give no file. */
+
+void
+pattern_note_use(struct pattern *p, const char *path)
+{
+	ptrdiff_t i;
+
+	for (; p != NULL; p = p->next)
+		if ((i = find_operand(p, path)) != -1)
+			p->is_used[i] = true;
+}
+
+/* The shell's expansion of a wildcard includes directories and dangling links, so these are
+ * ignored beside a regular file, as a pattern ignores them. */
+static void
+each_unused_name(const struct pattern *p, pattern_unused_cb *each, void *arg)
+{
+	const struct selection *s = p->selection;
+	bool has_file = memchr(p->is_used, true, s->nnames) != NULL;
+	char path[PATH_MAX + NAME_MAX];
+	struct file_info info;
+
+	for (size_t i = 0; i < s->nnames; i++) {
+		(void)snprintf(path, sizeof(path), "%s%s", s->directory,
+		    s->names[i]);
+		if (p->is_used[i] || exclude_names(p->o->input, path) ||
+		    fs_stat(path, FS_NOT_LINK, &info) == 0)
+			continue;
+		if (errno == ENOENT || errno == ENOTDIR)
+			each(arg, path, strerror(errno));
+		else if (errno == EINVAL && !has_file)
+			each(arg, path,
+			    "not a regular file; for the files of a directory, write 'DIR/*'");
+	}
+}
+
+void
+pattern_each_unused(const struct pattern *p, pattern_unused_cb *each, void *arg)
+{
+	bool has_several = p->next != NULL;
+
+	for (; p != NULL; p = p->next)
+		if (p->selection->directory != NULL)
+			each_unused_name(p, each, arg);
+		else if (has_several && !*p->is_used)
+			each(arg, p->text, "no file matches this pattern");
 }
 
 static bool
@@ -584,36 +548,46 @@ pattern_new(struct watch *w, const struct options *o,
     void (*changed)(void *arg), void (*missed)(void *arg, char *path),
     void *arg)
 {
-	struct pattern *p = malloc(sizeof(*p));
+	struct pattern *first = NULL, **last = &first, *p;
+	const struct selection *s = o->input->match;
 
-	if (p == NULL)
-		return (NULL);
-	*p = (struct pattern){.o = o,
-	    .watch = w,
-	    .cwd = fs_resolve("."),
-	    .watcher = {.concerns = concerns, .wake = wake, .arg = p},
-	    .changed = changed,
-	    .missed = missed,
-	    .arg = arg};
-	watch_add(w, &p->watcher);
-	if (parse(p, o->input->match))
-		return (p);
-	pattern_free(p);
+	for (; s != NULL && (p = malloc(sizeof(*p))) != NULL; s = s->next) {
+		*p = (struct pattern){.o = o,
+		    .selection = s,
+		    .is_used = calloc(s->nnames + 1, sizeof(*p->is_used)),
+		    .watch = w,
+		    .watcher = {.concerns = concerns, .wake = wake, .arg = p},
+		    .changed = changed,
+		    .missed = missed,
+		    .arg = arg};
+		*last = p;
+		last = &p->next;
+		watch_add(w, &p->watcher);
+		if (p->is_used == NULL || !parse(p, s->pattern))
+			break;
+		/* The name of the directory may have escaped wildcards. */
+		if (s->directory != NULL)
+			p->nfixed = p->n - 1;
+	}
+	if (s == NULL)
+		return (first);
+	pattern_free(first);
 	return (NULL);
 }
 
 void
 pattern_free(struct pattern *p)
 {
-	if (p == NULL)
-		return;
-	watch_remove(p->watch, &p->watcher);
-	release(p, p->watcher.directories, p->watcher.ndirectories);
-	paths_clear(&p->dangling);
-	unseen_clear(&p->unseen);
-	free(p->components);
-	free(p->split);
-	free(p->cwd);
-	free(p->text);
-	free(p);
+	for (struct pattern *next; p != NULL; p = next) {
+		next = p->next;
+		watch_remove(p->watch, &p->watcher);
+		release(p, p->watcher.directories, p->watcher.ndirectories);
+		paths_clear(&p->dangling);
+		unseen_clear(&p->unseen);
+		free(p->components);
+		free(p->split);
+		free(p->is_used);
+		free(p->text);
+		free(p);
+	}
 }

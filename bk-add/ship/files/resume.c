@@ -578,15 +578,17 @@ static enum bk_status
 describe_origin(const struct resume *r, const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
 {
+	const struct selection *s = r->o->input->match;
 	struct file_info info;
 	struct origin origin;
 
 	(void)origin_get(previous, &origin);
-	origin.is_created &= origin.owner == origin_owner(r->o->input->match);
+	origin.is_created &= origin.owner == origin_owner(s->pattern);
 	/* Without the file, the path may lead to a bare mount point. */
 	if (origin.owner == 0 || fs_stat(r->o->source, FS_FILE, &info) == 0)
-		origin_locate(&origin, r->o->input->match, r->o->source);
+		origin_locate(&origin, s->pattern, r->o->source);
 	origin.is_created |= previous == NULL && r->creates_log;
+	origin.is_created &= s->directory == NULL;
 	origin.moves = MAX(origin.moves, r->moves);
 	return (origin_set(next, &origin));
 }

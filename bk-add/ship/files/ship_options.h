@@ -5,13 +5,28 @@
 
 #include "bk-add/writer/conf/options.h"
 
+/* A pattern, or the files that the operands name in one directory. */
+struct selection {
+	/* For named files, this is the pattern for all files of their directory. */
+	char *pattern;
+	char *directory; /* The prefix of the paths of named files, or NULL. */
+	/* Their base names, sorted and distinct. */
+	const char **names;
+	size_t nnames;
+	struct selection *next;
+};
+
 struct input_options {
-	const char *match; /* The pattern of the files, or NULL for one file. */
+	/* The files, each of which has its own log, or NULL for one file. */
+	const struct selection *match;
 	const char *const *excluded; /* The patterns of --exclude. */
 	size_t nexcluded;
+	char *cwd; /* The working directory, for those patterns, or NULL. */
 	const char
 	    *rotated; /* The directory or pattern of --rotated, or NULL. */
 	bool history; /* True if older rotated files are stored too. */
+	/* True if that applies only to a new log or an unfinished import. */
+	bool is_history_implied;
 };
 
 #endif

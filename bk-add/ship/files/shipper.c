@@ -6,6 +6,7 @@
 
 #include "base/log/log.h"
 #include "bk-add/ship/files/abandoned.h"
+#include "bk-add/ship/files/exclude.h"
 #include "bk-add/ship/files/pattern.h"
 #include "bk-add/ship/files/resume.h"
 #include "bk-add/ship/history/history.h"
@@ -19,6 +20,8 @@ struct shipper {
 	struct feeder feeder; /* This must be the first member. */
 	struct shipping *all;
 	struct options o;
+	struct input_options
+	    input; /* Its `match` is the selection of the file. */
 	struct follow *follow;
 	struct resume *resume;
 	struct history *history; /* NULL without --history. */
@@ -52,7 +55,7 @@ is_excluded(void *arg, const char *path)
 {
 	const struct shipping *all = arg;
 
-	return (all->pattern != NULL && pattern_excludes(all->pattern, path));
+	return (exclude_names(all->o->input, path));
 }
 
 static void
@@ -72,7 +75,7 @@ search_older(struct shipper *sh)
 
 	if (sh->history != NULL)
 		return (history_search(sh->history, sh->all->s, sh->o.target,
-		    sh->from->log));
+		    sh->from->log, sh->input.is_history_implied));
 	if (sh->all->reports_left_out && s->positioned && !s->resumed &&
 	    !sh->has_counted_older) {
 		sh->has_counted_older = true;
@@ -369,6 +372,10 @@ shipper_new(struct shipping *all, struct source_group *group, const char *path,
 	sh->changed = changed;
 	sh->arg = arg;
 	sh->o = *all->o;
+	sh->input = *all->o->input;
+	if (all->pattern != NULL)
+		sh->input.match = pattern_selection(all->pattern, path);
+	sh->o.input = &sh->input;
 	sh->o.source = path;
 	sh->o.target = sh->o.feed.target = name;
 	sh->o.feed.input.framing.frees_buffer = all->o->input->match != NULL;

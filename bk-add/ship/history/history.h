@@ -34,9 +34,10 @@ void history_free(struct history *h);
 /* Start over, after source_seek(). No file may be busy. */
 void history_reset(struct history *h);
 /* After a reset, find the files that the log lacks. This blocks. `runtime` is NULL if there
- * is no metadata store. `former` is the log of the file's previous path, or NULL. */
+ * is no metadata store. `former` is the log of the file's previous path, or NULL. With
+ * `is_implied`, find none unless the log has never had an entry or has an unfinished import. */
 enum bk_status history_search(struct history *h, struct bk_runtime *runtime,
-    const char *log, const char *former);
+    const char *log, const char *former, bool is_implied);
 /* Read the records of an earlier import if history_skip_copy() may need them. This blocks. */
 enum bk_status history_recall(struct history *h, struct bk_runtime *runtime,
     const char *log, bool follows);

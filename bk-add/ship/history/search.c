@@ -139,16 +139,56 @@ list_without_past(struct walk *w)
 	return (status);
 }
 
+/* An import keeps its first run if the file's path, and thus its key, changes. */
+static bool
+is_unfinished_page(void *arg, const char *key, const struct position *p)
+{
+	const struct history *h = arg;
+	const struct past *past = &p->horizon.past;
+
+	return (history_is_key(key) && !past->is_imported &&
+	    !h->s->horizon.past.is_imported &&
+	    (record_page(h, key) > 0 ||
+		past->first_run == h->s->horizon.past.first_run));
+}
+
+/* End the search if an import would put older lines after newer ones. */
+static enum bk_status
+check_implied(struct history *h, struct bk_runtime *runtime, const char *log)
+{
+	bool is_unfinished = false, has_entries;
+	enum bk_status status;
+	struct backward b;
+
+	backward_open(&b, runtime, log, DELETED_IS_SKIPPED);
+	has_entries =
+	    b.status == BK_OK && bk_named_log_reader_chain(b.log)->first > 0;
+	while (backward_next(&b)) {
+		is_unfinished |=
+		    position_find(&b.meta, false, is_unfinished_page, h);
+		has_entries |=
+		    b.meta.state != BK_LEDGER_CLOSED || b.meta.last_entry >= 0;
+		if (has_entries)
+			break;
+	}
+	status = backward_close(&b);
+	if (status == BK_OK && has_entries && !is_unfinished)
+		h->state = FINISHED;
+	return (status == BK_ENONAME ? BK_OK : status);
+}
+
 enum bk_status
 history_search(struct history *h, struct bk_runtime *runtime, const char *log,
-    const char *former)
+    const char *former, bool is_implied)
 {
 	struct walk w = {.h = h, .runtime = runtime, .log = log};
 	const struct past *past = &h->s->horizon.past;
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 
-	if (h->state != SEARCHING)
-		return (BK_OK);
+	if (h->state == SEARCHING && is_implied && runtime != NULL)
+		status = check_implied(h, runtime, log);
+	if (status != BK_OK || h->state != SEARCHING)
+		return (status);
 	if (runtime != NULL && past->first_run == 0)
 		status = list_without_past(&w);
 	else if ((status = list_files(&w)) == BK_OK && runtime != NULL &&

@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "config/opt/opt.h"
 #include "format/split/line_dater.h"
 
 #include <stdlib.h>
@@ -26,13 +27,14 @@ warn_moved(struct time_order *t, const char *why)
 static void
 warn_untimed(struct time_order *t)
 {
-	if (!t->warned_untimed && !t->o->feed.input.framing.is_implied)
+	if (!t->warned_untimed && !t->o->feed.input.framing.implies_times)
 		bk_log(BK_LOG_WARNING,
-		    "%s: no time found in the lines; they get %s; check --line-time=FORMAT with -n",
+		    "%s: no time found in the lines; they get %s; check --line-time=FORMAT%s",
 		    t->o->target,
 		    t->lacks_times ?
 			"the time of storing" :
-			"the previous time, or the time of storing");
+			"the previous time, or the time of storing",
+		    bk_opt_exists("dry-run") ? " with -n" : "");
 	t->warned_untimed = true;
 }
 

@@ -22,7 +22,7 @@ bk_line_dater_begin_file(struct bk_line_dater *d)
 void
 bk_line_dater_suspend_records(struct bk_line_dater *d)
 {
-	if (!d->finder.is_implied)
+	if (!d->implies_records)
 		return;
 	d->had_records |= d->has_records;
 	d->has_records = false;

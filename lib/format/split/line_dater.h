@@ -16,6 +16,7 @@ struct bk_line_dater {
 	bool had_times;   /* True if the previous file had times. */
 	bool has_records; /* True once a line has started a record. */
 	bool had_records; /* True if only an earlier file has shown records. */
+	bool implies_records; /* See struct bk_framing_spec. */
 	bool has_envelopes;   /* True once --container has found an envelope. */
 	bool has_long_record; /* True after the warning about such a record. */
 };

@@ -70,8 +70,8 @@ warn_long_record(struct bk_splitter *c)
 	    "%s: joined %u lines into one record; if they are unrelated, %s "
 	    "an expression for first lines, as in --multiline='^\\S'",
 	    input_name(c), (unsigned)l->record.lines,
-	    c->spec.is_implied ? "give --plain, or" :
-				 "omit --multiline, or give it");
+	    c->spec.implies_records ? "give --plain, or" :
+				      "omit --multiline, or give it");
 }
 
 void

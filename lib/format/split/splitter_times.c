@@ -23,7 +23,7 @@ collect_votes(struct bk_splitter *c)
 	bk_time_finder_choose(f);
 	c->log->unvoted = len - MIN(len, at);
 	/* A vote can show the first time of a file, or reject the only candidate. */
-	if (f->is_implied)
+	if (d->implies_records)
 		d->has_records = f->place.syntax != BK_SYNTAX_NONE &&
 		    (d->has_records || (d->had_records && f->is_elected));
 }
@@ -209,7 +209,8 @@ bk_splitter_use_dater(struct bk_splitter *c, struct bk_line_dater *d)
 		return;
 	c->log->dater = d;
 	d->finder.format = c->spec.time_format;
-	d->finder.is_implied = c->spec.is_implied;
+	d->finder.is_implied = c->spec.implies_times;
+	d->implies_records = c->spec.implies_records;
 	d->finder.context.is_quiet = !c->spec.line_time;
 	d->finder.context.input_name = c->spec.input_name;
 }

@@ -44,9 +44,10 @@ struct bk_framing_spec {
 	bool line_time; /* Give each entry the time in its line. */
 	bool multiline; /* Join lines into records. */
 	bool container; /* The lines have envelopes. This needs line_time. */
-	/* line_time and multiline are set by default, not by the user. Missing times then cause
-	 * no warning, and the lines of a file are joined only once it has shown a time. */
-	bool is_implied;
+	/* line_time is set by default, not by the user, so missing times cause no warning. */
+	bool implies_times;
+	/* The same for multiline. The lines of a file are joined only once it has shown a time. */
+	bool implies_records;
 	bool suggests_container; /* The user could give --container. */
 	const char *input_name;  /* The name for warnings, or NULL. */
 	const char *time_format; /* NULL selects the built-in formats. */

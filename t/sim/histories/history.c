@@ -22,13 +22,15 @@ static enum verdict
 play(const struct setting *setting, const char *letters, struct replay replay,
     bool explain)
 {
+	static char pattern[] = "/logs/app*";
+	static const struct selection selection = {.pattern = pattern};
 	enum verdict verdict = VERDICT_IMPOSSIBLE;
 
 	assert(strlen(letters) <= HISTORY_MAX);
 	h = (struct history){.setting = setting,
 	    .replay = replay,
 	    .explain = explain,
-	    .input.match = setting->matches ? "/logs/app*" : NULL,
+	    .input.match = setting->matches ? &selection : NULL,
 	    .o = {.name_format = "%f",
 		.target = "app",
 		.source = LIVE,

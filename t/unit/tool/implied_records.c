@@ -31,7 +31,7 @@ begin_file(void)
 static void
 begin_run(bool is_implied, const char *stored)
 {
-	spec.is_implied = is_implied;
+	spec.implies_times = spec.implies_records = is_implied;
 	dater = (struct bk_line_dater){0};
 	begin_file();
 	(void)bk_splitter_recall(splitter,
