@@ -28,8 +28,7 @@ from costs import Costs
 from process import (TIMEOUT, Failure, Process, check_survivors, exit_on_signals,
                      kill_all, step, wait_until)
 from rotators import LOGS, MANY, ROTATORS
-from shipper import (HAS_RECORDS, NO_FILE_YET, REUSES_LEDGER, UNTIMED, Shipper,
-                     warnings_among)
+from shipper import ALTERNATES, HAS_RECORDS, NO_FILE_YET, UNTIMED, Shipper, warnings_among
 from time_skip import await_later_file_time
 
 CATCH_UP_SECONDS = float(os.environ.get("CATCH_UP_SECONDS", TIMEOUT))
@@ -60,7 +59,7 @@ class Scenario:
         pattern = rng.choice([None, None, None, None, f"*{name[-4:]}", f"{name}*"])
         pattern = self.rotator.pattern_of_files or pattern
         self.matches_longer_names = pattern is not None and pattern.endswith("*")
-        self.shipper = Shipper(self.rotator, pattern)
+        self.shipper = Shipper(self.rotator, pattern, seed)
         self.is_following = False
         self.count = 0
         # The lines of the current file that no rotation has copied.
@@ -313,7 +312,7 @@ class Scenario:
         self.is_following = False
         self.check()
         self.check_costs()
-        if HAS_RECORDS:
+        if HAS_RECORDS and not ALTERNATES:
             self.shipper.check_times()
         if self.is_faultless:
             check_no_alarm(NO_FILE_YET + UNTIMED)
@@ -337,8 +336,8 @@ def main() -> int:
     sys.stdout.flush()
     os.system("tail -v bk-add.log rotator.log 2>/dev/null; ls -ilRtr --full-time logs")
     print(f"The files of seed {seed} are in {os.getcwd()}.\n"
-          f"Repeat it with: t/random/shipping/run {'--records ' * HAS_RECORDS}"
-          f"{'--reuse-ledger ' * REUSES_LEDGER}{rotator} {seed} {episodes}")
+          "Repeat it with: t/random/shipping/run",
+          *sys.argv[4:], rotator, seed, episodes)
     return 1
 
 

@@ -1,7 +1,9 @@
-"""Runs bk-add, and collects the lines that it stored and the warnings that it printed."""
+"""Runs bk-add or bk-ship, and collects the stored lines and the printed warnings."""
 
+import glob
 import json
 import os
+import random
 import re
 import shlex
 import signal
@@ -14,8 +16,10 @@ from time_skip import SKIP_FILE, skip_time
 
 HAS_RECORDS = "--records" in sys.argv
 REUSES_LEDGER = "--reuse-ledger" in sys.argv
+ALTERNATES = "--alternate" in sys.argv
+USES_SHIP = ALTERNATES or "--ship" in sys.argv
 # A header can be all that a run sees. Lines with old times then follow the present.
-UNTIMED = "|no time found|times were moved" if HAS_RECORDS else ""
+UNTIMED = ("|times were moved" + "|no time found" * (not USES_SHIP)) * HAS_RECORDS
 NO_FILE_YET = "does not exist yet|no file matches this pattern yet"
 # These messages are about the cluster, or about a file that is yet to be created.
 UNRELATED = re.compile(
@@ -36,24 +40,37 @@ def read_log(name: str) -> str:
 
 
 class Shipper:
-    def __init__(self, rotator: Rotator, pattern: str | None):
+    def __init__(self, rotator: Rotator, pattern: str | None, seed: int):
+        self.rng = random.Random(f"programs/{seed}")
         self.uses_match = pattern is not None
-        self.operands = (["--match", f"{LOGS}/{pattern}", "app.%f"] if pattern
-                         else ["app", str(rotator.path)])
-        if rotator.elsewhere:
-            self.operands[:0] = ["--rotated", rotator.elsewhere]
-        if HAS_RECORDS:
-            self.operands[:0] = ["--line-time", "--multiline"]
-        if REUSES_LEDGER:
-            self.operands[:0] = ["--reuse-ledger"]
+        self.name = "app.%f" if pattern else "app"
+        self.input = f"{LOGS}/{pattern}" if pattern else str(rotator.path)
+        self.options = ["--rotated", rotator.elsewhere] if rotator.elsewhere else []
         self.process: Process | None = None
         self.messages_seen = 0
         Path("bk-add.log").touch()
         skip_time(0)
 
+    def add_command(self, options: tuple[str, ...]) -> list[str]:
+        command = [os.environ["OLD_PROGRAMS_DIR"] + "/bk-add" if ALTERNATES else "bk-add"]
+        command += [*options, *self.options] + ["--reuse-ledger"] * REUSES_LEDGER
+        if HAS_RECORDS and not ALTERNATES:
+            command += ["--line-time", "--multiline"]
+        if self.uses_match:
+            return [*command, "--match", self.input, self.name]
+        return [*command, self.name, self.input]
+
+    def ship_command(self, options: tuple[str, ...]) -> list[str]:
+        """An expanded pattern finds no later files, so -F gets it quoted."""
+        expands = self.rng.random() < 0.5 and self.uses_match and "-F" not in options
+        files = sorted(glob.glob(self.input)) if expands else []
+        return ["bk-ship", *(option for option in options if option != "--resume"),
+                *self.options, self.name, *(files or [self.input])]
+
     def start(self, *options: str) -> Process:
         self.stop(signal.SIGKILL)
-        command = ["bk-add", *options, *self.operands]
+        is_ship = USES_SHIP and not (ALTERNATES and self.rng.random() < 0.5)
+        command = self.ship_command(options) if is_ship else self.add_command(options)
         step(shlex.join(command).replace(str(LOGS), "logs"))
         self.process = Process("bk-add", "env", f"TIME_SKIP_FILE={SKIP_FILE.absolute()}",
                                f"LD_PRELOAD={os.environ['SKIP_PRELOAD']}", *command)

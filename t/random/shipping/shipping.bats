@@ -10,7 +10,7 @@ ship() {
 	local seed
 	for seed in "${@:2}"; do
 		TMPDIR=$dir "$top/t/random/shipping/run" ${records:+--records} \
-		    ${reuse:+--reuse-ledger} \
+		    ${reuse:+--reuse-ledger} ${program:+--ship} \
 		    "$1" "$seed" >steps 2>&1 3>&- 4>&- ||
 		    fail "$(grep -A 5 '^FAILED' steps; tail -n 180 steps)" || return
 	done
@@ -58,6 +58,15 @@ ship() {
 	local reuse=yes
 	ship logrotate 1 2 5
 	ship svlogd 1
+	records=yes ship counter 4
+}
+
+# bats test_tags=release
+@test "each line is stored exactly once by bk-ship" {
+	local program=bk-ship
+	ship logrotate 1 2 3
+	ship svlogd 1
+	records=yes ship logrotate 4 5
 	records=yes ship counter 4
 }
 
