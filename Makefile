@@ -296,7 +296,8 @@ endef
 
 # The code in these folders and files handles no entries or messages itself, or spends
 # its time in other code, so it is optimized for size.
-cold = bk-add/command bk-add/writer/monitor bk-ledger bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
+cold = bk-add/command bk-add/writer/monitor bk-add/writer/record bk-ledger \
+	bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	bk-bookied/offline hub-relay/admin hub-relay/daemon hub-relay/ownership \
 	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
 	lib/base/file lib/base/log lib/client/clock lib/client/name/lock \

@@ -267,7 +267,9 @@ void
 classic_parse(struct options *o, int argc, char **argv,
     void (*check_input)(struct options *o))
 {
-	char **operands = command_read(&program, o, argc, argv);
+	char **operands = check_input != NULL ?
+	    command_read(&program, o, argc, argv) :
+	    command_parse(&program, o, argc, argv);
 
 	resume |= given.follow;
 	check_listen(o, operands, check_input);

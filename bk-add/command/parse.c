@@ -4,6 +4,7 @@
 #include "base/log/log.h"
 #include "bk-add/writer/conf/host.h"
 #include "bk-add/writer/conf/log_name.h"
+#include "bk-add/writer/record/service.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
@@ -84,7 +85,7 @@ command_program(const struct bk_program *p)
 }
 
 char **
-command_read(const struct bk_program *p, struct options *o, int argc,
+command_parse(const struct bk_program *p, struct options *o, int argc,
     char **argv)
 {
 	bk_inetd_begin_receiver(p->name);
@@ -93,6 +94,14 @@ command_read(const struct bk_program *p, struct options *o, int argc,
 	bk_complete_set_source(bk_complete_from_store);
 	*o = (struct options){.argv = argv};
 	return (argv + bk_opt_parse(command_program(p), argc, argv));
+}
+
+char **
+command_read(const struct bk_program *p, struct options *o, int argc,
+    char **argv)
+{
+	service_watch(command_program(p), argc, argv);
+	return (command_parse(p, o, argc, argv));
 }
 
 bool
@@ -324,6 +333,8 @@ set_limits(struct options *o)
 void
 command_finish(struct options *o)
 {
+	if (given.dry_run)
+		service_unwatch();
 	o->dry_run = given.dry_run;
 	o->follow = given.follow && !given.dry_run;
 	o->metrics = given.dry_run ? NULL : given.metrics;

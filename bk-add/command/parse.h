@@ -13,7 +13,7 @@
 enum listen_framing { FRAMING_AUTO, FRAMING_LINES, FRAMING_OCTETS };
 
 /* Parse the options of `p` and of the writer into `given`, and clear *o. Return the
- * operands, which end with NULL. */
+ * operands, which end with NULL. From here on, a service records a failure (service.h). */
 char **command_read(const struct bk_program *p, struct options *o, int argc,
     char **argv);
 /* Complete *o for the named log `name`. `file` is the value of %f, or NULL. `files` is the

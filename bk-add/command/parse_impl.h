@@ -6,6 +6,9 @@
 
 /* Return `p` with the writer's options added to its table. */
 const struct bk_program *command_program(const struct bk_program *p);
+/* Like command_read(), but a service does not record its failure. The filter is no shipper. */
+char **command_parse(const struct bk_program *p, struct options *o, int argc,
+    char **argv);
 
 /* command_configure() calls these functions in this order. */
 void command_set_host(void);

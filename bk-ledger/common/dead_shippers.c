@@ -156,9 +156,9 @@ examine_logs(const struct scan *scan, const struct shipper_item *item)
 }
 
 static bool
-has_input_error(const struct shipper_item *item)
+has_error(const struct shipper_item *item, enum shipper_condition condition)
 {
-	return (item->condition == SHIPPER_ALIVE &&
+	return (item->condition == condition &&
 	    item->record.input_error != NULL &&
 	    bk_utf8_valid(bk_text_bytes(item->record.input_error)));
 }
@@ -215,9 +215,14 @@ shipper_list_find_dead(struct bk_runtime *s, struct shipper_list *l)
 	bool has_suspect = false;
 
 	for (size_t i = 0; i < l->n; i++) {
-		if (has_input_error(&l->items[i]))
-			l->items[i].condition = SHIPPER_INPUT_ERROR;
-		has_suspect |= is_suspect(&l->items[i]);
+		struct shipper_item *item = &l->items[i];
+
+		if (has_error(item, SHIPPER_ALIVE))
+			item->condition = SHIPPER_INPUT_ERROR;
+		if (has_error(item, SHIPPER_ABSENT) &&
+		    *item->record.logs == '\0')
+			item->condition = SHIPPER_FAILED_START;
+		has_suspect |= is_suspect(item);
 	}
 	if (status != BK_OK || !has_suspect)
 		return (status);

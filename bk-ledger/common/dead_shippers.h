@@ -12,6 +12,7 @@ enum shipper_condition {
 	SHIPPER_DEAD,
 	SHIPPER_CRASHING, /* The shipper dies soon after each start. */
 	SHIPPER_INPUT_ERROR,
+	SHIPPER_FAILED_START, /* A service has failed before it connected. */
 };
 
 struct shipper_item {

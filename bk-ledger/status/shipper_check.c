@@ -199,6 +199,15 @@ report_input_error(struct health *h, const struct bk_shipper_record *r)
 	health_fix(h, "man bk-trouble", "see \"cannot ship its input\"");
 }
 
+static void
+report_failed_start(struct health *h, const struct bk_shipper_record *r)
+{
+	health_warning(h, HEALTH_SHIPPERS, "shipper %s cannot start: %s",
+	    r->name, r->input_error);
+	health_fix_ledger(h, "cluster dismiss", r->name,
+	    "if it is no longer needed; otherwise correct it and start it again");
+}
+
 enum bk_status
 check_dead_shippers(struct survey *v)
 {
@@ -210,6 +219,9 @@ check_dead_shippers(struct survey *v)
 		if (list.items[i].condition == SHIPPER_INPUT_ERROR) {
 			report_input_error(v->health, &list.items[i].record);
 			failing++;
+		} else if (list.items[i].condition == SHIPPER_FAILED_START) {
+			report_failed_start(v->health, &list.items[i].record);
+			dead++;
 		} else if (list.items[i].condition >= SHIPPER_DEAD) {
 			report_dead(v->health, &list.items[i]);
 			dead++;

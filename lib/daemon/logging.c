@@ -26,9 +26,8 @@ static const struct {
     [BK_LOG_DEBUG] = {"debug", LOG_DEBUG},
 };
 
-/* Return whether standard error is connected to the systemd journal. */
-static bool
-stderr_is_journal(void)
+bool
+bk_logging_has_journal(void)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
 	uintmax_t device, inode;
@@ -101,7 +100,7 @@ bk_logging_init(const struct bk_logging_config *config)
 		max = BK_LOG_DEBUG;
 	bk_log_init(bk_log_program(), max, true);
 	with_time = config->time;
-	with_level = stderr_is_journal();
+	with_level = bk_logging_has_journal();
 	if (config->syslog)
 		bk_logging_to_syslog();
 	else

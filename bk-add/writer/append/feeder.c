@@ -7,6 +7,7 @@
 #include "base/log/log.h"
 #include "bk-add/writer/append/admission.h"
 #include "bk-add/writer/conf/hint.h"
+#include "bk-add/writer/record/service.h"
 #include "config/opt/common.h"
 #include "tool/ignored_input.h"
 
@@ -109,6 +110,7 @@ feeder_connect(const struct options *o, struct waiting *w,
 	};
 	enum bk_status status;
 
+	service_unwatch();
 	admission_wait(w);
 	if (config.wait != 0) {
 		int64_t attempt = waiting_begin(w);

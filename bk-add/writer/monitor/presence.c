@@ -2,15 +2,15 @@
 #include "bk-add/writer/monitor/presence.h"
 
 #include "base/log/log.h"
-#include "base/text/printable.h"
 #include "bk-add/writer/conf/host.h"
 #include "bk-add/writer/conf/log_name.h"
+#include "bk-add/writer/record/record_text.h"
+#include "bk-add/writer/record/service.h"
 #include "client/name/named_log.h"
 #include "meta/chain/shipper_record.h"
 
 #include <limits.h>
 #include <signal.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -22,7 +22,6 @@
 #define REMOVAL_TIMEOUT (5 * BK_SECOND)
 /* An input error is found up to one PERIOD late, and is recorded within a minute. */
 #define ERROR_GRACE (60 * BK_SECOND - PERIOD)
-#define ID_BYTES 8
 
 struct presence {
 	struct bk_runtime *s;
@@ -33,7 +32,7 @@ struct presence {
 	void *arg;
 	bool is_lasting; /* True unless the run ends with its input. */
 
-	char id[2 * ID_BYTES + 1], process[BK_LOCK_OWNER_SIZE];
+	char id[RECORD_ID_SIZE], process[BK_LOCK_OWNER_SIZE];
 	char path[BK_PATH_MAX + 1], running[BK_PATH_MAX + 1];
 	char *logs;
 	struct bk_buf name, error;
@@ -44,28 +43,14 @@ struct presence {
 	int64_t started, removal_deadline;
 	/* The monotonic time since which every check has found an input error, or 0. */
 	int64_t error_since;
+	bool
+	    has_cleared; /* True once the unit's failed start is no longer on record. */
 	bool has_inherited, has_warned, has_signal, had_logs, lacks_record;
 	bool
 	    is_leaving; /* True once the record is to be removed, or written for the last time. */
 };
 
 /* The functions below identify the shipper. */
-
-/* Append `text`, and escape the bytes that a terminal or Prometheus would not accept. */
-static int
-put_escaped(struct bk_buf *out, const char *text)
-{
-	bool is_utf8 = bk_utf8_valid(bk_text_bytes(text));
-	int failed = 0;
-
-	for (const char *p = text; *p != '\0'; p++)
-		is_utf8 &= bk_control_length(bk_text_bytes(p)) < 2;
-	for (const uint8_t *p = (const uint8_t *)text; *p != '\0'; p++)
-		failed |= *p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8) ?
-		    bk_buf_printf(out, "\\x%02x", *p) :
-		    bk_buf_put(out, p, 1);
-	return (failed);
-}
 
 static int
 put_name(struct presence *p)
@@ -82,9 +67,9 @@ put_name(struct presence *p)
 		is_relative && cwd[1] != '\0' ? cwd : "",
 		is_relative ? "/" : "", source) == -1)
 		return (-1);
-	failed = put_escaped(&p->name, text);
+	failed = record_text_put(&p->name, text);
 	free(text);
-	return (failed | bk_buf_put(&p->name, "", 1));
+	return (failed);
 }
 
 /* A log has one writer, so all its shippers use one id and replace each other's
@@ -94,8 +79,6 @@ static bool
 identify(struct presence *p)
 {
 	const struct options *o = p->o;
-	uint8_t hash[crypto_generichash_BYTES_MIN];
-	const char *key;
 
 	p->logs = o->has_many_logs ? log_name_glob(o->name_format, "") :
 				     strdup(o->target);
@@ -108,10 +91,7 @@ identify(struct presence *p)
 		.host = host_name(),
 		.logs = p->logs,
 		.process = p->process};
-	key = o->has_many_logs ? p->record.name : p->logs;
-	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)key,
-	    strlen(key), NULL, 0);
-	(void)sodium_bin2hex(p->id, sizeof(p->id), hash, ID_BYTES);
+	record_text_id(o->has_many_logs ? p->record.name : p->logs, p->id);
 	bk_tree_path(&p->s->tree, p->path, BK_SHIPPER_RECORD, p->id);
 	bk_tree_path(&p->s->tree, p->running, BK_SHIPPER_RUNNING, p->id);
 	return (true);
@@ -183,8 +163,7 @@ check_input(struct presence *p)
 	else if (p->error_since == 0)
 		p->error_since = bk_clock_now();
 	else if (bk_clock_now() - p->error_since >= ERROR_GRACE &&
-	    put_escaped(&p->error, text) == 0 &&
-	    bk_buf_put(&p->error, "", 1) == 0)
+	    record_text_put(&p->error, text) == 0)
 		p->record.input_error = (const char *)bk_buf_head(&p->error);
 }
 
@@ -192,8 +171,11 @@ check_input(struct presence *p)
 static int64_t
 renew(struct presence *p)
 {
-	enum bk_status status = p->has_inherited ? BK_OK : inherit(p);
+	enum bk_status status;
 
+	if (!p->has_cleared)
+		p->has_cleared = service_clear(&p->s->tree) == BK_OK;
+	status = p->has_inherited ? BK_OK : inherit(p);
 	check_input(p);
 	if (status == BK_OK) {
 		p->record.has_logs = p->has_logs(p->arg);
@@ -234,6 +216,7 @@ look_for_record(void *arg)
 {
 	struct presence *p = arg;
 
+	(void)service_clear(&p->s->tree); /* The next run tries again. */
 	p->lacks_record = bk_node_exists(p->s->meta, p->path, BK_NO_WATCH,
 			      NULL) == BK_ENONODE;
 }
@@ -253,15 +236,6 @@ remove_record(void *arg)
 	bk_event_complete(&p->left, status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Return whether systemd has started this very process. */
-static bool
-is_service(void)
-{
-	const char *pid = getenv("SYSTEMD_EXEC_PID");
-
-	return (pid != NULL && bk_digits_value(pid) == getpid());
-}
-
 /* A failure without a log or a dead predecessor has interrupted no shipping, as after a
  * mistake in a new command. Any other failure must leave a record, as must that of a
  * service, whose error message nobody may see. */
@@ -273,7 +247,7 @@ record_failed_start(void *arg)
 	int64_t id;
 
 	if (status == BK_OK && p->record.restarts == 0 &&
-	    !p->o->has_many_logs && !is_service()) {
+	    !p->o->has_many_logs && !service_is_self()) {
 		status = bk_named_log_lookup(&p->s->tree, p->logs, &id);
 		p->record.has_logs = true;
 	}

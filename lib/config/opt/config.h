@@ -77,6 +77,9 @@ bool bk_config_is_port(const char *instance);
  * `who`. Returns 0, or -1 after logging the first error. */
 int bk_config_apply(const struct bk_program *p, const char *who);
 
+/* After bk_opt_parse() has failed, set the options from all sources again, and skip those
+ * that are unknown or invalid. Returns -1 if a source is unreadable. */
+int bk_opt_salvage(const struct bk_program *p, int argc, char **argv);
 /* Warn about each retention limit that has no unit. */
 void bk_opt_warn_units(const struct bk_program *p);
 

@@ -22,7 +22,7 @@
 struct loading {
 	const struct bk_config_entry **tail;
 	enum bk_opt_origin origin;
-	bool is_system;
+	bool is_system, skips_unknown;
 };
 
 /* Return whether the space-separated `list` contains the first `len` bytes of
@@ -100,13 +100,13 @@ append(void *arg, const struct bk_config_line *line, const char **why)
 
 	if (s == NULL) {
 		*why = bk_setting_unknown(name);
-		return (-1);
+		return (l->skips_unknown ? 0 : -1);
 	}
 	if (dot != NULL) {
 		(void)snprintf(scope, sizeof(scope), "%.*s",
 		    (int)(dot - line->name), line->name);
 		if ((*why = check_scope(scope, s)) != NULL)
-			return (-1);
+			return (l->skips_unknown ? 0 : -1);
 	}
 	if ((e = bk_opt_allocate(sizeof(*e))) == NULL) {
 		*why = "out of memory";
@@ -176,11 +176,12 @@ load(struct loading *l, const char *path, enum bk_opt_origin origin)
 	    origin == BK_FROM_FILE));
 }
 
-int
-bk_config_load(void)
+static int
+load_all(bool skips_unknown)
 {
 	struct bk_profile *p = bk_profile();
-	struct loading l = {.tail = &p->entries};
+	struct loading l = {.tail = &p->entries,
+	    .skips_unknown = skips_unknown};
 	char user[PATH_MAX];
 
 	p->entries = NULL;
@@ -191,6 +192,18 @@ bk_config_load(void)
 		return (-1);
 	bk_config_user(user);
 	return (user[0] != '\0' ? load(&l, user, BK_FROM_USER) : 0);
+}
+
+int
+bk_config_load(void)
+{
+	return (load_all(false));
+}
+
+int
+bk_config_load_known(void)
+{
+	return (load_all(true));
 }
 
 const struct bk_config_entry *

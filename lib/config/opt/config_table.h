@@ -26,6 +26,8 @@ struct bk_config_entry {
 /* Read the files, and replace the table. Returns 0, or -1 after logging the
  * first error. Values are not validated. */
 int bk_config_load(void);
+/* Like bk_config_load(), but skip unknown settings and scopes. */
+int bk_config_load_known(void);
 /* Return whether the setting names a file of credentials. Where a configuration file
  * repeats such a setting, the table omits the later lines whose files the user may not read. */
 bool bk_config_is_credential(const struct bk_setting *s);

@@ -204,7 +204,8 @@ missing_value(const struct bk_program *p, int c)
 }
 
 static void
-parse_command_line(const struct bk_program *p, int argc, char **argv)
+parse_command_line(const struct bk_program *p, int argc, char **argv,
+    bool skips_errors)
 {
 	struct option *options = bk_opt_long_options(p);
 	char letters[2 * 256 + 2];
@@ -217,6 +218,8 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 	/* Fully reset getopt, which may have parsed another table. */
 	optind = 0;
 	while ((c = getopt_long(argc, argv, letters, options, NULL)) != -1) {
+		if (skips_errors && (c == '?' || c == ':'))
+			continue;
 		if (c == '?')
 			unknown_option(p, argv[optind - 1], optopt);
 		if (c == ':')
@@ -225,7 +228,8 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 				     find_letter(p, c);
 		bk_opt_find_split(o, optarg, argv + optind);
 		if (bk_opt_set_typed(o, optarg, NULL, BK_FROM_LINE,
-			"command line", &why) == -1)
+			"command line", &why) == -1 &&
+		    !skips_errors)
 			bk_usage("option --%s: '%s' %s", o->name,
 			    optarg != NULL ? optarg : "", why);
 	}
@@ -325,7 +329,7 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 	bk_lmdb_guard_install();
 	bk_log_init(p->name, BK_LOG_WARNING, false);
 	bk_opt_help_init(p);
-	parse_command_line(p, argc, argv);
+	parse_command_line(p, argc, argv, false);
 	operands = optind;
 	if (bk_common.help)
 		bk_opt_help(p);
@@ -343,6 +347,7 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 		bk_common.verbose == 1     ? BK_LOG_INFO :
 		bk_common.quiet            ? BK_LOG_ERROR :
 					     BK_LOG_WARNING);
+	bk_opt_check_unit_variables();
 	bk_opt_check_split(p, argc - operands);
 	bk_opt_resolve_operands(p, argv + operands, argc - operands);
 	bk_opt_warn_units(p);
@@ -353,9 +358,24 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 int
 bk_opt_reload(const struct bk_program *p, int argc, char **argv)
 {
-	parse_command_line(p, argc, argv);
+	parse_command_line(p, argc, argv, false);
 	if (bk_opt_fill(p) == -1)
 		return (-1);
 	bk_opt_warn_units(p);
+	return (0);
+}
+
+int
+bk_opt_salvage(const struct bk_program *p, int argc, char **argv)
+{
+	parse_command_line(p, argc, argv, true);
+	if (parse_environment(p) == -1 || bk_config_load_known() == -1)
+		return (-1);
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		struct bk_opt alone[] = {*o, BK_OPT_END};
+
+		(void)bk_config_apply(&(struct bk_program){.opts = alone},
+		    bk_config_self());
+	}
 	return (0);
 }

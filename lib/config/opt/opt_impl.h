@@ -52,6 +52,8 @@ void bk_opt_find_split(const struct bk_opt *o, const char *value,
 /* Exit with a usage error if one of the command's operands could be the unit of
  * the value before it. Warn if it could be an optional value. */
 void bk_opt_check_split(const struct bk_program *p, int noperands);
+/* In a shipped systemd unit, warn about each variable that nearly matches one of its own. */
+void bk_opt_check_unit_variables(void);
 
 /* Return whether an option is for internal use and must not be suggested to
  * users. */

@@ -7,6 +7,9 @@
  *
  * The ephemeral node shows that the shipper runs, whatever the clocks say. Once it
  * is gone, the record's modification time shows for how long.
+ *
+ * A service that cannot start leaves a record named "HOST:UNIT", with an error, no
+ * ephemeral node, and empty `logs` and `process`.
  */
 #ifndef BK_SHIPPER_RECORD_H
 #define BK_SHIPPER_RECORD_H
@@ -30,7 +33,8 @@ struct bk_shipper_record {
 	/* The number of starts since a run last was steady, and the store's time at the
 	 * end of that run. Both are 0 during a steady run. */
 	int64_t restarts, steady_ms;
-	/* An error of the input that has lasted a minute, in printable UTF-8, or NULL. */
+	/* An error of the start, or one of the input that has lasted a minute. It is printable
+	 * UTF-8, or NULL. */
 	const char *input_error;
 };
 

@@ -187,6 +187,8 @@ try_inetd() {
 	# This worker's start never ends.
 	root "echo cluster zk://127.0.0.1/ledgers >>/etc/bk/config
 	    printf '%s\n' COMMAND=cat OPTIONS=--wait HUB_SUB_NOTIFY=9999 >/etc/bk/sub-3182.env
+	    printf '%s\n' [Service] TimeoutStartSec=infinity |
+		install -D -m 644 /dev/stdin /etc/systemd/system/hub-sub@.service.d/wait.conf
 	    echo DefaultTimeoutStartSec=infinity >>/etc/systemd/system.conf
 	    systemctl enable ${units//$'\n'/ }"
 	machines reboot one
@@ -249,6 +251,59 @@ try_inetd() {
 		run -1 root 'systemctl restart bk-ship-dir@app'
 	done
 	wait_until 300 root "journalctl -t bk-add | grep \"but got '30d'\""
+}
+
+# cannot_start UNIT...: status names exactly these units.
+cannot_start() {
+	soon_prints "$(printf '%s\n' "$@" | sort)" '{ bk-ledger status --all || :; } |
+	    sed -n "s/.*shipper one:\(.*\)\.service cannot start: .*--keep-tme.*/\1/p" | sort'
+}
+
+@test "status names each service with a rejected option, until it starts or is dismissed" {
+	local shippers=(bk-add@app bk-journal bk-ship-dir@app bk-ship@app own)
+	boot_cluster
+	printf '%s\n' '[Service]' EnvironmentFile=/etc/bk/journal.env \
+	    'ExecStart=/usr/local/bin/bk-ship -F $LIMITS own /var/log/app.log' |
+	    root 'cat >/etc/systemd/system/own.service'
+	root "mkdir /var/log/app; echo line | tee /var/log/app.log /var/log/app/a.log
+	    cd /etc/bk
+	    echo LIMITS=--keep-tme 30d | tee {add-app,journal,listen,ship-dir-app}.env
+	    printf '%s\n' COMMAND=cat OPTIONS=--bad >sub-jobs.env
+	    systemctl start bk-listen ${shippers[*]} hub-sub@jobs || :"
+	for unit in "${shippers[@]}" hub-sub@jobs; do
+		soon_prints 'failed 64' "echo \$(systemctl show -P ActiveState $unit) \
+		    \$(systemctl show -P ExecMainStatus $unit)"
+	done
+	soon_prints auto-restart 'systemctl show -P SubState bk-listen'
+	run -64 user 'sudo bk-ship --keep-tme 30d typed /var/log/app.log'
+	cannot_start bk-listen "${shippers[@]}"
+
+	root 'systemctl disable --now bk-add@app
+	    cd /etc/bk
+	    echo LIMIT=--keep-time 30d | tee {add-app,journal,listen,ship-dir-app}.env
+	    printf "%s\n" COMMAND=cat OPTION=--bad >sub-jobs.env
+	    systemctl restart bk-listen bk-journal bk-ship@app own hub-sub@jobs'
+	cannot_start bk-add@app bk-ship-dir@app
+	root 'systemctl start bk-ship-dir@app; bk-ledger cluster dismiss one:bk-add@app.service'
+	cannot_start
+	for unit in bk-listen bk-journal bk-ship{,-dir}@app; do
+		soon_prints 'LIMIT; did you mean LIMITS?' \
+		    "journalctl -u $unit | sed -n 's/.*ignores the variable //p'"
+	done
+	soon_prints 'OPTION; did you mean OPTIONS?' \
+	    "journalctl -u hub-sub@jobs | sed -n 's/.*ignores the variable //p'"
+	prints 2min 'systemctl show -P TimeoutStartUSec hub-sub@jobs'
+
+	root "systemctl stop bk-listen.socket bk-listen ${shippers[*]}"
+	run -66 root 'bk-ledger cluster -n dismiss one'
+
+	# The instances for single connections share one record.
+	root 'systemctl cat bk-receive@ | sed "s,/bk-add .*,/bk-listen --keep-tme 1d log -," >/tmp/unit
+	    mv /tmp/unit /etc/systemd/system/bk-receive@.service
+	    systemctl daemon-reload
+	    systemctl start bk-receive.socket
+	    cat </dev/tcp/127.0.0.1/5140; cat </dev/tcp/127.0.0.1/5140'
+	prints one:bk-receive@ 'bk-ledger cluster -n dismiss one'
 }
 
 @test "the service's cluster is restored from its nightly backup, and all units run again" {

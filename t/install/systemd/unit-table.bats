@@ -24,3 +24,10 @@ row() {
 		row "${unit/@/@X}" "${settings:-none}" "${variables[@]:-none}"
 	done | sort | diff listed -
 }
+
+@test "each unit with a settings file declares the variables that it uses" {
+	for file in "$top"/*/etc/*.service; do
+		[ "$(sed -n 's/^Environment *= *BK_UNIT_VARIABLES=//p' "$file")" = \
+		    "$(grep -v '^#' "$file" | grep -oP '\$\{?\K(?!MAINPID)\w+' | LC_ALL=C sort | paste -sd ,)" ]
+	done
+}

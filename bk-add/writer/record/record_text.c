@@ -1,0 +1,32 @@
+/* record_text.c - escapes and hashes the text in a shipper's record. */
+#include "bk-add/writer/record/record_text.h"
+
+#include "base/text/printable.h"
+#include "format/format.h"
+
+#include <sodium.h>
+
+int
+record_text_put(struct bk_buf *out, const char *text)
+{
+	bool is_utf8 = bk_utf8_valid(bk_text_bytes(text));
+	int failed = 0;
+
+	for (const char *p = text; *p != '\0'; p++)
+		is_utf8 &= bk_control_length(bk_text_bytes(p)) < 2;
+	for (const uint8_t *p = (const uint8_t *)text; *p != '\0'; p++)
+		failed |= *p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8) ?
+		    bk_buf_printf(out, "\\x%02x", *p) :
+		    bk_buf_put(out, p, 1);
+	return (failed | bk_buf_put(out, "", 1));
+}
+
+void
+record_text_id(const char *key, char id[RECORD_ID_SIZE])
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+
+	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)key,
+	    strlen(key), NULL, 0);
+	(void)sodium_bin2hex(id, RECORD_ID_SIZE, hash, RECORD_ID_SIZE / 2);
+}
