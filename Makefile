@@ -324,7 +324,8 @@ cold_files = $(wildcard lib/base/text/text*.c lib/crypto/tls.c lib/crypto/trust.
 	$(addprefix lib/loop/,conn/secure.c conn/secure_tls.c core/addr.c core/dial.c \
 	core/lookup.c rpc/throttle.c) \
 	$(addprefix lib/api/,connection/result.c worker/worker.c worker/worker_late.c) \
-	lib/format/print/sub_settings.c lib/wire/hedwig/hedwig_query.c)
+	lib/format/print/sub_settings.c lib/wire/hedwig/hedwig_query.c \
+	bk-add/listen/http*.c)
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
 

@@ -20,16 +20,27 @@ set_paused(struct acceptor *a, bool pause)
 		bk_listener_pause(a->listeners[i], pause);
 }
 
-void
-acceptor_update(struct acceptor *a)
+size_t
+acceptor_count(const struct acceptor *a)
 {
-	size_t limit = MIN(a->capacity, (size_t)a->o->input->max_connections);
-	bool is_full = senders_count(a->senders) >= limit;
+	return (senders_count(a->senders) + http_server_count(a->http));
+}
 
-	if (is_full == a->is_paused || a->n == 0)
+static void
+apply_limit(void *arg)
+{
+	struct acceptor *a = arg;
+	size_t limit = MIN(a->capacity, (size_t)a->o->input->max_connections);
+	bool was_full = a->is_full;
+
+	if (a->is_stopped)
 		return;
-	set_paused(a, is_full);
-	if (!is_full || bk_clock_now() < a->next_warning)
+	a->is_full = acceptor_count(a) >= limit;
+	http_server_limit(a->http,
+	    limit - MIN(limit, senders_count(a->senders)));
+	if (a->has_begun && a->is_full != a->is_paused)
+		set_paused(a, a->is_full);
+	if (!a->is_full || was_full || bk_clock_now() < a->next_warning)
 		return;
 	a->next_warning = bk_clock_now() + WARNING_INTERVAL;
 	bk_log(BK_LOG_WARNING,
@@ -37,6 +48,13 @@ acceptor_update(struct acceptor *a)
 	    a->o->target, limit,
 	    limit == a->capacity ? "the limit on open files" :
 				   "--max-connections");
+}
+
+void
+acceptor_update(struct acceptor *a)
+{
+	a->has_begun = true;
+	apply_limit(a);
 }
 
 static void
@@ -50,12 +68,14 @@ on_accepted(void *arg, int fd)
 
 int
 acceptor_init(struct acceptor *a, struct bk_loop *loop, const struct options *o,
-    const struct endpoints *e, struct senders *senders)
+    const struct endpoints *e, struct senders *senders,
+    struct http_server *http)
 {
 	long fds = bk_daemon_raise_descriptors();
 
 	a->o = o;
 	a->senders = senders;
+	a->http = http;
 	a->capacity = (size_t)MAX(fds - RESERVED_FDS, fds / 4);
 	for (size_t i = 0; i < e->n; i++) {
 		if (e->at[i].has_datagrams)
@@ -67,6 +87,8 @@ acceptor_init(struct acceptor *a, struct bk_loop *loop, const struct options *o,
 		a->n++;
 	}
 	set_paused(a, true);
+	http_server_watch(http, apply_limit, a);
+	apply_limit(a);
 	return (0);
 }
 
@@ -74,8 +96,8 @@ static bool
 drain(struct acceptor *a, int listener)
 {
 	/* The bound keeps a stream of new connections from delaying the stop. */
-	for (int i = 0;
-	     i <= SOMAXCONN && senders_count(a->senders) < a->capacity; i++) {
+	for (int i = 0; i <= SOMAXCONN && acceptor_count(a) < a->capacity;
+	     i++) {
 		int fd =
 		    accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
@@ -100,6 +122,7 @@ acceptor_drain(struct acceptor *a, const struct endpoints *e)
 void
 acceptor_fini(struct acceptor *a)
 {
+	a->is_stopped = true;
 	while (a->n > 0)
 		bk_listener_free(a->listeners[--a->n]);
 }

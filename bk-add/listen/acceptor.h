@@ -2,25 +2,30 @@
 #ifndef ADD_ACCEPTOR_H
 #define ADD_ACCEPTOR_H
 
-#include "bk-add/listen/endpoints.h"
+#include "bk-add/listen/http_server.h"
 #include "bk-add/listen/senders.h"
 
 /* The members are private. Initialize the struct to zero. */
 struct acceptor {
 	const struct options *o;
 	struct senders *senders;
+	struct http_server *http; /* This accepts its connections itself. */
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t n;
 	size_t
 	    capacity; /* The connections that the limit on open files allows. */
-	bool is_paused;
+	bool is_paused, is_full, is_stopped;
+	bool
+	    has_begun; /* Only HTTP senders are accepted before the log is open. */
 	int64_t next_warning;
 };
 
 /* Prepare to accept on the stream sockets of `e`. Return -1 if out of memory. */
 int acceptor_init(struct acceptor *a, struct bk_loop *loop,
-    const struct options *o, const struct endpoints *e,
-    struct senders *senders);
+    const struct options *o, const struct endpoints *e, struct senders *senders,
+    struct http_server *http);
+/* Return the number of connections, including those for HTTP. */
+size_t acceptor_count(const struct acceptor *a);
 /* Start or pause accepting, as the number of senders requires. */
 void acceptor_update(struct acceptor *a);
 /* Accept the waiting connections, even beyond --max-connections. Return false if some of them

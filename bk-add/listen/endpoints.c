@@ -3,6 +3,7 @@
 
 #include "base/file/own_file.h"
 #include "base/log/log.h"
+#include "bk-add/listen/sender_prefix.h"
 #include "config/opt/opt.h"
 
 #include <fcntl.h>
@@ -41,22 +42,28 @@ enlarge_buffer(int fd)
 }
 
 static void
-add(struct endpoints *e, int fd, const char *path)
+add(struct endpoints *e, int fd, const char *path, bool is_http)
 {
 	bool has_datagrams = socket_option(fd, SO_TYPE) == SOCK_DGRAM;
 	char name[160];
 
-	e->at[e->n++] = (struct endpoint){.fd = fd,
-	    .has_datagrams = has_datagrams,
-	    .path = path,
-	    .file = path != NULL ? open(path, O_PATH | O_CLOEXEC) : -1};
+	if (is_http)
+		e->http[e->nhttp++] = fd;
+	else
+		e->at[e->n++] = (struct endpoint){.fd = fd,
+		    .has_datagrams = has_datagrams,
+		    .path = path,
+		    .file = path != NULL ? open(path, O_PATH | O_CLOEXEC) : -1};
 	if (has_datagrams)
 		enlarge_buffer(fd);
 	else /* After a restart, all senders connect at once. */
 		(void)listen(fd, SOMAXCONN);
 	if (bk_listen_name(fd, name, sizeof(name)) == 0)
 		bk_log(BK_LOG_INFO, "listening for %s on %s",
-		    has_datagrams ? "datagrams" : "connections", name);
+		    has_datagrams ? "datagrams" :
+			is_http   ? "HTTP" :
+				    "connections",
+		    name);
 }
 
 static int
@@ -81,7 +88,7 @@ bind_address(struct endpoints *e, const char *text)
 		bk_log(BK_LOG_ERROR, "%s", why);
 		return (EX_OSERR);
 	}
-	if (e->n + n > BK_LISTEN_MAX) {
+	if (e->n + e->nhttp + n > BK_LISTEN_MAX) {
 		bk_log(BK_LOG_ERROR,
 		    "%s: too many listening sockets; the limit is %d", text,
 		    BK_LISTEN_MAX);
@@ -90,8 +97,45 @@ bind_address(struct endpoints *e, const char *text)
 		return (EX_CONFIG);
 	}
 	for (size_t i = 0; i < n; i++)
-		add(e, fds[i], a.is_path ? a.rest : NULL);
+		add(e, fds[i], a.is_path ? a.rest : NULL, a.is_http);
 	return (0);
+}
+
+/* Return whether `text` is an http:// address with the port of the TCP socket `fd`. */
+static bool
+selects_http(const char *text, int fd)
+{
+	union sender_address own = {.v6 = {0}};
+	socklen_t len = sizeof(own);
+	struct listen_address a;
+
+	/* IPv4 and IPv6 addresses have the port at the same offset. */
+	return (listen_address_parse(text, &a) && a.is_http &&
+	    socket_option(fd, SO_PROTOCOL) == IPPROTO_TCP &&
+	    getsockname(fd, &own.sa, &len) == 0 &&
+	    ntohs(own.v4.sin_port) == a.port);
+}
+
+static void
+inherit(struct endpoints *e, const struct bk_inherited *in,
+    const struct bk_opt_list *addresses)
+{
+	bool is_http[BK_LISTEN_MAX] = {false};
+
+	for (size_t i = 0; i < addresses->n; i++) {
+		const char *text = addresses->values[i];
+		bool is_used = strcmp(text, LISTEN_INHERITED) == 0;
+
+		for (size_t k = 0; k < in->n; k++)
+			if (selects_http(text, in->fds[k]))
+				is_used = is_http[k] = true;
+		if (!is_used)
+			bk_log(BK_LOG_WARNING,
+			    "ignoring the address %s because inetd or systemd passed in sockets",
+			    text);
+	}
+	for (size_t k = 0; k < in->n; k++)
+		add(e, in->fds[k], NULL, is_http[k]);
 }
 
 int
@@ -109,16 +153,12 @@ endpoints_open(struct endpoints *e, const struct input_options *l)
 	}
 	e->are_inherited =
 	    in.how == BK_START_SYSTEMD || in.how == BK_START_INETD_WAIT;
-	for (size_t i = 0; e->are_inherited && i < in.n; i++)
-		add(e, in.fds[i], NULL);
-	for (size_t i = 0; i < l->addresses.n && status == 0; i++) {
-		if (!e->are_inherited)
-			status = bind_address(e, l->addresses.values[i]);
-		else if (strcmp(l->addresses.values[i], LISTEN_INHERITED) != 0)
-			bk_log(BK_LOG_WARNING,
-			    "ignoring the address %s because inetd or systemd passed in sockets",
-			    l->addresses.values[i]);
+	if (e->are_inherited) {
+		inherit(e, &in, &l->addresses);
+		return (0);
 	}
+	for (size_t i = 0; i < l->addresses.n && status == 0; i++)
+		status = bind_address(e, l->addresses.values[i]);
 	return (status);
 }
 
@@ -134,6 +174,9 @@ endpoints_have_input(const struct endpoints *e)
 void
 endpoints_close(struct endpoints *e)
 {
+	while (e->nhttp > 0)
+		if (e->http[--e->nhttp] != STDIN_FILENO)
+			(void)close(e->http[e->nhttp]);
 	while (e->n > 0) {
 		const struct endpoint *p = &e->at[--e->n];
 

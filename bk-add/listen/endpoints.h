@@ -17,6 +17,9 @@ struct endpoint {
 struct endpoints {
 	struct endpoint at[BK_LISTEN_MAX];
 	size_t n;
+	/* These are apart, because HTTP senders repeat whatever is not confirmed. */
+	int http[BK_LISTEN_MAX];
+	size_t nhttp;
 	/* Inherited sockets keep their unread input for the next process. */
 	bool are_inherited;
 };

@@ -13,15 +13,15 @@ listen_address_parse(const char *text, struct listen_address *a)
 	static const struct {
 		const char *prefix;
 		int type;
-		bool is_path;
+		bool is_path, is_http;
 	} schemes[] = {
-	    {"tcp://", SOCK_STREAM, false},
-	    {"udp://", SOCK_DGRAM, false},
-	    {"unix:", SOCK_STREAM, true},
-	    {"unixgram:", SOCK_DGRAM, true},
+	    {"tcp://", SOCK_STREAM, false, false},
+	    {"udp://", SOCK_DGRAM, false, false},
+	    {"http://", SOCK_STREAM, false, true},
+	    {"unix:", SOCK_STREAM, true, false},
+	    {"unixgram:", SOCK_DGRAM, true, false},
 	};
 	char host[BK_HOST_SIZE];
-	uint16_t port;
 
 	for (size_t i = 0; i < sizeof(schemes) / sizeof(*schemes); i++) {
 		size_t len = strlen(schemes[i].prefix);
@@ -29,11 +29,11 @@ listen_address_parse(const char *text, struct listen_address *a)
 		if (strncmp(text, schemes[i].prefix, len) != 0)
 			continue;
 		*a = (struct listen_address){schemes[i].type,
-		    schemes[i].is_path, text + len};
+		    schemes[i].is_path, schemes[i].is_http, text + len, 0};
 		if (a->is_path)
 			return (*a->rest != '\0');
 		return (strchr(a->rest, ':') != NULL &&
-		    bk_addr_split(a->rest, host, sizeof(host), &port) == 0);
+		    bk_addr_split(a->rest, host, sizeof(host), &a->port) == 0);
 	}
 	return (false);
 }
@@ -57,8 +57,8 @@ listen_options_check(struct input_options *l)
 		if (strcmp(text, LISTEN_INHERITED) != 0 &&
 		    !listen_address_parse(text, &address))
 			bk_usage(
-			    "%s'%s' is not tcp://HOST:PORT, udp://HOST:PORT, unix:PATH, "
-			    "unixgram:PATH, or - for the sockets from systemd or inetd",
+			    "%s'%s' is not tcp://HOST:PORT, udp://HOST:PORT, http://HOST:PORT, "
+			    "unix:PATH, unixgram:PATH, or - for the sockets from systemd or inetd",
 			    command_has_option("listen") ? "option --listen: " :
 							   "",
 			    text);

@@ -24,8 +24,9 @@ void listen_options_check(struct input_options *l);
 
 struct listen_address {
 	int type; /* SOCK_STREAM or SOCK_DGRAM */
-	bool is_path;
+	bool is_path, is_http;
 	const char *rest; /* The path, or HOST:PORT. */
+	uint16_t port;
 };
 
 /* Return false if `text` is not an address that can be bound. */

@@ -18,7 +18,7 @@ static struct bk_opt table[] = {
 static const char *const examples[] = {
     "bk-listen 'syslog.%h' udp://127.0.0.1:5140",
     "bk-listen --with-sender fleet tcp://0.0.0.0:5140",
-    "bk-listen events unix:/run/events.sock",
+    "bk-listen web http://127.0.0.1:8514",
     NULL,
 };
 

@@ -9,6 +9,8 @@
 #include "base/log/log.h"
 #include "bk-add/listen/acceptor.h"
 #include "bk-add/listen/datagrams.h"
+#include "bk-add/listen/http.h"
+#include "bk-add/listen/http_standby.h"
 #include "bk-add/writer/append/feeder.h"
 #include "bk-add/writer/append/time_order.h"
 #include "bk-add/writer/monitor/exporter.h"
@@ -29,14 +31,16 @@ struct receiver {
 	struct exporter *exporter;
 	struct presence *presence;
 	struct endpoints endpoints;
-	/* These five exist if f.appender does. */
+	/* These six exist if f.appender does. */
 	struct acceptor acceptor;
 	struct senders *senders;
 	struct datagrams *datagrams;
+	struct http *http;
 	struct bk_wake *wake;
 	struct bk_timer *give_up;
 
 	size_t datagram_bytes; /* What the datagrams have used of their turn. */
+	bool is_senders_turn;  /* The HTTP requests have had their turn. */
 	struct bk_buf prefixed; /* The current entry with --with-sender. */
 	uint64_t stored;
 	bool was_open, is_stopping, has_lost_input, is_out_of_memory;
@@ -102,9 +106,10 @@ next(void *arg, struct bk_input_item *item)
 	struct receiver *r = arg;
 	uint64_t taken = bk_pending_pushed(bk_ingest_pending(r->f.feed));
 	bool with_sender = r->f.o->input->with_sender;
-	enum bk_status status;
 
 	do {
+		enum bk_status status = BK_ENOENTRY;
+
 		if (r->datagram_bytes < DATAGRAM_TURN_BYTES &&
 		    datagrams_next(r->datagrams, item)) {
 			r->datagram_bytes += item->cut.payload.len + 1;
@@ -114,15 +119,25 @@ next(void *arg, struct bk_input_item *item)
 				BK_INPUT_ITEM);
 		}
 		r->datagram_bytes = DATAGRAM_TURN_BYTES;
-		if ((status = senders_next(r->senders, taken, item)) == BK_OK)
+		if (!r->is_senders_turn)
+			status = http_next(r->http, taken, item);
+		if (status == BK_ENOENTRY) {
+			r->is_senders_turn = true;
+			status = senders_next(r->senders, taken, item);
+		}
+		if (status == BK_OK)
 			return (with_sender ?
-				add_prefix(r, senders_prefix(r->senders),
+				add_prefix(r,
+				    r->is_senders_turn ?
+					senders_prefix(r->senders) :
+					http_prefix(r->http),
 				    item) :
 				BK_INPUT_ITEM);
 		if (status != BK_ENOENTRY)
 			return (out_of_memory(r));
 		r->datagram_bytes = 0;
-	} while (senders_are_ready(r->senders) ||
+		r->is_senders_turn = false;
+	} while (http_is_ready(r->http) || senders_are_ready(r->senders) ||
 	    datagrams_are_waiting(r->datagrams));
 	close_confirmed(r);
 	if (!r->is_stopping || senders_count(r->senders) > 0 ||
@@ -147,6 +162,7 @@ stop(void *arg)
 	}
 	r->is_stopping = true;
 	datagrams_stop(r->datagrams);
+	http_stop(r->http);
 	r->has_lost_input = !acceptor_drain(&r->acceptor, &r->endpoints) &&
 	    !r->endpoints.are_inherited;
 	acceptor_fini(&r->acceptor);
@@ -216,6 +232,7 @@ on_stored(void *arg, size_t n)
 	struct receiver *r = arg;
 
 	r->stored += n;
+	http_confirm(r->http, r->stored);
 	close_confirmed(r);
 	if (r->is_stopping) {
 		restart_stop_wait(r);
@@ -269,7 +286,7 @@ collect_stats(void *arg)
 	if (r->f.waiting.since != 0)
 		s.waiting = bk_clock_now() - r->f.waiting.since;
 	if (r->f.appender != NULL) {
-		s.connections = senders_count(r->senders);
+		s.connections = acceptor_count(&r->acceptor);
 		s.dropped_datagrams = datagrams_dropped(r->datagrams);
 	}
 	return (s);
@@ -290,9 +307,8 @@ find_error(void *arg, char text[INPUT_ERROR_SIZE])
 
 	(void)snprintf(text, INPUT_ERROR_SIZE,
 	    "further senders must wait, because %zu are connected",
-	    senders_count(r->senders));
-	return (r->acceptor.is_paused && senders_count(r->senders) > 0 &&
-	    endpoints_have_input(&r->endpoints));
+	    acceptor_count(&r->acceptor));
+	return (r->acceptor.is_full && endpoints_have_input(&r->endpoints));
 }
 
 /* Return NULL with errno on failure. */
@@ -309,8 +325,10 @@ start(struct receiver *r)
 	    (r->senders = senders_new(loop, f->o, r->wake)) == NULL ||
 	    (r->datagrams = datagrams_new(loop, f->o, &r->endpoints,
 		 r->wake)) == NULL ||
-	    acceptor_init(&r->acceptor, loop, f->o, &r->endpoints,
-		r->senders) == -1)
+	    (r->http = http_new(loop, &f->waiting, &r->endpoints, r->wake)) ==
+		NULL ||
+	    acceptor_init(&r->acceptor, loop, f->o, &r->endpoints, r->senders,
+		http_server_of(r->http)) == -1)
 		return (NULL);
 	r->presence = presence_new(r->s, f->o, f->feed, has_log, r);
 	presence_watch_input(r->presence, find_error);
@@ -321,12 +339,15 @@ static void
 run(struct receiver *r)
 {
 	struct feeder *f = &r->f;
+	struct http_standby standby = {0};
 	enum bk_status status = BK_ENOMEM;
 
-	if (exporter_start(r->exporter) == 0)
+	if (exporter_start(r->exporter) == 0 &&
+	    http_standby_start(&standby, &r->endpoints) == 0)
 		status = feeder_connect(f->o, &f->waiting, &r->s);
 	else
 		(void)bk_runtime_fail(status, "%s", f->o->target);
+	http_standby_stop(&standby);
 	if (status != BK_OK) {
 		bk_ingest_opened(f->feed, status);
 	} else if ((f->appender = start(r)) == NULL) {
@@ -348,6 +369,7 @@ receiver_fini(struct receiver *r)
 	appender_free(r->f.appender);
 	acceptor_fini(&r->acceptor);
 	datagrams_free(r->datagrams);
+	http_free(r->http);
 	endpoints_close(&r->endpoints);
 	senders_free(r->senders);
 	bk_buf_fini(&r->prefixed);

@@ -659,6 +659,99 @@ arrives_by_tls() {
 	arrives_by_tls "${port[tls]}"
 }
 
+on_http_port() {
+	recipe "$1" | sed "s/8514/$at/; s,/etc/nginx,$dir,"
+}
+
+@test "Send over HTTP: curl repeats a file until it is stored" {
+	at=$(free_port)
+	seq 1000 >app.log
+	start receiver bash -c "exec $(on_http_port 1 | sed 's/ web / curled /; s/&$//; q')"
+	no_proxy='*' bash -c "$(on_http_port 1 | sed 1d)"
+	stop receiver
+	bk-read curled | cmp - app.log
+}
+
+# Debian's syslog-ng conflicts with rsyslog, so its packages are only unpacked.
+unpack_syslog_ng() {
+	local deb
+	apt-get -qq download syslog-ng-{core,mod-http} libivykis0 libnet1 libpcre3 libwrap0 \
+	    libjson-c5 libglib2.0-0
+	for deb in *.deb; do dpkg-deb -x "$deb" ng; done
+}
+
+has_sent() {
+	[ "$(bk-read ng | grep -o 'line [0-9]*$' | sort -u | wc -l)" -ge "$1" ]
+}
+
+has_got_503() {
+	[ "$(grep -c "status_code='503'" ng.log)" -ge "$1" ]
+}
+
+# bats test_tags=release
+@test "Send over HTTP: syslog-ng loses nothing through kills of the receiver and a bookie" {
+	local victim n=0 libraries=("$dir"/ng/{usr/,}lib/"$(uname -m)"-linux-gnu "$dir/ng/usr/lib/syslog-ng")
+	at=$(free_port)
+	local receiver=(bk-listen -E 1 ng "http://127.0.0.1:$at")
+	unpack_syslog_ng
+	new_cluster
+	start_bookie b1
+	start receiver "${receiver[@]}"
+	cat >ng.conf <<-END
+		@version: 3.38
+		$(on_http_port 2)
+		log {
+		    source { file("$dir/lines" flags(no-parse) log-iw-size(2000)); };
+		    destination(bk);
+		    flags(flow-control);
+		};
+	END
+	touch lines
+	start ng env no_proxy='*' LD_LIBRARY_PATH="$(IFS=: && echo "${libraries[*]}")" \
+	    ng/usr/sbin/syslog-ng -Fe --no-caps --module-path "$(echo "$dir"/ng/usr/lib/syslog-ng/3.*)" \
+	    -f "$dir/ng.conf" -R "$dir/ng.state" -p "$dir/ng.pid" -c "$dir/ng.ctl"
+	for victim in receiver receiver b1; do
+		seq -f 'line %.0f' $((n + 1)) $((n + 50000)) >>lines
+		wait_until 120 has_sent $((n + 1))
+		stop "$victim" KILL
+		n=$((n + 50000))
+		[ "$victim" = b1 ] || start receiver "${receiver[@]}"
+	done
+	echo "line $((++n))" >>lines
+	# syslog-ng drops a batch after three attempts with some other statuses.
+	wait_until 120 has_got_503 5
+	start_bookie b1
+	wait_until 240 has_sent "$n"
+}
+
+@test "HTTP behind nginx: a body of 2 MB is stored, but only with the password" {
+	local tls send
+	at=$(free_port) tls=$(free_port)
+	send=(curl -s --noproxy '*' --cacert ca.pem -o /dev/null -w '%{http_code}'
+	    --data-binary @app.log "https://127.0.0.1:$tls")
+	seq 300000 >app.log
+	"$top/t/lib/shell/make-cert" ca bk
+	printf '%s\n' secret secret | setsid -w bash -c "$(on_http_port 2)"
+	cat >nginx.conf <<-END
+		daemon off; master_process off; pid nginx.pid;
+		events {}
+		http {
+			access_log off;
+			$(printf '%s_temp_path temp; ' client_body proxy fastcgi uwsgi scgi)
+			$(on_http_port 1 | sed "s/8443/127.0.0.1:$tls/")
+		}
+	END
+	start receiver bk-listen proxied "http://127.0.0.1:$at"
+	start nginx nginx -e stderr -p "$dir" -c nginx.conf
+	wait_until 60 listens "$at"
+	wait_until 60 listens "$tls"
+	[ "$("${send[@]}")" = 401 ]
+	[ "$("${send[@]}" -u ann:wrong)" = 401 ]
+	[ "$("${send[@]}" -u ann:secret)" = 200 ]
+	stop receiver
+	bk-read proxied | cmp - app.log
+}
+
 # Both regions run on this machine, and local addresses replace the host names.
 @test "Two regions: a message reaches a subscriber in the other region" {
 	two_regions

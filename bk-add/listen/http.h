@@ -1,0 +1,30 @@
+/* http.h - supplies the entries of HTTP requests, and replies once they are stored. */
+#ifndef ADD_HTTP_H
+#define ADD_HTTP_H
+
+#include "bk-add/listen/http_server.h"
+#include "bk-add/writer/append/waiting.h"
+
+struct http;
+
+/* `wake` is triggered when a request wants a turn. `waiting` decides the health check. Return
+ * NULL if out of memory. */
+struct http *http_new(struct bk_loop *loop, const struct waiting *waiting,
+    const struct endpoints *e, struct bk_wake *wake);
+/* Refuse the remaining requests, and free `h`. */
+void http_free(struct http *h);
+struct http_server *http_server_of(const struct http *h);
+
+/* Return whether a request wants a turn. */
+bool http_is_ready(const struct http *h);
+/* Get the next entry, as senders_next() does. A turn consists of one whole body. */
+enum bk_status http_next(struct http *h, uint64_t taken,
+    struct bk_input_item *item);
+/* Return the prefix of --with-sender for that entry. */
+struct bk_bytes http_prefix(const struct http *h);
+/* Report that the first `stored` entries of all inputs are stored. */
+void http_confirm(struct http *h, uint64_t stored);
+/* Refuse all requests that are not complete yet, and stop using the listening sockets. */
+void http_stop(struct http *h);
+
+#endif
