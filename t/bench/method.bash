@@ -71,6 +71,9 @@ print_method() {
 	the last matches, 0.7 against rg and 0.2 for storing. "search_large" has ten times the
 	data behind the delay proxy, and does not count ZooKeeper's processor time.
 
+	"http" posts that log to bk-listen and to VictoriaLogs, and counts curl and the servers.
+	Only we sync each body before the response, and only VictoriaLogs builds an index.
+
 	"fleet" spreads 50 MB of that log over 30 files, and ships them in 144 runs of the README's
 	cron line, first without and then with --reuse-ledger. Processor times include the client,
 	the bookie and ZooKeeper. rg searches one zstd file for each log. The goals are 0.1 for an
