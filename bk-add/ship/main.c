@@ -114,6 +114,7 @@ parse(struct options *o, int argc, char **argv)
 	/* A fileset opens a log again if its file returns, but the descriptor is written once. */
 	if (operands.has_many || given.ready_fd == -1)
 		input.match = operands.selections;
+	o->warns_of_file_name = operands.selections == NULL;
 	files[0] = input.match == NULL ? operands.first : NULL;
 	command_configure(o, words[0], operands.first, files);
 	o->feed.input.framing.implies_times = implied.implies_times;

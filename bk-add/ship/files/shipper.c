@@ -72,16 +72,20 @@ static enum bk_status
 search_older(struct shipper *sh)
 {
 	struct source *s = follow_source(sh->follow);
+	bool reports = sh->all->reports_left_out;
+	enum bk_status status = BK_OK;
 
-	if (sh->history != NULL)
-		return (history_search(sh->history, sh->all->s, sh->o.target,
-		    sh->from->log, sh->input.is_history_implied));
-	if (sh->all->reports_left_out && s->positioned && !s->resumed &&
-	    !sh->has_counted_older) {
+	if (sh->history != NULL) {
+		status = history_search(sh->history, sh->all->s, sh->o.target,
+		    sh->from->log, sh->input.is_history_implied);
+		reports = sh->input.is_history_implied &&
+		    history_is_finished(sh->history);
+	}
+	if (reports && s->positioned && !s->resumed && !sh->has_counted_older) {
 		sh->has_counted_older = true;
 		(void)versions_each_older(s, count_older, sh->all);
 	}
-	return (BK_OK);
+	return (status);
 }
 
 /* The functions below implement struct tracker. */

@@ -47,6 +47,8 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 	ship 'x.%f' logs/*
 	ship 'y.%f' 'logs/*'
 	ship x.app.log "$file"*
+	run -0 bk-ship foreign "$file"
+	[[ $output = *'leaving out 1 older file; the log already has entries'* ]]
 	ship foreign "$file"
 	ship empty "$file"
 	[ "$(bk-read x.app.log y.app.log | xargs)" = '2 3 2 3' ]

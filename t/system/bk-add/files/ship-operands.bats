@@ -153,7 +153,7 @@ refuses() {
 	ship log "$file"*
 	tick
 	echo 2 >"$file"
-	ship log "$file"*
+	run -0 bk-ship log "$file"*
 	echo 3 >>"$file"
 	rotate nocreate
 	ship log "$file"*
@@ -197,6 +197,9 @@ refuses() {
 	[ "$output" = "bk-ship: none/*: no file matches this pattern
 bk-ship: logs/none: No such file or directory" ]
 	[ "$(contents)" = 'app.log: 1' ]
+	touch a.log b.log
+	run -0 bk-ship a.log b.log
+	[[ $output = *'a.log: the first operand is the log'* ]]
 }
 
 @test "-n and --rotated apply to all operands" {
