@@ -40,6 +40,7 @@ VARYING = [
     (r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "UUID"),
     (r'\b[0-9a-f]{16}\b|(?<="hub":")[0-9a-f]+\b', "NUMBER"),
     (r'(?<!_size":)(?<!_ms":)-?\b\d{8,}', "NUMBER"),
+    (r"^bk-add \d+\.\d+\.\d+", "bk-add VERSION"),
     (r'"host":"[^"]*"', '"host":"HOST"'),
     (r'"version":"\d+\.\d+\.\d+"', '"version":"VERSION"'),
     (r'"response_ms":\d+,"disk_ms":(\d+|null)', '"response_ms":NUMBER,"disk_ms":NUMBER'),
