@@ -6,6 +6,9 @@
 
 #include <sys/param.h>
 
+/* This many times in a row that stay behind the one before a step back suggest a pause. */
+#define PAUSE_TIMES_MIN 4
+
 static void
 collect_votes(struct bk_splitter *c)
 {
@@ -69,8 +72,9 @@ bk_splitter_review_step(struct bk_splitter *c, size_t at, int64_t ms)
 	struct bk_time_context *context = &c->log->dater->finder.context;
 	struct bk_repeated_time step = context->repeated.last;
 	int64_t top_ms = step.first_ms;
-	int times = 0, times_after = 0;
-	bool is_late = ms == step.first_ms;
+	int64_t before_ms = step.first_ms + step.step_ms;
+	int times = 0, times_after = 0, times_behind = 1;
+	bool is_late = ms == step.first_ms, returns = false, is_pause;
 	struct bk_time_finder f;
 	struct bk_bytes line;
 
@@ -94,11 +98,18 @@ bk_splitter_review_step(struct bk_splitter *c, size_t at, int64_t ms)
 			continue;
 		if (t->first_ms < top_ms - step.step_ms)
 			return (bk_repeated_hour_decide(context, true));
+		if (top_ms < before_ms) {
+			times_behind += t->first_ms < before_ms;
+			returns |= t->first_ms - top_ms > step.step_ms / 2;
+		}
 		top_ms = MAX(top_ms, t->first_ms);
 	}
 	if (times == 0)
 		return (ms);
-	return (bk_repeated_hour_decide(context, is_late && times_after == 0));
+	is_pause = times_after > 0 ||
+	    (times_behind >= PAUSE_TIMES_MIN && !returns &&
+		!c->log->is_unsorted);
+	return (bk_repeated_hour_decide(context, is_late && !is_pause));
 }
 
 int64_t

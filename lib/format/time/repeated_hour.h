@@ -4,7 +4,8 @@
  * A time is in the first pass unless that would be a step back. A step of over half the repeated
  * period starts the second pass. A smaller one is either a late line or a long pause. It is a
  * late line if a larger step follows within the period, and a pause if none does. While the
- * rest of the period is unknown, the pace of the earlier lines decides.
+ * rest of the period is unknown, it is a pause if a sorted input continues steadily from there.
+ * Otherwise the pace of the earlier lines decides.
  */
 #ifndef BK_REPEATED_HOUR_H
 #define BK_REPEATED_HOUR_H

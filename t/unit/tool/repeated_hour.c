@@ -139,6 +139,40 @@ check_pause(int seed)
 }
 
 static void
+check_unfinished_pause(int seed)
+{
+	int pause = between(zone->shift * 5 / 6, zone->shift - 2 * MINUTE);
+	int start = -between(1, pause), pace = between(2, 15);
+	int end = start + pause + between(5, 100) * pace;
+
+	for (int t = start - 200 * pace; t <= start; t += pace)
+		add(t);
+	for (int t = start + pause; t < end; t += pace)
+		add(t);
+	recover(LINES_MAX, seed % 2, false);
+	is_int(count_wrong(), 0, "%s, seed %d", zone->name, seed);
+}
+
+/* Either the input jumps back to where it was, or it has had late lines before. */
+static void
+check_late_batch(int seed)
+{
+	int at = -between(1, zone->shift / 2), delay = between(2, 4) * MINUTE;
+	bool is_habit = seed % 4 < 2;
+
+	for (int t = at - 3 * HOUR; t <= at; t += 10) {
+		add(t);
+		if (t == at || (is_habit && t == at - 5 * HOUR / 2))
+			for (int n = 0; n < 20; n++)
+				add(t - delay +
+				    n * (is_habit ? delay / 20 : 1));
+	}
+	add(at + 1);
+	recover(LINES_MAX, seed % 2, false);
+	is_int(count_wrong(), 0, "%s, seed %d", zone->name, seed);
+}
+
+static void
 check_unsorted(int seed)
 {
 	int longest = between(MINUTE / 2, zone->shift / 12),
@@ -210,6 +244,9 @@ main(void)
 	    check_sorted);
 	run("a long pause across the change is not taken for a late line",
 	    check_pause);
+	run("a busy log shows a pause of nearly the period before that period ends",
+	    check_unfinished_pause);
+	run("a batch of late lines is not taken for a pause", check_late_batch);
 	run("slightly late lines are exact, however the input arrives and wherever it ends",
 	    check_unsorted);
 	run("a very late line does not affect the others", check_very_late);
