@@ -161,8 +161,9 @@ is_quoting(struct bk_bytes prefix, struct bk_time_context *c)
 	    (bk_time_is_digit(*p) &&
 		(p[1] == '.' || p[2] == '.' || p[3] == '.')))
 		return (false);
+	/* Directly before the time, "Error: " is the line's level. */
 	return (*p == '{' || memmem(p, prefix.len, "Exception: ", 11) != NULL ||
-	    memmem(p, prefix.len, "Error: ", 7) != NULL ||
+	    memmem(p, prefix.len - 1, "Error: ", 7) != NULL ||
 	    identify_built_in(from(prefix, *p == '['), BK_SYNTAX_KLOG, c) !=
 		BK_SYNTAX_NONE);
 }

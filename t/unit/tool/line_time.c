@@ -263,6 +263,16 @@ test_quoted_times(void)
 }
 
 static void
+test_error_level(void)
+{
+	struct bk_time_finder f =
+	    settled_finder("Info: [09/Mar/2021:13:05:07 +0000] x", NULL);
+
+	tap_case("a level directly before the time is not an exception");
+	expect(&f, "Error: [09/Mar/2021:14:05:07 +0000] x", MARCH_9 + HOUR);
+}
+
+static void
 test_leading_times(void)
 {
 	struct bk_time_finder f = settled_finder("2021-03-09 14:05:07 x", NULL);
@@ -419,6 +429,7 @@ main(void)
 	test_records();
 	test_second_format();
 	test_quoted_times();
+	test_error_level();
 	test_leading_times();
 	test_tz_database();
 	return (tap_done());
