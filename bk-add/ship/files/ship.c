@@ -244,6 +244,13 @@ sweep(struct ship *p)
 	bk_timer_set(p->all.changed, 0);
 }
 
+/* The setting keep-time must not change an existing log, so only the option counts. */
+static bool
+deletes_logs(const struct options *o)
+{
+	return (o->has_keep_time && o->keep_time > 0 && !o->dry_run);
+}
+
 static void
 list_logs(void *arg)
 {
@@ -258,7 +265,7 @@ list_logs(void *arg)
 	if (status == BK_OK) {
 		p->listing = false;
 		bk_timer_set(p->all.changed, 0);
-		if (p->all.o->keep_time > 0 && !p->all.o->dry_run)
+		if (deletes_logs(p->all.o))
 			sweep(p);
 	} else if (!bk_fiber_cancelled()) {
 		(void)bk_runtime_fail(status, "%s", p->all.o->target);

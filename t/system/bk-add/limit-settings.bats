@@ -109,19 +109,16 @@ has_expired() {
 	bk-read a.limited >unexpired && [ ! -s unexpired ]
 }
 
-@test "a shipper deletes the finished logs that have the setting's limit, and no others" {
-	echo 1 >logs/stays
-	: >logs/unlimited
-	resume 'logs/*'
-	configure 'keep-time 1s'
-	echo 1 >logs/limited
-	resume 'logs/*'
+@test "the setting does not make a shipper delete a log; only the option does" {
+	echo 1 | tee logs/{stays,limited}
+	resume 'logs/*' --keep-time 1s
+	rm logs/limited
 	wait_until 60 has_expired
-	rm logs/{limited,unlimited}
-	resume 'logs/*' --keep-time none
-	has_logs a.{limited,stays,unlimited}
+	configure 'keep-time 1s'
 	resume 'logs/*'
-	has_logs a.{stays,unlimited}
+	has_logs a.{limited,stays}
+	resume 'logs/*' --keep-time 1s
+	has_logs a.stays
 }
 
 @test "a limit without a unit causes a warning, and an invalid one an error" {
