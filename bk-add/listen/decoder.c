@@ -41,6 +41,18 @@ detect(const struct decoder *d)
 	return (in.data[size] == '<' ? FRAMING_OCTETS : FRAMING_LINES);
 }
 
+size_t
+decoder_frame_size(struct bk_bytes start)
+{
+	size_t size, count;
+
+	if (*start.data == '\n' || *start.data == '\r')
+		return (1);
+	if (parse_header(start, &size, &count) != HEADER_VALID)
+		return (0);
+	return (size + count);
+}
+
 /* Consume the next header, and any line ends before it. Return whether a frame has begun. */
 static bool
 begin_frame(struct decoder *d)

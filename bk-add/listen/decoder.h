@@ -46,6 +46,9 @@ size_t decoder_buffered(const struct decoder *d);
 /* Return whether the input so far ends inside a line or frame. */
 bool decoder_is_inside_entry(const struct decoder *d);
 
+/* Return the size, with its header, of the counted frame that begins with the nonempty
+ * `start`. Return 1 for a line end between frames, and 0 for anything else. */
+size_t decoder_frame_size(struct bk_bytes start);
 /* Return a frame or datagram without the one delimiter that may end it. */
 struct bk_bytes decoder_trim(const struct bk_framing_spec *spec,
     struct bk_bytes message);

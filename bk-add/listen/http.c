@@ -21,6 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #define STALL_TIMEOUT (20 * BK_SECOND)
 #define UNAVAILABLE "the log is not writable now; try again"
@@ -238,6 +239,27 @@ take_body(struct http *h, struct post *p)
 	return (false);
 }
 
+/* Return whether the whole body consists of counted frames. Any line may begin a body, so a
+ * line such as "200 <main> done" must not decide alone. */
+static bool
+has_only_frames(struct evbuffer *body)
+{
+	size_t left = evbuffer_get_length(body), size = 0;
+	struct evbuffer_ptr at;
+	uint8_t start[16];
+
+	(void)evbuffer_ptr_set(body, &at, 0, EVBUFFER_PTR_SET);
+	for (; left > 0; left -= size) {
+		struct bk_bytes header = {start, MIN(left, sizeof(start))};
+
+		(void)evbuffer_ptr_set(body, &at, size, EVBUFFER_PTR_ADD);
+		(void)evbuffer_copyout_from(body, &at, start, header.len);
+		if ((size = decoder_frame_size(header)) == 0 || size > left)
+			return (false);
+	}
+	return (true);
+}
+
 static bool
 begin_turn(struct http *h)
 {
@@ -259,6 +281,8 @@ begin_turn(struct http *h)
 	    .framing = o->input->framing,
 	    .has_delimiter = o->input->has_delimiter,
 	    .has_checked_tls = true};
+	if (h->decoder.framing == FRAMING_AUTO && !has_only_frames(h->body))
+		h->decoder.framing = FRAMING_LINES;
 	return (true);
 }
 

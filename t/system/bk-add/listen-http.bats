@@ -60,6 +60,15 @@ assert statuses(s) == [200] * 3'
 	has_stored 'kept|kept|expected|streamed|first|in|pieces|last|'
 }
 
+@test "a body is octet-counted only if its counts fit all of it" {
+	start_receiver
+	gets 200 --data-binary $'200 <main> done\nnext\n'
+	gets 200 --data-binary $'3 <a> b\n4 <c> d'
+	gets 200 --data-binary $'1 a\n'
+	gets 200 --data-binary $'7 <13>a\nb5 <13>c\r\n5 <13>d\n'
+	has_stored '200 <main> done|next|3 <a> b|4 <c> d|1 a|<13>a~b|<13>c|<13>d|'
+}
+
 @test "gzip may have several members, and a damaged body stores nothing" {
 	local cut
 	seq 100000 >lines
