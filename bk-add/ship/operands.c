@@ -186,7 +186,7 @@ find_original(char **files, size_t n)
 
 static void
 select_original(struct operands *o, const struct input_options *in,
-    char **words, size_t n)
+    const char *name, char **words, size_t n)
 {
 	size_t nkept = 0;
 
@@ -202,7 +202,8 @@ select_original(struct operands *o, const struct input_options *in,
 		bk_usage("--exclude leaves no file to ship");
 	if ((o->first = find_original(words, nkept)) == NULL)
 		bk_usage(
-		    "the operands are not one file and its rotated versions, so the log name needs %%f, which gives each file its own log");
+		    "the operands are not one file and its rotated versions, so the log name '%s' needs %%f, which gives each file its own log",
+		    name);
 }
 
 void
@@ -228,7 +229,7 @@ operands_read(struct operands *o, const struct input_options *in,
 	if (strstr(name, "%f") != NULL)
 		select_files(o, words, n);
 	else
-		select_original(o, in, words, n);
+		select_original(o, in, name, words, n);
 }
 
 void

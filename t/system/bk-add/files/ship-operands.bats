@@ -134,6 +134,7 @@ refuses() {
 	refuses 64 'needs %f' log "$file" logs/app-2.log
 	refuses 64 'needs %f' log "$file".*
 	refuses 64 'needs %f' log 'logs/app.log*'
+	refuses 64 "the log name 'logs/app-2.log' needs %f" logs/*.log
 	refuses 64 'leaves no file' --exclude '*.log' log "$file"
 	rm logs/app-2.log
 	ship --exclude '*.gz' --exclude b.log recent logs/*
