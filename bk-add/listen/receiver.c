@@ -17,7 +17,6 @@
 #include "bk-add/writer/monitor/presence.h"
 #include "tool/async_stdout.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <sysexits.h>
 
@@ -350,16 +349,10 @@ run(struct receiver *r)
 	http_standby_stop(&standby);
 	if (status != BK_OK) {
 		bk_ingest_opened(f->feed, status);
-	} else if ((f->appender = start(r)) == NULL) {
-		bk_log(BK_LOG_ERROR, "%s: cannot start writing: %s",
-		    f->o->target, strerror(errno));
-		bk_ingest_opened(f->feed, BK_ENOMEM);
-	} else {
-		r->s->failed = appender_store_failed;
-		r->s->arg = f->appender;
-		bk_ingest_run(f->feed);
-		r->s->failed = NULL;
+		return;
 	}
+	f->appender = start(r);
+	feeder_run(f, r->s);
 }
 
 static void
