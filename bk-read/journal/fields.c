@@ -2,7 +2,8 @@
  * fields.c - parses an entry in the JSON format of journalctl.
  *
  * A value is a string, an array of bytes, or null. A repeated field is an array of such
- * values.
+ * values. A search parses every entry, so this does not use jansson, which allocates memory
+ * for each field.
  */
 #include "bk-read/journal/fields.h"
 

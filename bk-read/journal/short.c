@@ -8,6 +8,7 @@
 #include "base/text/printable.h"
 #include "bk-read/journal/fields.h"
 #include "format/format.h"
+#include "meta/ledger/tree.h"
 
 #include <ctype.h>
 
@@ -25,13 +26,9 @@ put(struct short_format *s, struct bk_buf *to, const void *data, size_t len)
 static int64_t
 parse_time(struct bk_bytes value)
 {
-	int64_t us = 0;
+	int64_t us = bk_digits_parse(value);
 
-	for (size_t i = 0; i < value.len; i++)
-		if (!isdigit(value.data[i]) ||
-		    (us = 10 * us + value.data[i] - '0') >= TIME_LIMIT)
-			return (0);
-	return (us);
+	return (us > 0 && us < TIME_LIMIT ? us : 0);
 }
 
 /* Returns whether a valid sequence is U+FDD0 to U+FDEF, or ends in FFFE or FFFF. */
@@ -108,14 +105,16 @@ static size_t
 sequence_length(const uint8_t *p, size_t left)
 {
 	size_t n = 2;
+	bool is_colour;
 
 	if (left <= n || (p[1] != '[' && p[1] != ']'))
 		return (0);
+	is_colour = p[1] == '[';
 	while (n < left &&
-	    (p[1] == '[' ? isdigit(p[n]) || p[n] == ';' || p[n] == '\0' :
-			   p[n] >= ' ' && p[n] <= '~'))
+	    (is_colour ? isdigit(p[n]) || p[n] == ';' || p[n] == '\0' :
+			 p[n] >= ' ' && p[n] <= '~'))
 		n++;
-	return (n < left && p[n] == (p[1] == '[' ? 'm' : '\a') ? n + 1 : 0);
+	return (n < left && p[n] == (is_colour ? 'm' : '\a') ? n + 1 : 0);
 }
 
 /* Returns the message with spaces for tabs, and without the sequences above and the
