@@ -27,7 +27,7 @@ static struct bk_opt table[] = {
 	.added = 4},
     ROTATED_OPT(BK_OPT_HIDDEN),
     METRICS_OPT(BK_OPT_HIDDEN),
-    RECORD_OPTS(BK_OPT_BRIEF, BK_OPT_BRIEF),
+    RECORD_OPTS,
     CONTAINER_OPT(BK_OPT_HIDDEN),
     /* The setting with this name belongs to the daemons, and does not apply. */
     {0, "listen", BK_OPT_LIST, BK_OPT_HIDDEN, &given.addresses, .arg = "ADDR",
@@ -52,7 +52,7 @@ static struct bk_opt table[] = {
 	.arg = "FILE", .help = "on failure, save unacknowledged input to FILE"},
     DRY_RUN_OPT("count the input and list bookies; store nothing"),
     READY_FD_OPT,
-    STREAM_OPTS(BK_OPT_HIDDEN),
+    STREAM_OPTS,
     BK_OPT_END,
 };
 

@@ -43,10 +43,10 @@ extern struct given given;
 #define METRICS_OPT(show) \
 	{0, "metrics", BK_OPT_TEXT, show, &given.metrics, .arg = "ADDR", \
 	    .help = "serve /metrics on ADDR", .added = 4}
-#define RECORD_OPTS(show_times, show_records) \
-	{0, "line-time", BK_OPT_OPTTEXT, show_times, &given.feed.framing.line_time, \
+#define RECORD_OPTS \
+	{0, "line-time", BK_OPT_OPTTEXT, BK_OPT_BRIEF, &given.feed.framing.line_time, \
 	    .arg = "FORMAT", .help = "give each entry the time in its line", .added = 4}, \
-	{0, "multiline", BK_OPT_OPTTEXT, show_records, &given.feed.framing.multiline, \
+	{0, "multiline", BK_OPT_OPTTEXT, BK_OPT_BRIEF, &given.feed.framing.multiline, \
 	    .arg = "REGEX", .help = "store a stack trace with the line before it", .added = 4}
 #define CONTAINER_OPT(show) \
 	{0, "container", BK_OPT_FLAG, show, &given.feed.framing.container, \
@@ -66,10 +66,10 @@ extern struct given given;
 	    .help = "input entries end with DELIM: \\n \\t \\0 \\xNN"}, \
 	{0, "split", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.split, \
 	    .help = "split input that exceeds the maximum entry size"}
-#define STREAM_OPTS(show) \
+#define STREAM_OPTS \
 	{0, "skip-empty", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.skip_empty, \
 	    .help = "do not store empty entries"}, \
-	{0, "reuse-ledger", BK_OPT_FLAG, show, &given.reuse_ledger, \
+	{0, "reuse-ledger", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.reuse_ledger, \
 	    .help = "continue the ledger of the previous run", .added = 5}
 #define WAIT_OPT(show) \
 	{0, "wait", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME | (show), &given.wait, \

@@ -195,10 +195,9 @@ parse_target(struct options *o, const char *target)
 	o->ledger_id = t.ledger_id;
 }
 
-/* Check the descriptor of --ready-fd, and return the one to write to and close,
- * or -1. */
-static int
-parse_ready_fd(const struct options *o)
+/* The run closes o->ready_fd, so a standard descriptor is duplicated. */
+void
+command_set_ready_fd(struct options *o)
 {
 	int fd = (int)given.ready_fd, flags = fcntl(fd, F_GETFL);
 	const char *main_pid = getenv("SYSTEMD_EXEC_PID");
@@ -206,8 +205,8 @@ parse_ready_fd(const struct options *o)
 	/* As a helper of another service, do not report that service as ready. */
 	if (main_pid != NULL && strtol(main_pid, NULL, 10) != getpid())
 		(void)unsetenv("NOTIFY_SOCKET");
-	if (fd == -1)
-		return (-1);
+	if ((o->ready_fd = fd) == -1)
+		return;
 	if (o->has_many_logs)
 		bk_usage(
 		    "--ready-fd applies to one log, so it cannot be used with %s",
@@ -217,15 +216,9 @@ parse_ready_fd(const struct options *o)
 			 "writing",
 		    fd);
 	if (fd <= STDERR_FILENO)
-		return (fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
-	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
-	return (fd);
-}
-
-void
-command_set_ready_fd(struct options *o)
-{
-	o->ready_fd = parse_ready_fd(o);
+		o->ready_fd = fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	else
+		(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 }
 
 void

@@ -15,7 +15,7 @@ static struct bk_opt table[] = {
     {0, "plain", BK_OPT_FLAG, .value = &is_plain,
 	.help = "ignore the times and stack traces in the lines", .added = 6},
     DRY_RUN_OPT("count the bytes to store; store nothing"),
-    RECORD_OPTS(BK_OPT_BRIEF, BK_OPT_BRIEF),
+    RECORD_OPTS,
     CONTAINER_OPT(BK_OPT_BRIEF),
     ROTATED_OPT(BK_OPT_BRIEF),
     METRICS_OPT(BK_OPT_BRIEF),

@@ -164,14 +164,14 @@ is_excluded_target(const struct input_options *in, const char *real,
 
 bool
 exclude_names_indirectly(const struct input_options *in, const char *path,
-    size_t nfixed)
+    const char *variable)
 {
 	char top[PATH_MAX], *real, *root;
 	bool result;
 
 	if (in->nexcluded == 0)
 		return (false);
-	(void)snprintf(top, sizeof(top), "%.*s", (int)nfixed, path);
+	(void)snprintf(top, sizeof(top), "%.*s", (int)(variable - path), path);
 	real = fs_resolve(path);
 	root = fs_resolve(*top != '\0' ? top : ".");
 	result = is_excluded_or_backup(in, path) ||

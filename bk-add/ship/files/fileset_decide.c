@@ -486,9 +486,7 @@ decide_unclaimed(struct file *f)
 			(size_t)(f->base - f->path), f->base)) != NULL) {
 		file_enlist(f, &source->waiters);
 	} else if (exclude_names_indirectly(f->set->all->o->input, f->path,
-		       (size_t)(pattern_variable_part(f->set->pattern,
-				    f->path) -
-			   f->path))) {
+		       pattern_variable_part(f->set->pattern, f->path))) {
 		bk_log(BK_LOG_INFO,
 		    "%s: left out by --exclude, as a link to an excluded file or a version of one",
 		    f->path);
