@@ -187,25 +187,26 @@ static void
 on_request(void *arg, struct evhttp_request *req)
 {
 	struct http *h = arg;
-	bool is_check =
+	bool is_health_check =
 	    (req->type == EVHTTP_REQ_GET || req->type == EVHTTP_REQ_HEAD) &&
 	    evbuffer_get_length(req->input_buffer) == 0;
+	bool is_unavailable = h->is_stalled || h->is_stopping ||
+	    (is_health_check && h->waiting->since != 0);
 
 	if (has_header(req, "Origin"))
 		reply(h, req, FORBIDDEN,
 		    "it has an Origin header, so a web page may have sent it");
-	else if (!is_check && req->type != EVHTTP_REQ_POST)
+	else if (!is_health_check && req->type != EVHTTP_REQ_POST)
 		reply(h, req, HTTP_BADMETHOD, "entries must be sent with POST");
-	else if (!is_check && !has_known_length(req))
+	else if (!is_health_check && !has_known_length(req))
 		reply(h, req, LENGTH_REQUIRED,
 		    "the body must have a Content-Length or be chunked");
 	else if (!has_known_encoding(req))
 		reply(h, req, UNSUPPORTED_ENCODING,
 		    "the only supported Content-Encoding is gzip");
-	else if (h->is_stalled || h->is_stopping ||
-	    (is_check && h->waiting->since != 0))
+	else if (is_unavailable)
 		reply(h, req, HTTP_SERVUNAVAIL, UNAVAILABLE);
-	else if (is_check)
+	else if (is_health_check)
 		reply(h, req, HTTP_OK, "ready");
 	else
 		enqueue(h, req);

@@ -31,16 +31,17 @@ static int
 put_arguments(struct bk_buf *out, const struct options *o)
 {
 	const char *host = strstr(o->name_format, "%h") == NULL ? ".%h" : "";
-	const char *file =
-	    o->is_source_path && strstr(o->name_format, "%f") == NULL ? ".%f" :
-									"";
-	char end =
-	    strcmp(bk_log_program(), "bk-add") == 0 ? '\0' : BK_WAITER_WORD_END;
+	bool lacks_file =
+	    o->is_source_path && strstr(o->name_format, "%f") == NULL;
+	const char *file = lacks_file ? ".%f" : "";
+	/* waiter.h describes the two forms of a command. */
+	bool names_program = strcmp(bk_log_program(), "bk-add") != 0;
+	char end = names_program ? BK_WAITER_WORD_END : '\0';
 	int failed = 0;
 
 	if (*host == '\0' && *file == '\0')
 		return (0);
-	if (end != '\0') {
+	if (names_program) {
 		for (char **word = o->argv + 1; *word != NULL; word++)
 			if (strchr(*word, end) != NULL)
 				return (0);

@@ -256,7 +256,7 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 
 	while (
 	    r->len == 0 || r->partial_streams != 0 || l->dater->has_records) {
-		bool ends, has_indent, is_flushed = r->is_flushed;
+		bool ends, is_full, has_indent, is_flushed = r->is_flushed;
 		struct bk_container_line e;
 
 		if (!bk_splitter_line_at(c, r->len, &line) ||
@@ -270,9 +270,9 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 		if (ends && r->last_stream != 0 && e.stream != r->last_stream &&
 		    !find_rest_of_trace(c))
 			return (false);
-		ends =
-		    ((ends && r->len >= r->resumes_at) || exceeds_span(r, &e) ||
-			r->len + line.len > c->spec.max) &&
+		is_full =
+		    exceeds_span(r, &e) || r->len + line.len > c->spec.max;
+		ends = ((ends && r->len >= r->resumes_at) || is_full) &&
 		    r->len > 0 && emit_record(c, cut, line_ms);
 		add_line(c, line, e.ms);
 		r->is_flushed = is_flushed;
