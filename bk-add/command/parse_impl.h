@@ -6,7 +6,7 @@
 
 /* Return `p` with the writer's options added to its table. */
 const struct bk_program *command_program(const struct bk_program *p);
-/* Like command_read(), but a service does not record its failure. The filter is no shipper. */
+/* Like command_read(), but a service does not record its failure. This is for the filter. */
 char **command_parse(const struct bk_program *p, struct options *o, int argc,
     char **argv);
 

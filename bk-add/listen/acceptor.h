@@ -12,11 +12,11 @@ struct acceptor {
 	struct http_server *http; /* This accepts its connections itself. */
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t n;
-	size_t
-	    capacity; /* The connections that the limit on open files allows. */
+	/* The connections that the limit on open files allows. */
+	size_t capacity;
 	bool is_paused, is_full, is_stopped;
-	bool
-	    has_begun; /* Only HTTP senders are accepted before the log is open. */
+	/* Only HTTP senders are accepted before the log is open. */
+	bool has_begun;
 	int64_t next_warning;
 };
 

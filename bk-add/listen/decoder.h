@@ -20,8 +20,8 @@ struct decoder {
 	enum listen_framing framing;
 	bool has_delimiter; /* The user has chosen the delimiter. */
 
-	struct bk_splitter
-	    *lines;        /* NULL unless the framing is FRAMING_LINES. */
+	/* NULL unless the framing is FRAMING_LINES. */
+	struct bk_splitter *lines;
 	struct bk_buf buf; /* The input that `lines` does not have. */
 	size_t frame_left; /* The unreturned bytes of a counted frame. */
 	struct syslog_nul nul;

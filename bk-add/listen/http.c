@@ -52,7 +52,7 @@ struct http {
 	/* These describe the current turn. */
 	bool is_in_turn;
 	struct post *current;  /* NULL once it has its reply. */
-	struct evbuffer *body; /* The part that the decoder has not got. */
+	struct evbuffer *body; /* The part that is not decoded yet. */
 	bool is_flushed;
 	struct decoder decoder;
 	char name[INET6_ADDRSTRLEN];
@@ -212,7 +212,7 @@ on_request(void *arg, struct evhttp_request *req)
 		enqueue(h, req);
 }
 
-/* The functions below give the turns. */
+/* The functions below split one body at a time. */
 
 /* Move the body to h->body, or else reply and return false. */
 static bool

@@ -7,15 +7,15 @@
 
 struct http;
 
-/* `wake` is triggered when a request wants a turn. `waiting` decides the health check. Return
- * NULL if out of memory. */
+/* `wake` is triggered when a request is queued. The health check fails while `waiting` shows a
+ * wait. Return NULL if out of memory. */
 struct http *http_new(struct bk_loop *loop, const struct waiting *waiting,
     const struct endpoints *e, struct bk_wake *wake);
 /* Refuse the remaining requests, and free `h`. */
 void http_free(struct http *h);
 struct http_server *http_server_of(const struct http *h);
 
-/* Return whether a request wants a turn. */
+/* Return whether a queued request waits for its turn. */
 bool http_is_ready(const struct http *h);
 /* Get the next entry, as senders_next() does. A turn consists of one whole body. */
 enum bk_status http_next(struct http *h, uint64_t taken,

@@ -6,7 +6,7 @@
 
 /* During an ordinary start, the connections wait in the kernel's queue for the real server. */
 #define DELAY (5 * BK_SECOND)
-/* These must leave descriptors for connecting to the cluster. */
+/* This limit leaves descriptors for connecting to the cluster. */
 #define CONNECTIONS 64
 
 static void

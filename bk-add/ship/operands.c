@@ -32,7 +32,7 @@ exists(const char *path)
 	return (fs_stat(path, FS_NOT_LINK, &info) == 0 || errno == EINVAL);
 }
 
-/* An existing file is itself, whatever its name. But a stray file named "*.log" must not
+/* The name of an existing file is not a pattern. But a stray file named "*.log" must not
  * hide the other files that this pattern matches. */
 static bool
 is_pattern(const char *word, bool may_be_many)

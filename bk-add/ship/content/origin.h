@@ -17,7 +17,7 @@
 
 struct origin {
 	uint64_t owner; /* origin_owner() of the pattern. */
-	/* True if --match created the log, and nothing else wrote it. */
+	/* True if a run with a pattern created the log, and nothing else wrote it. */
 	bool is_created;
 	uint64_t place; /* origin_place() of the file. */
 	uint64_t moves; /* How often the file has changed its log. */

@@ -1,5 +1,5 @@
 /*
- * abandoned.c - makes in one step the change that a writer makes by opening and closing a log.
+ * abandoned.c - ends a log with one compare-and-set, instead of opening and closing it.
  *
  * The writer lock is not taken, so a writer that starts meanwhile is never refused. Taking
  * the lock changes the version of the chain, and the compare-and-set here then fails.

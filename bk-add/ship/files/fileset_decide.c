@@ -117,7 +117,7 @@ set_accounted(struct file *f)
 
 /* The functions below add the sources that have no file at present. */
 
-/* Return whether --history needs the source `path` to store the file `rotated`, which cannot
+/* Return whether the import needs the source `path` to store the file `rotated`, which cannot
  * get a log of its own. */
 static bool
 has_history(const struct fileset *set, const char *path, const char *rotated)
@@ -328,7 +328,7 @@ is_other_match(struct file *f, struct file *other)
 	return (!other->matches_plain);
 }
 
-/* Return whether such a file is older than a first run without --history, or may be a version of a
+/* Return whether such a file is older than a first run without an import, or may be a version of a
  * matching file, which then decides about it. */
 static bool
 is_ignored(struct file *f)

@@ -70,7 +70,7 @@ RB_PROTOTYPE(file_queue, file, by_due, compare_due)
 
 struct fileset {
 	struct shipping *all;
-	struct pattern *pattern; /* NULL without --match. */
+	struct pattern *pattern; /* NULL without a selection. */
 	struct source_group group;
 	struct file_paths paths;
 	struct file_stems stems;

@@ -312,7 +312,7 @@ likely_to_grow(const struct follow *f)
 	return (newest);
 }
 
-/* Return the generation at which the source continues after the files of --history. */
+/* Return the generation at which the source continues after the imported files. */
 static struct generation *
 next_after_history(struct follow *f)
 {

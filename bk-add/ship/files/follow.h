@@ -13,7 +13,7 @@ struct follow;
 struct history;
 
 /* Create a reader for the file o->source, and open that file. Return NULL if out
- * of memory. `group` is NULL without --match. */
+ * of memory. `group` is NULL without a selection. */
 struct follow *follow_new(struct watch *w, struct source_group *group,
     const struct options *o);
 void follow_free(struct follow *f);
@@ -40,7 +40,7 @@ void follow_note_stored_time(struct follow *f, int64_t time_ms);
 /* Block until all generations are located. Return BK_ESYS after an error was
  * logged. */
 enum bk_status follow_settle(struct follow *f);
-/* Return the number of bytes that --resume would store now. */
+/* Return the number of bytes that a run without -F would store now. */
 int64_t follow_unstored(struct follow *f);
 /* Return what the reader does with the matching file `path`. */
 enum fate follow_fate(struct follow *f, const char *path,
@@ -48,7 +48,7 @@ enum fate follow_fate(struct follow *f, const char *path,
 /* Return whether the file is absent, and no version of it is open or unread, or can
  * grow. */
 bool follow_is_gone(const struct follow *f);
-/* Return whether --resume has no new lines to store, or the file of -F --match is dormant.
+/* Return whether a run without -F has no new lines to store, or a selected file is dormant.
  * Call follow_seek() first. */
 bool follow_is_idle(struct follow *f);
 /* Return whether the stored position needs an update. */
@@ -76,7 +76,7 @@ void follow_position(struct follow *f, struct position *p);
 /* Call observer(arg) whenever the reader has looked at its files. */
 void follow_observe(struct follow *f, void (*observer)(void *arg), void *arg);
 /* A parked reader ends its input, so that the log is released, but keeps watching its files.
- * With -F --match, the reader of a dormant file parks itself. follow_park() succeeds if all
+ * With -F and a selection, the reader of a dormant file parks itself. follow_park() succeeds if all
  * lines are stored and none was written for the time `idle`. */
 bool follow_park(struct follow *f, int64_t idle);
 bool follow_is_parked(const struct follow *f);
@@ -127,7 +127,7 @@ int follow_exit(const struct follow *f);
 /* Return whether a warning has said that some lines of the file may not be
  * stored, for example because of a rotation. */
 bool follow_lost_lines(const struct follow *f);
-/* Return whether --resume has stored the file up to its end. */
+/* Return whether a run without -F has stored the file up to its end. */
 bool follow_is_complete(const struct follow *f);
 
 #endif

@@ -36,7 +36,7 @@ struct growth {
 struct follow {
 	const struct options *o;
 	struct source source;
-	struct history *history; /* NULL without --history. */
+	struct history *history; /* NULL without an import. */
 	struct reader *reader;
 	/* What --line-time and --multiline know of the generation `dated_generation`. */
 	struct bk_line_dater dater;
@@ -109,7 +109,7 @@ bool follow_has_successor(const struct source *s, const struct generation *g,
 int64_t follow_fragment_due(const struct follow *f, const struct generation *g);
 /* Set *next to the generation to read and return PROGRESS, if there is one. */
 enum outcome follow_choose(struct follow *f, struct generation **next);
-/* Like follow_choose(), but ignore the files of --history. */
+/* Like follow_choose(), but ignore the imported files. */
 enum outcome follow_choose_in_source(struct follow *f,
     struct generation **next);
 /* Postpone the next return to `g`. */

@@ -46,7 +46,7 @@ const char *pattern_variable_part(const struct pattern *first,
 
 /* Record that the operands which select `path` have a file. */
 void pattern_note_use(struct pattern *p, const char *path);
-/* Call each() for the other operands, except for a pattern that is the only one. */
+/* Call each() for the operands without a file, unless the only operand is a pattern. */
 void pattern_each_unused(const struct pattern *p, pattern_unused_cb *each,
     void *arg);
 

@@ -10,7 +10,7 @@
  * - resume.c finds the file's stored position in the log.
  * - follow.c reads the lines after that position. It asks source/source.h which
  *   file on disk has them, and realign.c where to continue in an edited file.
- *   realign.c reads the log through stored.h. With --history, the files of
+ *   realign.c reads the log through stored.h. In an import, the files of
  *   history/history.h come first.
  */
 #ifndef ADD_SHIP_H

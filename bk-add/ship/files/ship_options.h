@@ -5,7 +5,8 @@
 
 #include "bk-add/writer/conf/options.h"
 
-/* A pattern, or the files that the operands name in one directory. */
+/* A pattern, which may be that of bk-add's --match, or the files that the operands name in
+ * one directory. */
 struct selection {
 	/* For named files, this is the pattern for all files of their directory. */
 	char *pattern;
@@ -22,9 +23,9 @@ struct input_options {
 	const char *const *excluded; /* The patterns of --exclude. */
 	size_t nexcluded;
 	char *cwd; /* The working directory, for those patterns, or NULL. */
-	const char
-	    *rotated; /* The directory or pattern of --rotated, or NULL. */
-	bool history; /* True if older rotated files are stored too. */
+	/* The directory or pattern of --rotated, or NULL. */
+	const char *rotated;
+	bool history; /* True if older rotated files are imported. */
 	/* True if that applies only to a new log or an unfinished import. */
 	bool is_history_implied;
 };

@@ -20,11 +20,11 @@ struct shipper {
 	struct feeder feeder; /* This must be the first member. */
 	struct shipping *all;
 	struct options o;
-	struct input_options
-	    input; /* Its `match` is the selection of the file. */
+	/* Its `match` is the selection of the file. */
+	struct input_options input;
 	struct follow *follow;
 	struct resume *resume;
-	struct history *history; /* NULL without --history. */
+	struct history *history; /* NULL without an import. */
 	const struct predecessor *from;
 	struct bk_fiber *dry_run;
 	enum shipper_state state;
@@ -216,7 +216,7 @@ next_line(void *arg, struct bk_input_item *item)
 		appender_roll(sh->feeder.appender);
 	if (result == BK_INPUT_WAIT && follow_is_renewal_due(sh->follow))
 		appender_roll_when_possible(sh->feeder.appender);
-	/* With --match, a new shipper starts if the file returns. */
+	/* With a selection, a new shipper starts if the file returns. */
 	if (result == BK_INPUT_WAIT && sh->o.input->match != NULL &&
 	    sh->o.follow && follow_is_gone(sh->follow))
 		return (BK_INPUT_END);

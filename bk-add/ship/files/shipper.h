@@ -30,14 +30,14 @@ struct shipping {
 	size_t open_max;  /* The most logs that can be open at once, or 0. */
 	int64_t unstored; /* The sum of the results of a dry run. */
 	struct other_hosts hosts;
-	const struct pattern *pattern; /* NULL without --match. */
+	const struct pattern *pattern; /* NULL without a selection. */
 	/* The older files that first runs have left out and that are not reported yet. */
 	size_t left_out;
 	bool reports_left_out;
 };
 
 /* Open the file `path` for the log `name`. Both strings must outlive the
- * shipper. `group` is NULL without --match. changed(arg) runs after each change of
+ * shipper. `group` is NULL without a selection. changed(arg) runs after each change of
  * the shipper's state. Return NULL if out of memory. */
 struct shipper *shipper_new(struct shipping *all, struct source_group *group,
     const char *path, const char *name, void (*changed)(void *arg), void *arg);

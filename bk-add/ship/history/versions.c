@@ -161,7 +161,7 @@ add_entry(void *arg, const struct directory *d, const struct directory_entry *e)
 	add(v, path, r);
 }
 
-/* Add a file that --rotated names. With --match, its name must show whose version it is. */
+/* Add a file that --rotated names. With a selection, its name must show whose version it is. */
 static void
 add_rotated(void *arg, const char *path, int error)
 {

@@ -47,8 +47,8 @@ struct rotation_search {
 	const struct source *s;
 	const struct progress *g;
 	struct content *live;
-	bool
-	    has_same_name; /* True if the position is that of a file with this name. */
+	/* True if the position is that of a file with this name. */
+	bool has_same_name;
 	bool found;
 };
 

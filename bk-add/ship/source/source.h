@@ -119,7 +119,7 @@ struct arrivals {
 struct source {
 	/* The caller sets these members. `rotated` is the value of --rotated,
 	 * or NULL. `keyring` is NULL unless the log is encrypted, and `group`
-	 * without --match. */
+	 * without a selection. */
 	struct watch *watch;
 	struct source_group *group;
 	const char *path, *rotated;

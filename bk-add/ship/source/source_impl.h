@@ -91,7 +91,7 @@ bool generation_has_outgrown(const struct generation *g, struct content *c);
 /* Note the growth of the file. Return false if the source needs a scan. */
 bool generation_update(struct source *s, struct generation *g);
 /* Return the generation that was compressed under the source's own name, as in app.log.gz,
- * or NULL. Under --match, the position keeps it at any age, because a file with that name
+ * or NULL. With a selection, the position keeps it at any age, because a file with that name
  * would otherwise be stored again in a log of its own. */
 const struct generation *pinned_generation(const struct source *s);
 /* Return whether `g` is so old that it remains only by being pinned. The position may then

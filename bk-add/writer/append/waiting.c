@@ -1,4 +1,4 @@
-/* waiting.c - enforces the time limit of --wait, and logs why bk-add is waiting
+/* waiting.c - enforces the time limit of --wait, and logs why the run is waiting
  * for the log. */
 #include "bk-add/writer/append/waiting.h"
 

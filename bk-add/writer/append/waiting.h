@@ -7,7 +7,7 @@
 #include "bk-add/writer/conf/options.h"
 #include "connect/runtime.h"
 
-/* The state of bk-add while it waits for the log to become writable. A wait
+/* The state of a run while it waits for the log to become writable. A wait
  * begins when the program starts or the writer fails, and ends when entries can
  * be stored. The caller sets `o` and zeroes the other members. */
 struct waiting {
@@ -25,7 +25,7 @@ struct waiting {
 int64_t waiting_begin(struct waiting *w);
 /* Return the remaining time of the wait in ns, which may be BK_FOREVER or 0. */
 int64_t waiting_left(const struct waiting *w);
-/* Return whether the user has been told why bk-add is currently waiting to
+/* Return whether the user has been told why the run is currently waiting to
  * write to the log. */
 bool waiting_is_reported(const struct waiting *w);
 /* Start or continue waiting for the log to become writable, and log the reason

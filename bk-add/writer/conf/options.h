@@ -41,8 +41,8 @@ struct options {
 	bool follow;
 	/* True if the lines come from several senders, which are blocked while the writer is. */
 	bool has_senders;
-	bool
-	    has_cursors; /* True if each entry holds its own position in the input. */
+	/* True if each entry holds its own position in the input. */
+	bool has_cursors;
 	bool warns_of_file_name; /* See hint.h. */
 
 	/* Settings for new ledgers. An omitted ensemble or quorum size is 0. */

@@ -43,11 +43,11 @@ struct presence {
 	int64_t started, removal_deadline;
 	/* The monotonic time since which every check has found an input error, or 0. */
 	int64_t error_since;
-	bool
-	    has_cleared; /* True once the unit's failed start is no longer on record. */
+	/* True once the unit's failed start is no longer on record. */
+	bool has_cleared;
 	bool has_inherited, has_warned, has_signal, had_logs, lacks_record;
-	bool
-	    is_leaving; /* True once the record is to be removed, or written for the last time. */
+	/* True once the record is to be removed, or written for the last time. */
+	bool is_leaving;
 };
 
 /* The functions below identify the shipper. */
@@ -73,7 +73,7 @@ put_name(struct presence *p)
 }
 
 /* A log has one writer, so all its shippers use one id and replace each other's
- * record. With --match, two shippers can expand one name format to different
+ * record. With many logs, two shippers can expand one name format to different
  * logs, so the id is derived from the shipper's name instead. */
 static bool
 identify(struct presence *p)

@@ -10,7 +10,7 @@
  * and number of entries, because every entry except the last is followed by one
  * delimiter in the file.
  *
- * Every bk-add copies the positions of all files from the previous ledger to the
+ * Every writer copies the positions of all files from the previous ledger to the
  * next one. Retention does the same when it replaces a log's last ledger.
  */
 #ifndef ADD_POSITION_H
@@ -48,12 +48,12 @@ struct progress {
 struct past {
 	/* They were last modified before this time, which is 0 if it is unknown. */
 	int64_t first_run;
-	int64_t
-	    first_live; /* The modification time of the live file at the first run. */
-	/* True if --history has stored all that were last modified at or after `oldest`. */
+	/* The modification time of the live file at the first run. */
+	int64_t first_live;
+	/* True if an import has stored all files last modified at or after `oldest`. */
 	bool is_imported;
 	int64_t oldest;
-	/* Whether --history has said that it leaves files out. Release 0.5.0 does not record
+	/* Whether an import has said that it leaves files out. Release 0.5.0 does not record
 	 * that. `shape` is the shape whose files it did accept then, or 0. */
 	enum left_out {
 		LEFT_OUT_UNKNOWN,
@@ -78,7 +78,7 @@ struct horizon {
 };
 
 struct position {
-	/* A random number by which a bk-add process recognizes a position that
+	/* A random number by which a process recognizes a position that
 	 * it wrote itself. */
 	uint64_t id;
 	struct horizon horizon;

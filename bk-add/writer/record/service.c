@@ -75,7 +75,7 @@ find_unit(char unit[NAME_MAX + 1])
 
 /* Shells and cron jobs can inherit systemd's variables, so their presence proves nothing.
  * Before version 248, systemd does not name the main process. Several commands may then
- * share a unit, so the last argument stands for each. */
+ * share a unit, so each is identified by its last argument. */
 static bool
 identify(const char *last_argument)
 {

@@ -48,7 +48,7 @@ keeps_interval(const struct bk_repeated_hour *h,
 	    is_near(gap_ms, h->gaps_ms[0]) && is_near(gap_ms, h->gaps_ms[1]));
 }
 
-/* Judge a small step back by the earlier lines. Less is assumed if there are none. */
+/* Judge a small step back by the earlier lines. Without any, the limit on lateness is halved. */
 static bool
 seems_late(const struct bk_repeated_hour *h, struct bk_repeated_time *t)
 {

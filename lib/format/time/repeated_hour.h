@@ -15,11 +15,11 @@
 
 /* The two readings of a time are first_ms and first_ms + shift_ms. */
 struct bk_repeated_time {
-	int64_t first_ms,
-	    shift_ms;    /* shift_ms is 0 if the time occurs only once. */
-	int64_t step_ms; /* The small step back that needs a decision, or 0. */
-	bool
-	    is_guess; /* True if the next time may still show that this one was late. */
+	int64_t first_ms;
+	int64_t shift_ms; /* This is 0 if the time occurs only once. */
+	int64_t step_ms;  /* The small step back that needs a decision, or 0. */
+	/* True if the next time may still show that this one was late. */
+	bool is_guess;
 	bool refutes_guess;
 };
 
@@ -28,8 +28,8 @@ struct bk_repeated_hour {
 	struct bk_repeated_time last;
 	int32_t gaps_ms[2]; /* The gaps before the last two lines. */
 	int32_t pace_ms;    /* The longest gap, which fades with each line. */
-	int32_t
-	    late_ms; /* The largest step that was a late line in this hour. */
+	/* The largest step that was a late line in this hour. */
+	int32_t late_ms;
 };
 
 struct bk_time_context;

@@ -52,8 +52,8 @@ struct bk_written_time {
 	int pm_shift; /* The hours that AM or PM has added to `hour`. */
 	enum bk_time_suffix pm_suffix, offset_suffix;
 	bool has_offset, has_pm, has_short_hour;
-	char
-	    zone[BK_ZONE_SIZE]; /* Otherwise its name or abbreviation, or "". */
+	/* Otherwise its name or abbreviation, or "". */
+	char zone[BK_ZONE_SIZE];
 };
 
 /* What one input's previous times say about the next. Zero it to initialize it. */
@@ -65,8 +65,8 @@ struct bk_time_context {
 	int64_t local_hour;
 	int offsets[2];
 	char zone[BK_ZONE_SIZE]; /* The written zone to which they belong. */
-	bool
-	    is_quiet; /* True if the times are not stored, so zones do not matter. */
+	/* True if the times are not stored, so zones do not matter. */
+	bool is_quiet;
 	struct bk_suffix_usage pm_usage, offset_usage;
 	/* The last two different times, because one of them may be wild. */
 	int64_t previous_ms, earlier_ms;
