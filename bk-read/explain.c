@@ -51,7 +51,7 @@ compare_with_logs(struct sources *all)
 		    text);
 	else
 		bk_log(BK_LOG_WARNING,
-		    "no entries match, because the period ends before the oldest entry, which is dated %s; entries have the time of storing unless bk-add had --line-time",
+		    "no entries match, because the period ends before the oldest entry, which is dated %s; entries have the time of storing unless they were written by bk-ship, by bk-journal or with --line-time",
 		    text);
 	return (true);
 }

@@ -45,7 +45,7 @@ refuse_shipper(struct restore *r, const char *id)
 	if ((status = bk_tree_get(t, path, &node)) == BK_OK &&
 	    node.stat.nchildren > 0)
 		status = directory_fail(&r->dir, EX_CANTCREAT,
-		    "cannot restore while a shipper is running; stop bk-add (%s)",
+		    "cannot restore while a shipper is running; stop the shipper %s",
 		    bk_shipper_record_decode(node.data, &shipper) ?
 			shipper.name :
 			id);

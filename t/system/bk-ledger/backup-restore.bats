@@ -96,7 +96,7 @@ everything() {
 	start shipper bk-add -F -o '%s\n' other file
 	start_hub h1
 	wait_until 60 grep -qx 90 shipper.out
-	wait_until 60 sh -c 'bk-ledger restore saved 2>&1 | grep -q "stop bk-add (other@"'
+	wait_until 60 sh -c 'bk-ledger restore saved 2>&1 | grep -q "stop the shipper other@"'
 	run -73 bk-ledger restore saved
 	[[ $output = *"stop hub-relay (process ${pid[h1]} "*'has data (1 log(s)'* ]]
 	stop shipper

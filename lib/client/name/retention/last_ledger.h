@@ -42,7 +42,7 @@ enum bk_status bk_last_ledger_expire(struct bk_client *c, const char *name,
 /* The explanation of that result for the user. */
 #define BK_LAST_LEDGER_SEALED \
 	"the last ledger has expired, but is kept because its encrypted last " \
-	"entry has the journal's position; run 'bk-add --journal' again"
+	"entry has the journal's position; run bk-journal again"
 
 /* Create a placeholder to follow the closed ledger `previous`. It gets the
  * custom metadata of `custom`, and its creation time if it has one. The caller

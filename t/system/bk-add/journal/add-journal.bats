@@ -393,7 +393,7 @@ expires() {
 	run -77 resume
 	bk-ledger set -y --keep-time 1ms log
 	run -0 bk-ledger compact
-	[[ $output = *"run 'bk-add --journal' again"* ]]
+	[[ $output = *"run bk-journal again"* ]]
 	bk-read --seal key log | cmp - before
 	bk-ledger set --keep-time 0 log
 	resume --seal key
