@@ -104,7 +104,7 @@ await_progress() {
 	wait_until 120 has_confirmed $(($(cat ./*.confirmed | wc -l) + 2000))
 }
 
-@test "every line that curl has had confirmed is stored through kills" {
+@test "every line confirmed to curl is stored despite kills" {
 	start_bookie b2
 	start_bookie b3
 	touch a.confirmed

@@ -61,7 +61,7 @@ has_no_record() {
 	has_no_record
 }
 
-@test "the record reaches the cluster that is named after the mistake" {
+@test "the failure is recorded in a cluster whose option follows the mistake" {
 	local cluster=$BK_CLUSTER
 	printf '%s\n' 'keep-tme 30d' "cluster $cluster" >unknown
 	printf '%s\n' 'keep-time soon' "cluster $cluster" >invalid
@@ -76,7 +76,7 @@ has_no_record() {
 	are_named - a b c d e
 }
 
-@test "the error stays text, and has no password" {
+@test "the recorded error is escaped, and hides passwords" {
 	run -64 service bk-ship -E $'zk://me:secret@\e[1m\xff' app file
 	run bk-ledger status
 	[[ $output = *"cannot start: option --ensemble: 'zk://***@"* ]]

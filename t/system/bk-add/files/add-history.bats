@@ -215,7 +215,7 @@ renumber() {
 	has 3
 }
 
-@test "a learned name counts for the older files that no import has left out" {
+@test "older files with a learned name are stored, unless an import has left them out" {
 	echo 3 | older app-1.log.gz 2 gzip
 	echo other | older app.log.old 1
 	echo 1 >"$file"

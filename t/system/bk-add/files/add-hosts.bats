@@ -85,7 +85,7 @@ is_reported() {
 }
 
 # bats test_tags=store:local
-@test "the fix for a waiting bk-ship runs bk-ship again" {
+@test "status suggests a bk-ship command for a waiting bk-ship" {
 	start first bk-ship -F app one.log
 	wait_until 60 has app one
 	start second impatient bk-ship -F --pla app "it's two.log"

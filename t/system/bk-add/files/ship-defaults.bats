@@ -58,7 +58,7 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 	[ "$(bk-ledger list --names -o '%n\n' | wc -l)" = 6 ]
 }
 
-@test "neither expiry nor a finished import lets older files in" {
+@test "no older files are imported after expiry or a finished import" {
 	echo 2 | older app.log.1 2
 	echo 3 >"$file"
 	resume
