@@ -10,6 +10,7 @@
 #include "base/file/own_file.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/server/serve.h"
+#include "bk-bookied/store/store.h"
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree.h"
 
@@ -192,9 +193,12 @@ has_timed_out(struct idle *i)
 {
 	struct bk_conn_set *conns = server_connections(i->config.server);
 	bool is_local = i->config.store_dir != NULL;
+	struct store_compaction c;
 
+	store_compaction(i->config.storage, &c);
 	i->used = MAX(i->used, server_last_activity(i->config.server));
-	if (note_use(i, conns->n > 0) || (is_local && !is_store_unused(i)) ||
+	if (note_use(i, conns->n > 0 || c.is_recompressing) ||
+	    (is_local && !is_store_unused(i)) ||
 	    bk_clock_now() - i->used < i->config.time)
 		return (false);
 	/* Check for clients once more when start.lock keeps new ones out. A

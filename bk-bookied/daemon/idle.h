@@ -1,8 +1,8 @@
 /*
  * idle.h - implements --idle-exit, which shuts down an unused bookie.
  *
- * A bookie is idle if it has had no connection and no request for the given
- * time. With the embedded metadata store, no client may have had a metadata
+ * A bookie is idle if it has had no connection, request or recompression for the
+ * given time. With the embedded metadata store, no client may have had a metadata
  * session during that time either.
  *
  * The bookies of an embedded cluster exit together. The first bookie that finds
@@ -18,12 +18,14 @@
 
 struct idle;
 struct server;
+struct store;
 
 struct idle_config {
 	int64_t time; /* The idle timeout, in ns. */
 	const struct bk_tree *tree;
 	const char *store_dir; /* Directory of the embedded store, or NULL. */
 	struct server *server;
+	const struct store *storage;
 	/* Called to shut the idle bookie down. */
 	void (*leave)(void *arg);
 	void *arg;

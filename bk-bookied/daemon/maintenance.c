@@ -1,6 +1,6 @@
 /*
- * maintenance.c - starts compactions and scrubs, and polls them until they
- * finish. Commands that arrive during a run get their replies when that run
+ * maintenance.c - starts compactions, recompressions and scrubs, and polls them until
+ * they finish. Commands that arrive during a run get their replies when that run
  * ends.
  */
 #include "bk-bookied/daemon/maintenance.h"
@@ -24,6 +24,7 @@
 /* While a compaction runs, each waiting admin command gets a progress report
  * after every this many checks for completion. */
 #define PROGRESS_EVERY 25
+#define POLL_RECOMPRESSION (20 * BK_MS)
 #define WAITING_MAX 32
 
 enum phase { IDLE, COLLECTING, COMPACTING };
@@ -39,6 +40,14 @@ struct maintenance {
 	unsigned npolls;
 	uint64_t waiting[WAITING_MAX];
 	size_t nwaiting;
+	struct bk_timer *recompress_timer;
+	/* The admin commands that wait for the recompression, each until its own
+	 * monotonic time. The work stops when none is left. */
+	struct {
+		uint64_t id;
+		int64_t until;
+	} recompressions[WAITING_MAX];
+	size_t nrecompressions;
 	struct bk_timer *scrub_timer;
 	/* Ids of the admin commands that wait for the scrub to finish. */
 	uint64_t scrubs[WAITING_MAX];
@@ -48,7 +57,7 @@ struct maintenance {
 static const char *
 state_of(const struct store_compaction *c)
 {
-	if (c->is_running)
+	if (c->is_running || c->is_recompressing)
 		return ("running");
 	return (c->pause > 0 ? "paused" : "idle");
 }
@@ -157,6 +166,63 @@ start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
 	gc_run(u->gc, on_collected, u);
 }
 
+static void
+reply_recompression(struct maintenance *u, uint64_t id,
+    enum recompress_state state)
+{
+	static const char *const outcomes[] = {
+	    [RECOMPRESS_STOPPED] = "stopped",
+	    [RECOMPRESS_RUNNING] = "time-limit",
+	    [RECOMPRESS_FINISHED] = "finished",
+	    [RECOMPRESS_PARTIAL] = "partial",
+	    [RECOMPRESS_NO_SPACE] = "disk-nearly-full",
+	    [RECOMPRESS_PAUSED] = "paused",
+	    [RECOMPRESS_DISABLED] = "compression-off",
+	    [RECOMPRESS_FAILED] = "failed",
+	};
+	char text[BK_ADMIN_CMD_TEXT_MAX];
+	struct store_compaction c;
+
+	store_compaction(u->store, &c);
+	(void)snprintf(text, sizeof(text), "outcome=%s damaged=%" PRIu64,
+	    outcomes[state], c.set_aside);
+	bk_admin_cmd_respond(u->inbox, id, BK_OK, text);
+}
+
+static void
+poll_recompression(void *arg)
+{
+	struct maintenance *u = arg;
+	enum recompress_state state = store_recompress_poll(u->store);
+	int64_t now = bk_clock_now();
+	size_t kept = 0;
+
+	for (size_t i = 0; i < u->nrecompressions; i++)
+		if (state == RECOMPRESS_RUNNING &&
+		    now < u->recompressions[i].until)
+			u->recompressions[kept++] = u->recompressions[i];
+		else
+			reply_recompression(u, u->recompressions[i].id, state);
+	u->nrecompressions = kept;
+	if (kept > 0)
+		bk_timer_set(u->recompress_timer, POLL_RECOMPRESSION);
+	else
+		store_recompress_stop(u->store);
+}
+
+static void
+start_recompression(struct maintenance *u, uint64_t id, int64_t limit)
+{
+	if (u->nrecompressions == WAITING_MAX) {
+		reply_compaction(u, id, BK_ETOOMANY);
+		return;
+	}
+	u->recompressions[u->nrecompressions].id = id;
+	u->recompressions[u->nrecompressions++].until = bk_clock_now() + limit;
+	store_recompress(u->store);
+	bk_timer_set(u->recompress_timer, 0);
+}
+
 void
 maintenance_compact(struct maintenance *u, struct bk_admin_inbox *inbox,
     uint64_t id, const char *arg)
@@ -168,6 +234,11 @@ maintenance_compact(struct maintenance *u, struct bk_admin_inbox *inbox,
 	u->inbox = inbox;
 	if (strcmp(arg, "now") == 0 || strcmp(arg, "confirm") == 0) {
 		start_compaction(u, id, arg[0] == 'c');
+		return;
+	}
+	if (strncmp(arg, "recompress ", 11) == 0 &&
+	    bk_parse_int(arg + 11, 0, INT64_MAX / 2, &n) == 0) {
+		start_recompression(u, id, n);
 		return;
 	}
 	if (strncmp(arg, "pause ", 6) == 0 &&
@@ -254,8 +325,10 @@ maintenance_new(struct bk_loop *loop, struct store *store, struct gc *gc)
 	u->store = store;
 	u->gc = gc;
 	u->compact_timer = bk_timer_new(loop, poll_compaction, u);
+	u->recompress_timer = bk_timer_new(loop, poll_recompression, u);
 	u->scrub_timer = bk_timer_new(loop, poll_scrub, u);
-	if (u->compact_timer == NULL || u->scrub_timer == NULL) {
+	if (u->compact_timer == NULL || u->recompress_timer == NULL ||
+	    u->scrub_timer == NULL) {
 		maintenance_free(u);
 		return (NULL);
 	}
@@ -268,6 +341,7 @@ maintenance_free(struct maintenance *u)
 	if (u == NULL)
 		return;
 	bk_timer_free(u->compact_timer);
+	bk_timer_free(u->recompress_timer);
 	bk_timer_free(u->scrub_timer);
 	free(u);
 }

@@ -4,14 +4,15 @@
  *    compact now       remove deleted ledgers, then compact
  *    compact confirm   like "compact now", but also remove the ledgers that
  *                      are kept because their metadata may have been lost
+ *    compact recompress NS  recompress the entry logs for at most NS nanoseconds
  *    compact pause NS  pause compaction for NS nanoseconds; 0 resumes it
  *    compact rate N    limit compaction to N bytes per second; 0 is unlimited
  *    compact status    report the state of compaction
  *    scrub now         read and verify all files
  *    scrub status      report the state of the scrub
  *
- * Each reply carries statistics as "key=value" fields. The "now" and "confirm"
- * commands get their replies when the work is finished.
+ * Each reply carries statistics as "key=value" fields. The "now", "confirm" and
+ * "recompress" commands get their replies when the work is finished.
  */
 #ifndef BOOKIE_MAINTENANCE_H
 #define BOOKIE_MAINTENANCE_H

@@ -302,6 +302,7 @@ step_start_idle_timer(struct bookie *b)
 	    .tree = membership_tree(b->membership),
 	    .store_dir = membership_store_dir(b->membership),
 	    .server = b->server,
+	    .storage = b->store,
 	    .leave = bookie_idle_exit,
 	    .arg = b,
 	};

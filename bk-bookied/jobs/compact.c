@@ -418,6 +418,7 @@ compact_new(const struct compact_config *config)
 	c->log = entrylog_new(config->dir, config->number);
 	c->packer = (struct packer){.log = c->log,
 	    .compresses = config->compresses,
+	    .recompresses = config->recompresses,
 	    .written = on_written,
 	    .arg = c};
 	for (size_t i = 0; c->log != NULL && i < config->nold; i++)
@@ -462,6 +463,7 @@ void
 compact_take(struct compact *c, struct compacted *result)
 {
 	*result = c->result;
+	result->encoded = c->packer.encoded;
 	c->result.index = NULL;
 }
 

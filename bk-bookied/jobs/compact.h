@@ -44,6 +44,7 @@ struct compact_config {
 	uint32_t number;
 	/* Compress the extents that are built by merging small ones. */
 	bool compresses;
+	bool recompresses; /* See packer.h. */
 	struct pause pause;
 };
 
@@ -53,6 +54,7 @@ struct compacted {
 	 * replaced no log. */
 	struct index *index;
 	uint64_t log_bytes; /* Size of the new log. */
+	uint64_t encoded;   /* The part of it that was not copied unchanged. */
 	uint32_t replaced[COMPACT_LOGS];
 	size_t nreplaced;
 	/* Numbers of the input logs that were not replaced because they are

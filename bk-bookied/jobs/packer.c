@@ -1,7 +1,7 @@
 /* packer.c - merges entries and small batches into compressed extents. */
 #include "bk-bookied/jobs/packer.h"
 
-#include <errno.h>
+#include <assert.h>
 
 /* An entry batch is written unchanged if it has at least LARGE_BYTES bytes
  * before compression, or at least LARGE_COUNT entries. Merging such a batch
@@ -27,6 +27,9 @@ packer_fini(struct packer *p)
 	bk_zstd_fini(&p->zstd);
 	bk_buf_fini(&p->batch);
 	bk_buf_fini(&p->entry);
+	bk_buf_fini(&p->given);
+	bk_buf_fini(&p->decoded);
+	bk_batch_reader_fini(&p->checker);
 	errno = saved;
 }
 
@@ -64,15 +67,55 @@ looks_random(struct bk_bytes data)
 	return (values >= RANDOM_VALUES);
 }
 
+/* Append all that a reader can learn about `e`: its time, its size, and the entry
+ * in BookKeeper's format, with its ids and digest. */
+static int
+describe(const struct bk_batch_entry *e, struct bk_buf *out)
+{
+	size_t before = bk_buf_len(out);
+
+	if (bk_batch_entry_rebuild(e, out) == -1 ||
+	    bk_buf_put_u64(out, bk_buf_len(out) - before) == -1 ||
+	    bk_buf_put_u64(out, (uint64_t)e->time_ms) == -1)
+		return (no_memory());
+	return (0);
+}
+
+/* Decode p->batch, and compare it with the entries that the packer was given. */
+static int
+check_batch(struct packer *p)
+{
+	const struct bk_batch_entry *e;
+	enum bk_status status =
+	    bk_batch_open(&p->checker, &p->zstd, bk_buf_content(&p->batch));
+
+	if (status == BK_ENOMEM)
+		return (no_memory());
+	p->decoded.end = 0;
+	while (status == BK_OK && (e = bk_batch_next(&p->checker)) != NULL)
+		if (describe(e, &p->decoded) == -1)
+			return (-1);
+	if (status != BK_OK ||
+	    !bk_bytes_equal(bk_buf_content(&p->given),
+		bk_buf_content(&p->decoded))) {
+		errno = PACKER_MISMATCH;
+		return (-1);
+	}
+	p->given.end = 0;
+	return (0);
+}
+
 /* Encode the buffered entries as p->batch. */
 static int
 encode_batch(struct packer *p)
 {
-	bool is_random =
-	    p->compresses && looks_random(bk_buf_content(&p->builder.payloads));
+	/* Recompression always tries, because its input may have been compressed. */
+	bool is_random = p->compresses && !p->recompresses &&
+	    looks_random(bk_buf_content(&p->builder.payloads));
 	bool tries = p->compresses && !(is_random && p->skips > 0);
 
 	p->batch.end = 0;
+	p->zstd.dense = p->recompresses;
 	if (bk_batch_finish(&p->builder, tries ? &p->zstd : NULL, &p->batch) ==
 	    -1)
 		return (no_memory());
@@ -88,8 +131,9 @@ packer_finish(struct packer *p)
 {
 	if (p->builder.header.count == 0)
 		return (0);
-	if (encode_batch(p) == -1)
+	if (encode_batch(p) == -1 || (p->recompresses && check_batch(p) == -1))
 		return (-1);
+	p->encoded += bk_buf_len(&p->batch);
 	return (write_extent(p, bk_buf_content(&p->batch)));
 }
 
@@ -97,17 +141,18 @@ static int
 add(struct packer *p, const struct bk_batch_entry *e)
 {
 	const struct bk_batch_builder *b = &p->builder;
+	size_t limit = p->recompresses ? BK_BATCH_PAYLOAD_MAX : EXTENT_MAX;
 
 	if ((!bk_batch_fits(b, e) ||
-		bk_buf_len(&b->payloads) + e->payload.len > EXTENT_MAX ||
+		bk_buf_len(&b->payloads) + e->payload.len > limit ||
 		e->header.entry_id - b->header.first > INDEX_ENTRY_SPAN_MAX) &&
 	    packer_finish(p) == -1)
 		return (-1);
 	return (bk_batch_add(&p->builder, e) == -1 ? no_memory() : 0);
 }
 
-int
-packer_entry(struct packer *p, struct bk_bytes entry, int64_t time_ms)
+static int
+parse_and_add(struct packer *p, struct bk_bytes entry, int64_t time_ms)
 {
 	struct bk_batch_entry e;
 
@@ -119,7 +164,14 @@ packer_entry(struct packer *p, struct bk_bytes entry, int64_t time_ms)
 }
 
 int
-packer_batch_entry(struct packer *p, const struct bk_batch_entry *e)
+packer_entry(struct packer *p, struct bk_bytes entry, int64_t time_ms)
+{
+	assert(!p->recompresses);
+	return (parse_and_add(p, entry, time_ms));
+}
+
+static int
+add_batch_entry(struct packer *p, const struct bk_batch_entry *e)
 {
 	if (e->digest == BK_DIGEST_CRC32C || e->digest == BK_DIGEST_CRC32)
 		return (add(p, e));
@@ -130,7 +182,15 @@ packer_batch_entry(struct packer *p, const struct bk_batch_entry *e)
 	p->entry.end = 0;
 	if (bk_batch_entry_rebuild(e, &p->entry) == -1)
 		return (no_memory());
-	return (packer_entry(p, bk_buf_content(&p->entry), e->time_ms));
+	return (parse_and_add(p, bk_buf_content(&p->entry), e->time_ms));
+}
+
+int
+packer_batch_entry(struct packer *p, const struct bk_batch_entry *e)
+{
+	if (add_batch_entry(p, e) == -1)
+		return (-1);
+	return (p->recompresses ? describe(e, &p->given) : 0);
 }
 
 int
@@ -144,15 +204,23 @@ packer_open(struct packer *p, struct bk_bytes batch)
 	return (-1);
 }
 
+/* Even recompression keeps a large uncompressed batch. It is encrypted, or is meant
+ * to be read alone, as the pages of a word index are. */
+static bool
+is_kept(const struct packer *p, const struct bk_batch_header *h)
+{
+	return ((h->decoded >= LARGE_BYTES || h->count >= LARGE_COUNT) &&
+	    !(p->recompresses && h->compressed) &&
+	    h->last - h->first <= INDEX_ENTRY_SPAN_MAX);
+}
+
 int
 packer_batch(struct packer *p, struct bk_bytes batch)
 {
 	const struct bk_batch_entry *e;
 	struct bk_batch_header h;
 
-	if (bk_batch_peek(batch, &h) &&
-	    (h.decoded >= LARGE_BYTES || h.count >= LARGE_COUNT) &&
-	    h.last - h.first <= INDEX_ENTRY_SPAN_MAX)
+	if (bk_batch_peek(batch, &h) && is_kept(p, &h))
 		return (packer_finish(p) == -1 ? -1 : write_extent(p, batch));
 	if (packer_open(p, batch) == -1)
 		return (-1);

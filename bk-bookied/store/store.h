@@ -311,7 +311,8 @@ void store_compact(struct store *s);
 void store_compact_pause(struct store *s, int64_t ns);
 void store_compact_rate(struct store *s, uint64_t bytes);
 struct store_compaction {
-	bool is_running;    /* A compaction is running or requested. */
+	bool is_running; /* A plain compaction is running or requested. */
+	bool is_recompressing;
 	int64_t pause;      /* Time until a paused compaction resumes, in ns. */
 	uint64_t rate;      /* Compaction limit in bytes/s; 0 is unlimited. */
 	uint64_t log_bytes; /* Total size of all entry logs. */
@@ -322,6 +323,23 @@ struct store_compaction {
 	uint64_t set_aside; /* Damaged logs excluded from compaction. */
 };
 void store_compaction(const struct store *s, struct store_compaction *f);
+
+/* Whether a recompression is running, or why it has ended. */
+enum recompress_state {
+	RECOMPRESS_STOPPED,
+	RECOMPRESS_RUNNING,
+	RECOMPRESS_FINISHED,
+	RECOMPRESS_PARTIAL, /* Logs were skipped for lack of space, or for writers. */
+	RECOMPRESS_NO_SPACE,
+	RECOMPRESS_PAUSED, /* Compaction is paused, or waits after a failure. */
+	RECOMPRESS_DISABLED, /* The storage has no_compression. */
+	RECOMPRESS_FAILED,   /* The cause has been logged. */
+};
+/* Start to recompress the entries that are stored now. Call store_recompress_poll()
+ * several times a second until the work has ended, or stop it. */
+void store_recompress(struct store *s);
+enum recompress_state store_recompress_poll(struct store *s);
+void store_recompress_stop(struct store *s);
 
 /* From now on, check every few seconds that the cookies, the manifest, the index
  * files and the entry logs are still in place. A missing file is restored if

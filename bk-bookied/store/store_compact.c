@@ -11,14 +11,21 @@
 
 #include "base/log/log.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/jobs/packer.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define STEPS_PER_SECOND 20
 #define STEP_UNBOUND (UINT64_C(8) << 20)
+/* A step of a recompression handles about one batch, which takes a few ms. */
+#define STEP_RECOMPRESS (UINT64_C(16) << 10)
+/* A copy of recompressed logs counts as recompressed unless more than 1/ENCODED_SHARE
+ * of it was encoded anew, at the usual level. */
+#define ENCODED_SHARE 8
 #define RETRY_AFTER (60 * BK_SECOND)
 /* The delay before compaction is retried after repeated failures on a full
  * disk. The first retry uses RETRY_FULL. */
@@ -36,6 +43,8 @@ struct compacting {
 	/* Result of the last compact_step(): 1 if work remains, 0 if the
 	 * compaction is finished, or -1 after an error. */
 	int more;
+	bool is_stepping;   /* The writer thread has the job. */
+	bool copies_marked; /* All input logs have been recompressed. */
 };
 
 static void
@@ -79,6 +88,23 @@ reserve_number(struct store *s)
 
 /* Functions that run a compaction. */
 
+/* Make the output log part of the storage on disk, and then mark it if it needs no
+ * recompression. */
+static int
+commit_output(struct compacting *c)
+{
+	struct store *s = c->task.s;
+	struct compacted *r = &c->result;
+
+	if (store_commit_log(s, &r->index, r->log_bytes) == -1)
+		return (-1);
+	if (c->config.recompresses ||
+	    (c->copies_marked && r->encoded <= r->log_bytes / ENCODED_SHARE))
+		marks_add(&s->tasks->marks, s->logs, c->config.number,
+		    r->log_bytes);
+	return (0);
+}
+
 static void
 compact_run(struct bk_thread_job *job)
 {
@@ -93,8 +119,7 @@ compact_run(struct bk_thread_job *job)
 	if (c->more == 0) {
 		compact_take(c->compact, &c->result);
 		if (c->result.index != NULL)
-			c->more = store_commit_log(c->task.s, &c->result.index,
-			    c->result.log_bytes);
+			c->more = commit_output(c);
 	}
 	if (c->more == -1)
 		c->task.error = errno;
@@ -106,8 +131,12 @@ next_step(struct store *s, struct compacting *c)
 	uint64_t rate = s->tasks->rate;
 
 	c->bytes = rate == 0 ? STEP_UNBOUND : rate / STEPS_PER_SECOND + 1;
+	if (c->config.recompresses)
+		c->bytes = MIN(c->bytes, STEP_RECOMPRESS);
 	c->began = bk_clock_now();
-	if (bk_worker_thread_submit(s->writer, &c->task.job, false) == -1)
+	c->is_stepping =
+	    bk_worker_thread_submit(s->writer, &c->task.job, false) == 0;
+	if (!c->is_stepping)
 		bk_timer_set(s->tasks->compact, BK_SECOND);
 }
 
@@ -119,6 +148,24 @@ end_compaction(struct store *s, struct compacting *c)
 	s->tasks->number = 0;
 	task_end(&c->task);
 	compacting_free(c);
+}
+
+/* End the request. Plain compactions are neither delayed nor denied these logs. */
+static void
+recompress_failed(struct store *s, struct compacting *c)
+{
+	int error = c->task.error;
+
+	bk_log(BK_LOG_WARNING,
+	    "%s: recompression failed, and the old entry logs are kept: %s",
+	    c->config.dir,
+	    error == PACKER_MISMATCH ? "a new batch differs from its source" :
+		error == EBADMSG     ? "an index file is damaged" :
+				       strerror(error));
+	s->tasks->recompression.state =
+	    disk_is_full(error) ? RECOMPRESS_NO_SPACE : RECOMPRESS_FAILED;
+	end_compaction(s, c);
+	task_start_next(s);
 }
 
 static void
@@ -233,12 +280,15 @@ compact_done(struct bk_thread_job *job)
 	struct compacting *c = (struct compacting *)(void *)job;
 	struct store *s = c->task.s;
 	uint64_t rate = s->tasks->rate;
-	int64_t next = c->began;
+	int64_t next = c->began, now = bk_clock_now(), rest = 0;
 
 	if (!job->was_run || s->is_closing)
 		/* The storage is closing, and store_close() frees `c`. */
 		return;
-	if (c->more == -1) {
+	c->is_stepping = false;
+	if (c->more == -1 && c->config.recompresses) {
+		recompress_failed(s, c);
+	} else if (c->more == -1) {
 		compact_failed(s, c);
 	} else if (c->more == 0) {
 		compact_finish(s, c);
@@ -246,9 +296,24 @@ compact_done(struct bk_thread_job *job)
 		if (rate > 0)
 			next += (int64_t)((double)c->bytes / (double)rate *
 			    BK_SECOND);
-		next -= bk_clock_now();
-		bk_timer_set(s->tasks->compact, next > 0 ? next : 0);
+		if (c->config.recompresses)
+			rest = recompress_rest(s, now - c->began);
+		bk_timer_set(s->tasks->compact, MAX(next - now, rest));
+		task_compact_interrupt(s);
 	}
+}
+
+void
+task_compact_interrupt(struct store *s)
+{
+	struct compacting *c = s->tasks->compacting;
+
+	if (c == NULL || !c->config.recompresses || c->is_stepping ||
+	    c->more != 1 || !recompress_gives_way(s, &c->config))
+		return;
+	bk_timer_stop(s->tasks->compact);
+	end_compaction(s, c);
+	task_start_next(s);
 }
 
 void
@@ -307,6 +372,7 @@ prepare(struct store *s, struct compacting *c)
 	c->config.number = s->tasks->number;
 	c->config.compresses = s->compresses;
 	c->config.pause = s->pause;
+	c->copies_marked = are_marked(s->tasks, &c->config);
 	return (0);
 }
 
@@ -327,8 +393,10 @@ task_start_compact(struct store *s)
 		 * may find more logs to compact.
 		 */
 		t->is_requested = t->is_requested && t->count_requested;
-		free(c);
-		return (false);
+		if (!recompress_choose(s, &c->config, c->old)) {
+			free(c);
+			return (false);
+		}
 	}
 	if (!has_number(s) || prepare(s, c) == -1) {
 		free(c);
@@ -373,6 +441,7 @@ store_compact(struct store *s)
 	t->count_requested = true;
 	store_retry_damaged(s);
 	t->count_due = true;
+	task_compact_interrupt(s);
 	task_start_next(s);
 }
 
@@ -400,7 +469,10 @@ store_compaction(const struct store *s, struct store_compaction *f)
 
 	*f = t->stats;
 	f->rate = t->rate;
-	f->is_running = t->compacting != NULL || (t->is_requested && left <= 0);
+	f->is_running =
+	    (t->compacting != NULL && !t->compacting->config.recompresses) ||
+	    (t->is_requested && left <= 0);
+	f->is_recompressing = t->recompression.state == RECOMPRESS_RUNNING;
 	f->pause = left > 0 ? left : 0;
 	f->log_bytes = logs_bytes(s->logs);
 	f->live_bytes = s->stats.live_bytes;

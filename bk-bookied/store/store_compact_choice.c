@@ -10,6 +10,7 @@
 #include "base/array.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define MIB (UINT64_C(1024) * 1024)
 
@@ -39,6 +40,8 @@
 #define TARGET_SECONDS 8
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
+/* Recompression is much slower than copying, so its pieces are smaller. */
+#define PIECE_MAX (32 * MIB)
 #define EXTENTS_MAX (1024 * 1024)
 /* A compaction's output is limited to 1/FREE_SHARE of the free disk space, so
  * that it does not fill the disk and can later be compacted itself. The limit
@@ -130,6 +133,10 @@ has_many_small(const struct store_tasks *t)
 {
 	size_t nsmall = 0, nfragmented = 0;
 
+	/* A recompression combines them too, but would miss the output of this
+	 * compaction, which is newer than the request. */
+	if (t->recompression.state == RECOMPRESS_RUNNING && !t->is_requested)
+		return (false);
 	for (size_t i = 0; i < t->usage.n; i++) {
 		if (!is_candidate(t, &t->usage.logs[i]))
 			continue;
@@ -199,6 +206,12 @@ by_number(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
+static uint64_t
+output_size(const struct log_usage *l)
+{
+	return (l->live + (uint64_t)l->extents * 2 * INDEX_ENTRY_SIZE);
+}
+
 /* Choose as many of the candidate logs in `list` as one compaction can copy,
  * and store their numbers in `old`. Return the number of bytes that compacting
  * them will free. */
@@ -211,8 +224,7 @@ take_logs(struct store *s, struct compact_config *c, uint32_t *old,
 	uint64_t output = OUTPUT_OVERHEAD, gain = 0, extents = 0, size;
 
 	for (size_t i = 0; i < n && c->nold < COMPACT_LOGS; i++) {
-		size = list[i]->live +
-		    (uint64_t)list[i]->extents * 2 * INDEX_ENTRY_SIZE;
+		size = output_size(list[i]);
 		if (output + size > (c->nold == 0 ? avail : limit) ||
 		    (c->nold > 0 && extents + list[i]->extents > EXTENTS_MAX))
 			continue;
@@ -253,6 +265,50 @@ choose_logs(struct store *s, struct compact_config *c, uint32_t *old)
 	qsort(old, c->nold, sizeof(old[0]), by_number);
 	/* Compact only if that frees space or combines several entry logs. */
 	return (gain > 0 || c->nold > 1);
+}
+
+bool
+choose_unmarked(struct store *s, struct compact_config *c, uint32_t *old)
+{
+	struct store_tasks *t = s->tasks;
+	uint64_t avail = space_measure(s->space, c->dir);
+	uint64_t limit = MIN(size_limit(s, avail), PIECE_MAX);
+	uint64_t output = OUTPUT_OVERHEAD;
+
+	c->nold = 0;
+	for (size_t i = t->usage.n; i-- > 0 && c->nold < COMPACT_LOGS;) {
+		const struct log_usage *l = &t->usage.logs[i];
+
+		if (l->number >= t->recompression.below ||
+		    !is_candidate(t, l) ||
+		    marks_contain(&t->marks, l->number, l->bytes))
+			continue;
+		if (c->nold > 0 && output + output_size(l) > limit)
+			break;
+		/* Recompression is optional, so it leaves most space to writers. */
+		if (output_size(l) > avail / 4) {
+			t->recompression.has_skipped = true;
+			continue;
+		}
+		output += output_size(l);
+		old[c->nold++] = l->number;
+	}
+	qsort(old, c->nold, sizeof(old[0]), by_number);
+	return (c->nold > 0);
+}
+
+bool
+are_marked(const struct store_tasks *t, const struct compact_config *c)
+{
+	for (size_t i = 0; i < t->usage.n; i++) {
+		const struct log_usage *l = &t->usage.logs[i];
+
+		if (bsearch(&l->number, c->old, c->nold, sizeof(c->old[0]),
+			by_number) != NULL &&
+		    !marks_contain(&t->marks, l->number, l->bytes))
+			return (false);
+	}
+	return (true);
 }
 
 uint64_t

@@ -2,7 +2,7 @@
  * store_impl.h - the internal state and functions of the ledger storage.
  *
  * Read store.h first, and then the files in this order. A file calls only the
- * files before it, except that the four files of the tasks call each other.
+ * files before it, except that the five files of the tasks call each other.
  *
  * 1. Helpers without a struct store: space.c and duplicate.c.
  * 2. The lowest operations: store_mode.c (whether adds are accepted),
@@ -10,7 +10,8 @@
  *    store_manifest.c.
  * 3. Starting a flush: store_flush.c.
  * 4. Background tasks: store_compact_choice.c, and then store_tasks.c with its
- *    tasks in store_merge.c, store_reclaim.c and store_compact.c.
+ *    tasks in store_merge.c, store_reclaim.c, store_compact.c and
+ *    store_recompress.c.
  * 5. Completing a flush, which starts the next task: store_flush_job.c.
  * 6. Reads: store_copy.c, store_gather.c, store_read.c and store_list.c.
  * 7. Changes: store_change.c and store_add.c.

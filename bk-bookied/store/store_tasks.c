@@ -138,6 +138,7 @@ store_tasks_new(struct store *s)
 	if (t == NULL)
 		return (NULL);
 	t->s = s;
+	marks_init(&t->marks, s->dirs[0]);
 	/* Wait a second before recounting the live data, so that several ledger
 	 * deletions share one count. */
 	t->count_pause = BK_SECOND;
@@ -159,5 +160,6 @@ store_tasks_free(struct store_tasks *t)
 	bk_timer_free(t->compact);
 	usage_fini(&t->usage);
 	task_compact_free(t);
+	marks_fini(&t->marks);
 	free(t);
 }

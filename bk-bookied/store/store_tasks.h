@@ -8,11 +8,25 @@
 #ifndef BOOKIE_STORE_TASKS_H
 #define BOOKIE_STORE_TASKS_H
 
+#include "bk-bookied/files/marks.h"
 #include "bk-bookied/jobs/usage.h"
 #include "bk-bookied/store/store_impl.h"
 #include "bk-bookied/table/tombstones.h"
 
+struct compact_config;
 struct compacting;
+
+/* The progress of a request for recompression. */
+struct recompression {
+	enum recompress_state state;
+	uint32_t
+	    below; /* Only logs with lower numbers remain to be recompressed. */
+	bool has_begun; /* The older entries have been flushed and counted. */
+	bool
+	    needs_count; /* The count is outdated by a piece of this request. */
+	bool has_skipped;
+	uint64_t seen_position; /* The journal position after the last step. */
+};
 
 struct store_tasks {
 	struct store *s;
@@ -57,6 +71,9 @@ struct store_tasks {
 	bool merges_fragments;
 	struct compacting *compacting; /* The running compaction, or NULL. */
 	struct store_compaction stats;
+	struct recompression recompression;
+	/* While a compaction runs, the marks belong to the writer thread. */
+	struct marks marks;
 };
 
 /* The common part of all tasks, which must be the first member of each task's
@@ -99,7 +116,18 @@ bool task_start_compact(struct store *s);
  * task_compact_free() frees the compaction state. */
 void task_compact_due(void *arg);
 void task_compact_free(struct store_tasks *t);
+/* Abandon a piece of a recompression if it is between two steps and must give way. */
+void task_compact_interrupt(struct store *s);
 /* Start a task that removes the given logs. Return whether it was started. */
 bool task_start_removal(struct store *s, const uint32_t *logs, size_t n);
+
+/* Choose the next piece of a recompression as choose_logs() does, or advance the
+ * request in another way and return false. No task may be in progress. */
+bool recompress_choose(struct store *s, struct compact_config *c,
+    uint32_t *old);
+/* Return whether the piece `c` must be abandoned. */
+bool recompress_gives_way(struct store *s, const struct compact_config *c);
+/* Return how long a piece rests after a step that took `worked` ns. */
+int64_t recompress_rest(struct store *s, int64_t worked);
 
 #endif

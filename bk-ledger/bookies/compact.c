@@ -5,7 +5,8 @@
  * deletes leftover indexes, and makes the hubs delete unneeded ledgers. It then sends
  * an admin command to each bookie in turn, which makes the bookie collect
  * deleted ledgers and compact its entry logs. This suits a nightly cron(8) job.
- * Options show the status of compaction, limit its rate or pause it.
+ * With --recompress, a second round follows, so that this slow work delays no bookie's
+ * compaction. Other options show the status of compaction, limit its rate or pause it.
  */
 #include "bk-ledger/bookies/compact_hubs.h"
 #include "bk-ledger/bookies/known.h"
@@ -30,15 +31,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
+
+/* The longest time that a bookie accepts, which is as good as no limit. */
+#define TIME_MAX (INT64_MAX / 2)
 
 static struct {
 	struct bk_opt_list bookies;
 	bool now, confirm, status, dry_run;
-	int64_t pause, rate;
+	const char *recompress;
+	int64_t pause, rate, recompress_time;
 	struct rows_style style;
-} opt = {.pause = -1, .rate = -1};
+} opt = {.pause = -1, .rate = -1, .recompress_time = TIME_MAX};
 
 static const struct rows_column columns[] = {
     {'b', "bookie", false, false},
@@ -117,12 +123,21 @@ report_problems(const char *bookie, const char *text)
 	return (held > 0 || damaged > 0);
 }
 
+/* Return whether the options ask for compaction to run. They may instead only
+ * change a compaction setting or show the status. */
+static bool
+compacts(void)
+{
+	return (!opt.status && opt.pause < 0 &&
+	    (opt.rate < 0 || opt.now || opt.confirm || opt.recompress != NULL));
+}
+
 static void
 format_command_arg(char *arg, size_t size)
 {
 	if (opt.pause >= 0)
 		(void)snprintf(arg, size, "pause %" PRId64, opt.pause);
-	else if (opt.rate >= 0 && !opt.now && !opt.confirm)
+	else if (opt.rate >= 0 && !compacts())
 		(void)snprintf(arg, size, "rate %" PRId64, opt.rate);
 	else
 		(void)snprintf(arg, size, "%s",
@@ -179,10 +194,42 @@ compact_bookie(struct bk_runtime *s, const char *id, struct rows *o)
 	    opt.status || opt.pause >= 0 ? EX_OK : report_problems(id, text));
 }
 
+/* Make a bookie recompress, after its compaction has ended with the exit status
+ * `before`. Return an exit status. */
+static int
+recompress_bookie(struct bk_runtime *s, const char *id, int before)
+{
+	char arg[64], text[BK_ADMIN_CMD_TEXT_MAX + 1] = "";
+	char outcome[REPLY_FIELD_SIZE] = "unsupported";
+	bool has_answered = before < EX__BASE;
+	enum bk_status status;
+
+	if (!has_answered)
+		return (EX_OK);
+	(void)snprintf(arg, sizeof(arg), "recompress %" PRId64,
+	    opt.recompress_time);
+	status = admin_command_send(s, id, "compact", arg, text, sizeof(text));
+	/* Bookies up to release 0.5.0 respond with BK_EINVAL. */
+	if (status != BK_OK && status != BK_EINVAL)
+		return (admin_command_report(id, status, text));
+	if (status == BK_OK)
+		(void)reply_field(text, "outcome", outcome);
+	if (strcmp(outcome, "failed") == 0) {
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: recompression failed, but no entry was "
+		    "lost; the bookie's diagnostic log has the cause",
+		    id);
+		return (1);
+	}
+	bk_log(BK_LOG_INFO, "bookie %s: recompression: %s", id, outcome);
+	return (before == EX_OK ? report_problems(id, text) : EX_OK);
+}
+
 static int
 compact_bookies(struct bk_runtime *s, const char *const *ids, size_t n,
     struct rows *o)
 {
+	bool recompresses = opt.recompress != NULL && !opt.dry_run;
 	struct bk_progress_state now = {.total = n};
 	const struct bk_progress_work work = {
 	    .target = "compact",
@@ -190,18 +237,28 @@ compact_bookies(struct bk_runtime *s, const char *const *ids, size_t n,
 	    .look = bk_progress_copy,
 	    .arg = &now,
 	};
-	struct bk_progress *progress = bk_progress_new(s->loop, &work);
+	int *codes = calloc(n + 1, sizeof(*codes));
+	struct bk_progress *progress;
 	int status = EX_OK, code;
 
+	if (codes == NULL)
+		return (bk_runtime_fail(BK_ENOMEM, "cannot compact"));
+	progress = bk_progress_new(s->loop, &work);
 	for (size_t i = 0; i < n; now.n = ++i) {
 		if (opt.dry_run) {
 			bk_print_printable(stdout, ids[i], "\n");
 			continue;
 		}
-		code = compact_bookie(s, ids[i], o);
+		codes[i] = compact_bookie(s, ids[i], o);
+		status = codes[i] != EX_OK ? codes[i] : status;
+	}
+	for (size_t i = 0; recompresses && i < n; i++) {
+		now.n = i;
+		code = recompress_bookie(s, ids[i], codes[i]);
 		status = code != EX_OK ? code : status;
 	}
 	bk_progress_free(progress);
+	free(codes);
 	return (status);
 }
 
@@ -254,15 +311,6 @@ apply_retention(struct bk_runtime *s)
 	return (status);
 }
 
-/* Return whether the options ask for compaction to run. They may instead only
- * change a compaction setting or show the status. */
-static bool
-compacts(void)
-{
-	return (!opt.status && opt.pause < 0 &&
-	    (opt.rate < 0 || opt.now || opt.confirm));
-}
-
 static int
 run_all(struct bk_runtime *s, struct rows *o)
 {
@@ -305,6 +353,15 @@ run(struct bk_runtime *s)
 static void
 check_options(void)
 {
+	const char *why;
+
+	if (opt.recompress != NULL && opt.recompress[0] != '\0' &&
+	    bk_parse_time(opt.recompress, &opt.recompress_time, &why) == -1)
+		bk_usage("option --recompress: '%s' %s", opt.recompress, why);
+	opt.recompress_time = MIN(opt.recompress_time, TIME_MAX);
+	if ((opt.status || opt.pause >= 0) && opt.recompress != NULL)
+		bk_usage(
+		    "--recompress cannot be used with --pause or --status");
 	if (opt.now + opt.confirm + opt.status + (opt.pause >= 0) > 1)
 		bk_usage("use only one of --now, --confirm, --pause and "
 			 "--status");
@@ -333,9 +390,13 @@ command_compact(int argc, char **argv)
 		.help = "compact even if paused, and end the pause"},
 	    {0, "confirm", BK_OPT_FLAG, .value = &opt.confirm,
 		.help = "also delete the ledgers that bookies hold back"},
+	    {0, "recompress", BK_OPT_OPTTEXT, BK_OPT_ATTACHED_TIME,
+		&opt.recompress, .arg = "TIME",
+		.help = "then compress harder, at most TIME per bookie",
+		.added = 6},
 	    {0, "pause", BK_OPT_TIME, .value = &opt.pause, .arg = "TIME",
 		.help = "pause compaction for TIME; 0 resumes it",
-		.max = INT64_MAX / 2},
+		.max = TIME_MAX},
 	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
 		.help = "limit I/O per second until restart; 0: no limit"},
 	    {0, "status", BK_OPT_FLAG, .value = &opt.status,

@@ -134,7 +134,7 @@ inject_random_fault() {
 		sleep $((RANDOM % 3))
 		kill -CONT "${pid[$b]}" || true
 		;;
-	2) bk-ledger compact --now >>compact.out 2>&1 || true ;;
+	2) bk-ledger compact --now --recompress=2s >>compact.out 2>&1 || true ;;
 	3)
 		[ "$store" != zk ] || {
 			kill -STOP "$ZK_PID"

@@ -61,6 +61,15 @@ check_raised() {
 	bk-ledger show "$(bk-ledger list -o %l raised)" | grep -F bk.closed.at
 }
 
+# The marks still count: the first marked log that exists is not recompressed again.
+check_recompressed() {
+	local log
+	log=b1/current/$(od -An -j 8 -N 4 -t x1 b1/current/RECOMPRESSED | tr -d ' ').log
+	[ -e "$log" ]
+	bk-ledger compact --recompress --bookie b1
+	[ -e "$log" ]
+}
+
 # check_indexed [OPTION...] LOG: the index still counts as valid, and hides no line.
 check_indexed() {
 	prints_nothing bk-ledger index -n "$@"
@@ -90,6 +99,7 @@ check_indexed() {
 		[ ! -e indexed ] || check_indexed indexed
 		[ ! -e indexed ] || check_indexed --seal key sealed-indexed
 		[ ! -e raised ] || check_raised
+		[ ! -e b1/current/RECOMPRESSED ] || check_recompressed
 		bk-read --verify numbers bytes open
 		bk-ledger check
 		remove_cluster

@@ -201,6 +201,16 @@ complete_body(struct bk_batch_builder *b)
 	return (bk_buf_put_u32(body, (uint32_t)b->runs.end));
 }
 
+/* Return the size of the payloads in a complete body. */
+static size_t
+payloads_size(struct bk_bytes body)
+{
+	const uint8_t *trailer = body.data + body.len - BATCH_TRAILER;
+
+	return (body.len - BATCH_TRAILER - bk_be32_get(trailer) -
+	    bk_be32_get(trailer + 4));
+}
+
 /*
  * Compress `body` into `out`, which must have space for body.len bytes. Return
  * the compressed size, or 0 if the caller should store the body uncompressed.
@@ -214,6 +224,9 @@ compress(struct bk_zstd *z, struct bk_batch_cache *cache, struct bk_bytes body,
 	if (z == NULL || body.len < COMPRESS_MIN ||
 	    body.len > BK_BATCH_DECODED_MAX)
 		return (0);
+	if (z->dense)
+		return (
+		    bk_zstd_compress_parts(z, body, payloads_size(body), out));
 	if (cache != NULL &&
 	    (size = bk_batch_cache_get(cache, z, body, out)) > 0)
 		return (size);

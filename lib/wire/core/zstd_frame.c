@@ -8,6 +8,8 @@
  * its size. A smaller saving is not worth the cost of decompression.
  */
 #define SAVING_DIVISOR 16
+/* On log lines, each higher level doubles the work for less than 1% of the size. */
+#define DENSE_LEVEL 10
 
 void
 bk_zstd_fini(struct bk_zstd *z)
@@ -18,22 +20,29 @@ bk_zstd_fini(struct bk_zstd *z)
 }
 
 /*
- * Create a compressor for the fastest of zstd's regular levels or, if `fast` is
- * true, for level -1, which omits the entropy coding of literals. The other
+ * Unless z->dense is true, use the fastest of zstd's regular levels or, if z->fast is
+ * true, level -1, which omits the entropy coding of literals. The other
  * settings suit log lines, which consist of a few long, recurring strings
  * between short random fields. With a long minimum match and a small hash
  * table, such data compresses both better and faster.
  */
 static ZSTD_CCtx *
-compressor_new(bool fast)
+compressor_new(const struct bk_zstd *z)
 {
 	ZSTD_CCtx *c = ZSTD_createCCtx();
 
 	if (c == NULL)
 		return (NULL);
-	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel, fast ? -1 : 1);
+	if (z->dense) {
+		(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel,
+		    DENSE_LEVEL);
+		(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 6);
+		return (c);
+	}
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel,
+	    z->fast ? -1 : 1);
 	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 7);
-	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_hashLog, fast ? 10 : 11);
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_hashLog, z->fast ? 10 : 11);
 	return (c);
 }
 
@@ -43,7 +52,7 @@ bk_zstd_compress(struct bk_zstd *z, struct bk_bytes body, uint8_t *out)
 	size_t size;
 
 	if (z->compressor == NULL &&
-	    (z->compressor = compressor_new(z->fast)) == NULL)
+	    (z->compressor = compressor_new(z)) == NULL)
 		return (0);
 	size = ZSTD_compress2(z->compressor, out,
 	    body.len - body.len / SAVING_DIVISOR, body.data, body.len);
@@ -57,11 +66,32 @@ bk_zstd_begin_frame(struct bk_zstd *z, struct bk_bytes body, void *out)
 	ZSTD_inBuffer from = {body.data, body.len, 0};
 
 	if (z->compressor == NULL &&
-	    (z->compressor = compressor_new(z->fast)) == NULL)
+	    (z->compressor = compressor_new(z)) == NULL)
 		return (0);
 	(void)ZSTD_CCtx_reset(z->compressor, ZSTD_reset_session_only);
 	return (
 	    ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_flush) == 0 ?
+		to.pos :
+		0);
+}
+
+size_t
+bk_zstd_compress_parts(struct bk_zstd *z, struct bk_bytes body, size_t first,
+    void *out)
+{
+	ZSTD_outBuffer to = {out, body.len - body.len / SAVING_DIVISOR, 0};
+	ZSTD_inBuffer from = {body.data, first, 0};
+
+	if (z->compressor == NULL &&
+	    (z->compressor = compressor_new(z)) == NULL)
+		return (0);
+	(void)ZSTD_CCtx_reset(z->compressor, ZSTD_reset_session_only);
+	(void)ZSTD_CCtx_setPledgedSrcSize(z->compressor, body.len);
+	if (ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_flush) != 0)
+		return (0);
+	from.size = body.len;
+	return (
+	    ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_end) == 0 ?
 		to.pos :
 		0);
 }

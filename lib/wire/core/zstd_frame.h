@@ -15,6 +15,8 @@ struct bk_zstd {
 	 * about a quarter faster, and batches are about a third larger.
 	 */
 	bool fast;
+	/* Set this instead to save 15% for about ten times the work. */
+	bool dense;
 };
 void bk_zstd_fini(struct bk_zstd *z);
 
@@ -23,6 +25,10 @@ void bk_zstd_fini(struct bk_zstd *z);
 size_t bk_zstd_compress(struct bk_zstd *z, struct bk_bytes body, uint8_t *out);
 /* Like bk_zstd_compress(), but omit the last block, which the caller must append. */
 size_t bk_zstd_begin_frame(struct bk_zstd *z, struct bk_bytes body, void *out);
+/* Like bk_zstd_compress(), but start a new block after `first` bytes, so that two
+ * kinds of data each get their own entropy tables. */
+size_t bk_zstd_compress_parts(struct bk_zstd *z, struct bk_bytes body,
+    size_t first, void *out);
 /* Decompress an untrusted frame into exactly `size` bytes at `out`. Return BK_OK,
  * BK_ENOMEM, or BK_EDIGEST if the frame is malformed or has another size. */
 enum bk_status bk_zstd_decompress(struct bk_zstd *z, struct bk_bytes frame,

@@ -410,6 +410,8 @@ run(void *arg)
 		on_failed(b, "start");
 	} else {
 		verify_acks(b);
+		/* Clients and faults then meet a running recompression. */
+		store_recompress(b->store);
 		if (mutant_is(MUTANT_ACKS_EARLY))
 			server_synced(b->server, UINT64_MAX);
 		if (!b->node->dead) {

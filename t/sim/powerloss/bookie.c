@@ -2,7 +2,8 @@
  * bookie.c - the power failure test of bk-bookied. The recording covers three
  * runs: the first ends with SIGKILL and the others with SIGTERM. Power failures
  * therefore fall under load, during journal replay and during shutdown. The
- * second run also pauses until the idle bookie has shrunk its journal.
+ * second run also pauses until the idle bookie has shrunk its journal, and is
+ * followed by a recompression.
  */
 #include "t/sim/powerloss/check.h"
 #include "t/sim/powerloss/load.h"
@@ -132,6 +133,20 @@ record_run(struct workspace *s, int64_t first_ledger, uint64_t seed, int signo,
 		    (unsigned)status);
 }
 
+/* The ledgers have no metadata, so this bypasses "bk-ledger compact", whose garbage
+ * collection would remove them. */
+static void
+record_recompression(const struct workspace *s)
+{
+	struct paths p;
+	const char *args[] = {"t/powerloss", "recompress", p.journal_current,
+	    p.data_current, NULL};
+
+	find_paths(s, &p);
+	if (process_stop(workspace_spawn(s, args, true), 0) != 0)
+		errx(1, "the recompression failed; see %s/log", s->dir);
+}
+
 static void
 save_acks(const struct workspace *s)
 {
@@ -168,6 +183,7 @@ record(struct workspace *s, uint64_t seed)
 	record_run(s, 0, seed * 3, SIGKILL, false);
 	reject_alarms(s);
 	record_run(s, 1000, seed * 3 + 1, SIGTERM, true);
+	record_recompression(s);
 	record_run(s, 2000, seed * 3 + 2, SIGTERM, false);
 	save_acks(s);
 }

@@ -6,6 +6,7 @@
 #include "bk-bookied/store/store.h"
 #include "t/lib/alarms.h"
 #include "t/sim/powerloss/load.h"
+#include "t/sim/sim.h"
 #include "wire/bookie/batch.h"
 
 #include <dlfcn.h>
@@ -179,6 +180,36 @@ open_store(struct opened *o, const struct bookie_dirs *dirs)
 	    store_open(o->loop, &config, &events, o, &o->store, &replay,
 		&why) != BK_OK)
 		check_failed("cannot open ledger storage: %s", why);
+}
+
+static void
+on_poll(void *arg)
+{
+	struct opened *o = arg;
+
+	bk_loop_stop(o->loop);
+}
+
+int
+recompress_store(const struct bookie_dirs *dirs)
+{
+	enum recompress_state state;
+	struct store_compaction c;
+	struct bk_timer *timer;
+	struct opened o;
+
+	open_store(&o, dirs);
+	timer = sim_checked(bk_timer_new(o.loop, on_poll, &o));
+	store_recompress(o.store);
+	while ((state = store_recompress_poll(o.store)) == RECOMPRESS_RUNNING) {
+		bk_timer_set(timer, BK_MS);
+		(void)bk_loop_run(o.loop);
+	}
+	store_compaction(o.store, &c);
+	bk_timer_free(timer);
+	store_close(o.store);
+	bk_loop_free(o.loop);
+	return (state != RECOMPRESS_FINISHED || c.replaced == 0);
 }
 
 struct reading {

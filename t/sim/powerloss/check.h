@@ -31,6 +31,8 @@ struct bookie_dirs {
  * still have all entries after it is reopened. */
 void check_store(const struct bookie_dirs *dirs, const struct acks *p,
     size_t size);
+/* Open the ledger storage in this process and recompress it. Return an exit status. */
+int recompress_store(const struct bookie_dirs *dirs);
 /* Check the acknowledged entries and fences through a bookie's Unix socket. */
 void check_served(const char *socket, const struct acks *p, size_t size);
 

@@ -15,6 +15,7 @@
  * limit: 1200 s
  */
 #include "t/lib/tap.h"
+#include "t/sim/powerloss/check.h"
 #include "t/sim/powerloss/subject.h"
 
 #include <bsd/stdlib.h>
@@ -138,7 +139,10 @@ main(int argc, char **argv)
 		errx(64,
 		    "usage: powerloss bookie|meta [STATES [SEED] | all | "
 		    "AT:SEED DIR]");
-	/* The metadata test runs this program again as the recorded process. */
+	/* Both tests run this program again as a recorded process. */
+	if (strcmp(argv[1], "recompress") == 0 && argc == 4)
+		return (
+		    recompress_store(&(struct bookie_dirs){argv[2], argv[3]}));
 	if (strcmp(argv[1], "meta-load") == 0 && argc == 4)
 		return (meta_load(argv[2], argv[3]));
 	r.subject = subject_named(argv[1]);

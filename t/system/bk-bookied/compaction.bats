@@ -4,15 +4,11 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/compaction
 
 setup() {
 	enter_own_folder
 	new_cluster
-}
-
-# log_bytes NAME: prints the total size of the bookie's entry logs.
-log_bytes() {
-	find "$1" -name '*.log' -printf '%s\n' | awk '{n += $1} END {print n + 0}'
 }
 
 # damage_middle FILE: overwrites four bytes in the middle of the file.
@@ -133,6 +129,20 @@ is_below() {
 	bk-ledger compact --now
 	wait_until 60 is_below 100000 log_bytes b1
 	[ "$(bk-ledger compact --status -o '%S\n' | xargs)" = 'idle idle' ]
+}
+
+# With the embedded store, the command's own session would keep the bookie running.
+# bats test_tags=store:zk
+@test "a bookie with --idle-exit stays until its recompression has ended" {
+	local held
+	start_bookie b1 --idle-exit 2s --stay-listed
+	exec {held}<>"/dev/tcp/127.0.0.1/${port[b1]}"
+	dated_lines 1 20000 | bk-add -E 1 -W 1 -A 1 log
+	start slow bash -c "exec bk-ledger compact -v --rate 1k --recompress=5s $held>&-"
+	wait_until 60 grep -q 'compact recompress' b1.log
+	exec {held}>&-
+	await slow
+	grep 'recompression: time-limit' slow.log
 }
 
 # repair_after ENSEMBLE COMMAND...: damages an entry log of b1 with the command, deletes

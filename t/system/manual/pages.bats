@@ -134,7 +134,7 @@ make_old() {
 @test "bk-ledger(1) example: the commands of the crontab succeed" {
 	echo one | bk-add -q t
 	page_block bk-ledger.1 4 | commands | sed "s/^[0-9][0-9* ]*//; s,/usr/local/bin,$build/bin," >script
-	[ "$(tail -n 2 script)" = $'bk-ledger compact\nbk-ledger index --match \'*\'' ]
+	[ "$(tail -n 2 script)" = $'bk-ledger compact --recompress=30m\nbk-ledger index --match \'*\'' ]
 	run -0 bash -e script
 }
 

@@ -402,10 +402,16 @@ crash_at(void *arg, const struct disk_call *call)
 	return (0);
 }
 
-/* Compact in a child that exits at the n-th modifying disk call. Return whether
+static bool
+recompress(struct store_fixture *f)
+{
+	return (st_recompress(f) == RECOMPRESS_FINISHED);
+}
+
+/* Do the work in a child that exits at the n-th modifying disk call. Return whether
  * it reached that call. */
 static bool
-crash(struct store_fixture *f, int n)
+crash(struct store_fixture *f, bool (*work)(struct store_fixture *f), int n)
 {
 	pid_t pid = fork();
 	int status;
@@ -417,7 +423,7 @@ crash(struct store_fixture *f, int n)
 		st_run_for(f, BK_MS);
 		atomic_store(&calls_left, n);
 		disk_set_hook(crash_at, NULL);
-		_exit(st_compact(f) ? 0 : 2);
+		_exit(work(f) ? 0 : 2);
 	}
 	if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) ||
 	    (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != 3)) {
@@ -428,13 +434,13 @@ crash(struct store_fixture *f, int n)
 }
 
 static void
-test_crashes(void)
+test_crashes(const char *what, bool (*work)(struct store_fixture *f))
 {
 	struct store_fixture f;
 	char name[32];
 	int n;
 
-	tap_case("a crash at any step of a compaction loses nothing");
+	tap_case("a crash at any step of a %s loses nothing", what);
 	st_init(&f, 1);
 	f.config.journal_max = 1 << 20;
 	f.config.ballast_bytes = 0;
@@ -444,7 +450,7 @@ test_crashes(void)
 	(void)store_remove(f.store, 3);
 	st_close(&f);
 	st_save(&f);
-	for (n = 1; crash(&f, n); n++) {
+	for (n = 1; crash(&f, work, n); n++) {
 		(void)snprintf(name, sizeof(name), "crash %d:", n);
 		st_reopen(&f);
 		check(&f, name);
@@ -462,7 +468,8 @@ main(void)
 {
 	struct store_fixture f;
 
-	test_crashes();
+	test_crashes("compaction", st_compact);
+	test_crashes("recompression", recompress);
 	for (int step = 1; step <= 2; step++) {
 		test_repaired("magic number", 0, step);
 		test_repaired("header", 12, step);
