@@ -80,6 +80,11 @@ print_method() {
 	id, 0.7 for a scan and 1.1 for the disk. The count of ledgers includes those of the index.
 	A log starts its second ledger at its first line that is out of order.
 
+	"disk" divides 20 MB of that log into 20 files, and counts one copy's entry logs after the
+	nightly compaction, without a word index. The bulk row has one bk-add for each file. The
+	cron rows have 48 runs of bk-ship with a flush after each, and the live row also sends each
+	entry by itself. The goals are 0.85 against gzip and 0.8 against VictoriaLogs.
+
 	"backup" has three copies of the access log, as one log or divided into 300 that one
 	bk-add stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
 	backup, a closed and an open ledger each add a tenth to the data. That backup's reads
