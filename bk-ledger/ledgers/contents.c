@@ -23,8 +23,8 @@ describe(void *arg, struct bk_visit *v)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
 			BK_OK :
 			v->status);
-	p->is_indexable = bk_index_source_init(&p->source, v->id, &v->meta);
 	p->is_parked = bk_parked_view_closed(&v->meta);
+	p->is_indexable = bk_index_source_init(&p->source, v->id, &v->meta);
 	p->size = ledger_size_of(v->id, &v->meta);
 	if (!bk_ledger_times_get(&v->meta, &times) && v->meta.has_ctime &&
 	    !bk_ledger_has_line_times(&v->meta))

@@ -62,7 +62,7 @@ announce_result(const struct bk_index_update *u)
 		    u->entries, size);
 	else if (u->waiting_bytes > 0)
 		bk_announce(
-		    "%s: nothing to index yet: the closed ledgers without an index have %s, and an index needs %s or %d ledgers",
+		    "%s: nothing to index yet: the closed and parked ledgers have %s without an index, and an index needs %s or %d closed ledgers",
 		    u->name, size, least, BK_INDEX_MIN_LEDGERS);
 	else
 		bk_announce("%s: nothing to index", u->name);

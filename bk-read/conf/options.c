@@ -27,7 +27,7 @@ static struct {
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
-	bool ignore_case, journal;
+	bool ignore_case, any, journal;
 	struct bk_opt_list match, find, grep, omit;
 	int64_t count, context;
 } given = {.count = -1};
@@ -51,6 +51,8 @@ static struct bk_opt table[] = {
 	.help = "stop before WHEN, even with -f or -F"},
     {0, "find", BK_OPT_LIST, .value = &given.find, .arg = "TEXT",
 	.help = "print the entries that have TEXT as whole words", .added = 4},
+    {0, "any", BK_OPT_FLAG, BK_OPT_BRIEF, &given.any,
+	.help = "let one of several --find texts suffice", .added = 6},
     {0, "grep", BK_OPT_LIST, .value = &given.grep, .arg = "REGEX",
 	.help = "print the entries that match REGEX (PCRE2)", .added = 4},
     {0, "context", BK_OPT_INT, BK_OPT_BRIEF, &given.context, .arg = "N",
@@ -257,6 +259,9 @@ check_text(const char *text)
 static void
 parse_search(struct options *o)
 {
+	if (given.find.n == 0)
+		bk_opt_warn_ignored((const char *[]){"any", NULL},
+		    "without --find");
 	if (given.find.n + given.grep.n + given.omit.n == 0) {
 		bk_opt_warn_ignored((const char *[]){"ignore-case", NULL},
 		    "without --find or --grep");
@@ -264,7 +269,7 @@ parse_search(struct options *o)
 		for (size_t i = 0; i < given.find.n; i++)
 			check_text(given.find.values[i]);
 		o->matcher = matcher_new(given.find, given.grep, given.omit,
-		    given.ignore_case, given.journal);
+		    given.ignore_case, given.journal, given.any);
 		if (o->matcher == NULL)
 			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
 		o->colours = may_colour();
@@ -429,9 +434,9 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_context(o);
 	if (o->verify)
 		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
-					"grep", "omit", "bookie", "format",
-					"json", "null", "delimiter", "framed",
-					"raw", "journal", NULL},
+					"any", "grep", "omit", "bookie",
+					"format", "json", "null", "delimiter",
+					"framed", "raw", "journal", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

@@ -11,6 +11,7 @@
 typedef uint8_t byte_vector __attribute__((vector_size(16)));
 typedef uint64_t word_vector __attribute__((vector_size(16)));
 #define BLOCK (2 * sizeof(byte_vector))
+#define FIRST_WINDOW (8 * BLOCK)
 
 static uint8_t
 lower(uint8_t c)
@@ -63,6 +64,30 @@ literal_find(struct bk_bytes text, struct bk_bytes wanted, bool ignore_case)
 		for (size_t stop = MIN(at + BLOCK, end); at < stop; at++)
 			if (occurs_at(text.data + at, wanted, ignore_case))
 				return (at);
+	}
+	return (text.len);
+}
+
+/* The windows grow, so that a rare text is not searched far beyond each frequent one. */
+size_t
+literal_find_any(struct bk_bytes text, const struct bk_bytes *wanted, size_t n,
+    bool ignore_case)
+{
+	for (size_t at = 0, size = FIRST_WINDOW; at < text.len;
+	     at += size, size *= 2) {
+		size_t first = size;
+
+		for (size_t i = 0; i < n; i++) {
+			struct bk_bytes window = {text.data + at,
+			    MIN(text.len - at, first + wanted[i].len - 1)};
+			size_t found =
+			    literal_find(window, wanted[i], ignore_case);
+
+			if (found < window.len)
+				first = found;
+		}
+		if (first < size)
+			return (at + first);
 	}
 	return (text.len);
 }

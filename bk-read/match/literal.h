@@ -8,6 +8,9 @@
  * text.len if there is none. Only the case of ASCII letters can be ignored. */
 size_t literal_find(struct bk_bytes text, struct bk_bytes wanted,
     bool ignore_case);
+/* Like literal_find(), for the first occurrence of any of `n` texts. */
+size_t literal_find_any(struct bk_bytes text, const struct bk_bytes *wanted,
+    size_t n, bool ignore_case);
 /* Finds a text that each match of a valid expression contains. Copies at most `size`
  * bytes of it to `out`, and returns their number, which is 0 if no such text is known.
  * `folds` says that the expression ignores case by the rules of Unicode. */

@@ -17,7 +17,12 @@
 #define NO_MEMORY "out of memory"
 
 struct matcher {
+	/* The texts of --find, and then the longest fixed part of each. */
 	struct bk_bytes *texts;
+	size_t
+	    nalternatives; /* With --any, this is `ntexts`, and otherwise 0. */
+	bool
+	    skips_by_parts; /* Every matching payload has one of those parts. */
 	/* One for each --find, then for each --grep, and from `first_omit` on for each --omit.
 	 * A text has NULL if words_find() suffices. */
 	struct bk_regex **expressions;
@@ -53,7 +58,7 @@ allocate(const struct matcher *model)
 		return (NULL);
 	*m = *model;
 	m->short_format = (struct short_format){0};
-	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
+	m->texts = calloc(2 * m->ntexts + 1, sizeof(*m->texts));
 	m->expressions = calloc(m->nexpressions + 1, sizeof(struct bk_regex *));
 	if (m->texts == NULL || m->expressions == NULL) {
 		matcher_free(m);
@@ -82,6 +87,18 @@ ascii_length(const char *text)
 	return (n);
 }
 
+static struct bk_bytes
+longest_ascii_part(const char *text)
+{
+	struct bk_bytes longest = {0};
+
+	for (; *text != '\0'; text++)
+		if (ascii_length(text) > longest.len)
+			longest = (struct bk_bytes){(const uint8_t *)text,
+			    ascii_length(text)};
+	return (longest);
+}
+
 /* Returns whether a pattern is valid UTF-8, and not just ASCII. */
 static bool
 is_unicode(const char *pattern)
@@ -94,14 +111,16 @@ is_unicode(const char *pattern)
 static bool
 set_text(struct matcher *m, size_t i, const char *text)
 {
-	m->texts[i] = bk_text_bytes(text);
-	if (!m->ignore_case || !is_unicode(text)) {
-		require(m, text, m->texts[i].len);
-		return (true);
-	}
-	for (const char *p = text; *p != '\0'; p++)
-		require(m, p, ascii_length(p));
-	return ((m->expressions[i] = words_fold(text)) != NULL);
+	struct bk_bytes *part = &m->texts[m->ntexts + i];
+	bool folds = m->ignore_case && is_unicode(text);
+
+	*part = m->texts[i] = bk_text_bytes(text);
+	if (folds)
+		*part = longest_ascii_part(text);
+	if (m->nalternatives == 0)
+		require(m, part->data, part->len);
+	m->skips_by_parts &= part->len >= REQUIRED_MIN;
+	return (!folds || (m->expressions[i] = words_fold(text)) != NULL);
 }
 
 static void
@@ -124,9 +143,12 @@ set_expression(struct matcher *m, size_t i, const char *pattern)
 
 struct matcher *
 matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
-    struct bk_opt_list omit, bool ignore_case, bool journal)
+    struct bk_opt_list omit, bool ignore_case, bool journal, bool any)
 {
+	size_t nalternatives = any && find.n > 1 ? find.n : 0;
 	struct matcher *m = allocate(&(struct matcher){.ntexts = find.n,
+	    .nalternatives = nalternatives,
+	    .skips_by_parts = nalternatives > 0 && !journal,
 	    .first_omit = find.n + grep.n,
 	    .nexpressions = find.n + grep.n + omit.n,
 	    .ignore_case = ignore_case,
@@ -155,13 +177,21 @@ matcher_texts(const struct matcher *m, size_t *n)
 	return (m->texts);
 }
 
+bool
+matcher_accepts_any(const struct matcher *m)
+{
+	return (m->nalternatives > 0);
+}
+
 /* Searches for the text or expression `i`, with the results of bk_regex_find(). */
 static inline int
 search(struct matcher *m, size_t i, struct bk_bytes payload, size_t from,
     struct bk_bytes *match)
 {
 	if (m->expressions[i] != NULL)
-		return (bk_regex_find(m->expressions[i], payload, from, match));
+		return ((i < m->ntexts ? words_find_folded :
+					 bk_regex_find)(m->expressions[i],
+		    payload, from, match));
 	from = words_find(payload, from, m->texts[i], m->ignore_case);
 	if (from == payload.len)
 		return (0);
@@ -197,10 +227,32 @@ skip(void *state, struct bk_bytes text)
 {
 	const struct matcher *m = state;
 
+	if (m->skips_by_parts)
+		return (literal_find_any(text, m->texts + m->ntexts, m->ntexts,
+		    m->ignore_case));
 	if (m->required_len == 0)
 		return (0);
 	return (literal_find(text,
 	    (struct bk_bytes){m->required, m->required_len}, m->ignore_case));
+}
+
+static enum bk_match
+test_alternatives(struct matcher *m, struct bk_bytes payload,
+    struct bk_bytes printed)
+{
+	enum bk_match result = BK_NO_MATCH;
+
+	for (size_t i = 0; i < m->nalternatives; i++) {
+		int found = search_entry(m, i, payload, printed);
+
+		if (found == 1)
+			return (BK_MATCH);
+		if (found < 0) {
+			m->failure = bk_regex_error(m->expressions[i]);
+			result = BK_MATCH_FAILED;
+		}
+	}
+	return (result);
 }
 
 /* The failure of an expression does not matter if anything else rules the payload out. */
@@ -218,7 +270,10 @@ test(void *state, struct bk_bytes payload)
 		m->failure = NO_MEMORY;
 		return (BK_MATCH_FAILED);
 	}
-	for (size_t i = 0; i < m->nexpressions; i++) {
+	if (m->nalternatives > 0 &&
+	    (result = test_alternatives(m, payload, printed)) == BK_NO_MATCH)
+		return (BK_NO_MATCH);
+	for (size_t i = m->nalternatives; i < m->nexpressions; i++) {
 		int found = search_entry(m, i, payload, printed);
 
 		if (found == (i < m->first_omit ? 0 : 1) ||
@@ -241,7 +296,7 @@ copy_state(const void *state)
 
 	if (m == NULL)
 		return (NULL);
-	memcpy(m->texts, model->texts, m->ntexts * sizeof(*m->texts));
+	memcpy(m->texts, model->texts, 2 * m->ntexts * sizeof(*m->texts));
 	for (size_t i = 0; i < m->nexpressions; i++) {
 		if (model->expressions[i] != NULL &&
 		    (m->expressions[i] =

@@ -2,6 +2,7 @@
 #include "bk-read/match/words.h"
 
 #include "bk-read/match/literal.h"
+#include "client/index/word_escapes.h"
 #include "format/format.h"
 
 #include <string.h>
@@ -24,6 +25,13 @@ splits_word(struct bk_bytes text, size_t at)
 	    is_word_byte(text.data[at]));
 }
 
+static bool
+may_begin(struct bk_bytes text, size_t at)
+{
+	return (!splits_word(text, at) ||
+	    bk_ends_with_escape((struct bk_bytes){text.data, at}));
+}
+
 size_t
 words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
     bool ignore_case)
@@ -32,8 +40,8 @@ words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
 		at += literal_find((struct bk_bytes){text.data + at,
 				       text.len - at},
 		    words, ignore_case);
-		if (at < text.len && !splits_word(text, at) &&
-		    !splits_word(text, at + words.len))
+		if (at < text.len && !splits_word(text, at + words.len) &&
+		    may_begin(text, at))
 			return (at);
 	}
 	return (text.len);
@@ -66,7 +74,7 @@ words_fold(const char *words)
 	struct bk_buf pattern = {0};
 	struct bk_regex *regex = NULL;
 	size_t len = strlen(words);
-	int r = bk_buf_printf(&pattern, "(*UTF)%s", boundary(words[0]));
+	int r = bk_buf_printf(&pattern, "(*UTF)");
 
 	for (size_t i = 0, n; r != -1 && i < len; i += n) {
 		n = bk_utf8_length((const uint8_t *)words + i, len - i);
@@ -79,4 +87,17 @@ words_fold(const char *words)
 		    BK_REGEX_IGNORE_CASE);
 	bk_buf_fini(&pattern);
 	return (regex);
+}
+
+int
+words_find_folded(struct bk_regex *regex, struct bk_bytes text, size_t from,
+    struct bk_bytes *match)
+{
+	int found;
+
+	/* A rejected match begins with an ASCII character, so the next offset is valid. */
+	while ((found = bk_regex_find(regex, text, from, match)) == 1 &&
+	    !may_begin(text, (size_t)(match->data - text.data)))
+		from = (size_t)(match->data - text.data) + 1;
+	return (found);
 }

@@ -1,8 +1,8 @@
 /*
  * words.h - finds the text of --find as whole words.
  *
- * The index relies on two rules. A match never begins or ends inside an ASCII word, and
- * no ASCII character matches a non-ASCII one.
+ * The index relies on two rules. A match never ends inside an ASCII word, and begins inside
+ * one only after an escape; see word_escapes.h. No ASCII character matches a non-ASCII one.
  */
 #ifndef READ_WORDS_H
 #define READ_WORDS_H
@@ -15,5 +15,8 @@ size_t words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
     bool ignore_case);
 /* Returns an expression that finds valid UTF-8 in any case, or NULL when out of memory. */
 struct bk_regex *words_fold(const char *words);
+/* Searches with such an expression, and has the results of bk_regex_find(). */
+int words_find_folded(struct bk_regex *regex, struct bk_bytes text, size_t from,
+    struct bk_bytes *match);
 
 #endif

@@ -39,6 +39,7 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 		return;
 	query.chain_id = bk_named_log_reader_chain(w->chain)->id;
 	query.texts = matcher_texts(s->o->matcher, &query.ntexts);
+	query.any = matcher_accepts_any(s->o->matcher);
 	if (s->index == NULL && query.ntexts > 0)
 		s->index = bk_index_search_new(&query);
 	if (s->index != NULL && !bk_index_search_has_keys(s->index))

@@ -72,11 +72,19 @@ check_recompressed() {
 
 # check_indexed [OPTION...] LOG: the index still counts as valid, and hides no line.
 check_indexed() {
-	prints_nothing bk-ledger index -n "$@"
 	bk-ledger logs -J "${*: -1}" | jq -e '.indexed == .size'
 	[ "$(bk-read -o %e -i --find number1100 "$@")" = 1099 ]
+	# Only the indexes without the words after escapes are replaced.
+	[ -e escaped ] || bk-ledger index "$@"
+	prints_nothing bk-ledger index -n "$@"
 	[ "$(bk-read -o %e --find 10.2.3.4 "$@")" = 699 ]
 	[ "$(bk-read -o '%e\n' --find line "$@" | wc -l)" -eq 1200 ]
+}
+
+# The sample's parked ledger has grown by one line since it was indexed.
+check_escaped() {
+	[ "$(bk-read -o '%e ' --any --find id7 --find id31 escaped)" = '6 30 ' ]
+	rm escaped
 }
 
 @test "the ledgers of each earlier release can be read and appended to" {
@@ -98,6 +106,7 @@ check_indexed() {
 		[ ! -e jumped ] || check_jumped
 		[ ! -e indexed ] || check_indexed indexed
 		[ ! -e indexed ] || check_indexed --seal key sealed-indexed
+		[ ! -e escaped ] || check_escaped
 		[ ! -e raised ] || check_raised
 		[ ! -e b1/current/RECOMPRESSED ] || check_recompressed
 		bk-read --verify numbers bytes open

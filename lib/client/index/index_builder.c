@@ -123,6 +123,7 @@ scan_text(struct bk_index_builder *b)
 		return (-1);
 	memset(padding, 0, BK_KEYS_PADDING);
 	bk_key_scan_init(&b->scan, bk_buf_content(&b->text));
+	b->scan.looks_after_escapes = true;
 	while (bk_key_scan_step(&b->scan)) {
 		if (reserve_postings(b, b->scan.nkeys + 1) != 0)
 			return (-1);

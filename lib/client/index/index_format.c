@@ -3,6 +3,8 @@
 
 #include "base/array.h"
 #include "client/core/lost.h"
+#include "client/ledger/parked.h"
+#include "meta/ledger/tree.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -22,6 +24,41 @@ bk_index_source_init(struct bk_index_source *source, int64_t ledger_id,
 	    m->last_entry};
 	return (m->state == BK_LEDGER_CLOSED && m->last_entry >= 0 &&
 	    bk_ledger_meta_custom(m, BK_LOST_KEY) == NULL);
+}
+
+bool
+bk_index_source_init_open(struct bk_index_source *source, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	struct bk_parked note;
+
+	if (!bk_parked_get(m, &note))
+		note.length = note.last_entry = BK_INDEX_UNKNOWN;
+	*source = (struct bk_index_source){ledger_id, m->ctime_ms, note.length,
+	    note.last_entry};
+	return (m->state != BK_LEDGER_CLOSED && m->ctime_ms > 0 &&
+	    note.last_entry >= 0 && !bk_is_restored_open(m) &&
+	    bk_ledger_meta_custom(m, BK_LOST_KEY) == NULL);
+}
+
+bool
+bk_index_source_continues(const struct bk_index_source *now,
+    const struct bk_index_source *earlier)
+{
+	bool has_grown = now->last_entry > earlier->last_entry &&
+	    now->length >= earlier->length;
+	bool is_unchanged = now->last_entry == earlier->last_entry &&
+	    now->length == earlier->length;
+
+	return (now->ledger_id == earlier->ledger_id &&
+	    now->ctime_ms == earlier->ctime_ms && (has_grown || is_unchanged));
+}
+
+bool
+bk_index_has_all_keys(const struct bk_ledger_meta *m)
+{
+	return (bk_ledger_meta_number(m, BK_INDEX_KEYS_KEY) >=
+	    BK_INDEX_KEYS_VERSION);
 }
 
 int64_t

@@ -21,7 +21,15 @@
 /* These low bits of a hash are not used. */
 #define BK_INDEX_SPARE_BITS 16
 
-/* What distinguishes a closed ledger from another one that had the same id. */
+/* The custom metadata of an index. The version of the keys is missing in an index that
+ * lacks the words after escapes. The index of a parked ledger has bk_index_parked_mark(). */
+#define BK_INDEX_KEYS_KEY "bk.index.keys"
+#define BK_INDEX_KEYS_VERSION 2
+#define BK_INDEX_PARKED_KEY "bk.index.parked"
+/* The length and the last entry of a ledger that is being written. */
+#define BK_INDEX_UNKNOWN INT64_MAX
+
+/* What distinguishes a ledger from another one that had the same id. */
 struct bk_index_source {
 	int64_t ledger_id, ctime_ms, length, last_entry;
 };
@@ -42,10 +50,30 @@ struct bk_index_table {
 	size_t nblocks;
 };
 
-/* Describe a ledger. Return false if an index cannot cover it, because it is
+/* Describe a closed ledger. Return false if an index cannot cover it, because it is
  * open, is empty or has lost entries. */
 bool bk_index_source_init(struct bk_index_source *source, int64_t ledger_id,
     const struct bk_ledger_meta *m);
+/* Describe an open ledger, up to its parking note if it has one. Return false if it is
+ * closed, restored or empty, or has lost entries. */
+bool bk_index_source_init_open(struct bk_index_source *source,
+    int64_t ledger_id, const struct bk_ledger_meta *m);
+/* Return whether `now` can be the ledger that was parked as `earlier`, with all entries
+ * that it had then. */
+bool bk_index_source_continues(const struct bk_index_source *now,
+    const struct bk_index_source *earlier);
+/* Return whether the index with this metadata has every key that a search needs. */
+bool bk_index_has_all_keys(const struct bk_ledger_meta *m);
+
+/* Return the value of BK_INDEX_PARKED_KEY in an epoch; see index_stamp.h. A ledger that is
+ * loaded from a dump may have grown in another way since it was parked, so the index of
+ * a parked ledger is valid only in its epoch. */
+static inline int64_t
+bk_index_parked_mark(uint64_t epoch)
+{
+	return ((int64_t)(epoch >> 8));
+}
+
 /* Estimate the bytes in `nentries` of the ledger's entries. */
 int64_t bk_index_source_share(const struct bk_index_source *source,
     int64_t nentries);

@@ -1,6 +1,8 @@
 /* index_keys.c - splits a text into keys, 64 bytes at a time. */
 #include "client/index/index_keys.h"
 
+#include "client/index/word_escapes.h"
+
 #include <sys/param.h>
 
 #ifdef __SSE2__
@@ -11,7 +13,7 @@ typedef uint8_t byte_vector __attribute__((vector_size(16)));
 
 /* Each member has one bit for each of 64 bytes. */
 struct classes {
-	uint64_t word, digit, dot;
+	uint64_t word, digit, dot, escape;
 };
 
 /* Collect the high bit of each byte. */
@@ -44,6 +46,9 @@ classify(const uint8_t *p)
 		c.word |= to_bits((byte_vector)((v | 0x20) - 'a' < 26)) << i;
 		c.digit |= to_bits((byte_vector)(v - '0' < 10)) << i;
 		c.dot |= to_bits((byte_vector)(v == '.')) << i;
+		c.escape |= to_bits((byte_vector)((v == '\\') | (v == '#') |
+				(v == BK_ESC)))
+		    << i;
 	}
 	c.word |= c.digit;
 	return (c);
@@ -61,25 +66,61 @@ is_in_word(uint8_t c)
 	return (is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z'));
 }
 
+static uint32_t
+word_end(const uint8_t *p, uint32_t at)
+{
+	while (is_in_word(p[at]))
+		at++;
+	return (at);
+}
+
+/* Return the end of the triple whose first dot has the offset `dot`, or 0. */
+static inline uint32_t
+triple_end(const uint8_t *p, uint32_t dot)
+{
+	for (int i = 0; i < 2; i++) {
+		if (p[dot] != '.' || !is_digit(p[dot + 1]))
+			return (0);
+		dot = word_end(p, dot + 1);
+	}
+	return (dot);
+}
+
+static void
+add_key(struct bk_key_scan *s, uint32_t start, uint32_t end)
+{
+	s->edges[2 * s->nkeys] = start;
+	s->edges[2 * s->nkeys++ + 1] = end;
+}
+
 /* If the dot at the offset `dot` is the first one of a triple, add the triple. */
 static void
 add_triple(struct bk_key_scan *s, uint32_t dot)
 {
 	const uint8_t *p = s->text.data;
-	uint32_t start = dot, end = dot;
+	uint32_t start = dot, end = triple_end(p, dot);
 
-	for (int i = 0; i < 2; i++) {
-		if (p[end] != '.' || !is_digit(p[++end]))
-			return;
-		while (is_in_word(p[end]))
-			end++;
-	}
+	if (end == 0)
+		return;
 	while (start > 0 && is_in_word(p[start - 1]))
 		start--;
-	if (!is_digit(p[start]))
+	if (is_digit(p[start]))
+		add_key(s, start, end);
+}
+
+/* If an escape begins at the offset `at`, add the word and the triple that follow it. */
+static void
+add_escaped(struct bk_key_scan *s, uint32_t at)
+{
+	const uint8_t *p = s->text.data;
+	uint32_t start = at + (uint32_t)bk_escape_length(p + at);
+	uint32_t end = word_end(p, start);
+
+	if (end == start)
 		return;
-	s->edges[2 * s->nkeys] = start;
-	s->edges[2 * s->nkeys++ + 1] = end;
+	add_key(s, start, end);
+	if (is_digit(p[start]) && (end = triple_end(p, end)) != 0)
+		add_key(s, start, end);
 }
 
 /* Append the offset of each set bit to `out`, and return the new end. */
@@ -94,7 +135,10 @@ put_offsets(uint32_t *out, uint64_t bits, size_t base)
 void
 bk_key_scan_init(struct bk_key_scan *s, struct bk_bytes text)
 {
-	*s = (struct bk_key_scan){.text = text};
+	/* Clearing `edges` would take longer than scanning a short text. */
+	s->text = text;
+	s->nkeys = s->at = 0;
+	s->in_word = s->looks_after_escapes = false;
 }
 
 bool
@@ -103,6 +147,7 @@ bk_key_scan_step(struct bk_key_scan *s)
 	/* The first byte of the padding ends the last word. */
 	size_t end = MIN(s->at + BK_KEYS_STEP, s->text.len + 1);
 	uint32_t dots[BK_KEYS_STEP], *dots_end = dots, *edge = s->edges;
+	uint32_t escapes[BK_KEYS_STEP], *escapes_end = escapes;
 	uint64_t carry = s->in_word;
 
 	if (s->at >= end)
@@ -116,6 +161,7 @@ bk_key_scan_step(struct bk_key_scan *s)
 		edge = put_offsets(edge, c.word ^ (c.word << 1 | carry), s->at);
 		dots_end =
 		    put_offsets(dots_end, c.dot & may_precede_digit, s->at);
+		escapes_end = put_offsets(escapes_end, c.escape, s->at);
 		carry = c.word >> 63;
 	}
 	if ((s->in_word = carry != 0))
@@ -123,5 +169,8 @@ bk_key_scan_step(struct bk_key_scan *s)
 	s->nkeys = (size_t)(edge - s->edges) / 2;
 	for (const uint32_t *dot = dots; dot < dots_end; dot++)
 		add_triple(s, *dot);
+	for (const uint32_t *escape = escapes;
+	     s->looks_after_escapes && escape < escapes_end; escape++)
+		add_escaped(s, *escape);
 	return (true);
 }

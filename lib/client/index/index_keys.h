@@ -3,8 +3,9 @@
  *
  * A key is a word, which is a run of ASCII letters and digits, or a triple of words
  * that start with digits and are joined by dots. Triples make IPv4 addresses
- * selective. If a text occurs between word boundaries in an entry, each key of the
- * text is also a key of the entry.
+ * selective. A word or triple that follows an escape (see word_escapes.h) is a key both
+ * with and without the end of the escape. If a text occurs between word boundaries in
+ * an entry, each key of the text is also a key of the entry.
  */
 #ifndef BK_INDEX_KEYS_H
 #define BK_INDEX_KEYS_H
@@ -21,8 +22,11 @@ struct bk_key_scan {
 	struct bk_bytes text;
 	/* Key i of the last step starts at the offset edges[2 * i], and ends before
 	 * edges[2 * i + 1]. */
-	uint32_t edges[2 * BK_KEYS_STEP + 32];
+	uint32_t edges[4 * BK_KEYS_STEP + 32];
 	size_t nkeys;
+	/* The caller may set this after bk_key_scan_init(). A query must not, because with -i
+	 * its escapes also match other text. */
+	bool looks_after_escapes;
 
 	size_t at;
 	bool in_word; /* A word began at `word_start`, and has not ended. */

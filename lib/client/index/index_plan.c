@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "client/core/lost.h"
 #include "client/index/index_builder.h"
+#include "client/index/index_parked.h"
 #include "client/index/index_reader.h"
 #include "client/index/index_stamp.h"
 #include "crypto/encrypt.h"
@@ -14,16 +15,16 @@
 
 #define WIDTH 16 /* The number of indexes that are examined at once. */
 /* The weight of a segment estimates the work of reading it: its bytes, and LEDGER_WEIGHT
- * for each ledger. A segment of FINAL_WEIGHT is not merged any more. */
-#define FINAL_WEIGHT (INT64_C(64) << 20)
-#define LEDGER_WEIGHT (FINAL_WEIGHT / BK_INDEX_BLOCKS_MAX)
-#define MERGE_RATIO 3
+ * for each ledger. */
+#define LEDGER_WEIGHT (BK_INDEX_FINAL_BYTES / BK_INDEX_BLOCKS_MAX)
 
 /* What was read of an index. */
 struct stored_index {
 	enum bk_status status;
 	struct bk_index_table table;
 	int64_t stamp;
+	bool has_all_keys, is_parked;
+	int64_t parked_mark;
 	/* The table stands in for the metadata of the ledgers inside the segment. */
 	bool is_trusted;
 };
@@ -68,10 +69,12 @@ note_ledger(void *arg, struct bk_visit *v)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
 			BK_OK :
 			v->status);
-	if (!bk_index_source_init(&l.source, v->id, &v->meta))
-		return (BK_OK);
 	l.is_encrypted =
 	    bk_ledger_meta_custom(&v->meta, BK_ENCRYPT_MARK) != NULL;
+	if ((l.is_open = bk_index_source_init_open(&l.source, v->id, &v->meta)))
+		plan->open = l;
+	if (!bk_index_source_init(&l.source, v->id, &v->meta))
+		return (BK_OK);
 	l.differs = plan->nledgers > 0 &&
 	    (bk_runs_contain(&plan->irregular, (int64_t)l.position) ||
 		bk_runs_contain(&plan->irregular, (int64_t)l.position - 1) ||
@@ -146,7 +149,8 @@ note_segment(struct planner *p, const struct bk_index_node *node,
 			    &plan->ledgers[plan->nledgers++];
 
 			*l = (struct bk_plan_ledger){p->positions[i],
-			    t->parts[part].source, l[-1].is_encrypted, false};
+			    t->parts[part].source,
+			    .is_encrypted = l[-1].is_encrypted};
 		} else {
 			status = read_ledgers_before(p, i + 1);
 			has_first = plan->nledgers > 0;
@@ -162,6 +166,7 @@ note_ledgers(struct planner *p)
 	enum bk_status status = BK_OK;
 
 	p->nnoted = plan->nledgers = plan->irregular.set.n = 0;
+	plan->open.is_open = false;
 	for (size_t i = 0; i < plan->nodes.n && status == BK_OK; i++)
 		if (p->stored[i].is_trusted)
 			status = note_segment(p, &plan->nodes.node[i],
@@ -234,7 +239,11 @@ check_index(const struct planner *p, const struct bk_index_node *node,
 			0 :
 			table->npages - 1);
 	index->stamp = bk_index_stamp_get(bk_reader_meta(r));
-	index->is_trusted = status == BK_OK &&
+	index->has_all_keys = bk_index_has_all_keys(bk_reader_meta(r));
+	index->parked_mark =
+	    bk_ledger_meta_number(bk_reader_meta(r), BK_INDEX_PARKED_KEY);
+	index->is_parked = index->parked_mark >= 0;
+	index->is_trusted = status == BK_OK && !index->is_parked &&
 	    index->stamp != BK_INDEX_NO_STAMP &&
 	    index->stamp == bk_index_stamp(table, p->plan->epoch) &&
 	    bk_index_stamp_is_recent(bk_reader_meta(r), p->plan->time_ms);
@@ -273,13 +282,24 @@ static struct bk_plan_index
 judge_index(const struct bk_index_plan *plan, const struct bk_index_node *node,
     const struct stored_index *stored)
 {
-	struct bk_plan_index index = {.state = BK_INDEX_KEPT};
+	struct bk_plan_index index = {.state = BK_INDEX_KEPT,
+	    .parked_bytes = -1};
 	enum bk_status status = stored->status;
 
-	if (stored->table.npages > 0 && !is_current(plan, node, &stored->table))
+	if (stored->is_parked)
+		bk_index_parked_judge(plan, node, &stored->table,
+		    stored->parked_mark, &index);
+	else if (stored->table.npages > 0 &&
+	    !is_current(plan, node, &stored->table))
 		status = BK_EBADMETA;
+	if (index.state == BK_INDEX_USELESS)
+		return (index);
 	if (status == BK_OK) {
 		index.is_verified = true;
+		if (!stored->has_all_keys)
+			index.state = BK_INDEX_REPLACED;
+		if (stored->is_parked)
+			return (index);
 		index.stamp = bk_index_plan_stamp(plan, node, &stored->table);
 		index.needs_stamp = index.stamp != stored->stamp ||
 		    (index.stamp != BK_INDEX_NO_STAMP && !stored->is_trusted);
@@ -290,6 +310,17 @@ judge_index(const struct bk_index_plan *plan, const struct bk_index_node *node,
 		index.state = BK_INDEX_REPLACED;
 	}
 	return (index);
+}
+
+static bool
+overlaps_any(const struct bk_index_plan *plan,
+    const struct bk_index_node *segment, enum bk_index_state state)
+{
+	for (size_t i = 0; i < plan->nodes.n; i++)
+		if (plan->indexes[i].state == state &&
+		    bk_index_nodes_overlap(&plan->nodes.node[i], segment))
+			return (true);
+	return (false);
 }
 
 static void
@@ -308,13 +339,32 @@ judge_indexes(struct planner *p)
 			plan->indexes[i].state = BK_INDEX_USELESS;
 		if (plan->indexes[i].state == BK_INDEX_KEPT)
 			previous = node;
+	}
+	for (size_t i = 0; i < plan->nodes.n; i++) {
+		/* A killed update may have left an index beside its replacement. */
+		if (plan->indexes[i].state == BK_INDEX_REPLACED &&
+		    overlaps_any(plan, &plan->nodes.node[i], BK_INDEX_KEPT))
+			plan->indexes[i].state = BK_INDEX_USELESS;
 		plan->has_work |= plan->indexes[i].state == BK_INDEX_USELESS;
 		plan->needs_stamps |= plan->indexes[i].needs_stamp;
 	}
 }
 
-/* A small run waits for more ledgers, unless it is the rest of a partly indexed ledger
- * or an index follows it. */
+static bool
+replaces_index(const struct planner *p)
+{
+	const struct bk_plan_piece *first = &p->plan->pieces[p->run_start],
+				   *last =
+				       &p->plan->pieces[p->plan->npieces - 1];
+	const struct bk_index_node run = {{first->ledger->position,
+					      first->entries.first},
+	    {last->ledger->position, last->entries.last}, -1};
+
+	return (overlaps_any(p->plan, &run, BK_INDEX_REPLACED));
+}
+
+/* A small run waits for more ledgers, unless it is the rest of a partly indexed ledger,
+ * replaces an index, or an index follows it. */
 static void
 end_run(struct planner *p, bool precedes_index)
 {
@@ -324,7 +374,7 @@ end_run(struct planner *p, bool precedes_index)
 		return;
 	if (p->run_bytes >= p->min_bytes || precedes_index ||
 	    plan->npieces - p->run_start >= BK_INDEX_MIN_LEDGERS ||
-	    plan->pieces[p->run_start].entries.first > 0) {
+	    plan->pieces[p->run_start].entries.first > 0 || replaces_index(p)) {
 		plan->pieces[plan->npieces - 1].ends_run = true;
 		plan->bytes += p->run_bytes;
 		plan->has_work = true;
@@ -424,7 +474,7 @@ weight_from(const struct bk_index_plan *plan, struct bk_index_bound from)
 }
 
 /* The run at the end of the log absorbs each preceding segment that has less than
- * MERGE_RATIO times its weight. The number of small segments, and how often an entry
+ * BK_INDEX_MERGE_RATIO times its weight. The number of small segments, and how often an entry
  * is read, therefore grow only with the logarithm of the log's size. */
 static void
 choose_merges(struct bk_index_plan *plan)
@@ -438,14 +488,16 @@ choose_merges(struct bk_index_plan *plan)
 		struct bk_index_bound after = {node->last.position + 1, 0};
 		int64_t run, own;
 
-		if (plan->indexes[i].state != BK_INDEX_KEPT)
+		if (plan->indexes[i].state != BK_INDEX_KEPT ||
+		    plan->indexes[i].parked_bytes >= 0)
 			continue;
 		if (!plan->indexes[i].is_verified ||
 		    bk_index_bound_compare(node->last, end) > 0)
 			return;
 		run = weight_from(plan, after);
 		own = weight_from(plan, node->first) - run;
-		if (own <= 0 || own >= FINAL_WEIGHT || own / MERGE_RATIO >= run)
+		if (own <= 0 || own >= BK_INDEX_FINAL_BYTES ||
+		    own / BK_INDEX_MERGE_RATIO >= run)
 			return;
 		plan->indexes[i].state = BK_INDEX_REPLACED;
 	}
@@ -484,7 +536,9 @@ find_work(struct planner *p)
 			status = find_pieces(p);
 		}
 	} while (status == BK_OK && withdraw_trust(p));
-	return (status);
+	return (status == BK_OK ? bk_index_parked_plan(p->plan,
+				      p->keyring != NULL, p->min_bytes) :
+				  status);
 }
 
 enum bk_status

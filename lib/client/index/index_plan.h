@@ -9,11 +9,16 @@
 #include "client/name/named_log.h"
 #include "meta/chain/index_nodes.h"
 
+/* A segment of BK_INDEX_FINAL_BYTES is not merged any more. A smaller one is merged with
+ * the following entries unless it has BK_INDEX_MERGE_RATIO times their size. */
+#define BK_INDEX_FINAL_BYTES (INT64_C(64) << 20)
+#define BK_INDEX_MERGE_RATIO 3
+
 /* A ledger that an index can cover. */
 struct bk_plan_ledger {
 	uint64_t position;
 	struct bk_index_source source;
-	bool is_encrypted;
+	bool is_encrypted, is_open;
 	/* It cannot share an index with the previous ledger, because its password or
 	 * encryption differs, or because an irregular ledger would cost both their stamp. */
 	bool differs;
@@ -29,7 +34,8 @@ struct bk_plan_piece {
 enum bk_index_state {
 	/* The index is intact, or this process lacks the key or the right to tell. */
 	BK_INDEX_KEPT,
-	/* It is unreachable or is being merged, and stays until a new index overlaps it. */
+	/* It is unreachable, is being merged, lacks keys, or was built before its ledger was
+	 * closed. It stays until a new index overlaps it. */
 	BK_INDEX_REPLACED,
 	BK_INDEX_USELESS, /* It is damaged, incomplete, outdated or a duplicate. */
 };
@@ -37,6 +43,9 @@ enum bk_index_state {
 struct bk_plan_index {
 	enum bk_index_state state;
 	bool is_verified; /* Its table was read, and describes the ledgers. */
+	/* For the index of a parked ledger, the ledger's bytes up to the end of the segment.
+	 * Otherwise -1. */
+	int64_t parked_bytes;
 	bool needs_stamp; /* Its stamp is wrong, or is due for renewal. */
 	int64_t stamp;    /* The one that it should have. */
 };
@@ -48,8 +57,9 @@ struct bk_index_plan {
 	/* The positions of the ledgers that a search must always open, because they are
 	 * open or missing, or may have lost entries. */
 	struct bk_runs irregular;
-	struct bk_plan_ledger *ledgers;
+	struct bk_plan_ledger *ledgers; /* The closed ones. */
 	size_t nledgers;
+	struct bk_plan_ledger open; /* It exists if open.is_open is set. */
 	struct bk_index_nodes nodes;
 	struct bk_plan_index *indexes; /* One for each node. */
 	struct bk_plan_piece *pieces;
@@ -61,6 +71,14 @@ struct bk_index_plan {
 	/* Encrypted ledgers were left out, for lack of a keyring. */
 	bool needs_key;
 };
+
+static inline bool
+bk_index_nodes_overlap(const struct bk_index_node *a,
+    const struct bk_index_node *b)
+{
+	return (bk_index_bound_compare(a->first, b->last) <= 0 &&
+	    bk_index_bound_compare(b->first, a->last) <= 0);
+}
 
 /* This call blocks. The caller frees the plan, even after a failure. */
 enum bk_status bk_index_plan_make(struct bk_client *c, const char *name,

@@ -19,19 +19,30 @@
 /* How many segments are looked up at once, the first time and later. */
 #define FIRST_GROUP 32
 #define READERS_MAX 256
+#define INDEX_READERS_MAX 32 /* Of those, the readers of one index. */
 
 struct segment {
-	bool is_requested;
+	bool is_requested, is_parked;
 	bool is_trusted;             /* The stamp is valid. */
 	struct bk_index_table table; /* It is empty if the index is unusable. */
-	uint8_t *votes; /* The number of keys that each block has. */
+	bool *may_match;             /* One for each block. */
+};
+
+/* A block may match if it has all keys of an alternative. */
+struct alternative {
+	struct bk_buf texts;
+	struct bk_bytes keys[KEYS_MAX]; /* They point into `texts`. */
+	size_t nkeys;
 };
 
 struct bk_index_search {
 	struct bk_index_query query;
-	struct bk_buf texts;
-	struct bk_bytes keys[KEYS_MAX]; /* They point into `texts`. */
-	size_t nkeys;
+	struct alternative *alternatives;
+	size_t nalternatives;
+	/* The most keys of an alternative, or 0 if one has none. */
+	size_t most_keys;
+	size_t
+	    width; /* The alternatives that are looked up at once in one index. */
 	struct bk_fiber *lister;
 	struct bk_event listed;
 	struct bk_index_nodes nodes;
@@ -63,7 +74,7 @@ rarity(struct bk_bytes key)
 
 /* Any subset of the keys gives a correct result, so keep the most promising ones. */
 static void
-offer_key(struct bk_index_search *s, struct bk_bytes key)
+offer_key(struct alternative *s, struct bk_bytes key)
 {
 	size_t n = 0, weakest = 0;
 
@@ -83,14 +94,13 @@ offer_key(struct bk_index_search *s, struct bk_bytes key)
 }
 
 static int
-choose_keys(struct bk_index_search *s)
+choose_keys(struct alternative *s, const struct bk_bytes *texts, size_t ntexts)
 {
 	static const uint8_t padding[BK_KEYS_PADDING];
 	struct bk_key_scan scan;
 
-	for (size_t i = 0; i < s->query.ntexts; i++)
-		if (bk_buf_put(&s->texts, s->query.texts[i].data,
-			s->query.texts[i].len) != 0 ||
+	for (size_t i = 0; i < ntexts; i++)
+		if (bk_buf_put(&s->texts, texts[i].data, texts[i].len) != 0 ||
 		    bk_buf_put_u8(&s->texts, '\n') != 0)
 			return (-1);
 	if (bk_buf_put(&s->texts, padding, sizeof(padding)) != 0)
@@ -101,6 +111,29 @@ choose_keys(struct bk_index_search *s)
 	while (bk_key_scan_step(&scan))
 		for (size_t i = 0; i < scan.nkeys; i++)
 			offer_key(s, bk_key_scan_at(&scan, i));
+	return (0);
+}
+
+static int
+choose_alternatives(struct bk_index_search *s)
+{
+	const struct bk_index_query *q = &s->query;
+	size_t n = q->any ? q->ntexts : 1, most = 0;
+
+	if ((s->alternatives = calloc(n + 1, sizeof(*s->alternatives))) == NULL)
+		return (-1);
+	s->nalternatives = n;
+	for (size_t i = 0; i < n; i++) {
+		struct alternative *a = &s->alternatives[i];
+
+		if (choose_keys(a, q->texts + i, q->any ? 1 : q->ntexts) != 0)
+			return (-1);
+		if (a->nkeys == 0)
+			return (0);
+		most = MAX(most, a->nkeys);
+	}
+	s->most_keys = most;
+	s->width = MIN(n, INDEX_READERS_MAX / MAX(most, 1));
 	return (0);
 }
 
@@ -140,8 +173,8 @@ bk_index_search_new(const struct bk_index_query *query)
 		return (NULL);
 	s->query = *query;
 	s->group_size = FIRST_GROUP;
-	if (choose_keys(s) == 0 &&
-	    (s->nkeys == 0 ||
+	if (choose_alternatives(s) == 0 &&
+	    (s->most_keys == 0 ||
 		bk_fiber_run(query->client->env, &s->lister, list_indexes, s) ==
 		    BK_OK))
 		return (s);
@@ -157,19 +190,21 @@ bk_index_search_free(struct bk_index_search *s)
 	bk_fiber_cancel(&s->lister);
 	for (size_t i = 0; i < s->nodes.n; i++) {
 		bk_index_table_fini(&s->segments[i].table);
-		free(s->segments[i].votes);
+		free(s->segments[i].may_match);
 	}
 	free(s->segments);
 	free(s->nodes.node);
 	bk_runs_fini(&s->counted);
-	bk_buf_fini(&s->texts);
+	for (size_t i = 0; i < s->nalternatives; i++)
+		bk_buf_fini(&s->alternatives[i].texts);
+	free(s->alternatives);
 	free(s);
 }
 
 bool
 bk_index_search_has_keys(const struct bk_index_search *s)
 {
-	return (s->nkeys > 0);
+	return (s->most_keys > 0);
 }
 
 int64_t
@@ -182,7 +217,14 @@ struct lookup {
 	const struct bk_index_search *search;
 	struct segment *segment;
 	int64_t ledger_id;
-	struct bk_reader *readers[KEYS_MAX];
+	struct bk_reader *reader;
+};
+
+/* The lookup of one alternative. */
+struct ballot {
+	const struct lookup *lookup;
+	const struct bk_bytes *keys;
+	uint8_t *votes; /* The number of keys that each block has. */
 };
 
 static enum bk_status
@@ -190,33 +232,66 @@ open_index(struct lookup *l)
 {
 	const struct bk_index_search *s = l->search;
 	const struct bk_index_query *q = &s->query;
-	struct bk_index_table *t = &l->segment->table;
+	struct segment *segment = l->segment;
 	const struct bk_ledger_meta *m;
 	enum bk_status status = bk_index_open(q->client, q->chain_id,
-	    l->ledger_id, q->password, &l->readers[0]);
+	    l->ledger_id, q->password, &l->reader);
+	int64_t mark;
 
-	if (status != BK_OK ||
-	    (status = bk_index_read_table(l->readers[0], q->keyring, t)) !=
-		BK_OK)
+	if (status != BK_OK)
 		return (status);
-	m = bk_reader_meta(l->readers[0]);
-	l->segment->is_trusted = s->has_epoch &&
+	m = bk_reader_meta(l->reader);
+	mark = bk_ledger_meta_number(m, BK_INDEX_PARKED_KEY);
+	segment->is_parked = mark >= 0;
+	if (!bk_index_has_all_keys(m) ||
+	    (segment->is_parked &&
+		(!s->has_epoch || mark != bk_index_parked_mark(s->epoch))))
+		return (BK_EBADMETA);
+	status = bk_index_read_table(l->reader, q->keyring, &segment->table);
+	segment->is_trusted = s->has_epoch && !segment->is_parked &&
 	    bk_index_stamp_get(m) != BK_INDEX_NO_STAMP &&
-	    bk_index_stamp_get(m) == bk_index_stamp(t, s->epoch);
-	for (size_t key = 1; key < s->nkeys && status == BK_OK; key++)
-		status = bk_reader_open_saved(q->client, l->ledger_id, m,
-		    m->last_entry, &l->readers[key]);
+	    bk_index_stamp_get(m) == bk_index_stamp(&segment->table, s->epoch);
 	return (status);
 }
 
 static enum bk_status
 read_key(void *arg, size_t key)
 {
-	const struct lookup *l = arg;
+	const struct ballot *b = arg;
+	const struct lookup *l = b->lookup;
+	const struct bk_index_query *q = &l->search->query;
 	const struct bk_index_table *t = &l->segment->table;
+	bool is_first = &b->keys[key] == l->search->alternatives[0].keys;
+	struct bk_reader *own = NULL;
+	enum bk_status status = is_first ?
+	    BK_OK :
+	    bk_reader_open_saved(q->client, l->ledger_id,
+		bk_reader_meta(l->reader), bk_reader_lac(l->reader), &own);
 
-	return (bk_index_read_key(l->readers[key], l->search->query.keyring, t,
-	    bk_key_hash(t->seed, l->search->keys[key]), l->segment->votes));
+	if (status == BK_OK)
+		status =
+		    bk_index_read_key(is_first ? l->reader : own, q->keyring, t,
+			bk_key_hash(t->seed, b->keys[key]), b->votes);
+	bk_reader_free(own);
+	return (status);
+}
+
+static enum bk_status
+read_alternative(void *arg, size_t i)
+{
+	const struct lookup *l = arg;
+	const struct alternative *a = &l->search->alternatives[i];
+	size_t nblocks = l->segment->table.nblocks;
+	struct ballot b = {l, a->keys, calloc(nblocks, 1)};
+	enum bk_status status = b.votes == NULL ?
+	    BK_ENOMEM :
+	    bk_fiber_each(l->search->query.client->env, a->nkeys, KEYS_MAX,
+		read_key, &b);
+
+	for (size_t block = 0; status == BK_OK && block < nblocks; block++)
+		l->segment->may_match[block] |= b.votes[block] >= a->nkeys;
+	free(b.votes);
+	return (status);
 }
 
 static enum bk_status
@@ -225,16 +300,19 @@ look_up(void *arg, size_t i)
 	const struct bk_index_search *s = arg;
 	struct segment *segment = &s->segments[s->group_start + i];
 	struct lookup l = {s, segment,
-	    s->nodes.node[s->group_start + i].ledger_id, {NULL}};
+	    s->nodes.node[s->group_start + i].ledger_id, NULL};
 	struct bk_env *env = s->query.client->env;
 
 	segment->is_requested = true;
 	if (open_index(&l) != BK_OK ||
-	    (segment->votes = calloc(segment->table.nblocks, 1)) == NULL ||
-	    bk_fiber_each(env, s->nkeys, KEYS_MAX, read_key, &l) != BK_OK)
+	    (segment->may_match =
+		    calloc(segment->table.nblocks, sizeof(bool))) == NULL ||
+	    (s->nalternatives == 1 ?
+		    read_alternative(&l, 0) :
+		    bk_fiber_each(env, s->nalternatives, s->width,
+			read_alternative, &l)) != BK_OK)
 		bk_index_table_fini(&segment->table);
-	for (size_t key = 0; key < s->nkeys; key++)
-		bk_reader_free(l.readers[key]);
+	bk_reader_free(l.reader);
 	return (bk_fiber_check(env));
 }
 
@@ -253,7 +331,7 @@ look_up_group(struct bk_index_search *s, size_t i)
 	s->group_start = start;
 	s->group_size = READERS_MAX;
 	return (bk_fiber_each(s->query.client->env, end - start,
-	    READERS_MAX / s->nkeys, look_up, s));
+	    READERS_MAX / (s->width * s->most_keys), look_up, s));
 }
 
 /* What the indexes say about one ledger. */
@@ -264,19 +342,21 @@ struct verdict {
 };
 
 static enum bk_status
-apply_segment(const struct bk_index_search *s, const struct segment *segment,
-    struct verdict *v)
+apply_segment(const struct segment *segment, struct verdict *v)
 {
-	const struct bk_index_part *p =
-	    bk_index_table_find(&segment->table, &v->source);
+	const struct bk_index_table *t = &segment->table;
+	const struct bk_index_part *p = bk_index_table_find(t, &v->source);
 
+	if (segment->is_parked && t->nparts == 1 &&
+	    bk_index_source_continues(&v->source, &t->parts[0].source))
+		p = &t->parts[0];
 	if (p == NULL)
 		return (BK_OK);
 	v->is_indexed = true;
 	for (size_t i = p->first_block; i < p->first_block + p->nblocks; i++) {
 		const struct bk_run *block = &segment->table.blocks[i];
 
-		if (segment->votes[i] < s->nkeys &&
+		if (!segment->may_match[i] &&
 		    bk_runs_add(&v->excluded, block->first, block->last) != 0)
 			return (BK_ENOMEM);
 	}
@@ -308,8 +388,8 @@ consult_indexes(struct bk_index_search *s, uint64_t position, struct verdict *v)
 		if (s->nodes.node[i].last.position >= position &&
 		    (s->segments[i].is_requested ||
 			(status = look_up_group(s, i)) == BK_OK))
-			status = apply_segment(s, &s->segments[i], v);
-	if (!v->is_indexed &&
+			status = apply_segment(&s->segments[i], v);
+	if (!v->is_indexed && v->source.length != BK_INDEX_UNKNOWN &&
 	    !bk_runs_contain(&s->counted, (int64_t)position) &&
 	    bk_runs_add(&s->counted, (int64_t)position, (int64_t)position) == 0)
 		s->unindexed += v->source.length;
@@ -328,7 +408,8 @@ bk_index_search_ledger(struct bk_index_search *s,
 	int64_t next = 0;
 	int failed = 0;
 
-	if (bk_index_source_init(&v.source, ledger.ledger_id, meta) &&
+	if ((bk_index_source_init(&v.source, ledger.ledger_id, meta) ||
+		bk_index_source_init_open(&v.source, ledger.ledger_id, meta)) &&
 	    is_encrypted == (s->query.keyring != NULL))
 		status = consult_indexes(s, ledger.position, &v);
 	candidates->set.n = 0;
@@ -338,7 +419,8 @@ bk_index_search_ledger(struct bk_index_search *s,
 		next = bk_runs_at(&v.excluded, i).last + 1;
 	}
 	failed |= bk_runs_add(candidates, next,
-	    v.is_indexed ? meta->last_entry : BK_ENTRY_ID_MAX);
+	    v.is_indexed && meta->state == BK_LEDGER_CLOSED ? meta->last_entry :
+							      BK_ENTRY_ID_MAX);
 	bk_runs_fini(&v.excluded);
 	return (failed != 0 ? BK_ENOMEM : status);
 }
@@ -355,8 +437,7 @@ compare_id(const void *key, const void *part)
 /* Advance *next over the ledger's entries that cannot match. Return whether that has
  * reached the ledger's end. */
 static bool
-skip_entries(const struct bk_index_search *s, const struct segment *segment,
-    int64_t ledger_id, int64_t *next)
+skip_entries(const struct segment *segment, int64_t ledger_id, int64_t *next)
 {
 	const struct bk_index_table *t = &segment->table;
 	const struct bk_index_part *p;
@@ -369,7 +450,7 @@ skip_entries(const struct bk_index_search *s, const struct segment *segment,
 		return (ledger_id > t->parts[0].source.ledger_id &&
 		    ledger_id < t->parts[t->nparts - 1].source.ledger_id);
 	for (size_t i = p->first_block; i < p->first_block + p->nblocks; i++)
-		if (segment->votes[i] < s->nkeys && t->blocks[i].first == *next)
+		if (!segment->may_match[i] && t->blocks[i].first == *next)
 			*next = t->blocks[i].last + 1;
 	return (*next > p->source.last_entry);
 }
@@ -386,7 +467,7 @@ bk_index_search_rules_out(struct bk_index_search *s,
 		if (s->nodes.node[i].last.position >= ledger.position &&
 		    (s->segments[i].is_requested ||
 			look_up_group(s, i) == BK_OK) &&
-		    skip_entries(s, &s->segments[i], ledger.ledger_id, &next))
+		    skip_entries(&s->segments[i], ledger.ledger_id, &next))
 			return (true);
 	return (false);
 }

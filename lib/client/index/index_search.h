@@ -20,10 +20,11 @@ struct bk_index_query {
 	int64_t chain_id;
 	const struct bk_password *password; /* See bk_reader_open(). */
 	struct bk_keyring *keyring;         /* The decryption keys, or NULL. */
-	/* An entry matches if it contains each text between word boundaries. The
-	 * case of ASCII letters does not matter. */
+	/* An entry matches if it contains each text between word boundaries, or with `any`
+	 * at least one text. The case of ASCII letters does not matter. */
 	const struct bk_bytes *texts;
 	size_t ntexts;
+	bool any;
 };
 
 /* Begin to list the log's indexes, without blocking. Return NULL if memory runs
@@ -32,7 +33,7 @@ struct bk_index_search *bk_index_search_new(const struct bk_index_query *query);
 /* No call on the search may be in progress. Accepts NULL. */
 void bk_index_search_free(struct bk_index_search *s);
 
-/* Return whether the texts contain a word by which an index can skip entries. */
+/* Return whether every match has a word by which an index can skip other entries. */
 bool bk_index_search_has_keys(const struct bk_index_search *s);
 
 /*
@@ -55,7 +56,7 @@ size_t bk_index_search_count(struct bk_index_search *s);
 bool bk_index_search_rules_out(struct bk_index_search *s,
     struct bk_named_log_ledger ledger);
 
-/* Return the bytes of the closed ledgers for which bk_index_search_ledger() has
+/* Return the bytes of the closed and parked ledgers for which bk_index_search_ledger() has
  * found no usable index. */
 int64_t bk_index_search_unindexed(const struct bk_index_search *s);
 

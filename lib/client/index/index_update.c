@@ -9,6 +9,9 @@
 
 #include <stdlib.h>
 
+/* A parked ledger is small, and whole blocks would be much of it. */
+#define PARKED_BLOCK_SHARE 4
+
 struct job {
 	struct bk_index_update *update;
 	struct bk_index_plan plan;
@@ -23,13 +26,6 @@ struct job {
 	enum bk_status read_error; /* The error of update->unreadable. */
 };
 
-static bool
-overlap(const struct bk_index_node *a, const struct bk_index_node *b)
-{
-	return (bk_index_bound_compare(a->first, b->last) <= 0 &&
-	    bk_index_bound_compare(b->first, a->last) <= 0);
-}
-
 /* Delete the indexes in `state`, but only those that overlap `within` unless it is NULL. */
 static enum bk_status
 remove_indexes(const struct job *j, enum bk_index_state state,
@@ -40,7 +36,8 @@ remove_indexes(const struct job *j, enum bk_index_state state,
 
 	for (size_t i = 0; i < plan->nodes.n && status == BK_OK; i++)
 		if (plan->indexes[i].state == state &&
-		    (within == NULL || overlap(&plan->nodes.node[i], within)))
+		    (within == NULL ||
+			bk_index_nodes_overlap(&plan->nodes.node[i], within)))
 			status = bk_index_remove(j->update->client->tree,
 			    plan->chain.id, &plan->nodes.node[i]);
 	return (status);
@@ -71,7 +68,8 @@ end_segment(struct job *j)
 {
 	const struct bk_index_update *u = j->update;
 	const struct bk_index_target target = {u->client, u->name,
-	    &j->plan.chain, &j->model, u->keyring};
+	    &j->plan.chain, &j->model, u->keyring,
+	    j->ledger->is_open ? bk_index_parked_mark(j->plan.epoch) : -1};
 	enum bk_status status;
 
 	if (j->builder == NULL)
@@ -102,9 +100,13 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	j->node.last =
 	    (struct bk_index_bound){j->ledger->position, e->entry_id};
 	if (j->builder == NULL) {
+		struct bk_index_limits limits = u->limits;
+
+		if (j->ledger->is_open)
+			limits.block_bytes /= PARKED_BLOCK_SHARE;
 		u->client->env->ops->random(u->client->env, &seed,
 		    sizeof(seed));
-		j->builder = bk_index_builder_new(&u->limits, seed);
+		j->builder = bk_index_builder_new(&limits, seed);
 		j->node.first = j->node.last;
 	}
 	j->is_out_of_memory = j->builder == NULL ||
@@ -124,9 +126,12 @@ read_entries(struct job *j, int64_t last)
 	    .keyring = j->ledger->is_encrypted ? j->update->keyring : NULL};
 	int64_t first = j->next;
 	struct bk_reader *r;
-	enum bk_status status = bk_reader_open(j->update->client,
+	enum bk_status status = bk_reader_open_partial(j->update->client,
 	    j->ledger->source.ledger_id, NULL, &r);
 
+	/* A writer may have claimed the ledger, and removed the note that the plan has read. */
+	if (status == BK_OK && !bk_reader_closed(r))
+		bk_reader_raise_lac(r, last);
 	if (status == BK_OK)
 		status = bk_reader_scan(r, first, last, &options, got_entry, j);
 	if (j->next > first) {

@@ -71,6 +71,11 @@ create_ledger(const struct bk_index_target *t, struct writing *w)
 	/* With the name, the bookies apply the log's rights to the index. */
 	if (bk_ledger_meta_set_number(&labels, BK_INDEX_KEY, t->chain->id) ==
 		0 &&
+	    bk_ledger_meta_set_number(&labels, BK_INDEX_KEYS_KEY,
+		BK_INDEX_KEYS_VERSION) == 0 &&
+	    (t->parked_mark < 0 ||
+		bk_ledger_meta_set_number(&labels, BK_INDEX_PARKED_KEY,
+		    t->parked_mark) == 0) &&
 	    bk_ledger_meta_set_custom(&labels, BK_NAME_KEY, t->name,
 		strlen(t->name)) == 0) {
 		params.custom = labels.custom;

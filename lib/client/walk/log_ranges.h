@@ -38,7 +38,7 @@ struct bk_log_ranges {
 	/* The read-ahead limit of a backward search, or 0 for the default. */
 	size_t search_bytes;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
-	/* Sets `candidates` to the entries of a closed ledger that may match a search. It may
+	/* Sets `candidates` to the entries of a ledger that may match a search. It may
  * block, and may be NULL. */
 	enum bk_status (*look_up)(void *arg, struct bk_named_log_ledger ledger,
 	    const struct bk_ledger_meta *meta, struct bk_runs *candidates);

@@ -45,8 +45,7 @@ restrict_reader(const struct bk_log_ranges *p, size_t i,
 
 	if (l->found.set.n > 0)
 		bk_reader_restrict(reader, &l->found);
-	if (p->look_up == NULL || bk_reader_is_restricted(reader) ||
-	    !bk_reader_closed(reader))
+	if (p->look_up == NULL || bk_reader_is_restricted(reader))
 		return (BK_OK);
 	status = p->look_up(p->look_up_arg,
 	    (struct bk_named_log_ledger){l->position, l->ledger_id},

@@ -153,6 +153,45 @@ megabytes_read() {
 	[ "$(<found)" = '498 499 500 ' ]
 }
 
+@test "--find finds the words after escapes, with and without an index" {
+	local found=('\n' '\r' '\t' '\u003C' '#011' '#012' '#015' $'\e[m' $'\e[1;31m\e[K'
+	    '\u001b[32m' '#033[0m')
+	local others=(x '\b' '\T' '\u00g0' '#013' '#033' '[31m' $'\e[2J')
+	for word in 7f3a 10.0.0.1 _x Oké; do
+		printf "a%s$word\n" "${found[@]}" "${others[@]}" | bk-add app
+	done
+	for _ in without with; do
+		for word in 7f3a 10.0.0.1 _x Oké; do
+			printf "a%s$word\n" "${found[@]}" >expected
+			bk-read --find "$word" app | diff expected -
+			bk-read -i --find "${word^^}" app | diff expected -
+		done
+		[ "$(bk-read --find t7f3a app)" = 'a\t7f3a' ]
+		[ "$(bk-read -i --find '\t7f3a' app | wc -l)" -eq 2 ]
+		prints_nothing bk-read --find f3a app
+		bk-ledger index app
+		is_fully_indexed app
+	done
+}
+
+@test "--any prints the entries with one of the texts, and uses the index" {
+	uncompressed
+	stop b1
+	start_bookie b1
+	{ padded_lines 1 500 && echo '+++'; } | bk-add app
+	for _ in without with; do
+		size=$(megabytes_read --any --find id7 --find 'line id400' --find=absent{1..40})
+		[ "$(<found)" = '6 399 ' ]
+		[ "$(bk-read -o '%e ' --any --find id7 --find +++ app)" = '6 500 ' ]
+		[ "$(bk-read -o %e --any --find=id{7,8,19} --grep 'd. ' --omit 7 app)" = 7 ]
+		prints_nothing bk-read --find id7 --find id400 app
+		bk-ledger index app
+	done
+	((size < 10))
+	run -0 --separate-stderr bk-read --any -n 1 app
+	[[ $stderr = *--any*'without --find'* ]]
+}
+
 @test "an indexed search still reports lost entries" {
 	padded_lines 1 1100 | bk-add app
 	bk-add -m doomed app

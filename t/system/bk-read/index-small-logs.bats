@@ -100,20 +100,6 @@ requests() {
 	bk-read --find id5 --context 2 app | diff <(seq -f 'line id%g' 3 7) -
 }
 
-@test "a parked ledger is searched, and is indexed once it is closed" {
-	for n in 1 2 3; do bk-add -m "line id$n" app; done
-	for _ in 1 2; do
-		padded_lines 1 2 | bk-add --reuse-ledger app
-		bk-ledger index app
-	done
-	bk-ledger logs -J app | jq -e '.ledgers == 4 and .indexed == 24'
-	[ "$(bk-read --find id2 app | wc -l)" -eq 3 ]
-	bk-ledger close app
-	bk-ledger index app
-	is_fully_indexed app
-	[ "$(bk-read --find id2 app | wc -l)" -eq 3 ]
-}
-
 # The search must report the gap at once, with a new stamp, after a merge and after a rebuild.
 always_reports_gap() {
 	for step in : 'bk-ledger index app' 'small_ledgers app 10 19' 'bk-ledger index app' \

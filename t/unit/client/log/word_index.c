@@ -7,6 +7,7 @@
 #include "client/index/index_search.h"
 #include "client/index/index_sweep.h"
 #include "client/index/index_update.h"
+#include "client/index/word_escapes.h"
 #include "meta/ledger/all_ledgers.h"
 #include "t/lib/fixtures/meta_fault.h"
 #include "t/lib/fixtures/stored_log.h"
@@ -83,6 +84,45 @@ test_keys(void)
 		is_int(sum, expected_keys(text, len), "text %zu", round);
 		free(text);
 	}
+}
+
+static void
+test_escapes(void)
+{
+	static const char *const pieces[] = {"\\", "\\t", "\\u", "\\u001b", "#",
+	    "#033", "#01", "\033", "[", "1", "00", ";", "m", "K", "n", "B",
+	    "."};
+	static uint8_t dense[TEXT_MAX + BK_KEYS_PADDING];
+	static struct bk_key_scan scan;
+	size_t nkeys = 0, nwrong = 0;
+
+	tap_case(
+	    "a word may begin exactly where the index takes an additional key");
+	for (int round = 0; round < 2000; round++) {
+		uint8_t text[256] = "";
+		bool follows_escape[sizeof(text)] = {false};
+		size_t len = 0;
+
+		while (len < 200)
+			len += (size_t)sprintf((char *)text + len, "%s",
+			    pieces[below(sizeof(pieces) / sizeof(*pieces))]);
+		for (size_t at = 0; at < len; at++)
+			follows_escape[at + bk_escape_length(text + at)] |=
+			    bk_escape_length(text + at) > 0;
+		for (size_t at = 0; at < len; at++)
+			nwrong += isalnum(text[at]) &&
+			    follows_escape[at] !=
+				bk_ends_with_escape(
+				    (struct bk_bytes){text, at});
+	}
+	is_int(nwrong, 0, "both directions agree");
+	for (size_t i = 0; i < TEXT_MAX / 8 * 8; i++)
+		dense[i] = (uint8_t) "\\t1.1.1."[i % 8];
+	bk_key_scan_init(&scan, bk_text_bytes((char *)dense));
+	scan.looks_after_escapes = true;
+	while (bk_key_scan_step(&scan))
+		nkeys += scan.nkeys;
+	is_int(nkeys, TEXT_MAX / 8 * 5, "each escape adds a word and a triple");
 }
 
 static void
@@ -437,6 +477,7 @@ int
 main(void)
 {
 	test_keys();
+	test_escapes();
 	test_format();
 	test_pages();
 	test_segments();
