@@ -15,6 +15,8 @@
  *   oldest ledger, which lets that run detect truncation.
  * - " CHAIN POSITION" is a continuation line. It follows a position at the end
  *   of a closed ledger, and identifies the next ledger.
+ * - " CHAIN COUNT" may follow that line, and says that COUNT ledgers from the
+ *   next one on are closed and empty. Release 0.5.0 drops this line.
  *
  * A version of bk-read that knows only the first form ignores the other lines
  * but keeps them. It may leave a continuation line below the wrong source. That
@@ -38,6 +40,7 @@
 #include <unistd.h>
 
 #define LINE_BYTES (BK_NAME_MAX + 64)
+#define CONTINUATIONS_MAX 2
 
 static const char *const suffixes[] = {
     [CURSOR_NONE] = "",
@@ -89,6 +92,17 @@ parse(char *text, struct line *l)
 }
 
 static void
+add_continuation(struct cursor *c, const struct cursor *line)
+{
+	if (c->successor == 0) {
+		c->chain = line->id;
+		c->successor = line->index;
+	} else if (c->chain == line->id) {
+		c->nempty = line->index;
+	}
+}
+
+static void
 put_line(FILE *out, const char *source, const struct cursor *c)
 {
 	(void)fprintf(out, "%s%s %lld %lld\n", source, suffixes[c->kind],
@@ -96,6 +110,9 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 	if (c->successor > 0)
 		(void)fprintf(out, " %lld %lld\n", (long long)c->chain,
 		    (long long)c->successor);
+	if (c->nempty > 0)
+		(void)fprintf(out, " %lld %lld\n", (long long)c->chain,
+		    (long long)c->nempty);
 }
 
 static int
@@ -116,7 +133,8 @@ scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
 	char text[LINE_BYTES];
 	struct line l;
 	const struct cursor_update key = {.source = l.source};
-	bool matches = false, after_source = false;
+	size_t continuations = CONTINUATIONS_MAX;
+	bool matches = false;
 
 	while (fgets(text, sizeof(text), in) != NULL) {
 		if (!parse(text, &l)) {
@@ -131,16 +149,14 @@ scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
 				      by_source) != NULL;
 			if (matches)
 				*c = l.cursor;
-		} else if (!after_source) {
+			continuations = 0;
+		} else if (++continuations > CONTINUATIONS_MAX) {
 			/* Drop a continuation line (a line that starts with a
-			 * space) that does not directly follow the position of
-			 * a log or ledger. */
+			 * space) that belongs to no log or ledger. */
 			continue;
 		} else if (matches) {
-			c->chain = l.cursor.id;
-			c->successor = l.cursor.index;
+			add_continuation(c, &l.cursor);
 		}
-		after_source = l.source[0] != '\0';
 		if (!matches && out != NULL)
 			put_line(out, l.source, &l.cursor);
 	}

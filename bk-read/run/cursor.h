@@ -24,6 +24,8 @@ struct cursor {
 	 * the named log and the position of its next ledger. Otherwise both are
 	 * 0. */
 	int64_t chain, successor;
+	/* The number of ledgers from `successor` on that were found closed and empty. */
+	int64_t nempty;
 };
 /* Placeholder id in a cursor that was saved before its named log existed. It
  * matches any log that is later created under that name. */

@@ -240,6 +240,56 @@ holds_cursor(const struct selection *s, const struct bk_listed_ledger *ledger,
 	    chain_id(s) == at->id && ledger->position == (uint64_t)at->index);
 }
 
+/* Returns whether the log is known to begin where a cursor in a truncated ledger would
+ * continue, apart from empty ledgers. */
+static bool
+has_missed_nothing(const struct selection *s, int64_t oldest,
+    const struct cursor *at)
+{
+	const struct bk_tree *tree = s->walk->client->tree;
+	struct bk_named_log_reader *log = s->walk->chain;
+
+	if (at->successor > 0 && at->chain == chain_id(s) &&
+	    at->successor <= oldest &&
+	    (oldest - at->successor <= at->nempty ||
+		bk_log_is_whole_from(tree, log,
+		    (uint64_t)(at->successor + at->nempty))))
+		return (true);
+	if (at->kind == CURSOR_AFTER)
+		return (bk_log_starts_after(tree, log, at->id, at->index + 1));
+	return (at->kind == CURSOR_START && at->id == chain_id(s) &&
+	    at->index < oldest &&
+	    bk_log_is_whole_from(tree, log, (uint64_t)at->index));
+}
+
+/* Continues at the oldest ledger, because the cursor's ledger is not in the log. The
+ * cursor records the outcome, even if no entry is printed. */
+static void
+start_at_oldest(struct selection *s, const struct bk_log_ranges *p,
+    struct cursor at)
+{
+	struct cursor oldest = position_before(s, p, 0, 0);
+
+	if (s->walk->chain != NULL && p->n > 0 &&
+	    has_missed_nothing(s, oldest.index, &at)) {
+		if (at.chain == oldest.id && at.successor == oldest.index)
+			return;
+		at.chain = oldest.id;
+		at.successor = oldest.index;
+		at.nempty = 0;
+		reading_advance(&s->reading, at);
+		return;
+	}
+	bk_log(BK_LOG_ERROR,
+	    "%s: the ledger recorded in cursor %s no longer "
+	    "exists, so entries may be missing; reading from the "
+	    "oldest entry",
+	    s->source.name, s->o->cursor);
+	s->run->gap = true;
+	if (at.kind != CURSOR_ORIGIN)
+		reading_advance(&s->reading, oldest);
+}
+
 static enum bk_status
 start_at_cursor(struct selection *s, const struct bk_log_ranges *p,
     const struct cursor *at, struct start *b)
@@ -247,31 +297,13 @@ start_at_cursor(struct selection *s, const struct bk_log_ranges *p,
 	const struct bk_listed_ledger unwritten = {.ledger_id = -1};
 	enum bk_status status;
 
-	/* Check whether truncation removed the cursor's ledger after it was
-	 * fully read. If the named log now starts with the next ledger, no
-	 * unread entries were lost. */
-	if (at->successor > 0 && at->chain == chain_id(s) && p->n > 0 &&
-	    p->items[0].position == (uint64_t)at->successor)
-		return (BK_OK);
 	while (b->at.ledger < p->n &&
 	    !holds_cursor(s, &p->items[b->at.ledger], at))
 		b->at.ledger++;
-	if (b->at.ledger == p->n && at->kind == CURSOR_AFTER &&
-	    s->walk->chain != NULL &&
-	    bk_log_starts_after(s->walk->client->tree, s->walk->chain, at->id,
-		at->index + 1)) {
-		b->at.ledger = 0;
-		return (BK_OK);
-	}
 	if (b->at.ledger == p->n &&
 	    (p->n > 0 || !holds_cursor(s, &unwritten, at))) {
-		bk_log(BK_LOG_ERROR,
-		    "%s: the ledger recorded in cursor %s no longer "
-		    "exists, so entries may be missing; reading from the "
-		    "oldest entry",
-		    s->source.name, s->o->cursor);
-		s->run->gap = true;
 		b->at.ledger = 0;
+		start_at_oldest(s, p, *at);
 		return (BK_OK);
 	}
 	if ((status = count_preceding(s, p, b)) != BK_OK ||

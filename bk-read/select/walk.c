@@ -57,6 +57,18 @@ await_source(struct selection *s, int64_t timeout)
 	return (status);
 }
 
+/* Returns whether the cursor shows that the current ledger has no unread entries. */
+static bool
+is_finished(const struct pass *pass)
+{
+	const struct cursor *at = &pass->s->reading.filter.at;
+	int64_t next = (int64_t)pass->loop.position;
+
+	return (at->successor > 0 &&
+	    at->chain == bk_named_log_reader_chain(pass->s->walk->chain)->id &&
+	    at->successor <= next && next - at->successor <= at->nempty);
+}
+
 /* Expired entries are a gap only for a reader that resumes at a cursor. */
 static void
 report_deleted(void *arg)
@@ -64,6 +76,8 @@ report_deleted(void *arg)
 	struct selection *s = ((struct pass *)arg)->s;
 	const struct bk_reader *r = s->walk->reader;
 
+	if (is_finished(arg))
+		return;
 	if (!s->walk->expired || s->reading.filter.at.kind == CURSOR_AFTER) {
 		report_gap(&s->reading, r != NULL ? bk_reader_lac(r) : -1);
 		return;
@@ -149,7 +163,8 @@ next_ledger(void *arg, uint64_t position, struct bk_named_log_ledger *ledger)
 
 /* If this ledger is closed and fully read, records in the cursor which ledger
  * of the named log comes next. The next run can then tell that it has missed no
- * entries, even if truncation has deleted this ledger. */
+ * entries, even if truncation has deleted this ledger. Empty ledgers that follow
+ * are counted for the same purpose. */
 static void
 record_successor(struct selection *s, const struct bk_named_log_ledger *ledger)
 {
@@ -157,18 +172,27 @@ record_successor(struct selection *s, const struct bk_named_log_ledger *ledger)
 	int64_t end = bk_walk_end_is_lost(s->walk) ?
 	    LOST_END_ENTRY :
 	    bk_reader_lac(s->walk->reader);
+	int64_t chain = bk_named_log_reader_chain(s->walk->chain)->id;
+	int64_t position = (int64_t)ledger->position;
+	bool is_next = at.successor > 0 && at.chain == chain &&
+	    position - at.successor == at.nempty;
 	bool at_end = at.kind == CURSOR_START ?
-	    at.index == (int64_t)ledger->position && end == -1 :
+	    at.index == position && end == -1 :
 	    at.kind == CURSOR_AFTER && at.id == ledger->ledger_id &&
 		at.index == end;
 
-	if (!at_end || !bk_reader_closed(s->walk->reader))
+	if (!bk_reader_closed(s->walk->reader))
 		return;
-	at.chain = bk_named_log_reader_chain(s->walk->chain)->id;
-	at.successor = (int64_t)ledger->position + 1;
-	if (at.chain != s->reading.filter.at.chain ||
-	    at.successor != s->reading.filter.at.successor)
-		reading_advance(&s->reading, at);
+	if (at_end && (at.chain != chain || at.successor != position + 1)) {
+		at.chain = chain;
+		at.successor = position + 1;
+		at.nempty = 0;
+	} else if (is_next && end == -1) {
+		at.nempty++;
+	} else {
+		return;
+	}
+	reading_advance(&s->reading, at);
 }
 
 /* Returns whether a matching entry can follow one that is too new. In a log that has had

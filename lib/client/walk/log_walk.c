@@ -1,6 +1,7 @@
 /* log_walk.c - opens a named log and moves from one ledger to the next. */
 #include "client/walk/log_walk.h"
 
+#include "client/name/previous_end.h"
 #include "client/walk/restored_log.h"
 #include "env/ahead.h"
 
@@ -174,7 +175,9 @@ bk_walk_next_ledger(struct bk_walk *w, uint64_t index,
 		if (w->chain == NULL)
 			break;
 		chain = bk_named_log_reader_chain(w->chain);
-		if ((status == BK_OK ? ledger->position : chain->first) > index)
+		if ((status == BK_OK ? ledger->position : chain->first) >
+			index &&
+		    !bk_log_is_whole_from(w->client->tree, w->chain, index))
 			w->ops->truncated(w->arg);
 		if (status != BK_ENOENTRY || bk_walk_is_stopped(w) ||
 		    w->follow == BK_FOLLOW_NONE ||

@@ -31,10 +31,21 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 	seq 3 | bk-add log
 	seq 4 6 | bk-add log
 	log_is "$(seq 6)" --cursor cursor
+	bk-read -c 5 --cursor behind log
+	cp cursor absent
+	cp cursor polled
 	expires
+	prints_nothing bk-read --cursor polled log
 	bk-add -m 7 log
 	run -0 bk-read --cursor cursor log
 	[ "$output" = 7 ]
+	# This removes the empty ledger that has replaced the expired ones.
+	bk-ledger truncate -y --count 1 log
+	run -1 bk-read --cursor behind log
+	for cursor in absent polled; do
+		run -0 bk-read --cursor $cursor log
+		[ "$output" = 7 ]
+	done
 }
 
 @test "the positions of all files survive, with the password and encryption" {

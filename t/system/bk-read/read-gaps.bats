@@ -205,6 +205,113 @@ ledger() {
 	run -1 bk-read --cursor late log
 }
 
+# polls STATUS WANT CURSOR...: a copy of each cursor yields this status and output.
+polls() {
+	local cursor
+	for cursor in "${@:3}"; do
+		cp "$cursor" copy
+		run "-$1" --separate-stderr bk-read --cursor copy log
+		[ "$output" = "$2" ]
+		[ "$(grep -c 'may be missing' <<<"$stderr")" = "$1" ]
+	done
+}
+
+keep_last() {
+	bk-ledger truncate -y --count 1 log
+}
+
+@test "a change of writer is a gap only if the truncated ledger had grown" {
+	add --reuse-ledger -m 1
+	bk-read --cursor grown log
+	add --reuse-ledger -m 2
+	bk-read --cursor parked log
+	open_writer 3
+	keep_last
+	polls 1 "$(seq 3)" grown
+	polls 0 "$(seq 3)" parked
+	bk-read --cursor open log
+	stop writer KILL
+	add -m 4
+	keep_last
+	polls 1 4 parked
+	polls 0 4 open
+}
+
+@test "truncated ledgers after a cursor are a gap only if they had entries" {
+	add </dev/null
+	bk-read --cursor first log
+	add --reuse-ledger -m 1
+	bk-read --cursor parked log
+	add </dev/null
+	bk-read --cursor closed log
+	bk-read -n 0 --cursor tail log
+	add </dev/null
+	add </dev/null
+	add -m 2
+	keep_last
+	polls 1 2 first
+	polls 0 2 parked closed tail
+	add </dev/null
+	keep_last
+	polls 1 '' parked closed tail
+	prints_nothing bk-read --cursor copy log
+	add -m 3
+	keep_last
+	polls 1 3 parked closed tail
+}
+
+@test "a log that was created again is a gap, even if only empty ledgers were truncated" {
+	add -m 1
+	add </dev/null
+	bk-read --cursor read log
+	bk-read -n 0 --cursor tail log
+	bk-ledger delete -y log
+	add </dev/null
+	add </dev/null
+	add -m 2
+	keep_last
+	polls 1 2 read tail
+}
+
+@test "an empty ledger whose end was lost is a gap after its truncation" {
+	add -m 0
+	bk-read --cursor cursor log
+	open_writer 3
+	stop writer KILL
+	stop b1
+	start_bookie b2
+	bk-ledger recover -y --lose-entries "$(ledger 2)"
+	add </dev/null
+	add -m 4
+	keep_last
+	polls 1 4 cursor
+}
+
+@test "a follower that has slept through empty ledgers reports no gap" {
+	add -m 1
+	start reader bk-read -F -c 2 --cursor cursor log
+	wait_until 60 grep -qs '^ ' cursor
+	suspend_process reader
+	add </dev/null
+	add -m 2
+	keep_last
+	kill -CONT "${pid[reader]}"
+	await reader
+	[ "$status" -eq 0 ]
+	[ "$(<reader.out)" = $'1\n2' ]
+}
+
+@test "deleting a ledger that a cursor has finished is no gap" {
+	add -m 1
+	add -m 2
+	bk-read -c 1 --cursor behind log
+	bk-read --cursor cursor log
+	add -m 3
+	bk-ledger delete -y --force "$(ledger 2)"
+	run -1 bk-read --cursor behind log
+	polls 0 3 cursor
+}
+
 @test "truncation under a running reader is reported" {
 	backlog | add
 	# The reader may already hold the entries of the next few ledgers.

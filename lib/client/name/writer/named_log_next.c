@@ -148,7 +148,7 @@ describe(struct bk_named_log_writer *w, bool continues,
 	if (w->events.describe != NULL)
 		status = w->events.describe(w->arg,
 		    w->has_previous ? &w->previous : NULL, m);
-	if (bk_named_log_reuses(w) && w->has_previous)
+	if (w->has_previous)
 		bk_previous_end_set(m,
 		    bk_chain_last_ledger(bk_writer_lock_chain(w->lock)),
 		    &w->previous);
