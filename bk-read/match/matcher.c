@@ -2,9 +2,9 @@
 #include "bk-read/match/matcher.h"
 
 #include "bk-read/journal/short.h"
+#include "bk-read/match/expression.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/words.h"
-#include "format/format.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,8 +24,8 @@ struct matcher {
 	bool
 	    skips_by_parts; /* Every matching payload has one of those parts. */
 	/* One for each --find, then for each --grep, and from `first_omit` on for each --omit.
-	 * A text has NULL if words_find() suffices. */
-	struct bk_regex **expressions;
+	 * A text has no form if words_find() suffices. */
+	struct expression *expressions;
 	size_t ntexts, first_omit, nexpressions;
 	bool ignore_case, journal;
 	struct short_format short_format;
@@ -41,7 +41,7 @@ matcher_free(struct matcher *m)
 	if (m == NULL)
 		return;
 	for (size_t i = 0; m->expressions != NULL && i < m->nexpressions; i++)
-		bk_regex_free(m->expressions[i]);
+		expression_fini(&m->expressions[i]);
 	free(m->expressions);
 	free(m->texts);
 	short_fini(&m->short_format);
@@ -59,7 +59,7 @@ allocate(const struct matcher *model)
 	*m = *model;
 	m->short_format = (struct short_format){0};
 	m->texts = calloc(2 * m->ntexts + 1, sizeof(*m->texts));
-	m->expressions = calloc(m->nexpressions + 1, sizeof(struct bk_regex *));
+	m->expressions = calloc(m->nexpressions + 1, sizeof(*m->expressions));
 	if (m->texts == NULL || m->expressions == NULL) {
 		matcher_free(m);
 		m = NULL;
@@ -99,20 +99,12 @@ longest_ascii_part(const char *text)
 	return (longest);
 }
 
-/* Returns whether a pattern is valid UTF-8, and not just ASCII. */
-static bool
-is_unicode(const char *pattern)
-{
-	return (pattern[ascii_length(pattern)] != '\0' &&
-	    bk_utf8_valid(bk_text_bytes(pattern)));
-}
-
 /* Returns false when out of memory. */
 static bool
 set_text(struct matcher *m, size_t i, const char *text)
 {
 	struct bk_bytes *part = &m->texts[m->ntexts + i];
-	bool folds = m->ignore_case && is_unicode(text);
+	bool folds = m->ignore_case && expression_is_unicode(text);
 
 	*part = m->texts[i] = bk_text_bytes(text);
 	if (folds)
@@ -120,24 +112,20 @@ set_text(struct matcher *m, size_t i, const char *text)
 	if (m->nalternatives == 0)
 		require(m, part->data, part->len);
 	m->skips_by_parts &= part->len >= REQUIRED_MIN;
-	return (!folds || (m->expressions[i] = words_fold(text)) != NULL);
+	return (!folds || words_fold(&m->expressions[i], text));
 }
 
 static void
 set_expression(struct matcher *m, size_t i, const char *pattern)
 {
-	/* An expression that chooses its own mode keeps it. */
-	bool unicode =
-	    is_unicode(pattern) && strstr(pattern, "(*UTF)") != pattern;
 	uint8_t literal[REQUIRED_MAX] = "";
 
-	m->expressions[i] =
-	    bk_regex_option(i < m->first_omit ? "grep" : "omit", pattern,
-		(m->ignore_case ? BK_REGEX_IGNORE_CASE : 0) |
-		    (unicode ? BK_REGEX_UNICODE : 0));
+	expression_init(&m->expressions[i], i < m->first_omit ? "grep" : "omit",
+	    pattern, m->ignore_case);
 	if (i < m->first_omit)
 		require(m, literal,
-		    literal_of_regex(pattern, unicode && m->ignore_case,
+		    literal_of_regex(pattern,
+			m->ignore_case && expression_is_unicode(pattern),
 			literal, sizeof(literal)));
 }
 
@@ -183,20 +171,15 @@ matcher_accepts_any(const struct matcher *m)
 	return (m->nalternatives > 0);
 }
 
-/* Searches for the text or expression `i`, with the results of bk_regex_find(). */
+/* Searches for the text or expression `i`, with the results of expression_test(). */
 static inline int
-search(struct matcher *m, size_t i, struct bk_bytes payload, size_t from,
-    struct bk_bytes *match)
+search(struct matcher *m, size_t i, struct bk_bytes payload)
 {
-	if (m->expressions[i] != NULL)
-		return ((i < m->ntexts ? words_find_folded :
-					 bk_regex_find)(m->expressions[i],
-		    payload, from, match));
-	from = words_find(payload, from, m->texts[i], m->ignore_case);
-	if (from == payload.len)
-		return (0);
-	*match = (struct bk_bytes){payload.data + from, m->texts[i].len};
-	return (1);
+	if (m->expressions[i].forms[FORM_MAIN] != NULL)
+		return (
+		    expression_test(&m->expressions[i], payload, &m->failure));
+	return (
+	    words_find(payload, 0, m->texts[i], m->ignore_case) < payload.len);
 }
 
 /* Sets *printed to the text that is printed for a payload. */
@@ -213,12 +196,11 @@ static inline int
 search_entry(struct matcher *m, size_t i, struct bk_bytes payload,
     struct bk_bytes printed)
 {
-	struct bk_bytes match;
-	int found = search(m, i, printed, 0, &match), stored;
+	int found = search(m, i, printed), stored;
 
 	if (found == 1 || printed.data == payload.data)
 		return (found);
-	stored = search(m, i, payload, 0, &match);
+	stored = search(m, i, payload);
 	return (stored != 0 ? stored : found);
 }
 
@@ -247,10 +229,8 @@ test_alternatives(struct matcher *m, struct bk_bytes payload,
 
 		if (found == 1)
 			return (BK_MATCH);
-		if (found < 0) {
-			m->failure = bk_regex_error(m->expressions[i]);
+		if (found < 0)
 			result = BK_MATCH_FAILED;
-		}
 	}
 	return (result);
 }
@@ -280,10 +260,8 @@ test(void *state, struct bk_bytes payload)
 		    (found < 0 && m->required_len > 0 &&
 			skip(m, payload) == payload.len))
 			return (BK_NO_MATCH);
-		if (found < 0) {
-			m->failure = bk_regex_error(m->expressions[i]);
+		if (found < 0)
 			result = BK_MATCH_FAILED;
-		}
 	}
 	return (result);
 }
@@ -298,9 +276,8 @@ copy_state(const void *state)
 		return (NULL);
 	memcpy(m->texts, model->texts, 2 * m->ntexts * sizeof(*m->texts));
 	for (size_t i = 0; i < m->nexpressions; i++) {
-		if (model->expressions[i] != NULL &&
-		    (m->expressions[i] =
-			    bk_regex_copy(model->expressions[i])) == NULL) {
+		if (!expression_copy(&m->expressions[i],
+			&model->expressions[i])) {
 			matcher_free(m);
 			return (NULL);
 		}
@@ -335,20 +312,23 @@ matcher_explain(struct matcher *m, struct bk_bytes payload)
 	return (m->failure);
 }
 
+static void
+mark_text(const struct matcher *m, struct bk_bytes text,
+    struct bk_bytes payload, bool *marks)
+{
+	for (size_t at = 0;
+	     (at = words_find(payload, at, text, m->ignore_case)) < payload.len;
+	     at += text.len)
+		memset(marks + at, true, text.len);
+}
+
 void
 matcher_mark(struct matcher *m, struct bk_bytes payload, bool *marks)
 {
-	struct bk_bytes match;
-
 	for (size_t i = 0; i < m->first_omit; i++) {
-		size_t from = 0;
-
-		while (from < payload.len &&
-		    search(m, i, payload, from, &match) == 1) {
-			size_t at = (size_t)(match.data - payload.data);
-
-			memset(marks + at, true, match.len);
-			from = MAX(at + match.len, from + 1);
-		}
+		if (m->expressions[i].forms[FORM_MAIN] != NULL)
+			expression_mark(&m->expressions[i], payload, marks);
+		else
+			mark_text(m, m->texts[i], payload, marks);
 	}
 }

@@ -68,8 +68,8 @@ boundary(char edge)
 	return (is_word_byte((uint8_t)edge) ? "\\b" : "");
 }
 
-struct bk_regex *
-words_fold(const char *words)
+bool
+words_fold(struct expression *e, const char *words)
 {
 	struct bk_buf pattern = {0};
 	struct bk_regex *regex = NULL;
@@ -86,18 +86,7 @@ words_fold(const char *words)
 		regex = bk_regex_option("find", (const char *)pattern.data,
 		    BK_REGEX_IGNORE_CASE);
 	bk_buf_fini(&pattern);
-	return (regex);
-}
-
-int
-words_find_folded(struct bk_regex *regex, struct bk_bytes text, size_t from,
-    struct bk_bytes *match)
-{
-	int found;
-
-	/* A rejected match begins with an ASCII character, so the next offset is valid. */
-	while ((found = bk_regex_find(regex, text, from, match)) == 1 &&
-	    !may_begin(text, (size_t)(match->data - text.data)))
-		from = (size_t)(match->data - text.data) + 1;
-	return (found);
+	*e = (struct expression){.forms[FORM_MAIN] = regex,
+	    .may_begin = may_begin};
+	return (regex != NULL);
 }

@@ -7,16 +7,13 @@
 #ifndef READ_WORDS_H
 #define READ_WORDS_H
 
-#include "format/split/regex.h"
+#include "bk-read/match/expression.h"
 
 /* Returns the offset of the first match from `at` on, or text.len. Only the case of ASCII
  * letters can be ignored. */
 size_t words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
     bool ignore_case);
-/* Returns an expression that finds valid UTF-8 in any case, or NULL when out of memory. */
-struct bk_regex *words_fold(const char *words);
-/* Searches with such an expression, and has the results of bk_regex_find(). */
-int words_find_folded(struct bk_regex *regex, struct bk_bytes text, size_t from,
-    struct bk_bytes *match);
+/* Makes an expression that finds valid UTF-8 in any case. Returns false when out of memory. */
+bool words_fold(struct expression *e, const char *words);
 
 #endif

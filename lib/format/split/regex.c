@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "config/opt/opt.h"
+#include "format/format.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
@@ -60,7 +61,7 @@ compile(const char *option, const char *pattern, uint32_t flags)
 	pcre2_code *code = pcre2_compile((PCRE2_SPTR)pattern,
 	    PCRE2_ZERO_TERMINATED, flags, &error, &offset, NULL);
 
-	if (code == NULL) {
+	if (code == NULL && option != NULL) {
 		(void)pcre2_get_error_message(error, text, sizeof(text));
 		bk_usage("option --%s: '%s': %s at offset %zu", option, pattern,
 		    (char *)text, offset);
@@ -73,11 +74,14 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 {
 	uint32_t flags = PCRE2_MULTILINE |
 	    ((mode & BK_REGEX_IGNORE_CASE) != 0 ? PCRE2_CASELESS : 0) |
-	    ((mode & BK_REGEX_UNICODE) != 0 ? PCRE2_UTF | PCRE2_UCP : 0);
+	    ((mode & BK_REGEX_UTF) != 0 ? PCRE2_UTF : 0) |
+	    ((mode & BK_REGEX_UCP) != 0 ? PCRE2_UCP : 0);
 	struct bk_regex compiled = {.code = compile(option, pattern, flags)};
 	struct bk_regex *r;
 	uint32_t all = 0;
 
+	if (compiled.code == NULL)
+		return (NULL);
 	(void)pcre2_pattern_info(compiled.code, PCRE2_INFO_ALLOPTIONS, &all);
 	if ((all & PCRE2_UTF) != 0)
 		compiled.lenient =
@@ -110,6 +114,16 @@ bk_regex_free(struct bk_regex *r)
 	free(r);
 }
 
+/* Convert a negative result of PCRE2 to a result of bk_regex_find(). */
+static int
+record_failure(struct bk_regex *r, int result)
+{
+	if (result == PCRE2_ERROR_NOMATCH)
+		return (0);
+	(void)pcre2_get_error_message(result, r->error, sizeof(r->error));
+	return (-1);
+}
+
 int
 bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match)
@@ -124,16 +138,64 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 		result >= PCRE2_ERROR_UTF8_ERR21))
 		result = pcre2_match(r->lenient, subject, text.len, from, 0,
 		    r->match, r->context);
-	if (result == PCRE2_ERROR_NOMATCH)
-		return (0);
-	if (result < 0) {
-		(void)pcre2_get_error_message(result, r->error,
-		    sizeof(r->error));
-		return (-1);
-	}
+	if (result < 0)
+		return (record_failure(r, result));
 	span = pcre2_get_ovector_pointer(r->match);
 	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
 	return (1);
+}
+
+/* Scan a text that needs no check. PCRE2 would check the rest of it for each match. */
+static int
+scan_valid(struct bk_regex *r, struct bk_bytes text, uint32_t options,
+    bk_regex_start_fn *may_begin, bool *marks)
+{
+	const size_t *span = pcre2_get_ovector_pointer(r->match);
+	int result, found = 0;
+
+	for (size_t from = 0; from < text.len;) {
+		result = pcre2_match(r->code, text.data, text.len, from,
+		    options | PCRE2_NO_UTF_CHECK, r->match, r->context);
+		if (result < 0)
+			return (found == 1 ? 1 : record_failure(r, result));
+		if (may_begin != NULL && !may_begin(text, span[0])) {
+			from = span[0] + 1;
+		} else if (marks == NULL) {
+			return (1);
+		} else {
+			found = 1;
+			for (size_t i = span[0]; i < span[1]; i++)
+				marks[i] = true;
+			from = span[1] > from ? span[1] : from + 1;
+		}
+		while (r->lenient != NULL && from < text.len &&
+		    (text.data[from] & 0xc0) == 0x80)
+			from++;
+	}
+	return (found);
+}
+
+int
+bk_regex_scan(struct bk_regex *r, struct bk_bytes text,
+    bk_regex_start_fn *may_begin, bool *marks)
+{
+	int result = 0, found;
+
+	/* In UTF mode, no match includes an invalid byte. */
+	for (size_t at = 0, end, n; at < text.len; at = end + 1) {
+		end = r->lenient != NULL ? at : text.len;
+		while (end < text.len &&
+		    (n = bk_utf8_length(text.data + end, text.len - end)) > 0)
+			end += n;
+		found =
+		    scan_valid(r, (struct bk_bytes){text.data + at, end - at},
+			(at > 0 ? PCRE2_NOTBOL : 0) |
+			    (end < text.len ? PCRE2_NOTEOL : 0),
+			may_begin, marks != NULL ? marks + at : NULL);
+		if (found != 0 && result != 1)
+			result = found;
+	}
+	return (result);
 }
 
 const char *

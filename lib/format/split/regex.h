@@ -11,12 +11,13 @@ struct bk_regex;
 
 enum {
 	BK_REGEX_IGNORE_CASE = 1,
-	/* Match UTF-8 characters instead of bytes, with Unicode's classes for \w and \b. */
-	BK_REGEX_UNICODE = 2,
+	BK_REGEX_UTF = 2, /* Match UTF-8 characters instead of bytes. */
+	BK_REGEX_UCP = 4, /* Use Unicode's classes for \w and \b. */
+	BK_REGEX_UNICODE = BK_REGEX_UTF | BK_REGEX_UCP,
 };
 
 /* Compile the value of the long option `option`, or exit with a usage error.
- * "^" and "$" match at each line. */
+ * If `option` is NULL, return NULL for an invalid pattern. "^" and "$" match at each line. */
 struct bk_regex *bk_regex_option(const char *option, const char *pattern,
     int mode);
 /* Return a copy for another thread, or NULL if out of memory. `r` must outlive it. */
@@ -27,7 +28,12 @@ void bk_regex_free(struct bk_regex *r);
  * 0 if there is none, or -1 if the search failed, for example at a limit of PCRE2. */
 int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match);
-/* Return the reason for the last failure of bk_regex_find(). */
+typedef bool bk_regex_start_fn(struct bk_bytes text, size_t at);
+/* Search a text for the matches whose start may_begin() accepts, or for all if that is NULL.
+ * Unless `marks` is NULL, set marks[i] for each byte i in them. Returns as bk_regex_find(). */
+int bk_regex_scan(struct bk_regex *r, struct bk_bytes text,
+    bk_regex_start_fn *may_begin, bool *marks);
+/* Return the reason for the last failure of a search. */
 const char *bk_regex_error(const struct bk_regex *r);
 
 #endif

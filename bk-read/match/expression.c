@@ -1,0 +1,140 @@
+/* expression.c - compiles the forms of a regular expression, and chooses among them. */
+#include "bk-read/match/expression.h"
+
+#include "format/format.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool
+is_ascii(struct bk_bytes text)
+{
+	uint8_t all = 0;
+
+	for (size_t i = 0; i < text.len; i++)
+		all |= text.data[i];
+	return (all < 0x80);
+}
+
+bool
+expression_is_unicode(const char *pattern)
+{
+	struct bk_bytes text = bk_text_bytes(pattern);
+
+	return (!is_ascii(text) && bk_utf8_valid(text));
+}
+
+/* Returns whether a valid pattern uses \p or \P. They are plain text after a backslash, in
+ * \Q...\E and in comments, and only there does PCRE2 accept \F in their place. */
+static bool
+has_property(const char *pattern)
+{
+	char *probe = strdup(pattern);
+	struct bk_regex *regex;
+	bool found = false;
+
+	for (char *p = probe; p != NULL && *p != '\0'; p++) {
+		if (p[0] == '\\' && (p[1] == 'p' || p[1] == 'P')) {
+			p[1] = 'F';
+			found = true;
+		}
+	}
+	if (found && (regex = bk_regex_option(NULL, probe, 0)) != NULL) {
+		bk_regex_free(regex);
+		found = false;
+	}
+	free(probe);
+	return (found);
+}
+
+void
+expression_init(struct expression *e, const char *option, const char *pattern,
+    bool ignore_case)
+{
+	int mode = ignore_case ? BK_REGEX_IGNORE_CASE : 0;
+	bool chooses_mode = strstr(pattern, "(*UTF)") == pattern;
+
+	*e = (struct expression){0};
+	if (!chooses_mode && expression_is_unicode(pattern)) {
+		mode |= BK_REGEX_UNICODE;
+	} else if (!chooses_mode && has_property(pattern)) {
+		e->forms[FORM_MAIN] =
+		    bk_regex_option(NULL, pattern, mode | BK_REGEX_UNICODE);
+	}
+	if (e->forms[FORM_MAIN] == NULL) {
+		e->forms[FORM_MAIN] = bk_regex_option(option, pattern, mode);
+		return;
+	}
+	e->forms[FORM_ASCII_CLASSES] =
+	    bk_regex_option(NULL, pattern, mode | BK_REGEX_UTF);
+	e->forms[FORM_BYTES] = bk_regex_option(NULL, pattern, mode);
+}
+
+bool
+expression_copy(struct expression *copy, const struct expression *e)
+{
+	copy->may_begin = e->may_begin;
+	for (size_t i = 0; i < NFORMS; i++)
+		if (e->forms[i] != NULL &&
+		    (copy->forms[i] = bk_regex_copy(e->forms[i])) == NULL)
+			return (false);
+	return (true);
+}
+
+void
+expression_fini(struct expression *e)
+{
+	for (size_t i = 0; i < NFORMS; i++)
+		bk_regex_free(e->forms[i]);
+}
+
+/* Stores the forms that apply to the text, and returns their number. */
+static inline size_t
+choose(const struct expression *e, struct bk_bytes text,
+    struct bk_regex *chosen[2])
+{
+	bool has_choice = e->forms[FORM_BYTES] != NULL;
+
+	/* The form for bytes is the fastest. */
+	if (!has_choice || is_ascii(text)) {
+		chosen[0] = e->forms[has_choice ? FORM_BYTES : FORM_MAIN];
+		return (1);
+	}
+	chosen[0] = e->forms[FORM_MAIN];
+	chosen[1] =
+	    e->forms[bk_utf8_valid(text) ? FORM_ASCII_CLASSES : FORM_BYTES];
+	return (chosen[1] != NULL ? 2 : 1);
+}
+
+int
+expression_test(struct expression *e, struct bk_bytes text,
+    const char **failure)
+{
+	struct bk_regex *chosen[2];
+	struct bk_bytes match;
+	int result = 0;
+
+	for (size_t i = 0, n = choose(e, text, chosen); i < n; i++) {
+		int found = bk_regex_find(chosen[i], text, 0, &match);
+
+		if (found == 1 && e->may_begin != NULL)
+			found =
+			    bk_regex_scan(chosen[i], text, e->may_begin, NULL);
+		if (found == 1)
+			return (1);
+		if (found < 0) {
+			*failure = bk_regex_error(chosen[i]);
+			result = -1;
+		}
+	}
+	return (result);
+}
+
+void
+expression_mark(struct expression *e, struct bk_bytes text, bool *marks)
+{
+	struct bk_regex *chosen[2];
+
+	for (size_t i = 0, n = choose(e, text, chosen); i < n; i++)
+		(void)bk_regex_scan(chosen[i], text, e->may_begin, marks);
+}

@@ -1,0 +1,36 @@
+/* expression.h - decides whether a regular expression matches bytes or characters. */
+#ifndef READ_EXPRESSION_H
+#define READ_EXPRESSION_H
+
+#include "format/split/regex.h"
+
+enum expression_form {
+	FORM_MAIN,
+	/* An ASCII pattern with \p has the two other forms as well, if they are valid. They
+	 * keep what its other parts match without \p: next to a non-ASCII letter, where \b and
+	 * \w depend on the form, and in an entry that is not valid UTF-8. */
+	FORM_ASCII_CLASSES,
+	FORM_BYTES,
+	NFORMS
+};
+
+struct expression {
+	struct bk_regex *forms[NFORMS];
+	bk_regex_start_fn *may_begin; /* Restricts the matches, or is NULL. */
+};
+
+/* Returns whether a pattern is valid UTF-8, and not just ASCII. */
+bool expression_is_unicode(const char *pattern);
+/* Compiles the value of the long option `option`, or exits with a usage error. */
+void expression_init(struct expression *e, const char *option,
+    const char *pattern, bool ignore_case);
+/* Fills the zeroed `copy` for another thread. Returns false when out of memory. */
+bool expression_copy(struct expression *copy, const struct expression *e);
+void expression_fini(struct expression *e);
+/* Returns 1 for a match, 0 for none, or -1 with the reason for a failure in *failure. */
+int expression_test(struct expression *e, struct bk_bytes text,
+    const char **failure);
+/* Sets marks[i] for each byte i of the text that is part of a match. */
+void expression_mark(struct expression *e, struct bk_bytes text, bool *marks);
+
+#endif
