@@ -206,6 +206,9 @@ matches(const struct listing *l, const char *name)
 	const struct options *o = l->finder->select.o;
 	bool found = false;
 
+	for (size_t i = 0; i < o->excluded.n; i++)
+		if (bk_name_matches(o->excluded.values[i], name))
+			return (false);
 	for (size_t i = 0; i < o->npatterns; i++) {
 		if (bk_name_matches(o->patterns[i], name)) {
 			found = true;
@@ -312,7 +315,8 @@ add_matches(struct sources *all)
 		if (l.used[i])
 			continue;
 		bk_log(o->discovers ? BK_LOG_INFO : BK_LOG_ERROR,
-		    "%s: no log matches this pattern", o->patterns[i]);
+		    "%s: no log matches this pattern%s", o->patterns[i],
+		    o->excluded.n > 0 ? " without matching --exclude" : "");
 		if (!o->discovers)
 			all->run.status = EX_NOINPUT;
 	}

@@ -57,7 +57,7 @@ operand_check_patterns(const struct bk_opt_list *patterns)
 	for (size_t i = 0; i < patterns->n; i++) {
 		if (*patterns->values[i] == '\0')
 			bk_usage("option --match: the pattern is empty");
-		bk_pattern_warn_syntax(patterns->values[i]);
+		bk_pattern_warn_syntax("match", patterns->values[i]);
 	}
 }
 

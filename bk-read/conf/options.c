@@ -28,9 +28,9 @@ static struct {
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
 	bool ignore_case, any, journal;
-	struct bk_opt_list match, find, grep, omit;
+	struct bk_opt_list match, exclude, find, grep, omit;
 	int64_t count, context;
-} given = {.count = -1};
+} given = {.count = -1, .context = -1};
 
 static struct bk_opt table[] = {
     {'f', "follow", BK_OPT_FLAG, .value = &given.follow,
@@ -41,7 +41,7 @@ static struct bk_opt table[] = {
 	.help = "print the last N entries; +N skips the first N"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N entries", .min = 0, .max = INT64_MAX},
-    {0, "range", BK_OPT_TEXT, .value = &given.range, .arg = "FROM:TO",
+    {0, "range", BK_OPT_TEXT, BK_OPT_BRIEF, &given.range, .arg = "FROM:TO",
 	.help = "print entries FROM to TO, counted from 0"},
     {0, "from", BK_OPT_TEXT, .value = &given.from, .arg = "LEDGER:ENTRY",
 	.help = "start at this position, as printed by -o %l:%e"},
@@ -64,6 +64,8 @@ static struct bk_opt table[] = {
 	.help = "ignore the case of letters in TEXT and REGEX", .added = 4},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
 	.help = "read the logs whose names match, such as 'app.*'"},
+    {0, "exclude", BK_OPT_LIST, BK_OPT_BRIEF, &given.exclude, .arg = "PATTERN",
+	.help = "leave these logs out of --match", .added = 6},
     {0, "merge", BK_OPT_FLAG, .value = &given.merge,
 	.help = "print the entries of all logs in time order"},
     {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
@@ -357,6 +359,16 @@ drop_repeated_sources(struct options *o)
 	o->nsources = n;
 }
 
+static void
+check_patterns(const char *option, struct bk_opt_list patterns)
+{
+	for (size_t i = 0; i < patterns.n; i++) {
+		if (patterns.values[i][0] == '\0')
+			bk_usage("option --%s: the pattern is empty", option);
+		bk_pattern_warn_syntax(option, patterns.values[i]);
+	}
+}
+
 /* Handles the options that concern several logs. */
 static void
 parse_several(struct options *o)
@@ -364,11 +376,12 @@ parse_several(struct options *o)
 	o->merge = given.merge;
 	o->patterns = given.match.values;
 	o->npatterns = given.match.n;
-	for (size_t i = 0; i < o->npatterns; i++) {
-		if (o->patterns[i][0] == '\0')
-			bk_usage("option --match: the pattern is empty");
-		bk_pattern_warn_syntax(o->patterns[i]);
-	}
+	o->excluded = given.exclude;
+	if (given.exclude.n > 0 && given.match.n == 0)
+		bk_usage(
+		    "--exclude needs --match; to leave out entries, use --omit");
+	check_patterns("match", given.match);
+	check_patterns("exclude", given.exclude);
 	if (o->follow || o->merge)
 		drop_repeated_sources(o);
 	o->several = o->nsources > 1 || o->npatterns > 0;
@@ -387,8 +400,15 @@ parse_several(struct options *o)
 static void
 parse_context(struct options *o)
 {
-	if ((o->context = given.context) == 0)
+	const struct bk_printer_opts *p = &given.print;
+	bool is_for_programs = p->json || given.raw || p->framing.framed ||
+	    p->framing.null || p->framing.delim != NULL;
+
+	o->marks_matches = given.context >= 0 && o->matcher != NULL;
+	if (given.context <= 0)
 		return;
+	o->context = given.context;
+	o->separates = !is_for_programs && isatty(STDOUT_FILENO);
 	if (given.find.n + given.grep.n == 0)
 		bk_usage("--context needs --find or --grep");
 	if (o->cursor != NULL || o->verify)

@@ -23,8 +23,10 @@ struct options {
 	int64_t since, until;
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
 	struct matcher *matcher;   /* NULL unless entries are searched. */
-	int64_t context; /* Entries to print on each side of a match. */
-	bool colours;    /* Matches are shown in colour. */
+	int64_t context;    /* Entries to print on each side of a match. */
+	bool separates;     /* A line "--" separates the groups of --context. */
+	bool marks_matches; /* JSON objects show which entries match. */
+	bool colours;       /* Matches are shown in colour. */
 	/* With a period or a search, the number of matching entries that -n +N skips.
  * Otherwise -n +N sets `from` instead. */
 	int64_t skip;
@@ -37,7 +39,8 @@ struct options {
 	int nsources;
 	const char **patterns; /* The values of --match. */
 	size_t npatterns;
-	bool several;       /* There may be more than one source. */
+	struct bk_opt_list excluded; /* The values of --exclude. */
+	bool several;                /* There may be more than one source. */
 	bool discovers;     /* Logs that are created later are read too. */
 	const char *target; /* The first operand or pattern, for messages. */
 };

@@ -95,6 +95,12 @@ filter_offer_context(struct filter *f, const struct bk_read_entry *e)
 		merge_offer(&f->merge, e));
 }
 
+void
+filter_begin_group(struct filter *f)
+{
+	merge_begin_group(&f->merge);
+}
+
 enum offer
 filter_offer(struct filter *f, const struct bk_read_entry *e)
 {

@@ -42,7 +42,7 @@
 #define NOT_IN_HEAP SIZE_MAX
 
 /* The head of a queue's item. `len` bytes follow: the payload of an entry, or a
- * struct cursor if entry_id is -1. */
+ * struct cursor if entry_id is -1. Such an item without a cursor begins a group. */
 struct item {
 	int64_t entry_id, ledger_id, lac, time_ms;
 	/* The time by which the entry is sorted, even if time_ms is unknown. */
@@ -61,7 +61,7 @@ struct merged {
 	/* The latest time that a search has skipped since then. The next key is no lower, so
  * the matches are printed in the order that they have without the search. */
 	int64_t skipped;
-	/* The item that was queued last is a position. */
+	/* The item that was queued last is not an entry. */
 	bool ends_with_cursor;
 	/* The size of the item that did not fit into the queue, or 0. */
 	size_t refused;
@@ -273,10 +273,14 @@ print_first(struct merged *l)
 	(void)print_entry(&l->in->print, &e, item.ledger_id, item.lac);
 	bk_buf_consume(&l->queue, sizeof(item) + item.len);
 	while (!is_empty(l) && first_item(l).entry_id == -1) {
-		memcpy(&cursor, bk_buf_head(&l->queue) + sizeof(item),
-		    sizeof(cursor));
-		print_advance(&l->in->print, cursor, false);
-		bk_buf_consume(&l->queue, sizeof(item) + sizeof(cursor));
+		if ((item = first_item(l)).len == 0) {
+			l->in->print.begins_group = true;
+		} else {
+			memcpy(&cursor, bk_buf_head(&l->queue) + sizeof(item),
+			    sizeof(cursor));
+			print_advance(&l->in->print, cursor, false);
+		}
+		bk_buf_consume(&l->queue, sizeof(item) + item.len);
 	}
 	if (is_empty(l) && l->queue.cap > 2 * l->m->queue_bytes)
 		bk_buf_fini(&l->queue);
@@ -421,6 +425,16 @@ merge_advance(struct merge_log *in, struct cursor cursor, bool save)
 		    &cursor, sizeof(cursor));
 	else
 		enqueue(in->merged, &item, &cursor);
+}
+
+void
+merge_begin_group(struct merge_log *in)
+{
+	assert(in->source->run->o->cursor == NULL);
+	if (in->merged == NULL || is_empty(in->merged))
+		in->print.begins_group = true;
+	else if (!in->merged->ends_with_cursor)
+		enqueue(in->merged, &(struct item){.entry_id = -1}, NULL);
 }
 
 void

@@ -38,6 +38,7 @@ struct output {
 	bool names;     /* JSON objects include the name of the log. */
 	struct matcher *colours; /* Finds what to show in colour, or is NULL. */
 	struct bk_buf coloured;
+	struct matcher *marks; /* Decides the JSON key "match", or is NULL. */
 	bool journal; /* Journal entries are printed in the short format. */
 	struct short_format short_format;
 	bool in_line; /* The output does not end with a newline. */
@@ -111,6 +112,10 @@ put_members(void *arg, struct bk_buf *b)
 {
 	const struct output *out = arg;
 
+	if (out->marks != NULL &&
+	    matcher_ops.test(out->marks, out->entry->payload) == BK_MATCH &&
+	    bk_buf_printf(b, "\"match\":true,") == -1)
+		return (-1);
 	if (out->names && out->name != NULL &&
 	    bk_json_name(b, "name", bk_text_bytes(out->name)) == -1)
 		return (-1);
@@ -137,6 +142,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->failed = failed;
 	out->arg = arg;
 	out->colours = o->colours ? o->matcher : NULL;
+	out->marks = o->marks_matches ? o->matcher : NULL;
 	out->journal = o->journal;
 	out->lines = !o->colours && !o->journal && !o->printer.json &&
 	    o->printer.format == NULL &&
@@ -170,7 +176,7 @@ grow_pipe(struct output *out)
 
 bool
 output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
-    const char *name, int64_t lac)
+    const char *name, int64_t lac, bool separates)
 {
 	struct bk_buf *b = out->buf;
 	size_t before = bk_buf_len(b), len = e->payload.len;
@@ -203,6 +209,7 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	    highlight(out->colours, out->text, &out->coloured))
 		out->text = bk_buf_content(&out->coloured);
 	if (form == SHORT_NO_MEMORY ||
+	    (separates && !out->in_line && bk_buf_printf(b, "--\n") == -1) ||
 	    bk_printer_put(&out->printer, out, out->text, b) == -1) {
 		b->end = b->start + before;
 		out->error = ENOMEM;

@@ -12,9 +12,10 @@ struct output;
 struct output *output_open(struct bk_loop *loop, const struct options *o,
     void (*drained)(void *arg), void (*failed)(void *arg), void *arg);
 /* Queues an entry for standard output. Returns false if the caller must pause
- * until the drained() callback reports free space in the buffer. */
+ * until the drained() callback reports free space in the buffer. With
+ * `separates`, a line "--" precedes the entry, unless the output is within a line. */
 bool output_put(struct output *out, const struct bk_read_entry *e,
-    int64_t ledger_id, const char *name, int64_t lac);
+    int64_t ledger_id, const char *name, int64_t lac, bool separates);
 bool output_full(const struct output *out);
 /* Returns whether all output is written, and its last line is complete. */
 bool output_is_at_rest(const struct output *out);

@@ -49,15 +49,20 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
 {
 	struct run *run = l->printer->run;
 	int64_t before = run->o->journal ? output_queued(l->printer->out) : -1;
+	bool separates = run->o->separates && l->printer->last != NULL &&
+	    (l->printer->last != l || l->begins_group);
 	bool has_capacity, is_hidden;
 
 	if (l->printer->shares_terminal)
 		bk_progress_hide(run->progress);
-	has_capacity =
-	    output_put(l->printer->out, e, ledger_id, l->source->log, lac);
+	has_capacity = output_put(l->printer->out, e, ledger_id, l->source->log,
+	    lac, separates);
 	/* --journal prints nothing for an entry without a message. */
 	is_hidden = before != -1 && output_queued(l->printer->out) == before;
-
+	if (!is_hidden) {
+		l->printer->last = l;
+		l->begins_group = false;
+	}
 	l->position.printed = true;
 	if (l->printer->checkpoint != NULL)
 		checkpoint_record(l->printer->checkpoint, &l->position,

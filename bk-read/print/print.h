@@ -13,6 +13,7 @@ struct printer {
 	struct bk_timer *round;
 	/* Entries and the progress line appear together. */
 	bool shares_terminal;
+	const struct print_log *last; /* The log that printed last, or NULL. */
 	STAILQ_HEAD(, print_log) logs;
 };
 
@@ -21,6 +22,7 @@ struct print_log {
 	struct printer *printer;
 	struct source *source;
 	int64_t turn_bytes; /* Bytes printed in the current turn. */
+	bool begins_group;  /* The next entry begins a group of --context. */
 	struct checkpoint_log position;
 	STAILQ_ENTRY(print_log) link;
 };

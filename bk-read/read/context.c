@@ -27,11 +27,21 @@ offer_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct fetch *f = arg;
 	struct reading *r = f->r;
+	struct context *c = &r->context;
+	bool is_neighbour = c->has_group &&
+	    c->group_position == c->due.position && c->group_end == e->entry_id;
+	enum offer offer;
 
 	if (f->has_gaps && f->walk.reader == r->walk.reader &&
 	    !bk_runs_contain(&r->filter.noted, e->entry_id))
 		return (OFFER_DROPPED);
-	return (filter_offer_context(&r->filter, e));
+	if (r->o->separates && !is_neighbour)
+		filter_begin_group(&r->filter);
+	offer = filter_offer_context(&r->filter, e);
+	c->has_group = true;
+	c->group_position = c->due.position;
+	c->group_end = e->entry_id + (offer != OFFER_REFUSED);
+	return (offer);
 }
 
 static enum bk_status
@@ -124,6 +134,22 @@ find_first_ledger(struct fetch *f, struct context_span *s)
 	return (BK_OK);
 }
 
+/* Moves the end of the group to the start of the ledger at `position`, if the log is
+ * known to have no entry in between. */
+static void
+extend_group(struct fetch *f, uint64_t position)
+{
+	struct context *c = &f->r->context;
+	int64_t size;
+
+	while (c->has_group && c->group_position < position &&
+	    open_ledger(f, c->group_position, &size) == BK_OK &&
+	    size <= c->group_end) {
+		c->group_position++;
+		c->group_end = 0;
+	}
+}
+
 /* Prints the due entries of the open ledger, except those that were printed before. */
 static enum bk_status
 print_ledger(struct fetch *f, int64_t size)
@@ -149,6 +175,8 @@ print_due(struct fetch *f)
 	int64_t size;
 
 	while (status == BK_OK && s->first < s->end && !f->r->run->stop) {
+		if (f->r->o->separates && s->first == 0)
+			extend_group(f, s->position);
 		if ((status = open_ledger(f, s->position, &size)) ==
 		    BK_ENOENTRY)
 			return (BK_OK);

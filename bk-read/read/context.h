@@ -23,6 +23,10 @@ struct context {
 	/* Nothing before this entry may be printed any more. */
 	uint64_t next_position;
 	int64_t next_entry;
+	/* The current group, which ends before this entry, can be continued. */
+	bool has_group;
+	uint64_t group_position;
+	int64_t group_end;
 	/* The entries that are still to be printed, and may not exist yet. */
 	struct context_span due;
 	/* An error in fetching the context, which ends the reading of the source. */

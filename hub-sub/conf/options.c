@@ -569,7 +569,7 @@ parse_patterns(struct options *o)
 				 "bytes long",
 			    BK_TOPIC_MAX);
 		pattern = bk_topic_argument(pattern, may_create(o));
-		bk_pattern_warn_syntax(pattern);
+		bk_pattern_warn_syntax("match", pattern);
 		/* Skip a --match pattern that was given twice. The hub would
 		 * refuse the second subscription as being in use. */
 		while (k < o->npatterns && strcmp(o->patterns[k], pattern) != 0)

@@ -125,13 +125,13 @@ bk_topic_warn_wildcard(struct bk_bytes name)
 }
 
 void
-bk_pattern_warn_syntax(const char *pattern)
+bk_pattern_warn_syntax(const char *option, const char *pattern)
 {
 	if (has_syntax(pattern, broker_syntax) ||
 	    has_syntax(pattern, regex_syntax))
 		bk_log(BK_LOG_WARNING,
-		    "option --match: '%s' is taken as a shell pattern, whose "
+		    "option --%s: '%s' is taken as a shell pattern, whose "
 		    "only wildcards are *, ? and [...]; write * for any text, "
 		    "as in 'orders.*'",
-		    pattern);
+		    option, pattern);
 }

@@ -30,7 +30,7 @@ bool bk_topic_is_file(const char *name);
 bool bk_topic_has_wildcard(struct bk_bytes name);
 /* Warn that such a name is taken literally. */
 void bk_topic_warn_wildcard(struct bk_bytes name);
-/* Warn if a pattern of --match seems to have another system's syntax. */
-void bk_pattern_warn_syntax(const char *pattern);
+/* Warn if the pattern of a long option seems to have another system's syntax. */
+void bk_pattern_warn_syntax(const char *option, const char *pattern);
 
 #endif

@@ -55,6 +55,29 @@ prints() {
 	[ "$(bk-read -J --match web | jq -r .name)" = web ]
 }
 
+@test "--exclude leaves logs out of --match, but not out of the operands" {
+	add app.a 1 4
+	add app.b 2
+	add app.debug 3
+	add web 5
+	prints '1 4 2' --match '*' --exclude '*.debug' --exclude web
+	prints '5 1 4' --match '*' --exclude '*[b-z]' web
+	prints '1 2 4' --match 'app.*' --exclude '*.debug' --merge --cursor c
+	prints 3 --match 'app.*' --merge --cursor c
+	run -66 bk-read --match 'app.*' --exclude '*'
+	[[ $output = *'app.*: no log matches'*--exclude* ]]
+	run -64 bk-read --exclude web app.a
+	run -64 bk-read --match '*' --exclude ''
+	run -0 bk-read --match web --exclude 'app.#'
+	[[ $output = *'option --exclude'*'shell pattern'* ]]
+	start reader bk-read -F -c 2 --match 'w*' --exclude '*.debug'
+	wait_until 60 grep -qx 5 reader.out
+	add web.debug 6
+	add web.new 7
+	await reader
+	[ "$(<reader.out)" = $'5\n7' ]
+}
+
 @test "a pattern in place of a name gets a hint about --match" {
 	run -64 bk-read 'app.*'
 	[[ $output = *'use --match'* ]]

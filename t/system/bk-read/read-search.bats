@@ -276,6 +276,36 @@ random_lines() {
 	prints 4 -i --grep $'^\351T.$' -o %e log
 }
 
+@test "an expression with \\p matches characters, and loses no match in invalid UTF-8" {
+	add log 10 中文 Иван иван plain $'\351t\351' $'\377中' 中id. '中\p'
+	prints 0567 --grep '\p{Han}' -o %e log
+	prints 1 --grep '\p{Lu}' -o %e log
+	prints 12 -i --grep '\b\x{438}\p{Cyrillic}{3}\b' -o %e log
+	prints 1234 --omit '\p{Han}' -o %e log
+	prints 0 --grep '^[^\P{Han}]{2}$' -o %e log
+	prints 3 --grep '^\pL{5}$' -o %e log
+	prints 4 --grep '^\p{L}.\xe9$' -o %e log
+	prints 4 --grep $'\351\\p{L}' -o %e log
+	prints 6 --grep '\bid\p{P}' -o %e log
+	for plain in '\\p' '\Q\p\E' '(?#\p).p'; do
+		prints 7 --grep "^\\xe4..$plain\$" -o %e log
+	done
+	run -64 bk-read --grep '\p{Nothing}' log
+	[[ $output = *'unknown property'* ]]
+	[ "$(on_terminal "bk-read -q -c 1 --grep '\p{Lu}' log")" = $'\e[01;31mИ\e[mван' ]
+}
+
+@test "colouring an entry takes linear time, even if it has invalid bytes" {
+	printf 'ошибка и %.0s' {1..40000} >text
+	bk-add -0 log text
+	printf '\377ошибка' >>text
+	bk-add -0 log text
+	for search in '--grep ошибка' '-i --find ОШИБКА' "--grep '\p{Cyrillic}{6}'"; do
+		on_terminal "ulimit -t 3; bk-read -q $search log" >shown
+		[ "$(grep -ao $'\e\\[01;31mошибка\e' shown | wc -l)" -eq 80001 ]
+	done
+}
+
 @test "--omit leaves out whole entries" {
 	add log 10 x-1 x-Health y x-2 x-ping
 	printf 'x\nping' | bk-add -w log
@@ -345,7 +375,9 @@ random_lines() {
 	prints 'e x-2 f' "$@" -n 1 log
 	prints 'x-1 c' "$@" --omit 'b|2' log
 	prints 'x-1 c e x-2' "$@" "$(bk-read --find c -o %l log)"
-	bk-read "$@" -J log | cmp - <(bk-read -J log | sed '1d;5d;9d')
+	bk-read "$@" -J log | cmp - <(bk-read -J log | sed '1d;5d;9d;/"x-/s/{/{"match":true,/')
+	[ "$(bk-read "$@" -J --merge log other | jq -j 'select(.match).payload')" = x-1x-2x-3 ]
+	bk-read --find x -J log | cmp - <(bk-read -J log | grep x-)
 	for option in --cursor=file --verify -fc1 --context=-1; do
 		run -64 bk-read "$@" $option log other
 		[[ $output = *--context* ]]
@@ -353,6 +385,32 @@ random_lines() {
 	run -64 bk-read --context 1 log
 	bk-ledger truncate -y --count 2 log
 	prints 'x-1 c e x-2 f' "$@" log
+}
+
+@test "only a terminal gets the separators of grep between the groups of --context" {
+	export NO_COLOR=1
+	add log 10 a b x c
+	bk-add -q log </dev/null
+	add log 20 d x e f g x h
+	add log 30 i
+	add log 40 j x
+	add log 50 k l x m n
+	add log 55 o x
+	add other 25 x p q r x
+	for n in 1 2; do
+		bk-read log | grep -C $n x >want
+		on_terminal "bk-read -q --find x --context $n log" | diff want -
+		bk-read --find x --context $n log | diff <(grep -vx -e -- want) -
+	done
+	shown() { on_terminal "bk-read -q --find x --context 1 $*" | paste -sd ' '; }
+	[ "$(shown --omit '[cdg]' -c 3 log)" = 'b x x e -- x h' ]
+	[ "$(shown -n 1 log other)" = 'o x -- r x' ]
+	[ "$(shown --merge -o "'%s\n'" log other)" = \
+	    'b x c d x e -- g x h -- x p -- r x -- j x k l x m -- o x' ]
+	[ "$(shown -o %s other)" = xprx ]
+	[ "$(shown -d "'\n'" other)" = 'x p r x' ]
+	[ "$(shown -J other | jq -j .payload)" = xprx ]
+	[ "$(shown --journal other)" = 'x p -- r x' ]
 }
 
 @test "--context equals grep -C in large, encrypted and merged logs" {
