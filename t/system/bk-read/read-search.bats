@@ -304,6 +304,8 @@ random_lines() {
 		on_terminal "ulimit -t 3; bk-read -q $search log" >shown
 		[ "$(grep -ao $'\e\\[01;31mошибка\e' shown | wc -l)" -eq 80001 ]
 	done
+	printf 'xzё %.0s' {1..60000} | bk-add rejected
+	[ "$(ulimit -t 3; bk-read -i --find Zё rejected | wc -c; echo "${PIPESTATUS[0]}")" = $'0\n0' ]
 }
 
 @test "--omit leaves out whole entries" {
