@@ -107,6 +107,7 @@ read_source(struct pipeline *p)
 	else
 		run_record_status(&p->all->run, walk_source(&p->select));
 	walk_close(&p->select);
+	scouts_end(&p->select);
 	merge_leave(merge_stage(p));
 	p->select.reading.caught_up = true;
 }
@@ -332,13 +333,21 @@ open_early(void *item)
 	return (ahead_open(item));
 }
 
-void
-sources_cancel_ahead(struct sources *all)
+static void
+close_opened(struct sources *all)
 {
 	struct selection *s;
 
 	while ((s = bk_ahead_drop(&all->ahead)) != NULL)
 		walk_close(s);
+}
+
+void
+sources_cancel_ahead(struct sources *all)
+{
+	close_opened(all);
+	for (size_t i = all->started; i < all->run.n; i++)
+		scouts_end(&all->items[i]->select);
 }
 
 /* Blocks until the next source has been opened, if that is possible. */
@@ -351,7 +360,7 @@ take_opened(struct sources *all)
 		return;
 	if (bk_ahead_has_stalled(queue, output_take_stall(all->printer.out)) ||
 	    bk_ahead_is_outdated(queue))
-		sources_cancel_ahead(all);
+		close_opened(all);
 	while (bk_ahead_has_room(queue) &&
 	    all->started + queue->count < all->run.n) {
 		struct pipeline *p = all->items[all->started + queue->count];
@@ -369,7 +378,8 @@ sources_list(struct sources *all)
 	STAILQ_INIT(&all->run.sources);
 	STAILQ_INIT(&all->printer.logs);
 	all->printer.run = &all->run;
-	bk_ahead_init(&all->ahead, all->run.s->env, BK_AHEAD_WIDTH, open_early);
+	bk_ahead_init(&all->ahead, all->run.s->env,
+	    scouts_logs_ahead(&all->run), open_early);
 	/* Logs and parts that appear later must find the others taking turns. */
 	all->run.concurrent = o->discovers || parts_are_possible(o) ? 2 : 1;
 	for (int i = 0; i < o->nsources; i++)

@@ -9,7 +9,8 @@
  * The queues divide QUEUES_BYTES among them. A read ends at the first entry that
  * does not fit, and only that entry's time is kept. An entry that is larger than
  * the whole queue is read again when it is the next to print. Only READS_MAX
- * logs read at once, and a log keeps no read buffers in between.
+ * logs read at once, or one for each thread of a search, and a log keeps no read
+ * buffers in between.
  *
  * Starting reads again halves the speed. With few enough logs, a read of small
  * entries therefore pauses instead, and keeps the one response that it has.
@@ -23,6 +24,7 @@
 #include "base/array.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "client/ledger/reader/sieve.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -482,6 +484,14 @@ merge_limit_read(struct merge_log *in, struct bk_read_options *options)
 	}
 }
 
+static size_t
+max_reads(const struct run *run)
+{
+	size_t threads = run->sieve != NULL ? bk_sieve_threads(run->sieve) : 0;
+
+	return (MAX(READS_MAX, threads));
+}
+
 void
 merge_read_begin(struct merge_log *in)
 {
@@ -495,7 +505,7 @@ merge_read_begin(struct merge_log *in)
 		source_suspend(in->source, BK_FOREVER);
 	l->refused = 0;
 	l->bookie = NULL;
-	while (m->nreads >= READS_MAX && !in->source->run->stop) {
+	while (m->nreads >= max_reads(m->run) && !in->source->run->stop) {
 		if (!l->awaits_read)
 			TAILQ_INSERT_TAIL(&m->waiters, l, link);
 		l->awaits_read = true;

@@ -34,6 +34,9 @@ struct run {
 	struct bk_runtime *s;
 	struct bk_progress *progress;
 	struct bk_sieve *sieve; /* Applies --find and --grep, or is NULL. */
+	/* The scouts of all sources, and their entries; see scouts.c. */
+	size_t nscouts;
+	int64_t scouted;
 	STAILQ_HEAD(, source) sources;
 	size_t n;          /* Number of logs and ledgers to read. */
 	size_t concurrent; /* Number of those that are read at once. */

@@ -106,6 +106,7 @@ ahead_open(struct selection *s)
 		if (s->index == NULL ||
 		    bk_index_search_count(s->index) <= EARLY_INDEXES_MAX)
 			ahead_of_log(s, &p);
+		scouts_plan(s, &p);
 	}
 	bk_ranges_fini(&p);
 	return (status);

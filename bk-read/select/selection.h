@@ -3,6 +3,7 @@
 #define READ_SELECTION_H
 
 #include "bk-read/read/entries.h"
+#include "bk-read/select/scouts.h"
 #include "client/walk/log_ranges.h"
 
 /* The state of one source. */
@@ -24,6 +25,7 @@ struct selection {
 	 * to save in the cursor file. */
 	bool interrupted;
 	struct bk_index_search *index; /* See lookup.h; may be NULL. */
+	struct scouts scouts;
 	/* If this source is a part of a log, its ledgers; see parts.h. */
 	struct bk_log_ranges part;
 	/* Adds a source that reads `part`, and takes that list over. */

@@ -238,6 +238,8 @@ read_selected(struct selection *s, const struct bk_log_loop *l, int64_t limit)
 		if (span.cut)
 			limit = MIN(limit, span.end - 1);
 	}
+	if (s->o->matcher != NULL)
+		scouts_advance(s);
 	if (s->o->matcher != NULL &&
 	    (status = bk_ranges_restrict(p, i)) != BK_OK)
 		return (status);
@@ -587,6 +589,7 @@ save_unread_source(struct selection *s)
 void
 walk_close(struct selection *s)
 {
+	scouts_drop_plan(s);
 	lookup_end(s);
 	bk_walk_close(s->walk);
 }

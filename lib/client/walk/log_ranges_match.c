@@ -84,7 +84,7 @@ restrict_ledgers(const struct bk_log_ranges *p, size_t i, int64_t piece)
 	enum bk_status status = restrict_reader(p, i, w->reader);
 
 	if (status == BK_OK && w->ahead != NULL && w->bookie == NULL)
-		bk_readers_ahead_visit(w->ahead, prefetch_ledger,
+		(void)bk_readers_ahead_visit(w->ahead, prefetch_ledger,
 		    &(struct prefetch){p, i, piece});
 	return (status);
 }

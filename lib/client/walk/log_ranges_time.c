@@ -293,6 +293,10 @@ survey_entries(const struct bk_log_ranges *p, struct bk_entry_span *span)
 	struct survey s = {p, {.first = span->first, .end = span->first}};
 	enum bk_status status;
 
+	if (p->walk->is_early) {
+		(void)p->walk->ops->retry(p->walk->arg, BK_EUNDECIDED);
+		return;
+	}
 	if (bk_ledger_meta_custom(bk_reader_meta(p->walk->reader),
 		BK_ENCRYPT_MARK) != NULL)
 		options.keyring = p->walk->keyring;

@@ -49,6 +49,15 @@ struct bk_walk_ops {
 	void (*probing)(void *arg, bool begins);
 };
 
+/* The timestamps that bk_walk_probe() has read. The owner frees `items`. */
+struct bk_probes {
+	struct bk_probe {
+		struct bk_entry_position at;
+		int64_t time_ms;
+	} * items;
+	size_t n;
+};
+
 /* The owner zeroes a walk and sets the members of the first group. */
 struct bk_walk {
 	struct bk_client *client;
@@ -62,6 +71,10 @@ struct bk_walk {
 	bool unconfirmed; /* also read entries that a recovery could drop */
 	bool ciphertext;  /* accept an encrypted ledger without keys */
 	const bool *stop; /* steps end early once *stop is true; may be NULL */
+	/* An early walk rehearses the search for a period. It records its probes, so that
+	 * the real walk need not repeat them, and it fails instead of reading a whole ledger. */
+	bool is_early;
+	struct bk_probes *probes; /* NULL unless there is an early walk */
 
 	struct bk_named_log_reader *chain; /* the open log, or NULL */
 	struct bk_reader *reader;          /* the open ledger, or NULL */

@@ -1,6 +1,7 @@
 /* log_walk_entries.c - reads and follows the open ledger of a walk. */
 #include "client/walk/log_walk.h"
 
+#include "base/array.h"
 #include "client/core/lost.h"
 #include "client/name/lock/writer_lock.h"
 #include "client/name/previous_end.h"
@@ -46,12 +47,33 @@ probe(struct bk_walk *w, int64_t entry, struct bk_keyring *keyring)
 	return (status);
 }
 
+static enum bk_status
+probe_once(struct bk_walk *w, int64_t entry)
+{
+	struct bk_probes *known = w->probes;
+	enum bk_status status;
+
+	for (size_t i = 0; i < known->n; i++) {
+		if (known->items[i].at.ledger_id == w->ledger_id &&
+		    known->items[i].at.entry_id == entry) {
+			w->probed_time = known->items[i].time_ms;
+			return (BK_OK);
+		}
+	}
+	if ((status = probe(w, entry, NULL)) == BK_OK && w->is_early &&
+	    BK_ARRAY_GROW(known->items, known->n) == 0)
+		known->items[known->n++] =
+		    (struct bk_probe){{w->ledger_id, entry}, w->probed_time};
+	return (status);
+}
+
 /* An entry that cannot be decrypted must not fail a search that only passes it.
  * Its stored time counts only if the key is missing, as old keys may be. */
 enum bk_status
 bk_walk_probe(struct bk_walk *w, int64_t entry)
 {
-	enum bk_status status = probe(w, entry, NULL);
+	enum bk_status status =
+	    w->probes != NULL ? probe_once(w, entry) : probe(w, entry, NULL);
 
 	if (status != BK_OK || w->keyring == NULL || !is_encrypted(w))
 		return (status);

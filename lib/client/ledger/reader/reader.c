@@ -226,6 +226,24 @@ reader_new(struct bk_client *c, int64_t ledger_id)
 	return (NULL);
 }
 
+struct bk_reader *
+bk_reader_copy(const struct bk_reader *r)
+{
+	struct bk_reader *copy = reader_new(r->c, r->ledger_id);
+
+	if (copy == NULL)
+		return (NULL);
+	copy->quorum = r->quorum;
+	copy->digester = r->digester;
+	copy->preferred = r->preferred;
+	copy->entry_size = r->entry_size;
+	copy->lac = r->lac;
+	if (bk_reader_adopt_meta(copy, &r->meta, r->version) == BK_OK)
+		return (copy);
+	bk_reader_free(copy);
+	return (NULL);
+}
+
 static enum bk_status
 open_reader(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, bool accepts_partial,
@@ -303,6 +321,7 @@ bk_reader_free(struct bk_reader *r)
 	if (r == NULL)
 		return;
 	bk_fiber_cancel(&r->refresher);
+	bk_reader_take_scout(r, NULL);
 	bk_prefetch_discard(r);
 	bk_window_close(r, false);
 	bk_follow_stop(r);

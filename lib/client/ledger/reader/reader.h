@@ -140,6 +140,14 @@ enum bk_status bk_reader_scan(struct bk_reader *r, int64_t first, int64_t last,
 /* Begin to fetch the ledger's first entries for a later read that starts there.
  * Return false if the client's other prefetches leave no room for them now. */
 bool bk_reader_prefetch(struct bk_reader *r);
+/* Begin to search the confirmed entries from `first` to `last`, which are not encrypted. The
+ * result is a reader of its own, a scout, which holds about 1 MiB and does not depend on `r`.
+ * Return NULL if memory runs out or the link is busy. */
+struct bk_reader *bk_scout_new(struct bk_reader *r, int64_t first, int64_t last,
+    struct bk_sieve *sieve);
+/* Let the next read continue the work of a scout of the same ledger. The reader takes over
+ * the scout, which may be NULL. */
+void bk_reader_take_scout(struct bk_reader *r, struct bk_reader *scout);
 /* Let later searches and prefetches fetch only the entries in `candidates`, because
  * no others match. The reader takes over the set, and leaves it empty. */
 void bk_reader_restrict(struct bk_reader *r, struct bk_runs *candidates);

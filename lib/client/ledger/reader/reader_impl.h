@@ -233,6 +233,9 @@ struct bk_reader {
 	/* The reader's share of c->prefetched. It is 0 unless `range` is a
 	 * prefetch. */
 	size_t prefetched;
+	struct bk_reader *scout; /* See bk_reader_take_scout(). */
+	bool is_scout;
+	bool is_scouted; /* A scout fetches the first entries. */
 	struct bk_zstd zstd;
 	struct bk_decryptor decryptor;
 	struct bk_buf scratch; /* for bk_batch_entry_verify() */
@@ -253,6 +256,8 @@ struct bk_reader {
  * BK_ENOLEDGER if the metadata describes another ledger. */
 enum bk_status bk_reader_adopt_meta(struct bk_reader *r,
     const struct bk_ledger_meta *m, int32_t version);
+/* Return a new reader with the metadata, keys and LAC of `r`, or NULL if out of memory. */
+struct bk_reader *bk_reader_copy(const struct bk_reader *r);
 /* Schedule the application's callbacks to run from the event loop. */
 void bk_reader_notify(struct bk_reader *r);
 
@@ -348,6 +353,11 @@ void bk_range_advance(struct bk_reader *r);
 bool bk_range_overloaded(struct bk_reader *r);
 void bk_range_notify(struct bk_reader *r);
 void bk_range_tick(struct bk_reader *r);
+
+/* reader_scout.c */
+/* Free the reader's scout, if any. If it suits a read with these options, first replace the
+ * reader's fetches with those of the scout, and return true. */
+bool bk_scout_hand_over(struct bk_reader *r, const struct bk_read_options *o);
 
 /* reader_search.c */
 /* Turn the read that r->range describes into a search. */

@@ -68,7 +68,7 @@ bk_reader_prefetch(struct bk_reader *r)
 	struct bk_client *c = r->c;
 	size_t budget, size;
 
-	if (r->range.active || count_wanted(r) == 0)
+	if (r->range.active || r->is_scouted || count_wanted(r) == 0)
 		return (true);
 	budget = prefetch_budget(r);
 	budget -= MIN(c->prefetched_in_vain, budget - budget / WASTE_RATIO);

@@ -24,7 +24,7 @@ finish(struct bk_reader *r, enum bk_status status)
 	bk_done_cb *done = r->range.done;
 	void *arg = r->range.arg;
 
-	if (r->prefetched > 0) {
+	if (r->prefetched > 0 || r->is_scout) {
 		bk_reader_cancel(r);
 		return;
 	}
@@ -475,7 +475,8 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 	static const struct bk_read_options plain = {.unconfirmed = false};
 	const struct bk_read_options *o = options != NULL ? options : &plain;
 	struct bk_range *range = &r->range;
-	bool continues = r->prefetched > 0 && first == 0 && o->bookie == NULL;
+	bool continues = bk_scout_hand_over(r, o) ||
+	    (r->prefetched > 0 && first == 0 && o->bookie == NULL);
 
 	if (r->prefetched > 0 && !continues)
 		bk_reader_cancel(r);

@@ -10,6 +10,8 @@
 
 /* The results of one job may take this fraction of the read-ahead limit. */
 #define RESULT_SHARE 32
+/* A scout has a small limit and few jobs. */
+#define SCOUT_RESULT_SHARE 16
 
 void
 bk_reader_restrict(struct bk_reader *r, struct bk_runs *candidates)
@@ -62,9 +64,16 @@ bk_search_next(const struct bk_reader *r, int64_t id)
 static void
 on_searched(void *arg)
 {
-	struct bk_reader *r = arg;
+	const struct bk_fetch *f = arg;
 
-	r->c->env->ops->timer_set(r->notify, 0);
+	f->reader->c->env->ops->timer_set(f->reader->notify, 0);
+}
+
+/* Return whether an index, or an earlier search, has excluded some entries. */
+static bool
+is_selective(const struct bk_reader *r)
+{
+	return (r->range.sparse && bk_runs_skip(&r->candidates, 0) <= r->lac);
 }
 
 static void
@@ -77,9 +86,11 @@ start_job(struct bk_reader *r, struct bk_fetch *f, int64_t first)
 	    .digester = r->digester,
 	    .keyring = r->range.keyring,
 	    .encrypted_for = r->range.encrypted_for,
-	    .result_bytes = r->window.max_bytes / RESULT_SHARE,
+	    .result_bytes = r->window.max_bytes /
+		(r->is_scout ? SCOUT_RESULT_SHARE : RESULT_SHARE),
+	    .is_scan = r->range.keyring == NULL && !is_selective(r),
 	    .ready = on_searched,
-	    .arg = r,
+	    .arg = f,
 	};
 
 	/* In a striped ledger, the carrier of a batch may be on another bookie. */

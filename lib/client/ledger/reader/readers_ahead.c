@@ -146,14 +146,17 @@ bk_readers_ahead_widen(struct bk_readers_ahead *a)
 	fill(a);
 }
 
-void
+bool
 bk_readers_ahead_visit(struct bk_readers_ahead *a,
     bool (*visit)(void *arg, int64_t ledger_id, struct bk_reader *reader),
     void *arg)
 {
 	struct opening *o = bk_ahead_first(&a->queue);
+	size_t accepted = a->first;
 
-	while (o != NULL &&
-	    (o->reader == NULL || visit(arg, o->ledger_id, o->reader)))
-		o = bk_ahead_next(&o->job);
+	for (; o != NULL &&
+	     (o->reader == NULL || visit(arg, o->ledger_id, o->reader));
+	     o = bk_ahead_next(&o->job))
+		accepted += o->reader != NULL;
+	return (accepted == a->plan.n);
 }

@@ -32,8 +32,8 @@ void bk_readers_ahead_free(struct bk_readers_ahead *a); /* Accepts NULL. */
 /* Open as many ledgers as the plan allows now, because each will take little time. */
 void bk_readers_ahead_widen(struct bk_readers_ahead *a);
 /* Call visit() in order for the ledgers that are already open, until it returns false.
- * It may block. */
-void bk_readers_ahead_visit(struct bk_readers_ahead *a,
+ * It may block. Return whether it has accepted all remaining ledgers of the plan. */
+bool bk_readers_ahead_visit(struct bk_readers_ahead *a,
     bool (*visit)(void *arg, int64_t ledger_id, struct bk_reader *reader),
     void *arg);
 

@@ -16,6 +16,8 @@
 /* Below both sizes, passing a job to a thread costs more than it saves. */
 #define BULK_BYTES ((size_t)64 * 1024)
 #define BULK_ENTRIES 4096
+/* In a scan, other jobs run meanwhile, so the sizes are divided by this. */
+#define SCAN_DIVISOR 16
 
 /* The working memory of one thread. */
 struct searcher {
@@ -120,6 +122,12 @@ enum bk_match
 bk_sieve_test(struct bk_sieve *s, struct bk_bytes payload)
 {
 	return (s->ops->test(s->own.state, payload));
+}
+
+size_t
+bk_sieve_threads(const struct bk_sieve *s)
+{
+	return ((size_t)s->nthreads);
 }
 
 size_t
@@ -309,6 +317,7 @@ struct bk_sieve_job *
 bk_sieve_job_new(struct bk_sieve *s, const struct bk_sieve_input *in)
 {
 	struct bk_sieve_job *job = calloc(1, sizeof(*job));
+	unsigned divisor = in->is_scan ? SCAN_DIVISOR : 1;
 
 	if (job == NULL)
 		return (NULL);
@@ -324,8 +333,8 @@ bk_sieve_job_new(struct bk_sieve *s, const struct bk_sieve_input *in)
 		job->keyring->nkeys = in->keyring->nkeys;
 	}
 	if (s->nthreads > 0 &&
-	    (in->batches.len >= BULK_BYTES ||
-		in->last - in->first >= BULK_ENTRIES))
+	    (in->batches.len >= BULK_BYTES / divisor ||
+		in->last - in->first >= BULK_ENTRIES / divisor))
 		submit(s, job);
 	return (job);
 }

@@ -31,6 +31,8 @@ struct bk_sieve *bk_sieve_new(struct bk_loop *loop,
 void bk_sieve_free(struct bk_sieve *s);
 /* Return the number of entries that reads with this sieve have passed. */
 int64_t bk_sieve_progress(const struct bk_sieve *s);
+/* Return the number of threads that the sieve may use, which is 0 on one processor. */
+size_t bk_sieve_threads(const struct bk_sieve *s);
 
 /* The declarations below are for the reader. */
 
@@ -47,6 +49,8 @@ struct bk_sieve_input {
 	int64_t encrypted_for;
 	/* The job pauses after the batch at which its results reach this size. */
 	size_t result_bytes;
+	/* Many more jobs are likely, so even a small one is worth a thread. */
+	bool is_scan;
 	/* Called when a thread has finished the job. */
 	void (*ready)(void *arg);
 	void *arg;
