@@ -15,7 +15,14 @@ divide_into_runs() {
 	    / - - / { requests++; if (size >= (run + 1) * step) close(prefix run++) }' "$dir/log"
 }
 
-# ship_fleet [OPTION...]: fills a new cluster, and runs its timers' commands once.
+# run_timer UNIT: runs the command of a supplied service on the cluster of $BK_CLUSTER.
+run_timer() {
+	sed -n 's| -C [^ ]*||; s|^ExecStart=[^ ]*/bk-ledger ||p' "bk-ledger/etc/$1.service" |
+	    xargs "$bin/bk-ledger" >/dev/null || die "$1.service"
+}
+
+# Fills a new cluster. The runs stand for five minutes each, so every twelfth is followed by
+# the hourly index job. The last of those is half an hour before the nightly compaction.
 ship_fleet() {
 	local port run
 	reset_servers
@@ -29,20 +36,22 @@ ship_fleet() {
 	for ((run = 0; run < fleet_runs; run++)); do
 		awk -v to="$dir/in/" '{ print substr($0, length($1) + 2) >>(to $1 ".log") }' \
 		    "$dir/run$run"
-		one_copy bk-add "$@" --host h --resume --line-time --match "$dir/in/*.log" \
-		    'web.%h.%f' || die "bk-add"
+		one_copy bk-ship 'web.%h.%f' "$dir/in/*.log" || die "bk-ship"
+		((run % 12 != 5)) || run_timer bk-index
+		flush_bookie
 	done
-	"$bin/bk-ledger" index -q --match '*' || die "bk-ledger index"
-	"$bin/bk-ledger" compact -q --now || die "bk-ledger compact"
+	run_timer bk-compact
 	zstd -q -1 "$dir"/in/*.log || die "zstd"
 }
 
-# search_fleet DESCRIPTION TARGET OPTION RG_OPTION TEXT
+# search_fleet OPTION RG_OPTION TEXT: runs both searches on two processors.
 search_fleet() {
-	cost_of ours "${pids[*]}" "$bin/bk-read" --match 'web.*' "$3" "$5"
-	cost_of peer 0 rg --no-config -zI "$4" "$5" "$dir"/in/*.zst
-	is_our_answer <"$dir/peer.out" || die "the answers differ: $1"
-	compare "CPU ms, $1" "rg -z" "${cost[ours,cpu]}" "${cost[peer,cpu]}" "$2"
+	local pinned
+	pinned=(taskset -c "$(python3 -c \
+	    'import os; print(*sorted(os.sched_getaffinity(0))[:2], sep=",")')")
+	cost_of ours "${pids[*]}" "${pinned[@]}" "$bin/bk-read" --match 'web.*' "$1" "$3"
+	cost_of peer 0 "${pinned[@]}" rg --no-config -zI "$2" "$3" "$dir"/in/*.zst
+	is_our_answer <"$dir/peer.out" || die "the answers differ: $3"
 }
 
 measure_fleet() {
@@ -50,17 +59,17 @@ measure_fleet() {
 	local -A cost
 	local -x BK_CLUSTER
 	ship_fleet
+	report ledgers "$("$bin/bk-ledger" list -o '%l\n' | wc -l)"
 	while next_round 5; do
 		id=$(sed -n '/ - - /{s/.*=//p;q}' "$dir/run$((round * 29 % fleet_runs))")
-		search_fleet "one id" "<= 0.5" --find -wF "$id"
+		search_fleet --find -wF "$id"
+		compare "CPU ms, one id" "rg -z" "${cost[ours,cpu]}" "${cost[peer,cpu]}" "<= 0.3"
+		search_fleet --grep -e 'POST /api/v1/(basket|booking) HTTP/1.1. 5[0-9][0-9] '
+		compare "CPU ms, a scan" "rg -z" "${cost[ours,cpu]}" "${cost[peer,cpu]}" "<= 1.2"
+		compare "ms, a scan on two cores" "rg -z" "${cost[ours,wall]}" \
+		    "${cost[peer,wall]}" "<= 0.9"
 	done
-	ship_fleet --reuse-ledger
-	report "ledgers, --reuse-ledger" "$("$bin/bk-ledger" list -o '%l\n' | wc -l)" "<= 90"
-	while next_round 5; do
-		search_fleet "a scan, --reuse-ledger" "<= 1.2" --grep -e \
-		    'POST /api/v1/(basket|booking) HTTP/1.1. 5[0-9][0-9] '
-	done
-	compare "kB of disk, --reuse-ledger" "zstd -1" "$(data_kb b1)" \
+	compare "kB of disk" "zstd -1" "$(data_kb b1)" \
 	    "$(du -ck "$dir"/in/*.zst | awk 'END { print $1 }')" "<= 1.5"
 	reset_servers
 }

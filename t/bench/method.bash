@@ -75,10 +75,11 @@ print_method() {
 	Only we sync each body before the response, and only VictoriaLogs builds an index.
 
 	"fleet" spreads 50 MB of that log over 30 files, and ships them in 144 runs of the README's
-	cron line, first without and then with --reuse-ledger. Processor times include the client,
+	cron line, with a flush of the bookie after each. The commands of the supplied timers run
+	as in half a day, so the last six runs have no index. Processor times include the client,
 	the bookie and ZooKeeper. rg searches one zstd file for each log. The goals are 0.1 for an
-	id, 0.7 for a scan and 1.1 for the disk. The count of ledgers includes those of the index.
-	A log starts its second ledger at its first line that is out of order.
+	id, 0.6 for the elapsed time of a scan and 1.1 for the disk. The disk and the count of
+	ledgers include the index.
 
 	"disk" divides 20 MB of that log into 20 files, and counts one copy's entry logs after the
 	nightly compaction, without a word index. The bulk row has one bk-add for each file. The
