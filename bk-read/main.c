@@ -56,6 +56,8 @@ failed(void *arg)
 		if (all->complete)
 			return;
 	}
+	if (all->printer.checkpoint != NULL)
+		(void)checkpoint_flush(all->printer.checkpoint);
 	bk_end_by_sigpipe();
 }
 
@@ -139,6 +141,9 @@ read_sources(struct sources *all)
 	    (all->run.n > 0 || o->discovers))
 		read_next_sources(all);
 	sources_cancel_ahead(all);
+	if (all->printer.checkpoint != NULL)
+		run_record_status(&all->run,
+		    checkpoint_flush(all->printer.checkpoint));
 	if (all->run.status == EX_OK && all->run.gap)
 		all->run.status = EXIT_GAP;
 	if (all->run.status == EX_NOINPUT || all->started < all->run.n)
@@ -167,6 +172,7 @@ read_sources(struct sources *all)
 		    (o->merge && !sources_has_printed(all->items[i])))
 			run_record_status(&all->run,
 			    save_unread_source(&all->items[i]->select));
+	run_record_status(&all->run, cursor_write(&all->run.cursors));
 	return (all->run.status);
 }
 

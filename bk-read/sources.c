@@ -378,6 +378,7 @@ sources_list(struct sources *all)
 	STAILQ_INIT(&all->run.sources);
 	STAILQ_INIT(&all->printer.logs);
 	all->printer.run = &all->run;
+	all->run.cursors.path = o->cursor;
 	bk_ahead_init(&all->ahead, all->run.s->env,
 	    scouts_logs_ahead(&all->run), open_early);
 	/* Logs and parts that appear later must find the others taking turns. */
@@ -426,4 +427,5 @@ sources_free(struct sources *all)
 	}
 	free(all->items);
 	free(all->finder);
+	cursor_fini(&all->run.cursors);
 }

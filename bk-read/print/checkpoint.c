@@ -57,7 +57,8 @@ struct checkpoint {
 	/* Monotonic time at which the receiving process was last seen to read
 	 * more of standard output. */
 	int64_t stall_since;
-	struct bk_timer *timer;
+	int64_t saved_at; /* Monotonic time of the last update of the file. */
+	struct bk_timer *timer, *flush_timer;
 	struct bk_signal *signals[NSIGNALS];
 };
 
@@ -104,38 +105,53 @@ prune(struct checkpoint *c, int64_t offset)
 	}
 }
 
-static int
-write_unsaved(const struct checkpoint *c)
+/* Passes the positions that the consumer has reached to the cursor file, in memory. */
+static void
+settle(struct checkpoint *c)
 {
-	const struct run *run = c->run;
-	struct cursor_update *updates = calloc(run->n, sizeof(*updates));
-	size_t n = 0;
-	int status;
+	prune(c, output_consumed(c->out));
+	for (; c->unsaved != NULL; c->unsaved = c->unsaved->next_unsaved) {
+		if (c->status == EX_OK)
+			c->status = cursor_set(&c->run->cursors,
+			    c->unsaved->source, c->unsaved->unsaved);
+		c->unsaved->unsaved.kind = CURSOR_NONE;
+	}
+}
 
-	if (updates == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "%s", run->o->cursor));
-	for (struct checkpoint_log *l = c->unsaved; l != NULL;
-	     l = l->next_unsaved)
-		updates[n++] = (struct cursor_update){l->source, l->unsaved};
-	status = cursor_write(run->o->cursor, updates, n);
-	free(updates);
-	return (status);
+int
+checkpoint_flush(struct checkpoint *c)
+{
+	struct cursor_file *file = &c->run->cursors;
+
+	if (file->changed != NULL && c->status == EX_OK) {
+		c->status =
+		    output_sync(c->out) == 0 ? cursor_write(file) : EX_IOERR;
+		c->saved_at = bk_clock_now();
+	}
+	if (c->status != EX_OK) {
+		cursor_forget_changes(file);
+		run_stop(c->run);
+	}
+	return (c->status);
 }
 
 int
 checkpoint_save(struct checkpoint *c)
 {
-	struct run *run = c->run;
+	settle(c);
+	return (checkpoint_flush(c));
+}
 
-	prune(c, output_consumed(c->out));
-	if (c->unsaved != NULL && c->status == EX_OK)
-		c->status =
-		    output_sync(c->out) == 0 ? write_unsaved(c) : EX_IOERR;
-	for (; c->unsaved != NULL; c->unsaved = c->unsaved->next_unsaved)
-		c->unsaved->unsaved.kind = CURSOR_NONE;
-	if (c->status != EX_OK)
-		run_stop(run);
-	return (c->status);
+int
+checkpoint_save_soon(struct checkpoint *c)
+{
+	int64_t delay = c->saved_at + SAVE_INTERVAL - bk_clock_now();
+
+	settle(c);
+	if (c->run->n == 1 || delay <= 0 || c->status != EX_OK)
+		return (checkpoint_flush(c));
+	bk_timer_set(c->flush_timer, delay);
+	return (EX_OK);
 }
 
 /* Returns whether all output has been written, and the process that reads
@@ -187,7 +203,7 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 		(void)bk_sleep(run->s->env,
 		    bk_backoff(&pause, BK_MS, POLL_MAX));
 	}
-	return (checkpoint_save(c));
+	return (checkpoint_save_soon(c));
 }
 
 static void
@@ -197,6 +213,12 @@ on_timer(void *arg)
 
 	if (checkpoint_save(c) == EX_OK && count_marks(c) > 0)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
+}
+
+static void
+on_flush_timer(void *arg)
+{
+	(void)checkpoint_flush(arg);
 }
 
 /* Takes the unread entries back from a pipe, completes any entry that the consumer
@@ -275,9 +297,11 @@ checkpoint_new(struct run *run, struct output *out)
 	c->run = run;
 	c->out = out;
 	c->stall_offset = -1;
+	c->saved_at = bk_clock_now() - SAVE_INTERVAL;
 	bk_buf_init(&c->marks);
 	c->timer = bk_timer_new(run->s->loop, on_timer, c);
-	ok = c->timer != NULL;
+	c->flush_timer = bk_timer_new(run->s->loop, on_flush_timer, c);
+	ok = c->timer != NULL && c->flush_timer != NULL;
 	for (size_t i = 0; ok && i < NSIGNALS; i++) {
 		if (sigaction(stop_signals[i], NULL, &inherited) == 0 &&
 		    inherited.sa_handler == SIG_IGN)
@@ -301,6 +325,8 @@ checkpoint_free(struct checkpoint *c)
 		bk_signal_free(c->signals[i]);
 	if (c->timer != NULL)
 		bk_timer_free(c->timer);
+	if (c->flush_timer != NULL)
+		bk_timer_free(c->flush_timer);
 	bk_buf_fini(&c->marks);
 	free(c);
 }

@@ -102,7 +102,7 @@ print_advance(struct print_log *l, struct cursor cursor, bool save)
 {
 	checkpoint_advance(l->printer->checkpoint, &l->position, cursor);
 	if (save)
-		(void)checkpoint_save(l->printer->checkpoint);
+		(void)checkpoint_save_soon(l->printer->checkpoint);
 }
 
 void

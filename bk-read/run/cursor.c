@@ -32,6 +32,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -115,75 +116,122 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 		    (long long)c->nempty);
 }
 
+/* A position that was read from the file, or is to be written to it. */
+struct cursor_entry {
+	const char *source;
+	struct cursor cursor;
+	bool is_changed;
+	struct cursor_entry *next;
+};
+
 static int
 by_source(const void *a, const void *b)
 {
-	const struct cursor_update *x = a, *y = b;
+	const struct cursor_entry *x = a, *y = b;
 
 	return (strcmp(x->source, y->source));
 }
 
-/* Reads the cursor file `in`. For each line whose log or ledger is among the
- * `n` sorted `sources`, stores the line's position in *c. Copies all other
- * lines to `out`, unless `out` is NULL. */
-static int
-scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
-    struct cursor *c, FILE *out)
+static struct cursor_entry *
+find_entry(const struct cursor_file *f, const char *source)
 {
+	const struct cursor_entry key = {.source = source};
+	struct cursor_entry **found = tfind(&key, &f->by_source, by_source);
+
+	return (found != NULL ? *found : NULL);
+}
+
+/* Finds or adds the entry of a source. Returns NULL when out of memory. */
+static struct cursor_entry *
+add_entry(struct cursor_file *f, const char *source)
+{
+	struct cursor_entry *e = find_entry(f, source);
+	size_t size = strlen(source) + 1;
+
+	if (e != NULL || (e = calloc(1, sizeof(*e) + size)) == NULL)
+		return (e);
+	e->source = memcpy(e + 1, source, size);
+	if (tsearch(e, &f->by_source, by_source) != NULL)
+		return (e);
+	free(e);
+	return (NULL);
+}
+
+/* Reads the positions of the sources that have no unwritten change. Copies their lines
+ * to `out`, unless that is NULL. */
+static int
+scan(struct cursor_file *f, FILE *in, FILE *out)
+{
+	struct cursor_entry *e = NULL;
 	char text[LINE_BYTES];
-	struct line l;
-	const struct cursor_update key = {.source = l.source};
 	size_t continuations = CONTINUATIONS_MAX;
-	bool matches = false;
+	struct line l;
 
 	while (fgets(text, sizeof(text), in) != NULL) {
 		if (!parse(text, &l)) {
 			bk_log(BK_LOG_ERROR,
 			    "cursor %s: not a cursor file; expected "
 			    "lines of the form SOURCE LEDGER ENTRY",
-			    path);
+			    f->path);
 			return (EX_DATAERR);
 		}
 		if (l.source[0] != '\0') {
-			matches = bsearch(&key, sources, n, sizeof(key),
-				      by_source) != NULL;
-			if (matches)
-				*c = l.cursor;
+			if ((e = add_entry(f, l.source)) == NULL)
+				return (fail(f->path));
+			if (!e->is_changed)
+				e->cursor = l.cursor;
 			continuations = 0;
 		} else if (++continuations > CONTINUATIONS_MAX) {
 			/* Drop a continuation line (a line that starts with a
 			 * space) that belongs to no log or ledger. */
 			continue;
-		} else if (matches) {
-			add_continuation(c, &l.cursor);
+		} else if (!e->is_changed) {
+			add_continuation(&e->cursor, &l.cursor);
 		}
-		if (!matches && out != NULL)
+		if (!e->is_changed && out != NULL)
 			put_line(out, l.source, &l.cursor);
 	}
-	return (ferror(in) ? fail(path) : EX_OK);
+	return (ferror(in) ? fail(f->path) : EX_OK);
 }
 
 static int
-scan_file(const char *path, const struct cursor_update *sources, size_t n,
-    struct cursor *c, FILE *out)
+scan_file(struct cursor_file *f, FILE *out)
 {
-	FILE *in = fopen(path, "re");
+	FILE *in = fopen(f->path, "re");
 	int status;
 
 	if (in == NULL)
-		return (errno == ENOENT ? EX_OK : fail(path));
-	status = scan(in, path, sources, n, c, out);
+		return (errno == ENOENT ? EX_OK : fail(f->path));
+	status = scan(f, in, out);
 	(void)fclose(in);
 	return (status);
 }
 
 int
-cursor_read(const char *path, const char *source, struct cursor *c)
+cursor_get(struct cursor_file *f, const char *source, struct cursor *c)
 {
-	const struct cursor_update key = {.source = source};
+	int status = f->was_read ? EX_OK : scan_file(f, NULL);
+	const struct cursor_entry *e = find_entry(f, source);
 
-	c->kind = CURSOR_NONE;
-	return (scan_file(path, &key, 1, c, NULL));
+	f->was_read = status == EX_OK;
+	*c = e != NULL ? e->cursor : (struct cursor){.kind = CURSOR_NONE};
+	return (status);
+}
+
+int
+cursor_set(struct cursor_file *f, const char *source, struct cursor c)
+{
+	struct cursor_entry *e = add_entry(f, source);
+
+	if (e == NULL)
+		return (fail(f->path));
+	e->cursor = c;
+	if (!e->is_changed) {
+		e->is_changed = true;
+		e->next = f->changed;
+		f->changed = e;
+	}
+	return (EX_OK);
 }
 
 /* Opens the temporary file and locks it against other processes that update the
@@ -226,39 +274,64 @@ open_temporary(const char *path)
 }
 
 static int
-write_temporary(FILE *next, const char *path,
-    const struct cursor_update *updates, size_t n)
+write_temporary(struct cursor_file *f, FILE *next)
 {
-	struct cursor before;
-	int status = scan_file(path, updates, n, &before, next);
+	int status = scan_file(f, next);
+	struct cursor_entry *sorted;
+	size_t n = 0;
 
 	if (status != EX_OK)
 		return (status);
+	for (const struct cursor_entry *e = f->changed; e != NULL; e = e->next)
+		n++;
+	if ((sorted = calloc(n + 1, sizeof(*sorted))) == NULL)
+		return (fail(f->path));
+	n = 0;
+	for (const struct cursor_entry *e = f->changed; e != NULL; e = e->next)
+		sorted[n++] = *e;
+	qsort(sorted, n, sizeof(*sorted), by_source);
 	for (size_t i = 0; i < n; i++)
-		put_line(next, updates[i].source, &updates[i].cursor);
+		put_line(next, sorted[i].source, &sorted[i].cursor);
+	free(sorted);
 	if (fflush(next) != 0 || ferror(next) || fsync(fileno(next)) != 0)
-		return (fail(path));
+		return (fail(f->path));
 	return (EX_OK);
 }
 
 int
-cursor_write(const char *path, struct cursor_update *updates, size_t n)
+cursor_write(struct cursor_file *f)
 {
 	char temporary[PATH_MAX];
 	FILE *next;
 	int status;
 
-	if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
+	if (f->changed == NULL)
+		return (EX_OK);
+	if (snprintf(temporary, sizeof(temporary), "%s.new", f->path) >=
 	    (int)sizeof(temporary)) {
 		errno = ENAMETOOLONG;
-		return (fail(path));
+		return (fail(f->path));
 	}
 	if ((next = open_temporary(temporary)) == NULL)
 		return (fail(temporary));
-	qsort(updates, n, sizeof(*updates), by_source);
-	status = write_temporary(next, path, updates, n);
-	if (status == EX_OK && rename(temporary, path) == -1)
-		status = fail(path);
+	status = write_temporary(f, next);
+	if (status == EX_OK && rename(temporary, f->path) == -1)
+		status = fail(f->path);
 	(void)fclose(next); /* This releases the lock. */
+	if (status == EX_OK)
+		cursor_forget_changes(f);
 	return (status);
+}
+
+void
+cursor_forget_changes(struct cursor_file *f)
+{
+	for (; f->changed != NULL; f->changed = f->changed->next)
+		f->changed->is_changed = false;
+}
+
+void
+cursor_fini(struct cursor_file *f)
+{
+	tdestroy(f->by_source, free);
 }

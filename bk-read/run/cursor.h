@@ -34,16 +34,25 @@ struct cursor {
  * reported the loss of this ledger's last entries, so that the next run does
  * not report it again. */
 #define LOST_END_ENTRY (INT64_MAX - 1)
-/* Reads the saved position of the named log or ledger `source` from the cursor
- * file. If the file does not exist, c->kind is CURSOR_NONE. This function and
- * cursor_write() report errors and return an exit status. */
-int cursor_read(const char *path, const char *source, struct cursor *c);
-struct cursor_update {
-	const char *source;
-	struct cursor cursor;
+
+/* A cursor file, and the positions that remain to be written to it. To initialize the
+ * struct, zero it and set `path`. The functions report errors and return an exit status. */
+struct cursor_file {
+	const char *path;
+	bool was_read;
+	void *by_source;
+	struct cursor_entry *changed; /* The list of unwritten positions. */
 };
-/* Atomically updates the positions of `n` different sources in the cursor file,
- * and sorts `updates`. All other positions in the file are kept. */
-int cursor_write(const char *path, struct cursor_update *updates, size_t n);
+
+/* Gets the position of the named log or ledger `source`, or CURSOR_NONE. Only the first
+ * call reads the file, which need not exist. */
+int cursor_get(struct cursor_file *f, const char *source, struct cursor *c);
+/* Changes a position in memory. */
+int cursor_set(struct cursor_file *f, const char *source, struct cursor c);
+/* Atomically writes the changed positions, if any. All others in the file are kept. */
+int cursor_write(struct cursor_file *f);
+/* Ensures that the changes so far are not written. */
+void cursor_forget_changes(struct cursor_file *f);
+void cursor_fini(struct cursor_file *f);
 
 #endif

@@ -12,6 +12,7 @@
 #define READ_RUN_H
 
 #include "bk-read/conf/options.h"
+#include "bk-read/run/cursor.h"
 #include "connect/runtime.h"
 #include "tool/progress.h"
 
@@ -37,6 +38,7 @@ struct run {
 	/* The scouts of all sources, and their entries; see scouts.c. */
 	size_t nscouts;
 	int64_t scouted;
+	struct cursor_file cursors;
 	STAILQ_HEAD(, source) sources;
 	size_t n;          /* Number of logs and ledgers to read. */
 	size_t concurrent; /* Number of those that are read at once. */

@@ -512,7 +512,7 @@ walk_source(struct selection *s)
 
 	reading_init_walk(&s->reading);
 	if (s->o->cursor != NULL &&
-	    (code = cursor_read(s->o->cursor, s->source.name, &at)) != EX_OK)
+	    (code = cursor_get(&s->run->cursors, s->source.name, &at)) != EX_OK)
 		return (code);
 	s->reading.filter.at = at;
 	status = s->part.n > 0 ? walk_part(s) : walk(s, &at);
@@ -568,7 +568,7 @@ save_unread_source(struct selection *s)
 	s->reading.done = false;
 	/* The run has stopped, but finding the position may need a search. */
 	s->walk->stop = NULL;
-	code = cursor_read(s->o->cursor, s->source.name, &at);
+	code = cursor_get(&s->run->cursors, s->source.name, &at);
 	if (code != EX_OK || at.kind != CURSOR_NONE)
 		return (code);
 	if (is_missing(status = bk_walk_open(s->walk))) {
@@ -578,8 +578,7 @@ save_unread_source(struct selection *s)
 		status = find_first_position(s, &p, &at);
 	}
 	code = status == BK_OK ?
-	    cursor_write(s->o->cursor,
-		&(struct cursor_update){s->source.name, at}, 1) :
+	    cursor_set(&s->run->cursors, s->source.name, at) :
 	    report_error(s, status);
 	bk_ranges_fini(&p);
 	bk_walk_close(s->walk);

@@ -208,3 +208,32 @@ has_closed_ledger() {
 	entries_of a got | cmp - expected
 	entries_of b got | cmp - expected
 }
+
+# opens_of_cursor ARGUMENT...: prints how often bk-read opens the cursor file beyond once in
+# each quarter of a second, which is the interval of saving.
+opens_of_cursor() {
+	ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 strace -f -ttt --seccomp-bpf -o trace -e openat \
+	    bk-read --cursor cursor --match 'log.*' "$@" >out
+	awk '/"cursor"/ { n++; if (!seen[int($2 * 4)]++) n-- } END { print n + 0 }' trace
+}
+
+@test "the cursor file of many logs is not read and written for each of them" {
+	mkdir in
+	for i in {1..60}; do echo "$i" >"in/$i"; done
+	add --resume --match "$PWD/in/*" log.%f
+	for options in '-n 1' '--merge -n 1' '-c 1'; do
+		rm -f cursor
+		# shellcheck disable=SC2086 # The options are split on purpose.
+		(($(opens_of_cursor $options) < 10))
+		[ "$(grep -c ^log cursor)" -eq 60 ]
+		mv out first
+		(($(opens_of_cursor) < 10))
+		sort -n first out | cmp - <(seq 60)
+	done
+}
+
+@test "a log that is named twice continues at its unwritten position" {
+	add -m 1 a
+	add -m 2 b
+	[ "$(bk-read --cursor cursor a b b a | xargs)" = '1 2' ]
+}
