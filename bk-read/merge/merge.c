@@ -57,6 +57,7 @@ struct merged {
 	struct merge *m;
 	struct merge_log *in;
 	struct bk_buf queue;
+	int64_t entries; /* The number of entries in the queue. */
 	size_t heap_index;
 	int64_t expected; /* The log's key while its queue is empty. */
 	int64_t previous; /* The key of the entry that was queued last. */
@@ -242,11 +243,17 @@ on_delay_over(void *arg)
 }
 
 /* Returns whether the queue has capacity for an item. The log that is the next
- * to print may exceed its limit by one item. */
+ * to print may exceed its limit by one item. No log queues more than --count can print. */
 static bool
 fits(const struct merged *l, size_t size)
 {
-	return (l->queue.end - l->queue.start + size <= l->m->queue_bytes ||
+	const struct run *run = l->m->run;
+	bool has_enough =
+	    run->left > 0 && run->o->context == 0 && l->entries >= run->left;
+
+	return (
+	    (!has_enough &&
+		l->queue.end - l->queue.start + size <= l->m->queue_bytes) ||
 	    (is_empty(l) && l->heap_index == 0));
 }
 
@@ -274,6 +281,7 @@ print_first(struct merged *l)
 	assert(item.entry_id != -1 && l->heap_index == 0);
 	(void)print_entry(&l->in->print, &e, item.ledger_id, item.lac);
 	bk_buf_consume(&l->queue, sizeof(item) + item.len);
+	l->entries--;
 	while (!is_empty(l) && first_item(l).entry_id == -1) {
 		if ((item = first_item(l)).len == 0) {
 			l->in->print.begins_group = true;
@@ -395,6 +403,7 @@ merge_enqueue(struct merge_log *in, const struct bk_read_entry *e)
 		update(l);
 	if (fits(l, sizeof(item) + item.len)) {
 		enqueue(l, &item, e->payload.data);
+		l->entries++;
 		l->previous = item.key;
 		l->skipped = INT64_MIN;
 	} else {
