@@ -1,13 +1,14 @@
 /* contents.c - collects the sizes and times of a named log's ledgers. */
 #include "bk-ledger/ledgers/contents.h"
 
+#include "bk-ledger/common/log_groups.h"
 #include "bk-ledger/common/named_log.h"
 
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/parked.h"
 #include "client/walk/restored_log.h"
-#include "meta/ledger/all_ledgers.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -34,47 +35,108 @@ describe(void *arg, struct bk_visit *v)
 	return (BK_OK);
 }
 
-enum bk_status
-contents_list(struct bk_runtime *s, const char *name, struct log_contents *c)
+/* An index covers all ledgers of a group or none, unless it begins or ends among them. */
+static bool
+splits_index(const struct log_contents *c, size_t first, size_t end)
 {
-	struct bk_named_log_ledger *ledgers = NULL;
-	struct bk_named_log_reader *log;
-	enum bk_status status;
-	size_t n;
+	uint64_t low = c->parts[first].ledger.position;
+	uint64_t high = c->parts[end - 1].ledger.position;
 
-	*c = (struct log_contents){0};
-	if ((status = bk_named_log_reader_open(&s->client, name, &log)) !=
-	    BK_OK)
-		return (status);
-	c->chain = *bk_named_log_reader_chain(log);
-	status = named_log_list(log, &ledgers, &n);
-	/* The list may include a ledger that was added meanwhile. */
-	c->chain.is_lagged = bk_named_log_reader_chain(log)->is_lagged;
-	bk_named_log_reader_free(log);
-	if (status != BK_OK)
-		return (status);
-	if ((c->parts = calloc(n + 1, sizeof(*c->parts))) != NULL)
-		for (c->n = 0; c->n < n; c->n++)
-			c->parts[c->n].ledger = ledgers[c->n];
-	free(ledgers);
-	return (c->parts != NULL ? BK_OK : BK_ENOMEM);
+	for (size_t i = 0; i < c->indexes.n; i++) {
+		struct bk_index_bound from = c->indexes.node[i].first;
+		struct bk_index_bound to = c->indexes.node[i].last;
+		bool begins_inside = from.position <= high &&
+		    (from.position > low ||
+			(from.position == low && from.entry > 0));
+
+		if (begins_inside ||
+		    (to.position >= low && to.position <= high))
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+describe_group(void *arg, const struct bk_group *g, size_t first, size_t end)
+{
+	struct log_contents *c = arg;
+	struct log_part *p = &c->parts[first];
+
+	assert(first < end && end <= c->n);
+	if ((g->flags & BK_GROUP_UNTIMED) != 0)
+		return (false);
+	p->size =
+	    (struct ledger_size){.entries = g->entries, .length = g->length};
+	p->first_ms = g->min_ms;
+	p->last_ms = g->max_ms;
+	p->is_indexable = g->entries > 0;
+	p->source = (struct bk_index_source){.length = g->length,
+	    .last_entry = g->entries - 1};
+	return (true);
+}
+
+static bool
+describe_indexed_group(void *arg, const struct bk_group *g, size_t first,
+    size_t end)
+{
+	return (!splits_index(arg, first, end) &&
+	    describe_group(arg, g, first, end));
+}
+
+static enum bk_status
+read_parts(struct log_groups *l, enum contents_detail detail)
+{
+	struct log_contents *c = l->arg;
+	enum bk_status status = BK_OK;
+
+	if ((c->parts = calloc(l->n + 1, sizeof(*c->parts))) == NULL)
+		return (BK_ENOMEM);
+	for (c->n = 0; c->n < l->n; c->n++)
+		c->parts[c->n].ledger = l->ledgers[c->n];
+	if (detail != CONTENTS_EACH)
+		status = bk_index_nodes_list(l->tree, c->chain.id, &c->indexes);
+	if (detail == CONTENTS_TOTALS || detail == CONTENTS_INDEXED)
+		l->accepts = describe_group;
+	/* A ledger that has lost entries does not count as indexed. */
+	if (detail == CONTENTS_INDEXED && c->indexes.n > 0 &&
+	    l->n >= BK_GROUPS_WORTHWHILE)
+		l->accepts = log_groups_may_lose_entries(l->tree) ?
+		    NULL :
+		    describe_indexed_group;
+	return (status == BK_OK && detail != CONTENTS_LIST ?
+		log_groups_walk(l) :
+		status);
 }
 
 enum bk_status
-contents_read(struct bk_runtime *s, const char *name, struct log_contents *c)
+contents_read(struct bk_runtime *s, const char *name,
+    enum contents_detail detail, struct log_contents *c)
 {
-	enum bk_status status = contents_list(s, name, c);
-	int64_t *ids;
+	struct log_groups l = {&s->tree, .visit = describe, .arg = c};
+	struct bk_named_log_ledger *ledgers = NULL;
+	enum bk_status status;
 
-	if (status != BK_OK)
+	*c = (struct log_contents){0};
+	if ((status = bk_named_log_reader_open(&s->client, name, &l.log)) !=
+	    BK_OK)
 		return (status);
-	if ((ids = calloc(c->n + 1, sizeof(*ids))) == NULL)
-		return (BK_ENOMEM);
-	for (size_t i = 0; i < c->n; i++)
-		ids[i] = c->parts[i].ledger.ledger_id;
-	status = bk_ledgers_visit(&s->tree, ids, c->n, describe, c);
-	free(ids);
+	c->chain = *bk_named_log_reader_chain(l.log);
+	status = named_log_list(l.log, &ledgers, &l.n);
+	l.ledgers = ledgers;
+	/* The list may include a ledger that was added meanwhile. */
+	c->chain.is_lagged = bk_named_log_reader_chain(l.log)->is_lagged;
+	if (status == BK_OK)
+		status = read_parts(&l, detail);
+	bk_named_log_reader_free(l.log);
+	free(ledgers);
 	return (status);
+}
+
+void
+contents_fini(struct log_contents *c)
+{
+	free(c->parts);
+	free(c->indexes.node);
 }
 
 static bool

@@ -9,6 +9,7 @@
 #include "client/index/index_format.h"
 #include "client/name/named_log.h"
 #include "connect/runtime.h"
+#include "meta/chain/index_nodes.h"
 
 struct log_part {
 	struct bk_named_log_ledger ledger;
@@ -29,17 +30,23 @@ struct log_part {
 
 struct log_contents {
 	struct bk_chain chain;
-	struct log_part
-	    *parts; /* The caller frees this, even after a failure. */
+	struct log_part *parts;
 	size_t n;
+	struct bk_index_nodes indexes;
 };
 
-/* List the ledgers without reading their metadata, so that they all appear empty. */
-enum bk_status contents_list(struct bk_runtime *s, const char *name,
-    struct log_contents *c);
-/* Read what the metadata says. */
+enum contents_detail {
+	CONTENTS_LIST, /* All ledgers appear empty. */
+	/* A part may have the figures of a group of ledgers, whose others appear empty. */
+	CONTENTS_TOTALS,
+	CONTENTS_INDEXED, /* The same, but the indexed share of each part is exact too. */
+	CONTENTS_EACH, /* Each part is exact, but the indexes are not listed. */
+};
+
+/* Read what the metadata says. Call contents_fini() even after a failure. */
 enum bk_status contents_read(struct bk_runtime *s, const char *name,
-    struct log_contents *c);
+    enum contents_detail detail, struct log_contents *c);
+void contents_fini(struct log_contents *c);
 /* Return whether contents_measure() or contents_times() needs the bookies. */
 bool contents_need_bookies(const struct log_contents *c);
 /* Ask the bookies for the size of the open ledger, with or without its

@@ -3,12 +3,14 @@
  *
  * The usage of a ledger is its length times its write quorum. The length of an open
  * ledger comes from its bookies. With --disk, the bookies also report the space
- * that they really use.
+ * that they really use. Otherwise the summaries of groups replace most ledgers of a
+ * named log, unless a repair may have changed their write quorums.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/ledger_size.h"
+#include "bk-ledger/common/log_groups.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
@@ -25,6 +27,7 @@
 #include <sysexits.h>
 
 #define WIDTH 128 /* Open ledgers that are measured at once. */
+#define LOGS_WIDTH 32
 
 static struct {
 	bool disk;
@@ -41,11 +44,11 @@ static const struct rows_column columns[] = {
     {'d', "disk", true, false},
 };
 
-/* The usage of one ledger. */
+/* The usage of one ledger, or of a group. */
 struct usage {
 	const char *name; /* NULL for ledgers outside any named log. */
 	struct ledger_size size;
-	int64_t disk;
+	int64_t disk, ledgers;
 	int copies;
 };
 
@@ -62,26 +65,144 @@ struct usage_list {
 };
 
 static void
-add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+add_usage(struct usage_list *sh, int64_t chain, struct usage one)
 {
-	struct usage_list *sh = arg;
-	int64_t chain = bk_ledger_chain_id(m);
-	struct usage *one;
-
-	if (sh->failed)
-		return;
-	if (BK_ARRAY_GROW(sh->all, sh->n) != 0) {
+	if (chain >= 0)
+		one.name = ownership_chain_name(sh->s, chain);
+	if (sh->failed || BK_ARRAY_GROW(sh->all, sh->n) != 0) {
 		sh->failed = true;
 		return;
 	}
-	if (opt.disk)
+	sh->all[sh->n++] = one;
+	sh->has_open |= one.size.is_open;
+}
+
+static void
+add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct usage_list *sh = arg;
+
+	if (opt.disk && !sh->failed)
 		disk_usage_add(&sh->disk, id, m, sh->n);
-	one = &sh->all[sh->n++];
-	*one = (struct usage){.size = ledger_size_of(id, m),
-	    .copies = m->write_quorum};
-	if (chain >= 0)
-		one->name = ownership_chain_name(sh->s, chain);
-	sh->has_open |= one->size.is_open;
+	add_usage(sh, bk_ledger_chain_id(m),
+	    (struct usage){.size = ledger_size_of(id, m),
+		.ledgers = 1,
+		.copies = m->write_quorum});
+}
+
+/* The functions below count the ledgers of named logs in groups. They report no errors,
+ * because each ledger that they leave out is read afterwards. */
+
+struct wanted {
+	struct usage_list *sh;
+	const char *const *names;
+	const int64_t *ids; /* The ledgers to count, in ascending order. */
+	bool *is_counted;
+	size_t n;
+};
+
+struct wanted_log {
+	struct wanted *wanted;
+	struct log_groups groups;
+};
+
+/* Return the flag of a ledger that remains to be counted, or NULL. */
+static bool *
+find_uncounted(const struct wanted *w, int64_t id)
+{
+	const int64_t *at =
+	    bsearch(&id, w->ids, w->n, sizeof(id), ledger_id_compare);
+
+	return (at != NULL && !w->is_counted[at - w->ids] ?
+		&w->is_counted[at - w->ids] :
+		NULL);
+}
+
+static enum bk_status
+add_listed(void *arg, struct bk_visit *v)
+{
+	const struct wanted *w = ((struct wanted_log *)arg)->wanted;
+	bool *is_counted = find_uncounted(w, v->id);
+
+	if (v->status == BK_OK && is_counted != NULL) {
+		*is_counted = true;
+		add_ledger(w->sh, v->id, &v->meta);
+	}
+	return (BK_OK);
+}
+
+static bool
+add_group(void *arg, const struct bk_group *g, size_t first, size_t end)
+{
+	const struct wanted_log *l = arg;
+	const struct bk_named_log_ledger *ledgers = l->groups.ledgers;
+	bool *is_counted;
+
+	if (g->copies == 0 || g->copies > BK_ENSEMBLE_MAX)
+		return (false);
+	for (size_t i = first; i < end; i++)
+		if (find_uncounted(l->wanted, ledgers[i].ledger_id) == NULL)
+			return (false);
+	for (size_t i = first; i < end; i++)
+		if ((is_counted = find_uncounted(l->wanted,
+			 ledgers[i].ledger_id)) != NULL)
+			*is_counted = true;
+	add_usage(l->wanted->sh, bk_named_log_reader_chain(l->groups.log)->id,
+	    (struct usage){.size.length = g->length,
+		.ledgers = g->ledgers,
+		.copies = (int)g->copies});
+	return (true);
+}
+
+static enum bk_status
+add_log(void *arg, size_t i)
+{
+	struct wanted *w = arg;
+	struct bk_runtime *s = w->sh->s;
+	struct wanted_log l = {w,
+	    {&s->tree, .visit = add_listed, .accepts = add_group, .arg = &l}};
+	struct bk_named_log_ledger *ledgers = NULL;
+
+	if (bk_named_log_reader_open(&s->client, w->names[i], &l.groups.log) ==
+		BK_OK &&
+	    named_log_list(l.groups.log, &ledgers, &l.groups.n) == BK_OK) {
+		l.groups.ledgers = ledgers;
+		(void)log_groups_walk(&l.groups);
+	}
+	bk_named_log_reader_free(l.groups.log);
+	free(ledgers);
+	return (BK_OK);
+}
+
+/* Count those of `ids` that belong to the log `name`, or to any log if that is NULL, and
+ * remove them from the list. */
+static void
+add_logs(struct usage_list *sh, const char *name, int64_t *ids, size_t *n)
+{
+	struct wanted w = {sh, &name, ids, NULL, *n};
+	struct bk_node all = {0};
+	size_t nlogs = 1;
+
+	if (log_groups_may_gain_copies(&sh->s->tree))
+		return;
+	if (name == NULL) {
+		(void)bk_named_logs_list(&sh->s->client, &all);
+		w.names = all.children;
+		nlogs = all.nchildren;
+	}
+	if (nlogs > 0 && *n / nlogs >= BK_GROUPS_WORTHWHILE &&
+	    (w.is_counted = calloc(*n, sizeof(*w.is_counted))) != NULL) {
+		qsort(ids, *n, sizeof(*ids), ledger_id_compare);
+		/* The first call reads the names, which must not happen concurrently. */
+		(void)ownership_chain_name(sh->s, 0);
+		(void)bk_fiber_each(sh->s->env, nlogs, LOGS_WIDTH, add_log, &w);
+		*n = 0;
+		for (size_t i = 0; i < w.n; i++)
+			if (!w.is_counted[i])
+				ids[(*n)++] = ids[i];
+	}
+	free(w.is_counted);
+	bk_node_fini(&all);
 }
 
 static enum bk_status
@@ -142,7 +263,7 @@ put_totals(struct rows *o, struct usage_list *sh)
 			stored += sh->all[i].size.length * sh->all[i].copies;
 			length += sh->all[i].size.length;
 			disk += sh->all[i].disk;
-			ledgers++;
+			ledgers += sh->all[i].ledgers;
 		}
 		if (first->name != NULL)
 			rows_text(o, 'n', first->name);
@@ -171,6 +292,8 @@ gather(struct usage_list *sh, const char *name)
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "%s",
 		    name != NULL ? name : "ledgers"));
+	if (!opt.disk && n >= BK_GROUPS_WORTHWHILE)
+		add_logs(sh, name, ids, &n);
 	code = ledger_read_each(sh->s, ids, n, add_ledger, sh);
 	free(ids);
 	return (sh->failed ? bk_runtime_fail(BK_ENOMEM, "ledgers") : code);

@@ -75,13 +75,8 @@ enum bk_status
 index_usage_read(struct bk_runtime *s, const struct log_contents *c,
     struct index_usage *usage)
 {
-	struct tally t = {.contents = c, .usage = usage};
-	enum bk_status status =
-	    bk_index_nodes_list(&s->tree, c->chain.id, &t.nodes);
+	struct tally t = {c, c->indexes, .usage = usage};
 
 	*usage = (struct index_usage){0};
-	if (t.nodes.n > 0)
-		status = add_indexes(s, &t);
-	free(t.nodes.node);
-	return (status);
+	return (t.nodes.n > 0 ? add_indexes(s, &t) : BK_OK);
 }

@@ -46,7 +46,7 @@ static struct rows_column columns[] = {
 struct log {
 	struct bk_runtime *s;
 	const char *name;
-	bool needs_ledgers;
+	enum contents_detail detail;
 	enum bk_status status;
 	struct log_contents contents;
 	struct index_usage index;
@@ -59,9 +59,7 @@ read_log(void *logs, size_t i)
 {
 	struct log *l = (struct log *)logs + i;
 
-	l->status = l->needs_ledgers ?
-	    contents_read(l->s, l->name, &l->contents) :
-	    contents_list(l->s, l->name, &l->contents);
+	l->status = contents_read(l->s, l->name, l->detail, &l->contents);
 	if (l->status == BK_OK &&
 	    (l->status = index_usage_read(l->s, &l->contents, &l->index)) ==
 		BK_OK)
@@ -182,14 +180,16 @@ reveal_index_columns(const struct log *logs, size_t n)
 			    columns[NCOLUMNS - 1].hidden = false;
 }
 
-/* Return whether a printed column depends on the metadata of a log's ledgers. */
-static bool
-needs_ledgers(const struct rows *o)
+/* Return what the printed columns need to know about a log's ledgers. */
+static enum contents_detail
+needed_detail(const struct rows *o)
 {
-	for (const char *letter = "eLflFTi"; *letter != '\0'; letter++)
+	if (rows_prints(o, 'i') || rows_is_table(&style))
+		return (CONTENTS_INDEXED);
+	for (const char *letter = "eLflFT"; *letter != '\0'; letter++)
 		if (rows_prints(o, *letter))
-			return (true);
-	return (false);
+			return (CONTENTS_TOTALS);
+	return (CONTENTS_LIST);
 }
 
 /* `listed` is true if the names come from the metadata store, so that a missing
@@ -208,7 +208,7 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
 	for (size_t i = 0; i < n; i++)
 		logs[i] = (struct log){.s = s,
 		    .name = names[i],
-		    .needs_ledgers = needs_ledgers(o)};
+		    .detail = needed_detail(o)};
 	if ((status = examine(s, logs, n)) != BK_OK)
 		code = bk_runtime_fail(status, "cannot examine the named logs");
 	reveal_index_columns(logs, n);
@@ -219,7 +219,7 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
 			    bk_runtime_fail(l->status, "%s", l->name);
 			code = one != EX_OK ? one : code;
 		}
-		free(l->contents.parts);
+		contents_fini(&l->contents);
 	}
 	free(logs);
 	return (rows_close(o, code));

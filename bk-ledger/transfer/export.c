@@ -329,9 +329,9 @@ command_export(int argc, char **argv)
 		bk_usage(
 		    "the export is binary; redirect it to a file or a pipe");
 	x.s = require_cluster(NEED_ANY_BOOKIE, 1, argv + i);
-	status = contents_read(x.s, x.name, &c);
+	status = contents_read(x.s, x.name, CONTENTS_EACH, &c);
 	code = status == BK_OK ? export_contents(&x, &c) :
 				 bk_runtime_fail(status, "%s", x.name);
-	free(c.parts);
+	contents_fini(&c);
 	return (code);
 }

@@ -12,6 +12,8 @@
 #include "base/array.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/ledger/outliers.h"
+#include "client/name/earlier.h"
 #include "client/name/previous_end.h"
 #include "client/name/writer/named_log_params.h"
 #include "crypto/encrypt.h"
@@ -196,6 +198,8 @@ correct_summary(void *item, struct bk_ledger_meta *m, enum bk_status *status)
 
 	*status = BK_OK;
 	m->length = copy->meta.length;
+	if (copy->hides_times)
+		bk_ledger_meta_remove_custom(m, BK_OUTLIERS_KEY);
 	/* Readers scan a ledger that has no summary. */
 	if (copy->hides_times &&
 	    (!copy->has_times || bk_ledger_times_set(m, &copy->times) != 0))
@@ -319,6 +323,8 @@ relabel(const struct store *st, struct bk_ledger_meta *m)
 	size_t start = st->n;
 
 	bk_ledger_meta_remove_custom(m, BK_TIMES_KEY);
+	bk_ledger_meta_remove_custom(m, BK_OUTLIERS_KEY);
+	bk_ledger_meta_remove_custom(m, BK_EARLIER_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSE_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSED_AT_KEY);
 	bk_ledger_meta_remove_custom(m, BK_PREVIOUS_END_KEY);

@@ -18,6 +18,7 @@ list_ledgers(struct selection *s, struct bk_log_ranges *p)
 	*p = (struct bk_log_ranges){.walk = s->walk,
 	    .since = s->window.since,
 	    .until = s->o->until,
+	    .ends_at_too_new = s->o->cursor != NULL && s->o->until != INT64_MAX,
 	    .width = BK_AHEAD_WIDTH / s->run->concurrent,
 	    .search_bytes = run_read_ahead(s->run),
 	    .last_size = -1};

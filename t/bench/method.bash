@@ -86,6 +86,9 @@ print_method() {
 	cron rows have 48 runs of bk-ship with a flush after each, and the live row also sends each
 	entry by itself. The goals are 0.85 against gzip and 0.8 against VictoriaLogs.
 
+	"aged" counts the requests to ZooKeeper for 300 logs with 100 ledgers each, and with 10
+	each. The lines are slightly unsorted, and the last ledgers are parked. The goal is 1.
+
 	"backup" has three copies of the access log, as one log or divided into 300 that one
 	bk-add stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
 	backup, a closed and an open ledger each add a tenth to the data. That backup's reads

@@ -34,6 +34,7 @@
 #include "client/core/batch_add.h"
 #include "client/core/packer.h"
 #include "client/core/speed_test.h"
+#include "client/ledger/outliers.h"
 #include "quorum/quorum.h"
 
 struct bk_pipeline;
@@ -197,6 +198,7 @@ struct bk_pipeline {
 	bool time_decreased; /* an entry is dated before its predecessor */
 	/* By how much an entry has been older than an earlier one, and the limit for that. */
 	int64_t lag_ms, lag_limit_ms;
+	struct bk_outliers outliers;
 	bool mixes_times; /* see bk_writer_mix_times() */
 
 	struct bk_packer *packer;
@@ -397,6 +399,9 @@ static inline void
 bk_pipeline_note_time(struct bk_pipeline *p, int64_t time_ms)
 {
 	p->time_ms = time_ms;
+	if (time_ms > 0 &&
+	    (time_ms < p->max_ms || time_ms - p->max_ms > BK_OUTLIER_MS))
+		bk_outliers_note(&p->outliers, p->max_ms, time_ms);
 	if (p->min_ms == 0 || time_ms < p->min_ms)
 		p->min_ms = time_ms;
 	if (time_ms >= p->max_ms) {

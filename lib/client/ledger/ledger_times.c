@@ -5,51 +5,79 @@
 #include "meta/ledger/tree.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
-#define TEXT_SIZE 96
+#define DIGITS_MAX 19
 
-static int64_t
-next_number(char **rest)
+enum { LOWEST, HIGHEST, ASCENDING, LAG, NUMBERS };
+
+size_t
+bk_ledger_numbers_get(const struct bk_ledger_meta *m, const char *key,
+    void *numbers, size_t max)
 {
-	const char *word = strsep(rest, " ");
+	const struct bk_custom *c = bk_ledger_meta_custom(m, key);
+	size_t n = 0;
 
-	return (word != NULL ? bk_digits_value(word) : -1);
+	for (size_t at = 0; c != NULL && at < c->len && n < max; at++, n++) {
+		char word[DIGITS_MAX + 2] = "";
+		int64_t value;
+
+		for (size_t i = 0;
+		     at < c->len && c->value[at] != ' ' && i <= DIGITS_MAX; i++)
+			word[i] = (char)c->value[at++];
+		if ((value = bk_digits_value(word)) < 0)
+			break;
+		memcpy((char *)numbers + n * sizeof(value), &value,
+		    sizeof(value));
+	}
+	return (n);
+}
+
+int
+bk_ledger_numbers_set(struct bk_ledger_meta *m, const char *key,
+    const void *numbers, size_t n)
+{
+	struct bk_buf text = {0};
+	int failed = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		int64_t value;
+
+		memcpy(&value, (const char *)numbers + i * sizeof(value),
+		    sizeof(value));
+		failed |= bk_buf_printf(&text, "%" PRId64 " ", value);
+	}
+	if (failed == 0)
+		failed = bk_ledger_meta_set_custom(m, key, bk_buf_head(&text),
+		    bk_buf_len(&text) - 1);
+	bk_buf_fini(&text);
+	return (failed);
 }
 
 bool
 bk_ledger_times_get(const struct bk_ledger_meta *m, struct bk_ledger_times *t)
 {
-	const struct bk_custom *c = bk_ledger_meta_custom(m, BK_TIMES_KEY);
-	char text[TEXT_SIZE] = "", *rest = text;
+	int64_t v[NUMBERS] = {0};
+	bool is_valid = m->state == BK_LEDGER_CLOSED &&
+	    bk_ledger_numbers_get(m, BK_TIMES_KEY, v, NUMBERS) >= LAG &&
+	    v[HIGHEST] >= v[LOWEST];
 
-	if (m->state == BK_LEDGER_CLOSED && c != NULL && c->len > 0 &&
-	    c->len < sizeof(text))
-		memcpy(text, c->value, c->len);
-	t->min_ms = next_number(&rest);
-	t->max_ms = next_number(&rest);
-	t->ascending = next_number(&rest);
-	if ((t->lag_ms = next_number(&rest)) < 0)
-		t->lag_ms = 0;
-	if (t->min_ms >= 0 && t->max_ms >= t->min_ms && t->ascending >= 0)
-		return (true);
 	*t = (struct bk_ledger_times){0};
-	return (false);
+	if (is_valid)
+		*t = (struct bk_ledger_times){v[LOWEST], v[HIGHEST],
+		    v[ASCENDING], v[LAG]};
+	return (is_valid);
 }
 
 int
 bk_ledger_times_set(struct bk_ledger_meta *m, const struct bk_ledger_times *t)
 {
-	char text[TEXT_SIZE];
+	const int64_t v[NUMBERS] = {t->min_ms, t->max_ms, t->ascending,
+	    t->lag_ms};
 
-	(void)snprintf(text, sizeof(text),
-	    "%" PRId64 " %" PRId64 " %" PRId64 " %" PRId64, t->min_ms,
-	    t->max_ms, t->ascending, t->lag_ms);
-	if (!bk_ledger_is_lagged(m))
-		*strrchr(text, ' ') = '\0';
-	return (bk_ledger_meta_set_custom(m, BK_TIMES_KEY, text, strlen(text)));
+	return (bk_ledger_numbers_set(m, BK_TIMES_KEY, v,
+	    bk_ledger_is_lagged(m) ? NUMBERS : LAG));
 }
 
 /* The writer of a named log starts a new ledger when its clock is set back. */

@@ -31,6 +31,14 @@ struct bk_ledger_times {
 	int64_t lag_ms;
 };
 
+/* Decode up to `max` numbers of a custom key into consecutive int64_t objects. They are
+ * decimal, not negative, and separated by spaces. Return how many were valid. */
+size_t bk_ledger_numbers_get(const struct bk_ledger_meta *m, const char *key,
+    void *numbers, size_t max);
+/* Store n > 0 such numbers. Return 0, or -1 as bk_ledger_meta_set_custom() does. */
+int bk_ledger_numbers_set(struct bk_ledger_meta *m, const char *key,
+    const void *numbers, size_t n);
+
 /* Return false, and zero *t, if the ledger has no valid summary. */
 bool bk_ledger_times_get(const struct bk_ledger_meta *m,
     struct bk_ledger_times *t);

@@ -6,40 +6,45 @@
 #include "meta/ledger/tree.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #define VERSION 1
-#define TEXT_SIZE 160
 #define SECOND_MS INT64_C(1000)
 #define HOUR_MS (3600 * SECOND_MS)
 #define LEDGERS_PER_KEEP_TIME 10
 
+enum {
+	FORMAT,
+	ENTRIES,
+	LENGTH,
+	LOWEST,
+	HIGHEST,
+	ASCENDING,
+	PARKED,
+	LAG,
+	NUMBERS
+};
+
+static size_t
+count_numbers(const struct bk_ledger_meta *m)
+{
+	return (bk_ledger_is_lagged(m) ? NUMBERS : LAG);
+}
+
 bool
 bk_parked_decode(const struct bk_ledger_meta *m, struct bk_parked *note)
 {
-	const struct bk_custom *c = bk_ledger_meta_custom(m, BK_PARKED_KEY);
-	char text[TEXT_SIZE] = "", *rest = text;
-	int64_t version = 0, entries = 0;
-	int64_t *const fields[] = {&version, &entries, &note->length,
-	    &note->times.min_ms, &note->times.max_ms, &note->times.ascending,
-	    &note->parked_ms};
+	int64_t v[NUMBERS] = {0};
+	size_t n = count_numbers(m);
 
-	if (c == NULL || c->len == 0 || c->len >= sizeof(text))
+	if (bk_ledger_numbers_get(m, BK_PARKED_KEY, v, n) != n)
 		return (false);
-	memcpy(text, c->value, c->len);
-	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
-		if (rest == NULL ||
-		    (*fields[i] = bk_digits_value(strsep(&rest, " "))) < 0 ||
-		    *fields[i] > BK_ENTRY_ID_MAX)
+	for (size_t i = 0; i < LAG; i++)
+		if (v[i] > BK_ENTRY_ID_MAX)
 			return (false);
-	note->times.lag_ms = bk_ledger_is_lagged(m) ?
-	    bk_digits_value(rest != NULL ? rest : "") :
-	    0;
-	note->last_entry = entries - 1;
-	return (version == VERSION && note->times.lag_ms >= 0 &&
-	    note->times.min_ms <= note->times.max_ms);
+	*note = (struct bk_parked){v[ENTRIES] - 1, v[LENGTH],
+	    {v[LOWEST], v[HIGHEST], v[ASCENDING], v[LAG]}, v[PARKED]};
+	return (v[FORMAT] == VERSION && v[LOWEST] <= v[HIGHEST]);
 }
 
 bool
@@ -54,18 +59,11 @@ bk_parked_get(const struct bk_ledger_meta *m, struct bk_parked *note)
 int
 bk_parked_set(struct bk_ledger_meta *m, const struct bk_parked *note)
 {
-	char text[TEXT_SIZE];
+	const int64_t v[NUMBERS] = {VERSION, note->last_entry + 1, note->length,
+	    note->times.min_ms, note->times.max_ms, note->times.ascending,
+	    note->parked_ms, note->times.lag_ms};
 
-	(void)snprintf(text, sizeof(text),
-	    "%d %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
-	    " %" PRId64 " %" PRId64,
-	    VERSION, note->last_entry + 1, note->length, note->times.min_ms,
-	    note->times.max_ms, note->times.ascending, note->parked_ms,
-	    note->times.lag_ms);
-	if (!bk_ledger_is_lagged(m))
-		*strrchr(text, ' ') = '\0';
-	return (
-	    bk_ledger_meta_set_custom(m, BK_PARKED_KEY, text, strlen(text)));
+	return (bk_ledger_numbers_set(m, BK_PARKED_KEY, v, count_numbers(m)));
 }
 
 /* A ledger whose times cannot be stored is only slower to search. */

@@ -34,6 +34,8 @@ struct bk_log_ranges {
 	/* The period in Unix milliseconds, which includes `since` and excludes `until`.
  * INT64_MIN and INT64_MAX set no limit. */
 	int64_t since, until;
+	/* Reading ends at the first entry that is too new, so earlier outliers matter. */
+	bool ends_at_too_new;
 	size_t width; /* The most ledgers to open at once. */
 	/* The read-ahead limit of a backward search, or 0 for the default. */
 	size_t search_bytes;

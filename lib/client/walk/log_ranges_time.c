@@ -4,22 +4,28 @@
  * Timestamps can decrease from one ledger to the next if a clock was wrong. The
  * search therefore bisects only ledgers whose metadata says that their
  * timestamps ascend (ledger_times.h). With good clocks, that is the whole log.
- * Any other ledger is judged by the bounds in its summary, or else by its entries.
+ * Other ledgers are judged by the bounds of whole groups (earlier.h), by those in their
+ * own summary, or else by their entries.
  *
  * Within a ledger, the search reads single entries for their timestamps, and
  * decrypts them to get the authenticated ones. Within a ledger of a named log,
  * timestamps decrease by at most its lag, which is usually zero. If an entry is more
  * than that before the window, all earlier entries are outside it, even those without
  * a timestamp; the same holds after the window. Any other ledger is read whole, unless
- * its metadata gives the same guarantee.
+ * its metadata gives the same guarantee. If the window is after all far outliers of a
+ * ledger (outliers.h), they are treated like entries without a timestamp, and only the lag
+ * of the others counts.
  */
 #include "client/walk/log_ranges.h"
 
 #include "base/log/log.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/ledger/outliers.h"
+#include "client/ledger/parked.h"
+#include "client/name/earlier.h"
+#include "client/name/retention/log_total.h"
 #include "crypto/encrypt.h"
-#include "meta/ledger/all_ledgers.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -27,7 +33,7 @@
 /* While the search skips recent ledgers, or entries that have no timestamp, each step
  * is this many times longer than the previous step. */
 #define STRIDE 8
-/* The most summaries to request together. A longer sorted series is bisected. */
+/* A longer sorted series is bisected, unless its ledgers are summarized in groups. */
 #define SUMMARIES 128
 
 /* What a ledger's metadata says about the timestamps of its entries. */
@@ -39,6 +45,8 @@ struct lifetime {
 	/* When the metadata last changed, by the later of those two clocks, or
 	 * INT64_MAX if the ledger is open or the time is unknown. */
 	int64_t latest;
+	struct bk_group own; /* The summary of this ledger, if it is closed. */
+	bool has_groups;     /* It has BK_EARLIER_KEY. */
 	bool is_empty;
 	bool has_line_times; /* Its entries may be older than `created`. */
 };
@@ -61,6 +69,10 @@ decode_lifetime(const struct bk_node *node, struct lifetime *life)
 			life->latest = INT64_MAX;
 		life->latest = MAX(life->latest, stat->modified_ms);
 		(void)bk_ledger_times_get(&m, &life->times);
+		if (m.state == BK_LEDGER_CLOSED)
+			bk_group_init(&life->own, &m);
+		life->has_groups =
+		    bk_ledger_meta_custom(&m, BK_EARLIER_KEY) != NULL;
 		life->is_empty =
 		    m.state == BK_LEDGER_CLOSED && m.last_entry < 0;
 		life->has_line_times = bk_ledger_has_line_times(&m);
@@ -110,6 +122,8 @@ struct scan {
 	int64_t direction;
 	/* The window, widened by the ledger's lag. */
 	int64_t since, until;
+	/* The times up to this are those of outliers. It is 0 if none are skipped. */
+	int64_t outlier_ms;
 };
 
 enum side { OUTSIDE, INSIDE, UNKNOWN };
@@ -132,7 +146,8 @@ classify(const struct scan *s, int64_t distance, enum side *side)
 		return (status == BK_ENOENTRY || bk_lost_is_damage(status) ?
 			BK_OK :
 			status);
-	if (p->walk->probed_time == BK_TIME_UNKNOWN)
+	if (p->walk->probed_time == BK_TIME_UNKNOWN ||
+	    (s->outlier_ms > 0 && p->walk->probed_time <= s->outlier_ms))
 		return (BK_OK);
 	if (s->direction > 0)
 		*side = p->walk->probed_time < s->since ? OUTSIDE : INSIDE;
@@ -197,6 +212,8 @@ is_outside_by_metadata(const struct scan *s)
 {
 	const struct bk_ledger_meta *m = bk_reader_meta(s->p->walk->reader);
 
+	if (s->outlier_ms > 0)
+		return (false);
 	if (s->direction > 0)
 		return (ends_before_window(s->p, s->index));
 	return (m->has_ctime && !bk_ledger_has_line_times(m) &&
@@ -236,14 +253,33 @@ count_outside(const struct scan *s, int64_t n, int64_t *outside)
 	return (BK_OK);
 }
 
-/* Narrows *span, in a ledger whose timestamps ascend or have a known lag. */
+/* Returns whether outliers up to this time have no influence on the result. */
+static bool
+may_skip_outliers(const struct bk_log_ranges *p, int64_t outlier_ms)
+{
+	return (outlier_ms < p->since && !p->ends_at_too_new);
+}
+
+/* Narrows *span, which reaches the end of a ledger whose timestamps ascend or have a known lag. */
 static enum bk_status
 bisect_entries(struct scan s, struct bk_entry_span *span)
 {
 	enum bk_status status = BK_OK;
 	int64_t before = 0, after = 0;
-	int64_t lag_ms = bk_ledger_lag(bk_reader_meta(s.p->walk->reader));
+	const struct bk_ledger_meta *m = bk_reader_meta(s.p->walk->reader);
+	int64_t lag_ms = bk_ledger_lag(m);
+	bool is_lagged = lag_ms > 0;
+	/* The record of the outliers says nothing about entries that may still follow. */
+	bool may_cut_later_entries = s.p->until != INT64_MAX &&
+	    m->state != BK_LEDGER_CLOSED &&
+	    !(bk_parked_get(m, NULL) && s.p->last_size >= 0);
+	struct bk_outliers o;
 
+	if (!may_cut_later_entries && bk_outliers_get(m, span->end, &o) &&
+	    o.lag_ms < lag_ms && may_skip_outliers(s.p, o.max_ms)) {
+		s.outlier_ms = o.max_ms;
+		lag_ms = o.lag_ms;
+	}
 	s.since = MAX(s.p->since, INT64_MIN + lag_ms) - lag_ms;
 	s.until = MIN(s.p->until, INT64_MAX - lag_ms) + lag_ms;
 	s.origin = span->first;
@@ -257,7 +293,7 @@ bisect_entries(struct scan s, struct bk_entry_span *span)
 		status = count_outside(&s, span->end - span->first, &after);
 	span->end -= after;
 	span->cut = after > 0;
-	span->is_mixed = lag_ms > 0 && span->first < span->end;
+	span->is_mixed = is_lagged && span->first < span->end;
 	return (status);
 }
 
@@ -473,39 +509,97 @@ judge_entries(const struct bk_log_ranges *p, size_t i,
 	return (too_new ? BK_AGE_TOO_NEW : BK_AGE_TOO_OLD);
 }
 
-struct bounds {
-	struct bk_log_ranges *p;
-	size_t judged; /* The oldest ledger that has its age. */
+/* A walk over the ledgers of `p`, from the index `first` on. */
+struct pass {
+	struct bk_group_walk walk;
+	const struct bk_log_ranges *p;
+	size_t first;
+	int64_t *oldest, *newest; /* See bk_ranges_extent(). */
 };
+
+static struct bk_named_log_ledger
+ledger_at(void *arg, size_t i)
+{
+	const struct pass *s = arg;
+	const struct bk_listed_ledger *l = &s->p->items[s->first + i];
+
+	return ((struct bk_named_log_ledger){l->position, l->ledger_id});
+}
+
+/* Walks over the ledgers before `end`. Returns the first one that was handled. */
+static size_t
+run_pass(struct pass *s, size_t end)
+{
+	s->walk.tree = s->p->walk->client->tree;
+	s->walk.left = end - s->first;
+	s->walk.ledger_at = ledger_at;
+	s->walk.arg = s;
+	(void)bk_group_walk_run(&s->walk);
+	return (s->first + s->walk.left);
+}
+
+static enum bk_ledger_age
+age_of_group(const struct bk_log_ranges *p, const struct bk_group *g)
+{
+	if (g->max_ms < p->since)
+		return (BK_AGE_TOO_OLD);
+	return ((may_skip_outliers(p, g->outlier_ms) ? g->main_ms :
+						       g->min_ms) >= p->until ?
+		BK_AGE_TOO_NEW :
+		BK_AGE_MAY_MATCH);
+}
+
+static bool
+judge_group(void *arg, const struct bk_group *g, size_t first, size_t end)
+{
+	const struct bk_log_ranges *p = ((struct pass *)arg)->p;
+	enum bk_ledger_age age = age_of_group(p, g);
+	bool is_inside = g->min_ms >= p->since && g->max_ms < p->until;
+
+	if ((g->flags & BK_GROUP_UNTIMED) != 0 ||
+	    (age == BK_AGE_MAY_MATCH && !is_inside))
+		return (false);
+	while (first < end)
+		p->items[first++].age = age;
+	return (true);
+}
 
 static enum bk_status
 judge_bounds(void *arg, struct bk_visit *v)
 {
-	struct bounds *b = arg;
+	const struct pass *s = arg;
 	struct bk_ledger_times t;
+	struct bk_group g;
 
 	if (v->status != BK_OK || !bk_ledger_times_get(&v->meta, &t) ||
-	    t.ascending > SUMMARIES)
+	    (t.ascending > SUMMARIES && s->walk.earlier.ngroups == 0))
 		return (BK_EUNDECIDED);
-	b->p->items[--b->judged].age = age_of(b->p, &t);
+	bk_group_init(&g, &v->meta);
+	s->p->items[v->index].age =
+	    g.entries > 0 ? age_of_group(s->p, &g) : age_of(s->p, &t);
 	return (BK_OK);
 }
 
-/* Marks the unsorted ledger `i`, which has the summary `t`, and the ledgers before it until
+/* Marks the ledger `i`, which has a summary, and the ledgers before it until
  * one needs another method or a retry. Returns the first marked ledger. */
 static size_t
-judge_unsorted(struct bk_log_ranges *p, size_t i,
-    const struct bk_ledger_times *t)
+judge_unsorted(struct bk_log_ranges *p, size_t i, const struct lifetime *life)
 {
-	struct bounds b = {p, i};
-	size_t n = MIN(i, SUMMARIES);
-	int64_t ids[SUMMARIES] = {0};
+	struct pass s = {{.visit = judge_bounds, .accepts = judge_group},
+	    .p = p};
 
-	p->items[i].age = age_of(p, t);
-	for (size_t k = 0; k < n; k++)
-		ids[k] = p->items[i - 1 - k].ledger_id;
-	(void)bk_ledgers_visit(p->walk->client->tree, ids, n, judge_bounds, &b);
-	return (b.judged);
+	p->items[i].age = life->is_empty ? age_of(p, &life->times) :
+					   age_of_group(p, &life->own);
+	return (run_pass(&s, i));
+}
+
+/* Groups are preferred to a series that does not cover the rest of the log. */
+static bool
+prefers_bisection(const struct bk_log_ranges *p, size_t i,
+    const struct lifetime *life)
+{
+	return (life->times.ascending > 0 &&
+	    (!life->has_groups || ascends_from(p, i, &life->times) == 0));
 }
 
 /* Sets the age of every ledger, from the newest to the oldest. */
@@ -523,10 +617,10 @@ judge_ledgers(struct bk_log_ranges *p)
 			    p->items[i + 1].age == BK_AGE_TOO_OLD)
 				p->items[i].age = BK_AGE_TOO_OLD;
 			status = BK_OK;
-		} else if (status == BK_OK && life.times.ascending > 0) {
+		} else if (status == BK_OK && prefers_bisection(p, i, &life)) {
 			status = judge_ascending(p, &i, &life.times);
 		} else if (status == BK_OK && life.times.max_ms > 0) {
-			i = judge_unsorted(p, i, &life.times);
+			i = judge_unsorted(p, i, &life);
 		} else if (status == BK_OK &&
 		    (i + 1 < p->n || p->until != INT64_MAX)) {
 			p->items[i].age = judge_entries(p, i, &life);
@@ -596,10 +690,54 @@ probe_times(struct bk_walk *w, int64_t ledger_id, struct bk_ledger_times *t)
 	return (known);
 }
 
+/* Returns whether the ledgers from `first` on are as their summaries describe them,
+ * apart from lost entries and added copies. */
+static bool
+is_complete(const struct bk_log_ranges *p, size_t first)
+{
+	const struct bk_chain_total all = {.from = p->items[first].position,
+	    .to = p->items[p->n - 1].position + 1};
+
+	return (p->walk->chain != NULL &&
+	    bk_log_total_check(p->walk->client->tree, p->walk->chain, all) ==
+		BK_OK);
+}
+
+static bool
+extend_by_group(void *arg, const struct bk_group *g, size_t first, size_t end)
+{
+	const struct pass *s = arg;
+
+	if ((g->flags & BK_GROUP_UNTIMED) != 0 ||
+	    (uint64_t)g->ledgers != end - first)
+		return (false);
+	if (g->entries > 0) {
+		*s->oldest = MIN(*s->oldest, g->min_ms);
+		*s->newest = MAX(*s->newest, g->max_ms);
+	}
+	return (true);
+}
+
+static enum bk_status
+extend_by_ledger(void *arg, struct bk_visit *v)
+{
+	const struct pass *s = arg;
+	struct bk_group g;
+
+	if (s->walk.earlier.ngroups == 0 || v->meta.state != BK_LEDGER_CLOSED)
+		return (BK_EUNDECIDED);
+	bk_group_init(&g, &v->meta);
+	return (extend_by_group(arg, &g, 0, 1) ? BK_OK : BK_EUNDECIDED);
+}
+
 bool
 bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
     int64_t *newest)
 {
+	struct pass s = {{.visit = extend_by_ledger,
+			     .accepts = extend_by_group},
+	    p, 0, oldest, newest};
+	bool trusts_groups = p->n > 1 && is_complete(p, 0);
 	struct lifetime life;
 
 	for (size_t i = p->n; i-- > 0;) {
@@ -624,6 +762,8 @@ bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
 				break;
 			}
 		}
+		if (trusts_groups && life.has_groups)
+			i = run_pass(&s, i);
 	}
 	return (true);
 }
@@ -648,10 +788,7 @@ is_one_series(const struct bk_log_ranges *p, size_t first)
 
 struct steps {
 	struct bk_listed_ledger *items;
-	/* Whether the previous ledger with entries has line times, and whether the
-	 * summaries show that the times have ascended since that ledger. */
-	bool had_line_times, ascends;
-	int64_t max_ms; /* That ledger's highest time, or 0 if unknown. */
+	struct bk_order order;
 };
 
 static enum bk_status
@@ -659,46 +796,60 @@ mark_step(void *arg, struct bk_visit *v)
 {
 	struct steps *s = arg;
 	struct bk_listed_ledger *l = &s->items[v->index];
-	struct bk_ledger_times t;
-	bool has_line_times;
 
 	/* The reader reports a ledger that is deleted or has invalid metadata. */
 	if (v->status != BK_OK) {
-		s->ascends = false;
+		s->order.flags &= ~BK_ORDER_ASCENDS;
 		return (bk_response_lost(v->status) ? v->status : BK_OK);
 	}
-	s->ascends &= bk_ledger_times_get(&v->meta, &t) && t.ascending > 1;
-	if (v->meta.state == BK_LEDGER_CLOSED && v->meta.last_entry < 0)
-		return (BK_OK);
-	has_line_times = bk_ledger_has_line_times(&v->meta);
-	/* An overlap within the ledger's own disorder is no step. */
-	s->ascends |= s->max_ms > 0 && t.max_ms > 0 &&
-	    s->max_ms - t.min_ms <= bk_ledger_lag(&v->meta);
-	s->max_ms = t.max_ms;
 	/* A gap must stay within one part, whose reader reports it. */
-	l->may_step_back = !s->ascends &&
-	    (has_line_times || s->had_line_times) && v->index > 0 &&
-	    l->position == l[-1].position + 1;
-	s->had_line_times = has_line_times;
-	s->ascends = true;
+	l->may_step_back = bk_order_steps_back(&s->order, &v->meta) &&
+	    v->index > 0 && l->position == l[-1].position + 1;
 	return (BK_OK);
+}
+
+static enum bk_status
+mark_recorded_step(void *arg, struct bk_visit *v)
+{
+	const struct pass *s = arg;
+	struct steps steps = {&s->p->items[s->first], s->walk.earlier.order};
+
+	return ((steps.order.flags & BK_ORDER_KNOWN) != 0 ?
+		mark_step(&steps, v) :
+		BK_EUNDECIDED);
+}
+
+static bool
+has_no_step(void *arg, const struct bk_group *g, size_t first, size_t end)
+{
+	(void)arg;
+	(void)first;
+	(void)end;
+	return ((g->flags & BK_GROUP_STEPS) == 0);
 }
 
 enum bk_status
 bk_ranges_mark_steps(struct bk_log_ranges *p, size_t first)
 {
+	struct pass s = {{.visit = mark_recorded_step, .accepts = has_no_step},
+	    .p = p, .first = first};
+	size_t end = p->end;
 	enum bk_status status;
 	int64_t *ids;
 
-	if (p->end <= first + 1 || is_one_series(p, first))
+	if (end <= first + 1 || is_one_series(p, first))
 		return (BK_OK);
-	if ((ids = calloc(p->end - first, sizeof(*ids))) == NULL)
+	if (end - first >= BK_GROUPS_WORTHWHILE && is_complete(p, first))
+		end = run_pass(&s, end);
+	if (end <= first + 1)
+		return (BK_OK);
+	if ((ids = calloc(end - first, sizeof(*ids))) == NULL)
 		return (BK_ENOMEM);
-	for (size_t i = first; i < p->end; i++)
+	for (size_t i = first; i < end; i++)
 		ids[i - first] = p->items[i].ledger_id;
 	do
 		status =
-		    bk_ledgers_visit(p->walk->client->tree, ids, p->end - first,
+		    bk_ledgers_visit(p->walk->client->tree, ids, end - first,
 			mark_step, &(struct steps){.items = &p->items[first]});
 	while (p->walk->ops->retry(p->walk->arg, status));
 	free(ids);

@@ -220,3 +220,34 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 	wait $!
 	[ "$(awk '{ print $NF }' out | xargs)" = 'event event plain late' ]
 }
+
+# bytes_for OPTION...: reads the log into the file "out", and prints the bytes from the bookie.
+bytes_for() {
+	ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 strace -f -o trace -yy -e read,readv,recvfrom,recvmsg \
+	    bk-read "$@" log >out
+	awk '/<(TCP|UNIX)/ && $(NF - 1) == "=" { n += $NF } END { print n + 0 }' trace
+}
+
+@test "a few lines from the year 2001 do not make a period read the whole log" {
+	local options whole bytes
+	perl -e 'for (0 .. 59999) {
+	    printf "%d switch\n", 1000000000 + $_ if $_ % 1000 == 0;
+	    printf "%d %s\n", $ARGV[0] + $_ - ($_ % 7 ? 0 : 3), unpack "H*", pack "L*", map { rand 2**32 } 1 .. 24 }' $base >lines
+	for options in '--roll-size 1M' --reuse-ledger ''; do
+		# shellcheck disable=SC2086 # The options are split on purpose.
+		head -n 30000 lines | bk-add --line-time $options log
+		# shellcheck disable=SC2086
+		tail -n +30001 lines | bk-add --line-time $options log
+		whole=$(bytes_for)
+		cmp out lines
+		for since in $((base + 10000)) $((base + 45000)); do
+			bytes=$(bytes_for --since @$since --until @$((since + 300)))
+			echo "$options: $bytes of $whole bytes"
+			((bytes * 3 < whole * 2))
+			awk -v a=$since '$1 >= a && $1 < a + 300' lines | cmp - out
+		done
+		bk-read --until @1100000000 log | cmp - <(grep switch lines)
+		[ "$(bk-read --since @1000045000 --until @1000045001 log)" = '1000045000 switch' ]
+		bk-ledger delete -y log
+	done
+}

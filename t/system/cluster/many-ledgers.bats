@@ -146,3 +146,79 @@ index_is_cheap() {
 	measure bk-ledger compact -q
 	((requests < 100))
 }
+
+# ship_unsorted LOG DAYS: stores three lines for each day, two of them out of order, with a
+# ledger for each day. The last ledger is parked, and has one recent line.
+ship_unsorted() {
+	perl -MPOSIX -e 'for $day (reverse 1 .. shift) {
+	    print strftime("%FT%T", gmtime($^T - $day * 86400)), ".${_}Z id$day\n"
+		for 100, 203, 200 }' "$2" >"$1"
+	bk-add --resume --line-time --roll-size 80B "$1" "$1"
+	bk-ledger set -qy --roll-size 0 "$1"
+	date -u '+%FT%T.000Z recent' >>"$1"
+	bk-add --resume --line-time --reuse-ledger "$1" "$1"
+}
+
+explain_empty_period() {
+	script -qec "bk-read --until @1600000000 $1" /dev/null
+}
+
+# costs_little_more COMMAND...: the log "old" needs few more requests than the log "new".
+costs_little_more() {
+	local limit
+	measure "$@" new
+	limit=$((requests + 20))
+	measure "$@" old
+	((requests <= limit))
+}
+
+@test "periods, merges, logs and du skip the old ledgers of a slightly unsorted log" {
+	ship_unsorted new 10
+	ship_unsorted old 150
+	for _ in whole truncated; do
+		bk-read old >lines
+		costs_little_more bk-read --since 10m
+		tail -n 1 lines | cmp - out
+		costs_little_more bk-read --since 121h --until 119h
+		grep -w id5 lines | cmp - out
+		costs_little_more bk-ledger du -o '%L %N'
+		[ "$(<out)" = "$(tr -d '\n' <lines | wc -c) $(bk-ledger list old | wc -l)" ]
+		measure bk-ledger du
+		((requests < 70))
+		bk-ledger index -q new old
+		costs_little_more bk-read --merge --find id5
+		grep -w id5 lines | cmp - out
+		costs_little_more bk-ledger logs -o %e
+		[ "$(<out)" -eq "$(wc -l <lines)" ]
+		costs_little_more bk-ledger logs -o %i
+		(($(<out) >= $(head -n -1 lines | tr -d '\n' | wc -c)))
+		bk-ledger truncate -qy --count 113 old
+	done
+	bk-ledger close -q new old
+	costs_little_more explain_empty_period
+	grep -F 'ends before the oldest entry' out
+}
+
+@test "a merge of the first lines of many logs does not visit their later ledgers" {
+	make_logs new 10 10
+	make_logs old 10 100
+	measure bk-read --merge -c 10 --match 'new.*'
+	# A few logs may open their next ledgers ahead.
+	limit=$((3 * requests))
+	measure bk-read --merge -c 10 --match 'old.*'
+	((requests <= limit))
+	[ "$(grep -c 'x100$' out)" -eq 10 ]
+}
+
+@test "logs and du omit a summarized ledger that was deleted by force, also after a restore" {
+	seq 100 139 | bk-add --roll-size 1B log
+	delete_line 110
+	bk-ledger backup -q saved
+	for _ in original restored; do
+		[ "$(bk-ledger logs -o '%e %L')" = '39 117' ]
+		[ "$(bk-ledger du -o %L)" = 117 ]
+		new_cluster
+		start_bookie "b$((++bookies + 1))"
+		bk-ledger restore -q saved
+	done
+}

@@ -109,6 +109,9 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
 	assert(bk_pipeline_pending(&w->pipeline) == 0 || w->pipeline.stopped);
+	/* The outliers are tracked only among the times that the caller gives. */
+	if (!w->pipeline.stamps && !w->untimed)
+		bk_outliers_set(m, w->pipeline.next, &w->pipeline.outliers);
 	if (!set_parked(w, m))
 		set_closed(w, m);
 	return (BK_UPDATE_WRITE);

@@ -18,6 +18,7 @@
 #include "client/core/placement.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/recovery/recover.h"
+#include "client/name/earlier.h"
 #include "client/name/previous_end.h"
 #include "client/name/retention/last_ledger.h"
 
@@ -152,6 +153,8 @@ describe(struct bk_named_log_writer *w, bool continues,
 		bk_previous_end_set(m,
 		    bk_chain_last_ledger(bk_writer_lock_chain(w->lock)),
 		    &w->previous);
+	if (w->has_previous)
+		bk_earlier_set(m, bk_writer_lock_chain(w->lock), &w->previous);
 	if (continues &&
 	    (bk_ledger_meta_set_number(m, BK_RUN_KEY,
 		 (int64_t)w->run_position) != 0 ||
