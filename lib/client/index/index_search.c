@@ -213,6 +213,17 @@ bk_index_search_unindexed(const struct bk_index_search *s)
 	return (s->unindexed);
 }
 
+/* Like bk_fiber_each(), but without a fiber for a single item, because a new stack costs as
+ * much as the lookup in a small index. */
+static enum bk_status
+run_each(const struct bk_index_search *s, size_t n, size_t width,
+    bk_each_fn *fn, void *arg)
+{
+	return (n == 1 ?
+		fn(arg, 0) :
+		bk_fiber_each(s->query.client->env, n, width, fn, arg));
+}
+
 struct lookup {
 	const struct bk_index_search *search;
 	struct segment *segment;
@@ -285,8 +296,7 @@ read_alternative(void *arg, size_t i)
 	struct ballot b = {l, a->keys, calloc(nblocks, 1)};
 	enum bk_status status = b.votes == NULL ?
 	    BK_ENOMEM :
-	    bk_fiber_each(l->search->query.client->env, a->nkeys, KEYS_MAX,
-		read_key, &b);
+	    run_each(l->search, a->nkeys, KEYS_MAX, read_key, &b);
 
 	for (size_t block = 0; status == BK_OK && block < nblocks; block++)
 		l->segment->may_match[block] |= b.votes[block] >= a->nkeys;
@@ -307,10 +317,8 @@ look_up(void *arg, size_t i)
 	if (open_index(&l) != BK_OK ||
 	    (segment->may_match =
 		    calloc(segment->table.nblocks, sizeof(bool))) == NULL ||
-	    (s->nalternatives == 1 ?
-		    read_alternative(&l, 0) :
-		    bk_fiber_each(env, s->nalternatives, s->width,
-			read_alternative, &l)) != BK_OK)
+	    run_each(s, s->nalternatives, s->width, read_alternative, &l) !=
+		BK_OK)
 		bk_index_table_fini(&segment->table);
 	bk_reader_free(l.reader);
 	return (bk_fiber_check(env));
@@ -330,7 +338,7 @@ look_up_group(struct bk_index_search *s, size_t i)
 		start--;
 	s->group_start = start;
 	s->group_size = READERS_MAX;
-	return (bk_fiber_each(s->query.client->env, end - start,
+	return (run_each(s, end - start,
 	    READERS_MAX / (s->width * s->most_keys), look_up, s));
 }
 
