@@ -84,6 +84,7 @@ check_indexed() {
 # The sample's parked ledger has grown by one line since it was indexed.
 check_escaped() {
 	[ "$(bk-read -o '%e ' --any --find id7 --find id31 escaped)" = '6 30 ' ]
+	prints_nothing bk-ledger index -n escaped
 	rm escaped
 }
 

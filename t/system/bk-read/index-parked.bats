@@ -32,6 +32,8 @@ finds_once() { bk-read --find "$@" app >found && [ "$(wc -l <found)" -eq 1 ]; }
 	corrupt b1 'line id2 '
 	run ! bk-read --grep id19 app
 	finds_once id19
+	# A run for an unchanged log reads no entry either.
+	bk-ledger index app
 	mkfifo input
 	start writer sh -c 'exec bk-add --reuse-ledger -o "%s\n" app <input'
 	exec 6>input
