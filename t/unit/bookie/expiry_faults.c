@@ -163,7 +163,7 @@ test_encrypted_journal(void)
 	run_passes(&w, 4);
 	is_int(count_existing(&w, 1, 1), 1, "the expired ledger exists");
 	is_int(w.warnings, 1, "the warning is not repeated");
-	ok(strstr(w.warning, "bk-add --journal") != NULL, "it has the remedy");
+	ok(strstr(w.warning, "bk-journal") != NULL, "it has the remedy");
 	world_fini(&w);
 }
 
