@@ -299,7 +299,7 @@ endef
 cold = bk-add/command bk-add/writer/monitor bk-add/writer/record bk-ledger \
 	bk-bookied/cluster bk-bookied/conf bk-bookied/daemon \
 	bk-bookied/offline hub-relay/admin hub-relay/daemon hub-relay/ownership \
-	hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
+	bk-add/writer/conf bk-read/conf hub-sub/conf hub-sub/process lib/loop/listen lib/meta \
 	lib/base/file lib/base/log lib/client/clock lib/client/name/lock \
 	lib/client/name/retention lib/config lib/connect
 cold_files = $(wildcard lib/base/text/text*.c lib/crypto/tls.c lib/crypto/trust.c \
@@ -324,6 +324,12 @@ cold_files = $(wildcard lib/base/text/text*.c lib/crypto/tls.c lib/crypto/trust.
 	$(addprefix lib/loop/,conn/secure.c conn/secure_tls.c core/addr.c core/dial.c \
 	core/lookup.c rpc/throttle.c) \
 	$(addprefix lib/api/,connection/result.c worker/worker.c worker/worker_late.c) \
+	$(addprefix lib/client/,name/earlier.c name/early_log.c name/previous_end.c \
+	ledger/writer/writer_park.c name/writer/named_log_reuse.c walk/log_loop.c \
+	walk/read_retry.c core/credentials.c core/client.c) \
+	$(addprefix lib/client/index/index_,lock.c plan.c stamp.c sweep.c update.c) \
+	$(addprefix bk-read/,explain.c main.c sources.c run/cursor.c select/*.c) \
+	$(addprefix bk-add/writer/,append/reserve_ledger.c append/limits_check.c) \
 	lib/format/print/sub_settings.c lib/wire/hedwig/hedwig_query.c \
 	bk-add/listen/http*.c)
 $(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
