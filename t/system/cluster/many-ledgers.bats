@@ -200,14 +200,11 @@ costs_little_more() {
 }
 
 @test "a merge of the first lines of many logs does not visit their later ledgers" {
-	make_logs new 10 10
-	make_logs old 10 100
-	measure bk-read --merge -c 10 --match 'new.*'
-	# A few logs may open their next ledgers ahead.
-	limit=$((3 * requests))
+	for n in 1 2 3 4; do ship_unsorted "old.$n" 120; done
 	measure bk-read --merge -c 10 --match 'old.*'
-	((requests <= limit))
-	[ "$(grep -c 'x100$' out)" -eq 10 ]
+	# A few logs may open their next ledgers ahead, up to 128 in all.
+	((requests < 250))
+	[ "$(grep -c 'id120$' out)" -eq 10 ]
 }
 
 @test "logs and du omit a summarized ledger that was deleted by force, also after a restore" {
