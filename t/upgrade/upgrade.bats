@@ -363,6 +363,19 @@ index_stamps() {
 	check_requeued 4194308
 }
 
+@test "the summaries of earlier ledgers and of outliers keep their meaning" {
+	local last
+	start_from_archive "$top/t/upgrade/2027-01-03-3f72604.tar.zst"
+	last=$(bk-ledger list -o '%l\n' grouped | tail -n 1)
+	bk-ledger show -J "$last" | jq -e '.properties | .["bk.earlier"] and .["bk.outliers"]'
+	bk-add --line-time -m 1600002900 grouped
+	[ "$(bk-ledger logs -o '%e %L %F %T' grouped)" = '32 320 1000000000000 1600002900000' ]
+	[ "$(bk-read --until @1600000101 grouped | xargs)" = \
+	    '1600000000 1600000100 1000000000 1000000100' ]
+	[ "$(bk-read --since @1600002500 --until @1600002701 grouped | xargs)" = \
+	    '1600002500 1600002600 1600002700' ]
+}
+
 @test "a backup and a dump of 0.5.0 bring lagged ledgers, their permission and jobs" {
 	tar x --zstd -f "$top/t/upgrade/2027-01-02-a26046a.tar.zst" backup metadata
 	bk-ledger load --cluster "local:$dir/loaded" <metadata
