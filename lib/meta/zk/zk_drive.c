@@ -9,6 +9,8 @@
 #include "meta/zk/meta_zk.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -151,6 +153,26 @@ update_interest(struct meta_zk *m)
 }
 
 static void
+set_cork(const struct meta_zk *m, int on)
+{
+	if (m->fd != NULL)
+		(void)setsockopt(m->dup, IPPROTO_TCP, TCP_CORK, &on,
+		    sizeof(on));
+}
+
+/* The client writes the length and the body of each request separately. Without the cork,
+ * each write is a packet that wakes the server. */
+static void
+send_together(struct meta_zk *m)
+{
+	if (!bk_zk_can_send(m))
+		return;
+	set_cork(m, 1);
+	bk_zk_send_queued(m);
+	set_cork(m, 0);
+}
+
+static void
 drive(struct meta_zk *m, int events)
 {
 	m->scheduled = false;
@@ -158,7 +180,7 @@ drive(struct meta_zk *m, int events)
 		return;
 	bk_meta_enter(&m->q);
 	m->in_client++;
-	bk_zk_send_queued(m);
+	send_together(m);
 	if (has_input(m))
 		events |= ZOOKEEPER_READ;
 	if (is_usable(m) && events != 0)
