@@ -17,6 +17,12 @@
 #define RECORDS_MAX ((size_t)16 << 20) /* In bytes. */
 #define TEMPORARY FILENAME_RECOMPRESSED FILENAME_TEMPORARY
 
+static uint64_t
+record_of(uint32_t log, uint64_t bytes)
+{
+	return ((uint64_t)log << 32 | (uint32_t)bytes);
+}
+
 static int
 by_record(const void *a, const void *b)
 {
@@ -66,7 +72,7 @@ marks_contain(const struct marks *m, uint32_t log, uint64_t bytes)
 {
 	uint8_t key[RECORD];
 
-	bk_be64_put(key, (uint64_t)log << 32 | (uint32_t)bytes);
+	bk_be64_put(key, record_of(log, bytes));
 	return (m->records.end > 0 &&
 	    bsearch(key, m->records.data, m->records.end / RECORD, RECORD,
 		by_record) != NULL);
@@ -109,8 +115,7 @@ void
 marks_add(struct marks *m, struct logs *logs, uint32_t log, uint64_t bytes)
 {
 	forget_removed(&m->records, logs);
-	if (bk_buf_put_u64(&m->records,
-		(uint64_t)log << 32 | (uint32_t)bytes) == -1)
+	if (bk_buf_put_u64(&m->records, record_of(log, bytes)) == -1)
 		return;
 	sort_records(&m->records);
 	if (save(m) == 0)

@@ -35,8 +35,8 @@ struct packer {
 	/* How many more random-looking extents are written without an attempt
 	 * to compress them. */
 	unsigned skips;
-	uint64_t
-	    encoded; /* Total size of the batches that the packer has built. */
+	/* Total size of the batches that the packer has built. */
+	uint64_t encoded;
 	/* For recompression: the buffered entries as they were given, and as
 	 * `checker` has decoded them from the new batch. */
 	struct bk_buf given, decoded;

@@ -43,7 +43,7 @@ struct compacting {
 	/* Result of the last compact_step(): 1 if work remains, 0 if the
 	 * compaction is finished, or -1 after an error. */
 	int more;
-	bool is_stepping;   /* The writer thread has the job. */
+	bool is_stepping;   /* The writer thread is running a step. */
 	bool copies_marked; /* All input logs have been recompressed. */
 };
 
@@ -150,7 +150,17 @@ end_compaction(struct store *s, struct compacting *c)
 	compacting_free(c);
 }
 
-/* End the request. Plain compactions are neither delayed nor denied these logs. */
+static const char *
+error_text(int error)
+{
+	if (error == PACKER_MISMATCH)
+		return ("a new batch differs from its source");
+	return (
+	    error == EBADMSG ? "an index file is damaged" : strerror(error));
+}
+
+/* End the request for recompression. Unlike compact_failed(), this neither delays plain
+ * compactions nor excludes the input logs from them. */
 static void
 recompress_failed(struct store *s, struct compacting *c)
 {
@@ -158,10 +168,7 @@ recompress_failed(struct store *s, struct compacting *c)
 
 	bk_log(BK_LOG_WARNING,
 	    "%s: recompression failed, and the old entry logs are kept: %s",
-	    c->config.dir,
-	    error == PACKER_MISMATCH ? "a new batch differs from its source" :
-		error == EBADMSG     ? "an index file is damaged" :
-				       strerror(error));
+	    c->config.dir, error_text(error));
 	s->tasks->recompression.state =
 	    disk_is_full(error) ? RECOMPRESS_NO_SPACE : RECOMPRESS_FAILED;
 	end_compaction(s, c);
@@ -178,9 +185,7 @@ compact_failed(struct store *s, struct compacting *c)
 
 	if (error != ECANCELED)
 		bk_log(BK_LOG_WARNING, "%s: compaction failed: %s",
-		    c->config.dir,
-		    error == EBADMSG ? "an index file is damaged" :
-				       strerror(error));
+		    c->config.dir, error_text(error));
 	if (disk_is_full(error)) {
 		space_full(s->space, c->config.dir);
 		delay = is_repeated ? RETRY_FULL_AGAIN : RETRY_FULL;
@@ -307,9 +312,10 @@ void
 task_compact_interrupt(struct store *s)
 {
 	struct compacting *c = s->tasks->compacting;
+	bool is_between_steps = c != NULL && !c->is_stepping && c->more == 1;
 
-	if (c == NULL || !c->config.recompresses || c->is_stepping ||
-	    c->more != 1 || !recompress_gives_way(s, &c->config))
+	if (!is_between_steps || !c->config.recompresses ||
+	    !recompress_gives_way(s, &c->config))
 		return;
 	bk_timer_stop(s->tasks->compact);
 	end_compaction(s, c);
@@ -466,12 +472,12 @@ store_compaction(const struct store *s, struct store_compaction *f)
 {
 	const struct store_tasks *t = s->tasks;
 	int64_t left = t->paused_until - bk_clock_now();
+	bool is_compacting =
+	    t->compacting != NULL && !t->compacting->config.recompresses;
 
 	*f = t->stats;
 	f->rate = t->rate;
-	f->is_running =
-	    (t->compacting != NULL && !t->compacting->config.recompresses) ||
-	    (t->is_requested && left <= 0);
+	f->is_running = is_compacting || (t->is_requested && left <= 0);
 	f->is_recompressing = t->recompression.state == RECOMPRESS_RUNNING;
 	f->pause = left > 0 ? left : 0;
 	f->log_bytes = logs_bytes(s->logs);

@@ -6,15 +6,15 @@
  * much is added meanwhile. Each piece of that work is a compaction, which starts
  * only if no other task is due.
  *
- * A running piece blocks the other tasks. It is therefore abandoned as soon as they
- * are urgent, which costs only the work done so far.
+ * A running piece blocks the other tasks. It is therefore abandoned as soon as one of
+ * them is urgent, which loses only the work on that piece.
  */
 #include "bk-bookied/store/store_compact_choice.h"
 
 #include <sys/param.h>
 
-/* While adds arrive, a piece rests this many times as long as it works. A step can
- * include a whole flush, so the rest is limited. */
+/* While adds arrive, a piece rests this many times as long as it works. The time of a
+ * step can include a whole flush, so no rest is longer than REST_MAX. */
 #define REST_FACTOR 4
 #define REST_MAX (100 * BK_MS)
 /* A piece is abandoned if this many new index files wait for a merge. */

@@ -19,12 +19,12 @@ struct compacting;
 /* The progress of a request for recompression. */
 struct recompression {
 	enum recompress_state state;
-	uint32_t
-	    below; /* Only logs with lower numbers remain to be recompressed. */
+	/* Only logs with lower numbers remain to be recompressed. */
+	uint32_t below;
 	bool has_begun; /* The older entries have been flushed and counted. */
-	bool
-	    needs_count; /* The count is outdated by a piece of this request. */
-	bool has_skipped;
+	/* A piece of this request has outdated the count of the live data. */
+	bool needs_count;
+	bool has_skipped;       /* The result will be RECOMPRESS_PARTIAL. */
 	uint64_t seen_position; /* The journal position after the last step. */
 };
 

@@ -46,13 +46,23 @@ compressor_new(const struct bk_zstd *z)
 	return (c);
 }
 
+/* Prepare z->compressor for a new frame. Return false if memory runs out. */
+static bool
+reset_compressor(struct bk_zstd *z)
+{
+	if (z->compressor == NULL &&
+	    (z->compressor = compressor_new(z)) == NULL)
+		return (false);
+	(void)ZSTD_CCtx_reset(z->compressor, ZSTD_reset_session_only);
+	return (true);
+}
+
 size_t
 bk_zstd_compress(struct bk_zstd *z, struct bk_bytes body, uint8_t *out)
 {
 	size_t size;
 
-	if (z->compressor == NULL &&
-	    (z->compressor = compressor_new(z)) == NULL)
+	if (!reset_compressor(z))
 		return (0);
 	size = ZSTD_compress2(z->compressor, out,
 	    body.len - body.len / SAVING_DIVISOR, body.data, body.len);
@@ -65,10 +75,8 @@ bk_zstd_begin_frame(struct bk_zstd *z, struct bk_bytes body, void *out)
 	ZSTD_outBuffer to = {out, body.len - body.len / SAVING_DIVISOR, 0};
 	ZSTD_inBuffer from = {body.data, body.len, 0};
 
-	if (z->compressor == NULL &&
-	    (z->compressor = compressor_new(z)) == NULL)
+	if (!reset_compressor(z))
 		return (0);
-	(void)ZSTD_CCtx_reset(z->compressor, ZSTD_reset_session_only);
 	return (
 	    ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_flush) == 0 ?
 		to.pos :
@@ -82,10 +90,8 @@ bk_zstd_compress_parts(struct bk_zstd *z, struct bk_bytes body, size_t first,
 	ZSTD_outBuffer to = {out, body.len - body.len / SAVING_DIVISOR, 0};
 	ZSTD_inBuffer from = {body.data, first, 0};
 
-	if (z->compressor == NULL &&
-	    (z->compressor = compressor_new(z)) == NULL)
+	if (!reset_compressor(z))
 		return (0);
-	(void)ZSTD_CCtx_reset(z->compressor, ZSTD_reset_session_only);
 	(void)ZSTD_CCtx_setPledgedSrcSize(z->compressor, body.len);
 	if (ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_flush) != 0)
 		return (0);
