@@ -37,7 +37,7 @@ struct log_contents {
 
 enum contents_detail {
 	CONTENTS_LIST, /* All ledgers appear empty. */
-	/* A part may have the figures of a group of ledgers, whose others appear empty. */
+	/* The first ledger of a group may have the group's totals; the others then appear empty. */
 	CONTENTS_TOTALS,
 	CONTENTS_INDEXED, /* The same, but the indexed share of each part is exact too. */
 	CONTENTS_EACH, /* Each part is exact, but the indexes are not listed. */

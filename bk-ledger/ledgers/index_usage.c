@@ -9,7 +9,6 @@
 
 struct tally {
 	const struct log_contents *contents;
-	struct bk_index_nodes nodes;
 	int64_t *entries; /* The number of indexed entries in each ledger. */
 	size_t first_part;
 	struct index_usage *usage;
@@ -20,7 +19,7 @@ add_index(void *arg, struct bk_visit *v)
 {
 	struct tally *t = arg;
 	const struct log_contents *c = t->contents;
-	const struct bk_index_node *node = &t->nodes.node[v->index];
+	const struct bk_index_node *node = &c->indexes.node[v->index];
 
 	if (v->status != BK_OK)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
@@ -51,15 +50,15 @@ static enum bk_status
 add_indexes(struct bk_runtime *s, struct tally *t)
 {
 	const struct log_contents *c = t->contents;
-	int64_t *ids = calloc(t->nodes.n, sizeof(*ids));
+	int64_t *ids = calloc(c->indexes.n, sizeof(*ids));
 	enum bk_status status = BK_ENOMEM;
 
 	if (ids != NULL &&
 	    (t->entries = calloc(c->n + 1, sizeof(*t->entries))) != NULL) {
-		for (size_t i = 0; i < t->nodes.n; i++)
-			ids[i] = t->nodes.node[i].ledger_id;
+		for (size_t i = 0; i < c->indexes.n; i++)
+			ids[i] = c->indexes.node[i].ledger_id;
 		status =
-		    bk_ledgers_visit(&s->tree, ids, t->nodes.n, add_index, t);
+		    bk_ledgers_visit(&s->tree, ids, c->indexes.n, add_index, t);
 	}
 	for (size_t i = 0; i < c->n && status == BK_OK; i++)
 		if (c->parts[i].is_indexable)
@@ -75,8 +74,8 @@ enum bk_status
 index_usage_read(struct bk_runtime *s, const struct log_contents *c,
     struct index_usage *usage)
 {
-	struct tally t = {c, c->indexes, .usage = usage};
+	struct tally t = {.contents = c, .usage = usage};
 
 	*usage = (struct index_usage){0};
-	return (t.nodes.n > 0 ? add_indexes(s, &t) : BK_OK);
+	return (c->indexes.n > 0 ? add_indexes(s, &t) : BK_OK);
 }

@@ -10,6 +10,7 @@
 
 #define DIGITS_MAX 19
 
+/* The numbers of BK_TIMES_KEY. Only a lagged ledger has the last one. */
 enum { LOWEST, HIGHEST, ASCENDING, LAG, NUMBERS };
 
 size_t

@@ -13,6 +13,7 @@
 #define HOUR_MS (3600 * SECOND_MS)
 #define LEDGERS_PER_KEEP_TIME 10
 
+/* The numbers of the note. Only a lagged ledger has the last one. */
 enum {
 	FORMAT,
 	ENTRIES,

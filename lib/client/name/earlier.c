@@ -12,7 +12,7 @@
 
 #define VERSION 1
 #define NUMBERS(bytes) ((bytes) / sizeof(int64_t))
-/* While no group is accepted, the ledgers that are read at once grow by this factor. */
+/* While no group is accepted, each batch of ledgers is this many times as large as the last. */
 #define GROWTH 8
 #define WIDTH_MAX 128
 
@@ -23,7 +23,8 @@ stored_numbers(const struct bk_earlier *e)
 	    (size_t)e->ngroups * sizeof(*e->groups)));
 }
 
-/* A copy of a log keeps its keys, but may differ from the original. */
+/* Decode the key of the ledger at `position`, or zero *e if it is missing or invalid. The
+ * key of a copied ledger is invalid, because the copy of a log may differ from the original. */
 static void
 decode(const struct bk_ledger_meta *m, uint64_t position, struct bk_earlier *e)
 {
@@ -86,6 +87,7 @@ bk_group_init(struct bk_group *g, const struct bk_ledger_meta *m)
 		g->flags |= BK_GROUP_DAMAGED;
 }
 
+/* Extend `g` by the group that follows it. */
 static void
 join(struct bk_group *g, const struct bk_group *next)
 {
@@ -147,9 +149,18 @@ bk_earlier_set(struct bk_ledger_meta *next, const struct bk_chain_snapshot *at,
 
 struct batch {
 	struct bk_group_walk *w;
-	size_t
-	    end; /* The batch has the ledgers before this index, the newest first. */
+	/* The batch has the ledgers before this index, the newest first. */
+	size_t end;
 };
+
+/* Return whether the decoded key describes the ledgers that are listed before the ledger
+ * `i`, which has this position. */
+static bool
+describes_list(const struct bk_group_walk *w, size_t i, uint64_t position)
+{
+	return (i > 0 && position - w->ledger_at(w->arg, 0).position == i &&
+	    w->earlier.previous_id == w->ledger_at(w->arg, i - 1).ledger_id);
+}
 
 static enum bk_status
 visit_ledger(void *arg, struct bk_visit *v)
@@ -164,9 +175,7 @@ visit_ledger(void *arg, struct bk_visit *v)
 	if (i >= w->left)
 		return (BK_OK);
 	decode(&v->meta, position, e);
-	if (i == 0 || v->status != BK_OK ||
-	    position - w->ledger_at(w->arg, 0).position != i ||
-	    e->previous_id != w->ledger_at(w->arg, i - 1).ledger_id)
+	if (v->status != BK_OK || !describes_list(w, i, position))
 		e->ngroups = e->order.flags = 0;
 	if ((status = w->visit(w->arg, v)) != BK_OK)
 		return (status);
@@ -193,12 +202,13 @@ bk_group_walk_run(struct bk_group_walk *w)
 	while (status == BK_OK && w->left > 0) {
 		struct batch b = {w, w->left};
 		size_t n = MIN(width, w->left);
+		bool has_skipped;
 
 		for (size_t k = 0; k < n; k++)
 			ids[k] = w->ledger_at(w->arg, b.end - 1 - k).ledger_id;
 		status = bk_ledgers_visit(w->tree, ids, n, visit_ledger, &b);
-		width =
-		    w->left + n < b.end ? 1 : MIN(width * GROWTH, WIDTH_MAX);
+		has_skipped = w->left + n < b.end;
+		width = has_skipped ? 1 : MIN(width * GROWTH, WIDTH_MAX);
 	}
 	return (status);
 }

@@ -18,7 +18,7 @@
 /* bk-wire(7) specifies the value. */
 #define BK_EARLIER_KEY "bk.earlier"
 #define BK_GROUPS_MAX 20
-/* Fewer ledgers are read faster at once than their summaries can be checked. */
+/* Below this number, reading all ledgers at once is faster than using their groups. */
 #define BK_GROUPS_WORTHWHILE 8
 
 enum {
@@ -39,10 +39,9 @@ struct bk_group {
 };
 
 enum {
-	BK_ORDER_KNOWN =
-	    1, /* No ledger that matters is missing from the state. */
-	BK_ORDER_LINE_TIMES =
-	    2,                /* The last ledger with entries has line times. */
+	/* The last earlier ledger with entries is known. */
+	BK_ORDER_KNOWN = 1,
+	BK_ORDER_LINE_TIMES = 2, /* That ledger has line times. */
 	BK_ORDER_ASCENDS = 4, /* The times have ascended since that ledger. */
 };
 
@@ -80,8 +79,9 @@ struct bk_group_walk {
 	struct bk_named_log_ledger (*ledger_at)(void *arg, size_t i);
 	/* Gets each ledger that no accepted group covers. */
 	bk_visit_fn *visit;
-	/* Returns whether the group can replace the ledgers from `first` up to `end`. It has
-	 * more ledgers than those if it begins before the index 0. If this is NULL, all ledgers are visited. */
+	/* Returns whether the group can replace the ledgers from `first` up to `end`. A group
+	 * that begins before the index 0 has more ledgers than those. If this is NULL, all
+	 * ledgers are visited. */
 	bool (*accepts)(void *arg, const struct bk_group *g, size_t first,
 	    size_t end);
 	void *arg;
@@ -90,7 +90,7 @@ struct bk_group_walk {
 };
 
 /*
- * Run the pass, blocking, until visit() fails. Its ledger then counts as unhandled.
+ * Run the pass, blocking. If visit() fails, the pass ends with that ledger unhandled.
  *
  * A group may cover a ledger that has since been deleted, has lost entries or has gained
  * copies. Its times remain bounds, but for anything else the caller must rule that out.

@@ -269,10 +269,10 @@ bisect_entries(struct scan s, struct bk_entry_span *span)
 	const struct bk_ledger_meta *m = bk_reader_meta(s.p->walk->reader);
 	int64_t lag_ms = bk_ledger_lag(m);
 	bool is_lagged = lag_ms > 0;
+	bool has_known_end = m->state == BK_LEDGER_CLOSED ||
+	    (bk_parked_get(m, NULL) && s.p->last_size >= 0);
 	/* The record of the outliers says nothing about entries that may still follow. */
-	bool may_cut_later_entries = s.p->until != INT64_MAX &&
-	    m->state != BK_LEDGER_CLOSED &&
-	    !(bk_parked_get(m, NULL) && s.p->last_size >= 0);
+	bool may_cut_later_entries = s.p->until != INT64_MAX && !has_known_end;
 	struct bk_outliers o;
 
 	if (!may_cut_later_entries && bk_outliers_get(m, span->end, &o) &&
@@ -541,12 +541,11 @@ run_pass(struct pass *s, size_t end)
 static enum bk_ledger_age
 age_of_group(const struct bk_log_ranges *p, const struct bk_group *g)
 {
-	if (g->max_ms < p->since)
-		return (BK_AGE_TOO_OLD);
-	return ((may_skip_outliers(p, g->outlier_ms) ? g->main_ms :
-						       g->min_ms) >= p->until ?
-		BK_AGE_TOO_NEW :
-		BK_AGE_MAY_MATCH);
+	struct bk_ledger_times t = {.min_ms = g->min_ms, .max_ms = g->max_ms};
+
+	if (may_skip_outliers(p, g->outlier_ms))
+		t.min_ms = g->main_ms;
+	return (age_of(p, &t));
 }
 
 static bool
@@ -593,7 +592,8 @@ judge_unsorted(struct bk_log_ranges *p, size_t i, const struct lifetime *life)
 	return (run_pass(&s, i));
 }
 
-/* Groups are preferred to a series that does not cover the rest of the log. */
+/* Returns whether to bisect the ascending series that ends with the ledger `i`. If the
+ * ledger has groups, they are faster unless the series reaches the start of the log. */
 static bool
 prefers_bisection(const struct bk_log_ranges *p, size_t i,
     const struct lifetime *life)

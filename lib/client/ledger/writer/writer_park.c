@@ -260,10 +260,13 @@ continue_after(struct bk_writer *w, const struct bk_parked *note)
 		p->min_ms = note->times.min_ms;
 		p->time_ms = p->max_ms = note->times.max_ms;
 	}
-	if (!bk_outliers_get(&w->meta, p->next, &p->outliers))
+	if (!bk_outliers_get(&w->meta, p->next, &p->outliers)) {
+		/* Only the note of a lagged ledger records the lag. */
+		bool is_lag_unknown = p->time_decreased && p->lag_ms == 0;
+
 		p->outliers = (struct bk_outliers){.main_ms = p->min_ms,
-		    .lag_ms = p->time_decreased && p->lag_ms == 0 ? BK_LAG_MAX :
-								    p->lag_ms};
+		    .lag_ms = is_lag_unknown ? BK_LAG_MAX : p->lag_ms};
+	}
 }
 
 struct bk_writer *

@@ -149,12 +149,13 @@ describe(struct bk_named_log_writer *w, bool continues,
 	if (w->events.describe != NULL)
 		status = w->events.describe(w->arg,
 		    w->has_previous ? &w->previous : NULL, m);
-	if (w->has_previous)
-		bk_previous_end_set(m,
-		    bk_chain_last_ledger(bk_writer_lock_chain(w->lock)),
-		    &w->previous);
-	if (w->has_previous)
-		bk_earlier_set(m, bk_writer_lock_chain(w->lock), &w->previous);
+	if (w->has_previous) {
+		const struct bk_chain_snapshot *at =
+		    bk_writer_lock_chain(w->lock);
+
+		bk_previous_end_set(m, bk_chain_last_ledger(at), &w->previous);
+		bk_earlier_set(m, at, &w->previous);
+	}
 	if (continues &&
 	    (bk_ledger_meta_set_number(m, BK_RUN_KEY,
 		 (int64_t)w->run_position) != 0 ||
