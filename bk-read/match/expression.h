@@ -6,9 +6,9 @@
 
 enum expression_form {
 	FORM_MAIN,
-	/* An ASCII pattern with \p has the two other forms as well, if they are valid. They
-	 * keep what its other parts match without \p: next to a non-ASCII letter, where \b and
-	 * \w depend on the form, and in an entry that is not valid UTF-8. */
+	/* An ASCII pattern with \p also has the next two forms, if they are valid, so that \p
+	 * does not make its other parts miss a match. The first keeps \b and \w to ASCII, and
+	 * the second matches the bytes of an entry that is not valid UTF-8. */
 	FORM_ASCII_CLASSES,
 	FORM_BYTES,
 	NFORMS

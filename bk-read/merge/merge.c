@@ -250,11 +250,10 @@ fits(const struct merged *l, size_t size)
 	const struct run *run = l->m->run;
 	bool has_enough =
 	    run->left > 0 && run->o->context == 0 && l->entries >= run->left;
+	bool has_space = bk_buf_len(&l->queue) + size <= l->m->queue_bytes;
+	bool is_awaited = is_empty(l) && l->heap_index == 0;
 
-	return (
-	    (!has_enough &&
-		l->queue.end - l->queue.start + size <= l->m->queue_bytes) ||
-	    (is_empty(l) && l->heap_index == 0));
+	return ((has_space && !has_enough) || is_awaited);
 }
 
 /* Returns whether to read the refused entry again. Waiting until the queue is
@@ -496,9 +495,7 @@ merge_limit_read(struct merge_log *in, struct bk_read_options *options)
 static size_t
 max_reads(const struct run *run)
 {
-	size_t threads = run->sieve != NULL ? bk_sieve_threads(run->sieve) : 0;
-
-	return (MAX(READS_MAX, threads));
+	return (MAX(READS_MAX, bk_sieve_threads(run->sieve)));
 }
 
 void

@@ -323,10 +323,8 @@ checkpoint_free(struct checkpoint *c)
 		return;
 	for (size_t i = 0; i < NSIGNALS; i++)
 		bk_signal_free(c->signals[i]);
-	if (c->timer != NULL)
-		bk_timer_free(c->timer);
-	if (c->flush_timer != NULL)
-		bk_timer_free(c->flush_timer);
+	bk_timer_free(c->timer);
+	bk_timer_free(c->flush_timer);
 	bk_buf_fini(&c->marks);
 	free(c);
 }

@@ -2,9 +2,10 @@
  * scouts.c - searches the next ledgers and logs before their turn.
  *
  * A small ledger keeps only one thread busy. Whenever a ledger's turn comes, the ledgers
- * after it therefore get scouts (reader_scout.c), in the order of reading. The scouts have
- * about as many entries as the run has searched so far, at most, so a run that ends early
- * wastes little. Their work is kept until it is used, however long the output is blocked.
+ * after it therefore get scouts (reader_scout.c), in the order of reading. No scout starts
+ * while the others cover more entries than the run has searched so far, so a run that ends
+ * early wastes little. Their work is kept until it is used, however long the output is
+ * blocked.
  */
 #include "bk-read/select/scouts.h"
 
@@ -20,7 +21,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The scouts beyond one for each thread, which are fetching meanwhile. */
+/* Besides one scout for each thread, this many more may fetch their entries. */
 #define SPARE_SCOUTS 2
 /* A scout reaches about this many entries of a large ledger. */
 #define SCOUT_ENTRIES 32768
@@ -31,7 +32,8 @@ struct scout {
 	struct bk_reader *reader;
 };
 
-/* Returns whether each ledger is searched in one read. It may block. */
+/* Returns whether the source may use scouts, which requires that each ledger is searched
+ * in one read. It may block. */
 static bool
 may_scout(const struct selection *s)
 {
@@ -39,12 +41,11 @@ may_scout(const struct selection *s)
 	bool reads_to_the_end = o->to == INT64_MAX && o->context == 0;
 	bool start_is_known = o->from == 0 && o->last < 0 &&
 	    o->cursor == NULL && !o->has_position && !o->recover;
+	bool has_idle_threads =
+	    s->run->concurrent < bk_sieve_threads(s->run->sieve);
 
-	/* Enough logs that are read at once keep the threads busy by themselves. */
-	return (s->run->sieve != NULL &&
-	    s->run->concurrent < bk_sieve_threads(s->run->sieve) &&
-	    reads_to_the_end && start_is_known && !o->follow &&
-	    o->bookie == NULL && o->keyring == NULL &&
+	return (has_idle_threads && reads_to_the_end && start_is_known &&
+	    !o->follow && o->bookie == NULL && o->keyring == NULL &&
 	    (s->index == NULL || bk_index_search_count(s->index) == 0));
 }
 
@@ -226,7 +227,7 @@ plan_period(struct selection *s, const struct bk_log_ranges *listed)
 size_t
 scouts_logs_ahead(const struct run *run)
 {
-	size_t threads = run->sieve != NULL ? bk_sieve_threads(run->sieve) : 0;
+	size_t threads = bk_sieve_threads(run->sieve);
 
 	return (run->o->by_time && threads > 0 ? threads + SPARE_SCOUTS + 1 :
 						 BK_AHEAD_WIDTH);

@@ -238,11 +238,11 @@ read_selected(struct selection *s, const struct bk_log_loop *l, int64_t limit)
 		if (span.cut)
 			limit = MIN(limit, span.end - 1);
 	}
-	if (s->o->matcher != NULL)
+	if (s->o->matcher != NULL) {
 		scouts_advance(s);
-	if (s->o->matcher != NULL &&
-	    (status = bk_ranges_restrict(p, i)) != BK_OK)
-		return (status);
+		if ((status = bk_ranges_restrict(p, i)) != BK_OK)
+			return (status);
+	}
 	status = bk_log_loop_has_fixed_end(l) ?
 	    bk_walk_read_to(s->walk, MIN(p->last_size - 1, limit)) :
 	    read_ledger(&s->reading, limit);

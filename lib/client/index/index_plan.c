@@ -353,14 +353,15 @@ judge_indexes(struct planner *p)
 static bool
 replaces_index(const struct planner *p)
 {
-	const struct bk_plan_piece *first = &p->plan->pieces[p->run_start],
-				   *last =
-				       &p->plan->pieces[p->plan->npieces - 1];
-	const struct bk_index_node run = {{first->ledger->position,
-					      first->entries.first},
-	    {last->ledger->position, last->entries.last}, -1};
+	const struct bk_index_plan *plan = p->plan;
+	const struct bk_plan_piece *first = &plan->pieces[p->run_start];
+	const struct bk_plan_piece *last = &plan->pieces[plan->npieces - 1];
+	const struct bk_index_node run = {
+	    .first = {first->ledger->position, first->entries.first},
+	    .last = {last->ledger->position, last->entries.last},
+	};
 
-	return (overlaps_any(p->plan, &run, BK_INDEX_REPLACED));
+	return (overlaps_any(plan, &run, BK_INDEX_REPLACED));
 }
 
 /* A small run waits for more ledgers, unless it is the rest of a partly indexed ledger,
@@ -536,9 +537,10 @@ find_work(struct planner *p)
 			status = find_pieces(p);
 		}
 	} while (status == BK_OK && withdraw_trust(p));
-	return (status == BK_OK ? bk_index_parked_plan(p->plan,
-				      p->keyring != NULL, p->min_bytes) :
-				  status);
+	if (status != BK_OK)
+		return (status);
+	return (
+	    bk_index_parked_plan(p->plan, p->keyring != NULL, p->min_bytes));
 }
 
 enum bk_status

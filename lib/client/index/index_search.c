@@ -41,8 +41,8 @@ struct bk_index_search {
 	size_t nalternatives;
 	/* The most keys of an alternative, or 0 if one has none. */
 	size_t most_keys;
-	size_t
-	    width; /* The alternatives that are looked up at once in one index. */
+	/* The number of alternatives that are looked up at once in one index. */
+	size_t width;
 	struct bk_fiber *lister;
 	struct bk_event listed;
 	struct bk_index_nodes nodes;

@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-/* A parked ledger is small, and whole blocks would be much of it. */
+/* A parked ledger is small, so its index has blocks of 1/PARKED_BLOCK_SHARE the usual size. */
 #define PARKED_BLOCK_SHARE 4
 
 struct job {

@@ -127,7 +127,7 @@ bk_sieve_test(struct bk_sieve *s, struct bk_bytes payload)
 size_t
 bk_sieve_threads(const struct bk_sieve *s)
 {
-	return ((size_t)s->nthreads);
+	return (s != NULL ? (size_t)s->nthreads : 0);
 }
 
 size_t

@@ -31,7 +31,7 @@ struct bk_sieve *bk_sieve_new(struct bk_loop *loop,
 void bk_sieve_free(struct bk_sieve *s);
 /* Return the number of entries that reads with this sieve have passed. */
 int64_t bk_sieve_progress(const struct bk_sieve *s);
-/* Return the number of threads that the sieve may use, which is 0 on one processor. */
+/* Return the number of threads that the sieve may use: 0 on one processor, or for NULL. */
 size_t bk_sieve_threads(const struct bk_sieve *s);
 
 /* The declarations below are for the reader. */
