@@ -170,7 +170,9 @@ rotated_name(const struct history *h)
 		own);
 }
 
-/* Order the files, which are sorted by name, from the oldest to the newest. */
+/* Order the files, which are sorted by name, from the oldest to the newest. Dates in all names
+ * decide first. If all names have a number, the highest is the oldest, unless the modification
+ * times rise with the numbers. In all other cases, those times decide. */
 static void
 put_in_order(struct history *h)
 {

@@ -1,4 +1,10 @@
-/* line_dater.h - gives a time to each entry of one input, even if its line has none. */
+/*
+ * line_dater.h - gives a time to each entry of one input, even if its line has none.
+ *
+ * A line without a time, or with one in the future, gets the previous line's time in a
+ * backlog, and the current time in live input. Input is live if the reader has had to wait
+ * for it since the last line with a time.
+ */
 #ifndef BK_LINE_DATER_H
 #define BK_LINE_DATER_H
 
