@@ -127,24 +127,9 @@ follow() {
 	[ "$(sort worker.out | xargs)" = 'bad one' ]
 }
 
-@test "Separators and JSON: file names are read back with -0 and -J" {
-	mkdir src
-	touch src/main.c
-	run_recipe
-}
-
 @test "Encryption: an entry can be read only with the key" {
 	run_recipe
 	run -77 bk-read diary
-}
-
-@test "curl: each message is passed to curl" {
-	stand_in curl 'cat >>posted'
-	hub-sub -s index -c 0 docs
-	hub-pub -m page docs
-	recipe >script
-	start index bash -e script
-	wait_until 60 grep -qx page posted
 }
 
 @test "Python: a message is acknowledged only after it has been handled" {
@@ -161,17 +146,6 @@ follow() {
 	start consumer python3 consumer
 	wait_until 60 eval '[ "$(hub-sub -s ledger --lag payments)" = 0 ]'
 	[ "$(cat consumer.out)" = 5 ]
-}
-
-@test "A growing file: new lines are stored across a rotation" {
-	stand_in grep "exec /bin/grep --line-buffered \"\$@\""
-	echo 'an ERROR' >app.log
-	recipe | sed "s,/var/log/,$dir/," >script
-	start grows bash script
-	wait_until 60 grep -qx 'an ERROR' grows.out
-	mv app.log app.log.1
-	echo 'another ERROR' >app.log
-	wait_until 60 grep -qx 'another ERROR' grows.out
 }
 
 # bats test_tags=root
@@ -368,17 +342,6 @@ on_port() {
 	verify_units ./bk-listen.socket
 }
 
-@test "logger: an earlier message reaches the system log" {
-	start syslog socat -u UNIX-RECV:log STDOUT
-	wait_until 60 test -S log
-	stand_in logger "exec /usr/bin/logger -u '$dir/log' \"\$@\""
-	hub-sub -s syslog -c 0 alerts
-	echo 'too hot' | hub-pub alerts
-	recipe >script
-	start logger bash -e script
-	wait_until 60 grep -q 'alert: too hot' syslog.out
-}
-
 @test "runit: output is stored directly and through svlogd" {
 	mkdir -p web/log files
 	stand_in serve 'echo served' 'exec sleep 600'
@@ -426,26 +389,6 @@ on_port() {
 	run -0 bash -e script
 	[ -z "$output" ]
 	[ "$(bk-read backup | xargs)" = 'saved skipped' ]
-}
-
-@test "Nightly cleanup: old ledgers are deleted silently, and the last only by a limit" {
-	recipe >lines
-	crontab -n lines
-	for text in old new; do bk-add -q -m $text events; done
-	sed -n 's/^0 4 \* \* \* //p' lines >script
-	run -0 bash -e script
-	[ -z "$output" ]
-	[ "$(bk-read events | xargs)" = 'old new' ]
-	sed -i s/30d/1ms/ script
-	keeps_only_new() {
-		bash -e script >printed && [ "$(bk-read events)" = new ]
-	}
-	wait_until 60 keeps_only_new
-	[ ! -s printed ]
-	run -0 bash -e script
-	[[ $output = *'last ledger'* ]]
-	recipe 2 | sed s/30d/1s/ | bash -e
-	wait_until 60 eval 'bk-ledger compact && prints_nothing bk-read events'
 }
 
 @test "A reminder: only the reminder that was not cancelled is sent" {
@@ -505,32 +448,8 @@ on_port() {
 	[ "$(paste -sd, applied)" = 'customer.42 opened,customer.17 opened,customer.17 closed' ]
 }
 
-@test "jq: the waiting messages are printed and consumed" {
-	hub-sub -s report -c 0 sales
-	printf '{"amount": %s}\n' 1 2 3 | hub-pub sales
-	recipe >script
-	run -0 --separate-stderr bash -e -o pipefail script
-	[ "$output" = "$(seq 3)" ]
-	wait_until 60 sh -c 'hub-sub -s report --lag sales | grep -qx 0'
-}
-
 @test "Receiving lines on a port: the inetd line stores them" {
-	inetd_stores "$(recipe 2)" received
-}
-
-# systemd-socket-activate takes the place of systemd, with the values of the named unit.
-@test "Receiving lines on a port: the socket unit stores them" {
-	local at unit
-	at=$(free_port)
-	unit=$top/bk-add/etc/$(recipe 1 | sed -n 's/^systemctl enable --now //p')
-	start systemd systemd-socket-activate --accept --inetd -E XDG_STATE_HOME \
-	    -l "$(sed -n "s/:5140$/:$at/; s/^ListenStream=//p" "$unit")" \
-	    -E "$(sed -n 's/^Environment=//p' "${unit%.*}@.service")" \
-	    sh -c "$(sed -n 's,^ExecStart=[^ ]*/,exec ,p' "${unit%.*}@.service")"
-	wait_until 60 listens "$at"
-	recipe 1 | sed "1d; s/:5140$/:$at/" >script
-	bash -e script
-	wait_until 60 has hello received
+	inetd_stores "$(recipe)" received
 }
 
 @test "git: a push starts a build for the branch" {
@@ -549,18 +468,6 @@ on_port() {
 	start builder bash -e script
 	wait_until 60 grep -q ' refs/heads/main$' pushed
 	grep -q "$(git -C work rev-parse HEAD)" pushed
-}
-
-@test "xargs and parallel: stored file names are processed" {
-	mkdir photos
-	echo one >'photos/a b.ppm'
-	echo two >photos/c.ppm
-	recipe 1 >script
-	run -0 bash -e script
-	[ "$(zcat 'photos/a b.ppm.gz' photos/c.ppm.gz)" = $'one\ntwo' ]
-	recipe 2 >script
-	run -0 bash -e script
-	[ "$(bk-read sums | sha256sum -c | grep -c OK)" -eq 2 ]
 }
 
 @test "tar and zstd: a stored archive can be listed" {
@@ -619,8 +526,7 @@ certificates() {
 # published.
 arrives_by_tls() {
 	hub-sub -s x --seek end -c 0 news
-	BATS_TEST_DESCRIPTION='TLS with socat' recipe 2 |
-	    sed "s,news\.example:4443,localhost:$1," >send
+	recipe 2 | sed "s,news\.example:4443,localhost:$1," >send
 	wait_until 60 bash -o pipefail send
 	[ "$(timeout 60 hub-sub -s x -c 1 news | cat)" = hello ]
 }
@@ -646,17 +552,6 @@ arrives_by_tls() {
 	wait_until 60 listens "${port[tls]}"
 	printf '9 <13>hello' | socat -t 60 - "OPENSSL:localhost:${port[tls]},cert=there.pem,cafile=ca.pem"
 	wait_until 60 has '<13>hello' secured
-}
-
-@test "TLS with stunnel: a client with a certificate can publish" {
-	certificates here there
-	port[tls]=$(free_port)
-	{
-		printf 'foreground = yes\npid =\n'
-		recipe | sed "s/4443/127.0.0.1:${port[tls]}/"
-	} >stunnel.conf
-	start tls stunnel "$dir/stunnel.conf"
-	arrives_by_tls "${port[tls]}"
 }
 
 on_http_port() {
@@ -808,11 +703,6 @@ send() {
 		grep -qx hello shown.out
 	}
 	wait_until 60 shown
-}
-
-@test "systemd: the unit file is valid" {
-	recipe | sed "s,/usr/local/sbin,$build/bin," >bookie.service
-	verify_units ./bookie.service
 }
 
 @test "s6-supervise: the bookie reports that it is ready, and stores entries" {
