@@ -17,7 +17,7 @@ run_block() {
 }
 
 @test "bk-read(1) example: -n 10 -F prints ten entries, and those of the next writer" {
-	has_blocks bk-read.1 5
+	has_blocks bk-read.1 7
 	seq 1 20 | bk-add -q app
 	page_block bk-read.1 1 | commands >script
 	start reader bash -e script
