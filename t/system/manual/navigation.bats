@@ -74,6 +74,8 @@ install_manual() {
 	[ "$(<index.printed)" = 'request 7f3a9c21' ]
 	[ "$(bk-read app-again)" = 'request 7f3a9c21' ]
 	[ "$(bk-ledger cluster -o %d)" = 600 ]
+	grep -q ^ledger metadata.dump
+	[ "$(find backups/manifests -type f | wc -l)" -eq 1 ]
 	[ "$(<bookies.printed)" = read-only ]
 	grep -e '--writable b3' status.printed
 }
