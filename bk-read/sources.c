@@ -340,6 +340,7 @@ close_opened(struct sources *all)
 
 	while ((s = bk_ahead_drop(&all->ahead)) != NULL)
 		walk_close(s);
+	all->run.epoch_cache.is_valid = false;
 }
 
 void

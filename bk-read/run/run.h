@@ -13,6 +13,7 @@
 
 #include "bk-read/conf/options.h"
 #include "bk-read/run/cursor.h"
+#include "client/index/index_search.h"
 #include "connect/runtime.h"
 #include "tool/progress.h"
 
@@ -38,6 +39,7 @@ struct run {
 	/* The scouts of all sources, and their entries; see scouts.c. */
 	size_t nscouts;
 	int64_t scouted;
+	struct bk_epoch_cache epoch_cache; /* It is not used with -f or -F. */
 	struct cursor_file cursors;
 	STAILQ_HEAD(, source) sources;
 	size_t n;          /* Number of logs and ledgers to read. */

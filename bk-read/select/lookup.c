@@ -28,7 +28,7 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 {
 	const struct bk_walk *w = s->walk;
 	struct bk_index_query query = {.client = w->client,
-	    .name = w->name,
+	    .epoch_cache = s->o->follow ? NULL : &s->run->epoch_cache,
 	    .password = w->password,
 	    .keyring = w->keyring};
 
@@ -38,6 +38,7 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 	if (s->o->journal)
 		return;
 	query.chain_id = bk_named_log_reader_chain(w->chain)->id;
+	query.name_stat = *bk_named_log_reader_stat(w->chain);
 	query.texts = matcher_texts(s->o->matcher, &query.ntexts);
 	query.any = matcher_accepts_any(s->o->matcher);
 	if (s->index == NULL && query.ntexts > 0)

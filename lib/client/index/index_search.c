@@ -10,7 +10,9 @@
 #include "client/index/index_reader.h"
 #include "client/index/index_stamp.h"
 #include "crypto/encrypt.h"
+#include "env/ahead.h"
 #include "meta/chain/index_nodes.h"
+#include "meta/ledger/tree.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -137,18 +139,35 @@ choose_alternatives(struct bk_index_search *s)
 	return (0);
 }
 
-static enum bk_status
-read_store(void *arg, size_t i)
+/* Read the list of indexes, and the epoch unless it is cached, in one round trip. */
+static void
+read_store(struct bk_index_search *s)
 {
-	struct bk_index_search *s = arg;
 	const struct bk_index_query *q = &s->query;
+	const struct bk_tree *tree = q->client->tree;
+	struct bk_epoch_cache epoch = {.time = bk_now(q->client->env)};
+	bool is_cached = q->epoch_cache != NULL && q->epoch_cache->is_valid &&
+	    bk_ahead_is_recent(q->client->env, q->epoch_cache->time);
+	struct bk_node_call *call = NULL;
+	char path[BK_PATH_MAX + 1];
 
-	if (i == 0)
-		return (bk_index_nodes_list(q->client->tree, q->chain_id,
-		    &s->nodes));
-	s->has_epoch =
-	    bk_index_epoch(q->client->tree, q->name, &s->epoch) == BK_OK;
-	return (BK_OK);
+	if (is_cached) {
+		epoch = *q->epoch_cache;
+	} else {
+		bk_tree_path(tree, path, BK_FORCED_PATH);
+		call = bk_node_begin_exists(tree->meta, path, BK_NO_WATCH,
+		    &epoch.forced);
+	}
+	(void)bk_index_nodes_list(tree, q->chain_id, &s->nodes);
+	if (!is_cached) {
+		enum bk_status status = bk_node_end(tree->meta, call);
+
+		epoch.is_valid = status == BK_OK || status == BK_ENONODE;
+		if (q->epoch_cache != NULL)
+			*q->epoch_cache = epoch;
+	}
+	s->has_epoch = epoch.is_valid;
+	s->epoch = bk_index_epoch_of(&q->name_stat, &epoch.forced);
 }
 
 /* After a failure the list is empty, and the log is scanned. */
@@ -157,7 +176,7 @@ list_indexes(void *arg)
 {
 	struct bk_index_search *s = arg;
 
-	(void)bk_fiber_each(s->query.client->env, 2, 2, read_store, s);
+	read_store(s);
 	if ((s->segments = calloc(s->nodes.n + 1, sizeof(*s->segments))) ==
 	    NULL)
 		s->nodes.n = 0;

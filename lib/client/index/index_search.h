@@ -13,11 +13,20 @@
 
 struct bk_index_search;
 
+/* The part of the epoch (see index_stamp.h) that all logs have in common. The searches that
+ * share a cache trust it for as long as other metadata that was read ahead. */
+struct bk_epoch_cache {
+	bool is_valid;
+	int64_t time; /* The value of bk_now() before the request. */
+	struct bk_node_stat forced;
+};
+
 /* Everything that the members point to must outlive the search. */
 struct bk_index_query {
 	struct bk_client *client;
-	const char *name;
 	int64_t chain_id;
+	struct bk_node_stat name_stat; /* See bk_named_log_reader_stat(). */
+	struct bk_epoch_cache *epoch_cache; /* It may be NULL. */
 	const struct bk_password *password; /* See bk_reader_open(). */
 	struct bk_keyring *keyring;         /* The decryption keys, or NULL. */
 	/* An entry matches if it contains each text between word boundaries, or with `any`

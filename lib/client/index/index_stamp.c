@@ -19,10 +19,18 @@ fold(uint64_t hash, int64_t a, int64_t b)
 	return (bk_key_mix(bk_key_mix(hash ^ (uint64_t)a) ^ (uint64_t)b));
 }
 
+uint64_t
+bk_index_epoch_of(const struct bk_node_stat *log,
+    const struct bk_node_stat *forced)
+{
+	return (fold(fold(0, log->created_ms, log->version), forced->version,
+	    forced->cversion));
+}
+
 enum bk_status
 bk_index_epoch(const struct bk_tree *tree, const char *name, uint64_t *epoch)
 {
-	struct bk_node_stat log = {0}, changes = {0};
+	struct bk_node_stat log = {0}, forced = {0};
 	enum bk_status status, log_status;
 	char path[BK_PATH_MAX + 1];
 	struct bk_node_call *call;
@@ -30,11 +38,10 @@ bk_index_epoch(const struct bk_tree *tree, const char *name, uint64_t *epoch)
 	(void)bk_named_log_path(tree, name, path);
 	call = bk_node_begin_exists(tree->meta, path, BK_NO_WATCH, &log);
 	bk_tree_path(tree, path, BK_FORCED_PATH);
-	status = bk_node_exists(tree->meta, path, BK_NO_WATCH, &changes);
+	status = bk_node_exists(tree->meta, path, BK_NO_WATCH, &forced);
 	if ((log_status = bk_node_end(tree->meta, call)) != BK_OK)
 		return (log_status == BK_ENONODE ? BK_ENONAME : log_status);
-	*epoch = fold(fold(0, log.created_ms, log.version), changes.version,
-	    changes.cversion);
+	*epoch = bk_index_epoch_of(&log, &forced);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 

@@ -18,6 +18,10 @@
 
 #define BK_INDEX_NO_STAMP (-1)
 
+/* Compute the epoch from the stats of the log's name node and of BK_FORCED_PATH. The stat of
+ * a missing node is all zeros. */
+uint64_t bk_index_epoch_of(const struct bk_node_stat *log,
+    const struct bk_node_stat *forced);
 /* This call blocks. An update must make it before it reads the ledgers' metadata. */
 enum bk_status bk_index_epoch(const struct bk_tree *tree, const char *name,
     uint64_t *epoch);

@@ -11,10 +11,12 @@ bk_early_log_read(const struct bk_tree *tree, const char *name,
     struct bk_early_log *log)
 {
 	int64_t id;
-	enum bk_status status = bk_named_log_lookup(tree, name, &id);
-	bool is_usable = status == BK_ENONODE;
+	enum bk_status status;
+	bool is_usable;
 
 	*log = (struct bk_early_log){.name = name, .at.chain.id = -1};
+	status = bk_named_log_stat(tree, name, &id, &log->name_stat);
+	is_usable = status == BK_ENONODE;
 	if (status == BK_OK)
 		is_usable = bk_chain_open_with_lock(tree, id, &log->at,
 				&log->is_locked) == BK_OK;

@@ -11,6 +11,7 @@
 struct bk_early_log {
 	const char *name;
 	struct bk_chain_snapshot at; /* The id is -1 if there is no such log. */
+	struct bk_node_stat name_stat;
 	bool is_locked, is_pinned;
 	int64_t time;
 	uint64_t session;

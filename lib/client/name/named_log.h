@@ -163,6 +163,9 @@ enum bk_status bk_named_log_reader_open(struct bk_client *c, const char *name,
 void bk_named_log_reader_free(struct bk_named_log_reader *r);
 const struct bk_chain *bk_named_log_reader_chain(
     const struct bk_named_log_reader *r);
+/* Return the stat that the log's name node had when the reader was opened. */
+const struct bk_node_stat *bk_named_log_reader_stat(
+    const struct bk_named_log_reader *r);
 
 /* Find the log's first ledger at or after `position`, skipping truncated ones.
  * Return ENOENTRY if there is no such ledger yet. */

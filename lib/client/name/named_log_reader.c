@@ -15,6 +15,7 @@
 struct bk_named_log_reader {
 	struct bk_client *client;
 	struct bk_chain_snapshot at; /* the log's metadata as last read */
+	struct bk_node_stat name_stat;
 	/* cache of one page (metadata node) of the log's ledger list, other
 	 * than the last page */
 	struct bk_chain_page page;
@@ -45,9 +46,10 @@ bk_named_log_reader_open(struct bk_client *c, const char *name,
 	r->page_number = UINT64_MAX;
 	if (early != NULL) {
 		r->at = early->at;
+		r->name_stat = early->name_stat;
 		status = r->at.chain.id != -1 ? BK_OK : BK_ENONODE;
-	} else if ((status = bk_named_log_lookup(c->tree, name, &id)) ==
-	    BK_OK) {
+	} else if ((status = bk_named_log_stat(c->tree, name, &id,
+			&r->name_stat)) == BK_OK) {
 		status = bk_chain_open(c->tree, id, &r->at);
 	}
 	if (status == BK_OK && r->at.chain.state == BK_CHAIN_DELETED)
@@ -235,4 +237,10 @@ const struct bk_chain *
 bk_named_log_reader_chain(const struct bk_named_log_reader *r)
 {
 	return (&r->at.chain);
+}
+
+const struct bk_node_stat *
+bk_named_log_reader_stat(const struct bk_named_log_reader *r)
+{
+	return (&r->name_stat);
 }

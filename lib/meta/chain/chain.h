@@ -191,6 +191,9 @@ enum bk_status bk_chain_open_with_lock(const struct bk_tree *t,
  * no such log. */
 enum bk_status bk_named_log_lookup(const struct bk_tree *t, const char *name,
     int64_t *chain_id);
+/* Like bk_named_log_lookup(), but also return the stat of the name node. */
+enum bk_status bk_named_log_stat(const struct bk_tree *t, const char *name,
+    int64_t *chain_id, struct bk_node_stat *stat);
 /* Create a named log with no ledgers, or return BK_EEXIST. Only the quorums,
  * limits and state are taken from `settings`. A state of 0 means
  * BK_CHAIN_WRITING. In that state, a reader that follows the empty log waits

@@ -17,8 +17,8 @@
 #define ID_SIZE 24
 
 enum bk_status
-bk_named_log_lookup(const struct bk_tree *t, const char *name,
-    int64_t *chain_id)
+bk_named_log_stat(const struct bk_tree *t, const char *name, int64_t *chain_id,
+    struct bk_node_stat *stat)
 {
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
@@ -27,8 +27,18 @@ bk_named_log_lookup(const struct bk_tree *t, const char *name,
 	(void)bk_named_log_path(t, name, path);
 	status = bk_node_get(t->meta, path, BK_NO_WATCH, &node);
 	*chain_id = bk_digits_parse(node.data);
+	*stat = node.stat;
 	bk_node_fini(&node);
 	return (status == BK_OK && *chain_id < 0 ? BK_EBADMETA : status);
+}
+
+enum bk_status
+bk_named_log_lookup(const struct bk_tree *t, const char *name,
+    int64_t *chain_id)
+{
+	struct bk_node_stat stat;
+
+	return (bk_named_log_stat(t, name, chain_id, &stat));
 }
 
 /* Create the parent nodes "names" and "chains", which are missing until the

@@ -58,6 +58,19 @@ requests() {
 	[ "$(requests bk-read --find id20 app web)" -lt 40 ]
 }
 
+# bats test_tags=store:zk
+@test "a search of many logs does not read the epoch of their indexes for each log" {
+	mkdir in
+	for n in {1..40}; do padded_lines "${n}1" "${n}4" >"in/$n"; done
+	bk-add --reuse-ledger --resume --match "$PWD/in/*" app.%f
+	bk-ledger index --match 'app.*'
+	is_fully_indexed app.7
+	requests bk-read --find id72 -o %n --match 'app.*'
+	[ "$(<found)" = app.7 ]
+	[ "$(grep -o -e -bk/forced trace | wc -l)" -lt 20 ]
+	[ "$(grep -o -e -bk/names/ trace | wc -l)" -lt 80 ]
+}
+
 @test "--find equals grep throughout a random history of a small log" {
 	RANDOM=${SEED:-1}
 	: >lines
@@ -124,6 +137,20 @@ always_reports_gap() {
 	bk-ledger index app
 	bk-ledger delete -y --force "$(ledger_at app 4)"
 	always_reports_gap
+}
+
+@test "a search reports a ledger of a later log that was deleted while the output was blocked" {
+	yes id7 | head -n 1000000 | bk-add large
+	small_ledgers app 1 9
+	bk-ledger index app
+	doomed=$(ledger_at app 4)
+	{ bk-read -o '%s\n' --find id7 large app || echo "exit $?"; } | {
+		read -r
+		bk-ledger delete -y --force "$doomed" </dev/null >/dev/null
+		for _ in {1..5}; do bk-add -m other app </dev/null; done
+		tail -n 2
+	} >found
+	[ "$(<found)" = $'line id7\nexit 1' ]
 }
 
 # index_and_lose_ledger: deletes an indexed ledger as Apache's tools do, which voids no stamp.

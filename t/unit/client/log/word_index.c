@@ -291,7 +291,6 @@ search(const struct world *w, bool is_replaced)
 	struct bk_bytes text = line_of(ledger, entry, line);
 	struct bk_index_search *s = bk_index_search_new(
 	    &(struct bk_index_query){.client = &w->other->client,
-		.name = "log",
 		.chain_id = w->chain_id,
 		.texts = &text,
 		.ntexts = 1});
