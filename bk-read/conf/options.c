@@ -52,7 +52,7 @@ static struct bk_opt table[] = {
     {0, "find", BK_OPT_LIST, .value = &given.find, .arg = "TEXT",
 	.help = "print the entries that have TEXT as whole words", .added = 4},
     {0, "any", BK_OPT_FLAG, BK_OPT_BRIEF, &given.any,
-	.help = "let one of several --find texts suffice", .added = 6},
+	.help = "require only one of the --find texts", .added = 6},
     {0, "grep", BK_OPT_LIST, .value = &given.grep, .arg = "REGEX",
 	.help = "print the entries that match REGEX (PCRE2)", .added = 4},
     {0, "context", BK_OPT_INT, BK_OPT_BRIEF, &given.context, .arg = "N",

@@ -25,7 +25,7 @@ enum offer filter_offer(struct filter *f, const struct bk_read_entry *e);
 /* Passes on a noted entry, unless --omit excludes it. */
 enum offer filter_offer_context(struct filter *f,
     const struct bk_read_entry *e);
-/* Passes on that the next entry is not the neighbour of the previous one. */
+/* Makes the next entry begin a group of --context. */
 void filter_begin_group(struct filter *f);
 /* Passes on the time of an entry that does not match. */
 void filter_skip_time(struct filter *f, int64_t time_ms);

@@ -24,8 +24,9 @@ expression_is_unicode(const char *pattern)
 	return (!is_ascii(text) && bk_utf8_valid(text));
 }
 
-/* Returns whether a valid pattern uses \p or \P. They are plain text after a backslash, in
- * \Q...\E and in comments, and only there does PCRE2 accept \F in their place. */
+/* Returns whether a valid pattern uses the escape \p or \P. Those characters are plain text
+ * after a backslash, in \Q...\E and in comments. To let PCRE2 decide, they are replaced with
+ * the invalid escape \F, which compiles only where it is plain text. */
 static bool
 has_property(const char *pattern)
 {
@@ -47,27 +48,34 @@ has_property(const char *pattern)
 	return (found);
 }
 
+/* Returns false, and compiles nothing, if the pattern is invalid for characters. */
+static bool
+compile_all_forms(struct expression *e, const char *pattern, int mode)
+{
+	e->forms[FORM_MAIN] =
+	    bk_regex_option(NULL, pattern, mode | BK_REGEX_UNICODE);
+	if (e->forms[FORM_MAIN] == NULL)
+		return (false);
+	e->forms[FORM_ASCII_CLASSES] =
+	    bk_regex_option(NULL, pattern, mode | BK_REGEX_UTF);
+	e->forms[FORM_BYTES] = bk_regex_option(NULL, pattern, mode);
+	return (true);
+}
+
 void
 expression_init(struct expression *e, const char *option, const char *pattern,
     bool ignore_case)
 {
 	int mode = ignore_case ? BK_REGEX_IGNORE_CASE : 0;
-	bool chooses_mode = strstr(pattern, "(*UTF)") == pattern;
+	bool sets_own_mode = strstr(pattern, "(*UTF)") == pattern;
 
 	*e = (struct expression){0};
-	if (!chooses_mode && expression_is_unicode(pattern)) {
+	if (!sets_own_mode && expression_is_unicode(pattern))
 		mode |= BK_REGEX_UNICODE;
-	} else if (!chooses_mode && has_property(pattern)) {
-		e->forms[FORM_MAIN] =
-		    bk_regex_option(NULL, pattern, mode | BK_REGEX_UNICODE);
-	}
-	if (e->forms[FORM_MAIN] == NULL) {
-		e->forms[FORM_MAIN] = bk_regex_option(option, pattern, mode);
+	else if (!sets_own_mode && has_property(pattern) &&
+	    compile_all_forms(e, pattern, mode))
 		return;
-	}
-	e->forms[FORM_ASCII_CLASSES] =
-	    bk_regex_option(NULL, pattern, mode | BK_REGEX_UTF);
-	e->forms[FORM_BYTES] = bk_regex_option(NULL, pattern, mode);
+	e->forms[FORM_MAIN] = bk_regex_option(option, pattern, mode);
 }
 
 bool
@@ -95,7 +103,7 @@ choose(const struct expression *e, struct bk_bytes text,
 {
 	bool has_choice = e->forms[FORM_BYTES] != NULL;
 
-	/* The form for bytes is the fastest. */
+	/* All forms agree on an ASCII text, and the one for bytes is the fastest. */
 	if (!has_choice || is_ascii(text)) {
 		chosen[0] = e->forms[has_choice ? FORM_BYTES : FORM_MAIN];
 		return (1);

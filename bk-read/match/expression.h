@@ -6,17 +6,17 @@
 
 enum expression_form {
 	FORM_MAIN,
-	/* An ASCII pattern with \p also has the next two forms, if they are valid, so that \p
-	 * does not make its other parts miss a match. The first keeps \b and \w to ASCII, and
-	 * the second matches the bytes of an entry that is not valid UTF-8. */
-	FORM_ASCII_CLASSES,
-	FORM_BYTES,
+	/* An ASCII pattern with \p matches characters in its main form. It also has the next two
+	 * forms, if they are valid, so that the rest of the pattern loses no match. */
+	FORM_ASCII_CLASSES, /* It matches characters, but \b and \w know only ASCII. */
+	FORM_BYTES, /* It serves the entries that are ASCII or invalid UTF-8. */
 	NFORMS
 };
 
 struct expression {
 	struct bk_regex *forms[NFORMS];
-	bk_regex_start_fn *may_begin; /* Restricts the matches, or is NULL. */
+	bk_regex_start_fn
+	    *may_begin; /* Limits where a match begins, or is NULL. */
 };
 
 /* Returns whether a pattern is valid UTF-8, and not just ASCII. */

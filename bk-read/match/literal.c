@@ -68,7 +68,8 @@ literal_find(struct bk_bytes text, struct bk_bytes wanted, bool ignore_case)
 	return (text.len);
 }
 
-/* The windows grow, so that a rare text is not searched far beyond each frequent one. */
+/* The text is searched in windows of growing size. Otherwise each call would search to the
+ * end for a rare text, even if a frequent one occurs at the start. */
 size_t
 literal_find_any(struct bk_bytes text, const struct bk_bytes *wanted, size_t n,
     bool ignore_case)

@@ -17,12 +17,13 @@
 #define NO_MEMORY "out of memory"
 
 struct matcher {
-	/* The texts of --find, and then the longest fixed part of each. */
-	struct bk_bytes *texts;
-	size_t
-	    nalternatives; /* With --any, this is `ntexts`, and otherwise 0. */
-	bool
-	    skips_by_parts; /* Every matching payload has one of those parts. */
+	struct bk_bytes *texts; /* The texts of --find. */
+	/* The longest part of each text that literal_find() can search for. */
+	struct bk_bytes *parts;
+	/* With --any and several texts, this equals `ntexts`. Otherwise it is 0. */
+	size_t nalternatives;
+	/* Every matching payload contains at least one of `parts`. */
+	bool skips_by_parts;
 	/* One for each --find, then for each --grep, and from `first_omit` on for each --omit.
 	 * A text has no form if words_find() suffices. */
 	struct expression *expressions;
@@ -44,6 +45,7 @@ matcher_free(struct matcher *m)
 		expression_fini(&m->expressions[i]);
 	free(m->expressions);
 	free(m->texts);
+	free(m->parts);
 	short_fini(&m->short_format);
 	free(m);
 }
@@ -58,9 +60,10 @@ allocate(const struct matcher *model)
 		return (NULL);
 	*m = *model;
 	m->short_format = (struct short_format){0};
-	m->texts = calloc(2 * m->ntexts + 1, sizeof(*m->texts));
+	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
+	m->parts = calloc(m->ntexts + 1, sizeof(*m->parts));
 	m->expressions = calloc(m->nexpressions + 1, sizeof(*m->expressions));
-	if (m->texts == NULL || m->expressions == NULL) {
+	if (m->texts == NULL || m->parts == NULL || m->expressions == NULL) {
 		matcher_free(m);
 		m = NULL;
 	}
@@ -103,7 +106,7 @@ longest_ascii_part(const char *text)
 static bool
 set_text(struct matcher *m, size_t i, const char *text)
 {
-	struct bk_bytes *part = &m->texts[m->ntexts + i];
+	struct bk_bytes *part = &m->parts[i];
 	bool folds = m->ignore_case && expression_is_unicode(text);
 
 	*part = m->texts[i] = bk_text_bytes(text);
@@ -171,11 +174,17 @@ matcher_accepts_any(const struct matcher *m)
 	return (m->nalternatives > 0);
 }
 
-/* Searches for the text or expression `i`, with the results of expression_test(). */
+static inline bool
+is_plain_text(const struct matcher *m, size_t i)
+{
+	return (m->expressions[i].forms[FORM_MAIN] == NULL);
+}
+
+/* Searches for the text or expression `i`. The result is that of expression_test(). */
 static inline int
 search(struct matcher *m, size_t i, struct bk_bytes payload)
 {
-	if (m->expressions[i].forms[FORM_MAIN] != NULL)
+	if (!is_plain_text(m, i))
 		return (
 		    expression_test(&m->expressions[i], payload, &m->failure));
 	return (
@@ -210,7 +219,7 @@ skip(void *state, struct bk_bytes text)
 	const struct matcher *m = state;
 
 	if (m->skips_by_parts)
-		return (literal_find_any(text, m->texts + m->ntexts, m->ntexts,
+		return (literal_find_any(text, m->parts, m->ntexts,
 		    m->ignore_case));
 	if (m->required_len == 0)
 		return (0);
@@ -218,6 +227,7 @@ skip(void *state, struct bk_bytes text)
 	    (struct bk_bytes){m->required, m->required_len}, m->ignore_case));
 }
 
+/* The failure of an alternative does not matter if another one matches. */
 static enum bk_match
 test_alternatives(struct matcher *m, struct bk_bytes payload,
     struct bk_bytes printed)
@@ -274,7 +284,8 @@ copy_state(const void *state)
 
 	if (m == NULL)
 		return (NULL);
-	memcpy(m->texts, model->texts, 2 * m->ntexts * sizeof(*m->texts));
+	memcpy(m->texts, model->texts, m->ntexts * sizeof(*m->texts));
+	memcpy(m->parts, model->parts, m->ntexts * sizeof(*m->parts));
 	for (size_t i = 0; i < m->nexpressions; i++) {
 		if (!expression_copy(&m->expressions[i],
 			&model->expressions[i])) {
@@ -326,9 +337,9 @@ void
 matcher_mark(struct matcher *m, struct bk_bytes payload, bool *marks)
 {
 	for (size_t i = 0; i < m->first_omit; i++) {
-		if (m->expressions[i].forms[FORM_MAIN] != NULL)
-			expression_mark(&m->expressions[i], payload, marks);
-		else
+		if (is_plain_text(m, i))
 			mark_text(m, m->texts[i], payload, marks);
+		else
+			expression_mark(&m->expressions[i], payload, marks);
 	}
 }

@@ -13,7 +13,8 @@
  * letters can be ignored. */
 size_t words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
     bool ignore_case);
-/* Makes an expression that finds valid UTF-8 in any case. Returns false when out of memory. */
+/* Compiles an expression that finds `words`, which must be valid UTF-8, ignoring case.
+ * Returns false when out of memory. */
 bool words_fold(struct expression *e, const char *words);
 
 #endif

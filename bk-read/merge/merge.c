@@ -44,7 +44,8 @@
 #define NOT_IN_HEAP SIZE_MAX
 
 /* The head of a queue's item. `len` bytes follow: the payload of an entry, or a
- * struct cursor if entry_id is -1. Such an item without a cursor begins a group. */
+ * struct cursor if entry_id is -1. If entry_id is -1 and `len` is 0, the item
+ * makes the next entry begin a group of --context. */
 struct item {
 	int64_t entry_id, ledger_id, lac, time_ms;
 	/* The time by which the entry is sorted, even if time_ms is unknown. */
@@ -64,8 +65,8 @@ struct merged {
 	/* The latest time that a search has skipped since then. The next key is no lower, so
  * the matches are printed in the order that they have without the search. */
 	int64_t skipped;
-	/* The item that was queued last is not an entry. */
-	bool ends_with_cursor;
+	/* The item that was queued last is a position or the start of a group. */
+	bool ends_with_marker;
 	/* The size of the item that did not fit into the queue, or 0. */
 	size_t refused;
 	bool idle, ended;
@@ -345,7 +346,7 @@ enqueue(struct merged *l, const struct item *item, const void *data)
 	if (item->len > 0)
 		memcpy(to + sizeof(*item), data, item->len);
 	l->queue.end += sizeof(*item) + item->len;
-	l->ends_with_cursor = item->entry_id == -1;
+	l->ends_with_marker = item->entry_id == -1;
 }
 
 static uint32_t
@@ -429,7 +430,7 @@ merge_advance(struct merge_log *in, struct cursor cursor, bool save)
 
 	if (in->merged == NULL || is_empty(in->merged))
 		print_advance(&in->print, cursor, save);
-	else if (in->merged->ends_with_cursor)
+	else if (in->merged->ends_with_marker)
 		memcpy(in->merged->queue.data + in->merged->queue.end -
 			sizeof(cursor),
 		    &cursor, sizeof(cursor));
@@ -443,7 +444,7 @@ merge_begin_group(struct merge_log *in)
 	assert(in->source->run->o->cursor == NULL);
 	if (in->merged == NULL || is_empty(in->merged))
 		in->print.begins_group = true;
-	else if (!in->merged->ends_with_cursor)
+	else if (!in->merged->ends_with_marker)
 		enqueue(in->merged, &(struct item){.entry_id = -1}, NULL);
 }
 

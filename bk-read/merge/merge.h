@@ -50,7 +50,7 @@ merge_offer(struct merge_log *in, const struct bk_read_entry *e)
 
 /* Like print_advance(), but the position takes effect after the log's queued entries. */
 void merge_advance(struct merge_log *in, struct cursor cursor, bool save);
-/* Lets the log's next entry begin a group of --context. */
+/* Makes the log's next entry begin a group of --context. */
 void merge_begin_group(struct merge_log *in);
 /* See print_drain(). */
 void merge_drain(struct merge_log *in);

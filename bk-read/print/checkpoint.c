@@ -105,9 +105,9 @@ prune(struct checkpoint *c, int64_t offset)
 	}
 }
 
-/* Passes the positions that the consumer has reached to the cursor file, in memory. */
+/* Stages the positions that the consumer has reached for the next write of the file. */
 static void
-settle(struct checkpoint *c)
+stage_positions(struct checkpoint *c)
 {
 	prune(c, output_consumed(c->out));
 	for (; c->unsaved != NULL; c->unsaved = c->unsaved->next_unsaved) {
@@ -138,7 +138,7 @@ checkpoint_flush(struct checkpoint *c)
 int
 checkpoint_save(struct checkpoint *c)
 {
-	settle(c);
+	stage_positions(c);
 	return (checkpoint_flush(c));
 }
 
@@ -147,7 +147,7 @@ checkpoint_save_soon(struct checkpoint *c)
 {
 	int64_t delay = c->saved_at + SAVE_INTERVAL - bk_clock_now();
 
-	settle(c);
+	stage_positions(c);
 	if (c->run->n == 1 || delay <= 0 || c->status != EX_OK)
 		return (checkpoint_flush(c));
 	bk_timer_set(c->flush_timer, delay);

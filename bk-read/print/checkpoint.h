@@ -31,7 +31,7 @@ void checkpoint_advance(struct checkpoint *c, struct checkpoint_log *log,
 /* Writes to the cursor file the position of the last entry that the receiving
  * process has read from bk-read's standard output. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);
-/* Like checkpoint_save(), but with several sources, delay the write if the previous one
+/* Like checkpoint_save(), but with several sources, delays the write if the previous one
  * was recent. checkpoint_flush() must be called before the process ends. */
 int checkpoint_save_soon(struct checkpoint *c);
 /* Writes only the positions that checkpoint_save_soon() has delayed. */

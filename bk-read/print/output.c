@@ -38,7 +38,8 @@ struct output {
 	bool names;     /* JSON objects include the name of the log. */
 	struct matcher *colours; /* Finds what to show in colour, or is NULL. */
 	struct bk_buf coloured;
-	struct matcher *marks; /* Decides the JSON key "match", or is NULL. */
+	/* Finds the entries that get the JSON key "match", or is NULL. */
+	struct matcher *marker;
 	bool journal; /* Journal entries are printed in the short format. */
 	struct short_format short_format;
 	bool in_line; /* The output does not end with a newline. */
@@ -112,8 +113,8 @@ put_members(void *arg, struct bk_buf *b)
 {
 	const struct output *out = arg;
 
-	if (out->marks != NULL &&
-	    matcher_ops.test(out->marks, out->entry->payload) == BK_MATCH &&
+	if (out->marker != NULL &&
+	    matcher_ops.test(out->marker, out->entry->payload) == BK_MATCH &&
 	    bk_buf_printf(b, "\"match\":true,") == -1)
 		return (-1);
 	if (out->names && out->name != NULL &&
@@ -142,7 +143,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->failed = failed;
 	out->arg = arg;
 	out->colours = o->colours ? o->matcher : NULL;
-	out->marks = o->marks_matches ? o->matcher : NULL;
+	out->marker = o->marks_matches ? o->matcher : NULL;
 	out->journal = o->journal;
 	out->lines = !o->colours && !o->journal && !o->printer.json &&
 	    o->printer.format == NULL &&

@@ -28,14 +28,14 @@ offer_entry(void *arg, const struct bk_read_entry *e)
 	struct fetch *f = arg;
 	struct reading *r = f->r;
 	struct context *c = &r->context;
-	bool is_neighbour = c->has_group &&
+	bool continues_group = c->has_group &&
 	    c->group_position == c->due.position && c->group_end == e->entry_id;
 	enum offer offer;
 
 	if (f->has_gaps && f->walk.reader == r->walk.reader &&
 	    !bk_runs_contain(&r->filter.noted, e->entry_id))
 		return (OFFER_DROPPED);
-	if (r->o->separates && !is_neighbour)
+	if (r->o->separates && !continues_group)
 		filter_begin_group(&r->filter);
 	offer = filter_offer_context(&r->filter, e);
 	c->has_group = true;

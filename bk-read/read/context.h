@@ -23,7 +23,8 @@ struct context {
 	/* Nothing before this entry may be printed any more. */
 	uint64_t next_position;
 	int64_t next_entry;
-	/* The current group, which ends before this entry, can be continued. */
+	/* If has_group is set, the entry `group_end` of the ledger at `group_position` would
+	 * continue the group that was printed last. */
 	bool has_group;
 	uint64_t group_position;
 	int64_t group_end;

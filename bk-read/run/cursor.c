@@ -121,7 +121,7 @@ struct cursor_entry {
 	const char *source;
 	struct cursor cursor;
 	bool is_changed;
-	struct cursor_entry *next;
+	struct cursor_entry *next; /* In the list of changed positions. */
 };
 
 static int
@@ -157,8 +157,8 @@ add_entry(struct cursor_file *f, const char *source)
 	return (NULL);
 }
 
-/* Reads the positions of the sources that have no unwritten change. Copies their lines
- * to `out`, unless that is NULL. */
+/* Reads the positions from `in`, and copies their lines to `out` unless that is NULL.
+ * Skips the sources that have an unwritten change. */
 static int
 scan(struct cursor_file *f, FILE *in, FILE *out)
 {
@@ -273,27 +273,37 @@ open_temporary(const char *path)
 	return (NULL);
 }
 
-static int
-write_temporary(struct cursor_file *f, FILE *next)
+/* Writes the changed positions in the order of their sources. Returns false when out of
+ * memory. */
+static bool
+put_changes(const struct cursor_file *f, FILE *out)
 {
-	int status = scan_file(f, next);
 	struct cursor_entry *sorted;
 	size_t n = 0;
 
-	if (status != EX_OK)
-		return (status);
 	for (const struct cursor_entry *e = f->changed; e != NULL; e = e->next)
 		n++;
 	if ((sorted = calloc(n + 1, sizeof(*sorted))) == NULL)
-		return (fail(f->path));
+		return (false);
 	n = 0;
 	for (const struct cursor_entry *e = f->changed; e != NULL; e = e->next)
 		sorted[n++] = *e;
 	qsort(sorted, n, sizeof(*sorted), by_source);
 	for (size_t i = 0; i < n; i++)
-		put_line(next, sorted[i].source, &sorted[i].cursor);
+		put_line(out, sorted[i].source, &sorted[i].cursor);
 	free(sorted);
-	if (fflush(next) != 0 || ferror(next) || fsync(fileno(next)) != 0)
+	return (true);
+}
+
+static int
+write_temporary(struct cursor_file *f, FILE *next)
+{
+	int status = scan_file(f, next);
+
+	if (status != EX_OK)
+		return (status);
+	if (!put_changes(f, next) || fflush(next) != 0 || ferror(next) ||
+	    fsync(fileno(next)) != 0)
 		return (fail(f->path));
 	return (EX_OK);
 }

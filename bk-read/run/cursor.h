@@ -40,7 +40,7 @@ struct cursor {
 struct cursor_file {
 	const char *path;
 	bool was_read;
-	void *by_source;
+	void *by_source; /* A tree of all positions, for tsearch(). */
 	struct cursor_entry *changed; /* The list of unwritten positions. */
 };
 
@@ -51,7 +51,7 @@ int cursor_get(struct cursor_file *f, const char *source, struct cursor *c);
 int cursor_set(struct cursor_file *f, const char *source, struct cursor c);
 /* Atomically writes the changed positions, if any. All others in the file are kept. */
 int cursor_write(struct cursor_file *f);
-/* Ensures that the changes so far are not written. */
+/* Prevents cursor_write() from writing the changes that were made so far. */
 void cursor_forget_changes(struct cursor_file *f);
 void cursor_fini(struct cursor_file *f);
 

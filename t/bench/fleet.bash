@@ -21,8 +21,8 @@ run_timer() {
 	    xargs "$bin/bk-ledger" >/dev/null || die "$1.service"
 }
 
-# Fills a new cluster. The runs stand for five minutes each, so every twelfth is followed by
-# the hourly index job. The last of those is half an hour before the nightly compaction.
+# Fills a new cluster. Each run represents five minutes, so the hourly index job follows every
+# twelfth run. The last index job comes half an hour before the nightly compaction.
 ship_fleet() {
 	local port run
 	reset_servers

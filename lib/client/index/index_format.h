@@ -21,10 +21,11 @@
 /* These low bits of a hash are not used. */
 #define BK_INDEX_SPARE_BITS 16
 
-/* The custom metadata of an index. The version of the keys is missing in an index that
- * lacks the words after escapes. The index of a parked ledger has bk_index_parked_mark(). */
+/* The custom metadata with the version of the keys. An index without it lacks the words
+ * after escapes. */
 #define BK_INDEX_KEYS_KEY "bk.index.keys"
 #define BK_INDEX_KEYS_VERSION 2
+/* The custom metadata that marks the index of a parked ledger; see bk_index_parked_mark(). */
 #define BK_INDEX_PARKED_KEY "bk.index.parked"
 /* The length and the last entry of a ledger that is being written. */
 #define BK_INDEX_UNKNOWN INT64_MAX
@@ -58,8 +59,8 @@ bool bk_index_source_init(struct bk_index_source *source, int64_t ledger_id,
  * closed, restored or empty, or has lost entries. */
 bool bk_index_source_init_open(struct bk_index_source *source,
     int64_t ledger_id, const struct bk_ledger_meta *m);
-/* Return whether `now` can be the ledger that was parked as `earlier`, with all entries
- * that it had then. */
+/* Return whether `now` describes the same ledger as `earlier`, either unchanged or with
+ * more entries. */
 bool bk_index_source_continues(const struct bk_index_source *now,
     const struct bk_index_source *earlier);
 /* Return whether the index with this metadata has every key that a search needs. */

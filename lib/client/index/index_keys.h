@@ -24,8 +24,8 @@ struct bk_key_scan {
 	 * edges[2 * i + 1]. */
 	uint32_t edges[4 * BK_KEYS_STEP + 32];
 	size_t nkeys;
-	/* The caller may set this after bk_key_scan_init(). A query must not, because with -i
-	 * its escapes also match other text. */
+	/* A builder sets this after bk_key_scan_init(). A query must not set it: with -i, its
+	 * "\tx" also matches "\Tx", which has no escape and thus lacks the key "x". */
 	bool looks_after_escapes;
 
 	size_t at;

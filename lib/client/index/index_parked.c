@@ -21,53 +21,90 @@ bk_index_parked_judge(const struct bk_index_plan *plan,
     int64_t mark, struct bk_plan_index *index)
 {
 	const struct bk_plan_ledger *l = ledger_at(plan, node->first.position);
-	const struct bk_index_source *then =
+	const struct bk_index_source *indexed =
 	    table->nparts > 0 ? &table->parts[0].source : NULL;
 
-	index->parked_bytes = then != NULL ?
-	    bk_index_source_share(then, node->last.entry + 1) :
+	index->parked_bytes = indexed != NULL ?
+	    bk_index_source_share(indexed, node->last.entry + 1) :
 	    0;
 	if (l == NULL || mark != bk_index_parked_mark(plan->epoch) ||
-	    (then != NULL && !bk_index_source_continues(&l->source, then)))
+	    (indexed != NULL &&
+		!bk_index_source_continues(&l->source, indexed)))
 		index->state = BK_INDEX_USELESS;
 	else if (!l->is_open)
 		index->state = BK_INDEX_REPLACED;
 }
 
+/* Return whether index `i` is a usable index of the log's open ledger. */
 static bool
-is_in_use(const struct bk_index_plan *plan, size_t i)
+covers_open_ledger(const struct bk_index_plan *plan, size_t i)
 {
 	return (plan->indexes[i].parked_bytes >= 0 &&
 	    plan->indexes[i].state != BK_INDEX_USELESS &&
 	    plan->nodes.node[i].first.position == plan->open.position);
 }
 
+static int64_t
+estimate_bytes(const struct bk_index_plan *plan, struct bk_run entries)
+{
+	return (bk_index_source_share(&plan->open.source,
+	    entries.last - entries.first + 1));
+}
+
 /* Move the start of the piece back over the segments that it absorbs. A ledger of the usual
- * size thus has one index, and a larger one is not read again whenever it has grown. */
+ * size thus has one index, and a larger one is not read again each time that it grows. */
 static void
 absorb_segments(struct bk_index_plan *plan, struct bk_run *piece)
 {
-	const struct bk_index_source *source = &plan->open.source;
-
 	for (size_t i = plan->nodes.n; i-- > 0;) {
 		const struct bk_index_node *node = &plan->nodes.node[i];
-		int64_t own = bk_index_source_share(source,
-		    node->last.entry - node->first.entry + 1);
-		int64_t run = bk_index_source_share(source,
-		    piece->last - piece->first + 1);
-		bool is_too_large = own >= BK_INDEX_FINAL_BYTES ||
-		    (own >= BK_PARKED_LARGE &&
-			own / BK_INDEX_MERGE_RATIO >= run);
+		int64_t bytes = estimate_bytes(plan,
+		    (struct bk_run){node->first.entry, node->last.entry});
+		bool outweighs_piece = bytes >= BK_PARKED_LARGE &&
+		    bytes / BK_INDEX_MERGE_RATIO >=
+			estimate_bytes(plan, *piece);
+		bool can_merge = plan->indexes[i].is_verified &&
+		    bytes < BK_INDEX_FINAL_BYTES && !outweighs_piece;
 
-		if (!is_in_use(plan, i))
+		if (!covers_open_ledger(plan, i))
 			continue;
 		if (node->first.entry < piece->first) {
-			if (is_too_large || !plan->indexes[i].is_verified)
+			if (!can_merge)
 				return;
 			piece->first = node->first.entry;
 		}
 		plan->indexes[i].state = BK_INDEX_REPLACED;
 	}
+}
+
+/* Move the start of the piece past the kept indexes, and return the bytes that remain. */
+static int64_t
+skip_indexed(const struct bk_index_plan *plan, struct bk_run *piece)
+{
+	int64_t indexed_bytes = 0;
+
+	for (size_t i = 0; i < plan->nodes.n; i++) {
+		if (covers_open_ledger(plan, i) &&
+		    plan->indexes[i].state == BK_INDEX_KEPT &&
+		    plan->nodes.node[i].first.entry == piece->first) {
+			piece->first = plan->nodes.node[i].last.entry + 1;
+			indexed_bytes = plan->indexes[i].parked_bytes;
+		}
+	}
+	return (plan->open.source.length - indexed_bytes);
+}
+
+static enum bk_status
+add_piece(struct bk_index_plan *plan, struct bk_run piece)
+{
+	if (BK_ARRAY_GROW(plan->pieces, plan->npieces) != 0)
+		return (BK_ENOMEM);
+	absorb_segments(plan, &piece);
+	plan->pieces[plan->npieces++] =
+	    (struct bk_plan_piece){&plan->open, piece, true};
+	plan->bytes += estimate_bytes(plan, piece);
+	plan->has_work = true;
+	return (BK_OK);
 }
 
 enum bk_status
@@ -76,32 +113,20 @@ bk_index_parked_plan(struct bk_index_plan *plan, bool has_keyring,
 {
 	const struct bk_plan_ledger *l = &plan->open;
 	struct bk_run piece = {0, l->source.last_entry};
-	int64_t bytes = l->source.length;
+	bool is_parked = l->is_open && piece.last != BK_INDEX_UNKNOWN;
+	int64_t bytes;
 
-	if (!l->is_open || piece.last == BK_INDEX_UNKNOWN)
+	if (!is_parked)
 		return (BK_OK);
-	for (size_t i = 0; i < plan->nodes.n; i++) {
-		if (is_in_use(plan, i) &&
-		    plan->indexes[i].state == BK_INDEX_KEPT &&
-		    plan->nodes.node[i].first.entry == piece.first) {
-			piece.first = plan->nodes.node[i].last.entry + 1;
-			bytes =
-			    l->source.length - plan->indexes[i].parked_bytes;
-		}
-	}
+	bytes = skip_indexed(plan, &piece);
 	if (bytes >= min_bytes && l->is_encrypted && !has_keyring) {
 		plan->needs_key = true;
-	} else if (piece.first <= piece.last && bytes < min_bytes) {
-		plan->waiting_bytes += bytes;
-	} else if (piece.first <= piece.last) {
-		if (BK_ARRAY_GROW(plan->pieces, plan->npieces) != 0)
-			return (BK_ENOMEM);
-		absorb_segments(plan, &piece);
-		plan->pieces[plan->npieces++] =
-		    (struct bk_plan_piece){l, piece, true};
-		plan->bytes += bk_index_source_share(&l->source,
-		    piece.last - piece.first + 1);
-		plan->has_work = true;
+		return (BK_OK);
 	}
+	if (piece.first > piece.last)
+		return (BK_OK);
+	if (bytes >= min_bytes)
+		return (add_piece(plan, piece));
+	plan->waiting_bytes += bytes;
 	return (BK_OK);
 }

@@ -9,8 +9,8 @@
 #include "client/name/named_log.h"
 #include "meta/chain/index_nodes.h"
 
-/* A segment of BK_INDEX_FINAL_BYTES is not merged any more. A smaller one is merged with
- * the following entries unless it has BK_INDEX_MERGE_RATIO times their size. */
+/* A segment that has reached BK_INDEX_FINAL_BYTES is never merged. A smaller one is merged
+ * with the following entries unless it is BK_INDEX_MERGE_RATIO times as large as they are. */
 #define BK_INDEX_FINAL_BYTES (INT64_C(64) << 20)
 #define BK_INDEX_MERGE_RATIO 3
 
@@ -59,7 +59,8 @@ struct bk_index_plan {
 	struct bk_runs irregular;
 	struct bk_plan_ledger *ledgers; /* The closed ones. */
 	size_t nledgers;
-	struct bk_plan_ledger open; /* It exists if open.is_open is set. */
+	struct bk_plan_ledger
+	    open; /* It is valid only if open.is_open is set. */
 	struct bk_index_nodes nodes;
 	struct bk_plan_index *indexes; /* One for each node. */
 	struct bk_plan_piece *pieces;

@@ -41,7 +41,7 @@ struct bk_index_search {
 	struct bk_index_query query;
 	struct alternative *alternatives;
 	size_t nalternatives;
-	/* The most keys of an alternative, or 0 if one has none. */
+	/* The largest number of keys in an alternative, or 0 if any alternative has none. */
 	size_t most_keys;
 	/* The number of alternatives that are looked up at once in one index. */
 	size_t width;
@@ -250,8 +250,7 @@ struct lookup {
 	struct bk_reader *reader;
 };
 
-/* The lookup of one alternative. */
-struct ballot {
+struct alternative_lookup {
 	const struct lookup *lookup;
 	const struct bk_bytes *keys;
 	uint8_t *votes; /* The number of keys that each block has. */
@@ -266,6 +265,7 @@ open_index(struct lookup *l)
 	const struct bk_ledger_meta *m;
 	enum bk_status status = bk_index_open(q->client, q->chain_id,
 	    l->ledger_id, q->password, &l->reader);
+	bool is_of_epoch;
 	int64_t mark;
 
 	if (status != BK_OK)
@@ -273,9 +273,8 @@ open_index(struct lookup *l)
 	m = bk_reader_meta(l->reader);
 	mark = bk_ledger_meta_number(m, BK_INDEX_PARKED_KEY);
 	segment->is_parked = mark >= 0;
-	if (!bk_index_has_all_keys(m) ||
-	    (segment->is_parked &&
-		(!s->has_epoch || mark != bk_index_parked_mark(s->epoch))))
+	is_of_epoch = s->has_epoch && mark == bk_index_parked_mark(s->epoch);
+	if (!bk_index_has_all_keys(m) || (segment->is_parked && !is_of_epoch))
 		return (BK_EBADMETA);
 	status = bk_index_read_table(l->reader, q->keyring, &segment->table);
 	segment->is_trusted = s->has_epoch && !segment->is_parked &&
@@ -287,11 +286,12 @@ open_index(struct lookup *l)
 static enum bk_status
 read_key(void *arg, size_t key)
 {
-	const struct ballot *b = arg;
-	const struct lookup *l = b->lookup;
+	const struct alternative_lookup *a = arg;
+	const struct lookup *l = a->lookup;
 	const struct bk_index_query *q = &l->search->query;
 	const struct bk_index_table *t = &l->segment->table;
-	bool is_first = &b->keys[key] == l->search->alternatives[0].keys;
+	/* The first key of the query uses the reader that has read the table. */
+	bool is_first = key == 0 && a->keys == l->search->alternatives[0].keys;
 	struct bk_reader *own = NULL;
 	enum bk_status status = is_first ?
 	    BK_OK :
@@ -301,7 +301,7 @@ read_key(void *arg, size_t key)
 	if (status == BK_OK)
 		status =
 		    bk_index_read_key(is_first ? l->reader : own, q->keyring, t,
-			bk_key_hash(t->seed, b->keys[key]), b->votes);
+			bk_key_hash(t->seed, a->keys[key]), a->votes);
 	bk_reader_free(own);
 	return (status);
 }
@@ -312,14 +312,15 @@ read_alternative(void *arg, size_t i)
 	const struct lookup *l = arg;
 	const struct alternative *a = &l->search->alternatives[i];
 	size_t nblocks = l->segment->table.nblocks;
-	struct ballot b = {l, a->keys, calloc(nblocks, 1)};
-	enum bk_status status = b.votes == NULL ?
+	uint8_t *votes = calloc(nblocks, 1);
+	enum bk_status status = votes == NULL ?
 	    BK_ENOMEM :
-	    run_each(l->search, a->nkeys, KEYS_MAX, read_key, &b);
+	    run_each(l->search, a->nkeys, KEYS_MAX, read_key,
+		&(struct alternative_lookup){l, a->keys, votes});
 
 	for (size_t block = 0; status == BK_OK && block < nblocks; block++)
-		l->segment->may_match[block] |= b.votes[block] >= a->nkeys;
-	free(b.votes);
+		l->segment->may_match[block] |= votes[block] >= a->nkeys;
+	free(votes);
 	return (status);
 }
 

@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-/* A parked ledger is small, so its index has blocks of 1/PARKED_BLOCK_SHARE the usual size. */
-#define PARKED_BLOCK_SHARE 4
+/* A parked ledger is small, so the blocks of its index are smaller by this factor. */
+#define PARKED_BLOCK_DIVISOR 4
 
 struct job {
 	struct bk_index_update *update;
@@ -103,7 +103,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
 		struct bk_index_limits limits = u->limits;
 
 		if (j->ledger->is_open)
-			limits.block_bytes /= PARKED_BLOCK_SHARE;
+			limits.block_bytes /= PARKED_BLOCK_DIVISOR;
 		u->client->env->ops->random(u->client->env, &seed,
 		    sizeof(seed));
 		j->builder = bk_index_builder_new(&limits, seed);

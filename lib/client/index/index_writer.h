@@ -14,7 +14,7 @@ struct bk_index_target {
 	 * gets. */
 	const struct bk_ledger_meta *model;
 	struct bk_keyring *keyring;
-	int64_t parked_mark; /* -1 for closed ledgers. */
+	int64_t parked_mark; /* See bk_index_parked_mark(), or -1. */
 };
 
 /* Finish the builder and store its entries, blocking. The caller sets the bounds of

@@ -145,7 +145,14 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 	return (1);
 }
 
-/* Scan a text that needs no check. PCRE2 would check the rest of it for each match. */
+static bool
+is_utf(const struct bk_regex *r)
+{
+	return (r->lenient != NULL);
+}
+
+/* Scan a text that is valid for the expression's mode. PCRE2 would otherwise validate the
+ * rest of the text for each match, which takes quadratic time. */
 static int
 scan_valid(struct bk_regex *r, struct bk_bytes text, uint32_t options,
     bk_regex_start_fn *may_begin, bool *marks)
@@ -168,7 +175,8 @@ scan_valid(struct bk_regex *r, struct bk_bytes text, uint32_t options,
 				marks[i] = true;
 			from = span[1] > from ? span[1] : from + 1;
 		}
-		while (r->lenient != NULL && from < text.len &&
+		/* A search must not start inside a character. */
+		while (is_utf(r) && from < text.len &&
 		    (text.data[from] & 0xc0) == 0x80)
 			from++;
 	}
@@ -181,9 +189,9 @@ bk_regex_scan(struct bk_regex *r, struct bk_bytes text,
 {
 	int result = 0, found;
 
-	/* In UTF mode, no match includes an invalid byte. */
+	/* In UTF mode no match includes an invalid byte, so scan the parts between those. */
 	for (size_t at = 0, end, n; at < text.len; at = end + 1) {
-		end = r->lenient != NULL ? at : text.len;
+		end = is_utf(r) ? at : text.len;
 		while (end < text.len &&
 		    (n = bk_utf8_length(text.data + end, text.len - end)) > 0)
 			end += n;

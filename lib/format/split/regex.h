@@ -28,9 +28,10 @@ void bk_regex_free(struct bk_regex *r);
  * 0 if there is none, or -1 if the search failed, for example at a limit of PCRE2. */
 int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match);
+/* Return whether a match may begin at the offset `at`. */
 typedef bool bk_regex_start_fn(struct bk_bytes text, size_t at);
-/* Search a text for the matches whose start may_begin() accepts, or for all if that is NULL.
- * Unless `marks` is NULL, set marks[i] for each byte i in them. Returns as bk_regex_find(). */
+/* Search for the matches that may_begin() accepts, and set marks[i] for each byte i in them.
+ * Both may_begin and `marks` may be NULL. The result is that of bk_regex_find(). */
 int bk_regex_scan(struct bk_regex *r, struct bk_bytes text,
     bk_regex_start_fn *may_begin, bool *marks);
 /* Return the reason for the last failure of a search. */

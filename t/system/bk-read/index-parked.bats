@@ -104,7 +104,7 @@ finds_once() { bk-read --find "$@" app >found && [ "$(wc -l <found)" -eq 1 ]; }
 }
 
 # bats test_tags=store:local
-@test "an index hides no entry of a loaded ledger that has grown in another way" {
+@test "an index hides no entry of a loaded ledger whose later entries differ" {
 	start_bookie b2
 	stop b1
 	park 1 2

@@ -287,7 +287,7 @@ keep_last() {
 	polls 1 4 cursor
 }
 
-@test "a follower that has slept through empty ledgers reports no gap" {
+@test "a follower reports no gap for empty ledgers that were truncated while it was suspended" {
 	add -m 1
 	start reader bk-read -F -c 2 --cursor cursor log
 	wait_until 60 grep -qs '^ ' cursor

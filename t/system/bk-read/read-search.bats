@@ -389,7 +389,7 @@ random_lines() {
 	prints 'x-1 c e x-2 f' "$@" log
 }
 
-@test "only a terminal gets the separators of grep between the groups of --context" {
+@test "--context separates its groups as grep does, but only on a terminal" {
 	export NO_COLOR=1
 	add log 10 a b x c
 	bk-add -q log </dev/null

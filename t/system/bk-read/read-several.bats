@@ -209,8 +209,8 @@ has_closed_ledger() {
 	entries_of b got | cmp - expected
 }
 
-# opens_of_cursor ARGUMENT...: prints how often bk-read opens the cursor file beyond once in
-# each quarter of a second, which is the interval of saving.
+# opens_of_cursor ARGUMENT...: prints how often bk-read opens the cursor file. The first open
+# in each quarter of a second is not counted, because bk-read saves the file at that interval.
 opens_of_cursor() {
 	ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 strace -f -ttt --seccomp-bpf -o trace -e openat \
 	    bk-read --cursor cursor --match 'log.*' "$@" >out

@@ -68,6 +68,6 @@ escaped_ledgers() { seq -f 'line\tid%g' "$1" "$2" | bk-add --roll-size 1 "${@:3}
 	[ "$(bk-read --find id2 app)" = 'line\tid2' ]
 }
 
-@test "both releases answer like Python while both write and index a log" {
+@test "the searches of both releases equal those of Python while both write and index a log" {
 	python3 "$top/t/system/bk-read/index_history.py" "${SEED:-1}" "${STEPS:-60}" "$old"
 }
