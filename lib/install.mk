@@ -25,7 +25,8 @@ place = $(strip \
 	$(if $(filter %.service %.socket %.timer,$(2)),$(UNITDIR)/$(2), \
 	$(if $(filter sysusers.conf tmpfiles.conf,$(2)),$(PREFIX)/lib/$(2:.conf=.d)/$(1).conf, \
 	$(if $(filter %.yml %.json %.sh,$(2)),$(DATADIR)/$(1)/$(2), \
-	$(DOCDIR)/examples/$(1)/$(2)))))
+	$(if $(filter bk-server,$(2)),$(SBINDIR)/$(2), \
+	$(DOCDIR)/examples/$(1)/$(2))))))
 page_place = $(MANDIR)/man$(subst .,,$(suffix $(1)))/$(notdir $(1)).gz
 
 # The installed text files, as SOURCE:DESTINATION.
@@ -64,7 +65,7 @@ refresh_libraries = -PATH=$$PATH:/sbin ldconfig
 # install_texts PAIRS
 install_texts = for pair in $(1); do \
 	    case $$pair in *.gz) pack='gzip -9n' ;; *) pack=cat ;; esac; \
-	    case $$pair in *.sh) mode=755 ;; *) mode=644 ;; esac; \
+	    case $$pair in *.sh | */bk-server) mode=755 ;; *) mode=644 ;; esac; \
 	    $(relocate) $${pair%%:*} | $$pack | \
 	        $(INSTALL) -D -m $$mode /dev/stdin $(DESTDIR)$${pair$(hash)*:} || exit; \
 	done

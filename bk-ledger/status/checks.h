@@ -72,6 +72,8 @@ enum bk_status check_access(struct survey *v);
 
 /* Check that every ZooKeeper server works (zookeeper_check.c). */
 enum bk_status check_zookeeper(struct survey *v);
+/* Advise a restart of ZooKeeper, or the replacement of its machine. */
+void fix_zookeeper(struct health *h, const char *where);
 
 /* Advise "systemctl VERB" with the unit of this bookie (bookie_checks.c). */
 void fix_bookie_unit(const struct survey *v, const char *verb,

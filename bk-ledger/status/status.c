@@ -70,8 +70,7 @@ report_store(struct health *h, enum bk_status status, const char *reason,
 		fix_restore(h);
 	} else if (is_zookeeper &&
 	    (bk_response_lost(status) || status == BK_ETIMEOUT))
-		health_fix(h, "systemctl restart zookeeper",
-		    "on the ZooKeeper servers that fail");
+		fix_zookeeper(h, "on the ZooKeeper servers that fail");
 	else if (status == BK_ENOLEDGER || status == BK_ECONFIG)
 		health_fix_ledger(h, "config", NULL,
 		    "shows where the settings come from");

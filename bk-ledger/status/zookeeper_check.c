@@ -9,7 +9,12 @@
 #include "env/fiber.h"
 #include "meta/zk/zk_hosts.h"
 
+#include <stdio.h>
+#include <unistd.h>
+
 #define POLL (5 * BK_MS)
+/* This directory exists on the machines that run the unit bk-zookeeper. */
+#define SUPPLIED_DATA "/var/lib/bk-zookeeper"
 
 static void
 ignore(void *arg)
@@ -41,11 +46,27 @@ probe(struct bk_env *env, struct bk_zk_hosts *hosts)
 	return (wait_for(env, hosts, true));
 }
 
+void
+fix_zookeeper(struct health *h, const char *where)
+{
+	char note[128];
+
+	if (access(SUPPLIED_DATA, F_OK) == 0) {
+		health_fix(h, "systemctl restart bk-zookeeper", where);
+	} else {
+		(void)snprintf(note, sizeof(note),
+		    "%s; bk-server's unit is bk-zookeeper", where);
+		health_fix(h, "systemctl restart zookeeper", note);
+	}
+	health_fix(h, "man bk-operate",
+	    "if a machine is gone, see Replacing a machine");
+}
+
 static void
 report_server(void *health, const char *why)
 {
 	health_problem(health, HEALTH_METADATA, "ZooKeeper server %s", why);
-	health_fix(health, "systemctl restart zookeeper", "on its machine");
+	fix_zookeeper(health, "on its machine");
 }
 
 static enum bk_status

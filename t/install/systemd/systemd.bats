@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Follows the README, the recipes and the tour on Debian machines that run systemd.
+# Follows the README and the recipes on Debian machines that run systemd.
 # limit: 300 s
 # bats file_tags=root,slow
 # suite: ops
@@ -85,12 +85,12 @@ feed_services() {
 	has_whole_journal
 }
 
-# try_inetd: serves one sender with the README's inetd line instead of bk-listen.socket.
+# try_inetd: serves one sender with the supplied inetd line instead of bk-listen.socket.
 # The machine has the host's release, so it borrows the host's inetd.
 try_inetd() {
 	ldd /usr/sbin/inetd | grep -oP '=> /\K\S+' | tar -chC / usr/sbin/inetd -T - |
 	    root 'tar -xC / --skip-old-files'
-	readme_block 5 | root 'cat >/etc/inetd.conf'
+	sed -n 's/^#127/127/p' "$top/bk-add/etc/inetd.conf" | root 'cat >/etc/inetd.conf'
 	root 'echo tcp 6 TCP >>/etc/protocols
 	    systemctl stop bk-listen.socket
 	    systemd-run --unit inetd /usr/sbin/inetd -i'
@@ -120,7 +120,7 @@ try_inetd() {
 	[ "$(user 'hub-sub -s billing --peek orders')" = garbage ]
 	user "$(readme_block 4 | commands)"
 	try_inetd
-	readme_block 6 | sed 's,^\*/5,*,' | user 'crontab -'
+	readme_block 5 | sed 's,^\*/5,*,' | user 'crontab -'
 	feed_services 1
 	for timer in "$top"/*/etc/*.timer; do
 		fire "$(basename "$timer" .timer)"
@@ -362,60 +362,4 @@ cannot_start() {
 	root "$(display bk-recipes.7 'Read a shipped journal' 2 | sed s/ssh/bk-journal/)" >ours
 	grep -q 'systemd\[1]: Started bk-journal' ours
 	run -1 grep sample ours
-}
-
-# tour TITLE N: prints the commands of this display of bk-tour(7).
-tour() {
-	display bk-tour.7 "$@" | sed ':a; /\\$/ { N; s/\\\n//; ba; }' | commands
-}
-
-# follows_tour TITLE N: the commands print what the display shows.
-follows_tour() {
-	user "$(tour "$@")" >out && display bk-tour.7 "$@" | grep -v '^\$ ' | diff - out
-}
-
-# bats test_tags=release
-@test "the tour's three machines survive the loss of one, and a reboot of all" {
-	local name n=0
-	PACKAGES=zookeeperd machines create one two three
-	for name in one two three; do
-		n=$((n + 1))
-		on=$name user "$(tour 'Setting up ZooKeeper' | sed "s/^echo 1/echo $n/")"
-	done
-	for name in one two three; do
-		wait_until 300 root "exec 3<>/dev/tcp/$name/2181; echo srvr >&3
-		    grep -E 'Mode: (leader|follower)' <&3" 2>/dev/null
-	done
-	user "$(tour 'Creating the cluster' 1)"
-	for name in one two three; do
-		on=$name user "$(tour 'Creating the cluster' 2)"
-	done
-	follows_tour 'Creating the cluster' 4
-
-	# The second half of the input waits until the machine is gone.
-	start million user 'seq() {
-		command seq 500000
-		until [ -e /mnt/killed ]; do sleep 0.1; done
-		command seq 500001 "$2"
-	    }'"; $(tour 'Losing a machine' 1)"
-	soon_prints 500000 'bk-read -n 1 million'
-	machines kill three
-	touch machines/shared/killed
-	wait_until 300 has_ended "${pid[million]}"
-	[ "$(<million.out)" = $'stored\nidentical' ]
-	machines boot three
-	on=three wait_until 300 root 'systemctl -q is-active bk-bookied'
-	follows_tour 'Losing a machine' 2
-	follows_tour 'Giving old data more copies' 1
-	for name in one two; do
-		on=$name user "$(sed -n 's/ ,$//; s/^\.Ql sudo/sudo/p' "$top/man/bk-tour.7")"
-	done
-	follows_tour Topics 1
-	wait_until 300 follows_tour 'Topics in the cluster' 2
-
-	for name in one two three; do
-		machines reboot $name
-	done
-	wait_until 300 follows_tour 'Topics in the cluster' 2
-	on=three user 'bk-read million | cmp - <(seq 1000000)'
 }

@@ -191,7 +191,8 @@ follow() {
 	# t/system/cluster/moved-state.bats runs the move of the local cluster.
 	# systemd.bats runs the restore of bk-cluster.
 	# downgrade-0.4.bats runs the three displays about release 0.4.0.
-	has_displays bk-operate.7 49
+	# t/install/systemd/server*.bats run the five displays of THREE MACHINES.
+	has_displays bk-operate.7 54
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

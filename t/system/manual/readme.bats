@@ -31,7 +31,7 @@ teardown_file() {
 	done
 }
 
-# t/install/systemd/systemd.bats runs the example for the services.
+# t/install/systemd/systemd.bats runs the example for the services, and server.bats the last one.
 @test "each example in the README has a test" {
 	[ "$(grep -c '^```.' "$top/README")" -eq 6 ]
 }
@@ -75,8 +75,8 @@ teardown_file() {
 }
 
 @test "inetd stores the lines that arrive on a port" {
-	readme_block 5 | diff - <(sed -n 's/^#127/127/p' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ')
-	inetd_stores "$(readme_block 5)" "received.$(uname -n)"
+	inetd_stores "$(sed -n 's/^#127/127/p' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ')" \
+	    "received.$(uname -n)"
 }
 
 # Runs the command that the text of the cron example quotes.
@@ -91,7 +91,7 @@ prints_both_files() {
 	echo 'the first line of error.log' >web/error.log
 	{
 		cron_environment
-		readme_block 6 | sed "s,/var/log/,$dir/,; s,/usr/local/bin,$build/bin,"
+		readme_block 5 | sed "s,/var/log/,$dir/,; s,/usr/local/bin,$build/bin,"
 	} >cron.tab
 	start_cron cron.tab
 	wait_until 120 prints_both_files

@@ -40,9 +40,7 @@ output_matches_page() {
 		commands <printed | sed 's/^kill /kill_and_wait /'
 	} >script
 	bash script 2>&1 | grep -v ': no hub is responding$' | columns >got
-	grep -v '^\$ ' printed | columns | sed "s,~/.local/state,$XDG_STATE_HOME,
-	    s,^10\.0\.0\..:3181,ADDRESS," >want
-	sed -i -E 's,^[0-9.]+:[0-9]+ (up|down)$,ADDRESS \1,' got
+	grep -v '^\$ ' printed | columns | sed "s,~/.local/state,$XDG_STATE_HOME," >want
 	diff want got
 }
 
@@ -65,15 +63,10 @@ output_matches_page() {
 	output_matches_page
 }
 
-# service NAME TITLE N OPTION...: starts the daemon command in the Nth display under
-# TITLE, with its own directory and the extra options. One ZooKeeper server stands in
-# for the three in the page.
-service() {
-	local name=$1
-	display bk-tour.7 "$2" "$3" | commands |
-	    sed "s,^,exec ,; s,//one\,two\,three/,//$ZK/,; s,/srv/bk,$dir/$name,
-	    s|\$| ${*:4}|" >"$name.service"
-	start "$name" bash "$name.service"
+# start_server NAME: a bookie stands in for this machine. The tests in t/install/systemd run
+# the page's commands that create the cluster.
+start_server() {
+	start "$1" bk-bookied --id "$1:3181" --data "$1" --listen "127.0.0.1:${port[$1]}"
 }
 
 bookies_are() {
@@ -85,19 +78,17 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 25
+	has_displays bk-tour.7 20
 	start_zookeeper
-	display bk-tour.7 'Creating the cluster' 1 | sed "s,//one\,two\,three/,//$ZK/," \
-	    >printed
 	export BK_CLUSTER=zk://$ZK/ledgers
-	output_matches_page
+	bk-ledger cluster init
 	local b
 	for b in one two three; do
 		port["$b"]=$(free_port)
-		service $b 'Creating the cluster' 3 --listen "127.0.0.1:${port[$b]}"
+		start_server $b
 	done
 	wait_until 60 bookies_are 3
-	display bk-tour.7 'Creating the cluster' 4 >printed
+	display bk-tour.7 'Creating the cluster' 2 >printed
 	output_matches_page
 
 	# Kill a bookie while the million lines are being written. The second half of the
@@ -117,19 +108,19 @@ is_written() {
 	touch killed
 	wait_until 60 has_ended "${pid[million]}"
 	[ "$(cat million.out)" = $'stored\nidentical' ]
-	service two 'Creating the cluster' 3 --listen "127.0.0.1:${port[two]}"
+	start_server two
 	wait_until 60 bookies_are 3
 	display bk-tour.7 'Losing a machine' 2 >printed
 	output_matches_page
-	service repair 'Losing a machine' 3
+	start repair bk-ledger replicate --follow
 	part 'Giving old data more copies' >printed
 	output_matches_page
 
-	service hub 'Topics in the cluster' 1 --listen 127.0.0.1:0
+	start hub hub-relay --listen 127.0.0.1:0
 	part Topics >printed
 	wait_until 60 hub-pub --probe health
 	output_matches_page
-	display bk-tour.7 'Topics in the cluster' 2 >printed
+	display bk-tour.7 'Topics in the cluster' 1 >printed
 	wait_until 120 output_matches_page || fail "$(cat report)"
 }
 
@@ -139,10 +130,11 @@ is_written() {
 	export BK_CLUSTER=zk://$ZK/ledgers
 	bk-ledger cluster init
 	for b in one two three; do
-		service $b 'Creating the cluster' 3 --listen "127.0.0.1:$(free_port)"
+		port["$b"]=$(free_port)
+		start_server $b
 	done
 	wait_until 60 bookies_are 3
-	service hub 'Topics in the cluster' 1 --listen 127.0.0.1:0
+	start hub hub-relay --listen 127.0.0.1:0
 	wait_until 60 hub-sub -s alice -c 0 news
 	hub-pub -m before news
 
@@ -150,7 +142,7 @@ is_written() {
 	stop two
 	stop hub KILL
 	bk-add -m line app
-	service standby 'Topics in the cluster' 1 --listen 127.0.0.1:0
+	start standby hub-relay --listen 127.0.0.1:0
 	hub-pub --wait=60 -m after news
 	[ "$(hub-sub -s alice -c 2 news)" = $'before\nafter' ]
 }

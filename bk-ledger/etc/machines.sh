@@ -1,0 +1,161 @@
+#!/bin/bash
+# machines.sh: the list of machines, and this machine's place in it. bk-server and the
+# scripts of its units read this file.
+#
+# The list is the hosts of the setting "cluster". ZooKeeper's ids follow their sorted
+# order, so that the order in the setting does not matter.
+# shellcheck disable=SC2034 # variables of the scripts that read this file
+
+set -eu -o pipefail
+export LC_ALL=C
+unset BK_CLUSTER BK_CONFIG
+
+data=/var/lib/bk-zookeeper
+store=/var/lib/bk-cluster/store
+quorum_port=2888
+election_port=3888
+
+# A machine that still uses the store of bk-cluster keeps its new keys aside, because they
+# would direct its programs to a cluster that is not ready. "bk-server move" installs them.
+waiting_keys=/etc/bk/new-keys
+keys=/etc/bk/server-keys
+config=/etc/bk/config
+if [[ ! -e $keys && -e $waiting_keys/server-keys ]]; then
+	keys=$waiting_keys/server-keys
+	config=$keys/config
+fi
+
+say() {
+	echo "bk-server: $*" >&2
+}
+
+# die STATUS MESSAGE...
+die() {
+	say "${@:2}"
+	exit "$1"
+}
+
+ledger_options=(-C "$config")
+
+ledger() {
+	/usr/local/bin/bk-ledger "$1" "${ledger_options[@]}" "${@:2}"
+}
+
+# setting NAME FORMAT: prints the value (%v) of a setting, or its source (%w).
+setting() {
+	ledger config -q -o "%n $2\n" | sed -n "s/^$1 //p"
+}
+
+# parse_machines HOST[:PORT]...: sets the array $machines to the sorted HOST:PORT pairs.
+parse_machines() {
+	local machine repeated
+	machines=()
+	for machine in "${@,,}"; do
+		[[ $machine =~ ^[a-z0-9][a-z0-9._-]*(:[0-9]{1,5})?$ ]] || {
+			say "'$machine' is not a host name or an IPv4 address"
+			return 1
+		}
+		[[ $machine = *:* ]] || machine+=:2181
+		machines+=("$machine")
+	done
+	mapfile -t machines < <(printf '%s\n' "${machines[@]}" | sort)
+	repeated=$(printf '%s\n' "${machines[@]%:*}" | uniq -d)
+	[ -z "$repeated" ] || {
+		say "the list names $repeated twice"
+		return 1
+	}
+}
+
+# Sets $cluster and $machines from the settings.
+read_machines() {
+	local hosts
+	cluster=$(setting cluster %v) || exit 78
+	[[ $cluster =~ ^zk://([^/]+)/ ]] ||
+	    die 78 "the cluster is $cluster ($(setting cluster %w)), which lists no machines;" \
+		"run 'bk-server keys MACHINE...' on the first machine, and copy its keys" \
+		'to the others'
+	IFS=',;' read -ra hosts <<<"${BASH_REMATCH[1]}"
+	parse_machines "${hosts[@]}" || exit 78
+}
+
+# ids_matching PATTERN...: prints the ids of the machines whose host matches a pattern.
+ids_matching() {
+	local i pattern
+	for i in "${!machines[@]}"; do
+		for pattern; do
+			# shellcheck disable=SC2053 # the right side is a pattern
+			[[ ${machines[i]%:*} != $pattern ]] || echo $((i + 1))
+		done
+	done | uniq
+}
+
+# Sets $own_id, $own_host and $own_port. The list may have this machine's host name, one of
+# its addresses, or else its name with or without a domain.
+find_own_entry() {
+	local name=${HOSTNAME,,} addresses
+	read -ra addresses < <(hostname -I 2>/dev/null) || :
+	own_id=$(ids_matching "$name" "${addresses[@]}")
+	[ -n "$own_id" ] || own_id=$(ids_matching "${name%%.*}" "$name.*")
+	[[ $own_id =~ ^[0-9]+$ ]] ||
+	    die 78 "the list of machines (${machines[*]%:*}) must name this machine, $name," \
+		"exactly once; correct its name with 'hostnamectl set-hostname', or" \
+		'run only bk-bookied here'
+	own_host=${machines[own_id - 1]%:*}
+	own_port=${machines[own_id - 1]#*:}
+}
+
+has_store() {
+	[[ -e $store/data.mdb && ! -e $store/moved ]]
+}
+
+require_packages() {
+	[ -x /usr/local/sbin/bk-bookied ] || die 69 'bk-bookied is not installed'
+	command -v java >/dev/null ||
+	    die 69 "Java is missing; install ZooKeeper with 'apt-get install zookeeper'"
+}
+
+has_quorum_password() {
+	[ -e "$keys/quorum.auth" ]
+}
+
+# Prints what the data directory belongs to. Its file "membership" keeps this text.
+membership() {
+	local protection=without
+	! has_quorum_password || protection=with
+	echo "server $own_id of ${machines[*]} $protection a quorum password"
+}
+
+require_same_membership() {
+	[[ ! -e $data/membership || $(<$data/membership) = "$(membership)" ]] ||
+	    die 78 "$data belongs to $(<$data/membership), but the settings describe" \
+		"$(membership); restore the setting 'cluster', the host name and the keys"
+}
+
+# Without these files, ZooKeeper copies the data from a majority before it votes.
+may_vote() {
+	[ -e $data/initialize ] || compgen -G "$data/version-2/snapshot.*" >/dev/null
+}
+
+# Our own server holds a lock on its directory.
+is_running() {
+	[ -d $data ] && ! flock --shared --nonblock $data true
+}
+
+require_free_ports() {
+	local port
+	for port in "$own_port" $quorum_port $election_port; do
+		# The state 0A means that the socket listens.
+		! grep -qsE "^ *[0-9]+: [0-9A-F]+:$(printf %04X $((10#$port))) [0-9A-F:]+ 0A " \
+		    /proc/net/tcp /proc/net/tcp6 ||
+		    die 78 "another ZooKeeper or program listens on port $port; if nothing" \
+			"needs it, stop it with 'systemctl disable --now zookeeper'"
+	done
+}
+
+# Exits unless this machine can run its ZooKeeper server.
+check_machine() {
+	read_machines
+	find_own_entry
+	require_same_membership
+	is_running || require_free_ports
+}

@@ -1,0 +1,75 @@
+#!/bin/bash
+# run-zookeeper.sh [JAVA_OPTION...]: runs the distribution's ZooKeeper as this machine's
+# server. It derives the configuration from the list of machines at every start.
+
+# shellcheck source=bk-ledger/etc/machines.sh
+. /usr/local/share/bk/bk-ledger/machines.sh
+
+run=/run/bk-zookeeper
+jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
+
+print_configuration() {
+	local i
+	cat <<-END
+		dataDir=$data
+		clientPort=$own_port
+		# A follower has a minute to copy the data, and may then be silent for 10 seconds.
+		tickTime=2000
+		initLimit=30
+		syncLimit=5
+		# This is the upper limit of the daemons' option --session-timeout.
+		maxSessionTimeout=3600000
+		# Each shipper, worker and command of a host has a connection.
+		maxClientCnxns=4096
+		autopurge.purgeInterval=1
+		autopurge.snapRetainCount=3
+		admin.enableServer=false
+		# The host's own name may resolve to 127.0.1.1.
+		quorumListenOnAllIPs=true
+		# A standalone server would start without data.
+		standaloneEnabled=false
+	END
+	for i in "${!machines[@]}"; do
+		echo "server.$((i + 1))=${machines[i]%:*}:$quorum_port:$election_port"
+	done
+	! has_quorum_password ||
+	    printf 'quorum.auth.%s=true\n' enableSasl learnerRequireSasl serverRequireSasl
+}
+
+# The servers prove to each other with SASL that they know the password.
+print_logins() {
+	local module=org.apache.zookeeper.server.auth.DigestLoginModule password
+	has_quorum_password || return 0
+	password=$(<"$keys/quorum.auth")
+	[[ $password =~ ^[0-9a-f]{64}$ ]] ||
+	    die 78 "$keys/quorum.auth is damaged; copy it from another server"
+	echo "QuorumServer { $module required user_bk=\"$password\"; };"
+	echo "QuorumLearner { $module required username=\"bk\" password=\"$password\"; };"
+}
+
+# record NAME TEXT: creates this file in the data directory, unless it exists.
+record() {
+	[ ! -e "$data/$1" ] || return 0
+	echo "$2" >"$data/$1.new"
+	sync "$data/$1.new"
+	mv "$data/$1.new" "$data/$1"
+	sync $data
+}
+
+umask 077
+check_machine
+exec 9<$data
+flock --wait 5 9 || die 75 "another process uses $data"
+record membership "$(membership)"
+record myid "$own_id"
+print_configuration >$run/zoo.cfg
+print_logins >$run/logins
+may_vote || say "$data is empty, so this server waits until a majority of the others" \
+    "can send it the data; a new cluster needs 'bk-server create'"
+
+options=(-cp "$jars" -XX:+ExitOnOutOfMemoryError -Dzookeeper.db.autocreate=false
+    -Dzookeeper.electionPortBindRetry=0 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn
+    # This logger would warn about each client that disconnects.
+    -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error)
+! has_quorum_password || options+=("-Djava.security.auth.login.config=$run/logins")
+exec java "${options[@]}" "$@" org.apache.zookeeper.server.quorum.QuorumPeerMain $run/zoo.cfg

@@ -1,0 +1,95 @@
+#!/bin/bash
+# server-keys.sh: the commands of bk-server that create and copy a cluster's keys. A folder
+# of keys appears by a rename, so it is complete or absent, and it is never replaced.
+# shellcheck disable=SC2154 # variables of machines.sh
+
+# Sets $new to a private directory that disappears at the exit.
+make_scratch() {
+	mkdir -p /etc/bk
+	new=$(mktemp -d /etc/bk/.keys.XXXXXX)
+	trap 'rm -rf "$new"' EXIT
+}
+
+# install_keys DIR: moves those folders of keys to /etc/bk that it lacks, and removes DIR.
+install_keys() {
+	local folder
+	for folder in client-keys server-keys; do
+		[[ -e /etc/bk/$folder || ! -e $1/$folder ]] || mv "$1/$folder" /etc/bk
+	done
+	rm -r "$1"
+	sync /etc/bk
+}
+
+# require_no_other_cluster URI: a line in /etc/bk/config would override the keys' setting.
+require_no_other_cluster() {
+	local source
+	source=$(setting cluster %w) || exit 78
+	[[ $source = 'built in' || $source = /var/lib/bk-cluster/* ||
+	    $(setting cluster %v) = "$1" ]] ||
+	    die 78 "$source names another cluster; remove that line first"
+}
+
+make_keys() {
+	local hosts=("${machines[@]%:2181}") uri password
+	uri=zk://$(IFS=, && echo "${hosts[*]}")/ledgers
+	[ ! -e /etc/bk/client-keys ] ||
+	    die 73 '/etc/bk/client-keys belongs to another cluster; nothing was changed'
+	require_no_other_cluster "$uri"
+	make_scratch
+	ledger cluster credentials "$new" --cluster "$uri" >/dev/null
+	password=$new/server-keys/quorum.auth
+	install -o bk -m 600 /dev/null "$password"
+	od -An -v -N 32 -t x1 /dev/urandom | tr -d ' \n' >"$password"
+	chmod 755 "$new"
+	sync "$password" "$new/server-keys" "$new"
+	mv -T "$new" "$waiting_keys"
+	sync /etc/bk
+}
+
+do_keys() {
+	local wanted
+	(($# > 0)) || die 64 'name the machines, as in: bk-server keys one two three'
+	parse_machines "$@" || exit 64
+	find_own_entry
+	require_packages
+	((${#machines[@]} >= 3)) || say 'with fewer than three machines, none of them may fail'
+	wanted=${machines[*]}
+	if [ ! -e "$keys" ]; then
+		make_keys
+	elif ! { has_quorum_password && read_machines && [ "${machines[*]}" = "$wanted" ]; }; then
+		die 73 "$keys belongs to another cluster; nothing was changed"
+	fi
+	[ ! -e "$waiting_keys" ] || has_store || install_keys "$waiting_keys"
+}
+
+# Every server gets the clients' keys too, so that they survive the loss of a machine.
+do_export() {
+	local folders=(client-keys)
+	[[ $1 = server || $1 = client ]] || die 64 "export needs 'server' or 'client', not '$1'"
+	[ "$1" = client ] || folders+=(server-keys)
+	[ -e "$keys" ] || die 66 "this machine has no $keys; see 'bk-server keys'"
+	[ ! -t 1 ] || die 64 "the output is secret; pipe it to 'ssh MACHINE bk-server import'"
+	# The checksum of gzip reveals an interrupted transfer.
+	tar -C "${keys%/*}" -cz "${folders[@]}"
+}
+
+do_import() {
+	local folder
+	[ ! -t 0 ] || die 64 "import reads the output of 'bk-server export' from a pipe"
+	! has_store || die 73 "this machine has its own cluster in $store;" \
+	    'see "Growing to three servers" in bk-operate(7)'
+	make_scratch
+	if ! tar -C "$new" -xz || [ ! -s "$new/client-keys/config" ]; then
+		die 65 "the input is not a whole output of 'bk-server export'; nothing was changed"
+	fi
+	[ ! -e "$new/server-keys" ] || id bk &>/dev/null ||
+	    die 69 'the user bk is missing; install the bookie first'
+	for folder in "$new"/*-keys; do
+		[ ! -e "/etc/bk/${folder##*/}" ] ||
+		    diff -r -x started "$folder" "/etc/bk/${folder##*/}" >/dev/null ||
+		    die 73 "/etc/bk/${folder##*/} differs from the new keys; nothing was changed"
+		sync "$folder"/* "$folder"
+	done
+	require_no_other_cluster "$(sed -n 's/^cluster "\(.*\)"$/\1/p' "$new/client-keys/config")"
+	install_keys "$new"
+}

@@ -1,0 +1,157 @@
+#!/usr/bin/env bats
+# Follows the procedures for three machines of bk-operate(7) and the tour under systemd, while
+# a shipper and a queue work.
+# limit: 1500 s
+# bats file_tags=root,slow,release
+# suite: ops
+
+# shellcheck disable=SC2016,SC2029,SC2154 # shells of the machines; variables of common.bash
+load ../../lib/shell/common
+load ../../lib/shell/examples
+load ../../lib/shell/servers
+
+# start_work HOST: starts a shipper, a worker, and a service that feeds both with numbers. It
+# records each number whose job was acknowledged.
+start_work() {
+	worker=$1
+	ssh "$worker" 'cat >/usr/local/bin/feed; chmod +x /usr/local/bin/feed' <<-'END'
+		#!/bin/sh
+		while [ ! -e /mnt/stop ]; do
+			n=$(($(wc -l </var/log/app.log) + 1))
+			echo $n >>/var/log/app.log
+			! hub-pub -m $n jobs || echo $n >>/mnt/published
+			sleep 0.5
+		done
+	END
+	ssh "$worker" 'cat >/etc/systemd/system/feed.service' <<-'END'
+		[Service]
+		ExecStart=/usr/local/bin/feed
+		[Install]
+		WantedBy=multi-user.target
+	END
+	ssh "$worker" 'touch /var/log/app.log /mnt/published
+	    echo COMMAND=bk-add results >/etc/bk/sub-jobs.env
+	    systemctl enable --now bk-ship@app hub-sub@jobs'
+	wait_until 120 ssh "$worker" hub-sub -s jobs --lag jobs
+	ssh "$worker" systemctl enable --now feed
+	await_progress
+}
+
+# has_more LOG NUMBER
+has_more() {
+	[ "$(ssh "$worker" bk-read -n 1 "$1" 2>read.log)" -gt "$2" ] 2>/dev/null
+}
+
+# A line and a job that are written from now on are processed.
+await_progress() {
+	local written
+	written=$(ssh "$worker" 'wc -l </var/log/app.log')
+	wait_until 300 has_more "app.$worker" "$written"
+	wait_until 300 has_more results "$written"
+}
+
+has_everything() {
+	ssh "$worker" "! systemctl -q is-active feed && bk-read app.$worker | cmp - /var/log/app.log"
+} 2>read.log
+
+has_all_jobs() {
+	ssh "$worker" bk-read results >results && ! grep -vxFf results machines/shared/published
+}
+
+finish_work() {
+	await_progress
+	touch machines/shared/stop
+	wait_until 300 has_everything
+	wait_until 300 has_all_jobs
+	await_health
+	ssh "${from:-one}" bk-ledger check --deep
+}
+
+power_off_and_reboot_each() {
+	local host
+	for host in "${servers[@]}"; do
+		machines kill "$host"
+		[ "$host" = "$worker" ] || await_progress
+		machines boot "$host"
+		ssh "$host" bk-server wait
+		wait_until 300 serves "$host"
+		machines reboot "$host"
+		ssh "$host" bk-server wait
+		wait_until 300 serves "$host"
+		await_progress
+	done
+}
+
+# replace HOST
+replace() {
+	machines kill "$1"
+	run -1 ssh "${from:-one}" bk-ledger status
+	[[ $output = *'Replacing a machine'* ]]
+	machines replace "$1"
+	set_up "$1"
+}
+
+# follows_tour TITLE N: the commands print what the display shows.
+follows_tour() {
+	display bk-tour.7 "$@" >printed
+	ssh one "$(commands <printed)" >out && grep -v '^\$ ' printed | diff - out
+}
+
+@test "a new cluster admits a client, and survives outages and a replacement" {
+	boot "${servers[@]}" web1
+	follow 'Creating three servers'
+	follows_tour 'Creating the cluster' 2
+	follows_tour 'Giving old data more copies' 1
+	await_health
+	follow 'Admitting a client machine'
+	follow 'Admitting a client machine'
+	ssh web1 '[ ! -e /etc/bk/server-keys ]; usermod -aG bk-users alice'
+	machines user web1 bk-read -n 1 counts
+	run -77 machines user web1 bk-add -m line counts
+	start_work web1
+
+	power_off_and_reboot_each
+	replace three
+	follows_tour 'Losing a machine' 1
+	follow 'Replacing a machine'
+	follow 'Replacing a machine'
+	follows_tour 'Losing a machine' 2
+	wait_until 300 serves three
+	ssh one systemctl start bk-compact bk-index
+	# With one more machine gone, the replacement must do its share.
+	machines kill one
+	await_progress
+	machines boot one
+	finish_work
+	follows_tour Topics 1
+	wait_until 300 follows_tour 'Topics in the cluster' 1
+}
+
+@test "a running bk-cluster grows to three servers, and survives the loss of its machine" {
+	boot "${servers[@]}"
+	ssh one 'systemctl enable --now bk-cluster; seq 1000 | bk-add single
+	    systemctl enable --now bk-bookied@b2; seq 1000 | bk-add double'
+	start_work one
+	procedure 'Growing to three servers' | sed -E '/^systemctl (en|dis)able/s/$/ bk-bookied@b2/' >grow
+	run_as_root < <(head -n 9 grow)
+	# The old cluster works until the move.
+	await_progress
+	run -75 ssh one bk-server move
+	run -78 ssh one bk-server init
+	run_as_root < <(head -n 11 grow)
+	run_as_root <grow
+	[ "$(ssh two "bk-ledger bookies -o '%i\n'" | xargs)" = 'b2 local three:3181 two:3181' ]
+	[ "$(ssh two "bk-ledger list -o '%W\n'" | sort -u)" = 3 ]
+	await_progress
+	run_as_root <grow
+	power_off_and_reboot_each
+	finish_work
+
+	ssh two bk-ledger bookie --retire --wait b2
+	from=two
+	replace one
+	run_as_root < <(procedure 'Replacing a machine' |
+	    sed 's/three/one/; 3d; $s/.*/bk-ledger bookie --retire --wait local/')
+	await_health
+	ssh one 'for log in single double; do bk-read $log | cmp - <(seq 1000); done'
+}

@@ -1,0 +1,168 @@
+#!/usr/bin/env bats
+# Checks bk-server's refusals and its configuration, with real ZooKeeper servers.
+# limit: 900 s
+# bats file_tags=root,slow
+# suite: ops
+
+# shellcheck disable=SC2016,SC2029,SC2154 # shells of the machines; variables of common.bash
+load ../../lib/shell/common
+load ../../lib/shell/examples
+load ../../lib/shell/servers
+
+# refuses STATUS TEXT HOST COMMAND
+refuses() {
+	run "-$1" ssh "${@:3}"
+	[[ $output = *"$2"* ]] || fail "expected '$2' in: $output"
+}
+
+# does_not_start HOST TEXT: the start of bk-server fails, and the journal has the text.
+does_not_start() {
+	run ! ssh "$1" systemctl start bk-server
+	wait_until 60 has_logged "$1" "$2"
+	ssh "$1" 'systemctl stop bk-server bk-zookeeper "bk-bookied*" "hub-relay*" bk-replicate'
+}
+
+etc_files() {
+	ssh "$1" 'find /etc/bk -type f ! -name started | sort | xargs sha256sum'
+}
+
+@test "the README, the tour and bk-operate(7) show the same procedure, within the limits" {
+	procedure 'Creating three servers' >create
+	# Each command of the README's loops prints itself.
+	bash -e <(echo 'bk-server() { printf "bk-server %s" "$*"; [ "$1" = export ] || echo; }
+	    ssh() { [ "$3" != import ] || printf "%s | " "$(cat)"; echo "ssh $*"; }'
+	    readme_block 6 | commands) | sed 's/^ssh one //' | diff create -
+	display bk-tour.7 'Creating the cluster' | commands | diff create -
+	[ "$(wc -l <create)" -le 10 ]
+	[ "$(procedure 'Admitting a client machine' | wc -l)" -le 2 ]
+	[ "$(procedure 'Growing to three servers' | wc -l)" -le 16 ]
+	[ "$(procedure 'Replacing a machine' | wc -l)" -le 5 ]
+}
+
+@test "bk-server refuses wrong lists, other keys and another ZooKeeper's port" {
+	boot one two
+	refuses 64 usage one bk-server
+	refuses 64 twice one bk-server keys one two ONE
+	refuses 64 'not a host name' one "bk-server keys one 'two;reboot'"
+	refuses 78 hostnamectl one bk-server keys two three four
+	refuses 78 'bk-server keys' one bk-server create
+	run -77 machines user one /usr/local/sbin/bk-server keys one
+	ssh one 'echo cluster zk://other/ledgers >>/etc/bk/config'
+	refuses 78 /etc/bk/config: one bk-server keys one two
+	ssh one 'sed -i \$d /etc/bk/config; [ ! -e /etc/bk/server-keys ]'
+
+	ssh one bk-server keys one two
+	etc_files one >before
+	ssh one bk-server keys two one
+	refuses 73 'another cluster' one bk-server keys one two three
+	etc_files one | diff before -
+
+	ssh one bk-server export server >keys.tgz
+	etc_files two >before
+	refuses 65 'not a whole' two bk-server import < <(head -c -4 keys.tgz)
+	refuses 65 'not a whole' two bk-server import </dev/null
+	etc_files two | diff before -
+	ssh two bk-server keys one two
+	etc_files two >before
+	refuses 73 differs two bk-server import <keys.tgz
+	etc_files two | diff before -
+
+	ssh one 'sed -i /two/d /etc/hosts'
+	refuses 69 'cannot reach two' one bk-server create
+	ssh two 'mkdir /var/lib/other; printf "%s\n" dataDir=/var/lib/other clientPort=2181 \
+	    admin.enableServer=false >/etc/other.cfg
+	    systemd-run -u other java -cp /usr/share/java/zookeeper.jar \
+		org.apache.zookeeper.server.ZooKeeperServerMain /etc/other.cfg'
+	wait_until 120 ssh two ': <>/dev/tcp/127.0.0.1/2181'
+	refuses 78 'port 2181' two bk-server create
+	does_not_start two 'disable --now zookeeper'
+	ssh one 'echo 10.0.0.2 two >>/etc/hosts'
+	refuses 73 'already runs on two' one bk-server create
+	ssh one '[ ! -e /var/lib/bk-zookeeper/initialize ]'
+}
+
+check_configuration() {
+	local setting
+	ssh two cat /run/bk-zookeeper/zoo.cfg >zoo.cfg
+	for setting in dataDir=/var/lib/bk-zookeeper autopurge.purgeInterval=1 \
+	    server.1=one:2888:3888 server.2=three:2888:3888 server.3=two:2888:3888; do
+		grep -x $setting zoo.cfg
+	done
+	[ "$(ssh two cat /var/lib/bk-zookeeper/myid)" = 3 ]
+	run ! ssh two ': <>/dev/tcp/127.0.0.1/8080'
+	# ZooKeeper's default limit is 60 connections.
+	ssh two 'for i in {1..100}; do exec {fd}<>/dev/tcp/127.0.0.1/2181; done
+	    echo srvr >&$fd; grep Mode: <&$fd'
+	[ "$(ssh two "bk-ledger bookies -o '%i %a\n'" | xargs)" = \
+	    'one:3181 one:3181 three:3181 three:3181 two:3181 two:3181' ]
+}
+
+# A machine with the right name, but with another quorum password or none, gets no data.
+check_stranger() {
+	refuses 77 '' one bk-ledger list -C /dev/null --cluster zk://one,two/ledgers
+	ssh three 'systemctl stop bk-server; cp -a /etc/bk/server-keys /root
+	    rm -r /var/lib/bk-zookeeper; printf %064d 0 >/etc/bk/server-keys/quorum.auth
+	    systemctl start bk-zookeeper'
+	wait_until 120 has_logged two 'Failed to authenticate using SASL'
+	ssh three 'systemctl stop bk-zookeeper; rm /etc/bk/server-keys/quorum.auth'
+	does_not_start three 'without a quorum password; restore'
+	ssh three 'rm /var/lib/bk-zookeeper/membership; systemctl start bk-zookeeper'
+	wait_until 120 has_logged two 'authentication is required'
+	run ! serves three
+	ssh three 'systemctl stop bk-zookeeper
+	    [ -z "$(find /var/lib/bk-zookeeper -name "snapshot.*")" ]
+	    cp -a /root/server-keys /etc/bk'
+}
+
+check_changed_list() {
+	ssh two 'systemctl stop bk-server; echo cluster zk://one,two,four/ledgers >>/etc/bk/config'
+	prints_nothing ssh two "systemctl --no-legend --state=active,deactivating \
+	    list-units 'bk-*.service' 'bk-*.timer' 'hub-*'"
+	does_not_start two 'belongs to server 3 of one:2181 three:2181 two:2181'
+	ssh two 'sed -i "\$s/two/five/" /etc/bk/config'
+	does_not_start two 'must name this machine'
+	ssh two 'sed -i \$d /etc/bk/config'
+}
+
+# The emptied servers must ignore each other's votes.
+check_emptied_majority() {
+	local host
+	for host in two three; do
+		ssh $host 'rm -r /var/lib/bk-zookeeper'
+		refuses 73 'has been started' $host bk-server create
+		ssh $host 'mv /etc/bk/server-keys/started /root'
+		refuses 73 'already runs on one' $host bk-server create
+	done
+	for host in two three; do
+		ssh $host 'sed -i "s/\$/ -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.FastLeaderElection=debug/" \
+		    /etc/bk/zookeeper.env; systemctl start bk-zookeeper'
+	done
+	for host in two three; do
+		wait_until 120 has_logged $host 'Ignoring notification as our zxid is -1'
+	done
+	for host in "${servers[@]}"; do
+		run ! serves "$host"
+	done
+}
+
+@test "a created cluster excludes strangers, and survives two emptied ZooKeeper servers" {
+	boot "${servers[@]}"
+	follow 'Creating three servers' 6
+	# The first server starts alone, before the other names resolve.
+	ssh one 'cp /etc/hosts /root; sed -i "/two\|three/d" /etc/hosts
+	    systemctl start bk-server'
+	wait_until 120 has_logged one 'Failed to resolve address'
+	ssh one 'cp /root/hosts /etc'
+	follow 'Creating three servers'
+	ssh one 'seq 1000 | bk-add numbers'
+	etc_files one >before
+	follow 'Creating three servers'
+	etc_files one | diff before -
+	check_configuration
+	check_stranger
+	check_changed_list
+	check_emptied_majority
+	follow 'Recovering ZooKeeper'
+	await_health
+	ssh three 'bk-read numbers | cmp - <(seq 1000)'
+}

@@ -1,0 +1,83 @@
+# Helpers for the machines one, two and three, which run bk-server under systemd. Load this
+# file after examples.bash.
+# shellcheck shell=bash disable=SC2016,SC2029,SC2154 # shells of the machines; variables of lib
+
+servers=(one two three)
+
+machines() {
+	PACKAGES=zookeeper "$top/t/install/systemd/machines" "$dir/machines" "$@"
+}
+
+teardown() {
+	local host
+	if [ -z "${BATS_TEST_COMPLETED:-}" ]; then
+		for host in "${servers[@]}"; do
+			ssh "$host" 'journalctl -n 300 -u "bk-*" -u "hub-*" |
+			    grep -vP ": \s+(at|\.\.\.) " | tail -n 40' || :
+		done
+	fi
+	machines destroy
+	leave_own_folder
+}
+
+ssh() {
+	machines root "$1" "set -e -o pipefail; ${*:2}"
+}
+
+# set_up HOST: maps the machine's own name to 127.0.1.1, as Debian does. Few shards and
+# Java's quick compiler save processor time.
+set_up() {
+	ssh "$1" "sed -i 's/^.* $1\$/127.0.1.1 $1/' /etc/hosts
+	    echo shards 4 >>/etc/bk/config
+	    echo JAVA_OPTIONS=-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+		>/etc/bk/zookeeper.env"
+}
+
+# boot HOST...
+boot() {
+	local host
+	machines create "$@"
+	for host; do
+		set_up "$host"
+	done
+}
+
+# run_as_root: runs the commands on standard input as root on the machine $from, or on one.
+run_as_root() {
+	local line first
+	while read -r -u 5 line; do
+		first=${line%%|*}
+		[[ $line = ssh* ]] || line="ssh ${from:-one} ${first@Q} ${line#"$first"}"
+		echo "$SECONDS s: $line"
+		eval "set -o pipefail; $line" </dev/null
+	done 5<&0
+}
+
+procedure() {
+	display bk-operate.7 "$1" | grep .
+}
+
+# follow TITLE [COMMANDS]: runs this procedure of bk-operate(7), or only its first commands.
+follow() {
+	procedure "$1" >script
+	run_as_root < <(head -n "${2:--0}" script)
+}
+
+# serves HOST: the machine's ZooKeeper belongs to a quorum.
+serves() {
+	ssh "$1" 'exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3
+	    grep -qE "^Mode: (leader|follower)" <&3' 2>/dev/null
+}
+
+# has_logged HOST TEXT
+has_logged() {
+	ssh "$1" 'journalctl -u bk-zookeeper' | grep -F -- "$2" >/dev/null
+}
+
+is_healthy() {
+	ssh "${from:-one}" bk-ledger status >status.out 2>&1
+}
+
+await_health() {
+	wait_until 300 is_healthy || fail "$(<status.out)"
+}
