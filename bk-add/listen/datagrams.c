@@ -190,7 +190,7 @@ receive(const struct inlet *in)
 		return (false);
 	if ((size_t)n > spec->max)
 		loss_warn(
-		    "%s: truncated a datagram of %zd bytes to the size limit of an entry",
+		    "%s: truncated a datagram of %zd bytes to the size limit of an entry; send large messages over TCP",
 		    d->o->target, n);
 	if (!d->o->input->has_delimiter && syslog_nul_ends(payload))
 		payload.len--;

@@ -188,7 +188,7 @@ on_evict(void *arg)
 
 	while (s->buffered > BUFFERED_MAX && !TAILQ_EMPTY(&s->receiving)) {
 		bk_log(BK_LOG_WARNING,
-		    "refusing the newest HTTP request, because the unanswered requests exceed %zu bytes",
+		    "refusing the newest HTTP request, because the unanswered requests exceed %zu bytes; send smaller batches",
 		    BUFFERED_MAX);
 		cut_off(TAILQ_FIRST(&s->receiving));
 	}

@@ -120,7 +120,7 @@ limbo_if_in_range(void *arg, struct ledger *l)
 	l->limbo = 1;
 	bk_log(BK_LOG_WARNING,
 	    "ledger %" PRId64 ": cannot record that the ledger is in limbo "
-	    "(entries may be lost): %s",
+	    "(entries may be lost): %s; run 'bk-ledger replicate --deep'",
 	    l->id, strerror(errno));
 }
 

@@ -56,7 +56,7 @@ consider(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	if (m->write_quorum < m->ensemble_size) {
 		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": cannot add copies to a striped "
-		    "ledger (ensemble size %d, write quorum %d)",
+		    "ledger (ensemble size %d, write quorum %d); copy its entries to a new log",
 		    id, m->ensemble_size, m->write_quorum);
 		k->code = EX_NOPERM;
 	} else if (BK_ARRAY_GROW(k->ledgers, k->n) != 0) {

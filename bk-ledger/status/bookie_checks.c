@@ -587,12 +587,16 @@ check_collection(struct survey *v)
 	if (stalled > 0)
 		health_summary(h, HEALTH_COLLECTION,
 		    "compaction is paused or fails on %zu bookie(s)", stalled);
-	else if (replies == l->n)
-		health_summary(h, HEALTH_COLLECTION,
-		    "ledgers held back on %zu bookie(s)", holding);
-	else
+	else if (replies != l->n)
 		health_unknown(h, HEALTH_COLLECTION,
 		    "only %zu of %zu bookies checked", replies, l->n);
+	else if (holding > 0)
+		health_summary(h, HEALTH_COLLECTION,
+		    "%zu bookie(s) keep ledgers that have no metadata",
+		    holding);
+	else
+		health_summary(h, HEALTH_COLLECTION,
+		    "the bookies can free the space of deleted ledgers");
 	health_number(h, HEALTH_COLLECTION, "held", held);
 	health_number(h, HEALTH_COLLECTION, "held_bytes", bytes);
 	return (failure);

@@ -74,7 +74,8 @@ check_close(struct bk_ingest *f)
 		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
 		    bk_status_text(f->failed));
 	} else
-		bk_log(BK_LOG_WARNING, "%s: could not be closed: %s",
+		bk_log(BK_LOG_WARNING,
+		    "%s: could not be closed: %s; all entries are stored",
 		    f->spec->target, bk_status_text(f->closed));
 }
 

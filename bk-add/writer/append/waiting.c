@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define PAUSE_MIN (20 * BK_MS)
@@ -48,7 +49,12 @@ waiting_continue(struct waiting *w, enum bk_status status, const char *why)
 		w->since = bk_clock_now();
 	if ((left = waiting_left(w)) == 0)
 		return (0);
-	if (!*reported)
+	/* The next attempt resolves an unknown outcome, so keep only the advice in `why`. */
+	if (!*reported && status == BK_EOUTCOME)
+		bk_log(BK_LOG_WARNING,
+		    "%s: waiting: the servers have not confirmed the last entries, which will be resent if necessary%s",
+		    w->o->target, why + strcspn(why, ";"));
+	else if (!*reported)
 		bk_log(BK_LOG_WARNING, "%s: waiting: %s", w->o->target, why);
 	*reported = true;
 	return (left);

@@ -208,10 +208,9 @@ bk_opt_check_split(const struct bk_program *p, int noperands)
 		    "write --%s='%s'",
 		    split.word, split.option, split.value);
 	else if (split.is_bare)
-		bk_usage("option --%s: '%s' is ambiguous, because the unit "
-			 "could be an operand; if it is one, put the operands "
-			 "before the option",
-		    split.option, split.value);
+		bk_usage("option --%s: %s lacks quotes; if '%s' is an operand "
+			 "and not a unit, put the operands before the option",
+		    split.option, split.value, split.word);
 }
 
 void

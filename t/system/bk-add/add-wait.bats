@@ -133,7 +133,7 @@ finishes_with() {
 	seq 2 1000 >&7
 	seq 2 9 >&8
 	exec 8>&-
-	says w 'log: waiting: '
+	says w 'log: waiting: the servers have not confirmed the last entries'
 	says second 'other: waiting: '
 	stop second
 	[ "$status" -eq 75 ]

@@ -255,7 +255,7 @@ run_fix() {
 	bk-read app | cmp - <(seq 100)
 	run -1 bk-ledger compact
 	has_problem collection 'keeps 1 ledger.*restored'
-	jq -e '.collection.summary == "ledgers held back on 2 bookie(s)"' json
+	jq -e '.collection.summary == "2 bookie(s) keep ledgers that have no metadata"' json
 	jq -r '.problems[].alternative' json | sh -e
 	is_healthy
 }

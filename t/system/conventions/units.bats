@@ -12,6 +12,7 @@ load ../../lib/shell/common
 		[[ $output = *"needs quotes, as in $1"* ]]
 	}
 	refused "--keep-time '7 days'" bk-ledger set --keep-time 7 days app
+	[[ $output = *"7 days lacks quotes; if 'days' is an operand"* ]]
 	refused "--keep-time '7 days'" bk-ledger set app --keep-time=7 days
 	refused "--keep-time '1 h 30 m'" bk-ledger set --keep-time 1 h 30 m app
 	refused "--size '10 GB'" bk-ledger truncate -y --size 10 GB -- web

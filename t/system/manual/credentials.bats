@@ -144,7 +144,7 @@ check_member() {
 
 is_fully_checked() {
 	on "$1" member bk-ledger status >status.log 2>&1 &&
-	    grep 'held back on 0 bookie' status.log && ! grep 'not checked' status.log
+	    grep 'bookies can free the space' status.log && ! grep 'not checked' status.log
 }
 
 secrets_of() {

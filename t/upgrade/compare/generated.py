@@ -26,6 +26,8 @@ JOURNAL = b"".join(b"__REALTIME_TIMESTAMP=%d\n__MONOTONIC_TIMESTAMP=%d\n_BOOT_ID
                    for n, text in enumerate([b"first", b"last"]))
 # journalctl prints the fields in a random order, so only the message is compared.
 JOURNAL_ENTRY = re.compile(rb'\{(?=.*__CURSOR).*("MESSAGE":"\w+").*\}')
+# Release 0.5.0 words this error differently. The line after it is compared in full.
+SPLIT_VALUE = re.compile(rb"(option --\S+): .*put the operands before the option")
 
 # The options that every input accepts. "%" stands for the log's name.
 SHARED = ["--wait", "--wait=30s", "--fence", "--host h1", "--keep-time 9000d", "-q",
@@ -150,6 +152,7 @@ class Runner(Session):
                           + self.read("bk-ledger", "show", "-J", name) for name in names)
         # Only the times that come from the input are the same in both runs.
         stored = re.sub(rb"\b20(01|20)-(\d\d)-(\d\d)T", rb"\1/\2/\3 ", stored)
+        errors = SPLIT_VALUE.sub(rb"\1: SPLIT VALUE", errors)
         if "logs/*.log" in words:  # The files are stored concurrently.
             output = b"".join(sorted(output.splitlines(keepends=True)))
         return [f"status {add.returncode}", *result,
