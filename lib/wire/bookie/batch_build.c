@@ -226,7 +226,7 @@ compress(struct bk_zstd *z, struct bk_batch_cache *cache, struct bk_bytes body,
 		return (0);
 	if (z->dense)
 		return (
-		    bk_zstd_compress_parts(z, body, payloads_size(body), out));
+		    bk_zstd_compress_best(z, body, payloads_size(body), out));
 	if (cache != NULL &&
 	    (size = bk_batch_cache_get(cache, z, body, out)) > 0)
 		return (size);

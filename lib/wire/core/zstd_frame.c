@@ -15,13 +15,14 @@ void
 bk_zstd_fini(struct bk_zstd *z)
 {
 	ZSTD_freeCCtx(z->compressor);
+	ZSTD_freeCCtx(z->dense_compressor);
 	ZSTD_freeDCtx(z->decompressor);
 	*z = (struct bk_zstd){0};
 }
 
 /*
- * Unless z->dense is true, use the fastest of zstd's regular levels or, if z->fast is
- * true, level -1, which omits the entropy coding of literals. The other
+ * Create a compressor for the fastest of zstd's regular levels or, if z->fast is
+ * true, for level -1, which omits the entropy coding of literals. The other
  * settings suit log lines, which consist of a few long, recurring strings
  * between short random fields. With a long minimum match and a small hash
  * table, such data compresses both better and faster.
@@ -33,12 +34,6 @@ compressor_new(const struct bk_zstd *z)
 
 	if (c == NULL)
 		return (NULL);
-	if (z->dense) {
-		(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel,
-		    DENSE_LEVEL);
-		(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 6);
-		return (c);
-	}
 	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel,
 	    z->fast ? -1 : 1);
 	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 7);
@@ -83,23 +78,38 @@ bk_zstd_begin_frame(struct bk_zstd *z, struct bk_bytes body, void *out)
 		0);
 }
 
-size_t
-bk_zstd_compress_parts(struct bk_zstd *z, struct bk_bytes body, size_t first,
+static size_t
+compress_densely(struct bk_zstd *z, struct bk_bytes body, size_t first,
     void *out)
 {
 	ZSTD_outBuffer to = {out, body.len - body.len / SAVING_DIVISOR, 0};
 	ZSTD_inBuffer from = {body.data, first, 0};
+	ZSTD_CCtx *c = z->dense_compressor;
 
-	if (!reset_compressor(z))
+	if (c == NULL && (c = z->dense_compressor = ZSTD_createCCtx()) == NULL)
 		return (0);
-	(void)ZSTD_CCtx_setPledgedSrcSize(z->compressor, body.len);
-	if (ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_flush) != 0)
+	(void)ZSTD_CCtx_reset(c, ZSTD_reset_session_only);
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel, DENSE_LEVEL);
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 6);
+	(void)ZSTD_CCtx_setPledgedSrcSize(c, body.len);
+	if (ZSTD_compressStream2(c, &to, &from, ZSTD_e_flush) != 0)
 		return (0);
 	from.size = body.len;
 	return (
-	    ZSTD_compressStream2(z->compressor, &to, &from, ZSTD_e_end) == 0 ?
-		to.pos :
-		0);
+	    ZSTD_compressStream2(c, &to, &from, ZSTD_e_end) == 0 ? to.pos : 0);
+}
+
+/* For lines that differ only in a counter, the dense level needs up to half as much space
+ * again as the usual one. */
+size_t
+bk_zstd_compress_best(struct bk_zstd *z, struct bk_bytes body, size_t first,
+    void *out)
+{
+	size_t usual = bk_zstd_compress(z, body, out);
+	size_t dense = compress_densely(z, body, first, out);
+	bool usual_is_better = usual > 0 && (dense == 0 || usual < dense);
+
+	return (usual_is_better ? bk_zstd_compress(z, body, out) : dense);
 }
 
 enum bk_status

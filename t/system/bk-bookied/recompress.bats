@@ -48,6 +48,21 @@ is_writing() { compgen -G "$1/data/current/*.log.new" && [ -n "$(entry_logs "$1"
 	[ "$(entry_logs b1 | wc -l)" -eq 2 ]
 }
 
+@test "recompression does not enlarge lines that the usual level compresses better" {
+	local before
+	start_bookies 1
+	perl -MPOSIX -e 'print strftime("%FT%TZ", gmtime 1600000000 + $_ / 100),
+	    " processed item $_ of 1000000\n" for 0 .. 99999' >lines
+	bk-add --line-time log lines
+	stop b1
+	start_bookie b1
+	before=$(log_bytes b1)
+	recompression_is finished
+	echo "$before bytes became $(log_bytes b1)"
+	[ "$(log_bytes b1)" -le $((before * 102 / 100)) ]
+	bk-read log | cmp - lines
+}
+
 @test "a lost, damaged or stale RECOMPRESSED only repeats work" {
 	local file=b1/data/current/RECOMPRESSED fault logs
 	start_bookies 1
