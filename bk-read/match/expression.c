@@ -102,6 +102,7 @@ choose(const struct expression *e, struct bk_bytes text,
     struct bk_regex *chosen[2])
 {
 	bool has_choice = e->forms[FORM_BYTES] != NULL;
+	struct bk_bytes match;
 
 	/* All forms agree on an ASCII text, and the one for bytes is the fastest. */
 	if (!has_choice || is_ascii(text)) {
@@ -109,8 +110,12 @@ choose(const struct expression *e, struct bk_bytes text,
 		return (1);
 	}
 	chosen[0] = e->forms[FORM_MAIN];
-	chosen[1] =
-	    e->forms[bk_utf8_valid(text) ? FORM_ASCII_CLASSES : FORM_BYTES];
+	if (!bk_utf8_valid(text))
+		chosen[1] = e->forms[FORM_BYTES];
+	else if (bk_regex_find(e->forms[FORM_BYTES], text, 0, &match) != 0)
+		chosen[1] = e->forms[FORM_ASCII_CLASSES];
+	else
+		return (1);
 	return (chosen[1] != NULL ? 2 : 1);
 }
 

@@ -8,7 +8,9 @@ enum expression_form {
 	FORM_MAIN,
 	/* An ASCII pattern with \p matches characters in its main form. It also has the next two
 	 * forms, if they are valid, so that the rest of the pattern loses no match. */
-	FORM_ASCII_CLASSES, /* It matches characters, but \b and \w know only ASCII. */
+	/* It matches characters, but \b and \w know only ASCII. Its \W thus matches other
+	 * letters, so it counts only if FORM_BYTES matches too. */
+	FORM_ASCII_CLASSES,
 	FORM_BYTES, /* It serves the entries that are ASCII or invalid UTF-8. */
 	NFORMS
 };

@@ -287,6 +287,8 @@ random_lines() {
 	prints 4 --grep '^\p{L}.\xe9$' -o %e log
 	prints 4 --grep $'\351\\p{L}' -o %e log
 	prints 6 --grep '\bid\p{P}' -o %e log
+	prints '' --grep '\p{Cyrillic}\W\p{Cyrillic}' -o %e log
+	prints 01234567 --omit '\p{Han}\W$|\W\p{Cyrillic}' -o %e log
 	for plain in '\\p' '\Q\p\E' '(?#\p).p'; do
 		prints 7 --grep "^\\xe4..$plain\$" -o %e log
 	done
