@@ -15,6 +15,9 @@
 /* While no group is accepted, each batch of ledgers is this many times as large as the last. */
 #define GROWTH 8
 #define WIDTH_MAX 128
+/* After this many round trips in which groups have saved less than a full batch, the walk
+ * prefers needless requests to further round trips. */
+#define SLOW_ROUNDS_MAX 8
 
 static size_t
 stored_numbers(const struct bk_earlier *e)
@@ -198,17 +201,22 @@ bk_group_walk_run(struct bk_group_walk *w)
 	size_t width = w->accepts != NULL ? 1 : WIDTH_MAX;
 	enum bk_status status = BK_OK;
 	int64_t ids[WIDTH_MAX] = {0};
+	size_t slow_rounds = 0;
 
 	while (status == BK_OK && w->left > 0) {
 		struct batch b = {w, w->left};
-		size_t n = MIN(width, w->left);
-		bool has_skipped;
+		size_t n = MIN(width, w->left), skipped;
 
 		for (size_t k = 0; k < n; k++)
 			ids[k] = w->ledger_at(w->arg, b.end - 1 - k).ledger_id;
 		status = bk_ledgers_visit(w->tree, ids, n, visit_ledger, &b);
-		has_skipped = w->left + n < b.end;
-		width = has_skipped ? 1 : MIN(width * GROWTH, WIDTH_MAX);
+		skipped = b.end - n - w->left;
+		slow_rounds += skipped < WIDTH_MAX;
+		if (skipped < WIDTH_MAX && slow_rounds >= SLOW_ROUNDS_MAX)
+			width = WIDTH_MAX;
+		else
+			width =
+			    skipped > 0 ? 1 : MIN(width * GROWTH, WIDTH_MAX);
 	}
 	return (status);
 }

@@ -6,6 +6,7 @@
  */
 #include "client/walk/log_cursor.h"
 
+#include "client/name/earlier.h"
 #include "env/ahead.h"
 #include "t/lib/run_costs.h"
 #include "t/lib/tap.h"
@@ -70,6 +71,54 @@ test_round_trips(void)
 		count++;
 	is_int(count, 3 * LEDGERS_MAX, "all entries");
 	ok(sim_now(l.c->sim) - began <= 20 * ROUND_TRIP, "at most 20");
+	bk_log_cursor_close(l.cursor);
+	sim_cluster_free(l.c);
+}
+
+static struct bk_named_log_ledger
+ledger_at(void *arg, size_t i)
+{
+	return ((struct bk_named_log_ledger){i, ((struct log *)arg)->ids[i]});
+}
+
+static enum bk_status
+count_ledger(void *arg, struct bk_visit *v)
+{
+	((struct log *)arg)->entries[v->index]--;
+	return (v->status);
+}
+
+static bool
+count_single_ledger(void *arg, const struct bk_group *g, size_t first,
+    size_t end)
+{
+	if (end - first > 1)
+		return (false);
+	((struct log *)arg)->entries[first] -= (int)g->entries;
+	return (true);
+}
+
+static void
+test_small_groups(void)
+{
+	struct log l = {.c = sim_cluster_new(1, 3)};
+	struct bk_group_walk w = {NULL, LEDGERS_MAX, ledger_at, count_ledger,
+	    count_single_ledger, .arg = &l};
+	int64_t began;
+	int miscounted = 0;
+
+	tap_case("summaries that save little do not cost a round trip each");
+	while (l.n < LEDGERS_MAX)
+		append(&l, 1, 100);
+	open_cursor(&l, ROUND_TRIP / 2, ROUND_TRIP / 2);
+	w.tree = l.reader->client.tree;
+	began = sim_now(l.c->sim);
+	is_int(bk_group_walk_run(&w), BK_OK, "the walk");
+	for (int i = 0; i < l.n; i++)
+		miscounted += l.entries[i] != 0;
+	is_int(miscounted, 0, "each ledger counts once");
+	ok(sim_now(l.c->sim) - began <= 12 * ROUND_TRIP, "%d round trips",
+	    (int)((sim_now(l.c->sim) - began) / ROUND_TRIP));
 	bk_log_cursor_close(l.cursor);
 	sim_cluster_free(l.c);
 }
@@ -325,6 +374,7 @@ main(int argc, char **argv)
 	if (argc == 1) {
 		test_queue();
 		test_round_trips();
+		test_small_groups();
 		test_prefetch_size();
 	}
 	return (tap_done());
