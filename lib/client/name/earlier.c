@@ -154,6 +154,8 @@ struct batch {
 	struct bk_group_walk *w;
 	/* The batch has the ledgers before this index, the newest first. */
 	size_t end;
+	/* The ledger that was visited last has no groups, so earlier ones probably have none. */
+	bool lacks_groups;
 };
 
 /* Return whether the decoded key describes the ledgers that are listed before the ledger
@@ -168,7 +170,7 @@ describes_list(const struct bk_group_walk *w, size_t i, uint64_t position)
 static enum bk_status
 visit_ledger(void *arg, struct bk_visit *v)
 {
-	const struct batch *b = arg;
+	struct batch *b = arg;
 	struct bk_group_walk *w = b->w;
 	struct bk_earlier *e = &w->earlier;
 	size_t i = v->index = b->end - 1 - v->index;
@@ -180,6 +182,7 @@ visit_ledger(void *arg, struct bk_visit *v)
 	decode(&v->meta, position, e);
 	if (v->status != BK_OK || !describes_list(w, i, position))
 		e->ngroups = e->order.flags = 0;
+	b->lacks_groups = e->ngroups == 0;
 	if ((status = w->visit(w->arg, v)) != BK_OK)
 		return (status);
 	for (w->left = i;
@@ -204,7 +207,7 @@ bk_group_walk_run(struct bk_group_walk *w)
 	size_t slow_rounds = 0;
 
 	while (status == BK_OK && w->left > 0) {
-		struct batch b = {w, w->left};
+		struct batch b = {w, .end = w->left};
 		size_t n = MIN(width, w->left), skipped;
 
 		for (size_t k = 0; k < n; k++)
@@ -212,7 +215,8 @@ bk_group_walk_run(struct bk_group_walk *w)
 		status = bk_ledgers_visit(w->tree, ids, n, visit_ledger, &b);
 		skipped = b.end - n - w->left;
 		slow_rounds += skipped < WIDTH_MAX;
-		if (skipped < WIDTH_MAX && slow_rounds >= SLOW_ROUNDS_MAX)
+		if (b.lacks_groups ||
+		    (skipped < WIDTH_MAX && slow_rounds >= SLOW_ROUNDS_MAX))
 			width = WIDTH_MAX;
 		else
 			width =

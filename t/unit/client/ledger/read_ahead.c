@@ -98,29 +98,50 @@ count_single_ledger(void *arg, const struct bk_group *g, size_t first,
 	return (true);
 }
 
+/* A key is unusable at another position, as if an older writer had stored none. */
+static struct bk_named_log_ledger
+shifted_ledger_at(void *arg, size_t i)
+{
+	return (
+	    (struct bk_named_log_ledger){i + 1, ledger_at(arg, i).ledger_id});
+}
+
 static void
-test_small_groups(void)
+check_group_walk(struct bk_group_walk w, int round_trips)
 {
 	struct log l = {.c = sim_cluster_new(1, 3)};
-	struct bk_group_walk w = {NULL, LEDGERS_MAX, ledger_at, count_ledger,
-	    count_single_ledger, .arg = &l};
 	int64_t began;
 	int miscounted = 0;
 
-	tap_case("summaries that save little do not cost a round trip each");
-	while (l.n < LEDGERS_MAX)
+	while ((size_t)l.n < w.left)
 		append(&l, 1, 100);
 	open_cursor(&l, ROUND_TRIP / 2, ROUND_TRIP / 2);
 	w.tree = l.reader->client.tree;
+	w.visit = count_ledger;
+	w.accepts = count_single_ledger;
+	w.arg = &l;
 	began = sim_now(l.c->sim);
 	is_int(bk_group_walk_run(&w), BK_OK, "the walk");
 	for (int i = 0; i < l.n; i++)
 		miscounted += l.entries[i] != 0;
 	is_int(miscounted, 0, "each ledger counts once");
-	ok(sim_now(l.c->sim) - began <= 12 * ROUND_TRIP, "%d round trips",
-	    (int)((sim_now(l.c->sim) - began) / ROUND_TRIP));
+	ok(sim_now(l.c->sim) - began <= round_trips * ROUND_TRIP,
+	    "%d round trips", (int)((sim_now(l.c->sim) - began) / ROUND_TRIP));
 	bk_log_cursor_close(l.cursor);
 	sim_cluster_free(l.c);
+}
+
+static void
+test_group_walks(void)
+{
+	tap_case("summaries that save little do not cost a round trip each");
+	check_group_walk((struct bk_group_walk){.left = LEDGERS_MAX,
+			     .ledger_at = ledger_at},
+	    12);
+	tap_case("ledgers without summaries are read at once");
+	check_group_walk((struct bk_group_walk){.left = 100,
+			     .ledger_at = shifted_ledger_at},
+	    2);
 }
 
 static struct bk_flow measured_flow;
@@ -374,7 +395,7 @@ main(int argc, char **argv)
 	if (argc == 1) {
 		test_queue();
 		test_round_trips();
-		test_small_groups();
+		test_group_walks();
 		test_prefetch_size();
 	}
 	return (tap_done());
