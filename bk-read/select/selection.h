@@ -39,6 +39,8 @@ struct start {
 	/* Total number of entries in the ledgers before at.ledger. */
 	int64_t counted;
 	int64_t from; /* Number of entries to skip at the log's start. */
+	/* The start of the log, if the cursor's ledger was reported as missing. */
+	struct cursor after_gap;
 };
 
 #endif

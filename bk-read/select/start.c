@@ -263,11 +263,10 @@ has_missed_nothing(const struct selection *s, int64_t oldest,
 	    bk_log_is_whole_from(tree, log, (uint64_t)at->index));
 }
 
-/* Continues at the oldest ledger, because the cursor's ledger is not in the log. The
- * cursor records the outcome, even if no entry is printed. */
+/* Continues at the oldest ledger, because the cursor's ledger is not in the log. */
 static void
 start_at_oldest(struct selection *s, const struct bk_log_ranges *p,
-    struct cursor at)
+    struct cursor at, struct start *b)
 {
 	struct cursor oldest = position_before(s, p, 0, 0);
 
@@ -288,7 +287,7 @@ start_at_oldest(struct selection *s, const struct bk_log_ranges *p,
 	    s->source.name, s->o->cursor);
 	s->run->gap = true;
 	if (at.kind != CURSOR_ORIGIN)
-		reading_advance(&s->reading, oldest);
+		b->after_gap = oldest;
 }
 
 static enum bk_status
@@ -304,7 +303,7 @@ start_at_cursor(struct selection *s, const struct bk_log_ranges *p,
 	if (b->at.ledger == p->n &&
 	    (p->n > 0 || !holds_cursor(s, &unwritten, at))) {
 		b->at.ledger = 0;
-		start_at_oldest(s, p, *at);
+		start_at_oldest(s, p, *at, b);
 		return (BK_OK);
 	}
 	if ((status = count_preceding(s, p, b)) != BK_OK ||

@@ -444,6 +444,19 @@ report_error(struct selection *s, enum bk_status status)
 		bk_runtime_fail(status, "ledger %s", s->source.name));
 }
 
+/* Lets the cursor pass a reported gap, even if no entry has moved it. A run that fails or
+ * is interrupted has another exit status, so it leaves the report to the next run. */
+static void
+pass_gap(struct selection *s, const struct cursor *at, const struct start *b)
+{
+	const struct cursor *now = &s->reading.filter.at;
+	bool has_moved = now->kind != at->kind || now->id != at->id ||
+	    now->index != at->index;
+
+	if (b->after_gap.kind != CURSOR_NONE && !has_moved && !s->run->stop)
+		reading_advance(&s->reading, b->after_gap);
+}
+
 static enum bk_status
 walk(struct selection *s, const struct cursor *at)
 {
@@ -486,6 +499,8 @@ walk(struct selection *s, const struct cursor *at)
 		status = parts_split_off(s, &p, b.at.ledger);
 	if (status == BK_OK && s->run->left != 0)
 		status = walk_ledgers(s, &p, &b);
+	if (status == BK_OK)
+		pass_gap(s, at, &b);
 	bk_ranges_fini(&p);
 	return (status);
 }

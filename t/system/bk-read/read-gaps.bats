@@ -260,6 +260,20 @@ keep_last() {
 	polls 1 3 parked closed tail
 }
 
+@test "a run that fails leaves the status of a gap to the next run" {
+	add -m 1
+	bk-read --cursor cursor log
+	add -m 2
+	add -m 3
+	keep_last
+	run -74 sh -c 'bk-read --cursor cursor log >/dev/full'
+	polls 1 3 cursor
+	stop b1
+	run -69 bk-read --cursor cursor log
+	start_bookie b1
+	polls 1 3 cursor
+}
+
 @test "a log that was created again is a gap, even if only empty ledgers were truncated" {
 	add -m 1
 	add </dev/null
