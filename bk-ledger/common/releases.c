@@ -167,7 +167,7 @@ refuse_older_servers(struct bk_runtime *s)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,
 	    "cannot allow logs with unsorted times; first restart these servers with release " BK_LAG_RELEASE
-	    " or later; see UPGRADING in bk-operate(7)");
+	    " or later; see bk-upgrade(7)");
 	return (EX_NOPERM);
 }
 

@@ -14,8 +14,8 @@ warn_about(void *health, const char *server)
 	health_warning(health, HEALTH_METADATA,
 	    "%s runs an older release, which does not support logs with unsorted times",
 	    server);
-	health_fix(health, "man bk-operate",
-	    "see UPGRADING, and restart it with " BK_LAG_RELEASE " or later");
+	health_fix(health, "man bk-upgrade",
+	    "restart it with " BK_LAG_RELEASE " or later");
 }
 
 enum bk_status

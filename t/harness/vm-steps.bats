@@ -11,13 +11,13 @@ list_calls() {
 	    grep -oP '^title=.*|\b(display|quoted)( (\x27.*?\x27|"\$title"|[\w-]+(?![\w>])))+'
 }
 
-@test "bk-operate(7) has each command that a step follows" {
+@test "the manual has each command that a step follows" {
 	list_calls >calls
 	grep -q '^display' calls
 	bash -s "$top" <<-'END'
-		page=$1/man/bk-operate.7
+		pages=("$1"/man/bk-{operate,upgrade}.7)
 		. "$1/t/install/vm/instructions.bash"
-		zcat() { cat "$page"; }
+		zcat() { cat "${pages[@]}"; }
 		while read -r call; do
 			eval "$call" >found
 			[[ $call = title=* || -s found ]] || { echo "not found: $call"; exit 1; }

@@ -109,5 +109,5 @@ builds_with() {
 @test "the manual says when to rebuild libbk, and how to upgrade from each version" {
 	grep 'security update .* rebuilt' "$top/man/libbk.3"
 	sed -n '2,$s/^bk (\(.*\)).*/\1/p' "$top/.debian/changelog" | grep . >earlier
-	sed -n 's/^\.Ss From \([0-9]\)/\1/p' "$top/man/bk-operate.7" | diff earlier -
+	sed -n 's/^\.Ss From \([0-9]\)/\1/p' "$top/man/bk-upgrade.7" | diff earlier -
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Follows "From 0.4.0" and "Returning to 0.4.0" in bk-operate(7): a cluster is upgraded,
+# Follows "From 0.4.0" and "Returning to 0.4.0" in bk-upgrade(7): a cluster is upgraded,
 # uses the new features, returns to the release and is upgraded again.
 # stores: local
 # limit: 400 s
@@ -52,7 +52,7 @@ leave_shipper_record() {
 
 # step SECTION N: runs an example of the manual.
 step() {
-	display bk-operate.7 "$@" >step
+	display bk-upgrade.7 "$@" >step
 	[ -s step ]
 	bash -e -o pipefail step
 }

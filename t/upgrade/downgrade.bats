@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Follows "From 0.3.0" and "Returning to 0.3.0" in bk-operate(7): a cluster is upgraded,
+# Follows "From 0.3.0" and "Returning to 0.3.0" in bk-upgrade(7): a cluster is upgraded,
 # uses the new features, returns to the release and is upgraded again.
 # stores: local
 # limit: 400 s

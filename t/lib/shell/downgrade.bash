@@ -1,5 +1,5 @@
 # Moves a working cluster between a release and the current programs, by the steps of
-# UPGRADING in bk-operate(7). Load after common, examples and releases.
+# bk-upgrade(7). Load after common, examples and releases.
 # shellcheck shell=bash disable=SC2154
 
 setup_file() {
@@ -80,7 +80,8 @@ restart_hub() {
 restart_bookie() {
 	stop_cleanly "$1"
 	dir=$(realpath "${parent[${1#b}]-.}") start_bookie "$1"
-	display bk-operate.7 UPGRADING | sed "s/10.0.0.2:3181/127.0.0.1:${port[$1]}/" >step
+	display bk-upgrade.7 'Restarting the servers' |
+	    sed "s/10.0.0.2:3181/127.0.0.1:${port[$1]}/" >step
 	grep -q "${port[$1]}" step
 	timeout 120 bash -e step
 }

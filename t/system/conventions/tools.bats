@@ -188,9 +188,11 @@ shared_options() {
 	sed -n '1,/^\.Ss/p; /^\.It/p; /describes .*options$/,/\.$/p' section | long_options
 }
 
-# old_spellings: prints the options in the table of bk-add(1).
+# old_spellings: prints the options that bk-upgrade(7) lists for the old spellings of bk-add.
 old_spellings() {
-	sed -n '/^\.TS/,/^\.TE/s/\\//gp' "$top/man/bk-add.1" | grep -o -- '--[a-z]*'
+	sed -n '/^\.Ss Old spellings/,/^\.Ss/p' "$top/man/bk-upgrade.7" >section
+	sed -n '/^\.TS/,/^\.TE/s/\\//gp' section | grep -o -- '--[a-z]*'
+	long_options <section
 }
 
 @test "each manual page describes or refers to exactly the options of its program" {

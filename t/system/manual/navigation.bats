@@ -28,6 +28,7 @@ install_manual() {
 	search bk-read bk-ledger-index
 	retention bk-ledger-retention hub-pub
 	backup bk-ledger-backup bk-operate
+	upgrade bk-upgrade
 	queue bk-queues hub-sub
 	replay bk-queues
 	journald bk-journal

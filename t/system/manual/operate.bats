@@ -15,8 +15,9 @@ localize() {
 }
 
 # run_display TITLE [N]: runs the Nth display under TITLE, which must succeed.
+# The variable "page" may name another page.
 run_display() {
-	display bk-operate.7 "$@" | localize >script
+	display "${page:-bk-operate.7}" "$@" | localize >script
 	[ -s script ]
 	run -0 bash -e script
 }
@@ -69,7 +70,7 @@ mode_of() {
 	# Restart the second bookie as for an upgrade, then retire the fourth.
 	stop b2
 	bookie b2
-	run_display UPGRADING
+	page=bk-upgrade.7 run_display 'Restarting the servers'
 	run_display 'Removing a bookie'
 	await b4
 	[ "$status" -eq 0 ]
@@ -190,9 +191,10 @@ follow() {
 	# t/install/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
 	# t/system/cluster/moved-state.bats runs the move of the local cluster.
 	# systemd.bats runs the restore of bk-cluster.
-	# downgrade-0.4.bats runs the three displays about release 0.4.0.
 	# t/install/systemd/server*.bats run the five displays of THREE MACHINES.
-	has_displays bk-operate.7 54
+	has_displays bk-operate.7 50
+	# downgrade-0.4.bats runs the three displays about release 0.4.0.
+	has_displays bk-upgrade.7 4
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

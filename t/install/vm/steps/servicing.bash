@@ -48,10 +48,10 @@ within 180 runs bk-bookied@b2
 works
 
 systemctl restart bk-bookied@b2
-edit=s/10.0.0.2:3181/b2/ follow display UPGRADING
+edit=s/10.0.0.2:3181/b2/ follow display 'Restarting the servers'
 version=$(dpkg-query -W -f '${Version}' bk-tools)
 for command in 'bookies -J' '--list hubs'; do
-	[[ $(follow quoted UPGRADING "$command") = *"\"$version\""* ]]
+	[[ $(follow quoted 'Restarting the servers' "$command") = *"\"$version\""* ]]
 done
 
 systemctl -q enable --now bk-bookied@b3
