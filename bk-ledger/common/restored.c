@@ -122,6 +122,23 @@ add_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	return (set_mark(m, true) ? BK_UPDATE_WRITE : BK_UPDATE_DONE);
 }
 
+static enum bk_update
+remove_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	(void)arg;
+	*status = BK_OK;
+	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
+	return (BK_UPDATE_WRITE);
+}
+
+enum bk_status
+restored_unmark(struct bk_runtime *s, int64_t ledger_id)
+{
+	enum bk_status status = update(s, ledger_id, remove_mark, NULL);
+
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
 /* Skip deleted ledgers and damaged metadata. "bk-ledger check" reports the
  * damage later. */
 static enum bk_status

@@ -26,6 +26,9 @@ bool restored_equal(struct bk_bytes a, struct bk_bytes b);
  * restored from a backup. With the key, a ledger that turns out to be empty is
  * treated as possible data loss instead of as new. Return an exit status. */
 int restored_mark_all(struct bk_runtime *s);
+/* Remove BK_RESTORED_KEY from a ledger whose metadata is known to be current. A deleted
+ * ledger is no error. */
+enum bk_status restored_unmark(struct bk_runtime *s, int64_t ledger_id);
 /* If the ledger's metadata was restored from a backup and the ledger is now
  * closed and empty, assume that the bookies have deleted its entries. Record
  * all entries as lost in the metadata, and print that on standard output.
